@@ -125,9 +125,10 @@ type Comparer struct {
 	Stats  CompareStats
 }
 
-// NewComparer makes a comparer without a ring map.
+// NewComparer makes a comparer without a ring map. Until ClockOff says that this node's clock is right it does not know
+// what has expired.
 func NewComparer(cfg CompareConfig, store Rows) *Comparer {
-	return &Comparer{cfg: cfg, store: store, rows: cfg.TickRows, up: map[ring.NodeID]bool{}, wake: never}
+	return &Comparer{cfg: cfg, store: store, rows: cfg.TickRows, up: map[ring.NodeID]bool{}, wake: never, off: true}
 }
 
 // Pace makes each Tick do only share parts in of of its full work.
