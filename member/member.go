@@ -72,13 +72,15 @@ type Member struct {
 
 	Unsupported uint64 // items of peers that this version does not know
 
-	cfg   Config
-	store Store
-	parts []wire.Part // but for the coordinator, in the order in which they are driven
-	past  Past
-	peers peers
-	maps  maps
-	out   outbox
+	cfg      Config
+	store    Store
+	parts    []wire.Part // but for the coordinator, in the order in which they are driven
+	joined   int         // from here on: see Join
+	repaired int64       // when the time of the others passed last
+	past     Past
+	peers    peers
+	maps     maps
+	out      outbox
 }
 
 // New makes a member without a ring map.
@@ -105,6 +107,7 @@ func New(cfg Config, store Store) *Member {
 // Drive has the machines driven that the fields hold now, in this order.
 func (m *Member) Drive() {
 	m.parts = []wire.Part{m.Puller, m.Comparer, m.Keeper, m.Refiller, m.Reaper, m.Closer, m.Leaver}
+	m.joined = len(m.parts)
 }
 
 // Coordinate makes the coordinator. whole: see coord.New.
@@ -194,11 +197,21 @@ func (m *Member) take(now int64, from ring.NodeID, it *wire.Item) {
 	}
 }
 
+// repairEvery is how often, ms, repair looks whether there is something to do while it has nothing: clients that wait
+// need the coordinator's time to pass more often than that.
+const repairEvery = 10
+
 // Tick lets time pass.
 func (m *Member) Tick(now int64) {
 	m.Coord.Tick(now)
-	for _, part := range m.parts {
-		part.Tick(now)
+	rests := now-m.repaired < repairEvery && now >= m.repaired && !m.Busy(now)
+	if !rests {
+		m.repaired = now
+	}
+	for i, part := range m.parts {
+		if i >= m.joined || !rests {
+			part.Tick(now)
+		}
 	}
 	m.fence()
 	m.perform(now, m.maps.agree.Tick(now))
