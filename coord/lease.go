@@ -145,6 +145,7 @@ func (ls *Leases) onLeased(from ring.NodeID, it *wire.Item) {
 		l.life, l.since = it.Life, ls.m.now
 	}
 	l.until = until
+	ls.held.goOn(until)
 	if ls.held.tags == nil {
 		ls.held.tags = make([]uint64, ls.m.cfg.LeaseKeys)
 	}

@@ -11,11 +11,20 @@ import (
 type rowsHeld struct {
 	tags  []uint64 // by the hash of a key: the tag of its row, and in the lowest bit whether R owners hold that
 	drops uint64   // flushes: what is missing is not missing as it was before
+	until int64    // when the last lease ends, by Uptime: without one nothing is noted, which writes would pay for
+	blind bool     // rows have changed that were not noted
+}
+
+// goOn notes that there is a lease until then. What was noted before rows changed unnoticed is forgotten.
+func (x *rowsHeld) goOn(until int64) {
+	if x.until = max(x.until, until); x.blind {
+		x.drops, x.blind = x.drops+1, false
+	}
 }
 
 // find is where it stands whether a row is held, and the row's tag; nil: nothing is remembered of it.
 func (ls *Leases) find(p ring.Partition, key []byte, row *causal.Container) (at *uint64, tag uint64) {
-	if len(ls.held.tags) == 0 || ls.led(p) == nil {
+	if len(ls.held.tags) == 0 || ls.led(p) == nil || ls.m.Uptime >= ls.held.until {
 		return nil, 0
 	}
 	h := xxhash.Sum64(key)
@@ -26,12 +35,14 @@ func (ls *Leases) find(p ring.Partition, key []byte, row *causal.Container) (at 
 
 func (x *rowsHeld) at(hash uint64) *uint64 { return &x.tags[hash&uint64(len(x.tags)-1)] }
 
-// changed: the key's row is another one from now on, or is the same again, and nobody else need have it. Without a key
-// all rows of a partition are.
-func (x *rowsHeld) changed(key []byte) {
+// changed: from now on, by Uptime, the key's row is another one, or is the same again, and nobody else need have it.
+// Without a key all rows of a partition are.
+func (x *rowsHeld) changed(now int64, key []byte) {
 	switch {
 	case key == nil:
 		x.drops++
+	case now >= x.until:
+		x.blind = true
 	case len(x.tags) > 0:
 		*x.at(xxhash.Sum64(key)) = 0
 	}

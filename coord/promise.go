@@ -85,7 +85,7 @@ func (m *Machine) Took(p ring.Partition, key []byte, dots []causal.Dot) {
 	}
 	first := m.ring.OwnersOf(p)[0]
 	if first == m.cfg.Self {
-		m.Leases.held.changed(key)
+		m.Leases.held.changed(m.Uptime, key)
 		return
 	}
 	theirs := func(d causal.Dot) bool { return d.Actor == m.Promises.lives[p] }
