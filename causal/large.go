@@ -99,10 +99,14 @@ func (e *Elements) build(versions []Version) {
 
 // Flat is the container with all versions in one list, as it is merged and travels.
 func (c Container) Flat() Container {
-	e := c.Elements
-	if e == nil {
+	if c.Elements == nil {
 		return c
 	}
+	return c.flatten()
+}
+
+func (c *Container) flatten() Container {
+	e := c.Elements
 	versions := append(make([]Version, 0, e.Versions()+len(c.Versions)), c.Versions...)
 	payloads := make([]byte, 0, e.bytes+e.Versions()*6)
 	add := func(name []byte, x *element) {

@@ -39,6 +39,10 @@ func (r *Replica) View(row Container) Container {
 	if r.Flushed.IsZero() {
 		return row
 	}
+	return r.look(row)
+}
+
+func (r *Replica) look(row Container) Container {
 	if row.Elements != nil {
 		if row.Elements.behind(&r.Flushed) {
 			return row

@@ -303,6 +303,9 @@ func (m *Machine) replicate(p *pending, res wire.Result, row causal.Container) {
 // travels is a row as other owners are sent it: as a difference where that is possible. They vote on all that comes of
 // it.
 func travels(row causal.Container, vote bool) (_ causal.Container, differs bool) {
+	if row.Elements == nil {
+		return row, false
+	}
 	difference := row.Difference
 	if vote {
 		difference = row.DifferenceOrNothing

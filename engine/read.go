@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"shoal/causal"
-	"shoal/engine/format"
 	"shoal/engine/rows"
 	"shoal/ring"
 )
@@ -82,9 +81,7 @@ func (s *reader) Recycle() {
 // summaryOf summarizes a record that holds a row.
 func (s *reader) summaryOf(r *replica, rec rows.Record) summary {
 	if rec.Plain() && r.Flushed.IsZero() {
-		name := rec.Name()
-		db, _ := ring.DatabaseOf(name[format.KeyAt:])
-		return summary{values: 1, until: forever, due: forever, bytes: int64(len(name) + len(rec.Container())), database: db}
+		return plain(rec.Name(), len(rec.Container()))
 	}
 	c, err := s.rows.ScratchDecode(rec.Value())
 	if err != nil { // it was written or verified by this process

@@ -5,6 +5,7 @@ import (
 
 	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/engine/rows"
 	"shoal/ring"
 )
 
@@ -54,6 +55,9 @@ func summarize(view causal.Container) summary {
 
 // summarize summarizes a row that is stored under a name and counts so many bytes: see rows.StoredSize.
 func (r *replica) summarize(name []byte, row causal.Container, stored int) summary {
+	if row.Elements == nil && r.Flushed.IsZero() && rows.IsPlain(row) {
+		return plain(name, stored)
+	}
 	view := r.View(row)
 	s := summarize(view)
 	s.database, _ = ring.DatabaseOf(name[format.KeyAt:])
@@ -64,6 +68,12 @@ func (r *replica) summarize(name []byte, row causal.Container, stored int) summa
 		s.bytes = int64(len(name) + stored)
 	}
 	return s
+}
+
+// plain is what the counters know of a row that is one value for ever, as most are.
+func plain(name []byte, stored int) summary {
+	database, _ := ring.DatabaseOf(name[format.KeyAt:])
+	return summary{values: 1, until: forever, due: forever, bytes: int64(len(name) + stored), database: database}
 }
 
 // same reports whether a row as it counts is all of the stored one.
