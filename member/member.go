@@ -46,6 +46,7 @@ type Config struct {
 	Reap    antientropy.ReapConfig
 	Close   antientropy.CloseConfig
 	Leave   antientropy.LeaveConfig
+	Frames  FramesConfig
 	Settle  int64 // ms that a member which has just begun looks for the others, before it proposes that places change hands
 
 	Acceptor ring.AcceptorState // as it was kept last
@@ -70,6 +71,8 @@ type Member struct {
 	Leaver   *antientropy.Leaver
 	Mover    *antientropy.Mover
 
+	Frames Frames
+
 	Unsupported uint64 // items of peers that this version does not know
 
 	cfg      Config
@@ -86,7 +89,7 @@ type Member struct {
 // New makes a member without a ring map.
 func New(cfg Config, store Store) *Member {
 	cfg.share()
-	m := &Member{cfg: cfg}
+	m := &Member{cfg: cfg, Frames: Frames{cfg: cfg.Frames}}
 	m.store = told{store, m}
 	store = m.store
 	m.peers.up = map[ring.NodeID]bool{}
@@ -151,6 +154,7 @@ func (m *Member) Down(now int64, peer ring.NodeID) {
 	}
 	delete(m.peers.up, peer)
 	m.out.forget(peer)
+	m.Frames.forget(peer)
 }
 
 // Step takes in the items of a frame that Admit has let in.

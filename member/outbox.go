@@ -24,12 +24,9 @@ func (m *Member) Send(to ring.NodeID, it wire.Item) {
 	m.out.own = append(m.out.own, wire.Out{To: to, Item: it})
 }
 
-// Ahead lists the ring maps that are to be sent before everything else, each in a frame of its own.
-func (m *Member) Ahead() []wire.Out { return m.out.ahead }
-
-// Boxes joins what all machines have for each peer: that of the coordinator by itself, since clients wait for it. It is
+// boxes joins what all machines have for each peer: that of the coordinator by itself, since clients wait for it. It is
 // valid until Reset.
-func (m *Member) Boxes() []coord.Outbox {
+func (m *Member) boxes() []coord.Outbox {
 	x := &m.out
 	x.boxes = x.boxes[:0]
 	for _, part := range m.parts {

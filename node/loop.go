@@ -32,7 +32,8 @@ func (n *Node) endRound() (rest time.Duration) {
 	n.mu.Lock()
 	n.mu.inRound = true
 	if n.mu.lazyWaits && !time.Now().Before(n.mu.lazyBy) {
-		n.mu.open, n.mu.lazyDue, n.mu.lazyWaits = true, true, false
+		n.mu.open, n.mu.lazyWaits = true, false
+		n.mu.Frames.Release()
 	}
 	if n.mu.open {
 		n.endTick()

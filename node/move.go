@@ -113,13 +113,6 @@ func (n *Node) knowsOfLeaving(id ring.NodeID) bool {
 	return true
 }
 
-// sendMaps sends the ring maps that go before all that is said by them.
-func (n *Node) sendMaps(h wire.Header) {
-	for _, o := range n.mu.Ahead() {
-		n.sendItems(h, o.To, wire.Encoded{}, []wire.Item{o.Item})
-	}
-}
-
 // away says who is to be given nothing new, since it could not be reached for a while. The lock is held.
 func (n *Node) away(id ring.NodeID) bool {
 	since, gone := n.mu.gone[id]

@@ -84,11 +84,9 @@ type Node struct {
 		commands   int64     // ... and commands of this node's clients
 		lastClient time.Time // when either had changed
 
-		lazy      []lazyCopies
 		lazyTimer *time.Timer
 		lazyWaits bool      // it runs, or the loop waits
 		lazyBy    time.Time // until when, if it is the loop
-		lazyDue   bool      // this tick sends them
 
 		closed bool
 		ring   *ring.Map
@@ -107,7 +105,6 @@ type Node struct {
 		vectors  vectors
 		token    uint64 // of the last listing
 		memory   memory
-		frame    []byte // scratch of encoding
 		gossip   *gossip.Gossip
 		places   map[ring.NodeID]place // of the members, today
 		moved    bool                  // ... which are not all kept in the folder

@@ -57,6 +57,7 @@ type Options struct {
 	Strict      bool
 	Timeout     time.Duration // deadline of an operation; default 1s
 	ReadLease   time.Duration // for how long owners let the first of them answer reads alone, at most a quarter of Timeout; 0: never
+	Postpone    time.Duration // how long a copy that no client waits for may wait for a frame; negative: not at all
 	Durability  engine.Durability
 	Restored    bool  // Dir is a copy put back: the node does not trust its replicas before they have pulled
 	MemoryBytes int64 // for rows; 0: the engine's default
@@ -103,6 +104,7 @@ const (
 	DefaultPartitions            = 256
 	DefaultTimeout               = time.Second
 	DefaultReadLease             = 150 * time.Millisecond
+	DefaultPostpone              = time.Millisecond
 	DefaultCompareEvery          = 24 * time.Hour
 
 	peerPortOffset = 10000 // Redis Cluster's bus port offset
@@ -145,6 +147,7 @@ func (o *Options) fill() error {
 	orElse(&o.R, DefaultR)
 	orElse(&o.W, DefaultW)
 	orElse(&o.Timeout, DefaultTimeout)
+	orElse(&o.Postpone, DefaultPostpone)
 	orElse(&o.CompareEvery, DefaultCompareEvery)
 	orElse(&o.SiblingWarn, 25)
 	orElse(&o.SiblingMax, 100)

@@ -70,7 +70,6 @@ func (n *Node) onDown(peer ring.NodeID, incarnation uint64, cause error) {
 		n.judgeClock(now)
 		n.mu.Down(now, peer)
 		n.listenForChanges()
-		n.lazyOf(peer).take()
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"shoal/member"
 	"shoal/ring"
 	"shoal/wire"
+	"shoal/wire/tcp"
 )
 
 // Settings of repair, in ms, bytes and counts. Amounts are for one timer tick at full pace.
@@ -54,6 +55,11 @@ func (n *Node) memberConfig() member.Config {
 		Close: antientropy.CloseConfig{
 			Incarnation: n.store.Incarnation(), Every: closeEvery, After: closeAfter, Timeout: closeTimeout,
 			Rows: closeRows, Partitions: closePartitions, Actors: closeActors,
+		},
+		Frames: member.FramesConfig{
+			Bytes: frameBytes, Room: tcp.HeaderSize, Postpone: n.opts.Postpone > 0,
+			// A frame is refused when its connection is gone, which OnDown says, or a large row is left to a later pull.
+			Emit: func(to ring.NodeID, frame []byte) { n.transport.Send(to, frame) },
 		},
 		Leave:    antientropy.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
 		Acceptor: n.id.acceptor, Random: n.world.Random,

@@ -5,9 +5,7 @@ import (
 	"runtime"
 
 	"shoal/engine"
-	"shoal/ring"
 	"shoal/wire"
-	"shoal/wire/tcp"
 )
 
 // tick runs f as part of a tick, and ends the tick if nobody else will. What f asks for has left when the tick that
@@ -76,7 +74,8 @@ func (n *Node) endPart() {
 		n.mu.vectors.put(d.Token, d.Index, &d.Result)
 	}
 	n.settleWaiters()
-	n.sendFrames()
+	n.mu.Transmit(n.header())
+	n.waitLazily()
 	n.wake()
 	if n.mu.idle && (n.mu.stirred || n.mu.Coord.Pending() > 0 || n.mu.lister.Busy(n.now()) || n.mu.Busy(n.now())) {
 		n.mu.idle = false
@@ -95,35 +94,6 @@ func wake(c chan struct{}) {
 	case c <- struct{}{}:
 	default:
 	}
-}
-
-// sendFrames joins what the machines have for each peer into as few frames as fit.
-func (n *Node) sendFrames() {
-	h := n.header()
-	n.sendMaps(h)
-	boxes := n.mu.Boxes()
-	for i := range boxes {
-		lazy := n.lazyOf(boxes[i].To)
-		if n.mu.lazyDue || !lazy.postpone(boxes[i].Items) {
-			n.sendItems(h, boxes[i].To, lazy.take(), boxes[i].Items)
-		}
-	}
-	if n.mu.lazyDue {
-		n.mu.lazyDue = false
-		for i := range n.mu.lazy {
-			n.sendItems(h, n.mu.lazy[i].to, n.mu.lazy[i].take(), nil)
-		}
-	}
-	n.waitLazily()
-	if cap(n.mu.frame) > 4*frameBytes {
-		n.mu.frame = nil // one large value must not be held for ever
-	}
-}
-
-func (n *Node) sendItems(h wire.Header, to ring.NodeID, first wire.Encoded, items []wire.Item) {
-	n.mu.frame = wire.AppendFrames(n.mu.frame, h, first, items, frameBytes, tcp.HeaderSize, func(unit []byte) {
-		n.transport.Send(to, unit) // refused: the connection is gone, and OnDown says so; or a large row is left to a later pull
-	})
 }
 
 func (n *Node) header() wire.Header {

@@ -71,6 +71,7 @@ type Config struct {
 	taken      bool  // one row is taken without what it follows, as where much would have to be pulled
 	lease      int64 // how long first owners may answer reads alone, ms, 0: never
 	readers    int   // percent of the operations that are reads at first owners
+	postpone   int64 // how long copies wait that no client waits for
 	later      bool  // a node runs a later version of the program: see laterFrame
 }
 
@@ -119,7 +120,7 @@ func configure(r *random) Config {
 	for i, shape := range []func(*random){
 		c.shapeComparisons, c.shapeHints, c.shapeRepair, c.shapeJumps, c.shapeDamage, c.shapeSequence, c.shapeAnything, c.shapeBulk,
 		c.shapeFull, c.shapeLocks, c.shapeCounts, c.shapeMoves, c.shapePairs, c.shapeElements, c.shapePace, c.shapeSizes, c.shapeCaches, c.shapeLater,
-		c.shapeLeases,
+		c.shapeLeases, c.shapePostponing,
 	} {
 		shape(r.apart(uint64(i + 1))) // each draws for itself: the other worlds are what they would be without it
 	}
@@ -229,6 +230,13 @@ func (c *Config) shapeFull(r *random) {
 func (c *Config) shapePace(r *random) {
 	if c.asked = 64; r.percent(20) {
 		c.asked = r.between(1, 3)
+	}
+}
+
+// shapePostponing: copies wait as long as a node lets them, or much longer, or not at all.
+func (c *Config) shapePostponing(r *random) {
+	if c.postpone = 1; r.percent(60) {
+		c.postpone = int64(r.between(0, 20))
 	}
 }
 

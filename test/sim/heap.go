@@ -32,21 +32,22 @@ const (
 	evHeal   // a link works again
 	evJoin   // a node without a map asks a member
 	evVanish
-	evTrim   // a log is trimmed
-	evBackup // a disk is copied
-	evJudge  // a node compares its clock with the others'
-	evClock  // a clock is set right
-	evFull   // a disk fills up, or its node finds out
-	evRoom   // it has room again
-	evChange // an operator changes who owns what
-	evOut    // a node learns that it is no member any more
-	evAmbush // an acceptor stops and the proposer is cut off
+	evTrim    // a log is trimmed
+	evBackup  // a disk is copied
+	evJudge   // a node compares its clock with the others'
+	evClock   // a clock is set right
+	evFull    // a disk fills up, or its node finds out
+	evRoom    // it has room again
+	evChange  // an operator changes who owns what
+	evOut     // a node learns that it is no member any more
+	evAmbush  // an acceptor stops and the proposer is cut off
+	evRelease // postponed copies have waited long enough
 )
 
 // asksNode reports whether the node itself does it, and cannot while it stands still.
 func (k eventKind) asksNode() bool {
 	switch k {
-	case evTimer, evWork, evFrame, evUp, evDown, evConnect, evSync, evJoin, evJudge:
+	case evTimer, evWork, evFrame, evUp, evDown, evConnect, evSync, evJoin, evJudge, evRelease:
 		return true
 	}
 	return false

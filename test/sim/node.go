@@ -31,24 +31,25 @@ type node struct {
 	frozen   int64 // it stands still until then
 	worked   int64 // its own time of the last tick, for a planted bug
 	*member.Member
-	actor    causal.Actor                 // the incarnation: the life of the first replica, if the boot finds it
-	boots    map[ring.NodeID]causal.Actor // of the peers, as last connected
-	session  []int                        // by peer: the connection that stands in this node's eyes, 0 for none
-	heard    []int64                      // by peer: when its newest frame was sent
-	inbox    []input
-	working  bool                     // the end of the tick is planned
-	waiting  map[uint64][]*operation  // by token
-	opAt     map[*byte]*operation     // by the memory of its key: the machine hands that to the store
-	asked    map[question]extendedKey // what was sent, for planted bugs
-	standIns map[uint64][]int         // who was asked to keep a hint, for a planted bug
-	scratch  []byte
-	fresh    []causal.Dot            // dots that this tick made
-	drains   bool                    // it is about to leave, and clients have been sent away
-	farewell *ring.Map               // the map that does not list this node any more
-	early    map[ring.Partition]bool // taken too early, for a planted bug
-	known    []ring.NodeID           // by peer: who was at the other end of the newest connection
-	noParts  coord.Parts             // as they are after a boot, for a planted bug
-	backup   state                   // a copy of what was synced at some time, nil: none
+	actor     causal.Actor                 // the incarnation: the life of the first replica, if the boot finds it
+	boots     map[ring.NodeID]causal.Actor // of the peers, as last connected
+	session   []int                        // by peer: the connection that stands in this node's eyes, 0 for none
+	heard     []int64                      // by peer: when its newest frame was sent
+	inbox     []input
+	working   bool                     // the end of the tick is planned
+	waiting   map[uint64][]*operation  // by token
+	opAt      map[*byte]*operation     // by the memory of its key: the machine hands that to the store
+	asked     map[question]extendedKey // what was sent, for planted bugs
+	standIns  map[uint64][]int         // who was asked to keep a hint, for a planted bug
+	lateMaps  []wire.Out               // held back, for a planted bug
+	postpones bool                     // the release of postponed copies is planned
+	fresh     []causal.Dot             // dots that this tick made
+	drains    bool                     // it is about to leave, and clients have been sent away
+	farewell  *ring.Map                // the map that does not list this node any more
+	early     map[ring.Partition]bool  // taken too early, for a planted bug
+	known     []ring.NodeID            // by peer: who was at the other end of the newest connection
+	noParts   coord.Parts              // as they are after a boot, for a planted bug
+	backup    state                    // a copy of what was synced at some time, nil: none
 }
 
 type question struct {
@@ -98,7 +99,7 @@ func (n *node) boot(lost bool) {
 	n.life++
 	n.up, n.worked = true, 0
 	n.session, n.heard, n.known = make([]int, len(w.nodes)), make([]int64, len(w.nodes)), make([]ring.NodeID, len(w.nodes))
-	n.inbox, n.working = nil, false
+	n.inbox, n.working, n.postpones = nil, false, false
 	n.drains, n.farewell, n.early = false, nil, map[ring.Partition]bool{}
 	n.waiting, n.opAt = map[uint64][]*operation{}, map[*byte]*operation{}
 	n.asked, n.standIns = map[question]extendedKey{}, map[uint64][]int{}
@@ -169,6 +170,9 @@ func (n *node) settings() member.Config {
 		Reap:    antientropy.ReapConfig{Every: w.cfg.reapEvery, Partitions: 2, Rows: 10},
 		Close: antientropy.CloseConfig{
 			Incarnation: n.actor, Every: w.cfg.closeAfter / 4, After: w.cfg.closeAfter, Timeout: 1000, Rows: 2, Partitions: 2, Actors: 3,
+		},
+		Frames: member.FramesConfig{
+			Bytes: w.cfg.frameBytes(), Postpone: w.cfg.postpone > 0, Emit: n.emit, Filter: n.outgoing,
 		},
 		Leave:    antientropy.LeaveConfig{Every: int64(w.cfg.every/4 + 20), Grace: w.cfg.timeout, TickRows: 3},
 		Acceptor: n.disk.acceptor, Random: w.rand.uint64,
@@ -286,6 +290,9 @@ func (n *node) input(now int64, in *input) {
 		n.Up(now, in.id, in.actor)
 	case evDown:
 		n.gone(now, in.peer)
+	case evRelease:
+		n.postpones = false
+		n.Frames.Release()
 	case evJudge:
 		n.judgeClock(now)
 	case evFull:
@@ -380,44 +387,50 @@ func (n *node) send() {
 	if n.disk.ring != nil {
 		h.Epoch = n.disk.ring.Epoch
 	}
-	if !bug(MapLater) {
-		n.sendMaps(h)
+	n.Transmit(h)
+	for _, o := range n.lateMaps {
+		wire.AppendFrames(nil, h, wire.Encoded{}, []wire.Item{o.Item}, n.w.cfg.frameBytes(), 0, func(frame []byte) {
+			n.emit(o.To, frame)
+		})
 	}
-	for _, o := range n.Boxes() {
-		for i := range o.Items {
-			if o.Items[i].Kind == wire.ItemClose {
-				n.w.oracle.closed(&o.Items[i])
-			}
-		}
-		n.sendItems(h, o.To, o.Items)
-	}
-	if bug(MapLater) {
-		n.sendMaps(h)
+	n.lateMaps = nil
+	if !n.postpones && n.Frames.Waiting() {
+		n.postpones = true
+		n.w.push(event{at: n.w.now + n.w.cfg.postpone, kind: evRelease, node: n.index, life: n.life})
 	}
 }
 
-func (n *node) sendMaps(h wire.Header) {
-	for _, o := range n.Ahead() {
-		if bug(GoneUntold) && !n.disk.ring.Knows(o.To) {
-			continue
-		}
-		n.sendItems(h, o.To, []wire.Item{o.Item})
-	}
-}
-
-func (n *node) sendItems(h wire.Header, to ring.NodeID, items []wire.Item) {
-	peer := slices.Index(n.known, to)
-	if peer < 0 || n.session[peer] == 0 {
-		return
-	}
+// outgoing shows the oracle and the planted bugs what is about to be sent.
+func (n *node) outgoing(to ring.NodeID, items []wire.Item) []wire.Item {
 	for i := range items {
-		if it := &items[i]; it.Kind == wire.ItemOp && it.Op.Code.Keyed() {
+		switch it := &items[i]; {
+		case it.Kind == wire.ItemClose:
+			n.w.oracle.closed(it)
+		case it.Kind == wire.ItemOp && it.Op.Code.Keyed():
 			n.w.forwarded[forward{n.actor, it.ID}] = n.opOf(it.Op.Key)
+		case it.Kind != wire.ItemMap || len(it.Blob) == 0 || len(items) > 1:
+		case bug(MapLater):
+			n.lateMaps = append(n.lateMaps, wire.Out{To: to, Item: *it})
+			return nil
+		case bug(GoneUntold) && !n.disk.ring.Knows(to):
+			return nil
 		}
 	}
-	n.scratch = wire.AppendFrames(n.scratch, h, wire.Encoded{}, n.mangleOut(peer, items), n.w.cfg.frameBytes(), 0, func(frame []byte) {
+	if peer, ok := n.connected(to); ok {
+		return n.mangleOut(peer, items)
+	}
+	return nil
+}
+
+func (n *node) connected(id ring.NodeID) (peer int, ok bool) {
+	peer = slices.Index(n.known, id)
+	return peer, peer >= 0 && n.session[peer] != 0
+}
+
+func (n *node) emit(to ring.NodeID, frame []byte) {
+	if peer, ok := n.connected(to); ok {
 		n.w.transmit(n, peer, slices.Clone(frame))
-	})
+	}
 }
 
 func (n *node) deliver() {

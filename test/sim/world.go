@@ -324,8 +324,8 @@ func (w *World) dispatch(e *event) {
 		w.trim()
 	case evBackup:
 		w.copyDisk()
-	case evJudge:
-		n.take(input{kind: evJudge})
+	case evJudge, evRelease:
+		n.take(input{kind: e.kind})
 	case evFull:
 		w.fillUp()
 	case evRoom:
