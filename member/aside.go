@@ -1,24 +1,40 @@
 package member
 
-import "shoal/wire"
+import (
+	"shoal/ring"
+	"shoal/wire"
+)
 
 // A member steps aside while its clock is off or its disk is full: others coordinate in its place. Its frames' headers
 // say so, and those who would go on asking it are sent one at once.
 
-// ClockOff says whether this member's clock is off.
-func (m *Member) ClockOff(now int64, off bool) {
-	m.Coord.PassOver(m.cfg.Self, off)
-	m.stepAside(now, off)
+// Header is what the member's frames say of it.
+func (m *Member) Header(now int64) wire.Header {
+	h := wire.Header{HLC: m.Clock.hlc(now)}
+	if m.maps.ring != nil {
+		h.Epoch = m.maps.ring.Epoch
+	}
+	if m.Clock.off {
+		h.Capabilities |= wire.CapPassOver
+	}
+	if m.room.full {
+		h.Capabilities |= wire.CapFull
+	}
+	return h
 }
 
-// Unsure says whether this member's clock is, or may be, so far off that it must not decide what has expired.
-func (m *Member) Unsure(unsure bool) {
-	m.Reaper.ClockOff(unsure)
-	m.Comparer.ClockOff(unsure)
+// Heard takes in what a frame's header says of its sender. The sender's clock counts only if the frame was quick: a
+// frame that came in pieces was long on its way.
+func (m *Member) Heard(now int64, from ring.NodeID, h wire.Header, quick bool) {
+	if quick {
+		if m.Clock.heard(now, from, h.HLC) {
+			m.Clock.judge(now)
+		}
+		m.Coord.Heard(now, from, h.HLC)
+	}
+	m.Coord.PassOver(from, h.Capabilities&wire.CapPassOver != 0)
+	m.Coord.Full(from, h.Capabilities&wire.CapFull != 0)
 }
-
-// Full says whether there is room for writes on this member's disk.
-func (m *Member) Full(now int64, full bool) { m.stepAside(now, full) }
 
 // stepAside tells the peers. When the member is back, others have coordinated meanwhile: until all of that was pulled,
 // quorums are read before writes.

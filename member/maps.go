@@ -49,7 +49,7 @@ func (m *Member) Adopt(now int64, r *ring.Map) {
 		return
 	}
 	if !r.Knows(m.cfg.Self) {
-		m.cfg.Expelled(r)
+		m.Moves.unlisted(r)
 		return
 	}
 	if !m.store.KeepMap(r) {
@@ -115,6 +115,7 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	m.Closer.Install(r)
 	m.Leaver.Install(now, r)
 	m.Mover.Install(now, r)
+	m.Roster.install(now, was, r)
 	m.cfg.Installed(was, r)
 	m.perform(now, m.maps.agree.Install(r))
 	return nil

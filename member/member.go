@@ -47,13 +47,18 @@ type Config struct {
 	Close   antientropy.CloseConfig
 	Leave   antientropy.LeaveConfig
 	Frames  FramesConfig
-	Settle  int64 // ms that a member which has just begun looks for the others, before it proposes that places change hands
+	Clock   ClockConfig
+	Moves   MovesConfig
+
+	RoomAfter int64 // ms for which a disk that was full must have had room
+	AwayAfter int64 // ms without a connection after which a member is given nothing new
+	Settle    int64 // ms that a member which has just begun looks for the others, before it proposes that places change hands
 
 	Acceptor ring.AcceptorState // as it was kept last
 	Random   func() uint64      // chance, for the moments at which proposals are repeated
 
 	Installed  func(was, now *ring.Map)        // the machines have a new ring map; was is nil after a boot
-	Expelled   func(now *ring.Map)             // a newer map does not list this member
+	Expelled   func(now *ring.Map)             // a newer map does not list this member; said once
 	Unreadable func(from ring.NodeID, e error) // what a peer said of ring maps cannot be read
 	Failed     func(error)                     // the member cannot go by the map that was decided
 }
@@ -72,6 +77,9 @@ type Member struct {
 	Mover    *antientropy.Mover
 
 	Frames Frames
+	Clock  Clock
+	Roster Roster
+	Moves  Moves
 
 	Unsupported uint64 // items of peers that this version does not know
 
@@ -81,6 +89,8 @@ type Member struct {
 	joined   int         // from here on: see Join
 	repaired int64       // when the time of the others passed last
 	past     Past
+	room     room
+	pace     pace
 	peers    peers
 	maps     maps
 	out      outbox
@@ -93,6 +103,9 @@ func New(cfg Config, store Store) *Member {
 	m.store = told{store, m}
 	store = m.store
 	m.peers.up = map[ring.NodeID]bool{}
+	m.Clock = Clock{m: m, peers: map[ring.NodeID]lead{}}
+	m.Roster = Roster{m: m, missing: map[ring.NodeID]int64{}, replaced: map[ring.NodeID]bool{}}
+	m.Moves.m, m.room.after = m, cfg.RoomAfter
 	m.maps.make(&cfg)
 	m.Puller = antientropy.New(cfg.Pull, store)
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
@@ -138,6 +151,7 @@ func (m *Member) Join(part wire.Part) { m.parts = append(m.parts, part) }
 // Up says that the connection to a boot of a peer stands. The first that the peer hears is this member's ring map.
 func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor) {
 	m.peers.up[peer] = true
+	delete(m.Roster.missing, peer)
 	m.Closer.Connected(peer, boot)
 	m.Coord.Up(peer)
 	for _, part := range m.parts {
@@ -148,6 +162,9 @@ func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor) {
 
 // Down says that the connection is gone. Nothing of it may reach the next.
 func (m *Member) Down(now int64, peer ring.NodeID) {
+	m.Roster.missing[peer] = now
+	delete(m.Clock.peers, peer)
+	m.Clock.judge(now)
 	m.Coord.Down(now, peer)
 	for _, part := range m.parts {
 		part.Down(now, peer)
@@ -219,24 +236,8 @@ func (m *Member) Tick(now int64) {
 	}
 	m.fence()
 	m.perform(now, m.maps.agree.Tick(now))
-}
-
-// Pace makes all repair do only share parts in of of its full work.
-func (m *Member) Pace(share, of int) {
-	for _, part := range m.parts {
-		if x, ok := part.(interface{ Pace(share, of int) }); ok {
-			x.Pace(share, of)
-		}
-	}
-}
-
-// Drift says by how many ms the machine's wall clock, which expiry goes by, is ahead of the time that steps are told.
-func (m *Member) Drift(ms int64) {
-	m.Coord.Drift(ms)
-	for _, part := range m.parts {
-		if x, ok := part.(interface{ Drift(ms int64) }); ok {
-			x.Drift(ms)
-		}
+	if now-m.Clock.judged >= judgeEvery {
+		m.Clock.judge(now)
 	}
 }
 

@@ -29,3 +29,5 @@ func (s told) Renew(p ring.Partition) error {
 	}
 	return err
 }
+
+func (s told) Full() bool { return s.m.room.full }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"shoal/member"
 	"shoal/ring"
 	"shoal/wire/tcp"
 )
@@ -15,13 +16,13 @@ import (
 // Nodes that have no connection with each other ask one question at a time (tcp.Transport.Request). Exactly one field
 // is set.
 type question struct {
-	Founding *ring.FoundingWord `json:",omitempty"` // a node without a map: who has one, and who has none either?
-	Join     *joinRequest       `json:",omitempty"` // ... asks a member to be taken in
-	Knock    *knock             `json:",omitempty"` // a member looks for another one
-	Script   *scriptQuestion    `json:",omitempty"` // a member looks for a script, or tells of one
-	Holdings bool               `json:",omitempty"` // a member looks at what others hold
-	Forced   []byte             `json:",omitempty"` // a member: go on by this map, since most others are lost
-	Found    bool               `json:",omitempty"` // an operator: found a cluster with whoever is there
+	Founding *ring.FoundingWord  `json:",omitempty"` // a node without a map: who has one, and who has none either?
+	Join     *member.JoinRequest `json:",omitempty"` // ... asks a member to be taken in
+	Knock    *knock              `json:",omitempty"` // a member looks for another one
+	Script   *scriptQuestion     `json:",omitempty"` // a member looks for a script, or tells of one
+	Holdings bool                `json:",omitempty"` // a member looks at what others hold
+	Forced   []byte              `json:",omitempty"` // a member: go on by this map, since most others are lost
+	Found    bool                `json:",omitempty"` // an operator: found a cluster with whoever is there
 }
 
 // answer has the fields that the question asks for. Map is the encoded ring map of who answers.

@@ -23,17 +23,12 @@ func (n *Node) wall() int64 { return n.world.Now().UnixMilli() }
 func (n *Node) readClocks() int64 {
 	now := n.now()
 	drift := n.wall() - now
-	if beyond(drift-n.mu.skew.drift, 1) { // its clock was set, or the machine was suspended
+	if by := drift - n.mu.Clock.Ahead(); by > 1 || by < -1 { // its clock was set, or the machine was suspended
 		n.readUptime(now)
 	}
 	n.mu.Coord.Uptime = now + n.mu.slept
-	if drift == n.mu.skew.drift {
-		return now
-	}
-	jumped := n.mu.skew.drifted(drift)
-	n.drifted()
-	if jumped {
-		n.judgeClock(now)
+	if drift != n.mu.Clock.Ahead() {
+		n.mu.Clock.Drift(now, drift)
 	}
 	return now
 }
@@ -45,7 +40,11 @@ func (n *Node) readUptime(now int64) {
 	}
 }
 
-// drifted tells those that evaluate expiry.
-func (n *Node) drifted() {
-	n.mu.Drift(n.mu.skew.drift)
+// clockJudged logs a new verdict on this machine's clock.
+func (n *Node) clockJudged(off bool, far, live int) {
+	if off {
+		n.log.Error("this machine's clock is more than 500 ms from most members': other nodes coordinate until it is set right", "far", far, "live", live)
+	} else {
+		n.log.Info("this machine's clock agrees with the members' again")
+	}
 }

@@ -189,7 +189,7 @@ func (n *Node) answerFounding(asks ring.FoundingWord) answer {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if m := n.mu.ring; m != nil {
-		return answer{Map: m.Append(nil), Replaces: n.mu.replaced[asks.Member.ID], Users: n.users.All()}
+		return answer{Map: m.Append(nil), Replaces: n.mu.Roster.Replaces(asks.Member.ID), Users: n.users.All()}
 	}
 	if n.mu.alone { // it must not be counted for another cluster while it founds its own
 		return answer{Retry: "it is about to found a cluster, being told of no other node"}

@@ -6,17 +6,9 @@ import (
 	"fmt"
 	"time"
 
+	"shoal/member"
 	"shoal/ring"
 )
-
-// joinRequest is what a node without a map asks a member. The answer is a map that lists it, a reason to try again, or
-// a reason why it is refused for good.
-type joinRequest struct {
-	Member ring.Member
-	N      int // 0: whatever the cluster has
-
-	Staged bool `json:",omitempty"` // to be given nothing before the next plan
-}
 
 const (
 	joinTimeout = 3 * time.Second // for one member to get the map decided
@@ -27,7 +19,7 @@ const (
 func (n *Node) askToJoin(addr string) (*ring.Map, answer, string, error) {
 	ctx, cancel := context.WithTimeout(n.ctx, joinTimeout+2*time.Second)
 	defer cancel()
-	a, err := n.ask(ctx, addr, question{Join: &joinRequest{Member: n.member(), N: n.opts.N, Staged: n.opts.Staged}})
+	a, err := n.ask(ctx, addr, question{Join: &member.JoinRequest{Member: n.member(), N: n.opts.N, Staged: n.opts.Staged}})
 	switch {
 	case err != nil:
 		return nil, a, fmt.Sprintf("waiting to join at %s: %v", addr, err), nil
@@ -47,7 +39,7 @@ func (n *Node) askToJoin(addr string) (*ring.Map, answer, string, error) {
 }
 
 // admitMember checks a request, gets the next map decided and waits for it.
-func (n *Node) admitMember(req joinRequest) answer {
+func (n *Node) admitMember(req member.JoinRequest) answer {
 	m := n.currentMap()
 	if m == nil {
 		return answer{Retry: "the member asked has no ring map yet"}
@@ -55,16 +47,18 @@ func (n *Node) admitMember(req joinRequest) answer {
 	if _, ok := m.Member(req.Member.ID); ok {
 		return answer{Map: m.Append(nil), Replaces: n.replacing(req.Member.ID), Users: n.users.All()}
 	}
-	if req.N != 0 && req.N != m.N {
-		return answer{Refused: fmt.Sprintf("the cluster was founded with N=%d, which cannot be changed; this node asks for N=%d", m.N, req.N)}
-	}
 	deadline := time.Now().Add(joinTimeout)
-	next, retry, refused := n.successor(m, req)
-	if next == nil {
-		return answer{Retry: retry, Refused: refused}
+	var found member.Probe
+	old, replaces := member.Namesake(m, req.Member)
+	if replaces {
+		found = n.probe(old)
 	}
-	if err := n.propose(m, next); err != nil {
-		return answer{Retry: err.Error()}
+	err := n.propose(m, func(*ring.Map) (*ring.Map, error) { return n.mu.Roster.Successor(n.now(), req, found) })
+	if err != nil {
+		return declined(err)
+	}
+	if replaces {
+		n.log.Warn("a member is gone: its place is given to a node with an empty folder", "name", old.Name, "old", old.ID.Hex(), "new", req.Member.ID.Hex())
 	}
 	for time.Now().Before(deadline) {
 		now := n.currentMap()
@@ -83,12 +77,11 @@ func (n *Node) admitMember(req joinRequest) answer {
 	return answer{Retry: "a majority of the members has not agreed to the next ring map yet"}
 }
 
-// replacing reports whether a member came in the place of another, as far as this node has seen it. (A newcomer that is
-// not told so only pulls, and is filled as soon as an owner finds it to be behind.)
+// replacing reports whether a member came in the place of another.
 func (n *Node) replacing(id ring.NodeID) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.mu.replaced[id]
+	return n.mu.Roster.Replaces(id)
 }
 
 func (n *Node) currentMap() *ring.Map {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"shoal/member"
 	"shoal/ring"
 	"shoal/wire/tcp"
 )
@@ -247,7 +248,7 @@ func (n *Node) answerKnock(from tcp.Identity, k knock) answer {
 		if k.Epoch >= m.Epoch { // this node is the one that is behind: its folder was put back from a copy
 			return a
 		}
-		return answer{Refused: expelled(m, k.Member)}
+		return answer{Refused: member.Expulsion(m, k.Member).Error()}
 	}
 	n.learnFrom(from.Node, placeOf(k.Member, k.Boot))
 	a.Map, a.Places = m.Append(nil), n.places()
@@ -269,14 +270,4 @@ func (n *Node) displace(by ring.Member) {
 	if first {
 		n.log.Error("takes no more operations", "why", why, "keys", n.Status().OwnKeys)
 	}
-}
-
-// expelled is what a node is told that was a member and is none any more.
-func expelled(m *ring.Map, was ring.Member) string {
-	for _, x := range m.Members {
-		if x.Name == was.Name {
-			return fmt.Sprintf("this node is no longer a member: while it was away another identity took the place of %q (ring map of epoch %d). Its data was not taken over, and its folder is of no use to the cluster any more", was.Name, m.Epoch)
-		}
-	}
-	return fmt.Sprintf("this node is no longer a member of the ring map (epoch %d)", m.Epoch)
 }

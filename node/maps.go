@@ -26,8 +26,6 @@ func (n *Node) install(m *ring.Map) error {
 
 // installed takes notice of a ring map that the machines have. The lock is held.
 func (n *Node) installed(was, m *ring.Map) {
-	n.noteReplacements(was, m)
-	n.awaits(m)
 	n.mu.ring = m
 	n.mu.lister.Install(m)
 	n.mu.waiters.Install(m)
@@ -39,19 +37,10 @@ func (n *Node) installed(was, m *ring.Map) {
 	}
 }
 
-// noteReplacements remembers which members came when others went: they are told so when they ask for the map.
-func (n *Node) noteReplacements(was, now *ring.Map) {
-	if was == nil {
-		return
+// members are those of the map. The lock is held.
+func (n *Node) members() []ring.Member {
+	if n.mu.ring == nil {
+		return nil
 	}
-	gone := false
-	for _, x := range was.Members {
-		_, still := now.Member(x.ID)
-		gone = gone || !still
-	}
-	for _, x := range now.Members {
-		if _, before := was.Member(x.ID); gone && !before {
-			n.mu.replaced[x.ID] = true
-		}
-	}
+	return n.mu.ring.Members
 }

@@ -77,12 +77,8 @@ type Node struct {
 		idle    bool // the timers are slow
 		stirred bool // ... and are not to be for a while: something has happened that machines follow up
 		notes   notes
-		room    room
-		pace    pace   // of repair
-		ended   uint64 // operations when the pace was last set
 
-		commands   int64     // ... and commands of this node's clients
-		lastClient time.Time // when either had changed
+		commands int64 // of this node's clients, when the pace of repair was last set
 
 		lazyTimer *time.Timer
 		lazyWaits bool      // it runs, or the loop waits
@@ -108,11 +104,9 @@ type Node struct {
 		gossip   *gossip.Gossip
 		places   map[ring.NodeID]place // of the members, today
 		moved    bool                  // ... which are not all kept in the folder
-		skew     skew
-		slept    int64                // ms by which the clock of World.Uptime is ahead of the node's time
-		replaced map[ring.NodeID]bool // members that came in the place of others, as far as this boot has seen it
-		leaving
-		redial bool // addresses changed: tell the transport outside of the lock
+		slept    int64                 // ms by which the clock of World.Uptime is ahead of the node's time
+		knowLeft map[ring.NodeID]bool  // members that know that this node has left; nil: it has not
+		redial   bool                  // addresses changed: tell the transport outside of the lock
 
 		waiting          // until there is a ring map
 		displaced string // why this node takes no more operations, "" when it does
@@ -239,7 +233,7 @@ func (n *Node) openStore() error {
 		return err
 	}
 	n.store = store{
-		Store: s, log: n.log, logUnread: &engine.LogLimit{}, room: &n.mu.room,
+		Store: s, log: n.log, logUnread: &engine.LogLimit{},
 		changes:     &changes{on: func() bool { return n.server != nil && n.server.Tracks() }, by: func() int64 { return n.mu.Coord.Writer() }},
 		written:     func(key []byte) { n.mu.waiters.Changed(key) },
 		fatal:       n.fatal,
@@ -269,11 +263,8 @@ func (n *Node) makeMachines() {
 	n.mu.alone = len(n.id.Seeds) == 0
 	n.mu.eviction.shorts = map[ring.NodeID]bool{}
 	n.mu.listings = map[uint64]*listing{}
-	n.mu.gone = map[ring.NodeID]int64{}
-	n.mu.replaced = map[ring.NodeID]bool{}
-	n.mu.skew.make(n.wall() - n.now())
 	n.readUptime(n.now())
-	n.drifted()
+	n.mu.Clock.Drift(n.now(), n.wall()-n.now())
 }
 
 // Ready is closed once the node has a ring map and serves data.
@@ -304,7 +295,9 @@ func (n *Node) timers() {
 		next := tickEvery
 		n.tick(func(now int64) {
 			late := time.Since(due)
-			n.setPace(late)
+			commands := n.server.Stats().Commands.Load()
+			n.mu.Pace(now, late.Milliseconds(), commands != n.mu.commands)
+			n.mu.commands = commands
 			if late > heldUp {
 				n.mu.Coord.HeldUp(late.Milliseconds())
 			}
@@ -322,27 +315,12 @@ func (n *Node) timers() {
 			n.listenForChanges()
 			n.note(now)
 			n.moves(now)
-			if now-n.mu.skew.judged >= 1000 {
-				n.judgeClock(now)
-			}
 		})
 		n.rates.take(n.sampleRates())
 		n.redial()
 		t.Reset(next)
 		due = time.Now().Add(next)
 	}
-}
-
-// setPace gives the machines of repair their share of a tick that came so late. The lock is held.
-func (n *Node) setPace(late time.Duration) {
-	p99, now := int64(0), time.Now()
-	if ended := n.mu.Coord.Ended(); ended != n.mu.ended { // else nobody waits, and what was measured last says nothing
-		p99, n.mu.ended, n.mu.lastClient = n.mu.Coord.P99(), ended, now
-	}
-	if commands := n.server.Stats().Commands.Load(); commands != n.mu.commands {
-		n.mu.commands, n.mu.lastClient = commands, now
-	}
-	n.mu.Pace(n.mu.pace.adjust(late, p99, now.Sub(n.mu.lastClient) > aloneAfter), fullPace)
 }
 
 // settled reports whether nothing is being agreed on or caught up with. The lock is held.

@@ -113,11 +113,9 @@ const (
 	hurriedEvery   = 4 * time.Millisecond   // while operations wait: an owner that is late is hedged around
 	idleEvery      = 500 * time.Millisecond // when none has waited for idleAfter
 	idleAfter      = time.Second
-	aloneAfter     = 100 * time.Millisecond // without an operation of a client
 	heldUp         = 100 * time.Millisecond // a timer that comes later says that nothing else was done either
 	pullEvery      = 2 * time.Second
 	pullRetry      = time.Second
-	skewBoundMs    = 500
 	frameBytes     = tcp.FragmentSize // a larger item leaves in pieces
 	maintainRows   = 256              // per timer tick
 	leaseFrom      = 10               // within a third of ReadLease: below it the messages cost more than they save

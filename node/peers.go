@@ -50,7 +50,6 @@ func (n *Node) onUp(peer ring.NodeID, incarnation uint64) {
 	n.log.Info("peer up", "peer", n.nameOf(peer))
 	n.tick(func(now int64) {
 		n.mu.stirred = true
-		delete(n.mu.gone, peer)
 		n.mu.Up(now, peer, causal.Actor(incarnation))
 	})
 	if n.ctx.Err() == nil {
@@ -63,11 +62,9 @@ func (n *Node) onDown(peer ring.NodeID, incarnation uint64, cause error) {
 		n.log.Info("peer down", "peer", n.nameOf(peer), "cause", cause)
 	}
 	n.tick(func(now int64) {
-		n.mu.gone[peer], n.mu.stirred = now, true
+		n.mu.stirred = true
 		wake(n.parted)
 		n.peerShort(peer, false)
-		delete(n.mu.skew.peers, peer)
-		n.judgeClock(now)
 		n.mu.Down(now, peer)
 		n.listenForChanges()
 	})
@@ -90,7 +87,8 @@ func (n *Node) onFrame(from ring.NodeID, incarnation uint64, frame []byte, more 
 			n.log.Error("a frame of a peer cannot be read and was dropped", "peer", n.nameOf(from), "err", err)
 			return
 		}
-		n.heard(now, from, h, len(frame) <= tcp.FragmentSize)
+		n.mu.Heard(now, from, h, len(frame) <= tcp.FragmentSize)
+		n.peerShort(from, h.Capabilities&wire.CapShort != 0)
 		if !n.mu.Admit(now, from, h.Epoch, items) {
 			return
 		}
@@ -101,19 +99,6 @@ func (n *Node) onFrame(from ring.NodeID, incarnation uint64, frame []byte, more 
 	for _, m := range messages {
 		n.server.Deliver(m)
 	}
-}
-
-// heard looks at what every frame says of its sender: unless it came in pieces and was long on its way, its clock.
-func (n *Node) heard(now int64, from ring.NodeID, h wire.Header, quick bool) {
-	if quick {
-		if n.mu.skew.heard(now, from, h.HLC) {
-			n.judgeClock(now)
-		}
-		n.mu.Coord.Heard(now, from, h.HLC)
-	}
-	n.mu.Coord.PassOver(from, h.Capabilities&wire.CapPassOver != 0)
-	n.mu.Coord.Full(from, h.Capabilities&wire.CapFull != 0)
-	n.peerShort(from, h.Capabilities&wire.CapShort != 0)
 }
 
 // nameOf is a node's name, or its id when the map does not know it.

@@ -61,7 +61,10 @@ func (n *Node) memberConfig() member.Config {
 			// A frame is refused when its connection is gone, which OnDown says, or a large row is left to a later pull.
 			Emit: func(to ring.NodeID, frame []byte) { n.transport.Send(to, frame) },
 		},
-		Leave:    antientropy.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
+		Leave:     antientropy.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
+		Clock:     member.ClockConfig{Changed: n.clockJudged},
+		Moves:     member.MovesConfig{Every: moveEvery, Drain: drainFor, Tell: tellEvery},
+		RoomAfter: roomAfter, AwayAfter: awayAfter,
 		Acceptor: n.id.acceptor, Random: n.world.Random,
 		Installed: n.installed, Expelled: n.leave,
 		Unreadable: func(from ring.NodeID, err error) {

@@ -119,9 +119,9 @@ func (n *Node) Status() Status {
 		Name: n.opts.Name, ID: n.id.Node.Hex(), Ready: shown != nil,
 		Incarnation: uint64(n.store.Incarnation()),
 		R:           n.opts.R, W: n.opts.W,
-		ClockOff: n.mu.skew.off, Displaced: n.mu.displaced,
-		DiskFull: n.mu.room.full, Unsupported: n.mu.Unsupported,
-		Pending: n.mu.Coord.Pending(), PacePercent: 100 * n.mu.pace.share / fullPace,
+		ClockOff: n.mu.Clock.Off(), Displaced: n.mu.displaced,
+		DiskFull: n.mu.Full(), Unsupported: n.mu.Unsupported,
+		Pending: n.mu.Coord.Pending(), PacePercent: n.mu.PacePercent(),
 		Coord: n.mu.Coord.Stats, Pull: n.mu.Puller.Stats, Compare: n.mu.Comparer.Stats,
 		CompareAgeMs: n.mu.Comparer.Age(n.now()), CompareDue: n.mu.Comparer.Due(n.now()),
 	}
@@ -161,7 +161,7 @@ func (n *Node) Status() Status {
 		}
 		st.Peers = append(st.Peers, PeerStatus{
 			Name: m.Name, ID: m.ID.Hex(), Client: m.Client, Peer: m.Peer, Zone: m.Zone,
-			Up: n.mu.Linked(m.ID), ClockOffsetMs: n.mu.skew.of(m.ID),
+			Up: n.mu.Linked(m.ID), ClockOffsetMs: n.mu.Clock.Lead(m.ID),
 		})
 	}
 	return st

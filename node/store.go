@@ -16,7 +16,6 @@ type store struct {
 	*engine.Store
 	log         *slog.Logger
 	logUnread   *engine.LogLimit // of what every pull meets again
-	room        *room
 	changes     *changes
 	fatal       func(error)
 	partitionOf func(ring.Slot) ring.Partition
@@ -37,8 +36,8 @@ func (s store) keep(name string, raw []byte) bool {
 	return err == nil
 }
 
-// Full reports whether the machines may write nothing.
-func (s store) Full() bool { return s.room.full }
+// Full reports whether the engine refuses writes at this moment. The machines go by member.Member.Full.
+func (s store) Full() bool { return s.Store.Full() != nil }
 
 func (s store) CountSlot(slot ring.Slot, now int64) int64 {
 	keys, err := s.Store.CountSlot(s.partitionOf(slot), slot, now)

@@ -97,16 +97,7 @@ func wake(c chan struct{}) {
 }
 
 func (n *Node) header() wire.Header {
-	h := wire.Header{HLC: n.mu.skew.hlc(n.now())}
-	if n.mu.ring != nil {
-		h.Epoch = n.mu.ring.Epoch
-	}
-	if n.mu.skew.off {
-		h.Capabilities |= wire.CapPassOver
-	}
-	if n.mu.room.full {
-		h.Capabilities |= wire.CapFull
-	}
+	h := n.mu.Header(n.now())
 	if n.mu.eviction.short {
 		h.Capabilities |= wire.CapShort
 	}

@@ -57,7 +57,7 @@ func (n *Node) tellChanges() {
 // The lock is held.
 func (n *Node) hears(p ring.Partition) bool {
 	rep := n.store.Replica(p)
-	if rep == nil || rep.Filling || n.mu.room.full || n.mu.ring.Position(p, n.id.Node) < 0 || !n.mu.Puller.Whole(p) || !n.mu.Puller.Current(p) {
+	if rep == nil || rep.Filling || n.mu.Full() || n.mu.ring.Position(p, n.id.Node) < 0 || !n.mu.Puller.Whole(p) || !n.mu.Puller.Current(p) {
 		return false
 	}
 	return !slices.ContainsFunc(n.mu.ring.OwnersOf(p), func(o ring.NodeID) bool { return o != n.id.Node && !n.mu.Linked(o) })

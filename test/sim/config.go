@@ -72,6 +72,9 @@ type Config struct {
 	lease      int64 // how long first owners may answer reads alone, ms, 0: never
 	readers    int   // percent of the operations that are reads at first owners
 	postpone   int64 // how long copies wait that no client waits for
+	judges     bool  // members judge their clocks themselves: see shapeJudging
+	busy       int   // percent of the timers that come late, which slows repair
+	roomAfter  int64 // a disk counts as full for so long after it was
 	later      bool  // a node runs a later version of the program: see laterFrame
 }
 
@@ -120,7 +123,7 @@ func configure(r *random) Config {
 	for i, shape := range []func(*random){
 		c.shapeComparisons, c.shapeHints, c.shapeRepair, c.shapeJumps, c.shapeDamage, c.shapeSequence, c.shapeAnything, c.shapeBulk,
 		c.shapeFull, c.shapeLocks, c.shapeCounts, c.shapeMoves, c.shapePairs, c.shapeElements, c.shapePace, c.shapeSizes, c.shapeCaches, c.shapeLater,
-		c.shapeLeases, c.shapePostponing,
+		c.shapeLeases, c.shapePostponing, c.shapeJudging,
 	} {
 		shape(r.apart(uint64(i + 1))) // each draws for itself: the other worlds are what they would be without it
 	}
@@ -224,12 +227,16 @@ func (c *Config) shapeFull(r *random) {
 	if !c.faults {
 		c.wild, c.owned = false, c.owned || r.percent(70)
 	}
+	c.roomAfter = int64(max(0, r.between(-300, 600)))
 }
 
 // shapePace: nodes that are busy with other things have time for few pulls at once.
 func (c *Config) shapePace(r *random) {
 	if c.asked = 64; r.percent(20) {
 		c.asked = r.between(1, 3)
+	}
+	if c.faults && r.percent(25) {
+		c.busy = r.between(1, 50)
 	}
 }
 

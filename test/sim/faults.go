@@ -201,6 +201,7 @@ func (w *World) join(n *node) {
 		w.stats.joins++
 		if n.disk.replaces {
 			w.stats.replaced++
+			n.disk.untold = !at.Roster.Replaces(n.id)
 		}
 		n.adopt(at.disk.ring)
 		return

@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"slices"
-
 	"shoal/ring"
 	"shoal/wire"
 )
@@ -23,7 +21,7 @@ func (d *disk) room(kind changeKind) {
 	}
 }
 
-// Full is of the stores of all machines.
+// Full is what the member is told.
 func (d *disk) Full() bool { return d.full && !bug(FullTakesMore) }
 
 // planFull plans when the next disk fills up. Where no client may notice one is full at a time, and nothing
@@ -45,7 +43,7 @@ func (w *World) fillUp() {
 	}
 	if !w.cfg.faults || w.cfg.sequence && !w.cfg.strict {
 		for _, x := range w.nodes {
-			if x.disk.full || x.recovering() || w.now < x.frozen+settles {
+			if x.disk.full || x.Full() || x.recovering() || w.now < x.frozen+settles {
 				return
 			}
 		}
@@ -72,9 +70,7 @@ func (w *World) setFull(n *node, full bool) {
 	w.trace("DISK of node %d is full: %v", n.index, full)
 	n.disk.full, n.disk.left = full, lastRoom
 	if n.up {
-		n.take(input{kind: evFull})
-		last := len(n.inbox) - 1
-		n.inbox = slices.Insert(n.inbox[:last], 0, n.inbox[last]) // a tick begins with a look at the disk
+		n.take(input{kind: evWork}) // a tick begins with a look at the disk
 	}
 }
 

@@ -36,7 +36,7 @@ const (
 	evBackup  // a disk is copied
 	evJudge   // a node compares its clock with the others'
 	evClock   // a clock is set right
-	evFull    // a disk fills up, or its node finds out
+	evFull    // a disk fills up
 	evRoom    // it has room again
 	evChange  // an operator changes who owns what
 	evOut     // a node learns that it is no member any more

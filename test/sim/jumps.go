@@ -23,6 +23,9 @@ func (w *World) jump(n *node) bool {
 	if w.rand.percent(30) {
 		to = int64(w.rand.between(-3000, 3000))
 	}
+	if w.cfg.judges && !w.fairJump(n, to) {
+		return false
+	}
 	wrong := 0
 	for _, x := range w.nodes {
 		if x == n && x.wrongBy(to) || x != n && x.skewed() {
@@ -40,15 +43,35 @@ func (w *World) jump(n *node) bool {
 	return true
 }
 
+// fairJump reports whether members can tell who is wrong after a jump. They cannot near the bound, nor where clocks that
+// are wrong in turn make a majority, since news of a clock takes time.
+func (w *World) fairJump(n *node, to int64) bool {
+	by := max(to, -to)
+	return 2*(n.index+1) < len(w.nodes) && (by < 50 || by > 2*skewBound)
+}
+
+// shapeJudging: members judge their clocks themselves. Elsewhere the adversary dictates the verdict, and late: there
+// clocks may be anywhere around the bound, and the members few.
+func (c *Config) shapeJudging(r *random) {
+	if c.judges = r.percent(40) && (c.jumps == 0 || c.moves == 0); c.judges {
+		c.skew = min(c.skew, 100)
+	}
+}
+
+func (n *node) clockJudged(off bool, far, live int) {
+	n.w.trace("  node %d finds %d of %d clocks far: its own is off: %v", n.index, far, live, off)
+}
+
 func (w *World) setClock(n *node, drift int64) {
 	if n.drift == drift {
 		return
 	}
 	w.trace("CLOCK of node %d: %+d ms", n.index, n.offset+drift)
 	n.drift = drift
-	n.jumps++
 	if n.up {
 		n.drifted()
+	}
+	if n.up && !w.cfg.judges {
 		n.judgeReaping()
 		w.push(event{at: w.now + int64(w.rand.between(0, noticed)), kind: evJudge, node: n.index, life: n.life})
 	}
@@ -56,19 +79,21 @@ func (w *World) setClock(n *node, drift int64) {
 
 // drifted tells the machines, as package node does.
 func (n *node) drifted() {
-	n.Drift(n.wall() - n.now())
+	n.Clock.Drift(n.now(), n.wall()-n.now())
 }
 
 // judgeReaping says whether the node may decide what has expired.
-func (n *node) judgeReaping() { n.Unsure(n.skewed() && !bug(ReapedByWrongClock)) }
+func (n *node) judgeReaping() { n.Clock.SetUnsure(n.skewed() && !bug(ReapedByWrongClock)) }
 
 // bootClock is a new life's knowledge of its clock.
 func (n *node) bootClock() {
-	n.jumps, n.off = 0, n.wrongBy(0)
-	n.Coord.PassOver(n.id, n.off)
 	n.drifted()
+	if n.w.cfg.judges {
+		return
+	}
+	n.Clock.SetOff(n.now(), n.wrongBy(0))
 	switch {
-	case n.off != n.skewed():
+	case n.Clock.Off() != n.skewed():
 		n.w.push(event{at: n.w.now + int64(n.w.rand.between(0, noticed)), kind: evJudge, node: n.index, life: n.life})
 	case n.w.cfg.jumps > 0: // its clock is right, but it cannot know
 		n.w.push(event{at: n.w.now + noticed/2, kind: evJudge, node: n.index, life: n.life})
@@ -80,12 +105,11 @@ func (n *node) bootClock() {
 // judgeClock ends the time in which a node does not know. Who is right again has missed what others coordinated.
 func (n *node) judgeClock(now int64) {
 	n.judgeReaping()
-	if n.off == n.skewed() {
+	if n.Clock.Off() == n.skewed() {
 		return
 	}
-	n.off = !n.off
-	n.w.trace("  node %d knows: its clock is off: %v", n.index, n.off)
-	n.ClockOff(now, n.off)
+	n.w.trace("  node %d knows: its clock is off: %v", n.index, n.skewed())
+	n.Clock.SetOff(now, n.skewed())
 }
 
 // outwait waits while a version of the key is about to end: nodes whose clocks differ may then answer differently.

@@ -14,7 +14,7 @@ func TestWhoIsRightAgainWritesOverWhatItMissed(t *testing.T) {
 	h.do(a, opSet)
 	h.setClock(h.nodes[a], hour)
 	h.advance(h.now + noticed + 50)
-	if !h.nodes[a].off {
+	if !h.nodes[a].Clock.Off() {
 		t.Fatal("the node has not found out")
 	}
 	h.lost(a, wire.ItemWrite)
@@ -90,5 +90,29 @@ func TestWhoIsRightAgainForgetsWhatHasEnded(t *testing.T) {
 	h.settles()
 	if h.rows() != 0 {
 		t.Fatal("it is kept for ever")
+	}
+}
+
+// A member that is cut off cannot know whether its clock is right, and reaps nothing by it. When it hears the others
+// again, it steps aside.
+func TestWhoIsAloneDoesNotReapByItsClock(t *testing.T) {
+	h := grave(t, func(c *Config) { c.keys, c.expiry, c.judges = 1, true, true })
+	a, b, c := h.owner(0), h.owner(1), h.owner(2)
+	h.do(a, opSet)
+	op := h.newOp(opExpire, h.keys[0])
+	op.ttl = 1_000_000
+	h.finish(a, op)
+	h.reapAll()
+	h.part(c, a, 5000)
+	h.part(c, b, 5000)
+	h.advance(h.now + 1500)
+	h.setClock(h.nodes[c], hour)
+	h.advance(h.now + 3000)
+	if h.holds(); h.nodes[c].Clock.Off() || h.rows() != 3 {
+		t.Fatalf("alone: off: %v, %d rows", h.nodes[c].Clock.Off(), h.rows())
+	}
+	h.advance(h.now + 2000)
+	if h.holds(); !h.nodes[c].Clock.Off() || h.nodes[a].Clock.Off() {
+		t.Fatal("the members have not found out whose clock is off")
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"shoal/antientropy"
+	"shoal/member"
 	"shoal/ring"
 	"shoal/wire"
 )
@@ -94,11 +94,8 @@ func (w *World) change() {
 	case !m.Knows(x.id):
 		if x.up && x.disk.ring == nil && !w.newest().Knows(x.id) {
 			w.push(event{at: w.now + int64(w.rand.between(10, 150)), kind: evJoin, node: x.index, life: x.life})
-			w.command(at, "JOIN", func(away func(ring.NodeID) bool) (*ring.Map, error) {
-				if k < 25 {
-					return m.Staged(x.member) // the next plan includes it
-				}
-				return m.PlanJoin(x.member, away)
+			w.command(at, "JOIN", func(func(ring.NodeID) bool) (*ring.Map, error) {
+				return at.Roster.Successor(at.now(), member.JoinRequest{Member: x.member, Staged: k < 25}, member.Probe{})
 			})
 		}
 	case k < 40:
@@ -125,10 +122,7 @@ func staying(m *ring.Map) (n int) {
 
 // command reports whether the ring can be changed so.
 func (w *World) command(at *node, what string, plan func(away func(ring.NodeID) bool) (*ring.Map, error)) bool {
-	next, err := plan(func(id ring.NodeID) bool {
-		i := w.byID(id)
-		return i < 0 || i != at.index && at.session[i] == 0 && w.nodes[i].disk.ring != nil
-	})
+	next, err := plan(func(id ring.NodeID) bool { return at.Roster.Away(at.now(), id) })
 	if err == nil {
 		w.propose(at, next, what)
 	}
@@ -169,19 +163,9 @@ func (w *World) lists(m *ring.Map) (s string) {
 
 // move proposes what this node wants next.
 func (n *node) move(now int64) {
-	if n.w.cfg.moves == 0 || n.disk.ring == nil || n.Proposing() {
-		return
+	if next, what := n.Moves.Next(now, n.busy); next != nil {
+		n.w.propose(n, next, string(what))
 	}
-	next, what := n.Mover.Next(now, n.busy)
-	if next == nil {
-		return
-	}
-	n.Mover.Rest(now + int64(n.w.rand.between(20, 300)))
-	if what == antientropy.Go && !n.drains { // clients go first
-		n.drains = true
-		return
-	}
-	n.w.propose(n, next, string(what))
 }
 
 // busy reports whether a node that is to leave has anything left to do.
@@ -191,30 +175,20 @@ func (n *node) busy() bool {
 }
 
 // goes: a map does not list this node.
-func (n *node) goes(m *ring.Map) {
-	if n.farewell == nil {
-		n.w.push(event{at: n.w.now, kind: evOut, node: n.index, life: n.life})
-	}
-	if n.farewell == nil || n.farewell.Epoch < m.Epoch {
-		n.farewell = m
-	}
+func (n *node) goes(*ring.Map) {
+	n.w.push(event{at: n.w.now, kind: evOut, node: n.index, life: n.life})
 }
 
 // farewell lets a node that is no member any more end, once a majority of those who stay has the map that says so: it
 // may be the only one that knows what was decided.
 func (w *World) farewell(n *node) {
-	m := n.farewell
-	if n.Mover.Majority(m, func(id ring.NodeID) bool {
+	m := n.Moves.Farewell()
+	if n.Moves.MayEnd(n.now(), func(id ring.NodeID) bool {
 		i := w.byID(id)
 		return i >= 0 && w.nodes[i].disk.ring != nil && w.nodes[i].disk.ring.Epoch >= m.Epoch
 	}) || bug(GoneUnheard) {
 		w.outcast(n)
 		return
-	}
-	for peer, s := range n.session {
-		if s != 0 {
-			n.Send(n.known[peer], wire.Item{Kind: wire.ItemMap, Blob: m.Append(nil)})
-		}
 	}
 	n.take(input{kind: evWork})
 	w.push(event{at: w.now + 50, kind: evOut, node: n.index, life: n.life})
@@ -282,7 +256,7 @@ func (w *World) moving() string {
 // serves reports whether clients are sent to a node: it is not about to go, and, where there are no faults, it has
 // found the others.
 func (w *World) serves(n *node) bool {
-	if !n.up || n.disk.ring == nil || n.drains || n.farewell != nil {
+	if !n.up || n.disk.ring == nil || n.Moves.Draining() {
 		return false
 	}
 	if w.cfg.moves > 0 && !w.cfg.faults {
@@ -336,7 +310,7 @@ func (n *node) admits(now int64, in *input, from ring.NodeID, epoch uint64, item
 	if bug(MapLater) || n.Admit(now, from, epoch, items) {
 		return true
 	}
-	if !n.w.cfg.faults && epoch > n.disk.ring.Epoch && n.farewell == nil { // there the frame with the map only comes later
+	if !n.w.cfg.faults && epoch > n.disk.ring.Epoch && n.Moves.Farewell() == nil { // there the frame with the map only comes later
 		n.w.push(event{
 			at: n.w.now + 3, kind: evFrame, node: n.index, peer: in.peer, session: n.session[in.peer],
 			frame: in.frame, sent: in.sent, doubled: in.twice, actor: in.actor,

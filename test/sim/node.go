@@ -21,8 +21,6 @@ type node struct {
 	rate   int64 // of the clock that leases go by, in thousandths
 	slept  int64 // that clock missed so much, ms, for a planted bug
 	drift  int64 // ... by which it has jumped, at the moment
-	jumps  uint16
-	off    bool // it knows that its clock is off
 	disk   *disk
 
 	life     int // boot number; 0 before the first
@@ -44,8 +42,6 @@ type node struct {
 	lateMaps  []wire.Out               // held back, for a planted bug
 	postpones bool                     // the release of postponed copies is planned
 	fresh     []causal.Dot             // dots that this tick made
-	drains    bool                     // it is about to leave, and clients have been sent away
-	farewell  *ring.Map                // the map that does not list this node any more
 	early     map[ring.Partition]bool  // taken too early, for a planted bug
 	known     []ring.NodeID            // by peer: who was at the other end of the newest connection
 	noParts   coord.Parts              // as they are after a boot, for a planted bug
@@ -100,7 +96,7 @@ func (n *node) boot(lost bool) {
 	n.up, n.worked = true, 0
 	n.session, n.heard, n.known = make([]int, len(w.nodes)), make([]int64, len(w.nodes)), make([]ring.NodeID, len(w.nodes))
 	n.inbox, n.working, n.postpones = nil, false, false
-	n.drains, n.farewell, n.early = false, nil, map[ring.Partition]bool{}
+	n.early = map[ring.Partition]bool{}
 	n.waiting, n.opAt = map[uint64][]*operation{}, map[*byte]*operation{}
 	n.asked, n.standIns = map[question]extendedKey{}, map[uint64][]int{}
 	n.actor, n.boots = w.newLife(n.index), map[ring.NodeID]causal.Actor{}
@@ -134,6 +130,7 @@ func (n *node) boot(lost bool) {
 	}
 	n.noParts = n.Coord.Parts
 	n.bootClock()
+	n.LookForRoom(n.now(), d.Full())
 	for p, r := range d.live[:w.cfg.q] {
 		if r != nil {
 			if p == 0 { // the oracle wants dots to differ between partitions
@@ -174,7 +171,10 @@ func (n *node) settings() member.Config {
 		Frames: member.FramesConfig{
 			Bytes: w.cfg.frameBytes(), Postpone: w.cfg.postpone > 0, Emit: n.emit, Filter: n.outgoing,
 		},
-		Leave:    antientropy.LeaveConfig{Every: int64(w.cfg.every/4 + 20), Grace: w.cfg.timeout, TickRows: 3},
+		Leave:     antientropy.LeaveConfig{Every: int64(w.cfg.every/4 + 20), Grace: w.cfg.timeout, TickRows: 3},
+		Clock:     member.ClockConfig{Dictated: !w.cfg.judges, Changed: n.clockJudged},
+		Moves:     member.MovesConfig{Every: 100, Drain: timerEvery, Tell: 50},
+		RoomAfter: w.cfg.roomAfter, AwayAfter: 300,
 		Acceptor: n.disk.acceptor, Random: w.rand.uint64,
 		Installed: n.installed, Expelled: n.goes, Failed: func(err error) { panic(err) },
 		Unreadable: func(from ring.NodeID, err error) {
@@ -211,7 +211,7 @@ func (n *node) adopt(m *ring.Map) {
 	}
 	if m.Knows(n.id) {
 		n.disk.ring = m
-		n.begin(member.Past{Replaces: n.disk.replaces})
+		n.begin(member.Past{Replaces: n.disk.replaces && !n.disk.untold})
 	}
 }
 
@@ -244,6 +244,7 @@ func (n *node) work(timer bool) {
 	now := n.now()
 	n.fresh = n.fresh[:0]
 	n.Coord.Uptime = n.uptime()
+	n.LookForRoom(now, n.disk.Full())
 	n.neverStill(now)
 	for i := range n.inbox {
 		n.input(now, &n.inbox[i])
@@ -251,13 +252,16 @@ func (n *node) work(timer bool) {
 	clear(n.inbox)
 	n.inbox = n.inbox[:0]
 	if timer {
+		n.pace(now)
 		n.tick(now)
 		n.mangleMoves()
 		n.move(now)
 		if n.w.cfg.flushes && n.w.rand.percent(5) {
 			n.disk.bury()
 		}
-		if n.w.cfg.wild && n.w.rand.percent(2) { // there a frame is lost and the connection stays
+		// In a wild session a frame is lost and the connection stays. And clocks are judged by frames, of which
+		// members with as few partitions as here may have none for each other.
+		if (n.w.cfg.wild || n.w.cfg.judges) && n.w.rand.percent(2) {
 			for peer, s := range n.session {
 				if s != 0 {
 					n.ShowMap(n.known[peer])
@@ -282,6 +286,18 @@ func (n *node) work(timer bool) {
 	n.Reset()
 }
 
+// pace has some timers come late, as on a busy machine.
+func (n *node) pace(now int64) {
+	if n.w.cfg.busy == 0 {
+		return
+	}
+	late := 0
+	if !n.w.healing && n.w.rand.percent(n.w.cfg.busy) {
+		late = n.w.rand.between(1, 50)
+	}
+	n.Pace(now, int64(late), false)
+}
+
 func (n *node) input(now int64, in *input) {
 	switch in.kind {
 	case evUp:
@@ -295,8 +311,6 @@ func (n *node) input(now int64, in *input) {
 		n.Frames.Release()
 	case evJudge:
 		n.judgeClock(now)
-	case evFull:
-		n.Full(now, n.disk.full)
 	case evClient:
 		n.exec(now, in.ops)
 	case evFrame:
@@ -339,7 +353,16 @@ func (n *node) frame(now int64, in *input) {
 		return
 	}
 	from := n.known[in.peer]
-	if n.Fenced(in.actor) && !bug(ClosedWithoutFence) && !bug(FenceForgotten) || !n.admits(now, in, from, h.Epoch, items) {
+	if n.Fenced(in.actor) && !bug(ClosedWithoutFence) && !bug(FenceForgotten) {
+		return
+	}
+	if in.sent >= n.heard[in.peer] {
+		n.heard[in.peer] = in.sent
+		n.Heard(now, from, h, !n.w.cfg.large(in.frame))
+	} else { // TCP keeps the order: what a frame that was overtaken says of its sender is over
+		n.Coord.Heard(now, from, h.HLC)
+	}
+	if !n.admits(now, in, from, h.Epoch, items) {
 		return
 	}
 	for i := range items {
@@ -356,12 +379,6 @@ func (n *node) frame(now int64, in *input) {
 		n.refuseFull(it, in.peer)
 		n.mangleIn(in.peer, it)
 	}
-	n.Coord.Heard(now, from, h.HLC)
-	if in.sent >= n.heard[in.peer] { // TCP keeps the order: what a frame that was overtaken says of its sender is over
-		n.heard[in.peer] = in.sent
-		n.Coord.PassOver(from, h.Capabilities&wire.CapPassOver != 0)
-		n.Coord.Full(from, h.Capabilities&wire.CapFull != 0)
-	}
 	n.Step(now, from, items)
 	if bug(MapLater) {
 		n.Admit(now, from, 0, items)
@@ -377,16 +394,7 @@ func (n *node) frame(now int64, in *input) {
 
 // send encodes what the member has for each peer: its ring map before all that is said by it.
 func (n *node) send() {
-	h := wire.Header{HLC: uint64(n.wall())<<16 | uint64(n.jumps)}
-	if n.off {
-		h.Capabilities |= wire.CapPassOver
-	}
-	if n.disk.full {
-		h.Capabilities |= wire.CapFull
-	}
-	if n.disk.ring != nil {
-		h.Epoch = n.disk.ring.Epoch
-	}
+	h := n.Header(n.now())
 	n.Transmit(h)
 	for _, o := range n.lateMaps {
 		wire.AppendFrames(nil, h, wire.Encoded{}, []wire.Item{o.Item}, n.w.cfg.frameBytes(), 0, func(frame []byte) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"shoal/causal"
+	"shoal/member"
 	"shoal/ring"
 )
 
@@ -83,15 +84,12 @@ func (w *World) mapWith(at, n *node) (*ring.Map, error) {
 	if !n.disk.replaces {
 		return at.disk.ring.WithMember(n.member)
 	}
-	if at.session[n.index] != 0 {
+	old, ok := member.Namesake(at.disk.ring, n.member)
+	found := member.Probe{Vacant: true} // the newcomer answers at that address
+	if !ok || at.Roster.Gone(old, found) != nil {
 		return nil, nil
 	}
-	for _, x := range at.disk.ring.Members {
-		if x.Name == n.member.Name {
-			return at.disk.ring.WithReplacement(x.ID, n.member)
-		}
-	}
-	return nil, nil
+	return at.Roster.Successor(at.now(), member.JoinRequest{Member: n.member}, found)
 }
 
 // copyDisk takes a backup of some disk.

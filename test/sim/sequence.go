@@ -269,7 +269,7 @@ func (c *Config) shapeSequence(r *random) {
 // node stands still; or it is restarted.
 func (w *World) dayFault(n *node) {
 	if !w.cfg.strict {
-		if !slices.ContainsFunc(w.nodes, func(x *node) bool { return w.now < x.frozen+settles || x.disk.full }) {
+		if !slices.ContainsFunc(w.nodes, func(x *node) bool { return w.now < x.frozen+settles || x.disk.full || x.Full() }) {
 			w.freeze(n, int64(w.rand.between(20, 4000)))
 		}
 		return

@@ -136,7 +136,7 @@ func (w *World) addNode(i int) {
 		ID: id, Name: fmt.Sprintf("n%d", i), Client: fmt.Sprintf("n%d:1", i), Peer: fmt.Sprintf("n%d:2", i), Weight: 1,
 	}
 	n.rate = int64(w.rand.apart(99).between(950, 1050))
-	if w.cfg.faults && w.rand.percent(8) {
+	if w.cfg.faults && w.rand.percent(8) && !w.cfg.judges {
 		n.offset += int64(w.rand.between(-500, 500))
 	}
 	n.disk = w.newDisk(i)

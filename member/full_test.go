@@ -1,11 +1,11 @@
-package node
+package member
 
 import "testing"
 
-// A disk at the edge of being full changes its node's mind, and with it that of its peers, seldom: at once when it is
+// A disk at the edge of being full changes its node's mind, and with it that of its peers, rarely: at once when it is
 // full, and back only after the engine has had room for a while.
 func TestADiskAtTheEdgeCountsAsFull(t *testing.T) {
-	var x room
+	x := room{after: 3000}
 	changes := 0
 	for now := int64(1); now < 60_000; now += 10 {
 		if x.look(now, now < 30_000 && now/10%3 != 0) {

@@ -1,8 +1,7 @@
-package node
+package member
 
 import (
 	"testing"
-	"time"
 )
 
 func TestPaceShrinksAtOnceAndGrowsSlowly(t *testing.T) {
@@ -24,7 +23,7 @@ func TestPaceShrinksAtOnceAndGrowsSlowly(t *testing.T) {
 	}
 	ticks := 0
 	for ; p.share < fullPace; ticks++ {
-		p.adjust(time.Millisecond, 1, false)
+		p.adjust(1, 1, false)
 	}
 	if ticks != fullPace-leastPace {
 		t.Fatalf("back after %d ticks", ticks)
@@ -35,18 +34,18 @@ func TestPaceShrinksAtOnceAndGrowsSlowly(t *testing.T) {
 func TestPaceWithoutClients(t *testing.T) {
 	p := pace{share: leastPace}
 	for range fullPace {
-		p.adjust(30*time.Millisecond, 0, true)
+		p.adjust(30, 0, true)
 	}
 	if got := p.adjust(0, 0, true); got != fullPace {
 		t.Errorf("the share is %d", got)
 	}
-	if got := p.adjust(2*tickEvery, 0, true); got != 3*fullPace {
+	if got := p.adjust(2*repairEvery, 0, true); got != 3*fullPace {
 		t.Errorf("after two ticks that were left out it is %d", got)
 	}
-	if got := p.adjust(time.Minute, 0, true); got != paceMakes*fullPace {
+	if got := p.adjust(60_000, 0, true); got != paceMakes*fullPace {
 		t.Errorf("after a minute it is %d", got)
 	}
-	if got := p.adjust(time.Minute, 0, false); got != fullPace/2 {
+	if got := p.adjust(60_000, 0, false); got != fullPace/2 {
 		t.Errorf("with the first client it is %d", got)
 	}
 }

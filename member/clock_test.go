@@ -1,22 +1,22 @@
-package node
+package member
 
 import (
 	"testing"
 
 	"shoal/ring"
+	"shoal/wire"
 )
 
 func TestAPeersClockIsJudgedByItsFastestFrames(t *testing.T) {
-	const peer = ring.NodeID(7)
-	var s skew
-	s.make(40)
+	s := &newBench(t).Clock
+	s.drifted(40)
 	now := int64(1_000_000)
 	say := func(ahead, late int64, jumps uint64) bool {
 		return s.heard(now, peer, uint64(now+ahead-late)<<16|jumps)
 	}
 	expect := func(ms int64) {
 		t.Helper()
-		if got := s.of(peer); got != ms-s.drift {
+		if got := s.Lead(peer); got != ms-s.drift {
 			t.Fatalf("%d ms ahead, want %d", got, ms-s.drift)
 		}
 	}
@@ -46,4 +46,26 @@ func TestAPeersClockIsJudgedByItsFastestFrames(t *testing.T) {
 	if uint16(s.hlc(now)) != 1 || int64(s.hlc(now)>>16) != now-9500 {
 		t.Fatalf("%x", s.hlc(now))
 	}
+}
+
+func TestAMemberStepsAsideWhenMostClocksDiffer(t *testing.T) {
+	b := newBench(t).amongThree(t)
+	expect := func(off bool, when string) {
+		t.Helper()
+		if got := b.Header(b.now).Capabilities&wire.CapPassOver != 0; got != off {
+			t.Fatalf("%s: passed over: %v", when, got)
+		}
+	}
+	for _, id := range []ring.NodeID{peer, other} {
+		expect(false, "without a majority against it")
+		b.Up(b.now, id, 5)
+		b.Heard(b.now, id, wire.Header{HLC: uint64(b.now+2000) << 16}, true)
+	}
+	expect(true, "two against one")
+	b.Clock.Drift(b.now, 1900)
+	expect(false, "set right")
+	b.Clock.Drift(b.now, 0)
+	expect(true, "set back")
+	b.Down(b.now, other)
+	expect(false, "one against one")
 }
