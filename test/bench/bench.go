@@ -45,6 +45,9 @@ func (b *bench) run(ctx context.Context, s suite) (*results, error) {
 				if len(b.systems) > 0 && !slices.Contains(b.systems, name) || len(b.cells(stage, name)) == 0 {
 					continue
 				}
+				if name == earlier && b.launcher.before == "" { // its limits are reported as not measured
+					continue
+				}
 				if err := b.turn(ctx, r, round, stage, name); err != nil {
 					return r, fmt.Errorf("suite %s, round %d, %s: %w", s.name, round, name, err)
 				}
@@ -64,6 +67,9 @@ func (b *bench) turn(ctx context.Context, r *results, round int, s stage, name s
 	defer c.stop()
 	m, load, err := newMeter(ctx, c, s.data)
 	if err != nil {
+		return err
+	}
+	if err := m.warm(ctx, s.data); err != nil {
 		return err
 	}
 	m.seconds, m.limit = b.seconds, b.limit

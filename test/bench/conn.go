@@ -49,20 +49,22 @@ func (c *conn) greet(to unix.Sockaddr, readonly bool) error {
 	if err := unix.SetsockoptInt(c.fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1); err != nil {
 		return err
 	}
+	// The first answer is waited for here, so that no operation is charged for what a new connection costs.
+	command, want := "PING", "+PONG\r\n"
 	if readonly {
-		if _, err := unix.Write(c.fd, []byte("*1\r\n$8\r\nREADONLY\r\n")); err != nil {
-			return err
+		command, want = "READONLY", "+OK\r\n"
+	}
+	if _, err := unix.Write(c.fd, appendText([]byte("*1\r\n"), []byte(command))); err != nil {
+		return err
+	}
+	var answer [64]byte
+	for n := 0; n < len(want); {
+		got, err := unix.Read(c.fd, answer[n:])
+		if err != nil || got == 0 {
+			return fmt.Errorf("%s: %w", command, errOrEOF(err))
 		}
-		const ok = "+OK\r\n"
-		var answer [64]byte
-		for n := 0; n < len(ok); {
-			got, err := unix.Read(c.fd, answer[n:])
-			if err != nil || got == 0 {
-				return fmt.Errorf("READONLY: %w", errOrEOF(err))
-			}
-			if n += got; !strings.HasPrefix(ok, string(answer[:n])) {
-				return fmt.Errorf("READONLY: %q", answer[:n])
-			}
+		if n += got; !strings.HasPrefix(want, string(answer[:n])) {
+			return fmt.Errorf("%s: %q", command, answer[:n])
 		}
 	}
 	return unix.SetNonblock(c.fd, true)

@@ -107,6 +107,8 @@ func (s *toy) answer(args []string) string {
 		return fmt.Sprintf("$%d\r\n%s\r\n", len(value), value)
 	}
 	switch args[0] {
+	case "PING":
+		return "+PONG\r\n"
 	case "READONLY":
 	case "SET", "MSET":
 		for i := 1; i < len(args); i += 2 {

@@ -44,6 +44,7 @@ type options struct {
 	out    string
 	port   int
 	shoal  string
+	before string
 	bench  bench
 }
 
@@ -69,6 +70,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	f.StringVar(&o.out, "out", "docs/benchmarks", "folder for SUITE.md, SUITE.json and SUITE.svg; empty: print only")
 	f.IntVar(&o.port, "port", 17000, "first port to try; peers listen 10000 higher")
 	f.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
+	f.StringVar(&o.before, "before", "", "an earlier shoal, built, for suite before")
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}
@@ -130,7 +132,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 			return err
 		}
 	}
-	o.bench.launcher = &launcher{dir: dir, redis: server, shoal: o.shoal, ports: ports{next: o.port}, http: o.bench.profiles != ""}
+	o.bench.launcher = &launcher{dir: dir, redis: server, shoal: o.shoal, before: o.before,
+		ports: ports{next: o.port}, http: o.bench.profiles != ""}
 	o.bench.machine = describe(ctx, server, dir)
 	o.bench.progress = stderr
 	for _, s := range o.suites {

@@ -52,6 +52,7 @@ type sample struct {
 	Foreign      float64 `json:"foreign"`                 // others' share of the machine's CPU time during the run
 	Alone        int     `json:"waits_without_replica"`   // WAITs that no replica answered in time
 	Late         int     `json:"late"`                    // requests of a fixed rate that no client was free for
+	Counts       counts  `json:"per_op"`
 }
 
 // loaded is what loading took.
@@ -129,14 +130,37 @@ func (m *meter) traffic(x cell, seed uint64) traffic {
 	return t
 }
 
+// warmFor is how long a cluster is read before it is measured: leases begin with a pull of every partition.
+const warmFor = 2500 * time.Millisecond
+
+// warm reads strings at a low rate, so that a cluster is measured as one that has been in use for a while.
+func (m *meter) warm(ctx context.Context, d dataset) error {
+	if m.c.route == nil || d.Type != "" {
+		return nil
+	}
+	t := m.traffic(cell{Data: d, Shape: "a", Mode: clustered}, 0)
+	t.rate, t.duration, t.limit = 1000*float64(len(t.addrs)), warmFor, 0
+	l, err := newLoop(t)
+	if err != nil {
+		return err
+	}
+	defer l.close()
+	_, err = l.run(ctx)
+	return err
+}
+
 // measure runs one cell. Before it returns the servers are idle again.
 func (m *meter) measure(ctx context.Context, x cell, seed uint64) (sample, error) {
-	l, err := newLoop(m.traffic(x, seed))
+	l, err := m.generator(x, seed)
 	if err != nil {
 		return sample{}, err
 	}
 	defer l.close()
 	if err := m.c.resetPeaks(); err != nil {
+		return sample{}, err
+	}
+	counted, err := m.c.counts(ctx)
+	if err != nil {
 		return sample{}, err
 	}
 	runtime.GC() // not while the run goes on
@@ -165,6 +189,10 @@ func (m *meter) measure(ctx context.Context, x cell, seed uint64) (sample, error
 	if err != nil {
 		return sample{}, err
 	}
+	counts, err := m.c.counts(ctx)
+	if err != nil {
+		return sample{}, err
+	}
 	perOp := func(d time.Duration) float64 { return float64(d) / 1000 / float64(tally.ops) }
 	all := newHistogram()
 	all.Merge(tally.reads)
@@ -175,6 +203,7 @@ func (m *meter) measure(ctx context.Context, x cell, seed uint64) (sample, error
 		CPU:      perOp(after.servers - before.servers + more),
 		CPUAfter: perOp(more), GeneratorCPU: perOp(after.generator - before.generator),
 		IdleCPU: m.idle, PeakRSS: peak, Foreign: foreign(before, after), Alone: tally.alone, Late: tally.late,
+		Counts: counts.since(counted, tally.ops),
 	}, nil
 }
 

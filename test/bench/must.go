@@ -111,33 +111,44 @@ func stopLatency(what string, m metric, limit float64) must {
 	}
 }
 
+// generators are the first letters of shapes, by who asks in them.
+var generators = map[string]string{"a": "cluster client", "r": "redis-benchmark"}
+
 // growth compares nodes that have 50 clients each.
-func growth(op string, limit float64) must {
-	asks := func(system, shape string) row {
-		return row{system, cell{Data: small, Shape: shape, Op: op, Mode: clustered}}
+func growth(by, op string, limit float64) must {
+	asks := func(system, clients string) row {
+		return row{system, cell{Data: small, Shape: by + clients, Op: op, Mode: clustered}}
 	}
-	of, to := asks("shoal-9", "a450"), asks("shoal", "a150")
+	of, to := asks("shoal-9", "450"), asks("shoal", "150")
 	return must{
-		suite: "growth", group: "CPU per operation of nine nodes and 450 clients, more than of three and 150", unit: "%", limit: limit, row: of,
-		claim: fmt.Sprintf("from 3 to 9 nodes, 50 clients for each, %s, cluster client: more CPU per operation", op),
-		figure: func(r *results) spread {
-			s := r.ratio(of, to, cpuOf)
-			percent := func(ratio float64) float64 { return 100 * (ratio - 1) }
-			return spread{percent(s.median), percent(s.min), percent(s.max), s.n}
-		},
+		suite: "growth", group: "CPU per operation of nine nodes and 450 clients, of that of three and 150",
+		unit: "x", limit: limit, row: of, short: op + ", " + generators[by],
+		claim:  fmt.Sprintf("9 nodes, 450 clients, %s, %s: CPU per operation, of 3 nodes' with 150", op, generators[by]),
+		figure: func(r *results) spread { return r.ratio(of, to, cpuOf) },
 	}
 }
 
-func growthRatio(op string, limit float64) must {
-	of := row{"shoal-9", cell{Data: small, Shape: "a450", Op: op, Mode: clustered}}
+func growthRatio(by, op string, limit float64) must {
+	of := row{"shoal-9", cell{Data: small, Shape: by + "450", Op: op, Mode: clustered}}
 	return must{
 		suite: "growth", unit: "x", limit: limit, row: of,
-		claim:  fmt.Sprintf("9 nodes, 450 clients, %s, cluster client: CPU per operation, of redis-server's", op),
+		claim:  fmt.Sprintf("9 nodes, 450 clients, %s, %s: CPU per operation, of redis-server's", op, generators[by]),
 		figure: func(r *results) spread { return r.ratio(of, r.compared(of), cpuOf) },
 	}
 }
 
-// musts are the limits, from the issue that asked for these figures.
+// asBefore allows an operation 3 % more CPU than the earlier program takes.
+func asBefore(shape, op, mode string) must {
+	c := cell{Data: small, Shape: shape, Op: op, Mode: mode}
+	of, what := row{"shoal", c}, fmt.Sprintf("(%s) %s, %s client", shape, op, mode)
+	return must{
+		suite: "before", group: "CPU per operation, of the earlier program's", unit: "x", limit: 1.03, row: of,
+		short: what, claim: what + ": CPU per operation, of the earlier program's",
+		figure: func(r *results) spread { return r.ratio(of, row{earlier, c}, cpuOf) },
+	}
+}
+
+// musts are the limits that the project has set itself.
 var musts = []must{
 	cpuRatio("a", "SET", clustered, 4.0),
 	cpuRatio("a", "SET", plain, 4.0),
@@ -145,6 +156,8 @@ var musts = []must{
 	cpuRatio("b", "SET", clustered, 4.5),
 	cpuRatio("b", "SET", plain, 4.0),
 	cpuRatio("b", "GET", plain, 3.0),
+	cpuRatio("a", "GET", clustered, 2.0),
+	cpuRatio("b", "GET", clustered, 1.5),
 	cpuRatio("b", "GET, R=1", clustered, 1.6),
 	medianRatio("SET", plain, 2.5),
 	medianRatio("SET", clustered, 2.5),
@@ -163,8 +176,18 @@ var musts = []must{
 	rateRatio("GET", clustered, 3),
 	stopLatency("reads", readsP999Of, 20),
 	stopLatency("writes", writesP999Of, 150),
-	growth("SET", 25),
-	growthRatio("GET", 2.2),
+	growth("a", "SET", 1.25),
+	growth("r", "SET", 1.25),
+	growthRatio("a", "GET", 2.2),
+	growthRatio("r", "GET", 2.2),
+	asBefore("a", "SET", plain),
+	asBefore("a", "GET", plain),
+	asBefore("a", "SET", clustered),
+	asBefore("a", "GET", clustered),
+	asBefore("b", "SET", plain),
+	asBefore("b", "GET", plain),
+	asBefore("b", "SET", clustered),
+	asBefore("b", "GET", clustered),
 	elementRatio("hash", 1000, "a", "HSET", 4.2),
 	elementRatio("hash", 1000, "b", "HSET", 5),
 	elementRatio("set", 1000, "a", "SADD", 4.2),

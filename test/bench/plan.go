@@ -58,6 +58,7 @@ type shape struct {
 	pipeline int
 	rate     float64 // commands a second, open loop; 0: closed
 	stops    bool    // one node is stopped now and then, and clients ask the others
+	stock    bool    // redis-benchmark asks
 	atLeast  time.Duration
 }
 
@@ -70,6 +71,8 @@ var shapes = map[string]shape{
 	"b":    {clients: 50, pipeline: 16},
 	"a150": {clients: 150, pipeline: 1},
 	"a450": {clients: 450, pipeline: 1},
+	"r150": {clients: 150, pipeline: 1, stock: true},
+	"r450": {clients: 450, pipeline: 1, stock: true},
 	"c":    {clients: 1, pipeline: 1},
 	"rate": {clients: openClients, pipeline: 1, rate: 10_000, atLeast: 5 * time.Second},
 	"stop": {clients: openClients, pipeline: 1, rate: 10_000, stops: true, atLeast: 10 * time.Second},
@@ -142,8 +145,11 @@ var suites = []suite{
 	{"leases", "reads that ask nobody, and the same with --read-lease 0", []stage{
 		{small, []string{reference, "shoal", "shoal-asks"}, readsAndWrites(small, "a", "b", "c")},
 	}},
+	{"before", "this program and an earlier one in turn", []stage{
+		{small, []string{reference, earlier, "shoal"}, readsAndWrites(small, "a", "b")},
+	}},
 	{"growth", "three and nine nodes on this machine, with as many clients and with as many for each node", []stage{
-		{small, []string{reference, "shoal", "shoal-9"}, growthCells},
+		{small, []string{reference, "shoal", "shoal-9", "redis-3", "redis-9"}, growthCells},
 	}},
 }
 
@@ -209,15 +215,22 @@ func readsAndWrites(d dataset, shapes ...string) func(string) []cell {
 }
 
 func growthCells(system string) (cells []cell) {
-	mode, loads := clustered, []string{"a", "a150", "a450"}
+	mode, loads := clustered, []string{"a", "a150", "r150", "a450", "r450"}
 	switch system {
 	case reference:
 		mode = plain
 	case "shoal":
-		loads = loads[:2]
+		loads = loads[:3]
+	case "redis-3": // masters without replicas tell each other nothing: how they grow is the machine's doing
+		loads = []string{"a150"}
+	case "redis-9":
+		loads = []string{"a450"}
 	}
 	for _, s := range loads {
 		cells = append(cells, setAndGet(small, s, mode)...)
+	}
+	if system == "shoal" || system == "shoal-9" {
+		cells = append(cells, setAndGet(small, "a150", plain)...)
 	}
 	return cells
 }

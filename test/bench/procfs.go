@@ -115,11 +115,5 @@ func parseMachineCPU(stat []byte) (busy, stolen time.Duration, err error) {
 	return time.Duration(ticks[0]+ticks[1]+ticks[2]) * tick, time.Duration(ticks[7]) * tick, nil
 }
 
-// selfCPU is the CPU time of this process: the load generator.
-func selfCPU() (time.Duration, error) {
-	var u unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
-		return 0, err
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano()), nil
-}
+// selfCPU is the CPU time of the load generators: this process, and those of its children that have ended.
+func selfCPU() (time.Duration, error) { return processCPU(os.Getpid()) }

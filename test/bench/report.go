@@ -60,6 +60,7 @@ func (r *results) markdown() string {
 	if t := r.apart(); len(t) > 1 {
 		b.WriteString("\n## Reads and writes apart, latencies in µs\n\n" + t.markdown())
 	}
+	b.WriteString("\n## Frames, system calls and switches of threads for each operation\n\n" + r.counted().markdown())
 	b.WriteString("\n## Loading\n\n" + r.loading().markdown())
 	b.WriteString("\n## Disturbances\n\n" + r.disturbances())
 	return b.String()

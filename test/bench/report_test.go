@@ -87,8 +87,8 @@ func TestMusts(t *testing.T) {
 		}
 	}
 	growth := measured(t, "growth", 2).judge()
-	if len(growth) == 0 || growth[0].median != 0 {
-		t.Errorf("as many nodes as before: %v %% more", growth)
+	if len(growth) == 0 || growth[0].median != 1 {
+		t.Errorf("as many nodes as before: %v times as much", growth)
 	}
 }
 

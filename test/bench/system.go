@@ -29,26 +29,33 @@ type system struct {
 // reference is the system that ratios are to.
 const reference = "redis"
 
+// earlier is three nodes of the program that -before names.
+const earlier = "shoal-before"
+
 var systems = []system{
 	{reference, 1, "everysec", startRedis, nil},
 	{"redis-always", 1, "always", startRedis, nil},
-	{"redis-cluster", 3, "everysec", startRedisCluster, nil},
+	{"redis-cluster", 3, "everysec", redisCluster(1), nil},
+	{"redis-3", 3, "everysec", redisCluster(0), nil},
+	{"redis-9", 9, "everysec", redisCluster(0), nil},
 	{"shoal", 3, "everysec", startShoal, nil},
 	{"shoal-always", 3, "always", startShoal, nil},
 	{"shoal-one", 3, "one", startShoal, nil},
 	{"shoal-64mb", 3, "everysec", startShoal, []string{"--memory", "64mb"}},
 	{"shoal-asks", 3, "everysec", startShoal, []string{"--read-lease", "0"}},
+	{earlier, 3, "everysec", startShoal, nil},
 	{"shoal-9", 9, "everysec", startShoal, nil},
 }
 
 // launcher starts servers, each in a folder of its own.
 type launcher struct {
-	dir   string // new folders go here
-	redis string // program
-	shoal string // program
-	ports ports
-	http  bool // shoal's nodes serve profiles
-	count int
+	dir    string // new folders go here
+	redis  string // program
+	shoal  string // program
+	before string // program
+	ports  ports
+	http   bool // shoal's nodes serve profiles
+	count  int
 }
 
 // cluster is a running system.
@@ -134,10 +141,16 @@ func (c *cluster) addRedis(ctx context.Context, l *launcher, s system, more ...s
 	})
 }
 
-// startRedisCluster starts three masters and a replica of each.
-func startRedisCluster(ctx context.Context, l *launcher, s system, c *cluster) error {
+// redisCluster starts masters with so many replicas each.
+func redisCluster(replicas int) func(context.Context, *launcher, system, *cluster) error {
+	return func(ctx context.Context, l *launcher, s system, c *cluster) error {
+		return startRedisCluster(ctx, l, s, c, replicas)
+	}
+}
+
+func startRedisCluster(ctx context.Context, l *launcher, s system, c *cluster, replicas int) error {
 	masters := s.nodes
-	for range 2 * masters {
+	for range (1 + replicas) * masters {
 		// By default a master waits five seconds for more replicas before it sends its first snapshot.
 		if err := c.addRedis(ctx, l, s, "--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"); err != nil {
 			return err
@@ -173,7 +186,7 @@ func startRedisCluster(ctx context.Context, l *launcher, s system, c *cluster) e
 		return err
 	}
 	for i, p := range c.procs[masters:] {
-		err := p.until(ctx, func(r *redis.Client) error { return r.ClusterReplicate(ctx, ids[i]).Err() })
+		err := p.until(ctx, func(r *redis.Client) error { return r.ClusterReplicate(ctx, ids[i%masters]).Err() })
 		if err != nil {
 			return err
 		}
@@ -188,10 +201,13 @@ func startRedisCluster(ctx context.Context, l *launcher, s system, c *cluster) e
 
 // startShoal starts nodes that join one after the other.
 func startShoal(ctx context.Context, l *launcher, s system, c *cluster) error {
-	var first int
+	first, program := 0, l.shoal
+	if s.name == earlier {
+		program = l.before
+	}
 	for range s.nodes {
 		profiles := ""
-		err := c.add(ctx, l, l.shoal, func(name, dir string, port int) []string {
+		err := c.add(ctx, l, program, func(name, dir string, port int) []string {
 			args := append([]string{"serve", "--name", name, "--listen", address(port), "--peer", address(port + peerOffset),
 				"--dir", dir, "--appendfsync", s.fsync}, s.more...)
 			if l.http {
@@ -202,7 +218,7 @@ func startShoal(ctx context.Context, l *launcher, s system, c *cluster) error {
 				return append(args, "--join", address(first+peerOffset))
 			}
 			first = port
-			return append(args, "--expect", "1")
+			return args
 		})
 		if err != nil {
 			return err
@@ -217,7 +233,21 @@ func startShoal(ctx context.Context, l *launcher, s system, c *cluster) error {
 			return err
 		}
 	}
+	for _, p := range c.procs {
+		if err := p.until(ctx, func(r *redis.Client) error { return settled(ctx, r) }); err != nil {
+			return err
+		}
+	}
 	return c.clustered(ctx, s.nodes)
+}
+
+// settled fails while partitions move: clients would go on asking nodes that own their keys no more.
+func settled(ctx context.Context, r *redis.Client) error {
+	info, err := r.Info(ctx, "ring").Result()
+	if n := infoField(info, "ring_moving"); n != "" && n != "0" {
+		return fmt.Errorf("%s partitions move", n)
+	}
+	return err
 }
 
 func addrsOf(procs []*process) (addrs []string) {
