@@ -47,6 +47,14 @@ func (a *Arena) Reset() {
 	a.lent = a.lent[:0]
 }
 
+// Detach leaves what the arena has returned with whoever holds it: no Reset touches that any more.
+func (a *Arena) Detach() {
+	a.versions.detach()
+	a.dots.detach()
+	a.deltas.detach()
+	a.lent = nil
+}
+
 // Poison is Reset for tests that look for users of what is not theirs any more: instead of being used again, the
 // memory is overwritten with versions and dots that nobody ever wrote.
 func (a *Arena) Poison() {
@@ -79,7 +87,7 @@ func (c *chunks[T]) take(n int, keep bool) []T {
 }
 
 func (c *chunks[T]) next(keep bool) {
-	if keep && c.now != nil && len(c.full) < arenaChunks {
+	if keep && cap(c.now) == arenaChunk && len(c.full) < arenaChunks {
 		c.full = append(c.full, c.now)
 	}
 	if n := len(c.spare); n > 0 {
@@ -98,6 +106,8 @@ func (c *chunks[T]) reset() {
 	}
 	c.full = c.full[:0]
 }
+
+func (c *chunks[T]) detach() { c.now, c.full = c.now[len(c.now):], nil }
 
 func (c *chunks[T]) poison(junk T) {
 	for _, f := range append(c.full, c.now) {
@@ -158,6 +168,9 @@ func (a *Arena) takeDelta() *deltaOne {
 
 // Decode is DecodeContainer with the arena's memory.
 func (a *Arena) Decode(b []byte) (Container, error) {
+	if versions, vector := a.decodeSingle(b); versions != nil {
+		return Container{Versions: versions, Vector: vector}, nil
+	}
 	d := decoder{b: b, arena: a}
 	return d.container()
 }

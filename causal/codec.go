@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math/bits"
 )
 
 // Format is the first byte of every encoding of this package: the version of the format. Containers have two more.
@@ -57,12 +58,24 @@ func (c Container) Append(b []byte) []byte {
 			kind |= mortalFlag
 		}
 		b = append(b, kind)
-		b = binary.AppendUvarint(b, v.HLC)
+		b = appendHLC(b, v.HLC)
 		b = binary.AppendUvarint(b, uint64(v.Expiry))
 		b = binary.AppendUvarint(b, uint64(len(v.Payload)))
 		b = AppendBytes(b, v.Payload)
 	}
 	return b
+}
+
+// appendHLC is binary.AppendUvarint, at once for the nine bytes that every time since 2004 takes.
+func appendHLC(b []byte, hlc uint64) []byte {
+	last := hlc >> 56
+	if last == 0 || last >= 0x80 {
+		return binary.AppendUvarint(b, hlc)
+	}
+	x := hlc&0x00000000_0FFFFFFF | hlc&0x00FFFFFF_F0000000<<4
+	x = x&0x00003FFF_00003FFF | x&0x0FFFC000_0FFFC000<<2
+	x = x&0x007F007F_007F007F | x&0x3F803F80_3F803F80<<1
+	return append(binary.LittleEndian.AppendUint64(b, x|0x80808080_80808080), byte(last))
 }
 
 // Size is an upper bound of the container's encoded length in bytes.
@@ -156,8 +169,8 @@ func (d *decoder) version(v *Version) (actor uint64) {
 	return actor
 }
 
-// cutUvarint reads a minimal varint from the front of b. Collections have thousands, nearly all of one byte, or of
-// nine: times.
+// cutUvarint reads a minimal varint from the front of b. Collections have thousands, so up to nine bytes are read
+// at once.
 func cutUvarint(b []byte) (x uint64, rest []byte, ok bool) {
 	if len(b) == 0 {
 		return 0, nil, false
@@ -166,13 +179,15 @@ func cutUvarint(b []byte) (x uint64, rest []byte, ok bool) {
 		return uint64(b[0]), b[1:], true
 	}
 	const more = 0x80808080_80808080
-	if len(b) > 8 && b[8] < 0x80 && b[8] > 0 {
-		if x = binary.LittleEndian.Uint64(b); x&more == more {
-			x &^= more
+	if len(b) > 8 {
+		x = binary.LittleEndian.Uint64(b)
+		last := bits.TrailingZeros64(^x&more) / 8 // 8: the ninth byte, or a later one
+		if top := b[last]; top > 0 && top < 0x80 {
+			x &= (1<<(8*last) - 1) &^ uint64(more)
 			x = x&0x007F007F_007F007F | x&0x7F007F00_7F007F00>>1
 			x = x&0x00003FFF_00003FFF | x&0x3FFF0000_3FFF0000>>2
 			x = x&0x00000000_0FFFFFFF | x&0x0FFFFFFF_00000000>>4
-			return x | uint64(b[8])<<56, b[9:], true
+			return x | uint64(top)<<(7*last), b[last+1:], true
 		}
 	}
 	x, n := binary.Uvarint(b)
@@ -350,7 +365,7 @@ func (d *decoder) uvarint() uint64 {
 // count reads a number of items of at least size bytes each and refuses more than can follow.
 func (d *decoder) count(size int) int {
 	n := d.uvarint()
-	if n > uint64(len(d.b)/size) {
+	if left := uint64(len(d.b)); n > left || n*uint64(size) > left {
 		d.fail("%d items in %d bytes", n, len(d.b))
 		return 0
 	}

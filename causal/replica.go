@@ -106,6 +106,9 @@ func (r *Replica) Missing(rows ...Container) (d Dot, some bool) {
 // A container that brings nothing but such dots does not raise a row that is not there (reaped, or lost): a vector
 // without its versions would stay for ever after a reaping, and after a loss would delete what others still hold.
 func (r *Replica) Admit(row, in Container) Admitted {
+	if fresh := r.replacesWithSingle(&row, &in); fresh != nil {
+		return Admitted{Row: in, Changed: true, Fresh: fresh}
+	}
 	switch {
 	case in.Delta != nil:
 		return r.admitDelta(row, in)

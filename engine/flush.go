@@ -58,7 +58,8 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 				return true
 			}
 			seen[string(e.Key)] = true
-			if c, rerr := s.row(p, e.Slot, e.Key); rerr == nil {
+			var c causal.Container
+			if s.row(&c, p, e.Slot, e.Key) == nil {
 				count(e.Key, c)
 			}
 			return true

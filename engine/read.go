@@ -15,42 +15,44 @@ func (s *reader) Touch(refs []Ref) { s.rows.Touch(refs) }
 // Row returns the container of a key as it counts, without what a flush dropped, and with the Puts of the current
 // tick. The zero container means that nothing is known of the key. The error wraps ErrUnreadable when the stored bytes
 // fail their checksum. The returned memory is immutable, and not reused before Recycle.
-func (s *reader) Row(p ring.Partition, slot ring.Slot, key []byte) (causal.Container, error) {
-	c, err := s.row(p, slot, key)
+func (s *reader) Row(p ring.Partition, slot ring.Slot, key []byte) (c causal.Container, err error) {
+	err = s.row(&c, p, slot, key)
 	return c.Flat(), err
 }
 
 // Look is Row for who can work on a large collection as it is kept: it has its Elements, settled, and costs the same
 // whatever it holds. Such a container may be kept for as long as anybody likes.
-func (s *reader) Look(p ring.Partition, slot ring.Slot, key []byte) (causal.Container, error) {
-	c, err := s.row(p, slot, key)
+func (s *reader) Look(p ring.Partition, slot ring.Slot, key []byte) (c causal.Container, err error) {
+	err = s.row(&c, p, slot, key)
 	if err == nil && s.rows.MayBeLarge(&c) { // what a flush left of a large one is one list
 		c = c.Grown(s.opt.largeLeast)
 	}
 	return c, err
 }
 
-// row is Row with the container in the form in which it is kept.
-func (s *reader) row(p ring.Partition, slot ring.Slot, key []byte) (causal.Container, error) {
+// row reads into a zero container, in the form in which it is kept.
+func (s *reader) row(c *causal.Container, p ring.Partition, slot ring.Slot, key []byte) error {
 	r := s.replicas.of(p)
 	if r == nil {
-		return causal.Container{}, nil
+		return nil
 	}
 	name := s.rows.Name(p, slot, key)
 	rec, err := s.rows.Find(r.rows, name)
 	if err == nil && rec.Present() {
 		s.rows.Use(rec)
-		var c causal.Container
-		if c, err = s.rows.Decode(&s.arena, rec.Value()); err == nil {
-			return r.View(c), nil
+		if *c, err = s.rows.Decode(&s.arena, rec.Value()); err == nil {
+			if !r.Flushed.IsZero() {
+				*c = r.View(*c)
+			}
+			return nil
 		}
 		err = fmt.Errorf("engine: %w: %w", ErrUnreadable, err)
 		s.sorted.Damage.Note(name)
 	}
 	if err != nil {
-		return causal.Container{}, fmt.Errorf("partition %d slot %d key %.64q: %w", p, slot, key, err)
+		return fmt.Errorf("partition %d slot %d key %.64q: %w", p, slot, key, err)
 	}
-	return causal.Container{}, nil
+	return nil
 }
 
 // Get reads a vector: out[i] answers refs[i] and borrows its key.

@@ -170,6 +170,12 @@ func (d *Decoder) Reset() {
 	d.rows.Reset()
 }
 
+// Detach leaves what the items decoded so far point to with whoever holds it: no Reset touches that any more.
+func (d *Decoder) Detach() {
+	d.ops, d.args, d.results = d.ops[len(d.ops):], d.args[len(d.args):], d.results[len(d.results):]
+	d.rows.Detach()
+}
+
 // keepItems bounds what a Decoder holds while it rests.
 const keepItems = 4096
 

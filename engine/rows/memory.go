@@ -94,8 +94,8 @@ func (m *Memory) Name(p ring.Partition, slot ring.Slot, key []byte) []byte {
 // Touch brings the rows of a vector towards the processor, all at once: their cache misses overlap. Call it before
 // Row or Put of many keys. It answers nothing and may be left out.
 //
-// Three passes, because a wait for memory only overlaps with the next one if little is computed between them: where
-// each row's cell is, then the cells, then the rows.
+// Four passes, because a wait for memory only overlaps with the next one if little is computed, and no branch guessed
+// wrong, between them: where each row's cell is, then the cells, where each row is, then the rows.
 func (m *Memory) Touch(refs []wire.Ref) {
 	list := m.touches[:0]
 	m.names.reset()
@@ -105,7 +105,7 @@ func (m *Memory) Touch(refs []wire.Ref) {
 			continue
 		}
 		hash := hashOf(m.names.add(refs[i].Partition, refs[i].Slot, refs[i].Key))
-		list = append(list, touch{r.cells, int(hash >> r.shift), hash})
+		list = append(list, touch{cells: r.cells, at: int(hash >> r.shift), hash: hash})
 	}
 	var sink uint32
 	for i := range list {
@@ -113,14 +113,20 @@ func (m *Memory) Touch(refs []wire.Ref) {
 	}
 	for i := range list {
 		t := &list[i]
-		for j := range 4 { // nearly all rows are this near
+		for j := range touchCells {
 			c := t.cells[(t.at+j)&(len(t.cells)-1)]
-			if c.hash != t.hash || c.slab == 0 {
-				continue
+			if c.slab == 0 {
+				break
 			}
-			b := m.slabs.all[c.slab].buf[c.off:]
-			sink += uint32(b[0]) + uint32(b[min(64, len(b)-1)]) + uint32(b[min(128, len(b)-1)]) // lines of the cache
-			break
+			if c.hash == t.hash {
+				t.record = m.slabs.all[c.slab].buf[c.off:]
+				break
+			}
+		}
+	}
+	for i := range list {
+		if b, last := list[i].record, len(list[i].record)-1; last >= 0 {
+			sink += uint32(b[0] + b[min(64, last)] + b[min(128, last)] + b[min(192, last)]) // lines of the cache
 		}
 	}
 	clear(list)
@@ -130,10 +136,14 @@ func (m *Memory) Touch(refs []wire.Ref) {
 
 // touch is where a row's cell may be.
 type touch struct {
-	cells []Cell
-	at    int
-	hash  uint32
+	cells  []Cell
+	at     int
+	hash   uint32
+	record []byte // and what follows it in its slab; nil: not found
 }
+
+// touchCells is how far from its home a row's cell is looked for.
+const touchCells = 32
 
 // lastFound remembers where the row of the last look-up is: what was read is mostly written next. It is forgotten when
 // any table changes, but not when a record moves, because then its cell stays where it is.

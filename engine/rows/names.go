@@ -15,6 +15,9 @@ type rowNames struct {
 	at   int      // of the name that was asked for last
 }
 
+// namesAhead is how many names are looked through: those of operations that were forwarded are not asked for.
+const namesAhead = 12
+
 func (x *rowNames) reset() { x.buf, x.list, x.at = x.buf[:0], x.list[:0], 0 }
 
 // add makes the name of a row and remembers it. It is valid until the next reset.
@@ -30,10 +33,10 @@ func (x *rowNames) add(p ring.Partition, slot ring.Slot, key []byte) []byte {
 
 // of returns the name of a row, which is valid until the next call.
 func (x *rowNames) of(p ring.Partition, slot ring.Slot, key []byte) []byte {
-	for i := x.at; i < min(x.at+2, len(x.list)); i++ {
+	for i := x.at; i < min(x.at+namesAhead, len(x.list)); i++ {
 		name, end := x.list[i], format.KeyAt+len(key)
-		if len(name) == end+format.KeyEnd && string(name[format.KeyAt:end]) == string(key) &&
-			binary.BigEndian.Uint32(name[1:]) == uint32(p)<<16|uint32(slot) {
+		if binary.BigEndian.Uint32(name[1:]) == uint32(p)<<16|uint32(slot) &&
+			len(name) == end+format.KeyEnd && string(name[format.KeyAt:end]) == string(key) {
 			x.at = i
 			return name
 		}

@@ -1,0 +1,57 @@
+package causal
+
+import "encoding/binary"
+
+// Nearly every row is a single version, and nearly every write replaces one. These are short ways for that case. They
+// decide nothing: whatever is unusual takes the general way, and a test holds the two against each other.
+
+// decodeSingle decodes a well-formed container of one version; versions is nil when b is anything else.
+func (a *Arena) decodeSingle(b []byte) (versions []Version, vector Vector) {
+	const mostActors = 16
+	if len(b) < 2 || b[0] != Format || b[1] == 0 || b[1] > mostActors {
+		return nil, nil
+	}
+	var ok bool
+	vector, b = a.takeDots(int(b[1]))[:b[1]], b[2:]
+	for i := range vector {
+		if len(b) < 8 {
+			return nil, nil
+		}
+		d := &vector[i]
+		d.Actor = Actor(binary.BigEndian.Uint64(b))
+		if d.Seq, b, ok = cutUvarint(b[8:]); !ok || d.Seq == 0 || i > 0 && vector[i-1].Actor >= d.Actor {
+			return nil, nil
+		}
+	}
+	if len(b) == 0 || b[0] != 1 {
+		return nil, nil
+	}
+	versions = append(a.takeVersions(1), Version{})
+	v, d := &versions[0], decoder{b: b[1:]}
+	at := d.version(v)
+	if d.err != nil || len(d.b) > 0 || at >= uint64(len(vector)) || v.Expiry < 0 {
+		return nil, nil
+	}
+	if v.Dot.Actor = vector[at].Actor; v.Dot.Seq == 0 || v.Dot.Seq > vector[at].Seq {
+		return nil, nil
+	}
+	return versions, vector
+}
+
+// replacesWithSingle answers the dot of a container's only version if that is new here, and has seen all of the row;
+// else nil. The list is a piece of the container's vector.
+func (r *Replica) replacesWithSingle(row, in *Container) []Dot {
+	if len(in.Versions) != 1 || in.Delta != nil || in.Elements != nil || row.Elements != nil {
+		return nil
+	}
+	d := in.Versions[0].Dot
+	if row.Vector.Covers(d) || !in.Vector.CoversAll(row.Vector) || r.Clock.Contains(d) || r.Flushed.Contains(d) {
+		return nil
+	}
+	for i := range in.Vector {
+		if in.Vector[i] == d {
+			return in.Vector[i : i+1 : i+1]
+		}
+	}
+	return nil
+}
