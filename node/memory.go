@@ -1,6 +1,8 @@
 package node
 
 import (
+	"slices"
+
 	"shoal/wire"
 	"shoal/wire/tcp"
 )
@@ -25,7 +27,7 @@ func (m *memory) take(frame []byte) (wire.Header, []wire.Item, error) {
 		}
 		at := len(m.chunk)
 		m.chunk = append(m.chunk, frame...)
-		frame = m.chunk[at:]
+		frame = slices.Clip(m.chunk[at:])
 	}
 	h, items, err := m.decoder.Decode(frame)
 	for i := range items {
@@ -35,11 +37,14 @@ func (m *memory) take(frame []byte) (wire.Header, []wire.Item, error) {
 	return h, items, err
 }
 
-// release ends the tick. retained says that somebody still holds items or bytes of them.
+// release ends the tick. retained says that somebody still holds what items point to. Only what is held is left to the
+// collector: with clients whose operations are forwarded, something is in nearly every tick.
 func (m *memory) release(retained bool) {
 	if retained || m.lasting {
-		*m = memory{}
-		return
+		m.chunk, m.lasting = m.chunk[len(m.chunk):], false
+	}
+	if retained {
+		m.decoder.Detach()
 	}
 	if poison {
 		for i := range m.chunk {
