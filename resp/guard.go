@@ -152,7 +152,11 @@ func (g *guard) fill() error {
 		}
 		return err
 	}
-	g.conn.giveWay()
+	if g.task.Within() { // a task reads once a round, so others have just had their turns
+		g.conn.turn = g.conn.srv.stopwatch()
+	} else {
+		g.conn.giveWay()
+	}
 	g.parser.buf = g.parser.buf[:len(g.parser.buf)+n]
 	g.conn.bytesIn.Add(int64(n))
 	g.conn.srv.stats.BytesIn.Add(int64(n))

@@ -264,7 +264,8 @@ func (v *Vector) note(n int) {
 			last, calls = p.cmd, 0
 		}
 		calls++
-		if slow {
+		// A run of one command took its time together: the first stands for it, unless all commands are to be logged.
+		if slow && (calls == 1 || srv.opts.Settings.SlowerThan.Load() == 0) {
 			srv.logSlow(v.conn, p.cmd, v.took, v.argsOf(p))
 		}
 	}
