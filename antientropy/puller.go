@@ -133,7 +133,7 @@ func (m *Puller) Current(p ring.Partition) bool {
 		return false
 	}
 	for i := range m.pulls[p] {
-		if e := &m.pulls[p][i]; m.up[e.peer] && !e.current && !e.extra {
+		if e := &m.pulls[p][i]; !e.current && !e.extra && m.up[e.peer] {
 			return false
 		}
 	}

@@ -12,6 +12,7 @@ import (
 type patience struct {
 	counts [16]uint32 // answers that took less than 2^i ms
 	total  uint32
+	top    int // no count above it has ever been raised
 	saved  int // hedges that may be made, in tenths
 	endeds uint64
 }
@@ -29,6 +30,7 @@ const (
 func (x *patience) saw(ms int64) {
 	i := min(bits.Len64(uint64(max(ms, 0))), len(x.counts)-1)
 	x.counts[i]++
+	x.top = max(x.top, i)
 	if x.total++; x.total < windowSize {
 		return
 	}
@@ -63,7 +65,7 @@ func (x *patience) delay(most int64) int64 { return min(most, max(leastHedge, x.
 // p99 is within which time all but a hundredth of the answers came, ms, rounded up to a power of two.
 func (x *patience) p99() int64 {
 	left := x.total / 100
-	i := len(x.counts) - 1
+	i := x.top
 	for ; i > 0; i-- {
 		if x.counts[i] > left {
 			break

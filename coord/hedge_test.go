@@ -168,3 +168,37 @@ func TestAHedgedWriteAsksByWhatThereIsNow(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 }
+
+// A write asks the owner for an acknowledgement to whom a frame leaves anyway, so that the other copy can be postponed.
+func TestAWriteAsksWhoIsSentAFrameAnyway(t *testing.T) {
+	asked := func(prepare func(x *cluster, m *Machine)) (who []int) {
+		x := newCluster(t)
+		m := x.machines[a]
+		prepare(x, m)
+		m.Exec(x.now, 1, []wire.Op{plainSet("v")})
+		for _, o := range m.Effects().Peers {
+			for _, it := range o.Items {
+				if it.Kind == wire.ItemWrite && it.ID != 0 {
+					who = append(who, x.index(o.To))
+				}
+			}
+		}
+		return who
+	}
+	for name, test := range map[string]struct {
+		prepare func(x *cluster, m *Machine)
+		want    int
+	}{
+		"nobody is sent anything":   {func(*cluster, *Machine) {}, b},
+		"the third is answered":     {func(x *cluster, m *Machine) { m.send(x.ids[c], wire.ItemAck, 7) }, c},
+		"what the third gets waits": {func(x *cluster, m *Machine) { m.send(x.ids[c], wire.ItemLease, 7) }, b},
+		"the third lags": {func(x *cluster, m *Machine) {
+			m.send(x.ids[c], wire.ItemAck, 7)
+			m.lagging[x.ids[c]] = x.now + lagsFor
+		}, b},
+	} {
+		if who := asked(test.prepare); len(who) != 1 || who[0] != test.want {
+			t.Errorf("%s: owners %v are asked, want %d", name, who, test.want)
+		}
+	}
+}

@@ -24,7 +24,7 @@ func (x *rowsHeld) goOn(until int64) {
 
 // find is where it stands whether a row is held, and the row's tag; nil: nothing is remembered of it.
 func (ls *Leases) find(p ring.Partition, key []byte, row *causal.Container) (at *uint64, tag uint64) {
-	if len(ls.held.tags) == 0 || ls.led(p) == nil || ls.m.Uptime >= ls.held.until {
+	if len(ls.held.tags) == 0 || ls.led(p) == nil || ls.held.blind || ls.m.Uptime >= ls.held.until {
 		return nil, 0
 	}
 	h := xxhash.Sum64(key)
@@ -68,24 +68,27 @@ func (ls *Leases) learn(p *pending) {
 // heldByR reports whether R owners hold a row, as far as this node knows: it was acknowledged or read, or what they
 // have durably says so.
 func (ls *Leases) heldByR(p ring.Partition, key []byte, row *causal.Container) bool {
-	at, tag := ls.find(p, key, row)
-	if at == nil || *at == tag|1 {
-		return at != nil
+	if ls.durableAtR(p, row) { // first, since clocks are in the processor's cache and a key's tag is not
+		return true
 	}
+	at, tag := ls.find(p, key, row)
+	return at != nil && *at == tag|1
+}
+
+// durableAtR reports whether the durable clocks of enough other owners have all versions of a row.
+func (ls *Leases) durableAtR(p ring.Partition, row *causal.Container) bool {
 	if row.Large() || len(row.Versions) == 0 || len(row.Versions) > maxLookedUp {
 		return false
 	}
-	n := 1
+	need := quorum(ls.m.cfg.R, ls.m.ring.OwnersOf(p)) - 1
 	for _, l := range ls.led(p) {
 		if c := ls.m.cfg.Others.DurableAt(p, l.peer); c != nil && containsAll(c, row) {
-			n++
+			if need--; need <= 0 {
+				return true
+			}
 		}
 	}
-	if n < quorum(ls.m.cfg.R, ls.m.ring.OwnersOf(p)) {
-		return false
-	}
-	*at = tag | 1
-	return true
+	return false
 }
 
 // maxLookedUp bounds the versions of a row that are looked for in clocks.

@@ -80,6 +80,13 @@ type Stats struct {
 type Outbox struct {
 	To    ring.NodeID
 	Items []wire.Item
+
+	awaited bool // somebody waits for one of the items, so that they will not be postponed
+}
+
+func (o *Outbox) empty() {
+	clear(o.Items)
+	o.Items, o.awaited = o.Items[:0], false
 }
 
 // Done is the result of one client operation: the Index-th of the vector named Token.
@@ -94,6 +101,11 @@ type Effects struct {
 	Peers  []Outbox
 	Done   []Done
 	Events []types.KeyEvent // of what this node coordinated, in order; see Notify
+}
+
+// awaitedBy reports whether the tick has something for a peer that cannot be postponed.
+func (e *Effects) awaitedBy(peer ring.NodeID) bool {
+	return slices.ContainsFunc(e.Peers, func(o Outbox) bool { return o.To == peer && o.awaited })
 }
 
 // Machine coordinates for one node. It is not safe for concurrent use.
@@ -197,7 +209,13 @@ func (m *Machine) Leads(p ring.Partition) bool {
 func (m *Machine) Writer() int64 { return m.writer }
 
 // PassOver says whether a node's clock is too far off for it to coordinate.
-func (m *Machine) PassOver(node ring.NodeID, skewed bool) { m.passedOver[node] = skewed }
+func (m *Machine) PassOver(node ring.NodeID, skewed bool) {
+	if skewed {
+		m.passedOver[node] = true
+	} else {
+		delete(m.passedOver, node) // every operation looks there, and an empty map answers at once
+	}
+}
 
 // Drift says by how many ms the machine's wall clock is ahead of the time that steps are told. Deadlines and hedges go
 // by that time, which never jumps; expiry and hlc by the wall clock, which may.
@@ -212,8 +230,7 @@ func (m *Machine) Effects() *Effects { return &m.out }
 // Reset empties the effects for the next tick.
 func (m *Machine) Reset() {
 	for i := range m.out.Peers {
-		clear(m.out.Peers[i].Items)
-		m.out.Peers[i].Items = m.out.Peers[i].Items[:0]
+		m.out.Peers[i].empty()
 	}
 	clear(m.out.Done)
 	m.out.Done = m.out.Done[:0]
@@ -248,16 +265,18 @@ func (m *Machine) send(to ring.NodeID, kind wire.Kind, id uint64) *wire.Item {
 		m.out.Peers = append(m.out.Peers, Outbox{To: to})
 	}
 	o := &m.out.Peers[i]
-	o.Items = append(o.Items, wire.Item{Kind: kind, ID: id})
-	return &o.Items[len(o.Items)-1]
+	o.awaited = o.awaited || id != 0 && kind != wire.ItemLease && kind != wire.ItemLeased
+	o.Items = slices.Grow(o.Items, 1)[:len(o.Items)+1] // what lies beyond the length was cleared
+	it := &o.Items[len(o.Items)-1]
+	it.Kind, it.ID = kind, id
+	return it
 }
 
 // dropBox forgets what this tick has for a peer.
 func (m *Machine) dropBox(to ring.NodeID) {
 	for i := range m.out.Peers {
 		if o := &m.out.Peers[i]; o.To == to {
-			clear(o.Items)
-			o.Items = o.Items[:0]
+			o.empty()
 		}
 	}
 }

@@ -100,7 +100,7 @@ func (x *cluster) settle() {
 			var out []Outbox
 			for _, o := range m.Effects().Peers {
 				if len(o.Items) > 0 && !x.held[[2]int{i, x.index(o.To)}] {
-					out = append(out, Outbox{o.To, lasting(o.Items)})
+					out = append(out, Outbox{To: o.To, Items: lasting(o.Items)})
 					x.sent += len(o.Items)
 					for i := range o.Items {
 						x.bytes += o.Items[i].RowSize()

@@ -102,14 +102,16 @@ func (m *Machine) begin(now int64, op *wire.Op, o origin) *pending {
 	var p *pending
 	if n := len(m.free); n > 0 {
 		p, m.free = m.free[n-1], m.free[:n-1]
+		p.clear()
 	} else {
 		p = new(pending)
 	}
 	m.retains = m.retains || o.from != 0
-	*p = pending{
-		op: op, begun: now, drift: m.drift, deadline: o.deadline, hedgeAt: now + m.patience.delay(m.cfg.Hedge), digests: p.digests[:0], standins: p.standins[:0],
-		token: o.token, index: o.index, from: o.from, reply: o.reply, shared: o.shared, orphan: o.orphan, handed: o.handed,
-	}
+	// Field by field: a literal would be made apart and copied, all of it.
+	p.op, p.begun, p.drift, p.deadline = op, now, m.drift, o.deadline
+	p.hedgeAt = now + m.patience.delay(m.cfg.Hedge)
+	p.token, p.index, p.from, p.reply = o.token, o.index, o.from, o.reply
+	p.shared, p.orphan, p.handed = o.shared, o.orphan, o.handed
 	p.owners = m.ring.OwnersOf(op.Partition)
 	p.self = slices.Index(p.owners, m.cfg.Self)
 	for range p.owners {
@@ -143,11 +145,18 @@ func (m *Machine) forget(p *pending) origin {
 	m.waiting.remove(p)
 	m.leave(p)
 	m.patience.ended()
-	*p = pending{digests: p.digests[:0], standins: p.standins[:0]}
+	p.clear()
 	if len(m.free) < maxFree {
 		m.free = append(m.free, p)
 	}
 	return o
+}
+
+// clear leaves nothing but the memory of the lists.
+func (p *pending) clear() {
+	digests, standins := p.digests[:0], p.standins[:0]
+	*p = pending{}
+	p.digests, p.standins = digests, standins
 }
 
 // maxFree bounds the ended operations kept for reuse.

@@ -236,7 +236,7 @@ func (m *Machine) onWritten(p *pending, it *wire.Item) {
 	if it.Has(wire.FlagShared) && len(in.Versions) == 1 {
 		v := in.Versions[0]
 		v.Payload = p.op.Args[0]
-		in.Versions = []causal.Version{v}
+		in.Versions = append(m.call.Rules.Arena.Versions(1), v)
 	}
 	if it.Has(wire.FlagClaim) {
 		if p.result = *it.Result; !p.moved && m.accepts(rep, p.op.Partition, p.op.Slot, p.op.Key, row, in) {
@@ -282,13 +282,21 @@ func (m *Machine) replicate(p *pending, res wire.Result, row causal.Container) {
 	if m.takesLong(p, p.copySize(row)) {
 		want = len(p.owners)
 	}
+	chosen := p.must
+	for i, owner := range p.owners { // first those to whom a frame leaves with this tick anyway
+		if want > 0 && i != p.self && !chosen.has(i) && m.out.awaitedBy(owner) &&
+			m.reaches(owner, p.op.Partition) && m.takes(owner) && !m.lags(owner) {
+			chosen.add(i)
+			want--
+		}
+	}
 	m.inTurn(p, func(i int) bool {
 		if !m.takes(p.owners[i]) {
 			return true
 		}
 		id := uint64(0)
-		if p.must.has(i) || want > 0 {
-			if !p.must.has(i) {
+		if chosen.has(i) || want > 0 {
+			if !chosen.has(i) {
 				want--
 			}
 			id = p.id

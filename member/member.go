@@ -100,7 +100,7 @@ type Member struct {
 func New(cfg Config, store Store) *Member {
 	cfg.share()
 	m := &Member{cfg: cfg, Frames: Frames{cfg: cfg.Frames}}
-	m.store = told{store, m}
+	m.store = &told{store, m}
 	store = m.store
 	m.peers.up = map[ring.NodeID]bool{}
 	m.Clock = Clock{m: m, peers: map[ring.NodeID]lead{}}

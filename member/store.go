@@ -12,17 +12,17 @@ type told struct {
 	m *Member
 }
 
-func (s told) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
+func (s *told) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
 	s.Store.Put(p, slot, key, row, dots)
 	s.m.Coord.Took(p, key, dots)
 }
 
-func (s told) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
+func (s *told) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	s.Store.Flush(p, dot, dropped)
 	s.m.Coord.Took(p, nil, []causal.Dot{dot})
 }
 
-func (s told) Renew(p ring.Partition) error {
+func (s *told) Renew(p ring.Partition) error {
 	err := s.Store.Renew(p)
 	if err == nil {
 		s.m.Puller.Renewed(p)
@@ -30,4 +30,4 @@ func (s told) Renew(p ring.Partition) error {
 	return err
 }
 
-func (s told) Full() bool { return s.m.room.full }
+func (s *told) Full() bool { return s.m.room.full }
