@@ -2,7 +2,7 @@ package node
 
 import "time"
 
-// The timer of postponed copies. What may wait is decided by member.Frames, for how long by Options.Postpone.
+// The timer of postponed copies. What may wait is decided by member.Frames, for how long here.
 
 // waitLazily has what was postponed sent in time.
 func (n *Node) waitLazily() {
@@ -11,17 +11,17 @@ func (n *Node) waitLazily() {
 	}
 	n.mu.lazyWaits = true
 	if n.loop.Running() { // a timer would wake a thread
-		n.mu.lazyBy = time.Now().Add(n.opts.Postpone)
+		n.mu.lazyBy = time.Now().Add(n.postponeFor())
 		if !n.mu.inRound {
 			n.loop.Kick()
 		}
 		return
 	}
 	if n.mu.lazyTimer == nil {
-		n.mu.lazyTimer = time.AfterFunc(n.opts.Postpone, n.sendLazily)
+		n.mu.lazyTimer = time.AfterFunc(n.postponeFor(), n.sendLazily)
 		return
 	}
-	n.mu.lazyTimer.Reset(n.opts.Postpone)
+	n.mu.lazyTimer.Reset(n.postponeFor())
 }
 
 // sendLazily ends the wait.
@@ -30,4 +30,12 @@ func (n *Node) sendLazily() {
 		n.mu.lazyWaits = false
 		n.mu.Frames.Release()
 	})
+}
+
+// postponePeers is up to how many peers the wait grows: clients that cache values wait as long for an invalidation.
+const postponePeers = 10
+
+// postponeFor grows with the number of peers, since frames to each of them are so much rarer. The lock is held.
+func (n *Node) postponeFor() time.Duration {
+	return n.opts.Postpone * time.Duration(max(2, min(len(n.members())-1, postponePeers))) / 2
 }

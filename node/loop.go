@@ -31,6 +31,10 @@ func (b backend) Start(ops []wire.Op, out []wire.Result, task *loop.Conn) (later
 func (n *Node) endRound() (rest time.Duration) {
 	n.mu.Lock()
 	n.mu.inRound = true
+	if due := n.timeDue(); !due.IsZero() && time.Until(due) <= 0 {
+		n.passTime(n.beginPart())
+		n.mu.open = true
+	}
 	if n.mu.lazyWaits && !time.Now().Before(n.mu.lazyBy) {
 		n.mu.open, n.mu.lazyWaits = true, false
 		n.mu.Frames.Release()
@@ -57,13 +61,25 @@ func (n *Node) endRound() (rest time.Duration) {
 func (n *Node) rest() time.Duration {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	by := n.timeDue()
+	if n.mu.lazyWaits && (by.IsZero() || n.mu.lazyBy.Before(by)) {
+		by = n.mu.lazyBy
+	}
 	switch {
 	case n.mu.open || len(n.mu.vectors.ended) > 0:
 		return 0
-	case n.mu.lazyWaits:
-		return max(0, time.Until(n.mu.lazyBy))
+	case by.IsZero():
+		return -1
 	}
-	return -1
+	return max(0, time.Until(by))
+}
+
+// timeDue is when the loop is to let time pass; zero: the node is starting or stopping. The lock is held.
+func (n *Node) timeDue() time.Time {
+	if n.ctx.Err() != nil {
+		return time.Time{}
+	}
+	return n.mu.timers.due
 }
 
 // tellLoop makes the loop resume tasks, if the tick was not its own.

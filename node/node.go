@@ -35,7 +35,7 @@ type Node struct {
 	kept  bool // it was a member before this start
 	began began
 
-	store     store
+	store     *store
 	transport *tcp.Transport
 	server    *resp.Server
 	scripts   *resp.Scripts
@@ -56,7 +56,7 @@ type Node struct {
 	wg     sync.WaitGroup
 	ready  chan struct{} // closed when the node has a map
 	failed chan error    // receives why the node cannot go on
-	hurry  chan struct{} // holds a token when slow timers are to become fast ones
+	hurry  chan struct{} // holds a token when keepTime has something to do
 
 	parted chan struct{} // holds a token when members may be missing
 
@@ -74,8 +74,8 @@ type Node struct {
 		inRound bool // the loop ends its round
 		open    bool // something was done since the last tick ended that only step has seen
 		group   groupCommit
-		idle    bool // the timers are slow
-		stirred bool // ... and are not to be for a while: something has happened that machines follow up
+		timers  timers
+		stirred bool // time is to pass often for a while: something has happened that machines follow up
 		notes   notes
 
 		commands int64 // of this node's clients, when the pace of repair was last set
@@ -101,6 +101,7 @@ type Node struct {
 		vectors  vectors
 		token    uint64 // of the last listing
 		memory   memory
+		frames   uint64 // sent
 		gossip   *gossip.Gossip
 		places   map[ring.NodeID]place // of the members, today
 		moved    bool                  // ... which are not all kept in the folder
@@ -168,7 +169,7 @@ func (n *Node) start() error {
 	} else if err := n.install(m); err != nil {
 		return err
 	}
-	n.spawn(n.timers)
+	n.spawn(n.keepTime)
 	n.spawn(n.syncs)
 	n.spawn(n.evictions)
 	n.spawn(n.knocks)
@@ -232,7 +233,7 @@ func (n *Node) openStore() error {
 	if err != nil {
 		return err
 	}
-	n.store = store{
+	n.store = &store{
 		Store: s, log: n.log, logUnread: &engine.LogLimit{},
 		changes:     &changes{on: func() bool { return n.server != nil && n.server.Tracks() }, by: func() int64 { return n.mu.Coord.Writer() }},
 		written:     func(key []byte) { n.mu.waiters.Changed(key) },
@@ -277,49 +278,6 @@ func (n *Node) fail(err error) {
 	select {
 	case n.failed <- err:
 	default:
-	}
-}
-
-// timers drives everything that waits for time to pass.
-func (n *Node) timers() {
-	t := time.NewTimer(tickEvery)
-	defer t.Stop()
-	busy, due := n.now(), time.Now().Add(tickEvery)
-	for {
-		select {
-		case <-n.ctx.Done():
-			return
-		case <-t.C:
-		case <-n.hurry:
-		}
-		next := tickEvery
-		n.tick(func(now int64) {
-			late := time.Since(due)
-			commands := n.server.Stats().Commands.Load()
-			n.mu.Pace(now, late.Milliseconds(), commands != n.mu.commands)
-			n.mu.commands = commands
-			if late > heldUp {
-				n.mu.Coord.HeldUp(late.Milliseconds())
-			}
-			switch more := n.maintain(); {
-			case n.mu.Coord.Pending() > 0 || n.mu.lister.Busy(now):
-				next, busy = hurriedEvery, now
-			case more || n.mu.stirred || !n.settled() || n.mu.Busy(now):
-				busy, n.mu.stirred = now, false
-			case now-busy > idleAfter.Milliseconds():
-				next = idleEvery
-			}
-			n.mu.idle = next == idleEvery
-			n.mu.Tick(now)
-			n.notify()
-			n.listenForChanges()
-			n.note(now)
-			n.moves(now)
-		})
-		n.rates.take(n.sampleRates())
-		n.redial()
-		t.Reset(next)
-		due = time.Now().Add(next)
 	}
 }
 
@@ -410,7 +368,7 @@ func (n *Node) Close(ctx context.Context) error {
 	n.abandon()
 	n.wg.Wait()
 	n.loop.Close()
-	if n.store.Store != nil {
+	if n.store != nil {
 		errs = append(errs, n.store.Close())
 	}
 	for _, ln := range []net.Listener{n.clients, n.tlsClients} {

@@ -57,7 +57,7 @@ type Options struct {
 	Strict      bool
 	Timeout     time.Duration // deadline of an operation; default 1s
 	ReadLease   time.Duration // for how long owners let the first of them answer reads alone, at most a quarter of Timeout; 0: never
-	Postpone    time.Duration // how long a copy that no client waits for may wait for a frame; negative: not at all
+	Postpone    time.Duration // how long a copy that no client waits for may wait, with 3 nodes; negative: never
 	Durability  engine.Durability
 	Restored    bool  // Dir is a copy put back: the node does not trust its replicas before they have pulled
 	MemoryBytes int64 // for rows; 0: the engine's default

@@ -212,6 +212,7 @@ func (n *Node) show() {
 	}
 	n.shown.Store(&m)
 	n.mu.redial = true
+	wake(n.hurry)
 }
 
 // redial gives the transport the members' addresses when they changed.

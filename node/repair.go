@@ -59,7 +59,10 @@ func (n *Node) memberConfig() member.Config {
 		Frames: member.FramesConfig{
 			Bytes: frameBytes, Room: tcp.HeaderSize, Postpone: n.opts.Postpone > 0,
 			// A frame is refused when its connection is gone, which OnDown says, or a large row is left to a later pull.
-			Emit: func(to ring.NodeID, frame []byte) { n.transport.Send(to, frame) },
+			Emit: func(to ring.NodeID, frame []byte) {
+				n.mu.frames++
+				n.transport.Send(to, frame)
+			},
 		},
 		Leave:     antientropy.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
 		Clock:     member.ClockConfig{Changed: n.clockJudged},

@@ -44,6 +44,7 @@ type Status struct {
 	DiskFull     bool   // writes are refused
 	Unreadable   int64  // rows and blocks that the store found unreadable
 	Pending      int    // operations that wait for other nodes
+	FramesSent   uint64
 	Unsupported  uint64 // items of other nodes that this version does not know
 
 	Coord coord.Stats
@@ -120,7 +121,7 @@ func (n *Node) Status() Status {
 		Incarnation: uint64(n.store.Incarnation()),
 		R:           n.opts.R, W: n.opts.W,
 		ClockOff: n.mu.Clock.Off(), Displaced: n.mu.displaced,
-		DiskFull: n.mu.Full(), Unsupported: n.mu.Unsupported,
+		DiskFull: n.mu.Full(), Unsupported: n.mu.Unsupported, FramesSent: n.mu.frames,
 		Pending: n.mu.Coord.Pending(), PacePercent: n.mu.PacePercent(),
 		Coord: n.mu.Coord.Stats, Pull: n.mu.Puller.Stats, Compare: n.mu.Comparer.Stats,
 		CompareAgeMs: n.mu.Comparer.Age(n.now()), CompareDue: n.mu.Comparer.Due(n.now()),

@@ -131,6 +131,8 @@ var numbers = []number{
 		func(s *Status) any { return s.Coord.SloppyWrites }},
 	{"stats", "unreadable_rows", counter, "Damaged rows and blocks that were met.",
 		func(s *Status) any { return s.unreadable() }},
+	{"stats", "peer_frames_sent", counter, "Frames for other nodes. Operations that share a frame share its cost.",
+		func(s *Status) any { return s.FramesSent }},
 	{"stats", "peers_unsupported", counter, "Messages of other nodes that this version does not know, and has said so.",
 		func(s *Status) any { return s.Unsupported }},
 	{"stats", "alarms_two_values", counter, "Alarm: one dot with two values.",

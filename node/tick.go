@@ -77,10 +77,7 @@ func (n *Node) endPart() {
 	n.mu.Transmit(n.header())
 	n.waitLazily()
 	n.wake()
-	if n.mu.idle && (n.mu.stirred || n.mu.Coord.Pending() > 0 || n.mu.lister.Busy(n.now()) || n.mu.Busy(n.now())) {
-		n.mu.idle = false
-		wake(n.hurry)
-	}
+	n.endIdle()
 	n.takePages()
 	n.takeKnown()
 	n.mu.memory.release(n.mu.Coord.Retains())

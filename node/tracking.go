@@ -22,7 +22,7 @@ type changes struct {
 }
 
 // Put stores a row and notes that it changed: clients may keep its value, or wait for it.
-func (s store) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
+func (s *store) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
 	s.Store.Put(p, slot, key, row, dots)
 	s.written(key)
 	if s.changes.on() {
@@ -31,7 +31,7 @@ func (s store) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Cont
 }
 
 // Flush drops what a partition holds.
-func (s store) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
+func (s *store) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	s.Store.Flush(p, dot, dropped)
 	s.changes.all = true
 }

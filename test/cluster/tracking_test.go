@@ -144,6 +144,7 @@ func TestClientsThatKeepValuesInACut(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		do(t, n1.client(), "SET", "k", "old")
+		time.Sleep(2 * time.Millisecond) // the third copy is postponed, and would be told as a change
 		c := n3.cacher("")
 		if c.get("k"); len(c.kept) != 1 {
 			t.Fatal("nothing is kept")

@@ -1,6 +1,7 @@
 package loop
 
 import (
+	"runtime"
 	"syscall"
 	"testing"
 	"time"
@@ -29,5 +30,21 @@ func TestNobodyElseIsWokenWhileMuchHappens(t *testing.T) {
 		for range 4 {
 			c.waited(time.Second)
 		}
+	}
+}
+
+func TestLoopsLeaveAProcessorToOthers(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(int(loops.Load()) + 1))
+	var h hold
+	if !h.may(0) {
+		t.Error("the processor is given away although another one is free")
+	}
+	if h.wanted = true; h.may(1) || !h.may(2) {
+		t.Error("a goroutine that was just started must get the processor, once")
+	}
+	loops.Add(1)
+	defer loops.Add(-1)
+	if h.may(0) {
+		t.Error("loops keep all processors")
 	}
 }

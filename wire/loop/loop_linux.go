@@ -23,6 +23,7 @@ const epollET = 1 << 31
 type Loop struct {
 	epoll    int // of all sockets
 	calm     calm
+	hold     hold
 	wake     int // an eventfd among them, which ends a wait
 	endRound func() (rest time.Duration)
 	born     time.Time
@@ -124,6 +125,8 @@ func (l *Loop) post(f func()) {
 
 func (l *Loop) run() {
 	defer close(l.done)
+	loops.Add(1)
+	defer loops.Add(-1)
 	rest := time.Duration(-1)
 	for !l.closing || l.tasks > 0 {
 		if len(l.turns) > 0 {
@@ -166,17 +169,33 @@ func (l *Loop) poll(rest time.Duration) int {
 		return l.calm.wait(wait, l.look)
 	}
 	began := l.now()
-	n, err := syscall.EpollWait(l.epoll, l.events[:], wait)
+	n := l.waitBriefly(wait)
 	l.calm.waited(time.Duration(l.now() - began))
-	if err != nil {
-		return 0
-	}
 	return n
 }
 
+// waitBriefly is the wait of a busy loop, of so many ms at most; -1: any number.
+func (l *Loop) waitBriefly(ms int) int {
+	if l.hold.may(l.round) {
+		if 0 <= ms && ms <= holdFor {
+			return l.take(ms)
+		}
+		if n := l.take(holdFor); n > 0 {
+			return n
+		}
+		ms = max(-1, ms-holdFor)
+	}
+	n, _ := syscall.EpollWait(l.epoll, l.events[:], ms)
+	return max(n, 0)
+}
+
 // look takes the events that are there. It does not block, so the scheduler need not know of it.
-func (l *Loop) look() int {
-	n, _, errno := syscall.RawSyscall6(syscall.SYS_EPOLL_PWAIT, uintptr(l.epoll), uintptr(unsafe.Pointer(&l.events[0])), maxEvents, 0, 0, 0)
+func (l *Loop) look() int { return l.take(0) }
+
+// take waits so many ms for events without telling the scheduler.
+func (l *Loop) take(ms int) int {
+	n, _, errno := syscall.RawSyscall6(syscall.SYS_EPOLL_PWAIT, uintptr(l.epoll), uintptr(unsafe.Pointer(&l.events[0])),
+		maxEvents, uintptr(ms), 0, 0)
 	if errno != 0 {
 		return 0
 	}

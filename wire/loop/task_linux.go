@@ -79,7 +79,7 @@ func (c *Conn) Outside(f func()) {
 		return
 	}
 	failure := ""
-	c.within = false
+	c.within, c.loop.hold.wanted = false, true
 	go func() {
 		defer c.loop.post(c.goOn)
 		defer func() {
