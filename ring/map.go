@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/bits"
 	"slices"
+	"sort"
 )
 
 // The reasons why a member cannot be added, for errors.Is.
@@ -145,7 +146,8 @@ func (m *Map) Member(id NodeID) (Member, bool) {
 func (m *Map) Position(p Partition, id NodeID) int { return slices.Index(m.Owners[p], id) }
 
 func (m *Map) search(id NodeID) (int, bool) {
-	return slices.BinarySearchFunc(m.Members, id, func(x Member, id NodeID) int { return cmp.Compare(x.ID, id) })
+	i := sort.Search(len(m.Members), func(i int) bool { return m.Members[i].ID >= id }) // by index: a Member is large to copy
+	return i, i < len(m.Members) && m.Members[i].ID == id
 }
 
 // majority is the number of members that any two quorums of the map's members share one of.

@@ -268,7 +268,9 @@ func (r *reader) body(it *Item) {
 	case ItemDurable, ItemAdvert, ItemFill, ItemFilled, ItemActor, ItemActorKnown, ItemClose:
 		r.repair(it)
 	default:
-		r.fail("item %d: %w", it.Kind, causal.ErrLater)
+		if r.err == nil {
+			r.err = causal.ErrLater // item passes over it, so nobody reads a text
+		}
 	}
 }
 

@@ -21,7 +21,7 @@ const (
 // laterFrame is a frame as a later version may send it: each item has a field more, and is followed by one of a kind
 // that there is not today.
 func laterFrame(frame []byte) []byte {
-	out := slices.Clone(frame[:frameHead])
+	out := append(make([]byte, 0, len(frame)+32), frame[:frameHead]...)
 	for b := frame[frameHead:]; len(b) > 0; {
 		end := itemHead + int(binary.BigEndian.Uint32(b[2:]))
 		out = binary.BigEndian.AppendUint32(append(out, b[:2]...), uint32(end-itemHead+3))

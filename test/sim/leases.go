@@ -53,7 +53,7 @@ func (w *World) checkLeases(n *node) {
 	if w.cfg.lease == 0 || n.disk.ring == nil {
 		return
 	}
-	var leased []ring.Partition
+	leased := make([]ring.Partition, 0, 16)
 	for p := range ring.Partition(w.cfg.q) {
 		if n.Coord.Leases.Hold(p) {
 			leased = append(leased, p)
@@ -69,7 +69,7 @@ func (w *World) checkLeases(n *node) {
 		if promised && !binds {
 			w.fail("broken promise: node %d goes by what node %d has promised, which is over there", n.index, x.index)
 		}
-		if promised {
+		if promised && len(leased) > 0 {
 			w.checkRows(n, x, leased)
 		}
 		for _, p := range leased {

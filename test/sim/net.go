@@ -10,16 +10,20 @@ import (
 
 // decoder decodes frames into memory that is shared by many and never used again. The items are good until the next
 // frame.
-type decoder struct {
-	wire.Decoder
-	n int
-}
+type decoder struct{ wire.Decoder }
 
-func (d *decoder) decode(frame []byte) (wire.Header, []wire.Item, error) {
-	if d.n++; d.n%100 == 0 {
-		d.Decoder = wire.Decoder{}
+func (d *decoder) decode(frame []byte) (wire.Header, []wire.Item, error) { return d.Decode(frame) }
+
+// slab is memory for many frames, allocated at once and never used again.
+type slab []byte
+
+func (s *slab) clone(frame []byte) []byte {
+	if len(*s) < len(frame) {
+		*s = make([]byte, max(len(frame), 4<<10))
 	}
-	return d.Decode(frame)
+	n := copy(*s, frame)
+	frame, *s = (*s)[:n:n], (*s)[n:]
+	return frame
 }
 
 // encodedMaps are ring maps, each encoded once: they never change, and every node that has one says so.

@@ -437,7 +437,7 @@ func (n *node) connected(id ring.NodeID) (peer int, ok bool) {
 
 func (n *node) emit(to ring.NodeID, frame []byte) {
 	if peer, ok := n.connected(to); ok {
-		n.w.transmit(n, peer, slices.Clone(frame))
+		n.w.transmit(n, peer, n.w.sent.clone(frame))
 	}
 }
 

@@ -3,7 +3,7 @@ package sim
 import (
 	"flag"
 	"fmt"
-	"os"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"sync"
@@ -23,7 +23,9 @@ func TestMain(m *testing.M) {
 	flag.Parse()
 	movesShare = *moving
 	debug.SetGCPercent(400)
-	os.Exit(m.Run())
+	ballast := make([]byte, 16<<20) // the collector goes by what is live, which is next to nothing
+	defer runtime.KeepAlive(ballast)
+	m.Run()
 }
 
 func TestSeeds(t *testing.T) {

@@ -8,8 +8,9 @@ import (
 
 func (s *Stats) add(o *Stats) {
 	s.Seeds += o.Seeds
+	sums := s.list()
 	for i, x := range o.list() {
-		*s.list()[i] += *x
+		*sums[i] += *x
 	}
 }
 

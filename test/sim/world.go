@@ -28,6 +28,7 @@ type World struct {
 	lives     map[causal.Actor]life
 	forwarded map[forward]*operation
 	maps      encodedMaps
+	sent      slab
 	frames    decoder
 	glances   decoder // at frames on their way
 	oracle    *oracle
