@@ -39,7 +39,7 @@ type Leaver struct {
 	due      int64
 	number   uint64
 	since    map[ring.Partition]int64 // when the place was lost, or this node began
-	offers   []*offer                 // by partition
+	offers   []*offer                 // one for a partition at most
 	out      []Out
 	Dropped  int // replicas deleted
 }
@@ -49,7 +49,8 @@ type offer struct {
 	partition ring.Partition
 	walk      Walk
 	owners    []lacking
-	all       bool // so far nobody lacks anything
+	had       causal.Clock // the replica's own when the walk began
+	all       bool         // so far nobody lacks anything
 }
 
 type lacking struct {
@@ -63,9 +64,14 @@ func NewLeaver(cfg LeaveConfig, store Leavings, lives *Lives, compared func(p ri
 	return &Leaver{cfg: cfg, store: store, lives: lives, compared: compared, up: map[ring.NodeID]bool{}, since: map[ring.Partition]int64{}}
 }
 
-// Install makes r the ring map.
+// Install makes r the ring map. Offers to owners that stay the same go on: while a node is filled, maps come faster than
+// walks end.
 func (m *Leaver) Install(now int64, r *ring.Map) {
-	m.ring, m.due, m.offers = r, now, nil
+	before := m.ring
+	m.ring, m.due = r, now
+	m.offers = slices.DeleteFunc(m.offers, func(o *offer) bool {
+		return r.Concerns(o.partition, m.cfg.Self) || !slices.Equal(r.OwnersOf(o.partition), before.OwnersOf(o.partition))
+	})
 	was := m.since
 	m.since = map[ring.Partition]int64{}
 	for _, p := range m.Holding() {
@@ -103,11 +109,11 @@ func (m *Leaver) Tick(now int64) {
 		return
 	}
 	m.due = now + m.cfg.Every
-	m.drop(now)
+	m.offers = slices.DeleteFunc(m.offers, func(o *offer) bool { return !m.taken(o) })
+	m.drop()
 	list := m.Holding()
-	m.offers = nil
 	for _, p := range list {
-		if now >= m.since[p]+m.cfg.Grace {
+		if now >= m.since[p]+m.cfg.Grace && !slices.ContainsFunc(m.offers, func(o *offer) bool { return o.partition == p }) {
 			if o := m.begin(p); o != nil {
 				m.offers = append(m.offers, o)
 			}
@@ -119,17 +125,22 @@ func (m *Leaver) Tick(now int64) {
 // Busy reports whether there are replicas that wait to be deleted.
 func (m *Leaver) Busy() bool { return len(m.since) > 0 }
 
-// drop deletes the replicas that nobody lacks anything of.
-func (m *Leaver) drop(now int64) {
+// taken reports whether a walk found that nobody lacks anything, and that still holds: since it began a late copy may
+// have come here, or an owner's disk may have gone back.
+func (m *Leaver) taken(o *offer) bool {
+	rep := m.store.Replica(o.partition)
+	return o.all && rep != nil && o.had.Covers(&rep.Clock) && !slices.ContainsFunc(o.owners, func(l lacking) bool {
+		clock := m.lives.Durable(o.partition, l.owner)
+		return clock == nil || !clock.Covers(l.clock) || !m.lives.Serves(o.partition, l.owner)
+	})
+}
+
+// drop deletes the replicas whose offers were taken, once they are compared with all owners.
+func (m *Leaver) drop() {
 	var gone []ring.Partition
 	for _, o := range m.offers {
-		p := o.partition
-		lacks := func(l lacking) bool { // its disk may have gone back since the walk began
-			clock := m.lives.Durable(p, l.owner)
-			return clock == nil || !clock.Covers(l.clock) || !m.lives.Serves(p, l.owner) || !m.compared(p, l.owner)
-		}
-		if o.all && !slices.ContainsFunc(o.owners, lacks) {
-			gone = append(gone, p)
+		if !slices.ContainsFunc(o.owners, func(l lacking) bool { return !m.compared(o.partition, l.owner) }) {
+			gone = append(gone, o.partition)
 		}
 	}
 	if len(gone) == 0 {
@@ -139,6 +150,7 @@ func (m *Leaver) drop(now int64) {
 		return
 	}
 	m.Dropped += len(gone)
+	m.offers = slices.DeleteFunc(m.offers, func(o *offer) bool { return slices.Contains(gone, o.partition) })
 	for _, p := range gone {
 		delete(m.since, p)
 	}
@@ -159,7 +171,7 @@ func (m *Leaver) tell(list []ring.Partition) {
 // begin starts a walk, once every owner acts for its place and has said what it has durably. Flushes are offered at
 // once.
 func (m *Leaver) begin(p ring.Partition) *offer {
-	o := &offer{partition: p, all: true}
+	o := &offer{partition: p, all: true, had: m.store.Replica(p).Clock.Clone()}
 	life := m.store.Replica(p).Life
 	for _, id := range m.ring.OwnersOf(p) {
 		clock := m.lives.Durable(p, id)

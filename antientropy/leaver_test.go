@@ -1,0 +1,61 @@
+package antientropy
+
+import (
+	"testing"
+
+	"shoal/causal"
+	"shoal/ring"
+)
+
+// former is a replica without a place, whose only owner has all of it.
+type former struct {
+	*kept
+	leaver  *Leaver
+	ring    *ring.Map
+	dropped bool
+}
+
+func (s *former) Drop(...ring.Partition) (bool, error) {
+	s.dropped = true
+	return true, nil
+}
+
+func newFormer(t *testing.T, rows int) *former {
+	const owner, self = 1, 2
+	x := newCircle(t, 2, nil)
+	x.fill(rows)
+	r, err := ring.Found(ring.ClusterID{1}, [32]byte{}, 1, 1, member(owner)).Staged(member(self))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &former{kept: x.stores[0], ring: r}
+	lives := newLives(self, s)
+	lives.install(r)
+	lives.Heard(0, owner, causal.Actor(7), &s.replica.Clock, false)
+	s.leaver = NewLeaver(LeaveConfig{Self: self, Every: 100, TickRows: 2}, s, lives, func(ring.Partition, ring.NodeID) bool { return true })
+	s.leaver.Install(1, r)
+	return s
+}
+
+func TestMapsAboutOtherPartitionsHoldNoFormerReplica(t *testing.T) {
+	s := newFormer(t, 10)
+	for now := int64(1); now < 20 && !s.dropped; now++ {
+		s.leaver.Install(now, s.ring)
+		s.leaver.Tick(now)
+	}
+	if !s.dropped {
+		t.Error("the walk begins anew with each map")
+	}
+}
+
+func TestACopyThatComesAfterTheWalkIsNotDeleted(t *testing.T) {
+	s := newFormer(t, 1)
+	for now := int64(1); now < 500; now++ {
+		if s.leaver.Tick(now); now == 50 {
+			s.write("late")
+		}
+	}
+	if s.dropped || len(s.leaver.Outs()) == 0 {
+		t.Errorf("deleted: %v, with %d offers", s.dropped, len(s.leaver.Outs()))
+	}
+}
