@@ -15,6 +15,7 @@ const (
 	paceGrows  = 1   // per tick: from the least to the full within a second
 	paceLate   = 4   // ms
 	paceSlow   = 16  // ms
+	paceAlone  = 2   // times the full work of a tick where nobody waits
 	paceMakes  = 4   // times the full work of a tick, at most, where ticks before it were left out and nobody waits
 	aloneAfter = 100 // ms without a sign of a client
 )
@@ -51,7 +52,7 @@ func (p *pace) adjust(late, p99 int64, alone bool) int {
 		p.share = fullPace
 	case alone:
 		p.share = min(fullPace, p.share+paceMakes*paceGrows)
-		return p.share * int(min(paceMakes, 1+late/repairEvery))
+		return p.share * int(min(paceMakes, paceAlone+late/repairEvery))
 	case late >= paceLate || p99 > paceSlow:
 		p.share = max(leastPace, p.share/2)
 	default:

@@ -36,11 +36,11 @@ func TestPaceWithoutClients(t *testing.T) {
 	for range fullPace {
 		p.adjust(30, 0, true)
 	}
-	if got := p.adjust(0, 0, true); got != fullPace {
+	if got := p.adjust(0, 0, true); got != paceAlone*fullPace {
 		t.Errorf("the share is %d", got)
 	}
-	if got := p.adjust(2*repairEvery, 0, true); got != 3*fullPace {
-		t.Errorf("after two ticks that were left out it is %d", got)
+	if got := p.adjust(repairEvery, 0, true); got != (paceAlone+1)*fullPace {
+		t.Errorf("after a tick that was left out it is %d", got)
 	}
 	if got := p.adjust(60_000, 0, true); got != paceMakes*fullPace {
 		t.Errorf("after a minute it is %d", got)
