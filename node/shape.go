@@ -235,7 +235,7 @@ func (n *Node) isAway(id ring.NodeID) bool {
 
 // reshape has the next map decided, again when another change was faster.
 func (n *Node) reshape(s shape) error {
-	err := errors.New("a majority of the members has not agreed to it. If they are lost for good, see RING FORCE")
+	err := errors.New("a majority of the members has not agreed to it yet, and may still: see RING STATUS. If they are lost for good, see RING FORCE")
 	for end := time.Now().Add(joinTimeout); time.Now().Before(end) && n.ctx.Err() == nil; {
 		m := n.currentMap()
 		if perr := n.propose(m, func(m *ring.Map) (*ring.Map, error) { return s.plan(m, n.away) }); perr != nil {

@@ -15,7 +15,7 @@ import (
 
 // About what a node is filled with in a second where nobody else needs the machines.
 const (
-	usualKeys  = 20_000
+	usualKeys  = 40_000
 	usualBytes = 30 << 20
 )
 
@@ -178,6 +178,8 @@ func (x progress) String() string {
 	say(int64(x.fills), "1 copy is filled", "%d copies are filled")
 	say(int64(x.former), "1 former copy is to be deleted", "%d former copies are to be deleted")
 	say(int64(x.leaving), "1 node is to go", "%d nodes are to go")
+	say(int64(x.silent), "1 node does not answer", "%d nodes do not answer")
+	say(int64(x.behind), "1 node catches up", "%d nodes catch up")
 	if words == nil {
 		return "settled"
 	}
@@ -186,8 +188,8 @@ func (x progress) String() string {
 
 // lines are for programs: see `shoal ring --wait`.
 func (x progress) lines() string {
-	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\nleaving:%d\n",
-		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fills, x.former, x.leaving)
+	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\nleaving:%d\nsilent:%d\nbehind:%d\n",
+		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fills, x.former, x.leaving, x.silent, x.behind)
 }
 
 func inBytes(n float64) string {

@@ -21,6 +21,8 @@ type holdings struct {
 	Held    int64   // that many
 	Taken   int64   // keys that it has of replicas which it still fills, to come or to replace lost ones
 	Filling int     // such replicas
+	Lacking int     // replicas with a place that are not whole
+	Epoch   uint64  // of its ring map; 0 from a version that does not say it
 	Rate    int64   // keys a second that it is filled with
 	Waits   []antientropy.Wait
 }
@@ -50,6 +52,8 @@ func (n *Node) holdings() *holdings {
 			h.Keys[p] = n.store.Count(ring.Partition(p), now)
 		}
 	}
+	whole, all := n.mu.Puller.WholeCount()
+	h.Lacking, h.Epoch = all-whole, m.Epoch
 	h.Filling = n.mu.Refiller.Progress().Filling
 	n.mu.Refiller.Taken(func(_ ring.Partition, rows int64) { h.Taken += rows })
 	return h
@@ -92,6 +96,8 @@ type progress struct {
 	fills      int   // replicas that lost their data, or are behind
 	former     int   // copies that nobody needs any more
 	leaving    int   // members that are to go
+	silent     int   // members that do not answer: nobody knows what they lack
+	behind     int   // members that catch up, after a boot or a new map
 }
 
 func (s *survey) progress() progress {
@@ -102,7 +108,13 @@ func (s *survey) progress() progress {
 		}
 		h := s.of[m.ID]
 		if h == nil {
+			if m.State != ring.Lost {
+				x.silent++
+			}
 			continue
+		}
+		if h.Lacking > 0 || h.Epoch != 0 && h.Epoch != s.ring.Epoch {
+			x.behind++
 		}
 		x.rate += h.Rate
 		guests := 0
@@ -122,8 +134,8 @@ func (s *survey) progress() progress {
 	return x
 }
 
-// done reports whether nothing is left to do.
-func (x progress) done() bool { return x.partitions+x.fills+x.former+x.leaving == 0 }
+// done reports whether nothing is left to do. Who restarts one node after the other goes on by it.
+func (x progress) done() bool { return x.partitions+x.fills+x.former+x.leaving+x.silent+x.behind == 0 }
 
 // secondsLeft is about how long the copying will take on, -1 when that cannot be said.
 func (x progress) secondsLeft() int64 {

@@ -106,6 +106,10 @@ func (w *waiting) line(now map[string]int64) string {
 		return fmt.Sprintf("%d copies are filled", now["fills"])
 	case now["former"] > 0:
 		return fmt.Sprintf("%d former copies are compared with those of the owners, then deleted", now["former"])
+	case now["silent"] > 0:
+		return "not all nodes answer: see shoal ring status"
+	case now["behind"] > 0:
+		return "nodes catch up with each other"
 	}
 	if now["leaving"] == 1 {
 		return "1 node is to go"
