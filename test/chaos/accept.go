@@ -21,6 +21,10 @@ var scenarios = map[string]func(context.Context, *house) error{
 	"flip":        flip,
 	"settled":     settleDown,
 	"life":        wholeLife,
+	"grow":        growIdle,
+	"grow-busy":   growBusy,
+	"weights":     weights,
+	"upgrade":     upgrade,
 }
 
 const (

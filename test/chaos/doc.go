@@ -12,10 +12,11 @@
 //	                at the end of a long run nothing may have gone on growing: memory, disk, log entries, tombstones,
 //	                descriptors, goroutines
 //	ring            an operator's commands at random, several on top of each other, while clients write and nodes die: nodes
-//	                leave and come again, weights change, plans are cancelled. After each stretch all must be members, nothing
+//	                leave and come again, weights and zones change, plans are cancelled. After each stretch all must be members, nothing
 //	                may move any more, and what repair looks at is looked at
 //	accept NAME     one measured story each: a node that was down, wiped or damaged, a cut, carts and queues on both
-//	                sides of one, what catching up moves, what an idle node uses, what deletes leave behind
+//	                sides of one, what catching up moves, what an idle node uses, what deletes leave behind; a cluster that
+//	                grows without clients and with them, weights and zones, a rolling upgrade, and its whole life
 //
 // In the last three all nodes reach each other through a proxy in this program. A node announces its front's address;
 // whose connection arrives there the proxy finds in the kernel's table of sockets. So each direction of each pair can

@@ -39,6 +39,12 @@ var names = []string{"a", "b", "c", "d", "e"}
 
 // newFleet starts a cluster of so many nodes.
 func (h *house) newFleet(ctx context.Context, count int, flags ...string) (*fleet, error) {
+	return h.newStagedFleet(ctx, count, 0, flags...)
+}
+
+// newStagedFleet starts a cluster with founders, and with members that wait for their share.
+func (h *house) newStagedFleet(ctx context.Context, founders, staged int, flags ...string) (*fleet, error) {
+	count := founders + staged
 	f := &fleet{house: h, down: make([]atomic.Bool, count), pids: make([]atomic.Int64, count)}
 	var peers, fronts []string
 	for i := range count {
@@ -53,7 +59,14 @@ func (h *house) newFleet(ctx context.Context, count int, flags ...string) (*flee
 	}
 	for i, n := range f.nodes {
 		n.args = append(n.args, "--announce-peer", f.net.fronts[i].addr)
-		n.args = append(n.args, founding(fronts)...)
+		if i < founders {
+			n.args = append(n.args, founding(fronts[:founders])...)
+		} else {
+			if _, err := live(ctx, i, time.Minute, f.nodes[:i]...); err != nil {
+				return nil, errors.Join(err, f.close())
+			}
+			n.args = append(n.args, "--join", fronts[0], "--staged")
+		}
 		if err := f.start(i); err != nil {
 			return nil, errors.Join(err, f.net.close())
 		}
@@ -68,7 +81,7 @@ func (h *house) newFleet(ctx context.Context, count int, flags ...string) (*flee
 // outcome is unknown.
 func impatient(addr string) *redis.Client {
 	return redis.NewClient(&redis.Options{
-		Addr: addr, MaxRetries: -1, DialerRetries: 1, PoolSize: 16,
+		Addr: addr, MaxRetries: -1, DialerRetries: 1, PoolSize: 64,
 		DialTimeout: impatience, ReadTimeout: impatience, WriteTimeout: impatience,
 	})
 }

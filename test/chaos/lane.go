@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"math/rand/v2"
 	"net"
@@ -116,13 +117,13 @@ func (l *lane) stream(ctx context.Context, to, from net.Conn) {
 	chunks := make(chan chunk, chunksHeld)
 	go func() {
 		defer close(chunks)
+		b := make([]byte, chunkSize)
 		for {
-			b := make([]byte, chunkSize)
 			n, err := from.Read(b)
 			_, _, delay := l.state()
 			if n > 0 {
 				select {
-				case chunks <- chunk{b[:n], time.Now().Add(delay + l.lost())}:
+				case chunks <- chunk{bytes.Clone(b[:n]), time.Now().Add(delay + l.lost())}:
 				case <-ctx.Done():
 					return
 				}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -20,13 +21,14 @@ const usage = `usage:
   chaos repair   --shoal BIN [--port N] [--dir DIR] [--nodes 3|5] [--for 60s] [--stretch 20s] [--seed N]
                  [--faults %[2]s]
                  [--strict] [--limit 5m]
-  chaos ring     --shoal BIN [--port N] [--dir DIR] [--for 60s] [--stretch 20s] [--seed N] [--strict] [--limit 5m]
-  chaos accept NAME --shoal BIN [--port N] [--dir DIR] [--keys N] [--away 60s] [--limit 20m]
+  chaos ring     --shoal BIN [--port N] [--dir DIR] [--for 60s] [--stretch 20s] [--seed N] [--strict] [--pause 6ms]
+  chaos accept NAME --shoal BIN [--port N] [--dir DIR] [--keys N] [--away 60s] [--from BIN] [--pause 6ms] [--limit 20m]
                  NAME: %[1]s`
 
 // options are the flags of both commands.
 type options struct {
 	shoal string        // program to test
+	older string        // program that an upgrade begins with
 	redis string        // redis-server to compare with
 	port  int           // first client port; the others follow, and all else up to 400 higher
 	dir   string        // folder for data and logs
@@ -39,6 +41,7 @@ type options struct {
 	count     int           // nodes of repair
 	span      time.Duration // that faults go on
 	stretch   time.Duration // of faults, between two looks at what is left
+	pause     time.Duration // of each client, between two operations
 	seed      uint64
 	faultList string        // kinds, by comma
 	strict    bool          // nodes run with --strict
@@ -69,6 +72,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	}
 	flags := flag.NewFlagSet("chaos "+args[0], flag.ContinueOnError)
 	flags.StringVar(&o.shoal, "shoal", "", "shoal program to test")
+	flags.StringVar(&o.older, "from", "", "shoal program that upgrade begins with; default: the same, for a rolling restart")
 	flags.StringVar(&o.redis, "redis", "redis-server", "redis-server whose answers are compared")
 	flags.IntVar(&o.port, "port", 7601, "first client port; everything else listens up to 400 higher")
 	flags.StringVar(&o.dir, "dir", "", "folder for data and logs; default: a temporary one, removed after success")
@@ -76,10 +80,11 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	flags.StringVar(&o.only, "only", "", "run this attack only")
 	flags.DurationVar(&o.hold, "hold", 3*time.Second, "how long each state of the cluster is watched, after its 3 s of grace")
 	flags.IntVar(&o.turns, "cycles", 1, "how often all faults are run through")
-	flags.DurationVar(&o.limit, "limit", limit, "give up after this long")
+	flags.DurationVar(&o.limit, "limit", 0, "give up after this long; default: "+limit.String()+" more than --for")
 	flags.IntVar(&o.count, "nodes", 3, "nodes of repair, 3 or 5")
 	flags.DurationVar(&o.span, "for", time.Minute, "how long repair makes faults, or ring changes who owns what")
 	flags.DurationVar(&o.stretch, "stretch", 20*time.Second, "length of its stretches; after each everything is checked")
+	flags.DurationVar(&o.pause, "pause", pauseOfWriter, "of each client between two operations: the longer, the lighter the load")
 	flags.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano()), "of its choices")
 	flags.StringVar(&o.faultList, "faults", strings.Join(faultKinds, ","), "kinds of faults that it makes")
 	flags.BoolVar(&o.strict, "strict", false, "no sloppy quorums, so that the registers of five nodes are judged strictly")
@@ -96,7 +101,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	if command == nil || flags.NArg() > 0 || o.shoal == "" {
 		return fmt.Errorf(usage, strings.Join(slices.Sorted(maps.Keys(scenarios)), ", "), strings.Join(faultKinds, ","))
 	}
-	ctx, stop := context.WithTimeout(ctx, o.limit)
+	ctx, stop := context.WithTimeout(ctx, cmp.Or(o.limit, o.span+limit))
 	defer stop()
 	if command != nil && args[0] == "repair" && needsDisks(o.faultList) {
 		return inside(ctx, out)

@@ -206,3 +206,11 @@ func (w *network) received(i int) (n int64) {
 	}
 	return n
 }
+
+// carried is how many bytes all nodes have sent each other.
+func (w *network) carried() (n int64) {
+	for i := range w.lanes {
+		n += w.received(i)
+	}
+	return n
+}

@@ -94,6 +94,8 @@ func (o *operator) command(ctx context.Context) {
 		words = []any{"RING", "LEAVE", name}
 	case x == 4:
 		words = []any{"RING", "CANCEL"}
+	case x == 5:
+		words = []any{"RING", "ZONE", name, fmt.Sprint("z", o.r.IntN(3))}
 	}
 	said := strings.TrimSuffix(fmt.Sprintln(words...), "\n")
 	if err := at.client.Do(ctx, words...).Err(); err != nil {

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,7 +23,8 @@ const (
 )
 
 // wholeLife is that of a cluster under constant load: one node, three, five, four, one that is replaced, three. In the
-// middle of each move kill -9 hits who takes or who gives.
+// middle of each move kill -9 hits who takes and who gives, one after the other; but not the only node, without which
+// nobody could be answered.
 func wholeLife(ctx context.Context, h *house) error {
 	g := &grower{house: h, flags: []string{"--strict"}}
 	a := h.node(0, "a", g.flags...)
@@ -30,13 +32,14 @@ func wholeLife(ctx context.Context, h *house) error {
 		return err
 	}
 	load := newPlot(h.some(lifeKeys), a)
-	running, stop := context.WithCancel(ctx)
-	defer stop()
-	load.run(running, lifeClients)
-	sleep(ctx, 5*time.Second)
+	defer load.stop()
+	if err := load.run(ctx, lifeClients, h.pause); err != nil {
+		return err
+	}
+	sleep(ctx, time.Second)
 
 	// stage goes on with clients at those who stay, and ends when all is settled with the nodes that are there then.
-	stage := func(what string, twice bool, stay, after []*node, do func() error) error {
+	stage := func(what string, stay, after []*node, do func() error) error {
 		from, before := time.Now(), load.counts()
 		load.through(stay...) // clients of cluster mode are told who goes; these are not
 		if err := errors.Join(do(), g.settles(ctx, after...)); err != nil {
@@ -46,7 +49,7 @@ func wholeLife(ctx context.Context, h *house) error {
 		now := load.counts()
 		h.say("%s: settled after %.1f s; %d operations meanwhile, %d of them tried more than twice, the slowest took %v",
 			what, time.Since(from).Seconds(), now.done-before.done, now.late-before.late, load.slowest())
-		if twice && now.late > before.late {
+		if now.late > before.late {
 			h.fault("%s: %d operations failed with clients that try twice", what, now.late-before.late)
 		}
 		return nil
@@ -54,45 +57,35 @@ func wholeLife(ctx context.Context, h *house) error {
 	b, c, d, e := g.joins(1, "b", a), g.joins(2, "c", a), g.joins(3, "d", a), g.joins(4, "e", a)
 	again := g.joins(5, "d", b) // by then a is gone
 	type nodes = []*node
-	err := stage("one becomes three, and a newcomer is killed", false, nodes{a}, nodes{a, b, c}, func() error {
-		return errors.Join(b.start(), c.start(), g.hit(ctx, b))
+	err := stage("one becomes three, and a newcomer is killed", nodes{a}, nodes{a, b, c}, func() error {
+		return errors.Join(b.start(), c.start(), g.hit(ctx, a, b))
 	})
 	if err == nil {
-		err = stage("three become five, and a giver is killed", true, nodes{a, b, c}, nodes{a, b, c, d, e}, func() error {
-			return errors.Join(d.start(), e.start(), g.hit(ctx, b))
+		err = stage("three become five, and a giver and a taker are killed", nodes{a, b, c}, nodes{a, b, c, d, e}, func() error {
+			return errors.Join(d.start(), e.start(), g.hit(ctx, c, b, d))
 		})
 	}
 	if err == nil {
-		err = stage("five become four, and who leaves is killed", true, nodes{b, c, d, e}, nodes{b, c, d, e}, func() error {
-			return errors.Join(g.types(ctx, b, "LEAVE", "a"), g.hit(ctx, a))
+		err = stage("five become four, and a taker and who leaves are killed", nodes{b, c, d, e}, nodes{b, c, d, e}, func() error {
+			return errors.Join(g.types(ctx, b, "LEAVE", "a"), g.hit(ctx, b, c, a))
 		})
 	}
 	if err == nil {
-		err = stage("a disk is lost, and a new node takes the place", true, nodes{b, c, e}, nodes{b, c, again, e}, func() error {
+		err = stage("a disk is lost, and the node that takes the place is killed", nodes{b, c, e}, nodes{b, c, again, e}, func() error {
 			d.kill()
 			sleep(ctx, 3*time.Second)
-			return errors.Join(os.RemoveAll(filepath.Join(h.home("d"), "d")), again.start())
+			return errors.Join(os.RemoveAll(filepath.Join(h.home("d"), "d")), again.start(), g.hit(ctx, b, again))
 		})
 	}
 	if err == nil {
-		err = stage("four become three, and a taker is killed", true, nodes{b, c, again}, nodes{b, c, again}, func() error {
-			return errors.Join(g.types(ctx, c, "LEAVE", "e"), g.hit(ctx, b))
+		err = stage("four become three, and a taker and who leaves are killed", nodes{b, c, again}, nodes{b, c, again}, func() error {
+			return errors.Join(g.types(ctx, c, "LEAVE", "e"), g.hit(ctx, c, b, e))
 		})
 	}
 	if err != nil {
 		return err
 	}
-	stop()
-	load.wg.Wait()
-	for _, wrong := range load.wrong {
-		h.fault("%s", wrong)
-	}
-	for _, n := range (nodes{b, c, again}) {
-		if bad := load.check(ctx, n); bad > 0 {
-			h.fault("through %s %d keys are wrong", n.name, bad)
-		}
-	}
-	h.say("%d operations, %d keys written, each read through every node", load.counts().done, len(load.keys))
+	load.judge(ctx, h, b, c, again)
 	return ctx.Err()
 }
 
@@ -111,15 +104,32 @@ func (g *grower) types(ctx context.Context, at *node, words ...any) error {
 	return at.client.Do(ctx, append([]any{"RING"}, words...)...).Err()
 }
 
-// hit kills a node in the middle of what goes on, and starts it again.
-func (g *grower) hit(ctx context.Context, n *node) error {
-	sleep(ctx, time.Duration(500+rand.IntN(2000))*time.Millisecond)
-	if !n.running() {
-		return nil // it was done already
+// hit waits until a witness says that keys are being copied. Then it kills each of the victims and starts it again, the
+// next when the last has caught up.
+func (g *grower) hit(ctx context.Context, witness *node, victims ...*node) error {
+	progress := func() map[string]int64 {
+		text, _ := witness.client.Do(ctx, "RING", "PROGRESS").Text() // no answer shows no progress
+		return numbers(text)
 	}
-	n.kill()
-	sleep(ctx, 300*time.Millisecond)
-	return n.start()
+	for ctx.Err() == nil && progress()["keys_per_second"] == 0 {
+		sleep(ctx, lookEvery)
+	}
+	for i, n := range victims {
+		for i > 0 && ctx.Err() == nil && (victims[i-1].client.Ping(ctx).Err() != nil || !victims[i-1].whole(ctx)) {
+			sleep(ctx, lookEvery)
+		}
+		x := progress()
+		if x["settled"] == 1 || !n.running() {
+			return fmt.Errorf("the move was over before %s could be killed: it needs more --keys", n.name)
+		}
+		n.kill()
+		g.say("kill -9 of %s, with %d partitions to move, %d to fill and %d former copies", n.name, x["partitions"], x["fills"], x["former"])
+		sleep(ctx, 300*time.Millisecond)
+		if err := n.start(); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
 }
 
 // settles waits until these nodes, and no others, are the cluster, and no partition is to move. Former copies may still
@@ -144,15 +154,17 @@ func (g *grower) settles(ctx context.Context, nodes ...*node) error {
 
 // plot is a load of which each key has one client, so that what it last wrote is what anybody must read.
 type plot struct {
-	keys    []string // what each must hold; "": nothing yet
+	keys    []string // what each must hold
 	clients atomic.Pointer[[]*redis.Client]
 	wg      sync.WaitGroup
+	stopped atomic.Bool
 
 	done, late atomic.Int64
 	longest    atomic.Int64 // ns, since it was asked for
 
-	mu    sync.Mutex
-	wrong []string
+	mu     sync.Mutex
+	wrong  findings
+	failed findings // twice
 }
 
 type tallies struct{ done, late int64 }
@@ -176,22 +188,53 @@ func (p *plot) slowest() time.Duration {
 	return time.Duration(p.longest.Swap(0)).Round(time.Millisecond)
 }
 
-// run begins so many clients, each with keys of its own.
-func (p *plot) run(ctx context.Context, clients int) {
+func (p *plot) stop() {
+	p.stopped.Store(true)
+	p.wg.Wait()
+}
+
+// judge ends the load, says what went wrong, and reads every key through each of the nodes.
+func (p *plot) judge(ctx context.Context, h *house, nodes ...*node) {
+	p.stop()
+	for _, wrong := range append(p.wrong.list(), p.failed.list()...) {
+		h.fault("%s", wrong)
+	}
+	for _, n := range nodes {
+		if bad := p.check(ctx, n); bad > 0 {
+			h.fault("through %s %d keys are wrong", n.name, bad)
+		}
+	}
+	h.say("%d operations, %d keys written, each read through every node", p.counts().done, len(p.keys))
+}
+
+// run writes all keys, and begins so many clients, each with keys of its own.
+func (p *plot) run(ctx context.Context, clients int, pause time.Duration) error {
+	for batch := range slices.Chunk(upTo(len(p.keys)), pipelineOf) {
+		pipe := (*p.clients.Load())[0].Pipeline()
+		for _, k := range batch {
+			p.keys[k] = fmt.Sprint("first-", k)
+			pipe.Set(ctx, fmt.Sprint("plot:", k), p.keys[k], 0)
+		}
+		if _, err := pipe.Exec(ctx); err != nil {
+			return err
+		}
+	}
 	for i := range clients {
 		p.wg.Go(func() {
 			r := rand.New(rand.NewPCG(uint64(i), 7))
-			for turn := 0; ctx.Err() == nil; turn++ {
+			for turn := 0; !p.stopped.Load(); turn++ {
 				k := r.IntN(len(p.keys)/clients)*clients + i
 				p.step(r, k, fmt.Sprint(i, "-", turn))
+				time.Sleep(pause)
 			}
 		})
 	}
+	return nil
 }
 
 // step writes a key, or reads it.
 func (p *plot) step(r *rand.Rand, k int, value string) {
-	key, got := fmt.Sprint("plot:", k), p.keys[k]
+	key, want, got := fmt.Sprint("plot:", k), p.keys[k], p.keys[k]
 	var err error
 	switch x := r.IntN(10); {
 	case x < 5:
@@ -199,11 +242,14 @@ func (p *plot) step(r *rand.Rand, k int, value string) {
 		p.keys[k] = value
 	case x < 6:
 		err = p.try(r, func(c *redis.Client) error {
-			seen, err := c.Do(context.Background(), "VGET", key).Slice()
-			if err != nil || len(seen) != 2 {
-				return errors.Join(err, errors.New("VGET answers something else"))
+			seen, values, err := vget(context.Background(), c, key)
+			if err != nil {
+				return err
 			}
-			return c.Do(context.Background(), "VSET", key, seen[0], value).Err()
+			if !slices.Contains(values, want) && !slices.Contains(values, value) { // a try before this one may have written
+				got = fmt.Sprint(values)
+			}
+			return c.Do(context.Background(), "VSET", key, seen, value).Err()
 		})
 		p.keys[k] = value
 	default:
@@ -215,24 +261,29 @@ func (p *plot) step(r *rand.Rand, k int, value string) {
 			return err
 		})
 	}
-	if p.done.Add(1); err != nil || got != p.keys[k] && p.keys[k] != value {
+	if p.done.Add(1); err != nil || got != want {
 		p.mu.Lock()
-		p.wrong = append(p.wrong, fmt.Sprintf("%s holds %q instead of %q: %v", key, got, p.keys[k], err))
+		p.wrong.add("%s holds %q instead of %q: %v", key, got, want, err)
 		p.mu.Unlock()
 	}
 }
 
 // try asks one node after the other until one answers. Who tries twice must not have failed.
 func (p *plot) try(r *rand.Rand, do func(*redis.Client) error) (err error) {
-	from := time.Now()
+	from, first := time.Now(), r.IntN(1<<20)
 	for n := 1; time.Since(from) < givesUp; n++ {
 		list := *p.clients.Load()
-		if err = do(list[(r.IntN(len(list))+n)%len(list)]); err == nil {
+		if err = do(list[(first+n)%len(list)]); err == nil {
 			if n > 2 {
 				p.late.Add(1)
 			}
 			p.longest.Store(max(p.longest.Load(), int64(time.Since(from))))
 			return nil
+		}
+		if n == 2 {
+			p.mu.Lock()
+			p.failed.add("at %s a second try failed: %v", time.Now().Format(time.TimeOnly), err)
+			p.mu.Unlock()
 		}
 		time.Sleep(20 * time.Millisecond)
 	}

@@ -59,7 +59,7 @@ func (f *fleet) employ(ctx context.Context, seed uint64, works []workload) *crew
 					c.mu.Lock()
 					mine[o]++
 					c.mu.Unlock()
-					time.Sleep(pauseOfWriter)
+					time.Sleep(f.pause)
 					if o == refused {
 						time.Sleep(10 * pauseOfWriter) // a node that is down would be asked thousands of times
 					}

@@ -1,0 +1,53 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"syscall"
+	"time"
+)
+
+// upgrade follows docs/operations.md under load: each of three nodes is stopped, started with the new program, and
+// waited for. Clients go on asking all three, and try once more at the next.
+func upgrade(ctx context.Context, h *house) error {
+	var nodes []*node
+	for i := range 3 {
+		nodes = append(nodes, h.node(i, names[i], "--strict"))
+		nodes[i].program = cmp.Or(h.older, h.shoal)
+	}
+	if err := cluster(ctx, nodes...); err != nil {
+		return err
+	}
+	load := newPlot(h.some(lifeKeys), nodes...)
+	defer load.stop()
+	if err := load.run(ctx, lifeClients, h.pause); err != nil {
+		return err
+	}
+	for _, n := range nodes {
+		sleep(ctx, noticeAfter)
+		if err := n.signal(syscall.SIGTERM); err != nil {
+			return err
+		}
+		select {
+		case <-n.exited:
+		case <-time.After(endsWithin):
+			return fmt.Errorf("%s does not end %v after SIGTERM", n.name, endsWithin)
+		}
+		n.program = h.shoal
+		if err := errors.Join(n.err, n.start()); err != nil {
+			return err
+		}
+		for ctx.Err() == nil && n.running() && n.client.Ping(ctx).Err() != nil {
+			sleep(ctx, lookEvery)
+		}
+		if err := h.operate(ctx, n, nil, "status", "--wait"); err != nil {
+			return err
+		}
+		h.say("%s runs the new program; the slowest operation took %v", n.name, load.slowest())
+	}
+	load.judge(ctx, h, nodes...)
+	h.measured("failed with clients that try twice", float64(load.counts().late), 0, "operations")
+	return ctx.Err()
+}
