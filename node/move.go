@@ -25,6 +25,7 @@ var ErrLeft = errors.New("the node has left the cluster: its data is with the ot
 
 // moves proposes the next step, if there is one. The lock is held.
 func (n *Node) moves(now int64) {
+	n.server.Follow(n.mu.ring, n.mu.Moves.Draining())
 	if n.mu.knowLeft != nil && n.mu.Moves.MayEnd(now, func(id ring.NodeID) bool { return n.mu.knowLeft[id] }) {
 		n.fail(ErrLeft)
 	}

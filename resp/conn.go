@@ -37,6 +37,7 @@ type Conn struct {
 	typical int // bytes of a value, of the last vector that read some
 	known   known
 	counted counted
+	routing routing
 	multi   *transaction // nil: not between MULTI and EXEC
 	watched []watched
 	skips   bool // the next command has no reply

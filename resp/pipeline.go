@@ -161,6 +161,11 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 		}
 		c.ready = true
 	}
+	if led := s.departure.leaving.Load(); led != nil {
+		if moved := c.redirect(*led, cmd, args); moved != "" {
+			return cmd, moved
+		}
+	}
 	if s.outOfMemory(c, cmd, args) {
 		return cmd, errOutOfMemory
 	}

@@ -117,6 +117,7 @@ type Server struct {
 	strangers budget                      // of who has not said the password
 	shown     [2]atomic.Pointer[topology] // the last that was asked for, without TLS and with it
 	paused    atomic.Pointer[pause]
+	departure departure
 	topics    topics
 	tracking  tracking
 	monitors  monitors

@@ -145,6 +145,40 @@ func TestAClusterGrowsAndShrinksWithItsData(t *testing.T) {
 	})
 }
 
+// In its last seconds a node sends away who asks it only for keys that it led, and serves who asks it for all keys.
+func TestWhoLeavesRedirectsClusterClients(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, _ := w.three()
+		//lint:ignore SA1019 it is what these clients go by
+		ranges := n1.client().ClusterSlots(background).Val()
+		var all, led []string
+		for i := range 60 {
+			all = append(all, fmt.Sprint("k", i))
+			slot := int(n1.client().ClusterKeySlot(background, all[i]).Val())
+			for _, r := range ranges {
+				if r.Start <= slot && slot <= r.End && r.Nodes[0].Addr == n2.client().Options().Addr {
+					led = append(led, all[i])
+				}
+			}
+		}
+		aiming, plain := n2.client().Conn(), n2.client().Conn()
+		defer aiming.Close()
+		defer plain.Close()
+		want(t, n1.client(), "OK", "RING", "LEAVE", "n2")
+		for turn, moved := 0, 0; moved < 20; turn++ {
+			if err := plain.Set(background, all[turn%len(all)], turn, 0).Err(); err != nil || turn > 2000 {
+				t.Fatalf("after %d turns and %d redirections the plain client gets %v", turn, moved, err)
+			}
+			if err := aiming.Set(background, led[turn%len(led)], turn, 0).Err(); err != nil {
+				if moved++; !strings.HasPrefix(err.Error(), "MOVED ") || strings.HasSuffix(err.Error(), n2.client().Options().Addr) {
+					t.Fatal(err)
+				}
+			}
+			time.Sleep(50 * time.Millisecond)
+		}
+	})
+}
+
 // The others take over what a dead node had, each from the owners that are left.
 func TestADeadNodeIsForgotten(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
@@ -275,6 +309,23 @@ func TestWhatWaitsIsSaid(t *testing.T) {
 		if st := n4.status(); st.Replicas != 12 {
 			t.Errorf("n4 has %d replicas", st.Replicas)
 		}
+	})
+}
+
+// Who restarts one node after the other waits for "settled" before the next: it must not be said while one is missing.
+func TestNotSettledWhileANodeIsAway(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		says := func(what string) {
+			if status := n1.client().Do(background, "RING", "STATUS").String(); !strings.Contains(status, what) {
+				t.Errorf("no %q in %s", what, status)
+			}
+		}
+		n3.stop()
+		says(": 1 node does not answer")
+		n3.up()
+		w.together(10*time.Second, n1, n2, n3)
+		says(": settled")
 	})
 }
 
