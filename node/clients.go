@@ -39,6 +39,7 @@ func (n *Node) makeServer() error {
 		Log:         n.log,
 		Loop:        n.loop,
 		Shutdown:    func() { n.fail(resp.ErrShutdown) },
+		Sync:        func() error { return n.store.Sync() },
 		Copies:      n.opts.W,
 		ResetStats:  n.resetNumbers,
 		IsLoopback:  n.world.IsLoopback,

@@ -14,8 +14,8 @@ func functionCommands() []*Command {
 			{Name: "list", Arity: -2, Flags: FlagNoscript, Run: runFunctionList},
 			{Name: "dump", Arity: 2, Flags: FlagNoscript, Run: runFunctionDump},
 			{Name: "restore", Arity: -3, Flags: FlagWrite | FlagDenyOOM | FlagNoscript, Run: runFunctionRestore},
-			{Name: "stats", Arity: 2, Flags: FlagNoscript, Run: runFunctionStats},
-			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagFast | FlagAllowBusy, Run: runScriptKill},
+			{Name: "stats", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, Run: runFunctionStats},
+			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagFast | FlagAllowBusy, Run: killer(errBusyFunction)},
 		}},
 	}
 }

@@ -1,12 +1,8 @@
 package resp
 
 import (
-	"errors"
 	"strings"
-	"sync/atomic"
-	"time"
 
-	"shoal/script"
 	"shoal/types"
 )
 
@@ -16,7 +12,7 @@ func scriptingCommands() []*Command {
 			{Name: "load", Arity: 3, Flags: FlagNoscript, Run: runScriptLoad},
 			{Name: "exists", Arity: -3, Flags: FlagNoscript, Run: runScriptExists},
 			{Name: "flush", Arity: -2, Flags: FlagNoscript, Run: runScriptFlush},
-			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagFast | FlagAllowBusy, Run: runScriptKill},
+			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagFast | FlagAllowBusy, Run: killer(errBusyScript)},
 			{Name: "show", Arity: 3, Flags: FlagNoscript, Run: runScriptShow},
 			{Name: "debug", Arity: 3, Flags: FlagNoscript | FlagFast, Run: runScriptDebug},
 		}},
@@ -73,76 +69,4 @@ func runScriptDebug(_ *Conn, args [][]byte, w *Writer) {
 	default:
 		w.Error("ERR Use SCRIPT DEBUG YES/SYNC/NO")
 	}
-}
-
-func runScriptKill(c *Conn, _ [][]byte, w *Writer) {
-	if c.srv.opts.Scripts.kill() {
-		w.OK()
-		return
-	}
-	w.Error("NOTBUSY No scripts in execution right now.")
-}
-
-// running is a script that runs by itself (see eval_long.go).
-type running struct {
-	name    string // of a function, or a script's SHA1
-	command [][]byte
-	began   time.Time
-	watch   Stopwatch
-	limit   time.Duration
-	killed  atomic.Bool
-}
-
-var (
-	errScriptTime = errors.New("the script was ended after lua-time-limit, and nothing that it wrote was kept")
-	errScriptKill = script.Refusal("Script killed by user with SCRIPT KILL... Nothing that it wrote was kept.")
-)
-
-func (r *running) stop() error {
-	switch {
-	case r.killed.Load():
-		return errScriptKill
-	case r.watch.Ran(time.Now()) > r.limit:
-		return errScriptTime
-	}
-	return nil
-}
-
-func (r *running) age() time.Duration { return time.Since(r.began) }
-
-func (s *Scripts) begin(name string, command [][]byte, limit time.Duration) *running {
-	now := time.Now()
-	r := &running{name: name, command: command, began: now, watch: NewStopwatch(now), limit: limit}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.running[r] = true
-	return r
-}
-
-func (s *Scripts) end(r *running) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.running, r)
-}
-
-// oldest is the script that has run for longest, nil: none does.
-func (s *Scripts) oldest() (oldest *running) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for r := range s.running {
-		if oldest == nil || r.began.Before(oldest.began) {
-			oldest = r
-		}
-	}
-	return oldest
-}
-
-// kill ends all scripts that run by themselves, and reports whether there were any.
-func (s *Scripts) kill() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for r := range s.running {
-		r.killed.Store(true)
-	}
-	return len(s.running) > 0
 }

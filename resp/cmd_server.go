@@ -21,6 +21,7 @@ func serverCommands() []*Command {
 		{Name: "pfselftest", Arity: 1, Flags: FlagAdmin, Run: runSelfTest},
 		{Name: "lolwut", Arity: -1, Flags: FlagReadonly | FlagFast, Run: runLolwut},
 		{Name: "wait", Arity: 3, Flags: FlagNoscript | FlagFast, Run: runWait},
+		{Name: "save", Arity: 1, Flags: FlagAdmin | FlagNoscript | FlagNoAsyncLoading | FlagNoMulti, Run: runSave},
 		{Name: "shutdown", Arity: -1, Flags: FlagAdmin | FlagNoscript | FlagLoading | FlagStale | FlagNoMulti | FlagAllowBusy, Run: runShutdown},
 		{Name: "flushall", Arity: -1, Flags: FlagWrite, Run: runFlush},
 		{Name: "flushdb", Arity: -1, Flags: FlagWrite, Run: runFlush},
@@ -42,6 +43,17 @@ func runSelfTest(c *Conn, _ [][]byte, w *Writer) {
 		return
 	}
 	w.OK()
+}
+
+// runSave answers when a power cut would take nothing of what this node holds.
+func runSave(c *Conn, _ [][]byte, w *Writer) {
+	if c.srv.opts.Sync == nil {
+		w.Error("ERR this server has no disk")
+	} else if err := c.srv.opts.Sync(); err != nil {
+		w.Error("ERR " + err.Error())
+	} else {
+		w.OK()
+	}
 }
 
 func runDBSize(c *Conn, _ [][]byte, w *Writer) {

@@ -24,7 +24,7 @@ const (
 	FlagNoAuth                           // allowed before AUTH
 	FlagMovableKeys                      // key positions are not given by FirstKey, LastKey, KeyStep
 	FlagNoMulti                          // not inside MULTI
-	FlagAllowBusy                        // allowed while a script runs (shown only)
+	FlagAllowBusy                        // allowed while others are answered BUSY
 	FlagNoAsyncLoading                   // shown only
 	FlagSkipMonitor                      // shown only
 	FlagSkipSlowlog                      // shown only

@@ -85,6 +85,7 @@ func changeable(srv *Server) parameterList {
 		{"proto-max-bulk-len", strconv.FormatInt(s.MaxBulk.Load(), 10), setBytes(1<<20, 512<<20, s.MaxBulk.Store)},
 		{"protected-mode", yesNo(s.ProtectedMode.Load()), setYesNo(s.ProtectedMode.Store)},
 		{"requirepass", s.Password(), srv.setPassword},
+		{"script-time-limit", strconv.FormatInt(s.ScriptTime.Load(), 10), setNumber(1, math.MaxInt32, s.ScriptTime.Store)},
 		{"slowlog-log-slower-than", strconv.FormatInt(s.SlowerThan.Load(), 10), setNumber(-1, math.MaxInt64, s.SlowerThan.Store)},
 		{"slowlog-max-len", strconv.FormatInt(s.SlowMost.Load(), 10), setNumber(0, 100_000, s.SlowMost.Store)},
 		{"tracking-table-max-keys", strconv.FormatInt(s.TrackedKeys.Load(), 10), setNumber(0, math.MaxInt64, srv.boundReaders)},

@@ -127,6 +127,7 @@ var docs = map[string]types.Help{
 	"lolwut":     {Summary: "Returns the version", Since: "5.0.0", Group: groupServer, Complexity: constant, Args: []types.Argument{{Name: "version", Kind: "integer", Token: "VERSION", Flags: optional}}},
 	"wait": {Summary: "Returns how many more nodes than one have what this connection wrote", Since: "3.0.0", Group: groupGeneric, Complexity: constant, ACL: aclConnection,
 		Args: []types.Argument{{Name: "numreplicas", Kind: "integer"}, {Name: "timeout", Kind: "integer"}}},
+	"save": {Summary: "Waits until all that this node holds is on its disk", Since: "1.0.0", Group: groupServer, Complexity: constant},
 	"shutdown": {Summary: "Ends this node", Since: "1.0.0", Group: groupServer, Complexity: constant, Args: []types.Argument{
 		types.Choice("save_selector", types.Token("nosave", "NOSAVE"), types.Token("save", "SAVE")), {Name: "now", Kind: "pure-token", Token: "NOW", Flags: optional},
 		{Name: "force", Kind: "pure-token", Token: "FORCE", Flags: optional}, {Name: "abort", Kind: "pure-token", Token: "ABORT", Flags: optional}}},

@@ -2,7 +2,6 @@ package resp
 
 import (
 	"cmp"
-	"time"
 
 	"shoal/script"
 	"shoal/types"
@@ -106,14 +105,11 @@ func (c *Conn) evalOp(cmd *types.Command, args [][]byte) (op wire.Op, errText st
 	return op, ""
 }
 
-// What a script may take until it has shown its first key: while others wait, and else.
-var (
-	searchLimits     = script.Limits{Steps: 50_000, Bytes: 4 << 20}
-	longSearchLimits = script.Limits{Steps: 50_000_000, Bytes: 256 << 20}
-)
+// searchLimits is what a script may take, while others wait, until it has shown its first key.
+var searchLimits = script.Limits{Steps: 50_000, Bytes: 4 << 20}
 
 // firstKey runs a script up to its first command on a key, and answers that key, nil when there was none. An error says
-// that it has taken too long, or was killed.
+// that it has come to its limits, or was killed.
 func (c *Conn) firstKey(e *evaluation, command [][]byte) (key []byte, errText string) {
 	known, space := c.srv.opts.Scripts, &types.Space{}
 	m := known.machine()
@@ -122,13 +118,13 @@ func (c *Conn) firstKey(e *evaluation, command [][]byte) (key []byte, errText st
 	run := e.run
 	run.Space, run.Limits, run.Stop = find, searchLimits, find.stop
 	if _, over := m.Run(&run); over && find.key == nil {
-		run.Limits = longSearchLimits
+		run.Limits = longLimits
 		c.outside(func() {
 			defer known.turn(c.srv.stop)()
-			running := known.begin(e.name(), command, time.Duration(c.Settings().LuaTimeLimit.Load())*time.Millisecond)
+			running := known.begin(e.name(), e.run.Library != nil, command, c.Settings())
 			defer known.end(running)
 			run.Stop = func() error { return cmp.Or(find.stop(), running.stop()) }
-			if reply, ended := m.Run(&run); ended && find.key == nil && running.stop() != nil {
+			if reply, ended := m.Run(&run); ended && find.key == nil {
 				errText = reply.Err
 			}
 		})

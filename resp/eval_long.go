@@ -1,8 +1,6 @@
 package resp
 
 import (
-	"time"
-
 	"shoal/causal"
 	"shoal/pubsub"
 	"shoal/ring"
@@ -18,7 +16,7 @@ import (
 
 const longTries = 5
 
-// longLimits are those of a script that runs by itself. Its time is lua-time-limit.
+// longLimits are those of a script that runs by itself. For its time see running.go.
 var longLimits = script.Limits{Steps: 1 << 40, Bytes: 256 << 20}
 
 // tooLong reports whether a coordinator has done nothing of an operation, since a script in it takes too long.
@@ -51,7 +49,8 @@ type longRun struct {
 func (c *Conn) runLong(r *longRun, command [][]byte) wire.Result {
 	known := c.srv.opts.Scripts
 	defer known.turn(c.srv.stop)()
-	running := known.begin(r.name(), command, time.Duration(c.Settings().LuaTimeLimit.Load())*time.Millisecond)
+	name, function := r.name()
+	running := known.begin(name, function, command, c.Settings())
 	defer known.end(running)
 	m := known.machine()
 	defer known.giveBack(m)
@@ -73,17 +72,17 @@ func (c *Conn) runLong(r *longRun, command [][]byte) wire.Result {
 }
 
 // name is that of its first function, or the SHA1 of its first script.
-func (r *longRun) name() string {
+func (r *longRun) name() (name string, function bool) {
 	for _, op := range r.ops {
 		switch code := op.Code; code {
 		case evalCodes[false][0], evalCodes[false][1]:
 			_, text := script.Caller(op.Args[0])
-			return script.SHA(text)
+			return script.SHA(text), false
 		case evalCodes[true][0], evalCodes[true][1]:
-			return string(op.Args[1])
+			return string(op.Args[1]), true
 		}
 	}
-	return ""
+	return "", false
 }
 
 // onCopies runs the operations once. Done is false when a key has changed meanwhile.
@@ -109,6 +108,9 @@ func (r *longRun) onCopies() (result wire.Result, done bool) {
 	}
 	for _, k := range r.keys {
 		writes.Unless(k.key, k.mark)
+	}
+	if space.Claims && len(r.wrote) > 0 {
+		writes.Claim(r.keys[0].key)
 	}
 	for _, op := range r.wrote {
 		writes.Add(op.Code, op.Key, op.Args)

@@ -70,7 +70,7 @@ func TestWhatScriptsLeaveBehind(t *testing.T) {
 	c.dialogue([]cmdCase{
 		{"EVAL " + lua(`redis.call('set', KEYS[1], 1) return redis.pcall('hget', KEYS[1], 'x')`) + " 1 k",
 			"-WRONGTYPE Operation against a key holding the wrong kind of value"},
-		{"GET k", `"1"`}, {"CONFIG SET lua-time-limit 30", "+OK"},
+		{"GET k", `"1"`}, {"CONFIG SET lua-time-limit 30 script-time-limit 30", "+OK"},
 	})
 	if got := c.ask("EVAL " + lua(`redis.call('set', KEYS[1], 2) while true do end`) + " 1 k"); got != "-ERR "+errScriptTime.Error() {
 		t.Errorf("got %s", got)
@@ -108,6 +108,30 @@ func TestLongScriptsInTransactions(t *testing.T) {
 	c.dialogue([]cmdCase{{"SADD {k}set m", ":1"}, {"MULTI", "+OK"}, {"EVAL " + long + " 1 {k}a", "+QUEUED"}, {"SPOP {k}set", "+QUEUED"},
 		{"EXEC", "[-ERR a script that takes so long cannot remove what is left to chance -ERR a script that takes so long cannot remove what is left to chance]"},
 		{"SCARD {k}set", ":1"}})
+}
+
+// Where an operator asks for it, clients are told of a script that takes long, and of the command that ends it.
+func TestBusyIsAnsweredBelowTheBudget(t *testing.T) {
+	_, address := cmdServe(t, scripted())
+	c, other := cmdDial(t, address), cmdDial(t, address)
+	c.dialogue([]cmdCase{{"CONFIG SET busy-reply-threshold 1", "+OK"},
+		{"FUNCTION LOAD " + lua("#!lua name=l\nredis.register_function('f', function() while true do end end)"), `"l"`}})
+	for _, x := range []struct{ call, busy, wrong, right string }{
+		{"EVAL " + lua(`while true do end`) + " 0", errBusyScript, "FUNCTION KILL", "SCRIPT KILL"},
+		{"FCALL f 1 k", errBusyFunction, "SCRIPT KILL", "FUNCTION KILL"},
+	} {
+		done := make(chan string, 1)
+		go func() { done <- c.ask(x.call) }()
+		for len(done) == 0 && other.ask("PING") == "+PONG" {
+			runtime.Gosched()
+		}
+		other.dialogue([]cmdCase{{"GET k", "-" + x.busy}, {"MULTI", "+OK"}, {"EXEC", "-EXECABORT Transaction discarded because of: " + x.busy},
+			{x.wrong, "-" + x.busy}, {x.right, "+OK"}})
+		if got := <-done; !strings.Contains(got, "killed by user") {
+			t.Errorf("%s answers %s", x.call, got)
+		}
+		other.dialogue([]cmdCase{{"PING", "+PONG"}})
+	}
 }
 
 func TestLongScriptsAreKilled(t *testing.T) {

@@ -169,6 +169,9 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 	if s.outOfMemory(c, cmd, args) {
 		return cmd, errOutOfMemory
 	}
+	if r := s.opts.Scripts.busy.Load(); r != nil && !cmd.Has(FlagAllowBusy) {
+		return cmd, r.busy
+	}
 	return cmd, ""
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"runtime"
 	"sync"
+	"sync/atomic"
 
 	"shoal/script"
 	"shoal/types"
@@ -21,6 +22,8 @@ type Scripts struct {
 	machines []*script.Machine
 	running  map[*running]bool // by themselves
 	turns    chan struct{}     // taken by what runs for long: see turn
+
+	busy atomic.Pointer[running] // the script for which clients are answered BUSY; nil: none
 }
 
 const (
@@ -78,6 +81,9 @@ func (s *Scripts) Compile(text []byte) (*script.Program, error) {
 func (s *Scripts) Named(sha []byte) *script.Program {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if p := s.bySHA[string(sha)]; p != nil {
+		return p
+	}
 	return s.bySHA[string(bytes.ToLower(sha))]
 }
 

@@ -30,8 +30,9 @@ type Options struct {
 	Users       *Users      // nil: this server has its own
 	ACLFile     ACLFile     // nil: there is none
 
-	Relay    Relay  // to the clients of other nodes; nil: there are none
-	Shutdown func() // asks the program to end this node; nil: it cannot
+	Relay    Relay        // to the clients of other nodes; nil: there are none
+	Shutdown func()       // asks the program to end this node; nil: it cannot
+	Sync     func() error // puts all that this node has acknowledged on its disk; nil: it has none
 
 	ConfigFile string                          // the file that the node was started with, for INFO; "" none
 	Rewrite    func(changed []InfoField) error // writes parameters into it; nil: there is none

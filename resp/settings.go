@@ -25,6 +25,7 @@ type Settings struct {
 	IdleTimeout   atomic.Int64 // timeout, seconds; 0: none
 	ClientMemory  atomic.Int64 // maxmemory-clients, bytes held for all clients together; 0: no bound
 	LuaTimeLimit  atomic.Int64 // lua-time-limit, ms
+	ScriptTime    atomic.Int64 // script-time-limit, ms
 	ProtectedMode atomic.Bool  // protected-mode
 	TrackedKeys   atomic.Int64 // tracking-table-max-keys; 0: no bound
 
@@ -69,6 +70,7 @@ func NewSettings() *Settings {
 	s.MaxClients.Store(DefaultMaxClients)
 	s.ClientMemory.Store(DefaultClientMemory)
 	s.LuaTimeLimit.Store(5000)
+	s.ScriptTime.Store(5000)
 	s.MemorySamples.Store(DefaultSamples)
 	s.MemoryPolicy.Store(noEviction)
 	s.ProtectedMode.Store(true)

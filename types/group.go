@@ -22,6 +22,10 @@ func (g *Group) Add(code Code, key []byte, args [][]byte) {
 // It comes before every command.
 func (g *Group) Unless(key, changed []byte) { g.Add(unless, key, [][]byte{changed}) }
 
+// Claim makes the group a claim, whatever its commands are: they repeat the writes of a script that was one. It comes
+// behind Unless, and names one of its keys.
+func (g *Group) Claim(key []byte) { g.Add(unless, key, nil) }
+
 // Spans reports whether the operation runs on a Space, since it may touch other keys than its own.
 func (c Code) Spans() bool {
 	if c&^Writes == together {
@@ -61,6 +65,10 @@ func (s *Space) runGroup(args [][]byte) {
 		code, n, _ := head(args[0])
 		key, own := s.Enter(args[1]), args[2:1+n]
 		args = args[1+n:]
+		if code == unless && len(own) == 0 {
+			s.Claims = true
+			continue
+		}
 		if code == unless && len(own) == 1 {
 			if !s.unchanged(key, own[0]) {
 				return

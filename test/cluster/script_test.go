@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/node"
 )
 
 // Scripts as applications send them.
@@ -176,6 +178,21 @@ func TestLocksByScriptHaveOneHolder(t *testing.T) {
 			t.Errorf("only %d locks were taken", taken.Load())
 		}
 		t.Log(taken.Load(), "locks")
+	})
+}
+
+// A script that is too long for its coordinator is a claim all the same: the smaller side of a cut gives no lock, though
+// it takes writes.
+func TestLongScriptsClaimToo(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, _, _ := w.three(func(o *node.Options) { o.R, o.W = 1, 1 })
+		c := n1.client(func(o *redis.Options) { o.Dialer, o.MaxRetries = w.dialer(n1.ip), -1 })
+		const long = `for i = 1, 600000 do end return redis.call('exists', KEYS[1]) < 1 and redis.call('set', KEYS[1], 1)`
+		want(t, c, "OK", "EVAL", long, 1, "before")
+		w.net.Isolate(n1.ip)
+		time.Sleep(5 * time.Second)
+		want(t, c, "OK", "SET", "plain", 1)
+		wantError(t, c, "NOREPLICAS ", "EVAL", long, 1, "lock")
 	})
 }
 
