@@ -45,6 +45,20 @@ func (c *Clock) Contains(d Dot) bool {
 	return ok && (c.entries[i].contains(d.Seq) || len(c.late) > 0 && c.isLate(d))
 }
 
+// Through is the seq up to which the clock has the dot and those behind it without a hole, 0 when it lacks the dot.
+func (c *Clock) Through(d Dot) uint64 {
+	c.settle()
+	i, ok := c.find(d.Actor)
+	if !ok || !c.entries[i].contains(d.Seq) {
+		return 0
+	}
+	e := &c.entries[i]
+	if d.Seq <= e.Base {
+		return e.Base
+	}
+	return e.Above[e.after(d.Seq)-1].To
+}
+
 func (e *Entry) contains(seq uint64) bool {
 	if seq <= e.Base {
 		return true

@@ -16,9 +16,9 @@ import (
 
 // Log calls fn with the entries of the partition whose dots lacks does not contain (nil lacks all), by actor, then seq,
 // with those of the current tick and without those at or below the horizon, until fn answers false or limit entries
-// were passed (0: no limit). It seeks past the bases of lacks, so it costs what is missing. Entries are the caller's to
+// were passed (0: no limit). It seeks past what lacks has, so it costs what is missing. Entries are the caller's to
 // keep; fn must not write. An entry that cannot be read ends it with an error that wraps ErrUnreadable: what follows is
-// not known to be complete.
+// not known to be complete. An old entry may be missing where its life wrote the key again: see logcompact.go.
 func (s *dotLog) Log(p ring.Partition, lacks *causal.Clock, limit int, fn func(LogEntry) bool) error {
 	if err := s.push(); err != nil {
 		return err
@@ -172,14 +172,11 @@ func (o *oldDots) settle(ok bool) (causal.Dot, bool, error) {
 		if !wellFormed {
 			return d, false, fmt.Errorf("engine: %w: log entry under a malformed name", ErrUnreadable)
 		}
-		if base := max(o.lacks.Base(d.Actor), o.horizon.Of(d.Actor)); d.Seq <= base {
+		if base := max(o.lacks.Through(d), o.horizon.Of(d.Actor)); d.Seq <= base {
 			ok = o.it.SeekGE(append(format.AppendDot(nil, o.p, causal.Dot{Actor: d.Actor, Seq: base}), 0))
 			continue
 		}
-		if !o.lacks.Contains(d) {
-			return d, true, nil
-		}
-		ok = o.it.Next()
+		return d, true, nil
 	}
 	if err := o.it.Error(); err != nil {
 		return causal.Dot{}, false, sorted.Unreadable(err)

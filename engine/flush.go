@@ -34,7 +34,7 @@ func (s *sweeper) flushed(p ring.Partition, r *replica, dropped *causal.Clock, a
 }
 
 // recount counts the rows that a flush left something of: those of the log entries that it did not drop. What was
-// trimmed from the log has no entries, then the rows themselves are read.
+// trimmed from the log, or compacted, has no entries, then the rows themselves are read.
 func (s *sweeper) recount(p ring.Partition, r *replica) {
 	count := func(key []byte, c causal.Container) {
 		size := 0
@@ -49,7 +49,8 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 		return s.scan(p, 0, func(row Row) bool { count(row.Key, row.Container); return true })
 	}
 	var err error
-	if len(r.Horizon) > 0 {
+	complete := len(r.Horizon) == 0 && r.logged.n < compactFrom
+	if !complete {
 		err = scan()
 	} else {
 		seen := map[string]bool{}
@@ -65,7 +66,7 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 			return true
 		})
 	}
-	if err != nil && len(r.Horizon) == 0 { // a log that is damaged, or full
+	if err != nil && complete { // a log that is damaged, or full
 		r.counts.clear(&s.stats)
 		err = scan()
 	}

@@ -7,7 +7,7 @@ import (
 	"shoal/ring"
 )
 
-// The log entries that left the log's segments, one row of Pebble per dot, may take Options.LogKeepBytes. Beyond it the
+// The log entries that left the log's segments, one row of Pebble each, may take Options.LogKeepBytes. Beyond it the
 // partitions with most of them are trimmed, to what their own clocks have without a hole, until a quarter of the room
 // is free: an owner that was away for so long is refilled then.
 type logCap struct {
@@ -68,7 +68,7 @@ func (s *rounds) capLog() {
 	var parts []part
 	total, row := int64(0), s.cap.dotRow()
 	for p, r := range s.replicas.all() {
-		if n := r.kept(); n > 0 {
+		if n := r.stored(); n > 0 && (r.compacted.known || n < compactFrom) { // else a compaction will tell how many there are
 			parts = append(parts, part{p, n})
 			total += int64(n) * row
 		}

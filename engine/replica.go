@@ -89,12 +89,14 @@ type replica struct {
 	counts  counts
 	rows    *rows.Part
 	dots    dotIndex      // of live segments
-	logged  dotSet        // dots that the log has entries of, here and in Pebble: those above the horizon
+	logged  dotSet        // dots that were logged, here and in Pebble, compacted or not: those above the horizon
 	erase   causal.Vector // dots up to it may have entries in Pebble that are to go with the next round
 	changed bool          // since the last snapshot in Pebble
 	touched uint64        // record of the log that the last change goes to
 	durable durableClock
 	dead    deadRows
+
+	compacted compacted
 
 	loggedKnown bool   // the snapshot that Open read had logged
 	lost        bool   // during Open: its clock is unreadable or says too much

@@ -39,6 +39,9 @@ type round struct {
 	rows      rows.Spill
 	asks      bool   // the spiller gave it back: a segment is damaged, and tell has not seen it
 	told      []pair // the dots of what the spiller could not read
+
+	dotsOf []int // kept, by partition
+	compactions []compaction
 }
 
 // fullSegment is one as a round found it.
@@ -89,6 +92,7 @@ func (s *rounds) newRound(through uint32) *round {
 		}
 		rep.erase = nil
 	}
+	r.dotsOf, r.compactions = make([]int, len(s.replicas)), s.dueCompactions()
 	r.hints = s.spillHints(through)
 	return r
 }
@@ -203,6 +207,7 @@ func (s *rounds) finish() {
 	s.rows.Spilled(r.through)
 	s.hintsSpilled(r.hints, r.through)
 	s.cap.note(r)
+	s.noteCompactions(r)
 	s.wal.Recycle(r.through)
 	s.indexDots() // those of the segments given back among them
 	s.forgetting = s.Partitions()

@@ -60,6 +60,9 @@ func (w *spiller) run() {
 			if !w.persist(r) {
 				return
 			}
+			if !r.asks {
+w.compact(r)
+}
 			w.done <- struct{}{}
 		case <-w.stop:
 			return
@@ -186,6 +189,7 @@ func (w *spiller) spillDots(r *round, seg *fullSegment) error {
 		}
 		t.Set(d.name, d.value)
 		r.dots, r.dotBytes = r.dots+1, r.dotBytes+int64(len(d.name)+len(d.value))
+		r.dotsOf[format.PartitionOf(d.name)]++
 		if i%64 == 63 {
 			w.pause()
 		}

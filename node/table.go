@@ -241,7 +241,7 @@ var numbers = []number{
 		func(s *Status) any { return s.OwnKeys }},
 	{"repair", "rows", gauge, "Rows kept, tombstones included.", func(s *Status) any { return s.Rows }},
 	{"repair", "tombstones", gauge, "Rows that hold only tombstones.", func(s *Status) any { return s.Tombstones }},
-	{"repair", "log_entries", gauge, "Log entries kept since some owner is not known to have them on its disk.",
+	{"repair", "log_entries", gauge, "Writes that the log answers for, since some owner is not known to have them on its disk.",
 		func(s *Status) any { return s.LogEntries }},
 	{"repair", "log_trimmed", counter, "Log entries forgotten at the log's cap.",
 		func(s *Status) any { return s.LogTrimmed }},

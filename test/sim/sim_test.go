@@ -14,6 +14,7 @@ var (
 	oneSeed  = flag.Int64("seed", -1, "run only this seed and print its trace when it fails")
 	seeds    = flag.Int("seeds", 4000, "how many seeds to run")
 	moving   = flag.Int("moving", movesShare, "percent of the seeds in which the ring changes")
+	compact = flag.Bool("compact", false, "logs keep one entry for each key and life")
 	fromSeed = flag.Uint64("from", 1, "the first of them")
 	most     = flag.Int("failures", 1, "end after so many seeds that fail")
 )
@@ -21,7 +22,7 @@ var (
 // A world is small and short-lived: collecting less often halves its price.
 func TestMain(m *testing.M) {
 	flag.Parse()
-	movesShare = *moving
+	movesShare, compactLogs = *moving, *compact
 	debug.SetGCPercent(400)
 	ballast := make([]byte, 16<<20) // the collector goes by what is live, which is next to nothing
 	defer runtime.KeepAlive(ballast)

@@ -356,11 +356,25 @@ func (d *disk) AdoptClock(p ring.Partition, c *causal.Clock) {
 
 func (d *disk) Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error {
 	for _, e := range d.live[p].log {
-		if !lacks.Contains(e.Dot) && !fn(e) {
+		if compactLogs {
+			e.Change = causal.Container{} // entries that have left the engine's segments have none
+		}
+		if !lacks.Contains(e.Dot) && !d.compacted(p, e) && !fn(e) {
 			return nil
 		}
 	}
 	return nil
+}
+
+// compactLogs lets all worlds compact their logs, as the engine does when an owner is away for long.
+var compactLogs bool
+
+// compacted reports whether an entry is left out, since its life has written the key again. The engine waits for
+// thousands of entries; here it is done at once.
+func (d *disk) compacted(p ring.Partition, e wire.LogEntry) bool {
+	return compactLogs && e.Dropped == nil && slices.ContainsFunc(d.live[p].log, func(x wire.LogEntry) bool {
+		return x.Dot.Actor == e.Dot.Actor && x.Dot.Seq > e.Dot.Seq && x.Dropped == nil && string(x.Key) == string(e.Key)
+	})
 }
 
 func (d *disk) Renew(p ring.Partition) error {

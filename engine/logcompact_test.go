@@ -1,0 +1,50 @@
+package engine
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"shoal/causal"
+)
+
+// While nothing is trimmed the log grows with the keys that changed, not with the writes, and so stays below a cap that
+// the writes would reach, also after a restart. Who asks for it in pieces is told each life's last write of each key.
+func TestTheLogIsCompacted(t *testing.T) {
+	o := testOptions(vfs.NewMem(), 1, EverySec)
+	o.LogBytes, o.MemoryBytes, o.LogKeepBytes = 256<<10, 32<<20, 600<<10
+	const writes = 30_000
+	last := map[string]causal.Dot{}
+	for life := range 2 {
+		s := mustOpen(t, o)
+		if life == 0 {
+			must(t, s.Create(0))
+		}
+		wrote := 0
+		settle(t, s, func() bool {
+			for range 100 {
+				key := fmt.Sprint("key", wrote/5000, "-", wrote%20)
+				set(t, s, 0, key, "v", 0)
+				last[fmt.Sprint(life, key)] = causal.Dot{Actor: s.Replica(0).Life, Seq: s.Replica(0).Seq}
+				wrote++
+			}
+			return wrote >= writes
+		})
+		var told causal.Clock
+		for more := true; more; {
+			asked := told.Clone()
+			more = false
+			must(t, s.Log(0, &asked, 128, func(e LogEntry) bool { more = told.Add(e.Dot); return true }))
+		}
+		if trimmed := s.Stats().LogTrimmed; told.Len() > writes/2 || trimmed != 0 {
+			t.Errorf("life %d: %d entries are left, %d were trimmed", life, told.Len(), trimmed)
+		}
+		for key, d := range last {
+			if !told.Contains(d) {
+				t.Errorf("life %d: the last write of %s has no entry", life, key)
+			}
+		}
+		must(t, s.Close())
+	}
+}
