@@ -231,8 +231,8 @@ func (c *dotCursor) next() (d causal.Dot, at dotAt, ok bool) {
 			at = e.dots[c.j]
 			d = causal.Dot{Actor: e.actor, Seq: at.seq}
 			if to := c.lacks.Through(d); to > d.Seq {
-c.j = e.after(to) - 1
-} else if to == 0 && at.segment > c.through {
+				c.j = e.after(to) - 1
+			} else if to == 0 && at.segment > c.through {
 				c.j++
 				return d, at, true
 			}

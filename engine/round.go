@@ -40,7 +40,7 @@ type round struct {
 	asks      bool   // the spiller gave it back: a segment is damaged, and tell has not seen it
 	told      []pair // the dots of what the spiller could not read
 
-	dotsOf []int // kept, by partition
+	dotsOf      []int // kept, by partition
 	compactions []compaction
 }
 

@@ -61,8 +61,8 @@ func (w *spiller) run() {
 				return
 			}
 			if !r.asks {
-w.compact(r)
-}
+				w.compact(r)
+			}
 			w.done <- struct{}{}
 		case <-w.stop:
 			return

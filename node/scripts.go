@@ -155,12 +155,12 @@ func (s scriptPeers) ask(q scriptQuestion) []heard {
 }
 
 // What a coordinator lets a script take, while everybody on the node waits. A script takes some 10 ms for its steps.
-// The time is for costly commands, and has to be longer: on a busy machine it passes while nothing runs, and a script
-// that is run elsewhere costs far more, and may have to run again and again where others write to its keys.
+// The time is for costly commands, and the bytes take about as long to fill. None is lower, because a script that is run
+// elsewhere costs far more, and may have to run again and again where others write to its keys.
 const (
 	scriptSteps = 500_000
-	scriptTime  = 100 * time.Millisecond
-	scriptBytes = 64 << 20
+	scriptTime  = 20 * time.Millisecond
+	scriptBytes = 8 << 20
 )
 
 // scriptLevels are those of redis.log.
@@ -173,6 +173,7 @@ func (n *Node) evaluator() *script.Evaluator {
 	return &script.Evaluator{
 		Compile: n.scripts.Compile,
 		Limits:  script.Limits{Steps: scriptSteps, Bytes: scriptBytes},
+		Hurried: true,
 		Stop: func() func() error {
 			watch := resp.NewStopwatch(time.Now())
 			return func() error {

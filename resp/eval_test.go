@@ -110,6 +110,38 @@ func TestLongScriptsInTransactions(t *testing.T) {
 		{"SCARD {k}set", ":1"}})
 }
 
+// The usual scripts that release a lock run without the interpreter, and answer what it answers, which an argument more
+// brings in. Scripts that are only like them are left to it.
+func TestReleasesAnswerAsInterpreted(t *testing.T) {
+	c := cmdConnect(t, scripted())
+	const usual = "if redis.call('get',KEYS[1]) == ARGV[1] then return redis.call('del',KEYS[1]) else return 0 end"
+	like := func(a, b string) string { return strings.Replace(usual, a, b, 1) }
+	for text, releases := range map[string]bool{
+		usual: true, "\n\n" + like("'get'", `"GET"`): true, like("else return 0 end", "end return 0"): true,
+		"\nlocal token = redis.call('get', KEYS[1])\nif not token or token ~= ARGV[1] then return 0 end\nredis.call('del', KEYS[1]) return 1": true,
+		like("==", "~="): false, like("0", "-1"): false, like("'del'", "'ttl'"): false, like("'get'", "' get'"): false, "--" + usual: false,
+	} {
+		p, err := script.Compile([]byte(text))
+		if err != nil || p.Releases() != releases {
+			t.Fatalf("%s: want %v (%v)", text, releases, err)
+		}
+		c.ask("SCRIPT LOAD " + lua(text))
+		for _, before := range []string{"PING", "SET k 1", "SET k 2", "INCR k", "SADD k 1"} {
+			after := func(call string) string {
+				c.ask("DEL k")
+				c.ask(before)
+				return c.ask(call) + c.ask("EXISTS k")
+			}
+			want := after("EVALSHA " + p.SHA + " 1 k 1 more")
+			for _, call := range []string{"EVALSHA " + p.SHA, "EVAL " + lua(text)} {
+				if got := after(call + " 1 k 1"); got != want {
+					t.Errorf("%s after %s: %s, want %s", text, before, got, want)
+				}
+			}
+		}
+	}
+}
+
 // Where an operator asks for it, clients are told of a script that takes long, and of the command that ends it.
 func TestBusyIsAnsweredBelowTheBudget(t *testing.T) {
 	_, address := cmdServe(t, scripted())

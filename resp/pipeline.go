@@ -99,6 +99,10 @@ func (s *Server) dispatch(c *Conn, v *Vector, args [][]byte) {
 		v.plan(cmd, args)
 		return
 	}
+	if p := c.releaseOf(cmd, args); p != nil {
+		v.planRelease(cmd, p, args)
+		return
+	}
 	c.counted.flush() // it may be the one that shows the counts
 	v.drain()
 	if c.w.err != nil {

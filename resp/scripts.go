@@ -51,10 +51,7 @@ func (s *Scripts) turn(stop <-chan struct{}) (over func()) {
 
 // Compile is the program of a text, which is known from then on. The text is not kept.
 func (s *Scripts) Compile(text []byte) (*script.Program, error) {
-	s.mu.Lock()
-	p := s.byText[string(text)]
-	s.mu.Unlock()
-	if p != nil {
+	if p := s.withText(text); p != nil {
 		return p, nil
 	}
 	p, err := script.Compile(bytes.Clone(text)) // without the lock: it may take milliseconds
@@ -75,6 +72,12 @@ func (s *Scripts) Compile(text []byte) (*script.Program, error) {
 		delete(s.bySHA, oldest.SHA)
 	}
 	return p, nil
+}
+
+func (s *Scripts) withText(text []byte) *script.Program {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.byText[string(text)]
 }
 
 // Named is the program with a SHA1, whose digits may be of any case; nil when it is not known.

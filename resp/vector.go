@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"shoal/ring"
+	"shoal/script"
 	"shoal/types"
 	"shoal/wire"
 )
@@ -48,6 +49,8 @@ type pending struct {
 	err   string // answered instead of a reply when not ""
 	first int    // its operations are ops[first:last]
 	last  int
+
+	release *script.Program // see releaseOf
 }
 
 var vectorPool = sync.Pool{New: func() any { return new(Vector) }}
@@ -95,6 +98,11 @@ func (v *Vector) plan(cmd *Command, args [][]byte) {
 			v.add(cmd.Data, keys[0], keys[1:cmd.KeyStep])
 		}
 	}
+	v.place(cmd, nil, first)
+}
+
+// place lets a command wait for its operations, which are those from first on.
+func (v *Vector) place(cmd *Command, release *script.Program, first int) {
 	if v.expected() > holdFree {
 		admitted := false
 		if first, admitted = v.admit(first); !admitted {
@@ -103,7 +111,7 @@ func (v *Vector) plan(cmd *Command, args [][]byte) {
 			return
 		}
 	}
-	v.pending = append(v.pending, pending{cmd: cmd, first: first, last: len(v.ops)})
+	v.pending = append(v.pending, pending{cmd: cmd, first: first, last: len(v.ops), release: release})
 	for i := first; i < len(v.ops); i++ {
 		if !v.take(i) {
 			i -= v.run(i) + 1 // again; unless the command was given up
@@ -277,6 +285,9 @@ func (v *Vector) argsOf(p *pending) (args [][]byte) {
 	for name := range strings.SplitSeq(p.cmd.FullName(), "|") {
 		args = append(args, []byte(name))
 	}
+	if p.release != nil {
+		args = append(args, p.releaseArgs()...)
+	}
 	for i := p.first; i < p.last && len(args) <= slowArgs; i++ {
 		_, key := ring.DatabaseOf(v.ops[i].Key)
 		args = append(append(args, key), v.ops[i].Args...)
@@ -293,6 +304,8 @@ func (v *Vector) answerOne(p *pending, t *tally) {
 		w.Error(p.err)
 	case t != nil:
 		t.write(w)
+	case p.release != nil && v.res[p.first].Status == wire.Failed:
+		w.Error(p.release.ReleaseError(errOfResult(&v.res[p.first])))
 	default:
 		writeReply(w, p.cmd.Data.Join, v.res[p.first:p.last])
 	}

@@ -45,7 +45,32 @@ func concat(a args) int {
 		parts = append(parts, s)
 	}
 	a.take(size + sizeSlot)
-	return a.pushString(strings.Join(parts, ""))
+	return a.pushString(join(parts, size))
+}
+
+// copyPiece is how much is copied at once. A copy cannot be interrupted, and a collector that waits for one keeps all
+// goroutines waiting.
+const copyPiece = 256 << 10
+
+// join puts strings of so many bytes together.
+func join(parts []string, size int) string {
+	var b strings.Builder
+	b.Grow(size)
+	for _, s := range parts {
+		for s != "" {
+			s = writePiece(&b, s)
+		}
+	}
+	return b.String()
+}
+
+// writePiece is a call of its own, since that is where a goroutine can be stopped.
+//
+//go:noinline
+func writePiece(b *strings.Builder, s string) (rest string) {
+	n := min(len(s), copyPiece)
+	b.WriteString(s[:n])
+	return s[n:]
 }
 
 // concatObjects goes from right to left, as Lua does, since operands may be objects with a way of their own.

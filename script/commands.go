@@ -20,6 +20,10 @@ type Commands struct {
 	Wrote func(code types.Code, key []byte, args [][]byte) // is told of each write that was not refused; nil: nobody is
 	wrote bool
 
+	Args  [][]byte // of the script
+	lock  []byte   // the last key of which GET has answered one of them
+	token [][]byte // that one; nil: there is none, or the key may have changed since
+
 	Forbids func(command [][]byte, asks bool) string // says why the caller may not run a command; nil: he may run all. Who asks does not run it
 }
 
@@ -206,11 +210,20 @@ func (c *Commands) run(cmd *types.Command, command [][]byte) types.Reply {
 }
 
 func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply {
-	r := c.Keys.Do(cmd.Code, key, args)
+	code := cmd.Code
+	if c.token != nil && (code == delCode || code == unlinkCode) && bytes.Equal(key, c.lock) {
+		code, args = types.Release, c.token
+	}
+	r := c.Keys.Do(code, key, args)
+	if code == getCode && r.Form == types.Bulk {
+		c.noteToken(key, r.Value)
+	} else if code.Write() && (key == nil || bytes.Equal(key, c.lock)) {
+		c.token = nil
+	}
 	if cmd.Code.Write() && r.Form != types.Error {
 		c.wrote = true
 		if c.Wrote != nil {
-			c.Wrote(cmd.Code, key, args)
+			c.Wrote(code, key, args)
 		}
 	}
 	return r

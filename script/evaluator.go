@@ -12,6 +12,7 @@ import (
 type Evaluator struct {
 	Compile func(text []byte) (*Program, error) // which remembers programs
 	Limits  Limits
+	Hurried bool                // others wait: a script that needs more memory is too long, and may be run elsewhere
 	Stop    func() func() error // begins a run and answers its Run.Stop; nil: nobody stops runs
 	Log     func(level int, text string)
 	Full    func(slot ring.Slot) bool // reports whether there is no room for more data in a slot; nil: there always is
@@ -135,7 +136,7 @@ func (e *Evaluator) run(s *types.Space, r *Run, args [][]byte, flags Flags, read
 	}
 	e.ready()
 	e.runs++
-	e.commands = Commands{Keys: s, Now: s.Now(), ReadOnly: readOnly || flags&NoWrites != 0, Full: full && flags&AllowOOM == 0, Wrote: e.Wrote}
+	e.commands = Commands{Keys: s, Now: s.Now(), ReadOnly: readOnly || flags&NoWrites != 0, Full: full && flags&AllowOOM == 0, Wrote: e.Wrote, Args: r.Args}
 	if user != "" && e.Forbids != nil {
 		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }
 	}
@@ -154,7 +155,7 @@ func (e *Evaluator) run(s *types.Space, r *Run, args [][]byte, flags Flags, read
 		}
 		e.pays[r.text()] = true
 	}
-	if reply.Err == errText(errSteps) {
+	if why := e.Machine.ended; e.Ended && (why == errSteps || why == errBytes && e.Hurried) {
 		reply.Err = string(ErrTooLong)
 	}
 	return reply

@@ -36,8 +36,9 @@ type Run struct {
 type Machine struct {
 	state *lua.LState
 	meter meter
-	run   *Run // nil: none
-	resp  int  // of the replies that the script sees: redis.setresp
+	ended error // the last run that was over before its end
+	run   *Run  // nil: none
+	resp  int   // of the replies that the script sees: redis.setresp
 	rand  random
 	json  jsonOptions
 	depth int // of coroutines that resume each other

@@ -23,6 +23,8 @@ type Program struct {
 	Text  []byte
 	Flags Flags
 	proto *lua.FunctionProto
+
+	releaseLine int // see Releases
 }
 
 // SHA is the name under which a script is known.
@@ -41,7 +43,7 @@ func Compile(text []byte) (*Program, error) {
 	if err != nil {
 		return nil, fmt.Errorf("Error compiling script (new function): %w", err)
 	}
-	return &Program{SHA: SHA(text), Text: text, Flags: flags, proto: proto}, nil
+	return &Program{SHA: SHA(text), Text: text, Flags: flags, proto: proto, releaseLine: releaseLine(string(text))}, nil
 }
 
 // compile makes the function of rewrite.go, which gets the helpers and answers the program.

@@ -56,7 +56,9 @@ func (m *Machine) end(f *lua.LFunction, id string, arguments ...lua.LValue) (rep
 	}
 	m.run = nil
 	if over || crashed(err) {
+		why := m.meter.err
 		m.open() // whatever state it is in
+		m.ended = why
 	}
 	return reply, over
 }

@@ -1,6 +1,7 @@
 package script
 
 import (
+	"slices"
 	"strings"
 
 	lua "github.com/yuin/gopher-lua"
@@ -118,7 +119,12 @@ func stringRep(a args) int {
 		a.take(int(a.m.meter.bytes) + 1)
 	}
 	a.take(n * len(s))
-	return a.pushString(strings.Repeat(s, n))
+	each := max(1, copyPiece/len(s))
+	if n <= each {
+		return a.pushString(strings.Repeat(s, n))
+	}
+	piece := strings.Repeat(s, each)
+	return a.pushString(join(append(slices.Repeat([]string{piece}, n/each), piece[:n%each*len(s)]), n*len(s)))
 }
 
 func stringFind(a args) int  { return find(a, true) }

@@ -134,7 +134,7 @@ var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 var byNumber []*Command
 
 func init() {
-	for _, cmd := range Commands {
+	for _, cmd := range append([]*Command{releaseCommand}, Commands...) {
 		n := int(cmd.Code &^ Writes)
 		byNumber = append(byNumber, make([]*Command, max(0, n+1-len(byNumber)))...)
 		if was := byNumber[n]; was != nil || !cmd.Code.Keyed() {

@@ -16,13 +16,18 @@ const (
 )
 
 // commandCosts measures the CPU of all nodes for a SET, a SET NX that wins, a release by script that removes that lock,
-// and an INCR: in turn, each on new keys, by plain clients, one command at a time and in pipelines of 16.
+// an INCR, and a release by a script that is none of the usual ones: in turn, on new keys, by plain clients,
+// one command at a time and in pipelines of 16.
 func commandCosts(ctx context.Context, h *house) error {
 	nodes, err := h.three(ctx)
 	if err != nil {
 		return err
 	}
 	if err := releaseScript.Load(ctx, nodes[0].client).Err(); err != nil {
+		return err
+	}
+	interpreted, err := nodes[0].client.ScriptLoad(ctx, `return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])`).Result()
+	if err != nil {
 		return err
 	}
 	conns := make([]*bare, costClients)
@@ -40,6 +45,7 @@ func commandCosts(ctx context.Context, h *house) error {
 		{"+OK", func(b *bare, key string) { b.add("SET", "l"+key, token, "NX") }},
 		{":1", func(b *bare, key string) { b.add("EVALSHA", releaseScript.Hash(), "1", "l"+key, token) }},
 		{":1", func(b *bare, key string) { b.add("INCR", "n"+key) }},
+		{":1", func(b *bare, key string) { b.add("EVALSHA", interpreted, "1", "s"+key, token) }},
 	}
 	for _, depth := range []int{1, 16} {
 		var claim, release, count []float64
@@ -52,7 +58,7 @@ func commandCosts(ctx context.Context, h *house) error {
 				}
 				us = append(us, cost)
 			}
-			h.say("%2d at a time: SET %.1f, SET NX %.1f, release %.1f, INCR %.1f µs", depth, us[0], us[1], us[2], us[3])
+			h.say("%2d at a time: SET %.1f, SET NX %.1f, release %.1f, INCR %.1f, interpreted release %.1f µs", depth, us[0], us[1], us[2], us[3], us[4])
 			claim, release, count = append(claim, us[1]/us[0]), append(release, us[2]-us[0]), append(count, us[3]/us[0])
 		}
 		h.measured("SET NX", median(claim), 1.1, "x SET")

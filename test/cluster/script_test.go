@@ -196,6 +196,21 @@ func TestLongScriptsClaimToo(t *testing.T) {
 	})
 }
 
+// A claim that ended in doubt may stand beside the holder's, and be shown. Whoever cleans up after it leaves the lock.
+func TestAReleaseLeavesTheSibling(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n := clients(w.three())
+		each := redis.NewScript(`for _, k in ipairs(KEYS) do if redis.call('get', k) == ARGV[1] then redis.pcall('del', k) end end return 1`)
+		for _, s := range []*redis.Script{release, release, each} { // the first call of a script is interpreted
+			do(t, n[0], "SET", "lock", "holder")
+			do(t, n[0], "VSET", "lock", "", "doubtful")
+			want(t, n[1], "doubtful", "GET", "lock")
+			wantRun(t, n[1], 1, s, []string{"lock"}, "doubtful")
+			want(t, n[2], "holder", "GET", "lock")
+		}
+	})
+}
+
 // What a script publishes comes when it has ended, wherever it ran.
 func TestScriptsPublish(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {

@@ -8,13 +8,16 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"shoal/types"
 )
 
 var (
 	oneSeed  = flag.Int64("seed", -1, "run only this seed and print its trace when it fails")
 	seeds    = flag.Int("seeds", 4000, "how many seeds to run")
 	moving   = flag.Int("moving", movesShare, "percent of the seeds in which the ring changes")
-	compact = flag.Bool("compact", false, "logs keep one entry for each key and life")
+	compact  = flag.Bool("compact", false, "logs keep one entry for each key and life")
+	byScript = flag.Bool("by-script", false, "locks are released as scripts do it, not by DELIFEQ")
 	fromSeed = flag.Uint64("from", 1, "the first of them")
 	most     = flag.Int("failures", 1, "end after so many seeds that fail")
 )
@@ -23,6 +26,9 @@ var (
 func TestMain(m *testing.M) {
 	flag.Parse()
 	movesShare, compactLogs = *moving, *compact
+	if *byScript {
+		opDelIfEqual = types.Release
+	}
 	debug.SetGCPercent(400)
 	ballast := make([]byte, 16<<20) // the collector goes by what is live, which is next to nothing
 	defer runtime.KeepAlive(ballast)

@@ -1,0 +1,41 @@
+package resp
+
+import (
+	"shoal/script"
+	"shoal/types"
+)
+
+var evalCode, evalSHACode = types.Named("eval"), types.Named("evalsha")
+
+// releaseOf is the program of a call that only releases a lock, nil for any other. Such a call is one operation on one
+// key, which joins the vector as a SET does. The commands of a user with rules are checked one by one, by the interpreter.
+func (c *Conn) releaseOf(cmd *Command, args [][]byte) (p *script.Program) {
+	if cmd.Data == nil || len(args) != 5 || string(args[2]) != "1" || c.limits() != nil {
+		return nil
+	}
+	switch cmd.Data.Code {
+	case evalCode:
+		p = c.srv.opts.Scripts.withText(args[1])
+	case evalSHACode:
+		p = c.srv.opts.Scripts.Named(args[1])
+	}
+	if p == nil || !p.Releases() {
+		return nil
+	}
+	return p
+}
+
+// planRelease takes in such a call.
+func (v *Vector) planRelease(cmd *Command, p *script.Program, args [][]byte) {
+	first := len(v.ops)
+	v.add(types.Release.Command(), args[3], args[4:])
+	v.place(cmd, p, first)
+}
+
+// releaseArgs are the arguments of such a call before its key.
+func (p *pending) releaseArgs() [][]byte {
+	if p.cmd.Data.Code == evalCode {
+		return [][]byte{p.release.Text, []byte("1")}
+	}
+	return [][]byte{[]byte(p.release.SHA), []byte("1")}
+}
