@@ -11,13 +11,14 @@ import (
 
 const (
 	costClients = 50
-	costTurns   = 5
+	costTurns   = 20     // short ones: a machine is not equally fast from second to second
 	tickMicros  = 10_000 // of the times in /proc
 )
 
 // commandCosts measures the CPU of all nodes for a SET, a SET NX that wins, a release by script that removes that lock,
 // an INCR, and a release by a script that is none of the usual ones: in turn, on new keys, by plain clients,
-// one command at a time and in pipelines of 16.
+// one command at a time and in pipelines of 16. Tombstones are reaped seconds later, in whichever turn: that
+// is no part of the difference between a release and a SET.
 func commandCosts(ctx context.Context, h *house) error {
 	nodes, err := h.three(ctx)
 	if err != nil {
@@ -37,35 +38,58 @@ func commandCosts(ctx context.Context, h *house) error {
 		}
 	}
 	const token = "0123456789abcdef0123456789abcdef"
-	commands := []struct {
-		reply string
-		add   func(b *bare, key string)
-	}{
-		{"+OK", func(b *bare, key string) { b.add("SET", "s"+key, token) }},
-		{"+OK", func(b *bare, key string) { b.add("SET", "l"+key, token, "NX") }},
-		{":1", func(b *bare, key string) { b.add("EVALSHA", releaseScript.Hash(), "1", "l"+key, token) }},
-		{":1", func(b *bare, key string) { b.add("INCR", "n"+key) }},
-		{":1", func(b *bare, key string) { b.add("EVALSHA", interpreted, "1", "s"+key, token) }},
+	set := func(prefix string) costed {
+		return costed{"+OK", func(b *bare, key string) { b.add("SET", prefix+key, token) }}
 	}
-	for _, depth := range []int{1, 16} {
-		var claim, release, count []float64
-		for turn := range costTurns {
-			var us []float64
-			for _, c := range commands {
-				cost, err := cpuOfEach(nodes, conns, h.some(40_000), slices.Repeat([]string{c.reply}, depth), fmt.Sprint(depth, ":", turn, ":"), c.add)
-				if err != nil {
-					return err
-				}
-				us = append(us, cost)
-			}
-			h.say("%2d at a time: SET %.1f, SET NX %.1f, release %.1f, INCR %.1f, interpreted release %.1f µs", depth, us[0], us[1], us[2], us[3], us[4])
-			claim, release, count = append(claim, us[1]/us[0]), append(release, us[2]-us[0]), append(count, us[3]/us[0])
+	release := func(sha, prefix string) costed {
+		return costed{":1", func(b *bare, key string) { b.add("EVALSHA", sha, "1", prefix+key, token) }}
+	}
+	claim := costed{"+OK", func(b *bare, key string) { b.add("SET", "l"+key, token, "NX") }}
+	count := costed{":1", func(b *bare, key string) { b.add("INCR", "n"+key) }}
+	keys, depths := h.some(200_000), []int{1, 16}
+	for _, depth := range depths {
+		us, err := inTurns(nodes, conns, keys, depth, set("s"), claim, count)
+		if err != nil {
+			return err
 		}
-		h.measured("SET NX", median(claim), 1.1, "x SET")
-		h.measured("INCR", median(count), 1.15, "x SET")
-		h.measured("release by script", median(release), 5, "µs more than SET")
+		h.say("%d at a time: SET %.1f, SET NX %.1f, INCR %.1f µs", depth, us[0], us[1], us[2])
+		h.measured("SET NX", us[1]/us[0], 1.1, "x SET")
+		h.measured("INCR", us[2]/us[0], 1.15, "x SET")
 	}
-	return nil
+	for _, depth := range depths {
+		us, err := inTurns(nodes, conns, keys, depth, set("t"), release(releaseScript.Hash(), "l"))
+		if err != nil {
+			return err
+		}
+		h.say("%d at a time: SET %.1f, release %.1f µs", depth, us[0], us[1])
+		h.measured("release by script", us[1]-us[0], 5, "µs more than SET")
+	}
+	us, err := inTurns(nodes, conns, keys/4, 1, set("u"), release(interpreted, "u"))
+	if err == nil {
+		h.say("1 at a time: SET %.1f, interpreted release %.1f µs", us[0], us[1])
+	}
+	return err
+}
+
+// costed is a command on a key, and what it must be answered.
+type costed struct {
+	reply string
+	add   func(b *bare, key string)
+}
+
+// inTurns sends each command for so many keys, and answers the nodes' µs for one call of each.
+func inTurns(nodes []*node, conns []*bare, keys, depth int, commands ...costed) ([]float64, error) {
+	us := make([]float64, len(commands))
+	for turn := range costTurns {
+		for i, c := range commands {
+			cost, err := cpuOfEach(nodes, conns, keys/costTurns, slices.Repeat([]string{c.reply}, depth), fmt.Sprint(depth, ":", turn, ":"), c.add)
+			if err != nil {
+				return nil, err
+			}
+			us[i] += cost / costTurns
+		}
+	}
+	return us, nil
 }
 
 // cpuOfEach sends a command for each of about so many keys, as many at a time as there are replies, and answers the
