@@ -104,25 +104,23 @@ func (c *Clock) Ahead() int64 { return c.drift }
 // Off reports whether the member is passed over for its clock.
 func (c *Clock) Off() bool { return c.off }
 
-// judge compares the member's clock with its peers': once a second, and when a clock has jumped or a peer is gone.
+// judge compares the member's clock with its peers': once a second, and when a clock has jumped, a peer is gone or
+// the members have changed.
 func (c *Clock) judge(now int64) {
 	c.judged = now
 	if c.m.cfg.Clock.Dictated {
 		return
 	}
-	far, live, members := 0, 1+len(c.peers), 0
+	far, live, r := 0, 1+len(c.peers), c.m.Map()
 	for peer := range c.peers { // order-free: a count
 		if c.far(peer) {
 			far++
 		}
 	}
-	if r := c.m.Map(); r != nil {
-		members = len(r.Members)
-	}
 	off := far*2 > live
 	// What was reaped does not come back: for that most members must be there to agree. A member that is alone, or has
 	// just started, may coordinate by its clock, but not reap by it.
-	c.SetUnsure(off || (live-far)*2 <= members)
+	c.SetUnsure(off || r == nil || (live-far)*2 <= len(r.Members))
 	if off != c.off {
 		c.SetOff(now, off)
 		c.m.cfg.Clock.Changed(off, far, live)

@@ -116,6 +116,7 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	m.Leaver.Install(now, r)
 	m.Mover.Install(now, r)
 	m.Roster.install(now, was, r)
+	m.Clock.judge(now)
 	m.cfg.Installed(was, r)
 	m.perform(now, m.maps.agree.Install(r))
 	return nil

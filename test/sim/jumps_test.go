@@ -116,3 +116,22 @@ func TestWhoIsAloneDoesNotReapByItsClock(t *testing.T) {
 		t.Fatal("the members have not found out whose clock is off")
 	}
 }
+
+// Before a member has its map it knows of no others, which does not make it a majority.
+func TestWhoBootsWithAWrongClockDoesNotReapByIt(t *testing.T) {
+	h := grave(t, func(c *Config) { c.keys, c.expiry, c.judges = 1, true, true })
+	a, b, c := h.owner(0), h.owner(1), h.owner(2)
+	op := h.newOp(opSet, h.keys[0])
+	op.ttl = 1_000_000
+	h.finish(a, op)
+	h.reapAll()
+	h.part(c, a, 5000)
+	h.part(c, b, 5000)
+	h.stop(h.nodes[c], nil)
+	h.setClock(h.nodes[c], hour)
+	h.bootAgain(h.nodes[c])
+	h.advance(h.now + 2000)
+	if h.holds(); h.rows() != 3 {
+		t.Fatalf("%d rows", h.rows())
+	}
+}
