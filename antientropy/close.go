@@ -44,8 +44,9 @@ type CloseStats struct {
 // processed.
 //
 //	c: actor{id, a, map's epoch, boots of all members, as connected with c} to every member
-//	m: answers only with the same map, connected with nobody in another boot than that; a may not be its current life, nor
-//	   its replica be filled. Fences a, then looks through its rows: {dots of a; highest seq of a; is a hint held?}
+//	m: answers only with the same map, connected with nobody in another boot than that; a may not be its current
+//	   life, nor its replica be filled. Fences a, then looks through its rows:
+//	   {dots of a; highest seq of a; is a hint held?}
 //	c: all have answered in the connections that were asked in, no hint is held:
 //	   U := union of the dots, n := highest -> close{a, n, U} to the owners
 //	o: clock covers U -> base(a) := n; else ignore

@@ -2,8 +2,8 @@
 // other owner what its clock lacks. One exchange is catch-up, boot check and take-over at once; a pure machine.
 //
 //	D -> S  pull{id, life, clock, durable clock}
-//	S       c := my clock now; answer{id, life, durable clock, log entries that D's clock lacks, their rows as read after c, and,
-//	        if nothing was left out for size, c and my horizon}
+//	S       c := my clock now; answer{id, life, durable clock, log entries that D's clock lacks, their rows as
+//	        read after c, and, if nothing was left out for size, c and my horizon}
 //	D       merge the rows by the late-message rule, mark the listed dots; with c, and if the clock that D asked with
 //	        covers that horizon: my clock := my clock + c, pulled[S]
 //
@@ -18,8 +18,10 @@
 //	D       filling := true, durably; a new life; no read, no write, no place
 //	D -> S  fill{k-th range, after this row}
 //	S       c := my clock now; filled{my life, rows, c, my flushes, my horizon; k = 0: also the log's flushes}
-//	D       our versions that c has and their rows lack go, if S can say why; merge their rows by the late-message rule
-//	        after the last range: my clock := my clock + c of range 0, if that covers the last horizon; flushes, horizon too
+//	D       our versions that c has and their rows lack go, if S can say why;
+//	        merge their rows by the late-message rule
+//	        after the last range: my clock := my clock + c of range 0, if that covers the last horizon;
+//	        flushes, horizon too
 //	        S whole, or every other owner merged: filling := false, durably; then PULL until whole
 //
 // What the clocks cannot see, a row that vanished or is damaged, is found by the comparison of replicas: Comparer.
@@ -30,6 +32,6 @@
 // A place of a partition changes hands by the same means: Mover proposes the maps, Leaver gives up what nobody needs
 // any more.
 //
-// Each file begins with the name of the machine that it belongs to, but for newcomer.go: what Puller knows of places
-// that change hands. The package keeps no rows, opens no connection and does not read a key for a client (coord does).
+// Each file begins with the name of the machine that it belongs to.
+// The package keeps no rows, opens no connection and does not read a key for a client (coord does).
 package antientropy

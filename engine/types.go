@@ -7,7 +7,6 @@ import (
 	"shoal/engine/files"
 	"shoal/engine/format"
 	"shoal/engine/rows"
-	"shoal/engine/sorted"
 	"shoal/ring"
 	"shoal/wire"
 
@@ -54,9 +53,6 @@ type Options struct {
 
 	OnFatal func(error) // a failed fsync or log write: the process must stop; nil: log, then panic
 }
-
-// LogLimit lets a line of the log that would come again and again be written once a minute.
-type LogLimit = sorted.LogLimit
 
 // Uses is what is remembered of the use of rows: see rows.Usage.
 type Uses = rows.Uses

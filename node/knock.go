@@ -17,7 +17,8 @@ import (
 // another node in a member's place, one of them is wrong:
 //
 //	there answers                           then
-//	a node without a ring map               it is told that it is remembered, and joins instead of founding a cluster; it tells who else did
+//	a node without a ring map               it is told that it is remembered, and joins instead of founding a
+//	                                        cluster; it tells who else did
 //	a cluster of one, of the member's name  it takes no more operations; if it holds nothing, it begins anew and joins
 //	a member that knows better              this node was replaced, and ends
 //

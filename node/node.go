@@ -15,6 +15,7 @@ import (
 	"shoal/console"
 	"shoal/coord"
 	"shoal/engine"
+	"shoal/loglimit"
 	"shoal/member"
 	"shoal/pubsub"
 	"shoal/resp"
@@ -234,7 +235,7 @@ func (n *Node) openStore() error {
 		return err
 	}
 	n.store = &store{
-		Store: s, log: n.log, logUnread: &engine.LogLimit{},
+		Store: s, log: n.log, logUnread: &loglimit.Limit{},
 		changes:     &changes{on: func() bool { return n.server != nil && n.server.Tracks() }, by: func() int64 { return n.mu.Coord.Writer() }},
 		written:     func(key []byte) { n.mu.waiters.Changed(key) },
 		fatal:       n.fatal,

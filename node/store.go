@@ -3,10 +3,12 @@ package node
 import (
 	"errors"
 	"log/slog"
+	"time"
 
 	"shoal/antientropy"
 	"shoal/causal"
 	"shoal/engine"
+	"shoal/loglimit"
 	"shoal/ring"
 	"shoal/wire"
 )
@@ -15,7 +17,7 @@ import (
 type store struct {
 	*engine.Store
 	log         *slog.Logger
-	logUnread   *engine.LogLimit // of what every pull meets again
+	logUnread   *loglimit.Limit // of what every pull meets again
 	changes     *changes
 	fatal       func(error)
 	partitionOf func(ring.Slot) ring.Partition
@@ -49,7 +51,10 @@ func (s *store) CountSlot(slot ring.Slot, now int64) int64 {
 
 func (s *store) Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error {
 	err := s.Store.Log(p, lacks, 0, fn)
-	if err != nil && s.logUnread.Due() {
+	if err == nil {
+		return nil
+	}
+	if _, due := s.logUnread.Due(time.Minute); due {
 		s.log.Error("the log of a partition cannot be read", "partition", p, "err", err)
 	}
 	return err

@@ -33,8 +33,8 @@ func setBufferLimits(s *Settings, value string) (change func(), reason string) {
 		if class != "normal" && class != "slave" && class != "replica" && class != "pubsub" {
 			return nil, "Invalid client class specified in buffer limit configuration."
 		}
-		hard, ok1 := parseBytes(words[1])
-		soft, ok2 := parseBytes(words[2])
+		hard, ok1 := ParseBytes(words[1])
+		soft, ok2 := ParseBytes(words[2])
 		seconds, ok3 := types.ParseInt([]byte(words[3]))
 		if !ok1 || !ok2 || !ok3 || seconds < 0 || seconds > 1<<31 {
 			return nil, "Error in hard, soft or soft_seconds setting in buffer limit configuration."

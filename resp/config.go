@@ -123,7 +123,7 @@ func sameValue(have, want string) bool {
 	if strings.EqualFold(have, want) {
 		return true
 	}
-	n, ok := parseBytes(want)
+	n, ok := ParseBytes(want)
 	return ok && strconv.FormatInt(n, 10) == have
 }
 
@@ -151,7 +151,7 @@ func setMaxClients(s *Settings, value string) (func(), string) {
 
 func setBytes(least, most int64, store func(int64)) setter {
 	return func(_ *Settings, value string) (func(), string) {
-		n, ok := parseBytes(value)
+		n, ok := ParseBytes(value)
 		if !ok {
 			return nil, "argument must be a memory value"
 		}
@@ -241,8 +241,8 @@ var byteUnits = []struct {
 	{"b", 1},
 }
 
-// parseBytes reads a size such as 64mb.
-func parseBytes(value string) (int64, bool) {
+// ParseBytes reads a size such as 64mb as Redis does: 1k is 1000, 1kb is 1024.
+func ParseBytes(value string) (int64, bool) {
 	value = strings.ToLower(value)
 	size := int64(1)
 	for _, u := range byteUnits {

@@ -73,6 +73,3 @@ func (s *Server) Configure(name, value string) error {
 	change()
 	return nil
 }
-
-// ParseBytes reads a size in bytes as Redis does: 1k is 1000, 1kb is 1024.
-func ParseBytes(value string) (bytes int64, ok bool) { return parseBytes(value) }

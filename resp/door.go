@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"shoal/loglimit"
 	"shoal/wire/secure"
 )
 
@@ -35,7 +36,7 @@ type doorListener struct {
 	closing sync.Once
 	srv     *Server
 	pause   time.Duration
-	lastLog time.Time
+	logged  loglimit.Limit
 }
 
 // Accept returns the next guarded connection. While the server closes it holds redcon back until every connection has
@@ -76,8 +77,7 @@ func (d *doorListener) failed(err error) error {
 		return net.ErrClosed
 	}
 	d.pause = min(max(2*d.pause, acceptPauseFirst), acceptPauseMost)
-	if now := time.Now(); now.Sub(d.lastLog) >= acceptLogEvery {
-		d.lastLog = now
+	if _, due := d.logged.Due(acceptLogEvery); due {
 		d.srv.opts.Log.Error("cannot accept clients", "error", err, "retry_in", d.pause)
 	}
 	timer := time.NewTimer(d.pause)

@@ -60,12 +60,12 @@ func TestParseInt(t *testing.T) {
 
 func TestParseBytes(t *testing.T) {
 	for text, want := range map[string]int64{"0": 0, "7b": 7, "1k": 1000, "1kb": 1024, "64MB": 64 << 20, "2g": 2e9, "1gb": 1 << 30} {
-		if got, ok := parseBytes(text); !ok || got != want {
+		if got, ok := ParseBytes(text); !ok || got != want {
 			t.Errorf("%s: %d, %v", text, got, ok)
 		}
 	}
 	for _, text := range []string{"", "mb", "-1", "1.5mb", "1tb", "99999999999gb"} {
-		if got, ok := parseBytes(text); ok {
+		if got, ok := ParseBytes(text); ok {
 			t.Errorf("%q is read as %d", text, got)
 		}
 	}

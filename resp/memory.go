@@ -61,7 +61,7 @@ func setPolicy(s *Settings, value string) (func(), string) {
 
 func setMemory(store func(int64)) setter {
 	return func(s *Settings, value string) (func(), string) {
-		n, ok := parseBytes(value)
+		n, ok := ParseBytes(value)
 		if !ok {
 			return nil, "argument must be a memory value"
 		}

@@ -2,7 +2,6 @@ package sorted
 
 import (
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -31,7 +30,7 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 			// Left unset, Pebble ends the process. The read that met it answers ErrUnreadable instead.
 			DataCorruption: func(info pebble.DataCorruptionInfo) {
 				x.Damage.Count()
-				if x.corruptLog.Due() {
+				if _, due := x.corruptLog.Due(time.Minute); due {
 					x.log.Error("a stored block is corrupt", "path", info.Path, "error", info.Details)
 				}
 			},
@@ -46,16 +45,6 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 		o.Levels[i].BlockSizeThreshold = 1
 	}
 	return o
-}
-
-// LogLimit lets a line of the log that would come again and again, such as with every read of a damaged block, be
-// written once a minute. It is safe for concurrent use.
-type LogLimit struct{ last atomic.Int64 }
-
-// Due reports whether the line is to be written now.
-func (x *LogLimit) Due() bool {
-	last, now := x.last.Load(), time.Now().UnixNano()
-	return now-last >= int64(time.Minute) && x.last.CompareAndSwap(last, now)
 }
 
 // pebbleLog turns Pebble's fatal errors into ours and keeps its chatter for debugging.

@@ -11,6 +11,7 @@ import (
 	"shoal/causal"
 	"shoal/engine/files"
 	"shoal/engine/format"
+	"shoal/loglimit"
 	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -31,7 +32,7 @@ type Store struct {
 	tables     sstable.WriterOptions
 	made       int    // tables, since it was opened
 	value      []byte // scratch
-	corruptLog LogLimit
+	corruptLog loglimit.Limit
 }
 
 // New is the sorted store in a folder, not open; its tables are made in another. fatal is told of an error after

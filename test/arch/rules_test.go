@@ -16,7 +16,7 @@ const module = "shoal"
 // The top floor is cmd/* and test/*. Nothing under test is imported, with two exceptions: packages under test import
 // each other, and the binary may carry the simulator (topFloor).
 var floors = [][]string{
-	{"btree", "tally"},
+	{"btree", "tally", "loglimit"},
 	{"causal", "ring", "rdb", "conf"},
 	{"types"},
 	{"wire", "script", "acl", "wire/secure"},

@@ -2,18 +2,18 @@
 // SIGSTOP, cut and slow networks, lost disks and restored backups.
 //
 //	hostile         hostile bytes and hostile behaviour, at the client port and at the peer port. No node may die or
-//	                stall, grow without bound or lose descriptors, and what Redis answers to such bytes shoal answers too
-//	                (a redis-server is asked the same).
+//	                stall, grow without bound or lose descriptors, and what Redis answers to such bytes shoal
+//	                answers too (a redis-server is asked the same).
 //	failover        nodes are killed, stopped and restarted under load: what clients see, and when, and that every
 //	                acknowledged write reads back
-//	repair          faults while clients write: keys that are set once, sets that grow by VGET and VSET, a few keys that are
-//	                set, deleted and made to expire, and keys of sequential clients, whose every answer is judged. After
-//	                each stretch replicas must become equal by themselves, and every node must answer what was acknowledged;
-//	                at the end of a long run nothing may have gone on growing: memory, disk, log entries, tombstones,
-//	                descriptors, goroutines
-//	ring            an operator's commands at random, several on top of each other, while clients write and nodes die: nodes
-//	                leave and come again, weights and zones change, plans are cancelled. After each stretch all must be members, nothing
-//	                may move any more, and what repair looks at is looked at
+//	repair          faults while clients write: keys that are set once, sets that grow by VGET and VSET, a few keys
+//	                that are set, deleted and made to expire, and keys of sequential clients, whose every answer is
+//	                judged. After each stretch replicas must become equal by themselves, and every node must answer
+//	                what was acknowledged; at the end of a long run nothing may have gone on growing: memory, disk,
+//	                log entries, tombstones, descriptors, goroutines
+//	ring            an operator's commands at random, several on top of each other, while clients write and nodes
+//	                die: nodes leave and come again, weights and zones change, plans are cancelled. After each
+//	                stretch all must be members, nothing may move any more, and what repair looks at is looked at
 //	accept NAME     one measured story each: a node that was down, wiped or damaged, a cut, carts and queues on both
 //	                sides of one, what catching up moves, what an idle node uses, what deletes leave behind; a cluster that
 //	                grows without clients and with them, weights and zones, a rolling upgrade, and its whole life;

@@ -3,9 +3,8 @@ package main
 import (
 	"errors"
 	"net"
-	"strings"
 
-	"github.com/redis/go-redis/v9"
+	"shoal/test/refusal"
 )
 
 // outcome is what is known of a write.
@@ -22,21 +21,13 @@ func (o outcome) String() string {
 	return [...]string{"unknown", "acknowledged", "refused"}[o]
 }
 
-// refusals begin the errors that promise that nothing was written anywhere. -UNCERTAIN promises nothing.
-var refusals = []string{"NOREPLICAS ", "CLUSTERDOWN ", "LOADING ", "TRYAGAIN ", "MISCONF "}
-
 // outcomeOf reads an answer. Only what the server said can be a refusal, and a connection that was never made.
 func outcomeOf(err error) outcome {
 	if err == nil {
 		return acknowledged
 	}
-	if answer, ok := errors.AsType[redis.Error](err); ok {
-		for _, prefix := range refusals {
-			if strings.HasPrefix(answer.Error(), prefix) {
-				return refused
-			}
-		}
-		return unknown
+	if refusal.Is(err) {
+		return refused
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 		return refused

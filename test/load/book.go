@@ -1,12 +1,10 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"os"
-	"strings"
 
-	"github.com/redis/go-redis/v9"
+	"shoal/test/refusal"
 )
 
 // outcome is what is known of one key's SET in one round.
@@ -20,20 +18,13 @@ const (
 	unknown      outcome = 'u' // any other error: it may be written or not, now or later
 )
 
-// refusals begin the errors that promise that nothing was written anywhere. -UNCERTAIN promises nothing.
-var refusals = []string{"NOREPLICAS ", "CLUSTERDOWN ", "LOADING ", "TRYAGAIN "}
-
 // outcomeOf reads an answer. Only an error that the server sent can be a refusal.
 func outcomeOf(err error) outcome {
 	if err == nil {
 		return acknowledged
 	}
-	if answer, ok := errors.AsType[redis.Error](err); ok {
-		for _, prefix := range refusals {
-			if strings.HasPrefix(answer.Error(), prefix) {
-				return refused
-			}
-		}
+	if refusal.Is(err) {
+		return refused
 	}
 	return unknown
 }

@@ -18,7 +18,7 @@ func (n *node) mangleHintsOut(peer int, items []wire.Item) []wire.Item {
 	case bug(HintGoneByAck):
 		for i := range items {
 			if it := &items[i]; it.Kind == wire.ItemWrite && it.ID&replayed != 0 {
-				n.asked[question{peer, it.ID}] = extendedKey{it.Partition, it.Slot, it.Key}
+				n.asked[question{peer, it.ID}] = wire.Ref{Partition: it.Partition, Slot: it.Slot, Key: it.Key}
 			}
 		}
 	case bug(HintCountedTwice):
@@ -47,7 +47,7 @@ func (n *node) mangleHintsIn(peer int, it *wire.Item) {
 	switch {
 	case bug(HintGoneByAck) && it.Kind == wire.ItemAck && !it.Has(wire.FlagRefused):
 		if x, ok := n.asked[question{peer, it.ID}]; ok && it.ID&replayed != 0 {
-			n.disk.PutHint(x.partition, x.slot, x.key, causal.Container{})
+			n.disk.PutHint(x.Partition, x.Slot, x.Key, causal.Container{})
 		}
 	case bug(HintGoneByOne) && it.Kind == wire.ItemAdvert && it.Repair != nil && !it.Has(wire.FlagRefused):
 		for _, ref := range n.disk.hinted(it.Partition) {

@@ -17,13 +17,13 @@ func (n *node) mangleOut(peer int, items []wire.Item) []wire.Item {
 	case bug(ContextExtended):
 		for i := range items {
 			if it := &items[i]; it.Kind == wire.ItemWrite && it.ID != 0 {
-				n.asked[question{peer, it.ID}] = extendedKey{it.Partition, it.Slot, it.Key}
+				n.asked[question{peer, it.ID}] = wire.Ref{Partition: it.Partition, Slot: it.Slot, Key: it.Key}
 			}
 		}
 	case bug(WriteReadsNobody):
 		for i := range items {
 			if it := &items[i]; it.Kind == wire.ItemRead && n.opOf(it.Key).code.Write() {
-				n.asked[question{peer, it.ID}] = extendedKey{it.Partition, it.Slot, it.Key}
+				n.asked[question{peer, it.ID}] = wire.Ref{Partition: it.Partition, Slot: it.Slot, Key: it.Key}
 			}
 		}
 	case bug(ClaimMerged):
@@ -178,10 +178,10 @@ func (n *node) mangleIn(peer int, it *wire.Item) {
 		n.replaceRange(it)
 	case (bug(FillingReads) || bug(FillingCounts)) && (it.Kind == wire.ItemRead || it.Kind == wire.ItemWrite):
 		if r := n.disk.live[it.Partition]; r != nil && r.Filling {
-			n.asked[question{peer, it.ID}] = extendedKey{it.Partition, it.Slot, it.Key}
+			n.asked[question{peer, it.ID}] = wire.Ref{Partition: it.Partition, Slot: it.Slot, Key: it.Key}
 		}
 	case bug(LostOwnerCounts) && it.Kind == wire.ItemAck && !it.Has(wire.FlagRefused):
-		n.asked[question{peer, it.ID}] = extendedKey{}
+		n.asked[question{peer, it.ID}] = wire.Ref{}
 	case bug(ConflictIgnored) && it.Kind == wire.ItemAck:
 		it.Flags &^= wire.FlagUncovered
 	case bug(ConflictIgnored) && it.Kind == wire.ItemWritten:
@@ -227,8 +227,8 @@ func (n *node) admitFilling(peer int, it *wire.Item) {
 	case bug(FillingCounts) && it.Kind == wire.ItemAck:
 		it.Flags = 0
 	case bug(FillingReads) && it.Kind == wire.ItemRow:
-		r := n.disk.live[x.partition]
-		it.Flags, it.Row = wire.FlagWhole, r.View(r.rows[string(x.key)])
+		r := n.disk.live[x.Partition]
+		it.Flags, it.Row = wire.FlagWhole, r.View(r.rows[string(x.Key)])
 	}
 }
 
@@ -266,14 +266,14 @@ func (n *node) replaceRange(it *wire.Item) {
 }
 
 // extend lets this node's version cover what the peer holds.
-func (n *node) extend(peer int, x extendedKey) {
-	theirs, mine := n.w.nodes[peer].disk.live[x.partition], n.disk.live[x.partition]
+func (n *node) extend(peer int, x wire.Ref) {
+	theirs, mine := n.w.nodes[peer].disk.live[x.Partition], n.disk.live[x.Partition]
 	if theirs == nil || mine == nil {
 		return
 	}
-	row := mine.rows[string(x.key)]
-	row.Vector = row.Vector.Join(theirs.rows[string(x.key)].Vector)
-	n.disk.Put(x.partition, x.slot, x.key, row, nil)
+	row := mine.rows[string(x.Key)]
+	row.Vector = row.Vector.Join(theirs.rows[string(x.Key)].Vector)
+	n.disk.Put(x.Partition, x.Slot, x.Key, row, nil)
 }
 
 func (n *node) mergeRaw(p ring.Partition, s ring.Slot, key []byte, row causal.Container) {

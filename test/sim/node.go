@@ -34,18 +34,18 @@ type node struct {
 	session   []int                        // by peer: the connection that stands in this node's eyes, 0 for none
 	heard     []int64                      // by peer: when its newest frame was sent
 	inbox     []input
-	working   bool                     // the end of the tick is planned
-	waiting   map[uint64][]*operation  // by token
-	opAt      map[*byte]*operation     // by the memory of its key: the machine hands that to the store
-	asked     map[question]extendedKey // what was sent, for planted bugs
-	standIns  map[uint64][]int         // who was asked to keep a hint, for a planted bug
-	lateMaps  []wire.Out               // held back, for a planted bug
-	postpones bool                     // the release of postponed copies is planned
-	fresh     []causal.Dot             // dots that this tick made
-	early     map[ring.Partition]bool  // taken too early, for a planted bug
-	known     []ring.NodeID            // by peer: who was at the other end of the newest connection
-	noParts   coord.Parts              // as they are after a boot, for a planted bug
-	backup    state                    // a copy of what was synced at some time, nil: none
+	working   bool                    // the end of the tick is planned
+	waiting   map[uint64][]*operation // by token
+	opAt      map[*byte]*operation    // by the memory of its key: the machine hands that to the store
+	asked     map[question]wire.Ref   // what was sent, for planted bugs
+	standIns  map[uint64][]int        // who was asked to keep a hint, for a planted bug
+	lateMaps  []wire.Out              // held back, for a planted bug
+	postpones bool                    // the release of postponed copies is planned
+	fresh     []causal.Dot            // dots that this tick made
+	early     map[ring.Partition]bool // taken too early, for a planted bug
+	known     []ring.NodeID           // by peer: who was at the other end of the newest connection
+	noParts   coord.Parts             // as they are after a boot, for a planted bug
+	backup    state                   // a copy of what was synced at some time, nil: none
 }
 
 type question struct {
@@ -57,12 +57,6 @@ type question struct {
 type forward struct {
 	from causal.Actor
 	id   uint64
-}
-
-type extendedKey struct {
-	partition ring.Partition
-	slot      ring.Slot
-	key       []byte
 }
 
 // input is what a tick takes in.
@@ -98,7 +92,7 @@ func (n *node) boot(lost bool) {
 	n.inbox, n.working, n.postpones = nil, false, false
 	n.early = map[ring.Partition]bool{}
 	n.waiting, n.opAt = map[uint64][]*operation{}, map[*byte]*operation{}
-	n.asked, n.standIns = map[question]extendedKey{}, map[uint64][]int{}
+	n.asked, n.standIns = map[question]wire.Ref{}, map[uint64][]int{}
 	n.actor, n.boots = w.newLife(n.index), map[ring.NodeID]causal.Actor{}
 	d.suspect = d.suspect || lost
 	for _, r := range d.live {

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"shoal/loglimit"
 )
 
 const (
@@ -38,8 +40,7 @@ type Listener struct {
 	lock    sync.Mutex // guards what follows
 	waiting *list.List // of net.Conn, the oldest first
 	closed  bool
-	logged  time.Time
-	unsaid  int // failures since then
+	logged  loglimit.Limit
 }
 
 type accepted struct {
@@ -167,11 +168,7 @@ func (l *Listener) refused(nc net.Conn, err error) {
 		errors.Is(err, net.ErrClosed), errors.Is(err, os.ErrDeadlineExceeded):
 		return // a health check, a port scan, or who was too slow
 	}
-	l.lock.Lock()
-	defer l.lock.Unlock()
-	if l.unsaid++; time.Since(l.logged) < logEvery {
-		return
+	if skipped, due := l.logged.Due(logEvery); due {
+		l.log.Warn("client not let in: no TLS handshake", "addr", nc.RemoteAddr(), "cause", err, "failed_since_last", skipped+1)
 	}
-	l.log.Warn("client not let in: no TLS handshake", "addr", nc.RemoteAddr(), "cause", err, "failed_since_last", l.unsaid)
-	l.logged, l.unsaid = time.Now(), 0
 }

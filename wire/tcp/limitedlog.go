@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"shoal/loglimit"
 )
 
 // logEvery is how often one kind of line is written.
@@ -17,16 +19,11 @@ type limitedLog struct {
 	log *slog.Logger
 
 	mu   sync.Mutex
-	seen map[string]*logged
-}
-
-type logged struct {
-	last    time.Time
-	skipped int
+	seen map[string]*loglimit.Limit
 }
 
 func newLimitedLog(l *slog.Logger) *limitedLog {
-	return &limitedLog{log: l, seen: make(map[string]*logged)}
+	return &limitedLog{log: l, seen: make(map[string]*loglimit.Limit)}
 }
 
 func (l *limitedLog) info(kind, msg string, args ...any) { l.write(slog.LevelInfo, kind, msg, args) }
@@ -45,20 +42,12 @@ func (l *limitedLog) write(level slog.Level, kind, msg string, args []any) {
 
 // due reports whether a line of the kind may be written now, and how many were not since the last one.
 func (l *limitedLog) due(kind string) (skipped int, ok bool) {
-	now := time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s := l.seen[kind]
-	if s == nil {
-		s = &logged{}
-		l.seen[kind] = s
-	} else if now.Sub(s.last) < logEvery {
-		s.skipped++
-		return 0, false
+	if l.seen[kind] == nil {
+		l.seen[kind] = &loglimit.Limit{}
 	}
-	skipped = s.skipped
-	s.last, s.skipped = now, 0
-	return skipped, true
+	return l.seen[kind].Due(logEvery)
 }
 
 // kindOf names an error by the one of this package's that it wraps.

@@ -1,0 +1,18 @@
+package refusal
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// codes begin the errors that make the promise. -UNCERTAIN promises nothing.
+var codes = []string{"NOREPLICAS ", "CLUSTERDOWN ", "LOADING ", "TRYAGAIN ", "MISCONF "}
+
+// Is reports whether a server has answered with a refusal.
+func Is(err error) bool {
+	answer, ok := errors.AsType[redis.Error](err)
+	return ok && slices.ContainsFunc(codes, func(code string) bool { return strings.HasPrefix(answer.Error(), code) })
+}
