@@ -16,7 +16,7 @@ func begin(w World) began { return began{time.Now(), w.Now().UnixMilli()} }
 func (n *Node) now() int64 { return n.began.wall + time.Since(n.began.at).Milliseconds() }
 
 // wall is what the machine's clock shows, unix ms.
-func (n *Node) wall() int64 { return n.world.Now().UnixMilli() }
+func (n *Node) wall() int64 { return n.world.Now().UnixMilli() + n.settings.ClockOffset.Load() }
 
 // readClocks answers now and takes notice when the wall clock has been set: at once, so that nothing is evaluated by
 // one that is known to be wrong. The lock is held.

@@ -133,6 +133,7 @@ func (n *Node) start() error {
 	if err := n.checkFiles(); err != nil {
 		return err
 	}
+	n.makeSettings()
 	if err := n.openStore(); err != nil {
 		return err
 	}
@@ -142,7 +143,6 @@ func (n *Node) start() error {
 	}
 	n.kept = m != nil
 	n.recoverPlaces()
-	n.makeSettings()
 	if err := errors.Join(n.recoverLibraries(), n.recoverUsers()); err != nil {
 		return err
 	}

@@ -19,6 +19,7 @@ func debugCommands() []*Command {
 		{Name: "protocol", Arity: 3, Flags: f, Run: runDebugProtocol},
 		{Name: "object", Arity: 3, Flags: FlagAdmin | FlagNoscript, Run: runDebugObject},
 		{Name: "populate", Arity: -3, Flags: FlagAdmin | FlagNoscript, Run: runDebugPopulate},
+		{Name: "clock-offset", Arity: 3, Flags: f, Run: runDebugClockOffset},
 		{Name: "error", Arity: 3, Flags: f, Run: func(_ *Conn, args [][]byte, w *Writer) { w.Error(string(args[2])) }},
 		{Name: "log", Arity: 3, Flags: f, Run: func(c *Conn, args [][]byte, w *Writer) {
 			c.srv.opts.Log.Warn("DEBUG LOG", "client", c.remote, "text", string(clip(args[2], 1000)))
@@ -86,6 +87,19 @@ func runDebugSleep(c *Conn, args [][]byte, w *Writer) {
 		case <-c.srv.stop:
 		}
 	})
+	w.OK()
+}
+
+// runDebugClockOffset has the node go by a wall clock that is so many ms ahead of the machine's: processes of one machine
+// cannot be given different ones from outside.
+func runDebugClockOffset(c *Conn, args [][]byte, w *Writer) {
+	const year = 365 * 24 * 3600 * 1000
+	ms, ok := types.ParseInt(args[2])
+	if !ok || ms < -year || ms > year {
+		w.Error(errNotInteger)
+		return
+	}
+	c.Settings().ClockOffset.Store(ms)
 	w.OK()
 }
 

@@ -14,6 +14,7 @@ func TestDebug(t *testing.T) {
 		{"DEBUG LOG hello", "+OK"},
 		{"DEBUG POPULATE 3", "+OK"}, {"GET key:2", `"value:2"`}, {"GET key:3", "nil"},
 		{"SET few:0 kept", "+OK"}, {"DEBUG POPULATE 2 few 9", "+OK"}, {"GET few:0", `"kept"`}, {"GET few:1", `"value:1\x00\x00"`},
+		{"DEBUG CLOCK-OFFSET 99999999999999", "-ERR value is not an integer or out of range"},
 		{"DEBUG POPULATE -1", "-ERR value is not an integer or out of range"},
 		{"DEBUG OBJECT key:1", "+Value at:0x0 refcount:1 encoding:embstr serializedlength:19 lru:0 lru_seconds_idle:0"},
 		{"DEBUG OBJECT nothing", "-ERR no such key"},

@@ -52,6 +52,8 @@ var operatorDocs = map[string]types.Help{
 		Args: []types.Argument{{Name: "seconds", Kind: "double"}}},
 	"debug|protocol": {Summary: "Answers an example of a type of the protocol", Since: "6.0.0", Group: groupServer, Complexity: constant, Args: []types.Argument{text("type")}},
 	"debug|object":   {Summary: "Tells how Redis would keep a value, and how long it is in a DUMP", Since: "1.0.0", Group: groupServer, Complexity: "O(N) where N is the size of the value", Args: []types.Argument{text("key")}},
+	"debug|clock-offset": {Summary: "Has the node go by a clock that is so many milliseconds ahead", Since: "1.0.0",
+		Group: groupServer, Complexity: constant, Args: []types.Argument{{Name: "milliseconds", Kind: "integer"}}},
 	"debug|populate": {Summary: "Sets keys that are not there to short values", Since: "1.0.0", Group: groupServer, Complexity: "O(N) where N is the number of keys",
 		Args: []types.Argument{{Name: "count", Kind: "integer"}, {Name: "prefix", Kind: "string", Flags: optional}, {Name: "size", Kind: "integer", Flags: optional}}},
 	"debug|error": {Summary: "Answers an error", Since: "3.0.0", Group: groupServer, Complexity: constant, Args: []types.Argument{text("text")}},

@@ -29,7 +29,8 @@ type Settings struct {
 	ProtectedMode atomic.Bool  // protected-mode
 	TrackedKeys   atomic.Int64 // tracking-table-max-keys; 0: no bound
 
-	Debug atomic.Int32 // enable-debug-command, a Debug
+	Debug       atomic.Int32 // enable-debug-command, a Debug
+	ClockOffset atomic.Int64 // ms: see DEBUG CLOCK-OFFSET
 
 	SlowerThan  atomic.Int64 // slowlog-log-slower-than, µs; negative: no call is logged
 	SlowMost    atomic.Int64 // slowlog-max-len

@@ -9,8 +9,7 @@ import (
 )
 
 // scenarios are what is run by `chaos accept`. Each says its figures and notes a fault where one is beyond its limit.
-// Not here: clocks that are wrong, and rows that vanish, since the program has no flag for either (test/cluster and
-// test/sim have them).
+// Not here: rows that vanish, since the program has no flag for that (test/cluster and test/sim have them).
 var scenarios = map[string]func(context.Context, *house) error{
 	"down-minute": func(ctx context.Context, h *house) error { return awayUnderLoad(ctx, h, false) },
 	"wiped":       func(ctx context.Context, h *house) error { return awayUnderLoad(ctx, h, true) },

@@ -11,6 +11,8 @@
 //	                judged. After each stretch replicas must become equal by themselves, and every node must answer
 //	                what was acknowledged; at the end of a long run nothing may have gone on growing: memory, disk,
 //	                log entries, tombstones, descriptors, goroutines
+//	reads           nodes stand still, single links are cut and clocks jump, under --strict, while so much is read
+//	                that coordinators answer alone. No read may show less than was acknowledged before it
 //	ring            an operator's commands at random, several on top of each other, while clients write and nodes
 //	                die: nodes leave and come again, weights and zones change, plans are cancelled. After each
 //	                stretch all must be members, nothing may move any more, and what repair looks at is looked at
@@ -20,7 +22,7 @@
 //	                locks and rate limiters under faults; and, without the proxy, hostile scripts, a thousand
 //	                subscribers, and what locks and counters cost beside a SET
 //
-// In the last three all nodes reach each other through a proxy in this program. A node announces its front's address;
+// In the last four all nodes reach each other through a proxy in this program. A node announces its front's address;
 // whose connection arrives there the proxy finds in the kernel's table of sockets. So each direction of each pair can
 // be cut. A seed fixes the order of faults, not their moments: nothing here replays. To judge the registers of five
 // nodes strictly, run with --strict: a sloppy quorum may take a write where the next one does not look.
@@ -41,6 +43,6 @@
 // the same moments, to a node that nobody attacks. What the second sees is the machine's noise, and so is the share of
 // the processors that other programs use: a round that was disturbed is run again. All these figures are printed.
 //
-// It does not skew clocks and makes no rows vanish: test/sim does. It measures no throughput.
+// It makes no rows vanish: test/sim does. It measures no throughput.
 // It needs Linux: memory and descriptors of the nodes are read from /proc.
 package main

@@ -140,6 +140,16 @@ func (d *driver) begin(ctx context.Context, kind string) {
 			sleep(ctx, length)
 			d.cont(i)
 		})
+	case "clock":
+		jumps := []time.Duration{200 * time.Millisecond, 450 * time.Millisecond, 3 * time.Second, 10 * time.Minute}
+		ahead := jumps[d.r.IntN(len(jumps))] * time.Duration(1-2*d.r.IntN(2))
+		d.say("the clock of %s is off by %v for %v", d.nodes[i].name, ahead, length)
+		d.wg.Go(func() {
+			defer d.give(i)
+			d.failed(d.setClock(ctx, i, ahead))
+			sleep(ctx, length)
+			d.failed(d.setClock(ctx, i, 0))
+		})
 	case "slow", "lossy":
 		lanes, what := d.chooseSpoilt(i)
 		delay, loss := time.Duration(10+d.r.IntN(400))*time.Millisecond, 0.02+0.3*d.r.Float64()

@@ -21,6 +21,7 @@ const usage = `usage:
   chaos repair   --shoal BIN [--port N] [--dir DIR] [--nodes 3|5] [--for 60s] [--stretch 20s] [--seed N]
                  [--faults %[2]s]
                  [--strict] [--limit 5m]
+  chaos reads    --shoal BIN [--port N] [--dir DIR] [--nodes 3|5] [--for 60s] [--stretch 20s] [--seed N] [--limit 5m]
   chaos ring     --shoal BIN [--port N] [--dir DIR] [--for 60s] [--stretch 20s] [--seed N] [--strict] [--pause 6ms]
   chaos accept NAME --shoal BIN [--port N] [--dir DIR] [--keys N] [--away 60s] [--from BIN] [--pause 6ms] [--limit 20m]
                  NAME: %[1]s`
@@ -90,7 +91,8 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	flags.BoolVar(&o.strict, "strict", false, "no sloppy quorums, so that the registers of five nodes are judged strictly")
 	flags.IntVar(&o.keys, "keys", 0, "keys of an acceptance scenario; default: what it is meant for")
 	flags.DurationVar(&o.away, "away", time.Minute, "how long a node of it is down, or a cut lasts")
-	commands := map[string]func(context.Context, *house) error{"hostile": hostile, "failover": failover, "repair": repair, "ring": ringUnderLoad}
+	commands := map[string]func(context.Context, *house) error{"hostile": hostile, "failover": failover, "repair": repair,
+		"reads": reads, "ring": ringUnderLoad}
 	command, rest := commands[args[0]], args[1:]
 	if args[0] == "accept" && len(rest) > 0 {
 		command, rest = scenarios[rest[0]], rest[1:]

@@ -47,11 +47,8 @@ func repair(ctx context.Context, h *house) error {
 	works := []workload{newUniqueKeys(), &growSets{}, regs, seq}
 	h.say("%d nodes, seed %d, faults %s, stretches of %v until %v have passed", f.count, h.seed, strings.Join(kinds, ", "), h.stretch, h.span)
 	t := &tale{score: map[string]*score{}, curves: newCurves()}
-	end := time.Now().Add(h.span)
-	for turn := 0; turn == 0 || time.Now().Before(end); turn++ {
-		if err := f.stretchOf(ctx, d, works, turn, min(h.stretch, max(time.Until(end), 2*time.Second)), t); err != nil {
-			return err
-		}
+	if err := f.stretches(ctx, d, works, t); err != nil {
+		return err
 	}
 	f.settled(ctx)
 	f.alarms(ctx)
@@ -75,6 +72,17 @@ type tale struct {
 // faulty makes trouble for a while, and says since when it is over.
 type faulty interface {
 	drive(ctx context.Context, length time.Duration, turn int) (healed time.Time, err error)
+}
+
+// stretches runs one stretch after the other until the time is over.
+func (f *fleet) stretches(ctx context.Context, d faulty, works []workload, t *tale) error {
+	end := time.Now().Add(f.span)
+	for turn := 0; turn == 0 || time.Now().Before(end); turn++ {
+		if err := f.stretchOf(ctx, d, works, turn, min(f.stretch, max(time.Until(end), 2*time.Second)), t); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // stretchOf is faults under load, and then the look at what is left.
@@ -170,10 +178,8 @@ func (t *tale) tell(h *house, works []workload, d *driver) {
 		h.say("%-12s %6d operations, %6d acknowledged, %5d refused, %5d unknown", w.name(), s.total(), s[acknowledged], s[refused], s[unknown])
 	}
 	var faults []string
-	for _, k := range faultKinds {
-		if slices.Contains(d.kinds, k) {
-			faults = append(faults, fmt.Sprintf("%d %s", d.count[k], k))
-		}
+	for _, k := range d.kinds {
+		faults = append(faults, fmt.Sprintf("%d %s", d.count[k], k))
 	}
 	h.say("faults: %s", strings.Join(faults, ", "))
 	if len(t.equal) > 0 {

@@ -32,11 +32,8 @@ func ringUnderLoad(ctx context.Context, h *house) error {
 	works := []workload{newUniqueKeys(), &growSets{}, regs, newSequences(f.hasty, names, f.count*writersPerNode, f.strict)}
 	h.say("%d nodes, seed %d, stretches of %v until %v have passed", f.count, h.seed, h.stretch, h.span)
 	t := &tale{score: map[string]*score{}, curves: newCurves()}
-	end := time.Now().Add(h.span)
-	for turn := 0; turn == 0 || time.Now().Before(end); turn++ {
-		if err := f.stretchOf(ctx, o, works, turn, min(h.stretch, max(time.Until(end), 2*time.Second)), t); err != nil {
-			return err
-		}
+	if err := f.stretches(ctx, o, works, t); err != nil {
+		return err
 	}
 	f.settled(ctx)
 	f.alarms(ctx)

@@ -153,7 +153,7 @@ func (s *sequence) ask(ctx context.Context, c *redis.Client, q request) (string,
 	if errors.Is(err, redis.Nil) {
 		return "nothing", nil
 	}
-	if seconds, ok := answer.(int64); ok && q.verb == "TTL" && seconds > hour/2 && seconds <= hour {
+	if seconds, ok := answer.(int64); ok && q.verb == "TTL" && seconds > hour/2 && seconds < hour*3/2 { // clocks differ
 		return "an hour", nil
 	}
 	return fmt.Sprint(answer), err
