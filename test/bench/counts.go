@@ -67,7 +67,8 @@ func (c *counts) add(text string) {
 
 // counted is the table of counts for each operation.
 func (r *results) counted() table {
-	t := table{{"keys x bytes", "shape", "operation", "client", "system", "frames", "reads", "writes", "switches"}}
+	t := table{{"keys x bytes", "shape", "operation", "client", "system", "frames", "reads", "writes", "switches",
+		"CPU µs of the first node"}}
 	for _, of := range r.rows() {
 		line := []string{of.cell.Data.String(), of.cell.Shape, of.cell.Op, of.cell.Mode, of.system}
 		for _, m := range []metric{
@@ -75,6 +76,7 @@ func (r *results) counted() table {
 			func(s *sample) float64 { return s.Counts.Reads },
 			func(s *sample) float64 { return s.Counts.Writes },
 			func(s *sample) float64 { return s.Counts.Switches },
+			func(s *sample) float64 { return s.CPUFirst },
 		} {
 			line = append(line, r.spread(of, m).format(2))
 		}

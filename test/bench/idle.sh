@@ -9,7 +9,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 nodes=${1:-9} port=${PORT:-7700} span=32 pids=()
 dir=$(mktemp -d "${TMPDIR:-/tmp}/shoal-idle.XXXXXX")
-trap '{ kill -KILL "${pids[@]}"; wait; } 2>/dev/null; rm -rf "$dir"' EXIT
+trap 'kill -KILL "${pids[@]}" 2>/dev/null || true; sleep 1; rm -rf "$dir"' EXIT
 [[ -n ${SHOAL:-} ]] || go build -o "${SHOAL:=$dir/shoal}" ./cmd/shoal
 
 # all_say waits until INFO ring of every node has a line.
@@ -35,6 +35,7 @@ for ((i = 0; i < nodes; i++)); do
 	"$SHOAL" serve --name "n$i" --listen "127.0.0.1:$((port + i))" --dir "$dir/n$i" --memory 64mb \
 		--join "$join" --expect "$nodes" </dev/null >"$dir/n$i.log" 2>&1 &
 	pids+=($!)
+	disown
 done
 all_say "ring_live:$nodes\\b"
 sleep 30 # until pulls that bring nothing have become rare
@@ -42,8 +43,8 @@ before=$(used)
 sleep $span
 awk -v n=$((nodes * span)) '{printf "each node and second: %.1f ms of CPU, %.0f writes, %.0f bytes\n",
 	($4 - $1) / n / 1e6, ($5 - $2) / n, ($6 - $3) / n}' <<<"$before $(used)"
-echo "the ring map: $(wc -c <"$dir/n0/meta/map") bytes"
 began=$(date +%s%3N)
 redis-cli -e -p "$port" RING WEIGHT n0 2 >/dev/null
 all_say 'ring_epoch:([2-9]|1[0-9])'
-echo "all know of a change after at most $(($(date +%s%3N) - began)) ms"
+last=$(sed -n 's/^time=\([^ ]*\) .*msg="ring map changed".* epoch=2 .*/\1/p' "$dir"/*.log | sort | tail -n 1)
+echo "all know of a change after $(($(date -d "${last:?}" +%s%3N) - began)) ms"

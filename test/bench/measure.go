@@ -45,6 +45,7 @@ type sample struct {
 	Writes    latency `json:"writes"`
 
 	CPU          float64 `json:"cpu_us_per_op"`           // of the servers, what they did after the run included
+	CPUFirst     float64 `json:"cpu_us_per_op_first"`     // of the node that plain clients talk to
 	CPUAfter     float64 `json:"cpu_us_per_op_after"`     // of that, after the run
 	GeneratorCPU float64 `json:"generator_cpu_us_per_op"` // of the load generator
 	IdleCPU      float64 `json:"idle_cpu"`                // what the servers take when nobody asks: CPU seconds per second
@@ -203,7 +204,7 @@ func (m *meter) measure(ctx context.Context, x cell, seed uint64) (sample, error
 		CPU:      perOp(after.servers - before.servers + more),
 		CPUAfter: perOp(more), GeneratorCPU: perOp(after.generator - before.generator),
 		IdleCPU: m.idle, PeakRSS: peak, Foreign: foreign(before, after), Alone: tally.alone, Late: tally.late,
-		Counts: counts.since(counted, tally.ops),
+		Counts: counts.since(counted, tally.ops), CPUFirst: perOp(after.first - before.first),
 	}, nil
 }
 

@@ -12,11 +12,15 @@ import (
 type usage struct {
 	at                 time.Time
 	servers, generator time.Duration // CPU
+	first              time.Duration // CPU of the first server
 	busy, stolen       time.Duration // CPU of the whole machine
 }
 
 func (c *cluster) usage() (u usage, err error) {
 	if u.servers, err = c.cpu(); err != nil {
+		return u, err
+	}
+	if u.first, err = processCPU(c.procs[0].pid()); err != nil {
 		return u, err
 	}
 	if u.generator, err = selfCPU(); err != nil {
