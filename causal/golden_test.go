@@ -1,6 +1,10 @@
 package causal
 
 import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"shoal/test/golden"
@@ -40,6 +44,42 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 	for _, form := range c.Forms("clock", clock.Append(nil)) {
 		if got, err := DecodeClock(form); err != nil || !got.Equal(&clock) {
 			t.Errorf("clock: %v, %v", got, err)
+		}
+	}
+}
+
+// Large collections of several pages, with twins, sums and an end, in each form in which stores have kept them.
+func TestLargeCollectionsOfAllVersionsAreRead(t *testing.T) {
+	c := golden.Open(t, "testdata/large")
+	for _, kind := range []Kind{KindHash, KindSet, KindSortedSet, KindList, KindStream} {
+		const n, then = 40, 1_800_000_000_000
+		r, want := rand.New(rand.NewPCG(1, 1)), Container{}
+		for i := range uint64(n) {
+			v := Version{Dot: Dot{Actor(7 + i%3), 1 + i*i}, Kind: kind, HLC: (then+i)<<16 + i*20, Expiry: int64(i%4/3) * 2 * then}
+			name, added := fmt.Appendf(nil, "name %d", i%(n-3)), []byte(nil)
+			if i == 20 {
+				added = []byte{1, 2, 3}
+			}
+			v.Payload = CountedPayload(name, added, value(r, kind))
+			want = want.Add(v)
+		}
+		grown := want.Grown(1)
+		grown.Elements.End(Version{HLC: (then + 5) << 16, Expiry: 3 * then})
+		want = grown.Flat()
+		for _, form := range c.Forms(fmt.Sprint("kind ", kind), grown.Append(nil)) {
+			got, err := DecodeContainer(form)
+			if err != nil || !IsLarge(form) || !Same(got, want) || !bytes.Equal(got.Flat().Append(nil), want.Append(nil)) {
+				t.Fatalf("kind %d: %v, %v", kind, got.Flat(), err)
+			}
+			e, was := got.Elements, grown.Elements
+			if e.end != was.end || e.hlc != was.hlc || e.Size() != was.Size() || !slices.Equal(e.ends, was.ends) || e.ranked.Len() != was.ranked.Len() {
+				t.Errorf("kind %d: %+v, want %+v", kind, e, was)
+			}
+			for name, value := range was.All {
+				if have, ok := e.Get(name); !ok || !bytes.Equal(have, value) {
+					t.Errorf("kind %d: %s is %q, want %q", kind, name, have, value)
+				}
+			}
 		}
 	}
 }
