@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"slices"
 )
 
 // Builder makes a tree of entries that come in the order of their keys, in one go.
@@ -41,11 +42,11 @@ func (b *Builder) end() {
 }
 
 func (b *Builder) add(p page, list []Entry) {
-	from := list[0].Key()
+	var from bound
 	if b.n > 0 {
 		from = between(&b.last, &list[0])
 	}
-	b.pages = append(b.pages, kid{headOf(from), &node{page: p, from: string(from)}, len(list)})
+	b.pages = append(b.pages, kid{page: p, n: len(list), from: from})
 	b.n += len(list)
 	b.bytes += len(p)
 	b.last = list[len(list)-1]
@@ -56,15 +57,13 @@ func (b *Builder) Tree() Tree {
 	b.end()
 	t := Tree{n: b.n, size: b.bytes, Share: b.share}
 	level := b.pages
-	for len(level) > 1 {
+	for len(level) > 1 || len(level) == 1 && level[0].node == nil {
 		const each = kidsMost * 3 / 4
-		above := make([]kid, 0, len(level)/each+1)
-		for len(level) > 0 {
-			kids := level[:min(each, len(level)):min(each, len(level))]
-			level = level[len(kids):]
-			above = append(above, kid{kids[0].head, &node{kids: kids, from: kids[0].node.from}, count(kids)})
+		next := make([]kid, 0, len(level)/each+1)
+		for kids := range slices.Chunk(level, each) {
+			next = append(next, above(kids))
 		}
-		level = above
+		level = next
 	}
 	if len(level) == 1 {
 		t.root = level[0].node
@@ -82,13 +81,13 @@ func (t Tree) Append(b []byte) []byte {
 }
 
 func (n *node) append(b []byte) []byte {
-	for i := range n.kids {
-		b = n.kids[i].node.append(b)
+	for _, below := range n.nodes {
+		b = below.append(b)
 	}
-	if n.kids != nil {
-		return b
+	for _, p := range n.pages {
+		b = append(binary.AppendUvarint(b, uint64(len(p))), p...)
 	}
-	return append(binary.AppendUvarint(b, uint64(len(n.page))), n.page...)
+	return b
 }
 
 // AppendSize is how many bytes Append writes at most.

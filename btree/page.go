@@ -33,12 +33,6 @@ func cut(b []byte) (rest, value, more []byte) {
 	return b[at:end:end], b[end:last:last], b[last:]
 }
 
-func appendEntry(b, rest, value []byte) []byte {
-	b = binary.AppendUvarint(b, uint64(len(rest)))
-	b = binary.AppendUvarint(b, uint64(len(value)))
-	return append(append(b, rest...), value...)
-}
-
 func entrySize(rest, value int) int { return uvarintSize(rest) + uvarintSize(value) + rest + value }
 
 func uvarintSize(x int) int {
@@ -98,20 +92,12 @@ func (p page) count() (n int) {
 // place.
 func (p page) splice(at, end int, entry *Entry) page {
 	head := 1 + int(p[0])
-	size := len(p) - (end - at)
-	if entry != nil {
-		size += entrySize(len(entry.rest), len(entry.Value))
+	if entry == nil {
+		return bytes.Join([][]byte{p[:head+at], p[head+end:]}, nil) // unlike make, Join clears no memory first
 	}
-	if size == len(p) { // as a rule, where a value is written again; and this clears no memory first
-		b := slices.Clone(p)
-		appendEntry(b[:head+at], entry.rest, entry.Value)
-		return b
-	}
-	b := append(make([]byte, 0, size), p[:head+at]...)
-	if entry != nil {
-		b = appendEntry(b, entry.rest, entry.Value)
-	}
-	return append(b, p[head+end:]...)
+	var room [2 * binary.MaxVarintLen64]byte
+	lengths := binary.AppendUvarint(binary.AppendUvarint(room[:0], uint64(len(entry.rest))), uint64(len(entry.Value)))
+	return bytes.Join([][]byte{p[:head+at], lengths, entry.rest, entry.Value, p[head+end:]}, nil)
 }
 
 // makePage makes a page of entries in order. Of what all their keys begin with, most bytes at most are kept once.
@@ -147,8 +133,40 @@ func common(a, b *Entry) (n int) {
 	return n
 }
 
-func (p page) list() []Entry {
-	list := make([]Entry, 0, 32)
+func (p page) at(index int) Entry {
+	b := p.entries()
+	for range index {
+		_, _, b = cut(b)
+	}
+	rest, value, _ := cut(b)
+	return Entry{p.shared(), rest, value}
+}
+
+func (p page) ascend(skip int, yield func(Entry) bool) bool {
+	for shared, b := p.shared(), p.entries(); len(b) > 0; skip-- {
+		rest, value, more := cut(b)
+		if skip <= 0 && !yield(Entry{shared, rest, value}) {
+			return false
+		}
+		b = more
+	}
+	return true
+}
+
+func (p page) descend(skip int, yield func(Entry) bool) bool {
+	list := p.list()
+	for i := len(list) - 1 - skip; i >= 0; i-- {
+		if !yield(list[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+// list is short, so that it is inlined and the entries of most pages stay on the stack.
+func (p page) list() []Entry { return p.appendEntries(make([]Entry, 0, 48)) }
+
+func (p page) appendEntries(list []Entry) []Entry {
 	for shared, b := p.shared(), p.entries(); len(b) > 0; {
 		rest, value, more := cut(b)
 		list = append(list, Entry{shared, rest, value})

@@ -1,10 +1,6 @@
 package btree
 
-import (
-	"encoding/binary"
-	"slices"
-	"sort"
-)
+import "sort"
 
 // Tree is an immutable ordered map. The zero Tree is empty.
 type Tree struct {
@@ -16,32 +12,6 @@ type Tree struct {
 	// before anything is put, and never changed.
 	Share uint8
 }
-
-// node is a page, or an inner node: then kids are there, and each has entries.
-type node struct {
-	page page
-	kids []kid
-	from string // no key in the node is less, and all before it are. Of a first kid it does not count
-}
-
-// kid is small, since a change copies those beside the one that it is about.
-type kid struct {
-	head uint64 // the first bytes of the node's from, which nearly always tell
-	node *node
-	n    int // entries
-}
-
-// headOf is the first 8 bytes of a key as a number, which has the order of the bytes.
-func headOf(key []byte) uint64 {
-	if len(key) >= 8 {
-		return binary.BigEndian.Uint64(key)
-	}
-	var b [8]byte
-	copy(b[:], key)
-	return binary.BigEndian.Uint64(b[:])
-}
-
-const kidsMost = 16 // copying the path to a page costs least with few
 
 // Len is the number of entries.
 func (t Tree) Len() int { return t.n }
@@ -56,80 +26,68 @@ func (t Tree) Get(key []byte) (value []byte, ok bool) {
 		return nil, false
 	}
 	head := headOf(key)
-	for n.kids != nil {
-		n = n.kids[n.toward(head, key)].node
+	for n.nodes != nil {
+		n = n.nodes[n.toward(head, key)]
 	}
-	at, _, _, found := n.page.find(key)
+	p := n.pages[n.toward(head, key)]
+	at, _, _, found := p.find(key)
 	if !found {
 		return nil, false
 	}
-	_, value, _ = cut(n.page.entries()[at:])
+	_, value, _ = cut(p.entries()[at:])
 	return value, true
 }
 
-// toward is the kid in which a key is, or belongs.
-func (n *node) toward(head uint64, key []byte) int {
-	i := 1
-	for ; i < len(n.kids); i++ {
-		if k := &n.kids[i]; k.head > head || k.head == head && k.node.from > string(key) {
-			break
+// seek goes down to a page by the kids that are chosen, and answers how many entries lie before it.
+func (n *node) seek(choose func(*node) int) (p page, rank int) {
+	for {
+		at := choose(n)
+		if rank += n.before(at); n.nodes == nil {
+			return n.pages[at], rank
 		}
+		n = n.nodes[at]
 	}
-	return i - 1
 }
 
 // Rank is how many keys are less than this one.
-func (t Tree) Rank(key []byte) (rank int) {
-	n := t.root
-	if n == nil {
+func (t Tree) Rank(key []byte) int {
+	if t.root == nil {
 		return 0
 	}
 	head := headOf(key)
-	for n.kids != nil {
-		at := n.toward(head, key)
-		for i := range at {
-			rank += n.kids[i].n
-		}
-		n = n.kids[at].node
-	}
-	_, _, index, _ := n.page.find(key)
+	p, rank := t.root.seek(func(n *node) int { return n.toward(head, key) })
+	_, _, index, _ := p.find(key)
 	return rank + index
 }
 
 // Search is the number of entries in front of the first one for which is answers true; from there on it must be true
 // for all.
-func (t Tree) Search(is func(*Entry) bool) (rank int) {
-	n := t.root
-	if n == nil {
+func (t Tree) Search(is func(*Entry) bool) int {
+	if t.root == nil {
 		return 0
 	}
-	for n.kids != nil {
-		at := sort.Search(len(n.kids)-1, func(i int) bool {
-			x := n.kids[i+1].node.first()
-			return is(&x)
+	x := new(Entry)
+	p, rank := t.root.seek(func(n *node) int {
+		return sort.Search(n.len()-1, func(i int) bool {
+			*x = n.first(i + 1)
+			return is(x)
 		})
-		for i := range at {
-			rank += n.kids[i].n
+	})
+	x.shared = p.shared()
+	for b := p.entries(); len(b) > 0; rank++ {
+		if x.rest, x.Value, b = cut(b); is(x) {
+			break
 		}
-		n = n.kids[at].node
-	}
-	shared := n.page.shared()
-	for b := n.page.entries(); len(b) > 0; rank++ {
-		rest, value, more := cut(b)
-		if is(&Entry{shared, rest, value}) {
-			return rank
-		}
-		b = more
 	}
 	return rank
 }
 
-func (n *node) first() Entry {
-	for n.kids != nil {
-		n = n.kids[0].node
+// first is the first entry of a kid.
+func (n *node) first(at int) Entry {
+	for ; n.nodes != nil; at = 0 {
+		n = n.nodes[at]
 	}
-	rest, value, _ := cut(n.page.entries())
-	return Entry{n.page.shared(), rest, value}
+	return n.pages[at].at(0)
 }
 
 // At is the entry at an index, which must be there.
@@ -137,20 +95,13 @@ func (t Tree) At(i int) Entry {
 	if i < 0 || i >= t.n {
 		panic("btree: index out of range")
 	}
-	n := t.root
-	for n.kids != nil {
-		at := 0
-		for ; i >= n.kids[at].n; at++ {
-			i -= n.kids[at].n
+	p, _ := t.root.seek(func(n *node) (at int) {
+		for ; i >= int(n.counts[at]); at++ {
+			i -= int(n.counts[at])
 		}
-		n = n.kids[at].node
-	}
-	b := n.page.entries()
-	for ; i > 0; i-- {
-		_, _, b = cut(b)
-	}
-	rest, value, _ := cut(b)
-	return Entry{n.page.shared(), rest, value}
+		return at
+	})
+	return p.at(i)
 }
 
 // From yields the entries from an index on.
@@ -163,27 +114,15 @@ func (t Tree) From(i int) func(yield func(Entry) bool) {
 }
 
 func (n *node) ascend(skip int, yield func(Entry) bool) bool {
-	for i := range n.kids {
-		k := &n.kids[i]
-		if skip >= k.n {
-			skip -= k.n
+	for i := range n.len() {
+		if count := int(n.counts[i]); skip >= count {
+			skip -= count
 			continue
 		}
-		if !k.node.ascend(skip, yield) {
+		if n.nodes != nil && !n.nodes[i].ascend(skip, yield) || n.nodes == nil && !n.pages[i].ascend(skip, yield) {
 			return false
 		}
 		skip = 0
-	}
-	if n.kids != nil {
-		return true
-	}
-	shared := n.page.shared()
-	for b := n.page.entries(); len(b) > 0; skip-- {
-		rest, value, more := cut(b)
-		if skip <= 0 && !yield(Entry{shared, rest, value}) {
-			return false
-		}
-		b = more
 	}
 	return true
 }
@@ -199,25 +138,15 @@ func (t Tree) Down(i int) func(yield func(Entry) bool) {
 
 // descend leaves out skip entries at the end.
 func (n *node) descend(skip int, yield func(Entry) bool) bool {
-	for i := len(n.kids) - 1; i >= 0; i-- {
-		k := &n.kids[i]
-		if skip >= k.n {
-			skip -= k.n
+	for i := n.len() - 1; i >= 0; i-- {
+		if count := int(n.counts[i]); skip >= count {
+			skip -= count
 			continue
 		}
-		if !k.node.descend(skip, yield) {
+		if n.nodes != nil && !n.nodes[i].descend(skip, yield) || n.nodes == nil && !n.pages[i].descend(skip, yield) {
 			return false
 		}
 		skip = 0
-	}
-	if n.kids != nil {
-		return true
-	}
-	list := n.page.list()
-	for i := len(list) - 1 - skip; i >= 0; i-- {
-		if !yield(list[i]) {
-			return false
-		}
 	}
 	return true
 }
@@ -232,7 +161,7 @@ func (t Tree) Set(key, value []byte) Tree {
 func (t Tree) Swap(key, value []byte) (_ Tree, old []byte, had bool) {
 	if t.root == nil {
 		p := makePage([]Entry{{nil, key, value}}, int(t.Share))
-		return Tree{&node{page: p}, 1, len(p), t.Share}, nil, false
+		return Tree{above([]kid{{page: p, n: 1}}).node, 1, len(p), t.Share}, nil, false
 	}
 	e := edit{share: int(t.Share), head: headOf(key)}
 	top := e.set(t.root, t.n, key, value)
@@ -266,11 +195,11 @@ func (t Tree) grown(e *edit, top []kid) Tree {
 		return Tree{Share: t.Share}
 	case 1:
 		out.root = top[0].node
-		for len(out.root.kids) == 1 {
-			out.root = out.root.kids[0].node
+		for len(out.root.nodes) == 1 {
+			out.root = out.root.nodes[0]
 		}
 	default:
-		out.root = &node{kids: slices.Clone(top)}
+		out.root = above(top).node
 	}
 	return out
 }

@@ -46,11 +46,11 @@ func (m *model) check() {
 func (t Tree) walk(fn func(page)) {
 	var visit func(*node)
 	visit = func(n *node) {
-		if n.kids == nil {
-			fn(n.page)
+		for _, p := range n.pages {
+			fn(p)
 		}
-		for i := range n.kids {
-			visit(n.kids[i].node)
+		for _, below := range n.nodes {
+			visit(below)
 		}
 	}
 	if t.root != nil {

@@ -7,11 +7,12 @@ import (
 	"math/bits"
 )
 
-// Format is the first byte of every encoding of this package: the version of the format. Containers have two more.
+// Format is the first byte of every encoding of this package: the version of the format. Containers have some more.
 const (
 	Format      = 1
-	formatLarge = 2 // of a container with Elements
+	formatWide  = 2 // of a container with Elements as earlier versions wrote it: see decoder.narrow
 	formatDelta = 3 // of a difference
+	formatLarge = 4 // of a container with Elements
 )
 
 // ErrMalformed is wrapped by every decoding error.
@@ -96,8 +97,8 @@ func DecodeContainer(b []byte) (Container, error) {
 func (d *decoder) container() (Container, error) {
 	var c Container
 	switch f := d.byte(); {
-	case f == formatLarge:
-		c = d.large()
+	case f == formatLarge || f == formatWide:
+		c = d.large(f == formatWide)
 	case f == formatDelta:
 		c = d.delta()
 	case f != Format:

@@ -115,58 +115,85 @@ func (r *Replica) admitDelta(row, in Container) Admitted {
 		}
 	}
 	out.Row = Container{Versions: byDot(others), Vector: row.Vector.Join(in.Vector)}
-	out.Changed = !slices.Equal(row.Vector, out.Row.Vector) || len(e.since.put)+len(e.since.gone) > 0
+	put, gone := e.since.count()
+	out.Changed = !slices.Equal(row.Vector, out.Row.Vector) || put+gone > 0
 	if e.Versions() > 0 {
 		out.Row.Edited(e)
 	}
 	return out
 }
 
-// admitUsual takes in a difference of one element, which is new, takes the place of the one version that there is, or is
-// gone, where the row is what it was at the coordinator: then it costs no more than that did. ok is false if the row is
-// another, or anything is unusual.
+// admitUsual takes in a difference where the row is what it was at the coordinator, and has one version of each name:
+// then it costs no more than that did, and is the difference that it makes here. ok is false if the row is another, or
+// anything is unusual.
 func (r *Replica) admitUsual(row, in Container) (out Admitted, ok bool) {
 	d, was := in.Delta, row.Elements
-	if len(in.Versions) != 1 || len(d.Gone) > 1 || d.Whole != 0 || was.twins.Len() > 0 || row.since != nil ||
-		!slices.Equal(d.From, row.Vector) || !in.Vector.CoversAll(row.Vector) {
+	if d.Whole != 0 || was.twins.Len() > 0 || row.since != nil || !slices.Equal(d.From, row.Vector) || !in.Vector.CoversAll(row.Vector) {
 		return out, false
-	}
-	v := &in.Versions[0]
-	if r.Clock.Contains(v.Dot) || r.Flushed.Contains(v.Dot) || row.Vector.Covers(v.Dot) { // it is late
-		return out, false
-	}
-	e, had, gone := new(Elements), false, Touched{}
-	*e = *was
-	var mem room
-	switch {
-	case v.Kind == d.Kind:
-		name, x := v.element()
-		var old element
-		old, had = e.swap(e.key(&mem, name), name, &x)
-		if gone = (Touched{old.dot, name}); x.expiry != v.Expiry {
-			return out, false
-		}
-	case v.Kind == KindTombstone && !v.Ending() && len(d.Gone) == 1 && was.Versions() > 1:
-		var old element
-		old, had = e.cut(e.key(&mem, d.Gone[0].Name), d.Gone[0].Name)
-		gone = Touched{old.dot, d.Gone[0].Name}
-		out.Row.Versions = in.Versions
-	default:
-		return out, false
-	}
-	if had != (len(d.Gone) == 1) || had && gone.compare(d.Gone[0]) != 0 { // it replaces something else here
-		return Admitted{}, false
 	}
 	made := new(struct {
 		since
 		fresh [1]Dot
 	})
-	made.since = since{from: row.Vector, digest: was.digest}
-	made.fresh[0] = v.Dot
-	out.Row.Vector, out.Row.Elements, out.Row.since = in.Vector, e, &made.since
+	out.Fresh = slices.Grow(made.fresh[:0], len(in.Versions))
+	for i := range in.Versions {
+		v := &in.Versions[i]
+		switch seen := r.Clock.Contains(v.Dot); {
+		case r.Flushed.Contains(v.Dot) || v.Kind != d.Kind && v.Kind != KindTombstone:
+			return Admitted{}, false
+		case v.Ending(): // each write of a collection that has an end lists it
+			if !seen || v.HLC > was.end.hlc || !row.holds(v) {
+				return Admitted{}, false
+			}
+		case seen || row.Vector.Covers(v.Dot): // it is late
+			return Admitted{}, false
+		default:
+			out.Fresh = append(out.Fresh, v.Dot)
+		}
+		if v.Kind == KindTombstone {
+			out.Row.Versions = append(out.Row.Versions, *v)
+		}
+	}
+	e := new(Elements)
+	if *e = *was; len(out.Fresh) == 0 || !e.repeat(in.Versions, d) || e.Versions() == 0 {
+		return Admitted{}, false
+	}
+	made.from, made.digest = row.Vector, was.digest
+	out.Row.Vector, out.Row.Elements, out.Row.since, out.Changed = in.Vector, e, &made.since, true
 	made.tell(out.Row.Versions, in)
-	out.Changed, out.Fresh = true, made.fresh[:]
 	return out, true
+}
+
+// repeat does to elements without twins what a difference says, and reports whether just those versions went that it
+// lists as gone. If not, the elements are of no use.
+func (e *Elements) repeat(versions []Version, d *Delta) bool {
+	var mem room
+	left := len(d.Gone)
+	for i := range versions {
+		v := &versions[i]
+		if v.Kind != e.kind {
+			continue
+		}
+		name, x := v.element()
+		old, had := e.swap(e.key(&mem, name), name, &x)
+		if x.expiry != v.Expiry || had && !d.lists(Touched{old.dot, name}) {
+			return false
+		}
+		if had {
+			left--
+		}
+	}
+	replaced := left < len(d.Gone)
+	for _, t := range d.Gone {
+		if left == 0 || replaced && !e.has(t.Name, t.Dot) {
+			continue
+		}
+		if old, had := e.cut(e.key(&mem, t.Name), t.Name); !had || old.dot != t.Dot {
+			return false
+		}
+		left--
+	}
+	return left == 0
 }
 
 // joinOver takes a version in beside those of its name, or in the place of the only one where the difference says that

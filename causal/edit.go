@@ -2,7 +2,6 @@ package causal
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 )
 
@@ -11,6 +10,7 @@ import (
 type since struct {
 	from   Vector
 	digest uint64 // of the elements then
+	before *since // what earlier commands of a batch have changed, nil: there were none
 	put    []written
 	gone   []Touched
 	told   Container // the difference, if it is known already ...
@@ -45,10 +45,9 @@ func (w *written) touched() Touched { return Touched{w.dot, w.name} }
 func (c Container) Edit() *Elements {
 	e, s := new(Elements), new(sinceOne)
 	*e = *c.Elements
+	s.from, s.digest, s.since.put, s.since.gone = c.Vector, e.digest, s.put[:0], s.gone[:0]
 	if was := c.since; was != nil { // this may come to nothing, and that stay
-		s.since = since{from: was.from, digest: was.digest, put: slices.Clip(was.put), gone: slices.Clip(was.gone)}
-	} else {
-		s.since = since{from: c.Vector, digest: e.digest, put: s.put[:0], gone: s.gone[:0]}
+		s.from, s.digest, s.before = was.from, was.digest, was
 	}
 	e.since = &s.since
 	return e
@@ -101,16 +100,32 @@ func (c Container) Difference() (_ Container, ok bool) {
 // compare is the order by dots. A dot that was given to one element and taken from it may be given to another before
 // anybody sees it.
 func (t Touched) compare(u Touched) int {
-	return cmp.Or(t.Dot.Compare(u.Dot), bytes.Compare(t.Name, u.Name))
+	if t.Dot != u.Dot {
+		return t.Dot.Compare(u.Dot)
+	}
+	return bytes.Compare(t.Name, u.Name)
+}
+
+func (s *since) count() (put, gone int) {
+	for ; s != nil; s = s.before {
+		put, gone = put+len(s.put), gone+len(s.gone)
+	}
+	return put, gone
 }
 
 // net leaves out what was put and is gone again.
 func (s *since) net() (put []written, gone []Touched) {
-	if len(s.put) == 1 && (len(s.gone) == 0 || len(s.gone) == 1 && s.gone[0].Dot != s.put[0].dot) {
+	puts, gones := s.count()
+	if s.before == nil && (puts+gones == 1 || puts == 1 && gones == 1 && s.gone[0].Dot != s.put[0].dot) {
 		return s.put, s.gone
 	}
-	put, gone = slices.Clone(s.put), slices.Clone(s.gone)
-	slices.SortFunc(put, func(a, b written) int { return a.touched().compare(b.touched()) })
+	put, gone = make([]written, puts), make([]Touched, gones)
+	for x := s; x != nil; x = x.before {
+		puts, gones = puts-len(x.put), gones-len(x.gone)
+		copy(put[puts:], x.put)
+		copy(gone[gones:], x.gone)
+	}
+	slices.SortStableFunc(put, func(a, b written) int { return a.touched().compare(b.touched()) })
 	slices.SortFunc(gone, Touched.compare)
 	x, y := put[:0], gone[:0]
 	for i, j := 0, 0; i < len(put) || j < len(gone); {

@@ -102,12 +102,11 @@ func appendElement(b, name, added, value []byte) []byte {
 // read them as floating point numbers.
 const (
 	placeBits  = 53
-	placeBytes = (placeBits + 7) / 8
+	placeBytes = 3 // the first ones, which an element is kept by: a key has room for few elements that agree in them
 	PlaceEnd   = uint64(1) << placeBits
 )
 
-// PlaceOf is the place of a name. Elements of one place are shown together, so to find many names of one place must be
-// hard: it takes 2^53 tries for each, as nothing faster is known for this hash.
+// PlaceOf is the place of a name.
 func PlaceOf(name []byte) uint64 {
 	const a, b = 0x656c656d656e7473, 0x6f66206120686173 // any two numbers; part of the stored format
 	return siphash.Hash(a, b, name) >> (64 - placeBits)

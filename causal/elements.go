@@ -84,7 +84,7 @@ func (e *Elements) key(r *room, name []byte) []byte {
 
 func putPlace(b []byte, place uint64) {
 	for i := range placeBytes {
-		b[i] = byte(place >> (8 * (placeBytes - 1 - i)))
+		b[i] = byte(place >> (placeBits - 8*(i+1)))
 	}
 }
 
@@ -96,21 +96,6 @@ func (e *Elements) nameOf(x *btree.Entry) []byte {
 	return x.Key()
 }
 
-// A version stands in the trees as the number of its life, seq, hlc, expiry, and value. Where one is added to twice the
-// expiry, what was added to the value stands before it, behind its length.
-
-func (e *Elements) append(b []byte, x *element) []byte {
-	b = binary.AppendUvarint(b, uint64(e.number(x.dot.Actor)))
-	b = binary.AppendUvarint(b, x.dot.Seq)
-	b = binary.BigEndian.AppendUint64(b, x.hlc)
-	if x.added == nil {
-		return append(binary.AppendUvarint(b, uint64(x.expiry)*2), x.value...)
-	}
-	b = binary.AppendUvarint(b, uint64(x.expiry)*2+1)
-	b = append(binary.AppendUvarint(b, uint64(len(x.added))), x.added...)
-	return append(b, x.value...)
-}
-
 func (e *Elements) number(a Actor) int {
 	i := slices.IndexFunc(e.life, func(l life) bool { return l.actor == a })
 	if i < 0 {
@@ -120,21 +105,6 @@ func (e *Elements) number(a Actor) int {
 	return i
 }
 
-func (e *Elements) read(b []byte) (x element) {
-	i, b, _ := cutUvarint(b)
-	x.dot.Actor = e.life[i].actor
-	x.dot.Seq, b, _ = cutUvarint(b)
-	x.hlc, b = binary.BigEndian.Uint64(b), b[8:]
-	expiry, b, _ := cutUvarint(b)
-	if x.expiry = int64(expiry / 2); expiry&1 != 0 {
-		var n uint64
-		n, b, _ = cutUvarint(b)
-		x.added, b = b[:n:n], b[n:]
-	}
-	x.value, x.expiry = b[:len(b):len(b)], e.end.of(x.hlc, x.expiry)
-	return x
-}
-
 // Get is the value that is shown of a name. It aliases memory that never changes.
 func (e *Elements) Get(name []byte) (value []byte, ok bool) {
 	var r room
@@ -142,8 +112,15 @@ func (e *Elements) Get(name []byte) (value []byte, ok bool) {
 	if !ok {
 		return nil, false
 	}
-	x := e.show(name, b)
-	return x.value, true
+	return e.value(name, b), true
+}
+
+// value is that of show.
+func (e *Elements) value(name, b []byte) []byte {
+	if b[0] >= shortStamp {
+		return behindShortStamp(b)
+	}
+	return e.show(name, b).value
 }
 
 // show is what the versions of a name come to. b is the newest of them.
@@ -404,10 +381,11 @@ const elementExtra = 24
 // came to be there: whoever counts can take off what was counted before.
 func (e *Elements) Size() int { return e.bytes + elementExtra*e.Versions() }
 
-// Memory is about how many bytes the elements take in memory: pages, and an eighth for the nodes above them.
+// Memory is about how many bytes the elements take in memory: pages, an eighth for the nodes above them, and what
+// the smallest collection has of both.
 func (e *Elements) Memory() int {
 	pages := e.named.Size() + e.ranked.Size() + e.twins.Size()
-	return pages + pages/8
+	return pages + pages/8 + 640
 }
 
 // live reports whether all versions are, at now.
@@ -426,7 +404,18 @@ func (e *Elements) From(i int) func(yield func(name, value []byte) bool) {
 	return func(yield func(name, value []byte) bool) {
 		for x := range e.named.From(i) {
 			name := e.nameOf(&x)
-			if !yield(name, e.show(name, x.Value).value) {
+			if !yield(name, e.value(name, x.Value)) {
+				return
+			}
+		}
+	}
+}
+
+// Values is From for a list, without the names, which would have to be put together.
+func (e *Elements) Values(i int) func(yield func(value []byte) bool) {
+	return func(yield func(value []byte) bool) {
+		for x := range e.named.From(i) {
+			if !yield(e.read(x.Value).value) {
 				return
 			}
 		}
@@ -437,7 +426,7 @@ func (e *Elements) From(i int) func(yield func(name, value []byte) bool) {
 func (e *Elements) At(i int) (name, value []byte) {
 	x := e.named.At(i)
 	name = e.nameOf(&x)
-	return name, e.show(name, x.Value).value
+	return name, e.value(name, x.Value)
 }
 
 // Down yields the elements before an index, from the last to the first.
@@ -445,7 +434,7 @@ func (e *Elements) Down(i int) func(yield func(name, value []byte) bool) {
 	return func(yield func(name, value []byte) bool) {
 		for x := range e.named.Down(i) {
 			name := e.nameOf(&x)
-			if !yield(name, e.show(name, x.Value).value) {
+			if !yield(name, e.value(name, x.Value)) {
 				return
 			}
 		}
@@ -455,14 +444,21 @@ func (e *Elements) Down(i int) func(yield func(name, value []byte) bool) {
 // Before is how many elements of a list or stream have lesser names.
 func (e *Elements) Before(name []byte) int { return e.named.Rank(name) }
 
-// AtPlace is how many elements of a hash, set or sorted set have lesser places.
-func (e *Elements) AtPlace(place uint64) int {
-	if place >= PlaceEnd {
-		return e.Len()
+// Between yields the elements of a hash, set or sorted set from one place up to another.
+func (e *Elements) Between(from, to uint64) func(yield func(name, value []byte) bool) {
+	return func(yield func(name, value []byte) bool) {
+		if from >= PlaceEnd {
+			return
+		}
+		const rest = placeBits - 8*placeBytes // bits by which elements are not in order
+		var key [placeBytes]byte
+		putPlace(key[:], from)
+		for name, value := range e.From(e.named.Rank(key[:])) {
+			if at := PlaceOf(name); at>>rest > to>>rest || at >= from && at < to && !yield(name, value) {
+				return
+			}
+		}
 	}
-	var key [placeBytes]byte
-	putPlace(key[:], place)
-	return e.named.Rank(key[:])
 }
 
 // ByScore yields members and scores of a sorted set, from a rank on, and down yields those before it, from the greatest
@@ -495,23 +491,29 @@ func mix(d Dot) uint64 {
 
 // AsWritten yields the elements in the order in which they were written, as far as clocks tell it. It sorts them all.
 func (e *Elements) AsWritten(yield func(name, value []byte) bool) {
-	type written struct {
-		name []byte
-		element
+	type shown struct {
+		name, value []byte
+		dot         Dot
 	}
-	list := make([]written, 0, e.Len())
-	for x := range e.named.From(0) {
-		name := e.nameOf(&x)
-		list = append(list, written{name, e.show(name, x.Value)})
+	type turn struct { // small, since sorting moves it
+		hlc uint64
+		at  int
 	}
-	slices.SortFunc(list, func(a, b written) int {
-		if b.newer(&a.element) {
-			return -1
+	list, turns := slices.Grow(make([]shown, 0, 128), e.Len()), slices.Grow(make([]turn, 0, 128), e.Len())
+	for entry := range e.named.From(0) {
+		name := e.nameOf(&entry)
+		x := e.show(name, entry.Value)
+		turns = append(turns, turn{x.hlc, len(list)})
+		list = append(list, shown{name, x.value, x.dot})
+	}
+	slices.SortFunc(turns, func(a, b turn) int {
+		if a.hlc != b.hlc {
+			return cmp.Compare(a.hlc, b.hlc)
 		}
-		return 1
+		return list[a.at].dot.Compare(list[b.at].dot)
 	})
-	for i := range list {
-		if !yield(list[i].name, list[i].value) {
+	for _, t := range turns {
+		if !yield(list[t.at].name, list[t.at].value) {
 			return
 		}
 	}

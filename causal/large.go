@@ -1,6 +1,7 @@
 package causal
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 
@@ -63,7 +64,7 @@ func (e *Elements) build(versions []Version) {
 		}
 	}
 	slices.SortFunc(list, func(a, b named) int {
-		if c := slices.Compare(a.key, b.key); c != 0 {
+		if c := bytes.Compare(a.key, b.key); c != 0 {
 			return c
 		}
 		if a.newer(&b.element) {
@@ -89,7 +90,7 @@ func (e *Elements) build(versions []Version) {
 	for member, score := range e.All {
 		ranks = append(ranks, slices.Clone(rankKey(&r, member, score)))
 	}
-	slices.SortFunc(ranks, slices.Compare[[]byte])
+	slices.SortFunc(ranks, bytes.Compare)
 	ranked := btree.Build(e.ranked.Share)
 	for _, key := range ranks {
 		ranked.Add(key, nil)
@@ -136,7 +137,7 @@ func (c Container) Shrunk(least int) Container {
 }
 
 // IsLarge reports whether b is the encoding of a container with Elements: once decoded these alias b.
-func IsLarge(b []byte) bool { return len(b) > 0 && b[0] == formatLarge }
+func IsLarge(b []byte) bool { return len(b) > 0 && (b[0] == formatLarge || b[0] == formatWide) }
 
 // Outline is the container with one version in the place of all elements of a large collection, which is live as long
 // as any of them and has no dot.
@@ -183,7 +184,7 @@ func (e *Elements) size() int {
 }
 
 // large decodes what appendLarge wrote, behind the format. The trees alias the bytes.
-func (d *decoder) large() Container {
+func (d *decoder) large(wide bool) Container {
 	e := newElements(Kind(d.byte()))
 	if !e.kind.large() {
 		d.later("a large collection of kind %d", e.kind)
@@ -196,6 +197,9 @@ func (d *decoder) large() Container {
 	if len(e.life) > livesMost {
 		d.fail("%d lives", len(e.life))
 	}
+	if wide && e.kind.hashed() {
+		e.named.Share = widePlace
+	}
 	for _, t := range []*btree.Tree{&e.named, &e.ranked, &e.twins} {
 		if d.err != nil {
 			return Container{}
@@ -204,6 +208,9 @@ func (d *decoder) large() Container {
 		if *t, d.b, err = btree.Decode(d.b, t.Share); err != nil {
 			d.fail("%v", err)
 		}
+	}
+	if wide {
+		d.narrow(&e)
 	}
 	for x := range e.named.From(0) {
 		n := x.KeyLen()
@@ -236,25 +243,49 @@ func (d *decoder) large() Container {
 	return c
 }
 
+// widePlace is how many bytes of a place stand before a name in formatWide: all.
+const widePlace = 7
+
+// narrow writes the trees of formatWide anew. All of its stamps are long ones, without the zero.
+func (d *decoder) narrow(e *Elements) {
+	type entry struct{ key, value []byte }
+	again := func(t btree.Tree, share uint8, placed bool) btree.Tree {
+		var r room
+		list := make([]entry, 0, t.Len())
+		for old := range t.From(0) {
+			key, x := old.Key(), element{}
+			if !e.parseLong(old.Value, &x) || placed && len(key) < widePlace {
+				d.fail("malformed element")
+				break
+			}
+			if placed {
+				key = slices.Clone(e.key(&r, key[widePlace:]))
+			}
+			list = append(list, entry{key, e.append(nil, &x)})
+		}
+		slices.SortFunc(list, func(a, b entry) int { return bytes.Compare(a.key, b.key) })
+		out := btree.Build(share)
+		for i, x := range list {
+			if i > 0 && bytes.Equal(list[i-1].key, x.key) {
+				d.fail("a name in two places")
+				break
+			}
+			out.Add(x.key, x.value)
+		}
+		return out.Tree()
+	}
+	e.named = again(e.named, newElements(e.kind).named.Share, e.kind.hashed())
+	e.twins = again(e.twins, e.twins.Share, false)
+}
+
 // element checks a version that was decoded and counts it.
 func (d *decoder) element(e *Elements, name int, b []byte) {
-	number, rest, ok := cutUvarint(b)
-	if ok = ok && number < uint64(len(e.life)); ok {
-		_, rest, ok = cutUvarint(rest)
-	}
-	if ok = ok && len(rest) > 8; ok {
-		var expiry, added uint64
-		if expiry, rest, ok = cutUvarint(rest[8:]); ok && expiry&1 != 0 {
-			added, rest, ok = cutUvarint(rest)
-			ok = ok && added <= uint64(len(rest))
-		}
-	}
-	if !ok {
+	var x element
+	if !e.parse(b, &x) {
 		d.fail("malformed element")
 		return
 	}
-	x := e.read(b)
-	if l := &e.life[number]; x.dot.Seq < l.least {
+	if l := &e.life[e.number(x.dot.Actor)]; x.dot.Seq < l.least {
 		l.least = x.dot.Seq
 	}
 	e.count(&x, 1, name+len(x.added)+len(x.value))

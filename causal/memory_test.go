@@ -28,9 +28,9 @@ func BenchmarkMemory(b *testing.B) {
 					binary.BigEndian.PutUint64(value, math.Float64bits(float64(at*7919%n)))
 				}
 				if kind == KindList {
-					name = binary.BigEndian.AppendUint64(nil, uint64(i)<<20)
+					name = binary.BigEndian.AppendUint64(make([]byte, 12), uint64(i)<<20)
 				}
-				e.Put(name, Version{Dot: Dot{7, uint64(i + 1)}, HLC: uint64(i) << 30}, value)
+				e.Put(name, Version{Dot: Dot{7, uint64(i + 1)}, HLC: 1_800_000_000_000<<16 + uint64(i)<<30 + uint64(i%300)}, value)
 			}
 			b.ReportMetric(float64(live()-before)/n, "B/element")
 			b.ReportMetric(float64(e.Memory())/n, "said-B/element")

@@ -63,13 +63,7 @@ func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
 func (e *elements) between(from, to uint64) func(yield func(name, value []byte) bool) {
 	return func(yield func(name, value []byte) bool) {
 		if whole := from == 0 && to == causal.PlaceEnd; e.large && !whole {
-			first := e.big.AtPlace(from)
-			left := e.big.AtPlace(to) - first
-			for name, value := range e.big.From(first) {
-				if left--; left < 0 || !yield(name, value) {
-					return
-				}
-			}
+			e.big.Between(from, to)(yield)
 			return
 		}
 		for name, value := range e.all {

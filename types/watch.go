@@ -16,8 +16,8 @@ const Watch = 120 | Writes
 // unless is the head of a condition in a group, which counts as a write for the same reason.
 const unless = 121 | Writes
 
-// A mark has a byte for each version of the row, which says whether that was live, and its dot. That of a large
-// collection is a hash of the live ones: then an element that was added and removed meanwhile is not noticed.
+// A mark has a byte for each version of the row, which says whether that was live, and its dot. That of a row of
+// more than markVersions is a hash of the live ones: then an element that was added and removed meanwhile is not noticed.
 const (
 	markSize     = 1 + 8 + 8
 	markVersions = 64
@@ -25,6 +25,9 @@ const (
 
 func (c *Call) watch() {
 	c.Looked = true
+	if c.Row.Large() && c.Row.Elements.Versions() <= markVersions {
+		c.flat()
+	}
 	if len(c.Row.Versions) > markVersions || c.Row.Large() {
 		c.bulk(c.liveHash())
 		return

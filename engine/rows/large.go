@@ -32,7 +32,8 @@ type largeRow struct {
 }
 
 // LargeLeast is how many elements a collection has that is kept so; one that has less than half of it is not any more.
-const LargeLeast = 128
+// A write to a smaller one sends and logs all of it, which from about 15 elements on costs more than to change a tree.
+const LargeLeast = 24
 
 // standIn is the first byte of a value that stands for a large collection, where others have sealFormat. It is never on
 // the disk.

@@ -1,0 +1,61 @@
+package causal
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"testing"
+)
+
+// On both sides of each limit of the short stamp a version is read as it was written, and no part of a stamp is one.
+func TestStampsKeepAllOfAVersion(t *testing.T) {
+	e, short := newElements(KindHash), 0
+	for life := range Actor(1<<shortLife + 2) {
+		for _, ms := range []uint64{0, 1<<shortTime - 1, 1 << shortTime} {
+			for _, counter := range []uint64{0, 1<<shortCounter - 1, 1 << shortCounter} {
+				for _, x := range []element{{}, {expiry: 1}, {added: []byte{1}}} {
+					x.dot, x.hlc, x.value = Dot{life + 1, 1 << (3 * life)}, ms<<16|counter, []byte{0xFF}
+					b := e.append(nil, &x)
+					if got := e.read(b); !reflect.DeepEqual(got, x) || !slices.Equal(e.value(nil, b), x.value) {
+						t.Fatalf("%+v is read as %+v", x, got)
+					}
+					for n := range len(b) - 1 {
+						if e.parse(b[:n], new(element)) {
+							t.Fatalf("%d bytes of %x are taken", n, b)
+						}
+					}
+					short += int(b[0] / shortStamp)
+				}
+			}
+		}
+	}
+	if short != 4<<shortLife {
+		t.Errorf("%d stamps were short", short)
+	}
+}
+
+// Elements whose places begin alike stand by name. A cursor that falls between their places parts them all the same.
+func TestCursorsPartElementsThatAreKeptTogether(t *testing.T) {
+	e, seen := newElements(KindSet), map[uint64][]byte{}
+	places := []uint64{0, PlaceEnd}
+	for i := uint64(1); e.Len() < 20; i++ {
+		name := fmt.Append(nil, i)
+		kept := PlaceOf(name) >> (placeBits - 8*placeBytes)
+		if other := seen[kept]; other != nil {
+			e.Put(name, Version{Dot: Dot{1, i}}, nil)
+			e.Put(other, Version{Dot: Dot{2, i}}, nil)
+			places = append(places, PlaceOf(name), PlaceOf(other))
+		}
+		seen[kept] = name
+	}
+	slices.Sort(places)
+	for i := 1; i < len(places)-1; i++ {
+		var got []uint64
+		for name := range e.Between(places[i], places[i+1]) {
+			got = append(got, PlaceOf(name))
+		}
+		if !slices.Equal(got, places[i:i+1]) {
+			t.Errorf("from %x up to %x: %x", places[i], places[i+1], got)
+		}
+	}
+}
