@@ -10,7 +10,7 @@ import (
 // The call is valid until the next one.
 func (m *Machine) run(now int64, op *wire.Op, row causal.Container) *types.Call {
 	rep, c := m.store.Replica(op.Partition), &m.call
-	c.Code, c.Key, c.Args = op.Code, op.Key, op.Args
+	c.Code, c.Key, c.Args, c.Streams = op.Code, op.Key, op.Args, op.Streams
 	c.Picture = types.Picture{Row: row, Now: now, HLC: m.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock}
 	if m.uses != nil && op.Code.AsksUse() {
 		c.Used = m.uses.Of(op.Partition, op.Slot, op.Key)

@@ -76,6 +76,10 @@ func writeResult(w *Writer, r *wire.Result) {
 		w.Error(errOfResult(r))
 		return
 	}
+	if r.Listing != nil {
+		w.listing(r.Listing)
+		return
+	}
 	switch r.Form {
 	case types.OK:
 		w.OK()
@@ -88,9 +92,30 @@ func writeResult(w *Writer, r *wire.Result) {
 	case types.Raw:
 		w.Raw(r.Value)
 	case types.Tree:
-		w.Raw(types.AppendTree(nil, r.Value, w.Proto()))
+		w.tree(r.Value)
 	default:
 		w.Null()
+	}
+}
+
+// listing writes a reply as fast as the client takes it. Others are served between its pieces: see guard.send.
+func (w *Writer) listing(l *types.Listing) {
+	if w.sink == nil {
+		w.buf = l.Append(w.buf, w.Proto(), 0, nil)
+		return
+	}
+	w.buf = l.Append(w.buf, w.Proto(), flushAt, func(piece []byte) bool {
+		w.hand(piece)
+		return w.err == nil && !w.muted
+	})
+	w.grown()
+}
+
+// tree writes a types.Tree, likewise.
+func (w *Writer) tree(rest []byte) {
+	for len(rest) > 0 && w.err == nil {
+		w.buf, rest = types.AppendTreeUpTo(w.buf, rest, w.Proto(), max(flushAt, len(w.buf)+1))
+		w.grown()
 	}
 }
 

@@ -64,6 +64,7 @@ func (v *Vector) add(t *types.Command, key []byte, args [][]byte) {
 	v.ops = v.ops[:n+1] // what is beyond the length is zero: see forget
 	op := &v.ops[n]
 	op.Code, op.Key, op.Args = t.Code, v.conn.stored(key), args
+	op.Streams = t.Join == types.Single
 	op.ReadOne = v.conn.ReadOnly() && !t.Code.Write()
 }
 
@@ -227,6 +228,9 @@ func (v *Vector) learn(res []wire.Result) {
 func resultBytes(res []wire.Result) (sum, most int) {
 	for i := range res {
 		n := len(res[i].Value)
+		if l := res[i].Listing; l != nil {
+			n = l.Memory()
+		}
 		sum += n
 		most = max(most, n)
 	}

@@ -45,7 +45,7 @@ func (c *Call) runSeveral() {
 		c.After, c.Dots, c.Events = causal.Container{}, c.Dots[:0], c.Events[:0]
 		c.fail(errText)
 	}
-	one.Dots, one.Events, one.Trial = nil, nil, false
+	one.Dots, one.Events, one.Trial, one.Streams = nil, nil, false, false
 	args := c.Args
 	for len(args) > 0 {
 		code, n, ok := head(args[0])

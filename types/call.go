@@ -45,7 +45,8 @@ type Call struct {
 	Args  [][]byte // what the client sent behind the key
 	Rules *Rules
 	Picture
-	Trial bool // a write that looks will run once more, on what a quorum has, and need not be done now: see Broken
+	Trial   bool // a write that looks will run once more, on what a quorum has, and need not be done now: see Broken
+	Streams bool // the reply may be a Listing
 
 	Reply Reply
 	After causal.Container // the row as it is to be stored, if there are Dots

@@ -81,7 +81,7 @@ func sortedSetCommand(r *rand.Rand) string {
 	return pick(r, "zadd S N S N", "zadd S N S N S N", "zadd gt ch S N S N", "zadd nx S N", "zadd xx S N", "zincrby S N", "zrem N N", "zscore N", "zrank N",
 		"zrevrank N", "zcard", "zcount S S", "zcount (S +inf", "zrange S S", "zrange 0 -1 withscores", "zrevrange S S withscores", "zrangebyscore S S limit 2 5",
 		"zrevrangebyscore S S limit 1 7", "zrange (S S byscore", "zrange S (S byscore rev limit 0 3", "zpopmin", "zpopmax 2", "zmscore N N",
-		"zremrangebyrank 3 4", "zremrangebyscore 77 78", "zrangebylex - + limit 0 4", "zadd S N S N S N S N", "zadd S N S N S N S N")
+		"zremrangebyrank 3 4", "zremrangebyscore 77 78", "zrangebylex - + limit 0 4", "zlexcount [N +", "zadd S N S N S N S N", "zadd S N S N S N S N")
 }
 
 func listCommand(r *rand.Rand) string {

@@ -76,31 +76,11 @@ func hashGetSome(c *Call) {
 	c.tree(b)
 }
 
-func hashGetAll(c *Call) {
-	if e, ok := c.read(causal.KindHash); ok {
-		b := appendMap(nil, e.len())
-		for field, value := range e.all {
-			b = appendBulk(appendBulk(b, field), value)
-		}
-		c.tree(b)
-	}
-}
+func hashGetAll(c *Call) { c.listAll(causal.KindHash, true, true) }
 
-func hashFields(c *Call) {
-	if e, ok := c.read(causal.KindHash); ok {
-		c.tree(e.appendNames(appendArray(nil, e.len())))
-	}
-}
+func hashFields(c *Call) { c.listAll(causal.KindHash, true, false) }
 
-func hashValues(c *Call) {
-	if e, ok := c.read(causal.KindHash); ok {
-		b := appendArray(nil, e.len())
-		for _, value := range e.all {
-			b = appendBulk(b, value)
-		}
-		c.tree(b)
-	}
-}
+func hashValues(c *Call) { c.listAll(causal.KindHash, false, true) }
 
 func hashLen(c *Call) { c.countElements(causal.KindHash) }
 

@@ -74,6 +74,10 @@ func listRange(c *Call) {
 	}
 	if l, ok := c.list(true); ok {
 		from, to := within(start, stop, l.len())
+		if l.large {
+			c.listing(Listing{of: l.big.Elements, values: true, from: from, to: to})
+			return
+		}
 		c.bulks(l.cut(from, to))
 	}
 }

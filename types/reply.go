@@ -27,6 +27,8 @@ type Reply struct {
 	Int   int64
 	Value []byte // never changed afterwards
 	Err   string
+
+	Listing *Listing // stands for the Value of a Raw or Tree reply, only where Call.Streams allows it
 }
 
 // Append appends the byte form of a reply.
@@ -77,8 +79,15 @@ func appendArray(b []byte, n int) []byte { return appendLine(b, '*', int64(n)) }
 func appendInt(b []byte, n int64) []byte { return appendLine(b, ':', n) }
 
 func appendBulk[T []byte | string](b []byte, x T) []byte {
-	b = append(appendLine(b, '$', int64(len(x))), x...)
-	return append(b, '\r', '\n')
+	switch n := len(x); { // listings have millions of short ones
+	case n < 10:
+		b = append(b, '$', '0'+byte(n), '\r', '\n')
+	case n < 100:
+		b = append(b, '$', '0'+byte(n/10), '0'+byte(n%10), '\r', '\n')
+	default:
+		b = appendLine(b, '$', int64(n))
+	}
+	return append(append(b, x...), '\r', '\n')
 }
 
 func appendLine(b []byte, kind byte, n int64) []byte {

@@ -31,11 +31,7 @@ func setAdd(c *Call) {
 
 func setRemove(c *Call) { c.dropElements(causal.KindSet, SetEvents, "srem") }
 
-func setMembers(c *Call) {
-	if e, ok := c.read(causal.KindSet); ok {
-		c.tree(e.appendNames(appendSet(nil, e.len())))
-	}
-}
+func setMembers(c *Call) { c.listAll(causal.KindSet, true, false) }
 
 func setLen(c *Call) { c.countElements(causal.KindSet) }
 

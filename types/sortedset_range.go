@@ -1,8 +1,6 @@
 package types
 
 import (
-	"math"
-
 	"shoal/causal"
 )
 
@@ -38,9 +36,15 @@ func sortedSetRange(s selection) func(*Call) {
 			c.fail(errText)
 			return
 		}
-		if e, ok := c.read(causal.KindSortedSet); ok {
-			c.Reply = members(s.of(e), s.withScores)
+		e, ok := c.read(causal.KindSortedSet)
+		if !ok {
+			return
 		}
+		if from, to, ok := s.ranks(e); ok {
+			c.listing(Listing{of: e.big.Elements, names: true, values: s.withScores, from: from, to: to, down: s.down})
+			return
+		}
+		c.Reply = members(s.of(e), s.withScores)
 	}
 }
 
@@ -149,26 +153,39 @@ func (s *selection) parseEnds(from, to []byte) (errText string) {
 
 // of is the members that are asked for, in order.
 func (s *selection) of(e *elements) []ranked {
-	from, to := s.offset, int64(math.MaxInt64)
-	switch n := int64(e.len()); {
+	if from, to, ok := s.ranks(e); ok {
+		return e.byRank(from, to, s.down)
+	}
+	from, to := s.limits(e.len())
+	return window(e.ranked(s.fits()), from, to, s.down)
+}
+
+// limits is from which up to which of the members within the range are asked for, where the set has so many.
+func (s *selection) limits(members int) (from, to int) {
+	n := int64(members)
+	first, end := s.offset, n
+	switch {
 	case s.by == byRank:
-		from, to = places(s.start, s.stop, n)
+		first, end = places(s.start, s.stop, n)
 	case s.offset < 0:
-		return nil
+		return 0, 0
 	case s.limit >= 0 && s.limit <= n:
-		to = min(from, n) + s.limit
+		end = min(min(first, n)+s.limit, n)
 	}
-	if from >= int64(e.len()) || from >= to {
-		return nil
+	if first >= end {
+		return 0, 0
 	}
-	if low, high, ok := s.span(e); ok {
-		first, last := int(from), int(min(to, int64(high-low)))
-		if s.down {
-			return e.byRank(high-last, high-first, true)
-		}
-		return e.byRank(low+first, low+last, false)
+	return int(first), int(end)
+}
+
+// ranks is those of the members that are asked for; ok is as that of span.
+func (s *selection) ranks(e *elements) (from, to int, ok bool) {
+	low, high, ok := s.span(e)
+	from, to = s.limits(e.len())
+	if from, to = min(from, high-low), min(to, high-low); s.down {
+		return high - to, high - from, ok
 	}
-	return window(e.ranked(s.fits()), int(from), int(min(to, int64(e.len()))), s.down)
+	return low + from, low + to, ok
 }
 
 // span is the ranks from low up to high that members within the range have; ok is false where only a look at all of
@@ -182,7 +199,7 @@ func (s *selection) span(e *elements) (low, high int, ok bool) {
 		low = e.big.Rank(func(_ []byte, score float64) bool { return s.scores.min.before(score) })
 		high = e.big.Rank(func(_ []byte, score float64) bool { return !s.scores.max.behind(score) })
 	case byName: // Redis says that this is for members of one score
-		if first, last := e.byRank(0, 1, false), e.byRank(0, 1, true); first[0].score != last[0].score {
+		if first, last := e.byRank(0, 1, false), e.byRank(e.len()-1, e.len(), false); first[0].score != last[0].score {
 			return 0, 0, false
 		}
 		low = e.big.Rank(func(member []byte, _ float64) bool { return s.names.min.before(member) })

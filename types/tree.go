@@ -76,10 +76,16 @@ func trimZeros(b []byte, from int) []byte {
 
 // AppendTree appends a Tree in RESP version 2 or 3.
 func AppendTree(b, tree []byte, proto int) []byte {
-	for len(tree) > 0 {
+	b, _ = AppendTreeUpTo(b, tree, proto, math.MaxInt)
+	return b
+}
+
+// AppendTreeUpTo is AppendTree that stops when b has so many bytes, and returns what is left of the tree.
+func AppendTreeUpTo(b, tree []byte, proto, enough int) (_, rest []byte) {
+	for len(tree) > 0 && len(b) < enough {
 		end := bytes.IndexByte(tree, '\n') + 1
 		if end == 0 {
-			return b // nobody writes this
+			return b, nil // nobody writes this
 		}
 		line := tree[:end]
 		tree = tree[end:]
@@ -125,7 +131,7 @@ func AppendTree(b, tree []byte, proto int) []byte {
 			b = append(b, line...)
 		}
 	}
-	return b
+	return b, tree
 }
 
 // appendNested writes pairs, whose members are no aggregates, as arrays of two.

@@ -20,6 +20,7 @@ const (
 type Op struct {
 	Code      types.Code
 	ReadOne   bool // an owner may answer a read from its own rows (R=1, READONLY)
+	Streams   bool // who asks can write a Result.Listing. It does not travel
 	Partition ring.Partition
 	Slot      ring.Slot
 	Key       []byte
@@ -59,11 +60,13 @@ type Result struct {
 	Int     int64
 	Value   []byte
 	Err     string // why Status is not OK
+
+	Listing *types.Listing // stands for Value, only where Op.Streams allows it
 }
 
 // Reply is the result of an operation that a command has answered.
 func Reply(r types.Reply) Result {
-	x := Result{Form: r.Form, Int: r.Int, Value: r.Value, Err: r.Err}
+	x := Result{Form: r.Form, Int: r.Int, Value: r.Value, Err: r.Err, Listing: r.Listing}
 	if r.Form == types.Error {
 		x.Status = Failed
 	}

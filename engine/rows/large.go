@@ -27,8 +27,9 @@ type largeRows struct {
 }
 
 type largeRow struct {
-	row   causal.Container // never changed
-	taken bool             // a round has it, and this is not written again since
+	row    causal.Container // never changed
+	vector [1]causal.Dot    // room for the usual one
+	taken  bool             // a round has it, and this is not written again since
 }
 
 // LargeLeast is how many elements a collection has that is kept so; one that has less than half of it is not any more.
@@ -47,7 +48,9 @@ func (x *largeRows) add(row causal.Container) []byte {
 	} else {
 		x.list = append(x.list, nil)
 	}
-	x.list[n] = &largeRow{row: row}
+	l := &largeRow{row: row}
+	l.row.Vector = slices.Clip(append(l.vector[:0], row.Vector...))
+	x.list[n] = l
 	x.memory += int64(row.Elements.Memory())
 	x.stand[0] = standIn
 	binary.BigEndian.PutUint32(x.stand[1:], n)
@@ -140,10 +143,10 @@ func (m *Memory) FirstWrite(rec Record) uint32 {
 }
 
 // detached is a large collection as it is kept: without its difference, and with nothing that others may change or use
-// again.
+// again but its vector, which add copies.
 func detached(row causal.Container) causal.Container {
 	row = row.Settled()
-	row.Vector, row.Versions = slices.Clone(row.Vector), slices.Clone(row.Versions)
+	row.Versions = slices.Clone(row.Versions)
 	for i := range row.Versions {
 		v := &row.Versions[i]
 		v.Payload = slices.Clone(v.Payload)

@@ -207,7 +207,7 @@ func (x *owners) draw(d dataset, v verb, vectors, n int) (list [][]wire.Op) {
 // rounds took: others on the machine, and the collector, hardly show there.
 func BenchmarkOwners(b *testing.B) {
 	const clients, pipeline, rounds = 8, 16, 64
-	for _, d := range []dataset{{Keys: 100_000, ValueSize: 128}, {100_000, 32, "hash", 10}, {100_000, 32, "hash", 1000}, {100_000, 32, "set", 1000},
+	for _, d := range []dataset{{Keys: 100_000, ValueSize: 128}, {100_000, 32, "hash", 10}, {100_000, 32, "hash", 100}, {100_000, 32, "hash", 1000}, {100_000, 32, "set", 1000},
 		{100_000, 32, "zset", 1000}, {100_000, 32, "queue", 1000}} {
 		b.Run(strings.ReplaceAll(d.String(), " ", "-"), func(b *testing.B) {
 			x := newOwners(b, d)
