@@ -98,6 +98,11 @@ func (s *side) check(t *testing.T, where string) {
 	}
 	if e := c.Elements; e != nil {
 		was := s.grown.Elements
+		for member, score := range was.ByScore(0, false) {
+			if value, ok := was.Get(member); !ok || binary.BigEndian.Uint64(value) != math.Float64bits(score) {
+				t.Fatalf("%s: %s has the score %x and the rank of %v", where, member, value, score)
+			}
+		}
 		if e.Len() != was.Len() || e.Expiry() != was.Expiry() || e.bytes != was.bytes || e.ranked.Len() != was.ranked.Len() {
 			t.Fatalf("%s: counts differ after decoding", where)
 		}

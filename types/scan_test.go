@@ -53,6 +53,22 @@ func TestAScanMissesNothing(t *testing.T) {
 	}
 }
 
+// A client that removes what it is shown moves all that is left to the front.
+func TestAScanMissesNothingWhileItsKeyShrinks(t *testing.T) {
+	s := newStore(t)
+	s.large = true
+	for i := range 2000 {
+		s.do("hset", "k", fmt.Sprint(i), strings.Repeat("v", 65)) // too long for one go, however few are left
+	}
+	for cursor, first := "0", true; first || cursor != "0"; first = false {
+		var names []string
+		if cursor, names = scanned(s, "hscan", cursor, "count", "50"); len(names) > 0 {
+			s.do("hdel", "k", names...)
+		}
+	}
+	s.script("hlen k => 0")
+}
+
 func TestSmallCollectionsAreScannedInOneGo(t *testing.T) {
 	script(t, `
 		hscan h 0 => [0 []]

@@ -58,6 +58,7 @@ type owners struct {
 	list   [3]*owner
 	rng    *rand.Rand
 	values *values
+	last   wire.Result // that a client was answered
 }
 
 func newOwners(b *testing.B, d dataset, change ...func(*coord.Config)) *owners {
@@ -107,6 +108,7 @@ func (x *owners) end(o *owner) {
 		if r := &o.machine.Effects().Done[i].Result; r.Status != wire.OK || r.Form == types.Error {
 			x.b.Fatalf("%+v", r)
 		}
+		x.last = o.machine.Effects().Done[i].Result
 		o.done++
 	}
 	for _, out := range o.machine.Effects().Peers {

@@ -1,9 +1,12 @@
 package cluster
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -124,6 +127,53 @@ func TestToDeleteCostsNothing(t *testing.T) {
 			if bytes := after.TotalAlloc - before.TotalAlloc; bytes > 20*many {
 				t.Errorf("%v of %d fields allocates %d bytes", command, many, bytes)
 			}
+		}
+	})
+}
+
+// A client takes its time over a long reply. No node makes a copy of the hash for it, others delete the key meanwhile,
+// and the reply is all that the hash was.
+func TestALongReplyIsWrittenAsItIsTaken(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, _, _ := w.three()
+		c := n1.client()
+		const many = 8000
+		value, command := strings.Repeat("v", 1000), []any{"HSET", "hash"}
+		for i := range many {
+			command = append(command, 1000+i, value)
+		}
+		do(t, c, command...)
+		time.Sleep(3 * time.Second)
+		slow, err := c.Options().Dialer(t.Context(), "tcp", c.Options().Addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer slow.Close()
+		read := func(n int) []byte {
+			b := make([]byte, n)
+			if _, err := io.ReadFull(slow, b); err != nil {
+				t.Fatal(err)
+			}
+			return b
+		}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		fmt.Fprint(slow, "HGETALL hash\r\n")
+		head := read(len("*16000\r\n"))
+		runtime.ReadMemStats(&after)
+		if n := after.TotalAlloc - before.TotalAlloc; string(head) != "*16000\r\n" || n > many*1000/2 {
+			t.Errorf("the reply begins with %q, for which %d bytes were allocated", head, n)
+		}
+		do(t, c, "HSET", "hash", 1007, "new")
+		do(t, c, "DEL", "hash")
+		fields, tail := map[string]bool{}, []byte("\r\n$1000\r\n"+value+"\r\n")
+		for range many {
+			if field, ok := bytes.CutSuffix(read(len("$4\r\n1000")+len(tail)), tail); ok {
+				fields[string(field)] = true
+			}
+		}
+		if len(fields) != many {
+			t.Errorf("%d fields of %d", len(fields), many)
 		}
 	})
 }

@@ -31,6 +31,12 @@ func init() {
 		c.Run()
 		c.Code, c.Replaces, c.Looked, c.Reply = code, false, false, types.Reply{Form: types.Int, Int: have + by}
 	})
+	plant(opDel, CountForgottenByDel, func(c *types.Call, right func(*types.Call)) {
+		right(c)
+		for i := range c.After.Versions {
+			c.After.Versions[i].Payload = nil
+		}
+	})
 	plant(opSet, CountForgottenBySet, func(c *types.Call, right func(*types.Call)) {
 		if len(c.Args) == 1 { // what has options looks at the key
 			c.Row.Versions = nil

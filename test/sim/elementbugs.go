@@ -15,7 +15,7 @@ func init() {
 		cmd := code.Command()
 		right := cmd.Run
 		cmd.Run = func(c *types.Call) {
-			if right(c); bug(b) && len(c.Dots) > 0 {
+			if right(c); bug(b) && (len(c.Dots) > 0 || !code.Write()) {
 				wrong(c)
 			}
 		}
@@ -29,12 +29,33 @@ func init() {
 				c.After.Vector = ownVector(c.After)
 			}
 		})
+		after(as.remove, LivesDropped, func(c *types.Call) {
+			c.After = c.After.Flat()
+			c.After.Vector = slices.DeleteFunc(slices.Clone(c.After.Vector), func(d causal.Dot) bool {
+				return !slices.ContainsFunc(c.After.Versions, func(v causal.Version) bool { return v.Dot.Actor == d.Actor })
+			})
+		})
+		after(as.add, ElementsWithoutVector, func(c *types.Call) {
+			c.After = c.After.Flat()
+			c.After.Vector = ownVector(c.After)
+		})
+		after(as.count, TombstonesCounted, func(c *types.Call) {
+			for _, v := range c.Row.Versions {
+				if v.Kind == causal.KindTombstone {
+					c.Reply.Int++
+				}
+			}
+		})
 		after(as.remove, RemovedUnseen, func(c *types.Call) {
 			for _, e := range c.Clock.Entries() {
 				c.After.Vector = c.After.Vector.Join(causal.Vector{{Actor: e.Actor, Seq: c.Clock.Max(e.Actor)}})
 			}
 		})
 	}
+	after(types.Named("rpush"), PushedInFront, func(c *types.Call) {
+		c.Dots = c.Dots[:0]
+		types.Named("lpush").Command().Run(c)
+	})
 	after(opExpire, ExpiryMakesNewer, func(c *types.Call) {
 		for i := range c.After.Versions {
 			if v := &c.After.Versions[i]; v.Kind.Element() {

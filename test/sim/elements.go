@@ -1,7 +1,10 @@
 package sim
 
 import (
+	"cmp"
+	"encoding/binary"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -17,6 +20,7 @@ import (
 type collection struct {
 	kind              causal.Kind
 	add, remove, show types.Code
+	count             types.Code
 	put               func(name, value string) []string // arguments of add
 	all               []string                          // arguments of show
 	taken             bool                              // remove takes what it finds, and has no arguments
@@ -24,13 +28,17 @@ type collection struct {
 
 var collections = []*collection{
 	{kind: causal.KindHash, add: types.Named("hset"), remove: types.Named("hdel"), show: types.Named("hgetall"),
-		put: func(name, value string) []string { return []string{name, value} }},
+		count: types.Named("hlen"),
+		put:   func(name, value string) []string { return []string{name, value} }},
 	{kind: causal.KindSet, add: types.Named("sadd"), remove: types.Named("srem"), show: types.Named("smembers"),
-		put: func(name, _ string) []string { return []string{name} }},
+		count: types.Named("scard"),
+		put:   func(name, _ string) []string { return []string{name} }},
 	{kind: causal.KindSortedSet, add: types.Named("zadd"), remove: types.Named("zrem"), show: types.Named("zrange"), all: []string{"0", "-1"},
-		put: func(name, value string) []string { return []string{value[1:], name} }},
+		count: types.Named("zcard"),
+		put:   func(name, value string) []string { return []string{value[1:], name} }},
 	{kind: causal.KindList, add: types.Named("rpush"), remove: types.Named("lpop"), show: types.Named("lrange"), all: []string{"0", "-1"}, taken: true,
-		put: func(_, value string) []string { return []string{value} }},
+		count: types.Named("llen"),
+		put:   func(_, value string) []string { return []string{value} }},
 }
 
 func (c *Config) shapeElements(r *random) {
@@ -107,8 +115,8 @@ func elementOf(payload string) (name, value string) {
 	return string(n), string(x)
 }
 
-// shown is what an answer of show lists, sorted unless it is a list: of a hash "name=value", of a list the value, else
-// the name.
+// shown is what an answer of show lists, sorted unless it has an order: of a hash "name=value", of a list the value,
+// else the name.
 func (as *collection) shown(r types.Reply) (list []string) {
 	words := strings.Split(string(types.AppendTree(nil, r.Value, 2)), "\r\n")
 	for i := 2; i < len(words); i += 2 {
@@ -120,7 +128,7 @@ func (as *collection) shown(r types.Reply) (list []string) {
 		}
 		list = list[:len(list)/2]
 	}
-	if as.kind != causal.KindList {
+	if as.kind == causal.KindHash || as.kind == causal.KindSet {
 		slices.Sort(list)
 	}
 	return list
@@ -138,6 +146,23 @@ func (as *collection) entry(f *fact) string {
 	}
 }
 
+// score is that of a member of a sorted set.
+func (f *fact) score() float64 {
+	_, value := elementOf(f.value)
+	return math.Float64frombits(binary.BigEndian.Uint64([]byte(value)))
+}
+
+// checkPushed proves that a new item stands behind all that its coordinator held. So pushes of one client are in its
+// order wherever each write has seen those before it.
+func (o *oracle) checkPushed(f *fact, name string, before causal.Container) {
+	for i := range before.Versions {
+		v := &before.Versions[i]
+		if other, _ := v.Element(); v.Kind == causal.KindList && v.Live(o.w.now+epochMs) && string(other) >= name {
+			o.w.fail("out of order: op %d puts its item of key %s in front of %s", f.op.id, f.key, o.name(v.Dot))
+		}
+	}
+}
+
 // seeElement: what is written of an element replaces that element alone, and a removal what it took out. since is when
 // the value was written first: a new expiry makes nothing newer.
 func (o *oracle) seeElement(f *fact, before, after causal.Container) {
@@ -145,6 +170,9 @@ func (o *oracle) seeElement(f *fact, before, after causal.Container) {
 	name := ""
 	if f.kind.Element() {
 		name, _ = elementOf(f.value)
+	}
+	if f.kind == causal.KindList && f.op.collection != nil {
+		o.checkPushed(f, name, before)
 	}
 	for i := range before.Versions {
 		x := o.byDot[before.Versions[i].Dot]
@@ -219,13 +247,21 @@ func (o *oracle) checkElements() {
 		for _, n := range o.w.ownersOf(key) {
 			r := n.disk.live[o.w.partition(key)]
 			row := r.View(r.rows[key])
-			c := types.Call{Code: as.show, Rules: &types.Rules{}, Picture: types.Picture{Row: row, Now: o.w.now + epochMs}}
+			c := types.Call{Code: as.count, Rules: &types.Rules{}, Picture: types.Picture{Row: row, Now: o.w.now + epochMs}}
+			if o.w.cfg.grown {
+				c.Row = row.Grown(1)
+			}
+			c.Run()
+			count := c.Reply.Int
+			c.Code = as.show
 			for _, a := range as.all {
 				c.Args = append(c.Args, []byte(a))
 			}
 			c.Run()
 			if got := as.shown(c.Reply); !slices.Equal(got, want) {
 				o.w.fail("NOT WHAT WAS WRITTEN: key %s is %v on node %d, by its history it is %v: %s", key, got, n.index, want, o.names(row))
+			} else if count != int64(len(want)) {
+				o.w.fail("miscounted: key %s is %v on node %d, which counts %d", key, got, n.index, count)
 			}
 		}
 	}
@@ -258,7 +294,9 @@ func (o *oracle) elements(key string, as *collection) (list []string) {
 	for _, name := range slices.Sorted(maps.Keys(newest)) { // of a list that is its order
 		list = append(list, as.entry(newest[name]))
 	}
-	if as.kind != causal.KindList {
+	if as.kind == causal.KindSortedSet {
+		slices.SortStableFunc(list, func(a, b string) int { return cmp.Compare(newest[a].score(), newest[b].score()) })
+	} else if as.kind != causal.KindList {
 		slices.Sort(list)
 	}
 	return list

@@ -76,6 +76,11 @@ const (
 	RemovedUnseen               // to remove an element covers all up to the highest dots that the coordinator knows
 	ExpiryMakesNewer            // EXPIRE gives the elements that it writes anew the time of its own
 	CreatedAnew                 // who adds to a collection that was deleted begins a row that has seen nothing
+	CountForgottenByDel         // a DEL spares all of a count that has grown elsewhere
+	LivesDropped                // a collection's vector forgets each life as soon as that has no version in it
+	ElementsWithoutVector       // a collection has seen no more than the dots that it holds
+	TombstonesCounted           // HLEN and its kin count what says that an element is gone
+	PushedInFront               // RPUSH puts its item before those that it has seen
 	DifferenceUnchecked         // a difference is merged by an owner that lacks something of what it follows
 	EndedCounts                 // a row is forgotten when its versions have ended, whatever they had replaced
 	ForcedWhole                 // who goes on by a forced map answers before it has heard the others that are left
@@ -169,6 +174,11 @@ var bugNames = [bugs]string{
 	"a removal takes elements that it had not seen",
 	"EXPIRE makes old elements newer",
 	"a deleted collection begins anew, and has seen nothing",
+	"a DEL forgets what it had seen of counts",
+	"lives dropped from a vector one by one",
+	"elements without a vector",
+	"tombstones counted as elements",
+	"an item pushed to the wrong place",
 	"a difference merged by who lacks what it follows",
 	"forgotten at its end, whatever it had replaced",
 	"whole by a forced map before the others that are left were heard",
