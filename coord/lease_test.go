@@ -63,6 +63,23 @@ func TestTheFirstOwnerAnswersAlone(t *testing.T) {
 	}
 }
 
+func TestAPopOfALargeListReadsNobodyFirst(t *testing.T) {
+	x := newLeasing(t)
+	for _, s := range x.stores {
+		s.largeFrom = 1
+	}
+	x.do(a, op("del"))
+	x.do(a, op("rpush", "1", "2", "3"))
+	before := x.machines[a].Stats.ReadFirst
+	if r := x.do(a, op("lpop")); string(r.Value) != "1" || x.machines[a].Stats.ReadFirst != before {
+		t.Fatalf("%+v after %d reads", r, x.machines[a].Stats.ReadFirst-before)
+	}
+	x.pass(leaseTime)
+	if r := x.do(a, op("lpop")); string(r.Value) != "2" || x.machines[a].Stats.ReadFirst == before {
+		t.Fatalf("%+v without a lease and without a read", r)
+	}
+}
+
 // What only its coordinator holds is not shown, though nobody knows of anything newer.
 func TestARowThatNobodyElseHoldsIsConfirmedFirst(t *testing.T) {
 	x := newLeasing(t)

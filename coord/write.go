@@ -42,9 +42,10 @@ func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 		m.readFirst(now, op, o, row, nil)
 		return
 	}
-	m.call.Trial = !alone
+	m.call.Trial = !alone && row.Large() && !m.Leases.Hold(op.Partition) // with a lease nobody is read first
 	c := m.run(m.wall(now), op, row)
 	if m.call.Trial = false; c.Broken {
+		m.Leases.leads(op.Partition) // it would have gained by one
 		m.readFirst(now, op, o, row, nil)
 		return
 	}

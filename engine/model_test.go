@@ -190,7 +190,10 @@ func (m *model) agreesOnRows(t testing.TB, s *Store, want *state) {
 	t.Helper()
 	rows, stored := map[string]causal.Dot{}, int64(0)
 	must(t, s.Scan(0, 0, func(row Row) bool {
-		must(t, row.Err)
+		if row.Err != nil { // to end the test here would leave the scan open, and Close would panic
+			t.Error(row.Err)
+			return false
+		}
 		stored++
 		if n := len(row.Container.Versions); n > 1 && !isCollection(row.Key) || n == 0 && !m.flushes {
 			t.Fatalf("%q holds %v", row.Key, row.Container.Versions)

@@ -16,7 +16,7 @@ func scanned(s *store, name, cursor string, args ...string) (next string, names 
 			names = append(names, word)
 		}
 	}
-	return next, names
+	return strings.TrimSpace(next), names
 }
 
 // What is there throughout is returned, while everything else comes and goes.
@@ -60,7 +60,7 @@ func TestAScanMissesNothingWhileItsKeyShrinks(t *testing.T) {
 	for i := range 2000 {
 		s.do("hset", "k", fmt.Sprint(i), strings.Repeat("v", 65)) // too long for one go, however few are left
 	}
-	for cursor, first := "0", true; first || cursor != "0"; first = false {
+	for cursor, calls := "0", 0; calls == 0 || cursor != "0" && calls < 2000; calls++ {
 		var names []string
 		if cursor, names = scanned(s, "hscan", cursor, "count", "50"); len(names) > 0 {
 			s.do("hdel", "k", names...)

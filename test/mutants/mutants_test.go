@@ -50,7 +50,8 @@ func TestMutantsAreFound(t *testing.T) {
 			must(t, err)
 			must(t, os.WriteFile(overlay, replace, 0o600))
 			must(t, os.WriteFile(wrong, []byte(strings.Replace(string(source), m.right, m.wrong, 1)), 0o600))
-			out, _ := exec.CommandContext(t.Context(), "go", "-C", root, "test", "-overlay", overlay, "-vet=off", "-failfast", "-run", "^"+m.test+"$", m.pkg).CombinedOutput()
+			out, _ := exec.CommandContext(t.Context(), "go", "-C", root, "test", "-overlay", overlay, "-vet=off", "-failfast", "-timeout=2m",
+				"-run", "^"+m.test+"$", m.pkg).CombinedOutput()
 			_, said, found := strings.Cut(string(out), "--- FAIL: "+m.test)
 			if !found {
 				t.Fatalf("%s does not find it:\n%s", m.test, out)
