@@ -3,7 +3,6 @@ package causal
 import (
 	"cmp"
 	"encoding/binary"
-	"math"
 	"math/bits"
 	"slices"
 
@@ -18,14 +17,13 @@ import (
 // They are immutable but for their owner: who works on a copy (Elements is copied by assignment) changes that alone.
 // Two copies of one that was changed must not both be changed further.
 type Elements struct {
+	stamps
 	kind   Kind
 	named  btree.Tree // by place or name: of each name the version that is shown
 	twins  btree.Tree // by name and dot: other versions of a name, written on other sides of a cut
 	ranked btree.Tree // of sorted sets: the members by score
-	life   []life     // whose dots there are; only appended to, since versions name them by their number
 	ever   int        // how many versions do not end
 	ends   []endings  // of the others, by time
-	end    ending     // when older ones end
 	hlc    uint64     // the newest, ever
 	digest uint64     // of all dots
 	bytes  int        // of names and values
@@ -94,15 +92,6 @@ func (e *Elements) nameOf(x *btree.Entry) []byte {
 		return x.Tail(placeBytes)
 	}
 	return x.Key()
-}
-
-func (e *Elements) number(a Actor) int {
-	i := slices.IndexFunc(e.life, func(l life) bool { return l.actor == a })
-	if i < 0 {
-		i = len(e.life)
-		e.life = append(e.life[:i:i], life{a, math.MaxUint64})
-	}
-	return i
 }
 
 // Get is the value that is shown of a name. It aliases memory that never changes.

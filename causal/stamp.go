@@ -1,6 +1,10 @@
 package causal
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"math"
+	"slices"
+)
 
 // A version stands in the trees of Elements as its stamp and its value. Of a set's member the stamp is a third of all
 // that is kept, so the usual one is short:
@@ -16,8 +20,23 @@ const (
 	shortLife, shortTime, shortCounter = 4, 42, 9 // bits
 )
 
-func (e *Elements) append(b []byte, x *element) []byte {
-	number, ms, counter := uint64(e.number(x.dot.Actor)), x.hlc>>16, x.hlc&0xFFFF
+// stamps is what the stamps of a collection leave out.
+type stamps struct {
+	life []life // whose dots there are; only appended to, since versions name them by their number
+	end  ending // when older versions end
+}
+
+func (s *stamps) number(a Actor) int {
+	i := slices.IndexFunc(s.life, func(l life) bool { return l.actor == a })
+	if i < 0 {
+		i = len(s.life)
+		s.life = append(s.life[:i:i], life{a, math.MaxUint64})
+	}
+	return i
+}
+
+func (s *stamps) append(b []byte, x *element) []byte {
+	number, ms, counter := uint64(s.number(x.dot.Actor)), x.hlc>>16, x.hlc&0xFFFF
 	if x.added == nil && x.expiry == 0 && number>>shortLife|ms>>shortTime|counter>>shortCounter == 0 {
 		bits := ((1<<shortLife|number)<<shortTime|ms)<<shortCounter | counter
 		b = binary.BigEndian.AppendUint64(b, bits<<8)
@@ -35,27 +54,27 @@ func (e *Elements) append(b []byte, x *element) []byte {
 }
 
 // read is for what append wrote, or parse has accepted.
-func (e *Elements) read(b []byte) (x element) {
-	e.parse(b, &x)
+func (s *stamps) read(b []byte) (x element) {
+	s.parse(b, &x)
 	return x
 }
 
 // parse reads a version into a zero one and reports whether the bytes are one.
-func (e *Elements) parse(b []byte, x *element) (ok bool) {
+func (s *stamps) parse(b []byte, x *element) (ok bool) {
 	if len(b) <= shortBytes {
 		return false
 	}
 	if b[0] < shortStamp {
-		return b[0] == 0 && e.parseLong(b[1:], x)
+		return b[0] == 0 && s.parseLong(b[1:], x)
 	}
 	bits := binary.BigEndian.Uint64(b) >> 8
 	x.hlc = bits>>shortCounter&(1<<shortTime-1)<<16 | bits&(1<<shortCounter-1)
 	x.dot.Seq, b, ok = cutUvarint(b[shortBytes:])
-	return ok && e.complete(x, bits>>(shortTime+shortCounter)&(1<<shortLife-1), b)
+	return ok && s.complete(x, bits>>(shortTime+shortCounter)&(1<<shortLife-1), b)
 }
 
 // parseLong is parse behind the zero of a long stamp.
-func (e *Elements) parseLong(b []byte, x *element) bool {
+func (s *stamps) parseLong(b []byte, x *element) bool {
 	number, b, _ := cutUvarint(b) // which leaves nothing where it fails
 	if x.dot.Seq, b, _ = cutUvarint(b); len(b) < 8 {
 		return false
@@ -69,15 +88,15 @@ func (e *Elements) parseLong(b []byte, x *element) bool {
 		}
 		x.added, b = b[:n:n], b[n:]
 	}
-	return ok && e.complete(x, number, b)
+	return ok && s.complete(x, number, b)
 }
 
 // complete gives a version its value, and what the collection knows of it: its life and its end.
-func (e *Elements) complete(x *element, life uint64, value []byte) bool {
-	if life >= uint64(len(e.life)) {
+func (s *stamps) complete(x *element, life uint64, value []byte) bool {
+	if life >= uint64(len(s.life)) {
 		return false
 	}
-	x.dot.Actor, x.value, x.expiry = e.life[life].actor, value[:len(value):len(value)], e.end.of(x.hlc, x.expiry)
+	x.dot.Actor, x.value, x.expiry = s.life[life].actor, value[:len(value):len(value)], s.end.of(x.hlc, x.expiry)
 	return true
 }
 
