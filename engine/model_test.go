@@ -17,6 +17,8 @@ type model struct {
 	filled  bool    // there was one
 	flushes bool    // rows may be left without versions, until they are swept
 	flips   int     // bits flipped while the store was open: each makes one log entry unreadable at most, with all its dots
+
+	followed []causal.Dot // by another write of their life to their key: a long log may have no entries of them
 }
 
 type state struct {
@@ -140,6 +142,9 @@ func (m *model) readLog(t testing.TB, s *Store, want *state) int {
 			return true
 		})
 		if err == nil {
+			for _, d := range m.followed {
+				logged[d] = true
+			}
 			return len(logged)
 		}
 		next, found := want.loggedAfter(at, logged)

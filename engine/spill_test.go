@@ -56,6 +56,9 @@ func TestDataLargerThanMemory(t *testing.T) {
 			v := strings.Repeat(k, 40+rng.IntN(20))
 			d := set(t, s, 0, k, v, 0)
 			want[k] = v
+			if before, ok := m.last().newest[k]; ok {
+				m.followed = append(m.followed, before)
+			}
 			m.last().write(k, d) // in place: copies of all keys are dear
 		}
 		must(t, s.EndTick())
