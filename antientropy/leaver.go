@@ -37,6 +37,7 @@ type Leaver struct {
 	ring     *ring.Map
 	up       map[ring.NodeID]bool
 	due      int64
+	rows     int // to be looked at in one Tick
 	number   uint64
 	since    map[ring.Partition]int64 // when the place was lost, or this node began
 	offers   []*offer                 // one for a partition at most
@@ -61,8 +62,14 @@ type lacking struct {
 
 // NewLeaver makes a leaver without a ring map. compared is Comparer's.
 func NewLeaver(cfg LeaveConfig, store Leavings, lives *Lives, compared func(p ring.Partition, owner ring.NodeID) bool) *Leaver {
-	return &Leaver{cfg: cfg, store: store, lives: lives, compared: compared, up: map[ring.NodeID]bool{}, since: map[ring.Partition]int64{}}
+	return &Leaver{
+		cfg: cfg, store: store, lives: lives, compared: compared, rows: cfg.TickRows,
+		up: map[ring.NodeID]bool{}, since: map[ring.Partition]int64{},
+	}
 }
+
+// Pace makes each Tick do only share parts in of of its full work.
+func (m *Leaver) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
 
 // Install makes r the ring map. Offers to owners that stay the same go on: while a node is filled, maps come faster than
 // walks end.
@@ -99,7 +106,7 @@ func (m *Leaver) Tick(now int64) {
 	if m.ring == nil || len(m.since) == 0 {
 		return
 	}
-	left := m.cfg.TickRows
+	left := m.rows
 	for _, o := range m.offers {
 		if left = m.goOn(o, left); left <= 0 {
 			break

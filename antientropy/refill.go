@@ -295,14 +295,21 @@ func (m *Refiller) Tick(now int64) {
 			m.sweepOn(now, f)
 		}
 	}
-	asking := m.Progress().Asking
+	asking, left := m.Progress().Asking, m.budget
 	for _, f := range slices.Clone(m.fills) {
+		if left <= 0 { // were all to ask at once, clients would wait behind all their ranges, here and at the sources
+			break
+		}
 		idle := f.source == 0
 		if idle && asking >= m.cfg.MaxFills {
 			continue
 		}
+		open := f.id
 		if m.ask(now, f); idle && f.source != 0 {
 			asking++
+		}
+		if f.id != open {
+			left -= m.cfg.MaxRows
 		}
 	}
 	m.note()

@@ -16,17 +16,25 @@ type MovesConfig struct {
 // Moves decides when a member proposes the steps by which partitions move, and when a member that has left may end.
 type Moves struct {
 	m        *Member
+	proposed int64     // when the member last had a step to propose
 	empty    int64     // since when the member holds nothing; 0: it holds something
 	drained  bool      // it has held nothing at some time of this boot
 	farewell *ring.Map // the newest map that does not list the member
 	told     int64     // when those who stay were last sent that map
 }
 
+// rarerMoves is how many times longer a member waits between two proposals while it has clients and more is being
+// copied: each map holds up all members for several fsyncs.
+const rarerMoves = 10
+
 // Next is the map to propose now, nil if there is none. busy reports whether the member still keeps anything for
 // others.
 func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, antientropy.Step) {
 	m, cfg := x.m, &x.m.cfg.Moves
 	if m.Map() == nil || x.farewell != nil || m.Proposing() || m.Full() {
+		return nil, ""
+	}
+	if now < x.proposed+rarerMoves*cfg.Every && !m.pace.alone(now) && m.Refiller.Progress().Asking > 0 {
 		return nil, ""
 	}
 	next, step := m.Mover.Next(now, busy)
@@ -42,6 +50,7 @@ func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, antientropy.Step) 
 			return nil, ""
 		}
 	}
+	x.proposed = now
 	m.Mover.Rest(now + cfg.Every + int64(m.cfg.Random()%uint64(cfg.Every)))
 	return next, step
 }

@@ -11,6 +11,7 @@ type pace struct {
 
 const (
 	fullPace   = 64  // the share of an undisturbed tick
+	bulkPace   = 16  // the most for walks and fills beside clients
 	leastPace  = 4   // repair never stops: it is what keeps the promises
 	paceGrows  = 1   // per tick: from the least to the full within a second
 	paceLate   = 4   // ms
@@ -30,13 +31,21 @@ func (m *Member) Pace(now, late int64, served bool) {
 	if served {
 		p.lastClient = now
 	}
-	share := p.adjust(late, p99, now-p.lastClient > aloneAfter)
+	share := p.adjust(late, p99, p.alone(now))
 	for _, part := range m.parts {
 		if x, ok := part.(interface{ Pace(share, of int) }); ok {
 			x.Pace(share, fullPace)
 		}
 	}
+	if !p.alone(now) { // these go through whole partitions, so they use all that they are given, tick after tick
+		share = min(share, bulkPace)
+		m.Refiller.Pace(share, fullPace)
+		m.Comparer.Pace(share, fullPace)
+		m.Leaver.Pace(share, fullPace)
+	}
 }
+
+func (p *pace) alone(now int64) bool { return now-p.lastClient > aloneAfter }
 
 // PacePercent is how much of its full pace repair has.
 func (m *Member) PacePercent() int { return 100 * m.pace.share / fullPace }
