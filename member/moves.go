@@ -1,6 +1,8 @@
 package member
 
 import (
+	"slices"
+
 	"shoal/antientropy"
 	"shoal/ring"
 	"shoal/wire"
@@ -42,6 +44,9 @@ func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, antientropy.Step) 
 		x.empty = 0
 		return nil, ""
 	}
+	if step == antientropy.Take && x.restarts(now) {
+		return nil, ""
+	}
 	if step == antientropy.Go {
 		if x.empty == 0 {
 			x.empty, x.drained = now, true
@@ -53,6 +58,15 @@ func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, antientropy.Step) 
 	x.proposed = now
 	m.Mover.Rest(now + cfg.Every + int64(m.cfg.Random()%uint64(cfg.Every)))
 	return next, step
+}
+
+// restarts reports whether a member is missing that may be back in a moment. A place that changed hands meanwhile would
+// leave its partition with two owners less.
+func (x *Moves) restarts(now int64) bool {
+	m := x.m
+	return slices.ContainsFunc(m.Map().Members, func(o ring.Member) bool {
+		return o.ID != m.cfg.Self && o.State != ring.Lost && !m.Linked(o.ID) && !m.Roster.Away(now, o.ID)
+	})
 }
 
 // Farewell is the map that does not list the member any more, nil while it is one.

@@ -11,7 +11,7 @@ type pace struct {
 
 const (
 	fullPace   = 64  // the share of an undisturbed tick
-	bulkPace   = 16  // the most for walks and fills beside clients
+	bulkPace   = 16  // beside clients: the most for fills, the least for walks
 	leastPace  = 4   // repair never stops: it is what keeps the promises
 	paceGrows  = 1   // per tick: from the least to the full within a second
 	paceLate   = 4   // ms
@@ -37,11 +37,14 @@ func (m *Member) Pace(now, late int64, served bool) {
 			x.Pace(share, fullPace)
 		}
 	}
+	if now < m.Moves.proposed+m.cfg.Settle { // a place that was just taken serves nobody until it has been pulled for
+		m.Puller.Pace(max(share, fullPace), fullPace)
+	}
 	if !p.alone(now) { // these go through whole partitions, so they use all that they are given, tick after tick
-		share = min(share, bulkPace)
-		m.Refiller.Pace(share, fullPace)
-		m.Comparer.Pace(share, fullPace)
-		m.Leaver.Pace(share, fullPace)
+		m.Refiller.Pace(min(share, bulkPace), fullPace)
+		walks := max(share/2, bulkPace) // to look at a row is cheap, and a member that leaves waits for it
+		m.Comparer.Pace(walks, fullPace)
+		m.Leaver.Pace(walks, fullPace)
 	}
 }
 

@@ -50,7 +50,7 @@ func wholeLife(ctx context.Context, h *house) error {
 		h.say("%s: settled after %.1f s; %d operations meanwhile, %d of them tried more than twice, the slowest took %v",
 			what, time.Since(from).Seconds(), now.done-before.done, now.late-before.late, load.slowest())
 		if now.late > before.late {
-			h.fault("%s: %d operations failed with clients that try twice", what, now.late-before.late)
+			h.fault("%s: %d operations failed with clients that try twice: %q", what, now.late-before.late, load.failures())
 		}
 		return nil
 	}
@@ -188,6 +188,14 @@ func (p *plot) slowest() time.Duration {
 	return time.Duration(p.longest.Swap(0)).Round(time.Millisecond)
 }
 
+// failures lists the second tries that have failed since it was last called.
+func (p *plot) failures() (list []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	list, p.failed = p.failed.list(), findings{}
+	return list
+}
+
 func (p *plot) stop() {
 	p.stopped.Store(true)
 	p.wg.Wait()
@@ -196,7 +204,7 @@ func (p *plot) stop() {
 // judge ends the load, says what went wrong, and reads every key through each of the nodes.
 func (p *plot) judge(ctx context.Context, h *house, nodes ...*node) {
 	p.stop()
-	for _, wrong := range append(p.wrong.list(), p.failed.list()...) {
+	for _, wrong := range append(p.wrong.list(), p.failures()...) {
 		h.fault("%s", wrong)
 	}
 	for _, n := range nodes {
@@ -268,21 +276,24 @@ func (p *plot) step(r *rand.Rand, k int, value string) {
 	}
 }
 
-// try asks one node after the other until one answers. Who tries twice must not have failed.
+// try asks until it succeeds, the next node when one does not serve. Who tries twice must not have failed.
 func (p *plot) try(r *rand.Rand, do func(*redis.Client) error) (err error) {
-	from, first := time.Now(), r.IntN(1<<20)
+	from, at := time.Now(), r.IntN(1<<20)
 	for n := 1; time.Since(from) < givesUp; n++ {
 		list := *p.clients.Load()
-		if err = do(list[(first+n)%len(list)]); err == nil {
+		if err = do(list[at%len(list)]); err == nil {
 			if n > 2 {
 				p.late.Add(1)
 			}
 			p.longest.Store(max(p.longest.Load(), int64(time.Since(from))))
 			return nil
 		}
+		if _, answered := errors.AsType[redis.Error](err); !answered || strings.HasPrefix(err.Error(), "LOADING") {
+			at++
+		}
 		if n == 2 {
 			p.mu.Lock()
-			p.failed.add("at %s a second try failed: %v", time.Now().Format(time.TimeOnly), err)
+			p.failed.add("at %s a second try failed: %v", time.Now().Format("15:04:05.000"), err)
 			p.mu.Unlock()
 		}
 		time.Sleep(20 * time.Millisecond)
