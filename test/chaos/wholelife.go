@@ -19,7 +19,8 @@ import (
 const (
 	lifeClients = 50
 	lifeKeys    = 100_000
-	givesUp     = 20 * time.Second // for a client to find somebody who answers
+	triesAfter  = 100 * time.Millisecond // again: a process that was killed does not lose all its sockets at once
+	givesUp     = 20 * time.Second       // for a client to find somebody who answers
 )
 
 // wholeLife is that of a cluster under constant load: one node, three, five, four, one that is replaced, three. In the
@@ -117,6 +118,9 @@ func (g *grower) hit(ctx context.Context, witness *node, victims ...*node) error
 	for i, n := range victims {
 		for i > 0 && ctx.Err() == nil && (victims[i-1].client.Ping(ctx).Err() != nil || !victims[i-1].whole(ctx)) {
 			sleep(ctx, lookEvery)
+		}
+		if i > 0 {
+			sleep(ctx, impatience) // go-redis takes an address for dead for another second
 		}
 		x := progress()
 		if x["settled"] == 1 || !n.running() {
@@ -296,7 +300,7 @@ func (p *plot) try(r *rand.Rand, do func(*redis.Client) error) (err error) {
 			p.failed.add("at %s a second try failed: %v", time.Now().Format("15:04:05.000"), err)
 			p.mu.Unlock()
 		}
-		time.Sleep(20 * time.Millisecond)
+		time.Sleep(triesAfter)
 	}
 	return err
 }

@@ -51,3 +51,18 @@ func TestNobodyWaitsForTheLostToTakeTheirPlace(t *testing.T) {
 	h.until("the place is taken back", func() bool { return h.newest().Moving() == 0 && h.acts(x) })
 	h.do(x, opGet)
 }
+
+// An owner has just gone, and may be back in a moment: no other place changes hands until it counts as away.
+func TestNoPlaceIsTakenWhileAnOwnerRestarts(t *testing.T) {
+	h := mover(t, nil)
+	a, b, x, y := h.owner(0), h.owner(1), h.owner(2), 3
+	h.joins(a, y)
+	h.leaves(a, x, y)
+	h.advance(h.now + 2000) // the newcomer has stopped looking for the others
+	h.part(y, b, 10_000)
+	h.nodes[y].Mover.Rest(0)
+	if h.advance(h.now + 200); h.newest().Position(0, h.nodes[y].id) >= 0 {
+		t.Fatal("the place was taken at once")
+	}
+	h.until("the newcomer acts", func() bool { return h.acts(y) })
+}
