@@ -25,7 +25,7 @@ const (
 
 // wholeLife is that of a cluster under constant load: one node, three, five, four, one that is replaced, three. In the
 // middle of each move kill -9 hits who takes and who gives, one after the other; but not the only node, without which
-// nobody could be answered.
+// nobody could be answered, nor a second owner while a lost disk is replaced.
 func wholeLife(ctx context.Context, h *house) error {
 	g := &grower{house: h, flags: []string{"--strict"}}
 	a := h.node(0, "a", g.flags...)
@@ -112,7 +112,7 @@ func (g *grower) hit(ctx context.Context, witness *node, victims ...*node) error
 		text, _ := witness.client.Do(ctx, "RING", "PROGRESS").Text() // no answer shows no progress
 		return numbers(text)
 	}
-	for ctx.Err() == nil && progress()["keys_per_second"] == 0 {
+	for x := progress(); ctx.Err() == nil && (x["keys_per_second"] == 0 || x["partitions"]+x["fills"] == 0); x = progress() {
 		sleep(ctx, lookEvery)
 	}
 	for i, n := range victims {
