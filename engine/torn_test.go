@@ -106,13 +106,27 @@ func TestEveryFlippedBitOfTheLog(t *testing.T) {
 	fs, m, ends, synced := logged(t)
 	b := content(t, fs, onlySegment)[:ends[len(ends)-1]]
 	lost, cut := 0, 0
-	tick := 0
+	tick, begin, end := 0, 0, 0
 	for at := range b {
+		if at == end {
+			record, ok := wal.RecordAt(b, at, 1)
+			if !ok {
+				t.Fatalf("no record begins at %d", at)
+			}
+			begin, end = at, record.End()
+		}
 		for int64(at) >= ends[tick] {
 			tick++
 		}
 		for bit := range 8 {
-			if testing.Short() && bit+at%61 != 7 { // each bit of one byte in so many
+			b[at] ^= 1 << bit
+			if _, ok := wal.RecordAt(b, begin, 1); ok {
+				t.Fatalf("bit %d of byte %d is not noticed", bit, at)
+			}
+			b[at] ^= 1 << bit
+			// Recovery looks at the header of a record that is refused, and takes nothing from its body. So a store is
+			// opened for each bit of a header, and for a sample of the others.
+			if (testing.Short() || at-begin >= wal.HeaderSize) && bit+at%61 != 7 {
 				continue
 			}
 			b[at] ^= 1 << bit

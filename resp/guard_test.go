@@ -209,6 +209,9 @@ func TestGuardGrowsInGreatSteps(t *testing.T) {
 
 // The property that makes the guard safe to reason about: what it finds depends on the bytes only.
 func TestGuardIsSplitInvariant(t *testing.T) {
+	if looping {
+		t.Skip("has no socket, and ran in the first run")
+	}
 	rng := rand.New(rand.NewSource(1))
 	for range 3000 {
 		data := randomRequests(rng)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -40,7 +41,7 @@ func startWriters(t *testing.T, n int, at ...*machine) *writers {
 			r := rand.New(rand.NewPCG(uint64(i), 1))
 			for j := 0; ctx.Err() == nil; j++ {
 				x.step(fmt.Sprintf("w%d-%d", i, j), r)
-				time.Sleep(20 * time.Millisecond)
+				time.Sleep(min(slowdown, 4) * 20 * time.Millisecond)
 			}
 		}()
 	}
@@ -101,8 +102,17 @@ func (x *writers) end(machines ...*machine) {
 	x.stop()
 	x.wg.Wait()
 	for _, c := range clients(machines...) {
-		for _, key := range x.acked {
-			want(x.t, c, key, "GET", key)
+		for keys := range slices.Chunk(x.acked, 200) {
+			pipe := c.Pipeline()
+			for _, key := range keys {
+				pipe.Get(background, key)
+			}
+			answers, _ := pipe.Exec(background) // each answer has its own error
+			for i, key := range keys {
+				if got, err := answers[i].(*redis.StringCmd).Result(); err != nil || got != key {
+					x.t.Fatalf("GET %s: %q, %v", key, got, err)
+				}
+			}
 		}
 		want(x.t, c, len(x.acked), "DBSIZE")
 	}

@@ -5,6 +5,8 @@ package sim
 import (
 	"flag"
 	"fmt"
+	"runtime"
+	"sync"
 	"testing"
 )
 
@@ -104,15 +106,35 @@ func TestPlantedBugsAreFound(t *testing.T) {
 			}
 			continue
 		}
-		for seed := uint64(1); ; seed++ {
-			if seed > enough {
-				t.Errorf("%-45s not found in %d seeds", b, enough)
-				break
-			}
-			if f, _, _ := Run(seed, nil); f != nil {
-				t.Logf("%-45s %5d seeds: %s", b, seed, f.Check)
-				break
-			}
+		if f := firstFailure(); f != nil {
+			t.Logf("%-45s %5d seeds: %s", b, f.Seed, f.Check)
+		} else {
+			t.Errorf("%-45s not found in %d seeds", b, enough)
 		}
 	}
+}
+
+// firstFailure searches on all processors for the lowest seed that fails.
+func firstFailure() (first *Failure) {
+	var mu sync.Mutex
+	var all sync.WaitGroup
+	taken := uint64(0)
+	for range runtime.GOMAXPROCS(0) {
+		all.Go(func() {
+			mu.Lock()
+			for first == nil && taken < enough {
+				taken++
+				seed := taken
+				mu.Unlock()
+				f, _, _ := Run(seed, nil)
+				mu.Lock()
+				if f != nil && (first == nil || f.Seed < first.Seed) {
+					first = f
+				}
+			}
+			mu.Unlock()
+		})
+	}
+	all.Wait()
+	return first
 }
