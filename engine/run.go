@@ -26,7 +26,7 @@ type run struct {
 
 const (
 	runFile   = "run"
-	runFormat = 1
+	runFormat = 2   // of the whole folder. 1 had wider stamps in large collections, and is still read
 	runMax    = 512 // bytes; longer boot ids are cut
 )
 
@@ -67,7 +67,7 @@ func decodeRun(b []byte) (run, error) {
 	if len(b) < 14 || crc32.Checksum(b[:len(b)-4], runSums) != binary.BigEndian.Uint32(b[len(b)-4:]) {
 		return run{}, fmt.Errorf("engine: file %q is %w", runFile, ErrUnreadable)
 	}
-	if b[0] != runFormat {
+	if b[0] == 0 || b[0] > runFormat {
 		return run{}, fmt.Errorf("engine: file %q has format %d, this program knows %d", runFile, b[0], runFormat)
 	}
 	return run{
