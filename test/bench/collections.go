@@ -52,6 +52,8 @@ func (r *requests) onElement(v verb, element uint32) [][]byte {
 		args[0] = []byte(c.write)
 	}
 	switch {
+	case r.data.Type == "set" && v == set && r.loaded: // to add a member that is there would write nothing
+		args[2] = strconv.AppendUint([]byte("new:"), r.rng.Uint64(), 16)
 	case r.data.Type == "zset" && v == set:
 		args = [][]byte{args[0], args[1], strconv.AppendUint(nil, r.rng.Uint64()%1_000_000, 10), name}
 	case (r.data.Type == "hash" || r.data.Type == "whole") && v == set:

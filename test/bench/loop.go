@@ -68,6 +68,8 @@ type loop struct {
 func newLoop(t traffic) (_ *loop, err error) {
 	l := &loop{t: t, rng: rand.New(rand.NewPCG(t.seed, 1))}
 	l.rq = newRequests(t.values, t.multi, t.data, l.rng)
+	_, loads := t.source.(*sequence)
+	l.rq.loaded = !loads
 	l.tally.reads, l.tally.writes = newHistogram(), newHistogram()
 	if l.poller, err = newPoller(); err != nil {
 		return nil, err

@@ -26,6 +26,7 @@ type requests struct {
 	rng    *rand.Rand
 	multi  int // keys of one MGET or MSET
 	data   dataset
+	loaded bool // the data are there already
 	parts  struct{ get, set, mget, mset, value, key string }
 }
 
