@@ -24,6 +24,7 @@ type waiting struct {
 const (
 	progressEvery = time.Second
 	progressLines = 5 // of those without a terminal
+	progressEarly = 2 // turns in which the rate is partly that of the time before the command
 	progressTries = 30
 	progressWidth = 30
 )
@@ -61,7 +62,7 @@ func (w *waiting) settled(ctx context.Context) error {
 				w.show(true, fmt.Sprintf("settled after %v", time.Since(began).Round(time.Second)))
 				return nil
 			}
-			w.show(turn%progressLines == 0, w.line(now))
+			w.show(turn%progressLines == 0, w.line(now, turn < progressEarly))
 		}
 		select {
 		case <-ctx.Done():
@@ -88,13 +89,16 @@ func (w *waiting) show(due bool, line string) {
 	}
 }
 
-func (w *waiting) line(now map[string]int64) string {
+func (w *waiting) line(now map[string]int64, early bool) string {
 	keys := now["keys"]
 	w.most = max(w.most, keys)
 	switch {
 	case keys > 0:
 		done := 1 - float64(keys)/float64(w.most)
 		bar := strings.Repeat("#", int(done*progressWidth))
+		if early {
+			return fmt.Sprintf("[%-*s] %3.0f%%  %d keys to copy", progressWidth, bar, 100*done, keys)
+		}
 		left := "no key moves at the moment: see shoal ring status"
 		if s := now["seconds"]; s >= 0 {
 			left = (time.Duration(s) * time.Second).String() + " left"
