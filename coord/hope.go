@@ -28,6 +28,16 @@ func (m *Machine) hopes(owners []ring.NodeID) bool {
 	return false
 }
 
+// dials reports whether this node has just begun, and has not met one of these owners yet.
+func dials(m *Machine, owners []ring.NodeID) bool {
+	for _, o := range owners {
+		if _, met := m.up[o]; !met && o != m.cfg.Self {
+			return m.now < m.stoodUntil
+		}
+	}
+	return false
+}
+
 // stuck reports whether an operation has nobody left to wait for but owners that may come, or come back.
 func (p *pending) stuck() bool {
 	switch p.phase {

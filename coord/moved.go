@@ -108,10 +108,11 @@ func (m *Machine) arriving(part ring.Partition, owners []ring.NodeID) (n int) {
 	return n
 }
 
-// await keeps an operation that nobody can do at the moment until somebody has taken a place, and reports whether it
-// did.
+// await keeps an operation that nobody can do at the moment until somebody has taken a place, or this node has found
+// the others after its boot, and reports whether it did.
 func (m *Machine) await(now int64, op *wire.Op, o origin) bool {
-	if now >= o.deadline || m.arriving(op.Partition, m.ring.OwnersOf(op.Partition)) == 0 {
+	owners := m.ring.OwnersOf(op.Partition)
+	if now >= o.deadline || m.arriving(op.Partition, owners) == 0 && !dials(m, owners) {
 		return false
 	}
 	p := m.begin(now, op, o)

@@ -14,7 +14,9 @@ import (
 func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 	owners := m.ring.OwnersOf(op.Partition)
 	if !m.enoughFor(op, owners) {
-		m.deliver(o, m.unreachable(op, owners))
+		if !dials(m, owners) || !m.await(now, op, o) {
+			m.deliver(o, m.unreachable(op, owners))
+		}
 		return
 	}
 	first, _ := m.first(op.Partition, owners)

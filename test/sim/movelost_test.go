@@ -66,3 +66,14 @@ func TestNoPlaceIsTakenWhileAnOwnerRestarts(t *testing.T) {
 	}
 	h.until("the newcomer acts", func() bool { return h.acts(y) })
 }
+
+// In a rolling restart a client reaches a node before the other owners do. Its write waits for them.
+func TestAWriteRightAfterABoot(t *testing.T) {
+	h := newHistory(t, nil)
+	a := h.owner(0)
+	h.crash(a, false)
+	h.heap.drop(evBoot)
+	h.advance(h.now + 1500)
+	h.bootAgain(h.nodes[a])
+	h.do(a, opSet)
+}
