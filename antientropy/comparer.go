@@ -107,22 +107,22 @@ const never = math.MaxInt64
 //
 // It is not safe for concurrent use.
 type Comparer struct {
-	cfg    CompareConfig
-	store  Rows
-	ring   *ring.Map
-	up     map[ring.NodeID]bool
-	pairs  []pair
-	rows   int   // to be looked at in one Tick
-	next   int   // where the search for a due pair goes on
-	wake   int64 // no pair is due before
-	now    *exchange
-	drift  int64 // see Drift
-	off    bool  // see ClockOff
-	jobs   []job
-	hints  []hint
-	nextID uint64
-	out    []Out
-	Stats  CompareStats
+	cfg        CompareConfig
+	store      Rows
+	ring       *ring.Map
+	up         map[ring.NodeID]bool
+	pairs      []pair
+	rows       int   // to be looked at in one Tick
+	next       int   // where the search for a due pair goes on
+	wake       int64 // no pair is due before
+	now        *exchange
+	drift      int64 // see Drift
+	off        bool  // see ClockOff
+	jobs       []job
+	suspicions []suspicion
+	nextID     uint64
+	out        []Out
+	Stats      CompareStats
 }
 
 // NewComparer makes a comparer without a ring map. Until ClockOff says that this node's clock is right it does not know
@@ -176,7 +176,7 @@ func (m *Comparer) Install(now int64, r *ring.Map) {
 // goOn lets what is under way go on by a new map, where it may.
 func (m *Comparer) goOn() {
 	m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return m.replicaOf(j.partition) == nil })
-	m.hints = slices.DeleteFunc(m.hints, func(h hint) bool { return m.replicaOf(h.partition) == nil })
+	m.suspicions = slices.DeleteFunc(m.suspicions, func(h suspicion) bool { return m.replicaOf(h.partition) == nil })
 	x := m.now
 	if x == nil || x.of == nil {
 		return
@@ -202,7 +202,7 @@ func (m *Comparer) Down(now int64, peer ring.NodeID) {
 	m.up[peer] = false
 	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
 	m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return j.from == peer })
-	m.hints = slices.DeleteFunc(m.hints, func(h hint) bool { return h.peer == peer })
+	m.suspicions = slices.DeleteFunc(m.suspicions, func(h suspicion) bool { return h.peer == peer })
 	for i := range m.pairs {
 		if x := &m.pairs[i]; x.peer == peer {
 			x.unread = nil
@@ -228,12 +228,12 @@ func (m *Comparer) Repair(now int64, p int) int {
 
 // Busy reports whether the next Ticks have work to do.
 func (m *Comparer) Busy(now int64) bool {
-	return m.now != nil || len(m.jobs) > 0 || len(m.hints) > 0 || now >= m.wake
+	return m.now != nil || len(m.jobs) > 0 || len(m.suspicions) > 0 || now >= m.wake
 }
 
 // Due is how many comparisons are due or under way, also with owners that cannot be reached.
 func (m *Comparer) Due(now int64) int {
-	n := len(m.hints)
+	n := len(m.suspicions)
 	if m.now != nil && m.now.of == nil { // else its pair is due until it ends
 		n++
 	}
@@ -300,7 +300,7 @@ func (m *Comparer) Tick(now int64) {
 	if m.now != nil && now >= m.now.deadline {
 		m.abandon(now)
 	}
-	if m.now == nil && (len(m.hints) > 0 || now >= m.wake) && !m.store.Full() {
+	if m.now == nil && (len(m.suspicions) > 0 || now >= m.wake) && !m.store.Full() {
 		m.begin(now)
 	}
 	if x := m.now; x != nil && x.own != nil && !x.own.done {

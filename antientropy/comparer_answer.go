@@ -15,14 +15,14 @@ type job struct {
 	*hashing
 }
 
-// hint is what a peer's question has made suspect: keys whose rows may be lost here.
-type hint struct {
+// suspicion is what a peer's question has made suspect: keys whose rows may be lost here.
+type suspicion struct {
 	partition ring.Partition
 	peer      ring.NodeID
 	keys      []wire.KeyDigest
 }
 
-const maxHints = 16 // messages' worth of keys; what is beyond will be found by a comparison of this node's own
+const maxSuspicions = 16 // messages' worth of keys; what is beyond will be found by a comparison of this node's own
 
 // former reports whether this node holds a full replica that nobody acts for any more.
 func (m *Comparer) former(p ring.Partition) bool {
@@ -120,7 +120,7 @@ func (m *Comparer) onFetch(now int64, from ring.NodeID, it *wire.Item) {
 		}
 	}
 	m.send(from, answer)
-	if it.Has(wire.FlagShared) && len(suspect) > 0 && len(m.hints) < maxHints {
-		m.hints = append(m.hints, hint{it.Partition, from, suspect})
+	if it.Has(wire.FlagShared) && len(suspect) > 0 && len(m.suspicions) < maxSuspicions {
+		m.suspicions = append(m.suspicions, suspicion{it.Partition, from, suspect})
 	}
 }

@@ -41,9 +41,9 @@ const (
 
 // begin starts what is due: first what peers have made suspect.
 func (m *Comparer) begin(now int64) {
-	if len(m.hints) > 0 {
-		h := m.hints[0]
-		m.hints = slices.Delete(m.hints, 0, 1)
+	if len(m.suspicions) > 0 {
+		h := m.suspicions[0]
+		m.suspicions = slices.Delete(m.suspicions, 0, 1)
 		m.now = &exchange{partition: h.partition, peer: h.peer, at: now + m.drift, fetch: h.keys, found: map[string]bool{}}
 		m.ask(now)
 		return

@@ -24,11 +24,11 @@ func (m *Machine) again(p *pending) {
 		m.Stats.Again++
 	}
 	p.repeated, p.beside = true, false
-	m.askAnew(p)
+	m.askAgain(p)
 }
 
-// askAnew reads a quorum once more.
-func (m *Machine) askAnew(p *pending) {
+// askAgain reads a quorum once more.
+func (m *Machine) askAgain(p *pending) {
 	p.differs = false
 	m.waiting.renew(p) // late answers to what was asked before are none to this
 	p.asked, p.answered, p.refused, p.whole, p.must, p.standins = 0, 0, 0, 0, 0, p.standins[:0]

@@ -9,8 +9,8 @@ import (
 	"shoal/wire"
 )
 
-// A vector of writes or reads at its coordinator and what the one owner that is needed answers; the figures are per
-// vector, without a store's and a network's work.
+// A batch of writes or reads at its coordinator and what the one owner that is needed answers; the figures are per
+// batch, without a store's and a network's work.
 func BenchmarkStep(b *testing.B) {
 	for _, code := range []string{"set", "get"} {
 		for _, n := range []int{1, 16, 256} {

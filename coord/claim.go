@@ -43,7 +43,7 @@ func (m *Machine) claim(p *pending, c *types.Call) {
 		c.Events = c.Events[:0]
 	}
 	m.keep(p.op, c)
-	if !p.wrote() && !p.differed && len(c.Dots) == 1 && m.share(p.op, p.origin(), p.owners, &res, c.After, wire.FlagClaim) {
+	if !p.wrote() && !p.differed && len(c.Dots) == 1 && m.answerWithRow(p.op, p.origin(), p.owners, &res, c.After, wire.FlagClaim) {
 		m.forget(p)
 		return
 	}

@@ -1,5 +1,5 @@
 // Package coord is the quorum protocol of reads and writes as a pure machine: operations, peers' items and the time
-// go in; items for peers and results come out. Vectors go in and out; nothing is per operation but the state that
+// go in; items for peers and results come out. Batches go in and out; nothing is per operation but the state that
 // waits for a quorum.
 //
 // The rules (DESIGN.md says why each is needed):

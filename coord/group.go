@@ -282,7 +282,7 @@ func (m *Machine) evaluateAsked(now int64, p *pending) (res wire.Result, done bo
 		return res, true
 	}
 	if len(p.group.keys) > asked {
-		m.askAnew(p)
+		m.askAgain(p)
 		return res, true
 	}
 	return wire.Reply(m.space.Reply), false

@@ -89,7 +89,7 @@ func (o *Outbox) empty() {
 	o.Items, o.awaited = o.Items[:0], false
 }
 
-// Done is the result of one client operation: the Index-th of the vector named Token.
+// Done is the result of one client operation: the Index-th of the batch named Token.
 type Done struct {
 	Token  uint64
 	Index  int
@@ -130,23 +130,23 @@ type Machine struct {
 	ahead      map[ring.NodeID]lead         // peers' clocks: see Heard
 	drift      int64                        // see Drift
 
-	hlc        uint64
-	waiting    waiting
-	free       []*pending
-	refs       []wire.Ref // scratch of touch
-	retains    bool       // see Retains
-	patience   patience
-	sharing    sharing               // the reads that began in this tick
-	lagging    map[ring.NodeID]int64 // until when, see late
-	held       heldWrites            // differences that came too early
-	overdrawn  int                   // see lastCopy
-	now        int64                 // of the step under way
-	ticked     int64                 // when Tick was called last
-	stoodUntil int64                 // see hopes
-	lost       map[ring.NodeID]int64 // when
-	mapped     int64                 // when the ring map came
-	Leases     Leases
-	Promises   Promises
+	hlc         uint64
+	waiting     waiting
+	free        []*pending
+	refs        []wire.Ref // scratch of touch
+	retains     bool       // see Retains
+	patience    patience
+	sharedReads sharedReads           // the reads that began in this tick
+	lagging     map[ring.NodeID]int64 // until when, see late
+	held        heldWrites            // differences that came too early
+	overdrawn   int                   // see lastCopy
+	now         int64                 // of the step under way
+	ticked      int64                 // when Tick was called last
+	stoodUntil  int64                 // see hopes
+	lost        map[ring.NodeID]int64 // when
+	mapped      int64                 // when the ring map came
+	Leases      Leases
+	Promises    Promises
 
 	uses    Uses        // nil: none are remembered
 	call    types.Call  // see run
@@ -164,18 +164,18 @@ func New(cfg Config, store Store, whole func(ring.Partition) bool) *Machine {
 	rules := &types.Rules{Siblings: cfg.SiblingMax, Arena: new(causal.Arena), Scripts: cfg.Scripts, Lacks: cfg.Lacks} // never reset, since a store may keep rows
 	m := &Machine{
 		cfg: cfg, store: store, whole: whole, call: types.Call{Rules: rules}, space: types.Space{Rules: rules},
-		up:         map[ring.NodeID]bool{},
-		passedOver: map[ring.NodeID]bool{},
-		filling:    map[ring.NodeID]wire.Filling{},
-		full:       map[ring.NodeID]bool{},
-		ahead:      map[ring.NodeID]lead{},
-		patience:   patience{saved: savedHedges},
-		sharing:    sharing{},
-		lagging:    map[ring.NodeID]int64{},
-		lost:       map[ring.NodeID]int64{},
-		held:       heldWrites{keys: map[string]*held{}},
-		Leases:     Leases{of: map[ring.NodeID]*lease{}},
-		Promises:   Promises{to: map[ring.NodeID]promise{}, until: map[ring.Partition]silence{}},
+		up:          map[ring.NodeID]bool{},
+		passedOver:  map[ring.NodeID]bool{},
+		filling:     map[ring.NodeID]wire.Filling{},
+		full:        map[ring.NodeID]bool{},
+		ahead:       map[ring.NodeID]lead{},
+		patience:    patience{saved: savedHedges},
+		sharedReads: sharedReads{},
+		lagging:     map[ring.NodeID]int64{},
+		lost:        map[ring.NodeID]int64{},
+		held:        heldWrites{keys: map[string]*held{}},
+		Leases:      Leases{of: map[ring.NodeID]*lease{}},
+		Promises:    Promises{to: map[ring.NodeID]promise{}, until: map[ring.Partition]silence{}},
 	}
 	m.Leases.m, m.Promises.m, m.Parts.m = m, m, m
 	return m
@@ -239,7 +239,7 @@ func (m *Machine) Reset() {
 	clear(m.results)
 	m.results = m.results[:0]
 	m.retains = false
-	clear(m.sharing)
+	clear(m.sharedReads)
 }
 
 // Retains reports whether an operation that a peer forwarded since the last Reset still waits, or did: then its bytes

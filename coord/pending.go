@@ -39,7 +39,7 @@ func (s set) count() int {
 type pending struct {
 	id       uint64
 	phase    phase
-	op       *wire.Op // of the client's vector or the peer's frame, which stay unchanged meanwhile
+	op       *wire.Op // of the client's batch or the peer's frame, which stay unchanged meanwhile
 	begun    int64
 	drift    int64 // of the wall clock when it began: one that is set meanwhile must not decide what has expired
 	deadline int64
@@ -49,7 +49,7 @@ type pending struct {
 	older    *pending // in order of arrival
 	newer    *pending
 
-	// where the result goes: a client's vector, or the peer that forwarded
+	// where the result goes: a client's batch, or the peer that forwarded
 	token  uint64
 	index  int
 	from   ring.NodeID // zero: a client of this node

@@ -34,7 +34,7 @@ func (m *Machine) handOver(now int64, p *pending, to ring.NodeID) {
 // Reads of one key that begin in one tick share a quorum read: the questions of the first have not left yet, so their
 // answers are from after the others began, too. A read that begins later must not join: it would miss a write that was
 // acknowledged in between.
-type sharing map[uint64]*pending
+type sharedReads map[uint64]*pending
 
 // follower is a client's read that another one collects the rows for.
 type follower struct {
@@ -48,7 +48,7 @@ func (m *Machine) follow(now int64, op *wire.Op, o origin, row causal.Container)
 	if o.from != 0 || op.ReadOne {
 		return false
 	}
-	p := m.sharing[xxhash.Sum64(op.Key)]
+	p := m.sharedReads[xxhash.Sum64(op.Key)]
 	if p == nil || !bytes.Equal(p.op.Key, op.Key) || p.op.Code.Write() || p.op.ReadOne {
 		return false
 	}
@@ -69,17 +69,17 @@ func (m *Machine) follow(now int64, op *wire.Op, o origin, row causal.Container)
 // lead lets later reads of this tick follow a client's read.
 func (m *Machine) lead(p *pending) {
 	if p.from == 0 {
-		m.sharing[xxhash.Sum64(p.op.Key)] = p
+		m.sharedReads[xxhash.Sum64(p.op.Key)] = p
 	}
 }
 
 // leave ends that.
 func (m *Machine) leave(p *pending) {
-	if len(m.sharing) == 0 || p.phase == phaseForward || !p.op.Code.Keyed() {
+	if len(m.sharedReads) == 0 || p.phase == phaseForward || !p.op.Code.Keyed() {
 		return
 	}
-	if h := xxhash.Sum64(p.op.Key); m.sharing[h] == p {
-		delete(m.sharing, h)
+	if h := xxhash.Sum64(p.op.Key); m.sharedReads[h] == p {
+		delete(m.sharedReads, h)
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"shoal/wire"
 )
 
-// Exec takes in a client's vector: operations on distinct keys (types.Batch makes one of several on a key), whose
+// Exec takes in a client's batch: operations on distinct keys (types.Chain makes one of several on a key), whose
 // results come as Done with the token and their index. The operations' bytes must stay unchanged until then. Slot and
 // partition are filled in here.
 func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
@@ -32,7 +32,7 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 	}
 }
 
-// touchOps and touchItems let the store fetch all rows of a vector at once, so that the waits for memory overlap.
+// touchOps and touchItems let the store fetch all rows of a batch at once, so that the waits for memory overlap.
 func (m *Machine) touchOps(ops []wire.Op) {
 	if m.ring == nil || len(ops) < 2 {
 		return

@@ -76,7 +76,7 @@ func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 	if claims {
 		made, f = c.Dots[0], wire.FlagClaim
 	}
-	if !(claims && len(c.Dots) > 1) && m.share(op, o, owners, &res, row, f) {
+	if !(claims && len(c.Dots) > 1) && m.answerWithRow(op, o, owners, &res, row, f) {
 		return
 	}
 	p := m.begin(now, op, o)
@@ -169,18 +169,18 @@ func (m *Machine) writeNow(now int64, p *pending) {
 		c.Events = c.Events[:0]
 	}
 	m.keep(p.op, c)
-	if !p.differed && m.share(p.op, p.origin(), p.owners, &res, c.After, wire.FlagComplete) {
+	if !p.differed && m.answerWithRow(p.op, p.origin(), p.owners, &res, c.After, wire.FlagComplete) {
 		m.forget(p)
 		return
 	}
 	m.replicate(p, res, c.After)
 }
 
-// share ends a write that another owner forwarded where two copies are enough: the answer takes the container there,
+// answerWithRow ends a write that another owner forwarded where two copies are enough: the answer takes the container there,
 // and when that owner has stored it the two are made; the remaining owners are sent theirs and nobody waits for them.
 // It reports whether it could. The flag says what that owner is to do when it holds something that the write had not
 // seen: FlagClaim: take nothing, and go on with the claim; FlagComplete: nothing; none: repeat the write, see again.
-func (m *Machine) share(op *wire.Op, o origin, owners []ring.NodeID, res *wire.Result, row causal.Container, f wire.Flags) bool {
+func (m *Machine) answerWithRow(op *wire.Op, o origin, owners []ring.NodeID, res *wire.Result, row causal.Container, f wire.Flags) bool {
 	if !o.shared || o.orphan || !m.up[o.from] || position(owners, o.from) < 0 || m.Promises.Quiet(op.Partition, false) {
 		return false
 	}

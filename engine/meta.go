@@ -16,7 +16,7 @@ import (
 )
 
 // metaFiles keeps a few small values, each in a file of its own that is replaced as a whole: identity, map, acceptor
-// state. They are written seldom and must be on the disk at once, also while the log is busy or full.
+// state. They are written rarely and must be on the disk at once, also while the log is busy or full.
 type metaFiles struct {
 	fs   vfs.FS
 	dir  string

@@ -8,7 +8,7 @@ import (
 	"shoal/ring"
 )
 
-// Touch brings the rows of a vector towards the processor, all at once: their cache misses overlap. Call it before
+// Touch brings the rows of a batch towards the processor, all at once: their cache misses overlap. Call it before
 // Row or Put of many keys. It answers nothing and may be left out.
 func (s *reader) Touch(refs []Ref) { s.rows.Touch(refs) }
 

@@ -13,7 +13,7 @@
 //	        that lacks it, few under way to one owner at a time
 //	O       ack{id}, by the coordinator of writes, which takes the write in
 //
-// Every owner answers durable, and every node keeps hints: the machine is both sides. A round over a partition's hints
+// Every owner answers durable, and every node keeps hints: the machine is both sides. A pass over a partition's hints
 // is made on a timer, at the start, and when an owner comes up.
 //
 // It coordinates nothing (coord asks for hints and reads them), keeps no rows, and does not decide who is an owner.

@@ -65,7 +65,7 @@ func (m *Machine) keep(now int64, it *wire.Item) bool {
 	return true
 }
 
-// expect plans a round for a partition that has a hint: the first at once, since the owners that its coordinator could
+// expect plans a pass for a partition that has a hint: the first at once, since the owners that its coordinator could
 // not reach may be reachable from here.
 func (m *Machine) expect(now int64, p ring.Partition) {
 	i, found := m.find(p)

@@ -37,10 +37,10 @@ type Config struct {
 	Self      ring.NodeID
 	Every     int64 // a partition's hints are gone through this often; while that does nothing, ever less: see quietMost
 	Retry     int64 // gone through again so soon after hints were sent (are they durable now?), or an owner could not take them
-	Timeout   int64 // an owner that has not answered by then is left alone until the next round
+	Timeout   int64 // an owner that has not answered by then is left alone until the next pass
 	Window    int   // hints under way to one owner at a time
 	TickRows  int   // hints looked at in one Tick or Step, about
-	MaxRounds int   // partitions gone through at once
+	MaxPasses int   // partitions gone through at once
 	Travel    wire.Travel
 	MaxBytes  int64 // hints beyond this are refused; what is kept is never dropped to make room
 }
@@ -57,7 +57,7 @@ type Stats struct {
 	TwoValues  uint64 // one dot with two values: an alarm
 }
 
-// quietMost bounds how rare rounds become that find nothing to do.
+// quietMost bounds how rare passes become that find nothing to do.
 const quietMost = 3
 
 // Machine is both sides of the handoff for one node. It is not safe for concurrent use.
@@ -69,7 +69,7 @@ type Machine struct {
 	parts  []*part // with hints, in order
 	next   int     // where Tick goes on
 	rows   int     // hints looked at in one Tick or Step, about
-	rounds int     // under way
+	passes int     // under way
 	under  []flight
 	nextID uint64
 	batch  []hint // scratch of advance
@@ -84,7 +84,7 @@ type flight struct {
 	id    uint64
 	peer  ring.NodeID
 	part  *part
-	round *round
+	pass  *pass
 	until int64
 }
 
@@ -108,7 +108,7 @@ func (m *Machine) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of)
 
 // Install makes r the ring map. All hints that there are will be offered to the owners that it names.
 func (m *Machine) Install(now int64, r *ring.Map) {
-	m.ring, m.under, m.rounds, m.next = r, nil, 0, 0
+	m.ring, m.under, m.passes, m.next = r, nil, 0, 0
 	m.parts = m.parts[:0]
 	for _, p := range m.store.HintParts() {
 		if int(p) < r.Q {
@@ -123,7 +123,7 @@ func (m *Machine) Held(p ring.Partition) bool { return m.store.HintCount(p) > 0 
 
 // Busy reports whether the next Ticks have work to do.
 func (m *Machine) Busy(now int64) bool {
-	return m.rounds > 0 || slices.ContainsFunc(m.parts, func(x *part) bool { return now >= x.due && m.reaches(x.partition) })
+	return m.passes > 0 || slices.ContainsFunc(m.parts, func(x *part) bool { return now >= x.due && m.reaches(x.partition) })
 }
 
 // Up says that the connection to a peer stands: what it may lack is offered at once.
@@ -137,7 +137,7 @@ func (m *Machine) Up(now int64, peer ring.NodeID) {
 			continue
 		}
 		x.due, x.quiet = now, 0
-		if o := x.owner(peer); o != nil && !x.round.began {
+		if o := x.owner(peer); o != nil && !x.pass.began {
 			o.out = false
 			m.ask(now, x, o)
 		} else {
@@ -183,7 +183,7 @@ func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Item) {
 	}
 }
 
-// Tick begins the rounds that are due and goes on with those under way.
+// Tick begins the passes that are due and goes on with those under way.
 func (m *Machine) Tick(now int64) {
 	if len(m.parts) == 0 {
 		return
@@ -204,7 +204,7 @@ func (m *Machine) Tick(now int64) {
 		if m.next++; m.next >= len(m.parts) {
 			m.next = 0
 		}
-		if x := m.parts[m.next]; x.round != nil {
+		if x := m.parts[m.next]; x.pass != nil {
 			left = m.advance(now, x, left)
 		}
 	}

@@ -143,10 +143,10 @@ func TestClocksOfAnEarlierConnectionDoNotCount(t *testing.T) {
 	}
 	x.settle()
 	x.now += 20
-	x.machines[d].Tick(x.now) // the next round: it has begun with three clocks, and one hint a tick
+	x.machines[d].Tick(x.now) // the next pass: it has begun with three clocks, and one hint a tick
 	x.settle()
 	if n, _ := x.machines[d].Waiting(); n == 0 || n == 3 {
-		t.Fatalf("%d of 3 left: the round is not under way", n)
+		t.Fatalf("%d of 3 left: the pass is not under way", n)
 	}
 	before, _ := x.machines[d].Waiting()
 	x.part(d, b)
@@ -298,7 +298,7 @@ func TestWhoSaysWhatIsDurable(t *testing.T) {
 	}
 }
 
-// While owners stay away, rounds over what nobody can take become rare.
+// While owners stay away, passes over what nobody can take become rare.
 func TestNothingToDoCostsLittle(t *testing.T) {
 	x := newWorld(t, nil)
 	x.hint(d, hintItem("k", x.value("k")))
@@ -348,7 +348,7 @@ func TestUnansweredQuestions(t *testing.T) {
 	}
 	m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemAdvert, ID: asked[x.ids[b]], Repair: &wire.Repair{Durable: new(causal.Clock)}}})
 	if len(m.Outs()) != 0 {
-		t.Fatal("the round has begun without a and c")
+		t.Fatal("the pass has begun without a and c")
 	}
 	x.now += 60
 	m.Tick(x.now)
@@ -357,7 +357,7 @@ func TestUnansweredQuestions(t *testing.T) {
 	}
 	m.Step(x.now, x.ids[c], []wire.Item{{Kind: wire.ItemAdvert, ID: asked[x.ids[c]], Repair: &wire.Repair{Durable: new(causal.Clock)}}})
 	if !m.parts[0].again {
-		t.Fatal("who answers late has another round")
+		t.Fatal("who answers late has another pass")
 	}
 	m.Down(x.now, x.ids[b])
 	if len(m.Outs()) != 0 || m.targetOf(x.ids[b]).UnderWay != 0 {
@@ -365,7 +365,7 @@ func TestUnansweredQuestions(t *testing.T) {
 	}
 }
 
-// Where an answer takes longer than a round waits for it, it counts in the next one: a hint is handed over, and leaves.
+// Where an answer takes longer than a pass waits for it, it counts in the next one: a hint is handed over, and leaves.
 func TestAnswersThatAlwaysComeLate(t *testing.T) {
 	x := newWorld(t, nil)
 	row := x.value("k")
@@ -420,12 +420,12 @@ func TestALateAnswerEndsWithItsConnection(t *testing.T) {
 	}
 	asked := slices.Clone(m.Outs())
 	m.Reset()
-	for end := x.now + m.cfg.Timeout/2; x.now < end && m.parts[0].round != nil; x.now += 10 {
+	for end := x.now + m.cfg.Timeout/2; x.now < end && m.parts[0].pass != nil; x.now += 10 {
 		m.Tick(x.now)
 		m.Reset()
 	}
-	if m.parts[0].round != nil || len(m.parts[0].late) != 3 {
-		t.Fatalf("the round has not ended; %d answers are awaited", len(m.parts[0].late))
+	if m.parts[0].pass != nil || len(m.parts[0].late) != 3 {
+		t.Fatalf("the pass has not ended; %d answers are awaited", len(m.parts[0].late))
 	}
 	m.Down(x.now, x.ids[a])
 	m.Up(x.now, x.ids[a])

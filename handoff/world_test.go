@@ -130,7 +130,7 @@ func newWorld(t *testing.T, change func(*Config)) *world {
 		if i <= c {
 			s.replica = &causal.Replica{Life: causal.Actor(10 + i)}
 		}
-		cfg := Config{Self: id, Every: 1000, Retry: 100, Timeout: 500, Window: 2, TickRows: 10, MaxRounds: 4, MaxBytes: 1 << 20}
+		cfg := Config{Self: id, Every: 1000, Retry: 100, Timeout: 500, Window: 2, TickRows: 10, MaxPasses: 4, MaxBytes: 1 << 20}
 		if change != nil {
 			change(&cfg)
 		}

@@ -98,7 +98,7 @@ type Member struct {
 
 // New makes a member without a ring map.
 func New(cfg Config, store Store) *Member {
-	cfg.share()
+	cfg.distribute()
 	m := &Member{cfg: cfg, Frames: Frames{cfg: cfg.Frames}}
 	m.store = &told{store, m}
 	store = m.store
@@ -134,8 +134,8 @@ func (m *Member) Coordinate(cfg coord.Config, whole func(ring.Partition) bool) {
 	m.Coord.Parts.Fetch = m.Puller.Fetch
 }
 
-// share gives each machine what all have in common.
-func (c *Config) share() {
+// distribute gives each machine what all have in common.
+func (c *Config) distribute() {
 	c.Coord.Self, c.Pull.Self, c.Compare.Self, c.Handoff.Self, c.Fill.Self = c.Self, c.Self, c.Self, c.Self, c.Self
 	c.Reap.Self, c.Close.Self, c.Leave.Self = c.Self, c.Self, c.Self
 	c.Coord.R, c.Coord.W = cmp.Or(c.Coord.R, c.R), cmp.Or(c.Coord.W, c.W)

@@ -71,10 +71,10 @@ func (n *Node) takeTurns(now int64) bool {
 			p.turns <- resp.Turn{Key: t.Key, Mine: true}
 			continue
 		}
-		v := vectorPool.Get().(*vector)
+		v := batchPool.Get().(*batch)
 		v.out, v.left, v.wait = p.out[:], 1, p
 		p.runs = true
-		n.mu.Coord.Exec(now, n.mu.vectors.add(v), p.ops[t.Key:t.Key+1])
+		n.mu.Coord.Exec(now, n.mu.batches.add(v), p.ops[t.Key:t.Key+1])
 	}
 	return len(turns) > 0
 }
@@ -86,11 +86,11 @@ func (n *Node) settleWaiters() {
 }
 
 func (n *Node) takeRan() {
-	for _, p := range n.mu.vectors.ran {
+	for _, p := range n.mu.batches.ran {
 		n.ran(n.now(), p)
 	}
-	clear(n.mu.vectors.ran)
-	n.mu.vectors.ran = n.mu.vectors.ran[:0]
+	clear(n.mu.batches.ran)
+	n.mu.batches.ran = n.mu.batches.ran[:0]
 }
 
 // ran takes in what came of a client's turn. The lock is held.
@@ -108,7 +108,7 @@ func (n *Node) ran(now int64, p *parked) {
 
 // wake lets the clients go on whose operations have ended. The lock is held.
 func (n *Node) wake() {
-	n.mu.vectors.wake()
+	n.mu.batches.wake()
 	for _, p := range n.mu.served {
 		p.turns <- p.last
 	}

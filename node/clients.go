@@ -129,7 +129,7 @@ func (b backend) Live(id ring.NodeID) bool {
 	return id == b.n.id.Node || b.n.mu.Linked(id)
 }
 
-// everyPartition runs one operation for each partition, but for some, as one vector.
+// everyPartition runs one operation for each partition, but for some, as one batch.
 func (b backend) everyPartition(code types.Code, but ...ring.Partition) ([]wire.Result, wire.Result) {
 	m := b.Ring()
 	if m == nil {

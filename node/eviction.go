@@ -37,7 +37,7 @@ type victim struct {
 
 const (
 	poolSize    = 16   // as in Redis
-	mostEvicted = 128  // keys in one vector, so that others wait for little
+	mostEvicted = 128  // keys in one batch, so that others wait for little
 	barrenMost  = 3    // looks, until writes are refused
 	leastMemory = 4096 // bytes: a lower maxmemory has no room for anything, as in Redis, where tests set 1 to meet -OOM
 )
@@ -119,7 +119,7 @@ func (n *Node) memoryChanged() {
 func (n *Node) rememberUses() {
 	by := n.settings.MemoryPolicy.Load().By
 	switch {
-	case by == resp.Seldom:
+	case by == resp.LeastUsed:
 		n.store.Remember(engine.UseRate)
 		n.mu.Coord.Remembers(uses{n.store.Store, types.Rate})
 	case by == resp.LongIdle || n.settings.MaxMemory.Load() > 0:

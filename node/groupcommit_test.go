@@ -2,8 +2,8 @@ package node
 
 import "testing"
 
-// Who is alone does not wait for company, but looks for it now and then; who had some waits a while longer.
-func TestCompanyIsWaitedForWhileThereIsSome(t *testing.T) {
+// Who is alone does not wait for others, but looks for them now and then; who had some waits a while longer.
+func TestOthersAreWaitedForWhileThereAreSome(t *testing.T) {
 	var g groupCommit
 	tick := func(joins int) (waited bool) {
 		g.joins = joins
@@ -23,13 +23,13 @@ func TestCompanyIsWaitedForWhileThereIsSome(t *testing.T) {
 	tick(2)
 	for i := range groupLasts {
 		if !tick(1) {
-			t.Errorf("tick %d after company did not wait", i)
+			t.Errorf("tick %d after a shared one did not wait", i)
 		}
 	}
 	for range 100 {
 		tick(3)
 		if !tick(3) {
-			t.Fatal("in company a tick did not wait")
+			t.Fatal("among others a tick did not wait")
 		}
 	}
 }

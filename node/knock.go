@@ -43,12 +43,12 @@ const (
 	takenFor     = 3 * time.Second
 )
 
-// ErrAnew is why a node ends that is to be started again at once: it has given up its identity, and joins as a new
+// ErrReset is why a node ends that is to be started again at once: it has given up its identity, and joins as a new
 // node.
-var ErrAnew = errors.New("the node begins anew with an empty folder")
+var ErrReset = errors.New("the node begins anew with an empty folder")
 
-// metaAnew marks a folder whose content is to be dropped at the next start.
-const metaAnew = "anew"
+// metaReset marks a folder whose content is to be dropped at the next start.
+const metaReset = "anew"
 
 // knocks goes on for as long as the node is a member.
 func (n *Node) knocks() {
@@ -105,7 +105,7 @@ func (k *knocker) round(seeds bool) (seeks bool) {
 		}
 	}
 	if taken > 0 && taken*2 >= len(m.Members) {
-		if err := k.n.beginAnew("others have taken the places of its cluster's other members, which can never change again"); err != nil {
+		if err := k.n.reset("others have taken the places of its cluster's other members, which can never change again"); err != nil {
 			k.n.fail(err)
 		}
 	}
@@ -187,7 +187,7 @@ func (n *Node) knockAt(ctx context.Context, k knock, addrs []string) (met, taken
 		case own.Succeeds(theirs): // it has not heard yet
 			unknown++
 		case k.Members == 1 && len(n.opts.Join) > 0:
-			return false, false, n.beginAnewOr(fmt.Sprintf("it is the only member of a cluster of its own, while the node at %s, which it is told to join, belongs to another", h.addr))
+			return false, false, n.resetOr(fmt.Sprintf("it is the only member of a cluster of its own, while the node at %s, which it is told to join, belongs to another", h.addr))
 		default:
 			others++
 		}
@@ -195,16 +195,16 @@ func (n *Node) knockAt(ctx context.Context, k knock, addrs []string) (met, taken
 	return met, others > 0 && unknown == 0, nil
 }
 
-// beginAnewOr gives up the node's identity if it holds nothing, else it says why it cannot go on.
-func (n *Node) beginAnewOr(why string) error {
-	if err := n.beginAnew(why); err != nil {
+// resetOr gives up the node's identity if it holds nothing, else it says why it cannot go on.
+func (n *Node) resetOr(why string) error {
+	if err := n.reset(why); err != nil {
 		return err
 	}
 	return n.unusable("%s. It holds %d keys", why, n.Status().OwnKeys)
 }
 
-// beginAnew ends a node that holds nothing, with ErrAnew: started again it is a new one. Nil: it holds something.
-func (n *Node) beginAnew(why string) error {
+// reset ends a node that holds nothing, with ErrReset: started again it is a new one. Nil: it holds something.
+func (n *Node) reset(why string) error {
 	empty := false
 	n.tick(func(int64) {
 		hints, _ := n.store.HintStats()
@@ -216,10 +216,10 @@ func (n *Node) beginAnew(why string) error {
 		return nil
 	}
 	n.log.Warn("the node holds nothing and begins anew", "why", why)
-	if err := n.store.SetMeta(metaAnew, []byte(why)); err != nil {
+	if err := n.store.SetMeta(metaReset, []byte(why)); err != nil {
 		return err
 	}
-	return ErrAnew
+	return ErrReset
 }
 
 // answerKnock answers a member of this cluster, or of another one.
@@ -260,7 +260,7 @@ func (n *Node) answerKnock(from tcp.Identity, k knock) answer {
 // What it answers is not what the cluster would.
 func (n *Node) displace(by ring.Member) {
 	why := fmt.Sprintf("this node founded a cluster of its own, but %s at %s remembers it as a member of another", by.Name, by.Peer)
-	if err := n.beginAnew(why); err != nil {
+	if err := n.reset(why); err != nil {
 		n.fail(err)
 		return
 	}

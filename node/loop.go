@@ -12,7 +12,7 @@ func (n *Node) Start(ops []wire.Op, out []wire.Result, task *loop.Conn) (later b
 	if len(ops) == 0 {
 		return false
 	}
-	v := vectorPool.Get().(*vector)
+	v := batchPool.Get().(*batch)
 	v.out, v.left, v.task = out, len(ops), task
 	n.step(func(now int64) { later = n.begin(now, v, ops) })
 	if !later {
@@ -25,7 +25,7 @@ func (b backend) Start(ops []wire.Op, out []wire.Result, task *loop.Conn) (later
 	return b.n.Start(ops, out, task)
 }
 
-// endRound ends the tick that the loop's clients and peers made in a round, and lets those clients go on whose vectors
+// endRound ends the tick that the loop's clients and peers made in a round, and lets those clients go on whose batches
 // have ended with it or with somebody else's tick. What they begin then is a new tick: it ends after a round that waits
 // for nothing, which more may join. It returns how long the loop may rest.
 func (n *Node) endRound() (rest time.Duration) {
@@ -35,8 +35,8 @@ func (n *Node) endRound() (rest time.Duration) {
 		n.passTime(n.beginPart())
 		n.mu.open = true
 	}
-	if n.mu.lazyWaits && !time.Now().Before(n.mu.lazyBy) {
-		n.mu.open, n.mu.lazyWaits = true, false
+	if n.mu.postponing && !time.Now().Before(n.mu.postponedUntil) {
+		n.mu.open, n.mu.postponing = true, false
 		n.mu.Frames.Release()
 	}
 	if n.mu.open {
@@ -44,8 +44,8 @@ func (n *Node) endRound() (rest time.Duration) {
 		n.mu.group.joins = 0
 	}
 	n.mu.inRound = false
-	ended := n.mu.vectors.ended
-	n.mu.vectors.ended = n.resumed[:0]
+	ended := n.mu.batches.ended
+	n.mu.batches.ended = n.resumed[:0]
 	n.mu.Unlock()
 	for i, v := range ended {
 		task := v.task
@@ -62,11 +62,11 @@ func (n *Node) rest() time.Duration {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	by := n.timeDue()
-	if n.mu.lazyWaits && (by.IsZero() || n.mu.lazyBy.Before(by)) {
-		by = n.mu.lazyBy
+	if n.mu.postponing && (by.IsZero() || n.mu.postponedUntil.Before(by)) {
+		by = n.mu.postponedUntil
 	}
 	switch {
-	case n.mu.open || len(n.mu.vectors.ended) > 0:
+	case n.mu.open || len(n.mu.batches.ended) > 0:
 		return 0
 	case by.IsZero():
 		return -1
@@ -84,7 +84,7 @@ func (n *Node) timeDue() time.Time {
 
 // tellLoop makes the loop resume tasks, if the tick was not its own.
 func (n *Node) tellLoop() {
-	if len(n.mu.vectors.ended) > 0 {
+	if len(n.mu.batches.ended) > 0 {
 		n.loop.Kick()
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"shoal/ring"
 )
 
-// metaAnewAt is whom a node is to join that begins anew, where an operator has said so.
-const metaAnewAt = "anew-at"
+// metaResetAt is whom a node is to join that begins anew, where an operator has said so.
+const metaResetAt = "anew-at"
 
 // meet is Redis's way to join: a node that founded a cluster of its own and holds nothing becomes a member of that of
 // another node, whose client host and port are given, and the port for nodes if that is not 10000 more. It is a new
@@ -45,12 +45,12 @@ func (n *Node) meet(m *ring.Map, args []string) error {
 	if err != nil {
 		return fmt.Errorf("the node at %s cannot be joined: %w", at, err)
 	}
-	if err := n.store.SetMeta(metaAnewAt, []byte(at)); err != nil {
+	if err := n.store.SetMeta(metaResetAt, []byte(at)); err != nil {
 		return err
 	}
-	ended := n.beginAnew("an operator lets it join the node at " + at)
+	ended := n.reset("an operator lets it join the node at " + at)
 	if ended == nil {
-		if err := n.store.SetMeta(metaAnewAt, nil); err != nil { // it may begin anew some day for another reason
+		if err := n.store.SetMeta(metaResetAt, nil); err != nil { // it may begin anew some day for another reason
 			return err
 		}
 		return fmt.Errorf("this node holds %d keys, and would lose them: start one with an empty folder", n.Status().OwnKeys)

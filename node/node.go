@@ -64,7 +64,7 @@ type Node struct {
 	overfull chan struct{} // holds a token when something is to be evicted
 
 	loop    *loop.Loop // nil: there is none
-	resumed []*vector  // the loop's own
+	resumed []*batch   // the loop's own
 
 	shown    atomic.Pointer[ring.Map] // the map as others are told it, with the addresses of today
 	waitsFor atomic.Pointer[string]   // what a node without a map waits for
@@ -81,9 +81,9 @@ type Node struct {
 
 		commands int64 // of this node's clients, when the pace of repair was last set
 
-		lazyTimer *time.Timer
-		lazyWaits bool      // it runs, or the loop waits
-		lazyBy    time.Time // until when, if it is the loop
+		postponeTimer  *time.Timer
+		postponing     bool      // it runs, or the loop waits
+		postponedUntil time.Time // until when, if it is the loop
 
 		closed bool
 		ring   *ring.Map
@@ -99,7 +99,7 @@ type Node struct {
 		relay    *pubsub.Relay
 		events   types.Events             // that the machines tell
 		told     map[uint64]chan struct{} // by token: closed when all know what this node's clients listen to
-		vectors  vectors
+		batches  batches
 		token    uint64 // of the last listing
 		memory   memory
 		frames   uint64 // sent
@@ -212,8 +212,8 @@ func (n *Node) openStore() error {
 		err = beginForced(s, forced)
 	}
 	if err == nil {
-		if why, _ := s.Meta(metaAnew); why != nil { // see beginAnew
-			if at, _ := s.Meta(metaAnewAt); at != nil {
+		if why, _ := s.Meta(metaReset); why != nil { // see reset
+			if at, _ := s.Meta(metaResetAt); at != nil {
 				n.opts.Join, n.opts.Expect = append(n.opts.Join, string(at)), 0
 			}
 			if err = errors.Join(s.Close(), engine.Erase(o)); err == nil {
@@ -343,14 +343,14 @@ func (n *Node) fatal(err error) {
 	n.fail(fmt.Errorf("the disk failed: %w", err))
 }
 
-// Close drains and stops: no new clients, running vectors end, then connections and folder are closed. ctx bounds the
+// Close drains and stops: no new clients, running batches end, then connections and folder are closed. ctx bounds the
 // drain.
 func (n *Node) Close(ctx context.Context) error {
 	var errs []error
 	if n.server != nil {
 		errs = append(errs, n.server.Close(ctx))
 		n.tick(func(int64) { n.mu.Coord.Leases.Resign() })
-		n.sendLazily()
+		n.sendPostponed()
 	}
 	n.cancel()
 	if n.console != nil {
@@ -386,10 +386,10 @@ func (n *Node) abandon() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.mu.closed = true
-	if n.mu.lazyTimer != nil {
-		n.mu.lazyTimer.Stop()
+	if n.mu.postponeTimer != nil {
+		n.mu.postponeTimer.Stop()
 	}
-	n.mu.vectors.abandon()
+	n.mu.batches.abandon()
 	for token, known := range n.mu.told {
 		close(known)
 		delete(n.mu.told, token)

@@ -24,7 +24,7 @@ const (
 	fillBytes, fillTickRows        = 256 << 10, 512
 	hintEvery, hintRetry           = 2000, 1500 // an acknowledged hint is on a disk within a second, as a rule
 	hintTimeout, hintWindow        = 1000, 64
-	hintTickRows, hintRoundsAtOnce = 256, 8
+	hintTickRows, hintPassesAtOnce = 256, 8
 	hintShare                      = 10 // percent of the disk
 	damagedPause                   = 20_000
 	hintLeast                      = 64 << 20 // bytes, where the disk's size is not known or small
@@ -46,7 +46,7 @@ func (n *Node) memberConfig() member.Config {
 		Compare: compareConfig(n.opts.CompareEvery),
 		Handoff: handoff.Config{
 			Every: hintEvery, Retry: hintRetry, Timeout: hintTimeout, Window: hintWindow,
-			TickRows: hintTickRows, MaxRounds: hintRoundsAtOnce, MaxBytes: n.hintRoom(),
+			TickRows: hintTickRows, MaxPasses: hintPassesAtOnce, MaxBytes: n.hintRoom(),
 		},
 		Fill: antientropy.FillConfig{
 			Retry: fillRetry, Repeat: fillRepeat, MaxFills: fillsAtOnce, MaxRows: fillRows, MaxBytes: fillBytes, TickRows: fillTickRows,

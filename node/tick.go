@@ -71,11 +71,11 @@ func (n *Node) endPart() {
 	n.limitMemory()
 	for i := range n.mu.Coord.Effects().Done {
 		d := &n.mu.Coord.Effects().Done[i]
-		n.mu.vectors.put(d.Token, d.Index, &d.Result)
+		n.mu.batches.put(d.Token, d.Index, &d.Result)
 	}
 	n.settleWaiters()
 	n.mu.Transmit(n.header())
-	n.waitLazily()
+	n.timePostponed()
 	n.wake()
 	n.endIdle()
 	n.takePages()

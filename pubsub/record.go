@@ -17,7 +17,7 @@ type Message struct {
 // The records of the streams: their length, then one of these bytes, then what the comment says.
 const (
 	sayListens    = iota // kind, times, name: so many of the sender's clients listen to that
-	sayAnew              // forget what was said before
+	sayReset             // forget what was said before
 	sayEverything        // the clients listen to more than is worth telling: send everything
 	sayMessage           // kind, length of the channel, channel, body
 	sayEvents            // a setting, see Setting: 8 bytes At, 8 bytes By, 2 bytes Events

@@ -75,7 +75,7 @@ func (r *Relay) Listen(k Kind, name string, by int) {
 	if r.wide && r.told < tellMost/2 || !r.wide && r.told > tellMost {
 		r.wide = !r.wide
 		for _, p := range r.peers {
-			r.tellAnew(p)
+			r.tellFromScratch(p)
 		}
 	} else if !r.wide && len(r.peers) > 0 {
 		b := listens(k, name, n)
@@ -107,7 +107,7 @@ func (r *Relay) tell(p *peer, b []byte) {
 	f := &p.out[words]
 	if f.push(b); f.waiting > 3*tellMost {
 		f.forget()
-		r.tellAnew(p)
+		r.tellFromScratch(p)
 		for i := range r.waits {
 			for j := range r.waits[i].marks {
 				if m := &r.waits[i].marks[j]; m.peer == p {
@@ -118,9 +118,9 @@ func (r *Relay) tell(p *peer, b []byte) {
 	}
 }
 
-func (r *Relay) tellAnew(p *peer) {
+func (r *Relay) tellFromScratch(p *peer) {
 	f := &p.out[words]
-	f.push(record(sayAnew, 0, nothing))
+	f.push(record(sayReset, 0, nothing))
 	f.push(r.setting.record())
 	if r.wide {
 		f.push(record(sayEverything, 0, nothing))
@@ -220,7 +220,7 @@ func (r *Relay) Arrived() []Message {
 func (r *Relay) Up(_ int64, id ring.NodeID) {
 	p := &peer{id: id}
 	r.peers = append(r.peers, p)
-	r.tellAnew(p)
+	r.tellFromScratch(p)
 }
 
 // Down forgets what a node's clients listen to, and what was on the way to it.
@@ -276,7 +276,7 @@ func (r *Relay) hear(p *peer, b []byte) (ok bool) {
 			}
 		}
 		r.index.Add(k, string(name), p, n-before)
-	case sayAnew:
+	case sayReset:
 		r.index.Drop(p)
 		p.everything = false
 	case sayEverything:

@@ -10,7 +10,7 @@ import (
 )
 
 // A command on several keys (types.Command.Across) is one operation where they are of one slot. It runs at its place
-// between vectors, since each of its keys may be among theirs.
+// between batches, since each of its keys may be among theirs.
 
 func runAcross(c *Conn, args [][]byte, w *Writer) {
 	cmd := c.Server().Commands().Lookup(args[0]).Data
@@ -158,8 +158,8 @@ func (c *Conn) fetch(keys [][]byte) (answers [][]byte, failed wire.Result) {
 	for i, key := range keys {
 		ops[i] = wire.Op{Code: types.Fetch, Key: key, ReadOne: c.ReadOnly()}
 	}
-	for at := 0; at < len(ops); at += vectorOps {
-		end := min(at+vectorOps, len(ops))
+	for at := 0; at < len(ops); at += batchOps {
+		end := min(at+batchOps, len(ops))
 		c.exec(ops[at:end], res[at:end])
 	}
 	for i := range res {

@@ -8,7 +8,7 @@ import (
 
 // Backend is the node behind the front door. All methods are called by many connections at once.
 type Backend interface {
-	// Exec runs a vector of operations on distinct keys and blocks until every one has its result in out
+	// Exec runs a batch of operations on distinct keys and blocks until every one has its result in out
 	// (len(out) == len(ops), zeroed). Operations point into the connection's buffers: what outlives the call must be
 	// copied. What results point to must never change: it is held until the client has taken the replies.
 	Exec(ops []wire.Op, out []wire.Result)
@@ -27,7 +27,7 @@ type Backend interface {
 
 	Ring() *ring.Map // nil until the node has one
 	Self() ring.NodeID
-	Live(id ring.NodeID) bool // seems alive, a routing hint
+	Live(id ring.NodeID) bool // seems alive, a guess for routing
 
 	// Repair begins to compare a partition, or all when it is negative, with its other owners, and answers how many
 	// comparisons that is: 0 when this node does not own it.

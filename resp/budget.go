@@ -107,7 +107,7 @@ type holding struct {
 	from    *budget
 	free    int   // not counted, and the step of counting
 	query   int   // buffer and arguments of the requests
-	vector  int   // operations, and values that were read or are expected
+	batch   int   // operations, and values that were read or are expected
 	writing int   // replies handed to the socket
 	queued  int   // what came since MULTI
 	counted int64 // taken from the budget
@@ -127,7 +127,7 @@ func (h *holding) belongTo(b *budget, free int) {
 
 // due is what should be taken from the budget, in steps.
 func (h *holding) due() int64 {
-	if n := h.query + h.vector + h.writing + h.queued; n > h.free {
+	if n := h.query + h.batch + h.writing + h.queued; n > h.free {
 		return int64((n + h.free - 1) / h.free * h.free)
 	}
 	return 0

@@ -72,7 +72,7 @@ func runClientReply(c *Conn, args [][]byte, w *Writer) {
 }
 
 // skip runs a command whose reply nobody wants.
-func (s *Server) skip(c *Conn, v *Vector, args [][]byte) {
+func (s *Server) skip(c *Conn, v *Batch, args [][]byte) {
 	c.skips = false
 	c.w.Flush()
 	c.w.muted = true

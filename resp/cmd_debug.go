@@ -196,7 +196,7 @@ func runDebugPopulate(c *Conn, args [][]byte, w *Writer) {
 		w.Error(errNotInteger)
 		return
 	}
-	code, each := types.Named("setnx"), int(max(1, min(vectorOps, vectorArgBytes/(size+100))))
+	code, each := types.Named("setnx"), int(max(1, min(batchOps, batchArgBytes/(size+100))))
 	for from := int64(0); from < count; from += int64(each) {
 		ops := make([]wire.Op, min(int64(each), count-from))
 		for i := range ops {

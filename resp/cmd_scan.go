@@ -156,7 +156,7 @@ func (c *Conn) sift(s *sieve, keys []Key) (names [][]byte, failed wire.Result) {
 		}
 	}
 	for len(unsure) > 0 {
-		some := unsure[:min(len(unsure), vectorOps)]
+		some := unsure[:min(len(unsure), batchOps)]
 		res := make([]wire.Result, len(some))
 		c.exec(some, res)
 		for i := range res {
@@ -179,8 +179,8 @@ var typeCode = types.Named("type")
 func runKeys(c *Conn, args [][]byte, w *Writer) {
 	s := sieve{pattern: args[1]}
 	var names [][]byte
-	before := c.held.vector
-	defer func() { c.held.vector = before; c.settle() }()
+	before := c.held.batch
+	defer func() { c.held.batch = before; c.settle() }()
 	for from, to := s.rangeOf(c.DB()); from < to; {
 		page, res := c.list(from, to, scanMost)
 		if writeFailure(w, res) {
@@ -192,10 +192,10 @@ func runKeys(c *Conn, args [][]byte, w *Writer) {
 		}
 		names, from = append(names, found...), page.Next
 		for _, name := range found {
-			c.held.vector += len(name) + sliceBytes
+			c.held.batch += len(name) + sliceBytes
 		}
 		switch {
-		case c.held.vector > commandReplies:
+		case c.held.batch > commandReplies:
 			w.Error("ERR the reply of 'keys' is larger than 256 MiB: use SCAN")
 			return
 		case !c.mayHold(budgetWait):

@@ -47,7 +47,7 @@ type Command struct {
 	// Data is set for commands on keys, which the coordinators of those keys run.
 	Data *types.Command
 
-	// Run is set for everything that needs the connection or the server. It runs at its place between vectors, alone,
+	// Run is set for everything that needs the connection or the server. It runs at its place between batches, alone,
 	// and writes exactly one reply. args is valid during the call only: copy what is kept.
 	Run func(c *Conn, args [][]byte, w *Writer)
 

@@ -28,13 +28,13 @@ type Conn struct {
 	local   string
 	sealed  bool // it is under TLS
 	state   State
-	now     time.Time     // start of the running batch
+	now     time.Time     // start of the running pipeline
 	turn    time.Duration // when the connection last let others run, on the stopwatch
 	closing bool          // close once the replies so far are out
-	readCap int           // value-returning operations the next vector may hold, see Vector
-	ready   bool          // the backend was, in this batch
+	readCap int           // value-returning operations the next batch may hold, see Batch
+	ready   bool          // the backend was, in this pipeline
 	held    holding
-	typical int // bytes of a value, of the last vector that read some
+	typical int // bytes of a value, of the last batch that read some
 	known   known
 	counted counted
 	routing routing
@@ -43,7 +43,7 @@ type Conn struct {
 	skips   bool // the next command has no reply
 	feed    atomic.Pointer[feed]
 	tracker atomic.Pointer[tracker] // nil: CLIENT TRACKING is off
-	leaves  atomic.Bool             // it ends with this batch
+	leaves  atomic.Bool             // it ends with this pipeline
 
 	executing bool // EXEC writes its reply
 
@@ -56,11 +56,11 @@ type Conn struct {
 	readOnly atomic.Bool
 	monitors atomic.Bool // it is shown every command
 	lastCmd  atomic.Pointer[Command]
-	lastAt   atomic.Int64 // unix ns of the last batch
+	lastAt   atomic.Int64 // unix ns of the last pipeline
 	calls    atomic.Int64
 	bytesIn  atomic.Int64
 	bytesOut atomic.Int64
-	queryLen atomic.Int64 // bytes in the query buffer at the last batch
+	queryLen atomic.Int64 // bytes in the query buffer at the last pipeline
 	queryCap atomic.Int64
 	queued   atomic.Int64 // commands since MULTI, and one for that
 
@@ -85,7 +85,7 @@ func (c *Conn) Settings() *Settings { return c.srv.opts.Settings }
 // State is the connection's own state, for its own commands only.
 func (c *Conn) State() *State { return &c.state }
 
-// Now is the time at which the running batch started; commands of one batch see one time.
+// Now is the time at which the running pipeline started; commands of one pipeline see one time.
 func (c *Conn) Now() time.Time { return c.now }
 
 // RemoteAddr is the peer's host:port.
@@ -167,7 +167,7 @@ func (c *Conn) Reset() {
 	c.SetAuthenticated(c.srv.opts.Users.admitsAll())
 }
 
-// CloseAfterReply ends the connection once the replies written so far are out; later commands of the batch do not
+// CloseAfterReply ends the connection once the replies written so far are out; later commands of the pipeline do not
 // run. For QUIT.
 func (c *Conn) CloseAfterReply() {
 	c.closing = true
@@ -240,8 +240,8 @@ func (c *Conn) giveWay() {
 	}
 }
 
-// begin prepares the connection for a batch.
-func (c *Conn) begin(b batch) {
+// begin prepares the connection for a pipeline.
+func (c *Conn) begin(b pipeline) {
 	c.now = c.srv.opts.Now()
 	c.lastAt.Store(c.now.UnixNano())
 	c.calls.Add(int64(len(b.ends)))
@@ -270,7 +270,7 @@ func (c *Conn) openWriter() {
 	}
 }
 
-// finish sends what is left of the batch's replies and gives the buffer back.
+// finish sends what is left of the pipeline's replies and gives the buffer back.
 func (c *Conn) finish() {
 	c.w.Flush()
 	if c.wbuf != nil && cap(c.w.buf) <= 4*flushAt {
@@ -281,7 +281,7 @@ func (c *Conn) finish() {
 	if c.answered(); c.w.err == nil {
 		c.w.err = c.sendFeed()
 	}
-	c.held.vector = 0
+	c.held.batch = 0
 	c.settle()
 	if c.w.err != nil {
 		c.closing = true

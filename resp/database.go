@@ -105,7 +105,7 @@ func (c *Conn) together(cmd *Command, args [][]byte, w *Writer) {
 		g.Add(cmd.Data.Code, c.stored(key[0]), key[1:])
 	}
 	r := c.run(wire.Op{Code: g.Code, Key: c.stored(keys[0]), Args: g.Args, ReadOne: c.ReadOnly() && !g.Code.Write()})
-	all, t := batchOf{result: r, rest: r.Value}, tally{join: cmd.Data.Join}
+	all, t := chainOf{result: r, rest: r.Value}, tally{join: cmd.Data.Join}
 	for range len(keys) / cmd.KeyStep {
 		one := all.next()
 		t.add(&one)
@@ -160,7 +160,7 @@ func (c *Conn) empty(db int, from, to ring.Cursor) wire.Result {
 				ops = append(ops, wire.Op{Code: types.Drop, Key: k.Name})
 			}
 		}
-		for some := range slices.Chunk(ops, vectorOps) {
+		for some := range slices.Chunk(ops, batchOps) {
 			res := make([]wire.Result, len(some))
 			c.Backend().Exec(some, res)
 			for _, r := range res {

@@ -8,7 +8,7 @@ import (
 var evalCode, evalSHACode = types.Named("eval"), types.Named("evalsha")
 
 // releaseOf is the program of a call that only releases a lock, nil for any other. Such a call is one operation on one
-// key, which joins the vector as a SET does. The commands of a user with rules are checked one by one, by the interpreter.
+// key, which joins the batch as a SET does. The commands of a user with rules are checked one by one, by the interpreter.
 func (c *Conn) releaseOf(cmd *Command, args [][]byte) (p *script.Program) {
 	if cmd.Data == nil || len(args) != 5 || string(args[2]) != "1" || c.limits() != nil {
 		return nil
@@ -26,7 +26,7 @@ func (c *Conn) releaseOf(cmd *Command, args [][]byte) (p *script.Program) {
 }
 
 // planRelease takes in such a call.
-func (v *Vector) planRelease(cmd *Command, p *script.Program, args [][]byte) {
+func (v *Batch) planRelease(cmd *Command, p *script.Program, args [][]byte) {
 	first := len(v.ops)
 	v.add(types.Release.Command(), args[3], args[4:])
 	v.place(cmd, p, first)

@@ -13,7 +13,7 @@ import (
 )
 
 // feed is what a client is sent without having asked for it then: messages. Others put them in, and only the connection
-// itself writes them, between two batches, so that nobody waits for a client that takes nothing and no reply is torn
+// itself writes them, between two pipelines, so that nobody waits for a client that takes nothing and no reply is torn
 // apart. A client whose feed grows beyond client-output-buffer-limit is closed.
 type feed struct {
 	names [pubsub.Kinds]map[string]struct{} // that the client listens to. For the connection itself

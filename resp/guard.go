@@ -13,7 +13,7 @@ import (
 // Sizes of the query buffer in bytes.
 const (
 	queryFirst  = 4 << 10  // of a new connection
-	queryUsual  = 64 << 10 // the most between batches; a pipeline is taken in pieces of this size
+	queryUsual  = 64 << 10 // the most between pipelines; a longer one is taken in pieces of this size
 	queryQuick  = 1 << 20  // to make or to move more takes a loop's other clients too long
 	queryMost   = 1 << 31  // whatever the settings say, so that a span fits its 32 bits
 	queryLeast  = 1 << 20  // likewise
@@ -28,7 +28,7 @@ var (
 	errIdleRead = errors.New("resp: redcon reads a connection that was taken over")
 )
 
-// guard stands before the socket: it frames requests (nextBatch, take) and sends replies. It is the net.Conn that
+// guard stands before the socket: it frames requests (nextPipeline, take) and sends replies. It is the net.Conn that
 // redcon accepts, until the server takes it over (see takeOver). All methods but Close and drain belong to the
 // connection's goroutine.
 type guard struct {
@@ -37,13 +37,13 @@ type guard struct {
 	task   *loop.Conn // the same connection, if a loop serves it
 	ready  *readiness // nil: the socket cannot be waited for without a buffer
 	parser parser
-	args   [][]byte // of the batch, reused
+	args   [][]byte // of the pipeline, reused
 
 	ahead   []byte        // that was read while a command waited; see watch
 	taken   bool          // redcon handed the connection over
 	closing bool          // read nothing more
 	lingers bool          // let the client read the last reply before the socket goes
-	quiet   int           // batches in a row that used little of a grown buffer
+	quiet   int           // pipelines in a row that used little of a grown buffer
 	size    int           // of the buffer that the next request gets, bytes
 	born    time.Time     // deadlines are in the socket's time, whatever clock the commands are given
 	started time.Time     // when waiting for the rest of a begun command began, zero: none is begun
@@ -56,9 +56,9 @@ type guard struct {
 	closed   atomic.Bool
 }
 
-// batch is what the guard found: commands, then perhaps the protocol error that follows them. Arguments point into the
+// pipeline is what the guard found: commands, then perhaps the protocol error that follows them. Arguments point into the
 // guard's buffer and stay valid until the next Read.
-type batch struct {
+type pipeline struct {
 	args [][]byte
 	ends []int
 	err  string
@@ -67,7 +67,7 @@ type batch struct {
 }
 
 // command returns the arguments of the i-th command, at least one.
-func (b *batch) command(i int) [][]byte {
+func (b *pipeline) command(i int) [][]byte {
 	from := 0
 	if i > 0 {
 		from = b.ends[i-1]
@@ -75,8 +75,8 @@ func (b *batch) command(i int) [][]byte {
 	return b.args[from:b.ends[i]:b.ends[i]]
 }
 
-// nextBatch frames and reads until there is something to run.
-func (g *guard) nextBatch() error {
+// nextPipeline frames and reads until there is something to run.
+func (g *guard) nextPipeline() error {
 	g.parser.drop()
 	for {
 		if g.closing {
@@ -101,7 +101,7 @@ func (g *guard) nextBatch() error {
 
 // frame parses what has arrived. Very many arguments take long, most of it to make room for them.
 func (g *guard) frame() {
-	if g.parser.left < batchArgs {
+	if g.parser.left < pipelineArgs {
 		g.parser.parse(g.limits())
 		return
 	}
@@ -112,18 +112,18 @@ func (g *guard) limits() limits {
 	return limits{maxBulk: g.conn.Settings().MaxBulk.Load(), noAuth: !g.conn.Authenticated()}
 }
 
-// take hands over the announced batch.
-func (g *guard) take() batch {
+// take hands over the announced pipeline.
+func (g *guard) take() pipeline {
 	p := &g.parser
 	n := p.complete()
-	if cap(g.args) < n || cap(g.args) > 2*batchArgs && n < batchArgs {
+	if cap(g.args) < n || cap(g.args) > 2*pipelineArgs && n < pipelineArgs {
 		g.args = make([][]byte, 0, max(n, 16))
 	}
 	g.args = g.args[:0]
 	for _, s := range p.args[:n] {
 		g.args = append(g.args, p.buf[s.from:s.to:s.to])
 	}
-	return batch{args: g.args, ends: p.ends, err: p.err, size: len(p.buf), room: cap(p.buf)}
+	return pipeline{args: g.args, ends: p.ends, err: p.err, size: len(p.buf), room: cap(p.buf)}
 }
 
 // fill reads once, after making room.
@@ -340,7 +340,7 @@ func (g *guard) send(b []byte) error {
 }
 
 // armWrite leaves at least WriteTimeout for the next write. Deadlines are set half a timeout ahead, so that a busy
-// connection does it seldom.
+// connection does it rarely.
 func (g *guard) armWrite() error {
 	srv := g.conn.srv
 	now, least := srv.stopwatch(), srv.opts.WriteTimeout
@@ -381,7 +381,7 @@ func (g *guard) Close() error {
 	return g.Conn.Close()
 }
 
-// drain makes the connection end after the batch it is running: it wakes a waiting read and allows no new one.
+// drain makes the connection end after the pipeline it is running: it wakes a waiting read and allows no new one.
 func (g *guard) drain() {
 	g.draining.Store(true)
 	g.Conn.SetReadDeadline(past)

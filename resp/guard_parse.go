@@ -9,12 +9,12 @@ import (
 
 // Redis's limits on what a request may look like, in bytes unless named otherwise.
 const (
-	maxLine       = 64 << 10 // inline requests and the lines that announce lengths
-	maxArgs       = 1 << 20  // arguments of one command
-	maxArgsNoAuth = 10       // the same before AUTH
-	maxBulkNoAuth = 16384    // and the length of one of them
-	batchCommands = 1024     // commands of one batch
-	batchArgs     = 8192     // a batch ends with the command that reaches this number of arguments
+	maxLine          = 64 << 10 // inline requests and the lines that announce lengths
+	maxArgs          = 1 << 20  // arguments of one command
+	maxArgsNoAuth    = 10       // the same before AUTH
+	maxBulkNoAuth    = 16384    // and the length of one of them
+	pipelineCommands = 1024     // commands of one pipeline
+	pipelineArgs     = 8192     // a pipeline ends with the command that reaches this number of arguments
 )
 
 // The protocol errors; "ERR Protocol error: " goes before them and the connection ends after them.
@@ -58,13 +58,13 @@ type parser struct {
 	err  string // protocol error that ended parsing, without its prefix
 }
 
-// parse frames complete commands until the bytes, the batch or the patience ends.
+// parse frames complete commands until the bytes, the pipeline or the patience ends.
 func (p *parser) parse(l limits) {
-	most := batchCommands
+	most := pipelineCommands
 	if l.noAuth {
 		most = 1
 	}
-	for p.err == "" && len(p.ends) < most && (p.left > 0 || len(p.args) < batchArgs) {
+	for p.err == "" && len(p.ends) < most && (p.left > 0 || len(p.args) < pipelineArgs) {
 		if p.left > 0 {
 			if !p.argument(l) {
 				return
@@ -227,7 +227,7 @@ func (p *parser) drop() {
 	}
 	n := copy(p.args, p.args[p.complete():])
 	p.args, p.ends = p.args[:n], p.ends[:0]
-	if cap(p.args) > 4*batchArgs && n < batchArgs {
+	if cap(p.args) > 4*pipelineArgs && n < pipelineArgs {
 		p.args = append([]span(nil), p.args...)
 	}
 }

@@ -19,7 +19,7 @@ func (g *guard) watch(ended func()) (stop func()) {
 	case g.task.Within():
 		g.task.OnEnd(ended)
 		return func() { g.task.OnEnd(nil) }
-	case g.task != nil: // a large batch, which the loop has given away
+	case g.task != nil: // a large pipeline, which the loop has given away
 		return func() {}
 	}
 	_ = g.Conn.SetReadDeadline(time.Time{})

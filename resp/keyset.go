@@ -7,7 +7,7 @@ import (
 	"shoal/wire"
 )
 
-// keySet tells whether a key is in the running vector: open addressing over indexes into ops, emptied by moving to a
+// keySet tells whether a key is in the running batch: open addressing over indexes into ops, emptied by moving to a
 // new generation.
 type keySet struct {
 	slots []keySlot

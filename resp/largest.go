@@ -14,11 +14,11 @@ func (l *largest) seen(size int) {
 	}
 }
 
-// readCap is how many value-returning operations a connection's first vector may hold.
+// readCap is how many value-returning operations a connection's first batch may hold.
 func (l *largest) readCap() int {
 	size := l.Load()
 	if size == 0 {
 		return readCapFirst
 	}
-	return int(min(max(vectorReplies/size, readCapFirst), readCapMost))
+	return int(min(max(batchReplies/size, readCapFirst), readCapMost))
 }

@@ -9,17 +9,17 @@ import (
 // This file is where a connection's code meets the loop that may serve it (see wire/loop). In the loop it must not wait
 // but through its task, and it does the same as a goroutine of its own otherwise.
 
-// serve runs a batch. A large one has a goroutine: telling its arguments apart, planning it and making its reply would
+// serve runs a pipeline. A large one has a goroutine: telling its arguments apart, planning it and making its reply would
 // each hold up all clients of the loop.
 func (s *Server) serve(c *Conn) {
-	if c.guard.parser.complete() < batchArgs {
-		s.serveBatch(c)
+	if c.guard.parser.complete() < pipelineArgs {
+		s.servePipeline(c)
 		return
 	}
-	c.guard.task.Outside(func() { s.serveBatch(c) })
+	c.guard.task.Outside(func() { s.servePipeline(c) })
 }
 
-// exec lets the backend run a vector.
+// exec lets the backend run a batch.
 func (c *Conn) exec(ops []wire.Op, res []wire.Result) {
 	if t := c.tracker.Load(); t != nil && t.noLoop {
 		for i := range ops {

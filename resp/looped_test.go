@@ -41,7 +41,7 @@ func inLoop(t testing.TB, opts *Options) {
 	opts.Loop, opts.Backend = b.loop, b
 }
 
-// loopedBackend executes each vector in a goroutine of its own, as if all of them waited for peers.
+// loopedBackend executes each batch in a goroutine of its own, as if all of them waited for peers.
 type loopedBackend struct {
 	Backend
 	loop *loop.Loop

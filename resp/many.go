@@ -6,14 +6,14 @@ import (
 
 // manyKeys is the number of keys from which a command is run in pieces, so that a million keys do not take a million
 // operations and results at once, but only what their reply needs.
-const manyKeys = vectorOps + 1
+const manyKeys = batchOps + 1
 
 // heldPerKey is what a List takes for each key until it is answered, besides the value, bytes.
 const heldPerKey = 32
 
 // runMany runs and answers a command on many keys, after all that was before it. keys are its arguments from the first
 // key on.
-func (v *Vector) runMany(cmd *Command, keys [][]byte) {
+func (v *Batch) runMany(cmd *Command, keys [][]byte) {
 	v.drain()
 	t, kept, errText := tally{join: cmd.Data.Join}, 0, ""
 	if t.join == types.List {
@@ -41,9 +41,9 @@ func (v *Vector) runMany(cmd *Command, keys [][]byte) {
 
 // admitPiece asks the budget for the next piece. Writes that have begun go on: the client could not tell what was
 // written.
-func (v *Vector) admitPiece(kept int, begun bool) (errText string) {
+func (v *Batch) admitPiece(kept int, begun bool) (errText string) {
 	c := v.conn
-	c.held.vector = kept + v.expected()
+	c.held.batch = kept + v.expected()
 	if v.ops[0].Code.Write() && begun {
 		c.settle()
 	} else if !c.mayHold(budgetWait) {
@@ -52,9 +52,9 @@ func (v *Vector) admitPiece(kept int, begun bool) (errText string) {
 	return ""
 }
 
-func (v *Vector) runPiece(kept int, t *tally) {
+func (v *Batch) runPiece(kept int, t *tally) {
 	v.run(len(v.ops))
-	v.conn.held.vector += kept // learn has counted the rest
+	v.conn.held.batch += kept // learn has counted the rest
 	v.conn.settle()
 	for i := range v.res {
 		t.add(&v.res[i])
@@ -62,7 +62,7 @@ func (v *Vector) runPiece(kept int, t *tally) {
 }
 
 // drop forgets the piece.
-func (v *Vector) drop() {
+func (v *Batch) drop() {
 	clear(v.ops)
 	clear(v.res)
 	v.ops, v.res, v.followers, v.done = v.ops[:0], v.res[:0], v.followers[:0], 0

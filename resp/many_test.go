@@ -8,11 +8,11 @@ import (
 	"shoal/wire"
 )
 
-// Commands on more keys than a vector holds answer like those on few, repeated keys included.
+// Commands on more keys than a batch holds answer like those on few, repeated keys included.
 func TestCommandsOnManyKeys(t *testing.T) {
 	b := newCmdBackend()
 	c := cmdConnect(t, b)
-	const n = 3 * vectorOps
+	const n = 3 * batchOps
 	var pairs, keys, values strings.Builder
 	for i := range n {
 		fmt.Fprintf(&pairs, " k%d v%d", i, i)

@@ -18,17 +18,17 @@ type Choice uint8
 
 // The choices. Nothing is evicted with Refuse: then writes that may make the data larger are refused.
 const (
-	Refuse   Choice = iota
-	LongIdle        // those that were not used for longest
-	Seldom          // those that are used least often
+	Refuse    Choice = iota
+	LongIdle         // those that were not used for longest
+	LeastUsed        // those that are used least often
 	AnyKey
 	SoonOver // those that expire first
 )
 
 // policies are maxmemory-policy's values, in the order in which Redis lists them.
 var policies = []*Policy{
-	{"volatile-lru", LongIdle, true}, {"volatile-lfu", Seldom, true}, {"volatile-random", AnyKey, true}, {"volatile-ttl", SoonOver, true},
-	{"allkeys-lru", LongIdle, false}, {"allkeys-lfu", Seldom, false}, {"allkeys-random", AnyKey, false}, noEviction,
+	{"volatile-lru", LongIdle, true}, {"volatile-lfu", LeastUsed, true}, {"volatile-random", AnyKey, true}, {"volatile-ttl", SoonOver, true},
+	{"allkeys-lru", LongIdle, false}, {"allkeys-lfu", LeastUsed, false}, {"allkeys-random", AnyKey, false}, noEviction,
 }
 
 var noEviction = &Policy{Name: "noeviction"}

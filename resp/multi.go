@@ -11,7 +11,7 @@ import (
 type transaction struct {
 	queue  []queued
 	args   [][]byte
-	room   []byte // what arguments are copied to: those of a batch are gone with it
+	room   []byte // what arguments are copied to: those of a pipeline are gone with it
 	bytes  int    // held for all of this
 	broken bool   // something was refused, so that EXEC will be
 }
@@ -72,7 +72,7 @@ func runExec(c *Conn, _ [][]byte, w *Writer) {
 	c.multi = nil // what runs is not queued again
 	c.executing = true
 	defer func() { c.executing = false }()
-	if len(t.args) < batchArgs {
+	if len(t.args) < pipelineArgs {
 		c.runTransaction(t, w)
 	} else { // it would hold up all clients of the loop
 		c.guard.task.Outside(func() { c.runTransaction(t, w) })

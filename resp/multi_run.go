@@ -12,7 +12,7 @@ import (
 )
 
 // EXEC runs the commands on keys of one slot as one operation, in their order, so that nobody's command comes between
-// them and they are written all or not at all (see types.Batch and types.Group). Operations on different slots run
+// them and they are written all or not at all (see types.Chain and types.Group). Operations on different slots run
 // together, and each by itself: the replies are in order, the slots are not.
 
 // runTransaction runs what was queued and writes the replies. A client that takes no replies ends nothing.
@@ -79,8 +79,8 @@ type work struct {
 	reads   int  // commands that return values
 	bytes   int  // of arguments
 
-	several bool // the result is that of a batch
-	result  batchOf
+	several bool // the result is that of a chain
+	result  chainOf
 	said    wire.Result
 	took    time.Duration
 }
@@ -180,7 +180,7 @@ func (x *work) op() wire.Op {
 		}
 		return wire.Op{Code: g.Code, Key: key, Args: g.Args}
 	}
-	var b types.Batch
+	var b types.Chain
 	for i := range x.parts {
 		b.Add(x.parts[i].Code, x.parts[i].Args)
 	}
@@ -262,7 +262,7 @@ func (e *execution) finish(w *Writer, t *transaction) bool {
 	return true
 }
 
-// run runs works in one vector, as many as fit, and returns the first that has not run.
+// run runs works in one batch, as many as fit, and returns the first that has not run.
 func (e *execution) run(from int) int {
 	x := &e.works[from]
 	if len(x.parts) == 0 { // its keys were watched, and nothing else is done to them
@@ -274,10 +274,10 @@ func (e *execution) run(from int) int {
 		return from + 1
 	}
 	to, bytes, reads := from, 0, 0
-	for ; to < len(e.works) && to-from < vectorOps; to++ {
+	for ; to < len(e.works) && to-from < batchOps; to++ {
 		x := &e.works[to]
 		bytes, reads = bytes+x.bytes, reads+x.reads
-		if to > from && (len(x.parts) == 0 || x.before >= int32(from) || bytes > vectorArgBytes || reads > e.conn.readCap) {
+		if to > from && (len(x.parts) == 0 || x.before >= int32(from) || bytes > batchArgBytes || reads > e.conn.readCap) {
 			break
 		}
 	}
@@ -308,7 +308,7 @@ func (e *execution) exec(from, to int) {
 	size, most := resultBytes(e.res)
 	c.srv.largest.seen(most)
 	e.held += size
-	c.held.vector = len(e.steps)*holdOp + e.held
+	c.held.batch = len(e.steps)*holdOp + e.held
 	c.settle()
 	for i := range e.res {
 		x := &e.works[from+i]

@@ -91,7 +91,7 @@ func TestNobodysCommandComesBetween(t *testing.T) {
 	c := cmdConnect(t, b)
 	var all strings.Builder
 	slots := map[ring.Slot]bool{ring.SlotOf([]byte("k")): true}
-	const n = 3 * vectorOps
+	const n = 3 * batchOps
 	for i := range n {
 		fmt.Fprintf(&all, "set k %d\nset other%d x\nget k\n", i, i)
 		slots[ring.SlotOf(fmt.Appendf(nil, "other%d", i))] = true

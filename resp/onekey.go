@@ -8,23 +8,23 @@ import (
 	"shoal/wire"
 )
 
-// Several operations of a vector may be on one key. They are executed as one, in their order (see types.Batch), so that
+// Several operations of a batch may be on one key. They are executed as one, in their order (see types.Chain), so that
 // a pipeline on one key takes one quorum and not one after the other. A read that repeats the one before it on its key
 // is not executed at all: all of a pipeline is under way together, so its reads may be taken to happen at one time.
 
 // follower says that an operation is on the key of an earlier one, the first on that key. Operations count from the
-// vector's first, and at grows from one follower to the next.
+// batch's first, and at grows from one follower to the next.
 type follower struct {
 	at, first int32
 	as        int32 // it repeats this operation, and has its result; -1: it does not
 }
 
-// follow takes ops[i] into the running vector, where the key is s, if it can be executed as one with those before it.
-func (v *Vector) follow(i int, s *keySlot) bool {
+// follow takes ops[i] into the running batch, where the key is s, if it can be executed as one with those before it.
+func (v *Batch) follow(i int, s *keySlot) bool {
 	last, op := &v.ops[s.last], &v.ops[i]
 	f := follower{at: int32(i - v.done), first: s.idx - int32(v.done), as: -1}
 	switch {
-	case i-v.done >= vectorOps:
+	case i-v.done >= batchOps:
 		return false
 	case sameRead(last, op):
 		f.as = s.last - int32(v.done)
@@ -42,25 +42,25 @@ func sameRead(a, b *wire.Op) bool {
 	return a.Code == b.Code && !a.Code.Write() && a.Code.Command().Flags&types.Chance == 0 && slices.EqualFunc(a.Args, b.Args, bytes.Equal)
 }
 
-// alone reports whether an operation cannot be part of a batch.
+// alone reports whether an operation cannot be part of a chain.
 func alone(op *wire.Op) bool { return op.Code.Command().Flags&types.Dots != 0 }
 
-// grouping is what a vector with followers is executed by. Its memory is used again.
+// grouping is what a batch with followers is executed by. Its memory is used again.
 type grouping struct {
 	ops     []wire.Op // those that are executed
 	res     []wire.Result
-	batches []batchOf
-	byFirst map[int32]int // the batch of a key, by its first operation
+	chains  []chainOf
+	byFirst map[int32]int // the chain of a key, by its first operation
 }
 
-type batchOf struct {
-	types.Batch
+type chainOf struct {
+	types.Chain
 	result wire.Result // of the whole
 	rest   []byte      // replies that are not given out yet
 }
 
-// execGrouped runs the running vector when some of its operations are followers.
-func (v *Vector) execGrouped(ops []wire.Op, res []wire.Result) {
+// execGrouped runs the running batch when some of its operations are followers.
+func (v *Batch) execGrouped(ops []wire.Op, res []wire.Result) {
 	g := &v.grouping
 	g.gather(ops, v.followers)
 	g.res = slices.Grow(g.res, len(g.ops))[:len(g.ops)]
@@ -72,15 +72,15 @@ func (v *Vector) execGrouped(ops []wire.Op, res []wire.Result) {
 	clear(g.ops)
 	clear(g.res)
 	clear(g.byFirst)
-	for i := range g.batches {
-		g.batches[i].Reset()
-		g.batches[i].result, g.batches[i].rest = wire.Result{}, nil
+	for i := range g.chains {
+		g.chains[i].Reset()
+		g.chains[i].result, g.chains[i].rest = wire.Result{}, nil
 	}
-	g.ops, g.res, g.batches = g.ops[:0], g.res[:0], g.batches[:0]
+	g.ops, g.res, g.chains = g.ops[:0], g.res[:0], g.chains[:0]
 }
 
 // countShared counts the reads that were not executed.
-func (v *Vector) countShared(res []wire.Result) {
+func (v *Batch) countShared(res []wire.Result) {
 	hits, misses := int64(0), int64(0)
 	for _, f := range v.followers {
 		switch {
@@ -108,12 +108,12 @@ func (g *grouping) gather(ops []wire.Op, followers []follower) {
 		}
 		n, ok := g.byFirst[f.first]
 		if !ok {
-			n = len(g.batches)
+			n = len(g.chains)
 			g.byFirst[f.first] = n
-			g.batches = slices.Grow(g.batches, 1)[:n+1]
-			g.batches[n].Add(ops[f.first].Code, ops[f.first].Args)
+			g.chains = slices.Grow(g.chains, 1)[:n+1]
+			g.chains[n].Add(ops[f.first].Code, ops[f.first].Args)
 		}
-		g.batches[n].Add(ops[f.at].Code, ops[f.at].Args)
+		g.chains[n].Add(ops[f.at].Code, ops[f.at].Args)
 	}
 	for i := range ops {
 		if len(followers) > 0 && followers[0].at == int32(i) {
@@ -122,7 +122,7 @@ func (g *grouping) gather(ops []wire.Op, followers []follower) {
 		}
 		op := ops[i]
 		if n, ok := g.byFirst[int32(i)]; ok {
-			b := &g.batches[n]
+			b := &g.chains[n]
 			op.Code, op.Args, op.ReadOne = b.Code, b.Args, op.ReadOne && !b.Code.Write()
 		}
 		g.ops = append(g.ops, op)
@@ -147,15 +147,15 @@ func (g *grouping) spread(res []wire.Result, followers []follower) {
 		}
 		if n, ok := g.byFirst[first]; ok {
 			if int(first) == i {
-				g.batches[n].result, g.batches[n].rest = res[i], res[i].Value
+				g.chains[n].result, g.chains[n].rest = res[i], res[i].Value
 			}
-			res[i] = g.batches[n].next()
+			res[i] = g.chains[n].next()
 		}
 	}
 }
 
-// next is the result of the batch's next command. Where the batch as a whole has failed, it is that.
-func (b *batchOf) next() wire.Result {
+// next is the result of the chain's next command. Where the chain as a whole has failed, it is that.
+func (b *chainOf) next() wire.Result {
 	if b.result.Status != wire.OK {
 		return b.result
 	}

@@ -43,9 +43,9 @@ func (s *Server) setPause(p *pause) {
 	}
 }
 
-// awaitTurn holds a batch up while clients are paused. One that begins with CLIENT is let through: it may be the one
+// awaitTurn holds a pipeline up while clients are paused. One that begins with CLIENT is let through: it may be the one
 // that ends the pause.
-func (s *Server) awaitTurn(c *Conn, b *batch) {
+func (s *Server) awaitTurn(c *Conn, b *pipeline) {
 	for {
 		p := s.paused.Load()
 		if p == nil || len(b.ends) == 0 || types.Is(b.command(0)[0], "client") || p.writes && !s.mayWrite(c, b) {
@@ -75,7 +75,7 @@ func (s *Server) awaitTurn(c *Conn, b *batch) {
 	}
 }
 
-func (s *Server) mayWrite(c *Conn, b *batch) bool {
+func (s *Server) mayWrite(c *Conn, b *pipeline) bool {
 	for i := range b.ends {
 		cmd := s.opts.Commands.Lookup(b.command(i)[0])
 		if cmd != nil && (cmd.Has(FlagWrite) || cmd.minds && c.multi != nil && c.multi.writes()) {

@@ -8,14 +8,14 @@ import (
 
 const errNoAuth = "NOAUTH Authentication required."
 
-// serveBatch runs the commands of a batch and flushes their replies.
-func (s *Server) serveBatch(c *Conn) {
+// servePipeline runs the commands of a pipeline and flushes their replies.
+func (s *Server) servePipeline(c *Conn) {
 	b := c.guard.take()
 	c.begin(b)
 	if s.paused.Load() != nil {
 		s.awaitTurn(c, &b)
 	}
-	v := vectorPool.Get().(*Vector)
+	v := batchPool.Get().(*Batch)
 	v.conn = c
 	ran := s.runCommands(c, v, b)
 	if c.w.err == nil {
@@ -34,7 +34,7 @@ func (s *Server) serveBatch(c *Conn) {
 	}
 }
 
-func (s *Server) runCommands(c *Conn, v *Vector, b batch) (ran int) {
+func (s *Server) runCommands(c *Conn, v *Batch, b pipeline) (ran int) {
 	for i := range b.ends {
 		if c.closing || c.w.err != nil {
 			break
@@ -56,8 +56,8 @@ func (s *Server) protocolError(c *Conn, text string) {
 	c.guard.lingers = true
 }
 
-// dispatch finds and checks a command and runs it, or takes its operations into the vector.
-func (s *Server) dispatch(c *Conn, v *Vector, args [][]byte) {
+// dispatch finds and checks a command and runs it, or takes its operations into the batch.
+func (s *Server) dispatch(c *Conn, v *Batch, args [][]byte) {
 	if c.skips {
 		s.skip(c, v, args)
 		return

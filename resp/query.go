@@ -13,8 +13,8 @@ type query struct {
 // queryShelves hold spare ones by the size of their buffer: queryFirst, four times that, and queryUsual.
 var queryShelves [3]sync.Pool
 
-// spareArgs is the most arguments whose lists are kept for the next batch.
-const spareArgs = batchArgs
+// spareArgs is the most arguments whose lists are kept for the next pipeline.
+const spareArgs = pipelineArgs
 
 // shelf is the place of buffers of a size, nil when they are not kept.
 func shelf(size int) *sync.Pool {

@@ -7,7 +7,7 @@ import (
 )
 
 // Writer writes replies in the connection's RESP version. It gathers up to flushAt bytes and then hands them to the
-// connection; a connection that does not take them makes the writer wait, and so the batch that writes. After a write
+// connection; a connection that does not take them makes the writer wait, and so the pipeline that writes. After a write
 // error everything is dropped and Err says why.
 type Writer struct {
 	buf    []byte
@@ -249,7 +249,7 @@ func appendDouble(b []byte, f float64) []byte {
 	return strconv.AppendFloat(b, f, 'g', 17, 64)
 }
 
-// replyBuffers holds the buffers of writers between batches, so that an idle connection owns none.
+// replyBuffers holds the buffers of writers between pipelines, so that an idle connection owns none.
 var replyBuffers = sync.Pool{New: func() any {
 	b := make([]byte, 0, flushAt+directFrom+4096)
 	return &b

@@ -252,7 +252,7 @@ func (s *Server) Serve(ln net.Listener) error {
 	return redcon.Serve(door, s.takeOver, nil, s.closed)
 }
 
-// Close stops accepting, lets running batches answer and then closes every connection. When ctx ends first, the rest
+// Close stops accepting, lets running pipelines answer and then closes every connection. When ctx ends first, the rest
 // is cut and ctx's error returned.
 func (s *Server) Close(ctx context.Context) error {
 	s.beginDrain()

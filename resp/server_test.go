@@ -172,8 +172,8 @@ func TestMaxClients(t *testing.T) {
 	}
 }
 
-// A client that pipelines large reads and takes no answer makes the batch wait: only the first vector was read.
-func TestReplyThatIsNeverReadHoldsTheBatch(t *testing.T) {
+// A client that pipelines large reads and takes no answer makes the pipeline wait: only the first batch was read.
+func TestReplyThatIsNeverReadHoldsThePipeline(t *testing.T) {
 	b := newNoteBackend()
 	b.rows.set("large", strings.Repeat("v", 1<<20))
 	ln := newPipeListener()
@@ -193,7 +193,7 @@ func TestReplyThatIsNeverReadHoldsTheBatch(t *testing.T) {
 	}
 }
 
-func TestCloseLetsTheRunningBatchAnswer(t *testing.T) {
+func TestCloseLetsTheRunningPipelineAnswer(t *testing.T) {
 	b := newNoteBackend()
 	running, proceed := make(chan bool), make(chan bool)
 	b.onExec = func([]wire.Op) { running <- true; <-proceed }

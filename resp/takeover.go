@@ -7,7 +7,7 @@ import (
 )
 
 // trigger is all that redcon's parser ever sees of a connection: one constant command, at once. Its handler then takes
-// the connection over, because redcon's own loop would cost three allocations per batch, and its buffers 12 KiB for
+// the connection over, because redcon's own loop would cost three allocations per pipeline, and its buffers 12 KiB for
 // every idle client.
 const trigger = "*1\r\n$4\r\nTAKE\r\n"
 
@@ -66,7 +66,7 @@ func (s *Server) converse(c *Conn) {
 				"client", c.remote, "panic", p, "stack", string(debug.Stack()))
 		}
 	}()
-	for c.guard.nextBatch() == nil {
+	for c.guard.nextPipeline() == nil {
 		running = true
 		s.serve(c)
 		running = false

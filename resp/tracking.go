@@ -12,7 +12,7 @@ import (
 
 // CLIENT TRACKING: clients keep values that they have read, and are told when these change. An owner of a key stores
 // every write to it, so each node knows by itself what has changed of the keys that it owns; who reads others is told
-// at once that they may have. What is told goes into the client's feed, which leaves after the replies of its batch: so
+// at once that they may have. What is told goes into the client's feed, which leaves after the replies of its pipeline: so
 // it cannot come before the value that it is about.
 
 // tracking is who has read which keys of this node, and who wants to know of all.
@@ -35,7 +35,7 @@ type tracker struct {
 	holds                            bool     // it may have values
 
 	caching bool     // CLIENT CACHING was said for the next command
-	read    [][]byte // in this batch, as the keys are stored
+	read    [][]byte // in this pipeline, as the keys are stored
 }
 
 // Change is a stored key that was written, and the client of this node that did it, if that is known and wants to know
@@ -121,7 +121,7 @@ func (s *Server) trimReaders() {
 	}
 }
 
-// answered looks at what was read in a batch when it was answered. What this node may not hear of when it changes is
+// answered looks at what was read in a pipeline when it was answered. What this node may not hear of when it changes is
 // told to have changed.
 func (c *Conn) answered() {
 	t := c.tracker.Load()

@@ -15,7 +15,7 @@ import (
 type watched struct{ key, mark []byte }
 
 // maxWatched bounds the keys that a connection watches.
-const maxWatched = vectorOps
+const maxWatched = batchOps
 
 func runWatch(c *Conn, args [][]byte, w *Writer) {
 	if c.multi != nil {

@@ -62,7 +62,7 @@ func (m *Map) Forced(lost []NodeID) (*Map, error) {
 			stay = append(stay, x)
 		}
 	}
-	anew := assign(stay, m.Q, m.N, nil)
+	fresh := assign(stay, m.Q, m.N, nil)
 	for p, list := range next.Owners {
 		var owners, prior []NodeID
 		for i, id := range list {
@@ -78,7 +78,7 @@ func (m *Map) Forced(lost []NodeID) (*Map, error) {
 			owners, prior = slices.Clone(left[:min(len(left), m.N)]), nil
 		}
 		if len(owners) == 0 {
-			owners = anew[p]
+			owners = fresh[p]
 		}
 		next.Owners[p], next.Prior[p] = owners, prior
 		next.Left[p] = slices.DeleteFunc(slices.Clone(next.Left[p]), func(id NodeID) bool { return slices.Contains(owners, id) })

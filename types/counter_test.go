@@ -136,15 +136,15 @@ func TestACountKeepsItsEnd(t *testing.T) {
 	`)
 }
 
-// A batch leaves what its commands would leave one by one, whatever they do with counts.
-func TestABatchCountsAsItsCommandsDo(t *testing.T) {
+// A chain leaves what its commands would leave one by one, whatever they do with counts.
+func TestAChainCountsAsItsCommandsDo(t *testing.T) {
 	commands := []string{
 		"incr", "incrby 5", "decr", "incrbyfloat 0.5", "incrbyfloat 1.5", "set 7", "set 8 keepttl", "set text", "getset 9", "del", "get",
 		"expire 100", "persist", "getex ex 50", "ttl",
 	}
 	for seed := range uint64(3000) {
 		r := rand.New(rand.NewPCG(seed, 0))
-		alone, batched := newStore(t), newStore(t)
+		alone, chained := newStore(t), newStore(t)
 		said := ""
 		for range 1 + r.IntN(4) {
 			var list, want []string
@@ -153,12 +153,12 @@ func TestABatchCountsAsItsCommandsDo(t *testing.T) {
 				words := strings.Fields(command)
 				list, want = append(list, command), append(want, alone.do(words[0], "k", words[1:]...))
 			}
-			_, got := batched.batch(list...)
+			_, got := chained.chain(list...)
 			said += fmt.Sprintf("\n%v => %s", list, got)
 			if got != strings.Join(want, " ") {
 				t.Fatalf("seed %d:%s\n   want %v", seed, said, want)
 			}
-			if row := batched.rows["k"]; row.Versions != nil && slices.ContainsFunc(row.Versions[1:], func(v causal.Version) bool { return v.Dot == row.Versions[0].Dot }) {
+			if row := chained.rows["k"]; row.Versions != nil && slices.ContainsFunc(row.Versions[1:], func(v causal.Version) bool { return v.Dot == row.Versions[0].Dot }) {
 				t.Fatalf("seed %d:%s\n   one dot twice: %v", seed, said, row)
 			}
 		}

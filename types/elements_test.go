@@ -135,7 +135,7 @@ func TestAHashThatIsRenamedDoesNotEndWithAnother(t *testing.T) {
 	}
 }
 
-// Random commands on a hash of many fields, some as a batch, against a map.
+// Random commands on a hash of many fields, some as a chain, against a map.
 func TestAHashIsAMap(t *testing.T) {
 	s, model := newStore(t), map[string]string{}
 	state := uint64(1)
@@ -147,7 +147,7 @@ func TestAHashIsAMap(t *testing.T) {
 		f, v := fmt.Sprint("f", random(40)), fmt.Sprint(random(1000))
 		switch random(10) {
 		case 0:
-			s.batch("hset "+f+" "+v, "hset "+f+"x "+v, "hdel "+f)
+			s.chain("hset "+f+" "+v, "hset "+f+"x "+v, "hdel "+f)
 			delete(model, f)
 			model[f+"x"] = v
 		case 1, 2, 3:

@@ -82,11 +82,11 @@ func TestTheEndOfAKeyIsToldOnce(t *testing.T) {
 	}
 }
 
-// What commands of a batch do to a key is told as if they had run one by one.
-func TestEventsOfABatch(t *testing.T) {
+// What commands of a chain do to a key is told as if they had run one by one.
+func TestEventsOfAChain(t *testing.T) {
 	s := newStore(t)
 	s.call.Rules.Events = AllEvents | NewEvents
-	var b Batch
+	var b Chain
 	b.Add(Named("set"), [][]byte{[]byte("v")})
 	b.Add(Named("get"), nil)
 	b.Add(Named("del"), nil)

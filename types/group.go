@@ -5,10 +5,10 @@ import "encoding/binary"
 // together is the operation of a Group.
 const together Code = 122
 
-// Group makes one operation of commands on keys of one slot, as Batch does of commands on one key. It runs on a Space.
+// Group makes one operation of commands on keys of one slot, as Chain does of commands on one key. It runs on a Space.
 // Its Args are for each command a head, a key as it is stored, and what Space.Do takes as its arguments; the
 // operation's own key is that of any of them.
-type Group struct{ Batch }
+type Group struct{ Chain }
 
 // Add appends a command, which must have no Dots flag. Nothing is copied.
 func (g *Group) Add(code Code, key []byte, args [][]byte) {

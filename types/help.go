@@ -5,7 +5,7 @@ type Help struct {
 	Summary, Since, Group, Complexity string
 
 	ACL      []string // categories that do not follow from the flags
-	Tips     []string // hints for cluster clients and proxies
+	Tips     []string // advice for cluster clients and proxies
 	KeyFlags []string // what the command does with its keys, in the words of Redis's key specifications
 	Args     []Argument
 }

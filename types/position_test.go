@@ -22,7 +22,7 @@ func listOf(s *store, key string) []string {
 	return values
 }
 
-// Three sides of many cuts push, insert, trim and pop, some of it in batches. On each side the list is what it would be
+// Three sides of many cuts push, insert, trim and pop, some of it in chains. On each side the list is what it would be
 // in Redis; when they meet again all have the same one, in which what one side pushed at an end stands together, and no
 // position was given twice.
 func TestListsOfThreeSides(t *testing.T) {
@@ -112,7 +112,7 @@ func change(t *testing.T, r *rand.Rand, s *store, at int, next *int) (pushed []s
 		want = list[:max(0, len(list)-2)]
 	case x == 3: // nobody has seen the first one, whose dot goes to another
 		a, b := value(), value()
-		s.batch("rpush "+a, "rpop", "rpush "+b)
+		s.chain("rpush "+a, "rpop", "rpush "+b)
 		want = append(list, b)
 	default:
 		a, b := value(), value()

@@ -15,7 +15,7 @@ const (
 	OpCountDatabase types.Code = 4 // how many keys are in the database whose slot is Op.Slot: see DatabaseSize
 )
 
-// Op is one operation of a vector. It travels as its code and the arguments as the client sent them, and is evaluated
+// Op is one operation of a batch. It travels as its code and the arguments as the client sent them, and is evaluated
 // by the coordinator on the container it holds; a ready-made value never travels as an operation.
 type Op struct {
 	Code      types.Code

@@ -23,7 +23,7 @@ import (
 	"shoal/resp"
 )
 
-// drainTime bounds what SIGTERM waits for: running vectors end within their timeout.
+// drainTime bounds what SIGTERM waits for: running batches end within their timeout.
 const drainTime = 8 * time.Second
 
 func serveCommand() *cobra.Command {
@@ -113,7 +113,7 @@ func keepServing(ctx context.Context, s *settings, started func() bool) error {
 		o.Log.Warn("the folder was put back from a copy: the node takes what it lacks from the others before it answers by itself", "dir", o.Dir)
 	}
 	for {
-		if err = runNode(ctx, s, started); !errors.Is(err, node.ErrAnew) && !errors.Is(err, node.ErrForced) || ctx.Err() != nil {
+		if err = runNode(ctx, s, started); !errors.Is(err, node.ErrReset) && !errors.Is(err, node.ErrForced) || ctx.Err() != nil {
 			return err
 		}
 		o.Restored, started = false, endsWhileStarting(ctx, o.Log)

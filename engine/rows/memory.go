@@ -91,7 +91,7 @@ func (m *Memory) Name(p ring.Partition, slot ring.Slot, key []byte) []byte {
 	return m.names.of(p, slot, key)
 }
 
-// Touch brings the rows of a vector towards the processor, all at once: their cache misses overlap. Call it before
+// Touch brings the rows of a batch towards the processor, all at once: their cache misses overlap. Call it before
 // Row or Put of many keys. It answers nothing and may be left out.
 //
 // Four passes, because a wait for memory only overlaps with the next one if little is computed, and no branch guessed

@@ -7,5 +7,5 @@
 // ever: this package keeps joining the addresses that Seeds returns.
 //
 // What the package does not do: it decides nothing. Who is a member and who owns what is the ring map's; alive and dead
-// are hints for routing. It does not carry the map, and it gives no order among the news of different nodes.
+// are guesses for routing. It does not carry the map, and it gives no order among the news of different nodes.
 package gossip

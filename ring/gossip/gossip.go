@@ -21,7 +21,7 @@ const (
 	streamTimeout = 3 * time.Second // of a dial, and of a whole exchange on a stream
 	leaveTimeout  = time.Second
 	updateTimeout = time.Second
-	// gossipEvery is how often news leave, beside those that ride on the probes: addresses change seldom, and an idle
+	// gossipEvery is how often news leave, beside those that ride on the probes: addresses change rarely, and an idle
 	// node would wake for nothing. Close waits for as long.
 	gossipEvery = 500 * time.Millisecond
 	// reclaimAfter is how long a dead node's id stays tied to its address; then the node may come back at another one.

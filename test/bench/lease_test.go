@@ -43,21 +43,21 @@ func BenchmarkLeases(b *testing.B) {
 		first := o.list[0]
 		for _, v := range []verb{get, set} {
 			b.Run([]string{get: "read", set: "write"}[v]+"/"+x.name, func(b *testing.B) {
-				vectors := o.draw(d, v, clients*rounds, 4*pipeline)
-				for i := range vectors {
-					vectors[i] = slices.DeleteFunc(vectors[i], func(op wire.Op) bool {
+				batches := o.draw(d, v, clients*rounds, 4*pipeline)
+				for i := range batches {
+					batches[i] = slices.DeleteFunc(batches[i], func(op wire.Op) bool {
 						p := int(ring.SlotOf(op.Key)) * ownerPartitions / ring.Slots
 						at, _ := first.machine.First(ring.Partition(p))
 						return at != first.id
 					})
-					vectors[i] = vectors[i][:min(pipeline, len(vectors[i]))]
+					batches[i] = batches[i][:min(pipeline, len(batches[i]))]
 				}
 				least := time.Hour
 				b.ResetTimer()
 				for i := 0; b.Loop(); i++ {
 					at, n, began := i%rounds*clients, 0, time.Now()
-					o.run(first, vectors[at:at+clients])
-					for _, v := range vectors[at : at+clients] {
+					o.run(first, batches[at:at+clients])
+					for _, v := range batches[at : at+clients] {
 						n += len(v)
 					}
 					least = min(least, time.Since(began)/time.Duration(n))

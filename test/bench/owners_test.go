@@ -126,10 +126,10 @@ func (x *owners) end(o *owner) {
 	o.machine.Reset()
 }
 
-// run lets a node's clients ask, each for a vector, and all nodes answer each other until nothing is left.
-func (x *owners) run(o *owner, vectors [][]wire.Op) {
+// run lets a node's clients ask, each for a batch, and all nodes answer each other until nothing is left.
+func (x *owners) run(o *owner, batches [][]wire.Op) {
 	x.now++
-	for i, ops := range vectors {
+	for i, ops := range batches {
 		o.machine.Exec(x.now, uint64(i), ops)
 	}
 	x.end(o)
@@ -173,22 +173,22 @@ func (x *owners) ops(d dataset, v verb, elements []uint32) (list []wire.Op) {
 func (x *owners) load(d dataset) {
 	each := max(1, d.Each)
 	for i := range each {
-		var vector []uint32
+		var batch []uint32
 		for element := i; element < d.Keys; element += each {
-			if vector = append(vector, uint32(element)); len(vector) == 1000 {
-				x.run(x.list[0], [][]wire.Op{x.ops(d, set, vector)})
-				vector = nil
+			if batch = append(batch, uint32(element)); len(batch) == 1000 {
+				x.run(x.list[0], [][]wire.Op{x.ops(d, set, batch)})
+				batch = nil
 			}
 		}
-		x.run(x.list[0], [][]wire.Op{x.ops(d, set, vector)})
+		x.run(x.list[0], [][]wire.Op{x.ops(d, set, batch)})
 	}
 }
 
-// draw is vectors of n commands each on different keys that are drawn at random. In the second half the elements come
+// draw is batches of n commands each on different keys that are drawn at random. In the second half the elements come
 // once more, with other values: who goes over them again and again finds something else each time.
-func (x *owners) draw(d dataset, v verb, vectors, n int) (list [][]wire.Op) {
+func (x *owners) draw(d dataset, v verb, batches, n int) (list [][]wire.Op) {
 	var drawn [][]uint32
-	for range vectors / 2 {
+	for range batches / 2 {
 		var elements []uint32
 		for seen := map[int]bool{}; len(elements) < min(n, d.Keys/max(1, d.Each)); {
 			element := x.rng.IntN(d.Keys)
@@ -215,15 +215,15 @@ func BenchmarkOwners(b *testing.B) {
 			x := newOwners(b, d)
 			x.load(d)
 			for _, v := range []verb{set, get} {
-				vectors := x.draw(d, v, clients*rounds, pipeline)
+				batches := x.draw(d, v, clients*rounds, pipeline)
 				b.Run([]string{"read", "write"}[v], func(b *testing.B) {
 					b.ReportAllocs()
 					from, n, took := cpu(), 0, []time.Duration(nil)
 					for i := 0; b.Loop(); {
 						if n == 0 {
 							at, began := i%rounds*clients, time.Now()
-							x.run(x.list[0], vectors[at:at+clients])
-							i, n = i+1, clients*len(vectors[0])
+							x.run(x.list[0], batches[at:at+clients])
+							i, n = i+1, clients*len(batches[0])
 							took = append(took, time.Since(began)/time.Duration(n))
 						}
 						n--

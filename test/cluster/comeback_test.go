@@ -31,12 +31,12 @@ func (m *machine) waits(words ...string) {
 	}
 }
 
-// anew waits until the node gives up its identity, and starts it again, as cmd/shoal does.
-func (m *machine) anew() *machine {
+// restartsEmpty waits until the node gives up its identity, and starts it again, as cmd/shoal does.
+func (m *machine) restartsEmpty() *machine {
 	m.w.t.Helper()
 	select {
 	case err := <-m.life.node.Failed():
-		if !errors.Is(err, node.ErrAnew) {
+		if !errors.Is(err, node.ErrReset) {
 			m.w.t.Fatalf("%s ends with: %v", m.name, err)
 		}
 	case <-time.After(20 * time.Second):
@@ -134,7 +134,7 @@ func TestAClusterOfOneThatIsRememberedJoins(t *testing.T) {
 		}
 		cut()
 		w.net.HealAll()
-		n1.anew()
+		n1.restartsEmpty()
 		w.together(5*time.Second, n1, n2, n3)
 		w.filled(20*time.Second, n1, n2, n3)
 		want(t, n1.client(), "v", "GET", "k")
@@ -209,7 +209,7 @@ func TestAFolderWithAClusterOfItsOwnIsToldToJoinAnother(t *testing.T) {
 		if err := n2.start(); err != nil {
 			t.Fatal(err)
 		}
-		n2.anew()
+		n2.restartsEmpty()
 		w.together(5*time.Second, n1, n2)
 	})
 }

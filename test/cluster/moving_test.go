@@ -286,7 +286,7 @@ func TestAnEmptyNodeMeetsACluster(t *testing.T) {
 		want(t, n4.client(), 1, "DEL", "mine")
 		time.Sleep(5 * time.Second) // its tombstone is reaped
 		want(t, n4.client(), "OK", "CLUSTER", "MEET", host, port)
-		if err := <-n4.life.node.Failed(); !errors.Is(err, node.ErrAnew) {
+		if err := <-n4.life.node.Failed(); !errors.Is(err, node.ErrReset) {
 			t.Fatal(err)
 		}
 		n4.stop()

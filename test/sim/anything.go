@@ -24,7 +24,7 @@ func (w *World) drawAny(key string) *operation {
 		op.code, op.args = cmd.Code, w.anyArgs(op, cmd.Help.Args[1:])
 		return op
 	}
-	var b types.Batch
+	var b types.Chain
 	for range w.rand.between(2, 5) {
 		cmd := w.anyCommand()
 		b.Add(cmd.Code, w.anyArgs(op, cmd.Help.Args[1:]))
@@ -108,9 +108,9 @@ func (m *model) refer(op *operation) {
 	}
 }
 
-// alike compares what two operations answer, which may be batches.
-func alike(a, b types.Reply, batch bool) bool {
-	if !batch || a.Form != types.Raw || b.Form != types.Raw {
+// alike compares what two operations answer, which may be chains.
+func alike(a, b types.Reply, chain bool) bool {
+	if !chain || a.Form != types.Raw || b.Form != types.Raw {
 		return same(a, b)
 	}
 	for len(a.Value) > 0 && len(b.Value) > 0 {

@@ -106,7 +106,7 @@ func (op *operation) wire(now int64, relative bool) wire.Op {
 	return x
 }
 
-// client does one vector of operations at a time.
+// client does one batch of operations at a time.
 type client struct {
 	index    int
 	keys     []string
@@ -342,7 +342,7 @@ func codeName(c types.Code) string {
 	if cmd := c.Command(); cmd != nil {
 		return strings.ToUpper(cmd.Name)
 	} else if c.Keyed() {
-		return "BATCH"
+		return "CHAIN"
 	}
 	return "FLUSH"
 }

@@ -187,7 +187,7 @@ func (c *Config) shapeHints(r *random) {
 	case 1:
 		c.losses, c.pause, c.syncs = true, min(c.pause, 300), max(c.syncs, 1500)
 	}
-	if r.percent(10) { // answers that take longer than a round over the hints waits for them
+	if r.percent(10) { // answers that take longer than a pass over the hints waits for them
 		c.latency = r.between(30, 50)
 	}
 }

@@ -21,7 +21,7 @@ func init() {
 		}
 	}
 	for _, as := range collections {
-		after(as.add, CreatedAnew, func(c *types.Call) {
+		after(as.add, CreatedBlank, func(c *types.Call) {
 			if c.Row.Shown(c.Now) == nil {
 				c.After.Versions = slices.DeleteFunc(slices.Clone(c.After.Versions), func(v causal.Version) bool {
 					return !slices.Contains(c.Dots, v.Dot) && !v.Ending()

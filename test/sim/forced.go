@@ -106,7 +106,7 @@ func (w *World) force() bool {
 func (w *World) bringOver() bool {
 	for _, n := range w.survivors() {
 		if w.bad.forced.Succeeds(n.disk.ring) && !w.bad.forced.Knows(n.id) { // who could tell it that it has left is gone
-			w.outcast(n)
+			w.endFormerMember(n)
 			return true
 		}
 		if w.bad.forced.Succeeds(n.disk.ring) {

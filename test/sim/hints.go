@@ -220,6 +220,6 @@ func (o *oracle) checkPlaces(f *fact) {
 
 func (c *Config) handoff(self ring.NodeID) handoff.Config {
 	return handoff.Config{
-		Self: self, Every: c.hintLate, Retry: 300, Timeout: 800, Window: 2, TickRows: 4, MaxRounds: 2, MaxBytes: c.hintMax, Travel: c.travel(),
+		Self: self, Every: c.hintLate, Retry: 300, Timeout: 800, Window: 2, TickRows: 4, MaxPasses: 2, MaxBytes: c.hintMax, Travel: c.travel(),
 	}
 }

@@ -114,12 +114,12 @@ func (n *node) judgeClock(now int64) {
 
 // outwait waits while a version of the key is about to end: nodes whose clocks differ may then answer differently.
 func (w *World) outwait(key string) {
-	for w.broken == nil && w.cfg.jumps > 0 && w.oracle.ends(key) {
+	for w.broken == nil && w.cfg.jumps > 0 && w.oracle.expiresSoon(key) {
 		w.advance(w.now + 500)
 	}
 }
 
-func (o *oracle) ends(key string) bool {
+func (o *oracle) expiresSoon(key string) bool {
 	for _, n := range o.w.ownersOf(key) {
 		if r := n.disk.live[o.w.partition(key)]; r != nil {
 			for _, v := range r.rows[key].Versions {

@@ -187,15 +187,15 @@ func (w *World) farewell(n *node) {
 		i := w.byID(id)
 		return i >= 0 && w.nodes[i].disk.ring != nil && w.nodes[i].disk.ring.Epoch >= m.Epoch
 	}) || bug(GoneUnheard) {
-		w.outcast(n)
+		w.endFormerMember(n)
 		return
 	}
 	n.take(input{kind: evWork})
 	w.push(event{at: w.now + 50, kind: evOut, node: n.index, life: n.life})
 }
 
-// outcast ends a node that is no member any more. Another one may come.
-func (w *World) outcast(n *node) {
+// endFormerMember ends a node that is no member any more. Another one may come.
+func (w *World) endFormerMember(n *node) {
 	w.trace("OUT node %d", n.index)
 	for p, r := range n.disk.live[:w.cfg.q] {
 		if r != nil {

@@ -439,7 +439,7 @@ func (n *node) deliver() {
 	for _, d := range n.Coord.Effects().Done {
 		list := n.waiting[d.Token]
 		if d.Index >= len(list) {
-			n.w.fail("answered nobody: node %d has a result for a vector that none of its clients sent", n.index)
+			n.w.fail("answered nobody: node %d has a result for a batch that none of its clients sent", n.index)
 			continue
 		}
 		op := list[d.Index]

@@ -49,7 +49,7 @@ func (c *Config) shapePairs(r *random) {
 	c.entries, c.ranges = 1000, 10
 }
 
-// draw makes the next vector of a client.
+// draw makes the next batch of a client.
 func (q *pairs) draw(c *client) []*operation {
 	r, marks := q.w.rand, q.sight[c.index]
 	if q.w.cfg.singles && r.percent(30) {

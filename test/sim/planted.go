@@ -75,7 +75,7 @@ const (
 	PatchInTicks                // rows that were written together are stored one by one
 	RemovedUnseen               // to remove an element covers all up to the highest dots that the coordinator knows
 	ExpiryMakesNewer            // EXPIRE gives the elements that it writes anew the time of its own
-	CreatedAnew                 // who adds to a collection that was deleted begins a row that has seen nothing
+	CreatedBlank                // who adds to a collection that was deleted begins a row that has seen nothing
 	CountForgottenByDel         // a DEL spares all of a count that has grown elsewhere
 	LivesDropped                // a collection's vector forgets each life as soon as that has no version in it
 	ElementsWithoutVector       // a collection has seen no more than the dots that it holds

@@ -11,22 +11,22 @@ import (
 // part is a partition with hints.
 type part struct {
 	partition ring.Partition
-	due       int64 // when the next round begins
-	quiet     uint  // rounds since the last one that did something, at most quietMost
-	again     bool  // an owner came up during the round: make another one at once
-	round     *round
-	late      []owner // asked in the last round, and not heard before it ended: their answers are for the next
-	lacking   []int   // per owner: hints that it lacked, or may have lacked, in the last round
+	due       int64 // when the next pass begins
+	quiet     uint  // passes since the last one that did something, at most quietMost
+	again     bool  // an owner came up during the pass: make another one at once
+	pass      *pass
+	late      []owner // asked in the last pass, and not heard before it ended: their answers are for the next
+	lacking   []int   // per owner: hints that it lacked, or may have lacked, in the last pass
 }
 
-// patience is the part of Timeout that a round waits for answers about clocks: one silent owner holds up no others.
+// patience is the part of Timeout that a pass waits for answers about clocks: one silent owner holds up no others.
 const patience = 10
 
-// round is one pass over the hints of a partition.
-type round struct {
+// pass goes once over the hints of a partition.
+type pass struct {
 	owners []owner
 	until  int64 // answers about clocks are awaited until then
-	began  bool  // the pass has begun: first and after say where it is
+	began  bool  // the walk has begun: first and after say where it is
 	first  bool
 	after  wire.Ref
 	ended  bool // all hints were looked at
@@ -35,23 +35,23 @@ type round struct {
 	again  bool // something is worth looking at again soon
 }
 
-// owner is one owner in a round.
+// owner is one owner in a pass.
 type owner struct {
 	node  ring.NodeID
 	id    uint64        // of the open question about its clock, 0: none
 	until int64         // ... which is put again then
 	clock *causal.Clock // its durable clock, heard in the connection that stands; nil: unknown
-	out   bool          // it is sent nothing in this round
+	out   bool          // it is sent nothing in this pass
 	lacks int
 }
 
 func (x *part) owner(node ring.NodeID) *owner {
-	if x.round == nil {
+	if x.pass == nil {
 		return nil
 	}
-	for i := range x.round.owners {
-		if x.round.owners[i].node == node {
-			return &x.round.owners[i]
+	for i := range x.pass.owners {
+		if x.pass.owners[i].node == node {
+			return &x.pass.owners[i]
 		}
 	}
 	return nil
@@ -62,23 +62,23 @@ func (m *Machine) reaches(p ring.Partition) bool {
 	return slices.ContainsFunc(m.ring.OwnersOf(p), func(o ring.NodeID) bool { return o == m.cfg.Self || m.up[o] })
 }
 
-// begin begins the rounds that are due, as many as may be under way.
+// begin begins the passes that are due, as many as may be under way.
 func (m *Machine) begin(now int64) {
 	for i := range m.parts {
-		if m.rounds >= m.cfg.MaxRounds {
+		if m.passes >= m.cfg.MaxPasses {
 			return
 		}
 		x := m.parts[(m.next+1+i)%len(m.parts)]
-		if x.round == nil && now >= x.due && m.reaches(x.partition) {
-			m.rounds++
+		if x.pass == nil && now >= x.due && m.reaches(x.partition) {
+			m.passes++
 			x.again = false
-			x.round = &round{until: now + m.cfg.Timeout/patience, first: true}
+			x.pass = &pass{until: now + m.cfg.Timeout/patience, first: true}
 			for _, node := range m.ring.OwnersOf(x.partition) {
-				x.round.owners = append(x.round.owners, x.lateOf(now, node, !m.up[node]))
+				x.pass.owners = append(x.pass.owners, x.lateOf(now, node, !m.up[node]))
 			}
 			x.late = x.late[:0]
-			for i := range x.round.owners {
-				if o := &x.round.owners[i]; o.node != m.cfg.Self && !o.out && o.id == 0 && o.clock == nil {
+			for i := range x.pass.owners {
+				if o := &x.pass.owners[i]; o.node != m.cfg.Self && !o.out && o.id == 0 && o.clock == nil {
 					m.ask(now, x, o)
 				}
 			}
@@ -86,8 +86,8 @@ func (m *Machine) begin(now int64) {
 	}
 }
 
-// lateOf is how an owner begins a round: with its answer to the last one's question, if that came too late or may still
-// come. Where an answer takes longer than a round waits for it, rounds would else never learn anything.
+// lateOf is how an owner begins a pass: with its answer to the last one's question, if that came too late or may still
+// come. Where an answer takes longer than a pass waits for it, passes would else never learn anything.
 func (x *part) lateOf(now int64, node ring.NodeID, out bool) owner {
 	for _, o := range x.late {
 		if o.node == node && !out && (o.clock != nil || o.id != 0 && now < o.until) {
@@ -97,7 +97,7 @@ func (x *part) lateOf(now int64, node ring.NodeID, out bool) owner {
 	return owner{node: node, out: out}
 }
 
-// asked is the owner that a question went to, in the round under way or in the last.
+// asked is the owner that a question went to, in the pass under way or in the last.
 func (x *part) asked(node ring.NodeID, id uint64) *owner {
 	if o := x.owner(node); o != nil && o.id == id {
 		return o
@@ -132,16 +132,16 @@ func (m *Machine) onAdvert(now int64, from ring.NodeID, it *wire.Item) {
 		o.clock = &clock
 	}
 	switch {
-	case x.round == nil:
+	case x.pass == nil:
 		if heard {
 			x.due = now
 			m.begin(now)
 		}
 		return
 	case !heard:
-		o.out, x.round.again = true, true
+		o.out, x.pass.again = true, true
 	default:
-		x.again = x.again || x.round.began // it has missed a part of the pass
+		x.again = x.again || x.pass.began // it has missed a part of the walk
 	}
 	m.advance(now, x, m.rows)
 }
@@ -156,21 +156,21 @@ func (m *Machine) onAck(now int64, from ring.NodeID, it *wire.Item) {
 	}
 	x := m.under[i].part
 	m.land(i, !it.Has(wire.FlagRefused))
-	if x.round != nil {
+	if x.pass != nil {
 		m.advance(now, x, m.rows)
 	}
 }
 
-// land ends a flight. An owner that did not take its hint is left alone for the rest of the round.
+// land ends a flight. An owner that did not take its hint is left alone for the rest of the pass.
 func (m *Machine) land(i int, taken bool) {
 	f := m.under[i]
 	m.under = slices.Delete(m.under, i, i+1)
 	t := m.targetOf(f.peer)
 	t.UnderWay--
-	if f.round != f.part.round {
+	if f.pass != f.part.pass {
 		return
 	}
-	f.round.open--
+	f.pass.open--
 	if taken {
 		m.Stats.Replayed++
 		t.Replayed++
@@ -178,16 +178,16 @@ func (m *Machine) land(i int, taken bool) {
 	}
 	m.Stats.Rejected++
 	t.Rejected++
-	f.round.again = true
+	f.pass.again = true
 	if o := f.part.owner(f.peer); o != nil {
 		o.out = true
 	}
 }
 
-// advance goes on with a round, looking at up to about limit hints, and answers how many are left of that. It stops
+// advance goes on with a pass, looking at up to about limit hints, and answers how many are left of that. It stops
 // where an owner has enough under way: the next ones follow its answers.
 func (m *Machine) advance(now int64, x *part, limit int) int {
-	r := x.round
+	r := x.pass
 	if !r.began {
 		for i := range r.owners {
 			switch o := &r.owners[i]; {
@@ -224,7 +224,7 @@ func (m *Machine) advance(now int64, x *part, limit int) int {
 // offer does with a hint what there is to do, and reports whether it could: an owner that lacks it may have enough
 // under way.
 func (m *Machine) offer(now int64, x *part, h *hint) bool {
-	r, all := x.round, true
+	r, all := x.pass, true
 	m.lack = m.lack[:0]
 	for i := range r.owners {
 		o := &r.owners[i]
@@ -241,7 +241,7 @@ func (m *Machine) offer(now int64, x *part, h *hint) bool {
 		}
 	}
 	if all || len(h.row.Versions) == 0 {
-		if m.store.Full() { // a later round finds it again
+		if m.store.Full() { // a later pass finds it again
 			return true
 		}
 		m.Stats.Deleted++
@@ -268,7 +268,7 @@ func (m *Machine) offer(now int64, x *part, h *hint) bool {
 		id := m.id()
 		r.open++
 		m.targetOf(o.node).UnderWay++
-		m.under = append(m.under, flight{id: id, peer: o.node, part: x, round: r, until: now + m.cfg.Timeout + m.cfg.Travel.Time(h.row.Size())})
+		m.under = append(m.under, flight{id: id, peer: o.node, part: x, pass: r, until: now + m.cfg.Timeout + m.cfg.Travel.Time(h.row.Size())})
 		m.send(o.node, wire.Item{Kind: wire.ItemWrite, ID: id, Partition: x.partition, Slot: h.slot, Key: h.key, Row: h.row})
 	}
 	return true
@@ -300,11 +300,11 @@ func (m *Machine) take(p ring.Partition, h *hint) {
 	}
 }
 
-// end plans the next round.
+// end plans the next pass.
 func (m *Machine) end(now int64, x *part) {
-	r := x.round
-	x.round = nil
-	m.rounds--
+	r := x.pass
+	x.pass = nil
+	m.passes--
 	x.lacking = x.lacking[:0]
 	for i := range r.owners {
 		x.lacking = append(x.lacking, r.owners[i].lacks)

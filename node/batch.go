@@ -7,8 +7,8 @@ import (
 	"shoal/wire/loop"
 )
 
-// vector is a client's operations under way.
-type vector struct {
+// batch is a client's operations under way.
+type batch struct {
 	out  []wire.Result
 	left int
 	done chan struct{} // holds a token when left is 0
@@ -16,66 +16,66 @@ type vector struct {
 	wait *parked       // whose turn it is, which hears of it instead
 }
 
-var vectorPool = sync.Pool{New: func() any { return &vector{done: make(chan struct{}, 1)} }}
+var batchPool = sync.Pool{New: func() any { return &batch{done: make(chan struct{}, 1)} }}
 
 // put takes in the result of one operation and reports whether it was the last.
-func (v *vector) put(index int, r *wire.Result) bool {
+func (v *batch) put(index int, r *wire.Result) bool {
 	v.out[index] = *r
 	v.left--
 	return v.left == 0
 }
 
-func (v *vector) abandon() {
+func (v *batch) abandon() {
 	for i := range v.out {
 		v.out[i] = wire.Result{Status: wire.Failed, Err: "UNCERTAIN the node is stopping; a write may or may not be applied"}
 	}
 }
 
-// vectors are those under way, by token: a place in the list, and above it how often the place was used.
-type vectors struct {
+// batches are those under way, by token: a place in the list, and above it how often the place was used.
+type batches struct {
 	list []struct {
-		*vector
+		*batch
 		token uint64
 	}
 	free  []int
-	ended []*vector // whose tasks the loop must resume
+	ended []*batch  // whose tasks the loop must resume
 	ran   []*parked // whose turns have ended
-	woken []*vector // whose clients go on when the tick's frames have left: these name keys where the clients' buffers have them
+	woken []*batch  // whose clients go on when the tick's frames have left: these name keys where the clients' buffers have them
 }
 
 const placeBits = 32
 
-// add returns the vector's token.
-func (x *vectors) add(v *vector) uint64 {
+// add returns the batch's token.
+func (x *batches) add(v *batch) uint64 {
 	if len(x.free) == 0 {
 		x.free = append(x.free, len(x.list))
 		x.list = append(x.list, struct {
-			*vector
+			*batch
 			token uint64
 		}{token: uint64(len(x.list))})
 	}
 	i := x.free[len(x.free)-1]
 	x.free = x.free[:len(x.free)-1]
-	x.list[i].vector = v
+	x.list[i].batch = v
 	x.list[i].token += 1 << placeBits
 	return x.list[i].token
 }
 
-// put takes in a result and wakes the client if it was the vector's last.
-func (x *vectors) put(token uint64, index int, r *wire.Result) {
+// put takes in a result and wakes the client if it was the batch's last.
+func (x *batches) put(token uint64, index int, r *wire.Result) {
 	i := int(token & (1<<placeBits - 1))
-	if i >= len(x.list) || x.list[i].token != token || x.list[i].vector == nil {
+	if i >= len(x.list) || x.list[i].token != token || x.list[i].batch == nil {
 		return
 	}
-	if v := x.list[i].vector; v.put(index, r) {
-		x.list[i].vector = nil
+	if v := x.list[i].batch; v.put(index, r) {
+		x.list[i].batch = nil
 		x.free = append(x.free, i)
 		x.end(v)
 	}
 }
 
 // end lets the client go on, soon.
-func (x *vectors) end(v *vector) {
+func (x *batches) end(v *batch) {
 	if v.wait != nil {
 		x.ran = append(x.ran, v.wait)
 		v.release()
@@ -89,7 +89,7 @@ func (x *vectors) end(v *vector) {
 }
 
 // wake lets clients go on.
-func (x *vectors) wake() {
+func (x *batches) wake() {
 	for _, v := range x.woken {
 		v.done <- struct{}{}
 	}
@@ -97,24 +97,24 @@ func (x *vectors) wake() {
 	x.woken = x.woken[:0]
 }
 
-// abandon ends every vector.
-func (x *vectors) abandon() {
+// abandon ends every batch.
+func (x *batches) abandon() {
 	for i := range x.list {
-		if v := x.list[i].vector; v != nil {
+		if v := x.list[i].batch; v != nil {
 			v.abandon()
 			x.end(v)
 		}
 	}
-	*x = vectors{ended: x.ended, ran: x.ran, woken: x.woken}
+	*x = batches{ended: x.ended, ran: x.ran, woken: x.woken}
 }
 
-// Exec runs a client's vector and waits for its results: see resp.Backend. Until then ops and their bytes belong to
+// Exec runs a client's batch and waits for its results: see resp.Backend. Until then ops and their bytes belong to
 // the node.
 func (n *Node) Exec(ops []wire.Op, out []wire.Result) {
 	if len(ops) == 0 {
 		return
 	}
-	v := vectorPool.Get().(*vector)
+	v := batchPool.Get().(*batch)
 	v.out, v.left = out, len(ops)
 	later := false
 	n.tick(func(now int64) { later = n.begin(now, v, ops) })
@@ -124,8 +124,8 @@ func (n *Node) Exec(ops []wire.Op, out []wire.Result) {
 	v.release()
 }
 
-// begin takes a vector into the tick, and reports whether results of it come later. The lock is held.
-func (n *Node) begin(now int64, v *vector, ops []wire.Op) (later bool) {
+// begin takes a batch into the tick, and reports whether results of it come later. The lock is held.
+func (n *Node) begin(now int64, v *batch, ops []wire.Op) (later bool) {
 	if n.mu.closed {
 		v.abandon()
 		return false
@@ -136,11 +136,11 @@ func (n *Node) begin(now int64, v *vector, ops []wire.Op) (later bool) {
 		}
 		return false
 	}
-	n.mu.Coord.Exec(now, n.mu.vectors.add(v), ops)
+	n.mu.Coord.Exec(now, n.mu.batches.add(v), ops)
 	return true
 }
 
-func (v *vector) release() {
+func (v *batch) release() {
 	v.out, v.task, v.wait = nil, nil, nil
-	vectorPool.Put(v)
+	batchPool.Put(v)
 }

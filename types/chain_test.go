@@ -8,9 +8,9 @@ import (
 	"shoal/causal"
 )
 
-// batch runs commands on key k as one, keeps what they wrote, and shows their replies.
-func (s *store) batch(commands ...string) (c *Call, replies string) {
-	var b Batch
+// chain runs commands on key k as one, keeps what they wrote, and shows their replies.
+func (s *store) chain(commands ...string) (c *Call, replies string) {
+	var b Chain
 	for _, text := range commands {
 		words := strings.Fields(text)
 		var args [][]byte
@@ -34,10 +34,10 @@ func (s *store) batch(commands ...string) (c *Call, replies string) {
 	return c, strings.Join(list, " ")
 }
 
-func TestABatchRunsInOrderAndIsWrittenOnce(t *testing.T) {
+func TestAChainRunsInOrderAndIsWrittenOnce(t *testing.T) {
 	s := newStore(t)
 	s.do("set", "k", "old")
-	c, got := s.batch("get", "set a", "get", "expire 10", "getset b", "strlen x", "set c", "del", "set d keepttl", "ttl", "get")
+	c, got := s.chain("get", "set a", "get", "expire 10", "getset b", "strlen x", "set c", "del", "set d keepttl", "ttl", "get")
 	if want := `"old" OK "a" 1 "a" 1 OK 1 OK -1 "d"`; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -49,8 +49,8 @@ func TestABatchRunsInOrderAndIsWrittenOnce(t *testing.T) {
 	}
 }
 
-// A batch that begins with a plain SET need not know what was there, whatever else is in it.
-func TestABatchLooksOnlyAtWhatItDidNotWrite(t *testing.T) {
+// A chain that begins with a plain SET need not know what was there, whatever else is in it.
+func TestAChainLooksOnlyAtWhatItDidNotWrite(t *testing.T) {
 	s := newStore(t)
 	for _, x := range []struct {
 		commands         []string
@@ -61,33 +61,33 @@ func TestABatchLooksOnlyAtWhatItDidNotWrite(t *testing.T) {
 		{[]string{"expire 10", "ttl"}, true, false},
 		{[]string{"get", "ttl"}, true, false},
 	} {
-		if c, _ := s.batch(x.commands...); c.Looked != x.looked || c.Replaces != x.replaces {
+		if c, _ := s.chain(x.commands...); c.Looked != x.looked || c.Replaces != x.replaces {
 			t.Errorf("%v: looked %v, replaces %v", x.commands, c.Looked, c.Replaces)
 		}
 	}
 }
 
 // Siblings stay siblings, under as many dots as are left of them.
-func TestABatchOnSiblings(t *testing.T) {
+func TestAChainOnSiblings(t *testing.T) {
 	s := newStore(t)
 	s.vset("", "1")
 	s.vset("", "2")
-	c, got := s.batch("expire 10", "get", "expire 20", "ttl")
+	c, got := s.chain("expire 10", "get", "expire 20", "ttl")
 	if got != `1 "2" 1 20` || len(c.After.Versions) != 2 || len(c.Dots) != 2 {
 		t.Fatalf("%s, %v", got, c.After)
 	}
 	vector := c.After.Vector
-	c, got = s.batch("expire 10", "set 3", "get")
+	c, got = s.chain("expire 10", "set 3", "get")
 	if got != `1 OK "3"` || len(c.Dots) != 1 || !causal.Same(c.After, causal.Container{Versions: c.After.Versions, Vector: vector.With(c.Dots[0])}) {
 		t.Fatalf("%s, %v after %v: the vector covers a dot that is yet to be issued", got, c.After, vector)
 	}
 }
 
-func TestWhatIsNoBatchIsRefused(t *testing.T) {
+func TestWhatIsNoChainIsRefused(t *testing.T) {
 	s := newStore(t)
-	good := Batch{}
+	good := Chain{}
 	good.Add(Named("set"), [][]byte{[]byte("v")})
-	contexts := Batch{}
+	contexts := Chain{}
 	contexts.Add(Named("set"), [][]byte{[]byte("v")})
 	contexts.Add(Named("vget"), nil)
 	for name, args := range map[string][][]byte{
@@ -101,16 +101,16 @@ func TestWhatIsNoBatchIsRefused(t *testing.T) {
 	}
 }
 
-func TestWhatABatchAnswersIsBounded(t *testing.T) {
+func TestWhatAChainAnswersIsBounded(t *testing.T) {
 	defer func(n int) { maxReplies = n }(maxReplies)
 	maxReplies = 16
 	s := newStore(t)
 	s.do("set", "k", "12345")
-	if _, got := s.batch("get", "strlen", "get", "set x"); got != `"12345" 5 "12345" OK` {
+	if _, got := s.chain("get", "strlen", "get", "set x"); got != `"12345" 5 "12345" OK` {
 		t.Error(got)
 	}
 	s.do("set", "k", "123456")
-	var b Batch
+	var b Chain
 	b.Add(Named("set"), [][]byte{[]byte("654321")})
 	b.Add(Named("get"), nil)
 	b.Add(Named("strlen"), nil)
@@ -122,10 +122,10 @@ func TestWhatABatchAnswersIsBounded(t *testing.T) {
 	}
 }
 
-// A command that a later version of the program has brought answers an error, and the others of its batch run.
-func TestABatchWithACommandOfALaterVersion(t *testing.T) {
+// A command that a later version of the program has brought answers an error, and the others of its chain run.
+func TestAChainWithACommandOfALaterVersion(t *testing.T) {
 	s := newStore(t)
-	b := Batch{}
+	b := Chain{}
 	b.Add(Named("set"), [][]byte{[]byte("v")})
 	b.Add(Writes|0x7000, [][]byte{[]byte("what"), []byte("ever")})
 	b.Add(Named("get"), nil)

@@ -4,30 +4,30 @@ import "time"
 
 // The timer of postponed copies. What may wait is decided by member.Frames, for how long here.
 
-// waitLazily has what was postponed sent in time.
-func (n *Node) waitLazily() {
-	if n.mu.lazyWaits || !n.mu.Frames.Waiting() {
+// timePostponed has what was postponed sent in time.
+func (n *Node) timePostponed() {
+	if n.mu.postponing || !n.mu.Frames.Waiting() {
 		return
 	}
-	n.mu.lazyWaits = true
+	n.mu.postponing = true
 	if n.loop.Running() { // a timer would wake a thread
-		n.mu.lazyBy = time.Now().Add(n.postponeFor())
+		n.mu.postponedUntil = time.Now().Add(n.postponeFor())
 		if !n.mu.inRound {
 			n.loop.Kick()
 		}
 		return
 	}
-	if n.mu.lazyTimer == nil {
-		n.mu.lazyTimer = time.AfterFunc(n.postponeFor(), n.sendLazily)
+	if n.mu.postponeTimer == nil {
+		n.mu.postponeTimer = time.AfterFunc(n.postponeFor(), n.sendPostponed)
 		return
 	}
-	n.mu.lazyTimer.Reset(n.postponeFor())
+	n.mu.postponeTimer.Reset(n.postponeFor())
 }
 
-// sendLazily ends the wait.
-func (n *Node) sendLazily() {
+// sendPostponed ends the wait.
+func (n *Node) sendPostponed() {
 	n.tick(func(int64) {
-		n.mu.lazyWaits = false
+		n.mu.postponing = false
 		n.mu.Frames.Release()
 	})
 }

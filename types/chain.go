@@ -6,38 +6,38 @@ import (
 	"shoal/causal"
 )
 
-// several is the operation of a Batch: commands on one key that run one after the other, each on the outcome of those
+// several is the operation of a Chain: commands on one key that run one after the other, each on the outcome of those
 // before it, and are stored as one. To whoever routes, coordinates and stores it, it is a command like any other.
 const several Code = 16
 
-// maxReplies bounds what a batch answers, bytes: fifty reads of a large value are short to ask for.
+// maxReplies bounds what a chain answers, bytes: fifty reads of a large value are short to ask for.
 var maxReplies = 256 << 20
 
-// Batch makes one operation of several commands on a key. Its arguments are, for each command, a head, which is its
+// Chain makes one operation of several commands on a key. Its arguments are, for each command, a head, which is its
 // code and the number of its arguments, and those arguments.
-type Batch struct {
+type Chain struct {
 	Args  [][]byte
 	Code  Code
 	heads []byte
 }
 
 // Add appends a command, which must have no Dots flag. The arguments are not copied.
-func (b *Batch) Add(code Code, args [][]byte) {
+func (b *Chain) Add(code Code, args [][]byte) {
 	at := len(b.heads)
 	b.heads = binary.AppendUvarint(binary.BigEndian.AppendUint16(b.heads, uint16(code)), uint64(len(args)))
 	b.Args = append(append(b.Args, b.heads[at:len(b.heads):len(b.heads)]), args...)
 	b.Code |= several | code&Writes
 }
 
-// Reset makes an empty batch. What it held must not be in use any more.
-func (b *Batch) Reset() {
+// Reset makes an empty chain. What it held must not be in use any more.
+func (b *Chain) Reset() {
 	clear(b.Args)
 	b.Args, b.Code, b.heads = b.Args[:0], 0, b.heads[:0]
 }
 
 // runSeveral answers the replies of the commands, one behind the other; see DecodeReply.
 //
-// Nobody has seen what is written and replaced within a batch, so that it needs no dot: what is left at the end is
+// Nobody has seen what is written and replaced within a chain, so that it needs no dot: what is left at the end is
 // given those that are issued next.
 func (c *Call) runSeveral() {
 	one, replies := *c, []byte(nil)

@@ -11,11 +11,11 @@ import (
 	"shoal/wire"
 )
 
-// noteBackend is a replica that notes the vectors it was given.
+// noteBackend is a replica that notes the batches it was given.
 type noteBackend struct {
 	mu      sync.Mutex
 	rows    rows
-	vectors []string
+	batches []string
 	gets    int
 	loading string
 	onExec  func(ops []wire.Op)
@@ -36,7 +36,7 @@ func (b *noteBackend) Exec(ops []wire.Op, out []wire.Result) {
 	for i := range ops {
 		key, name := string(ops[i].Key), "several"
 		if seen[key] {
-			panic("key twice in a vector: " + key)
+			panic("key twice in a batch: " + key)
 		}
 		seen[key] = true
 		if cmd := ops[i].Code.Command(); cmd != nil {
@@ -48,7 +48,7 @@ func (b *noteBackend) Exec(ops []wire.Op, out []wire.Result) {
 		}
 		out[i] = b.rows.run(cmdNow, &ops[i])
 	}
-	b.vectors = append(b.vectors, strings.Join(note, ", "))
+	b.batches = append(b.batches, strings.Join(note, ", "))
 }
 
 func (b *noteBackend) Ready() string                            { return b.loading }
@@ -69,7 +69,7 @@ func (b *noteBackend) Self() ring.NodeID              { return 1 }
 func (b *noteBackend) Live(ring.NodeID) bool          { return true }
 func (b *noteBackend) Info(string) []InfoField        { return nil }
 
-// miniTable has just enough commands to see how a batch runs.
+// miniTable has just enough commands to see how a pipeline runs.
 func miniTable() *Table {
 	return NewTable(append(dataCommands(), []*Command{
 		{Name: "ping", Arity: 1, Run: func(_ *Conn, _ [][]byte, w *Writer) { w.Simple("PONG") }},
@@ -98,22 +98,22 @@ func run(t *testing.T, b *noteBackend, readCap int, requests string) string {
 	var out strings.Builder
 	c.w.sink = func(p []byte) error { out.Write(p); return nil }
 	for {
-		if err := c.guard.nextBatch(); err == io.EOF {
+		if err := c.guard.nextPipeline(); err == io.EOF {
 			return out.String()
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		s.serveBatch(c)
+		s.servePipeline(c)
 		if used := s.budget.used.Load(); used != 0 && c.held.query < holdFree {
-			t.Fatalf("%d bytes are counted after the batch", used)
+			t.Fatalf("%d bytes are counted after the pipeline", used)
 		}
 	}
 }
 
-func TestPipelineRunsAsVectors(t *testing.T) {
+func TestPipelineRunsAsBatches(t *testing.T) {
 	for _, c := range []struct {
 		name, requests, replies string
-		vectors                 []string
+		batches                 []string
 	}{
 		{"different keys together", "set a 1\nset b 2\nget c\n", "+OK +OK $-1",
 			[]string{"set a, set b, get c"}},
@@ -148,14 +148,14 @@ func TestPipelineRunsAsVectors(t *testing.T) {
 			if got != c.replies {
 				t.Errorf("replies\n got %q\nwant %q", got, c.replies)
 			}
-			if fmt.Sprintf("%q", b.vectors) != fmt.Sprintf("%q", c.vectors) {
-				t.Errorf("vectors\n got %q\nwant %q", b.vectors, c.vectors)
+			if fmt.Sprintf("%q", b.batches) != fmt.Sprintf("%q", c.batches) {
+				t.Errorf("batches\n got %q\nwant %q", b.batches, c.batches)
 			}
 		})
 	}
 }
 
-func TestVectorsAreBounded(t *testing.T) {
+func TestBatchesAreBounded(t *testing.T) {
 	t.Run("operations", func(t *testing.T) {
 		b := newNoteBackend()
 		var keys strings.Builder
@@ -163,11 +163,11 @@ func TestVectorsAreBounded(t *testing.T) {
 			fmt.Fprintf(&keys, " k%d", i)
 		}
 		b.onExec = func(ops []wire.Op) {
-			if len(ops) > vectorOps {
-				t.Errorf("vector of %d operations", len(ops))
+			if len(ops) > batchOps {
+				t.Errorf("batch of %d operations", len(ops))
 			}
 		}
-		if got := run(t, b, vectorOps, "mget"+keys.String()+"\n"); strings.Count(got, "$-1\r\n") != 3000 {
+		if got := run(t, b, batchOps, "mget"+keys.String()+"\n"); strings.Count(got, "$-1\r\n") != 3000 {
 			t.Errorf("%d replies", strings.Count(got, "$-1\r\n"))
 		}
 	})
@@ -180,21 +180,21 @@ func TestVectorsAreBounded(t *testing.T) {
 		}
 		b.onExec = func(ops []wire.Op) {
 			if len(ops) > 3 {
-				t.Errorf("vector of %d operations with 300 KiB each", len(ops))
+				t.Errorf("batch of %d operations with 300 KiB each", len(ops))
 			}
 		}
 		run(t, b, 64, requests.String())
 	})
 }
 
-// Values may be large, so a connection starts with few reads per vector; small values earn more, large ones fewer.
-func TestReadsPerVectorFollowTheSizeOfValues(t *testing.T) {
+// Values may be large, so a connection starts with few reads per batch; small values earn more, large ones fewer.
+func TestReadsPerBatchFollowTheSizeOfValues(t *testing.T) {
 	b := newNoteBackend()
 	for i := range 400 {
 		b.rows.set(fmt.Sprint("s", i), "v")
 	}
 	for i := range 4 {
-		b.rows.set(fmt.Sprint("large", i), strings.Repeat("v", vectorReplies))
+		b.rows.set(fmt.Sprint("large", i), strings.Repeat("v", batchReplies))
 	}
 	var sizes []int
 	b.onExec = func(ops []wire.Op) { sizes = append(sizes, len(ops)) }
@@ -204,12 +204,12 @@ func TestReadsPerVectorFollowTheSizeOfValues(t *testing.T) {
 	}
 	run(t, b, readCapFirst, requests.String())
 	if got, want := fmt.Sprint(sizes), "[4 16 64 256 60]"; got != want {
-		t.Errorf("small values: vectors of %s, want %s", got, want)
+		t.Errorf("small values: batches of %s, want %s", got, want)
 	}
 	sizes = nil
 	run(t, b, 2, "get large0\nget large1\nget large2\nget large3\n")
 	if got, want := fmt.Sprint(sizes), "[2 1 1]"; got != want {
-		t.Errorf("large values: vectors of %s, want %s", got, want)
+		t.Errorf("large values: batches of %s, want %s", got, want)
 	}
 }
 
@@ -256,7 +256,7 @@ func TestUnreadyAndUnauthenticated(t *testing.T) {
 	}
 }
 
-func BenchmarkBatch(b *testing.B) {
+func BenchmarkPipeline(b *testing.B) {
 	const pipeline = 16
 	var requests strings.Builder
 	for i := range pipeline {
@@ -267,10 +267,10 @@ func BenchmarkBatch(b *testing.B) {
 	c.w.sink = func([]byte) error { return nil }
 	b.ReportAllocs()
 	for n := 0; n < b.N; n += pipeline {
-		if err := c.guard.nextBatch(); err != nil {
+		if err := c.guard.nextPipeline(); err != nil {
 			b.Fatal(err)
 		}
-		s.serveBatch(c)
+		s.servePipeline(c)
 	}
 }
 

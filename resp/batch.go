@@ -14,21 +14,21 @@ import (
 
 // Bounds of one Backend.Exec call and of what one command may hold.
 const (
-	vectorOps      = 1024      // operations
-	vectorArgBytes = 1 << 20   // keys and values sent along, bytes; a single operation may be larger
-	vectorReplies  = 1 << 20   // values coming back, bytes: aimed at, see readCap
-	readCapFirst   = 4         // value-returning operations of a connection's first vector, at least
+	batchOps       = 1024      // operations
+	batchArgBytes  = 1 << 20   // keys and values sent along, bytes; a single operation may be larger
+	batchReplies   = 1 << 20   // values coming back, bytes: aimed at, see readCap
+	readCapFirst   = 4         // value-returning operations of a connection's first batch, at least
 	readCapMost    = 256       // and of any
-	commandReplies = 256 << 20 // values held for one command whose keys need several vectors, bytes
+	commandReplies = 256 << 20 // values held for one command whose keys need several batches, bytes
 )
 
-// Vector gathers the operations of a batch of commands and runs them in as few Backend.Exec calls as order and memory
+// Batch gathers the operations of a pipeline and runs them in as few Backend.Exec calls as order and memory
 // allow. Operations on one key are executed as one where they can be: see follow.
 //
-// The size of values is known only when they are there. A vector therefore holds few value-returning operations at
+// The size of values is known only when they are there. A batch therefore holds few value-returning operations at
 // first (readCap), more while the values that come back are small, fewer as soon as they are not. At first means: as
 // many as would fit if all were like the largest value this server has ever answered (largest).
-type Vector struct {
+type Batch struct {
 	conn      *Conn
 	ops       []wire.Op
 	res       []wire.Result
@@ -53,10 +53,10 @@ type pending struct {
 	release *script.Program // see releaseOf
 }
 
-var vectorPool = sync.Pool{New: func() any { return new(Vector) }}
+var batchPool = sync.Pool{New: func() any { return new(Batch) }}
 
-// add appends an operation. What the arguments point to stays until the batch's replies are written.
-func (v *Vector) add(t *types.Command, key []byte, args [][]byte) {
+// add appends an operation. What the arguments point to stays until the pipeline's replies are written.
+func (v *Batch) add(t *types.Command, key []byte, args [][]byte) {
 	n := len(v.ops)
 	if n == cap(v.ops) {
 		v.ops = slices.Grow(v.ops, 1)
@@ -69,13 +69,13 @@ func (v *Vector) add(t *types.Command, key []byte, args [][]byte) {
 }
 
 // cut takes back the operations from ops[i] on.
-func (v *Vector) cut(i int) {
+func (v *Batch) cut(i int) {
 	clear(v.ops[i:])
 	v.ops = v.ops[:i]
 }
 
 // plan takes in a data command.
-func (v *Vector) plan(cmd *Command, args [][]byte) {
+func (v *Batch) plan(cmd *Command, args [][]byte) {
 	first := len(v.ops)
 	if cmd.Data.Join == types.Single {
 		rest := args[cmd.FirstKey+1:]
@@ -103,7 +103,7 @@ func (v *Vector) plan(cmd *Command, args [][]byte) {
 }
 
 // place lets a command wait for its operations, which are those from first on.
-func (v *Vector) place(cmd *Command, release *script.Program, first int) {
+func (v *Batch) place(cmd *Command, release *script.Program, first int) {
 	if v.expected() > holdFree {
 		admitted := false
 		if first, admitted = v.admit(first); !admitted {
@@ -121,12 +121,12 @@ func (v *Vector) place(cmd *Command, release *script.Program, first int) {
 }
 
 // fail queues an error reply at its place.
-func (v *Vector) fail(cmd *Command, errText string) {
+func (v *Batch) fail(cmd *Command, errText string) {
 	v.pending = append(v.pending, pending{cmd: cmd, err: errText, first: len(v.ops), last: len(v.ops)})
 }
 
-// take takes ops[i] into the running vector, and reports false when that must be run first.
-func (v *Vector) take(i int) bool {
+// take takes ops[i] into the running batch, and reports false when that must be run first.
+func (v *Batch) take(i int) bool {
 	op := &v.ops[i]
 	if i > v.done {
 		if i == v.done+1 { // the first key is looked for by a second one only
@@ -151,23 +151,23 @@ func (v *Vector) take(i int) bool {
 	return true
 }
 
-// fits reports whether the running vector has room for ops[i].
-func (v *Vector) fits(i int) bool {
+// fits reports whether the running batch has room for ops[i].
+func (v *Batch) fits(i int) bool {
 	op := &v.ops[i]
-	return i-v.done < vectorOps && v.bytes+op.Size() <= vectorArgBytes && !(returns(op) && v.reads >= v.conn.readCap)
+	return i-v.done < batchOps && v.bytes+op.Size() <= batchArgBytes && !(returns(op) && v.reads >= v.conn.readCap)
 }
 
 // returns reports whether a value comes back.
 func returns(op *wire.Op) bool { return op.Code.Command().Flags&types.Returns != 0 }
 
 // drain runs what is placed and answers every pending command.
-func (v *Vector) drain() {
+func (v *Batch) drain() {
 	v.run(len(v.ops))
 }
 
 // run executes ops[done:to], answers the commands that are complete with it, and returns by how much the remaining
 // operations moved to the front.
-func (v *Vector) run(to int) int {
+func (v *Batch) run(to int) int {
 	if to > v.done {
 		v.grow()
 		began := time.Now()
@@ -179,14 +179,14 @@ func (v *Vector) run(to int) int {
 	return v.answer()
 }
 
-// emptied begins a new running vector.
-func (v *Vector) emptied() {
+// emptied begins a new running batch.
+func (v *Batch) emptied() {
 	v.keys.clear()
 	v.reads, v.bytes = 0, 0
 }
 
 // grow makes res as long as ops. New results are zero.
-func (v *Vector) grow() {
+func (v *Batch) grow() {
 	n := len(v.ops)
 	if n > cap(v.res) {
 		v.res = slices.Grow(v.res, n-len(v.res))
@@ -194,8 +194,8 @@ func (v *Vector) grow() {
 	v.res = v.res[:n] // what is beyond the length is zero: see forget
 }
 
-// exec lets the backend run the running vector.
-func (v *Vector) exec(ops []wire.Op, res []wire.Result) {
+// exec lets the backend run the running batch.
+func (v *Batch) exec(ops []wire.Op, res []wire.Result) {
 	if len(v.followers) > 0 {
 		v.execGrouped(ops, res)
 		return
@@ -205,18 +205,18 @@ func (v *Vector) exec(ops []wire.Op, res []wire.Result) {
 }
 
 // learn adapts the number of value-returning operations to the size of the values that came.
-func (v *Vector) learn(res []wire.Result) {
+func (v *Batch) learn(res []wire.Result) {
 	size, most := resultBytes(res)
 	v.held += size
 	c := v.conn
 	c.srv.largest.seen(most)
-	c.held.vector = len(v.ops)*holdOp + v.held
+	c.held.batch = len(v.ops)*holdOp + v.held
 	c.settle()
 	if v.reads == 0 {
 		return
 	}
 	c.typical = size / v.reads
-	fit := v.reads * vectorReplies / max(size, 1)
+	fit := v.reads * batchReplies / max(size, 1)
 	if fit < c.readCap {
 		c.readCap = max(1, fit)
 	} else if v.reads >= c.readCap {
@@ -238,8 +238,8 @@ func resultBytes(res []wire.Result) (sum, most int) {
 }
 
 // answer writes the replies of the commands that have all their results, forgets their operations and returns by how
-// much the rest moved to the front. A write error is left in the Writer; the batch stops for it.
-func (v *Vector) answer() int {
+// much the rest moved to the front. A write error is left in the Writer; the pipeline stops for it.
+func (v *Batch) answer() int {
 	if len(v.pending) == 0 {
 		return 0
 	}
@@ -261,7 +261,7 @@ func (v *Vector) answer() int {
 
 // note notes how long the first n pending commands took, which ran together: the client waited that long for each of
 // them.
-func (v *Vector) note(n int) {
+func (v *Batch) note(n int) {
 	srv := v.conn.srv
 	slow := srv.slow(v.took)
 	var last *Command
@@ -285,7 +285,7 @@ func (v *Vector) note(n int) {
 }
 
 // argsOf puts a command together again.
-func (v *Vector) argsOf(p *pending) (args [][]byte) {
+func (v *Batch) argsOf(p *pending) (args [][]byte) {
 	for name := range strings.SplitSeq(p.cmd.FullName(), "|") {
 		args = append(args, []byte(name))
 	}
@@ -300,7 +300,7 @@ func (v *Vector) argsOf(p *pending) (args [][]byte) {
 }
 
 // answerOne writes a command's reply, from t if its operations are not kept.
-func (v *Vector) answerOne(p *pending, t *tally) {
+func (v *Batch) answerOne(p *pending, t *tally) {
 	w := &v.conn.w
 	before := w.errors
 	switch {
@@ -320,13 +320,13 @@ func (v *Vector) answerOne(p *pending, t *tally) {
 
 // tooMuch gives up a command in progress when its values have become too many to hold, for one command or for the
 // server. Only reads return values, so nothing was changed by the operations it skips.
-func (v *Vector) tooMuch(n int) {
+func (v *Batch) tooMuch(n int) {
 	if errText := v.excess(v.pending[n].cmd); errText != "" {
 		v.refuse(n, errText)
 	}
 }
 
-func (v *Vector) refuse(n int, errText string) {
+func (v *Batch) refuse(n int, errText string) {
 	p := &v.pending[n]
 	p.err = errText
 	clear(v.res[p.first:v.done])
@@ -336,7 +336,7 @@ func (v *Vector) refuse(n int, errText string) {
 }
 
 // forget drops the first n pending commands with their operations.
-func (v *Vector) forget(n int) int {
+func (v *Batch) forget(n int) int {
 	moved := len(v.ops)
 	if n < len(v.pending) {
 		moved = v.pending[n].first
@@ -358,9 +358,9 @@ func (v *Vector) forget(n int) int {
 	return moved
 }
 
-// release gives the vector back, unless one batch made it unusually large.
-func (v *Vector) release() {
-	if cap(v.ops) > 4*vectorOps || cap(v.pending) > 4*vectorOps {
+// release gives the batch back, unless one pipeline made it unusually large.
+func (v *Batch) release() {
+	if cap(v.ops) > 4*batchOps || cap(v.pending) > 4*batchOps {
 		return
 	}
 	clear(v.ops)
@@ -369,5 +369,5 @@ func (v *Vector) release() {
 	v.ops, v.res, v.pending, v.followers = v.ops[:0], v.res[:0], v.pending[:0], v.followers[:0]
 	v.conn, v.done, v.reads, v.bytes, v.held = nil, 0, 0, 0, 0
 	v.keys.clear()
-	vectorPool.Put(v)
+	batchPool.Put(v)
 }

@@ -8,9 +8,9 @@ import (
 	"shoal/wire"
 )
 
-// batch is commands on the key k as one operation.
-func batch(commands ...string) wire.Op {
-	var b types.Batch
+// chain is commands on the key k as one operation.
+func chain(commands ...string) wire.Op {
+	var b types.Chain
 	for _, c := range commands {
 		words := strings.Fields(c)
 		b.Add(types.Named(words[0]), op(words[0], words[1:]...).Args)
@@ -19,7 +19,7 @@ func batch(commands ...string) wire.Op {
 }
 
 // Sixteen commands on one key take as many messages as one, through any node, and are one version with one dot.
-func TestABatchIsOneWrite(t *testing.T) {
+func TestAChainIsOneWrite(t *testing.T) {
 	many := []string{"set 0", "expire 100", "get"}
 	for len(many) < 16 {
 		many = append(many, "getset x")
@@ -32,7 +32,7 @@ func TestABatchIsOneWrite(t *testing.T) {
 		one := x.sent
 		x.sent = 0
 		seq := x.stores[a].replica.Seq + x.stores[b].replica.Seq + x.stores[c].replica.Seq
-		r := x.do(at, batch(many...))
+		r := x.do(at, chain(many...))
 		if x.expect(r, wire.OK); x.sent != one {
 			t.Errorf("at %d: %d messages, and %d for a SET", at, x.sent, one)
 		}
