@@ -10,7 +10,9 @@ import (
 func aCatalog() *Catalog {
 	return NewCatalog([]string{"read", "write", "admin", "fast"}, []Entry{
 		{Name: "auth", Categories: []string{"fast"}},
-		{Name: "config", Sub: []Entry{{Name: "get", Categories: []string{"admin"}}, {Name: "set", Categories: []string{"admin"}}}},
+		{Name: "config", Sub: []Entry{
+			{Name: "get", Categories: []string{"admin"}}, {Name: "set", Categories: []string{"admin"}},
+		}},
 		{Name: "get", Categories: []string{"read", "fast"}},
 		{Name: "keys", Categories: []string{"read"}},
 		{Name: "select", Categories: []string{"fast"}},
@@ -23,11 +25,13 @@ func TestRulesAreShownAsRedisShowsThem(t *testing.T) {
 	for _, x := range []struct{ rules, want string }{
 		{"", "off resetchannels -@all"},
 		{"on nopass ~* &* +@all", "on nopass ~* &* +@all"},
-		{"on >x ~a:* %R~b %W~b %r~c &news +get -set", "on #" + Hash("x") + " ~a:* ~b %R~c resetchannels &news -@all +get"},
+		{"on >x ~a:* %R~b %W~b %r~c &news +get -set",
+			"on #" + Hash("x") + " ~a:* ~b %R~c resetchannels &news -@all +get"},
 		{"allkeys allchannels allcommands -config|set", "off ~* &* +@all -config|set"},
 		{"+@read +config +select|0", "off resetchannels -@all +@read +@admin +config +select|0"},
 		{"+@all -@admin", "off resetchannels +@all -@admin"},
-		{"on (~a +get) (%W~b +set &x)", "on resetchannels -@all (~a resetchannels -@all +get) (%W~b resetchannels &x -@all +@write)"},
+		{"on (~a +get) (%W~b +set &x)",
+			"on resetchannels -@all (~a resetchannels -@all +get) (%W~b resetchannels &x -@all +@write)"},
 		{"+get (~a) clearselectors", "off resetchannels -@all +get"},
 		{"on >x reset", "off sanitize-payload resetchannels -@all"},
 		{">x <x", "off resetchannels -@all"},
@@ -40,13 +44,18 @@ func TestRulesAreShownAsRedisShowsThem(t *testing.T) {
 		}
 	}
 	for rules, want := range map[string]string{
-		"+nosuch":       "Error in ACL SETUSER modifier '+nosuch': Unknown command or category name in ACL",
-		"+@nosuch":      "Error in ACL SETUSER modifier '+@nosuch': Unknown command or category name in ACL",
-		"+config|get|x": "Error in ACL SETUSER modifier '+config|get|x': Allowing first-arg of a subcommand is not supported",
-		"+get|":         "Error in ACL SETUSER modifier '+get|': Syntax error", "%X~a": "Error in ACL SETUSER modifier '%X~a': Syntax error",
-		"what": "Error in ACL SETUSER modifier 'what': Syntax error", "#12": "Error in ACL SETUSER modifier '#12': " + errHash.Error(),
-		"<x": "Error in ACL SETUSER modifier '<x': " + errNoPassword.Error(), "allkeys ~a": "Error in ACL SETUSER modifier '~a': " + errAllKeys.Error(),
-		"&* &a": "Error in ACL SETUSER modifier '&a': " + errAllChannels.Error(), "on (~a +get": "Unmatched parenthesis in acl selector starting at '(~a'.",
+		"+nosuch":  "Error in ACL SETUSER modifier '+nosuch': Unknown command or category name in ACL",
+		"+@nosuch": "Error in ACL SETUSER modifier '+@nosuch': Unknown command or category name in ACL",
+		"+config|get|x": "Error in ACL SETUSER modifier '+config|get|x': Allowing first-arg of a subcommand is " +
+			"not supported",
+		"+get|":       "Error in ACL SETUSER modifier '+get|': Syntax error",
+		"%X~a":        "Error in ACL SETUSER modifier '%X~a': Syntax error",
+		"what":        "Error in ACL SETUSER modifier 'what': Syntax error",
+		"#12":         "Error in ACL SETUSER modifier '#12': " + errHash.Error(),
+		"<x":          "Error in ACL SETUSER modifier '<x': " + errNoPassword.Error(),
+		"allkeys ~a":  "Error in ACL SETUSER modifier '~a': " + errAllKeys.Error(),
+		"&* &a":       "Error in ACL SETUSER modifier '&a': " + errAllChannels.Error(),
+		"on (~a +get": "Unmatched parenthesis in acl selector starting at '(~a'.",
 	} {
 		if _, err := New(c).With(c, strings.Fields(rules)); err == nil || err.Error() != want {
 			t.Errorf("%s: %v, want %s", rules, err, want)
@@ -100,9 +109,11 @@ func TestWhoMayDoWhat(t *testing.T) {
 // What one node writes the others read: the same commands, whichever way the rules came to be.
 func TestRulesSurviveBeingWritten(t *testing.T) {
 	c := aCatalog()
-	rule := rapid.SampledFrom(strings.Fields("+@all -@all +@read -@read +@write -@admin +@fast -@fast +get -get +set -set " +
+	rule := rapid.SampledFrom(strings.Fields("+@all -@all +@read -@read +@write -@admin +@fast -@fast +get -get " +
+		"+set -set " +
 		"+config -config +config|get -config|set +select|0 " +
-		"+select -select ~a %R~a %W~b resetkeys allkeys &x resetchannels allchannels on off nopass >p resetpass (~c_+get) clearselectors reset"))
+		"+select -select ~a %R~a %W~b resetkeys allkeys &x resetchannels allchannels on off nopass >p resetpass " +
+		"(~c_+get) clearselectors reset"))
 	rapid.Check(t, func(t *rapid.T) {
 		u := New(c)
 		for _, r := range rapid.SliceOf(rule).Draw(t, "rules") {

@@ -64,7 +64,10 @@ func (u *User) Check(call *Call) (why Denial, object []byte) {
 func (u *User) ReadsAll(call *Call) bool {
 	return slices.ContainsFunc(u.selectors, func(s *selector) bool {
 		no, _ := s.check(call)
-		return no == Allowed && (s.allKeys || slices.ContainsFunc(s.keys, func(p keyPattern) bool { return p.pattern == "*" && p.access&Read != 0 }))
+		return no == Allowed &&
+			(s.allKeys || slices.ContainsFunc(s.keys, func(p keyPattern) bool {
+				return p.pattern == "*" && p.access&Read != 0
+			}))
 	})
 }
 
@@ -87,11 +90,15 @@ func (s *selector) check(call *Call) (why Denial, at int) {
 
 // begins reports whether the call's first argument is one with which the command is allowed.
 func (s *selector) begins(call *Call) bool {
-	return len(call.Args) > 1 && slices.ContainsFunc(s.first[call.Command], func(x string) bool { return strings.EqualFold(x, string(call.Args[1])) })
+	return len(call.Args) > 1 && slices.ContainsFunc(s.first[call.Command], func(x string) bool {
+		return strings.EqualFold(x, string(call.Args[1]))
+	})
 }
 
 func (s *selector) hasKey(k Use) bool {
-	return s.allKeys || slices.ContainsFunc(s.keys, func(p keyPattern) bool { return p.access&k.Access == k.Access && types.Match([]byte(p.pattern), k.Key) })
+	return s.allKeys || slices.ContainsFunc(s.keys, func(p keyPattern) bool {
+		return p.access&k.Access == k.Access && types.Match([]byte(p.pattern), k.Key)
+	})
 }
 
 // hasChannel compares a pattern that somebody listens to with patterns as it is written.

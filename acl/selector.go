@@ -42,7 +42,8 @@ func (c *Catalog) selector() *selector { return &selector{commands: c.none(), al
 
 func (s *selector) clone() *selector {
 	x := *s
-	x.commands, x.keys, x.channels, x.first = slices.Clone(s.commands), slices.Clone(s.keys), slices.Clone(s.channels), maps.Clone(s.first)
+	x.commands, x.keys, x.channels, x.first = slices.Clone(s.commands), slices.Clone(s.keys), slices.Clone(s.channels),
+		maps.Clone(s.first)
 	return &x
 }
 

@@ -19,12 +19,15 @@ func (r Reason) Error() string { return string(r) }
 const (
 	ErrUnknown Reason = "Unknown command or category name in ACL"
 	errSyntax  Reason = "Syntax error"
-	errAllKeys Reason = "Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid and does not have any effect. " +
+	errAllKeys Reason = "Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid and does not have " +
+		"any effect. " +
 		"Try 'resetkeys' to start with an empty list of patterns"
-	errAllChannels Reason = "Adding a pattern after the * pattern (or the 'allchannels' flag) is not valid and does not have any effect. " +
+	errAllChannels Reason = "Adding a pattern after the * pattern (or the 'allchannels' flag) is not valid and does " +
+		"not have any effect. " +
 		"Try 'resetchannels' to start with an empty list of channels"
 	errNoPassword Reason = "The password you are trying to remove from the user does not exist"
-	errHash       Reason = "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters"
+	errHash       Reason = "The password hash must be exactly 64 characters and contain only lowercase hexadecimal " +
+		"characters"
 	errSubcommand Reason = "Allowing first-arg of a subcommand is not supported"
 )
 
@@ -45,7 +48,10 @@ func New(c *Catalog) *User { return &User{selectors: []*selector{c.selector()}} 
 
 // Everything is the default user before somebody changes him. An empty password is none.
 func Everything(c *Catalog, password string) *User {
-	u := &User{free: true, On: true, NoPass: password == "", selectors: []*selector{{commands: c.all(), all: true, later: true, allKeys: true, allChannels: true}}}
+	u := &User{
+		free: true, On: true, NoPass: password == "",
+		selectors: []*selector{{commands: c.all(), all: true, later: true, allKeys: true, allChannels: true}},
+	}
 	if password != "" {
 		u.Passwords = []string{Hash(password)}
 	}

@@ -101,7 +101,10 @@ type asked struct {
 
 // NewCloser makes a closer without a ring map. lives is the puller's; blocking names what rows that wait to be reaped
 // lack (Reaper.Blocking); hintsHeld says whether this node holds a hint of a partition, nil: never.
-func NewCloser(cfg CloseConfig, store Graves, lives *Lives, blocking func(ring.Partition) causal.Vector, hintsHeld func(ring.Partition) bool) *Closer {
+func NewCloser(
+	cfg CloseConfig, store Graves, lives *Lives, blocking func(ring.Partition) causal.Vector,
+	hintsHeld func(ring.Partition) bool,
+) *Closer {
 	return &Closer{
 		cfg: cfg, store: store, lives: lives, blocking: blocking, hintsHeld: hintsHeld,
 		up: map[ring.NodeID]bool{}, boots: map[ring.NodeID]causal.Actor{},
@@ -251,7 +254,8 @@ func (m *Closer) ask(now int64, p ring.Partition, actors []causal.Actor) {
 	for _, x := range slices.Clone(m.now.actors) { // this node's own answers may end the survey
 		for _, id := range members {
 			m.send(id, wire.Item{
-				Kind: wire.ItemActor, ID: x.id, Partition: p, Life: x.actor, Digest: m.ring.Epoch, Repair: &wire.Repair{Boots: boots},
+				Kind: wire.ItemActor, ID: x.id, Partition: p, Life: x.actor, Digest: m.ring.Epoch,
+				Repair: &wire.Repair{Boots: boots},
 			})
 		}
 	}
@@ -328,7 +332,8 @@ func (m *Closer) close(p ring.Partition, a *asked) {
 // some since it answered, or never had them: once it has pulled them another survey will tell again.
 func (m *Closer) onClose(it *wire.Item) {
 	rep := m.replicaOf(it.Partition)
-	if rep == nil || m.store.Full() || rep.Partial() || rep.Life == it.Life || !rep.Clock.Covers(it.Clock) || rep.Clock.Base(it.Life) >= it.Digest {
+	if rep == nil || m.store.Full() || rep.Partial() || rep.Life == it.Life || !rep.Clock.Covers(it.Clock) ||
+		rep.Clock.Base(it.Life) >= it.Digest {
 		return
 	}
 	closed := causal.Upto(it.Life, it.Digest)

@@ -24,7 +24,8 @@ func (m *Closer) onActor(from ring.NodeID, it *wire.Item) {
 	}
 	answer := wire.Item{Kind: wire.ItemActorKnown, ID: it.ID, Partition: it.Partition, Life: it.Life}
 	rep := m.replicaOf(it.Partition)
-	if rep != nil && (rep.Life == it.Life || rep.Partial()) || m.ring.Epoch != it.Digest || !m.sameBoots(it.Repair.Boots) {
+	if rep != nil && (rep.Life == it.Life || rep.Partial()) || m.ring.Epoch != it.Digest ||
+		!m.sameBoots(it.Repair.Boots) {
 		answer.Flags = wire.FlagRefused
 		m.send(from, answer)
 		return
@@ -106,7 +107,9 @@ func (m *Closer) tell(j *tally, rep *causal.Replica) {
 		j.see(rep.Horizon)
 	}
 	for i, h := range j.high {
-		answer := wire.Item{Kind: wire.ItemActorKnown, ID: j.ids[i], Partition: j.partition, Life: h.Actor, Clock: &causal.Clock{}}
+		answer := wire.Item{
+			Kind: wire.ItemActorKnown, ID: j.ids[i], Partition: j.partition, Life: h.Actor, Clock: &causal.Clock{},
+		}
 		if rep != nil {
 			dots := rep.Clock.Only(h.Actor)
 			answer.Clock, answer.Digest = &dots, max(h.Seq, dots.Max(h.Actor), rep.Flushed.Max(h.Actor))

@@ -36,7 +36,9 @@ func newClosing(t *testing.T, n int) *closing {
 	}
 	x.ids = append(slices.Clone(m.OwnersOf(0)), m.Fallbacks(0)...)
 	for i, id := range x.ids {
-		s := &kept{memory: memory{rows: map[string]causal.Container{}, damaged: map[string]bool{}}, life: causal.Actor(10 + i)}
+		s := &kept{
+			memory: memory{rows: map[string]causal.Container{}, damaged: map[string]bool{}}, life: causal.Actor(10 + i),
+		}
 		s.replica.Life = s.life
 		lives := newLives(id, s)
 		lives.install(m)
@@ -49,7 +51,8 @@ func newClosing(t *testing.T, n int) *closing {
 			return v
 		}
 		c := NewCloser(CloseConfig{
-			Self: id, Incarnation: causal.Actor(100 + i), Every: 10, After: 100, Timeout: 1000, Rows: 3, Partitions: 4, Actors: 2,
+			Self: id, Incarnation: causal.Actor(100 + i), Every: 10, After: 100, Timeout: 1000, Rows: 3, Partitions: 4,
+			Actors: 2,
 		}, s, lives, blocking, func(ring.Partition) bool { return x.hints[id] })
 		c.Install(m)
 		x.closers, x.stores = append(x.closers, c), append(x.stores, s)
@@ -285,7 +288,8 @@ func TestStrangeClosings(t *testing.T) {
 		x.closers[0].Step(x.now, x.ids[1], []wire.Item{it})
 	}
 	x.bases(4)
-	if c := &x.stores[0].replica.Clock; c.Contains(causal.Dot{Actor: x.stores[0].life, Seq: 1}) || len(x.closers[0].Outs()) != 0 {
+	if c := &x.stores[0].replica.Clock; c.Contains(causal.Dot{Actor: x.stores[0].life, Seq: 1}) ||
+		len(x.closers[0].Outs()) != 0 {
 		t.Fatalf("%+v", c)
 	}
 }

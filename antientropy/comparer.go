@@ -137,8 +137,8 @@ func (m *Comparer) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of
 // Drift says by how many ms the machine's wall clock, which expiry goes by, is ahead of the time that steps are told.
 func (m *Comparer) Drift(ms int64) { m.drift = ms }
 
-// ClockOff says that this node's clock is so far off that it must not decide what has expired. Then it takes nothing back
-// that may have: others may have forgotten what replaced it.
+// ClockOff says that this node's clock is so far off that it must not decide what has expired. Then it takes nothing
+// back that may have: others may have forgotten what replaced it.
 func (m *Comparer) ClockOff(off bool) { m.off = off }
 
 // Install makes r the ring map.
@@ -163,7 +163,9 @@ func (m *Comparer) Install(now int64, r *ring.Map) {
 			if former {
 				x.due = now
 			}
-			if k := slices.IndexFunc(old, func(e pair) bool { return e.partition == p && e.peer == o && e.former == former }); k >= 0 {
+			if k := slices.IndexFunc(old, func(e pair) bool {
+				return e.partition == p && e.peer == o && e.former == former
+			}); k >= 0 {
 				x = old[k]
 			}
 			m.pairs = append(m.pairs, x)
@@ -361,7 +363,9 @@ func (m *Comparer) Reset() {
 
 func (m *Comparer) send(to ring.NodeID, it wire.Item) { m.out = append(m.out, Out{To: to, Item: it}) }
 
-func (m *Comparer) hashing(p ring.Partition, sum, deep bool, leaves []wire.Leaf, at int64, horizon causal.Vector) *hashing {
+func (m *Comparer) hashing(
+	p ring.Partition, sum, deep bool, leaves []wire.Leaf, at int64, horizon causal.Vector,
+) *hashing {
 	return &hashing{
 		partition: p, walk: m.store.Walk(p, deep), sum: sum, leaves: leaves, at: at, horizon: horizon,
 		salt: uint64(m.cfg.Self), sums: map[ring.Slot]uint64{}, maxKeys: m.cfg.MaxKeys, maxBytes: m.cfg.MaxBytes,

@@ -56,7 +56,10 @@ func (m *Comparer) onQuestion(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	if rep == nil {
-		m.send(from, wire.Item{Kind: wire.ItemHashed, ID: it.ID, Partition: it.Partition, Flags: wire.FlagRefused, Compare: &wire.Compare{}})
+		m.send(from, wire.Item{
+			Kind: wire.ItemHashed, ID: it.ID, Partition: it.Partition, Flags: wire.FlagRefused,
+			Compare: &wire.Compare{},
+		})
 		return
 	}
 	m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return j.from == from })

@@ -44,7 +44,9 @@ func (m *Comparer) begin(now int64) {
 	if len(m.suspicions) > 0 {
 		h := m.suspicions[0]
 		m.suspicions = slices.Delete(m.suspicions, 0, 1)
-		m.now = &exchange{partition: h.partition, peer: h.peer, at: now + m.drift, fetch: h.keys, found: map[string]bool{}}
+		m.now = &exchange{
+			partition: h.partition, peer: h.peer, at: now + m.drift, fetch: h.keys, found: map[string]bool{},
+		}
 		m.ask(now)
 		return
 	}
@@ -150,7 +152,9 @@ func (m *Comparer) progress(now int64) {
 	whole := !x.own.over && x.theirs.Has(wire.FlagComplete)
 	switch {
 	case x.own.sum:
-		differing(ours, theirs, func(a, _ wire.KeyDigest) { x.leaves = append(x.leaves, child(&x.own.leaves[0], a.Slot)) })
+		differing(ours, theirs, func(a, _ wire.KeyDigest) {
+			x.leaves = append(x.leaves, child(&x.own.leaves[0], a.Slot))
+		})
 	case whole:
 		x.batch = m.fitting(x.own, len(theirs))
 		differing(ours, theirs, func(a, _ wire.KeyDigest) { m.suspect(x, a) })
@@ -296,9 +300,11 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 		m.now.left = true
 		return false
 	}
-	if Fingerprint(rep, r.Key, row, m.now.at, m.now.horizon) != Fingerprint(rep, r.Key, r.Row, m.now.at, m.now.horizon) {
+	if Fingerprint(rep, r.Key, row, m.now.at, m.now.horizon) != Fingerprint(rep, r.Key, r.Row, m.now.at,
+		m.now.horizon) {
 		m.Stats.Differed++
-		if of := m.now.of; of == nil || !of.former || lacks(r.Row, row) { // else the key was only written to since the place was lost
+		// else the key was only written to since the place was lost
+		if of := m.now.of; of == nil || !of.former || lacks(r.Row, row) {
 			m.now.differed++
 		}
 	}

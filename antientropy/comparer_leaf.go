@@ -38,7 +38,9 @@ func child(l *wire.Leaf, name ring.Slot) wire.Leaf {
 	if l.Depth == 0 {
 		return wire.Leaf{Depth: 1, Slot: name}
 	}
-	return wire.Leaf{Depth: l.Depth + 1, Slot: l.Slot, Prefix: l.Prefix | uint64(name)<<(64-levelBits)>>prefixBits(l.Depth)}
+	return wire.Leaf{
+		Depth: l.Depth + 1, Slot: l.Slot, Prefix: l.Prefix | uint64(name)<<(64-levelBits)>>prefixBits(l.Depth),
+	}
 }
 
 // valid reports whether a leaf that a peer named makes sense as one whose keys, or children, are asked for.
@@ -113,7 +115,9 @@ func (h *hashing) row(rep *causal.Replica, slot ring.Slot, key []byte, row causa
 func (h *hashing) leafOf(slot ring.Slot, key []byte) (leaf *wire.Leaf, hash uint64) {
 	i := 0
 	if h.leaves[0].Depth > 0 {
-		i, _ = slices.BinarySearchFunc(h.leaves, slot, func(l wire.Leaf, s ring.Slot) int { return int(l.Slot) - int(s) })
+		i, _ = slices.BinarySearchFunc(h.leaves, slot, func(l wire.Leaf, s ring.Slot) int {
+			return int(l.Slot) - int(s)
+		})
 	}
 	for hashed := false; i < len(h.leaves); i++ {
 		l := &h.leaves[i]

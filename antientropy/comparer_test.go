@@ -89,7 +89,9 @@ func newCircle(t *testing.T, n int, change func(*CompareConfig)) *circle {
 	}
 	x.ids = m.OwnersOf(0)
 	for i, id := range x.ids {
-		s := &kept{memory: memory{rows: map[string]causal.Container{}, damaged: map[string]bool{}}, life: causal.Actor(10 + i)}
+		s := &kept{
+			memory: memory{rows: map[string]causal.Container{}, damaged: map[string]bool{}}, life: causal.Actor(10 + i),
+		}
 		s.replica.Life = s.life
 		cfg := CompareConfig{
 			Self: id, Every: 100_000, First: 1000, Retry: 500, Timeout: 10_000,
@@ -184,10 +186,12 @@ func TestLostAndDamagedRowsComeBack(t *testing.T) {
 		x.pass(90_000)
 		x.equal(n)
 		for i, c := range x.comparers {
-			if c.Stats.Lost == 0 || c.Stats.Bytes == 0 || c.Stats.Unsettled+c.Stats.Doubtful+c.Stats.TwoValues != 0 || x.stores[i].renewed != 1 {
+			if c.Stats.Lost == 0 || c.Stats.Bytes == 0 || c.Stats.Unsettled+c.Stats.Doubtful+c.Stats.TwoValues != 0 ||
+				x.stores[i].renewed != 1 {
 				t.Errorf("owner %d: %+v, %d new lives", i, c.Stats, x.stores[i].renewed)
 			}
-			if d := c.Divergences(x.now); d[0].Partitions != 1 || d[1].Partitions != 1 || d[0].Differed+d[1].Differed == 0 || d[0].Age < 0 {
+			if d := c.Divergences(x.now); d[0].Partitions != 1 || d[1].Partitions != 1 ||
+				d[0].Differed+d[1].Differed == 0 || d[0].Age < 0 {
 				t.Errorf("owner %d: %+v", i, d)
 			}
 		}
@@ -196,7 +200,8 @@ func TestLostAndDamagedRowsComeBack(t *testing.T) {
 		}
 		x.pass(90_000)
 		for i, c := range x.comparers {
-			if d := c.Divergences(x.now); d[0].Differed+d[1].Differed != 0 || c.Due(x.now) != 0 || x.stores[i].deep == 0 {
+			if d := c.Divergences(x.now); d[0].Differed+d[1].Differed != 0 || c.Due(x.now) != 0 ||
+				x.stores[i].deep == 0 {
 				t.Errorf("owner %d, again: %+v", i, d)
 			}
 		}
@@ -489,7 +494,9 @@ func TestStrangeItemsAreIgnored(t *testing.T) {
 		}
 	}
 	// A prefix of a whole hash is a leaf like any other.
-	c.Step(x.now, from, []wire.Item{{Kind: wire.ItemKeys, Compare: &wire.Compare{Leaves: []wire.Leaf{{Depth: maxDepth, Slot: 97, Prefix: 5}}}}})
+	c.Step(x.now, from, []wire.Item{
+		{Kind: wire.ItemKeys, Compare: &wire.Compare{Leaves: []wire.Leaf{{Depth: maxDepth, Slot: 97, Prefix: 5}}}},
+	})
 	c.Tick(x.now)
 	if len(c.Outs()) != 1 || len(c.Outs()[0].Item.Compare.Digests) != 0 {
 		t.Error("not answered")

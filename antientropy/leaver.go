@@ -61,7 +61,9 @@ type lacking struct {
 }
 
 // NewLeaver makes a leaver without a ring map. compared is Comparer's.
-func NewLeaver(cfg LeaveConfig, store Leavings, lives *Lives, compared func(p ring.Partition, owner ring.NodeID) bool) *Leaver {
+func NewLeaver(
+	cfg LeaveConfig, store Leavings, lives *Lives, compared func(p ring.Partition, owner ring.NodeID) bool,
+) *Leaver {
 	return &Leaver{
 		cfg: cfg, store: store, lives: lives, compared: compared, rows: cfg.TickRows,
 		up: map[ring.NodeID]bool{}, since: map[ring.Partition]int64{},
@@ -71,13 +73,14 @@ func NewLeaver(cfg LeaveConfig, store Leavings, lives *Lives, compared func(p ri
 // Pace makes each Tick do only share parts in of of its full work.
 func (m *Leaver) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
 
-// Install makes r the ring map. Offers to owners that stay the same go on: while a node is filled, maps come faster than
-// walks end.
+// Install makes r the ring map. Offers to owners that stay the same go on: while a node is filled, maps come faster
+// than walks end.
 func (m *Leaver) Install(now int64, r *ring.Map) {
 	before := m.ring
 	m.ring, m.due = r, now
 	m.offers = slices.DeleteFunc(m.offers, func(o *offer) bool {
-		return r.Concerns(o.partition, m.cfg.Self) || !slices.Equal(r.OwnersOf(o.partition), before.OwnersOf(o.partition))
+		return r.Concerns(o.partition, m.cfg.Self) ||
+			!slices.Equal(r.OwnersOf(o.partition), before.OwnersOf(o.partition))
 	})
 	was := m.since
 	m.since = map[ring.Partition]int64{}
@@ -120,7 +123,8 @@ func (m *Leaver) Tick(now int64) {
 	m.drop()
 	list := m.Holding()
 	for _, p := range list {
-		if now >= m.since[p]+m.cfg.Grace && !slices.ContainsFunc(m.offers, func(o *offer) bool { return o.partition == p }) {
+		if now >= m.since[p]+m.cfg.Grace &&
+			!slices.ContainsFunc(m.offers, func(o *offer) bool { return o.partition == p }) {
 			if o := m.begin(p); o != nil {
 				m.offers = append(m.offers, o)
 			}
@@ -191,7 +195,10 @@ func (m *Leaver) begin(p ring.Partition) *offer {
 			l.keys[string(e.Key)] = true
 			if e.Dropped != nil {
 				o.all = false
-				m.out = append(m.out, Out{To: id, Item: wire.Item{Kind: wire.ItemFlush, Partition: p, Life: life, Dot: e.Dot, Clock: e.Dropped}})
+				m.out = append(m.out, Out{
+					To:   id,
+					Item: wire.Item{Kind: wire.ItemFlush, Partition: p, Life: life, Dot: e.Dot, Clock: e.Dropped},
+				})
 			}
 			return true
 		})
@@ -223,7 +230,8 @@ func (m *Leaver) goOn(o *offer, limit int) int {
 			if slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return !l.clock.Contains(v.Dot) }) {
 				o.all = false
 				m.out = append(m.out, Out{To: l.owner, Item: wire.Item{
-					Kind: wire.ItemWrite, Partition: o.partition, Slot: s, Key: slices.Clone(key), Life: rep.Life, Row: cloneRow(row),
+					Kind: wire.ItemWrite, Partition: o.partition, Slot: s, Key: slices.Clone(key), Life: rep.Life,
+					Row: cloneRow(row),
 				}})
 			}
 		}

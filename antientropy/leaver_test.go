@@ -32,7 +32,8 @@ func newFormer(t *testing.T, rows int) *former {
 	lives := newLives(self, s)
 	lives.install(r)
 	lives.Heard(0, owner, causal.Actor(7), &s.replica.Clock, false)
-	s.leaver = NewLeaver(LeaveConfig{Self: self, Every: 100, TickRows: 2}, s, lives, func(ring.Partition, ring.NodeID) bool { return true })
+	s.leaver = NewLeaver(LeaveConfig{Self: self, Every: 100, TickRows: 2}, s, lives,
+		func(ring.Partition, ring.NodeID) bool { return true })
 	s.leaver.Install(1, r)
 	return s
 }

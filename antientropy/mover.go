@@ -82,7 +82,9 @@ type Mover struct {
 
 // NewMover makes a mover without a ring map. patience is in ms.
 func NewMover(self ring.NodeID, patience int64, puller *Puller, leaver *Leaver) *Mover {
-	return &Mover{self: self, patience: patience, puller: puller, leaver: leaver, shared: map[ring.Partition]causal.Clock{}}
+	return &Mover{
+		self: self, patience: patience, puller: puller, leaver: leaver, shared: map[ring.Partition]causal.Clock{},
+	}
 }
 
 // Install makes r the ring map.
@@ -115,7 +117,8 @@ func (m *Mover) Rest(until int64) { m.due = until }
 // Next is the map that this node wants next, nil: none. busy reports whether it has clients or hints to look after.
 func (m *Mover) Next(now int64, busy func() bool) (*ring.Map, Step) {
 	r := m.ring
-	if r == nil || now < m.due || r.Next == nil && !slices.ContainsFunc(r.Members, func(x ring.Member) bool { return x.State != ring.Staying }) {
+	if r == nil || now < m.due ||
+		r.Next == nil && !slices.ContainsFunc(r.Members, func(x ring.Member) bool { return x.State != ring.Staying }) {
 		return nil, ""
 	}
 	if next := r.Taken(m.self, func(p ring.Partition, from ring.NodeID) bool {

@@ -30,8 +30,9 @@ type Store interface {
 
 // Config is in milliseconds, bytes and counts.
 type Config struct {
-	Self       ring.NodeID
-	Every      int64 // pull from each other owner of each partition this often; while that brings nothing, ever less: see quietMost
+	Self ring.NodeID
+	// pull from each other owner of each partition this often; while that brings nothing, ever less: see quietMost
+	Every      int64
 	Retry      int64 // ask again when an answer did not come
 	W          int   // the write quorum: whole means to have pulled from N-W+1 others that are
 	R          int   // the read quorum
@@ -60,20 +61,22 @@ type pull struct {
 	tries     uint   // times that it was put
 	life      causal.Actor
 	asked     causal.Clock
-	put       int64        // when it was put first
-	complete  int64        // the same of the newest question to a whole replica whose answer brought everything: see Complete
-	whole     causal.Actor // in which life of this node's replica that was
-	renewed   bool         // a row had been lost here: clocks do not know of it
-	pulled    bool         // since the replica's life began
-	sound     bool         // and the peer's replica was whole then
-	current   bool         // pulled since the connection to the peer came up, and since this node comes first
-	quiet     uint         // pulls since the last one that brought something, at most quietMost
-	extra     bool         // the peer is no owner, but had a place before
-	told      bool         // everything that it has is here, whether it acts for its place or not; or it said that it has nothing
-	none      bool         // it said that
-	more      bool         // the last answer left something out
-	rows      bool         // a difference came that followed what is not here: all of the rows are to come
-	close     bool         // the last pull was complete with its first answer
+	put       int64 // when it was put first
+	// the same of the newest question to a whole replica whose answer brought everything: see Complete
+	complete int64
+	whole    causal.Actor // in which life of this node's replica that was
+	renewed  bool         // a row had been lost here: clocks do not know of it
+	pulled   bool         // since the replica's life began
+	sound    bool         // and the peer's replica was whole then
+	current  bool         // pulled since the connection to the peer came up, and since this node comes first
+	quiet    uint         // pulls since the last one that brought something, at most quietMost
+	extra    bool         // the peer is no owner, but had a place before
+	// everything that it has is here, whether it acts for its place or not; or it said that it has nothing
+	told  bool
+	none  bool // it said that
+	more  bool // the last answer left something out
+	rows  bool // a difference came that followed what is not here: all of the rows are to come
+	close bool // the last pull was complete with its first answer
 }
 
 // quietMost bounds how rare pulls become that bring nothing. What a connection loses it loses by its end, and then a
@@ -110,7 +113,10 @@ type Out = wire.Out
 
 // New makes a puller without a ring map.
 func New(cfg Config, store Store) *Puller {
-	m := &Puller{cfg: cfg, store: store, most: cfg.MaxAsked, lives: newLives(cfg.Self, store), up: map[ring.NodeID]bool{}, theirs: map[ring.NodeID]*wire.Filling{}}
+	m := &Puller{
+		cfg: cfg, store: store, most: cfg.MaxAsked, lives: newLives(cfg.Self, store), up: map[ring.NodeID]bool{},
+		theirs: map[ring.NodeID]*wire.Filling{},
+	}
 	m.lives.up = m.up
 	return m
 }
@@ -171,7 +177,8 @@ func (m *Puller) Install(now int64, r *ring.Map, trusted func(ring.Partition) bo
 			m.pulls[i], m.whole[i] = old[i], was[i] && !m.filling(p) || m.former(p)
 		} else {
 			var kept []pull
-			if i < len(old) && m.guest(p) == causal.NoGuest { // a guest must hear it all again, from nodes that have this map
+			// a guest must hear it all again, from nodes that have this map
+			if i < len(old) && m.guest(p) == causal.NoGuest {
 				kept = old[i]
 			}
 			m.pulls[i] = m.peersOf(now, p, kept)
@@ -292,7 +299,9 @@ func (m *Puller) Fetch(now int64, p ring.Partition, peer ring.NodeID) bool {
 // Asks reports whether an answer of a peer about a partition is still to come. One to a question that was put again may
 // come twice: only the first is taken in.
 func (m *Puller) Asks(p ring.Partition, peer ring.NodeID) bool {
-	return int(p) < len(m.pulls) && slices.ContainsFunc(m.pulls[p], func(e pull) bool { return e.peer == peer && e.id != 0 })
+	return int(p) < len(m.pulls) && slices.ContainsFunc(m.pulls[p], func(e pull) bool {
+		return e.peer == peer && e.id != 0
+	})
 }
 
 func (m *Puller) each(peer ring.NodeID, f func(*pull)) {
@@ -331,11 +340,13 @@ func (m *Puller) Tick(now int64) {
 		if m.next >= len(m.pulls) {
 			m.next = 0
 		}
-		if list := m.pulls[m.next]; m.asked+len(list) > m.most { // who has waited longest comes first, or others would never come
+		// who has waited longest comes first, or others would never come
+		if list := m.pulls[m.next]; m.asked+len(list) > m.most {
 			slices.SortFunc(list, func(a, b pull) int { return cmp.Compare(a.due, b.due) })
 		}
 		for i := range m.pulls[m.next] {
-			if e := &m.pulls[m.next][i]; now >= e.due && m.up[e.peer] && m.worth(e) && (e.id != 0 && !e.parked || m.asked < m.most) {
+			if e := &m.pulls[m.next][i]; now >= e.due && m.up[e.peer] && m.worth(e) &&
+				(e.id != 0 && !e.parked || m.asked < m.most) {
 				m.ask(now, e)
 			}
 		}
@@ -381,7 +392,8 @@ func (m *Puller) ask(now int64, e *pull) {
 		flags |= wire.FlagGuest
 	}
 	m.out = append(m.out, Out{To: e.peer, Item: wire.Item{
-		Kind: wire.ItemPull, Flags: flags, ID: e.id, Partition: e.partition, Life: rep.Life, Clock: &e.asked, Repair: m.durable(e.partition),
+		Kind: wire.ItemPull, Flags: flags, ID: e.id, Partition: e.partition, Life: rep.Life, Clock: &e.asked,
+		Repair: m.durable(e.partition),
 	}})
 }
 

@@ -26,8 +26,9 @@ func (m *Puller) refuse(from ring.NodeID, it *wire.Item, rep *causal.Replica) {
 		return
 	}
 	m.out = append(m.out, Out{To: from, Item: wire.Item{
-		Kind: wire.ItemPulled, Flags: wire.FlagRefused, ID: it.ID, Partition: it.Partition, Life: rep.Life, Horizon: rep.Horizon,
-		Repair: m.durable(it.Partition),
+		Kind: wire.ItemPulled, Flags: wire.FlagRefused, ID: it.ID, Partition: it.Partition, Life: rep.Life,
+		Horizon: rep.Horizon,
+		Repair:  m.durable(it.Partition),
 	}})
 }
 

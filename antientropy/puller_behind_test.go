@@ -40,7 +40,8 @@ func TestAHorizonAboveTheQuestionsClockIsNotTakenOver(t *testing.T) {
 	d := causal.Dot{Actor: 77, Seq: 1}
 	clock.Add(d)
 	p.Step(x.now, x.ids[0], []wire.Item{{
-		Kind: wire.ItemPulled, Flags: wire.FlagComplete | wire.FlagWhole, ID: id, Clock: &clock, Horizon: causal.Vector{d},
+		Kind: wire.ItemPulled, Flags: wire.FlagComplete | wire.FlagWhole, ID: id, Clock: &clock,
+		Horizon: causal.Vector{d},
 	}})
 	if x.stores[1].replica.Clock.Contains(d) || p.Stats.Behind != 1 {
 		t.Fatal("taken over")
@@ -59,7 +60,9 @@ func TestARefusalOfAnOldClockIsNoReasonForAFill(t *testing.T) {
 	id := p.Outs()[0].Item.ID
 	d := causal.Dot{Actor: 77, Seq: 1}
 	x.stores[1].replica.Clock.Add(d)
-	p.Step(x.now, x.ids[0], []wire.Item{{Kind: wire.ItemPulled, Flags: wire.FlagRefused, ID: id, Horizon: causal.Vector{d}}})
+	p.Step(x.now, x.ids[0], []wire.Item{
+		{Kind: wire.ItemPulled, Flags: wire.FlagRefused, ID: id, Horizon: causal.Vector{d}},
+	})
 	x.refillers[1].Tick(x.now)
 	if x.stores[1].replica.Filling {
 		t.Fatal("filled")

@@ -14,7 +14,12 @@ func (m *Puller) onPull(from ring.NodeID, it *wire.Item) {
 	rep := m.store.Replica(it.Partition)
 	if rep == nil {
 		if !m.ring.Concerns(it.Partition, m.cfg.Self) { // whoever asks need not wait for what this node had
-			m.out = append(m.out, Out{To: from, Item: wire.Item{Kind: wire.ItemPulled, Flags: wire.FlagNothing, ID: it.ID, Partition: it.Partition, Repair: &wire.Repair{}}})
+			m.out = append(m.out, Out{
+				To: from, Item: wire.Item{
+					Kind: wire.ItemPulled, Flags: wire.FlagNothing, ID: it.ID, Partition: it.Partition,
+					Repair: &wire.Repair{},
+				},
+			})
 		}
 		return
 	}
@@ -24,7 +29,9 @@ func (m *Puller) onPull(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	clock := rep.Clock.Clone() // before the first row is read
-	answer := wire.Item{Kind: wire.ItemPulled, ID: it.ID, Partition: it.Partition, Life: rep.Life, Repair: m.durable(it.Partition)}
+	answer := wire.Item{
+		Kind: wire.ItemPulled, ID: it.ID, Partition: it.Partition, Life: rep.Life, Repair: m.durable(it.Partition),
+	}
 	whole := m.collect(it, &answer)
 	if whole {
 		answer.Flags, answer.Clock, answer.Horizon = wire.FlagComplete, &clock, rep.Horizon
@@ -134,7 +141,8 @@ func (m *Puller) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 		e.due = now
 		return
 	}
-	if !all && rep.Guest != causal.NoGuest && len(m.lags) < maxLags { // nobody compares a guest: a damaged row of it is filled again
+	// nobody compares a guest: a damaged row of it is filled again
+	if !all && rep.Guest != causal.NoGuest && len(m.lags) < maxLags {
 		m.lags = append(m.lags, lag{it.Partition, from})
 		e.due = now + m.cfg.Retry
 		return

@@ -45,7 +45,9 @@ func (m *Lives) install(r *ring.Map) {
 	known := make([][]remembered, r.Q)
 	for i := range known {
 		if i < len(m.known) {
-			known[i] = slices.DeleteFunc(m.known[i], func(x remembered) bool { return !r.Concerns(ring.Partition(i), x.peer) })
+			known[i] = slices.DeleteFunc(m.known[i], func(x remembered) bool {
+				return !r.Concerns(ring.Partition(i), x.peer)
+			})
 		}
 	}
 	m.ring, m.known = r, known
@@ -54,7 +56,8 @@ func (m *Lives) install(r *ring.Map) {
 // Heard takes in what a frame of the current connection to an owner says of its replica. Of one life only a larger
 // clock counts. A new life replaces what was remembered, also by a smaller clock: its disk may have gone back in time.
 func (m *Lives) Heard(p ring.Partition, peer ring.NodeID, life causal.Actor, durable *causal.Clock, guest bool) {
-	if m.ring == nil || int(p) >= len(m.known) || peer == m.self || !m.ring.Concerns(p, peer) || life == 0 || durable == nil {
+	if m.ring == nil || int(p) >= len(m.known) || peer == m.self || !m.ring.Concerns(p, peer) || life == 0 ||
+		durable == nil {
 		return
 	}
 	x := m.of(p, peer)

@@ -132,7 +132,10 @@ func newOwners(t *testing.T, n, w int, trusted bool, change func(*Config)) *owne
 }
 
 func member(id ring.NodeID) ring.Member {
-	return ring.Member{ID: id, Name: fmt.Sprint("n", id), Client: fmt.Sprintf("h:%d", id), Peer: fmt.Sprintf("h:%d", 100+id), Weight: 1}
+	return ring.Member{
+		ID: id, Name: fmt.Sprint("n", id), Client: fmt.Sprintf("h:%d", id), Peer: fmt.Sprintf("h:%d", 100+id),
+		Weight: 1,
+	}
 }
 
 // connect lets two owners hear each other.

@@ -19,10 +19,10 @@ type Remains interface {
 	Trim(p ring.Partition, to causal.Vector)
 	// Logged is how many log entries the partition has.
 	Logged(p ring.Partition) int
-	// Dead calls fn with rows that can be reaped of something (causal.Container.Due) at expired (unix ms): with each when
-	// that has come to be, when it was written since, when stable covers the dot that fn answered, which the row waits
-	// for, and when expired reaches the time that it answered. Who answers neither reaps the row. Up to limit rows are
-	// looked at; more reports whether there are others. fn must not write; the row is valid during the call.
+	// Dead calls fn with rows that can be reaped of something (causal.Container.Due) at expired (unix ms): with each
+	// when that has come to be, when it was written since, when stable covers the dot that fn answered, which the row
+	// waits for, and when expired reaches the time that it answered. Who answers neither reaps the row. Up to limit
+	// rows are looked at; more reports whether there are others. fn must not write; the row is valid during the call.
 	Dead(p ring.Partition, expired int64, stable causal.Vector, limit int, fn DeadRow) (more bool)
 	// Waiting is how many rows wait for a dot, about.
 	Waiting(p ring.Partition) int
@@ -180,8 +180,8 @@ func (m *Reaper) Tick(now int64) {
 	m.behind = (full || left == 0) && m.Stats.Trimmed+m.Stats.Reaped > forgotten
 }
 
-// Busy reports whether the last Tick forgot something and did all that one may: the next should come soon. An owner that
-// coordinates nothing is written to as much as the others, and falls behind if it takes its time.
+// Busy reports whether the last Tick forgot something and did all that one may: the next should come soon. An owner
+// that coordinates nothing is written to as much as the others, and falls behind if it takes its time.
 func (m *Reaper) Busy() bool { return m.behind }
 
 // look looks at up to so many rows and returns how many are left.
@@ -263,28 +263,32 @@ func (t *turn) block(now int64, d causal.Dot) {
 	t.blocked = t.blocked.With(d)
 }
 
-func (m *Reaper) reap(now int64, p ring.Partition, t *turn, rep *causal.Replica, stable causal.Vector, rows int) (left int, more bool) {
+func (m *Reaper) reap(
+	now int64, p ring.Partition, t *turn, rep *causal.Replica, stable causal.Vector, rows int,
+) (left int, more bool) {
 	expired := int64(0)
 	if !m.off {
 		expired = now + m.drift - skewMargin
 	}
 	m.found = m.found[:0]
 	ended := len(m.ended)
-	more = m.store.Dead(p, expired, stable, rows, func(slot ring.Slot, key []byte, row causal.Container) (causal.Dot, int64) {
-		rows--
-		isKey := func(r wire.Ref) bool { return r.Slot == slot && string(r.Key) == string(key) }
-		if m.tells && endedSince(row, t.told, expired) && !slices.ContainsFunc(m.ended[ended:], isKey) { // it may have died more than once
-			m.ended = append(m.ended, wire.Ref{Partition: p, Slot: slot, Key: slices.Clone(key)})
-		}
-		waitsFor, until, over := m.waits(now, p, t, rep, row, stable, expired)
-		if waitsFor != (causal.Dot{}) {
-			m.Stats.Blocked++
-		}
-		if waitsFor == (causal.Dot{}) && until == 0 {
-			m.found = append(m.found, found{slot, slices.Clone(key), slices.Clone(over)})
-		}
-		return waitsFor, until
-	})
+	more = m.store.Dead(p, expired, stable, rows,
+		func(slot ring.Slot, key []byte, row causal.Container) (causal.Dot, int64) {
+			rows--
+			isKey := func(r wire.Ref) bool { return r.Slot == slot && string(r.Key) == string(key) }
+			// it may have died more than once
+			if m.tells && endedSince(row, t.told, expired) && !slices.ContainsFunc(m.ended[ended:], isKey) {
+				m.ended = append(m.ended, wire.Ref{Partition: p, Slot: slot, Key: slices.Clone(key)})
+			}
+			waitsFor, until, over := m.waits(now, p, t, rep, row, stable, expired)
+			if waitsFor != (causal.Dot{}) {
+				m.Stats.Blocked++
+			}
+			if waitsFor == (causal.Dot{}) && until == 0 {
+				m.found = append(m.found, found{slot, slices.Clone(key), slices.Clone(over)})
+			}
+			return waitsFor, until
+		})
 	for i := range m.found {
 		f := &m.found[i]
 		row, err := m.store.Look(p, f.slot, f.key)
@@ -292,7 +296,8 @@ func (m *Reaper) reap(now int64, p ring.Partition, t *turn, rep *causal.Replica,
 			continue // a comparison will see to it
 		}
 		kept := living(row.Outline(), expired)
-		if len(kept.Versions) == 0 || !row.Large() && len(kept.Versions) < len(row.Versions) { // a large collection goes as a whole
+		// a large collection goes as a whole
+		if len(kept.Versions) == 0 || !row.Large() && len(kept.Versions) < len(row.Versions) {
 			m.store.Reap(p, f.slot, f.key, kept, f.over)
 			m.Stats.Reaped++
 		}
@@ -307,7 +312,8 @@ func (m *Reaper) reap(now int64, p ring.Partition, t *turn, rep *causal.Replica,
 // waits says what a dead row waits for: a dot that not all owners have, and a time. Neither: it is to be reaped, and
 // the horizon rises over that vector.
 func (m *Reaper) waits(
-	now int64, p ring.Partition, t *turn, rep *causal.Replica, row causal.Container, stable causal.Vector, expired int64,
+	now int64, p ring.Partition, t *turn, rep *causal.Replica, row causal.Container, stable causal.Vector,
+	expired int64,
 ) (dot causal.Dot, until int64, over causal.Vector) {
 	for _, d := range row.Vector {
 		if !stable.Covers(d) {
@@ -342,7 +348,8 @@ func (m *Reaper) waits(
 // what removed it. What a clock has written that was far ahead is not waited for.
 func young(row causal.Container, expired int64) (at int64) {
 	for i := range row.Versions {
-		if v := &row.Versions[i]; v.Kind == causal.KindTombstone && int64(v.HLC>>16) > expired && int64(v.HLC>>16) < expired+3*skewMargin {
+		if v := &row.Versions[i]; v.Kind == causal.KindTombstone && int64(v.HLC>>16) > expired &&
+			int64(v.HLC>>16) < expired+3*skewMargin {
 			at = max(at, int64(v.HLC>>16))
 		}
 	}
@@ -410,7 +417,9 @@ func dead(v *causal.Version, expired int64) bool {
 // all owners.
 func living(row causal.Container, expired int64) causal.Container {
 	var out causal.Container
-	elements := slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return v.Kind.Element() && !dead(&v, expired) })
+	elements := slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
+		return v.Kind.Element() && !dead(&v, expired)
+	})
 	for i := range row.Versions {
 		if v := &row.Versions[i]; !dead(v, expired) || elements && v.Ending() {
 			out.Versions = append(out.Versions, *v)

@@ -153,7 +153,8 @@ func TestATombstoneBesideAValue(t *testing.T) {
 	x.sync()
 	x.pass(25)
 	for i, g := range x.graves {
-		if row := g.rows["k"]; len(row.Versions) != 1 || row.Versions[0].Dot != v.Dot || !row.Vector.Covers(dead) || len(row.Vector) != 2 {
+		if row := g.rows["k"]; len(row.Versions) != 1 || row.Versions[0].Dot != v.Dot || !row.Vector.Covers(dead) ||
+			len(row.Vector) != 2 {
 			t.Errorf("owner %d: %+v", i, row)
 		}
 	}

@@ -15,7 +15,8 @@ type cemetery struct {
 
 func (s *cemetery) Dead(_ ring.Partition, _ int64, _ causal.Vector, limit int, fn DeadRow) bool {
 	for range limit {
-		fn(0, []byte("k"), causal.Container{Vector: causal.Vector{{Actor: 99, Seq: 1}}}) // it waits for a dot that never comes
+		// it waits for a dot that never comes
+		fn(0, []byte("k"), causal.Container{Vector: causal.Vector{{Actor: 99, Seq: 1}}})
 	}
 	return true
 }
@@ -43,7 +44,8 @@ func TestLogsAreTrimmedWhileReapingIsBehind(t *testing.T) {
 	s, r := onlyOwner(2)
 	for turn := range int64(100) {
 		d := s.replica.Next()
-		s.Put(0, 0, []byte("k"), causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString}), []causal.Dot{d})
+		s.Put(0, 0, []byte("k"), causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString}),
+			[]causal.Dot{d})
 		r.Tick(turn * 50)
 	}
 	if s.trimmed[0] < 20 || s.trimmed[1] < 20 {
@@ -66,13 +68,14 @@ func TestTheHorizonRisesOverWhatWasNeverLogged(t *testing.T) {
 	}
 }
 
-// Who has more to forget than one turn may says so while that goes on, so that turns come soon; and it is quiet when all
-// is done, or when the others are waited for.
+// Who has more to forget than one turn may says so while that goes on, so that turns come soon; and it is quiet when
+// all is done, or when the others are waited for.
 func TestForgettingGoesOnWhileThereIsMuch(t *testing.T) {
 	s, r := onlyOwner(4)
 	write := func() {
 		d := s.replica.Next()
-		s.Put(0, 0, []byte("k"), causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString}), []causal.Dot{d})
+		s.Put(0, 0, []byte("k"), causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString}),
+			[]causal.Dot{d})
 	}
 	write()
 	if r.Tick(0); !r.Busy() {

@@ -15,7 +15,10 @@ type FillStore interface {
 	// beginning), up to limit rows or about maxBytes; one row may exceed it. done: there are none behind the last
 	// shown. Nothing shown and not done: the store is getting ready, and is to be asked again in a later Tick. A row
 	// that cannot be read is shown with its error. What it passes is valid during the call, in which fn must not write.
-	Range(p ring.Partition, first bool, after wire.Ref, limit, maxBytes int, fn func(slot ring.Slot, key []byte, row causal.Container, err error)) (done bool, err error)
+	Range(
+		p ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
+		fn func(slot ring.Slot, key []byte, row causal.Container, err error),
+	) (done bool, err error)
 	// Adopt joins what another replica has: clock, flushed (nil: none) and horizon, in one step of the current tick.
 	Adopt(p ring.Partition, clock, flushed *causal.Clock, horizon causal.Vector)
 	// Fill marks a replica as being filled, or as no longer so, durably before it returns. Either begins a new life. A
@@ -26,8 +29,9 @@ type FillStore interface {
 
 // FillConfig is in milliseconds, bytes and counts.
 type FillConfig struct {
-	Self     ring.NodeID
-	Retry    int64 // a question that was not answered is put again, to another owner if there is one; with each time it waits longer
+	Self ring.NodeID
+	// a question that was not answered is put again, to another owner if there is one; with each time it waits longer
+	Retry    int64
 	Repeat   int64 // peers are told again which replicas are being filled
 	MaxFills int   // partitions being filled at once; the others wait, and no more are begun for being behind
 	MaxRows  int   // rows in one answer
@@ -273,7 +277,8 @@ func (m *Refiller) onComing(now int64, from ring.NodeID, it *wire.Item) {
 func (m *Refiller) Tick(now int64) {
 	full := m.store.Full()
 	for _, x := range m.puller.takeLags() {
-		if len(m.fills) < m.cfg.MaxFills && !full { // the next pull finds the others again; till then they serve as they did
+		// the next pull finds the others again; till then they serve as they did
+		if len(m.fills) < m.cfg.MaxFills && !full {
 			m.Behind(now, x.partition, x.peer)
 		}
 	}
@@ -344,7 +349,8 @@ func (m *Refiller) note() {
 func (m *Refiller) absent() (list []ring.Partition) {
 	for i := range m.ring.Q {
 		p := ring.Partition(i)
-		if rep := m.store.Replica(p); rep != nil && (m.ring.Position(p, m.cfg.Self) >= 0 && rep.Filling || m.ring.Coming(p, m.cfg.Self) && rep.Partial()) {
+		if rep := m.store.Replica(p); rep != nil &&
+			(m.ring.Position(p, m.cfg.Self) >= 0 && rep.Filling || m.ring.Coming(p, m.cfg.Self) && rep.Partial()) {
 			list = append(list, p)
 		}
 	}
@@ -375,7 +381,8 @@ func (m *Refiller) ask(now int64, f *fill) {
 		return
 	}
 	lost := slices.ContainsFunc(m.ring.OwnersOf(f.partition), m.ring.Lost)
-	if f.source == 0 && (len(f.merged) > 0 || lost) && m.others(f) == 0 { // who was waited for was declared lost meanwhile
+	// who was waited for was declared lost meanwhile
+	if f.source == 0 && (len(f.merged) > 0 || lost) && m.others(f) == 0 {
 		m.end(now, f)
 		return
 	}

@@ -92,7 +92,8 @@ func (m *Refiller) onFilled(now int64, from ring.NodeID, it *wire.Item) {
 	}
 	s := &sweep{
 		known: known{clock: it.Clock, flushed: it.Repair.Flushed, horizon: it.Horizon},
-		whole: it.Has(wire.FlagComplete), after: wire.Ref{Partition: it.Partition, Slot: f.after.Slot, Key: f.after.Key}, started: f.number > 0,
+		whole: it.Has(wire.FlagComplete),
+		after: wire.Ref{Partition: it.Partition, Slot: f.after.Slot, Key: f.after.Key}, started: f.number > 0,
 	}
 	for i := range it.Rows {
 		m.takeRow(rep, f, s, &it.Rows[i])

@@ -11,7 +11,10 @@ import (
 // onFill answers the next range of a replica, whatever state that is in. The clock is from before the first row was
 // read; horizon and flushes are of the same moment, as nothing happens in between.
 func (m *Refiller) onFill(from ring.NodeID, it *wire.Item) {
-	answer := wire.Item{Kind: wire.ItemFilled, Flags: wire.FlagRefused, ID: it.ID, Digest: it.Digest, Partition: it.Partition, Repair: &wire.Repair{}}
+	answer := wire.Item{
+		Kind: wire.ItemFilled, Flags: wire.FlagRefused, ID: it.ID, Digest: it.Digest, Partition: it.Partition,
+		Repair: &wire.Repair{},
+	}
 	if rep := m.replicaOf(it.Partition); rep != nil && m.collect(rep, it, &answer) {
 		answer.Flags &^= wire.FlagRefused
 	}
@@ -32,7 +35,8 @@ func (m *Refiller) collect(rep *causal.Replica, it, answer *wire.Item) bool {
 	clock, flushed := rep.Clock.Clone(), rep.Flushed.Clone()
 	answer.Life, answer.Clock, answer.Repair.Flushed, answer.Horizon = rep.Life, &clock, &flushed, rep.Horizon
 	sound := true
-	done, err := m.store.Range(p, it.Digest == 0, wire.Ref{Partition: p, Slot: it.Slot, Key: it.Key}, m.cfg.MaxRows, m.cfg.MaxBytes,
+	done, err := m.store.Range(p, it.Digest == 0, wire.Ref{Partition: p, Slot: it.Slot, Key: it.Key}, m.cfg.MaxRows,
+		m.cfg.MaxBytes,
 		func(slot ring.Slot, key []byte, row causal.Container, err error) {
 			sound = sound && err == nil
 			answer.Rows = append(answer.Rows, wire.KeyRow{Slot: slot, Key: slices.Clone(key), Row: cloneRow(row)})

@@ -19,7 +19,10 @@ type shelf struct {
 	ranges int
 }
 
-func (s *shelf) Range(_ ring.Partition, first bool, after wire.Ref, limit, maxBytes int, fn func(ring.Slot, []byte, causal.Container, error)) (bool, error) {
+func (s *shelf) Range(
+	_ ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
+	fn func(ring.Slot, []byte, causal.Container, error),
+) (bool, error) {
 	if s.ranges++; s.ranges%3 == 1 { // it is getting ready
 		return false, nil
 	}
@@ -112,9 +115,14 @@ func newWard(t *testing.T, n int, change func(*FillConfig)) *ward {
 	}
 	x.ring, x.ids = m, m.OwnersOf(0)
 	for i, id := range x.ids {
-		s := &shelf{memory: memory{rows: map[string]causal.Container{}, damaged: map[string]bool{}}, lives: causal.Actor(100 * (i + 1))}
+		s := &shelf{
+			memory: memory{rows: map[string]causal.Container{}, damaged: map[string]bool{}},
+			lives:  causal.Actor(100 * (i + 1)),
+		}
 		s.replica.Life = s.lives
-		p := New(Config{Self: id, Every: 1000, Retry: 100, W: n/2 + 1, MaxEntries: 100, MaxBytes: 1 << 20, MaxAsked: 10}, s)
+		p := New(Config{
+			Self: id, Every: 1000, Retry: 100, W: n/2 + 1, MaxEntries: 100, MaxBytes: 1 << 20, MaxAsked: 10,
+		}, s)
 		cfg := FillConfig{Self: id, Retry: 100, Repeat: 1000, MaxFills: 2, MaxRows: 2, MaxBytes: 1 << 20, TickRows: 100}
 		if change != nil {
 			change(&cfg)
@@ -394,7 +402,9 @@ func TestAFillBringsTheFlushes(t *testing.T) {
 	x.wipe(1)
 	x.pass(1000)
 	s := x.stores[1]
-	if !s.replica.Flushed.Equal(&clock) || !slices.ContainsFunc(s.log, func(e wire.LogEntry) bool { return e.Dot == dot && e.Dropped != nil }) {
+	if !s.replica.Flushed.Equal(&clock) || !slices.ContainsFunc(s.log, func(e wire.LogEntry) bool {
+		return e.Dot == dot && e.Dropped != nil
+	}) {
 		t.Fatalf("flushed %v, log %v", s.replica.Flushed.Entries(), s.log)
 	}
 }
@@ -404,7 +414,9 @@ func TestAFillFromReplicasThatAreNotWholeNeedsThemAll(t *testing.T) {
 	x := newWard(t, 3, nil)
 	v := x.stores[0].write("k")
 	x.pass(2000)
-	x.stores[1].rows, x.stores[1].log, x.stores[1].replica = map[string]causal.Container{}, nil, causal.Replica{Life: 950} // lost its tail
+	// lost its tail
+	x.stores[1].rows, x.stores[1].log, x.stores[1].replica = map[string]causal.Container{}, nil,
+		causal.Replica{Life: 950}
 	x.part(0, 1, true)
 	x.part(0, 2, true)
 	x.pullers[1].restart(x.now, 0)

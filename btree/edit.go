@@ -51,7 +51,8 @@ func (e *edit) setInPage(p page, count int, key, value []byte) []kid {
 // rewrite is for an entry that a page has no room for, or whose key begins unlike the others.
 func (e *edit) rewrite(p page, index int, found bool, key, value []byte) []kid {
 	list := p.list()
-	if entry := (Entry{nil, slices.Clone(key), slices.Clone(value)}); found { // copies, so that callers may have theirs on the stack
+	// copies, so that callers may have theirs on the stack
+	if entry := (Entry{nil, slices.Clone(key), slices.Clone(value)}); found {
 		list[index] = entry
 	} else {
 		list = slices.Insert(list, index, entry)

@@ -68,7 +68,8 @@ func TestTreeIsASortedMap(t *testing.T) {
 		var then map[string]string
 		space := 20 + r.IntN(3000)
 		for step := range 4000 {
-			key := fmt.Sprintf("%s%05d", []string{"", "user:", "a long beginning that many keys have:"}[r.IntN(3)], r.IntN(space))
+			key := fmt.Sprintf("%s%05d", []string{"", "user:", "a long beginning that many keys have:"}[r.IntN(3)],
+				r.IntN(space))
 			switch shrink := step/1000%2 == 1; {
 			case r.IntN(10) < 3 || shrink && r.IntN(10) < 7:
 				var found bool
@@ -91,7 +92,8 @@ func TestTreeIsASortedMap(t *testing.T) {
 			if step%500 == 0 {
 				m.check()
 			}
-			if value, ok := m.tree.Get([]byte(key)); ok != (m.has[key] != "" || hasKey(m.has, key)) || string(value) != m.has[key] {
+			if value, ok := m.tree.Get([]byte(key)); ok != (m.has[key] != "" || hasKey(m.has, key)) ||
+				string(value) != m.has[key] {
 				t.Fatalf("seed %d: Get(%q) = %q, %v", seed, key, value, ok)
 			}
 		}

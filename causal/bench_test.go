@@ -8,8 +8,11 @@ import (
 // benchRow is a converged key of three owners: one version of 64 bytes, three vector entries.
 func benchRow(seq uint64) Container {
 	return Container{
-		Versions: []Version{{Dot: Dot{1 << 50, seq}, Kind: KindString, HLC: 1_800_000_000_000 << 16, Payload: bytes.Repeat([]byte("x"), 64)}},
-		Vector:   Vector{{1 << 50, seq}, {1<<50 + 1, 70_000}, {1<<50 + 2, 3}},
+		Versions: []Version{
+			{Dot: Dot{1 << 50, seq}, Kind: KindString, HLC: 1_800_000_000_000 << 16,
+				Payload: bytes.Repeat([]byte("x"), 64)},
+		},
+		Vector: Vector{{1 << 50, seq}, {1<<50 + 1, 70_000}, {1<<50 + 2, 3}},
 	}
 }
 
@@ -60,7 +63,13 @@ func BenchmarkMerge(b *testing.B) {
 
 func BenchmarkAdmit(b *testing.B) {
 	old, row := benchRow(1_000_000), benchRow(1_000_001)
-	before := Replica{Clock: Clock{entries: []Entry{{Actor: 1 << 50, Base: 1_000_000}, {Actor: 1<<50 + 1, Base: 70_000}, {Actor: 1<<50 + 2, Base: 3}}}}
+	before := Replica{
+		Clock: Clock{
+			entries: []Entry{
+				{Actor: 1 << 50, Base: 1_000_000}, {Actor: 1<<50 + 1, Base: 70_000}, {Actor: 1<<50 + 2, Base: 3},
+			},
+		},
+	}
 	after := Replica{Clock: before.Clock.Clone()}
 	after.Mark([]Dot{row.Versions[0].Dot})
 	for _, c := range []struct {
@@ -173,7 +182,9 @@ func BenchmarkDecodeCollection(b *testing.B) {
 	var c Container
 	for i := range 1000 {
 		d := Dot{Actor: 1 << 60, Seq: uint64(i + 1)}
-		c.Versions = append(c.Versions, Version{Dot: d, Kind: KindHash, HLC: 1_700_000_000_000 << 16, Payload: make([]byte, 20)})
+		c.Versions = append(c.Versions, Version{
+			Dot: d, Kind: KindHash, HLC: 1_700_000_000_000 << 16, Payload: make([]byte, 20),
+		})
 		c.Vector = Vector{d}
 	}
 	bytes := c.Append(nil)

@@ -29,7 +29,10 @@ var genContainer = rapid.Custom(func(t *rapid.T) Container {
 
 // versionUnder is the one value that a dot names.
 func versionUnder(d Dot) Version {
-	v := Version{Dot: d, Kind: KindString, HLC: uint64(d.Actor)<<16 | d.Seq, Payload: bytes.Repeat([]byte{byte(d.Seq)}, int(d.Seq%5))}
+	v := Version{
+		Dot: d, Kind: KindString, HLC: uint64(d.Actor)<<16 | d.Seq,
+		Payload: bytes.Repeat([]byte{byte(d.Seq)}, int(d.Seq%5)),
+	}
 	switch d.Seq % 4 {
 	case 0:
 		v.Kind, v.Payload = KindTombstone, nil
@@ -88,7 +91,8 @@ func TestContextRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x := genContext.Draw(t, "context")
 		b := x.Append(nil)
-		if back, err := DecodeContext(b); err != nil || !reflect.DeepEqual(back, x) || !bytes.Equal(back.Append(nil), b) {
+		if back, err := DecodeContext(b); err != nil || !reflect.DeepEqual(back, x) ||
+			!bytes.Equal(back.Append(nil), b) {
 			t.Fatalf("%v came back as %v, %v", x, back, err)
 		}
 	})
@@ -113,7 +117,9 @@ func TestGoldenBytes(t *testing.T) {
 			{Dot: Dot{0xfffefdfcfbfaf9f8, 1}, Kind: KindTombstone, HLC: 127},
 		},
 	}
-	clock := Clock{entries: []Entry{{Actor: 1, Base: 5, Above: []Range{{7, 7}, {10, 300}}}, {Actor: 2, Above: []Range{{2, 3}}}}}
+	clock := Clock{
+		entries: []Entry{{Actor: 1, Base: 5, Above: []Range{{7, 7}, {10, 300}}}, {Actor: 2, Above: []Range{{2, 3}}}},
+	}
 	context := Context{Vector: Vector{{1, 5}}, Dots: []Dot{{1, 7}, {2, 1}}}
 	for _, c := range []struct{ name, got, want string }{
 		{"empty container", hex.EncodeToString(Container{}.Append(nil)), "010000"},
@@ -159,8 +165,10 @@ func TestRefusedEncodings(t *testing.T) {
 		{"a dot of no actor", container, "0101" + a1 + "01" + "01" + "01" + "01" + "01000000"},
 		{"a dot twice", container, "0101" + a1 + "01" + "02" + "0001" + "01000000" + "0001" + "01000000"},
 		{"dots out of order", container, "0101" + a1 + "02" + "02" + "0002" + "01000000" + "0001" + "01000000"},
-		{"a negative expiry", container, "0101" + a1 + "01" + "01" + "0001" + "01" + "00" + "ffffffffffffffffff01" + "00"},
-		{"a payload longer than the rest", container, "0101" + a1 + "01" + "01" + "0001" + "01" + "00" + "00" + "05" + "61"},
+		{"a negative expiry", container,
+			"0101" + a1 + "01" + "01" + "0001" + "01" + "00" + "ffffffffffffffffff01" + "00"},
+		{"a payload longer than the rest", container,
+			"0101" + a1 + "01" + "01" + "0001" + "01" + "00" + "00" + "05" + "61"},
 		{"an entry that says nothing", clock, "0101" + a1 + "0000"},
 		{"a run that touches the base", clock, "0101" + a1 + "05" + "01" + "0100"},
 		{"a run that wraps around", clock, "0101" + a1 + "05" + "01" + "02" + "ffffffffffffffffff01"},

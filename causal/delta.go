@@ -16,7 +16,8 @@ type Delta struct {
 	From Vector
 	Gone []Touched
 
-	Whole uint64 // Container.Digest of what it makes of From's container, for who is to take that or nothing; 0: not said
+	// Container.Digest of what it makes of From's container, for who is to take that or nothing; 0: not said
+	Whole uint64
 }
 
 // DifferenceOrNothing is Difference for who is to have the same container afterwards, or to take nothing: see
@@ -75,7 +76,8 @@ func (r *Replica) admitDelta(row, in Container) Admitted {
 	switch {
 	case !row.Vector.CoversAll(d.From):
 		return Admitted{Row: row, Lacks: true}
-	case row.Elements == nil || row.Elements.kind != d.Kind || slices.ContainsFunc(in.Versions, func(v Version) bool { return v.Flags != 0 }):
+	case row.Elements == nil || row.Elements.kind != d.Kind ||
+		slices.ContainsFunc(in.Versions, func(v Version) bool { return v.Flags != 0 }):
 		return r.admitDeltaFlat(row.Flat(), in)
 	}
 	if out, ok := r.admitUsual(row, in); ok {
@@ -128,7 +130,8 @@ func (r *Replica) admitDelta(row, in Container) Admitted {
 // anything is unusual.
 func (r *Replica) admitUsual(row, in Container) (out Admitted, ok bool) {
 	d, was := in.Delta, row.Elements
-	if d.Whole != 0 || was.twins.Len() > 0 || row.since != nil || !slices.Equal(d.From, row.Vector) || !in.Vector.CoversAll(row.Vector) {
+	if d.Whole != 0 || was.twins.Len() > 0 || row.since != nil || !slices.Equal(d.From, row.Vector) ||
+		!in.Vector.CoversAll(row.Vector) {
 		return out, false
 	}
 	made := new(struct {
@@ -226,7 +229,8 @@ func (r *Replica) admitDeltaFlat(row, in Container) Admitted {
 		v := &row.Versions[i]
 		covered := in.Vector.Covers(v.Dot)
 		out.Uncovered = out.Uncovered || !covered && v.Kind != KindTombstone
-		if v.Kind == in.Delta.Kind && !in.Delta.drops(v.Dot) || v.Kind != in.Delta.Kind && (!covered || in.Find(v.Dot) != nil) {
+		if v.Kind == in.Delta.Kind && !in.Delta.drops(v.Dot) ||
+			v.Kind != in.Delta.Kind && (!covered || in.Find(v.Dot) != nil) {
 			kept = append(kept, *v)
 		}
 	}

@@ -14,7 +14,8 @@ const actorRandomBits, actorSiteBits = 18, 5
 
 // NewActor makes the actor of a life that begins at unixMs, with 18 bits of random. The result is never zero.
 func NewActor(unixMs int64, random uint32) Actor {
-	return max(1, Actor(uint64(unixMs-actorEpoch)<<(actorRandomBits+actorSiteBits)|uint64(random&(1<<actorRandomBits-1))))
+	return max(1,
+		Actor(uint64(unixMs-actorEpoch)<<(actorRandomBits+actorSiteBits)|uint64(random&(1<<actorRandomBits-1))))
 }
 
 // Dot names one version for ever: the Seq-th dot that Actor issued. Seq starts at 1 and counts per partition replica,

@@ -87,7 +87,8 @@ func (c Container) Difference() (_ Container, ok bool) {
 	for i := range put {
 		w := &put[i]
 		versions = append(versions, Version{
-			Dot: w.dot, Kind: e.kind, HLC: w.hlc, Expiry: e.end.of(w.hlc, w.expiry), Payload: CountedPayload(w.name, w.added, w.value),
+			Dot: w.dot, Kind: e.kind, HLC: w.hlc, Expiry: e.end.of(w.hlc, w.expiry),
+			Payload: CountedPayload(w.name, w.added, w.value),
 		})
 	}
 	one.delta = Delta{Kind: e.kind, From: s.from, Gone: gone}

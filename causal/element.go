@@ -70,13 +70,14 @@ func (c Container) Twin(v *Version, seen Vector, at int64) bool {
 		}
 		return ok && other(&newest) || slices.ContainsFunc(e.twinsOf(name), func(x element) bool { return other(&x) })
 	}
-	return (Container{Versions: c.Versions}).Find(v.Dot) != nil && slices.ContainsFunc(c.Versions, func(y Version) bool {
-		if y.Kind != v.Kind {
-			return false
-		}
-		have, x := y.element()
-		return string(have) == string(name) && other(&x)
-	})
+	return (Container{Versions: c.Versions}).Find(v.Dot) != nil &&
+		slices.ContainsFunc(c.Versions, func(y Version) bool {
+			if y.Kind != v.Kind {
+				return false
+			}
+			have, x := y.element()
+			return string(have) == string(name) && other(&x)
+		})
 }
 
 // ElementPayload is the payload of an element whose value was written.

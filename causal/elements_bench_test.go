@@ -27,7 +27,9 @@ func benchmarkElements(b *testing.B, kind Kind, n int) {
 	}
 	row, life := Container{Vector: Vector{{7, uint64(n)}}}, Actor(7)
 	for i := range n {
-		row.Versions = append(row.Versions, Version{Dot: Dot{life, uint64(i + 1)}, Kind: kind, HLC: uint64(i), Payload: ElementPayload(name(i), value(i))})
+		row.Versions = append(row.Versions, Version{
+			Dot: Dot{life, uint64(i + 1)}, Kind: kind, HLC: uint64(i), Payload: ElementPayload(name(i), value(i)),
+		})
 	}
 	row = row.Grown(1)
 	other, replica := row, new(Replica)

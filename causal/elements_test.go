@@ -103,7 +103,8 @@ func (s *side) check(t *testing.T, where string) {
 				t.Fatalf("%s: %s has the score %x and the rank of %v", where, member, value, score)
 			}
 		}
-		if e.Len() != was.Len() || e.Expiry() != was.Expiry() || e.bytes != was.bytes || e.ranked.Len() != was.ranked.Len() {
+		if e.Len() != was.Len() || e.Expiry() != was.Expiry() || e.bytes != was.bytes ||
+			e.ranked.Len() != was.ranked.Len() {
 			t.Fatalf("%s: counts differ after decoding", where)
 		}
 	}
@@ -221,7 +222,8 @@ func TestMembersStandByScore(t *testing.T) {
 			continue
 		}
 		score := []float64{math.Inf(-1), -1.5, -1, 0, 0.25, 3, 1e300, math.Inf(1)}[r.IntN(8)]
-		e.Put([]byte(member), Version{Dot: Dot{7, uint64(i + 1)}}, binary.BigEndian.AppendUint64(nil, math.Float64bits(score)))
+		e.Put([]byte(member), Version{Dot: Dot{7, uint64(i + 1)}},
+			binary.BigEndian.AppendUint64(nil, math.Float64bits(score)))
 		model[member] = score
 	}
 	var want []ranked
@@ -248,7 +250,8 @@ func TestMembersStandByScore(t *testing.T) {
 	if !slices.Equal(got, want) || !slices.Equal(back, want) {
 		t.Fatalf("%v\nmust be\n%v", got, want)
 	}
-	if at := e.Rank(func(_ []byte, score float64) bool { return score >= 0 }); want[at].score != 0 || want[at-1].score >= 0 {
+	if at := e.Rank(func(_ []byte, score float64) bool { return score >= 0 }); want[at].score != 0 ||
+		want[at-1].score >= 0 {
 		t.Errorf("rank %d", at)
 	}
 }
@@ -256,7 +259,10 @@ func TestMembersStandByScore(t *testing.T) {
 // TestADotTakenBackMayGoToAnother: of what a batch writes and replaces itself nobody hears, and its dots are used
 // again. The difference names what is left.
 func TestADotTakenBackMayGoToAnother(t *testing.T) {
-	row := Container{Versions: []Version{{Dot: Dot{1, 1}, Kind: KindHash, Payload: ElementPayload([]byte("z"), nil)}}, Vector: Vector{{1, 1}}}.Grown(1)
+	row := Container{
+		Versions: []Version{{Dot: Dot{1, 1}, Kind: KindHash, Payload: ElementPayload([]byte("z"), nil)}},
+		Vector:   Vector{{1, 1}},
+	}.Grown(1)
 	e, seq := row.Edit(), uint64(1)
 	for i := range 100 { // each name twice
 		seq++
@@ -272,7 +278,8 @@ func TestADotTakenBackMayGoToAnother(t *testing.T) {
 		t.Fatalf("%v", d)
 	}
 	for i := range d.Versions {
-		if name, _ := d.Versions[i].Element(); string(name) != fmt.Sprint("name ", i*7%50) || d.Versions[i].Dot.Seq != uint64(i+2) {
+		if name, _ := d.Versions[i].Element(); string(name) != fmt.Sprint("name ", i*7%50) ||
+			d.Versions[i].Dot.Seq != uint64(i+2) {
 			t.Errorf("%d: %s under %v", i, name, d.Versions[i].Dot)
 		}
 	}
@@ -280,7 +287,10 @@ func TestADotTakenBackMayGoToAnother(t *testing.T) {
 
 // A small container that comes once more changes nothing, also where its row is kept as a large one.
 func TestWhatALargeRowHasIsNoChange(t *testing.T) {
-	row := Container{Versions: []Version{{Dot: Dot{1, 1}, Kind: KindHash, Payload: ElementPayload([]byte("z"), nil)}}, Vector: Vector{{1, 1}}}
+	row := Container{
+		Versions: []Version{{Dot: Dot{1, 1}, Kind: KindHash, Payload: ElementPayload([]byte("z"), nil)}},
+		Vector:   Vector{{1, 1}},
+	}
 	r := &Replica{Life: 2}
 	r.Mark([]Dot{{1, 1}})
 	if a := r.Admit(row.Grown(1), row); a.Changed || len(a.Fresh) > 0 || !Same(a.Row, row) {

@@ -23,9 +23,13 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 		},
 	}
 	difference := Container{
-		Vector:   Vector{{7, 300}},
-		Versions: []Version{{Dot: Dot{7, 300}, Kind: KindHash, HLC: 9, Payload: ElementPayload([]byte("field"), []byte("value"))}},
-		Delta:    &Delta{Kind: KindHash, From: Vector{{7, 299}}, Gone: []Touched{{Dot: Dot{7, 4}, Name: []byte("field")}}},
+		Vector: Vector{{7, 300}},
+		Versions: []Version{
+			{Dot: Dot{7, 300}, Kind: KindHash, HLC: 9, Payload: ElementPayload([]byte("field"), []byte("value"))},
+		},
+		Delta: &Delta{
+			Kind: KindHash, From: Vector{{7, 299}}, Gone: []Touched{{Dot: Dot{7, 4}, Name: []byte("field")}},
+		},
 	}
 	for name, want := range map[string]Container{"row": row, "difference": difference} {
 		for _, form := range c.Forms(name, want.Append(nil)) {
@@ -40,7 +44,9 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 			}
 		}
 	}
-	clock := Clock{entries: []Entry{{Actor: 1, Base: 5, Above: []Range{{7, 7}, {10, 300}}}, {Actor: 2, Above: []Range{{2, 3}}}}}
+	clock := Clock{
+		entries: []Entry{{Actor: 1, Base: 5, Above: []Range{{7, 7}, {10, 300}}}, {Actor: 2, Above: []Range{{2, 3}}}},
+	}
 	for _, form := range c.Forms("clock", clock.Append(nil)) {
 		if got, err := DecodeClock(form); err != nil || !got.Equal(&clock) {
 			t.Errorf("clock: %v, %v", got, err)
@@ -55,7 +61,10 @@ func TestLargeCollectionsOfAllVersionsAreRead(t *testing.T) {
 		const n, then = 40, 1_800_000_000_000
 		r, want := rand.New(rand.NewPCG(1, 1)), Container{}
 		for i := range uint64(n) {
-			v := Version{Dot: Dot{Actor(7 + i%3), 1 + i*i}, Kind: kind, HLC: (then+i)<<16 + i*20, Expiry: int64(i%4/3) * 2 * then}
+			v := Version{
+				Dot: Dot{Actor(7 + i%3), 1 + i*i}, Kind: kind, HLC: (then+i)<<16 + i*20,
+				Expiry: int64(i%4/3) * 2 * then,
+			}
 			name, added := fmt.Appendf(nil, "name %d", i%(n-3)), []byte(nil)
 			if i == 20 {
 				added = []byte{1, 2, 3}
@@ -68,11 +77,13 @@ func TestLargeCollectionsOfAllVersionsAreRead(t *testing.T) {
 		want = grown.Flat()
 		for _, form := range c.Forms(fmt.Sprint("kind ", kind), grown.Append(nil)) {
 			got, err := DecodeContainer(form)
-			if err != nil || !IsLarge(form) || !Same(got, want) || !bytes.Equal(got.Flat().Append(nil), want.Append(nil)) {
+			if err != nil || !IsLarge(form) || !Same(got, want) ||
+				!bytes.Equal(got.Flat().Append(nil), want.Append(nil)) {
 				t.Fatalf("kind %d: %v, %v", kind, got.Flat(), err)
 			}
 			e, was := got.Elements, grown.Elements
-			if e.end != was.end || e.hlc != was.hlc || e.Size() != was.Size() || !slices.Equal(e.ends, was.ends) || e.ranked.Len() != was.ranked.Len() {
+			if e.end != was.end || e.hlc != was.hlc || e.Size() != was.Size() || !slices.Equal(e.ends, was.ends) ||
+				e.ranked.Len() != was.ranked.Len() {
 				t.Errorf("kind %d: %+v, want %+v", kind, e, was)
 			}
 			for name, value := range was.All {

@@ -113,7 +113,9 @@ func (c *Container) flatten() Container {
 	add := func(name []byte, x *element) {
 		at := len(payloads)
 		payloads = appendElement(payloads, name, x.added, x.value)
-		versions = append(versions, Version{Dot: x.dot, Kind: e.kind, HLC: x.hlc, Expiry: x.expiry, Payload: payloads[at:len(payloads):len(payloads)]})
+		versions = append(versions, Version{
+			Dot: x.dot, Kind: e.kind, HLC: x.hlc, Expiry: x.expiry, Payload: payloads[at:len(payloads):len(payloads)],
+		})
 	}
 	for entry := range e.named.From(0) {
 		x := e.read(entry.Value)
@@ -147,7 +149,9 @@ func (c Container) Outline() Container {
 		return c
 	}
 	versions := append(make([]Version, 0, len(c.Versions)+1), c.Versions...)
-	return Container{Versions: append(versions, Version{Kind: e.kind, HLC: e.hlc, Expiry: e.Expiry()}), Vector: c.Vector}
+	return Container{
+		Versions: append(versions, Version{Kind: e.kind, HLC: e.hlc, Expiry: e.Expiry()}), Vector: c.Vector,
+	}
 }
 
 // IsDifference reports whether b is the encoding of a difference.

@@ -12,7 +12,9 @@ import (
 // BenchmarkMemory is what a large collection takes in memory, bytes per element, whose names have 20 bytes and whose
 // values 32, or 8 where they are scores. Redis 7.0.15 takes, by MEMORY USAGE: see docs/benchmarks.
 func BenchmarkMemory(b *testing.B) {
-	for kind, value := range map[Kind][]byte{KindHash: make([]byte, 32), KindSet: nil, KindSortedSet: make([]byte, 8), KindList: make([]byte, 32)} {
+	for kind, value := range map[Kind][]byte{
+		KindHash: make([]byte, 32), KindSet: nil, KindSortedSet: make([]byte, 8), KindList: make([]byte, 32),
+	} {
 		b.Run(fmt.Sprint(kind), func(b *testing.B) {
 			const n = 100_000
 			live := func() uint64 {
@@ -30,7 +32,9 @@ func BenchmarkMemory(b *testing.B) {
 				if kind == KindList {
 					name = binary.BigEndian.AppendUint64(make([]byte, 12), uint64(i)<<20)
 				}
-				e.Put(name, Version{Dot: Dot{7, uint64(i + 1)}, HLC: 1_800_000_000_000<<16 + uint64(i)<<30 + uint64(i%300)}, value)
+				e.Put(name, Version{
+					Dot: Dot{7, uint64(i + 1)}, HLC: 1_800_000_000_000<<16 + uint64(i)<<30 + uint64(i%300),
+				}, value)
 			}
 			b.ReportMetric(float64(live()-before)/n, "B/element")
 			b.ReportMetric(float64(e.Memory())/n, "said-B/element")

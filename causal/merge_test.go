@@ -108,7 +108,9 @@ func TestMergeOfHistoriesIsUnionOfEvents(t *testing.T) {
 			if rapid.Bool().Draw(t, "has seen nothing") {
 				seen = nil
 			}
-			e := &event{key: "x", dot: Dot{Actor(i + 1), rows[i].vector().Of(Actor(i+1)) + 1}, kind: KindString, seen: seen}
+			e := &event{
+				key: "x", dot: Dot{Actor(i + 1), rows[i].vector().Of(Actor(i+1)) + 1}, kind: KindString, seen: seen,
+			}
 			rows[i] = rows[i].union(setOf(e))
 		}
 	})
@@ -168,7 +170,9 @@ func TestContextWithIsOneDotMore(t *testing.T) {
 func TestMergeKeepsTheFirstOfTwoValues(t *testing.T) {
 	d := Dot{1, 1}
 	mine := Container{Versions: []Version{{Dot: d, Kind: KindString, Payload: []byte("mine")}}, Vector: Vector{d}}
-	theirs := Container{Versions: []Version{{Dot: d, Kind: KindString, Payload: []byte("theirs")}}, Vector: Vector{d, {2, 9}}}
+	theirs := Container{
+		Versions: []Version{{Dot: d, Kind: KindString, Payload: []byte("theirs")}}, Vector: Vector{d, {2, 9}},
+	}
 	if got := Merge(mine, theirs).Find(d); string(got.Payload) != "mine" {
 		t.Fatalf("kept %q", got.Payload)
 	}

@@ -14,9 +14,11 @@ const mortalFlag = 0x80
 // so. What removes mortal values ends when the last of them would have.
 func (c Container) ReplacedBy(v *Version, gone []Version) {
 	switch {
-	case c.Large(), len(c.Versions) == 0 && len(c.Vector) > 0: // a flush left the vector, which still replaces something
+	case c.Large(), len(c.Versions) == 0 && len(c.Vector) > 0:
+		// a flush left the vector, which still replaces something
 		return
-	case v.Kind == KindString && v.Expiry == 0, v.Kind == KindTombstone && (v.Expiry != 0 || len(v.Payload) > 0 || len(gone) == 0):
+	case v.Kind == KindString && v.Expiry == 0,
+		v.Kind == KindTombstone && (v.Expiry != 0 || len(v.Payload) > 0 || len(gone) == 0):
 		return
 	case v.Kind != KindString && v.Kind != KindTombstone:
 		return

@@ -30,7 +30,8 @@ func TestWhatIsMortal(t *testing.T) {
 		}
 		back, err := DecodeContainer(row.Append(nil))
 		if at := r.EndsAt(row); at != x.at || err != nil || r.EndsAt(back) != at {
-			t.Errorf("%s can be forgotten at %d, want %d; %d when it was stored (%v)", x.what, at, x.at, r.EndsAt(back), err)
+			t.Errorf("%s can be forgotten at %d, want %d; %d when it was stored (%v)",
+				x.what, at, x.at, r.EndsAt(back), err)
 		}
 		if row.Versions[0].Ending() {
 			t.Errorf("%s is taken for the end of a collection", x.what)

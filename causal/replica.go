@@ -11,8 +11,9 @@ type Replica struct {
 	Clock   Clock  // every dot processed
 	Flushed Clock  // every dot that a range tombstone dropped, also those still to arrive
 	Horizon Vector // below it, tombstones were reaped or the log trimmed
-	Filling bool   // it is being filled, or a guest: it answers no read, coordinates nothing, takes no write and is no place
-	Guest   Guest  // Filling, and it has no place, or not yet
+	// it is being filled, or a guest: it answers no read, coordinates nothing, takes no write and is no place
+	Filling bool
+	Guest   Guest // Filling, and it has no place, or not yet
 }
 
 // Guest is what a replica is whose node does not own the partition, or does not act for it yet.
@@ -22,7 +23,8 @@ const (
 	NoGuest      Guest = iota
 	GuestPartial       // rows are missing that no pull will bring: it is to be filled
 	GuestReady         // it has all rows; what it lacks comes by pulls
-	GuestFormer        // it had the place until its node learned of the map that gave it away, and has lost nothing since
+	// it had the place until its node learned of the map that gave it away, and has lost nothing since
+	GuestFormer
 )
 
 // Partial reports whether rows are missing that no pull will bring.
@@ -170,7 +172,8 @@ func (r *Replica) admit(row, in Container, lost func(Dot) bool) Admitted {
 
 // sameValue is about what was written. When an element ends may have been said since.
 func sameValue(a, b *Version) bool {
-	return a.Kind == b.Kind && a.Flags == b.Flags && a.HLC == b.HLC && (a.Expiry == b.Expiry || a.Kind.Element()) && string(a.Payload) == string(b.Payload)
+	return a.Kind == b.Kind && a.Flags == b.Flags && a.HLC == b.HLC && (a.Expiry == b.Expiry || a.Kind.Element()) &&
+		string(a.Payload) == string(b.Payload)
 }
 
 // Mark records processed dots in the clock.

@@ -180,7 +180,9 @@ func TestOverwriteIsDiscardAndAdd(t *testing.T) {
 			row = row.Add(Version{Dot: d, Kind: KindString})
 		}
 		var a Arena
-		v := Version{Dot: Dot{Actor(rapid.IntRange(1, 50).Draw(t, "writer")), 100}, Kind: KindString, Payload: []byte("v")}
+		v := Version{
+			Dot: Dot{Actor(rapid.IntRange(1, 50).Draw(t, "writer")), 100}, Kind: KindString, Payload: []byte("v"),
+		}
 		got, want := a.Overwrite(row, v), row.Discard(row.Context()).Add(v)
 		if !Same(got, want) || len(got.Versions) != 1 || string(got.Versions[0].Payload) != "v" {
 			t.Fatalf("%+v, want %+v", got, want)
@@ -190,7 +192,9 @@ func TestOverwriteIsDiscardAndAdd(t *testing.T) {
 
 // A row that names dots which the replica has not processed does not follow what it has, unless it brings them.
 func TestWhatARowFollows(t *testing.T) {
-	one, two := Container{Versions: []Version{{Dot: Dot{7, 1}}}, Vector: Vector{{7, 2}}}, Container{Versions: []Version{{Dot: Dot{7, 2}}}, Vector: Vector{{7, 2}}}
+	one, two := Container{Versions: []Version{{Dot: Dot{7, 1}}}, Vector: Vector{{7, 2}}}, Container{
+		Versions: []Version{{Dot: Dot{7, 2}}}, Vector: Vector{{7, 2}},
+	}
 	over := Container{Versions: []Version{{Dot: Dot{8, 1}}}, Vector: Vector{{7, 2}, {8, 1}}}
 	r := &Replica{Life: 9}
 	missing := func(what string, want Dot, rows ...Container) {

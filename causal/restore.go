@@ -80,7 +80,8 @@ func laterEnds(versions, theirs []Version) (out []Version, changed bool) {
 		if len(theirs) == 0 {
 			break
 		}
-		if x := &theirs[0]; x.Dot != v.Dot || !v.Kind.Element() || v.Expiry == 0 || x.Expiry != 0 && x.Expiry <= v.Expiry {
+		if x := &theirs[0]; x.Dot != v.Dot || !v.Kind.Element() || v.Expiry == 0 ||
+			x.Expiry != 0 && x.Expiry <= v.Expiry {
 			continue
 		}
 		if !changed {

@@ -198,7 +198,8 @@ func TestStoryAnElementEndsAlike(t *testing.T) {
 		if a.row.Versions[0].Expiry != x.want || b.row.Versions[0].Expiry != x.want || first.Lost+second.Lost != 0 {
 			t.Errorf("ends at %d and %d become %d and %d", x.a, x.b, a.row.Versions[0].Expiry, b.row.Versions[0].Expiry)
 		}
-		if first.Changed != (x.a != x.want) || second.Changed != (x.b != x.want) || a.restore(b.row).Changed || was.Versions[0].Expiry != x.a {
+		if first.Changed != (x.a != x.want) || second.Changed != (x.b != x.want) || a.restore(b.row).Changed ||
+			was.Versions[0].Expiry != x.a {
 			t.Errorf("ends at %d and %d: changed %v and %v", x.a, x.b, first.Changed, second.Changed)
 		}
 	}

@@ -201,7 +201,9 @@ func TestStoryExtendedContextsEatEachOther(t *testing.T) {
 		for _, s := range seen {
 			v = v.With(s)
 		}
-		return Container{Versions: []Version{{Dot: d, Kind: KindString, Payload: []byte{'a' + byte(d.Actor) - 1}}}, Vector: v}
+		return Container{
+			Versions: []Version{{Dot: d, Kind: KindString, Payload: []byte{'a' + byte(d.Actor) - 1}}}, Vector: v,
+		}
 	}
 	mergeAll := func(all ...Container) Container {
 		out := Container{}

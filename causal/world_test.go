@@ -128,7 +128,8 @@ func (w *world) admit(t *rapid.T, p *peer, m message) {
 	uncovered, forgotten := false, false
 	for d, e := range liveBefore {
 		uncovered = uncovered || e.kind != KindTombstone && !m.known.has(d)
-		forgotten = forgotten || w.reaped[d] // the sender has had the flush that drops it, this peer not yet: either answer
+		// the sender has had the flush that drops it, this peer not yet: either answer
+		forgotten = forgotten || w.reaped[d]
 	}
 	if out.Uncovered != uncovered && !forgotten {
 		t.Fatalf("Uncovered = %v for %v into %v", out.Uncovered, m.row, before)

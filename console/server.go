@@ -50,7 +50,9 @@ func Serve(ln net.Listener, b Backend, metrics prometheus.Gatherer) *Server {
 		_ = e.Encode(b.Status()) // the client went away
 	})
 	s := &Server{
-		http: &http.Server{Handler: mux, ReadTimeout: 10 * time.Second, WriteTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10},
+		http: &http.Server{
+			Handler: mux, ReadTimeout: 10 * time.Second, WriteTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
+		},
 		done: make(chan struct{}),
 	}
 	go func() {

@@ -39,7 +39,9 @@ func TestASetThatIsWrittenAgainIsAcknowledgedAnew(t *testing.T) {
 	x, m, first := alone(t)
 	second := asked(m, x.ids[b], wire.ItemRead)
 	two := causal.Version{Dot: causal.Dot{Actor: newLife(b), Seq: 1}, HLC: 1 << 62, Payload: []byte("two")}
-	m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: second, Flags: wire.FlagWhole, Row: causal.Container{}.Add(two)}})
+	m.Step(x.now, x.ids[b], []wire.Item{
+		{Kind: wire.ItemRow, ID: second, Flags: wire.FlagWhole, Row: causal.Container{}.Add(two)},
+	})
 	if n := len(x.stores[a].rows["k"].Versions); n != 1 {
 		t.Fatalf("%d versions", n)
 	}
@@ -53,8 +55,8 @@ func TestASetThatIsWrittenAgainIsAcknowledgedAnew(t *testing.T) {
 	}
 }
 
-// Another SET replaces it before a quorum was read, and has not seen the value either that the first one met. That may be
-// acknowledged and older: nobody can say that it is over.
+// Another SET replaces it before a quorum was read, and has not seen the value either that the first one met. That may
+// be acknowledged and older: nobody can say that it is over.
 func TestASetThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 	for _, stands := range []bool{true, false} {
 		x, m, _ := alone(t)
@@ -63,7 +65,9 @@ func TestASetThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 		m.Reset()
 		met, want := causal.Container{}, wire.OK
 		if stands {
-			two := causal.Version{Dot: causal.Dot{Actor: newLife(b), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("two")}
+			two := causal.Version{
+				Dot: causal.Dot{Actor: newLife(b), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("two"),
+			}
 			met, want = met.Add(two), wire.Uncertain
 		}
 		m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: second, Flags: wire.FlagWhole, Row: met}})
@@ -80,8 +84,12 @@ func TestASetWhoseRowHasTakenAnotherValueInIsWrittenAgain(t *testing.T) {
 	m := x.machines[a]
 	m.Exec(x.now, 1, []wire.Op{plainSet("three")})
 	m.Reset()
-	two := causal.Version{Dot: causal.Dot{Actor: newLife(c), Seq: 1}, Kind: causal.KindString, HLC: 1 << 62, Payload: []byte("two")}
-	m.Step(x.now, x.ids[c], []wire.Item{{Kind: wire.ItemWrite, Key: []byte("k"), Life: newLife(c), Row: causal.Container{}.Add(two)}})
+	two := causal.Version{
+		Dot: causal.Dot{Actor: newLife(c), Seq: 1}, Kind: causal.KindString, HLC: 1 << 62, Payload: []byte("two"),
+	}
+	m.Step(x.now, x.ids[c], []wire.Item{
+		{Kind: wire.ItemWrite, Key: []byte("k"), Life: newLife(c), Row: causal.Container{}.Add(two)},
+	})
 	m.Reset()
 	m.Tick(x.now + 20) // b is slow: c is asked
 	m.Step(x.now+20, x.ids[c], []wire.Item{{Kind: wire.ItemAck, ID: asked(m, x.ids[c], wire.ItemWrite)}})

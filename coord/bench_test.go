@@ -20,7 +20,9 @@ func BenchmarkStep(b *testing.B) {
 				m.cfg.MaxPending = 2 * n
 				ops := make([]wire.Op, n)
 				for i := range ops {
-					ops[i] = wire.Op{Code: types.Named(code), Key: fmt.Appendf(nil, "key:%d", i), Args: [][]byte{make([]byte, 128)}}
+					ops[i] = wire.Op{
+						Code: types.Named(code), Key: fmt.Appendf(nil, "key:%d", i), Args: [][]byte{make([]byte, 128)},
+					}
 				}
 				var answers []wire.Item
 				b.ReportAllocs()
@@ -31,7 +33,9 @@ func BenchmarkStep(b *testing.B) {
 						if it.Kind == wire.ItemWrite && it.ID != 0 {
 							answers = append(answers, wire.Item{Kind: wire.ItemAck, ID: it.ID})
 						} else if it.Kind == wire.ItemRead {
-							answers = append(answers, wire.Item{Kind: wire.ItemRow, ID: it.ID, Flags: wire.FlagSame | wire.FlagWhole})
+							answers = append(answers, wire.Item{
+								Kind: wire.ItemRow, ID: it.ID, Flags: wire.FlagSame | wire.FlagWhole,
+							})
 						}
 					}
 					from := m.Effects().Peers[0].To

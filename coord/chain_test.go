@@ -53,7 +53,10 @@ func TestAChainIsOneWrite(t *testing.T) {
 func TestAnUnknownCommandSpoilsNothing(t *testing.T) {
 	x := newCluster(t)
 	x.token++
-	x.machines[d].Exec(x.now, x.token, []wire.Op{{Code: 9999 | types.Writes, Key: []byte("k")}, {Code: types.Named("set"), Key: []byte("other"), Args: [][]byte{nil}}})
+	x.machines[d].Exec(x.now, x.token, []wire.Op{
+		{Code: 9999 | types.Writes, Key: []byte("k")},
+		{Code: types.Named("set"), Key: []byte("other"), Args: [][]byte{nil}},
+	})
 	x.settle()
 	if _, there := x.stores[a].rows["k"]; there {
 		t.Error("written")

@@ -43,7 +43,8 @@ func (m *Machine) claim(p *pending, c *types.Call) {
 		c.Events = c.Events[:0]
 	}
 	m.keep(p.op, c)
-	if !p.wrote() && !p.differed && len(c.Dots) == 1 && m.answerWithRow(p.op, p.origin(), p.owners, &res, c.After, wire.FlagClaim) {
+	if !p.wrote() && !p.differed && len(c.Dots) == 1 &&
+		m.answerWithRow(p.op, p.origin(), p.owners, &res, c.After, wire.FlagClaim) {
 		m.forget(p)
 		return
 	}
@@ -64,7 +65,9 @@ func (p *pending) mark() wire.Flags {
 }
 
 // accepts votes on a claim: it is stored, exactly as it came, or not at all.
-func (m *Machine) accepts(rep *causal.Replica, p ring.Partition, s ring.Slot, key []byte, row, in causal.Container) bool {
+func (m *Machine) accepts(
+	rep *causal.Replica, p ring.Partition, s ring.Slot, key []byte, row, in causal.Container,
+) bool {
 	if !m.whole(p) {
 		return false
 	}

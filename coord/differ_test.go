@@ -136,7 +136,8 @@ func TestATransactionThatComparesCostsWhatItTouches(t *testing.T) {
 	for _, at := range []int{a, b, d, a} {
 		before := x.bytes
 		mark := x.mark("{k}a")
-		if r := x.do(at, groupOp(map[string][]byte{"{k}a": mark}, "hset {k}a field:1 new", "set {k}b x")); r.Status != wire.OK || r.Form == types.Null {
+		if r := x.do(at, groupOp(map[string][]byte{"{k}a": mark}, "hset {k}a field:1 new",
+			"set {k}b x")); r.Status != wire.OK || r.Form == types.Null {
 			t.Fatalf("at %d: %+v", at, r)
 		}
 		if n := x.bytes - before; n > 2000 {
@@ -151,7 +152,8 @@ func TestATransactionThatComparesCostsWhatItTouches(t *testing.T) {
 		m.Reset()
 	}
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = false, false
-	if r := x.do(a, groupOp(map[string][]byte{"{k}a": x.mark("{k}a")}, "hset {k}a field:2 new")); r.Status != wire.OK || r.Form == types.Null {
+	if r := x.do(a, groupOp(map[string][]byte{"{k}a": x.mark("{k}a")}, "hset {k}a field:2 new")); r.Status != wire.OK ||
+		r.Form == types.Null {
 		t.Fatalf("%+v", r)
 	}
 	x.group(b, "1001", "hlen {k}a")

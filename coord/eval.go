@@ -11,7 +11,9 @@ import (
 func (m *Machine) run(now int64, op *wire.Op, row causal.Container) *types.Call {
 	rep, c := m.store.Replica(op.Partition), &m.call
 	c.Code, c.Key, c.Args, c.Streams = op.Code, op.Key, op.Args, op.Streams
-	c.Picture = types.Picture{Row: row, Now: now, HLC: m.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock}
+	c.Picture = types.Picture{
+		Row: row, Now: now, HLC: m.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
+	}
 	if m.uses != nil && op.Code.AsksUse() {
 		c.Used = m.uses.Of(op.Partition, op.Slot, op.Key)
 	}

@@ -61,7 +61,8 @@ func (m *Machine) serves(op *wire.Op, o origin) bool {
 func (m *Machine) other(op *wire.Op, owners []ring.NodeID, over set) (ring.NodeID, bool) {
 	for x := range fitness {
 		for i, o := range owners {
-			if o != m.cfg.Self && m.unfit(o) == x && !over.has(i) && m.reaches(o, op.Partition) && (m.takes(o) || !op.Code.Write()) {
+			if o != m.cfg.Self && m.unfit(o) == x && !over.has(i) && m.reaches(o, op.Partition) &&
+				(m.takes(o) || !op.Code.Write()) {
 				return o, true
 			}
 		}
@@ -116,7 +117,8 @@ func (m *Machine) retry(now int64, p *pending, from ring.NodeID) {
 		p.refused.add(at)
 	}
 	op := p.op
-	if p.self >= 0 && m.replicaOf(op.Partition) != nil && m.whole(op.Partition) && (m.takes(m.cfg.Self) || !op.Code.Write()) {
+	if p.self >= 0 && m.replicaOf(op.Partition) != nil && m.whole(op.Partition) &&
+		(m.takes(m.cfg.Self) || !op.Code.Write()) {
 		o := m.forget(p)
 		o.handed = true
 		m.coordinate(now, op, o)

@@ -56,7 +56,8 @@ func TestWithTwoFillingThereAreNoReplicas(t *testing.T) {
 		x.down(d) // there is nobody to keep a hint
 		x.fill(a, true, told)
 		x.fill(b, true, told)
-		if r := x.do(c, plainSet("v")); told && r.Status != wire.NoReplicas || !told && r.Status != wire.Uncertain && r.Status != wire.NoReplicas {
+		if r := x.do(c, plainSet("v")); told && r.Status != wire.NoReplicas ||
+			!told && r.Status != wire.Uncertain && r.Status != wire.NoReplicas {
 			t.Fatalf("told %v: status %d", told, r.Status)
 		}
 		x.expect(x.do(a, op("get")), wire.OK) // c alone is whole: a sloppy read
@@ -86,7 +87,8 @@ func TestThePeersWordOnFilling(t *testing.T) {
 		t.Fatal("an older word counts")
 	}
 	x.fill(a, true, true)
-	if x.machines[b].reaches(x.ids[a], 0) || !x.machines[b].reaches(x.ids[a], 9) || !x.machines[b].reaches(x.ids[c], 0) {
+	if x.machines[b].reaches(x.ids[a], 0) || !x.machines[b].reaches(x.ids[a], 9) ||
+		!x.machines[b].reaches(x.ids[c], 0) {
 		t.Fatal("which replica is being filled?")
 	}
 	x.machines[b].Down(x.now, x.ids[a])

@@ -68,7 +68,8 @@ func (m *Machine) clockProgress(now int64, p *pending) {
 		return
 	}
 	rep := m.replicaOf(p.op.Partition)
-	if rep == nil || m.places(p.op.Partition, p.owners)+m.arriving(p.op.Partition, p.owners) < quorum(m.cfg.W, p.owners) {
+	if rep == nil ||
+		m.places(p.op.Partition, p.owners)+m.arriving(p.op.Partition, p.owners) < quorum(m.cfg.W, p.owners) {
 		m.finish(p, m.unreachable(p.op, p.owners))
 		return
 	}

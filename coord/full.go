@@ -13,7 +13,8 @@ import (
 // nothing done, and asks the next owner. What it missed it pulls when there is room again.
 
 // DiskFull is answered to a write that would find W places if there were room on disks. Nothing was written.
-const DiskFull = "MISCONF the disks of this key's owners are full: writes are refused until there is room again; reads go on"
+const DiskFull = "MISCONF the disks of this key's owners are full: writes are refused until there is room again; " +
+	"reads go on"
 
 // Full says whether a peer's disk is full, as each of its frames tells.
 func (m *Machine) Full(peer ring.NodeID, full bool) {
@@ -75,7 +76,8 @@ func (m *Machine) unreachable(op *wire.Op, owners []ring.NodeID) wire.Result {
 // hidesWrites reports whether fewer than W owners have room and others may keep hints for them: then a write may stand
 // on one owner alone, and R full ones, which answer like any other, would not know of it. So a read asks them all.
 func (m *Machine) hidesWrites(p *pending) bool {
-	return !m.cfg.Strict && (len(m.full) > 0 || m.store.Full()) && m.places(p.op.Partition, p.owners) < quorum(m.cfg.W, p.owners)
+	return !m.cfg.Strict && (len(m.full) > 0 || m.store.Full()) &&
+		m.places(p.op.Partition, p.owners) < quorum(m.cfg.W, p.owners)
 }
 
 // lastCopies is how many bytes of copies are still taken that were under way when the disk was found to be full: writes
@@ -150,7 +152,9 @@ func (p *pending) unflushed(row causal.Container, it *wire.Item) causal.Containe
 // undropped is a row without what flushes dropped at another owner.
 func undropped(row causal.Container, dropped *causal.Clock) causal.Container {
 	row = row.Flat()
-	kept := slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool { return dropped.Contains(v.Dot) })
+	kept := slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool {
+		return dropped.Contains(v.Dot)
+	})
 	if len(kept) < len(row.Versions) {
 		row.Versions = kept
 	}

@@ -177,8 +177,8 @@ func TestWhatADelSawLastsLikeWhatAReadShows(t *testing.T) {
 	}
 }
 
-// A reader without room to store what it is told remembers of which flushes it was told: who answers later may show what
-// they dropped.
+// A reader without room to store what it is told remembers of which flushes it was told: who answers later may show
+// what they dropped.
 func TestAReaderWithoutRoomRemembersFlushes(t *testing.T) {
 	first, second := causal.Dot{Actor: 1, Seq: 1}, causal.Dot{Actor: 1, Seq: 2}
 	holding := func(d causal.Dot) causal.Container {
@@ -191,7 +191,8 @@ func TestAReaderWithoutRoomRemembersFlushes(t *testing.T) {
 	if row := p.unflushed(holding(first), &wire.Item{}); len(row.Versions) != 1 {
 		t.Error("nothing was flushed yet")
 	}
-	if row := p.unflushed(holding(first), &wire.Item{Flags: wire.FlagFlushed, Clock: &dropped}); len(row.Versions) != 0 {
+	if row := p.unflushed(holding(first),
+		&wire.Item{Flags: wire.FlagFlushed, Clock: &dropped}); len(row.Versions) != 0 {
 		t.Error("a flushed value is shown")
 	}
 	if row := p.unflushed(holding(second), &wire.Item{}); len(row.Versions) != 0 {

@@ -17,20 +17,23 @@ import (
 // An operation on several keys of a slot (types.Space) goes the way of one on a single key, with the rows of all its
 // keys where that has one: an owner answers for them at one moment, and what is written travels in one item and is
 // stored in one piece, so that each owner has all of it or nothing. Differences are few:
-//   - Which keys it touches is known after it has run, and may change with what it reads; then a quorum is asked once more.
-//   - A write reads a quorum first, unless it is a claim on all keys that it touches, and an owner that forwarded it is sent its copy
-//     like any other.
+//   - Which keys it touches is known after it has run, and may change with what it reads; then a quorum is asked once
+//     more.
+//   - A write reads a quorum first, unless it is a claim on all keys that it touches, and an owner that forwarded it is
+//     sent its copy like any other.
 //   - One that was done because keys were as a client had seen them (WATCH) is a claim where a majority answers.
 type group struct {
-	keys    []wire.KeyRow      // that it touches, without their rows
-	apart   []causal.Container // their rows as they are shown, where there was no room to store them; nil: they are in the store
-	copies  []wire.KeyRow      // what other owners are sent
-	copied  []int              // by key: its place in copies, -1: none
-	made    []causal.Dot       // of a claim: what it wrote
-	creates bool               // of a claim: it wrote over nothing that was there
-	rounds  int                // quorums asked
-	differs bool               // copies are differences, where that is possible
-	all     []wire.KeyRow      // of a claim whose copies differ: all of what was evaluated, for who lacks what those follow
+	keys []wire.KeyRow // that it touches, without their rows
+	// their rows as they are shown, where there was no room to store them; nil: they are in the store
+	apart   []causal.Container
+	copies  []wire.KeyRow // what other owners are sent
+	copied  []int         // by key: its place in copies, -1: none
+	made    []causal.Dot  // of a claim: what it wrote
+	creates bool          // of a claim: it wrote over nothing that was there
+	rounds  int           // quorums asked
+	differs bool          // copies are differences, where that is possible
+	// of a claim whose copies differ: all of what was evaluated, for who lacks what those follow
+	all []wire.KeyRow
 
 	searches bool // it runs only to find its keys, and will once more
 }
@@ -44,7 +47,9 @@ var errKeys = errors.New("the operation finds ever more keys to look at")
 // in m.space.
 func (m *Machine) evaluate(now int64, op *wire.Op, g *group) (err error) {
 	rep := m.store.Replica(op.Partition)
-	m.space.Begin(op.Slot, types.Picture{Now: now, HLC: m.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock})
+	m.space.Begin(op.Slot, types.Picture{
+		Now: now, HLC: m.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
+	})
 	for i := range g.keys {
 		row, err := m.rowIn(op, g, i)
 		if err != nil {
@@ -509,7 +514,9 @@ func (m *Machine) voteOnGroupAgain(now int64, p *pending) {
 // withdrawGroup takes back the versions of a claim that was refused, and nothing else.
 func (m *Machine) withdrawGroup(p *pending, rest []causal.Container) {
 	rep := m.store.Replica(p.op.Partition)
-	m.space.Begin(p.op.Slot, types.Picture{Now: m.wall(m.now), HLC: m.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock})
+	m.space.Begin(p.op.Slot, types.Picture{
+		Now: m.wall(m.now), HLC: m.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
+	})
 	for i, k := range p.group.keys {
 		if p.group.copied[i] >= 0 {
 			m.space.Give(k.Key, rest[i])

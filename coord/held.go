@@ -80,7 +80,9 @@ func (m *Machine) holdAnswer(p *pending, it *wire.Item, row causal.Container) bo
 	}
 	p.result = *it.Result
 	p.result.Value = bytes.Clone(it.Result.Value)
-	return m.hold(p.target, &wire.Item{Partition: p.op.Partition, Slot: p.op.Slot, Key: p.op.Key, Life: it.Life, Row: it.Row, Digest: p.id}, row)
+	return m.hold(p.target, &wire.Item{
+		Partition: p.op.Partition, Slot: p.op.Slot, Key: p.op.Key, Life: it.Life, Row: it.Row, Digest: p.id,
+	}, row)
 }
 
 // release stores what was held of a key, as far as nothing is missing before it.
@@ -120,8 +122,8 @@ func (m *Machine) release(key []byte) {
 	delete(m.held.keys, string(key))
 }
 
-// awaited reports whether a client waits until a write that is held can be stored. Then there is room for what it follows
-// on a disk that has filled up meanwhile; see lastCopy.
+// awaited reports whether a client waits until a write that is held can be stored. Then there is room for what it
+// follows on a disk that has filled up meanwhile; see lastCopy.
 func (x *heldWrites) awaited(key []byte) bool {
 	h := x.keys[string(key)]
 	return h != nil && slices.ContainsFunc(h.writes, func(w heldWrite) bool { return w.it.Digest != 0 })
@@ -154,7 +156,9 @@ func (m *Machine) lacks(from ring.NodeID, it *wire.Item) {
 	}
 	for i := range it.Rows { // nobody waits for them to come together
 		x := &it.Rows[i]
-		m.onWrite(from, &wire.Item{Kind: wire.ItemWrite, Partition: it.Partition, Slot: x.Slot, Key: x.Key, Life: it.Life, Row: x.Row})
+		m.onWrite(from, &wire.Item{
+			Kind: wire.ItemWrite, Partition: it.Partition, Slot: x.Slot, Key: x.Key, Life: it.Life, Row: x.Row,
+		})
 	}
 }
 

@@ -70,7 +70,8 @@ func (m *Machine) tooLarge(c *types.Call) (errText string) {
 	if bytes <= most || len(c.After.Find(c.Dots[0]).Payload) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("ERR the values of the key would take %d bytes together, and the most is %d: write less, or remove siblings (VGET, VDEL)", bytes, most)
+	return fmt.Sprintf("ERR the values of the key would take %d bytes together, and the most is %d: write less, or "+
+		"remove siblings (VGET, VDEL)", bytes, most)
 }
 
 // tooLargeTogether is tooLarge for rows that travel together.
@@ -82,5 +83,6 @@ func (m *Machine) tooLargeTogether(changes []types.Change) (errText string) {
 	if bytes <= most || m.cfg.MaxRow == 0 {
 		return ""
 	}
-	return fmt.Sprintf("ERR the values of the keys would take %d bytes together, and the most is %d: write less at once", bytes, most)
+	return fmt.Sprintf(
+		"ERR the values of the keys would take %d bytes together, and the most is %d: write less at once", bytes, most)
 }

@@ -58,7 +58,9 @@ func TestALargeWriteThatIsForwardedAgainHasItsTimeAgain(t *testing.T) {
 	x.held[[2]int{d, a}], x.held[[2]int{d, b}] = true, true
 	id := x.begin(d, plainSet(strings.Repeat("v", 2000)))
 	x.wait(2500)
-	x.answer(d, a, wire.Item{Kind: wire.ItemResult, Flags: wire.FlagRefused, Result: &wire.Result{Status: wire.TryAgain}})
+	x.answer(d, a, wire.Item{
+		Kind: wire.ItemResult, Flags: wire.FlagRefused, Result: &wire.Result{Status: wire.TryAgain},
+	})
 	x.wait(2000)
 	x.expectOpen(id)
 	x.answer(d, b, wire.Item{Kind: wire.ItemResult, Result: &wire.Result{}})
@@ -92,7 +94,8 @@ func TestWhoForwardedHearsThatTheRowIsLarge(t *testing.T) {
 	x.ends(id, wire.OK)
 }
 
-// Rows that came after a long time are no reason to wait as long for the copies of what is written then, if that is small.
+// Rows that came after a long time are no reason to wait as long for the copies of what is written then, if that is
+// small.
 func TestASmallWriteOverALargeRowIsHedged(t *testing.T) {
 	x := newSlowCluster(t)
 	x.expect(x.do(a, plainSet(strings.Repeat("v", 2000))), wire.OK)
@@ -157,7 +160,10 @@ func TestValuesThatCouldNotBeReplicatedAreRefused(t *testing.T) {
 	for i := range x.stores[:3] {
 		row := causal.Container{}
 		for life := range 2 {
-			v := causal.Version{Dot: causal.Dot{Actor: newLife(100 + life), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte(strings.Repeat("s", 900))}
+			v := causal.Version{
+				Dot: causal.Dot{Actor: newLife(100 + life), Seq: 1}, Kind: causal.KindString, HLC: 1,
+				Payload: []byte(strings.Repeat("s", 900)),
+			}
 			row = row.Add(v)
 			x.stores[i].replica.Mark([]causal.Dot{v.Dot})
 		}

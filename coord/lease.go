@@ -11,9 +11,10 @@ import (
 // Operations that ask nobody. The other owners of a partition promise its first owner, for a moment at a time, to tell
 // nobody anything that it has not got (see promise.go). This node holds a lease of the partition while
 //
-//   - it has such a promise of every owner that it is connected with, and of so many that each quorum without it has one
-//     of them;
-//   - and it has pulled from each of these all that it had, and nothing strange came to them since: nothing but from here.
+//   - it has such a promise of every owner that it is connected with, and of so many that each quorum without it has
+//     one of them;
+//   - and it has pulled from each of these all that it had, and nothing strange came to them since: nothing but from
+//     here.
 //
 // Then a read needs no quorum, if R owners hold the row: else what is shown might be gone with this node. Nor does a
 // write that looks at the row.
@@ -63,7 +64,8 @@ func (ls *Leases) led(p ring.Partition) []*lease {
 // Hold reports whether this node holds a lease of a partition.
 func (ls *Leases) Hold(p ring.Partition) bool {
 	m, others, n := ls.m, ls.led(p), 0
-	if others == nil || len(m.full) > 0 || m.store.Full() || m.passedOver[m.cfg.Self] || !m.whole(p) || m.Promises.Quiet(p, false) {
+	if others == nil || len(m.full) > 0 || m.store.Full() || m.passedOver[m.cfg.Self] || !m.whole(p) ||
+		m.Promises.Quiet(p, false) {
 		return false
 	}
 	for _, l := range others {

@@ -17,7 +17,10 @@ type ListStore interface {
 	// about limit rows, or maxBytes of them, and at those of one place together. next is where to go on; done: there
 	// are none. Neither: the store is getting ready, and is to be asked again in a later Tick. A row that cannot be
 	// read is shown as a tombstone. An error means that keys may be missing. What is shown is valid during the call.
-	List(p ring.Partition, from ring.Cursor, limit, maxBytes int, now int64, fn func(at ring.Cursor, key []byte, kind causal.Kind)) (next ring.Cursor, done bool, err error)
+	List(
+		p ring.Partition, from ring.Cursor, limit, maxBytes int, now int64,
+		fn func(at ring.Cursor, key []byte, kind causal.Kind),
+	) (next ring.Cursor, done bool, err error)
 }
 
 // ListConfig has times in milliseconds.
@@ -112,7 +115,10 @@ func (m *Lister) Busy(now int64) bool { return len(m.open) > 0 || now < m.readyB
 // token.
 func (m *Lister) List(now int64, token uint64, index int, p ring.Partition, from ring.Cursor, limit int) {
 	m.last++
-	l := &listing{id: m.last, page: Page{Token: token, Index: index}, partition: p, from: from, limit: min(max(limit, 1), m.cfg.MaxRows), begun: now}
+	l := &listing{
+		id: m.last, page: Page{Token: token, Index: index}, partition: p, from: from,
+		limit: min(max(limit, 1), m.cfg.MaxRows), begun: now,
+	}
 	m.open = append(m.open, l)
 	if m.ring == nil {
 		m.end(l, Page{Status: wire.Loading})
@@ -164,7 +170,8 @@ func (m *Lister) ask(now int64, l *listing, o ring.NodeID) bool {
 	}
 	l.asked = append(l.asked, o)
 	m.out = append(m.out, wire.Out{To: o, Item: wire.Item{
-		Kind: wire.ItemList, ID: l.id, Partition: l.partition, Digest: uint64(l.from), Compare: &wire.Compare{At: int64(l.limit)},
+		Kind: wire.ItemList, ID: l.id, Partition: l.partition, Digest: uint64(l.from),
+		Compare: &wire.Compare{At: int64(l.limit)},
 	}})
 	return false
 }
@@ -177,9 +184,10 @@ func (m *Lister) look(now int64, p ring.Partition, from ring.Cursor, limit int) 
 	if rep := m.store.Replica(p); rep == nil || rep.Filling || !m.whole(p) {
 		return t, false
 	}
-	next, done, err := m.store.List(p, from, min(limit, m.cfg.MaxRows), m.cfg.MaxBytes, now+m.drift, func(at ring.Cursor, key []byte, kind causal.Kind) {
-		t.keys = append(t.keys, Key{At: at, Name: bytes.Clone(key), Kind: kind})
-	})
+	next, done, err := m.store.List(p, from, min(limit, m.cfg.MaxRows), m.cfg.MaxBytes, now+m.drift,
+		func(at ring.Cursor, key []byte, kind causal.Kind) {
+			t.keys = append(t.keys, Key{At: at, Name: bytes.Clone(key), Kind: kind})
+		})
 	t.next, t.done = next, done
 	if next == from && !done {
 		m.readyBy = now + m.cfg.Hedge
@@ -188,14 +196,18 @@ func (m *Lister) look(now int64, p ring.Partition, from ring.Cursor, limit int) 
 }
 
 func (m *Lister) onList(now int64, from ring.NodeID, it *wire.Item) {
-	answer := wire.Item{Kind: wire.ItemListed, ID: it.ID, Partition: it.Partition, Flags: wire.FlagRefused, Compare: &wire.Compare{}}
+	answer := wire.Item{
+		Kind: wire.ItemListed, ID: it.ID, Partition: it.Partition, Flags: wire.FlagRefused, Compare: &wire.Compare{},
+	}
 	if t, ok := m.look(now, it.Partition, ring.Cursor(it.Digest), int(max(it.Compare.At, 1))); ok {
 		answer.Flags, answer.Digest = 0, uint64(t.next)
 		if t.done {
 			answer.Flags = wire.FlagComplete
 		}
 		for _, k := range t.keys {
-			answer.Compare.Digests = append(answer.Compare.Digests, wire.KeyDigest{Slot: k.At.Slot(), Key: k.Name, Digest: uint64(k.Kind)})
+			answer.Compare.Digests = append(answer.Compare.Digests, wire.KeyDigest{
+				Slot: k.At.Slot(), Key: k.Name, Digest: uint64(k.Kind),
+			})
 		}
 	}
 	m.out = append(m.out, wire.Out{To: from, Item: answer})
@@ -215,7 +227,9 @@ func (m *Lister) onListed(now int64, from ring.NodeID, it *wire.Item) {
 	if !it.Has(wire.FlagRefused) {
 		t := told{next: ring.Cursor(it.Digest), done: it.Has(wire.FlagComplete)}
 		for _, k := range it.Compare.Digests {
-			t.keys = append(t.keys, Key{At: ring.CursorOf(k.Slot, k.Key), Name: bytes.Clone(k.Key), Kind: causal.Kind(k.Digest)})
+			t.keys = append(t.keys, Key{
+				At: ring.CursorOf(k.Slot, k.Key), Name: bytes.Clone(k.Key), Kind: causal.Kind(k.Digest),
+			})
 		}
 		l.told = append(l.told, t)
 	}

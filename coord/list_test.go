@@ -37,7 +37,9 @@ type shelf struct {
 
 func (s *shelf) Replica(ring.Partition) *causal.Replica { return &s.replica }
 
-func (s *shelf) List(_ ring.Partition, from ring.Cursor, limit, _ int, _ int64, fn func(ring.Cursor, []byte, causal.Kind)) (ring.Cursor, bool, error) {
+func (s *shelf) List(
+	_ ring.Partition, from ring.Cursor, limit, _ int, _ int64, fn func(ring.Cursor, []byte, causal.Kind),
+) (ring.Cursor, bool, error) {
 	if s.unready || s.damaged {
 		err := error(nil)
 		if s.damaged {
@@ -77,7 +79,8 @@ func newBooks(t *testing.T) *books {
 	x.keys = make([]shelf, len(x.ids))
 	for i, id := range x.ids {
 		x.keys[i].kinds = map[string]causal.Kind{}
-		l := NewLister(ListConfig{Self: id, R: 2, Timeout: 1000, Hedge: 100, MaxRows: 50, MaxBytes: 1 << 20}, &x.keys[i], func(ring.Partition) bool { return x.whole[i] })
+		l := NewLister(ListConfig{Self: id, R: 2, Timeout: 1000, Hedge: 100, MaxRows: 50, MaxBytes: 1 << 20},
+			&x.keys[i], func(ring.Partition) bool { return x.whole[i] })
 		l.Install(m)
 		for _, peer := range x.ids {
 			if peer != id {
@@ -160,7 +163,8 @@ func TestAPageHasWhatAnyOfTheOwnersHas(t *testing.T) {
 			from, last := ring.Cursor(0), ring.Cursor(0)
 			for done := false; !done; {
 				p, ok := x.page(at, from, limit)
-				if !ok || p.Status != wire.OK || p.Token != 7 || p.Index != 3 || !p.Done && p.Next <= from || len(p.Keys) > 2*limit {
+				if !ok || p.Status != wire.OK || p.Token != 7 || p.Index != 3 || !p.Done && p.Next <= from ||
+					len(p.Keys) > 2*limit {
 					t.Fatalf("page %+v from %d", p, from)
 				}
 				for _, k := range p.Keys {

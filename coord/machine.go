@@ -50,13 +50,14 @@ type Config struct {
 	SiblingMax int   // VSET is refused when it would leave more live values than this
 	MaxPending int   // operations waiting for others; beyond it new ones are refused
 	Travel     wire.Travel
-	MaxRow     int                   // bytes that the values of a key may take together after a cut; 0: any number. See largest
-	Scripts    types.Scripts         // nil: none run
-	Lacks      func(types.Code) bool // see types.Rules
-	Lease      int64                 // for how long owners let the first of them answer reads alone, ms; 0: never
-	LeaseFrom  int                   // operations within a third of that, from which on a lease is asked for
-	LeaseKeys  int                   // of how many keys it is remembered that R owners hold their rows, a power of two
-	Others     Others                // with leases never nil
+	// bytes that the values of a key may take together after a cut; 0: any number. See largest
+	MaxRow    int
+	Scripts   types.Scripts         // nil: none run
+	Lacks     func(types.Code) bool // see types.Rules
+	Lease     int64                 // for how long owners let the first of them answer reads alone, ms; 0: never
+	LeaseFrom int                   // operations within a third of that, from which on a lease is asked for
+	LeaseKeys int                   // of how many keys it is remembered that R owners hold their rows, a power of two
+	Others    Others                // with leases never nil
 }
 
 // Stats counts since the machine was made.
@@ -161,7 +162,8 @@ type Machine struct {
 // New makes a machine without a ring map: until Install every operation answers Loading. whole says whether this
 // node's replica of a partition may answer reads by itself.
 func New(cfg Config, store Store, whole func(ring.Partition) bool) *Machine {
-	rules := &types.Rules{Siblings: cfg.SiblingMax, Arena: new(causal.Arena), Scripts: cfg.Scripts, Lacks: cfg.Lacks} // never reset, since a store may keep rows
+	// never reset, since a store may keep rows
+	rules := &types.Rules{Siblings: cfg.SiblingMax, Arena: new(causal.Arena), Scripts: cfg.Scripts, Lacks: cfg.Lacks}
 	m := &Machine{
 		cfg: cfg, store: store, whole: whole, call: types.Call{Rules: rules}, space: types.Space{Rules: rules},
 		up:          map[ring.NodeID]bool{},

@@ -35,7 +35,10 @@ const a, b, c, d = 0, 1, 2, 3
 func newCluster(t *testing.T) *cluster { return newClusterOf(t, 4) }
 
 func newClusterOf(t *testing.T, members int) *cluster {
-	x := &cluster{t: t, now: 1_000_000, held: map[[2]int]bool{}, done: map[uint64]wire.Result{}, whole: slices.Repeat([]bool{true}, members)}
+	x := &cluster{
+		t: t, now: 1_000_000, held: map[[2]int]bool{}, done: map[uint64]wire.Result{},
+		whole: slices.Repeat([]bool{true}, members),
+	}
 	m := ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
 	for id := ring.NodeID(2); int(id) <= members; id++ {
 		next, err := m.WithMember(member(id))
@@ -86,7 +89,10 @@ func lasting(items []wire.Item) (out []wire.Item) {
 }
 
 func member(id ring.NodeID) ring.Member {
-	return ring.Member{ID: id, Name: fmt.Sprint("n", id), Client: fmt.Sprintf("h:%d", id), Peer: fmt.Sprintf("h:%d", 100+id), Weight: 1}
+	return ring.Member{
+		ID: id, Name: fmt.Sprint("n", id), Client: fmt.Sprintf("h:%d", id), Peer: fmt.Sprintf("h:%d", 100+id),
+		Weight: 1,
+	}
 }
 
 // settle delivers items until none is left but those that are held back.
@@ -555,7 +561,9 @@ func TestAReadThatOwnersAgreeOnLooksOnce(t *testing.T) {
 		t.Errorf("looked %d times, and %d on the other owner", la, lb)
 	}
 	newer := x.stores[a].rows["k"].Discard(x.stores[a].rows["k"].Context())
-	newer = newer.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("2")})
+	newer = newer.Add(causal.Version{
+		Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("2"),
+	})
 	x.stores[b].rows["k"] = newer
 	x.machines[a].lagging[x.ids[c]] = x.now + 1 // b is asked
 	if r := x.do(a, op("get")); string(r.Value) != "2" {

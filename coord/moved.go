@@ -35,7 +35,8 @@ func (m *Machine) moved(now int64, p *pending) {
 	case p.phase == phaseForward:
 		p.refused = 0
 	case p.phase == phaseWrite:
-		p.acked, p.asked, p.refused, p.standins = carry(p.acked, was, p.owners), carry(p.asked, was, p.owners), 0, p.standins[:0]
+		p.acked, p.asked, p.refused, p.standins = carry(p.acked, was, p.owners), carry(p.asked, was, p.owners), 0,
+			p.standins[:0]
 		m.mustHave(p)
 		m.writeProgress(p)
 	case p.wrote():

@@ -17,7 +17,8 @@ import (
 // So the rows of a transaction name each other's dots in their vectors, and so does all that is written over one of
 // them later. An owner to which one row is told in a read, and that has not processed what the row's vector names, puts
 // that off until it has pulled from who told it (package antientropy): a pull brings all that the other has. What it
-// lacked may also come by itself, sooner: each copy of a write travels on its own, and a large value is long on its way.
+// lacked may also come by itself, sooner: each copy of a write travels on its own, and a large value is long on its
+// way.
 
 // Parts are the items that were put off.
 type Parts struct {

@@ -64,29 +64,32 @@ type pending struct {
 	tries  int         // reads forwarded so far
 	handed bool        // an owner handed it over to us
 
-	asked     set // owners with an open question
-	answered  set // owners that said what they hold
-	refused   set // owners that could not say
-	whole     set // owners whose answer counts towards R
-	acked     set // owners that hold the write
-	must      set // owners that must be among the W while they are up
-	standins  []standin
-	digest    uint64
-	digests   []uint64 // by owner
-	need      int
-	apart     *causal.Container // the row as it is shown, where there was no room to store it; nil: it is in the store
-	dropped   causal.Clock      // ... and what flushes had dropped at those who have answered
-	made      causal.Dot        // by a SET that was evaluated on one owner's row alone; see again
-	more      []causal.Dot      // by a claim besides: it may write a collection
-	beside    bool              // a copy met a value that the write had not seen
-	repeated  bool
-	claim     bool              // see there
-	row       causal.Container  // of a claim: as it was evaluated. What was merged since its writer had not seen
-	all       *causal.Container // of a claim whose row differs: all of what was evaluated, for who lacks what the difference follows
-	differs   bool              // row is the difference that the write made, which owners are sent instead of all that the key holds
-	group     *group            // of an operation on several keys
-	differed  bool              // an owner that was read held something else: it may lack what is written over
-	early     bool              // result, and those of followers, are the answer if all that answer hold the row that the digest is of
+	asked    set // owners with an open question
+	answered set // owners that said what they hold
+	refused  set // owners that could not say
+	whole    set // owners whose answer counts towards R
+	acked    set // owners that hold the write
+	must     set // owners that must be among the W while they are up
+	standins []standin
+	digest   uint64
+	digests  []uint64 // by owner
+	need     int
+	apart    *causal.Container // the row as it is shown, where there was no room to store it; nil: it is in the store
+	dropped  causal.Clock      // ... and what flushes had dropped at those who have answered
+	made     causal.Dot        // by a SET that was evaluated on one owner's row alone; see again
+	more     []causal.Dot      // by a claim besides: it may write a collection
+	beside   bool              // a copy met a value that the write had not seen
+	repeated bool
+	claim    bool             // see there
+	row      causal.Container // of a claim: as it was evaluated. What was merged since its writer had not seen
+	// of a claim whose row differs: all of what was evaluated, for who lacks what the difference follows
+	all *causal.Container
+	// row is the difference that the write made, which owners are sent instead of all that the key holds
+	differs  bool
+	group    *group // of an operation on several keys
+	differed bool   // an owner that was read held something else: it may lack what is written over
+	// result, and those of followers, are the answer if all that answer hold the row that the digest is of
+	early     bool
 	result    wire.Result
 	followers []follower
 	clock     causal.Clock
@@ -123,7 +126,8 @@ func (m *Machine) begin(now int64, op *wire.Op, o origin) *pending {
 
 // finish delivers the result and forgets the operation.
 func (m *Machine) finish(p *pending, r wire.Result) {
-	failed := r.Status == wire.Failed && r.Status == p.result.Status && r.Err == p.result.Err // a script, after it had written
+	// a script, after it had written
+	failed := r.Status == wire.Failed && r.Status == p.result.Status && r.Err == p.result.Err
 	if p.wrote() && r.Status != wire.OK && r.Status != wire.Uncertain && !failed {
 		r = wire.Result{Status: wire.Uncertain, Reached: 1, Wanted: uint8(quorum(m.cfg.W, p.owners))}
 	}

@@ -209,7 +209,8 @@ func (ps *Promises) dropLater(peer ring.NodeID) {
 	ps.later = slices.DeleteFunc(ps.later, func(x later) bool { return x.to == peer })
 }
 
-// None says that this node, which has just got its first ring map, cannot have promised anything before: it is a founder.
+// None says that this node, which has just got its first ring map, cannot have promised anything before: it is a
+// founder.
 func (ps *Promises) None() { ps.all = 0 }
 
 // install keeps promises to who is not the first owner any more, by the map that replaces was.

@@ -251,7 +251,8 @@ func (m *Machine) readProgress(now int64, p *pending) {
 		if short := p.need - p.whole.count() - p.asked.count(); short > 0 && now < p.deadline {
 			m.askMore(p, short)
 		}
-		if p.asked != 0 || now < p.deadline && (m.hopes(p.owners) || m.comes(p)) || p.waitsForHints() || m.askHints(now, p) {
+		if p.asked != 0 || now < p.deadline && (m.hopes(p.owners) || m.comes(p)) || p.waitsForHints() ||
+			m.askHints(now, p) {
 			return
 		}
 		if p.op.Code.Write() {

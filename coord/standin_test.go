@@ -249,7 +249,9 @@ func TestOwnersThatWereJustLostAreWaitedFor(t *testing.T) {
 	x := newClusterOf(t, 5)
 	x.machines[a].Down(x.now, x.ids[b])
 	x.machines[a].Down(x.now, x.ids[c])
-	x.stores[b].rows["k"] = causal.Container{}.Add(causal.Version{Dot: causal.Dot{Actor: newLife(b), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("v")})
+	x.stores[b].rows["k"] = causal.Container{}.Add(causal.Version{
+		Dot: causal.Dot{Actor: newLife(b), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("v"),
+	})
 	del := x.begin(a, op("del"))
 	set := x.begin(a, wire.Op{Code: types.Named("set"), Key: []byte("other"), Args: [][]byte{nil}})
 	x.wait(400)

@@ -27,7 +27,10 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 	m.touchOps(ops)
 	for i := range ops {
 		if m.ring != nil {
-			m.route(now, &ops[i], origin{token: token, index: i, partition: ops[i].Partition, deadline: now + m.cfg.Timeout + m.cfg.Travel.Time(ops[i].Size())})
+			m.route(now, &ops[i], origin{
+				token: token, index: i, partition: ops[i].Partition,
+				deadline: now + m.cfg.Timeout + m.cfg.Travel.Time(ops[i].Size()),
+			})
 		}
 	}
 }
@@ -79,7 +82,8 @@ func (m *Machine) route(now int64, op *wire.Op, o origin) {
 		return
 	}
 	mine := m.ring.Position(op.Partition, m.cfg.Self) >= 0 && !m.selfFilling(op.Partition)
-	if mine && (target == m.cfg.Self || !op.Code.Write() && op.Code.Keyed() && !op.Code.AsksUse()) { // only the first owner hears of all uses
+	// only the first owner hears of all uses
+	if mine && (target == m.cfg.Self || !op.Code.Write() && op.Code.Keyed() && !op.Code.AsksUse()) {
 		m.coordinate(now, op, o)
 		return
 	}
@@ -95,7 +99,9 @@ func (m *Machine) forward(now int64, op *wire.Op, o origin, target ring.NodeID) 
 func (m *Machine) forwardTo(p *pending, target ring.NodeID, f wire.Flags) {
 	p.phase, p.target = phaseForward, target
 	p.tries++
-	if p.op.Code.Write() && p.op.Code.Keyed() && !p.op.Code.Spans() && p.self >= 0 && f == 0 && m.replicaOf(p.op.Partition) != nil && m.takes(m.cfg.Self) && m.whole(p.op.Partition) && !m.passedOver[m.cfg.Self] {
+	if p.op.Code.Write() && p.op.Code.Keyed() && !p.op.Code.Spans() && p.self >= 0 && f == 0 &&
+		m.replicaOf(p.op.Partition) != nil && m.takes(m.cfg.Self) && m.whole(p.op.Partition) &&
+		!m.passedOver[m.cfg.Self] {
 		f |= wire.FlagShared
 	}
 	m.sendOp(p, target).Flags = f
@@ -127,11 +133,15 @@ func (m *Machine) coordinate(now int64, op *wire.Op, o origin) {
 	case op.Code == wire.OpCountDatabase:
 		m.deliver(o, wire.DatabaseSize(m.store.CountDatabase(op.Partition, ring.DatabaseAt(op.Slot), m.wall(now))))
 	case !op.Code.Keyed() && op.Code != wire.OpFlush:
-		m.deliver(o, wire.Result{Status: wire.Failed, Err: "ERR the node that is asked runs a version of shoal that does not know this operation"})
+		m.deliver(o, wire.Result{
+			Status: wire.Failed,
+			Err:    "ERR the node that is asked runs a version of shoal that does not know this operation",
+		})
 	case op.Code.Write():
 		m.startWrite(now, op, o)
 	default:
-		if first, _ := m.first(op.Partition, m.ring.OwnersOf(op.Partition)); first != m.cfg.Self && !o.handed && m.misleads(op) {
+		if first, _ := m.first(op.Partition, m.ring.OwnersOf(op.Partition)); first != m.cfg.Self && !o.handed &&
+			m.misleads(op) {
 			m.Stats.HandedOver++
 			m.forwardTo(m.begin(now, op, o), first, wire.FlagHandedOver)
 			return
@@ -143,7 +153,8 @@ func (m *Machine) coordinate(now int64, op *wire.Op, o origin) {
 // misleads reports whether a read must not go by what this owner has: its clock, which decides what has expired, is
 // off; or its disk is full, so that its row may be old for long, and no other owner would be asked.
 func (m *Machine) misleads(op *wire.Op) bool {
-	return m.passedOver[m.cfg.Self] || quorum(m.cfg.R, m.ring.OwnersOf(op.Partition)) == 1 && !op.ReadOne && m.store.Full()
+	return m.passedOver[m.cfg.Self] ||
+		quorum(m.cfg.R, m.ring.OwnersOf(op.Partition)) == 1 && !op.ReadOne && m.store.Full()
 }
 
 // Step takes in items of a peer, in the order they were sent. Items this machine has no part in are ignored. The
@@ -199,7 +210,10 @@ func (m *Machine) take(now int64, from ring.NodeID, it *wire.Item) {
 
 // onOp takes in a forwarded operation. It is never forwarded again; an owner may hand it over once.
 func (m *Machine) onOp(now int64, from ring.NodeID, it *wire.Item) {
-	o := origin{from: from, reply: it.ID, partition: it.Op.Partition, deadline: it.Deadline - m.ahead[from].ms, handed: it.Has(wire.FlagHandedOver), shared: it.Has(wire.FlagShared)}
+	o := origin{
+		from: from, reply: it.ID, partition: it.Op.Partition, deadline: it.Deadline - m.ahead[from].ms,
+		handed: it.Has(wire.FlagHandedOver), shared: it.Has(wire.FlagShared),
+	}
 	switch {
 	case m.ring == nil:
 		m.deliver(o, status(wire.Loading))
@@ -299,7 +313,8 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 			p.must.drop(at)
 			p.asked.drop(at)
 			if p.phase == phaseWrite || p.phase == phaseWriteBack {
-				p.acked.drop(at) // it may have lost its last second, and be whole again before this write is acknowledged
+				// it may have lost its last second, and be whole again before this write is acknowledged
+				p.acked.drop(at)
 			}
 			m.progress(now, p)
 		} else if p.standinLost(peer) {

@@ -23,7 +23,10 @@ type memory struct {
 }
 
 func newMemory(life causal.Actor) *memory {
-	return &memory{replica: causal.Replica{Life: life}, rows: map[string]causal.Container{}, damaged: map[string]bool{}, hints: map[string]causal.Container{}, largeFrom: 1}
+	return &memory{
+		replica: causal.Replica{Life: life}, rows: map[string]causal.Container{}, damaged: map[string]bool{},
+		hints: map[string]causal.Container{}, largeFrom: 1,
+	}
 }
 
 func (s *memory) Full() bool { return s.full }

@@ -78,7 +78,10 @@ const (
 
 // NewWaiters makes one without a ring map. row is that of a key as this node holds it, and first the node that
 // coordinates a partition as far as this one knows.
-func NewWaiters(self ring.NodeID, row func(ring.Partition, ring.Slot, []byte) (causal.Container, error), first func(ring.Partition) (ring.NodeID, bool)) *Waiters {
+func NewWaiters(
+	self ring.NodeID, row func(ring.Partition, ring.Slot, []byte) (causal.Container, error),
+	first func(ring.Partition) (ring.NodeID, bool),
+) *Waiters {
 	return &Waiters{self: self, row: row, first: first, lines: map[string]*line{}}
 }
 
@@ -189,7 +192,9 @@ func (m *Waiters) quit(w *waiter, p *place) {
 }
 
 func (m *Waiters) send(to ring.NodeID, kind wire.Kind, id uint64, p *place) *wire.Item {
-	m.out = append(m.out, wire.Out{To: to, Item: wire.Item{Kind: kind, ID: id, Partition: p.partition, Slot: p.slot, Key: p.key}})
+	m.out = append(m.out, wire.Out{
+		To: to, Item: wire.Item{Kind: kind, ID: id, Partition: p.partition, Slot: p.slot, Key: p.key},
+	})
 	return &m.out[len(m.out)-1].Item
 }
 
@@ -323,7 +328,10 @@ func (m *Waiters) Step(now int64, from ring.NodeID, items []wire.Item) {
 		switch it.Kind {
 		case wire.ItemAwait:
 			p := &place{key: it.Key, partition: it.Partition, slot: it.Slot}
-			m.joined(p, queued{since: int64(it.Digest >> 8), node: from, id: it.ID, kind: causal.Kind(it.Digest), rivals: string(it.Blob)})
+			m.joined(p, queued{
+				since: int64(it.Digest >> 8), node: from, id: it.ID, kind: causal.Kind(it.Digest),
+				rivals: string(it.Blob),
+			})
 		case wire.ItemLeave:
 			m.left(from, it.ID, string(it.Key))
 		case wire.ItemTurn:

@@ -40,7 +40,10 @@ type run struct {
 }
 
 func newHall(t *testing.T, seed int64) *hall {
-	h := &hall{t: t, r: rand.New(rand.NewSource(seed)), now: 1_000_000, up: map[[2]ring.NodeID]bool{}, wires: map[[2]ring.NodeID][]wire.Item{}, items: map[string]int{}}
+	h := &hall{
+		t: t, r: rand.New(rand.NewSource(seed)), now: 1_000_000, up: map[[2]ring.NodeID]bool{},
+		wires: map[[2]ring.NodeID][]wire.Item{}, items: map[string]int{},
+	}
 	m := ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
 	for id := ring.NodeID(2); id <= 3; id++ {
 		m, _ = m.WithMember(member(id))

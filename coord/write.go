@@ -111,12 +111,15 @@ func (m *Machine) readFirst(now int64, op *wire.Op, o origin, row causal.Contain
 // the vectors of other rows.
 func (m *Machine) unreadable(err error) wire.Result {
 	m.Stats.Unreadable++
-	return wire.Result{Status: wire.Failed, Err: "this node's copy of the key is damaged and was not used: " + err.Error()}
+	return wire.Result{
+		Status: wire.Failed, Err: "this node's copy of the key is damaged and was not used: " + err.Error(),
+	}
 }
 
 // writeNow evaluates a write whose quorum read is done, on the row as it is now.
 func (m *Machine) writeNow(now int64, p *pending) {
-	if now >= p.deadline-p.held { // this node stood still: what the owners told may be old, and its client waits no more
+	// this node stood still: what the owners told may be old, and its client waits no more
+	if now >= p.deadline-p.held {
 		m.finish(p, status(wire.NoReplicas))
 		return
 	}
@@ -176,11 +179,14 @@ func (m *Machine) writeNow(now int64, p *pending) {
 	m.replicate(p, res, c.After)
 }
 
-// answerWithRow ends a write that another owner forwarded where two copies are enough: the answer takes the container there,
-// and when that owner has stored it the two are made; the remaining owners are sent theirs and nobody waits for them.
-// It reports whether it could. The flag says what that owner is to do when it holds something that the write had not
-// seen: FlagClaim: take nothing, and go on with the claim; FlagComplete: nothing; none: repeat the write, see again.
-func (m *Machine) answerWithRow(op *wire.Op, o origin, owners []ring.NodeID, res *wire.Result, row causal.Container, f wire.Flags) bool {
+// answerWithRow ends a write that another owner forwarded where two copies are enough: the answer takes the container
+// there, and when that owner has stored it the two are made; the remaining owners are sent theirs and nobody waits for
+// them. It reports whether it could. The flag says what that owner is to do when it holds something that the write had
+// not seen: FlagClaim: take nothing, and go on with the claim; FlagComplete: nothing; none: repeat the write, see
+// again.
+func (m *Machine) answerWithRow(
+	op *wire.Op, o origin, owners []ring.NodeID, res *wire.Result, row causal.Container, f wire.Flags,
+) bool {
 	if !o.shared || o.orphan || !m.up[o.from] || position(owners, o.from) < 0 || m.Promises.Quiet(op.Partition, false) {
 		return false
 	}
@@ -512,7 +518,8 @@ func (m *Machine) beside(a *causal.Admitted, life causal.Actor, in causal.Contai
 	if slices.ContainsFunc(in.Versions, renewed) {
 		return true
 	}
-	elements := in.Delta != nil || slices.ContainsFunc(in.Versions, func(v causal.Version) bool { return v.Kind.Element() })
+	elements := in.Delta != nil ||
+		slices.ContainsFunc(in.Versions, func(v causal.Version) bool { return v.Kind.Element() })
 	unseen := func(v causal.Version) bool {
 		return v.Dot.Actor != life && v.Live(ended) && !in.Vector.Covers(v.Dot) && !(elements && v.Kind.Element())
 	}
@@ -528,7 +535,8 @@ func (m *Machine) joined(row causal.Container, made causal.Dot) bool {
 		return true
 	}
 	return own != nil && slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
-		return v.Dot.Actor != made.Actor && v.Live(m.wall(m.now)-2*skewBound) && !(own.Kind.Element() && v.Kind.Element())
+		return v.Dot.Actor != made.Actor && v.Live(m.wall(m.now)-2*skewBound) &&
+			!(own.Kind.Element() && v.Kind.Element())
 	})
 }
 
@@ -547,7 +555,9 @@ func (m *Machine) acknowledge(from ring.NodeID, it *wire.Item, f wire.Flags) {
 }
 
 // admit merges a container into the row by the late-message rule and stores the outcome.
-func (m *Machine) admit(rep *causal.Replica, p ring.Partition, s ring.Slot, key []byte, row, in causal.Container) causal.Admitted {
+func (m *Machine) admit(
+	rep *causal.Replica, p ring.Partition, s ring.Slot, key []byte, row, in causal.Container,
+) causal.Admitted {
 	a := rep.Admit(row, in)
 	if a.TwoValues {
 		m.Stats.TwoValues++

@@ -17,7 +17,9 @@ const benchKeys = 100_000
 func benchStore(b *testing.B) *Store { return benchStoreWith(b, 0, 0) }
 
 func benchStoreWith(b *testing.B, memory, log int64) *Store {
-	s := mustOpen(b, Options{Dir: b.TempDir(), CacheBytes: 64 << 20, MachineBoot: "m", MemoryBytes: memory, LogBytes: log})
+	s := mustOpen(b, Options{
+		Dir: b.TempDir(), CacheBytes: 64 << 20, MachineBoot: "m", MemoryBytes: memory, LogBytes: log,
+	})
 	b.Cleanup(func() { must(b, s.Close()) })
 	ps := make([]ring.Partition, 256)
 	for i := range ps {
@@ -139,7 +141,9 @@ func BenchmarkVector(b *testing.B) {
 		must(b, err)
 		dots[0] = s.Replica(ref.Partition).Next()
 		version[0] = causal.Version{Dot: dots[0], Kind: causal.KindString, HLC: dots[0].Seq, Payload: value}
-		made := causal.Container{Versions: version[:], Vector: causal.Vector(append(vector[:0], row.Vector...)).With(dots[0])}
+		made := causal.Container{
+			Versions: version[:], Vector: causal.Vector(append(vector[:0], row.Vector...)).With(dots[0]),
+		}
 		s.Put(ref.Partition, ref.Slot, ref.Key, made, dots[:])
 	}
 	for i, ref := range all {

@@ -92,7 +92,10 @@ func (c *change) process(key string) {
 
 // hint keeps a row for an owner that cannot be reached.
 func (c *change) hint(key string, size int) causal.Dot {
-	v := causal.Version{Dot: causal.Dot{Actor: 6, Seq: 1 + c.rng.Uint64N(1000)}, Kind: causal.KindString, Payload: randomBytes(c.rng, size)}
+	v := causal.Version{
+		Dot: causal.Dot{Actor: 6, Seq: 1 + c.rng.Uint64N(1000)}, Kind: causal.KindString,
+		Payload: randomBytes(c.rng, size),
+	}
 	c.s.PutHint(5, slotOf(key), []byte(key), causal.Container{}.Add(v))
 	c.next.hints[key] = v.Dot
 	return v.Dot

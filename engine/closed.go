@@ -45,7 +45,9 @@ func SetAside(o Options) error {
 // Erase removes a store that is not open. The small values go last: until then the caller finds them, and erases again.
 func Erase(o Options) error {
 	o.defaults()
-	for _, name := range []string{"rows", "rows" + wal.DamagedSuffix, "log", "log" + wal.DamagedSuffix, "spill", countsFile, runFile, "meta"} {
+	for _, name := range []string{
+		"rows", "rows" + wal.DamagedSuffix, "log", "log" + wal.DamagedSuffix, "spill", countsFile, runFile, "meta",
+	} {
 		if err := o.FS.RemoveAll(o.FS.PathJoin(o.Dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -155,7 +155,9 @@ func keysOf(rows map[string]causal.Dot) int {
 
 // forget takes a key and its elements out of what is shown.
 func (st *state) forget(key string) {
-	maps.DeleteFunc(st.newest, func(at string, _ causal.Dot) bool { return at == key || strings.HasPrefix(at, key+"/") })
+	maps.DeleteFunc(st.newest, func(at string, _ causal.Dot) bool {
+		return at == key || strings.HasPrefix(at, key+"/")
+	})
 }
 
 // differences is how many puts of a segment are differences.

@@ -55,8 +55,10 @@ func checkCounts(t *testing.T, s *Store, p ring.Partition, now int64) {
 		}
 	}
 	st := s.Stats()
-	if got := s.Count(p, now); got != live || st.Rows != rows || st.Tombstones != tombstones || st.SiblingsKeys != siblings {
-		t.Fatalf("at %d: count %d stats %+v, the rows say live %d rows %d tombstones %d siblings %d", now, got, st, live, rows, tombstones, siblings)
+	if got := s.Count(p, now); got != live || st.Rows != rows || st.Tombstones != tombstones ||
+		st.SiblingsKeys != siblings {
+		t.Fatalf("at %d: count %d stats %+v, the rows say live %d rows %d tombstones %d siblings %d",
+			now, got, st, live, rows, tombstones, siblings)
 	}
 }
 
@@ -253,7 +255,9 @@ func TestAFlushedRowKeepsTheVectorThatGuardsALateDot(t *testing.T) {
 	must(t, s.EndTick())
 	left, err := s.Row(0, 1, []byte("k"))
 	must(t, err)
-	in := r.Admit(left, causal.Container{}.Add(causal.Version{Dot: causal.Dot{Actor: 5, Seq: 5}, Kind: causal.KindString, Payload: []byte("old")}))
+	in := r.Admit(left, causal.Container{}.Add(causal.Version{
+		Dot: causal.Dot{Actor: 5, Seq: 5}, Kind: causal.KindString, Payload: []byte("old"),
+	}))
 	if len(in.Row.Versions) != 0 || s.Count(0, 0) != 0 {
 		t.Fatalf("an overwritten value came back: %+v", in.Row)
 	}
@@ -278,7 +282,9 @@ func TestAPlainRowIsOneValue(t *testing.T) {
 	for _, a := range kinds {
 		for _, b := range append(kinds, 99) { // 99: no second version
 			for _, expiry := range []int64{0, 7} {
-				row := causal.Container{}.Add(causal.Version{Dot: causal.Dot{Actor: 1, Seq: 1}, Kind: a, Expiry: expiry})
+				row := causal.Container{}.Add(causal.Version{
+					Dot: causal.Dot{Actor: 1, Seq: 1}, Kind: a, Expiry: expiry,
+				})
 				if b != 99 {
 					row = row.Add(causal.Version{Dot: causal.Dot{Actor: 1, Seq: 2}, Kind: b})
 				}
@@ -286,7 +292,8 @@ func TestAPlainRowIsOneValue(t *testing.T) {
 					continue
 				}
 				plain++
-				if got := summarize(row); got.values != 1 || got.tombstones != 0 || got.until != forever || row.Due() != forever {
+				if got := summarize(row); got.values != 1 || got.tombstones != 0 || got.until != forever ||
+					row.Due() != forever {
 					t.Errorf("kinds %d and %d: %+v, due %d", a, b, got, row.Due())
 				}
 			}

@@ -30,7 +30,8 @@ import (
 // all of it unsigned varints.
 const (
 	countsFile = "counts"
-	countsSeal = "counts, with data, bytes, large collections from 24 elements on and databases" // what the seal is of: earlier versions counted otherwise
+	// what the seal is of: earlier versions counted otherwise
+	countsSeal = "counts, with data, bytes, large collections from 24 elements on and databases"
 )
 
 // scanAtMost is how many rows Open reads for want of counters even if it has them: fewer are in memory at once that

@@ -54,7 +54,8 @@ func crashClone(fs *vfs.MemFS, rng *rand.Rand) (*vfs.MemFS, int) {
 func TestPowerCutsLoseASuffixAtMost(t *testing.T) {
 	for _, durability := range []Durability{EverySec, No, One, Always} {
 		for seed := range uint64(12) {
-			if testing.Short() && seed%5 != 3 { // left are large values in a tiny log, and small ones in one that is not
+			// left are large values in a tiny log, and small ones in one that is not
+			if testing.Short() && seed%5 != 3 {
 				continue
 			}
 			t.Run(fmt.Sprint(durability, "-", seed), func(t *testing.T) { powerCuts(t, seed, durability) })

@@ -104,7 +104,8 @@ func TestFlippedBitsAreNeverData(t *testing.T) {
 func TestARowUnderAnotherKeyIsUnreadable(t *testing.T) {
 	fs := filled(t)
 	s := mustOpen(t, testOptions(fs, 2, EverySec))
-	a, b := format.AppendRow(nil, 0, slotOf("key1"), []byte("key1")), format.AppendRow(nil, 0, slotOf("key2"), []byte("key2"))
+	a, b := format.AppendRow(nil, 0, slotOf("key1"), []byte("key1")), format.AppendRow(nil, 0, slotOf("key2"),
+		[]byte("key2"))
 	v, closer, err := s.sorted.DB.Get(a)
 	must(t, err)
 	must(t, s.sorted.DB.Set(b, v, pebble.NoSync))
@@ -129,7 +130,9 @@ func TestARowUnderAnotherKeyIsUnreadable(t *testing.T) {
 	if _, err := s.Row(0, slotOf("key1"), []byte("key1")); err != nil {
 		t.Error(err)
 	}
-	set := causal.Container{}.Add(causal.Version{Dot: s.Replica(0).Next(), Kind: causal.KindString, Payload: []byte("repaired")})
+	set := causal.Container{}.Add(causal.Version{
+		Dot: s.Replica(0).Next(), Kind: causal.KindString, Payload: []byte("repaired"),
+	})
 	s.Put(0, slotOf("key2"), []byte("key2"), set, nil)
 	if get(t, s, 0, "key2", 0) != "repaired" {
 		t.Error("an unreadable row cannot be replaced")

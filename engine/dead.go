@@ -29,7 +29,8 @@ type showRow = func(slot ring.Slot, key []byte, row causal.Container) (waitsFor 
 // that has come to be, when it was written since, when stable covers the dot that fn answered, which the row waits for,
 // and when expired reaches the time that it answered. Who answers neither reaps the row. Up to limit rows are looked
 // at; more says that there are others. fn must not write; the row is as it counts, valid until Recycle, its key during
-// the call. It costs what has died, but after Open, or when very much is dead or expires, it may walk over the partition.
+// the call. It costs what has died, but after Open, or when very much is dead or expires, it may walk over the
+// partition.
 func (s *reaper) Dead(p ring.Partition, expired int64, stable causal.Vector, limit int, fn showRow) (more bool) {
 	r := s.replicas.of(p)
 	if r == nil || s.writable() != nil {

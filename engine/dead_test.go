@@ -27,14 +27,15 @@ func deadRound(t *testing.T, s *Store, expired int64, limit int) (keys map[strin
 	round := 1 + deadRounds.Add(1) // the first, too, has the dot of waits
 	for more := true; more; calls++ {
 		shown := 0
-		more = s.Dead(0, expired, causal.Vector{roundDot(round - 1)}, limit, func(slot ring.Slot, key []byte, row causal.Container) (causal.Dot, int64) {
-			shown++
-			keys[string(key)]++
-			if now, err := s.Row(0, slot, key); err != nil || !causal.Same(now, row) || row.Due() > expired {
-				t.Fatalf("%q is shown as %+v and is %+v (%v)", key, row, now, err)
-			}
-			return roundDot(round), 0
-		})
+		more = s.Dead(0, expired, causal.Vector{roundDot(round - 1)}, limit,
+			func(slot ring.Slot, key []byte, row causal.Container) (causal.Dot, int64) {
+				shown++
+				keys[string(key)]++
+				if now, err := s.Row(0, slot, key); err != nil || !causal.Same(now, row) || row.Due() > expired {
+					t.Fatalf("%q is shown as %+v and is %+v (%v)", key, row, now, err)
+				}
+				return roundDot(round), 0
+			})
 		if shown > limit {
 			t.Fatalf("%d rows in a call of %d", shown, limit)
 		}
@@ -107,7 +108,8 @@ func TestDeadRowsAreThoseOfAReading(t *testing.T) {
 				case 4:
 					reapOne(t, s, now)
 				case 5: // calls with writes between
-					s.Dead(0, now, nil, 1+rng.IntN(3), func(ring.Slot, []byte, causal.Container) (causal.Dot, int64) { return roundDot(1), 0 })
+					s.Dead(0, now, nil, 1+rng.IntN(3),
+						func(ring.Slot, []byte, causal.Container) (causal.Dot, int64) { return roundDot(1), 0 })
 				case 6: // so that the log goes round
 					set(t, s, 0, fmt.Sprint("large", rng.IntN(3)), string(make([]byte, 30_000)), 0)
 				}
@@ -156,7 +158,8 @@ func del(t *testing.T, s *Store, key string) {
 	row, err := s.Row(0, slotOf(key), []byte(key))
 	must(t, err)
 	d := s.Replica(0).Next()
-	s.Put(0, slotOf(key), []byte(key), row.Discard(row.Context()).Add(causal.Version{Dot: d, Kind: causal.KindTombstone}), []causal.Dot{d})
+	s.Put(0, slotOf(key), []byte(key),
+		row.Discard(row.Context()).Add(causal.Version{Dot: d, Kind: causal.KindTombstone}), []causal.Dot{d})
 }
 
 // Many live keys cost nothing: nothing is looked at, nothing is kept, no walk begins. More dead ones than candidates
@@ -276,11 +279,13 @@ func TestDeletedAgainBeforeTheSweep(t *testing.T) {
 	must(t, s.Create(0))
 	r := s.Replica(0)
 	old := r.Next()
-	s.Put(0, slotOf("key"), []byte("key"), causal.Container{}.Add(causal.Version{Dot: old, Kind: causal.KindTombstone}), []causal.Dot{old})
+	s.Put(0, slotOf("key"), []byte("key"), causal.Container{}.Add(causal.Version{Dot: old, Kind: causal.KindTombstone}),
+		[]causal.Dot{old})
 	kept := r.Next()
 	row, err := s.Row(0, slotOf("key"), []byte("key"))
 	must(t, err)
-	s.Put(0, slotOf("key"), []byte("key"), row.Add(causal.Version{Dot: kept, Kind: causal.KindString, Payload: []byte("v")}), []causal.Dot{kept})
+	s.Put(0, slotOf("key"), []byte("key"),
+		row.Add(causal.Version{Dot: kept, Kind: causal.KindString, Payload: []byte("v")}), []causal.Dot{kept})
 	var dropped causal.Clock
 	dropped.Add(old)
 	s.Flush(0, r.Next(), &dropped)
@@ -329,7 +334,10 @@ func TestAnAbandonedWalk(t *testing.T) {
 	}
 	shown := 0
 	for i := 0; shown == 0; i++ {
-		s.Dead(0, 0, nil, 10, func(ring.Slot, []byte, causal.Container) (causal.Dot, int64) { shown++; return roundDot(1), 0 })
+		s.Dead(0, 0, nil, 10, func(ring.Slot, []byte, causal.Container) (causal.Dot, int64) {
+			shown++
+			return roundDot(1), 0
+		})
 		if i > 3*deadPatience {
 			t.Fatal("never shown")
 		}
@@ -357,13 +365,14 @@ func TestRowsThatWaitAreLeftAlone(t *testing.T) {
 	ask := func(upto uint64) (shown int) {
 		t.Helper()
 		stable := causal.Vector{{Actor: life, Seq: upto}}
-		for calls := 0; s.Dead(0, 0, stable, 100, func(_ ring.Slot, _ []byte, row causal.Container) (causal.Dot, int64) {
-			shown++
-			if stable.CoversAll(row.Vector) {
-				return causal.Dot{}, 0
-			}
-			return row.Vector[0], 0
-		}); calls++ {
+		for calls := 0; s.Dead(0, 0, stable, 100,
+			func(_ ring.Slot, _ []byte, row causal.Container) (causal.Dot, int64) {
+				shown++
+				if stable.CoversAll(row.Vector) {
+					return causal.Dot{}, 0
+				}
+				return row.Vector[0], 0
+			}); calls++ {
 			if calls > n {
 				t.Fatal("asked without end")
 			}

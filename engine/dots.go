@@ -56,7 +56,8 @@ func (s *journal) indexDots() {
 	added := 0
 	for _, i := range l.order {
 		d := &l.list[i]
-		if r := s.replicas[d.p]; !r.Horizon.Covers(d.dot) && r.dots.add(d.dot, d.segment, d.off) { // it may have been trimmed
+		// it may have been trimmed
+		if r := s.replicas[d.p]; !r.Horizon.Covers(d.dot) && r.dots.add(d.dot, d.segment, d.off) {
 			added++
 		}
 	}

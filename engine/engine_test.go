@@ -144,7 +144,11 @@ func TestScanIsInTheOrderOfCursors(t *testing.T) {
 	}
 	set(t, s, 1, "other", "x", 0)
 	var got []ring.Cursor
-	must(t, s.Scan(0, 0, func(r Row) bool { must(t, r.Err); got = append(got, ring.CursorOf(r.Slot, r.Key)); return true }))
+	must(t, s.Scan(0, 0, func(r Row) bool {
+		must(t, r.Err)
+		got = append(got, ring.CursorOf(r.Slot, r.Key))
+		return true
+	}))
 	if len(got) != 6 || !slices.IsSorted(got) || got[0].Slot() != 1 || got[5].Slot() != 3 {
 		t.Errorf("scan %x", got)
 	}
@@ -307,7 +311,9 @@ func TestGetAnswersAVector(t *testing.T) {
 	must(t, s.Create(0))
 	set(t, s, 0, "k", "v", 0)
 	out := make([]Row, 3)
-	s.Get([]Ref{{Slot: 1, Key: []byte("k")}, {Slot: 1, Key: []byte("missing")}, {Partition: 9, Slot: 1, Key: []byte("k")}}, out)
+	s.Get([]Ref{
+		{Slot: 1, Key: []byte("k")}, {Slot: 1, Key: []byte("missing")}, {Partition: 9, Slot: 1, Key: []byte("k")},
+	}, out)
 	if len(out[0].Container.Versions) != 1 || !out[1].Container.Empty() || !out[2].Container.Empty() {
 		t.Fatalf("%+v", out)
 	}

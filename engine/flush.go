@@ -71,7 +71,8 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 		err = scan()
 	}
 	if err != nil {
-		s.log.Error("counting after a flush met unreadable rows; the counters are too low", "partition", p, "error", err)
+		s.log.Error("counting after a flush met unreadable rows; the counters are too low",
+			"partition", p, "error", err)
 	}
 }
 
@@ -117,16 +118,17 @@ func (s *sweeper) sweepSome(w *sweep, r *replica, limit int) (done bool, err err
 	}
 	done = true
 	var names [][]byte
-	err = s.sorted.Scan(w.from, format.After(format.AppendSpace(nil, format.SpaceData, w.partition)), func(name, _ []byte, err error) bool {
-		if len(names) == limit {
-			w.from, done = append([]byte{}, name...), false
-			return false
-		}
-		if err == nil {
-			names = append(names, append([]byte{}, name...))
-		}
-		return true
-	})
+	err = s.sorted.Scan(w.from, format.After(format.AppendSpace(nil, format.SpaceData, w.partition)),
+		func(name, _ []byte, err error) bool {
+			if len(names) == limit {
+				w.from, done = append([]byte{}, name...), false
+				return false
+			}
+			if err == nil {
+				names = append(names, append([]byte{}, name...))
+			}
+			return true
+		})
 	for _, name := range names {
 		s.strip(r, w.partition, name)
 	}

@@ -42,11 +42,14 @@ func fillGolden(t *testing.T, fs vfs.FS) {
 	row, err := s.Row(0, slotOf("deleted"), []byte("deleted"))
 	must(t, err)
 	d := s.Replica(0).Next()
-	s.Put(0, slotOf("deleted"), []byte("deleted"), row.Discard(row.Context()).Add(causal.Version{Dot: d, HLC: d.Seq}), []causal.Dot{d})
+	s.Put(0, slotOf("deleted"), []byte("deleted"), row.Discard(row.Context()).Add(causal.Version{Dot: d, HLC: d.Seq}),
+		[]causal.Dot{d})
 	dropped := s.Replica(2).Clock.Clone()
 	s.Flush(2, s.Replica(2).Next(), &dropped)
 	s.Mark(1, 5, []byte("marked"), []causal.Dot{{Actor: 77, Seq: 3}})
-	s.PutHint(1, 5, []byte("hinted"), causal.Container{}.Add(causal.Version{Dot: causal.Dot{Actor: 78, Seq: 1}, Kind: causal.KindString, Payload: []byte("hint")}))
+	s.PutHint(1, 5, []byte("hinted"), causal.Container{}.Add(causal.Version{
+		Dot: causal.Dot{Actor: 78, Seq: 1}, Kind: causal.KindString, Payload: []byte("hint"),
+	}))
 	must(t, s.SetMeta("map", []byte("a map")))
 	must(t, s.Close())
 }
@@ -66,7 +69,9 @@ func TestStoresOfAllVersionsAreRead(t *testing.T) {
 		fs := vfs.NewMem()
 		unpack(t, fs, file)
 		s := mustOpen(t, testOptions(fs, 9, EverySec))
-		for key, want := range map[string]string{"spilled": "value of spilled", "logged": "value of logged", "deleted": ""} {
+		for key, want := range map[string]string{
+			"spilled": "value of spilled", "logged": "value of logged", "deleted": "",
+		} {
 			if got := get(t, s, 0, key, 1); got != want {
 				t.Errorf("%s: %s is %q, want %q", file, key, got, want)
 			}

@@ -70,18 +70,22 @@ func TestADroppedReplicaIsGone(t *testing.T) {
 		}
 		dropped(t, s, 0)
 		for step := range 3 {
-			if st := s.Stats(); s.Replica(0) != nil || st.Rows != alone.Rows || st.Bytes != alone.Bytes || len(s.Partitions()) != 1 {
-				t.Fatalf("crash %v, step %d: %d rows and %d bytes are left, want %d and %d", crash, step, st.Rows, st.Bytes, alone.Rows, alone.Bytes)
+			if st := s.Stats(); s.Replica(0) != nil || st.Rows != alone.Rows || st.Bytes != alone.Bytes ||
+				len(s.Partitions()) != 1 {
+				t.Fatalf("crash %v, step %d: %d rows and %d bytes are left, want %d and %d",
+					crash, step, st.Rows, st.Bytes, alone.Rows, alone.Bytes)
 			}
 			reopen(uint64(step))
 		}
 		must(t, s.Host(causal.GuestPartial, 0))
 		if n := shown(0); n != 0 || s.Logged(0) != 0 || !s.Replica(0).Clock.IsZero() {
-			t.Fatalf("crash %v: the new replica has %d rows, %d log entries and %v", crash, n, s.Logged(0), s.Replica(0).Clock)
+			t.Fatalf("crash %v: the new replica has %d rows, %d log entries and %v",
+				crash, n, s.Logged(0), s.Replica(0).Clock)
 		}
 		fill(0, 100, 400)
 		for range 2 {
-			if n := shown(0); n != 300 || s.Count(0, 0) != 300 || get(t, s, 0, "key5", 0) != "" || get(t, s, 1, "key5", 0) == "" {
+			if n := shown(0); n != 300 || s.Count(0, 0) != 300 || get(t, s, 0, "key5", 0) != "" ||
+				get(t, s, 1, "key5", 0) == "" {
 				t.Fatalf("crash %v: %d rows, %d keys", crash, n, s.Count(0, 0))
 			}
 			reopen(9)

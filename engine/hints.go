@@ -163,7 +163,8 @@ func (x *hints) readHint(h *hint) (causal.Container, error) {
 	}
 	row, err := x.j.arena.Decode(value[format.SealSize:])
 	if err != nil {
-		return causal.Container{}, fmt.Errorf("hint of partition %d: %w: %w", format.PartitionOf(h.name), ErrUnreadable, err)
+		return causal.Container{}, fmt.Errorf("hint of partition %d: %w: %w",
+			format.PartitionOf(h.name), ErrUnreadable, err)
 	}
 	return row, nil
 }
@@ -171,7 +172,9 @@ func (x *hints) readHint(h *hint) (causal.Container, error) {
 // Hints calls fn with up to limit hints of a partition in order of slot and key, those after a position, or with first
 // set from the beginning; done says that there are none behind them. An unreadable hint is logged and left out. The
 // container is valid until Recycle and fn may keep the key. fn must not write.
-func (x *hints) Hints(p ring.Partition, first bool, after wire.Ref, limit int, fn func(slot ring.Slot, key []byte, row causal.Container)) (done bool) {
+func (x *hints) Hints(
+	p ring.Partition, first bool, after wire.Ref, limit int, fn func(slot ring.Slot, key []byte, row causal.Container),
+) (done bool) {
 	ph := x.of(p)
 	if ph == nil || x.j.sorted.Closed() {
 		return true
@@ -276,14 +279,15 @@ func (x *hints) loadHints() error {
 			return err
 		}
 		end := format.After(format.AppendSpace(nil, format.SpaceHint, p))
-		if err := x.j.sorted.Scan(format.AppendSlot(nil, format.SpaceHint, p, 0), end, func(name, value []byte, err error) bool {
-			if err != nil {
-				x.j.log.Error("a hint is unreadable; it is lost", "partition", p, "error", err)
+		if err := x.j.sorted.Scan(format.AppendSlot(nil, format.SpaceHint, p, 0), end,
+			func(name, value []byte, err error) bool {
+				if err != nil {
+					x.j.log.Error("a hint is unreadable; it is lost", "partition", p, "error", err)
+					return true
+				}
+				x.set(name, nil, len(value), 0)
 				return true
-			}
-			x.set(name, nil, len(value), 0)
-			return true
-		}); err != nil {
+			}); err != nil {
 			x.j.log.Error("blocks of hints are unreadable; hints are lost", "partition", p, "error", err)
 		}
 		from = end

@@ -18,7 +18,9 @@ import (
 )
 
 func hintOf(seq uint64, value string) causal.Container {
-	return causal.Container{}.Add(causal.Version{Dot: causal.Dot{Actor: 9, Seq: seq}, Kind: causal.KindString, Payload: []byte(value)})
+	return causal.Container{}.Add(causal.Version{
+		Dot: causal.Dot{Actor: 9, Seq: seq}, Kind: causal.KindString, Payload: []byte(value),
+	})
 }
 
 func readHint(t *testing.T, s *Store, p ring.Partition, key string) string {
@@ -66,7 +68,8 @@ func TestHintsAreKept(t *testing.T) {
 			}
 		}
 		st := s.Stats()
-		if n, b := s.HintStats(); n != len(want) || b < int64(size*3/4) || b > int64(size) || st.Hints != int64(n) || st.HintBytes != b {
+		if n, b := s.HintStats(); n != len(want) || b < int64(size*3/4) || b > int64(size) || st.Hints != int64(n) ||
+			st.HintBytes != b {
 			t.Fatalf("%d hints of %d bytes, want %d of about %d; %+v", n, b, len(want), size, st)
 		}
 	}

@@ -35,7 +35,8 @@ func TestReplicaSnapshotsComeBack(t *testing.T) {
 	for _, d := range []causal.Dot{{Actor: 1, Seq: 1}, {Actor: 1, Seq: 5}, {Actor: 9, Seq: 2}} {
 		c.Add(d)
 	}
-	b := append(make([]byte, 8), format.AppendBlock(format.AppendBlock(nil, c.Append(nil)), (&causal.Clock{}).Append(nil))...)
+	b := append(make([]byte, 8),
+		format.AppendBlock(format.AppendBlock(nil, c.Append(nil)), (&causal.Clock{}).Append(nil))...)
 	b = causal.Vector{{Actor: 3, Seq: 4}}.Append(b)
 	r, err := decodeReplica(b)
 	if must(t, err); !r.Clock.Equal(&c) || !r.Flushed.IsZero() || r.Horizon.Of(3) != 4 {

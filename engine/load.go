@@ -98,23 +98,24 @@ func (s *opening) loadPartition(p ring.Partition, r *replica) error {
 		}
 		return true
 	})
-	err := s.sorted.Scan(format.AppendSlot(nil, format.SpaceData, p, 0), format.After(format.AppendSpace(nil, format.SpaceData, p)), func(name, value []byte, err error) bool {
-		if s.rows.Peek(r.rows, name) != nil {
+	err := s.sorted.Scan(format.AppendSlot(nil, format.SpaceData, p, 0),
+		format.After(format.AppendSpace(nil, format.SpaceData, p)), func(name, value []byte, err error) bool {
+			if s.rows.Peek(r.rows, name) != nil {
+				return true
+			}
+			var c causal.Container
+			if err == nil {
+				c, err = s.rows.Unpack(value)
+			}
+			if err != nil {
+				s.rows.SetComplete(false)
+				s.log.Error("a stored row is unreadable", "partition", p, "slot", format.SlotOfRow(name), "error", err)
+				return true
+			}
+			count(name, value, c)
+			s.rows.Offer(r.rows, name, value, c)
 			return true
-		}
-		var c causal.Container
-		if err == nil {
-			c, err = s.rows.Unpack(value)
-		}
-		if err != nil {
-			s.rows.SetComplete(false)
-			s.log.Error("a stored row is unreadable", "partition", p, "slot", format.SlotOfRow(name), "error", err)
-			return true
-		}
-		count(name, value, c)
-		s.rows.Offer(r.rows, name, value, c)
-		return true
-	})
+		})
 	if sweeping {
 		s.sweep(p)
 	}

@@ -68,7 +68,8 @@ func (s *rounds) capLog() {
 	var parts []part
 	total, row := int64(0), s.cap.dotRow()
 	for p, r := range s.replicas.all() {
-		if n := r.stored(); n > 0 && (r.compacted.known || n < compactFrom) { // else a compaction will tell how many there are
+		// else a compaction will tell how many there are
+		if n := r.stored(); n > 0 && (r.compacted.known || n < compactFrom) {
 			parts = append(parts, part{p, n})
 			total += int64(n) * row
 		}
@@ -89,6 +90,7 @@ func (s *rounds) capLog() {
 		trimmed, entries = trimmed+1, entries+before-r.logged.n
 	}
 	s.stats.logTrimmed.Add(int64(entries))
-	s.log.Warn("the log's old entries take more than their share of the disk: partitions are trimmed, and an owner that lacks those entries will be refilled",
+	s.log.Warn("the log's old entries take more than their share of the disk: partitions are trimmed, and an owner "+
+		"that lacks those entries will be refilled",
 		"partitions", trimmed, "entries", entries, "limit", s.cap.most)
 }

@@ -36,7 +36,8 @@ func TestTheLogIsCapped(t *testing.T) {
 	}
 	settle(t, s, func() bool { write(); return s.Stats().LogTrimmed > 0 })
 	st := s.Stats()
-	if got := int64(s.Logged(0) + s.Logged(1)); st.LogEntries != got || st.LogTrimmed+got != int64(wrote)+1 || s.Logged(1) != 1 {
+	if got := int64(s.Logged(0) + s.Logged(1)); st.LogEntries != got || st.LogTrimmed+got != int64(wrote)+1 ||
+		s.Logged(1) != 1 {
 		t.Fatalf("%+v after %d writes; partition 1 has %d", st, wrote, s.Logged(1))
 	}
 	if st.LogTrimmed*120 < 300<<10 {

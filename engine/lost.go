@@ -26,7 +26,8 @@ import (
 
 // setAside keeps the segments that hold something behind the damage. What is lost is durably noted before.
 func (s *opening) setAside(r *wal.Recovery) error {
-	s.log.Error("the log is damaged where it was durable: the store goes on with what stands before; a tail is lost, and the damaged segments are kept aside",
+	s.log.Error("the log is damaged where it was durable: the store goes on with what stands before; a tail is lost, "+
+		"and the damaged segments are kept aside",
 		"last", r.Next-1, "needed", r.Needs, "segments", r.Aside)
 	s.sorted.Damage.Count()
 	s.run.tailLost = true
@@ -67,7 +68,8 @@ func (s *opening) dropLost() error {
 		}
 	}
 	if len(lost) > 0 {
-		s.log.Error("replicas have lost their clocks: they begin empty and are to be filled", "replicas", len(lost), "partitions", lost)
+		s.log.Error("replicas have lost their clocks: they begin empty and are to be filled",
+			"replicas", len(lost), "partitions", lost)
 	}
 	if s.tick.Len() > 0 {
 		if err := s.push(); err != nil {

@@ -166,7 +166,8 @@ func TestADamagedClock(t *testing.T) {
 	check := func(rows int64) {
 		t.Helper()
 		r := s.Replica(0)
-		if !r.Filling || r.Clock.Contains(d) || s.Count(0, 0) != rows || s.Logged(0) != int(rows) || s.Replica(1).Filling || s.Count(1, 0) != 100 {
+		if !r.Filling || r.Clock.Contains(d) || s.Count(0, 0) != rows || s.Logged(0) != int(rows) ||
+			s.Replica(1).Filling || s.Count(1, 0) != 100 {
 			t.Fatalf("%+v with %d rows, %d entries; the other has %d", r, s.Count(0, 0), s.Logged(0), s.Count(1, 0))
 		}
 		n := int64(0)
@@ -332,7 +333,8 @@ func TestCrashesWhileOpenLooksAtDamage(t *testing.T) {
 	o.FS = &hookFS{FS: damaged, hook: func() {
 		mu.Lock()
 		defer mu.Unlock()
-		crashes = append(crashes, damaged.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100 * rng.IntN(2), RNG: rng}))
+		crashes = append(crashes,
+			damaged.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100 * rng.IntN(2), RNG: rng}))
 	}}
 	s = mustOpen(t, o)
 	clock := s.Replica(0).Clock.Clone()

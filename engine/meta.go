@@ -30,7 +30,9 @@ type metaFiles struct {
 const metaSuffix = ".meta"
 
 func openMeta(disk vfs.FS, dir string) (*metaFiles, error) {
-	m := &metaFiles{fs: disk, dir: dir, turn: make(chan struct{}, 1), values: map[string][]byte{}, damage: map[string]error{}}
+	m := &metaFiles{
+		fs: disk, dir: dir, turn: make(chan struct{}, 1), values: map[string][]byte{}, damage: map[string]error{},
+	}
 	names, err := disk.List(dir)
 	if err != nil {
 		return nil, err

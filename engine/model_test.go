@@ -16,7 +16,8 @@ type model struct {
 	durable int     // the last that a filling made durable
 	filled  bool    // there was one
 	flushes bool    // rows may be left without versions, until they are swept
-	flips   int     // bits flipped while the store was open: each makes one log entry unreadable at most, with all its dots
+	// bits flipped while the store was open: each makes one log entry unreadable at most, with all its dots
+	flips int
 
 	followed []causal.Dot // by another write of their life to their key: a long log may have no entries of them
 }
@@ -70,7 +71,8 @@ func (st *state) raise(to causal.Vector) {
 
 // is reports whether the replica is that of the state.
 func (st *state) is(r *causal.Replica) bool {
-	return st.clock.Equal(&r.Clock) && st.filling == r.Filling && slices.Equal(st.horizon, r.Horizon) && st.flushed.Equal(&r.Flushed)
+	return st.clock.Equal(&r.Clock) && st.filling == r.Filling && slices.Equal(st.horizon, r.Horizon) &&
+		st.flushed.Equal(&r.Flushed)
 }
 
 func (m *model) last() *state { return &m.states[len(m.states)-1] }
@@ -123,7 +125,8 @@ func (m *model) agreesOnLog(t testing.TB, s *Store, want *state) {
 	t.Helper()
 	logged := m.readLog(t, s, want)
 	if logged != len(want.logged) || s.Logged(0) != logged || s.Stats().LogEntries != int64(logged) {
-		t.Fatalf("%d log entries, counted %d and %d, want %d", logged, s.Logged(0), s.Stats().LogEntries, len(want.logged))
+		t.Fatalf("%d log entries, counted %d and %d, want %d",
+			logged, s.Logged(0), s.Stats().LogEntries, len(want.logged))
 	}
 }
 
@@ -231,11 +234,12 @@ func (st *state) agreesInRanges(t testing.TB, s *Store) {
 	var last Ref
 	for first, done := true, false; !done; first = false {
 		var err error
-		done, err = s.Range(0, first, last, 3, 10_000, func(slot ring.Slot, key []byte, row causal.Container, err error) {
-			must(t, err)
-			last = Ref{Slot: slot, Key: slices.Clone(key)}
-			show(t, rows, key, row)
-		})
+		done, err = s.Range(0, first, last, 3, 10_000,
+			func(slot ring.Slot, key []byte, row causal.Container, err error) {
+				must(t, err)
+				last = Ref{Slot: slot, Key: slices.Clone(key)}
+				show(t, rows, key, row)
+			})
 		must(t, err)
 	}
 	st.shows(t, "range", rows)

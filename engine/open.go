@@ -10,7 +10,8 @@ import (
 
 func (s *opening) open() error {
 	in := func(name string) string { return s.fs.PathJoin(s.opt.Dir, name) }
-	if err := files.MakeDirs(s.fs, s.opt.Dir, in("rows"), in("log"), in("meta"), in("spill"), in("ballast")); err != nil {
+	if err := files.MakeDirs(s.fs, s.opt.Dir, in("rows"), in("log"), in("meta"), in("spill"),
+		in("ballast")); err != nil {
 		return err
 	}
 	if err := s.sorted.Lock(s.opt.Dir); err != nil {

@@ -49,7 +49,8 @@ func (o *Options) defaults() {
 	if o.OnFatal == nil {
 		log := o.Log
 		o.OnFatal = func(err error) {
-			log.Error("the disk failed; the process stops, because what it holds may not be what is stored", "error", err)
+			log.Error("the disk failed; the process stops, because what it holds may not be what is stored",
+				"error", err)
 			panic(err)
 		}
 	}

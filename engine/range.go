@@ -40,7 +40,8 @@ func (s *reader) Range(p ring.Partition, first bool, after Ref, limit, maxBytes 
 		size += len(name) + s.rows.Size(value)
 		return shown < limit && size < maxBytes
 	}
-	if r.rows.Len() == 0 && s.rows.Complete() { // no order, which each write would pay for: all partitions are so in a new cluster
+	// no order, which each write would pay for: all partitions are so in a new cluster
+	if r.rows.Len() == 0 && s.rows.Complete() {
 		return true, nil
 	}
 	order := s.rows.Orders.Of(r.rows)
@@ -74,7 +75,9 @@ func endOf(p ring.Partition) []byte {
 	return format.After(format.AppendSpace(nil, format.SpaceData, p))
 }
 
-func (s *reader) showRow(r *replica, name, value []byte, err error, fn func(ring.Slot, []byte, causal.Container, error)) {
+func (s *reader) showRow(
+	r *replica, name, value []byte, err error, fn func(ring.Slot, []byte, causal.Container, error),
+) {
 	_, slot, key, ok := format.ParseRow(name)
 	if !ok && err == nil {
 		err = fmt.Errorf("engine: %w: row under a malformed name", ErrUnreadable)

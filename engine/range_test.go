@@ -26,18 +26,19 @@ func ranged(t *testing.T, s *Store, limit, maxBytes int, between func()) (rows [
 		first := at.Key == nil
 		n, size, last := 0, 0, 0
 		var err error
-		done, err = s.Range(0, first, at, limit, maxBytes, func(slot ring.Slot, key []byte, c causal.Container, err error) {
-			row := Row{Slot: slot, Key: key, Err: err}
-			row.Container.Versions = append(row.Container.Versions, c.Versions...)
-			rows = append(rows, row)
-			n++
-			last = len(key)
-			if err == nil {
-				last += len(c.Versions[0].Payload)
-			}
-			size += last
-			at = Ref{Slot: slot, Key: key}
-		})
+		done, err = s.Range(0, first, at, limit, maxBytes,
+			func(slot ring.Slot, key []byte, c causal.Container, err error) {
+				row := Row{Slot: slot, Key: key, Err: err}
+				row.Container.Versions = append(row.Container.Versions, c.Versions...)
+				rows = append(rows, row)
+				n++
+				last = len(key)
+				if err == nil {
+					last += len(c.Versions[0].Payload)
+				}
+				size += last
+				at = Ref{Slot: slot, Key: key}
+			})
 		must(t, err)
 		if n > limit || n > 1 && size-last > maxBytes || n == 0 && !done && s.rows.Orders.MaySort() {
 			t.Fatalf("%d rows, %d bytes in a call of %d rows, %d bytes; done %v", n, size, limit, maxBytes, done)
@@ -172,7 +173,8 @@ func BenchmarkRange(b *testing.B) {
 	}
 	must(b, s.EndTick())
 	for i := range b.N {
-		_, err := s.Range(0, false, Ref{Slot: 8, Key: []byte(fmt.Sprint("key", i%50_000))}, 200, 1<<20, func(ring.Slot, []byte, causal.Container, error) {})
+		_, err := s.Range(0, false, Ref{Slot: 8, Key: []byte(fmt.Sprint("key", i%50_000))}, 200, 1<<20,
+			func(ring.Slot, []byte, causal.Container, error) {})
 		must(b, err)
 		s.Recycle()
 	}

@@ -73,7 +73,8 @@ func (s *opening) spoilLacking() error {
 	t := s.sorted.NewTables(s.wal.RoomFor, nil)
 	for _, name := range slices.Sorted(maps.Keys(s.lacking)) {
 		r := s.replicas.of(format.PartitionOf([]byte(name)))
-		s.log.Error("a row is unreadable: it is to be had from other owners", "partition", format.PartitionOf([]byte(name)), "error", s.lacking[name])
+		s.log.Error("a row is unreadable: it is to be had from other owners",
+			"partition", format.PartitionOf([]byte(name)), "error", s.lacking[name])
 		s.sorted.Damage.Count()
 		s.sorted.Damage.Note([]byte(name))
 		s.rows.Forget(r.rows, []byte(name))
@@ -85,5 +86,7 @@ func (s *opening) spoilLacking() error {
 
 // forgetLacking is for a partition whose rows are dropped.
 func (s *opening) forgetLacking(r *replica) {
-	maps.DeleteFunc(s.lacking, func(name string, _ error) bool { return s.replicas.of(format.PartitionOf([]byte(name))) == r })
+	maps.DeleteFunc(s.lacking, func(name string, _ error) bool {
+		return s.replicas.of(format.PartitionOf([]byte(name))) == r
+	})
 }

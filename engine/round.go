@@ -88,7 +88,9 @@ func (s *rounds) newRound(through uint32) *round {
 		r.horizons[p] = rep.Horizon // never changed in place
 		r.droppedAt[p] = rep.droppedAt
 		for _, d := range rep.erase {
-			r.erase = append(r.erase, span{format.AppendDot(nil, p, causal.Dot{Actor: d.Actor}), append(format.AppendDot(nil, p, d), 0)})
+			r.erase = append(r.erase, span{
+				format.AppendDot(nil, p, causal.Dot{Actor: d.Actor}), append(format.AppendDot(nil, p, d), 0),
+			})
 		}
 		rep.erase = nil
 	}
@@ -116,10 +118,13 @@ func (s *rounds) findNeeded(r *round) {
 		for i := range rep.dots {
 			e := &rep.dots[i]
 			for _, d := range e.dots[e.after(rep.Horizon.Of(e.actor)):] {
-				if d.segment > r.through || d.segment <= s.rows.SpilledTo() { // the index still has some of segments that are gone
+				// the index still has some of segments that are gone
+				if d.segment > r.through || d.segment <= s.rows.SpilledTo() {
 					continue
 				}
-				at, _ := slices.BinarySearchFunc(r.segments, d.segment, func(x fullSegment, num uint32) int { return cmp.Compare(x.num, num) })
+				at, _ := slices.BinarySearchFunc(r.segments, d.segment, func(x fullSegment, num uint32) int {
+					return cmp.Compare(x.num, num)
+				})
 				if seg := &r.segments[at]; !seg.needed {
 					if seg.needed = true; left == 1 {
 						return
@@ -196,7 +201,8 @@ func (s *rounds) tell(r *round) {
 				}
 			}
 		}
-		s.log.Error("a segment of the log is damaged; its rows are in memory", "segment", seg.num, "at", seg.from, "unreadable log entries", lost)
+		s.log.Error("a segment of the log is damaged; its rows are in memory",
+			"segment", seg.num, "at", seg.from, "unreadable log entries", lost)
 	}
 }
 

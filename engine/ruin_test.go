@@ -51,7 +51,8 @@ func TestRuins(t *testing.T) {
 	if n < 100 || t.Failed() {
 		return
 	}
-	for _, what := range []string{"cuts", "cuts in Open", "flips", "flips in the open", "went back", "emptied", "began anew",
+	for _, what := range []string{"cuts", "cuts in Open", "flips", "flips in the open", "went back", "emptied",
+		"began anew",
 		"ticks that met a full disk", "stopped with a full disk", "spills", "evictions"} {
 		if met[what] == 0 {
 			t.Errorf("%d seeds had none of: %s", n, what)
@@ -165,7 +166,8 @@ func (p placed) Fatalf(format string, args ...any) {
 }
 
 func (x *ruin) options() Options {
-	o := testOptions(errorfs.Wrap(&hookFS{FS: x.disk, hook: x.operation}, errorfs.InjectorFunc(x.refuse)), x.seed, x.durability)
+	o := testOptions(errorfs.Wrap(&hookFS{FS: x.disk, hook: x.operation}, errorfs.InjectorFunc(x.refuse)), x.seed,
+		x.durability)
 	o.Random, o.MachineBoot = x.rng.Uint32, fmt.Sprint(x.boot)
 	o.LogBytes = []int64{128 << 10, 256 << 10, 512 << 10}[x.rng.IntN(3)]
 	o.MemoryBytes = []int64{16 << 10, 64 << 10, 1 << 20}[x.rng.IntN(3)]
@@ -218,7 +220,8 @@ func (x *ruin) open() {
 	back := x.back(owed)
 	now := promise{from: back, to: back, lost: owed.mustSay(back), ended: back}
 	if now.lost && !s.TailMayBeLost() {
-		x.t.Fatalf("state %d came back of %d, and Open does not say that a tail may be lost; owed %+v", back, owed.ended, owed)
+		x.t.Fatalf("state %d came back of %d, and Open does not say that a tail may be lost; owed %+v",
+			back, owed.ended, owed)
 	}
 	if back == never {
 		now.before = []int{never}
@@ -271,11 +274,13 @@ func (x *ruin) back(owed promise) int {
 			i = x.find(r, before, before)
 		}
 	}
-	if len(owed.before) > 0 && (&state{filling: true}).is(r) && (i < 0 || !maps.Equal(readHints(x.t, x.s), x.states[i].hints)) {
+	if len(owed.before) > 0 && (&state{filling: true}).is(r) &&
+		(i < 0 || !maps.Equal(readHints(x.t, x.s), x.states[i].hints)) {
 		return x.emptied() // it may be a second time, from another end of the log
 	}
 	if i < 0 {
-		x.t.Fatalf("clock %v, filling %v, is that of no state from %d to %d, nor of %v, which flipped bits left; there are %d",
+		x.t.Fatalf("clock %v, filling %v, is that of no state from %d to %d, nor of %v, which flipped bits left; "+
+			"there are %d",
 			r.Clock.Entries(), r.Filling, owed.from, owed.to, owed.before, len(x.states))
 	}
 	if i < owed.from {

@@ -11,7 +11,8 @@ type Sampled struct {
 	Slot  ring.Slot
 	Key   []byte
 	Until int64 // when its last value expires, unix ms; 0: never
-	Idle  int64 // how little it is needed, by what Remember says: the more the less. Rows that left memory are needed least
+	// how little it is needed, by what Remember says: the more the less. Rows that left memory are needed least
+	Idle int64
 }
 
 // outOfMemory is above every Idle of a row in memory.
@@ -65,7 +66,8 @@ func (s *reader) Sample(p ring.Partition, random uint64, from ring.Cursor, n int
 		return
 	}
 	s.rows.From(r.rows, random>>32, n*sampleLooks, func(rec rows.Record) bool {
-		if rec.Present() && !(expiring && rec.Plain()) && one(rec.Name(), rec.Value(), rec.Plain() && r.Flushed.IsZero(), s.rows.Idle(rec)) {
+		if rec.Present() && !(expiring && rec.Plain()) &&
+			one(rec.Name(), rec.Value(), rec.Plain() && r.Flushed.IsZero(), s.rows.Idle(rec)) {
 			n--
 		}
 		return n > 0
@@ -73,7 +75,9 @@ func (s *reader) Sample(p ring.Partition, random uint64, from ring.Cursor, n int
 }
 
 // sampleDying looks at rows that were noted because they expire: there may be few of them among many others.
-func (s *reader) sampleDying(r *replica, random uint64, n int, one func(name, value []byte, plain bool, idle int64) bool) {
+func (s *reader) sampleDying(
+	r *replica, random uint64, n int, one func(name, value []byte, plain bool, idle int64) bool,
+) {
 	for looks := min(n*sampleLooks, len(r.dead.rows)); n > 0 && looks > 0; looks-- {
 		random = random*6364136223846793005 + 1442695040888963407
 		name := []byte(r.dead.rows[random>>32%uint64(len(r.dead.rows))].name)

@@ -137,7 +137,8 @@ func TestAFlushOfRowsOutOfMemory(t *testing.T) {
 		must(t, err)
 		must(t, s.EndTick())
 	}
-	if st := s.Stats(); st.Rows != 1 || s.Count(0, 0) != 1 || get(t, s, 0, "key5", 0) != "" || get(t, s, 0, "kept", 0) != "v" {
+	if st := s.Stats(); st.Rows != 1 || s.Count(0, 0) != 1 || get(t, s, 0, "key5", 0) != "" ||
+		get(t, s, 0, "kept", 0) != "v" {
 		t.Fatalf("%+v", st)
 	}
 	n := 0
@@ -152,7 +153,8 @@ func TestAFullDiskRefusesWritesAndRecovers(t *testing.T) {
 	var full atomic.Bool
 	mem := vfs.NewMem()
 	disk := errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
-		if full.Load() && (op.Kind == errorfs.OpCreate || op.Kind == errorfs.OpFileWrite || op.Kind == errorfs.OpFilePreallocate) {
+		if full.Load() &&
+			(op.Kind == errorfs.OpCreate || op.Kind == errorfs.OpFileWrite || op.Kind == errorfs.OpFilePreallocate) {
 			return syscall.ENOSPC
 		}
 		return nil
@@ -321,7 +323,9 @@ func TestATickThatMetAFullDiskIsTriedAgain(t *testing.T) {
 func TestWritesGoOnWithoutFiles(t *testing.T) {
 	var none atomic.Bool
 	disk := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
-		if none.Load() && (op.Kind == errorfs.OpCreate || op.Kind == errorfs.OpOpen || op.Kind == errorfs.OpOpenDir || op.Kind == errorfs.OpReuseForWrite) {
+		if none.Load() &&
+			(op.Kind == errorfs.OpCreate || op.Kind == errorfs.OpOpen || op.Kind == errorfs.OpOpenDir ||
+				op.Kind == errorfs.OpReuseForWrite) {
 			return syscall.EMFILE
 		}
 		return nil

@@ -28,12 +28,14 @@ func (c *counters) siblings(values int, by int64) { c.withValues[min(values, max
 func (s *base) Stats() Stats {
 	c := &s.stats
 	out := Stats{
-		Rows: c.rows.Load(), Tombstones: c.tombstones.Load(), Bytes: c.bytes.Load(), Unreadable: s.sorted.Damage.Total(),
-		Ticks: c.ticks.Load(), TickRows: c.tickRows.Load(), TickDots: c.tickDots.Load(),
+		Rows: c.rows.Load(), Tombstones: c.tombstones.Load(), Bytes: c.bytes.Load(),
+		Unreadable: s.sorted.Damage.Total(),
+		Ticks:      c.ticks.Load(), TickRows: c.tickRows.Load(), TickDots: c.tickDots.Load(),
 		Syncs: s.wal.Fsyncs(), DiskBytes: c.diskBytes.Load() + s.wal.OnDisk(), LogBytes: s.wal.Bytes(),
 		MemoryBytes: c.memory.Load(), Spills: c.spills.Load(), SpilledRows: c.spilledRows.Load(),
 		Evicted: s.rows.Evicted(), Stalls: c.stalls.Load(),
-		LogEntries: c.logEntries.Load(), LogTrimmed: c.logTrimmed.Load(), Reaped: c.reaped.Load(), Hints: c.hints.Load(), HintBytes: c.hintBytes.Load(),
+		LogEntries: c.logEntries.Load(), LogTrimmed: c.logTrimmed.Load(), Reaped: c.reaped.Load(),
+		Hints: c.hints.Load(), HintBytes: c.hintBytes.Load(),
 	}
 	for n := range c.withValues {
 		if keys := c.withValues[n].Load(); keys > 0 {

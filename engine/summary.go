@@ -11,7 +11,8 @@ import (
 
 // summary is what the counters know of a row as it counts, without the versions that a flush dropped.
 type summary struct {
-	values     int   // versions that are not tombstones; counts belong to the value that they stand beside, elements are one
+	// versions that are not tombstones; counts belong to the value that they stand beside, elements are one
+	values     int
 	tombstones int   // versions that are
 	due        int64 // there may be no candidate that is due earlier: see deadRows
 	until      int64 // unix ms at which the last value expires; 0: no value, forever: one does not expire

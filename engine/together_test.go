@@ -20,7 +20,9 @@ func TestACrashLeavesAllOrNone(t *testing.T) {
 		r := s.Replica(0)
 		puts := func() {
 			for _, key := range []string{"a", "b"} {
-				v := causal.Version{Dot: r.Next(), Kind: causal.KindString, HLC: 1, Payload: bytes.Repeat([]byte(key), maxTick)}
+				v := causal.Version{
+					Dot: r.Next(), Kind: causal.KindString, HLC: 1, Payload: bytes.Repeat([]byte(key), maxTick),
+				}
 				s.Put(0, 0, []byte(key), causal.Container{}.Add(v), []causal.Dot{v.Dot})
 			}
 		}

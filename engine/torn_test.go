@@ -145,7 +145,8 @@ func TestEveryFlippedBitOfTheLog(t *testing.T) {
 			}
 			_, gone := flipped.Stat(onlySegment + wal.DamagedSuffix)
 			if aside := gone == nil; aside != (tick <= synced) || aside && !s.TailMayBeLost() {
-				t.Fatalf("bit %d of byte %d in tick %d of which %d were synced: kept aside: %v, tail lost: %v", bit, at, tick, synced, aside, s.TailMayBeLost())
+				t.Fatalf("bit %d of byte %d in tick %d of which %d were synced: kept aside: %v, tail lost: %v",
+					bit, at, tick, synced, aside, s.TailMayBeLost())
 			} else if aside {
 				lost++
 			} else {
@@ -278,6 +279,7 @@ func TestATrimWhileARoundMeetsDamage(t *testing.T) {
 	entries := 0
 	must(t, s.Log(0, nil, 0, func(LogEntry) bool { entries++; return true }))
 	if r := s.Replica(0); entries != s.Logged(0) || !r.Filling || !r.Clock.IsZero() {
-		t.Fatalf("%d log entries, counted %d; filling: %v, clock %v", entries, s.Logged(0), r.Filling, r.Clock.Entries())
+		t.Fatalf("%d log entries, counted %d; filling: %v, clock %v",
+			entries, s.Logged(0), r.Filling, r.Clock.Entries())
 	}
 }

@@ -33,20 +33,22 @@ var ErrFull = files.ErrFull
 
 // Options configure Open. Dir is required; the rest has defaults.
 type Options struct {
-	Dir          string        // one store per directory
-	FS           vfs.FS        // nil: the operating system's
-	Durability   Durability    // zero value: EverySec
-	Now          func() int64  // unix ms; nil: time.Now
-	Random       func() uint32 // nil: crypto/rand
-	Restored     bool          // the folder is a copy put back: it may lack what was acknowledged since
-	MachineBoot  string        // changes with every boot of the machine, as the kernel's boot id; "": unknown
-	MemoryBytes  int64         // memory for rows, bytes; 0: 256 MiB
-	LogBytes     int64         // disk for the log's files, bytes; 0: three quarters of MemoryBytes, at least 13, at most 384 MiB
-	CacheBytes   int64         // memory for blocks of rows that left memory, bytes; 0: 32 MiB
-	OpenTables   int           // files of the sorted store that are open at once; 0: 1000
-	ReserveBytes int64         // left free on the disk, bytes; 0: 64 MiB
-	LogKeepBytes int64         // for log entries that left the log's segments, bytes; 0: a tenth of the disk, at least 64 MiB
-	Log          *slog.Logger  // nil: discarded
+	Dir         string        // one store per directory
+	FS          vfs.FS        // nil: the operating system's
+	Durability  Durability    // zero value: EverySec
+	Now         func() int64  // unix ms; nil: time.Now
+	Random      func() uint32 // nil: crypto/rand
+	Restored    bool          // the folder is a copy put back: it may lack what was acknowledged since
+	MachineBoot string        // changes with every boot of the machine, as the kernel's boot id; "": unknown
+	MemoryBytes int64         // memory for rows, bytes; 0: 256 MiB
+	// disk for the log's files, bytes; 0: three quarters of MemoryBytes, at least 13, at most 384 MiB
+	LogBytes     int64
+	CacheBytes   int64 // memory for blocks of rows that left memory, bytes; 0: 32 MiB
+	OpenTables   int   // files of the sorted store that are open at once; 0: 1000
+	ReserveBytes int64 // left free on the disk, bytes; 0: 64 MiB
+	// for log entries that left the log's segments, bytes; 0: a tenth of the disk, at least 64 MiB
+	LogKeepBytes int64
+	Log          *slog.Logger // nil: discarded
 
 	scanAtMost int64 // 0: the constant; below 0: none
 	largeLeast int   // 0: the constant

@@ -89,22 +89,23 @@ func (w *Walk) sorted(r *replica, limit int, fn func(Row)) (done bool) {
 	done = true
 	size := 0
 	var rewrite [][]byte
-	err := w.s.sorted.Scan(w.from, format.After(format.AppendSpace(nil, format.SpaceData, w.p)), func(name, value []byte, err error) bool {
-		if limit <= 0 || size >= walkBytes {
-			w.from, done = bytes.Clone(name), false
-			return false
-		}
-		limit--
-		size += len(name) + len(value)
-		if w.still.Has(name) { // shown already
-			if err != nil && w.deep {
-				rewrite = append(rewrite, bytes.Clone(name))
+	err := w.s.sorted.Scan(w.from, format.After(format.AppendSpace(nil, format.SpaceData, w.p)),
+		func(name, value []byte, err error) bool {
+			if limit <= 0 || size >= walkBytes {
+				w.from, done = bytes.Clone(name), false
+				return false
 			}
+			limit--
+			size += len(name) + len(value)
+			if w.still.Has(name) { // shown already
+				if err != nil && w.deep {
+					rewrite = append(rewrite, bytes.Clone(name))
+				}
+				return true
+			}
+			w.show(r, name, value, err, fn)
 			return true
-		}
-		w.show(r, name, value, err, fn)
-		return true
-	})
+		})
 	if err != nil {
 		w.s.log.Error("blocks of rows are unreadable; a walk leaves them out", "partition", w.p, "error", err)
 	}
@@ -139,7 +140,8 @@ func (s *writer) dropDamaged(r *replica, c rows.Cell, rec rows.Record) {
 	s.sorted.Damage.Count()
 	s.sorted.Damage.Note(rec.Name())
 	there := s.rows.Discard(r.rows, c, rec)
-	s.log.Error("a row in memory is damaged", "partition", format.PartitionOf(rec.Name()), "slot", format.SlotOfRow(rec.Name()), "current", there)
+	s.log.Error("a row in memory is damaged", "partition", format.PartitionOf(rec.Name()),
+		"slot", format.SlotOfRow(rec.Name()), "current", there)
 	if !there {
 		return
 	}

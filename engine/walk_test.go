@@ -141,7 +141,8 @@ func TestALostRowIsGoneAndCounted(t *testing.T) {
 	d := set(t, s, 0, "k", "v", 0)
 	s.Lose(0, slotOf("k"), []byte("k"))
 	must(t, s.EndTick())
-	if row, err := s.Row(0, slotOf("k"), []byte("k")); err != nil || !row.Empty() || s.Count(0, 0) != 0 || s.Stats().Rows != 0 {
+	if row, err := s.Row(0, slotOf("k"), []byte("k")); err != nil || !row.Empty() || s.Count(0, 0) != 0 ||
+		s.Stats().Rows != 0 {
 		t.Errorf("row %+v, %v", row, err)
 	}
 	if !s.Replica(0).Clock.Contains(d) {

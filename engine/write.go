@@ -22,7 +22,8 @@ func (s *writer) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Co
 
 func (s *writer) put(r *replica, p ring.Partition, name []byte, row causal.Container, dots []causal.Dot) {
 	was, wasDue := s.forgetRow(r, p, name)
-	if at := row.Due(); at < wasDue || wasDue <= r.dead.upto { // then it waits for what may be needless now, or never come
+	// then it waits for what may be needless now, or never come
+	if at := row.Due(); at < wasDue || wasDue <= r.dead.upto {
 		s.noteDead(r, name, at)
 	}
 	logged, segment := row, s.rows.Segment()
@@ -38,7 +39,9 @@ func (s *writer) put(r *replica, p ring.Partition, name []byte, row causal.Conta
 
 // keep counts a row that was logged and puts it into memory. value is what the log has of it, was the size of what it
 // replaces.
-func (s *writer) keep(r *replica, p ring.Partition, name []byte, row causal.Container, value []byte, was int, segment uint32) {
+func (s *writer) keep(
+	r *replica, p ring.Partition, name []byte, row causal.Container, value []byte, was int, segment uint32,
+) {
 	size := rows.StoredSize(row, value)
 	r.counts.add(r.summarize(name, row, size), &s.stats)
 	s.resize(r, len(name), was, size+format.SealSize)
@@ -50,7 +53,8 @@ func (s *writer) logPut(r *replica, p ring.Partition, name []byte, row causal.Co
 	at := len(s.tick.b)
 	most := row.Size() + format.SealSize
 	width := format.UvarintSize(uint64(most)) // of the length, which stands before the value and is known after it
-	b := causal.GrowBytes(s.tick.b, format.EntryHeader+2*binary.MaxVarintLen64+len(name)+len(dots)*(8+binary.MaxVarintLen64)+width+most)
+	b := causal.GrowBytes(s.tick.b,
+		format.EntryHeader+2*binary.MaxVarintLen64+len(name)+len(dots)*(8+binary.MaxVarintLen64)+width+most)
 	b, value := format.AppendRowValue(format.AppendNamed(b, format.EntryPut, name, dots), name, row, width)
 	s.tick.b = b
 	s.noteDots(r, p, dots, at)
@@ -149,7 +153,8 @@ func (s *writer) Reap(p ring.Partition, slot ring.Slot, key []byte, left causal.
 			logged, segment = s.rows.Follow(r.rows, name, left)
 		}
 		var value []byte
-		s.tick.b, value = format.AppendRowValue(b, name, logged, format.UvarintSize(uint64(logged.Size()+format.SealSize)))
+		s.tick.b, value = format.AppendRowValue(b, name, logged,
+			format.UvarintSize(uint64(logged.Size()+format.SealSize)))
 		s.noteDead(r, name, left.Due()) // its candidate brought it here
 		s.keep(r, p, name, left, value, was, segment)
 	}

@@ -35,10 +35,12 @@ func (m *Machine) keepAll(now int64, it *wire.Item) bool {
 
 // keep stores the copy beside what is kept of the key already, and reports whether it could.
 func (m *Machine) keep(now int64, it *wire.Item) bool {
-	if m.ring == nil || int(it.Partition) >= m.ring.Q || m.ring.Position(it.Partition, m.cfg.Self) >= 0 || m.store.Full() {
+	if m.ring == nil || int(it.Partition) >= m.ring.Q || m.ring.Position(it.Partition, m.cfg.Self) >= 0 ||
+		m.store.Full() {
 		return false
 	}
-	if x, _ := m.ring.Member(m.cfg.Self); x.State != ring.Staying { // it would have to hand over its hints before it goes
+	// it would have to hand over its hints before it goes
+	if x, _ := m.ring.Member(m.cfg.Self); x.State != ring.Staying {
 		return false
 	}
 	if len(it.Row.Versions) == 0 { // a flush has dropped meanwhile what was to be kept

@@ -18,7 +18,10 @@ type Store interface {
 	// Hints shows the hints of a partition in the order of (slot, key) after a position (first: from the beginning), up
 	// to limit; done: none follow the last shown. What is passed is valid during the call, in which nothing may be
 	// written.
-	Hints(p ring.Partition, first bool, after wire.Ref, limit int, fn func(slot ring.Slot, key []byte, row causal.Container)) (done bool)
+	Hints(
+		p ring.Partition, first bool, after wire.Ref, limit int,
+		fn func(slot ring.Slot, key []byte, row causal.Container),
+	) (done bool)
 	HintStats() (count int, bytes int64) // of all partitions
 	HintCount(p ring.Partition) int
 	HintParts() []ring.Partition // those with hints, in order
@@ -34,9 +37,11 @@ type Store interface {
 
 // Config is in milliseconds, bytes and counts.
 type Config struct {
-	Self      ring.NodeID
-	Every     int64 // a partition's hints are gone through this often; while that does nothing, ever less: see quietMost
-	Retry     int64 // gone through again so soon after hints were sent (are they durable now?), or an owner could not take them
+	Self ring.NodeID
+	// a partition's hints are gone through this often; while that does nothing, ever less: see quietMost
+	Every int64
+	// gone through again so soon after hints were sent (are they durable now?), or an owner could not take them
+	Retry     int64
 	Timeout   int64 // an owner that has not answered by then is left alone until the next pass
 	Window    int   // hints under way to one owner at a time
 	TickRows  int   // hints looked at in one Tick or Step, about
@@ -100,7 +105,9 @@ const idBit = 1 << 63
 
 // New makes a machine without a ring map: it refuses every hint until Install.
 func New(cfg Config, store Store) *Machine {
-	return &Machine{cfg: cfg, store: store, rows: cfg.TickRows, up: map[ring.NodeID]bool{}, target: map[ring.NodeID]*Target{}}
+	return &Machine{
+		cfg: cfg, store: store, rows: cfg.TickRows, up: map[ring.NodeID]bool{}, target: map[ring.NodeID]*Target{},
+	}
 }
 
 // Pace makes each Tick and Step do only share parts in of of its full work.
@@ -123,7 +130,9 @@ func (m *Machine) Held(p ring.Partition) bool { return m.store.HintCount(p) > 0 
 
 // Busy reports whether the next Ticks have work to do.
 func (m *Machine) Busy(now int64) bool {
-	return m.passes > 0 || slices.ContainsFunc(m.parts, func(x *part) bool { return now >= x.due && m.reaches(x.partition) })
+	return m.passes > 0 || slices.ContainsFunc(m.parts, func(x *part) bool {
+		return now >= x.due && m.reaches(x.partition)
+	})
 }
 
 // Up says that the connection to a peer stands: what it may lack is offered at once.

@@ -165,7 +165,9 @@ func TestTheWindow(t *testing.T) {
 	}
 	x.silent[b] = true
 	x.connect(d, b)
-	if x.writes[b] != 2 || x.machines[d].Targets()[0].UnderWay+x.machines[d].Targets()[1].UnderWay+x.machines[d].Targets()[2].UnderWay != 2 {
+	if x.writes[b] != 2 ||
+		x.machines[d].Targets()[0].UnderWay+x.machines[d].Targets()[1].UnderWay+x.machines[d].Targets()[2].UnderWay !=
+			2 {
 		t.Fatalf("%d under way", x.writes[b])
 	}
 	x.wait(480)
@@ -257,7 +259,8 @@ func TestOwnHintsOfANewOwner(t *testing.T) {
 		x.connect(d, i)
 	}
 	x.wait(100)
-	if !x.holds(d, "k", kept) || len(x.stores[d].rows["j"].Versions) != 0 || !x.holds(c, "k", kept) || x.writes[b] != 0 {
+	if !x.holds(d, "k", kept) || len(x.stores[d].rows["j"].Versions) != 0 || !x.holds(c, "k", kept) ||
+		x.writes[b] != 0 {
 		t.Fatalf("own row %+v, of a reaped key %+v", x.stores[d].rows["k"], x.stores[d].rows["j"])
 	}
 	x.stores[a].sync()
@@ -341,12 +344,16 @@ func TestUnansweredQuestions(t *testing.T) {
 	m.Reset()
 	clock := x.stores[a].replica.Clock.Clone()
 	for i := range d {
-		m.Step(x.now, x.ids[i], []wire.Item{{Kind: wire.ItemAdvert, ID: asked[x.ids[i]] + 100, Repair: &wire.Repair{Durable: &clock}}})
+		m.Step(x.now, x.ids[i], []wire.Item{
+			{Kind: wire.ItemAdvert, ID: asked[x.ids[i]] + 100, Repair: &wire.Repair{Durable: &clock}},
+		})
 	}
 	if !m.Held(0) {
 		t.Fatal("deleted by answers to other questions")
 	}
-	m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemAdvert, ID: asked[x.ids[b]], Repair: &wire.Repair{Durable: new(causal.Clock)}}})
+	m.Step(x.now, x.ids[b], []wire.Item{
+		{Kind: wire.ItemAdvert, ID: asked[x.ids[b]], Repair: &wire.Repair{Durable: new(causal.Clock)}},
+	})
 	if len(m.Outs()) != 0 {
 		t.Fatal("the pass has begun without a and c")
 	}
@@ -355,7 +362,9 @@ func TestUnansweredQuestions(t *testing.T) {
 	if len(m.Outs()) != 1 || m.Outs()[0].Item.Kind != wire.ItemWrite || m.Outs()[0].To != x.ids[b] {
 		t.Fatalf("%+v", m.Outs())
 	}
-	m.Step(x.now, x.ids[c], []wire.Item{{Kind: wire.ItemAdvert, ID: asked[x.ids[c]], Repair: &wire.Repair{Durable: new(causal.Clock)}}})
+	m.Step(x.now, x.ids[c], []wire.Item{
+		{Kind: wire.ItemAdvert, ID: asked[x.ids[c]], Repair: &wire.Repair{Durable: new(causal.Clock)}},
+	})
 	if !m.parts[0].again {
 		t.Fatal("who answers late has another pass")
 	}

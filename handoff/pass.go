@@ -202,9 +202,10 @@ func (m *Machine) advance(now int64, x *part, limit int) int {
 	}
 	for limit > 0 && !r.ended {
 		m.batch = m.batch[:0]
-		done := m.store.Hints(x.partition, r.first, r.after, min(limit, m.cfg.Window), func(s ring.Slot, key []byte, row causal.Container) {
-			m.batch = append(m.batch, hint{slot: s, key: slices.Clone(key), row: row})
-		})
+		done := m.store.Hints(x.partition, r.first, r.after, min(limit, m.cfg.Window),
+			func(s ring.Slot, key []byte, row causal.Container) {
+				m.batch = append(m.batch, hint{slot: s, key: slices.Clone(key), row: row})
+			})
 		for i := range m.batch {
 			h := &m.batch[i]
 			if !m.offer(now, x, h) {
@@ -250,7 +251,8 @@ func (m *Machine) offer(now int64, x *part, h *hint) bool {
 		return true
 	}
 	for _, o := range m.lack {
-		if n := m.targetOf(o.node).UnderWay; o.node != m.cfg.Self && (n >= m.cfg.Window || n > 0 && m.cfg.Travel.Time(h.row.Size()) > 0) {
+		if n := m.targetOf(o.node).UnderWay; o.node != m.cfg.Self &&
+			(n >= m.cfg.Window || n > 0 && m.cfg.Travel.Time(h.row.Size()) > 0) {
 			return false // a large one goes alone, or they would fill the way to the owner
 		}
 	}
@@ -268,8 +270,12 @@ func (m *Machine) offer(now int64, x *part, h *hint) bool {
 		id := m.id()
 		r.open++
 		m.targetOf(o.node).UnderWay++
-		m.under = append(m.under, flight{id: id, peer: o.node, part: x, pass: r, until: now + m.cfg.Timeout + m.cfg.Travel.Time(h.row.Size())})
-		m.send(o.node, wire.Item{Kind: wire.ItemWrite, ID: id, Partition: x.partition, Slot: h.slot, Key: h.key, Row: h.row})
+		m.under = append(m.under, flight{
+			id: id, peer: o.node, part: x, pass: r, until: now + m.cfg.Timeout + m.cfg.Travel.Time(h.row.Size()),
+		})
+		m.send(o.node, wire.Item{
+			Kind: wire.ItemWrite, ID: id, Partition: x.partition, Slot: h.slot, Key: h.key, Row: h.row,
+		})
 	}
 	return true
 }

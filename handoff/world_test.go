@@ -36,7 +36,9 @@ func (s *memory) PutHint(_ ring.Partition, _ ring.Slot, key []byte, row causal.C
 	}
 }
 
-func (s *memory) Hints(_ ring.Partition, first bool, after wire.Ref, limit int, fn func(ring.Slot, []byte, causal.Container)) bool {
+func (s *memory) Hints(
+	_ ring.Partition, first bool, after wire.Ref, limit int, fn func(ring.Slot, []byte, causal.Container),
+) bool {
 	var keys []string
 	for k := range s.hints { // order-free: sorted below
 		keys = append(keys, k)
@@ -111,11 +113,17 @@ type world struct {
 const a, b, c, d, e = 0, 1, 2, 3, 4
 
 func member(id ring.NodeID) ring.Member {
-	return ring.Member{ID: id, Name: fmt.Sprint("n", id), Client: fmt.Sprintf("h:%d", id), Peer: fmt.Sprintf("h:%d", 100+id), Weight: 1}
+	return ring.Member{
+		ID: id, Name: fmt.Sprint("n", id), Client: fmt.Sprintf("h:%d", id), Peer: fmt.Sprintf("h:%d", 100+id),
+		Weight: 1,
+	}
 }
 
 func newWorld(t *testing.T, change func(*Config)) *world {
-	x := &world{t: t, now: 1_000_000, up: map[[2]int]bool{}, refuses: map[int]bool{}, silent: map[int]bool{}, writes: make([]int, 5)}
+	x := &world{
+		t: t, now: 1_000_000, up: map[[2]int]bool{}, refuses: map[int]bool{}, silent: map[int]bool{},
+		writes: make([]int, 5),
+	}
 	x.ring = ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
 	for id := ring.NodeID(2); id <= 5; id++ {
 		next, err := x.ring.WithMember(member(id))
@@ -126,11 +134,15 @@ func newWorld(t *testing.T, change func(*Config)) *world {
 	}
 	x.ids = append(append(x.ids, x.ring.OwnersOf(0)...), x.ring.Fallbacks(0)...)
 	for i, id := range x.ids {
-		s := &memory{rows: map[string]causal.Container{}, hints: map[string]causal.Container{}, damaged: map[string]bool{}}
+		s := &memory{
+			rows: map[string]causal.Container{}, hints: map[string]causal.Container{}, damaged: map[string]bool{},
+		}
 		if i <= c {
 			s.replica = &causal.Replica{Life: causal.Actor(10 + i)}
 		}
-		cfg := Config{Self: id, Every: 1000, Retry: 100, Timeout: 500, Window: 2, TickRows: 10, MaxPasses: 4, MaxBytes: 1 << 20}
+		cfg := Config{
+			Self: id, Every: 1000, Retry: 100, Timeout: 500, Window: 2, TickRows: 10, MaxPasses: 4, MaxBytes: 1 << 20,
+		}
 		if change != nil {
 			change(&cfg)
 		}

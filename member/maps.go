@@ -59,7 +59,8 @@ func (m *Member) Adopt(now int64, r *ring.Map) {
 		m.cfg.Failed(fmt.Errorf("the ring map of epoch %d cannot be used: %w", r.Epoch, err))
 		return
 	}
-	for _, x := range was.Members { // also those that the newer one does not list any more: each must hear that it is no member
+	// also those that the newer one does not list any more: each must hear that it is no member
+	for _, x := range was.Members {
 		if m.Linked(x.ID) {
 			m.ShowMap(x.ID)
 		}
@@ -186,7 +187,8 @@ func (m *Member) ShowMap(peer ring.NodeID) {
 func (m *Member) Admit(now int64, from ring.NodeID, epoch uint64, items []wire.Item) bool {
 	x := &m.maps
 	for i := range items {
-		if blob := items[i].Blob; items[i].Kind == wire.ItemMap && len(blob) > 0 && x.ring != nil && !bytes.Equal(blob, x.encoded) {
+		if blob := items[i].Blob; items[i].Kind == wire.ItemMap && len(blob) > 0 && x.ring != nil &&
+			!bytes.Equal(blob, x.encoded) {
 			r, err := ring.DecodeMap(blob)
 			if err == nil && r.Cluster != x.ring.Cluster {
 				err = errors.New("it is of another cluster")

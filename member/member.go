@@ -52,7 +52,8 @@ type Config struct {
 
 	RoomAfter int64 // ms for which a disk that was full must have had room
 	AwayAfter int64 // ms without a connection after which a member is given nothing new
-	Settle    int64 // ms that a member which has just begun looks for the others, before it proposes that places change hands
+	// ms that a member which has just begun looks for the others, before it proposes that places change hands
+	Settle int64
 
 	Acceptor ring.AcceptorState // as it was kept last
 	Random   func() uint64      // chance, for the moments at which proposals are repeated
@@ -140,7 +141,9 @@ func (c *Config) distribute() {
 	c.Reap.Self, c.Close.Self, c.Leave.Self = c.Self, c.Self, c.Self
 	c.Coord.R, c.Coord.W = cmp.Or(c.Coord.R, c.R), cmp.Or(c.Coord.W, c.W)
 	c.Pull.R, c.Pull.W = cmp.Or(c.Pull.R, c.R), cmp.Or(c.Pull.W, c.W)
-	for _, t := range []*wire.Travel{&c.Coord.Travel, &c.Pull.Travel, &c.Compare.Travel, &c.Handoff.Travel, &c.Fill.Travel} {
+	for _, t := range []*wire.Travel{
+		&c.Coord.Travel, &c.Pull.Travel, &c.Compare.Travel, &c.Handoff.Travel, &c.Fill.Travel,
+	} {
 		*t = c.Travel
 	}
 }

@@ -27,7 +27,9 @@ func (v *batch) put(index int, r *wire.Result) bool {
 
 func (v *batch) abandon() {
 	for i := range v.out {
-		v.out[i] = wire.Result{Status: wire.Failed, Err: "UNCERTAIN the node is stopping; a write may or may not be applied"}
+		v.out[i] = wire.Result{
+			Status: wire.Failed, Err: "UNCERTAIN the node is stopping; a write may or may not be applied",
+		}
 	}
 }
 
@@ -40,7 +42,8 @@ type batches struct {
 	free  []int
 	ended []*batch  // whose tasks the loop must resume
 	ran   []*parked // whose turns have ended
-	woken []*batch  // whose clients go on when the tick's frames have left: these name keys where the clients' buffers have them
+	// whose clients go on when the tick's frames have left: these name keys where the clients' buffers have them
+	woken []*batch
 }
 
 const placeBits = 32

@@ -57,7 +57,8 @@ func (n *Node) makeServer() error {
 	// The line is Redis's.
 	if most := n.settings.MaxClients.Load(); n.fitClients(most) < most {
 		fit := n.fitClients(most)
-		n.log.Warn(fmt.Sprintf("Current maximum open files is %d. maxclients has been reduced to %d to compensate for low ulimit. "+
+		n.log.Warn(fmt.Sprintf("Current maximum open files is %d. maxclients has been reduced to %d to compensate "+
+			"for low ulimit. "+
 			"If you need higher maxclients increase 'ulimit -n'.", n.openFiles(most), fit))
 		n.settings.MaxClients.Store(fit)
 	}
@@ -165,7 +166,12 @@ func (b backend) Flush(but []ring.Partition) wire.Result {
 	case done == 0 && failed.Status != wire.Uncertain:
 		return failed
 	}
-	return wire.Result{Status: wire.Failed, Err: fmt.Sprintf("UNCERTAIN the flush reached %d of %d partitions; it may or may not be applied to the others", done, len(out))}
+	return wire.Result{
+		Status: wire.Failed,
+		Err: fmt.Sprintf(
+			"UNCERTAIN the flush reached %d of %d partitions; it may or may not be applied to the others",
+			done, len(out)),
+	}
 }
 
 func (b backend) CountSlot(slot ring.Slot) (int64, wire.Result) {

@@ -43,7 +43,8 @@ func (n *Node) readUptime(now int64) {
 // clockJudged logs a new verdict on this machine's clock.
 func (n *Node) clockJudged(off bool, far, live int) {
 	if off {
-		n.log.Error("this machine's clock is more than 500 ms from most members': other nodes coordinate until it is set right", "far", far, "live", live)
+		n.log.Error("this machine's clock is more than 500 ms from most members': other nodes coordinate until it "+
+			"is set right", "far", far, "live", live)
 	} else {
 		n.log.Info("this machine's clock agrees with the members' again")
 	}

@@ -36,7 +36,9 @@ func (b backend) Divergence() []resp.PeerDivergence {
 	defer n.mu.Unlock()
 	var out []resp.PeerDivergence
 	for _, d := range n.mu.Comparer.Divergences(n.now()) {
-		out = append(out, resp.PeerDivergence{Peer: d.Peer, Partitions: d.Partitions, Differed: d.Differed, AgeMs: d.Age})
+		out = append(out, resp.PeerDivergence{
+			Peer: d.Peer, Partitions: d.Partitions, Differed: d.Differed, AgeMs: d.Age,
+		})
 	}
 	return out
 }
@@ -45,7 +47,9 @@ func (b backend) Divergence() []resp.PeerDivergence {
 func (b backend) Links() []resp.Link {
 	var out []resp.Link
 	for _, l := range b.n.transport.Links() {
-		out = append(out, resp.Link{Peer: l.Peer, Dialled: l.Dialled, Since: l.Since.UnixMilli(), Waiting: l.Waiting, Held: l.Held})
+		out = append(out, resp.Link{
+			Peer: l.Peer, Dialled: l.Dialled, Since: l.Since.UnixMilli(), Waiting: l.Waiting, Held: l.Held,
+		})
 	}
 	slices.SortFunc(out, func(a, b resp.Link) int { return cmp.Compare(a.Peer, b.Peer) })
 	return out

@@ -67,7 +67,8 @@ func (n *Node) limitMemory() {
 	x.short = short
 	n.settings.MemoryShort.Store(short || len(x.shorts) > 0)
 	if short {
-		n.log.Warn("this node holds more data than maxmemory, and nothing can be evicted: writes that may need more are refused", "data", n.store.Data(), "maxmemory", limit)
+		n.log.Warn("this node holds more data than maxmemory, and nothing can be evicted: writes that may need more "+
+			"are refused", "data", n.store.Data(), "maxmemory", limit)
 	}
 	for _, x := range n.members() {
 		if n.mu.Linked(x.ID) {

@@ -40,7 +40,8 @@ func (n *Node) fitClients(clients int64) int64 {
 // checkFiles refuses a start that would leave no client. The words are Redis's.
 func (n *Node) checkFiles() error {
 	if open := n.openFiles(1); open <= filesLeast {
-		return fmt.Errorf("your current 'ulimit -n' of %d is not enough for the server to start: please increase your open file limit to at least %d", open, filesLeast+1)
+		return fmt.Errorf("your current 'ulimit -n' of %d is not enough for the server to start: please increase "+
+			"your open file limit to at least %d", open, filesLeast+1)
 	}
 	return nil
 }

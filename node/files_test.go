@@ -12,7 +12,8 @@ func TestFilesAreShared(t *testing.T) {
 	} {
 		kept, tables := filesKept(c.open)
 		if c.open-kept != c.clients || tables != c.tables {
-			t.Errorf("of %d files clients get %d and the sorted store %d, want %d and %d", c.open, c.open-kept, tables, c.clients, c.tables)
+			t.Errorf("of %d files clients get %d and the sorted store %d, want %d and %d",
+				c.open, c.open-kept, tables, c.clients, c.tables)
 		}
 	}
 }

@@ -26,7 +26,8 @@ func ClaimFolder(disk vfs.FS, dir string) error {
 	names = slices.DeleteFunc(names, func(name string) bool { return name == "lost+found" }) // of an empty file system
 	if len(names) > 0 {
 		slices.Sort(names)
-		return fmt.Errorf("the folder %s holds something else than a node of shoal (%s): nothing in it was touched; give --dir an empty folder", dir, strings.Join(names[:min(len(names), 3)], ", "))
+		return fmt.Errorf("the folder %s holds something else than a node of shoal (%s): nothing in it was touched; "+
+			"give --dir an empty folder", dir, strings.Join(names[:min(len(names), 3)], ", "))
 	}
 	if err := disk.MkdirAll(dir, 0o700); err != nil {
 		return err

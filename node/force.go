@@ -34,7 +34,8 @@ func (n *Node) force(m *ring.Map, lost []string, only bool) (string, error) {
 		return "", plain(err)
 	}
 	none, few := m.Bereft(gone, n.opts.W)
-	text := fmt.Sprintf("go on: %s\npartitions that begin empty, since no copy is left: %d of %d\npartitions that may lack the last writes: %d\n", names(next.Members), none, m.Q, few)
+	text := fmt.Sprintf("go on: %s\npartitions that begin empty, since no copy is left: %d of %d\npartitions that "+
+		"may lack the last writes: %d\n", names(next.Members), none, m.Q, few)
 	if only {
 		return text, nil
 	}
@@ -89,9 +90,11 @@ func (n *Node) givenUp(m *ring.Map, lost []string) (gone []ring.NodeID, err erro
 	case len(alive) > 0:
 		return nil, fmt.Errorf("alive: %s", strings.Join(alive, ", "))
 	case len(silent) > 0:
-		return nil, fmt.Errorf("%s cannot be reached either: start it, or say that it is lost, too", strings.Join(silent, ", "))
+		return nil, fmt.Errorf("%s cannot be reached either: start it, or say that it is lost, too",
+			strings.Join(silent, ", "))
 	case 2*len(gone) < len(m.Members):
-		return nil, fmt.Errorf("a majority of the nodes is left, and can do without force: type RING FORGET %s", strings.Join(lost, ", then "))
+		return nil, fmt.Errorf("a majority of the nodes is left, and can do without force: type RING FORGET %s",
+			strings.Join(lost, ", then "))
 	}
 	return gone, nil
 }
@@ -114,7 +117,8 @@ func (n *Node) followForced(next *ring.Map) error {
 	if err := n.store.SetMeta(metaForced, next.Append(nil)); err != nil {
 		return err
 	}
-	n.log.Warn("an operator has given up some members: the others go on", "epoch", next.Epoch, "members", names(next.Members))
+	n.log.Warn("an operator has given up some members: the others go on",
+		"epoch", next.Epoch, "members", names(next.Members))
 	n.spawn(func() {
 		n.sleep(100 * time.Millisecond) // the answer goes first
 		n.fail(ErrForced)
@@ -138,8 +142,10 @@ func (n *Node) heardForced(next *ring.Map) error {
 	if next.Knows(n.id.Node) {
 		return n.followForced(next)
 	}
-	return fmt.Errorf("this node was given up: when most of its cluster could not be reached, an operator had %s go on without it. What only this node has is in its folder: "+
-		"to take it out start the node with another --peer and without the cluster's secret. To join the others start it with an empty folder", names(next.Members))
+	return fmt.Errorf("this node was given up: when most of its cluster could not be reached, an operator had %s go "+
+		"on without it. What only this node has is in its folder: "+
+		"to take it out start the node with another --peer and without the cluster's secret. To join the others "+
+		"start it with an empty folder", names(next.Members))
 }
 
 // beginForced makes the map with which the run before was to be followed the node's own.

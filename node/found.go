@@ -87,7 +87,8 @@ func (n *Node) waits(why string) { n.waitsFor.Store(&why) }
 func (n *Node) tryToEnter() (*ring.Map, string, error) {
 	ctx, cancel := context.WithTimeout(n.ctx, roundTimeout)
 	defer cancel()
-	for _, addr := range n.rememberedBy() { // for good: the next start may find itself cut off, and must not found then either
+	// for good: the next start may find itself cut off, and must not found then either
+	for _, addr := range n.rememberedBy() {
 		if !slices.Contains(n.id.Seeds, addr) && len(n.id.Seeds) < maxAddresses {
 			n.id.Seeds = append(n.id.Seeds, addr)
 			if err := n.saveIdentity(); err != nil {
@@ -125,7 +126,9 @@ func (n *Node) tryToEnter() (*ring.Map, string, error) {
 		}
 	}
 	if remembered := n.rememberedBy(); len(remembered) > 0 {
-		return nil, fmt.Sprintf("a cluster remembers a node of this name: waiting for its member at %s to take this one in", strings.Join(remembered, ", ")), nil
+		return nil,
+			fmt.Sprintf("a cluster remembers a node of this name: waiting for its member at %s to take this one in",
+				strings.Join(remembered, ", ")), nil
 	}
 	n.mu.Lock()
 	founders, why := n.mu.founding.End()
@@ -250,9 +253,12 @@ func (n *Node) foundNow() answer {
 // names. Of tls it takes what nodes use.
 func Found(ctx context.Context, addr string, secret []byte, tls TLS, world World) ([]string, error) {
 	t := tcp.New(tcp.Config{
-		Dial: world.Dial, Secret: secret, IsLoopback: world.IsLoopback, Security: tls.Cluster, Certificates: tls.Certificates,
+		Dial: world.Dial, Secret: secret, IsLoopback: world.IsLoopback, Security: tls.Cluster,
+		Certificates: tls.Certificates,
 		Self: func() tcp.Identity {
-			return tcp.Identity{Node: ring.NodeID(world.Random() | 1), Oldest: wire.OldestVersion, Version: wire.ProtocolVersion}
+			return tcp.Identity{
+				Node: ring.NodeID(world.Random() | 1), Oldest: wire.OldestVersion, Version: wire.ProtocolVersion,
+			}
 		},
 		OnFrame: func(ring.NodeID, uint64, []byte, bool) {},
 	})

@@ -19,7 +19,8 @@ func (n *Node) lookForRoom(now int64) {
 		return
 	}
 	if n.mu.Full() && errors.Is(why, engine.ErrFull) {
-		n.log.Error("there is no room for writes: other owners take them until there is, and reads go on", "dir", n.opts.Dir, "err", why)
+		n.log.Error("there is no room for writes: other owners take them until there is, and reads go on",
+			"dir", n.opts.Dir, "err", why)
 	} else if !n.mu.Full() {
 		n.log.Info("there is room for writes again", "dir", n.opts.Dir)
 	}

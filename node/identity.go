@@ -34,7 +34,8 @@ const (
 
 // unusable is why a node does not start in its folder, and what to do.
 func (n *Node) unusable(format string, args ...any) error {
-	return fmt.Errorf("the folder %s cannot be used: %w. Put it back from a copy, or start the node with an empty folder and --join to be filled from the other members", n.opts.Dir, fmt.Errorf(format, args...))
+	return fmt.Errorf("the folder %s cannot be used: %w. Put it back from a copy, or start the node with an empty "+
+		"folder and --join to be filled from the other members", n.opts.Dir, fmt.Errorf(format, args...))
 }
 
 // recover reads who this node is and which map it had, or makes a new identity in an empty folder. The map is nil for
@@ -56,10 +57,15 @@ func (n *Node) recover() (*ring.Map, error) {
 		if holds { // rows of whoever it was must not get into another cluster, or count as another member's
 			return nil, n.unusable("it holds data, but the identity is lost")
 		}
-		n.id = identity{Node: ring.NodeID(n.world.Random() | 1), Name: n.opts.Name, Seeds: n.opts.Join, acceptor: n.id.acceptor}
+		n.id = identity{
+			Node: ring.NodeID(n.world.Random() | 1), Name: n.opts.Name, Seeds: n.opts.Join, acceptor: n.id.acceptor,
+		}
 	}
 	if n.id.Name != n.opts.Name {
-		return nil, fmt.Errorf("the folder %s belongs to the node %q, not %q: start it under its own name, or use another folder", n.opts.Dir, n.id.Name, n.opts.Name)
+		return nil,
+			fmt.Errorf(
+				"the folder %s belongs to the node %q, not %q: start it under its own name, or use another folder",
+				n.opts.Dir, n.id.Name, n.opts.Name)
 	}
 	for _, a := range n.opts.Join {
 		if !slices.Contains(n.id.Seeds, a) {
@@ -77,7 +83,8 @@ func (n *Node) recover() (*ring.Map, error) {
 	}
 	if m == nil {
 		if n.opts.Expect > 1 && len(n.id.Seeds) == 0 {
-			return nil, fmt.Errorf("to found a cluster of %d nodes together each must be told to join the others", n.opts.Expect)
+			return nil, fmt.Errorf("to found a cluster of %d nodes together each must be told to join the others",
+				n.opts.Expect)
 		}
 		if err := ring.ValidateShape(n.opts.foundingN(), n.opts.partitions()); err != nil {
 			return nil, err
@@ -114,7 +121,9 @@ func (n *Node) recoverMap() (*ring.Map, error) {
 		return nil, n.unusable("the ring map is damaged: %w", err)
 	}
 	if n.opts.N != 0 && n.opts.N != m.N {
-		return nil, fmt.Errorf("the cluster was founded with N=%d, which cannot be changed: do not start its node with N=%d", m.N, n.opts.N)
+		return nil,
+			fmt.Errorf("the cluster was founded with N=%d, which cannot be changed: do not start its node with N=%d",
+				m.N, n.opts.N)
 	}
 	return m, nil
 }
@@ -131,7 +140,10 @@ func NameIn(disk vfs.FS, dir string) (string, error) {
 
 // member is this node as the ring map lists it.
 func (n *Node) member() ring.Member {
-	return ring.Member{ID: n.id.Node, Name: n.opts.Name, Client: n.opts.Announce, Peer: n.opts.AnnouncePeer, Zone: n.opts.Zone, Weight: n.opts.Weight, TLS: n.opts.announcedTLS()}
+	return ring.Member{
+		ID: n.id.Node, Name: n.opts.Name, Client: n.opts.Announce, Peer: n.opts.AnnouncePeer, Zone: n.opts.Zone,
+		Weight: n.opts.Weight, TLS: n.opts.announcedTLS(),
+	}
 }
 
 // copiesElsewhere reports whether, by the ring map kept in a folder, other members hold copies of all that is in it.

@@ -19,7 +19,9 @@ const (
 func (n *Node) askToJoin(addr string) (*ring.Map, answer, string, error) {
 	ctx, cancel := context.WithTimeout(n.ctx, joinTimeout+2*time.Second)
 	defer cancel()
-	a, err := n.ask(ctx, addr, question{Join: &member.JoinRequest{Member: n.member(), N: n.opts.N, Staged: n.opts.Staged}})
+	a, err := n.ask(ctx, addr, question{
+		Join: &member.JoinRequest{Member: n.member(), N: n.opts.N, Staged: n.opts.Staged},
+	})
 	switch {
 	case err != nil:
 		return nil, a, fmt.Sprintf("waiting to join at %s: %v", addr, err), nil
@@ -58,7 +60,8 @@ func (n *Node) admitMember(req member.JoinRequest) answer {
 		return declined(err)
 	}
 	if replaces {
-		n.log.Warn("a member is gone: its place is given to a node with an empty folder", "name", old.Name, "old", old.ID.Hex(), "new", req.Member.ID.Hex())
+		n.log.Warn("a member is gone: its place is given to a node with an empty folder",
+			"name", old.Name, "old", old.ID.Hex(), "new", req.Member.ID.Hex())
 	}
 	for time.Now().Before(deadline) {
 		now := n.currentMap()

@@ -86,7 +86,10 @@ func (k *knocker) round(seeds bool) (seeks bool) {
 	k.mu.Lock()
 	m, missing := k.n.missing(k.told)
 	k.mu.Unlock()
-	say := knock{Member: k.n.member(), Boot: uint64(k.n.store.Incarnation()), Cluster: m.Cluster, Epoch: m.Epoch, Members: len(m.Members)}
+	say := knock{
+		Member: k.n.member(), Boot: uint64(k.n.store.Incarnation()), Cluster: m.Cluster, Epoch: m.Epoch,
+		Members: len(m.Members),
+	}
 	for _, x := range missing {
 		say.For = x
 		k.knock(say, []string{x.Peer})
@@ -105,7 +108,8 @@ func (k *knocker) round(seeds bool) (seeks bool) {
 		}
 	}
 	if taken > 0 && taken*2 >= len(m.Members) {
-		if err := k.n.reset("others have taken the places of its cluster's other members, which can never change again"); err != nil {
+		if err := k.n.reset(
+			"others have taken the places of its cluster's other members, which can never change again"); err != nil {
 			k.n.fail(err)
 		}
 	}
@@ -187,7 +191,8 @@ func (n *Node) knockAt(ctx context.Context, k knock, addrs []string) (met, taken
 		case own.Succeeds(theirs): // it has not heard yet
 			unknown++
 		case k.Members == 1 && len(n.opts.Join) > 0:
-			return false, false, n.resetOr(fmt.Sprintf("it is the only member of a cluster of its own, while the node at %s, which it is told to join, belongs to another", h.addr))
+			return false, false, n.resetOr(fmt.Sprintf("it is the only member of a cluster of its own, while the "+
+				"node at %s, which it is told to join, belongs to another", h.addr))
 		default:
 			others++
 		}
@@ -259,14 +264,16 @@ func (n *Node) answerKnock(from tcp.Identity, k knock) answer {
 // displace: a cluster remembers this node's name and address as those of a member, and this node is a cluster of one.
 // What it answers is not what the cluster would.
 func (n *Node) displace(by ring.Member) {
-	why := fmt.Sprintf("this node founded a cluster of its own, but %s at %s remembers it as a member of another", by.Name, by.Peer)
+	why := fmt.Sprintf("this node founded a cluster of its own, but %s at %s remembers it as a member of another",
+		by.Name, by.Peer)
 	if err := n.reset(why); err != nil {
 		n.fail(err)
 		return
 	}
 	n.mu.Lock()
 	first := n.mu.displaced == ""
-	n.mu.displaced = why + ". It holds keys: take what you need of them (start it with another --listen for that), then start it with an empty folder"
+	n.mu.displaced = why + ". It holds keys: take what you need of them (start it with another --listen for that), " +
+		"then start it with an empty folder"
 	n.mu.Unlock()
 	if first {
 		n.log.Error("takes no more operations", "why", why, "keys", n.Status().OwnKeys)

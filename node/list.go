@@ -92,7 +92,9 @@ func (b backend) List(from, to ring.Cursor, count int) (resp.Page, wire.Result) 
 				if out.Next > from { // what was found is shown, and the next call says it
 					return out, wire.Result{}
 				}
-				return out, wire.Result{Status: page.Status, Err: "too few owners of a partition can say which keys it has"}
+				return out, wire.Result{
+					Status: page.Status, Err: "too few owners of a partition can say which keys it has",
+				}
 			}
 			size += take(&out, page.Keys, to)
 			if page.Done {

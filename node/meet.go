@@ -31,7 +31,8 @@ func (n *Node) meet(m *ring.Map, args []string) error {
 	at := net.JoinHostPort(args[0], strconv.Itoa(port))
 	if len(m.Members) > 1 {
 		host, port, _ := net.SplitHostPort(n.opts.Announce)
-		return fmt.Errorf("this node has a cluster with others: type it at the node that is to join, CLUSTER MEET %s %s", host, port)
+		return fmt.Errorf(
+			"this node has a cluster with others: type it at the node that is to join, CLUSTER MEET %s %s", host, port)
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
 	defer cancel()
@@ -53,7 +54,8 @@ func (n *Node) meet(m *ring.Map, args []string) error {
 		if err := n.store.SetMeta(metaResetAt, nil); err != nil { // it may begin anew some day for another reason
 			return err
 		}
-		return fmt.Errorf("this node holds %d keys, and would lose them: start one with an empty folder", n.Status().OwnKeys)
+		return fmt.Errorf("this node holds %d keys, and would lose them: start one with an empty folder",
+			n.Status().OwnKeys)
 	}
 	n.spawn(func() {
 		n.sleep(100 * time.Millisecond) // the answer goes first

@@ -11,7 +11,8 @@ import (
 )
 
 func frameOf(items ...wire.Item) (frame []byte) {
-	wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, items, frameBytes, 0, func(f []byte) { frame = bytes.Clone(f) })
+	wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, items, frameBytes, 0,
+		func(f []byte) { frame = bytes.Clone(f) })
 	return frame
 }
 
@@ -26,7 +27,9 @@ func TestWhatIsRetainedOutlastsLaterTicks(t *testing.T) {
 		text, dot := fmt.Appendf(nil, "%0100d", i), causal.Dot{Actor: 1, Seq: uint64(i + 1)}
 		row := causal.Container{}.Add(causal.Version{Dot: dot, Kind: causal.KindString, Payload: text})
 		frame := frameOf(
-			wire.Item{Kind: wire.ItemOp, ID: 1, Op: &wire.Op{Code: types.Named("set"), Key: text, Args: [][]byte{text}}},
+			wire.Item{
+				Kind: wire.ItemOp, ID: 1, Op: &wire.Op{Code: types.Named("set"), Key: text, Args: [][]byte{text}},
+			},
 			wire.Item{Kind: wire.ItemWrite, Key: text, Life: 1, Row: row})
 		_, items, err := m.take(frame)
 		if err != nil {

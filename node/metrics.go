@@ -32,7 +32,8 @@ var commandMetrics = []*prometheus.Desc{commandCalls, commandFailed, commandReje
 // newRegistry makes the node's own registry: several nodes may live in one process.
 func newRegistry(n *Node) *prometheus.Registry {
 	r := prometheus.NewRegistry()
-	r.MustRegister(collector{n}, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	r.MustRegister(collector{n}, collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if certs := n.opts.TLS.Certificates; certs != nil {
 		r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: certificateEnds, Help: "When the TLS certificate ends, in seconds since 1970.",

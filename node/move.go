@@ -15,9 +15,10 @@ const (
 	movePause  = 2000 // ms that a node which has just begun looks for the others
 	leaveEvery = 1000 // ms between two looks at what owners lack of a replica that lost its place
 	leaveRows  = 512  // looked at for that in one timer tick
-	drainFor   = 3000 // ms that a node without data stays, so that clients hear of it; up to as much again while operations are under way
-	tellEvery  = 500  // ms between two words to those who stay
-	awayAfter  = 5000 // ms: who has just joined, or starts again, is not away
+	// ms that a node without data stays, so that clients hear of it; up to as much again while operations are under way
+	drainFor  = 3000
+	tellEvery = 500  // ms between two words to those who stay
+	awayAfter = 5000 // ms: who has just joined, or starts again, is not away
 )
 
 // ErrLeft is why a node ends that an operator has told to leave: it holds nothing, and is no member any more.

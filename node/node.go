@@ -120,7 +120,12 @@ func Start(opts Options, world World) (*Node, error) {
 	if err := opts.fill(); err != nil {
 		return nil, err
 	}
-	n := &Node{opts: opts, world: world, began: begin(world), scripts: resp.NewScripts(), libraries: resp.NewLibraries(), users: resp.NewUsers(), log: opts.Log.With("node", opts.Name), ready: make(chan struct{}), failed: make(chan error, 1), hurry: make(chan struct{}, 1), parted: make(chan struct{}, 1), overfull: make(chan struct{}, 1)}
+	n := &Node{
+		opts: opts, world: world, began: begin(world), scripts: resp.NewScripts(), libraries: resp.NewLibraries(),
+		users: resp.NewUsers(), log: opts.Log.With("node", opts.Name), ready: make(chan struct{}),
+		failed: make(chan error, 1), hurry: make(chan struct{}, 1), parted: make(chan struct{}, 1),
+		overfull: make(chan struct{}, 1),
+	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	if err := n.start(); err != nil {
 		_ = n.Close(context.Background())
@@ -205,8 +210,9 @@ func (n *Node) openStore() error {
 	if err := ClaimFolder(o.FS, o.Dir); err != nil {
 		return err
 	}
-	forced, _ := engine.Peek(o, metaForced)    // what cannot be read is met again below
-	o.Restored = o.Restored || len(forced) > 0 // quorums of the map before may have been such as this node had no part in
+	forced, _ := engine.Peek(o, metaForced) // what cannot be read is met again below
+	// quorums of the map before may have been such as this node had no part in
+	o.Restored = o.Restored || len(forced) > 0
 	s, err := engine.Open(o)
 	if err == nil && len(forced) > 0 {
 		err = beginForced(s, forced)
@@ -222,7 +228,8 @@ func (n *Node) openStore() error {
 		}
 	}
 	if errors.Is(err, engine.ErrUnreadable) && copiesElsewhere(o) {
-		n.log.Error("the store is damaged beyond reading: what it holds is put aside, and the replicas are filled from the other members", "dir", o.Dir, "err", err)
+		n.log.Error("the store is damaged beyond reading: what it holds is put aside, and the replicas are filled "+
+			"from the other members", "dir", o.Dir, "err", err)
 		if err := engine.SetAside(o); err != nil {
 			return err
 		}
@@ -236,7 +243,10 @@ func (n *Node) openStore() error {
 	}
 	n.store = &store{
 		Store: s, log: n.log, logUnread: &loglimit.Limit{},
-		changes:     &changes{on: func() bool { return n.server != nil && n.server.Tracks() }, by: func() int64 { return n.mu.Coord.Writer() }},
+		changes: &changes{
+			on: func() bool { return n.server != nil && n.server.Tracks() },
+			by: func() int64 { return n.mu.Coord.Writer() },
+		},
 		written:     func(key []byte) { n.mu.waiters.Changed(key) },
 		fatal:       n.fatal,
 		partitionOf: func(s ring.Slot) ring.Partition { return n.mu.ring.PartitionOfSlot(s) },
@@ -250,11 +260,13 @@ func (n *Node) openStore() error {
 func (n *Node) makeMachines() {
 	n.mu.Member, n.mu.compared = member.New(n.memberConfig(), n.store), map[ring.Partition]int64{}
 	n.mu.lister = coord.NewLister(coord.ListConfig{
-		Self: n.id.Node, R: n.opts.R, Timeout: n.opts.Timeout.Milliseconds(), Hedge: max(1, n.opts.Timeout.Milliseconds()/10),
+		Self: n.id.Node, R: n.opts.R, Timeout: n.opts.Timeout.Milliseconds(),
+		Hedge:   max(1, n.opts.Timeout.Milliseconds()/10),
 		MaxRows: listRows, MaxBytes: listBytes,
 	}, n.store, n.mu.Puller.Whole)
 	n.mu.relay, n.mu.told = pubsub.NewRelay(n.id.Node), map[uint64]chan struct{}{}
-	n.mu.waiters = coord.NewWaiters(n.id.Node, n.store.Row, func(p ring.Partition) (ring.NodeID, bool) { return n.mu.Coord.First(p) })
+	n.mu.waiters = coord.NewWaiters(n.id.Node, n.store.Row,
+		func(p ring.Partition) (ring.NodeID, bool) { return n.mu.Coord.First(p) })
 	n.mu.parked = map[uint64]*parked{}
 	for _, part := range []wire.Part{n.mu.lister, n.mu.relay, n.mu.waiters} {
 		n.mu.Join(part)

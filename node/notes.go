@@ -39,7 +39,8 @@ func (n *Node) note(now int64) {
 	filling := fills.Filling - fills.Guests // a guest answers nobody, as before
 	switch begun, over := n.mu.notes.fills(now, filling, stats); {
 	case begun:
-		n.log.Warn("replicas lack what the other owners have: they are filled from them, and answer no reads meanwhile", "now", filling, "replicas", len(n.store.Partitions()))
+		n.log.Warn("replicas lack what the other owners have: they are filled from them, and answer no reads meanwhile",
+			"now", filling, "replicas", len(n.store.Partitions()))
 	case over:
 		from := n.mu.notes.filled
 		n.log.Info("the replicas are filled", "filled", stats.Ended-from.Ended, "rows", stats.Rows-from.Rows)
@@ -58,7 +59,8 @@ func (n *Node) noteSiblings(now int64) {
 	most := n.store.Stats().SiblingsMax
 	was := x.crowded
 	if x.crowded = most > int64(n.opts.SiblingWarn); x.crowded && !was {
-		n.log.Warn("a key has many siblings: it is written with old contexts, or with none, and nobody joins its values. SIBLINGS tells how many a key has; a plain SET replaces them",
+		n.log.Warn("a key has many siblings: it is written with old contexts, or with none, and nobody joins its "+
+			"values. SIBLINGS tells how many a key has; a plain SET replaces them",
 			"values", most, "VSET is refused at", n.opts.SiblingMax)
 	}
 }

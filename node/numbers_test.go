@@ -21,9 +21,10 @@ import (
 func aStatus() *Status {
 	return &Status{
 		Front: &resp.Stats{}, rates: perSecond{commands: 7, input: 2048},
-		door:      func() resp.Holdings { return resp.Holdings{Clients: 3} },
-		process:   func() process { return process{Used: 3 << 20, Allocated: 100, Spans: 125} },
-		Databases: [ring.Databases]DatabaseStatus{0: {Keys: 9, Expiring: 4, AverageTTL: 1500}, 7: {Keys: 2}}, CompareAgeMs: 2500, PacePercent: 40, DiskFull: true, Evicted: 12,
+		door:         func() resp.Holdings { return resp.Holdings{Clients: 3} },
+		process:      func() process { return process{Used: 3 << 20, Allocated: 100, Spans: 125} },
+		Databases:    [ring.Databases]DatabaseStatus{0: {Keys: 9, Expiring: 4, AverageTTL: 1500}, 7: {Keys: 2}},
+		CompareAgeMs: 2500, PacePercent: 40, DiskFull: true, Evicted: 12,
 		Peers:    []PeerStatus{{Name: "b", Up: true, ClockOffsetMs: -3}, {Name: "c"}},
 		HintsFor: []HintTarget{{Name: "c", Waiting: 5, Replayed: 6}},
 	}
@@ -44,7 +45,9 @@ func TestNumbersAreDeclaredOnce(t *testing.T) {
 		}
 		value := 1.0
 		m := &dto.Metric{Gauge: &dto.Gauge{Value: &value}, Counter: &dto.Counter{Value: &value}}
-		names[x.name], families[metric] = true, &dto.MetricFamily{Name: &metric, Help: &x.help, Type: &kind, Metric: []*dto.Metric{m}}
+		names[x.name], families[metric] = true, &dto.MetricFamily{
+			Name: &metric, Help: &x.help, Type: &kind, Metric: []*dto.Metric{m},
+		}
 	}
 	problems, err := promlint.NewWithMetricFamilies(slices.Collect(maps.Values(families))).Lint()
 	if err != nil {
@@ -70,14 +73,19 @@ func TestANumberMeansTheSameEverywhere(t *testing.T) {
 		value         float64
 	}{
 		{"clients", "connected_clients:3", "connected_clients", 3.0, "shoal_connected_clients", 3},
-		{"memory", "mem_fragmentation_ratio:1.25", "mem_fragmentation_ratio", 1.25, "shoal_mem_fragmentation_ratio", 1.25},
+		{"memory", "mem_fragmentation_ratio:1.25", "mem_fragmentation_ratio", 1.25, "shoal_mem_fragmentation_ratio",
+			1.25},
 		{"persistence", "disk_full:1", "disk_full", 1.0, "shoal_disk_full", 1},
 		{"stats", "evicted_keys:12", "evicted_keys", 12.0, "shoal_evicted_keys_total", 12},
-		{"stats", "instantaneous_input_kbps:2.00", "instantaneous_input_kbps", 2.0, "shoal_instantaneous_input_bytes_per_second", 2048},
+		{"stats", "instantaneous_input_kbps:2.00", "instantaneous_input_kbps", 2.0,
+			"shoal_instantaneous_input_bytes_per_second", 2048},
 		{"keyspace", "db0:keys=9,expires=4,avg_ttl=1500", "db*.avg_ttl", lasts, "shoal_keys_average_ttl_seconds", 1.5},
-		{"ring", "ring_peer_b:up=1,clock_offset_ms=-3", "ring_peer_*.clock_offset_ms", map[string]float64{"b": -3, "c": 0}, "shoal_ring_peer_clock_offset_seconds", -0.003},
-		{"repair", "repair_hints_for_c:waiting=5,replayed=6,refused=0", "repair_hints_for_*.waiting", map[string]float64{"c": 5}, "shoal_repair_hints_for_waiting", 5},
-		{"repair", "repair_compare_age_ms:2500", "repair_compare_age_ms", 2500.0, "shoal_repair_compare_age_seconds", 2.5},
+		{"ring", "ring_peer_b:up=1,clock_offset_ms=-3", "ring_peer_*.clock_offset_ms",
+			map[string]float64{"b": -3, "c": 0}, "shoal_ring_peer_clock_offset_seconds", -0.003},
+		{"repair", "repair_hints_for_c:waiting=5,replayed=6,refused=0", "repair_hints_for_*.waiting",
+			map[string]float64{"c": 5}, "shoal_repair_hints_for_waiting", 5},
+		{"repair", "repair_compare_age_ms:2500", "repair_compare_age_ms", 2500.0, "shoal_repair_compare_age_seconds",
+			2.5},
 		{"repair", "repair_pace_percent:40", "repair_pace_percent", 40.0, "shoal_repair_pace_ratio", 0.4},
 	} {
 		name, value, _ := strings.Cut(x.line, ":")
@@ -101,7 +109,9 @@ func TestANumberMeansTheSameEverywhere(t *testing.T) {
 
 // INFO lists the databases that have keys at this node, as Redis does.
 func TestKeyspaceListsDatabasesWithKeys(t *testing.T) {
-	want := []resp.InfoField{{Name: "db0", Value: "keys=9,expires=4,avg_ttl=1500"}, {Name: "db7", Value: "keys=2,expires=0,avg_ttl=0"}}
+	want := []resp.InfoField{
+		{Name: "db0", Value: "keys=9,expires=4,avg_ttl=1500"}, {Name: "db7", Value: "keys=2,expires=0,avg_ttl=0"},
+	}
 	if got := keyspace(aStatus()); !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
@@ -138,7 +148,9 @@ func TestInfoCountsFromTheLastReset(t *testing.T) {
 	st := aStatus()
 	since := counted(st)
 	st.Evicted += 5
-	for _, want := range []resp.InfoField{{Name: "evicted_keys", Value: "5"}, {Name: "instantaneous_ops_per_sec", Value: "7"}} {
+	for _, want := range []resp.InfoField{
+		{Name: "evicted_keys", Value: "5"}, {Name: "instantaneous_ops_per_sec", Value: "7"},
+	} {
 		if got := infoOf("stats", st, since); !slices.Contains(got, want) {
 			t.Errorf("%v is not in %v", want, got)
 		}

@@ -25,12 +25,13 @@ type World struct {
 	Listen       func(addr string) (net.Listener, error)
 	ListenPacket func(addr string) (gossip.PacketConn, error)
 	Dial         func(ctx context.Context, addr string) (net.Conn, error)
-	Resolve      func(ctx context.Context, host string) ([]string, error) // the IP addresses of a name; nil: names are dialled as they are
-	Now          func() time.Time
-	Random       func() uint64
-	Uptime       func() time.Duration // by a clock that goes on while the machine is suspended; nil: it never is
-	MachineBoot  string               // changes when the machine (not the process) restarts; "" unknown
-	IsLoopback   func(net.Addr) bool  // nil: loopback IP addresses
+	// the IP addresses of a name; nil: names are dialled as they are
+	Resolve     func(ctx context.Context, host string) ([]string, error)
+	Now         func() time.Time
+	Random      func() uint64
+	Uptime      func() time.Duration // by a clock that goes on while the machine is suspended; nil: it never is
+	MachineBoot string               // changes when the machine (not the process) restarts; "" unknown
+	IsLoopback  func(net.Addr) bool  // nil: loopback IP addresses
 
 	// OpenFiles tries to let the node have so many files open, and returns how many it may. Nil: any number.
 	OpenFiles func(need int64) int64
@@ -45,18 +46,20 @@ type Options struct {
 	AnnouncePeer string   // host:port told to nodes; default: Peer
 	HTTP         string   // host:port of metrics and health; "" none
 	Join         []string // host:peerport of nodes to found a cluster with, or to join; this node may be among them
-	Expect       int      // how many nodes with empty folders found a cluster together; 0: others do, unless Join is empty, too
-	Staged       bool     // where it joins a cluster it is given nothing before an operator says so: see RING COMMIT
-	Dir          string
+	// how many nodes with empty folders found a cluster together; 0: others do, unless Join is empty, too
+	Expect int
+	Staged bool // where it joins a cluster it is given nothing before an operator says so: see RING COMMIT
+	Dir    string
 
 	Zone   string
 	Weight uint32
 
-	N, R, W     int // default 3, 2, 2; N is fixed when the cluster is founded
-	Partitions  int // Q, fixed when the cluster is founded; default 256
-	Strict      bool
-	Timeout     time.Duration // deadline of an operation; default 1s
-	ReadLease   time.Duration // for how long owners let the first of them answer reads alone, at most a quarter of Timeout; 0: never
+	N, R, W    int // default 3, 2, 2; N is fixed when the cluster is founded
+	Partitions int // Q, fixed when the cluster is founded; default 256
+	Strict     bool
+	Timeout    time.Duration // deadline of an operation; default 1s
+	// for how long owners let the first of them answer reads alone, at most a quarter of Timeout; 0: never
+	ReadLease   time.Duration
 	Postpone    time.Duration // how long a copy that no client waits for may wait, with 3 nodes; negative: never
 	Durability  engine.Durability
 	Restored    bool  // Dir is a copy put back: the node does not trust its replicas before they have pulled
@@ -85,12 +88,15 @@ type Options struct {
 	// would: for trying how versions get along. Nil: none.
 	Lacks func(types.Code) bool
 
-	Config     []resp.InfoField                     // parameters of CONFIG SET and their values at the start, in this order
+	// parameters of CONFIG SET and their values at the start, in this order
+	Config     []resp.InfoField
 	Shown      []resp.InfoField                     // more parameters, which CONFIG GET shows and nobody changes
 	ConfigFile string                               // for INFO; "" none
 	Rewrite    func(changed []resp.InfoField) error // what CONFIG REWRITE does; nil: there is no file
 
-	Users   [][]string   // names and rules that a file has, such as alice on >secret ~cart:* +@read; who was changed after it was written stays as he is
+	// names and rules that a file has, such as alice on >secret ~cart:* +@read; who was changed after it was written
+	// stays as he is
+	Users   [][]string
 	UsersAt int64        // when it was written, unix ms
 	ACLFile resp.ACLFile // for ACL SAVE and ACL LOAD; nil: there is none
 
@@ -178,7 +184,9 @@ func (o *Options) fill() error {
 	}
 	switch {
 	case o.Expect > 0 && len(slices.Compact(slices.Sorted(slices.Values(o.Join)))) > o.Expect:
-		return fmt.Errorf("%d nodes to join, but %d are expected to found the cluster: it is founded by all that are listed", len(o.Join), o.Expect)
+		return fmt.Errorf(
+			"%d nodes to join, but %d are expected to found the cluster: it is founded by all that are listed",
+			len(o.Join), o.Expect)
 	case o.R < 1 || o.W < 1:
 		return errors.New("read and write quorum must be at least 1")
 	case o.Timeout < 10*time.Millisecond:

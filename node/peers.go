@@ -39,7 +39,10 @@ func (n *Node) transportConfig() tcp.Config {
 }
 
 func (n *Node) hello() tcp.Identity {
-	id := tcp.Identity{Node: n.id.Node, Incarnation: uint64(n.store.Incarnation()), Oldest: wire.OldestVersion, Version: wire.ProtocolVersion + n.opts.Ahead}
+	id := tcp.Identity{
+		Node: n.id.Node, Incarnation: uint64(n.store.Incarnation()), Oldest: wire.OldestVersion,
+		Version: wire.ProtocolVersion + n.opts.Ahead,
+	}
 	if m := n.shown.Load(); m != nil {
 		id.Cluster = m.Cluster
 	}
@@ -150,8 +153,11 @@ func (n *Node) startGossip(m *ring.Map) error {
 
 func (n *Node) gossipAt(advertise string, packet gossip.PacketConn, m *ring.Map) error {
 	g, err := gossip.Start(gossip.Config{
-		Self:      n.id.Node,
-		Meta:      gossip.Meta{Name: n.opts.Name, Client: n.opts.Announce, Peer: n.opts.AnnouncePeer, Boot: uint64(n.store.Incarnation()), TLS: n.opts.announcedTLS()},
+		Self: n.id.Node,
+		Meta: gossip.Meta{
+			Name: n.opts.Name, Client: n.opts.Announce, Peer: n.opts.AnnouncePeer, Boot: uint64(n.store.Incarnation()),
+			TLS: n.opts.announcedTLS(),
+		},
 		Advertise: advertise,
 		Cluster:   m.Cluster,
 		Secret:    n.opts.Secret,

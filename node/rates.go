@@ -45,7 +45,10 @@ func (r *rates) perSecond(now rateSample) (per perSecond, peak int64) {
 		return per, r.peak
 	}
 	grew := func(now, then int64) float64 { return float64(now-then) / passed }
-	return perSecond{grew(now.commands, from.commands), grew(now.input, from.input), grew(now.output, from.output), grew(now.filled, from.filled)}, r.peak
+	return perSecond{
+		grew(now.commands, from.commands), grew(now.input, from.input), grew(now.output, from.output),
+		grew(now.filled, from.filled),
+	}, r.peak
 }
 
 // sampleRates reads the counters.

@@ -73,7 +73,9 @@ func (n *Node) publishEvents() {
 	events := n.mu.Coord.Effects().Events
 	for _, ref := range n.mu.Reaper.Ended() {
 		if n.mu.events&types.ExpiredEvents != 0 && n.mu.Coord.Leads(ref.Partition) { // each owner notices
-			events = append(events, types.KeyEvent{Key: ref.Key, Event: types.Event{Class: types.ExpiredEvents, Name: "expired"}})
+			events = append(events, types.KeyEvent{
+				Key: ref.Key, Event: types.Event{Class: types.ExpiredEvents, Name: "expired"},
+			})
 		}
 	}
 	if len(events) == 0 || n.mu.relay.Deaf() {

@@ -38,10 +38,12 @@ func (n *Node) memberConfig() member.Config {
 		Coord: coord.Config{
 			Strict: n.opts.Strict, Timeout: timeout, Hedge: max(1, timeout/10),
 			Lease: n.opts.ReadLease.Milliseconds(), LeaseFrom: leaseFrom, LeaseKeys: leaseKeys,
-			SiblingMax: n.opts.SiblingMax, MaxPending: maxPending, MaxRow: wire.MaxRow, Scripts: n.evaluator(), Lacks: n.opts.Lacks,
+			SiblingMax: n.opts.SiblingMax, MaxPending: maxPending, MaxRow: wire.MaxRow, Scripts: n.evaluator(),
+			Lacks: n.opts.Lacks,
 		},
 		Pull: antientropy.Config{
-			Every: pullEvery.Milliseconds(), Retry: pullRetry.Milliseconds(), MaxEntries: 128, MaxBytes: 256 << 10, MaxAsked: 16,
+			Every: pullEvery.Milliseconds(), Retry: pullRetry.Milliseconds(), MaxEntries: 128, MaxBytes: 256 << 10,
+			MaxAsked: 16,
 		},
 		Compare: compareConfig(n.opts.CompareEvery),
 		Handoff: handoff.Config{
@@ -49,7 +51,8 @@ func (n *Node) memberConfig() member.Config {
 			TickRows: hintTickRows, MaxPasses: hintPassesAtOnce, MaxBytes: n.hintRoom(),
 		},
 		Fill: antientropy.FillConfig{
-			Retry: fillRetry, Repeat: fillRepeat, MaxFills: fillsAtOnce, MaxRows: fillRows, MaxBytes: fillBytes, TickRows: fillTickRows,
+			Retry: fillRetry, Repeat: fillRepeat, MaxFills: fillsAtOnce, MaxRows: fillRows, MaxBytes: fillBytes,
+			TickRows: fillTickRows,
 		},
 		Reap: antientropy.ReapConfig{Every: reapEvery, Partitions: reapPartitions, Rows: reapRows},
 		Close: antientropy.CloseConfig{
@@ -58,7 +61,8 @@ func (n *Node) memberConfig() member.Config {
 		},
 		Frames: member.FramesConfig{
 			Bytes: frameBytes, Room: tcp.HeaderSize, Postpone: n.opts.Postpone > 0,
-			// A frame is refused when its connection is gone, which OnDown says, or a large row is left to a later pull.
+			// A frame is refused when its connection is gone, which OnDown says, or a large row is left to a later
+			// pull.
 			Emit: func(to ring.NodeID, frame []byte) {
 				n.mu.frames++
 				n.transport.Send(to, frame)

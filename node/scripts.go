@@ -155,8 +155,8 @@ func (s scriptPeers) ask(q scriptQuestion) []heard {
 }
 
 // What a coordinator lets a script take, while everybody on the node waits. A script takes some 10 ms for its steps.
-// The time is for costly commands, and the bytes take about as long to fill. None is lower, because a script that is run
-// elsewhere costs far more, and may have to run again and again where others write to its keys.
+// The time is for costly commands, and the bytes take about as long to fill. None is lower, because a script that is
+// run elsewhere costs far more, and may have to run again and again where others write to its keys.
 const (
 	scriptSteps = 500_000
 	scriptTime  = 20 * time.Millisecond
@@ -165,7 +165,8 @@ const (
 
 // scriptLevels are those of redis.log.
 var scriptLevels = []slog.Level{
-	script.LogDebug: slog.LevelDebug, script.LogVerbose: slog.LevelDebug, script.LogNotice: slog.LevelInfo, script.LogWarning: slog.LevelWarn,
+	script.LogDebug: slog.LevelDebug, script.LogVerbose: slog.LevelDebug, script.LogNotice: slog.LevelInfo,
+	script.LogWarning: slog.LevelWarn,
 }
 
 // evaluator runs the scripts of the node's coordinator.

@@ -157,7 +157,10 @@ func (n *Node) replacement(m *ring.Map, old ring.Member, by []string) (s shape, 
 	case old.State != ring.Staying:
 		return s, fmt.Errorf("%s is to go already", old.Name)
 	case !m.Idle(x.ID):
-		return s, fmt.Errorf("%s has a share already: start a new node with --staged, or type RING LEAVE %s to spread what it has", x.Name, old.Name)
+		return s,
+			fmt.Errorf(
+				"%s has a share already: start a new node with --staged, or type RING LEAVE %s to spread what it has",
+				x.Name, old.Name)
 	case n.isAway(x.ID):
 		return s, fmt.Errorf("%s cannot be reached", x.Name)
 	}
@@ -203,7 +206,8 @@ func (n *Node) mayShrink(m *ring.Map, gone ring.Member) error {
 	case stay == 0:
 		return fmt.Errorf("%s is the last node, and holds all data: to end the cluster, stop it", gone.Name)
 	case stay < m.N && min(n.opts.R, n.opts.W) < 2:
-		return fmt.Errorf("with R=%d and W=%d the cluster cannot have fewer than N=%d nodes: start another one first", n.opts.R, n.opts.W, m.N)
+		return fmt.Errorf("with R=%d and W=%d the cluster cannot have fewer than N=%d nodes: start another one first",
+			n.opts.R, n.opts.W, m.N)
 	}
 	return nil
 }
@@ -222,7 +226,8 @@ func (n *Node) isDead(x ring.Member) error {
 	if retry, refused := n.gone(x); refused != "" {
 		return fmt.Errorf("%s is alive: to remove it, type RING LEAVE %s", x.Name, x.Name)
 	} else if retry != "" {
-		return fmt.Errorf("%s may only be cut off: its address does not refuse connections. Stop its machine, or have its address refuse them", x.Name)
+		return fmt.Errorf("%s may only be cut off: its address does not refuse connections. Stop its machine, or "+
+			"have its address refuse them", x.Name)
 	}
 	return nil
 }
@@ -235,11 +240,13 @@ func (n *Node) isAway(id ring.NodeID) bool {
 
 // reshape has the next map decided, again when another change was faster.
 func (n *Node) reshape(s shape) error {
-	err := errors.New("a majority of the members has not agreed to it yet, and may still: see RING STATUS. If they are lost for good, see RING FORCE")
+	err := errors.New("a majority of the members has not agreed to it yet, and may still: see RING STATUS. If they " +
+		"are lost for good, see RING FORCE")
 	for end := time.Now().Add(joinTimeout); time.Now().Before(end) && n.ctx.Err() == nil; {
 		m := n.currentMap()
 		if perr := n.propose(m, func(m *ring.Map) (*ring.Map, error) { return s.plan(m, n.away) }); perr != nil {
-			if errors.Is(perr, ring.ErrLast) || errors.Is(perr, ring.ErrUnknownID) || errors.Is(perr, ring.ErrBadMember) {
+			if errors.Is(perr, ring.ErrLast) || errors.Is(perr, ring.ErrUnknownID) ||
+				errors.Is(perr, ring.ErrBadMember) {
 				return plain(perr)
 			}
 			n.sleep(tickEvery)

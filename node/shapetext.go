@@ -63,13 +63,15 @@ func (s *survey) plan(next *ring.Map) string {
 		_, will := s.owned(next, x.ID)
 		comes := owned{}
 		for p := range next.Q {
-			if list := next.NextOf(ring.Partition(p)); slices.Contains(list, x.ID) && s.ring.Position(ring.Partition(p), x.ID) < 0 {
+			if list := next.NextOf(ring.Partition(p)); slices.Contains(list, x.ID) &&
+				s.ring.Position(ring.Partition(p), x.ID) < 0 {
 				comes = owned{comes.places + 1, comes.keys + max(0, s.keys[p])}
 			}
 		}
 		all, move = all+has.places, owned{move.places + comes.places, move.keys + comes.keys}
 		longest = max(longest, float64(comes.keys)/usualKeys, s.bytes(comes.keys)/usualBytes)
-		fmt.Fprintf(t, "%s\t%d\t%d\t%d\t%d\t%s\t%s\n", x.Name, has.places, will.places, has.keys, will.keys, inBytes(s.bytes(has.keys)), inBytes(s.bytes(will.keys)))
+		fmt.Fprintf(t, "%s\t%d\t%d\t%d\t%d\t%s\t%s\n", x.Name, has.places, will.places, has.keys, will.keys,
+			inBytes(s.bytes(has.keys)), inBytes(s.bytes(will.keys)))
 	}
 	_ = t.Flush()
 	fmt.Fprintf(&b, "%d of %d copies move: %d keys, %s", move.places, all, move.keys, inBytes(s.bytes(move.keys)))
@@ -188,8 +190,10 @@ func (x progress) String() string {
 
 // lines are for programs: see `shoal ring --wait`.
 func (x progress) lines() string {
-	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\nleaving:%d\nsilent:%d\nbehind:%d\n",
-		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fills, x.former, x.leaving, x.silent, x.behind)
+	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\n"+
+		"leaving:%d\nsilent:%d\nbehind:%d\n",
+		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fills, x.former, x.leaving,
+		x.silent, x.behind)
 }
 
 func inBytes(n float64) string {

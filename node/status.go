@@ -50,9 +50,10 @@ type Status struct {
 	Coord coord.Stats
 	Pull  antientropy.Stats
 
-	Compare      antientropy.CompareStats
-	CompareAgeMs int64 // since the comparison longest ago, of all partitions with all other owners; -1: not all took place
-	CompareDue   int   // comparisons due or under way
+	Compare antientropy.CompareStats
+	// since the comparison longest ago, of all partitions with all other owners; -1: not all took place
+	CompareAgeMs int64
+	CompareDue   int // comparisons due or under way
 
 	Hints      int // kept for owners that could not be reached
 	HintBytes  int64
@@ -130,10 +131,12 @@ func (n *Node) Status() Status {
 	st.door, st.process = sync.OnceValue(n.server.Holdings), sync.OnceValue(measure)
 	st.Front, st.MaxClients, st.MaxMemory = n.server.Stats(), n.settings.MaxClients.Load(), n.settings.MaxMemory.Load()
 	st.Relay = n.mu.relay.Stats
-	st.Channels, st.Patterns, st.ShardChannels = n.mu.relay.Count(pubsub.Channel), n.mu.relay.Count(pubsub.Pattern), n.mu.relay.Count(pubsub.Shard)
+	st.Channels, st.Patterns, st.ShardChannels = n.mu.relay.Count(pubsub.Channel), n.mu.relay.Count(pubsub.Pattern),
+		n.mu.relay.Count(pubsub.Shard)
 	es := n.store.Stats()
 	st.RowBytes, st.LogBytes = es.MemoryBytes, es.LogBytes
-	st.Rows, st.Tombstones, st.SiblingsKeys, st.SiblingsMax, st.DiskBytes = es.Rows, es.Tombstones, es.SiblingsKeys, es.SiblingsMax, es.DiskBytes
+	st.Rows, st.Tombstones, st.SiblingsKeys, st.SiblingsMax, st.DiskBytes = es.Rows, es.Tombstones, es.SiblingsKeys,
+		es.SiblingsMax, es.DiskBytes
 	st.Unreadable = es.Unreadable
 	st.DataBytes, st.Evicted = n.store.Data(), n.mu.eviction.Keys
 	st.Hints, st.HintBytes, st.LogEntries, st.LogTrimmed = int(es.Hints), es.HintBytes, es.LogEntries, es.LogTrimmed
@@ -146,10 +149,13 @@ func (n *Node) Status() Status {
 		return st
 	}
 	for _, t := range n.mu.Keeper.Targets() {
-		st.HintsFor = append(st.HintsFor, HintTarget{Name: n.nameOf(t.Node), Waiting: t.Waiting, Replayed: t.Replayed, Rejected: t.Rejected})
+		st.HintsFor = append(st.HintsFor, HintTarget{
+			Name: n.nameOf(t.Node), Waiting: t.Waiting, Replayed: t.Replayed, Rejected: t.Rejected,
+		})
 	}
 	n.countKeys(&st)
-	st.Cluster, st.Epoch, st.N, st.Partitions, st.Members = hex(shown.Cluster), shown.Epoch, shown.N, shown.Q, len(shown.Members)
+	st.Cluster, st.Epoch, st.N, st.Partitions, st.Members = hex(shown.Cluster), shown.Epoch, shown.N, shown.Q,
+		len(shown.Members)
 	st.Moving = shown.Moving()
 	st.ReplicasWhole, st.Replicas = n.mu.Puller.WholeCount()
 	st.Live = 1
@@ -215,5 +221,6 @@ func (s *Status) twoValues() uint64 {
 // unreadable is how often a damaged row or block was met: the store counts most of what the machines do, and blocks
 // that they never see.
 func (s *Status) unreadable() uint64 {
-	return max(uint64(s.Unreadable), s.Coord.Unreadable+s.Pull.Unreadable+s.Compare.Unreadable+s.Handoff.Unreadable+s.Refill.Unreadable)
+	return max(uint64(s.Unreadable), s.Coord.Unreadable+s.Pull.Unreadable+s.Compare.Unreadable+s.Handoff.Unreadable+
+		s.Refill.Unreadable)
 }

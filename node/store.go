@@ -72,7 +72,10 @@ func (w walk) Next(limit int, fn func(ring.Slot, []byte, causal.Container, error
 }
 
 // Range shows rows in order to a refill.
-func (s *store) Range(p ring.Partition, first bool, after wire.Ref, limit, maxBytes int, fn func(ring.Slot, []byte, causal.Container, error)) (bool, error) {
+func (s *store) Range(
+	p ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
+	fn func(ring.Slot, []byte, causal.Container, error),
+) (bool, error) {
 	return s.Store.Range(p, first, after, limit, maxBytes, fn)
 }
 

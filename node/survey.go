@@ -44,11 +44,15 @@ func (n *Node) holdings() *holdings {
 	if m == nil {
 		return &holdings{}
 	}
-	h := &holdings{Bytes: n.store.Data(), Held: n.ownKeys(), Keys: make([]int64, m.Q), Rate: int64(rates.filled), Waits: n.mu.Mover.Waits(n.mu.Refiller)}
+	h := &holdings{
+		Bytes: n.store.Data(), Held: n.ownKeys(), Keys: make([]int64, m.Q), Rate: int64(rates.filled),
+		Waits: n.mu.Mover.Waits(n.mu.Refiller),
+	}
 	now := n.wall()
 	for p := range h.Keys {
 		h.Keys[p] = -1
-		if r := n.store.Replica(ring.Partition(p)); r != nil && !r.Partial() && !r.Filling && r.Guest != causal.GuestReady {
+		if r := n.store.Replica(ring.Partition(p)); r != nil && !r.Partial() && !r.Filling &&
+			r.Guest != causal.GuestReady {
 			h.Keys[p] = n.store.Count(ring.Partition(p), now)
 		}
 	}
@@ -166,7 +170,8 @@ func (s *survey) reasons(n *Node) string {
 		if r.whom != 0 && s.of[r.whom] == nil {
 			whom += ", which cannot be reached"
 		}
-		lines = append(lines, fmt.Sprintf("%s: %d partitions %s", n.nameOf(r.who), partitions, because(r.why, r.whom != 0, whom)))
+		lines = append(lines, fmt.Sprintf("%s: %d partitions %s",
+			n.nameOf(r.who), partitions, because(r.why, r.whom != 0, whom)))
 	}
 	for _, x := range s.ring.Members {
 		if take := s.coming(x.ID); take > 0 && s.of[x.ID] == nil {

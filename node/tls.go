@@ -13,9 +13,10 @@ import (
 // TLS says who is spoken to under TLS, and where. The zero value: nobody.
 type TLS struct {
 	Certificates *secure.Certificates // required for everything else
-	Port         int                  // for clients, on the host of Options.Listen; 0: none. When Listen's own port is 0 it is the only one
-	AnnouncePort int                  // told to clients; default: Port
-	Cluster      tcp.Security         // of connections with other nodes
+	// for clients, on the host of Options.Listen; 0: none. When Listen's own port is 0 it is the only one
+	Port         int
+	AnnouncePort int          // told to clients; default: Port
+	Cluster      tcp.Security // of connections with other nodes
 }
 
 // fillTLS settles the ports of clients. It returns the port that the address for nodes follows from.
@@ -24,13 +25,16 @@ func (o *Options) fillTLS(host, port string) (string, error) {
 	case t.Certificates == nil && (t.Port != 0 || t.Cluster != tcp.Plain):
 		return "", errors.New("TLS needs a certificate and its key")
 	case t.Cluster != tcp.Plain && t.Certificates.Files().CA == "":
-		return "", errors.New("to check the certificates of other nodes those of their authorities are needed: set --tls-ca-cert-file")
+		return "", errors.New(
+			"to check the certificates of other nodes those of their authorities are needed: set --tls-ca-cert-file")
 	case t.Port == 0:
 		return port, nil
 	case t.Port < 0 || t.Port > 65535 || t.AnnouncePort < 0 || t.AnnouncePort > 65535:
 		return "", fmt.Errorf("TLS port %d, announced as %d: want 1 to 65535", t.Port, t.AnnouncePort)
 	case strconv.Itoa(t.Port) == port:
-		return "", fmt.Errorf("port %s cannot be for clients with TLS and for those without: set the plain port to 0, or to another one", port)
+		return "",
+			fmt.Errorf("port %s cannot be for clients with TLS and for those without: set the plain port to 0, or to "+
+				"another one", port)
 	}
 	if port == "0" {
 		port = strconv.Itoa(o.TLS.Port)

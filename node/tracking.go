@@ -57,10 +57,13 @@ func (n *Node) tellChanges() {
 // The lock is held.
 func (n *Node) hears(p ring.Partition) bool {
 	rep := n.store.Replica(p)
-	if rep == nil || rep.Filling || n.mu.Full() || n.mu.ring.Position(p, n.id.Node) < 0 || !n.mu.Puller.Whole(p) || !n.mu.Puller.Current(p) {
+	if rep == nil || rep.Filling || n.mu.Full() || n.mu.ring.Position(p, n.id.Node) < 0 || !n.mu.Puller.Whole(p) ||
+		!n.mu.Puller.Current(p) {
 		return false
 	}
-	return !slices.ContainsFunc(n.mu.ring.OwnersOf(p), func(o ring.NodeID) bool { return o != n.id.Node && !n.mu.Linked(o) })
+	return !slices.ContainsFunc(n.mu.ring.OwnersOf(p), func(o ring.NodeID) bool {
+		return o != n.id.Node && !n.mu.Linked(o)
+	})
 }
 
 // listenForChanges tells all clients that everything may have changed if this node has begun to miss writes. The lock

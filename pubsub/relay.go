@@ -99,7 +99,8 @@ func (r *Relay) Set(now int64, e types.Events) {
 
 // Deaf reports whether nobody listens to any channel, on any node.
 func (r *Relay) Deaf() bool {
-	return r.index.Count(Channel)+r.index.Count(Pattern) == 0 && !slices.ContainsFunc(r.peers, func(p *peer) bool { return p.everything })
+	return r.index.Count(Channel)+r.index.Count(Pattern) == 0 &&
+		!slices.ContainsFunc(r.peers, func(p *peer) bool { return p.everything })
 }
 
 // tell says something to a node. One that does not take it for long is told all anew instead, which is bounded.
@@ -311,7 +312,9 @@ func (r *Relay) Outs() []wire.Out {
 		for s := range uint64(streams) {
 			if in := &p.in[s]; in.taken > in.confirmed && (s == words || in.taken-in.confirmed >= confirm) {
 				in.confirmed = in.taken
-				r.outs = append(r.outs, wire.Out{To: p.id, Item: wire.Item{Kind: wire.ItemTaken, ID: s, Digest: in.taken}})
+				r.outs = append(r.outs, wire.Out{
+					To: p.id, Item: wire.Item{Kind: wire.ItemTaken, ID: s, Digest: in.taken},
+				})
 			}
 			for b := p.out[s].next(); b != nil; b = p.out[s].next() {
 				r.outs = append(r.outs, wire.Out{To: p.id, Item: wire.Item{Kind: wire.ItemStream, ID: s, Blob: b}})

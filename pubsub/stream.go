@@ -13,10 +13,11 @@ const (
 
 // Bounds of a stream, bytes.
 const (
-	window     = 1 << 20  // under way and not confirmed
-	pieceMost  = 64 << 10 // of an item
-	confirm    = 128 << 10
-	waitMost   = 32 << 20       // of messages that wait for one node, as of messages that wait for a client (see client-output-buffer-limit)
+	window    = 1 << 20  // under way and not confirmed
+	pieceMost = 64 << 10 // of an item
+	confirm   = 128 << 10
+	// of messages that wait for one node, as of messages that wait for a client (see client-output-buffer-limit)
+	waitMost   = 32 << 20
 	recordMost = waitMost + 100 // a larger one cannot be
 )
 

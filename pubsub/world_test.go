@@ -54,7 +54,9 @@ func (w *world) endTick(i int) []uint64 {
 			w.t.Fatalf("node %d speaks to %d, which it is not connected with", i, o.To)
 		}
 		frame, items := []byte(nil), []wire.Item{o.Item}
-		wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, items, 1<<30, 0, func(b []byte) { frame = append(frame, b...) })
+		wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, items, 1<<30, 0, func(b []byte) {
+			frame = append(frame, b...)
+		})
 		_, items, err := wire.DecodeFrame(frame)
 		if err != nil {
 			w.t.Fatal(err)
@@ -147,7 +149,8 @@ func TestNothingIsMissedAfterSubscribing(t *testing.T) {
 		}
 		for i, n := range next {
 			if i != listener && first[i] < published[i] && n != published[i] {
-				t.Errorf("seed %d: of node %d's messages from %d to %d the last is %d", seed, i, first[i], published[i], n)
+				t.Errorf("seed %d: of node %d's messages from %d to %d the last is %d",
+					seed, i, first[i], published[i], n)
 			}
 		}
 		for i := range w.got {
@@ -271,7 +274,8 @@ func TestASlowNode(t *testing.T) {
 	}
 	f := &w.nodes[0].peers[1].out[messages]
 	if f.waiting > waitMost || w.nodes[0].Stats.Dropped == 0 || len(w.links[[2]int{0, 2}]) > window/pieceMost {
-		t.Errorf("%d bytes wait, %d messages dropped, %d items under way", f.waiting, w.nodes[0].Stats.Dropped, len(w.links[[2]int{0, 2}]))
+		t.Errorf("%d bytes wait, %d messages dropped, %d items under way",
+			f.waiting, w.nodes[0].Stats.Dropped, len(w.links[[2]int{0, 2}]))
 	}
 	if len(w.got[1]) != 10 || w.got[1][9].Body[5<<20] != 9 {
 		t.Errorf("the other has %d messages", len(w.got[1]))
@@ -285,10 +289,15 @@ func TestASlowNode(t *testing.T) {
 // What cannot be read ends the stream, not the node.
 func TestNonsense(t *testing.T) {
 	w := newWorld(t, 1, 2)
-	for _, b := range []string{"\x00", "\x01\x09", "\x02\x00\x07", "\x03\x03\x01\x00", "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01", "\x02\x03\x00"} {
+	for _, b := range []string{
+		"\x00", "\x01\x09", "\x02\x00\x07", "\x03\x03\x01\x00", "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01",
+		"\x02\x03\x00",
+	} {
 		for s := range uint64(streams) {
 			r := w.nodes[0]
-			r.Step(0, 2, []wire.Item{{Kind: wire.ItemStream, ID: s, Blob: []byte(b)}, {Kind: wire.ItemStream, ID: s, Blob: []byte("more")}})
+			r.Step(0, 2, []wire.Item{
+				{Kind: wire.ItemStream, ID: s, Blob: []byte(b)}, {Kind: wire.ItemStream, ID: s, Blob: []byte("more")},
+			})
 			if !r.peers[0].in[s].broken || len(r.Arrived()) > 0 {
 				t.Errorf("%q is taken", b)
 			}
@@ -296,7 +305,9 @@ func TestNonsense(t *testing.T) {
 			r.Up(0, 2)
 		}
 	}
-	w.nodes[0].Step(0, 2, []wire.Item{{Kind: wire.ItemStream, ID: 99, Blob: []byte("x")}, {Kind: wire.ItemTaken, ID: 1, Digest: 1 << 40}})
+	w.nodes[0].Step(0, 2, []wire.Item{
+		{Kind: wire.ItemStream, ID: 99, Blob: []byte("x")}, {Kind: wire.ItemTaken, ID: 1, Digest: 1 << 40},
+	})
 	if f := &w.nodes[0].peers[0].out[1]; f.taken != 0 {
 		t.Error("more was taken than was sent")
 	}

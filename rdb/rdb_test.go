@@ -68,19 +68,25 @@ func TestWhatRedisHasWritten(t *testing.T) {
 	const items = "a,1,12,13,-5,300,70000,-8000000,5000000000,70 bytes,300 bytes,end,-70000"
 	for file, want := range map[string]map[string]string{
 		"redis-7.0.15": {
-			"text": "0 hello", "empty text": "0 ", "number 7": "0 7", "number -300": "0 -300", "number 70000": "0 70000",
-			"number -2147483648": "0 -2147483648", "number 12345678901": "0 12345678901", "compressed": "0 3500 bytes", "long text": "0 300 bytes",
+			"text": "0 hello", "empty text": "0 ", "number 7": "0 7", "number -300": "0 -300",
+			"number 70000":       "0 70000",
+			"number -2147483648": "0 -2147483648", "number 12345678901": "0 12345678901", "compressed": "0 3500 bytes",
+			"long text":              "0 300 bytes",
 			"list":                   "1 a,1,-5,300,70000,5000000000,70 bytes,5000 bytes,-20000000",
 			"list with a large item": "1 a,9000 bytes,b",
-			"set of numbers":         "2 -3,1,2", "set of larger numbers": "2 -3,1,70000", "set of large numbers": "2 1,5000000000", "set": "2 ",
+			"set of numbers":         "2 -3,1,2", "set of larger numbers": "2 -3,1,70000",
+			"set of large numbers": "2 1,5000000000", "set": "2 ",
 			"hash": "4 a,1,b,64 bytes,n,-1000,m,1000", "large hash": "4 ",
 			"sorted set": "5 c=-Inf,a=1,b=2.5,d=1e+300", "large sorted set": "5 c=+Inf,b=2.5,65 bytes=1",
-			"stream": "19 of 5, last {5 7}, deleted {2 1}: {1 1} [a 0 b text] {3 1} [a 2 b text] {5 0} [other yyyyyyyyyyyyyyyyyyyy] {5 7} [a -70000 b ]; g at {3 1} read -1, {1 1} by c 1 times, {3 1} by c 1 times; h at {5 7} read -1",
+			"stream": "19 of 5, last {5 7}, deleted {2 1}: {1 1} [a 0 b text] {3 1} [a 2 b text] {5 0} [other " +
+				"yyyyyyyyyyyyyyyyyyyy] {5 7} [a -70000 b ]; g at {3 1} read -1, {1 1} by c 1 times, {3 1} by c 1 " +
+				"times; h at {5 7} read -1",
 		},
 		"redis-older": {
 			"ziplist": "1 " + items, "list of ziplists": "1 " + items, "hash of a ziplist": "4 f,v,n,-300",
 			"sorted set of a ziplist": "5 a=1,b=2.5", "sorted set with texts": "5 a=2.5,b=+Inf,c=-Inf",
-			"stream": "19 of 2, last {6 0}, deleted {0 0}: {5 0} [data e] {6 0} [data f]; g1 at {5 0} read -1, {1 0} by c11 1 times, {2 0} by c11 1 times, {4 0} by c11 1 times, {5 0} by c11 1 times; g2 at {0 0} read -1",
+			"stream": "19 of 2, last {6 0}, deleted {0 0}: {5 0} [data e] {6 0} [data f]; g1 at {5 0} read -1, {1 0} " +
+				"by c11 1 times, {2 0} by c11 1 times, {4 0} by c11 1 times, {5 0} by c11 1 times; g2 at {0 0} read -1",
 		},
 	} {
 		for name, dump := range dumps(t, file) {
@@ -89,7 +95,8 @@ func TestWhatRedisHasWritten(t *testing.T) {
 				t.Errorf("%s: %v", name, err)
 				continue
 			}
-			if got := show(v); got != want[name] && (len(want[name]) > 2 || !strings.HasPrefix(got, want[name])) { // tables of Redis have no order
+			// tables of Redis have no order
+			if got := show(v); got != want[name] && (len(want[name]) > 2 || !strings.HasPrefix(got, want[name])) {
 				t.Errorf("%s: %s instead of %s", name, got, want[name])
 			}
 			if v.Stream != nil {
@@ -143,7 +150,8 @@ func TestABombIsRefused(t *testing.T) {
 			packed = append(packed, 0xe0, 255, 1) // 264 bytes again
 		}
 		packed = append(packed, 0, endOfPiece)
-		b := append(appendLength([]byte{listOfListpacks, 1, 2, 0xc3}, len(packed)), appendLength(nil, 8+264*pieces+1)...)
+		b := append(appendLength([]byte{listOfListpacks, 1, 2, 0xc3}, len(packed)),
+			appendLength(nil, 8+264*pieces+1)...)
 		b = append(append(b, packed...), version, 0)
 		return binary.LittleEndian.AppendUint64(b, checksum(b))
 	}

@@ -38,7 +38,8 @@ func (u *Users) readFile() (change, error) {
 		ch[words[1]], wrong = now, wrong+text
 	}
 	if wrong != "" {
-		return nil, errors.New(wrong + "WARNING: ACL errors detected, no change to the previously active ACL rules was performed")
+		return nil, errors.New(wrong +
+			"WARNING: ACL errors detected, no change to the previously active ACL rules was performed")
 	}
 	return ch, nil
 }

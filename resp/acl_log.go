@@ -29,7 +29,9 @@ const (
 
 // denied notes that a user was refused something. c may be nil.
 func (s *Server) denied(c *Conn, user, reason, context, object string) {
-	r := refusal{reason: reason, context: context, object: strings.Clone(object), user: user, count: 1, at: s.opts.Now()}
+	r := refusal{
+		reason: reason, context: context, object: strings.Clone(object), user: user, count: 1, at: s.opts.Now(),
+	}
 	if c != nil {
 		r.client = strings.TrimSuffix(clientLine(c.Info(), r.at), "\n")
 	}
@@ -37,7 +39,8 @@ func (s *Server) denied(c *Conn, user, reason, context, object string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i, x := range l.list[:min(len(l.list), refusalsAlike)] {
-		if x.reason == r.reason && x.context == r.context && x.object == r.object && x.user == r.user && r.at.Sub(x.at).Abs() <= refusalAge {
+		if x.reason == r.reason && x.context == r.context && x.object == r.object && x.user == r.user &&
+			r.at.Sub(x.at).Abs() <= refusalAge {
 			r.count += x.count
 			l.list = slices.Delete(l.list, i, i+1)
 			break

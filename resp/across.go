@@ -27,7 +27,8 @@ func runAcross(c *Conn, args [][]byte, w *Writer) {
 func (c *Conn) across(cmd *types.Command, args [][]byte) (r wire.Result) {
 	if c.oneSlot(cmd, args) {
 		r = c.run(acrossOp(c, cmd, args))
-		if r.Status != wire.Failed || r.Err != errCrossSlot { // else it has computed a key of another slot, and has written nothing
+		// else it has computed a key of another slot, and has written nothing
+		if r.Status != wire.Failed || r.Err != errCrossSlot {
 			return r
 		}
 	}
@@ -90,7 +91,9 @@ var crossing = map[string]func(c *Conn, args [][]byte) wire.Result{
 		if db < 0 {
 			db = c.DB()
 		}
-		r := c.carry(carriage{from: c.stored(args[1]), to: ring.InDatabase(db, args[2]), comes: "gcopy_to", isNew: !replace})
+		r := c.carry(carriage{
+			from: c.stored(args[1]), to: ring.InDatabase(db, args[2]), comes: "gcopy_to", isNew: !replace,
+		})
 		if r.Err == errNoSuchKey {
 			return wire.Result{Form: types.Int}
 		}
@@ -196,7 +199,10 @@ func (c *Conn) carry(x carriage) wire.Result {
 		return r
 	}
 	if left := c.one(types.Leave, x.from, context, []byte(x.leaves)); left.Status != wire.OK {
-		return wire.Result{Status: wire.Failed, Err: "UNCERTAIN the value has its new name, and may have the old one, too: " + errOfResult(&left)}
+		return wire.Result{
+			Status: wire.Failed,
+			Err:    "UNCERTAIN the value has its new name, and may have the old one, too: " + errOfResult(&left),
+		}
 	}
 	return r
 }

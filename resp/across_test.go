@@ -7,35 +7,54 @@ import (
 
 // The replies are those of Redis 7.0.15, which is no cluster. Keys of one slot are one operation.
 func TestCommandsOnSeveralKeys(t *testing.T) {
-	for name, tags := range map[string][3]string{"one slot": {"{k}a", "{k}b", "{k}c"}, "several slots": {"a", "b", "c"}} {
+	for name, tags := range map[string][3]string{
+		"one slot": {"{k}a", "{k}b", "{k}c"}, "several slots": {"a", "b", "c"},
+	} {
 		t.Run(name, func(t *testing.T) {
 			a, b, c := tags[0], tags[1], tags[2]
 			conn := cmdConnect(t, newCmdBackend())
 			conn.dialogue([]cmdCase{
-				{"RENAME " + a + " " + b, "-ERR no such key"}, {"RENAMENX " + a + " " + b, "-ERR no such key"}, {"COPY " + a + " " + b, ":0"},
-				{"SET " + a + " 1 EX 100", "+OK"}, {"RENAME " + a + " " + b, "+OK"}, {"EXISTS " + a + " " + b, ":1"}, {"TTL " + b, ":100"},
-				{"SET " + a + " 2", "+OK"}, {"RENAMENX " + a + " " + b, ":0"}, {"COPY " + a + " " + b, ":0"}, {"COPY " + a + " " + b + " REPLACE", ":1"},
-				{"MGET " + a + " " + b, `["2" "2"]`}, {"COPY " + a + " " + c + " DB 16", "-ERR DB index is out of range"}, {"COPY " + a + " " + c + " FOO", "-ERR syntax error"},
+				{"RENAME " + a + " " + b, "-ERR no such key"}, {"RENAMENX " + a + " " + b, "-ERR no such key"},
+				{"COPY " + a + " " + b, ":0"},
+				{"SET " + a + " 1 EX 100", "+OK"}, {"RENAME " + a + " " + b, "+OK"}, {"EXISTS " + a + " " + b, ":1"},
+				{"TTL " + b, ":100"},
+				{"SET " + a + " 2", "+OK"}, {"RENAMENX " + a + " " + b, ":0"}, {"COPY " + a + " " + b, ":0"},
+				{"COPY " + a + " " + b + " REPLACE", ":1"},
+				{"MGET " + a + " " + b, `["2" "2"]`},
+				{"COPY " + a + " " + c + " DB 16", "-ERR DB index is out of range"},
+				{"COPY " + a + " " + c + " FOO", "-ERR syntax error"},
 				{"COPY " + a + " " + a, "-ERR source and destination objects are the same"},
 				{"RENAMENX " + a + " " + c, ":1"}, {"GET " + c, `"2"`}, {"EXISTS " + a, ":0"},
-				{"SET " + a + " ohmytext", "+OK"}, {"SET " + b + " mynewtext", "+OK"}, {"LCS " + a + " " + b, `"mytext"`}, {"LCS " + a + " " + b + " LEN", ":6"},
-				{"SINTER " + a + " " + b, "-WRONGTYPE Operation against a key holding the wrong kind of value"}, {"DEL " + a + " " + b + " " + c, ":3"},
-				{"SADD " + a + " 1 2", ":2"}, {"SADD " + b + " 2 3", ":2"}, {"SINTER " + a + " " + b, `["2"]`}, {"SDIFF " + a + " " + b + " " + a, "[]"},
-				{"SINTERCARD 2 " + a + " " + b, ":1"}, {"SUNION " + c + " " + a, `["1" "2"]`}, {"DEL " + a + " " + b, ":2"}, {"SET " + c + " 2", "+OK"},
-				{"ZADD " + a + " 1 x 2 y", ":2"}, {"SET " + b + " 1 EX 100", "+OK"}, {"ZUNIONSTORE " + b + " 2 " + a + " " + a, ":2"}, {"TTL " + b, ":-1"},
-				{"ZRANGE " + b + " 0 -1 WITHSCORES", `["x" "2" "y" "4"]`}, {"ZINTERSTORE " + b + " 2 " + a + " nothing{k}", ":0"}, {"EXISTS " + b, ":0"},
-				{"SORT " + a + " ALPHA DESC BY " + b + "* GET # GET " + b + "*->f STORE " + c, ":4"}, {"LRANGE " + c + " 0 -1", `["x" "" "y" ""]`}, {"SET " + c + " 2", "+OK"},
-				{"BITOP OR " + b + " " + c + " " + c, ":1"}, {"GET " + b, `"2"`}, {"BITOP OR " + b + " " + a, "-WRONGTYPE Operation against a key holding the wrong kind of value"}, {"DEL " + a + " " + b, ":2"},
-				{"MULTI", "+OK"}, {"SET " + a + " 5", "+QUEUED"}, {"RENAME " + a + " " + b, "+QUEUED"}, {"GET " + b, "+QUEUED"}, {"RENAME " + a + " " + c, "+QUEUED"},
+				{"SET " + a + " ohmytext", "+OK"}, {"SET " + b + " mynewtext", "+OK"},
+				{"LCS " + a + " " + b, `"mytext"`}, {"LCS " + a + " " + b + " LEN", ":6"},
+				{"SINTER " + a + " " + b, "-WRONGTYPE Operation against a key holding the wrong kind of value"},
+				{"DEL " + a + " " + b + " " + c, ":3"},
+				{"SADD " + a + " 1 2", ":2"}, {"SADD " + b + " 2 3", ":2"}, {"SINTER " + a + " " + b, `["2"]`},
+				{"SDIFF " + a + " " + b + " " + a, "[]"},
+				{"SINTERCARD 2 " + a + " " + b, ":1"}, {"SUNION " + c + " " + a, `["1" "2"]`},
+				{"DEL " + a + " " + b, ":2"}, {"SET " + c + " 2", "+OK"},
+				{"ZADD " + a + " 1 x 2 y", ":2"}, {"SET " + b + " 1 EX 100", "+OK"},
+				{"ZUNIONSTORE " + b + " 2 " + a + " " + a, ":2"}, {"TTL " + b, ":-1"},
+				{"ZRANGE " + b + " 0 -1 WITHSCORES", `["x" "2" "y" "4"]`},
+				{"ZINTERSTORE " + b + " 2 " + a + " nothing{k}", ":0"}, {"EXISTS " + b, ":0"},
+				{"SORT " + a + " ALPHA DESC BY " + b + "* GET # GET " + b + "*->f STORE " + c, ":4"},
+				{"LRANGE " + c + " 0 -1", `["x" "" "y" ""]`}, {"SET " + c + " 2", "+OK"},
+				{"BITOP OR " + b + " " + c + " " + c, ":1"}, {"GET " + b, `"2"`},
+				{"BITOP OR " + b + " " + a, "-WRONGTYPE Operation against a key holding the wrong kind of value"},
+				{"DEL " + a + " " + b, ":2"},
+				{"MULTI", "+OK"}, {"SET " + a + " 5", "+QUEUED"}, {"RENAME " + a + " " + b, "+QUEUED"},
+				{"GET " + b, "+QUEUED"}, {"RENAME " + a + " " + c, "+QUEUED"},
 				{"EXEC", `[+OK +OK "5" -ERR no such key]`},
 			})
 		})
 	}
 	c := cmdConnect(t, newCmdBackend())
 	c.dialogue([]cmdCase{
-		{"MSETNX {k}a 1 {k}b 2", ":1"}, {"MSETNX {k}c 1 {k}b 2", ":0"}, {"MSETNX a 1 b 2", "-" + errCrossSlot}, {"MSETNX a 1 b", "-ERR wrong number of arguments for 'msetnx' command"},
+		{"MSETNX {k}a 1 {k}b 2", ":1"}, {"MSETNX {k}c 1 {k}b 2", ":0"}, {"MSETNX a 1 b 2", "-" + errCrossSlot},
+		{"MSETNX a 1 b", "-ERR wrong number of arguments for 'msetnx' command"},
 		{"COMMAND GETKEYS MSETNX a 1 b 2", `["a" "b"]`}, {"COMMAND GETKEYS RENAME a b", `["a" "b"]`},
-		{"COMMAND GETKEYS SORT a STORE x BY y STORE b", `["a" "b"]`}, {"COMMAND GETKEYS SORT a", `["a"]`}, {"COMMAND GETKEYS GEORADIUS a 1 1 1 m STOREDIST b", `["a" "b"]`},
+		{"COMMAND GETKEYS SORT a STORE x BY y STORE b", `["a" "b"]`}, {"COMMAND GETKEYS SORT a", `["a"]`},
+		{"COMMAND GETKEYS GEORADIUS a 1 1 1 m STOREDIST b", `["a" "b"]`},
 		{"COMMAND GETKEYS ZUNIONSTORE a 2 b c", `["a" "b" "c"]`},
 	})
 }
@@ -43,7 +62,8 @@ func TestCommandsOnSeveralKeys(t *testing.T) {
 // A pipeline answers in order, whichever keys its commands have in common.
 func TestSeveralKeysInAPipeline(t *testing.T) {
 	c := cmdConnect(t, newCmdBackend())
-	go io.WriteString(c.conn, "SET {k}a 1\nRENAME {k}a {k}b\nGET {k}a\nGET {k}b\nSET {k}a 2\nRENAME {k}a {k}b\nGET {k}b\n")
+	go io.WriteString(c.conn,
+		"SET {k}a 1\nRENAME {k}a {k}b\nGET {k}a\nGET {k}b\nSET {k}a 2\nRENAME {k}a {k}b\nGET {k}b\n")
 	for i, want := range []string{"+OK", "+OK", "nil", `"1"`, "+OK", "+OK", `"2"`} {
 		if got := c.read(); got != want {
 			t.Errorf("%d: %s, want %s", i, got, want)
@@ -56,7 +76,8 @@ func TestATransactionIsOneOperationPerSlot(t *testing.T) {
 	b := newCmdBackend()
 	c := cmdConnect(t, b)
 	c.dialogue([]cmdCase{
-		{"MULTI", "+OK"}, {"SET {k}a 1", "+QUEUED"}, {"SET x 1", "+QUEUED"}, {"INCR {k}b", "+QUEUED"}, {"MGET {k}a {k}b x", "+QUEUED"}, {"DEL {k}a {k}c", "+QUEUED"}, {"GET x", "+QUEUED"},
+		{"MULTI", "+OK"}, {"SET {k}a 1", "+QUEUED"}, {"SET x 1", "+QUEUED"}, {"INCR {k}b", "+QUEUED"},
+		{"MGET {k}a {k}b x", "+QUEUED"}, {"DEL {k}a {k}c", "+QUEUED"}, {"GET x", "+QUEUED"},
 		{"EXEC", `[+OK +OK :1 ["1" "1" "1"] :1 "1"]`},
 	})
 	if len(b.seen) != 2 {

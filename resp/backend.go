@@ -23,7 +23,8 @@ type Backend interface {
 	// List lists keys of the cluster in their order, from a place on and before another one, after a look at about
 	// count. Page.Next may be the place where it began.
 	List(from, to ring.Cursor, count int) (Page, wire.Result)
-	Sample(db int) (Page, wire.Result) // some keys from a random place where the database may have any; none: it has none
+	// some keys from a random place where the database may have any; none: it has none
+	Sample(db int) (Page, wire.Result)
 
 	Ring() *ring.Map // nil until the node has one
 	Self() ring.NodeID

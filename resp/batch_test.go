@@ -118,21 +118,26 @@ func TestPipelineRunsAsBatches(t *testing.T) {
 		{"different keys together", "set a 1\nset b 2\nget c\n", "+OK +OK $-1",
 			[]string{"set a, set b, get c"}},
 		{"one key in order", "set a 1\nget a\nset a 2\nget a\n", "+OK $1 1 +OK $1 2", []string{"several a"}},
-		{"one key among others", "set a 1\nset b 1\nget a\nset c 1\nget b\nget c\nstrlen c\nget d\n", "+OK +OK $1 1 +OK $1 1 $1 1 :1 $-1",
+		{"one key among others", "set a 1\nset b 1\nget a\nset c 1\nget b\nget c\nstrlen c\nget d\n",
+			"+OK +OK $1 1 +OK $1 1 $1 1 :1 $-1",
 			[]string{"several a, several b, several c, get d"}},
 		{"several keys are several operations", "mget a b\nset c 1\n", "*2 $-1 $-1 +OK",
 			[]string{"mget a, mget b, set c"}},
 		{"one key twice in a command", "mset a 1 b 1 a 2\nmget a b a c\ndel a a b\n", "+OK *4 $1 2 $1 1 $1 2 $-1 :2",
 			[]string{"several a, several b, mget c"}},
-		{"repeated reads are executed once", "get a\nget b\nget a\nget a\n", "$-1 $-1 $-1 $-1", []string{"get a, get b"}},
-		{"also among others", "set a 1\nget a\nget a\nset a 2\nget a\nget a\n", "+OK $1 1 $1 1 +OK $1 2 $1 2", []string{"several a"}},
-		{"repeated reads of different parts are not", "set a xyz\ngetrange a 0 0\ngetrange a 1 1\n", "+OK $1 x $1 y", []string{"several a"}},
+		{"repeated reads are executed once", "get a\nget b\nget a\nget a\n", "$-1 $-1 $-1 $-1",
+			[]string{"get a, get b"}},
+		{"also among others", "set a 1\nget a\nget a\nset a 2\nget a\nget a\n", "+OK $1 1 $1 1 +OK $1 2 $1 2",
+			[]string{"several a"}},
+		{"repeated reads of different parts are not", "set a xyz\ngetrange a 0 0\ngetrange a 1 1\n", "+OK $1 x $1 y",
+			[]string{"several a"}},
 		{"contexts are of what is stored", "set a 1\nvdel a \"\"\nget a\nset a 2\n", "+OK :0 $1 1 +OK",
 			[]string{"set a", "vdel a", "several a"}},
 		{"commands of the connection run between", "set a 1\nping\nset b 1\n", "+OK +PONG +OK",
 			[]string{"set a", "set b"}},
 		{"refused commands answer in their place", "set a 1\nmset a\nnope x\nget\nget a\n",
-			"+OK -ERR wrong number of arguments for 'mset' command -" + errUnknownCommand([][]byte{[]byte("nope"), []byte("x")}) +
+			"+OK -ERR wrong number of arguments for 'mset' command -" +
+				errUnknownCommand([][]byte{[]byte("nope"), []byte("x")}) +
 				" -ERR wrong number of arguments for 'get' command $1 1",
 			[]string{"several a"}},
 		{"nothing runs after QUIT", "set a 1\nquit\nset b 1\n", "+OK +OK", []string{"set a"}},
@@ -251,7 +256,8 @@ func TestCommandIsRefusedWhenTheServerHoldsTooMuch(t *testing.T) {
 func TestUnreadyAndUnauthenticated(t *testing.T) {
 	b := newNoteBackend()
 	b.loading = "the node has no map yet"
-	if got := run(t, b, 4, "ping\nget a\nset a 1\nquit\n"); got != strings.Repeat("-LOADING the node has no map yet\r\n", 3)+"+OK\r\n" {
+	if got := run(t, b, 4,
+		"ping\nget a\nset a 1\nquit\n"); got != strings.Repeat("-LOADING the node has no map yet\r\n", 3)+"+OK\r\n" {
 		t.Errorf("loading: %q", got)
 	}
 }

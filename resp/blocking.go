@@ -109,7 +109,9 @@ func (c *Conn) wait(waiter Waiter, cmd *types.Command, name []byte, what types.W
 }
 
 // await is wait outside of the loop.
-func (c *Conn) await(turns Waiting, timeout int64, end <-chan unblocking, again func(key int) wire.Result, r *wire.Result) {
+func (c *Conn) await(
+	turns Waiting, timeout int64, end <-chan unblocking, again func(key int) wire.Result, r *wire.Result,
+) {
 	var late <-chan time.Time
 	if timeout > 0 {
 		timer := time.NewTimer(time.Duration(min(timeout, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond)

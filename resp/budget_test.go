@@ -40,7 +40,8 @@ func TestClientsShareABudget(t *testing.T) {
 					}
 				}
 				ln := newPipeListener()
-				s := startServer(t, Options{Backend: b, Settings: set, IsLoopback: func(net.Addr) bool { return true }}, ln)
+				s := startServer(t, Options{Backend: b, Settings: set, IsLoopback: func(net.Addr) bool { return true }},
+					ln)
 				first, _ := ln.connect(t)
 				second, _ := ln.connect(t)
 				small, _ := ln.connect(t)

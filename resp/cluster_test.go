@@ -13,7 +13,10 @@ import (
 func threeNodes(t *testing.T) *ring.Map {
 	t.Helper()
 	member := func(id ring.NodeID) ring.Member {
-		return ring.Member{ID: id, Name: fmt.Sprint("n", id), Client: fmt.Sprintf("10.0.0.%d:6379", id), Peer: fmt.Sprintf("10.0.0.%d:16380", id), Weight: 1}
+		return ring.Member{
+			ID: id, Name: fmt.Sprint("n", id), Client: fmt.Sprintf("10.0.0.%d:6379", id),
+			Peer: fmt.Sprintf("10.0.0.%d:16380", id), Weight: 1,
+		}
 	}
 	m := ring.Found(ring.ClusterID{1}, [32]byte{}, 2, 4, member(1))
 	for _, id := range []ring.NodeID{2, 3} {
@@ -39,17 +42,21 @@ func clusterOfThree(t *testing.T, dead ...ring.NodeID) *cmdClient {
 
 // named replaces node ids by one, two and three.
 func named(reply string) string {
-	return strings.NewReplacer(ring.NodeID(1).Hex(), "one", ring.NodeID(2).Hex(), "two", ring.NodeID(3).Hex(), "three").Replace(reply)
+	return strings.NewReplacer(ring.NodeID(1).Hex(), "one", ring.NodeID(2).Hex(), "two", ring.NodeID(3).Hex(),
+		"three").Replace(reply)
 }
 
 func TestClusterSlots(t *testing.T) {
-	const one, two, three = `["10.0.0.1" :6379 "one" []]`, `["10.0.0.2" :6379 "two" []]`, `["10.0.0.3" :6379 "three" []]`
+	const one, two, three = `["10.0.0.1" :6379 "one" []]`, `["10.0.0.2" :6379 "two" []]`,
+		`["10.0.0.3" :6379 "three" []]`
 	for _, x := range []struct {
 		dead []ring.NodeID
 		want string
 	}{
-		{nil, "[[:0 :8191 " + one + " " + two + "] [:8192 :12287 " + two + " " + three + "] [:12288 :16383 " + three + " " + one + "]]"},
-		{[]ring.NodeID{2}, "[[:0 :8191 " + one + "] [:8192 :12287 " + three + "] [:12288 :16383 " + three + " " + one + "]]"},
+		{nil, "[[:0 :8191 " + one + " " + two + "] [:8192 :12287 " + two + " " + three + "] [:12288 :16383 " + three +
+			" " + one + "]]"},
+		{[]ring.NodeID{2}, "[[:0 :8191 " + one + "] [:8192 :12287 " + three + "] [:12288 :16383 " + three +
+			" " + one + "]]"},
 		{[]ring.NodeID{2, 3}, "[[:0 :8191 " + one + "] [:12288 :16383 " + one + "]]"},
 	} {
 		if got := named(clusterOfThree(t, x.dead...).ask("CLUSTER SLOTS")); got != x.want {
@@ -69,7 +76,8 @@ func TestClusterNodes(t *testing.T) {
 
 func TestClusterShards(t *testing.T) {
 	node := func(n int, id, health string) string {
-		return fmt.Sprintf(`["id" "%s" "port" :6379 "ip" "10.0.0.%d" "endpoint" "10.0.0.%d" "role" "master" "replication-offset" :0 "health" "%s"]`, id, n, n, health)
+		return fmt.Sprintf(`["id" "%s" "port" :6379 "ip" "10.0.0.%d" "endpoint" "10.0.0.%d" "role" "master" `+
+			`"replication-offset" :0 "health" "%s"]`, id, n, n, health)
 	}
 	want := `[["slots" [:0 :8191] "nodes" [` + node(1, "one", "online") + `]] ` +
 		`["slots" [] "nodes" [` + node(2, "two", "fail") + `]] ` +
@@ -84,7 +92,10 @@ func TestClusterInfo(t *testing.T) {
 		dead []ring.NodeID
 		want []string
 	}{
-		{nil, []string{"cluster_state:ok", "cluster_slots_assigned:16384", "cluster_slots_ok:16384", "cluster_known_nodes:3", "cluster_size:3", "cluster_current_epoch:3"}},
+		{nil, []string{
+			"cluster_state:ok", "cluster_slots_assigned:16384", "cluster_slots_ok:16384", "cluster_known_nodes:3",
+			"cluster_size:3", "cluster_current_epoch:3",
+		}},
 		{[]ring.NodeID{2}, []string{"cluster_state:ok", "cluster_known_nodes:3", "cluster_size:3"}},
 		{[]ring.NodeID{2, 3}, []string{"cluster_state:fail", "cluster_slots_ok:12288", "cluster_slots_fail:4096"}},
 	} {
@@ -112,7 +123,8 @@ func TestClusterCommands(t *testing.T) {
 		{"CLUSTER COUNTKEYSINSLOT x", "-ERR value is not an integer or out of range"},
 		{"CLUSTER MEET h 1", `"meet h 1"`},
 		{"CLUSTER FORGET n3", `"forget n3"`},
-		{"CLUSTER SETSLOT 7 IMPORTING x", "-ERR slots are spread by the nodes' weights, and data follows by itself: type 'RING WEIGHT NODE W', or 'RING LEAVE NODE'"},
+		{"CLUSTER SETSLOT 7 IMPORTING x", "-ERR slots are spread by the nodes' weights, and data follows by itself: " +
+			"type 'RING WEIGHT NODE W', or 'RING LEAVE NODE'"},
 		{"RING PLAN weight n1 2", `"PLAN weight n1 2"`},
 		{"RING LEAVE n9", `-ERR no node of this cluster is called "n9"`},
 		{"RING LEAVE", "-ERR wrong number of arguments for 'ring|leave' command"},

@@ -14,9 +14,14 @@ func aclCommands() []*Command {
 	const f = FlagAdmin | FlagNoscript | FlagLoading | FlagStale
 	const open = FlagNoscript | FlagLoading | FlagStale
 	return []*Command{{Name: "acl", Arity: -2, Subcommands: []*Command{
-		{Name: "whoami", Arity: 2, Flags: open, Run: func(c *Conn, _ [][]byte, w *Writer) { w.BulkString(c.userName()) }},
-		{Name: "users", Arity: 2, Flags: f, Run: func(c *Conn, _ [][]byte, w *Writer) { writeStrings(w, "", c.srv.opts.Users.names()) }},
-		{Name: "list", Arity: 2, Flags: f, Run: func(c *Conn, _ [][]byte, w *Writer) { writeStrings(w, "user ", c.srv.opts.Users.lines(false)) }},
+		{Name: "whoami", Arity: 2, Flags: open,
+			Run: func(c *Conn, _ [][]byte, w *Writer) { w.BulkString(c.userName()) }},
+		{Name: "users", Arity: 2, Flags: f, Run: func(c *Conn, _ [][]byte, w *Writer) {
+			writeStrings(w, "", c.srv.opts.Users.names())
+		}},
+		{Name: "list", Arity: 2, Flags: f, Run: func(c *Conn, _ [][]byte, w *Writer) {
+			writeStrings(w, "user ", c.srv.opts.Users.lines(false))
+		}},
 		{Name: "getuser", Arity: 3, Flags: f, Run: runACLGetUser},
 		{Name: "setuser", Arity: -3, Flags: f, Run: runACLSetUser},
 		{Name: "deluser", Arity: -3, Flags: f, Run: runACLDelUser},
@@ -185,8 +190,10 @@ func runACLLog(c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-const errNoACLFile = "ERR This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER " +
-	"command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store users in the Redis configuration."
+const errNoACLFile = "ERR This Redis instance is not configured to use an ACL file. You may want to specify users " +
+	"via the ACL SETUSER " +
+	"command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store " +
+	"users in the Redis configuration."
 
 // runACLLoad replaces all users by those of the file, and closes the connections of all but the default user, as in
 // Redis 7.0.
@@ -270,7 +277,8 @@ func runACLGenPass(_ *Conn, args [][]byte, w *Writer) {
 		n, ok = types.ParseInt(args[2])
 	}
 	if !ok || n <= 0 || n > 4096 {
-		w.Error("ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to 4096")
+		w.Error("ERR ACL GENPASS argument must be the number of bits for the output password, a positive number " +
+			"up to 4096")
 		return
 	}
 	b := make([]byte, (n+7)/8)

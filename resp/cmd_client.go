@@ -135,12 +135,14 @@ func clientLine(i ConnInfo, now time.Time) string {
 	if active.Before(i.Created) {
 		active = i.Created
 	}
-	return fmt.Sprintf("id=%d addr=%s laddr=%s fd=-1 name=%s age=%d idle=%d flags=%s db=%d sub=%d psub=%d ssub=%d multi=%d "+
+	return fmt.Sprintf("id=%d addr=%s laddr=%s fd=-1 name=%s age=%d idle=%d flags=%s db=%d sub=%d psub=%d "+
+		"ssub=%d multi=%d "+
 		"qbuf=%d qbuf-free=%d argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=%d tot-mem=%d events=r cmd=%s "+
 		"user=%s redir=%d resp=%d lib-name=%s lib-ver=%s\n",
 		i.ID, i.RemoteAddr, i.LocalAddr, i.Name, seconds(i.Created, now), seconds(active, now), flags, i.DB,
 		i.Listens[pubsub.Channel], i.Listens[pubsub.Pattern], i.Listens[pubsub.Shard], i.Queued,
-		i.QueryLen, max(i.QueryCap-i.QueryLen, 0), i.Feed, i.QueryCap+int64(i.Feed), command, i.User, i.Redirect, i.Proto, i.LibName, i.LibVer)
+		i.QueryLen, max(i.QueryCap-i.QueryLen, 0), i.Feed, i.QueryCap+int64(i.Feed), command, i.User, i.Redirect,
+		i.Proto, i.LibName, i.LibVer)
 }
 
 // listens reports whether the client is of type pubsub.

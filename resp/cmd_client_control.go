@@ -14,7 +14,8 @@ func clientControls() []*Command {
 		{Name: "no-evict", Arity: 3, Flags: own | FlagAdmin, Run: runClientSwitch},
 		{Name: "no-touch", Arity: 3, Flags: own, Run: runClientSwitch},
 		{Name: "pause", Arity: -3, Flags: own | FlagAdmin, Run: runClientPause},
-		{Name: "reply", Arity: 3, Flags: own | FlagFast | FlagNoMulti, Run: runClientReply}, // EXEC's reply has one of each command
+		// EXEC's reply has one of each command
+		{Name: "reply", Arity: 3, Flags: own | FlagFast | FlagNoMulti, Run: runClientReply},
 		{Name: "unblock", Arity: -3, Flags: own | FlagAdmin, Run: runClientUnblock},
 		{Name: "unpause", Arity: 2, Flags: own | FlagAdmin, Run: runClientUnpause},
 	}

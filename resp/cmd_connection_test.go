@@ -29,7 +29,8 @@ func TestConnectionCommands(t *testing.T) {
 
 func TestHello(t *testing.T) {
 	const two = `["server" "redis" "version" "7.0.15" "proto" :2 "id" :1 "mode" "cluster" "role" "master" "modules" []]`
-	const three = `{"server"="redis" "version"="7.0.15" "proto"=:3 "id"=:1 "mode"="cluster" "role"="master" "modules"=[]}`
+	const three = `{"server"="redis" "version"="7.0.15" "proto"=:3 "id"=:1 "mode"="cluster" "role"="master" ` +
+		`"modules"=[]}`
 	cmdConnect(t, newCmdBackend()).dialogue([]cmdCase{
 		{"HELLO", two},
 		{"HELLO 3", three},
@@ -54,7 +55,8 @@ func TestAuth(t *testing.T) {
 	const wrong = "-WRONGPASS invalid username-password pair or user is disabled."
 	s, address := cmdServe(t, newCmdBackend())
 	cmdDial(t, address).dialogue([]cmdCase{
-		{"AUTH x", "-ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?"},
+		{"AUTH x", "-ERR AUTH <password> called without any password configured for the default user. Are you sure " +
+			"your configuration is correct?"},
 		{"AUTH default x", "+OK"},
 		{"AUTH other x", wrong},
 		{"AUTH a b c", "-ERR syntax error"},
@@ -63,7 +65,9 @@ func TestAuth(t *testing.T) {
 	cmdDial(t, address).dialogue([]cmdCase{
 		{"GET k", "-NOAUTH Authentication required."},
 		{"PING", "-NOAUTH Authentication required."},
-		{"HELLO 3", "-NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time"},
+		{"HELLO 3", "-NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH " +
+			"<user> <pass> option can be used to authenticate the client and select the RESP protocol version at " +
+			"the same time"},
 		{"AUTH guess", wrong},
 		{"AUTH other secret", wrong},
 		{"AUTH secret", "+OK"},
@@ -105,7 +109,10 @@ func TestClient(t *testing.T) {
 	})
 	second.dialogue([]cmdCase{{"CLIENT ID", ":2"}, {"READONLY", "+OK"}})
 	info := first.ask("CLIENT INFO")
-	for _, want := range []string{`"id=1 addr=127.0.0.1:`, " name=me ", " flags=N db=0 ", " cmd=client|info user=default ", ` resp=2 lib-name=lib lib-ver=1.2\n"`} {
+	for _, want := range []string{
+		`"id=1 addr=127.0.0.1:`, " name=me ", " flags=N db=0 ", " cmd=client|info user=default ",
+		` resp=2 lib-name=lib lib-ver=1.2\n"`,
+	} {
 		if !strings.Contains(info, want) {
 			t.Errorf("CLIENT INFO lacks %q: %s", want, info)
 		}

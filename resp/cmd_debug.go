@@ -32,7 +32,8 @@ func debugCommands() []*Command {
 	return []*Command{{Name: "debug", Arity: -2, Subcommands: list}}
 }
 
-const errDebug = `ERR DEBUG command not allowed. If the enable-debug-command option is set to "local", you can run it from a local connection, ` +
+const errDebug = `ERR DEBUG command not allowed. If the enable-debug-command option is set to "local", you can run ` +
+	`it from a local connection, ` +
 	"otherwise you need to set this option to yes with CONFIG SET."
 
 // Debug is who may use DEBUG: nobody, clients on this machine, or all.
@@ -90,8 +91,8 @@ func runDebugSleep(c *Conn, args [][]byte, w *Writer) {
 	w.OK()
 }
 
-// runDebugClockOffset has the node go by a wall clock that is so many ms ahead of the machine's: processes of one machine
-// cannot be given different ones from outside.
+// runDebugClockOffset has the node go by a wall clock that is so many ms ahead of the machine's: processes of one
+// machine cannot be given different ones from outside.
 func runDebugClockOffset(c *Conn, args [][]byte, w *Writer) {
 	const year = 365 * 24 * 3600 * 1000
 	ms, ok := types.ParseInt(args[2])
@@ -152,7 +153,8 @@ func runDebugProtocol(_ *Conn, args [][]byte, w *Writer) {
 	case "verbatim":
 		w.Verbatim("txt", "This is a verbatim\nstring")
 	default:
-		w.Error("ERR Wrong protocol type name. Please use one of the following: string|integer|double|bignum|null|array|set|map|attrib|push|verbatim|true|false")
+		w.Error("ERR Wrong protocol type name. Please use one of the following: " +
+			"string|integer|double|bignum|null|array|set|map|attrib|push|verbatim|true|false")
 	}
 }
 
@@ -179,7 +181,8 @@ func runDebugObject(c *Conn, args [][]byte, w *Writer) {
 			return
 		}
 	}
-	w.Simple(fmt.Sprintf("Value at:0x0 refcount:1 encoding:%s serializedlength:%d lru:0 lru_seconds_idle:%d", res[0].Value, len(res[1].Value), res[2].Int))
+	w.Simple(fmt.Sprintf("Value at:0x0 refcount:1 encoding:%s serializedlength:%d lru:0 lru_seconds_idle:%d",
+		res[0].Value, len(res[1].Value), res[2].Int))
 }
 
 // runDebugPopulate is DEBUG POPULATE count [prefix [size]]: it makes keys "prefix:0" and so on that are not there.

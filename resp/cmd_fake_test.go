@@ -29,7 +29,10 @@ type rows struct {
 
 func newRows() rows {
 	rules := &types.Rules{Siblings: 10, Seal: types.Seal{Founding: []byte("c"), Secret: []byte("s")}}
-	return rows{list: map[string]causal.Container{}, replica: causal.Replica{Life: 0xabc}, call: types.Call{Rules: rules}, space: types.Space{Rules: rules}}
+	return rows{
+		list: map[string]causal.Container{}, replica: causal.Replica{Life: 0xabc}, call: types.Call{Rules: rules},
+		space: types.Space{Rules: rules},
+	}
 }
 
 // run runs an operation, whose bytes are not kept.
@@ -129,7 +132,8 @@ func (b *cmdBackend) Ready() string { return b.ready }
 func (b *cmdBackend) DBSize(db int) (int64, wire.Result) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.rows.count(b.now(), func(key string) bool { is, _ := ring.DatabaseOf([]byte(key)); return is == db }), b.fails["dbsize"]
+	return b.rows.count(b.now(), func(key string) bool { is, _ := ring.DatabaseOf([]byte(key)); return is == db }),
+		b.fails["dbsize"]
 }
 
 func (b *cmdBackend) Flush(but []ring.Partition) wire.Result {
@@ -162,12 +166,15 @@ func (b *cmdBackend) List(from, to ring.Cursor, count int) (Page, wire.Result) {
 	for _, key := range keys {
 		row := b.rows.list[key]
 		switch {
-		case at(key) < from || at(key) >= to || row.LiveCount(b.now().UnixMilli()) == 0 && !strings.HasPrefix(key, "unsure"):
+		case at(key) < from || at(key) >= to ||
+			row.LiveCount(b.now().UnixMilli()) == 0 && !strings.HasPrefix(key, "unsure"):
 		case len(page.Keys) == count:
 			page.Next = at(key)
 			return page, wire.Result{}
 		default:
-			page.Keys = append(page.Keys, Key{Name: []byte(key), Type: "string", Sure: !strings.HasPrefix(key, "unsure")})
+			page.Keys = append(page.Keys, Key{
+				Name: []byte(key), Type: "string", Sure: !strings.HasPrefix(key, "unsure"),
+			})
 		}
 	}
 	return page, wire.Result{}

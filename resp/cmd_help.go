@@ -11,14 +11,15 @@ func withHelp(c *Command) {
 	if len(c.Subcommands) == 0 {
 		return
 	}
-	c.Subcommands = append(c.Subcommands, &Command{Name: "help", Arity: 2, Flags: FlagLoading | FlagStale, Run: func(_ *Conn, _ [][]byte, w *Writer) {
-		w.Array(1 + 2*len(c.Subcommands))
-		w.Simple(strings.ToUpper(c.Name) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")
-		for _, sub := range c.Subcommands {
-			w.Simple(strings.ToUpper(sub.Name) + usageOf(sub.Help.Args))
-			w.Simple("    " + sub.Help.Summary + ".")
-		}
-	}})
+	c.Subcommands = append(c.Subcommands, &Command{Name: "help", Arity: 2, Flags: FlagLoading | FlagStale,
+		Run: func(_ *Conn, _ [][]byte, w *Writer) {
+			w.Array(1 + 2*len(c.Subcommands))
+			w.Simple(strings.ToUpper(c.Name) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")
+			for _, sub := range c.Subcommands {
+				w.Simple(strings.ToUpper(sub.Name) + usageOf(sub.Help.Args))
+				w.Simple("    " + sub.Help.Summary + ".")
+			}
+		}})
 }
 
 // usageOf shows arguments as people write them: <key> [SAMPLES <count>].

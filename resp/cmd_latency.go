@@ -13,13 +13,15 @@ func latencyCommands() []*Command {
 		{Name: "monitor", Arity: 1, Flags: f, Run: runMonitor},
 		{Name: "slowlog", Arity: -2, Subcommands: []*Command{
 			{Name: "get", Arity: -2, Flags: FlagAdmin | FlagLoading | FlagStale, Run: runSlowGet},
-			{Name: "len", Arity: 2, Flags: FlagAdmin | FlagLoading | FlagStale, Run: func(c *Conn, _ [][]byte, w *Writer) {
-				w.Int(int64(len(c.srv.slowLog.last(-1))))
-			}},
-			{Name: "reset", Arity: 2, Flags: FlagAdmin | FlagLoading | FlagStale, Run: func(c *Conn, _ [][]byte, w *Writer) {
-				c.srv.slowLog.reset()
-				w.OK()
-			}},
+			{Name: "len", Arity: 2, Flags: FlagAdmin | FlagLoading | FlagStale,
+				Run: func(c *Conn, _ [][]byte, w *Writer) {
+					w.Int(int64(len(c.srv.slowLog.last(-1))))
+				}},
+			{Name: "reset", Arity: 2, Flags: FlagAdmin | FlagLoading | FlagStale,
+				Run: func(c *Conn, _ [][]byte, w *Writer) {
+					c.srv.slowLog.reset()
+					w.OK()
+				}},
 		}},
 		{Name: "latency", Arity: -2, Subcommands: []*Command{
 			{Name: "latest", Arity: 2, Flags: f, Run: runLatencyLatest},
@@ -121,7 +123,8 @@ func runLatencyHistogram(c *Conn, args [][]byte, w *Writer) {
 		sum := int64(0)
 		for i := range t.classes {
 			sum += t.classes[i].Load()
-			if end := classEnd(i) + 1; sum > 0 && end&(end-1) == 0 && (len(counts) == 0 || counts[len(counts)-1] < sum) {
+			if end := classEnd(i) + 1; sum > 0 && end&(end-1) == 0 &&
+				(len(counts) == 0 || counts[len(counts)-1] < sum) {
 				ends, counts = append(ends, end), append(counts, sum)
 			}
 		}
@@ -152,13 +155,15 @@ func runLatencyDoctor(c *Conn, _ [][]byte, w *Writer) {
 	var b strings.Builder
 	switch limit, names := c.Settings().LatencyFrom.Load(), c.srv.latency.names(); {
 	case limit == 0:
-		b.WriteString("Latency monitoring is disabled. Set the threshold in ms, for instance: CONFIG SET latency-monitor-threshold 100\n")
+		b.WriteString("Latency monitoring is disabled. Set the threshold in ms, for instance: CONFIG SET " +
+			"latency-monitor-threshold 100\n")
 	case len(names) == 0:
 		fmt.Fprintf(&b, "No command took %d ms or more.\n", limit)
 	default:
 		for _, name := range names {
 			worst, samples := c.srv.latency.of(name)
-			fmt.Fprintf(&b, "%s: %d ms or more in %d of the seconds since it was reset, %d ms at worst. SLOWLOG GET names the calls.\n", name, limit, len(samples), worst)
+			fmt.Fprintf(&b, "%s: %d ms or more in %d of the seconds since it was reset, %d ms at worst. SLOWLOG GET "+
+				"names the calls.\n", name, limit, len(samples), worst)
 		}
 	}
 	w.Verbatim("txt", b.String())

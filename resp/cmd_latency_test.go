@@ -80,8 +80,10 @@ func TestEveryCallIsTimed(t *testing.T) {
 	s, address := cmdServe(t, newCmdBackend())
 	c := cmdDial(t, address)
 	c.dialogue([]cmdCase{
-		{"SET k v", "+OK"}, {"MULTI", "+OK"}, {"GET k", "+QUEUED"}, {"GET k", "+QUEUED"}, {"GET l", "+QUEUED"}, {"EXEC", `["v" "v" nil]`},
-		{"PING", "+PONG"}, {"GET", "-ERR wrong number of arguments for 'get' command"}, {"EVAL return", "-ERR wrong number of arguments for 'eval' command"},
+		{"SET k v", "+OK"}, {"MULTI", "+OK"}, {"GET k", "+QUEUED"}, {"GET k", "+QUEUED"}, {"GET l", "+QUEUED"},
+		{"EXEC", `["v" "v" nil]`},
+		{"PING", "+PONG"}, {"GET", "-ERR wrong number of arguments for 'get' command"},
+		{"EVAL return", "-ERR wrong number of arguments for 'eval' command"},
 	})
 	got := s.Durations()
 	for class, calls := range map[string]uint64{classRead: 3, classWrite: 1, classTransaction: 1, classOther: 2} {
@@ -120,7 +122,10 @@ func TestTheSlowLogNamesCalls(t *testing.T) {
 		{"CONFIG SET slowlog-log-slower-than -1", "+OK"},
 	})
 	got := c.ask("SLOWLOG GET -1")
-	for _, want := range []string{`["set" "k" "v"]`, `["mset" "a" "1" "b" "` + long[:slowLength] + `... (5 more bytes)"]`, `["object" "encoding" "k"]`, `["ECHO" "x"]`} {
+	for _, want := range []string{
+		`["set" "k" "v"]`, `["mset" "a" "1" "b" "` + long[:slowLength] + `... (5 more bytes)"]`,
+		`["object" "encoding" "k"]`, `["ECHO" "x"]`,
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%s is not in %s", want, got)
 		}
@@ -136,11 +141,14 @@ func TestWhatToolsAsk(t *testing.T) {
 	c := cmdConnect(t, newCmdBackend())
 	c.dialogue([]cmdCase{
 		{"LATENCY GRAPH command", "-ERR No samples available for event 'command'"},
-		{"CLUSTER LINKS", `[["direction" "to" "node" "` + ring.NodeID(2).Hex() + `" "create-time" :1500 "events" "rw" "send-buffer-allocated" :1000 "send-buffer-used" :7] ` +
-			`["direction" "from" "node" "` + ring.NodeID(3).Hex() + `" "create-time" :2500 "events" "r" "send-buffer-allocated" :0 "send-buffer-used" :0]]`},
+		{"CLUSTER LINKS", `[["direction" "to" "node" "` + ring.NodeID(2).Hex() +
+			`" "create-time" :1500 "events" "rw" "send-buffer-allocated" :1000 "send-buffer-used" :7] ` +
+			`["direction" "from" "node" "` + ring.NodeID(3).Hex() +
+			`" "create-time" :2500 "events" "r" "send-buffer-allocated" :0 "send-buffer-used" :0]]`},
 		{"MEMORY MALLOC-STATS", `"Stats not supported for the current allocator"`},
 		{"ROLE", `["master" :0 []]`}, {"MODULE LIST", "[]"},
-		{"ACL WHOAMI", `"default"`}, {"ACL USERS", `["default"]`}, {"ACL LIST", `["user default on nopass ~* &* +@all"]`},
+		{"ACL WHOAMI", `"default"`}, {"ACL USERS", `["default"]`},
+		{"ACL LIST", `["user default on nopass ~* &* +@all"]`},
 		{"ACL GETUSER nobody", "nil"}, {"ACL CAT transaction", `["discard" "exec" "multi" "unwatch" "watch"]`},
 		{"ACL CAT nosuch", "-ERR Unknown category 'nosuch'"},
 		{"LATENCY LATEST", "[]"}, {"LATENCY HISTORY command", "[]"}, {"LATENCY RESET", ":0"},

@@ -67,7 +67,8 @@ func runMemoryDoctor(c *Conn, _ [][]byte, w *Writer) {
 	m := c.srv.figures("memory")
 	size := func(name string) string { return humanBytes(int64(m[name])) }
 	var b strings.Builder
-	fmt.Fprintf(&b, "This node uses %s of memory, %s at most, and its process holds %s. Its data takes %s, in memory or not.\n",
+	fmt.Fprintf(&b,
+		"This node uses %s of memory, %s at most, and its process holds %s. Its data takes %s, in memory or not.\n",
 		size("used_memory"), size("used_memory_peak"), size("used_memory_rss"), size("used_memory_dataset"))
 	healthy := b.Len()
 	if all := m["total_system_memory"]; all > 0 && m["used_memory_rss"] > nearlyAll*all {
@@ -75,11 +76,13 @@ func runMemoryDoctor(c *Conn, _ [][]byte, w *Writer) {
 			size("total_system_memory"))
 	}
 	if m["mem_fragmentation_ratio"] > sparse && m["mem_fragmentation_bytes"] > sparseMin {
-		fmt.Fprintf(&b, "* %s of it lie between objects. MEMORY PURGE returns what is free; a restart makes the rest dense.\n",
+		fmt.Fprintf(&b,
+			"* %s of it lie between objects. MEMORY PURGE returns what is free; a restart makes the rest dense.\n",
 			size("mem_fragmentation_bytes"))
 	}
 	if most := m["maxmemory"]; most > 0 && m["used_memory_dataset"] > most {
-		fmt.Fprintf(&b, "* The data is above maxmemory, %s: keys are evicted, or writes refused (maxmemory-policy %s).\n",
+		fmt.Fprintf(&b,
+			"* The data is above maxmemory, %s: keys are evicted, or writes refused (maxmemory-policy %s).\n",
 			size("maxmemory"), c.Settings().MemoryPolicy.Load().Name)
 	}
 	if b.Len() == healthy {

@@ -7,12 +7,18 @@ func pubsubCommands() []*Command {
 	const quick = FlagPubsub | FlagLoading | FlagStale | FlagFast
 	const asks = FlagPubsub | FlagLoading | FlagStale
 	return []*Command{
-		{Name: "subscribe", Arity: -2, Flags: listens, Run: subscribe(pubsub.Channel, "subscribe"), listening: true, minds: true},
-		{Name: "unsubscribe", Arity: -1, Flags: listens, Run: unsubscribe(pubsub.Channel, "unsubscribe"), listening: true, minds: true},
-		{Name: "psubscribe", Arity: -2, Flags: listens, Run: subscribe(pubsub.Pattern, "psubscribe"), listening: true, minds: true},
-		{Name: "punsubscribe", Arity: -1, Flags: listens, Run: unsubscribe(pubsub.Pattern, "punsubscribe"), listening: true, minds: true},
-		{Name: "ssubscribe", Arity: -2, Flags: listens, FirstKey: 1, LastKey: -1, KeyStep: 1, Run: subscribe(pubsub.Shard, "ssubscribe"), listening: true, minds: true},
-		{Name: "sunsubscribe", Arity: -1, Flags: listens, FirstKey: 1, LastKey: -1, KeyStep: 1, Run: unsubscribe(pubsub.Shard, "sunsubscribe"), listening: true, minds: true},
+		{Name: "subscribe", Arity: -2, Flags: listens, Run: subscribe(pubsub.Channel, "subscribe"), listening: true,
+			minds: true},
+		{Name: "unsubscribe", Arity: -1, Flags: listens, Run: unsubscribe(pubsub.Channel, "unsubscribe"),
+			listening: true, minds: true},
+		{Name: "psubscribe", Arity: -2, Flags: listens, Run: subscribe(pubsub.Pattern, "psubscribe"), listening: true,
+			minds: true},
+		{Name: "punsubscribe", Arity: -1, Flags: listens, Run: unsubscribe(pubsub.Pattern, "punsubscribe"),
+			listening: true, minds: true},
+		{Name: "ssubscribe", Arity: -2, Flags: listens, FirstKey: 1, LastKey: -1, KeyStep: 1,
+			Run: subscribe(pubsub.Shard, "ssubscribe"), listening: true, minds: true},
+		{Name: "sunsubscribe", Arity: -1, Flags: listens, FirstKey: 1, LastKey: -1, KeyStep: 1,
+			Run: unsubscribe(pubsub.Shard, "sunsubscribe"), listening: true, minds: true},
 		{Name: "publish", Arity: 3, Flags: quick, Run: publish(pubsub.Channel)},
 		{Name: "spublish", Arity: 3, Flags: quick, FirstKey: 1, LastKey: 1, KeyStep: 1, Run: publish(pubsub.Shard)},
 		{Name: "pubsub", Arity: -2, Subcommands: []*Command{

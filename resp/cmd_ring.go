@@ -48,5 +48,6 @@ func runClusterForget(c *Conn, args [][]byte, w *Writer) {
 
 // runClusterSlots is what moves single slots in Redis, for redis-cli --cluster reshard and the like.
 func runClusterSlots(_ *Conn, _ [][]byte, w *Writer) {
-	w.Error("ERR slots are spread by the nodes' weights, and data follows by itself: type 'RING WEIGHT NODE W', or 'RING LEAVE NODE'")
+	w.Error("ERR slots are spread by the nodes' weights, and data follows by itself: type 'RING WEIGHT NODE W', or " +
+		"'RING LEAVE NODE'")
 }

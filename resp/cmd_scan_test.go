@@ -38,7 +38,9 @@ func TestScanShowsEveryKeyOnce(t *testing.T) {
 	}
 	slices.Sort(all)
 	c := cmdConnect(t, b)
-	for options, want := range map[string]int{"": 11, "COUNT 1": 104, "count 50": 3, "COUNT 999999999999": 1, "TYPE String MATCH *": 11} {
+	for options, want := range map[string]int{
+		"": 11, "COUNT 1": 104, "count 50": 3, "COUNT 999999999999": 1, "TYPE String MATCH *": 11,
+	} {
 		if keys, pages := c.scanAll(options); !slices.Equal(keys, all) || pages != want {
 			t.Errorf("SCAN %s: %d keys in %d pages, want %d in %d", options, len(keys), pages, len(all), want)
 		}
@@ -116,7 +118,9 @@ func TestKeysAndRandomKey(t *testing.T) {
 }
 
 func TestThePatternsThatKnowTheirSlot(t *testing.T) {
-	for pattern, key := range map[string]string{"foo": "foo", "{a}*": "{a}", "x{a}?[b]": "{a}", "{a*": "", "*{a}": "", "{}*": "", "f*": "", `{a\}b`: ""} {
+	for pattern, key := range map[string]string{
+		"foo": "foo", "{a}*": "{a}", "x{a}?[b]": "{a}", "{a*": "", "*{a}": "", "{}*": "", "f*": "", `{a\}b`: "",
+	} {
 		slot, ok := slotOfPattern([]byte(pattern))
 		if ok != (key != "") || ok && slot != ring.SlotOf([]byte(key)) {
 			t.Errorf("%s: slot %d, %v", pattern, slot, ok)

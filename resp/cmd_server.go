@@ -16,16 +16,19 @@ func serverCommands() []*Command {
 		{Name: "dbsize", Arity: 1, Flags: FlagReadonly | FlagFast, Run: runDBSize, waits: true},
 		{Name: "role", Arity: 1, Flags: FlagNoscript | FlagLoading | FlagStale | FlagFast, Run: runRole},
 		{Name: "module", Arity: -2, Subcommands: []*Command{
-			{Name: "list", Arity: 2, Flags: FlagAdmin | FlagNoscript, Run: func(_ *Conn, _ [][]byte, w *Writer) { w.Array(0) }},
+			{Name: "list", Arity: 2, Flags: FlagAdmin | FlagNoscript,
+				Run: func(_ *Conn, _ [][]byte, w *Writer) { w.Array(0) }},
 		}},
 		{Name: "pfselftest", Arity: 1, Flags: FlagAdmin, Run: runSelfTest},
 		{Name: "lolwut", Arity: -1, Flags: FlagReadonly | FlagFast, Run: runLolwut},
 		{Name: "wait", Arity: 3, Flags: FlagNoscript | FlagFast, Run: runWait},
 		{Name: "save", Arity: 1, Flags: FlagAdmin | FlagNoscript | FlagNoAsyncLoading | FlagNoMulti, Run: runSave},
-		{Name: "shutdown", Arity: -1, Flags: FlagAdmin | FlagNoscript | FlagLoading | FlagStale | FlagNoMulti | FlagAllowBusy, Run: runShutdown},
+		{Name: "shutdown", Arity: -1,
+			Flags: FlagAdmin | FlagNoscript | FlagLoading | FlagStale | FlagNoMulti | FlagAllowBusy, Run: runShutdown},
 		{Name: "flushall", Arity: -1, Flags: FlagWrite, Run: runFlush},
 		{Name: "flushdb", Arity: -1, Flags: FlagWrite, Run: runFlush},
-		{Name: "move", Arity: 3, Flags: FlagWrite | FlagFast, FirstKey: 1, LastKey: 1, KeyStep: 1, Run: runMove, minds: true},
+		{Name: "move", Arity: 3, Flags: FlagWrite | FlagFast, FirstKey: 1, LastKey: 1, KeyStep: 1, Run: runMove,
+			minds: true},
 	}
 }
 

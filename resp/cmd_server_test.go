@@ -20,9 +20,12 @@ func TestCommandInfo(t *testing.T) {
 		{"COMMAND INFO nosuch GET", "[nil " + get + "]"},
 		{"COMMAND INFO mset", `[["mset" :-3 [+write +denyoom] :1 :-1 :2 [+@write +@string +@slow] ` +
 			`["request_policy:multi_shard" "response_policy:all_succeeded"] [["flags" [+OW +update] ` +
-			`"begin_search" ["type" "index" "spec" ["index" :1]] "find_keys" ["type" "range" "spec" ["lastkey" :-1 "keystep" :2 "limit" :0]]]] []]]`},
-		{"COMMAND INFO config|get", `[["config|get" :-3 [+admin +noscript +loading +stale] :0 :0 :0 [+@admin +@slow +@dangerous] [] [] []]]`},
-		{"COMMAND INFO auth", `[["auth" :-2 [+noscript +loading +stale +fast +no_auth +allow_busy] :0 :0 :0 [+@fast +@connection] [] [] []]]`},
+			`"begin_search" ["type" "index" "spec" ["index" :1]] "find_keys" ["type" "range" "spec" ["lastkey" :-1 ` +
+			`"keystep" :2 "limit" :0]]]] []]]`},
+		{"COMMAND INFO config|get",
+			`[["config|get" :-3 [+admin +noscript +loading +stale] :0 :0 :0 [+@admin +@slow +@dangerous] [] [] []]]`},
+		{"COMMAND INFO auth", `[["auth" :-2 [+noscript +loading +stale +fast +no_auth +allow_busy] :0 :0 :0 [+@fast ` +
+			`+@connection] [] [] []]]`},
 	})
 	c.ask("HELLO 3")
 	c.dialogue([]cmdCase{{"COMMAND INFO get", `[["get" :2 ~[+readonly +fast] :1 :1 :1 ~[+@read +@string +@fast] ~[] ` +
@@ -45,14 +48,16 @@ func TestCommandSubcommands(t *testing.T) {
 		{"COMMAND GETKEYS CONFIG GET x", "-ERR The command has no key arguments"},
 		{"COMMAND GETKEYS GET a b", "-ERR Invalid number of arguments specified for command"},
 		{"COMMAND LIST FILTERBY PATTERN *expire", `["expire" "pexpire"]`},
-		{"COMMAND LIST FILTERBY PATTERN config*", `["config" "config|get" "config|set" "config|resetstat" "config|rewrite" "config|help"]`},
+		{"COMMAND LIST FILTERBY PATTERN config*",
+			`["config" "config|get" "config|set" "config|resetstat" "config|rewrite" "config|help"]`},
 		{"COMMAND LIST FILTERBY ACLCAT transaction", `["discard" "exec" "multi" "unwatch" "watch"]`},
 		{"COMMAND LIST FILTERBY ACLCAT nosuch", "[]"},
 		{"COMMAND LIST FILTERBY MODULE x", "[]"},
 		{"COMMAND LIST FILTERBY what x", "-ERR syntax error"},
 		{"COMMAND LIST x", "-ERR syntax error"},
 		{"COMMAND DOCS nosuch", "[]"},
-		{"COMMAND DOCS strlen", `["strlen" ["summary" "Returns the length of a value in bytes" "since" "2.2.0" "group" "string" "complexity" "O(1)" ` +
+		{"COMMAND DOCS strlen", `["strlen" ["summary" "Returns the length of a value in bytes" "since" "2.2.0" ` +
+			`"group" "string" "complexity" "O(1)" ` +
 			`"arguments" [["name" "key" "type" "key" "key_spec_index" :0]]]]`},
 	})
 	specs := 5 // of WATCH and MOVE, and of three that have sharded channels in their place
@@ -81,7 +86,8 @@ func TestDocsAreComplete(t *testing.T) {
 		if (c.FirstKey > 0 || c.Has(FlagMovableKeys)) != (len(h.KeyFlags) > 0) {
 			t.Errorf("%s: key positions and key flags disagree", name)
 		}
-		if c.Data == nil && c.Run == nil && len(c.Subcommands) == 0 || c.Data != nil && (c.Run != nil) != (c.Data.Across != nil) {
+		if c.Data == nil && c.Run == nil && len(c.Subcommands) == 0 ||
+			c.Data != nil && (c.Run != nil) != (c.Data.Across != nil) {
 			t.Errorf("%s: Data and Run do not go together", name)
 		}
 	}
@@ -102,7 +108,8 @@ func TestConfig(t *testing.T) {
 		{"CONFIG GET appendonly", `["appendonly" "yes"]`},
 		{"CONFIG GET appendfsync dir shoal-?", `["appendfsync" "always" "dir" "/data" "shoal-w" "2"]`},
 		{"CONFIG GET PROTO*", `["proto-max-bulk-len" "67108864"]`},
-		{"CONFIG GET max[cm]* maxmemory", `["maxclients" "10000" "maxmemory" "0" "maxmemory-clients" "268435456" "maxmemory-policy" "noeviction" "maxmemory-samples" "5"]`},
+		{"CONFIG GET max[cm]* maxmemory", `["maxclients" "10000" "maxmemory" "0" "maxmemory-clients" "268435456" ` +
+			`"maxmemory-policy" "noeviction" "maxmemory-samples" "5"]`},
 		{"CONFIG GET nosuch", "[]"},
 		{"CONFIG GET", "-ERR wrong number of arguments for 'config|get' command"},
 
@@ -111,18 +118,22 @@ func TestConfig(t *testing.T) {
 		{"CONFIG SET maxmemory 0 appendonly YES save", "-ERR syntax error"},
 		{`CONFIG SET maxmemory 0mb appendonly YES save ""`, "+OK"},
 		{"CONFIG SET maxmemory 1gb maxmemory-policy ALLKEYS-LRU maxmemory-samples 10", "+OK"},
-		{"CONFIG GET maxmemory maxmemory-policy maxmemory-samples", `["maxmemory" "1073741824" "maxmemory-policy" "allkeys-lru" "maxmemory-samples" "10"]`},
+		{"CONFIG GET maxmemory maxmemory-policy maxmemory-samples",
+			`["maxmemory" "1073741824" "maxmemory-policy" "allkeys-lru" "maxmemory-samples" "10"]`},
 		{"CONFIG SET maxmemory -1", failed + "maxmemory') - argument must be a memory value"},
-		{"CONFIG SET maxmemory-samples 0", failed + "maxmemory-samples') - argument must be between 1 and 2147483647 inclusive"},
+		{"CONFIG SET maxmemory-samples 0",
+			failed + "maxmemory-samples') - argument must be between 1 and 2147483647 inclusive"},
 		{"CONFIG SET maxmemory-policy lru", failed + "maxmemory-policy') - argument(s) must be one of the following: " +
-			"volatile-lru, volatile-lfu, volatile-random, volatile-ttl, allkeys-lru, allkeys-lfu, allkeys-random, noeviction"},
+			"volatile-lru, volatile-lfu, volatile-random, volatile-ttl, allkeys-lru, allkeys-lfu, allkeys-random, " +
+			"noeviction"},
 		{"CONFIG SET timeout 8 appendonly no", failed + "appendonly') - can't set immutable config"},
 		{"CONFIG GET timeout", `["timeout" "7"]`},
 		{"CONFIG SET timeout 1 TIMEOUT 2", failed + "timeout') - duplicate parameter"},
 		{"CONFIG SET timeout x", failed + "timeout') - argument couldn't be parsed into an integer"},
 		{"CONFIG SET maxclients 0", failed + "maxclients') - argument must be between 1 and 4294967295 inclusive"},
 		{"CONFIG SET proto-max-bulk-len many", failed + "proto-max-bulk-len') - argument must be a memory value"},
-		{"CONFIG SET proto-max-bulk-len 10", failed + "proto-max-bulk-len') - argument must be between 1048576 and 536870912 inclusive"},
+		{"CONFIG SET proto-max-bulk-len 10",
+			failed + "proto-max-bulk-len') - argument must be between 1048576 and 536870912 inclusive"},
 		{"CONFIG SET protected-mode perhaps", failed + "protected-mode') - argument must be 'yes' or 'no'"},
 		{"CONFIG SET nosuch 1", "-ERR Unknown option or number of arguments for CONFIG SET - 'nosuch'"},
 		{"CONFIG SET timeout", "-ERR wrong number of arguments for 'config|set' command"},
@@ -148,15 +159,21 @@ func TestInfo(t *testing.T) {
 	c := cmdConnect(t, b)
 	c.dialogue([]cmdCase{
 		{"INFO cluster", `"# Cluster\r\ncluster_enabled:1\r\n"`},
-		{"INFO SIBLINGS keyspace", `"# Keyspace\r\ndb0:keys=3,expires=0,avg_ttl=0\r\n\r\n# Siblings\r\nsiblings_keys:0\r\nsiblings_max:1\r\n"`},
+		{"INFO SIBLINGS keyspace",
+			`"# Keyspace\r\ndb0:keys=3,expires=0,avg_ttl=0\r\n\r\n# Siblings\r\nsiblings_keys:0\r\n` +
+				`siblings_max:1\r\n"`},
 		{"INFO ring", `"# Ring\r\nring_pending_transfers:4\r\n"`},
-		{"INFO memory", `"# Memory\r\nmaxmemory_policy:noeviction\r\nmem_allocator:go\r\nmem_clients_slaves:0\r\nmem_replication_backlog:0\r\n` +
-			`mem_not_counted_for_evict:0\r\nactive_defrag_running:0\r\nlazyfree_pending_objects:0\r\nused_memory:3145728\r\nused_memory_human:3.00M\r\n"`},
+		{"INFO memory", `"# Memory\r\nmaxmemory_policy:noeviction\r\nmem_allocator:go\r\nmem_clients_slaves:0\r\n` +
+			`mem_replication_backlog:0\r\n` +
+			`mem_not_counted_for_evict:0\r\nactive_defrag_running:0\r\nlazyfree_pending_objects:0\r\n` +
+			`used_memory:3145728\r\nused_memory_human:3.00M\r\n"`},
 		{"INFO nosuch", `""`},
-		{"GET a", "nil"}, {"GET", "-ERR wrong number of arguments for 'get' command"}, {"SET a b NX x", "-ERR syntax error"},
+		{"GET a", "nil"}, {"GET", "-ERR wrong number of arguments for 'get' command"},
+		{"SET a b NX x", "-ERR syntax error"},
 	})
 	plain := c.ask("INFO")
-	for _, want := range []string{"# Server", "redis_version:7.0.15", "redis_mode:cluster", "shoal_version:", "# Clients",
+	for _, want := range []string{"# Server", "redis_version:7.0.15", "redis_mode:cluster", "shoal_version:",
+		"# Clients",
 		"# Memory", "# Persistence", "loading:0", "# Stats", "# Replication",
 		"role:master", "# CPU", "# Modules", "# Errorstats", "# Cluster", "# Keyspace", "# Ring", "# Siblings"} {
 		if !strings.Contains(plain, want) {

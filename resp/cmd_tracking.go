@@ -13,7 +13,9 @@ func trackingCommands() []*Command {
 		{Name: "tracking", Arity: -3, Flags: own, Run: runClientTracking, minds: true},
 		{Name: "caching", Arity: 3, Flags: own, Run: runClientCaching, minds: true},
 		{Name: "trackinginfo", Arity: 2, Flags: own, Run: runClientTrackingInfo, minds: true},
-		{Name: "getredir", Arity: 2, Flags: own, minds: true, Run: func(c *Conn, _ [][]byte, w *Writer) { w.Int(c.tracker.Load().redirects()) }},
+		{Name: "getredir", Arity: 2, Flags: own, minds: true, Run: func(c *Conn, _ [][]byte, w *Writer) {
+			w.Int(c.tracker.Load().redirects())
+		}},
 	}
 }
 
@@ -88,13 +90,15 @@ func (c *Conn) mayTrack(t *tracker) (errText string) {
 	case len(t.prefixes) > 0 && !t.broadcast:
 		return "ERR PREFIX option requires BCAST mode to be enabled"
 	case had != nil && had.broadcast != t.broadcast:
-		return "ERR You can't switch BCAST mode on/off before disabling tracking for this client, and then re-enabling it with a different mode."
+		return "ERR You can't switch BCAST mode on/off before disabling tracking for this client, and then " +
+			"re-enabling it with a different mode."
 	case t.broadcast && (t.optIn || t.optOut):
 		return "ERR OPTIN and OPTOUT are not compatible with BCAST"
 	case t.optIn && t.optOut:
 		return "ERR You can't specify both OPTIN mode and OPTOUT mode"
 	case had != nil && (t.optIn && had.optOut || t.optOut && had.optIn):
-		return "ERR You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, and then re-enabling it with a different mode."
+		return "ERR You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, and then " +
+			"re-enabling it with a different mode."
 	}
 	if !t.broadcast {
 		t.holds = had != nil && had.holds
@@ -104,11 +108,13 @@ func (c *Conn) mayTrack(t *tracker) (errText string) {
 	for i, prefix := range t.prefixes {
 		if had != nil {
 			if at := slices.IndexFunc(had.prefixes, func(x string) bool { return overlap(x, prefix) }); at >= 0 {
-				return "ERR Prefix '" + prefix + "' overlaps with an existing prefix '" + had.prefixes[at] + "'. Prefixes for a single client must not overlap."
+				return "ERR Prefix '" + prefix + "' overlaps with an existing prefix '" + had.prefixes[at] +
+					"'. Prefixes for a single client must not overlap."
 			}
 		}
 		if at := slices.IndexFunc(t.prefixes[i+1:], func(x string) bool { return overlap(x, prefix) }); at >= 0 {
-			return "ERR Prefix '" + prefix + "' overlaps with another provided prefix '" + t.prefixes[i+1+at] + "'. Prefixes for a single client must not overlap."
+			return "ERR Prefix '" + prefix + "' overlaps with another provided prefix '" + t.prefixes[i+1+at] +
+				"'. Prefixes for a single client must not overlap."
 		}
 	}
 	if len(t.prefixes) == 0 {
@@ -128,7 +134,8 @@ func runClientCaching(c *Conn, args [][]byte, w *Writer) {
 	yes, no := types.Is(args[2], "yes"), types.Is(args[2], "no")
 	switch {
 	case t == nil:
-		w.Error("ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled")
+		w.Error("ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT " +
+			"mode enabled")
 	case yes && !t.optIn:
 		w.Error("ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.")
 	case no && !t.optOut:
@@ -150,7 +157,8 @@ func runClientTrackingInfo(c *Conn, _ [][]byte, w *Writer) {
 			name string
 			set  bool
 		}{
-			{"on", true}, {"bcast", t.broadcast}, {"optin", t.optIn}, {"caching-yes", t.optIn && t.caching}, {"optout", t.optOut},
+			{"on", true}, {"bcast", t.broadcast}, {"optin", t.optIn}, {"caching-yes", t.optIn && t.caching},
+			{"optout", t.optOut},
 			{"caching-no", t.optOut && t.caching}, {"noloop", t.noLoop}, {"broken_redirect", c.redirectBroken(t)},
 		} {
 			if f.set {

@@ -68,28 +68,41 @@ func changeable(srv *Server) parameterList {
 		{"acl-pubsub-default", pubsubDefaults[s.AllChannels.Load()], setPubsubDefault},
 		{"acllog-max-len", strconv.FormatInt(s.ACLLogMost.Load(), 10), setNumber(0, 100_000, s.ACLLogMost.Store)},
 		{"client-output-buffer-limit", bufferLimits(s), setBufferLimits},
-		{"client-query-buffer-limit", strconv.FormatInt(s.QueryBuffer.Load(), 10), setBytes(1<<20, 4<<30, s.QueryBuffer.Store)},
+		{"client-query-buffer-limit", strconv.FormatInt(s.QueryBuffer.Load(), 10),
+			setBytes(1<<20, 4<<30, s.QueryBuffer.Store)},
 		{"enable-debug-command", debugNames[s.Debug.Load()], setDebug},
-		{"latency-monitor-threshold", strconv.FormatInt(s.LatencyFrom.Load(), 10), setNumber(0, math.MaxInt64, s.LatencyFrom.Store)},
-		{"busy-reply-threshold", strconv.FormatInt(s.LuaTimeLimit.Load(), 10), setNumber(0, math.MaxInt32, s.LuaTimeLimit.Store)},
-		{"lua-time-limit", strconv.FormatInt(s.LuaTimeLimit.Load(), 10), setNumber(0, math.MaxInt32, s.LuaTimeLimit.Store)},
-		{"list-compress-depth", strconv.FormatInt(s.ListDepth.Load(), 10), setNumber(0, math.MaxInt32, s.ListDepth.Store)},
-		{"list-max-listpack-size", strconv.FormatInt(s.ListSize.Load(), 10), setNumber(math.MinInt32, math.MaxInt32, s.ListSize.Store)},
-		{"list-max-ziplist-size", strconv.FormatInt(s.ListSize.Load(), 10), setNumber(math.MinInt32, math.MaxInt32, s.ListSize.Store)},
+		{"latency-monitor-threshold", strconv.FormatInt(s.LatencyFrom.Load(), 10),
+			setNumber(0, math.MaxInt64, s.LatencyFrom.Store)},
+		{"busy-reply-threshold", strconv.FormatInt(s.LuaTimeLimit.Load(), 10),
+			setNumber(0, math.MaxInt32, s.LuaTimeLimit.Store)},
+		{"lua-time-limit", strconv.FormatInt(s.LuaTimeLimit.Load(), 10),
+			setNumber(0, math.MaxInt32, s.LuaTimeLimit.Store)},
+		{"list-compress-depth", strconv.FormatInt(s.ListDepth.Load(), 10),
+			setNumber(0, math.MaxInt32, s.ListDepth.Store)},
+		{"list-max-listpack-size", strconv.FormatInt(s.ListSize.Load(), 10),
+			setNumber(math.MinInt32, math.MaxInt32, s.ListSize.Store)},
+		{"list-max-ziplist-size", strconv.FormatInt(s.ListSize.Load(), 10),
+			setNumber(math.MinInt32, math.MaxInt32, s.ListSize.Store)},
 		{"maxclients", strconv.FormatInt(s.MaxClients.Load(), 10), setMaxClients},
 		{"maxmemory", strconv.FormatInt(s.MaxMemory.Load(), 10), andTell(setMemory(s.MaxMemory.Store))},
 		{"maxmemory-policy", s.MemoryPolicy.Load().Name, andTell(setPolicy)},
-		{"maxmemory-samples", strconv.FormatInt(s.MemorySamples.Load(), 10), andTell(setNumber(1, math.MaxInt32, s.MemorySamples.Store))},
-		{"maxmemory-clients", strconv.FormatInt(s.ClientMemory.Load(), 10), setBytes(0, math.MaxInt64, s.ClientMemory.Store)},
+		{"maxmemory-samples", strconv.FormatInt(s.MemorySamples.Load(), 10),
+			andTell(setNumber(1, math.MaxInt32, s.MemorySamples.Store))},
+		{"maxmemory-clients", strconv.FormatInt(s.ClientMemory.Load(), 10),
+			setBytes(0, math.MaxInt64, s.ClientMemory.Store)},
 		{"notify-keyspace-events", srv.opts.Relay.Events().String(), setEvents(srv.opts.Relay)},
 		{"proto-max-bulk-len", strconv.FormatInt(s.MaxBulk.Load(), 10), setBytes(1<<20, 512<<20, s.MaxBulk.Store)},
 		{"protected-mode", yesNo(s.ProtectedMode.Load()), setYesNo(s.ProtectedMode.Store)},
 		{"requirepass", s.Password(), srv.setPassword},
-		{"script-time-limit", strconv.FormatInt(s.ScriptTime.Load(), 10), setNumber(1, math.MaxInt32, s.ScriptTime.Store)},
-		{"slowlog-log-slower-than", strconv.FormatInt(s.SlowerThan.Load(), 10), setNumber(-1, math.MaxInt64, s.SlowerThan.Store)},
+		{"script-time-limit", strconv.FormatInt(s.ScriptTime.Load(), 10),
+			setNumber(1, math.MaxInt32, s.ScriptTime.Store)},
+		{"slowlog-log-slower-than", strconv.FormatInt(s.SlowerThan.Load(), 10),
+			setNumber(-1, math.MaxInt64, s.SlowerThan.Store)},
 		{"slowlog-max-len", strconv.FormatInt(s.SlowMost.Load(), 10), setNumber(0, 100_000, s.SlowMost.Store)},
-		{"tracking-table-max-keys", strconv.FormatInt(s.TrackedKeys.Load(), 10), setNumber(0, math.MaxInt64, srv.boundReaders)},
-		{"stream-node-max-entries", strconv.FormatInt(s.StreamNode.Load(), 10), setNumber(0, math.MaxInt64, s.StreamNode.Store)},
+		{"tracking-table-max-keys", strconv.FormatInt(s.TrackedKeys.Load(), 10),
+			setNumber(0, math.MaxInt64, srv.boundReaders)},
+		{"stream-node-max-entries", strconv.FormatInt(s.StreamNode.Load(), 10),
+			setNumber(0, math.MaxInt64, s.StreamNode.Store)},
 		{"timeout", strconv.FormatInt(s.IdleTimeout.Load(), 10), setNumber(0, math.MaxInt32, s.IdleTimeout.Store)},
 	}, s.packing.parameters()...)
 }
@@ -144,7 +157,8 @@ func setMaxClients(s *Settings, value string) (func(), string) {
 	}
 	n, _ := types.ParseInt([]byte(value))
 	if fit := s.FitClients(n); fit < n {
-		return nil, "The operating system is not able to handle the specified number of clients, try with " + strconv.FormatInt(fit, 10)
+		return nil, "The operating system is not able to handle the specified number of clients, try with " +
+			strconv.FormatInt(fit, 10)
 	}
 	return change, ""
 }

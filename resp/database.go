@@ -76,7 +76,9 @@ func runMove(c *Conn, args [][]byte, w *Writer) {
 		w.Error(errText)
 		return
 	}
-	r := c.carry(carriage{from: c.stored(args[1]), to: ring.InDatabase(db, args[1]), leaves: "gmove_from", comes: "gmove_to", isNew: true})
+	r := c.carry(carriage{
+		from: c.stored(args[1]), to: ring.InDatabase(db, args[1]), leaves: "gmove_from", comes: "gmove_to", isNew: true,
+	})
 	if r.Err == errNoSuchKey {
 		r = wire.Result{Form: types.Int}
 	}

@@ -9,12 +9,12 @@
 //     waits for its client holds no buffer (query, readiness).
 //   - dispatch: finds each command in the one command table and checks arity, authentication and readiness.
 //   - Batch: gathers the operations of a whole pipeline. Operations on different keys run together in one
-//     Backend.Exec, those on one key as one operation in their order (onekey), and replies leave strictly in the order of
-//     the commands. What all connections hold together is bounded (budget, admission).
-//   - transaction: what came since MULTI. EXEC runs it like a pipeline, but for one rule: its commands on keys of one slot
-//     are one operation, however many there are (multi_run).
-//   - feed: what a client is sent without having asked for it then (pubsub). Whoever has something puts it in and wakes the
-//     connection, which alone writes it.
+//     Backend.Exec, those on one key as one operation in their order (onekey), and replies leave strictly in the order
+//     of the commands. What all connections hold together is bounded (budget, admission).
+//   - transaction: what came since MULTI. EXEC runs it like a pipeline, but for one rule: its commands on keys of one
+//     slot are one operation, however many there are (multi_run).
+//   - feed: what a client is sent without having asked for it then (pubsub). Whoever has something puts it in and wakes
+//     the connection, which alone writes it.
 //   - Writer: RESP2 and RESP3. It hands replies to the socket as they grow; while the socket does not take them, the
 //     pipeline waits and nothing further is read or executed.
 //

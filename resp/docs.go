@@ -34,7 +34,9 @@ var (
 	notKeys      = []string{"not_key"}
 
 	argValue = text("value")
-	argOnOff = []types.Argument{{Name: "enabled", Kind: "oneof", Args: []types.Argument{types.Token("on", "ON"), types.Token("off", "OFF")}}}
+	argOnOff = []types.Argument{
+		{Name: "enabled", Kind: "oneof", Args: []types.Argument{types.Token("on", "ON"), types.Token("off", "OFF")}},
+	}
 	argFlush = types.Choice("flush_type", types.Token("async", "ASYNC"), types.Token("sync", "SYNC"))
 )
 

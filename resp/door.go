@@ -14,11 +14,13 @@ import (
 // what there is here.
 const (
 	textMaxClients = "-ERR max number of clients reached\r\n"
-	textDenied     = "-DENIED Redis is running in protected mode because protected mode is enabled and no password is set for " +
+	textDenied     = "-DENIED Redis is running in protected mode because protected mode is enabled and no password " +
+		"is set for " +
 		"the default user. In this mode connections are only accepted from the loopback interface. If you want to " +
 		"connect from external computers you may adopt one of the following solutions: 1) Start the node with a " +
 		"password, in the file that '--requirepass-file' names. 2) Send 'CONFIG SET requirepass <password>' from the " +
-		"loopback interface, which holds until the node stops. 3) Send 'CONFIG SET protected-mode no' from there, which " +
+		"loopback interface, which holds until the node stops. 3) Send 'CONFIG SET protected-mode no' from " +
+		"there, which " +
 		"does so too; MAKE SURE then that the node is not publicly accessible from the internet.\r\n"
 )
 

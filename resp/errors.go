@@ -11,12 +11,15 @@ import (
 // Error texts of Redis 7.0.15, without the leading dash. Clients match some of them literally. What a
 // client sent is repeated as it came: Writer.Error turns line ends into spaces.
 const (
-	errSyntax           = "ERR syntax error"
-	errCursor           = "ERR invalid cursor"
-	errNotInteger       = "ERR value is not an integer or out of range"
-	errWrongPass        = "WRONGPASS invalid username-password pair or user is disabled."
-	errNoPassword       = "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?"
-	errHelloNoAuth      = "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time"
+	errSyntax     = "ERR syntax error"
+	errCursor     = "ERR invalid cursor"
+	errNotInteger = "ERR value is not an integer or out of range"
+	errWrongPass  = "WRONGPASS invalid username-password pair or user is disabled."
+	errNoPassword = "ERR AUTH <password> called without any password configured for the default user. Are you " +
+		"sure your configuration is correct?"
+	errHelloNoAuth = "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO " +
+		"AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at " +
+		"the same time"
 	errNoProto          = "NOPROTO unsupported protocol version"
 	errBadProto         = "ERR Protocol version is not an integer or out of range"
 	errClientName       = "ERR Client names cannot contain spaces, newlines or special characters."
@@ -43,7 +46,8 @@ func errArity(name string) string {
 }
 
 func errListening(cmd *Command) string {
-	return "ERR Can't execute '" + cmd.FullName() + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
+	return "ERR Can't execute '" + cmd.FullName() +
+		"': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
 }
 
 // errUnknownCommand repeats the name and the first arguments, as Redis does.
@@ -94,7 +98,8 @@ func errOfResult(r *wire.Result) string {
 	case wire.Loading:
 		return withDetail("LOADING The node has no ring map yet", r.Err)
 	case wire.Uncertain:
-		return fmt.Sprintf("UNCERTAIN write reached %d of %d replicas; it may or may not be applied", r.Reached, r.Wanted)
+		return fmt.Sprintf("UNCERTAIN write reached %d of %d replicas; it may or may not be applied",
+			r.Reached, r.Wanted)
 	default:
 		return failure(r.Err)
 	}
@@ -140,5 +145,6 @@ func hasPrefix(text string) bool {
 
 // errSubcommandArity is for a subcommand that exists, with arguments that it does not have.
 func errSubcommandArity(container string, sub []byte) string {
-	return fmt.Sprintf("ERR unknown subcommand or wrong number of arguments for '%s'. Try %s HELP.", clip(sub, maxErrorArg), strings.ToUpper(container))
+	return fmt.Sprintf("ERR unknown subcommand or wrong number of arguments for '%s'. Try %s HELP.",
+		clip(sub, maxErrorArg), strings.ToUpper(container))
 }

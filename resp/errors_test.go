@@ -16,12 +16,14 @@ func TestErrorOfResult(t *testing.T) {
 	}{
 		{wire.Result{}, ""},
 		{wire.Result{Status: wire.NoReplicas}, "NOREPLICAS Not enough good replicas to write."},
-		{wire.Result{Status: wire.NoReplicas, Err: "1 of 2 owners is reachable"}, "NOREPLICAS 1 of 2 owners is reachable"},
+		{wire.Result{Status: wire.NoReplicas, Err: "1 of 2 owners is reachable"},
+			"NOREPLICAS 1 of 2 owners is reachable"},
 		{wire.Result{Status: wire.NoReplicas, Err: "NOREPLICAS again"}, "NOREPLICAS again"},
 		{wire.Result{Status: wire.ClusterDown}, "CLUSTERDOWN The cluster is down"},
 		{wire.Result{Status: wire.TryAgain}, "TRYAGAIN Refused before anything was written, try again"},
 		{wire.Result{Status: wire.Loading}, "LOADING The node has no ring map yet"},
-		{wire.Result{Status: wire.Uncertain, Reached: 1, Wanted: 2}, "UNCERTAIN write reached 1 of 2 replicas; it may or may not be applied"},
+		{wire.Result{Status: wire.Uncertain, Reached: 1, Wanted: 2},
+			"UNCERTAIN write reached 1 of 2 replicas; it may or may not be applied"},
 		{wire.Result{Status: wire.Failed, Err: "disk is full"}, "ERR disk is full"},
 		{wire.Result{Status: wire.Failed, Err: "OOM no room"}, "OOM no room"},
 		{wire.Result{Status: wire.Failed, Err: "EOF"}, "ERR EOF"},
@@ -50,7 +52,8 @@ func TestParseInt(t *testing.T) {
 			t.Errorf("%s: %d, %v", text, got, ok)
 		}
 	}
-	for _, text := range []string{"", "-", "+1", "01", "-0", "-01", " 1", "1 ", "1.0", "1e2", "x", "9223372036854775808",
+	for _, text := range []string{"", "-", "+1", "01", "-0", "-01", " 1", "1 ", "1.0", "1e2", "x",
+		"9223372036854775808",
 		"-9223372036854775809", "18446744073709551616", "99999999999999999999", "999999999999999999999"} {
 		if got, ok := types.ParseInt([]byte(text)); ok {
 			t.Errorf("%q is read as %d", text, got)
@@ -59,7 +62,9 @@ func TestParseInt(t *testing.T) {
 }
 
 func TestParseBytes(t *testing.T) {
-	for text, want := range map[string]int64{"0": 0, "7b": 7, "1k": 1000, "1kb": 1024, "64MB": 64 << 20, "2g": 2e9, "1gb": 1 << 30} {
+	for text, want := range map[string]int64{
+		"0": 0, "7b": 7, "1k": 1000, "1kb": 1024, "64MB": 64 << 20, "2g": 2e9, "1gb": 1 << 30,
+	} {
 		if got, ok := ParseBytes(text); !ok || got != want {
 			t.Errorf("%s: %d, %v", text, got, ok)
 		}

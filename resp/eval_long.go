@@ -60,7 +60,9 @@ func (c *Conn) runLong(r *longRun, command [][]byte) wire.Result {
 		Stop:    func() func() error { return running.stop },
 		Forbids: c.srv.ForbidsScript,
 		Wrote: func(code types.Code, key []byte, args [][]byte) {
-			r.running = append(r.running, wire.Op{Code: code, Key: ring.InDatabase(r.space.Database(), key), Args: args})
+			r.running = append(r.running, wire.Op{
+				Code: code, Key: ring.InDatabase(r.space.Database(), key), Args: args,
+			})
 		},
 	}
 	for range longTries {
@@ -89,7 +91,9 @@ func (r *longRun) name() (name string, function bool) {
 func (r *longRun) onCopies() (result wire.Result, done bool) {
 	now := r.conn.srv.opts.Now().UnixMilli()
 	space := &types.Space{Rules: &types.Rules{Siblings: 100, Scripts: r.scripts}}
-	space.Begin(ring.SlotOf(r.ops[0].Key), types.Picture{Now: now, HLC: uint64(now) << 16, Last: causal.Dot{Actor: 2}, Clock: new(causal.Clock)})
+	space.Begin(ring.SlotOf(r.ops[0].Key), types.Picture{
+		Now: now, HLC: uint64(now) << 16, Last: causal.Dot{Actor: 2}, Clock: new(causal.Clock),
+	})
 	space.Row = r.copied
 	r.space, r.keys, r.wrote, r.chance, r.failed = space, r.keys[:0], r.wrote[:0], false, wire.Result{}
 	result = r.run(space)
@@ -97,7 +101,9 @@ func (r *longRun) onCopies() (result wire.Result, done bool) {
 	case r.failed.Status != wire.OK:
 		return r.failed, true
 	case r.chance:
-		return wire.Result{Status: wire.Failed, Err: "ERR a script that takes so long cannot remove what is left to chance"}, true
+		return wire.Result{
+			Status: wire.Failed, Err: "ERR a script that takes so long cannot remove what is left to chance",
+		}, true
 	case len(r.keys) == 0 || len(r.keys) == 1 && len(r.wrote) == 0 && r.watched == nil:
 		r.conn.publishAll(space.Events)
 		return result, true

@@ -8,7 +8,8 @@ import (
 var evalCode, evalSHACode = types.Named("eval"), types.Named("evalsha")
 
 // releaseOf is the program of a call that only releases a lock, nil for any other. Such a call is one operation on one
-// key, which joins the batch as a SET does. The commands of a user with rules are checked one by one, by the interpreter.
+// key, which joins the batch as a SET does. The commands of a user with rules are checked one by one, by the
+// interpreter.
 func (c *Conn) releaseOf(cmd *Command, args [][]byte) (p *script.Program) {
 	if cmd.Data == nil || len(args) != 5 || string(args[2]) != "1" || c.limits() != nil {
 		return nil

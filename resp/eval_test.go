@@ -16,7 +16,9 @@ func lua(text string) string { return strings.ReplaceAll(strconv.Quote(text), " 
 // scripted is a backend whose one replica runs scripts that take few steps.
 func scripted() *cmdBackend {
 	b := newCmdBackend()
-	b.rows.call.Rules.Scripts = &script.Evaluator{Compile: NewScripts().Compile, Limits: script.Limits{Steps: 20_000, Bytes: 1 << 20}}
+	b.rows.call.Rules.Scripts = &script.Evaluator{
+		Compile: NewScripts().Compile, Limits: script.Limits{Steps: 20_000, Bytes: 1 << 20},
+	}
 	return b
 }
 
@@ -27,15 +29,21 @@ func TestScripts(t *testing.T) {
 		{"EVAL " + lua(`return {KEYS, ARGV}`) + " 1 k a b", `[["k"] ["a" "b"]]`},
 		{"EVAL " + lua(`return redis.call('set', KEYS[1], ARGV[1])`) + " 1 k v", "+OK"},
 		{"EVALSHA " + sha + " 1 k", "-NOSCRIPT No matching script. Please use EVAL."}, {"SCRIPT EXISTS " + sha, "[:0]"},
-		{"EVAL " + get + " 1 k", `"v"`}, {"EVALSHA " + sha + " 1 k", `"v"`}, {"EVALSHA " + strings.ToUpper(sha) + " 1 k", `"v"`}, {"EVALSHA_RO " + sha + " 1 k", `"v"`},
-		{"SCRIPT EXISTS " + sha + " x", "[:1 :0]"}, {"SCRIPT FLUSH", "+OK"}, {"EVALSHA " + sha + " 1 k", "-NOSCRIPT No matching script. Please use EVAL."},
-		{"SCRIPT LOAD " + get, `"` + sha + `"`}, {"EVALSHA " + sha + " 1 k", `"v"`}, {"SCRIPT SHOW " + sha, `"return redis.call('get', KEYS[1])"`},
+		{"EVAL " + get + " 1 k", `"v"`}, {"EVALSHA " + sha + " 1 k", `"v"`},
+		{"EVALSHA " + strings.ToUpper(sha) + " 1 k", `"v"`}, {"EVALSHA_RO " + sha + " 1 k", `"v"`},
+		{"SCRIPT EXISTS " + sha + " x", "[:1 :0]"}, {"SCRIPT FLUSH", "+OK"},
+		{"EVALSHA " + sha + " 1 k", "-NOSCRIPT No matching script. Please use EVAL."},
+		{"SCRIPT LOAD " + get, `"` + sha + `"`}, {"EVALSHA " + sha + " 1 k", `"v"`},
+		{"SCRIPT SHOW " + sha, `"return redis.call('get', KEYS[1])"`},
 		{"SCRIPT LOAD x", "-ERR Error compiling script (new function): user_script:1: unexpected symbol near '<eof>'"},
-		{"SCRIPT KILL", "-NOTBUSY No scripts in execution right now."}, {"SCRIPT FLUSH x", "-ERR SCRIPT FLUSH only support SYNC|ASYNC option"},
+		{"SCRIPT KILL", "-NOTBUSY No scripts in execution right now."},
+		{"SCRIPT FLUSH x", "-ERR SCRIPT FLUSH only support SYNC|ASYNC option"},
 		{"SCRIPT DEBUG NO", "+OK"}, {"SCRIPT DEBUG YES", "-ERR there is no debugger for scripts"},
 
-		{"EVAL " + get + " x", "-ERR value is not an integer or out of range"}, {"EVAL " + get + " 2 k", "-ERR Number of keys can't be greater than number of args"},
-		{"EVAL " + get + " -1 k", "-ERR Number of keys can't be negative"}, {"EVAL " + get + " 2 a b", "-" + errCrossSlot}, {"EVAL " + get + " 2 {k}a {k}b", "nil"},
+		{"EVAL " + get + " x", "-ERR value is not an integer or out of range"},
+		{"EVAL " + get + " 2 k", "-ERR Number of keys can't be greater than number of args"},
+		{"EVAL " + get + " -1 k", "-ERR Number of keys can't be negative"},
+		{"EVAL " + get + " 2 a b", "-" + errCrossSlot}, {"EVAL " + get + " 2 {k}a {k}b", "nil"},
 		{"COMMAND GETKEYS EVAL " + get + " 2 a b c", `["a" "b"]`},
 	})
 }
@@ -56,10 +64,13 @@ func TestScriptsThatMayNotWrite(t *testing.T) {
 	c := cmdConnect(t, scripted())
 	set := `return redis.call('set', KEYS[1], 1)`
 	c.dialogue([]cmdCase{
-		{"EVAL_RO " + lua(`return redis.pcall('set', KEYS[1], 1)`) + " 1 k", "-ERR Write commands are not allowed from read-only scripts."},
-		{"EVAL " + lua("#!lua flags=no-writes\nreturn redis.pcall('set', KEYS[1], 1)") + " 1 k", "-ERR Write commands are not allowed from read-only scripts."},
+		{"EVAL_RO " + lua(`return redis.pcall('set', KEYS[1], 1)`) + " 1 k",
+			"-ERR Write commands are not allowed from read-only scripts."},
+		{"EVAL " + lua("#!lua flags=no-writes\nreturn redis.pcall('set', KEYS[1], 1)") + " 1 k",
+			"-ERR Write commands are not allowed from read-only scripts."},
 		{"EVAL_RO " + lua("#!lua\n"+set) + " 1 k", "-ERR Can not execute a script with write flag using *_ro command."},
-		{"EVAL " + lua("#!lua flags=no-cluster\n"+set) + " 1 k", "-ERR Can not run script on cluster, 'no-cluster' flag is set."},
+		{"EVAL " + lua("#!lua flags=no-cluster\n"+set) + " 1 k",
+			"-ERR Can not run script on cluster, 'no-cluster' flag is set."},
 		{"GET k", "nil"}, {"EVAL " + lua("#!lua\n"+set) + " 1 k", "+OK"},
 	})
 }
@@ -72,7 +83,8 @@ func TestWhatScriptsLeaveBehind(t *testing.T) {
 			"-WRONGTYPE Operation against a key holding the wrong kind of value"},
 		{"GET k", `"1"`}, {"CONFIG SET lua-time-limit 30 script-time-limit 30", "+OK"},
 	})
-	if got := c.ask("EVAL " + lua(`redis.call('set', KEYS[1], 2) while true do end`) + " 1 k"); got != "-ERR "+errScriptTime.Error() {
+	if got := c.ask("EVAL " + lua(`redis.call('set', KEYS[1], 2) while true do end`) + " 1 k"); got != "-ERR "+
+		errScriptTime.Error() {
 		t.Errorf("got %s", got)
 	}
 	c.dialogue([]cmdCase{{"GET k", `"1"`}})
@@ -82,11 +94,14 @@ func TestWhatScriptsLeaveBehind(t *testing.T) {
 func TestLongScripts(t *testing.T) {
 	b := scripted()
 	c := cmdConnect(t, b)
-	long := `for i = 1, 30000 do end redis.call('append', KEYS[1], 'x') redis.call('rpush', '{k}list', redis.call('get', KEYS[1])) `
+	long := `for i = 1, 30000 do end redis.call('append', KEYS[1], 'x') redis.call('rpush', '{k}list', ` +
+		`redis.call('get', KEYS[1])) `
 	c.dialogue([]cmdCase{
 		{"EVAL " + lua(long+`return redis.call('lrange', '{k}list', 0, -1)`) + " 1 k", `["x"]`},
-		{"EVAL " + lua(long+`return 'again'`) + " 1 k", `"again"`}, {"GET k", `"xx"`}, {"LRANGE {k}list 0 -1", `["x" "xx"]`},
-		{"EVAL " + lua(long+`error('late')`) + " 1 k", "-ERR user_script:1: late script: " + script.SHA(long+`error('late')`) + ", on @user_script:1."},
+		{"EVAL " + lua(long+`return 'again'`) + " 1 k", `"again"`}, {"GET k", `"xx"`},
+		{"LRANGE {k}list 0 -1", `["x" "xx"]`},
+		{"EVAL " + lua(long+`error('late')`) + " 1 k",
+			"-ERR user_script:1: late script: " + script.SHA(long+`error('late')`) + ", on @user_script:1."},
 		{"GET k", `"xxx"`},
 	})
 }
@@ -97,7 +112,10 @@ func TestLongScriptsInTransactions(t *testing.T) {
 	_, address := cmdServe(t, b)
 	c, other := cmdDial(t, address), cmdDial(t, address)
 	long := lua(`for i = 1, 30000 do end return redis.call('incr', KEYS[1])`)
-	transaction := []cmdCase{{"MULTI", "+OK"}, {"SET {k}a 1", "+QUEUED"}, {"EVAL " + long + " 1 {k}a", "+QUEUED"}, {"GET {k}a", "+QUEUED"}, {"INCR {k}b", "+QUEUED"}}
+	transaction := []cmdCase{
+		{"MULTI", "+OK"}, {"SET {k}a 1", "+QUEUED"}, {"EVAL " + long + " 1 {k}a", "+QUEUED"}, {"GET {k}a", "+QUEUED"},
+		{"INCR {k}b", "+QUEUED"},
+	}
 	c.dialogue(append(transaction, cmdCase{"EXEC", `[+OK :2 "2" :1]`}))
 	c.dialogue([]cmdCase{{"WATCH {k}b", "+OK"}})
 	c.dialogue(append(transaction, cmdCase{"EXEC", `[+OK :2 "2" :2]`}))
@@ -105,8 +123,10 @@ func TestLongScriptsInTransactions(t *testing.T) {
 	other.dialogue([]cmdCase{{"SET {k}b 7", "+OK"}})
 	c.dialogue(append(transaction, cmdCase{"EXEC", "nil"}))
 	other.dialogue([]cmdCase{{"GET {k}b", `"7"`}})
-	c.dialogue([]cmdCase{{"SADD {k}set m", ":1"}, {"MULTI", "+OK"}, {"EVAL " + long + " 1 {k}a", "+QUEUED"}, {"SPOP {k}set", "+QUEUED"},
-		{"EXEC", "[-ERR a script that takes so long cannot remove what is left to chance -ERR a script that takes so long cannot remove what is left to chance]"},
+	c.dialogue([]cmdCase{{"SADD {k}set m", ":1"}, {"MULTI", "+OK"}, {"EVAL " + long + " 1 {k}a", "+QUEUED"},
+		{"SPOP {k}set", "+QUEUED"},
+		{"EXEC", "[-ERR a script that takes so long cannot remove what is left to chance -ERR a script that takes so " +
+			"long cannot remove what is left to chance]"},
 		{"SCARD {k}set", ":1"}})
 }
 
@@ -118,8 +138,10 @@ func TestReleasesAnswerAsInterpreted(t *testing.T) {
 	like := func(a, b string) string { return strings.Replace(usual, a, b, 1) }
 	for text, releases := range map[string]bool{
 		usual: true, "\n\n" + like("'get'", `"GET"`): true, like("else return 0 end", "end return 0"): true,
-		"\nlocal token = redis.call('get', KEYS[1])\nif not token or token ~= ARGV[1] then return 0 end\nredis.call('del', KEYS[1]) return 1": true,
-		like("==", "~="): false, like("0", "-1"): false, like("'del'", "'ttl'"): false, like("'get'", "' get'"): false, "--" + usual: false,
+		"\nlocal token = redis.call('get', KEYS[1])\nif not token or token ~= ARGV[1] then return 0 end\n" +
+			"redis.call('del', KEYS[1]) return 1": true,
+		like("==", "~="): false, like("0", "-1"): false, like("'del'", "'ttl'"): false, like("'get'", "' get'"): false,
+		"--" + usual: false,
 	} {
 		p, err := script.Compile([]byte(text))
 		if err != nil || p.Releases() != releases {
@@ -147,7 +169,8 @@ func TestBusyIsAnsweredBelowTheBudget(t *testing.T) {
 	_, address := cmdServe(t, scripted())
 	c, other := cmdDial(t, address), cmdDial(t, address)
 	c.dialogue([]cmdCase{{"CONFIG SET busy-reply-threshold 1", "+OK"},
-		{"FUNCTION LOAD " + lua("#!lua name=l\nredis.register_function('f', function() while true do end end)"), `"l"`}})
+		{"FUNCTION LOAD " + lua("#!lua name=l\nredis.register_function('f', function() while true do end end)"),
+			`"l"`}})
 	for _, x := range []struct{ call, busy, wrong, right string }{
 		{"EVAL " + lua(`while true do end`) + " 0", errBusyScript, "FUNCTION KILL", "SCRIPT KILL"},
 		{"FCALL f 1 k", errBusyFunction, "SCRIPT KILL", "FUNCTION KILL"},
@@ -157,7 +180,8 @@ func TestBusyIsAnsweredBelowTheBudget(t *testing.T) {
 		for len(done) == 0 && other.ask("PING") == "+PONG" {
 			runtime.Gosched()
 		}
-		other.dialogue([]cmdCase{{"GET k", "-" + x.busy}, {"MULTI", "+OK"}, {"EXEC", "-EXECABORT Transaction discarded because of: " + x.busy},
+		other.dialogue([]cmdCase{{"GET k", "-" + x.busy}, {"MULTI", "+OK"},
+			{"EXEC", "-EXECABORT Transaction discarded because of: " + x.busy},
 			{x.wrong, "-" + x.busy}, {x.right, "+OK"}})
 		if got := <-done; !strings.Contains(got, "killed by user") {
 			t.Errorf("%s answers %s", x.call, got)
@@ -226,7 +250,8 @@ func TestScriptsInTransactions(t *testing.T) {
 	c := cmdConnect(t, b)
 	incr := lua(`return redis.call('incr', KEYS[1])`)
 	c.dialogue([]cmdCase{
-		{"MULTI", "+OK"}, {"SET k 1", "+QUEUED"}, {"EVAL " + incr + " 1 k", "+QUEUED"}, {"EVALSHA " + strings.Repeat("0", 40) + " 1 k", "+QUEUED"}, {"GET k", "+QUEUED"},
+		{"MULTI", "+OK"}, {"SET k 1", "+QUEUED"}, {"EVAL " + incr + " 1 k", "+QUEUED"},
+		{"EVALSHA " + strings.Repeat("0", 40) + " 1 k", "+QUEUED"}, {"GET k", "+QUEUED"},
 		{"EXEC", `[+OK :2 -NOSCRIPT No matching script. Please use EVAL. "2"]`},
 	})
 	if len(b.seen) != 1 {

@@ -111,7 +111,8 @@ func (s *Server) send(c *Conn, b []byte) {
 			}
 			return 0
 		}
-		s.cutOff(slices.MaxFunc(all, func(a, b *Conn) int { return size(a) - size(b) }), "client closed since all feeds together are beyond maxmemory-clients")
+		s.cutOff(slices.MaxFunc(all, func(a, b *Conn) int { return size(a) - size(b) }),
+			"client closed since all feeds together are beyond maxmemory-clients")
 	}
 }
 
@@ -154,7 +155,8 @@ func (g *guard) awake(err error) bool {
 	if err == nil {
 		return g.woken.Load()
 	}
-	return errors.Is(err, os.ErrDeadlineExceeded) && !g.draining.Load() && (g.armed.IsZero() || time.Now().Before(g.armed))
+	return errors.Is(err, os.ErrDeadlineExceeded) && !g.draining.Load() &&
+		(g.armed.IsZero() || time.Now().Before(g.armed))
 }
 
 // sendPatiently is send to a client that need not take what it is sent at any time: its feed is bounded.

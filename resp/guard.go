@@ -56,8 +56,8 @@ type guard struct {
 	closed   atomic.Bool
 }
 
-// pipeline is what the guard found: commands, then perhaps the protocol error that follows them. Arguments point into the
-// guard's buffer and stay valid until the next Read.
+// pipeline is what the guard found: commands, then perhaps the protocol error that follows them. Arguments point into
+// the guard's buffer and stay valid until the next Read.
 type pipeline struct {
 	args [][]byte
 	ends []int

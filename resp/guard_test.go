@@ -241,7 +241,8 @@ func randomRequests(rng *rand.Rand) string {
 				fmt.Fprintf(&b, "$%d\r\n%s\r\n", size, strings.Repeat(strconv.Itoa(rng.Intn(10)), size))
 			}
 		case 3:
-			b.WriteString([]string{"PING\r\n", "\r\n", "*0\r\n", "*-5\r\n", "a b\tc\n", "*a\r\n", "*1\r\n$-1\r\n"}[rng.Intn(7)])
+			b.WriteString(
+				[]string{"PING\r\n", "\r\n", "*0\r\n", "*-5\r\n", "a b\tc\n", "*a\r\n", "*1\r\n$-1\r\n"}[rng.Intn(7)])
 		default:
 			for range rng.Intn(12) {
 				b.WriteByte(pick(rng, "ab \"'\\x4\t\r\x00*$"))

@@ -9,8 +9,9 @@ import (
 // While a command waits nobody reads, and nobody would notice that its client is gone: so somebody watches the socket.
 
 const (
-	aheadPiece = 512      // read at once, bytes
-	aheadMost  = 64 << 10 // of what a client sends behind a command that waits; then the end of its connection is not seen
+	aheadPiece = 512 // read at once, bytes
+	// of what a client sends behind a command that waits; then the end of its connection is not seen
+	aheadMost = 64 << 10
 )
 
 // watch has ended called once if the client closes its side or the connection breaks, until stop is called.

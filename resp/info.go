@@ -46,13 +46,16 @@ var infoSections = []infoSection{
 	{name: "stats", title: "Stats", fields: statsFields},
 	{name: "replication", title: "Replication", fields: replicationFields},
 	{name: "cpu", title: "CPU", fields: func(*Server) []InfoField {
-		return []InfoField{{"used_cpu_sys_children", "0.000000"}, {"used_cpu_user_children", "0.000000"}} // there are none
+		// there are none
+		return []InfoField{{"used_cpu_sys_children", "0.000000"}, {"used_cpu_user_children", "0.000000"}}
 	}},
 	{name: "modules", title: "Modules"},
 	{name: "commandstats", title: "Commandstats", onDemand: true, fields: commandStatsFields},
 	{name: "latencystats", title: "Latencystats", onDemand: true, fields: latencyFields},
 	{name: "errorstats", title: "Errorstats", fields: errorFields},
-	{name: "cluster", title: "Cluster", fields: func(*Server) []InfoField { return []InfoField{{"cluster_enabled", "1"}} }},
+	{name: "cluster", title: "Cluster", fields: func(*Server) []InfoField {
+		return []InfoField{{"cluster_enabled", "1"}}
+	}},
 	{name: "keyspace", title: "Keyspace"},
 	{name: "ring", title: "Ring"},
 	{name: "siblings", title: "Siblings"},
@@ -230,8 +233,10 @@ func persistenceFields(s *Server) []InfoField {
 
 // statsFields count what cannot happen here. The rest is the backend's.
 func statsFields(*Server) (fields []InfoField) {
-	for _, name := range []string{"sync_full", "sync_partial_ok", "sync_partial_err", "evicted_clients", "latest_fork_usec", "total_forks",
-		"migrate_cached_sockets", "slave_expires_tracked_keys", "active_defrag_hits", "active_defrag_misses", "active_defrag_key_hits",
+	for _, name := range []string{"sync_full", "sync_partial_ok", "sync_partial_err", "evicted_clients",
+		"latest_fork_usec", "total_forks",
+		"migrate_cached_sockets", "slave_expires_tracked_keys", "active_defrag_hits", "active_defrag_misses",
+		"active_defrag_key_hits",
 		"active_defrag_key_misses", "unexpected_error_replies"} {
 		fields = append(fields, InfoField{name, "0"})
 	}
@@ -263,8 +268,9 @@ func commandStatsFields(s *Server) (fields []InfoField) {
 		if t := st.times.Load(); t != nil {
 			micros, timed = t.micros.Load(), t.count()
 		}
-		fields = append(fields, InfoField{"cmdstat_" + c.FullName(), fmt.Sprintf("calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
-			st.Calls.Load(), micros, float64(micros)/float64(max(1, timed)), st.Rejected.Load(), st.Failed.Load())})
+		fields = append(fields, InfoField{"cmdstat_" + c.FullName(),
+			fmt.Sprintf("calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
+				st.Calls.Load(), micros, float64(micros)/float64(max(1, timed)), st.Rejected.Load(), st.Failed.Load())})
 	}
 	return fields
 }

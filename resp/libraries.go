@@ -40,7 +40,10 @@ const (
 
 // NewLibraries knows none.
 func NewLibraries() *Libraries {
-	return &Libraries{entries: map[string]libraryEntry{}, loaded: map[string]*script.Library{}, byFunction: map[string]*script.Library{}}
+	return &Libraries{
+		entries: map[string]libraryEntry{}, loaded: map[string]*script.Library{},
+		byFunction: map[string]*script.Library{},
+	}
 }
 
 // All is everything, for Merge.
@@ -180,14 +183,17 @@ func (l *Libraries) write(now int64, gone []string, libs []*script.Library) (new
 	var names []string
 	size := 0
 	for name, e := range l.entries {
-		if slices.Contains(gone, name) || slices.ContainsFunc(libs, func(lib *script.Library) bool { return lib.Name == name }) {
+		if slices.Contains(gone, name) ||
+			slices.ContainsFunc(libs, func(lib *script.Library) bool { return lib.Name == name }) {
 			continue
 		}
 		size += len(e.Code)
 		if has := l.loaded[name]; has != nil {
 			for _, lib := range libs {
 				for _, f := range lib.Functions {
-					if slices.ContainsFunc(has.Functions, func(x script.Function) bool { return strings.EqualFold(x.Name, f.Name) }) {
+					if slices.ContainsFunc(has.Functions, func(x script.Function) bool {
+						return strings.EqualFold(x.Name, f.Name)
+					}) {
 						return nil, script.Refuse("Function %s already exists", f.Name)
 					}
 				}
@@ -217,7 +223,9 @@ func (l *Libraries) write(now int64, gone []string, libs []*script.Library) (new
 func (l *Libraries) list() []*script.Library {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.SortedFunc(maps.Values(l.loaded), func(a, b *script.Library) int { return cmp.Compare(a.Name, b.Name) })
+	return slices.SortedFunc(maps.Values(l.loaded), func(a, b *script.Library) int {
+		return cmp.Compare(a.Name, b.Name)
+	})
 }
 
 // function finds a function.
@@ -228,6 +236,8 @@ func (l *Libraries) function(name []byte) (lib *script.Library, f script.Functio
 	if lib == nil {
 		return nil, f, false
 	}
-	i := slices.IndexFunc(lib.Functions, func(f script.Function) bool { return strings.EqualFold(f.Name, string(name)) })
+	i := slices.IndexFunc(lib.Functions, func(f script.Function) bool {
+		return strings.EqualFold(f.Name, string(name))
+	})
 	return lib, lib.Functions[i], true
 }

@@ -9,8 +9,8 @@ import (
 // This file is where a connection's code meets the loop that may serve it (see wire/loop). In the loop it must not wait
 // but through its task, and it does the same as a goroutine of its own otherwise.
 
-// serve runs a pipeline. A large one has a goroutine: telling its arguments apart, planning it and making its reply would
-// each hold up all clients of the loop.
+// serve runs a pipeline. A large one has a goroutine: telling its arguments apart, planning it and making its reply
+// would each hold up all clients of the loop.
 func (s *Server) serve(c *Conn) {
 	if c.guard.parser.complete() < pipelineArgs {
 		s.servePipeline(c)

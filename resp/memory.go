@@ -27,7 +27,8 @@ const (
 
 // policies are maxmemory-policy's values, in the order in which Redis lists them.
 var policies = []*Policy{
-	{"volatile-lru", LongIdle, true}, {"volatile-lfu", LeastUsed, true}, {"volatile-random", AnyKey, true}, {"volatile-ttl", SoonOver, true},
+	{"volatile-lru", LongIdle, true}, {"volatile-lfu", LeastUsed, true}, {"volatile-random", AnyKey, true},
+	{"volatile-ttl", SoonOver, true},
 	{"allkeys-lru", LongIdle, false}, {"allkeys-lfu", LeastUsed, false}, {"allkeys-random", AnyKey, false}, noEviction,
 }
 

@@ -20,7 +20,8 @@ func TestWritesAreRefusedWithoutMemory(t *testing.T) {
 		{"EXEC", "-EXECABORT Transaction discarded because of: " + oom},
 		{"SET full 3", "-" + oom}, {"INCR full", "-" + oom}, {"MSET other 1 full 2", "-" + oom},
 		{"GET full", `"1"`}, {"SET other 1", "+OK"},
-		{"MULTI", "+OK"}, {"SET full 4", "-" + oom}, {"EXEC", "-EXECABORT Transaction discarded because of previous errors."},
+		{"MULTI", "+OK"}, {"SET full 4", "-" + oom},
+		{"EXEC", "-EXECABORT Transaction discarded because of previous errors."},
 		{"DEL full", ":1"},
 	})
 }

@@ -18,7 +18,8 @@ func TestMonitor(t *testing.T) {
 		runtime.Gosched()
 	}
 	for _, line := range []string{
-		`SET "a\x20b" "x\"y\n\x01é"`, "MULTI", "GET a", "PING", "EXEC", "AUTH secret", "HELLO 3 AUTH default secret", "CONFIG GET port", "NOSUCH", "GET", "PING",
+		`SET "a\x20b" "x\"y\n\x01é"`, "MULTI", "GET a", "PING", "EXEC", "AUTH secret", "HELLO 3 AUTH default secret",
+		"CONFIG GET port", "NOSUCH", "GET", "PING",
 	} {
 		c.ask(line)
 	}
@@ -45,5 +46,7 @@ func TestMonitor(t *testing.T) {
 	for s.monitors.n.Load() != 0 {
 		c.ask("PING")
 	}
-	c.dialogue([]cmdCase{{"MULTI", "+OK"}, {"MONITOR", "+QUEUED"}, {"EXEC", "[-ERR MONITOR isn't allowed for DENY BLOCKING client]"}})
+	c.dialogue([]cmdCase{
+		{"MULTI", "+OK"}, {"MONITOR", "+QUEUED"}, {"EXEC", "[-ERR MONITOR isn't allowed for DENY BLOCKING client]"},
+	})
 }

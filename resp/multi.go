@@ -32,9 +32,11 @@ func transactionCommands() []*Command {
 	const flags = FlagNoscript | FlagLoading | FlagStale | FlagFast | FlagAllowBusy
 	return []*Command{
 		{Name: "multi", Arity: 1, Flags: flags, Run: runMulti, atOnce: true},
-		{Name: "exec", Arity: 1, Flags: FlagNoscript | FlagLoading | FlagStale | FlagSkipSlowlog, Run: runExec, atOnce: true, minds: true},
+		{Name: "exec", Arity: 1, Flags: FlagNoscript | FlagLoading | FlagStale | FlagSkipSlowlog, Run: runExec,
+			atOnce: true, minds: true},
 		{Name: "discard", Arity: 1, Flags: flags, Run: runDiscard, atOnce: true},
-		{Name: "watch", Arity: -2, Flags: flags, FirstKey: 1, LastKey: -1, KeyStep: 1, Run: runWatch, atOnce: true, minds: true},
+		{Name: "watch", Arity: -2, Flags: flags, FirstKey: 1, LastKey: -1, KeyStep: 1, Run: runWatch, atOnce: true,
+			minds: true},
 		{Name: "unwatch", Arity: 1, Flags: flags, Run: runUnwatch},
 	}
 }

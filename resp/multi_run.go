@@ -122,7 +122,8 @@ func (e *execution) add(op wire.Op) {
 		e.steps = append(e.steps, step{at, true})
 		return
 	}
-	if !found || e.works[at].alone || alone(&op) && len(e.works[at].parts) > 0 || alone(&op) && e.works[at].watched != nil {
+	if !found || e.works[at].alone || alone(&op) && len(e.works[at].parts) > 0 ||
+		alone(&op) && e.works[at].watched != nil {
 		e.begin(slot, work{before: at, alone: alone(&op)})
 		at = int32(len(e.works) - 1)
 	}
@@ -170,7 +171,9 @@ func (x *work) op() wire.Op {
 	}
 	x.several = true
 	key := x.key()
-	if x.watched != nil || slices.ContainsFunc(x.parts, func(op wire.Op) bool { return !bytes.Equal(op.Key, key) || op.Code.Spans() }) {
+	if x.watched != nil || slices.ContainsFunc(x.parts, func(op wire.Op) bool {
+		return !bytes.Equal(op.Key, key) || op.Code.Spans()
+	}) {
 		var g types.Group
 		for _, k := range x.watched {
 			g.Unless(k.key, k.mark)
@@ -269,7 +272,10 @@ func (e *execution) run(from int) int {
 		return from + 1
 	}
 	if e.held > commandReplies && !x.writes {
-		x.result.result = wire.Result{Status: wire.Failed, Err: "ERR the replies of the transaction are larger than 256 MiB: ask for fewer keys at once"}
+		x.result.result = wire.Result{
+			Status: wire.Failed,
+			Err:    "ERR the replies of the transaction are larger than 256 MiB: ask for fewer keys at once",
+		}
 		x.several = true
 		return from + 1
 	}
@@ -277,7 +283,8 @@ func (e *execution) run(from int) int {
 	for ; to < len(e.works) && to-from < batchOps; to++ {
 		x := &e.works[to]
 		bytes, reads = bytes+x.bytes, reads+x.reads
-		if to > from && (len(x.parts) == 0 || x.before >= int32(from) || bytes > batchArgBytes || reads > e.conn.readCap) {
+		if to > from &&
+			(len(x.parts) == 0 || x.before >= int32(from) || bytes > batchArgBytes || reads > e.conn.readCap) {
 			break
 		}
 	}
@@ -367,7 +374,9 @@ func notAgain(r wire.Result) wire.Result {
 	text := errOfResult(&r)
 	switch prefix, _, _ := strings.Cut(text, " "); prefix {
 	case "NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN", "LOADING":
-		return wire.Result{Status: wire.Failed, Err: "ERR not done, while other commands of the transaction may be: " + text}
+		return wire.Result{
+			Status: wire.Failed, Err: "ERR not done, while other commands of the transaction may be: " + text,
+		}
 	}
 	return r
 }

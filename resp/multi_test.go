@@ -17,46 +17,58 @@ func TestTransactions(t *testing.T) {
 	_, address := cmdServe(t, newCmdBackend())
 	for name, lines := range map[string][]cmdCase{
 		"exec": {
-			{"MULTI", "+OK"}, {"SET a 1", "+QUEUED"}, {"GET a", "+QUEUED"}, {"STRLEN a", "+QUEUED"}, {"EXEC", `[+OK "1" :1]`},
+			{"MULTI", "+OK"}, {"SET a 1", "+QUEUED"}, {"GET a", "+QUEUED"}, {"STRLEN a", "+QUEUED"},
+			{"EXEC", `[+OK "1" :1]`},
 			{"EXEC", "-ERR EXEC without MULTI"}, {"DISCARD", "-ERR DISCARD without MULTI"},
 			{"MULTI", "+OK"}, {"EXEC", "[]"},
 		},
 		"nested": {
-			{"MULTI", "+OK"}, {"MULTI", "-ERR MULTI calls can not be nested"}, {"SET b 2", "+QUEUED"}, {"EXEC", "[+OK]"},
+			{"MULTI", "+OK"}, {"MULTI", "-ERR MULTI calls can not be nested"}, {"SET b 2", "+QUEUED"},
+			{"EXEC", "[+OK]"},
 		},
 		"discard": {
-			{"MULTI", "+OK"}, {"SET c 1", "+QUEUED"}, {"DISCARD", "+OK"}, {"GET c", "nil"}, {"EXEC", "-ERR EXEC without MULTI"},
+			{"MULTI", "+OK"}, {"SET c 1", "+QUEUED"}, {"DISCARD", "+OK"}, {"GET c", "nil"},
+			{"EXEC", "-ERR EXEC without MULTI"},
 		},
 		"refused while queued": {
 			{"MULTI", "+OK"}, {"SET d", "-ERR wrong number of arguments for 'set' command"}, {"SET d 4", "+QUEUED"},
 			{"EXEC", "-EXECABORT Transaction discarded because of previous errors."}, {"GET d", "nil"},
-			{"MULTI", "+OK"}, {"NOSUCH", "-ERR unknown command 'NOSUCH', with args beginning with: "}, {"DISCARD", "+OK"}, {"EXEC", "-ERR EXEC without MULTI"},
-			{"MULTI", "+OK"}, {"CLIENT NOSUCH", "-ERR unknown subcommand 'NOSUCH'. Try CLIENT HELP."}, {"PING", "+QUEUED"},
+			{"MULTI", "+OK"}, {"NOSUCH", "-ERR unknown command 'NOSUCH', with args beginning with: "},
+			{"DISCARD", "+OK"}, {"EXEC", "-ERR EXEC without MULTI"},
+			{"MULTI", "+OK"}, {"CLIENT NOSUCH", "-ERR unknown subcommand 'NOSUCH'. Try CLIENT HELP."},
+			{"PING", "+QUEUED"},
 			{"EXEC", "-EXECABORT Transaction discarded because of previous errors."}, {"PING", "+PONG"},
-			{"MULTI", "+OK"}, {"EXEC x", "-EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command"},
+			{"MULTI", "+OK"},
+			{"EXEC x", "-EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command"},
 			{"EXEC", "-ERR EXEC without MULTI"},
 			{"MULTI", "+OK"}, {"DISCARD x", "-ERR wrong number of arguments for 'discard' command"},
 			{"EXEC", "-EXECABORT Transaction discarded because of previous errors."},
 		},
 		"refused while run": {
-			{"MULTI", "+OK"}, {"SET e 1 FOO", "+QUEUED"}, {"EXPIRE e x", "+QUEUED"}, {"MSET e 1 f", "+QUEUED"}, {"SET e 5", "+QUEUED"},
-			{"EXEC", "[-ERR syntax error -ERR value is not an integer or out of range -ERR wrong number of arguments for 'mset' command +OK]"}, {"GET e", `"5"`},
+			{"MULTI", "+OK"}, {"SET e 1 FOO", "+QUEUED"}, {"EXPIRE e x", "+QUEUED"}, {"MSET e 1 f", "+QUEUED"},
+			{"SET e 5", "+QUEUED"},
+			{"EXEC", "[-ERR syntax error -ERR value is not an integer or out of range -ERR wrong number of arguments " +
+				"for 'mset' command +OK]"}, {"GET e", `"5"`},
 		},
 		"what is for the connection": {
-			{"MULTI", "+OK"}, {"PING", "+QUEUED"}, {"CLIENT SETNAME x", "+QUEUED"}, {"CLIENT GETNAME", "+QUEUED"}, {"GET nosuch", "+QUEUED"},
+			{"MULTI", "+OK"}, {"PING", "+QUEUED"}, {"CLIENT SETNAME x", "+QUEUED"}, {"CLIENT GETNAME", "+QUEUED"},
+			{"GET nosuch", "+QUEUED"},
 			{"SELECT 0", "+QUEUED"}, {"EXEC", `[+PONG +OK "x" nil +OK]`},
 			{"MULTI", "+OK"}, {"RESET", "+RESET"}, {"EXEC", "-ERR EXEC without MULTI"}, {"GET nosuch", "nil"},
 			{"MULTI", "+OK"}, {"QUIT", "+OK"}, {"PING", "closed"},
 		},
 		"several keys": {
-			{"MULTI", "+OK"}, {"MSET f 1 g 2", "+QUEUED"}, {"DEL f nosuch", "+QUEUED"}, {"MGET f g", "+QUEUED"}, {"SET f 3", "+QUEUED"},
+			{"MULTI", "+OK"}, {"MSET f 1 g 2", "+QUEUED"}, {"DEL f nosuch", "+QUEUED"}, {"MGET f g", "+QUEUED"},
+			{"SET f 3", "+QUEUED"},
 			{"EXISTS f f g", "+QUEUED"}, {"EXEC", `[+OK :1 [nil "2"] +OK :3]`},
 		},
 		"contexts": {
-			{"MULTI", "+OK"}, {"SET h 1", "+QUEUED"}, {"SIBLINGS h", "+QUEUED"}, {`VDEL h ""`, "+QUEUED"}, {"GET h", "+QUEUED"}, {"EXEC", `[+OK :1 :0 "1"]`},
+			{"MULTI", "+OK"}, {"SET h 1", "+QUEUED"}, {"SIBLINGS h", "+QUEUED"}, {`VDEL h ""`, "+QUEUED"},
+			{"GET h", "+QUEUED"}, {"EXEC", `[+OK :1 :0 "1"]`},
 		},
 		"RESP3": {
-			{"MULTI", "+OK"}, {"GET nosuch", "+QUEUED"}, {"HELLO 3", "+QUEUED"}, {"GET nosuch", "+QUEUED"}, {"CONFIG GET maxclients", "+QUEUED"},
+			{"MULTI", "+OK"}, {"GET nosuch", "+QUEUED"}, {"HELLO 3", "+QUEUED"}, {"GET nosuch", "+QUEUED"},
+			{"CONFIG GET maxclients", "+QUEUED"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) { cmdDial(t, address).dialogue(lines) })
@@ -168,7 +180,8 @@ func TestClientListShowsTransactions(t *testing.T) {
 	other := cmdDial(t, c.conn.RemoteAddr().String())
 	c.ask("MULTI")
 	c.ask("PING")
-	if got := other.ask("CLIENT LIST"); !strings.Contains(got, "flags=x db=0 sub=0 psub=0 ssub=0 multi=1 ") || !strings.Contains(got, "flags=N db=0 sub=0 psub=0 ssub=0 multi=-1 ") {
+	if got := other.ask("CLIENT LIST"); !strings.Contains(got, "flags=x db=0 sub=0 psub=0 ssub=0 multi=1 ") ||
+		!strings.Contains(got, "flags=N db=0 sub=0 psub=0 ssub=0 multi=-1 ") {
 		t.Error(got)
 	}
 }

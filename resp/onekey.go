@@ -39,7 +39,8 @@ func (v *Batch) follow(i int, s *keySlot) bool {
 
 // sameRead reports whether one result answers both operations, which are on one key.
 func sameRead(a, b *wire.Op) bool {
-	return a.Code == b.Code && !a.Code.Write() && a.Code.Command().Flags&types.Chance == 0 && slices.EqualFunc(a.Args, b.Args, bytes.Equal)
+	return a.Code == b.Code && !a.Code.Write() && a.Code.Command().Flags&types.Chance == 0 &&
+		slices.EqualFunc(a.Args, b.Args, bytes.Equal)
 }
 
 // alone reports whether an operation cannot be part of a chain.

@@ -27,7 +27,9 @@ func runClientPause(c *Conn, args [][]byte, w *Writer) {
 		w.Error("ERR timeout is negative")
 	default:
 		length := time.Duration(min(ms, math.MaxInt64/4/int64(time.Millisecond))) * time.Millisecond
-		c.srv.setPause(&pause{time.Now().Add(length), len(args) == 4 && types.Is(args[3], "write"), make(chan struct{})})
+		c.srv.setPause(&pause{
+			time.Now().Add(length), len(args) == 4 && types.Is(args[3], "write"), make(chan struct{}),
+		})
 		w.OK()
 	}
 }

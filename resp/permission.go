@@ -174,7 +174,8 @@ var accesses = func() map[string][2]acl.Access {
 	const both = acl.Read | acl.Write
 	m := map[string][2]acl.Access{"pfmerge": {both, acl.Read}}
 	for access, names := range map[[2]acl.Access][]string{
-		{acl.Write, acl.Read}: {"bitop", "geosearchstore", "sdiffstore", "sinterstore", "sunionstore", "zdiffstore", "zinterstore", "zrangestore", "zunionstore"},
+		{acl.Write, acl.Read}: {"bitop", "geosearchstore", "sdiffstore", "sinterstore", "sunionstore", "zdiffstore",
+			"zinterstore", "zrangestore", "zunionstore"},
 		{both, acl.Write}:     {"blmove", "brpoplpush", "lmove", "rename", "renamenx", "rpoplpush", "smove"},
 		{acl.Read, acl.Write}: {"copy", "georadius", "georadiusbymember", "sort"},
 	} {
@@ -200,7 +201,9 @@ func accessOf(cmd *Command, args [][]byte) [2]acl.Access {
 		}
 	}
 	switch {
-	case cmd.Name == "set" && !slices.ContainsFunc(args[min(3, len(args)):], func(arg []byte) bool { return types.Is(arg, "get") }):
+	case cmd.Name == "set" && !slices.ContainsFunc(args[min(3, len(args)):], func(arg []byte) bool {
+		return types.Is(arg, "get")
+	}):
 		access = acl.Write
 	case cmd.Name == "set":
 		access = acl.Read | acl.Write

@@ -90,7 +90,8 @@ func (s *Server) dispatch(c *Conn, v *Batch, args [][]byte) {
 		c.showCommand(cmd, args)
 	}
 	if cmd.Run == nil {
-		if c.db.Load() != 0 && cmd.Data.Join != types.Single && len(args) > cmd.FirstKey+cmd.KeyStep && len(args) < transactionArgs {
+		if c.db.Load() != 0 && cmd.Data.Join != types.Single && len(args) > cmd.FirstKey+cmd.KeyStep &&
+			len(args) < transactionArgs {
 			v.drain()
 			c.openWriter()
 			c.together(cmd, args, &c.w)
@@ -122,7 +123,8 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 	cmd := c.known.lookup(s.opts.Commands, args[0])
 	if cmd == nil {
 		if crossProtocol(args[0]) {
-			s.opts.Log.Warn("client connection closed: it speaks HTTP (possible cross-protocol attack)", "client", c.remote)
+			s.opts.Log.Warn("client connection closed: it speaks HTTP (possible cross-protocol attack)",
+				"client", c.remote)
 			c.closing = true
 			return nil, ""
 		}

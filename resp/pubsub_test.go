@@ -36,8 +36,10 @@ func TestSubscribers(t *testing.T) {
 		{"SUBSCRIBE news", `["subscribe" "news" :2]`},
 		{"PING", `["pong" ""]`},
 		{"PING hello", `["pong" "hello"]`},
-		{"GET k", "-ERR Can't execute 'get': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"},
-		{"CONFIG GET k", "-ERR Can't execute 'config|get': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"},
+		{"GET k", "-ERR Can't execute 'get': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are " +
+			"allowed in this context"},
+		{"CONFIG GET k", "-ERR Can't execute 'config|get': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / " +
+			"RESET are allowed in this context"},
 	})
 	b.dialogue([]cmdCase{
 		{"PUBLISH news one", ":2"},
@@ -46,17 +48,20 @@ func TestSubscribers(t *testing.T) {
 		{"SPUBLISH news four", ":1"},
 		{"PUBSUB CHANNELS", `["news"]`},
 		{"PUBSUB CHANNELS o*", `[]`},
-		{"PUBSUB CHANNELS a b", "-ERR unknown subcommand or wrong number of arguments for 'CHANNELS'. Try PUBSUB HELP."},
+		{"PUBSUB CHANNELS a b",
+			"-ERR unknown subcommand or wrong number of arguments for 'CHANNELS'. Try PUBSUB HELP."},
 		{"PUBSUB NUMSUB news other", `["news" :1 "other" :0]`},
 		{"PUBSUB NUMPAT", ":1"},
 		{"PUBSUB SHARDCHANNELS", `["news"]`},
 		{"PUBSUB SHARDNUMSUB news", `["news" :1]`},
 		{"CLIENT KILL TYPE master", ":0"},
 	})
-	if list := b.ask("CLIENT LIST TYPE pubsub"); !strings.Contains(list, " flags=P db=0 sub=1 psub=1 ssub=1 ") || strings.Count(list, "id=") != 1 {
+	if list := b.ask("CLIENT LIST TYPE pubsub"); !strings.Contains(list, " flags=P db=0 sub=1 psub=1 ssub=1 ") ||
+		strings.Count(list, "id=") != 1 {
 		t.Error(list)
 	}
-	a.expect(`["message" "news" "one"]`, `["pmessage" "n*" "news" "one"]`, `["pmessage" "n*" "nothing" "two"]`, `["smessage" "news" "four"]`)
+	a.expect(`["message" "news" "one"]`, `["pmessage" "n*" "news" "one"]`, `["pmessage" "n*" "nothing" "two"]`,
+		`["smessage" "news" "four"]`)
 	a.dialogue([]cmdCase{
 		{"UNSUBSCRIBE news other", `["unsubscribe" "news" :1]`},
 	})
@@ -140,9 +145,11 @@ func TestASubscriberThatDoesNotRead(t *testing.T) {
 	s, a, b := pubsubClients(t)
 	b.dialogue([]cmdCase{
 		{`CONFIG SET client-output-buffer-limit "pubsub\x208mb\x200\x200"`, "+OK"},
-		{"CONFIG GET client-output-buffer-limit", `["client-output-buffer-limit" "normal 0 0 0 slave 268435456 67108864 60 pubsub 8388608 0 0"]`},
+		{"CONFIG GET client-output-buffer-limit",
+			`["client-output-buffer-limit" "normal 0 0 0 slave 268435456 67108864 60 pubsub 8388608 0 0"]`},
 		{`CONFIG SET client-output-buffer-limit "normal\x201\x200\x200"`,
-			"-ERR CONFIG SET failed (possibly related to argument 'client-output-buffer-limit') - only the limit of class pubsub can change"},
+			"-ERR CONFIG SET failed (possibly related to argument 'client-output-buffer-limit') - only the limit of " +
+				"class pubsub can change"},
 	})
 	a.conn.(*net.TCPConn).SetReadBuffer(4096)
 	a.ask("SUBSCRIBE n")

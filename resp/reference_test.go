@@ -55,7 +55,8 @@ func TestKeysStandWhereRedisHasThem(t *testing.T) {
 			continue
 		}
 		if c.FirstKey != r.first || c.LastKey != r.last || c.KeyStep != r.step {
-			t.Errorf("%s: keys at %d %d %d, in Redis at %d %d %d", r.name, c.FirstKey, c.LastKey, c.KeyStep, r.first, r.last, r.step)
+			t.Errorf("%s: keys at %d %d %d, in Redis at %d %d %d",
+				r.name, c.FirstKey, c.LastKey, c.KeyStep, r.first, r.last, r.step)
 		}
 		if c.Arity != r.arity {
 			t.Errorf("%s: arity %d, in Redis %d", r.name, c.Arity, r.arity)
@@ -110,7 +111,8 @@ func referencePage(t *testing.T) string {
 	for _, r := range redisCommands(t) {
 		c, note := have[r.name], notes[r.name]
 		listed[r.name] = true
-		if strings.HasSuffix(r.name, "|help") || c != nil && len(c.Subcommands) > 0 || c == nil && hasSubcommands(t, r.name) {
+		if strings.HasSuffix(r.name, "|help") || c != nil && len(c.Subcommands) > 0 ||
+			c == nil && hasSubcommands(t, r.name) {
 			continue
 		}
 		total++
@@ -141,17 +143,21 @@ func referencePage(t *testing.T) string {
 	}
 	slices.Sort(own)
 	b := &strings.Builder{}
-	fmt.Fprintf(b, "# Commands\n\nEvery command of Redis 7.0.15, and what it does here: %d of %d work. What is refused gets an error and changes nothing.\n", works, total)
+	fmt.Fprintf(b, "# Commands\n\nEvery command of Redis 7.0.15, and what it does here: %d of %d work. What is "+
+		"refused gets an error and changes nothing.\n", works, total)
 	b.WriteString("This page is written by `go test ./resp -update` from the table of commands and `notes.txt`.\n")
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
-		fmt.Fprintf(b, "\n## %s\n\n| Command | | |\n|---|---|---|\n%s\n", strings.ToUpper(group[:1])+group[1:], strings.Join(groups[group], "\n"))
+		fmt.Fprintf(b, "\n## %s\n\n| Command | | |\n|---|---|---|\n%s\n",
+			strings.ToUpper(group[:1])+group[1:], strings.Join(groups[group], "\n"))
 	}
 	fmt.Fprintf(b, "\n## Shoal's own\n\n| Command | |\n|---|---|\n%s\n", strings.Join(own, "\n"))
 	return b.String()
 }
 
 func hasSubcommands(t *testing.T, name string) bool {
-	return slices.ContainsFunc(redisCommands(t), func(c redisCommand) bool { return strings.HasPrefix(c.name, name+"|") })
+	return slices.ContainsFunc(redisCommands(t), func(c redisCommand) bool {
+		return strings.HasPrefix(c.name, name+"|")
+	})
 }
 
 func title(name string) string { return strings.ToUpper(strings.ReplaceAll(name, "|", " ")) }

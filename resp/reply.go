@@ -7,8 +7,8 @@ import (
 )
 
 // Writer writes replies in the connection's RESP version. It gathers up to flushAt bytes and then hands them to the
-// connection; a connection that does not take them makes the writer wait, and so the pipeline that writes. After a write
-// error everything is dropped and Err says why.
+// connection; a connection that does not take them makes the writer wait, and so the pipeline that writes. After a
+// write error everything is dropped and Err says why.
 type Writer struct {
 	buf    []byte
 	sink   func([]byte) error // nil: gather without limit (tests)

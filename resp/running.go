@@ -9,8 +9,8 @@ import (
 )
 
 // A script that runs by itself (see eval_long.go) has a budget of time, script-time-limit, and holds up nobody. Redis's
-// lua-time-limit keeps its meaning: no script is ended sooner, and while one runs longer the node's clients are answered
-// BUSY. By default the two are equal, so that nobody ever is.
+// lua-time-limit keeps its meaning: no script is ended sooner, and while one runs longer the node's clients are
+// answered BUSY. By default the two are equal, so that nobody ever is.
 
 const (
 	errBusyScript   = "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."

@@ -33,8 +33,9 @@ const (
 
 // NewScripts knows none.
 func NewScripts() *Scripts {
-	return &Scripts{byText: map[string]*script.Program{}, bySHA: map[string]*script.Program{}, running: map[*running]bool{},
-		turns: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
+	return &Scripts{byText: map[string]*script.Program{}, bySHA: map[string]*script.Program{},
+		running: map[*running]bool{},
+		turns:   make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
 }
 
 // turn waits until a script may run for long, and returns what to call when it has ended. Half of the processors are

@@ -101,9 +101,10 @@ type Stats struct {
 	Panics        atomic.Int64 // connections closed because a command panicked
 	BytesIn       atomic.Int64
 	BytesOut      atomic.Int64
-	SharedHits    atomic.Int64 // reads of a key that were answered with the result of the read before them in their pipeline
-	SharedMisses  atomic.Int64 // ... and found none
-	CutOff        atomic.Int64 // connections closed since they did not take what is in their feeds
+	// reads of a key that were answered with the result of the read before them in their pipeline
+	SharedHits   atomic.Int64
+	SharedMisses atomic.Int64 // ... and found none
+	CutOff       atomic.Int64 // connections closed since they did not take what is in their feeds
 }
 
 // Server is the front door: it accepts clients, guards what they send and runs their commands on the Backend.
@@ -143,7 +144,9 @@ type Server struct {
 // NewServer makes a server that serves nothing yet.
 func NewServer(opts Options) *Server {
 	opts.fill()
-	s := &Server{opts: opts, started: opts.Now(), epoch: time.Now(), empty: make(chan struct{}), stop: make(chan struct{})}
+	s := &Server{
+		opts: opts, started: opts.Now(), epoch: time.Now(), empty: make(chan struct{}), stop: make(chan struct{}),
+	}
 	s.mu.conns = make(map[int64]*Conn)
 	s.budget.limit, s.strangers.limit = &opts.Settings.ClientMemory, new(atomic.Int64)
 	s.strangers.limit.Store(strangersShare)
@@ -187,9 +190,10 @@ type Holdings struct {
 	Clients, Blocked, Listening                        int
 	Tracking, TrackedKeys, TrackedItems, TrackedPrefix int
 	LargestQuery, LargestFeed                          int64 // bytes, of one connection
-	Bytes                                              int64 // of requests and replies under way, as maxmemory-clients counts them
-	Scripts, Libraries, Functions                      int
-	SlowCalls                                          int
+	// of requests and replies under way, as maxmemory-clients counts them
+	Bytes                         int64
+	Scripts, Libraries, Functions int
+	SlowCalls                     int
 }
 
 // Holdings looks at every connection.

@@ -115,7 +115,8 @@ func TestHostileBytesBeforeAuth(t *testing.T) {
 		"*11\r\n":          "-ERR Protocol error: unauthenticated multibulk length\r\n",
 		"*1\r\n$16385\r\n": "-ERR Protocol error: unauthenticated bulk length\r\n",
 		"ping\nquit\n":     "-NOAUTH Authentication required.\r\n+OK\r\n",
-		"auth secret\n*11\r\n$3\r\nset\r\n" + strings.Repeat("$1\r\nx\r\n", 10) + "quit\n": "+OK\r\n-ERR syntax error\r\n+OK\r\n",
+		"auth secret\n*11\r\n$3\r\nset\r\n" + strings.Repeat("$1\r\nx\r\n", 10) +
+			"quit\n": "+OK\r\n-ERR syntax error\r\n+OK\r\n",
 	} {
 		if got := converse(t, addr, request); got != want {
 			t.Errorf("%.40q: got %q, want %q", request, got, want)
@@ -141,7 +142,8 @@ func TestPanickingCommandEndsItsConnectionOnly(t *testing.T) {
 func TestProtectedMode(t *testing.T) {
 	set := NewSettings()
 	_, addr := serveLoopback(t, Options{Settings: set, IsLoopback: func(net.Addr) bool { return false }})
-	if got := converse(t, addr, ""); !strings.HasPrefix(got, "-DENIED Redis is running in protected mode because") || strings.Contains(got, "REWRITE") {
+	if got := converse(t, addr, ""); !strings.HasPrefix(got, "-DENIED Redis is running in protected mode because") ||
+		strings.Contains(got, "REWRITE") {
 		t.Errorf("no password: %q", got)
 	}
 	set.ProtectedMode.Store(false)

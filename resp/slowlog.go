@@ -28,7 +28,9 @@ const (
 )
 
 func (l *slowLog) add(now time.Time, d time.Duration, args [][]byte, c *Conn, most int) {
-	call := slowCall{unix: now.Unix(), micros: d.Microseconds(), args: shortened(args), client: c.remote, name: c.Name()}
+	call := slowCall{
+		unix: now.Unix(), micros: d.Microseconds(), args: shortened(args), client: c.remote, name: c.Name(),
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	call.id = l.next

@@ -53,7 +53,10 @@ func addTo(commands []*Command, name string, subcommands []*Command) {
 // describe fills in what the documentation says of a command. A data command has brought its own.
 func describe(c *Command) {
 	if c.Name == "help" {
-		c.Help = types.Help{Summary: "Tells of the subcommands", Since: c.parent.Help.Since, Group: c.parent.Help.Group, Complexity: constant}
+		c.Help = types.Help{
+			Summary: "Tells of the subcommands", Since: c.parent.Help.Since, Group: c.parent.Help.Group,
+			Complexity: constant,
+		}
 	} else if c.Data == nil {
 		if c.Help = docs[c.FullName()]; c.Help.Summary == "" {
 			c.Help = operatorDocs[c.FullName()]
@@ -64,7 +67,8 @@ func describe(c *Command) {
 
 // aclOrder is the order in which Redis lists a command's ACL categories.
 var aclOrder = []string{
-	"keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "bitmap", "hyperloglog", "geo", "stream", "pubsub", "admin", "fast", "slow", "blocking", "dangerous",
+	"keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "bitmap", "hyperloglog", "geo", "stream",
+	"pubsub", "admin", "fast", "slow", "blocking", "dangerous",
 	"connection", "transaction", "scripting",
 }
 

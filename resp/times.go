@@ -109,7 +109,8 @@ func (s *Server) slow(d time.Duration) bool {
 
 // logSlow notes a call that took long, with what was to be done.
 func (s *Server) logSlow(c *Conn, cmd *Command, d time.Duration, args [][]byte) {
-	if limit := s.opts.Settings.SlowerThan.Load(); limit >= 0 && d.Microseconds() >= limit && !cmd.Has(FlagSkipSlowlog) {
+	if limit := s.opts.Settings.SlowerThan.Load(); limit >= 0 && d.Microseconds() >= limit &&
+		!cmd.Has(FlagSkipSlowlog) {
 		s.slowLog.add(s.opts.Now(), d, args, c, int(s.opts.Settings.SlowMost.Load()))
 	}
 	if from := s.opts.Settings.LatencyFrom.Load(); from > 0 && d.Milliseconds() >= from {
@@ -125,8 +126,9 @@ func (s *Server) logSlow(c *Conn, cmd *Command, d time.Duration, args [][]byte) 
 func latencyFields(s *Server) (fields []InfoField) {
 	s.Commands().each(func(c *Command) {
 		if t := c.Stats().times.Load(); t != nil && t.count() > 0 {
-			fields = append(fields, InfoField{"latency_percentiles_usec_" + c.FullName(), fmt.Sprintf("p50=%d,p99=%d,p99.9=%d",
-				t.percentile(50), t.percentile(99), t.percentile(99.9))})
+			fields = append(fields, InfoField{"latency_percentiles_usec_" + c.FullName(),
+				fmt.Sprintf("p50=%d,p99=%d,p99.9=%d",
+					t.percentile(50), t.percentile(99), t.percentile(99.9))})
 		}
 	})
 	return fields

@@ -12,8 +12,8 @@ import (
 
 // CLIENT TRACKING: clients keep values that they have read, and are told when these change. An owner of a key stores
 // every write to it, so each node knows by itself what has changed of the keys that it owns; who reads others is told
-// at once that they may have. What is told goes into the client's feed, which leaves after the replies of its pipeline: so
-// it cannot come before the value that it is about.
+// at once that they may have. What is told goes into the client's feed, which leaves after the replies of its pipeline:
+// so it cannot come before the value that it is about.
 
 // tracking is who has read which keys of this node, and who wants to know of all.
 type tracking struct {
@@ -80,7 +80,8 @@ func (c *Conn) remember(cmd *Command, args [][]byte) {
 
 // spent ends CLIENT CACHING, which is for one command, or all of a transaction.
 func (c *Conn) spent(cmd *Command) {
-	if t := c.tracker.Load(); t != nil && t.caching && c.multi == nil && (cmd.parent == nil || cmd.parent.Name != "client") {
+	if t := c.tracker.Load(); t != nil && t.caching && c.multi == nil &&
+		(cmd.parent == nil || cmd.parent.Name != "client") {
 		t.caching = false
 	}
 }

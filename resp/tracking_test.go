@@ -61,7 +61,8 @@ func TestTrackingOptions(t *testing.T) {
 	s, a, _ := pubsubClients(t)
 	a.ask("HELLO 3")
 	a.dialogue([]cmdCase{
-		{"CLIENT CACHING YES", "-ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled"},
+		{"CLIENT CACHING YES", "-ERR CLIENT CACHING can be called only when the client is in tracking mode with " +
+			"OPTIN or OPTOUT mode enabled"},
 		{"CLIENT TRACKING ON OPTIN OPTOUT", "-ERR You can't specify both OPTIN mode and OPTOUT mode"},
 		{"CLIENT TRACKING ON PREFIX a", "-ERR PREFIX option requires BCAST mode to be enabled"},
 		{"CLIENT TRACKING ON REDIRECT 999", "-ERR The client ID you want redirect to does not exist"},
@@ -70,7 +71,8 @@ func TestTrackingOptions(t *testing.T) {
 		{"CLIENT TRACKINGINFO", `{"flags"=~["on" "optin" "noloop"] "redirect"=:0 "prefixes"=[]}`},
 		{"CLIENT CACHING NO", "-ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode."},
 		{"GET no", "nil"}, {"CLIENT CACHING YES", "+OK"}, {"GET yes", "nil"}, {"GET again", "nil"},
-		{"CLIENT CACHING YES", "+OK"}, {"MULTI", "+OK"}, {"PTTL p", "+QUEUED"}, {"GET q", "+QUEUED"}, {"EXEC", "[:-2 nil]"}, {"GET r", "nil"},
+		{"CLIENT CACHING YES", "+OK"}, {"MULTI", "+OK"}, {"PTTL p", "+QUEUED"}, {"GET q", "+QUEUED"},
+		{"EXEC", "[:-2 nil]"}, {"GET r", "nil"},
 	})
 	s.Changed(written(0, "no", "yes", "again", "p", "q", "r"))
 	for _, key := range []string{"yes", "p", "q"} {
@@ -82,11 +84,14 @@ func TestTrackingOptions(t *testing.T) {
 	s.Changed(append(written(id, "own"), written(id+1, "other")...))
 	a.pushed(`>["invalidate" ["other"]]`)
 	a.dialogue([]cmdCase{
-		{"CLIENT TRACKING ON BCAST", "-ERR You can't switch BCAST mode on/off before disabling tracking for this client, and then re-enabling it with a different mode."},
+		{"CLIENT TRACKING ON BCAST", "-ERR You can't switch BCAST mode on/off before disabling tracking for this " +
+			"client, and then re-enabling it with a different mode."},
 		{"CLIENT TRACKING OFF", "+OK"},
-		{"CLIENT TRACKING ON BCAST PREFIX a PREFIX ab", "-ERR Prefix 'a' overlaps with another provided prefix 'ab'. Prefixes for a single client must not overlap."},
+		{"CLIENT TRACKING ON BCAST PREFIX a PREFIX ab", "-ERR Prefix 'a' overlaps with another provided prefix 'ab'. " +
+			"Prefixes for a single client must not overlap."},
 		{"CLIENT TRACKING ON BCAST PREFIX a PREFIX b", "+OK"},
-		{"CLIENT TRACKING ON BCAST PREFIX bc", "-ERR Prefix 'bc' overlaps with an existing prefix 'b'. Prefixes for a single client must not overlap."},
+		{"CLIENT TRACKING ON BCAST PREFIX bc",
+			"-ERR Prefix 'bc' overlaps with an existing prefix 'b'. Prefixes for a single client must not overlap."},
 		{"CLIENT TRACKING ON BCAST PREFIX c", "+OK"},
 		{"CLIENT TRACKINGINFO", `{"flags"=~["on" "bcast"] "redirect"=:0 "prefixes"=["a" "b" "c"]}`},
 	})
@@ -101,7 +106,8 @@ func TestTrackingByAnother(t *testing.T) {
 	id := strings.TrimPrefix(b.ask("CLIENT ID"), ":")
 	b.dialogue([]cmdCase{{"SUBSCRIBE __redis__:invalidate", `["subscribe" "__redis__:invalidate" :1]`}})
 	a.dialogue([]cmdCase{
-		{"CLIENT GETREDIR", ":-1"}, {"CLIENT TRACKING ON REDIRECT " + id, "+OK"}, {"CLIENT GETREDIR", ":" + id}, {"GET x", "nil"},
+		{"CLIENT GETREDIR", ":-1"}, {"CLIENT TRACKING ON REDIRECT " + id, "+OK"}, {"CLIENT GETREDIR", ":" + id},
+		{"GET x", "nil"},
 	})
 	s.Changed(written(0, "x"))
 	b.expect(`["message" "__redis__:invalidate" ["x"]]`)

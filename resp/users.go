@@ -62,7 +62,8 @@ type userEntry struct {
 }
 
 const (
-	maxUsers     = 10_000   // and as many removed ones are remembered, so that a node that was away does not bring them back
+	// and as many removed ones are remembered, so that a node that was away does not bring them back
+	maxUsers     = 10_000
 	maxUserBytes = 16 << 20 // of all rules together
 )
 
@@ -173,7 +174,9 @@ func (u *Users) save() error {
 		}
 	}
 	if len(gone) > maxUsers {
-		slices.SortFunc(gone, func(a, b userEntry) int { return cmp.Or(cmp.Compare(a.At, b.At), bytes.Compare(a.Name, b.Name)) })
+		slices.SortFunc(gone, func(a, b userEntry) int {
+			return cmp.Or(cmp.Compare(a.At, b.At), bytes.Compare(a.Name, b.Name))
+		})
 		for _, e := range gone[:len(gone)-maxUsers] {
 			delete(u.entries, string(e.Name))
 		}
@@ -295,7 +298,9 @@ func (u *Users) declared(lines [][]string) (change, error) {
 			return nil, fmt.Errorf("Error in user declaration '%s': %w", name, errUserName)
 		}
 		if ch[name] != nil {
-			return nil, fmt.Errorf("Error in user declaration '%s': Duplicate user found. A user can only be defined once in config files", name)
+			return nil,
+				fmt.Errorf("Error in user declaration '%s': Duplicate user found. A user can only be defined once in "+
+					"config files", name)
 		}
 		now, err := acl.New(catalog).With(catalog, line[1:])
 		if rule := (*acl.RuleError)(nil); errors.As(err, &rule) {

@@ -33,7 +33,9 @@ func TestProposeRefuses(t *testing.T) {
 	other := *next
 	other.ContextKey[0]++
 	a := NewAgreement(m.Members[0].ID, m, AcceptorState{}, 1)
-	for why, bad := range map[string]*Map{"same": m, "skips one": later, "two joins": &two, "context key": &other, "none": nil} {
+	for why, bad := range map[string]*Map{
+		"same": m, "skips one": later, "two joins": &two, "context key": &other, "none": nil,
+	} {
 		if _, err := a.Propose(0, bad); !errors.Is(err, ErrBadSuccessor) {
 			t.Errorf("%s: %v", why, err)
 		}
@@ -88,7 +90,8 @@ func TestAMemberThatIsBehindIsToldTheMap(t *testing.T) {
 		t.Fatalf("%+v", e)
 	}
 	late := NewAgreement(behind, old, AcceptorState{}, 1)
-	if got := late.Step(0, self, e.Sends[0].Msg).Decided; got == nil || !bytes.Equal(got.Append(nil), next.Append(nil)) {
+	if got := late.Step(0, self, e.Sends[0].Msg).Decided; got == nil ||
+		!bytes.Equal(got.Append(nil), next.Append(nil)) {
 		t.Errorf("learned %+v", got)
 	}
 }
@@ -100,7 +103,9 @@ func TestAProposerAdoptsTheHighestAcceptedValue(t *testing.T) {
 	mine, _ := m.WithMember(member(5, "", 1))
 	low, _ := m.WithMember(member(6, "", 1))
 	high, _ := m.WithMember(member(7, "", 1))
-	state := AcceptorState{Epoch: m.Epoch + 1, Promised: Ballot{1, third}, Accepted: Ballot{1, third}, Value: low.Append(nil)}
+	state := AcceptorState{
+		Epoch: m.Epoch + 1, Promised: Ballot{1, third}, Accepted: Ballot{1, third}, Value: low.Append(nil),
+	}
 	a := NewAgreement(self, m, state, 1)
 	e, _ := a.Propose(0, mine)
 	ballot := e.Persist.Promised

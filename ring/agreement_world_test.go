@@ -54,7 +54,9 @@ var calm = faults{gossip: 4}
 
 func (w *world) drawFaults() {
 	of := func(choices ...int64) int64 { return choices[w.random.below(int64(len(choices)))] }
-	w.faults = faults{loss: of(2, 10, 30), lossOfNews: of(10, 95, 100), double: of(5, 40), crash: of(1, 4, 10), gossip: of(0, 1, 4)}
+	w.faults = faults{
+		loss: of(2, 10, 30), lossOfNews: of(10, 95, 100), double: of(5, 40), crash: of(1, 4, 10), gossip: of(0, 1, 4),
+	}
 }
 
 type flying struct {

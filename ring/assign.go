@@ -49,7 +49,9 @@ type zone struct {
 func newPlacement(members []Member, q, n int, previous [][]NodeID) *placement {
 	p := &placement{members: members, q: q, n: n, zoneOf: make([]int, len(members)), previous: make([][]int, q)}
 	for _, m := range members {
-		i, found := slices.BinarySearchFunc(p.zones, m.Zone, func(z zone, s string) int { return cmp.Compare(z.name, s) })
+		i, found := slices.BinarySearchFunc(p.zones, m.Zone, func(z zone, s string) int {
+			return cmp.Compare(z.name, s)
+		})
 		if !found {
 			p.zones = slices.Insert(p.zones, i, zone{name: m.Zone})
 		}
@@ -62,7 +64,9 @@ func newPlacement(members []Member, q, n int, previous [][]NodeID) *placement {
 	}
 	for i, list := range previous {
 		for _, id := range list {
-			at, ok := slices.BinarySearchFunc(members, id, func(m Member, id NodeID) int { return cmp.Compare(m.ID, id) })
+			at, ok := slices.BinarySearchFunc(members, id, func(m Member, id NodeID) int {
+				return cmp.Compare(m.ID, id)
+			})
 			if ok {
 				p.previous[i] = append(p.previous[i], at)
 			}

@@ -45,7 +45,8 @@ func TestAssignKeepsItsRulesOverAnyJoins(t *testing.T) {
 		for i := range size {
 			zone := fmt.Sprintf("z%d", rapid.IntRange(1, zones).Draw(t, "zone"))
 			weight := rapid.SampledFrom([]uint32{1, 1, 1, 2, 3, 10, MaxWeight}).Draw(t, "weight")
-			members = join(members, member(NodeID(rapid.Uint64Range(1, 1<<40).Draw(t, "id")<<8|uint64(i)), zone, weight))
+			members = join(members,
+				member(NodeID(rapid.Uint64Range(1, 1<<40).Draw(t, "id")<<8|uint64(i)), zone, weight))
 			lists = assign(members, q, n, lists)
 			what := fmt.Sprintf("Q=%d N=%d nodes=%d", q, n, len(members))
 			checkLists(t, what, members, q, n, lists)
@@ -78,7 +79,8 @@ func TestAssignMovesLittle(t *testing.T) {
 			lists = assign(members, q, n, was)
 			load, _ := loads(lists)
 			if got, most := moved(was, lists), load[id]*11/10+len(members); got > most {
-				t.Fatalf("N=%d nodes=%d weight=%d: %d copies moved, newcomer holds %d", n, len(members), weight, got, load[id])
+				t.Fatalf("N=%d nodes=%d weight=%d: %d copies moved, newcomer holds %d",
+					n, len(members), weight, got, load[id])
 			}
 		}
 	})

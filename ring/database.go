@@ -10,8 +10,10 @@ const Databases = 16
 // databaseTags are chosen so that database n lies in the n-th sixteenth of all slots, in a partition of its own, and
 // nodes that found a cluster together coordinate about as many of them each. Part of the stored format.
 var databaseTags = [Databases]string{
-	"", "{\xff\x01\x43}", "{\xff\x02\x06}", "{\xff\x13\x23}", "{\xff\x14\x01}", "{\xff\x15\x39}", "{\xff\x16\x7c}", "{\xff\x07\x51}",
-	"{\xff\x08\x24}", "{\xff\x09\x0d}", "{\xff\x0a\x44}", "{\xff\x1b\x6d}", "{\xff\x1c\x47}", "{\xff\x1d\x6e}", "{\xff\x0e\x3e}", "{\xff\x0f\x0a}",
+	"", "{\xff\x01\x43}", "{\xff\x02\x06}", "{\xff\x13\x23}", "{\xff\x14\x01}", "{\xff\x15\x39}", "{\xff\x16\x7c}",
+	"{\xff\x07\x51}",
+	"{\xff\x08\x24}", "{\xff\x09\x0d}", "{\xff\x0a\x44}", "{\xff\x1b\x6d}", "{\xff\x1c\x47}", "{\xff\x1d\x6e}",
+	"{\xff\x0e\x3e}", "{\xff\x0f\x0a}",
 }
 
 const databaseTag = 5 // bytes of each but the first

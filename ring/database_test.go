@@ -22,7 +22,9 @@ func TestAllKeysOfADatabaseAreInOneSlotOfItsOwnSixteenth(t *testing.T) {
 
 // What merely looks like a tag is a key of database 0, under its own name.
 func TestKeysOfDatabase0KeepTheirNames(t *testing.T) {
-	for _, key := range []string{"", "{", "{\xff", "{\xff\x01\x43", "{\xff\x01\x44}", "{\xff\x20\x43}k", "{\xff}", "{a}b", "\xff\x01\x43}k"} {
+	for _, key := range []string{
+		"", "{", "{\xff", "{\xff\x01\x43", "{\xff\x01\x44}", "{\xff\x20\x43}k", "{\xff}", "{a}b", "\xff\x01\x43}k",
+	} {
 		if db, got := DatabaseOf(InDatabase(0, []byte(key))); db != 0 || string(got) != key {
 			t.Errorf("%q is taken for %q of database %d", key, got, db)
 		}

@@ -8,6 +8,6 @@
 // empty folders together (Founding). Data operations never need this.
 //
 // Everything here is pure: values in, values out. It opens no connection, reads no clock, stores nothing and starts no
-// goroutine. It does not know who is alive (that is a guess for routing and never changes ownership), does not spread the
-// decided map, moves no data, and never proposes a map by itself.
+// goroutine. It does not know who is alive (that is a guess for routing and never changes ownership), does not spread
+// the decided map, moves no data, and never proposes a map by itself.
 package ring

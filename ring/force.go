@@ -22,9 +22,9 @@ var ErrNobodyLeft = errors.New("ring: no member would be left")
 // Forced is the map of the members that are left when some are lost, in a cluster with a new id. That follows from this
 // map and the lost ones, so that two operators who say the same at two nodes do not part those that are left. A
 // partition of which they have no place goes to who may have something of it, or begins empty. What stood only on those
-// that are lost is lost. Quorums of the map before may have been such as none of those that are left now saw, so that no
-// replica is whole before it has heard all that are left: each is to boot as one that may have lost a tail. The error is
-// ErrNobodyLeft.
+// that are lost is lost. Quorums of the map before may have been such as none of those that are left now saw, so that
+// no replica is whole before it has heard all that are left: each is to boot as one that may have lost a tail. The
+// error is ErrNobodyLeft.
 func (m *Map) Forced(lost []NodeID) (*Map, error) {
 	next := m.successor()
 	next.Epoch = (m.Epoch/reign+1)*reign + m.Epoch%reign + 1
@@ -33,7 +33,8 @@ func (m *Map) Forced(lost []NodeID) (*Map, error) {
 	if len(next.Members) == 0 {
 		return nil, ErrNobodyLeft
 	}
-	if !slices.ContainsFunc(next.Members, func(x Member) bool { return x.State == Staying }) { // there is nobody any more to leave to
+	// there is nobody any more to leave to
+	if !slices.ContainsFunc(next.Members, func(x Member) bool { return x.State == Staying }) {
 		for i := range next.Members {
 			next.Members[i].State = Staying
 		}
@@ -48,7 +49,8 @@ func (m *Map) Forced(lost []NodeID) (*Map, error) {
 	clear(next.Next)
 	for p, list := range next.Prior { // who handed a place to a lost one may know what nobody else does
 		for i, x := range list {
-			if gone := slices.Contains(lost, next.Owners[p][i]); gone && next.Knows(x) && next.Position(Partition(p), x) < 0 && !next.LeftBy(Partition(p), x) {
+			if gone := slices.Contains(lost, next.Owners[p][i]); gone && next.Knows(x) &&
+				next.Position(Partition(p), x) < 0 && !next.LeftBy(Partition(p), x) {
 				next.Left[p] = append(slices.Clone(next.Left[p]), x)
 			}
 		}
@@ -81,7 +83,9 @@ func (m *Map) Forced(lost []NodeID) (*Map, error) {
 			owners = fresh[p]
 		}
 		next.Owners[p], next.Prior[p] = owners, prior
-		next.Left[p] = slices.DeleteFunc(slices.Clone(next.Left[p]), func(id NodeID) bool { return slices.Contains(owners, id) })
+		next.Left[p] = slices.DeleteFunc(slices.Clone(next.Left[p]), func(id NodeID) bool {
+			return slices.Contains(owners, id)
+		})
 	}
 	return next.plan(nil), nil
 }
@@ -117,5 +121,6 @@ func (m *Map) Bereft(lost []NodeID, w int) (none, few int) {
 
 // Succeeds reports whether a map is of the cluster that was forced out of that of another map.
 func (m *Map) Succeeds(old *Map) bool {
-	return m.Cluster != old.Cluster && [8]byte(m.Cluster[:8]) == [8]byte(old.Cluster[:8]) && m.Epoch/reign > old.Epoch/reign
+	return m.Cluster != old.Cluster && [8]byte(m.Cluster[:8]) == [8]byte(old.Cluster[:8]) &&
+		m.Epoch/reign > old.Epoch/reign
 }

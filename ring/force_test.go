@@ -57,7 +57,9 @@ func TestForcedMap(t *testing.T) {
 	if err != nil || !again.Succeeds(next) || !again.Succeeds(m) {
 		t.Errorf("forced again: %v", err)
 	}
-	if _, err := m.Forced([]NodeID{m.Members[0].ID, m.Members[1].ID, m.Members[2].ID, m.Members[3].ID, m.Members[4].ID}); !errors.Is(err, ErrNobodyLeft) {
+	if _, err := m.Forced([]NodeID{
+		m.Members[0].ID, m.Members[1].ID, m.Members[2].ID, m.Members[3].ID, m.Members[4].ID,
+	}); !errors.Is(err, ErrNobodyLeft) {
 		t.Errorf("without anybody: %v", err)
 	}
 }

@@ -170,15 +170,18 @@ func (f *Founding) End() (founders []Member, waits string) {
 	switch there := len(f.round) + 1; {
 	case f.told || f.expect == 0:
 	case there < f.expect:
-		return nil, fmt.Sprintf("waiting for all %d nodes that are to found the cluster together: %d there (%s)", f.expect, there, f.names())
+		return nil, fmt.Sprintf("waiting for all %d nodes that are to found the cluster together: %d there (%s)",
+			f.expect, there, f.names())
 	case there > f.expect:
-		return nil, fmt.Sprintf("%d nodes are there (%s), but --expect says %d: start all with the right number", there, f.names(), f.expect)
+		return nil, fmt.Sprintf("%d nodes are there (%s), but --expect says %d: start all with the right number",
+			there, f.names(), f.expect)
 	}
 	if f.leader != f.self.ID {
 		return nil, f.waitsForLeader()
 	}
 	if !f.listed {
-		return nil, "no address of --join leads to this node: it waits for the others to found the cluster, and joins them"
+		return nil,
+			"no address of --join leads to this node: it waits for the others to found the cluster, and joins them"
 	}
 	if !f.followed() {
 		return nil, fmt.Sprintf("the cluster is being founded by %s", f.names())
@@ -198,7 +201,9 @@ func (f *Founding) followed() bool {
 		return false
 	}
 	for _, w := range f.round {
-		before := slices.ContainsFunc(f.last, func(x FoundingWord) bool { return x.Member.ID == w.Member.ID && x.Follows == f.self.ID })
+		before := slices.ContainsFunc(f.last, func(x FoundingWord) bool {
+			return x.Member.ID == w.Member.ID && x.Follows == f.self.ID
+		})
 		if !before || w.Follows != f.self.ID {
 			return false
 		}
@@ -214,9 +219,11 @@ func (f *Founding) differs() string {
 		case names[w.Member.Name]:
 			return fmt.Sprintf("two nodes have the name %q: give each its own", w.Member.Name)
 		case f.expect > 0 && w.Expect > 0 && f.expect != w.Expect:
-			return fmt.Sprintf("this node expects %d nodes and %s expects %d: start all with the same --expect", f.expect, w.Member.Name, w.Expect)
+			return fmt.Sprintf("this node expects %d nodes and %s expects %d: start all with the same --expect",
+				f.expect, w.Member.Name, w.Expect)
 		case f.n > 0 && w.N > 0 && f.n != w.N:
-			return fmt.Sprintf("this node asks for N=%d and %s for N=%d: start all with the same --n", f.n, w.Member.Name, w.N)
+			return fmt.Sprintf("this node asks for N=%d and %s for N=%d: start all with the same --n",
+				f.n, w.Member.Name, w.N)
 		}
 		names[w.Member.Name] = true
 	}
@@ -235,7 +242,8 @@ func (f *Founding) waitsForLeader() string {
 	if len(f.round) == 0 {
 		return "waiting for a cluster to join: no node of --join answers"
 	}
-	return fmt.Sprintf("waiting for a cluster to join: no node has a ring map yet (%s); run shoal init against one of them, or start all with --expect", f.names())
+	return fmt.Sprintf("waiting for a cluster to join: no node has a ring map yet (%s); run shoal init against one "+
+		"of them, or start all with --expect", f.names())
 }
 
 func (f *Founding) names() string {

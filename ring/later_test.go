@@ -24,7 +24,8 @@ func TestAMapKeepsWhatThisVersionDoesNotKnow(t *testing.T) {
 			t.Fatalf("%s: %v", step, err)
 		}
 		x, _ := next.Member(later.Members[1].ID)
-		if !reflect.DeepEqual(next.Sections, later.Sections) || x.More != "another address" || next.Founding != later.Founding {
+		if !reflect.DeepEqual(next.Sections, later.Sections) || x.More != "another address" ||
+			next.Founding != later.Founding {
 			t.Errorf("%s: %+v, %+v", step, next.Sections, x)
 		}
 	}

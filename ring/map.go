@@ -20,20 +20,22 @@ var (
 // Map says who owns what, as of an epoch. It never changes once made, so any number of goroutines may read it; the
 // fields and slices are exported for reading only. Make one with Found, WithMember or DecodeMap.
 type Map struct {
-	Cluster    ClusterID
-	Founding   ClusterID // the id that the cluster had when it was founded, which a map made by force and clusters linked with it keep
-	Site       uint8     // the cluster's number among those that are linked; 0
-	Epoch      uint64    // 1 at founding; the map of epoch e+1 is decided by the members of epoch e
-	N          int       // replicas wanted per partition, fixed at founding, 1..MaxN
-	Q          int       // partitions, fixed at founding, a power of two, 1..Slots
+	Cluster ClusterID
+	// the id that the cluster had when it was founded, which a map made by force and clusters linked with it keep
+	Founding   ClusterID
+	Site       uint8  // the cluster's number among those that are linked; 0
+	Epoch      uint64 // 1 at founding; the map of epoch e+1 is decided by the members of epoch e
+	N          int    // replicas wanted per partition, fixed at founding, 1..MaxN
+	Q          int    // partitions, fixed at founding, a power of two, 1..Slots
 	ContextKey [32]byte
 	Members    []Member   // sorted by ID
 	Owners     [][]NodeID // per partition 1 to N distinct nodes, the one that should coordinate first
 	Next       [][]NodeID // per partition the owners that are wanted; nil where they are those that it has. See move.go
-	Prior      [][]NodeID // per partition and place, who held it before the owner; 0: not known any more; nil: no place was ever taken
-	Left       [][]NodeID // per partition, who gave up a place that nobody took; nil: nobody
-	Step       uint8      // reserved, 0
-	Sections   []Section  // sorted by Tag: what a later version of this program has to say
+	// per partition and place, who held it before the owner; 0: not known any more; nil: no place was ever taken
+	Prior    [][]NodeID
+	Left     [][]NodeID // per partition, who gave up a place that nobody took; nil: nobody
+	Step     uint8      // reserved, 0
+	Sections []Section  // sorted by Tag: what a later version of this program has to say
 }
 
 // Section is a part of a map that this program does not know. It is kept byte for byte.
@@ -146,7 +148,8 @@ func (m *Map) Member(id NodeID) (Member, bool) {
 func (m *Map) Position(p Partition, id NodeID) int { return slices.Index(m.Owners[p], id) }
 
 func (m *Map) search(id NodeID) (int, bool) {
-	i := sort.Search(len(m.Members), func(i int) bool { return m.Members[i].ID >= id }) // by index: a Member is large to copy
+	// by index: a Member is large to copy
+	i := sort.Search(len(m.Members), func(i int) bool { return m.Members[i].ID >= id })
 	return i, i < len(m.Members) && m.Members[i].ID == id
 }
 

@@ -90,7 +90,8 @@ func DecodeMap(b []byte) (*Map, error) {
 	r := &reader{b: b}
 	format := r.u8()
 	if format != mapFormat && format != mapFormatMoving {
-		return nil, fmt.Errorf("%w: map format %d, this version knows %d and %d", ErrDamaged, format, mapFormat, mapFormatMoving)
+		return nil, fmt.Errorf("%w: map format %d, this version knows %d and %d",
+			ErrDamaged, format, mapFormat, mapFormatMoving)
 	}
 	m := &Map{}
 	copy(m.Cluster[:], r.take(len(m.Cluster)))
@@ -164,7 +165,8 @@ func (r *reader) owners(m *Map) [][]NodeID {
 
 // places reads the four lists of each partition.
 func (r *reader) places(m *Map) {
-	m.Owners, m.Next, m.Prior, m.Left = make([][]NodeID, m.Q), make([][]NodeID, m.Q), make([][]NodeID, m.Q), make([][]NodeID, m.Q)
+	m.Owners, m.Next, m.Prior, m.Left = make([][]NodeID, m.Q), make([][]NodeID, m.Q), make([][]NodeID, m.Q),
+		make([][]NodeID, m.Q)
 	for p := range m.Q {
 		for _, lists := range [][][]NodeID{m.Owners, m.Next, m.Prior, m.Left} {
 			lists[p] = r.list(m)

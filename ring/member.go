@@ -28,8 +28,10 @@ type Member struct {
 	Zone   string // failure domain; members without one share the zone ""
 	Weight uint32 // share of the load relative to the others, 1..MaxWeight; Found and WithMember take 0 for 1
 	State  MemberState
-	TLS    uint16 // port for clients that speak TLS, on the host of Client; 0: none. As Client's own it is the only one. No map keeps it
-	More   string `json:",omitempty"` // what a later version of this program says of the member: kept byte for byte
+	// port for clients that speak TLS, on the host of Client; 0: none. As Client's own it is the only one. No map keeps
+	// it
+	TLS  uint16
+	More string `json:",omitempty"` // what a later version of this program says of the member: kept byte for byte
 }
 
 // MemberState says what a member is there for.

@@ -76,7 +76,8 @@ func (m *Map) Moving() (n int) {
 // SameOwners reports whether two maps say the same of who owns a partition, and who did.
 func (m *Map) SameOwners(o *Map, p Partition) bool {
 	i := int(p)
-	return slices.Equal(m.Owners[i], o.Owners[i]) && slices.Equal(of(m.Prior, i), of(o.Prior, i)) && slices.Equal(of(m.Left, i), of(o.Left, i))
+	return slices.Equal(m.Owners[i], o.Owners[i]) && slices.Equal(of(m.Prior, i), of(o.Prior, i)) &&
+		slices.Equal(of(m.Left, i), of(o.Left, i))
 }
 
 // successor is a map of the next epoch to be changed. The lists of the partitions are shared and must not be.
@@ -307,7 +308,8 @@ func (m *Map) GivenUp(by NodeID, may func(p Partition) bool) *Map {
 	for i := range m.Q {
 		p := Partition(i)
 		have, want, at := m.Owners[p], m.NextOf(p), m.Position(p, by)
-		if at < 0 || want == nil || slices.Contains(want, by) || len(have) <= len(want) || !m.hasOther(p, by) || !may(p) {
+		if at < 0 || want == nil || slices.Contains(want, by) || len(have) <= len(want) || !m.hasOther(p, by) ||
+			!may(p) {
 			continue
 		}
 		if next == nil {

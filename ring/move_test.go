@@ -75,7 +75,9 @@ func TestCommandsEndWithTheOwnersWanted(t *testing.T) {
 			case 2:
 				next, err = m.PlanState(at, nil, Leaving)
 			case 3:
-				next, err = m.PlanChange(at, nil, func(x *Member) { x.Weight = uint32(rapid.IntRange(1, 3).Draw(t, "weight")) })
+				next, err = m.PlanChange(at, nil, func(x *Member) {
+					x.Weight = uint32(rapid.IntRange(1, 3).Draw(t, "weight"))
+				})
 			case 4:
 				next = m.Cancelled()
 			}

@@ -13,7 +13,8 @@ func BenchmarkMapSize(b *testing.B) {
 			for i := range size.members {
 				ip := fmt.Sprintf("10.0.%d.%d", i/250, 1+i%250)
 				all = append(all, Member{
-					ID: NodeID(i + 1), Name: fmt.Sprint("shoal-", i), Client: ip + ":6379", Peer: ip + ":16379", Weight: 1,
+					ID: NodeID(i + 1), Name: fmt.Sprint("shoal-", i), Client: ip + ":6379", Peer: ip + ":16379",
+					Weight: 1,
 				})
 			}
 			raw := Found(ClusterID{1}, [32]byte{1}, 3, size.q, all...).Append(nil)

@@ -7,7 +7,9 @@ func TestSlotOfIsRedisClusters(t *testing.T) {
 	if got := crc16([]byte("123456789")); got != 0x31C3 {
 		t.Errorf("crc16 of the specification's test string = %#x, want 0x31c3", got)
 	}
-	for key, want := range map[string]Slot{"": 0, "foo": 12182, "bar": 5061, "hello": 866, "somekey": 11058, "foo{hash_tag}": 2515} {
+	for key, want := range map[string]Slot{
+		"": 0, "foo": 12182, "bar": 5061, "hello": 866, "somekey": 11058, "foo{hash_tag}": 2515,
+	} {
 		if got := SlotOf([]byte(key)); got != want {
 			t.Errorf("SlotOf(%q) = %d, want %d", key, got, want)
 		}

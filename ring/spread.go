@@ -55,7 +55,8 @@ func (s *spread) fill(i int) {
 		s.load[b]--
 	}
 	for ; have < s.need[i]; have++ {
-		b := s.pick(i, func(b int) bool { return row[b] < s.max[i*s.bins+b] }, func(b, c int) int64 { return s.fuller(c, b) })
+		b := s.pick(i, func(b int) bool { return row[b] < s.max[i*s.bins+b] },
+			func(b, c int) int64 { return s.fuller(c, b) })
 		row[b]++
 		s.load[b]++
 	}

@@ -10,10 +10,14 @@ import (
 
 // baseFunctions are Lua's basic functions, as far as Redis leaves them to scripts.
 var baseFunctions = map[string]function{
-	"assert": baseAssert, "collectgarbage": baseCollectGarbage, "error": baseError, "gcinfo": baseGCInfo, "getmetatable": baseGetMetatable,
-	"ipairs": baseIpairs, "load": baseLoad, "loadstring": baseLoadString, "next": baseNext, "pairs": basePairs, "pcall": basePcall,
-	"rawequal": baseRawEqual, "rawget": baseRawGet, "rawset": baseRawSet, "select": baseSelect, "setmetatable": baseSetMetatable,
-	"tonumber": baseToNumber, "tostring": baseToString, "type": baseType, "unpack": baseUnpack, "xpcall": baseXpcall,
+	"assert": baseAssert, "collectgarbage": baseCollectGarbage, "error": baseError, "gcinfo": baseGCInfo,
+	"getmetatable": baseGetMetatable,
+	"ipairs":       baseIpairs, "load": baseLoad, "loadstring": baseLoadString, "next": baseNext, "pairs": basePairs,
+	"pcall":    basePcall,
+	"rawequal": baseRawEqual, "rawget": baseRawGet, "rawset": baseRawSet, "select": baseSelect,
+	"setmetatable": baseSetMetatable,
+	"tonumber":     baseToNumber, "tostring": baseToString, "type": baseType, "unpack": baseUnpack,
+	"xpcall": baseXpcall,
 }
 
 func baseAssert(a args) int {

@@ -20,12 +20,19 @@ type jsonOptions struct {
 }
 
 func defaultJSON() jsonOptions {
-	return jsonOptions{sparseRatio: 2, sparseSafe: 10, encodeDepth: 1000, decodeDepth: 1000, digits: 14, decodeInvalid: true, keepBuffer: true}
+	return jsonOptions{
+		sparseRatio: 2, sparseSafe: 10, encodeDepth: 1000, decodeDepth: 1000, digits: 14, decodeInvalid: true,
+		keepBuffer: true,
+	}
 }
 
 func (m *Machine) cjson() *lua.LTable {
 	t := m.library(map[string]function{
-		"decode": jsonDecode, "encode": jsonEncode, "new": func(a args) int { a.take(10 * sizeFunction); a.Push(a.m.cjson()); return 1 },
+		"decode": jsonDecode, "encode": jsonEncode, "new": func(a args) int {
+			a.take(10 * sizeFunction)
+			a.Push(a.m.cjson())
+			return 1
+		},
 		"encode_sparse_array": func(a args) int {
 			o := &a.m.json
 			a.atMost(3)

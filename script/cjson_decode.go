@@ -48,8 +48,9 @@ const (
 )
 
 // jsonNames are cjson's words for pieces that are not expected.
-var jsonNames = map[byte]string{'{': "T_OBJ_BEGIN", '}': "T_OBJ_END", '[': "T_ARR_BEGIN", ']': "T_ARR_END", jsonText: "T_STRING",
-	':': "T_COLON", ',': "T_COMMA", jsonEnd: "T_END"}
+var jsonNames = map[byte]string{'{': "T_OBJ_BEGIN", '}': "T_OBJ_END", '[': "T_ARR_BEGIN", ']': "T_ARR_END",
+	jsonText: "T_STRING",
+	':':      "T_COLON", ',': "T_COMMA", jsonEnd: "T_END"}
 
 func (d *jsonDecoder) unexpected(wanted string, t jsonToken) {
 	found := t.wrong

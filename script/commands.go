@@ -24,7 +24,8 @@ type Commands struct {
 	lock  []byte   // the last key of which GET has answered one of them
 	token [][]byte // that one; nil: there is none, or the key may have changed since
 
-	Forbids func(command [][]byte, asks bool) string // says why the caller may not run a command; nil: he may run all. Who asks does not run it
+	// says why the caller may not run a command; nil: he may run all. Who asks does not run it
+	Forbids func(command [][]byte, asks bool) string
 }
 
 // Redis's words for what it does not run for a script.
@@ -65,8 +66,9 @@ var keyless = map[string]struct {
 	}},
 	"time": {1, func(c *Commands, _ [][]byte) types.Reply {
 		seconds, micros := strconv.FormatInt(c.Now/1000, 10), strconv.FormatInt(c.Now%1000*1000, 10)
-		return types.Reply{Form: types.Raw, Value: []byte("*2\r\n$" + strconv.Itoa(len(seconds)) + "\r\n" + seconds + "\r\n$" +
-			strconv.Itoa(len(micros)) + "\r\n" + micros + "\r\n")}
+		return types.Reply{Form: types.Raw,
+			Value: []byte("*2\r\n$" + strconv.Itoa(len(seconds)) + "\r\n" + seconds + "\r\n$" +
+				strconv.Itoa(len(micros)) + "\r\n" + micros + "\r\n")}
 	}},
 }
 

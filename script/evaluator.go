@@ -17,16 +17,19 @@ type Evaluator struct {
 	Log     func(level int, text string)
 	Full    func(slot ring.Slot) bool // reports whether there is no room for more data in a slot; nil: there always is
 
-	Forbids func(user string, command [][]byte, asks bool) string // says why a script that a user with rules calls may not run a command
+	// says why a script that a user with rules calls may not run a command
+	Forbids func(user string, command [][]byte, asks bool) string
 
 	Machine *Machine                                         // nil: the first run makes one
 	Wrote   func(code types.Code, key []byte, args [][]byte) // see Commands
-	Ended   bool                                             // by Stop or its limits was the last run, so that nothing that it wrote stays
+	// by Stop or its limits was the last run, so that nothing that it wrote stays
+	Ended bool
 
 	libraries map[string]*Library // by their text
-	pays      map[any]bool        // programs and libraries of which a search (types.Space.Searches) tells more than their keys
-	runs      int64               // so that each has other random numbers
-	commands  Commands
+	// programs and libraries of which a search (types.Space.Searches) tells more than their keys
+	pays     map[any]bool
+	runs     int64 // so that each has other random numbers
+	commands Commands
 }
 
 // As is the text of a script that a user calls who may not do everything: its commands are checked where it runs. No
@@ -118,7 +121,9 @@ func (r *Run) text() any {
 }
 
 // run runs a script on the keys and arguments that it was called with.
-func (e *Evaluator) run(s *types.Space, r *Run, args [][]byte, flags Flags, readOnly bool, user string) (reply types.Reply) {
+func (e *Evaluator) run(
+	s *types.Space, r *Run, args [][]byte, flags Flags, readOnly bool, user string,
+) (reply types.Reply) {
 	full := e.Full != nil && e.Full(s.Slot())
 	why := flags.MayRun(full)
 	if why != "" {
@@ -136,7 +141,10 @@ func (e *Evaluator) run(s *types.Space, r *Run, args [][]byte, flags Flags, read
 	}
 	e.ready()
 	e.runs++
-	e.commands = Commands{Keys: s, Now: s.Now(), ReadOnly: readOnly || flags&NoWrites != 0, Full: full && flags&AllowOOM == 0, Wrote: e.Wrote, Args: r.Args}
+	e.commands = Commands{
+		Keys: s, Now: s.Now(), ReadOnly: readOnly || flags&NoWrites != 0, Full: full && flags&AllowOOM == 0,
+		Wrote: e.Wrote, Args: r.Args,
+	}
 	if user != "" && e.Forbids != nil {
 		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }
 	}
@@ -149,7 +157,8 @@ func (e *Evaluator) run(s *types.Space, r *Run, args [][]byte, flags Flags, read
 		reply, e.Ended = e.Machine.Run(r)
 		return !e.Ended
 	})
-	if s.Keys() > known || s.Claims { // it uses keys that it was not called with, or takes or releases a lock, which may be voted on at once
+	// it uses keys that it was not called with, or takes or releases a lock, which may be voted on at once
+	if s.Keys() > known || s.Claims {
 		if len(e.pays) >= maxPrograms || e.pays == nil {
 			e.pays = map[any]bool{}
 		}

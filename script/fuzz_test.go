@@ -5,7 +5,8 @@ import "testing"
 // FuzzDecoders gives scripts' libraries what anybody may have written: they answer or refuse, and the machine goes on.
 func FuzzDecoders(f *testing.F) {
 	for _, seed := range []string{
-		`{"a":[1,2.5e3,"\u00e9\ud83d\ude00",null,true]}`, `[[[[`, `"\`, "\x93\x01\xa1a\xc0", "\xdf\xff\xff\xff\xff", "\xdd\xff\xff\xff\xff\x01", "\xdb\xff\xff\xff\xff",
+		`{"a":[1,2.5e3,"\u00e9\ud83d\ude00",null,true]}`, `[[[[`, `"\`, "\x93\x01\xa1a\xc0", "\xdf\xff\xff\xff\xff",
+		"\xdd\xff\xff\xff\xff\x01", "\xdb\xff\xff\xff\xff",
 		"%b()", "[^%a-z]+", "%f[%w]", "(()", "i16!8bs", "%5.2f%s%q", "c0", "0x1p", "-nan",
 	} {
 		f.Add(seed)

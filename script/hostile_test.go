@@ -44,7 +44,8 @@ func TestHostileScriptsEnd(t *testing.T) {
 		`local function f() return coroutine.wrap(f)() end while true do pcall(f) end`,
 		`getmetatable('').__index = function() while true do end end`,
 		`local t = setmetatable({}, {__index = function(t, k) return t[k] end}) return t.x`,
-		`local t = {} for i = 1, 20000 do t['k' .. i] = i end for i = 1, 20000 do t['k' .. i] = nil end while true do next(t) end`,
+		`local t = {} for i = 1, 20000 do t['k' .. i] = i end for i = 1, 20000 do t['k' .. i] = nil end while true ` +
+			`do next(t) end`,
 		`local t = {} for i = 1, 1000 do t[i] = i end while true do table.sort(t, function(a, b) return true end) end`,
 		`local t = {} for i = 1, 30000 do t[i] = i end while true do table.insert(t, 1, 1) table.remove(t, 1) end`,
 		`local t = {} t[1] = t while true do pcall(cjson.encode, t) end`,
@@ -67,7 +68,10 @@ func TestHostileScriptsEnd(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", text, err)
 		}
-		reply, _ := m.Run(&Run{Program: p, Space: &Commands{Keys: emptySpace(keysGiven...)}, Keys: keysGiven, Limits: Limits{Steps: 5e5, Bytes: 1 << 23}})
+		reply, _ := m.Run(&Run{
+			Program: p, Space: &Commands{Keys: emptySpace(keysGiven...)}, Keys: keysGiven,
+			Limits: Limits{Steps: 5e5, Bytes: 1 << 23},
+		})
 		if reply.Form != types.Error {
 			t.Errorf("%s: answers %q", text, resp2(reply)[:min(50, len(resp2(reply)))])
 		}
@@ -84,10 +88,14 @@ func TestHostileTexts(t *testing.T) {
 		numbers.WriteString("x=" + formatNumber(float64(i), 14) + " ")
 	}
 	for _, text := range []string{
-		strings.Repeat("(", MaxText-1), strings.Repeat("{", MaxText-1), "return " + strings.Repeat("- ", 1e5) + "1", "return " + strings.Repeat("not ", 1e5) + "1",
-		"return " + strings.Repeat("a..", 1e5) + "a", "return " + strings.Repeat("1+", 1e5) + "1", strings.Repeat("do ", 1e5), strings.Repeat("x=function() ", 3e4),
-		strings.Repeat("if a then elseif b then ", 2e4), "return a" + strings.Repeat(".b", 1e5), "return a" + strings.Repeat("()", 1e5), numbers.String(),
-		"return {" + strings.Repeat("[1]=1,", 5e4), "--[" + strings.Repeat("=", 1e5), "return [" + strings.Repeat("=", 1e5), strings.Repeat("x", MaxText+1),
+		strings.Repeat("(", MaxText-1), strings.Repeat("{", MaxText-1), "return " + strings.Repeat("- ", 1e5) + "1",
+		"return " + strings.Repeat("not ", 1e5) + "1",
+		"return " + strings.Repeat("a..", 1e5) + "a", "return " + strings.Repeat("1+", 1e5) + "1",
+		strings.Repeat("do ", 1e5), strings.Repeat("x=function() ", 3e4),
+		strings.Repeat("if a then elseif b then ", 2e4), "return a" + strings.Repeat(".b", 1e5),
+		"return a" + strings.Repeat("()", 1e5), numbers.String(),
+		"return {" + strings.Repeat("[1]=1,", 5e4), "--[" + strings.Repeat("=", 1e5),
+		"return [" + strings.Repeat("=", 1e5), strings.Repeat("x", MaxText+1),
 	} {
 		if _, err := Compile([]byte(text)); err == nil {
 			t.Errorf("%.40s...: compiled", text)

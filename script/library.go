@@ -190,7 +190,8 @@ func redisRegisterFunction(a args) int {
 func (a args) namedFunction() (f Function, call *lua.LFunction) {
 	t, ok := a.Get(1).(*lua.LTable)
 	if !ok {
-		a.raise("ERR calling redis.register_function with a single argument is only applicable to Lua table (representing named arguments).")
+		a.raise("ERR calling redis.register_function with a single argument is only applicable to Lua table " +
+			"(representing named arguments).")
 	}
 	named := false
 	for k, v := t.Next(lua.LNil); k != lua.LNil; k, v = t.Next(k) {

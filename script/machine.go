@@ -87,9 +87,11 @@ func (m *Machine) open() {
 	*m = Machine{guarded: map[*lua.LTable]*lua.LTable{}, programs: map[*lua.FunctionProto]*lua.LFunction{},
 		libraries: map[*Library]map[string]*lua.LFunction{}, protected: map[*lua.LState]bool{}}
 	m.state = lua.NewState(lua.Options{
-		SkipOpenLibs: true, CallStackSize: callDepth, RegistrySize: stackSlots, RegistryMaxSize: maxSlots, RegistryGrowStep: stackSlots,
+		SkipOpenLibs: true, CallStackSize: callDepth, RegistrySize: stackSlots, RegistryMaxSize: maxSlots,
+		RegistryGrowStep: stackSlots,
 	})
-	m.ipairsStep, m.next, m.handler = m.function("ipairs", ipairsStep), m.function("next", baseNext), m.function("handler", m.handle)
+	m.ipairsStep, m.next, m.handler = m.function("ipairs", ipairsStep), m.function("next", baseNext),
+		m.function("handler", m.handle)
 	for i, f := range checked {
 		m.helpers = append(m.helpers, m.function(helpers[i][1:], f))
 	}
@@ -99,8 +101,9 @@ func (m *Machine) open() {
 	strs := m.library(stringFunctions)
 	m.valueMetatables(strs)
 	libraries := map[string]*lua.LTable{
-		"string": strs, "table": m.library(tableFunctions), "math": m.math(), "bit": m.library(bitFunctions), "struct": m.library(structFunctions),
-		"cjson": m.cjson(), "cmsgpack": m.cmsgpack(), "coroutine": m.coroutines(), "redis": m.redis(),
+		"string": strs, "table": m.library(tableFunctions), "math": m.math(), "bit": m.library(bitFunctions),
+		"struct": m.library(structFunctions),
+		"cjson":  m.cjson(), "cmsgpack": m.cmsgpack(), "coroutine": m.coroutines(), "redis": m.redis(),
 	}
 	for _, name := range sortedKeys(libraries) {
 		g.RawSetString(name, m.guard(libraries[name], false))
@@ -137,7 +140,10 @@ func (m *Machine) guard(behind *lua.LTable, strict bool) *lua.LTable {
 // strict makes reading what a table does not have an error.
 func (m *Machine) strict(t *lua.LTable) {
 	meta := m.state.CreateTable(0, 1)
-	meta.RawSetString("__index", m.function("index", func(a args) int { a.fail(errUndefined, show(a.Get(2))); return 0 }))
+	meta.RawSetString("__index", m.function("index", func(a args) int {
+		a.fail(errUndefined, show(a.Get(2)))
+		return 0
+	}))
 	t.Metatable = meta
 }
 

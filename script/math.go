@@ -9,12 +9,16 @@ import (
 func (m *Machine) math() *lua.LTable {
 	functions := map[string]function{
 		"atan2": oftwo(math.Atan2), "fmod": oftwo(math.Mod), "mod": oftwo(math.Mod), "pow": oftwo(power),
-		"frexp": mathFrexp, "ldexp": mathLdexp, "max": mathMax, "min": mathMin, "modf": mathModf, "random": mathRandom, "randomseed": mathRandomSeed,
+		"frexp": mathFrexp, "ldexp": mathLdexp, "max": mathMax, "min": mathMin, "modf": mathModf, "random": mathRandom,
+		"randomseed": mathRandomSeed,
 	}
 	for name, f := range map[string]func(float64) float64{ // order-free: each goes to its own name
-		"abs": math.Abs, "acos": math.Acos, "asin": math.Asin, "atan": math.Atan, "ceil": math.Ceil, "cos": math.Cos, "cosh": math.Cosh,
-		"deg": func(x float64) float64 { return x / (math.Pi / 180) }, "exp": math.Exp, "floor": math.Floor, "log": math.Log, "log10": math.Log10,
-		"rad": func(x float64) float64 { return x * (math.Pi / 180) }, "sin": math.Sin, "sinh": math.Sinh, "sqrt": math.Sqrt, "tan": math.Tan,
+		"abs": math.Abs, "acos": math.Acos, "asin": math.Asin, "atan": math.Atan, "ceil": math.Ceil, "cos": math.Cos,
+		"cosh": math.Cosh,
+		"deg":  func(x float64) float64 { return x / (math.Pi / 180) }, "exp": math.Exp, "floor": math.Floor,
+		"log": math.Log, "log10": math.Log10,
+		"rad": func(x float64) float64 { return x * (math.Pi / 180) }, "sin": math.Sin, "sinh": math.Sinh,
+		"sqrt": math.Sqrt, "tan": math.Tan,
 		"tanh": math.Tanh,
 	} {
 		functions[name] = func(a args) int { return a.push(f(a.num(1))) }

@@ -37,7 +37,9 @@ var over = func() context.Context {
 }()
 
 func (m *meter) reset(l Limits, stop func() error) {
-	*m = meter{Context: context.Background(), steps: l.Steps, bytes: l.Bytes, poll: max(0, l.Steps-pollEvery), stop: stop}
+	*m = meter{
+		Context: context.Background(), steps: l.Steps, bytes: l.Bytes, poll: max(0, l.Steps-pollEvery), stop: stop,
+	}
 }
 
 // Done counts an instruction. What it answers is closed once the run is over, and then for ever: no script can catch

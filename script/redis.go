@@ -21,9 +21,12 @@ const (
 
 func (m *Machine) redis() *lua.LTable {
 	t := m.library(map[string]function{
-		"acl_check_cmd": redisACLCheckCmd, "breakpoint": redisBreakpoint, "call": redisCall, "debug": redisDebug, "error_reply": redisErrorReply,
-		"log": redisLog, "pcall": redisPcall, "replicate_commands": redisReplicateCommands, "set_repl": redisSetRepl, "setresp": redisSetResp,
-		"sha1hex": redisSHA1Hex, "status_reply": redisStatusReply,
+		"acl_check_cmd": redisACLCheckCmd, "breakpoint": redisBreakpoint, "call": redisCall, "debug": redisDebug,
+		"error_reply": redisErrorReply,
+		"log":         redisLog, "pcall": redisPcall, "replicate_commands": redisReplicateCommands,
+		"set_repl": redisSetRepl,
+		"setresp":  redisSetResp,
+		"sha1hex":  redisSHA1Hex, "status_reply": redisStatusReply,
 	})
 	for i, name := range []string{"REPL_NONE", "REPL_AOF", "REPL_SLAVE", "REPL_ALL"} {
 		t.RawSetString(name, lua.LNumber(i))

@@ -17,8 +17,10 @@ import (
 )
 
 var (
-	redisAt = flag.String("redis", "", "compare with the redis-server 7.0.15 that listens there, whose keys are deleted")
-	update  = flag.Bool("update", false, "with -redis: write down what it answers, and where this package answers something else")
+	redisAt = flag.String("redis", "",
+		"compare with the redis-server 7.0.15 that listens there, whose keys are deleted")
+	update = flag.Bool("update", false,
+		"with -redis: write down what it answers, and where this package answers something else")
 )
 
 // repliesFile is scripts, each with what redis-server 7.0.15 answered, in RESP2 and quoted:
@@ -88,7 +90,9 @@ func eval(m *Machine, text string) string {
 	if err != nil {
 		return "-ERR " + oneLine(err.Error()) + "\r\n"
 	}
-	reply, _ := m.Run(&Run{Program: p, Space: &Commands{Keys: emptySpace(keysGiven...), Now: 1e12, ReadOnly: p.Flags&NoWrites != 0},
+	reply, _ := m.Run(&Run{Program: p, Space: &Commands{
+		Keys: emptySpace(keysGiven...), Now: 1e12, ReadOnly: p.Flags&NoWrites != 0,
+	},
 		Keys: keysGiven, Args: argsGiven,
 		Limits: Limits{Steps: 1e7, Bytes: 1 << 26}})
 	return string(resp2(reply))
@@ -96,7 +100,9 @@ func eval(m *Machine, text string) string {
 
 func emptySpace(keys ...[]byte) *types.Space {
 	s := &types.Space{Rules: &types.Rules{Siblings: 100}}
-	s.Begin(ring.SlotOf(keys[0]), types.Picture{Now: 1e12, HLC: 1, Last: causal.Dot{Actor: 1}, Clock: new(causal.Clock)})
+	s.Begin(ring.SlotOf(keys[0]), types.Picture{
+		Now: 1e12, HLC: 1, Last: causal.Dot{Actor: 1}, Clock: new(causal.Clock),
+	})
 	for _, key := range keys {
 		s.Give(key, causal.Container{})
 	}
@@ -147,7 +153,8 @@ func askRedis(t *testing.T, m *Machine, list []example) {
 	for i := range list {
 		e := &list[i]
 		ask("FLUSHALL")
-		reply := ask("EVAL", e.text, "2", string(keysGiven[0]), string(keysGiven[1]), string(argsGiven[0]), string(argsGiven[1]), string(argsGiven[2]))
+		reply := ask("EVAL", e.text, "2", string(keysGiven[0]), string(keysGiven[1]), string(argsGiven[0]),
+			string(argsGiven[1]), string(argsGiven[2]))
 		if reply != e.reply && !*update {
 			t.Errorf("%s\n%s\nredis-server answers %q\n the file says %q", e.name, e.text, reply, e.reply)
 		}

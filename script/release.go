@@ -17,7 +17,8 @@ import (
 var releases = [][]string{
 	wordsOf(`if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end`),
 	wordsOf(`if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0`),
-	wordsOf(`local token = redis.call('get', KEYS[1]) if not token or token ~= ARGV[1] then return 0 end redis.call('del', KEYS[1]) return 1`),
+	wordsOf(`local token = redis.call('get', KEYS[1]) if not token or token ~= ARGV[1] then return 0 end ` +
+		`redis.call('del', KEYS[1]) return 1`),
 }
 
 const releaseMost = 1 << 10 // bytes of such a text
@@ -67,7 +68,9 @@ const tokensMost = 8
 
 // noteToken remembers that a GET has answered one of the script's arguments.
 func (c *Commands) noteToken(key, value []byte) {
-	if slices.ContainsFunc(c.Args[:min(len(c.Args), tokensMost)], func(arg []byte) bool { return bytes.Equal(arg, value) }) {
+	if slices.ContainsFunc(c.Args[:min(len(c.Args), tokensMost)], func(arg []byte) bool {
+		return bytes.Equal(arg, value)
+	}) {
 		c.lock, c.token = key, [][]byte{value}
 	}
 }

@@ -8,8 +8,10 @@ import (
 )
 
 var stringFunctions = map[string]function{
-	"byte": stringByte, "char": stringChar, "dump": stringDump, "find": stringFind, "format": stringFormat, "gfind": stringGmatch,
-	"gmatch": stringGmatch, "gsub": stringGsub, "len": stringLen, "lower": stringLower, "match": stringMatch, "rep": stringRep,
+	"byte": stringByte, "char": stringChar, "dump": stringDump, "find": stringFind, "format": stringFormat,
+	"gfind":  stringGmatch,
+	"gmatch": stringGmatch, "gsub": stringGsub, "len": stringLen, "lower": stringLower, "match": stringMatch,
+	"rep":     stringRep,
 	"reverse": stringReverse, "sub": stringSub, "upper": stringUpper,
 }
 

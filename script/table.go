@@ -8,7 +8,8 @@ import (
 )
 
 var tableFunctions = map[string]function{
-	"concat": tableConcat, "foreach": tableForeach, "foreachi": tableForeachi, "getn": tableGetn, "insert": tableInsert, "maxn": tableMaxn,
+	"concat": tableConcat, "foreach": tableForeach, "foreachi": tableForeachi, "getn": tableGetn, "insert": tableInsert,
+	"maxn":   tableMaxn,
 	"remove": tableRemove, "setn": tableSetn, "sort": tableSort,
 }
 

@@ -136,13 +136,15 @@ func ParseFloat(b []byte) (*big.Float, bool) {
 	if digits := strings.TrimLeft(s, "+-"); len(digits) > 1 && (digits[1] == 'x' || digits[1] == 'X') {
 		base = 0
 	}
-	if i := strings.LastIndexAny(s, "eEpP"); i > 0 && !strings.ContainsAny(s, "nN") { // an exponent of a billion would be worked out
+	// an exponent of a billion would be worked out
+	if i := strings.LastIndexAny(s, "eEpP"); i > 0 && !strings.ContainsAny(s, "nN") {
 		if e, err := strconv.Atoi(s[i+1:]); err == nil && (e > maxExponent || e < -maxExponent) {
 			return nil, false
 		}
 	}
 	f, _, err := big.ParseFloat(s, base, Mantissa, big.ToNearestEven)
-	if err != nil || strings.Contains(s, "_") || !f.IsInf() && (f.MantExp(nil) > maxBits || f.Sign() != 0 && f.MantExp(nil) < minBits) {
+	if err != nil || strings.Contains(s, "_") ||
+		!f.IsInf() && (f.MantExp(nil) > maxBits || f.Sign() != 0 && f.MantExp(nil) < minBits) {
 		return nil, false
 	}
 	return f, true

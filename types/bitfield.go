@@ -195,7 +195,8 @@ func (f *field) fit(n, by int64, how overflow) (fits int64, ok bool) {
 		low, high = -1<<(f.width-1), int64(uint64(1)<<(f.width-1)-1)
 	}
 	sum, whole := tally.AddInt(n, by)
-	above := whole && sum > high || !whole && by > 0 || !f.signed && n < 0 // a negative number is a large one for Redis here
+	// a negative number is a large one for Redis here
+	above := whole && sum > high || !whole && by > 0 || !f.signed && n < 0
 	below := !above && (!whole || sum < low)
 	switch {
 	case !above && !below:

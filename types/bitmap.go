@@ -9,29 +9,43 @@ import (
 
 var bitmapCommands = []*Command{
 	{Name: "setbit", Code: 296 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setBit, Help: Help{
-		Summary: "Sets or clears a bit of a string and returns what it was", Since: "2.2.0", Group: groupBitmap, Complexity: perByte,
-		ACL: aclBitmap, KeyFlags: keyExchange, Args: []Argument{argKey, integer("offset"), integer("value")}}},
+		Summary: "Sets or clears a bit of a string and returns what it was", Since: "2.2.0", Group: groupBitmap,
+		Complexity: perByte,
+		ACL:        aclBitmap, KeyFlags: keyExchange, Args: []Argument{argKey, integer("offset"), integer("value")}}},
 	{Name: "getbit", Code: 297, Arity: 3, Flags: Fast, Keys: oneKey, Run: getBit, Help: Help{
 		Summary: "Returns a bit of a string", Since: "2.2.0", Group: groupBitmap, Complexity: constant,
 		ACL: aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, integer("offset")}}},
 	{Name: "bitcount", Code: 298, Arity: -2, Keys: oneKey, Run: countBits, Help: Help{
 		Summary: "Counts the bits that are set in a string", Since: "2.6.0", Group: groupBitmap, Complexity: perByte,
-		ACL: aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, {Name: "index", Kind: "block", Flags: []string{"optional"},
+		ACL: aclBitmap, KeyFlags: keyRead,
+		Args: []Argument{argKey, {Name: "index", Kind: "block", Flags: []string{"optional"},
 			Args: []Argument{integer("start"), integer("end"), argIndexUnit}}}}},
 	{Name: "bitpos", Code: 299, Arity: -3, Keys: oneKey, Run: findBit, Help: Help{
-		Summary: "Finds the first bit that is set, or not set, in a string", Since: "2.8.7", Group: groupBitmap, Complexity: perByte,
-		ACL: aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, integer("bit"), {Name: "index", Kind: "block", Flags: []string{"optional"},
-			Args: []Argument{integer("start"), {Name: "end_index", Kind: "block", Flags: []string{"optional"}, Args: []Argument{integer("end"), argIndexUnit}}}}}}},
+		Summary: "Finds the first bit that is set, or not set, in a string", Since: "2.8.7", Group: groupBitmap,
+		Complexity: perByte,
+		ACL:        aclBitmap, KeyFlags: keyRead,
+		Args: []Argument{argKey, integer("bit"), {Name: "index", Kind: "block", Flags: []string{"optional"},
+			Args: []Argument{
+				integer("start"),
+				{Name: "end_index", Kind: "block", Flags: []string{"optional"},
+					Args: []Argument{integer("end"), argIndexUnit}},
+			}}}}},
 	{Name: "bitfield", Code: 300 | Writes, Arity: -2, Flags: Grows, Keys: oneKey, Run: bitfield(false), Help: Help{
-		Summary: "Reads and changes integers of any width within a string", Since: "3.2.0", Group: groupBitmap, Complexity: perByte,
-		ACL: aclBitmap, KeyFlags: keyExchange, Args: []Argument{argKey, {Name: "operation", Kind: "oneof", Flags: []string{"optional", "multiple"},
+		Summary: "Reads and changes integers of any width within a string", Since: "3.2.0", Group: groupBitmap,
+		Complexity: perByte,
+		ACL:        aclBitmap, KeyFlags: keyExchange,
+		Args: []Argument{argKey, {Name: "operation", Kind: "oneof", Flags: []string{"optional", "multiple"},
 			Args: []Argument{argFieldGet, {Name: "write", Kind: "block", Args: argsFieldWrite}}}}}},
 	{Name: "bitfield_ro", Code: 301, Arity: -2, Flags: Fast, Keys: oneKey, Run: bitfield(true), Help: Help{
-		Summary: "Reads integers of any width within a string", Since: "6.0.0", Group: groupBitmap, Complexity: constant,
-		ACL: aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, argFieldGet}}},
-	{Name: "bitop", Code: 302 | Writes, Arity: -4, Flags: Stores | Grows, Keys: Keys{First: 2, Last: -1, Step: 1}, Across: bitOp, Help: Help{
-		Summary: "Combines the bits of strings and stores the result", Since: "2.6.0", Group: groupBitmap, Complexity: perByte,
-		ACL: aclBitmap, KeyFlags: keyOverwrite, Args: []Argument{text("operation"), {Name: "destkey", Kind: "key"}, argKeys}}},
+		Summary: "Reads integers of any width within a string", Since: "6.0.0", Group: groupBitmap,
+		Complexity: constant,
+		ACL:        aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, argFieldGet}}},
+	{Name: "bitop", Code: 302 | Writes, Arity: -4, Flags: Stores | Grows, Keys: Keys{First: 2, Last: -1, Step: 1},
+		Across: bitOp, Help: Help{
+			Summary: "Combines the bits of strings and stores the result", Since: "2.6.0", Group: groupBitmap,
+			Complexity: perByte,
+			ACL:        aclBitmap, KeyFlags: keyOverwrite,
+			Args: []Argument{text("operation"), {Name: "destkey", Kind: "key"}, argKeys}}},
 }
 
 const groupBitmap = "bitmap"
@@ -40,12 +54,19 @@ var (
 	aclBitmap    = []string{"bitmap"}
 	argIndexUnit = Choice("index_unit", Token("byte", "BYTE"), Token("bit", "BIT"))
 
-	argFieldGet    = Argument{Name: "encoding_offset", Kind: "block", Token: "GET", Args: []Argument{text("encoding"), integer("offset")}}
+	argFieldGet = Argument{
+		Name: "encoding_offset", Kind: "block", Token: "GET", Args: []Argument{text("encoding"), integer("offset")},
+	}
 	argsFieldWrite = []Argument{
-		{Name: "wrap_sat_fail", Kind: "oneof", Token: "OVERFLOW", Flags: []string{"optional"}, Args: []Argument{Token("wrap", "WRAP"), Token("sat", "SAT"), Token("fail", "FAIL")}},
+		{Name: "wrap_sat_fail", Kind: "oneof", Token: "OVERFLOW", Flags: []string{"optional"},
+			Args: []Argument{Token("wrap", "WRAP"), Token("sat", "SAT"), Token("fail", "FAIL")}},
 		{Name: "write_operation", Kind: "oneof", Args: []Argument{
-			{Name: "encoding_offset_value", Kind: "block", Token: "SET", Args: []Argument{text("encoding"), integer("offset"), integer("value")}},
-			{Name: "encoding_offset_increment", Kind: "block", Token: "INCRBY", Args: []Argument{text("encoding"), integer("offset"), integer("increment")}}}},
+			{Name: "encoding_offset_value", Kind: "block", Token: "SET", Args: []Argument{
+				text("encoding"), integer("offset"), integer("value"),
+			}},
+			{Name: "encoding_offset_increment", Kind: "block", Token: "INCRBY", Args: []Argument{
+				text("encoding"), integer("offset"), integer("increment"),
+			}}}},
 	}
 )
 

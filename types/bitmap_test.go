@@ -55,7 +55,8 @@ func TestBitsAreCountedAndFound(t *testing.T) {
 	`)
 	s := newStore(t)
 	s.do("set", "k", strings.Repeat("\xff", 100))
-	if got := s.do("bitpos", "k", "0") + s.do("bitpos", "k", "0", "0", "-1") + s.do("bitcount", "k", "3", "-4", "bit"); got != "800-1794" {
+	if got := s.do("bitpos", "k", "0") + s.do("bitpos", "k", "0", "0", "-1") +
+		s.do("bitcount", "k", "3", "-4", "bit"); got != "800-1794" {
 		t.Error(got)
 	}
 }

@@ -20,12 +20,13 @@ type Picture struct {
 
 // Rules hold for all commands of a coordinator.
 type Rules struct {
-	Siblings int             // VSET is refused when it would leave more live values than this
-	Seal     Seal            // of contexts
-	Arena    *causal.Arena   // of rows that commands make, nil: none. It must not be reset while anybody has one
-	Events   Events          // that anybody wants to know of
-	Lacks    func(Code) bool // commands that are taken for unknown, as an earlier version of the program would; nil: none
-	Scripts  Scripts         // nil: none run here
+	Siblings int           // VSET is refused when it would leave more live values than this
+	Seal     Seal          // of contexts
+	Arena    *causal.Arena // of rows that commands make, nil: none. It must not be reset while anybody has one
+	Events   Events        // that anybody wants to know of
+	// commands that are taken for unknown, as an earlier version of the program would; nil: none
+	Lacks   func(Code) bool
+	Scripts Scripts // nil: none run here
 
 	chance chance
 }
@@ -60,7 +61,8 @@ type Call struct {
 	Renews   bool // elements were written, whatever was there: that may be done again over what others hold of them
 	Claims   bool // only one client may be told that this was done
 	Beside   bool // a live value stays beside what is written, which had not seen it
-	Broken   bool // the trial ended before the command took anything from a large collection, and nothing else came of it
+	// the trial ended before the command took anything from a large collection, and nothing else came of it
+	Broken bool
 
 	tally    tally.Tally    // memory of counts
 	value    causal.Version // of current
@@ -102,7 +104,8 @@ func (c *Call) Run() {
 // begin forgets what came of the last command.
 func (c *Call) begin() {
 	c.Reply, c.After, c.Dots, c.Stamp = Reply{}, causal.Container{}, c.Dots[:0], c.HLC
-	c.Looked, c.Replaces, c.Renews, c.Claims, c.Beside, c.Broken, c.Events = false, false, false, false, false, false, c.Events[:0]
+	c.Looked, c.Replaces, c.Renews, c.Claims, c.Beside, c.Broken, c.Events = false, false, false, false, false, false,
+		c.Events[:0]
 	c.Row = c.Row.Steady(c.Now)
 }
 

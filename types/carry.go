@@ -11,8 +11,9 @@ import (
 // The operations by which a key's value goes to a key of another slot, where no Space has both. Whoever carries it
 // copies first and removes then, and only what he has seen: so a value may be there twice, and is never lost.
 const (
-	Fetch = 123          // answers what Place takes and Leave takes, see Fetched; null where the key does not exist
-	Place = 124 | Writes // contents, the event in short, and "new" to write them only if the key does not exist: answers 1, else 0
+	Fetch = 123 // answers what Place takes and Leave takes, see Fetched; null where the key does not exist
+	// contents, the event in short, and "new" to write them only if the key does not exist: answers 1, else 0
+	Place = 124 | Writes
 	Leave = 125 | Writes // context, and the event in short: removes what it has seen
 )
 

@@ -37,11 +37,13 @@ func (s *store) chain(commands ...string) (c *Call, replies string) {
 func TestAChainRunsInOrderAndIsWrittenOnce(t *testing.T) {
 	s := newStore(t)
 	s.do("set", "k", "old")
-	c, got := s.chain("get", "set a", "get", "expire 10", "getset b", "strlen x", "set c", "del", "set d keepttl", "ttl", "get")
+	c, got := s.chain("get", "set a", "get", "expire 10", "getset b", "strlen x", "set c", "del", "set d keepttl",
+		"ttl", "get")
 	if want := `"old" OK "a" 1 "a" 1 OK 1 OK -1 "d"`; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	if len(c.Dots) != 1 || len(c.After.Versions) != 1 || c.After.Versions[0].Dot != c.Dots[0] || !c.After.Vector.Covers(c.Dots[0]) {
+	if len(c.Dots) != 1 || len(c.After.Versions) != 1 || c.After.Versions[0].Dot != c.Dots[0] ||
+		!c.After.Vector.Covers(c.Dots[0]) {
 		t.Errorf("dots %v, row %v", c.Dots, c.After)
 	}
 	if got := s.do("get", "k"); got != `"d"` || s.r.Seq != 2 {
@@ -78,7 +80,8 @@ func TestAChainOnSiblings(t *testing.T) {
 	}
 	vector := c.After.Vector
 	c, got = s.chain("expire 10", "set 3", "get")
-	if got != `1 OK "3"` || len(c.Dots) != 1 || !causal.Same(c.After, causal.Container{Versions: c.After.Versions, Vector: vector.With(c.Dots[0])}) {
+	if got != `1 OK "3"` || len(c.Dots) != 1 ||
+		!causal.Same(c.After, causal.Container{Versions: c.After.Versions, Vector: vector.With(c.Dots[0])}) {
 		t.Fatalf("%s, %v after %v: the vector covers a dot that is yet to be issued", got, c.After, vector)
 	}
 }

@@ -12,20 +12,27 @@ import (
 
 var counterCommands = []*Command{
 	{Name: "incr", Code: 32 | Writes, Arity: 2, Flags: Fast | Grows, Keys: oneKey, Run: incrementBy(1), Help: Help{
-		Summary: "Adds one to a number, from zero if there is none", Since: "1.0.0", Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyExchange, Args: []Argument{argKey}}},
+		Summary: "Adds one to a number, from zero if there is none", Since: "1.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey}}},
 	{Name: "decr", Code: 33 | Writes, Arity: 2, Flags: Fast | Grows, Keys: oneKey, Run: incrementBy(-1), Help: Help{
-		Summary: "Takes one from a number, from zero if there is none", Since: "1.0.0", Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyExchange, Args: []Argument{argKey}}},
+		Summary: "Takes one from a number, from zero if there is none", Since: "1.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey}}},
 	{Name: "incrby", Code: 34 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: increment, Help: Help{
-		Summary: "Adds to a number, from zero if there is none", Since: "1.0.0", Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyExchange, Args: []Argument{argKey, integer("increment")}}},
+		Summary: "Adds to a number, from zero if there is none", Since: "1.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, integer("increment")}}},
 	{Name: "decrby", Code: 35 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: decrement, Help: Help{
-		Summary: "Takes from a number, from zero if there is none", Since: "1.0.0", Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyExchange, Args: []Argument{argKey, integer("decrement")}}},
-	{Name: "incrbyfloat", Code: 36 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: incrementFloat, Help: Help{
-		Summary: "Adds to a floating point number, from zero if there is none", Since: "2.6.0", Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyExchange, Args: []Argument{argKey, {Name: "increment", Kind: "double"}}}},
+		Summary: "Takes from a number, from zero if there is none", Since: "1.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, integer("decrement")}}},
+	{Name: "incrbyfloat", Code: 36 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: incrementFloat,
+		Help: Help{
+			Summary: "Adds to a floating point number, from zero if there is none", Since: "2.6.0", Group: groupString,
+			Complexity: constant,
+			ACL:        aclString, KeyFlags: keyExchange,
+			Args: []Argument{argKey, {Name: "increment", Kind: "double"}}}},
 }
 
 // The value of a key that was counted on is the newest string, or nothing, and what was added beside it. What is added
@@ -200,7 +207,8 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	for i := range c.Row.Versions {
 		x := &c.Row.Versions[i]
 		adds = adds || x.Kind == causal.KindCount
-		if isString(x) && x.Live(c.Now) && (text == nil || x.HLC > text.HLC || x.HLC == text.HLC && x.Dot.Compare(text.Dot) > 0) {
+		if isString(x) && x.Live(c.Now) &&
+			(text == nil || x.HLC > text.HLC || x.HLC == text.HLC && x.Dot.Compare(text.Dot) > 0) {
 			text = x
 		}
 	}

@@ -139,7 +139,8 @@ func TestACountKeepsItsEnd(t *testing.T) {
 // A chain leaves what its commands would leave one by one, whatever they do with counts.
 func TestAChainCountsAsItsCommandsDo(t *testing.T) {
 	commands := []string{
-		"incr", "incrby 5", "decr", "incrbyfloat 0.5", "incrbyfloat 1.5", "set 7", "set 8 keepttl", "set text", "getset 9", "del", "get",
+		"incr", "incrby 5", "decr", "incrbyfloat 0.5", "incrbyfloat 1.5", "set 7", "set 8 keepttl", "set text",
+		"getset 9", "del", "get",
 		"expire 100", "persist", "getex ex 50", "ttl",
 	}
 	for seed := range uint64(3000) {
@@ -158,7 +159,8 @@ func TestAChainCountsAsItsCommandsDo(t *testing.T) {
 			if got != strings.Join(want, " ") {
 				t.Fatalf("seed %d:%s\n   want %v", seed, said, want)
 			}
-			if row := chained.rows["k"]; row.Versions != nil && slices.ContainsFunc(row.Versions[1:], func(v causal.Version) bool { return v.Dot == row.Versions[0].Dot }) {
+			if row := chained.rows["k"]; row.Versions != nil && slices.ContainsFunc(row.Versions[1:],
+				func(v causal.Version) bool { return v.Dot == row.Versions[0].Dot }) {
 				t.Fatalf("seed %d:%s\n   one dot twice: %v", seed, said, row)
 			}
 		}

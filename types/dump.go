@@ -7,13 +7,17 @@ import (
 
 var dumpCommands = []*Command{
 	{Name: "dump", Code: 340, Arity: 2, Flags: Returns, Keys: oneKey, Run: dump, Help: Help{
-		Summary: "Returns a key's value in Redis's own form, for RESTORE", Since: "2.6.0", Group: groupGeneric, Complexity: perByte,
-		ACL: aclKeyspace, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey}}},
+		Summary: "Returns a key's value in Redis's own form, for RESTORE", Since: "2.6.0", Group: groupGeneric,
+		Complexity: perByte,
+		ACL:        aclKeyspace, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey}}},
 	{Name: "restore", Code: codeRestore, Arity: -4, Flags: Grows, Keys: oneKey, Run: restore, Help: Help{
-		Summary: "Makes a key of what DUMP has returned, here or of a Redis", Since: "2.6.0", Group: groupGeneric, Complexity: perByte,
-		ACL: []string{"keyspace", "dangerous"}, KeyFlags: keyOverwrite, Args: []Argument{argKey, integer("ttl"), text("serialized-value"),
+		Summary: "Makes a key of what DUMP has returned, here or of a Redis", Since: "2.6.0", Group: groupGeneric,
+		Complexity: perByte,
+		ACL:        []string{"keyspace", "dangerous"}, KeyFlags: keyOverwrite,
+		Args: []Argument{argKey, integer("ttl"), text("serialized-value"),
 			optional(Token("replace", "REPLACE")), optional(Token("absttl", "ABSTTL")),
-			{Name: "seconds", Kind: "integer", Token: "IDLETIME", Flags: []string{"optional"}}, {Name: "frequency", Kind: "integer", Token: "FREQ", Flags: []string{"optional"}}}}},
+			{Name: "seconds", Kind: "integer", Token: "IDLETIME", Flags: []string{"optional"}},
+			{Name: "frequency", Kind: "integer", Token: "FREQ", Flags: []string{"optional"}}}}},
 }
 
 // dump answers the value as plain commands show it, without its siblings.
@@ -49,7 +53,9 @@ func dump(c *Call) {
 }
 
 func (e *elements) dump() (out rdb.Value) {
-	out.Kind = map[causal.Kind]rdb.Kind{causal.KindHash: rdb.Hash, causal.KindSet: rdb.Set, causal.KindSortedSet: rdb.SortedSet}[e.kind]
+	out.Kind = map[causal.Kind]rdb.Kind{
+		causal.KindHash: rdb.Hash, causal.KindSet: rdb.Set, causal.KindSortedSet: rdb.SortedSet,
+	}[e.kind]
 	for name, value := range e.all {
 		out.Items = append(out.Items, name)
 		switch e.kind {

@@ -52,7 +52,8 @@ func TestRestoreRefuses(t *testing.T) {
 	s.do("set", "k", "v")
 	dump := string(s.try("dump", "k").Reply.Value)
 	s.do("restore", "other", "1", dump, "absttl")
-	if got := s.do("restore", "k", "1", dump, "absttl", "replace") + s.do("exists", "k") + s.do("exists", "other"); got != "OK00" {
+	if got := s.do("restore", "k", "1", dump, "absttl", "replace") + s.do("exists", "k") +
+		s.do("exists", "other"); got != "OK00" {
 		t.Error(got)
 	}
 	if c := s.try("restore", "k", "0", dump); !c.Claims {

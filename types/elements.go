@@ -25,7 +25,8 @@ type elements struct {
 	twins   bool      // two versions of one name are in the row
 	changed bool
 
-	table []uint64 // by hash of the name: that without its lower half, and the place in list plus one; empty for a few elements
+	// by hash of the name: that without its lower half, and the place in list plus one; empty for a few elements
+	table []uint64
 
 	addition addition
 

@@ -43,7 +43,9 @@ func (e *elements) nextVersion() causal.Version {
 	}
 	b.issued++
 	b.stamp = max(uint64(c.Now)<<16, b.stamp+1)
-	return causal.Version{Dot: causal.Dot{Actor: c.Last.Actor, Seq: c.Last.Seq + b.issued}, Kind: e.kind, HLC: b.stamp, Expiry: e.expiry}
+	return causal.Version{
+		Dot: causal.Dot{Actor: c.Last.Actor, Seq: c.Last.Seq + b.issued}, Kind: e.kind, HLC: b.stamp, Expiry: e.expiry,
+	}
 }
 
 // rewriteLarge makes the row of a large collection that was changed. It costs what was changed.

@@ -22,7 +22,8 @@ func TestLargeCollectionsAnswerAsSmallOnes(t *testing.T) {
 			line := family(r)
 			words := strings.Fields(line)
 			want, got := small.do(words[0], "k", words[1:]...), large.do(words[0], "k", words[1:]...)
-			if unordered := strings.Contains(" smembers hgetall hkeys hvals ", words[0]); got != want && !(unordered && sameWords(got, want)) {
+			if unordered := strings.Contains(" smembers hgetall hkeys hvals ",
+				words[0]); got != want && !(unordered && sameWords(got, want)) {
 				t.Fatalf("seed %d step %d: %s\n   large %.300s\n   small %.300s", seed, step, line, got, want)
 			}
 			if step%50 == 0 {
@@ -69,33 +70,44 @@ func pick(r *rand.Rand, lines ...string) string {
 }
 
 func hashCommand(r *rand.Rand) string {
-	return pick(r, "hset N S N S", "hset N S N S N S", "hset N S", "hdel N N", "hget N", "hmget N N N", "hgetall", "hlen", "hexists N", "hkeys",
-		"hincrby N S", "hsetnx N S", "hstrlen N", "hincrbyfloat N 0.5", "hset N S N S N S N S", "pexpire 100000", "persist", "ttl", "type")
+	return pick(r, "hset N S N S", "hset N S N S N S", "hset N S", "hdel N N", "hget N", "hmget N N N", "hgetall",
+		"hlen", "hexists N", "hkeys",
+		"hincrby N S", "hsetnx N S", "hstrlen N", "hincrbyfloat N 0.5", "hset N S N S N S N S", "pexpire 100000",
+		"persist", "ttl", "type")
 }
 
 func setCommand(r *rand.Rand) string {
-	return pick(r, "sadd N N N", "sadd N", "sadd N N N N N", "srem N N", "sismember N", "smismember N N", "scard", "smembers", "exists")
+	return pick(r, "sadd N N N", "sadd N", "sadd N N N N N", "srem N N", "sismember N", "smismember N N", "scard",
+		"smembers", "exists")
 }
 
 func sortedSetCommand(r *rand.Rand) string {
-	return pick(r, "zadd S N S N", "zadd S N S N S N", "zadd gt ch S N S N", "zadd nx S N", "zadd xx S N", "zincrby S N", "zrem N N", "zscore N", "zrank N",
-		"zrevrank N", "zcard", "zcount S S", "zcount (S +inf", "zrange S S", "zrange 0 -1 withscores", "zrevrange S S withscores", "zrangebyscore S S limit 2 5",
-		"zrevrangebyscore S S limit 1 7", "zrange (S S byscore", "zrange S (S byscore rev limit 0 3", "zpopmin", "zpopmax 2", "zmscore N N",
-		"zremrangebyrank 3 4", "zremrangebyscore 77 78", "zrangebylex - + limit 0 4", "zlexcount [N +", "zadd S N S N S N S N", "zadd S N S N S N S N")
+	return pick(r, "zadd S N S N", "zadd S N S N S N", "zadd gt ch S N S N", "zadd nx S N", "zadd xx S N",
+		"zincrby S N", "zrem N N", "zscore N", "zrank N",
+		"zrevrank N", "zcard", "zcount S S", "zcount (S +inf", "zrange S S", "zrange 0 -1 withscores",
+		"zrevrange S S withscores", "zrangebyscore S S limit 2 5",
+		"zrevrangebyscore S S limit 1 7", "zrange (S S byscore", "zrange S (S byscore rev limit 0 3", "zpopmin",
+		"zpopmax 2", "zmscore N N",
+		"zremrangebyrank 3 4", "zremrangebyscore 77 78", "zrangebylex - + limit 0 4", "zlexcount [N +",
+		"zadd S N S N S N S N", "zadd S N S N S N S N")
 }
 
 func listCommand(r *rand.Rand) string {
-	return pick(r, "lpush S S", "rpush S S S", "rpush S", "lpop", "rpop 2", "llen", "lindex S", "lrange S S", "lrange 0 -1", "lset S S", "linsert before S S",
-		"linsert after S S", "lrem 1 S", "lrem -2 S", "ltrim 1 -2", "lpos S", "lpos S rank -2 count 3", "lpush S S S S S", "rpush S S S S")
+	return pick(r, "lpush S S", "rpush S S S", "rpush S", "lpop", "rpop 2", "llen", "lindex S", "lrange S S",
+		"lrange 0 -1", "lset S S", "linsert before S S",
+		"linsert after S S", "lrem 1 S", "lrem -2 S", "ltrim 1 -2", "lpos S", "lpos S rank -2 count 3",
+		"lpush S S S S S", "rpush S S S S")
 }
 
 func streamCommand(r *rand.Rand) string {
-	return pick(r, "xadd * f S", "xadd * f S", "xadd * f S", "xadd * f S g N", "xadd nomkstream * a N", "xlen", "xrange - +", "xrevrange + - count 3",
-		"xrange - + count 5", "xtrim maxlen 300", "xadd maxlen ~ 400 * f S", "xrange 1700000000100 +", "xrevrange 1700000001000 1700000000100 count 4")
+	return pick(r, "xadd * f S", "xadd * f S", "xadd * f S", "xadd * f S g N", "xadd nomkstream * a N", "xlen",
+		"xrange - +", "xrevrange + - count 3",
+		"xrange - + count 5", "xtrim maxlen 300", "xadd maxlen ~ 400 * f S", "xrange 1700000000100 +",
+		"xrevrange 1700000001000 1700000000100 count 4")
 }
 
-// A write that takes something from whatever is there will run once more, since it looks, and need not be done the first
-// time where that costs anything. Others are: they may write nothing, and their answer then stands.
+// A write that takes something from whatever is there will run once more, since it looks, and need not be done the
+// first time where that costs anything. Others are: they may write nothing, and their answer then stands.
 func TestTrialsEndBeforeTheyTakeFromLargeCollections(t *testing.T) {
 	s := newStore(t)
 	s.large = true

@@ -16,10 +16,12 @@ const (
 	errNoSuchKey  = "ERR no such key"
 	errSameObject = "ERR source and destination objects are the same"
 	errDBIndex    = "ERR DB index is out of range"
-	errLFU        = "ERR An LFU maxmemory policy is selected, idle time not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust."
-	errNoLFU      = "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust."
-	errNXvsXX     = "ERR NX and XX, GT or LT options at the same time are not compatible"
-	errGTvsLT     = "ERR GT and LT options at the same time are not compatible"
+	errLFU        = "ERR An LFU maxmemory policy is selected, idle time not tracked. Please note that when switching " +
+		"between policies at runtime LRU and LFU data will take some time to adjust."
+	errNoLFU = "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that " +
+		"when switching between policies at runtime LRU and LFU data will take some time to adjust."
+	errNXvsXX = "ERR NX and XX, GT or LT options at the same time are not compatible"
+	errGTvsLT = "ERR GT and LT options at the same time are not compatible"
 
 	errXXvsNX       = "ERR XX and NX options at the same time are not compatible"
 	errGTvsLTvsNX   = "ERR GT, LT, and/or NX options at the same time are not compatible"
@@ -38,9 +40,10 @@ const (
 
 // What only shoal has to say.
 const (
-	errSiblings    = "ERR too many siblings: read the key with VGET and write with its newest context"
-	errContext     = "ERR the context is damaged, or of another key or cluster"
-	errCounted     = "ERR the key was counted on and the context has not seen it: read the key with VGET and write with its newest context"
+	errSiblings = "ERR too many siblings: read the key with VGET and write with its newest context"
+	errContext  = "ERR the context is damaged, or of another key or cluster"
+	errCounted  = "ERR the key was counted on and the context has not seen it: read the key with VGET and write " +
+		"with its newest context"
 	errNotHere     = "ERR the node that coordinates the key runs a version of shoal that does not know this command"
 	errContextNews = "TRYAGAIN the context is ahead of what the owners that answer know"
 )

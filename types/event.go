@@ -37,7 +37,8 @@ const (
 	ByKey   // told on the channel __keyspace@<database>__:<key>, the message is the event
 	ByEvent // told on the channel __keyevent@<database>__:<event>, the message is the key
 
-	Published // no event of a key, but what a script published: the name is the channel, and the message stands for the key
+	// no event of a key, but what a script published: the name is the channel, and the message stands for the key
+	Published
 
 	AllEvents = NewEvents - 1
 )

@@ -8,29 +8,46 @@ import (
 )
 
 var expiryCommands = []*Command{
-	{Name: "expire", Code: 48 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: expire(seconds, false), Help: helpExpire("Lets a key expire after seconds", "1.0.0", argSeconds)},
-	{Name: "pexpire", Code: 49 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: expire(millis, false), Help: helpExpire("Lets a key expire after milliseconds", "2.6.0", argMillis)},
-	{Name: "expireat", Code: 50 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: expire(seconds, true), Help: helpExpire("Lets a key expire at a Unix time in seconds", "1.2.0", argUnix)},
-	{Name: "pexpireat", Code: 51 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: expire(millis, true), Help: helpExpire("Lets a key expire at a Unix time in milliseconds", "2.6.0", argUnixMs)},
-	{Name: "ttl", Code: 52, Arity: 2, Flags: Fast, Keys: oneKey, Run: expires(seconds, false), Help: helpTTL("Returns the seconds until a key expires", "1.0.0", tipsVaries)},
-	{Name: "pttl", Code: 53, Arity: 2, Flags: Fast, Keys: oneKey, Run: expires(millis, false), Help: helpTTL("Returns the milliseconds until a key expires", "2.6.0", tipsVaries)},
-	{Name: "expiretime", Code: 54, Arity: 2, Flags: Fast, Keys: oneKey, Run: expires(seconds, true), Help: helpTTL("Returns the Unix time in seconds at which a key expires", "7.0.0", nil)},
-	{Name: "pexpiretime", Code: 55, Arity: 2, Flags: Fast, Keys: oneKey, Run: expires(millis, true), Help: helpTTL("Returns the Unix time in milliseconds at which a key expires", "7.0.0", nil)},
+	{Name: "expire", Code: 48 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: expire(seconds, false),
+		Help: helpExpire("Lets a key expire after seconds", "1.0.0", argSeconds)},
+	{Name: "pexpire", Code: 49 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: expire(millis, false),
+		Help: helpExpire("Lets a key expire after milliseconds", "2.6.0", argMillis)},
+	{Name: "expireat", Code: 50 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: expire(seconds, true),
+		Help: helpExpire("Lets a key expire at a Unix time in seconds", "1.2.0", argUnix)},
+	{Name: "pexpireat", Code: 51 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: expire(millis, true),
+		Help: helpExpire("Lets a key expire at a Unix time in milliseconds", "2.6.0", argUnixMs)},
+	{Name: "ttl", Code: 52, Arity: 2, Flags: Fast, Keys: oneKey, Run: expires(seconds, false),
+		Help: helpTTL("Returns the seconds until a key expires", "1.0.0", tipsVaries)},
+	{Name: "pttl", Code: 53, Arity: 2, Flags: Fast, Keys: oneKey, Run: expires(millis, false),
+		Help: helpTTL("Returns the milliseconds until a key expires", "2.6.0", tipsVaries)},
+	{Name: "expiretime", Code: 54, Arity: 2, Flags: Fast, Keys: oneKey, Run: expires(seconds, true),
+		Help: helpTTL("Returns the Unix time in seconds at which a key expires", "7.0.0", nil)},
+	{Name: "pexpiretime", Code: 55, Arity: 2, Flags: Fast, Keys: oneKey, Run: expires(millis, true),
+		Help: helpTTL("Returns the Unix time in milliseconds at which a key expires", "7.0.0", nil)},
 	{Name: "persist", Code: 56 | Writes, Arity: 2, Flags: Fast, Keys: oneKey, Run: persist, Help: Help{
 		Summary: "Takes the expiry off a key", Since: "2.2.0", Group: groupGeneric, Complexity: constant,
 		ACL: aclKeyspace, KeyFlags: keyUpdate, Args: []Argument{argKey}}},
 	{Name: "getex", Code: 57 | Writes, Arity: -2, Flags: Fast, Keys: oneKey, Run: getExpiring, Help: Help{
-		Summary: "Returns the value of a key and changes its expiry", Since: "6.2.0", Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyExchange, Args: []Argument{argKey, Choice("expiration", append(timeChoices[:4:4], Token("persist", "PERSIST"))...)}}},
+		Summary: "Returns the value of a key and changes its expiry", Since: "6.2.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyExchange,
+		Args: []Argument{argKey, Choice("expiration", append(timeChoices[:4:4], Token("persist", "PERSIST"))...)}}},
 }
 
 func helpExpire(summary, since string, when Argument) Help {
-	return Help{Summary: summary, Since: since, Group: groupGeneric, Complexity: constant, ACL: aclKeyspace, KeyFlags: keyUpdate,
-		Args: []Argument{argKey, when, Choice("condition", Token("nx", "NX"), Token("xx", "XX"), Token("gt", "GT"), Token("lt", "LT"))}}
+	return Help{Summary: summary, Since: since, Group: groupGeneric, Complexity: constant, ACL: aclKeyspace,
+		KeyFlags: keyUpdate,
+		Args: []Argument{
+			argKey, when,
+			Choice("condition", Token("nx", "NX"), Token("xx", "XX"), Token("gt", "GT"), Token("lt", "LT")),
+		}}
 }
 
 func helpTTL(summary, since string, tips []string) Help {
-	return Help{Summary: summary, Since: since, Group: groupGeneric, Complexity: constant, ACL: aclKeyspace, Tips: tips, KeyFlags: keyRead, Args: []Argument{argKey}}
+	return Help{
+		Summary: summary, Since: since, Group: groupGeneric, Complexity: constant, ACL: aclKeyspace, Tips: tips,
+		KeyFlags: keyRead, Args: []Argument{argKey},
+	}
 }
 
 // expire is EXPIRE and its kin: key time [NX | XX | GT | LT].
@@ -120,7 +137,9 @@ func (c *Call) renew(expiry int64) {
 		return
 	}
 	counted := slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Kind == causal.KindCount })
-	elements := slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Kind.Element() && v.Live(c.Now) })
+	elements := slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool {
+		return v.Kind.Element() && v.Live(c.Now)
+	})
 	var kept, renewed []causal.Version
 	for _, x := range byHLC(c.Row.Versions) {
 		switch live := x.Live(c.Now); {
@@ -169,7 +188,8 @@ func (c *Call) keepEnding() {
 	if has := newestEnding(c.After.Versions); has != nil && has.HLC >= x.HLC {
 		return
 	}
-	i, _ := slices.BinarySearchFunc(c.After.Versions, x.Dot, func(v causal.Version, d causal.Dot) int { return v.Dot.Compare(d) })
+	i, _ := slices.BinarySearchFunc(c.After.Versions, x.Dot,
+		func(v causal.Version, d causal.Dot) int { return v.Dot.Compare(d) })
 	c.After.Versions = slices.Insert(slices.Clone(c.After.Versions), i, *x)
 }
 

@@ -117,7 +117,9 @@ func (s *geoQuery) run(e *elements) (list []found) {
 		}
 	}
 	nearest := s.nearest || s.count > 0 && !s.any && !s.farthest
-	slices.SortFunc(list, func(a, b found) int { return cmp.Or(cmp.Compare(a.tile, b.tile), a.ranked.compare(b.ranked)) })
+	slices.SortFunc(list, func(a, b found) int {
+		return cmp.Or(cmp.Compare(a.tile, b.tile), a.ranked.compare(b.ranked))
+	})
 	if s.any && s.count < int64(len(list)) {
 		list = list[:s.count]
 	}

@@ -183,7 +183,9 @@ func (a *area) tiles() []tile {
 	}
 	from, to := c.corner(), c.opposite()
 	list := []tile{c}
-	for _, way := range [...]struct{ east, north int }{{0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}} {
+	for _, way := range [...]struct{ east, north int }{
+		{0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1},
+	} {
 		useless := way.north < 0 && from.lat < low.lat || way.north > 0 && to.lat > high.lat ||
 			way.east < 0 && from.lon < low.lon || way.east > 0 && to.lon > high.lon
 		next := c.moved(way.east, way.north)

@@ -11,11 +11,13 @@ func TestGlob(t *testing.T) {
 		want          bool
 	}{
 		{"*", "", true}, {"*", "anything", true}, {"", "", true}, {"", "a", false},
-		{"max*", "maxmemory", true}, {"*mem*", "maxmemory", true}, {"*x", "maxmemory", false}, {"MAX*", "maxmemory", true},
+		{"max*", "maxmemory", true}, {"*mem*", "maxmemory", true}, {"*x", "maxmemory", false},
+		{"MAX*", "maxmemory", true},
 		{"a?c", "abc", true}, {"a?c", "ac", false}, {"a[bc]d", "acd", true}, {"a[^bc]d", "acd", false},
 		{"a[^bc]d", "aed", true}, {"a[a-c]", "ab", true}, {"a[c-a]", "ab", true}, {"a[a-c]", "ad", false},
 		{`a\*`, "a*", true}, {`a\*`, "ab", false}, {"a[", "a", false}, {"a[b", "ab", true}, {`a\`, `a\`, true},
-		{"a[x-]]", "a]]", false}, {"a[x-]", "az", false}, {"a[]-x", "a]", false}, {"a*b*c", "aXbYbZc", true}, {"a*b*c", "aXbYbZ", false}, {"[]", "a", false},
+		{"a[x-]]", "a]]", false}, {"a[x-]", "az", false}, {"a[]-x", "a]", false}, {"a*b*c", "aXbYbZc", true},
+		{"a*b*c", "aXbYbZ", false}, {"[]", "a", false},
 	} {
 		if got := MatchFold([]byte(x.pattern), x.name); got != x.want {
 			t.Errorf("%q against %q: %v", x.pattern, x.name, got)

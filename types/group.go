@@ -81,7 +81,8 @@ func (s *Space) runGroup(args [][]byte) {
 			return
 		}
 		if len(replies)+len(r.Value) > maxReplies {
-			s.refuse("ERR the replies to commands on keys of one slot are larger than 256 MiB: send fewer of them at once")
+			s.refuse(
+				"ERR the replies to commands on keys of one slot are larger than 256 MiB: send fewer of them at once")
 			return
 		}
 		replies = r.Append(replies)

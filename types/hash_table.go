@@ -2,8 +2,9 @@ package types
 
 var hashCommands = []*Command{
 	{Name: "hset", Code: 128 | Writes, Arity: -4, Flags: Fast | Grows, Keys: oneKey, Run: hashSet, Help: Help{
-		Summary: "Sets fields of a hash and returns how many are new", Since: "2.0.0", Group: groupHash, Complexity: perElement,
-		ACL: aclHash, KeyFlags: keyUpdate, Args: []Argument{argKey, argFieldValues}}},
+		Summary: "Sets fields of a hash and returns how many are new", Since: "2.0.0", Group: groupHash,
+		Complexity: perElement,
+		ACL:        aclHash, KeyFlags: keyUpdate, Args: []Argument{argKey, argFieldValues}}},
 	{Name: "hget", Code: 129, Arity: 3, Flags: Fast | Returns, Keys: oneKey, Run: hashGet, Help: Help{
 		Summary: "Returns the value of a hash's field", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, KeyFlags: keyRead, Args: []Argument{argKey, argField}}},
@@ -11,26 +12,30 @@ var hashCommands = []*Command{
 		Summary: "Returns all fields and values of a hash", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, Tips: tipsOrder, KeyFlags: keyRead, Args: []Argument{argKey}}},
 	{Name: "hdel", Code: 131 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: hashDel, Help: Help{
-		Summary: "Removes fields of a hash and returns how many there were", Since: "2.0.0", Group: groupHash, Complexity: perElement,
-		ACL: aclHash, KeyFlags: keyTake, Args: []Argument{argKey, argFields}}},
+		Summary: "Removes fields of a hash and returns how many there were", Since: "2.0.0", Group: groupHash,
+		Complexity: perElement,
+		ACL:        aclHash, KeyFlags: keyTake, Args: []Argument{argKey, argFields}}},
 	{Name: "hlen", Code: 132, Arity: 2, Flags: Fast, Keys: oneKey, Run: hashLen, Help: Help{
 		Summary: "Returns the number of a hash's fields", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, KeyFlags: keyLook, Args: []Argument{argKey}}},
 	{Name: "hmget", Code: 133, Arity: -3, Flags: Fast | Returns, Keys: oneKey, Run: hashGetSome, Help: Help{
-		Summary: "Returns the values of some of a hash's fields", Since: "2.0.0", Group: groupHash, Complexity: perElement,
-		ACL: aclHash, KeyFlags: keyRead, Args: []Argument{argKey, argFields}}},
+		Summary: "Returns the values of some of a hash's fields", Since: "2.0.0", Group: groupHash,
+		Complexity: perElement,
+		ACL:        aclHash, KeyFlags: keyRead, Args: []Argument{argKey, argFields}}},
 	{Name: "hmset", Code: 134 | Writes, Arity: -4, Flags: Fast | Grows, Keys: oneKey, Run: hashSetAll, Help: Help{
 		Summary: "Sets fields of a hash", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, KeyFlags: keyUpdate, Args: []Argument{argKey, argFieldValues}}},
 	{Name: "hsetnx", Code: 135 | Writes, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: hashSetNew, Help: Help{
-		Summary: "Sets a field of a hash if it does not exist: of all clients one is told that it did", Since: "2.0.0", Group: groupHash, Complexity: perElement,
+		Summary: "Sets a field of a hash if it does not exist: of all clients one is told that it did", Since: "2.0.0",
+		Group: groupHash, Complexity: perElement,
 		ACL: aclHash, KeyFlags: keyInsert, Args: []Argument{argKey, argField, argValue}}},
 	{Name: "hexists", Code: 136, Arity: 3, Flags: Fast, Keys: oneKey, Run: hashExists, Help: Help{
 		Summary: "Returns whether a hash has a field", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, KeyFlags: keyLook, Args: []Argument{argKey, argField}}},
 	{Name: "hstrlen", Code: 137, Arity: 3, Flags: Fast, Keys: oneKey, Run: hashLength, Help: Help{
-		Summary: "Returns the length of the value of a hash's field in bytes", Since: "3.2.0", Group: groupHash, Complexity: perElement,
-		ACL: aclHash, KeyFlags: keyLook, Args: []Argument{argKey, argField}}},
+		Summary: "Returns the length of the value of a hash's field in bytes", Since: "3.2.0", Group: groupHash,
+		Complexity: perElement,
+		ACL:        aclHash, KeyFlags: keyLook, Args: []Argument{argKey, argField}}},
 	{Name: "hkeys", Code: 138, Arity: 2, Flags: Returns, Keys: oneKey, Run: hashFields, Help: Help{
 		Summary: "Returns all fields of a hash", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, Tips: tipsOrder, KeyFlags: keyRead, Args: []Argument{argKey}}},
@@ -38,18 +43,25 @@ var hashCommands = []*Command{
 		Summary: "Returns all values of a hash", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, Tips: tipsOrder, KeyFlags: keyRead, Args: []Argument{argKey}}},
 	{Name: "hincrby", Code: 140 | Writes, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: hashIncrement, Help: Help{
-		Summary: "Adds to the number in a field, from zero if there is none", Since: "2.0.0", Group: groupHash, Complexity: perElement,
-		ACL: aclHash, KeyFlags: keyExchange, Args: []Argument{argKey, argField, integer("increment")}}},
-	{Name: "hincrbyfloat", Code: 141 | Writes, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: hashIncrementFloat, Help: Help{
-		Summary: "Adds to the floating point number in a field, from zero if there is none", Since: "2.6.0", Group: groupHash, Complexity: perElement,
-		ACL: aclHash, KeyFlags: keyExchange, Args: []Argument{argKey, argField, {Name: "increment", Kind: "double"}}}},
+		Summary: "Adds to the number in a field, from zero if there is none", Since: "2.0.0", Group: groupHash,
+		Complexity: perElement,
+		ACL:        aclHash, KeyFlags: keyExchange, Args: []Argument{argKey, argField, integer("increment")}}},
+	{Name: "hincrbyfloat", Code: 141 | Writes, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: hashIncrementFloat,
+		Help: Help{
+			Summary: "Adds to the floating point number in a field, from zero if there is none", Since: "2.6.0",
+			Group: groupHash, Complexity: perElement,
+			ACL: aclHash, KeyFlags: keyExchange,
+			Args: []Argument{argKey, argField, {Name: "increment", Kind: "double"}}}},
 	{Name: "hrandfield", Code: 142, Arity: -2, Flags: Returns | Chance, Keys: oneKey, Run: hashRandom, Help: Help{
 		Summary: "Returns fields of a hash at random", Since: "6.2.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey,
-			{Name: "options", Kind: "block", Flags: []string{"optional"}, Args: []Argument{integer("count"), optional(Token("withvalues", "WITHVALUES"))}}}}},
+			{Name: "options", Kind: "block", Flags: []string{"optional"}, Args: []Argument{
+				integer("count"), optional(Token("withvalues", "WITHVALUES")),
+			}}}}},
 	{Name: "hscan", Code: 143, Arity: -3, Flags: Returns, Keys: oneKey, Run: hashScan, Help: Help{
-		Summary: "Goes over the fields and values of a hash, some at each call", Since: "2.8.0", Group: groupHash, Complexity: perElement,
-		ACL: aclHash, Tips: tipsVaries, KeyFlags: keyRead, Args: argsScan}},
+		Summary: "Goes over the fields and values of a hash, some at each call", Since: "2.8.0", Group: groupHash,
+		Complexity: perElement,
+		ACL:        aclHash, Tips: tipsVaries, KeyFlags: keyRead, Args: argsScan}},
 }
 
 const (
@@ -63,5 +75,7 @@ var (
 
 	argField       = Argument{Name: "field", Kind: "string"}
 	argFields      = Argument{Name: "field", Kind: "string", Flags: []string{"multiple"}}
-	argFieldValues = Argument{Name: "data", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argField, argValue}}
+	argFieldValues = Argument{
+		Name: "data", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argField, argValue},
+	}
 )

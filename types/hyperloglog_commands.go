@@ -4,14 +4,20 @@ import "shoal/causal"
 
 var hyperLogLogCommands = []*Command{
 	{Name: "pfadd", Code: 304 | Writes, Arity: -2, Flags: Fast | Grows, Keys: oneKey, Run: hyperLogLogAdd, Help: Help{
-		Summary: "Adds elements to a HyperLogLog, and returns whether its estimate may have changed", Since: "2.8.9", Group: groupHyperLogLog, Complexity: constant,
-		ACL: aclHyperLogLog, KeyFlags: keyInsert, Args: []Argument{argKey, {Name: "element", Kind: "string", Flags: []string{"optional", "multiple"}}}}},
+		Summary: "Adds elements to a HyperLogLog, and returns whether its estimate may have changed", Since: "2.8.9",
+		Group: groupHyperLogLog, Complexity: constant,
+		ACL: aclHyperLogLog, KeyFlags: keyInsert,
+		Args: []Argument{argKey, {Name: "element", Kind: "string", Flags: []string{"optional", "multiple"}}}}},
 	{Name: "pfcount", Code: 305, Arity: -2, Keys: allKeys, Across: hyperLogLogCount, Help: Help{
-		Summary: "Estimates how many different elements were added to HyperLogLogs", Since: "2.8.9", Group: groupHyperLogLog, Complexity: perKey,
+		Summary: "Estimates how many different elements were added to HyperLogLogs", Since: "2.8.9",
+		Group: groupHyperLogLog, Complexity: perKey,
 		ACL: aclHyperLogLog, KeyFlags: keyRead, Args: []Argument{argKeys}}},
 	{Name: "pfmerge", Code: 306 | Writes, Arity: -2, Flags: Grows, Keys: allKeys, Across: hyperLogLogMerge, Help: Help{
-		Summary: "Adds to a HyperLogLog what was added to others", Since: "2.8.9", Group: groupHyperLogLog, Complexity: perKey,
-		ACL: aclHyperLogLog, KeyFlags: keyInsert, Args: []Argument{{Name: "destkey", Kind: "key"}, {Name: "sourcekey", Kind: "key", Flags: []string{"multiple"}}}}},
+		Summary: "Adds to a HyperLogLog what was added to others", Since: "2.8.9", Group: groupHyperLogLog,
+		Complexity: perKey,
+		ACL:        aclHyperLogLog, KeyFlags: keyInsert, Args: []Argument{
+			{Name: "destkey", Kind: "key"}, {Name: "sourcekey", Kind: "key", Flags: []string{"multiple"}},
+		}}},
 }
 
 const groupHyperLogLog = "hyperloglog"
@@ -35,7 +41,8 @@ func (c *Call) hyperLogLog(h *hyperLogLog) (v *causal.Version, ok bool) {
 	}
 	for i := range c.Row.Versions {
 		var other hyperLogLog
-		if x := &c.Row.Versions[i]; len(c.Row.Versions) > 1 && x.Live(c.Now) && isString(x) && isHyperLogLog(plain(x)) && other.decode(plain(x)) {
+		if x := &c.Row.Versions[i]; len(c.Row.Versions) > 1 && x.Live(c.Now) && isString(x) &&
+			isHyperLogLog(plain(x)) && other.decode(plain(x)) {
 			h.merge(&other)
 		}
 	}

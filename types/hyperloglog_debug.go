@@ -8,9 +8,12 @@ import (
 )
 
 var hyperLogLogDebugCommands = []*Command{
-	{Name: "pfdebug", Code: 307 | Writes, Arity: 3, Flags: Grows | Returns, Keys: secondKey, Across: hyperLogLogDebug, Help: Help{
-		Summary: "Shows how a HyperLogLog is written: GETREG, DECODE, ENCODING, TODENSE", Since: "2.8.9", Group: groupHyperLogLog, Complexity: constant,
-		ACL: append([]string{"admin", "dangerous"}, aclHyperLogLog...), KeyFlags: keyRead, Args: []Argument{text("subcommand"), argKey}}},
+	{Name: "pfdebug", Code: 307 | Writes, Arity: 3, Flags: Grows | Returns, Keys: secondKey, Across: hyperLogLogDebug,
+		Help: Help{
+			Summary: "Shows how a HyperLogLog is written: GETREG, DECODE, ENCODING, TODENSE", Since: "2.8.9",
+			Group: groupHyperLogLog, Complexity: constant,
+			ACL: append([]string{"admin", "dangerous"}, aclHyperLogLog...), KeyFlags: keyRead,
+			Args: []Argument{text("subcommand"), argKey}}},
 }
 
 // hyperLogLogDebug is PFDEBUG GETREG | DECODE | ENCODING | TODENSE key.

@@ -43,7 +43,9 @@ func TestHyperLogLogs(t *testing.T) {
 func TestEstimates(t *testing.T) {
 	var h hyperLogLog
 	added := 0
-	for _, x := range []struct{ elements, estimate, size int }{{10, 10, 48}, {100, 100, 287}, {1000, 1001, 1923}, {10_000, 9987, 12304}, {100_000, 99565, 12304}} {
+	for _, x := range []struct{ elements, estimate, size int }{
+		{10, 10, 48}, {100, 100, 287}, {1000, 1001, 1923}, {10_000, 9987, 12304}, {100_000, 99565, 12304},
+	} {
 		for ; added < x.elements; added++ {
 			h.add(fmt.Append(nil, added))
 		}
@@ -53,7 +55,8 @@ func TestEstimates(t *testing.T) {
 			t.Fatalf("%d elements: what was written cannot be read", added)
 		}
 		if int(again.count()) != x.estimate || len(b) != x.size {
-			t.Errorf("%d elements: %d in %d bytes instead of %d in %d", added, again.count(), len(b), x.estimate, x.size)
+			t.Errorf("%d elements: %d in %d bytes instead of %d in %d",
+				added, again.count(), len(b), x.estimate, x.size)
 		}
 	}
 }

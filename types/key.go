@@ -4,8 +4,9 @@ import "shoal/causal"
 
 var keyCommands = []*Command{
 	{Name: "del", Code: 80 | Writes, Arity: -2, Keys: allKeys, Join: Sum, Run: del, Help: Help{
-		Summary: "Removes keys and returns how many there were", Since: "1.0.0", Group: groupGeneric, Complexity: perKey,
-		ACL: aclKeyspace, Tips: tipsSum, KeyFlags: keyRemove, Args: []Argument{argKeys}}},
+		Summary: "Removes keys and returns how many there were", Since: "1.0.0", Group: groupGeneric,
+		Complexity: perKey,
+		ACL:        aclKeyspace, Tips: tipsSum, KeyFlags: keyRemove, Args: []Argument{argKeys}}},
 	{Name: "unlink", Code: 81 | Writes, Arity: -2, Flags: Fast, Keys: allKeys, Join: Sum, Run: del, Help: Help{
 		Summary: "Removes keys, the same as DEL", Since: "4.0.0", Group: groupGeneric, Complexity: perKey,
 		ACL: aclKeyspace, Tips: tipsSum, KeyFlags: keyRemove, Args: []Argument{argKeys}}},
@@ -13,8 +14,9 @@ var keyCommands = []*Command{
 		Summary: "Counts the keys that exist", Since: "1.0.0", Group: groupGeneric, Complexity: perKey,
 		ACL: aclKeyspace, Tips: tipsSum, KeyFlags: keyLook, Args: []Argument{argKeys}}},
 	{Name: "touch", Code: 83, Arity: -2, Flags: Fast, Keys: allKeys, Join: Sum, Run: exists, Help: Help{
-		Summary: "Counts the keys that exist, the same as EXISTS", Since: "3.2.1", Group: groupGeneric, Complexity: perKey,
-		ACL: aclKeyspace, Tips: tipsSum, KeyFlags: keyLook, Args: []Argument{argKeys}}},
+		Summary: "Counts the keys that exist, the same as EXISTS", Since: "3.2.1", Group: groupGeneric,
+		Complexity: perKey,
+		ACL:        aclKeyspace, Tips: tipsSum, KeyFlags: keyLook, Args: []Argument{argKeys}}},
 	{Name: "type", Code: 84, Arity: 2, Flags: Fast, Keys: oneKey, Run: typeOf, Help: Help{
 		Summary: "Returns the type of a key's value", Since: "1.0.0", Group: groupGeneric, Complexity: constant,
 		ACL: aclKeyspace, KeyFlags: keyLook, Args: []Argument{argKey}}},

@@ -43,7 +43,9 @@ func (s *store) try(name, key string, args ...string) *Call {
 	for _, a := range args {
 		c.Args = append(c.Args, []byte(a))
 	}
-	c.Picture = Picture{Row: s.rows[key], Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.Life, Seq: s.r.Seq}, Clock: &s.r.Clock}
+	c.Picture = Picture{
+		Row: s.rows[key], Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.Life, Seq: s.r.Seq}, Clock: &s.r.Clock,
+	}
 	c.Run()
 	return c
 }
@@ -152,7 +154,8 @@ func (s *store) script(lines string) {
 			s.now += ms
 			continue
 		}
-		if got := s.do(words[0], words[1], words[2:]...); got != want && !(s.large && (words[0] == "smembers" || words[0] == "spop") && sameWords(got, want)) {
+		if got := s.do(words[0], words[1], words[2:]...); got != want &&
+			!(s.large && (words[0] == "smembers" || words[0] == "spop") && sameWords(got, want)) {
 			s.t.Errorf("%s (large: %v)\n   got  %s\n   want %s", command, s.large, got, want)
 		}
 	}

@@ -12,7 +12,8 @@ import (
 // is.
 func TestAValueOfALaterVersion(t *testing.T) {
 	careless := []string{
-		"del", "exists", "expire", "expireat", "expiretime", "object|encoding", "object|idletime", "object|refcount", "persist",
+		"del", "exists", "expire", "expireat", "expiretime", "object|encoding", "object|idletime", "object|refcount",
+		"persist",
 		"pexpire", "pexpireat", "pexpiretime", "pttl", "siblings", "touch", "ttl", "type", "unlink",
 	}
 	overwriting := []string{"mset", "psetex", "set", "setex"}

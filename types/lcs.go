@@ -8,10 +8,13 @@ import (
 
 var lcsCommand = []*Command{
 	{Name: "lcs", Code: 29, Arity: -3, Flags: Returns, Keys: twoKeys, Across: lcs, Help: Help{
-		Summary: "Finds the longest common subsequence of two strings", Since: "7.0.0", Group: groupString, Complexity: "O(N*M) where N and M are the lengths of the strings",
-		ACL: aclString, KeyFlags: keyRead, Args: []Argument{
-			{Name: "key1", Kind: "key"}, {Name: "key2", Kind: "key"}, optional(Token("len", "LEN")), optional(Token("idx", "IDX")),
-			optional(Argument{Name: "min-match-len", Kind: "integer", Token: "MINMATCHLEN"}), optional(Token("withmatchlen", "WITHMATCHLEN"))}}},
+		Summary: "Finds the longest common subsequence of two strings", Since: "7.0.0", Group: groupString,
+		Complexity: "O(N*M) where N and M are the lengths of the strings",
+		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{
+			{Name: "key1", Kind: "key"}, {Name: "key2", Kind: "key"}, optional(Token("len", "LEN")),
+			optional(Token("idx", "IDX")),
+			optional(Argument{Name: "min-match-len", Kind: "integer", Token: "MINMATCHLEN"}),
+			optional(Token("withmatchlen", "WITHMATCHLEN"))}}},
 }
 
 // lcsOptions are those of LCS key1 key2 [LEN] [IDX] [MINMATCHLEN n] [WITHMATCHLEN].

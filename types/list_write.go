@@ -9,9 +9,10 @@ import (
 
 // What a list answers beside what all types do.
 const (
-	errNoKey       = "ERR no such key"
-	errIndex       = "ERR index out of range"
-	errZeroRank    = "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list"
+	errNoKey    = "ERR no such key"
+	errIndex    = "ERR index out of range"
+	errZeroRank = "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use " +
+		"negative to start from the end of the list"
 	errNegativeLen = "ERR MAXLEN can't be negative"
 	errNegative    = "ERR COUNT can't be negative"
 )

@@ -17,7 +17,8 @@ func TestAListingShowsItsMoment(t *testing.T) {
 		s.do("rpush", "l", x)
 		s.do("zadd", "z", x, "m"+x)
 	}
-	for _, line := range []string{"hgetall h", "hkeys h", "hvals h", "smembers s", "lrange l 0 -1", "lrange l 7 400", "zrange z 0 -1",
+	for _, line := range []string{"hgetall h", "hkeys h", "hvals h", "smembers s", "lrange l 0 -1", "lrange l 7 400",
+		"zrange z 0 -1",
 		"zrange z 3 -5 withscores", "zrevrange z 3 400 withscores", "zrevrangebyscore z 190 (5 limit 2 400"} {
 		for proto := 2; proto <= 3; proto++ {
 			w := strings.Fields(line)

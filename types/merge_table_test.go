@@ -117,8 +117,9 @@ var merges = map[string]struct {
 		look: "xpending k g", want: "[1 1-1 1-1 [[x 1]]]",
 	},
 	"streams: XGROUP SETID and XREADGROUP": {
-		before: "xadd k 1-1 f a; xgroup|create k g 0; " + readNew, left: "xgroup|setid k g 0", right: "xadd k 3-1 f b; " + readNew,
-		look: readNew, want: "[k:[[1-1 [f a]] [3-1 [f b]]]]",
+		before: "xadd k 1-1 f a; xgroup|create k g 0; " + readNew, left: "xgroup|setid k g 0",
+		right: "xadd k 3-1 f b; " + readNew,
+		look:  readNew, want: "[k:[[1-1 [f a]] [3-1 [f b]]]]",
 	},
 }
 

@@ -68,8 +68,10 @@ func TestWhatMergesHow(t *testing.T) {
 			b.now++
 			run(b, x.right)
 			meet("k", a, b)
-			if left, right := run(a, x.look), run(b, x.look); left != x.want || right != x.want || !causal.Same(a.rows["k"], b.rows["k"]) {
-				t.Errorf("%s, then %s | %s: %s is %s and %s instead of %s", x.before, x.left, x.right, x.look, left, right, x.want)
+			if left, right := run(a, x.look), run(b, x.look); left != x.want || right != x.want ||
+				!causal.Same(a.rows["k"], b.rows["k"]) {
+				t.Errorf("%s, then %s | %s: %s is %s and %s instead of %s",
+					x.before, x.left, x.right, x.look, left, right, x.want)
 			}
 		}
 	}

@@ -34,7 +34,8 @@ func TestChanceIsFair(t *testing.T) {
 		chosen := map[string]int{}
 		for range rounds {
 			once := map[string]bool{}
-			for _, word := range strings.Fields(strings.Trim(show(s.try("hrandfield", "k", fmt.Sprint(count)).Reply), "[]")) {
+			for _, word := range strings.Fields(strings.Trim(show(s.try("hrandfield", "k", fmt.Sprint(count)).Reply),
+				"[]")) {
 				if count > 0 && once[word] {
 					t.Fatalf("%s comes twice", word)
 				}

@@ -10,8 +10,9 @@ import (
 // Commands that take a key's value to another key, of whatever type it is.
 var carryCommands = []*Command{
 	{Name: "rename", Code: 85 | Writes, Arity: 3, Keys: twoKeys, Across: rename, Help: Help{
-		Summary: "Gives a key another name, which may be taken", Since: "1.0.0", Group: groupGeneric, Complexity: constant,
-		ACL: aclKeyspace, KeyFlags: keyMove, Args: argsRename}},
+		Summary: "Gives a key another name, which may be taken", Since: "1.0.0", Group: groupGeneric,
+		Complexity: constant,
+		ACL:        aclKeyspace, KeyFlags: keyMove, Args: argsRename}},
 	{Name: "renamenx", Code: 86 | Writes, Arity: 3, Flags: Fast, Keys: twoKeys, Across: renameNew, Help: Help{
 		Summary: "Gives a key another name if that is free", Since: "1.0.0", Group: groupGeneric, Complexity: constant,
 		ACL: aclKeyspace, KeyFlags: keyMove, Args: argsRename}},
@@ -19,7 +20,8 @@ var carryCommands = []*Command{
 		Summary: "Copies a key's value to another key", Since: "6.2.0", Group: groupGeneric, Complexity: perByte,
 		ACL: aclKeyspace, KeyFlags: []string{"RO", "access"}, Args: []Argument{
 			{Name: "source", Kind: "key"}, {Name: "destination", Kind: "key"},
-			optional(Argument{Name: "destination-db", Kind: "integer", Token: "DB"}), optional(Token("replace", "REPLACE"))}}},
+			optional(Argument{Name: "destination-db", Kind: "integer", Token: "DB"}),
+			optional(Token("replace", "REPLACE"))}}},
 }
 
 var (
@@ -131,7 +133,8 @@ func (c *Call) contents() (values []causal.Version) {
 		return nil
 	}
 	c.flat()
-	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Counts() }) && shown.Kind == causal.KindString {
+	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Counts() }) &&
+		shown.Kind == causal.KindString {
 		return []causal.Version{*shown}
 	}
 	for _, v := range byHLC(c.Row.Versions) {
@@ -160,7 +163,8 @@ func (c *Call) overwrite(values []causal.Version) {
 	}
 	for i := range values {
 		v := c.version(values[i].Kind)
-		if v.Payload, v.Expiry = values[i].Payload, values[i].Expiry; v.Kind.Element() && values[i].HLC != 0 && !ending {
+		if v.Payload, v.Expiry = values[i].Payload, values[i].Expiry; v.Kind.Element() && values[i].HLC != 0 &&
+			!ending {
 			v.HLC = values[i].HLC
 		}
 		fresh = append(fresh, v)

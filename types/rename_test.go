@@ -130,7 +130,9 @@ func TestSetKeysThatAreNew(t *testing.T) {
 		msetnx {k}c 1 {k}d => ERR wrong number of arguments for 'msetnx' command
 		msetnx {k}c 1 elsewhere 2 => ` + ErrCrossSlot + `
 	`)
-	if space := s.together(func(space *Space) { space.Run(Named("msetnx"), nil, [][]byte{[]byte("{k}e"), []byte("1")}) }); !space.Claims || !space.Creates() {
+	if space := s.together(func(space *Space) {
+		space.Run(Named("msetnx"), nil, [][]byte{[]byte("{k}e"), []byte("1")})
+	}); !space.Claims || !space.Creates() {
 		t.Error("it is no claim")
 	}
 }

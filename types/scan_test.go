@@ -10,7 +10,8 @@ import (
 // scanned goes on with a scan and returns the names, and the next cursor.
 func scanned(s *store, name, cursor string, args ...string) (next string, names []string) {
 	s.t.Helper()
-	next, list, _ := strings.Cut(strings.Trim(show(s.try(name, "k", append([]string{cursor}, args...)...).Reply), "[]"), " [")
+	next, list, _ := strings.Cut(strings.Trim(show(s.try(name, "k", append([]string{cursor}, args...)...).Reply), "[]"),
+		" [")
 	for i, word := range strings.Fields(list) {
 		if i%2 == 0 {
 			names = append(names, word)

@@ -13,24 +13,32 @@ type Scripts interface {
 // scriptCommands are sent to coordinators with the script's text, or the library's: who was asked by a client puts that
 // in the place of a SHA1, or before the function's name.
 var scriptCommands = []*Command{
-	{Name: "eval", Code: 320 | Writes, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: runScript(Scripts.Eval, 2, false), Help: Help{
-		Summary: "Runs a script", Since: "2.6.0", Group: groupScripting, Complexity: perScript,
-		ACL: aclScripting, KeyFlags: keyScript, Args: argsScript("script")}},
-	{Name: "eval_ro", Code: 321, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: runScript(Scripts.Eval, 2, true), Help: Help{
-		Summary: "Runs a script that may not write", Since: "7.0.0", Group: groupScripting, Complexity: perScript,
-		ACL: aclScripting, KeyFlags: keyScriptRead, Args: argsScript("script")}},
-	{Name: "evalsha", Code: 322 | Writes, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: unknownScript, Help: Help{
-		Summary: "Runs a script by its SHA1", Since: "2.6.0", Group: groupScripting, Complexity: perScript,
-		ACL: aclScripting, KeyFlags: keyScript, Args: argsScript("sha1")}},
+	{Name: "eval", Code: 320 | Writes, Arity: -3, Flags: Returns, Keys: scriptKeys,
+		Across: runScript(Scripts.Eval, 2, false), Help: Help{
+			Summary: "Runs a script", Since: "2.6.0", Group: groupScripting, Complexity: perScript,
+			ACL: aclScripting, KeyFlags: keyScript, Args: argsScript("script")}},
+	{Name: "eval_ro", Code: 321, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: runScript(Scripts.Eval, 2, true),
+		Help: Help{
+			Summary: "Runs a script that may not write", Since: "7.0.0", Group: groupScripting, Complexity: perScript,
+			ACL: aclScripting, KeyFlags: keyScriptRead, Args: argsScript("script")}},
+	{Name: "evalsha", Code: 322 | Writes, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: unknownScript,
+		Help: Help{
+			Summary: "Runs a script by its SHA1", Since: "2.6.0", Group: groupScripting, Complexity: perScript,
+			ACL: aclScripting, KeyFlags: keyScript, Args: argsScript("sha1")}},
 	{Name: "evalsha_ro", Code: 323, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: unknownScript, Help: Help{
-		Summary: "Runs a script that may not write by its SHA1", Since: "7.0.0", Group: groupScripting, Complexity: perScript,
-		ACL: aclScripting, KeyFlags: keyScriptRead, Args: argsScript("sha1")}},
-	{Name: "fcall", Code: 324 | Writes, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: runScript(Scripts.Call, 3, false), Help: Help{
-		Summary: "Calls a function", Since: "7.0.0", Group: groupScripting, Complexity: "Depends on the function that is executed.",
-		ACL: aclScripting, KeyFlags: keyScript, Args: argsScript("function")}},
-	{Name: "fcall_ro", Code: 325, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: runScript(Scripts.Call, 3, true), Help: Help{
-		Summary: "Calls a function that may not write", Since: "7.0.0", Group: groupScripting, Complexity: "Depends on the function that is executed.",
-		ACL: aclScripting, KeyFlags: keyScriptRead, Args: argsScript("function")}},
+		Summary: "Runs a script that may not write by its SHA1", Since: "7.0.0", Group: groupScripting,
+		Complexity: perScript,
+		ACL:        aclScripting, KeyFlags: keyScriptRead, Args: argsScript("sha1")}},
+	{Name: "fcall", Code: 324 | Writes, Arity: -3, Flags: Returns, Keys: scriptKeys,
+		Across: runScript(Scripts.Call, 3, false), Help: Help{
+			Summary: "Calls a function", Since: "7.0.0", Group: groupScripting,
+			Complexity: "Depends on the function that is executed.",
+			ACL:        aclScripting, KeyFlags: keyScript, Args: argsScript("function")}},
+	{Name: "fcall_ro", Code: 325, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: runScript(Scripts.Call, 3, true),
+		Help: Help{
+			Summary: "Calls a function that may not write", Since: "7.0.0", Group: groupScripting,
+			Complexity: "Depends on the function that is executed.",
+			ACL:        aclScripting, KeyFlags: keyScriptRead, Args: argsScript("function")}},
 }
 
 const (

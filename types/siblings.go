@@ -12,14 +12,19 @@ import (
 // siblingCommands are shoal's own: the paper's get(key) -> values and context, put(key, context, value).
 var siblingCommands = []*Command{
 	{Name: "vget", Code: 112, Arity: -2, Flags: Fast | Returns | Dots, Keys: oneKey, Run: vget, Help: Help{
-		Summary: "Returns every sibling of a key with its dot and time, and the context that has seen them", Since: "0.1.0", Group: groupSiblings,
+		Summary: "Returns every sibling of a key with its dot and time, and the context that has seen them",
+		Since:   "0.1.0", Group: groupSiblings,
 		Complexity: perSibling, ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey, argOfField}}},
 	{Name: "vset", Code: 113 | Writes, Arity: -4, Flags: Fast | Grows | Dots, Keys: oneKey, Run: vset, Help: Help{
-		Summary: "Writes a value that replaces what its context has seen, and returns the new context", Since: "0.1.0", Group: groupSiblings,
-		Complexity: perSibling, ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, argContext, argValue, Choice("expiration", timeChoices...), argOfField}}},
+		Summary: "Writes a value that replaces what its context has seen, and returns the new context", Since: "0.1.0",
+		Group:      groupSiblings,
+		Complexity: perSibling, ACL: aclString, KeyFlags: keyUpdate,
+		Args: []Argument{argKey, argContext, argValue, Choice("expiration", timeChoices...), argOfField}}},
 	{Name: "vdel", Code: 114 | Writes, Arity: -3, Flags: Fast | Dots, Keys: oneKey, Run: vdel, Help: Help{
-		Summary: "Removes the values that a context has seen and returns how many there were", Since: "0.1.0", Group: groupSiblings,
-		Complexity: perSibling, ACL: aclKeyspace, KeyFlags: keyRemove, Args: []Argument{argKey, argContext, argOfField}}},
+		Summary: "Removes the values that a context has seen and returns how many there were", Since: "0.1.0",
+		Group:      groupSiblings,
+		Complexity: perSibling, ACL: aclKeyspace, KeyFlags: keyRemove,
+		Args: []Argument{argKey, argContext, argOfField}}},
 	{Name: "siblings", Code: 115, Arity: -2, Flags: Fast, Keys: oneKey, Run: countSiblings, Help: Help{
 		Summary: "Counts the siblings of a key", Since: "0.1.0", Group: groupSiblings,
 		Complexity: perSibling, ACL: aclKeyspace, KeyFlags: keyLook, Args: []Argument{argKey, argOfField}}},
@@ -173,7 +178,9 @@ func (c *Call) discard() (ctx causal.Context, left causal.Container, ok bool) {
 		return ctx, left, false
 	}
 	left = c.Row.Discard(ctx)
-	if slices.ContainsFunc(left.Versions, func(v causal.Version) bool { return v.Kind == causal.KindCount && v.Live(c.Now) }) {
+	if slices.ContainsFunc(left.Versions, func(v causal.Version) bool {
+		return v.Kind == causal.KindCount && v.Live(c.Now)
+	}) {
 		c.Looked = true
 		c.fail(errCounted) // a context does not tell how much of it the client had seen
 		return ctx, left, false

@@ -74,7 +74,8 @@ func (c *Call) vsetField(name []byte) {
 	if !ok {
 		return
 	}
-	if left := slices.DeleteFunc(list, func(v causal.Version) bool { return ctx.Covers(v.Dot) }); len(left) >= c.Rules.Siblings {
+	if left := slices.DeleteFunc(list, func(v causal.Version) bool { return ctx.Covers(v.Dot) }); len(left) >=
+		c.Rules.Siblings {
 		c.fail(errSiblings)
 		return
 	} else if len(left) > 0 {

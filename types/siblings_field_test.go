@@ -30,7 +30,8 @@ func TestAFieldWithTwoValues(t *testing.T) {
 	b.do("hset", "k", "f", "2")
 	meet("k", a, b)
 	context, values := a.ofField("f")
-	if got := a.do("hget", "k", "f") + a.do("siblings", "k", "field", "f") + a.do("siblings", "k", "field", "g"); values != "2 1" || got != `"2"21` {
+	if got := a.do("hget", "k", "f") + a.do("siblings", "k", "field", "f") +
+		a.do("siblings", "k", "field", "g"); values != "2 1" || got != `"2"21` {
 		t.Fatalf("%s, and %s", values, got)
 	}
 	b.do("hset", "k", "f", "3") // over both, before the others know
@@ -40,7 +41,8 @@ func TestAFieldWithTwoValues(t *testing.T) {
 		t.Errorf("%s: one was not seen by the other", values)
 	}
 	context, _ = b.ofField("f")
-	if got := b.do("vdel", "k", context, "field", "f") + b.do("hgetall", "k") + b.do("vdel", "k", context, "field", "f"); got != "2[g:0]0" {
+	if got := b.do("vdel", "k", context, "field", "f") + b.do("hgetall", "k") +
+		b.do("vdel", "k", context, "field", "f"); got != "2[g:0]0" {
 		t.Error(got)
 	}
 	context, _ = b.ofField("g")
@@ -54,8 +56,10 @@ func TestContextsAreGoodForTheirField(t *testing.T) {
 	s.do("hset", "k", "f", "1", "g", "2")
 	context, _ := s.ofField("f")
 	for _, x := range [][]string{
-		{"vset", context, "v", "field", "g", errContext}, {"vset", context, "v", errContext}, {"vdel", context, "field", "g", errContext},
-		{"vdel", context, "fields", "g", errSyntax}, {"vget", "field", errSyntax}, {"vget", errWrongType}, {"siblings", "f", errSyntax},
+		{"vset", context, "v", "field", "g", errContext}, {"vset", context, "v", errContext},
+		{"vdel", context, "field", "g", errContext},
+		{"vdel", context, "fields", "g", errSyntax}, {"vget", "field", errSyntax}, {"vget", errWrongType},
+		{"siblings", "f", errSyntax},
 		{"vget", "field", "none", "*0"},
 	} {
 		n := len(x) - 1

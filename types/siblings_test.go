@@ -26,7 +26,8 @@ func TestWhatVGetShows(t *testing.T) {
 	s.now++
 	s.vset("", "newer")
 	_, list, err := DecodeSiblings(s.try("vget", "k").Reply.Value)
-	if err != nil || len(list) != 2 || string(list[0].Value) != "newer" || list[0].UnixMs != s.now || list[1].Dot != (causal.Dot{Actor: 0xa, Seq: 1}) {
+	if err != nil || len(list) != 2 || string(list[0].Value) != "newer" || list[0].UnixMs != s.now ||
+		list[1].Dot != (causal.Dot{Actor: 0xa, Seq: 1}) {
 		t.Fatalf("%+v, %v", list, err)
 	}
 	if got := string(s.try("vget", "missing").Reply.Value[:4]); got != "*2\r\n" {

@@ -9,17 +9,24 @@ import (
 )
 
 var sortCommands = []*Command{
-	{Name: "sort", Code: 342 | Writes, Arity: -2, Flags: Stores | Grows | Returns, Keys: Keys{First: 1, Last: 1, Step: 1, Behind: "store"}, Across: sortElements(false), Help: Help{
-		Summary: "Returns or stores the elements of a list, a set or a sorted set in order", Since: "1.0.0", Group: groupGeneric, Complexity: perRange,
-		ACL: aclSort, KeyFlags: keyRead, Args: append(argsSort[:len(argsSort):len(argsSort)], Argument{Name: "destination", Kind: "key", Token: "STORE", Flags: []string{"optional"}})}},
+	{Name: "sort", Code: 342 | Writes, Arity: -2, Flags: Stores | Grows | Returns,
+		Keys: Keys{First: 1, Last: 1, Step: 1, Behind: "store"}, Across: sortElements(false), Help: Help{
+			Summary: "Returns or stores the elements of a list, a set or a sorted set in order", Since: "1.0.0",
+			Group: groupGeneric, Complexity: perRange,
+			ACL: aclSort, KeyFlags: keyRead,
+			Args: append(argsSort[:len(argsSort):len(argsSort)], Argument{
+				Name: "destination", Kind: "key", Token: "STORE", Flags: []string{"optional"},
+			})}},
 	{Name: "sort_ro", Code: 343, Arity: -2, Flags: Returns, Keys: oneKey, Across: sortElements(true), Help: Help{
-		Summary: "Returns the elements of a list, a set or a sorted set in order", Since: "7.0.0", Group: groupGeneric, Complexity: perRange,
-		ACL: aclSort, KeyFlags: keyRead, Args: argsSort}},
+		Summary: "Returns the elements of a list, a set or a sorted set in order", Since: "7.0.0", Group: groupGeneric,
+		Complexity: perRange,
+		ACL:        aclSort, KeyFlags: keyRead, Args: argsSort}},
 }
 
 var (
 	aclSort  = []string{"set", "sortedset", "list", "dangerous"}
-	argsSort = []Argument{argKey, {Name: "pattern", Kind: "pattern", Token: "BY", Flags: []string{"optional"}}, argLimit,
+	argsSort = []Argument{argKey, {Name: "pattern", Kind: "pattern", Token: "BY", Flags: []string{"optional"}},
+		argLimit,
 		{Name: "pattern", Kind: "pattern", Token: "GET", Flags: []string{"optional", "multiple", "multiple_token"}},
 		Choice("order", Token("asc", "ASC"), Token("desc", "DESC")), optional(Token("sorting", "ALPHA"))}
 )

@@ -232,7 +232,9 @@ func (c *Call) storeScores(list []ranked, event string) {
 	}
 	values := make([]causal.Version, len(list))
 	for i, x := range list {
-		values[i] = causal.Version{Kind: causal.KindSortedSet, Payload: causal.ElementPayload(x.member, encodeScore(x.score))}
+		values[i] = causal.Version{
+			Kind: causal.KindSortedSet, Payload: causal.ElementPayload(x.member, encodeScore(x.score)),
+		}
 	}
 	c.overwrite(values)
 	c.event(SortedSetEvents, event)

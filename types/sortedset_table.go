@@ -4,105 +4,183 @@ import "slices"
 
 var sortedSetCommands = []*Command{
 	{Name: "zadd", Code: 192 | Writes, Arity: -4, Flags: Fast | Grows, Keys: oneKey, Run: sortedSetAdd, Help: Help{
-		Summary: "Adds members with their scores to a sorted set, or changes their scores", Since: "1.2.0", Group: groupSortedSet, Complexity: perElement,
-		ACL: aclSortedSet, KeyFlags: keyUpdate, Args: []Argument{argKey, Choice("condition", Token("nx", "NX"), Token("xx", "XX")),
-			Choice("comparison", Token("gt", "GT"), Token("lt", "LT")), optional(Token("change", "CH")), optional(Token("increment", "INCR")),
-			{Name: "score_member", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{double("score"), argMember}}}}},
-	{Name: "zincrby", Code: 193 | Writes, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: sortedSetIncrement, Help: Help{
-		Summary: "Adds to the score of a sorted set's member, from zero if there is none", Since: "1.2.0", Group: groupSortedSet, Complexity: perElement,
-		ACL: aclSortedSet, KeyFlags: keyExchange, Args: []Argument{argKey, integer("increment"), argMember}}},
+		Summary: "Adds members with their scores to a sorted set, or changes their scores", Since: "1.2.0",
+		Group: groupSortedSet, Complexity: perElement,
+		ACL: aclSortedSet, KeyFlags: keyUpdate,
+		Args: []Argument{argKey, Choice("condition", Token("nx", "NX"), Token("xx", "XX")),
+			Choice("comparison", Token("gt", "GT"), Token("lt", "LT")), optional(Token("change", "CH")),
+			optional(Token("increment", "INCR")),
+			{Name: "score_member", Kind: "block", Flags: []string{"multiple"},
+				Args: []Argument{double("score"), argMember}}}}},
+	{Name: "zincrby", Code: 193 | Writes, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: sortedSetIncrement,
+		Help: Help{
+			Summary: "Adds to the score of a sorted set's member, from zero if there is none", Since: "1.2.0",
+			Group: groupSortedSet, Complexity: perElement,
+			ACL: aclSortedSet, KeyFlags: keyExchange, Args: []Argument{argKey, integer("increment"), argMember}}},
 	{Name: "zscore", Code: 194, Arity: 3, Flags: Fast, Keys: oneKey, Run: sortedSetScore, Help: Help{
-		Summary: "Returns the score of a sorted set's member", Since: "1.2.0", Group: groupSortedSet, Complexity: perElement,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMember}}},
+		Summary: "Returns the score of a sorted set's member", Since: "1.2.0", Group: groupSortedSet,
+		Complexity: perElement,
+		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMember}}},
 	{Name: "zmscore", Code: 195, Arity: -3, Flags: Fast | Returns, Keys: oneKey, Run: sortedSetScores, Help: Help{
-		Summary: "Returns the scores of several members of a sorted set", Since: "6.2.0", Group: groupSortedSet, Complexity: perElement,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMembers}}},
+		Summary: "Returns the scores of several members of a sorted set", Since: "6.2.0", Group: groupSortedSet,
+		Complexity: perElement,
+		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMembers}}},
 	{Name: "zcard", Code: 196, Arity: 2, Flags: Fast, Keys: oneKey, Run: sortedSetLen, Help: Help{
-		Summary: "Returns the number of a sorted set's members", Since: "1.2.0", Group: groupSortedSet, Complexity: perElement,
-		ACL: aclSortedSet, KeyFlags: keyLook, Args: []Argument{argKey}}},
+		Summary: "Returns the number of a sorted set's members", Since: "1.2.0", Group: groupSortedSet,
+		Complexity: perElement,
+		ACL:        aclSortedSet, KeyFlags: keyLook, Args: []Argument{argKey}}},
 	{Name: "zcount", Code: 197, Arity: 4, Flags: Fast, Keys: oneKey, Run: sortedSetCount(byScore), Help: Help{
-		Summary: "Counts the members of a sorted set whose scores are in a range", Since: "2.0.0", Group: groupSortedSet, Complexity: perElement,
+		Summary: "Counts the members of a sorted set whose scores are in a range", Since: "2.0.0",
+		Group: groupSortedSet, Complexity: perElement,
 		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, double("min"), double("max")}}},
 	{Name: "zrank", Code: 198, Arity: 3, Flags: Fast, Keys: oneKey, Run: sortedSetRank(false), Help: Help{
-		Summary: "Returns how many members of a sorted set stand before one", Since: "2.0.0", Group: groupSortedSet, Complexity: perElement,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMember}}},
+		Summary: "Returns how many members of a sorted set stand before one", Since: "2.0.0", Group: groupSortedSet,
+		Complexity: perElement,
+		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMember}}},
 	{Name: "zrevrank", Code: 199, Arity: 3, Flags: Fast, Keys: oneKey, Run: sortedSetRank(true), Help: Help{
-		Summary: "Returns how many members of a sorted set stand behind one", Since: "2.0.0", Group: groupSortedSet, Complexity: perElement,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMember}}},
+		Summary: "Returns how many members of a sorted set stand behind one", Since: "2.0.0", Group: groupSortedSet,
+		Complexity: perElement,
+		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMember}}},
 	{Name: "zrange", Code: 200, Arity: -4, Flags: Returns, Keys: oneKey, Run: sortedSetRange(anyRange), Help: Help{
-		Summary: "Returns members of a sorted set by rank, score or name", Since: "1.2.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("start"), text("stop"), argSortBy, optional(Token("rev", "REV")), argLimit, argWithScores}}},
-	{Name: "zrevrange", Code: 201, Arity: -4, Flags: Returns, Keys: oneKey, Run: sortedSetRange(selection{by: byRank, down: true}), Help: Help{
-		Summary: "Returns members of a sorted set by rank, the greatest first", Since: "1.2.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("stop"), argWithScores}}},
-	{Name: "zrangebyscore", Code: 202, Arity: -4, Flags: Returns, Keys: oneKey, Run: sortedSetRange(selection{by: byScore}), Help: Help{
-		Summary: "Returns members of a sorted set whose scores are in a range", Since: "1.0.5", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, double("min"), double("max"), argWithScores, argLimit}}},
-	{Name: "zrevrangebyscore", Code: 203, Arity: -4, Flags: Returns, Keys: oneKey, Run: sortedSetRange(selection{by: byScore, down: true}), Help: Help{
-		Summary: "Returns members of a sorted set whose scores are in a range, the greatest first", Since: "2.2.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, double("max"), double("min"), argWithScores, argLimit}}},
-	{Name: "zrangebylex", Code: 204, Arity: -4, Flags: Returns, Keys: oneKey, Run: sortedSetRange(selection{by: byName}), Help: Help{
-		Summary: "Returns members of a sorted set whose names are in a range", Since: "2.8.9", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("min"), text("max"), argLimit}}},
-	{Name: "zrevrangebylex", Code: 205, Arity: -4, Flags: Returns, Keys: oneKey, Run: sortedSetRange(selection{by: byName, down: true}), Help: Help{
-		Summary: "Returns members of a sorted set whose names are in a range, the greatest first", Since: "2.8.9", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("max"), text("min"), argLimit}}},
+		Summary: "Returns members of a sorted set by rank, score or name", Since: "1.2.0", Group: groupSortedSet,
+		Complexity: perRange,
+		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{
+			argKey, text("start"), text("stop"), argSortBy, optional(Token("rev", "REV")), argLimit, argWithScores,
+		}}},
+	{Name: "zrevrange", Code: 201, Arity: -4, Flags: Returns, Keys: oneKey,
+		Run: sortedSetRange(selection{by: byRank, down: true}), Help: Help{
+			Summary: "Returns members of a sorted set by rank, the greatest first", Since: "1.2.0",
+			Group:      groupSortedSet,
+			Complexity: perRange,
+			ACL:        aclSortedSet, KeyFlags: keyRead,
+			Args: []Argument{argKey, integer("start"), integer("stop"), argWithScores}}},
+	{Name: "zrangebyscore", Code: 202, Arity: -4, Flags: Returns, Keys: oneKey,
+		Run: sortedSetRange(selection{by: byScore}), Help: Help{
+			Summary: "Returns members of a sorted set whose scores are in a range", Since: "1.0.5",
+			Group:      groupSortedSet,
+			Complexity: perRange,
+			ACL:        aclSortedSet, KeyFlags: keyRead,
+			Args: []Argument{argKey, double("min"), double("max"), argWithScores, argLimit}}},
+	{Name: "zrevrangebyscore", Code: 203, Arity: -4, Flags: Returns, Keys: oneKey,
+		Run: sortedSetRange(selection{by: byScore, down: true}), Help: Help{
+			Summary: "Returns members of a sorted set whose scores are in a range, the greatest first", Since: "2.2.0",
+			Group: groupSortedSet, Complexity: perRange,
+			ACL: aclSortedSet, KeyFlags: keyRead,
+			Args: []Argument{argKey, double("max"), double("min"), argWithScores, argLimit}}},
+	{Name: "zrangebylex", Code: 204, Arity: -4, Flags: Returns, Keys: oneKey,
+		Run: sortedSetRange(selection{by: byName}), Help: Help{
+			Summary: "Returns members of a sorted set whose names are in a range", Since: "2.8.9",
+			Group:      groupSortedSet,
+			Complexity: perRange,
+			ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("min"), text("max"), argLimit}}},
+	{Name: "zrevrangebylex", Code: 205, Arity: -4, Flags: Returns, Keys: oneKey,
+		Run: sortedSetRange(selection{by: byName, down: true}), Help: Help{
+			Summary: "Returns members of a sorted set whose names are in a range, the greatest first", Since: "2.8.9",
+			Group: groupSortedSet, Complexity: perRange,
+			ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("max"), text("min"), argLimit}}},
 	{Name: "zrem", Code: 206 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: sortedSetRemove, Help: Help{
-		Summary: "Removes members of a sorted set and returns how many there were", Since: "1.2.0", Group: groupSortedSet, Complexity: perElement,
+		Summary: "Removes members of a sorted set and returns how many there were", Since: "1.2.0",
+		Group: groupSortedSet, Complexity: perElement,
 		ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, argMembers}}},
-	{Name: "zremrangebyrank", Code: 207 | Writes, Arity: 4, Keys: oneKey, Run: sortedSetRemoveRange(byRank, "zremrangebyrank"), Help: Help{
-		Summary: "Removes members of a sorted set by rank and returns how many there were", Since: "2.0.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, integer("start"), integer("stop")}}},
-	{Name: "zremrangebyscore", Code: 208 | Writes, Arity: 4, Keys: oneKey, Run: sortedSetRemoveRange(byScore, "zremrangebyscore"), Help: Help{
-		Summary: "Removes members of a sorted set whose scores are in a range and returns how many there were", Since: "1.2.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, double("min"), double("max")}}},
-	{Name: "zremrangebylex", Code: 209 | Writes, Arity: 4, Keys: oneKey, Run: sortedSetRemoveRange(byName, "zremrangebylex"), Help: Help{
-		Summary: "Removes members of a sorted set whose names are in a range and returns how many there were", Since: "2.8.9", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, text("min"), text("max")}}},
+	{Name: "zremrangebyrank", Code: 207 | Writes, Arity: 4, Keys: oneKey,
+		Run: sortedSetRemoveRange(byRank, "zremrangebyrank"), Help: Help{
+			Summary: "Removes members of a sorted set by rank and returns how many there were", Since: "2.0.0",
+			Group: groupSortedSet, Complexity: perRange,
+			ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, integer("start"), integer("stop")}}},
+	{Name: "zremrangebyscore", Code: 208 | Writes, Arity: 4, Keys: oneKey,
+		Run: sortedSetRemoveRange(byScore, "zremrangebyscore"), Help: Help{
+			Summary: "Removes members of a sorted set whose scores are in a range and returns how many there were",
+			Since:   "1.2.0", Group: groupSortedSet, Complexity: perRange,
+			ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, double("min"), double("max")}}},
+	{Name: "zremrangebylex", Code: 209 | Writes, Arity: 4, Keys: oneKey,
+		Run: sortedSetRemoveRange(byName, "zremrangebylex"), Help: Help{
+			Summary: "Removes members of a sorted set whose names are in a range and returns how many there were",
+			Since:   "2.8.9", Group: groupSortedSet, Complexity: perRange,
+			ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, text("min"), text("max")}}},
 	{Name: "zpopmin", Code: 210 | Writes, Arity: -2, Flags: Fast, Keys: oneKey, Run: sortedSetPop(false), Help: Help{
-		Summary: "Removes the members with the least scores of a sorted set and returns them", Since: "5.0.0", Group: groupSortedSet, Complexity: perRange,
+		Summary: "Removes the members with the least scores of a sorted set and returns them", Since: "5.0.0",
+		Group: groupSortedSet, Complexity: perRange,
 		ACL: aclSortedSet, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
 	{Name: "zpopmax", Code: 211 | Writes, Arity: -2, Flags: Fast, Keys: oneKey, Run: sortedSetPop(true), Help: Help{
-		Summary: "Removes the members with the greatest scores of a sorted set and returns them", Since: "5.0.0", Group: groupSortedSet, Complexity: perRange,
+		Summary: "Removes the members with the greatest scores of a sorted set and returns them", Since: "5.0.0",
+		Group: groupSortedSet, Complexity: perRange,
 		ACL: aclSortedSet, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
 	{Name: "zlexcount", Code: 212, Arity: 4, Flags: Fast, Keys: oneKey, Run: sortedSetCount(byName), Help: Help{
-		Summary: "Counts the members of a sorted set whose names are in a range", Since: "2.8.9", Group: groupSortedSet, Complexity: perElement,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("min"), text("max")}}},
+		Summary: "Counts the members of a sorted set whose names are in a range", Since: "2.8.9", Group: groupSortedSet,
+		Complexity: perElement,
+		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("min"), text("max")}}},
 	{Name: "zrandmember", Code: 213, Arity: -2, Flags: Returns | Chance, Keys: oneKey, Run: sortedSetRandom, Help: Help{
-		Summary: "Returns members of a sorted set at random", Since: "6.2.0", Group: groupSortedSet, Complexity: perElement,
-		ACL: aclSortedSet, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey,
-			{Name: "options", Kind: "block", Flags: []string{"optional"}, Args: []Argument{integer("count"), argWithScores}}}}},
+		Summary: "Returns members of a sorted set at random", Since: "6.2.0", Group: groupSortedSet,
+		Complexity: perElement,
+		ACL:        aclSortedSet, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey,
+			{Name: "options", Kind: "block", Flags: []string{"optional"}, Args: []Argument{
+				integer("count"), argWithScores,
+			}}}}},
 	{Name: "zscan", Code: 214, Arity: -3, Flags: Returns, Keys: oneKey, Run: sortedSetScan, Help: Help{
-		Summary: "Goes over the members of a sorted set, some at a time", Since: "2.8.0", Group: groupSortedSet, Complexity: perElement,
-		ACL: aclSortedSet, Tips: tipsVaries, KeyFlags: keyRead, Args: argsScan}},
-	{Name: "zrangestore", Code: 215 | Writes, Arity: -5, Flags: Stores | Grows, Keys: twoKeys, Across: sortedSetRangeStore, Help: Help{
-		Summary: "Stores members of a sorted set in another key", Since: "6.2.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyOverwrite, Args: []Argument{{Name: "dst", Kind: "key"}, {Name: "src", Kind: "key"}, text("min"), text("max"),
-			argSortBy, optional(Token("rev", "REV")), argLimit}}},
-	{Name: "zunion", Code: 216, Arity: -3, Flags: Returns, Keys: countedKeys, Across: sortedSetJoin(joining{does: joinUnion}), Help: Help{
-		Summary: "Returns the members of any of several sorted sets", Since: "6.2.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: slices.Concat(argsCounted, argsWeights, []Argument{argWithScores})}},
-	{Name: "zinter", Code: 217, Arity: -3, Flags: Returns, Keys: countedKeys, Across: sortedSetJoin(joining{does: joinInter}), Help: Help{
-		Summary: "Returns the members that several sorted sets have in common", Since: "6.2.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: slices.Concat(argsCounted, argsWeights, []Argument{argWithScores})}},
-	{Name: "zdiff", Code: 218, Arity: -3, Flags: Returns, Keys: countedKeys, Across: sortedSetJoin(joining{does: joinDiff}), Help: Help{
-		Summary: "Returns the members of a sorted set that others do not have", Since: "6.2.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: append(argsCounted[:2:2], argWithScores)}},
-	{Name: "zintercard", Code: 219, Arity: -3, Keys: countedKeys, Across: sortedSetJoin(joining{does: joinInter, counts: true}), Help: Help{
-		Summary: "Counts the members that several sorted sets have in common", Since: "7.0.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyRead, Args: append(argsCounted[:2:2], Argument{Name: "limit", Kind: "integer", Token: "LIMIT", Flags: []string{"optional"}})}},
-	{Name: "zunionstore", Code: 220 | Writes, Arity: -4, Flags: Stores | Grows, Keys: targetAndCounted, Across: sortedSetJoin(joining{does: joinUnion, stores: true}), Help: Help{
-		Summary: "Stores the members of any of several sorted sets", Since: "2.0.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyOverwrite, Args: slices.Concat(argsTarget, argsCounted, argsWeights)}},
-	{Name: "zinterstore", Code: 221 | Writes, Arity: -4, Flags: Stores | Grows, Keys: targetAndCounted, Across: sortedSetJoin(joining{does: joinInter, stores: true}), Help: Help{
-		Summary: "Stores the members that several sorted sets have in common", Since: "2.0.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyOverwrite, Args: slices.Concat(argsTarget, argsCounted, argsWeights)}},
-	{Name: "zdiffstore", Code: 222 | Writes, Arity: -4, Flags: Stores | Grows, Keys: targetAndCounted, Across: sortedSetJoin(joining{does: joinDiff, stores: true}), Help: Help{
-		Summary: "Stores the members of a sorted set that others do not have", Since: "6.2.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyOverwrite, Args: slices.Concat(argsTarget, argsCounted)}},
+		Summary: "Goes over the members of a sorted set, some at a time", Since: "2.8.0", Group: groupSortedSet,
+		Complexity: perElement,
+		ACL:        aclSortedSet, Tips: tipsVaries, KeyFlags: keyRead, Args: argsScan}},
+	{Name: "zrangestore", Code: 215 | Writes, Arity: -5, Flags: Stores | Grows, Keys: twoKeys,
+		Across: sortedSetRangeStore, Help: Help{
+			Summary: "Stores members of a sorted set in another key", Since: "6.2.0", Group: groupSortedSet,
+			Complexity: perRange,
+			ACL:        aclSortedSet, KeyFlags: keyOverwrite,
+			Args: []Argument{{Name: "dst", Kind: "key"}, {Name: "src", Kind: "key"}, text("min"), text("max"),
+				argSortBy, optional(Token("rev", "REV")), argLimit}}},
+	{Name: "zunion", Code: 216, Arity: -3, Flags: Returns, Keys: countedKeys,
+		Across: sortedSetJoin(joining{does: joinUnion}), Help: Help{
+			Summary: "Returns the members of any of several sorted sets", Since: "6.2.0", Group: groupSortedSet,
+			Complexity: perRange,
+			ACL:        aclSortedSet, KeyFlags: keyRead,
+			Args: slices.Concat(argsCounted, argsWeights, []Argument{argWithScores})}},
+	{Name: "zinter", Code: 217, Arity: -3, Flags: Returns, Keys: countedKeys,
+		Across: sortedSetJoin(joining{does: joinInter}), Help: Help{
+			Summary: "Returns the members that several sorted sets have in common", Since: "6.2.0",
+			Group:      groupSortedSet,
+			Complexity: perRange,
+			ACL:        aclSortedSet, KeyFlags: keyRead,
+			Args: slices.Concat(argsCounted, argsWeights, []Argument{argWithScores})}},
+	{Name: "zdiff", Code: 218, Arity: -3, Flags: Returns, Keys: countedKeys,
+		Across: sortedSetJoin(joining{does: joinDiff}), Help: Help{
+			Summary: "Returns the members of a sorted set that others do not have", Since: "6.2.0",
+			Group:      groupSortedSet,
+			Complexity: perRange,
+			ACL:        aclSortedSet, KeyFlags: keyRead, Args: append(argsCounted[:2:2], argWithScores)}},
+	{Name: "zintercard", Code: 219, Arity: -3, Keys: countedKeys,
+		Across: sortedSetJoin(joining{does: joinInter, counts: true}), Help: Help{
+			Summary: "Counts the members that several sorted sets have in common", Since: "7.0.0",
+			Group:      groupSortedSet,
+			Complexity: perRange,
+			ACL:        aclSortedSet, KeyFlags: keyRead,
+			Args: append(argsCounted[:2:2], Argument{
+				Name: "limit", Kind: "integer", Token: "LIMIT", Flags: []string{"optional"},
+			})}},
+	{Name: "zunionstore", Code: 220 | Writes, Arity: -4, Flags: Stores | Grows, Keys: targetAndCounted,
+		Across: sortedSetJoin(joining{does: joinUnion, stores: true}), Help: Help{
+			Summary: "Stores the members of any of several sorted sets", Since: "2.0.0", Group: groupSortedSet,
+			Complexity: perRange,
+			ACL:        aclSortedSet, KeyFlags: keyOverwrite,
+			Args: slices.Concat(argsTarget, argsCounted, argsWeights)}},
+	{Name: "zinterstore", Code: 221 | Writes, Arity: -4, Flags: Stores | Grows, Keys: targetAndCounted,
+		Across: sortedSetJoin(joining{does: joinInter, stores: true}), Help: Help{
+			Summary: "Stores the members that several sorted sets have in common", Since: "2.0.0",
+			Group:      groupSortedSet,
+			Complexity: perRange,
+			ACL:        aclSortedSet, KeyFlags: keyOverwrite,
+			Args: slices.Concat(argsTarget, argsCounted, argsWeights)}},
+	{Name: "zdiffstore", Code: 222 | Writes, Arity: -4, Flags: Stores | Grows, Keys: targetAndCounted,
+		Across: sortedSetJoin(joining{does: joinDiff, stores: true}), Help: Help{
+			Summary: "Stores the members of a sorted set that others do not have", Since: "6.2.0",
+			Group:      groupSortedSet,
+			Complexity: perRange,
+			ACL:        aclSortedSet, KeyFlags: keyOverwrite, Args: slices.Concat(argsTarget, argsCounted)}},
 	{Name: "zmpop", Code: 223 | Writes, Arity: -4, Flags: Returns, Keys: countedKeys, Across: sortedSetTake, Help: Help{
-		Summary: "Removes members from the first of several sorted sets that has any, and returns them", Since: "7.0.0", Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyPop, Args: append(argsCounted[:2:2], Argument{Name: "where", Kind: "oneof", Args: []Argument{Token("min", "MIN"), Token("max", "MAX")}},
+		Summary: "Removes members from the first of several sorted sets that has any, and returns them", Since: "7.0.0",
+		Group: groupSortedSet, Complexity: perRange,
+		ACL: aclSortedSet, KeyFlags: keyPop,
+		Args: append(argsCounted[:2:2], Argument{
+			Name: "where", Kind: "oneof", Args: []Argument{Token("min", "MIN"), Token("max", "MAX")},
+		},
 			Argument{Name: "count", Kind: "integer", Token: "COUNT", Flags: []string{"optional"}})}},
 }
 
@@ -121,7 +199,10 @@ var (
 	argMembers    = Argument{Name: "member", Kind: "string", Flags: []string{"multiple"}}
 	argWithScores = optional(Token("withscores", "WITHSCORES"))
 	argSortBy     = Choice("sortby", Token("byscore", "BYSCORE"), Token("bylex", "BYLEX"))
-	argLimit      = Argument{Name: "offset_count", Kind: "block", Token: "LIMIT", Flags: []string{"optional"}, Args: []Argument{integer("offset"), integer("count")}}
+	argLimit      = Argument{
+		Name: "offset_count", Kind: "block", Token: "LIMIT", Flags: []string{"optional"},
+		Args: []Argument{integer("offset"), integer("count")},
+	}
 )
 
 var (
@@ -132,7 +213,8 @@ var (
 	argsCounted = []Argument{integer("numkeys"), argKeys}
 	argsWeights = []Argument{
 		{Name: "weight", Kind: "integer", Token: "WEIGHTS", Flags: []string{"optional", "multiple"}},
-		{Name: "aggregate", Kind: "oneof", Token: "AGGREGATE", Flags: []string{"optional"}, Args: []Argument{Token("sum", "SUM"), Token("min", "MIN"), Token("max", "MAX")}},
+		{Name: "aggregate", Kind: "oneof", Token: "AGGREGATE", Flags: []string{"optional"},
+			Args: []Argument{Token("sum", "SUM"), Token("min", "MIN"), Token("max", "MAX")}},
 	}
 )
 

@@ -156,7 +156,8 @@ func TestOnlyWhatIsAskedForIsSorted(t *testing.T) {
 				up := window(slices.Clone(all), from, to, false)
 				down := window(slices.Clone(all), n-to, n-from, true)
 				slices.Reverse(down)
-				if !slices.EqualFunc(up, sorted[from:to], equalRank) || !slices.EqualFunc(down, sorted[from:to], equalRank) {
+				if !slices.EqualFunc(up, sorted[from:to], equalRank) ||
+					!slices.EqualFunc(down, sorted[from:to], equalRank) {
 					t.Fatalf("%d to %d of %d: %v and %v", from, to, n, up, down)
 				}
 			}
@@ -168,10 +169,14 @@ func equalRank(a, b ranked) bool { return a.compare(b) == 0 }
 
 func TestScoresAreReadAsRedisDoes(t *testing.T) {
 	for text, want := range map[string]string{
-		"1": "1", "+1": "1", "-0": "-0", ".5": "0.5", "5.": "5", "1e3": "1000", "0x10": "16", "-0X1.8p1": "-3", "inf": "inf", "-Infinity": "-inf",
-		"1e17": "1e+17", "0.1": "0.10000000000000001", "1e-310": "9.9999999999999694e-311", "12345678901234567890": "1.2345678901234567e+19",
-		"9007199254740993": "9007199254740992",
-		"":                 "-", " 1": "-", "1 ": "-", "1e400": "-", "1e-400": "-", "0e9": "0", "nan": "-", "1_0": "-", "0x": "-", "1e": "-", "--1": "-", "(1": "-",
+		"1": "1", "+1": "1", "-0": "-0", ".5": "0.5", "5.": "5", "1e3": "1000", "0x10": "16", "-0X1.8p1": "-3",
+		"inf": "inf", "-Infinity": "-inf",
+		"1e17": "1e+17", "0.1": "0.10000000000000001", "1e-310": "9.9999999999999694e-311",
+		"12345678901234567890": "1.2345678901234567e+19",
+		"9007199254740993":     "9007199254740992",
+		"":                     "-", " 1": "-", "1 ": "-", "1e400": "-", "1e-400": "-", "0e9": "0", "nan": "-",
+		"1_0": "-",
+		"0x":  "-", "1e": "-", "--1": "-", "(1": "-",
 	} {
 		got := "-"
 		if x, ok := parseDouble([]byte(text)); ok {
@@ -181,7 +186,9 @@ func TestScoresAreReadAsRedisDoes(t *testing.T) {
 			t.Errorf("%q: %s instead of %s", text, got, want)
 		}
 	}
-	for text, want := range map[string]bound{"": {}, "(": {open: true}, " 1": {score: 1}, "(2": {score: 2, open: true}} {
+	for text, want := range map[string]bound{
+		"": {}, "(": {open: true}, " 1": {score: 1}, "(2": {score: 2, open: true},
+	} {
 		if got, ok := parseBound([]byte(text)); !ok || got != want {
 			t.Errorf("%q: %v", text, got)
 		}

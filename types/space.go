@@ -85,7 +85,10 @@ const (
 func (s *Space) Begin(slot ring.Slot, p Picture) {
 	clear(s.places)
 	clear(s.missing)
-	*s = Space{Rules: s.Rules, name: s.name[:0], slot: slot, last: p.Last, picture: p, places: s.places[:0], missing: s.missing[:0], call: s.call}
+	*s = Space{
+		Rules: s.Rules, name: s.name[:0], slot: slot, last: p.Last, picture: p, places: s.places[:0],
+		missing: s.missing[:0], call: s.call,
+	}
 }
 
 // Give adds a key with its row as Replica.View shows it. The key's bytes must not change while the Space is used.
@@ -201,10 +204,12 @@ func (s *Space) Has(keys ...[]byte) bool {
 }
 
 // ErrCrossSlot begins as Redis's text does, which clients look at, and goes on with the way out.
-const ErrCrossSlot = "CROSSSLOT Keys in request don't hash to the same slot. In databases 1 to 15 all keys do: SELECT 1, or /1 at the end of the URL"
+const ErrCrossSlot = "CROSSSLOT Keys in request don't hash to the same slot. In databases 1 to 15 all keys do: " +
+	"SELECT 1, or /1 at the end of the URL"
 
 // ErrForeignKey refuses a key of database 0 that is stored as a key of another database would be.
-const ErrForeignKey = "ERR keys of database 0 cannot begin with the five bytes that mark another database: choose another name"
+const ErrForeignKey = "ERR keys of database 0 cannot begin with the five bytes that mark another database: choose " +
+	"another name"
 
 func foreign(key []byte) bool {
 	db, _ := ring.DatabaseOf(key)

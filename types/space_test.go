@@ -16,7 +16,9 @@ func (s *store) together(f func(*Space)) *Space {
 	space := &Space{Rules: s.call.Rules}
 	var keys [][]byte
 	for range 10 {
-		space.Begin(ring.SlotOf([]byte("{k}")), Picture{Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.Life, Seq: s.r.Seq}, Clock: &s.r.Clock})
+		space.Begin(ring.SlotOf([]byte("{k}")), Picture{
+			Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.Life, Seq: s.r.Seq}, Clock: &s.r.Clock,
+		})
 		for _, key := range keys {
 			space.Give(key, s.rows[string(key)])
 		}
@@ -64,7 +66,10 @@ func TestCommandsOnKeysOfOneSlot(t *testing.T) {
 	var got []string
 	space := s.together(func(space *Space) {
 		got = nil
-		for _, line := range []string{"get {k}a", "set {k}b 2", "set {k}a 3", "incr {k}a", "append {k}b x", "get {k}b", "del {k}c", "del {k}a", "set {k}a 5", "get {k}a"} {
+		for _, line := range []string{
+			"get {k}a", "set {k}b 2", "set {k}a 3", "incr {k}a", "append {k}b x", "get {k}b", "del {k}c", "del {k}a",
+			"set {k}a 5", "get {k}a",
+		} {
 			got = append(got, run(space, line))
 		}
 	})
@@ -197,7 +202,8 @@ func TestAGroupOfCommands(t *testing.T) {
 	if got != `OK OK 2 "2" `+errNotInteger || space.Looked || !space.Creates() || space.Removes() {
 		t.Errorf("%s, looked %v, creates %v, removes %v", got, space.Looked, space.Creates(), space.Removes())
 	}
-	if space, got = s.group(nil, "get {k}a", "get {k}c"); got != `"2" (nil)` || !space.Looked || len(space.Changes()) > 0 {
+	if space, got = s.group(nil, "get {k}a", "get {k}c"); got != `"2" (nil)` || !space.Looked ||
+		len(space.Changes()) > 0 {
 		t.Errorf("%s", got)
 	}
 	if space, _ = s.group(nil, "get {k}a", "del {k}a", "del {k}b"); space.Creates() || !space.Removes() {

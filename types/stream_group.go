@@ -135,7 +135,8 @@ func (g *group) fresh(most int64) (list []entry) {
 	first, _ := g.s.edge(false)
 	from := lastStreamID
 	for _, m := range g.s.lives {
-		if given := g.given.of(m.life).id; m.id.compare(given) > 0 && m.id.compare(first.id) >= 0 && given.compare(from) < 0 {
+		if given := g.given.of(m.life).id; m.id.compare(given) > 0 && m.id.compare(first.id) >= 0 &&
+			given.compare(from) < 0 {
 			from = given
 		}
 	}

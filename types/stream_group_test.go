@@ -30,17 +30,20 @@ func TestGroupsOverACut(t *testing.T) {
 		{"XACK of both sides",
 			before + "; " + readNew, "xack k g 1-1", "xack k g 2-1", "xpending k g", "[0 (nil) (nil) (nil)]"},
 		{"XREADGROUP that XGROUP DESTROY had not seen: the group stays, with what was given there",
-			before, "xgroup|destroy k g", "xreadgroup group g x count 1 streams k >", "xpending k g", "[1 1-1 1-1 [[x 1]]]"},
+			before, "xgroup|destroy k g", "xreadgroup group g x count 1 streams k >", "xpending k g",
+			"[1 1-1 1-1 [[x 1]]]"},
 		{"XGROUP DESTROY alone",
 			before + "; " + readNew, "xgroup|destroy k g", "xadd k 3-1 f d", "xinfo|groups k", "[]"},
 		{"XGROUP SETID counts, and not what was read meanwhile",
-			before + "; " + readNew, "xgroup|setid k g 0", "xadd k 3-1 f d; " + readNew, readNew, "[k:[[1-1 [f a]] [2-1 [f b]] [3-1 [f d]]]]"},
+			before + "; " + readNew, "xgroup|setid k g 0", "xadd k 3-1 f d; " + readNew, readNew,
+			"[k:[[1-1 [f a]] [2-1 [f b]] [3-1 [f d]]]]"},
 		{"XDEL and XREADGROUP: the entry is pending and gone",
 			before, "xdel k 1-1", readNew, "xreadgroup group g x streams k 0", "[k:[[1-1 (nil)] [2-1 [f b]]]]"},
 		{"XTRIM and XADD",
 			before, "xtrim k maxlen 0", "xadd k 3-1 f d", readNew, "[k:[[3-1 [f d]]]]"},
 		{"DEL and XREADGROUP: the group stays, without the entries",
-			before, "del k", readNew, "xinfo|groups k", "[[name:g consumers:1 pending:2 last-delivered-id:2-1 entries-read:2 lag:0]]"},
+			before, "del k", readNew, "xinfo|groups k",
+			"[[name:g consumers:1 pending:2 last-delivered-id:2-1 entries-read:2 lag:0]]"},
 		{"entries are counted on both sides",
 			before, "xadd k 9-1 f c", "xadd k 3-1 f d; xadd k 3-2 f e", "xinfo|stream k", "entries-added:5"},
 	} {
@@ -57,7 +60,8 @@ func TestGroupsOverACut(t *testing.T) {
 			if !causal.Same(a.rows["k"], b.rows["k"]) {
 				t.Error("the sides differ")
 			}
-			if left, right := a.say(x.look), b.say(x.look); !strings.Contains(left, x.want) || !strings.Contains(right, x.want) {
+			if left, right := a.say(x.look), b.say(x.look); !strings.Contains(left, x.want) ||
+				!strings.Contains(right, x.want) {
 				t.Errorf("%s and %s instead of %s", left, right, x.want)
 			}
 		})

@@ -15,7 +15,8 @@ import (
 	"time"
 )
 
-var redisAt = flag.String("redis", "", "compare streams with the redis-server 7.0.15 that listens there, whose keys are deleted; with -update its answers are kept")
+var redisAt = flag.String("redis", "", "compare streams with the redis-server 7.0.15 that listens there, whose keys "+
+	"are deleted; with -update its answers are kept")
 
 const (
 	streamAnswers = "testdata/streams"
@@ -48,7 +49,8 @@ func TestStreamsAnswerAsRedisDoes(t *testing.T) {
 	redis := dialRedis(t)
 	redis("config|set stream-node-max-entries 100", 2)
 	var kept []string
-	for seed := range int64(250) { // at 296 Redis leaves an entry that XTRIM MINID should take, after an XSETID to a smaller id
+	// at 296 Redis leaves an entry that XTRIM MINID should take, after an XSETID to a smaller id
+	for seed := range int64(250) {
 		redis("FLUSHALL", 2)
 		compareStreams(t, seed, seed%3 == 0, func(protocol int, command string) string {
 			got := redis(command, protocol)
@@ -121,35 +123,46 @@ func anyStreamCommand(r *rand.Rand) string {
 	number := func(n int) string { return strconv.Itoa(r.Intn(n) - 1) }
 	switch r.Intn(30) {
 	case 0, 1, 2, 3, 4, 5:
-		return "xadd " + key + maybe(10, "nomkstream") + maybe(10, "maxlen "+one("=,~")+" "+strconv.Itoa(r.Intn(12))) + maybe(5, "minid "+id()) + " " + one(id()+","+strconv.Itoa(r.Intn(40))+"-*") + " f " + number(9) + maybe(30, "g h")
+		return "xadd " + key + maybe(10, "nomkstream") + maybe(10, "maxlen "+one("=,~")+" "+strconv.Itoa(r.Intn(12))) +
+			maybe(5, "minid "+id()) + " " + one(id()+","+strconv.Itoa(r.Intn(40))+"-*") + " f " + number(9) +
+			maybe(30, "g h")
 	case 6:
 		return "xdel " + key + " " + ids()
 	case 7:
 		return "xtrim " + key + " " + one("maxlen "+number(20)+",minid "+id()) + maybe(10, "limit 3")
 	case 8, 9, 10:
-		return "xgroup|create " + of + " " + one("$,0,"+id()) + maybe(60, "mkstream") + maybe(20, "entriesread "+number(9))
+		return "xgroup|create " + of + " " + one("$,0,"+id()) + maybe(60, "mkstream") +
+			maybe(20, "entriesread "+number(9))
 	case 11:
 		return "xgroup|setid " + of + " " + one("$,0,+,"+id()) + maybe(30, "entriesread "+number(9))
 	case 12:
-		return one("xgroup|destroy " + of + ",xgroup|createconsumer " + of + " " + consumer + ",xgroup|delconsumer " + of + " " + consumer + ",del " + key)
+		return one("xgroup|destroy " + of + ",xgroup|createconsumer " + of + " " + consumer + ",xgroup|delconsumer " +
+			of + " " + consumer + ",del " + key)
 	case 13, 14, 15, 16, 17:
-		return "xreadgroup group " + group + " " + consumer + maybe(50, "count "+number(6)) + maybe(10, "noack") + " streams " + one(key+" >,"+key+" >,"+key+" "+id()+",{k}a {k}b > >,{k}b {k}a > 0")
+		return "xreadgroup group " + group + " " + consumer + maybe(50, "count "+number(6)) + maybe(10, "noack") +
+			" streams " + one(key+" >,"+key+" >,"+key+" "+id()+",{k}a {k}b > >,{k}b {k}a > 0")
 	case 18:
-		return "xread" + maybe(50, "count "+number(6)) + " streams " + one(key+" "+id()+","+key+" $,{k}a {k}b 0 "+id()+","+key+" >")
+		return "xread" + maybe(50, "count "+number(6)) + " streams " +
+			one(key+" "+id()+","+key+" $,{k}a {k}b 0 "+id()+","+key+" >")
 	case 19, 20:
 		return "xack " + of + " " + ids()
 	case 21, 22:
-		return "xpending " + of + maybe(70, one("idle "+one("0,500000")+" ,,")+bound("-")+" "+bound("+")+" "+number(8)+maybe(30, consumer))
+		return "xpending " + of +
+			maybe(70, one("idle "+one("0,500000")+" ,,")+bound("-")+" "+bound("+")+" "+number(8)+maybe(30, consumer))
 	case 23, 24:
-		return "xclaim " + of + " " + consumer + " " + one("0,500000") + " " + ids() + maybe(40, "idle 1000000") + maybe(20, "retrycount "+number(9)) + maybe(30, "force") + maybe(30, "justid") + maybe(10, "lastid "+id())
+		return "xclaim " + of + " " + consumer + " " + one("0,500000") + " " + ids() + maybe(40, "idle 1000000") +
+			maybe(20, "retrycount "+number(9)) + maybe(30, "force") + maybe(30, "justid") + maybe(10, "lastid "+id())
 	case 25:
-		return "xautoclaim " + of + " " + consumer + " " + one("0,500000") + " " + bound("-") + maybe(40, "count "+number(5)) + maybe(30, "justid")
+		return "xautoclaim " + of + " " + consumer + " " + one("0,500000") + " " + bound("-") +
+			maybe(40, "count "+number(5)) + maybe(30, "justid")
 	case 26:
-		return one("xinfo|stream " + key + ",xinfo|stream " + key + " full,xinfo|stream " + key + " full count " + number(4) + ",xinfo|groups " + key + ",xinfo|consumers " + of)
+		return one("xinfo|stream " + key + ",xinfo|stream " + key + " full,xinfo|stream " + key + " full count " +
+			number(4) + ",xinfo|groups " + key + ",xinfo|consumers " + of)
 	case 27:
 		return "xsetid " + key + " " + id() + maybe(30, "entriesadded "+number(30)+" maxdeletedid "+id())
 	case 28:
-		return one("xrange "+key+" "+bound("-")+" "+bound("+")+",xrevrange "+key+" "+bound("+")+" "+bound("-")) + maybe(30, "count "+number(5))
+		return one("xrange "+key+" "+bound("-")+" "+bound("+")+",xrevrange "+key+" "+bound("+")+" "+bound("-")) +
+			maybe(30, "count "+number(5))
 	}
 	return one("xlen,type,exists") + " " + key
 }

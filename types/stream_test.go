@@ -44,7 +44,8 @@ func TestTheStreamGivesIDs(t *testing.T) {
 	s := newStore(t)
 	first, second := s.do("xadd", "s", "*", "f", "1"), s.do("xadd", "s", "*", "f", "2")
 	s.now -= 10 // a clock that goes back
-	if third := s.do("xadd", "s", "*", "f", "3"); first != `"1700000000000-0"` || second != `"1700000000000-1"` || third != `"1700000000000-2"` {
+	if third := s.do("xadd", "s", "*", "f", "3"); first != `"1700000000000-0"` || second != `"1700000000000-1"` ||
+		third != `"1700000000000-2"` {
 		t.Error(first, second, third)
 	}
 }
@@ -89,7 +90,8 @@ func TestBothSidesOfACutAddToAStream(t *testing.T) {
 	b.do("xadd", "s", "2-2", "f", "last")
 	meet("s", a, b)
 	left, right := ranged(a, "xrange", "-", "+"), ranged(b, "xrange", "-", "+")
-	if left != right || strings.Count(left, "2-1") != 2 || strings.Contains(left, "before") || !strings.HasPrefix(left, "*3") {
+	if left != right || strings.Count(left, "2-1") != 2 || strings.Contains(left, "before") ||
+		!strings.HasPrefix(left, "*3") {
 		t.Errorf("%s\n%s", left, right)
 	}
 	if got := a.do("xadd", "s", "2-*", "f", "v"); got != `"2-3"` {

@@ -11,7 +11,8 @@ import (
 
 // The subcommands of XGROUP, XACK and XPENDING.
 
-const errGroupNeedsKey = "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically."
+const errGroupNeedsKey = "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to " +
+	"use the MKSTREAM option to create an empty stream automatically."
 
 // failNoGroup is for commands that need a group of a stream which is there.
 func (c *Call) failNoGroup(group []byte) {

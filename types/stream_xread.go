@@ -150,11 +150,14 @@ func (r *reading) look(c *Call, i int) {
 	switch string(id) {
 	case "$":
 		if r.from[i] = s.last; r.grouped {
-			c.fail("ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.")
+			c.fail("ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this " +
+				"consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return " +
+				"an empty result set.")
 		}
 	case ">":
 		if r.fresh[i] = true; !r.grouped {
-			c.fail("ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.")
+			c.fail("ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> " +
+				"<consumer> option.")
 		}
 	default:
 		if r.from[i], ok = parseStreamID(id, 0); !ok {
@@ -282,10 +285,11 @@ func waitsForStreams(grouped bool) func(args [][]byte, nothing []byte) Wait {
 			again = append(again, []byte("noack"))
 		}
 		again = append(again, []byte("count"), strconv.AppendInt(nil, r.most, 10), []byte("streams"))
-		return Wait{Kind: causal.KindStream, Keys: r.keys, Timeout: r.block, Rivals: r.group, again: func(key []byte) [][]byte {
-			i := slices.IndexFunc(r.keys, func(k []byte) bool { return bytes.Equal(k, key) })
-			return append(slices.Clip(again), key, ids[i])
-		}}
+		return Wait{Kind: causal.KindStream, Keys: r.keys, Timeout: r.block, Rivals: r.group,
+			again: func(key []byte) [][]byte {
+				i := slices.IndexFunc(r.keys, func(k []byte) bool { return bytes.Equal(k, key) })
+				return append(slices.Clip(again), key, ids[i])
+			}}
 	}
 }
 

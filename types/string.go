@@ -4,24 +4,31 @@ import "shoal/causal"
 
 var stringCommands = []*Command{
 	{Name: "get", Code: 17, Arity: 2, Flags: Fast | Returns, Keys: oneKey, Run: get, Help: Help{
-		Summary: "Returns the value of a key, of several siblings the newest", Since: "1.0.0", Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey}}},
+		Summary: "Returns the value of a key, of several siblings the newest", Since: "1.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey}}},
 	{Name: "set", Code: 18 | Writes, Arity: -3, Flags: Grows, Keys: oneKey, Run: set, Help: Help{
-		Summary: "Sets a key to a value, replacing every version the coordinator holds", Since: "1.0.0", Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyExchange, Args: []Argument{argKey, argValue, Choice("condition", Token("nx", "NX"), Token("xx", "XX")), optional(Token("get", "GET")),
+		Summary: "Sets a key to a value, replacing every version the coordinator holds", Since: "1.0.0",
+		Group: groupString, Complexity: constant,
+		ACL: aclString, KeyFlags: keyExchange,
+		Args: []Argument{argKey, argValue, Choice("condition", Token("nx", "NX"), Token("xx", "XX")),
+			optional(Token("get", "GET")),
 			Choice("expiration", append(timeChoices[:4:4], Token("keepttl", "KEEPTTL"))...)}}},
 	{Name: "setex", Code: 19 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setExpiring(seconds), Help: Help{
-		Summary: "Sets a key to a value that expires after seconds", Since: "2.0.0", Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyOverwrite, Args: []Argument{argKey, argSeconds, argValue}}},
+		Summary: "Sets a key to a value that expires after seconds", Since: "2.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyOverwrite, Args: []Argument{argKey, argSeconds, argValue}}},
 	{Name: "psetex", Code: 20 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setExpiring(millis), Help: Help{
-		Summary: "Sets a key to a value that expires after milliseconds", Since: "2.6.0", Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyOverwrite, Args: []Argument{argKey, argMillis, argValue}}},
+		Summary: "Sets a key to a value that expires after milliseconds", Since: "2.6.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyOverwrite, Args: []Argument{argKey, argMillis, argValue}}},
 	{Name: "mget", Code: 21, Arity: -2, Flags: Fast | Returns, Keys: allKeys, Join: List, Run: getAny, Help: Help{
 		Summary: "Returns the values of several keys", Since: "1.0.0", Group: groupString, Complexity: perKey,
 		ACL: aclString, Tips: tipsGather, KeyFlags: keyRead, Args: []Argument{argKeys}}},
 	{Name: "mset", Code: 22 | Writes, Arity: -3, Flags: Grows, Keys: keyPairs, Join: AllOK, Run: set, Help: Help{
-		Summary: "Sets several keys, each by itself: not atomic", Since: "1.0.1", Group: groupString, Complexity: perKey,
-		ACL: aclString, Tips: tipsAllOK, KeyFlags: keyOverwrite, Args: []Argument{
+		Summary: "Sets several keys, each by itself: not atomic", Since: "1.0.1", Group: groupString,
+		Complexity: perKey,
+		ACL:        aclString, Tips: tipsAllOK, KeyFlags: keyOverwrite, Args: []Argument{
 			{Name: "key_value", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argKey, argValue}}}}},
 	{Name: "strlen", Code: 23, Arity: 2, Flags: Fast, Keys: oneKey, Run: length, Help: Help{
 		Summary: "Returns the length of a value in bytes", Since: "2.2.0", Group: groupString, Complexity: constant,
@@ -30,16 +37,20 @@ var stringCommands = []*Command{
 		Summary: "Returns a part of a value", Since: "2.4.0", Group: groupString, Complexity: perByte,
 		ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("end")}}},
 	{Name: "substr", Code: 25, Arity: 4, Flags: Returns, Keys: oneKey, Run: getRange, Help: Help{
-		Summary: "Returns a part of a value, the same as GETRANGE", Since: "1.0.0", Group: groupString, Complexity: perByte,
-		ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("end")}}},
+		Summary: "Returns a part of a value, the same as GETRANGE", Since: "1.0.0", Group: groupString,
+		Complexity: perByte,
+		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("end")}}},
 	{Name: "getset", Code: 26 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: getSet, Help: Help{
-		Summary: "Sets a key to a value and returns the one it had", Since: "1.0.0", Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyExchange, Args: []Argument{argKey, argValue}}},
+		Summary: "Sets a key to a value and returns the one it had", Since: "1.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, argValue}}},
 	{Name: "append", Code: 27 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: appendTo, Help: Help{
-		Summary: "Appends to a value, which is empty if there is none, and returns its length", Since: "2.0.0", Group: groupString, Complexity: perByte,
+		Summary: "Appends to a value, which is empty if there is none, and returns its length", Since: "2.0.0",
+		Group: groupString, Complexity: perByte,
 		ACL: aclString, KeyFlags: keyInsert, Args: []Argument{argKey, argValue}}},
 	{Name: "setrange", Code: 28 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setRange, Help: Help{
-		Summary: "Overwrites a part of a value, which becomes as long as that takes, and returns its length", Since: "2.2.0", Group: groupString, Complexity: perByte,
+		Summary: "Overwrites a part of a value, which becomes as long as that takes, and returns its length",
+		Since:   "2.2.0", Group: groupString, Complexity: perByte,
 		ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, integer("offset"), argValue}}},
 }
 

@@ -130,7 +130,8 @@ func TestWrongType(t *testing.T) {
 	s.r.Mark([]causal.Dot{other.Dot})
 	s.rows["k"] = causal.Container{}.Add(other)
 	for _, call := range [][]string{
-		{"get"}, {"strlen"}, {"getrange", "0", "1"}, {"getset", "v"}, {"set", "v", "get"}, {"getex", "ex", "1"}, {"incr"}, {"incrbyfloat", "1"}, {"append", "v"}, {"setrange", "0", "v"},
+		{"get"}, {"strlen"}, {"getrange", "0", "1"}, {"getset", "v"}, {"set", "v", "get"}, {"getex", "ex", "1"},
+		{"incr"}, {"incrbyfloat", "1"}, {"append", "v"}, {"setrange", "0", "v"},
 	} {
 		if got := s.do(call[0], "k", call[1:]...); got != errWrongType || s.rows["k"].Versions[0].Dot != other.Dot {
 			t.Errorf("%s: %s", call[0], got)
@@ -150,7 +151,10 @@ func TestAnEmptyTimeIsNone(t *testing.T) {
 	for _, call := range []struct {
 		name string
 		args [][]byte
-	}{{"setex", [][]byte{nil, []byte("v")}}, {"set", [][]byte{[]byte("v"), []byte("ex"), nil}}, {"getex", [][]byte{[]byte("px"), nil}}} {
+	}{
+		{"setex", [][]byte{nil, []byte("v")}}, {"set", [][]byte{[]byte("v"), []byte("ex"), nil}},
+		{"getex", [][]byte{[]byte("px"), nil}},
+	} {
 		s.do("set", "k", "old")
 		s.try("get", "k")
 		s.call.Code, s.call.Args = Named(call.name), call.args

@@ -34,9 +34,11 @@ const (
 	Fast    Flags = 1 << iota // O(1) or O(log n)
 	Grows                     // it may make the data larger: refused when memory is full
 	Returns                   // its reply may be as large as what the key holds
-	Dots                      // it deals in dots and contexts, so that what it sees must be stored as it is: no part of a chain
-	Chance                    // what it answers is left to chance: each call has its own answer
-	Stores                    // it writes one key over, and what is written follows from others: these may be of other slots
+	// it deals in dots and contexts, so that what it sees must be stored as it is: no part of a chain
+	Dots
+	Chance // what it answers is left to chance: each call has its own answer
+	// it writes one key over, and what is written follows from others: these may be of other slots
+	Stores
 )
 
 // Keys says which arguments are keys. What stands between a key and the next one belongs to it.

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write what follows from the table: testdata/numbers and the list in docs/commands.md")
+var update = flag.Bool("update", false,
+	"write what follows from the table: testdata/numbers and the list in docs/commands.md")
 
 // numbers lists the commands with their numbers.
 func numbers() (out string) {
@@ -48,8 +49,10 @@ func TestNumbersStay(t *testing.T) {
 
 // titles are the lines of the list in docs/commands.md, by group.
 var titles = map[string]string{
-	groupString: "strings", groupGeneric: "keys", groupSiblings: "siblings", groupHash: "hashes", "set": "sets", "sorted-set": "sorted sets",
-	"list": "lists", "stream": "streams", "geo": "places", "bitmap": "bitmaps", "hyperloglog": "HyperLogLog", groupScripting: "scripts",
+	groupString: "strings", groupGeneric: "keys", groupSiblings: "siblings", groupHash: "hashes", "set": "sets",
+	"sorted-set": "sorted sets",
+	"list":       "lists", "stream": "streams", "geo": "places", "bitmap": "bitmaps", "hyperloglog": "HyperLogLog",
+	groupScripting: "scripts",
 }
 
 // The list of commands in docs/commands.md has a line for each group.
@@ -89,13 +92,15 @@ func TestTheListHasEveryCommand(t *testing.T) {
 func TestEveryRowIsWhole(t *testing.T) {
 	for _, cmd := range Commands {
 		h := &cmd.Help
-		if (cmd.Run == nil) == (cmd.Across == nil) || cmd.Arity == 0 || cmd.Keys == (Keys{}) || cmd.Name != strings.ToLower(cmd.Name) {
+		if (cmd.Run == nil) == (cmd.Across == nil) || cmd.Arity == 0 || cmd.Keys == (Keys{}) ||
+			cmd.Name != strings.ToLower(cmd.Name) {
 			t.Errorf("%s: a column is missing", cmd.Name)
 		}
 		if titles[h.Group] == "" {
 			t.Errorf("%s: group %q has no line in docs/commands.md", cmd.Name, h.Group)
 		}
-		if h.Summary == "" || h.Since == "" || h.Group == "" || h.Complexity == "" || len(h.KeyFlags) == 0 || len(h.Args) == 0 {
+		if h.Summary == "" || h.Since == "" || h.Group == "" || h.Complexity == "" || len(h.KeyFlags) == 0 ||
+			len(h.Args) == 0 {
 			t.Errorf("%s: its help lacks something", cmd.Name)
 		}
 		if cmd.Run != nil && (cmd.Keys.Last == cmd.Keys.First) != (cmd.Join == Single) {

@@ -17,7 +17,8 @@ const Watch = 120 | Writes
 const unless = 121 | Writes
 
 // A mark has a byte for each version of the row, which says whether that was live, and its dot. That of a row of
-// more than markVersions is a hash of the live ones: then an element that was added and removed meanwhile is not noticed.
+// more than markVersions is a hash of the live ones: then an element that was added and removed meanwhile is not
+// noticed.
 const (
 	markSize     = 1 + 8 + 8
 	markVersions = 64

@@ -59,7 +59,9 @@ type Encoded struct {
 // MaxItems items without a deadline, and less than maxBytes; only a frame of a single item may be larger than that,
 // room not counted. Such a unit is emit's to keep, any other valid during the call only; before one that somebody waits
 // for goes a frame that announces it. The scratch buffer is returned for the next call.
-func AppendFrames(scratch []byte, h Header, first Encoded, items []Item, maxBytes, room int, emit func(unit []byte)) []byte {
+func AppendFrames(
+	scratch []byte, h Header, first Encoded, items []Item, maxBytes, room int, emit func(unit []byte),
+) []byte {
 	head := room + headerSize
 	b, n := scratch[:0], 0
 	h.Deadline = 0
@@ -135,7 +137,9 @@ type Decoder struct {
 func (d *Decoder) Decode(frame []byte) (Header, []Item, error) {
 	clear(d.items)
 	r := reader{b: frame, memory: d}
-	h := Header{Version: r.byte(), Capabilities: r.uint32(), Epoch: r.uint64(), HLC: r.uint64(), Deadline: int64(r.uint64())}
+	h := Header{
+		Version: r.byte(), Capabilities: r.uint32(), Epoch: r.uint64(), HLC: r.uint64(), Deadline: int64(r.uint64()),
+	}
 	if r.err == nil && (h.Version < OldestVersion || h.Version > ProtocolVersion) {
 		r.fail("protocol version %d, this program speaks %d to %d", h.Version, OldestVersion, ProtocolVersion)
 	}

@@ -16,13 +16,18 @@ import (
 // An item of each kind, with every field that its kind carries.
 func oneOfEach() []Item {
 	row := causal.Container{
-		Versions: []causal.Version{{Dot: causal.Dot{Actor: 7, Seq: 3}, Kind: causal.KindString, HLC: 9, Expiry: 5, Payload: []byte("v")}},
-		Vector:   causal.Vector{{Actor: 7, Seq: 3}, {Actor: 8, Seq: 1}},
+		Versions: []causal.Version{
+			{Dot: causal.Dot{Actor: 7, Seq: 3}, Kind: causal.KindString, HLC: 9, Expiry: 5, Payload: []byte("v")},
+		},
+		Vector: causal.Vector{{Actor: 7, Seq: 3}, {Actor: 8, Seq: 1}},
 	}
 	clock := new(causal.Clock)
 	clock.Add(causal.Dot{Actor: 7, Seq: 1})
 	clock.Add(causal.Dot{Actor: 7, Seq: 3})
-	op := Op{Code: types.Named("vset"), ReadOne: true, Partition: 3, Slot: 9, Key: []byte("k"), Args: [][]byte{[]byte("c"), nil, []byte("v")}}
+	op := Op{
+		Code: types.Named("vset"), ReadOne: true, Partition: 3, Slot: 9, Key: []byte("k"),
+		Args: [][]byte{[]byte("c"), nil, []byte("v")},
+	}
 	reply := Result{Form: types.Bulk, Value: []byte("v")}
 	result := Result{Status: Uncertain, Reached: 1, Wanted: 2, Err: "why"}
 	return []Item{
@@ -40,8 +45,10 @@ func oneOfEach() []Item {
 		{Kind: ItemClock, ID: 10, Clock: clock, Flags: FlagWhole},
 		{Kind: ItemClock, ID: 11, Flags: FlagRefused},
 		{Kind: ItemPull, ID: 12, Partition: 1, Life: 7, Clock: clock, Repair: &Repair{Durable: clock}},
-		{Kind: ItemPulled, ID: 13, Partition: 1, Life: 7, Flags: FlagRefused, Horizon: row.Vector, Repair: &Repair{Durable: clock}},
-		{Kind: ItemPulled, ID: 13, Partition: 1, Life: 7, Repair: &Repair{Durable: clock}, Flags: FlagComplete, Clock: clock, Horizon: row.Vector,
+		{Kind: ItemPulled, ID: 13, Partition: 1, Life: 7, Flags: FlagRefused, Horizon: row.Vector,
+			Repair: &Repair{Durable: clock}},
+		{Kind: ItemPulled, ID: 13, Partition: 1, Life: 7, Repair: &Repair{Durable: clock}, Flags: FlagComplete,
+			Clock: clock, Horizon: row.Vector,
 			Entries: []LogEntry{
 				{Dot: causal.Dot{Actor: 7, Seq: 3}, Slot: 2, Key: []byte("k")},
 				{Dot: causal.Dot{Actor: 7, Seq: 4}, Dropped: clock},
@@ -51,20 +58,30 @@ func oneOfEach() []Item {
 		{Kind: ItemAgree, Blob: []byte("msg")},
 		{Kind: ItemWritten, ID: 16, Life: 7, Row: row, Result: &Result{Form: types.Int, Int: 1}},
 		{Kind: ItemResult, ID: 17, Result: &Result{Status: Failed, Form: types.Error, Err: "WRONGTYPE"}},
-		{Kind: ItemSums, ID: 17, Partition: 1, Horizon: row.Vector, Compare: &Compare{At: -4, Leaves: []Leaf{{Depth: 2, Slot: 3, Prefix: 1 << 60}}}},
-		{Kind: ItemKeys, ID: 18, Partition: 1, Horizon: row.Vector, Compare: &Compare{At: 4, Leaves: []Leaf{{Depth: 1, Slot: 3}, {Depth: 1, Slot: 4}}}},
-		{Kind: ItemHashed, ID: 19, Partition: 1, Flags: FlagComplete, Horizon: row.Vector, Compare: &Compare{Digests: []KeyDigest{{Slot: 3, Digest: 9}}}},
-		{Kind: ItemFetch, ID: 20, Partition: 1, Flags: FlagShared, Compare: &Compare{Digests: []KeyDigest{{Slot: 3, Key: []byte("k"), Digest: 9}}}},
+		{Kind: ItemSums, ID: 17, Partition: 1, Horizon: row.Vector, Compare: &Compare{
+			At: -4, Leaves: []Leaf{{Depth: 2, Slot: 3, Prefix: 1 << 60}},
+		}},
+		{Kind: ItemKeys, ID: 18, Partition: 1, Horizon: row.Vector, Compare: &Compare{
+			At: 4, Leaves: []Leaf{{Depth: 1, Slot: 3}, {Depth: 1, Slot: 4}},
+		}},
+		{Kind: ItemHashed, ID: 19, Partition: 1, Flags: FlagComplete, Horizon: row.Vector,
+			Compare: &Compare{Digests: []KeyDigest{{Slot: 3, Digest: 9}}}},
+		{Kind: ItemFetch, ID: 20, Partition: 1, Flags: FlagShared, Compare: &Compare{
+			Digests: []KeyDigest{{Slot: 3, Key: []byte("k"), Digest: 9}},
+		}},
 		{Kind: ItemFetched, ID: 21, Partition: 1, Clock: clock, Rows: []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}}},
 		{Kind: ItemHint, ID: 22, Partition: 1, Slot: 2, Key: []byte("k"), Life: 7, Row: row},
 		{Kind: ItemDurable, ID: 23, Partition: 1},
 		{Kind: ItemAdvert, ID: 24, Partition: 1, Life: 7, Repair: &Repair{Durable: clock}},
 		{Kind: ItemFill, ID: 25, Digest: 3, Partition: 1, Slot: 2, Key: []byte("k")},
-		{Kind: ItemFilled, ID: 26, Digest: 3, Partition: 1, Life: 7, Clock: clock, Repair: &Repair{Flushed: clock}, Horizon: row.Vector,
+		{Kind: ItemFilled, ID: 26, Digest: 3, Partition: 1, Life: 7, Clock: clock, Repair: &Repair{Flushed: clock},
+			Horizon: row.Vector,
 			Entries: []LogEntry{{Dot: causal.Dot{Actor: 7, Seq: 4}, Dropped: clock}},
 			Rows:    []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}}},
 		{Kind: ItemFilled, ID: 27, Digest: 3, Partition: 1, Flags: FlagRefused, Repair: &Repair{}},
-		{Kind: ItemActor, ID: 28, Digest: 3, Partition: 1, Life: 7, Repair: &Repair{Boots: []Boot{{Node: 5, Incarnation: 6}, {Node: 7, Incarnation: 8}}}},
+		{Kind: ItemActor, ID: 28, Digest: 3, Partition: 1, Life: 7, Repair: &Repair{
+			Boots: []Boot{{Node: 5, Incarnation: 6}, {Node: 7, Incarnation: 8}},
+		}},
 		{Kind: ItemActorKnown, ID: 29, Partition: 1, Life: 7, Clock: clock, Digest: 4},
 		{Kind: ItemActorKnown, ID: 30, Partition: 1, Life: 7, Flags: FlagRefused},
 		{Kind: ItemClose, Partition: 1, Life: 7, Clock: clock, Digest: 4},
@@ -73,10 +90,15 @@ func oneOfEach() []Item {
 		{Kind: ItemStream, ID: 1, Blob: []byte("message")},
 		{Kind: ItemTaken, ID: 1, Digest: 7},
 		Coming(ItemRow, 31, 1<<20),
-		{Kind: ItemReadAll, ID: 34, Partition: 1, Slot: 2, Digest: 9, Rows: []KeyRow{{Slot: 2, Key: []byte("k")}, {Slot: 2, Key: []byte("l")}}},
-		{Kind: ItemRowAll, ID: 35, Flags: FlagFlushed, Rows: []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}}, Clock: clock},
+		{Kind: ItemReadAll, ID: 34, Partition: 1, Slot: 2, Digest: 9, Rows: []KeyRow{
+			{Slot: 2, Key: []byte("k")}, {Slot: 2, Key: []byte("l")},
+		}},
+		{Kind: ItemRowAll, ID: 35, Flags: FlagFlushed, Rows: []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}},
+			Clock: clock},
 		{Kind: ItemRowAll, ID: 35, Flags: FlagSame},
-		{Kind: ItemWriteAll, ID: 36, Partition: 1, Life: 7, Rows: []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}, {Slot: 2, Key: []byte("l"), Row: row}}},
+		{Kind: ItemWriteAll, ID: 36, Partition: 1, Life: 7, Rows: []KeyRow{
+			{Slot: 2, Key: []byte("k"), Row: row}, {Slot: 2, Key: []byte("l"), Row: row},
+		}},
 		{Kind: ItemHintAll, ID: 37, Partition: 1, Life: 7, Rows: []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}}},
 		{Kind: ItemAwait, ID: 34, Partition: 1, Slot: 2, Key: []byte("k"), Digest: 5<<8 | 7},
 		{Kind: ItemTurn, ID: 34, Partition: 1, Slot: 2, Key: []byte("k")},
@@ -85,7 +107,9 @@ func oneOfEach() []Item {
 		{Kind: ItemLease, ID: 1 << 40},
 		{Kind: ItemLeased, ID: 1 << 40, Digest: 150, Life: 7},
 		{Kind: ItemList, ID: 32, Partition: 1, Digest: 5, Compare: &Compare{At: 100}},
-		{Kind: ItemListed, ID: 33, Partition: 1, Digest: 6, Compare: &Compare{Digests: []KeyDigest{{Slot: 3, Key: []byte("k"), Digest: 1}}}},
+		{Kind: ItemListed, ID: 33, Partition: 1, Digest: 6, Compare: &Compare{
+			Digests: []KeyDigest{{Slot: 3, Key: []byte("k"), Digest: 1}},
+		}},
 	}
 }
 
@@ -147,7 +171,10 @@ func TestFramesAreSplitByDeadlineAndSize(t *testing.T) {
 		for i := range rapid.IntRange(0, 30).Draw(t, "items") {
 			it := Item{Kind: ItemMap, ID: uint64(i), Blob: make([]byte, rapid.IntRange(0, 120).Draw(t, "size"))}
 			if rapid.Bool().Draw(t, "op") {
-				it = Item{Kind: ItemOp, ID: uint64(i), Op: &Op{Code: types.Named("get"), Key: []byte("k")}, Deadline: rapid.Int64Range(1, 3).Draw(t, "deadline")}
+				it = Item{
+					Kind: ItemOp, ID: uint64(i), Op: &Op{Code: types.Named("get"), Key: []byte("k")},
+					Deadline: rapid.Int64Range(1, 3).Draw(t, "deadline"),
+				}
 			}
 			items = append(items, it)
 		}
@@ -197,10 +224,12 @@ func TestAFrameHasABoundedNumberOfItems(t *testing.T) {
 func TestLengthsAreNotBelieved(t *testing.T) {
 	head := someHeader.append(nil)
 	for name, body := range map[string][]byte{
-		"an item of 4 GiB":        {byte(ItemMap), 0, 0xff, 0xff, 0xff, 0xff, 1},
-		"a key of 2^60 bytes":     {byte(ItemRead), 0, 0, 0, 0, 14, 1, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x0f},
-		"a row of 4 GiB":          {byte(ItemRow), 0, 0, 0, 0, 5, 1, 0xff, 0xff, 0xff, 0xff},
-		"2^35 log entries":        {byte(ItemPulled), 0, 0, 0, 0, 16, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0xff, 0xff, 0xff, 0xff, 0x7f},
+		"an item of 4 GiB": {byte(ItemMap), 0, 0xff, 0xff, 0xff, 0xff, 1},
+		"a key of 2^60 bytes": {byte(ItemRead), 0, 0, 0, 0, 14, 1, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
+			0xff, 0xff, 0x0f},
+		"a row of 4 GiB": {byte(ItemRow), 0, 0, 0, 0, 5, 1, 0xff, 0xff, 0xff, 0xff},
+		"2^35 log entries": {byte(ItemPulled), 0, 0, 0, 0, 16, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0xff, 0xff, 0xff,
+			0xff, 0x7f},
 		"a slot beyond the last":  {byte(ItemRead), 0, 0, 0, 0, 6, 1, 0, 0, 0x40, 0, 0},
 		"an operation cut short":  {byte(ItemOp), 0, 0, 0, 0, 6, 1, 0, 0, 0, 0, 0},
 		"a kind without a length": {byte(itemKinds), 0, 0, 0},
@@ -231,7 +260,9 @@ func FuzzDecodeFrame(f *testing.F) {
 			}
 			return
 		}
-		items = slices.DeleteFunc(items, func(it Item) bool { return it.Kind == ItemInvalid || it.Flags == FlagRefused })
+		items = slices.DeleteFunc(items, func(it Item) bool {
+			return it.Kind == ItemInvalid || it.Flags == FlagRefused
+		})
 		again := encode(h, items, 1<<30)
 		if len(items) == 0 {
 			return

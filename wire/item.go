@@ -10,52 +10,87 @@ type Kind uint8
 
 // The items. Values are part of the peer protocol: append, never renumber.
 const (
-	ItemInvalid     Kind = iota // never sent. Decoded: what this program does not know: ID, Digest: its kind
-	ItemOp                      // an operation forwarded to a coordinator: ID, Hop, Deadline, Op
-	ItemResult                  // its answer: ID, Result; FlagRefused: another owner may do it
-	ItemWrite                   // a container to take in: ID, Partition, Slot, Key, Life, Row
-	ItemFlush                   // a range tombstone to take in: ID, Partition, Life, Dot, Clock
-	ItemAck                     // answer to ItemWrite and ItemFlush: ID, FlagRefused, FlagUncovered
-	ItemRead                    // what do you hold: ID, Partition, Slot, Key, Digest of what the reader holds
-	ItemRow                     // answer to ItemRead: ID, FlagSame or Row, FlagWhole, FlagRefused; with FlagFlushed Clock
-	ItemClockRead               // what have you processed: ID, Partition
-	ItemClock                   // its answer: ID, Clock, FlagWhole, FlagRefused
-	ItemPull                    // what do I lack: ID, Partition, Life, Clock, Repair.Durable
-	ItemPulled                  // its answer: ID, Partition, Life, Repair.Durable, Entries, Rows, and with FlagComplete Clock and Horizon; FlagRefused: the clock shown does not cover Horizon
-	ItemMap                     // a ring map: Blob; empty: please send yours
-	ItemAgree                   // a message of the map agreement: Blob
-	ItemWritten                 // answer to an ItemOp with FlagShared: ID, Life, Row to take in, Result, FlagShared
-	ItemSums                    // hash what you hold under a leaf, child by child: ID, Partition, At, Horizon, Leaves (one)
-	ItemKeys                    // list what you hold under leaves: ID, Partition, At, Horizon, Leaves
-	ItemHashed                  // answer to both: ID, Partition, Horizon, Digests (of children, or of keys), FlagComplete: none was left out; FlagRefused: not an owner that can
-	ItemFetch                   // the rows of keys: ID, Partition, Digests as the asker has them; FlagShared: see whether yours is lost
-	ItemFetched                 // answer: ID, Partition, Clock before the rows were read, Rows of the first of the keys, in their order; FlagRefused: the first one's cannot be read
-	ItemHint                    // a copy to keep for owners that cannot be reached, answered by ItemAck: ID, Partition, Slot, Key, Life, Row
-	ItemDurable                 // what is durable at your replica: ID, Partition
-	ItemAdvert                  // its answer: ID, Partition, Life, Repair.Durable, FlagRefused
-	ItemFill                    // the rows of the next range: ID, Digest: number of the range from 0; Partition; but for range 0 Slot, Key: after this row
-	ItemFilled                  // its answer: ID, Digest, Partition, Life, Clock before the rows were read, Repair.Flushed, Horizon, Entries (of range 0: flushes), Rows; FlagComplete: none follow; FlagWhole, FlagRefused
-	ItemActor                   // what do you know of an actor whose life is over, which is fenced from now on: ID, Digest: the map's epoch; Partition, Life (of the actor), Repair.Boots
-	ItemActorKnown              // its answer: ID, Partition, Life (of the actor), Clock: its dots; Digest: its highest seq known; FlagShared: a hint is held; FlagRefused: it is not over, or this replica is being filled, or Boots are not those connected here
-	ItemClose                   // an actor's dots that are not in Clock exist nowhere: Partition, Life (of the actor), Digest: its highest seq; Clock
-	ItemFilling                 // the sender's replicas that are being filled: ID: counts up in a connection; Blob: a bit per partition, the lowest bit of the first byte first
-	ItemComing                  // the answer to a question of the receiver takes longer, since it is large: see Coming
-	ItemList                    // which keys have a value at your replica: ID, Partition, Digest: the ring.Cursor to begin at, Compare.At: rows to look at
-	ItemListed                  // its answer: ID, Partition, Digest: the ring.Cursor to go on at, Compare.Digests: of a key it is the causal.Kind shown; FlagComplete: no key is behind them; FlagRefused
-	ItemReadAll                 // ItemRead of several keys of a slot: ID, Partition, Slot, Digest of their rows together, Rows (keys alone)
-	ItemRowAll                  // answer to ItemReadAll, as ItemRow: Rows instead of Row, one for each key
-	ItemWriteAll                // rows of a slot to take in together, as ItemWrite: ID, Partition, Life, Rows
-	ItemHintAll                 // rows of a slot to keep, as ItemHint: ID, Partition, Life, Rows
-	ItemStream                  // the next bytes of one of package pubsub's streams: ID: which, Blob
-	ItemTaken                   // so many of its bytes have come: ID: which, Digest
-	ItemFormer                  // the sender's replicas that are nobody's place any more: as ItemFilling
-	ItemAwait                   // a client of the sender waits for a key to get something, or goes on to: ID: of the client; Partition, Slot, Key, Digest: since when (unix ms) << 8 | the causal.Kind it waits for, Blob: its rivals, see types.Wait
-	ItemTurn                    // it has something, and it is that client's turn: ID, Partition, Slot, Key
-	ItemLeave                   // the client does not wait any more: ID, Partition, Slot, Key
-	ItemLacks                   // a difference came, and the sender lacks something of what it follows: send all of the row as an ItemWrite that nobody waits for: Partition, Slot, Key
-	ItemUnsupported             // answer to an item that this program does not know: ID, Digest: its kind. Decoded it is a refusal: see refuse
-	ItemLease                   // may I answer reads alone where I am the first owner: ID: the asker's time; 0: it does so no more
-	ItemLeased                  // its answer: yes: ID, Digest: for how many ms, Life: another one whenever something came to the sender that the asker may lack
+	ItemInvalid Kind = iota // never sent. Decoded: what this program does not know: ID, Digest: its kind
+	ItemOp                  // an operation forwarded to a coordinator: ID, Hop, Deadline, Op
+	ItemResult              // its answer: ID, Result; FlagRefused: another owner may do it
+	ItemWrite               // a container to take in: ID, Partition, Slot, Key, Life, Row
+	ItemFlush               // a range tombstone to take in: ID, Partition, Life, Dot, Clock
+	ItemAck                 // answer to ItemWrite and ItemFlush: ID, FlagRefused, FlagUncovered
+	ItemRead                // what do you hold: ID, Partition, Slot, Key, Digest of what the reader holds
+	// answer to ItemRead: ID, FlagSame or Row, FlagWhole, FlagRefused; with FlagFlushed Clock
+	ItemRow
+	ItemClockRead // what have you processed: ID, Partition
+	ItemClock     // its answer: ID, Clock, FlagWhole, FlagRefused
+	ItemPull      // what do I lack: ID, Partition, Life, Clock, Repair.Durable
+	// its answer: ID, Partition, Life, Repair.Durable, Entries, Rows, and with FlagComplete Clock and Horizon;
+	// FlagRefused: the clock shown does not cover Horizon
+	ItemPulled
+	ItemMap     // a ring map: Blob; empty: please send yours
+	ItemAgree   // a message of the map agreement: Blob
+	ItemWritten // answer to an ItemOp with FlagShared: ID, Life, Row to take in, Result, FlagShared
+	// hash what you hold under a leaf, child by child: ID, Partition, At, Horizon, Leaves (one)
+	ItemSums
+	ItemKeys // list what you hold under leaves: ID, Partition, At, Horizon, Leaves
+	// answer to both: ID, Partition, Horizon, Digests (of children, or of keys), FlagComplete: none was left out;
+	// FlagRefused: not an owner that can
+	ItemHashed
+	// the rows of keys: ID, Partition, Digests as the asker has them; FlagShared: see whether yours is lost
+	ItemFetch
+	// answer: ID, Partition, Clock before the rows were read, Rows of the first of the keys, in their order;
+	// FlagRefused: the first one's cannot be read
+	ItemFetched
+	// a copy to keep for owners that cannot be reached, answered by ItemAck: ID, Partition, Slot, Key, Life, Row
+	ItemHint
+	ItemDurable // what is durable at your replica: ID, Partition
+	ItemAdvert  // its answer: ID, Partition, Life, Repair.Durable, FlagRefused
+	// the rows of the next range: ID, Digest: number of the range from 0; Partition; but for range 0 Slot, Key: after
+	// this row
+	ItemFill
+	// its answer: ID, Digest, Partition, Life, Clock before the rows were read, Repair.Flushed, Horizon, Entries (of
+	// range 0: flushes), Rows; FlagComplete: none follow; FlagWhole, FlagRefused
+	ItemFilled
+	// what do you know of an actor whose life is over, which is fenced from now on: ID, Digest: the map's epoch;
+	// Partition, Life (of the actor), Repair.Boots
+	ItemActor
+	// its answer: ID, Partition, Life (of the actor), Clock: its dots; Digest: its highest seq known; FlagShared: a
+	// hint is held; FlagRefused: it is not over, or this replica is being filled, or Boots are not those connected here
+	ItemActorKnown
+	// an actor's dots that are not in Clock exist nowhere: Partition, Life (of the actor), Digest: its highest seq;
+	// Clock
+	ItemClose
+	// the sender's replicas that are being filled: ID: counts up in a connection; Blob: a bit per partition, the lowest
+	// bit of the first byte first
+	ItemFilling
+	ItemComing // the answer to a question of the receiver takes longer, since it is large: see Coming
+	// which keys have a value at your replica: ID, Partition, Digest: the ring.Cursor to begin at, Compare.At: rows to
+	// look at
+	ItemList
+	// its answer: ID, Partition, Digest: the ring.Cursor to go on at, Compare.Digests: of a key it is the causal.Kind
+	// shown; FlagComplete: no key is behind them; FlagRefused
+	ItemListed
+	// ItemRead of several keys of a slot: ID, Partition, Slot, Digest of their rows together, Rows (keys alone)
+	ItemReadAll
+	ItemRowAll   // answer to ItemReadAll, as ItemRow: Rows instead of Row, one for each key
+	ItemWriteAll // rows of a slot to take in together, as ItemWrite: ID, Partition, Life, Rows
+	ItemHintAll  // rows of a slot to keep, as ItemHint: ID, Partition, Life, Rows
+	ItemStream   // the next bytes of one of package pubsub's streams: ID: which, Blob
+	ItemTaken    // so many of its bytes have come: ID: which, Digest
+	ItemFormer   // the sender's replicas that are nobody's place any more: as ItemFilling
+	// a client of the sender waits for a key to get something, or goes on to: ID: of the client; Partition, Slot, Key,
+	// Digest: since when (unix ms) << 8 | the causal.Kind it waits for, Blob: its rivals, see types.Wait
+	ItemAwait
+	ItemTurn  // it has something, and it is that client's turn: ID, Partition, Slot, Key
+	ItemLeave // the client does not wait any more: ID, Partition, Slot, Key
+	// a difference came, and the sender lacks something of what it follows: send all of the row as an ItemWrite that
+	// nobody waits for: Partition, Slot, Key
+	ItemLacks
+	// answer to an item that this program does not know: ID, Digest: its kind. Decoded it is a refusal: see refuse
+	ItemUnsupported
+	// may I answer reads alone where I am the first owner: ID: the asker's time; 0: it does so no more
+	ItemLease
+	// its answer: yes: ID, Digest: for how many ms, Life: another one whenever something came to the sender that the
+	// asker may lack
+	ItemLeased
 	itemKinds
 )
 
@@ -64,14 +99,17 @@ type Flags uint8
 
 // The flags.
 const (
-	FlagSame       Flags = 1 << iota // the answerer holds exactly what Digest says
-	FlagWhole                        // the answerer's replica is whole: its answer counts towards R
-	FlagRefused                      // nothing was done: not an owner here, older map, or not able to
-	FlagUncovered                    // the row held a live dot that the write had not seen
-	FlagComplete                     // nothing that the puller lacked was left out. ItemWritten: a quorum was read before, or need not be
-	FlagHandedOver                   // an owner hands the operation to the first owner: coordinate it or refuse it
-	FlagFlushed                      // Clock is what flushes dropped at the answerer
-	FlagShared                       // ItemFetch: see there. ItemOp: the asker is an owner and takes the outcome in itself; ItemWritten: the value of Row's only version is the operation's first argument and left out
+	FlagSame      Flags = 1 << iota // the answerer holds exactly what Digest says
+	FlagWhole                       // the answerer's replica is whole: its answer counts towards R
+	FlagRefused                     // nothing was done: not an owner here, older map, or not able to
+	FlagUncovered                   // the row held a live dot that the write had not seen
+	// nothing that the puller lacked was left out. ItemWritten: a quorum was read before, or need not be
+	FlagComplete
+	FlagHandedOver // an owner hands the operation to the first owner: coordinate it or refuse it
+	FlagFlushed    // Clock is what flushes dropped at the answerer
+	// ItemFetch: see there. ItemOp: the asker is an owner and takes the outcome in itself; ItemWritten: the value of
+	// Row's only version is the operation's first argument and left out
+	FlagShared
 )
 
 // FlagClaim of ItemWrite, ItemWriteAll and ItemWritten: take the row exactly as it is, if it has seen all that you

@@ -5,7 +5,8 @@ package wire
 // Unsupported is the answer to an item that a later version of the program has sent and this one does not know. ok is
 // false where nobody waits for one.
 func (it *Item) Unsupported() (answer Item, ok bool) {
-	return Item{Kind: ItemUnsupported, ID: it.ID, Digest: it.Digest}, it.Kind == ItemInvalid && it.ID != 0 && it.Digest != 0
+	return Item{Kind: ItemUnsupported, ID: it.ID, Digest: it.Digest}, it.Kind == ItemInvalid && it.ID != 0 &&
+		it.Digest != 0
 }
 
 // refuse makes of a peer's word that it does not know a question the answer that says that nothing was done, so that
@@ -14,7 +15,9 @@ func (it *Item) refuse(question Kind) {
 	it.Flags, it.Digest = FlagRefused, uint64(question)
 	switch question {
 	case ItemOp:
-		it.Kind, it.Result = ItemResult, &Result{Status: TryAgain, Err: "the node that coordinates the key runs an earlier version of shoal"}
+		it.Kind, it.Result = ItemResult, &Result{
+			Status: TryAgain, Err: "the node that coordinates the key runs an earlier version of shoal",
+		}
 	case ItemWrite, ItemFlush, ItemHint, ItemWriteAll, ItemHintAll:
 		it.Kind = ItemAck
 	case ItemRead:

@@ -59,8 +59,9 @@ func TestARowOfALaterFormIsUnsupported(t *testing.T) {
 
 func TestWhatIsNotKnownIsRefused(t *testing.T) {
 	for question, answer := range map[Kind]Kind{
-		ItemOp: ItemResult, ItemWrite: ItemAck, ItemHintAll: ItemAck, ItemRead: ItemRow, ItemReadAll: ItemRowAll, ItemClockRead: ItemClock,
-		ItemPull: ItemUnsupported,
+		ItemOp: ItemResult, ItemWrite: ItemAck, ItemHintAll: ItemAck, ItemRead: ItemRow, ItemReadAll: ItemRowAll,
+		ItemClockRead: ItemClock,
+		ItemPull:      ItemUnsupported,
 	} {
 		word := Item{Kind: ItemUnsupported, ID: 5, Digest: uint64(question)}
 		_, got, err := DecodeFrame(encode(someHeader, []Item{word}, 1<<20)[0])

@@ -26,7 +26,8 @@ func TestLargeAnswersAreAnnounced(t *testing.T) {
 		t.Fatalf("%d frames", len(frames))
 	}
 	kind, bytes := frames[1][0].Announced()
-	if it := &frames[1][0]; len(frames[1]) != 1 || it.Kind != ItemComing || it.ID != 2 || kind != ItemResult || bytes < len(large) || bytes > len(large)+100 {
+	if it := &frames[1][0]; len(frames[1]) != 1 || it.Kind != ItemComing || it.ID != 2 || kind != ItemResult ||
+		bytes < len(large) || bytes > len(large)+100 {
 		t.Errorf("announced %+v: %d bytes of %d", it, bytes, kind)
 	}
 }

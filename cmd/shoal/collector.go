@@ -22,7 +22,8 @@ func leaveGarbageRoom() {
 	var afterRound func(*collected)
 	afterRound = func(x *collected) {
 		metrics.Read(live)
-		if percent := collectorPercent(live[0].Value.Uint64()); percent != set { // setting it stops the program for a moment
+		// setting it stops the program for a moment
+		if percent := collectorPercent(live[0].Value.Uint64()); percent != set {
 			set = percent
 			debug.SetGCPercent(percent)
 		}

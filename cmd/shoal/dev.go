@@ -29,12 +29,14 @@ func devCommand() *cobra.Command {
 	var deadline time.Duration
 	c := checked(&cobra.Command{
 		Use: "dev", Short: "Run a cluster in this process, for trying things out",
-		Long: "Run a cluster in this process, for trying things out. Type cut to cut the network between its nodes in two, and heal to mend it.",
+		Long: "Run a cluster in this process, for trying things out. Type cut to cut the network between its nodes " +
+			"in two, and heal to mend it.",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := fromEnvironment(c.Flags()); err != nil {
 				return wrong(err)
 			}
-			return dev(c.Context(), nodes, port, dir, verbose, secured, deadline, c.InOrStdin(), c.OutOrStdout(), c.ErrOrStderr())
+			return dev(c.Context(), nodes, port, dir, verbose, secured, deadline, c.InOrStdin(), c.OutOrStdout(),
+				c.ErrOrStderr())
 		},
 	}, 0, 0, "")
 	c.Flags().IntVar(&nodes, "nodes", 3, "number of nodes")
@@ -42,11 +44,15 @@ func devCommand() *cobra.Command {
 	c.Flags().StringVar(&dir, "dir", "", "`folder` to keep the data in (default: a temporary one, removed at exit)")
 	c.Flags().BoolVar(&verbose, "verbose", false, "log what the nodes do")
 	c.Flags().DurationVar(&deadline, "deadline", node.DefaultTimeout, "`time` within which an operation is answered")
-	c.Flags().BoolVar(&secured, "tls", false, "speak TLS with clients and between nodes, with certificates made in the folder")
+	c.Flags().BoolVar(&secured, "tls", false,
+		"speak TLS with clients and between nodes, with certificates made in the folder")
 	return c
 }
 
-func dev(ctx context.Context, nodes, port int, dir string, verbose, secured bool, deadline time.Duration, stdin io.Reader, stdout, stderr io.Writer) error {
+func dev(
+	ctx context.Context, nodes, port int, dir string, verbose, secured bool, deadline time.Duration, stdin io.Reader,
+	stdout, stderr io.Writer,
+) error {
 	switch {
 	case nodes < 1 || nodes > 64:
 		return wrong(fmt.Errorf("--nodes %d: want 1 to 64", nodes))
@@ -65,7 +71,10 @@ func dev(ctx context.Context, nodes, port int, dir string, verbose, secured bool
 	if verbose {
 		log = slog.New(slog.NewTextHandler(stderr, nil))
 	}
-	c := devCluster{dir: dir, port: port, deadline: deadline, log: log, stdout: stdout, network: &network{first: port + 10000, count: nodes, links: map[*link]bool{}}}
+	c := devCluster{
+		dir: dir, port: port, deadline: deadline, log: log, stdout: stdout,
+		network: &network{first: port + 10000, count: nodes, links: map[*link]bool{}},
+	}
 	how := ""
 	if secured {
 		certs, err := devTLS(filepath.Join(dir, "tls"))
@@ -76,7 +85,9 @@ func dev(ctx context.Context, nodes, port int, dir string, verbose, secured bool
 	}
 	err := c.start(ctx, nodes)
 	if err == nil {
-		fmt.Fprintf(stdout, "\nConnect to any of them, for instance:\n  redis-cli -p %d%s\n  redis-cli -c -p %d%s\nType cut to cut the network between the nodes in two, and heal to mend it. Ctrl-C stops the cluster.\n", port, how, port+nodes-1, how)
+		fmt.Fprintf(stdout, "\nConnect to any of them, for instance:\n  redis-cli -p %d%s\n  redis-cli -c -p %d%s\n"+
+			"Type cut to cut the network between the nodes in two, and heal to mend it. Ctrl-C stops the cluster.\n",
+			port, how, port+nodes-1, how)
 		readInBackground()
 		go c.network.obey(stdin, stdout)
 		select {

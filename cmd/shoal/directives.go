@@ -23,7 +23,8 @@ var refusedDirectives = map[string]string{
 	"cluster-announce-client-port":     "say announce HOST:PORT, which clients are told",
 	"cluster-announce-client-tls-port": "say cluster-announce-tls-port",
 
-	"cluster-announce-ip":       "say announce HOST:PORT, which clients are told, and announce-peer HOST:PORT, which nodes are told",
+	"cluster-announce-ip": "say announce HOST:PORT, which clients are told, and announce-peer HOST:PORT, which " +
+		"nodes are told",
 	"cluster-announce-port":     "say announce HOST:PORT, which clients are told",
 	"cluster-announce-bus-port": "say announce-peer HOST:PORT, which nodes are told",
 	"cluster-announce-hostname": "say announce HOST:PORT, which clients are told",

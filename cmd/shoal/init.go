@@ -18,7 +18,8 @@ func initCommand() *cobra.Command {
 	var secret string
 	var secured clientTLS
 	c := checked(&cobra.Command{
-		Use: "init HOST:PEERPORT", Short: "Tell a node that waits for others to found a cluster with those that are there",
+		Use:   "init HOST:PEERPORT",
+		Short: "Tell a node that waits for others to found a cluster with those that are there",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := fromEnvironment(c.Flags()); err != nil {
 				return wrong(err)

@@ -17,8 +17,9 @@ import (
 // The exit statuses beside 0.
 const (
 	exitFailed = 1
-	exitUsage  = 2 // what was said on the command line, in the environment or in the file is wrong: it will be at the next start, too
-	exitDisk   = 3
+	// what was said on the command line, in the environment or in the file is wrong: it will be at the next start, too
+	exitUsage = 2
+	exitDisk  = 3
 )
 
 func main() {
@@ -53,9 +54,12 @@ func shoal() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "shoal",
 		Short: "A leaderless, replicated store that speaks the Redis protocol",
-		Long: "shoal is a leaderless, always-writable, replicated key-value store that stock Redis clients use unchanged.\n\n" +
-			"Every flag can also be given in the environment: --maxmemory-policy is SHOAL_MAXMEMORY_POLICY. shoal completion --help says how your " +
-			"shell completes them.\n\nExit status: 0, 1 after a failure, 2 when the command, its flags or its file are wrong, 3 when the disk failed.",
+		Long: "shoal is a leaderless, always-writable, replicated key-value store that stock Redis clients use " +
+			"unchanged.\n\n" +
+			"Every flag can also be given in the environment: --maxmemory-policy is SHOAL_MAXMEMORY_POLICY. shoal " +
+			"completion --help says how your " +
+			"shell completes them.\n\nExit status: 0, 1 after a failure, 2 when the command, its flags or its file " +
+			"are wrong, 3 when the disk failed.",
 		Version:       resp.ShoalVersion,
 		SilenceErrors: true,
 		SilenceUsage:  true,

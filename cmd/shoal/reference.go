@@ -14,14 +14,18 @@ import (
 
 // referenceCommand writes what docs/reference holds, or the man pages that packages bring along.
 func referenceCommand() *cobra.Command {
-	c := checked(&cobra.Command{Use: "reference FOLDER", Short: "Write the reference of this command line", Hidden: true}, 1, 1, "reference wants a folder")
+	c := checked(&cobra.Command{
+		Use: "reference FOLDER", Short: "Write the reference of this command line", Hidden: true,
+	}, 1, 1, "reference wants a folder")
 	man := c.Flags().Bool("man", false, "write man pages")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := os.MkdirAll(args[0], 0o755); err != nil {
 			return err
 		}
 		if *man {
-			return doc.GenManTree(shoal(), &doc.GenManHeader{Title: "SHOAL", Section: "1", Source: "shoal", Manual: "shoal"}, args[0])
+			return doc.GenManTree(shoal(), &doc.GenManHeader{
+				Title: "SHOAL", Section: "1", Source: "shoal", Manual: "shoal",
+			}, args[0])
 		}
 		pages, err := reference()
 		for name, text := range pages {
@@ -88,10 +92,13 @@ counts before the environment, and that before the file. ` + "`CONFIG GET`" + ` 
 			fmt.Fprintf(b, "| `%s` | %s | %s |\n", f.Name, shownDefault(f), usage)
 		}
 	})
-	fmt.Fprintf(b, "\n## Redis's own, which CONFIG SET changes while the node runs\n\nWith Redis's meaning; `maxmemory`, `maxmemory-policy` and "+
-		"`requirepass` are more of them. `CONFIG REWRITE` writes what was changed into the file.\n\n| name | default |\n|---|---|\n%s\n", strings.Join(changeable, "\n"))
+	fmt.Fprintf(b, "\n## Redis's own, which CONFIG SET changes while the node runs\n\nWith Redis's meaning; "+
+		"`maxmemory`, `maxmemory-policy` and "+
+		"`requirepass` are more of them. `CONFIG REWRITE` writes what was changed into the file.\n\n| name | default "+
+		"|\n|---|---|\n%s\n", strings.Join(changeable, "\n"))
 	fmt.Fprintf(b, "\n## Refused, unless they are off\n\n%s\n", strings.Join(refused, "\n"))
-	fmt.Fprintf(b, "\n## Without a meaning here\n\nThe node starts, and names them in one warning.\n\n%s\n", strings.Join(ignored, " "))
+	fmt.Fprintf(b, "\n## Without a meaning here\n\nThe node starts, and names them in one warning.\n\n%s\n",
+		strings.Join(ignored, " "))
 	return b.String()
 }
 

@@ -19,11 +19,14 @@ const askTimeout = 10 * time.Second
 func ringCommand() *cobra.Command {
 	commands := []string{"status", "plan", "commit", "cancel", "leave", "replace", "forget", "weight", "zone", "force"}
 	c := checked(&cobra.Command{
-		Use:   "ring status | plan ... | commit | cancel | leave NODE | replace OLD NEW | forget NODE | weight NODE W | zone NODE Z | force LOST ...",
+		Use: "ring status | plan ... | commit | cancel | leave NODE | replace OLD NEW | forget NODE | weight NODE " +
+			"W | zone NODE Z | force LOST ...",
 		Short: "Show which nodes there are and what they own, and change it",
-		Long: "Show which nodes there are and what they own, and change it. Nodes join by themselves: see shoal serve --join. `plan` before " +
+		Long: "Show which nodes there are and what they own, and change it. Nodes join by themselves: see shoal " +
+			"serve --join. `plan` before " +
 			"another command shows what that would do.",
-		Example:   "  shoal ring status --wait\n  shoal ring plan leave n2\n  shoal ring leave n2 --wait\n  shoal ring replace n2 n5",
+		Example: "  shoal ring status --wait\n  shoal ring plan leave n2\n  shoal ring leave n2 --wait\n  shoal " +
+			"ring replace n2 n5",
 		ValidArgs: commands,
 	}, 1, math.MaxInt, "ring wants a command: "+strings.Join(commands, ", "))
 	wait := c.Flags().Bool("wait", false, "show how far partitions have moved until all have")
@@ -104,7 +107,10 @@ func (a *asker) do(ctx context.Context, words ...any) (string, error) {
 	if err != nil {
 		return "", wrong(err)
 	}
-	client := redis.NewClient(&redis.Options{Addr: a.at, TLSConfig: tls, Protocol: 2, Username: a.user, Password: password, MaxRetries: -1, ReadTimeout: askTimeout, DisableIdentity: true})
+	client := redis.NewClient(&redis.Options{
+		Addr: a.at, TLSConfig: tls, Protocol: 2, Username: a.user, Password: password, MaxRetries: -1,
+		ReadTimeout: askTimeout, DisableIdentity: true,
+	})
 	defer client.Close()
 	text, err := client.Do(ctx, words...).Text()
 	switch {

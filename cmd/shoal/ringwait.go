@@ -103,7 +103,8 @@ func (w *waiting) line(now map[string]int64, early bool) string {
 		if s := now["seconds"]; s >= 0 {
 			left = (time.Duration(s) * time.Second).String() + " left"
 		}
-		return fmt.Sprintf("[%-*s] %3.0f%%  %d keys to copy, %d a second, %s", progressWidth, bar, 100*done, keys, now["keys_per_second"], left)
+		return fmt.Sprintf("[%-*s] %3.0f%%  %d keys to copy, %d a second, %s",
+			progressWidth, bar, 100*done, keys, now["keys_per_second"], left)
 	case now["partitions"] > 0:
 		return fmt.Sprintf("%d partitions are to get other owners", now["partitions"])
 	case now["fills"] > 0:

@@ -31,8 +31,10 @@ func serveCommand() *cobra.Command {
 	c := checked(&cobra.Command{
 		Use:   "serve [FILE]",
 		Short: "Run one node",
-		Long: "Run one node. With empty folders, N nodes that are told to join each other found a cluster together; without --join and --expect a " +
-			"node is a cluster of one.\n\nFILE has the form of redis.conf: each flag is a directive, and Redis's own are known. The command line " +
+		Long: "Run one node. With empty folders, N nodes that are told to join each other found a cluster together; " +
+			"without --join and --expect a " +
+			"node is a cluster of one.\n\nFILE has the form of redis.conf: each flag is a directive, and Redis's own " +
+			"are known. The command line " +
 			"counts before the environment, and that before the file.",
 		Example: "  shoal serve\n  shoal serve /etc/redis/redis.conf --port 7000\n" +
 			"  shoal serve --cluster-secret-file secret --join 10.0.0.1,10.0.0.2,10.0.0.3 --expect 3",
@@ -53,10 +55,13 @@ func serveCommand() *cobra.Command {
 // complete tells shells which values there are.
 func complete(c *cobra.Command) {
 	for name, values := range map[string][]string{
-		"appendfsync": {"always", "one", "everysec", "no"}, "loglevel": logLevels, "maxmemory-policy": resp.PolicyNames(),
-		"tls-auth-clients": {"yes", "no", "optional"}, "tls-cluster": {"yes", "no", "optional"}, "tls-protocols": {"TLSv1.2", "TLSv1.3"},
+		"appendfsync": {"always", "one", "everysec", "no"}, "loglevel": logLevels,
+		"maxmemory-policy": resp.PolicyNames(),
+		"tls-auth-clients": {"yes", "no", "optional"}, "tls-cluster": {"yes", "no", "optional"},
+		"tls-protocols": {"TLSv1.2", "TLSv1.3"},
 	} {
-		if err := c.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)); err != nil {
+		if err := c.RegisterFlagCompletionFunc(name,
+			cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)); err != nil {
 			panic(err) // there is no such flag
 		}
 	}
@@ -86,7 +91,8 @@ func serve(c *cobra.Command, s *settings) error {
 		return err
 	}
 	if inside {
-		o.Log.Warn("the folder holds Redis's data, which is left alone and not read: this node has a folder inside", "dir", dir)
+		o.Log.Warn("the folder holds Redis's data, which is left alone and not read: this node has a folder inside",
+			"dir", dir)
 	}
 	o.Dir = dir
 	if o.Name == "" {
@@ -110,10 +116,12 @@ func keepServing(ctx context.Context, s *settings, started func() bool) error {
 		return err
 	}
 	if o.Restored = o.Restored || copied; o.Restored {
-		o.Log.Warn("the folder was put back from a copy: the node takes what it lacks from the others before it answers by itself", "dir", o.Dir)
+		o.Log.Warn("the folder was put back from a copy: the node takes what it lacks from the others before it "+
+			"answers by itself", "dir", o.Dir)
 	}
 	for {
-		if err = runNode(ctx, s, started); !errors.Is(err, node.ErrReset) && !errors.Is(err, node.ErrForced) || ctx.Err() != nil {
+		if err = runNode(ctx, s, started); !errors.Is(err, node.ErrReset) && !errors.Is(err, node.ErrForced) ||
+			ctx.Err() != nil {
 			return err
 		}
 		o.Restored, started = false, endsWhileStarting(ctx, o.Log)

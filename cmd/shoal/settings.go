@@ -51,7 +51,8 @@ func newSettings() *settings {
 	s := &settings{FlagSet: pflag.NewFlagSet("serve", pflag.ContinueOnError), from: map[string]source{}}
 	s.SortFlags = false
 	o := &s.Options
-	s.StringVar(&o.Name, "name", "", "`name` of this node, unique in the cluster (default: the one that its folder knows, else the host's)")
+	s.StringVar(&o.Name, "name", "",
+		"`name` of this node, unique in the cluster (default: the one that its folder knows, else the host's)")
 	s.StringVar(&s.bind, "bind", "*", "`addresses` to listen on for clients, with blanks between them; * is all")
 	s.Uint16Var(&s.port, "port", 6379, "`port` for clients")
 	s.StringVar(&s.listen, "listen", "", "`host:port` for clients: --bind and --port in one")
@@ -59,33 +60,51 @@ func newSettings() *settings {
 	s.StringVar(&s.socketMode, "unixsocketperm", "", "`mode` of that socket, for instance 770")
 	s.StringVar(&o.Peer, "peer", "", "`host:port` for nodes, TCP and UDP (default: client port + 10000)")
 	s.StringVar(&o.Dir, "dir", "shoal-data", "`folder` of this node's data and identity")
-	s.StringSliceVar(&o.Join, "join", nil, "`host:peerport` of the nodes to found a cluster with, or to join, separated by commas; this node may be among them")
+	s.StringSliceVar(&o.Join, "join", nil, "`host:peerport` of the nodes to found a cluster with, or to join, "+
+		"separated by commas; this node may be among them")
 	s.IntVar(&o.Expect, "expect", 0, "`how many` nodes with empty folders found the cluster together")
-	s.BoolVar(&o.Staged, "staged", false, "join a cluster, but take no data before an operator types ring commit, or replaces another node by this one")
-	s.StringVar(&o.Announce, "announce", "", "`host:port` that clients are told (default: --listen, or this machine's address)")
-	s.StringVar(&o.AnnouncePeer, "announce-peer", "", "`host:port` that nodes are told (default: --peer, or this machine's address)")
+	s.BoolVar(&o.Staged, "staged", false,
+		"join a cluster, but take no data before an operator types ring commit, or replaces another node by this one")
+	s.StringVar(&o.Announce, "announce", "",
+		"`host:port` that clients are told (default: --listen, or this machine's address)")
+	s.StringVar(&o.AnnouncePeer, "announce-peer", "",
+		"`host:port` that nodes are told (default: --peer, or this machine's address)")
 	s.StringVar(&o.Zone, "zone", "", "failure `domain`: copies are spread over zones")
 	s.Uint32Var(&o.Weight, "weight", 1, "`share` of the load relative to the other nodes")
 	s.IntVar(&o.N, "n", 0, "`copies` of each key, fixed when the cluster is founded (default 3)")
 	s.IntVar(&o.R, "r", node.DefaultR, "`owners` that must answer a read")
 	s.IntVar(&o.W, "w", node.DefaultW, "`owners` that must have a write before it is acknowledged")
-	s.StringVar(&s.fsync, "appendfsync", "everysec", "when writes are forced to the disk: `always`, one (of the copies), everysec or no")
-	s.Var((*size)(&o.MemoryBytes), "memory", "`memory` for rows, for instance 512mb or 4gb (default: a quarter of the container's or the machine's)")
-	s.Var((*size)(&o.MaxMemory), "maxmemory", "`data` that this node may hold, in memory or not, for instance 10gb (default: no limit)")
-	s.StringVar(&o.MemoryPolicy, "maxmemory-policy", "noeviction", "`which` keys are evicted beyond that: allkeys-lru and the other names of Redis")
-	s.BoolVar(&o.Strict, "strict", false, "refuse reads that fewer than R owners can answer, and writes that fewer than W owners can take: no hints")
+	s.StringVar(&s.fsync, "appendfsync", "everysec",
+		"when writes are forced to the disk: `always`, one (of the copies), everysec or no")
+	s.Var((*size)(&o.MemoryBytes), "memory",
+		"`memory` for rows, for instance 512mb or 4gb (default: a quarter of the container's or the machine's)")
+	s.Var((*size)(&o.MaxMemory), "maxmemory",
+		"`data` that this node may hold, in memory or not, for instance 10gb (default: no limit)")
+	s.StringVar(&o.MemoryPolicy, "maxmemory-policy", "noeviction",
+		"`which` keys are evicted beyond that: allkeys-lru and the other names of Redis")
+	s.BoolVar(&o.Strict, "strict", false,
+		"refuse reads that fewer than R owners can answer, and writes that fewer than W owners can take: no hints")
 	s.Var((*size)(&o.HintBytes), "hints-max", "`disk` for hints, for instance 10gb (default: a tenth of the disk)")
-	s.Var((*size)(&o.LogKeepBytes), "log-max", "`disk` for log entries that an owner still lacks (default: a tenth of the disk)")
+	s.Var((*size)(&o.LogKeepBytes), "log-max",
+		"`disk` for log entries that an owner still lacks (default: a tenth of the disk)")
 	s.BoolVar(&o.Restored, "restored", false, "the folder was put back from a copy (found out by itself on Linux)")
-	s.BoolVar(&o.NoLoop, "no-loop", false, "serve each connection by a goroutine of its own, not all by one loop: more CPU per operation, but more than one core")
+	s.BoolVar(&o.NoLoop, "no-loop", false, "serve each connection by a goroutine of its own, not all by one loop: "+
+		"more CPU per operation, but more than one core")
 	s.DurationVar(&o.Timeout, "deadline", node.DefaultTimeout, "`time` within which an operation is answered")
-	s.DurationVar(&o.ReadLease, "read-lease", node.DefaultReadLease, "for `how long` at a time the owners of a key let the first of them answer reads alone; a write may wait that long after a node has vanished (0: never)")
-	s.DurationVar(&s.compare, "compare-every", node.DefaultCompareEvery, "`how often` replicas are compared with each other (0: never)")
-	s.StringVar(&o.Password, "requirepass", "", "the clients' `password`; others on this machine may see it here: better in a file")
-	s.StringVar(&s.passwordFile, "requirepass-file", "", "`file` with the clients' password; one written -FILE may be missing")
-	s.StringVar(&s.secretFile, "cluster-secret-file", "", "`file` with the secret that nodes share; one written -FILE may be missing")
-	s.StringVar(&s.aclFile, "aclfile", "", "`file` with the users, in place of lines that begin with user: see ACL SAVE; without a folder it lies in --dir")
-	s.StringArrayVar(&s.user, "user", nil, "`user` and what he may do, as in redis.conf: 'alice on >secret ~cart:* +@read'; any number of times")
+	s.DurationVar(&o.ReadLease, "read-lease", node.DefaultReadLease, "for `how long` at a time the owners of a key "+
+		"let the first of them answer reads alone; a write may wait that long after a node has vanished (0: never)")
+	s.DurationVar(&s.compare, "compare-every", node.DefaultCompareEvery,
+		"`how often` replicas are compared with each other (0: never)")
+	s.StringVar(&o.Password, "requirepass", "",
+		"the clients' `password`; others on this machine may see it here: better in a file")
+	s.StringVar(&s.passwordFile, "requirepass-file", "",
+		"`file` with the clients' password; one written -FILE may be missing")
+	s.StringVar(&s.secretFile, "cluster-secret-file", "",
+		"`file` with the secret that nodes share; one written -FILE may be missing")
+	s.StringVar(&s.aclFile, "aclfile", "", "`file` with the users, in place of lines that begin with user: see ACL "+
+		"SAVE; without a folder it lies in --dir")
+	s.StringArrayVar(&s.user, "user", nil,
+		"`user` and what he may do, as in redis.conf: 'alice on >secret ~cart:* +@read'; any number of times")
 	s.tls.add(s.FlagSet)
 	s.StringVar(&o.HTTP, "http", "", "`host:port` of /metrics, /healthz, /readyz and /status.json")
 	s.StringVar(&s.level, "loglevel", "notice", "`least` that is logged: debug, verbose, notice, warning or nothing")
@@ -252,7 +271,8 @@ func (s *settings) addresses() error {
 	o.Listen = net.JoinHostPort(strings.TrimPrefix(main, "-"), port)
 	if port == "0" && o.TLS.Port != 0 { // then that is the port which others follow from
 		if s.socket != "" {
-			return errors.New("--unixsocket is for clients without TLS, and with --port 0 there are none: say another port")
+			return errors.New(
+				"--unixsocket is for clients without TLS, and with --port 0 there are none: say another port")
 		}
 		port = strconv.Itoa(o.TLS.Port)
 	}

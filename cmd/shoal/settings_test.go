@@ -37,15 +37,21 @@ func gathered(t *testing.T, file string, environment map[string]string, args ...
 }
 
 func TestFlagsCountBeforeTheEnvironmentAndThatBeforeTheFile(t *testing.T) {
-	s, err := gathered(t, "r 1\nw 1\nzone file\nstrict yes\nmaxmemory 1gb\nslowlog-max-len 5\njoin a:1\njoin b:1\nmaxclients 7\n",
-		map[string]string{"SHOAL_ZONE": "env", "SHOAL_W": "3", "SHOAL_PORT": "tcp://10.0.0.1:6379", "SHOAL_MAXCLIENTS": "8"}, "--w=2", "--slowlog-max-len=6")
+	s, err := gathered(t,
+		"r 1\nw 1\nzone file\nstrict yes\nmaxmemory 1gb\nslowlog-max-len 5\njoin a:1\njoin b:1\nmaxclients 7\n",
+		map[string]string{
+			"SHOAL_ZONE": "env", "SHOAL_W": "3", "SHOAL_PORT": "tcp://10.0.0.1:6379", "SHOAL_MAXCLIENTS": "8",
+		}, "--w=2", "--slowlog-max-len=6")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.R != 1 || s.Zone != "env" || s.W != 2 || !s.Strict || s.MaxMemory != 1<<30 || !slices.Equal(s.Join, []string{"a:1", "b:1"}) || s.port != 6379 {
+	if s.R != 1 || s.Zone != "env" || s.W != 2 || !s.Strict || s.MaxMemory != 1<<30 ||
+		!slices.Equal(s.Join, []string{"a:1", "b:1"}) || s.port != 6379 {
 		t.Errorf("%+v", s.Options)
 	}
-	if want := []resp.InfoField{{Name: "slowlog-max-len", Value: "6"}, {Name: "maxclients", Value: "8"}}; !slices.Equal(s.Config, want) {
+	if want := []resp.InfoField{
+		{Name: "slowlog-max-len", Value: "6"}, {Name: "maxclients", Value: "8"},
+	}; !slices.Equal(s.Config, want) {
 		t.Errorf("%v", s.Config)
 	}
 }
@@ -60,10 +66,12 @@ func TestARedisConfStartsANode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Listen != "127.0.0.1:6379" || !slices.Equal(s.extra, []string{"-::1"}) || s.Peer != "127.0.0.1:16379" || s.Dir != "/var/lib/redis" {
+	if s.Listen != "127.0.0.1:6379" || !slices.Equal(s.extra, []string{"-::1"}) || s.Peer != "127.0.0.1:16379" ||
+		s.Dir != "/var/lib/redis" {
 		t.Errorf("%+v %v", s.Options, s.extra)
 	}
-	if names := strings.Join(s.ignored(), " "); !strings.Contains(names, "daemonize dbfilename") || strings.Contains(names, "slowlog") {
+	if names := strings.Join(s.ignored(), " "); !strings.Contains(names, "daemonize dbfilename") ||
+		strings.Contains(names, "slowlog") {
 		t.Errorf("without a meaning: %s", names)
 	}
 }
@@ -85,14 +93,17 @@ func TestWhatIsWrongIsSaidInOneSentence(t *testing.T) {
 		{"listen nowhere", `--listen "nowhere": want host:port`},
 		{"port 60000", "client port 60000 + 10000 is no port"},
 	} {
-		if _, err := gathered(t, c.file, nil); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
+		if _, err := gathered(t, c.file, nil); err == nil || !strings.Contains(err.Error(), c.want) ||
+			strings.Contains(err.Error(), "\n") {
 			t.Errorf("%q: %v", c.file, err)
 		}
 	}
-	if _, err := gathered(t, "replicaof \"\"\ntls-port 0\nrename-command \"\"\ndatabases 16\ntls-auth-clients-user off", nil); err != nil {
+	if _, err := gathered(t, "replicaof \"\"\ntls-port 0\nrename-command \"\"\ndatabases 16\ntls-auth-clients-user off",
+		nil); err != nil {
 		t.Errorf("what is off is refused: %v", err)
 	}
-	if _, err := gathered(t, "", map[string]string{"SHOAL_R": "x"}); err == nil || err.Error() != `SHOAL_R: "x": must be an integer` {
+	if _, err := gathered(t, "", map[string]string{"SHOAL_R": "x"}); err == nil ||
+		err.Error() != `SHOAL_R: "x": must be an integer` {
 		t.Errorf("%v", err)
 	}
 }
@@ -121,7 +132,8 @@ func TestWhereANodeListensAndWhatOthersAreTold(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.Listen != c.listen || s.Peer != c.peer || s.Announce != c.announce || s.AnnouncePeer != c.announcePeer || strings.Join(s.extra, " ") != c.extra {
+		if s.Listen != c.listen || s.Peer != c.peer || s.Announce != c.announce || s.AnnouncePeer != c.announcePeer ||
+			strings.Join(s.extra, " ") != c.extra {
 			t.Errorf("%s: %s %s %s %s %q", c.args, s.Listen, s.Peer, s.Announce, s.AnnouncePeer, s.extra)
 		}
 	}
@@ -136,7 +148,10 @@ func TestConfigGetShowsEverySetting(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []resp.InfoField{{Name: "strict", Value: "yes"}, {Name: "join", Value: "a:1"}, {Name: "bind", Value: "127.0.0.1"}, {Name: "deadline", Value: "1s"}} {
+	for _, want := range []resp.InfoField{
+		{Name: "strict", Value: "yes"}, {Name: "join", Value: "a:1"}, {Name: "bind", Value: "127.0.0.1"},
+		{Name: "deadline", Value: "1s"},
+	} {
 		if !slices.Contains(s.shown(), want) {
 			t.Errorf("%v is not in %v", want, s.shown())
 		}
@@ -145,7 +160,9 @@ func TestConfigGetShowsEverySetting(t *testing.T) {
 
 func TestAMisspeltVariableIsNamed(t *testing.T) {
 	root := shoal()
-	got := strangers(knownVariables(root), []string{"SHOAL_MAXMEMROY=1", "SHOAL_AT=x", "SHOAL_MAXCLIENTS=1", "HOME=/", "SHOAL_PORT_6379_TCP=tcp://10.0.0.1:6379"})
+	got := strangers(knownVariables(root), []string{
+		"SHOAL_MAXMEMROY=1", "SHOAL_AT=x", "SHOAL_MAXCLIENTS=1", "HOME=/", "SHOAL_PORT_6379_TCP=tcp://10.0.0.1:6379",
+	})
 	if !slices.Equal(got, []string{"SHOAL_MAXMEMROY"}) {
 		t.Errorf("%v", got)
 	}
@@ -160,15 +177,18 @@ func TestConfigRewriteKeepsTheFileAndItsMode(t *testing.T) {
 		t.Fatal(err)
 	}
 	text, err := os.ReadFile(path)
-	if info, _ := os.Stat(path); err != nil || string(text) != "# mine\nport 7000\ntimeout 6\n" || info.Mode().Perm() != 0o640 {
+	if info, _ := os.Stat(path); err != nil || string(text) != "# mine\nport 7000\ntimeout 6\n" ||
+		info.Mode().Perm() != 0o640 {
 		t.Errorf("%s %v %v", text, info.Mode(), err)
 	}
 }
 
 func TestWrongUsageIsToldFromFailure(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
-		{"", "no command given: try shoal help"}, {"bake", `there is no command "bake"`}, {"serv", `there is no command "serv": is it serve?`},
-		{"serve --bogus", "unknown flag: --bogus"}, {"dev now", `unexpected argument "now"`}, {"serve a b", "serve wants one configuration file, or none"},
+		{"", "no command given: try shoal help"}, {"bake", `there is no command "bake"`},
+		{"serv", `there is no command "serv": is it serve?`},
+		{"serve --bogus", "unknown flag: --bogus"}, {"dev now", `unexpected argument "now"`},
+		{"serve a b", "serve wants one configuration file, or none"},
 	} {
 		root := shoal()
 		root.SetArgs(strings.Fields(c.args))

@@ -235,7 +235,9 @@ func rewrite(path string, changed []resp.InfoField) error {
 	}
 	var list []conf.Setting
 	for _, c := range changed {
-		list = append(list, conf.Setting{Name: c.Name, Value: c.Value, Words: c.Name == "client-output-buffer-limit" || c.Name == "user"})
+		list = append(list, conf.Setting{
+			Name: c.Name, Value: c.Value, Words: c.Name == "client-output-buffer-limit" || c.Name == "user",
+		})
 	}
 	return replaceFile(path, conf.Rewrite(string(text), list))
 }

@@ -26,7 +26,8 @@ func TestAStartEndsWhenAsked(t *testing.T) {
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(os.Args[0], "serve", "--name", "a", "--listen", "127.0.0.1:0", "--dir", filepath.Join(dir, "a"), "--requirepass-file", pipe)
+	cmd := exec.Command(os.Args[0], "serve", "--name", "a", "--listen", "127.0.0.1:0", "--dir", filepath.Join(dir, "a"),
+		"--requirepass-file", pipe)
 	cmd.Env = append(os.Environ(), "SHOAL_TEST_RUNS_MAIN=1")
 	var said bytes.Buffer
 	cmd.Stderr = &said

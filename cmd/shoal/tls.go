@@ -23,13 +23,18 @@ type tlsFlags struct {
 }
 
 func (t *tlsFlags) add(f *pflag.FlagSet) {
-	f.IntVar(&t.port, "tls-port", 0, "`port` for clients that speak TLS, on the addresses of --bind; with --port 0 the only one")
-	f.StringVar(&t.files.Cert, "tls-cert-file", "", "`file` with the certificate of this node, PEM; read again when it changes")
+	f.IntVar(&t.port, "tls-port", 0,
+		"`port` for clients that speak TLS, on the addresses of --bind; with --port 0 the only one")
+	f.StringVar(&t.files.Cert, "tls-cert-file", "",
+		"`file` with the certificate of this node, PEM; read again when it changes")
 	f.StringVar(&t.files.Key, "tls-key-file", "", "`file` with its key, PEM, without a password")
-	f.StringVar(&t.files.CA, "tls-ca-cert-file", "", "`file` with the certificates of the authorities that clients' and nodes' must come from, PEM")
+	f.StringVar(&t.files.CA, "tls-ca-cert-file", "",
+		"`file` with the certificates of the authorities that clients' and nodes' must come from, PEM")
 	f.StringVar(&t.auth, "tls-auth-clients", "yes", "`whether` clients must show a certificate: yes, no or optional")
-	f.StringVar(&t.protocols, "tls-protocols", "", "`versions` that clients may speak: TLSv1.2, TLSv1.3 or, by default, both")
-	f.StringVar(&t.cluster, "tls-cluster", "no", "`whether` nodes speak TLS with each other: yes, no or optional (with those that can)")
+	f.StringVar(&t.protocols, "tls-protocols", "",
+		"`versions` that clients may speak: TLSv1.2, TLSv1.3 or, by default, both")
+	f.StringVar(&t.cluster, "tls-cluster", "no",
+		"`whether` nodes speak TLS with each other: yes, no or optional (with those that can)")
 	f.IntVar(&t.announce, "cluster-announce-tls-port", 0, "TLS `port` that clients are told (default: --tls-port)")
 }
 
@@ -61,7 +66,8 @@ type clientTLS struct {
 
 func (c *clientTLS) add(f *pflag.FlagSet) {
 	f.BoolVar(&c.on, "tls", false, "speak TLS with the node")
-	f.StringVar(&c.files.CA, "cacert", "", "`file` with the certificates of the authorities that the node's must come from, PEM (default: the system's)")
+	f.StringVar(&c.files.CA, "cacert", "",
+		"`file` with the certificates of the authorities that the node's must come from, PEM (default: the system's)")
 	f.StringVar(&c.files.Cert, "cert", "", "`file` with a certificate to show, PEM")
 	f.StringVar(&c.files.Key, "key", "", "`file` with its key, PEM")
 }

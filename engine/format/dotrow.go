@@ -37,7 +37,9 @@ func DecodeLog(d causal.Dot, name, value []byte) (wire.LogEntry, error) {
 	}
 	switch {
 	case len(b) >= 3 && b[0] == logRow:
-		return wire.LogEntry{Dot: d, Slot: ring.Slot(binary.BigEndian.Uint16(b[1:])), Key: append([]byte{}, b[3:]...)}, nil
+		return wire.LogEntry{
+			Dot: d, Slot: ring.Slot(binary.BigEndian.Uint16(b[1:])), Key: append([]byte{}, b[3:]...),
+		}, nil
 	case len(b) >= 1 && b[0] == logFlush:
 		return FlushEntry(d, b[1:])
 	}

@@ -44,7 +44,8 @@ func AppendCursor(b []byte, p ring.Partition, at ring.Cursor) []byte {
 
 // CursorOf is the place of a row by its name.
 func CursorOf(name []byte) ring.Cursor {
-	return ring.CursorAt(SlotOfRow(name)) | ring.Cursor(name[KeyAt-5])<<32 | ring.Cursor(binary.BigEndian.Uint32(name[KeyAt-4:]))
+	return ring.CursorAt(SlotOfRow(name)) | ring.Cursor(name[KeyAt-5])<<32 |
+		ring.Cursor(binary.BigEndian.Uint32(name[KeyAt-4:]))
 }
 
 // A key stands in a row's name between these.
@@ -133,7 +134,9 @@ func ParseDot(name []byte) (causal.Dot, bool) {
 	if len(name) != 19 || name[0] != SpaceLog {
 		return causal.Dot{}, false
 	}
-	return causal.Dot{Actor: causal.Actor(binary.BigEndian.Uint64(name[3:])), Seq: binary.BigEndian.Uint64(name[11:])}, true
+	return causal.Dot{
+		Actor: causal.Actor(binary.BigEndian.Uint64(name[3:])), Seq: binary.BigEndian.Uint64(name[11:]),
+	}, true
 }
 
 // AppendMeta appends the name of what the store keeps of itself.

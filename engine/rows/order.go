@@ -110,7 +110,9 @@ func (o *Order) between(from, to []byte, limit int) (out []Record, upTo []byte) 
 
 // Show calls fn with the rows that have a name in [from, to), in order, those of the sorted store too, until it answers
 // false: whole says that it never did. It looks at limit rows in memory at most, and answers up to where it came.
-func (o *Order) Show(from, to []byte, limit int, fn func(name, value []byte, err error) bool) (upTo []byte, whole bool, err error) {
+func (o *Order) Show(
+	from, to []byte, limit int, fn func(name, value []byte, err error) bool,
+) (upTo []byte, whole bool, err error) {
 	memory, upTo := o.between(from, to, limit)
 	whole = true
 	show := func(name, value []byte, err error) bool {

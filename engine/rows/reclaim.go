@@ -63,7 +63,8 @@ func (m *Memory) wasteful() bool {
 func (m *Memory) pickSlab() bool {
 	x := &m.slabs
 	if over := m.overBudget(); over && m.barren < len(x.all) {
-		if x.large.memory > x.held { // records that stand for most of what there is may all be in the slab that is being filled
+		// records that stand for most of what there is may all be in the slab that is being filled
+		if x.large.memory > x.held {
 			x.head = 0
 		}
 		for range x.all {

@@ -15,7 +15,9 @@ type Uses uint8
 const (
 	NoUses  Uses = iota
 	LastUse      // the second of the last one, modulo 2^24
-	UseRate      // how often: 16 bits for the minute of the last one, 8 for a counter that grows ever more slowly and falls by one a minute
+	// how often: 16 bits for the minute of the last one, 8 for a counter that grows ever more slowly and falls by one a
+	// minute
+	UseRate
 )
 
 // uses is what a record says.

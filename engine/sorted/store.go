@@ -160,7 +160,9 @@ func (x *Store) Scan(from, to []byte, fn func(name, value []byte, err error) boo
 }
 
 // scanUntilDamage scans from..to and answers the error it met and the last name before that.
-func (x *Store) scanUntilDamage(from, to []byte, fn func(name, value []byte, err error) bool) (last []byte, progress bool, err error) {
+func (x *Store) scanUntilDamage(
+	from, to []byte, fn func(name, value []byte, err error) bool,
+) (last []byte, progress bool, err error) {
 	last = append(make([]byte, 0, 64), from...)
 	it, err := x.Iter(from, to)
 	if err != nil {

@@ -79,7 +79,8 @@ func (l *Log) Recover(m Mark, afterStop bool, replay func(segment uint32, rec *R
 		r.Next = r.Seq + 1
 	}
 	if r.Next <= r.Seq {
-		return nil, fmt.Errorf("engine: %w: the log ends at %d, and %d was durable", format.ErrUnreadable, r.Next-1, r.Seq)
+		return nil, fmt.Errorf("engine: %w: the log ends at %d, and %d was durable",
+			format.ErrUnreadable, r.Next-1, r.Seq)
 	}
 	return r, l.judgeEnd(r, rest, afterStop)
 }

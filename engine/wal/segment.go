@@ -74,7 +74,9 @@ func RecordAt(b []byte, at int, num uint32) (r Record, ok bool) {
 	if tickSum(b[at:end], num) != binary.LittleEndian.Uint32(b[at:]) {
 		return r, false
 	}
-	return Record{at, binary.LittleEndian.Uint64(b[at+8:]), binary.LittleEndian.Uint64(b[at+16:]), b[at+HeaderSize : end]}, true
+	return Record{
+		at, binary.LittleEndian.Uint64(b[at+8:]), binary.LittleEndian.Uint64(b[at+16:]), b[at+HeaderSize : end],
+	}, true
 }
 
 // Offset is where the rest of the body stands in the segment.

@@ -195,7 +195,8 @@ func (l *Log) RoomFor(n int64) error {
 		return nil
 	}
 	if usage.AvailBytes < l.reserve+uint64(n) {
-		return fmt.Errorf("%w: the disk has %d bytes left, and %d are to stay free", files.ErrFull, usage.AvailBytes, l.reserve+uint64(n))
+		return fmt.Errorf("%w: the disk has %d bytes left, and %d are to stay free",
+			files.ErrFull, usage.AvailBytes, l.reserve+uint64(n))
 	}
 	return nil
 }

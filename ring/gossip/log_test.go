@@ -19,7 +19,8 @@ func TestLinesAreFew(t *testing.T) {
 	for range 50 {
 		line("cannot look up a name")
 	}
-	if n := strings.Count(out.String(), "\n"); n != 1 || !strings.Contains(out.String(), "gossip: cannot look up a name") {
+	if n := strings.Count(out.String(), "\n"); n != 1 ||
+		!strings.Contains(out.String(), "gossip: cannot look up a name") {
 		t.Fatalf("%d lines:\n%s", n, out.String())
 	}
 	for i := range 1000 {

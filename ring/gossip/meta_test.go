@@ -16,7 +16,10 @@ func TestAnnouncementRoundTrip(t *testing.T) {
 		want := announcement{
 			cluster: ring.ClusterID(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "cluster")),
 			node:    ring.NodeID(rapid.Uint64Min(1).Draw(t, "node")),
-			meta:    Meta{Name: text.Draw(t, "name"), Client: text.Draw(t, "client"), Peer: text.Draw(t, "peer"), Boot: rapid.Uint64().Draw(t, "boot"), TLS: rapid.Uint16().Draw(t, "tls")},
+			meta: Meta{
+				Name: text.Draw(t, "name"), Client: text.Draw(t, "client"), Peer: text.Draw(t, "peer"),
+				Boot: rapid.Uint64().Draw(t, "boot"), TLS: rapid.Uint16().Draw(t, "tls"),
+			},
 		}
 		b, err := want.encode()
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // floor is the floor of a folder, -1 when it has none. The top floor is len(floors).
@@ -177,6 +178,26 @@ func checkLength(h *house) (broken []string) {
 	return broken
 }
 
+func checkWidth(h *house) (broken []string) {
+	for _, p := range h.packages {
+		for _, f := range p.files {
+			lines := strings.Split(string(f.source), "\n")
+			ast.Inspect(f.syntax, func(n ast.Node) bool {
+				if s, ok := n.(*ast.BasicLit); ok && strings.Contains(s.Value, "\n") {
+					clear(lines[h.fset.Position(s.Pos()).Line-1 : h.fset.Position(s.End()).Line])
+				}
+				return true
+			})
+			for i, line := range lines {
+				if n := utf8.RuneCountInString(line) + (tabColumns-1)*strings.Count(line, "\t"); n > maxColumns {
+					broken = append(broken, fmt.Sprintf("%s/%s:%d: %d columns", p.dir, f.name, i+1, n))
+				}
+			}
+		}
+	}
+	return broken
+}
+
 func checkSleep(h *house) (broken []string) {
 	for _, p := range h.packages {
 		if slices.ContainsFunc(sleepers, func(dir string) bool { return under(p.dir, dir) }) {
@@ -224,10 +245,13 @@ func isSelector(n ast.Node, pkg, name string) bool {
 	return false
 }
 
-// lineHas reports whether the source line of pos carries the comment, with words after it.
+// lineHas reports whether the source line of pos carries the comment or stands below it, with words after it.
 func (h *house) lineHas(f *file, pos token.Pos, comment string) bool {
 	lines := strings.Split(string(f.source), "\n")
-	line := lines[h.fset.Position(pos).Line-1]
-	_, why, found := strings.Cut(line, comment)
+	at := h.fset.Position(pos).Line - 1
+	_, why, found := strings.Cut(lines[at], comment)
+	if !found && at > 0 {
+		why, found = strings.CutPrefix(strings.TrimSpace(lines[at-1]), comment)
+	}
 	return found && strings.TrimSpace(why) != ""
 }

@@ -61,7 +61,9 @@ func (h *house) misnamed(name string, declared map[string]bool) string {
 		return ""
 	}
 	first, _, found := strings.Cut(name, "/")
-	inside := slices.ContainsFunc(h.packages, func(p *pkg) bool { return p.dir == first || strings.HasPrefix(p.dir, first+"/") })
+	inside := slices.ContainsFunc(h.packages, func(p *pkg) bool {
+		return p.dir == first || strings.HasPrefix(p.dir, first+"/")
+	})
 	if found && inside && filePath.MatchString(name) {
 		if _, err := os.Stat(filepath.Join("../..", name)); err != nil {
 			return "there is no such file"

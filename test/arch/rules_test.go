@@ -35,7 +35,10 @@ var topFloor = []struct{ importer, imported string }{
 
 // pure packages are values in, values out. Time comes in as a number, chance as a seed; effects go out as values.
 // That makes a whole cluster replayable from one seed. They import pure packages only.
-var pure = []string{"btree", "tally", "causal", "ring", "rdb", "conf", "types", "script", "acl", "wire", "pubsub", "engine/format", "coord", "handoff", "antientropy", "member"}
+var pure = []string{
+	"btree", "tally", "causal", "ring", "rdb", "conf", "types", "script", "acl", "wire", "pubsub", "engine/format",
+	"coord", "handoff", "antientropy", "member",
+}
 
 // impureImports are the standard packages a pure package must not import, each with everything below it.
 var impureImports = []struct{ path, why string }{
@@ -65,12 +68,16 @@ var pureThirdParty = []string{
 // interface that asks for one.
 const signature = "// signature: "
 
-// orderFree is the comment that allows a walk over a map in pure code, on the line of the walk. After it stands why the
-// order cannot reach what the package returns.
+// orderFree is the comment that allows a walk over a map in pure code, on the line of the walk or above it. After it
+// stands why the order cannot reach what the package returns.
 const orderFree = "// order-free: "
 
 // maxLines is the longest a file may be. It is reported as a failure so that a god file is seen while it is young.
 const maxLines = 600
+
+// maxColumns is the widest a line of Go may be, where a tab takes tabColumns. Strings of several lines are data, and as
+// wide as they must be.
+const maxColumns, tabColumns = 120, 4
 
 // maxMethods is how many methods a type may have. One that has more does several things.
 const maxMethods = 50
@@ -81,10 +88,11 @@ var broad = map[string]struct {
 	why  string
 }{
 	"coord.Machine": {185, "an operation, its quorums and its stand-ins share one table of what waits"},
-	"node.Node":     {175, "goroutines, lock, clocks, disk, sockets, clients and operators meet in it; what it decides is in member"},
-	"resp.Conn":     {95, "commands on the connection are its methods"},
-	"resp.Server":   {65, "settings, counters and the connections of a server"},
-	"types.Call":    {125, "what commands do with the picture of their key"},
+	"node.Node": {175,
+		"goroutines, lock, clocks, disk, sockets, clients and operators meet in it; what it decides is in member"},
+	"resp.Conn":   {95, "commands on the connection are its methods"},
+	"resp.Server": {65, "settings, counters and the connections of a server"},
+	"types.Call":  {125, "what commands do with the picture of their key"},
 }
 
 // sleepers are the folders whose tests may call time.Sleep: chaos waits for real processes, and all of cluster runs in
@@ -102,6 +110,7 @@ var rules = []rule{
 	{"pure-map-order", "a pure package walks a map only where the order is free", checkPureMapOrder},
 	{"doc", "a package says in doc.go what it is", checkDoc},
 	{"length", "a file has at most 600 lines", checkLength},
+	{"width", "a line has at most 120 columns", checkWidth},
 	{"methods", "a type has at most 50 methods", checkMethods},
 	{"sleep", "a test does not sleep", checkSleep},
 }

@@ -33,7 +33,9 @@ type bench struct {
 
 // cells is what is measured of a system in a stage.
 func (b *bench) cells(s stage, system string) []cell {
-	return slices.DeleteFunc(s.cellsOf(system), func(c cell) bool { return b.only != nil && !b.only.MatchString(c.label()) })
+	return slices.DeleteFunc(s.cellsOf(system), func(c cell) bool {
+		return b.only != nil && !b.only.MatchString(c.label())
+	})
 }
 
 // run measures one suite. It returns what there is so far with an error.

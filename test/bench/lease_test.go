@@ -20,8 +20,8 @@ func (pulled) Complete(ring.Partition, ring.NodeID) int64          { return 1 <<
 func (pulled) DurableAt(ring.Partition, ring.NodeID) *causal.Clock { return nil }
 func (pulled) Hurry(int64, ring.Partition, ring.NodeID)            {}
 
-// BenchmarkLeases is what a command of a cluster client takes at all owners, without sockets: as BenchmarkOwners, but for
-// keys of which the node that is asked is the first owner.
+// BenchmarkLeases is what a command of a cluster client takes at all owners, without sockets: as BenchmarkOwners, but
+// for keys of which the node that is asked is the first owner.
 func BenchmarkLeases(b *testing.B) {
 	const clients, pipeline, rounds = 8, 16, 64
 	d := dataset{Keys: 100_000, ValueSize: 128}

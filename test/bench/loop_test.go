@@ -156,22 +156,24 @@ func TestLoop(t *testing.T) {
 		change             func(*traffic)
 		ops, reads, writes int64
 	}{
-		"GET":       {func(x *traffic) {}, 200, 200, 0},
-		"readonly":  {func(x *traffic) { x.readonly = true }, 200, 200, 0},
-		"SET":       {func(x *traffic) { x.writes = 100 }, 200, 0, 200},
-		"pipeline":  {func(x *traffic) { x.writes, x.pipeline = 100, 16 }, 200, 0, 200},
-		"WAIT":      {func(x *traffic) { x.writes, x.pipeline, x.wait = 100, 16, true }, 200, 0, 200},
-		"MGET":      {func(x *traffic) { x.multi, x.pipeline = 20, 3 }, 200, 200, 0},
-		"MSET":      {func(x *traffic) { x.multi, x.writes = 20, 100 }, 200, 0, 200},
-		"big":       {func(x *traffic) { x.pipeline, x.limit = 400, 800 }, 800, 800, 0},
-		"open loop": {func(x *traffic) { x.rate, x.duration, x.limit = 10_000, 100*time.Millisecond, 0 }, 1000, 1000, 0},
+		"GET":      {func(x *traffic) {}, 200, 200, 0},
+		"readonly": {func(x *traffic) { x.readonly = true }, 200, 200, 0},
+		"SET":      {func(x *traffic) { x.writes = 100 }, 200, 0, 200},
+		"pipeline": {func(x *traffic) { x.writes, x.pipeline = 100, 16 }, 200, 0, 200},
+		"WAIT":     {func(x *traffic) { x.writes, x.pipeline, x.wait = 100, 16, true }, 200, 0, 200},
+		"MGET":     {func(x *traffic) { x.multi, x.pipeline = 20, 3 }, 200, 200, 0},
+		"MSET":     {func(x *traffic) { x.multi, x.writes = 20, 100 }, 200, 0, 200},
+		"big":      {func(x *traffic) { x.pipeline, x.limit = 400, 800 }, 800, 800, 0},
+		"open loop": {func(x *traffic) { x.rate, x.duration, x.limit = 10_000, 100*time.Millisecond, 0 },
+			1000, 1000, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := play(t, &toy{}, test.change)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if int64(got.ops) != test.ops || got.reads.TotalCount() != test.reads || got.writes.TotalCount() != test.writes {
+			if int64(got.ops) != test.ops || got.reads.TotalCount() != test.reads ||
+				got.writes.TotalCount() != test.writes {
 				t.Errorf("%d commands, %d reads, %d writes; want %d, %d, %d",
 					got.ops, got.reads.TotalCount(), got.writes.TotalCount(), test.ops, test.reads, test.writes)
 			}

@@ -59,7 +59,8 @@ func (m machine) String() string {
 }
 
 func commit(ctx context.Context) string {
-	out, err := exec.CommandContext(ctx, "git", "describe", "--always", "--dirty", "--abbrev=12", "--exclude=*").Output()
+	out, err := exec.CommandContext(ctx, "git", "describe", "--always", "--dirty", "--abbrev=12",
+		"--exclude=*").Output()
 	if err != nil {
 		return "unknown"
 	}

@@ -28,7 +28,8 @@ func init() { runtime.LockOSThread() }
 func main() {
 	redis.SetLogger(silence{})
 	// SIGPIPE is among them: `bench | head` must not leave servers' folders behind.
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP,
+		syscall.SIGPIPE)
 	err := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	stop()
 	if err == nil || errors.Is(err, flag.ErrHelp) {
@@ -58,15 +59,19 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	f.SetOutput(stderr)
 	chosen := f.String("suite", "core", "comma-separated: "+strings.Join(names, ", ")+", or all")
 	systemList := f.String("systems", "", "comma-separated, of those that a suite has: "+systemNames()+" (default all)")
-	f.Func("only", "measure only what fits a regular `expression`, such as \"zset of 1000.*ZADD\": data, shape, operation, client", func(s string) (err error) {
-		o.bench.only, err = regexp.Compile(s)
-		return err
-	})
-	f.StringVar(&o.bench.profiles, "profiles", "", "`folder` for a CPU profile of each shoal node in each measurement; it costs some CPU itself")
+	f.Func("only",
+		"measure only what fits a regular `expression`, such as \"zset of 1000.*ZADD\": data, shape, "+
+			"operation, client", func(s string) (err error) {
+			o.bench.only, err = regexp.Compile(s)
+			return err
+		})
+	f.StringVar(&o.bench.profiles, "profiles", "",
+		"`folder` for a CPU profile of each shoal node in each measurement; it costs some CPU itself")
 	f.IntVar(&o.bench.rounds, "rounds", 3, "rounds; figures are medians over them")
 	f.DurationVar(&o.bench.seconds, "seconds", 2*time.Second, "length of one measurement; fixed rates take longer")
 	f.IntVar(&o.bench.limit, "n", 0, "commands of one measurement, instead of -seconds; not for fixed rates")
-	f.Float64Var(&o.bench.foreign, "foreign", 0.08, "share of the machine's CPU time that others may take: a measurement with more is repeated")
+	f.Float64Var(&o.bench.foreign, "foreign", 0.08,
+		"share of the machine's CPU time that others may take: a measurement with more is repeated")
 	f.StringVar(&o.out, "out", "docs/benchmarks", "folder for SUITE.md, SUITE.json and SUITE.svg; empty: print only")
 	f.IntVar(&o.port, "port", 17000, "first port to try; peers listen 10000 higher")
 	f.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")

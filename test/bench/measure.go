@@ -48,12 +48,13 @@ type sample struct {
 	CPUFirst     float64 `json:"cpu_us_per_op_first"`     // of the node that plain clients talk to
 	CPUAfter     float64 `json:"cpu_us_per_op_after"`     // of that, after the run
 	GeneratorCPU float64 `json:"generator_cpu_us_per_op"` // of the load generator
-	IdleCPU      float64 `json:"idle_cpu"`                // what the servers take when nobody asks: CPU seconds per second
-	PeakRSS      int64   `json:"peak_rss_bytes"`          // of all servers, since the run's start
-	Foreign      float64 `json:"foreign"`                 // others' share of the machine's CPU time during the run
-	Alone        int     `json:"waits_without_replica"`   // WAITs that no replica answered in time
-	Late         int     `json:"late"`                    // requests of a fixed rate that no client was free for
-	Counts       counts  `json:"per_op"`
+	// what the servers take when nobody asks: CPU seconds per second
+	IdleCPU float64 `json:"idle_cpu"`
+	PeakRSS int64   `json:"peak_rss_bytes"`        // of all servers, since the run's start
+	Foreign float64 `json:"foreign"`               // others' share of the machine's CPU time during the run
+	Alone   int     `json:"waits_without_replica"` // WAITs that no replica answered in time
+	Late    int     `json:"late"`                  // requests of a fixed rate that no client was free for
+	Counts  counts  `json:"per_op"`
 }
 
 // loaded is what loading took.
@@ -111,8 +112,9 @@ func newMeter(ctx context.Context, c *cluster, d dataset) (*meter, loaded, error
 // traffic is what a cell means.
 func (m *meter) traffic(x cell, seed uint64) traffic {
 	s := shapes[x.Shape]
-	t := traffic{addrs: m.c.addrs[:1], clients: s.clients, pipeline: s.pipeline, multi: max(1, x.multi), writes: x.writes,
-		wait: x.Op == setAndWait, readonly: x.readonly, values: m.values, data: x.Data, seed: seed, rate: s.rate,
+	t := traffic{addrs: m.c.addrs[:1], clients: s.clients, pipeline: s.pipeline, multi: max(1, x.multi),
+		writes: x.writes,
+		wait:   x.Op == setAndWait, readonly: x.readonly, values: m.values, data: x.Data, seed: seed, rate: s.rate,
 		duration: max(m.seconds, s.atLeast), limit: m.limit}
 	if m.limit > 0 && s.rate == 0 {
 		t.duration = 10 * time.Minute

@@ -94,7 +94,8 @@ func alwaysRatio(mode string, limit float64) must {
 func rateRatio(op, mode string, limit float64) must {
 	of := row{"shoal", cell{Data: small, Shape: "rate", Op: op, Mode: mode}}
 	return must{
-		suite: "rate", group: "p99 latency at 10,000 operations a second, of redis-server's", unit: "x", limit: limit, row: of,
+		suite: "rate", group: "p99 latency at 10,000 operations a second, of redis-server's", unit: "x",
+		limit: limit, row: of,
 		claim:  fmt.Sprintf("10,000 %s a second, %s client: p99, of redis-server's", op, mode),
 		figure: func(r *results) spread { return r.ratio(of, r.compared(of), p99Of) },
 	}
@@ -103,7 +104,8 @@ func rateRatio(op, mode string, limit float64) must {
 func stopLatency(what string, m metric, limit float64) must {
 	of := row{"shoal", cell{Data: small, Shape: "stop", Op: "50/50", Mode: plain}}
 	return must{
-		suite: "stop", group: "p99.9 latency while one of three nodes stands still for 100 ms in every second", unit: "ms",
+		suite: "stop", group: "p99.9 latency while one of three nodes stands still for 100 ms in every second",
+		unit:  "ms",
 		limit: limit, row: of,
 		short:  what,
 		claim:  fmt.Sprintf("one node stops for 100 ms in every second: p99.9 of %s", what),
@@ -123,7 +125,8 @@ func growth(by, op string, limit float64) must {
 	return must{
 		suite: "growth", group: "CPU per operation of nine nodes and 450 clients, of that of three and 150",
 		unit: "x", limit: limit, row: of, short: op + ", " + generators[by],
-		claim:  fmt.Sprintf("9 nodes, 450 clients, %s, %s: CPU per operation, of 3 nodes' with 150", op, generators[by]),
+		claim: fmt.Sprintf("9 nodes, 450 clients, %s, %s: CPU per operation, of 3 nodes' with 150",
+			op, generators[by]),
 		figure: func(r *results) spread { return r.ratio(of, to, cpuOf) },
 	}
 }
@@ -166,7 +169,8 @@ var musts = []must{
 	alwaysRatio(plain, 4.5),
 	alwaysRatio(clustered, 4.5),
 	{
-		suite: "core", group: "Peak memory after loading 100,000 keys", unit: "MiB", limit: 400, short: "shoal, three nodes together",
+		suite: "core", group: "Peak memory after loading 100,000 keys", unit: "MiB", limit: 400,
+		short: "shoal, three nodes together",
 		claim: "peak RSS of three nodes after loading 100,000 keys of 128 bytes", row: row{system: "shoal"},
 		figure: func(r *results) spread { return r.loadedPeak("shoal", small) },
 	},

@@ -64,11 +64,16 @@ type owners struct {
 func newOwners(b *testing.B, d dataset, change ...func(*coord.Config)) *owners {
 	x := &owners{b: b, now: time.Now().UnixMilli(), rng: rand.New(rand.NewPCG(1, 2)), values: newValues(d.ValueSize)}
 	member := func(id ring.NodeID) ring.Member {
-		return ring.Member{ID: id, Name: fmt.Sprint("n", id), Client: fmt.Sprintf("h:%d", id), Peer: fmt.Sprintf("h:%d", 10+id), Weight: 1}
+		return ring.Member{
+			ID: id, Name: fmt.Sprint("n", id), Client: fmt.Sprintf("h:%d", id), Peer: fmt.Sprintf("h:%d", 10+id),
+			Weight: 1,
+		}
 	}
 	m := ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, ownerPartitions, member(1), member(2), member(3))
 	for i := range x.list {
-		s, err := engine.Open(engine.Options{Dir: b.TempDir(), MemoryBytes: 1 << 30, LogBytes: 1 << 30, Durability: engine.No})
+		s, err := engine.Open(engine.Options{
+			Dir: b.TempDir(), MemoryBytes: 1 << 30, LogBytes: 1 << 30, Durability: engine.No,
+		})
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -81,7 +86,9 @@ func newOwners(b *testing.B, d dataset, change ...func(*coord.Config)) *owners {
 			b.Fatal(err)
 		}
 		o := &owner{id: ring.NodeID(i + 1), store: s, decoder: new(wire.Decoder)}
-		cfg := coord.Config{Self: o.id, R: 2, W: 2, Timeout: 1 << 40, Hedge: 1 << 30, SiblingMax: 100, MaxPending: 1 << 20}
+		cfg := coord.Config{
+			Self: o.id, R: 2, W: 2, Timeout: 1 << 40, Hedge: 1 << 30, SiblingMax: 100, MaxPending: 1 << 20,
+		}
 		for _, f := range change {
 			f(&cfg)
 		}
@@ -112,10 +119,11 @@ func (x *owners) end(o *owner) {
 		o.done++
 	}
 	for _, out := range o.machine.Effects().Peers {
-		o.scratch = wire.AppendFrames(o.scratch, wire.Header{Version: 1}, wire.Encoded{}, out.Items, 1<<20, 0, func(unit []byte) {
-			to := x.list[out.To-1]
-			to.inbox = append(to.inbox, frame{o.id, append([]byte(nil), unit...)})
-		})
+		o.scratch = wire.AppendFrames(o.scratch, wire.Header{Version: 1}, wire.Encoded{}, out.Items, 1<<20, 0,
+			func(unit []byte) {
+				to := x.list[out.To-1]
+				to.inbox = append(to.inbox, frame{o.id, append([]byte(nil), unit...)})
+			})
 	}
 	if o.machine.Retains() { // operations that wait are still looked at
 		o.decoder = new(wire.Decoder)
@@ -209,7 +217,8 @@ func (x *owners) draw(d dataset, v verb, batches, n int) (list [][]wire.Op) {
 // rounds took: others on the machine, and the collector, hardly show there.
 func BenchmarkOwners(b *testing.B) {
 	const clients, pipeline, rounds = 8, 16, 64
-	for _, d := range []dataset{{Keys: 100_000, ValueSize: 128}, {100_000, 32, "hash", 10}, {100_000, 32, "hash", 100}, {100_000, 32, "hash", 1000}, {100_000, 32, "set", 1000},
+	for _, d := range []dataset{{Keys: 100_000, ValueSize: 128}, {100_000, 32, "hash", 10}, {100_000, 32, "hash", 100},
+		{100_000, 32, "hash", 1000}, {100_000, 32, "set", 1000},
 		{100_000, 32, "zset", 1000}, {100_000, 32, "queue", 1000}} {
 		b.Run(strings.ReplaceAll(d.String(), " ", "-"), func(b *testing.B) {
 			x := newOwners(b, d)

@@ -167,7 +167,8 @@ func elementCells(shapes ...string) func(string) []cell {
 		for _, s := range shapes {
 			for _, mode := range []string{plain, clustered} {
 				if system != reference || mode == plain {
-					cells = append(cells, cell{Shape: s, Op: "write", Mode: mode, writes: 100}, cell{Shape: s, Op: "read", Mode: mode})
+					cells = append(cells, cell{Shape: s, Op: "write", Mode: mode, writes: 100},
+						cell{Shape: s, Op: "read", Mode: mode})
 				}
 			}
 		}
@@ -248,7 +249,9 @@ func coreCells(system string) (cells []cell) {
 			cells = append(cells, write.by(clustered), cell{Data: small, Shape: s, Op: "GET", Mode: clustered})
 		case "shoal":
 			cells = append(cells, readsAndWrites(small, s)(system)...)
-			cells = append(cells, cell{Data: small, Shape: s, Op: "GET, R=1", Mode: clustered, like: "GET", readonly: true})
+			cells = append(cells, cell{
+				Data: small, Shape: s, Op: "GET, R=1", Mode: clustered, like: "GET", readonly: true,
+			})
 		default:
 			cells = append(cells, setAndGet(small, s, plain)...)
 		}

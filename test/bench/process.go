@@ -31,7 +31,9 @@ func start(dir, name, addr, program string, args ...string) (*process, error) {
 		return nil, err
 	}
 	defer func() { _ = logfile.Close() }() // the server has its own descriptor
-	p := &process{name: name, addr: addr, log: logfile.Name(), cmd: exec.Command(program, args...), done: make(chan struct{})}
+	p := &process{
+		name: name, addr: addr, log: logfile.Name(), cmd: exec.Command(program, args...), done: make(chan struct{}),
+	}
 	p.cmd.Stdout, p.cmd.Stderr = logfile, logfile
 	// An own process group: a ^C on the terminal is for this process only, which then ends the servers.
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}

@@ -77,7 +77,10 @@ func TestProcessCPU(t *testing.T) {
 func TestForeign(t *testing.T) {
 	at := time.Now()
 	from := usage{at: at, servers: time.Second, generator: time.Second, busy: 10 * time.Second}
-	to := usage{at: at.Add(time.Hour), servers: 2 * time.Second, generator: 3 * time.Second, busy: 10*time.Second + time.Hour, stolen: 0}
+	to := usage{
+		at: at.Add(time.Hour), servers: 2 * time.Second, generator: 3 * time.Second, busy: 10*time.Second + time.Hour,
+		stolen: 0,
+	}
 	whole := foreign(from, to)
 	to.busy -= time.Hour
 	if none := foreign(from, to); none != 0 || whole <= 0 || whole > 1 {

@@ -35,7 +35,8 @@ func TestScanReply(t *testing.T) {
 		}
 		for _, more := range []string{"", "+", "\r\n", "$3\r\nabc\r\n"} {
 			r, size, err := scanReply([]byte(test.in + more))
-			if err != nil || size != len(test.in) || r.kind != test.kind || r.n != test.n || string(r.body) != test.body {
+			if err != nil || size != len(test.in) || r.kind != test.kind || r.n != test.n ||
+				string(r.body) != test.body {
 				t.Errorf("%q: %c %d %q, %d, %v", test.in+more, r.kind, r.n, r.body, size, err)
 			}
 		}

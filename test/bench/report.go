@@ -175,10 +175,12 @@ func (r *results) disturbances() string {
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "Others took %s %% of the machine's CPU time during the measurements that count; more than %g %% is a "+
-		"disturbance. %d measurements were repeated for it.", spreadOf(shares).format(1), 100*r.Foreign, repeated)
+	fmt.Fprintf(&b,
+		"Others took %s %% of the machine's CPU time during the measurements that count; more than %g %% is a "+
+			"disturbance. %d measurements were repeated for it.", spreadOf(shares).format(1), 100*r.Foreign, repeated)
 	if kept > 0 {
-		fmt.Fprintf(&b, " **%d of %d count although they were disturbed in every try** (rows with a *).", kept, len(shares))
+		fmt.Fprintf(&b, " **%d of %d count although they were disturbed in every try** (rows with a *).",
+			kept, len(shares))
 	}
 	if alone > 0 {
 		fmt.Fprintf(&b, " %d WAITs were answered before any replica had the write.", alone)

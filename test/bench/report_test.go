@@ -23,7 +23,9 @@ func measured(t *testing.T, name string, factor float64) *results {
 		for round := 1; round <= 2; round++ {
 			for _, stage := range s.stages {
 				for _, system := range stage.systems {
-					r.Loads = append(r.Loads, loaded{Round: round, System: system, Data: stage.data, PeakRSS: 300 << 20})
+					r.Loads = append(r.Loads, loaded{
+						Round: round, System: system, Data: stage.data, PeakRSS: 300 << 20,
+					})
 					for _, x := range stage.cellsOf(system) {
 						one := sample{Round: round, System: system, cell: x, Ops: 1, CPU: 10 * float64(round),
 							latency: latency{P50: 10, P99: 20, P999: 30}}
@@ -140,7 +142,8 @@ func TestReport(t *testing.T) {
 		if err := json.Unmarshal(raw, &back); err != nil {
 			t.Fatal(err)
 		}
-		if len(back.Samples) != len(r.Samples) || back.Samples[1].CPU != r.Samples[1].CPU || back.Samples[1].Shape == "" {
+		if len(back.Samples) != len(r.Samples) || back.Samples[1].CPU != r.Samples[1].CPU ||
+			back.Samples[1].Shape == "" {
 			t.Errorf("%s: JSON has %d samples of %d, or not their figures", s.name, len(back.Samples), len(r.Samples))
 		}
 	}

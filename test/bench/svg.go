@@ -57,7 +57,8 @@ func (r *results) groups() (all []group) {
 
 // scale names the group that a row's CPU is drawn in: one client's and appendfsync always's would dwarf the others.
 func scale(of row) string {
-	title := fmt.Sprintf("Server CPU per operation, of redis-server's in the same round: %s, %d bytes, ", describeShape(of.cell.Shape), of.cell.Data.ValueSize)
+	title := fmt.Sprintf("Server CPU per operation, of redis-server's in the same round: %s, %d bytes, ",
+		describeShape(of.cell.Shape), of.cell.Data.ValueSize)
 	if strings.HasSuffix(of.system, "-always") {
 		return title + "always against everysec"
 	}
@@ -105,8 +106,11 @@ const (
 // svg draws the groups.
 func (r *results) svg() ([]byte, error) {
 	d := drawing{
-		Width: svgWidth, LabelX: labelX, ValueX: barsWidth + 10, Title: fmt.Sprintf("shoal, suite %s: %s", r.Suite, r.About), About: r.Machine.String(),
-		Legend: fmt.Sprintf("Bars: median of %d rounds; thin line: smallest to largest; red line: must be at most; orange: missed.", r.Rounds),
+		Width: svgWidth, LabelX: labelX, ValueX: barsWidth + 10,
+		Title: fmt.Sprintf("shoal, suite %s: %s", r.Suite, r.About), About: r.Machine.String(),
+		Legend: fmt.Sprintf(
+			"Bars: median of %d rounds; thin line: smallest to largest; red line: must be at most; orange: missed.",
+			r.Rounds),
 	}
 	y := 90
 	for _, g := range r.groups() {

@@ -103,7 +103,9 @@ func (c *cluster) check() error {
 
 // add starts a server on a free port and waits until it answers PING. args makes its arguments from its name, its
 // folder and its ports.
-func (c *cluster) add(ctx context.Context, l *launcher, program string, args func(name, dir string, port int) []string) error {
+func (c *cluster) add(
+	ctx context.Context, l *launcher, program string, args func(name, dir string, port int) []string,
+) error {
 	port, err := l.ports.take()
 	if err != nil {
 		return err
@@ -208,7 +210,8 @@ func startShoal(ctx context.Context, l *launcher, s system, c *cluster) error {
 	for range s.nodes {
 		profiles := ""
 		err := c.add(ctx, l, program, func(name, dir string, port int) []string {
-			args := append([]string{"serve", "--name", name, "--listen", address(port), "--peer", address(port + peerOffset),
+			args := append([]string{"serve", "--name", name, "--listen", address(port), "--peer",
+				address(port + peerOffset),
 				"--dir", dir, "--appendfsync", s.fsync}, s.more...)
 			if l.http {
 				profiles = address(port + httpOffset)

@@ -84,7 +84,8 @@ func (h *house) filled(ctx context.Context, nodes, keys int, flags ...string) (*
 		_ = f.close()
 		return nil, nil, err
 	}
-	h.say("%d nodes, %d keys of %d bytes, whole and equal after %.1f s", nodes, keys, valueSize, time.Since(from).Seconds())
+	h.say("%d nodes, %d keys of %d bytes, whole and equal after %.1f s",
+		nodes, keys, valueSize, time.Since(from).Seconds())
 	return f, s, nil
 }
 
@@ -106,7 +107,8 @@ func awayUnderLoad(ctx context.Context, h *house, wiped bool) error {
 	load, stop := context.WithTimeout(ctx, h.away)
 	sc := s.disturb(load, f.hasty[1:])
 	stop()
-	h.say("while %s was away for %v: %d SETs acknowledged, %d refused, %d unknown", f.nodes[victim].name, h.away, sc[acknowledged], sc[refused], sc[unknown])
+	h.say("while %s was away for %v: %d SETs acknowledged, %d refused, %d unknown",
+		f.nodes[victim].name, h.away, sc[acknowledged], sc[refused], sc[unknown])
 	before := f.net.received(victim)
 	if err := f.start(victim); err != nil {
 		return err

@@ -38,7 +38,8 @@ func catchUp(ctx context.Context, h *house) error {
 	h.measured("bytes sent to it, per byte that changed", moved/size, catchUpBytes, "times")
 	for _, n := range f.nodes {
 		x := n.info(ctx, "repair")
-		h.say("%s: repair_bytes %d, repair_log %d, repair_tree %d", n.name, x["repair_bytes"], x["repair_log"], x["repair_tree"])
+		h.say("%s: repair_bytes %d, repair_log %d, repair_tree %d",
+			n.name, x["repair_bytes"], x["repair_log"], x["repair_tree"])
 	}
 	f.answers(ctx, s, "afterwards", victim)
 	f.alarms(ctx)
@@ -66,7 +67,8 @@ func idle(ctx context.Context, h *house) error {
 	}
 	sleep(ctx, idleFor)
 	for i, n := range f.nodes {
-		h.measured(n.name+": processor time in 60 s of idleness", float64(used(f.pid(i))-before[i])/idleTicks, idleLimit, "s")
+		h.measured(n.name+": processor time in 60 s of idleness", float64(used(f.pid(i))-before[i])/idleTicks,
+			idleLimit, "s")
 	}
 	return ctx.Err()
 }

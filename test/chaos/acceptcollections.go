@@ -130,7 +130,9 @@ func (f *fleet) shopsOfBoth(ctx context.Context, sides [][]int, count int) (shop
 		if !slices.ContainsFunc(sides, func(side []int) bool {
 			return !slices.ContainsFunc(of, func(n int) bool { return slices.Contains(side, n) })
 		}) {
-			shops = append(shops, &shop{tag: tag, fields: twoSided{}, vouchers: twoSided{}, players: twoSided{}, jobs: jobs{}})
+			shops = append(shops, &shop{
+				tag: tag, fields: twoSided{}, vouchers: twoSided{}, players: twoSided{}, jobs: jobs{},
+			})
 		}
 	}
 	return shops, nil
@@ -154,7 +156,8 @@ func (f *fleet) tellShops(shops []*shop) {
 		}
 		failed += s.failedPops
 	}
-	f.say("in the cut: %d elements, %d with a write without an answer, which are not judged; %d and %d jobs done, %d of them on both sides; %d pops without an answer",
+	f.say("in the cut: %d elements, %d with a write without an answer, which are not judged; %d and %d jobs done, %d "+
+		"of them on both sides; %d pops without an answer",
 		elements, unsure, done[0], done[1], both, failed)
 	if unsure > elements/10 {
 		f.fault("%d of %d elements cannot be judged", unsure, elements)
@@ -205,7 +208,8 @@ func (s *shop) change(ctx context.Context, r *rand.Rand, c *redis.Client, side i
 			e.unsure = true
 		}
 	case x < 90:
-		s.write(s.players, field, side, w, c.ZAdd(ctx, s.key("players"), redis.Z{Score: float64(w.id), Member: field}).Err())
+		s.write(s.players, field, side, w,
+			c.ZAdd(ctx, s.key("players"), redis.Z{Score: float64(w.id), Member: field}).Err())
 	default:
 		s.write(s.players, field, side, written{}, c.ZRem(ctx, s.key("players"), field).Err())
 	}
@@ -241,7 +245,8 @@ func (s *shop) work(ctx context.Context, c *redis.Client, side int) {
 		if err == nil && s.jobs[got[1]] != nil {
 			s.jobs[got[1]].popped[side]++
 		} else if err == nil {
-			s.jobs[got[1]] = &job{side: 1 - side, popped: [2]int{1, 1}} // nobody put it in: that is judged as done too often
+			// nobody put it in: that is judged as done too often
+			s.jobs[got[1]] = &job{side: 1 - side, popped: [2]int{1, 1}}
 		} else if !errors.Is(err, redis.Nil) && outcomeOf(err) == unknown {
 			s.failedPops++
 		}
@@ -267,7 +272,8 @@ func (s *shop) check(ctx context.Context, c *redis.Client, bad *findings) {
 		players[z.Member.(string)] = fmt.Sprint(z.Score)
 	}
 	for what, wrong := range map[string]findings{
-		"cart": s.fields.wrong(cart), "vouchers": s.vouchers.wrong(vouchers), "players": s.players.wrong(players), "jobs": s.jobs.wrong(left, s.failedPops),
+		"cart": s.fields.wrong(cart), "vouchers": s.vouchers.wrong(vouchers), "players": s.players.wrong(players),
+		"jobs": s.jobs.wrong(left, s.failedPops),
 	} {
 		for _, w := range wrong.list() {
 			bad.add("%s: %s", s.key(what), w)

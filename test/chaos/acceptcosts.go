@@ -27,7 +27,8 @@ func commandCosts(ctx context.Context, h *house) error {
 	if err := releaseScript.Load(ctx, nodes[0].client).Err(); err != nil {
 		return err
 	}
-	interpreted, err := nodes[0].client.ScriptLoad(ctx, `return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])`).Result()
+	interpreted, err := nodes[0].client.ScriptLoad(ctx,
+		`return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])`).Result()
 	if err != nil {
 		return err
 	}
@@ -82,7 +83,8 @@ func inTurns(nodes []*node, conns []*bare, keys, depth int, commands ...costed) 
 	us := make([]float64, len(commands))
 	for turn := range costTurns {
 		for i, c := range commands {
-			cost, err := cpuOfEach(nodes, conns, keys/costTurns, slices.Repeat([]string{c.reply}, depth), fmt.Sprint(depth, ":", turn, ":"), c.add)
+			cost, err := cpuOfEach(nodes, conns, keys/costTurns, slices.Repeat([]string{c.reply}, depth),
+				fmt.Sprint(depth, ":", turn, ":"), c.add)
 			if err != nil {
 				return nil, err
 			}
@@ -94,7 +96,9 @@ func inTurns(nodes []*node, conns []*bare, keys, depth int, commands ...costed) 
 
 // cpuOfEach sends a command for each of about so many keys, as many at a time as there are replies, and answers the
 // nodes' µs for one.
-func cpuOfEach(nodes []*node, conns []*bare, keys int, replies []string, prefix string, add func(*bare, string)) (float64, error) {
+func cpuOfEach(
+	nodes []*node, conns []*bare, keys int, replies []string, prefix string, add func(*bare, string),
+) (float64, error) {
 	spent := func() (ticks int64) {
 		for _, n := range nodes {
 			ticks += used(n.cmd.Process.Pid)

@@ -50,14 +50,16 @@ func cutInTwo(ctx context.Context, h *house) error {
 	if _, err := f.until(ctx, healedWithin, func() string { return f.strangers(ctx) }); err != nil {
 		return err
 	}
-	h.measured("every node sees every other after the cut heals", time.Since(healed).Seconds(), seenWithin.Seconds(), "s")
+	h.measured("every node sees every other after the cut heals",
+		time.Since(healed).Seconds(), seenWithin.Seconds(), "s")
 	sleep(ctx, nearlyAfter)
 	differ, err := f.difference(ctx)
 	if err != nil {
 		return err
 	}
 	share := c.unequalShare(differ)
-	h.measured("keys that may differ 10 s later (all that were written in partitions that differ)", share*100, (1-nearlyShare)*100, "%")
+	h.measured("keys that may differ 10 s later (all that were written in partitions that differ)",
+		share*100, (1-nearlyShare)*100, "%")
 	if _, err := f.equal(ctx, 2*healedWithin); err != nil {
 		return err
 	}
@@ -112,7 +114,8 @@ func (c *cutWrites) write(ctx context.Context, f *fleet, side int, nodes []int, 
 			total[o]++
 		}
 	}
-	f.say("cut, %d nodes on this side: %d SETs, %d acknowledged, %d refused, %d unknown", len(nodes), total.total(), total[acknowledged], total[refused], total[unknown])
+	f.say("cut, %d nodes on this side: %d SETs, %d acknowledged, %d refused, %d unknown",
+		len(nodes), total.total(), total[acknowledged], total[refused], total[unknown])
 	return ctx.Err()
 }
 
@@ -127,7 +130,8 @@ func (c *cutWrites) judgeAcknowledgements(ctx context.Context, f *fleet, sides [
 		var bad findings
 		tenth := len(c.tried) / 10
 		for i := side * tenth / 2; i < side*tenth/2+tenth; i++ {
-			if o := c.outcomes[i][side]; slices.ContainsFunc(c.owners[c.partition(i)], func(n int) bool { return slices.Contains(nodes, n) }) && o == refused {
+			if o := c.outcomes[i][side]; slices.ContainsFunc(c.owners[c.partition(i)],
+				func(n int) bool { return slices.Contains(nodes, n) }) && o == refused {
 				bad.add("%s, of which this side has an owner, was refused", c.key(i))
 			}
 		}
@@ -156,27 +160,29 @@ func (c *cutWrites) check(ctx context.Context, f *fleet, n *node) {
 		keys = append(keys, i)
 	}
 	slices.Sort(keys)
-	pipelined(ctx, n.client, len(keys), func(p redis.Pipeliner, k int) { p.Do(ctx, "VGET", c.key(keys[k])) }, func(k int, answer redis.Cmder) {
-		i := keys[k]
-		raw, err := answer.(*redis.Cmd).Result()
-		var siblings []string
-		if err == nil {
-			_, siblings, err = readVGET(raw)
-		}
-		if err != nil {
-			bad.add("%s: %v", c.key(i), err)
-			return
-		}
-		values := [3]string{c.value(i, 1), c.value(i, 2), c.value(i, 3)}
-		if what := wrongSiblings(values, c.outcomes[i], siblings); what != "" {
-			bad.add("%s %s", c.key(i), what)
-		}
-	})
+	pipelined(ctx, n.client, len(keys), func(p redis.Pipeliner, k int) { p.Do(ctx, "VGET", c.key(keys[k])) },
+		func(k int, answer redis.Cmder) {
+			i := keys[k]
+			raw, err := answer.(*redis.Cmd).Result()
+			var siblings []string
+			if err == nil {
+				_, siblings, err = readVGET(raw)
+			}
+			if err != nil {
+				bad.add("%s: %v", c.key(i), err)
+				return
+			}
+			values := [3]string{c.value(i, 1), c.value(i, 2), c.value(i, 3)}
+			if what := wrongSiblings(values, c.outcomes[i], siblings); what != "" {
+				bad.add("%s %s", c.key(i), what)
+			}
+		})
 	for _, what := range bad.list() {
 		f.fault("after the cut, through %s: %s", n.name, what)
 	}
 	if bad.count == 0 {
-		f.say("pass: after the cut, through %s: all %d keys that were written have what was acknowledged", n.name, len(keys))
+		f.say("pass: after the cut, through %s: all %d keys that were written have what was acknowledged",
+			n.name, len(keys))
 	}
 }
 

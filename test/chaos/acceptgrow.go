@@ -63,7 +63,8 @@ func growIdle(ctx context.Context, h *house) error {
 	// The least is a quarter of all copies, each once, with its key and its version.
 	each := float64(newcomer.field(ctx, "memory", "used_memory_dataset")) / keys
 	copies := float64(len(s.tried)) * ownersOf / 4
-	h.say("nodes sent each other %.1f MB in all; a quarter of all copies is %.1f MB, of which %.1f MB are keys and values",
+	h.say("nodes sent each other %.1f MB in all; a quarter of all copies is %.1f MB, of which %.1f MB are keys "+
+		"and values",
 		carried/1e6, copies*each/1e6, copies*float64(len(s.key(0))+valueSize)/1e6)
 	h.measured("bytes moved", carried/(copies*each), 1.2, "times the least")
 	h.judgeBars(bars, keys, end.Sub(from), end)
@@ -168,7 +169,8 @@ func growBusy(ctx context.Context, h *house) error {
 			newcomer.filledAt(ctx)
 		}
 	})
-	h.say("%.0f rows a second were copied", float64(newcomer.field(ctx, "repair", "repair_filled_rows"))/time.Since(from).Seconds())
+	h.say("%.0f rows a second were copied",
+		float64(newcomer.field(ctx, "repair", "repair_filled_rows"))/time.Since(from).Seconds())
 	h.measured("p99 of clients", float64(during)/float64(before), 3, "times what it was")
 	return errors.Join(err, ctx.Err())
 }
@@ -199,7 +201,8 @@ func (h *house) waits(ctx context.Context, what string, s *shelf, nodes []*node,
 		return 0
 	}
 	at := func(percent int) time.Duration { return all[(len(all)-1)*percent/100].Round(10 * time.Microsecond) }
-	h.say("%s: %.0f operations a second, p50 %v, p99 %v, longest %v", what, float64(len(all))/time.Since(from).Seconds(), at(50), at(99), at(100))
+	h.say("%s: %.0f operations a second, p50 %v, p99 %v, longest %v",
+		what, float64(len(all))/time.Since(from).Seconds(), at(50), at(99), at(100))
 	return at(99)
 }
 

@@ -12,9 +12,11 @@ import (
 
 // These scripts call the commands that those of the libraries call, in their order.
 var (
-	releaseScript = redis.NewScript(`if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end`)
-	addScript     = redis.NewScript(`return redis.call('exists', KEYS[1]) < 1 and redis.call('setex', KEYS[1], ARGV[2] / 1000, ARGV[1]) and 1 or 0`)
-	extendScript  = redis.NewScript(`if redis.call('get', KEYS[1]) ~= ARGV[1] or redis.call('pttl', KEYS[1]) < 0 then return 0 end
+	releaseScript = redis.NewScript(
+		`if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end`)
+	addScript = redis.NewScript(`return redis.call('exists', KEYS[1]) < 1 and redis.call('setex', KEYS[1], ` +
+		`ARGV[2] / 1000, ARGV[1]) and 1 or 0`)
+	extendScript = redis.NewScript(`if redis.call('get', KEYS[1]) ~= ARGV[1] or redis.call('pttl', KEYS[1]) < 0 then return 0 end
 		return redis.call('pexpire', KEYS[1], ARGV[2])`)
 	takeAll = redis.NewScript(`for _, k in ipairs(KEYS) do if redis.call('exists', k) == 1 then return 0 end end
 		for _, k in ipairs(KEYS) do redis.call('set', k, ARGV[1], 'PX', ARGV[2]) end return 1`)
@@ -126,7 +128,8 @@ func (f *fleet) compete(ctx context.Context, kind lockKind) {
 				got, err := kind.try(ctx, c, keys, token)
 				if got && time.Now().Before(mine) {
 					taken.Add(1)
-					if other := until[lock].Swap(&mine); other != nil && time.Now().Before(*other) && time.Now().Before(mine) {
+					if other := until[lock].Swap(&mine); other != nil && time.Now().Before(*other) &&
+						time.Now().Before(mine) {
 						f.fault("%s has two holders", keys[0])
 					}
 					if kind.extend != nil {
@@ -156,8 +159,8 @@ func (k lockKind) try(ctx context.Context, c *redis.Client, keys []string, token
 }
 
 // throttle uses up one limit after the other. A limiter overwrites, so it is no claim: while a key has two coordinators
-// each may let a request through that the other has not seen. But every client sees its own, so that the limit holds for
-// each, and nobody is refused before it is reached.
+// each may let a request through that the other has not seen. But every client sees its own, so that the limit holds
+// for each, and nobody is refused before it is reached.
 func (f *fleet) throttle(ctx context.Context, name string, s *redis.Script) {
 	type usage struct {
 		allowed [ownersOf]int // by node
@@ -204,7 +207,8 @@ func (f *fleet) throttle(ctx context.Context, name string, s *redis.Script) {
 			exceeded++
 		}
 	}
-	if f.say("%s: %d limits of %d were used up, %d exceeded, at most to %d", name, len(limits)-1, rateLimit, exceeded, most); len(limits) < 10 {
+	if f.say("%s: %d limits of %d were used up, %d exceeded, at most to %d",
+		name, len(limits)-1, rateLimit, exceeded, most); len(limits) < 10 {
 		f.fault("%s: so few limits prove nothing", name)
 	}
 }

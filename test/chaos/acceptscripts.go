@@ -42,7 +42,8 @@ func hostileScripts(ctx context.Context, h *house) error {
 		from := time.Now()
 		err := c.Eval(ctx, `redis.call('set', KEYS[1], 1) `+s.text, []string{s.name}).Err()
 		took := time.Since(from)
-		if err == nil || !strings.Contains(err.Error(), s.ends) || took > 2*h.round { // a script is not charged for the time in which it has no processor
+		// a script is not charged for the time in which it has no processor
+		if err == nil || !strings.Contains(err.Error(), s.ends) || took > 2*h.round {
 			h.fault("%s ends after %s with %v", s.name, ms(took), err)
 		}
 		if n, err := c.Exists(ctx, s.name).Result(); err != nil || n != 0 && s.ends == "limit" {

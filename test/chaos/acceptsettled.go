@@ -18,11 +18,12 @@ func settleDown(ctx context.Context, h *house) error {
 	defer f.close() //nolint:errcheck // it returns none that matters here
 	gone := len(s.tried) * 4 / 5
 	deleted := 0
-	pipelined(ctx, f.nodes[0].client, gone, func(p redis.Pipeliner, i int) { p.Del(ctx, s.key(i)) }, func(i int, answer redis.Cmder) {
-		if answer.Err() == nil {
-			s.acknowledged[i], deleted = 0, deleted+1
-		}
-	})
+	pipelined(ctx, f.nodes[0].client, gone, func(p redis.Pipeliner, i int) { p.Del(ctx, s.key(i)) },
+		func(i int, answer redis.Cmder) {
+			if answer.Err() == nil {
+				s.acknowledged[i], deleted = 0, deleted+1
+			}
+		})
 	if deleted != gone {
 		return fmt.Errorf("%d of %d DELs were acknowledged", deleted, gone)
 	}

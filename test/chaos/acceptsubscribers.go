@@ -55,10 +55,12 @@ func manySubscribers(ctx context.Context, h *house) error {
 			if took > h.round*11/10 {
 				h.fault("the messages of %v took %v", h.round, took)
 			}
-			h.say("all %d messages came in order within %s; p99 of %d clients: %v alone, %v beside them", each*subscribers, ms(took), len(clients), alone.P99, beside.P99)
+			h.say("all %d messages came in order within %s; p99 of %d clients: %v alone, %v beside them",
+				each*subscribers, ms(took), len(clients), alone.P99, beside.P99)
 			ratios = append(ratios, float64(beside.P99)/float64(alone.P99))
 		}
-		h.measured(fmt.Sprintf("p99 of %d clients beside messages", len(clients)), median(ratios), 2, "times that without")
+		h.measured(fmt.Sprintf("p99 of %d clients beside messages", len(clients)), median(ratios), 2,
+			"times that without")
 	}
 	return nil
 }

@@ -31,7 +31,8 @@ func weights(ctx context.Context, h *house) error {
 	if err = errors.Join(err, g.types(ctx, nodes[1], "WEIGHT", "a", 3)); err != nil {
 		return err
 	}
-	h.measured("SLOTS, SHARDS and NODES of all nodes follow the last move after", followed(ctx, nodes).Seconds(), 2, "s")
+	h.measured("SLOTS, SHARDS and NODES of all nodes follow the last move after",
+		followed(ctx, nodes).Seconds(), 2, "s")
 	if err := h.operate(ctx, nodes[1], nil, "status", "--wait"); err != nil {
 		return err
 	}
@@ -42,7 +43,8 @@ func weights(ctx context.Context, h *house) error {
 			grew[min(i, 1)] += float64(n.info(ctx, "everything")[name] - before[i][name])
 		}
 		times := grew[0] / max(1, grew[1]) * (weighed - 1)
-		h.measured(fmt.Sprintf("%s is %.2f times that of another node, which misses 3 by", name, times), math.Abs(times-3), within, "times")
+		h.measured(fmt.Sprintf("%s is %.2f times that of another node, which misses 3 by", name, times),
+			math.Abs(times-3), within, "times")
 	}
 	thrice("ring_replicas", 0.1)
 	thrice("replica_keys", 0.1)

@@ -137,7 +137,8 @@ func trickleBulk(ctx context.Context, conn net.Conn) error {
 // halfOpen holds connections that began a request, announced much and send nothing more. They end with a reset.
 func halfOpen(ctx context.Context, a *arena) error {
 	beginnings := []string{
-		"*", "*3", "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$67108864\r\nabc", "*1048576\r\n$3\r\nabc\r\n", "PIN", "*1\r\n$4\r\nPING", "\"",
+		"*", "*3", "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$67108864\r\nabc", "*1048576\r\n$3\r\nabc\r\n", "PIN",
+		"*1\r\n$4\r\nPING", "\"",
 		"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1048576\r\n" + strings.Repeat("x", 64<<10),
 	}
 	return crowd(500, func(i int) error {
@@ -163,7 +164,8 @@ func reset(conn net.Conn) { _ = conn.(*net.TCPConn).SetLinger(0) }
 // cost is their framing.
 func manyArguments(ctx context.Context, a *arena) error {
 	const most = 1 << 20
-	request := append(fmt.Appendf(nil, "*%d\r\n$4\r\nmany\r\n", most), bytes.Repeat([]byte("$6\r\nabcdef\r\n"), most-1)...)
+	request := append(fmt.Appendf(nil, "*%d\r\n$4\r\nmany\r\n", most),
+		bytes.Repeat([]byte("$6\r\nabcdef\r\n"), most-1)...)
 	return crowd(1, func(int) error {
 		conn, err := dial(a.target.addr)
 		if err != nil {
@@ -220,7 +222,8 @@ func manyKeys(ctx context.Context, a *arena) error {
 
 // neverRead pipelines commands with short and with long answers and reads none.
 func neverRead(ctx context.Context, a *arena) error {
-	commands := [][]byte{command("PING"), command("INFO", "everything"), command("COMMAND", "DOCS"), command("CLUSTER", "NODES"),
+	commands := [][]byte{command("PING"), command("INFO", "everything"), command("COMMAND", "DOCS"),
+		command("CLUSTER", "NODES"),
 		command("GET", "small:7"), []byte("x\r\n")}
 	return crowd(24, func(i int) error {
 		conn, err := dial(a.target.addr)
@@ -371,7 +374,8 @@ func udpGarbage(ctx context.Context, addr string, r *rand.Rand) error {
 
 // tcpGarbage is noise, mostly after a byte or more that look right.
 func tcpGarbage(r *rand.Rand) []byte {
-	starts := []string{"", "P", "S", "G", "Pshl1", "Sshl1", "Pshl1\x00\x01", "Sshl1\x00\x01", "G\x00", "G\x06", "G\x07", "G\x09", "G\x0a", "G\x0c",
+	starts := []string{"", "P", "S", "G", "Pshl1", "Sshl1", "Pshl1\x00\x01", "Sshl1\x00\x01", "G\x00", "G\x06", "G\x07",
+		"G\x09", "G\x0a", "G\x0c",
 		"*1\r\n$4\r\nPING\r\n", "GET / HTTP/1.1\r\n\r\n", "G\x0a\xff\xff\xff\xff", "G\x06\xdf\xff\xff\xff\xff"}
 	size := []int{0, 10, 77, 78, 500, 70_000}[r.IntN(6)]
 	return append([]byte(starts[r.IntN(len(starts))]), noise(r, size)...)
@@ -414,7 +418,8 @@ func flood(ctx context.Context, a *arena) error {
 		if err := a.target.client.Set(context.WithoutCancel(ctx), "beside", i, 0).Err(); err != nil {
 			return fmt.Errorf("SET beside: %w", err)
 		}
-		if got, err := a.target.client.Get(context.WithoutCancel(ctx), fmt.Sprintf("bulky:%d", i%bulky)).Result(); err != nil || len(got) != bulk {
+		if got, err := a.target.client.Get(context.WithoutCancel(ctx),
+			fmt.Sprintf("bulky:%d", i%bulky)).Result(); err != nil || len(got) != bulk {
 			return fmt.Errorf("GET beside: %d bytes, %w", len(got), err)
 		}
 		time.Sleep(5 * time.Millisecond)

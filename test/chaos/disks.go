@@ -17,8 +17,9 @@ import (
 // too. Where the kernel allows neither the program ends with an error, and --faults without full does without them.
 
 const (
-	smallDisk   = 1 << 30
-	insideDisks = "CHAOS_HAS_DISKS" // in the environment of the program inside; nodes would warn of one that begins with SHOAL_
+	smallDisk = 1 << 30
+	// in the environment of the program inside; nodes would warn of one that begins with SHOAL_
+	insideDisks = "CHAOS_HAS_DISKS"
 )
 
 // needsDisks reports whether the program is to run inside, and does not yet.
@@ -42,7 +43,8 @@ func inside(ctx context.Context, out io.Writer) error {
 			return again.Wait()
 		}
 	}
-	return fmt.Errorf("the fault full needs small file systems, and nobody may mount any here: run as root, or leave it out of --faults (%w)", err)
+	return fmt.Errorf("the fault full needs small file systems, and nobody may mount any here: run as root, or leave "+
+		"it out of --faults (%w)", err)
 }
 
 // mountDisks makes the small disks.

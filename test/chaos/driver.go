@@ -34,7 +34,9 @@ type driver struct {
 	wg     sync.WaitGroup
 }
 
-var faultKinds = []string{"kill", "stop", "link", "cut", "slow", "lossy", "storm", "roll", "move", "full", "wipe", "backup"}
+var faultKinds = []string{
+	"kill", "stop", "link", "cut", "slow", "lossy", "storm", "roll", "move", "full", "wipe", "backup",
+}
 
 // readKinds checks a list of kinds of faults.
 func readKinds(list string) ([]string, error) {
@@ -48,7 +50,9 @@ func readKinds(list string) ([]string, error) {
 }
 
 func newDriver(f *fleet, kinds []string, seed uint64) *driver {
-	return &driver{fleet: f, kinds: kinds, r: rand.New(rand.NewPCG(seed, 0x5eed)), count: map[string]int{}, busy: map[int]bool{}}
+	return &driver{
+		fleet: f, kinds: kinds, r: rand.New(rand.NewPCG(seed, 0x5eed)), count: map[string]int{}, busy: map[int]bool{},
+	}
 }
 
 // drive makes faults for a while and returns when the last is over, and since when: all nodes run, all lanes are open.

@@ -11,10 +11,11 @@ import (
 )
 
 const (
-	grace       = 3 * time.Second        // after a fault; from then on clients must see none of it
-	aloneWithin = 100 * time.Millisecond // for each answer of a node that is left alone, over what the machine's noise adds
-	readyWithin = 30 * time.Second       // for a killed node to be back
-	pause       = 5 * time.Second        // of a stopped process
+	grace = 3 * time.Second // after a fault; from then on clients must see none of it
+	// for each answer of a node that is left alone, over what the machine's noise adds
+	aloneWithin = 100 * time.Millisecond
+	readyWithin = 30 * time.Second // for a killed node to be back
+	pause       = 5 * time.Second  // of a stopped process
 	pauseSeen   = 2500 * time.Millisecond
 )
 
@@ -64,7 +65,8 @@ func failover(ctx context.Context, h *house) error {
 	if err := t.load.verify(ctx); err != nil {
 		t.fault("after all faults: %v", err)
 	} else {
-		t.say("every acknowledged write reads back on each node: %d keys, %d of %d SETs acknowledged", len(t.load.book.keys), acknowledged, tried)
+		t.say("every acknowledged write reads back on each node: %d keys, %d of %d SETs acknowledged",
+			len(t.load.book.keys), acknowledged, tried)
 	}
 	return nil
 }
@@ -197,7 +199,8 @@ func (t *trial) tell(what string, from time.Time, nodes ...int) {
 // flawless wants no error and no stale value from these nodes.
 func (t *trial) flawless(what string, from, to time.Time, nodes ...int) {
 	v := t.load.view(from, to, true, true, nodes...)
-	t.say("%-34s %5d operations, %d errors, p99 %s worst %s", what, v.ops, v.failed(), ms(v.latency.P99), ms(v.latency.Worst))
+	t.say("%-34s %5d operations, %d errors, p99 %s worst %s",
+		what, v.ops, v.failed(), ms(v.latency.P99), ms(v.latency.Worst))
 	switch {
 	case v.ops == 0:
 		t.fault("%s: no operation ended", what)
@@ -226,7 +229,8 @@ func (t *trial) alone(i int, from, to time.Time, noise latency) {
 		{"reads", false, "CLUSTERDOWN", !strict},
 	} {
 		v := t.load.view(from, to, kind.write, !kind.write, i)
-		t.say("%-34s %5d %s, %d errors%s, p99 %s worst %s (the machine's noise: worst %s)", what, v.ops, kind.name, v.failed(),
+		t.say("%-34s %5d %s, %d errors%s, p99 %s worst %s (the machine's noise: worst %s)",
+			what, v.ops, kind.name, v.failed(),
 			texts(v.errors), ms(v.latency.P99), ms(v.latency.Worst), ms(noise.Worst))
 		switch {
 		case v.ops == 0:
@@ -234,7 +238,8 @@ func (t *trial) alone(i int, from, to time.Time, noise latency) {
 		case kind.mustSucceed && v.failed() > 0:
 			t.fault("%s: %s fail%s", what, kind.name, texts(v.errors))
 		case !kind.mustSucceed && !all(v, kind.wantPrefix):
-			t.fault("%s: want -%s for all %s, got %d of %d%s", what, kind.wantPrefix, kind.name, v.failed(), v.ops, texts(v.errors))
+			t.fault("%s: want -%s for all %s, got %d of %d%s", what, kind.wantPrefix, kind.name, v.failed(), v.ops,
+				texts(v.errors))
 		}
 		if v.latency.Worst > within {
 			t.fault("%s: %s take up to %s, want %s", what, kind.name, ms(v.latency.Worst), ms(within))

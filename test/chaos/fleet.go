@@ -170,7 +170,8 @@ func (f *fleet) state(ctx context.Context) string {
 		case ring["ring_members"] != int64(len(f.nodes)):
 			return fmt.Sprintf("%s has a map of %d members", n.name, ring["ring_members"])
 		case ring["ring_replicas_whole"] != ring["ring_replicas"]:
-			return fmt.Sprintf("%s has %d of %d replicas whole", n.name, ring["ring_replicas_whole"], ring["ring_replicas"])
+			return fmt.Sprintf("%s has %d of %d replicas whole",
+				n.name, ring["ring_replicas_whole"], ring["ring_replicas"])
 		case ring["ring_pending_transfers"] != 0:
 			return fmt.Sprintf("%s knows of %d replicas being filled", n.name, ring["ring_pending_transfers"])
 		}

@@ -147,7 +147,8 @@ func (o *outcomes) lurk(c change) {
 		o.values = append(o.values, absent)
 	case verbExpire, verbPersist:
 		o.expiries = append(o.expiries, c.expiry)
-		for _, found := range append([]state{o.now}, o.values...) { // it writes the value again that it finds, and may stand beside the next
+		// it writes the value again that it finds, and may stand beside the next
+		for _, found := range append([]state{o.now}, o.values...) {
 			if found != absent {
 				o.values = append(o.values, state{found.value, c.expiry})
 			}
@@ -192,7 +193,8 @@ func same(a, b observation) bool {
 		}
 		return a.value == "" && gone(b) || b.value == "" && gone(a)
 	}
-	return a.value == "" || a.expiry == b.expiry || a.expiry != 0 && b.expiry != 0 && abs(a.expiry-b.expiry) < ttlSlack.Milliseconds()
+	return a.value == "" || a.expiry == b.expiry ||
+		a.expiry != 0 && b.expiry != 0 && abs(a.expiry-b.expiry) < ttlSlack.Milliseconds()
 }
 
 func abs(x int64) int64 { return max(x, -x) }

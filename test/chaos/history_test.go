@@ -37,33 +37,55 @@ func TestOutcomes(t *testing.T) {
 		allowed []observation
 		wrong   []observation
 	}{
-		"nothing happened": {base: state{value: "x"}, allowed: []observation{plain("x")}, wrong: []observation{nothing, plain("y"), reads("x", 9)}},
-		"set":              {changes: []change{set("v", ack)}, allowed: []observation{plain("v")}, wrong: []observation{nothing, plain("w")}},
-		"set over the old": {base: state{value: "x"}, changes: []change{set("v", ack)}, allowed: []observation{plain("v")}, wrong: []observation{plain("x"), nothing}},
-		"refused":          {base: state{value: "x"}, changes: []change{set("v", no), del(no)}, allowed: []observation{plain("x")}, wrong: []observation{plain("v"), nothing}},
-		"deleted":          {base: state{value: "x"}, changes: []change{set("v", ack), del(ack)}, allowed: []observation{nothing}, wrong: []observation{plain("v"), plain("x")}},
-		"unknown after":    {changes: []change{set("v", ack), set("w", may)}, allowed: []observation{plain("v"), plain("w")}, wrong: []observation{nothing}},
-		"unknown before":   {changes: []change{set("w", may), set("v", ack)}, allowed: []observation{plain("v"), plain("w")}, wrong: []observation{nothing}},
+		"nothing happened": {base: state{value: "x"}, allowed: []observation{plain("x")},
+			wrong: []observation{nothing, plain("y"), reads("x", 9)}},
+		"set": {changes: []change{set("v", ack)}, allowed: []observation{plain("v")},
+			wrong: []observation{nothing, plain("w")}},
+		"set over the old": {base: state{value: "x"}, changes: []change{set("v", ack)},
+			allowed: []observation{plain("v")}, wrong: []observation{plain("x"), nothing}},
+		"refused": {base: state{value: "x"}, changes: []change{set("v", no), del(no)},
+			allowed: []observation{plain("x")}, wrong: []observation{plain("v"), nothing}},
+		"deleted": {base: state{value: "x"}, changes: []change{set("v", ack), del(ack)},
+			allowed: []observation{nothing}, wrong: []observation{plain("v"), plain("x")}},
+		"unknown after": {changes: []change{set("v", ack), set("w", may)},
+			allowed: []observation{plain("v"), plain("w")}, wrong: []observation{nothing}},
+		"unknown before": {changes: []change{set("w", may), set("v", ack)},
+			allowed: []observation{plain("v"), plain("w")}, wrong: []observation{nothing}},
 		"unknown, then deleted": {changes: []change{set("v", ack), set("w", may), del(ack)},
 			allowed: []observation{nothing, plain("w")}, wrong: []observation{plain("v")}},
-		"perhaps deleted": {changes: []change{set("v", ack), del(may)}, allowed: []observation{plain("v"), nothing}, wrong: []observation{plain("w")}},
+		"perhaps deleted": {changes: []change{set("v", ack), del(may)}, allowed: []observation{plain("v"), nothing},
+			wrong: []observation{plain("w")}},
 		"expiry": {changes: []change{set("v", ack, at(9))},
-			allowed: []observation{reads("v", 9), reads("v", 10.4), reads("v", 7.6)}, wrong: []observation{plain("v"), reads("v", 11), nothing}},
-		"expired": {changes: []change{set("v", ack, at(-9))}, allowed: []observation{nothing}, wrong: []observation{reads("v", -9), plain("v")}},
+			allowed: []observation{reads("v", 9), reads("v", 10.4), reads("v", 7.6)},
+			wrong:   []observation{plain("v"), reads("v", 11), nothing}},
+		"expired": {changes: []change{set("v", ack, at(-9))}, allowed: []observation{nothing},
+			wrong: []observation{reads("v", -9), plain("v")}},
 		"just expiring": {changes: []change{set("v", ack, at(0.5))},
 			allowed: []observation{nothing, reads("v", 0.5)}, wrong: []observation{plain("v")}},
-		"expire":       {changes: []change{set("v", ack), expire(at(9), ack)}, allowed: []observation{reads("v", 9)}, wrong: []observation{plain("v"), nothing}},
-		"perhaps more": {changes: []change{set("v", ack), expire(at(9), may)}, allowed: []observation{reads("v", 9), plain("v")}, wrong: []observation{reads("v", 20)}},
+		"expire": {changes: []change{set("v", ack), expire(at(9), ack)}, allowed: []observation{reads("v", 9)},
+			wrong: []observation{plain("v"), nothing}},
+		"perhaps more": {changes: []change{set("v", ack), expire(at(9), may)},
+			allowed: []observation{reads("v", 9), plain("v")}, wrong: []observation{reads("v", 20)}},
 		"counted from much later": {changes: []change{set("v", ack), expire(span{now + 9000, math.MaxInt64}, may)},
-			allowed: []observation{plain("v"), reads("v", 9), reads("v", 60)}, wrong: []observation{reads("v", 2), nothing}},
-		"persist": {changes: []change{set("v", ack, at(9)), persist(ack)}, allowed: []observation{plain("v")}, wrong: []observation{reads("v", 9), nothing}},
+			allowed: []observation{plain("v"), reads("v", 9), reads("v", 60)},
+			wrong:   []observation{reads("v", 2), nothing}},
+		"persist": {changes: []change{set("v", ack, at(9)), persist(ack)}, allowed: []observation{plain("v")},
+			wrong: []observation{reads("v", 9), nothing}},
 		"perhaps persisted before": {changes: []change{set("v", ack, at(9)), persist(may), set("w", ack)},
 			allowed: []observation{plain("w"), plain("v")}, wrong: []observation{nothing, plain("x")}},
-		"persist of none":  {changes: []change{del(ack), persist(ack)}, allowed: []observation{nothing}, wrong: []observation{plain("v")}},
-		"without effect":   {changes: []change{set("v", ack), {verb: verbExpire, expiry: at(9), outcome: ack, without: true}}, allowed: []observation{plain("v")}, wrong: []observation{reads("v", 9)}},
-		"deleted nothing":  {changes: []change{set("v", ack), {verb: verbDel, outcome: ack, without: true}}, allowed: []observation{plain("v"), nothing}},
-		"sibling's expiry": {changes: []change{set("w", may), set("v", ack), expire(at(9), ack)}, allowed: []observation{reads("v", 9), reads("w", 9), plain("w")}, wrong: []observation{plain("v"), nothing}},
-		"sloppy":           {base: state{value: "x"}, changes: []change{set("v", ack), set("w", ack)}, loose: true, allowed: []observation{plain("v"), plain("w")}, wrong: []observation{plain("x"), nothing}},
+		"persist of none": {changes: []change{del(ack), persist(ack)}, allowed: []observation{nothing},
+			wrong: []observation{plain("v")}},
+		"without effect": {
+			changes: []change{set("v", ack), {verb: verbExpire, expiry: at(9), outcome: ack, without: true}},
+			allowed: []observation{plain("v")}, wrong: []observation{reads("v", 9)},
+		},
+		"deleted nothing": {changes: []change{set("v", ack), {verb: verbDel, outcome: ack, without: true}},
+			allowed: []observation{plain("v"), nothing}},
+		"sibling's expiry": {changes: []change{set("w", may), set("v", ack), expire(at(9), ack)},
+			allowed: []observation{reads("v", 9), reads("w", 9), plain("w")},
+			wrong:   []observation{plain("v"), nothing}},
+		"sloppy": {base: state{value: "x"}, changes: []change{set("v", ack), set("w", ack)}, loose: true,
+			allowed: []observation{plain("v"), plain("w")}, wrong: []observation{plain("x"), nothing}},
 	} {
 		o := history{c.base, c.changes}.outcomes(c.loose)
 		for _, seen := range c.allowed {
@@ -114,10 +136,13 @@ func TestSame(t *testing.T) {
 		{observation{value: "v", at: now}, observation{value: "v", at: now + 50}, true},
 		{observation{value: "v", at: now}, observation{value: "w", at: now}, false},
 		{observation{value: "v", at: now}, observation{at: now}, false},
-		{observation{value: "v", expiry: now + 9000, at: now}, observation{value: "v", expiry: now + 9100, at: now}, true},
-		{observation{value: "v", expiry: now + 9000, at: now}, observation{value: "v", expiry: now + 19000, at: now}, false},
+		{observation{value: "v", expiry: now + 9000, at: now}, observation{value: "v", expiry: now + 9100, at: now},
+			true},
+		{observation{value: "v", expiry: now + 9000, at: now}, observation{value: "v", expiry: now + 19000, at: now},
+			false},
 		{observation{value: "v", expiry: now + 9000, at: now}, observation{value: "v", at: now}, false},
-		{observation{value: "v", expiry: now + 100, at: now}, observation{at: now + 200}, true}, // it expired in between
+		// it expired in between
+		{observation{value: "v", expiry: now + 100, at: now}, observation{at: now + 200}, true},
 		{observation{value: "v", expiry: now + 9000, at: now}, observation{at: now + 200}, false},
 	} {
 		if same(c.a, c.b) != c.want || same(c.b, c.a) != c.want {
@@ -130,12 +155,15 @@ func TestSame(t *testing.T) {
 func TestRegistersSettle(t *testing.T) {
 	g := newRegisters(1, func() bool { return false })
 	reg := g.keys[0][0]
-	reg.history.changes = []change{{verb: verbSet, value: "v", outcome: acknowledged}, {verb: verbSet, value: "w", outcome: unknown}}
+	reg.history.changes = []change{
+		{verb: verbSet, value: "v", outcome: acknowledged}, {verb: verbSet, value: "w", outcome: unknown},
+	}
 	at := time.Now().UnixMilli()
 	reg.seen = []observation{{value: "w", expiry: at + 9000, at: at}}
 	g.settle()
 	o := reg.history.outcomes(false)
-	if !o.allows(observation{value: "w", expiry: at + 9000, at: at}) || o.allows(observation{value: "v", at: at}) || o.allows(observation{at: at}) {
+	if !o.allows(observation{value: "w", expiry: at + 9000, at: at}) || o.allows(observation{value: "v", at: at}) ||
+		o.allows(observation{at: at}) {
 		t.Errorf("after it read w: %+v", o)
 	}
 }

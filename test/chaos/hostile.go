@@ -121,7 +121,8 @@ func (h *house) redisServer(ctx context.Context, i int, password string) (string
 		return "", fmt.Errorf("%w: install redis-server, or name it with --redis", err)
 	}
 	port := fmt.Sprint(h.port + i)
-	p := h.process("redis"+port, program, "--port", port, "--bind", "127.0.0.1", "--save", "", "--proto-max-bulk-len", "64mb",
+	p := h.process("redis"+port, program, "--port", port, "--bind", "127.0.0.1", "--save", "", "--proto-max-bulk-len",
+		"64mb",
 		"--requirepass", password, "--dir", h.dir)
 	if err := p.start(); err != nil {
 		return "", err
@@ -180,7 +181,8 @@ func (a *arena) fill(ctx context.Context) error {
 		}
 	}
 	for i := range small {
-		if err := a.nodes[i%len(a.nodes)].client.Set(ctx, fmt.Sprintf("small:%d", i), fmt.Sprint(i), 0).Err(); err != nil {
+		if err := a.nodes[i%len(a.nodes)].client.Set(ctx, fmt.Sprintf("small:%d", i), fmt.Sprint(i), 0).Err(); err !=
+			nil {
 			return fmt.Errorf("filling: %w", err)
 		}
 	}
@@ -252,7 +254,8 @@ func (a *arena) fightOnce(ctx context.Context, attack attack, last bool) (verdic
 	}
 	grown := max(0, peak-before)
 	v := judge(seen[0], seen[1], others, last)
-	a.say("%-39s PING %s (%d, %d failed); of a quiet node %s, others use %.0f %% of the machine; memory %d MiB, +%d; %s",
+	a.say("%-39s PING %s (%d, %d failed); of a quiet node %s, others use %.0f %% of the machine; memory %d "+
+		"MiB, +%d; %s",
 		attack.name, seen[0], seen[0].Count, seen[0].Errors, seen[1], 100*others, peak>>20, grown>>20, v)
 	if seen[0].Errors > 0 {
 		a.fault("%s: PING of others failed: %s", attack.name, seen[0].Text)
@@ -291,7 +294,8 @@ func judge(attacked, quiet latency, others float64, last bool) verdict {
 		return passed
 	case noisy && !last:
 		return disturbed
-	case noisy && attacked.P99 < (p99Limit+2*quiet.P99)*100/share && attacked.Worst < (worstLimit+2*quiet.Worst)*100/share:
+	case noisy && attacked.P99 < (p99Limit+2*quiet.P99)*100/share &&
+		attacked.Worst < (worstLimit+2*quiet.Worst)*100/share:
 		return relative
 	case !noisy && attacked.Worst >= 4*worstLimit:
 		return stalled

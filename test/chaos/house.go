@@ -104,7 +104,8 @@ type node struct {
 func (h *house) node(i int, name string, flags ...string) *node {
 	n := &node{addr: fmt.Sprintf("127.0.0.1:%d", h.port+i), peer: fmt.Sprintf("127.0.0.1:%d", h.port+i+peersAt)}
 	n.http = fmt.Sprintf("127.0.0.1:%d", h.port+i+metricsAt)
-	args := append([]string{"serve", "--name", name, "--listen", n.addr, "--peer", n.peer, "--dir", filepath.Join(h.home(name), name),
+	args := append([]string{"serve", "--name", name, "--listen", n.addr, "--peer", n.peer, "--dir",
+		filepath.Join(h.home(name), name),
 		"--http", n.http}, flags...)
 	n.process = h.process(name, h.shoal, args...)
 	n.client = connect(n.addr)

@@ -7,7 +7,9 @@ import (
 
 func TestJudge(t *testing.T) {
 	figures := func(p99, worst int) latency {
-		return latency{Count: 1, P99: time.Duration(p99) * time.Millisecond, Worst: time.Duration(worst) * time.Millisecond}
+		return latency{
+			Count: 1, P99: time.Duration(p99) * time.Millisecond, Worst: time.Duration(worst) * time.Millisecond,
+		}
 	}
 	for _, c := range []struct {
 		attacked, quiet latency
@@ -49,7 +51,8 @@ func TestSummary(t *testing.T) {
 		samples = append(samples, time.Duration(100-i)*time.Millisecond)
 	}
 	got := summary(samples)
-	if got.Count != 101 || got.P50 != 50*time.Millisecond || got.P99 != 99*time.Millisecond || got.Worst != 100*time.Millisecond {
+	if got.Count != 101 || got.P50 != 50*time.Millisecond || got.P99 != 99*time.Millisecond ||
+		got.Worst != 100*time.Millisecond {
 		t.Errorf("got %+v", got)
 	}
 	if got := summary(nil); got != (latency{}) {

@@ -140,7 +140,8 @@ func (l *load) check(ctx context.Context, node, key int, before entry) (stale st
 	}
 	value, err := strconv.ParseInt(text, 10, 64)
 	if after := l.book.entry(key); err != nil || value < before.acknowledged || value > after.tried {
-		return fmt.Sprintf("%s reads %q, acknowledged %d, tried %d", loadKey(key), text, before.acknowledged, after.tried), nil
+		return fmt.Sprintf("%s reads %q, acknowledged %d, tried %d",
+			loadKey(key), text, before.acknowledged, after.tried), nil
 	}
 	return "", nil
 }
@@ -160,7 +161,8 @@ func (l *load) view(from, to time.Time, write, read bool, nodes ...int) view {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, o := range l.ops {
-		if o.end.Before(from) || o.end.After(to) || !slices.Contains(nodes, o.node) || o.write && !write || !o.write && !read {
+		if o.end.Before(from) || o.end.After(to) || !slices.Contains(nodes, o.node) || o.write && !write ||
+			!o.write && !read {
 			continue
 		}
 		v.ops++

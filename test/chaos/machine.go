@@ -42,7 +42,8 @@ func (h *house) machine(others ...int) (t ticks) {
 // used is the user and system time of a process, 0 when it is gone.
 func used(pid int) int64 {
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:])) // its name comes before, and may hold anything
+	// its name comes before, and may hold anything
+	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 	if len(fields) < 13 {
 		return 0
 	}

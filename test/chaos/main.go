@@ -73,26 +73,32 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	}
 	flags := flag.NewFlagSet("chaos "+args[0], flag.ContinueOnError)
 	flags.StringVar(&o.shoal, "shoal", "", "shoal program to test")
-	flags.StringVar(&o.older, "from", "", "shoal program that upgrade begins with; default: the same, for a rolling restart")
+	flags.StringVar(&o.older, "from", "",
+		"shoal program that upgrade begins with; default: the same, for a rolling restart")
 	flags.StringVar(&o.redis, "redis", "redis-server", "redis-server whose answers are compared")
 	flags.IntVar(&o.port, "port", 7601, "first client port; everything else listens up to 400 higher")
 	flags.StringVar(&o.dir, "dir", "", "folder for data and logs; default: a temporary one, removed after success")
 	flags.DurationVar(&o.round, "round", 3*time.Second, "length of one attack")
 	flags.StringVar(&o.only, "only", "", "run this attack only")
-	flags.DurationVar(&o.hold, "hold", 3*time.Second, "how long each state of the cluster is watched, after its 3 s of grace")
+	flags.DurationVar(&o.hold, "hold", 3*time.Second,
+		"how long each state of the cluster is watched, after its 3 s of grace")
 	flags.IntVar(&o.turns, "cycles", 1, "how often all faults are run through")
 	flags.DurationVar(&o.limit, "limit", 0, "give up after this long; default: "+limit.String()+" more than --for")
 	flags.IntVar(&o.count, "nodes", 3, "nodes of repair, 3 or 5")
 	flags.DurationVar(&o.span, "for", time.Minute, "how long repair makes faults, or ring changes who owns what")
-	flags.DurationVar(&o.stretch, "stretch", 20*time.Second, "length of its stretches; after each everything is checked")
-	flags.DurationVar(&o.pause, "pause", pauseOfWriter, "of each client between two operations: the longer, the lighter the load")
+	flags.DurationVar(&o.stretch, "stretch", 20*time.Second,
+		"length of its stretches; after each everything is checked")
+	flags.DurationVar(&o.pause, "pause", pauseOfWriter,
+		"of each client between two operations: the longer, the lighter the load")
 	flags.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano()), "of its choices")
 	flags.StringVar(&o.faultList, "faults", strings.Join(faultKinds, ","), "kinds of faults that it makes")
-	flags.BoolVar(&o.strict, "strict", false, "no sloppy quorums, so that the registers of five nodes are judged strictly")
+	flags.BoolVar(&o.strict, "strict", false,
+		"no sloppy quorums, so that the registers of five nodes are judged strictly")
 	flags.IntVar(&o.keys, "keys", 0, "keys of an acceptance scenario; default: what it is meant for")
 	flags.DurationVar(&o.away, "away", time.Minute, "how long a node of it is down, or a cut lasts")
-	commands := map[string]func(context.Context, *house) error{"hostile": hostile, "failover": failover, "repair": repair,
-		"reads": reads, "ring": ringUnderLoad}
+	commands := map[string]func(context.Context, *house) error{"hostile": hostile, "failover": failover,
+		"repair": repair,
+		"reads":  reads, "ring": ringUnderLoad}
 	command, rest := commands[args[0]], args[1:]
 	if args[0] == "accept" && len(rest) > 0 {
 		command, rest = scenarios[rest[0]], rest[1:]

@@ -35,9 +35,10 @@ func pair(t *testing.T) (w *network, udp *net.UDPConn) {
 		t.Fatal(err)
 	}
 	for range 20 { // a front takes a free UDP port, whose number may be in use for TCP
-		w, err = newNetwork([]string{udp.LocalAddr().String(), ln.Addr().String()}, []string{"127.0.0.1:0", "127.0.0.1:0"}, func(i int) int {
-			return map[int]int{0: os.Getpid()}[i]
-		})
+		w, err = newNetwork([]string{udp.LocalAddr().String(), ln.Addr().String()},
+			[]string{"127.0.0.1:0", "127.0.0.1:0"}, func(i int) int {
+				return map[int]int{0: os.Getpid()}[i]
+			})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -75,7 +75,9 @@ func (g *registers) act(ctx context.Context, c *redis.Client, writer int, r *ran
 		ttl := time.Duration(1+r.IntN(40)) * time.Second
 		var hit bool
 		hit, err = c.Expire(ctx, reg.key, ttl).Result()
-		made = change{verb: verbExpire, expiry: span{sent.Add(ttl).UnixMilli(), time.Now().Add(ttl).UnixMilli()}, without: !hit}
+		made = change{
+			verb: verbExpire, expiry: span{sent.Add(ttl).UnixMilli(), time.Now().Add(ttl).UnixMilli()}, without: !hit,
+		}
 		if outcomeOf(err) == unknown { // it may be counted from much later
 			made.expiry.to = math.MaxInt64
 		}

@@ -12,7 +12,8 @@ import (
 const (
 	equalWithin   = 60 * time.Second // after the last fault
 	settledWithin = 60 * time.Second // for hints and tombstones to go, after that
-	lingering     = 3 * time.Second  // after the last fault: by then what a stopped process had not read is read and done
+	// after the last fault: by then what a stopped process had not read is read and done
+	lingering = 3 * time.Second
 )
 
 // repair makes faults under load, stretch by stretch. After each the replicas must become equal by themselves, and
@@ -45,7 +46,8 @@ func repair(ctx context.Context, h *house) error {
 	regs := newRegisters(f.count*writersPerNode, func() bool { return sloppy })
 	seq := newSequences(f.hasty, names, f.count*writersPerNode, f.strict)
 	works := []workload{newUniqueKeys(), &growSets{}, regs, seq}
-	h.say("%d nodes, seed %d, faults %s, stretches of %v until %v have passed", f.count, h.seed, strings.Join(kinds, ", "), h.stretch, h.span)
+	h.say("%d nodes, seed %d, faults %s, stretches of %v until %v have passed",
+		f.count, h.seed, strings.Join(kinds, ", "), h.stretch, h.span)
 	t := &tale{score: map[string]*score{}, curves: newCurves()}
 	if err := f.stretches(ctx, d, works, t); err != nil {
 		return err
@@ -55,7 +57,8 @@ func repair(ctx context.Context, h *house) error {
 	t.tell(h, works, d)
 	h.judge(t.curves)
 	if !f.strict {
-		h.say("%d answers to sequential clients were older than the one before, which only --strict rules out", seq.loose)
+		h.say("%d answers to sequential clients were older than the one before, which only --strict rules out",
+			seq.loose)
 	}
 	h.say("%d DELs and EXPIREs were told that there is no key where one had been acknowledged before", regs.unseen)
 	return nil
@@ -86,7 +89,9 @@ func (f *fleet) stretches(ctx context.Context, d faulty, works []workload, t *ta
 }
 
 // stretchOf is faults under load, and then the look at what is left.
-func (f *fleet) stretchOf(ctx context.Context, d faulty, works []workload, turn int, length time.Duration, t *tale) error {
+func (f *fleet) stretchOf(
+	ctx context.Context, d faulty, works []workload, turn int, length time.Duration, t *tale,
+) error {
 	crew := f.employ(ctx, f.seed+uint64(turn), works)
 	healed, err := d.drive(ctx, length, turn)
 	for name, s := range crew.end() {
@@ -175,7 +180,8 @@ func (f *fleet) alarms(ctx context.Context) {
 func (t *tale) tell(h *house, works []workload, d *driver) {
 	for _, w := range works {
 		s := t.score[w.name()]
-		h.say("%-12s %6d operations, %6d acknowledged, %5d refused, %5d unknown", w.name(), s.total(), s[acknowledged], s[refused], s[unknown])
+		h.say("%-12s %6d operations, %6d acknowledged, %5d refused, %5d unknown",
+			w.name(), s.total(), s[acknowledged], s[refused], s[unknown])
 	}
 	var faults []string
 	for _, k := range d.kinds {

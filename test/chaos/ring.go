@@ -29,7 +29,9 @@ func ringUnderLoad(ctx context.Context, h *house) error {
 	defer f.close() //nolint:errcheck // it returns none that matters here
 	o := &operator{driver: newDriver(f, []string{"kill"}, h.seed), typed: map[string]int{}}
 	regs := newRegisters(f.count*writersPerNode, func() bool { return !f.strict })
-	works := []workload{newUniqueKeys(), &growSets{}, regs, newSequences(f.hasty, names, f.count*writersPerNode, f.strict)}
+	works := []workload{
+		newUniqueKeys(), &growSets{}, regs, newSequences(f.hasty, names, f.count*writersPerNode, f.strict),
+	}
 	h.say("%d nodes, seed %d, stretches of %v until %v have passed", f.count, h.seed, h.stretch, h.span)
 	t := &tale{score: map[string]*score{}, curves: newCurves()}
 	if err := f.stretches(ctx, o, works, t); err != nil {
@@ -38,7 +40,8 @@ func ringUnderLoad(ctx context.Context, h *house) error {
 	f.settled(ctx)
 	f.alarms(ctx)
 	t.tell(h, works, o.driver)
-	h.say("commands that were taken: %v; %d were refused; nodes left and came again %d times", o.typed, o.refused, o.left)
+	h.say("commands that were taken: %v; %d were refused; nodes left and came again %d times",
+		o.typed, o.refused, o.left)
 	return nil
 }
 
@@ -131,7 +134,8 @@ func (o *operator) comeAgain(ctx context.Context) error {
 func (o *operator) joinAgain(ctx context.Context, i int) error {
 	n := o.nodes[i]
 	end, words := n.exit(), n.lastWords()
-	if n.err != nil && !strings.Contains(words, "no longer a member") { // killed when it was to end, it hears it at its next start
+	// killed when it was to end, it hears it at its next start
+	if n.err != nil && !strings.Contains(words, "no longer a member") {
 		return fmt.Errorf("%w: %s, %w; its last words: %s", errExited, n.name, end, words)
 	}
 	o.left++

@@ -165,7 +165,8 @@ func (s *sequence) note(sent time.Time, node string, q request, answer string) {
 		s.steps = s.steps[1:]
 	}
 	words := strings.TrimSpace(fmt.Sprintln(append([]any{q.verb}, q.rest...)...))
-	s.steps = append(s.steps, fmt.Sprintf("%s-%s %s: %s -> %s", sent.Format("15:04:05.000"), time.Now().Format("05.000"), node, words, answer))
+	s.steps = append(s.steps, fmt.Sprintf("%s-%s %s: %s -> %s",
+		sent.Format("15:04:05.000"), time.Now().Format("05.000"), node, words, answer))
 }
 
 func (g *sequences) act(ctx context.Context, _ *redis.Client, writer int, r *rand.Rand) outcome {
@@ -206,7 +207,8 @@ func (g *sequences) mistaken(s *sequence, want string) {
 		g.loose++
 		return
 	}
-	g.wrong = append(g.wrong, fmt.Sprintf("%s: want %q at the end of\n\t%s", s.key, want, strings.Join(s.steps, "\n\t")))
+	g.wrong = append(g.wrong, fmt.Sprintf("%s: want %q at the end of\n\t%s",
+		s.key, want, strings.Join(s.steps, "\n\t")))
 }
 
 // check tells the wrong answers so far, and reads every key.

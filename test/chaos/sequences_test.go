@@ -12,11 +12,16 @@ func TestEachAnswerOfASequenceIsKnown(t *testing.T) {
 		q    request
 		want string
 	}{
-		{request{verb: "GET"}, "nothing"}, {request{verb: "DEL"}, "0"}, {request{verb: "EXPIRE"}, "0"}, {request{verb: "TTL"}, "-2"},
-		{request{"SET", []any{"a"}, true}, "OK"}, {request{verb: "GET"}, "a"}, {request{verb: "EXISTS"}, "1"}, {request{verb: "TTL"}, "-1"},
-		{request{verb: "PERSIST"}, "0"}, {request{verb: "EXPIRE"}, "1"}, {request{verb: "TTL"}, "an hour"}, {request{verb: "PERSIST"}, "1"},
-		{request{"SET", []any{"b", "EX", hour}, true}, "OK"}, {request{verb: "TTL"}, "an hour"}, {request{"SET", []any{"c"}, true}, "OK"},
-		{request{verb: "TTL"}, "-1"}, {request{verb: "DEL"}, "1"}, {request{verb: "DEL"}, "0"}, {request{verb: "EXISTS"}, "0"}, {request{verb: "PERSIST"}, "0"},
+		{request{verb: "GET"}, "nothing"}, {request{verb: "DEL"}, "0"}, {request{verb: "EXPIRE"}, "0"},
+		{request{verb: "TTL"}, "-2"},
+		{request{"SET", []any{"a"}, true}, "OK"}, {request{verb: "GET"}, "a"}, {request{verb: "EXISTS"}, "1"},
+		{request{verb: "TTL"}, "-1"},
+		{request{verb: "PERSIST"}, "0"}, {request{verb: "EXPIRE"}, "1"}, {request{verb: "TTL"}, "an hour"},
+		{request{verb: "PERSIST"}, "1"},
+		{request{"SET", []any{"b", "EX", hour}, true}, "OK"}, {request{verb: "TTL"}, "an hour"},
+		{request{"SET", []any{"c"}, true}, "OK"},
+		{request{verb: "TTL"}, "-1"}, {request{verb: "DEL"}, "1"}, {request{verb: "DEL"}, "0"},
+		{request{verb: "EXISTS"}, "0"}, {request{verb: "PERSIST"}, "0"},
 	} {
 		want, then := s.answer(step.q)
 		if want != step.want {

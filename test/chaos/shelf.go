@@ -176,20 +176,21 @@ func (s *shelf) readAll(ctx context.Context, n *node) []string {
 	for w := range fillers {
 		from, to := min(w*share, len(s.tried)), min((w+1)*share, len(s.tried))
 		wg.Go(func() {
-			pipelined(ctx, n.client, to-from, func(p redis.Pipeliner, i int) { p.Get(ctx, s.key(from+i)) }, func(i int, answer redis.Cmder) {
-				value, err := answer.(*redis.StringCmd).Result()
-				what := ""
-				if err != nil && !errors.Is(err, redis.Nil) {
-					what = fmt.Sprintf("%s: %v", s.key(from+i), err)
-				} else {
-					what = s.wrong(from+i, value, err == nil)
-				}
-				if what != "" {
-					mu.Lock()
-					bad.add("%s", what)
-					mu.Unlock()
-				}
-			})
+			pipelined(ctx, n.client, to-from, func(p redis.Pipeliner, i int) { p.Get(ctx, s.key(from+i)) },
+				func(i int, answer redis.Cmder) {
+					value, err := answer.(*redis.StringCmd).Result()
+					what := ""
+					if err != nil && !errors.Is(err, redis.Nil) {
+						what = fmt.Sprintf("%s: %v", s.key(from+i), err)
+					} else {
+						what = s.wrong(from+i, value, err == nil)
+					}
+					if what != "" {
+						mu.Lock()
+						bad.add("%s", what)
+						mu.Unlock()
+					}
+				})
 		})
 	}
 	wg.Wait()

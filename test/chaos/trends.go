@@ -34,12 +34,19 @@ func newCurves() []*curve {
 		}
 	}
 	return []*curve{
-		{name: "MiB of memory", unit: mib, slack: 64 * mib, of: func(_ context.Context, f *fleet, i int) float64 { return float64(f.nodes[i].rss()) }},
-		{name: "MiB of disk", unit: mib, slack: 64 * mib, of: func(_ context.Context, f *fleet, i int) float64 { return sizeOf(f.folder(i)) }},
+		{name: "MiB of memory", unit: mib, slack: 64 * mib, of: func(_ context.Context, f *fleet, i int) float64 {
+			return float64(f.nodes[i].rss())
+		}},
+		{name: "MiB of disk", unit: mib, slack: 64 * mib,
+			of: func(_ context.Context, f *fleet, i int) float64 { return sizeOf(f.folder(i)) }},
 		{name: "log entries", unit: 1, slack: 20_000, of: info("log_entries")},
 		{name: "tombstones", unit: 1, slack: 5000, of: info("tombstones")},
-		{name: "descriptors", unit: 1, slack: 60, of: func(_ context.Context, f *fleet, i int) float64 { return float64(f.nodes[i].descriptors()) }},
-		{name: "goroutines", unit: 1, slack: 60, of: func(ctx context.Context, f *fleet, i int) float64 { return f.nodes[i].goroutines(ctx) }},
+		{name: "descriptors", unit: 1, slack: 60, of: func(_ context.Context, f *fleet, i int) float64 {
+			return float64(f.nodes[i].descriptors())
+		}},
+		{name: "goroutines", unit: 1, slack: 60, of: func(ctx context.Context, f *fleet, i int) float64 {
+			return f.nodes[i].goroutines(ctx)
+		}},
 	}
 }
 
@@ -124,11 +131,13 @@ func median(x []float64) float64 {
 func (h *house) judge(curves []*curve) {
 	for _, c := range curves {
 		if len(c.all) < leastSamples {
-			h.say("too few looks (%d) to say whether anything goes on growing: that takes %d stretches", len(c.all), leastSamples)
+			h.say("too few looks (%d) to say whether anything goes on growing: that takes %d stretches",
+				len(c.all), leastSamples)
 			return
 		}
 		third := len(c.all) / 3
-		h.say("%s: %.0f in the middle of the first third, %.0f in the last", c.name, median(c.all[:third])/c.unit, median(c.all[len(c.all)-third:])/c.unit)
+		h.say("%s: %.0f in the middle of the first third, %.0f in the last",
+			c.name, median(c.all[:third])/c.unit, median(c.all[len(c.all)-third:])/c.unit)
 		if rising(c.all, c.slack) {
 			var text []string
 			for _, x := range c.all {

@@ -43,7 +43,8 @@ func wrongUnique(i int, o outcome, value string, present bool) string {
 	case present && value != uniqueValue(i):
 		return fmt.Sprintf("%s has the value %q that nobody set", uniqueKey(i), value)
 	case present && o == refused:
-		return fmt.Sprintf("%s is there although its SET was refused, which promises that nothing was written", uniqueKey(i))
+		return fmt.Sprintf("%s is there although its SET was refused, which promises that nothing was written",
+			uniqueKey(i))
 	case !present && o == acknowledged:
 		return uniqueKey(i) + " is lost, its SET was acknowledged"
 	}
@@ -82,11 +83,13 @@ const uniqueKept = 4000 // keys; they were written by several stretches
 func (u *uniqueKeys) tidy(ctx context.Context, c *redis.Client) []string {
 	var bad findings
 	from, n := u.gone, max(0, len(u.outcomes)-u.gone-uniqueKept)
-	pipelined(ctx, c, n, func(p redis.Pipeliner, i int) { p.Del(ctx, uniqueKey(from+i)) }, func(i int, answer redis.Cmder) {
-		if count, err := answer.(*redis.IntCmd).Result(); err != nil || count == 0 && u.outcomes[from+i] == acknowledged {
-			bad.add("DEL %s answers %d, %v", uniqueKey(from+i), count, err)
-		}
-	})
+	pipelined(ctx, c, n, func(p redis.Pipeliner, i int) { p.Del(ctx, uniqueKey(from+i)) },
+		func(i int, answer redis.Cmder) {
+			if count, err := answer.(*redis.IntCmd).Result(); err != nil ||
+				count == 0 && u.outcomes[from+i] == acknowledged {
+				bad.add("DEL %s answers %d, %v", uniqueKey(from+i), count, err)
+			}
+		})
 	u.gone += n
 	return bad.list()
 }

@@ -75,7 +75,8 @@ func TestWrongUnique(t *testing.T) {
 func TestWrongSet(t *testing.T) {
 	tried := map[string]outcome{"a": acknowledged, "b": acknowledged, "u": unknown, "r": refused}
 	for got, want := range map[string]int{"a,b": 0, "a,b,u": 0, "a": 1, "": 2, "a,b,r": 1, "a,b,x": 1, "u,r,x": 4} {
-		if wrong := wrongSet(tried, strings.FieldsFunc(got, func(r rune) bool { return r == ',' })); len(wrong) != want {
+		if wrong := wrongSet(tried,
+			strings.FieldsFunc(got, func(r rune) bool { return r == ',' })); len(wrong) != want {
 			t.Errorf("%q: %q, want %d", got, wrong, want)
 		}
 	}
@@ -86,7 +87,9 @@ func TestWrongSet(t *testing.T) {
 
 // TestShownStays: an element or key that was read once may not go, whatever its write answered.
 func TestShownStays(t *testing.T) {
-	g := &growSets{sets: []*growSet{{elements: map[string]outcome{"u": unknown, "v": unknown}, shown: []string{"u", "stranger"}}}}
+	g := &growSets{
+		sets: []*growSet{{elements: map[string]outcome{"u": unknown, "v": unknown}, shown: []string{"u", "stranger"}}},
+	}
 	g.settle()
 	if want := map[string]outcome{"u": acknowledged, "v": unknown}; !reflect.DeepEqual(g.sets[0].elements, want) {
 		t.Errorf("%v", g.sets[0].elements)
@@ -107,13 +110,19 @@ func TestUnequal(t *testing.T) {
 		nodes []map[int64]digest
 		want  []int64
 	}{
-		"equal":                   {[]map[int64]digest{node(same, other), node(same, other), node(same, other)}, nil},
-		"one hash differs":        {[]map[int64]digest{node(same, same), node(same, same), node(same, other)}, []int64{1}},
-		"the first differs":       {[]map[int64]digest{node(other, same), node(same, same), node(same, same)}, []int64{0}},
-		"one count differs":       {[]map[int64]digest{node(same, same), node(digest{4, "abc"}, same), node(same, same)}, []int64{0}},
-		"an owner lacks it":       {[]map[int64]digest{node(same, same), {0: same}, node(same, same)}, []int64{1}},
-		"the first lacks it":      {[]map[int64]digest{{0: same}, node(same, same), {0: same}}, []int64{1}},
-		"who is no owner differs": {[]map[int64]digest{node(same, same), node(same, same), node(same, same), node(other, other)}, nil},
+		"equal": {[]map[int64]digest{node(same, other), node(same, other), node(same, other)}, nil},
+		"one hash differs": {[]map[int64]digest{node(same, same), node(same, same), node(same, other)},
+			[]int64{1}},
+		"the first differs": {[]map[int64]digest{node(other, same), node(same, same), node(same, same)},
+			[]int64{0}},
+		"one count differs": {[]map[int64]digest{
+			node(same, same), node(digest{4, "abc"}, same), node(same, same),
+		}, []int64{0}},
+		"an owner lacks it":  {[]map[int64]digest{node(same, same), {0: same}, node(same, same)}, []int64{1}},
+		"the first lacks it": {[]map[int64]digest{{0: same}, node(same, same), {0: same}}, []int64{1}},
+		"who is no owner differs": {[]map[int64]digest{
+			node(same, same), node(same, same), node(same, same), node(other, other),
+		}, nil},
 	} {
 		if got := unequal(c.nodes, owners); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
@@ -142,7 +151,8 @@ func TestWrongSiblings(t *testing.T) {
 		{unknown, unknown, "right", true},
 		{unknown, unknown, "strange", false},
 	} {
-		if what := wrongSiblings(values, [2]outcome{c.left, c.right}, strings.Fields(c.siblings)); (what == "") != c.ok {
+		if what := wrongSiblings(values, [2]outcome{c.left, c.right},
+			strings.Fields(c.siblings)); (what == "") != c.ok {
 			t.Errorf("%v and %v, reads %q: %q", c.left, c.right, c.siblings, what)
 		}
 	}

@@ -48,10 +48,12 @@ func wholeLife(ctx context.Context, h *house) error {
 		}
 		load.through(after...)
 		now := load.counts()
-		h.say("%s: settled after %.1f s; %d operations meanwhile, %d of them tried more than twice, the slowest took %v",
+		h.say("%s: settled after %.1f s; %d operations meanwhile, %d of them tried more than twice, the "+
+			"slowest took %v",
 			what, time.Since(from).Seconds(), now.done-before.done, now.late-before.late, load.slowest())
 		if now.late > before.late {
-			h.fault("%s: %d operations failed with clients that try twice: %q", what, now.late-before.late, load.failures())
+			h.fault("%s: %d operations failed with clients that try twice: %q",
+				what, now.late-before.late, load.failures())
 		}
 		return nil
 	}
@@ -62,26 +64,30 @@ func wholeLife(ctx context.Context, h *house) error {
 		return errors.Join(b.start(), c.start(), g.hit(ctx, a, b))
 	})
 	if err == nil {
-		err = stage("three become five, and a giver and a taker are killed", nodes{a, b, c}, nodes{a, b, c, d, e}, func() error {
-			return errors.Join(d.start(), e.start(), g.hit(ctx, c, b, d))
-		})
+		err = stage("three become five, and a giver and a taker are killed",
+			nodes{a, b, c}, nodes{a, b, c, d, e}, func() error {
+				return errors.Join(d.start(), e.start(), g.hit(ctx, c, b, d))
+			})
 	}
 	if err == nil {
-		err = stage("five become four, and a taker and who leaves are killed", nodes{b, c, d, e}, nodes{b, c, d, e}, func() error {
-			return errors.Join(g.types(ctx, b, "LEAVE", "a"), g.hit(ctx, b, c, a))
-		})
+		err = stage("five become four, and a taker and who leaves are killed",
+			nodes{b, c, d, e}, nodes{b, c, d, e}, func() error {
+				return errors.Join(g.types(ctx, b, "LEAVE", "a"), g.hit(ctx, b, c, a))
+			})
 	}
 	if err == nil {
-		err = stage("a disk is lost, and the node that takes the place is killed", nodes{b, c, e}, nodes{b, c, again, e}, func() error {
-			d.kill()
-			sleep(ctx, 3*time.Second)
-			return errors.Join(os.RemoveAll(filepath.Join(h.home("d"), "d")), again.start(), g.hit(ctx, b, again))
-		})
+		err = stage("a disk is lost, and the node that takes the place is killed",
+			nodes{b, c, e}, nodes{b, c, again, e}, func() error {
+				d.kill()
+				sleep(ctx, 3*time.Second)
+				return errors.Join(os.RemoveAll(filepath.Join(h.home("d"), "d")), again.start(), g.hit(ctx, b, again))
+			})
 	}
 	if err == nil {
-		err = stage("four become three, and a taker and who leaves are killed", nodes{b, c, again}, nodes{b, c, again}, func() error {
-			return errors.Join(g.types(ctx, c, "LEAVE", "e"), g.hit(ctx, c, b, e))
-		})
+		err = stage("four become three, and a taker and who leaves are killed",
+			nodes{b, c, again}, nodes{b, c, again}, func() error {
+				return errors.Join(g.types(ctx, c, "LEAVE", "e"), g.hit(ctx, c, b, e))
+			})
 	}
 	if err != nil {
 		return err
@@ -112,7 +118,8 @@ func (g *grower) hit(ctx context.Context, witness *node, victims ...*node) error
 		text, _ := witness.client.Do(ctx, "RING", "PROGRESS").Text() // no answer shows no progress
 		return numbers(text)
 	}
-	for x := progress(); ctx.Err() == nil && (x["keys_per_second"] == 0 || x["partitions"]+x["fills"] == 0); x = progress() {
+	for x := progress(); ctx.Err() == nil &&
+		(x["keys_per_second"] == 0 || x["partitions"]+x["fills"] == 0); x = progress() {
 		sleep(ctx, lookEvery)
 	}
 	for i, n := range victims {
@@ -127,7 +134,8 @@ func (g *grower) hit(ctx context.Context, witness *node, victims ...*node) error
 			return fmt.Errorf("the move was over before %s could be killed: it needs more --keys", n.name)
 		}
 		n.kill()
-		g.say("kill -9 of %s, with %d partitions to move, %d to fill and %d former copies", n.name, x["partitions"], x["fills"], x["former"])
+		g.say("kill -9 of %s, with %d partitions to move, %d to fill and %d former copies",
+			n.name, x["partitions"], x["fills"], x["former"])
 		sleep(ctx, 300*time.Millisecond)
 		if err := n.start(); err != nil {
 			return err
@@ -144,8 +152,10 @@ func (g *grower) settles(ctx context.Context, nodes ...*node) error {
 		what = ""
 		for _, n := range nodes {
 			text, err := n.client.Do(ctx, "RING", "PROGRESS").Text()
-			moving := !strings.Contains(text, "\npartitions:0\n") || !strings.Contains(text, "\nfills:0\n") || !strings.Contains(text, "\nleaving:0\n")
-			if live := n.field(ctx, "ring", "ring_live"); err != nil || moving || live != len(nodes) || n.field(ctx, "ring", "ring_members") != live || !n.whole(ctx) {
+			moving := !strings.Contains(text, "\npartitions:0\n") || !strings.Contains(text, "\nfills:0\n") ||
+				!strings.Contains(text, "\nleaving:0\n")
+			if live := n.field(ctx, "ring", "ring_live"); err != nil || moving || live != len(nodes) ||
+				n.field(ctx, "ring", "ring_members") != live || !n.whole(ctx) {
 				what = fmt.Sprintf("%s: %d live, %s %v", n.name, live, strings.Join(strings.Fields(text), " "), err)
 			}
 		}
@@ -258,7 +268,8 @@ func (p *plot) step(r *rand.Rand, k int, value string) {
 			if err != nil {
 				return err
 			}
-			if !slices.Contains(values, want) && !slices.Contains(values, value) { // a try before this one may have written
+			// a try before this one may have written
+			if !slices.Contains(values, want) && !slices.Contains(values, value) {
 				got = fmt.Sprint(values)
 			}
 			return c.Do(context.Background(), "VSET", key, seen, value).Err()

@@ -101,7 +101,10 @@ func (f *findings) list() []string {
 // pipelined sends one command per item, or as many for each, in pipelines and hands each answer to take. What is
 // refused is asked again for a while: on a busy machine all nodes may stand still at once, and then owners are away
 // without any fault.
-func pipelined(ctx context.Context, c *redis.Client, items int, ask func(p redis.Pipeliner, i int), take func(i int, answer redis.Cmder)) {
+func pipelined(
+	ctx context.Context, c *redis.Client, items int, ask func(p redis.Pipeliner, i int),
+	take func(i int, answer redis.Cmder),
+) {
 	for from := 0; from < items; from += readAtOnce {
 		var open []int
 		for i := from; i < min(from+readAtOnce, items); i++ {
@@ -117,7 +120,8 @@ func pipelined(ctx context.Context, c *redis.Client, items int, ask func(p redis
 			var again []int
 			for k, i := range open {
 				mine := answers[min(k*per, len(answers)):min(k*per+per, len(answers))]
-				if tries < readTries && ctx.Err() == nil && slices.ContainsFunc(mine, func(a redis.Cmder) bool { return outcomeOf(a.Err()) == refused }) {
+				if tries < readTries && ctx.Err() == nil &&
+					slices.ContainsFunc(mine, func(a redis.Cmder) bool { return outcomeOf(a.Err()) == refused }) {
 					again = append(again, i)
 					continue
 				}

@@ -162,7 +162,8 @@ func (w *logWriter) Write(b []byte) (int, error) {
 	w.l.mu.Lock()
 	defer w.l.mu.Unlock()
 	if len(w.l.lines) < maxLogLines {
-		w.l.lines = append(w.l.lines, fmt.Sprintf("%9.3f %s %s\n", time.Since(w.l.began).Seconds(), w.node, bytes.TrimSpace(b)))
+		w.l.lines = append(w.l.lines,
+			fmt.Sprintf("%9.3f %s %s\n", time.Since(w.l.began).Seconds(), w.node, bytes.TrimSpace(b)))
 	}
 	return len(b), nil
 }

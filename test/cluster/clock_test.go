@@ -76,13 +76,17 @@ func TestANodeSaysThatItsClockIsOff(t *testing.T) {
 				t.Errorf("ring_clock_off is %q on a node whose clock is right", got)
 			}
 			for _, p := range w.all[2].status().Peers {
-				if off := time.Duration(p.ClockOffsetMs) * time.Millisecond; p.Name == m.name && (off-ahead).Abs() > skewBound {
+				if off := time.Duration(p.ClockOffsetMs) * time.Millisecond; p.Name == m.name &&
+					(off-ahead).Abs() > skewBound {
 					t.Errorf("another node takes its clock for %v ahead", off)
 				}
 			}
 			m.setClock(0)
 			w.offClock(nil)
-			for _, line := range []string{m.name + " level=ERROR msg=\"this machine's clock is more than", m.name + " level=INFO msg=\"this machine's clock agrees"} {
+			for _, line := range []string{
+				m.name + " level=ERROR msg=\"this machine's clock is more than",
+				m.name + " level=INFO msg=\"this machine's clock agrees",
+			} {
 				if !strings.Contains(w.logs.String(), line) {
 					t.Errorf("not logged: %s", line)
 				}
@@ -113,7 +117,10 @@ func TestANodeStartsWithAWrongClock(t *testing.T) {
 }
 
 func TestUnderLoadAClockJumpsAndNothingFails(t *testing.T) {
-	for _, how := range [][]time.Duration{{wrong, 0}, {-wrong, 0}, {wrong, -wrong, 0, -wrong, wrong, 0}, {450 * time.Millisecond, -450 * time.Millisecond, 0}} {
+	for _, how := range [][]time.Duration{
+		{wrong, 0}, {-wrong, 0}, {wrong, -wrong, 0, -wrong, wrong, 0},
+		{450 * time.Millisecond, -450 * time.Millisecond, 0},
+	} {
 		t.Run(fmt.Sprint(how), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) {
 				n1, n2, n3 := w.three()
@@ -207,7 +214,8 @@ func lives(t *testing.T, nodes []*redis.Client, from int) {
 			}
 		}
 	}
-	for began := time.Now(); time.Since(began) < shortLived+ttlMargin+100*time.Millisecond; time.Sleep(250 * time.Millisecond) {
+	for began := time.Now(); time.Since(began) < shortLived+ttlMargin+100*time.Millisecond; time.Sleep(250 *
+		time.Millisecond) {
 		for key, end := range end {
 			for i, c := range nodes {
 				left := time.Until(end)

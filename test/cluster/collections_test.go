@@ -119,7 +119,10 @@ func TestToDeleteCostsNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second)
-		for _, command := range [][]any{{"HLEN", "hash"}, {"HSET", "hash", "field 7", "new"}, {"EXPIRE", "hash", 100}, {"PERSIST", "hash"}, {"TYPE", "hash"}, {"DEL", "hash"}} {
+		for _, command := range [][]any{
+			{"HLEN", "hash"}, {"HSET", "hash", "field 7", "new"}, {"EXPIRE", "hash", 100}, {"PERSIST", "hash"},
+			{"TYPE", "hash"}, {"DEL", "hash"},
+		} {
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
 			do(t, c, command...)

@@ -143,7 +143,8 @@ func TestAClusterOfOneThatIsRememberedJoins(t *testing.T) {
 		want(t, n1.client(), "OK", "SET", "of its own", 1)
 		w.net.HealAll()
 		w.eventually(5*time.Second, "n1 takes no more writes", func() string {
-			if err := n1.client().Do(background, "SET", "x", 1).Err(); err == nil || !strings.HasPrefix(err.Error(), "CLUSTERDOWN this node founded a cluster of its own") {
+			if err := n1.client().Do(background, "SET", "x", 1).Err(); err == nil ||
+				!strings.HasPrefix(err.Error(), "CLUSTERDOWN this node founded a cluster of its own") {
 				return fmt.Sprint(err)
 			}
 			return ""
@@ -195,7 +196,8 @@ func TestAFolderWithAClusterOfItsOwnIsToldToJoinAnother(t *testing.T) {
 		}
 		select {
 		case err := <-n2.life.node.Failed():
-			if s := err.Error(); !strings.Contains(s, "only member of a cluster of its own") || !strings.Contains(s, "1 keys") {
+			if s := err.Error(); !strings.Contains(s, "only member of a cluster of its own") ||
+				!strings.Contains(s, "1 keys") {
 				t.Fatalf("ends with %q", s)
 			}
 		case <-time.After(5 * time.Second):
@@ -226,7 +228,8 @@ func TestAnOperatorFoundsTheCluster(t *testing.T) {
 		n1.waits("shoal init", "n1, n2")
 		tell := func(m *machine) ([]string, error) {
 			host := w.net.Host(inside)
-			return node.Found(t.Context(), peerAddr(m.name), n1.opts.Secret, node.TLS{}, node.World{Dial: host.Dial, Random: random})
+			return node.Found(t.Context(), peerAddr(m.name), n1.opts.Secret, node.TLS{},
+				node.World{Dial: host.Dial, Random: random})
 		}
 		names, err := tell(n2)
 		if err != nil || fmt.Sprint(names) != "[n1 n2]" {
@@ -271,7 +274,8 @@ func TestAMemberAtANewAddressIsConnectedAtOnce(t *testing.T) {
 		w.together(5*time.Second, all...)
 		c := n3.client(func(o *redis.Options) { o.Addr = n3.opts.Listen })
 		want(t, c, "v", "GET", "k")
-		if s := fmt.Sprint(do(t, c, "CLUSTER", "SLOTS")); !strings.Contains(s, "10.0.0.20") || strings.Contains(s, "10.0.0.1 ") {
+		if s := fmt.Sprint(do(t, c, "CLUSTER", "SLOTS")); !strings.Contains(s, "10.0.0.20") ||
+			strings.Contains(s, "10.0.0.1 ") {
 			t.Errorf("clients are told %s", s)
 		}
 	})

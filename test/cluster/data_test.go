@@ -39,7 +39,8 @@ func TestTheLaterOfTwoPlainWritesWinsWhereverTheyWent(t *testing.T) {
 		}
 		for _, m := range w.all {
 			if st := m.status(); st.SiblingsKeys != 0 || st.Coord.Conflicts != 0 {
-				t.Errorf("%s: %d keys with siblings, %d conflicts, without any fault", m.name, st.SiblingsKeys, st.Coord.Conflicts)
+				t.Errorf("%s: %d keys with siblings, %d conflicts, without any fault",
+					m.name, st.SiblingsKeys, st.Coord.Conflicts)
 			}
 		}
 	})
@@ -69,7 +70,8 @@ func TestCommandsOnSeveralKeysReachAllTheirPartitions(t *testing.T) {
 		set, get, del, answers := []any{"MSET"}, []any{"MGET"}, []any{"DEL"}, []any{}
 		for i := range 50 {
 			set = append(set, fmt.Sprint("k", i), i)
-			get, del, answers = append(get, fmt.Sprint("k", i)), append(del, fmt.Sprint("k", i)), append(answers, strconv.Itoa(i))
+			get, del, answers = append(get, fmt.Sprint("k", i)), append(del, fmt.Sprint("k", i)), append(answers,
+				strconv.Itoa(i))
 		}
 		want(t, nodes[0], "OK", set...)
 		want(t, nodes[1], answers, get...)
@@ -207,7 +209,8 @@ func TestAClusterClientFindsEveryKeysOwner(t *testing.T) {
 		}
 		for _, m := range w.all {
 			if st := m.status(); st.Coord.Forwarded != 0 || st.OwnKeys == 0 {
-				t.Errorf("%s forwarded %d operations of a client that knows the owners, and holds %d keys", m.name, st.Coord.Forwarded, st.OwnKeys)
+				t.Errorf("%s forwarded %d operations of a client that knows the owners, and holds %d keys",
+					m.name, st.Coord.Forwarded, st.OwnKeys)
 			}
 		}
 	})
@@ -225,7 +228,8 @@ func TestEveryNodeTellsTheSameSlots(t *testing.T) {
 			id := do(t, c, "CLUSTER", "MYID")
 			ids[id] = true
 			text := do(t, c, "CLUSTER", "NODES").(string)
-			if strings.Count(text, "\n") != 3 || !strings.Contains(text, id.(string)+" 10.0.0.") || !strings.Contains(text, "myself,master") {
+			if strings.Count(text, "\n") != 3 || !strings.Contains(text, id.(string)+" 10.0.0.") ||
+				!strings.Contains(text, "myself,master") {
 				t.Errorf("CLUSTER NODES:\n%s", text)
 			}
 			next := int64(0)

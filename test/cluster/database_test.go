@@ -97,7 +97,9 @@ func TestEventsOfADatabase(t *testing.T) {
 		c := n3.client(database(1))
 		want(t, c, "OK", "SET", "a", "1")
 		want(t, c, 1, "MOVE", "a", "2")
-		for _, event := range []string{"__keyspace@1__:a set", "__keyspace@2__:a move_to", "__keyspace@1__:a move_from"} {
+		for _, event := range []string{
+			"__keyspace@1__:a set", "__keyspace@2__:a move_to", "__keyspace@1__:a move_from",
+		} {
 			m, err := s.ReceiveMessage(background)
 			if err != nil || m.Channel+" "+m.Payload != event {
 				t.Fatalf("heard %v, %v, want %s", m, err, event)
@@ -132,8 +134,10 @@ func TestAReliableQueueInADatabaseWhileNodesDie(t *testing.T) {
 						time.Sleep(10 * time.Millisecond)
 						continue
 					}
-					const finish = `redis.call('lrem', 'working:' .. ARGV[1], 1, ARGV[2]) return redis.call('incr', 'done:' .. ARGV[2])`
-					_ = nodes[at%3].Eval(background, finish, nil, n, job).Err() // if it is not finished it is in the list
+					const finish = `redis.call('lrem', 'working:' .. ARGV[1], 1, ARGV[2]) return redis.call('incr', ` +
+						`'done:' .. ARGV[2])`
+					// if it is not finished it is in the list
+					_ = nodes[at%3].Eval(background, finish, nil, n, job).Err()
 					time.Sleep(5 * time.Millisecond)
 				}
 			})

@@ -69,15 +69,18 @@ func TestClientsLeaveFilesForTheNode(t *testing.T) {
 		n1.up()
 		c := n1.client()
 		want(t, c, "map[maxclients:128]", "CONFIG", "GET", "maxclients")
-		wantError(t, c, "ERR CONFIG SET failed (possibly related to argument 'maxclients') - The operating system is not able to handle the specified number of clients, try with 128", "CONFIG", "SET", "maxclients", "129")
+		wantError(t, c, "ERR CONFIG SET failed (possibly related to argument 'maxclients') - The operating system is "+
+			"not able to handle the specified number of clients, try with 128", "CONFIG", "SET", "maxclients", "129")
 		want(t, c, "OK", "CONFIG", "SET", "maxclients", "100")
-		const told = "Current maximum open files is 256. maxclients has been reduced to 128 to compensate for low ulimit."
+		const told = "Current maximum open files is 256. maxclients has been reduced to 128 to compensate for " +
+			"low ulimit."
 		if !strings.Contains(w.logs.String(), told) {
 			t.Error("the log does not tell of it")
 		}
 		n2 := w.machine("n2", joining("n1"))
 		n2.files = 100
-		if err := n2.start(); err == nil || !strings.Contains(err.Error(), "your current 'ulimit -n' of 100 is not enough") {
+		if err := n2.start(); err == nil ||
+			!strings.Contains(err.Error(), "your current 'ulimit -n' of 100 is not enough") {
 			t.Errorf("with too few files for itself a node starts with %v", err)
 		}
 	})

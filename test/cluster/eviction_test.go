@@ -136,7 +136,8 @@ func TestUsesAreRestored(t *testing.T) {
 				wantError(t, n1.client(), "ERR An LFU maxmemory policy is", "OBJECT", c.other, key)
 			}
 			want(t, n1.client(), "v", "GET", "key1")
-			if n := do(t, n1.client(), "OBJECT", c.object, "key1").(int64); c.option == "IDLETIME" && n != 0 || c.option == "FREQ" && n < 200 {
+			if n := do(t, n1.client(), "OBJECT", c.object, "key1").(int64); c.option == "IDLETIME" && n != 0 ||
+				c.option == "FREQ" && n < 200 {
 				t.Errorf("after a use: %d", n)
 			}
 		})

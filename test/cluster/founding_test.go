@@ -27,7 +27,10 @@ func TestThreeNodesFindEachOther(t *testing.T) {
 					t.Errorf("CLUSTER INFO lacks %s:\n%s", line, info)
 				}
 			}
-			for name, value := range map[string]string{"ring_members": "3", "ring_live": "3", "ring_epoch": "1", "ring_partitions": "16", "ring_pending_transfers": "0"} {
+			for name, value := range map[string]string{
+				"ring_members": "3", "ring_live": "3", "ring_epoch": "1", "ring_partitions": "16",
+				"ring_pending_transfers": "0",
+			} {
 				if got := infoField(t, c, "ring", name); got != value {
 					t.Errorf("%s is %s, want %s", name, got, value)
 				}

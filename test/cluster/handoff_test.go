@@ -26,7 +26,8 @@ func (w *world) settled(within time.Duration, machines ...*machine) {
 	w.eventually(within, "nothing of the past is left", func() string {
 		for _, m := range machines {
 			if st := m.status(); st.Hints != 0 || st.Tombstones != 0 || st.LogEntries != 0 || st.Former != 0 {
-				return fmt.Sprintf("%s: %d hints, %d rows of tombstones, %d log entries, %d former replicas", m.name, st.Hints, st.Tombstones, st.LogEntries, st.Former)
+				return fmt.Sprintf("%s: %d hints, %d rows of tombstones, %d log entries, %d former replicas",
+					m.name, st.Hints, st.Tombstones, st.LogEntries, st.Former)
 			}
 		}
 		return ""

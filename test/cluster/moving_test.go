@@ -180,7 +180,8 @@ func TestWhoLeavesRedirectsClusterClients(t *testing.T) {
 				t.Fatalf("after %d turns and %d redirections the plain client gets %v", turn, moved, err)
 			}
 			if err := aiming.Set(background, led[turn%len(led)], turn, 0).Err(); err != nil {
-				if moved++; !strings.HasPrefix(err.Error(), "MOVED ") || strings.HasSuffix(err.Error(), n2.client().Options().Addr) {
+				if moved++; !strings.HasPrefix(err.Error(), "MOVED ") ||
+					strings.HasSuffix(err.Error(), n2.client().Options().Addr) {
 					t.Fatal(err)
 				}
 			}
@@ -282,7 +283,8 @@ func TestAnEmptyNodeMeetsACluster(t *testing.T) {
 		host, port, _ := net.SplitHostPort(clientAddr("n1"))
 		want(t, n4.client(), "OK", "SET", "mine", "1")
 		wantError(t, n4.client(), "ERR this node holds 1 keys", "CLUSTER", "MEET", host, port)
-		wantError(t, n4.client(), "ERR the node at 10.0.0.9:16379 cannot be joined", "CLUSTER", "MEET", "10.0.0.9", port)
+		wantError(t, n4.client(), "ERR the node at 10.0.0.9:16379 cannot be joined", "CLUSTER", "MEET",
+			"10.0.0.9", port)
 		want(t, n4.client(), 1, "DEL", "mine")
 		time.Sleep(5 * time.Second) // its tombstone is reaped
 		want(t, n4.client(), "OK", "CLUSTER", "MEET", host, port)
@@ -309,7 +311,9 @@ func TestWhatWaitsIsSaid(t *testing.T) {
 		want(t, n1.client(), "OK", "RING", "COMMIT")
 		time.Sleep(6 * time.Second)
 		status := n1.client().Do(background, "RING", "STATUS").String()
-		for _, say := range []string{"n4    not reached", "12 partitions are to get other owners", "n4 does not answer, and is to take 12"} {
+		for _, say := range []string{
+			"n4    not reached", "12 partitions are to get other owners", "n4 does not answer, and is to take 12",
+		} {
 			if !strings.Contains(status, say) {
 				t.Errorf("no %q in %s", say, status)
 			}
@@ -355,7 +359,8 @@ func TestTheOthersGoOnWithoutAMajority(t *testing.T) {
 		n4.kill()
 		time.Sleep(3 * time.Second)
 		wantError(t, n1.client(), "ERR n4 cannot be reached either", "RING", "FORCE", "n3")
-		if said := n1.client().Do(background, "RING", "PLAN", "FORCE", "n3", "n4").String(); !strings.Contains(said, "no copy is left: 0 of 16") {
+		if said := n1.client().Do(background, "RING", "PLAN", "FORCE", "n3", "n4").String(); !strings.Contains(said,
+			"no copy is left: 0 of 16") {
 			t.Error(said)
 		}
 		if err := n1.client().Do(background, "RING", "FORCE", "n3", "n4").Err(); err != nil {

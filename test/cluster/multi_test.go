@@ -17,7 +17,8 @@ func TestATransactionOverManyKeys(t *testing.T) {
 		_, err := nodes[0].TxPipelined(background, func(p redis.Pipeliner) error {
 			for i := range 50 {
 				key := fmt.Sprint("k", i)
-				replies = append(replies, p.Set(background, key, i, 0), p.Expire(background, key, time.Minute), p.Get(background, key))
+				replies = append(replies, p.Set(background, key, i, 0), p.Expire(background, key, time.Minute),
+					p.Get(background, key))
 			}
 			return nil
 		})

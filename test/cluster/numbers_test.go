@@ -26,7 +26,8 @@ func TestNumbersOfAllNodesAddUp(t *testing.T) {
 		keyspace := func() (keys, expires int) {
 			for _, c := range nodes {
 				var k, e, ttl int
-				if _, err := fmt.Sscanf(infoField(t, c, "keyspace", "db0"), "keys=%d,expires=%d,avg_ttl=%d", &k, &e, &ttl); err != nil {
+				if _, err := fmt.Sscanf(infoField(t, c, "keyspace", "db0"), "keys=%d,expires=%d,avg_ttl=%d",
+					&k, &e, &ttl); err != nil {
 					t.Fatal(err)
 				}
 				if e > 0 && (ttl < 90_000 || ttl > 100_000) {

@@ -54,7 +54,8 @@ func (o *operator) comeAgain() {
 		}
 		select {
 		case err := <-m.life.node.Failed():
-			if err == nil || !strings.Contains(err.Error(), "has left the cluster") && !strings.Contains(err.Error(), "no longer a member") {
+			if err == nil || !strings.Contains(err.Error(), "has left the cluster") &&
+				!strings.Contains(err.Error(), "no longer a member") {
 				o.t.Fatalf("%s ends: %v", m.name, err)
 			}
 		default:
@@ -73,7 +74,9 @@ func (o *operator) comeAgain() {
 // acknowledged.
 func TestTwentyCommandsInARow(t *testing.T) {
 	for seed := range uint64(2) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { inBubble(t, func(t *testing.T, w *world) { twentyCommands(w, seed) }) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inBubble(t, func(t *testing.T, w *world) { twentyCommands(w, seed) })
+		})
 	}
 }
 
@@ -113,7 +116,8 @@ func (o *operator) unsettled() string {
 	epoch := o.nodes[0].status().Epoch
 	for i, m := range o.nodes {
 		st := m.status()
-		if st.Live != 5 || st.Members != 5 || st.Epoch != epoch || st.Moving > 0 || st.ReplicasWhole < st.Replicas || st.Former > 0 ||
+		if st.Live != 5 || st.Members != 5 || st.Epoch != epoch || st.Moving > 0 || st.ReplicasWhole < st.Replicas ||
+			st.Former > 0 ||
 			o.staying(i) < 5 {
 			return fmt.Sprintf("%s: %d of %d members at epoch %d, %d partitions move, %d former replicas",
 				m.name, st.Live, st.Members, st.Epoch, st.Moving, st.Former)

@@ -44,7 +44,8 @@ func TestAPipelineOnOneKeyTakesOneRoundTrip(t *testing.T) {
 			one, oneSent := cost(1)
 			all, allSent := cost(16)
 			if one < 40*time.Millisecond || oneSent < 2 || all > one+time.Millisecond || allSent > oneSent {
-				t.Errorf("at node %d one write takes %v and %d messages, 16 take %v and %d", i+1, one, oneSent, all, allSent)
+				t.Errorf("at node %d one write takes %v and %d messages, 16 take %v and %d",
+					i+1, one, oneSent, all, allSent)
 			}
 			want(t, c, "15", "GET", "key")
 		}

@@ -149,7 +149,8 @@ func TestKeyspaceEvents(t *testing.T) {
 		n1, n2, n3 := w.three()
 		a, b, c := n1.client(), n2.client(), n3.client()
 		do(t, a, "CONFIG", "SET", "notify-keyspace-events", "KEA")
-		if got, _ := c.ConfigGet(background, "notify-keyspace-events").Result(); got["notify-keyspace-events"] != "AKE" {
+		if got, _ := c.ConfigGet(background, "notify-keyspace-events").Result(); got["notify-keyspace-events"] !=
+			"AKE" {
 			t.Errorf("the setting elsewhere is %v", got)
 		}
 		keys := subscribed(t, c.PSubscribe(background, "__keyspace@0__:*"), "__keyspace@0__:*")

@@ -55,7 +55,8 @@ func TestAQueueOfJobs(t *testing.T) {
 			c := m.client()
 			producers.Go(func() {
 				for i := range each {
-					if err := c.RPush(background, []string{"first", "second"}[i%2], fmt.Sprint(n, ":", i)).Err(); err != nil {
+					if err := c.RPush(background, []string{"first", "second"}[i%2], fmt.Sprint(n, ":", i)).Err(); err !=
+						nil {
 						t.Error(err)
 					}
 					time.Sleep(time.Duration(i%3) * time.Millisecond)

@@ -27,7 +27,8 @@ func (w *world) digests(nodes []*redis.Client, keys int64, within time.Duration)
 				first = got
 			}
 			if count != keys || !reflect.DeepEqual(got, first) {
-				return fmt.Sprintf("node %d has %d keys of %d, the same as the first: %v", i, count, keys, reflect.DeepEqual(got, first))
+				return fmt.Sprintf("node %d has %d keys of %d, the same as the first: %v",
+					i, count, keys, reflect.DeepEqual(got, first))
 			}
 		}
 		return ""

@@ -14,7 +14,9 @@ import (
 )
 
 // scanned follows a cursor to its end, each call at the next of the clients, with something between two calls.
-func scanned(t *testing.T, clients []*redis.Client, pattern string, count int64, between func(call int)) map[string]int {
+func scanned(
+	t *testing.T, clients []*redis.Client, pattern string, count int64, between func(call int),
+) map[string]int {
 	t.Helper()
 	seen := map[string]int{}
 	cursor := uint64(0)
@@ -65,7 +67,8 @@ func TestAScanShowsEveryKeyThroughRestarts(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.MemoryBytes = 256 << 10 })
 		all := clients(n1, n2, n3)
-		keys := append(fill(t, all[0], 1500, "key:%d", string(make([]byte, 300))), fill(t, all[1], 500, "{tag}%d", "v")...)
+		keys := append(fill(t, all[0], 1500, "key:%d", string(make([]byte, 300))),
+			fill(t, all[1], 500, "{tag}%d", "v")...)
 		gone := fill(t, all[2], 200, "gone:%d", "v")
 		n2.stop() // it misses the deletes
 		if n, err := all[0].Del(background, gone...).Result(); err != nil || n != 200 {

@@ -14,9 +14,13 @@ import (
 
 // Scripts as applications send them.
 var (
-	release = redis.NewScript(`if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("del", KEYS[1]) else return 0 end`) // Redlock, Laravel
-	add     = redis.NewScript(`return redis.call('exists', KEYS[1]) < 1 and redis.call('setex', KEYS[1], ARGV[2], ARGV[1])`)       // Laravel's cache
-	extend  = redis.NewScript(`local token = redis.call('get', KEYS[1])
+	// Redlock, Laravel
+	release = redis.NewScript(
+		`if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("del", KEYS[1]) else return 0 end`)
+	// Laravel's cache
+	add = redis.NewScript(
+		`return redis.call('exists', KEYS[1]) < 1 and redis.call('setex', KEYS[1], ARGV[2], ARGV[1])`)
+	extend = redis.NewScript(`local token = redis.call('get', KEYS[1])
 		if not token or token ~= ARGV[1] then return 0 end
 		local left = redis.call('pttl', KEYS[1])
 		if left < 0 then return 0 end
@@ -94,7 +98,9 @@ func TestScriptsOfApplications(t *testing.T) {
 func TestAScriptFailsAfterItHasWritten(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n := clients(w.three())
-		for _, command := range []string{"'del', '{t}k'", "'set', '{t}k', 2", "'get', '{t}k') redis.call('set', '{t}new', 1"} {
+		for _, command := range []string{
+			"'del', '{t}k'", "'set', '{t}k', 2", "'get', '{t}k') redis.call('set', '{t}new', 1",
+		} {
 			do(t, n[0], "DEL", "{t}new", "{t}k")
 			do(t, n[0], "SET", "{t}k", 1)
 			wantError(t, n[1], "ERR user_script:1: no more ", "EVAL", "redis.call("+command+") error('no more')", 0)
@@ -135,7 +141,9 @@ func TestLocksByScriptHaveOneHolder(t *testing.T) {
 		var all sync.WaitGroup
 		done := make(chan struct{})
 		for worker := range 9 {
-			c := machines[worker%3].client(func(o *redis.Options) { o.Dialer, o.MaxRetries = w.dialer(machines[worker%3].ip), -1 })
+			c := machines[worker%3].client(func(o *redis.Options) {
+				o.Dialer, o.MaxRetries = w.dialer(machines[worker%3].ip), -1
+			})
 			all.Go(func() {
 				for i := 0; ; i++ {
 					select {
@@ -181,13 +189,14 @@ func TestLocksByScriptHaveOneHolder(t *testing.T) {
 	})
 }
 
-// A script that is too long for its coordinator is a claim all the same: the smaller side of a cut gives no lock, though
-// it takes writes.
+// A script that is too long for its coordinator is a claim all the same: the smaller side of a cut gives no lock,
+// though it takes writes.
 func TestLongScriptsClaimToo(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, _, _ := w.three(func(o *node.Options) { o.R, o.W = 1, 1 })
 		c := n1.client(func(o *redis.Options) { o.Dialer, o.MaxRetries = w.dialer(n1.ip), -1 })
-		const long = `for i = 1, 600000 do end return redis.call('exists', KEYS[1]) < 1 and redis.call('set', KEYS[1], 1)`
+		const long = `for i = 1, 600000 do end return redis.call('exists', KEYS[1]) < 1 and redis.call('set', ` +
+			`KEYS[1], 1)`
 		want(t, c, "OK", "EVAL", long, 1, "before")
 		w.net.Isolate(n1.ip)
 		time.Sleep(5 * time.Second)
@@ -200,7 +209,8 @@ func TestLongScriptsClaimToo(t *testing.T) {
 func TestAReleaseLeavesTheSibling(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n := clients(w.three())
-		each := redis.NewScript(`for _, k in ipairs(KEYS) do if redis.call('get', k) == ARGV[1] then redis.pcall('del', k) end end return 1`)
+		each := redis.NewScript(`for _, k in ipairs(KEYS) do if redis.call('get', k) == ARGV[1] then ` +
+			`redis.pcall('del', k) end end return 1`)
 		for _, s := range []*redis.Script{release, release, each} { // the first call of a script is interpreted
 			do(t, n[0], "SET", "lock", "holder")
 			do(t, n[0], "VSET", "lock", "", "doubtful")
@@ -240,7 +250,8 @@ func TestFunctionsAreOnAllNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		library := func(name, answer string) string {
-			return fmt.Sprintf("#!lua name=%s\nredis.register_function('%s', function() return '%s' end)", name, name, answer)
+			return fmt.Sprintf("#!lua name=%s\nredis.register_function('%s', function() return '%s' end)",
+				name, name, answer)
 		}
 		do(t, n1.client(), "FUNCTION", "LOAD", library("first", "old"))
 		want(t, n2.client(), "old", "FCALL", "first", 0)

@@ -41,7 +41,8 @@ func TestTwoWritesWithTheSameContextAreSiblingsUntilOneKnowsBoth(t *testing.T) {
 		newest := ""
 		for _, c := range nodes {
 			var values []string
-			if newest, values = versions(t, c, "k"); len(values) != 2 || !slices.Contains(values, "a") || !slices.Contains(values, "b") {
+			if newest, values = versions(t, c, "k"); len(values) != 2 || !slices.Contains(values, "a") ||
+				!slices.Contains(values, "b") {
 				t.Fatalf("VGET answers %q, want a and b", values)
 			}
 			want(t, c, first, "GET", "k")
@@ -69,7 +70,8 @@ func TestTheContextOfAWriteCoversThatWriteOnly(t *testing.T) {
 		a := do(t, nodes[0], "VSET", "k", "", "a")
 		do(t, nodes[1], "VSET", "k", "", "b")
 		do(t, nodes[2], "VSET", "k", a, "a2") // has seen a, not b
-		if _, values := versions(t, nodes[0], "k"); len(values) != 2 || !slices.Contains(values, "a2") || !slices.Contains(values, "b") {
+		if _, values := versions(t, nodes[0], "k"); len(values) != 2 || !slices.Contains(values, "a2") ||
+			!slices.Contains(values, "b") {
 			t.Errorf("VGET answers %q, want a2 and b", values)
 		}
 	})

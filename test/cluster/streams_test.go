@@ -27,7 +27,10 @@ func TestAStreamOfJobs(t *testing.T) {
 				c, name := m.client(), fmt.Sprint(n, ":", i)
 				all.Go(func() {
 					for {
-						streams, err := c.XReadGroup(background, &redis.XReadGroupArgs{Group: "workers", Consumer: name, Streams: []string{"jobs", ">"}, Count: 1, Block: 3 * time.Second}).Result()
+						streams, err := c.XReadGroup(background, &redis.XReadGroupArgs{
+							Group: "workers", Consumer: name, Streams: []string{"jobs", ">"}, Count: 1,
+							Block: 3 * time.Second,
+						}).Result()
 						if errors.Is(err, redis.Nil) {
 							return
 						} else if err != nil {
@@ -46,7 +49,9 @@ func TestAStreamOfJobs(t *testing.T) {
 			all.Go(func() {
 				next, last := "$", "0"
 				for i := 0; i < jobs; {
-					streams, err := c.XRead(background, &redis.XReadArgs{Streams: []string{"other", "jobs"}, ID: next, Block: 0}).Result()
+					streams, err := c.XRead(background, &redis.XReadArgs{
+						Streams: []string{"other", "jobs"}, ID: next, Block: 0,
+					}).Result()
 					if err != nil {
 						t.Error(err)
 						return
@@ -94,7 +99,9 @@ func TestAGroupMissesNothingOverACut(t *testing.T) {
 		few := n1.client(func(o *redis.Options) { o.Dialer = w.dialer(n1.ip) })
 		var did tally
 		work := func(c *redis.Client, most int64) {
-			streams, err := c.XReadGroup(background, &redis.XReadGroupArgs{Group: "g", Consumer: "c", Streams: []string{"s", ">"}, Count: most, Block: -1}).Result()
+			streams, err := c.XReadGroup(background, &redis.XReadGroupArgs{
+				Group: "g", Consumer: "c", Streams: []string{"s", ">"}, Count: most, Block: -1,
+			}).Result()
 			if err != nil && !errors.Is(err, redis.Nil) {
 				t.Fatal(err)
 			}

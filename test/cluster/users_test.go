@@ -30,7 +30,8 @@ func TestUsersAreKnownToAllNodes(t *testing.T) {
 		for _, m := range []*machine{n1, n2, n3} {
 			c := as(m, "shop", "secret")
 			want(t, c, "milk", "EVAL", "return redis.call('get', KEYS[1])", 1, "cart:{1}")
-			wantError(t, c, "ERR The user executing the script can't access at least one of the keys", "EVAL", "return redis.call('get', '{1}hidden')", 1, "cart:{1}")
+			wantError(t, c, "ERR The user executing the script can't access at least one of the keys", "EVAL",
+				"return redis.call('get', '{1}hidden')", 1, "cart:{1}")
 		}
 
 		// Who was cut off hears of it afterwards, and throws out who may not be there any more.

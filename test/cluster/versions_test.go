@@ -34,7 +34,8 @@ func TestOneNodeHasACommandThatTheOthersLack(t *testing.T) {
 			var before, last *redis.Cmd
 			var later *redis.Cmd
 			queue := func(p redis.Pipeliner) error {
-				before, later, last = p.Do(background, "SET", key, "a"), p.Do(background, "APPEND", key, "b"), p.Do(background, "GET", key)
+				before, later, last = p.Do(background, "SET", key, "a"), p.Do(background, "APPEND", key, "b"),
+					p.Do(background, "GET", key)
 				return nil
 			}
 			if run := nodes[0].Pipelined; i%2 == 0 {

@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("golden", false, "append what is written today and is not kept yet to the files of package golden's users")
+var update = flag.Bool("golden", false,
+	"append what is written today and is not kept yet to the files of package golden's users")
 
 // Corpus is a file with lines of the form "name: hexadecimal bytes". A name has a line for each form in which it was
 // ever written.
@@ -58,7 +59,8 @@ func (c *Corpus) Forms(name string, today []byte) [][]byte {
 	if *update {
 		c.fresh = append(c.fresh, fmt.Sprintf("%s: %x\n", name, today))
 	} else {
-		c.t.Errorf("%s: %s is written in a new form. If that is meant, keep it, too: run the test with -golden", c.path, name)
+		c.t.Errorf("%s: %s is written in a new form. If that is meant, keep it, too: run the test with -golden",
+			c.path, name)
 	}
 	return append(c.kept[name], today)
 }

@@ -32,7 +32,8 @@ func keys(in io.Reader, out io.Writer, file string, least int) error {
 		return err
 	}
 	if len(entries) < least {
-		return fmt.Errorf("the package index gives %d keys of %d packages; a data set needs %d (is the index complete? try apt-get update)",
+		return fmt.Errorf("the package index gives %d keys of %d packages; a data set needs %d (is the index "+
+			"complete? try apt-get update)",
 			len(entries), packages, least)
 	}
 	if err := os.WriteFile(file, encode(entries), 0o666); err != nil {

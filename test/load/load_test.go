@@ -162,7 +162,8 @@ func TestRounds(t *testing.T) {
 	if err := write(t.Context(), &out, job); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(out.String(), "progress 100\n") || !strings.Contains(out.String(), "2 acknowledged, 1 refused") {
+	if !strings.Contains(out.String(), "progress 100\n") ||
+		!strings.Contains(out.String(), "2 acknowledged, 1 refused") {
 		t.Errorf("write said:\n%s", &out)
 	}
 	if got, _ := os.ReadFile(book); string(got) != "aar" {

@@ -41,7 +41,8 @@ func verify(ctx context.Context, out io.Writer, data string, books, addrs []stri
 	bad := 0
 	for _, addr := range addrs {
 		t := readAll(ctx, addr, entries, histories)
-		fmt.Fprintf(out, "%s: %d keys, %d verified (%d of them by a later unacknowledged value), %d wrong, %d missing, %d errors\n",
+		fmt.Fprintf(out,
+			"%s: %d keys, %d verified (%d of them by a later unacknowledged value), %d wrong, %d missing, %d errors\n",
 			addr, len(entries), t.verified, t.newer, t.wrong, t.missing, t.failed)
 		for _, example := range t.examples {
 			fmt.Fprintf(out, "  %s\n", example)

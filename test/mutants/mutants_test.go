@@ -20,7 +20,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a merge changes a score and not the rank", "causal/elements.go",
-		"e.unrank(name, b)\n\t\told := e.read(b)", "defer func(was btree.Tree) { e.ranked = was }(e.ranked)\nold := e.read(b)",
+		"e.unrank(name, b)\n\t\told := e.read(b)",
+		"defer func(was btree.Tree) { e.ranked = was }(e.ranked)\nold := e.read(b)",
 		"./causal", "TestDifferencesAreAsGoodAsTheWhole",
 	},
 	{
@@ -50,7 +51,8 @@ func TestMutantsAreFound(t *testing.T) {
 			must(t, err)
 			must(t, os.WriteFile(overlay, replace, 0o600))
 			must(t, os.WriteFile(wrong, []byte(strings.Replace(string(source), m.right, m.wrong, 1)), 0o600))
-			out, _ := exec.CommandContext(t.Context(), "go", "-C", root, "test", "-overlay", overlay, "-vet=off", "-failfast", "-timeout=2m",
+			out, _ := exec.CommandContext(t.Context(), "go", "-C", root, "test", "-overlay", overlay, "-vet=off",
+				"-failfast", "-timeout=2m",
 				"-run", "^"+m.test+"$", m.pkg).CombinedOutput()
 			_, said, found := strings.Cut(string(out), "--- FAIL: "+m.test)
 			if !found {

@@ -37,7 +37,8 @@ func (w *World) anyCommand() *types.Command {
 	for {
 		cmd := types.Commands[w.rand.below(len(types.Commands))]
 		stale := w.cfg.fulls && w.model != nil && counting(cmd.Code) // see model.counts
-		odd := cmd.Run == nil || strings.Contains(cmd.Name, "|")     // several keys; OBJECT and MEMORY: some answer errors by design
+		// several keys; OBJECT and MEMORY: some answer errors by design
+		odd := cmd.Run == nil || strings.Contains(cmd.Name, "|")
 		if cmd.Flags&(types.Dots|types.Chance) == 0 && cmd.Join == types.Single && !stale && !odd {
 			return cmd
 		}
@@ -83,7 +84,9 @@ type reference struct {
 }
 
 func newReference() *reference {
-	return &reference{rows: map[string]causal.Container{}, replica: causal.Replica{Life: 1}, call: types.Call{Rules: &types.Rules{}}}
+	return &reference{
+		rows: map[string]causal.Container{}, replica: causal.Replica{Life: 1}, call: types.Call{Rules: &types.Rules{}},
+	}
 }
 
 func (m *model) refer(op *operation) {
@@ -94,7 +97,10 @@ func (m *model) refer(op *operation) {
 	ask := op.wire(m.w.now+epochMs, false)
 	c := &r.call
 	c.Code, c.Key, c.Args = ask.Code, ask.Key, ask.Args
-	c.Picture = types.Picture{Row: r.rows[op.key], Now: m.w.now + epochMs, HLC: c.Stamp, Last: causal.Dot{Actor: 1, Seq: r.replica.Seq}, Clock: &r.replica.Clock}
+	c.Picture = types.Picture{
+		Row: r.rows[op.key], Now: m.w.now + epochMs, HLC: c.Stamp, Last: causal.Dot{Actor: 1, Seq: r.replica.Seq},
+		Clock: &r.replica.Clock,
+	}
 	if c.Run(); len(c.Dots) > 0 {
 		r.replica.Seq += uint64(len(c.Dots))
 		r.rows[op.key] = c.After

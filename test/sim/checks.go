@@ -39,7 +39,9 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 		}
 	}
 	if r.Guest == causal.GuestFormer {
-		return // nobody reads it, and it may lack a deletion that the owners have reaped: what it offers them they drop by their clocks
+		// nobody reads it, and it may lack a deletion that the owners have reaped: what it offers them they drop by
+		// their clocks
+		return
 	}
 	for i := range after.Versions {
 		f := o.byDot[after.Versions[i].Dot]
@@ -52,7 +54,8 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 		}
 		for j := range after.Versions[:i] {
 			g := o.byDot[after.Versions[j].Dot]
-			if g != nil && g.dot.Actor == f.dot.Actor && f.op.plain() && !after.Versions[i].Ending() && !after.Versions[j].Ending() {
+			if g != nil && g.dot.Actor == f.dot.Actor && f.op.plain() && !after.Versions[i].Ending() &&
+				!after.Versions[j].Ending() {
 				o.w.fail("two siblings of one life: node %d stores plain write %s beside %s: %s",
 					d.node, o.name(f.dot), o.name(g.dot), o.names(after))
 			}
@@ -62,7 +65,9 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 
 // outdated reports whether a version says when elements end, and a row has a newer one that does.
 func outdated(v *causal.Version, row causal.Container) bool {
-	return v.Ending() && slices.ContainsFunc(row.Versions, func(x causal.Version) bool { return x.Ending() && x.HLC > v.HLC })
+	return v.Ending() && slices.ContainsFunc(row.Versions, func(x causal.Version) bool {
+		return x.Ending() && x.HLC > v.HLC
+	})
 }
 
 func (o *oracle) seenByOneOf(f *fact, row causal.Container) bool {
@@ -182,7 +187,8 @@ func (o *oracle) read(op *operation) {
 		if f.acked && f.ackedAt < op.begun && (op.code == opVGet || len(o.byValue[string(op.result.Value)]) == 1) {
 			for _, s := range shown {
 				if f.seen.has(s.n) {
-					o.w.fail("stale read: op %d of key %s shows %s (%s), which %s of op %d had seen and was acknowledged",
+					o.w.fail(
+						"stale read: op %d of key %s shows %s (%s), which %s of op %d had seen and was acknowledged",
 						op.id, op.key, o.name(s.dot), s.value, o.name(f.dot), f.op.id)
 				}
 			}
@@ -300,7 +306,9 @@ func (o *oracle) loses(at *node, left state) {
 }
 
 func (o *oracle) standsElsewhere(at *node, f *fact) bool {
-	return slices.ContainsFunc(o.w.nodes, func(n *node) bool { return n != at && n.disk != nil && o.reflects(n.disk.live, f) })
+	return slices.ContainsFunc(o.w.nodes, func(n *node) bool {
+		return n != at && n.disk != nil && o.reflects(n.disk.live, f)
+	})
 }
 
 // decided proves that there is one map per epoch.

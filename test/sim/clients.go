@@ -55,9 +55,10 @@ func (op *operation) newest(key string) *fact {
 
 // The commands that clients use by name.
 var (
-	opGet, opVGet, opTTL, opSet, opDel = types.Named("get"), types.Named("vget"), types.Named("pttl"), types.Named("set"), types.Named("del")
-	opExpire, opPersist                = types.Named("pexpireat"), types.Named("persist")
-	opVSet, opVDel                     = types.Named("vset"), types.Named("vdel")
+	opGet, opVGet, opTTL, opSet, opDel = types.Named("get"), types.Named("vget"), types.Named("pttl"),
+		types.Named("set"), types.Named("del")
+	opExpire, opPersist = types.Named("pexpireat"), types.Named("persist")
+	opVSet, opVDel      = types.Named("vset"), types.Named("vdel")
 )
 
 // wire is the operation in memory of its own. relative leaves it to the coordinator's clock when the operation's time
@@ -142,7 +143,8 @@ func (w *World) next(c *client) {
 	for _, op := range list {
 		op.node, op.begun, op.client = c.node, w.now, c
 		if w.verbose != nil {
-			w.trace("client %d node %d op %d %s key %s value %s", c.index, c.node, op.id, codeName(op.code), op.key, op.value)
+			w.trace("client %d node %d op %d %s key %s value %s",
+				c.index, c.node, op.id, codeName(op.code), op.key, op.value)
 		}
 	}
 	c.waiting = len(list)
@@ -270,7 +272,8 @@ func (w *World) finished(op *operation, r wire.Result) {
 	op.done, op.status, op.result = true, r.Status, r
 	op.decode(w)
 	if w.verbose != nil {
-		w.trace("  op %d -> status %d found %v value %q int %d siblings %d %s", op.id, r.Status, r.Found(), r.Value, r.Int, len(op.siblings), r.Err)
+		w.trace("  op %d -> status %d found %v value %q int %d siblings %d %s",
+			op.id, r.Status, r.Found(), r.Value, r.Int, len(op.siblings), r.Err)
 	}
 	w.hash(uint64(op.id), uint64(r.Status), uint64(r.Int), uint64(len(op.siblings)))
 	if r.Status == wire.OK {

@@ -89,7 +89,8 @@ func configure(r *random) Config {
 	c := Config{
 		n: 3, r: 2, w: 2, q: 1 << r.below(3), members: 3, keys: r.between(1, 4), clients: r.between(1, 4),
 		strict: r.percent(60), always: r.percent(15), wild: r.percent(50), faults: r.percent(85),
-		reapEvery: int64(r.between(300, 1500)), closeAfter: int64(r.between(20, 2000)), flushes: r.percent(30), expiry: r.percent(25), contexts: r.percent(60),
+		reapEvery: int64(r.between(300, 1500)), closeAfter: int64(r.between(20, 2000)), flushes: r.percent(30),
+		expiry: r.percent(25), contexts: r.percent(60),
 		owned: r.percent(40), latency: r.between(1, 15), entries: 1000,
 		every: int64(r.between(200, 3000)), hedge: int64(r.between(5, 60)), syncs: int64(r.between(200, 2000)),
 		load: int64(r.between(1000, 5000)), timeout: 1000, joins: r.percent(20),
@@ -116,13 +117,16 @@ func configure(r *random) Config {
 		c.entries = r.between(1, 3)
 	}
 	if r.percent(40) { // often enough that messages are late for it
-		c.reapEvery, c.syncs, c.every = int64(r.between(20, 200)), int64(r.between(100, 400)), int64(r.between(100, 500))
+		c.reapEvery, c.syncs, c.every = int64(r.between(20, 200)), int64(r.between(100, 400)),
+			int64(r.between(100, 500))
 	}
 	c.shapeFaults(r)
 	c.ages = c.expiry && c.faults && r.percent(60)
 	for i, shape := range []func(*random){
-		c.shapeComparisons, c.shapeHints, c.shapeRepair, c.shapeJumps, c.shapeDamage, c.shapeSequence, c.shapeAnything, c.shapeBulk,
-		c.shapeFull, c.shapeLocks, c.shapeCounts, c.shapeMoves, c.shapePairs, c.shapeElements, c.shapePace, c.shapeSizes, c.shapeCaches, c.shapeLater,
+		c.shapeComparisons, c.shapeHints, c.shapeRepair, c.shapeJumps, c.shapeDamage, c.shapeSequence, c.shapeAnything,
+		c.shapeBulk,
+		c.shapeFull, c.shapeLocks, c.shapeCounts, c.shapeMoves, c.shapePairs, c.shapeElements, c.shapePace,
+		c.shapeSizes, c.shapeCaches, c.shapeLater,
 		c.shapeLeases, c.shapePostponing, c.shapeJudging,
 	} {
 		shape(r.apart(uint64(i + 1))) // each draws for itself: the other worlds are what they would be without it

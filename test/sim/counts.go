@@ -68,7 +68,8 @@ func (o *oracle) checkCounts() {
 			r := n.disk.live[o.w.partition(key)]
 			row := r.View(r.rows[key])
 			if got, _ := counted(row); got != want {
-				o.w.fail("MISCOUNTED: key %s is %q on node %d, by its history it is %q: %s", key, got, n.index, want, o.names(row))
+				o.w.fail("MISCOUNTED: key %s is %q on node %d, by its history it is %q: %s",
+					key, got, n.index, want, o.names(row))
 			}
 		}
 	}

@@ -32,7 +32,9 @@ func init() {
 		after(as.remove, LivesDropped, func(c *types.Call) {
 			c.After = c.After.Flat()
 			c.After.Vector = slices.DeleteFunc(slices.Clone(c.After.Vector), func(d causal.Dot) bool {
-				return !slices.ContainsFunc(c.After.Versions, func(v causal.Version) bool { return v.Dot.Actor == d.Actor })
+				return !slices.ContainsFunc(c.After.Versions, func(v causal.Version) bool {
+					return v.Dot.Actor == d.Actor
+				})
 			})
 		})
 		after(as.add, ElementsWithoutVector, func(c *types.Call) {

@@ -33,10 +33,12 @@ var collections = []*collection{
 	{kind: causal.KindSet, add: types.Named("sadd"), remove: types.Named("srem"), show: types.Named("smembers"),
 		count: types.Named("scard"),
 		put:   func(name, _ string) []string { return []string{name} }},
-	{kind: causal.KindSortedSet, add: types.Named("zadd"), remove: types.Named("zrem"), show: types.Named("zrange"), all: []string{"0", "-1"},
+	{kind: causal.KindSortedSet, add: types.Named("zadd"), remove: types.Named("zrem"), show: types.Named("zrange"),
+		all:   []string{"0", "-1"},
 		count: types.Named("zcard"),
 		put:   func(name, value string) []string { return []string{value[1:], name} }},
-	{kind: causal.KindList, add: types.Named("rpush"), remove: types.Named("lpop"), show: types.Named("lrange"), all: []string{"0", "-1"}, taken: true,
+	{kind: causal.KindList, add: types.Named("rpush"), remove: types.Named("lpop"), show: types.Named("lrange"),
+		all: []string{"0", "-1"}, taken: true,
 		count: types.Named("llen"),
 		put:   func(_, value string) []string { return []string{value} }},
 }
@@ -197,7 +199,8 @@ func (o *oracle) seeElement(f *fact, before, after causal.Container) {
 // readElements proves, where every answered read had R owners, that a read lacks no element that was acknowledged when
 // it began, and shows none that was removed or replaced by then. So with what a pop hands out.
 func (o *oracle) readElements(op *operation) {
-	if there := op.collection.kind == causal.KindSet && op.result.Int == 0; op.code == op.collection.add && len(op.facts) == 0 && !there {
+	if there := op.collection.kind == causal.KindSet && op.result.Int == 0; op.code == op.collection.add &&
+		len(op.facts) == 0 && !there {
 		o.w.fail("acknowledged, not written: %s op %d wrote nothing", codeName(op.code), op.id)
 	}
 	as, known := op.collection, func(f *fact) bool { return f.key == op.key && f.acked && f.ackedAt < op.begun }
@@ -223,14 +226,16 @@ func (o *oracle) readElements(op *operation) {
 		}
 		name, _, _ := strings.Cut(as.entry(f), "=")
 		if !slices.ContainsFunc(shown, func(s string) bool { s, _, _ = strings.Cut(s, "="); return s == name }) {
-			o.w.fail("missed: %s op %d of key %s shows %v and not %s (op %d)", codeName(op.code), op.id, op.key, shown, name, f.op.id)
+			o.w.fail("missed: %s op %d of key %s shows %v and not %s (op %d)",
+				codeName(op.code), op.id, op.key, shown, name, f.op.id)
 		}
 	}
 	for _, s := range shown {
 		if !slices.ContainsFunc(o.facts, func(f *fact) bool {
 			return f.key == op.key && f.kind.Element() && !over.has(f.n) && as.entry(f) == s
 		}) {
-			o.w.fail("stale read: %s op %d of key %s shows %s, which was removed or replaced", codeName(op.code), op.id, op.key, s)
+			o.w.fail("stale read: %s op %d of key %s shows %s, which was removed or replaced",
+				codeName(op.code), op.id, op.key, s)
 		}
 	}
 }
@@ -247,7 +252,9 @@ func (o *oracle) checkElements() {
 		for _, n := range o.w.ownersOf(key) {
 			r := n.disk.live[o.w.partition(key)]
 			row := r.View(r.rows[key])
-			c := types.Call{Code: as.count, Rules: &types.Rules{}, Picture: types.Picture{Row: row, Now: o.w.now + epochMs}}
+			c := types.Call{
+				Code: as.count, Rules: &types.Rules{}, Picture: types.Picture{Row: row, Now: o.w.now + epochMs},
+			}
 			if o.w.cfg.grown {
 				c.Row = row.Grown(1)
 			}
@@ -259,7 +266,8 @@ func (o *oracle) checkElements() {
 			}
 			c.Run()
 			if got := as.shown(c.Reply); !slices.Equal(got, want) {
-				o.w.fail("NOT WHAT WAS WRITTEN: key %s is %v on node %d, by its history it is %v: %s", key, got, n.index, want, o.names(row))
+				o.w.fail("NOT WHAT WAS WRITTEN: key %s is %v on node %d, by its history it is %v: %s",
+					key, got, n.index, want, o.names(row))
 			} else if count != int64(len(want)) {
 				o.w.fail("miscounted: key %s is %v on node %d, which counts %d", key, got, n.index, count)
 			}
@@ -307,7 +315,8 @@ func (o *oracle) elements(key string, as *collection) (list []string) {
 func (o *oracle) endElements(f *fact, v *causal.Version) {
 	end := func(x *fact, by *fact) {
 		if x.kind.Element() && x.key == by.key && x.hlc < by.hlc {
-			soon := by.expiry != 0 && (o.w.cfg.jumps > 0 || by.expiry < o.w.now+epochMs+500_000) // else nobody lives to see it
+			// else nobody lives to see it
+			soon := by.expiry != 0 && (o.w.cfg.jumps > 0 || by.expiry < o.w.now+epochMs+500_000)
 			if x.expires, x.expiry = x.expires || soon, by.expiry; x.expires {
 				x.seen.each(func(i int) { o.facts[i].killed = true })
 			}

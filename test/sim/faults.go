@@ -117,7 +117,8 @@ func (w *World) bootAgain(n *node) {
 // accepted: while nodes join in a storm, the adversary waits for the moment that chance rarely meets: an acceptor has
 // accepted, its answer is on the way, and neither it nor a third hears in time that the map is decided.
 func (w *World) accepted(n *node, s *ring.AcceptorState) {
-	if w.healing || w.cfg.storm >= calm || s.Accepted == (ring.Ballot{}) || s.Accepted.Node == n.id || !w.rand.percent(30) {
+	if w.healing || w.cfg.storm >= calm || s.Accepted == (ring.Ballot{}) || s.Accepted.Node == n.id ||
+		!w.rand.percent(30) {
 		return
 	}
 	if w.byID(s.Accepted.Node) < 0 {

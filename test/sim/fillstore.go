@@ -11,7 +11,10 @@ import (
 // What a refill needs of a store: antientropy.FillStore.
 
 // Range shows rows in order; see antientropy.FillStore.
-func (d *disk) Range(p ring.Partition, first bool, after wire.Ref, limit, maxBytes int, fn func(ring.Slot, []byte, causal.Container, error)) (bool, error) {
+func (d *disk) Range(
+	p ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
+	fn func(ring.Slot, []byte, causal.Container, error),
+) (bool, error) {
 	if d.ranges++; d.ranges%7 == 0 {
 		return false, nil // it is getting ready
 	}

@@ -40,7 +40,10 @@ func (w *World) strike() bool {
 	members = slices.Concat(members[first:], members[:first])
 	keep := w.rand.between(1, len(members)/2)
 	left, lost := members[:keep], members[keep:]
-	if !slices.ContainsFunc(left, func(n *node) bool { x, _ := m.Member(n.id); return x.State != ring.Lost && n.disk.ring != nil }) {
+	if !slices.ContainsFunc(left, func(n *node) bool {
+		x, _ := m.Member(n.id)
+		return x.State != ring.Lost && n.disk.ring != nil
+	}) {
 		return false
 	}
 	w.takeDisks(lost)
@@ -105,7 +108,8 @@ func (w *World) force() bool {
 // bringOver has one survivor begin again with the forced map.
 func (w *World) bringOver() bool {
 	for _, n := range w.survivors() {
-		if w.bad.forced.Succeeds(n.disk.ring) && !w.bad.forced.Knows(n.id) { // who could tell it that it has left is gone
+		// who could tell it that it has left is gone
+		if w.bad.forced.Succeeds(n.disk.ring) && !w.bad.forced.Knows(n.id) {
 			w.endFormerMember(n)
 			return true
 		}
@@ -127,8 +131,8 @@ func foreign(a, b *node) bool {
 	return a.disk.ring != nil && b.disk.ring != nil && a.disk.ring.Cluster != b.disk.ring.Cluster
 }
 
-// forfeit releases everybody from what stands on none but these nodes, or on one that was to come to the partition once,
-// and is not any more: nobody knows that it has something.
+// forfeit releases everybody from what stands on none but these nodes, or on one that was to come to the partition
+// once, and is not any more: nobody knows that it has something.
 func (o *oracle) forfeit(lost []*node) {
 	left := slices.DeleteFunc(slices.Clone(o.w.nodes), func(n *node) bool { return slices.Contains(lost, n) })
 	m := o.w.newest()

@@ -90,7 +90,8 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 	}
 	for _, key := range endings {
 		left := r.View(r.rows[key])
-		left.Versions = slices.DeleteFunc(slices.Clone(left.Versions), func(v causal.Version) bool { return v.Ending() })
+		left.Versions = slices.DeleteFunc(slices.Clone(left.Versions),
+			func(v causal.Version) bool { return v.Ending() })
 		if stable.CoversAll(left.Vector) && len(left.Versions) < len(r.View(r.rows[key]).Versions) {
 			d.Reap(p, ring.SlotOf([]byte(key)), []byte(key), left, left.Vector)
 		}
@@ -161,8 +162,10 @@ func (o *oracle) forgotten(d *disk, key string, row causal.Container) {
 	seen.each(func(i int) {
 		x := o.facts[i]
 		x.forgotten = x.forgotten || x.key == key
-		if x.key == key && !x.gone() && !x.reaped && !x.void && !o.flushed(x) && (x.expiry == 0 || x.expiry > o.w.now+epochMs-skewBound) {
-			o.w.fail("forgotten too early: node %d forgets %s of key %s, which had seen %s (%s)", d.node, o.names(row), key, o.name(x.dot), x.value)
+		if x.key == key && !x.gone() && !x.reaped && !x.void && !o.flushed(x) &&
+			(x.expiry == 0 || x.expiry > o.w.now+epochMs-skewBound) {
+			o.w.fail("forgotten too early: node %d forgets %s of key %s, which had seen %s (%s)",
+				d.node, o.names(row), key, o.name(x.dot), x.value)
 		}
 	})
 }

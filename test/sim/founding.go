@@ -217,7 +217,9 @@ func (w *foundings) step(e foundingEvent) {
 	m := w.machines[e.to]
 	if !m.up || e.life != 0 && e.life != m.life {
 		if e.kind == foundQuestion && e.from != e.to { // its address refuses
-			w.send(foundingEvent{kind: foundAnswer, from: e.to, to: e.from, life: w.machines[e.from].life, round: e.round})
+			w.send(foundingEvent{
+				kind: foundAnswer, from: e.to, to: e.from, life: w.machines[e.from].life, round: e.round,
+			})
 		}
 		return
 	}
@@ -225,7 +227,9 @@ func (w *foundings) step(e foundingEvent) {
 	case foundAsk:
 		w.ask(m)
 	case foundQuestion:
-		answer := foundingEvent{kind: foundAnswer, from: e.to, to: e.from, life: int(e.promised), round: e.round, id: m.id, m: m.disk}
+		answer := foundingEvent{
+			kind: foundAnswer, from: e.to, to: e.from, life: int(e.promised), round: e.round, id: m.id, m: m.disk,
+		}
 		if m.disk == nil {
 			answer.word = m.f.Answer(w.now, e.word)
 		}
@@ -263,9 +267,13 @@ func (w *foundings) ask(m *foundingMachine) {
 	m.round.open, m.round.maps, m.round.promised = w.listed, nil, m.f.Promised()
 	word := m.f.Ask(w.now)
 	for i := range w.listed {
-		w.send(foundingEvent{kind: foundQuestion, from: m.index, to: i, round: m.round.number, word: word, promised: uint64(m.life)})
+		w.send(foundingEvent{
+			kind: foundQuestion, from: m.index, to: i, round: m.round.number, word: word, promised: uint64(m.life),
+		})
 	}
-	w.push(foundingEvent{at: w.now + int64(w.patience), kind: foundLate, to: m.index, life: m.life, round: m.round.number})
+	w.push(foundingEvent{
+		at: w.now + int64(w.patience), kind: foundLate, to: m.index, life: m.life, round: m.round.number,
+	})
 }
 
 func (w *foundings) hear(m *foundingMachine, e foundingEvent) {
@@ -342,9 +350,11 @@ func (w *foundings) install(m *foundingMachine, made *foundedMap, promised uint6
 
 func (w *foundings) keep(m *foundingMachine, made *foundedMap) {
 	m.disk, m.f = made, nil
-	for _, x := range w.machines[:w.listed] { // a stranger may be what is left of a cluster whose founders all lost their folders
+	// a stranger may be what is left of a cluster whose founders all lost their folders
+	for _, x := range w.machines[:w.listed] {
 		if x.disk != nil && x.disk.cluster != made.cluster && m.index < w.listed {
-			w.fault = fmt.Sprintf("two clusters: n%d is a member of %d and n%d of %d", m.index, made.cluster, x.index, x.disk.cluster)
+			w.fault = fmt.Sprintf("two clusters: n%d is a member of %d and n%d of %d",
+				m.index, made.cluster, x.index, x.disk.cluster)
 		}
 	}
 }
@@ -367,7 +377,9 @@ func (w *foundings) admit(m *foundingMachine, e foundingEvent) {
 		if newest != m.disk || len(holders) <= len(m.disk.members)/2 {
 			return
 		}
-		next := &foundedMap{cluster: newest.cluster, epoch: newest.epoch + 1, members: map[int]ring.NodeID{e.from: e.id}}
+		next := &foundedMap{
+			cluster: newest.cluster, epoch: newest.epoch + 1, members: map[int]ring.NodeID{e.from: e.id},
+		}
 		for i, id := range newest.members {
 			if i != e.from {
 				next.members[i] = id
@@ -377,7 +389,9 @@ func (w *foundings) admit(m *foundingMachine, e foundingEvent) {
 			x.disk = next
 		}
 	}
-	w.send(foundingEvent{kind: foundJoined, from: m.index, to: e.from, life: w.machines[e.from].life, m: m.disk, promised: e.promised})
+	w.send(foundingEvent{
+		kind: foundJoined, from: m.index, to: e.from, life: w.machines[e.from].life, m: m.disk, promised: e.promised,
+	})
 }
 
 // look: a member that finds others in the places of a majority, and holds nothing, begins anew; one that is behind
@@ -390,7 +404,8 @@ func (w *foundings) look(m *foundingMachine) {
 		case i == m.index || !x.up || w.cut[[2]int{m.index, i}] || w.cut[[2]int{i, m.index}]:
 		case x.id != id && !x.disk.has(m.index, m.id):
 			gone++
-		case x.disk != nil && x.disk.cluster == m.disk.cluster && x.disk.epoch > m.disk.epoch && x.disk.has(m.index, m.id):
+		case x.disk != nil && x.disk.cluster == m.disk.cluster && x.disk.epoch > m.disk.epoch &&
+			x.disk.has(m.index, m.id):
 			m.disk = x.disk
 			return
 		}

@@ -29,7 +29,8 @@ func TestWhoFollowedMayBeAMemberByNow(t *testing.T) { foundedMeanwhile(t) }
 func foundedMeanwhile(t testing.TB) {
 	node := func(i int) *ring.Founding {
 		name := string(rune('a' + i))
-		return ring.NewFounding(ring.Member{ID: ring.NodeID(i), Name: name, Client: name + ":1", Peer: name + ":2"}, 3, 0)
+		return ring.NewFounding(ring.Member{ID: ring.NodeID(i), Name: name, Client: name + ":1", Peer: name + ":2"},
+			3, 0)
 	}
 	asks, follows, emptied := node(1), node(2), node(3)
 	emptied.Answer(0, follows.Ask(0)) // so that all know that they are listed

@@ -113,7 +113,8 @@ func heldElsewhere(t testing.TB) {
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.losing(func(_, to int, k wire.Kind) bool { return to == c && k == wire.ItemWrite }, func() { h.put(a, 0, true) })
 	pulled := func(to int, k wire.Kind) bool { return to != b && k == wire.ItemPulled }
-	h.losing(func(_, to int, k wire.Kind) bool { return pulled(to, k) || to == b && k == wire.ItemWrite }, func() { h.put(a, 1, true) })
+	h.losing(func(_, to int, k wire.Kind) bool { return pulled(to, k) || to == b && k == wire.ItemWrite },
+		func() { h.put(a, 1, true) })
 	h.losing(func(_, to int, k wire.Kind) bool { return pulled(to, k) }, func() {
 		h.crash(a, true)
 		h.advance(h.now + 700)
@@ -127,7 +128,9 @@ func heldElsewhere(t testing.TB) {
 func closedBehind(t testing.TB) {
 	h := grave(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.losing(func(_, to int, k wire.Kind) bool { return to == c && (k == wire.ItemWrite || k == wire.ItemPulled) }, func() {
+	h.losing(func(_, to int, k wire.Kind) bool {
+		return to == c && (k == wire.ItemWrite || k == wire.ItemPulled)
+	}, func() {
 		h.put(a, 0, true)
 		h.losing(func(_, to int, k wire.Kind) bool {
 			return k == wire.ItemWrite || to == c && k == wire.ItemPulled || to == b && k == wire.ItemPulled
@@ -209,7 +212,9 @@ func untoldThatItLeft(t testing.TB) {
 	a, y := h.owner(0), 3
 	h.nodes[y].Mover.Rest(1 << 60) // it takes nothing, and does not leave by itself
 	h.joins(a, y)
-	h.commands(a, "LEAVE", func(m *ring.Map) (*ring.Map, error) { return m.PlanState(h.nodes[y].id, nil, ring.Leaving) })
+	h.commands(a, "LEAVE", func(m *ring.Map) (*ring.Map, error) {
+		return m.PlanState(h.nodes[y].id, nil, ring.Leaving)
+	})
 	h.advance(h.now + 300)
 	next := h.nodes[a].disk.ring.Without(h.nodes[y].id)
 	if next == nil {
@@ -231,7 +236,8 @@ func toldAndLost(t testing.TB) {
 	h := grave(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.advance(h.now + 100)
-	h.losing(func(_, to int, k wire.Kind) bool { return to == b && (k == wire.ItemWrite || k == wire.ItemPulled) }, func() { h.put(a, 0, true) })
+	h.losing(func(_, to int, k wire.Kind) bool { return to == b && (k == wire.ItemWrite || k == wire.ItemPulled) },
+		func() { h.put(a, 0, true) })
 	h.losing(func(_, to int, k wire.Kind) bool {
 		return to == c && k == wire.ItemWrite || to == b && k == wire.ItemPulled
 	}, func() { h.put(a, 1, true) })
@@ -242,12 +248,15 @@ func toldAndLost(t testing.TB) {
 	l.planned = true
 	h.crash(a, true)
 	h.crash(c, true)
-	h.heap.list = slices.DeleteFunc(h.heap.list, func(e planned) bool { return e.kind == evDown && e.node == b && e.peer == c })
+	h.heap.list = slices.DeleteFunc(h.heap.list, func(e planned) bool {
+		return e.kind == evDown && e.node == b && e.peer == c
+	})
 	h.heap.drop(evBoot)
 	h.advance(h.now + 300)
 	h.bootAgain(h.nodes[c])
 	h.bootAgain(h.nodes[a])
-	h.losing(func(_, to int, k wire.Kind) bool { return to == b && (k == wire.ItemClose || k == wire.ItemPulled) }, func() { h.advance(h.now + 4500) })
+	h.losing(func(_, to int, k wire.Kind) bool { return to == b && (k == wire.ItemClose || k == wire.ItemPulled) },
+		func() { h.advance(h.now + 4500) })
 	l.planned = false
 	h.disconnect(h.nodes[b], h.nodes[c], 0)
 	h.mayConnect(h.nodes[b], h.nodes[c])
@@ -257,13 +266,17 @@ func toldAndLost(t testing.TB) {
 // writeBack sends a copy of the first key's row, as a read does that has met an owner without it.
 func (h *history) writeBack(from, to int) {
 	n, key := h.nodes[from], []byte(h.keys[0])
-	it := wire.Item{Kind: wire.ItemWrite, ID: 1 << 40, Slot: ring.SlotOf(key), Key: key, Life: n.disk.live[0].Life, Row: n.disk.live[0].rows[h.keys[0]]}
+	it := wire.Item{
+		Kind: wire.ItemWrite, ID: 1 << 40, Slot: ring.SlotOf(key), Key: key, Life: n.disk.live[0].Life,
+		Row: n.disk.live[0].rows[h.keys[0]],
+	}
 	if it.Row.Empty() {
 		h.t.Fatal("there is no row")
 	}
-	wire.AppendFrames(nil, wire.Header{HLC: uint64(n.now()) << 16, Epoch: n.disk.ring.Epoch}, wire.Encoded{}, []wire.Item{it}, 1<<14, 0, func(frame []byte) {
-		h.transmit(n, to, slices.Clone(frame))
-	})
+	wire.AppendFrames(nil, wire.Header{HLC: uint64(n.now()) << 16, Epoch: n.disk.ring.Epoch}, wire.Encoded{},
+		[]wire.Item{it}, 1<<14, 0, func(frame []byte) {
+			h.transmit(n, to, slices.Clone(frame))
+		})
 }
 
 // A dot that no clock has is named by the vector of a tombstone alone.
@@ -434,7 +447,9 @@ func wrongClock(t testing.TB) {
 func holeyFlush(t testing.TB) {
 	h := grave(t, func(c *Config) { c.flushes = true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.losing(func(from, _ int, k wire.Kind) bool { return from == a && (k == wire.ItemWrite || k == wire.ItemPulled) }, func() {
+	h.losing(func(from, _ int, k wire.Kind) bool {
+		return from == a && (k == wire.ItemWrite || k == wire.ItemPulled)
+	}, func() {
 		h.put(a, 0, false)
 		h.advance(h.now + 1100) // it is given up
 	})

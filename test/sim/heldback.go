@@ -13,7 +13,8 @@ import (
 // closed notes what a closing says of dots: those that it does not list exist nowhere.
 func (o *oracle) closed(it *wire.Item) {
 	for _, f := range o.facts {
-		if f.dot.Actor == it.Life && f.dot.Seq <= it.Digest && !it.Clock.Contains(f.dot) && f.op.partition == it.Partition && !f.void {
+		if f.dot.Actor == it.Life && f.dot.Seq <= it.Digest && !it.Clock.Contains(f.dot) &&
+			f.op.partition == it.Partition && !f.void {
 			f.void = true
 			o.w.trace("  VOID %s of key %s (%s)", o.name(f.dot), f.key, f.value)
 		}
@@ -33,7 +34,8 @@ func (o *oracle) heldBack(soon int64) string {
 			at := fmt.Sprintf("node %d partition %d", n.index, p)
 			for _, e := range r.Clock.Entries() {
 				if len(e.Above) > 0 {
-					return fmt.Sprintf("%s has a hole below %s", at, o.name(causal.Dot{Actor: e.Actor, Seq: e.Above[0].From}))
+					return fmt.Sprintf("%s has a hole below %s",
+						at, o.name(causal.Dot{Actor: e.Actor, Seq: e.Above[0].From}))
 				}
 			}
 			for _, key := range o.w.keys {
@@ -45,7 +47,8 @@ func (o *oracle) heldBack(soon int64) string {
 				if n.w.cfg.grown && row.Grown(1).Large() && (row.Shown(soon) != nil || n.skewed()) {
 					continue // what is over beside the elements of a large collection goes with the next write
 				}
-				if n.skewed() && r.shown[key].at != 0 { // it is left alone until a time that does not come by this clock
+				// it is left alone until a time that does not come by this clock
+				if n.skewed() && r.shown[key].at != 0 {
 					continue
 				}
 				if v := n.overdue(row, soon); v != nil {
@@ -102,7 +105,8 @@ func (w *World) forget() {
 	w.advance(last + 100)
 	w.rest()
 	w.sameSums()
-	if off := func(n *node) bool { return n.drift != 0 }; w.broken == nil && slices.ContainsFunc(w.nodes, off) && w.rand.percent(50) {
+	if off := func(n *node) bool { return n.drift != 0 }; w.broken == nil && slices.ContainsFunc(w.nodes, off) &&
+		w.rand.percent(50) {
 		for _, n := range w.nodes {
 			w.setClock(n, 0)
 		}
@@ -152,7 +156,8 @@ func (w *World) otherSums() string {
 			if i == 0 {
 				first = s
 			} else if s.Keys != first.Keys || s.Hash != first.Hash {
-				return fmt.Sprintf("of partition %d on nodes %d and %d", p, w.ownersOfPartition(ring.Partition(p))[0].index, n.index)
+				return fmt.Sprintf("of partition %d on nodes %d and %d",
+					p, w.ownersOfPartition(ring.Partition(p))[0].index, n.index)
 			}
 		}
 	}

@@ -34,7 +34,9 @@ func (n *node) mangleHintsOut(peer int, items []wire.Item) []wire.Item {
 		for i := range items {
 			if it := &items[i]; it.Kind == wire.ItemHint {
 				row := n.disk.live[it.Partition].rows[string(it.Key)]
-				row.Versions = slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool { return slices.Contains(n.fresh, v.Dot) })
+				row.Versions = slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool {
+					return slices.Contains(n.fresh, v.Dot)
+				})
 				n.disk.do(change{kind: changePut, partition: it.Partition, key: string(it.Key), row: row})
 			}
 		}
@@ -52,7 +54,9 @@ func (n *node) mangleHintsIn(peer int, it *wire.Item) {
 	case bug(HintGoneByOne) && it.Kind == wire.ItemAdvert && it.Repair != nil && !it.Has(wire.FlagRefused):
 		for _, ref := range n.disk.hinted(it.Partition) {
 			row := n.disk.live.hints()[string(ref.Key)]
-			lacks := slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return !it.Repair.Durable.Contains(v.Dot) })
+			lacks := slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
+				return !it.Repair.Durable.Contains(v.Dot)
+			})
 			if !lacks {
 				n.disk.PutHint(ref.Partition, ref.Slot, ref.Key, causal.Container{})
 			}

@@ -104,7 +104,9 @@ func TestAHintMayComeAfterReaping(t *testing.T) {
 			return false
 		}
 		late++
-		h.push(event{at: h.now + 6000, kind: evFrame, node: to, peer: from, session: h.nodes[from].session[to], frame: frame})
+		h.push(event{
+			at: h.now + 6000, kind: evFrame, node: to, peer: from, session: h.nodes[from].session[to], frame: frame,
+		})
 		return true
 	}
 	h.do(a, opSet)
@@ -178,6 +180,7 @@ func hintBesidePersist(t testing.TB) {
 	h.part(a, c, 15_000) // the second owner alone knows that all have it
 	synced(25_000)
 	if !h.oracle.equal() {
-		t.Fatalf("owners differ: %v, %v, %v", h.oracle.live(h.nodes[a], key), h.oracle.live(h.nodes[b], key), h.oracle.live(h.nodes[c], key))
+		t.Fatalf("owners differ: %v, %v, %v", h.oracle.live(h.nodes[a], key), h.oracle.live(h.nodes[b], key),
+			h.oracle.live(h.nodes[c], key))
 	}
 }

@@ -61,7 +61,9 @@ func compareRefs(a, b wire.Ref) int {
 	return slices.Compare(a.Key, b.Key)
 }
 
-func (d *disk) Hints(p ring.Partition, first bool, after wire.Ref, limit int, fn func(ring.Slot, []byte, causal.Container)) bool {
+func (d *disk) Hints(
+	p ring.Partition, first bool, after wire.Ref, limit int, fn func(ring.Slot, []byte, causal.Container),
+) bool {
 	for _, ref := range d.hinted(p) {
 		if !first && compareRefs(ref, after) <= 0 {
 			continue
@@ -136,7 +138,9 @@ func (w *World) strand() {
 // handsOver reports whether a frame has a hint for its owner.
 func (w *World) handsOver(frame []byte) bool {
 	_, items, err := w.glances.decode(frame)
-	return err == nil && slices.ContainsFunc(items, func(it wire.Item) bool { return it.Kind == wire.ItemWrite && it.ID&replayed != 0 })
+	return err == nil && slices.ContainsFunc(items, func(it wire.Item) bool {
+		return it.Kind == wire.ItemWrite && it.ID&replayed != 0
+	})
 }
 
 // hintsLeft is the number of hints anywhere.
@@ -172,7 +176,8 @@ func (o *oracle) putHint(d *disk, key string, before, after causal.Container) {
 			continue
 		}
 		if !after.Empty() {
-			o.w.fail("hint dropped unseen: node %d kept %s of key %s (%s, op %d) and keeps %s, where nothing had seen it",
+			o.w.fail(
+				"hint dropped unseen: node %d kept %s of key %s (%s, op %d) and keeps %s, where nothing had seen it",
 				d.node, o.name(dot), key, f.value, f.op.id, o.names(after))
 			return
 		}
@@ -181,7 +186,8 @@ func (o *oracle) putHint(d *disk, key string, before, after causal.Container) {
 				continue
 			}
 			if !o.reflects(n.disk.synced, f) && !f.broken.has(n.index) {
-				o.w.fail("hint deleted early: node %d kept %s of key %s (%s, op %d) and deletes it, node %d does not have it durably",
+				o.w.fail("hint deleted early: node %d kept %s of key %s (%s, op %d) and deletes it, node %d does not "+
+					"have it durably",
 					d.node, o.name(dot), key, f.value, f.op.id, n.index)
 				return
 			}
@@ -213,13 +219,15 @@ func (o *oracle) checkPlaces(f *fact) {
 		owners = places
 	}
 	if want := f.want; places+f.lost < want || owners+f.lost == 0 {
-		o.w.fail("acknowledged by too few: %s of key %s (%s, op %d) stands on %d owners and %d others, and was lost by %d; W is %d",
+		o.w.fail("acknowledged by too few: %s of key %s (%s, op %d) stands on %d owners and %d others, and was lost "+
+			"by %d; W is %d",
 			o.name(f.dot), f.key, f.value, f.op.id, owners, hints, f.lost, want)
 	}
 }
 
 func (c *Config) handoff(self ring.NodeID) handoff.Config {
 	return handoff.Config{
-		Self: self, Every: c.hintLate, Retry: 300, Timeout: 800, Window: 2, TickRows: 4, MaxPasses: 2, MaxBytes: c.hintMax, Travel: c.travel(),
+		Self: self, Every: c.hintLate, Retry: 300, Timeout: 800, Window: 2, TickRows: 4, MaxPasses: 2,
+		MaxBytes: c.hintMax, Travel: c.travel(),
 	}
 }

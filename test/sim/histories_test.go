@@ -18,8 +18,10 @@ type history struct {
 
 func newHistory(t testing.TB, change func(*Config)) *history {
 	cfg := Config{
-		n: 3, r: 2, w: 2, q: 1, members: 3, keys: 1, strict: true, faults: true, contexts: true, latency: 1, entries: 1000,
-		every: 1 << 40, reapEvery: 1 << 40, closeAfter: 1 << 40, hedge: 1 << 40, syncs: 1 << 30, timeout: 1000, pause: 1, storm: calm, asked: 64,
+		n: 3, r: 2, w: 2, q: 1, members: 3, keys: 1, strict: true, faults: true, contexts: true, latency: 1,
+		entries: 1000,
+		every:   1 << 40, reapEvery: 1 << 40, closeAfter: 1 << 40, hedge: 1 << 40, syncs: 1 << 30, timeout: 1000,
+		pause: 1, storm: calm, asked: 64,
 	}
 	if change != nil {
 		change(&cfg)
@@ -241,7 +243,8 @@ func TestForwardingWithClocksASecondApart(t *testing.T) {
 
 // The answer to a read is a late message too: a value that was deleted and reaped meanwhile is neither shown nor taken.
 func TestAReadAnswerMayComeAfterReaping(t *testing.T) {
-	h := newHistory(t, func(c *Config) { c.wild, c.timeout, c.hedge = true, 4*ripe, 50 }) // later frames overtake the answer
+	// later frames overtake the answer
+	h := newHistory(t, func(c *Config) { c.wild, c.timeout, c.hedge = true, 4*ripe, 50 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.lost(c, wire.ItemWrite)
 	h.lost(b, wire.ItemRead) // a is the only one that answers

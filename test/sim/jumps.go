@@ -43,8 +43,8 @@ func (w *World) jump(n *node) bool {
 	return true
 }
 
-// fairJump reports whether members can tell who is wrong after a jump. They cannot near the bound, nor where clocks that
-// are wrong in turn make a majority, since news of a clock takes time.
+// fairJump reports whether members can tell who is wrong after a jump. They cannot near the bound, nor where clocks
+// that are wrong in turn make a majority, since news of a clock takes time.
 func (w *World) fairJump(n *node, to int64) bool {
 	by := max(to, -to)
 	return 2*(n.index+1) < len(w.nodes) && (by < 50 || by > 2*skewBound)

@@ -16,8 +16,8 @@ const lockKey = "lock"
 var opGetDel, opDelIfEqual = types.Named("getdel"), types.Named("delifeq")
 
 // The lock may also be a field of a hash, which is taken by HSETNX while others write other fields. Who is not sure
-// looks. To find its token there proves that it has the lock where a majority of the owners has answered, because another
-// claim asks one of them; nothing else does, and then it leaves the lock alone.
+// looks. To find its token there proves that it has the lock where a majority of the owners has answered, because
+// another claim asks one of them; nothing else does, and then it leaves the lock alone.
 const lockField = "f"
 
 var (
@@ -194,7 +194,8 @@ func (l *locks) got(c *client, op *operation) {
 		return
 	}
 	if l.holder != nil && w.now < l.until {
-		w.fail("two holders: op %d of client %d gets the lock, which client %d has by %s", op.id, c.index, l.holder.index, l.mine[l.holder.index].token)
+		w.fail("two holders: op %d of client %d gets the lock, which client %d has by %s",
+			op.id, c.index, l.holder.index, l.mine[l.holder.index].token)
 	}
 	l.holder, l.until = c, until
 }

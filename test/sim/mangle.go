@@ -152,7 +152,8 @@ func (n *node) mangleIn(peer int, it *wire.Item) {
 				b.Incarnation = n.boots[b.Node]
 			}
 		}
-	case bug(TakenFromLostTail) && it.Kind == wire.ItemPulled && n.disk.live[it.Partition] != nil && n.disk.live[it.Partition].Guest != causal.NoGuest:
+	case bug(TakenFromLostTail) && it.Kind == wire.ItemPulled && n.disk.live[it.Partition] != nil &&
+		n.disk.live[it.Partition].Guest != causal.NoGuest:
 		it.Flags |= wire.FlagWhole
 	case bug(GuestTakenForOwner) && (it.Kind == wire.ItemPull || it.Kind == wire.ItemPulled):
 		it.Flags &^= wire.FlagGuest
@@ -164,7 +165,8 @@ func (n *node) mangleIn(peer int, it *wire.Item) {
 	case bug(ClosedUnchecked) && it.Kind == wire.ItemClose:
 		it.Clock = &causal.Clock{}
 	case bug(ClaimByNotWhole) && it.Kind == wire.ItemWrite && it.Has(wire.FlagClaim):
-		if r := n.disk.live[it.Partition]; r != nil && !n.Puller.Whole(it.Partition) && it.Row.Vector.CoversAll(r.rows[string(it.Key)].Vector) {
+		if r := n.disk.live[it.Partition]; r != nil && !n.Puller.Whole(it.Partition) &&
+			it.Row.Vector.CoversAll(r.rows[string(it.Key)].Vector) {
 			it.Flags &^= wire.FlagClaim
 		}
 	case bug(RestoreReaped) && it.Kind == wire.ItemFetched:
@@ -240,7 +242,8 @@ func (n *node) dropOlder(it *wire.Item) {
 			newest = max(newest, v.HLC)
 		}
 	}
-	it.Row.Versions = slices.DeleteFunc(slices.Clone(it.Row.Versions), func(v causal.Version) bool { return v.HLC < newest })
+	it.Row.Versions = slices.DeleteFunc(slices.Clone(it.Row.Versions),
+		func(v causal.Version) bool { return v.HLC < newest })
 }
 
 // replaceRange drops every version that the range lacks.
@@ -260,7 +263,9 @@ func (n *node) replaceRange(it *wire.Item) {
 		if !found {
 			continue
 		}
-		row.Versions = slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool { return theirs.Find(v.Dot) == nil })
+		row.Versions = slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool {
+			return theirs.Find(v.Dot) == nil
+		})
 		n.disk.do(change{kind: changePut, partition: it.Partition, key: key, row: row})
 	}
 }

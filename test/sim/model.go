@@ -32,7 +32,8 @@ func (m *model) ended(op *operation) {
 		return
 	}
 	if op.status != wire.OK {
-		m.w.fail("error without a fault: op %d %s was answered with status %d %s", op.id, codeName(op.code), op.status, r.Err)
+		m.w.fail("error without a fault: op %d %s was answered with status %d %s",
+			op.id, codeName(op.code), op.status, r.Err)
 		return
 	}
 	if m.w.cfg.counts {
@@ -52,7 +53,8 @@ func (m *model) ended(op *operation) {
 			break // it has looked at it
 		}
 		if r.Found() != (len(was) > 0) || r.Found() && string(r.Value) != was[len(was)-1].value {
-			m.w.fail("not Redis: GET op %d of %s answers %v %q, live are %s", op.id, op.key, r.Found(), r.Value, m.names(was))
+			m.w.fail("not Redis: GET op %d of %s answers %v %q, live are %s",
+				op.id, op.key, r.Found(), r.Value, m.names(was))
 		}
 	case opVGet:
 		same := len(op.siblings) == len(was)
@@ -60,7 +62,8 @@ func (m *model) ended(op *operation) {
 			same = same && slices.ContainsFunc(was, func(f *fact) bool { return f.dot == op.siblings[i].Dot })
 		}
 		if !same {
-			m.w.fail("not Redis: VGET op %d of %s lists %d values, live are %s", op.id, op.key, len(op.siblings), m.names(was))
+			m.w.fail("not Redis: VGET op %d of %s lists %d values, live are %s",
+				op.id, op.key, len(op.siblings), m.names(was))
 		}
 	case wire.OpFlush:
 		for _, key := range m.w.keys {
@@ -109,7 +112,8 @@ func (m *model) context(op *operation, was []*fact) {
 
 func (m *model) count(op *operation, want int) {
 	if op.result.Int != int64(want) {
-		m.w.fail("not Redis: %s op %d of %s answers %d instead of %d", codeName(op.code), op.id, op.key, op.result.Int, want)
+		m.w.fail("not Redis: %s op %d of %s answers %d instead of %d",
+			codeName(op.code), op.id, op.key, op.result.Int, want)
 	}
 }
 

@@ -161,7 +161,8 @@ func TestTwoNewcomersWaitForEachOther(t *testing.T) {
 	h.advance(h.now + 500)
 	h.lost(x, wire.ItemPulled)
 	all := func(ring.Partition, ring.NodeID) bool { return true }
-	h.nodes[x].adopt(h.nodes[x].disk.ring.Taken(h.nodes[x].id, all)) // it would wait for the other one, had it heard of it
+	// it would wait for the other one, had it heard of it
+	h.nodes[x].adopt(h.nodes[x].disk.ring.Taken(h.nodes[x].id, all))
 	h.nodes[x].take(input{kind: evWork})
 	h.until("the second place is taken", func() bool { return h.newest().Position(0, h.nodes[x].id) >= 0 })
 	h.syncAll()
@@ -513,9 +514,9 @@ func TestAGuestWithADamagedRow(t *testing.T) {
 	h.do(y, opGet)
 }
 
-// All owners are lost. One member that is left has just handed its place on, and is to leave; the other one has nothing.
-// The forced map gives the partition to the first, and the other gets it from there: if it had the place at once, it
-// would wait to be filled, and the first for somebody who takes what it has.
+// All owners are lost. One member that is left has just handed its place on, and is to leave; the other one has
+// nothing. The forced map gives the partition to the first, and the other gets it from there: if it had the place at
+// once, it would wait to be filled, and the first for somebody who takes what it has.
 func TestWhoHasSomethingGoesOnByAForcedMap(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.every = 5, 100 })
 	a, b, x, y, z := h.owner(0), h.owner(1), h.owner(2), 3, 4

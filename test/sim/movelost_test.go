@@ -28,8 +28,8 @@ func TestNobodyLeavesItsPlaceToTheLost(t *testing.T) {
 	h.do(3, opGet)
 }
 
-// A newcomer is lost for ever just when the map has given it the place, and had not acted for it yet. Who held the place
-// before takes it back, and does not wait for the newcomer to begin.
+// A newcomer is lost for ever just when the map has given it the place, and had not acted for it yet. Who held the
+// place before takes it back, and does not wait for the newcomer to begin.
 func TestNobodyWaitsForTheLostToTakeTheirPlace(t *testing.T) {
 	h := mover(t, func(c *Config) { c.every = 100 })
 	a, x, y := h.owner(0), h.owner(2), 3

@@ -24,7 +24,8 @@ func (c *Config) shapeMoves(r *random) {
 	c.joins, c.vanish, c.careful, c.anything = false, false, true, false
 	c.moves = r.between(50, 1500)
 	c.members = c.n + r.between(1, 3)
-	c.force = c.faults && !c.counts && c.damages == 0 && c.moves%3 == 0 // a damaged row of the last copy holds up everything
+	// a damaged row of the last copy holds up everything
+	c.force = c.faults && !c.counts && c.damages == 0 && c.moves%3 == 0
 	if c.start = r.between(c.n, c.members); r.percent(25) {
 		c.start = r.between(1, c.n)
 	}
@@ -80,7 +81,9 @@ func (w *World) change() {
 	m, x := at.disk.ring, w.nodes[w.rand.below(len(w.nodes))]
 	for _, dead := range m.Members {
 		if w.byID(dead.ID) < 0 && !w.waits(dead) {
-			forget := func(away func(ring.NodeID) bool) (*ring.Map, error) { return m.PlanState(dead.ID, away, ring.Lost) }
+			forget := func(away func(ring.NodeID) bool) (*ring.Map, error) {
+				return m.PlanState(dead.ID, away, ring.Lost)
+			}
 			if !m.Lost(dead.ID) && !w.command(at, "FORGET", forget) { // all others are to leave
 				w.command(at, "CANCEL", func(func(ring.NodeID) bool) (*ring.Map, error) { return m.Cancelled(), nil })
 			}
@@ -95,16 +98,21 @@ func (w *World) change() {
 		if x.up && x.disk.ring == nil && !w.newest().Knows(x.id) {
 			w.push(event{at: w.now + int64(w.rand.between(10, 150)), kind: evJoin, node: x.index, life: x.life})
 			w.command(at, "JOIN", func(func(ring.NodeID) bool) (*ring.Map, error) {
-				return at.Roster.Successor(at.now(), member.JoinRequest{Member: x.member, Staged: k < 25}, member.Probe{})
+				return at.Roster.Successor(at.now(), member.JoinRequest{Member: x.member, Staged: k < 25},
+					member.Probe{})
 			})
 		}
 	case k < 40:
 		if staying(m) > 1+w.rand.below(w.cfg.n) {
-			w.command(at, "LEAVE", func(away func(ring.NodeID) bool) (*ring.Map, error) { return m.PlanState(x.id, away, ring.Leaving) })
+			w.command(at, "LEAVE", func(away func(ring.NodeID) bool) (*ring.Map, error) {
+				return m.PlanState(x.id, away, ring.Leaving)
+			})
 		}
 	case k < 80:
 		w.command(at, "WEIGHT", func(away func(ring.NodeID) bool) (*ring.Map, error) {
-			return m.PlanChange(x.id, away, func(x *ring.Member) { x.Weight, x.State = uint32(w.rand.between(1, 3)), ring.Staying })
+			return m.PlanChange(x.id, away, func(x *ring.Member) {
+				x.Weight, x.State = uint32(w.rand.between(1, 3)), ring.Staying
+			})
 		})
 	default:
 		w.command(at, "CANCEL", func(func(ring.NodeID) bool) (*ring.Map, error) { return m.Cancelled(), nil })
@@ -131,7 +139,9 @@ func (w *World) command(at *node, what string, plan func(away func(ring.NodeID) 
 
 // waits reports whether a newcomer is to take the place of a member whose disk was lost.
 func (w *World) waits(dead ring.Member) bool {
-	return slices.ContainsFunc(w.nodes, func(n *node) bool { return n.disk.replaces && n.disk.ring == nil && n.member.Name == dead.Name })
+	return slices.ContainsFunc(w.nodes, func(n *node) bool {
+		return n.disk.replaces && n.disk.ring == nil && n.member.Name == dead.Name
+	})
 }
 
 func (w *World) propose(at *node, next *ring.Map, what string) {
@@ -283,7 +293,8 @@ func (w *World) members() (out []*node) {
 // elsewhere.
 func (o *oracle) checkDropping(d *disk, p ring.Partition) {
 	for _, f := range o.facts {
-		if f.op.partition != p || f.at > d.hosted[p] || f.reaped || f.forgotten || f.void || !f.acked && f.op.done || !o.holds(d.live[p].rows[f.key], f) {
+		if f.op.partition != p || f.at > d.hosted[p] || f.reaped || f.forgotten || f.void || !f.acked && f.op.done ||
+			!o.holds(d.live[p].rows[f.key], f) {
 			continue
 		}
 		copies := 0
@@ -293,7 +304,8 @@ func (o *oracle) checkDropping(d *disk, p ring.Partition) {
 			}
 		}
 		if copies < min(max(1, f.want), len(o.w.newest().OwnersOf(p))) {
-			o.w.fail("deleted too early: node %d deletes its replica of partition %d with %s of key %s (%s, op %d), which %d others hold durably",
+			o.w.fail("deleted too early: node %d deletes its replica of partition %d with %s of key %s (%s, op %d), "+
+				"which %d others hold durably",
 				d.node, p, o.name(f.dot), f.key, f.value, f.op.id, copies)
 			return
 		}
@@ -310,7 +322,8 @@ func (n *node) admits(now int64, in *input, from ring.NodeID, epoch uint64, item
 	if bug(MapLater) || n.Admit(now, from, epoch, items) {
 		return true
 	}
-	if !n.w.cfg.faults && epoch > n.disk.ring.Epoch && n.Moves.Farewell() == nil { // there the frame with the map only comes later
+	// there the frame with the map only comes later
+	if !n.w.cfg.faults && epoch > n.disk.ring.Epoch && n.Moves.Farewell() == nil {
 		n.w.push(event{
 			at: n.w.now + 3, kind: evFrame, node: n.index, peer: in.peer, session: n.session[in.peer],
 			frame: in.frame, sent: in.sent, doubled: in.twice, actor: in.actor,

@@ -49,7 +49,9 @@ func (h *history) joins(at, n int) {
 func (h *history) leaves(at, x, y int) {
 	h.t.Helper()
 	h.nodes[y].Mover.Rest(1 << 60)
-	h.commands(at, "LEAVE", func(m *ring.Map) (*ring.Map, error) { return m.PlanState(h.nodes[x].id, nil, ring.Leaving) })
+	h.commands(at, "LEAVE", func(m *ring.Map) (*ring.Map, error) {
+		return m.PlanState(h.nodes[x].id, nil, ring.Leaving)
+	})
 	for limit := h.now + 3000; !h.nodes[y].Puller.Near(0, h.nodes[x].id); h.advance(h.now + 10) {
 		if h.now > limit {
 			h.t.Fatal("the newcomer does not come near")
@@ -71,7 +73,8 @@ func oldHolderCutOff(t testing.TB) {
 		}
 		hd, items, _ := wire.DecodeFrame(frame)
 		for i := range items {
-			if items[i].Kind == wire.ItemMap && len(items[i].Blob) > 0 || items[i].Kind == wire.ItemAgree && hd.Epoch > h.nodes[to].disk.ring.Epoch {
+			if items[i].Kind == wire.ItemMap && len(items[i].Blob) > 0 ||
+				items[i].Kind == wire.ItemAgree && hd.Epoch > h.nodes[to].disk.ring.Epoch {
 				return true
 			}
 		}
@@ -104,7 +107,9 @@ func taking(t testing.TB, before func(h *history, a, x int)) (h *history, a, b i
 	h.joins(a, y)
 	h.leaves(a, x, y)
 	h.lose = func(from, to int, frame []byte) bool {
-		return from != b && (to == b && h.carries(frame, wire.ItemWrite, wire.ItemPulled) || to == y && h.carries(frame, wire.ItemPulled))
+		return from != b &&
+			(to == b && h.carries(frame, wire.ItemWrite, wire.ItemPulled) ||
+				to == y && h.carries(frame, wire.ItemPulled))
 	}
 	h.do(a, opSet)
 	if before != nil {
@@ -166,7 +171,9 @@ func TestTheOnlyOwnerGoes(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 1 })
 	h.do(0, opSet)
 	h.joins(0, 1)
-	h.commands(0, "LEAVE", func(m *ring.Map) (*ring.Map, error) { return m.PlanState(h.nodes[0].id, nil, ring.Leaving) })
+	h.commands(0, "LEAVE", func(m *ring.Map) (*ring.Map, error) {
+		return m.PlanState(h.nodes[0].id, nil, ring.Leaving)
+	})
 	for limit := h.now + 10_000; h.newest().Moving() > 0 || len(h.newest().OwnersOf(0)) != 1; {
 		if h.do(1, opGet); h.now > limit {
 			t.Fatal("still there: ", h.lists(h.newest()))
@@ -188,7 +195,8 @@ func forcedWithoutHearing(t testing.TB) {
 	h.lost(a, wire.ItemWrite, wire.ItemPulled)
 	h.do(b, opSet)
 	h.nodes[y].Mover.Rest(0)
-	for limit := h.now + 3000; h.newest().Position(0, h.nodes[y].id) < 0 || h.nodes[y].disk.live[0].Filling; h.advance(h.now + 10) {
+	for limit := h.now + 3000; h.newest().Position(0, h.nodes[y].id) < 0 ||
+		h.nodes[y].disk.live[0].Filling; h.advance(h.now + 10) {
 		if h.now > limit {
 			t.Fatal("the place is not taken")
 		}
@@ -218,7 +226,9 @@ func TestWhoIsLeftAloneHasEverything(t *testing.T) {
 	h.lost(c, wire.ItemWrite, wire.ItemPulled)
 	two := h.do(a, opSet)
 	for _, x := range []int{a, b} {
-		h.commands(c, "LEAVE", func(m *ring.Map) (*ring.Map, error) { return m.PlanState(h.nodes[x].id, nil, ring.Leaving) })
+		h.commands(c, "LEAVE", func(m *ring.Map) (*ring.Map, error) {
+			return m.PlanState(h.nodes[x].id, nil, ring.Leaving)
+		})
 	}
 	h.advance(h.now + 3000)
 	if r := h.do(c, opGet); string(r.result.Value) != two.value {

@@ -61,14 +61,16 @@ func (w *World) link(a, b int) (*link, int) {
 
 // mayConnect plans a connection between two nodes that know each other.
 func (w *World) mayConnect(a, b *node) {
-	if a == b || foreign(a, b) || !a.knows(b) && !b.knows(a) || !a.up || !b.up || a.disk.ring == nil || b.disk.ring == nil {
+	if a == b || foreign(a, b) || !a.knows(b) && !b.knows(a) || !a.up || !b.up || a.disk.ring == nil ||
+		b.disk.ring == nil {
 		return
 	}
 	l, _ := w.link(a.index, b.index)
 	if l.planned || a.session[b.index] == l.session && b.session[a.index] == l.session && l.session != 0 {
 		return
 	}
-	if _, end := w.link(a.index, b.index); w.cfg.moves > 0 && !w.cfg.faults && l.session != 0 && l.boots[end] == a.actor && l.boots[1-end] == b.actor && l.ended == [2]bool{} {
+	if _, end := w.link(a.index, b.index); w.cfg.moves > 0 && !w.cfg.faults && l.session != 0 &&
+		l.boots[end] == a.actor && l.boots[1-end] == b.actor && l.ended == [2]bool{} {
 		return // it is being made
 	}
 	l.planned = true
@@ -176,14 +178,16 @@ func (w *World) transmit(from *node, to int, frame []byte) {
 	}
 	e := event{kind: evFrame, actor: from.actor, node: to, peer: from.index, session: s, frame: frame, sent: w.now}
 	if w.cfg.wild {
-		if w.now < l.cut[dir] || !w.healing && (w.rand.percent(w.cfg.loss) || w.cfg.lostWrites > 0 && w.losesWrite(frame)) {
+		if w.now < l.cut[dir] ||
+			!w.healing && (w.rand.percent(w.cfg.loss) || w.cfg.lostWrites > 0 && w.losesWrite(frame)) {
 			return
 		}
 		e.at = max(w.now, l.stall[dir]) + w.rand.delay(w.cfg.latency) + w.travels(frame)
 		if w.rand.percent(w.cfg.late) && !w.healing {
 			e.at += int64(w.rand.between(300, 4000))
 		}
-		if w.cfg.hints && !w.healing && w.handsOver(frame) && w.rand.percent(40) { // a hint that comes after its value's end
+		// a hint that comes after its value's end
+		if w.cfg.hints && !w.healing && w.handsOver(frame) && w.rand.percent(40) {
 			e.at += int64(w.rand.between(500, 6000))
 		}
 		w.push(e)

@@ -88,7 +88,8 @@ func (n *node) boot(lost bool) {
 	w, d := n.w, n.disk
 	n.life++
 	n.up, n.worked = true, 0
-	n.session, n.heard, n.known = make([]int, len(w.nodes)), make([]int64, len(w.nodes)), make([]ring.NodeID, len(w.nodes))
+	n.session, n.heard, n.known = make([]int, len(w.nodes)), make([]int64, len(w.nodes)), make([]ring.NodeID,
+		len(w.nodes))
 	n.inbox, n.working, n.postpones = nil, false, false
 	n.early = map[ring.Partition]bool{}
 	n.waiting, n.opAt = map[uint64][]*operation{}, map[*byte]*operation{}
@@ -115,7 +116,8 @@ func (n *node) boot(lost bool) {
 	case bug(FormerNotCompared):
 		cfg := n.settings().Leave
 		cfg.Self = n.id
-		n.Leaver = antientropy.NewLeaver(cfg, d, n.Puller.Lives(), func(ring.Partition, ring.NodeID) bool { return true })
+		n.Leaver = antientropy.NewLeaver(cfg, d, n.Puller.Lives(),
+			func(ring.Partition, ring.NodeID) bool { return true })
 		n.Mover = antientropy.NewMover(n.id, n.settings().Settle, n.Puller, n.Leaver)
 		n.Drive()
 	}
@@ -151,16 +153,22 @@ func (n *node) settings() member.Config {
 	return member.Config{
 		Self: n.id, R: w.cfg.r, W: w.cfg.w, Travel: w.cfg.travel(), Settle: 2000,
 		Coord: n.coordinator(),
-		Pull:  antientropy.Config{Every: w.cfg.every, Retry: 300, MaxEntries: w.cfg.entries, MaxBytes: 1 << 16, MaxAsked: w.cfg.asked},
+		Pull: antientropy.Config{
+			Every: w.cfg.every, Retry: 300, MaxEntries: w.cfg.entries, MaxBytes: 1 << 16, MaxAsked: w.cfg.asked,
+		},
 		Compare: antientropy.CompareConfig{
-			Every: w.cfg.compares, First: w.cfg.compares, Retry: w.cfg.compares/2 + 50, Timeout: max(1500, w.cfg.timeout),
+			Every: w.cfg.compares, First: w.cfg.compares, Retry: w.cfg.compares/2 + 50,
+			Timeout:  max(1500, w.cfg.timeout),
 			TickRows: 3, MaxKeys: 2, MaxBytes: 200, Batch: 2, MaxRepairs: 3,
 		},
 		Handoff: w.cfg.handoff(n.id),
-		Fill:    antientropy.FillConfig{Retry: 300, Repeat: 1000, MaxFills: 2, MaxRows: w.cfg.ranges, MaxBytes: 1 << 12, TickRows: 3},
-		Reap:    antientropy.ReapConfig{Every: w.cfg.reapEvery, Partitions: 2, Rows: 10},
+		Fill: antientropy.FillConfig{
+			Retry: 300, Repeat: 1000, MaxFills: 2, MaxRows: w.cfg.ranges, MaxBytes: 1 << 12, TickRows: 3,
+		},
+		Reap: antientropy.ReapConfig{Every: w.cfg.reapEvery, Partitions: 2, Rows: 10},
 		Close: antientropy.CloseConfig{
-			Incarnation: n.actor, Every: w.cfg.closeAfter / 4, After: w.cfg.closeAfter, Timeout: 1000, Rows: 2, Partitions: 2, Actors: 3,
+			Incarnation: n.actor, Every: w.cfg.closeAfter / 4, After: w.cfg.closeAfter, Timeout: 1000, Rows: 2,
+			Partitions: 2, Actors: 3,
 		},
 		Frames: member.FramesConfig{
 			Bytes: w.cfg.frameBytes(), Postpone: w.cfg.postpone > 0, Emit: n.emit, Filter: n.outgoing,

@@ -124,7 +124,9 @@ func (o *oracle) looked(d *disk, p ring.Partition, key string, row causal.Contai
 		return
 	}
 	flushes := o.flushes(d.live[p])
-	hidden := slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return v.Kind == causal.KindTombstone || v.Expiry != 0 })
+	hidden := slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
+		return v.Kind == causal.KindTombstone || v.Expiry != 0
+	})
 	if !hidden && len(flushes) == 0 {
 		return
 	}
@@ -175,14 +177,18 @@ func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal
 }
 
 // create learns of a new version from the coordinator's own store.
-func (o *oracle) create(d *disk, r *replica, op *operation, key string, dot causal.Dot, before, after causal.Container) {
+func (o *oracle) create(
+	d *disk, r *replica, op *operation, key string, dot causal.Dot, before, after causal.Container,
+) {
 	v := after.Find(dot)
 	if op == nil || v == nil {
-		o.w.fail("invention: node %d stores its own new dot %s of key %s outside of an operation", d.node, o.name(dot), key)
+		o.w.fail("invention: node %d stores its own new dot %s of key %s outside of an operation",
+			d.node, o.name(dot), key)
 		return
 	}
 	if f := o.byDot[dot]; f != nil {
-		o.w.fail("dot issued twice: %s of op %d (%s) and again by op %d on node %d", o.name(dot), f.op.id, f.value, op.id, d.node)
+		o.w.fail("dot issued twice: %s of op %d (%s) and again by op %d on node %d",
+			o.name(dot), f.op.id, f.value, op.id, d.node)
 		return
 	}
 	f := &fact{
@@ -217,7 +223,8 @@ func (o *oracle) create(d *disk, r *replica, op *operation, key string, dot caus
 			}
 		}
 	}
-	if x := op.newest(key); x != nil && f.gone() && (beside > 0 || op.token != "") && !x.gone() { // it was refused in the end
+	// it was refused in the end
+	if x := op.newest(key); x != nil && f.gone() && (beside > 0 || op.token != "") && !x.gone() {
 		f.withdrawn, x.withdrawn = true, true
 	}
 	o.add(f)
@@ -251,7 +258,10 @@ func (o *oracle) flush(d *disk, p ring.Partition, dot causal.Dot, dropped *causa
 		o.checkDropped(d, f, dropped)
 		return
 	}
-	f := &fact{n: len(o.facts), dot: dot, op: o.w.flushing, flush: true, kind: causal.KindTombstone, dropped: dropped, at: o.w.now}
+	f := &fact{
+		n: len(o.facts), dot: dot, op: o.w.flushing, flush: true, kind: causal.KindTombstone, dropped: dropped,
+		at: o.w.now,
+	}
 	if f.op == nil || d.live[p].Life != dot.Actor {
 		o.w.fail("invention: node %d stores a flush that nobody asked for", d.node)
 		return
@@ -259,7 +269,8 @@ func (o *oracle) flush(d *disk, p ring.Partition, dot causal.Dot, dropped *causa
 	for _, x := range o.facts {
 		if dropped.Contains(x.dot) {
 			o.closure(x, &f.seen)
-			if x.lost == 0 && !o.processedSomewhere(p, x.dot) { // an owner may lose what its clock told when it was asked
+			// an owner may lose what its clock told when it was asked
+			if x.lost == 0 && !o.processedSomewhere(p, x.dot) {
 				o.w.fail("flush drops the unseen: %s, which no owner has processed", o.name(x.dot))
 			}
 		}
@@ -299,7 +310,8 @@ func (o *oracle) add(f *fact) {
 	f.want = o.w.promised(f.op.partition)
 	o.facts = append(o.facts, f)
 	o.byDot[f.dot] = f
-	o.numbers[f.key] = o.numbers[f.key] || f.kind == causal.KindCount || f.kind == causal.KindOverCounts || f.op.code == opIncrement
+	o.numbers[f.key] = o.numbers[f.key] || f.kind == causal.KindCount || f.kind == causal.KindOverCounts ||
+		f.op.code == opIncrement
 	if f.flush {
 		o.allFlushes = append(o.allFlushes, f)
 	}
@@ -308,13 +320,15 @@ func (o *oracle) add(f *fact) {
 	}
 	f.op.facts = append(f.op.facts, f)
 	if f.op.done && f.op.status != wire.OK && f.op.status != wire.Uncertain {
-		o.w.fail("written after a refusal: op %d was answered with status %d and wrote %s", f.op.id, f.op.status, o.name(f.dot))
+		o.w.fail("written after a refusal: op %d was answered with status %d and wrote %s",
+			f.op.id, f.op.status, o.name(f.dot))
 	}
 	if f.gone() || f.expires {
 		f.seen.each(func(i int) { o.facts[i].killed = true })
 	}
 	if o.w.verbose != nil {
-		o.w.trace("  fact %d: %s op %d key %s value %q seen %v", f.n, o.name(f.dot), f.op.id, f.key, f.value, f.seen.list())
+		o.w.trace("  fact %d: %s op %d key %s value %q seen %v",
+			f.n, o.name(f.dot), f.op.id, f.key, f.value, f.seen.list())
 	}
 }
 

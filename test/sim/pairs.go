@@ -124,7 +124,8 @@ func (q *pairs) ended(op *operation) {
 // compared: nothing is known of two who had seen no value, since that may have been so twice. Where W is no majority,
 // each side of a cut may write.
 func (q *pairs) compared(op *operation) {
-	if live := strings.HasPrefix(op.token, "\x01") || strings.Contains(op.token, "|\x01"); !live || 2*q.w.cfg.w <= q.w.cfg.n {
+	if live := strings.HasPrefix(op.token, "\x01") || strings.Contains(op.token, "|\x01"); !live ||
+		2*q.w.cfg.w <= q.w.cfg.n {
 		return
 	}
 	if was := q.wrote[op.token]; was != nil {

@@ -56,7 +56,8 @@ func oneKeyBringsTheOther(t testing.TB, code types.Code) {
 	for _, n := range []int{b, c} {
 		got := h.finish(n, h.both(opGet))
 		one, rest, _ := types.DecodeReply(got.result.Value)
-		if other, _, _ := types.DecodeReply(rest); string(one.Value) != written.value || string(other.Value) != written.value {
+		if other, _, _ := types.DecodeReply(rest); string(one.Value) != written.value ||
+			string(other.Value) != written.value {
 			t.Fatalf("%q and %q are read where %q was written", one.Value, other.Value, written.value)
 		}
 	}
@@ -125,8 +126,8 @@ func lateAnswers(t testing.TB) {
 	}
 }
 
-// An owner is told of a write while the one before it is still on its way, and lacks that. It waits for the pull that is
-// to bring it, which is slower yet: but what it lacks comes by itself, and then the reader is answered.
+// An owner is told of a write while the one before it is still on its way, and lacks that. It waits for the pull that
+// is to bring it, which is slower yet: but what it lacks comes by itself, and then the reader is answered.
 func TestWhatComesByItselfEndsTheWait(t *testing.T) { comesByItself(t) }
 
 func comesByItself(t testing.TB) {

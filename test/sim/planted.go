@@ -66,40 +66,41 @@ const (
 	CountReadAndWritten         // an increment is a read and a SET
 	CountForgottenBySet         // a SET does not remember what it had seen of counts
 	CountForgottenByReaping     // a DEL that does is reaped like any other
-	LostOwnerCounts             // an owner that acknowledged a write counts, though it is lost before the write is answered
-	MapLater                    // what a node with a newer map says is taken in by one with an older
-	TakenAtOnce                 // a guest acts for its place as soon as the map gives it
-	TakenFromLostTail           // ... when it has pulled from who held the place, though that one has lost its tail
-	FormerDroppedAtOnce         // a replica without a place is deleted at once
-	NotRetired                  // who loses a place and gets it back acts for it at once
-	PatchInTicks                // rows that were written together are stored one by one
-	RemovedUnseen               // to remove an element covers all up to the highest dots that the coordinator knows
-	ExpiryMakesNewer            // EXPIRE gives the elements that it writes anew the time of its own
-	CreatedBlank                // who adds to a collection that was deleted begins a row that has seen nothing
-	CountForgottenByDel         // a DEL spares all of a count that has grown elsewhere
-	LivesDropped                // a collection's vector forgets each life as soon as that has no version in it
-	ElementsWithoutVector       // a collection has seen no more than the dots that it holds
-	TombstonesCounted           // HLEN and its kin count what says that an element is gone
-	PushedInFront               // RPUSH puts its item before those that it has seen
-	DifferenceUnchecked         // a difference is merged by an owner that lacks something of what it follows
-	EndedCounts                 // a row is forgotten when its versions have ended, whatever they had replaced
-	ForcedWhole                 // who goes on by a forced map answers before it has heard the others that are left
-	EndsByOldOwners             // an operation ends by the owners with which it began
-	HintAtWhoLeaves             // a node that leaves keeps hints
-	GuestTakenForOwner          // a guest does not say that it does not act for its place yet
-	FormerNotCompared           // a former replica is deleted when the clocks of the owners cover it
-	GoneUnheard                 // a node that has left ends before anybody else knows it
-	EndingForgotten             // what says when elements end is reaped like other tombstones, while they live
-	PartTaken                   // an owner takes one row of a transaction without the others
-	PromiseNotKept              // an owner tells of others' writes while the first one answers alone
-	PromiseForgotten            // ... after a boot
-	PromiseEndsWithMap          // ... after a map that makes another owner the first
-	LeaseFromAnswer             // a lease is counted from when the promise has come
-	LeaseSleeps                 // ... by a clock that stands while the machine is suspended
-	StrangeUntold               // an owner does not say that something came to it which the first one lacks
-	LateAnswerCounts            // one row of a transaction is taken after any two answers, to whatever was asked
-	LooksNoMore                 // a dead row that waits for a time is never looked at again
-	PartWaitsForPull            // one that was put off waits for a pull, though all that it follows has come by itself
+	// an owner that acknowledged a write counts, though it is lost before the write is answered
+	LostOwnerCounts
+	MapLater              // what a node with a newer map says is taken in by one with an older
+	TakenAtOnce           // a guest acts for its place as soon as the map gives it
+	TakenFromLostTail     // ... when it has pulled from who held the place, though that one has lost its tail
+	FormerDroppedAtOnce   // a replica without a place is deleted at once
+	NotRetired            // who loses a place and gets it back acts for it at once
+	PatchInTicks          // rows that were written together are stored one by one
+	RemovedUnseen         // to remove an element covers all up to the highest dots that the coordinator knows
+	ExpiryMakesNewer      // EXPIRE gives the elements that it writes anew the time of its own
+	CreatedBlank          // who adds to a collection that was deleted begins a row that has seen nothing
+	CountForgottenByDel   // a DEL spares all of a count that has grown elsewhere
+	LivesDropped          // a collection's vector forgets each life as soon as that has no version in it
+	ElementsWithoutVector // a collection has seen no more than the dots that it holds
+	TombstonesCounted     // HLEN and its kin count what says that an element is gone
+	PushedInFront         // RPUSH puts its item before those that it has seen
+	DifferenceUnchecked   // a difference is merged by an owner that lacks something of what it follows
+	EndedCounts           // a row is forgotten when its versions have ended, whatever they had replaced
+	ForcedWhole           // who goes on by a forced map answers before it has heard the others that are left
+	EndsByOldOwners       // an operation ends by the owners with which it began
+	HintAtWhoLeaves       // a node that leaves keeps hints
+	GuestTakenForOwner    // a guest does not say that it does not act for its place yet
+	FormerNotCompared     // a former replica is deleted when the clocks of the owners cover it
+	GoneUnheard           // a node that has left ends before anybody else knows it
+	EndingForgotten       // what says when elements end is reaped like other tombstones, while they live
+	PartTaken             // an owner takes one row of a transaction without the others
+	PromiseNotKept        // an owner tells of others' writes while the first one answers alone
+	PromiseForgotten      // ... after a boot
+	PromiseEndsWithMap    // ... after a map that makes another owner the first
+	LeaseFromAnswer       // a lease is counted from when the promise has come
+	LeaseSleeps           // ... by a clock that stands while the machine is suspended
+	StrangeUntold         // an owner does not say that something came to it which the first one lacks
+	LateAnswerCounts      // one row of a transaction is taken after any two answers, to whatever was asked
+	LooksNoMore           // a dead row that waits for a time is never looked at again
+	PartWaitsForPull      // one that was put off waits for a pull, though all that it follows has come by itself
 	bugs
 )
 

@@ -60,7 +60,8 @@ func (w *World) canReplace(n *node) bool {
 		}
 	}
 	for _, x := range w.nodes {
-		if _, listed := m.Member(x.id); !listed && (w.cfg.moves == 0 || x.disk.replaces && x.disk.ring == nil || x == n) {
+		if _, listed := m.Member(x.id); !listed &&
+			(w.cfg.moves == 0 || x.disk.replaces && x.disk.ring == nil || x == n) {
 			return false
 		}
 		if x != n && x.disk.ring != nil && x.disk.ring.Epoch == m.Epoch {

@@ -119,14 +119,16 @@ func (w *World) rest() {
 		w.advance(w.now + 200)
 		whole := w.noneBehind()
 		for _, n := range w.members() {
-			whole = whole && w.now >= n.frozen+settles && n.CaughtUp() && n.Coord.Pending() == 0 && n.Refiller.Progress().Filling == 0
+			whole = whole && w.now >= n.frozen+settles && n.CaughtUp() && n.Coord.Pending() == 0 &&
+				n.Refiller.Progress().Filling == 0
 		}
 		whole = whole && (w.cfg.damages == 0 || !slices.ContainsFunc(w.keys, w.damaged))
 		if whole && w.oracle.equal() && w.hintsLeft() == 0 {
 			break
 		}
 		if w.now > limit {
-			w.fail("not equal: 20 s after the last fault replicas differ or are not whole (whole: %v, hints: %d)", whole, w.hintsLeft())
+			w.fail("not equal: 20 s after the last fault replicas differ or are not whole (whole: %v, hints: %d)",
+				whole, w.hintsLeft())
 		}
 	}
 	if w.broken == nil {
@@ -167,7 +169,8 @@ func (w *World) lastLook() {
 			if got := string(r.result.Value) + r.result.Err; i == 0 {
 				first = got
 			} else if got != first {
-				w.fail("different answers: GET %s is %q on node %d and %q on node %d", key, first, all[0].index, got, n.index)
+				w.fail("different answers: GET %s is %q on node %d and %q on node %d",
+					key, first, all[0].index, got, n.index)
 			}
 		}
 		w.ask(any(), opSet, key)
@@ -207,7 +210,8 @@ func (w *World) askOp(at int, op *operation) *operation {
 	}
 	collection := code == opGet && strings.HasPrefix(op.result.Err, "WRONGTYPE ")
 	if w.broken == nil && op.status != wire.OK && !collection || !op.done {
-		w.fail("error after healing: op %d %s was answered with status %d %s", op.id, codeName(code), op.status, op.result.Err)
+		w.fail("error after healing: op %d %s was answered with status %d %s",
+			op.id, codeName(code), op.status, op.result.Err)
 	}
 	return op
 }

@@ -93,7 +93,8 @@ func (q *sequence) ended(op *operation) {
 	was := s.possible()
 	left := answers(op, was)
 	if len(left) == 0 {
-		q.w.fail("goes back: %s op %d of %s answers %s, the key can only be %v", codeName(op.code), op.id, op.key, answer(op), was)
+		q.w.fail("goes back: %s op %d of %s answers %s, the key can only be %v",
+			codeName(op.code), op.id, op.key, answer(op), was)
 		return
 	}
 	if op.code == opVGet {
@@ -115,7 +116,8 @@ func (q *sequence) ended(op *operation) {
 func (q *sequence) listed(op *operation, s *story) {
 	for _, x := range op.siblings {
 		if f := q.w.oracle.byDot[x.Dot]; f != nil && s.hidden.has(f.n) {
-			q.w.fail("not replaced: VGET op %d of %s lists %s (%s), after which a write was acknowledged", op.id, op.key, q.w.oracle.name(f.dot), f.value)
+			q.w.fail("not replaced: VGET op %d of %s lists %s (%s), after which a write was acknowledged",
+				op.id, op.key, q.w.oracle.name(f.dot), f.value)
 		}
 	}
 }
@@ -249,9 +251,12 @@ func (c *Config) shapeSequence(r *random) {
 	}
 	*c = Config{
 		sequence: true, faults: true, strict: true, owned: true, kills: true, cuts: true,
-		n: 3, r: 2, w: 2, q: c.q, members: 3, keys: r.between(1, 4), clients: 4, latency: r.between(1, 10), entries: c.entries,
-		every: c.every, reapEvery: c.reapEvery, closeAfter: c.closeAfter, hedge: c.hedge, syncs: c.syncs, timeout: c.timeout,
-		load: int64(r.between(2000, 5000)), pause: r.between(100, 1000), storm: calm, skew: r.between(0, 500), ranges: 1,
+		n: 3, r: 2, w: 2, q: c.q, members: 3, keys: r.between(1, 4), clients: 4, latency: r.between(1, 10),
+		entries: c.entries,
+		every:   c.every, reapEvery: c.reapEvery, closeAfter: c.closeAfter, hedge: c.hedge, syncs: c.syncs,
+		timeout: c.timeout,
+		load:    int64(r.between(2000, 5000)), pause: r.between(100, 1000), storm: calm, skew: r.between(0, 500),
+		ranges:  1,
 		hintMax: c.hintMax, hintLate: c.hintLate,
 	}
 	switch r.below(8) {
@@ -269,7 +274,9 @@ func (c *Config) shapeSequence(r *random) {
 // node stands still; or it is restarted.
 func (w *World) dayFault(n *node) {
 	if !w.cfg.strict {
-		if !slices.ContainsFunc(w.nodes, func(x *node) bool { return w.now < x.frozen+settles || x.disk.full || x.Full() }) {
+		if !slices.ContainsFunc(w.nodes, func(x *node) bool {
+			return w.now < x.frozen+settles || x.disk.full || x.Full()
+		}) {
 			w.freeze(n, int64(w.rand.between(20, 4000)))
 		}
 		return

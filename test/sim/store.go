@@ -21,11 +21,17 @@ type replica struct {
 }
 
 func newReplica(life causal.Actor) *replica {
-	return &replica{Replica: causal.Replica{Life: life}, rows: map[string]causal.Container{}, damaged: map[string]bool{}, shown: map[string]shown{}}
+	return &replica{
+		Replica: causal.Replica{Life: life}, rows: map[string]causal.Container{}, damaged: map[string]bool{},
+		shown: map[string]shown{},
+	}
 }
 
 func (r *replica) clone() *replica {
-	c := &replica{Replica: r.Replica, rows: make(map[string]causal.Container, len(r.rows)), damaged: maps.Clone(r.damaged), log: slices.Clone(r.log), shown: map[string]shown{}}
+	c := &replica{
+		Replica: r.Replica, rows: make(map[string]causal.Container, len(r.rows)), damaged: maps.Clone(r.damaged),
+		log: slices.Clone(r.log), shown: map[string]shown{},
+	}
 	c.Clock, c.Flushed = r.Clock.Clone(), r.Flushed.Clone()
 	for k, v := range r.rows { // order-free: a copy
 		c.rows[k] = v
@@ -34,7 +40,8 @@ func (r *replica) clone() *replica {
 }
 
 func (r *replica) record(e wire.LogEntry) {
-	i, found := slices.BinarySearchFunc(r.log, e.Dot, func(x wire.LogEntry, d causal.Dot) int { return x.Dot.Compare(d) })
+	i, found := slices.BinarySearchFunc(r.log, e.Dot,
+		func(x wire.LogEntry, d causal.Dot) int { return x.Dot.Compare(d) })
 	if !found {
 		r.log = slices.Insert(r.log, i, e)
 	}
@@ -324,7 +331,9 @@ func (d *disk) Put(p ring.Partition, s ring.Slot, key []byte, row causal.Contain
 		wrote = causal.Container{}
 	}
 	row = row.Flat()
-	d.do(change{kind: changePut, wrote: wrote, partition: p, slot: s, key: string(key), row: row, dots: slices.Clone(dots)})
+	d.do(change{
+		kind: changePut, wrote: wrote, partition: p, slot: s, key: string(key), row: row, dots: slices.Clone(dots),
+	})
 	d.w.oracle.put(d, p, key, before, r.View(row), dots)
 	d.w.nodes[d.node].forgets(PromiseNotKept)
 	d.w.oracle.checkRestored(d, r, string(key), before, r.View(row), dots)

@@ -153,7 +153,8 @@ func (w *World) mayDamage(n *node, key string) bool {
 		return false
 	}
 	row := r.rows[key]
-	if len(row.Versions) == 0 || slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return v.Expiry != 0 }) {
+	if len(row.Versions) == 0 ||
+		slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return v.Expiry != 0 }) {
 		return false
 	}
 	if !slices.ContainsFunc(owners, func(o *node) bool {
@@ -178,7 +179,9 @@ func (w *World) mayDamage(n *node, key string) bool {
 // damaged reports whether some owner's row of a key cannot be read: it may be the same as the others' for want of a
 // value.
 func (w *World) damaged(key string) bool {
-	return slices.ContainsFunc(w.ownersOf(key), func(n *node) bool { return n.disk.live[w.partition(key)].damaged[key] })
+	return slices.ContainsFunc(w.ownersOf(key), func(n *node) bool {
+		return n.disk.live[w.partition(key)].damaged[key]
+	})
 }
 
 // onDisks reports whether every owner has a key as it is on its disk. What was put back and a power cut takes before it

@@ -93,7 +93,10 @@ func build(seed uint64, r *random, cfg Config, verbose func(string)) *World {
 	if cfg.start == 0 {
 		cfg.start = cfg.members
 	}
-	w := &World{seed: seed, cfg: cfg, rand: r, verbose: verbose, lives: map[causal.Actor]life{}, forwarded: map[forward]*operation{}, maps: encodedMaps{}}
+	w := &World{
+		seed: seed, cfg: cfg, rand: r, verbose: verbose, lives: map[causal.Actor]life{},
+		forwarded: map[forward]*operation{}, maps: encodedMaps{},
+	}
 	w.oracle = newOracle(w)
 	w.trace("%+v", cfg)
 	w.links = make([]link, cfg.members*cfg.members)

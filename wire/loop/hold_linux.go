@@ -6,9 +6,10 @@ import (
 )
 
 // hold says whether a busy loop keeps its processor, in the sense of Go's scheduler, while it waits for the next event.
-// The thread sleeps in the kernel either way. But from a wait that the scheduler is told of, the runtime's monitor takes
-// the processor away, wakes a thread to find no work for it, and then looks every 20 µs for a millisecond: measured, a
-// fifth of the CPU of a node whose operations come one by one. The runtime can still end the wait by a signal.
+// The thread sleeps in the kernel either way. But from a wait that the scheduler is told of, the runtime's monitor
+// takes the processor away, wakes a thread to find no work for it, and then looks every 20 µs for a millisecond:
+// measured, a fifth of the CPU of a node whose operations come one by one. The runtime can still end the wait by a
+// signal.
 type hold struct {
 	spare  bool // other goroutines have a processor that no loop keeps
 	wanted bool // another goroutine may be waiting for this one's

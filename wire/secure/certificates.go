@@ -50,13 +50,16 @@ func Open(files Files, ask Clients, log *slog.Logger) (*Certificates, error) {
 		return nil, errors.New("TLS needs a certificate and its key: set --tls-cert-file and --tls-key-file")
 	}
 	if files.CA == "" && ask.Auth != tls.NoClientCert {
-		return nil, errors.New("to check the certificates of clients those of their authorities are needed: set --tls-ca-cert-file, or --tls-auth-clients no")
+		return nil, errors.New("to check the certificates of clients those of their authorities are needed: set " +
+			"--tls-ca-cert-file, or --tls-auth-clients no")
 	}
 	c := &Certificates{files: files, ask: ask, log: log, gate: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
 	if log == nil {
 		c.log = slog.New(slog.DiscardHandler)
 	}
-	c.forClients = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.current().clients, nil }}
+	c.forClients = &tls.Config{
+		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.current().clients, nil },
+	}
 	c.seen, c.at = c.look(), time.Now()
 	l, err := c.load()
 	if err != nil {
@@ -94,7 +97,8 @@ func (c *Certificates) current() *loaded {
 		return c.now.Load()
 	}
 	c.now.Store(l)
-	c.log.Info("TLS certificates were read again", "cert", c.files.Cert, "valid_until", l.clients.Certificates[0].Leaf.NotAfter)
+	c.log.Info("TLS certificates were read again",
+		"cert", c.files.Cert, "valid_until", l.clients.Certificates[0].Leaf.NotAfter)
 	return l
 }
 
@@ -132,7 +136,9 @@ func (c *Certificates) load() (*loaded, error) {
 			return nil, err
 		}
 	}
-	base := tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12, DynamicRecordSizingDisabled: true}
+	base := tls.Config{
+		Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12, DynamicRecordSizingDisabled: true,
+	}
 	l := &loaded{clients: base.Clone(), members: base.Clone()}
 	l.clients.ClientAuth, l.clients.ClientCAs = c.ask.Auth, roots
 	l.clients.MinVersion, l.clients.MaxVersion = max(c.ask.Least, tls.VersionTLS12), c.ask.Most
@@ -166,7 +172,8 @@ func readPair(cert, key string) (tls.Certificate, error) {
 		return tls.Certificate{}, err
 	}
 	if strings.Contains(string(keyText), "ENCRYPTED") {
-		return tls.Certificate{}, fmt.Errorf("the key in %s is encrypted, which is not supported: write it without a password (openssl pkey -in KEY -out NEW), readable for this user alone", key)
+		return tls.Certificate{}, fmt.Errorf("the key in %s is encrypted, which is not supported: write it without a "+
+			"password (openssl pkey -in KEY -out NEW), readable for this user alone", key)
 	}
 	pair, err := tls.X509KeyPair(certText, keyText)
 	if err != nil {

@@ -95,7 +95,8 @@ func TestWhatCannotBeUsedIsRefusedWithTheReason(t *testing.T) {
 func TestWhatIsAskedOfClientsIsReadAndShown(t *testing.T) {
 	for _, x := range []struct{ auth, protocols, shown string }{
 		{"yes", "", "yes "}, {"No", "TLSv1.3", "no TLSv1.3"}, {"optional", "tlsv1.2", "optional TLSv1.2"},
-		{"yes", "TLSv1.3 TLSv1.2", "yes TLSv1.2 TLSv1.3"}, {"maybe", "", "refused"}, {"yes", "TLSv1.1 TLSv1.2", "refused"},
+		{"yes", "TLSv1.3 TLSv1.2", "yes TLSv1.2 TLSv1.3"}, {"maybe", "", "refused"},
+		{"yes", "TLSv1.1 TLSv1.2", "refused"},
 	} {
 		var ask Clients
 		shown := "refused"

@@ -19,7 +19,9 @@ const issuedFor = 365 * 24 * time.Hour
 
 // FilesIn are the files that Issue writes into a folder.
 func FilesIn(dir string) Files {
-	return Files{Cert: filepath.Join(dir, "node.crt"), Key: filepath.Join(dir, "node.key"), CA: filepath.Join(dir, "ca.crt")}
+	return Files{
+		Cert: filepath.Join(dir, "node.crt"), Key: filepath.Join(dir, "node.key"), CA: filepath.Join(dir, "ca.crt"),
+	}
 }
 
 // Issue writes a certificate for these names and addresses, its key and the certificate of an authority made for it
@@ -61,7 +63,10 @@ func Issue(dir string, hosts ...string) (Files, error) {
 	for _, f := range []struct {
 		name, kind string
 		text       []byte
-	}{{files.CA, "CERTIFICATE", authorityText}, {files.Cert, "CERTIFICATE", leafText}, {files.Key, "PRIVATE KEY", keyText}} {
+	}{
+		{files.CA, "CERTIFICATE", authorityText}, {files.Cert, "CERTIFICATE", leafText},
+		{files.Key, "PRIVATE KEY", keyText},
+	} {
 		if err := os.WriteFile(f.name, pem.EncodeToMemory(&pem.Block{Type: f.kind, Bytes: f.text}), 0o600); err != nil {
 			return files, err
 		}

@@ -21,7 +21,8 @@ const (
 	logEvery         = 10 * time.Second
 
 	// What a client is told that speaks no TLS, and how long it may take to hear it.
-	textPlain   = "-ERR this port speaks TLS: use redis-cli --tls, a rediss:// URL, or the port for plain connections\r\n"
+	textPlain = "-ERR this port speaks TLS: use redis-cli --tls, a rediss:// URL, or the port for plain " +
+		"connections\r\n"
 	plainWithin = 500 * time.Millisecond
 	plainMost   = 64 << 10 // bytes that are read from it meanwhile
 )
@@ -169,6 +170,7 @@ func (l *Listener) refused(nc net.Conn, err error) {
 		return // a health check, a port scan, or who was too slow
 	}
 	if skipped, due := l.logged.Due(logEvery); due {
-		l.log.Warn("client not let in: no TLS handshake", "addr", nc.RemoteAddr(), "cause", err, "failed_since_last", skipped+1)
+		l.log.Warn("client not let in: no TLS handshake",
+			"addr", nc.RemoteAddr(), "cause", err, "failed_since_last", skipped+1)
 	}
 }

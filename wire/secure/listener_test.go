@@ -106,7 +106,9 @@ func TestClientsShowWhatIsAskedOfThem(t *testing.T) {
 				cfg.MinVersion, cfg.MaxVersion = version, version
 				// A certificate of an unknown authority is not even shown unless it is forced on the server.
 				if certs := cfg.Certificates; len(certs) > 0 {
-					cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &certs[0], nil }
+					cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+						return &certs[0], nil
+					}
 				}
 				if err := talk(t, addr, cfg); (err == nil) != c.in {
 					t.Errorf("tls-auth-clients %s, TLS %x, %s: %v", x.auth, version, who, err)

@@ -105,7 +105,8 @@ func (t *Transport) receivePeer(conn net.Conn) {
 		return
 	}
 	if err != nil {
-		t.log.warn("peer "+kindOf(err), "peer refused", "addr", conn.RemoteAddr(), "peer", t.cfg.Name(remote.Node), "cause", err)
+		t.log.warn("peer "+kindOf(err), "peer refused", "addr", conn.RemoteAddr(), "peer", t.cfg.Name(remote.Node),
+			"cause", err)
 		t.drop(conn)
 		return
 	}

@@ -38,7 +38,8 @@ func (a *assembly) add(h header, payload []byte) ([]byte, error) {
 	if len(payload) > a.max-len(s.data) {
 		return nil, fmt.Errorf("%w: %w", ErrProtocol, ErrFrameSize)
 	}
-	if len(s.data) > 0 && cap(s.data)-len(s.data) < len(payload) { // append's small steps would copy a large frame five times
+	// append's small steps would copy a large frame five times
+	if len(s.data) > 0 && cap(s.data)-len(s.data) < len(payload) {
 		s.data = causal.GrowBytes(s.data, max(len(s.data), len(payload)))
 	}
 	s.data = append(s.data, payload...)

@@ -89,7 +89,9 @@ func FuzzHeader(f *testing.F) {
 }
 
 func FuzzHello(f *testing.F) {
-	good := hello{Identity: Identity{Node: 1, Incarnation: 2, Cluster: testCluster, Version: 3, Capabilities: 4}}.encode()
+	good := hello{
+		Identity: Identity{Node: 1, Incarnation: 2, Cluster: testCluster, Version: 3, Capabilities: 4},
+	}.encode()
 	f.Add(good)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if len(b) < helloSize {

@@ -69,8 +69,9 @@ type Config struct {
 	Secret     []byte              // cluster secret; empty: only loopback addresses are spoken to
 	IsLoopback func(net.Addr) bool // nil: the address is a loopback IP
 
-	MaxFrame  int                      // bytes of one frame; 0: DefaultMaxFrame
-	MaxQueued int                      // bytes waiting for one peer, and so many again of frames larger than FragmentSize; 0: DefaultMaxQueued
+	MaxFrame int // bytes of one frame; 0: DefaultMaxFrame
+	// bytes waiting for one peer, and so many again of frames larger than FragmentSize; 0: DefaultMaxQueued
+	MaxQueued int
 	PingEvery time.Duration            // 0: DefaultPingEvery
 	DownAfter time.Duration            // silence after which a peer is down; 0: DefaultDownAfter
 	Log       *slog.Logger             // nil: discarded

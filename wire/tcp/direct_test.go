@@ -122,7 +122,9 @@ func TestSendDoesNotWaitForAPeerThatDoesNotRead(t *testing.T) {
 }
 
 func TestManySendersAtOnce(t *testing.T) {
-	for name, change := range map[string]func(*Config){"usual buffers": func(*Config) {}, "small buffers": narrow, "TLS": underTLS(t, Sealed)} {
+	for name, change := range map[string]func(*Config){
+		"usual buffers": func(*Config) {}, "small buffers": narrow, "TLS": underTLS(t, Sealed),
+	} {
 		t.Run(name, func(t *testing.T) {
 			const senders, each = 4, 500
 			got := &ledger{t: t, next: map[uint32]uint32{}}

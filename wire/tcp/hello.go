@@ -111,7 +111,8 @@ var verdicts = [...]error{
 // compatible says whether two ends can talk at all. A stranger may belong to another cluster, or to none.
 func compatible(a, b Identity, kind byte) error {
 	if a.Version < b.Oldest || b.Version < a.Oldest {
-		return fmt.Errorf("%w: one end speaks %d to %d and the other %d to %d", ErrVersion, a.Oldest, a.Version, b.Oldest, b.Version)
+		return fmt.Errorf("%w: one end speaks %d to %d and the other %d to %d",
+			ErrVersion, a.Oldest, a.Version, b.Oldest, b.Version)
 	}
 	if kind == preamblePeer && a.Incarnation == b.Incarnation && a.Node != b.Node {
 		return ErrTwin

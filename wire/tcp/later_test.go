@@ -16,7 +16,9 @@ func TestANodeOfALaterVersionIsAPeer(t *testing.T) {
 		b := simNode(t, network, 2)
 		b.SetPeers([]Peer{{ID: 1, Addr: "10.0.0.1:7000"}})
 		c := raw(t, network, b)
-		mine := append(hello{Identity: Identity{Node: 1, Incarnation: 7, Cluster: testCluster, Oldest: 1, Version: 9}}.encode(), "a site"...)
+		mine := append(hello{
+			Identity: Identity{Node: 1, Incarnation: 7, Cluster: testCluster, Oldest: 1, Version: 9},
+		}.encode(), "a site"...)
 		binary.BigEndian.PutUint16(mine[4:], uint16(len(mine)-helloHead))
 		_, _ = c.Write(append([]byte{preamblePeer}, mine...))
 		_, theirs, err := readHello(c)

@@ -186,7 +186,8 @@ func TestRefusedPeers(t *testing.T) {
 		cause  error
 	}{
 		{"wrong secret", func(c *Config) { c.Secret = []byte("another") }, ErrSecret},
-		{"no secret", func(c *Config) { c.Secret = nil; c.IsLoopback = func(net.Addr) bool { return true } }, ErrSecret},
+		{"no secret", func(c *Config) { c.Secret = nil; c.IsLoopback = func(net.Addr) bool { return true } },
+			ErrSecret},
 		{"wrong cluster", identity(func(i *Identity) { i.Cluster = ring.ClusterID{9} }), ErrCluster},
 		{"no cluster", identity(func(i *Identity) { i.Cluster = ring.ClusterID{} }), ErrCluster},
 		{"no version in common", identity(func(i *Identity) { i.Oldest, i.Version = 2, 3 }), ErrVersion},

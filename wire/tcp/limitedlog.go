@@ -53,7 +53,8 @@ func (l *limitedLog) due(kind string) (skipped int, ok bool) {
 // kindOf names an error by the one of this package's that it wraps.
 func kindOf(err error) string {
 	for _, known := range []error{
-		ErrVersion, ErrCluster, ErrSecret, ErrUnknownPeer, ErrSelf, ErrIdentity, ErrTwin, ErrNoAddress, ErrDirection, ErrStale, ErrBusy, ErrNotLoopback, ErrTLS, ErrPlain,
+		ErrVersion, ErrCluster, ErrSecret, ErrUnknownPeer, ErrSelf, ErrIdentity, ErrTwin, ErrNoAddress, ErrDirection,
+		ErrStale, ErrBusy, ErrNotLoopback, ErrTLS, ErrPlain,
 		ErrProtocol, ErrFrameSize, ErrSilent,
 	} {
 		if errors.Is(err, known) {

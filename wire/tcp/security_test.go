@@ -68,7 +68,8 @@ func TestNodesMeetUnlessOneWantsTLSAndTheOtherHasNone(t *testing.T) {
 
 func TestNodesOfAnotherAuthorityAreRefused(t *testing.T) {
 	a, b := realNode(t, 1, underTLS(t, Sealed)), realNode(t, 2, underTLS(t, Sealed))
-	if _, err := a.Probe(t.Context(), b.addr); !errors.Is(err, ErrTLS) || !strings.Contains(err.Error(), "unknown authority") {
+	if _, err := a.Probe(t.Context(), b.addr); !errors.Is(err, ErrTLS) ||
+		!strings.Contains(err.Error(), "unknown authority") {
 		t.Error(err)
 	}
 }

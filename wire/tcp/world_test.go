@@ -56,7 +56,9 @@ func (n *testNode) WithGroup(string) slog.Handler            { return n }
 func (n *testNode) config() Config {
 	return Config{
 		Self: func() Identity {
-			return Identity{Node: n.id, Incarnation: 6 + uint64(n.id), Cluster: testCluster, Version: 1, Capabilities: 5}
+			return Identity{
+				Node: n.id, Incarnation: 6 + uint64(n.id), Cluster: testCluster, Version: 1, Capabilities: 5,
+			}
 		},
 		Secret: []byte("a secret of the cluster"),
 		Log:    slog.New(n),

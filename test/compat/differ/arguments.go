@@ -15,11 +15,13 @@ type words struct {
 
 // types are the letters that keys of one type begin with, by the argument that asks for one. All members of a LEXICON
 // have one score: of others Redis does not say what ranges of members are. All scores of a GEO are places.
-var types = map[string]string{"STR": "s", "HASH": "h", "SET": "t", "ZSET": "z", "LIST": "l", "STREAM": "x", "BITS": "b", "HLL": "p", "GEO": "g",
+var types = map[string]string{"STR": "s", "HASH": "h", "SET": "t", "ZSET": "z", "LIST": "l", "STREAM": "x", "BITS": "b",
+	"HLL": "p", "GEO": "g",
 	"LEXICON": "0"}
 
 // junk is what a careless client sends.
-var junk = []string{"", "abc", "1.5", " 1", "1 ", "+1", "-0", "00", "9223372036854775807", "-9223372036854775808", "9223372036854775808", "1e400", "nan", "inf", "-inf", "0x10",
+var junk = []string{"", "abc", "1.5", " 1", "1 ", "+1", "-0", "00", "9223372036854775807", "-9223372036854775808",
+	"9223372036854775808", "1e400", "nan", "inf", "-inf", "0x10",
 	"a b", "nx", "xx", "gt", "ch", "count", "limit", "withscores", "get", "*", "-", "+", "(1", "[a", "$"}
 
 var makers = map[string]func(r *rand.Rand) string{
@@ -44,24 +46,29 @@ var makers = map[string]func(r *rand.Rand) string{
 	// SET with an end in the past leaves a key that Redis counts until it finds it, up to 100 ms later.
 	"LATER":   func(r *rand.Rand) string { return strconv.Itoa(one(r, 4000000000, 4100000000)) },
 	"LATERMS": func(r *rand.Rand) string { return strconv.Itoa(one(r, 4000000000000, 4100000000000)) },
-	"ATMS":    func(r *rand.Rand) string { return strconv.Itoa(one(r, 1, 4000000000000, 4000000000001, 4100000000000)) },
+	"ATMS": func(r *rand.Rand) string {
+		return strconv.Itoa(one(r, 1, 4000000000000, 4000000000001, 4100000000000))
+	},
 	"ID": func(r *rand.Rand) string {
-		return one(r, strconv.Itoa(1+r.IntN(30)), fmt.Sprintf("%d-%d", r.IntN(30), r.IntN(4)), fmt.Sprintf("%d-*", 1+r.IntN(30)))
+		return one(r, strconv.Itoa(1+r.IntN(30)), fmt.Sprintf("%d-%d", r.IntN(30), r.IntN(4)),
+			fmt.Sprintf("%d-*", 1+r.IntN(30)))
 	},
 	"GROUP":    func(r *rand.Rand) string { return one(r, "g1", "g1", "g2") },
 	"CONSUMER": func(r *rand.Rand) string { return one(r, "anna", "ben") },
 	"FROM": func(r *rand.Rand) string {
 		return one(r, "-", "+", strconv.Itoa(r.IntN(30)), fmt.Sprintf("(%d-%d", r.IntN(30), r.IntN(4)))
 	},
-	"OFFSET":  func(r *rand.Rand) string { return strconv.Itoa(r.IntN(300)) },
-	"BIT":     func(r *rand.Rand) string { return strconv.Itoa(r.IntN(2)) },
-	"FIELDBY": func(r *rand.Rand) string { return one(r, "u", "i") + strconv.Itoa(one(r, 1, 4, 8, 16, 31, 63, 64, 65)) },
-	"BITAT":   func(r *rand.Rand) string { return one(r, "", "#") + strconv.Itoa(r.IntN(20)) },
-	"LON":     func(r *rand.Rand) string { return strconv.FormatFloat(r.Float64()*20-10, 'f', 4, 64) },
-	"LAT":     func(r *rand.Rand) string { return strconv.FormatFloat(r.Float64()*20+30, 'f', 4, 64) },
-	"RADIUS":  func(r *rand.Rand) string { return strconv.Itoa(r.IntN(2000)) },
-	"UNIT":    func(r *rand.Rand) string { return one(r, "m", "km", "ft", "mi", "km", "km") },
-	"WEIGHT":  func(r *rand.Rand) string { return one(r, "1", "2", "-1", "0.5", "0", "inf") },
+	"OFFSET": func(r *rand.Rand) string { return strconv.Itoa(r.IntN(300)) },
+	"BIT":    func(r *rand.Rand) string { return strconv.Itoa(r.IntN(2)) },
+	"FIELDBY": func(r *rand.Rand) string {
+		return one(r, "u", "i") + strconv.Itoa(one(r, 1, 4, 8, 16, 31, 63, 64, 65))
+	},
+	"BITAT":  func(r *rand.Rand) string { return one(r, "", "#") + strconv.Itoa(r.IntN(20)) },
+	"LON":    func(r *rand.Rand) string { return strconv.FormatFloat(r.Float64()*20-10, 'f', 4, 64) },
+	"LAT":    func(r *rand.Rand) string { return strconv.FormatFloat(r.Float64()*20+30, 'f', 4, 64) },
+	"RADIUS": func(r *rand.Rand) string { return strconv.Itoa(r.IntN(2000)) },
+	"UNIT":   func(r *rand.Rand) string { return one(r, "m", "km", "ft", "mi", "km", "km") },
+	"WEIGHT": func(r *rand.Rand) string { return one(r, "1", "2", "-1", "0.5", "0", "inf") },
 }
 
 func one[T any](r *rand.Rand, of ...T) T { return of[r.IntN(len(of))] }

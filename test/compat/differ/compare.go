@@ -67,7 +67,8 @@ func (d *difference) of(key string) *difference {
 }
 
 func (d *difference) explains(name, key, theirs, ours string) bool {
-	return (d.key == nil || d.key.MatchString(key)) && d.command.MatchString(name) && d.theirs.MatchString(theirs) && d.ours.MatchString(ours)
+	return (d.key == nil || d.key.MatchString(key)) && d.command.MatchString(name) && d.theirs.MatchString(theirs) &&
+		d.ours.MatchString(ours)
 }
 
 func meant(command, theirs, ours, why string) *difference {

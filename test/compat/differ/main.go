@@ -28,7 +28,8 @@ func main() {
 	flag.Uint64Var(&o.from, "from", 0, "the first world")
 	flag.IntVar(&o.worlds, "worlds", 1<<30, "the most worlds")
 	flag.IntVar(&o.mismatches, "mismatches", 1, "go on until so many were found")
-	flag.IntVar(&o.port, "port", 7901, "redis-server listens there, shoal on the ports that follow, and on those 10000 higher")
+	flag.IntVar(&o.port, "port", 7901,
+		"redis-server listens there, shoal on the ports that follow, and on those 10000 higher")
 	flag.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

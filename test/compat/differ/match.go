@@ -67,8 +67,10 @@ func (m *match) send(p pipeline) (*mismatch, error) {
 	if err != nil {
 		return nil, fmt.Errorf("shoal: %w\n%s", err, p)
 	}
-	if last := len(calls) - 1; p.multi && len(theirs[last].Items) == len(p.calls) && len(ours[last].Items) == len(p.calls) {
-		calls, theirs, ours = append(calls[:last:last], p.calls...), append(theirs[:last:last], theirs[last].Items...), append(ours[:last:last], ours[last].Items...)
+	if last := len(calls) - 1; p.multi && len(theirs[last].Items) == len(p.calls) &&
+		len(ours[last].Items) == len(p.calls) {
+		calls, theirs, ours = append(calls[:last:last], p.calls...), append(theirs[:last:last], theirs[last].Items...),
+			append(ours[:last:last], ours[last].Items...)
 	}
 	for i, c := range calls {
 		if same(c.compare, theirs[i], ours[i]) {

@@ -40,7 +40,8 @@ func (v *verdict) theirs() map[string]string {
 	}
 	out := map[string]string{}
 	for _, m := range regexp.MustCompile(`alert: '(\w+)',\s*expr: '([^']*)'`).FindAllStringSubmatch(string(text), -1) {
-		out[m[1]] = strings.NewReplacer("%(redisExporterSelector)s", "", "%(redisConnectionsThreshold)s", "100").Replace(m[2])
+		out[m[1]] = strings.NewReplacer("%(redisExporterSelector)s", "", "%(redisConnectionsThreshold)s",
+			"100").Replace(m[2])
 	}
 	v.check(err == nil && len(out) >= 6, "%d alerts of redis_exporter: %v", len(out), err)
 	return out
@@ -54,7 +55,8 @@ func (v *verdict) quiet(w *watcher) {
 			count++
 			rings, err := w.ask(expr)
 			if name == "ShoalSlow" && len(rings) > 0 { // it is right: others use this machine
-				fmt.Printf("ShoalSlow rings: this machine is busy (%s s)\n", strconv.FormatFloat(rings[0].F, 'g', 3, 64))
+				fmt.Printf("ShoalSlow rings: this machine is busy (%s s)\n",
+					strconv.FormatFloat(rings[0].F, 'g', 3, 64))
 				continue
 			}
 			v.check(err == nil && len(rings) == 0, "%s rings without cause: %v (%v)", name, rings, err)
@@ -99,7 +101,8 @@ func is(value float64) func(*series, []float64) {
 // rings: each alert rings when its cause is there.
 func (v *verdict) rings(w *watcher) {
 	rules := v.ours()
-	v.check(len(rules) == len(causes)+len(caused), "%d alerts, of which %d are made to ring", len(rules), len(causes)+len(caused))
+	v.check(len(rules) == len(causes)+len(caused), "%d alerts, of which %d are made to ring",
+		len(rules), len(causes)+len(caused))
 	for name, cause := range causes {
 		rings, err := w.but(cause.metric, cause.change).ask(rules[name])
 		v.check(err == nil && len(rings) > 0, "%s does not ring: %s (%v)", name, rules[name], err)
@@ -133,7 +136,8 @@ func (v *verdict) trouble(w *watcher, c *cluster) error {
 	rules := v.ours()
 	for _, name := range caused {
 		rings, err := w.ask(rules[name])
-		v.check(err == nil && len(rings) > 0, "%s does not ring after two nodes were killed: %s (%v)", name, rules[name], err)
+		v.check(err == nil && len(rings) > 0, "%s does not ring after two nodes were killed: %s (%v)",
+			name, rules[name], err)
 	}
 	fmt.Println("every alert of deploy/prometheus/alerts.yml rings when it should")
 	return nil

@@ -47,7 +47,10 @@ func start(dir string, port int) (*cluster, error) {
 	c, peers := &cluster{dir: dir}, []string{}
 	for i := range 3 {
 		peers = append(peers, fmt.Sprint("127.0.0.1:", port+i+10000))
-		c.nodes = append(c.nodes, &node{name: fmt.Sprint("n", i+1), client: fmt.Sprint("127.0.0.1:", port+i), http: fmt.Sprint("127.0.0.1:", port+3+i)})
+		c.nodes = append(c.nodes, &node{
+			name: fmt.Sprint("n", i+1), client: fmt.Sprint("127.0.0.1:", port+i),
+			http: fmt.Sprint("127.0.0.1:", port+3+i),
+		})
 	}
 	cert, key, err := certificate(dir)
 	if err != nil {
@@ -58,9 +61,11 @@ func start(dir string, port int) (*cluster, error) {
 		if err != nil {
 			return c, err
 		}
-		n.process = exec.Command(binary, "serve", "--name", n.name, "--listen", n.client, "--http", n.http, "--dir", filepath.Join(dir, n.name),
+		n.process = exec.Command(binary, "serve", "--name", n.name, "--listen", n.client, "--http", n.http,
+			"--dir", filepath.Join(dir, n.name),
 			"--join", strings.Join(peers, ","), "--expect", "3",
-			"--tls-port", fmt.Sprint(port+6+i), "--tls-cert-file", cert, "--tls-key-file", key, "--tls-auth-clients", "no")
+			"--tls-port", fmt.Sprint(port+6+i), "--tls-cert-file", cert, "--tls-key-file", key,
+			"--tls-auth-clients", "no")
 		n.process.Stderr = log
 		if err := n.process.Start(); err != nil {
 			return c, err
@@ -81,7 +86,10 @@ func certificate(dir string) (cert, key string, err error) {
 		return "", "", err
 	}
 	now := time.Now()
-	about := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: now.Add(-time.Hour), NotAfter: now.AddDate(0, 3, 0), DNSNames: []string{"localhost"}}
+	about := &x509.Certificate{
+		SerialNumber: big.NewInt(1), NotBefore: now.Add(-time.Hour), NotAfter: now.AddDate(0, 3, 0),
+		DNSNames: []string{"localhost"},
+	}
 	signed, err := x509.CreateCertificate(nil, about, about, public, private)
 	if err != nil {
 		return "", "", err

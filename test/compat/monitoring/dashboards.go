@@ -46,7 +46,8 @@ func (v *verdict) dashboards(w *watcher) {
 }
 
 func (v *verdict) draw(w *watcher, job string, d panels) (drawn int) {
-	variables := strings.NewReplacer("$job", job, "$instance", ".*", "$namespace", ".*", "$__rate_interval", "1m", "$__interval", "1m")
+	variables := strings.NewReplacer("$job", job, "$instance", ".*", "$namespace", ".*", "$__rate_interval", "1m",
+		"$__interval", "1m")
 	for _, p := range d.Panels {
 		drawn += v.draw(w, job, p.panels)
 		for _, t := range p.Targets {

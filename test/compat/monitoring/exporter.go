@@ -8,7 +8,9 @@ import (
 // exporter compares what redis_exporter says of the nodes with what was done.
 func (v *verdict) exporter(w *watcher, did work) {
 	v.check(w.said.Len() == 0, "redis_exporter complains: %s", w.said.String())
-	atLeast, exactly := func(got, want float64) bool { return got >= want }, func(got, want float64) bool { return got == want }
+	atLeast, exactly := func(got, want float64) bool { return got >= want }, func(got, want float64) bool {
+		return got == want
+	}
 	within := func(got, want float64) bool { return math.Abs(got-want) < want/10 }
 	fmt.Printf("%-75s %14s %14s\n", "what redis_exporter says", "is", "should be")
 	for _, x := range []struct {
@@ -27,7 +29,9 @@ func (v *verdict) exporter(w *watcher, did work) {
 		{"sum(redis_expired_keys_total)", float64(did.ended), exactly},
 		{"sum(redis_evicted_keys_total)", 0, exactly},
 		{"sum(redis_keyspace_hits_total)", float64(did.hits), atLeast},
-		{"sum(redis_keyspace_hits_total)", float64(did.hits + 3*did.rounds), func(got, most float64) bool { return got <= most }}, // with scripts'
+		// with scripts'
+		{"sum(redis_keyspace_hits_total)", float64(did.hits + 3*did.rounds),
+			func(got, most float64) bool { return got <= most }},
 		{"sum(redis_keyspace_misses_total)", float64(did.misses), atLeast},
 		{`sum(redis_commands_total{cmd="set"})`, float64(did.sets), exactly},
 		{`sum(redis_commands_total{cmd="get"})`, float64(did.gets), atLeast},
@@ -54,12 +58,15 @@ func (v *verdict) exporter(w *watcher, did work) {
 		{"max(redis_cluster_slots_fail)", 0, exactly},
 		{"min(redis_cluster_known_nodes)", 3, exactly},
 		{"min(redis_aof_last_write_status)", 1, exactly},
-		{"max(time() - redis_rdb_last_save_timestamp_seconds)", 600, func(got, most float64) bool { return got < most }},
+		{"max(time() - redis_rdb_last_save_timestamp_seconds)", 600,
+			func(got, most float64) bool { return got < most }},
 		{"min(redis_slowlog_length)", 0, atLeast},
-		{`sum(redis_keys_count{key="lasting:*"})`, 3 * float64(did.lasting-did.rounds*3), exactly}, // each node counts the cluster's
+		// each node counts the cluster's
+		{`sum(redis_keys_count{key="lasting:*"})`, 3 * float64(did.lasting-did.rounds*3), exactly},
 	} {
 		got, err := w.number(x.expr)
 		fmt.Printf("%-75s %14.6g %14.6g\n", x.expr, got, x.want)
-		v.check(err == nil && x.holds(got, x.want), "redis_exporter: %s is %g, should be %g (%v)", x.expr, got, x.want, err)
+		v.check(err == nil && x.holds(got, x.want), "redis_exporter: %s is %g, should be %g (%v)",
+			x.expr, got, x.want, err)
 	}
 }

@@ -84,8 +84,9 @@ func newWatcher(c *cluster) (*watcher, error) {
 		r := prometheus.NewRegistry()
 		// Its own defaults, and what can be asked for beside them.
 		_, err := exporter.NewRedisExporter("redis://"+n.client, exporter.Options{
-			Namespace: "redis", ConfigCommandName: "CONFIG", Registry: r, ConnectionTimeouts: 15e9, SetClientName: true, PingOnConnect: true,
-			CountKeys: "db0=lasting:*", CheckKeysBatchSize: 1000, ExportClientList: true, InclSystemMetrics: true,
+			Namespace: "redis", ConfigCommandName: "CONFIG", Registry: r, ConnectionTimeouts: 15e9, SetClientName: true,
+			PingOnConnect: true,
+			CountKeys:     "db0=lasting:*", CheckKeysBatchSize: 1000, ExportClientList: true, InclSystemMetrics: true,
 			InclModulesMetrics: true, InclConfigMetrics: true,
 		})
 		if err != nil {

@@ -93,7 +93,8 @@ func (d *database) take(families []*dto.MetricFamily, job, instance string) {
 				for _, b := range m.Histogram.Bucket {
 					d.add(name+"_bucket", float64(b.GetCumulativeCount()), with("le", b.GetUpperBound())...)
 				}
-				d.add(name+"_bucket", float64(m.Histogram.GetSampleCount()), append(slices.Clone(pairs), "le", "+Inf")...)
+				d.add(name+"_bucket", float64(m.Histogram.GetSampleCount()),
+					append(slices.Clone(pairs), "le", "+Inf")...)
 				d.add(name+"_sum", m.Histogram.GetSampleSum(), pairs...)
 				d.add(name+"_count", float64(m.Histogram.GetSampleCount()), pairs...)
 			}
@@ -159,7 +160,9 @@ func (d *database) Querier(_, _ int64) (storage.Querier, error) { return querier
 
 type querier struct{ *database }
 
-func (q querier) Select(_ context.Context, _ bool, _ *storage.SelectHints, matchers ...*labels.Matcher) storage.SeriesSet {
+func (q querier) Select(
+	_ context.Context, _ bool, _ *storage.SelectHints, matchers ...*labels.Matcher,
+) storage.SeriesSet {
 	found := &found{}
 	for _, s := range q.series {
 		if slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return !m.Matches(s.labels.Get(m.Name)) }) {
@@ -171,15 +174,21 @@ func (q querier) Select(_ context.Context, _ bool, _ *storage.SelectHints, match
 		}
 		found.list = append(found.list, storage.NewListSeries(s.labels, points))
 	}
-	slices.SortFunc(found.list, func(a, b storage.Series) int { return strings.Compare(a.Labels().String(), b.Labels().String()) })
+	slices.SortFunc(found.list, func(a, b storage.Series) int {
+		return strings.Compare(a.Labels().String(), b.Labels().String())
+	})
 	return found
 }
 
-func (querier) LabelValues(context.Context, string, *storage.LabelHints, ...*labels.Matcher) ([]string, annotations.Annotations, error) {
+func (querier) LabelValues(
+	context.Context, string, *storage.LabelHints, ...*labels.Matcher,
+) ([]string, annotations.Annotations, error) {
 	return nil, nil, nil
 }
 
-func (querier) LabelNames(context.Context, *storage.LabelHints, ...*labels.Matcher) ([]string, annotations.Annotations, error) {
+func (querier) LabelNames(
+	context.Context, *storage.LabelHints, ...*labels.Matcher,
+) ([]string, annotations.Annotations, error) {
 	return nil, nil, nil
 }
 

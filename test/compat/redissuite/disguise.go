@@ -39,5 +39,6 @@ func disguise(dir, folder, shoal string) (string, error) {
 	for _, name := range []string{"runtest", "tests", "src/redis-cli", "src/redis-benchmark"} {
 		err = errors.Join(err, os.Symlink(filepath.Join(folder, name), filepath.Join(out, name)))
 	}
-	return out, errors.Join(err, os.WriteFile(filepath.Join(out, "src/redis-server"), fmt.Appendf(nil, disguised, shoal), 0o700))
+	return out, errors.Join(err,
+		os.WriteFile(filepath.Join(out, "src/redis-server"), fmt.Appendf(nil, disguised, shoal), 0o700))
 }

@@ -36,7 +36,8 @@ func main() {
 	flag.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
 	flag.StringVar(&o.logs, "logs", "", "folder to keep the output of each unit in")
 	flag.IntVar(&o.port, "port", 7951, "the nodes listen on three ports from there on")
-	flag.DurationVar(&o.patience, "patience", 2*time.Minute, "longest that one test may take; a busy machine needs more")
+	flag.DurationVar(&o.patience, "patience", 2*time.Minute,
+		"longest that one test may take; a busy machine needs more")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx, o, flag.Args())
@@ -80,7 +81,8 @@ func run(ctx context.Context, o options, args []string) (err error) {
 			continue
 		}
 		r, err := o.unit(ctx, dir, folder, u)
-		if err == nil && r.worse(u) { // some tests hope that two clients' commands arrive in order, which a busy machine may disappoint
+		// some tests hope that two clients' commands arrive in order, which a busy machine may disappoint
+		if err == nil && r.worse(u) {
 			r, err = o.unit(ctx, dir, folder, u)
 		}
 		if err != nil {
@@ -117,7 +119,8 @@ func programs(folder string) error {
 		}
 		installed, err := exec.LookPath(name)
 		if err != nil {
-			return fmt.Errorf("%s is neither in %s nor installed (Debian: redis-tools and redis-server)", name, filepath.Dir(place))
+			return fmt.Errorf("%s is neither in %s nor installed (Debian: redis-tools and redis-server)",
+				name, filepath.Dir(place))
 		}
 		if err := os.Symlink(installed, place); err != nil {
 			return err
@@ -141,7 +144,8 @@ func (o options) unit(ctx context.Context, dir, folder string, u unit) (r result
 			return r, err
 		}
 		defer func() { err = errors.Join(err, shoal.Stop()) }()
-		where = append(where, "--host", "127.0.0.1", "--port", strconv.Itoa(o.port), "--singledb", "--ignore-encoding", "--ignore-digest")
+		where = append(where, "--host", "127.0.0.1", "--port", strconv.Itoa(o.port), "--singledb", "--ignore-encoding",
+			"--ignore-digest")
 	}
 	skipped := filepath.Join(dir, "skipped")
 	if err := os.WriteFile(skipped, []byte(strings.Join(skip, "\n")), 0o600); err != nil {
@@ -149,8 +153,9 @@ func (o options) unit(ctx context.Context, dir, folder string, u unit) (r result
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit*o.patience)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "./runtest", append(where, "--timeout", strconv.Itoa(int(o.patience.Seconds())), "--clients", "1", "--durable",
-		"--tags", tags, "--skipfile", skipped, "--single", u.name)...)
+	cmd := exec.CommandContext(ctx,
+		"./runtest", append(where, "--timeout", strconv.Itoa(int(o.patience.Seconds())), "--clients", "1", "--durable",
+			"--tags", tags, "--skipfile", skipped, "--single", u.name)...)
 	cmd.Dir = folder
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) } // it starts others

@@ -41,7 +41,8 @@ func readPage(path string) (units []unit, err error) {
 	}
 	for _, u := range units {
 		if u.of != u.passed+len(u.failed) {
-			return nil, fmt.Errorf("%s: %s has %d tests of which %d pass, but %d are listed", path, u.name, u.of, u.passed, len(u.failed))
+			return nil, fmt.Errorf("%s: %s has %d tests of which %d pass, but %d are listed",
+				path, u.name, u.of, u.passed, len(u.failed))
 		}
 	}
 	return units, nil

@@ -8,9 +8,11 @@ import (
 )
 
 // What runtest prints, shortened. Failures come twice.
-const printed = "\x1b[0;32;49m[ok]\x1b[0m: SET and GET (3 ms)\n[\x1b[0;32;49mok\x1b[0m]: [ok] is part of a name (1 ms)\n" +
+const printed = "\x1b[0;32;49m[ok]\x1b[0m: SET and GET (3 ms)\n[\x1b[0;32;49mok\x1b[0m]: [ok] is part of a " +
+	"name (1 ms)\n" +
 	"[\x1b[0;36;49mignore\x1b[0m]: MOVE: Not supported on singledb\n[\x1b[0;33;49mskip\x1b[0m]: BUSY\n" +
-	"[\x1b[0;31;49merr\x1b[0m]: INCR in tests/unit/type/incr.tcl\nExpected '1'\n[1/1 \x1b[0;33;49mdone\x1b[0m]: unit/type/incr (1 seconds)\n" +
+	"[\x1b[0;31;49merr\x1b[0m]: INCR in tests/unit/type/incr.tcl\nExpected '1'\n[1/1 \x1b[0;33;49mdone\x1b[0m]: " +
+	"unit/type/incr (1 seconds)\n" +
 	"\n!!! WARNING The following tests failed:\n\n*** [\x1b[0;31;49merr\x1b[0m]: INCR in tests/unit/type/incr.tcl\n"
 
 func TestTheOutputIsRead(t *testing.T) {

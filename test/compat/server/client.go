@@ -25,7 +25,8 @@ func Dial(ctx context.Context, addr string, protocol int) (*Client, error) {
 		if err == nil {
 			c := &Client{conn: conn, r: bufio.NewReader(conn)}
 			var replies []Reply
-			if replies, err = c.Do([][]string{{"hello", strconv.Itoa(protocol)}, {"flushall"}}); err == nil && !replies[0].Failed() && !replies[1].Failed() {
+			if replies, err = c.Do([][]string{{"hello", strconv.Itoa(protocol)}, {"flushall"}}); err == nil &&
+				!replies[0].Failed() && !replies[1].Failed() {
 				return c, nil
 			}
 			c.Close() // the next one may be answered

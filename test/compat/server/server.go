@@ -25,7 +25,8 @@ type Server struct {
 // Build compiles shoal into a folder, from the module that the working directory is in.
 func Build(ctx context.Context, dir string) (program string, err error) {
 	program = filepath.Join(dir, "shoal")
-	if out, err := exec.CommandContext(ctx, "go", "build", "-o", program, "shoal/cmd/shoal").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(ctx, "go", "build", "-o", program, "shoal/cmd/shoal").CombinedOutput(); err !=
+		nil {
 		return "", fmt.Errorf("building shoal: %w\n%s", err, out)
 	}
 	return program, nil
@@ -37,7 +38,8 @@ func Redis(ctx context.Context, dir string, port int) (*Server, error) {
 	if err != nil {
 		return nil, errors.New("redis-server is missing: install it (Debian: apt-get install redis-server)")
 	}
-	return start(ctx, dir, []int{port}, program, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--save", "", "--dir", dir)
+	return start(ctx, dir, []int{port}, program, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--save", "",
+		"--dir", dir)
 }
 
 // patience is the nodes' deadline: replies are compared here, not how soon they come, and the machine may be busy.
@@ -63,7 +65,8 @@ func shoal(ctx context.Context, dir, program string, port, nodes int) (*Server, 
 	for i := range nodes {
 		ports = append(ports, port+i)
 	}
-	return start(ctx, dir, ports, program, "dev", "--dir", data, "--nodes", strconv.Itoa(nodes), "--port", strconv.Itoa(port), "--deadline", patience)
+	return start(ctx, dir, ports, program, "dev", "--dir", data, "--nodes", strconv.Itoa(nodes),
+		"--port", strconv.Itoa(port), "--deadline", patience)
 }
 
 // start runs a program with its output in a log, and waits until it takes commands on all ports.

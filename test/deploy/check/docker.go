@@ -31,7 +31,9 @@ func docker(dir string) error {
 		return err
 	}
 	var warned []string
-	lint := linter.New(&linter.Config{Warn: func(rule, _, _, message string, _ []parser.Range) { warned = append(warned, rule+": "+message) }})
+	lint := linter.New(&linter.Config{
+		Warn: func(rule, _, _, message string, _ []parser.Range) { warned = append(warned, rule+": "+message) },
+	})
 	if _, _, err = instructions.Parse(file.AST, lint); err == nil && len(warned) > 0 {
 		err = fmt.Errorf("%q", warned)
 	}

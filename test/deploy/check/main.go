@@ -106,7 +106,8 @@ func render(path string, set []string) (manifests []string, err error) {
 // write lays out what the pod finds in its file system: ConfigMaps and Secrets where they are mounted; args
 // has a word of the command line on each line, and env a variable, in which POD stands for the pod's name.
 func write(dir string, all []runtime.Object) error {
-	volumes, content := map[string]map[string][]byte{}, map[string][]byte{} // by the name of the ConfigMap or Secret; by path
+	// by the name of the ConfigMap or Secret; by path
+	volumes, content := map[string]map[string][]byte{}, map[string][]byte{}
 	for _, object := range all {
 		switch x := object.(type) {
 		case *corev1.ConfigMap:

@@ -46,7 +46,8 @@ func goRedis(ctx context.Context, address string, cluster bool, p string) error 
 	list, err = c.SMembers(ctx, p+"set").Result()
 	slices.Sort(list)
 	is.same("SMEMBERS", list, []string{"x", "y"}, err)
-	is.same("ZADD", nil, nil, c.ZAdd(ctx, p+"zset", redis.Z{Score: 1.5, Member: "x"}, redis.Z{Score: 2, Member: "y"}).Err())
+	is.same("ZADD", nil, nil,
+		c.ZAdd(ctx, p+"zset", redis.Z{Score: 1.5, Member: "x"}, redis.Z{Score: 2, Member: "y"}).Err())
 	ranked, err := c.ZRangeWithScores(ctx, p+"zset", 0, -1).Result()
 	is.same("ZRANGE", ranked, []redis.Z{{Score: 1.5, Member: "x"}, {Score: 2, Member: "y"}}, err)
 

@@ -37,7 +37,8 @@ func rueidisClient(ctx context.Context, address string, cluster bool, p string) 
 	a, b := values[p+"a"], values[p+"b"]
 	is.same("MGET", a.String() != "" && b.String() != "" && len(values) == 2, true, err)
 
-	is.same("HSET", nil, nil, do(c.B().Hset().Key(p+"hash").FieldValue().FieldValue("f", "v").FieldValue("g", "2").Build()).Error())
+	is.same("HSET", nil, nil,
+		do(c.B().Hset().Key(p+"hash").FieldValue().FieldValue("f", "v").FieldValue("g", "2").Build()).Error())
 	fields, err := do(c.B().Hgetall().Key(p + "hash").Build()).AsStrMap()
 	is.same("HGETALL", fields, map[string]string{"f": "v", "g": "2"}, err)
 	is.same("RPUSH", nil, nil, do(c.B().Rpush().Key(p+"list").Element("x", "y", "z").Build()).Error())
@@ -47,17 +48,20 @@ func rueidisClient(ctx context.Context, address string, cluster bool, p string) 
 	list, err = do(c.B().Smembers().Key(p + "set").Build()).AsStrSlice()
 	slices.Sort(list)
 	is.same("SMEMBERS", list, []string{"x", "y"}, err)
-	is.same("ZADD", nil, nil, do(c.B().Zadd().Key(p+"zset").ScoreMember().ScoreMember(1.5, "x").ScoreMember(2, "y").Build()).Error())
+	is.same("ZADD", nil, nil,
+		do(c.B().Zadd().Key(p+"zset").ScoreMember().ScoreMember(1.5, "x").ScoreMember(2, "y").Build()).Error())
 	ranked, err := do(c.B().Zrange().Key(p + "zset").Min("0").Max("-1").Withscores().Build()).AsZScores()
 	is.same("ZRANGE", ranked, []rueidis.ZScore{{Member: "x", Score: 1.5}, {Member: "y", Score: 2}}, err)
 
 	err = c.Dedicated(func(d rueidis.DedicatedClient) error {
-		answers := d.DoMulti(ctx, d.B().Multi().Build(), d.B().Set().Key(p+"t").Value("1").Build(), d.B().Incr().Key(p+"t").Build(), d.B().Exec().Build())
+		answers := d.DoMulti(ctx, d.B().Multi().Build(), d.B().Set().Key(p+"t").Value("1").Build(),
+			d.B().Incr().Key(p+"t").Build(), d.B().Exec().Build())
 		done, err := answers[3].ToArray()
 		is.same("EXEC", len(done), 2, err)
 		is.same("WATCH", nil, nil, d.Do(ctx, d.B().Watch().Key(p+"t").Build()).Error())
 		is.same("SET beside", nil, nil, do(c.B().Set().Key(p+"t").Value("changed").Build()).Error())
-		answers = d.DoMulti(ctx, d.B().Multi().Build(), d.B().Set().Key(p+"t").Value("lost").Build(), d.B().Exec().Build())
+		answers = d.DoMulti(ctx, d.B().Multi().Build(), d.B().Set().Key(p+"t").Value("lost").Build(),
+			d.B().Exec().Build())
 		is.same("EXEC after a change", rueidis.IsRedisNil(answers[2].Error()), true, nil)
 		return nil
 	})
@@ -81,7 +85,8 @@ func rueidisClient(ctx context.Context, address string, cluster bool, p string) 
 	heard, listening := make(chan string, 1), make(chan struct{})
 	go func() {
 		ctx := rueidis.WithOnSubscriptionHook(ctx, func(rueidis.PubSubSubscription) { close(listening) })
-		_ = c.Receive(ctx, c.B().Subscribe().Channel(p+"channel").Build(), func(m rueidis.PubSubMessage) { heard <- m.Message })
+		_ = c.Receive(ctx, c.B().Subscribe().Channel(p+"channel").Build(),
+			func(m rueidis.PubSubMessage) { heard <- m.Message })
 	}()
 	select {
 	case <-listening:
