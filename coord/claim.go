@@ -92,6 +92,10 @@ func (m *Machine) voteAgain(now int64, p *pending, row causal.Container) {
 	c := m.run(now+p.drift, p.op, rest)
 	res := wire.Reply(c.Reply)
 	switch {
+	case len(c.Dots) > 0 && overtaken(mine, rest):
+		c.Events = c.Events[:0]
+		m.withdraw(p, c)
+		m.finish(p, status(wire.Uncertain)) // the key is free, so "no" would be untrue
 	case len(rest.Versions) == 0, !removal && len(c.Dots) > 0 && sameReply(&res, &p.result):
 		m.replicate(p, p.result, row) // nobody else has it: the same version again, beside what was read
 	case !removal && len(c.Dots) == 0:
@@ -102,6 +106,13 @@ func (m *Machine) voteAgain(now int64, p *pending, row causal.Container) {
 	default: // another's tombstone stands there: who has the value?
 		m.finish(p, status(wire.Uncertain))
 	}
+}
+
+// overtaken reports whether a claimed string is no newer than something that its claim had not seen. That may be what
+// another holder of the lock has left, and FENCE would answer no more for this one than it did for that one.
+func overtaken(claimed *causal.Version, unseen causal.Container) bool {
+	return claimed.Kind == causal.KindString &&
+		slices.ContainsFunc(unseen.Versions, func(v causal.Version) bool { return v.HLC >= claimed.HLC })
 }
 
 func sameReply(a, b *wire.Result) bool {

@@ -142,3 +142,22 @@ func TestAReleaseRemovesOnlyItsOwn(t *testing.T) {
 		t.Fatalf("%+v", r)
 	}
 }
+
+// FENCE grows from holder to holder. A claim keeps its time when it is voted on again, so it must not win after a
+// holder whose time is later.
+func TestAClaimDoesNotWinBehindALaterHolder(t *testing.T) {
+	x := newCluster(t)
+	x.machines[b].Down(x.now, x.ids[a])
+	x.giveUp()
+	x.machines[b].Drift(100)
+	x.expect(x.do(b, claim("one")), wire.OK)
+	first := string(x.do(b, op("fence")).Value)
+	x.expect(x.do(b, op("delifeq", "one")), wire.OK)
+	x.machines[b].Up(x.ids[a])
+	if !won(x.do(a, claim("two"))) && !won(x.do(a, claim("two"))) {
+		t.Fatal("the lock is free, and cannot be had at the second try")
+	}
+	if second := string(x.do(a, op("fence")).Value); first == "" || second <= first {
+		t.Fatalf("FENCE is %q after %q", second, first)
+	}
+}
