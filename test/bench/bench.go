@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ type bench struct {
 	launcher *launcher
 	machine  machine
 	rounds   int
+	together bool     // the systems of a stage run at the same time, through all rounds
 	systems  []string // empty: all
 	seconds  time.Duration
 	limit    int
@@ -41,17 +43,23 @@ func (b *bench) cells(s stage, system string) []cell {
 // run measures one suite. It returns what there is so far with an error.
 func (b *bench) run(ctx context.Context, s suite) (*results, error) {
 	r := &results{Suite: s.name, About: s.about, Machine: b.machine, Rounds: b.rounds, Foreign: b.foreign}
-	for round := 1; round <= b.rounds; round++ {
+	var rounds []int
+	for i := range b.rounds {
+		rounds = append(rounds, i+1)
+	}
+	if b.together {
 		for _, stage := range s.stages {
-			for _, name := range stage.systems {
-				if len(b.systems) > 0 && !slices.Contains(b.systems, name) || len(b.cells(stage, name)) == 0 {
-					continue
-				}
-				if name == earlier && b.launcher.before == "" { // its limits are reported as not measured
-					continue
-				}
-				if err := b.turn(ctx, r, round, stage, name); err != nil {
-					return r, fmt.Errorf("suite %s, round %d, %s: %w", s.name, round, name, err)
+			if err := b.turn(ctx, r, rounds, stage, b.chosen(stage)); err != nil {
+				return r, fmt.Errorf("suite %s: %w", s.name, err)
+			}
+		}
+		return r, nil
+	}
+	for _, round := range rounds {
+		for _, stage := range s.stages {
+			for _, name := range b.chosen(stage) {
+				if err := b.turn(ctx, r, []int{round}, stage, []string{name}); err != nil {
+					return r, fmt.Errorf("suite %s, round %d: %w", s.name, round, err)
 				}
 			}
 		}
@@ -59,38 +67,85 @@ func (b *bench) run(ctx context.Context, s suite) (*results, error) {
 	return r, nil
 }
 
-// turn starts a system, loads it, measures all its cells and stops it.
-func (b *bench) turn(ctx context.Context, r *results, round int, s stage, name string) error {
-	system := systems[slices.IndexFunc(systems, func(s system) bool { return s.name == name })]
-	c, err := b.launcher.launch(ctx, system)
-	if err != nil {
-		return err
-	}
-	defer c.stop()
-	m, load, err := newMeter(ctx, c, s.data)
-	if err != nil {
-		return err
-	}
-	if err := m.warm(ctx, s.data); err != nil {
-		return err
-	}
-	m.seconds, m.limit = b.seconds, b.limit
-	load.Round, load.System = round, name
-	r.Loads = append(r.Loads, load)
-	b.say("%s %d  %-14s loaded %d keys of %d bytes in %.1f s, peak %d MiB, idle CPU %.3f",
-		r.Suite, round, name, s.data.Keys, s.data.ValueSize, load.Seconds, load.PeakRSS>>20, load.IdleCPU)
-	for i, x := range b.cells(s, name) {
-		samples, err := b.measure(ctx, m, x, uint64(round*1000+i))
+// chosen is the systems of a stage that are measured. The limits of the others are reported as not measured.
+func (b *bench) chosen(s stage) []string {
+	return slices.DeleteFunc(slices.Clone(s.systems), func(name string) bool {
+		return len(b.systems) > 0 && !slices.Contains(b.systems, name) || len(b.cells(s, name)) == 0 ||
+			name == earlier && b.launcher.before == ""
+	})
+}
+
+// job is a cell of a running system.
+type job struct {
+	system string
+	meter  *meter
+	cell   cell
+}
+
+// turn starts systems, loads them, measures all their cells in some rounds and stops them.
+//
+// Reads come before all writes: for some seconds after nothing but writes, a coordinator does not know that a quorum
+// holds its rows, and asks. A short measurement would show those seconds alone.
+func (b *bench) turn(ctx context.Context, r *results, rounds []int, s stage, names []string) (err error) {
+	var reads, others []job
+	var clusters []*cluster
+	for _, name := range names {
+		c, err := b.launcher.launch(ctx, systems[slices.IndexFunc(systems, func(s system) bool { return s.name == name })])
 		if err != nil {
-			return fmt.Errorf("%s %s, %s: %w", x.Shape, x.Op, x.Mode, err)
+			return err
+		}
+		defer c.stop()
+		clusters = append(clusters, c)
+		m, load, err := newMeter(ctx, c, s.data)
+		if err == nil {
+			err = m.warm(ctx, s.data)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		m.seconds, m.limit = b.seconds, b.limit
+		load.Round, load.System = rounds[0], name
+		r.Loads = append(r.Loads, load)
+		b.say("%s %d  %-14s loaded %d keys of %d bytes in %.1f s, peak %d MiB, idle CPU %.3f",
+			r.Suite, load.Round, name, s.data.Keys, s.data.ValueSize, load.Seconds, load.PeakRSS>>20, load.IdleCPU)
+		for _, x := range b.cells(s, name) {
+			if x.writes == 0 && !shapes[x.Shape].stock {
+				reads = append(reads, job{name, m, x})
+			} else {
+				others = append(others, job{name, m, x})
+			}
+		}
+	}
+	for _, jobs := range [][]job{reads, others} {
+		slices.SortStableFunc(jobs, func(x, y job) int { // what is compared is measured side by side
+			return cmp.Or(cmp.Compare(x.cell.Shape, y.cell.Shape), cmp.Compare(y.cell.Mode, x.cell.Mode))
+		})
+		for _, round := range rounds {
+			if err := b.round(ctx, r, round, jobs); err != nil {
+				return err
+			}
+		}
+	}
+	for _, c := range clusters {
+		err = errors.Join(err, noSiblings(ctx, c, s))
+	}
+	return err
+}
+
+// round measures each job once.
+func (b *bench) round(ctx context.Context, r *results, round int, jobs []job) error {
+	for i, j := range jobs {
+		samples, err := b.measure(ctx, j.meter, j.cell, uint64(round*1000+i))
+		if err != nil {
+			return fmt.Errorf("%s, %s: %w", j.system, j.cell.label(), err)
 		}
 		for _, sample := range samples {
-			sample.Round, sample.System = round, name
+			sample.Round, sample.System = round, j.system
 			r.Samples = append(r.Samples, sample)
 			b.tell(r.Suite, &sample)
 		}
 	}
-	return noSiblings(ctx, c, s)
+	return nil
 }
 
 // measure measures a cell until nothing disturbs it, at most tries times. If all are disturbed the least disturbed one

@@ -67,6 +67,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		})
 	f.StringVar(&o.bench.profiles, "profiles", "",
 		"`folder` for a CPU profile of each shoal node in each measurement; it costs some CPU itself")
+	f.BoolVar(&o.bench.together, "together", false,
+		"start the systems once and keep all running: for many short rounds on a machine whose speed changes")
 	f.IntVar(&o.bench.rounds, "rounds", 3, "rounds; figures are medians over them")
 	f.DurationVar(&o.bench.seconds, "seconds", 2*time.Second, "length of one measurement; fixed rates take longer")
 	f.IntVar(&o.bench.limit, "n", 0, "commands of one measurement, instead of -seconds; not for fixed rates")
