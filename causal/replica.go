@@ -170,6 +170,17 @@ func (r *Replica) admit(row, in Container, lost func(Dot) bool) Admitted {
 	return out
 }
 
+// Voids reports whether a container would take a version from the row on the word of one that is void: the clock has
+// its dot, since its life was closed, and the row has never taken it in. Admit would keep neither of the two. A closing
+// knows of all that is stored, but not of what a reader without room has heard and writes back.
+func (r *Replica) Voids(row, in Container) bool {
+	void := func(v Version) bool {
+		return !row.Vector.Covers(v.Dot) && r.Clock.Contains(v.Dot) && !r.Flushed.Contains(v.Dot)
+	}
+	replaced := func(v Version) bool { return in.Vector.Covers(v.Dot) && in.Find(v.Dot) == nil }
+	return in.Delta == nil && slices.ContainsFunc(in.Versions, void) && slices.ContainsFunc(row.Flat().Versions, replaced)
+}
+
 // sameValue is about what was written. When an element ends may have been said since.
 func sameValue(a, b *Version) bool {
 	return a.Kind == b.Kind && a.Flags == b.Flags && a.HLC == b.HLC && (a.Expiry == b.Expiry || a.Kind.Element()) &&

@@ -199,3 +199,23 @@ func TestAReaderWithoutRoomRemembersFlushes(t *testing.T) {
 		t.Error("a flushed value is shown since another owner has not heard of the flush")
 	}
 }
+
+// A reader without room stores nothing, so a closing does not learn what it has heard. What it writes back afterwards
+// must not take away the acknowledged value that the void one had replaced.
+func TestAWriteBackOfAVoidValueIsRefused(t *testing.T) {
+	for _, kind := range []wire.Kind{wire.ItemWrite, wire.ItemWriteAll} {
+		x := newCluster(t)
+		x.expect(x.do(a, plainSet("kept")), wire.OK)
+		x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
+		x.begin(a, plainSet("void"))
+		key, heard := []byte("k"), x.stores[a].rows["k"]
+		x.stores[b].Replica(0).Clock.Add(heard.Versions[0].Dot) // as a closing does
+		x.machines[b].Step(x.now, x.ids[c], lasting([]wire.Item{{
+			Kind: kind, ID: 1, Flags: wire.FlagPart, Life: newLife(c),
+			Key: key, Row: heard, Rows: []wire.KeyRow{{Key: key, Row: heard}},
+		}}))
+		if row := x.stores[b].rows["k"]; len(row.Versions) != 1 || string(row.Versions[0].Payload) != "kept" {
+			t.Errorf("after an item of kind %d the row is %+v", kind, row)
+		}
+	}
+}

@@ -448,6 +448,10 @@ func (m *Machine) onWriteAll(from ring.NodeID, it *wire.Item) {
 			m.lacks(from, it)
 			return
 		}
+		if it.Has(wire.FlagPart) && rep.Voids(own[i], it.Rows[i].Row) {
+			m.acknowledge(from, it, wire.FlagRefused)
+			return
+		}
 		if !it.Has(wire.FlagClaim) {
 			continue
 		}

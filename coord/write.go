@@ -468,6 +468,10 @@ func (m *Machine) onWrite(from ring.NodeID, it *wire.Item) {
 		m.acknowledge(from, it, wire.FlagRefused)
 		return
 	}
+	if it.Has(wire.FlagPart) && rep.Voids(row, it.Row) {
+		m.acknowledge(from, it, wire.FlagRefused)
+		return
+	}
 	m.Promises.heardLife(from, it.Partition, it.Life)
 	if !it.Has(wire.FlagClaim) && m.hold(from, it, row) {
 		return
