@@ -154,7 +154,7 @@ func TestAClaimDoesNotWinBehindALaterHolder(t *testing.T) {
 	first := string(x.do(b, op("fence")).Value)
 	x.expect(x.do(b, op("delifeq", "one")), wire.OK)
 	x.machines[b].Up(x.ids[a])
-	if !won(x.do(a, claim("two"))) && !won(x.do(a, claim("two"))) {
+	if !won(x.do(a, claim("two"))) && !won(x.do(a, claim("three"))) {
 		t.Fatal("the lock is free, and cannot be had at the second try")
 	}
 	if second := string(x.do(a, op("fence")).Value); first == "" || second <= first {
