@@ -178,7 +178,8 @@ func (r *Replica) Voids(row, in Container) bool {
 		return !row.Vector.Covers(v.Dot) && r.Clock.Contains(v.Dot) && !r.Flushed.Contains(v.Dot)
 	}
 	replaced := func(v Version) bool { return in.Vector.Covers(v.Dot) && in.Find(v.Dot) == nil }
-	return in.Delta == nil && slices.ContainsFunc(in.Versions, void) && slices.ContainsFunc(row.Flat().Versions, replaced)
+	return in.Delta == nil && slices.ContainsFunc(in.Versions, void) &&
+		slices.ContainsFunc(row.Flat().Versions, replaced)
 }
 
 // sameValue is about what was written. When an element ends may have been said since.

@@ -90,7 +90,8 @@ func (b *bench) turn(ctx context.Context, r *results, rounds []int, s stage, nam
 	var reads, others []job
 	var clusters []*cluster
 	for _, name := range names {
-		c, err := b.launcher.launch(ctx, systems[slices.IndexFunc(systems, func(s system) bool { return s.name == name })])
+		system := systems[slices.IndexFunc(systems, func(s system) bool { return s.name == name })]
+		c, err := b.launcher.launch(ctx, system)
 		if err != nil {
 			return err
 		}
