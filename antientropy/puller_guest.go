@@ -86,9 +86,10 @@ func (m *Puller) onFormer(now int64, from ring.NodeID, it *wire.Item) {
 }
 
 // worth reports whether a peer is asked: one that is no owner if it holds something, or may while this replica has not
-// all that it should.
+// all that it should. A former replica is whole by the place that it had, not by one that it is given anew.
 func (m *Puller) worth(e *pull) bool {
-	return !e.extra || m.holds(e.peer, e.partition) || !m.whole[e.partition] && !e.none
+	p := e.partition
+	return !e.extra || m.holds(e.peer, p) || !e.none && (!m.whole[p] || m.former(p))
 }
 
 // arrive notes a guest that may take the place which the map gives it. It has pulled, by this map or a later one,

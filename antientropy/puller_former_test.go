@@ -1,0 +1,27 @@
+package antientropy
+
+import (
+	"testing"
+
+	"shoal/causal"
+	"shoal/ring"
+)
+
+// oneReplica is a store of which only the state of a replica is asked.
+type oneReplica struct {
+	Store
+	replica causal.Replica
+}
+
+func (s *oneReplica) Replica(ring.Partition) *causal.Replica { return &s.replica }
+
+// A node that gets a place back waits for the word of those who gave places up. Were it to ask none of them, since its
+// former replica is whole, it would never act for the place, and the partition would move for ever.
+func TestWhoGetsAPlaceBackAsksThoseWhoLeft(t *testing.T) {
+	for guest, asks := range map[causal.Guest]bool{causal.GuestFormer: true, causal.NoGuest: false} {
+		m := &Puller{store: &oneReplica{replica: causal.Replica{Guest: guest}}, whole: []bool{true}}
+		if m.worth(&pull{extra: true}) != asks || m.worth(&pull{extra: true, none: true}) {
+			t.Errorf("a whole replica that is guest %d: want %v, and no question to who has nothing", guest, asks)
+		}
+	}
+}
