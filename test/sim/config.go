@@ -81,9 +81,6 @@ type Config struct {
 // quorumReads reports whether every answered read had R owners.
 func (c *Config) quorumReads() bool { return c.r+c.w > c.n && (c.strict || !c.faults) }
 
-// majorityReads reports whether what an answered read shows is known to most owners.
-func (c *Config) majorityReads() bool { return c.quorumReads() && 2*c.r > c.n }
-
 // configure draws a world's shape.
 func configure(r *random) Config {
 	c := Config{

@@ -16,8 +16,8 @@ const lockKey = "lock"
 var opGetDel, opDelIfEqual = types.Named("getdel"), types.Named("delifeq")
 
 // The lock may also be a field of a hash, which is taken by HSETNX while others write other fields. Who is not sure
-// looks. To find its token there proves that it has the lock where a majority of the owners has answered, because
-// another claim asks one of them; nothing else does, and then it leaves the lock alone.
+// looks, and then leaves the lock alone: even to find its token there proves nothing, since a claim that lost may stand
+// beside the winner's, and be the one that is shown.
 const lockField = "f"
 
 var (
@@ -135,10 +135,8 @@ func (l *locks) ended(op *operation) {
 	}
 	mine := &l.mine[c.index]
 	if op.code == opGetField {
-		if op.status == wire.OK && (string(op.result.Value) != mine.token || !l.w.cfg.majorityReads()) {
+		if op.status == wire.OK {
 			*mine = tenancy{} // if it comes yet, nobody will know that he has it
-		} else if op.status == wire.OK {
-			l.got(c, &operation{id: op.id, value: mine.token})
 		}
 		return
 	}
