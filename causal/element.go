@@ -80,6 +80,35 @@ func (c Container) Twin(v *Version, seen Vector, at int64) bool {
 		})
 }
 
+// Contested reports whether the container holds several values of the element that v is a value of, which are live at
+// a time, unix ms. v itself need not be among them.
+func (c Container) Contested(v *Version, at int64) bool {
+	name, _ := v.Element()
+	live := 0
+	count := func(x element) {
+		if x.expiry == 0 || at < x.expiry {
+			live++
+		}
+	}
+	if e := c.Elements; e != nil && e.kind == v.Kind {
+		var r room
+		if b, ok := e.named.Get(e.key(&r, name)); ok {
+			count(e.read(b))
+		}
+		for _, x := range e.twinsOf(name) {
+			count(x)
+		}
+	}
+	for i := range c.Versions {
+		if y := &c.Versions[i]; y.Kind == v.Kind {
+			if have, x := y.element(); string(have) == string(name) {
+				count(x)
+			}
+		}
+	}
+	return live > 1
+}
+
 // ElementPayload is the payload of an element whose value was written.
 func ElementPayload(name, value []byte) []byte { return CountedPayload(name, nil, value) }
 

@@ -67,3 +67,12 @@ func conflicts(row causal.Container, at int64) bool {
 	}
 	return n > 1
 }
+
+// contested reports whether a row holds several values, live at a time, of one of the elements that a write has set:
+// those versions of written that are not older than the dot from, and of its life.
+func contested(row, written causal.Container, from causal.Dot, at int64) bool {
+	written, _ = travels(written, false)
+	return slices.ContainsFunc(written.Versions, func(v causal.Version) bool {
+		return v.Kind.Element() && v.Dot.Actor == from.Actor && v.Dot.Seq >= from.Seq && row.Contested(&v, at)
+	})
+}

@@ -77,6 +77,52 @@ func TestASetThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 	}
 }
 
+// field is a value of the field f that an owner has written by itself, by a clock that is ahead.
+func field(owner int, value string) causal.Version {
+	return causal.Version{
+		Dot: causal.Dot{Actor: newLife(owner), Seq: 1}, Kind: causal.KindHash, HLC: 1 << 62,
+		Payload: causal.ElementPayload([]byte("f"), []byte(value)),
+	}
+}
+
+// The same holds for a field of a hash, be that small or large.
+func TestAFieldThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
+	for _, stands := range []bool{true, false} {
+		for _, x := range []*cluster{newCluster(t), filled(t, "hset")} {
+			m := x.machines[a]
+			m.Exec(x.now, 11, []wire.Op{op("hset", "f", "three")})
+			first := asked(m, x.ids[b], wire.ItemWrite)
+			m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemAck, ID: first, Flags: wire.FlagUncovered}})
+			second := asked(m, x.ids[b], wire.ItemRead)
+			m.Exec(x.now, 12, []wire.Op{op("hset", "f", "four")})
+			m.Reset()
+			met, want := causal.Container{}, wire.OK
+			if stands {
+				met, want = met.Add(field(b, "two")), wire.Uncertain
+			}
+			m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: second, Flags: wire.FlagWhole, Row: met}})
+			if done := m.Effects().Done; len(done) != 1 || done[0].Token != 11 || done[0].Result.Status != want {
+				t.Errorf("%v: %+v", stands, done)
+			}
+		}
+	}
+}
+
+// The owner that forwarded an HSET lacks what its difference follows, and has a value of the field that the coordinator
+// had not seen. It finds that out only when all of the row has come.
+func TestAFieldWhoseDifferenceWasHeldIsWrittenAgain(t *testing.T) {
+	x := filled(t, "hset")
+	x.machines[a].Exec(x.now, 11, []wire.Op{op("hset", "g", "nobody hears of it")})
+	x.machines[a].Reset()
+	x.machines[b].Step(x.now, x.ids[c], []wire.Item{
+		{Kind: wire.ItemWrite, Key: []byte("k"), Life: newLife(c), Row: causal.Container{}.Add(field(c, "two"))},
+	})
+	x.expect(x.do(b, op("hset", "f", "three")), wire.OK)
+	if r := x.do(b, op("hget", "f")); string(r.Value) != "three" {
+		t.Fatalf("the field is %q after an acknowledged HSET", r.Value)
+	}
+}
+
 // A copy that is sent later is the row as it is then. What that has taken in meanwhile its receiver takes for seen by
 // the write: so whoever sends it must remember that it was not.
 func TestASetWhoseRowHasTakenAnotherValueInIsWrittenAgain(t *testing.T) {

@@ -82,6 +82,7 @@ func (m *Machine) holdAnswer(p *pending, it *wire.Item, row causal.Container) bo
 	p.result.Value = bytes.Clone(it.Result.Value)
 	return m.hold(p.target, &wire.Item{
 		Partition: p.op.Partition, Slot: p.op.Slot, Key: p.op.Key, Life: it.Life, Row: it.Row, Digest: p.id,
+		Flags: it.Flags & wire.FlagComplete,
 	}, row)
 }
 
@@ -107,9 +108,12 @@ func (m *Machine) release(key []byte) {
 			if err != nil || !row.Vector.CoversAll(w.it.Row.Delta.From) {
 				return
 			}
-			m.takeCopy(w.from, &w.it, rep, row)
-			switch {
+			row = m.takeCopy(w.from, &w.it, rep, row)
+			switch life := w.it.Life; {
 			case p == nil:
+			case !w.it.Has(wire.FlagComplete) && contested(row, w.it.Row, causal.Dot{Actor: life}, m.wall(m.now)):
+				p.made = newestOf(life, w.it.Row)
+				m.again(p)
 			case p.moved:
 				m.takeOver(p, p.result)
 			default:

@@ -146,7 +146,8 @@ func (m *Machine) writeNow(now int64, p *pending) {
 	}
 	c := m.run(now+p.drift, p.op, row)
 	if p.wrote() && !stands(row, c.After, p.made) {
-		if conflicts(row, now+p.drift) { // who replaced it had not seen either what this write met, and may never do so
+		// who replaced it had not seen either what this write met, and may never do so
+		if at := now + p.drift; conflicts(row, at) || len(c.Dots) > 0 && contested(row, c.After, c.Dots[0], at) {
 			p.result = wire.Result{Status: wire.Uncertain, Reached: 1, Wanted: uint8(quorum(m.cfg.W, p.owners))}
 		}
 		m.finish(p, p.result) // somebody has seen it and replaced it
@@ -493,8 +494,10 @@ func (m *Machine) onWrite(from ring.NodeID, it *wire.Item) {
 	m.release(it.Key)
 }
 
-// takeCopy merges a copy into the row.
-func (m *Machine) takeCopy(from ring.NodeID, it *wire.Item, rep *causal.Replica, row causal.Container) {
+// takeCopy merges a copy into the row, and returns the outcome.
+func (m *Machine) takeCopy(
+	from ring.NodeID, it *wire.Item, rep *causal.Replica, row causal.Container,
+) causal.Container {
 	a := m.admit(rep, it.Partition, it.Slot, it.Key, row, it.Row)
 	switch {
 	case !m.beside(&a, it.Life, it.Row):
@@ -504,6 +507,7 @@ func (m *Machine) takeCopy(from ring.NodeID, it *wire.Item, rep *causal.Replica,
 	default:
 		m.acknowledge(from, it, wire.FlagUncovered)
 	}
+	return a.Row
 }
 
 // beside reports whether what a container brought stands beside a value that it had not seen. What came first, but was

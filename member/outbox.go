@@ -30,13 +30,9 @@ func (m *Member) boxes() []coord.Outbox {
 	x := &m.out
 	x.boxes = x.boxes[:0]
 	for _, part := range m.parts {
-		for _, o := range part.Outs() {
-			x.add(o)
-		}
+		x.addAll(part.Outs())
 	}
-	for _, o := range x.own {
-		x.add(o)
-	}
+	x.addAll(x.own)
 	x.all = x.all[:0]
 	for _, o := range m.Coord.Effects().Peers {
 		if len(o.Items) > 0 {
@@ -47,7 +43,13 @@ func (m *Member) boxes() []coord.Outbox {
 	return x.all
 }
 
-func (x *outbox) add(o wire.Out) {
+func (x *outbox) addAll(outs []wire.Out) {
+	for i := range outs {
+		x.add(&outs[i])
+	}
+}
+
+func (x *outbox) add(o *wire.Out) {
 	i := slices.IndexFunc(x.boxes, func(b coord.Outbox) bool { return b.To == o.To })
 	if i < 0 {
 		if i = len(x.boxes); i < cap(x.boxes) {

@@ -250,6 +250,11 @@ func (o *oracle) checkRestored(d *disk, r *replica, key string, before, after ca
 		if f == nil || f.gone() || before.Find(dot) != nil || slices.Contains(dots, dot) {
 			continue
 		}
+		// What replaced a mortal version is forgotten by each node's own clock, and told as a dot without a row. Nobody
+		// sees the version any more by then.
+		if f.forgotten && !after.Versions[i].Live(o.w.now+epochMs-skewBound) {
+			continue
+		}
 		for _, g := range o.facts {
 			if g.seen.has(f.n) && (g.key == key || g.flush) && !g.void && r.Clock.Contains(g.dot) {
 				o.w.fail("revived: node %d puts back %s of key %s (%s), and had processed %s, which had seen it: %s",
