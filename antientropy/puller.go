@@ -36,6 +36,7 @@ type Config struct {
 	Retry      int64 // ask again when an answer did not come
 	W          int   // the write quorum: whole means to have pulled from N-W+1 others that are
 	R          int   // the read quorum
+	Deadline   int64 // of a write: see tooEarly
 	MaxEntries int   // log entries in one answer
 	MaxBytes   int   // rows in one answer, about; one row may exceed it
 	MaxAsked   int   // pulls under way at once
@@ -96,8 +97,9 @@ type Puller struct {
 	up     map[ring.NodeID]bool
 	pulls  [][]pull // per partition; empty where this node is no owner
 	whole  []bool
-	most   int // pulls under way at once
-	next   int // where Tick goes on
+	booted int64 // when the first ring map came
+	most   int   // pulls under way at once
+	next   int   // where Tick goes on
 	asked  int
 	nextID uint64
 	lags   []lag
@@ -169,6 +171,9 @@ func (m *Puller) Install(now int64, r *ring.Map, trusted func(ring.Partition) bo
 		lostNothing[i] = trusted(ring.Partition(i)) // which may ask this machine
 	}
 	before, old, was := m.ring, m.pulls, m.whole
+	if before == nil {
+		m.booted = now
+	}
 	m.ring, m.pulls, m.whole, m.asked = r, make([][]pull, r.Q), make([]bool, r.Q), 0
 	m.lives.install(r)
 	for i := range m.pulls {
@@ -206,6 +211,14 @@ func (m *Puller) judge(p ring.Partition) {
 		return
 	}
 	m.whole[p] = m.heard(p, len(m.ring.OwnersOf(p)), m.cfg.W, 0) || m.toldAll(p)
+}
+
+// tooEarly reports whether a question was put too soon after the boot to count towards N-W+1. A write that this replica
+// acknowledged and lost may still be under way: its coordinator, who has not noticed the boot, counts that copy, and
+// the owner that is asked gets its own later. With W <= 2 all others are asked, and the coordinator is one of them.
+func (m *Puller) tooEarly(e *pull) bool {
+	return m.cfg.W > 2 && !m.whole[e.partition] && m.guest(e.partition) == causal.NoGuest &&
+		e.put < m.booted+m.cfg.Deadline
 }
 
 func (m *Puller) filling(p ring.Partition) bool {

@@ -166,7 +166,11 @@ func (m *Puller) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 	e.current, e.told = true, true
 	e.close, e.more = !e.more, false
 	if !it.Has(wire.FlagGuest) { // else another still acts for its place
-		e.pulled, e.sound = true, e.sound || it.Has(wire.FlagWhole)
+		if e.pulled = true; m.tooEarly(e) {
+			e.due = min(e.due, m.booted+m.cfg.Deadline)
+		} else if it.Has(wire.FlagWhole) {
+			e.sound = true
+		}
 		if it.Has(wire.FlagWhole) && !e.renewed {
 			e.complete, e.whole = e.put, rep.Life
 		}

@@ -314,6 +314,26 @@ func TestWhenAReplicaIsWhole(t *testing.T) {
 	}
 }
 
+// Owner 0 acknowledged a write of owner 2, lost it and is back before owner 1 has got its copy. When that has come,
+// owner 2 answers its client: three have acknowledged.
+func TestAReplicaIsNotWholeWhileAWriteThatItLostIsUnderWay(t *testing.T) {
+	x := newOwners(t, 3, 3, true, nil)
+	x.pullers[0].cfg.Deadline, x.pullers[0].whole[0] = 1000, false
+	dot := x.stores[2].write("k")
+	x.connect(0, 1)
+	x.settle()
+	if x.pullers[0].Whole(0) {
+		t.Fatal("whole without the write")
+	}
+	x.connect(1, 2)
+	x.settle()
+	x.now += 1000
+	x.settle()
+	if !x.pullers[0].Whole(0) || !x.has(0, "k", dot) {
+		t.Fatal("one other owner is not enough after the deadline")
+	}
+}
+
 // Who comes first by a new map has had no part in some of what the one before it coordinated.
 func TestWhoComesFirstByANewMapAsksTheOthers(t *testing.T) {
 	x := newOwners(t, 3, 2, true, nil)

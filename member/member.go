@@ -137,6 +137,7 @@ func (m *Member) Coordinate(cfg coord.Config, whole func(ring.Partition) bool) {
 
 // distribute gives each machine what all have in common.
 func (c *Config) distribute() {
+	c.Pull.Deadline = c.Coord.Timeout
 	c.Coord.Self, c.Pull.Self, c.Compare.Self, c.Handoff.Self, c.Fill.Self = c.Self, c.Self, c.Self, c.Self, c.Self
 	c.Reap.Self, c.Close.Self, c.Leave.Self = c.Self, c.Self, c.Self
 	c.Coord.R, c.Coord.W = cmp.Or(c.Coord.R, c.R), cmp.Or(c.Coord.W, c.W)
