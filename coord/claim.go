@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"shoal/causal"
-	"shoal/ring"
 	"shoal/types"
 	"shoal/wire"
 )
@@ -18,23 +17,8 @@ import (
 //
 // Who is refused reads a quorum and decides again; see voteAgain.
 
-// votes is how many owners must take a claim. Any so many share an owner with those of every other claim, and with
-// those that hold an acknowledged plain write.
-func (m *Machine) votes(owners []ring.NodeID) int {
-	return max(quorum(m.cfg.R, owners), quorum(m.cfg.W, owners), len(owners)/2+1)
-}
-
 // maxVotes bounds how often one claim is voted on.
 const maxVotes = 10
-
-// majority reports whether enough owners can be expected to vote.
-func (m *Machine) majority(p ring.Partition, owners []ring.NodeID) bool {
-	n := m.places(p, owners)
-	if !m.whole(p) {
-		n-- // this one may have forgotten what forbids the claim
-	}
-	return n >= m.votes(owners)
-}
 
 // claim stores what a command claims, after a quorum was read, and has it voted on.
 func (m *Machine) claim(p *pending, c *types.Call) {
@@ -42,7 +26,7 @@ func (m *Machine) claim(p *pending, c *types.Call) {
 	if p.wrote() { // it was told
 		c.Events = c.Events[:0]
 	}
-	m.keep(p.op, c)
+	m.Eval.keep(p.op, c)
 	if !p.wrote() && !p.differed && len(c.Dots) == 1 &&
 		m.answerWithRow(p.op, p.origin(), p.owners, &res, c.After, wire.FlagClaim) {
 		m.forget(p)
@@ -64,32 +48,18 @@ func (p *pending) mark() wire.Flags {
 	return f
 }
 
-// accepts votes on a claim: it is stored, exactly as it came, or not at all.
-func (m *Machine) accepts(
-	rep *causal.Replica, p ring.Partition, s ring.Slot, key []byte, row, in causal.Container,
-) bool {
-	if !m.whole(p) {
-		return false
-	}
-	a, ok := rep.FastForward(row, in)
-	if ok && (a.Changed || len(a.Fresh) > 0) {
-		m.store.Put(p, s, key, a.Row, a.Fresh)
-	}
-	return ok
-}
-
 // voteAgain goes on with a claim that too few owners took, on the row that a quorum has told since. The version that
 // was written may have been seen, so it is never written again under another dot: that would be a second value to
 // whoever took the first.
 func (m *Machine) voteAgain(now int64, p *pending, row causal.Container) {
 	mine := row.Find(p.made)
-	if mine == nil || !m.majority(p.op.Partition, p.owners) { // somebody built on it, or nobody can decide
+	if mine == nil || !m.View.majority(p.op.Partition, p.owners) { // somebody built on it, or nobody can decide
 		m.finish(p, status(wire.Uncertain))
 		return
 	}
 	removal := mine.Kind == causal.KindTombstone
 	rest := row.Discard(causal.Context{Dots: append([]causal.Dot{p.made}, p.more...)})
-	c := m.run(now+p.drift, p.op, rest)
+	c := m.Eval.run(now+p.drift, p.op, rest)
 	res := wire.Reply(c.Reply)
 	switch {
 	case len(c.Dots) > 0 && overtaken(mine, rest):
@@ -123,10 +93,10 @@ func sameReply(a, b *wire.Result) bool {
 // it.
 func (m *Machine) withdraw(p *pending, c *types.Call) {
 	c.Bury()
-	m.keep(p.op, c)
+	m.Eval.keep(p.op, c)
 	for _, owner := range p.owners {
-		if owner != m.cfg.Self && m.reaches(owner, p.op.Partition) && m.takes(owner) {
-			m.sendRow(owner, 0, p.op, c.After)
+		if owner != m.cfg.Self && m.View.reaches(owner, p.op.Partition) && m.View.takes(owner) {
+			m.out.sendRow(owner, 0, p.op, c.After)
 		}
 	}
 }

@@ -17,8 +17,8 @@ func ttl() wire.Op { return op("pttl") }
 func (x *cluster) wrong(at int, ms int64) {
 	x.machines[at].Drift(ms)
 	for _, m := range x.machines {
-		m.PassOver(x.ids[at], ms != 0)
-		m.Heard(x.now, x.ids[at], uint64(x.now+ms)<<16|1)
+		m.View.PassOver(x.ids[at], ms != 0)
+		m.View.Heard(x.now, x.ids[at], uint64(x.now+ms)<<16|1)
 	}
 }
 
@@ -92,7 +92,7 @@ func TestNothingIsLateForAClockThatJumped(t *testing.T) {
 			from.Exec(x.now, x.token, []wire.Op{plainSet("v")})
 			items := lasting(from.Effects().Peers[0].Items)
 			from.Reset()
-			to.Heard(x.now+took, x.ids[d], uint64(x.now+drift)<<16|uint64(jumps))
+			to.View.Heard(x.now+took, x.ids[d], uint64(x.now+drift)<<16|uint64(jumps))
 			to.Step(x.now+took, x.ids[d], items)
 			to.Reset()
 		}

@@ -1,49 +1,155 @@
 package coord
 
 import (
+	"cmp"
+	"fmt"
+
 	"shoal/causal"
 	"shoal/types"
 	"shoal/wire"
 )
 
+// Evaluator runs commands on this node's rows, gives what they write its dots, and stores that. It knows of no other
+// node: when a command may run, and who must hear of the outcome, is decided by the Machine.
+type Evaluator struct {
+	*local
+	events *[]types.KeyEvent // of the tick
+	hlc    uint64
+	uses   Uses        // nil: none are remembered
+	call   types.Call  // see run
+	space  types.Space // see evaluate
+	writer int64       // see Writer
+}
+
 // run runs an operation's command on a row at now, which is by the wall clock. Nothing is written by that: keep does.
 // The call is valid until the next one.
-func (m *Machine) run(now int64, op *wire.Op, row causal.Container) *types.Call {
-	rep, c := m.store.Replica(op.Partition), &m.call
+func (e *Evaluator) run(now int64, op *wire.Op, row causal.Container) *types.Call {
+	rep, c := e.store.Replica(op.Partition), &e.call
 	c.Code, c.Key, c.Args, c.Streams = op.Code, op.Key, op.Args, op.Streams
 	c.Picture = types.Picture{
-		Row: row, Now: now, HLC: m.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
+		Row: row, Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
 	}
-	if m.uses != nil && op.Code.AsksUse() {
-		c.Used = m.uses.Of(op.Partition, op.Slot, op.Key)
+	if e.uses != nil && op.Code.AsksUse() {
+		c.Used = e.uses.Of(op.Partition, op.Slot, op.Key)
 	}
 	c.Run()
-	if text := m.tooLarge(c); text != "" {
+	if text := e.tooLarge(c); text != "" {
 		c.Reply, c.Dots = types.Reply{Form: types.Error, Err: text}, c.Dots[:0]
 	}
 	return c
 }
 
 // evalRead is the operation's answer on a row at now.
-func (m *Machine) evalRead(now int64, op *wire.Op, row causal.Container) wire.Result {
-	return wire.Reply(m.run(now, op, row).Reply)
+func (e *Evaluator) evalRead(now int64, op *wire.Op, row causal.Container) wire.Result {
+	return wire.Reply(e.run(now, op, row).Reply)
 }
 
 // keep issues the dots of what a command wrote and stores it.
-func (m *Machine) keep(op *wire.Op, c *types.Call) {
-	rep := m.store.Replica(op.Partition)
+func (e *Evaluator) keep(op *wire.Op, c *types.Call) {
+	rep := e.store.Replica(op.Partition)
 	for range c.Dots {
 		rep.Next()
 	}
-	m.hlc = c.Stamp
+	e.hlc = c.Stamp
 	if c.Beside {
-		m.Stats.Conflicts++
+		e.Stats.Conflicts++
 	}
-	m.writer = op.By
-	m.store.Put(op.Partition, op.Slot, op.Key, c.After, c.Dots)
-	m.setUse(op)
-	m.writer = 0
-	for _, e := range c.Events {
-		m.out.Events = append(m.out.Events, types.KeyEvent{Key: op.Key, Event: e})
+	e.writer = op.By
+	e.store.Put(op.Partition, op.Slot, op.Key, c.After, c.Dots)
+	e.setUse(op)
+	e.writer = 0
+	for _, event := range c.Events {
+		*e.events = append(*e.events, types.KeyEvent{Key: op.Key, Event: event})
 	}
 }
+
+// evaluate runs an operation on the rows that its keys have now, and adds those that it touches besides. The outcome is
+// in e.space.
+func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
+	rep := e.store.Replica(op.Partition)
+	e.space.Begin(op.Slot, types.Picture{
+		Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
+	})
+	for i := range g.keys {
+		row, err := e.rowIn(op, g, i)
+		if err != nil {
+			return err
+		}
+		e.space.Give(g.keys[i].Key, row)
+	}
+	e.space.Row = func(key []byte) (causal.Container, bool) {
+		g.keys = append(g.keys, wire.KeyRow{Slot: op.Slot, Key: key})
+		row, failed := e.rowIn(op, g, len(g.keys)-1)
+		err = cmp.Or(err, failed)
+		return row, failed == nil
+	}
+	e.space.Searches = g.searches
+	e.space.Run(op.Code, op.Key, op.Args)
+	return err
+}
+
+// keepAll stores what ran on e.space, all of it or nothing, and answers its result.
+func (e *Evaluator) keepAll(op *wire.Op, g *group, res wire.Result) wire.Result {
+	changes := e.space.Changes()
+	if len(changes) == 0 {
+		*e.events = append(*e.events, e.space.Events...)
+		return res
+	}
+	if text := e.tooLargeTogether(changes); text != "" {
+		return wire.Result{Status: wire.Failed, Err: text}
+	}
+	rep := e.store.Replica(op.Partition)
+	g.copies, g.made, g.creates = make([]wire.KeyRow, 0, len(changes)), nil, e.space.Creates()
+	e.writer = op.By
+	defer func() { e.writer = 0 }()
+	e.store.Together(func() {
+		for i := range changes {
+			c := &changes[i]
+			for range c.Dots {
+				rep.Next()
+			}
+			e.store.Put(op.Partition, op.Slot, c.Key, c.After, c.Dots)
+			g.copies = append(g.copies, wire.KeyRow{Slot: op.Slot, Key: c.Key, Row: c.After})
+			g.made = append(g.made, c.Dots...)
+		}
+	})
+	g.match()
+	e.hlc = e.space.Stamp()
+	*e.events = append(*e.events, e.space.Events...)
+	return res
+}
+
+// tooLarge says why a write is refused after which the key's values would take more than an owner's share of what
+// owners can tell each other. Each owner may be alone on its side of a cut, and afterwards their values stand side by
+// side: beyond MaxRow they would never be replicated. A write that only removes goes on.
+func (e *Evaluator) tooLarge(c *types.Call) (errText string) {
+	if len(c.Dots) == 0 || e.cfg.MaxRow == 0 {
+		return ""
+	}
+	most, bytes := e.cfg.MaxRow/max(1, e.ring.N), c.After.Bytes()
+	if bytes <= most || len(c.After.Find(c.Dots[0]).Payload) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("ERR the values of the key would take %d bytes together, and the most is %d: write less, or "+
+		"remove siblings (VGET, VDEL)", bytes, most)
+}
+
+// tooLargeTogether is tooLarge for rows that travel together.
+func (e *Evaluator) tooLargeTogether(changes []types.Change) (errText string) {
+	most, bytes := e.cfg.MaxRow/max(1, e.ring.N), 0
+	for i := range changes {
+		bytes += changes[i].After.Bytes()
+	}
+	if bytes <= most || e.cfg.MaxRow == 0 {
+		return ""
+	}
+	return fmt.Sprintf(
+		"ERR the values of the keys would take %d bytes together, and the most is %d: write less at once", bytes, most)
+}
+
+// Notify says which events anybody wants to know of. They are told when the coordinator has stored what they are about:
+// whoever reads the key from then on asks it, too. Of a claim that too few owners take it is told all the same.
+func (e *Evaluator) Notify(wanted types.Events) { e.call.Rules.Events = wanted }
+
+// Writer is the client, by Op.By, whose write is being stored: for the Store, during Put. 0: it is not known.
+func (e *Evaluator) Writer() int64 { return e.writer }

@@ -83,17 +83,17 @@ func TestThePeersWordOnFilling(t *testing.T) {
 	x.fill(a, true, true)
 	x.fill(a, false, true)
 	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{Kind: wire.ItemFilling, ID: 1, Blob: []byte{1}}}) // late
-	if !x.machines[b].reaches(x.ids[a], 0) {
+	if !x.machines[b].View.reaches(x.ids[a], 0) {
 		t.Fatal("an older word counts")
 	}
 	x.fill(a, true, true)
-	if x.machines[b].reaches(x.ids[a], 0) || !x.machines[b].reaches(x.ids[a], 9) ||
-		!x.machines[b].reaches(x.ids[c], 0) {
+	if x.machines[b].View.reaches(x.ids[a], 0) || !x.machines[b].View.reaches(x.ids[a], 9) ||
+		!x.machines[b].View.reaches(x.ids[c], 0) {
 		t.Fatal("which replica is being filled?")
 	}
 	x.machines[b].Down(x.now, x.ids[a])
 	x.machines[b].Up(x.ids[a])
-	if !x.machines[b].reaches(x.ids[a], 0) {
+	if !x.machines[b].View.reaches(x.ids[a], 0) {
 		t.Fatal("a word of the old connection counts in the new one")
 	}
 }
@@ -107,7 +107,7 @@ func TestAnOperationUnderWayMovesToAnotherOwner(t *testing.T) {
 		x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 		x.whole[a] = true
 		if code.Code.Write() { // the first owner reads before it writes
-			x.machines[a].ReadFirstUnless(func(ring.Partition) bool { return false })
+			x.machines[a].View.ReadFirstUnless(func(ring.Partition) bool { return false })
 		}
 		id := x.begin(a, code)
 		if _, done := x.done[id]; done {

@@ -18,27 +18,12 @@ func (m *Machine) startFlush(now int64, op *wire.Op, o origin) {
 		p.whole.add(p.self)
 	}
 	for i, owner := range p.owners {
-		if i != p.self && m.reaches(owner, op.Partition) {
+		if i != p.self && m.View.reaches(owner, op.Partition) {
 			p.asked.add(i)
-			m.send(owner, wire.ItemClockRead, p.id).Partition = op.Partition
+			m.out.send(owner, wire.ItemClockRead, p.id).Partition = op.Partition
 		}
 	}
 	m.clockProgress(now, p)
-}
-
-// onClockRead answers what this node has processed of a partition.
-func (m *Machine) onClockRead(from ring.NodeID, it *wire.Item) {
-	answer := m.send(from, wire.ItemClock, it.ID)
-	rep := m.replicaOf(it.Partition)
-	if rep == nil {
-		answer.Flags = wire.FlagRefused
-		return
-	}
-	clock := rep.Clock.Clone()
-	answer.Clock = &clock
-	if m.whole(it.Partition) {
-		answer.Flags = wire.FlagWhole
-	}
 }
 
 func (m *Machine) onClock(now int64, p *pending, at int, it *wire.Item) {
@@ -58,7 +43,7 @@ func (m *Machine) clockProgress(now int64, p *pending) {
 		return
 	}
 	if p.whole.count() < p.need {
-		if p.asked == 0 && !(now < p.deadline && m.comes(p)) {
+		if p.asked == 0 && !(now < p.deadline && m.View.comes(p)) {
 			m.finish(p, status(wire.NoReplicas))
 		}
 		return
@@ -69,8 +54,8 @@ func (m *Machine) clockProgress(now int64, p *pending) {
 	}
 	rep := m.replicaOf(p.op.Partition)
 	if rep == nil ||
-		m.places(p.op.Partition, p.owners)+m.arriving(p.op.Partition, p.owners) < quorum(m.cfg.W, p.owners) {
-		m.finish(p, m.unreachable(p.op, p.owners))
+		m.View.places(p.op.Partition, p.owners)+m.View.arriving(p.op.Partition, p.owners) < quorum(m.cfg.W, p.owners) {
+		m.finish(p, m.View.unreachable(p.op, p.owners))
 		return
 	}
 	dot := rep.Next()
@@ -79,26 +64,14 @@ func (m *Machine) clockProgress(now int64, p *pending) {
 	dropped := p.clock.Clone()
 	m.beginCopies(p, wire.Result{})
 	for i, owner := range p.owners {
-		if i == p.self || !m.reaches(owner, p.op.Partition) || !m.takes(owner) {
+		if i == p.self || !m.View.reaches(owner, p.op.Partition) || !m.View.takes(owner) {
 			continue
 		}
 		p.asked.add(i)
-		it := m.send(owner, wire.ItemFlush, p.id)
+		it := m.out.send(owner, wire.ItemFlush, p.id)
 		it.Partition, it.Life, it.Dot, it.Clock = p.op.Partition, rep.Life, dot, &dropped
 	}
 	m.writeProgress(p)
-}
-
-// onFlush takes in a range tombstone.
-func (m *Machine) onFlush(from ring.NodeID, it *wire.Item) {
-	rep := m.replicaOf(it.Partition)
-	if rep == nil || m.store.Full() {
-		m.send(from, wire.ItemAck, it.ID).Flags = wire.FlagRefused
-		return
-	}
-	m.Promises.heardLife(from, it.Partition, it.Life)
-	Drop(m.store, rep, it.Partition, it.Dot, it.Clock)
-	m.acknowledge(from, it, 0)
 }
 
 // Drop stores a range tombstone once.

@@ -13,7 +13,7 @@ func (x *cluster) fillUp(at int, full, told bool) {
 	x.stores[at].full = full
 	for i, m := range x.machines {
 		if told && i != at {
-			m.Full(x.ids[at], full)
+			m.View.Full(x.ids[at], full)
 		}
 	}
 }

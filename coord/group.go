@@ -1,7 +1,6 @@
 package coord
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"slices"
@@ -43,44 +42,19 @@ const maxRounds = 16
 
 var errKeys = errors.New("the operation finds ever more keys to look at")
 
-// evaluate runs an operation on the rows that its keys have now, and adds those that it touches besides. The outcome is
-// in m.space.
-func (m *Machine) evaluate(now int64, op *wire.Op, g *group) (err error) {
-	rep := m.store.Replica(op.Partition)
-	m.space.Begin(op.Slot, types.Picture{
-		Now: now, HLC: m.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
-	})
-	for i := range g.keys {
-		row, err := m.rowIn(op, g, i)
-		if err != nil {
-			return err
-		}
-		m.space.Give(g.keys[i].Key, row)
-	}
-	m.space.Row = func(key []byte) (causal.Container, bool) {
-		g.keys = append(g.keys, wire.KeyRow{Slot: op.Slot, Key: key})
-		row, failed := m.rowIn(op, g, len(g.keys)-1)
-		err = cmp.Or(err, failed)
-		return row, failed == nil
-	}
-	m.space.Searches = g.searches
-	m.space.Run(op.Code, op.Key, op.Args)
-	return err
-}
-
 // rowIn is the row of the i-th key that an operation goes by.
-func (m *Machine) rowIn(op *wire.Op, g *group, i int) (causal.Container, error) {
+func (e *Evaluator) rowIn(op *wire.Op, g *group, i int) (causal.Container, error) {
 	if i < len(g.apart) {
 		return g.apart[i], nil
 	}
-	return m.store.Look(op.Partition, op.Slot, g.keys[i].Key)
+	return e.store.Look(op.Partition, op.Slot, g.keys[i].Key)
 }
 
 // startGroup begins an operation on several keys at an owner.
 func (m *Machine) startGroup(now int64, op *wire.Op, o origin) {
 	owners, writes := m.ring.OwnersOf(op.Partition), op.Code.Write()
 	g := &group{searches: writes && len(owners) > 1}
-	err := m.evaluate(m.wall(now), op, g)
+	err := m.Eval.evaluate(m.wall(now), op, g)
 	g.searches = false
 	switch {
 	case err != nil && !writes:
@@ -90,9 +64,9 @@ func (m *Machine) startGroup(now int64, op *wire.Op, o origin) {
 		m.deliver(o, m.unreadable(err))
 		return
 	}
-	res := wire.Reply(m.space.Reply)
+	res := wire.Reply(m.Eval.space.Reply)
 	if len(owners) == 1 && writes {
-		m.deliver(o, m.keepAll(op, g, res))
+		m.deliver(o, m.Eval.keepAll(op, g, res))
 		return
 	}
 	if !writes && m.whole(op.Partition) && (op.ReadOne || quorum(m.cfg.R, owners) == 1) {
@@ -118,9 +92,9 @@ func (m *Machine) startGroup(now int64, op *wire.Op, o origin) {
 // owner that votes on it tells whether it holds something of a key that was not seen. So all keys must be among those
 // that it votes on. What overwrites could not be taken back if it was refused.
 func (m *Machine) votesAtOnce(op *wire.Op, g *group, owners []ring.NodeID) bool {
-	s := &m.space
+	s := &m.Eval.space
 	return s.Claims && !s.Skipped && (s.Creates() || s.Removes()) && len(s.Changes()) == len(g.keys) &&
-		!m.lacksSome(op.Partition, owners) && m.majority(op.Partition, owners)
+		!m.View.lacksSome(op.Partition, owners) && m.View.majority(op.Partition, owners)
 }
 
 // askGroup begins to collect the rows of all keys.
@@ -130,7 +104,7 @@ func (m *Machine) askGroup(p *pending) {
 		m.finish(p, wire.Result{Status: wire.TryAgain, Err: errKeys.Error()})
 		return
 	}
-	rows, err := m.rowsOf(p)
+	rows, err := m.Eval.rowsOf(p)
 	if err != nil {
 		m.finish(p, m.unreadable(err))
 		return
@@ -139,11 +113,11 @@ func (m *Machine) askGroup(p *pending) {
 }
 
 // rowsOf is the keys with the rows that the operation goes by.
-func (m *Machine) rowsOf(p *pending) ([]wire.KeyRow, error) {
+func (e *Evaluator) rowsOf(p *pending) ([]wire.KeyRow, error) {
 	rows := slices.Clone(p.group.keys)
 	for i := range rows {
 		var err error
-		if rows[i].Row, err = m.rowIn(p.op, p.group, i); err != nil {
+		if rows[i].Row, err = e.rowIn(p.op, p.group, i); err != nil {
 			return nil, err
 		}
 	}
@@ -167,50 +141,13 @@ func digestOf(it *wire.Item) uint64 {
 	return it.Row.Digest()
 }
 
-// onReadAll answers what this node holds of several keys.
-func (m *Machine) onReadAll(from ring.NodeID, it *wire.Item) {
-	if m.Promises.postpone(from, it.Partition, it) {
-		return
-	}
-	answer := m.send(from, wire.ItemRowAll, it.ID)
-	rep, look := m.replicaOf(it.Partition), m.store.Look
-	if rep == nil {
-		if m.ring == nil || int(it.Partition) >= m.ring.Q || m.ring.Position(it.Partition, m.cfg.Self) >= 0 {
-			answer.Flags = wire.FlagRefused
-			return
-		}
-		look = m.store.Hint
-	}
-	rows := slices.Clone(it.Rows)
-	for i := range rows {
-		var err error
-		if rows[i].Row, err = look(it.Partition, it.Slot, rows[i].Key); err != nil {
-			m.Stats.Unreadable++
-			answer.Flags = wire.FlagRefused
-			return
-		}
-	}
-	if rep != nil && m.whole(it.Partition) {
-		answer.Flags |= wire.FlagWhole
-	}
-	if digestAll(rows) == it.Digest {
-		answer.Flags |= wire.FlagSame
-		return
-	}
-	answer.Rows = flat(rows)
-	if rep != nil && !rep.Flushed.IsZero() {
-		dropped := rep.Flushed.Clone()
-		answer.Clock, answer.Flags = &dropped, answer.Flags|wire.FlagFlushed
-	}
-}
-
 // takeRows is takeAnswer for several keys.
 func (m *Machine) takeRows(rep *causal.Replica, p *pending, it *wire.Item) bool {
 	if len(it.Rows) != len(p.group.keys) {
 		m.finish(p, status(wire.ClusterDown))
 		return false
 	}
-	own, err := m.rowsOf(p)
+	own, err := m.Eval.rowsOf(p)
 	if err != nil {
 		m.finish(p, status(wire.ClusterDown))
 		return false
@@ -224,9 +161,9 @@ func (m *Machine) takeRows(rep *causal.Replica, p *pending, it *wire.Item) bool 
 		for i := range own {
 			key, row := own[i].Key, own[i].Row
 			if it.Has(wire.FlagFlushed) {
-				row = m.strip(p.op, key, row, it.Clock)
+				row = m.owner.strip(p.op, key, row, it.Clock)
 			}
-			changed = m.admit(rep, p.op.Partition, p.op.Slot, key, row, it.Rows[i].Row).Changed || changed
+			changed = m.owner.admit(rep, p.op.Partition, p.op.Slot, key, row, it.Rows[i].Row).Changed || changed
 		}
 	})
 	if changed {
@@ -268,7 +205,7 @@ func (m *Machine) showGroup(now int64, p *pending) {
 
 // confirmGroup answers what a read of several keys, or a write that has only looked, came to.
 func (m *Machine) confirmGroup(p *pending, res wire.Result) {
-	rows, err := m.rowsOf(p)
+	rows, err := m.Eval.rowsOf(p)
 	if err != nil {
 		m.finish(p, m.unreadable(err))
 		return
@@ -282,7 +219,7 @@ func (m *Machine) confirmGroup(p *pending, res wire.Result) {
 // operation touches keys that nobody was asked for, a quorum is asked again.
 func (m *Machine) evaluateAsked(now int64, p *pending) (res wire.Result, done bool) {
 	asked := len(p.group.keys)
-	if err := m.evaluate(now+p.drift, p.op, p.group); err != nil {
+	if err := m.Eval.evaluate(now+p.drift, p.op, p.group); err != nil {
 		m.finish(p, m.unreadable(err))
 		return res, true
 	}
@@ -290,7 +227,7 @@ func (m *Machine) evaluateAsked(now int64, p *pending) (res wire.Result, done bo
 		m.askAgain(p)
 		return res, true
 	}
-	return wire.Reply(m.space.Reply), false
+	return wire.Reply(m.Eval.space.Reply), false
 }
 
 // writeGroup evaluates a write of several keys whose quorum read is done.
@@ -303,14 +240,14 @@ func (m *Machine) writeGroup(now int64, p *pending) {
 	if done {
 		return
 	}
-	votes := m.majority(p.op.Partition, p.owners)
-	if m.space.Claims && !votes && (m.cfg.Strict || !m.space.Removes()) {
-		m.finish(p, m.unreachable(p.op, p.owners))
+	votes := m.View.majority(p.op.Partition, p.owners)
+	if m.Eval.space.Claims && !votes && (m.cfg.Strict || !m.Eval.space.Removes()) {
+		m.finish(p, m.View.unreachable(p.op, p.owners))
 		return
 	}
-	claims := votes && (m.space.Claims || m.space.Compares)
-	if len(m.space.Changes()) == 0 { // it has only looked
-		m.out.Events = append(m.out.Events, m.space.Events...) // a script may have published something
+	claims := votes && (m.Eval.space.Claims || m.Eval.space.Compares)
+	if len(m.Eval.space.Changes()) == 0 { // it has only looked
+		m.out.Events = append(m.out.Events, m.Eval.space.Events...) // a script may have published something
 		m.confirmGroup(p, res)
 		return
 	}
@@ -319,7 +256,7 @@ func (m *Machine) writeGroup(now int64, p *pending) {
 
 // keepGroup stores what ran, and sends it to the others.
 func (m *Machine) keepGroup(p *pending, res wire.Result, claims bool) {
-	if res = m.keepAll(p.op, p.group, res); len(p.group.copies) == 0 {
+	if res = m.Eval.keepAll(p.op, p.group, res); len(p.group.copies) == 0 {
 		m.finish(p, res)
 		return
 	}
@@ -330,39 +267,8 @@ func (m *Machine) keepGroup(p *pending, res wire.Result, claims bool) {
 	m.replicate(p, res, causal.Container{})
 }
 
-// keepAll stores what ran on m.space, all of it or nothing, and answers its result.
-func (m *Machine) keepAll(op *wire.Op, g *group, res wire.Result) wire.Result {
-	changes := m.space.Changes()
-	if len(changes) == 0 {
-		m.out.Events = append(m.out.Events, m.space.Events...)
-		return res
-	}
-	if text := m.tooLargeTogether(changes); text != "" {
-		return wire.Result{Status: wire.Failed, Err: text}
-	}
-	rep := m.store.Replica(op.Partition)
-	g.copies, g.made, g.creates = make([]wire.KeyRow, 0, len(changes)), nil, m.space.Creates()
-	m.writer = op.By
-	defer func() { m.writer = 0 }()
-	m.store.Together(func() {
-		for i := range changes {
-			c := &changes[i]
-			for range c.Dots {
-				rep.Next()
-			}
-			m.store.Put(op.Partition, op.Slot, c.Key, c.After, c.Dots)
-			g.copies = append(g.copies, wire.KeyRow{Slot: op.Slot, Key: c.Key, Row: c.After})
-			g.made = append(g.made, c.Dots...)
-		}
-	})
-	g.match()
-	m.hlc = m.space.Stamp()
-	m.out.Events = append(m.out.Events, m.space.Events...)
-	return res
-}
-
 // refresh makes the copies that are sent what the rows are now; those of a claim stay as they were evaluated.
-func (m *Machine) refresh(p *pending) error {
+func (e *Evaluator) refresh(p *pending) error {
 	g := p.group
 	if p.claim || g.differs {
 		return nil
@@ -372,7 +278,7 @@ func (m *Machine) refresh(p *pending) error {
 		if c < 0 {
 			continue
 		}
-		row, err := m.rowIn(p.op, g, i)
+		row, err := e.rowIn(p.op, g, i)
 		if err != nil {
 			return err
 		}
@@ -428,50 +334,6 @@ func (g *group) match() {
 	}
 }
 
-// onWriteAll takes in rows that a peer coordinated, or writes back, in one piece.
-func (m *Machine) onWriteAll(from ring.NodeID, it *wire.Item) {
-	rep := m.replicaOf(it.Partition)
-	if rep == nil || m.store.Full() || it.Has(wire.FlagClaim) && !m.whole(it.Partition) {
-		m.acknowledge(from, it, wire.FlagRefused)
-		return
-	}
-	m.Promises.heardLife(from, it.Partition, it.Life)
-	own := make([]causal.Container, len(it.Rows))
-	for i := range it.Rows {
-		var err error
-		if own[i], err = m.store.Look(it.Partition, it.Rows[i].Slot, it.Rows[i].Key); err != nil {
-			m.Stats.Unreadable++
-			m.acknowledge(from, it, wire.FlagRefused)
-			return
-		}
-		if d := it.Rows[i].Row.Delta; d != nil && !own[i].Vector.CoversAll(d.From) {
-			m.lacks(from, it)
-			return
-		}
-		if it.Has(wire.FlagPart) && rep.Voids(own[i], it.Rows[i].Row) {
-			m.acknowledge(from, it, wire.FlagRefused)
-			return
-		}
-		if !it.Has(wire.FlagClaim) {
-			continue
-		}
-		if _, ok := rep.FastForward(own[i], it.Rows[i].Row); !ok {
-			m.acknowledge(from, it, wire.FlagRefused|wire.FlagUncovered)
-			return
-		}
-	}
-	f := wire.Flags(0)
-	m.store.Together(func() {
-		for i := range it.Rows {
-			x := &it.Rows[i]
-			if a := m.admit(rep, it.Partition, x.Slot, x.Key, own[i], x.Row); m.beside(&a, it.Life, x.Row) {
-				f = wire.FlagUncovered
-			}
-		}
-	})
-	m.acknowledge(from, it, f)
-}
-
 // voteOnGroupAgain is voteAgain for several keys. If nobody else has written to any of them, the same versions go once
 // more, beside what was read. A group that only created is taken back when it must be refused. Of others nobody can
 // tell.
@@ -495,7 +357,7 @@ func (m *Machine) voteOnGroupAgain(now int64, p *pending) {
 		}
 	}
 	switch {
-	case found < len(g.made) || !m.majority(p.op.Partition, p.owners): // somebody built on it, or nobody can decide
+	case found < len(g.made) || !m.View.majority(p.op.Partition, p.owners): // somebody built on it, or nobody can decide
 		m.finish(p, status(wire.Uncertain))
 		return
 	case alone:
@@ -504,13 +366,13 @@ func (m *Machine) voteOnGroupAgain(now int64, p *pending) {
 		return
 	}
 	g.apart = rest
-	err := m.evaluate(now+p.drift, p.op, g)
+	err := m.Eval.evaluate(now+p.drift, p.op, g)
 	g.apart = nil
-	if err != nil || !g.creates || len(m.space.Changes()) > 0 {
+	if err != nil || !g.creates || len(m.Eval.space.Changes()) > 0 {
 		m.finish(p, status(wire.Uncertain))
 		return
 	}
-	res := wire.Reply(m.space.Reply)
+	res := wire.Reply(m.Eval.space.Reply)
 	m.withdrawGroup(p, rest)
 	m.finish(p, res)
 }
@@ -518,19 +380,19 @@ func (m *Machine) voteOnGroupAgain(now int64, p *pending) {
 // withdrawGroup takes back the versions of a claim that was refused, and nothing else.
 func (m *Machine) withdrawGroup(p *pending, rest []causal.Container) {
 	rep := m.store.Replica(p.op.Partition)
-	m.space.Begin(p.op.Slot, types.Picture{
-		Now: m.wall(m.now), HLC: m.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
+	m.Eval.space.Begin(p.op.Slot, types.Picture{
+		Now: m.wall(m.now), HLC: m.Eval.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
 	})
 	for i, k := range p.group.keys {
 		if p.group.copied[i] >= 0 {
-			m.space.Give(k.Key, rest[i])
-			m.space.On(k.Key, (*types.Call).Bury)
+			m.Eval.space.Give(k.Key, rest[i])
+			m.Eval.space.On(k.Key, (*types.Call).Bury)
 		}
 	}
-	m.keepAll(p.op, p.group, wire.Result{})
+	m.Eval.keepAll(p.op, p.group, wire.Result{})
 	for _, owner := range p.owners {
-		if owner != m.cfg.Self && m.reaches(owner, p.op.Partition) && m.takes(owner) {
-			m.sendCopy(p, owner, 0, causal.Container{})
+		if owner != m.cfg.Self && m.View.reaches(owner, p.op.Partition) && m.View.takes(owner) {
+			m.out.sendCopy(p, owner, 0, causal.Container{})
 		}
 	}
 }

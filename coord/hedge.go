@@ -1,10 +1,6 @@
 package coord
 
-import (
-	"math/bits"
-
-	"shoal/ring"
-)
+import "math/bits"
 
 // patience decides how long an owner may take before another one is asked as well: about the 99th percentile of what
 // answers took lately. Only a tenth of the operations may ask twice, so that a network or a cluster that has become
@@ -79,16 +75,6 @@ func (x *patience) p99() int64 {
 // rounded up to a power of two.
 func (m *Machine) P99() int64 { return m.patience.p99() }
 
-// late notes that the owners which were asked and have not answered lag behind: for a while others are asked first, or
-// each operation that they are asked for would wait for a hedge.
-func (m *Machine) late(p *pending) {
-	for i, owner := range p.owners {
-		if p.asked.has(i) {
-			m.lagging[owner] = m.now + lagsFor
-		}
-	}
-}
-
 // askByNow lets a write ask from now on whether others have what this owner has now. By the old digest they would have
 // to send all of a row that was written to meanwhile, although nothing of it is new here.
 func (p *pending) askByNow(s Store) {
@@ -101,30 +87,5 @@ func (p *pending) askByNow(s Store) {
 	}
 	if p.digest = row.Digest(); p.answered.has(p.self) {
 		p.digests[p.self] = p.digest
-	}
-}
-
-// lags reports whether an owner had to be hedged around lately.
-func (m *Machine) lags(owner ring.NodeID) bool {
-	until, ok := m.lagging[owner]
-	if ok && m.now >= until {
-		delete(m.lagging, owner)
-		ok = false
-	}
-	return ok
-}
-
-// inTurn calls f with the position of each owner that can be asked, this node apart, until it returns false: those that
-// lag behind, or whose disk is full and rows may be old, come last.
-func (m *Machine) inTurn(p *pending, f func(i int) bool) {
-	for _, last := range []bool{false, true} {
-		if last && len(m.lagging) == 0 && len(m.full) == 0 {
-			return
-		}
-		for i, owner := range p.owners {
-			if i != p.self && m.reaches(owner, p.op.Partition) && (m.lags(owner) || !m.takes(owner)) == last && !f(i) {
-				return
-			}
-		}
 	}
 }

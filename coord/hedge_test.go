@@ -100,7 +100,7 @@ func TestNoReadWaitsForAFirstOwnerThatLags(t *testing.T) {
 	if h := x.machines[b].Stats.Hedges; h != hedges {
 		t.Errorf("%d hedges", h)
 	}
-	x.machines[b].lagging[x.ids[c]] = x.now + lagsFor
+	x.machines[b].View.lagging[x.ids[c]] = x.now + lagsFor
 	x.held = map[[2]int]bool{}
 	x.sent = 0
 	if x.do(b, op("get")); x.sent != 2 {
@@ -190,11 +190,11 @@ func TestAWriteAsksWhoIsSentAFrameAnyway(t *testing.T) {
 		want    int
 	}{
 		"nobody is sent anything":   {func(*cluster, *Machine) {}, b},
-		"the third is answered":     {func(x *cluster, m *Machine) { m.send(x.ids[c], wire.ItemAck, 7) }, c},
-		"what the third gets waits": {func(x *cluster, m *Machine) { m.send(x.ids[c], wire.ItemLease, 7) }, b},
+		"the third is answered":     {func(x *cluster, m *Machine) { m.out.send(x.ids[c], wire.ItemAck, 7) }, c},
+		"what the third gets waits": {func(x *cluster, m *Machine) { m.out.send(x.ids[c], wire.ItemLease, 7) }, b},
 		"the third lags": {func(x *cluster, m *Machine) {
-			m.send(x.ids[c], wire.ItemAck, 7)
-			m.lagging[x.ids[c]] = x.now + lagsFor
+			m.out.send(x.ids[c], wire.ItemAck, 7)
+			m.View.lagging[x.ids[c]] = x.now + lagsFor
 		}, b},
 	} {
 		if who := asked(test.prepare); len(who) != 1 || who[0] != test.want {

@@ -1,10 +1,7 @@
 package coord
 
 import (
-	"fmt"
-
 	"shoal/ring"
-	"shoal/types"
 	"shoal/wire"
 )
 
@@ -25,7 +22,7 @@ func (m *Machine) takesLong(p *pending, bytes int) bool {
 		p.deadline = until
 		if p.from != 0 && !p.orphan {
 			c := wire.Coming(wire.ItemResult, p.reply, bytes)
-			*m.send(p.from, c.Kind, c.ID) = c
+			*m.out.send(p.from, c.Kind, c.ID) = c
 		}
 	}
 	p.hedged, p.hedgeAt = true, p.deadline
@@ -57,32 +54,4 @@ func (m *Machine) HeldUp(ms int64) {
 		p.hedgeAt += ms
 		p.held += ms
 	}
-}
-
-// tooLarge says why a write is refused after which the key's values would take more than an owner's share of what
-// owners can tell each other. Each owner may be alone on its side of a cut, and afterwards their values stand side by
-// side: beyond MaxRow they would never be replicated. A write that only removes goes on.
-func (m *Machine) tooLarge(c *types.Call) (errText string) {
-	if len(c.Dots) == 0 || m.cfg.MaxRow == 0 {
-		return ""
-	}
-	most, bytes := m.cfg.MaxRow/max(1, m.ring.N), c.After.Bytes()
-	if bytes <= most || len(c.After.Find(c.Dots[0]).Payload) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("ERR the values of the key would take %d bytes together, and the most is %d: write less, or "+
-		"remove siblings (VGET, VDEL)", bytes, most)
-}
-
-// tooLargeTogether is tooLarge for rows that travel together.
-func (m *Machine) tooLargeTogether(changes []types.Change) (errText string) {
-	most, bytes := m.cfg.MaxRow/max(1, m.ring.N), 0
-	for i := range changes {
-		bytes += changes[i].After.Bytes()
-	}
-	if bytes <= most || m.cfg.MaxRow == 0 {
-		return ""
-	}
-	return fmt.Sprintf(
-		"ERR the values of the keys would take %d bytes together, and the most is %d: write less at once", bytes, most)
 }

@@ -64,7 +64,7 @@ func (ls *Leases) led(p ring.Partition) []*lease {
 // Hold reports whether this node holds a lease of a partition.
 func (ls *Leases) Hold(p ring.Partition) bool {
 	m, others, n := ls.m, ls.led(p), 0
-	if others == nil || len(m.full) > 0 || m.store.Full() || m.passedOver[m.cfg.Self] || !m.whole(p) ||
+	if others == nil || len(m.View.full) > 0 || m.store.Full() || m.View.passedOver[m.cfg.Self] || !m.whole(p) ||
 		m.Promises.Quiet(p, false) {
 		return false
 	}
@@ -125,7 +125,7 @@ func (ls *Leases) ask(at uint64) {
 	}
 	slices.Sort(peers)
 	for _, id := range peers {
-		ls.m.send(id, wire.ItemLease, at)
+		ls.m.out.send(id, wire.ItemLease, at)
 	}
 }
 

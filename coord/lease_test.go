@@ -106,7 +106,7 @@ func TestAWriteWaitsForTheEndOfAPromise(t *testing.T) {
 	x.machines[b].Down(x.now, x.ids[a])
 	x.machines[c].Down(x.now, x.ids[a])
 	x.held[[2]int{b, a}], x.held[[2]int{c, a}] = true, true
-	x.machines[b].lost, x.machines[c].lost = map[ring.NodeID]int64{}, map[ring.NodeID]int64{}
+	x.machines[b].View.lost, x.machines[c].View.lost = map[ring.NodeID]int64{}, map[ring.NodeID]int64{}
 	set := x.begin(b, plainSet("newer"))
 	get := x.begin(c, op("get"))
 	if r := x.do(a, op("get")); string(r.Value) != "v" {

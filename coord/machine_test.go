@@ -68,8 +68,8 @@ func newClusterOf(t *testing.T, members int) *cluster {
 func (x *cluster) giveUp() {
 	for _, m := range x.machines {
 		m.Tick(x.now)
-		m.stoodUntil = 0
-		clear(m.lost)
+		m.View.stoodUntil = 0
+		clear(m.View.lost)
 		m.Tick(x.now)
 	}
 }
@@ -328,7 +328,7 @@ func TestAnOwnerThatIsNotWholeDoesNotCount(t *testing.T) {
 func TestAReplicaThatIsBehindReadsFirst(t *testing.T) {
 	x := newCluster(t)
 	current := false
-	x.machines[a].ReadFirstUnless(func(ring.Partition) bool { return current })
+	x.machines[a].View.ReadFirstUnless(func(ring.Partition) bool { return current })
 	x.do(a, plainSet("v"))
 	current = true
 	x.do(a, plainSet("v"))
@@ -411,12 +411,12 @@ func TestDeadlinesAllowForSkew(t *testing.T) {
 		return []wire.Item{{Kind: wire.ItemOp, ID: 7, Op: &set, Deadline: sent + 1000}}
 	}
 	m := x.machines[a]
-	m.Heard(x.now+ahead+2, x.ids[d], uint64(x.now)<<16)
+	m.View.Heard(x.now+ahead+2, x.ids[d], uint64(x.now)<<16)
 	m.Step(x.now+ahead+2, x.ids[d], forwarded(x.now))
 	if m.Stats.Late != 0 {
 		t.Fatal("in time, and taken for late")
 	}
-	m.Heard(x.now+ahead+1300, x.ids[d], uint64(x.now)<<16)
+	m.View.Heard(x.now+ahead+1300, x.ids[d], uint64(x.now)<<16)
 	m.Step(x.now+ahead+1300, x.ids[d], forwarded(x.now))
 	if m.Stats.Late != 1 {
 		t.Fatal("1.3 s on the way, and not taken for late")
@@ -565,7 +565,7 @@ func TestAReadThatOwnersAgreeOnLooksOnce(t *testing.T) {
 		Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("2"),
 	})
 	x.stores[b].rows["k"] = newer
-	x.machines[a].lagging[x.ids[c]] = x.now + 1 // b is asked
+	x.machines[a].View.lagging[x.ids[c]] = x.now + 1 // b is asked
 	if r := x.do(a, op("get")); string(r.Value) != "2" {
 		t.Fatalf("%+v", r)
 	}

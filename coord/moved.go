@@ -17,8 +17,8 @@ import (
 
 // installed lets operations go on whose partitions have other owners now.
 func (m *Machine) installed(now int64) {
-	m.at(now)
-	m.mapped = now
+	m.View.at(now)
+	m.View.mapped = now
 	for _, id := range slices.Clone(m.waiting.snapshot()) {
 		if p := m.waiting.find(id); p != nil && !slices.Equal(p.owners, m.ring.OwnersOf(p.op.Partition)) {
 			m.moved(now, p)
@@ -72,48 +72,15 @@ func (m *Machine) beginAgain(now int64, op *wire.Op, o origin) {
 	case m.replicaOf(op.Partition) != nil: // refused it would be passed over, and may be the only owner
 		m.coordinate(now, op, o)
 	default:
-		m.refuse(o)
+		m.out.refuse(o)
 	}
-}
-
-// coming reports whether an owner that is up is about to take its place, which takes a moment after a map came; who
-// needs longer is as one that is being filled. One that has refused may not have said yet that it does not act for the
-// place.
-func (m *Machine) coming(part ring.Partition, o ring.NodeID, refused bool) bool {
-	if m.ring.PriorOf(part, o) == 0 || m.now >= m.mapped+m.cfg.Timeout {
-		return false
-	}
-	if o == m.cfg.Self {
-		return m.selfFilling(part)
-	}
-	return m.up[o] && (refused || !m.reaches(o, part))
-}
-
-// comes reports whether an operation has such an owner.
-func (m *Machine) comes(p *pending) bool {
-	for i, o := range p.owners {
-		if m.coming(p.op.Partition, o, p.refused.has(i)) {
-			return true
-		}
-	}
-	return false
-}
-
-// arriving is the number of such owners.
-func (m *Machine) arriving(part ring.Partition, owners []ring.NodeID) (n int) {
-	for _, o := range owners {
-		if m.coming(part, o, false) {
-			n++
-		}
-	}
-	return n
 }
 
 // await keeps an operation that nobody can do at the moment until somebody has taken a place, or this node has found
 // the others after its boot, and reports whether it did.
 func (m *Machine) await(now int64, op *wire.Op, o origin) bool {
 	owners := m.ring.OwnersOf(op.Partition)
-	if now >= o.deadline || m.arriving(op.Partition, owners) == 0 && !dials(m, owners) {
+	if now >= o.deadline || m.View.arriving(op.Partition, owners) == 0 && !m.View.dials(owners) {
 		return false
 	}
 	p := m.begin(now, op, o)
@@ -125,9 +92,9 @@ func (m *Machine) await(now int64, op *wire.Op, o origin) bool {
 func (m *Machine) mustHave(p *pending) {
 	p.need, p.must = quorum(m.cfg.W, p.owners), 0
 	if p.claim {
-		p.need = m.votes(p.owners)
+		p.need = m.View.votes(p.owners)
 	}
-	if first, ok := m.first(p.op.Partition, p.owners); ok && first != m.cfg.Self {
+	if first, ok := m.View.first(p.op.Partition, p.owners); ok && first != m.cfg.Self {
 		p.must.add(position(p.owners, first))
 	}
 	for i := range p.owners {
@@ -146,19 +113,19 @@ func (m *Machine) copyAt(p *pending, at int) int {
 	}
 	if p.op.Code == wire.OpFlush {
 		dropped := p.clock.Clone()
-		it := m.send(p.owners[at], wire.ItemFlush, p.id)
+		it := m.out.send(p.owners[at], wire.ItemFlush, p.id)
 		it.Partition, it.Life, it.Dot, it.Clock = p.op.Partition, p.flush.Actor, p.flush, &dropped
 		p.asked.add(at)
 		return 0
 	}
-	row, err := m.rowOf(p)
+	row, err := m.Eval.rowOf(p)
 	if err != nil {
 		return -1
 	}
-	if p.group == nil && !p.claim && p.wrote() && !p.repeated && m.joined(row, p.made) {
+	if p.group == nil && !p.claim && p.wrote() && !p.repeated && m.owner.joined(row, p.made) {
 		p.beside = true // whoever takes this row cannot tell that the write had not seen all of it
 	}
-	m.sendCopy(p, p.owners[at], p.id, row).Flags = p.mark()
+	m.out.sendCopy(p, p.owners[at], p.id, row).Flags = p.mark()
 	p.asked.add(at)
 	return p.copySize(row)
 }

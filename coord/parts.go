@@ -151,7 +151,7 @@ func (x *Parts) take(now int64, which, waits func(*part) bool) {
 		return mine
 	})
 	for _, p := range ready {
-		x.m.at(now)
+		x.m.View.at(now)
 		_, items, err := wire.DecodeFrame(p.frame)
 		if err != nil || len(items) != 1 {
 			continue // it was just encoded

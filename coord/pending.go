@@ -136,7 +136,7 @@ func (m *Machine) finish(p *pending, r wire.Result) {
 		m.patience.saw(m.now - p.begun)
 	}
 	if r.Status == wire.OK {
-		m.setUse(p.op)
+		m.Eval.setUse(p.op)
 	}
 	followers := p.followers
 	m.deliver(m.forget(p), r)
@@ -147,7 +147,7 @@ func (m *Machine) finish(p *pending, r wire.Result) {
 func (m *Machine) forget(p *pending) origin {
 	o := p.origin()
 	m.waiting.remove(p)
-	m.leave(p)
+	m.sharedReads.leave(p)
 	m.patience.ended()
 	p.clear()
 	if len(m.free) < maxFree {
@@ -189,7 +189,7 @@ func (m *Machine) deliver(o origin, r wire.Result) {
 		m.out.Done = append(m.out.Done, Done{Token: o.token, Index: o.index, Result: r})
 		return
 	}
-	m.answer(o.from, wire.ItemResult, o.reply, &r)
+	m.out.answer(o.from, wire.ItemResult, o.reply, &r)
 }
 
 func status(s wire.Status) wire.Result { return wire.Result{Status: s} }

@@ -67,13 +67,13 @@ func (ps *Promises) onLease(from ring.NodeID, it *wire.Item) {
 		ps.to[from] = x
 		return
 	}
-	if ps.m.cfg.Lease == 0 || ps.m.ring == nil || !ps.m.up[from] || ps.m.passedOver[from] || !ps.m.takes(from) ||
+	if ps.m.cfg.Lease == 0 || ps.m.ring == nil || !ps.m.View.up[from] || ps.m.View.passedOver[from] || !ps.m.View.takes(from) ||
 		ps.m.Uptime < max(ps.all, x.rest) || len(ps.until)+len(ps.coming) > 0 {
 		return
 	}
 	x.until = ps.m.Uptime + ps.m.cfg.Lease
 	ps.to[from] = x
-	yes := ps.m.send(from, wire.ItemLeased, it.ID)
+	yes := ps.m.out.send(from, wire.ItemLeased, it.ID)
 	yes.Digest, yes.Life = uint64(ps.m.cfg.Lease), x.strange
 }
 
@@ -137,7 +137,7 @@ func (ps *Promises) Quiet(p ring.Partition, known bool) bool {
 			return true
 		}
 	}
-	return slices.Contains(ps.coming, p) && !m.selfFilling(p)
+	return slices.Contains(ps.coming, p) && !m.View.selfFilling(p)
 }
 
 // postpone keeps an answer to a peer until a promise to somebody else is over, and reports whether it did. The item is
@@ -180,7 +180,7 @@ func (ps *Promises) keepPromises() {
 		}
 	}
 	ps.coming = slices.DeleteFunc(ps.coming, func(p ring.Partition) bool {
-		acts := !ps.m.selfFilling(p)
+		acts := !ps.m.View.selfFilling(p)
 		if acts {
 			ps.beQuiet(p, silence{until: ps.m.Uptime + ps.m.cfg.Lease})
 		}
@@ -195,11 +195,11 @@ func (ps *Promises) keepPromises() {
 		case x.item.Kind == wire.ItemInvalid:
 			ps.m.deliver(x.origin, x.result)
 		case x.item.Kind == wire.ItemRead:
-			ps.m.onRead(x.to, &x.item)
+			ps.m.owner.onRead(x.to, &x.item)
 		case x.item.Kind == wire.ItemReadAll:
-			ps.m.onReadAll(x.to, &x.item)
+			ps.m.owner.onReadAll(x.to, &x.item)
 		default:
-			ps.m.send(x.to, x.item.Kind, x.item.ID).Flags = x.item.Flags
+			ps.m.out.send(x.to, x.item.Kind, x.item.ID).Flags = x.item.Flags
 		}
 	}
 }
@@ -228,7 +228,7 @@ func (ps *Promises) install(was *ring.Map) {
 		if ps.m.ring.Position(p, ps.m.cfg.Self) < 0 {
 			continue
 		}
-		if ps.m.selfFilling(p) {
+		if ps.m.View.selfFilling(p) {
 			ps.coming = append(ps.coming, p)
 		} else if was != nil && was.Position(p, ps.m.cfg.Self) < 0 {
 			ps.beQuiet(p, silence{until: ps.m.Uptime + ps.m.cfg.Lease})

@@ -2,7 +2,6 @@ package coord
 
 import (
 	"shoal/causal"
-	"shoal/ring"
 	"shoal/wire"
 )
 
@@ -12,9 +11,9 @@ func (m *Machine) startRead(now int64, op *wire.Op, o origin) {
 		m.startGroup(now, op, o)
 		return
 	}
-	if m.uses != nil && op.Code.AsksUse() { // it is no use itself
-		m.uses.Overlook(true)
-		defer m.uses.Overlook(false)
+	if m.Eval.uses != nil && op.Code.AsksUse() { // it is no use itself
+		m.Eval.uses.Overlook(true)
+		defer m.Eval.uses.Overlook(false)
 	}
 	row, err := m.store.Look(op.Partition, op.Slot, op.Key)
 	if err != nil {
@@ -28,21 +27,21 @@ func (m *Machine) startRead(now int64, op *wire.Op, o origin) {
 	}
 	owners := m.ring.OwnersOf(op.Partition)
 	if m.whole(op.Partition) && (op.ReadOne || quorum(m.cfg.R, owners) == 1) {
-		m.deliver(o, m.evalRead(m.wall(now), op, row))
+		m.deliver(o, m.Eval.evalRead(m.wall(now), op, row))
 		return
 	}
 	if m.Leases.leads(op.Partition) && m.Leases.heldByR(op.Partition, op.Key, &row) {
 		m.Stats.Alone++
-		m.deliver(o, m.evalRead(m.wall(now), op, row))
+		m.deliver(o, m.Eval.evalRead(m.wall(now), op, row))
 		return
 	}
 	if m.follow(now, op, o, row) {
 		return
 	}
 	p := m.begin(now, op, o)
-	m.lead(p)
+	m.sharedReads.lead(p)
 	m.Leases.watch(p, &row)
-	p.early, p.result = true, m.evalRead(m.wall(now), op, row)
+	p.early, p.result = true, m.Eval.evalRead(m.wall(now), op, row)
 	m.ask(now, p, row.Digest())
 }
 
@@ -50,7 +49,7 @@ func (m *Machine) startRead(now int64, op *wire.Op, o origin) {
 func (m *Machine) readElsewhere(now int64, op *wire.Op, o origin, err error) {
 	if o.from == 0 {
 		for _, owner := range m.ring.OwnersOf(op.Partition) {
-			if m.reaches(owner, op.Partition) {
+			if m.View.reaches(owner, op.Partition) {
 				m.Stats.Unreadable++
 				m.forward(now, op, o, owner)
 				return
@@ -76,19 +75,19 @@ func (m *Machine) ask(now int64, p *pending, digest uint64) {
 	p.need = quorum(m.cfg.R, p.owners)
 	if p.op.Code.Keyed() && !p.op.Code.Write() && p.op.ReadOne {
 		p.need = 1
-	} else if m.hidesWrites(p) {
+	} else if m.View.hidesWrites(p) {
 		p.need = len(p.owners)
 	} else if p.claim {
-		p.need = m.votes(p.owners)
+		p.need = m.View.votes(p.owners)
 	}
 	if m.whole(p.op.Partition) {
 		p.answered.add(p.self)
 		p.whole.add(p.self)
 		p.digests[p.self] = p.digest
 	}
-	if first, ok := m.first(p.op.Partition, p.owners); ok && first != m.cfg.Self {
+	if first, ok := m.View.first(p.op.Partition, p.owners); ok && first != m.cfg.Self {
 		m.askOwner(p, position(p.owners, first))
-		if m.lags(first) {
+		if m.View.lags(first) {
 			m.askQuick(p)
 		}
 	}
@@ -99,11 +98,11 @@ func (m *Machine) ask(now int64, p *pending, digest uint64) {
 // askQuick asks one more owner beside one that lags behind, so that nobody waits for that one. It asks no other that
 // lags: a cluster that is slow as a whole gets no more questions.
 func (m *Machine) askQuick(p *pending) {
-	m.inTurn(p, func(i int) bool {
+	m.View.inTurn(p, func(i int) bool {
 		if p.asked.has(i) {
 			return true
 		}
-		if !m.lags(p.owners[i]) {
+		if !m.View.lags(p.owners[i]) {
 			m.askOwner(p, i)
 		}
 		return false
@@ -112,7 +111,7 @@ func (m *Machine) askQuick(p *pending) {
 
 // askMore asks up to n live owners that were not asked yet.
 func (m *Machine) askMore(p *pending, n int) {
-	m.inTurn(p, func(i int) bool {
+	m.View.inTurn(p, func(i int) bool {
 		if n > 0 && !p.asked.has(i) && !p.answered.has(i) && !p.refused.has(i) {
 			m.askOwner(p, i)
 			n--
@@ -124,56 +123,7 @@ func (m *Machine) askMore(p *pending, n int) {
 func (m *Machine) askOwner(p *pending, at int) {
 	p.asked.add(at)
 	p.digests[at] = p.digest
-	m.sendRead(p, p.owners[at])
-}
-
-// sendRead asks a node what it holds.
-func (m *Machine) sendRead(p *pending, to ring.NodeID) {
-	if p.group != nil {
-		it := m.send(to, wire.ItemReadAll, p.id)
-		it.Partition, it.Slot, it.Rows, it.Digest = p.op.Partition, p.op.Slot, p.group.keys, p.digest
-		return
-	}
-	it := m.send(to, wire.ItemRead, p.id)
-	it.Partition, it.Slot, it.Key, it.Digest = p.op.Partition, p.op.Slot, p.op.Key, p.digest
-	if p.mayGoTo(to) {
-		it.Flags = wire.FlagHandedOver
-	}
-}
-
-// onRead answers what this node holds of a key.
-func (m *Machine) onRead(from ring.NodeID, it *wire.Item) {
-	if m.Promises.postpone(from, it.Partition, it) {
-		return
-	}
-	answer := m.send(from, wire.ItemRow, it.ID)
-	rep := m.replicaOf(it.Partition)
-	if rep == nil {
-		m.answerHint(it, answer)
-		return
-	}
-	row, err := m.store.Look(it.Partition, it.Slot, it.Key)
-	if err != nil {
-		m.Stats.Unreadable++
-		answer.Flags = wire.FlagRefused
-		return
-	}
-	if m.whole(it.Partition) {
-		answer.Flags |= wire.FlagWhole
-	}
-	if row.Digest() == it.Digest {
-		answer.Flags |= wire.FlagSame
-		return
-	}
-	if row.Large() && it.Has(wire.FlagHandedOver) && m.Leads(it.Partition) {
-		answer.Flags = wire.FlagRefused | wire.FlagHandedOver
-		return
-	}
-	answer.Row = row.Flat()
-	if !rep.Flushed.IsZero() { // where no row is, no vector can say that the reader's values were dropped
-		dropped := rep.Flushed.Clone()
-		answer.Clock, answer.Flags = &dropped, answer.Flags|wire.FlagFlushed
-	}
+	m.out.sendRead(p, p.owners[at])
 }
 
 // onRow takes in an owner's answer: it is a late message too, so it goes through the late-message rule into the local
@@ -224,21 +174,12 @@ func (m *Machine) takeAnswer(p *pending, it *wire.Item) bool {
 		return true
 	}
 	if it.Has(wire.FlagFlushed) {
-		row = m.strip(p.op, p.op.Key, row, it.Clock)
+		row = m.owner.strip(p.op, p.op.Key, row, it.Clock)
 	}
-	if m.admit(rep, p.op.Partition, p.op.Slot, p.op.Key, row, it.Row).Changed {
+	if m.owner.admit(rep, p.op.Partition, p.op.Slot, p.op.Key, row, it.Row).Changed {
 		m.Stats.ReadRepairs++
 	}
 	return true
-}
-
-// strip takes from the local row what flushes dropped at another owner. The flush itself comes by pull.
-func (m *Machine) strip(op *wire.Op, key []byte, row causal.Container, dropped *causal.Clock) causal.Container {
-	left := undropped(row, dropped)
-	if len(left.Versions) < len(row.Versions) {
-		m.store.Put(op.Partition, op.Slot, key, left, nil)
-	}
-	return left
 }
 
 // readProgress ends the collecting when R whole owners have answered, or when no more answers can come.
@@ -251,7 +192,7 @@ func (m *Machine) readProgress(now int64, p *pending) {
 		if short := p.need - p.whole.count() - p.asked.count(); short > 0 && now < p.deadline {
 			m.askMore(p, short)
 		}
-		if p.asked != 0 || now < p.deadline && (m.hopes(p.owners) || m.comes(p)) || p.waitsForHints() ||
+		if p.asked != 0 || now < p.deadline && (m.View.hopes(p.owners) || m.View.comes(p)) || p.waitsForHints() ||
 			m.askHints(now, p) {
 			return
 		}
@@ -259,7 +200,7 @@ func (m *Machine) readProgress(now int64, p *pending) {
 			m.writeUnread(now, p)
 			return
 		}
-		if m.cfg.Strict || p.whole == 0 || m.hopes(p.owners) {
+		if m.cfg.Strict || p.whole == 0 || m.View.hopes(p.owners) {
 			m.finish(p, status(wire.ClusterDown))
 			return
 		}
@@ -302,13 +243,13 @@ func (m *Machine) show(now int64, p *pending) {
 		m.showGroup(now, p)
 		return
 	}
-	row, err := m.rowOf(p)
+	row, err := m.Eval.rowOf(p)
 	if err != nil {
 		m.finish(p, m.unshown(err))
 		return
 	}
-	res := m.evalRead(now+p.drift, p.op, row)
-	m.evalFollowers(now+p.drift, p, row)
+	res := m.Eval.evalRead(now+p.drift, p.op, row)
+	m.Eval.evalFollowers(now+p.drift, p, row)
 	m.confirm(p, res, row.Digest(), row)
 }
 
@@ -320,10 +261,10 @@ func (m *Machine) confirm(p *pending, res wire.Result, shown uint64, row causal.
 		switch {
 		case i == p.self && p.answered.has(i):
 			same.add(i) // the local row is what is shown
-		case !p.answered.has(i) || !m.up[owner]:
+		case !p.answered.has(i) || !m.View.up[owner]:
 		case p.digests[i] == shown:
 			same.add(i)
-		case !m.takes(owner):
+		case !m.View.takes(owner):
 			stuck.add(i)
 		default:
 			differ.add(i)
@@ -335,13 +276,13 @@ func (m *Machine) confirm(p *pending, res wire.Result, shown uint64, row causal.
 	}
 	need := min(p.need, quorum(m.cfg.R, p.owners), same.count()+differ.count()+stuck.count())
 	if same.count() >= need {
-		m.repair(p, differ, 0, row)
+		m.out.repair(p, differ, 0, row)
 		m.finish(p, res)
 		return
 	}
 	p.phase, p.result, p.need, p.digest = phaseWriteBack, res, need, shown
 	p.acked, p.asked, p.must, p.standins = same, differ, 0, p.standins[:0]
-	m.repair(p, differ, p.id, row)
+	m.out.repair(p, differ, p.id, row)
 	m.takesLong(p, p.copySize(row))
 	m.writeProgress(p)
 }
@@ -359,20 +300,11 @@ func (m *Machine) onLateRow(p *pending, at int, it *wire.Item) {
 	}
 }
 
-// repair sends the row to owners that hold something else; id 0 when nobody waits for the acknowledgement.
-func (m *Machine) repair(p *pending, owners set, id uint64, row causal.Container) {
-	for i, owner := range p.owners {
-		if owners.has(i) {
-			m.sendCopy(p, owner, id, row).Flags = wire.FlagPart
-		}
-	}
-}
-
 // unconfirmed ends a read whose value no R owners can be brought to hold: some are gone meanwhile, or have no room for
 // it.
 func (m *Machine) unconfirmed(p *pending) {
 	if m.cfg.Strict {
-		m.finish(p, m.unshowable())
+		m.finish(p, unshowable())
 		return
 	}
 	m.Stats.SloppyReads++
@@ -381,6 +313,6 @@ func (m *Machine) unconfirmed(p *pending) {
 
 // unshowable is the answer of a read whose value could not be made durable on R owners: it is not shown, since it
 // might be unshown later.
-func (m *Machine) unshowable() wire.Result {
+func unshowable() wire.Result {
 	return wire.Result{Status: wire.ClusterDown, Err: "the value could not be confirmed by enough owners in time"}
 }

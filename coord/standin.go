@@ -65,47 +65,22 @@ func (p *pending) standin(node ring.NodeID) *standin {
 	return nil
 }
 
-// fallbacksOf is the partition's fallbacks in order, made when they are first needed.
-func (m *Machine) fallbacksOf(p ring.Partition) []ring.NodeID {
-	if m.fallbacks == nil {
-		m.fallbacks = make([][]ring.NodeID, m.ring.Q)
-	}
-	if m.fallbacks[p] == nil {
-		m.fallbacks[p] = m.ring.Fallbacks(p)
-	}
-	return m.fallbacks[p]
-}
-
-// enoughFor reports whether W places can be expected to take a write.
-func (m *Machine) enoughFor(op *wire.Op, owners []ring.NodeID) bool {
-	short := quorum(m.cfg.W, owners) - m.places(op.Partition, owners) - m.arriving(op.Partition, owners)
-	if short <= 0 || m.cfg.Strict || !op.Code.Keyed() {
-		return short <= 0
-	}
-	for _, f := range m.fallbacksOf(op.Partition) {
-		if m.up[f] && m.takes(f) && position(owners, f) < 0 {
-			short--
-		}
-	}
-	return short <= 0
-}
-
 // standIn asks up to n more fallbacks to keep the row as it is now, each for one owner that cannot be asked itself.
 func (m *Machine) standIn(p *pending, n int) {
-	if m.cfg.Strict || p.claim || m.hopes(p.owners) || m.comes(p) || m.replicaOf(p.op.Partition) == nil {
+	if m.cfg.Strict || p.claim || m.View.hopes(p.owners) || m.View.comes(p) || m.replicaOf(p.op.Partition) == nil {
 		return
 	}
 	if p.differs { // a hint is all that the key holds
 		p.differs = false
 	}
-	row, err := m.rowOf(p)
+	row, err := m.Eval.rowOf(p)
 	if err != nil {
 		return
 	}
 	m.takesLong(p, p.copySize(row))
 	place := 0
-	for _, f := range m.fallbacksOf(p.op.Partition) {
-		if !m.up[f] || !m.takes(f) || position(p.owners, f) >= 0 || p.standin(f) != nil {
+	for _, f := range m.View.fallbacksOf(p.op.Partition) {
+		if !m.View.up[f] || !m.View.takes(f) || position(p.owners, f) >= 0 || p.standin(f) != nil {
 			continue
 		}
 		for ; place < len(p.owners); place++ {
@@ -121,7 +96,7 @@ func (m *Machine) standIn(p *pending, n int) {
 			p.hedged = true // what it takes says nothing of owners
 		}
 		p.standins = append(p.standins, standin{node: f, place: place})
-		it := m.sendCopy(p, f, p.id, row)
+		it := m.out.sendCopy(p, f, p.id, row)
 		if it.Kind = wire.ItemHint; p.group != nil {
 			it.Kind = wire.ItemHintAll
 		}
@@ -168,13 +143,13 @@ func (m *Machine) askHints(now int64, p *pending) bool {
 	if m.cfg.Strict || p.whole == 0 || now >= p.deadline || len(p.standins) > 0 || !p.op.Code.Keyed() {
 		return false
 	}
-	for _, f := range m.fallbacksOf(p.op.Partition) {
+	for _, f := range m.View.fallbacksOf(p.op.Partition) {
 		if len(p.standins) == len(p.owners) {
 			break
 		}
-		if m.up[f] && position(p.owners, f) < 0 {
+		if m.View.up[f] && position(p.owners, f) < 0 {
 			p.standins = append(p.standins, standin{node: f, place: -1})
-			m.sendRead(p, f)
+			m.out.sendRead(p, f)
 		}
 	}
 	p.hedgeAt, p.hedged = now+m.cfg.Hedge, true
@@ -191,23 +166,4 @@ func (p *pending) giveUpHints() {
 	for i := range p.standins {
 		p.standins[i].state = standinOut
 	}
-}
-
-// answerHint answers a read at a node that is no owner from what it keeps for owners. It never counts towards R.
-func (m *Machine) answerHint(it, answer *wire.Item) {
-	if m.ring == nil || int(it.Partition) >= m.ring.Q || m.ring.Position(it.Partition, m.cfg.Self) >= 0 {
-		answer.Flags = wire.FlagRefused
-		return
-	}
-	row, err := m.store.Hint(it.Partition, it.Slot, it.Key)
-	if err != nil {
-		m.Stats.Unreadable++
-		answer.Flags = wire.FlagRefused
-		return
-	}
-	if row.Digest() == it.Digest {
-		answer.Flags = wire.FlagSame
-		return
-	}
-	answer.Row = row
 }

@@ -235,11 +235,11 @@ func TestFallbacksAreForgottenWithTheirMap(t *testing.T) {
 	x := sloppy(t)
 	x.expect(x.do(a, plainSet("v")), wire.OK)
 	m := x.machines[a]
-	if len(m.fallbacks) != 1 {
+	if len(m.View.fallbacks) != 1 {
 		t.Fatal("not kept")
 	}
 	m.Install(0, m.ring)
-	if m.fallbacks != nil || len(m.fallbacksOf(ring.Partition(0))) != 2 {
+	if m.View.fallbacks != nil || len(m.View.fallbacksOf(ring.Partition(0))) != 2 {
 		t.Fatal("kept for the next map")
 	}
 }

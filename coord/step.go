@@ -10,7 +10,7 @@ import (
 // results come as Done with the token and their index. The operations' bytes must stay unchanged until then. Slot and
 // partition are filled in here.
 func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
-	m.at(now)
+	m.View.at(now)
 	for i := range ops {
 		op := &ops[i]
 		if m.ring == nil {
@@ -74,14 +74,14 @@ func (m *Machine) route(now int64, op *wire.Op, o origin) {
 		return
 	}
 	owners := m.ring.OwnersOf(op.Partition)
-	target, ok := m.first(op.Partition, owners)
-	if !ok || op.Code.Write() && !m.takes(target) {
+	target, ok := m.View.first(op.Partition, owners)
+	if !ok || op.Code.Write() && !m.View.takes(target) {
 		if !m.await(now, op, o) {
-			m.deliver(o, m.unreachable(op, owners))
+			m.deliver(o, m.View.unreachable(op, owners))
 		}
 		return
 	}
-	mine := m.ring.Position(op.Partition, m.cfg.Self) >= 0 && !m.selfFilling(op.Partition)
+	mine := m.ring.Position(op.Partition, m.cfg.Self) >= 0 && !m.View.selfFilling(op.Partition)
 	// only the first owner hears of all uses
 	if mine && (target == m.cfg.Self || !op.Code.Write() && op.Code.Keyed() && !op.Code.AsksUse()) {
 		m.coordinate(now, op, o)
@@ -90,38 +90,13 @@ func (m *Machine) route(now int64, op *wire.Op, o origin) {
 	m.forward(now, op, o, target)
 }
 
-func (m *Machine) forward(now int64, op *wire.Op, o origin, target ring.NodeID) {
-	p := m.begin(now, op, o)
-	m.Stats.Forwarded++
-	m.forwardTo(p, target, 0)
-}
-
-func (m *Machine) forwardTo(p *pending, target ring.NodeID, f wire.Flags) {
-	p.phase, p.target = phaseForward, target
-	p.tries++
-	if p.op.Code.Write() && p.op.Code.Keyed() && !p.op.Code.Spans() && p.self >= 0 && f == 0 &&
-		m.replicaOf(p.op.Partition) != nil && m.takes(m.cfg.Self) && m.whole(p.op.Partition) &&
-		!m.passedOver[m.cfg.Self] {
-		f |= wire.FlagShared
-	}
-	m.sendOp(p, target).Flags = f
-}
-
-// sendOp forwards the operation. Operations of a frame share their deadline, so it is cut down to what the operations
-// of one tick have in common.
-func (m *Machine) sendOp(p *pending, target ring.NodeID) *wire.Item {
-	it := m.send(target, wire.ItemOp, p.id)
-	it.Op, it.Deadline = p.op, m.wall(p.deadline-p.deadline%max(1, m.cfg.Timeout/16))
-	return it
-}
-
 // coordinate evaluates an operation here: this node is an owner.
 func (m *Machine) coordinate(now int64, op *wire.Op, o origin) {
 	if m.store.Replica(op.Partition) == nil {
 		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "this owner has no replica of the partition yet"})
 		return
 	}
-	if !m.serves(op, o) {
+	if !m.View.serves(op, o) {
 		m.elsewhere(now, op, o)
 		return
 	}
@@ -140,8 +115,8 @@ func (m *Machine) coordinate(now int64, op *wire.Op, o origin) {
 	case op.Code.Write():
 		m.startWrite(now, op, o)
 	default:
-		if first, _ := m.first(op.Partition, m.ring.OwnersOf(op.Partition)); first != m.cfg.Self && !o.handed &&
-			m.misleads(op) {
+		if first, _ := m.View.first(op.Partition, m.ring.OwnersOf(op.Partition)); first != m.cfg.Self && !o.handed &&
+			m.View.misleads(op) {
 			m.Stats.HandedOver++
 			m.forwardTo(m.begin(now, op, o), first, wire.FlagHandedOver)
 			return
@@ -150,17 +125,10 @@ func (m *Machine) coordinate(now int64, op *wire.Op, o origin) {
 	}
 }
 
-// misleads reports whether a read must not go by what this owner has: its clock, which decides what has expired, is
-// off; or its disk is full, so that its row may be old for long, and no other owner would be asked.
-func (m *Machine) misleads(op *wire.Op) bool {
-	return m.passedOver[m.cfg.Self] ||
-		quorum(m.cfg.R, m.ring.OwnersOf(op.Partition)) == 1 && !op.ReadOne && m.store.Full()
-}
-
 // Step takes in items of a peer, in the order they were sent. Items this machine has no part in are ignored. The
 // items' bytes must stay unchanged.
 func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Item) {
-	m.at(now)
+	m.View.at(now)
 	m.touchItems(items)
 	for i := range items {
 		if it := &items[i]; !m.Parts.putOff(now, from, it) {
@@ -174,21 +142,24 @@ func (m *Machine) take(now int64, from ring.NodeID, it *wire.Item) {
 	case wire.ItemOp:
 		m.onOp(now, from, it)
 	case wire.ItemWrite:
-		m.onWrite(from, it)
+		m.owner.onWrite(from, it)
 	case wire.ItemWriteAll:
-		m.onWriteAll(from, it)
+		m.owner.onWriteAll(from, it)
 	case wire.ItemLacks:
-		m.onLacks(from, it)
+		m.owner.onLacks(from, it)
 	case wire.ItemReadAll:
-		m.onReadAll(from, it)
+		m.owner.onReadAll(from, it)
 	case wire.ItemFlush:
-		m.onFlush(from, it)
+		m.owner.onFlush(from, it)
 	case wire.ItemRead:
-		m.onRead(from, it)
+		m.owner.onRead(from, it)
 	case wire.ItemClockRead:
-		m.onClockRead(from, it)
+		m.owner.onClockRead(from, it)
 	case wire.ItemFilling:
-		m.onFilling(from, it)
+		if m.View.up[from] {
+			m.View.onFilling(from, it)
+			m.Promises.forgetLives(from)
+		}
 	case wire.ItemLease:
 		m.Promises.onLease(from, it)
 	case wire.ItemLeased:
@@ -205,27 +176,6 @@ func (m *Machine) take(now int64, from ring.NodeID, it *wire.Item) {
 		if p := m.waiting.find(it.ID); p != nil && p.phase == phaseForward && from == p.target {
 			m.onWritten(p, it)
 		}
-	}
-}
-
-// onOp takes in a forwarded operation. It is never forwarded again; an owner may hand it over once.
-func (m *Machine) onOp(now int64, from ring.NodeID, it *wire.Item) {
-	o := origin{
-		from: from, reply: it.ID, partition: it.Op.Partition, deadline: it.Deadline - m.ahead[from].ms,
-		handed: it.Has(wire.FlagHandedOver), shared: it.Has(wire.FlagShared),
-	}
-	switch {
-	case m.ring == nil:
-		m.deliver(o, status(wire.Loading))
-	case now > o.deadline:
-		m.Stats.Late++
-		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "the operation came too late"})
-	case int(it.Op.Partition) >= m.ring.Q || m.ring.Position(it.Op.Partition, m.cfg.Self) < 0:
-		m.refuse(o)
-	case m.Pending() >= m.cfg.MaxPending:
-		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "too many operations in flight"})
-	default:
-		m.coordinate(now, it.Op, o)
 	}
 }
 
@@ -270,25 +220,19 @@ func position(owners []ring.NodeID, n ring.NodeID) int {
 
 // Up says that the connection to a peer stands.
 func (m *Machine) Up(peer ring.NodeID) {
-	m.up[peer] = true
+	m.View.connected(peer, true)
 	m.Leases.connected(peer, true)
-	delete(m.filling, peer)
-	delete(m.full, peer)
 }
 
 // Down says that the connection to a peer is gone: what it was asked it will not answer, and what it asked it does not
 // wait for. Nothing of this connection may reach the next one: there the peer may be a new incarnation, which numbers
 // its own questions from the start, so that an old answer would be taken for one of these.
 func (m *Machine) Down(now int64, peer ring.NodeID) {
-	m.up[peer] = false
+	m.View.at(now)
+	m.View.connected(peer, false)
 	m.Leases.connected(peer, false)
 	m.Promises.dropLater(peer)
-	m.at(now)
-	m.lost[peer] = now
-	delete(m.ahead, peer)
-	delete(m.filling, peer)
-	delete(m.full, peer)
-	m.dropHeld(func(w *heldWrite) bool { return w.from == peer })
+	m.owner.dropHeld(func(w *heldWrite) bool { return w.from == peer })
 	m.Parts.drop(func(x *part) bool { return x.from == peer })
 	for _, id := range m.waiting.snapshot() {
 		p := m.waiting.find(id)
@@ -321,69 +265,15 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 			m.progress(now, p)
 		}
 	}
-	m.dropBox(peer)
-}
-
-// lead is by how many ms a peer's clock is ahead of ours, and how often it had jumped when that was found.
-type lead struct {
-	ms    int64
-	jumps uint16
-}
-
-// Heard takes in the hybrid logical clock that a frame's header carries, before the frame's items. Deadlines are by
-// the sender's clock: the smallest delay seen in this connection says how far that is ahead of ours (or less, by the
-// fastest frame's time on the way), so that a late frame still looks late. The counter in the low bits changes when the
-// sender's clock has jumped: what was seen before says nothing then.
-func (m *Machine) Heard(now int64, peer ring.NodeID, hlc uint64) {
-	x := lead{int64(hlc>>16) - now, uint16(hlc)}
-	if was, ok := m.ahead[peer]; !ok || x.jumps != was.jumps || x.ms > was.ms {
-		m.ahead[peer] = x
-	}
-}
-
-// onResult ends a forwarded operation. A refusal of one of two nodes that a read was forwarded to is not the end; what
-// the command itself answers, be it an error, is.
-func (m *Machine) onResult(now int64, p *pending, from ring.NodeID, it *wire.Item) {
-	if it.Result.Status != wire.OK && it.Result.Form != types.Error && p.also != 0 {
-		if from == p.target {
-			p.target = p.also
-		}
-		p.also = 0
-		return
-	}
-	if it.Has(wire.FlagRefused) {
-		m.retry(now, p, from)
-		return
-	}
-	p.target = from // whose word this is
-	m.finish(p, *it.Result)
-}
-
-// forwardLost: the connection went while the answer was awaited. A read is asked elsewhere; a write may be applied.
-func (m *Machine) forwardLost(now int64, p *pending) {
-	if p.op.Code.Write() {
-		m.finish(p, wire.Result{Status: wire.Uncertain, Reached: 0, Wanted: uint8(quorum(m.cfg.W, p.owners))})
-		return
-	}
-	target, ok := m.first(p.op.Partition, p.owners)
-	if !ok || p.tries > len(p.owners) {
-		m.finish(p, status(wire.ClusterDown))
-		return
-	}
-	if target == m.cfg.Self {
-		op := p.op
-		m.coordinate(now, op, m.forget(p))
-		return
-	}
-	m.forwardTo(p, target, 0)
+	m.out.dropBox(peer)
 }
 
 // Tick lets deadlines and hedges pass. Call it every few milliseconds.
 func (m *Machine) Tick(now int64) {
-	m.at(now)
-	m.ticked = now
+	m.View.at(now)
+	m.View.ticked = now
 	m.Promises.keepPromises()
-	m.dropHeld(func(w *heldWrite) bool { return now-w.came >= heldFor })
+	m.owner.dropHeld(func(w *heldWrite) bool { return now-w.came >= heldFor })
 	m.Parts.tick(now)
 	for _, id := range m.waiting.snapshot() {
 		p := m.waiting.find(id)
@@ -392,7 +282,7 @@ func (m *Machine) Tick(now int64) {
 		case now >= p.deadline:
 			m.Stats.Timeouts++
 			m.expire(now, p)
-		case p.stuck() && m.comes(p):
+		case p.stuck() && m.View.comes(p):
 			p.refused = 0 // who has refused may have taken its place by now
 			m.progress(now, p)
 		case now >= p.hedgeAt && p.waitsForHints():
@@ -424,7 +314,7 @@ func (p *pending) hedgeable() bool {
 
 // hedge asks one more owner to do what the ones asked have not done yet.
 func (m *Machine) hedge(p *pending) {
-	m.late(p)
+	m.View.late(p)
 	switch p.phase {
 	case phaseRead:
 		p.askByNow(m.store)
@@ -443,13 +333,13 @@ func (m *Machine) hedge(p *pending) {
 			m.standIn(p, 1)
 		}
 	case phaseForward:
-		m.lagging[p.target] = m.now + lagsFor
-		m.inTurn(p, func(i int) bool {
+		m.View.lagging[p.target] = m.now + lagsFor
+		m.View.inTurn(p, func(i int) bool {
 			if p.owners[i] == p.target {
 				return true
 			}
 			p.also = p.owners[i]
-			m.sendOp(p, p.also)
+			m.out.sendOp(p, p.also)
 			return false
 		})
 	}
@@ -466,7 +356,7 @@ func (m *Machine) expire(now int64, p *pending) {
 		m.finish(p, status(wire.NoReplicas))
 	case phaseForward:
 		if p.waits {
-			m.finish(p, m.unreachable(p.op, p.owners))
+			m.finish(p, m.View.unreachable(p.op, p.owners))
 			return
 		}
 		if !p.op.Code.Write() {
@@ -477,7 +367,7 @@ func (m *Machine) expire(now int64, p *pending) {
 	case phaseWrite:
 		m.finish(p, wire.Result{Status: wire.Uncertain, Reached: uint8(p.met().count()), Wanted: uint8(p.need)})
 	case phaseWriteBack:
-		m.finish(p, m.unshowable())
+		m.finish(p, unshowable())
 	}
 }
 

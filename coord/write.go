@@ -1,11 +1,9 @@
 package coord
 
 import (
-	"bytes"
 	"slices"
 
 	"shoal/causal"
-	"shoal/ring"
 	"shoal/types"
 	"shoal/wire"
 )
@@ -13,13 +11,13 @@ import (
 // startWrite begins a write at an owner.
 func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 	owners := m.ring.OwnersOf(op.Partition)
-	if !m.enoughFor(op, owners) {
-		if !dials(m, owners) || !m.await(now, op, o) {
-			m.deliver(o, m.unreachable(op, owners))
+	if !m.View.enoughFor(op, owners) {
+		if !m.View.dials(owners) || !m.await(now, op, o) {
+			m.deliver(o, m.View.unreachable(op, owners))
 		}
 		return
 	}
-	first, _ := m.first(op.Partition, owners)
+	first, _ := m.View.first(op.Partition, owners)
 	if first != m.cfg.Self && !o.handed {
 		p := m.begin(now, op, o)
 		m.Stats.HandedOver++
@@ -40,18 +38,18 @@ func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 		return
 	}
 	alone := len(owners) == 1
-	if !alone && m.lacksSome(op.Partition, owners) {
+	if !alone && m.View.lacksSome(op.Partition, owners) {
 		m.readFirst(now, op, o, row, nil)
 		return
 	}
-	m.call.Trial = !alone && row.Large() && !m.Leases.Hold(op.Partition) // with a lease nobody is read first
-	c := m.run(m.wall(now), op, row)
-	if m.call.Trial = false; c.Broken {
+	m.Eval.call.Trial = !alone && row.Large() && !m.Leases.Hold(op.Partition) // with a lease nobody is read first
+	c := m.Eval.run(m.wall(now), op, row)
+	if m.Eval.call.Trial = false; c.Broken {
 		m.Leases.leads(op.Partition) // it would have gained by one
 		m.readFirst(now, op, o, row, nil)
 		return
 	}
-	claims := !alone && c.Claims && m.majority(op.Partition, owners)
+	claims := !alone && c.Claims && m.View.majority(op.Partition, owners)
 	if !alone && c.Looked && !claims { // a vote tells what a quorum would
 		if !m.Leases.leads(op.Partition) || len(c.Dots) == 0 && !m.Leases.heldByR(op.Partition, op.Key, &row) {
 			m.readFirst(now, op, o, row, c)
@@ -64,7 +62,7 @@ func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 		m.deliver(o, res)
 		return
 	}
-	m.keep(op, c)
+	m.Eval.keep(op, c)
 	if alone {
 		m.deliver(o, res)
 		return
@@ -85,11 +83,6 @@ func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 		p.more = slices.Clone(c.Dots[1:])
 	}
 	m.replicate(p, res, row)
-}
-
-// lacksSome reports whether this replica's rows probably lack writes that were acknowledged elsewhere.
-func (m *Machine) lacksSome(p ring.Partition, owners []ring.NodeID) bool {
-	return owners[0] != m.cfg.Self || m.passedOver[m.cfg.Self] || !m.whole(p) || m.current != nil && !m.current(p)
 }
 
 // readFirst reads a quorum before a write, where this replica probably lacks something, and for every write that looks
@@ -127,8 +120,8 @@ func (m *Machine) writeNow(now int64, p *pending) {
 		m.yield(now, p)
 		return
 	}
-	if !m.enoughFor(p.op, p.owners) {
-		m.finish(p, m.unreachable(p.op, p.owners))
+	if !m.View.enoughFor(p.op, p.owners) {
+		m.finish(p, m.View.unreachable(p.op, p.owners))
 		return
 	}
 	if p.group != nil {
@@ -144,7 +137,7 @@ func (m *Machine) writeNow(now int64, p *pending) {
 		m.voteAgain(now, p, row.Flat())
 		return
 	}
-	c := m.run(now+p.drift, p.op, row)
+	c := m.Eval.run(now+p.drift, p.op, row)
 	if p.wrote() && !stands(row, c.After, p.made) {
 		// who replaced it had not seen either what this write met, and may never do so
 		if at := now + p.drift; conflicts(row, at) || len(c.Dots) > 0 && contested(row, c.After, c.Dots[0], at) {
@@ -161,118 +154,23 @@ func (m *Machine) writeNow(now int64, p *pending) {
 		m.confirm(p, res, row.Digest(), row)
 		return
 	}
-	if c.Claims && m.majority(p.op.Partition, p.owners) {
+	if c.Claims && m.View.majority(p.op.Partition, p.owners) {
 		m.claim(p, c)
 		return
 	}
 	if c.Claims && (m.cfg.Strict || !c.Removes()) {
-		m.finish(p, m.unreachable(p.op, p.owners))
+		m.finish(p, m.View.unreachable(p.op, p.owners))
 		return
 	}
 	if p.wrote() { // it was told
 		c.Events = c.Events[:0]
 	}
-	m.keep(p.op, c)
+	m.Eval.keep(p.op, c)
 	if !p.differed && m.answerWithRow(p.op, p.origin(), p.owners, &res, c.After, wire.FlagComplete) {
 		m.forget(p)
 		return
 	}
 	m.replicate(p, res, c.After)
-}
-
-// answerWithRow ends a write that another owner forwarded where two copies are enough: the answer takes the container
-// there, and when that owner has stored it the two are made; the remaining owners are sent theirs and nobody waits for
-// them. It reports whether it could. The flag says what that owner is to do when it holds something that the write had
-// not seen: FlagClaim: take nothing, and go on with the claim; FlagComplete: nothing; none: repeat the write, see
-// again.
-func (m *Machine) answerWithRow(
-	op *wire.Op, o origin, owners []ring.NodeID, res *wire.Result, row causal.Container, f wire.Flags,
-) bool {
-	if !o.shared || o.orphan || !m.up[o.from] || position(owners, o.from) < 0 || m.Promises.Quiet(op.Partition, false) {
-		return false
-	}
-	if quorum(m.cfg.W, owners) > 2 || f == wire.FlagClaim && (m.votes(owners) > 2 || !m.whole(op.Partition)) {
-		return false
-	}
-	if first, ok := m.first(op.Partition, owners); ok && first != m.cfg.Self { // it must be among the W
-		return false
-	}
-	row, _ = travels(row, f == wire.FlagClaim)
-	it := m.answer(o.from, wire.ItemWritten, o.reply, res)
-	it.Life, it.Row = m.store.Replica(op.Partition).Life, row
-	it.Flags = f
-	if row.Delta == nil && len(row.Versions) == 1 && len(op.Args) > 0 && same(row.Versions[0].Payload, op.Args[0]) {
-		it.Flags |= wire.FlagShared
-	}
-	for _, owner := range owners {
-		if owner != m.cfg.Self && owner != o.from && m.reaches(owner, op.Partition) && m.takes(owner) {
-			m.sendRow(owner, 0, op, row).Flags = f & wire.FlagClaim
-		}
-	}
-	return true
-}
-
-// same reports whether two slices are one piece of memory.
-func same(a, b []byte) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
-
-// newestOf is the newest dot of a life in a row: what was claimed, where other elements of a collection stand beside
-// it.
-func newestOf(life causal.Actor, row causal.Container) (d causal.Dot) {
-	for i := range row.Versions {
-		if x := row.Versions[i].Dot; x.Actor == life { // they are sorted
-			d = x
-		}
-	}
-	return d
-}
-
-// onWritten takes in the outcome of a write that this owner had forwarded: with it there are two copies. A replica that
-// began to be filled meanwhile keeps it all the same: it stays there, as what it held before, and its client need not
-// be left in doubt.
-func (m *Machine) onWritten(p *pending, it *wire.Item) {
-	rep := m.store.Replica(p.op.Partition)
-	row, err := m.store.Look(p.op.Partition, p.op.Slot, p.op.Key)
-	if rep == nil || err != nil || !m.lastCopy(max(it.Row.Size(), p.op.Size())) {
-		m.finish(p, wire.Result{Status: wire.Uncertain, Reached: 1, Wanted: 2})
-		return
-	}
-	m.Promises.heardLife(p.target, p.op.Partition, it.Life)
-	if !it.Has(wire.FlagClaim) && m.holdAnswer(p, it, row) {
-		return
-	}
-	m.writer = p.op.By
-	defer func() { m.writer = 0 }()
-	in := it.Row
-	if it.Has(wire.FlagShared) && len(in.Versions) == 1 {
-		v := in.Versions[0]
-		v.Payload = p.op.Args[0]
-		in.Versions = append(m.call.Rules.Arena.Versions(1), v)
-	}
-	if it.Has(wire.FlagClaim) {
-		if p.result = *it.Result; !p.moved && m.accepts(rep, p.op.Partition, p.op.Slot, p.op.Key, row, in) {
-			m.finish(p, p.result)
-			return
-		}
-		m.retains = true // the answer's bytes
-		p.claim, p.made = true, newestOf(it.Life, in)
-		m.again(p)
-		return
-	}
-	if a := m.admit(rep, p.op.Partition, p.op.Slot, p.op.Key, row, in); m.beside(&a, it.Life, in) {
-		m.Stats.Conflicts++
-		if !it.Has(wire.FlagComplete) {
-			p.result = *it.Result
-			p.result.Value = bytes.Clone(it.Result.Value)
-			p.made = newestOf(it.Life, in)
-			m.again(p)
-			return
-		}
-	}
-	if p.moved {
-		m.takeOver(p, *it.Result)
-		return
-	}
-	m.finish(p, *it.Result)
 }
 
 // replicate sends the whole container to the other owners and waits for W copies. This node's own is one. Only as many
@@ -295,13 +193,13 @@ func (m *Machine) replicate(p *pending, res wire.Result, row causal.Container) {
 	chosen := p.must
 	for i, owner := range p.owners { // first those to whom a frame leaves with this tick anyway
 		if want > 0 && i != p.self && !chosen.has(i) && m.out.awaitedBy(owner) &&
-			m.reaches(owner, p.op.Partition) && m.takes(owner) && !m.lags(owner) {
+			m.View.reaches(owner, p.op.Partition) && m.View.takes(owner) && !m.View.lags(owner) {
 			chosen.add(i)
 			want--
 		}
 	}
-	m.inTurn(p, func(i int) bool {
-		if !m.takes(p.owners[i]) {
+	m.View.inTurn(p, func(i int) bool {
+		if !m.View.takes(p.owners[i]) {
 			return true
 		}
 		id := uint64(0)
@@ -312,7 +210,7 @@ func (m *Machine) replicate(p *pending, res wire.Result, row causal.Container) {
 			id = p.id
 			p.asked.add(i)
 		}
-		m.sendCopy(p, p.owners[i], id, row).Flags = p.mark()
+		m.out.sendCopy(p, p.owners[i], id, row).Flags = p.mark()
 		return true
 	})
 	m.writeProgress(p)
@@ -339,8 +237,8 @@ func travels(row causal.Container, vote bool) (_ causal.Container, differs bool)
 // that is said.
 func (m *Machine) copyTo(p *pending, n int, full bool) int {
 	sent, size := 0, 0
-	m.inTurn(p, func(i int) bool {
-		if sent < n && !p.asked.has(i) && !p.acked.has(i) && !p.refused.has(i) && (full || m.takes(p.owners[i])) {
+	m.View.inTurn(p, func(i int) bool {
+		if sent < n && !p.asked.has(i) && !p.acked.has(i) && !p.refused.has(i) && (full || m.View.takes(p.owners[i])) {
 			if size = m.copyAt(p, i); size < 0 {
 				return false
 			}
@@ -361,24 +259,14 @@ func (m *Machine) beginCopies(p *pending, res wire.Result) {
 	p.need = quorum(m.cfg.W, p.owners)
 	p.asked, p.acked, p.must, p.refused, p.standins = 0, 0, 0, 0, p.standins[:0]
 	if p.claim {
-		p.need = m.votes(p.owners)
+		p.need = m.View.votes(p.owners)
 	}
 	if !p.claim || m.whole(p.op.Partition) {
 		p.acked.add(p.self)
 	}
-	if first, ok := m.first(p.op.Partition, p.owners); ok && first != m.cfg.Self {
+	if first, ok := m.View.first(p.op.Partition, p.owners); ok && first != m.cfg.Self {
 		p.must.add(position(p.owners, first))
 	}
-}
-
-// sendCopy sends an operation's row, or those of its group.
-func (m *Machine) sendCopy(p *pending, to ring.NodeID, id uint64, row causal.Container) *wire.Item {
-	if p.group == nil {
-		return m.sendRow(to, id, p.op, row)
-	}
-	it := m.send(to, wire.ItemWriteAll, id)
-	it.Partition, it.Life, it.Rows = p.op.Partition, m.store.Replica(p.op.Partition).Life, flat(p.group.copies)
-	return it
 }
 
 // copySize is about how many bytes that takes.
@@ -390,13 +278,6 @@ func (p *pending) copySize(row causal.Container) int {
 	return it.RowSize()
 }
 
-func (m *Machine) sendRow(to ring.NodeID, id uint64, op *wire.Op, row causal.Container) *wire.Item {
-	it := m.send(to, wire.ItemWrite, id)
-	it.Partition, it.Slot, it.Key = op.Partition, op.Slot, op.Key
-	it.Life, it.Row = m.store.Replica(op.Partition).Life, row.Flat()
-	return it
-}
-
 func (m *Machine) onAck(p *pending, at int, it *wire.Item) {
 	p.asked.drop(at)
 	if it.Has(wire.FlagLacks) && p.group != nil { // each owner says so once at most: all of the rows follow nothing
@@ -406,7 +287,7 @@ func (m *Machine) onAck(p *pending, at int, it *wire.Item) {
 		}
 	}
 	if it.Has(wire.FlagLacks) && p.all != nil && p.phase == phaseWrite {
-		m.sendRow(p.owners[at], p.id, p.op, *p.all).Flags = p.mark()
+		m.out.sendRow(p.owners[at], p.id, p.op, *p.all).Flags = p.mark()
 		p.asked.add(at)
 		return
 	}
@@ -431,7 +312,7 @@ func (m *Machine) writeProgress(p *pending) {
 	if short := p.need - have - p.open().count(); short > 0 {
 		if short -= m.copyTo(p, short, false); short > 0 && p.phase == phaseWrite && p.op.Code.Keyed() {
 			m.standIn(p, short)
-			if !m.hopes(p.owners) {
+			if !m.View.hopes(p.owners) {
 				m.copyTo(p, p.need-have-p.open().count(), true) // there may be room by now
 			}
 		}
@@ -448,142 +329,10 @@ func (m *Machine) writeProgress(p *pending) {
 	case p.claim && p.beside && p.tries < maxVotes:
 		p.tries++
 		m.again(p)
-	case m.now < p.deadline && (m.hopes(p.owners) && p.phase == phaseWrite || m.comes(p)):
+	case m.now < p.deadline && (m.View.hopes(p.owners) && p.phase == phaseWrite || m.View.comes(p)):
 	case p.phase == phaseWriteBack:
 		m.unconfirmed(p)
 	default:
 		m.finish(p, wire.Result{Status: wire.Uncertain, Reached: uint8(have), Wanted: uint8(p.need)})
 	}
-}
-
-// onWrite takes in a container that a peer coordinated, or writes back. Id 0: nobody waits for the acknowledgement.
-func (m *Machine) onWrite(from ring.NodeID, it *wire.Item) {
-	rep := m.replicaOf(it.Partition)
-	if rep == nil || m.store.Full() && !(m.held.awaited(it.Key) && m.lastCopy(it.Row.Size())) {
-		m.acknowledge(from, it, wire.FlagRefused)
-		return
-	}
-	row, err := m.store.Look(it.Partition, it.Slot, it.Key)
-	if err != nil {
-		m.Stats.Unreadable++
-		m.acknowledge(from, it, wire.FlagRefused)
-		return
-	}
-	if it.Has(wire.FlagPart) && rep.Voids(row, it.Row) {
-		m.acknowledge(from, it, wire.FlagRefused)
-		return
-	}
-	m.Promises.heardLife(from, it.Partition, it.Life)
-	if !it.Has(wire.FlagClaim) && m.hold(from, it, row) {
-		return
-	}
-	if it.Has(wire.FlagClaim) {
-		switch {
-		case !m.whole(it.Partition): // it may have forgotten what forbids this
-			m.acknowledge(from, it, wire.FlagRefused)
-		case m.accepts(rep, it.Partition, it.Slot, it.Key, row, it.Row):
-			m.acknowledge(from, it, 0)
-		case it.Row.Delta != nil && !row.Vector.CoversAll(it.Row.Delta.From):
-			m.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)
-		default:
-			m.acknowledge(from, it, wire.FlagRefused|wire.FlagUncovered)
-		}
-		return
-	}
-	m.takeCopy(from, it, rep, row)
-	m.release(it.Key)
-}
-
-// takeCopy merges a copy into the row, and returns the outcome.
-func (m *Machine) takeCopy(
-	from ring.NodeID, it *wire.Item, rep *causal.Replica, row causal.Container,
-) causal.Container {
-	a := m.admit(rep, it.Partition, it.Slot, it.Key, row, it.Row)
-	switch {
-	case !m.beside(&a, it.Life, it.Row):
-		m.acknowledge(from, it, 0)
-	case it.ID == 0 && len(a.Fresh) > 0:
-		m.Stats.Conflicts++ // nobody waits to be told
-	default:
-		m.acknowledge(from, it, wire.FlagUncovered)
-	}
-	return a.Row
-}
-
-// beside reports whether what a container brought stands beside a value that it had not seen. What came first, but was
-// written later, is none: it had seen the container, or is of the same life, which knows what it wrote before. Nor is a
-// value that has ended for everybody: owners reap it at different moments, so that what is written at one after that
-// has not seen what another still has. Elements of one collection are not beside each other, but together, unless they
-// are values of the same one.
-func (m *Machine) beside(a *causal.Admitted, life causal.Actor, in causal.Container) bool {
-	if !a.Uncovered {
-		return false
-	}
-	ended := m.wall(m.now) - 2*skewBound
-	renewed := func(v causal.Version) bool {
-		return v.Kind.Element() && v.Dot.Actor == life && a.Row.Twin(&v, in.Vector, ended)
-	}
-	if slices.ContainsFunc(in.Versions, renewed) {
-		return true
-	}
-	elements := in.Delta != nil ||
-		slices.ContainsFunc(in.Versions, func(v causal.Version) bool { return v.Kind.Element() })
-	unseen := func(v causal.Version) bool {
-		return v.Dot.Actor != life && v.Live(ended) && !in.Vector.Covers(v.Dot) && !(elements && v.Kind.Element())
-	}
-	brought := func(v causal.Version) bool { return in.Find(v.Dot) != nil }
-	return slices.ContainsFunc(a.Row.Versions, unseen) && slices.ContainsFunc(a.Row.Versions, brought)
-}
-
-// joined reports whether this node's row has taken in a value since a write replaced all that it held, of a key or of
-// an element.
-func (m *Machine) joined(row causal.Container, made causal.Dot) bool {
-	own := row.Find(made)
-	if own != nil && own.Kind.Element() && row.Twin(own, nil, m.wall(m.now)-2*skewBound) {
-		return true
-	}
-	return own != nil && slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
-		return v.Dot.Actor != made.Actor && v.Live(m.wall(m.now)-2*skewBound) &&
-			!(own.Kind.Element() && v.Kind.Element())
-	})
-}
-
-// skewBound is how far, ms, the clock of a node that coordinates is from the others' at most.
-const skewBound = 500
-
-// acknowledge answers a copy if anybody waits for that.
-func (m *Machine) acknowledge(from ring.NodeID, it *wire.Item, f wire.Flags) {
-	switch {
-	case it.ID == 0:
-	case f&wire.FlagRefused == 0 && m.Promises.Quiet(it.Partition, false) &&
-		m.Promises.postpone(from, it.Partition, &wire.Item{Kind: wire.ItemAck, ID: it.ID, Flags: f}):
-	default:
-		m.send(from, wire.ItemAck, it.ID).Flags = f
-	}
-}
-
-// admit merges a container into the row by the late-message rule and stores the outcome.
-func (m *Machine) admit(
-	rep *causal.Replica, p ring.Partition, s ring.Slot, key []byte, row, in causal.Container,
-) causal.Admitted {
-	a := rep.Admit(row, in)
-	if a.TwoValues {
-		m.Stats.TwoValues++
-	}
-	if a.Changed || len(a.Fresh) > 0 {
-		m.store.Put(p, s, key, a.Row, a.Fresh)
-	}
-	return a
-}
-
-// replicaOf is the replica of a partition that the ring map gives to this node, nil when it is none of its business or
-// is being filled: then it answers nothing and takes nothing.
-func (m *Machine) replicaOf(p ring.Partition) *causal.Replica {
-	if m.ring == nil || int(p) >= m.ring.Q || m.ring.Position(p, m.cfg.Self) < 0 {
-		return nil
-	}
-	if rep := m.store.Replica(p); rep != nil && !rep.Filling {
-		return rep
-	}
-	return nil
 }

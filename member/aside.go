@@ -30,10 +30,10 @@ func (m *Member) Heard(now int64, from ring.NodeID, h wire.Header, quick bool) {
 		if m.Clock.heard(now, from, h.HLC) {
 			m.Clock.judge(now)
 		}
-		m.Coord.Heard(now, from, h.HLC)
+		m.Coord.View.Heard(now, from, h.HLC)
 	}
-	m.Coord.PassOver(from, h.Capabilities&wire.CapPassOver != 0)
-	m.Coord.Full(from, h.Capabilities&wire.CapFull != 0)
+	m.Coord.View.PassOver(from, h.Capabilities&wire.CapPassOver != 0)
+	m.Coord.View.Full(from, h.Capabilities&wire.CapFull != 0)
 }
 
 // stepAside tells the peers. When the member is back, others have coordinated meanwhile: until all of that was pulled,

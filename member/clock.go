@@ -130,7 +130,7 @@ func (c *Clock) judge(now int64) {
 // SetOff says whether the clock is off: see ClockConfig.Dictated.
 func (c *Clock) SetOff(now int64, off bool) {
 	c.off = off
-	c.m.Coord.PassOver(c.m.cfg.Self, off)
+	c.m.Coord.View.PassOver(c.m.cfg.Self, off)
 	c.m.stepAside(now, off)
 }
 

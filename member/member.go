@@ -131,7 +131,7 @@ func (m *Member) Drive() {
 func (m *Member) Coordinate(cfg coord.Config, whole func(ring.Partition) bool) {
 	cfg.Others = m.Puller
 	m.Coord = coord.New(cfg, m.store, whole)
-	m.Coord.ReadFirstUnless(m.Puller.Current)
+	m.Coord.View.ReadFirstUnless(m.Puller.Current)
 	m.Coord.Parts.Fetch = m.Puller.Fetch
 }
 

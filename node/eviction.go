@@ -122,13 +122,13 @@ func (n *Node) rememberUses() {
 	switch {
 	case by == resp.LeastUsed:
 		n.store.Remember(engine.UseRate)
-		n.mu.Coord.Remembers(uses{n.store.Store, types.Rate})
+		n.mu.Coord.Eval.Remembers(uses{n.store.Store, types.Rate})
 	case by == resp.LongIdle || n.settings.MaxMemory.Load() > 0:
 		n.store.Remember(engine.LastUse)
-		n.mu.Coord.Remembers(uses{n.store.Store, types.Idle})
+		n.mu.Coord.Eval.Remembers(uses{n.store.Store, types.Idle})
 	default:
 		n.store.Remember(engine.NoUses)
-		n.mu.Coord.Remembers(nil)
+		n.mu.Coord.Eval.Remembers(nil)
 	}
 }
 
@@ -301,7 +301,7 @@ func (n *Node) evictable() (own places) {
 			continue
 		}
 		all.add(p, keys)
-		if first, ok := n.mu.Coord.First(p); ok && first == n.id.Node {
+		if first, ok := n.mu.Coord.View.First(p); ok && first == n.id.Node {
 			own.add(p, keys)
 		}
 	}

@@ -245,7 +245,7 @@ func (n *Node) openStore() error {
 		Store: s, log: n.log, logUnread: &loglimit.Limit{},
 		changes: &changes{
 			on: func() bool { return n.server != nil && n.server.Tracks() },
-			by: func() int64 { return n.mu.Coord.Writer() },
+			by: func() int64 { return n.mu.Coord.Eval.Writer() },
 		},
 		written:     func(key []byte) { n.mu.waiters.Changed(key) },
 		fatal:       n.fatal,
@@ -266,7 +266,7 @@ func (n *Node) makeMachines() {
 	}, n.store, n.mu.Puller.Whole)
 	n.mu.relay, n.mu.told = pubsub.NewRelay(n.id.Node), map[uint64]chan struct{}{}
 	n.mu.waiters = coord.NewWaiters(n.id.Node, n.store.Row,
-		func(p ring.Partition) (ring.NodeID, bool) { return n.mu.Coord.First(p) })
+		func(p ring.Partition) (ring.NodeID, bool) { return n.mu.Coord.View.First(p) })
 	n.mu.parked = map[uint64]*parked{}
 	for _, part := range []wire.Part{n.mu.lister, n.mu.relay, n.mu.waiters} {
 		n.mu.Join(part)

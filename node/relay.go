@@ -63,7 +63,7 @@ func (r relay) SetEvents(e types.Events) {
 func (n *Node) notify() {
 	if e := n.mu.relay.Setting().Events; e != n.mu.events {
 		n.mu.events = e
-		n.mu.Coord.Notify(e)
+		n.mu.Coord.Eval.Notify(e)
 	}
 	n.mu.Reaper.Tell(n.now(), n.mu.events&types.ExpiredEvents != 0 || n.server.Tracks())
 }
@@ -72,7 +72,7 @@ func (n *Node) notify() {
 func (n *Node) publishEvents() {
 	events := n.mu.Coord.Effects().Events
 	for _, ref := range n.mu.Reaper.Ended() {
-		if n.mu.events&types.ExpiredEvents != 0 && n.mu.Coord.Leads(ref.Partition) { // each owner notices
+		if n.mu.events&types.ExpiredEvents != 0 && n.mu.Coord.View.Leads(ref.Partition) { // each owner notices
 			events = append(events, types.KeyEvent{
 				Key: ref.Key, Event: types.Event{Class: types.ExpiredEvents, Name: "expired"},
 			})

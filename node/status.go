@@ -143,7 +143,7 @@ func (n *Node) Status() Status {
 	st.Handoff, st.Reap, st.Close = n.mu.Keeper.Stats, n.mu.Reaper.Stats, n.mu.Closer.Stats
 	fills := n.mu.Refiller.Progress()
 	st.Refill = RefillStatus{FillStats: n.mu.Refiller.Stats, Filling: fills.Filling, Taken: fills.Rows}
-	st.PendingTransfers = fills.Filling + n.mu.Coord.PeersFilling()
+	st.PendingTransfers = fills.Filling + n.mu.Coord.View.PeersFilling()
 	st.Former = len(n.mu.Leaver.Holding())
 	if n.mu.closed || shown == nil {
 		return st
@@ -187,7 +187,7 @@ func (n *Node) countKeys(st *Status) {
 	for _, p := range n.store.Partitions() {
 		st.OwnKeys += n.store.Count(p, now)
 		expired := n.store.Expired(p, now)
-		if !n.mu.Coord.Leads(p) {
+		if !n.mu.Coord.View.Leads(p) {
 			continue
 		}
 		n.mu.expired += expired

@@ -362,7 +362,7 @@ func (n *node) frame(now int64, in *input) {
 		n.heard[in.peer] = in.sent
 		n.Heard(now, from, h, !n.w.cfg.large(in.frame))
 	} else { // TCP keeps the order: what a frame that was overtaken says of its sender is over
-		n.Coord.Heard(now, from, h.HLC)
+		n.Coord.View.Heard(now, from, h.HLC)
 	}
 	if !n.admits(now, in, from, h.Epoch, items) {
 		return

@@ -55,7 +55,7 @@ func (m *Machine) follow(now int64, op *wire.Op, o origin, row causal.Container)
 	f := follower{op: op, origin: o}
 	switch same := row.Digest() == p.digest; {
 	case same && p.early:
-		f.result = m.evalRead(m.wall(now), op, row)
+		f.result = m.Eval.evalRead(m.wall(now), op, row)
 	case row.Large():
 		return false // what is larger by now would have to be compared, and sent, once more
 	default:
@@ -67,26 +67,26 @@ func (m *Machine) follow(now int64, op *wire.Op, o origin, row causal.Container)
 }
 
 // lead lets later reads of this tick follow a client's read.
-func (m *Machine) lead(p *pending) {
+func (s sharedReads) lead(p *pending) {
 	if p.from == 0 {
-		m.sharedReads[xxhash.Sum64(p.op.Key)] = p
+		s[xxhash.Sum64(p.op.Key)] = p
 	}
 }
 
-// leave ends that.
-func (m *Machine) leave(p *pending) {
-	if len(m.sharedReads) == 0 || p.phase == phaseForward || !p.op.Code.Keyed() {
+// leave lets no more reads follow an operation.
+func (s sharedReads) leave(p *pending) {
+	if len(s) == 0 || p.phase == phaseForward || !p.op.Code.Keyed() {
 		return
 	}
-	if h := xxhash.Sum64(p.op.Key); m.sharedReads[h] == p {
-		delete(m.sharedReads, h)
+	if h := xxhash.Sum64(p.op.Key); s[h] == p {
+		delete(s, h)
 	}
 }
 
 // evalFollowers evaluates the reads that follow on the row that their leader is about to show.
-func (m *Machine) evalFollowers(now int64, p *pending, row causal.Container) {
+func (e *Evaluator) evalFollowers(now int64, p *pending, row causal.Container) {
 	for i := range p.followers {
-		p.followers[i].result = m.evalRead(now, p.followers[i].op, row)
+		p.followers[i].result = e.evalRead(now, p.followers[i].op, row)
 	}
 }
 

@@ -41,89 +41,67 @@ const (
 )
 
 // hold keeps a difference that came too early, and reports whether it did.
-func (m *Machine) hold(from ring.NodeID, it *wire.Item, row causal.Container) bool {
+func (r *responder) hold(from ring.NodeID, it *wire.Item, row causal.Container) bool {
 	d := it.Row.Delta
 	if d == nil {
 		return false
 	}
-	h := m.held.keys[string(it.Key)]
+	h := r.held.keys[string(it.Key)]
 	if h == nil && row.Vector.CoversAll(d.From) {
 		return false
 	}
-	if m.held.bytes+len(it.Key)+it.Row.Size() > heldMost {
-		m.acknowledge(from, it, wire.FlagRefused)
+	if r.held.bytes+len(it.Key)+it.Row.Size() > heldMost {
+		r.acknowledge(from, it, wire.FlagRefused)
 		return true
 	}
 	if h == nil {
-		h = &held{asked: m.now - askAgain}
-		m.held.keys[string(it.Key)] = h
+		h = &held{asked: r.now - askAgain}
+		r.held.keys[string(it.Key)] = h
 	}
 	b := it.Row.Append(nil)
-	w := heldWrite{from, m.now, *it, len(b)}
+	w := heldWrite{from, r.now, *it, len(b)}
 	w.it.Key = bytes.Clone(it.Key)
 	w.it.Row, _ = causal.DecodeContainer(b) // it was just encoded
 	h.writes = append(h.writes, w)
-	m.held.bytes += len(b)
-	if m.release(it.Key); len(h.writes) > 0 && m.now-h.asked >= askAgain {
-		h.asked = m.now
-		ask := m.send(from, wire.ItemLacks, 0)
+	r.held.bytes += len(b)
+	if r.release(it.Key); len(h.writes) > 0 && r.now-h.asked >= askAgain {
+		h.asked = r.now
+		ask := r.out.send(from, wire.ItemLacks, 0)
 		ask.Partition, ask.Slot, ask.Key = it.Partition, it.Slot, w.it.Key
 	}
 	return true
 }
 
-// holdAnswer keeps the outcome of a write that this owner had forwarded, if it came too early, and reports whether it
-// did. Its client waits.
-func (m *Machine) holdAnswer(p *pending, it *wire.Item, row causal.Container) bool {
-	if it.Row.Delta == nil {
-		return false
-	}
-	p.result = *it.Result
-	p.result.Value = bytes.Clone(it.Result.Value)
-	return m.hold(p.target, &wire.Item{
-		Partition: p.op.Partition, Slot: p.op.Slot, Key: p.op.Key, Life: it.Life, Row: it.Row, Digest: p.id,
-		Flags: it.Flags & wire.FlagComplete,
-	}, row)
-}
-
 // release stores what was held of a key, as far as nothing is missing before it.
-func (m *Machine) release(key []byte) {
-	if len(m.held.keys) == 0 {
+func (r *responder) release(key []byte) {
+	if len(r.held.keys) == 0 {
 		return
 	}
-	h := m.held.keys[string(key)]
+	h := r.held.keys[string(key)]
 	if h == nil {
 		return
 	}
 	for len(h.writes) > 0 {
 		w := &h.writes[0]
-		rep, p := m.replicaOf(w.it.Partition), m.waiting.find(w.it.Digest) // p: it was forwarded from here
+		rep, p := r.replicaOf(w.it.Partition), r.forwarded.find(w.it.Digest)
 		switch {
 		case rep == nil && p != nil:
-			m.finish(p, wire.Result{Status: wire.Uncertain, Reached: 1, Wanted: 2})
-		case rep == nil || m.store.Full() && p == nil:
-			m.acknowledge(w.from, &w.it, wire.FlagRefused)
+			r.released(p, &w.it, nil)
+		case rep == nil || r.store.Full() && p == nil:
+			r.acknowledge(w.from, &w.it, wire.FlagRefused)
 		default:
-			row, err := m.store.Look(w.it.Partition, w.it.Slot, w.it.Key)
+			row, err := r.store.Look(w.it.Partition, w.it.Slot, w.it.Key)
 			if err != nil || !row.Vector.CoversAll(w.it.Row.Delta.From) {
 				return
 			}
-			row = m.takeCopy(w.from, &w.it, rep, row)
-			switch life := w.it.Life; {
-			case p == nil:
-			case !w.it.Has(wire.FlagComplete) && contested(row, w.it.Row, causal.Dot{Actor: life}, m.wall(m.now)):
-				p.made = newestOf(life, w.it.Row)
-				m.again(p)
-			case p.moved:
-				m.takeOver(p, p.result)
-			default:
-				m.finish(p, p.result)
+			if row = r.takeCopy(w.from, &w.it, rep, row); p != nil {
+				r.released(p, &w.it, &row)
 			}
 		}
-		m.held.bytes -= w.size
+		r.held.bytes -= w.size
 		h.writes = h.writes[1:]
 	}
-	delete(m.held.keys, string(key))
+	delete(r.held.keys, string(key))
 }
 
 // awaited reports whether a client waits until a write that is held can be stored. Then there is room for what it
@@ -134,25 +112,25 @@ func (x *heldWrites) awaited(key []byte) bool {
 }
 
 // dropHeld forgets writes that wait.
-func (m *Machine) dropHeld(which func(*heldWrite) bool) {
-	for key, h := range m.held.keys { // order-free: nothing comes of it but less
+func (r *responder) dropHeld(which func(*heldWrite) bool) {
+	for key, h := range r.held.keys { // order-free: nothing comes of it but less
 		h.writes = slices.DeleteFunc(h.writes, func(w heldWrite) bool {
 			gone := which(&w)
 			if gone {
-				m.held.bytes -= w.size
+				r.held.bytes -= w.size
 			}
 			return gone
 		})
 		if len(h.writes) == 0 {
-			delete(m.held.keys, key)
+			delete(r.held.keys, key)
 		}
 	}
 }
 
 // lacks answers a write of several keys of which one is a difference that came too early.
-func (m *Machine) lacks(from ring.NodeID, it *wire.Item) {
+func (r *responder) lacks(from ring.NodeID, it *wire.Item) {
 	if it.ID != 0 {
-		m.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)
+		r.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)
 		return
 	}
 	if it.Has(wire.FlagClaim) { // they would be taken without a vote
@@ -160,23 +138,23 @@ func (m *Machine) lacks(from ring.NodeID, it *wire.Item) {
 	}
 	for i := range it.Rows { // nobody waits for them to come together
 		x := &it.Rows[i]
-		m.onWrite(from, &wire.Item{
+		r.onWrite(from, &wire.Item{
 			Kind: wire.ItemWrite, Partition: it.Partition, Slot: x.Slot, Key: x.Key, Life: it.Life, Row: x.Row,
 		})
 	}
 }
 
 // onLacks sends all of a row to an owner that has asked for it.
-func (m *Machine) onLacks(from ring.NodeID, it *wire.Item) {
-	rep := m.replicaOf(it.Partition)
+func (r *responder) onLacks(from ring.NodeID, it *wire.Item) {
+	rep := r.replicaOf(it.Partition)
 	if rep == nil {
 		return
 	}
-	row, err := m.store.Row(it.Partition, it.Slot, it.Key)
+	row, err := r.store.Row(it.Partition, it.Slot, it.Key)
 	if err != nil {
-		m.Stats.Unreadable++
+		r.Stats.Unreadable++
 		return
 	}
-	whole := m.send(from, wire.ItemWrite, 0)
+	whole := r.out.send(from, wire.ItemWrite, 0)
 	whole.Partition, whole.Slot, whole.Key, whole.Life, whole.Row = it.Partition, it.Slot, it.Key, rep.Life, row
 }

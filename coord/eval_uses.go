@@ -15,15 +15,15 @@ type Uses interface {
 }
 
 // Remembers tells the machine of the uses. nil: none are remembered.
-func (m *Machine) Remembers(u Uses) { m.uses = u }
+func (e *Evaluator) Remembers(u Uses) { e.uses = u }
 
 // setUse lets a key begin with the use that its command says. To look at the key's row for the copies is a use, too, so
 // it is said once more when they are made.
-func (m *Machine) setUse(op *wire.Op) {
-	if m.uses == nil {
+func (e *Evaluator) setUse(op *wire.Op) {
+	if e.uses == nil {
 		return
 	}
 	if u := op.Code.UseSaid(op.Args); u.By != types.Unused {
-		m.uses.Set(op.Partition, op.Slot, op.Key, u)
+		e.uses.Set(op.Partition, op.Slot, op.Key, u)
 	}
 }

@@ -8,20 +8,20 @@ import "shoal/ring"
 // owner for gone, answers from what is left, and has fallbacks keep hints. Where a quorum is left nobody waits.
 
 // at begins a step. Ticks come many times a second: a gap between them says that this node stood still.
-func (m *Machine) at(now int64) {
-	m.now = now
-	if now-m.ticked > m.cfg.Timeout {
-		m.ticked, m.stoodUntil = now, now+m.cfg.Timeout/2
+func (v *View) at(now int64) {
+	v.now = now
+	if now-v.ticked > v.cfg.Timeout {
+		v.ticked, v.stoodUntil = now, now+v.cfg.Timeout/2
 	}
 }
 
 // hopes reports whether one of these owners cannot be reached and may be back in a moment.
-func (m *Machine) hopes(owners []ring.NodeID) bool {
-	if m.now < m.stoodUntil {
+func (v *View) hopes(owners []ring.NodeID) bool {
+	if v.now < v.stoodUntil {
 		return true
 	}
 	for _, o := range owners {
-		if !m.up[o] && m.now < m.lost[o]+m.cfg.Timeout/2 {
+		if !v.up[o] && v.now < v.lost[o]+v.cfg.Timeout/2 {
 			return true
 		}
 	}
@@ -29,10 +29,10 @@ func (m *Machine) hopes(owners []ring.NodeID) bool {
 }
 
 // dials reports whether this node has just begun, and has not met one of these owners yet.
-func dials(m *Machine, owners []ring.NodeID) bool {
+func (v *View) dials(owners []ring.NodeID) bool {
 	for _, o := range owners {
-		if _, met := m.up[o]; !met && o != m.cfg.Self {
-			return m.now < m.stoodUntil
+		if _, met := v.up[o]; !met && o != v.cfg.Self {
+			return v.now < v.stoodUntil
 		}
 	}
 	return false

@@ -1,0 +1,222 @@
+package coord
+
+import (
+	"slices"
+
+	"shoal/causal"
+	"shoal/ring"
+	"shoal/wire"
+)
+
+// onWrite takes in a container that a peer coordinated, or writes back. Id 0: nobody waits for the acknowledgement.
+func (r *responder) onWrite(from ring.NodeID, it *wire.Item) {
+	rep := r.replicaOf(it.Partition)
+	if rep == nil || r.store.Full() && !(r.held.awaited(it.Key) && r.lastCopy(it.Row.Size())) {
+		r.acknowledge(from, it, wire.FlagRefused)
+		return
+	}
+	row, err := r.store.Look(it.Partition, it.Slot, it.Key)
+	if err != nil {
+		r.Stats.Unreadable++
+		r.acknowledge(from, it, wire.FlagRefused)
+		return
+	}
+	if it.Has(wire.FlagPart) && rep.Voids(row, it.Row) {
+		r.acknowledge(from, it, wire.FlagRefused)
+		return
+	}
+	r.promises.heardLife(from, it.Partition, it.Life)
+	if !it.Has(wire.FlagClaim) && r.hold(from, it, row) {
+		return
+	}
+	if it.Has(wire.FlagClaim) {
+		switch {
+		case !r.whole(it.Partition): // it may have forgotten what forbids this
+			r.acknowledge(from, it, wire.FlagRefused)
+		case r.accepts(rep, it.Partition, it.Slot, it.Key, row, it.Row):
+			r.acknowledge(from, it, 0)
+		case it.Row.Delta != nil && !row.Vector.CoversAll(it.Row.Delta.From):
+			r.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)
+		default:
+			r.acknowledge(from, it, wire.FlagRefused|wire.FlagUncovered)
+		}
+		return
+	}
+	r.takeCopy(from, it, rep, row)
+	r.release(it.Key)
+}
+
+// takeCopy merges a copy into the row, and returns the outcome.
+func (r *responder) takeCopy(
+	from ring.NodeID, it *wire.Item, rep *causal.Replica, row causal.Container,
+) causal.Container {
+	a := r.admit(rep, it.Partition, it.Slot, it.Key, row, it.Row)
+	switch {
+	case !r.beside(&a, it.Life, it.Row):
+		r.acknowledge(from, it, 0)
+	case it.ID == 0 && len(a.Fresh) > 0:
+		r.Stats.Conflicts++ // nobody waits to be told
+	default:
+		r.acknowledge(from, it, wire.FlagUncovered)
+	}
+	return a.Row
+}
+
+// onWriteAll takes in rows that a peer coordinated, or writes back, in one piece.
+func (r *responder) onWriteAll(from ring.NodeID, it *wire.Item) {
+	rep := r.replicaOf(it.Partition)
+	if rep == nil || r.store.Full() || it.Has(wire.FlagClaim) && !r.whole(it.Partition) {
+		r.acknowledge(from, it, wire.FlagRefused)
+		return
+	}
+	r.promises.heardLife(from, it.Partition, it.Life)
+	own := make([]causal.Container, len(it.Rows))
+	for i := range it.Rows {
+		var err error
+		if own[i], err = r.store.Look(it.Partition, it.Rows[i].Slot, it.Rows[i].Key); err != nil {
+			r.Stats.Unreadable++
+			r.acknowledge(from, it, wire.FlagRefused)
+			return
+		}
+		if d := it.Rows[i].Row.Delta; d != nil && !own[i].Vector.CoversAll(d.From) {
+			r.lacks(from, it)
+			return
+		}
+		if it.Has(wire.FlagPart) && rep.Voids(own[i], it.Rows[i].Row) {
+			r.acknowledge(from, it, wire.FlagRefused)
+			return
+		}
+		if !it.Has(wire.FlagClaim) {
+			continue
+		}
+		if _, ok := rep.FastForward(own[i], it.Rows[i].Row); !ok {
+			r.acknowledge(from, it, wire.FlagRefused|wire.FlagUncovered)
+			return
+		}
+	}
+	f := wire.Flags(0)
+	r.store.Together(func() {
+		for i := range it.Rows {
+			x := &it.Rows[i]
+			if a := r.admit(rep, it.Partition, x.Slot, x.Key, own[i], x.Row); r.beside(&a, it.Life, x.Row) {
+				f = wire.FlagUncovered
+			}
+		}
+	})
+	r.acknowledge(from, it, f)
+}
+
+// onFlush takes in a range tombstone.
+func (r *responder) onFlush(from ring.NodeID, it *wire.Item) {
+	rep := r.replicaOf(it.Partition)
+	if rep == nil || r.store.Full() {
+		r.out.send(from, wire.ItemAck, it.ID).Flags = wire.FlagRefused
+		return
+	}
+	r.promises.heardLife(from, it.Partition, it.Life)
+	Drop(r.store, rep, it.Partition, it.Dot, it.Clock)
+	r.acknowledge(from, it, 0)
+}
+
+// acknowledge answers a copy if anybody waits for that.
+func (r *responder) acknowledge(from ring.NodeID, it *wire.Item, f wire.Flags) {
+	switch {
+	case it.ID == 0:
+	case f&wire.FlagRefused == 0 && r.promises.Quiet(it.Partition, false) &&
+		r.promises.postpone(from, it.Partition, &wire.Item{Kind: wire.ItemAck, ID: it.ID, Flags: f}):
+	default:
+		r.out.send(from, wire.ItemAck, it.ID).Flags = f
+	}
+}
+
+// admit merges a container into the row by the late-message rule and stores the outcome.
+func (r *responder) admit(
+	rep *causal.Replica, p ring.Partition, s ring.Slot, key []byte, row, in causal.Container,
+) causal.Admitted {
+	a := rep.Admit(row, in)
+	if a.TwoValues {
+		r.Stats.TwoValues++
+	}
+	if a.Changed || len(a.Fresh) > 0 {
+		r.store.Put(p, s, key, a.Row, a.Fresh)
+	}
+	return a
+}
+
+// accepts votes on a claim: it is stored, exactly as it came, or not at all.
+func (r *responder) accepts(
+	rep *causal.Replica, p ring.Partition, s ring.Slot, key []byte, row, in causal.Container,
+) bool {
+	if !r.whole(p) {
+		return false
+	}
+	a, ok := rep.FastForward(row, in)
+	if ok && (a.Changed || len(a.Fresh) > 0) {
+		r.store.Put(p, s, key, a.Row, a.Fresh)
+	}
+	return ok
+}
+
+// strip takes from the local row what flushes dropped at another owner. The flush itself comes by pull.
+func (r *responder) strip(op *wire.Op, key []byte, row causal.Container, dropped *causal.Clock) causal.Container {
+	left := undropped(row, dropped)
+	if len(left.Versions) < len(row.Versions) {
+		r.store.Put(op.Partition, op.Slot, key, left, nil)
+	}
+	return left
+}
+
+// beside reports whether what a container brought stands beside a value that it had not seen. What came first, but was
+// written later, is none: it had seen the container, or is of the same life, which knows what it wrote before. Nor is a
+// value that has ended for everybody: owners reap it at different moments, so that what is written at one after that
+// has not seen what another still has. Elements of one collection are not beside each other, but together, unless they
+// are values of the same one.
+func (r *responder) beside(a *causal.Admitted, life causal.Actor, in causal.Container) bool {
+	if !a.Uncovered {
+		return false
+	}
+	ended := r.wall(r.now) - 2*skewBound
+	renewed := func(v causal.Version) bool {
+		return v.Kind.Element() && v.Dot.Actor == life && a.Row.Twin(&v, in.Vector, ended)
+	}
+	if slices.ContainsFunc(in.Versions, renewed) {
+		return true
+	}
+	elements := in.Delta != nil ||
+		slices.ContainsFunc(in.Versions, func(v causal.Version) bool { return v.Kind.Element() })
+	unseen := func(v causal.Version) bool {
+		return v.Dot.Actor != life && v.Live(ended) && !in.Vector.Covers(v.Dot) && !(elements && v.Kind.Element())
+	}
+	brought := func(v causal.Version) bool { return in.Find(v.Dot) != nil }
+	return slices.ContainsFunc(a.Row.Versions, unseen) && slices.ContainsFunc(a.Row.Versions, brought)
+}
+
+// joined reports whether this node's row has taken in a value since a write replaced all that it held, of a key or of
+// an element.
+func (r *responder) joined(row causal.Container, made causal.Dot) bool {
+	own := row.Find(made)
+	if own != nil && own.Kind.Element() && row.Twin(own, nil, r.wall(r.now)-2*skewBound) {
+		return true
+	}
+	return own != nil && slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
+		return v.Dot.Actor != made.Actor && v.Live(r.wall(r.now)-2*skewBound) &&
+			!(own.Kind.Element() && v.Kind.Element())
+	})
+}
+
+// skewBound is how far, ms, the clock of a node that coordinates is from the others' at most.
+const skewBound = 500
+
+// lastCopies is how many bytes of copies are still taken that were under way when the disk was found to be full: writes
+// that this node forwarded, and that count on it.
+const lastCopies = 256 << 10
+
+// lastCopy reports whether there is room for one more.
+func (r *responder) lastCopy(bytes int) bool {
+	if !r.store.Full() {
+		r.overdrawn = 0
+		return true
+	}
+	r.overdrawn += bytes
+	return r.overdrawn <= lastCopies
+}
