@@ -139,6 +139,21 @@ func TestWhatTheFirstOwnerSaysIsToldAtOnce(t *testing.T) {
 	x.expect(x.do(b, plainSet("newer")), wire.OK)
 }
 
+// The first owner wrote something that only a hint holds, and lost it with its last second.
+func TestWhatAnEarlierBootOfTheFirstOwnerWroteIsStrange(t *testing.T) {
+	for _, booted := range []bool{false, true} {
+		x := newLeasing(t)
+		m := x.machines[b]
+		if booted {
+			m.Promises.Connected(x.ids[a], 99)
+		}
+		m.Took(0, []byte("k"), []causal.Dot{{Actor: newLife(a), Seq: 9}})
+		if quiet := m.Promises.Quiet(0, false); quiet != booted {
+			t.Errorf("another boot: %v, quiet: %v", booted, quiet)
+		}
+	}
+}
+
 // A map makes another owner the first one, and the old one has not heard of it: who has promised it to be quiet is,
 // also to the new one.
 func TestAPromiseOutlivesTheMap(t *testing.T) {

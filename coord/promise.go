@@ -27,6 +27,7 @@ type promise struct {
 	until   int64        // by Uptime
 	rest    int64        // none is given before
 	strange causal.Actor // how often something came that the peer may lack
+	boot    causal.Actor // of the peer, when it was connected last
 }
 
 // Promises are what this node has promised those that answer alone.
@@ -114,7 +115,17 @@ func (ps *Promises) heardLife(from ring.NodeID, p ring.Partition, life causal.Ac
 	}
 }
 
-// forgetLives forgets what a peer's replicas were: one of them is being filled, and will have another life.
+// Connected says with which boot of a peer a connection stands. What an earlier boot wrote the peer may have lost, and
+// it may still come by a hint.
+func (ps *Promises) Connected(peer ring.NodeID, boot causal.Actor) {
+	if x := ps.to[peer]; x.boot != boot {
+		x.boot = boot
+		ps.to[peer] = x
+		ps.forgetLives(peer)
+	}
+}
+
+// forgetLives forgets what a peer's replicas were: some have another life by now, or will have.
 func (ps *Promises) forgetLives(peer ring.NodeID) {
 	for i := range ps.lives {
 		if ps.m.ring.OwnersOf(ring.Partition(i))[0] == peer {

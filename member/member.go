@@ -157,6 +157,7 @@ func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor) {
 	m.peers.up[peer] = true
 	delete(m.Roster.missing, peer)
 	m.Closer.Connected(peer, boot)
+	m.Coord.Promises.Connected(peer, boot)
 	m.Coord.Up(peer)
 	for _, part := range m.parts {
 		part.Up(now, peer)
