@@ -387,7 +387,7 @@ func (m *Refiller) ask(now int64, f *fill) {
 		return
 	}
 	if f.source == 0 && !m.choose(f) {
-		if m.alone(f.partition) {
+		if m.alone(f.partition) && m.others(f) == 0 {
 			m.end(now, f)
 			return
 		}
@@ -406,7 +406,7 @@ func (m *Refiller) ask(now int64, f *fill) {
 }
 
 // alone reports whether nobody is to be waited for who may have anything of a partition: the others were lost for good.
-// Who is to get a place waits for this replica, and what it has comes by pulls.
+// Who is to get a place waits for this replica.
 func (m *Refiller) alone(p ring.Partition) bool {
 	return !slices.ContainsFunc(m.ring.Members, func(x ring.Member) bool {
 		had := (m.ring.Gave(p, x.ID) || m.puller.holds(x.ID, p)) && !m.ring.Coming(p, x.ID)
@@ -422,10 +422,30 @@ func (m *Refiller) patience(now int64, f *fill) int64 {
 
 const mostPatience = 60 // times Retry
 
+// sole reports whether this node is the only owner of a partition, and not just taking that place.
+func (m *Refiller) sole(p ring.Partition) bool {
+	owners := m.ring.OwnersOf(p)
+	return len(owners) == 1 && owners[0] == m.cfg.Self && m.puller.guest(p) == causal.NoGuest
+}
+
+// sources are the nodes that a replica is filled from: the owners. An only owner has nobody but those who had a place
+// before, and they wait for it to act. Each of them may be the newest, so all are merged.
+func (m *Refiller) sources(p ring.Partition) (list []ring.NodeID) {
+	if !m.sole(p) {
+		return slices.Clone(m.ring.OwnersOf(p))
+	}
+	for _, x := range m.ring.Members {
+		if m.ring.Gave(p, x.ID) || m.puller.holds(x.ID, p) {
+			list = append(list, x.ID)
+		}
+	}
+	return list
+}
+
 // choose takes a source: the one that this replica is behind of; else one that may be whole; else any that was not
 // merged yet; else one that was, in case it has become whole meanwhile.
 func (m *Refiller) choose(f *fill) bool {
-	owners := slices.Clone(m.ring.OwnersOf(f.partition))
+	owners := m.sources(f.partition)
 	if prior := m.ring.PriorOf(f.partition, m.cfg.Self); prior != 0 && prior != m.cfg.Self {
 		owners = append(owners, prior)
 	}
@@ -475,7 +495,7 @@ func (m *Refiller) finish(now int64, f *fill, horizon causal.Vector, flushed *ca
 	if !slices.Contains(f.merged, f.source) {
 		f.merged = append(f.merged, f.source)
 	}
-	sound := f.sound
+	sound := f.sound && !m.sole(f.partition)
 	f.drop(now)
 	if !sound && m.others(f) > 0 {
 		return
@@ -483,9 +503,9 @@ func (m *Refiller) finish(now int64, f *fill, horizon causal.Vector, flushed *ca
 	m.end(now, f)
 }
 
-// others is the number of owners that were not merged, but for those that are lost.
+// others is the number of sources that were not merged, but for those that are lost.
 func (m *Refiller) others(f *fill) (n int) {
-	for _, id := range m.ring.OwnersOf(f.partition) {
+	for _, id := range m.sources(f.partition) {
 		if id != m.cfg.Self && !slices.Contains(f.merged, id) && !m.ring.Lost(id) {
 			n++
 		}

@@ -72,6 +72,12 @@ func (m *Refiller) onFilled(now int64, from ring.NodeID, it *wire.Item) {
 	case m.store.Full():
 		f.drop(now)
 		return
+	case it.Has(wire.FlagNothing) && m.sole(f.partition):
+		if f.refused = append(f.refused, from); !slices.Contains(f.merged, from) {
+			f.merged = append(f.merged, from)
+		}
+		f.drop(now)
+		return
 	case it.Has(wire.FlagRefused):
 		f.refused = append(f.refused, from)
 		f.drop(now)

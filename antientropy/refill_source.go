@@ -15,7 +15,9 @@ func (m *Refiller) onFill(from ring.NodeID, it *wire.Item) {
 		Kind: wire.ItemFilled, Flags: wire.FlagRefused, ID: it.ID, Digest: it.Digest, Partition: it.Partition,
 		Repair: &wire.Repair{},
 	}
-	if rep := m.replicaOf(it.Partition); rep != nil && m.collect(rep, it, &answer) {
+	if rep := m.replicaOf(it.Partition); rep == nil && m.ring != nil {
+		answer.Flags |= wire.FlagNothing
+	} else if rep != nil && m.collect(rep, it, &answer) {
 		answer.Flags &^= wire.FlagRefused
 	}
 	m.out = append(m.out, Out{To: from, Item: answer})

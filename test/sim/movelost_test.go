@@ -77,3 +77,18 @@ func TestAWriteRightAfterABoot(t *testing.T) {
 	h.bootAgain(h.nodes[a])
 	h.do(a, opSet)
 }
+
+// The only owner that is left must be filled, just after the other has given its place up. That one waits for it to
+// act, and has all that there is.
+func TestTheOnlyOwnerIsFilledFromWhoLeft(t *testing.T) {
+	h := mover(t, func(c *Config) { c.members, c.start = 2, 2 })
+	b, x := h.owner(0), h.owner(1)
+	h.do(b, opSet)
+	h.leaving(b, x)
+	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
+	h.nodes[b].Refiller.Behind(h.nodes[b].now(), 0, 0)
+	h.until("it acts again", func() bool { return h.acts(b) })
+	if h.nodes[b].Refiller.Stats.Rows == 0 {
+		t.Fatal("it has taken nothing")
+	}
+}
