@@ -13,7 +13,7 @@ type Leavings interface {
 	Replica(p ring.Partition) *causal.Replica
 	Walk(p ring.Partition, deep bool) Walk
 	Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error
-	// Drop deletes replicas, durably. One that is made later begins anew. not: it cannot be done at the moment.
+	// Drop deletes replicas, durably. One that is made later starts over. not: it cannot be done at the moment.
 	Drop(ps ...ring.Partition) (done bool, err error)
 }
 

@@ -45,7 +45,7 @@ func TestMapsAboutOtherPartitionsHoldNoFormerReplica(t *testing.T) {
 		s.leaver.Tick(now)
 	}
 	if !s.dropped {
-		t.Error("the walk begins anew with each map")
+		t.Error("the walk starts over with each map")
 	}
 }
 

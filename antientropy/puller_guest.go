@@ -10,7 +10,7 @@ import (
 
 // How a place of a partition changes hands. The node that is to have it makes a guest, which is filled and then pulls
 // as an owner does, and counts for nothing. When it has nearly all, the map gives it the place. From then on it pulls
-// anew, by that map: whoever answers has the map as well, since a map goes before anything that is said by it, so that
+// again, by that map: whoever answers has the map as well, since a map goes before anything that is said by it, so that
 // the old holder has stopped. The guest acts for the place as soon as everything is here that was acknowledged by older
 // maps.
 
@@ -86,7 +86,7 @@ func (m *Puller) onFormer(now int64, from ring.NodeID, it *wire.Item) {
 }
 
 // worth reports whether a peer is asked: one that is no owner if it holds something, or may while this replica has not
-// all that it should. A former replica is whole by the place that it had, not by one that it is given anew.
+// all that it should. A former replica is whole by the place that it had, not by one that it is given again.
 func (m *Puller) worth(e *pull) bool {
 	p := e.partition
 	return !e.extra || m.holds(e.peer, p) || !e.none && (!m.whole[p] || m.former(p))

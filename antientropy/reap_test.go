@@ -323,7 +323,7 @@ func TestADeletionOfCountsWaitsForThoseUnderWay(t *testing.T) {
 	x.put("k", causal.Version{Kind: causal.KindTombstone, Payload: []byte("all of them")})
 	x.pass(20)
 	for _, g := range x.graves {
-		delete(g.waits, "k") // the store shows a row anew that is written
+		delete(g.waits, "k") // the store shows a row again that is written
 	}
 	x.sync()
 	x.pass(40)

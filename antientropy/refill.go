@@ -112,7 +112,7 @@ type Refiller struct {
 	Stats  FillStats
 }
 
-// NewRefiller makes a refiller without a ring map. It takes its work from the puller and makes that one begin anew with
+// NewRefiller makes a refiller without a ring map. It takes its work from the puller and makes that one start over with
 // each replica that was filled.
 func NewRefiller(cfg FillConfig, store FillStore, puller *Puller) *Refiller {
 	m := &Refiller{

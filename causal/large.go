@@ -250,7 +250,7 @@ func (d *decoder) large(wide bool) Container {
 // widePlace is how many bytes of a place stand before a name in formatWide: all.
 const widePlace = 7
 
-// narrow writes the trees of formatWide anew. All of its stamps are long ones, without the zero.
+// narrow writes the trees of formatWide again. All of its stamps are long ones, without the zero.
 func (d *decoder) narrow(e *Elements) {
 	type entry struct{ key, value []byte }
 	again := func(t btree.Tree, share uint8, placed bool) btree.Tree {

@@ -29,6 +29,10 @@
 //   - NoReplicas, ClusterDown and TryAgain mean that nothing was written anywhere; after the first copy is written
 //     the only failure is Uncertain.
 //
+// The Machine takes operations through their steps. Who can be asked it learns from its View (view*.go), commands it
+// has run by its Evaluator (eval*.go), and what other coordinators ask of this node its responder answers
+// (responder*.go).
+//
 // It knows no command: package types runs them. It holds no rows (Store does, synchronously and deterministically),
 // knows no sockets and no clock, does not decide who is alive or who owns what, keeps no hints (handoff does), and does
 // not bring replicas together outside of reads (antientropy does).

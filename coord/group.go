@@ -357,7 +357,8 @@ func (m *Machine) voteOnGroupAgain(now int64, p *pending) {
 		}
 	}
 	switch {
-	case found < len(g.made) || !m.View.majority(p.op.Partition, p.owners): // somebody built on it, or nobody can decide
+	case found < len(g.made) || !m.View.majority(p.op.Partition, p.owners):
+		// somebody built on it, or nobody can decide
 		m.finish(p, status(wire.Uncertain))
 		return
 	case alone:

@@ -113,7 +113,9 @@ func New(cfg Config, store Store, whole func(ring.Partition) bool) *Machine {
 	}
 	l := &m.local
 	m.View, m.out = newView(l), sender{local: l}
-	m.Eval = Evaluator{local: l, events: &m.out.Events, call: types.Call{Rules: rules}, space: types.Space{Rules: rules}}
+	m.Eval = Evaluator{
+		local: l, events: &m.out.Events, call: types.Call{Rules: rules}, space: types.Space{Rules: rules},
+	}
 	m.owner = responder{
 		local: l, view: &m.View, out: &m.out, promises: &m.Promises, held: heldWrites{keys: map[string]*held{}},
 		forwarded: &m.waiting, released: m.released,

@@ -131,7 +131,7 @@ func (m *Machine) copyAt(p *pending, at int) int {
 }
 
 // ownCopy counts the copy of a coordinator that had given its place away and has it again: the store has kept what was
-// written, or was filled anew from owners that had it. Not the vote on a claim, since others may have voted without it
+// written, or was filled again from owners that had it. Not the vote on a claim, since others may have voted without it
 // meanwhile.
 func (m *Machine) ownCopy(p *pending) {
 	if p.moved && p.phase == phaseWrite && !p.claim && p.self >= 0 && m.replicaOf(p.op.Partition) != nil {

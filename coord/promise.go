@@ -68,7 +68,8 @@ func (ps *Promises) onLease(from ring.NodeID, it *wire.Item) {
 		ps.to[from] = x
 		return
 	}
-	if ps.m.cfg.Lease == 0 || ps.m.ring == nil || !ps.m.View.up[from] || ps.m.View.passedOver[from] || !ps.m.View.takes(from) ||
+	if ps.m.cfg.Lease == 0 || ps.m.ring == nil || !ps.m.View.up[from] || ps.m.View.passedOver[from] ||
+		!ps.m.View.takes(from) ||
 		ps.m.Uptime < max(ps.all, x.rest) || len(ps.until)+len(ps.coming) > 0 {
 		return
 	}

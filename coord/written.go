@@ -19,7 +19,8 @@ import (
 func (m *Machine) answerWithRow(
 	op *wire.Op, o origin, owners []ring.NodeID, res *wire.Result, row causal.Container, f wire.Flags,
 ) bool {
-	if !o.shared || o.orphan || !m.View.up[o.from] || position(owners, o.from) < 0 || m.Promises.Quiet(op.Partition, false) {
+	if !o.shared || o.orphan || !m.View.up[o.from] || position(owners, o.from) < 0 ||
+		m.Promises.Quiet(op.Partition, false) {
 		return false
 	}
 	if quorum(m.cfg.W, owners) > 2 || f == wire.FlagClaim && (m.View.votes(owners) > 2 || !m.whole(op.Partition)) {

@@ -9,7 +9,7 @@ import (
 )
 
 // What is left when Open refuses for damage: the caller, who knows whether others hold copies of everything, may begin
-// anew.
+// again.
 
 // Peek reads a small value (see Meta) of a store that is not open, nil when there is none.
 func Peek(o Options, key string) ([]byte, error) {

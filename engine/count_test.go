@@ -152,7 +152,7 @@ func TestExpiredKeysLeaveTheCountByThemselves(t *testing.T) {
 	}
 }
 
-// Each key that ends is counted once, whoever notices: the counters, or who writes it anew.
+// Each key that ends is counted once, whoever notices: the counters, or who writes it again.
 func TestExpiredKeysAreCountedOnce(t *testing.T) {
 	o, clock := testOptions(vfs.NewMem(), 1, EverySec), int64(0)
 	o.Now = func() int64 { return clock }

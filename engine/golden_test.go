@@ -18,7 +18,7 @@ import (
 )
 
 // goldenStore names a file to be made of a small store as this version writes it. Those that are there are never made
-// anew.
+// again.
 var goldenStore = flag.String("golden-store", "", "write a folder as this version leaves it to testdata/`NAME`.zip")
 
 // fillGolden writes an entry of each kind into the log, and rows into the sorted store.

@@ -74,7 +74,7 @@ func (s *lives) Drop(ps ...ring.Partition) (done bool, err error) {
 	if err := s.EndDurably(); err != nil {
 		return false, err
 	}
-	if err := s.eraseDropped(); err != nil { // it is tried again before they are made anew, and by Open
+	if err := s.eraseDropped(); err != nil { // it is tried again before they are made again, and by Open
 		s.log.Warn("rows of dropped replicas are still in the sorted store", "error", err)
 	}
 	s.dropsWait = false

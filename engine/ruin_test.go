@@ -52,7 +52,7 @@ func TestRuins(t *testing.T) {
 		return
 	}
 	for _, what := range []string{"cuts", "cuts in Open", "flips", "flips in the open", "went back", "emptied",
-		"began anew",
+		"started over",
 		"ticks that met a full disk", "stopped with a full disk", "spills", "evictions"} {
 		if met[what] == 0 {
 			t.Errorf("%d seeds had none of: %s", n, what)
@@ -264,7 +264,7 @@ func (x *ruin) back(owed promise) int {
 			x.t.Fatal("there is no replica")
 		}
 		if x.boot > 0 {
-			x.met["began anew"]++
+			x.met["started over"]++
 		}
 		return never
 	}

@@ -42,13 +42,19 @@ type answer struct {
 // maxAddresses bounds what names may stand for.
 const maxAddresses = 64
 
+// asker puts questions to whoever answers at an address.
+type asker struct {
+	transport *tcp.Transport
+	resolve   func(ctx context.Context, host string) ([]string, error) // nil: all hosts are addresses
+}
+
 // ask puts a question to the node at an address, which is no name.
-func (n *Node) ask(ctx context.Context, addr string, q question) (answer, error) {
+func (r *asker) ask(ctx context.Context, addr string, q question) (answer, error) {
 	raw, err := json.Marshal(q)
 	if err != nil {
 		return answer{}, err
 	}
-	if raw, err = n.transport.Request(ctx, addr, raw); err != nil {
+	if raw, err = r.transport.Request(ctx, addr, raw); err != nil {
 		return answer{}, err
 	}
 	var a answer
@@ -66,14 +72,14 @@ type heard struct {
 }
 
 // askAll puts a question to all addresses at once. To a node without a map the first one that it hears of is enough.
-func (n *Node) askAll(ctx context.Context, addrs []string, q question) []heard {
+func (r *asker) askAll(ctx context.Context, addrs []string, q question) []heard {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	out := make([]heard, len(addrs))
 	var all sync.WaitGroup
 	for i, addr := range addrs {
 		all.Go(func() {
-			a, err := n.ask(ctx, addr, q)
+			a, err := r.ask(ctx, addr, q)
 			if out[i] = (heard{addr, a, err}); a.Map != nil && q.Founding != nil {
 				cancel()
 			}
@@ -84,12 +90,12 @@ func (n *Node) askAll(ctx context.Context, addrs []string, q question) []heard {
 }
 
 // addresses are what an address stands for today: a name may be that of many machines, and of others tomorrow.
-func (n *Node) addresses(ctx context.Context, addr string) []string {
+func (r *asker) addresses(ctx context.Context, addr string) []string {
 	host, port, err := net.SplitHostPort(addr)
-	if err != nil || n.world.Resolve == nil || net.ParseIP(host) != nil {
+	if err != nil || r.resolve == nil || net.ParseIP(host) != nil {
 		return []string{addr}
 	}
-	hosts, err := n.world.Resolve(ctx, host)
+	hosts, err := r.resolve(ctx, host)
 	if err != nil {
 		return nil // it may be known in a moment
 	}
@@ -101,10 +107,10 @@ func (n *Node) addresses(ctx context.Context, addr string) []string {
 }
 
 // allAddresses are what several addresses stand for, each once.
-func (n *Node) allAddresses(ctx context.Context, addrs []string) []string {
+func (r *asker) allAddresses(ctx context.Context, addrs []string) []string {
 	var out []string
 	for _, a := range addrs {
-		for _, x := range n.addresses(ctx, a) {
+		for _, x := range r.addresses(ctx, a) {
 			if !slices.Contains(out, x) && len(out) < maxAddresses {
 				out = append(out, x)
 			}
@@ -120,19 +126,19 @@ func (n *Node) onStranger(from tcp.Identity, frame []byte) []byte {
 	if err := json.Unmarshal(frame, &q); err == nil {
 		switch {
 		case q.Founding != nil && q.Founding.Member.ID == from.Node:
-			a = n.answerFounding(*q.Founding)
+			a = n.entrant.answerFounding(*q.Founding)
 		case q.Join != nil && q.Join.Member.ID == from.Node:
 			a = n.admitMember(*q.Join)
 		case q.Knock != nil && q.Knock.Member.ID == from.Node:
-			a = n.answerKnock(from, *q.Knock)
+			a = n.knocker.answer(from, *q.Knock)
 		case q.Script != nil:
-			a = answer{Script: n.answerScript(*q.Script)}
+			a = answer{Script: n.catalog.answer(*q.Script)}
 		case q.Holdings:
 			a = answer{Node: n.id.Node, Holdings: n.holdings()}
 		case q.Forced != nil:
 			a = n.answerForced(q.Forced)
 		case q.Found:
-			a = n.foundNow()
+			a = n.entrant.foundNow()
 		}
 	}
 	raw, err := json.Marshal(a)

@@ -16,7 +16,7 @@ import (
 func (n *Node) makeSettings() {
 	s := resp.NewSettings()
 	s.SetPassword(n.opts.Password)
-	s.OutOfMemory = n.outOfMemory
+	s.OutOfMemory = n.evictor.outOfMemory
 	s.MaxMemory.Store(n.opts.MaxMemory)
 	if p := resp.PolicyNamed(n.opts.MemoryPolicy); p != nil {
 		s.MemoryPolicy.Store(p)
@@ -28,12 +28,12 @@ func (n *Node) makeSettings() {
 func (n *Node) makeServer() error {
 	n.server = resp.NewServer(resp.Options{
 		Backend:     backend{n},
-		Relay:       relay{n},
-		Scripts:     n.scripts,
-		Libraries:   n.libraries,
-		Users:       n.users,
+		Relay:       &n.relay,
+		Scripts:     n.catalog.scripts,
+		Libraries:   n.catalog.libraries,
+		Users:       n.catalog.users,
 		ACLFile:     n.opts.ACLFile,
-		ScriptPeers: scriptPeers{n},
+		ScriptPeers: &n.catalog,
 		Commands:    resp.Commands(),
 		Settings:    n.settings,
 		Log:         n.log,
@@ -51,18 +51,18 @@ func (n *Node) makeServer() error {
 			return fmt.Errorf("%s %q: %w", c.Name, c.Value, err)
 		}
 	}
-	if err := n.users.Configure(n.opts.Users, n.opts.UsersAt); err != nil {
+	if err := n.catalog.users.Configure(n.opts.Users, n.opts.UsersAt); err != nil {
 		return err
 	}
 	// The line is Redis's.
-	if most := n.settings.MaxClients.Load(); n.fitClients(most) < most {
-		fit := n.fitClients(most)
+	if most := n.settings.MaxClients.Load(); n.world.fitClients(most) < most {
+		fit := n.world.fitClients(most)
 		n.log.Warn(fmt.Sprintf("Current maximum open files is %d. maxclients has been reduced to %d to compensate "+
 			"for low ulimit. "+
-			"If you need higher maxclients increase 'ulimit -n'.", n.openFiles(most), fit))
+			"If you need higher maxclients increase 'ulimit -n'.", n.world.openFiles(most), fit))
 		n.settings.MaxClients.Store(fit)
 	}
-	n.settings.FitClients, n.settings.MemoryChanged = n.fitClients, n.memoryChanged
+	n.settings.FitClients, n.settings.MemoryChanged = n.world.fitClients, n.evictor.memoryChanged
 	return nil
 }
 
@@ -112,16 +112,16 @@ var (
 func (b backend) Exec(ops []wire.Op, out []wire.Result) { b.n.Exec(ops, out) }
 
 func (b backend) Ready() string {
-	if b.n.shown.Load() != nil {
+	if b.n.directory.shown.Load() != nil {
 		return ""
 	}
-	if why := b.n.waitsFor.Load(); why != nil {
+	if why := b.n.entrant.waitsFor.Load(); why != nil {
 		return *why
 	}
 	return "the node is starting"
 }
 
-func (b backend) Ring() *ring.Map   { return b.n.shown.Load() }
+func (b backend) Ring() *ring.Map   { return b.n.directory.shown.Load() }
 func (b backend) Self() ring.NodeID { return b.n.id.Node }
 
 func (b backend) Live(id ring.NodeID) bool {

@@ -19,12 +19,16 @@ import (
 //
 // All owners of a key hold it and are over their limits together. So each chooses among the keys that it coordinates,
 // of which it has seen every use, and among the others only when it finds none there.
-type eviction struct {
-	short  bool                 // this node is over its limit, and nothing can be evicted
-	shorts map[ring.NodeID]bool // peers that say the same
-	barren int                  // looks in a row that found nothing to evict
-	pool   []victim             // the best that were seen, the best last
-	Keys   uint64               // evicted
+type evictor struct {
+	n        *Node
+	overfull chan struct{} // holds a token when something is to be evicted
+
+	// under the node's lock
+	short   bool                 // this node is over its limit, and nothing can be evicted
+	shorts  map[ring.NodeID]bool // peers that say the same
+	barren  int                  // looks in a row that found nothing to evict
+	pool    []victim             // the best that were seen, the best last
+	evicted uint64               // keys
 }
 
 // victim is a key that may be evicted.
@@ -43,43 +47,39 @@ const (
 )
 
 // limitMemory compares the data with the limit, at the end of each tick. The lock is held.
-func (n *Node) limitMemory() {
-	x, limit := &n.mu.eviction, n.settings.MaxMemory.Load()
+func (x *evictor) limitMemory() {
+	limit := x.n.settings.MaxMemory.Load()
 	if limit == 0 && !x.short {
 		return
 	}
 	short := false
 	switch {
-	case n.over() <= 0:
+	case x.over() <= 0:
 		x.barren = 0
-	case n.settings.MemoryPolicy.Load().By == resp.Refuse:
+	case x.n.settings.MemoryPolicy.Load().By == resp.Refuse:
 		short = true
 	default:
 		short = x.barren >= barrenMost
-		select {
-		case n.overfull <- struct{}{}:
-		default:
-		}
+		wake(x.overfull)
 	}
 	if short == x.short {
 		return
 	}
 	x.short = short
-	n.settings.MemoryShort.Store(short || len(x.shorts) > 0)
+	x.n.settings.MemoryShort.Store(short || len(x.shorts) > 0)
 	if short {
-		n.log.Warn("this node holds more data than maxmemory, and nothing can be evicted: writes that may need more "+
-			"are refused", "data", n.store.Data(), "maxmemory", limit)
+		x.n.log.Warn("this node holds more data than maxmemory, and nothing can be evicted: writes that may need more "+
+			"are refused", "data", x.n.store.Data(), "maxmemory", limit)
 	}
-	for _, x := range n.members() {
-		if n.mu.Linked(x.ID) {
-			n.mu.Send(x.ID, wire.Item{Kind: wire.ItemMap}) // its header says it
+	for _, peer := range x.n.members() {
+		if x.n.mu.Linked(peer.ID) {
+			x.n.mu.Send(peer.ID, wire.Item{Kind: wire.ItemMap}) // its header says it
 		}
 	}
 }
 
 // peerShort notes what a peer's frame says of its memory. The lock is held.
-func (n *Node) peerShort(peer ring.NodeID, short bool) {
-	x := &n.mu.eviction
+func (x *evictor) peerShort(peer ring.NodeID, short bool) {
 	if x.shorts[peer] == short {
 		return
 	}
@@ -88,47 +88,47 @@ func (n *Node) peerShort(peer ring.NodeID, short bool) {
 	} else {
 		delete(x.shorts, peer)
 	}
-	n.settings.MemoryShort.Store(x.short || len(x.shorts) > 0)
+	x.n.settings.MemoryShort.Store(x.short || len(x.shorts) > 0)
 }
 
 // outOfMemory reports whether an owner of a slot has no room for more data.
-func (n *Node) outOfMemory(slot ring.Slot) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.full(slot)
+func (x *evictor) outOfMemory(slot ring.Slot) bool {
+	x.n.mu.Lock()
+	defer x.n.mu.Unlock()
+	return x.full(slot)
 }
 
 // full is outOfMemory where the lock is held.
-func (n *Node) full(slot ring.Slot) bool {
-	if n.mu.ring == nil {
+func (x *evictor) full(slot ring.Slot) bool {
+	if x.n.mu.ring == nil {
 		return false
 	}
-	return slices.ContainsFunc(n.mu.ring.OwnersOf(n.mu.ring.PartitionOfSlot(slot)), func(id ring.NodeID) bool {
-		return n.mu.eviction.shorts[id] || id == n.id.Node && n.mu.eviction.short
+	return slices.ContainsFunc(x.n.mu.ring.OwnersOf(x.n.mu.ring.PartitionOfSlot(slot)), func(id ring.NodeID) bool {
+		return x.shorts[id] || id == x.n.id.Node && x.short
 	})
 }
 
 // memoryChanged takes in new values of maxmemory and the like.
-func (n *Node) memoryChanged() {
-	n.tick(func(int64) {
-		n.rememberUses()
-		n.mu.eviction.pool, n.mu.eviction.barren = nil, 0
+func (x *evictor) memoryChanged() {
+	x.n.tick(func(int64) {
+		x.rememberUses()
+		x.pool, x.barren = nil, 0
 	})
 }
 
 // rememberUses lets the store remember what the policy goes by.
-func (n *Node) rememberUses() {
-	by := n.settings.MemoryPolicy.Load().By
+func (x *evictor) rememberUses() {
+	by := x.n.settings.MemoryPolicy.Load().By
 	switch {
 	case by == resp.LeastUsed:
-		n.store.Remember(engine.UseRate)
-		n.mu.Coord.Eval.Remembers(uses{n.store.Store, types.Rate})
-	case by == resp.LongIdle || n.settings.MaxMemory.Load() > 0:
-		n.store.Remember(engine.LastUse)
-		n.mu.Coord.Eval.Remembers(uses{n.store.Store, types.Idle})
+		x.n.store.Remember(engine.UseRate)
+		x.n.mu.Coord.Eval.Remembers(uses{x.n.store.Store, types.Rate})
+	case by == resp.LongIdle || x.n.settings.MaxMemory.Load() > 0:
+		x.n.store.Remember(engine.LastUse)
+		x.n.mu.Coord.Eval.Remembers(uses{x.n.store.Store, types.Idle})
 	default:
-		n.store.Remember(engine.NoUses)
-		n.mu.Coord.Eval.Remembers(nil)
+		x.n.store.Remember(engine.NoUses)
+		x.n.mu.Coord.Eval.Remembers(nil)
 	}
 }
 
@@ -153,87 +153,86 @@ func (x uses) Set(p ring.Partition, slot ring.Slot, key []byte, u types.Use) {
 	}
 }
 
-// evictions goes on for as long as the node runs.
-func (n *Node) evictions() {
+// run goes on for as long as the node runs.
+func (x *evictor) run() {
 	for {
 		select {
-		case <-n.ctx.Done():
+		case <-x.n.ctx.Done():
 			return
-		case <-n.overfull:
+		case <-x.overfull:
 		}
-		for n.ctx.Err() == nil && n.evictSome() {
+		for x.n.ctx.Err() == nil && x.evictSome() {
 		}
 	}
 }
 
 // evictSome has some keys deleted and reports whether it did.
-func (n *Node) evictSome() bool {
+func (x *evictor) evictSome() bool {
 	var ops []wire.Op
-	n.mu.Lock()
-	if n.mu.ring != nil && !n.mu.closed {
-		ops = n.chooseVictims()
+	x.n.mu.Lock()
+	if x.n.mu.ring != nil && !x.n.mu.closed {
+		ops = x.chooseVictims()
 	}
-	n.mu.Unlock()
+	x.n.mu.Unlock()
 	out, gone := make([]wire.Result, len(ops)), uint64(0)
-	n.Exec(ops, out)
+	x.n.Exec(ops, out)
 	for i := range out {
 		if out[i].Status == wire.OK && out[i].Int == 1 {
 			gone++
 		}
 	}
-	n.mu.Lock()
-	x := &n.mu.eviction
-	if x.Keys += gone; gone > 0 {
+	x.n.mu.Lock()
+	if x.evicted += gone; gone > 0 {
 		x.barren = 0
-	} else if n.over() > 0 {
+	} else if x.over() > 0 {
 		x.barren++
 	}
-	n.mu.Unlock()
+	x.n.mu.Unlock()
 	if gone == 0 { // what was chosen is used, or the key's owners are away: others may do
-		n.sleep(tickEvery)
+		x.n.sleep(tickEvery)
 	}
 	return gone > 0
 }
 
 // over is by how many bytes the data is over the limit. The lock is held.
-func (n *Node) over() int64 {
-	switch limit := n.settings.MaxMemory.Load(); {
+func (x *evictor) over() int64 {
+	switch limit := x.n.settings.MaxMemory.Load(); {
 	case limit == 0:
 		return 0
 	case limit <= leastMemory:
-		return n.store.Data() + 1
+		return x.n.store.Data() + 1
 	default:
-		return n.store.Data() - limit
+		return x.n.store.Data() - limit
 	}
 }
 
 // chooseVictims makes the operations that delete as many keys as are needed. The lock is held.
-func (n *Node) chooseVictims() (ops []wire.Op) {
-	over := n.over()
-	if over <= 0 || n.settings.MemoryPolicy.Load().By == resp.Refuse {
+func (x *evictor) chooseVictims() (ops []wire.Op) {
+	over := x.over()
+	if over <= 0 || x.n.settings.MemoryPolicy.Load().By == resp.Refuse {
 		return nil
 	}
-	where := n.evictable()
+	where := x.evictable()
 	if where.rows == 0 {
 		return nil
 	}
-	each := max(1, n.store.Data()/max(1, n.ownKeys()))
-	owners := int64(min(n.mu.ring.N, len(n.mu.ring.Members))) // who all have as much to do
+	each := max(1, x.n.store.Data()/max(1, x.n.ownKeys()))
+	owners := int64(min(x.n.mu.ring.N, len(x.n.mu.ring.Members))) // who all have as much to do
 	chosen := map[string]bool{}
 	for want := min(mostEvicted, over/each/owners+1); want > 0; want-- {
-		v, ok := n.chooseVictim(&where)
+		v, ok := x.chooseVictim(&where)
 		if !ok {
 			break
 		}
 		if chosen[v.key] {
 			continue
 		}
-		row, err := n.store.Row(v.partition, v.slot, []byte(v.key))
+		row, err := x.n.store.Look(v.partition, v.slot, []byte(v.key))
 		if err != nil {
 			continue
 		}
 		chosen[v.key] = true
-		ops = append(ops, wire.Op{Code: types.Evict, Key: []byte(v.key), Args: [][]byte{markOf(row, n.wall())}})
+		ops = append(ops, wire.Op{Code: types.Evict, Key: []byte(v.key), Args: [][]byte{markOf(row, x.n.wall())}})
 	}
 	return ops
 }
@@ -246,18 +245,18 @@ func markOf(row causal.Container, now int64) []byte {
 }
 
 // chooseVictim looks at some more keys and takes the best of all that were seen.
-func (n *Node) chooseVictim(where *places) (v victim, ok bool) {
-	x, policy := &n.mu.eviction, n.settings.MemoryPolicy.Load()
-	samples := int(min(n.settings.MemorySamples.Load(), 64))
+func (x *evictor) chooseVictim(where *candidates) (v victim, ok bool) {
+	policy := x.n.settings.MemoryPolicy.Load()
+	samples := int(min(x.n.settings.MemorySamples.Load(), 64))
 	if policy.By == resp.AnyKey {
 		samples, x.pool = 1, x.pool[:0]
 	}
 	for tries := 0; tries < 4 && (tries == 0 || len(x.pool) == 0); tries++ {
-		p := where.draw(n.world.Random())
-		first, last := n.mu.ring.SlotRange(p)
+		p := where.draw(x.n.world.Random())
+		first, last := x.n.mu.ring.SlotRange(p)
 		from, to := ring.CursorAt(first), ring.CursorAt(last+1)
-		at := from + ring.Cursor(n.world.Random()%uint64(to-from))
-		n.store.Sample(p, n.world.Random(), at, samples, policy.Expiring, func(s engine.Sampled) {
+		at := from + ring.Cursor(x.n.world.Random()%uint64(to-from))
+		x.n.store.Sample(p, x.n.world.Random(), at, samples, policy.Expiring, func(s engine.Sampled) {
 			worth := s.Idle
 			if policy.By == resp.SoonOver {
 				worth = -s.Until
@@ -274,7 +273,7 @@ func (n *Node) chooseVictim(where *places) (v victim, ok bool) {
 }
 
 // offer keeps a key if it is among the best.
-func (x *eviction) offer(v victim) {
+func (x *evictor) offer(v victim) {
 	if slices.ContainsFunc(x.pool, func(have victim) bool { return have.key == v.key }) {
 		return
 	}
@@ -284,39 +283,39 @@ func (x *eviction) offer(v victim) {
 	}
 }
 
-// places are the partitions in which keys can be evicted, with how many each has.
-type places struct {
+// candidates are the partitions in which keys can be evicted, with how many each has.
+type candidates struct {
 	partitions []ring.Partition
 	keys       []int64
 	rows       int64
 }
 
 // evictable lists the partitions that this node coordinates, or all of its own when those are empty. The lock is held.
-func (n *Node) evictable() (own places) {
-	var all places
-	now := n.wall()
-	for _, p := range n.store.Partitions() {
-		keys := n.store.Count(p, now)
+func (x *evictor) evictable() (own candidates) {
+	var all candidates
+	now := x.n.wall()
+	for _, p := range x.n.store.Partitions() {
+		keys := x.n.store.Count(p, now)
 		if keys == 0 {
 			continue
 		}
 		all.add(p, keys)
-		if first, ok := n.mu.Coord.View.First(p); ok && first == n.id.Node {
+		if first, ok := x.n.mu.Coord.View.First(p); ok && first == x.n.id.Node {
 			own.add(p, keys)
 		}
 	}
-	if own.rows == 0 || n.mu.eviction.barren > 0 {
+	if own.rows == 0 || x.barren > 0 {
 		return all
 	}
 	return own
 }
 
-func (x *places) add(p ring.Partition, keys int64) {
+func (x *candidates) add(p ring.Partition, keys int64) {
 	x.partitions, x.keys, x.rows = append(x.partitions, p), append(x.keys, keys), x.rows+keys
 }
 
 // draw draws a partition, by the keys that each has.
-func (x *places) draw(random uint64) ring.Partition {
+func (x *candidates) draw(random uint64) ring.Partition {
 	at, i := int64(random%uint64(x.rows)), 0
 	for ; at >= x.keys[i]; i++ {
 		at -= x.keys[i]

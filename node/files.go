@@ -22,24 +22,24 @@ func filesKept(open int64) (kept, tables int64) {
 }
 
 // openFiles asks for as many open files as so many clients need, and returns how many there may be.
-func (n *Node) openFiles(clients int64) int64 {
+func (w *World) openFiles(clients int64) int64 {
 	need := clients + filesBeside + tablesMost
-	if n.world.OpenFiles == nil {
+	if w.OpenFiles == nil {
 		return need
 	}
-	return min(need, n.world.OpenFiles(need))
+	return min(need, w.OpenFiles(need))
 }
 
 // fitClients is how many of so many clients there are files for.
-func (n *Node) fitClients(clients int64) int64 {
-	open := n.openFiles(clients)
+func (w *World) fitClients(clients int64) int64 {
+	open := w.openFiles(clients)
 	kept, _ := filesKept(open)
 	return min(clients, open-kept)
 }
 
 // checkFiles refuses a start that would leave no client. The words are Redis's.
-func (n *Node) checkFiles() error {
-	if open := n.openFiles(1); open <= filesLeast {
+func (w *World) checkFiles() error {
+	if open := w.openFiles(1); open <= filesLeast {
 		return fmt.Errorf("your current 'ulimit -n' of %d is not enough for the server to start: please increase "+
 			"your open file limit to at least %d", open, filesLeast+1)
 	}

@@ -24,8 +24,8 @@ var ErrForced = errors.New("the node starts again with those that are left of it
 const metaForced = "forced"
 
 // force has the others go on without some members, by their names, and tells what that costs.
-func (n *Node) force(m *ring.Map, lost []string, only bool) (string, error) {
-	gone, err := n.givenUp(m, lost)
+func (o *operator) force(m *ring.Map, lost []string, only bool) (string, error) {
+	gone, err := o.givenUp(m, lost)
 	if err != nil {
 		return "", err
 	}
@@ -33,7 +33,7 @@ func (n *Node) force(m *ring.Map, lost []string, only bool) (string, error) {
 	if err != nil {
 		return "", plain(err)
 	}
-	none, few := m.Bereft(gone, n.opts.W)
+	none, few := m.Bereft(gone, o.n.opts.W)
 	text := fmt.Sprintf("go on: %s\npartitions that begin empty, since no copy is left: %d of %d\npartitions that "+
 		"may lack the last writes: %d\n", names(next.Members), none, m.Q, few)
 	if only {
@@ -42,22 +42,22 @@ func (n *Node) force(m *ring.Map, lost []string, only bool) (string, error) {
 	raw := next.Append(nil)
 	var addrs []string
 	for _, x := range next.Members {
-		if x.ID != n.id.Node {
+		if x.ID != o.n.id.Node {
 			addrs = append(addrs, x.Peer)
 		}
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(o.n.ctx, probeTimeout)
 	defer cancel()
-	for _, a := range n.askAll(ctx, n.allAddresses(ctx, addrs), question{Forced: raw}) {
+	for _, a := range o.n.asker.askAll(ctx, o.n.asker.allAddresses(ctx, addrs), question{Forced: raw}) {
 		if a.err == nil && a.Refused != "" {
 			return "", errors.New(a.Refused)
 		}
 	}
-	return text, n.followForced(next)
+	return text, o.n.followForced(next)
 }
 
 // givenUp reads the names of those that are lost, and refuses what must not be.
-func (n *Node) givenUp(m *ring.Map, lost []string) (gone []ring.NodeID, err error) {
+func (o *operator) givenUp(m *ring.Map, lost []string) (gone []ring.NodeID, err error) {
 	var probed sync.WaitGroup
 	var mu sync.Mutex
 	var alive []string
@@ -71,7 +71,7 @@ func (n *Node) givenUp(m *ring.Map, lost []string) (gone []ring.NodeID, err erro
 		}
 		gone = append(gone, x.ID)
 		probed.Go(func() {
-			if _, refused := n.gone(x); refused != "" || x.ID == n.id.Node || n.isUp(x.ID) {
+			if _, refused := o.gone(x); refused != "" || x.ID == o.n.id.Node || o.isUp(x.ID) {
 				mu.Lock()
 				alive = append(alive, x.Name)
 				mu.Unlock()
@@ -82,7 +82,7 @@ func (n *Node) givenUp(m *ring.Map, lost []string) (gone []ring.NodeID, err erro
 	slices.Sort(alive)
 	var silent []string
 	for _, x := range m.Members {
-		if x.ID != n.id.Node && !slices.Contains(gone, x.ID) && !n.isUp(x.ID) {
+		if x.ID != o.n.id.Node && !slices.Contains(gone, x.ID) && !o.isUp(x.ID) {
 			silent = append(silent, x.Name)
 		}
 	}
@@ -99,10 +99,10 @@ func (n *Node) givenUp(m *ring.Map, lost []string) (gone []ring.NodeID, err erro
 	return gone, nil
 }
 
-func (n *Node) isUp(id ring.NodeID) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.mu.Linked(id)
+func (o *operator) isUp(id ring.NodeID) bool {
+	o.n.mu.Lock()
+	defer o.n.mu.Unlock()
+	return o.n.mu.Linked(id)
 }
 
 // followForced has this node start again by a forced map. The error says why it does not.

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
+	"shoal/member"
 	"shoal/ring"
 	"shoal/wire"
 	"shoal/wire/tcp"
@@ -26,8 +28,12 @@ const (
 	foundTimeout = 8 * time.Second // two rounds and more, also when an address swallows what it is sent
 )
 
-// waiting is a node without a ring map.
-type waiting struct {
+// entrant is a node until it has a ring map.
+type entrant struct {
+	n        *Node
+	waitsFor atomic.Pointer[string] // what clients are told meanwhile
+
+	// under the node's lock
 	founding   *ring.Founding
 	alone      bool                   // told neither whom to join nor whom to expect
 	remembered map[ring.NodeID]seeker // members of a cluster that look for a node of this name
@@ -41,35 +47,35 @@ type seeker struct {
 }
 
 // enter makes the node a member of a cluster, however long that takes.
-func (n *Node) enter() {
+func (e *entrant) enter() {
 	said, at := "", time.Time{}
-	if n.mu.alone && n.opts.Expect == 0 {
-		n.waits("listening whether a cluster remembers this node, before it founds one of its own")
-		n.sleep(listenFirst) // members look for it every half second
+	if e.alone && e.n.opts.Expect == 0 {
+		e.waits("listening whether a cluster remembers this node, before it founds one of its own")
+		e.n.sleep(listenFirst) // members look for it every half second
 	}
-	for n.ctx.Err() == nil {
-		m, why, err := n.tryToEnter()
+	for e.n.ctx.Err() == nil {
+		m, why, err := e.tryToEnter()
 		if m != nil {
-			if err = n.saveIdentity(); err == nil { // whether it replaces another is durable before the map is
-				err = n.store.SetMeta(metaMap, m.Append(nil))
+			if err = e.n.saveIdentity(); err == nil { // whether it replaces another is durable before the map is
+				err = e.n.store.SetMeta(metaMap, m.Append(nil))
 			}
 			if err == nil {
-				err = n.install(m)
+				err = e.n.install(m)
 			}
 		}
 		switch {
 		case err != nil:
-			n.fail(err)
+			e.n.fail(err)
 			return
 		case m != nil:
 			return
 		}
-		n.waits(why)
+		e.waits(why)
 		if since := time.Since(at); since > maxReplyLog || why != said && since > time.Second {
 			said, at = why, time.Now()
-			n.log.Info(why)
+			e.n.log.Info(why)
 		}
-		n.sleep(roundEvery)
+		e.n.sleep(roundEvery)
 	}
 }
 
@@ -81,31 +87,31 @@ func (n *Node) sleep(d time.Duration) {
 }
 
 // waits is what clients are told meanwhile.
-func (n *Node) waits(why string) { n.waitsFor.Store(&why) }
+func (e *entrant) waits(why string) { e.waitsFor.Store(&why) }
 
 // tryToEnter asks everybody once. It returns a map that lists this node, or what it waits for, or why it gives up.
-func (n *Node) tryToEnter() (*ring.Map, string, error) {
-	ctx, cancel := context.WithTimeout(n.ctx, roundTimeout)
+func (e *entrant) tryToEnter() (*ring.Map, string, error) {
+	ctx, cancel := context.WithTimeout(e.n.ctx, roundTimeout)
 	defer cancel()
 	// for good: the next start may find itself cut off, and must not found then either
-	for _, addr := range n.rememberedBy() {
-		if !slices.Contains(n.id.Seeds, addr) && len(n.id.Seeds) < maxAddresses {
-			n.id.Seeds = append(n.id.Seeds, addr)
-			if err := n.saveIdentity(); err != nil {
+	for _, addr := range e.rememberedBy() {
+		if !slices.Contains(e.n.id.Seeds, addr) && len(e.n.id.Seeds) < maxAddresses {
+			e.n.id.Seeds = append(e.n.id.Seeds, addr)
+			if err := e.n.saveIdentity(); err != nil {
 				return nil, "", err
 			}
 		}
 	}
-	addrs := n.allAddresses(ctx, n.id.Seeds)
-	if len(n.id.Seeds) == 0 {
-		return n.found([]ring.Member{n.member()}), "", nil
+	addrs := e.n.asker.allAddresses(ctx, e.n.id.Seeds)
+	if len(e.n.id.Seeds) == 0 {
+		return e.found([]ring.Member{e.n.member()}), "", nil
 	}
-	n.mu.Lock()
-	n.mu.alone = false
-	word, promised := n.mu.founding.Ask(n.now()), n.mu.founding.Promised()
-	n.mu.Unlock()
+	e.n.mu.Lock()
+	e.alone = false
+	word, promised := e.founding.Ask(e.n.now()), e.founding.Promised()
+	e.n.mu.Unlock()
 	var silent []string
-	for _, h := range n.askAll(ctx, addrs, question{Founding: &word}) {
+	for _, h := range e.n.asker.askAll(ctx, addrs, question{Founding: &word}) {
 		switch {
 		case errors.Is(h.err, tcp.ErrSelf):
 			h.Founding = &word
@@ -117,24 +123,24 @@ func (n *Node) tryToEnter() (*ring.Map, string, error) {
 			continue
 		}
 		if h.Map != nil {
-			return n.joinAt(h, promised)
+			return e.joinAt(h, promised)
 		}
 		if h.Founding != nil && h.Founding.Member.Validate() == nil {
-			n.mu.Lock()
-			n.mu.founding.Heard(*h.Founding)
-			n.mu.Unlock()
+			e.n.mu.Lock()
+			e.founding.Heard(*h.Founding)
+			e.n.mu.Unlock()
 		}
 	}
-	if remembered := n.rememberedBy(); len(remembered) > 0 {
+	if remembered := e.rememberedBy(); len(remembered) > 0 {
 		return nil,
 			fmt.Sprintf("a cluster remembers a node of this name: waiting for its member at %s to take this one in",
 				strings.Join(remembered, ", ")), nil
 	}
-	n.mu.Lock()
-	founders, why := n.mu.founding.End()
-	n.mu.Unlock()
+	e.n.mu.Lock()
+	founders, why := e.founding.End()
+	e.n.mu.Unlock()
 	if founders != nil {
-		return n.found(founders), "", nil
+		return e.found(founders), "", nil
 	}
 	if len(silent) > 0 {
 		why += "; no answer from " + strings.Join(silent, ", ")
@@ -143,71 +149,73 @@ func (n *Node) tryToEnter() (*ring.Map, string, error) {
 }
 
 // joinAt takes the map of who has one, or asks to be taken in.
-func (n *Node) joinAt(h heard, promised uint64) (m *ring.Map, why string, err error) {
+func (e *entrant) joinAt(h heard, promised uint64) (m *ring.Map, why string, err error) {
 	if m, err = ring.DecodeMap(h.Map); err != nil {
 		return nil, err.Error(), nil
 	}
-	if _, ok := m.Member(n.id.Node); !ok {
-		n.mu.Lock()
-		promised = n.mu.founding.Promised()
-		n.mu.Unlock()
-		if m, h.answer, why, err = n.askToJoin(h.addr); m == nil {
+	if _, ok := m.Member(e.n.id.Node); !ok {
+		e.n.mu.Lock()
+		promised = e.founding.Promised()
+		e.n.mu.Unlock()
+		if m, h.answer, why, err = e.askToJoin(h.addr); m == nil {
 			return nil, why, err
 		}
 	}
 	if h.Users != nil {
-		n.learnUsers(h.Users)
+		e.n.catalog.learnUsers(h.Users)
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if !n.mu.founding.Take(promised) {
+	e.n.mu.Lock()
+	defer e.n.mu.Unlock()
+	if !e.founding.Take(promised) {
 		return nil, "asking again for the ring map", nil
 	}
-	n.id.Replaces = n.id.Replaces || h.Replaces
+	e.n.id.Replaces = e.n.id.Replaces || h.Replaces
 	return m, "", nil
 }
 
 // found makes the first map of a cluster.
-func (n *Node) found(founders []ring.Member) *ring.Map {
+func (e *entrant) found(founders []ring.Member) *ring.Map {
 	var cluster ring.ClusterID
 	var key [32]byte
 	for _, b := range [][]byte{cluster[:], key[:]} {
 		for i := 0; i < len(b); i += 8 {
-			binary.BigEndian.PutUint64(b[i:], n.world.Random())
+			binary.BigEndian.PutUint64(b[i:], e.n.world.Random())
 		}
 	}
 	var names []string
 	for _, x := range founders {
 		names = append(names, x.Name)
 	}
-	n.log.Info("founds a cluster", "members", strings.Join(names, ", "), "n", n.opts.foundingN())
-	return ring.Found(cluster, key, n.opts.foundingN(), n.opts.partitions(), founders...)
+	e.n.log.Info("founds a cluster", "members", strings.Join(names, ", "), "n", e.n.opts.foundingN())
+	return ring.Found(cluster, key, e.n.opts.foundingN(), e.n.opts.partitions(), founders...)
 }
 
 // answerFounding answers a node without a map.
-func (n *Node) answerFounding(asks ring.FoundingWord) answer {
+func (e *entrant) answerFounding(asks ring.FoundingWord) answer {
 	if err := asks.Member.Validate(); err != nil {
 		return answer{Refused: err.Error()}
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if m := n.mu.ring; m != nil {
-		return answer{Map: m.Append(nil), Replaces: n.mu.Roster.Replaces(asks.Member.ID), Users: n.users.All()}
+	e.n.mu.Lock()
+	defer e.n.mu.Unlock()
+	if m := e.n.mu.ring; m != nil {
+		return answer{
+			Map: m.Append(nil), Replaces: e.n.mu.Roster.Replaces(asks.Member.ID), Users: e.n.catalog.users.All(),
+		}
 	}
-	if n.mu.alone { // it must not be counted for another cluster while it founds its own
+	if e.alone { // it must not be counted for another cluster while it founds its own
 		return answer{Retry: "it is about to found a cluster, being told of no other node"}
 	}
-	w := n.mu.founding.Answer(n.now(), asks)
+	w := e.founding.Answer(e.n.now(), asks)
 	return answer{Founding: &w}
 }
 
 // rememberedBy lists the members of a cluster that look for a node of this name.
-func (n *Node) rememberedBy() (addrs []string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	for id, x := range n.mu.remembered {
-		if n.now()-x.at > rememberFor {
-			delete(n.mu.remembered, id)
+func (e *entrant) rememberedBy() (addrs []string) {
+	e.n.mu.Lock()
+	defer e.n.mu.Unlock()
+	for id, x := range e.remembered {
+		if e.n.now()-x.at > rememberFor {
+			delete(e.remembered, id)
 			continue
 		}
 		addrs = append(addrs, x.place.Peer)
@@ -217,12 +225,12 @@ func (n *Node) rememberedBy() (addrs []string) {
 
 // remember notes a member that looks for a node of this name, and returns where the others live that did. They may all
 // have moved, so that this is the only place where they can hear of each other. The lock is held.
-func (n *Node) remember(from ring.NodeID, k *knock) map[ring.NodeID]place {
-	if _, known := n.mu.remembered[from]; known || len(n.mu.remembered) < maxAddresses {
-		n.mu.remembered[from] = seeker{k.Cluster, placeOf(k.Member, k.Boot), n.now()}
+func (e *entrant) remember(from ring.NodeID, k *knock) map[ring.NodeID]place {
+	if _, known := e.remembered[from]; known || len(e.remembered) < maxAddresses {
+		e.remembered[from] = seeker{k.Cluster, placeOf(k.Member, k.Boot), e.n.now()}
 	}
 	others := map[ring.NodeID]place{}
-	for id, x := range n.mu.remembered {
+	for id, x := range e.remembered {
 		if id != from && x.cluster == k.Cluster {
 			others[id] = x.place
 		}
@@ -231,22 +239,22 @@ func (n *Node) remember(from ring.NodeID, k *knock) map[ring.NodeID]place {
 }
 
 // foundNow is an operator's word to a node that waits: see `shoal init`.
-func (n *Node) foundNow() answer {
-	n.mu.Lock()
-	waits := n.mu.ring == nil
+func (e *entrant) foundNow() answer {
+	e.n.mu.Lock()
+	waits := e.n.mu.ring == nil
 	if waits {
-		n.mu.founding.Tell()
+		e.founding.Tell()
 	}
-	n.mu.Unlock()
+	e.n.mu.Unlock()
 	if !waits {
 		return answer{Refused: "this node is a member of a cluster already"}
 	}
-	for end := time.Now().Add(foundTimeout); time.Now().Before(end) && n.ctx.Err() == nil; n.sleep(tickEvery) {
-		if m := n.currentMap(); m != nil {
+	for end := time.Now().Add(foundTimeout); time.Now().Before(end) && e.n.ctx.Err() == nil; e.n.sleep(tickEvery) {
+		if m := e.n.currentMap(); m != nil {
 			return answer{Map: m.Append(nil)}
 		}
 	}
-	return answer{Retry: "not yet: " + backend{n}.Ready()}
+	return answer{Retry: "not yet: " + backend{e.n}.Ready()}
 }
 
 // Found tells the waiting node at a peer address to found a cluster with whoever is there, and returns the members'
@@ -263,8 +271,7 @@ func Found(ctx context.Context, addr string, secret []byte, tls TLS, world World
 		OnFrame: func(ring.NodeID, uint64, []byte, bool) {},
 	})
 	defer t.Close()
-	n := &Node{transport: t}
-	a, err := n.ask(ctx, addr, question{Found: true})
+	a, err := (&asker{transport: t}).ask(ctx, addr, question{Found: true})
 	if err == nil && a.Map == nil {
 		err = errors.New(a.Refused + a.Retry)
 	}
@@ -281,4 +288,29 @@ func Found(ctx context.Context, addr string, secret []byte, tls TLS, world World
 	}
 	slices.Sort(names)
 	return names, nil
+}
+
+// askToJoin returns the map, or why to wait, or the error that ends it.
+func (e *entrant) askToJoin(addr string) (*ring.Map, answer, string, error) {
+	ctx, cancel := context.WithTimeout(e.n.ctx, joinTimeout+2*time.Second)
+	defer cancel()
+	a, err := e.n.asker.ask(ctx, addr, question{
+		Join: &member.JoinRequest{Member: e.n.member(), N: e.n.opts.N, Staged: e.n.opts.Staged},
+	})
+	switch {
+	case err != nil:
+		return nil, a, fmt.Sprintf("waiting to join at %s: %v", addr, err), nil
+	case a.Refused != "":
+		return nil, a, "", fmt.Errorf("cannot join: %s", a.Refused)
+	case a.Map == nil:
+		return nil, a, fmt.Sprintf("waiting to join at %s: %s", addr, a.Retry), nil
+	}
+	m, err := ring.DecodeMap(a.Map)
+	if err != nil {
+		return nil, a, fmt.Sprintf("the ring map of %s cannot be read: %v", addr, err), nil
+	}
+	if _, ok := m.Member(e.n.id.Node); !ok {
+		return nil, a, fmt.Sprintf("the ring map of %s does not list this node yet", addr), nil
+	}
+	return m, a, "", nil
 }

@@ -33,9 +33,9 @@ const (
 )
 
 // unusable is why a node does not start in its folder, and what to do.
-func (n *Node) unusable(format string, args ...any) error {
+func (o *Options) unusable(format string, args ...any) error {
 	return fmt.Errorf("the folder %s cannot be used: %w. Put it back from a copy, or start the node with an empty "+
-		"folder and --join to be filled from the other members", n.opts.Dir, fmt.Errorf(format, args...))
+		"folder and --join to be filled from the other members", o.Dir, fmt.Errorf(format, args...))
 }
 
 // recover reads who this node is and which map it had, or makes a new identity in an empty folder. The map is nil for
@@ -50,12 +50,12 @@ func (n *Node) recover() (*ring.Map, error) {
 		err = json.Unmarshal(raw, &n.id)
 	}
 	if err != nil {
-		return nil, n.unusable("the identity is damaged: %w", err)
+		return nil, n.opts.unusable("the identity is damaged: %w", err)
 	}
 	holds := m != nil || len(n.store.Partitions()) > 0
 	if raw == nil {
 		if holds { // rows of whoever it was must not get into another cluster, or count as another member's
-			return nil, n.unusable("it holds data, but the identity is lost")
+			return nil, n.opts.unusable("it holds data, but the identity is lost")
 		}
 		n.id = identity{
 			Node: ring.NodeID(n.world.Random() | 1), Name: n.opts.Name, Seeds: n.opts.Join, acceptor: n.id.acceptor,
@@ -77,7 +77,7 @@ func (n *Node) recover() (*ring.Map, error) {
 	}
 	if m == nil && holds { // it must not found another cluster over its rows
 		if len(n.id.Seeds) == 0 {
-			return nil, n.unusable("it holds data, but the ring map is lost")
+			return nil, n.opts.unusable("it holds data, but the ring map is lost")
 		}
 		n.opts.Expect = 0
 	}
@@ -107,7 +107,7 @@ func (n *Node) recoverMap() (*ring.Map, error) {
 		n.id.acceptor, err = ring.DecodeAcceptorState(raw)
 	}
 	if err != nil {
-		return nil, n.unusable("the acceptor state is damaged: %w", err)
+		return nil, n.opts.unusable("the acceptor state is damaged: %w", err)
 	}
 	raw, err = n.store.Meta(metaMap)
 	if err == nil && raw == nil {
@@ -118,7 +118,7 @@ func (n *Node) recoverMap() (*ring.Map, error) {
 		m, err = ring.DecodeMap(raw)
 	}
 	if err != nil {
-		return nil, n.unusable("the ring map is damaged: %w", err)
+		return nil, n.opts.unusable("the ring map is damaged: %w", err)
 	}
 	if n.opts.N != 0 && n.opts.N != m.N {
 		return nil,

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -15,31 +14,6 @@ const (
 	maxReplyLog = 5 * time.Second // between two log lines that say the same
 )
 
-// askToJoin returns the map, or why to wait, or the error that ends it.
-func (n *Node) askToJoin(addr string) (*ring.Map, answer, string, error) {
-	ctx, cancel := context.WithTimeout(n.ctx, joinTimeout+2*time.Second)
-	defer cancel()
-	a, err := n.ask(ctx, addr, question{
-		Join: &member.JoinRequest{Member: n.member(), N: n.opts.N, Staged: n.opts.Staged},
-	})
-	switch {
-	case err != nil:
-		return nil, a, fmt.Sprintf("waiting to join at %s: %v", addr, err), nil
-	case a.Refused != "":
-		return nil, a, "", fmt.Errorf("cannot join: %s", a.Refused)
-	case a.Map == nil:
-		return nil, a, fmt.Sprintf("waiting to join at %s: %s", addr, a.Retry), nil
-	}
-	m, err := ring.DecodeMap(a.Map)
-	if err != nil {
-		return nil, a, fmt.Sprintf("the ring map of %s cannot be read: %v", addr, err), nil
-	}
-	if _, ok := m.Member(n.id.Node); !ok {
-		return nil, a, fmt.Sprintf("the ring map of %s does not list this node yet", addr), nil
-	}
-	return m, a, "", nil
-}
-
 // admitMember checks a request, gets the next map decided and waits for it.
 func (n *Node) admitMember(req member.JoinRequest) answer {
 	m := n.currentMap()
@@ -47,7 +21,7 @@ func (n *Node) admitMember(req member.JoinRequest) answer {
 		return answer{Retry: "the member asked has no ring map yet"}
 	}
 	if _, ok := m.Member(req.Member.ID); ok {
-		return answer{Map: m.Append(nil), Replaces: n.replacing(req.Member.ID), Users: n.users.All()}
+		return answer{Map: m.Append(nil), Replaces: n.replacing(req.Member.ID), Users: n.catalog.users.All()}
 	}
 	deadline := time.Now().Add(joinTimeout)
 	var found member.Probe
@@ -66,7 +40,7 @@ func (n *Node) admitMember(req member.JoinRequest) answer {
 	for time.Now().Before(deadline) {
 		now := n.currentMap()
 		if _, ok := now.Member(req.Member.ID); ok {
-			return answer{Map: now.Append(nil), Replaces: n.replacing(req.Member.ID), Users: n.users.All()}
+			return answer{Map: now.Append(nil), Replaces: n.replacing(req.Member.ID), Users: n.catalog.users.All()}
 		}
 		if now.Epoch > m.Epoch {
 			return answer{Retry: "another change of the ring map came first"}

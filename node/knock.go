@@ -19,11 +19,11 @@ import (
 //	there answers                           then
 //	a node without a ring map               it is told that it is remembered, and joins instead of founding a
 //	                                        cluster; it tells who else did
-//	a cluster of one, of the member's name  it takes no more operations; if it holds nothing, it begins anew and joins
+//	a cluster of one, of the member's name  it takes no more operations; if it holds nothing, it starts over and joins
 //	a member that knows better              this node was replaced, and ends
 //
 // And a member that finds others in the places of so many that no majority is left can never agree on a ring map again:
-// if it holds nothing, it begins anew, too.
+// if it holds nothing, it starts over, too.
 
 // knock is what a member says.
 type knock struct {
@@ -45,28 +45,27 @@ const (
 
 // ErrReset is why a node ends that is to be started again at once: it has given up its identity, and joins as a new
 // node.
-var ErrReset = errors.New("the node begins anew with an empty folder")
+var ErrReset = errors.New("the node starts over with an empty folder")
 
 // metaReset marks a folder whose content is to be dropped at the next start.
 const metaReset = "anew"
 
-// knocks goes on for as long as the node is a member.
-func (n *Node) knocks() {
+// run goes on for as long as the node is a member.
+func (k *knocker) run() {
 	select {
-	case <-n.ready:
-	case <-n.ctx.Done():
+	case <-k.n.ready:
+	case <-k.n.ctx.Done():
 	}
-	k := knocker{n: n, under: map[ring.NodeID]bool{}, taken: map[ring.NodeID]time.Time{}, told: map[ring.NodeID]bool{}}
-	for round := 0; n.ctx.Err() == nil; round++ {
+	for round := 0; k.n.ctx.Err() == nil; round++ {
 		wait := idleKnocks
 		if k.round(round%seedsEvery == 0) {
 			wait = knockEvery
 		}
-		n.keepPlaces()
+		k.n.directory.keep()
 		select {
-		case <-n.ctx.Done():
+		case <-k.n.ctx.Done():
 		case <-time.After(wait):
-		case <-n.parted:
+		case <-k.n.parted:
 		}
 	}
 }
@@ -84,7 +83,7 @@ type knocker struct {
 // round knocks where it is due and reports whether anybody is sought.
 func (k *knocker) round(seeds bool) (seeks bool) {
 	k.mu.Lock()
-	m, missing := k.n.missing(k.told)
+	m, missing := k.missing()
 	k.mu.Unlock()
 	say := knock{
 		Member: k.n.member(), Boot: uint64(k.n.store.Incarnation()), Cluster: m.Cluster, Epoch: m.Epoch,
@@ -128,7 +127,7 @@ func (k *knocker) knock(say knock, addrs []string) {
 	k.n.spawn(func() {
 		ctx, cancel := context.WithTimeout(k.n.ctx, knockTimeout)
 		defer cancel()
-		met, taken, err := k.n.knockAt(ctx, say, k.n.allAddresses(ctx, addrs))
+		met, taken, err := k.knockAt(ctx, say, k.n.asker.allAddresses(ctx, addrs))
 		if err != nil && k.n.ctx.Err() == nil {
 			k.n.fail(err)
 		}
@@ -145,12 +144,12 @@ func (k *knocker) knock(say knock, addrs []string) {
 }
 
 // missing lists the members that this node has no connection with, or that it has not told where it lives.
-func (n *Node) missing(told map[ring.NodeID]bool) (m *ring.Map, out []ring.Member) {
-	m = n.shown.Load()
-	n.mu.Lock()
-	defer n.mu.Unlock()
+func (k *knocker) missing() (m *ring.Map, out []ring.Member) {
+	m = k.n.directory.shown.Load()
+	k.n.mu.Lock()
+	defer k.n.mu.Unlock()
 	for _, x := range m.Members {
-		if x.ID != n.id.Node && (!n.mu.Linked(x.ID) || !told[x.ID]) {
+		if x.ID != k.n.id.Node && (!k.n.mu.Linked(x.ID) || !k.told[x.ID]) {
 			out = append(out, x)
 		}
 	}
@@ -159,39 +158,39 @@ func (n *Node) missing(told map[ring.NodeID]bool) (m *ring.Map, out []ring.Membe
 
 // knockAt reports whether the member that is sought was met, or all that answers is in its place. The error ends this
 // node.
-func (n *Node) knockAt(ctx context.Context, k knock, addrs []string) (met, taken bool, err error) {
-	others, unknown, own := 0, 0, n.currentMap()
-	for _, h := range n.askAll(ctx, addrs, question{Knock: &k}) {
+func (k *knocker) knockAt(ctx context.Context, said knock, addrs []string) (met, taken bool, err error) {
+	others, unknown, own := 0, 0, k.n.currentMap()
+	for _, h := range k.n.asker.askAll(ctx, addrs, question{Knock: &said}) {
 		switch {
 		case errors.Is(h.err, tcp.ErrSelf):
 			continue
 		case h.err != nil:
 			unknown++
 			continue
-		case h.Refused != "" && n.knowsOfLeaving(k.For.ID):
+		case h.Refused != "" && k.n.knowsOfLeaving(said.For.ID):
 			continue
 		case h.Refused != "":
 			return false, false, errors.New(h.Refused)
 		}
-		n.learn(h.Places)
+		k.n.directory.learn(h.Places)
 		theirs, err := ring.DecodeMap(h.Map)
 		switch {
-		case err != nil && h.Node == k.For.ID: // it is about to take the map
+		case err != nil && h.Node == said.For.ID: // it is about to take the map
 			unknown++
 		case err != nil:
 			others++
-		case theirs.Cluster == k.Cluster: // perhaps another member has the address today
+		case theirs.Cluster == said.Cluster: // perhaps another member has the address today
 			unknown++
-			met = met || h.Node == k.For.ID
-			if _, ok := theirs.Member(n.id.Node); ok {
-				n.tick(func(now int64) { n.mu.Adopt(now, theirs) })
+			met = met || h.Node == said.For.ID
+			if _, ok := theirs.Member(k.n.id.Node); ok {
+				k.n.tick(func(now int64) { k.n.mu.Adopt(now, theirs) })
 			}
 		case theirs.Succeeds(own):
-			return false, false, n.heardForced(theirs)
+			return false, false, k.n.heardForced(theirs)
 		case own.Succeeds(theirs): // it has not heard yet
 			unknown++
-		case k.Members == 1 && len(n.opts.Join) > 0:
-			return false, false, n.resetOr(fmt.Sprintf("it is the only member of a cluster of its own, while the "+
+		case said.Members == 1 && len(k.n.opts.Join) > 0:
+			return false, false, k.resetOr(fmt.Sprintf("it is the only member of a cluster of its own, while the "+
 				"node at %s, which it is told to join, belongs to another", h.addr))
 		default:
 			others++
@@ -201,11 +200,11 @@ func (n *Node) knockAt(ctx context.Context, k knock, addrs []string) (met, taken
 }
 
 // resetOr gives up the node's identity if it holds nothing, else it says why it cannot go on.
-func (n *Node) resetOr(why string) error {
-	if err := n.reset(why); err != nil {
+func (k *knocker) resetOr(why string) error {
+	if err := k.n.reset(why); err != nil {
 		return err
 	}
-	return n.unusable("%s. It holds %d keys", why, n.Status().OwnKeys)
+	return k.n.opts.unusable("%s. It holds %d keys", why, k.n.Status().OwnKeys)
 }
 
 // reset ends a node that holds nothing, with ErrReset: started again it is a new one. Nil: it holds something.
@@ -214,68 +213,69 @@ func (n *Node) reset(why string) error {
 	n.tick(func(int64) {
 		hints, _ := n.store.HintStats()
 		if empty = n.ownKeys() == 0 && n.store.Stats().Tombstones == 0 && hints == 0; empty {
-			n.mu.displaced = "this node begins anew: " + why
+			n.mu.displaced = "this node starts over: " + why
 		}
 	})
 	if !empty {
 		return nil
 	}
-	n.log.Warn("the node holds nothing and begins anew", "why", why)
+	n.log.Warn("the node holds nothing and starts over", "why", why)
 	if err := n.store.SetMeta(metaReset, []byte(why)); err != nil {
 		return err
 	}
 	return ErrReset
 }
 
-// answerKnock answers a member of this cluster, or of another one.
-func (n *Node) answerKnock(from tcp.Identity, k knock) answer {
-	if err := k.Member.Validate(); err != nil {
+// answer answers a member of this cluster, or of another one.
+func (k *knocker) answer(from tcp.Identity, said knock) answer {
+	if err := said.Member.Validate(); err != nil {
 		return answer{Refused: err.Error()}
 	}
-	a := answer{Node: n.id.Node}
-	sought := k.For.Name == n.opts.Name && k.For.ID != n.id.Node
-	n.mu.Lock()
-	m := n.mu.ring
+	a := answer{Node: k.n.id.Node}
+	sought := said.For.Name == k.n.opts.Name && said.For.ID != k.n.id.Node
+	k.n.mu.Lock()
+	m := k.n.mu.ring
 	if m == nil && sought {
-		a.Places = n.remember(from.Node, &k)
+		a.Places = k.n.entrant.remember(from.Node, &said)
 	}
-	n.mu.Unlock()
+	k.n.mu.Unlock()
 	if m == nil {
 		return a
 	}
-	if m.Cluster != k.Cluster {
-		if sought && len(m.Members) == 1 && k.Members > 1 {
-			n.displace(k.Member)
+	if m.Cluster != said.Cluster {
+		if sought && len(m.Members) == 1 && said.Members > 1 {
+			k.displace(said.Member)
 		}
 		a.Map = m.Append(nil)
 		return a
 	}
 	if _, ok := m.Member(from.Node); !ok {
-		if k.Epoch >= m.Epoch { // this node is the one that is behind: its folder was put back from a copy
+		if said.Epoch >= m.Epoch { // this node is the one that is behind: its folder was put back from a copy
 			return a
 		}
-		return answer{Refused: member.Expulsion(m, k.Member).Error()}
+		return answer{Refused: member.Expulsion(m, said.Member).Error()}
 	}
-	n.learnFrom(from.Node, placeOf(k.Member, k.Boot))
-	a.Map, a.Places = m.Append(nil), n.places()
+	k.n.directory.learnFrom(from.Node, placeOf(said.Member, said.Boot))
+	k.n.directory.redial(k.n.transport)
+	a.Map, a.Places = m.Append(nil), k.n.directory.places()
 	return a
 }
 
 // displace: a cluster remembers this node's name and address as those of a member, and this node is a cluster of one.
 // What it answers is not what the cluster would.
-func (n *Node) displace(by ring.Member) {
+func (k *knocker) displace(by ring.Member) {
 	why := fmt.Sprintf("this node founded a cluster of its own, but %s at %s remembers it as a member of another",
 		by.Name, by.Peer)
-	if err := n.reset(why); err != nil {
-		n.fail(err)
+	if err := k.n.reset(why); err != nil {
+		k.n.fail(err)
 		return
 	}
-	n.mu.Lock()
-	first := n.mu.displaced == ""
-	n.mu.displaced = why + ". It holds keys: take what you need of them (start it with another --listen for that), " +
+	k.n.mu.Lock()
+	first := k.n.mu.displaced == ""
+	k.n.mu.displaced = why + ". It holds keys: take what you need of them (start it with another --listen for that), " +
 		"then start it with an empty folder"
-	n.mu.Unlock()
+	k.n.mu.Unlock()
 	if first {
-		n.log.Error("takes no more operations", "why", why, "keys", n.Status().OwnKeys)
+		k.n.log.Error("takes no more operations", "why", why, "keys", k.n.Status().OwnKeys)
 	}
 }

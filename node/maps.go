@@ -15,8 +15,8 @@ func (n *Node) install(m *ring.Map) error {
 	if err != nil {
 		return err
 	}
-	n.redial()
-	if err := n.startGossip(m); err != nil {
+	n.directory.redial(n.transport)
+	if err := n.gossiper.start(m); err != nil {
 		return fmt.Errorf("gossip on %s: %w", n.opts.Peer, err)
 	}
 	close(n.ready)
@@ -28,10 +28,9 @@ func (n *Node) install(m *ring.Map) error {
 func (n *Node) installed(was, m *ring.Map) {
 	n.mu.ring = m
 	n.mu.lister.Install(m)
-	n.mu.waiters.Install(m)
-	n.show()
+	n.parking.waiters.Install(m)
+	n.directory.install(m)
 	n.mu.stirred = true
-	wake(n.parted)
 	if was != nil {
 		n.log.Info("ring map changed", "epoch", m.Epoch, "members", len(m.Members), "moving", m.Moving())
 	}

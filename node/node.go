@@ -20,8 +20,6 @@ import (
 	"shoal/pubsub"
 	"shoal/resp"
 	"shoal/ring"
-	"shoal/ring/gossip"
-	"shoal/types"
 	"shoal/wire"
 	"shoal/wire/loop"
 	"shoal/wire/tcp"
@@ -39,10 +37,7 @@ type Node struct {
 	store     *store
 	transport *tcp.Transport
 	server    *resp.Server
-	scripts   *resp.Scripts
 	settings  *resp.Settings
-	libraries *resp.Libraries
-	users     *resp.Users
 	clients   net.Listener // nil: all clients speak TLS
 	console   *console.Server
 	metrics   *prometheus.Registry
@@ -51,6 +46,16 @@ type Node struct {
 	since     atomic.Pointer[counts] // what counters were at the last CONFIG RESETSTAT
 
 	tlsClients net.Listener // nil: no clients speak TLS
+
+	asker     asker
+	directory directory
+	gossiper  gossiper
+	entrant   entrant
+	knocker   knocker
+	catalog   catalog
+	relay     relay
+	parking   parking
+	evictor   evictor
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -61,13 +66,8 @@ type Node struct {
 
 	parted chan struct{} // holds a token when members may be missing
 
-	overfull chan struct{} // holds a token when something is to be evicted
-
 	loop    *loop.Loop // nil: there is none
 	resumed []*batch   // the loop's own
-
-	shown    atomic.Pointer[ring.Map] // the map as others are told it, with the addresses of today
-	waitsFor atomic.Pointer[string]   // what a node without a map waits for
 
 	mu struct { // held for the execution of a tick, never across a wait for anything but the disk
 		sync.Mutex
@@ -90,27 +90,15 @@ type Node struct {
 		*member.Member
 		compared map[ring.Partition]int64 // when damage last made a partition be compared, unix ms
 		lister   *coord.Lister
-		waiters  *coord.Waiters
-		parked   map[uint64]*parked  // the clients that they speak of
-		served   []*parked           // which are to be told their last turn
 		listings map[uint64]*listing // by token
-		eviction eviction
-		expired  int64 // keys, while this node coordinated them
-		relay    *pubsub.Relay
-		events   types.Events             // that the machines tell
-		told     map[uint64]chan struct{} // by token: closed when all know what this node's clients listen to
+		expired  int64               // keys, while this node coordinated them
 		batches  batches
 		token    uint64 // of the last listing
 		memory   memory
-		frames   uint64 // sent
-		gossip   *gossip.Gossip
-		places   map[ring.NodeID]place // of the members, today
-		moved    bool                  // ... which are not all kept in the folder
-		slept    int64                 // ms by which the clock of World.Uptime is ahead of the node's time
-		knowLeft map[ring.NodeID]bool  // members that know that this node has left; nil: it has not
-		redial   bool                  // addresses changed: tell the transport outside of the lock
+		frames   uint64               // sent
+		slept    int64                // ms by which the clock of World.Uptime is ahead of the node's time
+		knowLeft map[ring.NodeID]bool // members that know that this node has left; nil: it has not
 
-		waiting          // until there is a ring map
 		displaced string // why this node takes no more operations, "" when it does
 	}
 }
@@ -121,10 +109,16 @@ func Start(opts Options, world World) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		opts: opts, world: world, began: begin(world), scripts: resp.NewScripts(), libraries: resp.NewLibraries(),
-		users: resp.NewUsers(), log: opts.Log.With("node", opts.Name), ready: make(chan struct{}),
+		opts: opts, world: world, began: begin(world), log: opts.Log.With("node", opts.Name),
+		ready:  make(chan struct{}),
 		failed: make(chan error, 1), hurry: make(chan struct{}, 1), parted: make(chan struct{}, 1),
-		overfull: make(chan struct{}, 1),
+	}
+	n.gossiper.n = n
+	n.catalog = catalog{n: n, scripts: resp.NewScripts(), libraries: resp.NewLibraries(), users: resp.NewUsers()}
+	n.evictor = evictor{n: n, overfull: make(chan struct{}, 1), shorts: map[ring.NodeID]bool{}}
+	n.parking = parking{batches: &n.mu.batches, now: n.now, parked: map[uint64]*parked{}}
+	n.knocker = knocker{
+		n: n, under: map[ring.NodeID]bool{}, taken: map[ring.NodeID]time.Time{}, told: map[ring.NodeID]bool{},
 	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	if err := n.start(); err != nil {
@@ -135,7 +129,7 @@ func Start(opts Options, world World) (*Node, error) {
 }
 
 func (n *Node) start() error {
-	if err := n.checkFiles(); err != nil {
+	if err := n.world.checkFiles(); err != nil {
 		return err
 	}
 	n.makeSettings()
@@ -147,8 +141,12 @@ func (n *Node) start() error {
 		return err
 	}
 	n.kept = m != nil
-	n.recoverPlaces()
-	if err := errors.Join(n.recoverLibraries(), n.recoverUsers()); err != nil {
+	n.directory = directory{self: n.member(), store: n.store, log: n.log, changed: func() {
+		wake(n.parted)
+		wake(n.hurry)
+	}}
+	n.directory.recover()
+	if err := errors.Join(n.catalog.recoverLibraries(), n.catalog.recoverUsers()); err != nil {
 		return err
 	}
 	n.makeMachines()
@@ -159,6 +157,7 @@ func (n *Node) start() error {
 		return err
 	}
 	n.transport = tcp.New(n.transportConfig())
+	n.asker = asker{transport: n.transport, resolve: n.world.Resolve}
 	if err := n.transport.Start(); err != nil {
 		return fmt.Errorf("peer address %s: %w", n.opts.Peer, err)
 	}
@@ -171,14 +170,14 @@ func (n *Node) start() error {
 	}
 	n.serveClients()
 	if m == nil {
-		n.spawn(n.enter)
+		n.spawn(n.entrant.enter)
 	} else if err := n.install(m); err != nil {
 		return err
 	}
 	n.spawn(n.keepTime)
 	n.spawn(n.syncs)
-	n.spawn(n.evictions)
-	n.spawn(n.knocks)
+	n.spawn(n.evictor.run)
+	n.spawn(n.knocker.run)
 	return nil
 }
 
@@ -191,7 +190,7 @@ func (n *Node) spawn(f func()) {
 }
 
 func (n *Node) openStore() error {
-	_, tables := filesKept(n.openFiles(resp.DefaultMaxClients))
+	_, tables := filesKept(n.world.openFiles(resp.DefaultMaxClients))
 	o := engine.Options{
 		Dir: n.opts.Dir, FS: n.world.FS, Durability: n.opts.Durability,
 		Now:         n.wall,
@@ -236,7 +235,7 @@ func (n *Node) openStore() error {
 		s, err = engine.Open(o)
 	}
 	if errors.Is(err, engine.ErrUnreadable) {
-		return n.unusable("%w", err)
+		return n.opts.unusable("%w", err)
 	}
 	if err != nil {
 		return err
@@ -247,7 +246,7 @@ func (n *Node) openStore() error {
 			on: func() bool { return n.server != nil && n.server.Tracks() },
 			by: func() int64 { return n.mu.Coord.Eval.Writer() },
 		},
-		written:     func(key []byte) { n.mu.waiters.Changed(key) },
+		written:     func(key []byte) { n.parking.waiters.Changed(key) },
 		fatal:       n.fatal,
 		partitionOf: func(s ring.Slot) ring.Partition { return n.mu.ring.PartitionOfSlot(s) },
 	}
@@ -264,18 +263,17 @@ func (n *Node) makeMachines() {
 		Hedge:   max(1, n.opts.Timeout.Milliseconds()/10),
 		MaxRows: listRows, MaxBytes: listBytes,
 	}, n.store, n.mu.Puller.Whole)
-	n.mu.relay, n.mu.told = pubsub.NewRelay(n.id.Node), map[uint64]chan struct{}{}
-	n.mu.waiters = coord.NewWaiters(n.id.Node, n.store.Row,
-		func(p ring.Partition) (ring.NodeID, bool) { return n.mu.Coord.View.First(p) })
-	n.mu.parked = map[uint64]*parked{}
-	for _, part := range []wire.Part{n.mu.lister, n.mu.relay, n.mu.waiters} {
+	n.relay = relay{n: n, topics: pubsub.NewRelay(n.id.Node), told: map[uint64]chan struct{}{}}
+	n.parking.waiters = coord.NewWaiters(n.id.Node, n.store.Row, n.mu.Coord.View.First)
+	n.parking.coord = n.mu.Coord
+	for _, part := range []wire.Part{n.mu.lister, n.relay.topics, n.parking.waiters} {
 		n.mu.Join(part)
 	}
-	n.rememberUses()
-	n.mu.founding = ring.NewFounding(n.member(), n.opts.Expect, n.opts.N)
-	n.mu.remembered = map[ring.NodeID]seeker{}
-	n.mu.alone = len(n.id.Seeds) == 0
-	n.mu.eviction.shorts = map[ring.NodeID]bool{}
+	n.evictor.rememberUses()
+	n.entrant = entrant{
+		n: n, founding: ring.NewFounding(n.member(), n.opts.Expect, n.opts.N), alone: len(n.id.Seeds) == 0,
+		remembered: map[ring.NodeID]seeker{},
+	}
 	n.mu.listings = map[uint64]*listing{}
 	n.readUptime(n.now())
 	n.mu.Clock.Drift(n.now(), n.wall()-n.now())
@@ -368,13 +366,7 @@ func (n *Node) Close(ctx context.Context) error {
 	if n.console != nil {
 		errs = append(errs, n.console.Close())
 	}
-	n.mu.Lock()
-	g := n.mu.gossip
-	n.mu.gossip = nil
-	n.mu.Unlock()
-	if g != nil {
-		errs = append(errs, g.Close())
-	}
+	errs = append(errs, n.gossiper.close())
 	if n.transport != nil {
 		n.transport.Close()
 	}
@@ -402,11 +394,11 @@ func (n *Node) abandon() {
 		n.mu.postponeTimer.Stop()
 	}
 	n.mu.batches.abandon()
-	for token, known := range n.mu.told {
+	for token, known := range n.relay.told {
 		close(known)
-		delete(n.mu.told, token)
+		delete(n.relay.told, token)
 	}
-	n.takeRan()
-	n.wake()
+	n.parking.takeRan()
+	n.parking.wake()
 	n.tellLoop()
 }

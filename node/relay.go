@@ -9,82 +9,90 @@ import (
 	"shoal/types"
 )
 
-// relay shows the node's pubsub.Relay to the front door.
-type relay struct{ n *Node }
+// relay joins the front door with the other nodes' subscribers, and tells clients what happens to keys: events and
+// invalidations.
+type relay struct {
+	n *Node
 
-var _ resp.Relay = relay{}
-
-// soon runs f as part of a tick that the loop ends, where there is one: it may be a task of the loop that calls.
-func (n *Node) soon(f func(now int64)) {
-	if !n.loop.Running() {
-		n.tick(f)
-		return
-	}
-	n.step(f)
-	n.loop.Kick()
+	// under the node's lock
+	topics *pubsub.Relay
+	events types.Events             // that the machines tell
+	told   map[uint64]chan struct{} // by token: closed when all know what this node's clients listen to
 }
 
-func (r relay) Listen(k pubsub.Kind, names []string, by int) {
-	r.n.soon(func(int64) {
+var _ resp.Relay = (*relay)(nil)
+
+// soon runs f as part of a tick that the loop ends, where there is one: it may be a task of the loop that calls.
+func (r *relay) soon(f func(now int64)) {
+	if !r.n.loop.Running() {
+		r.n.tick(f)
+		return
+	}
+	r.n.step(f)
+	r.n.loop.Kick()
+}
+
+func (r *relay) Listen(k pubsub.Kind, names []string, by int) {
+	r.soon(func(int64) {
 		for _, name := range names {
-			r.n.mu.relay.Listen(k, name, by)
+			r.topics.Listen(k, name, by)
 		}
 	})
 }
 
-func (r relay) Tell() {
+func (r *relay) Tell() {
 	known := make(chan struct{})
-	r.n.soon(func(now int64) {
+	r.soon(func(now int64) {
 		r.n.mu.token++
-		if r.n.mu.closed || r.n.mu.relay.Tell(r.n.mu.token, now+r.n.opts.Timeout.Milliseconds()) {
+		if r.n.mu.closed || r.topics.Tell(r.n.mu.token, now+r.n.opts.Timeout.Milliseconds()) {
 			close(known)
 			return
 		}
-		r.n.mu.told[r.n.mu.token] = known
+		r.told[r.n.mu.token] = known
 	})
 	<-known
 }
 
-func (r relay) Events() types.Events {
+func (r *relay) Events() types.Events {
 	r.n.mu.Lock()
 	defer r.n.mu.Unlock()
-	return r.n.mu.relay.Setting().Events
+	return r.topics.Setting().Events
 }
 
-func (r relay) SetEvents(e types.Events) {
-	r.n.soon(func(int64) {
-		r.n.mu.relay.Set(r.n.wall(), e)
-		r.n.notify()
+func (r *relay) SetEvents(e types.Events) {
+	r.soon(func(int64) {
+		r.topics.Set(r.n.wall(), e)
+		r.notify()
 	})
 	r.Tell()
 }
 
 // notify lets the machines know which events are wanted. The lock is held.
-func (n *Node) notify() {
-	if e := n.mu.relay.Setting().Events; e != n.mu.events {
-		n.mu.events = e
-		n.mu.Coord.Eval.Notify(e)
+func (r *relay) notify() {
+	if e := r.topics.Setting().Events; e != r.events {
+		r.events = e
+		r.n.mu.Coord.Eval.Notify(e)
 	}
-	n.mu.Reaper.Tell(n.now(), n.mu.events&types.ExpiredEvents != 0 || n.server.Tracks())
+	r.n.mu.Reaper.Tell(r.n.now(), r.events&types.ExpiredEvents != 0 || r.n.server.Tracks())
 }
 
 // publishEvents tells what was done to keys in this tick. The lock is held.
-func (n *Node) publishEvents() {
-	events := n.mu.Coord.Effects().Events
-	for _, ref := range n.mu.Reaper.Ended() {
-		if n.mu.events&types.ExpiredEvents != 0 && n.mu.Coord.View.Leads(ref.Partition) { // each owner notices
+func (r *relay) publishEvents() {
+	events := r.n.mu.Coord.Effects().Events
+	for _, ref := range r.n.mu.Reaper.Ended() {
+		if r.events&types.ExpiredEvents != 0 && r.n.mu.Coord.View.Leads(ref.Partition) { // each owner notices
 			events = append(events, types.KeyEvent{
 				Key: ref.Key, Event: types.Event{Class: types.ExpiredEvents, Name: "expired"},
 			})
 		}
 	}
-	if len(events) == 0 || n.mu.relay.Deaf() {
+	if len(events) == 0 || r.topics.Deaf() {
 		return
 	}
 	publish := func(channel string, body []byte) {
 		m := pubsub.Message{Channel: []byte(channel), Body: body}
-		n.mu.relay.Publish(m)
-		n.server.Deliver(m)
+		r.topics.Publish(m)
+		r.n.server.Deliver(m)
 	}
 	for _, e := range events {
 		if e.Class == types.Published {
@@ -92,51 +100,50 @@ func (n *Node) publishEvents() {
 			continue
 		}
 		db, key := ring.DatabaseOf(e.Key)
-		if n.mu.events&types.ByKey != 0 {
+		if r.events&types.ByKey != 0 {
 			publish("__keyspace@"+strconv.Itoa(db)+"__:"+string(key), []byte(e.Name))
 		}
-		if n.mu.events&types.ByEvent != 0 {
+		if r.events&types.ByEvent != 0 {
 			publish("__keyevent@"+strconv.Itoa(db)+"__:"+e.Name, key)
 		}
 	}
 }
 
 // takeKnown lets those go on whose words are known. The lock is held.
-func (n *Node) takeKnown() {
-	for _, token := range n.mu.relay.Known() {
-		close(n.mu.told[token])
-		delete(n.mu.told, token)
+func (r *relay) takeKnown() {
+	for _, token := range r.topics.Known() {
+		close(r.told[token])
+		delete(r.told, token)
 	}
 }
 
 // Publish costs a look where nobody else listens.
-func (r relay) Publish(m pubsub.Message) (receivers int) {
-	n := r.n
-	n.mu.Lock()
-	sent := n.mu.relay.Stats.Sent
-	receivers = n.mu.relay.Publish(m)
-	sends := n.mu.relay.Stats.Sent != sent
-	n.mu.Unlock()
+func (r *relay) Publish(m pubsub.Message) (receivers int) {
+	r.n.mu.Lock()
+	sent := r.topics.Stats.Sent
+	receivers = r.topics.Publish(m)
+	sends := r.topics.Stats.Sent != sent
+	r.n.mu.Unlock()
 	if sends {
-		n.soon(func(int64) {})
+		r.soon(func(int64) {})
 	}
 	return receivers
 }
 
-func (r relay) Listeners(k pubsub.Kind, name []byte) int {
+func (r *relay) Listeners(k pubsub.Kind, name []byte) int {
 	r.n.mu.Lock()
 	defer r.n.mu.Unlock()
-	return r.n.mu.relay.Listeners(k, name)
+	return r.topics.Listeners(k, name)
 }
 
-func (r relay) Names(k pubsub.Kind, pattern []byte) []string {
+func (r *relay) Names(k pubsub.Kind, pattern []byte) []string {
 	r.n.mu.Lock()
 	defer r.n.mu.Unlock()
-	return r.n.mu.relay.Names(k, pattern)
+	return r.topics.Names(k, pattern)
 }
 
-func (r relay) Topics(k pubsub.Kind) int {
+func (r *relay) Topics(k pubsub.Kind) int {
 	r.n.mu.Lock()
 	defer r.n.mu.Unlock()
-	return r.n.mu.relay.Count(k)
+	return r.topics.Count(k)
 }

@@ -75,7 +75,7 @@ func (n *Node) memberConfig() member.Config {
 		Acceptor: n.id.acceptor, Random: n.world.Random,
 		Installed: n.installed, Expelled: n.leave,
 		Unreadable: func(from ring.NodeID, err error) {
-			n.log.Error("what a peer says of ring maps cannot be read", "peer", n.nameOf(from), "err", err)
+			n.log.Error("what a peer says of ring maps cannot be read", "peer", n.directory.nameOf(from), "err", err)
 		},
 		Failed: func(err error) {
 			n.log.Error("this node cannot go on", "err", err)

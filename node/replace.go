@@ -17,7 +17,7 @@ const probeTimeout = 2 * time.Second
 // probe looks who answers at a member's address: see member.Roster.
 func (n *Node) probe(old ring.Member) member.Probe {
 	addr := old.Peer
-	if m := n.shown.Load(); m != nil {
+	if m := n.directory.shown.Load(); m != nil {
 		if x, ok := m.Member(old.ID); ok {
 			addr = x.Peer // where gossip last saw it
 		}
@@ -25,7 +25,7 @@ func (n *Node) probe(old ring.Member) member.Probe {
 	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
 	defer cancel()
 	err := errors.New("the name is not known to be any address")
-	for _, at := range n.addresses(ctx, addr) {
+	for _, at := range n.asker.addresses(ctx, addr) {
 		var id tcp.Identity
 		id, err = n.transport.Probe(ctx, at)
 		switch {
@@ -42,11 +42,11 @@ func (n *Node) probe(old ring.Member) member.Probe {
 }
 
 // gone finds out whether a member is gone for good. retry says why not yet, refused why never.
-func (n *Node) gone(old ring.Member) (retry, refused string) {
-	found := n.probe(old)
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	a := declined(n.mu.Roster.Gone(old, found))
+func (o *operator) gone(old ring.Member) (retry, refused string) {
+	found := o.n.probe(old)
+	o.n.mu.Lock()
+	defer o.n.mu.Unlock()
+	a := declined(o.n.mu.Roster.Gone(old, found))
 	return a.Retry, a.Refused
 }
 

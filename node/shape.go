@@ -14,6 +14,9 @@ import (
 // What an operator may change of the ring, through any member: see docs/operations.md. Each command changes what is
 // wanted, which is agreed on at once; partitions follow.
 
+// operator runs the commands that look at the ring or change it. Each runs in its client's goroutine, and may wait.
+type operator struct{ n *Node }
+
 // shape is a command that changes the ring.
 type shape struct {
 	plan func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error)
@@ -22,49 +25,51 @@ type shape struct {
 
 // RingCommand runs a command of an operator and answers its text. The error says in one sentence why nothing was
 // changed.
-func (b backend) RingCommand(args []string) (string, error) {
-	n, m := b.n, b.Ring()
+func (b backend) RingCommand(args []string) (string, error) { return (&operator{b.n}).command(args) }
+
+func (o *operator) command(args []string) (string, error) {
+	m := o.n.directory.shown.Load()
 	if m == nil {
 		return "", errors.New("the node has no ring map yet")
 	}
 	args[0] = strings.ToLower(args[0])
 	switch {
 	case args[0] == "status":
-		return n.survey(m).status(n), nil
+		return o.survey(m).status(o.n), nil
 	case args[0] == "meet":
-		return "OK", n.meet(m, args[1:])
+		return "OK", o.meet(m, args[1:])
 	case args[0] == "force":
-		return n.force(m, args[1:], false)
+		return o.force(m, args[1:], false)
 	case args[0] == "plan" && len(args) > 2 && strings.EqualFold(args[1], "force"):
-		return n.force(m, args[2:], true)
+		return o.force(m, args[2:], true)
 	case args[0] == "progress":
-		return n.survey(m).progress().lines(), nil
+		return o.survey(m).progress().lines(), nil
 	case args[0] == "plan" && len(args) == 1: // what goes on, or what a commit would begin
 		next := m
 		if slices.ContainsFunc(m.Members, func(x ring.Member) bool { return m.Idle(x.ID) }) {
-			next = m.Planned(n.isAway)
+			next = m.Planned(o.isAway)
 		}
-		return n.survey(m).plan(next), nil
+		return o.survey(m).plan(next), nil
 	case args[0] == "plan":
-		s, err := n.shapeOf(m, args[1:])
+		s, err := o.shapeOf(m, args[1:])
 		if err != nil {
 			return "", err
 		}
-		next, err := s.plan(m, n.isAway)
+		next, err := s.plan(m, o.isAway)
 		if err != nil {
 			return "", plain(err)
 		}
-		return n.survey(m).plan(next), nil
+		return o.survey(m).plan(next), nil
 	}
-	s, err := n.shapeOf(m, args)
+	s, err := o.shapeOf(m, args)
 	if err != nil {
 		return "", err
 	}
-	return "OK", n.reshape(s)
+	return "OK", o.reshape(s)
 }
 
 // shapeOf reads a command and refuses what must not be.
-func (n *Node) shapeOf(m *ring.Map, args []string) (s shape, err error) {
+func (o *operator) shapeOf(m *ring.Map, args []string) (s shape, err error) {
 	switch args[0] = strings.ToLower(args[0]); args[0] {
 	case "cancel":
 		return shape{
@@ -74,7 +79,7 @@ func (n *Node) shapeOf(m *ring.Map, args []string) (s shape, err error) {
 	case "commit":
 		return shape{
 			plan: func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) { return m.Planned(away), nil },
-			done: n.committed,
+			done: o.committed,
 		}, nil
 	}
 	if len(args) < 2 {
@@ -93,15 +98,15 @@ func (n *Node) shapeOf(m *ring.Map, args []string) (s shape, err error) {
 			return s, fmt.Errorf("%s is leaving already", x.Name)
 		}
 		s = shape{change(func(x *ring.Member) { x.State = ring.Leaving }), state(x.ID, ring.Leaving)}
-		return s, n.mayShrink(m, x)
+		return s, o.mayShrink(m, x)
 	case "replace":
-		return n.replacement(m, x, args[2:])
+		return o.replacement(m, x, args[2:])
 	case "forget":
-		if err := n.isDead(x); err != nil {
+		if err := o.isDead(x); err != nil {
 			return s, err
 		}
 		s = shape{change(func(x *ring.Member) { x.State = ring.Lost }), state(x.ID, ring.Lost)}
-		return s, n.mayShrink(m, x)
+		return s, o.mayShrink(m, x)
 	case "zone":
 		if len(args) < 3 {
 			return s, errors.New(`RING ZONE wants the name of a node and its zone, "" for none`)
@@ -144,7 +149,7 @@ func named(m *ring.Map, name string) (ring.Member, error) {
 
 // replacement lets a member go, alive or dead, whose places one takes that has none yet. Where both have one weight and
 // zone nothing else moves.
-func (n *Node) replacement(m *ring.Map, old ring.Member, by []string) (s shape, err error) {
+func (o *operator) replacement(m *ring.Map, old ring.Member, by []string) (s shape, err error) {
 	if len(by) != 1 {
 		return s, errors.New("RING REPLACE wants the name of the node that goes and that of the one that comes")
 	}
@@ -161,12 +166,12 @@ func (n *Node) replacement(m *ring.Map, old ring.Member, by []string) (s shape, 
 			fmt.Errorf(
 				"%s has a share already: start a new node with --staged, or type RING LEAVE %s to spread what it has",
 				x.Name, old.Name)
-	case n.isAway(x.ID):
+	case o.isAway(x.ID):
 		return s, fmt.Errorf("%s cannot be reached", x.Name)
 	}
 	to := ring.Leaving
-	if old.ID != n.id.Node && n.isAway(old.ID) {
-		if err := n.isDead(old); err != nil {
+	if old.ID != o.n.id.Node && o.isAway(old.ID) {
+		if err := o.isDead(old); err != nil {
 			return s, err
 		}
 		to = ring.Lost
@@ -180,9 +185,9 @@ func (n *Node) replacement(m *ring.Map, old ring.Member, by []string) (s shape, 
 }
 
 // committed reports whether a map has a plan for all that are there.
-func (n *Node) committed(m *ring.Map) bool {
-	waits := func(x ring.Member) bool { return m.Idle(x.ID) && !n.isAway(x.ID) }
-	return !slices.ContainsFunc(m.Members, waits) && (m.Next != nil || m.Planned(n.isAway).Next == nil)
+func (o *operator) committed(m *ring.Map) bool {
+	waits := func(x ring.Member) bool { return m.Idle(x.ID) && !o.isAway(x.ID) }
+	return !slices.ContainsFunc(m.Members, waits) && (m.Next != nil || m.Planned(o.isAway).Next == nil)
 }
 
 // state reports whether a map has a member in a state, or without it.
@@ -195,7 +200,7 @@ func state(id ring.NodeID, want ring.MemberState) func(m *ring.Map) bool {
 
 // mayShrink refuses to leave partitions with fewer than N owners where one of them may answer, or acknowledge, alone:
 // one that is cut off with an old map would go on doing so.
-func (n *Node) mayShrink(m *ring.Map, gone ring.Member) error {
+func (o *operator) mayShrink(m *ring.Map, gone ring.Member) error {
 	stay := 0
 	for _, x := range m.Members {
 		if x.State == ring.Staying && x.ID != gone.ID {
@@ -205,25 +210,22 @@ func (n *Node) mayShrink(m *ring.Map, gone ring.Member) error {
 	switch {
 	case stay == 0:
 		return fmt.Errorf("%s is the last node, and holds all data: to end the cluster, stop it", gone.Name)
-	case stay < m.N && min(n.opts.R, n.opts.W) < 2:
+	case stay < m.N && min(o.n.opts.R, o.n.opts.W) < 2:
 		return fmt.Errorf("with R=%d and W=%d the cluster cannot have fewer than N=%d nodes: start another one first",
-			n.opts.R, n.opts.W, m.N)
+			o.n.opts.R, o.n.opts.W, m.N)
 	}
 	return nil
 }
 
 // isDead refuses to give up a member that answers, or may.
-func (n *Node) isDead(x ring.Member) error {
-	if x.ID == n.id.Node {
+func (o *operator) isDead(x ring.Member) error {
+	if x.ID == o.n.id.Node {
 		return fmt.Errorf("%s is this node, and alive: to remove it, type RING LEAVE %s", x.Name, x.Name)
 	}
-	n.mu.Lock()
-	up := n.mu.Linked(x.ID)
-	n.mu.Unlock()
-	if up {
+	if o.isUp(x.ID) {
 		return fmt.Errorf("%s is alive: to remove it, type RING LEAVE %s", x.Name, x.Name)
 	}
-	if retry, refused := n.gone(x); refused != "" {
+	if retry, refused := o.gone(x); refused != "" {
 		return fmt.Errorf("%s is alive: to remove it, type RING LEAVE %s", x.Name, x.Name)
 	} else if retry != "" {
 		return fmt.Errorf("%s may only be cut off: its address does not refuse connections. Stop its machine, or "+
@@ -232,34 +234,34 @@ func (n *Node) isDead(x ring.Member) error {
 	return nil
 }
 
-func (n *Node) isAway(id ring.NodeID) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.away(id)
+func (o *operator) isAway(id ring.NodeID) bool {
+	o.n.mu.Lock()
+	defer o.n.mu.Unlock()
+	return o.n.away(id)
 }
 
 // reshape has the next map decided, again when another change was faster.
-func (n *Node) reshape(s shape) error {
+func (o *operator) reshape(s shape) error {
 	err := errors.New("a majority of the members has not agreed to it yet, and may still: see RING STATUS. If they " +
 		"are lost for good, see RING FORCE")
-	for end := time.Now().Add(joinTimeout); time.Now().Before(end) && n.ctx.Err() == nil; {
-		m := n.currentMap()
-		if perr := n.propose(m, func(m *ring.Map) (*ring.Map, error) { return s.plan(m, n.away) }); perr != nil {
+	for end := time.Now().Add(joinTimeout); time.Now().Before(end) && o.n.ctx.Err() == nil; {
+		m := o.n.currentMap()
+		if perr := o.n.propose(m, func(m *ring.Map) (*ring.Map, error) { return s.plan(m, o.n.away) }); perr != nil {
 			if errors.Is(perr, ring.ErrLast) || errors.Is(perr, ring.ErrUnknownID) ||
 				errors.Is(perr, ring.ErrBadMember) {
 				return plain(perr)
 			}
-			n.sleep(tickEvery)
+			o.n.sleep(tickEvery)
 			continue
 		}
-		for time.Now().Before(end) && n.ctx.Err() == nil {
-			if now := n.currentMap(); now.Epoch > m.Epoch {
+		for time.Now().Before(end) && o.n.ctx.Err() == nil {
+			if now := o.n.currentMap(); now.Epoch > m.Epoch {
 				if s.done(now) {
 					return nil
 				}
 				break
 			}
-			n.sleep(tickEvery)
+			o.n.sleep(tickEvery)
 		}
 	}
 	return err

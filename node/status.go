@@ -113,7 +113,7 @@ type PeerStatus struct {
 
 // Status reads the node's state.
 func (n *Node) Status() Status {
-	shown := n.shown.Load()
+	shown := n.directory.shown.Load()
 	rates, peak := n.rates.perSecond(n.sampleRates())
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -130,15 +130,16 @@ func (n *Node) Status() Status {
 	st.rates, st.peak = rates, peak
 	st.door, st.process = sync.OnceValue(n.server.Holdings), sync.OnceValue(measure)
 	st.Front, st.MaxClients, st.MaxMemory = n.server.Stats(), n.settings.MaxClients.Load(), n.settings.MaxMemory.Load()
-	st.Relay = n.mu.relay.Stats
-	st.Channels, st.Patterns, st.ShardChannels = n.mu.relay.Count(pubsub.Channel), n.mu.relay.Count(pubsub.Pattern),
-		n.mu.relay.Count(pubsub.Shard)
+	st.Relay = n.relay.topics.Stats
+	st.Channels, st.Patterns, st.ShardChannels = n.relay.topics.Count(pubsub.Channel),
+		n.relay.topics.Count(pubsub.Pattern),
+		n.relay.topics.Count(pubsub.Shard)
 	es := n.store.Stats()
 	st.RowBytes, st.LogBytes = es.MemoryBytes, es.LogBytes
 	st.Rows, st.Tombstones, st.SiblingsKeys, st.SiblingsMax, st.DiskBytes = es.Rows, es.Tombstones, es.SiblingsKeys,
 		es.SiblingsMax, es.DiskBytes
 	st.Unreadable = es.Unreadable
-	st.DataBytes, st.Evicted = n.store.Data(), n.mu.eviction.Keys
+	st.DataBytes, st.Evicted = n.store.Data(), n.evictor.evicted
 	st.Hints, st.HintBytes, st.LogEntries, st.LogTrimmed = int(es.Hints), es.HintBytes, es.LogEntries, es.LogTrimmed
 	st.Handoff, st.Reap, st.Close = n.mu.Keeper.Stats, n.mu.Reaper.Stats, n.mu.Closer.Stats
 	fills := n.mu.Refiller.Progress()
@@ -150,7 +151,7 @@ func (n *Node) Status() Status {
 	}
 	for _, t := range n.mu.Keeper.Targets() {
 		st.HintsFor = append(st.HintsFor, HintTarget{
-			Name: n.nameOf(t.Node), Waiting: t.Waiting, Replayed: t.Replayed, Rejected: t.Rejected,
+			Name: n.directory.nameOf(t.Node), Waiting: t.Waiting, Replayed: t.Replayed, Rejected: t.Rejected,
 		})
 	}
 	n.countKeys(&st)

@@ -64,17 +64,17 @@ func (n *Node) holdings() *holdings {
 }
 
 // survey asks all members that seem alive.
-func (n *Node) survey(m *ring.Map) *survey {
-	s := &survey{ring: m, of: map[ring.NodeID]*holdings{n.id.Node: n.holdings()}, keys: make([]int64, m.Q)}
+func (o *operator) survey(m *ring.Map) *survey {
+	s := &survey{ring: m, of: map[ring.NodeID]*holdings{o.n.id.Node: o.n.holdings()}, keys: make([]int64, m.Q)}
 	var addrs []string
 	for _, x := range m.Members {
-		if x.ID != n.id.Node && (backend{n}).Live(x.ID) {
+		if x.ID != o.n.id.Node && (backend{o.n}).Live(x.ID) {
 			addrs = append(addrs, x.Peer)
 		}
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, n.opts.Timeout)
+	ctx, cancel := context.WithTimeout(o.n.ctx, o.n.opts.Timeout)
 	defer cancel()
-	for _, a := range n.askAll(ctx, n.allAddresses(ctx, addrs), question{Holdings: true}) {
+	for _, a := range o.n.asker.askAll(ctx, o.n.asker.allAddresses(ctx, addrs), question{Holdings: true}) {
 		if a.err == nil && a.Holdings != nil && m.Knows(a.Node) {
 			s.of[a.Node] = a.Holdings
 		}
@@ -166,12 +166,12 @@ func (s *survey) reasons(n *Node) string {
 	}
 	var lines []string
 	for r, partitions := range count {
-		whom := n.nameOf(r.whom)
+		whom := n.directory.nameOf(r.whom)
 		if r.whom != 0 && s.of[r.whom] == nil {
 			whom += ", which cannot be reached"
 		}
 		lines = append(lines, fmt.Sprintf("%s: %d partitions %s",
-			n.nameOf(r.who), partitions, because(r.why, r.whom != 0, whom)))
+			n.directory.nameOf(r.who), partitions, because(r.why, r.whom != 0, whom)))
 	}
 	for _, x := range s.ring.Members {
 		if take := s.coming(x.ID); take > 0 && s.of[x.ID] == nil {

@@ -50,7 +50,7 @@ func (n *Node) step(f func(now int64)) {
 // endTick makes the tick's changes durable as far as configured, and only then lets frames and results out.
 func (n *Node) endTick() {
 	n.endPart()
-	for n.takeTurns(n.now()) { // what they do is a tick of its own
+	for n.parking.takeTurns(n.now()) { // what they do is a tick of its own
 		n.endPart()
 	}
 }
@@ -66,20 +66,20 @@ func (n *Node) endPart() {
 		}
 		return // nothing of this tick is acknowledged; a full store keeps it, and the next tick tries again
 	}
-	n.tellChanges()
-	n.publishEvents()
-	n.limitMemory()
+	n.relay.tellChanges()
+	n.relay.publishEvents()
+	n.evictor.limitMemory()
 	for i := range n.mu.Coord.Effects().Done {
 		d := &n.mu.Coord.Effects().Done[i]
 		n.mu.batches.put(d.Token, d.Index, &d.Result)
 	}
-	n.settleWaiters()
+	n.parking.settle()
 	n.mu.Transmit(n.header())
 	n.timePostponed()
-	n.wake()
+	n.parking.wake()
 	n.endIdle()
 	n.takePages()
-	n.takeKnown()
+	n.relay.takeKnown()
 	n.mu.memory.release(n.mu.Coord.Retains())
 	n.store.Recycle()
 	n.mu.Reset()
@@ -95,7 +95,7 @@ func wake(c chan struct{}) {
 
 func (n *Node) header() wire.Header {
 	h := n.mu.Header(n.now())
-	if n.mu.eviction.short {
+	if n.evictor.short {
 		h.Capabilities |= wire.CapShort
 	}
 	return h

@@ -29,7 +29,7 @@ func (n *Node) keepTime() {
 		} else {
 			n.tick(func(now int64) { t.Reset(n.passTime(now)) })
 		}
-		n.redial()
+		n.directory.redial(n.transport)
 	}
 }
 
@@ -62,8 +62,8 @@ func (n *Node) passTime(now int64) (next time.Duration) {
 		next = idleEvery
 	}
 	n.mu.Tick(now)
-	n.notify()
-	n.listenForChanges()
+	n.relay.notify()
+	n.relay.listenForChanges()
 	n.note(now)
 	n.moves(now)
 	n.rates.take(n.sampleRates())

@@ -37,16 +37,16 @@ func (s *store) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 }
 
 // tellChanges tells the clients of this node what has changed in this tick. The lock is held.
-func (n *Node) tellChanges() {
-	x := n.store.changes
-	if n.server.Tracks() {
-		for _, ref := range n.mu.Reaper.Ended() {
+func (r *relay) tellChanges() {
+	x := r.n.store.changes
+	if r.n.server.Tracks() {
+		for _, ref := range r.n.mu.Reaper.Ended() {
 			x.list = append(x.list, resp.Change{Key: ref.Key})
 		}
 		if x.all {
-			n.server.ChangedAll()
+			r.n.server.ChangedAll()
 		} else if len(x.list) > 0 {
-			n.server.Changed(x.list)
+			r.n.server.Changed(x.list)
 		}
 	}
 	clear(x.list)
@@ -55,52 +55,52 @@ func (n *Node) tellChanges() {
 
 // hears reports whether this node stores each write to a partition, a moment after it was acknowledged at the latest.
 // The lock is held.
-func (n *Node) hears(p ring.Partition) bool {
-	rep := n.store.Replica(p)
-	if rep == nil || rep.Filling || n.mu.Full() || n.mu.ring.Position(p, n.id.Node) < 0 || !n.mu.Puller.Whole(p) ||
-		!n.mu.Puller.Current(p) {
+func (r *relay) hears(p ring.Partition) bool {
+	rep := r.n.store.Replica(p)
+	if rep == nil || rep.Filling || r.n.mu.Full() || r.n.mu.ring.Position(p, r.n.id.Node) < 0 ||
+		!r.n.mu.Puller.Whole(p) ||
+		!r.n.mu.Puller.Current(p) {
 		return false
 	}
-	return !slices.ContainsFunc(n.mu.ring.OwnersOf(p), func(o ring.NodeID) bool {
-		return o != n.id.Node && !n.mu.Linked(o)
+	return !slices.ContainsFunc(r.n.mu.ring.OwnersOf(p), func(o ring.NodeID) bool {
+		return o != r.n.id.Node && !r.n.mu.Linked(o)
 	})
 }
 
 // listenForChanges tells all clients that everything may have changed if this node has begun to miss writes. The lock
 // is held.
-func (n *Node) listenForChanges() {
-	x := n.store.changes
-	if n.mu.ring == nil || !x.on() {
+func (r *relay) listenForChanges() {
+	x := r.n.store.changes
+	if r.n.mu.ring == nil || !x.on() {
 		x.hears = nil
 		return
 	}
-	if len(x.hears) != n.mu.ring.Q {
-		x.hears = make([]bool, n.mu.ring.Q)
+	if len(x.hears) != r.n.mu.ring.Q {
+		x.hears = make([]bool, r.n.mu.ring.Q)
 	}
 	for p := range x.hears {
-		now := n.hears(ring.Partition(p))
+		now := r.hears(ring.Partition(p))
 		x.all = x.all || x.hears[p] && !now
 		x.hears[p] = now
 	}
 }
 
 // Unheard: see resp.Relay.
-func (r relay) Unheard(keys [][]byte) (unheard [][]byte) {
-	n := r.n
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.mu.ring == nil {
+func (r *relay) Unheard(keys [][]byte) (unheard [][]byte) {
+	r.n.mu.Lock()
+	defer r.n.mu.Unlock()
+	if r.n.mu.ring == nil {
 		return keys
 	}
-	if len(n.store.changes.hears) != n.mu.ring.Q {
-		n.listenForChanges()
+	if len(r.n.store.changes.hears) != r.n.mu.ring.Q {
+		r.listenForChanges()
 	}
 	for _, key := range keys {
-		p := n.mu.ring.PartitionOfSlot(ring.SlotOf(key))
-		if hears := n.hears(p); !hears {
+		p := r.n.mu.ring.PartitionOfSlot(ring.SlotOf(key))
+		if hears := r.hears(p); !hears {
 			unheard = append(unheard, key)
-		} else if len(n.store.changes.hears) > 0 {
-			n.store.changes.hears[p] = true
+		} else if len(r.n.store.changes.hears) > 0 {
+			r.n.store.changes.hears[p] = true
 		}
 	}
 	return unheard

@@ -103,7 +103,7 @@ func (r *Relay) Deaf() bool {
 		!slices.ContainsFunc(r.peers, func(p *peer) bool { return p.everything })
 }
 
-// tell says something to a node. One that does not take it for long is told all anew instead, which is bounded.
+// tell says something to a node. One that does not take it for long is told all again instead, which is bounded.
 func (r *Relay) tell(p *peer, b []byte) {
 	f := &p.out[words]
 	if f.push(b); f.waiting > 3*tellMost {

@@ -106,7 +106,7 @@ func (l *Libraries) put(e libraryEntry, lib *script.Library) {
 	}
 }
 
-// changed finds the functions anew. Of two libraries with the same function, which only a cut can leave, the later one
+// changed finds the functions again. Of two libraries with the same function, which only a cut can leave, the later one
 // has it.
 func (l *Libraries) changed(names []string) error {
 	if len(names) == 0 {

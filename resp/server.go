@@ -174,7 +174,7 @@ func (s *Server) Started() time.Time { return s.started }
 // Stats are the live counters.
 func (s *Server) Stats() *Stats { return &s.stats }
 
-// ResetStats zeroes the counters of commands and errors, and lets the backend's begin anew (CONFIG RESETSTAT).
+// ResetStats zeroes the counters of commands and errors, and lets the backend's start over (CONFIG RESETSTAT).
 func (s *Server) ResetStats() {
 	for _, c := range s.opts.Commands.All() {
 		c.resetStats()

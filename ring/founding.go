@@ -15,7 +15,7 @@ import (
 // itself, or after it had made its map. And if one made a map before and lost it with its folder, nobody has it: who
 // had taken it between the rounds would have said so in the second, and later it does not count any more (see Take).
 //
-// Nothing of this is on a disk but the map itself, so a crash or a lost folder at any moment only begins it anew.
+// Nothing of this is on a disk but the map itself, so a crash or a lost folder at any moment only starts it over.
 //
 // Times are in ms of any clock that never jumps. It is not safe for concurrent use.
 type Founding struct {

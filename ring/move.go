@@ -7,8 +7,8 @@ import (
 )
 
 // A partition changes its owners one place at a time. Next says what is wanted, decides nothing, and may be planned
-// anew, or dropped, at any moment. A node that is wanted fills itself and takes a place by a map of its own, which says
-// who held it before. That node has stopped by the time at which the newcomer acts: see package antientropy.
+// again, or dropped, at any moment. A node that is wanted fills itself and takes a place by a map of its own, which
+// says who held it before. That node has stopped by the time at which the newcomer acts: see package antientropy.
 
 // ErrLast is why a member cannot leave, for errors.Is.
 var ErrLast = errors.New("ring: nobody would be left")
@@ -205,10 +205,10 @@ func (m *Map) Idle(id NodeID) bool {
 	return ok && x.State == Staying && !slices.ContainsFunc(m.Owners, has) && !slices.ContainsFunc(m.Next, has)
 }
 
-// Planned plans anew for the members that there are.
+// Planned plans again for the members that there are.
 func (m *Map) Planned(away func(NodeID) bool) *Map { return m.successor().plan(away) }
 
-// PlanChange plans anew with a member that change has changed: its weight or its state. The error is ErrUnknownID,
+// PlanChange plans again with a member that change has changed: its weight or its state. The error is ErrUnknownID,
 // ErrLast or ErrBadMember, wrapped.
 func (m *Map) PlanChange(id NodeID, away func(NodeID) bool, change func(*Member)) (*Map, error) {
 	i, ok := m.search(id)

@@ -130,7 +130,7 @@ func resp2(r types.Reply) []byte {
 	return []byte("$-1\r\n")
 }
 
-// askRedis compares the file with a real server, or writes it anew.
+// askRedis compares the file with a real server, or writes it again.
 func askRedis(t *testing.T, m *Machine, list []example) {
 	conn, err := net.Dial("tcp", *redisAt)
 	if err != nil {

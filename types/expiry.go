@@ -178,7 +178,7 @@ func (c *Call) endOfElements(expiry int64) causal.Version {
 }
 
 // keepEnding leaves the newest version that says when elements end beside whatever is written, unless that says it
-// anew. A DEL, too, has not seen the elements that were written on the other side of a cut: they stay, and an owner
+// again. A DEL, too, has not seen the elements that were written on the other side of a cut: they stay, and an owner
 // that has merged them with that version lets them end, while one that never hears of it would not.
 func (c *Call) keepEnding() {
 	x := newestEnding(c.Row.Versions)

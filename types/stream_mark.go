@@ -8,7 +8,7 @@ import (
 	"shoal/causal"
 )
 
-// StreamMark changes when who waits for a stream may find something: an entry came, a group begins anew or is gone, or
+// StreamMark changes when who waits for a stream may find something: an entry came, a group starts over or is gone, or
 // the key is something else. Reading from the stream does not change it. It is never 0.
 func StreamMark(row causal.Container, now int64) uint64 {
 	c := Call{Rules: &Rules{}, Picture: Picture{Row: row, Now: now}}

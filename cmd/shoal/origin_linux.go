@@ -11,7 +11,7 @@ import (
 
 // A folder that was put back from a copy lacks what was acknowledged since the copy was made, and nothing in it says
 // so. So it holds a file whose text names the file itself: a copy is another file, with another number and another time
-// of birth. It is made with the folder, and anew once the node knows.
+// of birth. It is made with the folder, and again once the node knows.
 
 const originFile = "origin"
 
@@ -41,7 +41,7 @@ func putBack(dir string) (bool, error) {
 	return true, nil
 }
 
-// markOrigin makes the file anew.
+// markOrigin makes the file again.
 func markOrigin(dir, path string) error {
 	f, err := os.CreateTemp(dir, originFile)
 	if err != nil {

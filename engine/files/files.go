@@ -151,7 +151,7 @@ func Replace(fs vfs.FS, dir, name string, b []byte) error {
 	if err == nil {
 		return SyncDir(fs, dir)
 	}
-	_ = fs.Remove(path + ".new") // it takes room, and will be made anew
+	_ = fs.Remove(path + ".new") // it takes room, and will be made again
 	if NoRoom(err) {
 		err = fmt.Errorf("%w: %w", ErrFull, err)
 	}

@@ -87,9 +87,9 @@ var broad = map[string]struct {
 	most int
 	why  string
 }{
-	"coord.Machine": {185, "an operation, its quorums and its stand-ins share one table of what waits"},
-	"node.Node": {175,
-		"goroutines, lock, clocks, disk, sockets, clients and operators meet in it; what it decides is in member"},
+	"coord.Machine": {103, "the steps of an operation, from its arrival to its result, share one table of what waits"},
+	"node.Node": {90,
+		"goroutines, lock, clocks, disk, sockets and clients meet in it; what it decides is in member"},
 	"resp.Conn":   {95, "commands on the connection are its methods"},
 	"resp.Server": {65, "settings, counters and the connections of a server"},
 	"types.Call":  {125, "what commands do with the picture of their key"},

@@ -32,7 +32,7 @@ func (t twoSided) at(name string) *element {
 	return e
 }
 
-// settle begins anew with what the first side has, which nobody else has changed.
+// settle starts over with what the first side has, which nobody else has changed.
 func (t twoSided) settle() {
 	for _, e := range t {
 		e.before = e.now[0]

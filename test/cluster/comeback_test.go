@@ -40,7 +40,7 @@ func (m *machine) restartsEmpty() *machine {
 			m.w.t.Fatalf("%s ends with: %v", m.name, err)
 		}
 	case <-time.After(20 * time.Second):
-		m.w.t.Fatalf("%s does not begin anew", m.name)
+		m.w.t.Fatalf("%s does not start over", m.name)
 	}
 	m.stop()
 	return m.up()

@@ -53,7 +53,7 @@ func TestNumbersOfAllNodesAddUp(t *testing.T) {
 		}
 
 		time.Sleep(101 * time.Second)
-		do(t, nodes[0], "SET", "session0", "again") // whoever writes a key anew notices that it had expired
+		do(t, nodes[0], "SET", "session0", "again") // whoever writes a key again notices that it had expired
 		if expired := sum("stats", "expired_keys"); expired != 90 {
 			t.Errorf("%d keys have expired, want 90", expired)
 		}

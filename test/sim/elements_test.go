@@ -16,7 +16,7 @@ func removedBesideANewElement(t testing.TB) {
 	h.ends("new=" + added.value)
 }
 
-// EXPIRE writes every element anew. The value that somebody gives one of them at the same time is the newer one.
+// EXPIRE writes every element again. The value that somebody gives one of them at the same time is the newer one.
 func TestAnExpiryMakesNoElementNewer(t *testing.T) { expiryBesideANewValue(t) }
 
 func expiryBesideANewValue(t testing.TB) {

@@ -394,7 +394,7 @@ func (w *foundings) admit(m *foundingMachine, e foundingEvent) {
 	})
 }
 
-// look: a member that finds others in the places of a majority, and holds nothing, begins anew; one that is behind
+// look: a member that finds others in the places of a majority, and holds nothing, starts over; one that is behind
 // catches up.
 func (w *foundings) look(m *foundingMachine) {
 	gone := 0

@@ -75,7 +75,7 @@ const (
 	NotRetired            // who loses a place and gets it back acts for it at once
 	PatchInTicks          // rows that were written together are stored one by one
 	RemovedUnseen         // to remove an element covers all up to the highest dots that the coordinator knows
-	ExpiryMakesNewer      // EXPIRE gives the elements that it writes anew the time of its own
+	ExpiryMakesNewer      // EXPIRE gives the elements that it writes again the time of its own
 	CreatedBlank          // who adds to a collection that was deleted begins a row that has seen nothing
 	CountForgottenByDel   // a DEL spares all of a count that has grown elsewhere
 	LivesDropped          // a collection's vector forgets each life as soon as that has no version in it
@@ -174,7 +174,7 @@ var bugNames = [bugs]string{
 	"a patch of two keys is stored in two ticks",
 	"a removal takes elements that it had not seen",
 	"EXPIRE makes old elements newer",
-	"a deleted collection begins anew, and has seen nothing",
+	"a deleted collection starts over, and has seen nothing",
 	"a DEL forgets what it had seen of counts",
 	"lives dropped from a vector one by one",
 	"elements without a vector",

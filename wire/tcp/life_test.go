@@ -244,7 +244,7 @@ func TestSameNodeTwiceNewestWins(t *testing.T) {
 		a, b := simNode(t, netw, 1), simNode(t, netw, 2)
 		introduce(a, b)
 		settle()
-		// Cut a's old connection off without b noticing, then let a connect anew.
+		// Cut a's old connection off without b noticing, then let a connect again.
 		old := (*a.table.Load())[2].link.Load()
 		netw.Cut(host(1), host(2))
 		old.close(errors.New("test"))

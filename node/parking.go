@@ -1,6 +1,7 @@
 package node
 
 import (
+	"shoal/coord"
 	"shoal/resp"
 	"shoal/types"
 	"shoal/wire"
@@ -19,15 +20,25 @@ type parked struct {
 	last    resp.Turn // what it is told when the tick's frames have left
 }
 
+// parking holds the clients that wait. All of it is under the node's lock.
+type parking struct {
+	waiters *coord.Waiters
+	coord   *coord.Machine
+	batches *batches
+	now     func() int64
+	parked  map[uint64]*parked // by their ids at the waiters
+	served  []*parked          // which are to be told their last turn
+}
+
 // Wait begins to wait: see resp.Waiter.
 func (b backend) Wait(what types.Wait, ops []wire.Op) resp.Waiting {
 	p := &parked{n: b.n, ops: ops, turns: make(chan resp.Turn, 1)}
 	b.n.tick(func(now int64) {
 		if !b.n.mu.closed {
-			p.id = b.n.mu.waiters.Wait(now, what)
+			p.id = b.n.parking.waiters.Wait(now, what)
 		}
 		if p.id != 0 {
-			b.n.mu.parked[p.id] = p
+			b.n.parking.parked[p.id] = p
 		}
 	})
 	if p.id == 0 {
@@ -39,14 +50,14 @@ func (b backend) Wait(what types.Wait, ops []wire.Op) resp.Waiting {
 func (p *parked) Turns() <-chan resp.Turn { return p.turns }
 
 func (p *parked) Missed(refused bool) {
-	p.n.tick(func(now int64) { p.n.mu.waiters.Missed(now, p.id, refused) })
+	p.n.tick(func(now int64) { p.n.parking.waiters.Missed(now, p.id, refused) })
 }
 
 func (p *parked) Leave() (running bool) {
 	p.n.tick(func(now int64) {
 		p.leaving = true
 		if !p.runs {
-			p.n.unpark(now, p)
+			p.n.parking.unpark(now, p)
 		}
 		running = p.runs || len(p.turns) > 0
 	})
@@ -54,16 +65,16 @@ func (p *parked) Leave() (running bool) {
 }
 
 // unpark forgets a client that waits no more. The lock is held.
-func (n *Node) unpark(now int64, p *parked) {
-	n.mu.waiters.Leave(now, p.id)
-	delete(n.mu.parked, p.id)
+func (x *parking) unpark(now int64, p *parked) {
+	x.waiters.Leave(now, p.id)
+	delete(x.parked, p.id)
 }
 
 // takeTurns lets the commands run whose turn it is, and reports whether there are any. The lock is held.
-func (n *Node) takeTurns(now int64) bool {
-	turns := n.mu.waiters.Turns()
+func (x *parking) takeTurns(now int64) bool {
+	turns := x.waiters.Turns()
 	for _, t := range turns {
-		p := n.mu.parked[t.ID]
+		p := x.parked[t.ID]
 		if p == nil { // it has left
 			continue
 		}
@@ -74,44 +85,44 @@ func (n *Node) takeTurns(now int64) bool {
 		v := batchPool.Get().(*batch)
 		v.out, v.left, v.wait = p.out[:], 1, p
 		p.runs = true
-		n.mu.Coord.Exec(now, n.mu.batches.add(v), p.ops[t.Key:t.Key+1])
+		x.coord.Exec(now, x.batches.add(v), p.ops[t.Key:t.Key+1])
 	}
 	return len(turns) > 0
 }
 
-// settleWaiters takes in which turns have ended and whose turn it is next. The lock is held.
-func (n *Node) settleWaiters() {
-	n.takeRan()
-	n.mu.waiters.Settle()
+// settle takes in which turns have ended and whose turn it is next. The lock is held.
+func (x *parking) settle() {
+	x.takeRan()
+	x.waiters.Settle()
 }
 
-func (n *Node) takeRan() {
-	for _, p := range n.mu.batches.ran {
-		n.ran(n.now(), p)
+func (x *parking) takeRan() {
+	for _, p := range x.batches.ran {
+		x.ran(x.now(), p)
 	}
-	clear(n.mu.batches.ran)
-	n.mu.batches.ran = n.mu.batches.ran[:0]
+	clear(x.batches.ran)
+	x.batches.ran = x.batches.ran[:0]
 }
 
 // ran takes in what came of a client's turn. The lock is held.
-func (n *Node) ran(now int64, p *parked) {
+func (x *parking) ran(now int64, p *parked) {
 	r := p.out[0]
 	p.runs, p.out[0] = false, wire.Result{}
 	if (r.Missed() || r.Refused()) && !p.leaving {
-		n.mu.waiters.Missed(now, p.id, r.Refused())
+		x.waiters.Missed(now, p.id, r.Refused())
 		return
 	}
-	n.unpark(now, p)
+	x.unpark(now, p)
 	p.last = resp.Turn{Result: r}
-	n.mu.served = append(n.mu.served, p)
+	x.served = append(x.served, p)
 }
 
 // wake lets the clients go on whose operations have ended. The lock is held.
-func (n *Node) wake() {
-	n.mu.batches.wake()
-	for _, p := range n.mu.served {
+func (x *parking) wake() {
+	x.batches.wake()
+	for _, p := range x.served {
 		p.turns <- p.last
 	}
-	clear(n.mu.served)
-	n.mu.served = n.mu.served[:0]
+	clear(x.served)
+	x.served = x.served[:0]
 }
