@@ -285,7 +285,7 @@ func TestNoFsyncSucceedsBehindAFailedOne(t *testing.T) {
 		t.Fatal("no error")
 	}
 	broken.Store(false)
-	if err := s.wal.Sync(); err == nil || s.Durable(0).Contains(d) { // as a round does
+	if err := s.wal.Sync(); err == nil || s.Durable(0).Contains(d) { // as a checkpoint does
 		t.Fatalf("%v, durable: %v", err, s.Durable(0).Contains(d))
 	}
 }

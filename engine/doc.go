@@ -22,17 +22,17 @@
 // This package says in which order the three are used. It is built in floors (floors.go): each is a type that stands on
 // the one before and can name nothing above. Read them from the ground up:
 //
-//	journal   gathers a tick and puts it into the log         tick.go, dots.go, durability.go
-//	dotLog    the log of dots, above the horizon              dotlog.go, horizon.go, durable.go
-//	reader    reads rows, one by one, in order, by number     read.go, scan.go, range.go, list.go, sample.go, count.go
-//	writer    changes rows                                    write.go, walk.go, candidates.go
-//	reaper    shows the rows that are dead                    dead.go
-//	sweeper   drops what flushes dropped                      flush.go
-//	hints     keeps rows for owners that are away             hints.go
-//	rounds    ends ticks, and spills the log to Pebble        turn.go, round.go, spiller.go, segmentend.go, logcap.go
-//	lives     makes, renews and drops replicas                lives.go, guest.go, run.go
-//	Store     opens and closes                                store.go, meta.go, countfile.go
-//	opening   finds out what the last run left                open.go, load.go, recover.go, replayrow.go, lost.go
+//	journal      gathers a tick and puts it into the log    tick.go, dots.go, durability.go
+//	dotLog       the log of dots, above the horizon         dotlog.go, horizon.go, durable.go
+//	reader       reads rows, one by one, in order, by numberread.go, scan.go, range.go, list.go, sample.go, count.go
+//	writer       changes rows                               write.go, walk.go, candidates.go
+//	reaper       shows the rows that are dead               dead.go
+//	sweeper      drops what flushes dropped                 flush.go
+//	hints        keeps rows for owners that are away        hints.go
+//	checkpoints  ends ticks, and spills the log to Pebble   turn.go, checkpoint.go, spiller.go, logcap.go
+//	lives        makes, renews and drops replicas           lives.go, guest.go, run.go
+//	Store        opens and closes                           store.go, meta.go, countfile.go
+//	opening      finds out what the last run left           open.go, load.go, recover.go, replayrow.go, lost.go
 //
 // A large collection is one row, too, but neither kept nor logged in one piece (engine/rows, replayrow.go): a write
 // costs what it changes, and the log has the change alone.

@@ -65,22 +65,22 @@ type sweeper struct {
 	sweeps []sweep
 }
 
-// rounds ends ticks, and moves what the log has to the sorted store in time.
-type rounds struct {
+// checkpoints ends ticks, and moves what the log has to the sorted store in time.
+type checkpoints struct {
 	sweeper
 	hints
 
 	ends       []segmentEnd
-	round      *round // under way
-	dropsWait  bool   // ... and no other is to begin before Drop was called again
-	handed     bool   // the round is with the spiller
+	checkpoint *checkpoint // under way
+	dropsWait  bool        // ... and no other is to begin before Drop was called again
+	handed     bool        // the checkpoint is with the spiller
 	forgetting []ring.Partition
 	cap        logCap
 }
 
 // lives makes, renews and drops replicas.
 type lives struct {
-	rounds
+	checkpoints
 	run  run
 	born []causal.Actor // actors issued in this run, so that none is issued twice
 }

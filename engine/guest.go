@@ -38,7 +38,7 @@ func (s *lives) Host(g causal.Guest, ps ...ring.Partition) error {
 func (s *lives) addReplica(p ring.Partition, state causal.Replica) (*replica, error) {
 	r := newReplica(state)
 	if was := s.replicas.of(p); was != nil {
-		if was.drops && s.round != nil {
+		if was.drops && s.checkpoint != nil {
 			return nil, fmt.Errorf("engine: rows of an earlier replica of partition %d are still to be erased", p)
 		}
 		if was.drops {
@@ -53,8 +53,8 @@ func (s *lives) addReplica(p ring.Partition, state causal.Replica) (*replica, er
 }
 
 // Drop deletes replicas with all their rows: first in the log, so that nothing before that is replayed again, then in
-// the sorted store, where all that there is is older. It answers false, with nothing done, while a round is under way,
-// and then keeps the next one waiting for a while. Durable before return; the tick so far is ended with it.
+// the sorted store, where all that there is is older. It answers false, with nothing done, while a checkpoint is under
+// way, and then keeps the next one waiting for a while. Durable before return; the tick so far is ended with it.
 func (s *lives) Drop(ps ...ring.Partition) (done bool, err error) {
 	for _, p := range ps {
 		if r := s.replicas.of(p); r == nil || r.gone {
@@ -62,7 +62,7 @@ func (s *lives) Drop(ps ...ring.Partition) (done bool, err error) {
 		}
 	}
 	s.dropsWait = true
-	if s.round != nil {
+	if s.checkpoint != nil {
 		return false, nil
 	}
 	if err := s.EndTick(); err != nil {
@@ -78,7 +78,7 @@ func (s *lives) Drop(ps ...ring.Partition) (done bool, err error) {
 		s.log.Warn("rows of dropped replicas are still in the sorted store", "error", err)
 	}
 	s.dropsWait = false
-	s.beginRound()
+	s.beginCheckpoint()
 	return true, nil
 }
 
@@ -101,7 +101,7 @@ func (s *lives) forgetReplica(p ring.Partition) {
 	s.noteLogged(r, 0)
 }
 
-// eraseDropped deletes from Pebble what dropped replicas had there. No round may be under way. From then on Pebble
+// eraseDropped deletes from Pebble what dropped replicas had there. No checkpoint may be under way. From then on Pebble
 // counts on the log up to here: without the records that say so older ones would bring back a part of the rows.
 func (s *lives) eraseDropped() error {
 	t := s.sorted.NewTables(s.wal.RoomFor, nil)

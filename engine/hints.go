@@ -237,7 +237,7 @@ func (x *hints) spillHints(through uint32) (out []spilledHint) {
 	return out
 }
 
-// spilledHint is a hint as a round found it.
+// spilledHint is a hint as a checkpoint found it.
 type spilledHint struct {
 	hint  *hint
 	value []byte

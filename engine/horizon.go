@@ -7,7 +7,7 @@ import (
 )
 
 // The horizon of a replica is below what it has forgotten. Whatever raises it forgets the log entries at or below it,
-// in the same step: at once for everybody who asks, in Pebble with the next round.
+// in the same step: at once for everybody who asks, in Pebble with the next checkpoint.
 
 // Logged is how many dots of the partition were logged and not trimmed, each counted once, compacted or not.
 func (s *dotLog) Logged(p ring.Partition) int {

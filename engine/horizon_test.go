@@ -113,7 +113,7 @@ func TestTrimmedEntriesLeaveWithTheirSegment(t *testing.T) {
 			must(t, s.EndTick())
 		}
 	}
-	settle(t, s, func() bool { return s.round == nil && s.Stats().Spills > 3 })
+	settle(t, s, func() bool { return s.checkpoint == nil && s.Stats().Spills > 3 })
 	if n := len(loggedSeqs(t, s)); n != 0 || s.indexed != 0 {
 		t.Fatalf("%d entries, %d indexed", n, s.indexed)
 	}

@@ -12,17 +12,17 @@ import (
 // is free: an owner that was away for so long is refilled then.
 type logCap struct {
 	most  int64 // bytes
-	bytes int64 // of rows that rounds wrote
+	bytes int64 // of rows that checkpoints wrote
 	dots  int64 // how many
 }
 
 const (
 	leastLogKeep  = 64 << 20
-	dotRowBytes   = 64 // of a dot's row, until a round tells
+	dotRowBytes   = 64 // of a dot's row, until a checkpoint tells
 	diskShareKeep = 10 // of the disk, percent
 )
 
-func (s *rounds) settleLogCap() {
+func (s *checkpoints) settleLogCap() {
 	s.cap.most = s.opt.LogKeepBytes
 	if s.cap.most > 0 {
 		return
@@ -41,8 +41,8 @@ func (c *logCap) dotRow() int64 {
 	return max(1, c.bytes/c.dots)
 }
 
-func (c *logCap) note(r *round) {
-	if c.dots > 1<<40 { // newer rounds count more
+func (c *logCap) note(r *checkpoint) {
+	if c.dots > 1<<40 { // newer checkpoints count more
 		c.dots, c.bytes = c.dots/2, c.bytes/2
 	}
 	c.dots, c.bytes = c.dots+r.dots, c.bytes+r.dotBytes
@@ -59,7 +59,7 @@ func (r *replica) kept() int {
 }
 
 // capLog trims if the entries in Pebble take too much.
-func (s *rounds) capLog() {
+func (s *checkpoints) capLog() {
 	type part struct {
 		p    ring.Partition
 		kept int

@@ -24,13 +24,13 @@ const (
 type compacted struct {
 	known bool
 	left  int // by the last one
-	since int // added by rounds
+	since int // added by checkpoints
 }
 
-// compaction is the task of a round for one partition.
+// compaction is the task of a checkpoint for one partition.
 type compaction struct {
 	p       ring.Partition
-	entries int // about, before the round; when done, after it
+	entries int // about, before the checkpoint; when done, after it
 	done    bool
 }
 
@@ -43,7 +43,7 @@ func (r *replica) stored() int {
 }
 
 // dueCompactions lists the partitions whose entries have doubled.
-func (s *rounds) dueCompactions() (due []compaction) {
+func (s *checkpoints) dueCompactions() (due []compaction) {
 	s.indexDots()
 	for p, r := range s.replicas.all() {
 		if r.logged.n < r.compacted.left { // it was trimmed
@@ -56,8 +56,8 @@ func (s *rounds) dueCompactions() (due []compaction) {
 	return due
 }
 
-// noteCompactions takes in what a round has added and removed.
-func (s *rounds) noteCompactions(r *round) {
+// noteCompactions takes in what a checkpoint has added and removed.
+func (s *checkpoints) noteCompactions(r *checkpoint) {
 	for p, n := range r.dotsOf {
 		if n > 0 {
 			s.replicas[p].compacted.since += n
@@ -70,8 +70,8 @@ func (s *rounds) noteCompactions(r *round) {
 	}
 }
 
-// compact follows a round that is in Pebble, with work in proportion to the round's. The rest stays due.
-func (w *spiller) compact(r *round) {
+// compact follows a checkpoint that is in Pebble, with work in proportion to the checkpoint's. The rest stays due.
+func (w *spiller) compact(r *checkpoint) {
 	budget := 4*int(r.dots) + compactFrom
 	for i := 0; i < len(r.compactions) && budget > 0; i++ {
 		c := &r.compactions[i]

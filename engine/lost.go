@@ -16,10 +16,10 @@ import (
 //
 // A damaged log: the store begins with what stands before the damage, a consistent state of the past, says that a tail
 // may be lost, and keeps the damaged segments aside. What was lost the others have, or they find that this replica is
-// behind. There is one thing more: a row that was written again before a round was put together, in a newer segment
-// than the round takes, is not in Pebble, which counts on the log for it, up to the sequence that the mark calls
-// needed. So are log entries that were trimmed before the round kept them. When the log ends before that, the clocks
-// say more than there is.
+// behind. There is one thing more: a row that was written again before a checkpoint was put together, in a newer
+// segment than the checkpoint takes, is not in Pebble, which counts on the log for it, up to the sequence that the mark
+// calls needed. So are log entries that were trimmed before the checkpoint kept them. When the log ends before that,
+// the clocks say more than there is.
 //
 // Where a clock says too much, or is unreadable, neither the clock nor the rows are of use: the replica begins empty,
 // as one that is to be filled.

@@ -47,9 +47,9 @@ func sound(t *testing.T, s *Store, wrote map[causal.Dot]string) {
 	}))
 }
 
-// Damage anywhere in the log, also while a round counts on it: Open succeeds, clock, rows and log agree, and again
+// Damage anywhere in the log, also while a checkpoint counts on it: Open succeeds, clock, rows and log agree, and again
 // after a crash right then, after writes, and after the next Open.
-func TestDamageOfALogThatRoundsCountOn(t *testing.T) {
+func TestDamageOfALogThatCheckpointsCountOn(t *testing.T) {
 	emptied, kept := 0, 0
 	for seed := range uint64(repeats(30, 4)) {
 		rng := rand.New(rand.NewPCG(seed, 41))
@@ -74,7 +74,7 @@ func TestDamageOfALogThatRoundsCountOn(t *testing.T) {
 				must(t, err)
 			}
 		}
-		for s.round != nil && rng.IntN(200) > 0 { // often wait until the round has ended, and a little more
+		for s.checkpoint != nil && rng.IntN(200) > 0 { // often wait until the checkpoint has ended, and a little more
 			_, err := s.Maintain(64)
 			must(t, err)
 		}
@@ -91,7 +91,7 @@ func TestDamageOfALogThatRoundsCountOn(t *testing.T) {
 			must(t, err)
 			return n <= s.rows.SpilledTo() || info.Size() == 0
 		})
-		if name := s.wal.Path(nums[0]); seed%2 == 0 { // what a round would count on is near the beginning
+		if name := s.wal.Path(nums[0]); seed%2 == 0 { // what a checkpoint would count on is near the beginning
 			b := content(t, crashed, name)
 			b[rng.IntN(min(len(b), 8000))] ^= 1 << rng.IntN(8)
 			must(t, files.Replace(crashed, "data/log", wal.Name(nums[0]), b))
@@ -259,9 +259,9 @@ func TestAnEmptiedStoreStaysAsItIs(t *testing.T) {
 			set(t, s, 0, fmt.Sprint("key", rng.IntN(1500)), strings.Repeat("v", rng.IntN(500)), 0)
 		}
 		must(t, s.EndTick())
-		turned(t, s) // else there may be no round, and nothing that counts on the log
+		turned(t, s) // else there may be no checkpoint, and nothing that counts on the log
 	}
-	settle(t, s, func() bool { return s.round == nil })
+	settle(t, s, func() bool { return s.checkpoint == nil })
 	set(t, s, 0, "key", "v", 0)
 	must(t, s.EndTick())
 	first, _ := s.wal.At(0)
@@ -303,7 +303,7 @@ func TestAnEmptiedStoreStaysAsItIs(t *testing.T) {
 }
 
 // A crash anywhere in the Open that finds damage: the next one ends with what it would have ended with. The damage is
-// where only segments that are then put aside prove it, and a round had begun to keep the dots of those.
+// where only segments that are then put aside prove it, and a checkpoint had begun to keep the dots of those.
 func TestCrashesWhileOpenLooksAtDamage(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 43))
 	fs := vfs.NewCrashableMem()
@@ -320,8 +320,8 @@ func TestCrashesWhileOpenLooksAtDamage(t *testing.T) {
 	}
 	_, end := s.wal.At(0)
 	second, _ := s.wal.At(1)
-	r := s.newRound(second)
-	must(t, s.newSpiller().spill(&round{segments: r.segments, horizons: r.horizons, droppedAt: r.droppedAt}))
+	r := s.newCheckpoint(second)
+	must(t, s.newSpiller().spill(&checkpoint{segments: r.segments, horizons: r.horizons, droppedAt: r.droppedAt}))
 	damaged := fs.CrashClone(vfs.CrashCloneCfg{})
 	must(t, s.Close())
 	b := content(t, damaged, onlySegment)
@@ -431,9 +431,9 @@ func TestATornTailIsNotFoundAgain(t *testing.T) {
 	}
 }
 
-// Damage that nothing proves, because nothing was written behind an fsync of the round's own: the log is cut, and the
-// dots that the round had kept by then are no entries any more.
-func TestDamageThatOnlyARoundKnows(t *testing.T) {
+// Damage that nothing proves, because nothing was written behind an fsync of the checkpoint's own: the log is cut, and
+// the dots that the checkpoint had kept by then are no entries any more.
+func TestDamageThatOnlyACheckpointKnows(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	o := testOptions(fs, 1, EverySec)
 	tiny(&o)
@@ -446,8 +446,8 @@ func TestDamageThatOnlyARoundKnows(t *testing.T) {
 		must(t, s.EndTick())
 	}
 	second, _ := s.wal.At(1)
-	r := s.newRound(second)
-	must(t, s.newSpiller().spill(&round{segments: r.segments, horizons: r.horizons, droppedAt: r.droppedAt}))
+	r := s.newCheckpoint(second)
+	must(t, s.newSpiller().spill(&checkpoint{segments: r.segments, horizons: r.horizons, droppedAt: r.droppedAt}))
 	damaged := fs.CrashClone(vfs.CrashCloneCfg{})
 	must(t, s.Close())
 	b := content(t, damaged, onlySegment)

@@ -73,8 +73,8 @@ func (s *opening) recover() error {
 		}
 	}
 	if r.Damaged || !s.afterStop {
-		// While the next Open would still find the damage, and also where none is proven: what a round found durable
-		// may be gone with nothing behind it that says so.
+		// While the next Open would still find the damage, and also where none is proven: what a checkpoint found
+		// durable may be gone with nothing behind it that says so.
 		if err := s.dropUnprocessed(r.Damaged); err != nil {
 			return err
 		}

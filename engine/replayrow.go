@@ -65,7 +65,7 @@ func (s *opening) replayed(r *replica, e *format.Entry, row causal.Container, va
 }
 
 // spoilLacking makes those rows unreadable that the log has changes of and nothing has the rest of: other owners have
-// it. No round may be under way.
+// it. No checkpoint may be under way.
 func (s *opening) spoilLacking() error {
 	if len(s.lacking) == 0 {
 		return nil

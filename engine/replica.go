@@ -90,7 +90,7 @@ type replica struct {
 	rows    *rows.Part
 	dots    dotIndex      // of live segments
 	logged  dotSet        // dots that were logged, here and in Pebble, compacted or not: those above the horizon
-	erase   causal.Vector // dots up to it may have entries in Pebble that are to go with the next round
+	erase   causal.Vector // dots up to it may have entries in Pebble that are to go with the next checkpoint
 	changed bool          // since the last snapshot in Pebble
 	touched uint64        // record of the log that the last change goes to
 	durable durableClock

@@ -17,7 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
-// settle gives background work turns until a round has ended, or none is under way.
+// settle gives background work turns until a checkpoint has ended, or none is under way.
 func settle(t *testing.T, s *Store, done func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); runtime.Gosched() {
@@ -67,7 +67,7 @@ func TestDataLargerThanMemory(t *testing.T) {
 			t.Fatalf("%s reads %.20q, want %.20q", k, got, want[k])
 		}
 	}
-	settle(t, s, func() bool { return s.round == nil })
+	settle(t, s, func() bool { return s.checkpoint == nil })
 	st := s.Stats()
 	if st.Evicted == 0 || st.Spills < 5 || st.LogBytes > 2<<20 || st.MemoryBytes > 3<<20 {
 		t.Errorf("%+v", st)
@@ -98,7 +98,7 @@ func TestWhatIsWrittenOftenStaysInTheLog(t *testing.T) {
 		must(t, s.EndTick())
 		turned(t, s)
 	}
-	settle(t, s, func() bool { return s.round == nil })
+	settle(t, s, func() bool { return s.checkpoint == nil })
 	if st := s.Stats(); st.Spills < 10 || st.SpilledRows > 2*keys || st.LogBytes > 2<<20 {
 		t.Errorf("%+v", st)
 	}
@@ -350,12 +350,12 @@ func closeSpilled(s *Store) error {
 	err := s.EndTick()
 	s.spiller.close()
 	err = errors.Join(err, s.Sync())
-	s.round, s.handed = nil, false
+	s.checkpoint, s.handed = nil, false
 	for _, r := range s.replicas.all() {
 		r.changed = true
 	}
 	s.noteEnd(s.rows.Segment())
-	r := s.newRound(s.rows.Segment())
+	r := s.newCheckpoint(s.rows.Segment())
 	s.gather(r, 1<<62)
 	w := s.newSpiller()
 	w.hurry.Store(true)

@@ -12,13 +12,13 @@ import (
 	"shoal/engine/wal"
 )
 
-// spiller writes rounds to Pebble, as sorted tables that Pebble takes in whole, in a goroutine of its own. Everything
-// may be done twice: a round that failed is tried again until it succeeds.
+// spiller writes checkpoints to Pebble, as sorted tables that Pebble takes in whole, in a goroutine of its own.
+// Everything may be done twice: a checkpoint that failed is tried again until it succeeds.
 type spiller struct {
 	sorted *sorted.Store
 	wal    *wal.Log
 
-	in      chan *round
+	in      chan *checkpoint
 	done    chan struct{}
 	upset   chan struct{} // trouble began
 	stop    chan struct{}
@@ -29,18 +29,18 @@ type spiller struct {
 	slice time.Time
 }
 
-// retryEvery is how long a round waits after an error before it is tried again.
+// retryEvery is how long a checkpoint waits after an error before it is tried again.
 const retryEvery = time.Second
 
 func (s *journal) newSpiller() *spiller {
 	return &spiller{
 		sorted: s.sorted, wal: s.wal,
-		in: make(chan *round, 1), done: make(chan struct{}, 1), upset: make(chan struct{}, 1),
+		in: make(chan *checkpoint, 1), done: make(chan struct{}, 1), upset: make(chan struct{}, 1),
 		stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
 }
 
-// trouble is why rounds do not end, nil while they do, or when there is no spiller yet.
+// trouble is why checkpoints do not end, nil while they do, or when there is no spiller yet.
 func (w *spiller) trouble() error {
 	if w == nil {
 		return nil
@@ -75,8 +75,8 @@ func (w *spiller) close() {
 	<-w.stopped
 }
 
-// persist tries until the round is in Pebble. false: the store is being closed.
-func (w *spiller) persist(r *round) bool {
+// persist tries until the checkpoint is in Pebble. false: the store is being closed.
+func (w *spiller) persist(r *checkpoint) bool {
 	for {
 		err := w.spill(r)
 		if err == nil {
@@ -96,10 +96,10 @@ func (w *spiller) persist(r *round) bool {
 	}
 }
 
-// spill puts the round into Pebble. When it returns nil everything is on the disk, or the round asks.
-func (w *spiller) spill(r *round) error {
+// spill puts the checkpoint into Pebble. When it returns nil everything is on the disk, or the checkpoint asks.
+func (w *spiller) spill(r *checkpoint) error {
 	w.slice = time.Now()
-	// What left a row out of the round, a later write of it, must not be lost after this step.
+	// What left a row out of the checkpoint, a later write of it, must not be lost after this step.
 	if err := w.wal.Sync(); err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func (w *spiller) spill(r *round) error {
 }
 
 // spillTold keeps the dots that the single caller told. Those of them that can be read after all follow.
-func (w *spiller) spillTold(r *round) error {
+func (w *spiller) spillTold(r *checkpoint) error {
 	slices.SortFunc(r.told, func(a, b pair) int { return bytes.Compare(a.name, b.name) })
 	t := w.sorted.NewTables(w.wal.RoomFor, w.stop)
 	for i, d := range r.told {
@@ -156,7 +156,7 @@ func (w *spiller) spillTold(r *round) error {
 
 // spillDots keeps the dots of a segment that is about to be recycled, those above the horizons, and notes where it is
 // damaged.
-func (w *spiller) spillDots(r *round, seg *fullSegment) error {
+func (w *spiller) spillDots(r *checkpoint, seg *fullSegment) error {
 	var dots []pair
 	var e format.Entry
 	upTo, err := w.wal.Read(seg.num, seg.end, func(rec *wal.Record) error {

@@ -36,7 +36,7 @@ func Open(o Options) (*Store, error) {
 	if last, any := s.wal.LastFull(); any {
 		s.noteEnd(last)
 	}
-	s.beginRound()
+	s.beginCheckpoint()
 	return s, nil
 }
 
@@ -75,7 +75,7 @@ func (s *Store) release() error {
 }
 
 // Maintain does a slice of background work in the current tick: it looks at up to limit rows of flushed partitions and
-// removes the bytes of what was dropped, and goes on with a round of spilling. more says that there is something left
+// removes the bytes of what was dropped, and goes on with a checkpoint. more says that there is something left
 // to do for it; spilling goes on by itself as long as there are ticks.
 func (s *Store) Maintain(limit int) (more bool, err error) {
 	s.rows.Tend()

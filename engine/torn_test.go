@@ -189,7 +189,7 @@ func TestAFlippedBitInALiveEntry(t *testing.T) {
 // A segment that was damaged while the store is open goes to the sorted store like any other: its rows are in memory,
 // and its log entries are read one by one. One that cannot be read stays, as unreadable; none is missing without a
 // word.
-func TestARoundOverADamagedSegment(t *testing.T) {
+func TestACheckpointOverADamagedSegment(t *testing.T) {
 	for name, hit := range map[string]bool{"in a value": false, "in a name": true} {
 		t.Run(name, func(t *testing.T) {
 			fs := vfs.NewMem()
@@ -221,7 +221,7 @@ func TestARoundOverADamagedSegment(t *testing.T) {
 			for s.Stats().Spills == 0 {
 				write()
 			}
-			settle(t, s, func() bool { return s.round == nil })
+			settle(t, s, func() bool { return s.checkpoint == nil })
 			entries := 0
 			clock := causal.Clock{}
 			err = s.Log(0, &clock, 0, func(e LogEntry) bool { entries++; clock.Add(e.Dot); return true })
@@ -245,10 +245,10 @@ func TestARoundOverADamagedSegment(t *testing.T) {
 	}
 }
 
-// What is trimmed while a round asks for the entries of a damaged segment is not kept. When the log then loses the
+// What is trimmed while a checkpoint asks for the entries of a damaged segment is not kept. When the log then loses the
 // trim, the replica must not come back with a clock and a horizon that owe those entries: a peer would take over the
 // clock without their rows.
-func TestATrimWhileARoundMeetsDamage(t *testing.T) {
+func TestATrimWhileACheckpointMeetsDamage(t *testing.T) {
 	fs := vfs.NewMem()
 	o := testOptions(fs, 1, EverySec)
 	tiny(&o)
@@ -258,17 +258,17 @@ func TestATrimWhileARoundMeetsDamage(t *testing.T) {
 		set(t, s, 0, fmt.Sprint("key", i), strings.Repeat("v", 500), 0)
 		must(t, s.EndTick())
 	}
-	s.round = s.newRound(1)
-	s.handed = s.gather(s.round, 1<<62) // to w, not to the store's own spiller
+	s.checkpoint = s.newCheckpoint(1)
+	s.handed = s.gather(s.checkpoint, 1<<62) // to w, not to the store's own spiller
 	flipBit(t, fs, onlySegment, 3000, rand.New(rand.NewPCG(1, 1)))
 	w := s.newSpiller()
-	if must(t, w.spill(s.round)); !s.round.asks {
-		t.Fatal("the round did not meet the damage")
+	if must(t, w.spill(s.checkpoint)); !s.checkpoint.asks {
+		t.Fatal("the checkpoint did not meet the damage")
 	}
 	s.Trim(0, bases(&s.Replica(0).Clock))
 	must(t, s.EndTick())
-	s.tell(s.round)
-	must(t, w.spill(s.round))
+	s.tell(s.checkpoint)
+	must(t, w.spill(s.checkpoint))
 	s.finish()
 	last, end := s.wal.Path(s.rows.Segment()), s.wal.End()
 	must(t, s.Close())

@@ -6,7 +6,7 @@ import "fmt"
 // disk when the durability is Always, or One and a dot of the tick was issued here. After an error nothing of the tick
 // may be acknowledged. An error that wraps ErrFull keeps the tick: what was put stays readable here, and a later
 // EndTick tries again to write it, together with what came since. After any other error the store is done.
-func (s *rounds) EndTick() error {
+func (s *checkpoints) EndTick() error {
 	if err := s.writable(); err != nil {
 		return err
 	}
@@ -33,15 +33,15 @@ func (s *rounds) EndTick() error {
 }
 
 // EndDurably ends the tick and fsyncs it whatever the durability.
-func (s *rounds) EndDurably() error {
+func (s *checkpoints) EndDurably() error {
 	if err := s.EndTick(); err != nil {
 		return err
 	}
 	return s.Sync()
 }
 
-// turn goes on to the next segment when this one is full, and begins a round when much of the log is used.
-func (s *rounds) turn() {
+// turn goes on to the next segment when this one is full, and begins a checkpoint when much of the log is used.
+func (s *checkpoints) turn() {
 	if !s.wal.Full() {
 		return
 	}
@@ -51,13 +51,13 @@ func (s *rounds) turn() {
 	}
 	s.noteEnd(s.rows.Segment())
 	s.rows.BeginSegment(s.wal.Segment())
-	s.beginRound()
+	s.beginCheckpoint()
 	s.spiller.hurry.Store(s.wal.Used(6))
 }
 
 // background does a slice of what is due, in proportion to the work of the tick.
-func (s *rounds) background(work int) {
-	if s.round != nil {
+func (s *checkpoints) background(work int) {
+	if s.checkpoint != nil {
 		s.advance(gatherPerWork*work + gatherLeast)
 	}
 	if len(s.forgetting) > 0 {

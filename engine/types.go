@@ -96,7 +96,7 @@ type Stats struct {
 	DiskBytes    int64 // files of the store
 	LogBytes     int64 // of the log in use
 	MemoryBytes  int64 // rows in memory, garbage included
-	Spills       int64 // rounds of spilling since Open
+	Spills       int64 // checkpoints since Open
 	SpilledRows  int64 // rows written to the sorted store since Open
 	Evicted      int64 // rows that left memory since Open
 	Stalls       int64 // ticks that waited because the log was at its limit

@@ -25,12 +25,12 @@ func (b backend) Start(ops []wire.Op, out []wire.Result, task *loop.Conn) (later
 	return b.n.Start(ops, out, task)
 }
 
-// endRound ends the tick that the loop's clients and peers made in a round, and lets those clients go on whose batches
-// have ended with it or with somebody else's tick. What they begin then is a new tick: it ends after a round that waits
+// endCycle ends the tick that the loop's clients and peers made in a cycle, and lets those clients go on whose batches
+// have ended with it or with somebody else's tick. What they begin then is a new tick: it ends after a cycle that waits
 // for nothing, which more may join. It returns how long the loop may rest.
-func (n *Node) endRound() (rest time.Duration) {
+func (n *Node) endCycle() (rest time.Duration) {
 	n.mu.Lock()
-	n.mu.inRound = true
+	n.mu.inCycle = true
 	if due := n.timeDue(); !due.IsZero() && time.Until(due) <= 0 {
 		n.passTime(n.beginPart())
 		n.mu.open = true
@@ -43,7 +43,7 @@ func (n *Node) endRound() (rest time.Duration) {
 		n.endTick()
 		n.mu.group.joins = 0
 	}
-	n.mu.inRound = false
+	n.mu.inCycle = false
 	ended := n.mu.batches.ended
 	n.mu.batches.ended = n.resumed[:0]
 	n.mu.Unlock()

@@ -72,7 +72,7 @@ type Node struct {
 	mu struct { // held for the execution of a tick, never across a wait for anything but the disk
 		sync.Mutex
 		ticking bool // somebody will end the tick
-		inRound bool // the loop ends its round
+		inCycle bool // the loop ends its cycle
 		open    bool // something was done since the last tick ended that only step has seen
 		group   groupCommit
 		timers  timers
@@ -151,7 +151,7 @@ func (n *Node) start() error {
 	}
 	n.makeMachines()
 	if !n.opts.NoLoop {
-		n.loop = loop.New(n.endRound)
+		n.loop = loop.New(n.endCycle)
 	}
 	if err := n.makeServer(); err != nil {
 		return err

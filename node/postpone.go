@@ -12,7 +12,7 @@ func (n *Node) timePostponed() {
 	n.mu.postponing = true
 	if n.loop.Running() { // a timer would wake a thread
 		n.mu.postponedUntil = time.Now().Add(n.postponeFor())
-		if !n.mu.inRound {
+		if !n.mu.inCycle {
 			n.loop.Kick()
 		}
 		return

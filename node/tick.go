@@ -39,7 +39,7 @@ func (n *Node) beginPart() int64 {
 }
 
 // step runs f as part of a tick that the caller, or whoever ends one before him, ends: a call of tick, or the end of
-// the loop's round, must follow soon.
+// the loop's cycle, must follow soon.
 func (n *Node) step(f func(now int64)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

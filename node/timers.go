@@ -2,7 +2,7 @@ package node
 
 import "time"
 
-// timers say when time passes next for the machines. Where a loop runs it does that at the end of a round: a goroutine
+// timers say when time passes next for the machines. Where a loop runs it does that at the end of a cycle: a goroutine
 // would wake a second thread for it, 250 times a second under load, which then waits for the loop's lock.
 type timers struct {
 	due  time.Time // zero: the node has not started yet

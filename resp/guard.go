@@ -152,7 +152,7 @@ func (g *guard) fill() error {
 		}
 		return err
 	}
-	if g.task.Within() { // a task reads once a round, so others have just had their turns
+	if g.task.Within() { // a task reads once a cycle, so others have just had their turns
 		g.conn.turn = g.conn.srv.stopwatch()
 	} else {
 		g.conn.giveWay()

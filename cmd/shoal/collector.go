@@ -12,27 +12,27 @@ import (
 // load, which took up to a third of a node's CPU.
 const garbageRoom = 64 << 20
 
-// leaveGarbageRoom sets the collector's pace after each of its rounds, unless GOGC does. Where more than garbageRoom is
+// leaveGarbageRoom sets the collector's pace after each of its cycles, unless GOGC does. Where more than garbageRoom is
 // alive the default holds, and the limit of the process holds in any case.
 func leaveGarbageRoom() {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
 	set, live := 100, []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	var afterRound func(*collected)
-	afterRound = func(x *collected) {
+	var afterCycle func(*collected)
+	afterCycle = func(x *collected) {
 		metrics.Read(live)
 		// setting it stops the program for a moment
 		if percent := collectorPercent(live[0].Value.Uint64()); percent != set {
 			set = percent
 			debug.SetGCPercent(percent)
 		}
-		runtime.SetFinalizer(x, afterRound)
+		runtime.SetFinalizer(x, afterCycle)
 	}
-	runtime.SetFinalizer(&collected{new(byte)}, afterRound)
+	runtime.SetFinalizer(&collected{new(byte)}, afterCycle)
 }
 
-// collected is found to be garbage in every round of the collector.
+// collected is found to be garbage in every cycle of the collector.
 type collected struct{ _ *byte }
 
 // collectorPercent is GOGC for so many live bytes: a multiple of 25, so that it does not change each time.

@@ -185,7 +185,7 @@ func MakeDirs(disk vfs.FS, outer string, inner ...string) error {
 	return nil
 }
 
-// Empty removes the files of a folder: tables that no round finished.
+// Empty removes the files of a folder: tables that no checkpoint finished.
 func Empty(disk vfs.FS, dir string) error {
 	names, err := disk.List(dir)
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 // the collection holds.
 //
 // The log has a difference for each write, where one will do, and the record's segment is then that of the oldest write
-// that Pebble lacks: behind it, the log has all of the differences, but may have the whole nowhere. So a round that
-// takes the row takes it as it is at that moment, newer than the round's mark. A difference that such a row has already
-// changes nothing when Open replays it.
+// that Pebble lacks: behind it, the log has all of the differences, but may have the whole nowhere. So a checkpoint
+// that takes the row takes it as it is at that moment, newer than the checkpoint's mark. A difference that such a row
+// has already changes nothing when Open replays it.
 //
 // The numbers of what is gone are used again, the objects never: a copy of the list is a still picture.
 type largeRows struct {
@@ -29,7 +29,7 @@ type largeRows struct {
 type largeRow struct {
 	row    causal.Container // never changed
 	vector [1]causal.Dot    // room for the usual one
-	taken  bool             // a round has it, and this is not written again since
+	taken  bool             // a checkpoint has it, and this is not written again since
 }
 
 // LargeLeast is how many elements a collection has that is kept so; one that has less than half of it is not any more.

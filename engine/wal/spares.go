@@ -89,7 +89,7 @@ func (l *Log) prepare(next uint32) {
 					return
 				}
 			case s == nil: // as many as there may be
-				p.trouble.Store(nil) // a round makes room; if the disk has none for it, that says so
+				p.trouble.Store(nil) // a checkpoint makes room; if the disk has none for it, that says so
 				select {
 				case <-p.freed:
 				case <-p.stop:
@@ -133,7 +133,7 @@ func (l *Log) offer(s *segment) bool {
 // makeSpare returns the next segment, nil when the log is at its limit.
 func (l *Log) makeSpare() (*segment, error) {
 	p := &l.spares
-	if l.spilling.Load() && l.AtLimit() { // a round is about to make room
+	if l.spilling.Load() && l.AtLimit() { // a checkpoint is about to make room
 		return nil, nil
 	}
 	p.mu.Lock()

@@ -34,7 +34,7 @@ type Conn struct {
 	alarm   int64 // see deadlines
 	slot    int32
 	sealed  *secure.Stream // nil: it is not under TLS
-	read    uint64         // the round of the last read
+	read    uint64         // the cycle of the last read
 	drained bool           // there was nothing left to read, and no event since
 	ended   bool           // the other end has closed, or there was an error: reads are never short
 	onEnd   func()         // to be called then
@@ -161,12 +161,12 @@ func (c *Conn) WaitRead() error {
 	return nil
 }
 
-// TryRead reads once; 0 and no error: there was nothing. A task reads once a round.
+// TryRead reads once; 0 and no error: there was nothing. A task reads once a cycle.
 func (c *Conn) TryRead(b []byte) (int, error) {
-	if c.read == c.loop.round {
+	if c.read == c.loop.cycle {
 		c.Yield()
 	}
-	c.read = c.loop.round
+	c.read = c.loop.cycle
 	if c.sealed == nil {
 		return c.readSocket(b)
 	}

@@ -21,9 +21,9 @@ const holdFor = 4
 // loops counts those that run in this process.
 var loops atomic.Int32
 
-// may reports whether the wait before a round may keep the processor.
-func (h *hold) may(round uint64) bool {
-	if round%256 == 0 { // asking takes the scheduler's lock
+// may reports whether the wait before a cycle may keep the processor.
+func (h *hold) may(cycle uint64) bool {
+	if cycle%256 == 0 { // asking takes the scheduler's lock
 		h.spare = int(loops.Load()) < runtime.GOMAXPROCS(0)
 	}
 	wanted := h.wanted

@@ -8,7 +8,7 @@ import (
 	"unsafe"
 )
 
-// How much is done before a round ends: sockets that are looked at, and things that others posted, most of which are
+// How much is done before a cycle ends: sockets that are looked at, and things that others posted, most of which are
 // new connections. Without bounds those who connect without end would hold up the rest.
 const (
 	maxEvents = 128
@@ -25,18 +25,18 @@ type Loop struct {
 	calm     calm
 	hold     hold
 	wake     int // an eventfd among them, which ends a wait
-	endRound func() (rest time.Duration)
+	endCycle func() (rest time.Duration)
 	born     time.Time
 
 	events  [maxEvents]syscall.EpollEvent
 	posts   [maxPosts]func()
 	slots   []*Conn // by what events carry
 	free    []int32
-	turns   []*Conn // tasks that gave way: they go on in the next round
+	turns   []*Conn // tasks that gave way: they go on in the next cycle
 	spare   []*Conn
 	times   deadlines
 	seen    int64 // when the last poll had returned: what came before has been looked at
-	round   uint64
+	cycle   uint64
 	tasks   int
 	closing bool
 
@@ -50,11 +50,11 @@ type Loop struct {
 	done chan struct{}
 }
 
-// New makes a loop, which begins to run with the first connection. endRound is called by the loop at the end of each
-// round, and says how long the loop may wait for something new before it is called again; negative: for ever. Nil: the
+// New makes a loop, which begins to run with the first connection. endCycle is called by the loop at the end of each
+// cycle, and says how long the loop may wait for something new before it is called again; negative: for ever. Nil: the
 // system has no loops.
-func New(endRound func() (rest time.Duration)) *Loop {
-	return &Loop{endRound: endRound, born: time.Now(), done: make(chan struct{})}
+func New(endCycle func() (rest time.Duration)) *Loop {
+	return &Loop{endCycle: endCycle, born: time.Now(), done: make(chan struct{})}
 }
 
 // start runs the loop if it does not run yet, and reports false when there are no descriptors left for it.
@@ -106,7 +106,7 @@ func (l *Loop) shut() {
 	_ = syscall.Close(l.wake)
 }
 
-// Kick makes the loop end a round soon. Any goroutine may call it.
+// Kick makes the loop end a cycle soon. Any goroutine may call it.
 func (l *Loop) Kick() {
 	l.kicked.Store(true)
 	if l.asleep.CompareAndSwap(true, false) {
@@ -133,7 +133,7 @@ func (l *Loop) run() {
 			rest = 0
 		}
 		n := l.poll(rest)
-		l.round++
+		l.cycle++
 		if n < maxEvents {
 			l.seen = l.now()
 		}
@@ -148,7 +148,7 @@ func (l *Loop) run() {
 			}
 		}
 		l.expire()
-		rest = l.endRound()
+		rest = l.endCycle()
 	}
 }
 
@@ -176,7 +176,7 @@ func (l *Loop) poll(rest time.Duration) int {
 
 // waitBriefly is the wait of a busy loop, of so many ms at most; -1: any number.
 func (l *Loop) waitBriefly(ms int) int {
-	if l.hold.may(l.round) {
+	if l.hold.may(l.cycle) {
 		if 0 <= ms && ms <= holdFor {
 			return l.take(ms)
 		}

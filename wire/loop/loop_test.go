@@ -235,7 +235,7 @@ func TestOutside(t *testing.T) {
 	}
 }
 
-// A parked task is resumed at the end of a round, and a round comes after a kick.
+// A parked task is resumed at the end of a cycle, and a cycle comes after a kick.
 func TestParkAndResume(t *testing.T) {
 	parked := make(chan *Conn, 1)
 	l := New(func() time.Duration {

@@ -63,7 +63,7 @@ func (c *Conn) Within() bool { return c != nil && c.within }
 // Park leaves the task until Resume.
 func (c *Conn) Park() { c.park(forWord) }
 
-// Resume lets a parked task go on, at once. It is called in endRound only.
+// Resume lets a parked task go on, at once. It is called in endCycle only.
 func (c *Conn) Resume() { c.goOn() }
 
 // Yield lets the other tasks have their turn.

@@ -80,7 +80,7 @@ type Config struct {
 
 	// OnFrame takes a frame. The slice is valid during the call only; one that is larger than FragmentSize is the
 	// caller's to keep. more says that the next call, of OnFrame or OnDown, comes without a wait for the network, since
-	// another whole frame has already been read, or that the loop's round ends before it waits; without more it may
+	// another whole frame has already been read, or that the loop's cycle ends before it waits; without more it may
 	// come at once all the same.
 	OnFrame func(from ring.NodeID, incarnation uint64, frame []byte, more bool)
 	OnUp    func(peer ring.NodeID, incarnation uint64)

@@ -13,21 +13,21 @@ import (
 	"shoal/ring"
 )
 
-// A round of spilling empties the oldest segments of the log, up to through, whose last sequence is mark. What goes to
+// A checkpoint empties the oldest segments of the log, up to through, whose last sequence is mark. What goes to
 // Pebble, in one step, is every row whose last write lies in those segments, every replica's clock as it was at mark
 // (segmentend.go), and mark itself. A row written again since is left out: the log behind mark has it, and is fsynced
 // before the step. So at any moment Pebble holds, of each row, a state not newer than mark, and the log behind mark
 // makes up exactly the rest; and Pebble never holds what the log could still lose. Large collections go as they are
 // when they are gathered, newer than mark (large.go); the log is needed up to there.
 //
-// The newest full segments stay out of a round: a row that is written often is then nearly always written again before
-// its turn comes, and never leaves the log.
+// The newest full segments stay out of a checkpoint: a row that is written often is then nearly always written again
+// before its turn comes, and never leaves the log.
 //
 // The single caller gathers the rows, a few per tick: slices of slabs, no copies. The spiller does the rest.
-type round struct {
+type checkpoint struct {
 	through   uint32
 	mark      uint64
-	needs     uint64        // the last sequence that Pebble counts on, for what the round leaves out
+	needs     uint64        // the last sequence that Pebble counts on, for what the checkpoint leaves out
 	segments  []fullSegment // whose dots are to be kept
 	states    []pair        // snapshots of replicas
 	dots      int64         // kept, with the bytes of their rows
@@ -44,7 +44,7 @@ type round struct {
 	compactions []compaction
 }
 
-// fullSegment is one as a round found it.
+// fullSegment is one as a checkpoint found it.
 type fullSegment struct {
 	num     uint32
 	end     int64 // of its records
@@ -59,9 +59,9 @@ type pair struct{ name, value []byte }
 // span is the names from from up to, and without, to.
 type span struct{ from, to []byte }
 
-// beginRound begins one if it is time. No tick may be under way.
-func (s *rounds) beginRound() {
-	if s.round != nil || !s.wal.Used(5) {
+// beginCheckpoint begins one if it is time. No tick may be under way.
+func (s *checkpoints) beginCheckpoint() {
+	if s.checkpoint != nil || !s.wal.Used(5) {
 		return
 	}
 	if s.dropsWait && !s.wal.Used(7) {
@@ -69,14 +69,14 @@ func (s *rounds) beginRound() {
 	}
 	s.dropsWait = false
 	if through, ok := s.endFor(s.wal.Older()); ok {
-		s.round = s.newRound(through)
+		s.checkpoint = s.newCheckpoint(through)
 		s.wal.AwaitRoom()
 	}
 }
 
-// newRound prepares a round up to a segment that has an end, when no tick is under way.
-func (s *rounds) newRound(through uint32) *round {
-	r := &round{through: through, rows: s.rows.Spill(through)}
+// newCheckpoint prepares a checkpoint up to a segment that has an end, when no tick is under way.
+func (s *checkpoints) newCheckpoint(through uint32) *checkpoint {
+	r := &checkpoint{through: through, rows: s.rows.Spill(through)}
 	r.mark, r.states = s.takeEnds(through)
 	for i := range s.wal.Segments() {
 		if num, end := s.wal.At(i); num <= through {
@@ -100,7 +100,7 @@ func (s *rounds) newRound(through uint32) *round {
 }
 
 // gather collects up to limit rows; done says that all are.
-func (s *rounds) gather(r *round, limit int) (done bool) {
+func (s *checkpoints) gather(r *checkpoint, limit int) (done bool) {
 	if !s.rows.Gather(&r.rows, limit) {
 		return false
 	}
@@ -111,7 +111,7 @@ func (s *rounds) gather(r *round, limit int) (done bool) {
 
 // findNeeded notes which segments have a dot above the horizons. While every owner is there none has: the index holds
 // the dots of the last seconds, all of newer segments. While one is away all have, which is seen soon.
-func (s *rounds) findNeeded(r *round) {
+func (s *checkpoints) findNeeded(r *checkpoint) {
 	s.indexDots()
 	left := len(r.segments)
 	for _, rep := range s.replicas.all() {
@@ -141,10 +141,10 @@ const (
 	gatherLeast   = 64
 )
 
-func (s *rounds) advance(limit int) {
+func (s *checkpoints) advance(limit int) {
 	if !s.handed {
-		if s.gather(s.round, limit) {
-			s.spiller.in <- s.round // room for one, and there is one
+		if s.gather(s.checkpoint, limit) {
+			s.spiller.in <- s.checkpoint // room for one, and there is one
 			s.handed = true
 		}
 		return
@@ -156,23 +156,23 @@ func (s *rounds) advance(limit int) {
 	}
 }
 
-func (s *rounds) spiltOrAsked() {
-	if !s.round.asks {
+func (s *checkpoints) spiltOrAsked() {
+	if !s.checkpoint.asks {
 		s.finish()
 		return
 	}
-	s.tell(s.round)
-	s.spiller.in <- s.round
+	s.tell(s.checkpoint)
+	s.spiller.in <- s.checkpoint
 }
 
 // tell finds the dots in what the spiller could not read: the index knows them all, and most entries can be read one by
 // one. Those that cannot stay in the log as unreadable. Left out they would look like dots that nobody needs, and
 // whoever pulls would take over our clock without their rows.
 //
-// What was trimmed since the round began, or logged again, the index does not find in the segment, so it is left out.
-// The log says why: if it came to end before that, the dots would be owed again, and be nowhere. So it is needed up to
-// here.
-func (s *rounds) tell(r *round) {
+// What was trimmed since the checkpoint began, or logged again, the index does not find in the segment, so it is left
+// out. The log says why: if it came to end before that, the dots would be owed again, and be nowhere. So it is needed
+// up to here.
+func (s *checkpoints) tell(r *checkpoint) {
 	r.asks, r.needs = false, s.wal.Seq()
 	s.indexDots()
 	for i := range r.segments {
@@ -206,10 +206,10 @@ func (s *rounds) tell(r *round) {
 	}
 }
 
-// finish notes that the round is in Pebble.
-func (s *rounds) finish() {
-	r := s.round
-	s.round, s.handed = nil, false
+// finish notes that the checkpoint is in Pebble.
+func (s *checkpoints) finish() {
+	r := s.checkpoint
+	s.checkpoint, s.handed = nil, false
 	s.rows.Spilled(r.through)
 	s.hintsSpilled(r.hints, r.through)
 	s.cap.note(r)
@@ -220,18 +220,18 @@ func (s *rounds) finish() {
 	s.stats.spills.Add(1)
 	s.stats.spilledRows.Add(int64(r.rows.Len()))
 	s.measure()
-	s.beginRound()
+	s.beginCheckpoint()
 }
 
-// waitForRoom holds up the caller while the log is at its limit, until rounds have made room. When they cannot go on it
-// returns at once, and Full says why.
-func (s *rounds) waitForRoom() {
-	if s.round == nil || !s.wal.AtLimit() {
+// waitForRoom holds up the caller while the log is at its limit, until checkpoints have made room. When they cannot go
+// on it returns at once, and Full says why.
+func (s *checkpoints) waitForRoom() {
+	if s.checkpoint == nil || !s.wal.AtLimit() {
 		return // the next segment is only not ready yet
 	}
 	s.stats.stalls.Add(1)
 	s.spiller.hurry.Store(true)
-	for s.round != nil && s.wal.AtLimit() && s.spiller.trouble() == nil && s.failure() == nil {
+	for s.checkpoint != nil && s.wal.AtLimit() && s.spiller.trouble() == nil && s.failure() == nil {
 		for !s.handed {
 			s.advance(1 << 20)
 		}
@@ -258,7 +258,7 @@ func markRow(m wal.Mark) pair {
 }
 
 // readMark reads it. What is needed is not known in stores of old.
-func (s *rounds) readMark() (m wal.Mark, err error) {
+func (s *checkpoints) readMark() (m wal.Mark, err error) {
 	v, err := s.sorted.Load(format.AppendMeta(nil, markName))
 	if err != nil || v == nil {
 		return wal.Mark{Exact: true}, err
