@@ -110,7 +110,8 @@ func (m *Comparer) onFetch(now int64, from ring.NodeID, it *wire.Item) {
 		if err != nil {
 			m.Stats.Unreadable++
 			answer.Flags, answer.Rows = wire.FlagRefused, []wire.KeyRow{{Slot: d.Slot, Key: key}}
-			if d.Digest != 0 {
+			// An only owner begins no comparison: that a former replica has no such row is all that it will ever hear.
+			if d.Digest != 0 || len(m.ring.OwnersOf(it.Partition)) == 1 {
 				suspect = append(suspect, wire.KeyDigest{Slot: d.Slot, Key: key})
 			}
 			break

@@ -471,6 +471,20 @@ func lastGoodCopy(t testing.TB) {
 
 func TestTheLastGoodCopy(t *testing.T) { lastGoodCopy(t) }
 
+// Who stays alone cannot read the row of a key of which the other has nothing any more. The key must be of use again.
+func TestWhoStaysAloneMendsADamagedRowByNothing(t *testing.T) {
+	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
+	b, x := h.owner(0), h.owner(1)
+	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.ItemHashed) }
+	h.nodes[b].disk.do(change{kind: changeDamage, key: h.keys[0]})
+	h.nodes[b].disk.sync()
+	h.leaving(b, x)
+	h.advance(h.now + 4000)
+	h.lose = nil
+	h.until("it has left", func() bool { return h.gone(x) })
+	h.do(b, opSet)
+}
+
 // One of two owners has its place, and does not act for it yet. The other, which is to leave, gives its own up only
 // when it was told so.
 func givenUpTooEarly(t testing.TB) {
