@@ -236,14 +236,17 @@ func (o *oracle) create(
 	}
 }
 
-// seeSame: a change of expiry replaces versions with the same value only; one into the past deletes them all.
+// seeSame: a change of expiry replaces versions with the same value only, and of those that say when elements end
+// all but the newest; one into the past deletes them all.
 func (o *oracle) seeSame(f *fact, before, after causal.Container, v *causal.Version) {
 	for i := range before.Versions {
 		b := &before.Versions[i]
 		if after.Find(b.Dot) != nil {
 			continue
 		}
-		if v.Kind == causal.KindTombstone || string(b.Payload) == string(v.Payload) && b.Kind == v.Kind {
+		outdated := b.Ending() &&
+			slices.ContainsFunc(after.Versions, func(x causal.Version) bool { return x.Ending() && x.HLC >= b.HLC })
+		if outdated || v.Kind == causal.KindTombstone || string(b.Payload) == string(v.Payload) && b.Kind == v.Kind {
 			if x := o.byDot[b.Dot]; x != nil {
 				o.closure(x, &f.seen)
 			}
