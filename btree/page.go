@@ -57,6 +57,7 @@ func (p page) find(key []byte) (at, end, index int, found bool) {
 	}
 	key = key[len(shared):]
 	first := headOf(key)
+	fetch(b)
 	for next := 0; at < len(b); at, index = next, index+1 {
 		n, m, from := int(b[at]), int(b[at+1]), at+2
 		if n|m >= 0x80 {
@@ -80,6 +81,21 @@ func (p page) find(key []byte) (at, end, index int, found bool) {
 	}
 	return at, at, index, false
 }
+
+// fetch reads a byte of each line of the cache, so that the waits for memory overlap: a search knows where an entry
+// begins only when the one before it has come.
+func fetch(b []byte) {
+	sum := byte(0)
+	for i := 0; i < len(b); i += 64 {
+		sum += b[i]
+	}
+	keep(sum)
+}
+
+// keep makes the compiler compute its argument.
+//
+//go:noinline
+func keep(byte) {}
 
 func (p page) count() (n int) {
 	for b := p.entries(); len(b) > 0; n++ {

@@ -68,10 +68,31 @@ func (s *checkpoints) beginCheckpoint() {
 		return
 	}
 	s.dropsWait = false
-	if through, ok := s.endFor(s.wal.Older()); ok {
+	if through, ok := s.endFor(s.unneeded(s.wal.Older())); ok {
 		s.checkpoint = s.newCheckpoint(through)
 		s.wal.AwaitRoom()
 	}
+}
+
+// unneeded is the segment up to which no owner will ask for a dot any more, through at most; if there is none, through.
+// Under load the owners' word that they have a dot comes about when its segment is due: a segment that is left to the
+// next checkpoint then goes as a whole, instead of being read and having its dots written to Pebble.
+func (s *checkpoints) unneeded(through uint32) uint32 {
+	s.indexDots()
+	first, _ := s.wal.At(0)
+	last := through
+	for _, rep := range s.replicas.all() {
+		for i := range rep.dots {
+			e := &rep.dots[i]
+			if at := e.after(rep.Horizon.Of(e.actor)); at < len(e.dots) { // as a rule its life's oldest entry
+				last = min(last, e.dots[at].segment-1)
+			}
+		}
+	}
+	if last < first {
+		return through
+	}
+	return last
 }
 
 // newCheckpoint prepares a checkpoint up to a segment that has an end, when no tick is under way.

@@ -289,3 +289,25 @@ func TestFilling(t *testing.T) {
 	}
 	must(t, s.Close())
 }
+
+// Under load the owners' word comes late: when a checkpoint is due, the newest of its segments still has entries that
+// are not trimmed. It is left to the next checkpoint, and no segment is read.
+func TestASegmentThatIsStillNeededIsLeftToTheNextCheckpoint(t *testing.T) {
+	disk := &readsFS{FS: vfs.NewMem()}
+	o := testOptions(disk, 1, EverySec)
+	o.LogBytes, o.MemoryBytes = 1<<20, 8<<20
+	s := mustOpen(t, o)
+	defer func() { must(t, s.Close()) }()
+	must(t, s.Create(0))
+	written := map[uint32]causal.Vector{} // by the end of a segment
+	for i := 0; s.Stats().Spills < 5; i++ {
+		set(t, s, 0, fmt.Sprint("key", i), strings.Repeat("v", 100), 0)
+		written[s.wal.Segment()] = bases(&s.Replica(0).Clock)
+		s.Trim(0, written[s.wal.Segment()-4])
+		must(t, s.EndTick())
+		settle(t, s, func() bool { return s.checkpoint == nil })
+	}
+	if n := disk.segments.Load(); n != 0 {
+		t.Fatalf("%d segments were read", n)
+	}
+}

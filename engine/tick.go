@@ -19,6 +19,18 @@ type tick struct {
 	own     bool // it holds a dot issued here
 	whole   bool // what is put now is not to be cut in pieces: see Together
 	work    int  // rows and dots: what background work is paced by
+
+	counted tickCounts
+}
+
+// tickCounts is what the store's counters have not been told yet. They are atomic, and an atomic addition for each row
+// would wait until the row's bytes have left the processor.
+type tickCounts struct{ rows, dots int64 }
+
+func (x *tickCounts) publish(to *counters) {
+	to.tickRows.Add(x.rows)
+	to.tickDots.Add(x.dots)
+	*x = tickCounts{}
 }
 
 type tickDot struct {
@@ -45,6 +57,7 @@ func (s *journal) push() error {
 	if s.tick.Len() == 0 {
 		return nil
 	}
+	s.tick.counted.publish(&s.stats)
 	if err := s.wal.Stuck(s.wal.Room(), len(s.tick.b), s.spiller.trouble()); err != nil {
 		return err
 	}
@@ -100,7 +113,7 @@ func (s *journal) Sync() error {
 func (s *journal) noteLogged(r *replica, n int) {
 	r.changed = true
 	r.touched = s.wal.Seq() + 1
-	s.stats.tickDots.Add(int64(n))
+	s.tick.counted.dots += int64(n)
 	s.tick.work += n
 	s.pushLarge()
 }

@@ -33,7 +33,7 @@ func (s *writer) put(r *replica, p ring.Partition, name []byte, row causal.Conta
 	}
 	value := s.logPut(r, p, name, logged, dots)
 	s.keep(r, p, name, row, value, was, segment)
-	s.stats.tickRows.Add(1)
+	s.tick.counted.rows++
 	s.tick.work++
 }
 
@@ -87,6 +87,9 @@ func (s *writer) forgetRow(r *replica, p ring.Partition, name []byte) (was int, 
 
 // resize counts a row whose size (rows.Memory.Size) changed; 0 is no row.
 func (s *writer) resize(r *replica, name, was, now int) {
+	if was == now {
+		return
+	}
 	rows, size := int64(0), int64(now-was)
 	switch {
 	case was == 0 && now > 0:
@@ -96,7 +99,9 @@ func (s *writer) resize(r *replica, name, was, now int) {
 	}
 	r.counts.rows += rows
 	r.counts.bytes += size
-	s.stats.rows.Add(rows)
+	if rows != 0 {
+		s.stats.rows.Add(rows)
+	}
 	s.stats.bytes.Add(size)
 }
 
@@ -161,7 +166,7 @@ func (s *writer) Reap(p ring.Partition, slot ring.Slot, key []byte, left causal.
 	if was > 0 {
 		s.stats.reaped.Add(1)
 	}
-	s.stats.tickRows.Add(1)
+	s.tick.counted.rows++
 	s.tick.work++
 	s.noteLogged(r, 0)
 }

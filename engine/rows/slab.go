@@ -2,6 +2,7 @@ package rows
 
 import (
 	"encoding/binary"
+	"math"
 
 	"shoal/causal"
 	"shoal/engine/format"
@@ -65,6 +66,8 @@ func (r Record) use() {
 type slab struct {
 	buf  []byte // length: what is filled
 	live int    // bytes of records that a table points to
+
+	oldest uint32 // no record in it is of a segment before
 }
 
 // slabs are all slabs. Number 0 is never used: it marks an empty cell of a table.
@@ -102,7 +105,7 @@ func (m *slabs) add(name, value []byte, segment uint32, flags byte, use uses) (i
 	binary.LittleEndian.PutUint64(b[8:], uint64(segment)|uint64(flags)<<32|uint64(use)<<40)
 	copy(b[recordHeader:], name)
 	causal.CopyBytes(b[recordHeader+len(name):], value)
-	s.live += size
+	s.live, s.oldest = s.live+size, min(s.oldest, segment)
 	m.live += int64(size)
 	return id, uint32(at)
 }
@@ -119,7 +122,7 @@ func (m *slabs) room(size int) (id uint32, at int) {
 
 func (m *slabs) make(size int) uint32 {
 	m.held += int64(size)
-	s := slab{buf: make([]byte, 0, size)}
+	s := slab{buf: make([]byte, 0, size), oldest: math.MaxUint32}
 	if n := len(m.free); n > 0 {
 		id := m.free[n-1]
 		m.free = m.free[:n-1]

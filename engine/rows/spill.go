@@ -91,7 +91,8 @@ func (m *Memory) gatherRow(x *Spill, segment uint32, id rowID) {
 	}
 	mask := len(t.cells) - 1
 	for i := int(id.hash >> t.shift); t.cells[i].slab != 0; i = (i + 1) & mask {
-		if c := t.cells[i]; c.hash == id.hash {
+		// Most rows were written again since, which their slab tells without a wait for the record's memory.
+		if c := t.cells[i]; c.hash == id.hash && m.slabs.all[c.slab].oldest <= segment {
 			if rec := m.slabs.at(c.slab, c.off); rec.segment() == segment {
 				x.rows = append(x.rows, rec)
 				if l := m.slabs.large.of(rec.Value()); l != nil {
