@@ -84,7 +84,7 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 		}
 		p = reader.op.Partition
 	case wire.ItemWrite, wire.ItemWriteAll:
-		if !it.Has(wire.FlagPart) {
+		if !it.Has(wire.FlagPart) && !x.mayFollow(it) {
 			return false
 		}
 	default:
@@ -106,6 +106,32 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 	wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, []wire.Item{*it}, math.MaxInt, 0, keep)
 	x.add(late)
 	return true
+}
+
+// mayFollow reports whether the copy of a write, before which this node was not asked, may have been made of one row of
+// a transaction that is not here: this node has refused that, or was away and answers reads alone.
+func (x *Parts) mayFollow(it *wire.Item) bool {
+	m, p := x.m, it.Partition
+	if d, ok := m.owner.refused[p]; ok {
+		if rep := m.replicaOf(p); rep == nil || rep.Clock.Contains(d) {
+			delete(m.owner.refused, p)
+		} else if it.Row.Vector.Covers(d) {
+			return true
+		}
+	}
+	return m.cfg.R == 1 && m.View.current != nil && !m.View.current(p)
+}
+
+// noteRefused remembers a transaction that this node does not take: of each partition the first that it still lacks.
+func (r *responder) noteRefused(it *wire.Item) {
+	rep := r.replicaOf(it.Partition)
+	if rep == nil || len(it.Rows) < 2 {
+		return
+	}
+	d := newestOf(it.Life, it.Rows[0].Row)
+	if was := r.refused[it.Partition]; d.Seq > 0 && (was.Actor != d.Actor || rep.Clock.Contains(was)) {
+		r.refused[it.Partition] = d
+	}
 }
 
 // missing is a dot that the rows of an item follow and a replica has not processed, but for what they bring.

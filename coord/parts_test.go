@@ -39,6 +39,7 @@ func (x *cluster) fetched(at, from int) {
 		}
 		x.stores[at].Put(0, 0, []byte(key), row, dots)
 	}
+	x.stores[at].replica.Clock.Union(&x.stores[from].replica.Clock)
 	x.machines[at].Fetched(x.now, 0, x.ids[from])
 	x.settle()
 }
@@ -111,5 +112,33 @@ func TestWhatComesByItselfIsTaken(t *testing.T) {
 	x.wait(10)
 	if r, m := x.done[id], &x.machines[b].Parts; string(r.Value) != "1" || len(m.list) > 0 || m.bytes != 0 {
 		t.Fatalf("%q is answered, and %d items of %d bytes are left", r.Value, len(m.list), m.bytes)
+	}
+}
+
+// With R=1 an APPEND asks nobody before it writes. An owner that has refused the transaction, or was away, must not
+// take the one row.
+func TestAWriteOverOneRowOfATransactionWaitsForTheOthers(t *testing.T) {
+	for _, why := range []string{"refused", "away"} {
+		x, asked := onlyAtA(t)
+		m, has := x.machines[b], x.stores[a].rows
+		m.cfg.R, x.machines[a].cfg.R = 1, 1
+		if why == "away" {
+			m.View.ReadFirstUnless(func(ring.Partition) bool { return false })
+		} else {
+			x.whole[b] = false
+			m.Step(x.now, x.ids[a], []wire.Item{{
+				Kind: wire.ItemWriteAll, Flags: wire.FlagClaim, Life: newLife(a),
+				Rows: []wire.KeyRow{{Key: []byte("{k}a"), Row: has["{k}a"]}, {Key: []byte("{k}b"), Row: has["{k}b"]}},
+			}})
+			x.whole[b] = true
+		}
+		more := op("append", "2")
+		more.Key = []byte("{k}a")
+		id := x.begin(a, more)
+		if len(*asked) != 1 || len(x.stores[b].rows) > 0 {
+			t.Fatalf("%s: asked %v, and B has %d rows", why, *asked, len(x.stores[b].rows))
+		}
+		x.fetched(b, a)
+		x.ends(id, wire.OK)
 	}
 }

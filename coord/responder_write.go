@@ -120,6 +120,9 @@ func (r *responder) onFlush(from ring.NodeID, it *wire.Item) {
 
 // acknowledge answers a copy if anybody waits for that.
 func (r *responder) acknowledge(from ring.NodeID, it *wire.Item, f wire.Flags) {
+	if f&wire.FlagRefused != 0 {
+		r.noteRefused(it)
+	}
 	switch {
 	case it.ID == 0:
 	case f&wire.FlagRefused == 0 && r.promises.Quiet(it.Partition, false) &&
