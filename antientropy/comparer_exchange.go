@@ -294,6 +294,11 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 	row, err := m.store.Row(p, r.Slot, r.Key)
 	if err != nil {
 		row = causal.Container{}
+		// What an only owner wrote after a former replica had stopped was in the damaged row alone, and is lost.
+		// Nothing better than the former's row will ever come, and that is about to be deleted.
+		if owners := m.ring.OwnersOf(p); len(owners) == 1 && owners[0] == m.cfg.Self {
+			settled, theirs = true, &rep.Clock
+		}
 	}
 	if !settled {
 		m.Stats.Unsettled++

@@ -30,6 +30,61 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		for i := int(from / each); i < e.len() && (i < int(to/each) || to == causal.PlaceEnd) && yield(e.big.At(i)); i++ {}`,
 		"./types", "TestAScanMissesNothingWhileItsKeyShrinks",
 	},
+	{
+		"a field that was replaced is acknowledged beside another value", "coord/write.go",
+		" || len(c.Dots) > 0 && contested(row, c.After, c.Dots[0], at)", "",
+		"./coord", "TestAFieldThatWasReplacedIsUncertainWhileAnotherValueStands",
+	},
+	{
+		"a difference that was held is not written again", "coord/written.go",
+		"case !outcome.Has(wire.FlagComplete) &&", "case false &&",
+		"./coord", "TestAFieldWhoseDifferenceWasHeldIsWrittenAgain",
+	},
+	{
+		"a first owner has all that its earlier boot wrote", "coord/promise.go",
+		"x.boot != boot", "false",
+		"./coord", "TestWhatAnEarlierBootOfTheFirstOwnerWroteIsStrange",
+	},
+	{
+		"the copy of a write never waits for a transaction", "coord/parts.go",
+		" && !x.mayFollow(it)", "",
+		"./coord", "TestAWriteOverOneRowOfATransactionWaitsForTheOthers",
+	},
+	{
+		"a replica is whole while a write that it lost is under way", "antientropy/puller.go",
+		"return m.cfg.W > 2 &&", "return false &&",
+		"./antientropy", "TestAReplicaIsNotWholeWhileAWriteThatItLostIsUnderWay",
+	},
+	{
+		"an only owner is filled from owners alone", "antientropy/refill.go",
+		"return len(owners) == 1 &&", "return false &&",
+		"./test/sim", "TestTheOnlyOwnerIsFilledFromWhoLeft",
+	},
+	{
+		"an only owner asks only who has the damaged row", "antientropy/comparer_answer.go",
+		" || len(m.ring.OwnersOf(it.Partition)) == 1", "",
+		"./test/sim", "TestWhoStaysAloneMendsADamagedRowByNothing",
+	},
+	{
+		"an only owner waits for a better copy than the last", "antientropy/comparer_exchange.go",
+		"settled, theirs = true, &rep.Clock", "",
+		"./test/sim", "TestWhoStaysAloneMendsADamagedRowByTheLastCopy",
+	},
+	{
+		"a claim wins behind a later holder", "coord/claim.go",
+		"case len(c.Dots) > 0 && overtaken(mine, rest):", "case false:",
+		"./coord", "TestAClaimDoesNotWinBehindALaterHolder",
+	},
+	{
+		"a void value is written back", "coord/responder_write.go",
+		"rep.Voids(row, it.Row)", "false",
+		"./coord", "TestAWriteBackOfAVoidValueIsRefused",
+	},
+	{
+		"who gets a place back does not ask those who left", "antientropy/puller_guest.go",
+		"(!m.whole[p] || m.former(p))", "!m.whole[p]",
+		"./antientropy", "TestWhoGetsAPlaceBackAsksThoseWhoLeft",
+	},
 }
 
 func TestMutantsAreFound(t *testing.T) {
