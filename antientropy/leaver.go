@@ -245,7 +245,7 @@ func (m *Leaver) goOn(o *offer, limit int) int {
 // Up says that the connection to a peer stands.
 func (m *Leaver) Up(now int64, peer ring.NodeID) { m.up[peer], m.due = true, now }
 
-// Down says that it is gone.
+// Down says that the connection to a peer is gone.
 func (m *Leaver) Down(_ int64, peer ring.NodeID) {
 	m.up[peer] = false
 	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })

@@ -111,7 +111,7 @@ func shrinks(r *ring.Map, p ring.Partition) bool {
 	return want != nil && len(want) < len(r.OwnersOf(p))
 }
 
-// Rest lets it propose nothing before a time: proposals of several nodes must not meet again and again.
+// Rest lets the mover propose nothing before a time: proposals of several nodes must not meet again and again.
 func (m *Mover) Rest(until int64) { m.due = until }
 
 // Next is the map that this node wants next, nil: none. busy reports whether it has clients or hints to look after.

@@ -52,7 +52,7 @@ func (b *Builder) add(p page, list []Entry) {
 	b.last = list[len(list)-1]
 }
 
-// Tree ends it.
+// Tree is the tree of all entries that were added.
 func (b *Builder) Tree() Tree {
 	b.end()
 	t := Tree{n: b.n, size: b.bytes, Share: b.share}

@@ -90,7 +90,7 @@ func (e *Evaluator) evalFollowers(now int64, p *pending, row causal.Container) {
 	}
 }
 
-// deliverFollowers ends them as their leader ends.
+// deliverFollowers ends the reads that follow as their leader ends.
 func (m *Machine) deliverFollowers(followers []follower, r *wire.Result) {
 	for i := range followers {
 		f := &followers[i]

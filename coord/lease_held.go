@@ -22,7 +22,7 @@ func (x *rowsHeld) goOn(until int64) {
 	}
 }
 
-// find is where it stands whether a row is held, and the row's tag; nil: nothing is remembered of it.
+// find is the place that says whether a row is held, and the row's tag; nil: nothing is remembered of it.
 func (ls *Leases) find(p ring.Partition, key []byte, row *causal.Container) (at *uint64, tag uint64) {
 	if len(ls.held.tags) == 0 || ls.led(p) == nil || ls.held.blind || ls.m.Uptime >= ls.held.until {
 		return nil, 0

@@ -284,7 +284,7 @@ func (m *Lister) Up(now int64, peer ring.NodeID) {
 	})
 }
 
-// Down says that it is gone, with the answers that were to come by it.
+// Down says that the connection to a peer is gone, with the answers that were to come by it.
 func (m *Lister) Down(now int64, peer ring.NodeID) {
 	m.up[peer] = false
 	m.out = slices.DeleteFunc(m.out, func(o wire.Out) bool { return o.To == peer })

@@ -169,7 +169,7 @@ func (ps *Promises) postpone(to ring.NodeID, p ring.Partition, it *wire.Item) bo
 	return true
 }
 
-// postponeResult does that for the result of an operation.
+// postponeResult is postpone for the result of an operation.
 func (ps *Promises) postponeResult(o origin, r *wire.Result) bool {
 	if !ps.Quiet(o.partition, o.known) || r.Status != wire.OK && r.Status != wire.Failed {
 		return false

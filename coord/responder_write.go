@@ -214,7 +214,7 @@ const skewBound = 500
 // that this node forwarded, and that count on it.
 const lastCopies = 256 << 10
 
-// lastCopy reports whether there is room for one more.
+// lastCopy reports whether there is room for one more copy of so many bytes.
 func (r *responder) lastCopy(bytes int) bool {
 	if !r.store.Full() {
 		r.overdrawn = 0

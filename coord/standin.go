@@ -37,7 +37,7 @@ func (p *pending) met() set {
 	return s
 }
 
-// open is the places that may still come to hold it.
+// open is the places that may still come to hold the write.
 func (p *pending) open() set {
 	s := p.asked
 	if len(p.standins) == 0 {

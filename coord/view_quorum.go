@@ -92,7 +92,7 @@ func (v *View) coming(part ring.Partition, o ring.NodeID, refused bool) bool {
 	return v.up[o] && (refused || !v.reaches(o, part))
 }
 
-// comes reports whether an operation has such an owner.
+// comes reports whether an operation has an owner that is coming.
 func (v *View) comes(p *pending) bool {
 	for i, o := range p.owners {
 		if v.coming(p.op.Partition, o, p.refused.has(i)) {
@@ -102,7 +102,7 @@ func (v *View) comes(p *pending) bool {
 	return false
 }
 
-// arriving is the number of such owners.
+// arriving is the number of owners that are coming.
 func (v *View) arriving(part ring.Partition, owners []ring.NodeID) (n int) {
 	for _, o := range owners {
 		if v.coming(part, o, false) {

@@ -303,7 +303,7 @@ func (m *Waiters) Turns() []Turn {
 // Up says that the connection to a peer stands.
 func (m *Waiters) Up(now int64, peer ring.NodeID) { m.now, m.looked = now, 0 }
 
-// Down says that it is gone: its clients are in no line here, and ours in none there.
+// Down says that the connection to a peer is gone: the peer's clients are in no line here, and ours in none there.
 func (m *Waiters) Down(now int64, peer ring.NodeID) {
 	m.now, m.looked = now, 0
 	for _, l := range m.lines { // order-free: each by itself

@@ -269,7 +269,7 @@ func (m *Machine) beginCopies(p *pending, res wire.Result) {
 	}
 }
 
-// copySize is about how many bytes that takes.
+// copySize is about how many bytes a copy of the operation's rows takes.
 func (p *pending) copySize(row causal.Container) int {
 	if p.group == nil {
 		return row.Size()

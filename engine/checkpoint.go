@@ -59,7 +59,7 @@ type pair struct{ name, value []byte }
 // span is the names from from up to, and without, to.
 type span struct{ from, to []byte }
 
-// beginCheckpoint begins one if it is time. No tick may be under way.
+// beginCheckpoint begins a checkpoint if one is due. No tick may be under way.
 func (s *checkpoints) beginCheckpoint() {
 	if s.checkpoint != nil || !s.wal.Used(5) {
 		return
@@ -278,7 +278,7 @@ func markRow(m wal.Mark) pair {
 	return pair{name, b}
 }
 
-// readMark reads it. What is needed is not known in stores of old.
+// readMark reads what markRow wrote. What is needed is not known in stores of old.
 func (s *checkpoints) readMark() (m wal.Mark, err error) {
 	v, err := s.sorted.Load(format.AppendMeta(nil, markName))
 	if err != nil || v == nil {

@@ -31,7 +31,7 @@ type partHints struct {
 	n    int     // without those
 }
 
-// hint is one. Its value is nil when Pebble has it, or when it is deleted.
+// hint is a row that is kept for its owners. Its value is nil when Pebble has it, or when it is deleted.
 type hint struct {
 	name    []byte
 	value   []byte // sealed

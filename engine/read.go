@@ -55,7 +55,7 @@ func (s *reader) row(c *causal.Container, p ring.Partition, slot ring.Slot, key 
 	return nil
 }
 
-// Get reads a vector: out[i] answers refs[i] and borrows its key.
+// Get reads a batch: out[i] answers refs[i] and borrows its key.
 func (s *reader) Get(refs []Ref, out []Row) {
 	if len(refs) > 1 {
 		s.Touch(refs)

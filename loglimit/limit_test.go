@@ -1,6 +1,7 @@
 package loglimit
 
 import (
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,4 +18,15 @@ func TestOneLineAPeriodCountsTheOthers(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 	})
+}
+
+func TestKindsAreApartAndBounded(t *testing.T) {
+	var k Kinds
+	for i := range 3 * mostKinds {
+		_, first := k.Of(strconv.Itoa(i)).Due(time.Hour)
+		_, second := k.Of(strconv.Itoa(i)).Due(time.Hour)
+		if !first || second || len(k.limits) > mostKinds {
+			t.Fatalf("kind %d: due: %v, %v; %d are kept", i, first, second, len(k.limits))
+		}
+	}
 }

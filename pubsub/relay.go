@@ -89,7 +89,7 @@ func (r *Relay) Listen(k Kind, name string, by int) {
 // once.
 func (r *Relay) Setting() Setting { return r.setting }
 
-// Set changes it for all nodes.
+// Set changes which events are told, for all nodes.
 func (r *Relay) Set(now int64, e types.Events) {
 	r.setting = Setting{Events: e, At: max(now, r.setting.At+1), By: r.self.id}
 	for _, p := range r.peers {

@@ -56,7 +56,7 @@ func (r *reader) needs(bytes uint64) bool {
 	return false
 }
 
-// item adds one to a list.
+// item adds an item to a list.
 func (r *reader) item(list [][]byte, x []byte) [][]byte {
 	if !r.needs(uint64(itemSize + len(x))) {
 		return nil

@@ -13,7 +13,7 @@ type aclLog struct {
 	list []refusal
 }
 
-// refusal is one of them, or several alike.
+// refusal is an entry of ACL LOG: one refusal, or several alike.
 type refusal struct {
 	reason, context, object, user string
 	count                         int64

@@ -11,7 +11,7 @@ import (
 // what OBJECT ENCODING tells the clients of this node: so it goes with the question.
 type packing [len(packed)]atomic.Int64
 
-// packed lists them in the order of the arguments of OBJECT ENCODING.
+// packed lists the settings in the order of the arguments of OBJECT ENCODING.
 var packed = [...]struct {
 	name, older string
 	usual       int64

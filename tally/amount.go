@@ -169,5 +169,5 @@ func OfText(text []byte) (Amount, bool) {
 	return OfFloat(f), true
 }
 
-// IsZero reports whether it is nothing.
+// IsZero reports whether the amount is nothing.
 func (a Amount) IsZero() bool { return a.parts == nil && a.whole == 0 }

@@ -39,7 +39,7 @@ func (h *hyperLogLog) add(element []byte) bool {
 	return true
 }
 
-// merge takes in another one, after which both count as one.
+// merge takes in another HyperLogLog, after which both count as one.
 func (h *hyperLogLog) merge(other *hyperLogLog) {
 	h.dense = h.dense || other.dense
 	for i, r := range other.registers {
@@ -108,7 +108,7 @@ func (h *hyperLogLog) encode() []byte {
 	return b
 }
 
-// encodeSparse is nil where that is no good.
+// encodeSparse is nil where the sparse form is no good.
 func (h *hyperLogLog) encodeSparse() []byte {
 	b := make([]byte, hllHead, 64)
 	copy(b, "HYLL")

@@ -228,7 +228,7 @@ func (x entry) each(yield func([]byte) bool) {
 	}
 }
 
-// appendEntries appends them as XRANGE answers them.
+// appendEntries appends entries as XRANGE answers them.
 func appendEntries(b []byte, list []entry) []byte {
 	b = appendArray(b, len(list))
 	for _, x := range list {

@@ -21,7 +21,7 @@ type FS struct {
 	ballast *ballast
 }
 
-// New is disk with that. The ballast is in a folder, which need not be there yet; fail is told of a failed fsync.
+// New makes an FS of disk. The ballast is in a folder, which need not be there yet; fail is told of a failed fsync.
 func New(disk vfs.FS, ballast string, fail func(error)) *FS {
 	return &FS{FS: disk, fail: fail, ballast: openBallast(disk, ballast)}
 }

@@ -7,7 +7,7 @@ import (
 	"shoal/ring"
 )
 
-// rowNames remembers the names of the rows that a vector touches. They are asked for next, mostly in the same order and
+// rowNames remembers the names of the rows that a batch touches. They are asked for next, mostly in the same order and
 // more than once, and a name costs more to make than to recognise: a hash of the key stands in it.
 type rowNames struct {
 	buf  []byte

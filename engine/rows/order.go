@@ -26,7 +26,7 @@ type place struct{ slab, off uint32 }
 const (
 	orderPerTurn = 4096   // rows sorted between two calls of Maintain
 	orderKept    = 10_000 // ms after its last use
-	orderLeft    = 1000   // ms after somebody has read it to its end
+	orderLeft    = 1000   // ms after somebody has read the order to its end
 	orderSize    = 12     // bytes a row, about
 	orderDegree  = 32
 )

@@ -50,7 +50,7 @@ func (r Record) Value() []byte {
 // Container is the encoded container, without its seal.
 func (r Record) Container() []byte { return r.Value()[format.SealSize:] }
 
-// Plain reports whether it holds one value that does not expire.
+// Plain reports whether the row holds one value that does not expire.
 func (r Record) Plain() bool { return r.has(flagPlain) }
 
 func (r Record) segment() uint32 { return binary.LittleEndian.Uint32(r[8:]) }

@@ -57,7 +57,7 @@ func (x *Store) Lock(folder string) error {
 	return nil
 }
 
-// Open opens it, with so many bytes for blocks and so many tables open at once (0: a default). It is locked.
+// Open opens the store, with so many bytes for blocks and so many tables open at once (0: a default). It is locked.
 func (x *Store) Open(cacheBytes int64, openTables int) error {
 	if err := files.Empty(x.fs, x.spill); err != nil {
 		return err
@@ -72,10 +72,10 @@ func (x *Store) Open(cacheBytes int64, openTables int) error {
 	return nil
 }
 
-// Closed reports whether it is not open.
+// Closed reports whether the store is not open.
 func (x *Store) Closed() bool { return x.DB == nil }
 
-// Close closes it; the lock stays. It may be closed already.
+// Close closes the store; the lock stays. The store may be closed already.
 func (x *Store) Close() error {
 	if x.DB == nil {
 		return nil

@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"shoal/loglimit"
 )
 
 // Anybody who reaches the port can make memberlist write a line, so only so many are written per period, and the same
@@ -15,7 +16,6 @@ const (
 	logPeriod = 10 * time.Second
 	logLines  = 20
 	sameEvery = 5 * time.Minute
-	sameMost  = 100
 )
 
 // limitedLog is where memberlist's lines go.
@@ -23,11 +23,8 @@ type limitedLog struct {
 	log    *slog.Logger
 	closed atomic.Bool // what is said of a port that is being closed helps nobody
 
-	mu      sync.Mutex
-	since   time.Time
-	lines   int
-	skipped int
-	said    map[string]time.Time
+	same loglimit.Kinds
+	all  loglimit.Limit
 }
 
 // Write takes one line of memberlist: "[LEVEL] memberlist: text".
@@ -49,30 +46,11 @@ func (l *limitedLog) write(level slog.Level, text string) {
 	if l.closed.Load() || !l.log.Enabled(context.Background(), level) {
 		return
 	}
-	now := time.Now()
-	l.mu.Lock()
-	if last, ok := l.said[text]; ok && now.Sub(last) < sameEvery {
-		l.mu.Unlock()
+	if _, due := l.same.Of(text).Due(sameEvery); !due {
 		return
 	}
-	skipped := l.skipped
-	if now.Sub(l.since) >= logPeriod {
-		l.since, l.lines, l.skipped = now, 0, 0
-	} else {
-		skipped = 0
-	}
-	l.lines++
-	over := l.lines > logLines
-	if over {
-		l.skipped++
-	} else {
-		if l.said == nil || len(l.said) >= sameMost {
-			l.said = map[string]time.Time{}
-		}
-		l.said[text] = now
-	}
-	l.mu.Unlock()
-	if over {
+	skipped, due := l.all.DueAmong(logLines, logPeriod)
+	if !due {
 		return
 	}
 	var args []any

@@ -26,8 +26,8 @@ func TestLinesAreFew(t *testing.T) {
 	for i := range 1000 {
 		line(fmt.Sprint("line ", i))
 	}
-	if n := strings.Count(out.String(), "\n"); n != logLines || len(l.said) > sameMost {
-		t.Fatalf("%d lines, %d kept", n, len(l.said))
+	if n := strings.Count(out.String(), "\n"); n != logLines {
+		t.Fatalf("%d lines", n)
 	}
 	out.Reset()
 	l = &limitedLog{log: slog.New(slog.NewTextHandler(&out, nil))}

@@ -79,3 +79,39 @@ func TestThreeDamagedRowsDoNotWaitForEachOther(t *testing.T) {
 	}
 	h.holds()
 }
+
+// Who stays alone has written to another key since, and trimmed its log: it cannot tell any more that the other one has
+// all of the key whose row is damaged.
+func TestWhoStaysAloneMendsADamagedRowByTheLastCopy(t *testing.T) {
+	h := mover(t, func(c *Config) { compared(c); c.members, c.start, c.reapEvery = 2, 2, 100 })
+	b, x := h.owner(0), h.owner(1)
+	h.do(b, opSet)
+	h.advance(h.now + 500)
+	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.ItemHashed) }
+	h.nodes[b].disk.do(change{kind: changeDamage, key: h.keys[0]})
+	h.syncAll()
+	h.leaving(b, x)
+	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
+	h.ask(b, opSet, h.keys[1])
+	h.syncAll()
+	h.advance(h.now + 4000)
+	h.lose = nil
+	h.until("it has left", func() bool { return h.gone(x) })
+	if r := h.do(b, opGet); !r.result.Found() {
+		t.Fatal("the last copy went with who left")
+	}
+}
+
+// Who stays alone cannot read the row of a key of which the other has nothing any more. The key must be of use again.
+func TestWhoStaysAloneMendsADamagedRowByNothing(t *testing.T) {
+	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
+	b, x := h.owner(0), h.owner(1)
+	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.ItemHashed) }
+	h.nodes[b].disk.do(change{kind: changeDamage, key: h.keys[0]})
+	h.nodes[b].disk.sync()
+	h.leaving(b, x)
+	h.advance(h.now + 4000)
+	h.lose = nil
+	h.until("it has left", func() bool { return h.gone(x) })
+	h.do(b, opSet)
+}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"sync"
 	"time"
 
 	"shoal/loglimit"
@@ -16,21 +15,19 @@ const logEvery = 10 * time.Second
 // limitedLog writes one line of a kind per logEvery and counts the others, since anybody who can connect can cause
 // them. Kinds are made of constants of this package, names of its errors and members of the ring map, hence few.
 type limitedLog struct {
-	log *slog.Logger
-
-	mu   sync.Mutex
-	seen map[string]*loglimit.Limit
+	log   *slog.Logger
+	kinds loglimit.Kinds
 }
 
 func newLimitedLog(l *slog.Logger) *limitedLog {
-	return &limitedLog{log: l, seen: make(map[string]*loglimit.Limit)}
+	return &limitedLog{log: l}
 }
 
 func (l *limitedLog) info(kind, msg string, args ...any) { l.write(slog.LevelInfo, kind, msg, args) }
 func (l *limitedLog) warn(kind, msg string, args ...any) { l.write(slog.LevelWarn, kind, msg, args) }
 
 func (l *limitedLog) write(level slog.Level, kind, msg string, args []any) {
-	skipped, ok := l.due(kind)
+	skipped, ok := l.kinds.Of(kind).Due(logEvery)
 	if !ok {
 		return
 	}
@@ -38,16 +35,6 @@ func (l *limitedLog) write(level slog.Level, kind, msg string, args []any) {
 		args = append(args, "similar_before", skipped)
 	}
 	l.log.Log(context.Background(), level, msg, args...)
-}
-
-// due reports whether a line of the kind may be written now, and how many were not since the last one.
-func (l *limitedLog) due(kind string) (skipped int, ok bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.seen[kind] == nil {
-		l.seen[kind] = &loglimit.Limit{}
-	}
-	return l.seen[kind].Due(logEvery)
 }
 
 // kindOf names an error by the one of this package's that it wraps.
