@@ -80,33 +80,54 @@ func (c Container) Twin(v *Version, seen Vector, at int64) bool {
 		})
 }
 
-// Contested reports whether the container holds several values of the element that v is a value of, which are live at
-// a time, unix ms. v itself need not be among them.
-func (c Container) Contested(v *Version, at int64) bool {
-	name, _ := v.Element()
-	live := 0
-	count := func(x element) {
-		if x.expiry == 0 || at < x.expiry {
-			live++
-		}
+// Contested reports whether the container holds several values, live at a time (unix ms), of one of the elements that
+// some versions are values of. These need not be in the container.
+func (c Container) Contested(of []Version, at int64) bool {
+	type named struct {
+		kind Kind
+		name string
 	}
-	if e := c.Elements; e != nil && e.kind == v.Kind {
-		var r room
-		if b, ok := e.named.Get(e.key(&r, name)); ok {
-			count(e.read(b))
+	live := map[named]int{}
+	for i := range of {
+		name, _ := of[i].Element()
+		n := 0
+		if e := c.Elements; e != nil && e.kind == of[i].Kind {
+			n = e.liveValues(name, at)
 		}
-		for _, x := range e.twinsOf(name) {
-			count(x)
+		if n > 1 {
+			return true
 		}
+		live[named{of[i].Kind, string(name)}] = n
 	}
 	for i := range c.Versions {
-		if y := &c.Versions[i]; y.Kind == v.Kind {
-			if have, x := y.element(); string(have) == string(name) {
-				count(x)
-			}
+		v := &c.Versions[i]
+		if !v.Kind.Element() || !v.Live(at) {
+			continue
+		}
+		name, _ := v.Element()
+		key := named{v.Kind, string(name)}
+		if n, asked := live[key]; n > 0 {
+			return true
+		} else if asked {
+			live[key] = 1
 		}
 	}
-	return live > 1
+	return false
+}
+
+// liveValues is how many versions of a name are live at a time.
+func (e *Elements) liveValues(name []byte, at int64) (n int) {
+	var r room
+	newest, ok := e.named.Get(e.key(&r, name))
+	if !ok {
+		return 0
+	}
+	for _, x := range append(e.twinsOf(name), e.read(newest)) {
+		if x.expiry == 0 || at < x.expiry {
+			n++
+		}
+	}
+	return n
 }
 
 // ElementPayload is the payload of an element whose value was written.

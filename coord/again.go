@@ -72,7 +72,11 @@ func conflicts(row causal.Container, at int64) bool {
 // those versions of written that are not older than the dot from, and of its life.
 func contested(row, written causal.Container, from causal.Dot, at int64) bool {
 	written, _ = travels(written, false)
-	return slices.ContainsFunc(written.Versions, func(v causal.Version) bool {
-		return v.Kind.Element() && v.Dot.Actor == from.Actor && v.Dot.Seq >= from.Seq && row.Contested(&v, at)
-	})
+	var set []causal.Version
+	for _, v := range written.Versions {
+		if v.Kind.Element() && v.Dot.Actor == from.Actor && v.Dot.Seq >= from.Seq {
+			set = append(set, v)
+		}
+	}
+	return len(set) > 0 && row.Contested(set, at)
 }

@@ -147,6 +147,22 @@ func TestASetWhoseRowHasTakenAnotherValueInIsWrittenAgain(t *testing.T) {
 	}
 }
 
+// The same where it is the second of two fields that has got another value.
+func TestFieldsWhoseRowHasTakenAnotherValueInAreWrittenAgain(t *testing.T) {
+	x := newCluster(t)
+	m := x.machines[a]
+	m.Exec(x.now, 1, []wire.Op{op("hset", "e", "one", "f", "three")})
+	m.Step(x.now, x.ids[c], []wire.Item{
+		{Kind: wire.ItemWrite, Key: []byte("k"), Life: newLife(c), Row: causal.Container{}.Add(field(c, "two"))},
+	})
+	m.Reset()
+	m.Tick(x.now + 20) // b is slow: c is asked
+	m.Step(x.now+20, x.ids[c], []wire.Item{{Kind: wire.ItemAck, ID: asked(m, x.ids[c], wire.ItemWrite)}})
+	if done := m.Effects().Done; len(done) != 0 {
+		t.Fatalf("answered, and the other value stands beside it: %+v", done)
+	}
+}
+
 // Once a first attempt is written, no answer may say that there was none.
 func TestASetThatCannotBeWrittenAgainIsUncertain(t *testing.T) {
 	x, m, _ := alone(t)

@@ -197,10 +197,11 @@ func (r *responder) beside(a *causal.Admitted, life causal.Actor, in causal.Cont
 // joined reports whether this node's row has taken in a value since a write replaced all that it held, of a key or of
 // an element.
 func (r *responder) joined(row causal.Container, made causal.Dot) bool {
-	own := row.Find(made)
-	if own != nil && own.Kind.Element() && row.Twin(own, nil, r.wall(r.now)-2*skewBound) {
+	// made is only the first of the elements that were written
+	if contested(row, row, made, r.wall(r.now)-2*skewBound) {
 		return true
 	}
+	own := row.Find(made)
 	return own != nil && slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
 		return v.Dot.Actor != made.Actor && v.Live(r.wall(r.now)-2*skewBound) &&
 			!(own.Kind.Element() && v.Kind.Element())

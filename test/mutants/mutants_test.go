@@ -85,6 +85,11 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"(!m.whole[p] || m.former(p))", "!m.whole[p]",
 		"./antientropy", "TestWhoGetsAPlaceBackAsksThoseWhoLeft",
 	},
+	{
+		"of several fields the first alone is looked at", "coord/responder_write.go",
+		"if contested(row, row, made,", "if v := row.Find(made); v != nil && v.Kind.Element() && row.Twin(v, nil,",
+		"./coord", "TestFieldsWhoseRowHasTakenAnotherValueInAreWrittenAgain",
+	},
 }
 
 func TestMutantsAreFound(t *testing.T) {
