@@ -6,7 +6,7 @@ import (
 	"shoal/wire"
 )
 
-// Exec takes in a client's batch: operations on distinct keys (types.Chain makes one of several on a key), whose
+// Exec takes in a batch: operations whose order does not matter (types.Chain makes one of several on a key), whose
 // results come as Done with the token and their index. The operations' bytes must stay unchanged until then. Slot and
 // partition are filled in here.
 func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {

@@ -3,6 +3,7 @@ package node
 import (
 	"sync"
 
+	"shoal/coord"
 	"shoal/wire"
 	"shoal/wire/loop"
 )
@@ -44,9 +45,11 @@ type batches struct {
 	ran   []*parked // whose turns have ended
 	// whose clients go on when the tick's frames have left: these name keys where the clients' buffers have them
 	woken []*batch
+
+	combiner coord.Combiner
 }
 
-const placeBits = 32
+const placeBits = 32 // no place is as high as coord.CombinedToken
 
 // add returns the batch's token.
 func (x *batches) add(v *batch) uint64 {
@@ -62,6 +65,17 @@ func (x *batches) add(v *batch) uint64 {
 	x.list[i].batch = v
 	x.list[i].token += 1 << placeBits
 	return x.list[i].token
+}
+
+// done takes in the results of a tick.
+func (x *batches) done(list []coord.Done) {
+	for i := range list {
+		if d := &list[i]; d.Token&coord.CombinedToken == 0 {
+			x.put(d.Token, d.Index, &d.Result)
+		} else {
+			x.combiner.Split(d, func(token uint64, index int, r wire.Result) { x.put(token, index, &r) })
+		}
+	}
 }
 
 // put takes in a result and wakes the client if it was the batch's last.
@@ -139,7 +153,9 @@ func (n *Node) begin(now int64, v *batch, ops []wire.Op) (later bool) {
 		}
 		return false
 	}
-	n.mu.Coord.Exec(now, n.mu.batches.add(v), ops)
+	if token := n.mu.batches.add(v); !n.mu.batches.combiner.Add(token, ops) {
+		n.mu.Coord.Exec(now, token, ops)
+	}
 	return true
 }
 

@@ -45,6 +45,7 @@ type Status struct {
 	Unreadable   int64  // rows and blocks that the store found unreadable
 	Pending      int    // operations that wait for other nodes
 	FramesSent   uint64
+	Combined     uint64 // see coord.Combiner
 	Unsupported  uint64 // items of other nodes that this version does not know
 
 	Coord coord.Stats
@@ -123,7 +124,7 @@ func (n *Node) Status() Status {
 		R:           n.opts.R, W: n.opts.W,
 		ClockOff: n.mu.Clock.Off(), Displaced: n.mu.displaced,
 		DiskFull: n.mu.Full(), Unsupported: n.mu.Unsupported, FramesSent: n.mu.frames,
-		Pending: n.mu.Coord.Pending(), PacePercent: n.mu.PacePercent(),
+		Pending: n.mu.Coord.Pending(), PacePercent: n.mu.PacePercent(), Combined: n.mu.batches.combiner.Saved,
 		Coord: n.mu.Coord.Stats, Pull: n.mu.Puller.Stats, Compare: n.mu.Comparer.Stats,
 		CompareAgeMs: n.mu.Comparer.Age(n.now()), CompareDue: n.mu.Comparer.Due(n.now()),
 	}

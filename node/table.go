@@ -119,6 +119,8 @@ var numbers = []number{
 		func(s *Status) any { return s.Coord.Hedges }},
 	{"stats", "operations_leased", counter, "Operations for which no other owner had to be asked, by a lease.",
 		func(s *Status) any { return s.Coord.Alone }},
+	{"stats", "operations_combined", counter, "Writes that shared their quorum with another client's to the same key.",
+		func(s *Status) any { return s.Combined }},
 	{"stats", "answers_postponed", counter, "Answers that waited until another owner's lease was over.",
 		func(s *Status) any { return s.Coord.Later }},
 	{"stats", "writes_read_first", counter, "Writes before which a quorum was read.",

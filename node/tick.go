@@ -60,6 +60,9 @@ func (n *Node) endPart() {
 	if n.mu.closed {
 		return
 	}
+	if token, ops := n.mu.batches.combiner.Batch(); len(ops) > 0 {
+		n.mu.Coord.Exec(n.beginPart(), token, ops)
+	}
 	if err := n.store.EndTick(); err != nil {
 		if !errors.Is(err, engine.ErrFull) {
 			n.fatal(err)
@@ -69,10 +72,7 @@ func (n *Node) endPart() {
 	n.relay.tellChanges()
 	n.relay.publishEvents()
 	n.evictor.limitMemory()
-	for i := range n.mu.Coord.Effects().Done {
-		d := &n.mu.Coord.Effects().Done[i]
-		n.mu.batches.put(d.Token, d.Index, &d.Result)
-	}
+	n.mu.batches.done(n.mu.Coord.Effects().Done)
 	n.parking.settle()
 	n.mu.Transmit(n.header())
 	n.timePostponed()
@@ -82,6 +82,7 @@ func (n *Node) endPart() {
 	n.relay.takeKnown()
 	n.mu.memory.release(n.mu.Coord.Retains())
 	n.store.Recycle()
+	n.mu.batches.combiner.Reset()
 	n.mu.Reset()
 }
 

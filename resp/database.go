@@ -107,9 +107,9 @@ func (c *Conn) together(cmd *Command, args [][]byte, w *Writer) {
 		g.Add(cmd.Data.Code, c.stored(key[0]), key[1:])
 	}
 	r := c.run(wire.Op{Code: g.Code, Key: c.stored(keys[0]), Args: g.Args, ReadOne: c.ReadOnly() && !g.Code.Write()})
-	all, t := chainOf{result: r, rest: r.Value}, tally{join: cmd.Data.Join}
+	all, t := r, tally{join: cmd.Data.Join}
 	for range len(keys) / cmd.KeyStep {
-		one := all.next()
+		one := all.CutReply()
 		t.add(&one)
 	}
 	t.write(w)

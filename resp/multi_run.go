@@ -80,7 +80,7 @@ type work struct {
 	bytes   int  // of arguments
 
 	several bool // the result is that of a chain
-	result  chainOf
+	result  wire.Result
 	said    wire.Result
 	took    time.Duration
 }
@@ -214,7 +214,7 @@ func (e *execution) start(w *Writer, t *transaction) (ran int, ok bool) {
 			e.compare(compared)
 		}
 		for i := range e.works[:compared] {
-			switch r := &e.works[i].result.result; {
+			switch r := &e.works[i].result; {
 			case writeFailure(w, *r):
 				return 0, false
 			case r.Form == types.Null:
@@ -254,7 +254,7 @@ func (e *execution) finish(w *Writer, t *transaction) bool {
 	}
 	for i := range e.works {
 		x := &e.works[i]
-		e.wrote = e.wrote || x.writes && (x.result.result.Status == wire.OK || x.result.result.Status == wire.Uncertain)
+		e.wrote = e.wrote || x.writes && (x.result.Status == wire.OK || x.result.Status == wire.Uncertain)
 	}
 	first := 0
 	for i := range e.calls {
@@ -272,7 +272,7 @@ func (e *execution) run(from int) int {
 		return from + 1
 	}
 	if e.held > commandReplies && !x.writes {
-		x.result.result = wire.Result{
+		x.result = wire.Result{
 			Status: wire.Failed,
 			Err:    "ERR the replies of the transaction are larger than 256 MiB: ask for fewer keys at once",
 		}
@@ -319,7 +319,7 @@ func (e *execution) exec(from, to int) {
 	c.settle()
 	for i := range e.res {
 		x := &e.works[from+i]
-		x.result.result, x.result.rest, x.took = e.res[i], e.res[i].Value, took
+		x.result, x.took = e.res[i], took
 	}
 }
 
@@ -357,9 +357,9 @@ func (e *execution) answer(w *Writer, c *call, steps []step) {
 func (e *execution) result(s step) *wire.Result {
 	x := &e.works[s.work]
 	if !s.again {
-		x.said = x.result.result
+		x.said = x.result
 		if x.several {
-			x.said = x.result.next()
+			x.said = x.result.CutReply()
 		}
 		if e.wrote {
 			x.said = notAgain(x.said)

@@ -56,8 +56,7 @@ type grouping struct {
 
 type chainOf struct {
 	types.Chain
-	result wire.Result // of the whole
-	rest   []byte      // replies that are not given out yet
+	result wire.Result // with the replies that are not given out yet
 }
 
 // execGrouped runs the running batch when some of its operations are followers.
@@ -75,7 +74,7 @@ func (v *Batch) execGrouped(ops []wire.Op, res []wire.Result) {
 	clear(g.byFirst)
 	for i := range g.chains {
 		g.chains[i].Reset()
-		g.chains[i].result, g.chains[i].rest = wire.Result{}, nil
+		g.chains[i].result = wire.Result{}
 	}
 	g.ops, g.res, g.chains = g.ops[:0], g.res[:0], g.chains[:0]
 }
@@ -148,21 +147,9 @@ func (g *grouping) spread(res []wire.Result, followers []follower) {
 		}
 		if n, ok := g.byFirst[first]; ok {
 			if int(first) == i {
-				g.chains[n].result, g.chains[n].rest = res[i], res[i].Value
+				g.chains[n].result = res[i]
 			}
-			res[i] = g.chains[n].next()
+			res[i] = g.chains[n].result.CutReply()
 		}
 	}
-}
-
-// next is the result of the chain's next command. Where the chain as a whole has failed, it is that.
-func (b *chainOf) next() wire.Result {
-	if b.result.Status != wire.OK {
-		return b.result
-	}
-	reply, rest, ok := types.DecodeReply(b.rest)
-	if b.rest = rest; !ok {
-		return wire.Result{Status: wire.Failed, Err: "the coordinator's answer cannot be read; a write may be applied"}
-	}
-	return wire.Reply(reply)
 }

@@ -1,17 +1,18 @@
 package types
 
 var hashCommands = []*Command{
-	{Name: "hset", Code: 128 | Writes, Arity: -4, Flags: Fast | Grows, Keys: oneKey, Run: hashSet, Help: Help{
-		Summary: "Sets fields of a hash and returns how many are new", Since: "2.0.0", Group: groupHash,
-		Complexity: perElement,
-		ACL:        aclHash, KeyFlags: keyUpdate, Args: []Argument{argKey, argFieldValues}}},
+	{Name: "hset", Code: 128 | Writes, Arity: -4, Flags: Fast | Grows | Combines, Keys: oneKey, Run: hashSet,
+		Help: Help{
+			Summary: "Sets fields of a hash and returns how many are new", Since: "2.0.0", Group: groupHash,
+			Complexity: perElement,
+			ACL:        aclHash, KeyFlags: keyUpdate, Args: []Argument{argKey, argFieldValues}}},
 	{Name: "hget", Code: 129, Arity: 3, Flags: Fast | Returns, Keys: oneKey, Run: hashGet, Help: Help{
 		Summary: "Returns the value of a hash's field", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, KeyFlags: keyRead, Args: []Argument{argKey, argField}}},
 	{Name: "hgetall", Code: 130, Arity: 2, Flags: Returns, Keys: oneKey, Run: hashGetAll, Help: Help{
 		Summary: "Returns all fields and values of a hash", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, Tips: tipsOrder, KeyFlags: keyRead, Args: []Argument{argKey}}},
-	{Name: "hdel", Code: 131 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: hashDel, Help: Help{
+	{Name: "hdel", Code: 131 | Writes, Arity: -3, Flags: Fast | Combines, Keys: oneKey, Run: hashDel, Help: Help{
 		Summary: "Removes fields of a hash and returns how many there were", Since: "2.0.0", Group: groupHash,
 		Complexity: perElement,
 		ACL:        aclHash, KeyFlags: keyTake, Args: []Argument{argKey, argFields}}},
@@ -42,10 +43,11 @@ var hashCommands = []*Command{
 	{Name: "hvals", Code: 139, Arity: 2, Flags: Returns, Keys: oneKey, Run: hashValues, Help: Help{
 		Summary: "Returns all values of a hash", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, Tips: tipsOrder, KeyFlags: keyRead, Args: []Argument{argKey}}},
-	{Name: "hincrby", Code: 140 | Writes, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: hashIncrement, Help: Help{
-		Summary: "Adds to the number in a field, from zero if there is none", Since: "2.0.0", Group: groupHash,
-		Complexity: perElement,
-		ACL:        aclHash, KeyFlags: keyExchange, Args: []Argument{argKey, argField, integer("increment")}}},
+	{Name: "hincrby", Code: 140 | Writes, Arity: 4, Flags: Fast | Grows | Combines, Keys: oneKey, Run: hashIncrement,
+		Help: Help{
+			Summary: "Adds to the number in a field, from zero if there is none", Since: "2.0.0", Group: groupHash,
+			Complexity: perElement,
+			ACL:        aclHash, KeyFlags: keyExchange, Args: []Argument{argKey, argField, integer("increment")}}},
 	{Name: "hincrbyfloat", Code: 141 | Writes, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: hashIncrementFloat,
 		Help: Help{
 			Summary: "Adds to the floating point number in a field, from zero if there is none", Since: "2.6.0",

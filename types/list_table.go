@@ -3,12 +3,14 @@ package types
 import "shoal/causal"
 
 var listCommands = []*Command{
-	{Name: "lpush", Code: 240 | Writes, Arity: -3, Flags: Fast | Grows, Keys: oneKey, Run: listPush(left, false),
+	{Name: "lpush", Code: 240 | Writes, Arity: -3, Flags: Fast | Grows | Combines, Keys: oneKey,
+		Run: listPush(left, false),
 		Help: Help{
 			Summary: "Adds items in front of a list, one after the other", Since: "1.0.0", Group: groupList,
 			Complexity: perElement,
 			ACL:        aclList, KeyFlags: keyInsert, Args: []Argument{argKey, argItems}}},
-	{Name: "rpush", Code: 241 | Writes, Arity: -3, Flags: Fast | Grows, Keys: oneKey, Run: listPush(right, false),
+	{Name: "rpush", Code: 241 | Writes, Arity: -3, Flags: Fast | Grows | Combines, Keys: oneKey,
+		Run: listPush(right, false),
 		Help: Help{
 			Summary: "Adds items at the end of a list", Since: "1.0.0", Group: groupList, Complexity: perElement,
 			ACL: aclList, KeyFlags: keyInsert, Args: []Argument{argKey, argItems}}},
@@ -22,14 +24,16 @@ var listCommands = []*Command{
 			Summary: "Adds items at the end of a list if it exists", Since: "2.2.0", Group: groupList,
 			Complexity: perElement,
 			ACL:        aclList, KeyFlags: keyInsert, Args: []Argument{argKey, argItems}}},
-	{Name: "lpop", Code: 244 | Writes, Arity: -2, Flags: Fast | Returns, Keys: oneKey, Run: listPop(left), Help: Help{
-		Summary: "Removes the first items of a list and returns them", Since: "1.0.0", Group: groupList,
-		Complexity: perElement,
-		ACL:        aclList, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
-	{Name: "rpop", Code: 245 | Writes, Arity: -2, Flags: Fast | Returns, Keys: oneKey, Run: listPop(right), Help: Help{
-		Summary: "Removes the last items of a list and returns them", Since: "1.0.0", Group: groupList,
-		Complexity: perElement,
-		ACL:        aclList, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
+	{Name: "lpop", Code: 244 | Writes, Arity: -2, Flags: Fast | Returns | Combines, Keys: oneKey, Run: listPop(left),
+		Help: Help{
+			Summary: "Removes the first items of a list and returns them", Since: "1.0.0", Group: groupList,
+			Complexity: perElement,
+			ACL:        aclList, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
+	{Name: "rpop", Code: 245 | Writes, Arity: -2, Flags: Fast | Returns | Combines, Keys: oneKey, Run: listPop(right),
+		Help: Help{
+			Summary: "Removes the last items of a list and returns them", Since: "1.0.0", Group: groupList,
+			Complexity: perElement,
+			ACL:        aclList, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
 	{Name: "llen", Code: 246, Arity: 2, Flags: Fast, Keys: oneKey, Run: listLen, Help: Help{
 		Summary: "Returns the length of a list", Since: "1.0.0", Group: groupList, Complexity: perElement,
 		ACL: aclList, KeyFlags: keyLook, Args: []Argument{argKey}}},

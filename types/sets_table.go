@@ -2,9 +2,9 @@ package types
 
 // Commands on sets. SET is among those on strings.
 var setCommands = []*Command{
-	{Name: "sadd", Code: 160 | Writes, Arity: -3, Flags: Fast | Grows, Keys: oneKey, Run: setAdd,
+	{Name: "sadd", Code: 160 | Writes, Arity: -3, Flags: Fast | Grows | Combines, Keys: oneKey, Run: setAdd,
 		Help: helpSet("Adds members to a set and returns how many are new", "1.0.0", nil, keyInsert, argMembers)},
-	{Name: "srem", Code: 161 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: setRemove,
+	{Name: "srem", Code: 161 | Writes, Arity: -3, Flags: Fast | Combines, Keys: oneKey, Run: setRemove,
 		Help: helpSet("Removes members of a set and returns how many there were", "1.0.0", nil, keyTake, argMembers)},
 	{Name: "smembers", Code: 162, Arity: 2, Flags: Returns, Keys: oneKey, Run: setMembers,
 		Help: helpSet("Returns all members of a set", "1.0.0", tipsOrder, keyRead)},

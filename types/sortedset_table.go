@@ -3,16 +3,18 @@ package types
 import "slices"
 
 var sortedSetCommands = []*Command{
-	{Name: "zadd", Code: 192 | Writes, Arity: -4, Flags: Fast | Grows, Keys: oneKey, Run: sortedSetAdd, Help: Help{
-		Summary: "Adds members with their scores to a sorted set, or changes their scores", Since: "1.2.0",
-		Group: groupSortedSet, Complexity: perElement,
-		ACL: aclSortedSet, KeyFlags: keyUpdate,
-		Args: []Argument{argKey, Choice("condition", Token("nx", "NX"), Token("xx", "XX")),
-			Choice("comparison", Token("gt", "GT"), Token("lt", "LT")), optional(Token("change", "CH")),
-			optional(Token("increment", "INCR")),
-			{Name: "score_member", Kind: "block", Flags: []string{"multiple"},
-				Args: []Argument{double("score"), argMember}}}}},
-	{Name: "zincrby", Code: 193 | Writes, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: sortedSetIncrement,
+	{Name: "zadd", Code: 192 | Writes, Arity: -4, Flags: Fast | Grows | Combines, Keys: oneKey, Run: sortedSetAdd,
+		Help: Help{
+			Summary: "Adds members with their scores to a sorted set, or changes their scores", Since: "1.2.0",
+			Group: groupSortedSet, Complexity: perElement,
+			ACL: aclSortedSet, KeyFlags: keyUpdate,
+			Args: []Argument{argKey, Choice("condition", Token("nx", "NX"), Token("xx", "XX")),
+				Choice("comparison", Token("gt", "GT"), Token("lt", "LT")), optional(Token("change", "CH")),
+				optional(Token("increment", "INCR")),
+				{Name: "score_member", Kind: "block", Flags: []string{"multiple"},
+					Args: []Argument{double("score"), argMember}}}}},
+	{Name: "zincrby", Code: 193 | Writes, Arity: 4, Flags: Fast | Grows | Combines, Keys: oneKey,
+		Run: sortedSetIncrement,
 		Help: Help{
 			Summary: "Adds to the score of a sorted set's member, from zero if there is none", Since: "1.2.0",
 			Group: groupSortedSet, Complexity: perElement,
@@ -78,10 +80,11 @@ var sortedSetCommands = []*Command{
 			Summary: "Returns members of a sorted set whose names are in a range, the greatest first", Since: "2.8.9",
 			Group: groupSortedSet, Complexity: perRange,
 			ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("max"), text("min"), argLimit}}},
-	{Name: "zrem", Code: 206 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: sortedSetRemove, Help: Help{
-		Summary: "Removes members of a sorted set and returns how many there were", Since: "1.2.0",
-		Group: groupSortedSet, Complexity: perElement,
-		ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, argMembers}}},
+	{Name: "zrem", Code: 206 | Writes, Arity: -3, Flags: Fast | Combines, Keys: oneKey, Run: sortedSetRemove,
+		Help: Help{
+			Summary: "Removes members of a sorted set and returns how many there were", Since: "1.2.0",
+			Group: groupSortedSet, Complexity: perElement,
+			ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, argMembers}}},
 	{Name: "zremrangebyrank", Code: 207 | Writes, Arity: 4, Keys: oneKey,
 		Run: sortedSetRemoveRange(byRank, "zremrangebyrank"), Help: Help{
 			Summary: "Removes members of a sorted set by rank and returns how many there were", Since: "2.0.0",

@@ -39,6 +39,8 @@ const (
 	Chance // what it answers is left to chance: each call has its own answer
 	// it writes one key over, and what is written follows from others: these may be of other slots
 	Stores
+	// calls of several clients on one key may run as one chain (coord.Combiner). Never for what may be a claim
+	Combines
 )
 
 // Keys says which arguments are keys. What stands between a key and the next one belongs to it.

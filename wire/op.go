@@ -73,6 +73,19 @@ func Reply(r types.Reply) Result {
 	return x
 }
 
+// CutReply takes the result of the next command from that of a chain. Where the chain as a whole has failed, it is
+// that failure.
+func (x *Result) CutReply() Result {
+	if x.Status != OK {
+		return *x
+	}
+	reply, rest, ok := types.DecodeReply(x.Value)
+	if x.Value = rest; !ok {
+		return Result{Status: Failed, Err: "the coordinator's answer cannot be read; a write may be applied"}
+	}
+	return Reply(reply)
+}
+
 // Missed reports whether a command that takes something has found nothing.
 func (x Result) Missed() bool { return x.Status == OK && types.Nothing(x.Form, x.Value) }
 

@@ -1,0 +1,90 @@
+package coord
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"shoal/wire"
+)
+
+// together sends commands of as many clients to a node in one tick. It returns their results, and how many operations
+// were made of them.
+func (x *cluster) together(at int, c *Combiner, commands ...string) (results []wire.Result, operations int) {
+	for i, command := range commands {
+		words := strings.Fields(command)
+		o := op(words[0], words[2:]...)
+		if o.Key = []byte(words[1]); !c.Add(uint64(i), []wire.Op{o}) {
+			x.t.Fatalf("%s is not taken", command)
+		}
+	}
+	token, ops := c.Batch()
+	results = make([]wire.Result, len(commands))
+	for i := len(ops) - 1; i >= 0; i-- { // results come in any order
+		c.Split(&Done{token, i, x.do(at, ops[i])}, func(client uint64, _ int, r wire.Result) { results[client] = r })
+	}
+	c.Reset()
+	return results, len(ops)
+}
+
+func TestEachClientOfACombinedWriteGetsItsOwnReply(t *testing.T) {
+	var combiner Combiner
+	for _, at := range []int{a, b, d} {
+		x := newCluster(t)
+		for _, tick := range []struct {
+			commands, replies string
+			operations        int
+		}{
+			{"rpush k a, rpush {k}2 x, rpush k b c, rpush k d", "1, 1, 3, 4", 2},
+			{"lpop k, rpop k, lpop k, lpop k -1, lpop k, lpop k", "a, d, b, ERR, c, 0", 2},
+			{"sadd k m, sadd k m, sadd {k}2 m, sadd {k}2 n", "1, 0, WRONGTYPE, WRONGTYPE", 2},
+			{"hincrby {k}4 f 2, hincrby {k}4 f 3, hincrby {k}4 g 1", "2, 5, 1", 1},
+		} {
+			results, operations := x.together(at, &combiner, strings.Split(tick.commands, ", ")...)
+			var replies []string
+			for _, r := range results {
+				switch {
+				case r.Err != "":
+					replies = append(replies, strings.Fields(r.Err)[0])
+				case len(r.Value) > 0:
+					replies = append(replies, string(r.Value))
+				default:
+					replies = append(replies, fmt.Sprint(r.Int))
+				}
+			}
+			if got := strings.Join(replies, ", "); got != tick.replies || operations != tick.operations {
+				t.Errorf("at %d: %s: %s by %d operations", at, tick.commands, got, operations)
+			}
+		}
+	}
+	if len(combiner.all) != 1 {
+		t.Errorf("memory for %d batches, which ran one after the other", len(combiner.all))
+	}
+}
+
+func TestAllClientsOfACombinedWriteHearThatItWasRefused(t *testing.T) {
+	x := newCluster(t)
+	x.machines[a].cfg.Strict = true
+	x.down(a)
+	x.giveUp()
+	results, _ := x.together(a, new(Combiner), "rpush k a", "rpush k b")
+	for _, r := range results {
+		x.expect(r, wire.NoReplicas)
+	}
+}
+
+func TestWhatIsNotCombined(t *testing.T) {
+	var c Combiner
+	tracked := op("rpush", "v")
+	tracked.By = 7
+	large := op("rpush", strings.Repeat("v", combinedBytes))
+	if c.Add(1, []wire.Op{op("get"), plainSet("v"), op("hsetnx", "f", "v"), tracked, large, {Code: wire.OpFlush}}) {
+		t.Error("a batch was taken of which nothing may be combined")
+	}
+	for i := range combinedMost + 1 {
+		c.Add(uint64(i), []wire.Op{op("rpush", "v")})
+	}
+	if _, ops := c.Batch(); len(ops) != 2 {
+		t.Errorf("%d operations for one command more than a chain takes", len(ops))
+	}
+}
