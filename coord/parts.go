@@ -35,6 +35,7 @@ type part struct {
 	from      ring.NodeID
 	partition ring.Partition
 	came      int64
+	reader    uint64     // the operation of this node that it answers, 0: none
 	lacks     causal.Dot // some of what it follows, which is not here
 	again     bool       // that was fetched once
 	frame     []byte     // it alone
@@ -66,10 +67,27 @@ func (x *Parts) tick(now int64) {
 	cfg := &x.m.cfg
 	x.takeWhatFollows(now)
 	if cfg.Strict {
+		x.handOver(now)
 		x.drop(func(p *part) bool { return now-p.came >= cfg.Timeout+cfg.Travel.Time(len(p.frame)) })
 		return
 	}
 	x.take(now, func(p *part) bool { return now-p.came >= cfg.Timeout/2 }, func(*part) bool { return false })
+}
+
+// handOver lets a client's read that has waited half of its time be done by the owner whose answer was put off. That
+// owner has all that its row follows, and the pull may have large values to bring.
+func (x *Parts) handOver(now int64) {
+	m := x.m
+	for i := range x.list {
+		late := &x.list[i]
+		if late.reader == 0 || now-late.came < m.cfg.Timeout/2 {
+			continue
+		}
+		if p := m.waiting.find(late.reader); p != nil && p.phase == phaseRead && p.mayGoTo(late.from) {
+			m.handOver(now, p, late.from)
+		}
+		late.reader = 0
+	}
 }
 
 // putOff keeps an item for later if its rows follow what this node lacks, and reports whether it did.
@@ -102,6 +120,9 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 		return false
 	}
 	late := part{from: from, partition: p, came: now, lacks: lacks}
+	if it.Kind == wire.ItemRow {
+		late.reader = it.ID
+	}
 	keep := func(frame []byte) { late.frame = slices.Clone(frame) } // the last: one that announces it may go before
 	wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, []wire.Item{*it}, math.MaxInt, 0, keep)
 	x.add(late)

@@ -71,6 +71,21 @@ func TestAReaderWaitsForTheOthers(t *testing.T) {
 	}
 }
 
+// The pull is slow. With Strict the row is not taken alone, and the read need not fail for that.
+func TestAReadThatWaitsForLongIsDoneByWhoHasEverything(t *testing.T) {
+	x, _ := onlyAtA(t)
+	x.fetched(c, a)
+	clear(x.held)
+	x.machines[b].cfg.Strict = true
+	id := x.begin(b, getA())
+	for range 9 {
+		x.wait(x.machines[b].cfg.Timeout / 10)
+	}
+	if r := x.done[id]; string(r.Value) != "1" || len(x.torn()) > 0 {
+		t.Fatalf("%+v is answered, and %v have a part", r, x.torn())
+	}
+}
+
 // What nobody has any more is not waited for: an answer that was made after the row was told brings all that there is.
 func TestWhatIsNowhereIsNotWaitedFor(t *testing.T) {
 	x, asked := onlyAtA(t)

@@ -90,6 +90,11 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"if contested(row, row, made,", "if v := row.Find(made); v != nil && v.Kind.Element() && row.Twin(v, nil,",
 		"./coord", "TestFieldsWhoseRowHasTakenAnotherValueInAreWrittenAgain",
 	},
+	{
+		"a strict read waits for a pull until it fails", "coord/parts.go",
+		"x.handOver(now)", "",
+		"./coord", "TestAReadThatWaitsForLongIsDoneByWhoHasEverything",
+	},
 }
 
 func TestMutantsAreFound(t *testing.T) {
