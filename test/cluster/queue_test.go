@@ -202,3 +202,37 @@ func blockedClients(t *testing.T, machines []*machine) (n int) {
 	}
 	return n
 }
+
+// Clients that push and pop at the same moment share their quorums. Each push hears a length of its own, and each job
+// goes to one client.
+func TestClientsOfOneQueueShareQuorums(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		const each, clients = 20, 15
+		w.three()
+		for _, m := range w.all {
+			c := m.client()
+			var lengths, jobs tally
+			together := func(f func(job int)) {
+				var all sync.WaitGroup
+				for n := range clients {
+					all.Go(func() {
+						for i := range each {
+							f(n*each + i)
+						}
+					})
+				}
+				all.Wait()
+			}
+			together(func(job int) { lengths.done(fmt.Sprint(c.RPush(background, "jobs", job).Val())) })
+			together(func(int) { jobs.done(c.LPop(background, "jobs").Val()) })
+			for i := range each * clients {
+				if heard, done := lengths.jobs[fmt.Sprint(i+1)], jobs.jobs[fmt.Sprint(i)]; heard != 1 || done != 1 {
+					t.Fatalf("%d heard the length %d, and %d got the job %d", heard, i+1, done, i)
+				}
+			}
+			if infoField(t, c, "stats", "operations_combined") == "0" {
+				t.Errorf("%s has combined nothing", m.name)
+			}
+		}
+	})
+}
