@@ -379,8 +379,10 @@ func (o *oracle) settled() {
 			}
 			continue
 		}
-		n := o.w.ownersOf(f.key)[0]
-		if !f.gone() && !f.reaped && !f.forgotten && !o.over(f) && !o.reflects(n.disk.live, f) && !o.flushed(f) {
+		// All owners have the same values by now, but one may still lack both a value and the tombstone over it.
+		owners := o.w.ownersOf(f.key)
+		n, kept := owners[0], slices.ContainsFunc(owners, func(x *node) bool { return o.reflects(x.disk.live, f) })
+		if !f.gone() && !f.reaped && !f.forgotten && !o.over(f) && !kept && !o.flushed(f) {
 			o.w.fail("LOST: %s of key %s (%s, op %d) was acknowledged; the owners hold %s",
 				o.name(f.dot), f.key, f.value, f.op.id, o.names(n.disk.live[f.op.partition].rows[f.key]))
 		}
