@@ -305,6 +305,7 @@ func TestASegmentThatIsStillNeededIsLeftToTheNextCheckpoint(t *testing.T) {
 		written[s.wal.Segment()] = bases(&s.Replica(0).Clock)
 		s.Trim(0, written[s.wal.Segment()-4])
 		must(t, s.EndTick())
+		turned(t, s)
 		settle(t, s, func() bool { return s.checkpoint == nil })
 	}
 	if n := disk.segments.Load(); n != 0 {
