@@ -190,10 +190,15 @@ func (m *machine) now() time.Time { return time.Now().Add(time.Duration(m.off.Lo
 // setClock sets the machine's clock to so much ahead of virtual time.
 func (m *machine) setClock(ahead time.Duration) { m.off.Store(int64(ahead)) }
 
+var draws atomic.Uint64
+
+// random does not repeat its lowest 18 bits, the chance in an incarnation, for as long as can be: in virtual time all
+// nodes boot in one millisecond, and two with the same incarnation refuse each other.
 func random() uint64 {
+	const low, odd = 1<<18 - 1, 162_013
 	var b [8]byte
 	_, _ = rand.Read(b[:])
-	return binary.BigEndian.Uint64(b[:])
+	return binary.BigEndian.Uint64(b[:])&^low | draws.Add(odd)&low
 }
 
 // up starts the node and waits until it is ready.
