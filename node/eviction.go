@@ -71,11 +71,7 @@ func (x *evictor) limitMemory() {
 		x.n.log.Warn("this node holds more data than maxmemory, and nothing can be evicted: writes that may need more "+
 			"are refused", "data", x.n.store.Data(), "maxmemory", limit)
 	}
-	for _, peer := range x.n.members() {
-		if x.n.mu.Linked(peer.ID) {
-			x.n.mu.Send(peer.ID, wire.Item{Kind: wire.ItemMap}) // its header says it
-		}
-	}
+	x.n.tellHeader()
 }
 
 // peerShort notes what a peer's frame says of its memory. The lock is held.

@@ -30,7 +30,7 @@ func (n *Node) moves(now int64) {
 	if n.mu.knowLeft != nil && n.mu.Moves.MayEnd(now, func(id ring.NodeID) bool { return n.mu.knowLeft[id] }) {
 		n.fail(ErrLeft)
 	}
-	next, step := n.mu.Moves.Next(now, n.busy)
+	next, step := n.mu.Moves.Next(now, n.store.hasHints)
 	if next == nil {
 		return
 	}
@@ -40,10 +40,10 @@ func (n *Node) moves(now int64) {
 	n.log.Info("partitions move", "step", string(step), "epoch", next.Epoch, "still moving", next.Moving())
 }
 
-// busy reports whether this node still holds anything for others. Clients do not count: those that know one node alone
-// would keep it for ever. They are told that it has left, and lose their connections.
-func (n *Node) busy() bool {
-	hints, _ := n.store.HintStats()
+// hasHints reports whether this node still holds anything for others. Clients do not count: those that know one node
+// alone would keep it for ever. They are told that it has left, and lose their connections.
+func (s *store) hasHints() bool {
+	hints, _ := s.HintStats()
 	return hints > 0
 }
 

@@ -85,8 +85,9 @@ type Node struct {
 		postponing     bool      // it runs, or the loop waits
 		postponedUntil time.Time // until when, if it is the loop
 
-		closed bool
-		ring   *ring.Map
+		resigned bool // peers are told to have others coordinate
+		closed   bool
+		ring     *ring.Map
 		*member.Member
 		compared map[ring.Partition]int64 // when damage last made a partition be compared, unix ms
 		lister   *coord.Lister
@@ -359,7 +360,7 @@ func (n *Node) Close(ctx context.Context) error {
 	var errs []error
 	if n.server != nil {
 		errs = append(errs, n.server.Close(ctx))
-		n.tick(func(int64) { n.mu.Coord.Leases.Resign() })
+		n.resign(ctx)
 		n.sendPostponed()
 	}
 	n.cancel()
@@ -382,6 +383,23 @@ func (n *Node) Close(ctx context.Context) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// resign has the peers turn to other coordinators, and answers for a moment what they have forwarded already: a write
+// whose answer is cut off can only end -UNCERTAIN.
+func (n *Node) resign(ctx context.Context) {
+	told := false
+	n.tick(func(int64) {
+		n.mu.Coord.Leases.Resign()
+		n.mu.resigned = true
+		told = n.tellHeader()
+	})
+	if told {
+		select {
+		case <-ctx.Done():
+		case <-time.After(n.opts.Timeout / 10):
+		}
+	}
 }
 
 // abandon answers all that is under way. There are no more ticks that could, and connections end when they have their

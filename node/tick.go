@@ -99,5 +99,19 @@ func (n *Node) header() wire.Header {
 	if n.evictor.short {
 		h.Capabilities |= wire.CapShort
 	}
+	if n.mu.resigned {
+		h.Capabilities |= wire.CapPassOver
+	}
 	return h
+}
+
+// tellHeader sends each peer a frame for the sake of its header, and reports whether there is any. The lock is held.
+func (n *Node) tellHeader() (told bool) {
+	for _, peer := range n.members() {
+		if n.mu.Linked(peer.ID) {
+			n.mu.Send(peer.ID, wire.Item{Kind: wire.ItemMap})
+			told = true
+		}
+	}
+	return told
 }

@@ -88,7 +88,7 @@ var broad = map[string]struct {
 	why  string
 }{
 	"coord.Machine": {103, "the steps of an operation, from its arrival to its result, share one table of what waits"},
-	"node.Node": {90,
+	"node.Node": {91,
 		"goroutines, lock, clocks, disk, sockets and clients meet in it; what it decides is in member"},
 	"resp.Conn":   {95, "commands on the connection are its methods"},
 	"resp.Server": {65, "settings, counters and the connections of a server"},

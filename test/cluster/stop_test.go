@@ -1,0 +1,35 @@
+package cluster
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// A write that is on its way to a coordinator when that closes its connections could only end -UNCERTAIN.
+func TestClientsOfOthersDoNotNoticeANodeThatStopsInOrder(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, _ := w.three()
+		w.net.SetLatency(func(string, string) time.Duration { return 5 * time.Millisecond })
+		var all sync.WaitGroup
+		var over atomic.Bool
+		for n := range 20 {
+			c := n1.client()
+			all.Go(func() {
+				time.Sleep(time.Duration(n) * time.Millisecond)
+				for !over.Load() {
+					if err := c.Set(background, fmt.Sprint("key", n), "v", 0).Err(); err != nil {
+						t.Error(err)
+					}
+				}
+			})
+		}
+		time.Sleep(300 * time.Millisecond)
+		n2.stop()
+		time.Sleep(100 * time.Millisecond)
+		over.Store(true)
+		all.Wait()
+	})
+}
