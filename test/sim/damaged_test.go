@@ -92,9 +92,14 @@ func TestWhoStaysAloneMendsADamagedRowByTheLastCopy(t *testing.T) {
 	h.syncAll()
 	h.leaving(b, x)
 	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
-	h.ask(b, opSet, h.keys[1])
+	for range 2 { // a comparison brings the other one the second dot, and never the first
+		h.ask(b, opSet, h.keys[1])
+	}
 	h.syncAll()
-	h.advance(h.now + 4000)
+	h.until("its log is trimmed", func() bool { return h.nodes[b].disk.Logged(0) == 0 })
+	if !h.damaged(h.keys[0]) {
+		t.Fatal("the row was mended while both were owners")
+	}
 	h.lose = nil
 	h.until("it has left", func() bool { return h.gone(x) })
 	if r := h.do(b, opGet); !r.result.Found() {
