@@ -197,11 +197,12 @@ func twoLostTails(t testing.TB) {
 func TestWhoIsLostBeforeTheAnswerHasAcknowledgedNothing(t *testing.T) { lostWord(t) }
 
 func lostWord(t testing.TB) {
-	h := newHistory(t, func(c *Config) { c.r, c.w, c.timeout = 1, 3, 3000 })
+	h := newHistory(t, func(c *Config) { c.r, c.w, c.timeout = 1, 3, 600 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.slow(a, c, 1200)
 	write := h.begin(a, opSet)
 	h.advance(h.now + 20)
+	h.nodes[a].Coord.HeldUp(2400) // more time than the deadline that the owner waits after its boot
 	h.losing(func(from, to int, k wire.Kind) bool { return from == a && to == b && k == wire.ItemPulled }, func() {
 		h.crash(b, true)
 		h.bootAgain(h.nodes[b])
