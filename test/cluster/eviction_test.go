@@ -93,6 +93,12 @@ func TestOnlyExpiringKeysAreEvicted(t *testing.T) {
 		if late < 2*early || late == 0 {
 			t.Fatalf("%d sessions that end early are left and %d that end late", early, late)
 		}
+		// Keys are found by samples: the last few may be missed at first, and make room after a write was refused.
+		sessions := []any{"DEL"}
+		for i := range 300 {
+			sessions = append(sessions, fmt.Sprint("session", i))
+		}
+		do(t, n1.client(), sessions...)
 		refused := ""
 		for i := 0; i < 400 && refused == ""; i++ {
 			if err := n3.client().Do(t.Context(), "SET", fmt.Sprint("more", i), value).Err(); err != nil {
