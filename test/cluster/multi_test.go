@@ -119,12 +119,14 @@ func TestMoneyIsNeitherMadeNorLost(t *testing.T) {
 		done := make(chan struct{})
 		moved, looked := make([]int, len(nodes)), make([]int, len(nodes))
 		for i, c := range nodes {
+			// WATCH is not fair: of clients that ask in step, the nearest to the coordinator would win every time.
+			pause := time.Duration(7+3*i) * time.Millisecond
 			wg.Go(func() {
 				for {
 					select {
 					case <-done:
 						return
-					case <-time.After(10 * time.Millisecond):
+					case <-time.After(pause):
 					}
 					if move(c, i+1) == nil {
 						moved[i]++
@@ -155,6 +157,7 @@ func TestMoneyIsNeitherMadeNorLost(t *testing.T) {
 		}
 		close(done)
 		wg.Wait()
+		t.Logf("moved %v times, looked %v times", moved, looked)
 		for i := range nodes {
 			if moved[i] < 100 || looked[i] < 100 {
 				t.Errorf("client %d moved %d times and looked %d times", i, moved[i], looked[i])
