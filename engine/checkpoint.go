@@ -67,17 +67,22 @@ func (s *checkpoints) beginCheckpoint() {
 	if s.dropsWait && !s.wal.Used(7) {
 		return
 	}
+	through, some := s.unneeded(s.wal.Older())
+	if !some && !s.wal.Used(6) && s.trimsLately() {
+		return
+	}
 	s.dropsWait = false
-	if through, ok := s.endFor(s.unneeded(s.wal.Older())); ok {
+	if through, ok := s.endFor(through); ok {
 		s.checkpoint = s.newCheckpoint(through)
 		s.wal.AwaitRoom()
 	}
 }
 
-// unneeded is the segment up to which no owner will ask for a dot any more, through at most; if there is none, through.
-// Under load the owners' word that they have a dot comes about when its segment is due: a segment that is left to the
-// next checkpoint then goes as a whole, instead of being read and having its dots written to Pebble.
-func (s *checkpoints) unneeded(through uint32) uint32 {
+// unneeded is the segment up to which no owner will ask for a dot any more, through at most; if there is none, through
+// and false. Under load the owners' word that they have a dot comes about when its segment is due: a segment that is
+// waited for, or left to the next checkpoint, then goes as a whole, instead of being read and having its dots written
+// to Pebble.
+func (s *checkpoints) unneeded(through uint32) (_ uint32, some bool) {
 	s.indexDots()
 	first, _ := s.wal.At(0)
 	last := through
@@ -90,10 +95,14 @@ func (s *checkpoints) unneeded(through uint32) uint32 {
 		}
 	}
 	if last < first {
-		return through
+		return through, false
 	}
-	return last
+	return last, true
 }
+
+// trimsLately reports whether the log of dots was trimmed in one of the two newest segments. Else an owner is away, and
+// its word is not worth waiting for.
+func (s *checkpoints) trimsLately() bool { return s.trimmedIn > 0 && s.trimmedIn+1 >= s.wal.Segment() }
 
 // newCheckpoint prepares a checkpoint up to a segment that has an end, when no tick is under way.
 func (s *checkpoints) newCheckpoint(through uint32) *checkpoint {

@@ -50,7 +50,8 @@ type reader struct{ dotLog }
 // writer changes rows, and notes those that can be reaped some time.
 type writer struct {
 	reader
-	dying uint64 // see Dying
+	dying     uint64 // see Dying
+	trimmedIn uint32 // the segment that has the newest Trim, 0: none
 }
 
 // reaper shows the rows that are dead.

@@ -292,18 +292,27 @@ func TestFilling(t *testing.T) {
 
 // Under load the owners' word comes late: when a checkpoint is due, the newest of its segments still has entries that
 // are not trimmed. It is left to the next checkpoint, and no segment is read.
-func TestASegmentThatIsStillNeededIsLeftToTheNextCheckpoint(t *testing.T) {
+func TestASegmentThatIsStillNeededIsLeftToTheNextCheckpoint(t *testing.T) { trimsLate(t, 4) }
+
+// Even the oldest one has: the checkpoint waits for as long as one more segment is written.
+func TestACheckpointWaitsForOwnersWhoseWordComesLate(t *testing.T) { trimsLate(t, 5) }
+
+// trimsLate trims what was written so many segments before, and fails if a checkpoint reads any segment.
+func trimsLate(t *testing.T, segments uint32) {
 	disk := &readsFS{FS: vfs.NewMem()}
 	o := testOptions(disk, 1, EverySec)
 	o.LogBytes, o.MemoryBytes = 1<<20, 8<<20
 	s := mustOpen(t, o)
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0))
+	must(t, s.Create(1))
 	written := map[uint32]causal.Vector{} // by the end of a segment
 	for i := 0; s.Stats().Spills < 5; i++ {
 		set(t, s, 0, fmt.Sprint("key", i), strings.Repeat("v", 100), 0)
 		written[s.wal.Segment()] = bases(&s.Replica(0).Clock)
-		s.Trim(0, written[s.wal.Segment()-4])
+		s.Trim(0, written[s.wal.Segment()-segments])
+		set(t, s, 1, "early", "v", 0) // of other partitions the word has come
+		s.Trim(1, bases(&s.Replica(1).Clock))
 		must(t, s.EndTick())
 		turned(t, s)
 		settle(t, s, func() bool { return s.checkpoint == nil })

@@ -136,6 +136,7 @@ func (s *writer) Trim(p ring.Partition, to causal.Vector) {
 		return
 	}
 	s.raise(r, to)
+	s.trimmedIn = s.wal.Segment()
 	s.tick.b = format.AppendBlocked(s.tick.b, format.EntryTrim, p, nil, to.Append(nil))
 	s.noteLogged(r, 0)
 }

@@ -13,7 +13,7 @@ import (
 
 // Settings of repair, in ms, bytes and counts. Amounts are for one timer tick at full pace.
 const (
-	reapEvery, reapPartitions, reapRows = 1000, 8, 256
+	reapEvery, reapPartitions, reapRows = 500, 8, 256
 
 	closeEvery, closeAfter, closeTimeout = 1000, 2000, 5000
 	closeRows, closePartitions           = 500, 8

@@ -77,11 +77,27 @@ func (m *Memory) Gather(x *Spill, limit int) (done bool) {
 			if limit--; limit < 0 {
 				return false
 			}
+			if x.at%gatherAhead == 0 {
+				m.touchHomes(l.rows[x.at:min(x.at+gatherAhead, len(l.rows))])
+			}
 			m.gatherRow(x, l.segment, l.rows[x.at])
 		}
 		l.rows = nil
 	}
 	return true
+}
+
+// gatherAhead is how many rows have their waits for memory overlap: see Touch.
+const gatherAhead = 32
+
+func (m *Memory) touchHomes(ids []rowID) {
+	var sink uint32
+	for _, id := range ids {
+		if t := &m.parts[id.p].table; t.n > 0 {
+			sink += t.cells[id.hash>>t.shift].slab
+		}
+	}
+	m.slabs.sink = sink
 }
 
 func (m *Memory) gatherRow(x *Spill, segment uint32, id rowID) {
