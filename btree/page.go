@@ -57,7 +57,7 @@ func (p page) find(key []byte) (at, end, index int, found bool) {
 	}
 	key = key[len(shared):]
 	first := headOf(key)
-	fetch(b)
+	fetch(b[:min(len(b), pageMost)]) // a larger page has one entry
 	for next := 0; at < len(b); at, index = next, index+1 {
 		n, m, from := int(b[at]), int(b[at+1]), at+2
 		if n|m >= 0x80 {

@@ -98,6 +98,9 @@ func errOfResult(r *wire.Result) string {
 	case wire.Loading:
 		return withDetail("LOADING The node has no ring map yet", r.Err)
 	case wire.Uncertain:
+		if r.Wanted == 0 { // it is no matter of counting copies
+			return "UNCERTAIN the outcome of the write is not known; it may or may not be applied"
+		}
 		return fmt.Sprintf("UNCERTAIN write reached %d of %d replicas; it may or may not be applied",
 			r.Reached, r.Wanted)
 	default:

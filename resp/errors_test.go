@@ -24,6 +24,8 @@ func TestErrorOfResult(t *testing.T) {
 		{wire.Result{Status: wire.Loading}, "LOADING The node has no ring map yet"},
 		{wire.Result{Status: wire.Uncertain, Reached: 1, Wanted: 2},
 			"UNCERTAIN write reached 1 of 2 replicas; it may or may not be applied"},
+		{wire.Result{Status: wire.Uncertain},
+			"UNCERTAIN the outcome of the write is not known; it may or may not be applied"},
 		{wire.Result{Status: wire.Failed, Err: "disk is full"}, "ERR disk is full"},
 		{wire.Result{Status: wire.Failed, Err: "OOM no room"}, "OOM no room"},
 		{wire.Result{Status: wire.Failed, Err: "EOF"}, "ERR EOF"},

@@ -31,7 +31,8 @@ type Header struct {
 
 const headerSize = 1 + 4 + 8 + 8 + 8
 
-// CapPassOver is the capability bit by which a node says that its clock is off: do not let it coordinate.
+// CapPassOver is the capability bit by which a node says that its clock is off, or that it is about to stop: do not let
+// it coordinate.
 const CapPassOver uint32 = 1 << 0
 
 // CapFull is the capability bit by which a node says that its disk is full: it takes no copies and coordinates no
