@@ -6,6 +6,7 @@ import "slices"
 // the first is left to the caller.
 type edit struct {
 	share   int
+	draft   uint64 // its generation, 0: the tree is none
 	head    uint64 // of the key
 	n, size int    // entries and bytes more than before
 	old     []byte
@@ -18,6 +19,7 @@ func (e *edit) one(k kid) []kid {
 }
 
 func (e *edit) set(n *node, count int, key, value []byte) (by []kid) {
+	keep(n.fetch())
 	at := n.toward(e.head, key)
 	if n.nodes != nil {
 		by = e.set(n.nodes[at], int(n.counts[at]), key, value)
@@ -25,7 +27,7 @@ func (e *edit) set(n *node, count int, key, value []byte) (by []kid) {
 		by = e.setInPage(n.pages[at], int(n.counts[at]), key, value)
 	}
 	if len(by) == 1 {
-		return e.one(kid{node: n.with(at, &by[0]), n: count + e.n})
+		return e.one(kid{node: n.with(at, &by[0], e.draft), n: count + e.n})
 	}
 	return e.replace(n, at, at+1, by)
 }
@@ -124,6 +126,7 @@ func (e *edit) replace(n *node, at, end int, by []kid) []kid {
 }
 
 func (e *edit) delete(n *node, count int, key []byte) (by []kid, found bool) {
+	keep(n.fetch())
 	at := n.toward(e.head, key)
 	if n.nodes != nil {
 		by, found = e.delete(n.nodes[at], int(n.counts[at]), key)
@@ -144,7 +147,7 @@ func (e *edit) delete(n *node, count int, key []byte) (by []kid, found bool) {
 			return e.replace(n, left, left+2, joined), true
 		}
 	}
-	return e.one(kid{node: n.with(at, &by[0]), n: count - 1}), true
+	return e.one(kid{node: n.with(at, &by[0], e.draft), n: count - 1}), true
 }
 
 func (e *edit) deleteInPage(p page, count int, key []byte) (by []kid, found bool) {

@@ -9,6 +9,8 @@ type node struct {
 	pages  []page
 	bounds *bounds
 	counts [kidsMost]uint32 // entries of each kid
+
+	generation uint64 // of the draft that has made it, 0: none has. See Tree.Draft
 }
 
 const kidsMost = 16 // copying the path to a page costs least with few
@@ -28,13 +30,13 @@ type bounds struct {
 
 func boundOf(key []byte) bound {
 	if n := len(key); n > 8 || n > 0 && key[n-1] == 0 { // a head does not tell zeros from the end of a key
-		return bound{headOf(key), string(key)}
+		return bound{Head(key), string(key)}
 	}
-	return bound{head: headOf(key)}
+	return bound{head: Head(key)}
 }
 
-// headOf is the first 8 bytes of a key as a number, which has the order of the bytes.
-func headOf(key []byte) uint64 {
+// Head is the first 8 bytes of a key as a number, which has the order of the bytes.
+func Head(key []byte) uint64 {
 	if len(key) >= 8 {
 		return binary.BigEndian.Uint64(key)
 	}
@@ -80,16 +82,23 @@ func (n *node) toward(head uint64, key []byte) int {
 	for i < end && b.heads[i] < head {
 		i++
 	}
-	for i < end { // by halves: the keys of a list all have one head
-		if m := (i + end - 1) / 2; b.heads[i] > head {
-			break
-		} else if b.heads[m] > head || b.long != nil && b.long[m] > string(key) {
+	// The keys of a list all have one head, and most of what happens to it is at its ends.
+	if i == end || b.behind(i, head, key) {
+		return i - 1
+	}
+	for m := end - 1; i < end; m = (i + end) / 2 {
+		if b.behind(m, head, key) {
 			end = m
 		} else {
 			i = m + 1
 		}
 	}
 	return i - 1
+}
+
+// behind reports whether a kid, whose head is not less than that of a key, begins behind that key.
+func (b *bounds) behind(kid int, head uint64, key []byte) bool {
+	return b.heads[kid] > head || b.long != nil && b.long[kid] > string(key)
 }
 
 // before is how many entries the kids in front of one have.
@@ -123,8 +132,13 @@ func above(kids []kid) kid {
 	return kid{node: n, n: n.before(len(kids)), from: kids[0].from}
 }
 
-// with is a copy of the node in which a kid takes the place and the bound of another.
-func (n *node) with(at int, k *kid) (made *node) {
+// with is a copy of the node in which a kid takes the place and the bound of another; the node itself if the draft of
+// this generation has made it.
+func (n *node) with(at int, k *kid, draft uint64) (made *node) {
+	if draft != 0 && n.generation == draft {
+		n.put(at, k)
+		return n
+	}
 	if n.nodes != nil {
 		made = newAboveNodes(len(n.nodes))
 		copy(made.nodes, n.nodes)
@@ -132,12 +146,12 @@ func (n *node) with(at int, k *kid) (made *node) {
 		made = newAbovePages(len(n.pages))
 		copy(made.pages, n.pages)
 	}
-	made.bounds, made.counts = n.bounds, n.counts
+	made.bounds, made.counts, made.generation = n.bounds, n.counts, draft
 	made.put(at, k)
 	return made
 }
 
-// put is for nodes that no tree has yet.
+// put is for nodes that no tree has yet, or only a draft.
 func (n *node) put(at int, k *kid) {
 	if n.counts[at] = uint32(k.n); k.node != nil {
 		n.nodes[at] = k.node
@@ -153,8 +167,8 @@ type roomy[Room any] struct {
 }
 
 func newAboveNodes(kids int) *node {
-	if kids <= 9 {
-		x := new(roomy[[9]*node])
+	if kids <= 8 {
+		x := new(roomy[[8]*node])
 		x.nodes = x.room[:kids]
 		return &x.node
 	}

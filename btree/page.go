@@ -3,6 +3,7 @@ package btree
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 	"slices"
 )
 
@@ -46,6 +47,7 @@ func uvarintSize(x int) int {
 // find looks for a key. at is the offset in entries at which it stands or belongs, end that behind it if it is there,
 // index the number of entries before it. A key that does not begin as all others lies before or behind all of them.
 func (p page) find(key []byte) (at, end, index int, found bool) {
+	keep(p.fetch())
 	shared, b := p.shared(), p.entries()
 	head := key[:min(len(key), len(shared))]
 	order := bytes.Compare(head, shared[:len(head)])
@@ -56,8 +58,7 @@ func (p page) find(key []byte) (at, end, index int, found bool) {
 		return len(b), len(b), p.count(), false
 	}
 	key = key[len(shared):]
-	first := headOf(key)
-	fetch(b[:min(len(b), pageMost)]) // a larger page has one entry
+	first := Head(key)
 	for next := 0; at < len(b); at, index = next, index+1 {
 		n, m, from := int(b[at]), int(b[at+1]), at+2
 		if n|m >= 0x80 {
@@ -66,8 +67,8 @@ func (p page) find(key []byte) (at, end, index int, found bool) {
 			from = len(b) - len(more) - n - m
 		}
 		next = from + n + m
-		if n >= 8 && len(key) >= 8 { // nearly always these tell
-			if x := binary.BigEndian.Uint64(b[from:]); x < first {
+		if from+8 <= len(b) { // nearly always the heads tell
+			if x := binary.BigEndian.Uint64(b[from:]) &^ (math.MaxUint64 >> (8 * uint(n))); x < first {
 				continue
 			} else if x > first {
 				return at, at, index, false
@@ -82,21 +83,6 @@ func (p page) find(key []byte) (at, end, index int, found bool) {
 	return at, at, index, false
 }
 
-// fetch reads a byte of each line of the cache, so that the waits for memory overlap: a search knows where an entry
-// begins only when the one before it has come.
-func fetch(b []byte) {
-	sum := byte(0)
-	for i := 0; i < len(b); i += 64 {
-		sum += b[i]
-	}
-	keep(sum)
-}
-
-// keep makes the compiler compute its argument.
-//
-//go:noinline
-func keep(byte) {}
-
 func (p page) count() (n int) {
 	for b := p.entries(); len(b) > 0; n++ {
 		_, _, b = cut(b)
@@ -108,6 +94,9 @@ func (p page) count() (n int) {
 // place.
 func (p page) splice(at, end int, entry *Entry) page {
 	head := 1 + int(p[0])
+	if entry == nil && head+end == len(p) && len(p) <= pageMost { // a large value must not stay in memory
+		return p[: head+at : head+at]
+	}
 	if entry == nil {
 		return bytes.Join([][]byte{p[:head+at], p[head+end:]}, nil) // unlike make, Join clears no memory first
 	}

@@ -8,9 +8,33 @@ type Tree struct {
 	n    int
 	size int // bytes of pages
 
+	generation uint64 // no node of it has a greater one
+	draft      bool
+
 	// Share is how many bytes of what the keys of a page begin with may stand there once: see Entry.Tail. It is set
 	// before anything is put, and never changed.
 	Share uint8
+}
+
+// Draft is the tree for who makes several changes and wants only the last outcome: a node is copied for the first
+// change below it, and not again for the others. So each change of a draft spoils the draft that it was made of. The
+// tree itself stays as it is, and so do all pages. (The transients of Clojure's collections.)
+func (t Tree) Draft() Tree {
+	t.generation++
+	t.draft = true
+	return t
+}
+
+// Final ends a draft: the tree is immutable again.
+func (t Tree) Final() Tree {
+	t.draft = false
+	return t
+}
+
+func (t Tree) begin(e *edit, key []byte) {
+	if e.share, e.head = int(t.Share), Head(key); t.draft {
+		e.draft = t.generation
+	}
 }
 
 // Len is the number of entries.
@@ -25,7 +49,7 @@ func (t Tree) Get(key []byte) (value []byte, ok bool) {
 	if n == nil {
 		return nil, false
 	}
-	head := headOf(key)
+	head := Head(key)
 	for n.nodes != nil {
 		n = n.nodes[n.toward(head, key)]
 	}
@@ -54,7 +78,7 @@ func (t Tree) Rank(key []byte) int {
 	if t.root == nil {
 		return 0
 	}
-	head := headOf(key)
+	head := Head(key)
 	p, rank := t.root.seek(func(n *node) int { return n.toward(head, key) })
 	_, _, index, _ := p.find(key)
 	return rank + index
@@ -161,9 +185,11 @@ func (t Tree) Set(key, value []byte) Tree {
 func (t Tree) Swap(key, value []byte) (_ Tree, old []byte, had bool) {
 	if t.root == nil {
 		p := makePage([]Entry{{nil, key, value}}, int(t.Share))
-		return Tree{above([]kid{{page: p, n: 1}}).node, 1, len(p), t.Share}, nil, false
+		t.root, t.n, t.size = above([]kid{{page: p, n: 1}}).node, 1, len(p)
+		return t, nil, false
 	}
-	e := edit{share: int(t.Share), head: headOf(key)}
+	var e edit
+	t.begin(&e, key)
 	top := e.set(t.root, t.n, key, value)
 	return t.grown(&e, top), e.old, e.n == 0
 }
@@ -179,7 +205,8 @@ func (t Tree) Cut(key []byte) (_ Tree, old []byte, found bool) {
 	if t.root == nil {
 		return t, nil, false
 	}
-	e := edit{share: int(t.Share), head: headOf(key)}
+	var e edit
+	t.begin(&e, key)
 	top, found := e.delete(t.root, t.n, key)
 	if !found {
 		return t, nil, false
@@ -189,17 +216,17 @@ func (t Tree) Cut(key []byte) (_ Tree, old []byte, found bool) {
 
 // grown makes the tree whose topmost nodes these are.
 func (t Tree) grown(e *edit, top []kid) Tree {
-	out := Tree{nil, t.n + e.n, t.size + e.size, t.Share}
+	t.n, t.size = t.n+e.n, t.size+e.size
 	switch len(top) {
 	case 0:
-		return Tree{Share: t.Share}
+		t.root = nil
 	case 1:
-		out.root = top[0].node
-		for len(out.root.nodes) == 1 {
-			out.root = out.root.nodes[0]
+		t.root = top[0].node
+		for len(t.root.nodes) == 1 {
+			t.root = t.root.nodes[0]
 		}
 	default:
-		out.root = above(top).node
+		t.root = above(top).node
 	}
-	return out
+	return t
 }

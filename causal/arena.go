@@ -10,7 +10,8 @@ import "slices"
 type Arena struct {
 	versions chunks[Version]
 	dots     chunks[Dot]
-	deltas   chunks[deltaOne]
+	deltas   chunks[Delta]
+	gone     chunks[Touched]
 	again    bool // was Reset
 
 	lent, spare [][]Version // of large containers
@@ -36,6 +37,7 @@ func (a *Arena) Reset() {
 	a.versions.reset()
 	a.dots.reset()
 	a.deltas.reset()
+	a.gone.reset()
 	for _, x := range a.lent {
 		if len(a.spare) < arenaLarge {
 			x = x[:cap(x)]
@@ -52,6 +54,7 @@ func (a *Arena) Detach() {
 	a.versions.detach()
 	a.dots.detach()
 	a.deltas.detach()
+	a.gone.detach()
 	a.lent = nil
 }
 
@@ -68,7 +71,8 @@ func (a *Arena) Poison() {
 	a.lent, a.spare = nil, nil
 	a.versions.poison(poisonVersion)
 	a.dots.poison(poisonDot)
-	a.deltas.poison(deltaOne{delta: Delta{Kind: poisonVersion.Kind, From: Vector{poisonDot}}})
+	a.deltas.poison(Delta{Kind: poisonVersion.Kind, From: Vector{poisonDot}})
+	a.gone.poison(Touched{Dot: poisonDot})
 }
 
 var (
@@ -153,17 +157,18 @@ func (a *Arena) takeDots(n int) Vector {
 	return a.dots.take(n, a.again)
 }
 
-// deltaOne is a difference with room for one element that is gone, as in the usual one.
-type deltaOne struct {
-	delta Delta
-	gone  [1]Touched
-}
-
-func (a *Arena) takeDelta() *deltaOne {
+func (a *Arena) takeDelta() *Delta {
 	if a == nil {
-		return new(deltaOne)
+		return new(Delta)
 	}
 	return &a.deltas.take(1, a.again)[:1][0]
+}
+
+func (a *Arena) takeGone(n int) []Touched {
+	if a == nil || n == 0 || n > arenaChunk/4 {
+		return make([]Touched, 0, n)
+	}
+	return a.gone.take(n, a.again)
 }
 
 // Decode is DecodeContainer with the arena's memory.

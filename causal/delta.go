@@ -172,7 +172,11 @@ func (r *Replica) admitUsual(row, in Container) (out Admitted, ok bool) {
 func (e *Elements) repeat(versions []Version, d *Delta) bool {
 	var mem room
 	left := len(d.Gone)
+	e.named, e.ranked = e.named.Draft(), e.ranked.Draft()
 	for i := range versions {
+		if i%TouchMost == 0 {
+			e.touchVersions(versions[i:])
+		}
 		v := &versions[i]
 		if v.Kind != e.kind {
 			continue
@@ -196,6 +200,7 @@ func (e *Elements) repeat(versions []Version, d *Delta) bool {
 		}
 		left--
 	}
+	e.named, e.ranked = e.named.Final(), e.ranked.Final()
 	return left == 0
 }
 
@@ -318,9 +323,8 @@ func (d *Delta) size() int {
 
 // delta decodes what appendDelta wrote, behind the format.
 func (d *decoder) delta() Container {
-	room := d.arena.takeDelta()
-	out := &room.delta
-	out.Kind, out.Gone = Kind(d.byte()), room.gone[:0]
+	out := d.arena.takeDelta()
+	out.Kind = Kind(d.byte())
 	if out.Kind&saysWhole != 0 {
 		out.Kind &^= saysWhole
 		if out.Whole = d.uint64(); out.Whole == 0 {
@@ -331,7 +335,9 @@ func (d *decoder) delta() Container {
 		d.later("a difference of kind %d", out.Kind)
 	}
 	out.From = d.vector()
-	for i := range d.count(10) {
+	gone := d.count(10)
+	out.Gone = d.arena.takeGone(gone)
+	for i := range gone {
 		t := Touched{Dot: Dot{Actor(d.uint64()), d.uvarint()}}
 		n := d.uvarint()
 		if n > uint64(len(d.b)) || i > 0 && out.Gone[i-1].Dot.Compare(t.Dot) >= 0 {

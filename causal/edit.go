@@ -2,6 +2,7 @@ package causal
 
 import (
 	"bytes"
+	"encoding/binary"
 	"slices"
 )
 
@@ -13,6 +14,7 @@ type since struct {
 	before *since // what earlier commands of a batch have changed, nil: there were none
 	put    []written
 	gone   []Touched
+	netted bool      // put and gone are what net answers
 	told   Container // the difference, if it is known already ...
 	beside []Version // ... where these stand beside the elements
 }
@@ -84,11 +86,16 @@ func (c Container) Difference() (_ Container, ok bool) {
 		versions = make([]Version, 0, n)
 	}
 	versions = append(versions, c.Versions...)
+	size := 0
+	for i := range put {
+		size += 2*binary.MaxVarintLen32 + len(put[i].name) + len(put[i].added) + len(put[i].value)
+	}
+	payload := make([]byte, 0, size)
 	for i := range put {
 		w := &put[i]
+		payload = appendElement(payload[len(payload):], w.name, w.added, w.value)
 		versions = append(versions, Version{
-			Dot: w.dot, Kind: e.kind, HLC: w.hlc, Expiry: e.end.of(w.hlc, w.expiry),
-			Payload: CountedPayload(w.name, w.added, w.value),
+			Dot: w.dot, Kind: e.kind, HLC: w.hlc, Expiry: e.end.of(w.hlc, w.expiry), Payload: slices.Clip(payload),
 		})
 	}
 	one.delta = Delta{Kind: e.kind, From: s.from, Gone: gone}
@@ -114,10 +121,11 @@ func (s *since) count() (put, gone int) {
 	return put, gone
 }
 
-// net leaves out what was put and is gone again.
+// net leaves out what was put and is gone again. Nothing is added to s afterwards, and neither list may be changed.
 func (s *since) net() (put []written, gone []Touched) {
 	puts, gones := s.count()
-	if s.before == nil && (puts+gones == 1 || puts == 1 && gones == 1 && s.gone[0].Dot != s.put[0].dot) {
+	single := puts+gones == 1 || puts == 1 && gones == 1 && s.before == nil && s.gone[0].Dot != s.put[0].dot
+	if s.netted || s.before == nil && single {
 		return s.put, s.gone
 	}
 	put, gone = make([]written, puts), make([]Touched, gones)
@@ -126,7 +134,12 @@ func (s *since) net() (put []written, gone []Touched) {
 		copy(put[puts:], x.put)
 		copy(gone[gones:], x.gone)
 	}
-	slices.SortStableFunc(put, func(a, b written) int { return a.touched().compare(b.touched()) })
+	for i := 1; i < len(put); i++ {
+		if put[i-1].dot.Compare(put[i].dot) >= 0 { // as a rule they have come in order
+			slices.SortStableFunc(put, func(a, b written) int { return a.touched().compare(b.touched()) })
+			break
+		}
+	}
 	slices.SortFunc(gone, Touched.compare)
 	x, y := put[:0], gone[:0]
 	for i, j := 0, 0; i < len(put) || j < len(gone); {
@@ -141,6 +154,7 @@ func (s *since) net() (put []written, gone []Touched) {
 			i, j = i+1, j+1
 		}
 	}
+	s.put, s.gone, s.before, s.netted = x, y, nil, true
 	return x, y
 }
 

@@ -1,15 +1,18 @@
 package causal
 
-import "slices"
-
 // Renumber gives the new versions of a row, whose dots are those of the partition's own life behind last, the numbers
 // after next, without a gap, and appends them to dots. Nobody else has the row yet.
 func (c *Container) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 	isNew := func(d Dot) bool { return d.Actor == last.Actor && d.Seq > last.Seq }
 	var put []written
 	if c.Elements != nil && c.since != nil {
-		put, _ = c.since.net()
-		put = slices.DeleteFunc(slices.Clone(put), func(w written) bool { return !isNew(w.dot) })
+		put, _ = c.since.net() // in the order of their dots, so the new ones stand together
+		for len(put) > 0 && !isNew(put[0].dot) {
+			put = put[1:]
+		}
+		for len(put) > 0 && !isNew(put[len(put)-1].dot) {
+			put = put[:len(put)-1]
+		}
 	}
 	for i := range c.Versions {
 		d := &c.Versions[i].Dot

@@ -1,0 +1,66 @@
+package btree
+
+// Most of a search's time is spent waiting for memory, one piece after the other. What is here reads ahead, so that the
+// waits overlap. It changes nothing and may be left out.
+
+// TouchMost is how many keys Touch takes.
+const TouchMost = 32
+
+// Touch brings the paths to some keys, given by their Head, towards the processor: all of one level at once.
+func (t Tree) Touch(heads []uint64) {
+	if t.root == nil || len(heads) < 2 {
+		return
+	}
+	var nodes [TouchMost]*node
+	var pages [TouchMost]page
+	level, sum := nodes[:len(heads)], 0
+	for i := range level {
+		level[i] = t.root
+	}
+	for level[0].nodes != nil {
+		for i, n := range level {
+			level[i] = n.nodes[n.toward(heads[i], nil)]
+		}
+		for _, n := range level {
+			sum += n.len() + int(n.generation)
+		}
+		for _, n := range level {
+			sum += n.fetch()
+		}
+	}
+	for i, n := range level {
+		pages[i] = n.pages[n.toward(heads[i], nil)]
+	}
+	for _, p := range pages[:len(heads)] {
+		sum += p.fetch()
+	}
+	keep(sum)
+}
+
+// fetch reads something of each line of the cache that a change below the node needs.
+func (n *node) fetch() (sum int) {
+	sum = int(n.bounds.heads[0] + n.bounds.heads[kidsMost/2] + n.bounds.heads[kidsMost-1] + n.generation)
+	if last := len(n.pages) - 1; last >= 0 {
+		for i := 0; i < kidsMost; i += 2 {
+			sum += len(n.pages[min(i, last)])
+		}
+	} else if n.nodes[0] == n.nodes[len(n.nodes)-1] {
+		sum++
+	}
+	return sum
+}
+
+// fetch reads a byte of each line of the cache, of a page with a large entry those at its beginning. The steps are as
+// many for any page, since a branch that is guessed wrong would end the overlapping.
+func (p page) fetch() (sum int) {
+	for i, last := 0, len(p)-1; i < pageMost; i += 64 {
+		over := last - i
+		sum += int(p[i+over&(over>>63)]) // min, without a branch
+	}
+	return sum
+}
+
+// keep makes the compiler compute its argument.
+//
+//go:noinline
+func keep(int) {}
