@@ -77,7 +77,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	f.StringVar(&o.out, "out", "docs/benchmarks", "folder for SUITE.md, SUITE.json and SUITE.svg; empty: print only")
 	f.IntVar(&o.port, "port", 17000, "first port to try; peers listen 10000 higher")
 	f.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
-	f.StringVar(&o.before, "before", "", "an earlier shoal, built, for suite before")
+	f.StringVar(&o.before, "before", "", "an earlier shoal, built, for the suites before and types")
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}

@@ -158,7 +158,7 @@ func collectionsOfSize(kind string, each int) dataset {
 	return dataset{max(100_000, each), 32, kind, each}
 }
 
-var ofTypes = []string{reference, "shoal"}
+var ofTypes = []string{reference, replicated, earlier, "shoal"}
 
 // elementCells is writes and reads of one element (cell.of knows of what), by plain clients and, where there is a
 // cluster, by cluster clients. A queue has as many pushes as pops, and of a whole collection there are only reads.
@@ -166,7 +166,7 @@ func elementCells(shapes ...string) func(string) []cell {
 	return func(system string) (cells []cell) {
 		for _, s := range shapes {
 			for _, mode := range []string{plain, clustered} {
-				if system != reference || mode == plain {
+				if system != reference && system != replicated || mode == plain {
 					cells = append(cells, cell{Shape: s, Op: "write", Mode: mode, writes: 100},
 						cell{Shape: s, Op: "read", Mode: mode})
 				}

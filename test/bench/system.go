@@ -29,11 +29,15 @@ type system struct {
 // reference is the system that ratios are to.
 const reference = "redis"
 
+// replicated is a redis-server with two replicas, for which no write waits: what three copies cost without a quorum.
+const replicated = "redis-replicas"
+
 // earlier is three nodes of the program that -before names.
 const earlier = "shoal-before"
 
 var systems = []system{
 	{reference, 1, "everysec", startRedis, nil},
+	{replicated, 1, "everysec", startReplicated, nil},
 	{"redis-always", 1, "always", startRedis, nil},
 	{"redis-cluster", 3, "everysec", redisCluster(1), nil},
 	{"redis-3", 3, "everysec", redisCluster(0), nil},
@@ -133,6 +137,20 @@ func startRedis(ctx context.Context, l *launcher, s system, c *cluster) error {
 	}
 	c.addrs = addrsOf(c.procs)
 	return nil
+}
+
+func startReplicated(ctx context.Context, l *launcher, s system, c *cluster) error {
+	if err := c.addRedis(ctx, l, s, "--repl-diskless-sync-delay", "0"); err != nil {
+		return err
+	}
+	c.addrs = addrsOf(c.procs)
+	_, port, err := net.SplitHostPort(c.addrs[0])
+	for i := 1; i <= 2 && err == nil; i++ {
+		if err = c.addRedis(ctx, l, s, "--replicaof", host, port); err == nil {
+			err = c.procs[i].untilSays(ctx, "master_link_status:up", "INFO", "replication")
+		}
+	}
+	return err
 }
 
 // addRedis starts a redis-server that appends to a log and makes no snapshots.
