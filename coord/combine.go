@@ -38,15 +38,18 @@ type combined struct {
 // share says whose an operation is.
 type share struct {
 	first, last int // in senders
-	n           int
+	n           int // senders
+	code        types.Code
+	commands    int
 	chain       types.Chain // where n > 1
 }
 
 // sent is an operation of a client's batch.
 type sent struct {
-	token uint64
-	index int
-	next  int // who shares the operation, in senders
+	token   uint64
+	index   int
+	next    int // who shares the operation, in senders
+	chained int // commands, if it is a chain of one command; else 0
 }
 
 // CombinedToken is set in the tokens of a Combiner's batches. The caller's own must not have it.
@@ -55,24 +58,27 @@ const CombinedToken = 1 << 31
 // Bounds of what is combined: one client's large value must not hold the others up.
 const (
 	combinedMost  = 64      // commands of a chain
-	combinedBytes = 4 << 10 // of each
+	combinedBytes = 4 << 10 // of each client's part
 	combinedKept  = 4096    // operations for which memory is kept between ticks, in each of
-	combinedIdle  = 8       // so many batches
+	combinedIdle  = 16      // so many batches
 )
 
-func combines(op *wire.Op) bool {
+// combines reports whether an operation may be combined with others of a command. chained is how often it has that
+// command if it is a client's own chain, else 0.
+func combines(op *wire.Op) (code types.Code, chained int, ok bool) {
 	if !op.Code.Write() {
-		return false
+		return 0, 0, false
 	}
-	cmd := op.Code.Command()
-	return cmd != nil && cmd.Flags&types.Combines != 0 && op.By == 0 && op.Size() <= combinedBytes
+	code, chained = types.Repeated(op.Code, op.Args)
+	cmd := code.Command()
+	return code, chained, cmd != nil && cmd.Flags&types.Combines != 0 && op.By == 0 && op.Size() <= combinedBytes
 }
 
 // Add takes a client's batch in the place of Machine.Exec, if some of it may be combined, and reports whether it did.
 // The operations' bytes must stay unchanged until their results have come.
 func (c *Combiner) Add(token uint64, ops []wire.Op) bool {
 	for i := range ops {
-		if combines(&ops[i]) {
+		if _, _, ok := combines(&ops[i]); ok {
 			c.take(token, ops)
 			return true
 		}
@@ -87,16 +93,17 @@ func (c *Combiner) take(token uint64, ops []wire.Op) {
 	x := c.open
 	for i := range ops {
 		op := &ops[i]
-		x.senders = append(x.senders, sent{token: token, index: i})
-		if combines(op) {
-			h := xxhash.Sum64(op.Key) + uint64(op.Code)
-			if at, ok := c.byKey[h]; ok && x.join(at, op) {
+		code, chained, ok := combines(op)
+		x.senders = append(x.senders, sent{token: token, index: i, chained: chained})
+		if ok {
+			h := xxhash.Sum64(op.Key) + uint64(code)
+			if at, ok := c.byKey[h]; ok && x.join(at, op, code) {
 				c.Saved++
 				continue
 			}
 			c.byKey[h] = len(x.ops)
 		}
-		x.add(op)
+		x.add(op, code)
 	}
 }
 
@@ -113,28 +120,29 @@ func (c *Combiner) begin() {
 }
 
 // add appends the operation of the newest sender.
-func (x *combined) add(op *wire.Op) {
+func (x *combined) add(op *wire.Op, code types.Code) {
 	if len(x.shares) == len(x.ops) { // else there is one whose chain has memory already
 		x.shares = append(x.shares, share{})
 	}
 	s, newest := &x.shares[len(x.ops)], len(x.senders)-1
 	s.first, s.last, s.n = newest, newest, 1
+	s.code, s.commands = code, max(1, x.senders[newest].chained)
 	x.ops = append(x.ops, *op)
 }
 
 // join makes the operation of the newest sender part of an earlier one, and reports whether it could.
-func (x *combined) join(at int, op *wire.Op) bool {
-	s, first := &x.shares[at], &x.ops[at]
-	if s.n == combinedMost || first.Code != op.Code || !bytes.Equal(first.Key, op.Key) {
+func (x *combined) join(at int, op *wire.Op, code types.Code) bool {
+	s, first, newest := &x.shares[at], &x.ops[at], len(x.senders)-1
+	commands := s.commands + max(1, x.senders[newest].chained)
+	if commands > combinedMost || s.code != code || !bytes.Equal(first.Key, op.Key) {
 		return false
 	}
 	if s.n == 1 {
 		s.chain.Add(first.Code, first.Args)
 	}
 	s.chain.Add(op.Code, op.Args)
-	newest := len(x.senders) - 1
 	x.senders[s.last].next = newest
-	s.last, s.n = newest, s.n+1
+	s.last, s.n, s.commands = newest, s.n+1, commands
 	return true
 }
 
@@ -167,7 +175,11 @@ func (c *Combiner) Split(d *Done, put func(token uint64, index int, r wire.Resul
 		return
 	}
 	for range s.n {
-		put(to.token, to.index, rest.CutReply())
+		if to.chained > 0 {
+			put(to.token, to.index, rest.CutChain(to.chained))
+		} else {
+			put(to.token, to.index, rest.CutReply())
+		}
 		to = &x.senders[to.next]
 	}
 }
@@ -179,10 +191,13 @@ func (c *Combiner) Reset() {
 			x.shares[i].chain.Reset()
 		}
 		clear(x.ops)
-		if x.ops, x.senders = x.ops[:0], x.senders[:0]; cap(x.senders) > combinedKept || len(c.unused) >= combinedIdle {
+		if x.ops, x.senders = x.ops[:0], x.senders[:0]; cap(x.senders) > combinedKept {
 			*x = combined{token: x.token}
 		}
-		c.unused = append(c.unused, x)
+		if c.unused = append(c.unused, x); len(c.unused) > combinedIdle { // the last ones are used first
+			old := c.unused[len(c.unused)-1-combinedIdle]
+			*old = combined{token: old.token}
+		}
 	}
 	c.ended = c.ended[:0]
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/types"
 	"shoal/wire"
 )
 
@@ -59,6 +60,59 @@ func TestEachClientOfACombinedWriteGetsItsOwnReply(t *testing.T) {
 	}
 	if len(combiner.all) != 1 {
 		t.Errorf("memory for %d batches, which ran one after the other", len(combiner.all))
+	}
+}
+
+func TestAClientsOwnChainOfOneCommandIsCombinedAndStaysInOnePiece(t *testing.T) {
+	chain := func(commands ...string) wire.Op {
+		var chain types.Chain
+		for _, name := range commands {
+			o := op(name, "v")
+			chain.Add(o.Code, o.Args)
+		}
+		o := op("get")
+		o.Code, o.Args = chain.Code, chain.Args
+		return o
+	}
+	x, c := newCluster(t), new(Combiner)
+	if c.Add(9, []wire.Op{chain("rpush", "lpush")}) {
+		t.Fatal("a chain of two different commands was taken")
+	}
+	for i, o := range []wire.Op{chain("rpush", "rpush"), op("rpush", "v"), chain("rpush"), chain("rpush", "rpush")} {
+		c.Add(uint64(i), []wire.Op{o})
+	}
+	token, ops := c.Batch()
+	var lengths [4][]int64
+	c.Split(&Done{token, 0, x.do(a, ops[0])}, func(client uint64, _ int, r wire.Result) {
+		if client == 1 {
+			lengths[client] = []int64{r.Int}
+		}
+		for len(r.Value) > 0 {
+			lengths[client] = append(lengths[client], r.CutReply().Int)
+		}
+	})
+	if got := fmt.Sprint(lengths); got != "[[1 2] [3] [4] [5 6]]" || len(ops) != 1 {
+		t.Errorf("%s by %d operations", got, len(ops))
+	}
+}
+
+func TestACombinerAllocatesNothingAfterABurst(t *testing.T) {
+	c, ops := new(Combiner), []wire.Op{op("rpush", "v"), op("rpush", "w")}
+	var tokens []uint64
+	atOnce := func(batches int) {
+		for tokens = tokens[:0]; len(tokens) < batches; {
+			c.Add(1, ops)
+			token, _ := c.Batch()
+			tokens = append(tokens, token)
+		}
+		for _, token := range tokens {
+			c.Split(&Done{Token: token, Result: status(wire.NoReplicas)}, func(uint64, int, wire.Result) {})
+		}
+		c.Reset()
+	}
+	atOnce(3 * combinedIdle)
+	if n := testing.AllocsPerRun(10, func() { atOnce(2) }); n > 0 {
+		t.Errorf("%v allocations", n)
 	}
 }
 

@@ -21,12 +21,33 @@ type Chain struct {
 	heads []byte
 }
 
-// Add appends a command, which must have no Dots flag. The arguments are not copied.
+// Add appends a command, which must have no Dots flag, or all of another chain. The arguments are not copied.
 func (b *Chain) Add(code Code, args [][]byte) {
+	if code&^Writes == several {
+		b.Args, b.Code = append(b.Args, args...), b.Code|code
+		return
+	}
 	at := len(b.heads)
 	b.heads = binary.AppendUvarint(binary.BigEndian.AppendUint16(b.heads, uint16(code)), uint64(len(args)))
 	b.Args = append(append(b.Args, b.heads[at:len(b.heads):len(b.heads)]), args...)
 	b.Code |= several | code&Writes
+}
+
+// Repeated is the command of a chain that has no other, and how often it stands there. n is 0, and the code the
+// operation's own, for any other operation.
+func Repeated(code Code, args [][]byte) (_ Code, n int) {
+	if code&^Writes != several {
+		return code, 0
+	}
+	first := code
+	for ; len(args) > 0; n++ {
+		next, count, ok := head(args[0])
+		if !ok || count >= len(args) || n > 0 && next != first {
+			return code, 0
+		}
+		first, args = next, args[1+count:]
+	}
+	return first, n
 }
 
 // Reset makes an empty chain. What it held must not be in use any more.
@@ -40,14 +61,17 @@ func (b *Chain) Reset() {
 // Nobody has seen what is written and replaced within a chain, so that it needs no dot: what is left at the end is
 // given those that are issued next.
 func (c *Call) runSeveral() {
-	one, replies := *c, []byte(nil)
+	one, replies := *c, make([]byte, 0, min(4*len(c.Args), 256))
 	refuse := func(errText string) {
 		c.After, c.Dots, c.Events = causal.Container{}, c.Dots[:0], c.Events[:0]
 		c.fail(errText)
 	}
 	one.Dots, one.Events, one.Trial, one.Streams = nil, nil, false, false
 	args := c.Args
-	for len(args) > 0 {
+	for i := 0; len(args) > 0; i++ {
+		if e := one.Row.Elements; e != nil && i%causal.TouchMost == 0 {
+			touch(e, args, c.Code.Write())
+		}
 		code, n, ok := head(args[0])
 		cmd := c.Rules.command(code)
 		if !ok || n >= len(args) || cmd != nil && (cmd.Run == nil || cmd.Flags&Dots != 0) {
@@ -83,6 +107,25 @@ func (c *Call) runSeveral() {
 		next := c.Last
 		c.Dots = c.After.Renumber(c.Last, &next, c.Dots[:0])
 	}
+}
+
+// touch fetches the elements that the next commands of a chain probably name: a member of a sorted set stands last,
+// others stand first. A wrong guess costs a little time.
+func touch(e *causal.Elements, args [][]byte, writes bool) {
+	names := make([][]byte, 0, causal.TouchMost)
+	for len(args) > 0 && len(names) < cap(names) {
+		_, n, ok := head(args[0])
+		if !ok || n >= len(args) {
+			return
+		}
+		if n > 0 && e.Kind() == causal.KindSortedSet {
+			names = append(names, args[n])
+		} else if n > 0 {
+			names = append(names, args[1])
+		}
+		args = args[1+n:]
+	}
+	e.Touch(names, writes)
 }
 
 func head(b []byte) (code Code, args int, ok bool) {

@@ -86,6 +86,20 @@ func (x *Result) CutReply() Result {
 	return Reply(reply)
 }
 
+// CutChain is CutReply for so many commands, whose result is that of a chain of them alone.
+func (x *Result) CutChain(commands int) Result {
+	out := *x
+	if x.Status != OK {
+		return out
+	}
+	for range commands {
+		_, x.Value, _ = types.DecodeReply(x.Value) // what cannot be read is met again by who cuts the outcome
+	}
+	n := len(out.Value) - len(x.Value)
+	out.Value = out.Value[:n:n]
+	return out
+}
+
 // Missed reports whether a command that takes something has found nothing.
 func (x Result) Missed() bool { return x.Status == OK && types.Nothing(x.Form, x.Value) }
 

@@ -12,6 +12,10 @@ import (
 // load, which took up to a third of a node's CPU.
 const garbageRoom = 64 << 20
 
+// The profile of the heap has a sample for each 8 MiB. Go's default of 512 KiB takes 1.5 % of the CPU under writes to
+// collections.
+func init() { runtime.MemProfileRate = 8 << 20 }
+
 // leaveGarbageRoom sets the collector's pace after each of its cycles, unless GOGC does. Where more than garbageRoom is
 // alive the default holds, and the limit of the process holds in any case.
 func leaveGarbageRoom() {
