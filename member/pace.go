@@ -21,8 +21,8 @@ const (
 	aloneAfter = 100 // ms without a sign of a client
 )
 
-// Pace gives repair its share of a timer tick that came late by so many ms. served: the driver has served clients since
-// the last call, perhaps without the coordinator.
+// Pace gives repair its share of a timer tick that came late by so many ms. served: clients were served since the last
+// call, perhaps without the coordinator, or by a peer.
 func (m *Member) Pace(now, late int64, served bool) {
 	p, p99 := &m.pace, int64(0)
 	if ended := m.Coord.Ended(); ended != p.ended { // else nobody waits, and what was measured last says nothing

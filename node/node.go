@@ -79,7 +79,7 @@ type Node struct {
 		stirred bool // time is to pass often for a while: something has happened that machines follow up
 		notes   notes
 
-		commands int64 // of this node's clients, when the pace of repair was last set
+		demand demand
 
 		postponeTimer  *time.Timer
 		postponing     bool      // it runs, or the loop waits

@@ -89,6 +89,9 @@ func (n *Node) onFrame(from ring.NodeID, incarnation uint64, frame []byte, more 
 		}
 		n.mu.Heard(now, from, h, len(frame) <= tcp.FragmentSize)
 		n.evictor.peerShort(from, h.Capabilities&wire.CapShort != 0)
+		if h.Capabilities&wire.CapBusy != 0 {
+			n.mu.demand.peerIsBusy(now)
+		}
 		if !n.mu.Admit(now, from, h.Epoch, items) {
 			return
 		}

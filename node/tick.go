@@ -99,6 +99,9 @@ func (n *Node) header() wire.Header {
 	if n.evictor.short {
 		h.Capabilities |= wire.CapShort
 	}
+	if n.mu.demand.busy {
+		h.Capabilities |= wire.CapBusy
+	}
 	if n.mu.resigned {
 		h.Capabilities |= wire.CapPassOver
 	}

@@ -46,9 +46,7 @@ func (n *Node) endIdle() {
 func (n *Node) passTime(now int64) (next time.Duration) {
 	t := &n.mu.timers
 	late := time.Since(t.due)
-	commands := n.server.Stats().Commands.Load()
-	n.mu.Pace(now, late.Milliseconds(), commands != n.mu.commands)
-	n.mu.commands = commands
+	n.mu.Pace(now, late.Milliseconds(), n.mu.demand.look(now, n.server.Stats().Commands.Load()))
 	if late > heldUp {
 		n.mu.Coord.HeldUp(late.Milliseconds())
 	}

@@ -43,6 +43,9 @@ const CapFull uint32 = 1 << 1
 // would make its data larger is refused.
 const CapShort uint32 = 1 << 2
 
+// CapBusy is the capability bit by which a node says that it has clients: repair is to leave them room.
+const CapBusy uint32 = 1 << 3
+
 // MaxItems bounds the items of a frame: an item is at least 7 bytes on the wire and some hundred in memory.
 const MaxItems = 1 << 14
 

@@ -1,0 +1,33 @@
+package node
+
+import "testing"
+
+func TestANodeWithoutClientsMindsThoseOfItsPeers(t *testing.T) {
+	var owner, newcomer demand
+	now, commands := int64(0), int64(0)
+	for _, phase := range []struct {
+		what  string
+		every int64 // ms between two commands at the owner
+		minds bool
+	}{
+		{"somebody watches", 100, false},
+		{"an application runs", 2, true},
+		{"it has ended", 100, false},
+	} {
+		minds := false
+		for range 1000 {
+			if now++; now%phase.every == 0 {
+				commands++
+			}
+			if owner.look(now, commands); owner.busy {
+				newcomer.peerIsBusy(now)
+			}
+			if minds = newcomer.look(now, 0); newcomer.busy {
+				t.Fatalf("%s: the newcomer repeats what it has heard: the two would keep each other slow", phase.what)
+			}
+		}
+		if minds != phase.minds {
+			t.Errorf("%s: the newcomer minds clients: %v", phase.what, minds)
+		}
+	}
+}
