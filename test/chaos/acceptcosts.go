@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 )
 
 const (
 	costClients = 50
-	costTurns   = 20     // short ones: a machine is not equally fast from second to second
-	tickMicros  = 10_000 // of the times in /proc
+	costTurns   = 40 // short ones: a machine is not equally fast from second to second
 )
 
 // commandCosts measures the CPU of all nodes for a SET, a SET NX that wins, a release by script that removes that lock,
@@ -99,11 +99,11 @@ func inTurns(nodes []*node, conns []*bare, keys, depth int, commands ...costed) 
 func cpuOfEach(
 	nodes []*node, conns []*bare, keys int, replies []string, prefix string, add func(*bare, string),
 ) (float64, error) {
-	spent := func() (ticks int64) {
+	spent := func() (all time.Duration) {
 		for _, n := range nodes {
-			ticks += used(n.cmd.Process.Pid)
+			all += usedExactly(n.cmd.Process.Pid)
 		}
-		return ticks
+		return all
 	}
 	each := max(1, keys/len(conns)/len(replies)) * len(replies)
 	before, errs := spent(), make([]error, len(conns))
@@ -118,5 +118,5 @@ func cpuOfEach(
 		})
 	}
 	all.Wait()
-	return float64(spent()-before) * tickMicros / float64(each*len(conns)), errors.Join(errs...)
+	return float64((spent() - before).Microseconds()) / float64(each*len(conns)), errors.Join(errs...)
 }
