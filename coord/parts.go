@@ -102,9 +102,15 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 		}
 		p = reader.op.Partition
 	case wire.ItemWrite, wire.ItemWriteAll:
-		if !it.Has(wire.FlagPart) && !x.mayFollow(it) {
+		if !it.Has(wire.FlagPart) && !x.mayFollow(p, it) {
 			return false
 		}
+	case wire.ItemWritten:
+		writer := m.waiting.find(it.ID)
+		if writer == nil || !x.mayFollow(writer.op.Partition, it) {
+			return false
+		}
+		p = writer.op.Partition
 	default:
 		return false
 	}
@@ -131,12 +137,13 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 
 // mayFollow reports whether the copy of a write, before which this node was not asked, may have been made of one row of
 // a transaction that is not here: this node has refused that, or was away and answers reads alone.
-func (x *Parts) mayFollow(it *wire.Item) bool {
-	m, p := x.m, it.Partition
+func (x *Parts) mayFollow(p ring.Partition, it *wire.Item) bool {
+	m := x.m
 	if d, ok := m.owner.refused[p]; ok {
+		follows := func(r wire.KeyRow) bool { return r.Row.Vector.Covers(d) }
 		if rep := m.replicaOf(p); rep == nil || rep.Clock.Contains(d) {
 			delete(m.owner.refused, p)
-		} else if it.Row.Vector.Covers(d) {
+		} else if it.Row.Vector.Covers(d) || slices.ContainsFunc(it.Rows, follows) {
 			return true
 		}
 	}

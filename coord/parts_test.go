@@ -131,29 +131,40 @@ func TestWhatComesByItselfIsTaken(t *testing.T) {
 }
 
 // With R=1 an APPEND asks nobody before it writes. An owner that has refused the transaction, or was away, must not
-// take the one row.
+// take the one row, however it comes.
 func TestAWriteOverOneRowOfATransactionWaitsForTheOthers(t *testing.T) {
+	more := op("append", "2")
+	more.Key = []byte("{k}a")
 	for _, why := range []string{"refused", "away"} {
-		x, asked := onlyAtA(t)
-		m, has := x.machines[b], x.stores[a].rows
-		m.cfg.R, x.machines[a].cfg.R = 1, 1
-		if why == "away" {
-			m.View.ReadFirstUnless(func(ring.Partition) bool { return false })
-		} else {
-			x.whole[b] = false
-			m.Step(x.now, x.ids[a], []wire.Item{{
-				Kind: wire.ItemWriteAll, Flags: wire.FlagClaim, Life: newLife(a),
-				Rows: []wire.KeyRow{{Key: []byte("{k}a"), Row: has["{k}a"]}, {Key: []byte("{k}b"), Row: has["{k}b"]}},
-			}})
-			x.whole[b] = true
+		for _, how := range []string{"as a copy", "with the answer", "beside another row"} {
+			t.Run(why+", "+how, func(t *testing.T) {
+				x, asked := onlyAtA(t)
+				m, has := x.machines[b], x.stores[a].rows
+				m.cfg.R, x.machines[a].cfg.R = 1, 1
+				rows := []wire.KeyRow{{Key: []byte("{k}a"), Row: has["{k}a"]}, {Key: []byte("{k}b"), Row: has["{k}b"]}}
+				all := wire.Item{Kind: wire.ItemWriteAll, Flags: wire.FlagClaim, Life: newLife(a), Rows: rows}
+				if why == "away" {
+					m.View.ReadFirstUnless(func(ring.Partition) bool { return false })
+				} else {
+					x.whole[b] = false
+					m.Step(x.now, x.ids[a], []wire.Item{all})
+					x.whole[b] = true
+				}
+				var id uint64
+				switch how {
+				case "as a copy":
+					id = x.begin(a, more)
+				case "with the answer":
+					id = x.begin(b, more)
+				default:
+					id = x.begin(a, groupOp(nil, "append {k}a 2", "set {k}c 1"))
+				}
+				if len(*asked) != 1 || len(x.stores[b].rows) > 0 {
+					t.Fatalf("asked %v, and B has %d rows", *asked, len(x.stores[b].rows))
+				}
+				x.fetched(b, a)
+				x.ends(id, wire.OK)
+			})
 		}
-		more := op("append", "2")
-		more.Key = []byte("{k}a")
-		id := x.begin(a, more)
-		if len(*asked) != 1 || len(x.stores[b].rows) > 0 {
-			t.Fatalf("%s: asked %v, and B has %d rows", why, *asked, len(x.stores[b].rows))
-		}
-		x.fetched(b, a)
-		x.ends(id, wire.OK)
 	}
 }

@@ -41,13 +41,28 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAFieldWhoseDifferenceWasHeldIsWrittenAgain",
 	},
 	{
+		"a draft changes what an earlier one has made", "btree/tree.go",
+		"t.generation++", "t.generation = 1",
+		"./btree", "TestADraftChangesNoOtherTree",
+	},
+	{
 		"a first owner has all that its earlier boot wrote", "coord/promise.go",
 		"x.boot != boot", "false",
 		"./coord", "TestWhatAnEarlierBootOfTheFirstOwnerWroteIsStrange",
 	},
 	{
 		"the copy of a write never waits for a transaction", "coord/parts.go",
-		" && !x.mayFollow(it)", "",
+		" && !x.mayFollow(p, it)", "",
+		"./coord", "TestAWriteOverOneRowOfATransactionWaitsForTheOthers",
+	},
+	{
+		"the copy that comes with an answer never waits for a transaction", "coord/parts.go",
+		"!x.mayFollow(writer.op.Partition, it)", "true",
+		"./coord", "TestAWriteOverOneRowOfATransactionWaitsForTheOthers",
+	},
+	{
+		"a transaction never waits for one that was refused", "coord/parts.go",
+		"slices.ContainsFunc(it.Rows, follows)", "follows == nil",
 		"./coord", "TestAWriteOverOneRowOfATransactionWaitsForTheOthers",
 	},
 	{
