@@ -6,7 +6,8 @@ import "shoal/btree"
 const TouchMost = btree.TouchMost
 
 // Touch brings some elements towards the processor, all at once, for who is about to read or write them: their waits
-// for memory overlap. It changes nothing and may be left out. moving: members of a sorted set are to change their ranks.
+// for memory overlap. It changes nothing and may be left out. moving: members of a sorted set are to change their
+// ranks.
 func (e *Elements) Touch(names [][]byte, moving bool) {
 	if len(names) < 2 || !e.kind.hashed() { // what is done to a list or a stream is at its ends
 		return
