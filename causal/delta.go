@@ -175,7 +175,7 @@ func (e *Elements) repeat(versions []Version, d *Delta) bool {
 	e.named, e.ranked = e.named.Draft(), e.ranked.Draft()
 	for i := range versions {
 		if i%TouchMost == 0 {
-			e.touchVersions(versions[i:])
+			touchVersions(e, versions[i:])
 		}
 		v := &versions[i]
 		if v.Kind != e.kind {

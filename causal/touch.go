@@ -29,8 +29,8 @@ func (e *Elements) Touch(names [][]byte, moving bool) {
 	e.ranked.Touch(heads)
 }
 
-// touchVersions is Touch for the first of some versions that are about to be put.
-func (e *Elements) touchVersions(versions []Version) {
+// touchVersions is Elements.Touch for the first of some versions that are about to be put.
+func touchVersions(e *Elements, versions []Version) {
 	if len(versions) < 2 || !e.kind.hashed() {
 		return
 	}
