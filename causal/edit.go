@@ -124,8 +124,8 @@ func (s *since) count() (put, gone int) {
 // net leaves out what was put and is gone again. Nothing is added to s afterwards, and neither list may be changed.
 func (s *since) net() (put []written, gone []Touched) {
 	puts, gones := s.count()
-	single := puts+gones == 1 || puts == 1 && gones == 1 && s.before == nil && s.gone[0].Dot != s.put[0].dot
-	if s.netted || s.before == nil && single {
+	if s.netted ||
+		s.before == nil && (puts+gones == 1 || puts == 1 && gones == 1 && s.gone[0].Dot != s.put[0].dot) {
 		return s.put, s.gone
 	}
 	put, gone = make([]written, puts), make([]Touched, gones)

@@ -61,6 +61,7 @@ const (
 	combinedBytes = 4 << 10 // of each client's part
 	combinedKept  = 4096    // operations for which memory is kept between ticks, in each of
 	combinedIdle  = 16      // so many batches
+	combinedArgs  = 512     // arguments of a chain for which memory is kept
 )
 
 // combines reports whether an operation may be combined with others of a command. chained is how often it has that
@@ -188,7 +189,10 @@ func (c *Combiner) Split(d *Done, put func(token uint64, index int, r wire.Resul
 func (c *Combiner) Reset() {
 	for _, x := range c.ended {
 		for i := range x.ops {
-			x.shares[i].chain.Reset()
+			chain := &x.shares[i].chain
+			if chain.Reset(); cap(chain.Args) > combinedArgs {
+				*chain = types.Chain{}
+			}
 		}
 		clear(x.ops)
 		if x.ops, x.senders = x.ops[:0], x.senders[:0]; cap(x.senders) > combinedKept {
