@@ -2,10 +2,15 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"shoal/node"
+	"shoal/ring"
 )
 
 // five founds a cluster of five nodes with three copies of each key.
@@ -34,12 +39,26 @@ func (w *world) settled(within time.Duration, machines ...*machine) {
 	})
 }
 
+// anyOwns reports whether one of some machines is an owner of a key. Who owns what differs from run to run.
+func anyOwns(machines []*machine, slots []redis.ClusterSlot, key string) bool {
+	slot := int(ring.SlotOf([]byte(key)))
+	at := slices.IndexFunc(slots, func(s redis.ClusterSlot) bool { return s.Start <= slot && slot <= s.End })
+	return slices.ContainsFunc(slots[at].Nodes, func(owner redis.ClusterNode) bool {
+		return slices.ContainsFunc(machines, func(m *machine) bool { return strings.HasPrefix(owner.Addr, m.ip+":") })
+	})
+}
+
 // The cluster is cut in two; both sides go on writing the keys of which they have an owner, with hinted copies where
 // they have only one. Afterwards every acknowledged value is there, on every node, and no hint is left.
 func TestBothSidesOfACutTakeWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		m := w.five()
 		left, right := m[:2], m[2:]
+		//lint:ignore SA1019 it is what cluster clients route by
+		slots, err := m[0].client().ClusterSlots(background).Result()
+		if err != nil {
+			t.Fatal(err)
+		}
 		for _, a := range left {
 			for _, b := range right {
 				w.net.CutBoth(a.ip, b.ip)
@@ -47,19 +66,16 @@ func TestBothSidesOfACutTakeWrites(t *testing.T) {
 		}
 		time.Sleep(4 * time.Second)
 		acked := map[string]string{}
-		counts := [2]int{}
 		for i := range 200 {
 			for side, nodes := range [][]*machine{left, right} {
 				key := fmt.Sprint("side", side, "-", i)
-				if err := nodes[i%len(nodes)].client().Set(background, key, key, 0).Err(); err == nil {
+				err := nodes[i%len(nodes)].client().Set(background, key, key, 0).Err()
+				if owns := anyOwns(nodes, slots, key); owns != (err == nil) {
+					t.Fatalf("%s: the side has an owner: %v, and the answer is %v", key, owns, err)
+				} else if owns {
 					acked[key] = key
-					counts[side]++
 				}
 			}
-		}
-		// A side of two nodes has an owner of nine keys in ten, a side of three of all.
-		if counts[0] < 150 || counts[1] != 200 {
-			t.Fatalf("acknowledged on the two sides: %v of 200", counts)
 		}
 		sloppy := uint64(0)
 		for _, x := range m {
