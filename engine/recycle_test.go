@@ -63,7 +63,11 @@ func TestRowsOfATickAreReadWithoutAllocations(t *testing.T) {
 	out := make([]Row, keys)
 	s.Recycle()
 	s.Get(refs, out)
-	if n := testing.AllocsPerRun(10, func() { s.Recycle(); s.Get(refs, out) }); n > 0 {
-		t.Errorf("%v allocations for %d rows", n, keys)
+	least := float64(keys) // of several ticks: what the store's goroutines allocate meanwhile is counted too
+	for try := 0; try < 100 && least > 0; try++ {
+		least = min(least, testing.AllocsPerRun(2, func() { s.Recycle(); s.Get(refs, out) }))
+	}
+	if least > 0 {
+		t.Errorf("%v allocations for %d rows", least, keys)
 	}
 }
