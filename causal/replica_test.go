@@ -152,8 +152,9 @@ func (w *world) checkOutcome(t *rapid.T) {
 	}
 }
 
-// checkNothingComesBack reaps all that can be reaped and delivers every message ever sent once more: nothing changes,
-// and a key without values leaves nothing behind.
+// checkNothingComesBack reaps all that can be reaped and delivers every message ever sent once more: no version comes
+// or goes, and a key without values leaves nothing behind. Of a key that was written again after all had reaped it, the
+// vector may learn of what was reaped.
 func (w *world) checkNothingComesBack(t *rapid.T) {
 	for _, p := range w.peers {
 		for _, key := range slices.Sorted(maps.Keys(w.all)) {
@@ -165,7 +166,11 @@ func (w *world) checkNothingComesBack(t *rapid.T) {
 	for _, m := range w.inFlight {
 		for i, p := range w.peers {
 			before := p.view(m.key)
-			if out := p.Admit(before, m.row); out.Changed || len(out.Fresh) > 0 {
+			want := before
+			if !before.Empty() && p.Clock.CoversVector(m.row.Vector) {
+				want.Vector = before.Vector.Join(m.row.Vector)
+			}
+			if out := p.Admit(before, m.row); out.Changed && !Same(out.Row, want) || len(out.Fresh) > 0 {
 				t.Fatalf("peer %d: the late %v changed %v to %v", i, m.row, before, out.Row)
 			}
 		}
