@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/test/bubble"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -225,7 +225,7 @@ func TestRunsFollowEachOther(t *testing.T) {
 
 func TestInsideBubbles(t *testing.T) {
 	for range 3 {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			fs := vfs.NewCrashableMem()
 			o := testOptions(fs, 1, EverySec)
 			o.Now = nil

@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"testing/synctest"
 
 	"shoal/causal"
+	"shoal/test/bubble"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
@@ -44,7 +44,7 @@ func TestRuins(t *testing.T) {
 	met := map[string]int{}
 	for seed := first; seed < first+uint64(n) && !t.Failed(); seed++ {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { newRuin(t, seed, met).run() })
+			bubble.Test(t, func(t *testing.T) { newRuin(t, seed, met).run() })
 		})
 	}
 	t.Log(met)

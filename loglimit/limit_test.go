@@ -3,12 +3,13 @@ package loglimit
 import (
 	"strconv"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"shoal/test/bubble"
 )
 
 func TestOneLineAPeriodCountsTheOthers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		var l Limit
 		for second := range 10 {
 			skipped, due := l.Due(3 * time.Second)

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"shoal/test/bubble"
 	"shoal/wire"
 )
 
@@ -31,7 +32,7 @@ func TestClientsShareABudget(t *testing.T) {
 		{"too late", time.Minute, "-ERR Protocol error: maxmemory-clients reached", 10 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				b, set := newNoteBackend(), NewSettings()
 				set.ClientMemory.Store(600 << 10)
 				b.onExec = func(ops []wire.Op) {
@@ -81,7 +82,7 @@ func TestClientsShareABudget(t *testing.T) {
 // Very many connections that have not said the password send half requests and wait. They use up a small share of their
 // own: who knows the password gets in, and finds all of the clients' memory there.
 func TestStrangersHaveTheirOwnShare(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		set := NewSettings()
 		set.ClientMemory.Store(600 << 10)
 		set.SetPassword("secret")

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"shoal/test/bubble"
 	"shoal/wire"
 )
 
@@ -254,7 +255,7 @@ func TestDeadlines(t *testing.T) {
 		{"idle", "", withTimeout, 100 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				ln := newPipeListener()
 				startServer(t, Options{Settings: c.settings, IsLoopback: func(net.Addr) bool { return true }}, ln)
 				begin := time.Now()
@@ -272,7 +273,7 @@ func TestDeadlines(t *testing.T) {
 }
 
 func TestWriteDeadline(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		ln := newPipeListener()
 		s := startServer(t, Options{IsLoopback: func(net.Addr) bool { return true }}, ln)
 		begin := time.Now()

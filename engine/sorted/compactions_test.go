@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"shoal/test/bubble"
 )
 
 // backlog is a database with compactions that wait.
@@ -41,7 +43,7 @@ func (b *backlog) Schedule(h pebble.CompactionGrantHandle) bool {
 // As many run as are allowed, whoever waits is begun when one ends or more are allowed, and nobody is asked for
 // nothing.
 func TestCompactions(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		c, db := &compactions{}, &backlog{allowed: 1}
 		c.Register(2, db)
 		expect := func(what string, begun int) {

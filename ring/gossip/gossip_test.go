@@ -11,10 +11,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"shoal/ring"
+	"shoal/test/bubble"
 	"shoal/test/simnet"
 )
 
@@ -125,7 +125,7 @@ func sees(t *testing.T, n *testNode, want ...ring.NodeID) {
 }
 
 func TestNodesFindEachOtherThroughSeeds(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		a, b, c := start(t, network, 1), start(t, network, 2), start(t, network, 3)
 		time.Sleep(3 * time.Second)
@@ -145,7 +145,7 @@ func TestNodesFindEachOtherThroughSeeds(t *testing.T) {
 }
 
 func TestMetaChanges(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		a, b := start(t, network, 1), start(t, network, 2)
 		time.Sleep(3 * time.Second)
@@ -167,7 +167,7 @@ func TestMetaChanges(t *testing.T) {
 }
 
 func TestGoodbyeIsNoticedSooner(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		a, b := start(t, network, 1), start(t, network, 2)
 		time.Sleep(3 * time.Second)
@@ -186,7 +186,7 @@ func TestGoodbyeIsNoticedSooner(t *testing.T) {
 }
 
 func TestHourLongPartitionHeals(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		network.SetLatency(func(_, _ string) time.Duration { return time.Millisecond })
 		a, b, c := start(t, network, 1), start(t, network, 2), start(t, network, 3)
@@ -215,7 +215,7 @@ func TestStrangersAreNotHeard(t *testing.T) {
 		"no secret":     func(c *Config) { c.Secret = nil; c.IsLoopback = func(net.Addr) bool { return true } },
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				network := simnet.New()
 				a, b := start(t, network, 1), start(t, network, 2, change)
 				time.Sleep(time.Minute)
@@ -228,7 +228,7 @@ func TestStrangersAreNotHeard(t *testing.T) {
 }
 
 func TestSecondNodeWithAKnownIDIsRefused(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		a, b := start(t, network, 1), start(t, network, 2)
 		time.Sleep(3 * time.Second)
@@ -246,7 +246,7 @@ func TestSecondNodeWithAKnownIDIsRefused(t *testing.T) {
 
 // But a node that was away may come back at another address.
 func TestDeadNodeMayReturnElsewhere(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		a, b := start(t, network, 1), start(t, network, 2)
 		time.Sleep(3 * time.Second)
@@ -262,7 +262,7 @@ func TestDeadNodeMayReturnElsewhere(t *testing.T) {
 }
 
 func TestWithoutSecretOnlyLoopbackIsHeard(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		open := func(c *Config) { c.Secret = nil }
 		a, b := start(t, network, 1, open), start(t, network, 2, open)
@@ -279,7 +279,7 @@ func TestWithoutSecretOnlyLoopbackIsHeard(t *testing.T) {
 }
 
 func TestCloseWhileNothingAnswers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		a, b := start(t, network, 1), start(t, network, 2)
 		time.Sleep(3 * time.Second)

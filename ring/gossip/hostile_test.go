@@ -6,12 +6,12 @@ import (
 	"net"
 	"net/netip"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/memberlist"
 
 	"shoal/ring"
+	"shoal/test/bubble"
 	"shoal/test/simnet"
 )
 
@@ -54,7 +54,7 @@ func TestDelegateRefuses(t *testing.T) {
 // Garbage in packets and streams reaches memberlist's decoders only up to the label.
 func TestGarbageIsSurvived(t *testing.T) {
 	for _, secret := range [][]byte{nil, []byte("secret")} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			network := simnet.New()
 			a := start(t, network, 1, func(c *Config) {
 				c.Secret, c.IsLoopback = secret, func(net.Addr) bool { return true }

@@ -205,12 +205,31 @@ func checkSleep(h *house) (broken []string) {
 		}
 		for _, f := range p.files {
 			clock := f.importName("time")
-			if !f.test || clock == "" || f.importName("testing/synctest") != "" {
+			if !f.test || clock == "" || f.importName("testing/synctest") != "" ||
+				f.importName(module+"/"+bubbles) != "" {
 				continue
 			}
 			ast.Inspect(f.syntax, func(n ast.Node) bool {
 				if isSelector(n, clock, "Sleep") {
 					broken = append(broken, h.at(n, "time.Sleep"))
+				}
+				return true
+			})
+		}
+	}
+	return broken
+}
+
+func checkBubble(h *house) (broken []string) {
+	for _, p := range h.packages {
+		for _, f := range p.files {
+			name := f.importName("testing/synctest")
+			if name == "" || p.dir == bubbles {
+				continue
+			}
+			ast.Inspect(f.syntax, func(n ast.Node) bool {
+				if isSelector(n, name, "Test") {
+					broken = append(broken, h.at(n, "synctest.Test"))
 				}
 				return true
 			})

@@ -97,8 +97,11 @@ var broad = map[string]struct {
 
 // sleepers are the folders whose tests may call time.Sleep: chaos waits for real processes, and all of cluster runs in
 // testing/synctest bubbles, where time is virtual. Elsewhere a sleeping test is slow and flaky at once, except in a
-// file that imports testing/synctest itself.
+// file that imports testing/synctest or test/bubble itself.
 var sleepers = []string{"test/chaos", "test/cluster"}
+
+// bubbles is the one package that may call synctest.Test, which by itself crashes the race detector now and then.
+const bubbles = "test/bubble"
 
 // rules is every rule, with the name that failures and the self-test use.
 var rules = []rule{
@@ -113,6 +116,7 @@ var rules = []rule{
 	{"width", "a line has at most 120 columns", checkWidth},
 	{"methods", "a type has at most 50 methods", checkMethods},
 	{"sleep", "a test does not sleep", checkSleep},
+	{"bubble", "a bubble is started by bubble.Test", checkBubble},
 }
 
 // TestHouse applies every rule to the repository.

@@ -189,6 +189,13 @@ var self = []struct {
 	}, ""},
 	{"sleep", "not a test", map[string]string{"node/a.go": `package node; import "time"; func f() { time.Sleep(1) }`},
 		""},
+
+	{"bubble", "started directly", map[string]string{
+		"node/a_test.go": `package node; import "testing/synctest"; func f() { synctest.Test(nil, nil) }`,
+	}, "node/a_test.go:1: synctest.Test"},
+	{"bubble", "waited for", map[string]string{
+		"node/a_test.go": `package node; import "testing/synctest"; func f() { synctest.Wait() }`,
+	}, ""},
 }
 
 // TestSelf shows that each rule can pass and can fail.

@@ -12,7 +12,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -20,6 +19,7 @@ import (
 	"shoal/engine"
 	"shoal/node"
 	"shoal/ring/gossip"
+	"shoal/test/bubble"
 	"shoal/test/simnet"
 )
 
@@ -71,7 +71,7 @@ func inBubble(t *testing.T, test func(t *testing.T, w *world)) {
 	// Libraries keep timers and channels in global pools, which must not carry them from bubble to bubble.
 	runtime.GC()
 	runtime.GC()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		w := &world{t: t, net: simnet.New(), machines: map[string]*machine{}}
 		w.logs.began = time.Now()
 		w.net.SetLatency(func(from, to string) time.Duration { return 200 * time.Microsecond })

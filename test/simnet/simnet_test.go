@@ -9,9 +9,9 @@ import (
 	"os"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"shoal/test/bubble"
 	"shoal/test/simnet"
 )
 
@@ -35,7 +35,7 @@ func pair(t *testing.T, n *simnet.Network) (near, far net.Conn) {
 }
 
 func TestWritesAreBufferedAndThenBlock(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		near, far := pair(t, simnet.New())
 		sent := bytes.Repeat([]byte("0123456789abcdef"), 64<<10)
 		if n, err := near.Write(sent[:100]); n != 100 || err != nil {
@@ -59,7 +59,7 @@ func TestWritesAreBufferedAndThenBlock(t *testing.T) {
 }
 
 func TestCutHoldsBytesBackAndEndsToo(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		n := simnet.New()
 		near, far := pair(t, n)
 		n.Cut("10.0.0.1", "10.0.0.2")
@@ -81,7 +81,7 @@ func TestCutHoldsBytesBackAndEndsToo(t *testing.T) {
 }
 
 func TestOneDirectionCanBeCut(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		n := simnet.New()
 		near, far := pair(t, n)
 		n.Cut("10.0.0.1", "10.0.0.2")
@@ -93,7 +93,7 @@ func TestOneDirectionCanBeCut(t *testing.T) {
 }
 
 func TestDial(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		n := simnet.New()
 		a, b := n.Host("10.0.0.1"), n.Host("10.0.0.2")
 		if _, err := a.Dial(t.Context(), "10.0.0.2:7"); !errors.Is(err, syscall.ECONNREFUSED) {
@@ -119,7 +119,7 @@ func TestDial(t *testing.T) {
 }
 
 func TestCrashResetsConnections(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		n := simnet.New()
 		near, far := pair(t, n)
 		n.Host("10.0.0.2").Crash()
@@ -136,7 +136,7 @@ func TestCrashResetsConnections(t *testing.T) {
 }
 
 func TestLatency(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		n := simnet.New()
 		near, far := pair(t, n)
 		n.SetLatency(func(_, _ string) time.Duration { return 3 * time.Millisecond })
@@ -149,7 +149,7 @@ func TestLatency(t *testing.T) {
 }
 
 func TestPackets(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		n := simnet.New()
 		a, _ := n.Host("10.0.0.1").ListenPacket(":9")
 		b, _ := n.Host("10.0.0.2").ListenPacket(":9")

@@ -3,17 +3,17 @@ package tcp
 import (
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"shoal/ring"
+	"shoal/test/bubble"
 	"shoal/test/simnet"
 )
 
 // Nodes that were started at any moments soon give their signs of life at one: who is idle wakes for all of them
 // together.
 func TestNodesBeatTogether(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()
 		var nodes []*testNode
 		for i := range 5 {

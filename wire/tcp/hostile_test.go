@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"shoal/ring"
+	"shoal/test/bubble"
 	"shoal/test/simnet"
 )
 
@@ -25,7 +26,7 @@ func raw(t *testing.T, network *simnet.Network, to *testNode) net.Conn {
 }
 
 func TestWhoeverSaysNothingIsClosedSoon(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		a := simNode(t, network, 1)
 		for _, said := range []string{"", "P", "Pshl1", "S", "Sshl1xxxxx"} {
@@ -43,7 +44,7 @@ func TestWhoeverSaysNothingIsClosedSoon(t *testing.T) {
 
 // Idle connections of anybody do not keep a peer out for longer than a handshake may take.
 func TestManyIdleConnections(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		a, b := simNode(t, network, 1), simNode(t, network, 2)
 		for range 3 * maxHandshakes {
@@ -59,7 +60,7 @@ func TestManyIdleConnections(t *testing.T) {
 }
 
 func TestGarbageNeverPanics(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		a := simNode(t, network, 1, func(c *Config) {
 			c.OnStranger = func(Identity, []byte) []byte { t.Error("served"); return nil }
@@ -91,7 +92,7 @@ func TestGarbageNeverPanics(t *testing.T) {
 // The acceptor's nonce is new each time, so what a dialler once said is worth nothing later; and a dialler knows the
 // acceptor by the answer to its own nonce.
 func TestReplayedHandshakeIsRefused(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		b := simNode(t, network, 2)
 		b.SetPeers([]Peer{{ID: 1, Addr: "10.0.0.1:7000"}})
@@ -190,7 +191,7 @@ func TestHostileFramesCloseTheConnection(t *testing.T) {
 		"too many streams":     manyStreams,
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				network := simnet.New()
 				b := simNode(t, network, 2)
 				b.SetPeers([]Peer{{ID: 1}})
@@ -224,7 +225,7 @@ func TestOpenStreamsCostWhatTheySent(t *testing.T) {
 }
 
 func TestOlderIncarnationIsRefusedWhileANewerIsUp(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		a, b := simNode(t, network, 1), simNode(t, network, 2)
 		introduce(a, b)

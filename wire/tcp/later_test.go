@@ -6,12 +6,13 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"shoal/test/bubble"
 	"shoal/test/simnet"
 )
 
 // A node of a later version speaks more versions than this one, and its greeting says more. The proofs cover that, too.
 func TestANodeOfALaterVersionIsAPeer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		b := simNode(t, network, 2)
 		b.SetPeers([]Peer{{ID: 1, Addr: "10.0.0.1:7000"}})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"shoal/ring"
+	"shoal/test/bubble"
 	"shoal/test/simnet"
 )
 
@@ -22,7 +23,7 @@ func want(t *testing.T, what string, got, want any) {
 }
 
 func TestPeersComeUpAndExchangeFrames(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()
 		a, b := simNode(t, netw, 1), simNode(t, netw, 2)
 		defer a.Close()
@@ -51,7 +52,7 @@ func TestPeersComeUpAndExchangeFrames(t *testing.T) {
 }
 
 func TestCloseTellsBothEnds(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()
 		a, b := simNode(t, netw, 1), simNode(t, netw, 2)
 		introduce(a, b)
@@ -80,7 +81,7 @@ func TestSilenceForDownAfterIsDown(t *testing.T) {
 		{"towards the acceptor", func(n *simnet.Network) { n.Cut(host(1), host(2)) }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				netw := simnet.New()
 				a, b := simNode(t, netw, 1), simNode(t, netw, 2)
 				defer a.Close()
@@ -113,7 +114,7 @@ func TestSilenceForDownAfterIsDown(t *testing.T) {
 }
 
 func TestRefusedDialIsRepeatedForEver(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()
 		a := simNode(t, netw, 1)
 		defer a.Close()
@@ -129,7 +130,7 @@ func TestRefusedDialIsRepeatedForEver(t *testing.T) {
 }
 
 func TestCrashedPeerIsDownAtOnceAndComesBack(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()
 		a, b := simNode(t, netw, 1), simNode(t, netw, 2)
 		defer b.Close()
@@ -151,7 +152,7 @@ func TestCrashedPeerIsDownAtOnceAndComesBack(t *testing.T) {
 }
 
 func TestRemovedPeerIsDisconnected(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()
 		a, b := simNode(t, netw, 1), simNode(t, netw, 2)
 		defer a.Close()
@@ -195,7 +196,7 @@ func TestRefusedPeers(t *testing.T) {
 		{"another id than expected", identity(func(i *Identity) { i.Node = 3 }), ErrIdentity},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				netw := simnet.New()
 				a, b := simNode(t, netw, 1), simNode(t, netw, 2, c.change)
 				defer a.Close()
@@ -216,7 +217,7 @@ func TestRefusedPeers(t *testing.T) {
 }
 
 func TestWithoutSecretOnlyLoopbackIsSpokenTo(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		open := func(c *Config) { c.Secret = nil }
 		netw := simnet.New()
 		a, b := simNode(t, netw, 1, open), simNode(t, netw, 2, open)
@@ -239,7 +240,7 @@ func TestWithoutSecretOnlyLoopbackIsSpokenTo(t *testing.T) {
 }
 
 func TestSameNodeTwiceNewestWins(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()
 		a, b := simNode(t, netw, 1), simNode(t, netw, 2)
 		introduce(a, b)

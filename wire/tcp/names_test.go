@@ -3,15 +3,15 @@ package tcp
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"shoal/test/bubble"
 	"shoal/test/simnet"
 )
 
 // A name may be that of many nodes, of the dialling one among them: the peer is found all the same.
 func TestAPeerIsFoundBehindAName(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()
 		var behind []string
 		a := simNode(t, netw, 1, func(c *Config) {

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"shoal/test/bubble"
 )
 
 // socket is a connection that notes what is written, at once or by the writer.
@@ -144,7 +146,7 @@ func TestWhileTheWriterWritesNothingPasses(t *testing.T) {
 
 // Frames of a burst share a write; large ones need not.
 func TestBurstGathers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		s := &socket{room: 1 << 30}
 		box, w := newSending(s)
 		box.gather = gather
@@ -171,7 +173,7 @@ func TestBurstGathers(t *testing.T) {
 }
 
 func TestPingOnlyAfterSilence(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		const every = 250 * time.Millisecond
 		s := &socket{room: 1 << 30}
 		box, w := newSending(s)

@@ -3,15 +3,15 @@ package tcp
 import (
 	"errors"
 	"testing"
-	"testing/synctest"
 
 	"shoal/ring"
+	"shoal/test/bubble"
 	"shoal/test/simnet"
 )
 
 // A probe says who answers, member or not; and it is the living process that does.
 func TestProbe(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()
 		open := func(c *Config) { c.OnStranger = func(Identity, []byte) []byte { return nil } }
 		a, b := simNode(t, netw, 1), simNode(t, netw, 2, open)

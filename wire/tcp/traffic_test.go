@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"shoal/ring"
+	"shoal/test/bubble"
 	"shoal/test/simnet"
 )
 
@@ -54,7 +55,7 @@ func TestSmallFramesPassALargeOne(t *testing.T) {
 }
 
 func TestFramesOfEverySizeAroundTheFragment(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		net := simnet.New()
 		a, b := simNode(t, net, 1), simNode(t, net, 2)
 		introduce(a, b)
@@ -80,7 +81,7 @@ func TestFramesOfEverySizeAroundTheFragment(t *testing.T) {
 }
 
 func TestLargeFramesAtOnceAllArrive(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		net := simnet.New()
 		a, b := simNode(t, net, 1), simNode(t, net, 2)
 		introduce(a, b)
@@ -104,7 +105,7 @@ func TestLargeFramesAtOnceAllArrive(t *testing.T) {
 }
 
 func TestFullQueueDropsTheConnection(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		net := simnet.New()
 		a := simNode(t, net, 1, func(c *Config) { c.MaxQueued = 4 << 20 })
 		b := simNode(t, net, 2)
@@ -133,7 +134,7 @@ func TestFullQueueDropsTheConnection(t *testing.T) {
 
 // However much passed, the count of what waits comes back to nothing.
 func TestQueueIsCountedRight(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		net := simnet.New()
 		a, b := simNode(t, net, 1), simNode(t, net, 2)
 		introduce(a, b)
@@ -155,7 +156,7 @@ func TestQueueIsCountedRight(t *testing.T) {
 }
 
 func TestFrameAboveTheLimitIsNotSent(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		net := simnet.New()
 		a := simNode(t, net, 1, func(c *Config) { c.MaxFrame = 1 << 20 })
 		b := simNode(t, net, 2, func(c *Config) { c.MaxFrame = 1 << 19 })
@@ -177,7 +178,7 @@ func TestFrameAboveTheLimitIsNotSent(t *testing.T) {
 
 // A handler that takes long is no silence: the other end's pings wait in the socket, and this end's own go on.
 func TestSlowHandlerIsNotDown(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		net := simnet.New()
 		a := simNode(t, net, 1)
 		b := simNode(t, net, 2, func(c *Config) {
@@ -194,7 +195,7 @@ func TestSlowHandlerIsNotDown(t *testing.T) {
 }
 
 func TestRequest(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		net := simnet.New()
 		big := pattern(3<<20, 3)
 		a := simNode(t, net, 1, func(c *Config) {
@@ -237,7 +238,7 @@ func TestRequest(t *testing.T) {
 }
 
 func TestGossipStreamIsHandedOn(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		arrived := make(chan net.Conn, 1)
 		a := simNode(t, network, 1)

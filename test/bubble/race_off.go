@@ -1,0 +1,6 @@
+//go:build !race
+
+package bubble
+
+// raced says whether the build has the race detector.
+const raced = false
