@@ -83,51 +83,52 @@ func (c Container) Twin(v *Version, seen Vector, at int64) bool {
 // Contested reports whether the container holds several values, live at a time (unix ms), of one of the elements that
 // some versions are values of. These need not be in the container.
 func (c Container) Contested(of []Version, at int64) bool {
+	return slices.ContainsFunc(c.LiveDots(of, at), func(dots []Dot) bool { return len(dots) > 1 })
+}
+
+// LiveDots is, for each of some versions, the dots of the values that the container holds of that element and that are
+// live at a time (unix ms). The versions need not be in the container. Of several of one element the first is answered.
+func (c Container) LiveDots(of []Version, at int64) [][]Dot {
 	type named struct {
 		kind Kind
 		name string
 	}
-	live := map[named]int{}
+	dots, place := make([][]Dot, len(of)), map[named]int{}
 	for i := range of {
 		name, _ := of[i].Element()
-		n := 0
-		if e := c.Elements; e != nil && e.kind == of[i].Kind {
-			n = e.liveValues(name, at)
-		}
-		if n > 1 {
-			return true
-		}
-		live[named{of[i].Kind, string(name)}] = n
-	}
-	for i := range c.Versions {
-		v := &c.Versions[i]
-		if !v.Kind.Element() || !v.Live(at) {
+		key := named{of[i].Kind, string(name)}
+		if _, asked := place[key]; asked {
 			continue
 		}
-		name, _ := v.Element()
-		key := named{v.Kind, string(name)}
-		if n, asked := live[key]; n > 0 {
-			return true
-		} else if asked {
-			live[key] = 1
+		place[key] = i
+		if e := c.Elements; e != nil && e.kind == key.kind {
+			dots[i] = e.liveDots(name, at)
 		}
 	}
-	return false
+	for i := range c.Versions {
+		if v := &c.Versions[i]; v.Kind.Element() && v.Live(at) {
+			name, _ := v.Element()
+			if j, asked := place[named{v.Kind, string(name)}]; asked {
+				dots[j] = append(dots[j], v.Dot)
+			}
+		}
+	}
+	return dots
 }
 
-// liveValues is how many versions of a name are live at a time.
-func (e *Elements) liveValues(name []byte, at int64) (n int) {
+// liveDots is the dots of the versions of a name that are live at a time.
+func (e *Elements) liveDots(name []byte, at int64) (dots []Dot) {
 	var r room
 	newest, ok := e.named.Get(e.key(&r, name))
 	if !ok {
-		return 0
+		return nil
 	}
 	for _, x := range append(e.twinsOf(name), e.read(newest)) {
 		if x.expiry == 0 || at < x.expiry {
-			n++
+			dots = append(dots, x.dot)
 		}
 	}
-	return n
+	return dots
 }
 
 // ElementPayload is the payload of an element whose value was written.

@@ -1,9 +1,8 @@
 package coord
 
 import (
-	"slices"
-
 	"shoal/causal"
+	"shoal/types"
 	"shoal/wire"
 )
 
@@ -47,14 +46,70 @@ func (m *Machine) askAgain(p *pending) {
 // wrote reports whether the operation has a first attempt that may stand, whatever becomes of the second.
 func (p *pending) wrote() bool { return p.made != causal.Dot{} }
 
-// stands reports whether a row still holds the first attempt, when the second has made after of it. In a large
-// collection that is not looked for: the second replaces it there.
-func stands(row, after causal.Container, made causal.Dot) bool {
-	if !row.Large() {
-		return row.Find(made) != nil
+// writeAgain makes the second attempt on the row that a quorum has told; at is by the wall clock. The reply stays that
+// of the first.
+func (m *Machine) writeAgain(at int64, p *pending, row causal.Container) {
+	c, ok := m.Eval.repeat(at, p, row)
+	switch {
+	case !ok:
+		m.finish(p, wire.Result{Status: wire.Uncertain, Reached: 1, Wanted: uint8(quorum(m.cfg.W, p.owners))})
+	case c != nil:
+		m.Eval.keep(p.op, c)
+		m.replicate(p, p.result, c.After)
+	case p.moved: // the copies of the first attempt may be at nodes that are no owners any more
+		m.takeOver(p, p.result)
+	default:
+		m.finish(p, p.result)
 	}
-	d, ok := after.Difference()
-	return ok && slices.ContainsFunc(d.Delta.Gone, func(t causal.Touched) bool { return t.Dot == made })
+}
+
+// repeat evaluates the second attempt, nil when there is nothing to write. What somebody has seen and replaced is never
+// written again: it would take effect twice. Where that one had not seen either what the write met, and may never do
+// so, ok is false.
+func (e *Evaluator) repeat(at int64, p *pending, row causal.Container) (_ *types.Call, ok bool) {
+	c := e.run(at, p.op, causal.Container{}) // it looks at nothing, so this tells what it writes
+	set, newest := c.After.Flat().Versions, causal.Dot{Actor: p.made.Actor, Seq: max(p.made.Seq, p.newest)}
+	switch {
+	case len(c.Dots) == 0: // this version of the program cannot run it
+		return nil, false
+	case c.Renews:
+		if c.Row = row; !c.Renew(set, newest) {
+			return nil, false
+		}
+		if len(c.Dots) > 0 {
+			return c, true
+		}
+	case edited(row, set, newest):
+		return nil, false
+	case row.Find(p.made) != nil:
+		c = e.run(at, p.op, row)
+		c.Events = c.Events[:0] // they were told
+		return c, len(c.Dots) > 0
+	}
+	return nil, !conflicts(row, at)
+}
+
+// edited reports whether a first attempt, whose dots end with newest, has replaced its key by a collection, as RESTORE
+// does, which was changed since: an element is gone, or its coordinator has written another.
+func edited(row causal.Container, set []causal.Version, newest causal.Dot) bool {
+	gone := 0
+	for i := range set {
+		if set[i].Kind.Element() {
+			gone++
+		}
+	}
+	if gone == 0 {
+		return false
+	}
+	for _, v := range row.Flat().Versions {
+		if v.Kind.Element() && v.Dot.Actor == newest.Actor {
+			if v.Dot.Seq > newest.Seq {
+				return true
+			}
+			gone--
+		}
+	}
+	return gone > 0
 }
 
 // conflicts reports whether several values stand beside each other, elements of a collection aside.

@@ -3,6 +3,7 @@ package coord
 import (
 	"shoal/causal"
 	"shoal/ring"
+	"shoal/wire"
 )
 
 // local is what all parts of a Machine know: the node's settings, its rows, the ring map and the time.
@@ -29,4 +30,15 @@ func (l *local) replicaOf(p ring.Partition) *causal.Replica {
 		return rep
 	}
 	return nil
+}
+
+// unreadable answers an operation whose row is damaged here. A write that was based on a lost row would claim to have
+// seen dots of its own life that it no longer holds: so nothing is written, and whoever takes the row back from another
+// owner begins a new life first. Each refusal beginning one would cost an fsync, the pulls under way, and an actor in
+// the vectors of other rows.
+func (l *local) unreadable(err error) wire.Result {
+	l.Stats.Unreadable++
+	return wire.Result{
+		Status: wire.Failed, Err: "this node's copy of the key is damaged and was not used: " + err.Error(),
+	}
 }

@@ -77,6 +77,7 @@ type pending struct {
 	apart    *causal.Container // the row as it is shown, where there was no room to store it; nil: it is in the store
 	dropped  causal.Clock      // ... and what flushes had dropped at those who have answered
 	made     causal.Dot        // by a SET that was evaluated on one owner's row alone; see again
+	newest   uint64            // the last Seq of the dots that were issued with made, 0: made is the last
 	more     []causal.Dot      // by a claim besides: it may write a collection
 	beside   bool              // a copy met a value that the write had not seen
 	repeated bool

@@ -79,7 +79,8 @@ func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 	}
 	p := m.begin(now, op, o)
 	m.Leases.watch(p, &row)
-	if p.made, p.claim = made, claims; claims {
+	p.made, p.newest = made, c.Dots[len(c.Dots)-1].Seq
+	if p.claim = claims; claims {
 		p.more = slices.Clone(c.Dots[1:])
 	}
 	m.replicate(p, res, row)
@@ -96,17 +97,6 @@ func (m *Machine) readFirst(now int64, op *wire.Op, o origin, row causal.Contain
 		p.early, p.result = true, wire.Reply(c.Reply)
 	}
 	m.ask(now, p, row.Digest())
-}
-
-// unreadable answers an operation whose row is damaged here. A write that was based on a lost row would claim to have
-// seen dots of its own life that it no longer holds: so nothing is written, and whoever takes the row back from another
-// owner begins a new life first. Each refusal beginning one would cost an fsync, the pulls under way, and an actor in
-// the vectors of other rows.
-func (m *Machine) unreadable(err error) wire.Result {
-	m.Stats.Unreadable++
-	return wire.Result{
-		Status: wire.Failed, Err: "this node's copy of the key is damaged and was not used: " + err.Error(),
-	}
 }
 
 // writeNow evaluates a write whose quorum read is done, on the row as it is now.
@@ -137,19 +127,12 @@ func (m *Machine) writeNow(now int64, p *pending) {
 		m.voteAgain(now, p, row.Flat())
 		return
 	}
-	c := m.Eval.run(now+p.drift, p.op, row)
-	if p.wrote() && !stands(row, c.After, p.made) {
-		// who replaced it had not seen either what this write met, and may never do so
-		if at := now + p.drift; conflicts(row, at) || len(c.Dots) > 0 && contested(row, c.After, c.Dots[0], at) {
-			p.result = wire.Result{Status: wire.Uncertain, Reached: 1, Wanted: uint8(quorum(m.cfg.W, p.owners))}
-		}
-		m.finish(p, p.result) // somebody has seen it and replaced it
+	if p.wrote() {
+		m.writeAgain(now+p.drift, p, row)
 		return
 	}
+	c := m.Eval.run(now+p.drift, p.op, row)
 	res := wire.Reply(c.Reply)
-	if c.Renews && p.wrote() { // its own elements are there by now, and not new
-		res = p.result
-	}
 	if len(c.Dots) == 0 { // it has only looked
 		m.confirm(p, res, row.Digest(), row)
 		return
@@ -161,9 +144,6 @@ func (m *Machine) writeNow(now int64, p *pending) {
 	if c.Claims && (m.cfg.Strict || !c.Removes()) {
 		m.finish(p, m.View.unreachable(p.op, p.owners))
 		return
-	}
-	if p.wrote() { // it was told
-		c.Events = c.Events[:0]
 	}
 	m.Eval.keep(p.op, c)
 	if !p.differed && m.answerWithRow(p.op, p.origin(), p.owners, &res, c.After, wire.FlagComplete) {

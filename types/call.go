@@ -58,7 +58,7 @@ type Call struct {
 
 	Looked   bool // what was done or answered depends on what others may hold: a value, or a dot that a context names
 	Replaces bool // what is written replaces all that the coordinator holds
-	Renews   bool // elements were written, whatever was there: that may be done again over what others hold of them
+	Renews   bool // elements were written, whatever was there: see Renew
 	Claims   bool // only one client may be told that this was done
 	Beside   bool // a live value stays beside what is written, which had not seen it
 	// the trial ended before the command took anything from a large collection, and nothing else came of it

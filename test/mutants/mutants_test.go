@@ -31,9 +31,24 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./types", "TestAScanMissesNothingWhileItsKeyShrinks",
 	},
 	{
-		"a field that was replaced is acknowledged beside another value", "coord/write.go",
-		" || len(c.Dots) > 0 && contested(row, c.After, c.Dots[0], at)", "",
+		"a field that was replaced is acknowledged beside another value", "types/renew.go",
+		", !stands && len(dots) > 1:", ":",
 		"./coord", "TestAFieldThatWasReplacedIsUncertainWhileAnotherValueStands",
+	},
+	{
+		"a field that was counted on is written again", "types/renew.go",
+		"case len(dots) > 1:", "default:",
+		"./coord", "TestASecondAttemptUndoesNothing",
+	},
+	{
+		"of a first attempt the first field alone is known", "coord/again.go",
+		"max(p.made.Seq, p.newest)", "p.made.Seq",
+		"./coord", "TestASecondAttemptUndoesNothing",
+	},
+	{
+		"a collection that was edited is placed again", "coord/again.go",
+		"case edited(row, set, newest):", "case false:",
+		"./coord", "TestACollectionThatWasEditedIsNotPlacedAgain",
 	},
 	{
 		"a difference that was held is not written again", "coord/written.go",

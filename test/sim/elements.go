@@ -24,19 +24,20 @@ type collection struct {
 	put               func(name, value string) []string // arguments of add
 	all               []string                          // arguments of show
 	taken             bool                              // remove takes what it finds, and has no arguments
+	renews            bool                              // add is written again where it met another value
 }
 
 var collections = []*collection{
 	{kind: causal.KindHash, add: types.Named("hset"), remove: types.Named("hdel"), show: types.Named("hgetall"),
-		count: types.Named("hlen"),
-		put:   func(name, value string) []string { return []string{name, value} }},
+		count: types.Named("hlen"), renews: true,
+		put: func(name, value string) []string { return []string{name, value} }},
 	{kind: causal.KindSet, add: types.Named("sadd"), remove: types.Named("srem"), show: types.Named("smembers"),
 		count: types.Named("scard"),
 		put:   func(name, _ string) []string { return []string{name} }},
 	{kind: causal.KindSortedSet, add: types.Named("zadd"), remove: types.Named("zrem"), show: types.Named("zrange"),
 		all:   []string{"0", "-1"},
-		count: types.Named("zcard"),
-		put:   func(name, value string) []string { return []string{value[1:], name} }},
+		count: types.Named("zcard"), renews: true,
+		put: func(name, value string) []string { return []string{value[1:], name} }},
 	{kind: causal.KindList, add: types.Named("rpush"), remove: types.Named("lpop"), show: types.Named("lrange"),
 		all: []string{"0", "-1"}, taken: true,
 		count: types.Named("llen"),
@@ -75,6 +76,9 @@ func (w *World) drawElement(key string) *operation {
 	switch x := w.rand.below(100); {
 	case x < 42:
 		op := w.onCollection(as.add, key)
+		if x < 14 && as.renews { // as several clients do, whose writes are combined
+			op.with(as.put(string(rune('a'+(int(name[0]-'a')+1+x%3)%4)), op.value))
+		}
 		return op.with(as.put(name, op.value))
 	case x < 65:
 		op := w.onCollection(as.remove, key)
@@ -161,6 +165,18 @@ func (o *oracle) checkPushed(f *fact, name string, before causal.Container) {
 		v := &before.Versions[i]
 		if other, _ := v.Element(); v.Kind == causal.KindList && v.Live(o.w.now+epochMs) && string(other) >= name {
 			o.w.fail("out of order: op %d puts its item of key %s in front of %s", f.op.id, f.key, o.name(v.Dot))
+		}
+	}
+}
+
+// checkRenewed proves that an operation writes an element twice at most, and the second time over its first value.
+// Where somebody has replaced or removed that, it would take effect twice, and undo what was done in between.
+func (o *oracle) checkRenewed(f *fact, before causal.Container) {
+	name, _ := elementOf(f.value)
+	for _, x := range f.op.facts {
+		if other, _ := elementOf(x.value); x != f && other == name && before.Find(x.dot) == nil {
+			o.w.fail("applied twice: op %d writes %s of key %s again, and its %s was replaced",
+				f.op.id, name, f.key, o.name(x.dot))
 		}
 	}
 }

@@ -229,8 +229,11 @@ func (o *oracle) create(
 	}
 	o.add(f)
 	o.w.nodes[d.node].fresh = append(o.w.nodes[d.node].fresh, dot)
-	renews := op.code == opSet || op.collection != nil && op.code == op.collection.add
-	again := renews && len(op.facts) == 2 && f.seen.has(op.facts[0].n) // over what the first had not seen
+	if as := op.collection; as != nil && as.renews && op.code == as.add && f.kind.Element() {
+		o.checkRenewed(f, before)
+		return
+	}
+	again := op.code == opSet && len(op.facts) == 2 && f.seen.has(op.facts[0].n) // over what the first had not seen
 	if len(op.facts) > 1 && op.code != opExpire && op.code != opPersist && !again && !op.any && !op.claims() {
 		o.w.fail("one operation, two dots: op %d made %d", op.id, len(op.facts))
 	}
