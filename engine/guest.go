@@ -53,7 +53,7 @@ func (s *lives) addReplica(p ring.Partition, state causal.Replica) (*replica, er
 }
 
 // Drop deletes replicas with all their rows: first in the log, so that nothing before that is replayed again, then in
-// the sorted store, where all that there is is older. It answers false, with nothing done, while a checkpoint is under
+// the sorted store, where all that there is is older. It answers false, with none dropped, while a checkpoint is under
 // way, and then keeps the next one waiting for a while. Durable before return; the tick so far is ended with it.
 func (s *lives) Drop(ps ...ring.Partition) (done bool, err error) {
 	for _, p := range ps {
@@ -68,16 +68,25 @@ func (s *lives) Drop(ps ...ring.Partition) (done bool, err error) {
 	if err := s.EndTick(); err != nil {
 		return false, err
 	}
+	if s.dropsWait = true; s.checkpoint != nil { // that tick has filled the log, and rows of theirs may be gathered
+		return false, nil
+	}
 	for _, p := range ps {
 		s.forgetReplica(p)
 	}
-	if err := s.EndDurably(); err != nil {
+	if err := s.push(); err != nil { // the end of a tick might begin a checkpoint
+		return false, err
+	}
+	if err := s.Sync(); err != nil {
 		return false, err
 	}
 	if err := s.eraseDropped(); err != nil { // it is tried again before they are made again, and by Open
 		s.log.Warn("rows of dropped replicas are still in the sorted store", "error", err)
 	}
 	s.dropsWait = false
+	if err := s.EndTick(); err != nil {
+		return false, err
+	}
 	s.beginCheckpoint()
 	return true, nil
 }

@@ -5,9 +5,11 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"shoal/causal"
 	"shoal/ring"
+	"shoal/test/bubble"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -114,4 +116,46 @@ func TestGuestsSurviveABoot(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	must(t, s.Close())
+}
+
+// The tick that Drop ends may fill the log so far that a checkpoint cannot wait. That one writes rows of the replica,
+// so they must not be erased before it has.
+func TestACheckpointThatBeginsInADropBringsNoRowBack(t *testing.T) { bubble.Test(t, checkpointInADrop) }
+
+func checkpointInADrop(t *testing.T) {
+	o := testOptions(vfs.NewMem(), 1, EverySec)
+	o.LogBytes, o.MemoryBytes = 1<<20, 8<<20
+	s := mustOpen(t, o)
+	defer func() { must(t, s.Close()) }()
+	must(t, s.Create(0, 1))
+	n := 0
+	put := func(p ring.Partition) { n++; set(t, s, p, fmt.Sprint("key", n), strings.Repeat("v", 1000), 0) }
+	write := func(p ring.Partition, enough func() bool) {
+		for !enough() {
+			put(p)
+			must(t, s.EndTick())
+			turned(t, s)
+		}
+	}
+	write(0, func() bool { return s.wal.Used(4) })
+	s.dropsWait = true // as after a Drop that met a checkpoint
+	write(1, func() bool { return s.wal.Used(6) })
+	synctest.Wait() // for the next segment
+	for range 200 {
+		put(1)
+	}
+	done, err := s.Drop(0)
+	if must(t, err); !done {
+		dropped(t, s, 0)
+	}
+	settle(t, s, func() bool { return s.checkpoint == nil })
+	must(t, s.Host(causal.GuestPartial, 0))
+	spills := s.Stats().Spills
+	write(1, func() bool { return s.Stats().Spills >= spills+4 })
+	must(t, s.Close())
+	s = mustOpen(t, o)
+	must(t, s.Scan(0, 0, func(r Row) bool {
+		t.Errorf("the new replica has %s of the dropped one", r.Key)
+		return false
+	}))
 }
