@@ -118,7 +118,7 @@ func New(cfg Config, store Store, whole func(ring.Partition) bool) *Machine {
 	}
 	m.owner = responder{
 		local: l, view: &m.View, out: &m.out, promises: &m.Promises, held: heldWrites{keys: map[string]*held{}},
-		refused: map[ring.Partition]causal.Dot{}, forwarded: &m.waiting, released: m.released,
+		refused: refusals{}, forwarded: &m.waiting, released: m.released,
 	}
 	m.Leases.m, m.Promises.m, m.Parts.m = m, m, m
 	return m

@@ -125,6 +125,7 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 	if x.bytes+it.RowSize() > partsMost || !x.Fetch(now, p, from) {
 		return false
 	}
+	m.owner.refused.note(p, it) // what is written over one of its rows must not overtake it
 	late := part{from: from, partition: p, came: now, lacks: lacks}
 	if it.Kind == wire.ItemRow {
 		late.reader = it.ID
@@ -139,27 +140,10 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 // a transaction that is not here: this node has refused that, or was away and answers reads alone.
 func (x *Parts) mayFollow(p ring.Partition, it *wire.Item) bool {
 	m := x.m
-	if d, ok := m.owner.refused[p]; ok {
-		follows := func(r wire.KeyRow) bool { return r.Row.Vector.Covers(d) }
-		if rep := m.replicaOf(p); rep == nil || rep.Clock.Contains(d) {
-			delete(m.owner.refused, p)
-		} else if it.Row.Vector.Covers(d) || slices.ContainsFunc(it.Rows, follows) {
-			return true
-		}
+	if len(m.owner.refused) > 0 && m.owner.refused.precede(m.replicaOf(p), p, it) {
+		return true
 	}
 	return m.cfg.R == 1 && m.View.current != nil && !m.View.current(p)
-}
-
-// noteRefused remembers a transaction that this node does not take: of each partition the first that it still lacks.
-func (r *responder) noteRefused(it *wire.Item) {
-	rep := r.replicaOf(it.Partition)
-	if rep == nil || len(it.Rows) < 2 {
-		return
-	}
-	d := newestOf(it.Life, it.Rows[0].Row)
-	if was := r.refused[it.Partition]; d.Seq > 0 && (was.Actor != d.Actor || rep.Clock.Contains(was)) {
-		r.refused[it.Partition] = d
-	}
 }
 
 // missing is a dot that the rows of an item follow and a replica has not processed, but for what they bring.

@@ -168,3 +168,46 @@ func TestAWriteOverOneRowOfATransactionWaitsForTheOthers(t *testing.T) {
 		}
 	}
 }
+
+// B refuses two transactions. Whatever becomes of the other, it takes no write over one row of the one it still lacks.
+func TestARefusedTransactionIsNotForgottenOverAnother(t *testing.T) {
+	for _, other := range []string{"an earlier one comes after all", "a later one is of another coordinator"} {
+		t.Run(other, func(t *testing.T) {
+			x := newCluster(t)
+			m := x.machines[b]
+			m.Parts.Fetch = func(int64, ring.Partition, ring.NodeID) bool { return true }
+			for i, y := range x.machines {
+				y.cfg.R = 1
+				for j := range x.machines {
+					x.held[[2]int{i, j}] = true
+				}
+			}
+			refused := func(at int, one, two string) []wire.Item {
+				x.begin(at, groupOp(nil, "set "+one+" 1", "set "+two+" 1"))
+				has := x.stores[at].rows
+				rows := []wire.KeyRow{{Key: []byte(one), Row: has[one]}, {Key: []byte(two), Row: has[two]}}
+				all := []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagClaim, Life: newLife(at), Rows: rows}}
+				x.whole[b] = false
+				m.Step(x.now, x.ids[at], all)
+				x.whole[b] = true
+				return all
+			}
+			if other == "an earlier one comes after all" {
+				earlier := refused(a, "{k}c", "{k}d")
+				refused(a, "{k}a", "{k}b")
+				m.Step(x.now, x.ids[a], earlier)
+			} else {
+				refused(a, "{k}a", "{k}b")
+				x.machines[c].Down(x.now, x.ids[a])
+				x.machines[c].View.PassOver(x.ids[b], true)
+				refused(c, "{k}c", "{k}d")
+			}
+			x.held[[2]int{a, b}], x.held[[2]int{b, a}] = false, false
+			more := op("append", "2")
+			more.Key = []byte("{k}a")
+			if x.begin(a, more); len(x.torn()) > 0 {
+				t.Fatalf("torn at %v", x.torn())
+			}
+		})
+	}
+}

@@ -15,9 +15,9 @@ type responder struct {
 	view      *View
 	out       *sender
 	promises  *Promises
-	held      heldWrites                    // differences that came too early
-	overdrawn int                           // see lastCopy
-	refused   map[ring.Partition]causal.Dot // of a transaction: see Parts.mayFollow
+	held      heldWrites // differences that came too early
+	overdrawn int        // see lastCopy
+	refused   refusals   // see Parts.mayFollow
 
 	// A difference that is held may be the outcome of a write that was forwarded from here.
 	forwarded *waiting

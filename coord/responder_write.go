@@ -120,8 +120,8 @@ func (r *responder) onFlush(from ring.NodeID, it *wire.Item) {
 
 // acknowledge answers a copy if anybody waits for that.
 func (r *responder) acknowledge(from ring.NodeID, it *wire.Item, f wire.Flags) {
-	if f&wire.FlagRefused != 0 {
-		r.noteRefused(it)
+	if f&wire.FlagRefused != 0 && r.replicaOf(it.Partition) != nil {
+		r.refused.note(it.Partition, it)
 	}
 	switch {
 	case it.ID == 0:
