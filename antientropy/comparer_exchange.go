@@ -1,6 +1,7 @@
 package antientropy
 
 import (
+	"errors"
 	"slices"
 
 	"shoal/causal"
@@ -296,7 +297,7 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 		row = causal.Container{}
 		// What an only owner wrote after a former replica had stopped was in the damaged row alone, and is lost.
 		// Nothing better than the former's row will ever come, and that is about to be deleted.
-		if owners := m.ring.OwnersOf(p); len(owners) == 1 && owners[0] == m.cfg.Self {
+		if errors.Is(err, causal.ErrUnreadable) && m.lastCopyAt(p, m.now.peer) {
 			settled, theirs = true, &rep.Clock
 		}
 	}
@@ -339,6 +340,22 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 		m.Stats.Lost++
 	}
 	return out.Lost > 0 || err != nil
+}
+
+// lastCopyAt reports whether this node is a partition's only owner, and nobody gave a place of it up after a peer did.
+// Who did may have what was acknowledged in between.
+func (m *Comparer) lastCopyAt(p ring.Partition, peer ring.NodeID) bool {
+	if owners := m.ring.OwnersOf(p); len(owners) != 1 || owners[0] != m.cfg.Self {
+		return false
+	}
+	if m.ring.Left != nil {
+		for _, id := range slices.Backward(m.ring.Left[p]) {
+			if !m.ring.Lost(id) {
+				return id == peer
+			}
+		}
+	}
+	return true
 }
 
 // lacks reports whether an owner's row may have lost something that a former replica's has: a version that is neither

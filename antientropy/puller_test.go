@@ -1,6 +1,7 @@
 package antientropy
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,6 +21,7 @@ type memory struct {
 	broken  bool // the log breaks off
 	synced  *causal.Clock
 	full    bool
+	passing error // what damaged rows answer instead: they are sound, and cannot be read for now
 }
 
 func (s *memory) Replica(ring.Partition) *causal.Replica { return &s.replica }
@@ -41,7 +43,7 @@ func (s *memory) sync() {
 
 func (s *memory) Row(_ ring.Partition, _ ring.Slot, key []byte) (causal.Container, error) {
 	if s.damaged[string(key)] {
-		return causal.Container{}, errors.New("checksum")
+		return causal.Container{}, cmp.Or(s.passing, causal.ErrUnreadable)
 	}
 	return s.replica.View(s.rows[string(key)]), nil
 }

@@ -2,6 +2,7 @@ package antientropy
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"shoal/causal"
@@ -136,7 +137,7 @@ func (m *Refiller) takeRow(rep *causal.Replica, f *fill, s *sweep, r *wire.KeyRo
 	if err != nil {
 		m.Stats.Unreadable++
 		if !s.clock.Covers(&rep.Clock) {
-			f.left = true
+			f.left = f.left || m.waitsForRow(p, err)
 			return
 		}
 		var fresh []causal.Dot
@@ -157,6 +158,12 @@ func (m *Refiller) takeRow(rep *causal.Replica, f *fill, s *sweep, r *wire.KeyRo
 	if len(a.Fresh) > 0 || !causal.Same(row, a.Row) {
 		m.store.Put(p, r.Slot, r.Key, a.Row, a.Fresh)
 	}
+}
+
+// waitsForRow reports whether a row that was not read, and whose source is behind this replica, is worth another pass.
+// The sources of an only owner never catch up: its damaged row is left to the comparison, which follows the fill.
+func (m *Refiller) waitsForRow(p ring.Partition, err error) bool {
+	return !m.sole(p) || !errors.Is(err, causal.ErrUnreadable)
 }
 
 // sweepOn looks at more rows here, as the budget allows, and ends the range when all have been looked at.
@@ -204,7 +211,8 @@ func (m *Refiller) sweepSome(f *fill, s *sweep, limit int) (done, ok bool) {
 			}
 			if err != nil {
 				m.Stats.Unreadable++
-				f.left = f.left || !s.clock.Covers(&m.store.Replica(f.partition).Clock)
+				f.left = f.left ||
+					!s.clock.Covers(&m.store.Replica(f.partition).Clock) && m.waitsForRow(f.partition, err)
 				return // the comparison of replicas mends it
 			}
 			if left := s.strip(row, causal.Container{}); len(left.Versions) < len(row.Versions) {

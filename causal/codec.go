@@ -18,6 +18,9 @@ const (
 // ErrMalformed is wrapped by every decoding error.
 var ErrMalformed = errors.New("malformed causal encoding")
 
+// ErrUnreadable is wrapped by what a store answers about bytes that are damaged. Its other errors may pass.
+var ErrUnreadable = errors.New("unreadable")
+
 // ErrLater is wrapped, too, where the encoding is of a form that this program does not know: a later version of it may.
 var ErrLater = errors.New("of a form that this version of the program does not know")
 

@@ -2,7 +2,6 @@ package format
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
 
@@ -17,7 +16,7 @@ const (
 )
 
 // ErrUnreadable is wrapped by every answer about bytes that fail their checksum or do not decode.
-var ErrUnreadable = errors.New("unreadable")
+var ErrUnreadable = causal.ErrUnreadable
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 

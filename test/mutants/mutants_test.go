@@ -76,7 +76,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAWriteOverOneRowOfATransactionWaitsForTheOthers",
 	},
 	{
-		"a transaction never waits for one that was refused", "coord/parts.go",
+		"a transaction never waits for one that was refused", "coord/refusals.go",
 		"slices.ContainsFunc(it.Rows, follows)", "follows == nil",
 		"./coord", "TestAWriteOverOneRowOfATransactionWaitsForTheOthers",
 	},
@@ -99,6 +99,36 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"an only owner waits for a better copy than the last", "antientropy/comparer_exchange.go",
 		"settled, theirs = true, &rep.Clock", "",
 		"./test/sim", "TestWhoStaysAloneMendsADamagedRowByTheLastCopy",
+	},
+	{
+		"an only owner takes the row of who left first", "antientropy/comparer_exchange.go",
+		"return id == peer", "return true",
+		"./test/sim", "TestWhoStaysAloneMendsADamagedRowByWhoLeftLast",
+	},
+	{
+		"an only owner waits for its source to catch up", "antientropy/refill_merge.go",
+		"return !m.sole(p) ||", "return true ||",
+		"./test/sim", "TestADamagedRowDoesNotHoldUpTheFillOfAnOnlyOwner",
+	},
+	{
+		"refused transactions end with the first", "coord/refusals.go",
+		"max(x.last, d.Seq)", "x.last",
+		"./coord", "TestARefusedTransactionIsNotForgottenOverAnother",
+	},
+	{
+		"refused transactions are of one life", "coord/refusals.go",
+		"len(list)+1-MaxOwners", "len(list)",
+		"./coord", "TestARefusedTransactionIsNotForgottenOverAnother",
+	},
+	{
+		"a replica is dropped under a checkpoint", "engine/guest.go",
+		"true; s.checkpoint != nil", "true; false",
+		"./engine", "TestACheckpointThatBeginsInADropBringsNoRowBack",
+	},
+	{
+		"every error of a store is damage", "antientropy/comparer_exchange.go",
+		"errors.Is(err, causal.ErrUnreadable)", "errors.Is(err, err)",
+		"./antientropy", "TestAnOnlyOwnerKeepsARowThatItCannotReadForNow",
 	},
 	{
 		"a claim wins behind a later holder", "coord/claim.go",

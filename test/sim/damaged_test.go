@@ -3,6 +3,7 @@ package sim
 import (
 	"testing"
 
+	"shoal/types"
 	"shoal/wire"
 )
 
@@ -119,4 +120,54 @@ func TestWhoStaysAloneMendsADamagedRowByNothing(t *testing.T) {
 	h.lose = nil
 	h.until("it has left", func() bool { return h.gone(x) })
 	h.do(b, opSet)
+}
+
+// Two owners leave, one after the other, and in between a key is written. Who stays cannot read that row, and is
+// compared first with the one that left first.
+func TestWhoStaysAloneMendsADamagedRowByWhoLeftLast(t *testing.T) {
+	for _, code := range []types.Code{opSet, opDel} {
+		h := mover(t, func(c *Config) { compared(c); c.members, c.start, c.reapEvery = 3, 3, 100 })
+		b, last, first := h.owner(0), h.owner(1), h.owner(2)
+		h.do(b, opSet)
+		h.advance(h.now + 500)
+		h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.ItemHashed) }
+		h.leaving(b, first)
+		h.until("two are left", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 2 })
+		h.advance(h.now + 200)
+		want := h.do(b, code).value
+		h.damageAt(b, h.keys[0])
+		h.leaving(b, last)
+		h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
+		for range 2 {
+			h.ask(b, opSet, h.keys[1])
+		}
+		h.syncAll()
+		h.advance(h.now + 2000)
+		h.lose = func(_, to int, frame []byte) bool { return to == last && h.carries(frame, wire.ItemHashed) }
+		h.advance(h.now + 4000)
+		h.lose = nil
+		h.until("both have left", func() bool { return h.gone(first) && h.gone(last) })
+		if r := h.do(b, opGet).result; r.Found() != (code == opSet) || r.Found() && string(r.Value) != want {
+			t.Errorf("after %s the key is %q", codeName(code), r.Value)
+		}
+		h.holds()
+	}
+}
+
+// Who stays alone has written since, so that the one that it is filled from is behind for good.
+func TestADamagedRowDoesNotHoldUpTheFillOfAnOnlyOwner(t *testing.T) {
+	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
+	b, x := h.owner(0), h.owner(1)
+	written := h.do(b, opSet)
+	h.leaving(b, x)
+	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
+	for range 2 {
+		h.ask(b, opSet, h.keys[1])
+	}
+	h.damageAt(b, h.keys[0])
+	h.nodes[b].Refiller.Behind(h.nodes[b].now(), 0, 0)
+	h.until("it acts again, and the other has left", func() bool { return h.acts(b) && h.gone(x) })
+	if r := h.do(b, opGet); string(r.result.Value) != written.value {
+		t.Fatalf("the key is %q", r.result.Value)
+	}
 }

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"errors"
 	"maps"
 	"slices"
 
@@ -396,7 +395,7 @@ func (d *disk) EndDurably() error {
 	return nil
 }
 
-var errDamaged = errors.New("damaged")
+var errDamaged = causal.ErrUnreadable
 
 // Walk shows the rows as they are when it begins.
 func (d *disk) Walk(p ring.Partition, _ bool) antientropy.Walk {

@@ -1,0 +1,26 @@
+package antientropy
+
+import (
+	"errors"
+	"testing"
+
+	"shoal/causal"
+	"shoal/wire"
+)
+
+// An only owner takes an older row for one that is damaged, and not for one that it will read again in a moment.
+func TestAnOnlyOwnerKeepsARowThatItCannotReadForNow(t *testing.T) {
+	for _, passing := range []error{nil, errors.New("too many open files")} {
+		x := newCircle(t, 1, nil)
+		s, m := x.stores[0], x.comparers[0]
+		x.write(0, "k")
+		older := wire.KeyRow{Slot: 7, Key: []byte("k"), Row: s.rows["k"]}
+		x.write(0, "k")
+		s.damaged["k"], s.passing = true, passing
+		m.now = &exchange{peer: 2}
+		m.repair(x.now, &s.replica, &older, &causal.Clock{}, false)
+		if taken := causal.Same(s.rows["k"], older.Row); taken != (passing == nil) {
+			t.Errorf("after the error %v the older row is taken: %v", passing, taken)
+		}
+	}
+}
