@@ -50,6 +50,9 @@ func (m *Member) Pace(now, late int64, served bool) {
 
 func (p *pace) alone(now int64) bool { return now-p.lastClient > aloneAfter }
 
+// MindsClients reports whether repair takes small steps, since this node or a peer has served clients lately.
+func (m *Member) MindsClients(now int64) bool { return !m.pace.alone(now) }
+
 // PacePercent is how much of its full pace repair has.
 func (m *Member) PacePercent() int { return 100 * m.pace.share / fullPace }
 

@@ -82,7 +82,8 @@ type Status struct {
 	Moving           int // partitions that are to get other owners
 	Former           int // replicas that this node holds without a place, until every owner has what they hold
 
-	PacePercent int // share of its full pace that repair has at the moment: clients come first
+	PacePercent  int  // share of its full pace that repair has at the moment: clients come first
+	MindsClients bool // of this node or of a peer: fills and walks take small steps
 
 	Peers []PeerStatus
 }
@@ -125,7 +126,8 @@ func (n *Node) Status() Status {
 		ClockOff: n.mu.Clock.Off(), Displaced: n.mu.displaced,
 		DiskFull: n.mu.Full(), Unsupported: n.mu.Unsupported, FramesSent: n.mu.frames,
 		Pending: n.mu.Coord.Pending(), PacePercent: n.mu.PacePercent(), Combined: n.mu.batches.combiner.Saved,
-		Coord: n.mu.Coord.Stats, Pull: n.mu.Puller.Stats, Compare: n.mu.Comparer.Stats,
+		MindsClients: n.mu.MindsClients(n.now()),
+		Coord:        n.mu.Coord.Stats, Pull: n.mu.Puller.Stats, Compare: n.mu.Comparer.Stats,
 		CompareAgeMs: n.mu.Comparer.Age(n.now()), CompareDue: n.mu.Comparer.Due(n.now()),
 	}
 	st.rates, st.peak = rates, peak

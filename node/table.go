@@ -231,6 +231,8 @@ var numbers = []number{
 	{"repair", "repair_pace_percent", percent,
 		"Share of its full pace that repair has: it makes room when clients wait.",
 		func(s *Status) any { return s.PacePercent }},
+	{"repair", "repair_minds_clients", flag, "Fills and walks take small steps, since this node or a peer has clients.",
+		func(s *Status) any { return s.MindsClients }},
 	{"repair", "repair_filling", gauge, "Replicas of this node that are being filled.",
 		func(s *Status) any { return s.Refill.Filling }},
 	{"repair", "repair_filled", counter, "Replicas that were filled.", func(s *Status) any { return s.Refill.Ended }},

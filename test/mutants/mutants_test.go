@@ -131,6 +131,11 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./antientropy", "TestAnOnlyOwnerKeepsARowThatItCannotReadForNow",
 	},
 	{
+		"a node keeps to itself that it has clients", "node/tick.go",
+		"if n.mu.demand.busy {", "if false {",
+		"./test/cluster", "TestRepairMindsTheClientsOfAPeer",
+	},
+	{
 		"a claim wins behind a later holder", "coord/claim.go",
 		"case len(c.Dots) > 0 && overtaken(mine, rest):", "case false:",
 		"./coord", "TestAClaimDoesNotWinBehindALaterHolder",

@@ -1,0 +1,34 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+)
+
+// One node coordinates all writes, and its peers only take copies, as a newcomer does. That there are clients they are
+// told in the headers of those frames.
+func TestRepairMindsTheClientsOfAPeer(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		w.three()
+		c := w.clusterClient(w.all...)
+		for _, load := range []struct {
+			pause time.Duration
+			mind  int
+		}{{2 * time.Millisecond, 3}, {50 * time.Millisecond, 1}} {
+			for end := time.Now().Add(2 * time.Second); time.Now().Before(end); time.Sleep(load.pause) {
+				if err := c.Set(background, "k", "v", 0).Err(); err != nil {
+					t.Fatal(err)
+				}
+			}
+			mind := 0
+			for _, m := range w.all {
+				if m.status().MindsClients {
+					mind++
+				}
+			}
+			if mind != load.mind {
+				t.Errorf("with a write every %v, %d nodes mind clients instead of %d", load.pause, mind, load.mind)
+			}
+		}
+	})
+}
