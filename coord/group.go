@@ -352,7 +352,8 @@ func (m *Machine) voteOnGroupAgain(now int64, p *pending) {
 		rest[i] = row.Discard(ours)
 		found += len(row.Versions) - len(rest[i].Versions)
 		if at := g.copied[i]; at >= 0 {
-			alone = alone && len(row.Versions) == len(copies[at].Row.Versions)
+			alone = alone && len(row.Versions) == len(copies[at].Row.Versions) &&
+				untouched(row, copies[at].Row, p.made.Actor)
 			copies[at].Row = row
 		}
 	}

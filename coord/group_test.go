@@ -239,3 +239,26 @@ func TestADamagedRowOfAGroup(t *testing.T) {
 	x.expect(x.do(a, groupOp(nil, "set {k}a 2", "get {k}b")), wire.Failed)
 	x.group(c, "1 1", "get {k}a", "get {k}b")
 }
+
+// race has A and B, which do not see each other, begin an operation each at the same moment. C sees both.
+func (x *cluster) race(atA, atB wire.Op) (ofA, ofB wire.Result) {
+	x.machines[a].Down(x.now, x.ids[b])
+	x.machines[b].Down(x.now, x.ids[a])
+	x.giveUp()
+	x.machines[a].Exec(x.now, 1001, []wire.Op{atA})
+	x.machines[b].Exec(x.now, 1002, []wire.Op{atB})
+	x.settle()
+	x.wait(2000)
+	return x.done[1001], x.done[1002]
+}
+
+// The hash has as many versions after both as after one.
+func TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone(t *testing.T) {
+	x := newCluster(t)
+	x.group(a, "2", "hset {k}a f 0 g 0")
+	marks := map[string][]byte{"{k}a": x.mark("{k}a")}
+	one, two := x.race(groupOp(marks, "hset {k}a f 1"), groupOp(marks, "hset {k}a g 1"))
+	if (one.Form == types.Raw) == (two.Form == types.Raw) {
+		t.Fatalf("%s and %s", replies(one), replies(two))
+	}
+}
