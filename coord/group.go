@@ -375,6 +375,9 @@ func (m *Machine) voteOnGroupAgain(now int64, p *pending) {
 		return
 	}
 	res := wire.Reply(m.Eval.space.Reply)
+	if len(g.keys) > len(rest) { // the reply goes by keys that no quorum was asked for
+		g.keys, res = g.keys[:len(rest)], status(wire.Uncertain)
+	}
 	m.withdrawGroup(p, rest)
 	m.finish(p, res)
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/ring"
+	"shoal/script"
 	"shoal/types"
 	"shoal/wire"
 )
@@ -260,5 +262,25 @@ func TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone(t *testing.T) {
 	one, two := x.race(groupOp(marks, "hset {k}a f 1"), groupOp(marks, "hset {k}a g 1"))
 	if (one.Form == types.Raw) == (two.Form == types.Raw) {
 		t.Fatalf("%s and %s", replies(one), replies(two))
+	}
+}
+
+// The script looks at a key that it has not declared, and only when the lock is taken. No quorum was asked for that.
+func TestARefusedScriptThatFindsMoreKeysIsTakenBack(t *testing.T) {
+	const lock = `if redis.call('setnx', KEYS[1], 'token') == 1 then return 1 end
+		return redis.call('get', KEYS[1] .. ':holder')`
+	x := newCluster(t)
+	for _, m := range x.machines {
+		m.Eval.space.Rules.Scripts = &script.Evaluator{
+			Compile: script.Compile, Limits: script.Limits{Steps: 1000, Bytes: 1 << 20},
+		}
+	}
+	take := op("eval", lock, "1", "{k}a")
+	take.Key, take.Slot = take.Args[2], ring.SlotOf(take.Args[2])
+	one, two := x.race(take, take)
+	x.expect(one, wire.OK)
+	x.expect(two, wire.Uncertain)
+	if n := x.stores[b].rows["{k}a"].LiveCount(x.now); n != 1 {
+		t.Fatalf("%d values", n)
 	}
 }
