@@ -1,6 +1,8 @@
 package coord
 
 import (
+	"slices"
+
 	"shoal/causal"
 	"shoal/types"
 	"shoal/wire"
@@ -81,6 +83,8 @@ func (e *Evaluator) repeat(at int64, p *pending, row causal.Container) (_ *types
 		}
 	case edited(row, set, newest):
 		return nil, false
+	case builtOn(row, p.made, newest):
+		return nil, false
 	case row.Find(p.made) != nil:
 		c = e.run(at, p.op, row)
 		c.Events = c.Events[:0] // they were told
@@ -110,6 +114,16 @@ func edited(row causal.Container, set []causal.Version, newest causal.Dot) bool 
 		}
 	}
 	return gone > 0
+}
+
+// builtOn reports whether somebody may have seen a first attempt, whose dots end with newest, and changed the key
+// without replacing it: INCR leaves a string in place, and EXPIRE elements. What has seen it has a larger clock.
+func builtOn(row causal.Container, made, newest causal.Dot) bool {
+	first := row.Find(made)
+	return first != nil && slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
+		own := v.Dot.Actor == newest.Actor && v.Dot.Seq <= newest.Seq
+		return (v.Kind == causal.KindCount || v.Ending()) && !own && v.HLC > first.HLC
+	})
 }
 
 // conflicts reports whether several values stand beside each other, elements of a collection aside.

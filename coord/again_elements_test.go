@@ -103,3 +103,29 @@ func TestACollectionThatWasEditedIsNotPlacedAgain(t *testing.T) {
 		}
 	}
 }
+
+// INCR leaves the version of a SET in place, and EXPIRE those of a collection.
+func TestWhatWasBuiltOnIsNotWrittenAgain(t *testing.T) {
+	old := causal.Version{
+		Dot: causal.Dot{Actor: newLife(c), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("5"),
+	}
+	for _, h := range []struct {
+		write, between wire.Op
+		read, want     string
+	}{
+		{plainSet("10"), op("incr"), "get", "11"},
+		{chain("set v", "del", "hset f 1"), op("expire", "100"), "ttl", "100"},
+	} {
+		for _, entry := range []int{a, b} {
+			x := missedByA(t, "", 0, old)
+			x.machines[entry].Exec(x.now, 1000, []wire.Op{h.write})
+			if entry != a {
+				x.hand(entry, a)
+			}
+			x.atOnce(h.between)
+			if got := replies(x.do(a, chain(h.read))); got != h.want {
+				t.Errorf("at %d: %s answers %s, want %s", entry, h.read, got, h.want)
+			}
+		}
+	}
+}
