@@ -2,6 +2,7 @@ package coord
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"shoal/causal"
@@ -27,12 +28,12 @@ func (m *Machine) claim(p *pending, c *types.Call) {
 		c.Events = c.Events[:0]
 	}
 	m.Eval.keep(p.op, c)
-	if !p.wrote() && !p.differed && len(c.Dots) == 1 &&
+	if !p.wrote() && !p.differed && !c.Mixed && len(c.Dots) == 1 &&
 		m.answerWithRow(p.op, p.origin(), p.owners, &res, c.After, wire.FlagClaim) {
 		m.forget(p)
 		return
 	}
-	p.claim, p.made, p.more = true, c.Dots[0], slices.Clone(c.Dots[1:])
+	p.claim, p.mixed, p.made, p.more = true, c.Mixed, c.Dots[0], slices.Clone(c.Dots[1:])
 	m.replicate(p, res, c.After)
 }
 
@@ -55,6 +56,14 @@ func (m *Machine) voteAgain(now int64, p *pending, row causal.Container) {
 	mine := row.Find(p.made)
 	if mine == nil || !m.View.majority(p.op.Partition, p.owners) { // somebody built on it, or nobody can decide
 		m.finish(p, status(wire.Uncertain))
+		return
+	}
+	if p.mixed { // the row without its versions is not what it found
+		if untouched(row, *cmp.Or(p.all, &p.row), p.made.Actor) {
+			m.replicate(p, p.result, row)
+		} else {
+			m.finish(p, status(wire.Uncertain))
+		}
 		return
 	}
 	removal := mine.Kind == causal.KindTombstone

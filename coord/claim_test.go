@@ -161,3 +161,40 @@ func TestAClaimDoesNotWinBehindALaterHolder(t *testing.T) {
 		t.Fatalf("FENCE is %q after %q", second, first)
 	}
 }
+
+// What a pipeline has overwritten beside its claim is not in the row on which a refused claim is decided again.
+func TestAChainThatClaimsAndOverwritesIsNotDecidedAgain(t *testing.T) {
+	for name, h := range map[string]struct {
+		before, other, write wire.Op
+		read, want           string
+	}{
+		"a count": {
+			op("hset", "n", "10"), op("hset", "g", "1"), chain("expire 100", "hsetnx f 1", "hincrby n 1"),
+			"hget n", "11",
+		},
+		"a removal": {op("hset", "g", "1"), op("hset", "g", "2"), chain("hsetnx f 1", "hdel g"), "hget g", "nil"},
+		"a string":  {plainSet("old"), op("del"), chain("getdel", "set new"), "get", "new"},
+	} {
+		t.Run(name+" after the other", func(t *testing.T) {
+			x := newCluster(t)
+			x.do(a, h.before)
+			x.down(a)
+			x.machines[b].Drift(100)
+			x.expect(x.do(b, h.other), wire.OK)
+			x.machines[a].Up(x.ids[c])
+			x.machines[c].Up(x.ids[a])
+			r := x.do(a, h.write)
+			if got := replies(x.do(a, chain(h.read))); got != h.want || r.Status != wire.OK {
+				t.Errorf("after %s: %s answers %s, want %s", replies(r), h.read, got, h.want)
+			}
+		})
+		t.Run(name+" beside the other", func(t *testing.T) {
+			x := newCluster(t)
+			x.do(a, h.before)
+			var g types.Group // it reads first, too: so it is written between the read and the vote
+			g.Add(h.other.Code, h.other.Key, h.other.Args)
+			_, r := x.race(wire.Op{Code: g.Code, Key: h.other.Key, Args: g.Args}, h.write)
+			x.expect(r, wire.Uncertain)
+		})
+	}
+}

@@ -82,6 +82,7 @@ type pending struct {
 	beside   bool              // a copy met a value that the write had not seen
 	repeated bool
 	claim    bool             // see there
+	mixed    bool             // of a claim: see types.Call.Mixed
 	row      causal.Container // of a claim: as it was evaluated. What was merged since its writer had not seen
 	// of a claim whose row differs: all of what was evaluated, for who lacks what the difference follows
 	all *causal.Container

@@ -49,6 +49,10 @@ func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 		m.readFirst(now, op, o, row, nil)
 		return
 	}
+	if !alone && c.Mixed { // if it was refused it could not be decided again
+		m.readFirst(now, op, o, row, c)
+		return
+	}
 	claims := !alone && c.Claims && m.View.majority(op.Partition, owners)
 	if !alone && c.Looked && !claims { // a vote tells what a quorum would
 		if !m.Leases.leads(op.Partition) || len(c.Dots) == 0 && !m.Leases.heldByR(op.Partition, op.Key, &row) {

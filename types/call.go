@@ -60,6 +60,7 @@ type Call struct {
 	Replaces bool // what is written replaces all that the coordinator holds
 	Renews   bool // elements were written, whatever was there: see Renew
 	Claims   bool // only one client may be told that this was done
+	Mixed    bool // a chain Claims, and also writes over what was there, which cannot be taken back
 	Beside   bool // a live value stays beside what is written, which had not seen it
 	// the trial ended before the command took anything from a large collection, and nothing else came of it
 	Broken bool
@@ -106,7 +107,7 @@ func (c *Call) begin() {
 	c.Reply, c.After, c.Dots, c.Stamp = Reply{}, causal.Container{}, c.Dots[:0], c.HLC
 	c.Looked, c.Replaces, c.Renews, c.Claims, c.Beside, c.Broken, c.Events = false, false, false, false, false, false,
 		c.Events[:0]
-	c.Row = c.Row.Steady(c.Now)
+	c.Row, c.Mixed = c.Row.Steady(c.Now), false
 }
 
 // shown is the value that a plain read answers, nil when there is none.

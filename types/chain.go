@@ -67,7 +67,7 @@ func (c *Call) runSeveral() {
 		c.fail(errText)
 	}
 	one.Dots, one.Events, one.Trial, one.Streams = nil, nil, false, false
-	args := c.Args
+	args, writes, overwrites := c.Args, 0, false
 	for i := 0; len(args) > 0; i++ {
 		if e := one.Row.Elements; e != nil && i%causal.TouchMost == 0 {
 			touch(e, args, c.Code.Write())
@@ -96,12 +96,14 @@ func (c *Call) runSeveral() {
 		if len(one.Dots) == 0 {
 			continue
 		}
+		writes, overwrites = writes+1, overwrites || one.Replaces || !one.Claims
 		c.Replaces = c.Replaces || one.Replaces
 		c.Renews = one.Renews && (c.Renews || len(c.Dots) == 0)
 		c.After, c.Dots, c.Stamp = one.After, append(c.Dots, one.Dots...), one.Stamp
 		one.Row, one.HLC = one.After, one.Stamp
 		one.Last.Seq += uint64(len(one.Dots))
 	}
+	c.Mixed = c.Claims && writes > 1 && overwrites && c.Row.Shown(c.Now) != nil
 	c.Reply = Reply{Form: Raw, Value: replies}
 	if len(c.Dots) > 0 {
 		next := c.Last
