@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/rows"
 	"shoal/ring"
@@ -14,6 +15,9 @@ type Sampled struct {
 	// how little it is needed, by what Remember says: the more the less. Rows that left memory are needed least
 	Idle int64
 }
+
+// Lasts reports whether a row has a value that never expires, so that Sample does not take it for an expiring one.
+func Lasts(row causal.Container) bool { return summarize(row).until == forever }
 
 // outOfMemory is above every Idle of a row in memory.
 const outOfMemory = 1 << 24

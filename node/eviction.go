@@ -224,8 +224,8 @@ func (x *evictor) chooseVictims() (ops []wire.Op) {
 			continue
 		}
 		row, err := x.n.store.Look(v.partition, v.slot, []byte(v.key))
-		if err != nil {
-			continue
+		if err != nil || x.n.settings.MemoryPolicy.Load().Expiring && engine.Lasts(row) {
+			continue // it may have been in the pool for long
 		}
 		chosen[v.key] = true
 		ops = append(ops, wire.Op{Code: types.Evict, Key: []byte(v.key), Args: [][]byte{markOf(row, x.n.wall())}})

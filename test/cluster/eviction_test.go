@@ -149,3 +149,26 @@ func TestUsesAreRestored(t *testing.T) {
 		})
 	}
 }
+
+// Keys that were seen as candidates, and have lost their end since, are no candidates any more.
+func TestAKeyThatExpiresNoMoreIsNotEvicted(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		c := clients(w.three(limited("volatile-lru")))[0]
+		value := strings.Repeat("x", 900)
+		for i := range 300 {
+			do(t, c, "SET", fmt.Sprint("key", i), value, "EX", 1000)
+		}
+		w.below(w.all...)
+		exists := []any{"EXISTS"}
+		for i := range 300 {
+			if key := fmt.Sprint("key", i); do(t, c, "PERSIST", key) == int64(1) {
+				exists = append(exists, key)
+			}
+		}
+		do(t, c, "SET", "large", strings.Repeat(value, 100))
+		time.Sleep(5 * time.Second)
+		if left := do(t, c, exists...); left != int64(len(exists)-1) {
+			t.Fatalf("%d keys without an end are left of %d", left, len(exists)-1)
+		}
+	})
+}
