@@ -106,11 +106,16 @@ var crossing = map[string]func(c *Conn, args [][]byte) wire.Result{
 func readGroups(c *Conn, args [][]byte) wire.Result {
 	cmd := c.Server().Commands().Lookup(args[0]).Data
 	var all types.Streams
+	taken := false // entries, which the same call would not be given again
 	for call := range types.EachStream(args[1:]) {
 		r := c.run(acrossOp(c, cmd, append(args[:1:1], call...)))
 		if r.Status != wire.OK {
+			if taken && r.Status != wire.Uncertain {
+				break // they are answered, and a call that takes nothing says it
+			}
 			return r // what was given before stays pending
 		}
+		taken = taken || !r.Missed() && string(call[len(call)-1]) == ">"
 		all.Add(r.Value)
 	}
 	return wire.Reply(all.Reply())

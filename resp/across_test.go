@@ -3,6 +3,8 @@ package resp
 import (
 	"io"
 	"testing"
+
+	"shoal/wire"
 )
 
 // The replies are those of Redis 7.0.15, which is no cluster. Keys of one slot are one operation.
@@ -83,4 +85,16 @@ func TestATransactionIsOneOperationPerSlot(t *testing.T) {
 	if len(b.seen) != 2 {
 		t.Errorf("%d operations for keys of 2 slots", len(b.seen))
 	}
+}
+
+// What a group was given it is not given again: so it is answered, and the next call says what is wrong.
+func TestEntriesThatWereTakenAreAnsweredWhenAnotherStreamFails(t *testing.T) {
+	b := newCmdBackend()
+	b.fails["k"] = wire.Result{Status: wire.NoReplicas}
+	const read, failed = "XREADGROUP GROUP g c NOACK STREAMS ", "-NOREPLICAS Not enough good replicas to write."
+	cmdConnect(t, b).dialogue([]cmdCase{
+		{"XGROUP CREATE a g 0 MKSTREAM", "+OK"}, {"XADD a 1 f v", `"1-0"`},
+		{read + "a k > >", `[["a" [["1-0" ["f" "v"]]]]]`}, {read + "a k > >", failed}, {read + "a k 0 0", failed},
+		{"XADD a 2 f v", `"2-0"`}, {read + "a nosuch > >", `[["a" [["2-0" ["f" "v"]]]]]`},
+	})
 }
