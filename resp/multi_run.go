@@ -206,7 +206,7 @@ func (e *execution) start(w *Writer, t *transaction) (ran int, ok bool) {
 		compared++
 	}
 	if compared > 0 {
-		elsewhere := slices.ContainsFunc(e.works[1:], func(x work) bool { return x.writes }) || e.wrote
+		elsewhere := slices.ContainsFunc(e.works[1:], func(x work) bool { return x.writes })
 		if compared == 1 && !elsewhere {
 			ran = 1
 			e.exec(0, 1)

@@ -60,3 +60,14 @@ func TestWatch(t *testing.T) {
 	other.ask("SET g 1")
 	c.dialogue([]cmdCase{{"MULTI", "+OK"}, {"SET g 2", "+QUEUED"}, {"EXEC", "nil"}, {"GET g", `"1"`}})
 }
+
+// Nobody's write can come between the two.
+func TestWatchedKeysAreComparedWhereTheyAreWrittenWhateverIsReadBehind(t *testing.T) {
+	b := newCmdBackend()
+	cmdConnect(t, b).dialogue([]cmdCase{
+		{"WATCH k", "+OK"}, {"MULTI", "+OK"}, {"SET k 1", "+QUEUED"}, {"DBSIZE", "+QUEUED"}, {"EXEC", "[+OK :1]"},
+	})
+	if len(b.seen) != 2 {
+		t.Errorf("%d operations for WATCH and EXEC", len(b.seen))
+	}
+}
