@@ -22,7 +22,7 @@ func (c *Conn) runTransaction(t *transaction, w *Writer) {
 	for _, q := range t.queue {
 		args := t.args[first:q.last:q.last]
 		first = q.last
-		apart := q.apart() || q.cmd.Data != nil && q.cmd.Data.Across != nil && !c.oneSlot(q.cmd.Data, args)
+		apart := c.apart(q.cmd, args)
 		if apart && !e.finish(w, t) {
 			return
 		}
@@ -34,10 +34,13 @@ func (c *Conn) runTransaction(t *transaction, w *Writer) {
 	e.finish(w, t)
 }
 
-// apart reports whether a command is on all keys, for instance, so that those before it must have run. Those behind
-// SELECT are on others.
-func (q queued) apart() bool {
-	return q.cmd.Data == nil && (q.cmd.Flags&(FlagWrite|FlagReadonly) != 0 || q.cmd.Name == "select")
+// apart reports whether a command is on all keys, or on those of several slots, so that those before it must have run.
+// Those behind SELECT are on others.
+func (c *Conn) apart(cmd *Command, args [][]byte) bool {
+	if cmd.Data != nil {
+		return cmd.Data.Across != nil && !c.oneSlot(cmd.Data, args)
+	}
+	return cmd.Flags&(FlagWrite|FlagReadonly) != 0 || cmd.Name == "select"
 }
 
 // execution runs commands that follow each other in a transaction.
@@ -200,7 +203,7 @@ func (x *work) key() []byte {
 // start writes the head of the reply, unless nothing is to run, since a watched key has changed. It returns how many
 // works have run.
 func (e *execution) start(w *Writer, t *transaction) (ran int, ok bool) {
-	e.begun, e.wrote = true, slices.ContainsFunc(t.queue, queued.apart) // then it is not known in time
+	e.begun, e.wrote = true, len(e.calls) < len(t.queue) && t.writes() // of those to come it is not known in time
 	compared := 0
 	for compared < len(e.works) && e.works[compared].watched != nil {
 		compared++
@@ -330,6 +333,8 @@ var commandExec = [][]byte{[]byte("exec")}
 func (e *execution) answer(w *Writer, c *call, steps []step) {
 	e.conn.count(c.cmd)
 	before := w.errors
+	w.partly = e.wrote
+	defer func() { w.partly = false }()
 	switch {
 	case c.err != "":
 		w.Error(c.err)
@@ -361,22 +366,16 @@ func (e *execution) result(s step) *wire.Result {
 		if x.several {
 			x.said = x.result.CutReply()
 		}
-		if e.wrote {
-			x.said = notAgain(x.said)
-		}
 	}
 	return &x.said
 }
 
 // notAgain gives an error that clients retry another prefix: they would send the whole transaction again, of which some
 // is written.
-func notAgain(r wire.Result) wire.Result {
-	text := errOfResult(&r)
+func notAgain(text string) string {
 	switch prefix, _, _ := strings.Cut(text, " "); prefix {
 	case "NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN", "LOADING":
-		return wire.Result{
-			Status: wire.Failed, Err: "ERR not done, while other commands of the transaction may be: " + text,
-		}
+		return "ERR not done, while other commands of the transaction may be: " + text
 	}
-	return r
+	return text
 }

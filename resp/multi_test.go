@@ -185,3 +185,18 @@ func TestClientListShowsTransactions(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// A command on keys of several slots runs by itself, between those before and behind it.
+func TestNoTransactionIsSentAgainOfWhichAPartIsWritten(t *testing.T) {
+	b := newCmdBackend()
+	b.fails["k"] = wire.Result{Status: wire.ClusterDown}
+	const failed = "CLUSTERDOWN The cluster is down"
+	const partly = "-ERR not done, while other commands of the transaction may be: " + failed
+	cmdConnect(t, b).dialogue([]cmdCase{
+		{"MULTI", "+OK"}, {"GET k", "+QUEUED"}, {"SUNION a b", "+QUEUED"}, {"INCR n", "+QUEUED"},
+		{"EXEC", "[" + partly + " [] :1]"},
+		{"MULTI", "+OK"}, {"RENAME k a", "+QUEUED"}, {"INCR n", "+QUEUED"}, {"EXEC", "[" + partly + " :2]"},
+		{"MULTI", "+OK"}, {"SUNION k a", "+QUEUED"}, {"GET n", "+QUEUED"}, {"EXEC", "[-" + failed + ` "2"]`},
+		{"RENAME k a", "-" + failed},
+	})
+}

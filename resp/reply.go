@@ -17,6 +17,7 @@ type Writer struct {
 	errors int  // error replies written
 	muted  bool // replies are dropped: CLIENT REPLY
 	doubt  bool // a write was answered UNCERTAIN; see WAIT
+	partly bool // it answers a transaction of which something may be written; see notAgain
 
 	failures *errorCounts // of the server; nil: errors are not counted by kind
 }
@@ -51,6 +52,9 @@ func (w *Writer) OK() {
 
 // Error writes "-text". The text starts with its prefix, as in "ERR syntax error"; line ends in it become spaces.
 func (w *Writer) Error(text string) {
+	if w.partly {
+		text = notAgain(text)
+	}
 	w.errors++
 	if w.failures != nil {
 		w.failures.add(text)
