@@ -98,7 +98,7 @@ func (s *Server) outOfMemory(c *Conn, cmd *Command, args [][]byte) bool {
 			return cmd.Has(FlagDenyOOM)
 		}
 		for _, key := range cmd.Data.Keys.Of(args) {
-			if set.OutOfMemory(ring.SlotOf(key)) {
+			if set.OutOfMemory(ring.SlotOf(c.stored(key))) {
 				return true
 			}
 		}

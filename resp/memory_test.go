@@ -25,3 +25,15 @@ func TestWritesAreRefusedWithoutMemory(t *testing.T) {
 		{"DEL full", ":1"},
 	})
 }
+
+// The keys of databases 1 to 15 are where their database is, whatever their names are.
+func TestMemoryIsAskedForWhereADatabaseIs(t *testing.T) {
+	s, address := cmdServe(t, newCmdBackend())
+	s.Settings().OutOfMemory = func(slot ring.Slot) bool {
+		return slot == ring.SlotOfDatabase(1) || slot == ring.SlotOf([]byte("full"))
+	}
+	s.Settings().MemoryShort.Store(true)
+	cmdDial(t, address).dialogue([]cmdCase{
+		{"SELECT 1", "+OK"}, {"SET k 1", "-" + errOutOfMemory}, {"SELECT 2", "+OK"}, {"SET full 1", "+OK"},
+	})
+}
