@@ -16,12 +16,9 @@ const (
 
 // watch has ended called once if the client closes its side or the connection breaks, until stop is called.
 func (g *guard) watch(ended func()) (stop func()) {
-	switch {
-	case g.task.Within():
+	if g.task != nil {
 		g.task.OnEnd(ended)
 		return func() { g.task.OnEnd(nil) }
-	case g.task != nil: // a large pipeline, which the loop has given away
-		return func() {}
 	}
 	_ = g.Conn.SetReadDeadline(time.Time{})
 	done := make(chan struct{})

@@ -98,7 +98,7 @@ func (c *Conn) event(e uint32) {
 		c.drained = false
 		if e&over != 0 {
 			c.ended = true
-			c.OnEnd(c.onEnd)
+			c.setOnEnd(c.onEnd)
 		}
 		if c.waits == forRead {
 			c.goOn()
@@ -116,8 +116,16 @@ func (c *Conn) event(e uint32) {
 }
 
 // OnEnd has the loop call f once the other end has closed its side or the connection is broken, which may be so
-// already. Nil: nobody wants to know. For the task.
+// already. Nil: nobody wants to know. For the task, and for what it calls outside.
 func (c *Conn) OnEnd(f func()) {
+	if !c.within {
+		c.loop.post(func() { c.setOnEnd(f) })
+		return
+	}
+	c.setOnEnd(f)
+}
+
+func (c *Conn) setOnEnd(f func()) {
 	if c.onEnd = f; c.ended && f != nil {
 		c.onEnd = nil
 		f()
