@@ -110,6 +110,7 @@ type holding struct {
 	batch   int   // operations, and values that were read or are expected
 	writing int   // replies handed to the socket
 	queued  int   // what came since MULTI
+	watched int   // keys and their marks
 	counted int64 // taken from the budget
 }
 
@@ -127,7 +128,7 @@ func (h *holding) belongTo(b *budget, free int) {
 
 // due is what should be taken from the budget, in steps.
 func (h *holding) due() int64 {
-	if n := h.query + h.batch + h.writing + h.queued; n > h.free {
+	if n := h.query + h.batch + h.writing + h.queued + h.watched; n > h.free {
 		return int64((n + h.free - 1) / h.free * h.free)
 	}
 	return 0

@@ -131,3 +131,23 @@ func TestStrangersHaveTheirOwnShare(t *testing.T) {
 		}
 	})
 }
+
+func TestWatchedKeysCountAsMemoryOfTheirClient(t *testing.T) {
+	s, address := cmdServe(t, newCmdBackend())
+	c, long := cmdDial(t, address), strings.Repeat("k", 2000)
+	for i := range 100 {
+		c.ask("WATCH " + long[i:])
+	}
+	held := s.budget.used.Load()
+	c.dialogue([]cmdCase{{"UNWATCH", "+OK"}, {"PING", "+PONG"}})
+	if left := s.budget.used.Load(); held < 190_000 || left != 0 {
+		t.Errorf("%d bytes were held, and then %d", held, left)
+	}
+	s.budget.limit.Store(1)
+	for i := range 100 {
+		if c.ask("WATCH "+long[i:]) == "-"+errClientMemory {
+			return
+		}
+	}
+	t.Error("none is refused")
+}

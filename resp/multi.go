@@ -84,7 +84,7 @@ func runExec(c *Conn, _ [][]byte, w *Writer) {
 
 // endMulti forgets the transaction, if there is one, and what was watched for it.
 func (c *Conn) endMulti() {
-	c.multi, c.watched, c.held.queued = nil, nil, 0
+	c.multi, c.watched, c.held.queued, c.held.watched = nil, nil, 0, 0
 	c.queued.Store(0)
 	c.settle()
 }

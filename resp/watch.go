@@ -39,10 +39,17 @@ func runWatch(c *Conn, args [][]byte, w *Writer) {
 	if len(ops) > 0 {
 		c.exec(ops, res)
 	}
+	more := 0
 	for i := range res {
 		if writeFailure(w, res[i]) {
 			return
 		}
+		more += len(ops[i].Key) + len(res[i].Value)
+	}
+	if c.held.watched += more; !c.mayHold(budgetWait) {
+		c.held.watched -= more
+		w.Error(errClientMemory)
+		return
 	}
 	for i := range res {
 		c.watched = append(c.watched, watched{bytes.Clone(ops[i].Key), bytes.Clone(res[i].Value)})
@@ -51,6 +58,6 @@ func runWatch(c *Conn, args [][]byte, w *Writer) {
 }
 
 func runUnwatch(c *Conn, _ [][]byte, w *Writer) {
-	c.watched = nil
+	c.watched, c.held.watched = nil, 0
 	w.OK()
 }
