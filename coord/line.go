@@ -40,8 +40,9 @@ const turnTime = 1000
 // join gives a client its place, or its turn to somebody behind it if it was called.
 func (l *line) join(q queued) {
 	at, found := slices.BinarySearchFunc(l.list, q, queued.compare)
-	if q.kind == causal.KindStream {
-		l.remember(&q, found && l.list[at].called != 0, at)
+	// Who asks for the place that it has, and was not called, looks once more: a call may have been taken for missed.
+	if q.kind == causal.KindStream && (!found || l.list[at].called != 0) {
+		l.remember(&q, found, at)
 	}
 	if found {
 		l.list[at] = q

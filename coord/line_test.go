@@ -110,3 +110,22 @@ func TestConsumersOfAGroupThatEnds(t *testing.T) {
 	r.row = causal.Container{}
 	r.called(3)
 }
+
+// A place is asked for again now and then. When that crosses a call it is taken for a command that has found nothing:
+// the next time makes up for it.
+func TestNoConsumerWaitsBesideAnEntryForEver(t *testing.T) {
+	r := &readers{t: t, now: 1000}
+	r.write("xgroup|create g $ mkstream")
+	r.waits(1, "g")
+	r.waits(2, "g")
+	r.write("xadd 1-1 f v")
+	r.write("xadd 1-2 f v")
+	r.called(1)
+	r.waits(1, "g") // sent before the call came
+	r.leaves(1)     // with one entry
+	r.now += tellEvery
+	r.waits(2, "g")
+	r.called(2)
+	r.waits(2, "g")
+	r.called()
+}
