@@ -19,10 +19,10 @@ func (m *Machine) again(p *pending) {
 		m.finish(p, status(wire.Uncertain))
 		return
 	}
-	if p.claim {
-		m.Stats.Vetoes++
-	} else {
+	if !p.claim {
 		m.Stats.Again++
+	} else if p.group == nil || !p.group.won {
+		m.Stats.Vetoes++
 	}
 	p.repeated, p.beside = true, false
 	m.askAgain(p)
@@ -87,8 +87,9 @@ func (e *Evaluator) repeat(at int64, p *pending, row causal.Container) (_ *types
 		return nil, false
 	case row.Find(p.made) != nil:
 		c = e.run(at, p.op, row)
-		c.Events = c.Events[:0] // they were told
-		return c, len(c.Dots) > 0
+		c.Events = c.Events[:0]    // they were told
+		res := wire.Reply(c.Reply) // a chain may go by chance, or by the time
+		return c, len(c.Dots) > 0 && sameReply(&res, &p.result)
 	}
 	return nil, !conflicts(row, at)
 }

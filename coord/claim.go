@@ -87,12 +87,12 @@ func (m *Machine) voteAgain(now int64, p *pending, row causal.Container) {
 	}
 }
 
-// untouched reports whether a flat row holds nothing of other lives that a claim had not seen when it was evaluated.
+// untouched reports whether a row holds nothing of other lives that a claim had not seen when it was evaluated.
 // Its vector alone may have grown by what was reaped here and not yet elsewhere.
 func untouched(row, evaluated causal.Container, life causal.Actor) bool {
 	unseen := func(d causal.Dot) bool { return d.Actor != life && !evaluated.Vector.Covers(d) }
 	return !slices.ContainsFunc(row.Vector, unseen) ||
-		slices.EqualFunc(row.Versions, evaluated.Flat().Versions, func(x, y causal.Version) bool {
+		slices.EqualFunc(row.Flat().Versions, evaluated.Flat().Versions, func(x, y causal.Version) bool {
 			return x.Dot == y.Dot
 		})
 }

@@ -38,7 +38,7 @@ func (m *Machine) setApart(rep *causal.Replica, p *pending, own causal.Container
 		return
 	}
 	m.retains = true // the answer's bytes
-	p.apart = &causal.Container{Versions: slices.Clone(row.Versions), Vector: slices.Clone(row.Vector)}
+	p.apart = new(detached(row))
 	p.digest = row.Digest()
 	p.answered.drop(p.self)
 	p.whole.drop(p.self)

@@ -34,6 +34,9 @@ type group struct {
 	// of a claim whose copies differ: all of what was evaluated, for who lacks what those follow
 	all []wire.KeyRow
 
+	unwritten []wire.KeyRow // of a claim by WATCH: see noteUnwritten
+	won       bool          // its vote; those are being read again
+
 	searches bool // it runs only to find its keys, and will once more
 }
 
@@ -181,7 +184,7 @@ func (m *Machine) setRowsApart(rep *causal.Replica, p *pending, shown []wire.Key
 			own = causal.Container{}
 		}
 		row := p.unflushed(causal.Merge(shown[i].Row, rep.Admit(own, it.Rows[i].Row).Row), it)
-		apart[i] = causal.Container{Versions: slices.Clone(row.Versions), Vector: slices.Clone(row.Vector)}
+		apart[i] = detached(row)
 	}
 	before := digestAll(shown)
 	for i := range shown {
@@ -232,6 +235,10 @@ func (m *Machine) evaluateAsked(now int64, p *pending) (res wire.Result, done bo
 
 // writeGroup evaluates a write of several keys whose quorum read is done.
 func (m *Machine) writeGroup(now int64, p *pending) {
+	if p.group.won {
+		m.finish(p, m.Eval.verdict(p))
+		return
+	}
 	if p.claim {
 		m.voteOnGroupAgain(now, p)
 		return
@@ -262,6 +269,12 @@ func (m *Machine) keepGroup(p *pending, res wire.Result, claims bool) {
 	}
 	if claims {
 		p.claim, p.made = true, p.group.made[0]
+	}
+	if claims && m.Eval.space.Compares {
+		if err := m.Eval.noteUnwritten(p); err != nil {
+			m.finish(p, m.unreadable(err))
+			return
+		}
 	}
 	p.group.travel(claims)
 	m.replicate(p, res, causal.Container{})
@@ -354,7 +367,7 @@ func (m *Machine) voteOnGroupAgain(now int64, p *pending) {
 		if at := g.copied[i]; at >= 0 {
 			alone = alone && len(row.Versions) == len(copies[at].Row.Versions) &&
 				untouched(row, copies[at].Row, p.made.Actor)
-			copies[at].Row = row
+			copies[at].Row = detached(row)
 		}
 	}
 	switch {

@@ -284,3 +284,32 @@ func TestARefusedScriptThatFindsMoreKeysIsTakenBack(t *testing.T) {
 		t.Fatalf("%d values", n)
 	}
 }
+
+// Each writes a key that the other has only watched.
+func TestOfTwoGroupsThatCompareTwoKeysAndWriteOneEachNotBothAreDone(t *testing.T) {
+	x := newCluster(t)
+	for _, m := range x.machines {
+		m.cfg.Strict = true
+	}
+	x.group(a, "OK OK", "set {k}a 1", "set {k}b 1")
+	marks := map[string][]byte{"{k}a": x.mark("{k}a"), "{k}b": x.mark("{k}b")}
+	one, two := x.race(groupOp(marks, "set {k}a 0"), groupOp(marks, "set {k}b 0"))
+	if one.Form == types.Raw && two.Form == types.Raw {
+		t.Fatalf("%s and %s", replies(one), replies(two))
+	}
+}
+
+// What its own coordinator writes to a watched key while a transaction is voted on comes after it.
+func TestAWatchedKeyMayBeWrittenBehindAGroup(t *testing.T) {
+	x := newCluster(t)
+	x.group(a, "OK OK", "set {k}a 1", "set {k}b 1")
+	x.machines[a].Exec(x.now, 1001, []wire.Op{groupOp(map[string][]byte{"{k}b": x.mark("{k}b")}, "set {k}a 0")})
+	x.hand(a, b)
+	x.hand(b, a)
+	later := plainSet("2")
+	later.Key = []byte("{k}b")
+	x.expect(x.do(a, later), wire.OK)
+	if got := replies(x.done[1001]); got != "OK" || x.machines[a].Stats.Vetoes > 0 {
+		t.Fatalf("%s after %d vetoes", got, x.machines[a].Stats.Vetoes)
+	}
+}

@@ -8,7 +8,8 @@ import (
 )
 
 // Store keeps the partition replicas of this node. The machine calls it synchronously; within one tick a Row sees the
-// Puts before it. What Row returns is immutable; Put copies what it keeps.
+// Puts before it. What Row returns is immutable, and its lists of versions and dots are good until the tick ends;
+// Put copies what it keeps.
 type Store interface {
 	// Replica is the live causal state of a replica, nil when this node has none of the partition.
 	Replica(p ring.Partition) *causal.Replica

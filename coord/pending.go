@@ -102,6 +102,12 @@ type pending struct {
 	learns    uint64     // the tag of the row that is read or was written: see Leases
 }
 
+// detached is a row of the Store for an operation that keeps it beyond the tick.
+func detached(row causal.Container) causal.Container {
+	row.Versions, row.Vector = slices.Clone(row.Versions), slices.Clone(row.Vector)
+	return row
+}
+
 // begin makes a pending operation. The caller's op is kept until it ends.
 func (m *Machine) begin(now int64, op *wire.Op, o origin) *pending {
 	var p *pending

@@ -128,7 +128,7 @@ func (m *Machine) writeNow(now int64, p *pending) {
 		return
 	}
 	if p.claim {
-		m.voteAgain(now, p, row.Flat())
+		m.voteAgain(now, p, detached(row.Flat()))
 		return
 	}
 	if p.wrote() {
@@ -303,6 +303,9 @@ func (m *Machine) writeProgress(p *pending) {
 	}
 	switch {
 	case have >= p.need && p.must&^p.acked == 0 && p.beside && p.wrote() && !p.repeated && !p.claim:
+		m.again(p)
+	case have >= p.need && p.must&^p.acked == 0 && p.group != nil && len(p.group.unwritten) > 0:
+		p.group.won, p.known = true, p.knownToFirst()
 		m.again(p)
 	case have >= p.need && p.must&^p.acked == 0:
 		if p.phase == phaseWrite && p.acked.count() >= quorum(m.cfg.R, p.owners) {

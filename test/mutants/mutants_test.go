@@ -136,6 +136,31 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/cluster", "TestRepairMindsTheClientsOfAPeer",
 	},
 	{
+		"a claim keeps the memory of the store", "coord/write.go",
+		"detached(row.Flat())", "row.Flat()",
+		"./test/sim", "TestReusedMemoryChangesNoHistory",
+	},
+	{
+		"keys that were only watched are not read again", "coord/watched.go",
+		"!untouched(row, was.Row, p.made.Actor)", "row.Large()",
+		"./coord", "TestOfTwoGroupsThatCompareTwoKeysAndWriteOneEachNotBothAreDone",
+	},
+	{
+		"a SET that was counted on is written again", "coord/again.go",
+		"case builtOn(row, p.made, newest):", "case false:",
+		"./coord", "TestWhatWasBuiltOnIsNotWrittenAgain",
+	},
+	{
+		"a chain that claims and overwrites is decided again", "coord/claim.go",
+		"if p.mixed {", "if false {",
+		"./coord", "TestAChainThatClaimsAndOverwritesIsNotDecidedAgain",
+	},
+	{
+		"a transaction is alone by the number of versions", "coord/group.go",
+		"untouched(row, copies[at].Row, p.made.Actor)", "true",
+		"./coord", "TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone",
+	},
+	{
 		"a claim wins behind a later holder", "coord/claim.go",
 		"case len(c.Dots) > 0 && overtaken(mine, rest):", "case false:",
 		"./coord", "TestAClaimDoesNotWinBehindALaterHolder",

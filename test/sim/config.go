@@ -67,6 +67,7 @@ type Config struct {
 	singles    bool  // ... and also read one by one
 	appends    bool  // ... and written
 	elements   bool  // keys are collections
+	reuses     bool  // memory is overwritten when a real node would use it again: see lender
 	grown      bool  // owners keep all collections as large ones, and tell each other differences
 	taken      bool  // one row is taken without what it follows, as where much would have to be pulled
 	lease      int64 // how long first owners may answer reads alone, ms, 0: never

@@ -32,7 +32,7 @@ func (s state) applyHint(c *change) {
 // What follows is of handoff.Store.
 
 func (d *disk) Hint(_ ring.Partition, _ ring.Slot, key []byte) (causal.Container, error) {
-	return d.live.hints()[string(key)], nil
+	return d.lend(d.live.hints()[string(key)]), nil
 }
 
 func (d *disk) PutHint(p ring.Partition, s ring.Slot, key []byte, row causal.Container) {
@@ -72,7 +72,7 @@ func (d *disk) Hints(
 			return false
 		}
 		limit--
-		fn(ref.Slot, ref.Key, d.live.hints()[string(ref.Key)])
+		fn(ref.Slot, ref.Key, d.lend(d.live.hints()[string(ref.Key)]))
 	}
 	return true
 }

@@ -22,6 +22,7 @@ type node struct {
 	slept  int64 // that clock missed so much, ms, for a planted bug
 	drift  int64 // ... by which it has jumped, at the moment
 	disk   *disk
+	lent   lender
 
 	life     int // boot number; 0 before the first
 	up       bool
@@ -285,6 +286,9 @@ func (n *node) work(timer bool) {
 	}
 	n.send()
 	n.deliver()
+	if n.w.cfg.reuses {
+		n.lent.release(n.Coord.Retains())
+	}
 	n.Reset()
 }
 
@@ -349,7 +353,11 @@ func (n *node) note(x *wire.Op, op *operation) {
 func (n *node) opOf(key []byte) *operation { return n.opAt[&key[0]] }
 
 func (n *node) frame(now int64, in *input) {
-	h, items, err := n.w.frames.decode(in.frame)
+	decode := n.w.frames.decode
+	if n.w.cfg.reuses {
+		decode = n.lent.decode
+	}
+	h, items, err := decode(in.frame)
 	if err != nil {
 		n.w.fail("frame: node %d cannot decode a frame of node %d: %v", n.index, in.peer, err)
 		return

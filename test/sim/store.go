@@ -201,6 +201,9 @@ type disk struct {
 
 func (d *disk) do(c change) {
 	d.room(c.kind)
+	if d.w.cfg.reuses {
+		c.row, c.wrote, c.horizon = owned(c.row), owned(c.wrote), slices.Clone(c.horizon)
+	}
 	c.tick = d.tick
 	if d.apart {
 		d.tick++
@@ -307,7 +310,7 @@ func (d *disk) Row(p ring.Partition, _ ring.Slot, key []byte) (causal.Container,
 	}
 	row := r.View(r.rows[string(key)])
 	d.w.oracle.looked(d, p, string(key), row)
-	return row, nil
+	return d.lend(row), nil
 }
 
 // Look shows a collection as a large one in worlds where all of them are.
@@ -399,7 +402,7 @@ var errDamaged = causal.ErrUnreadable
 
 // Walk shows the rows as they are when it begins.
 func (d *disk) Walk(p ring.Partition, _ bool) antientropy.Walk {
-	w := &walk{r: d.live[p]}
+	w := &walk{d: d, r: d.live[p]}
 	for _, key := range d.w.keys {
 		if d.w.partition(key) == p {
 			w.keys = append(w.keys, key)
@@ -409,6 +412,7 @@ func (d *disk) Walk(p ring.Partition, _ bool) antientropy.Walk {
 }
 
 type walk struct {
+	d    *disk
 	r    *replica
 	keys []string
 }
@@ -424,7 +428,7 @@ func (w *walk) Next(limit int, fn func(ring.Slot, []byte, causal.Container, erro
 		if w.r.damaged[w.keys[0]] {
 			fn(ring.SlotOf(key), key, causal.Container{}, errDamaged)
 		} else if ok {
-			fn(ring.SlotOf(key), key, row, nil)
+			fn(ring.SlotOf(key), key, w.d.lend(row), nil)
 		}
 		w.keys = w.keys[1:]
 	}

@@ -1,0 +1,79 @@
+package sim
+
+import (
+	"bytes"
+	"slices"
+
+	"shoal/causal"
+	"shoal/wire"
+)
+
+// lender is the memory that a real node uses again after each tick: the lists of the rows that its store has shown
+// (engine's Recycle), and what its peers have said (node's memory). Where Config.reuses says so it is overwritten then,
+// and a history must be the same as without.
+type lender struct {
+	rows    []causal.Container
+	frames  [][]byte
+	decoder wire.Decoder
+	lasting bool // a result that is handed to a client points into the frames
+}
+
+// row is a row whose lists last for this tick.
+func (l *lender) row(row causal.Container) causal.Container {
+	row.Versions, row.Vector = slices.Clone(row.Versions), slices.Clone(row.Vector)
+	l.rows = append(l.rows, row)
+	return row
+}
+
+// decode is the items of a frame, which last for this tick.
+func (l *lender) decode(frame []byte) (wire.Header, []wire.Item, error) {
+	frame = bytes.Clone(frame)
+	l.frames = append(l.frames, frame)
+	h, items, err := l.decoder.Decode(frame)
+	for i := range items {
+		l.lasting = l.lasting || items[i].Result != nil && items[i].Result.Value != nil
+	}
+	return h, items, err
+}
+
+// release ends the tick; retained is coord.Machine.Retains.
+func (l *lender) release(retained bool) {
+	for _, row := range l.rows {
+		clear(row.Versions)
+		clear(row.Vector)
+	}
+	if retained {
+		l.decoder.Detach()
+	} else if !l.lasting {
+		for _, frame := range l.frames {
+			clear(frame)
+		}
+	}
+	l.decoder.Reset()
+	l.rows, l.frames, l.lasting = l.rows[:0], l.frames[:0], false
+}
+
+// lend is a row as the store shows it.
+func (d *disk) lend(row causal.Container) causal.Container {
+	if !d.w.cfg.reuses {
+		return row
+	}
+	return d.w.nodes[d.node].lent.row(row)
+}
+
+// owned is a flat row or a difference that shares no memory with what it was made of.
+func owned(row causal.Container) causal.Container {
+	row.Versions, row.Vector = slices.Clone(row.Versions), slices.Clone(row.Vector)
+	for i := range row.Versions {
+		row.Versions[i].Payload = bytes.Clone(row.Versions[i].Payload)
+	}
+	if row.Delta != nil {
+		d := *row.Delta
+		d.From, d.Gone = slices.Clone(d.From), slices.Clone(d.Gone)
+		for i := range d.Gone {
+			d.Gone[i].Name = bytes.Clone(d.Gone[i].Name)
+		}
+		row.Delta = &d
+	}
+	return row
+}

@@ -1,0 +1,26 @@
+package sim
+
+import "testing"
+
+// Whoever keeps a row or a frame beyond its tick works here, and sends another key's bytes in a real node. This runs a
+// tenth of -seeds.
+func TestReusedMemoryChangesNoHistory(t *testing.T) {
+	list := []uint64{1372} // a claim is voted on again, and its copy is sent in a later tick
+	for i := range uint64(*seeds / 10) {
+		list = append(list, *fromSeed+i)
+	}
+	failed := 0
+	for _, seed := range list {
+		_, want, _ := Run(seed, nil)
+		r := newRandom(seed)
+		cfg := configure(r)
+		cfg.reuses = true
+		w := build(seed, r, cfg, nil)
+		if w.run(); w.sum != want {
+			t.Errorf("seed %d has another history: %v", seed, w.broken)
+			if failed++; failed >= *most {
+				return
+			}
+		}
+	}
+}
