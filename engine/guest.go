@@ -116,23 +116,21 @@ func (s *lives) eraseDropped() error {
 	t := s.sorted.NewTables(s.wal.RoomFor, nil)
 	for _, space := range []byte{format.SpaceLog, format.SpaceData} {
 		for p, r := range s.replicas.all() {
-			if r.drops {
-				prefix := format.AppendSpace(nil, space, p)
+			if prefix := format.AppendSpace(nil, space, p); r.drops && s.sorted.MayHave(prefix, format.After(prefix)) {
 				t.Erase(prefix, format.After(prefix))
 			}
 		}
 	}
-	if !t.Any() {
-		return t.Ingest()
+	if t.Any() { // else nothing is written: each Open comes here again, also on a full disk
+		m, err := s.readMark()
+		if err != nil {
+			t.End()
+			return err
+		}
+		m.Needs = s.wal.Seq()
+		row := markRow(m)
+		t.Set(row.name, row.value)
 	}
-	m, err := s.readMark()
-	if err != nil {
-		t.End()
-		return err
-	}
-	m.Needs = s.wal.Seq()
-	row := markRow(m)
-	t.Set(row.name, row.value)
 	if err := t.Ingest(); err != nil {
 		return err
 	}

@@ -159,3 +159,31 @@ func checkpointInADrop(t *testing.T) {
 		return false
 	}))
 }
+
+// withSpilledRows opens a store of two replicas, each with a row and its log entry in the sorted store.
+func withSpilledRows(t *testing.T, o Options) *Store {
+	t.Helper()
+	s := mustOpen(t, o)
+	must(t, s.Create(0, 1))
+	set(t, s, 0, "k", "dropped", 0)
+	set(t, s, 1, "k", "kept", 0)
+	must(t, closeSpilled(s))
+	return mustOpen(t, o)
+}
+
+// What was erased long ago needs no room, however long ago that was.
+func TestAStoreThatOnceDroppedAReplicaOpensOnAFullDisk(t *testing.T) {
+	for _, stop := range []func(*Store) error{closeSpilled, (*Store).Close} {
+		disk := &brimful{FS: vfs.NewMem()}
+		o := testOptions(disk, 1, EverySec)
+		s := withSpilledRows(t, o)
+		dropped(t, s, 0)
+		must(t, stop(s))
+		disk.full.Store(true)
+		s = mustOpen(t, o)
+		if s.Replica(0) != nil || get(t, s, 1, "k", 0) != "kept" {
+			t.Error("it is not as it was left")
+		}
+		must(t, s.Close())
+	}
+}

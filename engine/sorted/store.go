@@ -104,6 +104,16 @@ func (x *Store) Iter(from, to []byte) (*pebble.Iterator, error) {
 	return it, nil
 }
 
+// MayHave is false when there is certainly no name in [from, to).
+func (x *Store) MayHave(from, to []byte) bool {
+	it, err := x.Iter(from, to)
+	if err != nil {
+		return true
+	}
+	found := it.First()
+	return errors.Join(it.Error(), it.Close()) != nil || found
+}
+
 // DiskBytes is what its files take.
 func (x *Store) DiskBytes() int64 { return int64(x.DB.Metrics().DiskSpaceUsage()) }
 
