@@ -58,9 +58,7 @@ func (s *journal) push() error {
 		return nil
 	}
 	s.tick.counted.publish(&s.stats)
-	if err := s.wal.Stuck(s.wal.Room(), len(s.tick.b), s.spiller.trouble()); err != nil {
-		return err
-	}
+	// Also beyond the room of its segment, as far as the disk takes it: Full refuses what would follow.
 	at, err := s.wal.Append(s.tick.b)
 	if err != nil {
 		return err

@@ -20,11 +20,11 @@ func (l *Log) Refuses(n int, spilling error) error {
 			return fmt.Errorf("engine: %w: the log began without room", files.ErrFull)
 		}
 	}
-	return l.Stuck(room, n, spilling)
+	return l.stuck(room, n, spilling)
 }
 
-// Stuck answers why the log cannot grow by n bytes beyond a size of its segment, nil while it can.
-func (l *Log) Stuck(size int64, n int, spilling error) error {
+// stuck answers why the log cannot grow by n bytes beyond a size of its segment, nil while it can.
+func (l *Log) stuck(size int64, n int, spilling error) error {
 	if l.current().at+int64(n) <= size {
 		return nil
 	}

@@ -1,0 +1,39 @@
+package engine
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"shoal/causal"
+	"shoal/test/bubble"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// Full is asked before the size of a write is known. A tick that does not end holds back all answers of its node, those
+// to reads too: so it takes of what was to stay free.
+func TestALargeWriteThatFullLetInEndsItsTick(t *testing.T) { bubble.Test(t, largeWriteNearlyFull) }
+
+func largeWriteNearlyFull(t *testing.T) {
+	disk := &littleLeft{FS: vfs.NewMem()}
+	disk.left.Store(1 << 30)
+	o := testOptions(disk, 1, EverySec)
+	o.LogBytes, o.ReserveBytes = 1<<20, 64<<20
+	s := mustOpen(t, o)
+	defer func() { must(t, s.Close()) }()
+	must(t, s.Create(0))
+	synctest.Wait() // for the next segment, the last that there is room for
+	disk.left.Store(uint64(o.ReserveBytes) + 100)
+	for _, key := range []string{"first", "second"} {
+		must(t, s.Full())
+		set(t, s, 0, key, strings.Repeat("v", int(s.wal.Room())), 0)
+		must(t, s.EndTick())
+		synctest.Wait()
+	}
+	if !errors.Is(s.Full(), ErrFull) {
+		t.Error("more writes would be taken")
+	}
+	must(t, s.Host(causal.GuestFormer, 0)) // a new ring map does not ask
+}
