@@ -113,7 +113,7 @@ func (s *lives) forgetReplica(p ring.Partition) {
 // eraseDropped deletes from Pebble what dropped replicas had there. No checkpoint may be under way. From then on Pebble
 // counts on the log up to here: without the records that say so older ones would bring back a part of the rows.
 func (s *lives) eraseDropped() error {
-	t := s.sorted.NewTables(s.wal.RoomFor, nil)
+	t := s.sorted.NewTables(func(int64) error { return nil }, nil) // a few bytes, of those that are to stay free
 	for _, space := range []byte{format.SpaceLog, format.SpaceData} {
 		for p, r := range s.replicas.all() {
 			if prefix := format.AppendSpace(nil, space, p); r.drops && s.sorted.MayHave(prefix, format.After(prefix)) {

@@ -187,3 +187,36 @@ func TestAStoreThatOnceDroppedAReplicaOpensOnAFullDisk(t *testing.T) {
 		must(t, s.Close())
 	}
 }
+
+// To erase takes a few bytes, and may take them of what is to stay free. A node ends when Host fails.
+func TestAReplicaThatWasDroppedOnAFullDiskIsMadeAgain(t *testing.T) {
+	disk := &littleLeft{FS: vfs.NewMem()}
+	disk.left.Store(1 << 30)
+	s := withSpilledRows(t, testOptions(disk, 1, EverySec))
+	defer func() { must(t, s.Close()) }()
+	disk.left.Store(uint64(s.opt.ReserveBytes) + 1<<20)
+	dropped(t, s, 0)
+	must(t, s.Host(causal.GuestPartial, 0))
+	s.rows.SetComplete(false)
+	if get(t, s, 0, "k", 0) != "" {
+		t.Error("the new replica has a row of the dropped one")
+	}
+}
+
+// Without a free byte a drop leaves its rows and log entries to the next Open.
+func TestAStoreOpensOnAFullDiskAfterADropThatErasedNothing(t *testing.T) {
+	fs := vfs.NewCrashableMem()
+	disk := &brimful{FS: fs}
+	s := withSpilledRows(t, testOptions(disk, 1, EverySec))
+	disk.full.Store(true)
+	dropped(t, s, 0)
+	crashed := &littleLeft{FS: fs.CrashClone(vfs.CrashCloneCfg{})}
+	crashed.left.Store(1 << 20)
+	disk.full.Store(false)
+	must(t, s.Close())
+	s = mustOpen(t, testOptions(crashed, 2, EverySec))
+	defer func() { must(t, s.Close()) }()
+	if s.Replica(0) != nil || get(t, s, 1, "k", 0) != "kept" {
+		t.Error("it is not as it was left")
+	}
+}

@@ -97,7 +97,11 @@ func (s *opening) dropUnprocessed(proven bool) error {
 	}
 	for ok := it.First(); ok; ok = it.Next() {
 		d, wellFormed := format.ParseDot(it.Key())
-		if r := s.replicas.of(format.PartitionOf(it.Key())); r == nil || !wellFormed || !r.Clock.Contains(d) {
+		r := s.replicas.of(format.PartitionOf(it.Key()))
+		if r != nil && r.drops { // all of them go, which takes no room
+			continue
+		}
+		if r == nil || !wellFormed || !r.Clock.Contains(d) {
 			t.Set(slices.Clone(it.Key()), nil)
 		}
 	}
