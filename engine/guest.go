@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -42,6 +43,10 @@ func (s *lives) addReplica(p ring.Partition, state causal.Replica) (*replica, er
 			return nil, fmt.Errorf("engine: rows of an earlier replica of partition %d are still to be erased", p)
 		}
 		if was.drops {
+			// Pebble is about to count on all of the log, and on the drop, which a full disk may have kept out of it.
+			if err := errors.Join(s.push(), s.Sync()); err != nil {
+				return nil, err
+			}
 			if err := s.eraseDropped(); err != nil {
 				return nil, err
 			}

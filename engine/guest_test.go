@@ -220,3 +220,24 @@ func TestAStoreOpensOnAFullDiskAfterADropThatErasedNothing(t *testing.T) {
 		t.Error("it is not as it was left")
 	}
 }
+
+// Host erases what Drop could not, and the sorted store then counts on the log: on no more of it than is on the disk.
+func TestAPowerCutInALateEraseLeavesTheOtherReplicas(t *testing.T) {
+	fs := vfs.NewCrashableMem()
+	disk := &brimful{FS: fs}
+	s := withSpilledRows(t, testOptions(disk, 1, EverySec))
+	disk.full.Store(true)
+	dropped(t, s, 0)
+	disk.full.Store(false)
+	set(t, s, 1, "not fsynced", "v", 0)
+	must(t, s.EndTick())
+	_, err := s.addReplica(0, causal.Replica{}) // so far Host has come
+	must(t, err)
+	crashed := fs.CrashClone(vfs.CrashCloneCfg{})
+	must(t, s.Close())
+	s = mustOpen(t, testOptions(crashed, 2, EverySec))
+	defer func() { must(t, s.Close()) }()
+	if s.Replica(1).Filling || get(t, s, 1, "k", 0) != "kept" {
+		t.Error("another replica was emptied")
+	}
+}
