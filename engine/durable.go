@@ -9,10 +9,10 @@ import (
 // record of the log the last change goes; whoever asks has a copy made, which is promoted when the log is durable up to
 // that record.
 type durableClock struct {
-	clock     *causal.Clock // as of record at; never changed
-	at        uint64
+	clock     *causal.Clock // never changed
 	pending   *causal.Clock // nil: none
 	pendingAt uint64
+	copied    bool // nothing has changed since the newest copy, not even within its record
 }
 
 // Durable is the clock of a replica as of the last fsync, or a little older: never ahead of what a power cut leaves.
@@ -25,9 +25,9 @@ func (s *dotLog) Durable(p ring.Partition) *causal.Clock {
 	}
 	d, synced := &r.durable, s.wal.Durable()
 	d.promote(synced)
-	if d.pending == nil && (d.clock == nil || d.at != r.touched) {
+	if d.pending == nil && !d.copied {
 		c := r.Clock.Clone()
-		d.pending, d.pendingAt = &c, r.touched
+		d.pending, d.pendingAt, d.copied = &c, r.touched, true
 		d.promote(synced)
 	}
 	if d.clock == nil { // created and not yet fsynced
@@ -38,6 +38,6 @@ func (s *dotLog) Durable(p ring.Partition) *causal.Clock {
 
 func (d *durableClock) promote(synced uint64) {
 	if d.pending != nil && d.pendingAt <= synced {
-		d.clock, d.at, d.pending = d.pending, d.pendingAt, nil
+		d.clock, d.pending = d.pending, nil
 	}
 }

@@ -77,3 +77,17 @@ func TestTheDurableClockInsideATick(t *testing.T) {
 		t.Fatal("not durable with Always")
 	}
 }
+
+// Who asks between two writes of one tick does not keep the second out of the durable clock.
+func TestTheDurableClockHasAllOfATickInWhichItWasAskedFor(t *testing.T) {
+	s := mustOpen(t, testOptions(vfs.NewMem(), 1, Always))
+	defer func() { must(t, s.Close()) }()
+	must(t, s.Create(0))
+	set(t, s, 0, "first", "v", 0)
+	s.Durable(0)
+	d := set(t, s, 0, "second", "v", 0)
+	must(t, s.EndTick())
+	if !s.Durable(0).Contains(d) {
+		t.Fatal("all is fsynced, and the last write is not durable")
+	}
+}

@@ -110,7 +110,7 @@ func (s *journal) Sync() error {
 
 func (s *journal) noteLogged(r *replica, n int) {
 	r.changed = true
-	r.touched = s.wal.Seq() + 1
+	r.touched, r.durable.copied = s.wal.Seq()+1, false
 	s.tick.counted.dots += int64(n)
 	s.tick.work += n
 	s.pushLarge()
