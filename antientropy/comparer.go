@@ -302,7 +302,7 @@ func (m *Comparer) Tick(now int64) {
 	if m.now != nil && now >= m.now.deadline {
 		m.abandon(now)
 	}
-	if m.now == nil && (len(m.suspicions) > 0 || now >= m.wake) && !m.store.Full() {
+	if m.now == nil && (len(m.suspicions) > 0 && !m.store.Full() || now >= m.wake) {
 		m.begin(now)
 	}
 	if x := m.now; x != nil && x.own != nil && !x.own.done {

@@ -40,9 +40,11 @@ const (
 	maxTries = 5    // after which a comparison waits for its next turn
 )
 
-// begin starts what is due: first what peers have made suspect.
+// begin starts what is due: first what peers have made suspect. On a full disk former replicas alone are compared: to
+// delete them makes room.
 func (m *Comparer) begin(now int64) {
-	if len(m.suspicions) > 0 {
+	full := m.store.Full()
+	if len(m.suspicions) > 0 && !full {
 		h := m.suspicions[0]
 		m.suspicions = slices.Delete(m.suspicions, 0, 1)
 		m.now = &exchange{
@@ -61,7 +63,7 @@ func (m *Comparer) begin(now int64) {
 		case !m.up[x.peer]:
 		case x.due > now:
 			m.wake = min(m.wake, x.due)
-		case m.replicaOf(x.partition) == nil:
+		case m.replicaOf(x.partition) == nil, full && !x.former:
 			m.wake = min(m.wake, now+max(1, m.cfg.Retry))
 		default:
 			m.wake, x.unread = now, nil
@@ -209,7 +211,7 @@ func (m *Comparer) onFetched(now int64, from ring.NodeID, it *wire.Item) {
 	}
 	rep := m.replicaOf(x.partition)
 	n := min(len(it.Rows), x.asking)
-	if rep == nil || n == 0 || m.store.Full() {
+	if rep == nil || n == 0 || m.store.Full() && (x.of == nil || !x.of.former) {
 		m.abandon(now)
 		return
 	}
@@ -329,7 +331,7 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 	if !out.Changed && (err == nil || out.Doubtful) {
 		return false
 	}
-	if (out.Lost > 0 || err != nil) && rep.Seq > 0 && m.store.Renew(p) != nil {
+	if m.store.Full() || (out.Lost > 0 || err != nil) && rep.Seq > 0 && m.store.Renew(p) != nil {
 		m.now.left = true
 		return false
 	}

@@ -86,3 +86,24 @@ func TestWithOneDiskFullNothingIsMissed(t *testing.T) {
 		}
 	})
 }
+
+// Who adds a node because a disk is full gets room by it: the full node deletes the replicas that it has handed over.
+func TestAFullNodeDeletesWhatANewcomerTook(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three(smallLog)
+		load := startWriters(t, 1, n1, n2)
+		time.Sleep(time.Second)
+		n3.full.Store(true)
+		time.Sleep(2 * time.Second)
+		n4 := w.machine("n4", joining("n1")).up()
+		w.eventually(60*time.Second, "former replicas are deleted", func() string {
+			if st := n3.status(); !st.DiskFull || st.Former != 0 || st.Replicas != 12 {
+				return fmt.Sprintf("full: %v, %d former replicas, %d others", st.DiskFull, st.Former, st.Replicas)
+			}
+			return ""
+		})
+		n3.full.Store(false)
+		w.together(30*time.Second, n1, n2, n3, n4)
+		load.end(n1, n2, n4)
+	})
+}
