@@ -42,6 +42,7 @@ func TestADroppedReplicaIsGone(t *testing.T) {
 				set(t, s, ring.Partition(p), fmt.Sprint("key", i), strings.Repeat("v", 200), 0)
 				if i%20 == 0 {
 					must(t, s.EndTick())
+					turned(t, s)
 					_, err := s.Maintain(1000)
 					must(t, err)
 				}

@@ -111,6 +111,7 @@ func TestTrimmedEntriesLeaveWithTheirSegment(t *testing.T) {
 		if i%100 == 99 {
 			s.Trim(0, bases(&s.Replica(0).Clock))
 			must(t, s.EndTick())
+			turned(t, s)
 		}
 	}
 	settle(t, s, func() bool { return s.checkpoint == nil && s.Stats().Spills > 3 })

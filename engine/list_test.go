@@ -68,6 +68,7 @@ func TestAListHasEveryLiveKey(t *testing.T) {
 			}
 			if i%10 == 0 {
 				must(t, s.EndTick())
+				turned(t, s)
 			}
 		}
 		must(t, s.EndTick())

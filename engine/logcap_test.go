@@ -22,6 +22,7 @@ func TestTheLogIsCapped(t *testing.T) {
 	set(t, s, 1, "small", "v", 0)
 	wrote := 0
 	write := func() {
+		turned(t, s)
 		for range 20 {
 			set(t, s, 0, fmt.Sprint("key", wrote), strings.Repeat("v", 100), 0)
 			wrote++

@@ -23,6 +23,7 @@ func TestTheLogIsCompacted(t *testing.T) {
 		}
 		wrote := 0
 		settle(t, s, func() bool {
+			turned(t, s)
 			for range 100 {
 				key := fmt.Sprint("key", wrote/5000, "-", wrote%20)
 				set(t, s, 0, key, "v", 0)

@@ -83,7 +83,9 @@ func TestRangesAreAScanInSlices(t *testing.T) {
 			}
 		}
 		for i := range 4000 {
-			write(i)
+			if write(i); i%10 == 0 {
+				turned(t, s)
+			}
 		}
 		set(t, s, 1, "other", "v", 0)
 		gone := ranged(t, s, 5000, 1<<30, nil)

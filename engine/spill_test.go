@@ -62,6 +62,7 @@ func TestDataLargerThanMemory(t *testing.T) {
 			m.last().write(k, d) // in place: copies of all keys are dear
 		}
 		must(t, s.EndTick())
+		turned(t, s)
 		k := fmt.Sprint("key", rng.IntN(keys))
 		if got := get(t, s, 0, k, 0); got != want[k] {
 			t.Fatalf("%s reads %.20q, want %.20q", k, got, want[k])
