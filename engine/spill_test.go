@@ -39,6 +39,17 @@ func turned(t *testing.T, s *Store) {
 	}
 }
 
+// turnedOrRefuses is turned on a full disk: who makes the next segment ready is the one to find that there is no room.
+func turnedOrRefuses(t *testing.T, s *Store) {
+	t.Helper()
+	for deadline := time.Now().Add(20 * time.Second); s.wal.Full() && s.Full() == nil; runtime.Gosched() {
+		if time.Now().After(deadline) {
+			t.Fatal("there is no next segment, and writes are not refused")
+		}
+		s.turn()
+	}
+}
+
 // Rows, log, counts and clock are right while most rows are out of memory and the log has gone round many times.
 func TestDataLargerThanMemory(t *testing.T) {
 	fs := vfs.NewMem()
@@ -184,6 +195,7 @@ func TestAFullDiskRefusesWritesAndRecovers(t *testing.T) {
 		if n++; n > 5000 {
 			t.Fatal("a full disk takes everything")
 		}
+		turnedOrRefuses(t, s)
 	}
 	if n == 0 {
 		t.Error("room in the segment was not used")
@@ -267,6 +279,7 @@ func TestAStartOnAFullDisk(t *testing.T) {
 		}
 		set(t, s, 0, "large", strings.Repeat("x", 1000), 0)
 		must(t, s.EndTick())
+		turnedOrRefuses(t, s)
 	}
 	must(t, s.Close())
 	for range 5 {
