@@ -126,13 +126,15 @@ func TestSlow(t *testing.T) {
 	w.lanes[0][1].slow(3 * never)
 	from := time.Now()
 	say(t, conn, "b")
-	silent(t, conn)
-	w.lanes[0][1].slow(0)
-	say(t, conn, "c")
-	hear(t, conn, "bc")
+	hear(t, conn, "b")
 	if took := time.Since(from); took < 3*never {
 		t.Errorf("after %v", took)
 	}
+	say(t, conn, "c")
+	time.Sleep(never) // as a rule the lane holds it now; the order is the same if not
+	w.lanes[0][1].slow(0)
+	say(t, conn, "d")
+	hear(t, conn, "cd")
 }
 
 // TestFronts: a lowered front refuses, and a dialler whom no node's process owns is sent away.
