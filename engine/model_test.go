@@ -233,6 +233,7 @@ func (st *state) agreesInRanges(t testing.TB, s *Store) {
 	rows := map[string]causal.Dot{}
 	var last Ref
 	for first, done := true, false; !done; first = false {
+		s.rows.Orders.SortNow(1 << 30) // else Range waits for Maintain, which would change the store that is looked at
 		var err error
 		done, err = s.Range(0, first, last, 3, 10_000,
 			func(slot ring.Slot, key []byte, row causal.Container, err error) {
