@@ -7,6 +7,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,14 +25,36 @@ func pattern(n int, seed uint64) []byte {
 }
 
 func TestSmallFramesPassALargeOne(t *testing.T) {
-	a, b := realNode(t, 1), realNode(t, 2)
+	// b reads nothing until a small frame is queued: the large one, which no socket holds, cannot be through before.
+	held, free := make(chan struct{}), make(chan struct{})
+	a, b := realNode(t, 1), realNode(t, 2, func(c *Config) {
+		note := c.OnFrame
+		c.OnFrame = func(from ring.NodeID, incarnation uint64, f []byte, more bool) {
+			if string(f) == "hold" {
+				close(held)
+				<-free
+				return
+			}
+			note(from, incarnation, f, more)
+		}
+	})
 	introduce(a, b)
 	eventually(t, "up", a, b, func() bool { return a.Up(2) && b.Up(1) })
 	large := pattern(20<<20, 1)
-	if !a.Send(2, unitOf(large)) {
+	want(t, "sent", a.Send(2, unitOf([]byte("hold"))), true)
+	<-held
+	queued := a.Send(2, unitOf(large))
+	for box, taken := linkTo(a, 2).box, false; !taken; runtime.Gosched() { // until the writer has begun with it
+		box.mu.Lock()
+		taken = len(box.large) == 0
+		box.mu.Unlock()
+	}
+	a.Send(2, unitOf([]byte{0}))
+	close(free)
+	if !queued {
 		t.Fatal("not queued")
 	}
-	sent := 0
+	sent := 1
 	eventually(t, "all arrived", a, b, func() bool {
 		if sent < 50 {
 			a.Send(2, unitOf([]byte{byte(sent)}))
