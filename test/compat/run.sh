@@ -160,7 +160,8 @@ screens() {
 	has "$out" "hot key found with counter"
 	lacks "$out" ERR
 	for port in "$@"; do is OK "$port" CONFIG SET maxmemory-policy noeviction; done
-	out=$(timeout --foreground 1 stdbuf -oL redis-cli -p "$a" -i 0.1 --stat </dev/null 2>&1) || true # it never ends by itself
+	out=$(timeout --foreground 20 stdbuf -oL redis-cli -p "$a" -i 0.1 --stat </dev/null 2>&1 | head -n 12) ||
+		true # it never ends by itself
 	has "$out" "------- data ------"
 	lacks "$out" ERR
 	[[ $(timeout --foreground 20 redis-cli -p "$a" --latency --raw </dev/null 2>&1) =~ ^[0-9]+\ [0-9]+\ [0-9.]+\ [0-9]+$ ]] || die "--latency fails"
