@@ -170,7 +170,8 @@ func TestFailedWriteIsTheCauseOfDown(t *testing.T) {
 	eventually(t, "up", a, b, func() bool { return a.Up(2) && b.Up(1) })
 	defer close(free)
 	l := linkTo(a, 2)
-	a.Send(2, unitOf([]byte("x")))
+	// It is written at once: behind a writer that is still busy, the next would be queued.
+	a.Send(2, unitOf(make([]byte, gatherBelow)))
 	<-stuck // the other end does not see that nothing more will come, and does not answer it by closing
 	if err := l.conn.(interface{ CloseWrite() error }).CloseWrite(); err != nil {
 		t.Fatal(err)
