@@ -316,11 +316,15 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 			m.now.differed++
 		}
 	}
-	then := now + m.drift - skewMargin
-	if m.off {
-		then = never
+	// What is left out the row's vector deletes everywhere, so only a clock that is right may leave anything out. With
+	// another a damaged row is taken whole, and one that may have been reaped waits.
+	in := r.Row
+	if !m.off {
+		in = unexpired(rep, row, in, now+m.drift-skewMargin)
+	} else if err == nil && len(unexpired(rep, row, in, never).Versions) < len(in.Versions) {
+		return false
 	}
-	out := rep.Restore(row, unexpired(rep, row, r.Row, then), theirs)
+	out := rep.Restore(row, in, theirs)
 	if out.TwoValues {
 		m.Stats.TwoValues++
 	}
