@@ -332,8 +332,11 @@ func (m *Closer) close(p ring.Partition, a *asked) {
 // some since it answered, or never had them: once it has pulled them another survey will tell again.
 func (m *Closer) onClose(it *wire.Item) {
 	rep := m.replicaOf(it.Partition)
-	if rep == nil || m.store.Full() || rep.Partial() || rep.Life == it.Life || !rep.Clock.Covers(it.Clock) ||
-		rep.Clock.Base(it.Life) >= it.Digest {
+	if rep == nil || m.store.Full() || rep.Partial() || rep.Life == it.Life || !rep.Clock.Covers(it.Clock) {
+		return
+	}
+	m.lives.noteClosed(it.Partition, it.Life)
+	if rep.Clock.Base(it.Life) >= it.Digest {
 		return
 	}
 	closed := causal.Upto(it.Life, it.Digest)

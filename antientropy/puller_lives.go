@@ -27,6 +27,7 @@ type Lives struct {
 	known   [][]remembered // per partition
 	filling func(ring.Partition, ring.NodeID) bool
 	up      map[ring.NodeID]bool
+	closed  map[ring.Partition][]causal.Actor // by the Closer, since this node's boot
 }
 
 type remembered struct {
@@ -36,7 +37,9 @@ type remembered struct {
 	guest   bool // it has no place yet
 }
 
-func newLives(self ring.NodeID, store Clocks) *Lives { return &Lives{self: self, store: store} }
+func newLives(self ring.NodeID, store Clocks) *Lives {
+	return &Lives{self: self, store: store, closed: map[ring.Partition][]causal.Actor{}}
+}
 
 // FillingIf says how to tell that another owner's replica is being filled; nil: none is.
 func (m *Lives) FillingIf(filling func(ring.Partition, ring.NodeID) bool) { m.filling = filling }
@@ -118,6 +121,22 @@ func (m *Lives) Current(p ring.Partition, a causal.Actor) bool {
 		return true
 	}
 	return int(p) < len(m.known) && slices.ContainsFunc(m.known[p], func(x remembered) bool { return x.life == a })
+}
+
+// maxClosed bounds the closed actors that are remembered of a partition. One that is forgotten is closed once more.
+const maxClosed = 1024
+
+// noteClosed remembers that the replica has all dots of an actor that any member had.
+func (m *Lives) noteClosed(p ring.Partition, a causal.Actor) {
+	if list := m.closed[p]; !slices.Contains(list, a) {
+		m.closed[p] = append(list[max(0, len(list)+1-maxClosed):], a)
+	}
+}
+
+// mayBeHinted reports whether a hint may hold a dot of an actor that no owner knows of: its life has ended, perhaps
+// with the loss of its last writes, and there are members that stand in.
+func (m *Lives) mayBeHinted(p ring.Partition, a causal.Actor) bool {
+	return len(m.ring.Members) > len(m.ring.OwnersOf(p)) && !m.Current(p, a) && !slices.Contains(m.closed[p], a)
 }
 
 // Durable is the durable clock that an owner's current life told last, nil when none did. It must not be changed.

@@ -86,6 +86,7 @@ type turn struct {
 	blocked causal.Vector // what the vectors of rows that could not be reaped name above the bases of the own clock
 	since   int64         // when blocked began
 	more    bool          // there was no room in it for some
+	closing causal.Actor  // one that rows wait to see closed, 0: none; see hinted
 }
 
 type found struct {
@@ -144,6 +145,7 @@ func (m *Reaper) Install(now int64, r *ring.Map) {
 	for i := range m.turns {
 		if len(was) == len(m.turns) {
 			m.turns[i].blocked, m.turns[i].since, m.turns[i].more = was[i].blocked, was[i].since, was[i].more
+			m.turns[i].closing = was[i].closing
 		}
 		m.turns[i].due, m.turns[i].trim, m.turns[i].told = now, now, now+m.drift-skewMargin
 	}
@@ -243,11 +245,12 @@ const (
 )
 
 // unblock forgets what the own clock has reached. All rows are looked at again when there was more to note, and when
-// some of it stays for long: it may be of rows that are no more.
+// some of it stays for long: it may be of rows that are no more. So they are when an actor was closed for them.
 func (m *Reaper) unblock(now int64, p ring.Partition, t *turn, rep *causal.Replica) {
 	t.blocked = slices.DeleteFunc(t.blocked, func(d causal.Dot) bool { return rep.Clock.Base(d.Actor) >= d.Seq })
-	if len(t.blocked) > 0 && now-t.since >= recheckAfter*m.cfg.Every || len(t.blocked) < maxBlocking/2 && t.more {
-		t.blocked, t.more = nil, false
+	if len(t.blocked) > 0 && now-t.since >= recheckAfter*m.cfg.Every || len(t.blocked) < maxBlocking/2 && t.more ||
+		t.closing != 0 && !m.puller.lives.mayBeHinted(p, t.closing) {
+		t.blocked, t.more, t.closing = nil, false, 0
 		m.store.Recheck(p)
 	}
 }
@@ -327,7 +330,10 @@ func (m *Reaper) waits(
 		if until = countsUntil(row, expired); until != 0 {
 			return dot, until, nil
 		}
-		if dot = m.unheard(p, rep); rep.Clock.Base(dot.Actor) < dot.Seq {
+		if dot = m.unheard(p, rep); dot == (causal.Dot{}) {
+			dot = m.hinted(p, t, rep, row)
+		}
+		if rep.Clock.Base(dot.Actor) < dot.Seq {
 			t.block(now, dot)
 		}
 	}
@@ -387,6 +393,18 @@ func countsUntil(row causal.Container, expired int64) int64 {
 		return left.Due()
 	}
 	return 0
+}
+
+// hinted is the next dot of an ended life that such a row names, none when all of those are closed. Its last count may
+// be left in a hint alone, of which no owner's clock tells; the Closer waits for hints.
+func (m *Reaper) hinted(p ring.Partition, t *turn, rep *causal.Replica, row causal.Container) causal.Dot {
+	for _, d := range row.Vector {
+		if m.puller.lives.mayBeHinted(p, d.Actor) {
+			t.closing = d.Actor
+			return causal.Dot{Actor: d.Actor, Seq: rep.Clock.Base(d.Actor) + 1}
+		}
+	}
+	return causal.Dot{}
 }
 
 // unheard is a dot that such a row waits for, none when all counts have come. Who has the memory adds it to what it

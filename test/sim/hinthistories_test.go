@@ -184,3 +184,37 @@ func hintBesidePersist(t testing.TB) {
 			h.oracle.live(h.nodes[c], key))
 	}
 }
+
+// A count is left in a hint alone, since its coordinator has lost it. The key is deleted while the hint cannot be
+// handed over. The deletion must be remembered until then: the count holds all that its life has ever added.
+func TestACountInAHintBringsNothingBackThatWasDeleted(t *testing.T) {
+	h := grave(t, func(c *Config) {
+		c.keys, c.counts, c.hedge = 1, true, 20
+		c.wild, c.strict, c.members, c.hintMax, c.hintLate = false, false, 4, 1<<20, 500
+	})
+	a, b, c := h.owner(0), h.owner(1), h.owner(2)
+	f := slices.IndexFunc(h.nodes, func(n *node) bool { return !slices.Contains(h.ownersOf(h.keys[0]), n) })
+	add := func(by int64) {
+		op := h.newOp(opIncrement, h.keys[0])
+		op.by, op.value = by, ""
+		h.finish(a, op)
+	}
+	add(100)
+	h.advance(h.now + 50)
+	h.syncAll()
+	for _, other := range []int{b, c} {
+		h.part(a, other, 2000)
+		h.part(f, other, 10_000)
+	}
+	add(1)
+	h.part(f, a, 10_000)
+	if h.crash(a, true); !h.holdsHint(f) {
+		t.Fatal("there is no hint")
+	}
+	h.advance(h.now + 5000)
+	h.do(b, opDel)
+	h.settles()
+	if r := h.do(c, opGet); string(r.result.Value) != "1" {
+		t.Fatalf("%q is left: 1 was added on top of 100 that were deleted", r.result.Value)
+	}
+}
