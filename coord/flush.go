@@ -17,18 +17,15 @@ func (m *Machine) startFlush(now int64, op *wire.Op, o origin) {
 	if m.whole(op.Partition) {
 		p.whole.add(p.self)
 	}
-	for i, owner := range p.owners {
-		if i != p.self && m.View.reaches(owner, op.Partition) {
-			p.asked.add(i)
-			m.out.send(owner, wire.ItemClockRead, p.id).Partition = op.Partition
-		}
-	}
 	m.clockProgress(now, p)
 }
 
 func (m *Machine) onClock(now int64, p *pending, at int, it *wire.Item) {
 	p.asked.drop(at)
-	if !it.Has(wire.FlagRefused) {
+	if it.Has(wire.FlagRefused) {
+		p.refused.add(at)
+	} else {
+		p.answered.add(at)
 		p.clock.Union(it.Clock)
 		if it.Has(wire.FlagWhole) {
 			p.whole.add(at)
@@ -43,6 +40,12 @@ func (m *Machine) clockProgress(now int64, p *pending) {
 		return
 	}
 	if p.whole.count() < p.need {
+		for i, owner := range p.owners { // also one that has taken its place meanwhile
+			if i != p.self && !(p.asked | p.answered | p.refused).has(i) && m.View.reaches(owner, p.op.Partition) {
+				p.asked.add(i)
+				m.out.send(owner, wire.ItemClockRead, p.id).Partition = p.op.Partition
+			}
+		}
 		if p.asked == 0 && !(now < p.deadline && m.View.comes(p)) {
 			m.finish(p, status(wire.NoReplicas))
 		}

@@ -59,3 +59,18 @@ func TestACopyThatWaitedCountsByTheNewestMap(t *testing.T) {
 		}
 	}
 }
+
+// The other owner has just been given its place, and does not act for it yet when a flush asks for its clock.
+func TestAFlushWaitsForAnOwnerThatIsTakingItsPlace(t *testing.T) {
+	x := newCluster(t)
+	next := *x.machines[a].ring
+	next.Owners, next.Prior = [][]ring.NodeID{{x.ids[a], x.ids[b]}}, [][]ring.NodeID{{0, x.ids[c]}}
+	for _, m := range x.machines {
+		m.Install(x.now, &next)
+	}
+	x.stores[b].replica.Filling = true
+	id := x.begin(a, wire.Op{Code: wire.OpFlush})
+	x.stores[b].replica.Filling = false
+	x.wait(20)
+	x.ends(id, wire.OK)
+}

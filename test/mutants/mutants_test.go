@@ -161,6 +161,21 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone",
 	},
 	{
+		"a row is mended without what may have expired", "antientropy/comparer_exchange.go",
+		"in := r.Row", "in := unexpired(rep, row, r.Row, never)",
+		"./antientropy", "TestAClockThatIsOffLeavesNothingOutOfAMendedRow",
+	},
+	{
+		"a deleted count is forgotten before hints have come", "antientropy/reap.go",
+		"dot = m.hinted(p, t, rep, row)", "",
+		"./test/sim", "TestACountInAHintBringsNothingBackThatWasDeleted",
+	},
+	{
+		"a flush gives up on who is taking its place", "coord/flush.go",
+		"p.refused.add(at)", "p.answered.add(at)",
+		"./coord", "TestAFlushWaitsForAnOwnerThatIsTakingItsPlace",
+	},
+	{
 		"a claim wins behind a later holder", "coord/claim.go",
 		"case len(c.Dots) > 0 && overtaken(mine, rest):", "case false:",
 		"./coord", "TestAClaimDoesNotWinBehindALaterHolder",
