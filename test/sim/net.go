@@ -160,8 +160,10 @@ func (w *World) onDown(n *node, e *event) {
 		l.ended[end] = true
 	}
 	n.take(input{kind: evDown, peer: e.peer})
-	// the other end hears of it, and both try again
-	w.disconnect(w.nodes[e.peer], n, 200)
+	// the other end hears of it, unless it has a newer connection already, and both try again
+	if peer := w.nodes[e.peer]; peer.session[n.index] <= e.session {
+		w.disconnect(peer, n, 200)
+	}
 	w.mayConnect(n, w.nodes[e.peer])
 }
 
