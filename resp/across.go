@@ -111,7 +111,7 @@ func readGroups(c *Conn, args [][]byte) wire.Result {
 		r := c.run(acrossOp(c, cmd, append(args[:1:1], call...)))
 		if r.Status != wire.OK {
 			if taken && r.Status != wire.Uncertain {
-				break // they are answered, and a call that takes nothing says it
+				continue // they are answered, and a call that takes nothing says it
 			}
 			return r // what was given before stays pending
 		}
