@@ -15,7 +15,8 @@ import (
 //
 // The first attempt is a write: from here on no answer may say that there was none; see finish.
 func (m *Machine) again(p *pending) {
-	if p.self < 0 || m.replicaOf(p.op.Partition) == nil { // the place went to another node, which may read what is here
+	// the place went to another node, which may read what is here
+	if (p.self < 0 || m.replicaOf(p.op.Partition) == nil) && !p.onlyCompares(m.store) {
 		m.finish(p, status(wire.Uncertain))
 		return
 	}

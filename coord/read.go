@@ -80,7 +80,7 @@ func (m *Machine) ask(now int64, p *pending, digest uint64) {
 	} else if p.claim {
 		p.need = m.View.votes(p.owners)
 	}
-	if m.whole(p.op.Partition) {
+	if p.self >= 0 && m.whole(p.op.Partition) {
 		p.answered.add(p.self)
 		p.whole.add(p.self)
 		p.digests[p.self] = p.digest
@@ -157,6 +157,9 @@ func (m *Machine) onRow(now int64, p *pending, at int, it *wire.Item) {
 func (m *Machine) takeAnswer(p *pending, it *wire.Item) bool {
 	p.early, p.differed = false, true
 	rep := m.replicaOf(p.op.Partition)
+	if p.onlyCompares(m.store) && p.untouchedIn(it.Rows) {
+		return true
+	}
 	if rep == nil {
 		m.yield(m.now, p)
 		return false
@@ -184,7 +187,7 @@ func (m *Machine) takeAnswer(p *pending, it *wire.Item) bool {
 
 // readProgress ends the collecting when R whole owners have answered, or when no more answers can come.
 func (m *Machine) readProgress(now int64, p *pending) {
-	if m.replicaOf(p.op.Partition) == nil {
+	if m.replicaOf(p.op.Partition) == nil && !p.onlyCompares(m.store) {
 		m.yield(now, p)
 		return
 	}

@@ -38,3 +38,27 @@ func (e *Evaluator) verdict(p *pending) wire.Result {
 	}
 	return p.result
 }
+
+// onlyCompares reports whether a transaction has won at a node that has given its place away. That stores nothing of
+// what owners tell it, and compares each answer instead.
+func (p *pending) onlyCompares(s Store) bool {
+	return p.self < 0 && p.group != nil && p.group.won && s.Replica(p.op.Partition) != nil
+}
+
+// untouchedIn reports whether an owner's rows of all keys hold nothing new of those that were left unwritten.
+func (p *pending) untouchedIn(rows []wire.KeyRow) bool {
+	if len(rows) != len(p.group.copied) {
+		return false
+	}
+	was := p.group.unwritten
+	for i, at := range p.group.copied {
+		if at >= 0 {
+			continue
+		}
+		if !untouched(rows[i].Row, was[0].Row, p.made.Actor) {
+			return false
+		}
+		was = was[1:]
+	}
+	return true
+}
