@@ -331,7 +331,7 @@ func (m *Reaper) waits(
 			return dot, until, nil
 		}
 		if dot = m.unheard(p, rep); dot == (causal.Dot{}) {
-			dot = m.hinted(p, t, rep, row)
+			dot = m.hinted(now, p, t, rep, row)
 		}
 		if rep.Clock.Base(dot.Actor) < dot.Seq {
 			t.block(now, dot)
@@ -397,14 +397,20 @@ func countsUntil(row causal.Container, expired int64) int64 {
 
 // hinted is the next dot of an ended life that such a row names, none when all of those are closed. Its last count may
 // be left in a hint alone, of which no owner's clock tells; the Closer waits for hints.
-func (m *Reaper) hinted(p ring.Partition, t *turn, rep *causal.Replica, row causal.Container) causal.Dot {
+// All of them block, so that one survey closes them together.
+func (m *Reaper) hinted(
+	now int64, p ring.Partition, t *turn, rep *causal.Replica, row causal.Container,
+) (first causal.Dot) {
 	for _, d := range row.Vector {
-		if m.puller.lives.mayBeHinted(p, d.Actor) {
-			t.closing = d.Actor
-			return causal.Dot{Actor: d.Actor, Seq: rep.Clock.Base(d.Actor) + 1}
+		if !m.puller.lives.mayBeHinted(p, d.Actor) {
+			continue
+		}
+		d.Seq = rep.Clock.Base(d.Actor) + 1
+		if t.block(now, d); first == (causal.Dot{}) {
+			first, t.closing = d, d.Actor
 		}
 	}
-	return causal.Dot{}
+	return first
 }
 
 // unheard is a dot that such a row waits for, none when all counts have come. Who has the memory adds it to what it

@@ -167,7 +167,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a deleted count is forgotten before hints have come", "antientropy/reap.go",
-		"dot = m.hinted(p, t, rep, row)", "",
+		"dot = m.hinted(now, p, t, rep, row)", "",
 		"./test/sim", "TestACountInAHintBringsNothingBackThatWasDeleted",
 	},
 	{
