@@ -140,8 +140,9 @@ func (s *stream) trim(t *trimming) (gone int64) {
 		old = append(old, x.name)
 	}
 	if length := int64(s.length()); t.about && int64(len(old)) < length {
-		before := int64(s.added()) - length // have gone
-		old = old[:max(0, (before+int64(len(old)))/t.run*t.run-before)]
+		before := s.added() - min(s.added(), uint64(length)) // have gone, if the number is right
+		begun := (before + uint64(len(old))) % uint64(t.run) // of a run that stays
+		old = old[:max(0, int64(len(old))-int64(begun))]
 	}
 	for _, name := range old {
 		s.drop(name)
