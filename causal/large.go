@@ -198,9 +198,6 @@ func (d *decoder) large(wide bool) Container {
 	for range d.count(8) {
 		e.life = append(e.life, life{Actor(d.uint64()), 1<<64 - 1})
 	}
-	if len(e.life) > livesMost {
-		d.fail("%d lives", len(e.life))
-	}
 	if wide && e.kind.hashed() {
 		e.named.Share = widePlace
 	}
