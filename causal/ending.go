@@ -30,14 +30,28 @@ func newestEnding(versions []Version) (x ending) {
 
 // take reports whether the version is newer.
 func (x *ending) take(v *Version) bool {
-	if v.HLC <= x.hlc {
+	y := v.ending()
+	if !y.over(*x) {
 		return false
 	}
-	if *x = (ending{v.Expiry, v.HLC}); x.at == Never {
-		x.at = 0
-	}
+	*x = y
 	return true
 }
+
+func (v *Version) ending() ending {
+	if v.Expiry == Never {
+		return ending{0, v.HLC}
+	}
+	return ending{v.Expiry, v.HLC}
+}
+
+// over reports whether x counts and not y: the newer does, and of two of one moment the one that ends later.
+func (x ending) over(y ending) bool {
+	return x.hlc > y.hlc || x.hlc == y.hlc && y.at != 0 && (x.at == 0 || x.at > y.at)
+}
+
+// Overrules reports whether, of two versions that say when elements end, this one counts and not the other.
+func (v *Version) Overrules(other *Version) bool { return v.ending().over(other.ending()) }
 
 // of is when an element ends that was to end at some time.
 func (x *ending) of(hlc uint64, expiry int64) int64 {

@@ -185,7 +185,7 @@ func (c *Call) keepEnding() {
 	if x == nil {
 		return
 	}
-	if has := newestEnding(c.After.Versions); has != nil && has.HLC >= x.HLC {
+	if has := newestEnding(c.After.Versions); has != nil && !x.Overrules(has) {
 		return
 	}
 	i, _ := slices.BinarySearchFunc(c.After.Versions, x.Dot,
@@ -195,7 +195,7 @@ func (c *Call) keepEnding() {
 
 func newestEnding(versions []causal.Version) (x *causal.Version) {
 	for i := range versions {
-		if v := &versions[i]; v.Ending() && (x == nil || v.HLC > x.HLC) {
+		if v := &versions[i]; v.Ending() && (x == nil || v.Overrules(x)) {
 			x = v
 		}
 	}
