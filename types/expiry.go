@@ -151,7 +151,7 @@ func (c *Call) renew(expiry int64) {
 			v.Payload, v.Expiry = x.Payload, expiry
 			c.Row.ReplacedBy(&v, []causal.Version{x})
 			renewed = append(renewed, v)
-		case !live && !counted && !x.Ending():
+		case !live && !counted && !x.Ending() && !x.Kind.Element(): // an element would take the new end
 			kept = append(kept, x)
 		}
 	}
