@@ -161,6 +161,17 @@ func (c *Call) renew(expiry int64) {
 		v.Payload, v.Expiry = t.Encode(), expiry
 		renewed = append(renewed, v)
 	}
+	if shown := c.Row.Shown(c.Now); elements && shown.Kind.Element() {
+		had := uint64(0)
+		for _, x := range c.Row.Versions {
+			if x.Live(c.Now) && !x.Kind.Element() {
+				had = max(had, x.HLC)
+			}
+		}
+		for i := range renewed { // they stay behind the collection; their dots keep their order
+			renewed[i].HLC = min(had, shown.HLC-1)
+		}
+	}
 	if elements {
 		renewed = append(renewed, c.endOfElements(expiry))
 	}
