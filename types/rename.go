@@ -152,9 +152,10 @@ func (c *Call) become(values []causal.Version, event string) {
 }
 
 // overwrite writes values over all that the coordinator holds. An element that has an hlc keeps it, unless what was
-// there said when older ones end.
+// there said when older ones end, or a string beside it would then be the newer.
 func (c *Call) overwrite(values []causal.Version) {
-	ending := newestEnding(c.Row.Versions) != nil
+	keep := newestEnding(c.Row.Versions) == nil &&
+		!slices.ContainsFunc(values, func(v causal.Version) bool { return !v.Kind.Element() })
 	fresh := make([]causal.Version, 0, len(values)+1)
 	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Counts() }) {
 		t := c.version(causal.KindTombstone)
@@ -163,8 +164,7 @@ func (c *Call) overwrite(values []causal.Version) {
 	}
 	for i := range values {
 		v := c.version(values[i].Kind)
-		if v.Payload, v.Expiry = values[i].Payload, values[i].Expiry; v.Kind.Element() && values[i].HLC != 0 &&
-			!ending {
+		if v.Payload, v.Expiry = values[i].Payload, values[i].Expiry; keep && values[i].HLC != 0 {
 			v.HLC = values[i].HLC
 		}
 		fresh = append(fresh, v)
