@@ -152,7 +152,7 @@ func (c *Call) add(by tally.Amount, v *causal.Version) {
 func (c *Call) ending() (expiry int64, until uint64) {
 	for i := range c.Row.Versions {
 		v := &c.Row.Versions[i]
-		if !v.Live(c.Now) {
+		if !v.Live(c.Now) || v.Kind.Element() {
 			continue
 		}
 		at := v.HLC
