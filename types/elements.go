@@ -83,6 +83,7 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 	if len(c.Row.Versions) > fewElements {
 		e.makeTable(len(c.Row.Versions))
 	}
+	var twins [][]causal.Version // by place in the list
 	for i := range c.Row.Versions {
 		v := &c.Row.Versions[i]
 		if v.Kind != k || !v.Live(c.Now) {
@@ -93,8 +94,14 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 		if at, hash, free := e.find(name); at < 0 {
 			e.add(x, hash, free)
 		} else {
-			e.twins = true
+			if !e.twins {
+				e.twins, twins = true, make([][]causal.Version, len(c.Row.Versions))
+			}
 			x := &e.list[at]
+			if !x.twin {
+				twins[at] = append(twins[at], c.Row.Versions[x.version])
+			}
+			twins[at] = append(twins[at], *v)
 			if x.twin = true; newer(v, &c.Row.Versions[x.version]) {
 				x.value, x.version = value, int32(i)
 			}
@@ -102,7 +109,7 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 	}
 	for i := range e.list {
 		if x := &e.list[i]; x.twin {
-			x.value, _, _ = causal.Together(c.versionsOf(k, x.name))
+			x.value, _, _ = causal.Together(twins[i])
 		}
 	}
 	return e, true
