@@ -58,7 +58,7 @@ func (c *Call) streamOf(in *rdb.Stream) (values []causal.Version) {
 	s.recount(in.Added)
 	extent := s.extent()
 	for _, from := range in.Groups {
-		g, _ := s.group(from.Name)
+		g := &group{s: s, name: from.Name, prefix: groupPrefix(from.Name)}
 		if !in.Counts {
 			from.Read = extent.upTo(idOf(from.Last))
 		}
