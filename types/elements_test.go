@@ -10,7 +10,7 @@ import (
 )
 
 // sides are two coordinators of one key that do not see each other for a while.
-func sides(t *testing.T) (a, b *store) {
+func sides(t testing.TB) (a, b *store) {
 	a, b = newStore(t), newStore(t)
 	b.r.Life = 0xb
 	return a, b

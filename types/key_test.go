@@ -13,7 +13,7 @@ import (
 
 // store is one replica with one coordinator: it keeps what commands answer to be kept.
 type store struct {
-	t    *testing.T
+	t    testing.TB
 	now  int64
 	rows map[string]causal.Container
 	r    causal.Replica
@@ -25,7 +25,7 @@ type store struct {
 
 const testNow = 1_700_000_000_000
 
-func newStore(t *testing.T) *store {
+func newStore(t testing.TB) *store {
 	s := &store{t: t, now: testNow, rows: map[string]causal.Container{}, r: causal.Replica{Life: 0xa}}
 	s.call.Rules = &Rules{Siblings: 3, Seal: Seal{Founding: []byte("c"), Secret: []byte("s")}}
 	return s

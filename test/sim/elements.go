@@ -347,7 +347,8 @@ func (o *oracle) endElements(f *fact, v *causal.Version) {
 	if f.expiry == causal.Never {
 		f.expiry = 0
 	}
-	if by := o.endings[f.key]; by != nil && by.hlc > f.hlc {
+	if by := o.endings[f.key]; by != nil &&
+		(by.hlc > f.hlc || by.hlc == f.hlc && f.expiry != 0 && (by.expiry == 0 || by.expiry > f.expiry)) {
 		return
 	}
 	o.endings[f.key] = f
