@@ -74,7 +74,10 @@ func (o *operator) shapeOf(m *ring.Map, args []string) (s shape, err error) {
 	case "cancel":
 		return shape{
 			plan: func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) { return m.Cancelled(), nil },
-			done: func(m *ring.Map) bool { return m.Next == nil },
+			done: func(m *ring.Map) bool { // each map lets one stay
+				leaves := func(x ring.Member) bool { return x.State == ring.Leaving }
+				return m.Next == nil && !slices.ContainsFunc(m.Members, leaves)
+			},
 		}, nil
 	case "commit":
 		return shape{

@@ -125,3 +125,16 @@ func (o *operator) unsettled() string {
 	}
 	return ""
 }
+
+// A map changes one member. Who is left as leaving without a plan stays so, until any later plan sends it away.
+func TestCancelLetsAllStayWhoWereToLeave(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		c := w.five()[0].client()
+		want(t, c, "OK", "RING", "LEAVE", "n4")
+		want(t, c, "OK", "RING", "LEAVE", "n5")
+		want(t, c, "OK", "RING", "CANCEL")
+		if status := fmt.Sprint(do(t, c, "RING", "STATUS")); strings.Contains(status, "leaving") {
+			t.Errorf("somebody is still to leave:\n%s", status)
+		}
+	})
+}
