@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"shoal/member"
 	"shoal/ring"
 )
 
@@ -100,16 +101,14 @@ func (o *operator) shapeOf(m *ring.Map, args []string) (s shape, err error) {
 		if x.State == ring.Leaving {
 			return s, fmt.Errorf("%s is leaving already", x.Name)
 		}
-		s = shape{change(func(x *ring.Member) { x.State = ring.Leaving }), state(x.ID, ring.Leaving)}
-		return s, o.mayShrink(m, x)
+		return o.removal(x, ring.Leaving), nil
 	case "replace":
 		return o.replacement(m, x, args[2:])
 	case "forget":
 		if err := o.isDead(x); err != nil {
 			return s, err
 		}
-		s = shape{change(func(x *ring.Member) { x.State = ring.Lost }), state(x.ID, ring.Lost)}
-		return s, o.mayShrink(m, x)
+		return o.removal(x, ring.Lost), nil
 	case "zone":
 		if len(args) < 3 {
 			return s, errors.New(`RING ZONE wants the name of a node and its zone, "" for none`)
@@ -148,6 +147,19 @@ func named(m *ring.Map, name string) (ring.Member, error) {
 		return ring.Member{}, fmt.Errorf("no node of this cluster is called %q: there are %s", name, names(m.Members))
 	}
 	return m.Members[i], nil
+}
+
+// removal lets a member go. Whether it may depends on the map that is changed: another command may have come first.
+func (o *operator) removal(x ring.Member, to ring.MemberState) shape {
+	return shape{
+		func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) {
+			if err := o.mayShrink(m, x); err != nil {
+				return nil, member.Refusal(err.Error())
+			}
+			return m.PlanState(x.ID, away, to)
+		},
+		state(x.ID, to),
+	}
 }
 
 // replacement lets a member go, alive or dead, whose places one takes that has none yet. Where both have one weight and
@@ -251,7 +263,7 @@ func (o *operator) reshape(s shape) error {
 		m := o.n.currentMap()
 		if perr := o.n.propose(m, func(m *ring.Map) (*ring.Map, error) { return s.plan(m, o.n.away) }); perr != nil {
 			if errors.Is(perr, ring.ErrLast) || errors.Is(perr, ring.ErrUnknownID) ||
-				errors.Is(perr, ring.ErrBadMember) {
+				errors.Is(perr, ring.ErrBadMember) || errors.As(perr, new(member.Refusal)) {
 				return plain(perr)
 			}
 			o.n.sleep(tickEvery)

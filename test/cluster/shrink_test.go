@@ -1,0 +1,28 @@
+package cluster
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"shoal/node"
+)
+
+// With R=1 one of four nodes may leave. Two commands that come together both see four.
+func TestTwoLeavesAtOnceDoNotShrinkWhatMustNot(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		readOne := func(o *node.Options) { o.R, o.W = 1, 3 }
+		n1, n2, n3 := w.three(readOne)
+		n4 := w.machine("n4", readOne, joining("n1")).up()
+		w.together(30*time.Second, n1, n2, n3, n4)
+		var typed sync.WaitGroup
+		var errs [2]error
+		for i, name := range []string{"n3", "n4"} {
+			c := n1.client()
+			typed.Go(func() { errs[i] = c.Do(background, "RING", "LEAVE", name).Err() })
+		}
+		if typed.Wait(); (errs[0] == nil) == (errs[1] == nil) {
+			t.Errorf("exactly one is to be refused: %v", errs)
+		}
+	})
+}
