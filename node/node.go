@@ -219,7 +219,7 @@ func (n *Node) openStore() error {
 	}
 	if err == nil {
 		if why, _ := s.Meta(metaReset); why != nil { // see reset
-			if at, _ := s.Meta(metaResetAt); at != nil {
+			if at, _ := s.Meta(metaResetAt); len(at) > 0 {
 				n.opts.Join, n.opts.Expect = append(n.opts.Join, string(at)), 0
 			}
 			if err = errors.Join(s.Close(), engine.Erase(o)); err == nil {

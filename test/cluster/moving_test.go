@@ -416,3 +416,23 @@ func TestARollingUpgrade(t *testing.T) {
 		load.end(all...)
 	})
 }
+
+// The founder starts over when the only other member has lost its folder, and must found again: that one waits for it.
+func TestARefusedMeetIsForgotten(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1 := w.machine("n1").up()
+		w.machine("n9").up()
+		want(t, n1.client(), "OK", "SET", "mine", "1")
+		wantError(t, n1.client(), "ERR this node holds 1 keys", "CLUSTER", "MEET", ipOf("n9"), 6379)
+		want(t, n1.client(), 1, "DEL", "mine")
+		w.settled(time.Minute, n1)
+		n2 := w.machine("n2", joining("n1")).up()
+		w.together(30*time.Second, n1, n2)
+		n2.wipe()
+		if err := n2.start(); err != nil {
+			t.Fatal(err)
+		}
+		n1.restartsEmpty()
+		w.together(30*time.Second, n1, n2)
+	})
+}
