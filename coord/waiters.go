@@ -98,8 +98,7 @@ func (m *Waiters) Install(r *ring.Map) {
 // Drift says by how many ms the wall clock is ahead of the time that steps are told.
 func (m *Waiters) Drift(ms int64) { m.drift = ms }
 
-// Wait gives a client of this node a place in the lines of keys, and a number; 0: too many wait. What it waits for must
-// stay as it is.
+// Wait gives a client of this node a place in the lines of keys, and a number; 0: too many wait.
 func (m *Waiters) Wait(now int64, what types.Wait) (id uint64) {
 	if m.ring == nil || m.places+len(what.Keys) > maxPlaces {
 		return 0
@@ -108,6 +107,7 @@ func (m *Waiters) Wait(now int64, what types.Wait) (id uint64) {
 	m.last++
 	w := &waiter{id: m.last, since: now + m.drift, kind: what.Kind, rivals: string(what.Rivals), running: -1}
 	for _, key := range what.Keys {
+		key = slices.Clone(key) // items name it until the tick ends, which may be after the client has gone on
 		slot := ring.SlotOf(key)
 		w.places = append(w.places, place{key: key, slot: slot, partition: m.ring.PartitionOfSlot(slot)})
 	}

@@ -277,3 +277,16 @@ func TestNobodyWaitsBesideAnItem(t *testing.T) {
 		t.Fatalf("only %d were served", served)
 	}
 }
+
+// A client whose time is over goes on at once, while somebody else may end the tick in which it has left.
+func TestWhoHasLeftMayUseItsBufferAgain(t *testing.T) {
+	h := newHall(t, 1)
+	w, key := h.nodes[h.first%3], []byte("jobs") // not the coordinator
+	id := w.Wait(h.now, types.Wait{Kind: causal.KindList, Keys: [][]byte{key}})
+	w.Reset()
+	w.Leave(h.now, id)
+	copy(key, "PING")
+	if it := w.Outs()[0].Item; it.Kind != wire.ItemLeave || string(it.Key) != "jobs" {
+		t.Errorf("it leaves the line of %q", it.Key)
+	}
+}
