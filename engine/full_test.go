@@ -3,6 +3,8 @@ package engine
 import (
 	"errors"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 
@@ -10,6 +12,7 @@ import (
 	"shoal/test/bubble"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
 // Full is asked before the size of a write is known. A tick that does not end holds back all answers of its node, those
@@ -36,4 +39,32 @@ func largeWriteNearlyFull(t *testing.T) {
 		t.Error("more writes would be taken")
 	}
 	must(t, s.Host(causal.GuestFormer, 0)) // a new ring map does not ask
+}
+
+// Else a boot takes a replica for whole that was filled and has not pulled since.
+func TestAFillThatIsTriedAgainLeavesItsDoubtOnTheDisk(t *testing.T) {
+	fs := vfs.NewCrashableMem()
+	var full atomic.Bool // and the ballast is used up
+	disk := errorfs.Wrap(fs, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if full.Load() && strings.HasSuffix(op.Path, runFile+".new") {
+			return syscall.ENOSPC
+		}
+		return nil
+	}))
+	s := mustOpen(t, testOptions(disk, 1, Always))
+	must(t, s.Create(0))
+	full.Store(true)
+	if s.Fill(0, true) == nil {
+		t.Error("a full disk took the mark")
+	}
+	full.Store(false)
+	must(t, s.Fill(0, true))
+	must(t, s.Fill(0, false))
+	crashed := fs.CrashClone(vfs.CrashCloneCfg{})
+	must(t, s.Close())
+	s = mustOpen(t, testOptions(crashed, 2, Always))
+	defer func() { must(t, s.Close()) }()
+	if !s.TailMayBeLost() {
+		t.Error("the replica is trusted")
+	}
 }

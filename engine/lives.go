@@ -69,8 +69,13 @@ func (s *lives) distrust() error {
 	if s.run.tailLost {
 		return nil
 	}
+	doubted := s.run
+	doubted.tailLost = true
+	if err := writeRun(s.fs, s.opt.Dir, doubted); err != nil {
+		return err
+	}
 	s.run.tailLost = true
-	return writeRun(s.fs, s.opt.Dir, s.run)
+	return nil
 }
 
 // begun logs a replica that was created or renewed.
