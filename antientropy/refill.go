@@ -173,7 +173,9 @@ func (m *Refiller) Behind(now int64, p ring.Partition, peer ring.NodeID) {
 	}
 	if err := again(); err != nil {
 		m.Stats.Failed++
-		return
+		if !m.store.Replica(p).Partial() { // else the mark is written with a later tick, and the replica pulls no more
+			return
+		}
 	}
 	m.Stats.Begun++
 	m.puller.restart(now, p)
