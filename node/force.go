@@ -150,5 +150,8 @@ func (n *Node) heardForced(next *ring.Map) error {
 
 // beginForced makes the map with which the run before was to be followed the node's own.
 func beginForced(s *engine.Store, raw []byte) error {
-	return errors.Join(s.SetMeta(metaMap, raw), s.SetMeta(metaForced, nil))
+	if err := s.SetMeta(metaMap, raw); err != nil {
+		return err
+	}
+	return s.SetMeta(metaForced, nil)
 }
