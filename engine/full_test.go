@@ -68,3 +68,18 @@ func TestAFillThatIsTriedAgainLeavesItsDoubtOnTheDisk(t *testing.T) {
 		t.Error("the replica is trusted")
 	}
 }
+
+// A node goes on when a ring map or a promise meets ErrFull, and ends at any other error.
+func TestNoRoomToCreateASmallFileIsAFullDisk(t *testing.T) {
+	disk := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpCreate && strings.Contains(op.Path, metaSuffix) {
+			return syscall.ENOSPC
+		}
+		return nil
+	}))
+	s := mustOpen(t, testOptions(disk, 1, EverySec))
+	defer func() { must(t, s.Close()) }()
+	if err := s.SetMeta("map", []byte("v")); !errors.Is(err, ErrFull) {
+		t.Error(err)
+	}
+}

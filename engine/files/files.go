@@ -135,6 +135,9 @@ func SyncDir(fs vfs.FS, dir string) error {
 func Replace(fs vfs.FS, dir, name string, b []byte) error {
 	path := fs.PathJoin(dir, name)
 	f, err := fs.Create(path+".new", vfs.WriteCategoryUnspecified)
+	if NoRoom(err) {
+		return fmt.Errorf("%w: %w", ErrFull, err)
+	}
 	if err != nil {
 		return err
 	}
