@@ -106,7 +106,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 			}
 			continue
 		}
-		if f := firstFailure(); f != nil {
+		if f := firstFailure(t); f != nil {
 			t.Logf("%-45s %5d seeds: %s", b, f.Seed, f.Check)
 		} else {
 			t.Errorf("%-45s not found in %d seeds", b, enough)
@@ -114,8 +114,20 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	}
 }
 
+// checked is the check that a seed violates. A planted bug may make rows that nothing is prepared for: a panic is no
+// finding of a check, and the search goes on.
+func checked(t *testing.T, seed uint64) *Failure {
+	defer func() {
+		if r := recover(); r != nil {
+			t.Logf("%-45s seed %d panics: %v", Planted, seed, r)
+		}
+	}()
+	f, _, _ := Run(seed, nil)
+	return f
+}
+
 // firstFailure searches on all processors for the lowest seed that fails.
-func firstFailure() (first *Failure) {
+func firstFailure(t *testing.T) (first *Failure) {
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	taken := uint64(0)
@@ -126,7 +138,7 @@ func firstFailure() (first *Failure) {
 				taken++
 				seed := taken
 				mu.Unlock()
-				f, _, _ := Run(seed, nil)
+				f := checked(t, seed)
 				mu.Lock()
 				if f != nil && (first == nil || f.Seed < first.Seed) {
 					first = f
