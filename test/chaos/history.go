@@ -147,11 +147,10 @@ func (o *outcomes) lurk(c change) {
 		o.values = append(o.values, absent)
 	case verbExpire, verbPersist:
 		o.expiries = append(o.expiries, c.expiry)
-		// it writes the value again that it finds, and may stand beside the next
-		for _, found := range append([]state{o.now}, o.values...) {
-			if found != absent {
-				o.values = append(o.values, state{found.value, c.expiry})
-			}
+		// It writes the value again that it finds, and may stand beside the next. Those that lurk do so already, with
+		// any of the expiries.
+		if o.now != absent {
+			o.values = append(o.values, state{o.now.value, c.expiry})
 		}
 	}
 }

@@ -167,3 +167,13 @@ func TestRegistersSettle(t *testing.T) {
 		t.Errorf("after it read w: %+v", o)
 	}
 }
+
+func TestOutcomesDoNotDoubleWithEachExpiry(t *testing.T) {
+	h := history{base: state{value: "x"}}
+	for at := range int64(16) {
+		h.changes = append(h.changes, change{verb: verbExpire, expiry: span{at + 1, at + 1}, outcome: unknown})
+	}
+	if n := len(h.outcomes(true).values); n > len(h.changes) {
+		t.Fatalf("%d outcomes of %d changes", n, len(h.changes))
+	}
+}
