@@ -4,6 +4,7 @@
 //
 //	go test ./test/sim                     a few thousand seeds
 //	go test ./test/sim -seed=N             one seed; a failure prints its whole trace
+//	go test ./test/sim -seed=N -watch      ... with each item between nodes, and each change of a replica
 //	go test ./test/sim -seeds=N [-from=M]  N seeds from M
 //	go test -tags planted ./test/sim       planted bugs: each check must find what it is there for
 //
@@ -29,5 +30,5 @@
 //
 // At the end nothing may be held back: no tombstone, nothing expired, no hole in a clock, no log entry, no hint.
 //
-// It does not simulate real disks, sockets or goroutines (test/cluster does), or moves of partitions that hold data.
+// It does not simulate real disks, sockets or goroutines: test/cluster does.
 package sim

@@ -47,6 +47,7 @@ type node struct {
 	known     []ring.NodeID           // by peer: who was at the other end of the newest connection
 	noParts   coord.Parts             // as they are after a boot, for a planted bug
 	backup    state                   // a copy of what was synced at some time, nil: none
+	traced    []string                // by partition: see traceReplicas
 }
 
 type question struct {
@@ -277,6 +278,7 @@ func (n *node) work(timer bool) {
 		n.disk.suspect = false
 	}
 	n.disk.endTick()
+	n.traceReplicas()
 	n.w.checkLeases(n)
 	if n.w.pairs != nil {
 		n.w.pairs.check(n)
@@ -389,6 +391,7 @@ func (n *node) frame(now int64, in *input) {
 		n.refuseFull(it, in.peer)
 		n.mangleIn(in.peer, it)
 	}
+	n.traceItems(in.peer, items)
 	n.Step(now, from, items)
 	if bug(MapLater) {
 		n.Admit(now, from, 0, items)

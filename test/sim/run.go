@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -117,23 +118,43 @@ func (w *World) rest() {
 	}
 	for w.broken == nil {
 		w.advance(w.now + 200)
-		whole := w.noneBehind()
-		for _, n := range w.members() {
-			whole = whole && w.now >= n.frozen+settles && n.CaughtUp() && n.Coord.Pending() == 0 &&
-				n.Refiller.Progress().Filling == 0
-		}
-		whole = whole && (w.cfg.damages == 0 || !slices.ContainsFunc(w.keys, w.damaged))
-		if whole && w.oracle.equal() && w.hintsLeft() == 0 {
+		why := w.restless()
+		if why == "" {
 			break
 		}
 		if w.now > limit {
-			w.fail("not equal: 20 s after the last fault replicas differ or are not whole (whole: %v, hints: %d)",
-				whole, w.hintsLeft())
+			w.fail("not equal: 20 s after the last fault %s", why)
 		}
 	}
 	if w.broken == nil {
 		w.oracle.settled()
 	}
+}
+
+// restless says why the cluster is not at rest; "" when it is.
+func (w *World) restless() string {
+	if !w.noneBehind() {
+		return "a replica is behind another's horizon"
+	}
+	for _, n := range w.members() {
+		switch {
+		case w.now < n.frozen+settles:
+			return fmt.Sprintf("node %d has just stood still", n.index)
+		case !n.CaughtUp() || n.Refiller.Progress().Filling > 0:
+			return fmt.Sprintf("node %d is not whole", n.index)
+		case n.Coord.Pending() > 0:
+			return fmt.Sprintf("an operation waits at node %d", n.index)
+		}
+	}
+	switch {
+	case w.cfg.damages > 0 && slices.ContainsFunc(w.keys, w.damaged):
+		return "a row is damaged"
+	case !w.oracle.equal():
+		return "replicas differ"
+	case w.hintsLeft() > 0:
+		return "hints are left"
+	}
+	return ""
 }
 
 // noneBehind reports whether every owner's clock covers the horizons of the others.

@@ -19,13 +19,14 @@ var (
 	compact  = flag.Bool("compact", false, "logs keep one entry for each key and life")
 	byScript = flag.Bool("by-script", false, "locks are released as scripts do it, not by DELIFEQ")
 	fromSeed = flag.Uint64("from", 1, "the first of them")
+	watch    = flag.Bool("watch", false, "a trace shows all items that nodes take in, and all changes of replicas")
 	most     = flag.Int("failures", 1, "end after so many seeds that fail")
 )
 
 // A world is small and short-lived: collecting less often halves its price.
 func TestMain(m *testing.M) {
 	flag.Parse()
-	movesShare, compactLogs = *moving, *compact
+	movesShare, compactLogs, watching = *moving, *compact, *watch
 	if *byScript {
 		opDelIfEqual = types.Release
 	}

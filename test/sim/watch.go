@@ -1,0 +1,75 @@
+package sim
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"shoal/causal"
+	"shoal/ring"
+	"shoal/wire"
+)
+
+// watching makes a trace show what the verdict does not: each item that a node takes in, and each change of a replica.
+// The history stays the same.
+var watching bool
+
+// traceItems shows the items of a frame. Kinds and flags are the numbers of package wire.
+func (n *node) traceItems(from int, items []wire.Item) {
+	if !watching || n.w.verbose == nil {
+		return
+	}
+	for i := range items {
+		it := &items[i]
+		text := fmt.Sprintf("    %d>%d kind %d id %d flags %#x partition %d", from, n.index, it.Kind, it.ID, it.Flags,
+			it.Partition)
+		if len(it.Key) > 0 || !it.Row.Empty() {
+			text += fmt.Sprintf(" %s %s", it.Key, n.w.oracle.names(it.Row.Flat()))
+		}
+		for _, r := range it.Rows {
+			text += fmt.Sprintf(" %s %s", r.Key, n.w.oracle.names(r.Row.Flat()))
+		}
+		n.w.trace("%s", text)
+	}
+}
+
+// traceReplicas shows the replicas of a node that have changed since they were shown last.
+func (n *node) traceReplicas() {
+	if !watching || n.w.verbose == nil {
+		return
+	}
+	if n.traced == nil {
+		n.traced = make([]string, n.w.cfg.q)
+	}
+	for p, r := range n.disk.live[:n.w.cfg.q] {
+		text := "none"
+		if r != nil {
+			text = n.describe(ring.Partition(p), r)
+		}
+		if text != n.traced[p] {
+			n.traced[p] = text
+			n.w.trace("    node %d partition %d: %s", n.index, p, text)
+		}
+	}
+}
+
+func (n *node) describe(p ring.Partition, r *replica) string {
+	o := n.w.oracle
+	text := fmt.Sprintf("whole %t filling %t guest %d clock%s horizon %s", n.Puller.Whole(p), r.Filling, r.Guest,
+		o.clockNames(r.Clock.Clone()), o.names(causal.Container{Vector: r.Horizon}))
+	for _, key := range slices.Sorted(maps.Keys(r.rows)) {
+		if text += " " + key + " " + o.names(r.rows[key].Flat()); r.damaged[key] {
+			text += " damaged"
+		}
+	}
+	return text
+}
+
+func (o *oracle) clockNames(c causal.Clock) (text string) {
+	for _, e := range c.Entries() {
+		if text += " " + o.name(causal.Dot{Actor: e.Actor, Seq: e.Base}); len(e.Above) > 0 {
+			text += fmt.Sprint(e.Above)
+		}
+	}
+	return text
+}
