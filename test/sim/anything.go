@@ -1,11 +1,13 @@
 package sim
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"shoal/causal"
+	"shoal/rdb"
 	"shoal/types"
 	"shoal/wire"
 )
@@ -137,7 +139,30 @@ func same(a, b types.Reply) bool {
 	if a.Form == types.Tree && b.Form == types.Tree {
 		return unordered(a.Value) == unordered(b.Value)
 	}
-	return a.Form == b.Form && near && string(a.Value) == string(b.Value) && a.Err == b.Err
+	return a.Form == b.Form && near && (string(a.Value) == string(b.Value) || sameDump(a.Value, b.Value)) &&
+		a.Err == b.Err
+}
+
+// sameDump reports whether two answers of DUMP have the same hash, set or sorted set.
+func sameDump(a, b []byte) bool {
+	elements := func(dump []byte) (list []string) {
+		v, err := rdb.Decode(dump)
+		for i := 0; err == nil && i < len(v.Items); i++ {
+			switch v.Kind {
+			case rdb.Set:
+				list = append(list, fmt.Sprintf("%q", v.Items[i]))
+			case rdb.Hash:
+				list = append(list, fmt.Sprintf("%q", v.Items[i:i+2]))
+				i++
+			case rdb.SortedSet:
+				list = append(list, fmt.Sprintf("%q %v", v.Items[i], v.Scores[i]))
+			}
+		}
+		slices.Sort(list)
+		return list
+	}
+	list := elements(a)
+	return len(list) > 0 && slices.Equal(list, elements(b))
 }
 
 // unordered writes an answer so that its order does not count.

@@ -38,9 +38,9 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 				d.node, o.name(dot), key, f.value, f.op.id, o.names(after))
 		}
 	}
-	if r.Guest == causal.GuestFormer {
-		// nobody reads it, and it may lack a deletion that the owners have reaped: what it offers them they drop by
-		// their clocks
+	if r.Guest == causal.GuestFormer || r.Guest == causal.GuestReady && o.behind(d, key) {
+		// Nobody reads it, and it may lack a deletion that the owners have reaped: what it offers them they drop by
+		// their clocks. Before it acts again it is filled.
 		return
 	}
 	for i := range after.Versions {
@@ -61,6 +61,14 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 			}
 		}
 	}
+}
+
+// behind reports whether a disk's replica lacks something that another replica has forgotten.
+func (o *oracle) behind(d *disk, key string) bool {
+	p := o.w.partition(key)
+	return slices.ContainsFunc(o.w.nodes, func(n *node) bool {
+		return n.disk.live[p] != nil && !d.live[p].Clock.CoversVector(n.disk.live[p].Horizon)
+	})
 }
 
 // outdated reports whether a version says when elements end, and a row has a newer one that does.

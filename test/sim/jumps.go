@@ -43,6 +43,14 @@ func (w *World) jump(n *node) bool {
 	return true
 }
 
+// latestClock is the most that a node's clock can show, unix ms.
+func (w *World) latestClock() int64 {
+	if w.cfg.jumps > 0 {
+		return w.now + epochMs + skewBound + hour
+	}
+	return w.now + epochMs + skewBound
+}
+
 // fairJump reports whether members can tell who is wrong after a jump. They cannot near the bound, nor where clocks
 // that are wrong in turn make a majority, since news of a clock takes time.
 func (w *World) fairJump(n *node, to int64) bool {

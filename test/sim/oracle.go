@@ -240,7 +240,7 @@ func (o *oracle) create(
 }
 
 // seeSame: a change of expiry replaces versions with the same value only, and of those that say when elements end
-// all but the newest; one into the past deletes them all.
+// all but the newest; one into the past deletes them all. Elements that are over go, or they would take the new end.
 func (o *oracle) seeSame(f *fact, before, after causal.Container, v *causal.Version) {
 	for i := range before.Versions {
 		b := &before.Versions[i]
@@ -249,7 +249,9 @@ func (o *oracle) seeSame(f *fact, before, after causal.Container, v *causal.Vers
 		}
 		outdated := b.Ending() &&
 			slices.ContainsFunc(after.Versions, func(x causal.Version) bool { return x.Ending() && x.HLC >= b.HLC })
-		if outdated || v.Kind == causal.KindTombstone || string(b.Payload) == string(v.Payload) && b.Kind == v.Kind {
+		over := b.Kind.Element() && !b.Live(o.w.latestClock())
+		same := string(b.Payload) == string(v.Payload) && b.Kind == v.Kind
+		if outdated || over || same || v.Kind == causal.KindTombstone {
 			if x := o.byDot[b.Dot]; x != nil {
 				o.closure(x, &f.seen)
 			}
