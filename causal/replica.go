@@ -173,11 +173,16 @@ func (r *Replica) admit(row, in Container, lost func(Dot) bool) Admitted {
 // Voids reports whether a container would take a version from the row on the word of one that is void: the clock has
 // its dot, since its life was closed, and the row has never taken it in. Admit would keep neither of the two. A closing
 // knows of all that is stored, but not of what a reader without room has heard and writes back.
+//
+// A version that was reaped here looks like a void one, and another owner may keep it: what says when elements end is
+// reaped only while none of them lives. So a tombstone that all owners have is not defended. The vector does its work.
 func (r *Replica) Voids(row, in Container) bool {
 	void := func(v Version) bool {
 		return !row.Vector.Covers(v.Dot) && r.Clock.Contains(v.Dot) && !r.Flushed.Contains(v.Dot)
 	}
-	replaced := func(v Version) bool { return in.Vector.Covers(v.Dot) && in.Find(v.Dot) == nil }
+	replaced := func(v Version) bool {
+		return in.Vector.Covers(v.Dot) && in.Find(v.Dot) == nil && !(v.Kind == KindTombstone && r.Horizon.Covers(v.Dot))
+	}
 	return in.Delta == nil && slices.ContainsFunc(in.Versions, void) &&
 		slices.ContainsFunc(row.Flat().Versions, replaced)
 }

@@ -1,0 +1,44 @@
+package coord
+
+import (
+	"slices"
+	"testing"
+
+	"shoal/causal"
+	"shoal/wire"
+)
+
+// While A is away B and C reap a collection that had an end, and it is made anew. A keeps what had said when it ends,
+// beside the new element, and reaps a tombstone that the others keep. To them its row seems to have a void version.
+func TestOwnersThatKeptDifferentTombstonesConfirmEachOther(t *testing.T) {
+	x := newCluster(t)
+	x.machines[a].cfg.Strict = true
+	x.expect(x.do(a, op("hset", "old", "1")), wire.OK)
+	x.expect(x.do(a, op("expire", "1000")), wire.OK)
+	before := x.stores[a].rows["k"]
+	ending := before.Versions[slices.IndexFunc(before.Versions, func(v causal.Version) bool { return v.Ending() })]
+	for _, s := range x.stores {
+		clear(s.rows)
+	}
+	x.now += 10
+	x.down(a)
+	x.expect(x.do(b, op("hset", "new", "2", "gone", "3")), wire.OK)
+	x.expect(x.do(b, op("hdel", "gone")), wire.OK)
+	theirs := x.stores[b].rows["k"]
+	for _, s := range x.stores[:d] {
+		s.replica.Clock.Union(&x.stores[b].replica.Clock)
+		s.replica.Horizon = before.Vector.Join(theirs.Vector)
+	}
+	row := causal.Merge(causal.Container{Versions: []causal.Version{ending}, Vector: before.Vector}, theirs)
+	row.Versions = slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool {
+		return v.Kind == causal.KindTombstone && !v.Ending()
+	})
+	x.stores[a].rows["k"] = row
+	for _, n := range []int{b, c} {
+		x.machines[a].Up(x.ids[n])
+		x.machines[n].Up(x.ids[a])
+	}
+	if r := x.do(a, op("hget", "new")); string(r.Value) != "2" {
+		t.Fatalf("status %d %s, %q", r.Status, r.Err, r.Value)
+	}
+}
