@@ -18,25 +18,29 @@ type Hosting interface {
 // is as of the map before: such a replica has all that was acknowledged with its place. Before anything else goes by
 // the map.
 func House(m *ring.Map, self ring.NodeID, store Hosting, whole func(ring.Partition) bool) error {
-	var partial, former []ring.Partition
+	var guests [causal.GuestFormer + 1][]ring.Partition // by kind
 	for i := range m.Q {
 		p := ring.Partition(i)
-		rep := store.Replica(p)
+		rep, kind := store.Replica(p), causal.NoGuest
 		switch {
 		case m.Position(p, self) >= 0:
-		case rep == nil && m.Coming(p, self), rep != nil && rep.Guest == causal.NoGuest && (rep.Filling || !whole(p)):
-			partial = append(partial, p)
-		case rep != nil && rep.Guest == causal.NoGuest:
-			former = append(former, p)
+		case rep == nil && m.Coming(p, self), rep != nil && rep.Guest == causal.NoGuest && rep.Filling:
+			kind = causal.GuestPartial
+		case rep == nil || rep.Guest != causal.NoGuest:
+		case whole(p):
+			kind = causal.GuestFormer
+		default: // it may lack its tail, and still have the last good copy of a row
+			kind = causal.GuestReady
 		}
+		guests[kind] = append(guests[kind], p)
 	}
-	if len(partial) > 0 {
-		if err := store.Host(causal.GuestPartial, partial...); err != nil {
+	for kind := causal.GuestPartial; kind <= causal.GuestFormer; kind++ {
+		if len(guests[kind]) == 0 {
+			continue
+		}
+		if err := store.Host(kind, guests[kind]...); err != nil {
 			return err
 		}
-	}
-	if len(former) > 0 {
-		return store.Host(causal.GuestFormer, former...)
 	}
 	return nil
 }

@@ -92,3 +92,24 @@ func TestTheOnlyOwnerIsFilledFromWhoLeft(t *testing.T) {
 		t.Fatal("it has taken nothing")
 	}
 }
+
+// The owner that stays has a damaged row. The other gives its place up and loses power before it hears that this is
+// decided: it is not whole then, and has the last good copy.
+func TestWhoIsNotWholeHandsOverTheLastGoodCopy(t *testing.T) {
+	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
+	b, x := h.owner(0), h.owner(1)
+	h.do(b, opSet)
+	h.advance(h.now + 500)
+	h.syncAll()
+	h.nodes[x].Mover.Rest(1 << 60)
+	h.leaving(b, x)
+	h.until("both know", func() bool { return h.nodes[x].disk.ring.Epoch == h.nodes[b].disk.ring.Epoch })
+	h.nodes[b].disk.do(change{kind: changeDamage, key: h.keys[0]})
+	given := h.nodes[x].disk.ring.GivenUp(h.nodes[x].id, func(ring.Partition) bool { return true })
+	h.crash(x, true)
+	h.heap.drop(evBoot)
+	h.nodes[b].adopt(given)
+	h.bootAgain(h.nodes[x])
+	h.until("it has gone", func() bool { return h.gone(x) })
+	h.do(b, opGet)
+}
