@@ -23,15 +23,13 @@ func (m *Member) Header(now int64) wire.Header {
 	return h
 }
 
-// Heard takes in what a frame's header says of its sender. The sender's clock counts only if the frame was quick: a
-// frame that came in pieces was long on its way.
+// Heard takes in what a frame's header says of its sender. The sender's clock is judged only by quick frames: one that
+// came in pieces was long on its way. The deadlines in any frame are by the clock that it was sent with.
 func (m *Member) Heard(now int64, from ring.NodeID, h wire.Header, quick bool) {
-	if quick {
-		if m.Clock.heard(now, from, h.HLC) {
-			m.Clock.judge(now)
-		}
-		m.Coord.View.Heard(now, from, h.HLC)
+	if quick && m.Clock.heard(now, from, h.HLC) {
+		m.Clock.judge(now)
 	}
+	m.Coord.View.Heard(now, from, h.HLC)
 	m.Coord.View.PassOver(from, h.Capabilities&wire.CapPassOver != 0)
 	m.Coord.View.Full(from, h.Capabilities&wire.CapFull != 0)
 }

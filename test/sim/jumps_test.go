@@ -135,3 +135,17 @@ func TestWhoBootsWithAWrongClockDoesNotReapByIt(t *testing.T) {
 		t.Fatalf("%d rows", h.rows())
 	}
 }
+
+// The first frame after a jump of its sender's clock is a large one. The deadline in it is by the new time.
+func TestALargeWriteIsForwardedRightAfterAJump(t *testing.T) {
+	h := newHistory(t, func(c *Config) { c.bulk, c.wild = true, true })
+	a, c := h.owner(0), h.owner(2)
+	op := h.newOp(opSet, h.keys[0])
+	for op.id%3 != 0 { // see padded
+		op = h.newOp(opSet, h.keys[0])
+	}
+	op.value = h.padded(op)
+	h.lose = func(from, to int, frame []byte) bool { return from == c && to == a && !h.cfg.large(frame) }
+	h.setClock(h.nodes[c], -hour)
+	h.finish(c, op)
+}
