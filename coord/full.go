@@ -15,6 +15,20 @@ import (
 const DiskFull = "MISCONF the disks of this key's owners are full: writes are refused until there is room again; " +
 	"reads go on"
 
+// pardon lets owners be asked again that refused a copy for want of room and have some now: a large value may be on
+// its way for longer than a disk is full. Each is pardoned once.
+func (p *pending) pardon(v *View) {
+	if p.noRoom&^p.pardoned == 0 {
+		return
+	}
+	for i, owner := range p.owners {
+		if p.noRoom.has(i) && !p.pardoned.has(i) && v.takes(owner) {
+			p.pardoned.add(i)
+			p.refused.drop(i)
+		}
+	}
+}
+
 // setApart takes an answer in without storing the outcome, which lasts as long as the operation. This node's own row,
 // which the clock speaks of, stays what it is; it is not the one that is shown then and does not count any more: R
 // others must hold that, and who is asked from now on is asked for it.

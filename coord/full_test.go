@@ -219,3 +219,19 @@ func TestAWriteBackOfAVoidValueIsRefused(t *testing.T) {
 		}
 	}
 }
+
+// One disk is full when a copy comes, and has room again when the next owner's is found to be full.
+func TestAnOwnerThatHasRoomAgainIsAskedAgain(t *testing.T) {
+	x := newCluster(t)
+	x.machines[a].cfg.Strict = true
+	x.fillUp(b, true, false)
+	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
+	id := x.begin(a, plainSet("v"))
+	x.fillUp(b, true, true)
+	x.answer(a, b, wire.Item{Kind: wire.ItemAck, Flags: wire.FlagRefused})
+	x.fillUp(b, false, true)
+	x.fillUp(c, true, true)
+	clear(x.held)
+	x.answer(a, c, wire.Item{Kind: wire.ItemAck, Flags: wire.FlagRefused})
+	x.ends(id, wire.OK)
+}

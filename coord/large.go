@@ -21,8 +21,7 @@ func (m *Machine) takesLong(p *pending, bytes int) bool {
 	if until := m.now + m.cfg.Timeout + more; until > p.deadline {
 		p.deadline = until
 		if p.from != 0 && !p.orphan {
-			c := wire.Coming(wire.ItemResult, p.reply, bytes)
-			*m.out.send(p.from, c.Kind, c.ID) = c
+			m.out.announce(p.from, wire.ItemResult, p.reply, bytes)
 		}
 	}
 	p.hedged, p.hedgeAt = true, p.deadline
@@ -30,10 +29,24 @@ func (m *Machine) takesLong(p *pending, bytes int) bool {
 }
 
 // onComing takes in that a large answer is on its way.
-func (m *Machine) onComing(p *pending, from ring.NodeID, it *wire.Item) {
+func (m *Machine) onComing(now int64, from ring.NodeID, it *wire.Item) {
 	kind, bytes := it.Announced()
+	if kind == wire.ItemPulled {
+		m.Parts.coming(now, from, bytes)
+		return
+	}
+	p := m.waiting.find(it.ID)
+	if p == nil {
+		return
+	}
 	waits := false
 	switch at := position(p.owners, from); {
+	case kind == wire.ItemAck:
+		if at >= 0 && p.asked.has(at) && (p.phase == phaseWrite || p.phase == phaseWriteBack) {
+			hedgeAt := p.hedgeAt // the copy is small, and another owner may take it at once
+			m.takesLong(p, bytes)
+			p.hedgeAt = hedgeAt
+		}
 	case kind == wire.ItemResult || kind == wire.ItemWritten:
 		waits = p.phase == phaseForward && (from == p.target || from == p.also)
 	case (kind == wire.ItemRow || kind == wire.ItemRowAll) && at >= 0:

@@ -109,6 +109,7 @@ func New(cfg Config, store Store, whole func(ring.Partition) bool) *Machine {
 		local:       local{cfg: cfg, store: store, whole: whole},
 		patience:    patience{saved: savedHedges},
 		sharedReads: sharedReads{},
+		Parts:       Parts{large: map[ring.NodeID]largePull{}},
 		Leases:      Leases{of: map[ring.NodeID]*lease{}},
 		Promises:    Promises{to: map[ring.NodeID]promise{}, until: map[ring.Partition]silence{}},
 	}

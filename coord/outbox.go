@@ -82,6 +82,12 @@ func (s *sender) answer(to ring.NodeID, kind wire.Kind, id uint64, r *wire.Resul
 	return it
 }
 
+// announce tells a peer that the answer to its question waits for so many bytes.
+func (s *sender) announce(to ring.NodeID, answer wire.Kind, id uint64, bytes int) {
+	c := wire.Coming(answer, id, bytes)
+	*s.send(to, c.Kind, c.ID) = c
+}
+
 // dropBox forgets what this tick has for a peer.
 func (s *sender) dropBox(to ring.NodeID) {
 	for i := range s.Peers {

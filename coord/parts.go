@@ -29,6 +29,7 @@ type Parts struct {
 	m     *Machine
 	list  []part
 	bytes int
+	large map[ring.NodeID]largePull // the last of each peer
 }
 
 type part struct {
@@ -38,6 +39,9 @@ type part struct {
 	reader    uint64     // the operation of this node that it answers, 0: none
 	lacks     causal.Dot // some of what it follows, which is not here
 	again     bool       // that was fetched once
+	copy      uint64     // the peer's write that waits for its acknowledgement, 0: none
+	longer    int64      // ms that it waits beyond a deadline: see delay
+	delays    int        // times that it was told to
 	frame     []byte     // it alone
 }
 
@@ -68,10 +72,39 @@ func (x *Parts) tick(now int64) {
 	x.takeWhatFollows(now)
 	if cfg.Strict {
 		x.handOver(now)
-		x.drop(func(p *part) bool { return now-p.came >= cfg.Timeout+cfg.Travel.Time(len(p.frame)) })
+		x.drop(func(p *part) bool { return now-p.came >= cfg.Timeout+cfg.Travel.Time(len(p.frame))+p.longer })
 		return
 	}
 	x.take(now, func(p *part) bool { return now-p.came >= cfg.Timeout/2 }, func(*part) bool { return false })
+}
+
+// largePull is the answer to a pull that a peer has announced.
+type largePull struct {
+	bytes int
+	until int64 // ms: it should have come by then
+}
+
+// delaysMost bounds how often a copy waits longer: it fetches twice, and a pull may be under way before.
+const delaysMost = 3
+
+// coming takes in that a peer's answer to a pull is large.
+func (x *Parts) coming(now int64, from ring.NodeID, bytes int) {
+	x.large[from] = largePull{bytes, now + x.m.cfg.Travel.Time(bytes)}
+	for i := range x.list {
+		if x.list[i].from == from {
+			x.delay(now, &x.list[i])
+		}
+	}
+}
+
+// delay lets a copy wait for a large pull that is on its way, where it must: with Strict. Its coordinator is told, as
+// of any answer that takes longer.
+func (x *Parts) delay(now int64, p *part) {
+	if pull := x.large[p.from]; x.m.cfg.Strict && p.copy != 0 && now < pull.until && p.delays < delaysMost {
+		p.delays++
+		p.longer = max(p.longer, pull.until-p.came)
+		x.m.out.announce(p.from, wire.ItemAck, p.copy, pull.bytes)
+	}
 }
 
 // handOver lets a client's read that has waited half of its time be done by the owner whose answer was put off. That
@@ -127,11 +160,15 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 	}
 	m.owner.refused.note(p, it) // what is written over one of its rows must not overtake it
 	late := part{from: from, partition: p, came: now, lacks: lacks}
-	if it.Kind == wire.ItemRow {
+	switch it.Kind {
+	case wire.ItemRow:
 		late.reader = it.ID
+	case wire.ItemWrite, wire.ItemWriteAll:
+		late.copy = it.ID
 	}
 	keep := func(frame []byte) { late.frame = slices.Clone(frame) } // the last: one that announces it may go before
 	wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, []wire.Item{*it}, math.MaxInt, 0, keep)
+	x.delay(now, &late)
 	x.add(late)
 	return true
 }

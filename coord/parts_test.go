@@ -211,3 +211,28 @@ func TestARefusedTransactionIsNotForgottenOverAnother(t *testing.T) {
 		})
 	}
 }
+
+// With Strict a copy waits for all that it follows. Where that is large, its coordinator must wait as long.
+func TestACopyThatWaitsForALargePullIsWaitedFor(t *testing.T) {
+	for _, announced := range []string{"before", "after"} {
+		x, _ := onlyAtA(t)
+		for _, m := range x.machines {
+			m.cfg.Strict, m.cfg.Travel = true, wire.Travel{Free: 1000, PerMs: 1}
+		}
+		announce := func(when string) {
+			if when == announced {
+				x.machines[b].Step(x.now, x.ids[a], []wire.Item{wire.Coming(wire.ItemPulled, 77, 3000)})
+				x.settle()
+			}
+		}
+		announce("before")
+		more := op("append", "2")
+		more.Key = []byte("{k}a")
+		id := x.begin(a, more)
+		announce("after")
+		x.wait(2500)
+		x.expectOpen(id)
+		x.fetched(b, a)
+		x.ends(id, wire.OK)
+	}
+}

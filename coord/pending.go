@@ -67,6 +67,8 @@ type pending struct {
 	asked    set // owners with an open question
 	answered set // owners that said what they hold
 	refused  set // owners that could not say
+	noRoom   set // those of them whose disks were full
+	pardoned set // see pardon
 	whole    set // owners whose answer counts towards R
 	acked    set // owners that hold the write
 	must     set // owners that must be among the W while they are up

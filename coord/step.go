@@ -169,9 +169,7 @@ func (m *Machine) take(now int64, from ring.NodeID, it *wire.Item) {
 			m.onAnswer(now, p, from, it)
 		}
 	case wire.ItemComing:
-		if p := m.waiting.find(it.ID); p != nil {
-			m.onComing(p, from, it)
-		}
+		m.onComing(now, from, it)
 	case wire.ItemWritten:
 		if p := m.waiting.find(it.ID); p != nil && p.phase == phaseForward && from == p.target {
 			m.onWritten(p, it)
@@ -234,6 +232,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 	m.Promises.dropLater(peer)
 	m.owner.dropHeld(func(w *heldWrite) bool { return w.from == peer })
 	m.Parts.drop(func(x *part) bool { return x.from == peer })
+	delete(m.Parts.large, peer)
 	for _, id := range m.waiting.snapshot() {
 		p := m.waiting.find(id)
 		if p == nil {

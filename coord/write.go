@@ -277,7 +277,9 @@ func (m *Machine) onAck(p *pending, at int, it *wire.Item) {
 	}
 	if it.Has(wire.FlagRefused) {
 		p.must.drop(at)
-		p.refused.add(at)
+		if p.refused.add(at); !m.View.takes(p.owners[at]) {
+			p.noRoom.add(at)
+		}
 	} else {
 		p.acked.add(at)
 	}
@@ -292,6 +294,7 @@ func (m *Machine) onAck(p *pending, at int, it *wire.Item) {
 // owner is left to ask, nodes that stand in for the missing ones are.
 func (m *Machine) writeProgress(p *pending) {
 	m.ownCopy(p)
+	p.pardon(&m.View)
 	have := p.met().count()
 	if short := p.need - have - p.open().count(); short > 0 {
 		if short -= m.copyTo(p, short, false); short > 0 && p.phase == phaseWrite && p.op.Code.Keyed() {

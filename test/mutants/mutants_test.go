@@ -200,6 +200,31 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"x.handOver(now)", "",
 		"./coord", "TestAReadThatWaitsForLongIsDoneByWhoHasEverything",
 	},
+	{
+		"a tombstone that all have is defended against one that was reaped", "causal/replica.go",
+		"v.Kind == KindTombstone && r.Horizon.Covers(v.Dot)", "false",
+		"./coord", "TestOwnersThatKeptDifferentTombstonesConfirmEachOther",
+	},
+	{
+		"an owner that was full is not asked again", "coord/write.go",
+		"p.pardon(&m.View)", "",
+		"./coord", "TestAnOwnerThatHasRoomAgainIsAskedAgain",
+	},
+	{
+		"a coordinator is not told that its copy waits", "coord/parts.go",
+		"x.m.out.announce(p.from, wire.ItemAck, p.copy, pull.bytes)", "",
+		"./coord", "TestACopyThatWaitsForALargePullIsWaitedFor",
+	},
+	{
+		"a former replica that is not whole is not compared", "antientropy/mover.go",
+		"kind = causal.GuestReady", "kind = causal.GuestPartial",
+		"./test/sim", "TestWhoIsNotWholeHandsOverTheLastGoodCopy",
+	},
+	{
+		"a large frame's deadlines go by an earlier frame's clock", "member/aside.go",
+		"m.Coord.View.Heard(now, from, h.HLC)", "if quick { m.Coord.View.Heard(now, from, h.HLC) }",
+		"./test/sim", "TestALargeWriteIsForwardedRightAfterAJump",
+	},
 }
 
 func TestMutantsAreFound(t *testing.T) {
