@@ -262,7 +262,7 @@ func (o *operator) reshape(s shape) error {
 	for end := time.Now().Add(joinTimeout); time.Now().Before(end) && o.n.ctx.Err() == nil; {
 		m := o.n.currentMap()
 		if perr := o.n.propose(m, func(m *ring.Map) (*ring.Map, error) { return s.plan(m, o.n.away) }); perr != nil {
-			if errors.Is(perr, ring.ErrLast) || errors.Is(perr, ring.ErrUnknownID) ||
+			if errors.Is(perr, ring.ErrLast) || errors.Is(perr, ring.ErrUnknownID) || errors.Is(perr, ring.ErrLost) ||
 				errors.Is(perr, ring.ErrBadMember) || errors.As(perr, new(member.Refusal)) {
 				return plain(perr)
 			}

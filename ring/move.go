@@ -13,6 +13,10 @@ import (
 // ErrLast is why a member cannot leave, for errors.Is.
 var ErrLast = errors.New("ring: nobody would be left")
 
+// ErrLost is why a member that was given up is not changed any more, for errors.Is: others have stopped waiting for
+// what it knows, and would wait again.
+var ErrLost = errors.New("ring: the node was forgotten, and can come back only with an empty folder")
+
 // of is the list of a partition where some partitions may have one.
 func of(lists [][]NodeID, p int) []NodeID {
 	if lists == nil {
@@ -209,14 +213,16 @@ func (m *Map) Idle(id NodeID) bool {
 func (m *Map) Planned(away func(NodeID) bool) *Map { return m.successor().plan(away) }
 
 // PlanChange plans again with a member that change has changed: its weight or its state. The error is ErrUnknownID,
-// ErrLast or ErrBadMember, wrapped.
+// ErrLast, ErrLost or ErrBadMember, wrapped.
 func (m *Map) PlanChange(id NodeID, away func(NodeID) bool, change func(*Member)) (*Map, error) {
 	i, ok := m.search(id)
 	if !ok {
 		return nil, fmt.Errorf("%w: %v", ErrUnknownID, id)
 	}
 	next := m.successor()
-	change(&next.Members[i])
+	if change(&next.Members[i]); m.Members[i].State == Lost && next.Members[i].State != Lost {
+		return nil, ErrLost
+	}
 	if err := next.Members[i].Validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadMember, err)
 	}

@@ -225,3 +225,17 @@ func TestTheLastMemberCannotLeave(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestWhoWasGivenUpStaysSo(t *testing.T) {
+	m := grown(t, 3, 4, 4)
+	id := m.Members[3].ID
+	m, err := m.PlanState(id, nil, Lost)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, to := range []MemberState{Staying, Leaving} {
+		if _, err := m.PlanState(id, nil, to); !errors.Is(err, ErrLost) {
+			t.Errorf("to state %d: %v", to, err)
+		}
+	}
+}
