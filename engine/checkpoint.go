@@ -260,8 +260,21 @@ func (s *checkpoints) waitForRoom() {
 		return // the next segment is only not ready yet
 	}
 	s.stats.stalls.Add(1)
+	s.waitWhile(s.wal.AtLimit)
+}
+
+// endCheckpoints holds up the caller until no checkpoint is under way. It reports false when they cannot go on. No
+// tick may be under way.
+func (s *checkpoints) endCheckpoints() bool {
+	s.waitWhile(func() bool { s.dropsWait = true; return true }) // the next one begins only if it must
+	s.dropsWait = false
+	return s.checkpoint == nil
+}
+
+// waitWhile drives checkpoints as fast as they go, as long as they can and that is needed.
+func (s *checkpoints) waitWhile(needed func() bool) {
 	s.spiller.hurry.Store(true)
-	for s.checkpoint != nil && s.wal.AtLimit() && s.spiller.trouble() == nil && s.failure() == nil {
+	for s.checkpoint != nil && needed() && s.spiller.trouble() == nil && s.failure() == nil {
 		for !s.handed {
 			s.advance(1 << 20)
 		}

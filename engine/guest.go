@@ -40,7 +40,12 @@ func (s *lives) addReplica(p ring.Partition, state causal.Replica) (*replica, er
 	r := newReplica(state)
 	if was := s.replicas.of(p); was != nil {
 		if was.drops && s.checkpoint != nil {
-			return nil, fmt.Errorf("engine: rows of an earlier replica of partition %d are still to be erased", p)
+			if err := s.EndTick(); err != nil {
+				return nil, err
+			}
+			if !s.endCheckpoints() {
+				return nil, fmt.Errorf("engine: rows of an earlier replica of partition %d are still to be erased", p)
+			}
 		}
 		if was.drops {
 			// Pebble is about to count on all of the log, and on the drop, which a full disk may have kept out of it.

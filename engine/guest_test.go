@@ -242,3 +242,29 @@ func TestAPowerCutInALateEraseLeavesTheOtherReplicas(t *testing.T) {
 		t.Error("another replica was emptied")
 	}
 }
+
+// A node ends when Host fails, so it waits for a checkpoint that keeps it from erasing what Drop could not.
+func TestALateEraseWaitsForACheckpoint(t *testing.T) {
+	disk := &brimful{FS: vfs.NewMem()}
+	o := testOptions(disk, 1, EverySec)
+	o.LogBytes = 1 << 20
+	s := withSpilledRows(t, o)
+	defer func() { must(t, s.Close()) }()
+	disk.full.Store(true)
+	dropped(t, s, 0)
+	disk.full.Store(false)
+	settle(t, s, func() bool { return s.Full() == nil })
+	for n := 0; s.checkpoint == nil; n++ {
+		set(t, s, 1, fmt.Sprint("key", n), strings.Repeat("v", 1000), 0)
+		must(t, s.EndTick())
+		turned(t, s)
+	}
+	if !s.replicas.of(0).drops {
+		t.Fatal("the rows are erased already: the test shows nothing")
+	}
+	must(t, s.Host(causal.GuestPartial, 0))
+	s.rows.SetComplete(false)
+	if get(t, s, 0, "k", 0) != "" || get(t, s, 1, "k", 0) != "kept" {
+		t.Error("the new replica has a row of the dropped one, or another has lost its own")
+	}
+}
