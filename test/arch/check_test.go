@@ -209,12 +209,7 @@ func checkSleep(h *house) (broken []string) {
 				f.importName(module+"/"+bubbles) != "" {
 				continue
 			}
-			ast.Inspect(f.syntax, func(n ast.Node) bool {
-				if isSelector(n, clock, "Sleep") {
-					broken = append(broken, h.at(n, "time.Sleep"))
-				}
-				return true
-			})
+			broken = append(broken, h.uses(f, clock, "Sleep", "time.Sleep")...)
 		}
 	}
 	return broken
@@ -227,15 +222,21 @@ func checkBubble(h *house) (broken []string) {
 			if name == "" || p.dir == bubbles {
 				continue
 			}
-			ast.Inspect(f.syntax, func(n ast.Node) bool {
-				if isSelector(n, name, "Test") {
-					broken = append(broken, h.at(n, "synctest.Test"))
-				}
-				return true
-			})
+			broken = append(broken, h.uses(f, name, "Test", "synctest.Test")...)
 		}
 	}
 	return broken
+}
+
+// uses lists where a file says pkg.name, each with the given words.
+func (h *house) uses(f *file, pkg, name, words string) (places []string) {
+	ast.Inspect(f.syntax, func(n ast.Node) bool {
+		if isSelector(n, pkg, name) {
+			places = append(places, h.at(n, "%s", words))
+		}
+		return true
+	})
+	return places
 }
 
 // importName is the name under which the file knows a package, "" when it does not import it.
