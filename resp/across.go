@@ -131,6 +131,8 @@ func (c *Conn) gather(cmd *types.Command, args [][]byte) wire.Result {
 	slices.SortFunc(keys, bytes.Compare)
 	keys = slices.CompactFunc(keys, bytes.Equal)
 	var answers [][]byte
+	before := c.held.batch
+	defer func() { c.held.batch = before; c.settle() }()
 	for range gatherRounds {
 		more, r := c.fetch(keys[len(answers):])
 		if r.Status != wire.OK {
@@ -160,15 +162,20 @@ func (c *Conn) gather(cmd *types.Command, args [][]byte) wire.Result {
 	return wire.Result{Status: wire.Failed, Err: errCrossSlot}
 }
 
-// fetch reads what keys hold.
+// fetch reads what keys hold. That counts as memory of the client, until the caller gives it back.
 func (c *Conn) fetch(keys [][]byte) (answers [][]byte, failed wire.Result) {
 	ops, res := make([]wire.Op, len(keys)), make([]wire.Result, len(keys))
 	for i, key := range keys {
 		ops[i] = wire.Op{Code: types.Fetch, Key: key, ReadOne: c.ReadOnly()}
 	}
-	for at := 0; at < len(ops); at += batchOps {
-		end := min(at+batchOps, len(ops))
+	for at, end := 0, 0; at < len(ops); at = end {
+		end = min(at+c.readCap, len(ops))
 		c.exec(ops[at:end], res[at:end])
+		size, _ := resultBytes(res[at:end])
+		c.fitReadCap(end-at, size)
+		if c.held.batch += size + (end-at)*holdOp; !c.mayHold(budgetWait) {
+			return nil, wire.Result{Status: wire.Failed, Err: errClientMemory}
+		}
 	}
 	for i := range res {
 		if res[i].Status != wire.OK {

@@ -212,14 +212,18 @@ func (v *Batch) learn(res []wire.Result) {
 	c.srv.largest.seen(most)
 	c.held.batch = len(v.ops)*holdOp + v.held
 	c.settle()
-	if v.reads == 0 {
-		return
+	if v.reads > 0 {
+		c.fitReadCap(v.reads, size)
 	}
-	c.typical = size / v.reads
-	fit := v.reads * batchReplies / max(size, 1)
+}
+
+// fitReadCap takes in that so many operations have returned so many bytes.
+func (c *Conn) fitReadCap(reads, size int) {
+	c.typical = size / reads
+	fit := reads * batchReplies / max(size, 1)
 	if fit < c.readCap {
 		c.readCap = max(1, fit)
-	} else if v.reads >= c.readCap {
+	} else if reads >= c.readCap {
 		c.readCap = min(readCapMost, 4*c.readCap, fit)
 	}
 }

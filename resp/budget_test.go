@@ -151,3 +151,20 @@ func TestWatchedKeysCountAsMemoryOfTheirClient(t *testing.T) {
 	}
 	t.Error("none is refused")
 }
+
+func TestKeysOfSeveralSlotsAreGatheredWithinTheMemoryOfClients(t *testing.T) {
+	b := newCmdBackend()
+	s, address := cmdServe(t, b)
+	c, keys := cmdDial(t, address), ""
+	for i := range 1000 {
+		c.ask(fmt.Sprintf("SADD k%d %s", i, strings.Repeat("m", 3000)))
+		keys += fmt.Sprintf(" k%d", i)
+	}
+	s.budget.limit.Store(1 << 20)
+	before := len(b.seen)
+	c.dialogue([]cmdCase{{"SUNIONSTORE all" + keys, "-" + errClientMemory}, {"SUNIONSTORE all k1 k2", ":1"}})
+	c.ask("PING") // what a command holds is given back after its answer
+	if read, left := len(b.seen)-before, s.budget.used.Load(); read > 800 || left != 0 {
+		t.Errorf("%d keys were read, and %d bytes are still held", read, left)
+	}
+}
