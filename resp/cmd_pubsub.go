@@ -106,6 +106,9 @@ func unsubscribe(k pubsub.Kind, word string) func(*Conn, [][]byte, *Writer) {
 	}
 }
 
+// publishes reports whether a command sends a message.
+func publishes(cmd *Command) bool { return cmd.Name == "publish" || cmd.Name == "spublish" }
+
 func publish(k pubsub.Kind) func(*Conn, [][]byte, *Writer) {
 	return func(c *Conn, args [][]byte, w *Writer) {
 		n, m := 0, pubsub.Message{Kind: k, Channel: args[1], Body: args[2]}

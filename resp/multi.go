@@ -143,6 +143,11 @@ func (t *transaction) writes() bool {
 	return slices.ContainsFunc(t.queue, func(q queued) bool { return q.cmd.Has(FlagWrite) })
 }
 
+// leavesTraces reports whether others may notice that the commands have run.
+func (t *transaction) leavesTraces() bool {
+	return t.writes() || slices.ContainsFunc(t.queue, func(q queued) bool { return publishes(q.cmd) })
+}
+
 func (t *transaction) copy(b []byte) []byte {
 	if len(b) > cap(t.room)-len(t.room) {
 		t.room = make([]byte, 0, max(len(b), min(2*cap(t.room), 64<<10), 256))

@@ -55,6 +55,8 @@ type execution struct {
 	held   int  // values that came back, bytes
 	begun  bool // the head of the reply is written
 	wrote  bool // something is written, or may be
+	// nothing is, and clients send the transaction again when they hear this; "": nothing was refused so
+	refusal string
 }
 
 // call is a command; steps[:last] are its own, and those of the commands before it.
@@ -203,7 +205,8 @@ func (x *work) key() []byte {
 // start writes the head of the reply, unless nothing is to run, since a watched key has changed. It returns how many
 // works have run.
 func (e *execution) start(w *Writer, t *transaction) (ran int, ok bool) {
-	e.begun, e.wrote = true, len(e.calls) < len(t.queue) && t.writes() // of those to come it is not known in time
+	// Of the commands to come it is not known in time.
+	e.begun, e.wrote = true, len(e.calls) < len(t.queue) && t.leavesTraces()
 	compared := 0
 	for compared < len(e.works) && e.works[compared].watched != nil {
 		compared++
@@ -258,6 +261,9 @@ func (e *execution) finish(w *Writer, t *transaction) bool {
 	for i := range e.works {
 		x := &e.works[i]
 		e.wrote = e.wrote || x.writes && (x.result.Status == wire.OK || x.result.Status == wire.Uncertain)
+		if text := errOfResult(&x.result); retried(text) {
+			e.refusal = text
+		}
 	}
 	first := 0
 	for i := range e.calls {
@@ -338,6 +344,8 @@ func (e *execution) answer(w *Writer, c *call, steps []step) {
 	switch {
 	case c.err != "":
 		w.Error(c.err)
+	case publishes(c.cmd) && e.refusal != "" && !e.wrote: // it would tell of what was not done, and come twice
+		w.Error(e.refusal)
 	case c.runs:
 		e.conn.counted.flush() // it may be the one that shows the counts
 		e.conn.runTimed(c.cmd, c.args)
@@ -373,9 +381,14 @@ func (e *execution) result(s step) *wire.Result {
 // notAgain gives an error that clients retry another prefix: they would send the whole transaction again, of which some
 // is written.
 func notAgain(text string) string {
-	switch prefix, _, _ := strings.Cut(text, " "); prefix {
-	case "NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN", "LOADING":
+	if retried(text) {
 		return "ERR not done, while other commands of the transaction may be: " + text
 	}
 	return text
+}
+
+// retried reports whether clients send a command again by themselves that answers this error.
+func retried(text string) bool {
+	prefix, _, _ := strings.Cut(text, " ")
+	return prefix == "NOREPLICAS" || prefix == "CLUSTERDOWN" || prefix == "TRYAGAIN" || prefix == "LOADING"
 }

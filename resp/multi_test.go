@@ -200,3 +200,18 @@ func TestNoTransactionIsSentAgainOfWhichAPartIsWritten(t *testing.T) {
 		{"RENAME k a", "-" + failed},
 	})
 }
+
+// A message tells of what its transaction did, and must not come twice when a client sends that again.
+func TestATransactionThatIsRefusedPublishesNothing(t *testing.T) {
+	b := newCmdBackend()
+	b.fails["k"] = wire.Result{Status: wire.NoReplicas}
+	const failed = "NOREPLICAS Not enough good replicas to write."
+	const partly = "-ERR not done, while other commands of the transaction may be: " + failed
+	cmdConnect(t, b).dialogue([]cmdCase{
+		{"MULTI", "+OK"}, {"PUBLISH news k", "+QUEUED"}, {"SET k 1", "+QUEUED"},
+		{"EXEC", "[-" + failed + " -" + failed + "]"},
+		{"MULTI", "+OK"}, {"SET k 1", "+QUEUED"}, {"SET a 1", "+QUEUED"}, {"PUBLISH news a", "+QUEUED"},
+		{"EXEC", "[" + partly + " +OK :0]"},
+		{"MULTI", "+OK"}, {"PUBLISH news a", "+QUEUED"}, {"SUNION k b", "+QUEUED"}, {"EXEC", "[:0 " + partly + "]"},
+	})
+}
