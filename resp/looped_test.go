@@ -2,6 +2,7 @@ package resp
 
 import (
 	"bufio"
+	"flag"
 	"io"
 	"strings"
 	"sync"
@@ -23,7 +24,8 @@ var looping bool
 type twice struct{ m *testing.M }
 
 func (t twice) Run() int {
-	if code := t.m.Run(); code != 0 {
+	// The fuzzer's workers speak with their coordinator through pipes that the first run closes.
+	if code := t.m.Run(); code != 0 || flag.Lookup("test.fuzz").Value.String() != "" {
 		return code
 	}
 	looping = true
