@@ -25,6 +25,7 @@ type driver struct {
 	kinds []string
 	r     *rand.Rand
 	count map[string]int
+	moved map[int]bool // nodes that got another address in this stretch
 
 	mu     sync.Mutex
 	busy   map[int]bool // nodes that a fault has
@@ -58,6 +59,7 @@ func newDriver(f *fleet, kinds []string, seed uint64) *driver {
 // drive makes faults for a while and returns when the last is over, and since when: all nodes run, all lanes are open.
 func (d *driver) drive(ctx context.Context, length time.Duration, turn int) (healed time.Time, err error) {
 	end := time.Now().Add(length)
+	d.moved = map[int]bool{}
 	var gentle, losses []string
 	for _, k := range d.kinds {
 		if k == "wipe" || k == "backup" {
@@ -126,6 +128,10 @@ func (d *driver) begin(ctx context.Context, kind string) {
 		return
 	}
 	length := time.Duration(300+d.r.IntN(4000)) * time.Millisecond
+	// Nodes that all move before any has told another where it lives cannot find each other: one stays.
+	if kind == "move" && !d.moved[i] && len(d.moved) == len(d.nodes)-1 {
+		kind = "kill"
+	}
 	d.count[kind]++
 	switch kind {
 	case "kill":
@@ -206,6 +212,7 @@ func (d *driver) begin(ctx context.Context, kind string) {
 		d.give(i)
 		d.wg.Go(func() { d.failed(d.roll(ctx, i, gently)) })
 	case "move":
+		d.moved[i] = true
 		d.wg.Go(func() {
 			defer d.give(i)
 			d.failed(d.moveOne(ctx, i, length/4))
