@@ -261,6 +261,9 @@ func (r *reader) body(it *Item) {
 	case ItemWritten:
 		it.Life = causal.Actor(r.uint64())
 		it.Row = r.container()
+		if v := it.Row.Versions; it.Has(FlagShared) && len(v) == 1 && (len(v[0].Payload) > 0 || it.Row.Delta != nil) {
+			r.fail("a row whose value the receiver is to put in has one, or is a difference")
+		}
 		it.Result = r.newResult()
 		r.result(it.Result)
 	case ItemSums, ItemKeys, ItemHashed, ItemFetch, ItemFetched, ItemList, ItemListed:
