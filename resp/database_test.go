@@ -146,8 +146,9 @@ func TestTheDatabaseIsTheConnections(t *testing.T) {
 	}
 	c.ask("GET a")
 	for line := ""; !strings.Contains(line, `"GET" "a"`); {
-		if line = watcher.read(); strings.Contains(line, `"GET"`) && !strings.Contains(line, " [3 127.0.0.1:") {
-			t.Errorf("MONITOR: %s", line)
+		line = watcher.read()
+		if line == "closed" || strings.Contains(line, `"GET"`) && !strings.Contains(line, " [3 127.0.0.1:") {
+			t.Fatalf("MONITOR: %s", line)
 		}
 	}
 	c.dialogue([]cmdCase{{"CONFIG SET slowlog-log-slower-than 0", "+OK"}, {"GET a", "nil"}})

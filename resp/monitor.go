@@ -23,10 +23,10 @@ func runMonitor(c *Conn, _ [][]byte, w *Writer) {
 		w.Error("ERR MONITOR isn't allowed for DENY BLOCKING client")
 		return
 	}
-	w.OK()
-	w.Flush()
+	// Who has the answer misses nothing. No line passes it: the feed is written behind the replies.
 	c.needFeed()
 	c.srv.monitors.set(c, true)
+	w.OK()
 }
 
 // set makes a client one of them, or not any more.

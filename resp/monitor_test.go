@@ -2,7 +2,6 @@ package resp
 
 import (
 	"regexp"
-	"runtime"
 	"strings"
 	"testing"
 )
@@ -14,8 +13,8 @@ func TestMonitor(t *testing.T) {
 	if got := m.ask("MONITOR"); got != "+OK" {
 		t.Fatal(got)
 	}
-	for s.monitors.n.Load() == 0 { // the answer goes first, so that no command stands before it
-		runtime.Gosched()
+	if s.monitors.n.Load() != 1 {
+		t.Fatal("it has the answer, and is shown nothing yet")
 	}
 	for _, line := range []string{
 		`SET "a\x20b" "x\"y\n\x01é"`, "MULTI", "GET a", "PING", "EXEC", "AUTH secret", "HELLO 3 AUTH default secret",
