@@ -46,6 +46,9 @@ func download(url, path string) error {
 	if r.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s: %s", url, r.Status)
 	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
 	f, err := os.Create(path)
 	if err != nil {
 		return err
