@@ -12,8 +12,8 @@ import (
 // Rows keeps the partition replicas of this node; see coord.Store for the rules.
 type Rows interface {
 	Replica(p ring.Partition) *causal.Replica
-	Row(p ring.Partition, s ring.Slot, key []byte) (causal.Container, error)
-	Put(p ring.Partition, s ring.Slot, key []byte, row causal.Container, dots []causal.Dot)
+	Row(ref wire.Ref) (causal.Container, error)
+	Put(ref wire.Ref, row causal.Container, dots []causal.Dot)
 	Full() bool // see Clocks
 	// Renew gives the replica a fresh actor, durably.
 	Renew(p ring.Partition) error

@@ -102,7 +102,7 @@ func (m *Comparer) onFetch(now int64, from ring.NodeID, it *wire.Item) {
 	var suspect []wire.KeyDigest
 	for i, bytes := 0, 0; i < len(it.Compare.Digests) && (bytes < m.cfg.MaxBytes || i == 0); i++ {
 		d := &it.Compare.Digests[i]
-		row, err := m.store.Row(it.Partition, d.Slot, d.Key)
+		row, err := m.store.Row(d.In(it.Partition))
 		if err != nil && i > 0 {
 			break // asked for again, as the first
 		}

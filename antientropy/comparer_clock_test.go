@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"shoal/causal"
+	"shoal/wire"
 )
 
 // An owner cannot tell what has expired, as after its boot, and has lost a row. Had it taken the lasting value
@@ -22,7 +23,7 @@ func mendedWithAnEnd(t *testing.T, lose func(*kept)) {
 		row = row.Add(causal.Version{Dot: dots[i], Kind: causal.KindString, Expiry: expiry, Payload: []byte("v")})
 	}
 	for _, s := range x.stores {
-		s.Put(0, 7, []byte("k"), row, dots)
+		s.Put(wire.Ref{Slot: 7, Key: []byte("k")}, row, dots)
 	}
 	lose(x.stores[0])
 	for _, off := range []bool{true, false} {
@@ -31,7 +32,7 @@ func mendedWithAnEnd(t *testing.T, lose func(*kept)) {
 		x.pass(20_000)
 	}
 	for i, s := range x.stores {
-		if got, err := s.Row(0, 7, []byte("k")); err != nil || !causal.Same(got, row) {
+		if got, err := s.Row(wire.Ref{Slot: 7, Key: []byte("k")}); err != nil || !causal.Same(got, row) {
 			t.Errorf("owner %d has %+v, %v", i, got, err)
 		}
 	}

@@ -279,7 +279,7 @@ func (m *Comparer) unread(now int64, rep *causal.Replica, d wire.KeyDigest, thei
 		}
 		all = all && noted
 	}
-	if _, err := m.store.Row(x.partition, d.Slot, d.Key); err == nil {
+	if _, err := m.store.Row(d.In(x.partition)); err == nil {
 		return
 	}
 	if !all {
@@ -294,7 +294,7 @@ func (m *Comparer) unread(now int64, rep *causal.Replica, d wire.KeyDigest, thei
 // can be written again. It reports whether something that was lost is back.
 func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs *causal.Clock, settled bool) bool {
 	p := m.now.partition
-	row, err := m.store.Row(p, r.Slot, r.Key)
+	row, err := m.store.Row(r.In(p))
 	if err != nil {
 		row = causal.Container{}
 		// What an only owner wrote after a former replica had stopped was in the damaged row alone, and is lost.
@@ -339,7 +339,7 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 		m.now.left = true
 		return false
 	}
-	m.store.Put(p, r.Slot, r.Key, out.Row, out.Fresh)
+	m.store.Put(r.In(p), out.Row, out.Fresh)
 	m.Stats.Repaired++
 	m.Stats.Bytes += uint64(r.Row.Size() + len(r.Key))
 	if out.Lost > 0 {

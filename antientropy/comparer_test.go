@@ -53,7 +53,7 @@ type keptWalk struct {
 
 func (w *keptWalk) Next(limit int, fn func(ring.Slot, []byte, causal.Container, error)) bool {
 	for ; limit > 0 && len(w.keys) > 0; limit-- {
-		row, err := w.s.Row(0, 0, []byte(w.keys[0]))
+		row, err := w.s.Row(wire.Ref{Key: []byte(w.keys[0])})
 		fn(slotOf([]byte(w.keys[0])), []byte(w.keys[0]), row, err)
 		w.keys = w.keys[1:]
 	}
@@ -61,9 +61,9 @@ func (w *keptWalk) Next(limit int, fn func(ring.Slot, []byte, causal.Container, 
 }
 
 // Put as an engine does: what is written is sound again.
-func (s *kept) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
-	delete(s.damaged, string(key))
-	s.memory.Put(p, slot, key, row, dots)
+func (s *kept) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+	delete(s.damaged, string(ref.Key))
+	s.memory.Put(ref, row, dots)
 }
 
 // circle is owners of one partition that compare; items are delivered by hand.
@@ -141,7 +141,7 @@ func (x *circle) write(at int, key string) causal.Dot {
 	row = row.Discard(row.Context()).Add(causal.Version{Dot: d, Kind: causal.KindString, Payload: []byte(key + "!")})
 	for _, o := range x.stores {
 		a := o.replica.Admit(o.rows[key], row)
-		o.Put(0, slotOf([]byte(key)), []byte(key), a.Row, a.Fresh)
+		o.Put(wire.Ref{Slot: slotOf([]byte(key)), Key: []byte(key)}, a.Row, a.Fresh)
 	}
 	return d
 }
@@ -335,7 +335,7 @@ func TestADamagedRowOfNothingIsEmptied(t *testing.T) {
 	}
 	x.stores[1].rows["sa-1"], x.stores[1].damaged["sa-1"] = causal.Container{}, true
 	x.pass(5000)
-	if row, err := x.stores[1].Row(0, 0, []byte("sa-1")); err != nil || !row.Empty() {
+	if row, err := x.stores[1].Row(wire.Ref{Key: []byte("sa-1")}); err != nil || !row.Empty() {
 		t.Fatalf("%+v, %v", row, err)
 	}
 }
@@ -373,7 +373,7 @@ func TestARowDamagedEverywhereIsEmptied(t *testing.T) {
 	}
 	x.pass(200_000)
 	for i, s := range x.stores {
-		if row, err := s.Row(0, 0, []byte(keys[2])); err != nil || !row.Empty() {
+		if row, err := s.Row(wire.Ref{Key: []byte(keys[2])}); err != nil || !row.Empty() {
 			t.Errorf("owner %d: %+v, %v", i, row, err)
 		}
 	}
@@ -386,7 +386,7 @@ func TestAnOwnerThatIsBehindIsNotBelieved(t *testing.T) {
 	behind := x.stores[1].rows["sa-1"]
 	clock := x.stores[1].replica.Clock.Clone()
 	// Owner 0 deletes, owner 1 does not hear of it, and owner 0 loses the tombstone.
-	x.stores[0].Mark(0, 0, []byte("sa-1"), []causal.Dot{x.stores[0].replica.Next()})
+	x.stores[0].Mark(wire.Ref{Key: []byte("sa-1")}, []causal.Dot{x.stores[0].replica.Next()})
 	delete(x.stores[0].rows, "sa-1")
 	x.pass(30_000)
 	if _, back := x.stores[0].rows["sa-1"]; back {
@@ -417,7 +417,7 @@ func TestAnAnswerIsOlderThanWhatWasDamagedMeanwhile(t *testing.T) {
 		}
 		if answers++; answers == 1 {
 			s := x.stores[0]
-			s.Mark(0, 0, []byte("sa-1"), []causal.Dot{s.replica.Next()})
+			s.Mark(wire.Ref{Key: []byte("sa-1")}, []causal.Dot{s.replica.Next()})
 			s.damaged["sa-1"] = true
 		}
 	}

@@ -12,11 +12,11 @@ import (
 // Store keeps the partition replicas of this node; see coord.Store for the rules.
 type Store interface {
 	Clocks
-	Row(p ring.Partition, s ring.Slot, key []byte) (causal.Container, error)
-	Look(p ring.Partition, s ring.Slot, key []byte) (causal.Container, error)
-	Put(p ring.Partition, s ring.Slot, key []byte, row causal.Container, dots []causal.Dot)
+	Row(ref wire.Ref) (causal.Container, error)
+	Look(ref wire.Ref) (causal.Container, error)
+	Put(ref wire.Ref, row causal.Container, dots []causal.Dot)
 	// Mark logs dots and marks them in the clock without touching the row.
-	Mark(p ring.Partition, s ring.Slot, key []byte, dots []causal.Dot)
+	Mark(ref wire.Ref, dots []causal.Dot)
 	Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock)
 	// AdoptClock marks every dot of c.
 	AdoptClock(p ring.Partition, c *causal.Clock)

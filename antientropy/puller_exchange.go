@@ -76,7 +76,7 @@ func (m *Puller) collect(it, answer *wire.Item) bool {
 				row, add, x.known, x.readable, x.covered = e.Change, true, true, true, e.Change.Vector
 			default:
 				var err error
-				row, err = m.store.Row(p, e.Slot, e.Key)
+				row, err = m.store.Row(e.In(p))
 				x.known, x.readable = true, err == nil
 				x.row, add = x.readable, x.readable && !row.Empty()
 			}
@@ -206,7 +206,7 @@ func (m *Puller) take(rep *causal.Replica, it *wire.Item) (all, missing bool) {
 		before := len(rows)
 		for i := range rows {
 			r := &rows[i]
-			row, err := m.store.Look(p, r.Slot, r.Key)
+			row, err := m.store.Look(r.In(p))
 			if err != nil {
 				m.Stats.Unreadable++
 				left[string(r.Key)] = true
@@ -221,7 +221,7 @@ func (m *Puller) take(rep *causal.Replica, it *wire.Item) (all, missing bool) {
 				m.Stats.TwoValues++
 			}
 			if a.Changed || len(a.Fresh) > 0 {
-				m.store.Put(p, r.Slot, r.Key, a.Row, a.Fresh)
+				m.store.Put(r.In(p), a.Row, a.Fresh)
 				m.Stats.KeysTaken++
 				m.Stats.Bytes += uint64(r.Row.Size() + len(r.Key))
 			}
@@ -243,7 +243,7 @@ func (m *Puller) take(rep *causal.Replica, it *wire.Item) (all, missing bool) {
 			m.store.Flush(p, e.Dot, e.Dropped)
 			continue
 		}
-		m.store.Mark(p, e.Slot, e.Key, []causal.Dot{e.Dot})
+		m.store.Mark(e.In(p), []causal.Dot{e.Dot})
 	}
 	return len(left) == 0, missing
 }

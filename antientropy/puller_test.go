@@ -41,27 +41,27 @@ func (s *memory) sync() {
 	s.synced = &c
 }
 
-func (s *memory) Row(_ ring.Partition, _ ring.Slot, key []byte) (causal.Container, error) {
-	if s.damaged[string(key)] {
+func (s *memory) Row(ref wire.Ref) (causal.Container, error) {
+	if s.damaged[string(ref.Key)] {
 		return causal.Container{}, cmp.Or(s.passing, causal.ErrUnreadable)
 	}
-	return s.replica.View(s.rows[string(key)]), nil
+	return s.replica.View(s.rows[string(ref.Key)]), nil
 }
 
-func (s *memory) Look(p ring.Partition, slot ring.Slot, key []byte) (causal.Container, error) {
-	row, err := s.Row(p, slot, key)
+func (s *memory) Look(ref wire.Ref) (causal.Container, error) {
+	row, err := s.Row(ref)
 	return row.Grown(1), err
 }
 
-func (s *memory) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
-	s.rows[string(key)] = row
-	s.Mark(p, slot, key, dots)
+func (s *memory) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+	s.rows[string(ref.Key)] = row
+	s.Mark(ref, dots)
 }
 
-func (s *memory) Mark(_ ring.Partition, slot ring.Slot, key []byte, dots []causal.Dot) {
+func (s *memory) Mark(ref wire.Ref, dots []causal.Dot) {
 	s.replica.Mark(dots)
 	for _, d := range dots {
-		s.log = append(s.log, wire.LogEntry{Dot: d, Slot: slot, Key: key})
+		s.log = append(s.log, wire.LogEntry{Dot: d, Slot: ref.Slot, Key: ref.Key})
 	}
 }
 
@@ -96,7 +96,7 @@ func (s *memory) write(key string) causal.Dot {
 	row := s.rows[key]
 	d := s.replica.Next()
 	row = row.Discard(row.Context()).Add(causal.Version{Dot: d, Kind: causal.KindString, Payload: []byte(key)})
-	s.Put(0, 0, []byte(key), row, []causal.Dot{d})
+	s.Put(wire.Ref{Key: []byte(key)}, row, []causal.Dot{d})
 	return d
 }
 
@@ -264,7 +264,7 @@ func TestAFlushIsPulled(t *testing.T) {
 	x.stores[0].Flush(0, x.stores[0].replica.Next(), &clock)
 	x.now += 1000
 	x.settle()
-	if row, _ := x.stores[1].Row(0, 0, []byte("k")); len(row.Versions) != 0 {
+	if row, _ := x.stores[1].Row(wire.Ref{Key: []byte("k")}); len(row.Versions) != 0 {
 		t.Fatal("the flushed value lives")
 	}
 }

@@ -11,10 +11,10 @@ import (
 // Remains is where deleted rows lie; see Store for the rules.
 type Remains interface {
 	Clocks
-	Look(p ring.Partition, s ring.Slot, key []byte) (causal.Container, error)
+	Look(ref wire.Ref) (causal.Container, error)
 	// Reap replaces a row by what is left of it (the zero Container: the row goes), without logging a dot, and raises
 	// the replica's horizon over `over` in the same step.
-	Reap(p ring.Partition, s ring.Slot, key []byte, left causal.Container, over causal.Vector)
+	Reap(ref wire.Ref, left causal.Container, over causal.Vector)
 	// Trim raises the replica's horizon over `to` and forgets the log entries at or below it, in one step.
 	Trim(p ring.Partition, to causal.Vector)
 	// Logged is how many log entries the partition has.
@@ -294,14 +294,14 @@ func (m *Reaper) reap(
 		})
 	for i := range m.found {
 		f := &m.found[i]
-		row, err := m.store.Look(p, f.slot, f.key)
+		row, err := m.store.Look(wire.Ref{Partition: p, Slot: f.slot, Key: f.key})
 		if err != nil {
 			continue // a comparison will see to it
 		}
 		kept := living(row.Outline(), expired)
 		// a large collection goes as a whole
 		if len(kept.Versions) == 0 || !row.Large() && len(kept.Versions) < len(row.Versions) {
-			m.store.Reap(p, f.slot, f.key, kept, f.over)
+			m.store.Reap(wire.Ref{Partition: p, Slot: f.slot, Key: f.key}, kept, f.over)
 			m.Stats.Reaped++
 		}
 	}

@@ -24,10 +24,10 @@ type wait struct {
 	until int64
 }
 
-func (s *grave) Reap(_ ring.Partition, _ ring.Slot, key []byte, left causal.Container, over causal.Vector) {
+func (s *grave) Reap(ref wire.Ref, left causal.Container, over causal.Vector) {
 	s.reaps++
-	if delete(s.rows, string(key)); !left.Empty() {
-		s.rows[string(key)] = left
+	if delete(s.rows, string(ref.Key)); !left.Empty() {
+		s.rows[string(ref.Key)] = left
 	}
 	s.replica.Horizon = s.replica.Horizon.Join(over)
 }
@@ -108,7 +108,7 @@ func (x *reaping) put(key string, v causal.Version) causal.Dot {
 	s := x.stores[0]
 	v.Dot = s.replica.Next()
 	row := s.rows[key]
-	s.Put(0, 0, []byte(key), row.Discard(row.Context()).Add(v), []causal.Dot{v.Dot})
+	s.Put(wire.Ref{Key: []byte(key)}, row.Discard(row.Context()).Add(v), []causal.Dot{v.Dot})
 	return v.Dot
 }
 
@@ -148,7 +148,7 @@ func TestATombstoneBesideAValue(t *testing.T) {
 	dead := x.put("k", causal.Version{Kind: causal.KindTombstone})
 	s := x.stores[1]
 	v := causal.Version{Dot: s.replica.Next(), Kind: causal.KindString}
-	s.Put(0, 0, []byte("k"), causal.Container{}.Add(v), []causal.Dot{v.Dot})
+	s.Put(wire.Ref{Key: []byte("k")}, causal.Container{}.Add(v), []causal.Dot{v.Dot})
 	x.pass(20)
 	x.sync()
 	x.pass(25)
@@ -311,7 +311,7 @@ func TestADeletionOfCountsWaitsForThoseUnderWay(t *testing.T) {
 	x.put("j", causal.Version{Kind: causal.KindTombstone})
 	other := x.stores[1]
 	grown := causal.Version{Dot: other.replica.Next(), Kind: causal.KindCount}
-	other.Put(0, 0, []byte("k"), causal.Container{}.Add(grown), []causal.Dot{grown.Dot})
+	other.Put(wire.Ref{Key: []byte("k")}, causal.Container{}.Add(grown), []causal.Dot{grown.Dot})
 	x.pass(20)
 	x.sync()
 	x.pass(40)

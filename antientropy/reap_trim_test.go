@@ -5,6 +5,7 @@ import (
 
 	"shoal/causal"
 	"shoal/ring"
+	"shoal/wire"
 )
 
 // cemetery has partitions with dead rows without end.
@@ -44,7 +45,7 @@ func TestLogsAreTrimmedWhileReapingIsBehind(t *testing.T) {
 	s, r := onlyOwner(2)
 	for turn := range int64(100) {
 		d := s.replica.Next()
-		s.Put(0, 0, []byte("k"), causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString}),
+		s.Put(wire.Ref{Key: []byte("k")}, causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString}),
 			[]causal.Dot{d})
 		r.Tick(turn * 50)
 	}
@@ -74,7 +75,7 @@ func TestForgettingGoesOnWhileThereIsMuch(t *testing.T) {
 	s, r := onlyOwner(4)
 	write := func() {
 		d := s.replica.Next()
-		s.Put(0, 0, []byte("k"), causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString}),
+		s.Put(wire.Ref{Key: []byte("k")}, causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString}),
 			[]causal.Dot{d})
 	}
 	write()
@@ -88,7 +89,7 @@ func TestForgettingGoesOnWhileThereIsMuch(t *testing.T) {
 		t.Error("busy with nothing")
 	}
 	s.replica.Clock.Add(causal.Dot{Actor: 9, Seq: 2}) // a hole: the horizon cannot rise
-	s.Put(0, 0, []byte("k"), causal.Container{}, []causal.Dot{{Actor: 9, Seq: 2}})
+	s.Put(wire.Ref{Key: []byte("k")}, causal.Container{}, []causal.Dot{{Actor: 9, Seq: 2}})
 	for now := range int64(10) {
 		if r.Tick(3000 + 100*now); r.Busy() {
 			t.Fatal("busy with what waits for others")

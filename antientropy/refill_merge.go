@@ -133,7 +133,7 @@ func (m *Refiller) takeRow(rep *causal.Replica, f *fill, s *sweep, r *wire.KeyRo
 	f.bytes += int64(r.Row.Size() + len(r.Key))
 	m.Stats.Rows++
 	m.Stats.Bytes += uint64(r.Row.Size() + len(r.Key))
-	row, err := m.store.Row(p, r.Slot, r.Key)
+	row, err := m.store.Row(r.In(p))
 	if err != nil {
 		m.Stats.Unreadable++
 		if !s.clock.Covers(&rep.Clock) {
@@ -146,7 +146,7 @@ func (m *Refiller) takeRow(rep *causal.Replica, f *fill, s *sweep, r *wire.KeyRo
 				fresh = append(fresh, d)
 			}
 		}
-		m.store.Put(p, r.Slot, r.Key, r.Row, fresh)
+		m.store.Put(r.In(p), r.Row, fresh)
 		return
 	}
 	left := s.strip(row, r.Row)
@@ -156,7 +156,7 @@ func (m *Refiller) takeRow(rep *causal.Replica, f *fill, s *sweep, r *wire.KeyRo
 		m.Stats.TwoValues++
 	}
 	if len(a.Fresh) > 0 || !causal.Same(row, a.Row) {
-		m.store.Put(p, r.Slot, r.Key, a.Row, a.Fresh)
+		m.store.Put(r.In(p), a.Row, a.Fresh)
 	}
 }
 
@@ -225,7 +225,7 @@ func (m *Refiller) sweepSome(f *fill, s *sweep, limit int) (done, ok bool) {
 		return false, false
 	}
 	for _, c := range list {
-		m.store.Put(f.partition, c.name.at.Slot(), []byte(c.name.key), c.row, nil)
+		m.store.Put(wire.Ref{Partition: f.partition, Slot: c.name.at.Slot(), Key: []byte(c.name.key)}, c.row, nil)
 	}
 	return last || passed, true
 }

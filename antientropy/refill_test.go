@@ -37,7 +37,7 @@ func (s *shelf) Range(
 		if i == limit {
 			return false, nil
 		}
-		row, err := s.Row(0, 0, []byte(key))
+		row, err := s.Row(wire.Ref{Key: []byte(key)})
 		fn(0, []byte(key), row, err)
 	}
 	return true, nil
@@ -62,9 +62,9 @@ func (s *shelf) Fill(_ ring.Partition, on bool) error {
 	return nil
 }
 
-func (s *shelf) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
-	delete(s.damaged, string(key))
-	s.memory.Put(p, slot, key, row, dots)
+func (s *shelf) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+	delete(s.damaged, string(ref.Key))
+	s.memory.Put(ref, row, dots)
 }
 
 // trim is what a log at its cap does.
@@ -86,7 +86,7 @@ func (s *shelf) reap(key string) {
 func (s *shelf) delete(key string) causal.Dot {
 	row := s.rows[key]
 	d := s.replica.Next()
-	s.Put(0, 0, []byte(key), row.Discard(row.Context()).Add(causal.Version{Dot: d}), []causal.Dot{d})
+	s.Put(wire.Ref{Key: []byte(key)}, row.Discard(row.Context()).Add(causal.Version{Dot: d}), []causal.Dot{d})
 	return d
 }
 
@@ -203,7 +203,7 @@ func (x *ward) deliver(from int, out []Out) {
 func (x *ward) equal() {
 	x.t.Helper()
 	dots := func(s *shelf, key string) (out []causal.Dot) {
-		row, _ := s.Row(0, 0, []byte(key))
+		row, _ := s.Row(wire.Ref{Key: []byte(key)})
 		for i := range row.Versions {
 			if row.Versions[i].Kind != causal.KindTombstone {
 				out = append(out, row.Versions[i].Dot)

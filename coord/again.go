@@ -38,7 +38,7 @@ func (m *Machine) askAgain(p *pending) {
 		m.askGroup(p)
 		return
 	}
-	row, err := m.store.Look(p.op.Partition, p.op.Slot, p.op.Key)
+	row, err := m.store.Look(p.op.Ref())
 	if err != nil {
 		m.finish(p, m.unreadable(err))
 		return

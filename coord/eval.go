@@ -30,7 +30,7 @@ func (e *Evaluator) run(now int64, op *wire.Op, row causal.Container) *types.Cal
 		Row: row, Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
 	}
 	if e.uses != nil && op.Code.AsksUse() {
-		c.Used = e.uses.Of(op.Partition, op.Slot, op.Key)
+		c.Used = e.uses.Of(op.Ref())
 	}
 	c.Run()
 	if text := e.tooLarge(c); text != "" {
@@ -55,7 +55,7 @@ func (e *Evaluator) keep(op *wire.Op, c *types.Call) {
 		e.Stats.Conflicts++
 	}
 	e.writer = op.By
-	e.store.Put(op.Partition, op.Slot, op.Key, c.After, c.Dots)
+	e.store.Put(op.Ref(), c.After, c.Dots)
 	e.setUse(op)
 	e.writer = 0
 	for _, event := range c.Events {
@@ -108,7 +108,7 @@ func (e *Evaluator) keepAll(op *wire.Op, g *group, res wire.Result) wire.Result 
 			for range c.Dots {
 				rep.Next()
 			}
-			e.store.Put(op.Partition, op.Slot, c.Key, c.After, c.Dots)
+			e.store.Put(op.Ref().Beside(c.Key), c.After, c.Dots)
 			g.copies = append(g.copies, wire.KeyRow{Slot: op.Slot, Key: c.Key, Row: c.After})
 			g.made = append(g.made, c.Dots...)
 		}

@@ -1,15 +1,14 @@
 package coord
 
 import (
-	"shoal/ring"
 	"shoal/types"
 	"shoal/wire"
 )
 
 // Uses is what this node remembers of the use of keys, so that it can evict those which are needed least.
 type Uses interface {
-	Of(p ring.Partition, s ring.Slot, key []byte) types.Use
-	Set(p ring.Partition, s ring.Slot, key []byte, u types.Use)
+	Of(ref wire.Ref) types.Use
+	Set(ref wire.Ref, u types.Use)
 	// Overlook says whether rows that are looked at from now on are not used by that.
 	Overlook(bool)
 }
@@ -24,6 +23,6 @@ func (e *Evaluator) setUse(op *wire.Op) {
 		return
 	}
 	if u := op.Code.UseSaid(op.Args); u.By != types.Unused {
-		e.uses.Set(op.Partition, op.Slot, op.Key, u)
+		e.uses.Set(op.Ref(), u)
 	}
 }

@@ -69,7 +69,7 @@ func (e *Evaluator) rowOf(p *pending) (causal.Container, error) {
 	if p.claim || p.differs {
 		return p.row, nil
 	}
-	return e.store.Look(p.op.Partition, p.op.Slot, p.op.Key)
+	return e.store.Look(p.op.Ref())
 }
 
 // unflushed is a row without what flushes have dropped at the owners that have answered. Who answers later may not have

@@ -50,7 +50,7 @@ func (e *Evaluator) rowIn(op *wire.Op, g *group, i int) (causal.Container, error
 	if i < len(g.apart) {
 		return g.apart[i], nil
 	}
-	return e.store.Look(op.Partition, op.Slot, g.keys[i].Key)
+	return e.store.Look(op.Ref().Beside(g.keys[i].Key))
 }
 
 // startGroup begins an operation on several keys at an owner.
@@ -166,7 +166,7 @@ func (m *Machine) takeRows(rep *causal.Replica, p *pending, it *wire.Item) bool 
 			if it.Has(wire.FlagFlushed) {
 				row = m.owner.strip(p.op, key, row, it.Clock)
 			}
-			changed = m.owner.admit(rep, p.op.Partition, p.op.Slot, key, row, it.Rows[i].Row).Changed || changed
+			changed = m.owner.admit(rep, p.op.Ref().Beside(key), row, it.Rows[i].Row).Changed || changed
 		}
 	})
 	if changed {
@@ -179,7 +179,7 @@ func (m *Machine) takeRows(rep *causal.Replica, p *pending, it *wire.Item) bool 
 func (m *Machine) setRowsApart(rep *causal.Replica, p *pending, shown []wire.KeyRow, it *wire.Item) {
 	apart := make([]causal.Container, len(shown))
 	for i := range shown {
-		own, err := m.store.Row(p.op.Partition, p.op.Slot, shown[i].Key)
+		own, err := m.store.Row(p.op.Ref().Beside(shown[i].Key))
 		if err != nil {
 			own = causal.Container{}
 		}
@@ -357,7 +357,7 @@ func (m *Machine) voteOnGroupAgain(now int64, p *pending) {
 	rest := make([]causal.Container, len(g.keys))
 	copies, found := slices.Clone(g.copies), 0
 	for i := range g.keys {
-		row, err := m.store.Row(p.op.Partition, p.op.Slot, g.keys[i].Key)
+		row, err := m.store.Row(p.op.Ref().Beside(g.keys[i].Key))
 		if err != nil {
 			m.finish(p, m.unreadable(err))
 			return

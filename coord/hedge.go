@@ -81,7 +81,7 @@ func (p *pending) askByNow(s Store) {
 	if !p.op.Code.Write() || p.early || p.claim || p.group != nil || p.apart != nil {
 		return
 	}
-	row, err := s.Look(p.op.Partition, p.op.Slot, p.op.Key)
+	row, err := s.Look(p.op.Ref())
 	if err != nil {
 		return
 	}

@@ -187,12 +187,12 @@ func (ls *Leases) install() {
 }
 
 // Answer reports whether this node would answer a read of a key without asking anybody.
-func (ls *Leases) Answer(p ring.Partition, s ring.Slot, key []byte) bool {
-	if !ls.Hold(p) {
+func (ls *Leases) Answer(ref wire.Ref) bool {
+	if !ls.Hold(ref.Partition) {
 		return false
 	}
-	row, err := ls.m.store.Look(p, s, key)
-	return err == nil && ls.heldByR(p, key, &row)
+	row, err := ls.m.store.Look(ref)
+	return err == nil && ls.heldByR(ref.Partition, ref.Key, &row)
 }
 
 // Promised reports whether a node goes by what another one has promised it, and whether that still binds the other one.

@@ -7,15 +7,14 @@ import (
 	"shoal/causal"
 	"shoal/ring"
 	"shoal/types"
+	"shoal/wire"
 )
 
 // line is the clients of all nodes that wait for one key, whoever has waited longest in front.
 type line struct {
-	partition ring.Partition
-	slot      ring.Slot
-	key       string
-	list      []queued
-	changed   bool // the key is written to, or somebody came, went or passed
+	wire.Ref
+	list    []queued
+	changed bool // the key is written to, or somebody came, went or passed
 }
 
 // queued is a client in a line.

@@ -14,13 +14,13 @@ type Store interface {
 	// Replica is the live causal state of a replica, nil when this node has none of the partition.
 	Replica(p ring.Partition) *causal.Replica
 	// Row is the key's container as Replica.View shows it; the zero Container when absent; an error when unreadable.
-	Row(p ring.Partition, s ring.Slot, key []byte) (causal.Container, error)
+	Row(ref wire.Ref) (causal.Container, error)
 	// Look is Row for who can do with a large collection's Elements; then it costs the same whatever the key holds.
-	Look(p ring.Partition, s ring.Slot, key []byte) (causal.Container, error)
+	Look(ref wire.Ref) (causal.Container, error)
 	// Touch may bring rows near that are about to be read; it changes nothing.
 	Touch(refs []wire.Ref)
 	// Put stores a row, its log entries and marks the dots in the clock, all in one step.
-	Put(p ring.Partition, s ring.Slot, key []byte, row causal.Container, dots []causal.Dot)
+	Put(ref wire.Ref, row causal.Container, dots []causal.Dot)
 	// Together lets f Put rows of which a crash leaves all or none. f calls nothing else.
 	Together(f func())
 	// Flush stores a range tombstone and marks its dot. It is fsynced before the tick ends, whatever the durability:
@@ -30,7 +30,7 @@ type Store interface {
 	// Full reports whether the disk is full: then nothing may be put that was not under way already.
 	Full() bool
 	// Hint is what this node keeps of a key for owners that could not be reached; the zero Container: nothing.
-	Hint(p ring.Partition, s ring.Slot, key []byte) (causal.Container, error)
+	Hint(ref wire.Ref) (causal.Container, error)
 	// Count is the number of live keys of a partition, CountSlot of a slot.
 	Count(p ring.Partition, now int64) int64
 	CountSlot(s ring.Slot, now int64) int64

@@ -37,7 +37,7 @@ func (x *cluster) fetched(at, from int) {
 		for _, v := range row.Versions {
 			dots = append(dots, v.Dot)
 		}
-		x.stores[at].Put(0, 0, []byte(key), row, dots)
+		x.stores[at].Put(wire.Ref{Key: []byte(key)}, row, dots)
 	}
 	x.stores[at].replica.Clock.Union(&x.stores[from].replica.Clock)
 	x.machines[at].Fetched(x.now, 0, x.ids[from])
@@ -123,7 +123,7 @@ func TestWhatComesByItselfIsTaken(t *testing.T) {
 	x.begin(b, getA())
 	id := x.begin(a, getA())
 	row := x.stores[a].rows["{k}b"]
-	x.stores[b].Put(0, 0, []byte("{k}b"), row, []causal.Dot{row.Versions[0].Dot})
+	x.stores[b].Put(wire.Ref{Key: []byte("{k}b")}, row, []causal.Dot{row.Versions[0].Dot})
 	x.wait(10)
 	if r, m := x.done[id], &x.machines[b].Parts; string(r.Value) != "1" || len(m.list) > 0 || m.bytes != 0 {
 		t.Fatalf("%q is answered, and %d items of %d bytes are left", r.Value, len(m.list), m.bytes)

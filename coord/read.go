@@ -15,7 +15,7 @@ func (m *Machine) startRead(now int64, op *wire.Op, o origin) {
 		m.Eval.uses.Overlook(true)
 		defer m.Eval.uses.Overlook(false)
 	}
-	row, err := m.store.Look(op.Partition, op.Slot, op.Key)
+	row, err := m.store.Look(op.Ref())
 	if err != nil {
 		m.readElsewhere(now, op, o, err)
 		return
@@ -167,7 +167,7 @@ func (m *Machine) takeAnswer(p *pending, it *wire.Item) bool {
 	if p.group != nil {
 		return m.takeRows(rep, p, it)
 	}
-	row, err := m.store.Row(p.op.Partition, p.op.Slot, p.op.Key)
+	row, err := m.store.Row(p.op.Ref())
 	if err != nil {
 		m.finish(p, status(wire.ClusterDown))
 		return false
@@ -179,7 +179,7 @@ func (m *Machine) takeAnswer(p *pending, it *wire.Item) bool {
 	if it.Has(wire.FlagFlushed) {
 		row = m.owner.strip(p.op, p.op.Key, row, it.Clock)
 	}
-	if m.owner.admit(rep, p.op.Partition, p.op.Slot, p.op.Key, row, it.Row).Changed {
+	if m.owner.admit(rep, p.op.Ref(), row, it.Row).Changed {
 		m.Stats.ReadRepairs++
 	}
 	return true

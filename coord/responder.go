@@ -35,7 +35,7 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Item) {
 		r.answerHint(it, answer)
 		return
 	}
-	row, err := r.store.Look(it.Partition, it.Slot, it.Key)
+	row, err := r.store.Look(it.Ref())
 	if err != nil {
 		r.Stats.Unreadable++
 		answer.Flags = wire.FlagRefused
@@ -65,7 +65,7 @@ func (r *responder) answerHint(it, answer *wire.Item) {
 		answer.Flags = wire.FlagRefused
 		return
 	}
-	row, err := r.store.Hint(it.Partition, it.Slot, it.Key)
+	row, err := r.store.Hint(it.Ref())
 	if err != nil {
 		r.Stats.Unreadable++
 		answer.Flags = wire.FlagRefused
@@ -95,7 +95,7 @@ func (r *responder) onReadAll(from ring.NodeID, it *wire.Item) {
 	rows := slices.Clone(it.Rows)
 	for i := range rows {
 		var err error
-		if rows[i].Row, err = look(it.Partition, it.Slot, rows[i].Key); err != nil {
+		if rows[i].Row, err = look(it.Ref().Beside(rows[i].Key)); err != nil {
 			r.Stats.Unreadable++
 			answer.Flags = wire.FlagRefused
 			return

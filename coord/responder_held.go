@@ -90,7 +90,7 @@ func (r *responder) release(key []byte) {
 		case rep == nil || r.store.Full() && p == nil:
 			r.acknowledge(w.from, &w.it, wire.FlagRefused)
 		default:
-			row, err := r.store.Look(w.it.Partition, w.it.Slot, w.it.Key)
+			row, err := r.store.Look(w.it.Ref())
 			if err != nil || !row.Vector.CoversAll(w.it.Row.Delta.From) {
 				return
 			}
@@ -150,7 +150,7 @@ func (r *responder) onLacks(from ring.NodeID, it *wire.Item) {
 	if rep == nil {
 		return
 	}
-	row, err := r.store.Row(it.Partition, it.Slot, it.Key)
+	row, err := r.store.Row(it.Ref())
 	if err != nil {
 		r.Stats.Unreadable++
 		return

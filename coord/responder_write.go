@@ -15,7 +15,7 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Item) {
 		r.acknowledge(from, it, wire.FlagRefused)
 		return
 	}
-	row, err := r.store.Look(it.Partition, it.Slot, it.Key)
+	row, err := r.store.Look(it.Ref())
 	if err != nil {
 		r.Stats.Unreadable++
 		r.acknowledge(from, it, wire.FlagRefused)
@@ -33,7 +33,7 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Item) {
 		switch {
 		case !r.whole(it.Partition): // it may have forgotten what forbids this
 			r.acknowledge(from, it, wire.FlagRefused)
-		case r.accepts(rep, it.Partition, it.Slot, it.Key, row, it.Row):
+		case r.accepts(rep, it.Ref(), row, it.Row):
 			r.acknowledge(from, it, 0)
 		case it.Row.Delta != nil && !row.Vector.CoversAll(it.Row.Delta.From):
 			r.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)
@@ -50,7 +50,7 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Item) {
 func (r *responder) takeCopy(
 	from ring.NodeID, it *wire.Item, rep *causal.Replica, row causal.Container,
 ) causal.Container {
-	a := r.admit(rep, it.Partition, it.Slot, it.Key, row, it.Row)
+	a := r.admit(rep, it.Ref(), row, it.Row)
 	switch {
 	case !r.beside(&a, it.Life, it.Row):
 		r.acknowledge(from, it, 0)
@@ -73,7 +73,7 @@ func (r *responder) onWriteAll(from ring.NodeID, it *wire.Item) {
 	own := make([]causal.Container, len(it.Rows))
 	for i := range it.Rows {
 		var err error
-		if own[i], err = r.store.Look(it.Partition, it.Rows[i].Slot, it.Rows[i].Key); err != nil {
+		if own[i], err = r.store.Look(it.Rows[i].In(it.Partition)); err != nil {
 			r.Stats.Unreadable++
 			r.acknowledge(from, it, wire.FlagRefused)
 			return
@@ -98,7 +98,7 @@ func (r *responder) onWriteAll(from ring.NodeID, it *wire.Item) {
 	r.store.Together(func() {
 		for i := range it.Rows {
 			x := &it.Rows[i]
-			if a := r.admit(rep, it.Partition, x.Slot, x.Key, own[i], x.Row); r.beside(&a, it.Life, x.Row) {
+			if a := r.admit(rep, x.In(it.Partition), own[i], x.Row); r.beside(&a, it.Life, x.Row) {
 				f = wire.FlagUncovered
 			}
 		}
@@ -134,28 +134,28 @@ func (r *responder) acknowledge(from ring.NodeID, it *wire.Item, f wire.Flags) {
 
 // admit merges a container into the row by the late-message rule and stores the outcome.
 func (r *responder) admit(
-	rep *causal.Replica, p ring.Partition, s ring.Slot, key []byte, row, in causal.Container,
+	rep *causal.Replica, ref wire.Ref, row, in causal.Container,
 ) causal.Admitted {
 	a := rep.Admit(row, in)
 	if a.TwoValues {
 		r.Stats.TwoValues++
 	}
 	if a.Changed || len(a.Fresh) > 0 {
-		r.store.Put(p, s, key, a.Row, a.Fresh)
+		r.store.Put(ref, a.Row, a.Fresh)
 	}
 	return a
 }
 
 // accepts votes on a claim: it is stored, exactly as it came, or not at all.
 func (r *responder) accepts(
-	rep *causal.Replica, p ring.Partition, s ring.Slot, key []byte, row, in causal.Container,
+	rep *causal.Replica, ref wire.Ref, row, in causal.Container,
 ) bool {
-	if !r.whole(p) {
+	if !r.whole(ref.Partition) {
 		return false
 	}
 	a, ok := rep.FastForward(row, in)
 	if ok && (a.Changed || len(a.Fresh) > 0) {
-		r.store.Put(p, s, key, a.Row, a.Fresh)
+		r.store.Put(ref, a.Row, a.Fresh)
 	}
 	return ok
 }
@@ -164,7 +164,7 @@ func (r *responder) accepts(
 func (r *responder) strip(op *wire.Op, key []byte, row causal.Container, dropped *causal.Clock) causal.Container {
 	left := undropped(row, dropped)
 	if len(left.Versions) < len(row.Versions) {
-		r.store.Put(op.Partition, op.Slot, key, left, nil)
+		r.store.Put(op.Ref().Beside(key), left, nil)
 	}
 	return left
 }

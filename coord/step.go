@@ -42,7 +42,7 @@ func (m *Machine) touchOps(ops []wire.Op) {
 	}
 	m.refs = m.refs[:0]
 	for i := range ops {
-		m.refs = append(m.refs, wire.Ref{Partition: ops[i].Partition, Slot: ops[i].Slot, Key: ops[i].Key})
+		m.refs = append(m.refs, ops[i].Ref())
 	}
 	m.store.Touch(m.refs)
 }
@@ -55,12 +55,12 @@ func (m *Machine) touchItems(items []wire.Item) {
 	for i := range items {
 		switch it := &items[i]; it.Kind {
 		case wire.ItemWrite, wire.ItemRead:
-			m.refs = append(m.refs, wire.Ref{Partition: it.Partition, Slot: it.Slot, Key: it.Key})
+			m.refs = append(m.refs, it.Ref())
 		case wire.ItemOp:
-			m.refs = append(m.refs, wire.Ref{Partition: it.Op.Partition, Slot: it.Op.Slot, Key: it.Op.Key})
+			m.refs = append(m.refs, it.Op.Ref())
 		case wire.ItemWritten, wire.ItemRow:
 			if p := m.waiting.find(it.ID); p != nil && !it.Has(wire.FlagSame) {
-				m.refs = append(m.refs, wire.Ref{Partition: p.op.Partition, Slot: p.op.Slot, Key: p.op.Key})
+				m.refs = append(m.refs, p.op.Ref())
 			}
 		}
 	}

@@ -35,31 +35,31 @@ func (s *memory) Touch([]wire.Ref) {}
 
 func (s *memory) Replica(ring.Partition) *causal.Replica { return &s.replica }
 
-func (s *memory) Row(_ ring.Partition, _ ring.Slot, key []byte) (causal.Container, error) {
+func (s *memory) Row(ref wire.Ref) (causal.Container, error) {
 	s.looks++
-	if s.damaged[string(key)] {
+	if s.damaged[string(ref.Key)] {
 		return causal.Container{}, errors.New("checksum")
 	}
-	return s.replica.View(s.rows[string(key)]), nil
+	return s.replica.View(s.rows[string(ref.Key)]), nil
 }
 
-func (s *memory) Look(p ring.Partition, slot ring.Slot, key []byte) (causal.Container, error) {
-	row, err := s.Row(p, slot, key)
+func (s *memory) Look(ref wire.Ref) (causal.Container, error) {
+	row, err := s.Row(ref)
 	return row.Grown(s.largeFrom), err
 }
 
-func (s *memory) Put(p ring.Partition, _ ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
-	s.rows[string(key)] = row.Flat()
+func (s *memory) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+	s.rows[string(ref.Key)] = row.Flat()
 	s.replica.Mark(dots)
 	if s.took != nil {
-		s.took(p, key, dots)
+		s.took(ref.Partition, ref.Key, dots)
 	}
 }
 
 func (s *memory) Together(f func()) { f() }
 
-func (s *memory) Hint(_ ring.Partition, _ ring.Slot, key []byte) (causal.Container, error) {
-	return s.hints[string(key)], nil
+func (s *memory) Hint(ref wire.Ref) (causal.Container, error) {
+	return s.hints[string(ref.Key)], nil
 }
 
 func (s *memory) Flush(_ ring.Partition, dot causal.Dot, dropped *causal.Clock) {

@@ -22,7 +22,7 @@ import (
 // It is a wire.Part, and not safe for concurrent use.
 type Waiters struct {
 	self  ring.NodeID
-	row   func(p ring.Partition, s ring.Slot, key []byte) (causal.Container, error)
+	row   func(ref wire.Ref) (causal.Container, error)
 	first func(p ring.Partition) (coordinator ring.NodeID, ok bool)
 	ring  *ring.Map
 	drift int64
@@ -54,11 +54,9 @@ type waiter struct {
 }
 
 type place struct {
-	key       []byte
-	partition ring.Partition
-	slot      ring.Slot
-	at        ring.NodeID // the coordinator whose line it is in, 0: none
-	turn      bool        // the key has something
+	wire.Ref
+	at   ring.NodeID // the coordinator whose line it is in, 0: none
+	turn bool        // the key has something
 }
 
 // Turn says that a client's command is to run on one of its keys.
@@ -79,7 +77,7 @@ const (
 // NewWaiters makes one without a ring map. row is that of a key as this node holds it, and first the node that
 // coordinates a partition as far as this one knows.
 func NewWaiters(
-	self ring.NodeID, row func(ring.Partition, ring.Slot, []byte) (causal.Container, error),
+	self ring.NodeID, row func(wire.Ref) (causal.Container, error),
 	first func(ring.Partition) (ring.NodeID, bool),
 ) *Waiters {
 	return &Waiters{self: self, row: row, first: first, lines: map[string]*line{}}
@@ -90,7 +88,7 @@ func (m *Waiters) Install(r *ring.Map) {
 	m.ring, m.looked = r, 0
 	for _, w := range m.waiters {
 		for i := range w.places {
-			w.places[i].partition = r.PartitionOfSlot(w.places[i].slot)
+			w.places[i].Partition = r.PartitionOfSlot(w.places[i].Slot)
 		}
 	}
 }
@@ -108,8 +106,7 @@ func (m *Waiters) Wait(now int64, what types.Wait) (id uint64) {
 	w := &waiter{id: m.last, since: now + m.drift, kind: what.Kind, rivals: string(what.Rivals), running: -1}
 	for _, key := range what.Keys {
 		key = slices.Clone(key) // items name it until the tick ends, which may be after the client has gone on
-		slot := ring.SlotOf(key)
-		w.places = append(w.places, place{key: key, slot: slot, partition: m.ring.PartitionOfSlot(slot)})
+		w.places = append(w.places, place{Ref: wire.RefOf(m.ring, key)})
 	}
 	m.places += len(w.places)
 	m.waiters = append(m.waiters, w)
@@ -164,7 +161,7 @@ func (m *Waiters) waiter(id uint64) *waiter {
 
 // find brings a place to the line at the key's coordinator. again: it asks for it also if that is where it is.
 func (m *Waiters) find(w *waiter, p *place, again bool) {
-	at, _ := m.first(p.partition)
+	at, _ := m.first(p.Partition)
 	if at == p.at && !again {
 		return
 	}
@@ -184,7 +181,7 @@ func (m *Waiters) find(w *waiter, p *place, again bool) {
 func (m *Waiters) quit(w *waiter, p *place) {
 	switch {
 	case p.at == m.self:
-		m.left(m.self, w.id, string(p.key))
+		m.left(m.self, w.id, string(p.Key))
 	case p.at != 0:
 		m.send(p.at, wire.ItemLeave, w.id, p)
 	}
@@ -193,17 +190,17 @@ func (m *Waiters) quit(w *waiter, p *place) {
 
 func (m *Waiters) send(to ring.NodeID, kind wire.Kind, id uint64, p *place) *wire.Item {
 	m.out = append(m.out, wire.Out{
-		To: to, Item: wire.Item{Kind: kind, ID: id, Partition: p.partition, Slot: p.slot, Key: p.key},
+		To: to, Item: wire.Item{Kind: kind, ID: id, Partition: p.Partition, Slot: p.Slot, Key: p.Key},
 	})
 	return &m.out[len(m.out)-1].Item
 }
 
 // joined gives a client its place in a line here.
 func (m *Waiters) joined(p *place, q queued) {
-	l := m.lines[string(p.key)]
+	l := m.lines[string(p.Key)]
 	if l == nil {
-		l = &line{partition: p.partition, slot: p.slot, key: string(p.key)}
-		m.lines[l.key] = l
+		l = &line{Ref: p.Beside(slices.Clone(p.Key))}
+		m.lines[string(l.Key)] = l
 	}
 	l.join(q)
 	m.touch(l)
@@ -243,11 +240,10 @@ func (m *Waiters) Changed(key []byte) {
 func (m *Waiters) Settle() {
 	for _, l := range m.changed {
 		if l.changed = false; len(l.list) == 0 {
-			delete(m.lines, l.key)
+			delete(m.lines, string(l.Key))
 			continue
 		}
-		key := []byte(l.key)
-		row, err := m.row(l.partition, l.slot, key)
+		row, err := m.row(l.Ref)
 		if err != nil {
 			continue // another owner has it, and will coordinate
 		}
@@ -257,10 +253,10 @@ func (m *Waiters) Settle() {
 		}
 		for _, q := range turns {
 			if q.node == m.self {
-				m.turn(q.id, key)
+				m.turn(q.id, l.Key)
 				continue
 			}
-			m.send(q.node, wire.ItemTurn, q.id, &place{key: key, partition: l.partition, slot: l.slot})
+			m.send(q.node, wire.ItemTurn, q.id, &place{Ref: l.Ref})
 		}
 	}
 	clear(m.changed)
@@ -274,7 +270,7 @@ func (m *Waiters) turn(id uint64, key []byte) {
 		return // it has left, and the line hears of that
 	}
 	for i := range w.places {
-		if string(w.places[i].key) == string(key) {
+		if string(w.places[i].Key) == string(key) {
 			w.places[i].turn = true
 			break
 		}
@@ -327,7 +323,7 @@ func (m *Waiters) Step(now int64, from ring.NodeID, items []wire.Item) {
 		it := &items[i]
 		switch it.Kind {
 		case wire.ItemAwait:
-			p := &place{key: it.Key, partition: it.Partition, slot: it.Slot}
+			p := &place{Ref: it.Ref()}
 			m.joined(p, queued{
 				since: int64(it.Digest >> 8), node: from, id: it.ID, kind: causal.Kind(it.Digest),
 				rivals: string(it.Blob),

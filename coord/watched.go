@@ -29,7 +29,7 @@ func (e *Evaluator) verdict(p *pending) wire.Result {
 		return status(wire.Uncertain)
 	}
 	for _, was := range p.group.unwritten {
-		row, err := e.store.Look(p.op.Partition, p.op.Slot, was.Key)
+		row, err := e.store.Look(p.op.Ref().Beside(was.Key))
 		if err != nil || !untouched(row, was.Row, p.made.Actor) {
 			return status(wire.Uncertain)
 		}

@@ -32,7 +32,7 @@ func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 		m.startGroup(now, op, o)
 		return
 	}
-	row, err := m.store.Look(op.Partition, op.Slot, op.Key)
+	row, err := m.store.Look(op.Ref())
 	if err != nil {
 		m.deliver(o, m.unreadable(err))
 		return
@@ -122,7 +122,7 @@ func (m *Machine) writeNow(now int64, p *pending) {
 		m.writeGroup(now, p)
 		return
 	}
-	row, err := m.store.Look(p.op.Partition, p.op.Slot, p.op.Key)
+	row, err := m.store.Look(p.op.Ref())
 	if err != nil {
 		m.finish(p, m.unreadable(err))
 		return

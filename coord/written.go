@@ -63,7 +63,7 @@ func newestOf(life causal.Actor, row causal.Container) (d causal.Dot) {
 // be left in doubt.
 func (m *Machine) onWritten(p *pending, it *wire.Item) {
 	rep := m.store.Replica(p.op.Partition)
-	row, err := m.store.Look(p.op.Partition, p.op.Slot, p.op.Key)
+	row, err := m.store.Look(p.op.Ref())
 	if rep == nil || err != nil || !m.owner.lastCopy(max(it.Row.Size(), p.op.Size())) {
 		m.finish(p, wire.Result{Status: wire.Uncertain, Reached: 1, Wanted: 2})
 		return
@@ -81,7 +81,7 @@ func (m *Machine) onWritten(p *pending, it *wire.Item) {
 		in.Versions = append(m.Eval.call.Rules.Arena.Versions(1), v)
 	}
 	if it.Has(wire.FlagClaim) {
-		if p.result = *it.Result; !p.moved && m.owner.accepts(rep, p.op.Partition, p.op.Slot, p.op.Key, row, in) {
+		if p.result = *it.Result; !p.moved && m.owner.accepts(rep, p.op.Ref(), row, in) {
 			m.finish(p, p.result)
 			return
 		}
@@ -90,7 +90,7 @@ func (m *Machine) onWritten(p *pending, it *wire.Item) {
 		m.again(p)
 		return
 	}
-	if a := m.owner.admit(rep, p.op.Partition, p.op.Slot, p.op.Key, row, in); m.owner.beside(&a, it.Life, in) {
+	if a := m.owner.admit(rep, p.op.Ref(), row, in); m.owner.beside(&a, it.Life, in) {
 		m.Stats.Conflicts++
 		if !it.Has(wire.FlagComplete) {
 			p.result = *it.Result

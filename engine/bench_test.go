@@ -45,11 +45,11 @@ func apply(b *testing.B, s *Store, rng *rand.Rand, value []byte, n int) {
 }
 
 func applyOne(b *testing.B, s *Store, ref Ref, value []byte) {
-	row, err := s.Row(ref.Partition, ref.Slot, ref.Key)
+	row, err := s.Row(ref)
 	must(b, err)
 	d := s.Replica(ref.Partition).Next()
 	v := causal.Version{Dot: d, Kind: causal.KindString, HLC: d.Seq, Payload: value}
-	s.Put(ref.Partition, ref.Slot, ref.Key, row.Discard(row.Context()).Add(v), []causal.Dot{d})
+	s.Put(ref, row.Discard(row.Context()).Add(v), []causal.Dot{d})
 }
 
 // BenchmarkApply reports ns per operation, not per tick.
@@ -137,14 +137,14 @@ func BenchmarkVector(b *testing.B) {
 	var vector [4]causal.Dot
 	var dots [1]causal.Dot
 	put := func(ref Ref) {
-		row, err := s.Row(ref.Partition, ref.Slot, ref.Key)
+		row, err := s.Row(ref)
 		must(b, err)
 		dots[0] = s.Replica(ref.Partition).Next()
 		version[0] = causal.Version{Dot: dots[0], Kind: causal.KindString, HLC: dots[0].Seq, Payload: value}
 		made := causal.Container{
 			Versions: version[:], Vector: causal.Vector(append(vector[:0], row.Vector...)).With(dots[0]),
 		}
-		s.Put(ref.Partition, ref.Slot, ref.Key, made, dots[:])
+		s.Put(ref, made, dots[:])
 	}
 	for i, ref := range all {
 		put(ref)

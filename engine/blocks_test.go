@@ -41,11 +41,11 @@ func TestALargeValueHasABlockOfItsOwn(t *testing.T) {
 	var names [][]byte
 	for i := range 10 {
 		key := fmt.Append(nil, "small", i)
-		names = append(names, format.AppendRow(nil, 0, slotOf(string(key)), key))
+		names = append(names, format.AppendRow(nil, Ref{Slot: slotOf(string(key)), Key: key}))
 	}
 	slices.SortFunc(names, bytes.Compare)
-	_, _, middle, _ := format.ParseRow(names[5]) // others stand before it and behind it
-	key := string(middle)
+	middle, _ := format.ParseRow(names[5]) // others stand before it and behind it
+	key := string(middle.Key)
 	if few, more := blocks(key, "v"), blocks(key, strings.Repeat("v", 1<<20)); more != few+2 {
 		t.Errorf("%d blocks without a large value, %d with one", few, more)
 	}
@@ -97,7 +97,7 @@ func TestADamagedLargeBlockHoldsNothingUp(t *testing.T) {
 	}
 	began := time.Now()
 	s = mustOpen(t, testOptions(fs, 3, EverySec))
-	if _, err := s.Row(0, slotOf(key), []byte(key)); !errors.Is(err, ErrUnreadable) {
+	if _, err := s.Row(refOf(0, key)); !errors.Is(err, ErrUnreadable) {
 		t.Fatalf("the damaged row: %v", err)
 	}
 	if took := time.Since(began); took > 10*time.Second {

@@ -38,9 +38,9 @@ func (c *change) reap(t testing.TB, key string) {
 	if c.rng.IntN(2) == 0 {
 		key = collectionOf(key)
 	}
-	row, err := c.s.Row(0, slotOf(key), []byte(key))
+	row, err := c.s.Row(refOf(0, key))
 	must(t, err)
-	c.s.Reap(0, slotOf(key), []byte(key), causal.Container{}, row.Vector)
+	c.s.Reap(refOf(0, key), causal.Container{}, row.Vector)
 	c.next.forget(key)
 	c.next.raise(row.Vector)
 }
@@ -86,7 +86,7 @@ func (c *change) flush(dropped causal.Clock) {
 // process logs a dot that changes no row.
 func (c *change) process(key string) {
 	d := c.s.Replica(0).Next()
-	c.s.Mark(0, slotOf(key), []byte(key), []causal.Dot{d})
+	c.s.Mark(refOf(0, key), []causal.Dot{d})
 	c.next.log(d)
 }
 
@@ -96,13 +96,13 @@ func (c *change) hint(key string, size int) causal.Dot {
 		Dot: causal.Dot{Actor: 6, Seq: 1 + c.rng.Uint64N(1000)}, Kind: causal.KindString,
 		Payload: randomBytes(c.rng, size),
 	}
-	c.s.PutHint(5, slotOf(key), []byte(key), causal.Container{}.Add(v))
+	c.s.PutHint(refOf(5, key), causal.Container{}.Add(v))
 	c.next.hints[key] = v.Dot
 	return v.Dot
 }
 
 func (c *change) dropHint(key string) {
-	c.s.PutHint(5, slotOf(key), []byte(key), causal.Container{})
+	c.s.PutHint(refOf(5, key), causal.Container{})
 	delete(c.next.hints, key)
 }
 

@@ -30,7 +30,7 @@ func isCollection(key []byte) bool { return strings.HasPrefix(string(key), colle
 func (c *change) edit(t testing.TB, key string, size int) {
 	t.Helper()
 	key = collectionOf(key)
-	row, err := c.s.Look(0, slotOf(key), []byte(key))
+	row, err := c.s.Look(refOf(0, key))
 	must(t, err)
 	w := elementWriter{life: c.s.Replica(0), row: row}
 	w.begin()
@@ -49,7 +49,7 @@ func (c *change) edit(t testing.TB, key string, size int) {
 		c.next.newest[key+"/"+name] = d
 	}
 	row, dots := w.end()
-	c.s.Put(0, slotOf(key), []byte(key), row, dots)
+	c.s.Put(refOf(0, key), row, dots)
 	for _, d := range dots {
 		c.next.log(d)
 	}

@@ -68,7 +68,7 @@ func step(t *testing.T, s *Store, rng *rand.Rand, now int64) {
 	key := string(ring.InDatabase(max(0, n%5-2), fmt.Append(nil, "key", n)))
 	slot := slotOf(key)
 	r := s.Replica(0)
-	row, err := s.Row(0, slot, []byte(key))
+	row, err := s.Row(Ref{Slot: slot, Key: []byte(key)})
 	must(t, err)
 	v := causal.Version{Kind: causal.KindString, HLC: uint64(now) << 16, Payload: []byte("v")}
 	switch rng.IntN(10) {
@@ -81,7 +81,7 @@ func step(t *testing.T, s *Store, rng *rand.Rand, now int64) {
 	case 0: // a concurrent write of another owner
 		v.Dot = causal.Dot{Actor: causal.Actor(2 + rng.IntN(3)), Seq: uint64(1 + rng.IntN(100))}
 		in := r.Admit(row, causal.Container{}.Add(v))
-		s.Put(0, slot, []byte(key), in.Row, in.Fresh)
+		s.Put(Ref{Slot: slot, Key: []byte(key)}, in.Row, in.Fresh)
 	case 1:
 		if rng.IntN(8) > 0 {
 			return
@@ -99,7 +99,7 @@ func step(t *testing.T, s *Store, rng *rand.Rand, now int64) {
 		s.Flush(0, r.Next(), &dropped)
 	default:
 		v.Dot = r.Next()
-		s.Put(0, slot, []byte(key), row.Discard(row.Context()).Add(v), []causal.Dot{v.Dot})
+		s.Put(Ref{Slot: slot, Key: []byte(key)}, row.Discard(row.Context()).Add(v), []causal.Dot{v.Dot})
 	}
 }
 
@@ -246,14 +246,14 @@ func TestAFlushedRowKeepsTheVectorThatGuardsALateDot(t *testing.T) {
 	r := s.Replica(0)
 	d := causal.Dot{Actor: 5, Seq: 6} // seq 5 was its predecessor, never seen here
 	row := causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString, Payload: []byte("new")})
-	s.Put(0, 1, []byte("k"), row, []causal.Dot{d})
+	s.Put(Ref{Slot: 1, Key: []byte("k")}, row, []causal.Dot{d})
 	var dropped causal.Clock
 	dropped.Add(d)
 	s.Flush(0, r.Next(), &dropped)
 	_, err := s.Maintain(100)
 	must(t, err)
 	must(t, s.EndTick())
-	left, err := s.Row(0, 1, []byte("k"))
+	left, err := s.Row(Ref{Slot: 1, Key: []byte("k")})
 	must(t, err)
 	in := r.Admit(left, causal.Container{}.Add(causal.Version{
 		Dot: causal.Dot{Actor: 5, Seq: 5}, Kind: causal.KindString, Payload: []byte("old"),

@@ -129,7 +129,7 @@ func TestCountersThatCannotBeUsedCostAScan(t *testing.T) {
 	reopen("missing", false)
 	s = mustOpen(t, o)
 	d := s.Replica(9).Next()
-	s.Mark(9, 1, []byte("k"), []causal.Dot{d})
+	s.Mark(Ref{Partition: 9, Slot: 1, Key: []byte("k")}, []causal.Dot{d})
 	must(t, s.Close())
 	must(t, files.Replace(fs, o.Dir, countsFile, old))
 	reopen("of an earlier state", false)

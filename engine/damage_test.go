@@ -80,7 +80,7 @@ func TestFlippedBitsAreNeverData(t *testing.T) {
 		damaged := 0
 		for i := range 2000 {
 			key := fmt.Sprint("key", i)
-			row, err := s.Row(0, slotOf(key), []byte(key))
+			row, err := s.Row(refOf(0, key))
 			if errors.Is(err, ErrUnreadable) {
 				damaged++
 			} else if must(t, err); row.Shown(0) == nil || string(row.Shown(0).Payload) != valueOf(i) {
@@ -104,8 +104,7 @@ func TestFlippedBitsAreNeverData(t *testing.T) {
 func TestARowUnderAnotherKeyIsUnreadable(t *testing.T) {
 	fs := filled(t)
 	s := mustOpen(t, testOptions(fs, 2, EverySec))
-	a, b := format.AppendRow(nil, 0, slotOf("key1"), []byte("key1")), format.AppendRow(nil, 0, slotOf("key2"),
-		[]byte("key2"))
+	a, b := format.AppendRow(nil, refOf(0, "key1")), format.AppendRow(nil, refOf(0, "key2"))
 	v, closer, err := s.sorted.DB.Get(a)
 	must(t, err)
 	must(t, s.sorted.DB.Set(b, v, pebble.NoSync))
@@ -114,7 +113,7 @@ func TestARowUnderAnotherKeyIsUnreadable(t *testing.T) {
 	must(t, closeSpilled(s))
 	s = mustOpen(t, testOptions(fs, 3, EverySec)) // this one was in memory
 	defer func() { must(t, s.Close()) }()
-	if _, err := s.Row(0, slotOf("key2"), []byte("key2")); !errors.Is(err, ErrUnreadable) {
+	if _, err := s.Row(refOf(0, "key2")); !errors.Is(err, ErrUnreadable) {
 		t.Fatalf("a row under another key reads with %v", err)
 	}
 	bad := 0
@@ -127,13 +126,13 @@ func TestARowUnderAnotherKeyIsUnreadable(t *testing.T) {
 	if bad != 1 {
 		t.Errorf("the scan found %d unreadable rows", bad)
 	}
-	if _, err := s.Row(0, slotOf("key1"), []byte("key1")); err != nil {
+	if _, err := s.Row(refOf(0, "key1")); err != nil {
 		t.Error(err)
 	}
 	set := causal.Container{}.Add(causal.Version{
 		Dot: s.Replica(0).Next(), Kind: causal.KindString, Payload: []byte("repaired"),
 	})
-	s.Put(0, slotOf("key2"), []byte("key2"), set, nil)
+	s.Put(refOf(0, "key2"), set, nil)
 	if get(t, s, 0, "key2", 0) != "repaired" {
 		t.Error("an unreadable row cannot be replaced")
 	}

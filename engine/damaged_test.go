@@ -31,17 +31,17 @@ func TestDamagedPartitionsAreTold(t *testing.T) {
 			t.Fatalf("%s: told %s, want %s, once", how, got, want)
 		}
 	}
-	must(t, s.Corrupt(3, slotOf("key1"), []byte("key1"))) // in memory too
+	must(t, s.Corrupt(refOf(3, "key1"))) // in memory too
 	w := s.Walk(3, false)
 	for !w.Next(100, func(Row) {}) {
 	}
 	told("walk", "[3]")
-	_, err := s.Row(3, slotOf("key1"), []byte("key1"))
+	_, err := s.Row(refOf(3, "key1"))
 	if err == nil {
 		t.Fatal("read")
 	}
 	told("row", "[3]")
-	must(t, s.Corrupt(5, slotOf("key1"), []byte("key1")))
+	must(t, s.Corrupt(refOf(5, "key1")))
 	must(t, s.sorted.DB.Flush())
 	must(t, s.Close())
 	s = mustOpen(t, o)

@@ -84,7 +84,7 @@ func (s *reaper) showDead(r *replica, name []byte, expired int64, fn showRow) {
 	if err != nil {
 		return
 	}
-	_, slot, key, ok := format.ParseRow(name)
+	ref, ok := format.ParseRow(name)
 	if !ok {
 		return
 	}
@@ -93,7 +93,7 @@ func (s *reaper) showDead(r *replica, name []byte, expired int64, fn showRow) {
 		s.noteDead(r, name, at)
 		return
 	}
-	dot, until := fn(slot, key, row.Outline())
+	dot, until := fn(ref.Slot, ref.Key, row.Outline())
 	if dot != (causal.Dot{}) {
 		r.dead.wait(string(name), dot, s.deadShare())
 	}
@@ -124,7 +124,7 @@ func (s *reaper) walkDead(p ring.Partition, r *replica, expired int64, limit int
 	if len(w.found) == 0 {
 		w.over = w.walk.Next(walkedPerLook*limit, func(row Row) { // as it was when the walk began
 			if row.Err == nil && row.Container.Due() < forever {
-				w.found = append(w.found, format.AppendRow(nil, p, row.Slot, row.Key))
+				w.found = append(w.found, format.AppendRow(nil, Ref{Partition: p, Slot: row.Slot, Key: row.Key}))
 			}
 		})
 	}

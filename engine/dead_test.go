@@ -31,7 +31,8 @@ func deadRound(t *testing.T, s *Store, expired int64, limit int) (keys map[strin
 			func(slot ring.Slot, key []byte, row causal.Container) (causal.Dot, int64) {
 				shown++
 				keys[string(key)]++
-				if now, err := s.Row(0, slot, key); err != nil || !causal.Same(now, row) || row.Due() > expired {
+				now, err := s.Row(Ref{Slot: slot, Key: key})
+				if err != nil || !causal.Same(now, row) || row.Due() > expired {
 					t.Fatalf("%q is shown as %+v and is %+v (%v)", key, row, now, err)
 				}
 				return roundDot(round), 0
@@ -144,7 +145,7 @@ func reapOne(t *testing.T, s *Store, now int64) {
 	reap := func() {}
 	s.Dead(0, now, nil, 1, func(slot ring.Slot, key []byte, row causal.Container) (causal.Dot, int64) {
 		key = slices.Clone(key)
-		reap = func() { s.Reap(0, slot, key, causal.Container{}, row.Vector) }
+		reap = func() { s.Reap(Ref{Slot: slot, Key: key}, causal.Container{}, row.Vector) }
 		return causal.Dot{}, 0
 	})
 	reap()
@@ -155,10 +156,10 @@ func waits(ring.Slot, []byte, causal.Container) (causal.Dot, int64) { return rou
 
 func del(t *testing.T, s *Store, key string) {
 	t.Helper()
-	row, err := s.Row(0, slotOf(key), []byte(key))
+	row, err := s.Row(refOf(0, key))
 	must(t, err)
 	d := s.Replica(0).Next()
-	s.Put(0, slotOf(key), []byte(key),
+	s.Put(refOf(0, key),
 		row.Discard(row.Context()).Add(causal.Version{Dot: d, Kind: causal.KindTombstone}), []causal.Dot{d})
 }
 
@@ -279,12 +280,12 @@ func TestDeletedAgainBeforeTheSweep(t *testing.T) {
 	must(t, s.Create(0))
 	r := s.Replica(0)
 	old := r.Next()
-	s.Put(0, slotOf("key"), []byte("key"), causal.Container{}.Add(causal.Version{Dot: old, Kind: causal.KindTombstone}),
+	s.Put(refOf(0, "key"), causal.Container{}.Add(causal.Version{Dot: old, Kind: causal.KindTombstone}),
 		[]causal.Dot{old})
 	kept := r.Next()
-	row, err := s.Row(0, slotOf("key"), []byte("key"))
+	row, err := s.Row(refOf(0, "key"))
 	must(t, err)
-	s.Put(0, slotOf("key"), []byte("key"),
+	s.Put(refOf(0, "key"),
 		row.Add(causal.Version{Dot: kept, Kind: causal.KindString, Payload: []byte("v")}), []causal.Dot{kept})
 	var dropped causal.Clock
 	dropped.Add(old)

@@ -111,11 +111,11 @@ func (s *dotLog) liveEntry(d causal.Dot, at dotAt) (LogEntry, error) {
 	if e.Kind == format.EntryFlush {
 		return format.FlushEntry(d, e.Block)
 	}
-	_, slot, key, ok := format.ParseRow(e.Name)
+	ref, ok := format.ParseRow(e.Name)
 	if !ok {
 		return LogEntry{}, fmt.Errorf("engine: %w: log entry under a malformed name", ErrUnreadable)
 	}
-	out := LogEntry{Dot: d, Slot: slot, Key: key}
+	out := LogEntry{Dot: d, Slot: ref.Slot, Key: ref.Key}
 	if e.Kind == format.EntryPut && mayDiffer(rest) {
 		out.Change = changeAt(f, int64(at.off))
 	}

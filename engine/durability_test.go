@@ -18,7 +18,7 @@ func TestOneSyncsWhatWasIssuedHere(t *testing.T) {
 	foreign := func(seq uint64) {
 		d := causal.Dot{Actor: 7, Seq: seq}
 		row := causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString, Payload: []byte("foreign")})
-		s.Put(0, slotOf("copy"), []byte("copy"), row, []causal.Dot{d})
+		s.Put(refOf(0, "copy"), row, []causal.Dot{d})
 		must(t, s.EndTick())
 	}
 	foreign(1)
@@ -28,7 +28,7 @@ func TestOneSyncsWhatWasIssuedHere(t *testing.T) {
 	if s.Stats().Syncs == syncs {
 		t.Error("a tick with a dot of this store was not fsynced")
 	}
-	s.Mark(0, 1, []byte("marked"), []causal.Dot{s.Replica(0).Next()})
+	s.Mark(Ref{Slot: 1, Key: []byte("marked")}, []causal.Dot{s.Replica(0).Next()})
 	must(t, s.EndTick())
 	syncs = s.Stats().Syncs
 	foreign(2)

@@ -62,21 +62,25 @@ func repeats(always, few int) int {
 
 func slotOf(key string) ring.Slot { return ring.Slot(len(key) % 64) }
 
+func refOf(p ring.Partition, key string) Ref {
+	return Ref{Partition: p, Slot: slotOf(key), Key: []byte(key)}
+}
+
 // set writes a value as a coordinator does: everything held is the context.
 func set(t testing.TB, s *Store, p ring.Partition, key, value string, expiry int64) causal.Dot {
 	t.Helper()
 	slot := slotOf(key)
-	row, err := s.Row(p, slot, []byte(key))
+	row, err := s.Row(Ref{Partition: p, Slot: slot, Key: []byte(key)})
 	must(t, err)
 	d := s.Replica(p).Next()
 	v := causal.Version{Dot: d, Kind: causal.KindString, HLC: d.Seq, Expiry: expiry, Payload: []byte(value)}
-	s.Put(p, slot, []byte(key), row.Discard(row.Context()).Add(v), []causal.Dot{d})
+	s.Put(Ref{Partition: p, Slot: slot, Key: []byte(key)}, row.Discard(row.Context()).Add(v), []causal.Dot{d})
 	return d
 }
 
 func get(t testing.TB, s *Store, p ring.Partition, key string, now int64) string {
 	t.Helper()
-	row, err := s.Row(p, slotOf(key), []byte(key))
+	row, err := s.Row(refOf(p, key))
 	must(t, err)
 	if v := row.Shown(now); v != nil {
 		return string(v.Payload)
@@ -174,14 +178,15 @@ func TestNamesKeepTheOrderOfKeysAndComeApart(t *testing.T) {
 	}
 	for range 20000 {
 		a, b := random(), random()
-		x, y := format.AppendRow(nil, 7, 9, a), format.AppendRow(nil, 7, 9, b)
+		x := format.AppendRow(nil, Ref{Partition: 7, Slot: 9, Key: a})
+		y := format.AppendRow(nil, Ref{Partition: 7, Slot: 9, Key: b})
 		at, bt := ring.CursorOf(9, a), ring.CursorOf(9, b)
 		if format.CursorOf(x) != at || cmp.Or(cmp.Compare(at, bt), bytes.Compare(a, b)) != bytes.Compare(x, y) {
 			t.Fatalf("order of %x %x is not that of %x %x", a, b, x, y)
 		}
-		p, slot, key, ok := format.ParseRow(x)
-		if !ok || p != 7 || slot != 9 || !bytes.Equal(key, a) {
-			t.Fatalf("%x came apart as %d %d %x %v", x, p, slot, key, ok)
+		ref, ok := format.ParseRow(x)
+		if !ok || ref.Partition != 7 || ref.Slot != 9 || !bytes.Equal(ref.Key, a) {
+			t.Fatalf("%x came apart as %+v %v", x, ref, ok)
 		}
 	}
 }
@@ -246,7 +251,7 @@ func TestLogShowsWhatAClockLacks(t *testing.T) {
 		dots = append(dots, set(t, s, 0, fmt.Sprint("key", i), "v", 0))
 	}
 	foreign := []causal.Dot{{Actor: 5, Seq: 2}, {Actor: 5, Seq: 3}}
-	s.Mark(0, 8, []byte("alone"), foreign)
+	s.Mark(Ref{Slot: 8, Key: []byte("alone")}, foreign)
 	set(t, s, 1, "elsewhere", "v", 0)
 	var lacks causal.Clock
 	for _, d := range dots[:4] {

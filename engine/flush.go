@@ -43,7 +43,7 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 		} else {
 			size = len(c.Append(nil))
 		}
-		r.counts.add(r.summarize(format.AppendRow(nil, p, 0, key), c, size), &s.stats)
+		r.counts.add(r.summarize(format.AppendRow(nil, Ref{Partition: p, Key: key}), c, size), &s.stats)
 	}
 	scan := func() error {
 		return s.scan(p, 0, func(row Row) bool { count(row.Key, row.Container); return true })
@@ -60,7 +60,7 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 			}
 			seen[string(e.Key)] = true
 			var c causal.Container
-			if s.row(&c, p, e.Slot, e.Key) == nil {
+			if s.row(&c, e.In(p)) == nil {
 				count(e.Key, c)
 			}
 			return true

@@ -39,15 +39,15 @@ func fillGolden(t *testing.T, fs vfs.FS) {
 	o.LogBytes = 1
 	s = mustOpen(t, o)
 	set(t, s, 0, "logged", "value of logged", 1<<50)
-	row, err := s.Row(0, slotOf("deleted"), []byte("deleted"))
+	row, err := s.Row(refOf(0, "deleted"))
 	must(t, err)
 	d := s.Replica(0).Next()
-	s.Put(0, slotOf("deleted"), []byte("deleted"), row.Discard(row.Context()).Add(causal.Version{Dot: d, HLC: d.Seq}),
+	s.Put(refOf(0, "deleted"), row.Discard(row.Context()).Add(causal.Version{Dot: d, HLC: d.Seq}),
 		[]causal.Dot{d})
 	dropped := s.Replica(2).Clock.Clone()
 	s.Flush(2, s.Replica(2).Next(), &dropped)
-	s.Mark(1, 5, []byte("marked"), []causal.Dot{{Actor: 77, Seq: 3}})
-	s.PutHint(1, 5, []byte("hinted"), causal.Container{}.Add(causal.Version{
+	s.Mark(Ref{Partition: 1, Slot: 5, Key: []byte("marked")}, []causal.Dot{{Actor: 77, Seq: 3}})
+	s.PutHint(Ref{Partition: 1, Slot: 5, Key: []byte("hinted")}, causal.Container{}.Add(causal.Version{
 		Dot: causal.Dot{Actor: 78, Seq: 1}, Kind: causal.KindString, Payload: []byte("hint"),
 	}))
 	must(t, s.SetMeta("map", []byte("a map")))
@@ -82,7 +82,7 @@ func TestStoresOfAllVersionsAreRead(t *testing.T) {
 		if !s.Replica(1).Clock.Contains(causal.Dot{Actor: 77, Seq: 3}) {
 			t.Errorf("%s: the clock lacks a dot", file)
 		}
-		hint, err := s.Hint(1, 5, []byte("hinted"))
+		hint, err := s.Hint(Ref{Partition: 1, Slot: 5, Key: []byte("hinted")})
 		if err != nil || len(hint.Versions) != 1 || string(hint.Versions[0].Payload) != "hint" {
 			t.Errorf("%s: the hint is %v, %v", file, hint, err)
 		}

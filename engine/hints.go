@@ -40,17 +40,17 @@ type hint struct {
 	listed  bool   // in dirty
 }
 
-func appendHint(b []byte, p ring.Partition, slot ring.Slot, key []byte) []byte {
+func appendHint(b []byte, ref Ref) []byte {
 	at := len(b)
-	b = format.AppendRow(b, p, slot, key)
+	b = format.AppendRow(b, ref)
 	b[at] = format.SpaceHint
 	return b
 }
 
 // parseHint takes a hint's name apart. The key is a copy.
-func parseHint(name []byte) (p ring.Partition, slot ring.Slot, key []byte, ok bool) {
+func parseHint(name []byte) (ref Ref, ok bool) {
 	if len(name) == 0 || name[0] != format.SpaceHint {
-		return 0, 0, nil, false
+		return Ref{}, false
 	}
 	return format.ParseEscaped(make([]byte, 0, len(name)), name)
 }
@@ -109,10 +109,10 @@ func (x *hints) account(ph *partHints, h *hint, by int) {
 
 // PutHint stores a hint in the current tick, in the place of one of the same key if there is one; the zero Container
 // deletes it. The partition need not have a replica here. Nothing of the arguments is kept.
-func (x *hints) PutHint(p ring.Partition, slot ring.Slot, key []byte, row causal.Container) {
-	name := appendHint(x.j.scratch.name[:0], p, slot, key)
+func (x *hints) PutHint(ref Ref, row causal.Container) {
+	name := appendHint(x.j.scratch.name[:0], ref)
 	x.j.scratch.name = name
-	if i, found := x.of(p).find(name); row.Empty() && (!found || x.of(p).list[i].size == 0) {
+	if i, found := x.of(ref.Partition).find(name); row.Empty() && (!found || x.of(ref.Partition).list[i].size == 0) {
 		return
 	}
 	at := len(x.j.tick.b)
@@ -137,13 +137,13 @@ func (x *hints) countHints() {
 
 // Hint returns the hint of a key, with those of the current tick; the zero Container: there is none. An error wraps
 // ErrUnreadable. The memory is valid until Recycle.
-func (x *hints) Hint(p ring.Partition, slot ring.Slot, key []byte) (causal.Container, error) {
-	x.j.scratch.name = appendHint(x.j.scratch.name[:0], p, slot, key)
-	i, found := x.of(p).find(x.j.scratch.name)
+func (x *hints) Hint(ref Ref) (causal.Container, error) {
+	x.j.scratch.name = appendHint(x.j.scratch.name[:0], ref)
+	i, found := x.of(ref.Partition).find(x.j.scratch.name)
 	if !found {
 		return causal.Container{}, nil
 	}
-	return x.readHint(x.of(p).list[i])
+	return x.readHint(x.of(ref.Partition).list[i])
 }
 
 func (x *hints) readHint(h *hint) (causal.Container, error) {
@@ -182,7 +182,7 @@ func (x *hints) Hints(
 	i := 0
 	if !first {
 		var found bool
-		if i, found = ph.find(appendHint(nil, p, after.Slot, after.Key)); found {
+		if i, found = ph.find(appendHint(nil, Ref{Partition: p, Slot: after.Slot, Key: after.Key})); found {
 			i++
 		}
 	}
@@ -192,7 +192,7 @@ func (x *hints) Hints(
 			continue
 		}
 		row, err := x.readHint(h)
-		_, slot, key, ok := parseHint(h.name)
+		ref, ok := parseHint(h.name)
 		if err != nil || !ok {
 			x.j.log.Error("a hint is unreadable", "partition", p, "error", err)
 			continue
@@ -200,7 +200,7 @@ func (x *hints) Hints(
 		if limit--; limit < 0 {
 			return false
 		}
-		fn(slot, key, row)
+		fn(ref.Slot, ref.Key, row)
 	}
 	return true
 }

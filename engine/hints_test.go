@@ -25,7 +25,7 @@ func hintOf(seq uint64, value string) causal.Container {
 
 func readHint(t *testing.T, s *Store, p ring.Partition, key string) string {
 	t.Helper()
-	row, err := s.Hint(p, slotOf(key), []byte(key))
+	row, err := s.Hint(refOf(p, key))
 	must(t, err)
 	if len(row.Versions) == 0 {
 		return ""
@@ -60,7 +60,8 @@ func TestHintsAreKept(t *testing.T) {
 				}
 				if v != "" {
 					n++
-					size += len(appendHint(nil, p, 0, []byte(key))) + format.SealSize + hintOf(1, v).Size()
+					size += len(appendHint(nil, Ref{Partition: p, Key: []byte(key)})) + format.SealSize +
+						hintOf(1, v).Size()
 				}
 			}
 			if s.HintCount(p) != n {
@@ -77,11 +78,11 @@ func TestHintsAreKept(t *testing.T) {
 		for range 300 {
 			p, key := []ring.Partition{0, 3, 300}[rng.IntN(3)], fmt.Sprint("key", rng.IntN(60))
 			if rng.IntN(3) == 0 {
-				s.PutHint(p, slotOf(key), []byte(key), causal.Container{})
+				s.PutHint(refOf(p, key), causal.Container{})
 				delete(want, name(p, key))
 			} else {
 				want[name(p, key)] = strings.Repeat(key, 1+rng.IntN(300))
-				s.PutHint(p, slotOf(key), []byte(key), hintOf(uint64(1+rng.IntN(1000)), want[name(p, key)]))
+				s.PutHint(refOf(p, key), hintOf(uint64(1+rng.IntN(1000)), want[name(p, key)]))
 			}
 			if rng.IntN(10) == 0 {
 				must(t, s.EndTick())
@@ -133,7 +134,7 @@ func TestHintsAreKept(t *testing.T) {
 		}
 		for i := range 60 {
 			key := fmt.Sprint("key", i)
-			s.PutHint(p, slotOf(key), []byte(key), causal.Container{})
+			s.PutHint(refOf(p, key), causal.Container{})
 		}
 	}
 	clear(want)
@@ -153,19 +154,19 @@ func TestHintsLeaveMemory(t *testing.T) {
 	s := mustOpen(t, o)
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0))
-	s.PutHint(4, 9, []byte("kept"), hintOf(1, "value"))
-	s.PutHint(4, 9, []byte("gone"), hintOf(2, "value"))
+	s.PutHint(Ref{Partition: 4, Slot: 9, Key: []byte("kept")}, hintOf(1, "value"))
+	s.PutHint(Ref{Partition: 4, Slot: 9, Key: []byte("gone")}, hintOf(2, "value"))
 	h := s.hints.of(4).list[1]
 	settle(t, s, func() bool {
 		set(t, s, 0, "row", strings.Repeat("v", 10_000), 0)
 		return h.value == nil
 	})
-	s.PutHint(4, 9, []byte("gone"), causal.Container{})
+	s.PutHint(Ref{Partition: 4, Slot: 9, Key: []byte("gone")}, causal.Container{})
 	settle(t, s, func() bool {
 		set(t, s, 0, "row", strings.Repeat("v", 10_000), 0)
 		return len(s.hints.of(4).list) == 1 && len(s.hints.dirty) == 0
 	})
-	row, err := s.Hint(4, 9, []byte("kept"))
+	row, err := s.Hint(Ref{Partition: 4, Slot: 9, Key: []byte("kept")})
 	if must(t, err); len(row.Versions) != 1 || !bytes.Equal(row.Versions[0].Payload, []byte("value")) {
 		t.Fatalf("%+v", row)
 	}
@@ -177,14 +178,14 @@ func TestADamagedHint(t *testing.T) {
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
 	must(t, s.Create(0))
 	for i := range 5 {
-		s.PutHint(2, 1, []byte{byte('a' + i)}, hintOf(uint64(i+1), "value"))
+		s.PutHint(Ref{Partition: 2, Slot: 1, Key: []byte{byte('a' + i)}}, hintOf(uint64(i+1), "value"))
 	}
 	must(t, closeSpilled(s))
 	s = mustOpen(t, testOptions(fs, 2, EverySec))
 	defer func() { must(t, s.Close()) }()
-	name := appendHint(nil, 2, 1, []byte("c"))
+	name := appendHint(nil, Ref{Partition: 2, Slot: 1, Key: []byte("c")})
 	must(t, s.sorted.DB.Set(name, bytes.Repeat([]byte{1}, 30), pebble.NoSync))
-	if _, err := s.Hint(2, 1, []byte("c")); !errors.Is(err, ErrUnreadable) {
+	if _, err := s.Hint(Ref{Partition: 2, Slot: 1, Key: []byte("c")}); !errors.Is(err, ErrUnreadable) {
 		t.Fatalf("%v", err)
 	}
 	n := 0

@@ -4,7 +4,6 @@ import (
 	"bytes"
 
 	"shoal/engine/format"
-	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -12,20 +11,20 @@ import (
 // What tests of repair do to a store. Nothing else calls these.
 
 // Lose deletes a row behind the back of clock and log, for tests of repair: everything else says that it is there.
-func (s *writer) Lose(p ring.Partition, slot ring.Slot, key []byte) {
-	name := format.AppendRow(nil, p, slot, key)
-	r := s.replicas.of(p)
+func (s *writer) Lose(ref Ref) {
+	name := format.AppendRow(nil, ref)
+	r := s.replicas.of(ref.Partition)
 	if rec, err := s.rows.Find(r.rows, name); err == nil && rec.Present() {
 		r.counts.remove(s.summaryOf(r, rec), &s.stats)
-		s.remove(r, p, name, s.rows.Size(rec.Value()))
+		s.remove(r, ref.Partition, name, s.rows.Size(rec.Value()))
 		s.pushLarge()
 	}
 }
 
 // Corrupt flips a bit of a row, for tests of repair: in memory, and in the sorted store if it is there.
-func (s *writer) Corrupt(p ring.Partition, slot ring.Slot, key []byte) error {
-	name := format.AppendRow(nil, p, slot, key)
-	r := s.replicas.of(p)
+func (s *writer) Corrupt(ref Ref) error {
+	name := format.AppendRow(nil, ref)
+	r := s.replicas.of(ref.Partition)
 	if value, closer, err := s.sorted.DB.Get(name); err == nil {
 		bad := bytes.Clone(value)
 		bad[len(bad)-1] ^= 4

@@ -207,24 +207,25 @@ func TestReaping(t *testing.T) {
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0))
 	set(t, s, 0, "value", "v", 0)
-	row, err := s.Row(0, 4, []byte("gone"))
+	row, err := s.Row(Ref{Slot: 4, Key: []byte("gone")})
 	must(t, err)
 	d := s.Replica(0).Next()
 	row = row.Discard(row.Context()).Add(causal.Version{Dot: d, Kind: causal.KindTombstone})
-	s.Put(0, 4, []byte("gone"), row, []causal.Dot{d})
+	s.Put(Ref{Slot: 4, Key: []byte("gone")}, row, []causal.Dot{d})
 	if st := s.Stats(); st.Tombstones != 1 || st.Rows != 2 {
 		t.Fatalf("%+v", st)
 	}
-	s.Reap(0, 4, []byte("gone"), causal.Container{}, row.Vector)
+	s.Reap(Ref{Slot: 4, Key: []byte("gone")}, causal.Container{}, row.Vector)
 	st := s.Stats()
 	if st.Tombstones != 0 || st.Rows != 1 || st.Reaped != 1 || st.LogEntries != 0 || s.Logged(0) != 0 {
 		t.Fatalf("%+v, logged %d", st, s.Logged(0)) // the other entry lies below the same horizon
 	}
-	if left, err := s.Row(0, 4, []byte("gone")); err != nil || !left.Empty() || !s.Replica(0).Clock.Contains(d) {
+	left, err := s.Row(Ref{Slot: 4, Key: []byte("gone")})
+	if err != nil || !left.Empty() || !s.Replica(0).Clock.Contains(d) {
 		t.Fatalf("%+v %v", left, err)
 	}
-	s.Reap(0, 4, []byte("gone"), causal.Container{}, row.Vector)
-	s.Reap(0, 5, []byte("value"), causal.Container{Vector: causal.Vector{d}}, row.Vector)
+	s.Reap(Ref{Slot: 4, Key: []byte("gone")}, causal.Container{}, row.Vector)
+	s.Reap(Ref{Slot: 5, Key: []byte("value")}, causal.Container{Vector: causal.Vector{d}}, row.Vector)
 	if st := s.Stats(); st.Reaped != 2 || st.Rows != 1 || s.Count(0, 0) != 0 {
 		t.Fatalf("%+v", st)
 	}

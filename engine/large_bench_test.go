@@ -18,7 +18,7 @@ func fillHash(b testing.TB, s *Store, key string, n int) {
 		w.versions = append(w.versions, causal.Version{Dot: d, Kind: causal.KindHash, HLC: d.Seq, Payload: field(i)})
 	}
 	row, dots := w.end()
-	s.Put(0, 0, []byte(key), row, dots)
+	s.Put(Ref{Key: []byte(key)}, row, dots)
 	must(b, s.EndTick())
 }
 
@@ -28,7 +28,7 @@ func field(i int) []byte {
 
 // setField is the engine's part of HSET: Look, the change, Put.
 func setField(b testing.TB, s *Store, key string, i int) {
-	row, err := s.Look(0, 0, []byte(key))
+	row, err := s.Look(Ref{Key: []byte(key)})
 	must(b, err)
 	v := causal.Version{Dot: s.Replica(0).Next(), Kind: causal.KindHash, Payload: field(i)}
 	v.HLC = v.Dot.Seq
@@ -41,7 +41,7 @@ func setField(b testing.TB, s *Store, key string, i int) {
 	e.Put(name, v, value)
 	after := causal.Container{Vector: vector}
 	after.Edited(e)
-	s.Put(0, 0, []byte(key), after, []causal.Dot{v.Dot})
+	s.Put(Ref{Key: []byte(key)}, after, []causal.Dot{v.Dot})
 }
 
 // BenchmarkSetField writes fields of one hash, each in a tick of its own: ns per field, and bytes of the log.
@@ -86,7 +86,7 @@ func BenchmarkOpenLarge(b *testing.B) {
 	s = mustOpen(b, o)
 	b.ReportMetric(time.Since(began).Seconds(), "s")
 	b.ReportMetric((cpuTime() - cpu).Seconds(), "cpu-s")
-	row, err := s.Look(0, 0, []byte("hash"))
+	row, err := s.Look(Ref{Key: []byte("hash")})
 	if must(b, err); row.Elements.Len() != 1_000_000 {
 		b.Fatal(row.Elements.Len())
 	}

@@ -19,7 +19,7 @@ func TestDecodersSurviveAnyBytes(t *testing.T) {
 				b[i] = byte(rng.IntN(3))
 			}
 		}
-		_, _, _, _ = format.ParseRow(append([]byte{format.SpaceData}, b...))
+		_, _ = format.ParseRow(append([]byte{format.SpaceData}, b...))
 		_, _ = format.ParseDot(b)
 		_, _ = decodeRun(b)
 		_, _ = decodeReplica(b)

@@ -42,7 +42,8 @@ func (s *reader) List(p ring.Partition, from ring.Cursor, limit, maxBytes int, n
 			looked, last = looked+1, place
 			size += len(name) + len(value)
 			if kind, there := s.kindShown(r, value, now, err); there {
-				_, _, s.scratch.key, _ = format.ParseRowInto(s.scratch.key[:0], name)
+				ref, _ := format.ParseRowInto(s.scratch.key[:0], name)
+				s.scratch.key = ref.Key
 				fn(place, s.scratch.key, kind)
 			}
 			return true

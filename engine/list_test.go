@@ -121,7 +121,7 @@ func TestAListNamesDamagedRows(t *testing.T) {
 	o := testOptions(filled(t), 2, EverySec)
 	o.scanAtMost = -1
 	s := mustOpen(t, o)
-	must(t, s.Corrupt(0, slotOf("key7"), []byte("key7")))
+	must(t, s.Corrupt(refOf(0, "key7")))
 	n, bad := 0, ""
 	for from, done := ring.Cursor(0), false; !done; {
 		var err error

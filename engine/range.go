@@ -31,7 +31,7 @@ func (s *reader) Range(p ring.Partition, first bool, after Ref, limit, maxBytes 
 	limit = max(limit, 1)
 	from, end := format.AppendSlot(nil, format.SpaceData, p, 0), endOf(p)
 	if !first {
-		from = append(format.AppendRow(nil, p, after.Slot, after.Key), 0)
+		from = append(format.AppendRow(nil, Ref{Partition: p, Slot: after.Slot, Key: after.Key}), 0)
 	}
 	shown, size, bad := 0, 0, error(nil)
 	show := func(name, value []byte, err error) bool {
@@ -78,7 +78,7 @@ func endOf(p ring.Partition) []byte {
 func (s *reader) showRow(
 	r *replica, name, value []byte, err error, fn func(ring.Slot, []byte, causal.Container, error),
 ) {
-	_, slot, key, ok := format.ParseRow(name)
+	ref, ok := format.ParseRow(name)
 	if !ok && err == nil {
 		err = fmt.Errorf("engine: %w: row under a malformed name", ErrUnreadable)
 	}
@@ -90,5 +90,5 @@ func (s *reader) showRow(
 			err = fmt.Errorf("engine: %w: %w", ErrUnreadable, err)
 		}
 	}
-	fn(slot, key, row, err)
+	fn(ref.Slot, ref.Key, row, err)
 }

@@ -90,7 +90,7 @@ func TestRangesAreAScanInSlices(t *testing.T) {
 		set(t, s, 1, "other", "v", 0)
 		gone := ranged(t, s, 5000, 1<<30, nil)
 		for i := 500; i < 2500; i++ { // a long run of deletions
-			s.Reap(0, gone[i].Slot, gone[i].Key, causal.Container{}, nil)
+			s.Reap(Ref{Slot: gone[i].Slot, Key: gone[i].Key}, causal.Container{}, nil)
 		}
 		must(t, s.EndTick())
 		var want []string
@@ -143,7 +143,7 @@ func TestARangeShowsDamagedRows(t *testing.T) {
 	o := testOptions(fs, 2, EverySec)
 	o.scanAtMost = -1
 	s := mustOpen(t, o)
-	must(t, s.Corrupt(0, slotOf("key7"), []byte("key7")))
+	must(t, s.Corrupt(refOf(0, "key7")))
 	bad := 0
 	n := 0
 	var at Ref

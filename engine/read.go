@@ -5,7 +5,6 @@ import (
 
 	"shoal/causal"
 	"shoal/engine/rows"
-	"shoal/ring"
 )
 
 // Touch brings the rows of a batch towards the processor, all at once: their cache misses overlap. Call it before
@@ -15,15 +14,15 @@ func (s *reader) Touch(refs []Ref) { s.rows.Touch(refs) }
 // Row returns the container of a key as it counts, without what a flush dropped, and with the Puts of the current
 // tick. The zero container means that nothing is known of the key. The error wraps ErrUnreadable when the stored bytes
 // fail their checksum. The returned memory is immutable, and not reused before Recycle.
-func (s *reader) Row(p ring.Partition, slot ring.Slot, key []byte) (c causal.Container, err error) {
-	err = s.row(&c, p, slot, key)
+func (s *reader) Row(ref Ref) (c causal.Container, err error) {
+	err = s.row(&c, ref)
 	return c.Flat(), err
 }
 
 // Look is Row for who can work on a large collection as it is kept: it has its Elements, settled, and costs the same
 // whatever it holds. Such a container may be kept for as long as anybody likes.
-func (s *reader) Look(p ring.Partition, slot ring.Slot, key []byte) (c causal.Container, err error) {
-	err = s.row(&c, p, slot, key)
+func (s *reader) Look(ref Ref) (c causal.Container, err error) {
+	err = s.row(&c, ref)
 	if err == nil && s.rows.MayBeLarge(&c) { // what a flush left of a large one is one list
 		c = c.Grown(s.opt.largeLeast)
 	}
@@ -31,12 +30,12 @@ func (s *reader) Look(p ring.Partition, slot ring.Slot, key []byte) (c causal.Co
 }
 
 // row reads into a zero container, in the form in which it is kept.
-func (s *reader) row(c *causal.Container, p ring.Partition, slot ring.Slot, key []byte) error {
-	r := s.replicas.of(p)
+func (s *reader) row(c *causal.Container, ref Ref) error {
+	r := s.replicas.of(ref.Partition)
 	if r == nil {
 		return nil
 	}
-	name := s.rows.Name(p, slot, key)
+	name := s.rows.Name(ref)
 	rec, err := s.rows.Find(r.rows, name)
 	if err == nil && rec.Present() {
 		s.rows.Use(rec)
@@ -50,7 +49,7 @@ func (s *reader) row(c *causal.Container, p ring.Partition, slot ring.Slot, key 
 		s.sorted.Damage.Note(name)
 	}
 	if err != nil {
-		return fmt.Errorf("partition %d slot %d key %.64q: %w", p, slot, key, err)
+		return fmt.Errorf("partition %d slot %d key %.64q: %w", ref.Partition, ref.Slot, ref.Key, err)
 	}
 	return nil
 }
@@ -61,7 +60,7 @@ func (s *reader) Get(refs []Ref, out []Row) {
 		s.Touch(refs)
 	}
 	for i := range refs {
-		c, err := s.Row(refs[i].Partition, refs[i].Slot, refs[i].Key)
+		c, err := s.Row(refs[i])
 		out[i] = Row{Slot: refs[i].Slot, Key: refs[i].Key, Container: c, Err: err}
 	}
 }

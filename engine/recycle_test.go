@@ -22,7 +22,7 @@ func TestRecycleTakesContainersBackAndLeavesPayloads(t *testing.T) {
 			if round == 0 {
 				set(t, s, 0, key, key, 0)
 			}
-			row, err := s.Row(0, slotOf(key), []byte(key))
+			row, err := s.Row(refOf(0, key))
 			must(t, err)
 			rows, payloads = append(rows, row), append(payloads, row.Versions[0].Payload)
 			set(t, s, 0, key, key, 0)
@@ -57,7 +57,7 @@ func TestRowsOfATickAreReadWithoutAllocations(t *testing.T) {
 	for i := range keys {
 		key := fmt.Sprint("key", i)
 		set(t, s, 0, key, "v", 0)
-		refs = append(refs, Ref{Partition: 0, Slot: slotOf(key), Key: []byte(key)})
+		refs = append(refs, refOf(0, key))
 	}
 	must(t, s.EndTick())
 	out := make([]Row, keys)

@@ -87,7 +87,7 @@ func (x *ruin) act(c *change, key string) {
 	case dice == 13:
 		c.process(key)
 	case dice == 14: // a row that had left memory is there again
-		_, err := x.s.Row(0, slotOf(key), []byte(key))
+		_, err := x.s.Row(refOf(0, key))
 		must(x.t, err)
 	case dice < 35:
 		c.edit(x.t, key, x.size)

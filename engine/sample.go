@@ -42,14 +42,14 @@ func (s *reader) Sample(p ring.Partition, random uint64, from ring.Cursor, n int
 			}
 			sum = summarize(r.View(c))
 		}
-		_, slot, key, ok := format.ParseRow(name)
+		ref, ok := format.ParseRow(name)
 		if !ok || sum.values == 0 || expiring && sum.until == forever {
 			return false
 		}
 		if sum.until == forever {
 			sum.until = 0
 		}
-		show(Sampled{slot, key, sum.until, idle})
+		show(Sampled{ref.Slot, ref.Key, sum.until, idle})
 		return true
 	}
 	if !s.rows.Complete() && r.counts.rows > int64(r.rows.Len()) {

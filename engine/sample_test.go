@@ -83,7 +83,7 @@ func TestUsesAreCountedOnALogarithmicScale(t *testing.T) {
 	s.Remember(rows.UseRate)
 	set(t, s, 0, "k", "v", 0)
 	rate := func() int {
-		r, _ := s.UseOf(0, slotOf("k"), []byte("k"))
+		r, _ := s.UseOf(refOf(0, "k"))
 		return r
 	}
 	if first := rate(); first != rows.RateFirst {
@@ -113,7 +113,7 @@ func TestUsesAreAskedForAndSet(t *testing.T) {
 	s := mustOpen(t, o)
 	must(t, s.Create(0))
 	set(t, s, 0, "k", "v", 0)
-	if _, ok := s.UseOf(0, slotOf("k"), []byte("k")); ok {
+	if _, ok := s.UseOf(refOf(0, "k")); ok {
 		t.Error("a use is known that was not remembered")
 	}
 	for _, c := range []struct {
@@ -129,7 +129,7 @@ func TestUsesAreAskedForAndSet(t *testing.T) {
 			s.Overlook(true)
 			get(t, s, 0, key, now)
 			s.Overlook(false)
-			n, ok := s.UseOf(0, slotOf(key), []byte(key))
+			n, ok := s.UseOf(refOf(0, key))
 			if !ok {
 				t.Errorf("%s: nothing is known", key)
 			}
@@ -139,7 +139,7 @@ func TestUsesAreAskedForAndSet(t *testing.T) {
 		if n := use(); n != c.first {
 			t.Errorf("%s: %d, not %d", key, n, c.first)
 		}
-		s.SetUse(0, slotOf(key), []byte(key), c.set)
+		s.SetUse(refOf(0, key), c.set)
 		now += 120_000
 		if n := use(); n != c.was {
 			t.Errorf("%s: %d, not %d", key, n, c.was)

@@ -31,11 +31,11 @@ func (s *reader) scan(p ring.Partition, from ring.Slot, fn func(Row) bool) error
 	}
 	return s.rows.Scan(r.rows, format.AppendSlot(nil, format.SpaceData, p, from), endOf(p),
 		func(name []byte, c causal.Container, err error) bool {
-			_, slot, key, ok := format.ParseRow(name)
+			ref, ok := format.ParseRow(name)
 			if err == nil && !ok {
 				err = fmt.Errorf("engine: %w: row under a malformed name", ErrUnreadable)
 			}
-			row := Row{Slot: slot, Key: key, Err: err}
+			row := Row{Slot: ref.Slot, Key: ref.Key, Err: err}
 			if err == nil {
 				row.Container = r.View(c)
 			}

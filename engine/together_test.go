@@ -23,7 +23,7 @@ func TestACrashLeavesAllOrNone(t *testing.T) {
 				v := causal.Version{
 					Dot: r.Next(), Kind: causal.KindString, HLC: 1, Payload: bytes.Repeat([]byte(key), maxTick),
 				}
-				s.Put(0, 0, []byte(key), causal.Container{}.Add(v), []causal.Dot{v.Dot})
+				s.Put(Ref{Key: []byte(key)}, causal.Container{}.Add(v), []causal.Dot{v.Dot})
 			}
 		}
 		if together {
@@ -39,7 +39,7 @@ func TestACrashLeavesAllOrNone(t *testing.T) {
 		s = mustOpen(t, o)
 		left := 0
 		for _, key := range []string{"a", "b"} {
-			row, err := s.Row(0, 0, []byte(key))
+			row, err := s.Row(Ref{Key: []byte(key)})
 			must(t, err)
 			left += len(row.Versions)
 		}

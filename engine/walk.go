@@ -117,11 +117,11 @@ func (w *Walk) sorted(r *replica, limit int, fn func(Row)) (done bool) {
 
 func (w *Walk) show(r *replica, name, value []byte, err error, fn func(Row)) {
 	row := Row{Slot: format.SlotOfRow(name)}
-	var ok bool
-	if _, _, row.Key, ok = format.ParseRowInto(w.key[:0], name); !ok {
+	ref, ok := format.ParseRowInto(w.key[:0], name)
+	if !ok {
 		return
 	}
-	w.key = row.Key
+	row.Key, w.key = ref.Key, ref.Key
 	if row.Err = err; err == nil {
 		var c causal.Container
 		w.arena.Reset()

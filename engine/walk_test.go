@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"shoal/engine/format"
-	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -98,9 +97,9 @@ func TestAWalkMeetsDamage(t *testing.T) {
 	fs := filled(t)
 	s := mustOpen(t, testOptions(fs, 2, EverySec))
 	defer func() { must(t, s.Close()) }()
-	in := func(key string) (ring.Partition, ring.Slot, []byte) { return 0, slotOf(key), []byte(key) }
+	in := func(key string) Ref { return refOf(0, key) }
 	memoryOnly := func(key string) {
-		name := format.AppendRow(nil, 0, slotOf(key), []byte(key))
+		name := format.AppendRow(nil, refOf(0, key))
 		r := s.replicas.of(0)
 		rec := s.rows.Peek(r.rows, name)
 		rec[len(rec)-1] ^= 1
@@ -109,7 +108,7 @@ func TestAWalkMeetsDamage(t *testing.T) {
 	must(t, s.Corrupt(in("key2"))) // both
 	must(t, s.Corrupt(in("key3")))
 	memoryOnly("key3") // another bit
-	name := format.AppendRow(nil, 0, slotOf("key4"), []byte("key4"))
+	name := format.AppendRow(nil, refOf(0, "key4"))
 	must(t, s.Corrupt(in("key4")))
 	r := s.replicas.of(0)
 	rec := s.rows.Peek(r.rows, name)
@@ -139,9 +138,9 @@ func TestALostRowIsGoneAndCounted(t *testing.T) {
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0))
 	d := set(t, s, 0, "k", "v", 0)
-	s.Lose(0, slotOf("k"), []byte("k"))
+	s.Lose(refOf(0, "k"))
 	must(t, s.EndTick())
-	if row, err := s.Row(0, slotOf("k"), []byte("k")); err != nil || !row.Empty() || s.Count(0, 0) != 0 ||
+	if row, err := s.Row(refOf(0, "k")); err != nil || !row.Empty() || s.Count(0, 0) != 0 ||
 		s.Stats().Rows != 0 {
 		t.Errorf("row %+v, %v", row, err)
 	}

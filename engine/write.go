@@ -12,9 +12,9 @@ import (
 // Put stores a row and logs the dots that it processed, in the current tick, and marks them in the replica's clock.
 // A row without versions still keeps its vector. The partition must have a replica here, and every version of the row
 // a dot that its clock has or dots adds. Nothing of the arguments is kept.
-func (s *writer) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
-	r := s.replicas.of(p)
-	s.put(r, p, s.rows.Name(p, slot, key), row, dots)
+func (s *writer) Put(ref Ref, row causal.Container, dots []causal.Dot) {
+	r := s.replicas.of(ref.Partition)
+	s.put(r, ref.Partition, s.rows.Name(ref), row, dots)
 	s.noteOwn(r, dots)
 	r.Replica.Mark(dots)
 	s.noteLogged(r, len(dots))
@@ -106,13 +106,13 @@ func (s *writer) resize(r *replica, name, was, now int) {
 }
 
 // Mark logs processed dots of a key without touching its row, in the current tick, and marks them in the clock.
-func (s *writer) Mark(p ring.Partition, slot ring.Slot, key []byte, dots []causal.Dot) {
+func (s *writer) Mark(ref Ref, dots []causal.Dot) {
 	if len(dots) == 0 {
 		return
 	}
-	r := s.replicas.of(p)
-	s.scratch.name = format.AppendRow(s.scratch.name[:0], p, slot, key)
-	s.noteDots(r, p, dots, len(s.tick.b))
+	r := s.replicas.of(ref.Partition)
+	s.scratch.name = format.AppendRow(s.scratch.name[:0], ref)
+	s.noteDots(r, ref.Partition, dots, len(s.tick.b))
 	s.tick.b = format.AppendNamed(s.tick.b, format.EntryMark, s.scratch.name, dots)
 	s.noteOwn(r, dots)
 	r.Replica.Mark(dots)
@@ -143,11 +143,11 @@ func (s *writer) Trim(p ring.Partition, to causal.Vector) {
 
 // Reap replaces a row by what is left of it, the zero Container when the row goes, and raises the replica's horizon
 // over a vector, in one step of the current tick. No dot is logged. Nothing of the arguments is kept.
-func (s *writer) Reap(p ring.Partition, slot ring.Slot, key []byte, left causal.Container, over causal.Vector) {
-	s.scratch.name = format.AppendRow(s.scratch.name[:0], p, slot, key)
-	r, name := s.replicas.of(p), s.scratch.name
+func (s *writer) Reap(ref Ref, left causal.Container, over causal.Vector) {
+	s.scratch.name = format.AppendRow(s.scratch.name[:0], ref)
+	r, name := s.replicas.of(ref.Partition), s.scratch.name
 	s.raise(r, over)
-	was, _ := s.forgetRow(r, p, name)
+	was, _ := s.forgetRow(r, ref.Partition, name)
 	if b := format.AppendReaped(s.tick.b, name, over); left.Empty() {
 		s.tick.b = append(b, 0)
 		s.resize(r, len(name), was, 0)
@@ -162,7 +162,7 @@ func (s *writer) Reap(p ring.Partition, slot ring.Slot, key []byte, left causal.
 		s.tick.b, value = format.AppendRowValue(b, name, logged,
 			format.UvarintSize(uint64(logged.Size()+format.SealSize)))
 		s.noteDead(r, name, left.Due()) // its candidate brought it here
-		s.keep(r, p, name, left, value, was, segment)
+		s.keep(r, ref.Partition, name, left, value, was, segment)
 	}
 	if was > 0 {
 		s.stats.reaped.Add(1)

@@ -46,7 +46,7 @@ func (m *Machine) keep(now int64, it *wire.Item) bool {
 	if len(it.Row.Versions) == 0 { // a flush has dropped meanwhile what was to be kept
 		return true
 	}
-	have, err := m.store.Hint(it.Partition, it.Slot, it.Key)
+	have, err := m.store.Hint(it.Ref())
 	if err != nil {
 		m.Stats.Unreadable++
 		return false
@@ -60,7 +60,7 @@ func (m *Machine) keep(now int64, it *wire.Item) bool {
 		if _, bytes := m.store.HintStats(); more > 0 && bytes+int64(more) > m.cfg.MaxBytes {
 			return false
 		}
-		m.store.PutHint(it.Partition, it.Slot, it.Key, row)
+		m.store.PutHint(it.Ref(), row)
 	}
 	m.Stats.Taken++
 	m.expect(now, it.Partition)

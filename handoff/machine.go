@@ -12,9 +12,9 @@ import (
 // the rules.
 type Store interface {
 	// Hint is what is kept of a key, the zero Container when nothing is; an error when it is unreadable.
-	Hint(p ring.Partition, s ring.Slot, key []byte) (causal.Container, error)
+	Hint(ref wire.Ref) (causal.Container, error)
 	// PutHint stores what is kept of a key; the zero Container deletes it.
-	PutHint(p ring.Partition, s ring.Slot, key []byte, row causal.Container)
+	PutHint(ref wire.Ref, row causal.Container)
 	// Hints shows the hints of a partition in the order of (slot, key) after a position (first: from the beginning), up
 	// to limit; done: none follow the last shown. What is passed is valid during the call, in which nothing may be
 	// written.
@@ -31,8 +31,8 @@ type Store interface {
 	Full() bool
 	// Durable is the replica's clock as of the last fsync, nil when there is no replica; valid until the next call.
 	Durable(p ring.Partition) *causal.Clock
-	Row(p ring.Partition, s ring.Slot, key []byte) (causal.Container, error)
-	Put(p ring.Partition, s ring.Slot, key []byte, row causal.Container, dots []causal.Dot)
+	Row(ref wire.Ref) (causal.Container, error)
+	Put(ref wire.Ref, row causal.Container, dots []causal.Dot)
 }
 
 // Config is in milliseconds, bytes and counts.

@@ -131,7 +131,7 @@ func TestClocksOfAnEarlierConnectionDoNotCount(t *testing.T) {
 	for i := range 3 {
 		row := x.value(fmt.Sprint("k", i))
 		for _, o := range []int{b, c} {
-			x.stores[o].Put(0, 0, fmt.Append(nil, "k", i), row, []causal.Dot{row.Versions[0].Dot})
+			x.stores[o].Put(wire.Ref{Key: fmt.Append(nil, "k", i)}, row, []causal.Dot{row.Versions[0].Dot})
 		}
 		x.hint(d, hintItem(fmt.Sprint("k", i), row))
 	}

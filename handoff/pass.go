@@ -247,7 +247,7 @@ func (m *Machine) offer(now int64, x *part, h *hint) bool {
 		}
 		m.Stats.Deleted++
 		r.did = true
-		m.store.PutHint(x.partition, h.slot, h.key, causal.Container{})
+		m.store.PutHint(wire.Ref{Partition: x.partition, Slot: h.slot, Key: h.key}, causal.Container{})
 		return true
 	}
 	for _, o := range m.lack {
@@ -291,7 +291,7 @@ func (m *Machine) take(p ring.Partition, h *hint) {
 	if rep == nil || rep.Filling || m.store.Full() || has(&rep.Clock, h.row) {
 		return
 	}
-	row, err := m.store.Row(p, h.slot, h.key)
+	row, err := m.store.Row(wire.Ref{Partition: p, Slot: h.slot, Key: h.key})
 	if err != nil {
 		m.Stats.Unreadable++
 		return
@@ -302,7 +302,7 @@ func (m *Machine) take(p ring.Partition, h *hint) {
 	}
 	if a.Changed || len(a.Fresh) > 0 {
 		m.Stats.Own++
-		m.store.Put(p, h.slot, h.key, a.Row, a.Fresh)
+		m.store.Put(wire.Ref{Partition: p, Slot: h.slot, Key: h.key}, a.Row, a.Fresh)
 	}
 }
 

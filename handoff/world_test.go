@@ -22,17 +22,17 @@ type memory struct {
 	full    bool
 }
 
-func (s *memory) Hint(_ ring.Partition, _ ring.Slot, key []byte) (causal.Container, error) {
-	if s.damaged[string(key)] {
+func (s *memory) Hint(ref wire.Ref) (causal.Container, error) {
+	if s.damaged[string(ref.Key)] {
 		return causal.Container{}, errors.New("checksum")
 	}
-	return s.hints[string(key)], nil
+	return s.hints[string(ref.Key)], nil
 }
 
-func (s *memory) PutHint(_ ring.Partition, _ ring.Slot, key []byte, row causal.Container) {
-	s.hints[string(key)] = row
+func (s *memory) PutHint(ref wire.Ref, row causal.Container) {
+	s.hints[string(ref.Key)] = row
 	if row.Empty() {
-		delete(s.hints, string(key))
+		delete(s.hints, string(ref.Key))
 	}
 }
 
@@ -81,15 +81,15 @@ func (s *memory) Full() bool { return s.full }
 
 func (s *memory) Durable(ring.Partition) *causal.Clock { return &s.synced }
 
-func (s *memory) Row(_ ring.Partition, _ ring.Slot, key []byte) (causal.Container, error) {
-	if s.damaged[string(key)] {
+func (s *memory) Row(ref wire.Ref) (causal.Container, error) {
+	if s.damaged[string(ref.Key)] {
 		return causal.Container{}, errors.New("checksum")
 	}
-	return s.replica.View(s.rows[string(key)]), nil
+	return s.replica.View(s.rows[string(ref.Key)]), nil
 }
 
-func (s *memory) Put(_ ring.Partition, _ ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
-	s.rows[string(key)] = row
+func (s *memory) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+	s.rows[string(ref.Key)] = row
 	s.replica.Mark(dots)
 }
 
@@ -205,9 +205,9 @@ func (x *world) write(from, to int, it *wire.Item) {
 		ack.Flags = wire.FlagRefused
 	} else {
 		s := x.stores[to]
-		row, _ := s.Row(0, 0, it.Key)
+		row, _ := s.Row(wire.Ref{Key: it.Key})
 		out := s.replica.Admit(row, it.Row)
-		s.Put(0, 0, it.Key, out.Row, out.Fresh)
+		s.Put(wire.Ref{Key: it.Key}, out.Row, out.Fresh)
 	}
 	x.machines[from].Step(x.now, x.ids[to], []wire.Item{ack})
 }
@@ -229,7 +229,7 @@ func (x *world) value(key string) causal.Container {
 	row := s.rows[key]
 	v := causal.Version{Dot: s.replica.Next(), Kind: causal.KindString, Payload: []byte(key)}
 	row = row.Discard(row.Context()).Add(v)
-	s.Put(0, 0, []byte(key), row, []causal.Dot{v.Dot})
+	s.Put(wire.Ref{Key: []byte(key)}, row, []causal.Dot{v.Dot})
 	return row
 }
 

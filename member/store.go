@@ -3,6 +3,7 @@ package member
 import (
 	"shoal/causal"
 	"shoal/ring"
+	"shoal/wire"
 )
 
 // told is the member's disk as its machines have it: who must know of what is written there is told, whichever machine
@@ -12,9 +13,9 @@ type told struct {
 	m *Member
 }
 
-func (s *told) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
-	s.Store.Put(p, slot, key, row, dots)
-	s.m.Coord.Took(p, key, dots)
+func (s *told) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+	s.Store.Put(ref, row, dots)
+	s.m.Coord.Took(ref.Partition, ref.Key, dots)
 }
 
 func (s *told) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {

@@ -8,6 +8,7 @@ import (
 	"shoal/antientropy"
 	"shoal/resp"
 	"shoal/ring"
+	"shoal/wire"
 )
 
 // The comparison of replicas: see antientropy.Comparer. Its pace: compareRows rows per timer tick, at most, which is
@@ -102,9 +103,8 @@ func (n *Node) digest(p ring.Partition) resp.PartitionDigest {
 // LoseRow and CorruptRow harm this node's copy of a key, for tests of repair.
 func (n *Node) LoseRow(key []byte) {
 	n.tick(func(int64) {
-		slot := ring.SlotOf(key)
-		if p := n.mu.ring.PartitionOfSlot(slot); n.store.Replica(p) != nil {
-			n.store.Lose(p, slot, key)
+		if ref := wire.RefOf(n.mu.ring, key); n.store.Replica(ref.Partition) != nil {
+			n.store.Lose(ref)
 		}
 	})
 }
@@ -112,9 +112,8 @@ func (n *Node) LoseRow(key []byte) {
 // CorruptRow flips a bit of a row.
 func (n *Node) CorruptRow(key []byte) (err error) {
 	n.tick(func(int64) {
-		slot := ring.SlotOf(key)
-		if p := n.mu.ring.PartitionOfSlot(slot); n.store.Replica(p) != nil {
-			err = n.store.Corrupt(p, slot, key)
+		if ref := wire.RefOf(n.mu.ring, key); n.store.Replica(ref.Partition) != nil {
+			err = n.store.Corrupt(ref)
 		}
 	})
 	return err

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 
@@ -33,10 +34,8 @@ type evictor struct {
 
 // victim is a key that may be evicted.
 type victim struct {
-	partition ring.Partition
-	slot      ring.Slot
-	key       string
-	worth     int64 // to have it gone
+	wire.Ref
+	worth int64 // to have it gone
 }
 
 const (
@@ -134,8 +133,8 @@ type uses struct {
 	by types.UseBy // what it remembers
 }
 
-func (x uses) Of(p ring.Partition, slot ring.Slot, key []byte) types.Use {
-	n, ok := x.UseOf(p, slot, key)
+func (x uses) Of(ref wire.Ref) types.Use {
+	n, ok := x.UseOf(ref)
 	if !ok && x.by == types.Idle {
 		return types.Use{} // when it was written is known
 	}
@@ -143,9 +142,9 @@ func (x uses) Of(p ring.Partition, slot ring.Slot, key []byte) types.Use {
 }
 
 // Set is told of a RESTORE. What it says in other terms than the policy's is passed over, as in Redis.
-func (x uses) Set(p ring.Partition, slot ring.Slot, key []byte, u types.Use) {
+func (x uses) Set(ref wire.Ref, u types.Use) {
 	if u.By == x.by {
-		x.SetUse(p, slot, key, u.N)
+		x.SetUse(ref, u.N)
 	}
 }
 
@@ -220,15 +219,15 @@ func (x *evictor) chooseVictims() (ops []wire.Op) {
 		if !ok {
 			break
 		}
-		if chosen[v.key] {
+		if chosen[string(v.Key)] {
 			continue
 		}
-		row, err := x.n.store.Look(v.partition, v.slot, []byte(v.key))
+		row, err := x.n.store.Look(v.Ref)
 		if err != nil || x.n.settings.MemoryPolicy.Load().Expiring && engine.Lasts(row) {
 			continue // it may have been in the pool for long
 		}
-		chosen[v.key] = true
-		ops = append(ops, wire.Op{Code: types.Evict, Key: []byte(v.key), Args: [][]byte{markOf(row, x.n.wall())}})
+		chosen[string(v.Key)] = true
+		ops = append(ops, wire.Op{Code: types.Evict, Key: v.Key, Args: [][]byte{markOf(row, x.n.wall())}})
 	}
 	return ops
 }
@@ -257,7 +256,7 @@ func (x *evictor) chooseVictim(where *candidates) (v victim, ok bool) {
 			if policy.By == resp.SoonOver {
 				worth = -s.Until
 			}
-			x.offer(victim{p, s.Slot, string(s.Key), worth})
+			x.offer(victim{wire.Ref{Partition: p, Slot: s.Slot, Key: bytes.Clone(s.Key)}, worth})
 		})
 	}
 	if len(x.pool) == 0 {
@@ -270,7 +269,7 @@ func (x *evictor) chooseVictim(where *candidates) (v victim, ok bool) {
 
 // offer keeps a key if it is among the best.
 func (x *evictor) offer(v victim) {
-	if slices.ContainsFunc(x.pool, func(have victim) bool { return have.key == v.key }) {
+	if slices.ContainsFunc(x.pool, func(have victim) bool { return bytes.Equal(have.Key, v.Key) }) {
 		return
 	}
 	at, _ := slices.BinarySearchFunc(x.pool, v, func(a, b victim) int { return cmp.Compare(a.worth, b.worth) })

@@ -6,6 +6,7 @@ import (
 	"shoal/causal"
 	"shoal/resp"
 	"shoal/ring"
+	"shoal/wire"
 )
 
 // An owner of a key stores every write to it: its own, the copies of others', and what it missed and takes back. So
@@ -22,11 +23,11 @@ type changes struct {
 }
 
 // Put stores a row and notes that it changed: clients may keep its value, or wait for it.
-func (s *store) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
-	s.Store.Put(p, slot, key, row, dots)
-	s.written(key)
+func (s *store) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+	s.Store.Put(ref, row, dots)
+	s.written(ref.Key)
 	if s.changes.on() {
-		s.changes.list = append(s.changes.list, resp.Change{Key: slices.Clone(key), By: s.changes.by()})
+		s.changes.list = append(s.changes.list, resp.Change{Key: slices.Clone(ref.Key), By: s.changes.by()})
 	}
 }
 

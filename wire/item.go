@@ -140,13 +140,6 @@ type LogEntry struct {
 	Change  causal.Container // what was written with the dot, if the log has it as a difference. It stays at home
 }
 
-// Ref names a row.
-type Ref struct {
-	Partition ring.Partition
-	Slot      ring.Slot
-	Key       []byte
-}
-
 // KeyRow is a row by key.
 type KeyRow struct {
 	Slot ring.Slot

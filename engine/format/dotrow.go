@@ -21,9 +21,9 @@ func AppendDotRow(b, name []byte, e *Entry) []byte {
 	b = append(b, make([]byte, SealSize)...)
 	if e.Kind == EntryFlush {
 		b = append(append(b, logFlush), e.Block...)
-	} else if _, slot, key, ok := ParseRow(e.Name); ok {
-		b = binary.BigEndian.AppendUint16(append(b, logRow), uint16(slot))
-		b = append(b, key...)
+	} else if ref, ok := ParseRow(e.Name); ok {
+		b = binary.BigEndian.AppendUint16(append(b, logRow), uint16(ref.Slot))
+		b = append(b, ref.Key...)
 	}
 	Seal(name, b[at:])
 	return b

@@ -6,6 +6,7 @@ import (
 
 	"shoal/causal"
 	"shoal/ring"
+	"shoal/wire"
 )
 
 // Keyspaces: the first byte of every key. The values are part of the stored format: append, never renumber.
@@ -55,9 +56,9 @@ const (
 )
 
 // AppendRow appends the name of the row that holds the key's container.
-func AppendRow(b []byte, p ring.Partition, slot ring.Slot, key []byte) []byte {
-	b = AppendCursor(b, p, ring.CursorOf(slot, key))
-	for {
+func AppendRow(b []byte, ref wire.Ref) []byte {
+	b = AppendCursor(b, ref.Partition, ring.CursorOf(ref.Slot, ref.Key))
+	for key := ref.Key; ; {
 		i := bytes.IndexByte(key, escape)
 		if i < 0 {
 			b = append(b, key...)
@@ -70,41 +71,41 @@ func AppendRow(b []byte, p ring.Partition, slot ring.Slot, key []byte) []byte {
 }
 
 // ParseRow takes a row's name apart. ok is false for names of another kind. The key is a copy.
-func ParseRow(name []byte) (p ring.Partition, slot ring.Slot, key []byte, ok bool) {
+func ParseRow(name []byte) (ref wire.Ref, ok bool) {
 	return ParseRowInto(make([]byte, 0, len(name)), name)
 }
 
 // ParseRowInto appends the key to buf, which is empty.
-func ParseRowInto(buf, name []byte) (p ring.Partition, slot ring.Slot, key []byte, ok bool) {
+func ParseRowInto(buf, name []byte) (ref wire.Ref, ok bool) {
 	if len(name) == 0 || name[0] != SpaceData {
-		return 0, 0, nil, false
+		return wire.Ref{}, false
 	}
 	return ParseEscaped(buf, name)
 }
 
 // ParseEscaped takes a name of any keyspace that has partition, slot and key apart, and appends the key to buf, which
 // is empty. ok is false for names of another form.
-func ParseEscaped(buf, name []byte) (p ring.Partition, slot ring.Slot, key []byte, ok bool) {
+func ParseEscaped(buf, name []byte) (ref wire.Ref, ok bool) {
 	if len(name) < KeyAt+KeyEnd {
-		return 0, 0, nil, false
+		return wire.Ref{}, false
 	}
-	p = ring.Partition(binary.BigEndian.Uint16(name[1:]))
-	slot = ring.Slot(binary.BigEndian.Uint16(name[3:]))
+	ref.Partition = ring.Partition(binary.BigEndian.Uint16(name[1:]))
+	ref.Slot = ring.Slot(binary.BigEndian.Uint16(name[3:]))
 	rest := name[KeyAt:]
-	key = buf
+	ref.Key = buf
 	for {
 		i := bytes.IndexByte(rest, escape)
 		if i < 0 || i+1 >= len(rest) {
-			return 0, 0, nil, false
+			return wire.Ref{}, false
 		}
-		key = append(key, rest[:i]...)
+		ref.Key = append(ref.Key, rest[:i]...)
 		if rest[i+1] == terminator {
-			return p, slot, key, len(rest) == i+3 && rest[i+2] == rowContainer
+			return ref, len(rest) == i+3 && rest[i+2] == rowContainer
 		}
 		if rest[i+1] != escapedNul {
-			return 0, 0, nil, false
+			return wire.Ref{}, false
 		}
-		key = append(key, escape)
+		ref.Key = append(ref.Key, escape)
 		rest = rest[i+2:]
 	}
 }

@@ -87,8 +87,8 @@ func (m *Memory) Beside(bytes int64) { m.beside = bytes }
 func (m *Memory) Evicted() int64 { return m.evicted.Load() }
 
 // Name is the name of a row, valid until the next call.
-func (m *Memory) Name(p ring.Partition, slot ring.Slot, key []byte) []byte {
-	return m.names.of(p, slot, key)
+func (m *Memory) Name(ref wire.Ref) []byte {
+	return m.names.of(ref)
 }
 
 // Touch brings the rows of a batch towards the processor, all at once: their cache misses overlap. Call it before
@@ -104,7 +104,7 @@ func (m *Memory) Touch(refs []wire.Ref) {
 		if r == nil || r.n == 0 {
 			continue
 		}
-		hash := hashOf(m.names.add(refs[i].Partition, refs[i].Slot, refs[i].Key))
+		hash := hashOf(m.names.add(refs[i]))
 		list = append(list, touch{cells: r.cells, at: int(hash >> r.shift), hash: hash})
 	}
 	var sink uint32

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"shoal/engine/format"
-	"shoal/ring"
+	"shoal/wire"
 )
 
 // rowNames remembers the names of the rows that a batch touches. They are asked for next, mostly in the same order and
@@ -21,26 +21,26 @@ const namesAhead = 12
 func (x *rowNames) reset() { x.buf, x.list, x.at = x.buf[:0], x.list[:0], 0 }
 
 // add makes the name of a row and remembers it. It is valid until the next reset.
-func (x *rowNames) add(p ring.Partition, slot ring.Slot, key []byte) []byte {
+func (x *rowNames) add(ref wire.Ref) []byte {
 	first := len(x.buf)
-	x.buf = format.AppendRow(x.buf, p, slot, key)
+	x.buf = format.AppendRow(x.buf, ref)
 	name := x.buf[first:len(x.buf):len(x.buf)]
-	if len(name) == format.KeyAt+len(key)+format.KeyEnd {
+	if len(name) == format.KeyAt+len(ref.Key)+format.KeyEnd {
 		x.list = append(x.list, name)
 	}
 	return name
 }
 
 // of returns the name of a row, which is valid until the next call.
-func (x *rowNames) of(p ring.Partition, slot ring.Slot, key []byte) []byte {
+func (x *rowNames) of(ref wire.Ref) []byte {
 	for i := x.at; i < min(x.at+namesAhead, len(x.list)); i++ {
-		name, end := x.list[i], format.KeyAt+len(key)
-		if binary.BigEndian.Uint32(name[1:]) == uint32(p)<<16|uint32(slot) &&
-			len(name) == end+format.KeyEnd && string(name[format.KeyAt:end]) == string(key) {
+		name, end := x.list[i], format.KeyAt+len(ref.Key)
+		if binary.BigEndian.Uint32(name[1:]) == uint32(ref.Partition)<<16|uint32(ref.Slot) &&
+			len(name) == end+format.KeyEnd && string(name[format.KeyAt:end]) == string(ref.Key) {
 			x.at = i
 			return name
 		}
 	}
 	x.reset()
-	return x.add(p, slot, key)
+	return x.add(ref)
 }

@@ -7,6 +7,7 @@ import (
 
 	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/wire"
 )
 
 // Overwriting at random, the slabs stay within what reclaim.go says, with much memory free and with little.
@@ -26,7 +27,7 @@ func TestGarbageIsBounded(t *testing.T) {
 			if i >= keys {
 				k = rng.Uint32N(keys)
 			}
-			name := format.AppendRow(nil, 0, 0, binary.BigEndian.AppendUint32(nil, k))
+			name := format.AppendRow(nil, wire.Ref{Key: binary.BigEndian.AppendUint32(nil, k)})
 			m.Put(r, name, row, format.Sealed(name, row), m.Segment())
 			if i%perTick == perTick-1 {
 				m.Reclaim(2 * perTick) // rows and dots

@@ -3,7 +3,7 @@ package rows
 import (
 	"encoding/binary"
 
-	"shoal/ring"
+	"shoal/wire"
 )
 
 // Uses is what is remembered of the use of rows, so that those which are needed least can be found. It is Redis's: 24
@@ -116,8 +116,8 @@ func (x *Usage) Overlook(yes bool) { x.overlooks = yes }
 
 // UseOf is what is remembered of a key: the seconds since its last use, or with UseRate how often it was used, a
 // counter of 8 bits. ok is false when nothing is, since the key is not in memory or nothing is remembered.
-func (x *Usage) UseOf(p ring.Partition, slot ring.Slot, key []byte) (n int, ok bool) {
-	rec := x.record(p, slot, key)
+func (x *Usage) UseOf(ref wire.Ref) (n int, ok bool) {
+	rec := x.record(ref)
 	switch {
 	case rec == nil:
 		return 0, false
@@ -128,8 +128,8 @@ func (x *Usage) UseOf(p ring.Partition, slot ring.Slot, key []byte) (n int, ok b
 }
 
 // SetUse makes what UseOf answers n, if something is remembered.
-func (x *Usage) SetUse(p ring.Partition, slot ring.Slot, key []byte, n int) {
-	rec := x.record(p, slot, key)
+func (x *Usage) SetUse(ref wire.Ref, n int) {
+	rec := x.record(ref)
 	switch {
 	case rec == nil:
 	case x.kept == UseRate:
@@ -140,12 +140,12 @@ func (x *Usage) SetUse(p ring.Partition, slot ring.Slot, key []byte, n int) {
 }
 
 // record is the record of a key whose use is remembered, nil: there is none.
-func (x *Usage) record(p ring.Partition, slot ring.Slot, key []byte) Record {
-	r := x.m.part(p)
+func (x *Usage) record(ref wire.Ref) Record {
+	r := x.m.part(ref.Partition)
 	if r == nil || x.kept == NoUses {
 		return nil
 	}
-	_, i := x.m.look(r, x.m.names.of(p, slot, key))
+	_, i := x.m.look(r, x.m.names.of(ref))
 	if i < 0 {
 		return nil
 	}

@@ -42,9 +42,9 @@ type ownerStore struct {
 }
 
 // Put tells the coordinator, as package member does.
-func (s ownerStore) Put(p ring.Partition, slot ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
-	s.Store.Put(p, slot, key, row, dots)
-	s.of.machine.Took(p, key, dots)
+func (s ownerStore) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+	s.Store.Put(ref, row, dots)
+	s.of.machine.Took(ref.Partition, ref.Key, dots)
 }
 
 func (ownerStore) Full() bool                       { return false }

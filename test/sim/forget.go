@@ -7,6 +7,7 @@ import (
 	"shoal/antientropy"
 	"shoal/causal"
 	"shoal/ring"
+	"shoal/wire"
 )
 
 // What the store forgets: antientropy.Remains.
@@ -22,9 +23,11 @@ func (d *disk) Durable(p ring.Partition) *causal.Clock {
 	return &r.Clock
 }
 
-func (d *disk) Reap(p ring.Partition, s ring.Slot, key []byte, left causal.Container, over causal.Vector) {
-	d.w.oracle.reaped(d, p, string(key), left, over)
-	d.do(change{kind: changeReap, partition: p, slot: s, key: string(key), row: left, horizon: over})
+func (d *disk) Reap(ref wire.Ref, left causal.Container, over causal.Vector) {
+	d.w.oracle.reaped(d, ref.Partition, string(ref.Key), left, over)
+	d.do(change{
+		kind: changeReap, partition: ref.Partition, slot: ref.Slot, key: string(ref.Key), row: left, horizon: over,
+	})
 }
 
 func (d *disk) Trim(p ring.Partition, to causal.Vector) {
@@ -93,7 +96,7 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 		left.Versions = slices.DeleteFunc(slices.Clone(left.Versions),
 			func(v causal.Version) bool { return v.Ending() })
 		if stable.CoversAll(left.Vector) && len(left.Versions) < len(r.View(r.rows[key]).Versions) {
-			d.Reap(p, ring.SlotOf([]byte(key)), []byte(key), left, left.Vector)
+			d.Reap(refOf(p, key), left, left.Vector)
 		}
 	}
 	return false

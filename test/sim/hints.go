@@ -31,23 +31,23 @@ func (s state) applyHint(c *change) {
 
 // What follows is of handoff.Store.
 
-func (d *disk) Hint(_ ring.Partition, _ ring.Slot, key []byte) (causal.Container, error) {
-	return d.lend(d.live.hints()[string(key)]), nil
+func (d *disk) Hint(ref wire.Ref) (causal.Container, error) {
+	return d.lend(d.live.hints()[string(ref.Key)]), nil
 }
 
-func (d *disk) PutHint(p ring.Partition, s ring.Slot, key []byte, row causal.Container) {
+func (d *disk) PutHint(ref wire.Ref, row causal.Container) {
 	if bug(HintDroppedAtCap) && !row.Empty() {
-		d.makeRoom(string(key))
+		d.makeRoom(string(ref.Key))
 	}
-	d.w.oracle.putHint(d, string(key), d.live.hints()[string(key)], row)
-	d.do(change{kind: changeHint, partition: p, slot: s, key: string(key), row: row})
+	d.w.oracle.putHint(d, string(ref.Key), d.live.hints()[string(ref.Key)], row)
+	d.do(change{kind: changeHint, partition: ref.Partition, slot: ref.Slot, key: string(ref.Key), row: row})
 }
 
 // hinted lists the keys of a partition with hints, in order.
 func (d *disk) hinted(p ring.Partition) (out []wire.Ref) {
 	for key := range d.live.hints() { // order-free: sorted below
 		if d.w.partition(key) == p {
-			out = append(out, wire.Ref{Partition: p, Slot: ring.SlotOf([]byte(key)), Key: []byte(key)})
+			out = append(out, refOf(p, key))
 		}
 	}
 	slices.SortFunc(out, compareRefs)
@@ -230,4 +230,8 @@ func (c *Config) handoff(self ring.NodeID) handoff.Config {
 		Self: self, Every: c.hintLate, Retry: 300, Timeout: 800, Window: 2, TickRows: 4, MaxPasses: 2,
 		MaxBytes: c.hintMax, Travel: c.travel(),
 	}
+}
+
+func refOf(p ring.Partition, key string) wire.Ref {
+	return wire.Ref{Partition: p, Slot: ring.SlotOf([]byte(key)), Key: []byte(key)}
 }

@@ -98,7 +98,7 @@ func (w *World) checkRows(n, x *node, leased []ring.Partition) {
 			if n.disk.live[p].Clock.Contains(v.Dot) {
 				continue
 			}
-			if n.Coord.Leases.Answer(p, ring.SlotOf([]byte(key)), []byte(key)) {
+			if n.Coord.Leases.Answer(refOf(p, key)) {
 				w.fail("told behind a lease: node %d answers %s alone, and node %d tells of %s",
 					n.index, key, x.index, w.oracle.name(v.Dot))
 			}
@@ -117,7 +117,7 @@ func (w *World) checkTold(f *fact) {
 			continue
 		}
 		p, key := w.partition(f.key), []byte(f.key)
-		if x.Coord.Uptime = x.uptime(); !x.Coord.Leases.Answer(p, ring.SlotOf(key), key) {
+		if x.Coord.Uptime = x.uptime(); !x.Coord.Leases.Answer(refOf(p, string(key))) {
 			continue
 		}
 		w.stats.beside++

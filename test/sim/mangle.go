@@ -17,19 +17,19 @@ func (n *node) mangleOut(peer int, items []wire.Item) []wire.Item {
 	case bug(ContextExtended):
 		for i := range items {
 			if it := &items[i]; it.Kind == wire.ItemWrite && it.ID != 0 {
-				n.asked[question{peer, it.ID}] = wire.Ref{Partition: it.Partition, Slot: it.Slot, Key: it.Key}
+				n.asked[question{peer, it.ID}] = it.Ref()
 			}
 		}
 	case bug(WriteReadsNobody):
 		for i := range items {
 			if it := &items[i]; it.Kind == wire.ItemRead && n.opOf(it.Key).code.Write() {
-				n.asked[question{peer, it.ID}] = wire.Ref{Partition: it.Partition, Slot: it.Slot, Key: it.Key}
+				n.asked[question{peer, it.ID}] = it.Ref()
 			}
 		}
 	case bug(ClaimMerged):
 		for i := range items {
 			if it := &items[i]; it.Kind == wire.ItemWrite && it.Has(wire.FlagClaim) {
-				it.Row, _ = n.disk.Row(it.Partition, it.Slot, it.Key)
+				it.Row, _ = n.disk.Row(it.Ref())
 			}
 		}
 	case bug(StrangeUntold):
@@ -180,7 +180,7 @@ func (n *node) mangleIn(peer int, it *wire.Item) {
 		n.replaceRange(it)
 	case (bug(FillingReads) || bug(FillingCounts)) && (it.Kind == wire.ItemRead || it.Kind == wire.ItemWrite):
 		if r := n.disk.live[it.Partition]; r != nil && r.Filling {
-			n.asked[question{peer, it.ID}] = wire.Ref{Partition: it.Partition, Slot: it.Slot, Key: it.Key}
+			n.asked[question{peer, it.ID}] = it.Ref()
 		}
 	case bug(LostOwnerCounts) && it.Kind == wire.ItemAck && !it.Has(wire.FlagRefused):
 		n.asked[question{peer, it.ID}] = wire.Ref{}
@@ -210,10 +210,10 @@ func (n *node) mangleIn(peer int, it *wire.Item) {
 	case bug(OlderLoses) && it.Kind == wire.ItemWrite:
 		n.dropOlder(it)
 	case bug(LateMessagesTaken) && it.Kind == wire.ItemWrite:
-		n.mergeRaw(it.Partition, it.Slot, it.Key, it.Row)
+		n.mergeRaw(it.Ref(), it.Row)
 	case bug(LateMessagesTaken) && it.Kind == wire.ItemPulled:
 		for _, r := range it.Rows {
-			n.mergeRaw(it.Partition, r.Slot, r.Key, r.Row)
+			n.mergeRaw(r.In(it.Partition), r.Row)
 		}
 	}
 }
@@ -278,12 +278,12 @@ func (n *node) extend(peer int, x wire.Ref) {
 	}
 	row := mine.rows[string(x.Key)]
 	row.Vector = row.Vector.Join(theirs.rows[string(x.Key)].Vector)
-	n.disk.Put(x.Partition, x.Slot, x.Key, row, nil)
+	n.disk.Put(x, row, nil)
 }
 
-func (n *node) mergeRaw(p ring.Partition, s ring.Slot, key []byte, row causal.Container) {
-	if r := n.disk.live[p]; r != nil {
-		n.disk.Put(p, s, key, causal.Merge(r.rows[string(key)], row), nil)
+func (n *node) mergeRaw(ref wire.Ref, row causal.Container) {
+	if r := n.disk.live[ref.Partition]; r != nil {
+		n.disk.Put(ref, causal.Merge(r.rows[string(ref.Key)], row), nil)
 	}
 }
 
@@ -295,7 +295,7 @@ func (n *node) putBack(p ring.Partition, r wire.KeyRow) {
 	}
 	row := rep.View(rep.rows[string(r.Key)])
 	row.Vector = ownVector(row)
-	n.disk.Put(p, r.Slot, r.Key, causal.Merge(row, r.Row), nil)
+	n.disk.Put(r.In(p), causal.Merge(row, r.Row), nil)
 }
 
 // ownVector covers nothing but what the row's own versions make it cover.

@@ -303,42 +303,43 @@ func (d *disk) Replica(p ring.Partition) *causal.Replica {
 	return &r.Replica
 }
 
-func (d *disk) Row(p ring.Partition, _ ring.Slot, key []byte) (causal.Container, error) {
-	r := d.live[p]
-	if r.damaged[string(key)] {
+func (d *disk) Row(ref wire.Ref) (causal.Container, error) {
+	r := d.live[ref.Partition]
+	if r.damaged[string(ref.Key)] {
 		return causal.Container{}, errDamaged
 	}
-	row := r.View(r.rows[string(key)])
-	d.w.oracle.looked(d, p, string(key), row)
+	row := r.View(r.rows[string(ref.Key)])
+	d.w.oracle.looked(d, ref.Partition, string(ref.Key), row)
 	return d.lend(row), nil
 }
 
 // Look shows a collection as a large one in worlds where all of them are.
-func (d *disk) Look(p ring.Partition, s ring.Slot, key []byte) (causal.Container, error) {
-	row, err := d.Row(p, s, key)
+func (d *disk) Look(ref wire.Ref) (causal.Container, error) {
+	row, err := d.Row(ref)
 	if d.w.cfg.grown {
 		row = row.Grown(1)
 	}
 	return row, err
 }
 
-func (d *disk) Put(p ring.Partition, s ring.Slot, key []byte, row causal.Container, dots []causal.Dot) {
-	r := d.live[p]
+func (d *disk) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+	r := d.live[ref.Partition]
 	if d.w.cfg.later && d.node == 0 {
 		laterFlags(row, r.Life, dots)
 	}
-	before := r.View(r.rows[string(key)])
-	wrote, differs := row.DifferenceTo(r.rows[string(key)].Grown(1))
+	before := r.View(r.rows[string(ref.Key)])
+	wrote, differs := row.DifferenceTo(r.rows[string(ref.Key)].Grown(1))
 	if !differs {
 		wrote = causal.Container{}
 	}
 	row = row.Flat()
 	d.do(change{
-		kind: changePut, wrote: wrote, partition: p, slot: s, key: string(key), row: row, dots: slices.Clone(dots),
+		kind: changePut, wrote: wrote, partition: ref.Partition, slot: ref.Slot, key: string(ref.Key), row: row,
+		dots: slices.Clone(dots),
 	})
-	d.w.oracle.put(d, p, key, before, r.View(row), dots)
+	d.w.oracle.put(d, ref.Partition, ref.Key, before, r.View(row), dots)
 	d.w.nodes[d.node].forgets(PromiseNotKept)
-	d.w.oracle.checkRestored(d, r, string(key), before, r.View(row), dots)
+	d.w.oracle.checkRestored(d, r, string(ref.Key), before, r.View(row), dots)
 }
 
 // Together is all that a tick is: see afterLoss.
@@ -348,8 +349,10 @@ func (d *disk) Together(f func()) {
 	d.apart = false
 }
 
-func (d *disk) Mark(p ring.Partition, s ring.Slot, key []byte, dots []causal.Dot) {
-	d.do(change{kind: changeMark, partition: p, slot: s, key: string(key), dots: slices.Clone(dots)})
+func (d *disk) Mark(ref wire.Ref, dots []causal.Dot) {
+	d.do(change{
+		kind: changeMark, partition: ref.Partition, slot: ref.Slot, key: string(ref.Key), dots: slices.Clone(dots),
+	})
 }
 
 func (d *disk) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
