@@ -13,25 +13,13 @@
 // an answer that left nothing out carries c. A listed dot is exact in itself, so marking it needs no such care.
 //
 // A replica whose clock does not cover another one's horizon is behind it: no log can tell it what it lacks. It is
-// filled from any other replica, range by range, and so is one that begins empty in a lost node's place: Refiller.
-//
-//	D       filling := true, durably; a new life; no read, no write, no place
-//	D -> S  fill{k-th range, after this row}
-//	S       c := my clock now; filled{my life, rows, c, my flushes, my horizon; k = 0: also the log's flushes}
-//	D       our versions that c has and their rows lack go, if S can say why;
-//	        merge their rows by the late-message rule
-//	        after the last range: my clock := my clock + c of range 0, if that covers the last horizon;
-//	        flushes, horizon too
-//	        S whole, or every other owner merged: filling := false, durably; then PULL until whole
+// filled, which like the moving of partitions is package handoff's.
 //
 // What the clocks cannot see, a row that vanished or is damaged, is found by the comparison of replicas: Comparer.
 //
 // What all owners hold durably (Lives, which pulls tell) is forgotten: Reaper. What died with a life and would hold
 // that back is declared void: Closer.
 //
-// A place of a partition changes hands by the same means: Mover proposes the maps, Leaver gives up what nobody needs
-// any more.
-//
-// Each file begins with the name of the machine that it belongs to.
+// Each file begins with the verb of its machine: pull, compare, reap, close.
 // The package keeps no rows, opens no connection and does not read a key for a client (coord does).
 package antientropy

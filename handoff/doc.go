@@ -1,20 +1,13 @@
-// Package handoff keeps hints, the copies that a sloppy quorum gives to nodes which are no owners, and hands them over
-// to the owners; a pure machine.
+// Package handoff brings data to an owner that must have it; pure machines.
 //
-// A hint names a partition and a key, not a node: who is to have it is looked up in the ring map of the day. It is
-// offered to every owner that lacks it, as a write that the late-message rule judges like any other late message, and
-// deleted only when the durable clocks of all owners, heard in the connections that stand, contain the dot of each of
-// its versions. An acknowledgement deletes nothing: it says what an owner holds, not what a power cut leaves there, and
-// of one owner only.
+//	Keeper    keeps hints for owners that cannot be reached, and hands them over
+//	Refiller  fills a replica that is empty, or so far behind that no log can tell it what it lacks
+//	Mover     proposes the maps by which a place of a partition changes hands
+//	Leaver    offers the rows of a replica without a place to the owners, and deletes it when they have all
 //
-//	F -> O  durable{id, partition}, to each owner that can be reached
-//	O       advert{id, life, the clock as of the last fsync}; refused where O is no owner by its map, or being filled
-//	F       for each hint of the partition, in order: all owners' clocks have it: delete it; else a write{id} to each
-//	        that lacks it, few under way to one owner at a time
-//	O       ack{id}, by the coordinator of writes, which takes the write in
+// The last three go by what pulls have told (antientropy.Puller), and a fill ends in pulls. Each file begins with the
+// verb of its machine: hint, fill, move, leave.
 //
-// Every owner answers durable, and every node keeps hints: the machine is both sides. A pass over a partition's hints
-// is made on a timer, at the start, and when an owner comes up.
-//
-// It coordinates nothing (coord asks for hints and reads them), keeps no rows, and does not decide who is an owner.
+// The package coordinates nothing (coord asks for hints and reads them), keeps no rows, does not decide who is an
+// owner, and does not keep owners equal (antientropy does).
 package handoff

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"shoal/antientropy"
+	"shoal/handoff"
 	"shoal/ring"
 	"shoal/wire"
 )
@@ -81,12 +81,12 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	if was == nil {
 		whole = func(ring.Partition) bool { return !m.store.TailMayBeLost() }
 		if m.store.TailMayBeLost() {
-			if err := antientropy.Doubt(r.Q, m.store); err != nil {
+			if err := handoff.Doubt(r.Q, m.store); err != nil {
 				return err
 			}
 		}
 	}
-	if err := antientropy.House(r, self, m.store, whole); err != nil {
+	if err := handoff.House(r, self, m.store, whole); err != nil {
 		return err
 	}
 	// A founder is whole from the start. But one of several that has the map without its replicas has lost them.
@@ -136,7 +136,7 @@ func (m *Member) makeReplicas(r *ring.Map, founded bool) (made map[ring.Partitio
 	switch {
 	case len(list) == 0:
 		return nil, nil
-	case !founded && (m.past.Kept || antientropy.MadeFilling(r, m.past.Replaces)):
+	case !founded && (m.past.Kept || handoff.MadeFilling(r, m.past.Replaces)):
 		return made, m.store.CreateFilling(list...)
 	}
 	return made, m.store.Create(list...)

@@ -14,11 +14,11 @@ import (
 // Store is the member's disk. Most of it is what the machines ask for; see there.
 type Store interface {
 	coord.Store
-	handoff.Store
-	antientropy.FillStore
+	handoff.HintStore
+	handoff.FillStore
 	antientropy.Rows
 	antientropy.Remains
-	antientropy.Leavings
+	handoff.Leavings
 
 	// Create makes replicas, CreateFilling such as are to be filled before they are anything. Durable before they
 	// return.
@@ -41,11 +41,11 @@ type Config struct {
 	Coord   coord.Config
 	Pull    antientropy.Config
 	Compare antientropy.CompareConfig
-	Handoff handoff.Config
-	Fill    antientropy.FillConfig
+	Handoff handoff.HintConfig
+	Fill    handoff.FillConfig
 	Reap    antientropy.ReapConfig
 	Close   antientropy.CloseConfig
-	Leave   antientropy.LeaveConfig
+	Leave   handoff.LeaveConfig
 	Frames  FramesConfig
 	Clock   ClockConfig
 	Moves   MovesConfig
@@ -70,12 +70,12 @@ type Member struct {
 	Coord    *coord.Machine
 	Puller   *antientropy.Puller
 	Comparer *antientropy.Comparer
-	Keeper   *handoff.Machine
-	Refiller *antientropy.Refiller
+	Keeper   *handoff.Keeper
+	Refiller *handoff.Refiller
 	Reaper   *antientropy.Reaper
 	Closer   *antientropy.Closer
-	Leaver   *antientropy.Leaver
-	Mover    *antientropy.Mover
+	Leaver   *handoff.Leaver
+	Mover    *handoff.Mover
 
 	Frames Frames
 	Clock  Clock
@@ -110,12 +110,12 @@ func New(cfg Config, store Store) *Member {
 	m.maps.make(&cfg)
 	m.Puller = antientropy.New(cfg.Pull, store)
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
-	m.Keeper = handoff.New(cfg.Handoff, store)
-	m.Refiller = antientropy.NewRefiller(cfg.Fill, store, m.Puller)
+	m.Keeper = handoff.NewKeeper(cfg.Handoff, store)
+	m.Refiller = handoff.NewRefiller(cfg.Fill, store, m.Puller)
 	m.Reaper = antientropy.NewReaper(cfg.Reap, store, m.Puller)
 	m.Closer = antientropy.NewCloser(cfg.Close, store, m.Puller.Lives(), m.Reaper.Blocking, m.Keeper.Held)
-	m.Leaver = antientropy.NewLeaver(cfg.Leave, store, m.Puller.Lives(), m.Comparer.Compared)
-	m.Mover = antientropy.NewMover(cfg.Self, cfg.Settle, m.Puller, m.Leaver)
+	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Puller.Lives(), m.Comparer.Compared)
+	m.Mover = handoff.NewMover(cfg.Self, cfg.Settle, store, m.Puller, m.Leaver)
 	m.Drive()
 	m.Coordinate(cfg.Coord, m.Puller.Whole)
 	return m

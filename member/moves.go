@@ -3,7 +3,7 @@ package member
 import (
 	"slices"
 
-	"shoal/antientropy"
+	"shoal/handoff"
 	"shoal/ring"
 	"shoal/wire"
 )
@@ -31,7 +31,7 @@ const rarerMoves = 10
 
 // Next is the map to propose now, nil if there is none. busy reports whether the member still keeps anything for
 // others.
-func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, antientropy.Step) {
+func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, handoff.Step) {
 	m, cfg := x.m, &x.m.cfg.Moves
 	if m.Map() == nil || x.farewell != nil || m.Proposing() || m.Full() {
 		return nil, ""
@@ -44,10 +44,10 @@ func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, antientropy.Step) 
 		x.empty = 0
 		return nil, ""
 	}
-	if step == antientropy.Take && x.restarts(now) {
+	if step == handoff.Take && x.restarts(now) {
 		return nil, ""
 	}
-	if step == antientropy.Go {
+	if step == handoff.Go {
 		if x.empty == 0 {
 			x.empty, x.drained = now, true
 		}

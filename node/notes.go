@@ -1,13 +1,13 @@
 package node
 
-import "shoal/antientropy"
+import "shoal/handoff"
 
 // notes are the states that the log tells of when they begin and when they are over: once for all partitions, and not
 // each time that they come and go.
 type notes struct {
 	filling bool
-	filled  antientropy.FillStats // when it began
-	last    int64                 // when something was being filled last
+	filled  handoff.FillStats // when it began
+	last    int64             // when something was being filled last
 
 	crowded bool  // a key has more values than Options.SiblingWarn
 	counted int64 // when that was looked at
@@ -16,7 +16,7 @@ type notes struct {
 const filledAfter = 5_000 // ms without a replica that is being filled: that was all
 
 // fills takes in how many replicas are being filled, and reports whether that has begun or is over.
-func (x *notes) fills(now int64, filling int, stats antientropy.FillStats) (begun, over bool) {
+func (x *notes) fills(now int64, filling int, stats handoff.FillStats) (begun, over bool) {
 	if filling > 0 {
 		begun = !x.filling
 		if begun {

@@ -3,7 +3,7 @@ package node
 import (
 	"testing"
 
-	"shoal/antientropy"
+	"shoal/handoff"
 )
 
 // Replicas that are found to be behind one after the other are told of once, and so is their end.
@@ -15,7 +15,7 @@ func TestFillsAreToldOfOnce(t *testing.T) {
 		if now < 20_000 && now/10%2 == 0 {
 			filling = 3
 		}
-		b, o := x.fills(now, filling, antientropy.FillStats{Ended: uint64(now)})
+		b, o := x.fills(now, filling, handoff.FillStats{Ended: uint64(now)})
 		if b {
 			begun++
 		}

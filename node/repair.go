@@ -46,11 +46,11 @@ func (n *Node) memberConfig() member.Config {
 			MaxAsked: 16,
 		},
 		Compare: compareConfig(n.opts.CompareEvery),
-		Handoff: handoff.Config{
+		Handoff: handoff.HintConfig{
 			Every: hintEvery, Retry: hintRetry, Timeout: hintTimeout, Window: hintWindow,
 			TickRows: hintTickRows, MaxPasses: hintPassesAtOnce, MaxBytes: n.hintRoom(),
 		},
-		Fill: antientropy.FillConfig{
+		Fill: handoff.FillConfig{
 			Retry: fillRetry, Repeat: fillRepeat, MaxFills: fillsAtOnce, MaxRows: fillRows, MaxBytes: fillBytes,
 			TickRows: fillTickRows,
 		},
@@ -68,7 +68,7 @@ func (n *Node) memberConfig() member.Config {
 				n.transport.Send(to, frame)
 			},
 		},
-		Leave:     antientropy.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
+		Leave:     handoff.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
 		Clock:     member.ClockConfig{Changed: n.clockJudged},
 		Moves:     member.MovesConfig{Every: moveEvery, Drain: drainFor, Tell: tellEvery},
 		RoomAfter: roomAfter, AwayAfter: awayAfter,

@@ -58,7 +58,7 @@ type Status struct {
 
 	Hints      int // kept for owners that could not be reached
 	HintBytes  int64
-	Handoff    handoff.Stats
+	Handoff    handoff.HintStats
 	HintsFor   []HintTarget // owners of partitions with hints
 	LogEntries int64        // kept since some owner is not known to have them on its disk
 	LogTrimmed int64        // log entries forgotten at the log's cap
@@ -97,7 +97,7 @@ type HintTarget struct {
 
 // RefillStatus says what this node has had to fill, and how far it is.
 type RefillStatus struct {
-	antientropy.FillStats
+	handoff.FillStats
 	Filling int   // replicas that are being filled
 	Taken   int64 // rows that they have by now
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/antientropy"
 	"shoal/causal"
+	"shoal/handoff"
 	"shoal/ring"
 )
 
@@ -24,7 +24,7 @@ type holdings struct {
 	Lacking int     // replicas with a place that are not whole
 	Epoch   uint64  // of its ring map; 0 from a version that does not say it
 	Rate    int64   // keys a second that it is filled with
-	Waits   []antientropy.Wait
+	Waits   []handoff.Wait
 }
 
 // survey is what all members say. Who cannot be reached is left out.
@@ -124,9 +124,9 @@ func (s *survey) progress() progress {
 		guests := 0
 		for _, w := range h.Waits {
 			switch w.Why {
-			case antientropy.Offered:
+			case handoff.Offered:
 				x.former++
-			case antientropy.Queued, antientropy.Filled, antientropy.Sourceless:
+			case handoff.Queued, handoff.Filled, handoff.Sourceless:
 				guests++
 				x.keys += s.keys[w.Partition]
 			}
@@ -156,7 +156,7 @@ func (x progress) secondsLeft() int64 {
 func (s *survey) reasons(n *Node) string {
 	type reason struct {
 		who, whom ring.NodeID
-		why       antientropy.Why
+		why       handoff.Why
 	}
 	count := map[reason]int{}
 	for id, h := range s.of {
@@ -193,24 +193,24 @@ func (s *survey) coming(id ring.NodeID) (n int) {
 }
 
 // because is a reason in words.
-func because(why antientropy.Why, somebody bool, whom string) string {
+func because(why handoff.Why, somebody bool, whom string) string {
 	switch why {
-	case antientropy.Queued:
+	case handoff.Queued:
 		return "wait for their turn to be copied"
-	case antientropy.Sourceless:
+	case handoff.Sourceless:
 		return "have no owner that can be reached, such as " + whom
-	case antientropy.Filled:
+	case handoff.Filled:
 		return "are copied from " + whom
-	case antientropy.Lagging, antientropy.Handover:
+	case handoff.Lagging, handoff.Handover:
 		if somebody {
 			return "wait for the last writes from " + whom
 		}
-	case antientropy.Offered:
+	case handoff.Offered:
 		if somebody {
 			return "are kept until this is compared with " + whom
 		}
 		return "are about to be deleted here"
-	case antientropy.Crowded:
+	case handoff.Crowded:
 		return "wait for another place of theirs to change hands"
 	}
 	return "are about to be taken over"

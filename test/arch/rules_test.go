@@ -10,7 +10,7 @@ import (
 const module = "shoal"
 
 // floors is the import order, ground floor first. A package imports only packages of lower floors, so packages of one
-// floor never import each other: coord, handoff and antientropy meet in member, and resp and console declare the
+// floor never import each other: coord and antientropy meet in member, and resp and console declare the
 // interfaces they need instead of importing it. A package that is not listed has no place yet; give it one here.
 //
 // The top floor is cmd/* and test/*. Nothing under test is imported, with two exceptions: packages under test import
@@ -22,8 +22,9 @@ var floors = [][]string{
 	{"wire", "script", "acl", "wire/secure"},
 	{"wire/loop", "pubsub", "engine/files", "engine/format"},
 	{"engine/wal", "engine/sorted", "resp", "console", "ring/gossip"},
-	{"engine/rows", "wire/tcp", "coord", "handoff", "antientropy"},
-	{"engine", "member"},
+	{"engine/rows", "wire/tcp", "coord", "antientropy"},
+	{"engine", "handoff"},
+	{"member"},
 	{"node"},
 }
 

@@ -81,32 +81,32 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAWriteOverOneRowOfATransactionWaitsForTheOthers",
 	},
 	{
-		"a replica is whole while a write that it lost is under way", "antientropy/puller.go",
+		"a replica is whole while a write that it lost is under way", "antientropy/pull.go",
 		"return m.cfg.W > 2 &&", "return false &&",
 		"./antientropy", "TestAReplicaIsNotWholeWhileAWriteThatItLostIsUnderWay",
 	},
 	{
-		"an only owner is filled from owners alone", "antientropy/refill.go",
+		"an only owner is filled from owners alone", "handoff/fill.go",
 		"return len(owners) == 1 &&", "return false &&",
 		"./test/sim", "TestTheOnlyOwnerIsFilledFromWhoLeft",
 	},
 	{
-		"an only owner asks only who has the damaged row", "antientropy/comparer_answer.go",
+		"an only owner asks only who has the damaged row", "antientropy/compare_answer.go",
 		" || len(m.ring.OwnersOf(it.Partition)) == 1", "",
 		"./test/sim", "TestWhoStaysAloneMendsADamagedRowByNothing",
 	},
 	{
-		"an only owner waits for a better copy than the last", "antientropy/comparer_exchange.go",
+		"an only owner waits for a better copy than the last", "antientropy/compare_exchange.go",
 		"settled, theirs = true, &rep.Clock", "",
 		"./test/sim", "TestWhoStaysAloneMendsADamagedRowByTheLastCopy",
 	},
 	{
-		"an only owner takes the row of who left first", "antientropy/comparer_exchange.go",
+		"an only owner takes the row of who left first", "antientropy/compare_exchange.go",
 		"return id == peer", "return true",
 		"./test/sim", "TestWhoStaysAloneMendsADamagedRowByWhoLeftLast",
 	},
 	{
-		"an only owner waits for its source to catch up", "antientropy/refill_merge.go",
+		"an only owner waits for its source to catch up", "handoff/fill_merge.go",
 		"return !m.sole(p) ||", "return true ||",
 		"./test/sim", "TestADamagedRowDoesNotHoldUpTheFillOfAnOnlyOwner",
 	},
@@ -126,7 +126,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./engine", "TestACheckpointThatBeginsInADropBringsNoRowBack",
 	},
 	{
-		"every error of a store is damage", "antientropy/comparer_exchange.go",
+		"every error of a store is damage", "antientropy/compare_exchange.go",
 		"errors.Is(err, causal.ErrUnreadable)", "errors.Is(err, err)",
 		"./antientropy", "TestAnOnlyOwnerKeepsARowThatItCannotReadForNow",
 	},
@@ -161,7 +161,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone",
 	},
 	{
-		"a row is mended without what may have expired", "antientropy/comparer_exchange.go",
+		"a row is mended without what may have expired", "antientropy/compare_exchange.go",
 		"in := r.Row", "in := unexpired(rep, row, r.Row, never)",
 		"./antientropy", "TestAClockThatIsOffLeavesNothingOutOfAMendedRow",
 	},
@@ -186,7 +186,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAWriteBackOfAVoidValueIsRefused",
 	},
 	{
-		"who gets a place back does not ask those who left", "antientropy/puller_guest.go",
+		"who gets a place back does not ask those who left", "antientropy/pull_guest.go",
 		"(!m.whole[p] || m.former(p))", "!m.whole[p]",
 		"./antientropy", "TestWhoGetsAPlaceBackAsksThoseWhoLeft",
 	},
@@ -216,7 +216,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestACopyThatWaitsForALargePullIsWaitedFor",
 	},
 	{
-		"a former replica that is not whole is not compared", "antientropy/mover.go",
+		"a former replica that is not whole is not compared", "handoff/move.go",
 		"kind = causal.GuestReady", "kind = causal.GuestPartial",
 		"./test/sim", "TestWhoIsNotWholeHandsOverTheLastGoodCopy",
 	},

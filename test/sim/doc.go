@@ -1,4 +1,4 @@
-// Package sim runs the pure cores of a whole cluster (coord.Machine, handoff.Machine, the machines of antientropy, and
+// Package sim runs the pure cores of a whole cluster (coord.Machine, handoff.Keeper, the machines of antientropy, and
 // ring.Agreement per node, on an in-memory store) under one seeded heap of events in virtual time, beside an oracle
 // that keeps explicit causal histories. One seed is one history, bit for bit.
 //

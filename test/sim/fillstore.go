@@ -8,9 +8,9 @@ import (
 	"shoal/wire"
 )
 
-// What a refill needs of a store: antientropy.FillStore.
+// What a refill needs of a store: handoff.FillStore.
 
-// Range shows rows in order; see antientropy.FillStore.
+// Range shows rows in order; see handoff.FillStore.
 func (d *disk) Range(
 	p ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
 	fn func(ring.Slot, []byte, causal.Container, error),

@@ -29,7 +29,7 @@ func (s state) applyHint(c *change) {
 	s.hints()[c.key] = c.row
 }
 
-// What follows is of handoff.Store.
+// What follows is of handoff.HintStore.
 
 func (d *disk) Hint(ref wire.Ref) (causal.Container, error) {
 	return d.lend(d.live.hints()[string(ref.Key)]), nil
@@ -225,8 +225,8 @@ func (o *oracle) checkPlaces(f *fact) {
 	}
 }
 
-func (c *Config) handoff(self ring.NodeID) handoff.Config {
-	return handoff.Config{
+func (c *Config) handoff(self ring.NodeID) handoff.HintConfig {
+	return handoff.HintConfig{
 		Self: self, Every: c.hintLate, Retry: 300, Timeout: 800, Window: 2, TickRows: 4, MaxPasses: 2,
 		MaxBytes: c.hintMax, Travel: c.travel(),
 	}

@@ -6,6 +6,7 @@ import (
 	"shoal/antientropy"
 	"shoal/causal"
 	"shoal/coord"
+	"shoal/handoff"
 	"shoal/member"
 	"shoal/ring"
 	"shoal/wire"
@@ -118,9 +119,9 @@ func (n *node) boot(lost bool) {
 	case bug(FormerNotCompared):
 		cfg := n.settings().Leave
 		cfg.Self = n.id
-		n.Leaver = antientropy.NewLeaver(cfg, d, n.Puller.Lives(),
+		n.Leaver = handoff.NewLeaver(cfg, d, n.Puller.Lives(),
 			func(ring.Partition, ring.NodeID) bool { return true })
-		n.Mover = antientropy.NewMover(n.id, n.settings().Settle, n.Puller, n.Leaver)
+		n.Mover = handoff.NewMover(n.id, n.settings().Settle, d, n.Puller, n.Leaver)
 		n.Drive()
 	}
 	if bug(PartTaken) || w.cfg.taken {
@@ -164,7 +165,7 @@ func (n *node) settings() member.Config {
 			TickRows: 3, MaxKeys: 2, MaxBytes: 200, Batch: 2, MaxRepairs: 3,
 		},
 		Handoff: w.cfg.handoff(n.id),
-		Fill: antientropy.FillConfig{
+		Fill: handoff.FillConfig{
 			Retry: 300, Repeat: 1000, MaxFills: 2, MaxRows: w.cfg.ranges, MaxBytes: 1 << 12, TickRows: 3,
 		},
 		Reap: antientropy.ReapConfig{Every: w.cfg.reapEvery, Partitions: 2, Rows: 10},
@@ -175,7 +176,7 @@ func (n *node) settings() member.Config {
 		Frames: member.FramesConfig{
 			Bytes: w.cfg.frameBytes(), Postpone: w.cfg.postpone > 0, Emit: n.emit, Filter: n.outgoing,
 		},
-		Leave:     antientropy.LeaveConfig{Every: int64(w.cfg.every/4 + 20), Grace: w.cfg.timeout, TickRows: 3},
+		Leave:     handoff.LeaveConfig{Every: int64(w.cfg.every/4 + 20), Grace: w.cfg.timeout, TickRows: 3},
 		Clock:     member.ClockConfig{Dictated: !w.cfg.judges, Changed: n.clockJudged},
 		Moves:     member.MovesConfig{Every: 100, Drain: timerEvery, Tell: 50},
 		RoomAfter: w.cfg.roomAfter, AwayAfter: 300,

@@ -15,7 +15,7 @@ type Target struct {
 	Rejected uint64 // refused, or not answered in time
 }
 
-func (m *Machine) targetOf(node ring.NodeID) *Target {
+func (m *Keeper) targetOf(node ring.NodeID) *Target {
 	t := m.target[node]
 	if t == nil {
 		t = &Target{Node: node}
@@ -25,10 +25,10 @@ func (m *Machine) targetOf(node ring.NodeID) *Target {
 }
 
 // Waiting is the number of hints kept here, and their bytes.
-func (m *Machine) Waiting() (count int, bytes int64) { return m.store.HintStats() }
+func (m *Keeper) Waiting() (count int, bytes int64) { return m.store.HintStats() }
 
 // Targets lists the owners of partitions with hints and those that were sent any, in the order of their ids.
-func (m *Machine) Targets() []Target {
+func (m *Keeper) Targets() []Target {
 	out := make([]Target, 0, len(m.target))
 	at := func(node ring.NodeID) *Target {
 		i, found := slices.BinarySearchFunc(out, node, func(t Target, n ring.NodeID) int {

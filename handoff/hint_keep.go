@@ -9,7 +9,7 @@ import (
 )
 
 // onHint takes in a copy for owners that its coordinator could not reach.
-func (m *Machine) onHint(now int64, from ring.NodeID, it *wire.Item) {
+func (m *Keeper) onHint(now int64, from ring.NodeID, it *wire.Item) {
 	answer := wire.Item{Kind: wire.ItemAck, ID: it.ID}
 	if !m.keepAll(now, it) {
 		m.Stats.Refused++
@@ -21,7 +21,7 @@ func (m *Machine) onHint(now int64, from ring.NodeID, it *wire.Item) {
 }
 
 // keepAll stores the copies of an item. They are kept and handed over one by one.
-func (m *Machine) keepAll(now int64, it *wire.Item) bool {
+func (m *Keeper) keepAll(now int64, it *wire.Item) bool {
 	if it.Kind == wire.ItemHint {
 		return m.keep(now, it)
 	}
@@ -34,7 +34,7 @@ func (m *Machine) keepAll(now int64, it *wire.Item) bool {
 }
 
 // keep stores the copy beside what is kept of the key already, and reports whether it could.
-func (m *Machine) keep(now int64, it *wire.Item) bool {
+func (m *Keeper) keep(now int64, it *wire.Item) bool {
 	if m.ring == nil || int(it.Partition) >= m.ring.Q || m.ring.Position(it.Partition, m.cfg.Self) >= 0 ||
 		m.store.Full() {
 		return false
@@ -69,7 +69,7 @@ func (m *Machine) keep(now int64, it *wire.Item) bool {
 
 // expect plans a pass for a partition that has a hint: the first at once, since the owners that its coordinator could
 // not reach may be reachable from here.
-func (m *Machine) expect(now int64, p ring.Partition) {
+func (m *Keeper) expect(now int64, p ring.Partition) {
 	i, found := m.find(p)
 	if !found {
 		m.parts = slices.Insert(m.parts, i, &part{partition: p, due: now})
@@ -79,12 +79,12 @@ func (m *Machine) expect(now int64, p ring.Partition) {
 	m.parts[i].due = min(m.parts[i].due, now+m.cfg.Every)
 }
 
-func (m *Machine) find(p ring.Partition) (int, bool) {
+func (m *Keeper) find(p ring.Partition) (int, bool) {
 	return slices.BinarySearchFunc(m.parts, p, func(x *part, p ring.Partition) int { return int(x.partition) - int(p) })
 }
 
 // onDurable answers what a power cut would leave of this node's replica.
-func (m *Machine) onDurable(from ring.NodeID, it *wire.Item) {
+func (m *Keeper) onDurable(from ring.NodeID, it *wire.Item) {
 	answer := wire.Item{Kind: wire.ItemAdvert, ID: it.ID, Partition: it.Partition, Flags: wire.FlagRefused}
 	if clock := m.durable(it.Partition); clock != nil {
 		c := clock.Clone()
@@ -95,7 +95,7 @@ func (m *Machine) onDurable(from ring.NodeID, it *wire.Item) {
 }
 
 // durable is the durable clock of this node's replica, nil where this node is no owner or its replica is being filled.
-func (m *Machine) durable(p ring.Partition) *causal.Clock {
+func (m *Keeper) durable(p ring.Partition) *causal.Clock {
 	if m.ring == nil || int(p) >= m.ring.Q || m.ring.Position(p, m.cfg.Self) < 0 {
 		return nil
 	}

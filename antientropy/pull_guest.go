@@ -44,7 +44,7 @@ func (m *Puller) peersOf(now int64, p ring.Partition, was []pull) (list []pull) 
 		return list
 	}
 	for _, x := range m.ring.Members {
-		if x.ID != m.cfg.Self && m.ring.Position(p, x.ID) < 0 && (m.holds(x.ID, p) || m.ring.Gave(p, x.ID)) {
+		if x.ID != m.cfg.Self && m.ring.Position(p, x.ID) < 0 && (m.Holds(x.ID, p) || m.ring.Gave(p, x.ID)) {
 			list = append(list, pull{partition: p, peer: x.ID, due: now, extra: true})
 		}
 	}
@@ -61,8 +61,8 @@ func lead(now int64, pulls []pull) {
 	}
 }
 
-// holds reports whether a peer has a replica without a place, as it said.
-func (m *Puller) holds(peer ring.NodeID, p ring.Partition) bool {
+// Holds reports whether a peer has a replica without a place, as it said.
+func (m *Puller) Holds(peer ring.NodeID, p ring.Partition) bool {
 	f := m.theirs[peer]
 	return f != nil && f.Has(p)
 }
@@ -89,7 +89,7 @@ func (m *Puller) onFormer(now int64, from ring.NodeID, it *wire.Item) {
 // all that it should. A former replica is whole by the place that it had, not by one that it is given again.
 func (m *Puller) worth(e *pull) bool {
 	p := e.partition
-	return !e.extra || m.holds(e.peer, p) || !e.none && (!m.whole[p] || m.former(p))
+	return !e.extra || m.Holds(e.peer, p) || !e.none && (!m.whole[p] || m.former(p))
 }
 
 // arrive notes a guest that may take the place which the map gives it. It has pulled, by this map or a later one,
@@ -188,4 +188,24 @@ func (m *Puller) Near(p ring.Partition, from ring.NodeID) bool {
 	}
 	n := len(m.ring.OwnersOf(p))
 	return handing || current >= n-min(m.cfg.W, m.cfg.R, n)+1
+}
+
+// Awaited is an owner, or a former one, whose word a guest lacks; 0: none. One that cannot be reached comes first.
+func (m *Puller) Awaited(p ring.Partition) (id ring.NodeID) {
+	for i := range m.pulls[p] {
+		e := &m.pulls[p][i]
+		if e.extra && e.peer != m.ring.PriorOf(p, m.cfg.Self) || e.pulled && e.current && e.close && m.up[e.peer] {
+			continue
+		}
+		if id == 0 || !m.up[e.peer] {
+			id = e.peer
+		}
+	}
+	return id
+}
+
+// TakeSeated reports whether guests have taken their places since it was called last.
+func (m *Puller) TakeSeated() (some bool) {
+	some, m.seated = m.seated, false
+	return some
 }

@@ -40,7 +40,7 @@ func TestHintsThatAreRefused(t *testing.T) {
 	if x.hint(d, hintItem("k", row)) {
 		t.Error("what is kept of the key cannot be read")
 	}
-	m := New(Config{Self: x.ids[d], MaxBytes: 1 << 20}, x.stores[d])
+	m := NewKeeper(HintConfig{Self: x.ids[d], MaxBytes: 1 << 20}, x.stores[d])
 	x.machines[d] = m
 	if x.hint(d, hintItem("j", row)) {
 		t.Error("no map yet")
@@ -115,7 +115,7 @@ func TestHintsAreHandedOverAfterABoot(t *testing.T) {
 	x := newWorld(t, nil)
 	row := x.value("k")
 	x.hint(d, hintItem("k", row))
-	x.machines[d] = New(x.machines[d].cfg, x.stores[d])
+	x.machines[d] = NewKeeper(x.machines[d].cfg, x.stores[d])
 	x.machines[d].Install(x.now, x.ring)
 	for i := range d {
 		x.connect(d, i)
@@ -127,7 +127,7 @@ func TestHintsAreHandedOverAfterABoot(t *testing.T) {
 
 // What an owner said of its clock is worth nothing after its connection: a power cut may have taken it back.
 func TestClocksOfAnEarlierConnectionDoNotCount(t *testing.T) {
-	x := newWorld(t, func(cfg *Config) { cfg.TickRows = 1 })
+	x := newWorld(t, func(cfg *HintConfig) { cfg.TickRows = 1 })
 	for i := range 3 {
 		row := x.value(fmt.Sprint("k", i))
 		for _, o := range []int{b, c} {

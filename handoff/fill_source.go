@@ -1,4 +1,4 @@
-package antientropy
+package handoff
 
 import (
 	"slices"
@@ -20,7 +20,7 @@ func (m *Refiller) onFill(from ring.NodeID, it *wire.Item) {
 	} else if rep != nil && m.collect(rep, it, &answer) {
 		answer.Flags &^= wire.FlagRefused
 	}
-	m.out = append(m.out, Out{To: from, Item: answer})
+	m.out = append(m.out, wire.Out{To: from, Item: answer})
 }
 
 func (m *Refiller) replicaOf(p ring.Partition) *causal.Replica {

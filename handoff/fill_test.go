@@ -1,94 +1,15 @@
-package antientropy
+package handoff
 
 import (
 	"fmt"
 	"slices"
 	"testing"
 
+	"shoal/antientropy"
 	"shoal/causal"
 	"shoal/ring"
 	"shoal/wire"
 )
-
-// shelf is memory as a store of a refiller. All keys are in slot 0.
-type shelf struct {
-	memory
-	fills  []bool
-	lives  causal.Actor
-	adopts int
-	ranges int
-}
-
-func (s *shelf) Range(
-	_ ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
-	fn func(ring.Slot, []byte, causal.Container, error),
-) (bool, error) {
-	if s.ranges++; s.ranges%3 == 1 { // it is getting ready
-		return false, nil
-	}
-	var keys []string
-	for key := range s.rows {
-		if first || inOrder(key, string(after.Key)) > 0 {
-			keys = append(keys, key)
-		}
-	}
-	slices.SortFunc(keys, inOrder)
-	for i, key := range keys {
-		if i == limit {
-			return false, nil
-		}
-		row, err := s.Row(wire.Ref{Key: []byte(key)})
-		fn(0, []byte(key), row, err)
-	}
-	return true, nil
-}
-
-func inOrder(a, b string) int { return nameOf(0, []byte(a)).compare(nameOf(0, []byte(b))) }
-
-// firstRead is the one of "a" and "b" that a range shows first.
-var firstRead = slices.MinFunc([]string{"a", "b"}, inOrder)
-
-func (s *shelf) Adopt(_ ring.Partition, clock, flushed *causal.Clock, horizon causal.Vector) {
-	s.adopts++
-	s.replica.Clock.Union(clock)
-	s.replica.Flushed.Union(flushed)
-	s.replica.Horizon = s.replica.Horizon.Join(horizon)
-}
-
-func (s *shelf) Fill(_ ring.Partition, on bool) error {
-	s.fills = append(s.fills, on)
-	s.lives++
-	s.replica.Filling, s.replica.Life, s.replica.Seq = on, s.lives, 0
-	return nil
-}
-
-func (s *shelf) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
-	delete(s.damaged, string(ref.Key))
-	s.memory.Put(ref, row, dots)
-}
-
-// trim is what a log at its cap does.
-func (s *shelf) trim() {
-	var to causal.Vector
-	for _, e := range s.replica.Clock.Entries() {
-		to = to.With(causal.Dot{Actor: e.Actor, Seq: e.Base})
-	}
-	s.replica.Horizon = s.replica.Horizon.Join(to)
-	s.log = slices.DeleteFunc(s.log, func(e wire.LogEntry) bool { return to.Covers(e.Dot) })
-}
-
-// reap takes a row away that every owner is said to have.
-func (s *shelf) reap(key string) {
-	s.replica.Horizon = s.replica.Horizon.Join(s.rows[key].Vector)
-	delete(s.rows, key)
-}
-
-func (s *shelf) delete(key string) causal.Dot {
-	row := s.rows[key]
-	d := s.replica.Next()
-	s.Put(wire.Ref{Key: []byte(key)}, row.Discard(row.Context()).Add(causal.Version{Dot: d}), []causal.Dot{d})
-	return d
-}
 
 // ward is owners of one partition that pull and fill; items are delivered by hand.
 type ward struct {
@@ -96,7 +17,7 @@ type ward struct {
 	now       int64
 	ring      *ring.Map
 	ids       []ring.NodeID
-	pullers   []*Puller
+	pullers   []*antientropy.Puller
 	refillers []*Refiller
 	stores    []*shelf
 	parted    map[[2]int]bool
@@ -115,12 +36,8 @@ func newWard(t *testing.T, n int, change func(*FillConfig)) *ward {
 	}
 	x.ring, x.ids = m, m.OwnersOf(0)
 	for i, id := range x.ids {
-		s := &shelf{
-			memory: memory{rows: map[string]causal.Container{}, damaged: map[string]bool{}},
-			lives:  causal.Actor(100 * (i + 1)),
-		}
-		s.replica.Life = s.lives
-		p := New(Config{
+		s := newShelf(causal.Actor(100 * (i + 1)))
+		p := antientropy.New(antientropy.Config{
 			Self: id, Every: 1000, Retry: 100, W: n/2 + 1, MaxEntries: 100, MaxBytes: 1 << 20, MaxAsked: 10,
 		}, s)
 		cfg := FillConfig{Self: id, Retry: 100, Repeat: 1000, MaxFills: 2, MaxRows: 2, MaxBytes: 1 << 20, TickRows: 100}
@@ -184,7 +101,7 @@ func (x *ward) pass(ms int64) {
 	}
 }
 
-func (x *ward) deliver(from int, out []Out) {
+func (x *ward) deliver(from int, out []wire.Out) {
 	for _, o := range out {
 		to := slices.Index(x.ids, o.To)
 		if x.parted[[2]int{from, to}] || x.alter != nil && x.alter(from, to, &o.Item) {
@@ -227,7 +144,7 @@ func (x *ward) equal() {
 
 func (x *ward) wipe(i int) {
 	s := x.stores[i]
-	s.rows, s.log, s.replica, s.damaged = map[string]causal.Container{}, nil, causal.Replica{}, map[string]bool{}
+	s.rows, s.log, s.replica, s.damaged = map[string]causal.Container{}, nil, new(causal.Replica), map[string]bool{}
 	s.Fill(0, true)
 	x.install(i, false)
 }
@@ -302,7 +219,7 @@ func TestAFillDropsWhatTheSourceKnowsToBeDead(t *testing.T) {
 		s.reap("old")
 	}
 	s := x.stores[2] // restored: the row, and the clock as it was
-	s.replica = causal.Replica{Life: 900, Clock: clock}
+	s.replica = &causal.Replica{Life: 900, Clock: clock}
 	s.rows, s.log = map[string]causal.Container{"old": old}, log
 	x.part(2, 0, true)
 	x.part(2, 1, true)
@@ -416,10 +333,10 @@ func TestAFillFromReplicasThatAreNotWholeNeedsThemAll(t *testing.T) {
 	x.pass(2000)
 	// lost its tail
 	x.stores[1].rows, x.stores[1].log, x.stores[1].replica = map[string]causal.Container{}, nil,
-		causal.Replica{Life: 950}
+		&causal.Replica{Life: 950}
 	x.part(0, 1, true)
 	x.part(0, 2, true)
-	x.pullers[1].restart(x.now, 0)
+	x.pullers[1].Restart(x.now, 0)
 	x.wipe(2)
 	x.pass(3000)
 	if !x.stores[2].replica.Filling {

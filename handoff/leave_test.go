@@ -1,15 +1,19 @@
-package antientropy
+package handoff
 
 import (
+	"fmt"
+	"maps"
+	"slices"
 	"testing"
 
+	"shoal/antientropy"
 	"shoal/causal"
 	"shoal/ring"
 )
 
 // former is a replica without a place, whose only owner has all of it.
 type former struct {
-	*kept
+	*shelf
 	leaver  *Leaver
 	ring    *ring.Map
 	dropped bool
@@ -20,17 +24,35 @@ func (s *former) Drop(...ring.Partition) (bool, error) {
 	return true, nil
 }
 
+func (s *former) Walk(ring.Partition, bool) antientropy.Walk {
+	return &walk{s.shelf, slices.Sorted(maps.Keys(s.rows))}
+}
+
+type walk struct {
+	of   *shelf
+	keys []string
+}
+
+func (w *walk) Next(limit int, fn func(ring.Slot, []byte, causal.Container, error)) (done bool) {
+	for ; limit > 0 && len(w.keys) > 0; limit, w.keys = limit-1, w.keys[1:] {
+		fn(0, []byte(w.keys[0]), w.of.rows[w.keys[0]], nil)
+	}
+	return len(w.keys) == 0
+}
+
 func newFormer(t *testing.T, rows int) *former {
 	const owner, self = 1, 2
-	x := newCircle(t, 2, nil)
-	x.fill(rows)
 	r, err := ring.Found(ring.ClusterID{1}, [32]byte{}, 1, 1, member(owner)).Staged(member(self))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &former{kept: x.stores[0], ring: r}
-	lives := newLives(self, s)
-	lives.install(r)
+	s := &former{shelf: newShelf(10), ring: r}
+	for i := range rows {
+		s.write(fmt.Sprint("k", i))
+	}
+	puller := antientropy.New(antientropy.Config{Self: self}, s)
+	puller.Install(1, r, func(ring.Partition) bool { return true })
+	lives := puller.Lives()
 	lives.Heard(0, owner, causal.Actor(7), &s.replica.Clock, false)
 	s.leaver = NewLeaver(LeaveConfig{Self: self, Every: 100, TickRows: 2}, s, lives,
 		func(ring.Partition, ring.NodeID) bool { return true })

@@ -1,8 +1,9 @@
-package antientropy
+package handoff
 
 import (
 	"slices"
 
+	"shoal/antientropy"
 	"shoal/causal"
 	"shoal/ring"
 )
@@ -10,7 +11,7 @@ import (
 // Hosting keeps the partition replicas of this node.
 type Hosting interface {
 	Replica(p ring.Partition) *causal.Replica
-	// Host is Store's; it makes the replicas that are not there.
+	// Host is antientropy.Store's; it makes the replicas that are not there.
 	Host(g causal.Guest, ps ...ring.Partition) error
 }
 
@@ -75,7 +76,8 @@ const (
 type Mover struct {
 	self     ring.NodeID
 	patience int64 // a node that has just begun finds the others first
-	puller   *Puller
+	store    Hosting
+	puller   *antientropy.Puller
 	leaver   *Leaver
 	ring     *ring.Map
 	since    int64
@@ -85,9 +87,10 @@ type Mover struct {
 }
 
 // NewMover makes a mover without a ring map. patience is in ms.
-func NewMover(self ring.NodeID, patience int64, puller *Puller, leaver *Leaver) *Mover {
+func NewMover(self ring.NodeID, patience int64, store Hosting, puller *antientropy.Puller, leaver *Leaver) *Mover {
 	return &Mover{
-		self: self, patience: patience, puller: puller, leaver: leaver, shared: map[ring.Partition]causal.Clock{},
+		self: self, patience: patience, store: store, puller: puller, leaver: leaver,
+		shared: map[ring.Partition]causal.Clock{},
 	}
 }
 
@@ -102,7 +105,7 @@ func (m *Mover) Install(now int64, r *ring.Map) {
 		if r.Position(p, m.self) < 0 || !shrinks(r, p) {
 			delete(m.shared, p)
 		} else if before == nil || !shrinks(before, p) || len(r.OwnersOf(p)) < len(before.OwnersOf(p)) {
-			if rep := m.puller.store.Replica(p); rep != nil {
+			if rep := m.store.Replica(p); rep != nil {
 				m.shared[p] = rep.Clock.Clone()
 			}
 		}
@@ -152,7 +155,7 @@ func (m *Mover) Next(now int64, busy func() bool) (*ring.Map, Step) {
 	return nil, ""
 }
 
-func (m *Mover) up(id ring.NodeID) bool { return m.puller.up[id] }
+func (m *Mover) up(id ring.NodeID) bool { return m.leaver.up[id] }
 
 // connected reports whether all owners of a partition can be reached.
 func (m *Mover) connected(p ring.Partition) bool {
@@ -171,8 +174,8 @@ func (m *Mover) served(p ring.Partition) bool {
 		if id == m.self || m.ring.Lost(id) {
 			return false
 		}
-		has := m.puller.lives.Durable(p, id)
-		return !m.up(id) || !m.puller.lives.Serves(p, id) || known && (has == nil || !has.Covers(&before))
+		has := m.puller.Lives().Durable(p, id)
+		return !m.up(id) || !m.puller.Lives().Serves(p, id) || known && (has == nil || !has.Covers(&before))
 	})
 }
 

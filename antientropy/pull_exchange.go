@@ -121,7 +121,7 @@ func (m *Puller) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 	}
 	if it.Has(wire.FlagRefused) {
 		if e.extra && (rep.Guest == causal.NoGuest || m.ring.PriorOf(it.Partition, m.cfg.Self) != e.peer) {
-			// no owner is filled from it: it offers its rows, see Leaver
+			// no owner is filled from it: it offers its rows, see handoff.Leaver
 			e.due = now + m.cfg.Every
 			return
 		}
@@ -143,7 +143,7 @@ func (m *Puller) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 	}
 	// nobody compares a guest: a damaged row of it is filled again
 	if !all && rep.Guest != causal.NoGuest && len(m.lags) < maxLags {
-		m.lags = append(m.lags, lag{it.Partition, from})
+		m.lags = append(m.lags, Lag{it.Partition, from})
 		e.due = now + m.cfg.Retry
 		return
 	}

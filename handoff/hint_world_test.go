@@ -1,7 +1,6 @@
 package handoff
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -11,7 +10,7 @@ import (
 	"shoal/wire"
 )
 
-// memory is a Store of one partition's replica and of hints for it.
+// memory is a HintStore of one partition's replica and of hints for it.
 type memory struct {
 	replica *causal.Replica // nil: none
 	synced  causal.Clock
@@ -24,7 +23,7 @@ type memory struct {
 
 func (s *memory) Hint(ref wire.Ref) (causal.Container, error) {
 	if s.damaged[string(ref.Key)] {
-		return causal.Container{}, errors.New("checksum")
+		return causal.Container{}, causal.ErrUnreadable
 	}
 	return s.hints[string(ref.Key)], nil
 }
@@ -83,7 +82,7 @@ func (s *memory) Durable(ring.Partition) *causal.Clock { return &s.synced }
 
 func (s *memory) Row(ref wire.Ref) (causal.Container, error) {
 	if s.damaged[string(ref.Key)] {
-		return causal.Container{}, errors.New("checksum")
+		return causal.Container{}, causal.ErrUnreadable
 	}
 	return s.replica.View(s.rows[string(ref.Key)]), nil
 }
@@ -102,7 +101,7 @@ type world struct {
 	now      int64
 	ring     *ring.Map
 	ids      []ring.NodeID
-	machines []*Machine
+	machines []*Keeper
 	stores   []*memory
 	up       map[[2]int]bool
 	refuses  map[int]bool // writes
@@ -119,7 +118,7 @@ func member(id ring.NodeID) ring.Member {
 	}
 }
 
-func newWorld(t *testing.T, change func(*Config)) *world {
+func newWorld(t *testing.T, change func(*HintConfig)) *world {
 	x := &world{
 		t: t, now: 1_000_000, up: map[[2]int]bool{}, refuses: map[int]bool{}, silent: map[int]bool{},
 		writes: make([]int, 5),
@@ -140,13 +139,13 @@ func newWorld(t *testing.T, change func(*Config)) *world {
 		if i <= c {
 			s.replica = &causal.Replica{Life: causal.Actor(10 + i)}
 		}
-		cfg := Config{
+		cfg := HintConfig{
 			Self: id, Every: 1000, Retry: 100, Timeout: 500, Window: 2, TickRows: 10, MaxPasses: 4, MaxBytes: 1 << 20,
 		}
 		if change != nil {
 			change(&cfg)
 		}
-		m := New(cfg, s)
+		m := NewKeeper(cfg, s)
 		m.Install(x.now, x.ring)
 		x.machines, x.stores = append(x.machines, m), append(x.stores, s)
 	}

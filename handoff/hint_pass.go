@@ -58,12 +58,12 @@ func (x *part) owner(node ring.NodeID) *owner {
 }
 
 // reaches reports whether an owner can be told of the partition's hints.
-func (m *Machine) reaches(p ring.Partition) bool {
+func (m *Keeper) reaches(p ring.Partition) bool {
 	return slices.ContainsFunc(m.ring.OwnersOf(p), func(o ring.NodeID) bool { return o == m.cfg.Self || m.up[o] })
 }
 
 // begin begins the passes that are due, as many as may be under way.
-func (m *Machine) begin(now int64) {
+func (m *Keeper) begin(now int64) {
 	for i := range m.parts {
 		if m.passes >= m.cfg.MaxPasses {
 			return
@@ -110,12 +110,12 @@ func (x *part) asked(node ring.NodeID, id uint64) *owner {
 }
 
 // ask asks an owner what it holds durably.
-func (m *Machine) ask(now int64, x *part, o *owner) {
+func (m *Keeper) ask(now int64, x *part, o *owner) {
 	o.id, o.until = m.id(), now+m.cfg.Timeout
 	m.send(o.node, wire.Item{Kind: wire.ItemDurable, ID: o.id, Partition: x.partition})
 }
 
-func (m *Machine) onAdvert(now int64, from ring.NodeID, it *wire.Item) {
+func (m *Keeper) onAdvert(now int64, from ring.NodeID, it *wire.Item) {
 	i, found := m.find(it.Partition)
 	if !found || it.ID == 0 {
 		return
@@ -146,7 +146,7 @@ func (m *Machine) onAdvert(now int64, from ring.NodeID, it *wire.Item) {
 	m.advance(now, x, m.rows)
 }
 
-func (m *Machine) onAck(now int64, from ring.NodeID, it *wire.Item) {
+func (m *Keeper) onAck(now int64, from ring.NodeID, it *wire.Item) {
 	if it.ID&idBit == 0 { // the coordinator's
 		return
 	}
@@ -162,7 +162,7 @@ func (m *Machine) onAck(now int64, from ring.NodeID, it *wire.Item) {
 }
 
 // land ends a flight. An owner that did not take its hint is left alone for the rest of the pass.
-func (m *Machine) land(i int, taken bool) {
+func (m *Keeper) land(i int, taken bool) {
 	f := m.under[i]
 	m.under = slices.Delete(m.under, i, i+1)
 	t := m.targetOf(f.peer)
@@ -186,7 +186,7 @@ func (m *Machine) land(i int, taken bool) {
 
 // advance goes on with a pass, looking at up to about limit hints, and answers how many are left of that. It stops
 // where an owner has enough under way: the next ones follow its answers.
-func (m *Machine) advance(now int64, x *part, limit int) int {
+func (m *Keeper) advance(now int64, x *part, limit int) int {
 	r := x.pass
 	if !r.began {
 		for i := range r.owners {
@@ -224,7 +224,7 @@ func (m *Machine) advance(now int64, x *part, limit int) int {
 
 // offer does with a hint what there is to do, and reports whether it could: an owner that lacks it may have enough
 // under way.
-func (m *Machine) offer(now int64, x *part, h *hint) bool {
+func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 	r, all := x.pass, true
 	m.lack = m.lack[:0]
 	for i := range r.owners {
@@ -286,7 +286,7 @@ func has(clock *causal.Clock, row causal.Container) bool {
 }
 
 // take merges a hint of a partition that this node has come to own into the own row.
-func (m *Machine) take(p ring.Partition, h *hint) {
+func (m *Keeper) take(p ring.Partition, h *hint) {
 	rep := m.store.Replica(p)
 	if rep == nil || rep.Filling || m.store.Full() || has(&rep.Clock, h.row) {
 		return
@@ -307,7 +307,7 @@ func (m *Machine) take(p ring.Partition, h *hint) {
 }
 
 // end plans the next pass.
-func (m *Machine) end(now int64, x *part) {
+func (m *Keeper) end(now int64, x *part) {
 	r := x.pass
 	x.pass = nil
 	m.passes--

@@ -1,11 +1,12 @@
-package antientropy
+package handoff
 
 import (
 	"fmt"
-	"shoal/ring"
-	"shoal/wire"
 	"slices"
 	"testing"
+
+	"shoal/ring"
+	"shoal/wire"
 )
 
 // Rows are taken in no faster than the pace.

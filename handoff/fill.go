@@ -1,8 +1,9 @@
-package antientropy
+package handoff
 
 import (
 	"slices"
 
+	"shoal/antientropy"
 	"shoal/causal"
 	"shoal/ring"
 	"shoal/wire"
@@ -10,7 +11,7 @@ import (
 
 // FillStore keeps the partition replicas of this node; see coord.Store for the rules.
 type FillStore interface {
-	Store
+	antientropy.Store
 	// Range shows rows as View shows them, in order of ring.Cursor, then key, after the position (first: from the
 	// beginning), up to limit rows or about maxBytes; one row may exceed it. done: there are none behind the last
 	// shown. Nothing shown and not done: the store is getting ready, and is to be asked again in a later Tick. A row
@@ -87,16 +88,25 @@ type fill struct {
 	rows, bytes int64
 }
 
-// Refiller fills replicas from other owners (box REFILL of the design), and hands rows to replicas that are being
-// filled. Rows plus clock of any replica are a complete causal state, and two such states merge exactly: so a fill
-// never replaces, every intermediate state is legal, and a fill that broke off is begun again on what is there.
+// Refiller fills replicas from other owners, and hands rows to replicas that are being filled. Rows plus clock of any
+// replica are a complete causal state, and two such states merge exactly: so a fill never replaces, every intermediate
+// state is legal, and a fill that broke off is begun again on what is there.
+//
+//	D       filling := true, durably; a new life; no read, no write, no place
+//	D -> S  fill{k-th range, after this row}
+//	S       c := my clock now; filled{my life, rows, c, my flushes, my horizon; k = 0: also the log's flushes}
+//	D       our versions that c has and their rows lack go, if S can say why;
+//	        merge their rows by the late-message rule
+//	        after the last range: my clock := my clock + c of range 0, if that covers the last horizon;
+//	        flushes, horizon too
+//	        S whole, or every other owner merged: filling := false, durably; then PULL until whole
 //
 // It begins with what a Puller finds to be behind, and with replicas that the store has marked. It is not safe for
 // concurrent use.
 type Refiller struct {
 	cfg    FillConfig
 	store  FillStore
-	puller *Puller
+	puller *antientropy.Puller
 	ring   *ring.Map
 	up     map[ring.NodeID]bool
 	told   map[ring.NodeID]bool // was told of a fill in this connection
@@ -108,13 +118,13 @@ type Refiller struct {
 	notes  uint64 // of ItemFilling
 	change bool   // what is being filled has changed
 	repeat int64
-	out    []Out
+	out    []wire.Out
 	Stats  FillStats
 }
 
 // NewRefiller makes a refiller without a ring map. It takes its work from the puller and makes that one start over with
 // each replica that was filled.
-func NewRefiller(cfg FillConfig, store FillStore, puller *Puller) *Refiller {
+func NewRefiller(cfg FillConfig, store FillStore, puller *antientropy.Puller) *Refiller {
 	m := &Refiller{
 		cfg: cfg, store: store, puller: puller, rows: cfg.TickRows,
 		up: map[ring.NodeID]bool{}, told: map[ring.NodeID]bool{}, theirs: map[ring.NodeID]*wire.Filling{},
@@ -178,7 +188,7 @@ func (m *Refiller) Behind(now int64, p ring.Partition, peer ring.NodeID) {
 		}
 	}
 	m.Stats.Begun++
-	m.puller.restart(now, p)
+	m.puller.Restart(now, p)
 	m.fills = append(m.fills, &fill{partition: p, wanted: peer, due: now})
 	slices.SortFunc(m.fills, func(a, b *fill) int { return int(a.partition) - int(b.partition) })
 	m.change = true
@@ -201,6 +211,13 @@ func (m *Refiller) Progress() (x FillProgress) {
 		x.Bytes += f.bytes
 	}
 	return x
+}
+
+// Taken is how many rows each replica that is being filled has by now.
+func (m *Refiller) Taken(fn func(p ring.Partition, rows int64)) {
+	for _, f := range m.fills {
+		fn(f.partition, f.rows)
+	}
 }
 
 // Busy reports whether the next Ticks have work to do that waits for no answer.
@@ -238,7 +255,7 @@ func (m *Refiller) Up(now int64, peer ring.NodeID) {
 func (m *Refiller) Down(now int64, peer ring.NodeID) {
 	m.up[peer] = false
 	delete(m.theirs, peer)
-	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
+	m.out = slices.DeleteFunc(m.out, func(o wire.Out) bool { return o.To == peer })
 	for _, f := range m.fills {
 		if f.source == peer {
 			f.drop(now)
@@ -278,10 +295,10 @@ func (m *Refiller) onComing(now int64, from ring.NodeID, it *wire.Item) {
 // Tick takes work from the puller and goes on with the fills, within the budget.
 func (m *Refiller) Tick(now int64) {
 	full := m.store.Full()
-	for _, x := range m.puller.takeLags() {
+	for _, x := range m.puller.TakeLags() {
 		// the next pull finds the others again; till then they serve as they did
 		if len(m.fills) < m.cfg.MaxFills && !full {
-			m.Behind(now, x.partition, x.peer)
+			m.Behind(now, x.Partition, x.Peer)
 		}
 	}
 	if now >= m.repeat {
@@ -323,7 +340,7 @@ func (m *Refiller) Tick(now int64) {
 }
 
 // Outs returns what is to be sent, valid until Reset.
-func (m *Refiller) Outs() []Out { return m.out }
+func (m *Refiller) Outs() []wire.Out { return m.out }
 
 // Reset empties Outs.
 func (m *Refiller) Reset() {
@@ -333,8 +350,7 @@ func (m *Refiller) Reset() {
 
 // note tells the peers what is being filled, when that has changed.
 func (m *Refiller) note() {
-	m.change = m.change || m.puller.seated
-	m.puller.seated = false
+	m.change = m.puller.TakeSeated() || m.change
 	if !m.change || m.ring == nil {
 		return
 	}
@@ -363,7 +379,7 @@ func (m *Refiller) tell(peer ring.NodeID) {
 	list := m.absent()
 	m.notes++
 	m.told[peer] = true
-	m.out = append(m.out, Out{To: peer, Item: wire.FillingItem(m.notes, list)})
+	m.out = append(m.out, wire.Out{To: peer, Item: wire.FillingItem(m.notes, list)})
 }
 
 // drop gives the source up; what was merged stays.
@@ -402,7 +418,7 @@ func (m *Refiller) ask(now int64, f *fill) {
 	}
 	m.nextID++
 	f.id, f.deadline = m.nextID, now+m.patience(now, f)
-	m.out = append(m.out, Out{To: f.source, Item: wire.Item{
+	m.out = append(m.out, wire.Out{To: f.source, Item: wire.Item{
 		Kind: wire.ItemFill, ID: f.id, Digest: f.number, Partition: f.partition, Slot: f.after.Slot, Key: f.after.Key,
 	}})
 }
@@ -411,7 +427,7 @@ func (m *Refiller) ask(now int64, f *fill) {
 // Who is to get a place waits for this replica.
 func (m *Refiller) alone(p ring.Partition) bool {
 	return !slices.ContainsFunc(m.ring.Members, func(x ring.Member) bool {
-		had := (m.ring.Gave(p, x.ID) || m.puller.holds(x.ID, p)) && !m.ring.Coming(p, x.ID)
+		had := (m.ring.Gave(p, x.ID) || m.puller.Holds(x.ID, p)) && !m.ring.Coming(p, x.ID)
 		return x.ID != m.cfg.Self && (m.ring.Position(p, x.ID) >= 0 || had)
 	})
 }
@@ -422,12 +438,17 @@ func (m *Refiller) patience(now int64, f *fill) int64 {
 	return max(m.cfg.Retry<<f.slow, min(now-f.since, m.cfg.Retry*mostPatience))
 }
 
-const mostPatience = 60 // times Retry
+// Bounds of patience.
+const (
+	mostPatience = 60 // times Retry
+	slowMost     = 4  // doublings of Retry for sources that were too slow
+)
 
 // sole reports whether this node is the only owner of a partition, and not just taking that place.
 func (m *Refiller) sole(p ring.Partition) bool {
 	owners := m.ring.OwnersOf(p)
-	return len(owners) == 1 && owners[0] == m.cfg.Self && m.puller.guest(p) == causal.NoGuest
+	rep := m.store.Replica(p)
+	return len(owners) == 1 && owners[0] == m.cfg.Self && (rep == nil || rep.Guest == causal.NoGuest)
 }
 
 // sources are the nodes that a replica is filled from: the owners. An only owner has nobody but those who had a place
@@ -437,7 +458,7 @@ func (m *Refiller) sources(p ring.Partition) (list []ring.NodeID) {
 		return slices.Clone(m.ring.OwnersOf(p))
 	}
 	for _, x := range m.ring.Members {
-		if m.ring.Gave(p, x.ID) || m.puller.holds(x.ID, p) {
+		if m.ring.Gave(p, x.ID) || m.puller.Holds(x.ID, p) {
 			list = append(list, x.ID)
 		}
 	}
@@ -525,7 +546,7 @@ func (m *Refiller) end(now int64, f *fill) {
 		m.Stats.Ended++
 		m.fills = slices.DeleteFunc(m.fills, func(x *fill) bool { return x == f })
 		m.change = true
-		m.puller.restart(now, f.partition)
+		m.puller.Restart(now, f.partition)
 		return
 	}
 	if err := m.store.Fill(f.partition, false); err != nil {
@@ -536,5 +557,5 @@ func (m *Refiller) end(now int64, f *fill) {
 	m.Stats.Ended++
 	m.fills = slices.DeleteFunc(m.fills, func(x *fill) bool { return x == f })
 	m.change = true
-	m.puller.restart(now, f.partition)
+	m.puller.Restart(now, f.partition)
 }

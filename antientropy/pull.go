@@ -102,10 +102,10 @@ type Puller struct {
 	next   int   // where Tick goes on
 	asked  int
 	nextID uint64
-	lags   []lag
+	lags   []Lag
 	theirs map[ring.NodeID]*wire.Filling // replicas without a place that peers hold
 	ready  []ring.Partition              // guests that may take their places: see seat
-	seated bool                          // some did since the Refiller asked
+	seated bool                          // some did: see TakeSeated
 	out    []Out
 	Stats  Stats
 }

@@ -11,10 +11,10 @@ import (
 // A replica is behind another owner when its clock does not cover that one's horizon: it has gone back in time, or the
 // log that would tell it what it lacks was trimmed. Pulls cannot help then: it is filled.
 
-// lag is a replica of this node that is behind a peer's.
-type lag struct {
-	partition ring.Partition
-	peer      ring.NodeID
+// Lag is a replica of this node that is behind a peer's.
+type Lag struct {
+	Partition ring.Partition
+	Peer      ring.NodeID
 }
 
 const maxLags = 64 // the next pull finds again what is beyond
@@ -37,7 +37,7 @@ func (m *Puller) refuse(from ring.NodeID, it *wire.Item, rep *causal.Replica) {
 func (m *Puller) fallBehind(now int64, e *pull, rep *causal.Replica, horizon causal.Vector) {
 	m.Stats.Behind++
 	e.due = now
-	x := lag{e.partition, e.peer}
+	x := Lag{e.partition, e.peer}
 	if rep.Clock.CoversVector(horizon) || slices.Contains(m.lags, x) {
 		return
 	}
@@ -47,15 +47,15 @@ func (m *Puller) fallBehind(now int64, e *pull, rep *causal.Replica, horizon cau
 	}
 }
 
-// takeLags hands out which replicas were found to be behind, each once.
-func (m *Puller) takeLags() []lag {
+// TakeLags hands out which replicas were found to be behind, each once.
+func (m *Puller) TakeLags() []Lag {
 	out := m.lags
 	m.lags = nil
 	return out
 }
 
-// restart makes a replica not whole: it is being filled, or was. What was pulled before counts no more.
-func (m *Puller) restart(now int64, p ring.Partition) {
+// Restart makes a replica not whole: it is being filled, or was. What was pulled before counts no more.
+func (m *Puller) Restart(now int64, p ring.Partition) {
 	if int(p) >= len(m.pulls) {
 		return
 	}

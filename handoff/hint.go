@@ -8,9 +8,9 @@ import (
 	"shoal/wire"
 )
 
-// Store keeps hints, durably with the tick as rows are, and the partition replicas of this node; see coord.Store for
-// the rules.
-type Store interface {
+// HintStore keeps hints, durably with the tick as rows are, and the partition replicas of this node; see coord.Store
+// for the rules.
+type HintStore interface {
 	// Hint is what is kept of a key, the zero Container when nothing is; an error when it is unreadable.
 	Hint(ref wire.Ref) (causal.Container, error)
 	// PutHint stores what is kept of a key; the zero Container deletes it.
@@ -35,8 +35,8 @@ type Store interface {
 	Put(ref wire.Ref, row causal.Container, dots []causal.Dot)
 }
 
-// Config is in milliseconds, bytes and counts.
-type Config struct {
+// HintConfig is in milliseconds, bytes and counts.
+type HintConfig struct {
 	Self ring.NodeID
 	// a partition's hints are gone through this often; while that does nothing, ever less: see quietMost
 	Every int64
@@ -50,8 +50,8 @@ type Config struct {
 	MaxBytes  int64 // hints beyond this are refused; what is kept is never dropped to make room
 }
 
-// Stats counts since the machine was made.
-type Stats struct {
+// HintStats counts since the machine was made.
+type HintStats struct {
 	Taken      uint64 // hints taken from coordinators
 	Refused    uint64 // hints refused: no room, an owner ourselves, or unreadable
 	Replayed   uint64 // copies that an owner acknowledged
@@ -65,10 +65,27 @@ type Stats struct {
 // quietMost bounds how rare passes become that find nothing to do.
 const quietMost = 3
 
-// Machine is both sides of the handoff for one node. It is not safe for concurrent use.
-type Machine struct {
-	cfg    Config
-	store  Store
+// Keeper keeps hints, the copies that a sloppy quorum gives to nodes which are no owners, and hands them over.
+//
+// A hint names a partition and a key, not a node: who is to have it is looked up in the ring map of the day. It is
+// offered to every owner that lacks it, as a write that the late-message rule judges like any other late message, and
+// deleted only when the durable clocks of all owners, heard in the connections that stand, contain the dot of each of
+// its versions. An acknowledgement deletes nothing: it says what an owner holds, not what a power cut leaves there, and
+// of one owner only.
+//
+//	F -> O  durable{id, partition}, to each owner that can be reached
+//	O       advert{id, life, the clock as of the last fsync}; refused where O is no owner by its map, or being filled
+//	F       for each hint of the partition, in order: all owners' clocks have it: delete it; else a write{id} to each
+//	        that lacks it, few under way to one owner at a time
+//	O       ack{id}, by the coordinator of writes, which takes the write in
+//
+// Every owner answers durable, and every node keeps hints: the machine is both sides. A pass over a partition's hints
+// is made on a timer, at the start, and when an owner comes up.
+//
+// A Keeper is not safe for concurrent use.
+type Keeper struct {
+	cfg    HintConfig
+	store  HintStore
 	ring   *ring.Map
 	up     map[ring.NodeID]bool
 	parts  []*part // with hints, in order
@@ -81,7 +98,7 @@ type Machine struct {
 	lack   []*owner
 	target map[ring.NodeID]*Target
 	out    []wire.Out
-	Stats  Stats
+	Stats  HintStats
 }
 
 // flight is a hint on its way to an owner.
@@ -103,18 +120,18 @@ type hint struct {
 // idBit marks the ids of this package's questions: the coordinator of the same node numbers its own without it.
 const idBit = 1 << 63
 
-// New makes a machine without a ring map: it refuses every hint until Install.
-func New(cfg Config, store Store) *Machine {
-	return &Machine{
+// NewKeeper makes a keeper without a ring map: it refuses every hint until Install.
+func NewKeeper(cfg HintConfig, store HintStore) *Keeper {
+	return &Keeper{
 		cfg: cfg, store: store, rows: cfg.TickRows, up: map[ring.NodeID]bool{}, target: map[ring.NodeID]*Target{},
 	}
 }
 
 // Pace makes each Tick and Step do only share parts in of of its full work.
-func (m *Machine) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
+func (m *Keeper) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
 
 // Install makes r the ring map. All hints that there are will be offered to the owners that it names.
-func (m *Machine) Install(now int64, r *ring.Map) {
+func (m *Keeper) Install(now int64, r *ring.Map) {
 	m.ring, m.under, m.passes, m.next = r, nil, 0, 0
 	m.parts = m.parts[:0]
 	for _, p := range m.store.HintParts() {
@@ -126,17 +143,17 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 }
 
 // Held reports whether a hint of the partition is kept here.
-func (m *Machine) Held(p ring.Partition) bool { return m.store.HintCount(p) > 0 }
+func (m *Keeper) Held(p ring.Partition) bool { return m.store.HintCount(p) > 0 }
 
 // Busy reports whether the next Ticks have work to do.
-func (m *Machine) Busy(now int64) bool {
+func (m *Keeper) Busy(now int64) bool {
 	return m.passes > 0 || slices.ContainsFunc(m.parts, func(x *part) bool {
 		return now >= x.due && m.reaches(x.partition)
 	})
 }
 
 // Up says that the connection to a peer stands: what it may lack is offered at once.
-func (m *Machine) Up(now int64, peer ring.NodeID) {
+func (m *Keeper) Up(now int64, peer ring.NodeID) {
 	m.up[peer] = true
 	if m.ring == nil {
 		return
@@ -158,7 +175,7 @@ func (m *Machine) Up(now int64, peer ring.NodeID) {
 
 // Down says that the connection is gone. Nothing of it may reach the next: what the peer said of its clock is
 // forgotten, since a power cut may have taken it back to an older one.
-func (m *Machine) Down(now int64, peer ring.NodeID) {
+func (m *Keeper) Down(now int64, peer ring.NodeID) {
 	m.up[peer] = false
 	m.out = slices.DeleteFunc(m.out, func(o wire.Out) bool { return o.To == peer })
 	for i := 0; i < len(m.under); {
@@ -177,7 +194,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 }
 
 // Step takes in items of a peer; those it has no part in are ignored.
-func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Item) {
+func (m *Keeper) Step(now int64, from ring.NodeID, items []wire.Item) {
 	for i := range items {
 		switch it := &items[i]; it.Kind {
 		case wire.ItemHint, wire.ItemHintAll:
@@ -193,7 +210,7 @@ func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Item) {
 }
 
 // Tick begins the passes that are due and goes on with those under way.
-func (m *Machine) Tick(now int64) {
+func (m *Keeper) Tick(now int64) {
 	if len(m.parts) == 0 {
 		return
 	}
@@ -220,19 +237,19 @@ func (m *Machine) Tick(now int64) {
 }
 
 // Outs returns what is to be sent, valid until Reset.
-func (m *Machine) Outs() []wire.Out { return m.out }
+func (m *Keeper) Outs() []wire.Out { return m.out }
 
 // Reset empties Outs.
-func (m *Machine) Reset() {
+func (m *Keeper) Reset() {
 	clear(m.out)
 	m.out = m.out[:0]
 }
 
-func (m *Machine) send(to ring.NodeID, it wire.Item) {
+func (m *Keeper) send(to ring.NodeID, it wire.Item) {
 	m.out = append(m.out, wire.Out{To: to, Item: it})
 }
 
-func (m *Machine) id() uint64 {
+func (m *Keeper) id() uint64 {
 	m.nextID++
 	return m.nextID | idBit
 }

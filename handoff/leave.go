@@ -1,8 +1,9 @@
-package antientropy
+package handoff
 
 import (
 	"slices"
 
+	"shoal/antientropy"
 	"shoal/causal"
 	"shoal/ring"
 	"shoal/wire"
@@ -11,7 +12,7 @@ import (
 // Leavings is where replicas stand whose place another node has.
 type Leavings interface {
 	Replica(p ring.Partition) *causal.Replica
-	Walk(p ring.Partition, deep bool) Walk
+	Walk(p ring.Partition, deep bool) antientropy.Walk
 	Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error
 	// Drop deletes replicas, durably. One that is made later starts over. not: it cannot be done at the moment.
 	Drop(ps ...ring.Partition) (done bool, err error)
@@ -32,7 +33,7 @@ type LeaveConfig struct {
 type Leaver struct {
 	cfg      LeaveConfig
 	store    Leavings
-	lives    *Lives
+	lives    *antientropy.Lives
 	compared func(p ring.Partition, owner ring.NodeID) bool
 	ring     *ring.Map
 	up       map[ring.NodeID]bool
@@ -41,14 +42,14 @@ type Leaver struct {
 	number   uint64
 	since    map[ring.Partition]int64 // when the place was lost, or this node began
 	offers   []*offer                 // one for a partition at most
-	out      []Out
+	out      []wire.Out
 	Dropped  int // replicas deleted
 }
 
 // offer is a walk over a replica for what its owners lack.
 type offer struct {
 	partition ring.Partition
-	walk      Walk
+	walk      antientropy.Walk
 	owners    []lacking
 	had       causal.Clock // the replica's own when the walk began
 	all       bool         // so far nobody lacks anything
@@ -62,7 +63,7 @@ type lacking struct {
 
 // NewLeaver makes a leaver without a ring map. compared is Comparer's.
 func NewLeaver(
-	cfg LeaveConfig, store Leavings, lives *Lives, compared func(p ring.Partition, owner ring.NodeID) bool,
+	cfg LeaveConfig, store Leavings, lives *antientropy.Lives, compared func(p ring.Partition, owner ring.NodeID) bool,
 ) *Leaver {
 	return &Leaver{
 		cfg: cfg, store: store, lives: lives, compared: compared, rows: cfg.TickRows,
@@ -174,7 +175,7 @@ func (m *Leaver) tell(list []ring.Partition) {
 		if m.up[x.ID] {
 			it := wire.FillingItem(m.number, list)
 			it.Kind = wire.ItemFormer
-			m.out = append(m.out, Out{To: x.ID, Item: it})
+			m.out = append(m.out, wire.Out{To: x.ID, Item: it})
 		}
 	}
 }
@@ -195,7 +196,7 @@ func (m *Leaver) begin(p ring.Partition) *offer {
 			l.keys[string(e.Key)] = true
 			if e.Dropped != nil {
 				o.all = false
-				m.out = append(m.out, Out{
+				m.out = append(m.out, wire.Out{
 					To:   id,
 					Item: wire.Item{Kind: wire.ItemFlush, Partition: p, Life: life, Dot: e.Dot, Clock: e.Dropped},
 				})
@@ -229,7 +230,7 @@ func (m *Leaver) goOn(o *offer, limit int) int {
 			}
 			if slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return !l.clock.Contains(v.Dot) }) {
 				o.all = false
-				m.out = append(m.out, Out{To: l.owner, Item: wire.Item{
+				m.out = append(m.out, wire.Out{To: l.owner, Item: wire.Item{
 					Kind: wire.ItemWrite, Partition: o.partition, Slot: s, Key: slices.Clone(key), Life: rep.Life,
 					Row: cloneRow(row),
 				}})
@@ -248,14 +249,14 @@ func (m *Leaver) Up(now int64, peer ring.NodeID) { m.up[peer], m.due = true, now
 // Down says that the connection to a peer is gone.
 func (m *Leaver) Down(_ int64, peer ring.NodeID) {
 	m.up[peer] = false
-	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
+	m.out = slices.DeleteFunc(m.out, func(o wire.Out) bool { return o.To == peer })
 }
 
 // Step has no part in any item.
 func (m *Leaver) Step(int64, ring.NodeID, []wire.Item) {}
 
 // Outs returns what is to be sent, valid until Reset.
-func (m *Leaver) Outs() []Out { return m.out }
+func (m *Leaver) Outs() []wire.Out { return m.out }
 
 // Reset empties Outs.
 func (m *Leaver) Reset() {

@@ -1,4 +1,4 @@
-package antientropy
+package handoff
 
 import (
 	"slices"
@@ -36,7 +36,7 @@ func (m *Mover) Waits(fills *Refiller) (list []Wait) {
 	}
 	for i := range m.ring.Q {
 		p := ring.Partition(i)
-		rep := m.puller.store.Replica(p)
+		rep := m.store.Replica(p)
 		switch {
 		case m.ring.Concerns(p, m.self) && rep != nil && rep.Guest != causal.NoGuest:
 			list = append(list, m.comes(p, rep, fills))
@@ -60,37 +60,23 @@ func (m *Mover) comes(p ring.Partition, rep *causal.Replica, fills *Refiller) Wa
 		return Wait{p, Queued, 0}
 	}
 	if m.ring.Position(p, m.self) >= 0 {
-		return Wait{p, Handover, m.silent(p)}
+		return Wait{p, Handover, m.puller.Awaited(p)}
 	}
 	from := m.ring.Gives(p, m.self)
 	if m.puller.Near(p, from) {
 		return Wait{p, Near, 0}
 	}
-	if x := m.silent(p); x != 0 {
+	if x := m.puller.Awaited(p); x != 0 {
 		return Wait{p, Lagging, x}
 	}
 	return Wait{p, Crowded, 0}
-}
-
-// silent is an owner, or a former one, whose word is missing. One that cannot be reached comes first.
-func (m *Mover) silent(p ring.Partition) (id ring.NodeID) {
-	for i := range m.puller.pulls[p] {
-		e := &m.puller.pulls[p][i]
-		if e.extra && e.peer != m.ring.PriorOf(p, m.self) || e.pulled && e.current && e.close && m.up(e.peer) {
-			continue
-		}
-		if id == 0 || !m.up(e.peer) {
-			id = e.peer
-		}
-	}
-	return id
 }
 
 // unproven is an owner that has not shown yet that it has all that a former replica has. One that cannot be reached
 // comes first.
 func (m *Mover) unproven(p ring.Partition) (id ring.NodeID) {
 	for _, x := range m.ring.OwnersOf(p) {
-		if m.up(x) && m.puller.lives.Serves(p, x) && m.leaver.compared(p, x) {
+		if m.up(x) && m.puller.Lives().Serves(p, x) && m.leaver.compared(p, x) {
 			continue
 		}
 		if id == 0 || !m.up(x) {
@@ -98,11 +84,4 @@ func (m *Mover) unproven(p ring.Partition) (id ring.NodeID) {
 		}
 	}
 	return id
-}
-
-// Taken is how many rows each replica that is being filled has by now.
-func (m *Refiller) Taken(fn func(p ring.Partition, rows int64)) {
-	for _, f := range m.fills {
-		fn(f.partition, f.rows)
-	}
 }

@@ -1,0 +1,138 @@
+package handoff
+
+import (
+	"slices"
+
+	"shoal/causal"
+	"shoal/ring"
+	"shoal/wire"
+)
+
+// shelf is memory with a log, as pulls, fills and offers need it. All keys are in slot 0.
+type shelf struct {
+	memory
+	log    []wire.LogEntry
+	fills  []bool
+	lives  causal.Actor
+	adopts int
+	ranges int
+}
+
+func newShelf(life causal.Actor) *shelf {
+	return &shelf{lives: life, memory: memory{
+		replica: &causal.Replica{Life: life}, rows: map[string]causal.Container{}, damaged: map[string]bool{},
+	}}
+}
+
+func (s *shelf) Range(
+	_ ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
+	fn func(ring.Slot, []byte, causal.Container, error),
+) (bool, error) {
+	if s.ranges++; s.ranges%3 == 1 { // it is getting ready
+		return false, nil
+	}
+	var keys []string
+	for key := range s.rows {
+		if first || inOrder(key, string(after.Key)) > 0 {
+			keys = append(keys, key)
+		}
+	}
+	slices.SortFunc(keys, inOrder)
+	for i, key := range keys {
+		if i == limit {
+			return false, nil
+		}
+		row, err := s.Row(wire.Ref{Key: []byte(key)})
+		fn(0, []byte(key), row, err)
+	}
+	return true, nil
+}
+
+func inOrder(a, b string) int { return nameOf(0, []byte(a)).compare(nameOf(0, []byte(b))) }
+
+// firstRead is the one of "a" and "b" that a range shows first.
+var firstRead = slices.MinFunc([]string{"a", "b"}, inOrder)
+
+func (s *shelf) Adopt(_ ring.Partition, clock, flushed *causal.Clock, horizon causal.Vector) {
+	s.adopts++
+	s.replica.Clock.Union(clock)
+	s.replica.Flushed.Union(flushed)
+	s.replica.Horizon = s.replica.Horizon.Join(horizon)
+}
+
+func (s *shelf) Fill(_ ring.Partition, on bool) error {
+	s.fills = append(s.fills, on)
+	s.lives++
+	s.replica.Filling, s.replica.Life, s.replica.Seq = on, s.lives, 0
+	return nil
+}
+
+func (s *shelf) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+	delete(s.damaged, string(ref.Key))
+	s.rows[string(ref.Key)] = row
+	s.Mark(ref, dots)
+}
+
+func (s *shelf) Look(ref wire.Ref) (causal.Container, error) { return s.Row(ref) }
+
+func (s *shelf) Durable(ring.Partition) *causal.Clock { return &s.replica.Clock }
+
+func (s *shelf) Mark(ref wire.Ref, dots []causal.Dot) {
+	s.replica.Mark(dots)
+	for _, d := range dots {
+		s.log = append(s.log, wire.LogEntry{Dot: d, Slot: ref.Slot, Key: ref.Key})
+	}
+}
+
+func (s *shelf) Flush(_ ring.Partition, dot causal.Dot, dropped *causal.Clock) {
+	s.replica.Flush(dropped)
+	s.replica.Mark([]causal.Dot{dot})
+	s.log = append(s.log, wire.LogEntry{Dot: dot, Dropped: dropped})
+}
+
+func (s *shelf) Host(g causal.Guest, _ ...ring.Partition) error {
+	s.replica.Guest, s.replica.Filling = g, g != causal.NoGuest
+	return nil
+}
+
+func (s *shelf) AdoptClock(_ ring.Partition, c *causal.Clock) { s.replica.Clock.Union(c) }
+
+func (s *shelf) Log(_ ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error {
+	slices.SortFunc(s.log, func(x, y wire.LogEntry) int { return x.Dot.Compare(y.Dot) })
+	for _, e := range s.log {
+		if !lacks.Contains(e.Dot) && !fn(e) {
+			break
+		}
+	}
+	return nil
+}
+
+// write is a plain SET of this replica.
+func (s *shelf) write(key string) causal.Dot {
+	return s.replace(key, causal.Version{Kind: causal.KindString, Payload: []byte(key)})
+}
+
+func (s *shelf) delete(key string) causal.Dot { return s.replace(key, causal.Version{}) }
+
+func (s *shelf) replace(key string, v causal.Version) causal.Dot {
+	row := s.rows[key]
+	v.Dot = s.replica.Next()
+	s.Put(wire.Ref{Key: []byte(key)}, row.Discard(row.Context()).Add(v), []causal.Dot{v.Dot})
+	return v.Dot
+}
+
+// trim is what a log at its cap does.
+func (s *shelf) trim() {
+	var to causal.Vector
+	for _, e := range s.replica.Clock.Entries() {
+		to = to.With(causal.Dot{Actor: e.Actor, Seq: e.Base})
+	}
+	s.replica.Horizon = s.replica.Horizon.Join(to)
+	s.log = slices.DeleteFunc(s.log, func(e wire.LogEntry) bool { return to.Covers(e.Dot) })
+}
+
+// reap takes a row away that every owner is said to have.
+func (s *shelf) reap(key string) {
+	s.replica.Horizon = s.replica.Horizon.Join(s.rows[key].Vector)
+	delete(s.rows, key)
+}
