@@ -43,7 +43,7 @@ func writeWords(w *Writer, prefix string, words []string) {
 // writeKeySpecs writes where the keys are: from FirstKey on, to a last one given relative to the first, or to the end;
 // and those that are counted.
 func writeKeySpecs(w *Writer, c *Command) {
-	counted, flags := 0, c.Help.KeyFlags
+	counted, flags, other := 0, c.Help.KeyFlags, c.Help.OtherKeyFlags
 	if c.Data != nil {
 		counted = c.Data.Keys.Counted
 	}
@@ -53,14 +53,19 @@ func writeKeySpecs(w *Writer, c *Command) {
 		return
 	case c.FirstKey == 0:
 		w.Set(1)
-	case counted == 0:
+	case counted == 0 && (other == nil || c.LastKey == c.FirstKey):
 		w.Set(1)
-		writeKeyRange(w, c, flags)
+		writeKeyRange(w, flags, c.FirstKey, c.LastKey, c.KeyStep)
+		return
+	case counted == 0:
+		w.Set(2)
+		writeKeyRange(w, flags, c.FirstKey, c.FirstKey, c.KeyStep)
+		writeKeyRange(w, other, c.FirstKey+1, c.LastKey, c.KeyStep)
 		return
 	default:
 		w.Set(2)
-		writeKeyRange(w, c, flags)
-		flags = []string{"RO", "access"} // the sources of a command that stores
+		writeKeyRange(w, flags, c.FirstKey, c.LastKey, c.KeyStep)
+		flags = other
 	}
 	writeKeySpec(w, flags, counted, "keynum")
 	w.Map(3)
@@ -69,15 +74,14 @@ func writeKeySpecs(w *Writer, c *Command) {
 	writeNumber(w, "keystep", 1)
 }
 
-func writeKeyRange(w *Writer, c *Command, flags []string) {
-	last := c.LastKey
+func writeKeyRange(w *Writer, flags []string, first, last, step int) {
 	if last > 0 {
-		last -= c.FirstKey
+		last -= first
 	}
-	writeKeySpec(w, flags, c.FirstKey, "range")
+	writeKeySpec(w, flags, first, "range")
 	w.Map(3)
 	writeNumber(w, "lastkey", last)
-	writeNumber(w, "keystep", c.KeyStep)
+	writeNumber(w, "keystep", step)
 	writeNumber(w, "limit", 0)
 }
 

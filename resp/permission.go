@@ -169,36 +169,11 @@ func (u *Users) callOf(cmd *Command, args [][]byte) acl.Call {
 	return call
 }
 
-// accesses are what commands do to their first key and to the others, where these differ.
-var accesses = func() map[string][2]acl.Access {
-	const both = acl.Read | acl.Write
-	m := map[string][2]acl.Access{"pfmerge": {both, acl.Read}}
-	for access, names := range map[[2]acl.Access][]string{
-		{acl.Write, acl.Read}: {"bitop", "geosearchstore", "sdiffstore", "sinterstore", "sunionstore", "zdiffstore",
-			"zinterstore", "zrangestore", "zunionstore"},
-		{both, acl.Write}:     {"blmove", "brpoplpush", "lmove", "rename", "renamenx", "rpoplpush", "smove"},
-		{acl.Read, acl.Write}: {"copy", "georadius", "georadiusbymember", "sort"},
-	} {
-		for _, name := range names {
-			m[name] = access
-		}
-	}
-	return m
-}()
-
 // accessOf is what a call does to its first key and to the others.
 func accessOf(cmd *Command, args [][]byte) [2]acl.Access {
-	if a, ok := accesses[cmd.FullName()]; ok {
-		return a
-	}
-	access := acl.Access(0)
-	for _, flag := range cmd.Help.KeyFlags {
-		switch flag {
-		case "access":
-			access |= acl.Read
-		case "insert", "delete", "update":
-			access |= acl.Write
-		}
+	access := accessBy(cmd.Help.KeyFlags)
+	if other := cmd.Help.OtherKeyFlags; other != nil {
+		return [2]acl.Access{access, accessBy(other)}
 	}
 	switch {
 	case cmd.Name == "set" && !slices.ContainsFunc(args[min(3, len(args)):], func(arg []byte) bool {
@@ -211,6 +186,19 @@ func accessOf(cmd *Command, args [][]byte) [2]acl.Access {
 		access = acl.Read
 	}
 	return [2]acl.Access{access, access}
+}
+
+// accessBy is the access that the flags of a key specification ask for.
+func accessBy(flags []string) (access acl.Access) {
+	for _, flag := range flags {
+		switch flag {
+		case "access":
+			access |= acl.Read
+		case "insert", "delete", "update":
+			access |= acl.Write
+		}
+	}
+	return access
 }
 
 // onlyGets reports whether the operations of a BITFIELD change nothing.

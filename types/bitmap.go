@@ -44,7 +44,7 @@ var bitmapCommands = []*Command{
 		Across: bitOp, Help: Help{
 			Summary: "Combines the bits of strings and stores the result", Since: "2.6.0", Group: groupBitmap,
 			Complexity: perByte,
-			ACL:        aclBitmap, KeyFlags: keyOverwrite,
+			ACL:        aclBitmap, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: []Argument{text("operation"), {Name: "destkey", Kind: "key"}, argKeys}}},
 }
 

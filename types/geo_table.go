@@ -44,7 +44,7 @@ var geoCommands = []*Command{
 		Across: geoStore(searchKind{stores: true}), Help: Help{
 			Summary: "Stores the members within a circle or a box in another key", Since: "6.2.0", Group: groupGeo,
 			Complexity: perRange,
-			ACL:        aclGeo, KeyFlags: keyOverwrite,
+			ACL:        aclGeo, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: slices.Concat([]Argument{{Name: "destination", Kind: "key"}, {Name: "source", Kind: "key"}},
 				argsArea, argsOrder,
 				[]Argument{optional(Token("storedist", "STOREDIST"))})}},
@@ -52,14 +52,14 @@ var geoCommands = []*Command{
 		Across: geoStore(searchKind{from: fromPlace, stores: true}), Help: Help{
 			Summary: "Returns or stores the members within a circle around a place", Since: "3.2.0", Group: groupGeo,
 			Complexity: perRange,
-			ACL:        aclGeo, KeyFlags: keyRead,
+			ACL:        aclGeo, KeyFlags: keyRead, OtherKeyFlags: keyOverwrite,
 			Args: slices.Concat([]Argument{argKey, double("longitude"), double("latitude"), double("radius"), argUnit},
 				argsFound, argsStore)}},
 	{Name: "georadiusbymember", Code: 289 | Writes, Arity: -5, Flags: Stores | Grows | Returns, Keys: keyAndStore,
 		Across: geoStore(searchKind{from: fromMember, stores: true}), Help: Help{
 			Summary: "Returns or stores the members within a circle around a member", Since: "3.2.0", Group: groupGeo,
 			Complexity: perRange,
-			ACL:        aclGeo, KeyFlags: keyRead,
+			ACL:        aclGeo, KeyFlags: keyRead, OtherKeyFlags: keyOverwrite,
 			Args: slices.Concat([]Argument{argKey, argMember, double("radius"), argUnit}, argsFound, argsStore)}},
 }
 

@@ -7,7 +7,9 @@ type Help struct {
 	ACL      []string // categories that do not follow from the flags
 	Tips     []string // advice for cluster clients and proxies
 	KeyFlags []string // what the command does with its keys, in the words of Redis's key specifications
-	Args     []Argument
+	// what it does with the keys behind the first, if that is something else: a user's rights to each follow from these
+	OtherKeyFlags []string
+	Args          []Argument
 }
 
 // Argument is an entry of COMMAND DOCS' "arguments".

@@ -15,7 +15,8 @@ var hyperLogLogCommands = []*Command{
 	{Name: "pfmerge", Code: 306 | Writes, Arity: -2, Flags: Grows, Keys: allKeys, Across: hyperLogLogMerge, Help: Help{
 		Summary: "Adds to a HyperLogLog what was added to others", Since: "2.8.9", Group: groupHyperLogLog,
 		Complexity: perKey,
-		ACL:        aclHyperLogLog, KeyFlags: keyInsert, Args: []Argument{
+		ACL:        aclHyperLogLog, KeyFlags: []string{"RW", "access", "insert"}, OtherKeyFlags: keyRead,
+		Args: []Argument{
 			{Name: "destkey", Kind: "key"}, {Name: "sourcekey", Kind: "key", Flags: []string{"multiple"}},
 		}}},
 }

@@ -70,11 +70,13 @@ var listCommands = []*Command{
 	{Name: "lmove", Code: 254 | Writes, Arity: 5, Flags: Grows, Keys: twoKeys, Across: listMove, Help: Help{
 		Summary: "Moves an item from an end of a list to an end of another and returns it", Since: "6.2.0",
 		Group: groupList, Complexity: perElement,
-		ACL: aclList, KeyFlags: keyPop, Args: []Argument{argSource, argDestination, argFrom, argTo}}},
+		ACL: aclList, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
+		Args: []Argument{argSource, argDestination, argFrom, argTo}}},
 	{Name: "rpoplpush", Code: 255 | Writes, Arity: 3, Flags: Grows, Keys: twoKeys, Across: listRotate, Help: Help{
 		Summary: "Moves the last item of a list to the front of another and returns it", Since: "1.2.0",
 		Group: groupList, Complexity: perElement,
-		ACL: aclList, KeyFlags: keyPop, Args: []Argument{argSource, argDestination}}},
+		ACL: aclList, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
+		Args: []Argument{argSource, argDestination}}},
 	{Name: "lmpop", Code: 256 | Writes, Arity: -4, Flags: Returns, Keys: Keys{Counted: 1}, Across: listTake, Help: Help{
 		Summary: "Removes items from an end of the first list that is there and returns them", Since: "7.0.0",
 		Group: groupList, Complexity: perElement,
@@ -99,13 +101,14 @@ var listCommands = []*Command{
 		Wait: waitsForSource, Help: Help{
 			Summary: "Moves an item from an end of a list to an end of another, or waits for one, and returns it",
 			Since:   "6.2.0", Group: groupList, Complexity: perElement,
-			ACL: aclBlockingList, KeyFlags: keyPop,
+			ACL: aclBlockingList, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
 			Args: []Argument{argSource, argDestination, argFrom, argTo, argTimeout}}},
 	{Name: "brpoplpush", Code: 261 | Writes, Arity: 4, Flags: Grows, Keys: twoKeys, Across: listBlockMove,
 		Wait: waitsForSource, Help: Help{
 			Summary: "Moves the last item of a list to the front of another, or waits for one, and returns it",
 			Since:   "2.2.0", Group: groupList, Complexity: perElement,
-			ACL: aclBlockingList, KeyFlags: keyPop, Args: []Argument{argSource, argDestination, argTimeout}}},
+			ACL: aclBlockingList, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
+			Args: []Argument{argSource, argDestination, argTimeout}}},
 }
 
 const groupList = "list"

@@ -25,7 +25,7 @@ var setCommands = []*Command{
 
 	{Name: "smove", Code: 169 | Writes, Arity: 4, Flags: Fast, Keys: twoKeys, Across: setMove, Help: Help{
 		Summary: "Takes a member from one set to another", Since: "1.0.0", Group: groupSet, Complexity: perElement,
-		ACL: aclSet, KeyFlags: keyPop,
+		ACL: aclSet, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
 		Args: []Argument{{Name: "source", Kind: "key"}, {Name: "destination", Kind: "key"}, argMember}}},
 	{Name: "sinter", Code: 170, Arity: -2, Flags: Returns, Keys: allKeys, Across: joinSets(intersect),
 		Help: helpJoin("Returns the members that all of some sets have", "1.0.0")},
@@ -70,6 +70,6 @@ func helpJoin(summary, since string) Help {
 
 func helpStore(summary string) Help {
 	return Help{Summary: summary, Since: "1.0.0", Group: groupSet, Complexity: perElement, ACL: aclSet,
-		KeyFlags: keyOverwrite,
-		Args:     []Argument{{Name: "destination", Kind: "key"}, argKeys}}
+		KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
+		Args: []Argument{{Name: "destination", Kind: "key"}, argKeys}}
 }

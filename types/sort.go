@@ -13,7 +13,7 @@ var sortCommands = []*Command{
 		Keys: Keys{First: 1, Last: 1, Step: 1, Behind: "store"}, Across: sortElements(false), Help: Help{
 			Summary: "Returns or stores the elements of a list, a set or a sorted set in order", Since: "1.0.0",
 			Group: groupGeneric, Complexity: perRange,
-			ACL: aclSort, KeyFlags: keyRead,
+			ACL: aclSort, KeyFlags: keyRead, OtherKeyFlags: keyOverwrite,
 			Args: append(argsSort[:len(argsSort):len(argsSort)], Argument{
 				Name: "destination", Kind: "key", Token: "STORE", Flags: []string{"optional"},
 			})}},

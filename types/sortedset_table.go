@@ -127,7 +127,7 @@ var sortedSetCommands = []*Command{
 		Across: sortedSetRangeStore, Help: Help{
 			Summary: "Stores members of a sorted set in another key", Since: "6.2.0", Group: groupSortedSet,
 			Complexity: perRange,
-			ACL:        aclSortedSet, KeyFlags: keyOverwrite,
+			ACL:        aclSortedSet, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: []Argument{{Name: "dst", Kind: "key"}, {Name: "src", Kind: "key"}, text("min"), text("max"),
 				argSortBy, optional(Token("rev", "REV")), argLimit}}},
 	{Name: "zunion", Code: 216, Arity: -3, Flags: Returns, Keys: countedKeys,
@@ -162,21 +162,22 @@ var sortedSetCommands = []*Command{
 		Across: sortedSetJoin(joining{does: joinUnion, stores: true}), Help: Help{
 			Summary: "Stores the members of any of several sorted sets", Since: "2.0.0", Group: groupSortedSet,
 			Complexity: perRange,
-			ACL:        aclSortedSet, KeyFlags: keyOverwrite,
+			ACL:        aclSortedSet, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: slices.Concat(argsTarget, argsCounted, argsWeights)}},
 	{Name: "zinterstore", Code: 221 | Writes, Arity: -4, Flags: Stores | Grows, Keys: targetAndCounted,
 		Across: sortedSetJoin(joining{does: joinInter, stores: true}), Help: Help{
 			Summary: "Stores the members that several sorted sets have in common", Since: "2.0.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
-			ACL:        aclSortedSet, KeyFlags: keyOverwrite,
+			ACL:        aclSortedSet, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: slices.Concat(argsTarget, argsCounted, argsWeights)}},
 	{Name: "zdiffstore", Code: 222 | Writes, Arity: -4, Flags: Stores | Grows, Keys: targetAndCounted,
 		Across: sortedSetJoin(joining{does: joinDiff, stores: true}), Help: Help{
 			Summary: "Stores the members of a sorted set that others do not have", Since: "6.2.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
-			ACL:        aclSortedSet, KeyFlags: keyOverwrite, Args: slices.Concat(argsTarget, argsCounted)}},
+			ACL:        aclSortedSet, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
+			Args: slices.Concat(argsTarget, argsCounted)}},
 	{Name: "zmpop", Code: 223 | Writes, Arity: -4, Flags: Returns, Keys: countedKeys, Across: sortedSetTake, Help: Help{
 		Summary: "Removes members from the first of several sorted sets that has any, and returns them", Since: "7.0.0",
 		Group: groupSortedSet, Complexity: perRange,

@@ -1,0 +1,21 @@
+package resp
+
+import (
+	"testing"
+
+	"shoal/acl"
+	"shoal/types"
+)
+
+// A command that stores must not let who may only write read its sources, nor who may only read write its target.
+func TestACommandThatStoresReadsOneKeyAndWritesAnother(t *testing.T) {
+	for _, cmd := range types.Commands {
+		if cmd.Flags&types.Stores == 0 {
+			continue
+		}
+		first, others := accessBy(cmd.Help.KeyFlags), accessBy(cmd.Help.OtherKeyFlags)
+		if first == others || first|others != acl.Read|acl.Write {
+			t.Errorf("%s has access %v to its first key and %v to the others", cmd.Name, first, others)
+		}
+	}
+}
