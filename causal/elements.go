@@ -355,14 +355,6 @@ func (e *Elements) Expiry() int64 {
 	return e.ends[len(e.ends)-1].at
 }
 
-// FirstExpiry is when the first of its elements ends. 0: none does.
-func (e *Elements) FirstExpiry() int64 {
-	if len(e.ends) == 0 {
-		return 0
-	}
-	return e.ends[0].at
-}
-
 // elementExtra is what an element takes beside its name and value, about, bytes.
 const elementExtra = 24
 

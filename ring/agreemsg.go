@@ -30,14 +30,11 @@ type AgreeMsg struct {
 // agreeFormat is the first byte of an encoded AgreeMsg.
 const agreeFormat = 1
 
-// MaxAgreeBytes bounds an encoded AgreeMsg.
-const MaxAgreeBytes = 1 + 1 + 8 + 16 + 16 + 4 + MaxMapBytes
-
 // maxRound bounds rounds, so that no message can exhaust them: a proposer adds one at a time.
 const maxRound = 1 << 60
 
 // Append appends the message's encoding: format u8, kind u8, epoch u64, ballot and other {round u64, node u64}, value
-// length u32 and bytes; integers are big-endian. It is at most MaxAgreeBytes long.
+// length u32 and bytes; integers are big-endian.
 func (m AgreeMsg) Append(b []byte) []byte {
 	b = append(b, agreeFormat, byte(m.Kind))
 	b = binary.BigEndian.AppendUint64(b, m.Epoch)

@@ -49,7 +49,7 @@ type Config struct {
 	OnDead  func(ring.NodeID)
 }
 
-// Errors of Start and UpdateMeta.
+// Errors of Start.
 var (
 	ErrConfig = errors.New("gossip: incomplete configuration")
 	ErrMeta   = errors.New("gossip: announced metadata too long or damaged")

@@ -20,7 +20,6 @@ import (
 const (
 	streamTimeout = 3 * time.Second // of a dial, and of a whole exchange on a stream
 	leaveTimeout  = time.Second
-	updateTimeout = time.Second
 	// gossipEvery is how often news leave, beside those that ride on the probes: addresses change rarely, and an idle
 	// node would wake for nothing. Close waits for as long.
 	gossipEvery = 500 * time.Millisecond
@@ -146,19 +145,6 @@ func resolve(addr string) (net.IP, int, error) {
 
 // AcceptStream takes a stream that arrived on the peer port, and never blocks. After Close it closes the stream.
 func (g *Gossip) AcceptStream(c net.Conn) { g.transport.accept(c) }
-
-// UpdateMeta announces something else from now on. It waits up to a second until somebody was told; the error is
-// ErrMeta.
-func (g *Gossip) UpdateMeta(m Meta) error {
-	if err := g.announce(m); err != nil {
-		return err
-	}
-	if g.ctx.Err() == nil {
-		// A timeout is no failure: the news stays queued, and every exchange of states carries it.
-		_ = g.list.UpdateNode(updateTimeout)
-	}
-	return nil
-}
 
 func (g *Gossip) announce(m Meta) error {
 	b, err := announcement{cluster: g.cfg.Cluster, node: g.cfg.Self, meta: m}.encode()

@@ -144,28 +144,6 @@ func TestNodesFindEachOtherThroughSeeds(t *testing.T) {
 	})
 }
 
-func TestMetaChanges(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		network := simnet.New()
-		a, b := start(t, network, 1), start(t, network, 2)
-		time.Sleep(3 * time.Second)
-		m := meta(1)
-		m.Name = "renamed"
-		if err := a.UpdateMeta(m); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(2 * time.Second)
-		if got := b.history(); !slices.Equal(got, []string{"alive 1 n1", "alive 1 renamed"}) {
-			t.Fatal(got)
-		}
-		m.Name = strings.Repeat("x", MetaMax)
-		if err := a.UpdateMeta(m); !errors.Is(err, ErrMeta) {
-			t.Fatal(err)
-		}
-		stop(a, b)
-	})
-}
-
 func TestGoodbyeIsNoticedSooner(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()

@@ -29,7 +29,6 @@ const (
 	evBoot
 	evClient // a client goes on
 	evFault  // the adversary acts
-	evHeal   // a link works again
 	evJoin   // a node without a map asks a member
 	evVanish
 	evTrim    // a log is trimmed

@@ -15,7 +15,6 @@ type Network struct {
 	isolated map[string]bool
 	changed  signal // fires when a link changes
 	latency  func(from, to string) time.Duration
-	lose     func(from, to string) bool
 }
 
 type direction struct{ from, to string }
@@ -54,23 +53,14 @@ func (n *Network) Heal(from, to string) { n.set(func() { delete(n.cut, direction
 // CutBoth cuts both directions between two hosts.
 func (n *Network) CutBoth(a, b string) { n.Cut(a, b); n.Cut(b, a) }
 
-// HealBoth undoes CutBoth.
-func (n *Network) HealBoth(a, b string) { n.Heal(a, b); n.Heal(b, a) }
-
 // Isolate cuts a host off from every other one, known or not.
 func (n *Network) Isolate(ip string) { n.set(func() { n.isolated[ip] = true }) }
-
-// Rejoin undoes Isolate; single cuts stay.
-func (n *Network) Rejoin(ip string) { n.set(func() { delete(n.isolated, ip) }) }
 
 // HealAll undoes every cut and isolation.
 func (n *Network) HealAll() { n.set(func() { clear(n.cut); clear(n.isolated) }) }
 
 // SetLatency sets how long what is sent from now on takes; nil: no time. Order on one connection is kept.
 func (n *Network) SetLatency(f func(from, to string) time.Duration) { n.set(func() { n.latency = f }) }
-
-// SetPacketLoss sets which packets are lost; nil: none. Streams are not touched.
-func (n *Network) SetPacketLoss(f func(from, to string) bool) { n.set(func() { n.lose = f }) }
 
 func (n *Network) set(change func()) {
 	n.mu.Lock()

@@ -82,9 +82,9 @@ func (p *PacketConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	peer := dst.Addr().Unmap().String()
 	n := p.host.net
 	n.mu.Lock()
-	open, lose, other := n.carries(p.host.ip, peer), n.lose, n.hosts[peer]
+	open, other := n.carries(p.host.ip, peer), n.hosts[peer]
 	n.mu.Unlock()
-	if !open || other == nil || lose != nil && lose(p.host.ip, peer) {
+	if !open || other == nil {
 		return len(b), nil
 	}
 	other.mu.Lock()

@@ -2,6 +2,7 @@ package secure
 
 import (
 	"bytes"
+	"crypto/tls"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -92,19 +93,22 @@ func TestWhatCannotBeUsedIsRefusedWithTheReason(t *testing.T) {
 	}
 }
 
-func TestWhatIsAskedOfClientsIsReadAndShown(t *testing.T) {
-	for _, x := range []struct{ auth, protocols, shown string }{
-		{"yes", "", "yes "}, {"No", "TLSv1.3", "no TLSv1.3"}, {"optional", "tlsv1.2", "optional TLSv1.2"},
-		{"yes", "TLSv1.3 TLSv1.2", "yes TLSv1.2 TLSv1.3"}, {"maybe", "", "refused"},
-		{"yes", "TLSv1.1 TLSv1.2", "refused"},
+func TestWhatIsAskedOfClientsIsRead(t *testing.T) {
+	const v12, v13 = tls.VersionTLS12, tls.VersionTLS13
+	for _, x := range []struct {
+		auth, protocols string
+		want            *Clients // nil: refused
+	}{
+		{"yes", "", &Clients{Auth: tls.RequireAndVerifyClientCert}},
+		{"No", "TLSv1.3", &Clients{Auth: tls.NoClientCert, Least: v13, Most: v13}},
+		{"optional", "tlsv1.2", &Clients{Auth: tls.VerifyClientCertIfGiven, Least: v12, Most: v12}},
+		{"yes", "TLSv1.3 TLSv1.2", &Clients{Auth: tls.RequireAndVerifyClientCert, Least: v12, Most: v13}},
+		{"maybe", "", nil}, {"yes", "TLSv1.1 TLSv1.2", nil},
 	} {
 		var ask Clients
-		shown := "refused"
-		if ask.SetAuth(x.auth) == nil && ask.SetProtocols(x.protocols) == nil {
-			shown = ask.AuthName() + " " + ask.ProtocolsName()
-		}
-		if shown != x.shown {
-			t.Errorf("%q and %q: %q, want %q", x.auth, x.protocols, shown, x.shown)
+		taken := ask.SetAuth(x.auth) == nil && ask.SetProtocols(x.protocols) == nil
+		if taken != (x.want != nil) || taken && ask != *x.want {
+			t.Errorf("%q and %q: %+v, taken: %v", x.auth, x.protocols, ask, taken)
 		}
 	}
 }

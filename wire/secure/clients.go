@@ -26,16 +26,6 @@ func (c *Clients) SetAuth(s string) error {
 	return nil
 }
 
-// AuthName is what SetAuth takes.
-func (c *Clients) AuthName() string {
-	for name, auth := range auths {
-		if auth == c.Auth {
-			return name
-		}
-	}
-	return ""
-}
-
 // SetProtocols reads tls-protocols: which versions are spoken, with blanks between them. "" is all.
 func (c *Clients) SetProtocols(s string) error {
 	c.Least, c.Most = 0, 0
@@ -50,17 +40,4 @@ func (c *Clients) SetProtocols(s string) error {
 		c.Most = max(c.Most, version)
 	}
 	return nil
-}
-
-// ProtocolsName is what SetProtocols takes.
-func (c *Clients) ProtocolsName() string {
-	switch {
-	case c.Least == 0:
-		return ""
-	case c.Least == tls.VersionTLS13:
-		return "TLSv1.3"
-	case c.Most == tls.VersionTLS12:
-		return "TLSv1.2"
-	}
-	return "TLSv1.2 TLSv1.3"
 }
