@@ -69,7 +69,7 @@ type Closer struct {
 	boots     map[ring.NodeID]causal.Actor
 	suspects  [][]suspect // by partition
 	next      int
-	round     int64 // when the next round over the partitions begins
+	nextPass  int64 // when the next pass over the partitions begins
 	now       *inquest
 	jobs      []*tally
 	nextID    uint64
@@ -158,7 +158,7 @@ func (m *Closer) Tick(now int64) {
 	if m.now != nil && now >= m.now.deadline {
 		m.now = nil
 	}
-	if now >= m.round {
+	if now >= m.nextPass {
 		m.search(now)
 	}
 	if len(m.jobs) > 0 {
@@ -170,7 +170,7 @@ func (m *Closer) Tick(now int64) {
 func (m *Closer) search(now int64) {
 	for left := m.cfg.Partitions; left > 0 && m.ring != nil; m.next++ {
 		if m.next >= len(m.suspects) {
-			m.next, m.round = 0, now+m.cfg.Every
+			m.next, m.nextPass = 0, now+m.cfg.Every
 			return
 		}
 		p := ring.Partition(m.next)

@@ -72,13 +72,13 @@ type pair struct {
 	differed  int           // keys that differed then
 	unread    []string      // keys whose rows the peer could not read, since the last exchange began
 	former    bool          // this node has no place of the partition any more: see Compared
-	rounds    int           // exchanges that came to their end
+	exchanges int           // that came to their end
 	left      bool          // the last of them has left something out
 }
 
-// formerRounds is how often a former replica is compared with an owner that differs each time: that one takes in what
-// it lacks after an exchange, is written to meanwhile, and forgets what this one still has.
-const formerRounds = 3
+// formerExchanges is how often a former replica is compared with an owner that differs each time: the owner takes in
+// what it lacks after an exchange, is written to meanwhile, and forgets what this one still has.
+const formerExchanges = 3
 
 // Compared reports whether an owner had a chance to take in what only this node's former replica has. What cannot be
 // compared, a replica that is not full, has nothing to say.
@@ -91,7 +91,7 @@ func (m *Comparer) Compared(p ring.Partition, owner ring.NodeID) bool {
 }
 
 func (x *pair) enough() bool {
-	return x.rounds > 0 && x.differed == 0 && !x.left || x.rounds >= formerRounds
+	return x.exchanges > 0 && x.differed == 0 && !x.left || x.exchanges >= formerExchanges
 }
 
 const never = math.MaxInt64

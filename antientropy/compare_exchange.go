@@ -402,7 +402,7 @@ func (m *Comparer) finish(now int64) {
 	of := x.of
 	of.compared, of.differed, of.horizon = now, x.differed, x.horizon
 	of.left = x.left
-	of.rounds++
+	of.exchanges++
 	m.again(now, of, x.left || of.former && !of.enough())
 	if !x.left {
 		of.deep = false

@@ -10,7 +10,7 @@ import (
 
 // skewMargin is how long after its expiry a version still counts in a comparison, ms: twice the bound of the clocks'
 // skew, so that no owner takes it for live that answers it as expired.
-const skewMargin = 1000
+const skewMargin = 2 * causal.SkewBound
 
 // Fingerprint is a hash of a row as far as replicas must agree on it (design, section 8): its key, its live versions
 // and its vector; 0 for a row without a live version, as for one that is not there. row is the row as View shows it.

@@ -34,3 +34,7 @@ func (c Container) Due() int64 {
 	}
 	return first
 }
+
+// SkewBound is by how many ms the wall clock of a node that coordinates or reaps differs from most others' at most. So
+// twice as long after its end a version has ended for everybody.
+const SkewBound = 500

@@ -18,16 +18,16 @@ import (
 // Two copies of one that was changed must not both be changed further.
 type Elements struct {
 	stamps
-	kind   Kind
-	named  btree.Tree // by place or name: of each name the version that is shown
-	twins  btree.Tree // by name and dot: other versions of a name, written on other sides of a cut
-	ranked btree.Tree // of sorted sets: the members by score
-	ever   int        // how many versions do not end
-	ends   []endings  // of the others, by time
-	hlc    uint64     // the newest, ever
-	digest uint64     // of all dots
-	bytes  int        // of names and values
-	since  *since     // while they are being changed: see Container.Edit
+	kind     Kind
+	named    btree.Tree // by place or name: of each name the version that is shown
+	twins    btree.Tree // by name and dot: other versions of a name, written on other sides of a cut
+	ranked   btree.Tree // of sorted sets: the members by score
+	ever     int        // how many versions do not end
+	expiries []endings  // of the others, by time
+	hlc      uint64     // the newest, ever
+	digest   uint64     // of all dots
+	bytes    int        // of names and values
+	since    *since     // while they are being changed: see Container.Edit
 }
 
 // life is one that wrote elements.
@@ -337,22 +337,22 @@ func (e *Elements) countEnd(at int64, n int) {
 		e.ever += n
 		return
 	}
-	i, found := slices.BinarySearchFunc(e.ends, at, func(x endings, at int64) int { return cmp.Compare(x.at, at) })
-	e.ends = slices.Clone(e.ends)
+	i, found := slices.BinarySearchFunc(e.expiries, at, func(x endings, at int64) int { return cmp.Compare(x.at, at) })
+	e.expiries = slices.Clone(e.expiries)
 	if !found {
-		e.ends = slices.Insert(e.ends, i, endings{at: at})
+		e.expiries = slices.Insert(e.expiries, i, endings{at: at})
 	}
-	if e.ends[i].n += n; e.ends[i].n == 0 {
-		e.ends = slices.Delete(e.ends, i, i+1)
+	if e.expiries[i].n += n; e.expiries[i].n == 0 {
+		e.expiries = slices.Delete(e.expiries, i, i+1)
 	}
 }
 
 // Expiry is when the collection ends: with the last of its elements. 0: never.
 func (e *Elements) Expiry() int64 {
-	if e.ever > 0 || len(e.ends) == 0 {
+	if e.ever > 0 || len(e.expiries) == 0 {
 		return 0
 	}
-	return e.ends[len(e.ends)-1].at
+	return e.expiries[len(e.expiries)-1].at
 }
 
 // elementExtra is what an element takes beside its name and value, about, bytes.
@@ -370,7 +370,7 @@ func (e *Elements) Memory() int {
 }
 
 // live reports whether all versions are, at now.
-func (e *Elements) live(now int64) bool { return len(e.ends) == 0 || now < e.ends[0].at }
+func (e *Elements) live(now int64) bool { return len(e.expiries) == 0 || now < e.expiries[0].at }
 
 // behind reports whether all versions were written after whatever a clock has of their lives.
 func (e *Elements) behind(c *Clock) bool {

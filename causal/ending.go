@@ -90,15 +90,15 @@ func (e *Elements) End(v Version) {
 		return
 	}
 	if e.hlc < v.HLC {
-		e.hlc, e.ever, e.ends = v.HLC, 0, nil
+		e.hlc, e.ever, e.expiries = v.HLC, 0, nil
 		if n := e.Versions(); e.end.at == 0 {
 			e.ever = n
 		} else if n > 0 {
-			e.ends = []endings{{e.end.at, n}}
+			e.expiries = []endings{{e.end.at, n}}
 		}
 		return
 	}
-	e.ever, e.ends = 0, nil
+	e.ever, e.expiries = 0, nil
 	for x := range e.named.From(0) {
 		y := e.read(x.Value)
 		e.countEnd(y.expiry, 1)

@@ -82,7 +82,8 @@ func TestLargeCollectionsOfAllVersionsAreRead(t *testing.T) {
 				t.Fatalf("kind %d: %v, %v", kind, got.Flat(), err)
 			}
 			e, was := got.Elements, grown.Elements
-			if e.end != was.end || e.hlc != was.hlc || e.Size() != was.Size() || !slices.Equal(e.ends, was.ends) ||
+			if e.end != was.end || e.hlc != was.hlc || e.Size() != was.Size() ||
+				!slices.Equal(e.expiries, was.expiries) ||
 				e.ranked.Len() != was.ranked.Len() {
 				t.Errorf("kind %d: %+v, want %+v", kind, e, was)
 			}

@@ -29,7 +29,7 @@ type group struct {
 	copied  []int         // by key: its place in copies, -1: none
 	made    []causal.Dot  // of a claim: what it wrote
 	creates bool          // of a claim: it wrote over nothing that was there
-	rounds  int           // quorums asked
+	quorums int           // quorums asked
 	differs bool          // copies are differences, where that is possible
 	// of a claim whose copies differ: all of what was evaluated, for who lacks what those follow
 	all []wire.KeyRow
@@ -40,8 +40,8 @@ type group struct {
 	searches bool // it runs only to find its keys, and will once more
 }
 
-// maxRounds bounds the quorums that are asked since an operation touches other keys than before.
-const maxRounds = 16
+// maxQuorums bounds the quorums that are asked since an operation touches other keys than before.
+const maxQuorums = 16
 
 var errKeys = errors.New("the operation finds ever more keys to look at")
 
@@ -103,7 +103,7 @@ func (m *Machine) votesAtOnce(op *wire.Op, g *group, owners []ring.NodeID) bool 
 // askGroup begins to collect the rows of all keys.
 func (m *Machine) askGroup(p *pending) {
 	g := p.group
-	if g.rounds++; g.rounds > maxRounds+maxVotes {
+	if g.quorums++; g.quorums > maxQuorums+maxVotes {
 		m.finish(p, wire.Result{Status: wire.TryAgain, Err: errKeys.Error()})
 		return
 	}

@@ -8,7 +8,7 @@ import (
 	"shoal/wire"
 )
 
-// While A is away B and C reap a collection that had an end, and it is made anew. A keeps what had said when it ends,
+// While A is away B and C reap a collection that had an end, and it is made again. A keeps what had said when it ends,
 // beside the new element, and reaps a tombstone that the others keep. To them its row seems to have a void version.
 func TestOwnersThatKeptDifferentTombstonesConfirmEachOther(t *testing.T) {
 	x := newCluster(t)

@@ -178,7 +178,7 @@ func (r *responder) beside(a *causal.Admitted, life causal.Actor, in causal.Cont
 	if !a.Uncovered {
 		return false
 	}
-	ended := r.wall(r.now) - 2*skewBound
+	ended := r.wall(r.now) - 2*causal.SkewBound
 	renewed := func(v causal.Version) bool {
 		return v.Kind.Element() && v.Dot.Actor == life && a.Row.Twin(&v, in.Vector, ended)
 	}
@@ -198,18 +198,15 @@ func (r *responder) beside(a *causal.Admitted, life causal.Actor, in causal.Cont
 // an element.
 func (r *responder) joined(row causal.Container, made causal.Dot) bool {
 	// made is only the first of the elements that were written
-	if contested(row, row, made, r.wall(r.now)-2*skewBound) {
+	if contested(row, row, made, r.wall(r.now)-2*causal.SkewBound) {
 		return true
 	}
 	own := row.Find(made)
 	return own != nil && slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
-		return v.Dot.Actor != made.Actor && v.Live(r.wall(r.now)-2*skewBound) &&
+		return v.Dot.Actor != made.Actor && v.Live(r.wall(r.now)-2*causal.SkewBound) &&
 			!(own.Kind.Element() && v.Kind.Element())
 	})
 }
-
-// skewBound is how far, ms, the clock of a node that coordinates is from the others' at most.
-const skewBound = 500
 
 // lastCopies is how many bytes of copies are still taken that were under way when the disk was found to be full: writes
 // that this node forwarded, and that count on it.

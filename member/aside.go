@@ -15,10 +15,10 @@ func (m *Member) Header(now int64) wire.Header {
 		h.Epoch = m.maps.ring.Epoch
 	}
 	if m.Clock.off {
-		h.Capabilities |= wire.CapPassOver
+		h.State |= wire.StatePassOver
 	}
 	if m.room.full {
-		h.Capabilities |= wire.CapFull
+		h.State |= wire.StateFull
 	}
 	return h
 }
@@ -30,8 +30,8 @@ func (m *Member) Heard(now int64, from ring.NodeID, h wire.Header, quick bool) {
 		m.Clock.judge(now)
 	}
 	m.Coord.View.Heard(now, from, h.HLC)
-	m.Coord.View.PassOver(from, h.Capabilities&wire.CapPassOver != 0)
-	m.Coord.View.Full(from, h.Capabilities&wire.CapFull != 0)
+	m.Coord.View.PassOver(from, h.State&wire.StatePassOver != 0)
+	m.Coord.View.Full(from, h.State&wire.StateFull != 0)
 }
 
 // stepAside tells the peers. When the member is back, others have coordinated meanwhile: until all of that was pulled,

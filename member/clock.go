@@ -1,6 +1,9 @@
 package member
 
-import "shoal/ring"
+import (
+	"shoal/causal"
+	"shoal/ring"
+)
 
 // ClockConfig says how a member's clock is judged.
 type ClockConfig struct {
@@ -30,9 +33,6 @@ type lead struct {
 	since     int64 // this one's start
 	jumps     uint16
 }
-
-// SkewBound is by how many ms two clocks may differ.
-const SkewBound = 500
 
 const (
 	judgeEvery = 1000 // ms
@@ -79,7 +79,7 @@ func (c *Clock) Lead(peer ring.NodeID) int64 {
 	return 0
 }
 
-func (c *Clock) far(peer ring.NodeID) bool { return beyond(c.Lead(peer), SkewBound) }
+func (c *Clock) far(peer ring.NodeID) bool { return beyond(c.Lead(peer), causal.SkewBound) }
 
 func beyond(ms, bound int64) bool { return ms > bound || ms < -bound }
 

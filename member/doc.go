@@ -5,7 +5,9 @@
 // may join in whose place, and when it may leave.
 //
 // Package node drives a member with goroutines, a lock, a clock, a disk and sockets; test/sim drives the same member in
-// virtual time. Neither joins machines by itself, so that what the simulator proves is what runs.
+// virtual time. Neither joins these machines by itself, so that what the simulator proves is what runs. Machines that
+// serve connections and store nothing (SCAN, blocked clients, messages) are the node's, which has them driven by
+// Member.Join; they have random tests of their own, and run in test/cluster.
 //
 // It knows no command, no client and no address, and it is pure: time comes in as now, unix ms; what is to be sent is
 // handed out.

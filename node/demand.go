@@ -5,7 +5,7 @@ package node
 type demand struct {
 	commands    int64 // of this node's clients, when it was last looked at
 	since, from int64 // when the present window began, ms, and the commands by then
-	busy        bool  // in the last window: see wire.CapBusy
+	busy        bool  // in the last window: see wire.StateBusy
 	peersUntil  int64 // a peer is taken to be busy
 }
 

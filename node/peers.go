@@ -88,8 +88,8 @@ func (n *Node) onFrame(from ring.NodeID, incarnation uint64, frame []byte, more 
 			return
 		}
 		n.mu.Heard(now, from, h, len(frame) <= tcp.FragmentSize)
-		n.evictor.peerShort(from, h.Capabilities&wire.CapShort != 0)
-		if h.Capabilities&wire.CapBusy != 0 {
+		n.evictor.peerShort(from, h.State&wire.StateShort != 0)
+		if h.State&wire.StateBusy != 0 {
 			n.mu.demand.peerIsBusy(now)
 		}
 		if !n.mu.Admit(now, from, h.Epoch, items) {

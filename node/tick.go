@@ -97,13 +97,13 @@ func wake(c chan struct{}) {
 func (n *Node) header() wire.Header {
 	h := n.mu.Header(n.now())
 	if n.evictor.short {
-		h.Capabilities |= wire.CapShort
+		h.State |= wire.StateShort
 	}
 	if n.mu.demand.busy {
-		h.Capabilities |= wire.CapBusy
+		h.State |= wire.StateBusy
 	}
 	if n.mu.resigned {
-		h.Capabilities |= wire.CapPassOver
+		h.State |= wire.StatePassOver
 	}
 	return h
 }

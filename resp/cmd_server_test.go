@@ -4,10 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"shoal/types"
 	"slices"
 	"strings"
 	"testing"
+
+	"shoal/types"
 )
 
 func TestCommandInfo(t *testing.T) {
@@ -63,6 +64,9 @@ func TestCommandSubcommands(t *testing.T) {
 	specs := 5 // of WATCH and MOVE, and of three that have sharded channels in their place
 	for _, cmd := range types.Commands {
 		specs += min(cmd.Keys.First, 1) + min(cmd.Keys.Counted, 1)
+		if cmd.Help.OtherKeyFlags != nil && cmd.Keys.Last != cmd.Keys.First {
+			specs++
+		}
 	}
 	if got := c.ask("COMMAND"); strings.Count(got, `"begin_search"`) != specs {
 		t.Errorf("COMMAND describes %d commands with keys", strings.Count(got, `"begin_search"`))

@@ -18,33 +18,33 @@ const (
 // ErrMalformed is wrapped by every decoding error of this package.
 var ErrMalformed = errors.New("malformed frame")
 
-// Header stands before the items of a frame: version, capability bits, the sender's map epoch, its hybrid logical
-// clock, and the deadline of the operations inside (unix ms by the sender's clock, 0 = none). Stream id and
-// more-fragments bit stand one layer below, in the transport's header, where frames are cut into pieces.
+// Header stands before the items of a frame: version, the sender's state (StatePassOver ...), its map epoch, its
+// hybrid logical clock, and the deadline of the operations inside (unix ms by the sender's clock, 0 = none).
+// Stream id and more-fragments bit stand one layer below, in the transport's header, where frames are cut into pieces.
 type Header struct {
-	Version      uint8
-	Capabilities uint32
-	Epoch        uint64
-	HLC          uint64
-	Deadline     int64
+	Version  uint8
+	State    uint32
+	Epoch    uint64
+	HLC      uint64
+	Deadline int64
 }
 
 const headerSize = 1 + 4 + 8 + 8 + 8
 
-// CapPassOver is the capability bit by which a node says that its clock is off, or that it is about to stop: do not let
+// StatePassOver is the bit by which a node says that its clock is off, or that it is about to stop: do not let
 // it coordinate.
-const CapPassOver uint32 = 1 << 0
+const StatePassOver uint32 = 1 << 0
 
-// CapFull is the capability bit by which a node says that its disk is full: it takes no copies and coordinates no
+// StateFull is the bit by which a node says that its disk is full: it takes no copies and coordinates no
 // write.
-const CapFull uint32 = 1 << 1
+const StateFull uint32 = 1 << 1
 
-// CapShort is the capability bit by which a node says that it holds more data than it may, and can evict nothing: what
+// StateShort is the bit by which a node says that it holds more data than it may, and can evict nothing: what
 // would make its data larger is refused.
-const CapShort uint32 = 1 << 2
+const StateShort uint32 = 1 << 2
 
-// CapBusy is the capability bit by which a node says that it has clients: repair is to leave them room.
-const CapBusy uint32 = 1 << 3
+// StateBusy is the bit by which a node says that it has clients: repair is to leave them room.
+const StateBusy uint32 = 1 << 3
 
 // MaxItems bounds the items of a frame: an item is at least 7 bytes on the wire and some hundred in memory.
 const MaxItems = 1 << 14
@@ -119,7 +119,7 @@ func AppendFrames(
 
 func (h Header) append(b []byte) []byte {
 	b = append(b, ProtocolVersion)
-	b = binary.BigEndian.AppendUint32(b, h.Capabilities)
+	b = binary.BigEndian.AppendUint32(b, h.State)
 	b = binary.BigEndian.AppendUint64(b, h.Epoch)
 	b = binary.BigEndian.AppendUint64(b, h.HLC)
 	return binary.BigEndian.AppendUint64(b, uint64(h.Deadline))
@@ -142,7 +142,7 @@ func (d *Decoder) Decode(frame []byte) (Header, []Item, error) {
 	clear(d.items)
 	r := reader{b: frame, memory: d}
 	h := Header{
-		Version: r.byte(), Capabilities: r.uint32(), Epoch: r.uint64(), HLC: r.uint64(), Deadline: int64(r.uint64()),
+		Version: r.byte(), State: r.uint32(), Epoch: r.uint64(), HLC: r.uint64(), Deadline: int64(r.uint64()),
 	}
 	if r.err == nil && (h.Version < OldestVersion || h.Version > ProtocolVersion) {
 		r.fail("protocol version %d, this program speaks %d to %d", h.Version, OldestVersion, ProtocolVersion)

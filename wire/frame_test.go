@@ -113,7 +113,7 @@ func oneOfEach() []Item {
 	}
 }
 
-var someHeader = Header{Version: ProtocolVersion, Capabilities: CapPassOver, Epoch: 3, HLC: 1 << 40}
+var someHeader = Header{Version: ProtocolVersion, State: StatePassOver, Epoch: 3, HLC: 1 << 40}
 
 func encode(h Header, items []Item, maxBytes int) (frames [][]byte) {
 	const room = 12

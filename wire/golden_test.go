@@ -19,7 +19,7 @@ func TestFramesOfAllVersionsAreRead(t *testing.T) {
 		for _, frame := range c.Forms(name, encode(someHeader, []Item{it}, 1<<20)[0]) {
 			h, got, err := DecodeFrame(frame)
 			if err != nil || len(got) != 1 || h.Epoch != someHeader.Epoch || h.HLC != someHeader.HLC ||
-				h.Capabilities != someHeader.Capabilities {
+				h.State != someHeader.State {
 				t.Errorf("%s: header %+v, %d items, %v", name, h, len(got), err)
 			} else if !reflect.DeepEqual(got[0], it) {
 				t.Errorf("%s: got %+v, want %+v", name, got[0], it)
