@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -332,5 +333,6 @@ func TestMain(m *testing.M) {
 		victim(dir)
 		return
 	}
+	debug.SetGCPercent(400) // thousands of small stores are opened, and next to nothing stays alive
 	os.Exit(m.Run())
 }

@@ -71,9 +71,17 @@ func with(t *testing.T, fs *vfs.MemFS, b []byte) *vfs.MemFS {
 func TestALogTornAtEveryByte(t *testing.T) {
 	fs, m, ends, _ := logged(t)
 	b := content(t, fs, onlySegment)
-	whole := 0
+	whole, begin, end := 0, int64(0), ends[0]
 	for at := ends[0]; at <= ends[len(ends)-1]; at++ {
-		if testing.Short() && at%61 != 0 {
+		if at == end {
+			record, _ := wal.RecordAt(b, int(at), 1)
+			begin, end = at, int64(record.End())
+		}
+		if _, ok := wal.RecordAt(b[:at], int(begin), 1); ok {
+			t.Fatalf("the record at %d is taken although it is torn at %d", begin, at)
+		}
+		// As with flipped bits: a store is opened for each byte of a header, the last of a body, and some others.
+		if (testing.Short() || at-begin > wal.HeaderSize && at != end-1) && at%61 != 0 {
 			continue
 		}
 		for whole+1 < len(ends) && ends[whole+1] <= at {
