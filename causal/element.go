@@ -80,6 +80,31 @@ func (c Container) Twin(v *Version, seen Vector, at int64) bool {
 		})
 }
 
+// AnyTwin reports whether Twin holds for one of some versions that is an element and of a life. It looks through the
+// container once, however many they are.
+func (c Container) AnyTwin(of []Version, life Actor, seen Vector, at int64) bool {
+	unseen := map[elementName]bool{}
+	for i := range c.Versions {
+		if v := &c.Versions[i]; v.Kind.Element() && !seen.Covers(v.Dot) && v.Live(at) {
+			name, _ := v.Element()
+			unseen[elementName{v.Kind, string(name)}] = true
+		}
+	}
+	return slices.ContainsFunc(of, func(v Version) bool {
+		if !v.Kind.Element() || v.Dot.Actor != life {
+			return false
+		}
+		name, _ := v.Element()
+		return (c.Elements != nil || unseen[elementName{v.Kind, string(name)}]) && c.Twin(&v, seen, at)
+	})
+}
+
+// elementName tells an element from the others of its row.
+type elementName struct {
+	kind Kind
+	name string
+}
+
 // Contested reports whether the container holds several values, live at a time (unix ms), of one of the elements that
 // some versions are values of. These need not be in the container.
 func (c Container) Contested(of []Version, at int64) bool {
@@ -89,14 +114,10 @@ func (c Container) Contested(of []Version, at int64) bool {
 // LiveDots is, for each of some versions, the dots of the values that the container holds of that element and that are
 // live at a time (unix ms). The versions need not be in the container. Of several of one element the first is answered.
 func (c Container) LiveDots(of []Version, at int64) [][]Dot {
-	type named struct {
-		kind Kind
-		name string
-	}
-	dots, place := make([][]Dot, len(of)), map[named]int{}
+	dots, place := make([][]Dot, len(of)), map[elementName]int{}
 	for i := range of {
 		name, _ := of[i].Element()
-		key := named{of[i].Kind, string(name)}
+		key := elementName{of[i].Kind, string(name)}
 		if _, asked := place[key]; asked {
 			continue
 		}
@@ -108,7 +129,7 @@ func (c Container) LiveDots(of []Version, at int64) [][]Dot {
 	for i := range c.Versions {
 		if v := &c.Versions[i]; v.Kind.Element() && v.Live(at) {
 			name, _ := v.Element()
-			if j, asked := place[named{v.Kind, string(name)}]; asked {
+			if j, asked := place[elementName{v.Kind, string(name)}]; asked {
 				dots[j] = append(dots[j], v.Dot)
 			}
 		}

@@ -179,10 +179,7 @@ func (r *responder) beside(a *causal.Admitted, life causal.Actor, in causal.Cont
 		return false
 	}
 	ended := r.wall(r.now) - 2*causal.SkewBound
-	renewed := func(v causal.Version) bool {
-		return v.Kind.Element() && v.Dot.Actor == life && a.Row.Twin(&v, in.Vector, ended)
-	}
-	if slices.ContainsFunc(in.Versions, renewed) {
+	if a.Row.AnyTwin(in.Versions, life, in.Vector, ended) {
 		return true
 	}
 	elements := in.Delta != nil ||
