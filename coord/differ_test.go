@@ -112,6 +112,31 @@ func TestWhoReadsWhileOthersWriteIsNotSentTheKey(t *testing.T) {
 	}
 }
 
+// TestWhoReadsSeveralKeysWhileOthersWriteIsNotSentThem: the same holds for SINTER, EVAL_RO and transactions that read.
+func TestWhoReadsSeveralKeysWhileOthersWriteIsNotSentThem(t *testing.T) {
+	for _, at := range []int{a, b, c, d} {
+		x, fill := newCluster(t), "hset {k}a"
+		for i := range 1000 {
+			fill += fmt.Sprintf(" field:%d value", i)
+		}
+		x.group(a, "1000", fill)
+		before := x.bytes
+		for i := range 5 {
+			set := op("hset", "field:7", fmt.Sprint(i))
+			set.Key = []byte("{k}a")
+			x.machines[a].Exec(x.now, 1000, []wire.Op{set})
+			x.machines[at].Exec(x.now, 2000, []wire.Op{groupOp(nil, "hlen {k}a", "hlen {k}b")})
+			x.settle()
+			if got := replies(x.done[2000]); got != "1000 0" {
+				t.Fatalf("at %d: %s", at, got)
+			}
+		}
+		if n := x.bytes - before; n > 5*1500 {
+			t.Errorf("five reads at %d beside writes send %d bytes", at, n)
+		}
+	}
+}
+
 // TestOneCommandsErrorIsNotAnothers: reads that share a question have each their own answer.
 func TestOneCommandsErrorIsNotAnothers(t *testing.T) {
 	x := newCluster(t)

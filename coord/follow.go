@@ -17,7 +17,7 @@ import (
 
 // mayGoTo reports whether a read that has asked an owner what it holds may be handed over to it.
 func (p *pending) mayGoTo(owner ring.NodeID) bool {
-	return !p.op.Code.Write() && p.group == nil && p.from == 0 && !p.handed && position(p.owners, owner) >= 0
+	return !p.op.Code.Write() && p.from == 0 && !p.handed && position(p.owners, owner) >= 0
 }
 
 // handOver lets another owner do a client's read, and those that follow it.

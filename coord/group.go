@@ -323,7 +323,7 @@ func (g *group) whole() {
 
 // flat is rows as they travel.
 func flat(rows []wire.KeyRow) []wire.KeyRow {
-	if !slices.ContainsFunc(rows, func(r wire.KeyRow) bool { return r.Row.Large() }) {
+	if !slices.ContainsFunc(rows, isLarge) {
 		return rows
 	}
 	rows = slices.Clone(rows)
@@ -332,6 +332,8 @@ func flat(rows []wire.KeyRow) []wire.KeyRow {
 	}
 	return rows
 }
+
+func isLarge(r wire.KeyRow) bool { return r.Row.Large() }
 
 // match finds the copies' places among the keys, which are in the same order.
 func (g *group) match() {

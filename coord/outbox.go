@@ -116,13 +116,13 @@ func (s *sender) sendOp(p *pending, target ring.NodeID) *wire.Item {
 
 // sendRead asks a node what it holds.
 func (s *sender) sendRead(p *pending, to ring.NodeID) {
-	if p.group != nil {
-		it := s.send(to, wire.ItemReadAll, p.id)
-		it.Partition, it.Slot, it.Rows, it.Digest = p.op.Partition, p.op.Slot, p.group.keys, p.digest
-		return
-	}
 	it := s.send(to, wire.ItemRead, p.id)
-	it.Partition, it.Slot, it.Key, it.Digest = p.op.Partition, p.op.Slot, p.op.Key, p.digest
+	it.Partition, it.Slot, it.Digest = p.op.Partition, p.op.Slot, p.digest
+	if p.group != nil {
+		it.Kind, it.Rows = wire.ItemReadAll, p.group.keys
+	} else {
+		it.Key = p.op.Key
+	}
 	if p.mayGoTo(to) {
 		it.Flags = wire.FlagHandedOver
 	}

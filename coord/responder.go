@@ -108,6 +108,10 @@ func (r *responder) onReadAll(from ring.NodeID, it *wire.Item) {
 		answer.Flags |= wire.FlagSame
 		return
 	}
+	if slices.ContainsFunc(rows, isLarge) && it.Has(wire.FlagHandedOver) && r.view.Leads(it.Partition) {
+		answer.Flags = wire.FlagRefused | wire.FlagHandedOver
+		return
+	}
 	answer.Rows = flat(rows)
 	if rep != nil && !rep.Flushed.IsZero() {
 		dropped := rep.Flushed.Clone()
