@@ -37,6 +37,25 @@ func TestLargeCollectionsAnswerAsSmallOnes(t *testing.T) {
 	}
 }
 
+// TestLargeCollectionsAreSearchedAsSmallOnes: also where tiles are so large that one is its own neighbor.
+func TestLargeCollectionsAreSearchedAsSmallOnes(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 5))
+	small, large := newStore(t), newStore(t)
+	large.large = true
+	place := func() string { return fmt.Sprint(r.IntN(359)-179, " ", r.IntN(169)-84) }
+	for i := range 1000 {
+		line := fmt.Sprint("geoadd k ", place(), " m", i)
+		if i > 300 {
+			line = fmt.Sprint("geosearch k fromlonlat ", place(), " byradius ", 100<<r.IntN(9), " km",
+				[]string{"", " desc", " count 3", " count 3 any", " count 9 any asc"}[r.IntN(5)])
+		}
+		words := strings.Fields(line)
+		if want, got := small.do(words[0], "k", words[2:]...), large.do(words[0], "k", words[2:]...); got != want {
+			t.Fatalf("%s\n   large %.300s\n   small %.300s", line, got, want)
+		}
+	}
+}
+
 func sameContents(t *testing.T, a, b causal.Container) {
 	t.Helper()
 	payloads := map[string]int64{} // by name and value

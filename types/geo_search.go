@@ -104,16 +104,13 @@ func (s *geoQuery) run(e *elements) (list []found) {
 	if e.len() == 0 {
 		return nil
 	}
-	tiles := s.tiles()
-	for member, value := range e.all {
-		score := scoreOf(value)
-		i := slices.IndexFunc(tiles, func(c tile) bool { from, to := c.scores(); return from <= score && score < to })
-		if i < 0 {
-			continue
-		}
-		p := pointOf(score)
+	for i, x := range e.inTiles(s.tiles()) {
+		p := pointOf(x.score)
 		if distance, within := s.distance(p); within {
-			list = append(list, found{ranked{member, score}, p, i, distance})
+			list = append(list, found{x, p, i, distance})
+		}
+		if e.large && s.any && int64(len(list)) == s.count {
+			break
 		}
 	}
 	nearest := s.nearest || s.count > 0 && !s.any && !s.farthest
@@ -135,6 +132,37 @@ func (s *geoQuery) run(e *elements) (list []found) {
 		list = list[:s.count]
 	}
 	return list
+}
+
+// inTiles yields the members that lie in one of some tiles of one size, each behind the number of the first such tile.
+// Of a large set no others are looked at, and they come in the order of the tiles, then of scores.
+func (e *elements) inTiles(tiles []tile) func(yield func(int, ranked) bool) {
+	return func(yield func(int, ranked) bool) {
+		if !e.large {
+			for _, x := range e.ranked(nil) {
+				holds := func(c tile) bool { from, to := c.scores(); return from <= x.score && x.score < to }
+				if i := slices.IndexFunc(tiles, holds); i >= 0 && !yield(i, x) {
+					return
+				}
+			}
+			return
+		}
+		for i, c := range tiles {
+			if slices.Contains(tiles[:i], c) {
+				continue
+			}
+			from, to := c.scores()
+			rank := e.big.Rank(func(_ []byte, score float64) bool { return score >= from })
+			for member, score := range e.big.ByScore(rank, false) {
+				if score >= to {
+					break
+				}
+				if !yield(i, ranked{member, score}) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // reply lists the members, each with what else is asked for.
