@@ -49,3 +49,16 @@ func TestASearchCostsWhatIsNear(t *testing.T) {
 		`georadius_ro {k}z 5 5 9000 km count 1 any => [m0]`,
 	)
 }
+
+func TestAnIntersectionCostsItsSmallestSet(t *testing.T) {
+	s := grid(t)
+	s.do("zadd", "{k}few", "2", "m7", "3", "none")
+	s.cheap(
+		`zinter 2 {k}z {k}few => [m7]`,
+		`zinterstore {k}to 3 {k}s {k}few {k}z weights 5 1 0 => 1`,
+		`zcount {k}to 7 7 => 1`,
+		`zdiff 3 {k}few {k}z {k}s => [none]`,
+		`zintercard 2 {k}z {k}s limit 3 => 3`,
+		`sintercard 2 {k}s {k}s limit 3 => 3`,
+	)
+}

@@ -79,8 +79,7 @@ func (s *Space) sets(keys [][]byte) (list []*elements, refusal *Reply) {
 	for _, key := range keys {
 		r := s.On(key, func(c *Call) {
 			if e, ok := c.read(causal.KindSet); ok {
-				mine := *e
-				list, *e = append(list, &mine), elements{} // whose memory is the list's now
+				list = append(list, e.apart())
 			}
 		})
 		if r.Form == Error {
@@ -88,6 +87,13 @@ func (s *Space) sets(keys [][]byte) (list []*elements, refusal *Reply) {
 		}
 	}
 	return list, nil
+}
+
+// apart is a collection that stays as it is when the next one is opened.
+func (e *elements) apart() *elements {
+	mine := *e
+	*e = elements{} // whose memory is the copy's now
+	return &mine
 }
 
 // joinSets is SINTER and its kin.
@@ -140,9 +146,19 @@ func countIntersection(s *Space, args [][]byte) Reply {
 	if refusal != nil {
 		return *refusal
 	}
-	common := int64(intersect(sets).len())
-	if limit > 0 {
-		common = min(common, limit)
+	return Reply{Form: Int, Int: countCommon(sets, limit)}
+}
+
+// countCommon counts the members that all sets have, and stops at a limit, 0: nowhere.
+func countCommon(sets []*elements, limit int64) (n int64) {
+	least := slices.MinFunc(sets, func(a, b *elements) int { return a.len() - b.len() })
+	for member := range least.all {
+		if slices.ContainsFunc(sets, func(e *elements) bool { return !e.has(member) }) {
+			continue
+		}
+		if n++; n == limit {
+			break
+		}
 	}
-	return Reply{Form: Int, Int: common}
+	return n
 }

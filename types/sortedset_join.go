@@ -52,45 +52,54 @@ func sortedSetJoin(how joining) func(*Space, [][]byte) Reply {
 		if errText = j.parseOptions(args[1+len(j.keys):]); errText != "" {
 			return Reply{Form: Error, Err: errText}
 		}
+		if j.counts {
+			return Reply{Form: Int, Int: countCommon(sets, j.limit)}
+		}
 		list := j.join(sets)
-		switch n := int64(len(list)); {
-		case j.stores:
+		if j.stores {
 			return s.On(target, func(c *Call) { c.storeScores(list, j.does.event()) })
-		case j.counts && j.limit > 0:
-			return Reply{Form: Int, Int: min(j.limit, n)}
-		case j.counts:
-			return Reply{Form: Int, Int: n}
 		}
 		return members(window(list, 0, len(list), false), j.withScores)
 	}
 }
 
-// scores reads the members of several sorted sets or sets.
-func (s *Space) scores(keys [][]byte) (sets [][]ranked, refusal *Reply) {
+// scores reads several sorted sets or sets.
+func (s *Space) scores(keys [][]byte) (sets []*elements, refusal *Reply) {
 	for _, key := range keys {
-		var list []ranked
-		r := s.On(key, func(c *Call) { list = c.scores() })
+		r := s.On(key, func(c *Call) {
+			kind := causal.KindSortedSet
+			if v := c.shown(); v != nil && v.Kind == causal.KindSet {
+				kind = v.Kind
+			}
+			if e, ok := c.open(kind); ok {
+				sets = append(sets, e.apart())
+			}
+		})
 		if r.Form == Error {
 			return nil, &r
 		}
-		sets = append(sets, list)
 	}
 	return sets, nil
 }
 
-func (c *Call) scores() (list []ranked) {
-	if v := c.shown(); v != nil && v.Kind == causal.KindSet {
-		if e, ok := c.open(causal.KindSet); ok {
-			for member := range e.all {
-				list = append(list, ranked{member, 1})
-			}
+// scored lists the members of a sorted set or a set. Those that are not among some may be left out.
+func (e *elements) scored(some *elements) []ranked {
+	if e.len() <= some.len() {
+		some = e
+	}
+	list := make([]ranked, 0, some.len())
+	for member, value := range some.all {
+		there := some == e
+		if !there {
+			value, there = e.get(member)
 		}
-		return list
+		if there && e.kind == causal.KindSet {
+			list = append(list, ranked{member, 1})
+		} else if there {
+			list = append(list, ranked{member, scoreOf(value)})
+		}
 	}
-	if e, ok := c.open(causal.KindSortedSet); ok {
-		return e.ranked(nil)
-	}
-	return nil
+	return list
 }
 
 // parseKeys reads the number of keys and the keys.
@@ -176,13 +185,13 @@ func addScore(a, b float64) float64 {
 
 // join makes one set of several, in no order. Small ones come first, as in Redis: sums of floating point numbers depend
 // on that.
-func (j *joining) join(sets [][]ranked) []ranked {
+func (j *joining) join(sets []*elements) []ranked {
 	order := make([]int, len(sets))
 	for i := range order {
 		order[i] = i
 	}
 	if j.does != joinDiff {
-		slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(len(sets[a]), len(sets[b])) })
+		slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(sets[a].len(), sets[b].len()) })
 	}
 	var all elements // finds members
 	var list []ranked
@@ -192,7 +201,11 @@ func (j *joining) join(sets [][]ranked) []ranked {
 		if j.weights != nil {
 			weight = j.weights[i]
 		}
-		for _, x := range sets[i] {
+		matter := sets[order[0]] // no other members can be in an intersection or a difference
+		if j.does == joinUnion {
+			matter = sets[i]
+		}
+		for _, x := range sets[i].scored(matter) {
 			at, hash, free := all.find(x.member)
 			if j.does != joinDiff {
 				if x.score *= weight; math.IsNaN(x.score) && (nth == 0 || j.does == joinUnion) {
