@@ -137,6 +137,30 @@ func TestWhoReadsSeveralKeysWhileOthersWriteIsNotSentThem(t *testing.T) {
 	}
 }
 
+// TestWhoWritesNothingWhileOthersWriteSendsNobodyTheKey: so does a write that finds nothing to do after a quorum was
+// read, such as a script that only looks, or the second of two that remove one element.
+func TestWhoWritesNothingWhileOthersWriteSendsNobodyTheKey(t *testing.T) {
+	x, fill := newCluster(t), "hset {k}a"
+	for i := range 1000 {
+		fill += fmt.Sprintf(" field:%d value", i)
+	}
+	x.group(a, "1000", fill)
+	remove := op("hdel", "field:7")
+	remove.Key = []byte("{k}a")
+	before := x.bytes
+	x.machines[a].Exec(x.now, 1000, []wire.Op{remove})
+	x.machines[a].Exec(x.now, 1001, []wire.Op{remove})
+	x.machines[a].Exec(x.now, 1002, []wire.Op{groupOp(nil, "hdel {k}a field:7", "hlen {k}a")})
+	x.settle()
+	x.ends(1001, wire.OK)
+	if x.done[1000].Int != 1 || x.done[1001].Int != 0 || replies(x.done[1002]) != "0 999" {
+		t.Fatalf("%+v", x.done)
+	}
+	if n := x.bytes - before; n > 1500 {
+		t.Errorf("they send %d bytes", n)
+	}
+}
+
 // TestOneCommandsErrorIsNotAnothers: reads that share a question have each their own answer.
 func TestOneCommandsErrorIsNotAnothers(t *testing.T) {
 	x := newCluster(t)

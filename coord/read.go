@@ -277,6 +277,13 @@ func (m *Machine) confirm(p *pending, res wire.Result, shown uint64, row causal.
 		m.finish(p, res)
 		return
 	}
+	if p.mayAskInstead(row) {
+		if p.early, p.result, p.final = true, res, true; p.group != nil {
+			p.group.copies = nil
+		}
+		m.askAgain(p)
+		return
+	}
 	need := min(p.need, quorum(m.cfg.R, p.owners), same.count()+differ.count()+stuck.count())
 	if same.count() >= need {
 		m.out.repair(p, differ, 0, row)
