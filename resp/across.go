@@ -195,11 +195,12 @@ type carriage struct {
 
 // carry answers 1, or 0 where the name is taken.
 func (c *Conn) carry(x carriage) wire.Result {
-	r := c.one(types.Fetch, x.from)
+	r := c.one(types.Fetch, x.from, types.WithCounts)
 	if r.Status != wire.OK {
 		return r
 	}
-	contents, context, ok := types.Fetched(r.Value)
+	counts, rest := types.FetchedCounts(r.Value)
+	contents, context, ok := types.Fetched(rest)
 	if !ok {
 		return wire.Result{Status: wire.Failed, Err: errNoSuchKey}
 	}
@@ -210,7 +211,7 @@ func (c *Conn) carry(x carriage) wire.Result {
 	if r = c.one(types.Place, x.to, place...); r.Status != wire.OK || r.Int == 0 || x.leaves == "" {
 		return r
 	}
-	if left := c.one(types.Leave, x.from, context, []byte(x.leaves)); left.Status != wire.OK {
+	if left := c.one(types.Leave, x.from, context, []byte(x.leaves), counts); left.Status != wire.OK {
 		return wire.Result{
 			Status: wire.Failed,
 			Err:    "UNCERTAIN the value has its new name, and may have the old one, too: " + errOfResult(&left),

@@ -14,8 +14,11 @@ const (
 	Fetch = 123 // answers what Place takes and Leave takes, see Fetched; null where the key does not exist
 	// contents, the event in short, and "new" to write them only if the key does not exist: answers 1, else 0
 	Place = 124 | Writes
-	Leave = 125 | Writes // context, and the event in short: removes what it has seen
+	Leave = 125 | Writes // context, the event in short, and perhaps counts: removes what it has seen
 )
+
+// WithCounts is the argument of a Fetch whose answer is to say what had been added to a counter: see FetchedCounts.
+var WithCounts = []byte("counts")
 
 func (c *Call) fetch() {
 	values := c.contents()
@@ -28,8 +31,23 @@ func (c *Call) fetch() {
 		row.Versions[i].Dot = causal.Dot{Actor: 1, Seq: uint64(i + 1)}
 	}
 	row.Vector = causal.Vector{{Actor: 1, Seq: uint64(len(values))}}
-	b := append(binary.AppendUvarint(nil, uint64(len(context))), context...)
+	var b []byte
+	seen := causal.Version{Kind: causal.KindTombstone}
+	if c.over(&seen, c.Row.Versions); len(seen.Payload) > 0 && len(c.Args) > 0 {
+		b = append(binary.AppendUvarint([]byte{0}, uint64(len(seen.Payload))), seen.Payload...)
+	}
+	b = append(binary.AppendUvarint(b, uint64(len(context))), context...)
 	c.bulk(row.Append(b))
+}
+
+// FetchedCounts takes the counts, for Leave, from the front of the answer of a Fetch WithCounts. They stand behind a
+// zero, which is the length of no context. There are none of other keys, or from an earlier version of the program.
+func FetchedCounts(b []byte) (counts, rest []byte) {
+	if len(b) == 0 || b[0] != 0 {
+		return nil, b
+	}
+	rest, counts, _ = Fetched(b[1:])
+	return counts, rest
 }
 
 // Fetched takes the answer of Fetch apart.
@@ -70,7 +88,15 @@ func (c *Call) leave() {
 	c.Looked = true
 	c.flat()
 	left := c.Row.Discard(ctx)
-	if gone := without(c.Row, left); slices.ContainsFunc(gone, func(v causal.Version) bool { return v.Live(c.Now) }) {
+	gone := without(c.Row, left)
+	removes := slices.ContainsFunc(gone, func(v causal.Version) bool { return v.Live(c.Now) })
+	counted := func(v causal.Version) bool { return v.Kind == causal.KindCount && v.Live(c.Now) }
+	if len(c.Args) > 2 && len(c.Args[2]) > 0 && slices.ContainsFunc(left.Versions, counted) {
+		// A count that has grown since is another version, with all that was carried away in it. This is the DEL that
+		// had seen so much of it.
+		gone, removes = append(gone, causal.Version{Kind: causal.KindTombstone, Payload: c.Args[2]}), true
+	}
+	if removes {
 		t := c.version(causal.KindTombstone)
 		c.over(&t, gone)
 		c.After = left.Add(t)

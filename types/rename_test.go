@@ -162,3 +162,44 @@ func TestLongestCommonSubsequence(t *testing.T) {
 		}
 	}
 }
+
+// TestACounterThatIsCarriedAwayIsCountedOnce: what is added between Fetch and Leave stays under the old name, alone.
+func TestACounterThatIsCarriedAwayIsCountedOnce(t *testing.T) {
+	for _, x := range []struct{ before, between, left string }{
+		{"incrby k 10", "incr k", `"1"`},
+		{"set k 7;incrby k 3", "incr k;incr k", `"2"`},
+		{"set k 10", "incr k", `"1"`},
+		{"incrby k 10", "get k", "(nil)"},
+		{"incrby k 10", "del k;incr k", `"1"`},
+		{"incrby k 10", "set k 5;incr k", `"6"`},
+	} {
+		s := newStore(t)
+		do := func(lines string) {
+			for line := range strings.SplitSeq(lines, ";") {
+				words := strings.Fields(line)
+				s.do(words[0], words[1], words[2:]...)
+			}
+		}
+		run := func(code Code, args ...[]byte) []byte {
+			c := s.try("exists", "k")
+			c.Code, c.Args = code, args
+			c.Run()
+			s.keep(c)
+			return c.Reply.Value
+		}
+		do(x.before)
+		counts, rest := FetchedCounts(run(Fetch, WithCounts))
+		_, context, _ := Fetched(rest)
+		do(x.between)
+		for range 2 { // two clients may rename at once
+			run(Leave, context, []byte("grename_from"), counts)
+			if got := s.do("get", "k"); got != x.left {
+				t.Errorf("%s, then %s: %s is left, want %s", x.before, x.between, got, x.left)
+			}
+		}
+		want := map[string]string{`"1"`: "2", `"2"`: "3", `"6"`: "7", "(nil)": "1"}[x.left]
+		if got := s.do("incr", "k"); got != want {
+			t.Errorf("%s, then %s: it goes on with %s, want %s", x.before, x.between, got, want)
+		}
+	}
+}
