@@ -157,7 +157,7 @@ func (c Container) Shown(now int64) *Version {
 		if e.live(now) {
 			return &Version{Kind: e.kind, HLC: e.hlc, Expiry: e.Expiry()}
 		}
-		c = c.Flat()
+		c = c.Steady(now)
 	}
 	var best *Version
 	for i := range c.Versions {
@@ -175,7 +175,7 @@ func (c Container) LiveCount(now int64) int {
 		if c.Elements.live(now) {
 			return c.Elements.Versions()
 		}
-		c = c.Flat()
+		c = c.Steady(now)
 	}
 	n := 0
 	for i := range c.Versions {

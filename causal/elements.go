@@ -511,7 +511,7 @@ func (e *Elements) Versions() int { return e.named.Len() + e.twins.Len() }
 
 // LiveDigest tells the live versions from others, whichever form the container has.
 func (c Container) LiveDigest(now int64) (sum uint64) {
-	if c = c.Steady(now); c.Elements != nil {
+	if c = c.Steady(now); c.Elements != nil && !c.Over(now) {
 		return c.Elements.digest
 	}
 	for i := range c.Versions {

@@ -293,12 +293,17 @@ func (d *decoder) element(e *Elements, name int, b []byte) {
 }
 
 // Steady is the container as commands may look at it at now: elements of which some have expired are merged with the
-// rest.
+// rest. Where all have they stay as they are, and are not to be looked at: see Over.
 func (c Container) Steady(now int64) Container {
-	if c.Elements != nil && !c.Elements.live(now) {
+	if e := c.Elements; e != nil && !e.live(now) && !c.Over(now) {
 		return c.Flat()
 	}
 	return c
+}
+
+// Over reports whether the container holds a large collection of which all elements have expired, at now.
+func (c Container) Over(now int64) bool {
+	return c.Elements != nil && c.Elements.Expiry() != 0 && now >= c.Elements.Expiry()
 }
 
 // Bytes is how many bytes the values take, with the names of elements.

@@ -263,7 +263,7 @@ func (c *Call) over(v *causal.Version, gone []causal.Version) {
 // The elements of a collection are one.
 func (c *Call) siblings(row causal.Container) (n int) {
 	counts, elements := 0, 0
-	if row.Large() {
+	if row.Large() && !row.Over(c.Now) {
 		elements = 1
 	}
 	for i := range row.Versions {

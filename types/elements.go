@@ -66,7 +66,7 @@ const fewElements = 12
 func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 	e = &c.elements
 	*e = elements{call: c, kind: k, list: e.list[:0], table: e.table[:0]}
-	if big := c.Row.Elements; big != nil && big.Kind() == k {
+	if big := c.Row.Elements; big != nil && big.Kind() == k && !c.Row.Over(c.Now) {
 		e.large, e.expiry = true, big.Expiry()
 		e.big = bigElements{Elements: big, stamp: c.Stamp}
 		return e, true

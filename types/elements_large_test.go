@@ -37,6 +37,37 @@ func TestLargeCollectionsAnswerAsSmallOnes(t *testing.T) {
 	}
 }
 
+// TestLargeCollectionsExpireAsSmallOnes: whichever command is the first to find that, with the same events.
+func TestLargeCollectionsExpireAsSmallOnes(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 5))
+	others := func(r *rand.Rand) string {
+		return pick(r, "incr", "get", "set v nx", "append v", "del", "persist", "pexpire 5", "siblings", "dump")
+	}
+	families := []func(*rand.Rand) string{hashCommand, setCommand, sortedSetCommand, listCommand, streamCommand, others}
+	for round := range 600 {
+		small, large := newStore(t), newStore(t)
+		large.large = true
+		both := func(line string) {
+			words, got := strings.Fields(line), [2]string{}
+			for i, s := range []*store{small, large} {
+				s.call.Rules.Events = AllEvents | NewEvents
+				got[i] = fmt.Sprint(s.do(words[0], "k", words[1:]...), s.call.Events)
+			}
+			if got[0] != got[1] {
+				t.Fatalf("round %d: %s\n   large %.300s\n   small %.300s", round, line, got[1], got[0])
+			}
+		}
+		both([]string{"hset a 1 b 2", "sadd a b", "zadd 1 a 2 b", "rpush a b", "xadd * a b"}[round%5])
+		both("pexpire 10")
+		small.now, large.now = small.now+10, large.now+10
+		both(families[r.IntN(len(families))](r))
+		both("pttl")
+		if both("type"); small.do("type", "k") != "string" {
+			sameContents(t, small.rows["k"], large.rows["k"].Flat())
+		}
+	}
+}
+
 // TestLargeCollectionsAreSearchedAsSmallOnes: also where tiles are so large that one is its own neighbor.
 func TestLargeCollectionsAreSearchedAsSmallOnes(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 5))

@@ -100,7 +100,7 @@ func (c *Call) eventsBefore() {
 	ended := func(v causal.Version) bool {
 		return v.Expiry > c.Now-expiryTold && !(v.Mortal && v.Kind == causal.KindTombstone)
 	}
-	if c.Rules.Events&ExpiredEvents != 0 && slices.ContainsFunc(c.Row.Versions, ended) {
+	if c.Rules.Events&ExpiredEvents != 0 && slices.ContainsFunc(c.Row.Outline().Versions, ended) {
 		before = append(before, Event{ExpiredEvents, "expired"})
 	}
 	if c.Rules.Events&NewEvents != 0 {
