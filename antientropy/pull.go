@@ -108,6 +108,10 @@ type Puller struct {
 	seated bool                          // some did: see TakeSeated
 	out    []Out
 	Stats  Stats
+
+	// Eager says that a Tick would ask something without waiting for time to pass: the last one met the limit of pulls
+	// under way, or an answer has made one due. Any other Tick looks at all partitions for nothing.
+	Eager bool
 }
 
 // Out is an item for a peer.
@@ -343,6 +347,7 @@ func (m *Puller) park(e *pull) {
 // Tick asks what is due, at most MaxAsked questions at once, each partition in its turn. A question that was not
 // answered in time gives up its place: peers without a map or a replica do not answer.
 func (m *Puller) Tick(now int64) {
+	defer func() { m.Eager = m.asked >= m.most }()
 	if m.asked >= m.most {
 		m.giveUp(now)
 	}
@@ -453,6 +458,9 @@ func (m *Puller) Step(now int64, from ring.NodeID, items []wire.Item) {
 			m.onPull(from, &items[i])
 		case wire.ItemPulled:
 			m.onPulled(now, from, &items[i])
+			if p := int(items[i].Partition); p < len(m.pulls) {
+				m.Eager = m.Eager || slices.ContainsFunc(m.pulls[p], func(e pull) bool { return e.due <= now })
+			}
 		case wire.ItemComing:
 			m.onComing(now, from, &items[i])
 		case wire.ItemFormer:

@@ -129,7 +129,7 @@ func (m *Puller) seat(now int64) {
 			e.current, e.quiet, e.due = false, 0, now
 		}
 	}
-	m.ready, m.seated = m.ready[:0], true
+	m.ready, m.seated, m.Eager = m.ready[:0], true, true
 }
 
 // heard reports whether so many whole holders have told everything that each quorum of w had one of them: of n places,

@@ -196,7 +196,7 @@ func (m *Member) Step(now int64, from ring.NodeID, items []wire.Item) {
 		}
 		m.take(now, from, &items[i])
 	}
-	if answered {
+	if answered && m.Puller.Eager {
 		m.Puller.Tick(now) // an answer makes room for the next question: a boot must not wait for the timer
 	}
 }

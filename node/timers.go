@@ -54,10 +54,13 @@ func (n *Node) passTime(now int64) (next time.Duration) {
 	switch more := n.maintain(); {
 	case n.mu.Coord.Pending() > 0 || n.mu.lister.Busy(now):
 		next, t.busy = hurriedEvery, now
-	case more || n.mu.stirred || !n.settled() || n.mu.Busy(now):
+	case more || n.mu.stirred || n.mu.Busy(now):
 		t.busy, n.mu.stirred = now, false
-	case now-t.busy > idleAfter.Milliseconds():
+	case now-t.busy <= idleAfter.Milliseconds():
+	case n.settled(): // which looks at all partitions
 		next = idleEvery
+	default:
+		t.busy = now
 	}
 	n.mu.Tick(now)
 	n.relay.notify()
