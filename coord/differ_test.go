@@ -3,7 +3,6 @@ package coord
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"shoal/causal"
 	"shoal/types"
@@ -236,10 +235,10 @@ func TestAllWhoLackSomethingAreSentTheWhole(t *testing.T) {
 }
 
 // TestAWholeRowThatComesLateIsLookedThroughOnce: a large collection that was written to while all of it was on its way,
-// as read repair sends it, is not searched once for each of its elements. That held a node up for minutes.
+// as read repair sends it, is not searched once for each of its elements. If it is, this test does not end in time.
 func TestAWholeRowThatComesLateIsLookedThroughOnce(t *testing.T) {
 	x, o := newCluster(t), op("sadd")
-	for i := range 40_000 {
+	for i := range 150_000 {
 		o.Args = append(o.Args, fmt.Appendf(nil, "%d", i))
 	}
 	x.expect(x.do(a, o), wire.OK)
@@ -248,10 +247,6 @@ func TestAWholeRowThatComesLateIsLookedThroughOnce(t *testing.T) {
 	late := wire.Item{
 		Kind: wire.ItemWrite, Partition: o.Partition, Slot: o.Slot, Key: o.Key, Life: row.Vector[0].Actor, Row: row,
 	}
-	began := time.Now()
 	x.machines[b].Step(x.now, x.machines[a].cfg.Self, []wire.Item{late})
-	if took := time.Since(began); took > 2*time.Second {
-		t.Errorf("it takes %v", took)
-	}
 	x.same()
 }

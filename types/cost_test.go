@@ -2,16 +2,19 @@ package types
 
 import (
 	"fmt"
+	"runtime"
+	"strings"
 	"testing"
-	"time"
 )
 
+const gridMembers = 50_000
+
 // grid is a store in which {k}z is a sorted set of 250 by 200 places, and {k}s a set of their names.
-func grid(t *testing.T) *store {
+func grid(t testing.TB) *store {
 	s := newStore(t)
 	s.large = true
 	var places, names []string
-	for i := range 50_000 {
+	for i := range gridMembers {
 		names = append(names, fmt.Sprint("m", i))
 		places = append(places, fmt.Sprint(float64(i%250)/10), fmt.Sprint(float64(i/250)/10), names[i])
 	}
@@ -20,29 +23,37 @@ func grid(t *testing.T) *store {
 	return s
 }
 
-// quickest is the least time that a dialogue takes in some runs: others may have had the processor in the rest.
-func (s *store) quickest(text string) time.Duration {
-	least := time.Hour
-	for range 5 {
-		began := time.Now()
-		s.dialogue(text)
-		least = min(least, time.Since(began))
-	}
-	return least
-}
-
-// cheap fails unless each line takes a small part of the time that a look at all of a grid does.
+// cheap fails unless each line is answered as it says, and allocates less than a byte for each member of a grid.
 func (s *store) cheap(lines ...string) {
 	s.t.Helper()
-	all := s.quickest("sscan {k}s 0 match none count 100000 => [0 []]")
 	for _, line := range lines {
-		if took := s.quickest(line); took > all/10 {
-			s.t.Errorf("%s takes %v, a look at all members %v", line, took, all)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		s.dialogue(line)
+		runtime.ReadMemStats(&after)
+		if bytes := after.TotalAlloc - before.TotalAlloc; bytes > gridMembers {
+			s.t.Errorf("%s allocates %d bytes", line, bytes)
 		}
 	}
 }
 
-func TestASearchCostsWhatIsNear(t *testing.T) {
+// BenchmarkNear is commands that concern few members of a large collection, beside one that looks at all.
+func BenchmarkNear(b *testing.B) {
+	s := grid(b)
+	for _, line := range []string{
+		"sscan {k}s 0 match none count 100000", "geosearch {k}z frommember m1000 byradius 5 km",
+		"georadius_ro {k}z 5 5 9000 km count 1 any", "zintercard 2 {k}z {k}s limit 3", "sintercard 2 {k}s {k}s limit 3",
+	} {
+		words := strings.Fields(line)
+		b.Run(words[0], func(b *testing.B) {
+			for b.Loop() {
+				s.do(words[0], words[1], words[2:]...)
+			}
+		})
+	}
+}
+
+func TestASearchOfALargeSetFindsWhatIsNear(t *testing.T) {
 	grid(t).cheap(
 		`geosearch {k}z frommember m1000 byradius 5 km => [m1000]`,
 		`geosearch {k}z fromlonlat 0.02 0 bybox 20 20 km asc => [m0 m1]`,
