@@ -75,9 +75,6 @@ func TestAClientsOwnChainOfOneCommandIsCombinedAndStaysInOnePiece(t *testing.T) 
 		return o
 	}
 	x, c := newCluster(t), new(Combiner)
-	if c.Add(9, []wire.Op{chain("rpush", "lpush")}) {
-		t.Fatal("a chain of two different commands was taken")
-	}
 	for i, o := range []wire.Op{chain("rpush", "rpush"), op("rpush", "v"), chain("rpush"), chain("rpush", "rpush")} {
 		c.Add(uint64(i), []wire.Op{o})
 	}
@@ -93,6 +90,28 @@ func TestAClientsOwnChainOfOneCommandIsCombinedAndStaysInOnePiece(t *testing.T) 
 	})
 	if got := fmt.Sprint(lengths); got != "[[1 2] [3] [4] [5 6]]" || len(ops) != 1 {
 		t.Errorf("%s by %d operations", got, len(ops))
+	}
+}
+
+func TestLoneOperationsShareABatchAndStayApart(t *testing.T) {
+	x, c := newCluster(t), new(Combiner)
+	x.expect(x.do(a, op("set", "v")), wire.OK)
+	results, operations := x.together(a, c, "get k", "strlen k", "get k", "append {k}2 abc")
+	if operations != 4 || string(results[0].Value) != "v" || results[1].Int != 1 || results[3].Int != 3 {
+		t.Errorf("%d operations: %+v", operations, results)
+	}
+	if c.Add(0, []wire.Op{op("get"), op("strlen")}) {
+		t.Error("a pipeline, which is a batch already, was copied")
+	}
+	var mixed types.Chain
+	for _, o := range []wire.Op{op("rpush", "v"), op("lpush", "v")} {
+		mixed.Add(o.Code, o.Args)
+	}
+	for client := range uint64(2) {
+		c.Add(client, []wire.Op{{Code: mixed.Code, Key: []byte("l"), Args: mixed.Args}})
+	}
+	if _, ops := c.Batch(); len(ops) != 2 {
+		t.Error("chains of different commands were combined")
 	}
 }
 
