@@ -15,8 +15,8 @@ import (
 // tick ends.
 //
 // Only commands with the flag types.Combines are combined, and only with their like, so that each needs of the owners
-// what it would have needed alone. A client's lone operation of any kind is taken, too, and stays by itself: in one
-// batch with those of others, the waits for their rows overlap (Store.Touch).
+// what it would have needed alone. A client's lone operation of any kind, if it is small, is taken, too, and stays by
+// itself: in one batch with those of others, the waits for their rows overlap (Store.Touch).
 //
 // The zero value is ready. It is not safe for concurrent use.
 type Combiner struct {
@@ -78,11 +78,11 @@ func combines(op *wire.Op) (code types.Code, chained int, ok bool) {
 	return code, chained, cmd != nil && cmd.Flags&types.Combines != 0 && op.By == 0 && op.Size() <= combinedBytes
 }
 
-// Add takes a client's batch in the place of Machine.Exec, if it is one operation or some of it may be combined, and
-// reports whether it did. The operations' bytes must stay unchanged until their results have come.
+// Add takes a client's batch in the place of Machine.Exec, if it is one small operation or some of it may be combined,
+// and reports whether it did. The operations' bytes must stay unchanged until their results have come.
 func (c *Combiner) Add(token uint64, ops []wire.Op) bool {
 	for i := range ops {
-		if _, _, ok := combines(&ops[i]); ok || len(ops) == 1 {
+		if _, _, ok := combines(&ops[i]); ok || len(ops) == 1 && ops[0].Size() <= combinedBytes {
 			c.take(token, ops)
 			return true
 		}
