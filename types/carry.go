@@ -91,7 +91,10 @@ func (c *Call) leave() {
 	gone := without(c.Row, left)
 	removes := slices.ContainsFunc(gone, func(v causal.Version) bool { return v.Live(c.Now) })
 	counted := func(v causal.Version) bool { return v.Kind == causal.KindCount && v.Live(c.Now) }
-	if len(c.Args) > 2 && len(c.Args[2]) > 0 && slices.ContainsFunc(left.Versions, counted) {
+	// EXPIRE writes the number that counts were added to again: without them it would be a value of long ago.
+	based := func(v causal.Version) bool { return isString(&v) && v.Live(c.Now) }
+	if len(c.Args) > 2 && len(c.Args[2]) > 0 && slices.ContainsFunc(left.Versions, counted) &&
+		!slices.ContainsFunc(left.Versions, based) {
 		// A count that has grown since is another version, with all that was carried away in it. This is the DEL that
 		// had seen so much of it.
 		gone, removes = append(gone, causal.Version{Kind: causal.KindTombstone, Payload: c.Args[2]}), true

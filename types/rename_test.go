@@ -172,6 +172,7 @@ func TestACounterThatIsCarriedAwayIsCountedOnce(t *testing.T) {
 		{"incrby k 10", "get k", "(nil)"},
 		{"incrby k 10", "del k;incr k", `"1"`},
 		{"incrby k 10", "set k 5;incr k", `"6"`},
+		{"set k 100;decrby k 30", "expire k 100", `"70"`},
 	} {
 		s := newStore(t)
 		do := func(lines string) {
@@ -197,7 +198,7 @@ func TestACounterThatIsCarriedAwayIsCountedOnce(t *testing.T) {
 				t.Errorf("%s, then %s: %s is left, want %s", x.before, x.between, got, x.left)
 			}
 		}
-		want := map[string]string{`"1"`: "2", `"2"`: "3", `"6"`: "7", "(nil)": "1"}[x.left]
+		want := map[string]string{`"1"`: "2", `"2"`: "3", `"6"`: "7", `"70"`: "71", "(nil)": "1"}[x.left]
 		if got := s.do("incr", "k"); got != want {
 			t.Errorf("%s, then %s: it goes on with %s, want %s", x.before, x.between, got, want)
 		}
