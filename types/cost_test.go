@@ -79,7 +79,8 @@ func TestWhatHasExpiredCostsNothing(t *testing.T) {
 	s := grid(t)
 	s.do("pexpire", "{k}z", "10")
 	s.now += 10
-	s.cheap("zscore {k}z m7 => (nil)", "exists {k}z => 0", "zrem {k}z m7 => 0", "zintercard 1 {k}z => 0")
+	s.cheap("zscore {k}z m7 => (nil)", "exists {k}z => 0", "zrem {k}z m7 => 0", "zintercard 1 {k}z => 0",
+		"smembers {k}z => []")
 	s.do("zadd", "{k}z", "1", "new")
 	s.dialogue("zrange {k}z 0 -1 => [new]\nttl {k}z => -1")
 }

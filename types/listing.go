@@ -44,7 +44,11 @@ func (c *Call) listAll(k causal.Kind, names, values bool) {
 		c.listing(l)
 		return
 	}
-	b := l.appendHead(make([]byte, 0, replySize(e.len(), c.Row.Bytes())), k, asTree)
+	bytes := 0
+	if e.len() > 0 { // else the row may hold any amount that has expired
+		bytes = c.Row.Bytes()
+	}
+	b := l.appendHead(make([]byte, 0, replySize(e.len(), bytes)), k, asTree)
 	for name, value := range e.all {
 		b = l.appendElement(b, name, value)
 	}
