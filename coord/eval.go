@@ -32,11 +32,28 @@ func (e *Evaluator) run(now int64, op *wire.Op, row causal.Container) *types.Cal
 	if e.uses != nil && op.Code.AsksUse() {
 		c.Used = e.uses.Of(op.Ref())
 	}
-	c.Run()
+	e.contain(op, c.Run, func(errText string) {
+		*c = types.Call{Rules: c.Rules, Picture: c.Picture, Reply: types.Reply{Form: types.Error, Err: errText}}
+	})
 	if text := e.tooLarge(c); text != "" {
 		c.Reply, c.Dots = types.Reply{Form: types.Error, Err: text}, c.Dots[:0]
 	}
 	return c
+}
+
+// contain runs a command, which is abandoned if it panics. A command changes nothing but its own picture, so the node
+// can go on; if it ended instead, a client that tries again would end the next owner, too.
+func (e *Evaluator) contain(op *wire.Op, run func(), abandon func(errText string)) {
+	if e.cfg.Panicked != nil {
+		defer func() {
+			if cause := recover(); cause != nil {
+				e.cfg.Panicked(op.Code, cause)
+				abandon("ERR the command met a defect of shoal and wrote nothing: please report what the node that " +
+					"coordinates the key has logged")
+			}
+		}()
+	}
+	run()
 }
 
 // evalRead is the operation's answer on a row at now.
@@ -84,7 +101,7 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 		return row, failed == nil
 	}
 	e.space.Searches = g.searches
-	e.space.Run(op.Code, op.Key, op.Args)
+	e.contain(op, func() { e.space.Run(op.Code, op.Key, op.Args) }, e.space.Abandon)
 	return err
 }
 

@@ -57,6 +57,8 @@ type Config struct {
 	LeaseFrom int                   // operations within a third of that, from which on a lease is asked for
 	LeaseKeys int                   // of how many keys it is remembered that R owners hold their rows, a power of two
 	Others    Others                // with leases never nil
+	// is told, on the stack that panicked, of a command that then answers an error; nil: the panic goes on
+	Panicked func(code types.Code, cause any)
 }
 
 // Stats counts since the machine was made.

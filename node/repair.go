@@ -1,12 +1,17 @@
 package node
 
 import (
+	"runtime/debug"
+	"time"
+
 	"shoal/antientropy"
 	"shoal/causal"
 	"shoal/coord"
 	"shoal/handoff"
+	"shoal/loglimit"
 	"shoal/member"
 	"shoal/ring"
+	"shoal/types"
 	"shoal/wire"
 	"shoal/wire/tcp"
 )
@@ -32,14 +37,21 @@ const (
 
 // memberConfig is how this node's machines are set.
 func (n *Node) memberConfig() member.Config {
-	timeout := n.opts.Timeout.Milliseconds()
+	timeout, logPanic := n.opts.Timeout.Milliseconds(), new(loglimit.Limit)
+	panicked := func(code types.Code, cause any) {
+		n.server.Stats().Panics.Add(1)
+		if _, due := logPanic.Due(time.Second); due {
+			n.log.Error("a command panicked, and wrote nothing", "code", code, "panic", cause,
+				"stack", string(debug.Stack()))
+		}
+	}
 	return member.Config{
 		Self: n.id.Node, R: n.opts.R, W: n.opts.W, Travel: wire.UsualTravel, Settle: movePause,
 		Coord: coord.Config{
 			Strict: n.opts.Strict, Timeout: timeout, Hedge: max(1, timeout/10),
 			Lease: n.opts.ReadLease.Milliseconds(), LeaseFrom: leaseFrom, LeaseKeys: leaseKeys,
 			SiblingMax: n.opts.SiblingMax, MaxPending: maxPending, MaxRow: wire.MaxRow, Scripts: n.evaluator(),
-			Lacks: n.opts.Lacks,
+			Lacks: n.opts.Lacks, Panicked: panicked,
 		},
 		Pull: antientropy.Config{
 			Every: pullEvery.Milliseconds(), Retry: pullRetry.Milliseconds(), MaxEntries: 128, MaxBytes: 256 << 10,

@@ -75,7 +75,7 @@ var numbers = []number{
 	{"stats", "protocol_errors", counter, "Connections closed for what they sent.",
 		func(s *Status) any { return s.Front.ProtocolFails.Load() }},
 	{"stats", "command_panics", counter,
-		"Alarm: connections closed since a command failed in a way that nobody foresaw.",
+		"Alarm: commands that failed in a way that nobody foresaw.",
 		func(s *Status) any { return s.Front.Panics.Load() }},
 	{"stats", "client_output_buffer_limit_disconnections", counter,
 		"Connections closed since they did not take their messages.",

@@ -98,7 +98,7 @@ type Stats struct {
 	Commands      atomic.Int64 // processed, refused ones included
 	ErrorReplies  atomic.Int64
 	ProtocolFails atomic.Int64 // connections closed for a protocol error
-	Panics        atomic.Int64 // connections closed because a command panicked
+	Panics        atomic.Int64 // commands that panicked: in the front door that ends their connection
 	BytesIn       atomic.Int64
 	BytesOut      atomic.Int64
 	// reads of a key that were answered with the result of the read before them in their pipeline

@@ -51,7 +51,7 @@ func (s *Space) runGroup(args [][]byte) {
 	for rest := args; len(rest) > 0; {
 		_, n, ok := head(rest[0])
 		if !ok || n < 1 || n >= len(rest) {
-			s.refuse("ERR the node that coordinates the keys cannot read a group of commands")
+			s.Abandon("ERR the node that coordinates the keys cannot read a group of commands")
 			return
 		}
 		s.Has(s.Enter(rest[1]))
@@ -77,11 +77,11 @@ func (s *Space) runGroup(args [][]byte) {
 		}
 		r := s.Do(code, key, own)
 		if r.Err == ErrLongScript {
-			s.refuse(r.Err)
+			s.Abandon(r.Err)
 			return
 		}
 		if len(replies)+len(r.Value) > maxReplies {
-			s.refuse(
+			s.Abandon(
 				"ERR the replies to commands on keys of one slot are larger than 256 MiB: send fewer of them at once")
 			return
 		}
@@ -90,8 +90,8 @@ func (s *Space) runGroup(args [][]byte) {
 	s.Reply = Reply{Form: Raw, Value: replies}
 }
 
-// refuse ends what runs with an error, and with nothing written.
-func (s *Space) refuse(errText string) {
+// Abandon ends what runs with an error, and with nothing written.
+func (s *Space) Abandon(errText string) {
 	for i := range s.places {
 		s.places[i].written = false
 	}
