@@ -130,6 +130,21 @@ func (c *Container) flatten() Container {
 	return Container{Versions: versions, Vector: c.Vector}
 }
 
+// VersionsOf is the versions of one name, as Container.Flat has them, in any order.
+func (e *Elements) VersionsOf(name []byte) (list []Version) {
+	var r room
+	b, ok := e.named.Get(e.key(&r, name))
+	if !ok {
+		return nil
+	}
+	for _, x := range append(e.twinsOf(name), e.read(b)) {
+		list = append(list, Version{
+			Dot: x.dot, Kind: e.kind, HLC: x.hlc, Expiry: x.expiry, Payload: appendElement(nil, name, x.added, x.value),
+		})
+	}
+	return list
+}
+
 // Shrunk is the container as one list when its collection has become small, or is no more.
 func (c Container) Shrunk(least int) Container {
 	if c.Elements != nil && c.Elements.Versions() < max(1, least/2) {

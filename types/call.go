@@ -75,9 +75,6 @@ func (c *Call) Run() {
 	c.begin()
 	switch cmd := c.Rules.command(c.Code); {
 	case cmd != nil:
-		if cmd.Flags&Dots != 0 {
-			c.flat()
-		}
 		cmd.Run(c)
 		c.eventsBefore()
 	case c.Code == Watch:

@@ -93,6 +93,7 @@ func fence(c *Call) {
 // delIfEqual removes the value that was compared and no other: who cleans up after a lock that he may not have got must
 // not remove the one that stands beside it.
 func delIfEqual(c *Call) {
+	c.flat()
 	c.int(0)
 	c.Looked = true
 	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Kind == causal.KindCount }) {

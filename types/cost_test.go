@@ -27,13 +27,18 @@ func grid(t testing.TB) *store {
 func (s *store) cheap(lines ...string) {
 	s.t.Helper()
 	for _, line := range lines {
-		var before, after runtime.MemStats
-		runtime.ReadMemStats(&before)
-		s.dialogue(line)
-		runtime.ReadMemStats(&after)
-		if bytes := after.TotalAlloc - before.TotalAlloc; bytes > gridMembers {
-			s.t.Errorf("%s allocates %d bytes", line, bytes)
-		}
+		s.allocatesLittle(line, func() { s.dialogue(line) })
+	}
+}
+
+func (s *store) allocatesLittle(what string, f func()) {
+	s.t.Helper()
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	f()
+	runtime.ReadMemStats(&after)
+	if bytes := after.TotalAlloc - before.TotalAlloc; bytes > gridMembers {
+		s.t.Errorf("%s allocates %d bytes", what, bytes)
 	}
 }
 
@@ -83,4 +88,24 @@ func TestWhatHasExpiredCostsNothing(t *testing.T) {
 		"smembers {k}z => []")
 	s.do("zadd", "{k}z", "1", "new")
 	s.dialogue("zrange {k}z 0 -1 => [new]\nttl {k}z => -1")
+}
+
+func TestSiblingsOfAFieldCostThatField(t *testing.T) {
+	s := newStore(t)
+	s.large = true
+	var fields []string
+	for i := range gridMembers {
+		fields = append(fields, fmt.Sprint("f", i), "old")
+	}
+	s.do("hset", "k", fields...)
+	s.do("pexpire", "k", "5000")
+	var context, values string
+	s.allocatesLittle("VGET", func() { context, values = s.ofField("f7") })
+	s.allocatesLittle("VSET", func() { s.do("vset", "k", context, values+"er", "field", "f7") })
+	s.cheap("siblings k field f7 => 1", `hget k f7 => "older"`, "pttl k => 5000")
+	s.allocatesLittle("VDEL of what is replaced", func() { s.do("vdel", "k", context, "field", "f7") })
+	s.cheap(`hget k f7 => "older"`)
+	context, _ = s.ofField("f7")
+	s.allocatesLittle("VDEL", func() { s.do("vdel", "k", context, "field", "f7") })
+	s.cheap("siblings k field f7 => 0", fmt.Sprint("hlen k => ", gridMembers-1))
 }

@@ -168,6 +168,7 @@ func vdel(c *Call) {
 
 // discard opens the client's context, the first argument, and takes from the row what it had seen.
 func (c *Call) discard() (ctx causal.Context, left causal.Container, ok bool) {
+	c.flat()
 	if ctx, ok = c.Rules.Seal.open(c.Key, c.Args[0]); !ok {
 		c.fail(errContext)
 		return ctx, left, false

@@ -32,12 +32,15 @@ func ofField(key, name []byte) []byte {
 // twins are the values of a field, the newest first; ok is false, and the error answered, where the key is no hash.
 func (c *Call) twins(name []byte) (list []causal.Version, ok bool) {
 	c.Looked = true
-	c.flat()
 	if v := c.Row.Shown(c.Now); v != nil && v.Kind != causal.KindHash {
 		c.fail(errWrongType)
 		return nil, false
 	}
-	for _, v := range byHLC(c.Row.Versions) {
+	versions := c.Row.Versions
+	if c.Row.Large() {
+		versions = c.Row.Elements.VersionsOf(name)
+	}
+	for _, v := range byHLC(versions) {
 		if value, is := c.valueOf(&v, name); is {
 			v.Payload = value
 			list = append(list, v)
@@ -81,12 +84,18 @@ func (c *Call) vsetField(name []byte) {
 	} else if len(left) > 0 {
 		c.Beside = true
 	}
-	kept, expiry := c.withoutSeen(ctx, name), c.collectionExpiry(causal.KindHash)
-	v := c.version(causal.KindHash)
-	v.Payload, v.Expiry = causal.ElementPayload(name, c.Args[1]), expiry
-	c.compose(kept, []causal.Version{v})
+	if c.Row.Large() && !c.Beside { // all values of the field go, as by HSET
+		e, _ := c.open(causal.KindHash)
+		e.put(name, c.Args[1])
+		e.close()
+	} else {
+		kept, expiry := c.withoutSeen(ctx, name), c.collectionExpiry(causal.KindHash)
+		v := c.version(causal.KindHash)
+		v.Payload, v.Expiry = causal.ElementPayload(name, c.Args[1]), expiry
+		c.compose(kept, []causal.Version{v})
+	}
 	c.event(HashEvents, "hset")
-	c.bulk(c.Rules.Seal.seal(ofField(c.Key, name), causal.Context{Vector: ctx.Vector}.With(v.Dot)))
+	c.bulk(c.Rules.Seal.seal(ofField(c.Key, name), causal.Context{Vector: ctx.Vector}.With(c.Dots[0])))
 }
 
 // vdelField is VDEL key context FIELD name.
@@ -98,6 +107,13 @@ func (c *Call) vdelField(name []byte) {
 	all := len(list)
 	left := slices.DeleteFunc(list, func(v causal.Version) bool { return ctx.Covers(v.Dot) })
 	if c.int(int64(all - len(left))); all == len(left) {
+		return
+	}
+	if c.Row.Large() && len(left) == 0 && c.Row.Elements.Len() > 1 { // all values of the field go, as by HDEL
+		e, _ := c.open(causal.KindHash)
+		e.drop(name)
+		e.close()
+		c.event(HashEvents, "hdel")
 		return
 	}
 	kept := c.withoutSeen(ctx, name)
@@ -130,6 +146,7 @@ func (c *Call) seenOf(name []byte) (ctx causal.Context, list []causal.Version, o
 // withoutSeen is the row without the values of a field that a context has seen, and without what is over and tells
 // nothing.
 func (c *Call) withoutSeen(ctx causal.Context, name []byte) []causal.Version {
+	c.flat()
 	return slices.DeleteFunc(slices.Clone(c.Row.Versions), func(v causal.Version) bool {
 		_, is := c.valueOf(&v, name)
 		return is && ctx.Covers(v.Dot) || !v.Live(c.Now) && !v.Counts()

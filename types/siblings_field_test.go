@@ -22,7 +22,13 @@ func (s *store) ofField(name string) (context, values string) {
 // Two values that were written on both sides of a cut are kept. The newest is shown, and a client may put one in place
 // of both.
 func TestAFieldWithTwoValues(t *testing.T) {
+	t.Run("small", func(t *testing.T) { fieldWithTwoValues(t, false) })
+	t.Run("large", func(t *testing.T) { fieldWithTwoValues(t, true) })
+}
+
+func fieldWithTwoValues(t *testing.T, large bool) {
 	a, b := sides(t)
+	a.large, b.large = large, large
 	a.do("hset", "k", "f", "0", "g", "0")
 	meet("k", a, b)
 	b.now++
