@@ -17,8 +17,9 @@ import (
 // Log calls fn with the entries of the partition whose dots lacks does not contain (nil lacks all), by actor, then seq,
 // with those of the current tick and without those at or below the horizon, until fn answers false or limit entries
 // were passed (0: no limit). It seeks past what lacks has, so it costs what is missing. Entries are the caller's to
-// keep; fn must not write. An entry that cannot be read ends it with an error that wraps ErrUnreadable: what follows is
-// not known to be complete. An old entry may be missing where its life wrote the key again: see logcompact.go.
+// keep, but not to change; fn must not write. An entry that cannot be read ends it with an error that wraps
+// ErrUnreadable: what follows is not known to be complete. An old entry may be missing where its life wrote the key
+// again: see logcompact.go.
 func (s *dotLog) Log(p ring.Partition, lacks *causal.Clock, limit int, fn func(LogEntry) bool) error {
 	if err := s.push(); err != nil {
 		return err
@@ -55,12 +56,13 @@ func (s *dotLog) mergeLog(r *replica, old *oldDots, limit int, fn func(LogEntry)
 	live := dotCursor{x: r.dots, lacks: old.lacks, horizon: r.Horizon, through: s.rows.SpilledTo()}
 	od, oldOK, err := old.first()
 	ld, at, liveOK := live.next()
+	begun := map[dotAt]begunEntry{}
 	for passed := 0; err == nil && (oldOK || liveOK); {
 		var e LogEntry
 		takeLive := liveOK && (!oldOK || ld.Compare(od) <= 0)
 		same := oldOK && liveOK && ld == od
 		if takeLive {
-			e, err = s.liveEntry(ld, at)
+			e, err = s.sharedEntry(begun, ld, at)
 		} else {
 			e, err = old.entry(od)
 		}
@@ -79,6 +81,32 @@ func (s *dotLog) mergeLog(r *replica, old *oldDots, limit int, fn func(LogEntry)
 		}
 	}
 	return err
+}
+
+// begunEntry is an entry of a segment that was read for one of its dots, and how many others it has left.
+type begunEntry struct {
+	entry LogEntry
+	left  int
+}
+
+// sharedEntry is liveEntry for who walks the log. A write of many elements is one entry, which lists all of their dots:
+// it is read once, and kept in begun, by its place, until the last of them has come.
+func (s *dotLog) sharedEntry(begun map[dotAt]begunEntry, d causal.Dot, at dotAt) (_ LogEntry, err error) {
+	place := dotAt{segment: at.segment, off: at.off}
+	x, ok := begun[place]
+	if !ok {
+		if x.entry, err = s.liveEntry(d, at); err != nil {
+			return LogEntry{}, err
+		}
+		x.left = len(s.scratch.entry.Dots)
+	}
+	if x.left--; x.left > 0 {
+		begun[place] = x
+	} else {
+		delete(begun, place)
+	}
+	x.entry.Dot = d
+	return x.entry, nil
 }
 
 // liveEntry reads the entry of a dot from its segment.
