@@ -247,7 +247,7 @@ func (m *Waiters) Settle() {
 		if err != nil {
 			continue // another owner has it, and will coordinate
 		}
-		turns, called := l.serve(m.now+m.drift, row)
+		turns, called := l.serve(m.now+m.drift, row.Steady(m.now+m.drift))
 		if called && m.stale == 0 {
 			m.stale = m.now + turnTime
 		}

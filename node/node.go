@@ -265,7 +265,7 @@ func (n *Node) makeMachines() {
 		MaxRows: listRows, MaxBytes: listBytes,
 	}, n.store, n.mu.Puller.Whole)
 	n.relay = relay{n: n, topics: pubsub.NewRelay(n.id.Node), told: map[uint64]chan struct{}{}}
-	n.parking.waiters = coord.NewWaiters(n.id.Node, n.store.Row, n.mu.Coord.View.First)
+	n.parking.waiters = coord.NewWaiters(n.id.Node, n.store.Look, n.mu.Coord.View.First)
 	n.parking.coord = n.mu.Coord
 	for _, part := range []wire.Part{n.mu.lister, n.relay.topics, n.parking.waiters} {
 		n.mu.Join(part)

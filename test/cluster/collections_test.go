@@ -180,3 +180,36 @@ func TestALongReplyIsWrittenAsItIsTaken(t *testing.T) {
 		}
 	})
 }
+
+// A client that waits for the next entry of a long stream costs no more than one that waits at a short one.
+func TestToWaitAtALongStreamCostsNothing(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, _ := w.three()
+		c, reader := n1.client(), n2.client()
+		const many = 20_000
+		for range many / 500 {
+			pipe := c.Pipeline()
+			for range 500 {
+				pipe.Do(t.Context(), "XADD", "stream", "*", "field", "value")
+			}
+			if _, err := pipe.Exec(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		do(t, reader, "PING")
+		time.Sleep(3 * time.Second)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		read := make(chan error)
+		go func() { read <- reader.Do(t.Context(), "XREAD", "BLOCK", 1000, "STREAMS", "stream", "$").Err() }()
+		time.Sleep(10 * time.Millisecond)
+		do(t, c, "XADD", "stream", "*", "field", "value")
+		if err := <-read; err != nil {
+			t.Fatal(err)
+		}
+		runtime.ReadMemStats(&after)
+		if bytes := after.TotalAlloc - before.TotalAlloc; bytes > 40*many {
+			t.Errorf("to wait behind %d entries allocates %d bytes", many, bytes)
+		}
+	})
+}
