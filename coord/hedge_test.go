@@ -202,3 +202,43 @@ func TestAWriteAsksWhoIsSentAFrameAnyway(t *testing.T) {
 		}
 	}
 }
+
+// TestAHedgedReadAsksForWhatIsThereByNow: where a large collection was written to while one owner kept a read waiting,
+// the next one does not send all of it, and the answer is of what that one has.
+func TestAHedgedReadAsksForWhatIsThereByNow(t *testing.T) {
+	x := filled(t, "rpush")
+	x.machines[a].patience.saved = savedHedges
+	x.held[[2]int{b, a}], x.held[[2]int{c, a}] = true, true
+	x.machines[a].View.lagging[x.ids[c]] = x.now + 1 // b is asked
+	before := x.bytes
+	x.machines[a].Exec(x.now, 1000, []wire.Op{op("llen")})
+	x.machines[a].Exec(x.now, 1001, []wire.Op{op("lindex", "-1")})
+	x.begin(a, op("rpush", "meanwhile"))
+	x.held[[2]int{c, a}] = false
+	x.wait(10)
+	if x.done[1000].Int != 1001 || string(x.done[1001].Value) != "meanwhile" {
+		t.Fatalf("%+v %+v", x.done[1000], x.done[1001])
+	}
+	if n := x.bytes - before; n > 1500 {
+		t.Errorf("they send %d bytes", n)
+	}
+}
+
+// TestAHedgedReadShowsNothingThatOnlyItsOwnerHas: if the owner that was asked first answers after all, that is about
+// the row as it was.
+func TestAHedgedReadShowsNothingThatOnlyItsOwnerHas(t *testing.T) {
+	x := filled(t, "rpush")
+	m := x.machines[a]
+	m.patience.saved = savedHedges
+	m.View.lagging[x.ids[c]] = x.now + 1 // b is asked
+	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
+	id := x.begin(a, op("llen"))
+	question := m.waiting.oldest.id
+	x.begin(a, op("rpush", "nobody hears of it"))
+	x.wait(10)
+	m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: question, Flags: wire.FlagSame | wire.FlagWhole}})
+	x.settle()
+	if x.ends(id, wire.OK); x.done[id].Int != 1000 {
+		t.Fatalf("%+v", x.done[id])
+	}
+}

@@ -97,6 +97,7 @@ type pending struct {
 	early     bool
 	result    wire.Result
 	followers []follower
+	later     *laterRow // see readByNow
 	clock     causal.Clock
 	flush     causal.Dot // of a flush that was stored
 	moved     bool       // the partition got other owners meanwhile

@@ -235,6 +235,9 @@ func (m *Machine) writeUnread(now int64, p *pending) {
 // read had begun, so it has everything that was acknowledged before. The row is not read again, although it may be
 // newer by now.
 func (m *Machine) show(now int64, p *pending) {
+	if p.early && p.later != nil {
+		m.Eval.settleEarly(now+p.drift, p)
+	}
 	if p.early {
 		if p.whole.count() >= quorum(m.cfg.R, p.owners) {
 			m.Leases.learn(p)
