@@ -250,3 +250,30 @@ func TestAWholeRowThatComesLateIsLookedThroughOnce(t *testing.T) {
 	x.machines[b].Step(x.now, x.machines[a].cfg.Self, []wire.Item{late})
 	x.same()
 }
+
+// TestQuestionsThatHaveWaitedShareOneList: an owner that stood still finds many questions about a large collection, and
+// lists its elements once for all of them, until it changes.
+func TestQuestionsThatHaveWaitedShareOneList(t *testing.T) {
+	x := filled(t, "rpush")
+	m, s := x.machines[b], x.stores[b]
+	questions := make([]wire.Item, 20)
+	for i := range questions {
+		questions[i] = wire.Item{Kind: wire.ItemRead, ID: uint64(i + 1), Key: []byte("k")}
+	}
+	s.rows["k"] = s.rows["k"].Grown(1)
+	m.Step(x.now, x.ids[a], questions)
+	s.rows["k"] = s.rows["k"].Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindTombstone})
+	m.Step(x.now, x.ids[a], questions)
+	lists := map[*causal.Version]int{}
+	for _, o := range m.Effects().Peers {
+		for i := range o.Items {
+			versions := o.Items[i].Row.Versions
+			if lists[&versions[0]]++; len(versions) != 1000+i/len(questions) {
+				t.Fatalf("answer %d has %d versions", i, len(versions))
+			}
+		}
+	}
+	if len(lists) != 2 {
+		t.Errorf("%d lists of two rows", len(lists))
+	}
+}

@@ -46,6 +46,20 @@ type sender struct {
 	*local
 	Effects
 	results []wire.Result // of the items in Peers
+
+	large, listed causal.Container // the last large collection that the tick has sent as a whole, and its Flat
+}
+
+// whole is all of a row as it travels. An owner that stood still finds many questions about one large collection, and
+// lists its elements once for all of them.
+func (s *sender) whole(row causal.Container) causal.Container {
+	if !row.Large() {
+		return row
+	}
+	if row.Elements != s.large.Elements || !causal.Same(row, s.large) {
+		s.large, s.listed = row, row.Flat()
+	}
+	return s.listed
 }
 
 // reset empties the effects for the next tick.
@@ -56,6 +70,7 @@ func (s *sender) reset() {
 	clear(s.Done)
 	clear(s.Events)
 	clear(s.results)
+	s.large, s.listed = causal.Container{}, causal.Container{}
 	s.Done, s.Events, s.results = s.Done[:0], s.Events[:0], s.results[:0]
 }
 
@@ -131,7 +146,7 @@ func (s *sender) sendRead(p *pending, to ring.NodeID) {
 func (s *sender) sendRow(to ring.NodeID, id uint64, op *wire.Op, row causal.Container) *wire.Item {
 	it := s.send(to, wire.ItemWrite, id)
 	it.Partition, it.Slot, it.Key = op.Partition, op.Slot, op.Key
-	it.Life, it.Row = s.store.Replica(op.Partition).Life, row.Flat()
+	it.Life, it.Row = s.store.Replica(op.Partition).Life, s.whole(row)
 	return it
 }
 

@@ -52,7 +52,7 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Item) {
 		answer.Flags = wire.FlagRefused | wire.FlagHandedOver
 		return
 	}
-	answer.Row = row.Flat()
+	answer.Row = r.out.whole(row)
 	if !rep.Flushed.IsZero() { // where no row is, no vector can say that the reader's values were dropped
 		dropped := rep.Flushed.Clone()
 		answer.Clock, answer.Flags = &dropped, answer.Flags|wire.FlagFlushed
