@@ -119,6 +119,9 @@ func (c Container) agrees(b Container) bool {
 // was taken in.
 func (c Container) Discard(ctx Context) Container {
 	c = c.Flat()
+	if len(ctx.Dots) > 8 { // of a collection
+		return c.discardMany(ctx)
+	}
 	left := 0
 	for i := range c.Versions {
 		if !ctx.Covers(c.Versions[i].Dot) {
@@ -133,6 +136,19 @@ func (c Container) Discard(ctx Context) Container {
 		if !ctx.Covers(c.Versions[i].Dot) {
 			kept = append(kept, c.Versions[i])
 		}
+	}
+	return Container{Versions: kept, Vector: c.Vector}
+}
+
+// discardMany is Discard where the context has many single dots, in whatever order.
+func (c Container) discardMany(ctx Context) Container {
+	dots := slices.SortedFunc(slices.Values(ctx.Dots), Dot.Compare)
+	kept := slices.DeleteFunc(slices.Clone(c.Versions), func(v Version) bool {
+		_, listed := slices.BinarySearchFunc(dots, v.Dot, Dot.Compare)
+		return listed || ctx.Vector.Covers(v.Dot)
+	})
+	if len(kept) == len(c.Versions) {
+		return c
 	}
 	return Container{Versions: kept, Vector: c.Vector}
 }

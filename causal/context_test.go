@@ -1,0 +1,24 @@
+package causal
+
+import "testing"
+
+// TestManyDotsAreDiscardedInOneGo: a claim that was refused may have written all elements of a large collection, and
+// lists their dots as it issued them. If each version is looked for among all of these, this test does not end in time.
+func TestManyDotsAreDiscardedInOneGo(t *testing.T) {
+	const many = 1 << 20
+	row, dots := Container{Versions: make([]Version, many)}, make([]Dot, 0, many/2)
+	for i := range row.Versions {
+		if row.Versions[i].Dot = (Dot{1, uint64(i + 1)}); i%2 == 0 {
+			dots = append(dots, Dot{1, uint64(many - i)})
+		}
+	}
+	left := row.Discard(Context{Dots: dots}).Versions
+	if len(left) != many/2 || dots[0].Seq != many {
+		t.Fatalf("%d versions are left, and the first dot is %v", len(left), dots[0])
+	}
+	for i := range left {
+		if left[i].Dot.Seq != uint64(2*i+1) {
+			t.Fatalf("version %d is %v", i, left[i].Dot)
+		}
+	}
+}
