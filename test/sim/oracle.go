@@ -88,6 +88,7 @@ type oracle struct {
 	byValue    map[string][]*fact
 	// contexts: what stood in rows beside the listed siblings when a context of this text was made
 	beside map[string]set
+	hiding map[string][]causal.Vector // by key: of the rows that beside knows
 	maps   map[uint64][]byte
 
 	numbers map[string]bool // keys that were counted on: a plain read shows no single version of theirs
@@ -96,7 +97,8 @@ type oracle struct {
 func newOracle(w *World) *oracle {
 	return &oracle{
 		w: w, byDot: map[causal.Dot]*fact{}, endings: map[string]*fact{}, byValue: map[string][]*fact{},
-		beside: map[string]set{}, maps: map[uint64][]byte{}, numbers: map[string]bool{},
+		beside: map[string]set{}, hiding: map[string][]causal.Vector{},
+		maps: map[uint64][]byte{}, numbers: map[string]bool{},
 	}
 }
 
@@ -131,7 +133,10 @@ func (o *oracle) looked(d *disk, p ring.Partition, key string, row causal.Contai
 		return
 	}
 	name := contextName(key, causal.Context{Vector: row.Vector})
-	s := o.beside[name]
+	s, known := o.beside[name]
+	if !known {
+		o.hiding[key] = append(o.hiding[key], slices.Clone(row.Vector))
+	}
 	for i := range row.Versions {
 		if v := &row.Versions[i]; v.Kind == causal.KindTombstone || v.Expiry != 0 {
 			if f := o.byDot[v.Dot]; f != nil {
@@ -157,8 +162,19 @@ func (o *oracle) contextSeen(key string, context []byte, listed []types.Sibling)
 			o.closure(f, &s)
 		}
 	}
-	if len(context) > 16 {
-		s.join(o.beside[key+"\x00"+string(context[:len(context)-16])])
+	if len(context) <= 16 {
+		return s
+	}
+	unsealed := context[:len(context)-16]
+	hidden, stored := o.beside[key+"\x00"+string(unsealed)]
+	s.join(hidden)
+	if ctx, err := causal.DecodeContext(unsealed); !stored && err == nil && o.w.cfg.fulls {
+		// A node whose disk is full answers the merge of several owners' rows, which no disk has held.
+		for _, part := range o.hiding[key] {
+			if ctx.Vector.CoversAll(part) {
+				s.join(o.beside[contextName(key, causal.Context{Vector: part})])
+			}
+		}
 	}
 	return s
 }
