@@ -213,8 +213,11 @@ func Same(a, b Container) bool {
 }
 
 // Digest is a hash of everything that distinguishes two containers: one dot names one value for ever, so dots and
-// vector are enough.
+// vector are enough. That of a Reference is that of what it stands for.
 func (c Container) Digest() (sum uint64) {
+	if c.Delta != nil && c.IsReference() {
+		return c.Delta.Whole
+	}
 	for _, d := range c.Vector {
 		sum += mix(d) * 0x9e3779b97f4a7c15
 	}

@@ -87,6 +87,9 @@ func (r *Replica) Missing(rows ...Container) (d Dot, some bool) {
 	}
 	with := r.Clock.Clone()
 	for _, c := range rows {
+		if c.IsReference() { // it brings nothing
+			continue
+		}
 		for _, v := range c.Flat().Versions {
 			with.Add(v.Dot)
 		}

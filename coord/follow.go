@@ -2,7 +2,6 @@ package coord
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -30,14 +29,6 @@ func (m *Machine) handOver(now int64, p *pending, to ring.NodeID) {
 		m.Stats.HandedOver++
 		m.forwardTo(m.begin(now, followers[i].op, followers[i].origin), to, wire.FlagHandedOver)
 	}
-}
-
-// mayAskInstead reports whether a write that has only looked at a large collection may ask the owners once more, where
-// it would send them all of that. They held what this node held, which has written since: that is on its way to them,
-// in front of the question. The answer then stands as that of a read does: see show.
-func (p *pending) mayAskInstead(row causal.Container) bool {
-	large := row.Large() || p.group != nil && slices.ContainsFunc(p.group.copies, isLarge)
-	return large && p.op.Code.Write() && !p.differed && !p.final
 }
 
 // Reads of one key that begin in one tick share a quorum read: the questions of the first have not left yet, so their

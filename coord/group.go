@@ -255,7 +255,6 @@ func (m *Machine) writeGroup(now int64, p *pending) {
 	claims := votes && (m.Eval.space.Claims || m.Eval.space.Compares)
 	if len(m.Eval.space.Changes()) == 0 { // it has only looked
 		m.out.Events = append(m.out.Events, m.Eval.space.Events...) // a script may have published something
-		p.final = p.final || len(m.Eval.space.Events) > 0           // which it would again
 		m.confirmGroup(p, res)
 		return
 	}

@@ -1,10 +1,6 @@
 package coord
 
-import (
-	"math/bits"
-
-	"shoal/causal"
-)
+import "math/bits"
 
 // patience decides how long an owner may take before another one is asked as well: about the 99th percentile of what
 // answers took lately. Only a tenth of the operations may ask twice, so that a network or a cluster that has become
@@ -92,51 +88,4 @@ func (p *pending) askByNow(s Store) {
 	if p.digest = row.Digest(); p.answered.has(p.self) {
 		p.digests[p.self] = p.digest
 	}
-}
-
-// laterRow is a large collection as it was when a read was hedged last, which is not what its early answer was made of.
-type laterRow struct {
-	row   causal.Container
-	began uint64 // the digest of the row that this was made of
-}
-
-// readByNow is askByNow for a read of a large collection, and reports whether it asks for another row from now on.
-// Those who were asked before answer about the earlier one: see settleEarly.
-func (p *pending) readByNow(s Store) bool {
-	if p.op.Code.Write() || p.op.Code.AsksUse() || !p.early || p.group != nil {
-		return false
-	}
-	row, err := s.Look(p.op.Ref())
-	if err != nil || !row.Large() || row.Digest() == p.digest {
-		return false
-	}
-	if p.later == nil {
-		p.later = &laterRow{began: p.digest}
-	}
-	p.later.row, p.digest = detached(row), row.Digest()
-	return true
-}
-
-// settleEarly decides the answer of a read whose owners were asked about different rows, and have all said "the same".
-// This owner has held each of these rows since the read began, so one that a quorum has held with it is as good as
-// another. Where they do not agree on one, the read goes on as if an answer had differed.
-func (e *Evaluator) settleEarly(now int64, p *pending) {
-	switch quorate := p.whole.count() >= p.need; {
-	case quorate && p.allHeld(p.later.began):
-	case quorate && p.allHeld(p.digest):
-		p.result, p.learns = e.evalRead(now, p.op, p.later.row), 0 // a lease was to learn of the earlier one
-		e.evalFollowers(now, p, p.later.row)
-	default:
-		p.early = false
-	}
-}
-
-// allHeld reports whether all other owners that have answered held the row with a digest.
-func (p *pending) allHeld(digest uint64) bool {
-	for i := range p.owners {
-		if i != p.self && p.answered.has(i) && p.digests[i] != digest {
-			return false
-		}
-	}
-	return true
 }

@@ -203,9 +203,9 @@ func TestAWriteAsksWhoIsSentAFrameAnyway(t *testing.T) {
 	}
 }
 
-// TestAHedgedReadAsksForWhatIsThereByNow: where a large collection was written to while one owner kept a read waiting,
+// TestAHedgedReadIsNotSentTheKey: where a large collection was written to while one owner kept a read waiting,
 // the next one does not send all of it, and the answer is of what that one has.
-func TestAHedgedReadAsksForWhatIsThereByNow(t *testing.T) {
+func TestAHedgedReadIsNotSentTheKey(t *testing.T) {
 	x := filled(t, "rpush")
 	x.machines[a].patience.saved = savedHedges
 	x.held[[2]int{b, a}], x.held[[2]int{c, a}] = true, true

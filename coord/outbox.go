@@ -141,6 +141,9 @@ func (s *sender) sendRead(p *pending, to ring.NodeID) {
 	if p.mayGoTo(to) {
 		it.Flags = wire.FlagHandedOver
 	}
+	if p.brief() && position(p.owners, to) >= 0 {
+		it.Flags |= wire.FlagBrief
+	}
 }
 
 func (s *sender) sendRow(to ring.NodeID, id uint64, op *wire.Op, row causal.Container) *wire.Item {
@@ -152,12 +155,24 @@ func (s *sender) sendRow(to ring.NodeID, id uint64, op *wire.Op, row causal.Cont
 
 // sendCopy sends an operation's row, or those of its group.
 func (s *sender) sendCopy(p *pending, to ring.NodeID, id uint64, row causal.Container) *wire.Item {
+	row, rows := p.copies(row)
 	if p.group == nil {
 		return s.sendRow(to, id, p.op, row)
 	}
 	it := s.send(to, wire.ItemWriteAll, id)
-	it.Partition, it.Life, it.Rows = p.op.Partition, s.store.Replica(p.op.Partition).Life, flat(p.group.copies)
+	it.Partition, it.Life, it.Rows = p.op.Partition, s.store.Replica(p.op.Partition).Life, flat(rows)
 	return it
+}
+
+// copies is what the operation sends of its row, or of those of its group.
+func (p *pending) copies(row causal.Container) (_ causal.Container, rows []wire.KeyRow) {
+	if p.group != nil {
+		rows = p.group.copies
+	}
+	if p.brief() {
+		return row.Reference(), references(rows)
+	}
+	return row, rows
 }
 
 // repair sends the row to owners that hold something else; id 0 when nobody waits for the acknowledgement.

@@ -39,6 +39,7 @@ type part struct {
 	reader    uint64     // the operation of this node that it answers, 0: none
 	lacks     causal.Dot // some of what it follows, which is not here
 	again     bool       // that was fetched once
+	brief     bool       // it has a reference: however much there is to pull, all of a collection would take longer
 	copy      uint64     // the peer's write that waits for its acknowledgement, 0: none
 	longer    int64      // ms that it waits beyond a deadline: see delay
 	delays    int        // times that it was told to
@@ -70,6 +71,7 @@ func (x *Parts) drop(which func(*part) bool) {
 func (x *Parts) tick(now int64) {
 	cfg := &x.m.cfg
 	x.takeWhatFollows(now)
+	x.take(now, func(p *part) bool { return p.brief && now-p.came >= cfg.Timeout/4 }, func(*part) bool { return false })
 	if cfg.Strict {
 		x.handOver(now)
 		x.drop(func(p *part) bool { return now-p.came >= cfg.Timeout+cfg.Travel.Time(len(p.frame))+p.longer })
@@ -155,11 +157,12 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 	if !some {
 		return false
 	}
-	if x.bytes+it.RowSize() > partsMost || !x.Fetch(now, p, from) {
+	brief := refers(it)
+	if x.bytes+it.RowSize() > partsMost || !x.Fetch(now, p, from) && !brief {
 		return false
 	}
 	m.owner.refused.note(p, it) // what is written over one of its rows must not overtake it
-	late := part{from: from, partition: p, came: now, lacks: lacks}
+	late := part{from: from, partition: p, came: now, lacks: lacks, brief: brief}
 	switch it.Kind {
 	case wire.ItemRow:
 		late.reader = it.ID
@@ -199,11 +202,15 @@ func missing(rep *causal.Replica, it *wire.Item) (d causal.Dot, some bool) {
 // perhaps told after the answer was made, and waits once more; then nobody has that.
 func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
 	m.Parts.take(now, func(x *part) bool { return x.from == peer && x.partition == p }, func(x *part) bool {
-		if x.again {
+		if x.again && !x.brief {
 			return false
 		}
+		if !m.Parts.Fetch(now, p, peer) { // much is to come
+			return x.brief
+		}
+		first := !x.again
 		x.again = true
-		return m.Parts.Fetch(now, p, peer)
+		return first
 	})
 }
 

@@ -92,12 +92,11 @@ type pending struct {
 	differs  bool
 	group    *group // of an operation on several keys
 	differed bool   // an owner that was read held something else: it may lack what is written over
-	final    bool   // what it has looked at is not asked for once more: see mayAskInstead
+	inFull   bool   // a reference did not do: see brief
 	// result, and those of followers, are the answer if all that answer hold the row that the digest is of
 	early     bool
 	result    wire.Result
 	followers []follower
-	later     *laterRow // see readByNow
 	clock     causal.Clock
 	flush     causal.Dot // of a flush that was stored
 	moved     bool       // the partition got other owners meanwhile

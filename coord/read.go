@@ -139,6 +139,11 @@ func (m *Machine) onRow(now int64, p *pending, at int, it *wire.Item) {
 		m.readProgress(now, p)
 		return
 	}
+	if !m.Eval.resolves(p, it) {
+		p.inFull = true
+		m.askOwner(p, at)
+		return
+	}
 	p.answered.add(at)
 	if !it.Has(wire.FlagSame) { // else it holds what it was asked for
 		p.digests[at] = digestOf(it)
@@ -167,7 +172,7 @@ func (m *Machine) takeAnswer(p *pending, it *wire.Item) bool {
 	if p.group != nil {
 		return m.takeRows(rep, p, it)
 	}
-	row, err := m.store.Row(p.op.Ref())
+	row, err := m.store.Look(p.op.Ref())
 	if err != nil {
 		m.finish(p, status(wire.ClusterDown))
 		return false
@@ -235,9 +240,6 @@ func (m *Machine) writeUnread(now int64, p *pending) {
 // read had begun, so it has everything that was acknowledged before. The row is not read again, although it may be
 // newer by now.
 func (m *Machine) show(now int64, p *pending) {
-	if p.early && p.later != nil {
-		m.Eval.settleEarly(now+p.drift, p)
-	}
 	if p.early {
 		if p.whole.count() >= quorum(m.cfg.R, p.owners) {
 			m.Leases.learn(p)
@@ -278,13 +280,6 @@ func (m *Machine) confirm(p *pending, res wire.Result, shown uint64, row causal.
 	}
 	if differ|stuck == 0 || p.group == nil && row.Empty() {
 		m.finish(p, res)
-		return
-	}
-	if p.mayAskInstead(row) {
-		if p.early, p.result, p.final = true, res, true; p.group != nil {
-			p.group.copies = nil
-		}
-		m.askAgain(p)
 		return
 	}
 	need := min(p.need, quorum(m.cfg.R, p.owners), same.count()+differ.count()+stuck.count())

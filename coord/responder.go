@@ -52,6 +52,9 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Item) {
 		answer.Flags = wire.FlagRefused | wire.FlagHandedOver
 		return
 	}
+	if it.Has(wire.FlagBrief) {
+		row = row.Reference()
+	}
 	answer.Row = r.out.whole(row)
 	if !rep.Flushed.IsZero() { // where no row is, no vector can say that the reader's values were dropped
 		dropped := rep.Flushed.Clone()
@@ -111,6 +114,9 @@ func (r *responder) onReadAll(from ring.NodeID, it *wire.Item) {
 	if slices.ContainsFunc(rows, isLarge) && it.Has(wire.FlagHandedOver) && r.view.Leads(it.Partition) {
 		answer.Flags = wire.FlagRefused | wire.FlagHandedOver
 		return
+	}
+	if it.Has(wire.FlagBrief) {
+		rows = references(rows)
 	}
 	answer.Rows = flat(rows)
 	if rep != nil && !rep.Flushed.IsZero() {

@@ -26,6 +26,10 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	r.promises.heardLife(from, it.Partition, it.Life)
+	if it.Row.IsReference() {
+		r.takeReference(from, it, row)
+		return
+	}
 	if !it.Has(wire.FlagClaim) && r.hold(from, it, row) {
 		return
 	}
@@ -44,6 +48,15 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Item) {
 	}
 	r.takeCopy(from, it, rep, row)
 	r.release(it.Key)
+}
+
+// takeReference tells who writes back whether this node has all that a reference stands for.
+func (r *responder) takeReference(from ring.NodeID, it *wire.Item, row causal.Container) {
+	if row.Resolves(it.Row) {
+		r.acknowledge(from, it, 0)
+	} else {
+		r.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)
+	}
 }
 
 // takeCopy merges a copy into the row, and returns the outcome.
@@ -78,7 +91,8 @@ func (r *responder) onWriteAll(from ring.NodeID, it *wire.Item) {
 			r.acknowledge(from, it, wire.FlagRefused)
 			return
 		}
-		if d := it.Rows[i].Row.Delta; d != nil && !own[i].Vector.CoversAll(d.From) {
+		if d := it.Rows[i].Row.Delta; d != nil && !own[i].Vector.CoversAll(d.From) ||
+			!own[i].Resolves(it.Rows[i].Row) {
 			r.lacks(from, it)
 			return
 		}
@@ -136,6 +150,9 @@ func (r *responder) acknowledge(from ring.NodeID, it *wire.Item, f wire.Flags) {
 func (r *responder) admit(
 	rep *causal.Replica, ref wire.Ref, row, in causal.Container,
 ) causal.Admitted {
+	if in.IsReference() { // the row Resolves it
+		return causal.Admitted{Row: row}
+	}
 	a := rep.Admit(row, in)
 	if a.TwoValues {
 		r.Stats.TwoValues++
@@ -162,6 +179,10 @@ func (r *responder) accepts(
 
 // strip takes from the local row what flushes dropped at another owner. The flush itself comes by pull.
 func (r *responder) strip(op *wire.Op, key []byte, row causal.Container, dropped *causal.Clock) causal.Container {
+	if rep := r.store.Replica(op.Partition); row.Large() && rep.Flushed.Covers(dropped) {
+		return row
+	}
+	row = row.Flat()
 	left := undropped(row, dropped)
 	if len(left.Versions) < len(row.Versions) {
 		r.store.Put(op.Ref().Beside(key), left, nil)

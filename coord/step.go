@@ -317,9 +317,6 @@ func (m *Machine) hedge(p *pending) {
 	switch p.phase {
 	case phaseRead:
 		p.askByNow(m.store)
-		if p.readByNow(m.store) {
-			m.sharedReads.leave(p) // who followed now would be answered by another row than its leader
-		}
 		m.askMore(p, 1)
 	case phaseWriteBack:
 		m.copyTo(p, 1, false)

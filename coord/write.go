@@ -105,7 +105,6 @@ func (m *Machine) readFirst(now int64, op *wire.Op, o origin, row causal.Contain
 
 // writeNow evaluates a write whose quorum read is done, on the row as it is now.
 func (m *Machine) writeNow(now int64, p *pending) {
-	p.early = false
 	// this node stood still: what the owners told may be old, and its client waits no more
 	if now >= p.deadline-p.held {
 		m.finish(p, status(wire.NoReplicas))
@@ -256,18 +255,26 @@ func (m *Machine) beginCopies(p *pending, res wire.Result) {
 
 // copySize is about how many bytes a copy of the operation's rows takes.
 func (p *pending) copySize(row causal.Container) int {
+	row, rows := p.copies(row)
 	if p.group == nil {
 		return row.Size()
 	}
-	it := wire.Item{Rows: p.group.copies}
+	it := wire.Item{Rows: rows}
 	return it.RowSize()
 }
 
 func (m *Machine) onAck(p *pending, at int, it *wire.Item) {
 	p.asked.drop(at)
-	if it.Has(wire.FlagLacks) && p.group != nil { // each owner says so once at most: all of the rows follow nothing
-		p.group.whole()
-		if m.copyAt(p, at) >= 0 {
+	if it.Has(wire.FlagLacks) { // until it has caught up, others are asked first
+		m.View.lagging[p.owners[at]] = m.now + lagsFor
+	}
+	// Each owner says so once at most: all of the rows follow nothing.
+	if it.Has(wire.FlagLacks) && (p.group != nil || p.phase == phaseWriteBack) {
+		if p.inFull = true; p.group != nil {
+			p.group.whole()
+		}
+		if size := m.copyAt(p, at); size >= 0 {
+			m.takesLong(p, size)
 			return
 		}
 	}

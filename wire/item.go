@@ -120,8 +120,11 @@ const FlagClaim = FlagHandedOver
 // owners that did not hold the same.
 const FlagPart = FlagComplete
 
-// FlagLacks of ItemAck: nothing was done, since a row of an ItemWriteAll or a claim is a difference, and something of
-// what it follows is not here.
+// FlagBrief of ItemRead and ItemReadAll: of a large collection a reference will do (causal.Container.Reference).
+const FlagBrief = FlagShared
+
+// FlagLacks of ItemAck: nothing was done, since a row is a reference, or that of an ItemWriteAll or a claim is a
+// difference, and something of what it follows is not here.
 const FlagLacks = FlagShared
 
 // Flags of ItemPull and ItemPulled.

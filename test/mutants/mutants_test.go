@@ -14,6 +14,21 @@ var plant = flag.Bool("plant", false, "compile each mutant and run the test that
 
 var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
+		"a reference is taken for what it stands for", "causal/reference.go",
+		"c.Vector.CoversAll(in.Vector) && (c.Digest()", "true || (c.Digest()",
+		"./test/sim", "TestSeeds",
+	},
+	{
+		"who lacks what is written back by reference acknowledges it", "coord/responder_write.go",
+		"if row.Resolves(it.Row) {", "if true {",
+		"./coord", "TestWhatNoPullBringsIsWrittenBackInFull",
+	},
+	{
+		"a reference is given up when a pull comes in pieces", "coord/parts.go",
+		"return x.brief\n", "return false\n",
+		"./coord", "TestAReadWaitsForAnOwnerThatPullsWhatItLacks",
+	},
+	{
 		"a collection keeps the segment of its last write", "engine/rows/large.go",
 		"return difference, m.FirstWrite(rec)", "return difference, m.segment",
 		"./engine", "TestRuins",

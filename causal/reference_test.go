@@ -1,0 +1,35 @@
+package causal
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
+
+func TestAReferenceIsResolvedByWhoHasTakenInAllThatItStandsFor(t *testing.T) {
+	member := func(c Container, actor Actor, seq uint64) Container {
+		payload := ElementPayload(fmt.Append(nil, actor, ":", seq), nil)
+		return c.Flat().Add(Version{Dot: Dot{actor, seq}, Kind: KindSet, Payload: payload}).Grown(1)
+	}
+	older := member(member(Container{}, 1, 1), 1, 2)
+	row := member(older, 1, 3)
+	flushed := row.Flat()
+	flushed.Versions = slices.Clone(flushed.Versions[1:])
+	reference, err := DecodeContainer(row.Reference().Append(nil))
+	if err != nil || !reference.IsReference() || len(reference.Versions) > 0 || reference.Digest() != row.Digest() {
+		t.Fatalf("%+v, %v", reference, err)
+	}
+	for _, x := range []struct {
+		name     string
+		own      Container
+		resolves bool
+	}{
+		{"the same", row, true}, {"the same as a list", row.Flat(), true}, {"a newer row", member(row, 2, 1), true},
+		{"an older row", older, false}, {"a concurrent row", member(older, 2, 1), false}, {"none", Container{}, false},
+		{"the same without what a flush dropped", flushed, false},
+	} {
+		if x.own.Resolves(reference) != x.resolves {
+			t.Errorf("%s: not %v", x.name, x.resolves)
+		}
+	}
+}

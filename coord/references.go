@@ -1,0 +1,61 @@
+package coord
+
+import (
+	"slices"
+
+	"shoal/causal"
+	"shoal/wire"
+)
+
+// Owners of a large collection that is being written to differ most of the time, by a few writes that are on their way.
+// If they told each other their rows for that, each read would hold up two nodes, which would then differ by more. So
+// a read is answered, and written back, by reference (causal.Container.Reference). Who lacks something of a reference
+// puts it off and pulls the differences (Parts). Only where that does not bring them the operation goes on in full.
+
+// references is rows as they travel briefly.
+func references(rows []wire.KeyRow) []wire.KeyRow {
+	if !slices.ContainsFunc(rows, isLarge) {
+		return rows
+	}
+	rows = slices.Clone(rows)
+	for i := range rows {
+		rows[i].Row = rows[i].Row.Reference()
+	}
+	return rows
+}
+
+// refers reports whether an item has a reference.
+func refers(it *wire.Item) bool {
+	return it.Row.IsReference() || slices.ContainsFunc(it.Rows, func(r wire.KeyRow) bool { return r.Row.IsReference() })
+}
+
+// brief reports whether the operation's questions, and what it writes back, may be answered and sent by reference.
+func (p *pending) brief() bool {
+	return !p.inFull && (p.phase == phaseRead || p.phase == phaseWriteBack)
+}
+
+// resolves reports whether this node's rows have all that the references of an answer stand for.
+func (e *Evaluator) resolves(p *pending, it *wire.Item) bool {
+	has := func(key []byte, in causal.Container) bool {
+		if !in.IsReference() {
+			return true
+		}
+		row, err := e.store.Look(p.op.Ref().Beside(key))
+		return err == nil && row.Resolves(in)
+	}
+	if !refers(it) {
+		return true
+	}
+	if e.replicaOf(p.op.Partition) == nil {
+		return false
+	}
+	if p.group == nil {
+		return has(p.op.Key, it.Row)
+	}
+	for i := range min(len(it.Rows), len(p.group.keys)) {
+		if !has(p.group.keys[i].Key, it.Rows[i].Row) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,86 @@
+package coord
+
+import (
+	"testing"
+
+	"shoal/causal"
+	"shoal/ring"
+	"shoal/wire"
+)
+
+// lagging is a cluster with a list of 1,001 items, of which B has missed the last, and C is gone. Who pulls is noted.
+func lagging(t *testing.T, pulls bool) (x *cluster, pulled *int) {
+	x, pulled = filled(t, "rpush"), new(int)
+	row, clock := x.stores[b].rows["k"], x.stores[b].replica.Clock.Clone()
+	x.expect(x.do(a, op("rpush", "missed")), wire.OK)
+	x.stores[b].rows["k"], x.stores[b].replica.Clock = row, clock
+	if x.down(c); pulls {
+		x.machines[b].Parts.Fetch = func(int64, ring.Partition, ring.NodeID) bool {
+			*pulled++
+			return false // much is to come
+		}
+	}
+	x.bytes = 0
+	return x, pulled
+}
+
+// lengths are a read of the list by itself, and one in a transaction.
+func lengths() map[string]wire.Op {
+	return map[string]wire.Op{"alone": op("llen"), "in a group": groupOp(nil, "llen k")}
+}
+
+func (x *cluster) answersLength(id uint64) {
+	x.t.Helper()
+	x.ends(id, wire.OK)
+	if r := x.done[id]; r.Int != 1001 && replies(r) != "1001" {
+		x.t.Fatalf("%+v", r)
+	}
+	if !causal.Same(x.stores[a].rows["k"], x.stores[b].rows["k"]) {
+		x.t.Fatal("what one owner alone holds was shown")
+	}
+}
+
+func TestAReadWaitsForAnOwnerThatPullsWhatItLacks(t *testing.T) {
+	for name, o := range lengths() {
+		t.Run(name, func(t *testing.T) {
+			x, pulled := lagging(t, true)
+			id := x.begin(a, o)
+			x.machines[b].Fetched(x.now, 0, x.ids[a]) // the first of many pieces
+			x.settle()
+			if x.expectOpen(id); *pulled == 0 {
+				t.Fatal("B does not pull")
+			}
+			x.stores[b].rows["k"] = x.stores[a].rows["k"]
+			x.stores[b].replica.Clock.Union(&x.stores[a].replica.Clock)
+			x.wait(10)
+			if x.answersLength(id); x.bytes > 1000 {
+				t.Errorf("they send %d bytes", x.bytes)
+			}
+		})
+	}
+}
+
+func TestWhatNoPullBringsIsWrittenBackInFull(t *testing.T) {
+	for name, o := range lengths() {
+		for _, pulls := range []bool{false, true} {
+			t.Run(name, func(t *testing.T) {
+				x, _ := lagging(t, pulls)
+				id := x.begin(a, o)
+				x.wait(x.machines[a].cfg.Timeout / 3)
+				x.answersLength(id)
+			})
+		}
+	}
+}
+
+// The first owner is the one that is behind here, so that nobody hands the read over to it.
+func TestWhoIsAnsweredAReferenceToWhatItLacksAsksForAll(t *testing.T) {
+	for name, o := range lengths() {
+		t.Run(name, func(t *testing.T) {
+			x, _ := lagging(t, false)
+			x.stores[a].rows, x.stores[b].rows = x.stores[b].rows, x.stores[a].rows
+			x.stores[a].replica.Clock, x.stores[b].replica.Clock = x.stores[b].replica.Clock, x.stores[a].replica.Clock
+			x.answersLength(x.begin(a, o))
+		})
+	}
+}
