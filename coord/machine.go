@@ -121,7 +121,8 @@ func New(cfg Config, store Store, whole func(ring.Partition) bool) *Machine {
 		local: l, events: &m.out.Events, call: types.Call{Rules: rules}, space: types.Space{Rules: rules},
 	}
 	m.owner = responder{
-		local: l, view: &m.View, out: &m.out, promises: &m.Promises, held: heldWrites{keys: map[string]*held{}},
+		local: l, view: &m.View, out: &m.out, promises: &m.Promises, parts: &m.Parts,
+		held:    heldWrites{keys: map[string]*held{}},
 		refused: refusals{}, forwarded: &m.waiting, released: m.released,
 	}
 	m.Leases.m, m.Promises.m, m.Parts.m = m, m, m

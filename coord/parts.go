@@ -71,13 +71,14 @@ func (x *Parts) drop(which func(*part) bool) {
 func (x *Parts) tick(now int64) {
 	cfg := &x.m.cfg
 	x.takeWhatFollows(now)
-	x.take(now, func(p *part) bool { return p.brief && now-p.came >= cfg.Timeout/4 }, func(*part) bool { return false })
+	never := func(*part) bool { return false }
+	x.take(now, func(p *part) bool { return p.brief && now-p.came >= cfg.pullsFor() }, never)
 	if cfg.Strict {
 		x.handOver(now)
 		x.drop(func(p *part) bool { return now-p.came >= cfg.Timeout+cfg.Travel.Time(len(p.frame))+p.longer })
 		return
 	}
-	x.take(now, func(p *part) bool { return now-p.came >= cfg.Timeout/2 }, func(*part) bool { return false })
+	x.take(now, func(p *part) bool { return now-p.came >= cfg.Timeout/2 }, never)
 }
 
 // largePull is the answer to a pull that a peer has announced.
@@ -212,6 +213,8 @@ func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
 		x.again = true
 		return first
 	})
+	m.View.at(now)
+	m.owner.releasePulled()
 }
 
 // takeWhatFollows takes what lacks nothing any more, whoever has brought that.

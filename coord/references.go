@@ -59,3 +59,6 @@ func (e *Evaluator) resolves(p *pending, it *wire.Item) bool {
 	}
 	return true
 }
+
+// pullsFor is how long, ms, a pull is waited for before all of a large collection is asked for.
+func (c *Config) pullsFor() int64 { return c.Timeout / 4 }

@@ -84,3 +84,25 @@ func TestWhoIsAnsweredAReferenceToWhatItLacksAsksForAll(t *testing.T) {
 		})
 	}
 }
+
+func TestADifferenceThatComesTooEarlyWaitsForAPull(t *testing.T) {
+	for _, comes := range []bool{true, false} {
+		x, pulled := lagging(t, true)
+		missed, clock := x.stores[a].rows["k"], x.stores[a].replica.Clock.Clone()
+		id := x.begin(a, op("rpush", "early"))
+		if x.expectOpen(id); *pulled != 1 {
+			t.Fatalf("%d pulls", *pulled)
+		}
+		if comes {
+			x.stores[b].rows["k"], x.stores[b].replica.Clock = missed, clock
+			x.machines[b].Fetched(x.now, 0, x.ids[a])
+			x.settle()
+		} else {
+			x.wait(x.machines[a].cfg.Timeout / 3)
+		}
+		x.ends(id, wire.OK)
+		if !causal.Same(x.stores[a].rows["k"], x.stores[b].rows["k"]) || comes && x.bytes > 1000 {
+			t.Errorf("the pull comes: %v, and they send %d bytes", comes, x.bytes)
+		}
+	}
+}

@@ -15,6 +15,7 @@ type responder struct {
 	view      *View
 	out       *sender
 	promises  *Promises
+	parts     *Parts
 	held      heldWrites // differences that came too early
 	overdrawn int        // see lastCopy
 	refused   refusals   // see Parts.mayFollow

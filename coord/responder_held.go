@@ -2,6 +2,7 @@ package coord
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 
 	"shoal/causal"
@@ -10,9 +11,9 @@ import (
 )
 
 // A write to a large collection travels as the difference that it made (causal.Delta). An owner that lacks something of
-// what it follows, because it was away, asks its coordinator for all of the row, and holds this difference and those
-// that follow until that has come: a large row takes its time, and what is written meanwhile would overtake it for
-// ever. The writes are acknowledged when they are stored.
+// what it follows, because it was away, pulls that, and if it does not come soon asks the coordinator for all of the
+// row. Until then it holds this difference and those that follow: a large row takes its time, and what is written
+// meanwhile would overtake it for ever. The writes are acknowledged when they are stored.
 
 // heldWrites are the differences that wait, by key.
 type heldWrites struct {
@@ -23,6 +24,7 @@ type heldWrites struct {
 type held struct {
 	writes []heldWrite
 	asked  int64 // when, ms, the whole row was asked for last
+	pulls  int64 // until when it is not asked for, since a pull may bring what lacks; 0: that is over
 }
 
 type heldWrite struct {
@@ -57,6 +59,10 @@ func (r *responder) hold(from ring.NodeID, it *wire.Item, row causal.Container) 
 	if h == nil {
 		h = &held{asked: r.now - askAgain}
 		r.held.keys[string(it.Key)] = h
+		if r.parts.Fetch != nil && !r.store.Full() {
+			r.parts.Fetch(r.now, it.Partition, from)
+			h.pulls = r.now + r.cfg.pullsFor()
+		}
 	}
 	b := it.Row.Append(nil)
 	w := heldWrite{from, r.now, *it, len(b)}
@@ -64,12 +70,35 @@ func (r *responder) hold(from ring.NodeID, it *wire.Item, row causal.Container) 
 	w.it.Row, _ = causal.DecodeContainer(b) // it was just encoded
 	h.writes = append(h.writes, w)
 	r.held.bytes += len(b)
-	if r.release(it.Key); len(h.writes) > 0 && r.now-h.asked >= askAgain {
-		h.asked = r.now
-		ask := r.out.send(from, wire.ItemLacks, 0)
-		ask.Partition, ask.Slot, ask.Key = it.Partition, it.Slot, w.it.Key
+	if r.release(it.Key); h.pulls == 0 {
+		r.askForAll(h)
 	}
 	return true
+}
+
+// askForAll asks for the row that held writes follow, unless that was done a moment ago.
+func (r *responder) askForAll(h *held) {
+	if len(h.writes) == 0 || r.now-h.asked < askAgain {
+		return
+	}
+	w := &h.writes[len(h.writes)-1]
+	h.asked = r.now
+	ask := r.out.send(w.from, wire.ItemLacks, 0)
+	ask.Partition, ask.Slot, ask.Key = w.it.Partition, w.it.Slot, w.it.Key
+}
+
+// releasePulled stores what waited for something that a pull has brought, and ends the waiting for pulls that is over.
+func (r *responder) releasePulled() {
+	if len(r.held.keys) == 0 {
+		return
+	}
+	for _, key := range slices.Sorted(maps.Keys(r.held.keys)) {
+		h := r.held.keys[key]
+		if r.release([]byte(key)); h != nil && h.pulls != 0 && r.now >= h.pulls {
+			h.pulls = 0
+			r.askForAll(h)
+		}
+	}
 }
 
 // release stores what was held of a key, as far as nothing is missing before it.

@@ -274,6 +274,7 @@ func (m *Machine) Tick(now int64) {
 	m.Promises.keepPromises()
 	m.owner.dropHeld(func(w *heldWrite) bool { return now-w.came >= heldFor })
 	m.Parts.tick(now)
+	m.owner.releasePulled()
 	for _, id := range m.waiting.snapshot() {
 		p := m.waiting.find(id)
 		switch {
