@@ -303,11 +303,11 @@ func (m *Puller) Fetch(now int64, p ring.Partition, peer ring.NodeID) bool {
 		return false
 	}
 	for i := range m.pulls[p] {
-		if e := &m.pulls[p][i]; e.peer == peer && !e.more {
+		if e := &m.pulls[p][i]; e.peer == peer {
 			if e.id == 0 {
 				m.ask(now, e)
 			}
-			return e.id != 0
+			return e.id != 0 && !e.more
 		}
 	}
 	return false

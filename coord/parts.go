@@ -40,6 +40,7 @@ type part struct {
 	lacks     causal.Dot // some of what it follows, which is not here
 	again     bool       // that was fetched once
 	brief     bool       // it has a reference: however much there is to pull, all of a collection would take longer
+	heavy     bool       // ... and is not asked for while the pull goes on, also if its operation fails by that
 	copy      uint64     // the peer's write that waits for its acknowledgement, 0: none
 	longer    int64      // ms that it waits beyond a deadline: see delay
 	delays    int        // times that it was told to
@@ -72,13 +73,14 @@ func (x *Parts) tick(now int64) {
 	cfg := &x.m.cfg
 	x.takeWhatFollows(now)
 	never := func(*part) bool { return false }
-	x.take(now, func(p *part) bool { return p.brief && now-p.came >= cfg.pullsFor() }, never)
+	x.take(now, func(p *part) bool { return p.brief && !p.heavy && now-p.came >= cfg.pullsFor() }, never)
 	if cfg.Strict {
 		x.handOver(now)
 		x.drop(func(p *part) bool { return now-p.came >= cfg.Timeout+cfg.Travel.Time(len(p.frame))+p.longer })
 		return
 	}
-	x.take(now, func(p *part) bool { return now-p.came >= cfg.Timeout/2 }, never)
+	x.take(now, func(p *part) bool { return !p.heavy && now-p.came >= cfg.Timeout/2 }, never)
+	x.drop(func(p *part) bool { return now-p.came >= 2*cfg.Timeout })
 }
 
 // largePull is the answer to a pull that a peer has announced.
@@ -164,6 +166,7 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 	}
 	m.owner.refused.note(p, it) // what is written over one of its rows must not overtake it
 	late := part{from: from, partition: p, came: now, lacks: lacks, brief: brief}
+	late.heavy = brief && it.Has(wire.FlagHeavy)
 	switch it.Kind {
 	case wire.ItemRow:
 		late.reader = it.ID

@@ -62,3 +62,28 @@ func (e *Evaluator) resolves(p *pending, it *wire.Item) bool {
 
 // pullsFor is how long, ms, a pull is waited for before all of a large collection is asked for.
 func (c *Config) pullsFor() int64 { return c.Timeout / 4 }
+
+// heavyFrom is from how many elements on a collection holds up both nodes for milliseconds when all of it travels. If
+// each operation that waits for a slow pull asked for that, they would stand still for as long as clients come.
+const heavyFrom = 4096
+
+func isHeavy(row causal.Container) bool { return row.Large() && row.Elements.Versions() >= heavyFrom }
+
+// weight is the flag of the copies that the operation sends of a row, or of those of its group.
+func (p *pending) weight(row causal.Container) wire.Flags {
+	switch {
+	case !p.brief():
+		return 0
+	case p.group != nil:
+		return weight(row, p.group.copies)
+	}
+	return weight(row, nil)
+}
+
+// weight is the flag of an item that refers to a row, or to several.
+func weight(row causal.Container, rows []wire.KeyRow) wire.Flags {
+	if isHeavy(row) || slices.ContainsFunc(rows, func(r wire.KeyRow) bool { return isHeavy(r.Row) }) {
+		return wire.FlagHeavy
+	}
+	return 0
+}

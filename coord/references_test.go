@@ -10,7 +10,11 @@ import (
 
 // lagging is a cluster with a list of 1,001 items, of which B has missed the last, and C is gone. Who pulls is noted.
 func lagging(t *testing.T, pulls bool) (x *cluster, pulled *int) {
-	x, pulled = filled(t, "rpush"), new(int)
+	return lag(filled(t, "rpush"), pulls)
+}
+
+func lag(x *cluster, pulls bool) (_ *cluster, pulled *int) {
+	pulled = new(int)
 	row, clock := x.stores[b].rows["k"], x.stores[b].replica.Clock.Clone()
 	x.expect(x.do(a, op("rpush", "missed")), wire.OK)
 	x.stores[b].rows["k"], x.stores[b].replica.Clock = row, clock
@@ -104,5 +108,29 @@ func TestADifferenceThatComesTooEarlyWaitsForAPull(t *testing.T) {
 		if !causal.Same(x.stores[a].rows["k"], x.stores[b].rows["k"]) || comes && x.bytes > 1000 {
 			t.Errorf("the pull comes: %v, and they send %d bytes", comes, x.bytes)
 		}
+	}
+}
+
+func TestAHeavyCollectionIsNotAskedForWhileAPullGoesOn(t *testing.T) {
+	for name, o := range lengths() {
+		t.Run(name, func(t *testing.T) {
+			x, more := newCluster(t), op("rpush")
+			for range heavyFrom {
+				more.Args = append(more.Args, []byte("item"))
+			}
+			x.expect(x.do(a, more), wire.OK)
+			lag(x, true)
+			id := x.begin(a, o)
+			if x.wait(x.machines[a].cfg.Timeout * 3 / 4); x.bytes > 1000 {
+				t.Fatalf("they send %d bytes", x.bytes)
+			}
+			x.expectOpen(id)
+			x.machines[b].Parts.Fetch = func(int64, ring.Partition, ring.NodeID) bool { return true }
+			for range 2 { // pulls that left nothing out have not brought it
+				x.machines[b].Fetched(x.now, 0, x.ids[a])
+				x.settle()
+			}
+			x.ends(id, wire.OK)
+		})
 	}
 }

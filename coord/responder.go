@@ -54,6 +54,7 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	if it.Has(wire.FlagBrief) {
+		answer.Flags |= weight(row, nil)
 		row = row.Reference()
 	}
 	answer.Row = r.out.whole(row)
@@ -117,6 +118,7 @@ func (r *responder) onReadAll(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	if it.Has(wire.FlagBrief) {
+		answer.Flags |= weight(causal.Container{}, rows)
 		rows = references(rows)
 	}
 	answer.Rows = flat(rows)

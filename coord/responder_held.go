@@ -61,7 +61,9 @@ func (r *responder) hold(from ring.NodeID, it *wire.Item, row causal.Container) 
 		r.held.keys[string(it.Key)] = h
 		if r.parts.Fetch != nil && !r.store.Full() {
 			r.parts.Fetch(r.now, it.Partition, from)
-			h.pulls = r.now + r.cfg.pullsFor()
+			if h.pulls = r.now + r.cfg.pullsFor(); isHeavy(row) {
+				h.pulls = r.now + heldFor/2
+			}
 		}
 	}
 	b := it.Row.Append(nil)

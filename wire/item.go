@@ -123,6 +123,10 @@ const FlagPart = FlagComplete
 // FlagBrief of ItemRead and ItemReadAll: of a large collection a reference will do (causal.Container.Reference).
 const FlagBrief = FlagShared
 
+// FlagHeavy of ItemRow, ItemRowAll, ItemWrite and ItemWriteAll: a reference stands for so much that all of it is not to
+// be asked for while a pull goes on.
+const FlagHeavy = FlagUncovered
+
 // FlagLacks of ItemAck: nothing was done, since a row is a reference, or that of an ItemWriteAll or a claim is a
 // difference, and something of what it follows is not here.
 const FlagLacks = FlagShared
