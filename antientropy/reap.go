@@ -85,8 +85,11 @@ type turn struct {
 	quiet   uint
 	blocked causal.Vector // what the vectors of rows that could not be reaped name above the bases of the own clock
 	since   int64         // when blocked began
-	more    bool          // there was no room in it for some
-	closing causal.Actor  // one that rows wait to see closed, 0: none; see hinted
+	// what blocked was when all rows were to be looked at again, until they are: the Closer waits for an actor that
+	// blocks without a break
+	rechecked causal.Vector
+	more      bool         // there was no room in it for some
+	closing   causal.Actor // one that rows wait to see closed, 0: none; see hinted
 }
 
 type found struct {
@@ -157,7 +160,7 @@ func (m *Reaper) Blocking(p ring.Partition) causal.Vector {
 	if int(p) >= len(m.turns) {
 		return nil
 	}
-	return m.turns[p].blocked
+	return m.turns[p].blocked.Join(m.turns[p].rechecked)
 }
 
 // mostOwed is how many times Rows may be looked at in one Tick for the sake of those that are owed.
@@ -248,7 +251,10 @@ const (
 // some of it stays for long: it may be of rows that are no more. So they are when an actor was closed for them.
 func (m *Reaper) unblock(now int64, p ring.Partition, t *turn, rep *causal.Replica) {
 	t.blocked = slices.DeleteFunc(t.blocked, func(d causal.Dot) bool { return rep.Clock.Base(d.Actor) >= d.Seq })
-	if len(t.blocked) > 0 && now-t.since >= recheckAfter*m.cfg.Every || len(t.blocked) < maxBlocking/2 && t.more ||
+	if t.rechecked = nil; len(t.blocked) > 0 && now-t.since >= recheckAfter*m.cfg.Every {
+		t.rechecked = t.blocked
+	}
+	if t.rechecked != nil || len(t.blocked) < maxBlocking/2 && t.more ||
 		t.closing != 0 && !m.puller.lives.mayBeHinted(p, t.closing) {
 		t.blocked, t.more, t.closing = nil, false, 0
 		m.store.Recheck(p)

@@ -385,3 +385,18 @@ func TestAMortalRowIsForgottenWhileAnOwnerIsAway(t *testing.T) {
 		t.Fatalf("rows %v, horizon %v", s.rows, s.replica.Horizon)
 	}
 }
+
+// The Closer waits for an actor that blocks without a break, which looking at all rows again must not make.
+func TestAnActorBlocksAlsoWhileRowsAreLookedAtAgain(t *testing.T) {
+	x := newReaping(t, 100)
+	x.put("k", causal.Version{Kind: causal.KindTombstone})
+	row := x.stores[0].rows["k"]
+	row.Vector = row.Vector.Join(causal.Vector{{Actor: 1000, Seq: 1}})
+	x.stores[0].rows["k"] = row
+	x.pass(3)
+	for range 3 * recheckAfter {
+		if x.pass(1); x.reapers[0].Blocking(0).Of(1000) != 1 {
+			t.Fatalf("at %d it does not", x.now)
+		}
+	}
+}
