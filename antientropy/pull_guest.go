@@ -186,7 +186,11 @@ func (m *Puller) Near(p ring.Partition, from ring.NodeID) bool {
 			handing = handing || e.peer == from
 		}
 	}
-	n := len(m.ring.OwnersOf(p))
+	owners := m.ring.OwnersOf(p)
+	if !slices.ContainsFunc(owners, func(id ring.NodeID) bool { return !m.ring.Lost(id) }) { // nobody is left to hear
+		return true
+	}
+	n := len(owners)
 	return handing || current >= n-min(m.cfg.W, m.cfg.R, n)+1
 }
 
