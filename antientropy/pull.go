@@ -304,7 +304,7 @@ func (m *Puller) Fetch(now int64, p ring.Partition, peer ring.NodeID) bool {
 	}
 	for i := range m.pulls[p] {
 		if e := &m.pulls[p][i]; e.peer == peer {
-			if e.id == 0 {
+			if e.id == 0 && (!e.more || now >= e.due) { // not due: damaged rows are in the way
 				m.ask(now, e)
 			}
 			return e.id != 0 && !e.more

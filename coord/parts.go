@@ -41,6 +41,7 @@ type part struct {
 	again     bool       // that was fetched once
 	brief     bool       // it has a reference: however much there is to pull, all of a collection would take longer
 	heavy     bool       // ... and is not asked for while the pull goes on, also if its operation fails by that
+	bare      bool       // it has nothing but references
 	copy      uint64     // the peer's write that waits for its acknowledgement, 0: none
 	longer    int64      // ms that it waits beyond a deadline: see delay
 	delays    int        // times that it was told to
@@ -73,13 +74,13 @@ func (x *Parts) tick(now int64) {
 	cfg := &x.m.cfg
 	x.takeWhatFollows(now)
 	never := func(*part) bool { return false }
-	x.take(now, func(p *part) bool { return p.brief && !p.heavy && now-p.came >= cfg.pullsFor() }, never)
+	x.take(now, func(p *part) bool { return p.bare && !p.heavy && now-p.came >= cfg.pullsFor() }, never)
 	if cfg.Strict {
 		x.handOver(now)
 		x.drop(func(p *part) bool { return now-p.came >= cfg.Timeout+cfg.Travel.Time(len(p.frame))+p.longer })
 		return
 	}
-	x.take(now, func(p *part) bool { return !p.heavy && now-p.came >= cfg.Timeout/2 }, never)
+	x.take(now, func(p *part) bool { return now-p.came >= cfg.Timeout/2 }, func(p *part) bool { return p.heavy })
 	x.drop(func(p *part) bool { return now-p.came >= 2*cfg.Timeout })
 }
 
@@ -156,7 +157,7 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 	if rep == nil || x.Fetch == nil || m.store.Full() {
 		return false
 	}
-	lacks, some := missing(rep, it)
+	lacks, some := x.missing(rep, p, it)
 	if !some {
 		return false
 	}
@@ -166,7 +167,7 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 	}
 	m.owner.refused.note(p, it) // what is written over one of its rows must not overtake it
 	late := part{from: from, partition: p, came: now, lacks: lacks, brief: brief}
-	late.heavy = brief && it.Has(wire.FlagHeavy)
+	late.bare, late.heavy = bare(it), brief && it.Has(wire.FlagHeavy)
 	switch it.Kind {
 	case wire.ItemRow:
 		late.reader = it.ID
@@ -191,7 +192,10 @@ func (x *Parts) mayFollow(p ring.Partition, it *wire.Item) bool {
 }
 
 // missing is a dot that the rows of an item follow and a replica has not processed, but for what they bring.
-func missing(rep *causal.Replica, it *wire.Item) (d causal.Dot, some bool) {
+func (x *Parts) missing(rep *causal.Replica, p ring.Partition, it *wire.Item) (d causal.Dot, some bool) {
+	if bare(it) { // nothing of it is stored, so it tears nothing
+		return x.unreferred(rep, p, it)
+	}
 	if len(it.Rows) == 0 {
 		return rep.Missing(it.Row)
 	}
@@ -245,7 +249,10 @@ func (x *Parts) take(now int64, which, waits func(*part) bool) {
 			continue // it was just encoded
 		}
 		if rep := x.m.replicaOf(p.partition); rep != nil {
-			if d, some := missing(rep, &items[0]); some && waits(&p) {
+			if p.heavy {
+				_, p.heavy = x.unreferred(rep, p.partition, &items[0])
+			}
+			if d, some := x.missing(rep, p.partition, &items[0]); some && waits(&p) {
 				p.lacks = d
 				x.add(p)
 				continue

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/causal"
+	"shoal/ring"
 	"shoal/wire"
 )
 
@@ -27,6 +28,43 @@ func references(rows []wire.KeyRow) []wire.KeyRow {
 // refers reports whether an item has a reference.
 func refers(it *wire.Item) bool {
 	return it.Row.IsReference() || slices.ContainsFunc(it.Rows, func(r wire.KeyRow) bool { return r.Row.IsReference() })
+}
+
+// bare reports whether an item has references and no rows.
+func bare(it *wire.Item) bool {
+	isRow := func(r wire.KeyRow) bool { return !r.Row.IsReference() && !r.Row.Empty() }
+	return refers(it) && !slices.ContainsFunc(it.Rows, isRow)
+}
+
+// mayRefer reports whether a question may be answered by reference. Not for a while after elements were dropped here by
+// a flush that has not come itself yet: no vector tells that they are gone.
+func (r *responder) mayRefer(question *wire.Item) bool {
+	return question.Has(wire.FlagBrief) && r.now >= r.stripped
+}
+
+// unreferred is a dot that a reference of an item names, that this node's row lacks, and that a pull may bring.
+func (x *Parts) unreferred(rep *causal.Replica, p ring.Partition, it *wire.Item) (_ causal.Dot, some bool) {
+	rows := it.Rows
+	if len(rows) == 0 {
+		rows = []wire.KeyRow{{Slot: it.Slot, Key: it.Key, Row: it.Row}}
+	}
+	if reader := x.m.waiting.find(it.ID); it.Kind == wire.ItemRow && reader != nil {
+		rows[0].Slot, rows[0].Key = reader.op.Slot, reader.op.Key
+	} else if it.Kind == wire.ItemRow {
+		return causal.Dot{}, false
+	}
+	for i := range rows {
+		if !rows[i].Row.IsReference() {
+			continue
+		}
+		own, err := x.m.store.Look(rows[i].In(p))
+		for _, d := range rows[i].Row.Vector {
+			if err == nil && !own.Vector.Covers(d) && !rep.Clock.Contains(d) {
+				return d, true
+			}
+		}
+	}
+	return causal.Dot{}, false
 }
 
 // brief reports whether the operation's questions, and what it writes back, may be answered and sent by reference.

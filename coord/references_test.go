@@ -134,3 +134,27 @@ func TestAHeavyCollectionIsNotAskedForWhileAPullGoesOn(t *testing.T) {
 		})
 	}
 }
+
+// Nobody waits for what is repaired on the side, but it is stored together or not at all, too.
+func TestRowsThatComeWithAReferenceToWhatLacksAreNotStored(t *testing.T) {
+	x, _ := lagging(t, false)
+	small := causal.Container{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
+	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagPart, Rows: []wire.KeyRow{
+		{Key: []byte("k"), Row: x.stores[a].rows["k"].Grown(1).Reference()}, {Key: []byte("{k}s"), Row: small},
+	}}})
+	if !x.stores[b].rows["{k}s"].Empty() {
+		t.Error("one row is stored without the other")
+	}
+}
+
+// A pull may be held up by another key for good, which is damaged.
+func TestAReferenceWaitsForItsOwnKeyAlone(t *testing.T) {
+	x, pulled := lagging(t, true)
+	x.stores[b].rows["k"] = x.stores[a].rows["k"]
+	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{
+		Kind: wire.ItemWrite, Flags: wire.FlagPart, Key: []byte("k"), Row: x.stores[a].rows["k"].Grown(1).Reference(),
+	}})
+	if *pulled > 0 || len(x.machines[b].Parts.list) > 0 {
+		t.Error("it waits for a dot that the row has")
+	}
+}

@@ -17,6 +17,7 @@ type responder struct {
 	promises  *Promises
 	parts     *Parts
 	held      heldWrites // differences that came too early
+	stripped  int64      // until when, ms, no reference is answered: see mayRefer
 	overdrawn int        // see lastCopy
 	refused   refusals   // see Parts.mayFollow
 
@@ -53,7 +54,7 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Item) {
 		answer.Flags = wire.FlagRefused | wire.FlagHandedOver
 		return
 	}
-	if it.Has(wire.FlagBrief) {
+	if r.mayRefer(it) {
 		answer.Flags |= weight(row, nil)
 		row = row.Reference()
 	}
@@ -117,7 +118,7 @@ func (r *responder) onReadAll(from ring.NodeID, it *wire.Item) {
 		answer.Flags = wire.FlagRefused | wire.FlagHandedOver
 		return
 	}
-	if it.Has(wire.FlagBrief) {
+	if r.mayRefer(it) {
 		answer.Flags |= weight(causal.Container{}, rows)
 		rows = references(rows)
 	}

@@ -25,6 +25,7 @@ type held struct {
 	writes []heldWrite
 	asked  int64 // when, ms, the whole row was asked for last
 	pulls  int64 // until when it is not asked for, since a pull may bring what lacks; 0: that is over
+	pulled int64 // when a pull was asked for last: the answer to an older one may have been made too early
 }
 
 type heldWrite struct {
@@ -61,6 +62,7 @@ func (r *responder) hold(from ring.NodeID, it *wire.Item, row causal.Container) 
 		r.held.keys[string(it.Key)] = h
 		if r.parts.Fetch != nil && !r.store.Full() {
 			r.parts.Fetch(r.now, it.Partition, from)
+			h.pulled = r.now
 			if h.pulls = r.now + r.cfg.pullsFor(); isHeavy(row) {
 				h.pulls = r.now + heldFor/2
 			}
@@ -96,9 +98,14 @@ func (r *responder) releasePulled() {
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.held.keys)) {
 		h := r.held.keys[key]
-		if r.release([]byte(key)); h != nil && h.pulls != 0 && r.now >= h.pulls {
+		switch r.release([]byte(key)); {
+		case h == nil || h.pulls == 0 || len(h.writes) == 0:
+		case r.now >= h.pulls:
 			h.pulls = 0
 			r.askForAll(h)
+		case r.now-h.pulled >= r.cfg.pullsFor()/4:
+			h.pulled = r.now
+			r.parts.Fetch(r.now, h.writes[0].it.Partition, h.writes[0].from)
 		}
 	}
 }
@@ -164,7 +171,7 @@ func (r *responder) lacks(from ring.NodeID, it *wire.Item) {
 		r.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)
 		return
 	}
-	if it.Has(wire.FlagClaim) { // they would be taken without a vote
+	if it.Has(wire.FlagClaim) || refers(it) { // they would be taken without a vote, or some without the others
 		return
 	}
 	for i := range it.Rows { // nobody waits for them to come together

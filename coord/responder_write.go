@@ -182,9 +182,13 @@ func (r *responder) strip(op *wire.Op, key []byte, row causal.Container, dropped
 	if rep := r.store.Replica(op.Partition); row.Large() && rep.Flushed.Covers(dropped) {
 		return row
 	}
+	large := row.Large()
 	row = row.Flat()
 	left := undropped(row, dropped)
 	if len(left.Versions) < len(row.Versions) {
+		if large && len(left.Versions) > 0 {
+			r.stripped = r.now + heldFor
+		}
 		r.store.Put(op.Ref().Beside(key), left, nil)
 	}
 	return left

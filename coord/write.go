@@ -105,6 +105,7 @@ func (m *Machine) readFirst(now int64, op *wire.Op, o origin, row causal.Contain
 
 // writeNow evaluates a write whose quorum read is done, on the row as it is now.
 func (m *Machine) writeNow(now int64, p *pending) {
+	p.early = false // what it answers is decided again
 	// this node stood still: what the owners told may be old, and its client waits no more
 	if now >= p.deadline-p.held {
 		m.finish(p, status(wire.NoReplicas))
