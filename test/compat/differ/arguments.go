@@ -9,8 +9,9 @@ import (
 
 // words makes random arguments.
 type words struct {
-	tags []string // hash tags of the world's keys
-	tag  int      // that of the call's keys; -1: each key has any
+	tags     []string // hash tags of the world's keys
+	tag      int      // that of the call's keys; -1: each key has any
+	compared int      // ends so far: see setApart
 }
 
 // types are the letters that keys of one type begin with, by the argument that asks for one. All members of a LEXICON

@@ -2,6 +2,7 @@ package main
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strconv"
 )
 
@@ -78,11 +79,25 @@ func newCall(r *rand.Rand, w *words, k kind, spread bool) call {
 	if len(to.call) == 0 {
 		to.call = []string{k.name}
 	}
+	w.setApart(to.call)
 	c := call{args: to.call, compare: k.compare}
 	if c.script = r.IntN(25) == 0 && !(k.across && spread) && scripted(k.name); c.script {
 		c.args = append([]string{"eval", "return redis.call(unpack(ARGV))", "0"}, c.args...)
 	}
 	return c
+}
+
+// setApart gives an EXPIRE or PEXPIRE that compares ends a time that no other command near it has. With the same time
+// its reply would tell whether a millisecond has passed in between.
+func (w *words) setApart(args []string) {
+	unit := map[string]int{"expire": 1, "pexpire": 1000}[args[0]]
+	if unit == 0 || !slices.Contains(args, "gt") && !slices.Contains(args, "lt") || len(args) < 3 {
+		return
+	}
+	if n, err := strconv.Atoi(args[2]); err == nil && n >= 100*unit && n < 1<<40 {
+		w.compared++
+		args[2] = strconv.Itoa(n + unit*2*(1+w.compared%45))
+	}
 }
 
 // scripted says whether a script may call a command here.
