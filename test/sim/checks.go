@@ -33,6 +33,10 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 		if f == nil || after.Find(dot) != nil || f.reaped || f.forgotten || outdated(&before.Versions[i], after) {
 			continue
 		}
+		// A damaged row is mended without what has ended for everybody, which then goes elsewhere, too.
+		if end := before.Versions[i].Expiry; o.w.cfg.damages > 0 && end != 0 && end <= o.w.now+epochMs-2*skewBound {
+			continue
+		}
 		if !o.seenByOneOf(f, after) && !o.flushed(f) {
 			o.w.fail("dropped unseen: node %d had %s of key %s (%s, op %d) and stores %s, where nothing had seen it",
 				d.node, o.name(dot), key, f.value, f.op.id, o.names(after))
