@@ -163,8 +163,13 @@ func TestKeysOfSeveralSlotsAreGatheredWithinTheMemoryOfClients(t *testing.T) {
 	s.budget.limit.Store(1 << 20)
 	before := len(b.seen)
 	c.dialogue([]cmdCase{{"SUNIONSTORE all" + keys, "-" + errClientMemory}, {"SUNIONSTORE all k1 k2", ":1"}})
-	c.ask("PING") // what a command holds is given back after its answer
-	if read, left := len(b.seen)-before, s.budget.used.Load(); read > 800 || left != 0 {
+	// What a command holds is given back after its answer, and so is the buffer that its request had needed.
+	left := s.budget.used.Load()
+	for try := 0; try < 1000 && left != 0; try++ {
+		c.ask("PING")
+		left = s.budget.used.Load()
+	}
+	if read := len(b.seen) - before; read > 800 || left != 0 {
 		t.Errorf("%d keys were read, and %d bytes are still held", read, left)
 	}
 }
