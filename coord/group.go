@@ -322,13 +322,16 @@ func (g *group) whole() {
 }
 
 // flat is rows as they travel.
-func flat(rows []wire.KeyRow) []wire.KeyRow {
+func flat(rows []wire.KeyRow) []wire.KeyRow { return largeAs(rows, causal.Container.Flat) }
+
+// largeAs is rows with the large ones in another form, which leaves small ones as they are.
+func largeAs(rows []wire.KeyRow, form func(causal.Container) causal.Container) []wire.KeyRow {
 	if !slices.ContainsFunc(rows, isLarge) {
 		return rows
 	}
 	rows = slices.Clone(rows)
 	for i := range rows {
-		rows[i].Row = rows[i].Row.Flat()
+		rows[i].Row = form(rows[i].Row)
 	}
 	return rows
 }

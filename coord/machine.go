@@ -51,6 +51,7 @@ type Config struct {
 	Travel     wire.Travel
 	// bytes that the values of a key may take together after a cut; 0: any number. See largest
 	MaxRow    int
+	HeavyFrom int                   // elements from which on a pull is waited for, however slow; 0: usuallyHeavy
 	Scripts   types.Scripts         // nil: none run
 	Lacks     func(types.Code) bool // see types.Rules
 	Lease     int64                 // for how long owners let the first of them answer reads alone, ms; 0: never

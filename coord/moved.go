@@ -125,7 +125,7 @@ func (m *Machine) copyAt(p *pending, at int) int {
 	if p.group == nil && !p.claim && p.wrote() && !p.repeated && m.owner.joined(row, p.made) {
 		p.beside = true // whoever takes this row cannot tell that the write had not seen all of it
 	}
-	m.out.sendCopy(p, p.owners[at], p.id, row).Flags = p.mark() | p.weight(row)
+	m.out.sendCopy(p, p.owners[at], p.id, row).Flags = p.mark() | p.weight(&m.cfg, row)
 	p.asked.add(at)
 	return p.copySize(row)
 }

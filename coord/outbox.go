@@ -179,7 +179,7 @@ func (p *pending) copies(row causal.Container) (_ causal.Container, rows []wire.
 func (s *sender) repair(p *pending, owners set, id uint64, row causal.Container) {
 	for i, owner := range p.owners {
 		if owners.has(i) {
-			s.sendCopy(p, owner, id, row).Flags = wire.FlagPart | p.weight(row)
+			s.sendCopy(p, owner, id, row).Flags = wire.FlagPart | p.weight(&s.cfg, row)
 		}
 	}
 }

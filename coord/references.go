@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"cmp"
 	"slices"
 
 	"shoal/causal"
@@ -14,16 +15,7 @@ import (
 // puts it off and pulls the differences (Parts). Only where that does not bring them the operation goes on in full.
 
 // references is rows as they travel briefly.
-func references(rows []wire.KeyRow) []wire.KeyRow {
-	if !slices.ContainsFunc(rows, isLarge) {
-		return rows
-	}
-	rows = slices.Clone(rows)
-	for i := range rows {
-		rows[i].Row = rows[i].Row.Reference()
-	}
-	return rows
-}
+func references(rows []wire.KeyRow) []wire.KeyRow { return largeAs(rows, causal.Container.Reference) }
 
 // refers reports whether an item has a reference.
 func refers(it *wire.Item) bool {
@@ -101,26 +93,28 @@ func (e *Evaluator) resolves(p *pending, it *wire.Item) bool {
 // pullsFor is how long, ms, a pull is waited for before all of a large collection is asked for.
 func (c *Config) pullsFor() int64 { return c.Timeout / 4 }
 
-// heavyFrom is from how many elements on a collection holds up both nodes for milliseconds when all of it travels. If
-// each operation that waits for a slow pull asked for that, they would stand still for as long as clients come.
-const heavyFrom = 4096
+// usuallyHeavy is from how many elements on a collection holds up both nodes for milliseconds when all of it travels.
+// If each operation that waits for a slow pull asked for that, they would stand still for as long as clients come.
+const usuallyHeavy = 4096
 
-func isHeavy(row causal.Container) bool { return row.Large() && row.Elements.Versions() >= heavyFrom }
+func (c *Config) isHeavy(row causal.Container) bool {
+	return row.Large() && row.Elements.Versions() >= cmp.Or(c.HeavyFrom, usuallyHeavy)
+}
 
 // weight is the flag of the copies that the operation sends of a row, or of those of its group.
-func (p *pending) weight(row causal.Container) wire.Flags {
+func (p *pending) weight(c *Config, row causal.Container) wire.Flags {
 	switch {
 	case !p.brief():
 		return 0
 	case p.group != nil:
-		return weight(row, p.group.copies)
+		return c.weight(row, p.group.copies)
 	}
-	return weight(row, nil)
+	return c.weight(row, nil)
 }
 
 // weight is the flag of an item that refers to a row, or to several.
-func weight(row causal.Container, rows []wire.KeyRow) wire.Flags {
-	if isHeavy(row) || slices.ContainsFunc(rows, func(r wire.KeyRow) bool { return isHeavy(r.Row) }) {
+func (c *Config) weight(row causal.Container, rows []wire.KeyRow) wire.Flags {
+	if c.isHeavy(row) || slices.ContainsFunc(rows, func(r wire.KeyRow) bool { return c.isHeavy(r.Row) }) {
 		return wire.FlagHeavy
 	}
 	return 0

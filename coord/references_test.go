@@ -115,7 +115,7 @@ func TestAHeavyCollectionIsNotAskedForWhileAPullGoesOn(t *testing.T) {
 	for name, o := range lengths() {
 		t.Run(name, func(t *testing.T) {
 			x, more := newCluster(t), op("rpush")
-			for range heavyFrom {
+			for range usuallyHeavy {
 				more.Args = append(more.Args, []byte("item"))
 			}
 			x.expect(x.do(a, more), wire.OK)
@@ -156,5 +156,48 @@ func TestAReferenceWaitsForItsOwnKeyAlone(t *testing.T) {
 	}})
 	if *pulled > 0 || len(x.machines[b].Parts.list) > 0 {
 		t.Error("it waits for a dot that the row has")
+	}
+}
+
+// One pull may have been under way before the write that is missing, or its answer may be lost.
+func TestADifferenceThatWaitsPullsAgain(t *testing.T) {
+	x, pulled := lagging(t, true)
+	id := x.begin(a, op("rpush", "early"))
+	x.wait(x.machines[b].cfg.pullsFor() / 2)
+	if x.expectOpen(id); *pulled < 2 {
+		t.Errorf("%d pulls", *pulled)
+	}
+}
+
+// B has heard in a read that a flush dropped the first items of a list. Its vector is A's still, and its row is not.
+func TestWhoHasDroppedElementsForAFlushAnswersInFull(t *testing.T) {
+	x := filled(t, "rpush")
+	first := x.stores[a].rows["k"].Flat().Versions[0].Dot
+	dropped, llen := causal.Upto(first.Actor, first.Seq), op("llen")
+	x.expect(x.do(a, op("rpush", "stays")), wire.OK)
+	owner, question := &x.machines[b].owner, &wire.Item{Flags: wire.FlagBrief}
+	if !owner.mayRefer(question) {
+		t.Fatal("no reference is answered before")
+	}
+	if owner.strip(&llen, llen.Key, x.stores[b].rows["k"].Grown(1), &dropped); owner.mayRefer(question) {
+		t.Error("a reference stands for elements that are gone")
+	}
+	if x.wait(heldFor + 10); !owner.mayRefer(question) {
+		t.Error("no reference is answered when the flush must have come")
+	}
+}
+
+// A transaction has written a small row beside the list, after something that B lacks.
+func TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows(t *testing.T) {
+	x, _ := lagging(t, true)
+	x.machines[b].cfg.Strict = true
+	list := x.stores[b].rows["k"].Grown(1).Reference()
+	small := causal.Container{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
+	small.Vector = small.Vector.With(causal.Dot{Actor: 98, Seq: 1})
+	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagPart, Rows: []wire.KeyRow{
+		{Key: []byte("k"), Row: list}, {Key: []byte("{k}s"), Row: small},
+	}}})
+	if x.wait(x.machines[b].cfg.Timeout / 2); !x.stores[b].rows["{k}s"].Empty() {
+		t.Error("the row is stored without what it follows")
 	}
 }

@@ -55,7 +55,7 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	if r.mayRefer(it) {
-		answer.Flags |= weight(row, nil)
+		answer.Flags |= r.cfg.weight(row, nil)
 		row = row.Reference()
 	}
 	answer.Row = r.out.whole(row)
@@ -119,7 +119,7 @@ func (r *responder) onReadAll(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	if r.mayRefer(it) {
-		answer.Flags |= weight(causal.Container{}, rows)
+		answer.Flags |= r.cfg.weight(causal.Container{}, rows)
 		rows = references(rows)
 	}
 	answer.Rows = flat(rows)

@@ -63,7 +63,7 @@ func (r *responder) hold(from ring.NodeID, it *wire.Item, row causal.Container) 
 		if r.parts.Fetch != nil && !r.store.Full() {
 			r.parts.Fetch(r.now, it.Partition, from)
 			h.pulled = r.now
-			if h.pulls = r.now + r.cfg.pullsFor(); isHeavy(row) {
+			if h.pulls = r.now + r.cfg.pullsFor(); r.cfg.isHeavy(row) {
 				h.pulls = r.now + heldFor/2
 			}
 		}

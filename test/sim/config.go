@@ -68,6 +68,7 @@ type Config struct {
 	appends    bool  // ... and written
 	elements   bool  // keys are collections
 	reuses     bool  // memory is overwritten when a real node would use it again: see lender
+	heavy      int   // ... and as heavy ones from so many elements on; 0: never
 	grown      bool  // owners keep all collections as large ones, and tell each other differences
 	taken      bool  // one row is taken without what it follows, as where much would have to be pulled
 	lease      int64 // how long first owners may answer reads alone, ms, 0: never
@@ -250,7 +251,11 @@ func (c *Config) shapePostponing(r *random) {
 }
 
 // shapeSizes draws whether collections are large ones, whatever they hold.
-func (c *Config) shapeSizes(r *random) { c.grown = r.percent(60) }
+func (c *Config) shapeSizes(r *random) {
+	if c.grown = r.percent(60); c.grown && r.percent(40) {
+		c.heavy = r.between(1, 4)
+	}
+}
 
 // shapeCaches: nearly all values end soon, and rows go while owners are away.
 func (c *Config) shapeCaches(r *random) {

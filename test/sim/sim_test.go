@@ -21,7 +21,16 @@ var (
 	fromSeed = flag.Uint64("from", 1, "the first of them")
 	watch    = flag.Bool("watch", false, "a trace shows all items that nodes take in, and all changes of replicas")
 	most     = flag.Int("failures", 1, "end after so many seeds that fail")
+	with     = flag.String("with", "", "of these seeds only those whose worlds have: damages, fulls or heavy")
 )
+
+// worldsWith are the values of -with.
+var worldsWith = map[string]func(Config) bool{
+	"":        func(Config) bool { return true },
+	"damages": func(c Config) bool { return c.damages > 0 },
+	"fulls":   func(c Config) bool { return c.fulls },
+	"heavy":   func(c Config) bool { return c.heavy > 0 && c.elements },
+}
 
 // A world is small and short-lived: collecting less often halves its price.
 func TestMain(m *testing.M) {
@@ -41,6 +50,10 @@ func TestSeeds(t *testing.T) {
 		report(t, uint64(*oneSeed), 1<<20)
 		return
 	}
+	chosen := worldsWith[*with]
+	if chosen == nil {
+		t.Fatalf("-with %s: no such worlds", *with)
+	}
 	const chunks = 16
 	var mu sync.Mutex
 	var total Stats
@@ -50,7 +63,11 @@ func TestSeeds(t *testing.T) {
 			t.Run(fmt.Sprint(c), func(t *testing.T) {
 				t.Parallel()
 				for i := c; i < *seeds; i += chunks {
-					f, _, s := Run(*fromSeed+uint64(i), nil)
+					seed := *fromSeed + uint64(i)
+					if !chosen(configure(newRandom(seed))) {
+						continue
+					}
+					f, _, s := Run(seed, nil)
 					mu.Lock()
 					if total.add(&s); f != nil {
 						failed++
