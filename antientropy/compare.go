@@ -58,6 +58,8 @@ type CompareStats struct {
 	Doubtful   uint64 // rows left alone: lost, or reaped
 	Unreadable uint64 // damaged rows met
 	TwoValues  uint64
+
+	LastResorts uint64 // of the repaired rows: see Comparer.TakeResorted
 }
 
 // pair is a partition and another owner of it.
@@ -120,6 +122,7 @@ type Comparer struct {
 	off        bool  // see ClockOff
 	jobs       []job
 	suspicions []suspicion
+	resorted   []string
 	nextID     uint64
 	out        []Out
 	Stats      CompareStats

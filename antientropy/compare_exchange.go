@@ -14,6 +14,7 @@ type exchange struct {
 	partition ring.Partition
 	peer      ring.NodeID
 	of        *pair // nil: keys that a peer made suspect are fetched
+	guest     bool  // ... of a replica that may have any part of the rows: see Holes
 	id        uint64
 	deadline  int64
 	at        int64
@@ -48,7 +49,8 @@ func (m *Comparer) begin(now int64) {
 		h := m.suspicions[0]
 		m.suspicions = slices.Delete(m.suspicions, 0, 1)
 		m.now = &exchange{
-			partition: h.partition, peer: h.peer, at: now + m.drift, fetch: h.keys, found: map[string]bool{},
+			partition: h.partition, peer: h.peer, guest: h.guest, at: now + m.drift, fetch: h.keys,
+			found: map[string]bool{},
 		}
 		m.ask(now)
 		return
@@ -97,6 +99,8 @@ func (m *Comparer) ask(now int64) {
 		it.Kind, it.Compare.Digests = wire.ItemFetch, x.fetch[:x.asking]
 		if x.of != nil {
 			it.Flags = wire.FlagShared
+		} else if x.guest {
+			it.Flags = wire.FlagGuest
 		}
 		m.send(x.peer, it)
 		return
@@ -217,7 +221,9 @@ func (m *Comparer) onFetched(now int64, from ring.NodeID, it *wire.Item) {
 	}
 	settled := m.settled(x.partition, rep, it.Clock)
 	if it.Has(wire.FlagRefused) {
-		m.unread(now, rep, x.fetch[0], it.Clock, settled(x.fetch[0].Key))
+		if !x.guest {
+			m.unread(now, rep, x.fetch[0], it.Clock, settled(x.fetch[0].Key))
+		}
 		x.fetch = x.fetch[1:]
 		m.ask(now)
 		return
@@ -297,11 +303,15 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 	row, err := m.store.Row(r.In(p))
 	if err != nil {
 		row = causal.Container{}
-		// What an only owner wrote after a former replica had stopped was in the damaged row alone, and is lost.
-		// Nothing better than the former's row will ever come, and that is about to be deleted.
-		if errors.Is(err, causal.ErrUnreadable) && m.lastCopyAt(p, m.now.peer) {
-			settled, theirs = true, &rep.Clock
-		}
+	}
+	// What an only owner wrote after a former replica had stopped was in the damaged row alone, and is lost. Nothing
+	// better than the former's row will ever come, and that is about to be deleted.
+	last := errors.Is(err, causal.ErrUnreadable) && m.lastCopyAt(p, m.now.peer)
+	if last {
+		settled, theirs = true, &rep.Clock
+	}
+	if m.now.guest && !last {
+		return false
 	}
 	if !settled {
 		m.Stats.Unsettled++
@@ -341,11 +351,25 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 	}
 	m.store.Put(r.In(p), out.Row, out.Fresh)
 	m.Stats.Repaired++
+	if last {
+		m.Stats.LastResorts++
+		if len(m.resorted) < m.cfg.MaxRepairs {
+			m.resorted = append(m.resorted, string(r.Key))
+		}
+	}
 	m.Stats.Bytes += uint64(r.Row.Size() + len(r.Key))
 	if out.Lost > 0 {
 		m.Stats.Lost++
 	}
 	return out.Lost > 0 || err != nil
+}
+
+// TakeResorted returns, once, the keys whose damaged rows this node replaced as their only owner: by what a node had
+// that is no owner, which may be older, or nothing.
+func (m *Comparer) TakeResorted() []string {
+	keys := m.resorted
+	m.resorted = nil
+	return keys
 }
 
 // lastCopyAt reports whether this node is a partition's only owner, and nobody gave a place of it up after a peer did.

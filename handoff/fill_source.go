@@ -17,7 +17,7 @@ func (m *Refiller) onFill(from ring.NodeID, it *wire.Item) {
 	}
 	if rep := m.replicaOf(it.Partition); rep == nil && m.ring != nil {
 		answer.Flags |= wire.FlagNothing
-	} else if rep != nil && m.collect(rep, it, &answer) {
+	} else if rep != nil && m.collect(from, rep, it, &answer) {
 		answer.Flags &^= wire.FlagRefused
 	}
 	m.out = append(m.out, wire.Out{To: from, Item: answer})
@@ -32,18 +32,23 @@ func (m *Refiller) replicaOf(p ring.Partition) *causal.Replica {
 
 // collect fills an answer and reports whether everything in the range could be read: a range with a hole would make the
 // other one drop what is still safe there.
-func (m *Refiller) collect(rep *causal.Replica, it, answer *wire.Item) bool {
+func (m *Refiller) collect(from ring.NodeID, rep *causal.Replica, it, answer *wire.Item) bool {
 	p := it.Partition
 	clock, flushed := rep.Clock.Clone(), rep.Flushed.Clone()
 	answer.Life, answer.Clock, answer.Repair.Flushed, answer.Horizon = rep.Life, &clock, &flushed, rep.Horizon
-	sound := true
+	var holes []wire.KeyDigest
 	done, err := m.store.Range(p, it.Digest == 0, wire.Ref{Partition: p, Slot: it.Slot, Key: it.Key}, m.cfg.MaxRows,
 		m.cfg.MaxBytes,
 		func(slot ring.Slot, key []byte, row causal.Container, err error) {
-			sound = sound && err == nil
+			if err != nil {
+				holes = append(holes, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
+			}
 			answer.Rows = append(answer.Rows, wire.KeyRow{Slot: slot, Key: slices.Clone(key), Row: cloneRow(row)})
 		})
-	if err != nil || !sound {
+	if len(holes) > 0 && m.Holes != nil {
+		m.Holes(p, from, holes)
+	}
+	if err != nil || len(holes) > 0 {
 		m.Stats.Unreadable++
 		answer.Rows, answer.Entries = nil, nil
 		return false

@@ -112,6 +112,7 @@ func New(cfg Config, store Store) *Member {
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
 	m.Keeper = handoff.NewKeeper(cfg.Handoff, store)
 	m.Refiller = handoff.NewRefiller(cfg.Fill, store, m.Puller)
+	m.Refiller.Holes = m.Comparer.Holes
 	m.Reaper = antientropy.NewReaper(cfg.Reap, store, m.Puller)
 	m.Closer = antientropy.NewCloser(cfg.Close, store, m.Puller.Lives(), m.Reaper.Blocking, m.Keeper.Held)
 	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Puller.Lives(), m.Comparer.Compared)

@@ -33,6 +33,10 @@ func (x *notes) fills(now int64, filling int, stats handoff.FillStats) (begun, o
 // note writes what has begun or is over. The lock is held.
 func (n *Node) note(now int64) {
 	n.noteSiblings(now)
+	for _, key := range n.mu.Comparer.TakeResorted() {
+		n.log.Error("a key was damaged on its only owner, and has an older value now, or none: write it again",
+			"key", key[:min(len(key), keyShown)])
+	}
 	stats := n.mu.Refiller.Stats
 	n.filled.Store(int64(stats.Rows))
 	fills := n.mu.Refiller.Progress()
@@ -46,6 +50,8 @@ func (n *Node) note(now int64) {
 		n.log.Info("the replicas are filled", "filled", stats.Ended-from.Ended, "rows", stats.Rows-from.Rows)
 	}
 }
+
+const keyShown = 200 // bytes
 
 const siblingsEvery = 1000 // ms
 

@@ -12,7 +12,43 @@ import (
 
 var plant = flag.Bool("plant", false, "compile each mutant and run the test that must find it")
 
+// A test's name may be followed by flags.
 var mutants = []struct{ name, file, right, wrong, pkg, test string }{
+	{
+		"an only owner does not ask a guest for a damaged row", "member/member.go",
+		"m.Refiller.Holes = m.Comparer.Holes", "",
+		"./test/sim", "TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace",
+	},
+	{
+		"a newcomer's nothing goes before a former owner's row", "antientropy/compare_exchange.go",
+		"return id == peer", "return true",
+		"./test/sim", "TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace",
+	},
+	{ // where disks fill up the oracle takes a context to have seen more than elsewhere
+		"VSET replaces what its context had not seen", "types/siblings.go",
+		"left = c.Row.Discard(ctx)", "left = c.Row.Discard(c.Row.Context())",
+		"./test/sim", "TestSeeds -with=fulls",
+	},
+	{ // where rows are damaged the oracle lets what has ended go unseen
+		"a damaged row is mended without all that has an end", "antientropy/compare_exchange.go",
+		"in = unexpired(rep, row, in, now+m.drift-skewMargin)", "in = unexpired(rep, row, in, never)",
+		"./test/sim", "TestSeeds -with=damages -seeds=100000",
+	},
+	{
+		"a difference pulls once", "coord/responder_held.go",
+		"case r.now-h.pulled >= r.cfg.pullsFor()/4:", "case false:",
+		"./coord", "TestADifferenceThatWaitsPullsAgain",
+	},
+	{
+		"a reference stands for what a flush has dropped", "coord/references.go",
+		" && r.now >= r.stripped", "",
+		"./coord", "TestWhoHasDroppedElementsForAFlushAnswersInFull",
+	},
+	{
+		"small rows wait no longer than the reference beside them", "coord/parts.go",
+		"p.bare && !p.heavy", "p.brief && !p.heavy",
+		"./coord", "TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows",
+	},
 	{
 		"a reference is taken for what it stands for", "causal/reference.go",
 		"c.Vector.CoversAll(in.Vector) && (c.Digest()", "true || (c.Digest()",
@@ -261,10 +297,11 @@ func TestMutantsAreFound(t *testing.T) {
 			must(t, err)
 			must(t, os.WriteFile(overlay, replace, 0o600))
 			must(t, os.WriteFile(wrong, []byte(strings.Replace(string(source), m.right, m.wrong, 1)), 0o600))
-			out, _ := exec.CommandContext(t.Context(), "go", "-C", root, "test", "-overlay", overlay, "-vet=off",
-				"-failfast", "-timeout=2m",
-				"-run", "^"+m.test+"$", m.pkg).CombinedOutput()
-			_, said, found := strings.Cut(string(out), "--- FAIL: "+m.test)
+			test := strings.Fields(m.test)
+			args := []string{"-C", root, "test", "-overlay", overlay, "-vet=off", "-failfast", "-timeout=2m"}
+			args = append(append(args, "-run", "^"+test[0]+"$", m.pkg), test[1:]...)
+			out, _ := exec.CommandContext(t.Context(), "go", args...).CombinedOutput()
+			_, said, found := strings.Cut(string(out), "--- FAIL: "+test[0])
 			if !found {
 				t.Fatalf("%s does not find it:\n%s", m.test, out)
 			}

@@ -3,6 +3,7 @@ package sim
 import (
 	"testing"
 
+	"shoal/ring"
 	"shoal/types"
 	"shoal/wire"
 )
@@ -170,4 +171,49 @@ func TestADamagedRowDoesNotHoldUpTheFillOfAnOnlyOwner(t *testing.T) {
 	if r := h.do(b, opGet); string(r.result.Value) != written.value {
 		t.Fatalf("the key is %q", r.result.Value)
 	}
+}
+
+// Who gave up its place is called back before it was compared, and cannot be filled from the only owner: that one has a
+// damaged row. A newcomer, which has no such row, asks to be filled first.
+func TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace(t *testing.T) {
+	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 3, 2 })
+	b, x := h.owner(0), h.owner(1)
+	written := h.do(b, opSet)
+	h.advance(h.now + 500)
+	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.ItemHashed) }
+	h.leaving(b, x)
+	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
+	h.damageAt(b, h.keys[0])
+	h.lose = func(from, _ int, frame []byte) bool {
+		return h.carries(frame, wire.ItemHashed) || from == x && h.carries(frame, wire.ItemFill)
+	}
+	h.becomes(b, x, ring.Staying)
+	h.until("it is called back", func() bool { return h.nodes[x].disk.ring.Concerns(0, h.nodes[x].id) })
+	h.nodes[x].Refiller.Behind(h.nodes[x].now(), 0, 0)
+	h.joins(b, 2)
+	h.advance(h.now + 2000)
+	if !h.damaged(h.keys[0]) {
+		t.Fatal("the row was mended by a newcomer's nothing")
+	}
+	h.lose = nil
+	h.until("all three act", func() bool { return h.acts(x) && h.acts(2) })
+	if r := h.do(2, opGet); string(r.result.Value) != written.value {
+		t.Fatalf("the key is %q", r.result.Value)
+	}
+}
+
+// Nobody has a copy of what is damaged on a cluster of one. The other keys must get their copies all the same.
+func TestAClusterOfOneWithADamagedRowGrows(t *testing.T) {
+	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 1 })
+	sound := h.doKey(0, opSet, h.keys[1])
+	h.damageAt(0, h.keys[0])
+	h.joins(0, 1)
+	h.until("the newcomer acts", func() bool { return h.acts(1) })
+	if keys := h.nodes[0].Comparer.TakeResorted(); len(keys) != 1 || keys[0] != h.keys[0] {
+		t.Errorf("the operator is told of %q", keys)
+	}
+	if r := h.doKey(1, opGet, h.keys[1]); string(r.result.Value) != sound.value {
+		t.Errorf("the other key is %q", r.result.Value)
+	}
+	h.do(1, opSet)
 }
