@@ -45,62 +45,6 @@ func (m *Puller) onPull(from ring.NodeID, it *wire.Item) {
 	m.out = append(m.out, Out{To: from, Item: answer})
 }
 
-// sent is what an answer has of a key.
-type sent struct {
-	known    bool
-	readable bool // its row could be read
-	row      bool // the answer has the row as it is
-	covered  causal.Vector
-}
-
-// collect fills the answer with log entries and rows and reports whether nothing was left out. Of a large collection it
-// has what was written with the dots that are lacking, as the log has that, unless all of the row is asked for.
-func (m *Puller) collect(it, answer *wire.Item) bool {
-	p, whole, bytes := it.Partition, true, 0
-	seen := map[string]*sent{} // by key
-	err := m.store.Log(p, it.Clock, func(e wire.LogEntry) bool {
-		if len(answer.Entries) >= m.cfg.MaxEntries || bytes >= m.cfg.MaxBytes {
-			whole = false
-			return false
-		}
-		if e.Dropped == nil {
-			x := seen[string(e.Key)]
-			if x == nil {
-				x = new(sent)
-				seen[string(e.Key)] = x
-			}
-			row, add := causal.Container{}, false
-			switch {
-			case x.row || x.known && !x.readable || x.covered.Covers(e.Dot):
-			case e.Change.Delta != nil && !it.Has(wire.FlagRows):
-				row, add, x.known, x.readable, x.covered = e.Change, true, true, true, e.Change.Vector
-			default:
-				var err error
-				row, err = m.store.Row(e.In(p))
-				x.known, x.readable = true, err == nil
-				x.row, add = x.readable, x.readable && !row.Empty()
-			}
-			if add {
-				answer.Rows = append(answer.Rows, wire.KeyRow{Slot: e.Slot, Key: e.Key, Row: row})
-				bytes += row.Size()
-			}
-			if !x.readable { // its dots must not be marked as processed: nobody could read the row
-				m.Stats.Unreadable++
-				whole = false
-				return true
-			}
-		}
-		answer.Entries = append(answer.Entries, e)
-		bytes += len(e.Key) + 16
-		return true
-	})
-	if err != nil {
-		m.Stats.Unreadable++
-		return false
-	}
-	return whole
-}
-
 // onPulled takes in an answer to this life's open question; any other is dropped whole.
 func (m *Puller) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 	e := m.open(from, it)
@@ -137,8 +81,11 @@ func (m *Puller) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 		e.quiet = 0
 	}
 	e.due = now + m.cfg.Every<<e.quiet
+	had := e.rows
 	if e.rows = missing; missing {
-		e.due = now
+		if e.due = now; !had { // at once: who waits for this pull waits for the rows, too
+			m.ask(now, e)
+		}
 		return
 	}
 	// nobody compares a guest: a damaged row of it is filled again

@@ -106,6 +106,7 @@ type owners struct {
 	ids     []ring.NodeID
 	pullers []*Puller
 	stores  []*memory
+	heard   func(*wire.Item) // is shown what is delivered; may be nil
 }
 
 func newOwners(t *testing.T, n, w int, trusted bool, change func(*Config)) *owners {
@@ -155,7 +156,9 @@ func (x *owners) settle() {
 			out := slices.Clone(p.Outs())
 			p.Reset()
 			for _, o := range out {
-				quiet = false
+				if quiet = false; x.heard != nil {
+					x.heard(&o.Item)
+				}
 				x.pullers[slices.Index(x.ids, o.To)].Step(x.now, x.ids[i], []wire.Item{o.Item})
 			}
 		}
