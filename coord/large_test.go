@@ -174,3 +174,20 @@ func TestValuesThatCouldNotBeReplicatedAreRefused(t *testing.T) {
 	x.expect(x.do(a, plainSet("v")), wire.OK)
 	x.expect(x.do(a, op("del")), wire.OK)
 }
+
+// The others have given A up while it stood still, and B has pushed. A's clients come before the news that its
+// connections are gone.
+func TestWhoStoodStillDoesNotPushBeforeWhatOthersPushedMeanwhile(t *testing.T) {
+	x := newCluster(t)
+	x.expect(x.do(a, op("rpush", "1")), wire.OK)
+	row, clock := x.stores[a].rows["k"], x.stores[a].replica.Clock.Clone()
+	x.machines[b].Down(x.now, x.ids[a])
+	x.expect(x.do(b, op("rpush", "2")), wire.OK)
+	x.stores[a].rows["k"], x.stores[a].replica.Clock = row, clock
+	x.machines[a].cfg.Silence = 700
+	x.now += 750
+	x.expect(x.do(a, op("rpush", "3")), wire.OK)
+	if last := x.do(a, op("lindex", "-1")); string(last.Value) != "3" {
+		t.Errorf("the last item is %q", last.Value)
+	}
+}

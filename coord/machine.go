@@ -45,6 +45,7 @@ type Config struct {
 	R, W       int   // each is lowered to the number of owners there are
 	Strict     bool  // refuse reads that R owners cannot answer, and writes that W owners cannot take: no hints
 	Timeout    int64 // an operation's deadline after its arrival; large values have more: see Travel
+	Silence    int64 // after so long a gap between ticks the others may have given this node up; 0: they never do
 	Hedge      int64 // one more owner is asked after this long at the latest; sooner where answers are fast
 	SiblingMax int   // VSET is refused when it would leave more live values than this
 	MaxPending int   // operations waiting for others; beyond it new ones are refused

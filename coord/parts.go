@@ -169,8 +169,14 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 	late := part{from: from, partition: p, came: now, lacks: lacks, brief: brief}
 	late.bare, late.heavy = bare(it), brief && it.Has(wire.FlagHeavy)
 	switch it.Kind {
-	case wire.ItemRow:
-		late.reader = it.ID
+	case wire.ItemRow, wire.ItemRowAll:
+		if it.Kind == wire.ItemRow {
+			late.reader = it.ID
+		}
+		reader := m.waiting.find(it.ID)
+		if at := position(reader.owners, from); at >= 0 {
+			reader.ahead.add(at)
+		}
 	case wire.ItemWrite, wire.ItemWriteAll:
 		late.copy = it.ID
 	}

@@ -67,6 +67,7 @@ type pending struct {
 	asked    set // owners with an open question
 	answered set // owners that said what they hold
 	refused  set // owners that could not say
+	ahead    set // owners that have answered with more than this node could take in
 	noRoom   set // those of them whose disks were full
 	pardoned set // see pardon
 	whole    set // owners whose answer counts towards R

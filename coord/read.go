@@ -141,6 +141,7 @@ func (m *Machine) onRow(now int64, p *pending, at int, it *wire.Item) {
 	}
 	if !m.Eval.resolves(p, it) {
 		p.inFull = true
+		p.ahead.add(at)
 		m.askOwner(p, at)
 		return
 	}

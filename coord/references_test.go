@@ -201,3 +201,21 @@ func TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows(t *testing.T) {
 		t.Error("the row is stored without what it follows")
 	}
 }
+
+// A is told by B, which is there, that its own list is old. That list is no answer.
+func TestAReaderThatIsStillPullingDoesNotAnswerWhatItKnowsToBeOld(t *testing.T) {
+	for name, o := range lengths() {
+		t.Run(name, func(t *testing.T) {
+			x, _ := lagging(t, false)
+			x.stores[a].rows, x.stores[b].rows = x.stores[b].rows, x.stores[a].rows
+			x.stores[a].replica.Clock, x.stores[b].replica.Clock = x.stores[b].replica.Clock, x.stores[a].replica.Clock
+			x.machines[b].cfg.HeavyFrom = 1
+			x.machines[a].Parts.Fetch = func(int64, ring.Partition, ring.NodeID) bool { return false }
+			id := x.begin(a, o)
+			for range 11 {
+				x.wait(x.machines[a].cfg.Timeout / 10)
+			}
+			x.ends(id, wire.ClusterDown)
+		})
+	}
+}

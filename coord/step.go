@@ -345,10 +345,16 @@ func (m *Machine) hedge(p *pending) {
 	}
 }
 
+const errBehind = "this node is still taking in what another owner has of the key"
+
 // expire ends an operation at its deadline.
 func (m *Machine) expire(now int64, p *pending) {
 	switch p.phase {
 	case phaseRead:
+		if p.asked&p.ahead != 0 && !p.op.Code.Write() { // the owner is there, so what is here is no best guess
+			m.finish(p, wire.Result{Status: wire.ClusterDown, Err: errBehind})
+			return
+		}
 		p.asked = 0
 		p.giveUpHints()
 		m.progress(now, p)

@@ -20,9 +20,10 @@ type View struct {
 	ahead      map[ring.NodeID]lead         // peers' clocks: see Heard
 	lagging    map[ring.NodeID]int64        // until when: see late
 
-	ticked     int64 // when Machine.Tick was called last
-	stoodUntil int64 // see hopes
-	mapped     int64 // when the ring map came
+	ticked      int64 // when Machine.Tick was called last
+	stoodUntil  int64 // see hopes
+	doubtsUntil int64 // it has stood still, and may not have heard yet that the others went on without it
+	mapped      int64 // when the ring map came
 }
 
 func newView(l *local) View {
@@ -153,7 +154,8 @@ func (v *View) other(op *wire.Op, owners []ring.NodeID, over set) (ring.NodeID, 
 
 // lacksSome reports whether this replica's rows probably lack writes that were acknowledged elsewhere.
 func (v *View) lacksSome(p ring.Partition, owners []ring.NodeID) bool {
-	return owners[0] != v.cfg.Self || v.passedOver[v.cfg.Self] || !v.whole(p) || v.current != nil && !v.current(p)
+	return owners[0] != v.cfg.Self || v.passedOver[v.cfg.Self] || !v.whole(p) || v.now < v.doubtsUntil ||
+		v.current != nil && !v.current(p)
 }
 
 // misleads reports whether a read must not go by what this owner has: its clock, which decides what has expired, is

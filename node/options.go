@@ -119,7 +119,8 @@ const (
 	hurriedEvery   = 4 * time.Millisecond   // while operations wait: an owner that is late is hedged around
 	idleEvery      = 500 * time.Millisecond // when none has waited for idleAfter
 	idleAfter      = time.Second
-	heldUp         = 100 * time.Millisecond // a timer that comes later says that nothing else was done either
+	heldUp         = 100 * time.Millisecond        // a timer that comes later says that nothing else was done either
+	givenUpAfter   = tcp.DefaultDownAfter * 7 / 10 // the last sign of life is up to a quarter older than the last tick
 	pullEvery      = 2 * time.Second
 	pullRetry      = time.Second
 	frameBytes     = tcp.FragmentSize // a larger item leaves in pieces

@@ -49,7 +49,8 @@ func (n *Node) memberConfig() member.Config {
 		Self: n.id.Node, R: n.opts.R, W: n.opts.W, Travel: wire.UsualTravel, Settle: movePause,
 		Coord: coord.Config{
 			Strict: n.opts.Strict, Timeout: timeout, Hedge: max(1, timeout/10),
-			Lease: n.opts.ReadLease.Milliseconds(), LeaseFrom: leaseFrom, LeaseKeys: leaseKeys,
+			Silence: givenUpAfter.Milliseconds(),
+			Lease:   n.opts.ReadLease.Milliseconds(), LeaseFrom: leaseFrom, LeaseKeys: leaseKeys,
 			SiblingMax: n.opts.SiblingMax, MaxPending: maxPending, MaxRow: wire.MaxRow, Scripts: n.evaluator(),
 			Lacks: n.opts.Lacks, Panicked: panicked,
 		},

@@ -15,6 +15,21 @@ var plant = flag.Bool("plant", false, "compile each mutant and run the test that
 // A test's name may be followed by flags.
 var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
+		"a large collection travels with each answer to a pull", "antientropy/pull_collect.go",
+		"if brief && row.Large()", "if false && row.Large()",
+		"./antientropy", "TestALargeCollectionIsPulledOnceHoweverManyOfItsDotsAreGone",
+	},
+	{
+		"a reminder is taken by who has not seen its dots", "causal/reference.go",
+		"Kind: c.Elements.kind, From: dots}", "Kind: c.Elements.kind}",
+		"./test/sim", "TestSeeds",
+	},
+	{
+		"a reader answers what it was told is old", "coord/step.go",
+		"if p.asked&p.ahead != 0 &&", "if false &&",
+		"./coord", "TestAReaderThatIsStillPullingDoesNotAnswerWhatItKnowsToBeOld",
+	},
+	{
 		"an only owner does not ask a guest for a damaged row", "member/member.go",
 		"m.Refiller.Holes = m.Comparer.Holes", "",
 		"./test/sim", "TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace",
