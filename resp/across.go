@@ -1,7 +1,6 @@
 package resp
 
 import (
-	"bytes"
 	"slices"
 
 	"shoal/ring"
@@ -119,71 +118,6 @@ func readGroups(c *Conn, args [][]byte) wire.Result {
 		all.Add(r.Value)
 	}
 	return wire.Reply(all.Reply())
-}
-
-// gatherRounds is how often a command may ask for keys that it computes from others.
-const gatherRounds = 4
-
-// gather runs a command on copies of its keys. Each is read by itself, at a moment of its own, and so is the key that
-// is written.
-func (c *Conn) gather(cmd *types.Command, args [][]byte) wire.Result {
-	keys := slices.Clone(cmd.Keys.Of(args))
-	slices.SortFunc(keys, bytes.Compare)
-	keys = slices.CompactFunc(keys, bytes.Equal)
-	var answers [][]byte
-	before := c.held.batch
-	defer func() { c.held.batch = before; c.settle() }()
-	for range gatherRounds {
-		more, r := c.fetch(keys[len(answers):])
-		if r.Status != wire.OK {
-			return r
-		}
-		answers = append(answers, more...)
-		s, ok := types.Gather(keys, answers)
-		if !ok {
-			return wire.Result{Status: wire.Failed, Err: "ERR the contents of a key cannot be read"}
-		}
-		if s.Run(cmd.Code, nil, args[1:]); len(s.Missing()) > 0 {
-			keys = append(keys, s.Missing()...)
-			continue
-		}
-		for _, left := range s.Left() {
-			if left.Contents == nil {
-				r = c.one(types.Named("del"), left.Key)
-			} else {
-				r = c.one(types.Place, left.Key, left.Contents, left.Event)
-			}
-			if r.Status != wire.OK {
-				return r
-			}
-		}
-		return wire.Reply(s.Reply)
-	}
-	return wire.Result{Status: wire.Failed, Err: errCrossSlot}
-}
-
-// fetch reads what keys hold. That counts as memory of the client, until the caller gives it back.
-func (c *Conn) fetch(keys [][]byte) (answers [][]byte, failed wire.Result) {
-	ops, res := make([]wire.Op, len(keys)), make([]wire.Result, len(keys))
-	for i, key := range keys {
-		ops[i] = wire.Op{Code: types.Fetch, Key: key, ReadOne: c.ReadOnly()}
-	}
-	for at, end := 0, 0; at < len(ops); at = end {
-		end = min(at+c.readCap, len(ops))
-		c.exec(ops[at:end], res[at:end])
-		size, _ := resultBytes(res[at:end])
-		c.fitReadCap(end-at, size)
-		if c.held.batch += size + (end-at)*holdOp; !c.mayHold(budgetWait) {
-			return nil, wire.Result{Status: wire.Failed, Err: errClientMemory}
-		}
-	}
-	for i := range res {
-		if res[i].Status != wire.OK {
-			return nil, res[i]
-		}
-		answers = append(answers, res[i].Value)
-	}
-	return answers, wire.Result{}
 }
 
 // carriage is what one stored key holds on its way to another one.

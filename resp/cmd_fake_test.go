@@ -42,7 +42,7 @@ func (s *rows) run(now time.Time, op *wire.Op) wire.Result {
 	for _, arg := range op.Args {
 		c.Args = append(c.Args, bytes.Clone(arg))
 	}
-	c.Picture = types.Picture{Row: s.list[string(op.Key)], Now: now.UnixMilli(), Clock: &s.replica.Clock,
+	c.Picture = types.Picture{Row: s.list[string(op.Key)].Grown(100), Now: now.UnixMilli(), Clock: &s.replica.Clock,
 		Last: causal.Dot{Actor: s.replica.Life, Seq: s.replica.Seq}}
 	if op.Code.Spans() {
 		return s.runTogether(op, c.Picture, c.Args)

@@ -208,7 +208,7 @@ func (c *Conn) copyOf(key []byte) (k copied, failed wire.Result) {
 			contents, _, ok := types.Fetched(res[0].Value)
 			row, err := causal.DecodeContainer(contents)
 			if !ok || err != nil {
-				return k, wire.Result{Status: wire.Failed, Err: "ERR the contents of the key cannot be read"}
+				return k, unreadableCopy
 			}
 			k.row = row
 		}

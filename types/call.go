@@ -87,6 +87,10 @@ func (c *Call) Run() {
 		c.runSeveral()
 	case c.Code == Fetch:
 		c.fetch()
+	case c.Code == Peek:
+		c.peek()
+	case c.Code == Visit:
+		c.visit()
 	case c.Code == Place && len(c.Args) > 0:
 		c.place()
 	case c.Code == Leave && len(c.Args) > 0:

@@ -17,6 +17,9 @@ const (
 	Leave = 125 | Writes // context, the event in short, and perhaps counts: removes what it has seen
 )
 
+// ErrContents says that what Fetch has answered is damaged.
+const ErrContents = "ERR the contents of the key cannot be read"
+
 // WithCounts is the argument of a Fetch whose answer is to say what had been added to a counter: see FetchedCounts.
 var WithCounts = []byte("counts")
 
@@ -63,7 +66,7 @@ func Fetched(b []byte) (contents, context []byte, ok bool) {
 func (c *Call) place() {
 	row, err := causal.DecodeContainer(c.Args[0])
 	if err != nil || len(row.Versions) == 0 || len(c.Args) < 2 {
-		c.fail("ERR the contents of the key cannot be read")
+		c.fail(ErrContents)
 		return
 	}
 	c.int(0)
@@ -118,8 +121,12 @@ const anySlot ring.Slot = 1<<16 - 1
 // Gather makes a Space of copies of keys that may be of any slot, for whoever is at none of them. Fetch has answered
 // what each holds. What is run on the Space is written by whoever gathers, each key by itself: see Left.
 func Gather(keys, answers [][]byte) (s *Space, ok bool) {
+	return gatherAt(0, keys, answers) // at 0 all lives that has come
+}
+
+func gatherAt(now int64, keys, answers [][]byte) (s *Space, ok bool) {
 	s = &Space{Rules: &Rules{Events: AllEvents}}
-	s.Begin(anySlot, Picture{}) // at 0 all lives that has come
+	s.Begin(anySlot, Picture{Now: now})
 	for i, key := range keys {
 		var row causal.Container
 		if contents, _, found := Fetched(answers[i]); found {
@@ -136,7 +143,7 @@ func Gather(keys, answers [][]byte) (s *Space, ok bool) {
 // Left is what a command has left in a key of a Space of copies.
 type Left struct {
 	Key      []byte
-	Contents []byte // for Place, nil: the key is to be removed
+	Contents []byte // for Place, empty: the key is to be removed
 	Event    []byte // for Place
 }
 

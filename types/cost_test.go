@@ -79,6 +79,19 @@ func TestAnIntersectionCostsItsSmallestSet(t *testing.T) {
 	)
 }
 
+func TestWhatCarriesNothingCostsNothing(t *testing.T) {
+	grid(t).cheap(`rename {k}z {k}z => OK`, `renamenx {k}z {k}s => 0`, `copy {k}z {k}s => 0`)
+}
+
+func TestAPageThatIsNotSortedCostsThatPage(t *testing.T) {
+	s := grid(t)
+	for i := range gridMembers {
+		s.do("rpush", "{k}l", fmt.Sprint(i))
+	}
+	s.cheap(`sort {k}l by nosort limit 5 2 => [5 6]`, `sort {k}l by nosort desc limit 1 2 => [49998 49997]`,
+		`sort {k}z by nosort limit 0 1 => [m0]`)
+}
+
 // TestWhatHasExpiredCostsNothing: it stays in its row for some seconds, or as long as an owner is away.
 func TestWhatHasExpiredCostsNothing(t *testing.T) {
 	s := grid(t)

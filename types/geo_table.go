@@ -40,7 +40,7 @@ var geoCommands = []*Command{
 			Complexity: perRange,
 			ACL:        aclGeo, KeyFlags: keyRead,
 			Args: append([]Argument{argKey, argMember, double("radius"), argUnit}, argsFound...)}},
-	{Name: "geosearchstore", Code: 287 | Writes, Arity: -8, Flags: Stores | Grows, Keys: twoKeys,
+	{Name: "geosearchstore", Code: 287 | Writes, Arity: -8, Flags: Stores | Grows | Narrows, Keys: twoKeys,
 		Across: geoStore(searchKind{stores: true}), Help: Help{
 			Summary: "Stores the members within a circle or a box in another key", Since: "6.2.0", Group: groupGeo,
 			Complexity: perRange,

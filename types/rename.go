@@ -11,11 +11,11 @@ import (
 var carryCommands = []*Command{
 	{Name: "rename", Code: 85 | Writes, Arity: 3, Keys: twoKeys, Across: rename, Help: Help{
 		Summary: "Gives a key another name, which may be taken", Since: "1.0.0", Group: groupGeneric,
-		Complexity: constant,
+		Complexity: perByte,
 		ACL:        aclKeyspace, KeyFlags: keyMove, OtherKeyFlags: keyOverwrite,
 		Args: argsRename}},
 	{Name: "renamenx", Code: 86 | Writes, Arity: 3, Flags: Fast, Keys: twoKeys, Across: renameNew, Help: Help{
-		Summary: "Gives a key another name if that is free", Since: "1.0.0", Group: groupGeneric, Complexity: constant,
+		Summary: "Gives a key another name if that is free", Since: "1.0.0", Group: groupGeneric, Complexity: perByte,
 		ACL: aclKeyspace, KeyFlags: keyMove, OtherKeyFlags: keyInsert,
 		Args: argsRename}},
 	{Name: "copy", Code: 87 | Writes, Arity: -3, Flags: Grows, Keys: twoKeys, Across: copyKey, Help: Help{
@@ -33,11 +33,12 @@ var (
 )
 
 func rename(s *Space, args [][]byte) Reply {
-	values, refusal := s.source(args)
+	refusal := s.lacksSource(args)
 	switch {
 	case refusal != nil:
 		return *refusal
 	case string(args[0]) != string(args[1]):
+		values := s.contents(args[0])
 		s.On(args[0], leave)
 		s.On(args[1], func(c *Call) { c.become(values, "rename_to") })
 	}
@@ -46,13 +47,14 @@ func rename(s *Space, args [][]byte) Reply {
 
 // renameNew is a claim, as COPY without REPLACE is: of all who want the new name one is told that he got it.
 func renameNew(s *Space, args [][]byte) Reply {
-	values, refusal := s.source(args)
+	refusal := s.lacksSource(args)
 	switch {
 	case refusal != nil:
 		return *refusal
 	case !s.free(args[1]):
 		return Reply{Form: Int}
 	}
+	values := s.contents(args[0])
 	s.On(args[0], leave)
 	s.On(args[1], func(c *Call) { c.claimAs(values, "rename_to") })
 	return Reply{Form: Int, Int: 1}
@@ -69,13 +71,14 @@ func copyKey(s *Space, args [][]byte) Reply {
 	if errText != "" {
 		return Reply{Form: Error, Err: errText}
 	}
-	values, refusal := s.source(args)
+	refusal := s.lacksSource(args)
 	switch {
 	case refusal != nil && refusal.Err == errNoSuchKey, refusal == nil && !replace && !s.free(args[1]):
 		return Reply{Form: Int}
 	case refusal != nil:
 		return *refusal
 	}
+	values := s.contents(args[0])
 	s.On(args[1], func(c *Call) {
 		if replace {
 			c.become(values, "copy_to")
@@ -110,16 +113,20 @@ func CopyOptions(args [][]byte) (replace bool, db int, errText string) {
 	return replace, db, ""
 }
 
-// source is what the first of two keys holds, or the answer where that is nothing, or one of the two cannot be had.
-func (s *Space) source(keys [][]byte) (values []causal.Version, refusal *Reply) {
-	if !s.Has(keys[0], keys[1]) {
-		return nil, &Reply{Form: Error, Err: s.lack()}
+// lacksSource is the answer where the first of two keys does not exist, or one of the two cannot be had.
+func (s *Space) lacksSource(keys [][]byte) (refusal *Reply) {
+	switch {
+	case !s.Has(keys[0], keys[1]):
+		return &Reply{Form: Error, Err: s.lack()}
+	case s.free(keys[0]):
+		return &Reply{Form: Error, Err: errNoSuchKey}
 	}
-	s.On(keys[0], func(c *Call) { values = c.contents() })
-	if values == nil {
-		return nil, &Reply{Form: Error, Err: errNoSuchKey}
-	}
-	return values, nil
+	return nil
+}
+
+func (s *Space) contents(key []byte) (values []causal.Version) {
+	s.On(key, func(c *Call) { values = c.contents() })
+	return values
 }
 
 // free reports whether a key does not exist.

@@ -27,27 +27,29 @@ var setCommands = []*Command{
 		Summary: "Takes a member from one set to another", Since: "1.0.0", Group: groupSet, Complexity: perElement,
 		ACL: aclSet, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
 		Args: []Argument{{Name: "source", Kind: "key"}, {Name: "destination", Kind: "key"}, argMember}}},
-	{Name: "sinter", Code: 170, Arity: -2, Flags: Returns, Keys: allKeys, Across: joinSets(intersect),
+	{Name: "sinter", Code: 170, Arity: -2, Flags: Returns | Narrows, Keys: allKeys, Across: joinSets(intersect),
 		Help: helpJoin("Returns the members that all of some sets have", "1.0.0")},
 	{Name: "sunion", Code: 171, Arity: -2, Flags: Returns, Keys: allKeys, Across: joinSets(unite),
 		Help: helpJoin("Returns the members that any of some sets has", "1.0.0")},
-	{Name: "sdiff", Code: 172, Arity: -2, Flags: Returns, Keys: allKeys, Across: joinSets(subtract),
+	{Name: "sdiff", Code: 172, Arity: -2, Flags: Returns | Narrows, Keys: allKeys, Across: joinSets(subtract),
 		Help: helpJoin("Returns the members of a set that no other one has", "1.0.0")},
-	{Name: "sinterstore", Code: 173 | Writes, Arity: -3, Flags: Stores | Grows, Keys: allKeys,
+	{Name: "sinterstore", Code: 173 | Writes, Arity: -3, Flags: Stores | Grows | Narrows, Keys: allKeys,
 		Across: storeSets(intersect, "sinterstore"),
 		Help:   helpStore("Makes a set of the members that all of some sets have, and returns their number")},
 	{Name: "sunionstore", Code: 174 | Writes, Arity: -3, Flags: Stores | Grows, Keys: allKeys,
 		Across: storeSets(unite, "sunionstore"),
 		Help:   helpStore("Makes a set of the members that any of some sets has, and returns their number")},
-	{Name: "sdiffstore", Code: 175 | Writes, Arity: -3, Flags: Stores | Grows, Keys: allKeys,
+	{Name: "sdiffstore", Code: 175 | Writes, Arity: -3, Flags: Stores | Grows | Narrows, Keys: allKeys,
 		Across: storeSets(subtract, "sdiffstore"),
 		Help:   helpStore("Makes a set of the members of a set that no other one has, and returns their number")},
-	{Name: "sintercard", Code: 176, Arity: -3, Keys: Keys{Counted: 1}, Across: countIntersection, Help: Help{
-		Summary: "Returns how many members all of some sets have", Since: "7.0.0", Group: groupSet,
-		Complexity: perElement, ACL: aclSet, KeyFlags: keyRead,
-		Args: []Argument{
-			integer("numkeys"), argKeys, {Name: "limit", Kind: "integer", Token: "LIMIT", Flags: []string{"optional"}},
-		}}},
+	{Name: "sintercard", Code: 176, Arity: -3, Flags: Narrows, Keys: Keys{Counted: 1},
+		Across: countIntersection, Help: Help{
+			Summary: "Returns how many members all of some sets have", Since: "7.0.0", Group: groupSet,
+			Complexity: perElement, ACL: aclSet, KeyFlags: keyRead,
+			Args: []Argument{
+				integer("numkeys"), argKeys,
+				{Name: "limit", Kind: "integer", Token: "LIMIT", Flags: []string{"optional"}},
+			}}},
 }
 
 const groupSet = "set"

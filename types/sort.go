@@ -61,10 +61,8 @@ func sortElements(readOnly bool) func(*Space, [][]byte) Reply {
 		if errText := o.sort(s, list); errText != "" {
 			return Reply{Form: Error, Err: errText}
 		}
-		from := max(0, min(o.offset, int64(len(list))))
-		if list = list[from:]; o.limit >= 0 && o.limit < int64(len(list)) {
-			list = list[:o.limit]
-		}
+		from, to := o.window(len(list))
+		list = list[from:to]
 		values, errText := o.values(s, list)
 		switch {
 		case errText != "":
@@ -115,6 +113,28 @@ func (o *sorting) parse(args [][]byte, readOnly bool) (errText string) {
 	return ""
 }
 
+// window is the part that LIMIT takes of so many elements.
+func (o *sorting) window(n int) (from, to int) {
+	from = int(max(0, min(o.offset, int64(n))))
+	if o.limit >= 0 && o.limit < int64(n-from) {
+		return from, from + int(o.limit)
+	}
+	return from, n
+}
+
+// needed is the part that must be read of so many elements in their own order. Where they stay as they are that is the
+// window, and LIMIT has nothing left to do.
+func (o *sorting) needed(n int) (from, to int) {
+	if !o.asTheyAre {
+		return 0, n
+	}
+	from, to = o.window(n)
+	if o.offset, o.limit = 0, -1; o.down {
+		return n - to, n - from
+	}
+	return from, to
+}
+
 // sorted is an element and what it is sorted by.
 type sorted struct {
 	value  []byte
@@ -130,13 +150,14 @@ func (o *sorting) elements(c *Call) (list []sorted) {
 	case v == nil:
 	case v.Kind == causal.KindList:
 		if l, ok := c.list(true); ok {
-			for _, x := range l.items() {
+			for _, x := range l.cut(o.needed(l.len())) {
 				list = append(list, sorted{value: notNil(x.value)})
 			}
 		}
 	case v.Kind == causal.KindSortedSet:
 		if e, ok := c.read(v.Kind); ok {
-			for _, x := range e.byRank(0, e.len(), false) {
+			from, to := o.needed(e.len())
+			for _, x := range e.byRank(from, to, false) {
 				list = append(list, sorted{value: notNil(x.member)})
 			}
 		}

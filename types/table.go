@@ -41,6 +41,8 @@ const (
 	Stores
 	// calls of several clients on one key may run as one chain (coord.Combiner). Never for what may be a claim
 	Combines
+	// it may need little of its largest key: see Visit. If it Stores, its first key is the one that it writes over
+	Narrows
 )
 
 // Keys says which arguments are keys. What stands between a key and the next one belongs to it.

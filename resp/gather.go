@@ -1,0 +1,162 @@
+package resp
+
+import (
+	"bytes"
+	"slices"
+
+	"shoal/types"
+	"shoal/wire"
+)
+
+// A command that reads keys of several slots runs on copies of them. Each is read by itself, at a moment of its own,
+// and so is the key that is written.
+
+// gatherRounds is how often a command may ask for keys that it computes from others.
+const gatherRounds = 4
+
+// visitMost bounds the copies that visit a large key, bytes. They hold its coordinator up, as the key's own copy would.
+const visitMost = 4 << 20
+
+// copies are keys, and what types.Fetch has answered of each, for a command of a client.
+type copies struct {
+	conn          *Conn
+	keys, answers [][]byte
+}
+
+func (x *copies) add(key, answer []byte) {
+	x.keys, x.answers = append(x.keys, key), append(x.answers, answer)
+}
+
+func (x *copies) size() (n int) {
+	for i := range x.keys {
+		n += len(x.keys[i]) + len(x.answers[i])
+	}
+	return n
+}
+
+func distinct(keys [][]byte) [][]byte {
+	keys = slices.Clone(keys)
+	slices.SortFunc(keys, bytes.Compare)
+	return slices.CompactFunc(keys, bytes.Equal)
+}
+
+var unreadableCopy = wire.Result{Status: wire.Failed, Err: types.ErrContents}
+
+func (c *Conn) gather(cmd *types.Command, args [][]byte) wire.Result {
+	before := c.held.batch
+	defer func() { c.held.batch = before; c.settle() }()
+	have := copies{conn: c}
+	wanted := distinct(cmd.Keys.Of(args))
+	if cmd.Flags&types.Narrows != 0 {
+		var r wire.Result
+		if wanted, r = have.fetchButLargest(cmd, args); r.Status != wire.OK {
+			return r
+		}
+		if len(wanted) == 1 && have.size() <= visitMost {
+			return have.visit(wanted[0], cmd, args)
+		}
+	}
+	for range gatherRounds {
+		if r := have.fetch(wanted); r.Status != wire.OK {
+			return r
+		}
+		s, ok := types.Gather(have.keys, have.answers)
+		if !ok {
+			return unreadableCopy
+		}
+		if s.Run(cmd.Code, nil, args[1:]); len(s.Missing()) == 0 {
+			return have.leave(s.Left(), s.Reply)
+		}
+		wanted = s.Missing()
+	}
+	return wire.Result{Status: wire.Failed, Err: errCrossSlot}
+}
+
+// fetchButLargest copies the keys of a command that types.Narrows. If some are large, the largest is left and answered.
+func (x *copies) fetchButLargest(cmd *types.Command, args [][]byte) (left [][]byte, failed wire.Result) {
+	keys := cmd.Keys.Of(args)
+	if cmd.Flags&types.Stores != 0 {
+		target := keys[0]
+		if keys = keys[1:]; !slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, target) }) {
+			x.add(target, types.Overwritten)
+		}
+	}
+	keys = distinct(keys)
+	res, failed := x.readEach(types.Peek, keys)
+	var large [][]byte // the largest first
+	most := int64(0)
+	for i := range res {
+		switch {
+		case res[i].Form != types.Int:
+			x.add(keys[i], res[i].Value)
+		case res[i].Int > most:
+			large, most = slices.Insert(large, 0, keys[i]), res[i].Int
+		default:
+			large = append(large, keys[i])
+		}
+	}
+	if len(large) == 0 {
+		return nil, failed
+	}
+	return large[:1], x.fetch(large[1:])
+}
+
+// visit runs a command where its largest key is.
+func (x *copies) visit(key []byte, cmd *types.Command, args [][]byte) wire.Result {
+	args = types.VisitArgs(cmd.Code, args[1:], x.keys, x.answers)
+	r := x.conn.run(wire.Op{Code: types.Visit, Key: key, Args: args, ReadOne: x.conn.ReadOnly()})
+	if r.Status != wire.OK {
+		return r
+	}
+	reply, left, ok := types.Visited(r.Value)
+	if !ok {
+		return unreadableCopy
+	}
+	return x.leave(left, reply)
+}
+
+// leave writes what a command has left in its copies, and then answers its reply.
+func (x *copies) leave(list []types.Left, reply types.Reply) (r wire.Result) {
+	for _, left := range list {
+		if len(left.Contents) == 0 {
+			r = x.conn.one(types.Named("del"), left.Key)
+		} else {
+			r = x.conn.one(types.Place, left.Key, left.Contents, left.Event)
+		}
+		if r.Status != wire.OK {
+			return r
+		}
+	}
+	return wire.Reply(reply)
+}
+
+func (x *copies) fetch(keys [][]byte) (failed wire.Result) {
+	res, failed := x.readEach(types.Fetch, keys)
+	for i := range res {
+		x.add(keys[i], res[i].Value)
+	}
+	return failed
+}
+
+// readEach has the results of one read of each key, or none and the first that failed. They count as memory of the
+// client, until the caller gives that back.
+func (x *copies) readEach(code types.Code, keys [][]byte) (res []wire.Result, failed wire.Result) {
+	c, ops := x.conn, make([]wire.Op, len(keys))
+	for i, key := range keys {
+		ops[i] = wire.Op{Code: code, Key: key, ReadOne: c.ReadOnly()}
+	}
+	res = make([]wire.Result, len(keys))
+	for at, end := 0, 0; at < len(ops); at = end {
+		end = min(at+c.readCap, len(ops))
+		c.exec(ops[at:end], res[at:end])
+		size, _ := resultBytes(res[at:end])
+		c.fitReadCap(end-at, size)
+		if c.held.batch += size + (end-at)*holdOp; !c.mayHold(budgetWait) {
+			return nil, wire.Result{Status: wire.Failed, Err: errClientMemory}
+		}
+	}
+	if i := slices.IndexFunc(res, func(r wire.Result) bool { return r.Status != wire.OK }); i >= 0 {
+		return nil, res[i]
+	}
+	return res, wire.Result{}
+}
