@@ -209,3 +209,20 @@ func BenchmarkSet(b *testing.B) {
 		})
 	}
 }
+
+func TestGatheredKeysComeInOrder(t *testing.T) {
+	keys := []string{"b", "a\x00", "", "long enough to tie 2", "a", "long enough to tie 1", "b"}
+	k := Gather(0, 0)
+	for i, key := range keys {
+		k.Add([]byte(key), i)
+	}
+	var order []int
+	for key, i := range k.Sorted(func(a, b int) int { return b - a }) {
+		if order = append(order, i); string(key) != keys[i] {
+			t.Errorf("%q has the number of %q", key, keys[i])
+		}
+	}
+	if !slices.Equal(order, []int{2, 4, 1, 6, 0, 5, 3}) {
+		t.Error(order)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"slices"
 )
 
 // Format is the first byte of every encoding of this package: the version of the format. Containers have some more.
@@ -45,6 +46,9 @@ func (c Container) Append(b []byte) []byte {
 		return c.appendLarge(b)
 	case c.Delta != nil:
 		return c.appendDelta(b)
+	}
+	if len(c.Versions) > 1000 { // append alone would copy them five times
+		b = slices.Grow(b, c.Size())
 	}
 	b = append(b, Format)
 	b = c.Vector.Append(b)

@@ -2,6 +2,7 @@ package causal
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -51,48 +52,47 @@ const othersMost = 16
 
 // build takes in versions of one kind, in one go.
 func (e *Elements) build(versions []Version) {
-	type named struct {
-		key, name []byte
-		element
-	}
 	var r room
-	list := make([]named, 0, len(versions))
+	size := 0
+	for i := range versions {
+		size += len(versions[i].Payload)
+	}
+	keys := btree.Gather(len(versions), min(size, 32*len(versions)))
 	for i := range versions {
 		if v := &versions[i]; v.Kind == e.kind {
-			name, x := v.element()
-			list = append(list, named{slices.Clone(e.key(&r, name)), name, x})
+			name, _ := v.Element()
+			keys.Add(e.key(&r, name), i)
 		}
 	}
-	slices.SortFunc(list, func(a, b named) int {
-		if c := bytes.Compare(a.key, b.key); c != 0 {
-			return c
-		}
-		if a.newer(&b.element) {
+	newestFirst := func(a, b int) int {
+		_, x := versions[a].element()
+		if _, y := versions[b].element(); x.newer(&y) {
 			return -1
 		}
 		return 1
-	})
+	}
 	shown := btree.Build(e.named.Share)
-	for i := range list {
-		x := &list[i]
-		e.remember(x.name, &x.element)
-		if i > 0 && string(list[i-1].key) == string(x.key) {
-			e.twins = e.twins.Set(twinKey(x.name, x.dot), e.append(nil, &x.element))
+	values, last := make([]byte, 0, size+12*len(versions)), []byte(nil)
+	for key, i := range keys.Sorted(newestFirst) {
+		name, x := versions[i].element()
+		e.remember(name, &x)
+		if last != nil && bytes.Equal(last, key) {
+			e.twins = e.twins.Set(twinKey(name, x.dot), e.append(nil, &x))
 			continue
 		}
-		shown.Add(x.key, e.append(nil, &x.element))
+		at := len(values)
+		values, last = e.append(values, &x), key
+		shown.Add(key, values[at:])
 	}
-	e.named = shown.Tree()
-	if e.kind != KindSortedSet {
+	if e.named = shown.Tree(); e.kind != KindSortedSet {
 		return
 	}
-	ranks := make([][]byte, 0, e.Len())
+	ranks := btree.Gather(e.Len(), size)
 	for member, score := range e.All {
-		ranks = append(ranks, slices.Clone(rankKey(&r, member, score)))
+		ranks.Add(rankKey(&r, member, score), 0)
 	}
-	slices.SortFunc(ranks, bytes.Compare)
 	ranked := btree.Build(e.ranked.Share)
-	for _, key := range ranks {
+	for key := range ranks.Sorted(cmp.Compare) {
 		ranked.Add(key, nil)
 	}
 	e.ranked = ranked.Tree()

@@ -37,7 +37,7 @@ func rename(s *Space, args [][]byte) Reply {
 	switch {
 	case refusal != nil:
 		return *refusal
-	case string(args[0]) != string(args[1]):
+	case string(args[0]) != string(args[1]) && !s.putsOff(args[0]):
 		values := s.contents(args[0])
 		s.On(args[0], leave)
 		s.On(args[1], func(c *Call) { c.become(values, "rename_to") })
@@ -51,7 +51,7 @@ func renameNew(s *Space, args [][]byte) Reply {
 	switch {
 	case refusal != nil:
 		return *refusal
-	case !s.free(args[1]):
+	case !s.free(args[1]) || s.putsOff(args[0]):
 		return Reply{Form: Int}
 	}
 	values := s.contents(args[0])
@@ -77,6 +77,8 @@ func copyKey(s *Space, args [][]byte) Reply {
 		return Reply{Form: Int}
 	case refusal != nil:
 		return *refusal
+	case s.putsOff(args[0]):
+		return Reply{}
 	}
 	values := s.contents(args[0])
 	s.On(args[1], func(c *Call) {
@@ -124,6 +126,13 @@ func (s *Space) lacksSource(keys [][]byte) (refusal *Reply) {
 	return nil
 }
 
+// putsOff reports whether a key is a large collection, which is not carried in a run that only Searches.
+func (s *Space) putsOff(key []byte) (does bool) {
+	s.On(key, func(c *Call) { does = s.Searches && c.Row.Large() })
+	s.Skipped = s.Skipped || does
+	return does
+}
+
 func (s *Space) contents(key []byte) (values []causal.Version) {
 	s.On(key, func(c *Call) { values = c.contents() })
 	return values
@@ -147,6 +156,7 @@ func (c *Call) contents() (values []causal.Version) {
 		shown.Kind == causal.KindString {
 		return []causal.Version{*shown}
 	}
+	values = make([]causal.Version, 0, len(c.Row.Versions))
 	for _, v := range byHLC(c.Row.Versions) {
 		if v.Live(c.Now) {
 			values = append(values, v)

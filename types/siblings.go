@@ -103,9 +103,11 @@ func byHLC(versions []causal.Version) []causal.Version {
 	if len(versions) < 2 {
 		return versions
 	}
-	return slices.SortedFunc(slices.Values(versions), func(a, b causal.Version) int {
+	versions = slices.Clone(versions)
+	slices.SortFunc(versions, func(a, b causal.Version) int {
 		return cmp.Or(cmp.Compare(a.HLC, b.HLC), a.Dot.Compare(b.Dot))
 	})
+	return versions
 }
 
 // vset is VSET key context value [EX s | PX ms | EXAT s | PXAT ms]. KEEPTTL has no meaning here: the value that is
