@@ -122,6 +122,7 @@ type Comparer struct {
 	off        bool  // see ClockOff
 	jobs       []job
 	suspicions []suspicion
+	holes      holes
 	resorted   []string
 	nextID     uint64
 	out        []Out
@@ -151,7 +152,7 @@ func (m *Comparer) Install(now int64, r *ring.Map) {
 	if m.cfg.Every > 0 {
 		first = now + m.cfg.First
 	}
-	m.ring, m.pairs, m.next = r, nil, 0
+	m.ring, m.pairs, m.next, m.holes = r, nil, 0, holes{}
 	for i := range r.Q {
 		p := ring.Partition(i)
 		former := m.former(p)

@@ -25,17 +25,6 @@ type suspicion struct {
 
 const maxSuspicions = 16 // messages' worth of keys; what is beyond will be found by a comparison of this node's own
 
-// Holes takes in that a guest cannot be filled from this node, whose rows of these keys are damaged. An only owner has
-// nobody to compare with, so it asks the guest: one that had a place before, and was called back before it had been
-// compared, holds the last copies. Where there is no such one the rows are lost, and any guest's nothing makes their
-// keys usable again and lets the partition have more owners.
-func (m *Comparer) Holes(p ring.Partition, guest ring.NodeID, keys []wire.KeyDigest) {
-	if m.replicaOf(p) != nil && m.lastCopyAt(p, guest) && len(m.suspicions) < maxSuspicions {
-		keys = keys[:min(len(keys), m.cfg.MaxRepairs)]
-		m.suspicions = append(m.suspicions, suspicion{partition: p, peer: guest, keys: keys, guest: true})
-	}
-}
-
 // former reports whether this node holds a full replica that nobody acts for any more.
 func (m *Comparer) former(p ring.Partition) bool {
 	rep := m.store.Replica(p)

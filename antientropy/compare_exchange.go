@@ -310,7 +310,8 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 	if last {
 		settled, theirs = true, &rep.Clock
 	}
-	if m.now.guest && !last {
+	nothing := len(r.Row.Flat().Versions) == 0
+	if m.now.guest && (!last || nothing && !m.holes.nobodyHas(m.ring, r.In(p), m.now.peer)) {
 		return false
 	}
 	if !settled {

@@ -39,6 +39,7 @@ type Config struct {
 	Deadline   int64 // of a write: see tooEarly
 	MaxEntries int   // log entries in one answer
 	MaxBytes   int   // rows in one answer, about; one row may exceed it
+	LargeRow   int   // a row of so many bytes is not sent again in the further answers: see taken
 	MaxAsked   int   // pulls under way at once
 	Travel     wire.Travel
 }
@@ -78,6 +79,7 @@ type pull struct {
 	more  bool // the last answer left something out
 	rows  bool // a difference came that followed what is not here: all of the rows are to come
 	close bool // the last pull was complete with its first answer
+	taken taken
 }
 
 // quietMost bounds how rare pulls become that bring nothing. What a connection loses it loses by its end, and then a
@@ -390,6 +392,9 @@ func (m *Puller) ask(now int64, e *pull) {
 	if rep == nil || rep.Partial() || m.whole[e.partition] && m.store.Full() { // there is no room for what it lacks
 		return
 	}
+	if e.life != rep.Life {
+		e.taken = nil
+	}
 	if e.id == 0 || e.life != rep.Life {
 		m.close(e)
 		m.nextID++
@@ -406,12 +411,15 @@ func (m *Puller) ask(now int64, e *pull) {
 	if e.rows {
 		flags |= wire.FlagRows
 	}
+	if len(e.taken) > 0 {
+		flags |= wire.FlagTaken
+	}
 	if rep.Guest != causal.NoGuest {
 		flags |= wire.FlagGuest
 	}
 	m.out = append(m.out, Out{To: e.peer, Item: wire.Item{
 		Kind: wire.ItemPull, Flags: flags, ID: e.id, Partition: e.partition, Life: rep.Life, Clock: &e.asked,
-		Repair: m.durable(e.partition),
+		Repair: m.durable(e.partition), Rows: e.taken.rows(),
 	}})
 }
 

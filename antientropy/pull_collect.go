@@ -1,32 +1,37 @@
 package antientropy
 
 import (
+	"cmp"
+	"slices"
+
 	"shoal/causal"
 	"shoal/wire"
 )
 
 // An answer to a pull lists the dots that the puller lacks, and has for each what makes it true that the puller has
-// processed it: the key's row, or of a large collection the difference that was written with the dot. Where the log has
-// no difference the row would do, but it brings only the dots that are still in it: for those of removed elements it
-// would travel again with each answer. So such dots are listed with a reminder (causal.Container.Reminder). A puller
-// whose row has seen them needs no more, and any other asks for the rows, once.
+// processed it: the key's row, or of a large collection the difference that was written with the dot, if the log has
+// that. A row brings only the dots that are still in it, so for those of removed elements it would travel again with
+// each further answer. A puller therefore says which large rows the answers before have brought: see taken.
 
 // sent is what an answer has of a key.
 type sent struct {
 	unreadable bool
 	row        bool          // the answer has the row as it is
 	covered    causal.Vector // by the last of its differences
-	reminder   *causal.Delta // nil: it has none
+	taken      causal.Vector // by what the puller has of an earlier answer
 }
 
 // collect fills the answer with log entries and rows and reports whether nothing was left out.
 func (m *Puller) collect(it, answer *wire.Item) bool {
 	whole, names, rows := true, 0, 0 // bytes
 	seen := map[string]*sent{}       // by key
+	for i := range it.Rows {
+		seen[string(it.Rows[i].Key)] = &sent{taken: it.Rows[i].Row.Vector}
+	}
 	err := m.store.Log(it.Partition, it.Clock, func(e wire.LogEntry) bool {
 		x := seen[string(e.Key)]
 		bytes := names + rows
-		if x != nil && x.row { // it brings no more than its name
+		if x != nil && x.has(e.Dot) { // it brings no more than its name
 			bytes = names
 		}
 		if len(answer.Entries) >= m.cfg.MaxEntries || bytes >= m.cfg.MaxBytes {
@@ -38,7 +43,7 @@ func (m *Puller) collect(it, answer *wire.Item) bool {
 				x = new(sent)
 				seen[string(e.Key)] = x
 			}
-			if row, some := x.more(m, it, &e); some {
+			if row, some := x.more(m.store, it, &e); some {
 				answer.Rows = append(answer.Rows, wire.KeyRow{Slot: e.Slot, Key: e.Key, Row: row})
 				rows += row.Size()
 			}
@@ -59,28 +64,56 @@ func (m *Puller) collect(it, answer *wire.Item) bool {
 	return whole
 }
 
+func (x *sent) has(d causal.Dot) bool { return x.row || x.covered.Covers(d) || x.taken.Covers(d) }
+
 // more is what the answer to a pull needs for one more entry of the key.
-func (x *sent) more(m *Puller, pull *wire.Item, e *wire.LogEntry) (_ causal.Container, some bool) {
-	brief := !pull.Has(wire.FlagRows)
+func (x *sent) more(store Store, pull *wire.Item, e *wire.LogEntry) (_ causal.Container, some bool) {
 	switch {
-	case x.row || x.unreadable || x.covered.Covers(e.Dot):
+	case x.unreadable || x.has(e.Dot):
 		return causal.Container{}, false
-	case brief && e.Change.Delta != nil:
+	case e.Change.Delta != nil && !pull.Has(wire.FlagRows):
 		x.covered = e.Change.Vector
 		return e.Change, true
-	case x.reminder != nil:
-		x.reminder.From = x.reminder.From.With(e.Dot)
-		return causal.Container{}, false
 	}
-	row, err := m.store.Look(e.In(pull.Partition))
-	if x.unreadable = err != nil; x.unreadable {
-		return row, false
+	row, err := store.Row(e.In(pull.Partition))
+	x.row, x.unreadable = err == nil, err != nil
+	return row, x.row && !row.Empty()
+}
+
+// taken are the largest rows that a replica has merged, in its present life, of answers that left something out.
+type taken []takenRow
+
+type takenRow struct {
+	wire.KeyRow // without versions
+	size        int
+}
+
+// Bounds of taken, which goes with each pull. Among more large keys than these the log is soon compacted.
+const (
+	takenMost = 256
+	takenKey  = 1 << 10 // bytes of a key
+)
+
+// note adds the rows of an answer that are of so many bytes or more, but for those that were left.
+func (t *taken) note(rows []wire.KeyRow, left map[string]bool, least int) {
+	for i := range rows {
+		r := &rows[i]
+		size := r.Row.Size()
+		if r.Row.Delta == nil && size >= least && len(r.Key) <= takenKey && !left[string(r.Key)] {
+			*t = slices.DeleteFunc(*t, func(x takenRow) bool { return string(x.Key) == string(r.Key) })
+			vector := causal.Container{Vector: slices.Clone(r.Row.Vector)}
+			*t = append(*t, takenRow{wire.KeyRow{Slot: r.Slot, Key: slices.Clone(r.Key), Row: vector}, size})
+		}
 	}
-	if brief && row.Large() && row.Size() > m.cfg.MaxBytes/m.cfg.MaxEntries { // more than an entry's share
-		row = row.Reminder(causal.Vector{e.Dot})
-		x.reminder = row.Delta
-		return row, true
+	if len(*t) > takenMost {
+		slices.SortStableFunc(*t, func(a, b takenRow) int { return cmp.Compare(b.size, a.size) })
+		*t = slices.Delete(*t, takenMost, len(*t))
 	}
-	x.row = true
-	return row.Flat(), !row.Empty()
+}
+
+func (t taken) rows() (list []wire.KeyRow) {
+	for i := range t {
+		list = append(list, t[i].KeyRow)
+	}
+	return list
 }

@@ -25,9 +25,12 @@ func (x *owners) bytesPulled(t *testing.T) (bytes int) {
 
 // Two sets have lost every other member again, and the log has no differences. Each is larger than an answer may be.
 func TestALargeCollectionIsPulledOnceHoweverManyOfItsDotsAreGone(t *testing.T) {
-	x := newOwners(t, 2, 2, true, func(c *Config) { c.MaxBytes = 4 << 10 })
+	x := newOwners(t, 2, 2, true, func(c *Config) { c.MaxBytes, c.LargeRow = 4<<10, 1<<10 })
 	s := x.stores[0]
 	for i := range 2000 {
+		if i%100 == 0 {
+			s.write(fmt.Sprint("between", i))
+		}
 		key, d := fmt.Sprint("set", i%2), s.replica.Next()
 		row := s.rows[key]
 		if row.Vector = row.Vector.With(d); i%4 < 2 {

@@ -76,16 +76,19 @@ func (m *Puller) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 		e.due = now + m.cfg.Every<<quietMost
 		return
 	}
-	all, missing := m.take(rep, it)
+	left, missing := m.take(rep, it)
+	all := len(left) == 0
+	if it.Has(wire.FlagComplete) && all {
+		e.taken = nil
+	} else {
+		e.taken.note(it.Rows, left, m.cfg.LargeRow)
+	}
 	if e.quiet = min(e.quiet+1, quietMost); len(it.Entries) > 0 || !it.Has(wire.FlagComplete) {
 		e.quiet = 0
 	}
 	e.due = now + m.cfg.Every<<e.quiet
-	had := e.rows
 	if e.rows = missing; missing {
-		if e.due = now; !had { // at once: who waits for this pull waits for the rows, too
-			m.ask(now, e)
-		}
+		e.due = now
 		return
 	}
 	// nobody compares a guest: a damaged row of it is filled again
@@ -143,11 +146,11 @@ func (m *Puller) open(from ring.NodeID, it *wire.Item) *pull {
 	return nil
 }
 
-// take merges the rows, then marks the listed dots that no row brought: they were superseded. It reports whether
-// every row could be merged. missing: some could not because they are differences, and what they follow is not here.
-func (m *Puller) take(rep *causal.Replica, it *wire.Item) (all, missing bool) {
+// take merges the rows, then marks the listed dots that no row brought: they were superseded. left are the keys
+// whose rows could not be merged. missing: some because they are differences, and what they follow is not here.
+func (m *Puller) take(rep *causal.Replica, it *wire.Item) (left map[string]bool, missing bool) {
 	p := it.Partition
-	left := map[string]bool{} // keys whose dots are not to be marked
+	left = map[string]bool{} // their dots are not to be marked
 	rows, early := it.Rows, []wire.KeyRow(nil)
 	for len(rows) > 0 {
 		before := len(rows)
@@ -192,5 +195,5 @@ func (m *Puller) take(rep *causal.Replica, it *wire.Item) (all, missing bool) {
 		}
 		m.store.Mark(e.In(p), []causal.Dot{e.Dot})
 	}
-	return len(left) == 0, missing
+	return left, missing
 }

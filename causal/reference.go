@@ -25,9 +25,3 @@ func (c Container) Resolves(in Container) bool {
 	return !in.IsReference() ||
 		c.Vector.CoversAll(in.Vector) && (c.Digest() == in.Delta.Whole || !in.Vector.CoversAll(c.Vector))
 }
-
-// Reminder is the difference that changes nothing, and that only who has taken in the dots of a vector can take: for
-// him these dots are all that is new about a large collection of a kind. Anybody else must ask for the whole.
-func (c Container) Reminder(dots Vector) Container {
-	return Container{Delta: &Delta{Kind: c.Elements.kind, From: dots}}
-}

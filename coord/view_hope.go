@@ -10,7 +10,7 @@ import "shoal/ring"
 // at begins a step. Ticks come many times a second: a gap between them says that this node stood still.
 func (v *View) at(now int64) {
 	v.now = now
-	if v.cfg.Silence > 0 && now-v.ticked > v.cfg.Silence {
+	if v.cfg.Silence > 0 && v.ticked != 0 && now-v.ticked > v.cfg.Silence {
 		v.doubtsUntil = now + v.cfg.Timeout/2
 	}
 	if now-v.ticked > v.cfg.Timeout {

@@ -122,7 +122,7 @@ type Refiller struct {
 	Stats  FillStats
 
 	// Holes is told of the rows that could not be read for a peer's fill: see antientropy.Comparer.Holes. May be nil.
-	Holes func(p ring.Partition, peer ring.NodeID, keys []wire.KeyDigest)
+	Holes func(p ring.Partition, keys []wire.KeyDigest)
 }
 
 // NewRefiller makes a refiller without a ring map. It takes its work from the puller and makes that one start over with

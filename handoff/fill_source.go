@@ -17,7 +17,7 @@ func (m *Refiller) onFill(from ring.NodeID, it *wire.Item) {
 	}
 	if rep := m.replicaOf(it.Partition); rep == nil && m.ring != nil {
 		answer.Flags |= wire.FlagNothing
-	} else if rep != nil && m.collect(from, rep, it, &answer) {
+	} else if rep != nil && m.collect(rep, it, &answer) {
 		answer.Flags &^= wire.FlagRefused
 	}
 	m.out = append(m.out, wire.Out{To: from, Item: answer})
@@ -32,7 +32,7 @@ func (m *Refiller) replicaOf(p ring.Partition) *causal.Replica {
 
 // collect fills an answer and reports whether everything in the range could be read: a range with a hole would make the
 // other one drop what is still safe there.
-func (m *Refiller) collect(from ring.NodeID, rep *causal.Replica, it, answer *wire.Item) bool {
+func (m *Refiller) collect(rep *causal.Replica, it, answer *wire.Item) bool {
 	p := it.Partition
 	clock, flushed := rep.Clock.Clone(), rep.Flushed.Clone()
 	answer.Life, answer.Clock, answer.Repair.Flushed, answer.Horizon = rep.Life, &clock, &flushed, rep.Horizon
@@ -46,7 +46,7 @@ func (m *Refiller) collect(from ring.NodeID, rep *causal.Replica, it, answer *wi
 			answer.Rows = append(answer.Rows, wire.KeyRow{Slot: slot, Key: slices.Clone(key), Row: cloneRow(row)})
 		})
 	if len(holes) > 0 && m.Holes != nil {
-		m.Holes(p, from, holes)
+		m.Holes(p, holes)
 	}
 	if err != nil || len(holes) > 0 {
 		m.Stats.Unreadable++

@@ -2,6 +2,7 @@ package member
 
 import (
 	"cmp"
+	"slices"
 
 	"shoal/antientropy"
 	"shoal/causal"
@@ -112,7 +113,7 @@ func New(cfg Config, store Store) *Member {
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
 	m.Keeper = handoff.NewKeeper(cfg.Handoff, store)
 	m.Refiller = handoff.NewRefiller(cfg.Fill, store, m.Puller)
-	m.Refiller.Holes = m.Comparer.Holes
+	m.Refiller.Holes = m.holes
 	m.Reaper = antientropy.NewReaper(cfg.Reap, store, m.Puller)
 	m.Closer = antientropy.NewCloser(cfg.Close, store, m.Puller.Lives(), m.Reaper.Blocking, m.Keeper.Held)
 	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Puller.Lives(), m.Comparer.Compared)
@@ -120,6 +121,16 @@ func New(cfg Config, store Store) *Member {
 	m.Drive()
 	m.Coordinate(cfg.Coord, m.Puller.Whole)
 	return m
+}
+
+// holes has guests asked for damaged rows, unless a former replica is still to be compared with them.
+func (m *Member) holes(p ring.Partition, keys []wire.KeyDigest) {
+	r := m.maps.ring
+	if !slices.ContainsFunc(r.Members, func(x ring.Member) bool {
+		return !r.Concerns(p, x.ID) && m.Puller.Holds(x.ID, p)
+	}) {
+		m.Comparer.Holes(p, keys)
+	}
 }
 
 // Drive has the machines driven that the fields hold now, in this order.

@@ -56,7 +56,7 @@ func (n *Node) memberConfig() member.Config {
 		},
 		Pull: antientropy.Config{
 			Every: pullEvery.Milliseconds(), Retry: pullRetry.Milliseconds(), MaxEntries: 128, MaxBytes: 256 << 10,
-			MaxAsked: 16,
+			MaxAsked: 16, LargeRow: 16 << 10,
 		},
 		Compare: compareConfig(n.opts.CompareEvery),
 		Handoff: handoff.HintConfig{

@@ -51,8 +51,10 @@ func renameNew(s *Space, args [][]byte) Reply {
 	switch {
 	case refusal != nil:
 		return *refusal
-	case !s.free(args[1]) || s.putsOff(args[0]):
+	case !s.free(args[1]):
 		return Reply{Form: Int}
+	case s.putsOff(args[0]):
+		return Reply{Form: Int, Int: 1}
 	}
 	values := s.contents(args[0])
 	s.On(args[0], leave)
@@ -78,7 +80,7 @@ func copyKey(s *Space, args [][]byte) Reply {
 	case refusal != nil:
 		return *refusal
 	case s.putsOff(args[0]):
-		return Reply{}
+		return Reply{Form: Int, Int: 1}
 	}
 	values := s.contents(args[0])
 	s.On(args[1], func(c *Call) {
@@ -126,9 +128,10 @@ func (s *Space) lacksSource(keys [][]byte) (refusal *Reply) {
 	return nil
 }
 
-// putsOff reports whether a key is a large collection, which is not carried in a run that only Searches.
+// putsOff reports whether a key is a large collection, which is not carried in a run that only Searches. A script
+// may go by what it finds afterwards.
 func (s *Space) putsOff(key []byte) (does bool) {
-	s.On(key, func(c *Call) { does = s.Searches && c.Row.Large() })
+	s.On(key, func(c *Call) { does = s.Searches && !s.scripted && c.Row.Large() })
 	s.Skipped = s.Skipped || does
 	return does
 }

@@ -110,6 +110,8 @@ func oneOfEach() []Item {
 		{Kind: ItemListed, ID: 33, Partition: 1, Digest: 6, Compare: &Compare{
 			Digests: []KeyDigest{{Slot: 3, Key: []byte("k"), Digest: 1}},
 		}},
+		{Kind: ItemPull, Flags: FlagTaken, ID: 34, Partition: 1, Life: 7, Clock: clock, Repair: &Repair{Durable: clock},
+			Rows: []KeyRow{{Slot: 3, Key: []byte("k"), Row: causal.Container{Vector: row.Vector}}}},
 	}
 }
 

@@ -21,7 +21,7 @@ const (
 	ItemRow
 	ItemClockRead // what have you processed: ID, Partition
 	ItemClock     // its answer: ID, Clock, FlagWhole, FlagRefused
-	ItemPull      // what do I lack: ID, Partition, Life, Clock, Repair.Durable
+	ItemPull      // what do I lack: ID, Partition, Life, Clock, Repair.Durable; with FlagTaken Rows
 	// its answer: ID, Partition, Life, Repair.Durable, Entries, Rows, and with FlagComplete Clock and Horizon;
 	// FlagRefused: the clock shown does not cover Horizon
 	ItemPulled
@@ -135,6 +135,7 @@ const FlagLacks = FlagShared
 const (
 	FlagGuest   = FlagHandedOver // the sender's replica does not act for a place
 	FlagRows    = FlagSame       // ItemPull: answer all of each row, and no differences
+	FlagTaken   = FlagComplete   // ItemPull: Rows are keys, and vectors that the sender has merged rows of
 	FlagNothing = FlagShared     // ItemPulled: the sender has no replica of the partition, and is to have none
 )
 

@@ -74,6 +74,9 @@ func (it *Item) appendBody(b []byte) []byte {
 		b = binary.BigEndian.AppendUint64(b, uint64(it.Life))
 		b = appendSized(b, it.Clock.Append)
 		b = appendSized(b, it.Repair.durable().Append)
+		if it.Has(FlagTaken) {
+			b = it.appendRows(b)
+		}
 	case ItemPulled:
 		b = it.appendPulled(b)
 	case ItemMap, ItemAgree, ItemFilling, ItemStream, ItemFormer:
@@ -254,6 +257,9 @@ func (r *reader) body(it *Item) {
 		it.Partition, it.Life = r.partition(), causal.Actor(r.uint64())
 		it.Clock = r.clock()
 		it.Repair = &Repair{Durable: r.clock()}
+		if it.Has(FlagTaken) {
+			r.rows(it)
+		}
 	case ItemPulled:
 		r.pulled(it)
 	case ItemMap, ItemAgree, ItemFilling, ItemStream, ItemFormer:

@@ -15,13 +15,18 @@ var plant = flag.Bool("plant", false, "compile each mutant and run the test that
 // A test's name may be followed by flags.
 var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
+		"one guest's nothing goes before another one's row", "antientropy/compare_exchange.go",
+		"!m.holes.nobodyHas(m.ring, r.In(p), m.now.peer)", "false",
+		"./test/sim", "TestAnOnlyOwnerAsksAllGuestsBeforeItGivesAKeyUp",
+	},
+	{
 		"a large collection travels with each answer to a pull", "antientropy/pull_collect.go",
-		"if brief && row.Large()", "if false && row.Large()",
+		" || x.taken.Covers(d)", "",
 		"./antientropy", "TestALargeCollectionIsPulledOnceHoweverManyOfItsDotsAreGone",
 	},
 	{
-		"a reminder is taken by who has not seen its dots", "causal/reference.go",
-		"Kind: c.Elements.kind, From: dots}", "Kind: c.Elements.kind}",
+		"a row that was pulled stands for what was written since", "antientropy/pull_collect.go",
+		"x.taken.Covers(d)", "x.taken != nil",
 		"./test/sim", "TestSeeds",
 	},
 	{
@@ -31,12 +36,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"an only owner does not ask a guest for a damaged row", "member/member.go",
-		"m.Refiller.Holes = m.Comparer.Holes", "",
-		"./test/sim", "TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace",
-	},
-	{
-		"a newcomer's nothing goes before a former owner's row", "antientropy/compare_exchange.go",
-		"return id == peer", "return true",
+		"m.Refiller.Holes = m.holes", "",
 		"./test/sim", "TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace",
 	},
 	{ // where disks fill up the oracle takes a context to have seen more than elsewhere

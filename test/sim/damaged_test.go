@@ -185,7 +185,7 @@ func TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace(t *testing.T) {
 	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
 	h.damageAt(b, h.keys[0])
 	h.lose = func(from, _ int, frame []byte) bool {
-		return h.carries(frame, wire.ItemHashed) || from == x && h.carries(frame, wire.ItemFill)
+		return h.carries(frame, wire.ItemHashed) || from == x && h.carries(frame, wire.ItemFetched)
 	}
 	h.becomes(b, x, ring.Staying)
 	h.until("it is called back", func() bool { return h.nodes[x].disk.ring.Concerns(0, h.nodes[x].id) })
@@ -216,4 +216,22 @@ func TestAClusterOfOneWithADamagedRowGrows(t *testing.T) {
 		t.Errorf("the other key is %q", r.result.Value)
 	}
 	h.do(1, opSet)
+}
+
+// One guest has been filled, and has not taken its place yet, when the row is damaged. Another one has nothing.
+func TestAnOnlyOwnerAsksAllGuestsBeforeItGivesAKeyUp(t *testing.T) {
+	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 3, 1 })
+	written := h.do(0, opSet)
+	h.nodes[1].Mover.Rest(1 << 60)
+	h.joins(0, 1)
+	h.advance(h.now + 1000)
+	h.damageAt(0, h.keys[0])
+	h.lose = func(from, _ int, frame []byte) bool { return from == 1 && h.carries(frame, wire.ItemFetched) }
+	h.joins(0, 2)
+	h.advance(h.now + 5000)
+	h.lose = nil
+	h.until("the row is mended", func() bool { return !h.nodes[0].disk.live[0].damaged[h.keys[0]] })
+	if r := h.do(0, opGet); string(r.result.Value) != written.value {
+		t.Fatalf("the key is %q", r.result.Value)
+	}
 }
