@@ -191,3 +191,16 @@ func TestWhoStoodStillDoesNotPushBeforeWhatOthersPushedMeanwhile(t *testing.T) {
 		t.Errorf("the last item is %q", last.Value)
 	}
 }
+
+func TestWhoStoodStillDoesNotRefuseWritesWhileItConnectsAgain(t *testing.T) {
+	x := newClusterOf(t, 3)
+	x.now += 5000
+	m := x.machines[a]
+	m.Down(x.now, x.ids[b])
+	m.Down(x.now, x.ids[c])
+	id := x.begin(a, plainSet("v"))
+	x.expectOpen(id)
+	m.Up(x.ids[b])
+	x.wait(50)
+	x.ends(id, wire.OK)
+}

@@ -77,7 +77,7 @@ func (m *Machine) beginAgain(now int64, op *wire.Op, o origin) {
 }
 
 // await keeps an operation that nobody can do at the moment until somebody has taken a place, or this node has found
-// the others after its boot, and reports whether it did.
+// the others after its boot or a standstill, and reports whether it did.
 func (m *Machine) await(now int64, op *wire.Op, o origin) bool {
 	owners := m.ring.OwnersOf(op.Partition)
 	if now >= o.deadline || m.View.arriving(op.Partition, owners) == 0 && !m.View.dials(owners) {

@@ -31,10 +31,10 @@ func (v *View) hopes(owners []ring.NodeID) bool {
 	return false
 }
 
-// dials reports whether this node has just begun, and has not met one of these owners yet.
+// dials reports whether this node has just begun or stood still, and is not connected with one of these owners yet.
 func (v *View) dials(owners []ring.NodeID) bool {
 	for _, o := range owners {
-		if _, met := v.up[o]; !met && o != v.cfg.Self {
+		if !v.up[o] && o != v.cfg.Self {
 			return v.now < v.stoodUntil
 		}
 	}
