@@ -5,7 +5,6 @@ import (
 	"net"
 	"slices"
 
-	"shoal/console"
 	"shoal/resp"
 	"shoal/ring"
 	"shoal/types"
@@ -80,18 +79,6 @@ func (n *Node) serveClients() {
 	}
 }
 
-func (n *Node) startConsole() error {
-	if n.opts.HTTP == "" {
-		return nil
-	}
-	ln, err := n.world.Listen(n.opts.HTTP)
-	if err != nil {
-		return fmt.Errorf("http address %s: %w", n.opts.HTTP, err)
-	}
-	n.console = console.Serve(ln, backend{n}, n.metrics)
-	return nil
-}
-
 // ClientAddr is where clients connect, those without TLS if there are any: the listener's address.
 func (n *Node) ClientAddr() net.Addr {
 	if n.clients == nil {
@@ -100,13 +87,12 @@ func (n *Node) ClientAddr() net.Addr {
 	return n.clients.Addr()
 }
 
-// backend shows the node to resp and console.
+// backend shows the node to the RESP server.
 type backend struct{ n *Node }
 
 var (
-	_ resp.Backend    = backend{}
-	_ resp.Starter    = backend{}
-	_ console.Backend = backend{}
+	_ resp.Backend = backend{}
+	_ resp.Starter = backend{}
 )
 
 func (b backend) Exec(ops []wire.Op, out []wire.Result) { b.n.Exec(ops, out) }
@@ -208,9 +194,4 @@ func (b backend) Info(section string) []resp.InfoField {
 func (n *Node) resetNumbers() {
 	st := n.Status()
 	n.since.Store(counted(&st))
-}
-
-func (b backend) Status() any {
-	st := b.n.Status()
-	return document(&st)
 }
