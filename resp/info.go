@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"runtime/debug"
 	"shoal/types"
 	"strconv"
 	"strings"
@@ -13,22 +12,6 @@ import (
 
 // RedisVersion is the Redis whose replies shoal gives, and which it reports: clients choose by it what they send.
 const RedisVersion = "7.0.15"
-
-// ShoalVersion is shoal's own version, of the build.
-var ShoalVersion = buildVersion()
-
-// stamped is the version that packages and images are built with: go build -ldflags "-X shoal/resp.stamped=1.2.3".
-var stamped string
-
-func buildVersion() string {
-	if stamped != "" {
-		return stamped
-	}
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" && info.Main.Version != "(devel)" {
-		return info.Main.Version
-	}
-	return "dev"
-}
 
 // infoSection is a section of INFO. fields may be nil: then only the backend's Info(name) fills it.
 type infoSection struct {
