@@ -50,6 +50,8 @@ type Options struct {
 	Expect int
 	Staged bool // where it joins a cluster it is given nothing before an operator says so: see RING COMMIT
 	Dir    string
+	// Isolated opens a copy of a data directory as a cluster of its own, which never contacts the original's members.
+	Isolated bool
 
 	Zone   string
 	Weight uint32
@@ -78,6 +80,10 @@ type Options struct {
 
 	Password string // of clients; "" none
 	Secret   []byte // of the cluster; nil none
+	// AcceptSecret is a second cluster secret that the node accepts while Secret is being rotated; nil: none.
+	AcceptSecret []byte
+
+	NoPprof bool // the HTTP port does not serve /debug/pprof
 
 	Ahead uint16 // for tests of upgrades: protocol versions by which this node says it is ahead
 
@@ -100,7 +106,10 @@ type Options struct {
 	UsersAt int64        // when it was written, unix ms
 	ACLFile resp.ACLFile // for ACL SAVE and ACL LOAD; nil: there is none
 
-	Log     *slog.Logger
+	Log *slog.Logger
+	// LogLevel is the level of Log, so that it can be changed while the node runs; nil: it cannot be changed.
+	LogLevel *slog.LevelVar
+
 	OnFatal func(error) // the disk failed: the process must stop
 }
 

@@ -67,12 +67,12 @@ func dev(
 		defer func() { _ = os.RemoveAll(tmp) }()
 		dir = tmp
 	}
-	log := slog.New(slog.DiscardHandler)
+	level := levelNothing
 	if verbose {
-		log = slog.New(slog.NewTextHandler(stderr, nil))
+		level = slog.LevelInfo
 	}
 	c := devCluster{
-		dir: dir, port: port, deadline: deadline, log: log, stdout: stdout,
+		dir: dir, port: port, deadline: deadline, level: level, stdout: stdout, stderr: stderr,
 		network: &network{first: port + 10000, count: nodes, links: map[*link]bool{}},
 	}
 	how := ""
@@ -106,8 +106,9 @@ type devCluster struct {
 	dir      string
 	port     int
 	deadline time.Duration
-	log      *slog.Logger
+	level    slog.Level
 	stdout   io.Writer
+	stderr   io.Writer
 	nodes    []*node.Node
 
 	network *network
@@ -131,9 +132,9 @@ func (c *devCluster) start(ctx context.Context, count int) error {
 			Expect:    count,
 			Timeout:   c.deadline,
 			ReadLease: node.DefaultReadLease,
-			Log:       c.log,
 			OnFatal:   die,
 		}
+		o.Log, o.LogLevel = newLog(c.stderr, c.level)
 		if c.certificates != nil {
 			o.Listen = address(0)
 			o.TLS = node.TLS{Certificates: c.certificates, Port: c.port + i, Cluster: tcp.Sealed}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"net"
@@ -72,7 +73,7 @@ func serve(c *cobra.Command, s *settings) error {
 		return wrong(err)
 	}
 	o := &s.Options
-	o.Log = slog.New(slog.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{Level: level}))
+	o.Log, o.LogLevel = newLog(c.ErrOrStderr(), level)
 	if names := s.ignored(); len(names) > 0 {
 		o.Log.Warn("these settings of Redis have no meaning here", "names", strings.Join(names, " "))
 	}
@@ -101,6 +102,13 @@ func serve(c *cobra.Command, s *settings) error {
 	}
 	o.Shown = s.shown()
 	return keepServing(c.Context(), s, started)
+}
+
+// newLog returns a logger and the variable that changes its level.
+func newLog(w io.Writer, level slog.Level) (*slog.Logger, *slog.LevelVar) {
+	current := new(slog.LevelVar)
+	current.Set(level)
+	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: current})), current
 }
 
 // keepServing runs the node until it is to end. It calls started when that can be done in order.

@@ -30,6 +30,8 @@ type settings struct {
 	socket, socketMode       string
 	fsync, level             string
 	passwordFile, secretFile string
+	acceptSecretFile         string
+	pprof                    bool
 	aclFile                  string
 	user                     []string
 	compare                  time.Duration
@@ -88,6 +90,8 @@ func newSettings() *settings {
 	s.Var((*size)(&o.LogKeepBytes), "log-max",
 		"`disk` for log entries that an owner still lacks (default: a tenth of the disk)")
 	s.BoolVar(&o.Restored, "restored", false, "the folder was put back from a copy (found out by itself on Linux)")
+	s.BoolVar(&o.Isolated, "isolated", false,
+		"open a copy of a data directory as a cluster of its own that never contacts the original's members")
 	s.BoolVar(&o.NoLoop, "no-loop", false, "serve each connection by a goroutine of its own, not all by one loop: "+
 		"more CPU per operation, but more than one core")
 	s.DurationVar(&o.Timeout, "deadline", node.DefaultTimeout, "`time` within which an operation is answered")
@@ -101,12 +105,15 @@ func newSettings() *settings {
 		"`file` with the clients' password; one written -FILE may be missing")
 	s.StringVar(&s.secretFile, "cluster-secret-file", "",
 		"`file` with the secret that nodes share; one written -FILE may be missing")
+	s.StringVar(&s.acceptSecretFile, "cluster-secret-accept-file", "",
+		"`file` with a second cluster secret that is accepted during a rotation; one written -FILE may be missing")
 	s.StringVar(&s.aclFile, "aclfile", "", "`file` with the users, in place of lines that begin with user: see ACL "+
 		"SAVE; without a folder it lies in --dir")
 	s.StringArrayVar(&s.user, "user", nil,
 		"`user` and what he may do, as in redis.conf: 'alice on >secret ~cart:* +@read'; any number of times")
 	s.tls.add(s.FlagSet)
 	s.StringVar(&o.HTTP, "http", "", "`host:port` of /metrics, /healthz, /readyz and /status.json")
+	s.BoolVar(&s.pprof, "pprof", true, "serve Go's profiler at /debug/pprof on the --http port")
 	s.StringVar(&s.level, "loglevel", "notice", "`least` that is logged: debug, verbose, notice, warning or nothing")
 
 	trial := resp.NewServer(resp.Options{})
@@ -202,6 +209,13 @@ func (s *settings) finish() (err error) {
 	if o.Secret, err = secretFile(s.secretFile); err != nil {
 		return err
 	}
+	if o.AcceptSecret, err = secretFile(s.acceptSecretFile); err != nil {
+		return err
+	}
+	if len(o.AcceptSecret) > 0 && len(o.Secret) == 0 {
+		return errors.New("--cluster-secret-accept-file names a second secret: set the first with --cluster-secret-file")
+	}
+	o.NoPprof = !s.pprof
 	if mode, err := strconv.ParseUint(s.socketMode, 8, 9); s.socketMode != "" && (err != nil || mode == 0) {
 		return fmt.Errorf("--unixsocketperm %q: want a mode such as 770", s.socketMode)
 	}
@@ -214,12 +228,15 @@ func (s *settings) finish() (err error) {
 // logLevels are Redis's words for how much is logged, from the most on.
 var logLevels = []string{"debug", "verbose", "notice", "warning", "nothing"}
 
+// levelNothing is above the level of every message.
+const levelNothing = slog.LevelError + 1
+
 func (s *settings) logLevel() (slog.Level, error) {
 	i := slices.Index(logLevels, strings.ToLower(s.level))
 	if i < 0 {
 		return 0, fmt.Errorf("--loglevel %q: want %s", s.level, strings.Join(logLevels, ", "))
 	}
-	return []slog.Level{slog.LevelDebug, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError + 1}[i], nil
+	return []slog.Level{slog.LevelDebug, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, levelNothing}[i], nil
 }
 
 // shown are the settings as CONFIG GET shows them. Those of CONFIG SET are its own.
