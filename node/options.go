@@ -55,6 +55,8 @@ type Options struct {
 
 	Zone   string
 	Weight uint32
+	// ZoneGiven and WeightGiven say that the operator set Zone or Weight, so a ring that differs is reported.
+	ZoneGiven, WeightGiven bool
 
 	N, R, W    int // default 3, 2, 2; N is fixed when the cluster is founded
 	Partitions int // Q, fixed when the cluster is founded; default 256
@@ -105,6 +107,9 @@ type Options struct {
 	Users   [][]string
 	UsersAt int64        // when it was written, unix ms
 	ACLFile resp.ACLFile // for ACL SAVE and ACL LOAD; nil: there is none
+
+	// Renames are the rename-command directives in order: a command's name, and its new name or "" to disable it.
+	Renames [][2]string
 
 	Log *slog.Logger
 	// LogLevel is the level of Log, so that it can be changed while the node runs; nil: it cannot be changed.

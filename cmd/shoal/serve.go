@@ -1,12 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"log/slog"
 	"net"
 	"os"
@@ -215,24 +213,4 @@ func (s *settings) listenForClients() (net.Listener, error) {
 		return nil, err
 	}
 	return together(all), nil
-}
-
-// secretFile reads a secret without the line end that editors add. "" names no file, and one that begins with - may be
-// missing.
-func secretFile(path string) ([]byte, error) {
-	if path == "" {
-		return nil, nil
-	}
-	path, optional := strings.CutPrefix(path, "-")
-	b, err := os.ReadFile(path)
-	if optional && errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	if b = bytes.TrimRight(b, "\r\n"); len(b) == 0 {
-		return nil, fmt.Errorf("the file %s is empty", path)
-	}
-	return b, nil
 }

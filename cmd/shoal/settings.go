@@ -216,6 +216,7 @@ func (s *settings) finish() (err error) {
 		return errors.New("--cluster-secret-accept-file names a second secret: set the first with --cluster-secret-file")
 	}
 	o.NoPprof = !s.pprof
+	o.ZoneGiven, o.WeightGiven = o.Zone != "", s.Changed("weight")
 	if mode, err := strconv.ParseUint(s.socketMode, 8, 9); s.socketMode != "" && (err != nil || mode == 0) {
 		return fmt.Errorf("--unixsocketperm %q: want a mode such as 770", s.socketMode)
 	}
