@@ -82,6 +82,9 @@ func (c *Command) Has(f Flags) bool { return c.Flags&f == f }
 type Table struct {
 	byName map[string]*Command
 	list   []*Command
+
+	longest int    // length of the longest name
+	builtin *Table // the table before rename-command; nil if nothing is renamed
 }
 
 // maxNameLen bounds the names that Lookup folds to lower case on the stack.
@@ -96,7 +99,7 @@ func NewTable(commands []*Command) *Table {
 			panic("resp: bad or repeated command name " + c.Name)
 		}
 		c.full = c.Name
-		t.byName[c.Name] = c
+		t.byName[c.Name], t.longest = c, max(t.longest, len(c.Name))
 		for _, sub := range c.Subcommands {
 			sub.parent = c
 			sub.full = c.Name + "|" + sub.Name
@@ -105,15 +108,18 @@ func NewTable(commands []*Command) *Table {
 	return t
 }
 
-// Lookup finds a command by name in any case, or nil. It allocates nothing.
+// Lookup finds a command by name in any case, or nil. It allocates only for a long name given by rename-command.
 func (t *Table) Lookup(name []byte) *Command {
-	var folded [maxNameLen]byte
-	if len(name) > maxNameLen {
+	switch {
+	case len(name) > t.longest:
 		return nil
+	case len(name) > maxNameLen:
+		return t.byName[folded(name)]
 	}
-	n := copy(folded[:], name)
-	lowerASCII(folded[:n])
-	return t.byName[string(folded[:n])]
+	var lower [maxNameLen]byte
+	n := copy(lower[:], name)
+	lowerASCII(lower[:n])
+	return t.byName[string(lower[:n])]
 }
 
 // Subcommand finds a subcommand by name in any case, or nil.

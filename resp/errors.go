@@ -67,12 +67,17 @@ func errUnknownCommand(args [][]byte) string {
 		b.WriteString("' ")
 		used += len(a) + 3
 	}
+	if name := folded(clip(args[0], maxErrorArg)); isUnsupportedCommand(name) {
+		return explainUnsupported(b.String(), name)
+	}
 	return b.String()
 }
 
 // errUnknownSubcommand is the answer of a container command that lacks the subcommand.
 func errUnknownSubcommand(container string, sub []byte) string {
-	return fmt.Sprintf("ERR unknown subcommand '%s'. Try %s HELP.", clip(sub, maxErrorArg), strings.ToUpper(container))
+	sub = clip(sub, maxErrorArg)
+	text := fmt.Sprintf("ERR unknown subcommand '%s'. Try %s HELP.", sub, strings.ToUpper(container))
+	return explainUnsupported(text, container+"|"+folded(sub))
 }
 
 func clip(b []byte, n int) []byte {

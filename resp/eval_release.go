@@ -20,7 +20,7 @@ func (c *Conn) releaseOf(cmd *Command, args [][]byte) (p *script.Program) {
 	case evalSHACode:
 		p = c.srv.opts.Scripts.Named(args[1])
 	}
-	if p == nil || !p.Releases() {
+	if p == nil || !p.Releases() || !c.srv.Commands().keepsNames("get", "del", "unlink") {
 		return nil
 	}
 	return p

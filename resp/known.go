@@ -14,7 +14,7 @@ func (k *known) lookup(t *Table, name []byte) *Command {
 		return k.cmd
 	}
 	cmd := t.Lookup(name)
-	if cmd != nil {
+	if cmd != nil && len(name) <= maxNameLen {
 		k.cmd, k.n = cmd, copy(k.name[:], name)
 	}
 	return cmd

@@ -78,6 +78,7 @@ func NewUsers() *Users {
 	return &Users{commands: t, catalog: catalogOf(t), entries: map[string]userEntry{}, accounts: map[string]*account{}}
 }
 
+// catalogOf lists the commands that ACL rules may name: those of the table and the unsupported ones.
 func catalogOf(t *Table) *acl.Catalog {
 	var entries func(list []*Command) []acl.Entry
 	entries = func(list []*Command) (out []acl.Entry) {
@@ -90,7 +91,17 @@ func catalogOf(t *Table) *acl.Catalog {
 		}
 		return out
 	}
-	return acl.NewCatalog(aclOrder, entries(t.All()))
+	list := entries(t.All())
+	for _, c := range unsupportedCommands {
+		container, sub, isSub := strings.Cut(c.name, "|")
+		if !isSub {
+			list = append(list, acl.Entry{Name: c.name, Categories: c.categories})
+			continue
+		}
+		i := slices.IndexFunc(list, func(e acl.Entry) bool { return e.Name == container })
+		list[i].Sub = append(list[i].Sub, acl.Entry{Name: sub, Categories: c.categories})
+	}
+	return acl.NewCatalog(aclOrder, list)
 }
 
 // plainToRules reports whether rules know no subcommands of a command, as they know none of DEBUG in Redis:
