@@ -15,10 +15,7 @@ import (
 // too (see ScriptPeers).
 type Scripts struct {
 	mu       sync.Mutex
-	byText   map[string]*script.Program
-	bySHA    map[string]*script.Program
-	order    []*script.Program // the oldest first
-	bytes    int               // of texts
+	cache    *script.Cache
 	machines []*script.Machine
 	running  map[*running]bool // by themselves
 	turns    chan struct{}     // taken by what runs for long: see turn
@@ -26,16 +23,21 @@ type Scripts struct {
 	busy atomic.Pointer[running] // the script for which clients are answered BUSY; nil: none
 }
 
+// Memory limits of the script cache, in bytes. A client that calls an evicted script gets NOSCRIPT and sends it again.
 const (
-	scriptBytes  = 64 << 20 // of texts; the oldest are forgotten beyond that, and clients told NOSCRIPT send them again
-	freeMachines = 4
+	sentScriptBytes   = 16 << 20 // scripts that arrived with EVAL
+	loadedScriptBytes = 64 << 20 // scripts that arrived with SCRIPT LOAD, or were fetched from a peer for EVALSHA
 )
 
-// NewScripts knows none.
+const freeMachines = 4
+
+// NewScripts returns an empty script cache.
 func NewScripts() *Scripts {
-	return &Scripts{byText: map[string]*script.Program{}, bySHA: map[string]*script.Program{},
+	return &Scripts{
+		cache:   script.NewCache(sentScriptBytes, loadedScriptBytes),
 		running: map[*running]bool{},
-		turns:   make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
+		turns:   make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
+	}
 }
 
 // turn waits until a script may run for long, and returns what to call when it has ended. Half of the processors are
@@ -50,7 +52,7 @@ func (s *Scripts) turn(stop <-chan struct{}) (over func()) {
 	}
 }
 
-// Compile is the program of a text, which is known from then on. The text is not kept.
+// Compile returns the program of a text that arrived with EVAL, and caches it. It does not retain text.
 func (s *Scripts) Compile(text []byte) (*script.Program, error) {
 	if p := s.withText(text); p != nil {
 		return p, nil
@@ -61,49 +63,48 @@ func (s *Scripts) Compile(text []byte) (*script.Program, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if known := s.bySHA[p.SHA]; known != nil {
-		return known, nil
+	return s.cache.Add(p), nil
+}
+
+// Load is Compile for a script that clients call by its SHA1. EVAL traffic never evicts it.
+func (s *Scripts) Load(text []byte) (*script.Program, error) {
+	p, err := s.Compile(text)
+	if err != nil {
+		return nil, err
 	}
-	s.byText[string(p.Text)], s.bySHA[p.SHA] = p, p
-	s.order = append(s.order, p)
-	for s.bytes += len(text); s.bytes > scriptBytes && len(s.order) > 1; s.order = s.order[1:] {
-		oldest := s.order[0]
-		s.bytes -= len(oldest.Text)
-		delete(s.byText, string(oldest.Text))
-		delete(s.bySHA, oldest.SHA)
-	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.cache.Pin(p)
 	return p, nil
 }
 
 func (s *Scripts) withText(text []byte) *script.Program {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.byText[string(text)]
+	return s.cache.WithText(text)
 }
 
-// Named is the program with a SHA1, whose digits may be of any case; nil when it is not known.
+// Named returns the cached program with a SHA1 in upper or lower case, or nil.
 func (s *Scripts) Named(sha []byte) *script.Program {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p := s.bySHA[string(sha)]; p != nil {
+	if p := s.cache.WithSHA(sha); p != nil {
 		return p
 	}
-	return s.bySHA[string(bytes.ToLower(sha))]
+	return s.cache.WithSHA(bytes.ToLower(sha))
 }
 
 func (s *Scripts) count() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.order)
+	return s.cache.Len()
 }
 
-// Forget forgets all scripts.
+// Forget empties the cache.
 func (s *Scripts) Forget() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	clear(s.byText)
-	clear(s.bySHA)
-	s.order, s.bytes = nil, 0
+	s.cache.Clear()
 }
 
 // machine lends an interpreter.
@@ -172,7 +173,7 @@ func (c *Conn) scriptNamed(sha []byte) (*script.Program, error) {
 	if text == nil {
 		return nil, errNoScript
 	}
-	return known.Compile(text)
+	return known.Load(text)
 }
 
 // outside runs what takes its time, and does not hold up the loop that serves the connection.

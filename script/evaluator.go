@@ -25,9 +25,10 @@ type Evaluator struct {
 	// by Stop or its limits was the last run, so that nothing that it wrote stays
 	Ended bool
 
-	libraries map[string]*Library // by their text
-	// programs and libraries of which a search (types.Space.Searches) tells more than their keys
-	pays     map[any]bool
+	libraries    map[string]*Library // by their text
+	libraryBytes int                 // memory of those
+	// SHA1s of programs and libraries of which a search (types.Space.Searches) tells more than their keys
+	pays     map[string]bool
 	runs     int64 // so that each has other random numbers
 	commands Commands
 }
@@ -99,9 +100,10 @@ func (e *Evaluator) library(code []byte) (*Library, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(e.libraries) == maxPrograms || e.libraries == nil {
-		e.libraries = map[string]*Library{}
+	if e.libraryBytes > maxRetained || e.libraries == nil {
+		e.libraries, e.libraryBytes = map[string]*Library{}, 0
 	}
+	e.libraryBytes += lib.size + allocated(len(lib.Code))
 	e.libraries[string(lib.Code)] = lib
 	return lib, nil
 }
@@ -112,12 +114,12 @@ func (e *Evaluator) ready() {
 	}
 }
 
-// text is whose text runs.
-func (r *Run) text() any {
+// sha is the SHA1 of the text that runs.
+func (r *Run) sha() string {
 	if r.Library != nil {
-		return r.Library
+		return r.Library.sha
 	}
-	return r.Program
+	return r.Program.SHA
 }
 
 // run runs a script on the keys and arguments that it was called with.
@@ -135,7 +137,7 @@ func (e *Evaluator) run(
 	if !s.Has(r.Keys...) {
 		return refuse(types.ErrCrossSlot) // or their rows are missing, and nothing of this counts
 	}
-	if s.Searches && !e.pays[r.text()] {
+	if s.Searches && !e.pays[r.sha()] {
 		s.Skipped = true
 		return reply
 	}
@@ -160,9 +162,9 @@ func (e *Evaluator) run(
 	// it uses keys that it was not called with, or takes or releases a lock, which may be voted on at once
 	if s.Keys() > known || s.Claims {
 		if len(e.pays) >= maxPrograms || e.pays == nil {
-			e.pays = map[any]bool{}
+			e.pays = map[string]bool{}
 		}
-		e.pays[r.text()] = true
+		e.pays[r.sha()] = true
 	}
 	if why := e.Machine.ended; e.Ended && (why == errSteps || why == errBytes && e.Hurried) {
 		reply.Err = string(ErrTooLong)

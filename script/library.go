@@ -14,6 +14,8 @@ type Library struct {
 	Functions []Function // by name
 
 	proto *lua.FunctionProto
+	sha   string // of Code
+	size  int    // see Size
 }
 
 // Function is one of a library.
@@ -40,10 +42,11 @@ func (m *Machine) Library(code []byte) (*Library, error) {
 	if err != nil {
 		return nil, err
 	}
-	lib := &Library{Name: name, Code: code}
+	lib := &Library{Name: strings.Clone(name), Code: code, sha: SHA(code)}
 	if lib.proto, err = compile(body, "user_function"); err != nil {
 		return nil, Refuse("Error compiling function: %v", err)
 	}
+	lib.size = sizeHeader + cap(code) + allocated(len(name)) + shrink(lib.proto)
 	got, err := m.register(lib)
 	if err != nil {
 		return nil, err
@@ -53,6 +56,12 @@ func (m *Machine) Library(code []byte) (*Library, error) {
 	}
 	slices.SortFunc(got.list, func(a, b Function) int { return strings.Compare(a.Name, b.Name) })
 	lib.Functions = got.list
+	lib.size += sizeListed * cap(got.list)
+	for i := range lib.Functions {
+		f := &lib.Functions[i] // a Lua string may be a slice of a much longer one
+		f.Name, f.Description = strings.Clone(f.Name), strings.Clone(f.Description)
+		lib.size += allocated(len(f.Name)) + allocated(len(f.Description))
+	}
 	return lib, nil
 }
 
@@ -99,7 +108,7 @@ func isName(s string) bool {
 
 // register runs a library's text. While it does, scripts see nothing but what registers functions.
 func (m *Machine) register(lib *Library) (*registration, error) {
-	f := m.ready(lib.proto)
+	f := m.ready(lib.proto, lib.size)
 	m.meter.reset(loadLimits, nil)
 	m.state.SetTop(0)
 	got := &registration{calls: map[string]*lua.LFunction{}}
@@ -131,9 +140,7 @@ func (m *Machine) functionOf(lib *Library, name string) (*lua.LFunction, error) 
 		if err != nil {
 			return nil, err
 		}
-		if len(m.libraries) == maxPrograms {
-			clear(m.libraries)
-		}
+		m.retained += loadLimits.Bytes - m.meter.bytes
 		calls = got.calls
 		m.libraries[lib] = calls
 	}

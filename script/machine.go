@@ -55,6 +55,7 @@ type Machine struct {
 	helpers    []lua.LValue
 	programs   map[*lua.FunctionProto]*lua.LFunction
 	libraries  map[*Library]map[string]*lua.LFunction
+	retained   int64         // upper bound of the bytes that programs and libraries keep alive
 	loading    *lua.LTable   // what a library's text sees
 	registers  *registration // nil: no library is being loaded
 	removed    int           // keys that were taken out of tables
@@ -67,7 +68,8 @@ const (
 	callDepth    = 4000 // functions that call each other
 	stackSlots   = 1 << 10
 	maxSlots     = 1 << 17
-	maxPrograms  = 1 << 10 // functions that are kept ready
+	maxPrograms  = 1 << 10  // functions that are kept ready
+	maxRetained  = 16 << 20 // bytes of those, with the variables of libraries
 	errReadonly  = "Attempt to modify a readonly table"
 	errUndefined = "Script attempted to access nonexistent global variable '%s'"
 )
@@ -180,17 +182,25 @@ func (m *Machine) closure(l *lua.LState, proto *lua.FunctionProto) *lua.LFunctio
 }
 
 // ready is the function of a program, which is made once. No run may be under way.
-func (m *Machine) ready(proto *lua.FunctionProto) *lua.LFunction {
+func (m *Machine) ready(proto *lua.FunctionProto, size int) *lua.LFunction {
 	f := m.programs[proto]
 	if f == nil {
-		if len(m.programs) == maxPrograms {
-			clear(m.programs)
-		}
+		m.shed()
+		m.retained += int64(size)
 		m.prepare()
 		f = m.closure(m.state, proto)
 		m.programs[proto] = f
 	}
 	return f
+}
+
+// shed drops all programs and libraries once the machine retains too much. The next run loads what it needs again.
+func (m *Machine) shed() {
+	if len(m.programs) >= maxPrograms || m.retained > maxRetained {
+		clear(m.programs)
+		clear(m.libraries)
+		m.retained = 0
+	}
 }
 
 // prepare lets what is no run go on.

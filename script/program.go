@@ -23,6 +23,7 @@ type Program struct {
 	Text  []byte
 	Flags Flags
 	proto *lua.FunctionProto
+	size  int // see Size
 
 	releaseLine int // see Releases
 }
@@ -43,7 +44,10 @@ func Compile(text []byte) (*Program, error) {
 	if err != nil {
 		return nil, fmt.Errorf("Error compiling script (new function): %w", err)
 	}
-	return &Program{SHA: SHA(text), Text: text, Flags: flags, proto: proto, releaseLine: releaseLine(string(text))}, nil
+	return &Program{
+		SHA: SHA(text), Text: text, Flags: flags, proto: proto, size: sizeHeader + cap(text) + shrink(proto),
+		releaseLine: releaseLine(string(text)),
+	}, nil
 }
 
 // compile makes the function of rewrite.go, which gets the helpers and answers the program.

@@ -14,6 +14,7 @@ import (
 // Stop: nothing that it did may be kept then. After other errors what was done before them stays, as in Redis.
 func (m *Machine) Run(r *Run) (reply types.Reply, over bool) {
 	if r.Library != nil {
+		m.shed()
 		f, err := m.functionOf(r.Library, r.Function)
 		if err != nil {
 			return refuse("ERR " + err.Error()), false
@@ -23,7 +24,7 @@ func (m *Machine) Run(r *Run) (reply types.Reply, over bool) {
 		m.real.RawSetString("ARGV", lua.LNil)
 		return m.end(f, r.Function, m.list(r.Keys), m.list(r.Args))
 	}
-	f := m.ready(r.Program.proto)
+	f := m.ready(r.Program.proto, r.Program.size)
 	m.begin(r)
 	m.real.RawSetString("KEYS", m.list(r.Keys))
 	m.real.RawSetString("ARGV", m.list(r.Args))
@@ -53,6 +54,9 @@ func (m *Machine) end(f *lua.LFunction, id string, arguments ...lua.LValue) (rep
 	}
 	if m.meter.err != nil {
 		reply, over = types.Reply{Form: types.Error, Err: errText(m.meter.err)}, true
+	}
+	if m.run.Library != nil { // whatever a function allocates may stay in a variable of its library
+		m.retained += m.run.Limits.Bytes - m.meter.bytes
 	}
 	m.run = nil
 	if over || crashed(err) {
