@@ -107,6 +107,12 @@ func readGroups(c *Conn, args [][]byte) wire.Result {
 	var all types.Streams
 	taken := false // entries, which the same call would not be given again
 	for call := range types.EachStream(args[1:]) {
+		if all.Full() && taken {
+			break // the remaining streams keep their entries for the next call
+		}
+		if all.Full() {
+			return wire.Reply(types.Reply{Form: types.Error, Err: types.ErrReplyTooLarge})
+		}
 		r := c.run(acrossOp(c, cmd, append(args[:1:1], call...)))
 		if r.Status != wire.OK {
 			if taken && r.Status != wire.Uncertain {

@@ -158,6 +158,8 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 	switch {
 	case c.strays(cmd, args):
 		return cmd, types.ErrForeignKey
+	case cmd.Data != nil && cmd.Data.KeyTooLong(args):
+		return cmd, types.ErrKeyTooLong
 	case !cmd.listening && c.feed.Load() != nil && c.listensOnly():
 		return cmd, errListening(cmd)
 	}

@@ -120,6 +120,8 @@ func (c *Commands) Call(command [][]byte) types.Reply {
 		return refuse("ERR " + why)
 	case c.ReadOnly && cmd.Code.Write():
 		return refuse(errReadOnly)
+	case cmd.KeyTooLong(command):
+		return refuse(types.ErrKeyTooLong)
 	case c.Full && !c.wrote && cmd.Flags&types.Grows != 0:
 		return refuse(errFull)
 	}
@@ -186,7 +188,7 @@ func (c *Commands) run(cmd *types.Command, command [][]byte) types.Reply {
 	if (last-cmd.Keys.First+1)%step != 0 {
 		return refuse("ERR wrong number of arguments for '" + cmd.Name + "' command")
 	}
-	sum, list, n := int64(0), []byte(nil), 0
+	sum, list := int64(0), [][]byte(nil)
 	for i := cmd.Keys.First; i <= last; i += step {
 		r := c.do(cmd, command[i], command[i+1:i+step])
 		switch {
@@ -195,18 +197,18 @@ func (c *Commands) run(cmd *types.Command, command [][]byte) types.Reply {
 		case cmd.Join == types.Sum:
 			sum += r.Int
 		case cmd.Join == types.List && r.Form == types.Bulk:
-			list = append(append(append(append(list, '$'), strconv.Itoa(len(r.Value))...), "\r\n"...), r.Value...)
-			list = append(list, "\r\n"...)
+			if list = append(list, r.Value); r.Value == nil {
+				list[len(list)-1] = []byte{} // the empty string, not null
+			}
 		case cmd.Join == types.List:
-			list = append(list, "_\r\n"...)
+			list = append(list, nil)
 		}
-		n++
 	}
 	switch cmd.Join {
 	case types.Sum:
 		return types.Reply{Form: types.Int, Int: sum}
 	case types.List:
-		return types.Reply{Form: types.Tree, Value: append([]byte("*"+strconv.Itoa(n)+"\r\n"), list...)}
+		return types.BulkList(list)
 	}
 	return types.Reply{Form: types.OK}
 }

@@ -11,7 +11,7 @@ import (
 const several Code = 16
 
 // maxReplies bounds what a chain answers, bytes: fifty reads of a large value are short to ask for.
-var maxReplies = 256 << 20
+var maxReplies = MaxReply
 
 // Chain makes one operation of several commands on a key. Its arguments are, for each command, a head, which is its
 // code and the number of its arguments, and those arguments.

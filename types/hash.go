@@ -65,15 +65,18 @@ func hashGetSome(c *Call) {
 	if !ok {
 		return
 	}
-	b := appendArray(nil, len(c.Args))
+	var few [16][]byte
+	values := few[:0]
 	for _, field := range c.Args {
-		if value, ok := e.get(field); ok {
-			b = appendBulk(b, value)
+		value, ok := e.get(field)
+		if ok {
+			value = notNil(value)
 		} else {
-			b = appendNull(b)
+			value = nil
 		}
+		values = append(values, value)
 	}
-	c.tree(b)
+	c.Reply = BulkList(values)
 }
 
 func hashGetAll(c *Call) { c.listAll(causal.KindHash, true, true) }

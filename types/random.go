@@ -1,6 +1,7 @@
 package types
 
 import (
+	"iter"
 	"math"
 	"slices"
 
@@ -59,37 +60,85 @@ func (c *Call) random(k causal.Kind, word string, show func(b, value []byte) []b
 	}
 }
 
-// answerSome answers so many different elements, or, if the number is negative, that many which may repeat.
+// answerSome answers count different elements, or, if count is negative, that many which may repeat. It draws twice
+// with the same random numbers: to measure the reply, and to build it.
 func (c *Call) answerSome(e *elements, count int64, show func(b, value []byte) []byte) {
-	var b []byte
-	add := func(name, value []byte) bool {
-		if b = appendBulk(b, name); show != nil {
-			b = show(b, value)
+	var scratch []byte
+	sizeOf := func(name, value []byte) int {
+		switch {
+		case show == nil:
+			return bulkSize(len(name))
+		case len(value) > scoreBytes: // of a hash, and not worth a copy
+			return bulkSize(len(name)) + bulkSize(len(value))
 		}
-		return len(b) <= maxReplies
+		scratch = show(scratch[:0], value)
+		return bulkSize(len(name)) + len(scratch)
 	}
-	n := min(count, int64(e.len()))
+	n := int(min(count, int64(e.len())))
+	draw := func(yield func(name, value []byte) bool) { c.some(e, n, yield) }
 	switch {
 	case e.len() == 0:
 		n = 0
-	case count < 0:
-		n = -count
-		for range n {
-			if !add(e.nth(c.below(e.len()))) {
-				break
-			}
-		}
-	default:
-		c.some(e, int(n), add)
-	}
-	if len(b) > maxReplies {
-		c.fail("ERR the reply is larger than 256 MiB: ask for fewer elements")
+	case count < 0 && tooMany(e, -count, sizeOf):
+		c.fail(ErrReplyTooLarge)
 		return
+	case count < 0:
+		n = int(-count)
+		draw = c.repeating(e, n)
 	}
+	size, before := 0, c.Rules.chance
+	for name, value := range draw {
+		if size += sizeOf(name, value); size > MaxReply {
+			c.fail(ErrReplyTooLarge)
+			return
+		}
+	}
+	c.Rules.chance = before
+	b := make([]byte, 0, maxHead+size)
 	if show != nil {
-		c.tree(append(appendPairs(nil, int(n)), b...))
+		b = appendPairs(b, n)
 	} else {
-		c.tree(append(appendArray(nil, int(n)), b...))
+		b = appendArray(b, n)
+	}
+	for name, value := range draw {
+		if b = appendBulk(b, name); show != nil {
+			b = show(b, value)
+		}
+	}
+	c.tree(b)
+}
+
+const scoreBytes = 8
+
+// tooMany reports whether n elements of average size exceed MaxReply. It leaves the answer to the draw where that looks
+// at fewer elements than the average would.
+func tooMany(e *elements, n int64, sizeOf func(name, value []byte) int) bool {
+	switch {
+	case n > int64(MaxReply/bulkSize(0)):
+		return true
+	case n < int64(e.len()):
+		return false
+	}
+	total := int64(0)
+	for name, value := range e.all {
+		total += int64(sizeOf(name, value))
+	}
+	return n*total > MaxReply*int64(e.len())
+}
+
+// repeating yields n random elements, each drawn independently.
+func (c *Call) repeating(e *elements, n int) iter.Seq2[[]byte, []byte] {
+	nth := e.nth
+	if e.large && n > e.len() { // one walk of the tree costs less than a search for each draw
+		all := make([][2][]byte, 0, e.len())
+		for name, value := range e.all {
+			all = append(all, [2][]byte{name, value})
+		}
+		nth = func(i int) (name, value []byte) { return all[i][0], all[i][1] }
+	}
+	return func(yield func(name, value []byte) bool) {
+		for i := 0; i < n && yield(nth(c.below(e.len()))); i++ {
+		}
 	}
 }
 

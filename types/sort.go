@@ -67,19 +67,35 @@ func sortElements(readOnly bool) func(*Space, [][]byte) Reply {
 		switch {
 		case errText != "":
 			return Reply{Form: Error, Err: errText}
-		case o.to != nil:
-			return s.On(o.to, func(c *Call) { c.storeList(values, "sortstore") })
+		case o.to == nil:
+			return BulkList(values)
+		case bulkListSize(values) > MaxReply && len(o.get) > 0:
+			return failure(errSortTooLarge)
 		}
-		b := appendArray(nil, len(values))
-		for _, value := range values {
-			if value == nil {
-				b = appendNull(b)
-			} else {
-				b = appendBulk(b, value)
-			}
-		}
-		return Reply{Form: Tree, Value: b}
+		return s.On(o.to, func(c *Call) { c.storeList(values, "sortstore") })
 	}
+}
+
+const errSortTooLarge = "ERR the BY and GET patterns of SORT would take more than 256 MiB: use fewer or shorter " +
+	"patterns, or fewer elements"
+
+// tooLarge reports whether looking up every element by every pattern takes more than MaxReply, in key names and in
+// references to what is found.
+func tooLarge(list []sorted, patterns ...pattern) bool {
+	const reference = 24 // a slice header
+	elements, size := 0, 0
+	for i := range list {
+		elements += len(list[i].value)
+	}
+	for _, p := range patterns {
+		if size += len(list) * (reference + len(p.before) + len(p.after)); !p.constant {
+			size += elements
+		}
+		if size > MaxReply {
+			return true
+		}
+	}
+	return false
 }
 
 func (o *sorting) parse(args [][]byte, readOnly bool) (errText string) {
@@ -183,6 +199,9 @@ func (o *sorting) sort(s *Space, list []sorted) (errText string) {
 	if o.asTheyAre {
 		return ""
 	}
+	if o.by != nil && tooLarge(list, *o.by) {
+		return errSortTooLarge
+	}
 	if o.by != nil && !o.by.prepare(s, list) {
 		return s.lack()
 	}
@@ -231,6 +250,9 @@ func present(b []byte) int {
 
 // values is what is answered of the elements: themselves, or what each GET finds, nil for nothing.
 func (o *sorting) values(s *Space, list []sorted) (values [][]byte, errText string) {
+	if tooLarge(list, o.get...) {
+		return nil, errSortTooLarge
+	}
 	complete := true
 	for i := range o.get {
 		complete = o.get[i].prepare(s, list) && complete

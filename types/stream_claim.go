@@ -110,6 +110,10 @@ func streamClaim(c *Call) {
 	if t.at < 0 || t.at > c.Now {
 		t.at = c.Now
 	}
+	if !t.justID && len(ids) > 1 && claimTooLarge(g.s, ids) {
+		c.fail(ErrReplyTooLarge)
+		return
+	}
 	if last.compare(g.last) > 0 {
 		g.last = last
 		g.skip(last)
@@ -130,6 +134,17 @@ func streamClaim(c *Call) {
 	}
 	t.keep()
 	c.tree(t.answer(nil))
+}
+
+// claimTooLarge reports whether the entries with these ids, which may repeat, exceed MaxReply.
+func claimTooLarge(s *stream, ids []streamID) bool {
+	size := 0
+	for _, id := range ids {
+		if size += entriesSize(s.find(id)...); size > MaxReply {
+			return true
+		}
+	}
+	return false
 }
 
 // keep writes what was taken over.

@@ -101,6 +101,9 @@ func streamRead(grouped bool) func(s *Space, args [][]byte) Reply {
 				return reply
 			}
 		}
+		if r.tooLarge(s) {
+			return failure(ErrReplyTooLarge)
+		}
 		n, streams := 0, []byte(nil)
 		for i, key := range r.keys {
 			s.On(key, func(c *Call) {
@@ -121,6 +124,49 @@ func streamRead(grouped bool) func(s *Space, args [][]byte) Reply {
 		}
 		return Reply{Form: Tree, Value: append(appendMapOfTwo(nil, n), streams...)}
 	}
+}
+
+// tooLarge reports whether the streams that the call names more than once would exceed MaxReply. Any other reply is no
+// larger than its streams, and new entries are delivered to a group only once.
+func (r *reading) tooLarge(s *Space) bool {
+	if len(r.keys) == 1 {
+		return false
+	}
+	seen, size := make(map[string]bool, len(r.keys)), 0
+	for i, key := range r.keys {
+		if seen[string(key)] && !r.fresh[i] {
+			if s.On(key, func(c *Call) { size += r.measure(c, i) }); size > MaxReply {
+				return true
+			}
+		}
+		seen[string(key)] = true
+	}
+	return false
+}
+
+// measure is the size of what show or remind appends for the i-th stream.
+func (r *reading) measure(c *Call, i int) (size int) {
+	s, ok := c.stream(true)
+	from, more := r.from[i].next()
+	if !ok || !more {
+		return 0
+	}
+	n := int64(0)
+	add := func(found ...entry) bool {
+		n, size = n+1, size+max(entriesSize(found...), maxHead)
+		return n != r.most
+	}
+	if !r.grouped {
+		s.between(from, lastStreamID, false)(func(x entry) bool { return add(x) })
+		return size
+	}
+	g, _ := s.group(r.group)
+	for p := range g.pending(from, lastStreamID, r.consumer) {
+		if !add(s.find(p.id)...) {
+			break
+		}
+	}
+	return size
 }
 
 // look finds out from where on the i-th stream is to be read, and answers what is wrong with it.
@@ -319,6 +365,9 @@ func (s *Streams) Add(reply []byte) {
 		s.tree = append(s.tree, reply[bytes.IndexByte(reply, '\n')+1:]...)
 	}
 }
+
+// Full reports whether the parts so far have reached MaxReply.
+func (s *Streams) Full() bool { return len(s.tree) > MaxReply }
 
 // Reply is that of the call.
 func (s *Streams) Reply() Reply {
