@@ -1,6 +1,6 @@
-// Package console is what an operator's tools ask of a node over HTTP: /metrics, /healthz, /readyz, /status.json and
-// Go's profiles under /debug/pprof/.
+// Package console serves a node's HTTP port: /metrics, /healthz, /readyz, /status.json and, unless they are switched
+// off, Go's profiles under /debug/pprof/.
 //
-// It measures and decides nothing itself: the node gives it a status and a metrics registry. It changes nothing in
-// the node; and it has no authentication, so it belongs on a loopback or otherwise closed address.
+// The node supplies the status and the metrics registry; no request changes the node. The port has no authentication,
+// so it belongs on a loopback address or a private network. Idle and slow clients cannot block the probes.
 package console

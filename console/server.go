@@ -10,11 +10,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
-	"golang.org/x/net/netutil"
 )
 
-// maxConns is how many may ask at once. The files that the process may have open are wanted elsewhere.
-const maxConns = 32
+// perRoute is how many requests one route serves at once. Each route has its own limit, so slow readers of /metrics or
+// long profiles delay no other route.
+const perRoute = 4
 
 // Backend is the node that is shown.
 type Backend interface {
@@ -28,36 +28,48 @@ type Server struct {
 	done chan struct{}
 }
 
+// Options say what a Server serves.
+type Options struct {
+	Backend Backend
+	Metrics prometheus.Gatherer
+	Pprof   bool // serve /debug/pprof/
+}
+
 // Serve answers on the listener until Close.
-func Serve(ln net.Listener, b Backend, metrics prometheus.Gatherer) *Server {
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
-	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
-	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
-	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { say(w, http.StatusOK, "ok\n") })
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		if why := b.Ready(); why != "" {
+func Serve(ln net.Listener, o Options) *Server {
+	conns, mux := &listener{Listener: ln}, http.NewServeMux()
+	handle := func(path string, h http.HandlerFunc) { mux.Handle("GET "+path, conns.limit(perRoute, h)) }
+	// The probes only fill the response buffer, so no client can hold one of their slots.
+	handle("/healthz", func(w http.ResponseWriter, _ *http.Request) { say(w, http.StatusOK, "ok\n") })
+	handle("/readyz", func(w http.ResponseWriter, _ *http.Request) {
+		if why := o.Backend.Ready(); why != "" {
 			say(w, http.StatusServiceUnavailable, why+"\n")
 			return
 		}
 		say(w, http.StatusOK, "ok\n")
 	})
-	mux.HandleFunc("GET /status.json", func(w http.ResponseWriter, _ *http.Request) {
+	handle("/metrics", promhttp.HandlerFor(o.Metrics, promhttp.HandlerOpts{}).ServeHTTP)
+	handle("/status.json", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		e := json.NewEncoder(w)
 		e.SetIndent("", "  ")
-		_ = e.Encode(b.Status()) // the client went away
+		_ = e.Encode(o.Backend.Status()) // the client went away
 	})
+	if o.Pprof {
+		handle("/debug/pprof/", pprof.Index)
+		handle("/debug/pprof/profile", pprof.Profile)
+		handle("/debug/pprof/trace", pprof.Trace)
+	}
 	s := &Server{
 		http: &http.Server{
-			Handler: mux, ReadTimeout: 10 * time.Second, WriteTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
+			Handler: mux, ConnContext: withConn, MaxHeaderBytes: 16 << 10,
+			ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, // pprof adds the length of a profile
 		},
 		done: make(chan struct{}),
 	}
 	go func() {
 		defer close(s.done)
-		_ = s.http.Serve(netutil.LimitListener(ln, maxConns)) // http.ErrServerClosed
+		_ = s.http.Serve(conns) // http.ErrServerClosed
 	}()
 	return s
 }

@@ -14,7 +14,7 @@ func (n *Node) startConsole() error {
 	if err != nil {
 		return fmt.Errorf("http address %s: %w", n.opts.HTTP, err)
 	}
-	n.console = console.Serve(ln, httpBackend{n}, n.metrics)
+	n.console = console.Serve(ln, console.Options{Backend: httpBackend{n}, Metrics: n.metrics, Pprof: !n.opts.NoPprof})
 	return nil
 }
 
