@@ -26,6 +26,25 @@ type Commands struct {
 
 	// says why the caller may not run a command; nil: he may run all. Who asks does not run it
 	Forbids func(command [][]byte, asks bool) string
+
+	// BuiltinName translates a command name for rename-command, and returns nil for a name that was taken away.
+	// If it is nil, no command is renamed.
+	BuiltinName func(name []byte) []byte
+}
+
+// builtin returns the command under its built-in name, or nil if rename-command has taken its name away.
+func (c *Commands) builtin(command [][]byte) [][]byte {
+	if c.BuiltinName == nil {
+		return command
+	}
+	switch name := c.BuiltinName(command[0]); {
+	case name == nil:
+		return nil
+	case bytes.Equal(name, command[0]):
+		return command
+	default:
+		return append([][]byte{name}, command[1:]...)
+	}
 }
 
 // Redis's words for what it does not run for a script.
@@ -91,6 +110,9 @@ func rightArity(arity, n int) bool { return n == arity || arity < 0 && n >= -ari
 
 // Call runs a command for the script.
 func (c *Commands) Call(command [][]byte) types.Reply {
+	if command = c.builtin(command); command == nil {
+		return refuse(errUnknown)
+	}
 	var few [32]byte
 	name := lower(few[:0], command[0])
 	if k, ok := keyless[string(name)]; ok {
@@ -136,10 +158,16 @@ func (c *Commands) forbids(command [][]byte, asks bool) string {
 }
 
 // Allows reports whether the caller may run a command.
-func (c *Commands) Allows(command [][]byte) bool { return c.forbids(command, true) == "" }
+func (c *Commands) Allows(command [][]byte) bool {
+	command = c.builtin(command)
+	return command != nil && c.forbids(command, true) == ""
+}
 
 // Knows reports whether there is such a command.
 func (c *Commands) Knows(command [][]byte) bool {
+	if command = c.builtin(command); command == nil {
+		return false
+	}
 	name := lower(nil, command[0])
 	_, simple := keyless[string(name)]
 	return simple || forbidden[string(name)] || commandNamed(name, command) != nil
@@ -235,6 +263,9 @@ func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply
 
 // KeyOf is the first key that a command is on, nil when there is none or the command is not taken.
 func (c *Commands) KeyOf(command [][]byte) []byte {
+	if command = c.builtin(command); command == nil {
+		return nil
+	}
 	name := lower(nil, command[0])
 	cmd := commandNamed(name, command)
 	if cmd == nil || forbidden[string(name)] || !rightArity(cmd.Arity, len(command)) {

@@ -20,6 +20,8 @@ type Evaluator struct {
 	// says why a script that a user with rules calls may not run a command
 	Forbids func(user string, command [][]byte, asks bool) string
 
+	BuiltinName func(name []byte) []byte // see Commands
+
 	Machine *Machine                                         // nil: the first run makes one
 	Wrote   func(code types.Code, key []byte, args [][]byte) // see Commands
 	// by Stop or its limits was the last run, so that nothing that it wrote stays
@@ -145,7 +147,7 @@ func (e *Evaluator) run(
 	e.runs++
 	e.commands = Commands{
 		Keys: s, Now: s.Now(), ReadOnly: readOnly || flags&NoWrites != 0, Full: full && flags&AllowOOM == 0,
-		Wrote: e.Wrote, Args: r.Args,
+		Wrote: e.Wrote, Args: r.Args, BuiltinName: e.BuiltinName,
 	}
 	if user != "" && e.Forbids != nil {
 		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }

@@ -45,11 +45,13 @@ func lcs(s *Space, args [][]byte) Reply {
 // maxTable bounds the cells of LCS. Each takes 4 bytes, and some nanoseconds, in which the node does nothing else.
 const maxTable = maxString / 4
 
+const errLCSTooLarge = "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len"
+
 // lcsOf is what LCS answers of two strings, with its options.
 func lcsOf(a, b []byte, options [][]byte) Reply {
 	o, errText := readLCS(options)
 	if errText == "" && (len(a)+1)*(len(b)+1) > maxTable {
-		errText = "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len"
+		errText = errLCSTooLarge
 	}
 	if errText != "" {
 		return Reply{Form: Error, Err: errText}

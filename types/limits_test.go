@@ -18,6 +18,7 @@ func callOf(line string) (call [][]byte) {
 func TestOversizedRepliesAreRefusedBeforeAllocating(t *testing.T) {
 	big := strings.Repeat("x", 1<<20)
 	times := func(n int, words string) string { return strings.Repeat(" "+words, n) }
+	sameStream := times(300, "{k}stream") + times(300, "0")
 	for _, large := range []bool{false, true} {
 		s := newStore(t)
 		s.large = large
@@ -31,26 +32,26 @@ func TestOversizedRepliesAreRefusedBeforeAllocating(t *testing.T) {
 		s.together(func(space *Space) { space.Do(Named("xgroup|create"), []byte("{k}stream"), callOf("g 0")) })
 		s.across("xreadgroup group g me streams {k}stream >")
 		for line, want := range map[string]string{
-			"srandmember {k}set -1000000000":                                            ErrReplyTooLarge,
-			"srandmember {k}set -9223372036854775807":                                   ErrReplyTooLarge,
-			"srandmember {k}set -40000000":                                              ErrReplyTooLarge,
-			"srandmember {k}bigset -1000":                                               ErrReplyTooLarge,
-			"zrandmember {k}zset -1000000000":                                           ErrReplyTooLarge,
-			"zrandmember {k}zset -30000000 withscores":                                  ErrReplyTooLarge,
-			"hrandfield {k}hash -1000000000":                                            ErrReplyTooLarge,
-			"hrandfield {k}hash -300 withvalues":                                        ErrReplyTooLarge,
-			"hmget {k}hash" + times(300, "f"):                                           ErrReplyTooLarge,
-			"xclaim {k}stream g me 0" + times(300, "1-1"):                               ErrReplyTooLarge,
-			"xread streams" + times(300, "{k}stream") + times(300, "0"):                 ErrReplyTooLarge,
-			"xreadgroup group g me streams" + times(300, "{k}stream") + times(300, "0"): ErrReplyTooLarge,
-			"sort {k}list get {k}*":                                                     ErrReplyTooLarge,
-			"sort {k}list get {k}* store {k}to":                                         errSortTooLarge,
-			"sort {k}list" + times(3000, "get #"):                                       errSortTooLarge,
-			"sort {k}list by {k}*" + big[:100_000]:                                      errSortTooLarge,
-			"setrange {k}new 4000000000 x":                                              errTooLong,
-			"setbit {k}new 4000000000 1":                                                errBitOffset,
-			"bitfield {k}new set u8 #4000000000 1":                                      errBitOffset,
-			"lcs {k}1 {k}1":                                                             "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len",
+			"srandmember {k}set -1000000000":              ErrReplyTooLarge,
+			"srandmember {k}set -9223372036854775807":     ErrReplyTooLarge,
+			"srandmember {k}set -40000000":                ErrReplyTooLarge,
+			"srandmember {k}bigset -1000":                 ErrReplyTooLarge,
+			"zrandmember {k}zset -1000000000":             ErrReplyTooLarge,
+			"zrandmember {k}zset -30000000 withscores":    ErrReplyTooLarge,
+			"hrandfield {k}hash -1000000000":              ErrReplyTooLarge,
+			"hrandfield {k}hash -300 withvalues":          ErrReplyTooLarge,
+			"hmget {k}hash" + times(300, "f"):             ErrReplyTooLarge,
+			"xclaim {k}stream g me 0" + times(300, "1-1"): ErrReplyTooLarge,
+			"xread streams" + sameStream:                  ErrReplyTooLarge,
+			"xreadgroup group g me streams" + sameStream:  ErrReplyTooLarge,
+			"sort {k}list get {k}*":                       ErrReplyTooLarge,
+			"sort {k}list get {k}* store {k}to":           errSortTooLarge,
+			"sort {k}list" + times(3000, "get #"):         errSortTooLarge,
+			"sort {k}list by {k}*" + big[:100_000]:        errSortTooLarge,
+			"setrange {k}new 4000000000 x":                errTooLong,
+			"setbit {k}new 4000000000 1":                  errBitOffset,
+			"bitfield {k}new set u8 #4000000000 1":        errBitOffset,
+			"lcs {k}1 {k}1":                               errLCSTooLarge,
 		} {
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
