@@ -1,7 +1,9 @@
 package files
 
 import (
+	"crypto/rand"
 	"errors"
+	"io"
 	"strings"
 	"sync"
 	"syscall"
@@ -46,7 +48,9 @@ func (x *ballast) take() {
 		if err != nil {
 			return
 		}
-		err = f.Preallocate(0, BallastBytes)
+		if err = f.Preallocate(0, BallastBytes); noFallocate(err) {
+			_, err = io.CopyN(f, rand.Reader, BallastBytes) // random, so that a compressing file system stores it all
+		}
 		if cerr := f.Close(); err != nil || cerr != nil {
 			_ = x.fs.Remove(x.path(x.left))
 			return

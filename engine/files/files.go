@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
+	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -93,6 +94,20 @@ func (f *checkedFile) Write(b []byte) (n int, err error) {
 		return err
 	})
 	return n, err
+}
+
+// Preallocate implements vfs.File. On a file system without fallocate, such as NFSv3, it reserves nothing and succeeds:
+// the log then relies on the free space it checks for, and a write that finds no space fails with ENOSPC.
+func (f *checkedFile) Preallocate(offset, length int64) error {
+	if err := f.File.Preallocate(offset, length); !noFallocate(err) {
+		return err
+	}
+	return nil
+}
+
+// noFallocate reports whether Preallocate failed because the file system does not support it. Some answer EINVAL.
+func noFallocate(err error) bool {
+	return errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EINVAL)
 }
 
 // Sync implements vfs.File.

@@ -10,13 +10,15 @@ import (
 
 const memtableBytes = 1 << 20 // nothing is ever written to it: tables are taken in whole
 
+// pebbleFormat is the format of Pebble's files in every release so far. Pebble irreversibly upgrades a directory to the
+// version it is opened with, so raising this locks out earlier releases and needs a new data directory format.
+const pebbleFormat = pebble.FormatValueSeparation
+
 func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 	o := &pebble.Options{
-		FS:   x.fs,
-		Lock: x.lock,
-		// The newest format writes columnar tables. The older writer keeps channels in a global pool, which a
-		// testing/synctest bubble must not share with another.
-		FormatMajorVersion:    pebble.FormatNewest,
+		FS:                    x.fs,
+		Lock:                  x.lock,
+		FormatMajorVersion:    pebbleFormat,
 		MemTableSize:          memtableBytes,
 		DisableWAL:            true,
 		CacheSize:             cacheBytes,

@@ -62,7 +62,18 @@ func (x *Store) Open(cacheBytes int64, openTables int) error {
 	if err := files.Empty(x.fs, x.spill); err != nil {
 		return err
 	}
+	return x.open(x.options(cacheBytes, openTables))
+}
+
+// OpenReadOnly is Open without any change to the directory. If Pebble never created a database there, the error wraps
+// pebble.ErrDBDoesNotExist.
+func (x *Store) OpenReadOnly(cacheBytes int64, openTables int) error {
 	o := x.options(cacheBytes, openTables)
+	o.ReadOnly = true
+	return x.open(o)
+}
+
+func (x *Store) open(o *pebble.Options) error {
 	o.EnsureDefaults()
 	db, err := pebble.Open(x.dir, o)
 	if err != nil {
