@@ -13,11 +13,11 @@ import (
 
 // identity is who this node is, for as long as its folder exists: no folder, no identity.
 type identity struct {
-	Node  ring.NodeID
-	Name  string
-	Seeds []string // peer addresses to try
+	Node  ring.NodeID `json:"Node"`
+	Name  string      `json:"Name"`
+	Seeds []string    `json:"Seeds"` // peer addresses to try
 
-	Replaces bool `json:",omitempty"` // it was taken in in the place of a member that was gone
+	Replaces bool `json:"Replaces,omitempty"` // it was taken in in the place of a member that was gone
 
 	acceptor ring.AcceptorState
 }
