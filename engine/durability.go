@@ -41,3 +41,27 @@ func (s *journal) noteOwn(r *replica, dots []causal.Dot) {
 		s.tick.own = s.tick.own || d.Actor == r.Life
 	}
 }
+
+// SetDurability changes the durability of a running store, from the current tick on. After an error the old one stays
+// in force. The run file must say that fsyncs are deferred whenever an acknowledged write may not be on the disk, or a
+// power cut would lose that write unnoticed.
+func (s *Store) SetDurability(d Durability) error {
+	if err := s.writable(); err != nil || d == s.opt.Durability {
+		return err
+	}
+	if d == Always || d == One {
+		if err := s.Sync(); err != nil {
+			return err
+		}
+	}
+	if d != Always && !s.run.deferred {
+		next := s.run
+		next.deferred = true
+		if err := writeRun(s.fs, s.opt.Dir, next); err != nil {
+			return err
+		}
+		s.run = next
+	}
+	s.opt.Durability = d
+	return nil
+}

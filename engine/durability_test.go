@@ -65,3 +65,34 @@ func TestDurabilitiesByName(t *testing.T) {
 		t.Error("a durability of no meaning is taken")
 	}
 }
+
+// After a change of durability, a power cut either keeps every acknowledged write or is reported by the next Open.
+func TestSetDurability(t *testing.T) {
+	for _, c := range []struct {
+		from, to       Durability
+		keepsLastWrite bool
+	}{{Always, EverySec, false}, {Always, No, false}, {EverySec, Always, true}, {No, One, true}} {
+		fs := vfs.NewCrashableMem()
+		o := testOptions(fs, 1, c.from)
+		s := mustOpen(t, o)
+		must(t, s.Create(0))
+		set(t, s, 0, "before", "v", 0)
+		must(t, s.EndTick())
+		must(t, s.SetDurability(c.to))
+		set(t, s, 0, "after", "v", 0)
+		must(t, s.EndTick())
+		position := s.LogPosition()
+		o.FS, o.MachineBoot = fs.CrashClone(vfs.CrashCloneCfg{}), "boot-2"
+		must(t, s.Close())
+
+		s = mustOpen(t, o)
+		kept := get(t, s, 0, "after", 0) == "v"
+		if get(t, s, 0, "before", 0) != "v" || kept != c.keepsLastWrite || !kept && !s.TailMayBeLost() {
+			t.Errorf("%v to %v: last write kept: %v, loss reported: %v", c.from, c.to, kept, s.TailMayBeLost())
+		}
+		if got := s.LogPosition(); got < position == kept {
+			t.Errorf("%v to %v: the log position went from %d to %d", c.from, c.to, position, got)
+		}
+		must(t, s.Close())
+	}
+}

@@ -127,3 +127,7 @@ func (s *journal) noteDots(r *replica, p ring.Partition, dots []causal.Dot, at i
 		}
 	}
 }
+
+// LogPosition is the sequence number of the last record written to the log. It never decreases over a restart, unless
+// the data directory has lost records.
+func (s *journal) LogPosition() uint64 { return s.wal.Seq() }
