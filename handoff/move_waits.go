@@ -9,9 +9,9 @@ import (
 
 // Wait is why a partition does not have the owners yet that it is to have, as one node sees it.
 type Wait struct {
-	Partition ring.Partition
-	Why       Why
-	For       ring.NodeID // whom it waits for; 0: nobody in particular
+	Partition ring.Partition `json:"Partition"`
+	Why       Why            `json:"Why"`
+	For       ring.NodeID    `json:"For"` // whom it waits for; 0: nobody in particular
 }
 
 // Why is a reason to wait.

@@ -16,6 +16,7 @@ func (n *Node) makeSettings() {
 	s := resp.NewSettings()
 	s.SetPassword(n.opts.Password)
 	s.OutOfMemory = n.evictor.outOfMemory
+	s.Copies.Store(int64(n.opts.W))
 	s.MaxMemory.Store(n.opts.MaxMemory)
 	if p := resp.PolicyNamed(n.opts.MemoryPolicy); p != nil {
 		s.MemoryPolicy.Store(p)
@@ -25,6 +26,14 @@ func (n *Node) makeSettings() {
 
 // makeServer makes the front door, to which peers may have messages before it opens.
 func (n *Node) makeServer() error {
+	var renames []resp.Rename
+	for _, r := range n.opts.Renames {
+		renames = append(renames, resp.Rename{From: r[0], To: r[1]})
+	}
+	commands, err := resp.Commands().Renamed(renames)
+	if err != nil {
+		return err
+	}
 	n.server = resp.NewServer(resp.Options{
 		Backend:     backend{n},
 		Relay:       &n.relay,
@@ -33,7 +42,7 @@ func (n *Node) makeServer() error {
 		Users:       n.catalog.users,
 		ACLFile:     n.opts.ACLFile,
 		ScriptPeers: &n.catalog,
-		Commands:    resp.Commands(),
+		Commands:    commands,
 		Settings:    n.settings,
 		Log:         n.log,
 		Loop:        n.loop,

@@ -1,85 +1,138 @@
 package resp
 
 import (
-	"shoal/types"
+	"errors"
+	"slices"
 	"strings"
+
+	"shoal/types"
 )
 
 func configCommands() []*Command {
 	const admin = FlagAdmin | FlagNoscript | FlagLoading | FlagStale
 	return []*Command{
-		{Name: "get", Arity: -3, Flags: admin, Run: runConfigGet},
-		{Name: "set", Arity: -4, Flags: admin, Run: runConfigSet},
+		{Name: "get", Arity: -3, Flags: admin, Run: func(c *Conn, args [][]byte, w *Writer) {
+			writeParameters(w, GetConfig(c.srv, asStrings(args[2:])))
+		}},
+		{Name: "set", Arity: -4, Flags: admin, Run: func(c *Conn, args [][]byte, w *Writer) {
+			writeOutcome(w, SetConfig(c.srv, asStrings(args[2:])))
+		}},
 		{Name: "resetstat", Arity: 2, Flags: admin, Run: func(c *Conn, _ [][]byte, w *Writer) {
 			c.Server().ResetStats()
 			w.OK()
 		}},
-		{Name: "rewrite", Arity: 2, Flags: admin, Run: runConfigRewrite},
+		{Name: "rewrite", Arity: 2, Flags: admin, Run: func(c *Conn, _ [][]byte, w *Writer) {
+			writeOutcome(w, RewriteConfig(c.srv))
+		}},
 	}
 }
 
-// runConfigGet answers every parameter that one of the patterns names, each once.
-func runConfigGet(c *Conn, args [][]byte, w *Writer) {
-	all := parameters(c.srv)
-	var found []parameter
-	for _, p := range all {
-		for _, pattern := range args[2:] {
-			if types.MatchFold(pattern, p.name) {
-				found = append(found, p)
-				break
-			}
-		}
+func asStrings(args [][]byte) []string {
+	words := make([]string, len(args))
+	for i, a := range args {
+		words[i] = string(a)
 	}
+	return words
+}
+
+func writeParameters(w *Writer, found []InfoField) {
 	w.Map(len(found))
 	for _, p := range found {
-		w.BulkString(p.name)
-		w.BulkString(p.value)
+		w.BulkString(p.Name)
+		w.BulkString(p.Value)
 	}
 }
 
-// runConfigSet changes all of the given parameters or none.
-func runConfigSet(c *Conn, args [][]byte, w *Writer) {
-	pairs := args[2:]
-	if len(pairs)%2 != 0 {
-		w.Error(errSyntax)
+func writeOutcome(w *Writer, err error) {
+	if err != nil {
+		w.Error("ERR " + err.Error())
 		return
 	}
-	all := parameters(c.srv)
-	var changes []func()
-	for i := 0; i < len(pairs); i += 2 {
-		name := strings.ToLower(string(clip(pairs[i], maxErrorArg)))
-		p, ok := all.find(name)
+	w.OK()
+}
+
+// GetConfig is CONFIG GET: it returns every parameter that one of the patterns matches, each once.
+func GetConfig(s *Server, patterns []string) (found []InfoField) {
+	for _, p := range parameters(s) {
+		if slices.ContainsFunc(patterns, func(x string) bool { return types.MatchFold([]byte(x), p.name) }) {
+			found = append(found, InfoField{p.name, p.value})
+		}
+	}
+	return found
+}
+
+// SetConfig is CONFIG SET: it changes all of the given parameters or none. The error is Redis's, without its prefix.
+func SetConfig(s *Server, pairs []string) error {
+	if len(pairs)%2 != 0 {
+		return errors.New(strings.TrimPrefix(errSyntax, "ERR "))
+	}
+	s.changed.Lock()
+	defer s.changed.Unlock()
+	before := parameters(s)
+	var (
+		names   []string
+		ofNode  []nodeChange
+		changes []func()
+	)
+	for pair := range slices.Chunk(pairs, 2) {
+		name, value := strings.ToLower(string(clip([]byte(pair[0]), maxErrorArg))), pair[1]
+		p, ok := before.find(name)
 		if !ok {
-			w.Error("ERR Unknown option or number of arguments for CONFIG SET - '" + name + "'")
-			return
+			return configError("Unknown option or number of arguments for CONFIG SET - '" + name + "'")
 		}
-		if repeated(pairs[:i], name) {
-			w.Error(errConfig(name, "duplicate parameter"))
-			return
+		if slices.Contains(names, name) {
+			return errConfig(name, "duplicate parameter")
 		}
-		change, reason := p.change(c.Settings(), string(pairs[i+1]))
+		names = append(names, name)
+		if owned := s.Settings().nodeParameter(name); owned != nil {
+			apply, err := owned.Parse(value)
+			if err != nil {
+				return errConfig(name, err.Error())
+			}
+			ofNode = append(ofNode, nodeChange{owned, p.value, apply})
+			continue
+		}
+		change, reason := p.change(s.Settings(), value)
 		if reason != "" {
-			w.Error(errConfig(name, reason))
-			return
+			return errConfig(name, reason)
 		}
 		changes = append(changes, change)
+	}
+	if err := applyAll(ofNode); err != nil { // first, because only these can fail
+		return err
 	}
 	for _, change := range changes {
 		change()
 	}
-	c.srv.changed.note(all, parameters(c.srv))
-	w.OK()
+	s.changed.note(s.Settings(), before, parameters(s))
+	return nil
 }
 
-func errConfig(name, reason string) string {
-	return "ERR CONFIG SET failed (possibly related to argument '" + name + "') - " + reason
+// nodeChange is a checked new value of a parameter that the node owns.
+type nodeChange struct {
+	*Parameter
+	old   string
+	apply func() error
 }
 
-func repeated(pairs [][]byte, name string) bool {
-	for i := 0; i < len(pairs); i += 2 {
-		if types.Is(pairs[i], name) {
-			return true
+// applyAll applies the changes in order. If one fails, it restores the values of those before it.
+func applyAll(changes []nodeChange) error {
+	for i, c := range changes {
+		err := c.apply()
+		if err == nil {
+			continue
 		}
+		reason := err.Error()
+		for _, done := range changes[:i] {
+			if restore, err := done.Parse(done.old); err != nil || restore() != nil {
+				reason += "; " + done.Name + " keeps its new value"
+			}
+		}
+		return errConfig(c.Name, reason)
 	}
-	return false
+	return nil
+}
+
+func errConfig(name, reason string) error {
+	return errors.New("CONFIG SET failed (possibly related to argument '" + name + "') - " + reason)
 }

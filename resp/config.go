@@ -17,6 +17,22 @@ type parameter struct {
 	set         setter
 }
 
+// Parameter is a parameter of CONFIG SET that the node owns, such as r or appendfsync.
+type Parameter struct {
+	Name string
+	Get  func() string
+	// Parse checks a value and returns the function that puts it into force. If that fails, the old value stays.
+	Parse func(value string) (apply func() error, err error)
+}
+
+// nodeParameter finds a parameter that the node owns, or returns nil.
+func (s *Settings) nodeParameter(name string) *Parameter {
+	if i := slices.IndexFunc(s.NodeParameters, func(p Parameter) bool { return p.Name == name }); i >= 0 {
+		return &s.NodeParameters[i]
+	}
+	return nil
+}
+
 // setter checks a new value and returns how to put it into force, or the reason why not in Redis's words.
 type setter func(s *Settings, value string) (change func(), reason string)
 
@@ -56,6 +72,10 @@ func parameters(srv *Server) parameterList {
 		} else if list[i].set == nil {
 			list[i].value = f.Value
 		}
+	}
+	for _, p := range srv.Settings().NodeParameters {
+		list = slices.DeleteFunc(list, func(x parameter) bool { return x.name == p.Name })
+		list = append(list, parameter{name: p.Name, value: p.Get()})
 	}
 	slices.SortFunc(list, func(a, b parameter) int { return strings.Compare(a.name, b.name) })
 	return list

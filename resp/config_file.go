@@ -6,51 +6,56 @@ import (
 	"sync"
 )
 
-// changed are the parameters that CONFIG SET has changed since the node's start: what CONFIG REWRITE writes down.
+// changed lists the parameters that CONFIG SET has changed since the node started, which CONFIG REWRITE writes to the
+// file. Its lock is held during each CONFIG SET and CONFIG REWRITE.
 type changed struct {
 	sync.Mutex
 	names []string
 }
 
 // note compares all parameters before and after a CONFIG SET, since some are two names for one value.
-func (c *changed) note(before, after parameterList) {
-	c.Lock()
-	defer c.Unlock()
+func (c *changed) note(s *Settings, before, after parameterList) {
 	for _, p := range after {
-		if was, _ := before.find(p.name); p.set != nil && was.value != p.value && !slices.Contains(c.names, p.name) {
+		was, _ := before.find(p.name)
+		settable := p.set != nil || s.nodeParameter(p.name) != nil
+		if settable && was.value != p.value && !slices.Contains(c.names, p.name) {
 			c.names = append(c.names, p.name)
 		}
 	}
 }
 
-func runConfigRewrite(c *Conn, _ [][]byte, w *Writer) {
-	if c.srv.opts.Rewrite == nil {
-		w.Error("ERR The server is running without a config file")
-		return
+// RewriteConfig is CONFIG REWRITE. The error is Redis's, without its prefix.
+func RewriteConfig(s *Server) error {
+	if s.opts.Rewrite == nil {
+		return configError("The server is running without a config file")
 	}
-	c.srv.changed.Lock()
-	defer c.srv.changed.Unlock()
+	s.changed.Lock()
+	defer s.changed.Unlock()
 	var values []InfoField // a name may stand there several times; one without a value is to go
-	for _, p := range parameters(c.srv) {
-		if slices.Contains(c.srv.changed.names, p.name) {
+	for _, p := range parameters(s) {
+		if slices.Contains(s.changed.names, p.name) {
 			values = append(values, InfoField{p.name, p.value})
 		}
 	}
-	if c.srv.opts.ACLFile == nil {
-		lines := c.srv.opts.Users.lines(true)
+	if s.opts.ACLFile == nil {
+		lines := s.opts.Users.lines(true)
 		for _, line := range lines {
 			values = append(values, InfoField{"user", line})
 		}
-		if len(lines) == 0 && c.srv.opts.Users.touched() {
+		if len(lines) == 0 && s.opts.Users.touched() {
 			values = append(values, InfoField{Name: "user"})
 		}
 	}
-	if err := c.srv.opts.Rewrite(values); err != nil {
-		w.Error("ERR Rewriting config file: " + err.Error())
-		return
+	if err := s.opts.Rewrite(values); err != nil {
+		return configError("Rewriting config file: " + err.Error())
 	}
-	w.OK()
+	return nil
 }
+
+// configError is an error in Redis's words, which begin with a capital letter.
+type configError string
+
+func (e configError) Error() string { return string(e) }
 
 // Changeable lists what CONFIG SET changes, with the values that a new server has.
 func Changeable() (list []InfoField) {

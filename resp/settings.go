@@ -58,6 +58,12 @@ type Settings struct {
 	// starts.
 	FitClients func(clients int64) int64
 
+	// Copies is W: how many copies a write has when it is acknowledged. WAIT reports it.
+	Copies atomic.Int64
+
+	// NodeParameters are the parameters of CONFIG SET that the node owns. They are set before the server starts.
+	NodeParameters []Parameter
+
 	packing packing
 
 	password atomic.Pointer[string]

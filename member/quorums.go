@@ -1,0 +1,12 @@
+package member
+
+import (
+	"shoal/antientropy"
+	"shoal/coord"
+)
+
+// SetQuorums changes R and W of a running member.
+func (m *Member) SetQuorums(r, w int) {
+	coord.SetQuorums(m.Coord, r, w)
+	antientropy.NoteQuorums(m.Puller, r, w)
+}

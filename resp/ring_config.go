@@ -1,0 +1,111 @@
+package resp
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// ClusterConfig is a Backend that can run CONFIG on the other nodes.
+type ClusterConfig interface {
+	// ConfigOnPeers has every other member call RunConfig, and returns one result for each.
+	ConfigOnPeers(args []string) []ConfigResult
+}
+
+// ConfigResult is one node's answer to a CONFIG command.
+type ConfigResult struct {
+	Node   string
+	Values []InfoField // of GET
+	Err    error       // why the node did not confirm
+}
+
+// RunConfig runs CONFIG GET, SET or REWRITE for RING CONFIG; args begins with the subcommand. It neither shows nor
+// changes the password, which would cross the network between nodes in plain text.
+func RunConfig(s *Server, args []string) ([]InfoField, error) {
+	if len(args) == 0 {
+		return nil, errRingConfig
+	}
+	if !s.Commands().keepsNames("config") {
+		return nil, errConfigHidden
+	}
+	switch verb, args := strings.ToLower(args[0]), args[1:]; {
+	case verb == "get" && len(args) > 0:
+		return slices.DeleteFunc(GetConfig(s, args), func(f InfoField) bool { return f.Name == "requirepass" }), nil
+	case verb == "set" && len(args) > 1:
+		for pair := range slices.Chunk(args, 2) {
+			if strings.EqualFold(pair[0], "requirepass") {
+				return nil, errors.New("RING CONFIG does not set requirepass: use ACL SETUSER default, " +
+					"which changes the password on all nodes")
+			}
+		}
+		return nil, SetConfig(s, args)
+	case verb == "rewrite" && len(args) == 0:
+		return nil, RewriteConfig(s)
+	}
+	return nil, errRingConfig
+}
+
+var (
+	errRingConfig   = errors.New("RING CONFIG takes GET PATTERN ..., SET NAME VALUE ... or REWRITE")
+	errConfigHidden = errors.New("rename-command hides CONFIG on this node, so RING CONFIG is off, too")
+)
+
+// runRingConfig runs a CONFIG command on all nodes. The user needs the right to run that CONFIG command, too.
+func runRingConfig(c *Conn, args [][]byte, w *Writer) {
+	if !c.srv.Commands().keepsNames("config") {
+		writeOutcome(w, errConfigHidden)
+		return
+	}
+	plain := append([][]byte{[]byte("config")}, args[2:]...)
+	if cmd := c.srv.Commands().called(plain); cmd == nil {
+		writeOutcome(w, errRingConfig)
+		return
+	} else if u := c.limits(); u != nil {
+		if why := c.forbids(u, cmd, plain); why != "" {
+			w.Error(why)
+			return
+		}
+	}
+	words := asStrings(args[2:])
+	verb := strings.ToLower(words[0])
+	values, err := RunConfig(c.srv, words)
+	if err != nil && (verb != "rewrite" || errors.Is(err, errRingConfig)) { // the other nodes would refuse it, too
+		writeOutcome(w, err)
+		return
+	}
+	self, _ := c.Backend().Ring().Member(c.Backend().Self())
+	results := []ConfigResult{{Node: self.Name, Values: values, Err: err}}
+	if peers, ok := c.Backend().(ClusterConfig); ok {
+		results = append(results, peers.ConfigOnPeers(words)...)
+	}
+	slices.SortFunc(results, func(a, b ConfigResult) int { return strings.Compare(a.Node, b.Node) })
+	if verb != "get" {
+		writeOutcome(w, unconfirmed(results))
+		return
+	}
+	w.Map(len(results))
+	for _, r := range results {
+		w.BulkString(r.Node)
+		if r.Err != nil {
+			w.BulkString(r.Err.Error())
+		} else {
+			writeParameters(w, r.Values)
+		}
+	}
+}
+
+// unconfirmed names the nodes that did not confirm a change. It is nil when all did.
+func unconfirmed(results []ConfigResult) error {
+	var failed []string
+	for _, r := range results {
+		if r.Err != nil {
+			failed = append(failed, fmt.Sprintf("%s (%v)", r.Node, r.Err))
+		}
+	}
+	if failed == nil {
+		return nil
+	}
+	return fmt.Errorf("%d of %d nodes confirmed; repeat the command once these can: %s",
+		len(results)-len(failed), len(results), strings.Join(failed, ", "))
+}
