@@ -61,7 +61,7 @@ check_deb() {
 	cp "${deb[0]}" "$root/shoal.deb"
 	inside() { chroot "$root" env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin "$@"; }
 	inside dpkg -i /shoal.deb >"$dir/dpkg.log" 2>&1 || die "dpkg -i: $(<"$dir/dpkg.log")"
-	[[ $(inside shoal --version) == "shoal ${VERSION#v}" ]] || die "the version is $(inside shoal --version)"
+	[[ $(inside shoal --version) == "shoal $(dpkg-deb -f "${deb[0]}" Version)" ]] || die "the deb's version is not the program's: $(inside shoal --version)"
 	[[ $(inside stat -c %U:%a /etc/shoal/shoal.conf) == shoal:640 ]] || die "another user's, or another mode: $(inside ls -l /etc/shoal)"
 	inside bash -c 'set -e; for f in /usr/share/man/man1/shoal-serve.1.gz /usr/lib/systemd/system/shoal.service /usr/share/bash-completion/completions/shoal; do test -s $f; done'
 	mount -t proc proc "$root/proc"
@@ -114,9 +114,10 @@ check_chart() {
 
 		auth.enabled=false persistence.enabled=false pdb.create=false
 		auth.existingSecret=mine replicaCount=5 serviceAccount.create=false service.annotations.a=b image.registry=r.example image.tag=1
-		metrics.serviceMonitor.enabled=true persistence.storageClass=- podLabels.a=b podAnnotations.a=b resources.limits.memory=1Gi
+		metrics.serviceMonitor.enabled=true metrics.prometheusRule.enabled=true persistence.storageClass=- podLabels.a=b podAnnotations.a=b resources.limits.memory=1Gi
 		tls.enabled=true tls.existingSecret=mine tls.authClients=false tls.cluster=optional auth.enabled=false
-		commonConfiguration=maxmemory=1gb priorityClassName=x nodeSelector.a=b image.digest=sha256:0 image.pullSecrets[0].name=x
+		commonConfiguration=maxmemory=1gb priorityClassName=x nodeSelector.a=b image.digest=sha256:0 image.pullSecrets[0].name=x image.pullSecrets[1]=y
+		auth.password=12345678 auth.clusterSecretAccept=next podLabels.a=1 podAnnotations.a=true extraEnvVars[0].name=A extraEnvVars[0].value=1
 	E
 	say "the chart renders, and Kubernetes' types know each field"
 	bash test/deploy/pods.sh dist/build/shoal "$dir/check"
@@ -124,7 +125,6 @@ check_chart() {
 
 need redis-cli:redis-tools debootstrap:debootstrap rpm:rpm socat:socat dnsmasq:dnsmasq-base ip:iproute2 systemd-analyze:systemd
 rm -rf dist
-export VERSION=${VERSION:-0.0.0}
 bash deploy/package.sh >/dev/null
 say "made $(cd dist && ls -- *.deb *.rpm | tr '\n' ' ')"
 check_rpm

@@ -2,6 +2,7 @@ apiVersion: v2
 name: shoal
 description: A leaderless, always-writable, replicated key-value store that stock Redis clients use unchanged
 type: application
-version: 0.1.0
-appVersion: dev
+# Both follow ShoalVersion in resp/version.go: go test ./test/deploy -update
+version: 0.3.0
+appVersion: "0.3.0"
 keywords: [redis, valkey, dynamo, key-value, database]

@@ -1,6 +1,6 @@
-# Names are those of the charts for Redis and Valkey, where these have one.
+# Where the common Redis and Valkey charts have a name for a value, this chart uses it. docs/install.md has examples.
 
-# Nodes. Three are founded together; more join by themselves. Before there are fewer:
+# The number of nodes. Added nodes join by themselves. Before lowering it, remove the highest-numbered nodes:
 #   kubectl exec shoal-3 -- shoal ring leave shoal-3
 replicaCount: 3
 
@@ -10,40 +10,57 @@ image:
   tag: "" # default: the chart's appVersion
   digest: ""
   pullPolicy: IfNotPresent
-  pullSecrets: []
+  pullSecrets: [] # names of Secrets: [regcred] or [{name: regcred}]
 
+# `helm install` generates the secrets that are left empty, and `helm upgrade` keeps them. `helm template`, and so
+# Argo CD, cannot see what is installed and generates none: set existingSecret, or both password and clusterSecret.
 auth:
-  # Without a password every pod of the cluster may read and write.
+  # Without a password, every pod in the Kubernetes cluster can read and write.
   enabled: true
-  # "": one is made up, and kept through upgrades.
+  # The clients' password. Quote it: YAML reads 0123 as the number 83.
   password: ""
-  # A secret that exists, with the keys shoal-password and shoal-cluster-secret.
+  # The secret with which nodes authenticate each other.
+  clusterSecret: ""
+  # A second cluster secret that nodes accept during a rotation.
+  clusterSecretAccept: ""
+  # The name of a Secret to use instead of the three values above. Its keys are shoal-password, shoal-cluster-secret
+  # and, during a rotation, shoal-cluster-secret-accept.
   existingSecret: ""
 
 tls:
-  # Clients speak TLS, on the same port, and so do nodes with each other.
+  # Clients use TLS on the same port, and so do nodes with each other.
   enabled: false
-  # A secret of type kubernetes.io/tls with the authority's certificate, such as cert-manager makes. Names that it must be for:
-  #   *.shoal-headless.NAMESPACE.svc    nodes, as clients are told them
-  #   shoal.NAMESPACE.svc               the service
-  # "": certificates are made up, and kept through upgrades.
+  # A kubernetes.io/tls Secret that includes the CA certificate, as cert-manager issues it. It must be valid for:
+  #   *.shoal-headless.NAMESPACE.svc    the nodes, as cluster clients see them
+  #   shoal.NAMESPACE.svc               the Service
+  # If empty, `helm install` generates certificates and `helm upgrade` keeps them. `helm template` generates none.
   existingSecret: ""
   certFilename: tls.crt
   certKeyFilename: tls.key
   certCAFilename: ca.crt
-  # Clients must show a certificate of that authority. false: the password is enough.
+  # Clients must present a certificate from that CA. false: the password is enough.
   authClients: true
-  # yes, no or optional. An installation that runs without TLS goes to optional first, so that its nodes find each other on the way.
+  # TLS between nodes: yes, no or optional. To add TLS to a running release, roll out optional first.
   cluster: "yes"
 
-# Lines of redis.conf's form, for instance:
+# Lines in the format of redis.conf. A change restarts the pods one at a time. For example:
 #   commonConfiguration: |
 #     maxmemory 2gb
 #     maxmemory-policy allkeys-lru
 commonConfiguration: ""
 
-# More variables: SHOAL_... is any setting.
+# More environment variables. Every setting has one, such as SHOAL_MAXMEMORY.
 extraEnvVars: []
+
+pprof:
+  # Serve Go's profiler at /debug/pprof on the metrics port, which has no authentication.
+  enabled: false
+
+# The HTTP port opens after the node has recovered its data directory. The startup probe allows 30 minutes for that.
+startupProbe: {periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 360}
+livenessProbe: {periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+# A pod is ready once its replicas are in sync, so that the next pod may be stopped.
+readinessProbe: {periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 3}
 
 persistence:
   enabled: true
@@ -62,10 +79,17 @@ metrics:
     enabled: false # needs the Prometheus operator
     interval: 30s
     labels: {}
+  prometheusRule:
+    enabled: false # needs the Prometheus operator
+    labels: {}
+    # Names of alerts to leave out.
+    disabled: []
+    # Label matchers for this release's metrics, such as job="mine". Default: those that the ServiceMonitor produces.
+    selector: ""
 
 pdb:
   create: true
-  # A key has three copies, of which two must answer.
+  # A key has three replicas, of which two must answer.
   maxUnavailable: 1
 
 serviceAccount:
@@ -76,7 +100,7 @@ serviceAccount:
 resources: {}
 nodeSelector: {}
 tolerations: []
-# Default: pods prefer machines of their own.
+# Default: pods prefer separate Kubernetes nodes.
 affinity: {}
 topologySpreadConstraints: []
 priorityClassName: ""

@@ -18,6 +18,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/dynamic/fake"
 	"k8s.io/client-go/kubernetes/scheme"
 )
 
@@ -72,7 +74,7 @@ func chart(path string, set []string) (manifests []string, all []runtime.Object,
 	return manifests, all, nil
 }
 
-// render is what `helm template shoal CHART --set ...` prints, one text for each object.
+// render is what `helm install shoal CHART --set ...` sends to an empty cluster, one text for each object.
 func render(path string, set []string) (manifests []string, err error) {
 	chart, err := loader.Load(path)
 	if err != nil {
@@ -89,7 +91,7 @@ func render(path string, set []string) (manifests []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	rendered, err := engine.Render(chart, all)
+	rendered, err := engine.RenderWithClientProvider(chart, all, emptyCluster{})
 	for _, name := range slices.Sorted(maps.Keys(rendered)) {
 		if !strings.HasSuffix(name, ".yaml") {
 			continue
@@ -101,6 +103,14 @@ func render(path string, set []string) (manifests []string, err error) {
 		}
 	}
 	return manifests, err
+}
+
+// emptyCluster answers the chart's lookups, which are all for Secrets.
+type emptyCluster struct{}
+
+func (emptyCluster) GetClientFor(_, _ string) (dynamic.NamespaceableResourceInterface, bool, error) {
+	secrets := corev1.SchemeGroupVersion.WithResource("secrets")
+	return fake.NewSimpleDynamicClient(scheme.Scheme).Resource(secrets), true, nil
 }
 
 // write lays out what the pod finds in its file system: ConfigMaps and Secrets where they are mounted; args

@@ -11,7 +11,7 @@
 
 {{- define "shoal.selector" -}}
 app.kubernetes.io/name: {{ default .Chart.Name .Values.nameOverride }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
 {{- define "shoal.labels" -}}
@@ -29,7 +29,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- default (printf "%s-crt" (include "shoal.fullname" .)) .Values.tls.existingSecret -}}
 {{- end -}}
 
-{{/* yes and no are true and false in YAML */}}
+{{/* YAML reads an unquoted yes or no as a boolean. */}}
 {{- define "shoal.yesno" -}}
 {{- $v := toString . -}}
 {{- if eq $v "true" }}yes{{ else if eq $v "false" }}no{{ else }}{{ $v }}{{ end -}}
@@ -38,5 +38,50 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- define "shoal.image" -}}
 {{- $v := .Values.image -}}
 {{- if $v.registry }}{{ $v.registry }}/{{ end }}{{ $v.repository -}}
-{{- if $v.digest }}@{{ $v.digest }}{{ else }}:{{ default .Chart.AppVersion $v.tag }}{{ end -}}
+{{- if $v.digest }}@{{ $v.digest }}{{ else }}:{{ include "shoal.text" $v.tag | default .Chart.AppVersion }}{{ end -}}
+{{- end -}}
+
+{{/* A scalar as text. Helm reads the numbers of a values file as floats, which would print as 1.2345678e+07. */}}
+{{- define "shoal.text" -}}
+{{- if kindIs "float64" . -}}
+  {{- if or (ge . 9007199254740992.0) (le . -9007199254740992.0) -}}
+    {{- fail "a number in the values is too large for Helm to read exactly: put it in quotes" -}}
+  {{- end -}}
+  {{- toJson . -}}
+{{- else if not (kindIs "invalid" .) -}}
+  {{- toString . -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Labels or annotations, whose values Kubernetes accepts only as strings. */}}
+{{- define "shoal.textMap" -}}
+{{- $map := dict -}}
+{{- range $key, $value := . -}}
+  {{- if not (kindIs "invalid" $value) }}{{ $_ := set $map $key (include "shoal.text" $value) }}{{ end -}}
+{{- end -}}
+{{- toYaml $map -}}
+{{- end -}}
+
+{{/*
+The part of shoal.conf whose change restarts the pods. It lacks expect, which matters only while the cluster
+bootstraps, so that scaling restarts no pod.
+*/}}
+{{- define "shoal.configuration" -}}
+join {{ include "shoal.fullname" . }}-headless
+http :8080
+{{- if not .Values.auth.enabled }}
+protected-mode no
+{{- end }}
+{{- if .Values.tls.enabled }}
+port 0
+tls-port 6379
+tls-cert-file /run/certificates/{{ .Values.tls.certFilename }}
+tls-key-file /run/certificates/{{ .Values.tls.certKeyFilename }}
+tls-ca-cert-file /run/certificates/{{ .Values.tls.certCAFilename }}
+tls-auth-clients {{ include "shoal.yesno" .Values.tls.authClients }}
+tls-cluster {{ include "shoal.yesno" .Values.tls.cluster }}
+{{- end }}
+{{- with .Values.commonConfiguration }}
+{{ trim . }}
+{{- end }}
 {{- end -}}

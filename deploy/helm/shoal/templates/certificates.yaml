@@ -1,8 +1,13 @@
+{{- /* Nodes reload certificates when the files change, so the pods carry no checksum of them. */}}
 {{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
 {{- $name := include "shoal.certificates" . }}
 {{- $service := include "shoal.fullname" . }}
 {{- $old := (lookup "v1" "Secret" .Release.Namespace $name).data | default dict }}
 {{- $t := .Values.tls }}
+{{- if not (include "shoal.connected" .) }}
+# WARNING: without access to the cluster the chart generates no certificates, and the pods do not start without them.
+# Set tls.existingSecret.
+{{- else }}
 apiVersion: v1
 kind: Secret
 metadata:
@@ -23,4 +28,5 @@ data:
   {{ $t.certFilename }}: {{ $cert.Cert | b64enc }}
   {{ $t.certKeyFilename }}: {{ $cert.Key | b64enc }}
   {{- end }}
+{{- end }}
 {{- end }}

@@ -6,7 +6,7 @@ metadata:
   name: {{ $name }}
   labels: {{- include "shoal.labels" . | nindent 4 }}
 spec:
-  maxUnavailable: {{ .Values.pdb.maxUnavailable }}
+  maxUnavailable: {{ include "shoal.text" .Values.pdb.maxUnavailable }}
   selector:
     matchLabels: {{- include "shoal.selector" . | nindent 6 }}
 {{- end }}
@@ -18,7 +18,7 @@ metadata:
   name: {{ default $name .Values.serviceAccount.name }}
   labels: {{- include "shoal.labels" . | nindent 4 }}
   {{- with .Values.serviceAccount.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
+  annotations: {{- include "shoal.textMap" . | nindent 4 }}
   {{- end }}
 automountServiceAccountToken: false
 {{- end }}
@@ -31,7 +31,7 @@ metadata:
   labels:
     {{- include "shoal.labels" . | nindent 4 }}
     {{- with .Values.metrics.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
+    {{- include "shoal.textMap" . | nindent 4 }}
     {{- end }}
 spec:
   selector:

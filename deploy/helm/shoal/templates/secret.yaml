@@ -1,15 +1,16 @@
 {{- if not .Values.auth.existingSecret }}
-{{- $name := include "shoal.fullname" . }}
-{{- $old := (lookup "v1" "Secret" .Release.Namespace $name).data | default dict }}
+{{- $data := include "shoal.secretData" . | fromJson }}
+{{- if or (not (hasKey $data "shoal-cluster-secret")) (and .Values.auth.enabled (not (hasKey $data "shoal-password"))) }}
+# WARNING: without access to the cluster the chart generates no secrets, and the pods do not start without them.
+# Set auth.existingSecret, or both auth.password and auth.clusterSecret.
+{{- end }}
+{{- if $data }}
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ $name }}
+  name: {{ include "shoal.secret" . }}
   labels: {{- include "shoal.labels" . | nindent 4 }}
 type: Opaque
-data:
-  {{- if .Values.auth.enabled }}
-  shoal-password: {{ .Values.auth.password | b64enc | default (index $old "shoal-password") | default (randAlphaNum 32 | b64enc) | quote }}
-  {{- end }}
-  shoal-cluster-secret: {{ index $old "shoal-cluster-secret" | default (randAlphaNum 32 | b64enc) | quote }}
+data: {{- toYaml $data | nindent 2 }}
+{{- end }}
 {{- end }}

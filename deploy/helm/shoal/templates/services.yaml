@@ -6,15 +6,15 @@ metadata:
   name: {{ $name }}
   labels: {{- include "shoal.labels" . | nindent 4 }}
   {{- with .Values.service.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
+  annotations: {{- include "shoal.textMap" . | nindent 4 }}
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
   selector: {{- include "shoal.selector" . | nindent 4 }}
   ports:
-    - {name: tcp-redis, port: {{ .Values.service.port }}, targetPort: redis}
+    - {name: tcp-redis, port: {{ int .Values.service.port }}, targetPort: redis}
 ---
-# Nodes find each other here, before they are ready.
+# For peers. A node becomes ready only after it has synced with them, so unready pods must be published too.
 apiVersion: v1
 kind: Service
 metadata:

@@ -5,9 +5,11 @@ metadata:
   name: {{ $name }}
   labels: {{- include "shoal.labels" . | nindent 4 }}
 spec:
-  replicas: {{ .Values.replicaCount }}
+  replicas: {{ int .Values.replicaCount }}
   serviceName: {{ $name }}-headless
-  podManagementPolicy: Parallel # a cluster is founded when all are there
+  # Pods start together, because a node cannot become ready without its peers. Updates still replace one pod at a time
+  # and wait until it is ready.
+  podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "shoal.selector" . | nindent 6 }}
   template:
@@ -15,25 +17,31 @@ spec:
       labels:
         {{- include "shoal.selector" . | nindent 8 }}
         {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
+        {{- include "shoal.textMap" . | nindent 8 }}
         {{- end }}
-      {{- with .Values.podAnnotations }}
-      annotations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      annotations:
+        checksum/configuration: {{ include "shoal.configuration" . | sha256sum | quote }}
+        checksum/secrets: {{ include "shoal.secretData" . | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}
+        {{- include "shoal.textMap" . | nindent 8 }}
+        {{- end }}
     spec:
       serviceAccountName: {{ if .Values.serviceAccount.create }}{{ default $name .Values.serviceAccount.name }}{{ else }}{{ default "default" .Values.serviceAccount.name }}{{ end }}
       automountServiceAccountToken: false
-      enableServiceLinks: false # they would be variables SHOAL_...
-      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      enableServiceLinks: false # shoal would read the SHOAL_... variables as settings
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- with .Values.image.pullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ if kindIs "map" . }}{{ quote .name }}{{ else }}{{ quote . }}{{ end }}
+        {{- end }}
       {{- end }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
       {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
+      nodeSelector: {{- include "shoal.textMap" . | nindent 8 }}
       {{- end }}
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
@@ -55,19 +63,26 @@ spec:
         {{- end }}
       containers:
         - name: shoal
-          image: {{ include "shoal.image" . }}
+          image: {{ include "shoal.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          args: [serve, /etc/shoal/shoal.conf]
+          args: [serve, /etc/shoal/shoal.conf, --pprof={{ (.Values.pprof).enabled | default false }}]
           env:
             - name: SHOAL_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            # Under its own name a pod that has lost its volume is known for who takes the place of the old one.
+            # The stable name lets peers recognize a pod that has lost its volume as the replacement of the old member.
             - name: SHOAL_ANNOUNCE
               value: $(SHOAL_NAME).{{ $name }}-headless.{{ .Release.Namespace }}.svc:6379
             - name: SHOAL_ANNOUNCE_PEER
               value: $(SHOAL_NAME).{{ $name }}-headless.{{ .Release.Namespace }}.svc:16379
             - name: SHOAL_ZONE # empty where Kubernetes does not label pods with it
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            # A missing password or cluster secret stops the node. The second cluster secret exists only during a rotation.
+            {{- $files := dict "SHOAL_CLUSTER_SECRET_FILE" "/run/secrets/shoal-cluster-secret" "SHOAL_CLUSTER_SECRET_ACCEPT_FILE" "-/run/secrets/shoal-cluster-secret-accept" }}
+            {{- if .Values.auth.enabled }}{{ $_ := set $files "SHOAL_REQUIREPASS_FILE" "/run/secrets/shoal-password" }}{{ end }}
+            {{- range .Values.extraEnvVars }}{{ $_ := unset $files .name }}{{ end }}
+            {{- range $variable, $path := $files }}
+            - {name: {{ $variable }}, value: {{ quote $path }}}
+            {{- end }}
             {{- if .Values.tls.enabled }}
             # For shoal ring and shoal ping in the pod.
             - {name: SHOAL_TLS, value: "yes"}
@@ -76,21 +91,26 @@ spec:
             - {name: SHOAL_CERT, value: /run/certificates/{{ .Values.tls.certFilename }}}
             - {name: SHOAL_KEY, value: /run/certificates/{{ .Values.tls.certKeyFilename }}}
             {{- end }}
-            {{- with .Values.extraEnvVars }}
-            {{- toYaml . | nindent 12 }}
+            {{- range .Values.extraEnvVars }}
+            {{- $variable := deepCopy . }}
+            {{- if hasKey . "value" }}{{ $_ := set $variable "value" (include "shoal.text" .value) }}{{ end }}
+            {{- toYaml (list $variable) | nindent 12 }}
             {{- end }}
           ports:
             - {name: redis, containerPort: 6379}
             - {name: peers, containerPort: 16379}
             - {name: gossip, containerPort: 16379, protocol: UDP}
             - {name: http, containerPort: 8080}
-          livenessProbe:
-            httpGet: {path: /healthz, port: http}
-            initialDelaySeconds: 20
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /readyz, port: http}
-            periodSeconds: 5
+          {{- /* `helm upgrade --reuse-values` omits the defaults of values that the installed chart lacks. */}}
+          {{- $fallback := dict "periodSeconds" 5 "timeoutSeconds" 5 "failureThreshold" 12 }}
+          {{- $fallbacks := dict "startupProbe" (merge (dict "failureThreshold" 360) $fallback) }}
+          {{- range $probe, $path := dict "startupProbe" "/healthz" "livenessProbe" "/healthz" "readinessProbe" "/readyz" }}
+          {{ $probe }}:
+            httpGet: {path: {{ $path }}, port: http}
+            {{- range $field, $value := get $.Values $probe | default (get $fallbacks $probe) | default $fallback }}
+            {{ $field }}: {{ int $value }}
+            {{- end }}
+          {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext: {{- toYaml .Values.containerSecurityContext | nindent 12 }}
           volumeMounts:
@@ -122,13 +142,13 @@ spec:
     - metadata:
         name: data
         {{- with .Values.persistence.annotations }}
-        annotations: {{- toYaml . | nindent 10 }}
+        annotations: {{- include "shoal.textMap" . | nindent 10 }}
         {{- end }}
       spec:
         accessModes: {{- toYaml .Values.persistence.accessModes | nindent 10 }}
         {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ if eq "-" . }}""{{ else }}{{ . }}{{ end }}
+        storageClassName: {{ if eq "-" . }}""{{ else }}{{ quote . }}{{ end }}
         {{- end }}
         resources:
-          requests: {storage: {{ .Values.persistence.size }}}
+          requests: {storage: {{ include "shoal.text" .Values.persistence.size }}}
   {{- end }}

@@ -1,0 +1,120 @@
+# Alerts for a shoal cluster. They expect a scrape job called "shoal" that asks every node's --http address for /metrics:
+#
+#   scrape_configs:
+#     - job_name: shoal
+#       static_configs: [{targets: ["10.0.0.1:9121", "10.0.0.2:9121", "10.0.0.3:9121"]}]
+#   rule_files: [alerts.yml]
+#
+# docs/operations.md says what to do about each. The Helm chart's files/alerts.yml is generated from
+# deploy/prometheus/alerts.yml by `go test ./test/deploy -update`.
+groups:
+  - name: shoal
+    rules:
+      # Clients notice.
+      - alert: ShoalRefusesOperations
+        expr: sum by (kind) (rate(shoal_error_replies_by_kind_total{kind=~"NOREPLICAS|CLUSTERDOWN|UNCERTAIN|MISCONF|OOM"}[5m])) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Clients receive {{ $labels.kind }} errors"
+          description: "{{ $value | humanize }} operations a second fail: too few replicas are reachable or have free space."
+      - alert: ShoalSlow
+        expr: histogram_quantile(0.99, sum by (instance, class, le) (rate(shoal_command_duration_seconds_bucket{class=~"read|write"}[5m]))) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The p99 {{ $labels.class }} latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}"
+
+      # Data is lost.
+      - alert: ShoalPartitionsLost
+        expr: shoal_ring_partitions_lost > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $value }} partitions that lost every replica"
+          description: "These partitions started again empty, and their earlier keys are gone. Restore them from a backup."
+
+      # The cluster is less safe than it should be.
+      - alert: ShoalNodeDown
+        expr: up{job="shoal"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+      - alert: ShoalMemberUnreachable
+        expr: shoal_ring_live < shoal_ring_members
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reaches only {{ $value }} of the members"
+      - alert: ShoalReplicasNotWhole
+        expr: shoal_ring_replicas_whole < shoal_ring_replicas
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has replicas that are not in sync"
+      - alert: ShoalHintsStay
+        expr: shoal_repair_hints_waiting > 0 and shoal_ring_live == shoal_ring_members
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot deliver {{ $value }} hints, although all members are reachable"
+      - alert: ShoalComparedLate
+        expr: shoal_repair_compare_age_seconds > 3 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not compared its replicas for {{ $value | humanizeDuration }}"
+      - alert: ShoalSettingsDiffer
+        expr: shoal_settings_differ > 0
+        for: 15m # settings differ during every rollout that changes them
+        labels: {severity: warning}
+        annotations:
+          summary: "R, W, strict or the maxmemory policy of {{ $labels.instance }} differs from another node's"
+          description: "Guarantees depend on the node that a client reaches. `shoal ring status` shows the differences."
+
+      # A node needs an operator.
+      - alert: ShoalDiskFull
+        expr: shoal_disk_full == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full: it refuses writes"
+      - alert: ShoalClockOff
+        expr: shoal_ring_clock_off == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is wrong: other nodes coordinate in its place"
+      - alert: ShoalCertificateEnds
+        expr: shoal_tls_certificate_not_after_seconds - time() < 14 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The TLS certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+      - alert: ShoalMemoryShort
+        expr: shoal_used_memory_rss_bytes / shoal_system_memory_bytes > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} holds {{ $value | humanizePercentage }} of its machine's memory"
+      - alert: ShoalClientsNearLimit
+        expr: shoal_connected_clients / shoal_maxclients > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the clients that it accepts"
+      - alert: ShoalDisplaced
+        expr: shoal_ring_displaced == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses all operations: its log says why"
+      - alert: ShoalDamagedData
+        expr: increase(shoal_unreadable_rows_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} found corrupt data and repairs it from other replicas: check its disk and memory"
+
+      # Bugs in shoal.
+      - alert: ShoalBug
+        expr: shoal_alarms_two_values_total > 0 or increase(shoal_command_panics_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} violated an invariant or panicked: please report it with the log"

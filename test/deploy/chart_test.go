@@ -1,0 +1,148 @@
+package deploy
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"shoal/resp"
+)
+
+const given = "auth: {password: one, clusterSecret: two}\n"
+
+func contains(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%s is missing from:\n%s", part, text)
+		}
+	}
+}
+
+func TestTemplateIsReproducible(t *testing.T) {
+	for values, complete := range map[string]bool{
+		"tls: {enabled: true}":  false,
+		"auth: {password: one}": false,
+		given:                   true,
+		"{auth: {existingSecret: a}, tls: {enabled: true, existingSecret: b}}": true,
+	} {
+		first := render(t, "", values)
+		if render(t, "", values).text != first.text {
+			t.Errorf("%s: two renders differ", values)
+		}
+		if warns := strings.Contains(first.text, "# WARNING"); warns == complete {
+			t.Errorf("%s: warning about missing secrets: %t", values, warns)
+		}
+	}
+}
+
+func TestInstallGeneratesSecretsAndUpgradeKeepsThem(t *testing.T) {
+	const tls = "tls: {enabled: true}\n"
+	installed := render(t, cluster(t), tls)
+	password, secret := installed.secret("shoal-password"), installed.secret("shoal-cluster-secret")
+	if len(password) < 32 || len(secret) < 32 || password == secret {
+		t.Errorf("generated password %q and cluster secret %q", password, secret)
+	}
+	if render(t, cluster(t), "").secret("shoal-cluster-secret") == secret {
+		t.Error("two installations have the same cluster secret")
+	}
+	server := cluster(t, installed.get("Secret/shoal"), installed.get("Secret/shoal-crt"))
+	if upgraded := render(t, server, tls); upgraded.text != installed.text {
+		t.Errorf("an upgrade with the same values turns\n%s\ninto\n%s", installed.text, upgraded.text)
+	}
+	rotating := render(t, server, tls+"auth: {clusterSecretAccept: next}")
+	if rotating.secret("shoal-cluster-secret") != secret || rotating.secret("shoal-cluster-secret-accept") != "next" {
+		t.Errorf("the first step of a rotation renders %v", rotating.get("Secret/shoal").Data)
+	}
+	contains(t, rotating.pod(),
+		`{"name":"SHOAL_CLUSTER_SECRET_ACCEPT_FILE","value":"-/run/secrets/shoal-cluster-secret-accept"}`)
+}
+
+func TestWhichChangesRestartThePods(t *testing.T) {
+	before := render(t, "", given).pod()
+	for values, restarts := range map[string]bool{
+		given + "commonConfiguration: maxmemory 1gb":                          true,
+		"auth: {password: new, clusterSecret: two}":                           true,
+		"auth: {password: one, clusterSecret: new}":                           true,
+		"auth: {password: one, clusterSecret: two, clusterSecretAccept: new}": true,
+		given + "replicaCount: 5":                                             false,
+	} {
+		if changed := render(t, "", values).pod() != before; changed != restarts {
+			t.Errorf("%s: the pods restart: %t", values, changed)
+		}
+	}
+	existing := func(password string) string {
+		secret := &object{Data: map[string]string{"shoal-password": password}}
+		secret.Metadata.Name = "mine"
+		return render(t, cluster(t, secret), "auth: {existingSecret: mine}").pod()
+	}
+	if existing("b25l") == existing("dHdv") {
+		t.Error("an upgrade after a change of auth.existingSecret's content restarts no pod")
+	}
+}
+
+func TestNumbersAndPullSecrets(t *testing.T) {
+	r := render(t, "", `
+auth: {password: 123456789012, clusterSecret: 0}
+image: {tag: 20300101, pullSecrets: [first, {name: second}]}
+persistence: {size: 10737418240}
+terminationGracePeriodSeconds: 1000000
+podLabels: {build: 12345678}
+podAnnotations: {prometheus.io/scrape: true}
+extraEnvVars: [{name: SHOAL_MAXMEMORY, value: 2000000000}, {name: SHOAL_REQUIREPASS_FILE, value: /mine}]
+`)
+	if r.secret("shoal-password") != "123456789012" || r.secret("shoal-cluster-secret") != "0" {
+		t.Errorf("password %q, cluster secret %q", r.secret("shoal-password"), r.secret("shoal-cluster-secret"))
+	}
+	contains(t, r.pod(), `"image":"shoal:20300101"`, `"imagePullSecrets":[{"name":"first"},{"name":"second"}]`,
+		`"build":"12345678"`, `"prometheus.io/scrape":"true"`, `{"name":"SHOAL_MAXMEMORY","value":"2000000000"}`)
+	contains(t, r.text, "storage: 10737418240", "terminationGracePeriodSeconds: 1000000")
+	if n := strings.Count(r.pod(), "SHOAL_REQUIREPASS_FILE"); n != 1 {
+		t.Errorf("a variable that extraEnvVars overrides is set %d times", n)
+	}
+}
+
+func TestBadValuesAreRefused(t *testing.T) {
+	for values, cause := range map[string]string{
+		"replicas: 5":                            "replicas",
+		"auth: {pasword: x}":                     "pasword",
+		"replicaCount: three":                    "replicaCount",
+		"image: {tag: 1.10}":                     "tag",
+		"tls: {cluster: maybe}":                  "cluster",
+		"auth: {password: 12345678901234567891}": "put it in quotes",
+	} {
+		if _, err := helm(t, "", values); err == nil || !strings.Contains(err.Error(), cause) {
+			t.Errorf("%s: %v", values, err)
+		}
+	}
+}
+
+func TestDefaults(t *testing.T) {
+	r := render(t, "", given)
+	contains(t, r.pod(), `"image":"shoal:`+resp.ShoalVersion+`"`, `"--pprof=false"`,
+		`"startupProbe":{"failureThreshold":360,"httpGet":{"path":"/healthz"`, `"httpGet":{"path":"/readyz"`)
+	if r.get("StatefulSet/shoal").Spec.PodManagementPolicy != "Parallel" {
+		t.Error("pods start one by one, so the first never becomes ready")
+	}
+	if !r.get("Service/shoal-headless").Spec.PublishNotReadyAddresses {
+		t.Error("peers cannot find a pod that is still syncing")
+	}
+}
+
+func TestAlertRulesSelectTheRelease(t *testing.T) {
+	const selector = `job="shoal-headless",namespace="db"`
+	source := read(t, "../../deploy/prometheus/alerts.yml")
+	r := render(t, "", given+"metrics: {prometheusRule: {enabled: true, disabled: [ShoalSlow]}}")
+	rules := r.get("PrometheusRule/shoal").Spec.Groups[0].Rules
+	if want := strings.Count(source, "- alert: ") - 1; len(rules) != want {
+		t.Errorf("%d rules, want %d", len(rules), want)
+	}
+	metric := regexp.MustCompile(`\b(up|shoal_\w+)\b`)
+	unselect := strings.NewReplacer("up{"+selector, `up{job="shoal"`, "{"+selector+"}", "", selector+",", "")
+	for _, rule := range rules {
+		if strings.Count(rule.Expr, selector) != len(metric.FindAllString(rule.Expr, -1)) {
+			t.Errorf("%s looks at other releases too: %s", rule.Alert, rule.Expr)
+		}
+		contains(t, source, "- alert: "+rule.Alert+"\n        expr: "+unselect.Replace(rule.Expr)+"\n")
+	}
+}
