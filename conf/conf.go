@@ -34,15 +34,15 @@ func Parse(text string) (list []Directive, err error) {
 
 // directive is the words of a line, none of an empty one and of a comment.
 func directive(line string) ([]string, error) {
-	line = strings.Trim(line, " \t\r\n")
+	line = strings.Trim(strings.TrimPrefix(line, "\ufeff"), " \t\r\n") // some editors begin with a byte order mark
 	if line == "" || line[0] == '#' {
 		return nil, nil
 	}
-	return words(line)
+	return Words(line)
 }
 
-// words splits a line as Redis does: "..." knows \n \r \t \a \b \xHH, '...' only \'.
-func words(line string) (list []string, err error) {
+// Words splits a line as Redis does: "..." knows \n \r \t \a \b \xHH, '...' only \'.
+func Words(line string) (list []string, err error) {
 	for {
 		line = strings.TrimLeft(line, " \t\r\n\v\f")
 		if line == "" {

@@ -14,6 +14,7 @@ import (
 
 	"shoal/engine"
 	"shoal/resp"
+	"shoal/ring"
 	"shoal/ring/gossip"
 	"shoal/types"
 	"shoal/wire/tcp"
@@ -25,6 +26,8 @@ type World struct {
 	Listen       func(addr string) (net.Listener, error)
 	ListenPacket func(addr string) (gossip.PacketConn, error)
 	Dial         func(ctx context.Context, addr string) (net.Conn, error)
+	// ListenClients opens the port for clients with or without TLS, and for the latter Options.Socket; nil: Listen.
+	ListenClients func(addr string, secure bool) (net.Listener, error)
 	// the IP addresses of a name; nil: names are dialled as they are
 	Resolve     func(ctx context.Context, host string) ([]string, error)
 	Now         func() time.Time
@@ -41,6 +44,7 @@ type World struct {
 type Options struct {
 	Name         string
 	Listen       string   // host:port for clients
+	Socket       string   // path of a Unix socket for clients, which World.ListenClients opens; "" none
 	Peer         string   // host:port for nodes; default: Listen's port + 10000
 	Announce     string   // host:port told to clients; default: Listen
 	AnnouncePeer string   // host:port told to nodes; default: Peer
@@ -81,7 +85,9 @@ type Options struct {
 	NoLoop bool // every connection has a goroutine, as where there is no loop: see wire/loop
 
 	Password string // of clients; "" none
-	Secret   []byte // of the cluster; nil none
+	// PasswordAt is when the file that Password came from was modified, unix ms; 0: unknown.
+	PasswordAt int64
+	Secret     []byte // of the cluster; nil none
 	// AcceptSecret is a second cluster secret that the node accepts while Secret is being rotated; nil: none.
 	AcceptSecret []byte
 
@@ -142,6 +148,19 @@ const (
 	leaseFrom      = 10               // within a third of ReadLease: below it the messages cost more than they save
 	leaseKeys      = 1 << 20          // of 8 bytes each
 )
+
+// Check reports the mistakes in the options that can be found without opening the data directory. Name may be empty.
+func (o *Options) Check() error {
+	filled := *o
+	orElse(&filled.Name, "unnamed")
+	if err := filled.fill(); err != nil {
+		return err
+	}
+	return ring.Member{
+		ID: 1, Name: filled.Name, Client: filled.Announce, Peer: filled.AnnouncePeer, Zone: filled.Zone,
+		Weight: filled.Weight,
+	}.Validate()
+}
 
 func (o *Options) fill() error {
 	if o.Name == "" || o.Listen == "" || o.Dir == "" {

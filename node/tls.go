@@ -47,10 +47,10 @@ func (o *Options) fillTLS(host, port string) (string, error) {
 	return port, nil
 }
 
-// onlyTLS reports whether there is no port for clients without TLS.
+// onlyTLS reports whether clients without TLS have neither a port nor a socket.
 func (o *Options) onlyTLS() bool {
 	_, port, _ := net.SplitHostPort(o.Listen)
-	return o.TLS.Port != 0 && port == "0"
+	return o.TLS.Port != 0 && port == "0" && o.Socket == ""
 }
 
 // announcedTLS is the port that clients with TLS are told, 0: none.
@@ -59,7 +59,7 @@ func (o *Options) announcedTLS() uint16 { return uint16(o.TLS.AnnouncePort) }
 // listenForClients opens the ports for clients: one, or two when some speak TLS and some do not.
 func (n *Node) listenForClients() (err error) {
 	if !n.opts.onlyTLS() {
-		if n.clients, err = n.world.Listen(n.opts.Listen); err != nil {
+		if n.clients, err = n.world.listenClients(n.opts.Listen, false); err != nil {
 			return fmt.Errorf("client address %s: %w", n.opts.Listen, err)
 		}
 	}
@@ -68,10 +68,17 @@ func (n *Node) listenForClients() (err error) {
 	}
 	host, _, _ := net.SplitHostPort(n.opts.Listen)
 	addr := net.JoinHostPort(host, strconv.Itoa(n.opts.TLS.Port))
-	ln, err := n.world.Listen(addr)
+	ln, err := n.world.listenClients(addr, true)
 	if err != nil {
 		return fmt.Errorf("address of clients with TLS %s: %w", addr, err)
 	}
 	n.tlsClients = n.opts.TLS.Certificates.Listen(ln, n.server.Room)
 	return nil
+}
+
+func (w *World) listenClients(addr string, secure bool) (net.Listener, error) {
+	if w.ListenClients == nil {
+		return w.Listen(addr)
+	}
+	return w.ListenClients(addr, secure)
 }

@@ -16,37 +16,53 @@ func isLoopback(host string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// ownAddress is this machine's address as the nodes see it that it is to join; else as machines elsewhere do. It sends
-// nothing but questions for names.
-func ownAddress(join []string) string {
+func (f family) loopback() string {
+	if f == ipv6 {
+		return "::1"
+	}
+	return "127.0.0.1"
+}
+
+// machineHas reports whether this machine can listen on an address.
+func machineHas(a bindAddress) bool {
+	conn, err := net.ListenPacket("udp"+string(a.family), net.JoinHostPort(a.host, "0"))
+	if err == nil {
+		_ = conn.Close()
+	}
+	return err == nil
+}
+
+// ownAddress is this machine's address of a family, as the nodes to join see it, or else as other machines do. It
+// sends nothing but DNS queries.
+func ownAddress(join []string, f family) string {
 	near := 0
 	for _, a := range join {
-		if ip := towards(a); ip != "" && !isLoopback(ip) {
+		if ip := towards(a, f); ip != "" && !isLoopback(ip) {
 			return ip
 		} else if ip != "" {
 			near++
 		}
 	}
 	if near > 0 && near == len(join) {
-		return "127.0.0.1"
+		return f.loopback()
 	}
 	for _, far := range []string{"192.0.2.1:9", "[2001:db8::1]:9"} { // addresses for examples: nobody has them
-		if ip := towards(far); ip != "" {
+		if ip := towards(far, f); ip != "" {
 			return ip
 		}
 	}
 	addrs, _ := net.InterfaceAddrs()
 	for _, a := range addrs {
-		if n, ok := a.(*net.IPNet); ok && n.IP.IsGlobalUnicast() {
+		if n, ok := a.(*net.IPNet); ok && n.IP.IsGlobalUnicast() && (bindAddress{family: f}).covers(n.IP.String()) {
 			return n.IP.String()
 		}
 	}
-	return "127.0.0.1"
+	return f.loopback()
 }
 
 // towards is the address from which this machine would send to another one, "" when it cannot.
-func towards(addr string) string {
-	conn, err := net.DialTimeout("udp", addr, 2*time.Second)
+func towards(addr string, f family) string {
+	conn, err := net.DialTimeout("udp"+string(f), addr, 2*time.Second)
 	if err != nil {
 		return ""
 	}

@@ -8,8 +8,10 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strconv"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -35,7 +37,13 @@ func devCommand() *cobra.Command {
 			if err := fromEnvironment(c.Flags()); err != nil {
 				return wrong(err)
 			}
-			return dev(c.Context(), nodes, port, dir, verbose, secured, deadline, c.InOrStdin(), c.OutOrStdout(),
+			ctx := c.Context()
+			if !signal.Ignored(syscall.SIGHUP) { // a closed terminal stops the cluster in order, unless under nohup
+				var stop func()
+				ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
+				defer stop()
+			}
+			return dev(ctx, nodes, port, dir, verbose, secured, deadline, c.InOrStdin(), c.OutOrStdout(),
 				c.ErrOrStderr())
 		},
 	}, 0, 0, "")

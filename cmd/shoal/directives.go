@@ -3,17 +3,26 @@ package main
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"shoal/ring"
 )
 
+// listDirectives take several words. Every other setting takes exactly one.
+var listDirectives = map[string]arity{
+	"bind": anyWords, "save": anyWords,
+	"client-output-buffer-limit": someWords, "include": someWords, "join": someWords, "loadmodule": someWords,
+	"latency-tracking-info-percentiles": someWords, "oom-score-adj-values": someWords, "rdma-bind": someWords,
+	"rename-command": someWords, "replicaof": someWords, "slaveof": someWords, "shutdown-on-sigint": someWords,
+	"shutdown-on-sigterm": someWords, "tls-protocols": someWords, "user": someWords,
+}
+
 // refusedDirectives are those of redis.conf that shoal does not have, and without which a node would let in whom it
 // should not, or have other data than its operator believes. Nothing is refused that is switched off.
 var refusedDirectives = map[string]string{
-	"rename-command": "commands cannot be renamed here",
-	"loadmodule":     "modules cannot be loaded here",
-	"replicaof":      "nodes have no master here, they join each other: see join",
-	"slaveof":        "nodes have no master here, they join each other: see join",
+	"loadmodule": "modules cannot be loaded here",
+	"replicaof":  "nodes have no master here, they join each other: see join",
+	"slaveof":    "nodes have no master here, they join each other: see join",
 
 	"databases":             "there are 16 databases here, 0 to 15",
 	"tls-auth-clients-user": "a certificate names no user here: see tls-auth-clients",
@@ -22,13 +31,6 @@ var refusedDirectives = map[string]string{
 	"cluster-announce-client-ipv6":     "say announce HOST:PORT, which clients are told",
 	"cluster-announce-client-port":     "say announce HOST:PORT, which clients are told",
 	"cluster-announce-client-tls-port": "say cluster-announce-tls-port",
-
-	"cluster-announce-ip": "say announce HOST:PORT, which clients are told, and announce-peer HOST:PORT, which " +
-		"nodes are told",
-	"cluster-announce-port":     "say announce HOST:PORT, which clients are told",
-	"cluster-announce-bus-port": "say announce-peer HOST:PORT, which nodes are told",
-	"cluster-announce-hostname": "say announce HOST:PORT, which clients are told",
-	"cluster-port":              "say peer HOST:PORT, where the nodes' port is",
 
 	"tls-key-file-pass": plainKey, "tls-client-key-file-pass": plainKey,
 	"tls-ca-cert-dir":      "say tls-ca-cert-file, which may hold many certificates",
@@ -44,7 +46,7 @@ func harmless(name, value string) bool {
 		n, err := strconv.Atoi(value)
 		return err == nil && n > 0 && n <= ring.Databases
 	}
-	return slices.Contains([]string{"", "no", "off", "0"}, value)
+	return slices.Contains([]string{"", "no", "off", "0", "no one"}, strings.ToLower(value))
 }
 
 const plainKey = "keys with a password cannot be read: write the key without one, readable for this user alone"
@@ -68,8 +70,9 @@ commandlog-slow-execution-max-len crash-log-enabled crash-memcheck-enabled daemo
 dynamic-hz enable-debug-assert enable-module-command enable-protected-configs events-per-io-thread extended-redis-compatibility hash-seed
 hide-user-data-from-log hll-sparse-max-bytes hz ignore-warnings import-mode io-threads io-threads-do-reads jemalloc-bg-thread key-load-delay
 key-memory-histograms latency-tracking latency-tracking-info-percentiles lazyfree-lazy-eviction lazyfree-lazy-expire
-lazyfree-lazy-server-del lazyfree-lazy-user-del lazyfree-lazy-user-flush lfu-decay-time lfu-log-factor locale-collate log-format
-log-timestamp-format logfile lookahead masterauth masteruser max-new-connections-per-cycle max-new-tls-connections-per-cycle
+lazyfree-lazy-server-del lazyfree-lazy-user-del lazyfree-lazy-user-flush lfu-decay-time lfu-log-factor list-max-ziplist-entries
+list-max-ziplist-value locale-collate log-format log-timestamp-format logfile lookahead lua-replicate-commands
+masterauth masteruser max-new-connections-per-cycle max-new-tls-connections-per-cycle
 maxmemory-eviction-tenacity min-replicas-max-lag min-replicas-to-write min-slaves-max-lag min-slaves-to-write mptcp
 no-appendfsync-on-rewrite oom-score-adj oom-score-adj-values pidfile prefetch-batch-max-size primaryauth primaryuser proc-title-template
 propagation-error-behavior rdb-del-sync-files rdb-key-save-delay rdb-save-incremental-fsync rdb-version-check rdbchecksum rdbcompression

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"net"
 	"os"
-	"strconv"
-	"strings"
 	"sync"
 )
 
@@ -22,7 +20,7 @@ type accepted struct {
 	err  error
 }
 
-// together accepts what any of some listeners does.
+// together accepts what any of some listeners does. With none it waits until it is closed.
 func together(all []net.Listener) net.Listener {
 	if len(all) == 1 {
 		return all[0]
@@ -34,44 +32,31 @@ func together(all []net.Listener) net.Listener {
 	return l
 }
 
-// listenAll listens at an address, and at the same port of more hosts. One that begins with - may be missing, as in
-// redis.conf.
-func listenAll(addr string, more []string) (all []net.Listener, err error) {
-	first, err := net.Listen("tcp", addr)
-	if err != nil {
-		return nil, err
-	}
-	all = append(all, first)
-	_, port, _ := net.SplitHostPort(first.Addr().String())
-	for _, host := range more {
-		name, optional := strings.CutPrefix(host, "-")
-		ln, err := net.Listen("tcp", net.JoinHostPort(name, port))
-		switch {
-		case err == nil:
-			all = append(all, ln)
-		case !optional:
+// listenAll listens on one port of several addresses.
+func listenAll(addresses []bindAddress, port string) (all []net.Listener, err error) {
+	for _, a := range addresses {
+		ln, err := net.Listen("tcp"+string(a.family), net.JoinHostPort(a.host, port))
+		if err != nil {
 			return nil, errors.Join(err, closeAll(all))
 		}
+		all = append(all, ln)
 	}
 	return all, nil
 }
 
-// listenNear listens at a path of the file system. A socket that a process has left there goes, as with Redis.
-func listenNear(path, mode string) (net.Listener, error) {
+// listenUnix listens on a Unix socket. It replaces a socket that is left at the path, as Redis does. With mode 0 the
+// umask decides.
+func listenUnix(path string, mode os.FileMode) (net.Listener, error) {
 	if info, err := os.Stat(path); err == nil && info.Mode()&os.ModeSocket != 0 {
 		if err := os.Remove(path); err != nil {
 			return nil, err
 		}
 	}
 	ln, err := net.Listen("unix", path)
-	if err != nil || mode == "" {
+	if err != nil || mode == 0 {
 		return ln, err
 	}
-	bits, err := strconv.ParseUint(mode, 8, 9)
-	if err == nil {
-		err = os.Chmod(path, os.FileMode(bits))
-	}
-	if err != nil {
+	if err := os.Chmod(path, mode); err != nil {
 		return nil, errors.Join(err, ln.Close())
 	}
 	return ln, nil
@@ -107,7 +92,12 @@ func (l *listeners) Accept() (net.Conn, error) {
 	}
 }
 
-func (l *listeners) Addr() net.Addr { return l.all[0].Addr() }
+func (l *listeners) Addr() net.Addr {
+	if len(l.all) == 0 {
+		return &net.TCPAddr{}
+	}
+	return l.all[0].Addr()
+}
 
 func (l *listeners) Close() (err error) {
 	l.once.Do(func() {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestClientsAreAcceptedAtEveryAddress(t *testing.T) {
-	all, err := listenAll("127.0.0.1:0", []string{"127.0.0.2", "-192.0.2.1"}) // nobody has the last one
+	all, err := listenAll(parseBind("127.0.0.1"), "0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -20,13 +20,13 @@ func TestClientsAreAcceptedAtEveryAddress(t *testing.T) {
 	}
 	left.(*net.UnixListener).SetUnlinkOnClose(false)
 	_ = left.Close()
-	near, err := listenNear(path, "700")
+	near, err := listenUnix(path, 0o700)
 	if info, _ := os.Stat(path); err != nil || info.Mode().Perm() != 0o700 {
 		t.Fatalf("%v, %v", info, err)
 	}
 	l := together(append(all, near))
 	_, port, _ := net.SplitHostPort(l.Addr().String())
-	for _, at := range [][2]string{{"tcp", "127.0.0.2:" + port}, {"tcp", "127.0.0.1:" + port}, {"unix", path}} {
+	for _, at := range [][2]string{{"tcp", "127.0.0.1:" + port}, {"unix", path}} {
 		client, err := net.Dial(at[0], at[1])
 		if err != nil {
 			t.Fatal(err)
@@ -43,7 +43,7 @@ func TestClientsAreAcceptedAtEveryAddress(t *testing.T) {
 	if _, err := l.Accept(); !errors.Is(err, net.ErrClosed) {
 		t.Error(err)
 	}
-	if _, err := listenAll("127.0.0.1:0", []string{"192.0.2.1"}); err == nil {
+	if _, err := listenAll(parseBind("127.0.0.1 192.0.2.1"), "0"); err == nil {
 		t.Error("an address that is missing is passed over")
 	}
 }

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"shoal/node"
 	"shoal/resp"
 )
 
@@ -20,12 +22,17 @@ const (
 	// what was said on the command line, in the environment or in the file is wrong: it will be at the next start, too
 	exitUsage = 2
 	exitDisk  = 3
+	// the node was replaced, forgotten or excluded by RING FORCE: another start cannot change that
+	exitRemoved = 4
 )
 
 func main() {
+	abortOnPanic()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	err := shoal().ExecuteContext(ctx)
+	root := shoal()
+	root.SetArgs(withCommand(root, os.Args[1:]))
+	err := root.ExecuteContext(ctx)
 	if err == nil {
 		return
 	}
@@ -34,7 +41,33 @@ func main() {
 	if errors.As(err, &usage) {
 		os.Exit(exitUsage)
 	}
+	if node.Removed(err) {
+		os.Exit(exitRemoved)
+	}
 	os.Exit(exitFailed)
+}
+
+// withCommand puts serve before arguments that begin with one of its flags or with a .conf file. Redis's container
+// image takes its arguments in that form.
+func withCommand(root *cobra.Command, args []string) []string {
+	if c, _, _ := root.Find(args); c != root || len(args) == 0 {
+		return args
+	}
+	serve, _, _ := root.Find([]string{"serve"})
+	flag, isFlag := strings.CutPrefix(args[0], "--")
+	if isFlag && serve.Flags().Lookup(leadingName(flag)) != nil || strings.HasSuffix(args[0], ".conf") {
+		return append([]string{"serve"}, args...)
+	}
+	return args
+}
+
+func versionCommand() *cobra.Command {
+	return checked(&cobra.Command{Use: "version", Short: "Print the version", RunE: printVersion}, 0, 0, "")
+}
+
+func printVersion(c *cobra.Command, _ []string) error {
+	_, err := fmt.Fprintln(c.OutOrStdout(), "shoal", resp.ShoalVersion)
+	return err
 }
 
 // usageError is an error of whoever typed the command.
@@ -59,7 +92,8 @@ func shoal() *cobra.Command {
 			"Every flag can also be given in the environment: --maxmemory-policy is SHOAL_MAXMEMORY_POLICY. shoal " +
 			"completion --help says how your " +
 			"shell completes them.\n\nExit status: 0, 1 after a failure, 2 when the command, its flags or its file " +
-			"are wrong, 3 when the disk failed.",
+			"are wrong, 3 when the disk failed, 4 when the node was removed from its cluster. A panic ends the " +
+			"process with SIGABRT.",
 		Version:       resp.ShoalVersion,
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -73,6 +107,13 @@ func shoal() *cobra.Command {
 			return wrong(errors.New("no command given: try shoal help"))
 		},
 		SuggestionsMinimumDistance: 1,
+		PersistentPreRun: func(c *cobra.Command, _ []string) {
+			if c.Name() == cobra.ShellCompRequestCmd { // cobra completes values only for flags that it parses
+				for _, sub := range c.Root().Commands() {
+					sub.DisableFlagParsing = false
+				}
+			}
+		},
 	}
 	root.SetVersionTemplate("shoal {{.Version}}\n")
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
@@ -81,7 +122,8 @@ func shoal() *cobra.Command {
 		}
 		return wrong(err)
 	})
-	root.AddCommand(devCommand(), serveCommand(), initCommand(), ringCommand(), pingCommand(), referenceCommand())
+	root.AddCommand(devCommand(), serveCommand(), initCommand(), ringCommand(), pingCommand(), versionCommand(),
+		referenceCommand())
 	return root
 }
 

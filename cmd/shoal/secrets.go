@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -85,4 +86,45 @@ func clusterSecretFile(path string, log *slog.Logger) ([]byte, error) {
 			"secret: every node needs the same bytes", "file", strings.TrimPrefix(path, "-"))
 	}
 	return secret, err
+}
+
+// secrets reads the files with the clients' password and the cluster secrets.
+func (s *settings) secrets() (err error) {
+	o := &s.Options
+	if s.from["requirepass"] == byFile {
+		o.PasswordAt = o.UsersAt // of the configuration file
+	}
+	switch file, direct := s.from["requirepass-file"], s.from["requirepass"]; {
+	case s.passwordFile == "" && file <= direct:
+	case file > direct:
+		if o.Password, err = passwordFile(s.passwordFile, o.Log); err != nil {
+			return err
+		}
+		if info, err := os.Stat(strings.TrimPrefix(s.passwordFile, "-")); err == nil {
+			o.PasswordAt = info.ModTime().UnixMilli()
+		}
+	default:
+		o.Log.Warn("requirepass is set, so requirepass-file is not read", "file", s.passwordFile)
+	}
+	if o.Secret, err = clusterSecretFile(s.secretFile, o.Log); err != nil {
+		return err
+	}
+	if o.AcceptSecret, err = clusterSecretFile(s.acceptSecretFile, o.Log); err != nil {
+		return err
+	}
+	if len(o.AcceptSecret) > 0 && len(o.Secret) == 0 {
+		return errors.New("--cluster-secret-accept-file is a second secret: set the first with --cluster-secret-file")
+	}
+	return nil
+}
+
+// withoutPasswords lists users and their rules, leaving out passwords and their hashes.
+func withoutPasswords(users [][]string) string {
+	var lines []string
+	for _, words := range users {
+		lines = append(lines, strings.Join(slices.DeleteFunc(slices.Clone(words), func(rule string) bool {
+			return strings.IndexAny(rule, "><#!") == 0
+		}), " "))
+	}
+	return strings.Join(lines, ",")
 }

@@ -1,11 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"maps"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,19 +28,23 @@ type settings struct {
 
 	bind, listen             string
 	port                     uint16
-	socket, socketMode       string
+	socketMode               string
 	fsync, level             string
 	passwordFile, secretFile string
 	acceptSecretFile         string
 	pprof                    bool
 	aclFile                  string
-	user                     []string
+	whenRemoved              string
 	compare                  time.Duration
 
-	tls tlsFlags
+	tls     tlsFlags
+	cluster clusterFlags
 
-	from  map[string]source
-	extra []string // addresses to listen on beside Options.Listen; one that begins with - may be missing
+	from              map[string]source
+	userLines         [byFlag + 1][][]string    // by source
+	renames           [byFlag + 1][]resp.Rename // by source
+	otherBufferLimits bool                      // client-output-buffer-limit names a class that has none here
+	endpoints         endpoints
 }
 
 // The kinds of flags beside the usual ones.
@@ -53,12 +58,14 @@ func newSettings() *settings {
 	s := &settings{FlagSet: pflag.NewFlagSet("serve", pflag.ContinueOnError), from: map[string]source{}}
 	s.SortFlags = false
 	o := &s.Options
+	o.Log = slog.New(slog.DiscardHandler) // until the level is known
 	s.StringVar(&o.Name, "name", "",
 		"`name` of this node, unique in the cluster (default: the one that its folder knows, else the host's)")
-	s.StringVar(&s.bind, "bind", "*", "`addresses` to listen on for clients, with blanks between them; * is all")
-	s.Uint16Var(&s.port, "port", 6379, "`port` for clients")
+	s.StringVar(&s.bind, "bind", defaultBind, "`addresses` to listen on, separated by spaces: * is all of IPv4, "+
+		"::* all of IPv6, one written -ADDRESS may be missing, and \"\" is none")
+	s.Uint16Var(&s.port, "port", 6379, "`port` for clients; 0: only --unixsocket or --tls-port")
 	s.StringVar(&s.listen, "listen", "", "`host:port` for clients: --bind and --port in one")
-	s.StringVar(&s.socket, "unixsocket", "", "`path` of a socket for clients on this machine, beside the port")
+	s.StringVar(&o.Socket, "unixsocket", "", "`path` of a socket for clients on this machine, beside the port")
 	s.StringVar(&s.socketMode, "unixsocketperm", "", "`mode` of that socket, for instance 770")
 	s.StringVar(&o.Peer, "peer", "", "`host:port` for nodes, TCP and UDP (default: client port + 10000)")
 	s.StringVar(&o.Dir, "dir", "shoal-data", "`folder` of this node's data and identity")
@@ -94,7 +101,8 @@ func newSettings() *settings {
 		"open a copy of a data directory as a cluster of its own that never contacts the original's members")
 	s.BoolVar(&o.NoLoop, "no-loop", false, "serve each connection by a goroutine of its own, not all by one loop: "+
 		"more CPU per operation, but more than one core")
-	s.DurationVar(&o.Timeout, "deadline", node.DefaultTimeout, "`time` within which an operation is answered")
+	s.DurationVar(&o.Timeout, "deadline", node.DefaultTimeout,
+		"`time` within which an operation is answered; --timeout with a unit, such as 500ms, sets it too")
 	s.DurationVar(&o.ReadLease, "read-lease", node.DefaultReadLease, "for `how long` at a time the owners of a key "+
 		"let the first of them answer reads alone; a write may wait that long after a node has vanished (0: never)")
 	s.DurationVar(&s.compare, "compare-every", node.DefaultCompareEvery,
@@ -109,9 +117,15 @@ func newSettings() *settings {
 		"`file` with a second cluster secret that is accepted during a rotation; one written -FILE may be missing")
 	s.StringVar(&s.aclFile, "aclfile", "", "`file` with the users, in place of lines that begin with user: see ACL "+
 		"SAVE; without a folder it lies in --dir")
-	s.StringArrayVar(&s.user, "user", nil,
-		"`user` and what he may do, as in redis.conf: 'alice on >secret ~cart:* +@read'; any number of times")
+	s.StringArray("user", nil,
+		"`user` and its ACL rules, as in redis.conf: 'alice on >secret ~cart:* +@read'; any number of times")
+	s.StringArray("rename-command", nil,
+		"`command` and its new name, or \"\" to disable it: --rename-command FLUSHALL \"\"; any number of times")
+	s.StringArray("include", nil, "configuration `file`, or a pattern of files, to read at this point")
 	s.tls.add(s.FlagSet)
+	s.cluster.add(s.FlagSet)
+	s.StringVar(&s.whenRemoved, "when-removed", "auto", "`what` the process does once the node is no longer a "+
+		"member: exit, wait (alive but not ready), or auto (wait in Kubernetes and as a container's first process)")
 	s.StringVar(&o.HTTP, "http", "", "`host:port` of /metrics, /healthz, /readyz and /status.json")
 	s.BoolVar(&s.pprof, "pprof", true, "serve Go's profiler at /debug/pprof on the --http port")
 	s.StringVar(&s.level, "loglevel", "notice", "`least` that is logged: debug, verbose, notice, warning or nothing")
@@ -166,7 +180,11 @@ type size int64
 func (s *size) String() string { return strconv.FormatInt(int64(*s), 10) }
 func (s *size) Type() string   { return "size" }
 func (s *size) Set(value string) error {
-	n, ok := resp.ParseBytes(value)
+	digits := strings.TrimLeft(value, "+0") // Redis's parser refuses "", +1gb and 01gb, which these flags accept
+	if digits == "" || !isNumber(digits[:1]) && digits != value {
+		digits = "0" + digits
+	}
+	n, ok := resp.ParseBytes(digits)
 	if !ok {
 		return errors.New("want a size such as 512mb or 4gb")
 	}
@@ -190,40 +208,43 @@ func (s *settings) finish() (err error) {
 	if o.Timeout <= 0 {
 		return errors.New("--deadline must be more than 0")
 	}
-	if o.Durability, err = engine.ParseDurability(s.fsync); err != nil {
+	if o.Durability, err = engine.ParseDurability(strings.ToLower(s.fsync)); err != nil {
 		return fmt.Errorf("--appendfsync %w", err)
 	}
 	if o.CompareEvery = s.compare; s.compare <= 0 {
 		o.CompareEvery = -1
 	}
-	if s.from["requirepass-file"] > s.from["requirepass"] {
-		pass, err := secretFile(s.passwordFile)
-		if err != nil {
-			return err
-		}
-		o.Password = string(pass)
-	}
-	if err = s.users(); err != nil {
-		return err
-	}
-	if o.Secret, err = secretFile(s.secretFile); err != nil {
-		return err
-	}
-	if o.AcceptSecret, err = secretFile(s.acceptSecretFile); err != nil {
-		return err
-	}
-	if len(o.AcceptSecret) > 0 && len(o.Secret) == 0 {
-		return errors.New("--cluster-secret-accept-file names a second secret: set the first with --cluster-secret-file")
+	if s.whenRemoved = strings.ToLower(s.whenRemoved); !slices.Contains(whenRemoved, s.whenRemoved) {
+		return fmt.Errorf("--when-removed %q: want auto, exit or wait", s.whenRemoved)
 	}
 	o.NoPprof = !s.pprof
 	o.ZoneGiven, o.WeightGiven = o.Zone != "", s.Changed("weight")
-	if mode, err := strconv.ParseUint(s.socketMode, 8, 9); s.socketMode != "" && (err != nil || mode == 0) {
+	renames := slices.Concat(s.renames[:]...)
+	for _, r := range renames {
+		o.Renames = append(o.Renames, [2]string{r.From, r.To})
+	}
+	commands, err := resp.Commands().Renamed(renames)
+	if err != nil {
+		return err
+	}
+	if err = s.secrets(); err != nil {
+		return err
+	}
+	if err = s.users(commands); err != nil {
+		return err
+	}
+	mode, err := strconv.ParseUint(cmp.Or(s.socketMode, "0"), 8, 9)
+	if err != nil {
 		return fmt.Errorf("--unixsocketperm %q: want a mode such as 770", s.socketMode)
 	}
+	s.endpoints.socketMode = fs.FileMode(mode)
 	if o.TLS, err = s.tls.options(o.Log); err != nil {
 		return err
 	}
-	return s.addresses()
+	if err = s.addresses(); err != nil {
+		return err
+	}
+	return o.Check()
 }
 
 // logLevels are Redis's words for how much is logged, from the most on.
@@ -240,9 +261,16 @@ func (s *settings) logLevel() (slog.Level, error) {
 	return []slog.Level{slog.LevelDebug, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, levelNothing}[i], nil
 }
 
-// shown are the settings as CONFIG GET shows them. Those of CONFIG SET are its own.
+// shown are the settings as CONFIG GET shows them, without secrets. The parameters of CONFIG SET show themselves.
 func (s *settings) shown() (list []resp.InfoField) {
 	s.VisitAll(func(f *pflag.Flag) {
+		switch f.Name {
+		case "requirepass", "rename-command", "include":
+			return
+		case "user":
+			list = append(list, resp.InfoField{Name: f.Name, Value: withoutPasswords(s.Users)})
+			return
+		}
 		switch v := f.Value.(type) {
 		case *told:
 		case pflag.SliceValue:
@@ -256,84 +284,4 @@ func (s *settings) shown() (list []resp.InfoField) {
 		}
 	})
 	return list
-}
-
-// addresses makes the addresses to listen on, and to be told to others, of --listen or --bind and --port.
-func (s *settings) addresses() error {
-	o, hosts, port := &s.Options, strings.Fields(s.bind), strconv.Itoa(int(s.port))
-	if s.from["listen"] > 0 && s.from["listen"] >= max(s.from["bind"], s.from["port"]) {
-		host, p, err := net.SplitHostPort(s.listen)
-		if err != nil {
-			return fmt.Errorf("--listen %q: want host:port", s.listen)
-		}
-		hosts, port = []string{host}, p
-		if s.bind = host; isAny(host) {
-			s.bind = "*"
-		}
-	}
-	main := ""
-	for i, host := range hosts {
-		if isAny(strings.TrimPrefix(host, "-")) {
-			main, hosts = "", nil
-			break
-		}
-		if ip := net.ParseIP(host); i == 0 || ip != nil && !ip.IsLoopback() && isLoopback(main) {
-			main = host
-		}
-	}
-	for _, host := range hosts {
-		if host != main {
-			s.extra = append(s.extra, host)
-		}
-	}
-	o.Listen = net.JoinHostPort(strings.TrimPrefix(main, "-"), port)
-	if port == "0" && o.TLS.Port != 0 { // then that is the port which others follow from
-		if s.socket != "" {
-			return errors.New(
-				"--unixsocket is for clients without TLS, and with --port 0 there are none: say another port")
-		}
-		port = strconv.Itoa(o.TLS.Port)
-	}
-	if o.Peer == "" {
-		n, err := strconv.Atoi(port)
-		if err != nil || n+10000 > 65535 {
-			return fmt.Errorf("client port %s + 10000 is no port: say --peer", port)
-		}
-		o.Peer = net.JoinHostPort(strings.TrimPrefix(main, "-"), strconv.Itoa(n+10000))
-	}
-	_, peerPort, err := net.SplitHostPort(o.Peer)
-	if err != nil {
-		return fmt.Errorf("--peer %q: want host:port", o.Peer)
-	}
-	for i, a := range o.Join {
-		if _, _, err := net.SplitHostPort(a); err != nil && a != "" { // the others have the same port
-			o.Join[i] = net.JoinHostPort(strings.Trim(a, "[]"), peerPort)
-		}
-	}
-	s.announce(port)
-	return nil
-}
-
-// announce finds out under which address this machine is reached, if it listens on all. Where nobody is let in but from
-// this machine, that is the loopback interface's.
-func (s *settings) announce(clients string) {
-	o := &s.Options
-	protected := s.Lookup("protected-mode").Value.String() != "no"
-	for _, x := range []struct {
-		told   *string
-		listen string
-		near   bool
-	}{{&o.Announce, o.Listen, o.Password == "" && protected}, {&o.AnnouncePeer, o.Peer, len(o.Secret) == 0}} {
-		host, port, err := net.SplitHostPort(x.listen)
-		if *x.told != "" || err != nil || !isAny(host) {
-			continue
-		}
-		if x.told == &o.Announce {
-			port = clients
-		}
-		if host = "127.0.0.1"; !x.near {
-			host = ownAddress(o.Join)
-		}
-		*x.told = net.JoinHostPort(host, port)
-	}
 }

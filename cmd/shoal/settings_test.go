@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"os"
@@ -26,9 +27,10 @@ func gathered(t *testing.T, file string, environment map[string]string, args ...
 		}
 	}
 	s := newSettings()
-	err := s.Parse(args)
+	line, err := s.parse(args)
 	if err == nil {
-		err = s.gather(path)
+		line.file = cmp.Or(path, line.file)
+		err = s.gather(line, strings.NewReader("zone stdin\n"))
 	}
 	if err == nil {
 		err = s.finish()
@@ -66,9 +68,9 @@ func TestARedisConfStartsANode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Listen != "127.0.0.1:6379" || !slices.Equal(s.extra, []string{"-::1"}) || s.Peer != "127.0.0.1:16379" ||
+	if s.Listen != "127.0.0.1:6379" || s.Peer != "127.0.0.1:16379" ||
 		s.Dir != "/var/lib/redis" {
-		t.Errorf("%+v %v", s.Options, s.extra)
+		t.Errorf("%+v %v", s.Options, s.endpoints)
 	}
 	if names := strings.Join(s.ignored(), " "); !strings.Contains(names, "daemonize dbfilename") ||
 		strings.Contains(names, "slowlog") {
@@ -115,26 +117,33 @@ func TestWhereANodeListensAndWhatOthersAreTold(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	own := ownAddress(nil)
-	for _, c := range []struct{ args, listen, peer, announce, announcePeer, extra string }{
-		{"", ":6379", ":16379", "127.0.0.1:6379", "127.0.0.1:16379", ""}, // nobody else is let in
-		{"--requirepass-file=" + password, ":6379", ":16379", own + ":6379", "127.0.0.1:16379", ""},
-		{"--protected-mode=no --cluster-secret-file=" + secret, ":6379", ":16379", own + ":6379", own + ":16379", ""},
-		{"--listen=127.0.0.1:7000 --port=1", "127.0.0.1:7000", "127.0.0.1:17000", "", "", ""},
-		{"--bind=127.0.0.1,10.0.0.7,-::1 --port=7000", "10.0.0.7:7000", "10.0.0.7:17000", "", "", "127.0.0.1 -::1"},
-		{"--bind=*,-::* --announce=h:1", ":6379", ":16379", "h:1", "127.0.0.1:16379", ""},
+	own := ownAddress(nil, anyFamily)
+	for _, c := range []struct{ args, listen, peer, announce, announcePeer string }{
+		{"", ":6379", ":16379", "127.0.0.1:6379", "127.0.0.1:16379"}, // nobody else is let in
+		{"--requirepass-file=" + password, ":6379", ":16379", own + ":6379", "127.0.0.1:16379"},
+		{"--protected-mode=NO --cluster-secret-file=" + secret, ":6379", ":16379", own + ":6379", own + ":16379"},
+		{"--listen=127.0.0.1:7000 --port=1", "127.0.0.1:7000", "127.0.0.1:17000", "127.0.0.1:7000", "127.0.0.1:17000"},
+		{"--listen 0.0.0.0:7000", ":7000", ":17000", "127.0.0.1:7000", "127.0.0.1:17000"},
+		{"--bind 127.0.0.1 10.0.0.7 -::1 --port=7", "10.0.0.7:7", "10.0.0.7:10007", "10.0.0.7:7", "10.0.0.7:10007"},
+		{"--bind 10.0.0.7 10.0.0.8 --announce-peer 10.0.0.8:1 --port 7", "10.0.0.8:7", "10.0.0.8:10007", "10.0.0.8:7",
+			"10.0.0.8:1"},
+		{"--bind * --announce=h:1", "0.0.0.0:6379", "0.0.0.0:16379", "h:1", "127.0.0.1:16379"},
+		{"--bind ::*", "[::]:6379", "[::]:16379", "[::1]:6379", "[::1]:16379"},
+		{"--bind -192.0.2.1 127.0.0.1 --port 7", "127.0.0.1:7", "127.0.0.1:10007", "127.0.0.1:7", "127.0.0.1:10007"},
+		{"--bind * --cluster-port 7 --cluster-announce-ip 10.0.0.7 --cluster-announce-port 8", "0.0.0.0:6379",
+			"0.0.0.0:7", "10.0.0.7:8", "10.0.0.7:7"},
+		{"--bind * --cluster-announce-hostname h --cluster-announce-bus-port 9", "0.0.0.0:6379", "0.0.0.0:16379",
+			"h:6379", "127.0.0.1:9"},
 	} {
-		args := strings.Fields(c.args)
-		for i := range args {
-			args[i] = strings.ReplaceAll(args[i], ",", " ")
-		}
-		s, err := gathered(t, "", nil, args...)
+		s, err := gathered(t, "", nil, strings.Fields(c.args)...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.Listen != c.listen || s.Peer != c.peer || s.Announce != c.announce || s.AnnouncePeer != c.announcePeer ||
-			strings.Join(s.extra, " ") != c.extra {
-			t.Errorf("%s: %s %s %s %s %q", c.args, s.Listen, s.Peer, s.Announce, s.AnnouncePeer, s.extra)
+		if strings.HasPrefix(c.listen, ":") && !machineHas(bindAddress{host: "::", family: ipv6}) {
+			s.Listen, s.Peer = strings.TrimPrefix(s.Listen, "0.0.0.0"), strings.TrimPrefix(s.Peer, "0.0.0.0")
+		}
+		if s.Listen != c.listen || s.Peer != c.peer || s.Announce != c.announce || s.AnnouncePeer != c.announcePeer {
+			t.Errorf("%s: %s %s %s %s", c.args, s.Listen, s.Peer, s.Announce, s.AnnouncePeer)
 		}
 	}
 	s, err := gathered(t, "", nil, "--join=a,[::1],b:1", "--port=7000")

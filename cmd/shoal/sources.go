@@ -1,12 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -28,6 +31,8 @@ const (
 const (
 	envPrefix   = "SHOAL_"
 	maxIncludes = 16 // files that include each other
+
+	maxFileBytes = 64 << 20
 )
 
 func variable(flag string) string {
@@ -65,9 +70,9 @@ func cause(err error) error {
 func spelled(f *pflag.Flag, value string) string {
 	if f.Value.Type() == "bool" {
 		switch strings.ToLower(value) {
-		case "yes":
+		case "yes", "true":
 			return "true"
-		case "no":
+		case "no", "false":
 			return "false"
 		}
 	}
@@ -86,66 +91,104 @@ func strangers(known func(name string) bool, environment []string) (names []stri
 	return names
 }
 
-// gather completes what the command line says (which is set already) from the environment and the file. Each setting
-// counts from the first of the three that names it.
-func (s *settings) gather(file string) error {
-	s.mark(byFlag)
-	if err := fromEnvironment(s.FlagSet); err != nil {
-		return err
-	}
-	s.mark(byEnvironment)
-	if file == "" {
-		return nil
-	}
-	if err := s.include(file, 0); err != nil {
-		return err
-	}
-	if info, err := os.Stat(file); err == nil {
-		s.UsersAt = info.ModTime().UnixMilli()
-	}
-	path, err := filepath.Abs(file)
-	if err != nil {
-		return err
-	}
-	s.ConfigFile, s.Rewrite = path, func(changed []resp.InfoField) error { return rewrite(path, changed) }
-	return nil
-}
-
-func (s *settings) mark(by source) {
-	s.Visit(func(f *pflag.Flag) {
-		if s.from[f.Name] == 0 {
-			s.from[f.Name] = by
+// gather reads the settings from the command line, the environment, and the file and standard input. Each setting
+// comes from the first of these three that names it.
+func (s *settings) gather(line commandLine, stdin io.Reader) error {
+	for _, d := range line.options {
+		if err := s.take(d, byFlag, 0); err != nil {
+			return fmt.Errorf("--%s: %w", d.Name, err)
 		}
-	})
-}
-
-func (s *settings) include(path string, depth int) error {
-	if depth > maxIncludes {
-		return fmt.Errorf("%s: more than %d files include each other", path, maxIncludes)
 	}
-	text, err := os.ReadFile(path)
-	if err != nil {
+	if err := s.takeEnvironment(); err != nil {
 		return err
 	}
-	list, err := conf.Parse(string(text))
-	if err != nil {
-		return fmt.Errorf("%s: %w", path, err)
-	}
-	for i := range list {
-		if d := &list[i]; d.Name == "include" {
-			err = s.includeAll(d.Args, depth+1)
-		} else if err = s.take(d); err != nil {
-			err = fmt.Errorf("%s line %d: %s: %w", path, d.Line, d.Name, err)
+	if line.file != "" {
+		if err := s.include(line.file, byFile, 0); err != nil {
+			return err
 		}
+		path, err := filepath.Abs(line.file)
 		if err != nil {
 			return err
 		}
+		s.ConfigFile, s.Rewrite = path, func(changed []resp.InfoField) error { return rewrite(path, changed) }
+	}
+	if !line.stdin {
+		return nil
+	}
+	return s.read("standard input", stdin, byFile, 0)
+}
+
+// takeEnvironment sets what variables such as SHOAL_MAXMEMORY_POLICY say.
+func (s *settings) takeEnvironment() (err error) {
+	s.VisitAll(func(f *pflag.Flag) {
+		value, ok := os.LookupEnv(variable(f.Name))
+		if !ok || ofKubernetes(value) || err != nil {
+			return
+		}
+		var d conf.Directive
+		if d, err = directiveOf(f.Name, value); err == nil {
+			err = s.take(d, byEnvironment, 0)
+		}
+		if err != nil {
+			err = fmt.Errorf("%s: %w", variable(f.Name), err)
+		}
+	})
+	return err
+}
+
+// include reads a file whose settings count as if they came from by.
+func (s *settings) include(path string, by source, depth int) error {
+	if depth > maxIncludes {
+		return fmt.Errorf("%s: more than %d files include each other", path, maxIncludes)
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if info, err := f.Stat(); err == nil {
+		s.UsersAt = max(s.UsersAt, info.ModTime().UnixMilli())
+	}
+	return s.read(path, f, by, depth)
+}
+
+// read takes the directives of a text. Errors call it name.
+func (s *settings) read(name string, r io.Reader, by source, depth int) error {
+	text, err := io.ReadAll(io.LimitReader(r, maxFileBytes+1))
+	if err != nil {
+		return err
+	}
+	if len(text) > maxFileBytes {
+		return fmt.Errorf("%s is larger than %d MiB, which no configuration file is", name, maxFileBytes>>20)
+	}
+	list, err := conf.Parse(string(text))
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	for _, d := range list {
+		if s.Lookup(d.Name) == nil {
+			return fmt.Errorf("%s line %d: %w", name, d.Line, s.unknown(d))
+		}
+		if err := s.take(d, by, depth); err != nil {
+			return fmt.Errorf("%s line %d: %s: %w", name, d.Line, d.Name, err)
+		}
 	}
 	return nil
 }
 
+// unknown is the error for a line that begins with no directive. A word that stands alone and resembles none is not
+// shown: it may be a password that slipped onto a line of its own.
+func (s *settings) unknown(d conf.Directive) error {
+	name := leadingName(d.Name)
+	guess := s.guess(name)
+	if name == "" || guess == "" && len(d.Args) == 0 {
+		return errors.New("the line does not begin with a directive")
+	}
+	return fmt.Errorf("%s: there is no such directive%s", name, guess)
+}
+
 // includeAll reads files, and those that fit a pattern such as /etc/shoal/*.conf: none is no error then, as in Redis.
-func (s *settings) includeAll(patterns []string, depth int) error {
+func (s *settings) includeAll(patterns []string, by source, depth int) error {
 	for _, pattern := range patterns {
 		paths := []string{pattern}
 		if strings.ContainsAny(pattern, "*?[") {
@@ -155,7 +198,7 @@ func (s *settings) includeAll(patterns []string, depth int) error {
 			}
 		}
 		for _, path := range paths {
-			if err := s.include(path, depth); err != nil {
+			if err := s.include(path, by, depth); err != nil {
 				return err
 			}
 		}
@@ -163,43 +206,117 @@ func (s *settings) includeAll(patterns []string, depth int) error {
 	return nil
 }
 
-// take sets what a directive says, unless the command line or the environment has said it.
-func (s *settings) take(d *conf.Directive) error {
-	f := s.Lookup(d.Name)
-	switch {
-	case f == nil:
-		return errors.New("there is no such directive" + s.guess(d.Name))
-	case len(d.Args) == 0:
-		return errors.New("it wants a value")
-	case s.from[d.Name] > byFile:
-		return nil
+// settingOf names the setting that a directive sets. A timeout with a unit, such as 500ms, is the deadline of an
+// operation. A bare number is Redis's idle timeout.
+func settingOf(d conf.Directive) string {
+	if _, err := time.ParseDuration(d.Value()); d.Name == "timeout" && err == nil &&
+		!isNumber(strings.TrimLeft(d.Value(), "+-")) {
+		return "deadline"
 	}
-	value := d.Value()
-	if d.Name == "client-output-buffer-limit" {
-		if value = pubsubLimit(d.Args); value == "" { // nothing waits for the other classes here
-			return nil
-		}
-	}
-	if d.Name == "user" {
-		s.Users = append(s.Users, d.Args)
-		return nil
-	}
-	s.from[d.Name] = byFile
-	return cause(s.Set(d.Name, spelled(f, value)))
+	return d.Name
 }
 
-// pubsubLimit is what a file says of class pubsub.
-func pubsubLimit(args []string) string {
-	for ; len(args) >= 4; args = args[4:] {
-		if strings.EqualFold(args[0], "pubsub") {
-			return strings.Join(args[:4], " ")
+// arity says how many words a setting takes.
+func (s *settings) arity(name string) arity {
+	f := s.Lookup(name)
+	switch {
+	case f == nil:
+		return unknownOption
+	case f.Value.Type() == "bool":
+		return optionalYesNo
+	}
+	return cmp.Or(listDirectives[name], oneWord)
+}
+
+// take sets what a directive says, unless a source that counts more has said it. Users and renamed commands add up
+// over all sources, as in Redis.
+func (s *settings) take(d conf.Directive, by source, depth int) error {
+	switch takes := s.arity(d.Name); {
+	case len(d.Args) == 0 && takes != anyWords:
+		return errors.New("it wants a value")
+	case len(d.Args) > 1 && (takes == oneWord || takes == optionalYesNo):
+		return errors.New("wrong number of arguments: quote a value that has spaces, and put a comment on a line " +
+			"of its own")
+	}
+	name, values := settingOf(d), []string{d.Value()}
+	switch name {
+	case "include":
+		return s.includeAll(d.Args, by, depth+1)
+	case "user":
+		s.userLines[by] = append(s.userLines[by], d.Args)
+		return nil
+	case "rename-command":
+		return s.rename(d.Args, by)
+	case "requirepass-file":
+		if isAbsent(d.Value()) { // the image's default must not switch off a password that is set elsewhere
+			return nil
+		}
+	case "join":
+		values = d.Args
+	case "save":
+		if len(d.Args) > 1 && !isNumber(strings.Join(d.Args, "")) {
+			return errors.New("invalid save parameters: want pairs of seconds and changes")
+		}
+	case "client-output-buffer-limit":
+		var others bool
+		values, others = pubsubLimits(strings.Fields(d.Value()))
+		s.otherBufferLimits = s.otherBufferLimits || others
+	}
+	for _, value := range values {
+		if s.from[name] > by {
+			break
+		}
+		s.from[name] = by
+		if err := s.set(name, value); err != nil {
+			return err
 		}
 	}
-	return strings.Join(args, " ") // too few: CONFIG SET says so
+	return nil
+}
+
+// set sets a flag. The value of a refused directive stays out of the error: several of them hold passwords.
+func (s *settings) set(name, value string) error {
+	f := s.Lookup(name)
+	err := s.Set(name, spelled(f, value))
+	if err != nil && f.Value.Type() == kindRefused {
+		return errors.New(f.Usage)
+	}
+	return cause(err)
+}
+
+func (s *settings) rename(args []string, by source) error {
+	switch {
+	case len(args) == 2:
+		s.renames[by] = append(s.renames[by], resp.Rename{From: args[0], To: args[1]})
+	case len(args) > 2 || !harmless("rename-command", args[0]):
+		return errors.New(`wrong number of arguments: want a command and its new name, or "" to disable it`)
+	}
+	return nil
+}
+
+// pubsubLimits picks the limits of class pubsub from the words of client-output-buffer-limit. others reports whether
+// normal clients are given a limit, which has no effect here: their replies are not queued.
+func pubsubLimits(words []string) (limits []string, others bool) {
+	if len(words) == 0 || len(words)%4 != 0 {
+		return []string{strings.Join(words, " ")}, false // CONFIG SET's check says what is wrong
+	}
+	for limit := range slices.Chunk(words, 4) {
+		switch strings.ToLower(limit[0]) {
+		case "normal":
+			others = others || !slices.Equal(limit[1:], []string{"0", "0", "0"})
+		case "replica", "slave":
+		default:
+			limits = append(limits, strings.Join(limit, " "))
+		}
+	}
+	return limits, others
 }
 
 // guess names the directives that a misspelt one may have meant.
 func (s *settings) guess(name string) string {
+	if name == "" {
+		return ""
+	}
 	names := &cobra.Command{SuggestionsMinimumDistance: 2}
 	s.VisitAll(func(f *pflag.Flag) {
 		if f.Value.Type() != kindIgnored {
@@ -223,41 +340,11 @@ func (s *settings) ignored() (names []string) {
 			names = append(names, f.Name)
 		}
 	})
+	if s.otherBufferLimits {
+		names = append(names, "client-output-buffer-limit(normal)")
+	}
 	slices.Sort(names)
 	return names
-}
-
-// rewrite changes parameters in the file, which is replaced as a whole.
-func rewrite(path string, changed []resp.InfoField) error {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	var list []conf.Setting
-	for _, c := range changed {
-		list = append(list, conf.Setting{
-			Name: c.Name, Value: c.Value, Words: c.Name == "client-output-buffer-limit" || c.Name == "user",
-		})
-	}
-	return replaceFile(path, conf.Rewrite(string(text), list))
-}
-
-// replaceFile replaces a file as a whole. It keeps its mode.
-func replaceFile(path, text string) error {
-	info, err := os.Stat(path)
-	if err != nil {
-		return err
-	}
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name()) // once it is renamed there is none
-	_, err = f.WriteString(text)
-	if err = errors.Join(err, f.Chmod(info.Mode().Perm()), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }
 
 // knownVariables reports whether a variable stands for a flag of any command.

@@ -5,29 +5,40 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"shoal/acl"
-	"shoal/conf"
+	"shoal/resp"
 )
 
-// users finds the users that the settings name.
-func (s *settings) users() error {
-	for _, line := range s.user {
-		d, err := conf.Parse("user " + line)
-		if err != nil || len(d) != 1 {
-			return fmt.Errorf("--user %s: want one user with rules", line)
+// users collects the users that the settings name. A user that several sources declare comes from the one that
+// counts most.
+func (s *settings) users(commands *resp.Table) error {
+	for _, lines := range s.userLines {
+		s.Users = slices.DeleteFunc(s.Users, func(earlier []string) bool {
+			return slices.ContainsFunc(lines, func(line []string) bool { return line[0] == earlier[0] })
+		})
+		s.Users = append(s.Users, lines...)
+	}
+	if s.aclFile != "" {
+		if err := s.findACLFile(); err != nil {
+			return err
 		}
-		s.Users = append(s.Users, d[0].Args)
 	}
-	if s.aclFile == "" {
-		return nil
-	}
+	// A mistake in a rule is a usage error, and is found before the data directory is opened.
+	users := resp.NewUsers()
+	resp.NewServer(resp.Options{Users: users, ACLFile: s.ACLFile, Commands: commands})
+	return users.Configure(s.Users, s.UsersAt)
+}
+
+// findACLFile looks for a relative path in --dir, as Redis does. Redis's default for that is the working directory.
+func (s *settings) findACLFile() error {
 	if len(s.Users) > 0 {
 		return errors.New("say aclfile, or lines that begin with user, and not both")
 	}
 	path := s.aclFile
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(s.Dir, path) // as in Redis
+	if inDir := filepath.Join(s.Dir, path); !filepath.IsAbs(path) && (s.Changed("dir") || isFile(inDir)) {
+		path = inDir
 	}
 	path, err := filepath.Abs(path)
 	if err != nil {

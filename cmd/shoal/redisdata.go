@@ -1,0 +1,38 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// redisData lists the snapshots and append-only files of Redis in a directory. more are their configured names.
+func redisData(dir string, more ...string) (names []string) {
+	list, _ := os.ReadDir(dir) // what cannot be listed cannot be warned of
+	for _, file := range list {
+		name := file.Name()
+		if ext := filepath.Ext(name); ext == ".rdb" || ext == ".aof" || name == "appendonlydir" ||
+			slices.Contains(more, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// warnOfRedisData tells an operator who replaces redis-server that its data is not loaded. Redis looks for it in dir,
+// which is the working directory by default. dataDir is where the node keeps its own.
+func (s *settings) warnOfRedisData(dataDir string) {
+	var dirs []string
+	for _, dir := range []string{s.Dir, "."} {
+		if dir, err := filepath.Abs(dir); err == nil && !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	for _, dir := range dirs {
+		names := redisData(dir, s.Lookup("dbfilename").Value.String(), s.Lookup("appenddirname").Value.String())
+		if len(names) > 0 {
+			s.Log.Warn("the directory holds Redis's data, which is left alone and not read", "in", dir, "files", names,
+				"dir", dataDir)
+		}
+	}
+}

@@ -1,0 +1,9 @@
+//go:build !unix
+
+package main
+
+import "log/slog"
+
+func abortOnPanic() {}
+
+func surviveHangups(*slog.Logger) (stop func()) { return func() {} }
