@@ -54,10 +54,11 @@ func (gs *gossiper) startAt(advertise string, packet gossip.PacketConn, m *ring.
 			Boot: uint64(gs.n.store.Incarnation()),
 			TLS:  gs.n.opts.announcedTLS(),
 		},
-		Advertise: advertise,
-		Cluster:   m.Cluster,
-		Secret:    gs.n.opts.Secret,
-		Packet:    packet,
+		Advertise:    advertise,
+		Cluster:      m.Cluster,
+		Secret:       gs.n.opts.Secret,
+		AcceptSecret: gs.n.opts.AcceptSecret,
+		Packet:       packet,
 		DialStream: func(ctx context.Context, addr string) (net.Conn, error) {
 			return gs.n.transport.DialGossip(ctx, addr)
 		},

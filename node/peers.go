@@ -19,6 +19,7 @@ func (n *Node) transportConfig() tcp.Config {
 		Secret:   n.opts.Secret,
 		Security: n.opts.TLS.Cluster,
 
+		AcceptSecret: n.opts.AcceptSecret,
 		Certificates: n.opts.TLS.Certificates,
 
 		IsLoopback: n.world.IsLoopback,

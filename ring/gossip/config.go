@@ -30,6 +30,8 @@ type Config struct {
 	Advertise string         // host:port at which others reach this node, packets and streams alike
 	Cluster   ring.ClusterID // others are ignored
 	Secret    []byte         // cluster secret; empty: only loopback addresses are listened to
+	// AcceptSecret is a second secret that incoming gossip may be encrypted with, so that Secret can be rotated.
+	AcceptSecret []byte
 
 	Packet     PacketConn // gossip becomes its owner
 	DialStream func(ctx context.Context, addr string) (net.Conn, error)

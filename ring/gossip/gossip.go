@@ -106,14 +106,30 @@ func (g *Gossip) memberlistConfig(ip net.IP, port int) (*memberlist.Config, erro
 	d := delegate{g}
 	mc.Delegate, mc.Events, mc.Alive, mc.Merge, mc.Conflict = d, d, d, d, d
 	if len(g.cfg.Secret) > 0 {
-		// A key of its own, so that the same secret can serve other purposes too.
-		key, err := hkdf.Key(sha256.New, g.cfg.Secret, nil, "shoal gossip", 32)
+		keys, err := keyring(g.cfg.Secret, g.cfg.AcceptSecret)
 		if err != nil {
 			return nil, err
 		}
-		mc.SecretKey, mc.GossipVerifyIncoming, mc.GossipVerifyOutgoing = key, true, true
+		mc.Keyring, mc.GossipVerifyIncoming, mc.GossipVerifyOutgoing = keys, true, true
 	}
 	return mc, nil
+}
+
+// keyring encrypts with the first secret and decrypts with any that is not empty. The keys are derived, so that the
+// same secrets can serve other purposes too.
+func keyring(secrets ...[]byte) (*memberlist.Keyring, error) {
+	var keys [][]byte
+	for _, secret := range secrets {
+		if len(secret) == 0 {
+			continue
+		}
+		key, err := hkdf.Key(sha256.New, secret, nil, "shoal gossip", 32)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, key)
+	}
+	return memberlist.NewKeyring(keys, keys[0])
 }
 
 // resolve turns host:port into what memberlist can pass on.

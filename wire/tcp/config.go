@@ -66,7 +66,10 @@ type Config struct {
 	Security     Security
 	Certificates *secure.Certificates // required unless Security is Plain
 
-	Secret     []byte              // cluster secret; empty: only loopback addresses are spoken to
+	Secret []byte // cluster secret; empty: only loopback addresses are spoken to
+	// AcceptSecret is a second secret that nodes dialling this one may prove instead, so that Secret can be rotated.
+	AcceptSecret []byte
+
 	IsLoopback func(net.Addr) bool // nil: the address is a loopback IP
 
 	MaxFrame int // bytes of one frame; 0: DefaultMaxFrame

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 
 	"shoal/ring"
 )
@@ -50,11 +51,11 @@ func (t *Transport) greet(conn net.Conn, kind byte, want ring.NodeID) (Identity,
 	if want != 0 && other.Node != want {
 		return Identity{}, fmt.Errorf("%w: %s", ErrIdentity, other.Node.Hex())
 	}
-	p := proof(t.key, roleDialler, kind, mine, theirs, bound)
+	p := proof(t.keys[0], roleDialler, kind, mine, theirs, bound)
 	if _, err := conn.Write(p[:]); err != nil {
 		return Identity{}, err
 	}
-	return other.Identity, t.readVerdict(conn, proof(t.key, roleAcceptor, kind, mine, theirs, bound))
+	return other.Identity, t.readVerdict(conn, proof(t.keys[0], roleAcceptor, kind, mine, theirs, bound))
 }
 
 // readVerdict reads the acceptor's last word and its proof.
@@ -98,13 +99,17 @@ func (t *Transport) answer(conn net.Conn, kind byte, judge func(Identity) byte) 
 		return other.Identity, silent(err)
 	}
 	verdict := byte(verdictSecret)
-	if want := proof(t.key, roleDialler, kind, theirs, mine, bound); hmac.Equal(shown[:], want[:]) {
+	used := slices.IndexFunc(t.keys, func(key []byte) bool {
+		want := proof(key, roleDialler, kind, theirs, mine, bound)
+		return hmac.Equal(shown[:], want[:])
+	})
+	if used >= 0 {
 		verdict = judge(other.Identity)
 	}
 	last := make([]byte, 1, 1+proofSize)
 	last[0] = verdict
 	if verdict == verdictOK {
-		p := proof(t.key, roleAcceptor, kind, theirs, mine, bound)
+		p := proof(t.keys[used], roleAcceptor, kind, theirs, mine, bound)
 		last = append(last, p[:]...)
 	}
 	if _, err := conn.Write(last[:cap(last)]); err != nil {

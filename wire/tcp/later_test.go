@@ -26,7 +26,7 @@ func TestANodeOfALaterVersionIsAPeer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		key := New(b.config()).key
+		key := New(b.config()).keys[0]
 		p := proof(key, roleDialler, preamblePeer, mine, theirs, nil)
 		_, _ = c.Write(p[:])
 		var verdict [1 + proofSize]byte

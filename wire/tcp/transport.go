@@ -15,9 +15,9 @@ import (
 
 // Transport keeps the connections of one node. Its methods may be called by any goroutine.
 type Transport struct {
-	cfg Config
-	key []byte // of the handshake's proofs
-	log *limitedLog
+	cfg  Config
+	keys [][]byte // for handshake proofs: this node dials with the first and accepts any
+	log  *limitedLog
 
 	beats beats
 
@@ -41,12 +41,15 @@ func New(cfg Config) *Transport {
 	cfg = cfg.withDefaults()
 	t := &Transport{
 		cfg:        cfg,
-		key:        handshakeKey(cfg.Secret),
+		keys:       [][]byte{handshakeKey(cfg.Secret)},
 		log:        newLimitedLog(cfg.Log),
 		handshakes: make(chan struct{}, maxHandshakes),
 		strangers:  make(chan struct{}, maxStrangers),
 		conns:      make(map[net.Conn]struct{}),
 		turns:      make(map[ring.NodeID]chan struct{}),
+	}
+	if len(cfg.AcceptSecret) > 0 {
+		t.keys = append(t.keys, handshakeKey(cfg.AcceptSecret))
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.table.Store(&map[ring.NodeID]*peer{})
