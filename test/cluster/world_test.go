@@ -2,8 +2,8 @@ package cluster
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/binary"
+	"crypto/sha256"
+	"flag"
 	"fmt"
 	mrand "math/rand/v2"
 	"net"
@@ -71,6 +71,7 @@ func inBubble(t *testing.T, test func(t *testing.T, w *world)) {
 	// Libraries keep timers and channels in global pools, which must not carry them from bubble to bubble.
 	runtime.GC()
 	runtime.GC()
+	reseed(t)
 	bubble.Test(t, func(t *testing.T) {
 		w := &world{t: t, net: simnet.New(), machines: map[string]*machine{}}
 		w.logs.began = time.Now()
@@ -190,15 +191,30 @@ func (m *machine) now() time.Time { return time.Now().Add(time.Duration(m.off.Lo
 // setClock sets the machine's clock to so much ahead of virtual time.
 func (m *machine) setClock(ahead time.Duration) { m.off.Store(int64(ahead)) }
 
-var draws atomic.Uint64
+var seed = flag.Uint64("seed", 1, "seed of node IDs and torn writes; the order of goroutines still varies")
+
+// chance is the random source of the test that runs.
+var chance struct {
+	sync.Mutex
+	source *mrand.ChaCha8
+	draws  uint64
+}
+
+// reseed makes what a test draws depend only on its name and the seed.
+func reseed(t *testing.T) {
+	chance.Lock()
+	defer chance.Unlock()
+	chance.source, chance.draws = mrand.NewChaCha8(sha256.Sum256(fmt.Append(nil, t.Name(), *seed))), 0
+}
 
 // random does not repeat its lowest 18 bits, the chance in an incarnation, for as long as can be: in virtual time all
 // nodes boot in one millisecond, and two with the same incarnation refuse each other.
 func random() uint64 {
 	const low, odd = 1<<18 - 1, 162_013
-	var b [8]byte
-	_, _ = rand.Read(b[:])
-	return binary.BigEndian.Uint64(b[:])&^low | draws.Add(odd)&low
+	chance.Lock()
+	defer chance.Unlock()
+	chance.draws += odd
+	return chance.source.Uint64()&^low | chance.draws&low
 }
 
 // up starts the node and waits until it is ready.

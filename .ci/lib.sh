@@ -1,0 +1,44 @@
+# Shared by .ci/run and .ci/soak, which set LIMIT: the seconds after which they give up.
+
+fail() {
+	printf '\nFAILED after %d s: %s\n' "$SECONDS" "$*" >&2
+	exit 1
+}
+
+# step runs a command and says how long it took. The command runs in a shell of its own and not behind ||, where
+# bash would go on after an error in the middle of a function.
+step() {
+	local name=$1 from=$SECONDS status
+	shift
+	printf '\n=== %s\n' "$name"
+	((SECONDS < LIMIT)) || fail "no time left for: $name"
+	set +e
+	(
+		set -e
+		"$@"
+	)
+	status=$?
+	set -e
+	((status == 0)) || fail "$name (exit $status, after $((SECONDS - from)) s)"
+	printf -- '--- %s: %d s\n' "$name" $((SECONDS - from))
+}
+
+# bounded runs a program within what is left of the time, and ends its whole process group after it.
+bounded() { timeout -k 10 $((LIMIT > SECONDS ? LIMIT - SECONDS : 1)) "$@"; }
+
+# redis_programs installs redis-cli and redis-server, which tests use as stock client and as the measure.
+redis_programs() {
+	local missing=()
+	command -v redis-cli >/dev/null || missing+=(redis-tools)
+	command -v redis-server >/dev/null || missing+=(redis-server)
+	if ((${#missing[@]} == 0)); then
+		redis-cli --version
+		return
+	fi
+	command -v apt-get >/dev/null || fail "${missing[*]} missing, and there is no apt-get to install them"
+	((EUID == 0)) || fail "${missing[*]} missing, and installing them needs root"
+	# RUNLEVEL=1 keeps the packages from starting a server on port 6379.
+	export DEBIAN_FRONTEND=noninteractive RUNLEVEL=1
+	bounded apt-get update || fail "apt-get update"
+	bounded apt-get install -y --no-install-recommends "${missing[@]}" || fail "cannot install ${missing[*]}"
+}
