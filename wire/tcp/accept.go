@@ -125,7 +125,9 @@ func (t *Transport) judgePeer(remote Identity) byte {
 	case remote.Node > self:
 		return verdictDirection
 	}
-	if l := p.link.Load(); l != nil && remote.Incarnation < l.remote.Incarnation {
+	// A process that still answers is never displaced by another with its ID, which may run on a copy of its data
+	// directory. The connection of a process that has ended is gone within DownAfter.
+	if l := p.link.Load(); l != nil && remote.Incarnation != l.remote.Incarnation {
 		return verdictStale
 	}
 	return verdictOK

@@ -46,7 +46,11 @@ func (t *Transport) keepBeating() {
 func (t *Transport) ping() {
 	for _, p := range *t.table.Load() {
 		if l := p.link.Load(); l != nil {
-			if err := l.box.ping(t.cfg.PingEvery / 8); err != nil {
+			err := t.reportPosition(l)
+			if err == nil {
+				err = l.box.ping(t.cfg.PingEvery / 8)
+			}
+			if err != nil {
 				l.close(err)
 			}
 		}

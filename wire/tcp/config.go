@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"shoal/ring"
+	"shoal/wire"
 	"shoal/wire/loop"
 	"shoal/wire/secure"
 )
@@ -39,7 +40,9 @@ type Identity struct {
 	Cluster      ring.ClusterID // zero while the node belongs to none
 	Oldest       uint16         // ... and newest protocol version spoken: both ends must have one in common
 	Version      uint16
-	Capabilities uint64 // bits whose meaning the caller owns
+	Capabilities uint64 // optional features: CapProgress, and bits whose meaning the caller owns
+
+	Recorded wire.Progress // what the sender has recorded about the receiver; only with CapProgress
 }
 
 // Peer is a member to stay connected with.
@@ -80,6 +83,8 @@ type Config struct {
 	Log       *slog.Logger             // nil: discarded
 	Name      func(ring.NodeID) string // of a node in log lines; nil: its id
 	Loop      *loop.Loop               // reads the peers' connections that it can; nil: each has a goroutine
+
+	Progress ProgressKeeper // nil: log positions are not exchanged
 
 	// OnFrame takes a frame. The slice is valid during the call only; one that is larger than FragmentSize is the
 	// caller's to keep. more says that the next call, of OnFrame or OnDown, comes without a wait for the network, since

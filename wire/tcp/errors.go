@@ -13,7 +13,7 @@ var (
 	ErrIdentity    = errors.New("another node answers at this address")
 	ErrTwin        = errors.New("both ends began their lives as the same incarnation: one must be started again")
 	ErrDirection   = errors.New("the other end is the one that dials")
-	ErrStale       = errors.New("an older incarnation of a node that is up")
+	ErrStale       = errors.New("another process with this node's identity is still connected")
 	ErrNoAddress   = errors.New("the name of the peer is not known to be any address")
 	ErrBusy        = errors.New("too many connections at once")
 	ErrTLS         = errors.New("no TLS with the other end")

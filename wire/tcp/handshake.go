@@ -20,9 +20,13 @@ import (
 //
 // The dialler proves first, so that whoever merely connects learns nothing that the secret was used on.
 
-// newHello is this node's greeting with a fresh nonce.
-func (t *Transport) newHello() hello {
+// newHello is this node's greeting with a fresh nonce, for a connection of some kind with a node.
+func (t *Transport) newHello(kind byte, to ring.NodeID) hello {
 	h := hello{Identity: t.cfg.Self()}
+	if kind == preamblePeer && t.cfg.Progress != nil {
+		h.Capabilities |= CapProgress
+		h.Recorded = t.cfg.Progress.Recorded(to)
+	}
 	_, _ = rand.Read(h.nonce[:]) // never fails
 	return h
 }
@@ -33,7 +37,7 @@ func (t *Transport) greet(conn net.Conn, kind byte, want ring.NodeID) (Identity,
 	if err != nil {
 		return Identity{}, err
 	}
-	self := t.newHello()
+	self := t.newHello(kind, want)
 	mine := self.encode()
 	if _, err := conn.Write(append([]byte{kind}, mine...)); err != nil {
 		return Identity{}, err
@@ -45,7 +49,8 @@ func (t *Transport) greet(conn net.Conn, kind byte, want ring.NodeID) (Identity,
 	if err := compatible(self.Identity, other.Identity, kind); err != nil {
 		return Identity{}, err
 	}
-	if other.Node == self.Node {
+	// A request may go to another process with this node's ID: that is how a copy finds the original.
+	if other.Node == self.Node && (other.Incarnation == self.Incarnation || kind != preambleStranger) {
 		return Identity{}, ErrSelf
 	}
 	if want != 0 && other.Node != want {
@@ -86,7 +91,7 @@ func (t *Transport) answer(conn net.Conn, kind byte, judge func(Identity) byte) 
 	if err != nil {
 		return Identity{}, err
 	}
-	self := t.newHello()
+	self := t.newHello(kind, other.Node)
 	mine := self.encode()
 	if _, err := conn.Write(mine); err != nil {
 		return Identity{}, err

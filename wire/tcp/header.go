@@ -21,6 +21,8 @@ const flagMore = 1
 const (
 	typeData = 1
 	typePing = 2 // no payload; says only that the sender is there
+	// typePosition carries the sender's log position. It is sent only to peers with CapProgress.
+	typePosition = 3
 )
 
 type header struct {
@@ -73,6 +75,10 @@ func decodeHeader(b []byte) (header, error) {
 	case h.kind == typePing:
 		if h.length != 0 || h.stream != 0 || h.more {
 			return header{}, fmt.Errorf("%w: a ping that carries something", ErrProtocol)
+		}
+	case h.kind == typePosition:
+		if h.length != positionSize || h.stream != 0 || h.more {
+			return header{}, fmt.Errorf("%w: a malformed log position", ErrProtocol)
 		}
 	case h.kind != typeData:
 		return header{}, fmt.Errorf("%w: unknown type %d", ErrProtocol, h.kind)

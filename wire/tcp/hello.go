@@ -17,11 +17,12 @@ const (
 )
 
 const (
-	nonceSize = 32
-	helloHead = 4 + 2
-	helloSize = helloHead + 2 + 2 + 8 + 16 + 8 + 8 + nonceSize
-	maxHello  = 1024
-	proofSize = sha256.Size
+	nonceSize    = 32
+	helloHead    = 4 + 2
+	helloSize    = helloHead + 2 + 2 + 8 + 16 + 8 + 8 + nonceSize
+	recordedSize = 8 + 8 // follows the nonce, with CapProgress
+	maxHello     = 1024
+	proofSize    = sha256.Size
 )
 
 // magic also names the layout of the handshake.
@@ -34,17 +35,24 @@ type hello struct {
 }
 
 // encode returns, big-endian: magic, bytes that follow u16, oldest and newest version spoken u16, capabilities u64,
-// cluster, node u64, incarnation u64, nonce. A later version may say more behind them.
+// cluster, node u64, incarnation u64, nonce, and with CapProgress the recorded boot u64 and position u64. A later
+// version may say more behind them.
 func (h hello) encode() []byte {
 	b := append(make([]byte, 0, helloSize), magic[:]...)
-	b = binary.BigEndian.AppendUint16(b, helloSize-helloHead)
+	b = binary.BigEndian.AppendUint16(b, 0)
 	b = binary.BigEndian.AppendUint16(b, h.Oldest)
 	b = binary.BigEndian.AppendUint16(b, h.Version)
 	b = binary.BigEndian.AppendUint64(b, h.Capabilities)
 	b = append(b, h.Cluster[:]...)
 	b = binary.BigEndian.AppendUint64(b, uint64(h.Node))
 	b = binary.BigEndian.AppendUint64(b, h.Incarnation)
-	return append(b, h.nonce[:]...)
+	b = append(b, h.nonce[:]...)
+	if h.Capabilities&CapProgress != 0 {
+		b = binary.BigEndian.AppendUint64(b, h.Recorded.Boot)
+		b = binary.BigEndian.AppendUint64(b, h.Recorded.Position)
+	}
+	binary.BigEndian.PutUint16(b[4:], uint16(len(b)-helloHead))
+	return b
 }
 
 // helloLeft is how many bytes follow the head of a greeting; the error is ErrProtocol.
@@ -66,6 +74,13 @@ func decodeHello(b []byte) (hello, error) {
 	h.Node = ring.NodeID(binary.BigEndian.Uint64(b[34:]))
 	h.Incarnation = binary.BigEndian.Uint64(b[42:])
 	h.nonce = [nonceSize]byte(b[50:])
+	if h.Capabilities&CapProgress != 0 {
+		if len(b) < helloSize+recordedSize {
+			return hello{}, fmt.Errorf("%w: the handshake lacks the recorded log position", ErrProtocol)
+		}
+		h.Recorded.Boot = binary.BigEndian.Uint64(b[helloSize:])
+		h.Recorded.Position = binary.BigEndian.Uint64(b[helloSize+8:])
+	}
 	if h.Node == 0 {
 		return hello{}, fmt.Errorf("%w: no node id", ErrProtocol)
 	}

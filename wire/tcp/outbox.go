@@ -117,6 +117,20 @@ func (o *outbox) ping(quiet time.Duration) error {
 	return o.send(unit[:])
 }
 
+// control queues a small unit of the transport's own, behind the small frames that wait. An error closes the
+// connection, as in push.
+func (o *outbox) control(unit []byte) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.queued+len(unit) > o.limit {
+		return ErrQueueFull
+	}
+	o.small = append(o.small, unit...)
+	o.queued += len(unit)
+	o.call()
+	return nil
+}
+
 // send writes what the connection takes at once and leaves the rest to the writer. Nothing precedes it.
 func (o *outbox) send(unit []byte) error {
 	if o.direct != nil {

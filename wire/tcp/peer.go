@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"shoal/ring"
+	"shoal/wire"
 	"shoal/wire/loop"
 )
 
@@ -37,6 +38,8 @@ type link struct {
 	dialled bool // by this node
 	box     *outbox
 
+	reported atomic.Uint64 // the log position that the peer was told last, plus 1
+
 	ended atomic.Bool
 	cause error // set before done is closed
 	done  chan struct{}
@@ -60,9 +63,15 @@ func (l *link) close(cause error) {
 }
 
 // serve runs a connection that has shaken hands, in the caller's goroutine, until it ends. A newer connection of the
-// same peer displaces an older one: the other end would not have made it if it still had the old one.
+// same process displaces an older one: the other end would not have made it if it still had the old one.
 func (t *Transport) serve(p *peer, l *link) {
 	defer t.untrack(l.conn)
+	if t.tracksProgress(l) {
+		if err := t.cfg.Progress.Admit(p.id, l.remote.Recorded); err != nil {
+			l.close(err)
+			return
+		}
+	}
 	if old := p.latest.Swap(l); old != nil {
 		old.close(ErrReplaced)
 	}
@@ -94,6 +103,9 @@ func (t *Transport) exchange(p *peer, l *link) {
 			l.close(err)
 		}
 	}()
+	if err := t.reportPosition(l); err != nil {
+		l.close(err)
+	}
 	p.link.Store(l)
 	t.cfg.OnUp(p.id, l.remote.Incarnation)
 	l.close(t.readWhole(p.id, l))
@@ -117,6 +129,11 @@ func (t *Transport) readWhole(id ring.NodeID, l *link) error {
 func (t *Transport) read(id ring.NodeID, l *link) error {
 	rd := newReader(l.conn, t.cfg.MaxFrame, t.cfg.DownAfter)
 	rd.onPing = t.beats.heard
+	if t.tracksProgress(l) {
+		rd.onPosition = func(position uint64) {
+			t.cfg.Progress.Record(id, wire.Progress{Boot: l.remote.Incarnation, Position: position})
+		}
+	}
 	_, looped := l.conn.(*loop.Conn)
 	for {
 		frame, err := rd.next()

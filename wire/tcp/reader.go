@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
@@ -24,6 +25,8 @@ type reader struct {
 	parts   assembly
 	max     int
 	onPing  func() // nil: nobody wants to know
+
+	onPosition func(uint64) // nil: positions are ignored
 }
 
 func newReader(conn net.Conn, maxFrame int, silence time.Duration) *reader {
@@ -43,6 +46,12 @@ func (rd *reader) next() ([]byte, error) {
 		if h.kind == typePing {
 			if rd.onPing != nil {
 				rd.onPing()
+			}
+			continue
+		}
+		if h.kind == typePosition {
+			if rd.onPosition != nil {
+				rd.onPosition(binary.BigEndian.Uint64(payload))
 			}
 			continue
 		}
