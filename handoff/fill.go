@@ -81,6 +81,7 @@ type fill struct {
 	slow     uint          // times that a source was too slow, at most slowMost: the next one has twice the time
 	clock    *causal.Clock // the source's before range 0 was read
 	flushed  *causal.Clock
+	intact   bool // this replica, or a source that was merged, had kept its data
 	left     bool // a row could not be merged: the source does not count
 	sweep    *sweep
 	due      int64
@@ -119,6 +120,7 @@ type Refiller struct {
 	change bool   // what is being filled has changed
 	repeat int64
 	out    []wire.Out
+	lost   []ring.Partition // see TakeLost
 	Stats  FillStats
 
 	// Holes is told of the rows that could not be read for a peer's fill: see antientropy.Comparer.Holes. May be nil.
@@ -192,7 +194,9 @@ func (m *Refiller) Behind(now int64, p ring.Partition, peer ring.NodeID) {
 	}
 	m.Stats.Begun++
 	m.puller.Restart(now, p)
-	m.fills = append(m.fills, &fill{partition: p, wanted: peer, due: now})
+	m.fills = append(m.fills, &fill{
+		partition: p, wanted: peer, due: now, intact: m.store.Replica(p).Guest == causal.NoGuest,
+	})
 	slices.SortFunc(m.fills, func(a, b *fill) int { return int(a.partition) - int(b.partition) })
 	m.change = true
 }
@@ -521,6 +525,7 @@ func (m *Refiller) finish(now int64, f *fill, horizon causal.Vector, flushed *ca
 	if !slices.Contains(f.merged, f.source) {
 		f.merged = append(f.merged, f.source)
 	}
+	f.intact = f.intact || f.sound || !m.PeerFilling(f.partition, f.source)
 	sound := f.sound && !m.sole(f.partition)
 	f.drop(now)
 	if !sound && m.others(f) > 0 {
@@ -546,18 +551,13 @@ func (m *Refiller) end(now int64, f *fill) {
 			m.Stats.Failed++
 			return
 		}
-		m.Stats.Ended++
-		m.fills = slices.DeleteFunc(m.fills, func(x *fill) bool { return x == f })
-		m.change = true
-		m.puller.Restart(now, f.partition)
-		return
-	}
-	if err := m.store.Fill(f.partition, false); err != nil {
+	} else if err := m.store.Fill(f.partition, false); err != nil {
 		m.Stats.Failed++
 		f.merged, f.due = nil, now+m.cfg.Retry
 		return
 	}
 	m.Stats.Ended++
+	m.noteLoss(f)
 	m.fills = slices.DeleteFunc(m.fills, func(x *fill) bool { return x == f })
 	m.change = true
 	m.puller.Restart(now, f.partition)

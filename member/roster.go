@@ -21,10 +21,10 @@ type Roster struct {
 
 // JoinRequest is what a node without a map asks a member.
 type JoinRequest struct {
-	Member ring.Member
-	N      int // 0: whatever the cluster has
+	Member ring.Member `json:"Member"`
+	N      int         `json:"N"` // 0: whatever the cluster has
 
-	Staged bool `json:",omitempty"` // to be given nothing before the next plan
+	Staged bool `json:"Staged,omitempty"` // to be given nothing before the next plan
 }
 
 // Probe is what the driver has found at a member's address. The zero value says that it has not looked.

@@ -1,0 +1,41 @@
+package member
+
+import "shoal/ring"
+
+// Backlog is what a member must still sync before another member may be stopped, or lose its disk, without harm.
+type Backlog struct {
+	Replicas int         // all that the member owns
+	Behind   int         // those that may lack acknowledged writes
+	Awaited  ring.NodeID // an unreachable owner that one of them waits for; 0: none
+}
+
+// Backlog counts the replicas that have not caught up since this boot. The member must have a ring map.
+//
+// A replica has caught up when it has synced with every owner that can be reached, and is in sync by the quorum rule.
+// The second condition is waived for a member that kept its data and only doubts the tail of its log, as after a power
+// cut: otherwise one machine that stays down would keep all the others from ever becoming ready.
+func (m *Member) Backlog(now int64) (b Backlog) {
+	r := m.maps.ring
+	keptData := m.past.Kept && m.Refiller.Stats.Ended == 0
+	for i := range r.Q {
+		p := ring.Partition(i)
+		if r.Position(p, m.cfg.Self) < 0 {
+			continue
+		}
+		b.Replicas++
+		var unreachable ring.NodeID
+		connecting := false
+		for _, owner := range r.OwnersOf(p) {
+			if owner != m.cfg.Self && !m.Linked(owner) && !r.Lost(owner) {
+				unreachable = owner
+				connecting = connecting || !m.Roster.Away(now, owner)
+			}
+		}
+		inSync := m.Puller.Whole(p) || keptData && unreachable != 0 && !m.Refiller.Filling(p)
+		if !inSync || connecting || !m.Puller.Current(p) {
+			b.Behind++
+			b.Awaited = max(b.Awaited, unreachable)
+		}
+	}
+	return b
+}
