@@ -16,27 +16,30 @@ import (
 // Nodes that have no connection with each other ask one question at a time (tcp.Transport.Request). Exactly one field
 // is set.
 type question struct {
-	Founding *ring.FoundingWord  `json:",omitempty"` // a node without a map: who has one, and who has none either?
-	Join     *member.JoinRequest `json:",omitempty"` // ... asks a member to be taken in
-	Knock    *knock              `json:",omitempty"` // a member looks for another one
-	Script   *scriptQuestion     `json:",omitempty"` // a member looks for a script, or tells of one
-	Holdings bool                `json:",omitempty"` // a member looks at what others hold
-	Forced   []byte              `json:",omitempty"` // a member: go on by this map, since most others are lost
-	Found    bool                `json:",omitempty"` // an operator: found a cluster with whoever is there
+	Founding *ring.FoundingWord  `json:"Founding,omitempty"` // a node without a map asks who has one
+	Join     *member.JoinRequest `json:"Join,omitempty"`     // ... asks a member to be taken in
+	Knock    *knock              `json:"Knock,omitempty"`    // a member looks for another one
+	Script   *scriptQuestion     `json:"Script,omitempty"`   // a member looks for a script, or tells of one
+	Config   *configRequest      `json:"Config,omitempty"`   // a member announces its settings, or runs CONFIG
+	Holdings bool                `json:"Holdings,omitempty"` // a member looks at what others hold
+	Forced   []byte              `json:"Forced,omitempty"`   // a member: go on by this map, since most others are lost
+	Found    bool                `json:"Found,omitempty"`    // an operator: found a cluster with whoever is there
 }
 
 // answer has the fields that the question asks for. Map is the encoded ring map of who answers.
 type answer struct {
-	Founding *ring.FoundingWord `json:",omitempty"`
-	Map      []byte             `json:",omitempty"`
-	Replaces bool               `json:",omitempty"` // whoever asked to join came in the place of a member that was gone
-	Retry    string             `json:",omitempty"` // not now
-	Refused  string             `json:",omitempty"` // never
-	Node     ring.NodeID        `json:",omitempty"` // who answers a knock, or for its holdings
-	Holdings *holdings          `json:",omitempty"`
-	Script   []byte             `json:",omitempty"` // its text
-	Places   map[ring.NodeID]place
-	Users    []byte `json:",omitempty"` // with the map of who comes: it lets nobody in whom the others would not
+	Founding *ring.FoundingWord    `json:"Founding,omitempty"`
+	Map      []byte                `json:"Map,omitempty"`
+	Replaces bool                  `json:"Replaces,omitempty"` // the joining node replaces a member that was gone
+	Retry    string                `json:"Retry,omitempty"`    // not now
+	Refused  string                `json:"Refused,omitempty"`  // never
+	Node     ring.NodeID           `json:"Node,omitempty"`     // who answers a knock, or for its holdings
+	Holdings *holdings             `json:"Holdings,omitempty"`
+	Script   []byte                `json:"Script,omitempty"` // its text
+	Config   *configReply          `json:"Config,omitempty"`
+	Running  *place                `json:"Running,omitempty"` // another process of the node that knocks is connected
+	Places   map[ring.NodeID]place `json:"Places"`
+	Users    []byte                `json:"Users,omitempty"` // for a joining node, before it admits clients
 }
 
 // maxAddresses bounds what names may stand for.
@@ -133,10 +136,12 @@ func (n *Node) onStranger(from tcp.Identity, frame []byte) []byte {
 			a = n.knocker.answer(from, *q.Knock)
 		case q.Script != nil:
 			a = answer{Script: n.catalog.answer(*q.Script)}
+		case q.Config != nil:
+			a = answer{Config: n.config.peers.answer(from.Node, *q.Config)}
 		case q.Holdings:
 			a = answer{Node: n.id.Node, Holdings: n.holdings()}
 		case q.Forced != nil:
-			a = n.answerForced(q.Forced)
+			a = answerForced(n.id.Node, q.Forced, n.followForced)
 		case q.Found:
 			a = n.entrant.foundNow()
 		}

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"encoding/json"
 	"log/slog"
 	"maps"
 	"sync"
@@ -18,9 +17,10 @@ import (
 
 // place is where a member is reached.
 type place struct {
-	Boot         uint64 // of the member when it said so: a larger one is newer
-	Client, Peer string
-	TLS          uint16 `json:",omitempty"`
+	Boot   uint64 `json:"Boot"` // of the member when it said so: a larger one is newer
+	Client string `json:"Client"`
+	Peer   string `json:"Peer"`
+	TLS    uint16 `json:"TLS,omitempty"`
 }
 
 // placeOf is where a member that has spoken lives.
@@ -33,8 +33,9 @@ type directory struct {
 	self    ring.Member
 	store   *store
 	log     *slog.Logger
-	changed func()                   // is called when shown has changed, and must not wait
-	shown   atomic.Pointer[ring.Map] // the map as others are told it, with the addresses of today
+	changed func()                                 // is called when shown has changed, and must not wait
+	remote  func(ring.NodeID) (tcp.Identity, bool) // the process of a member that this node is connected with
+	shown   atomic.Pointer[ring.Map]               // the map as others are told it, with the addresses of today
 
 	mu       sync.Mutex
 	ring     *ring.Map // as it was decided
@@ -79,12 +80,26 @@ func (d *directory) move(id ring.NodeID, p place) {
 	if d.ring == nil || d.known[id] == p {
 		return
 	}
+	if connected, ok := d.remote(id); ok && connected.Incarnation != p.Boot {
+		return // a copy of the member's data directory must not take over the address of a process that answers
+	}
 	x, ok := d.ring.Member(id)
 	if x.Client, x.Peer = p.Client, p.Peer; !ok || x.Validate() != nil {
 		return
 	}
 	d.known[id], d.unsaved = p, true
 	d.show()
+}
+
+// lastAddress is the peer address at which this node ran before this boot; "" if it had no ring map.
+func (d *directory) lastAddress(m *ring.Map) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if p, ok := d.known[d.self.ID]; ok || m == nil {
+		return p.Peer
+	}
+	self, _ := m.Member(d.self.ID)
+	return self.Peer
 }
 
 // places is what this node knows, for others.
@@ -99,11 +114,7 @@ func (d *directory) places() map[ring.NodeID]place {
 // recover reads what was known before. Without it the map's own addresses are tried.
 func (d *directory) recover() {
 	d.known = map[ring.NodeID]place{}
-	raw, err := d.store.Meta(metaPlaces)
-	if err == nil && raw != nil {
-		err = json.Unmarshal(raw, &d.known)
-	}
-	if err != nil {
+	if err := readJSON(d.store, metaPlaces, &d.known); err != nil {
 		d.log.Warn("where the other members lived last cannot be read", "err", err)
 	}
 }
@@ -117,11 +128,8 @@ func (d *directory) keep() {
 	if !moved {
 		return
 	}
-	raw, err := json.Marshal(d.places())
-	if err == nil {
-		err = d.store.SetMeta(metaPlaces, raw)
-	}
-	if err != nil {
+	places := d.places()
+	if err := writeJSON(d.store, metaPlaces, &places); err != nil {
 		d.log.Warn("where the other members live is not kept for the next start", "err", err)
 	}
 }

@@ -126,15 +126,16 @@ func (n *Node) followForced(next *ring.Map) error {
 	return nil
 }
 
-func (n *Node) answerForced(raw []byte) answer {
+// answerForced has the node self follow an encoded map.
+func answerForced(self ring.NodeID, raw []byte, follow func(*ring.Map) error) answer {
 	next, err := ring.DecodeMap(raw)
 	if err == nil {
-		err = n.followForced(next)
+		err = follow(next)
 	}
 	if err != nil {
 		return answer{Refused: err.Error()}
 	}
-	return answer{Node: n.id.Node}
+	return answer{Node: self}
 }
 
 // heardForced takes in the map of a cluster that was forced out of this node's.

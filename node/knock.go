@@ -27,12 +27,12 @@ import (
 
 // knock is what a member says.
 type knock struct {
-	Member  ring.Member    // itself, with its addresses of today
-	Boot    uint64         // its incarnation
-	Cluster ring.ClusterID // of which it is a member
-	Epoch   uint64         // ... and of which it has this map
-	Members int            // ... of so many
-	For     ring.Member    // whom it looks for; zero: whoever is there
+	Member  ring.Member    `json:"Member"`  // itself, with its addresses of today
+	Boot    uint64         `json:"Boot"`    // its incarnation
+	Cluster ring.ClusterID `json:"Cluster"` // of which it is a member
+	Epoch   uint64         `json:"Epoch"`   // ... and of which it has this map
+	Members int            `json:"Members"` // ... of so many
+	For     ring.Member    `json:"For"`     // whom it looks for; zero: whoever is there
 }
 
 const (
@@ -62,6 +62,7 @@ func (k *knocker) run() {
 			wait = knockEvery
 		}
 		k.n.directory.keep()
+		k.n.progress.save(k.n.directory.shown.Load())
 		select {
 		case <-k.n.ctx.Done():
 		case <-time.After(wait):
@@ -78,6 +79,8 @@ type knocker struct {
 	under map[ring.NodeID]bool      // way; 0: those that the node was told to join
 	taken map[ring.NodeID]time.Time // since when another node answers in the place of a member
 	told  map[ring.NodeID]bool      // who knows where this node lives
+
+	duplicates member.Duplicates
 }
 
 // round knocks where it is due and reports whether anybody is sought.
@@ -143,6 +146,14 @@ func (k *knocker) knock(say knock, addrs []string) {
 	})
 }
 
+// tellAgain has a peer told this node's address once more: while the two were apart, it may have heard another from a
+// copy of this node's data directory.
+func (k *knocker) tellAgain(peer ring.NodeID) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	delete(k.told, peer)
+}
+
 // missing lists the members that this node has no connection with, or that it has not told where it lives.
 func (k *knocker) missing() (m *ring.Map, out []ring.Member) {
 	m = k.n.directory.shown.Load()
@@ -172,6 +183,13 @@ func (k *knocker) knockAt(ctx context.Context, said knock, addrs []string) (met,
 		case h.Refused != "":
 			return false, false, errors.New(h.Refused)
 		}
+		if err := k.heardOfDuplicate(h.Node, h.Running); err != nil {
+			return false, false, err
+		}
+		if h.Running != nil || h.Node == k.n.id.Node {
+			unknown++
+			continue
+		}
 		k.n.directory.learn(h.Places)
 		theirs, err := ring.DecodeMap(h.Map)
 		switch {
@@ -197,6 +215,22 @@ func (k *knocker) knockAt(ctx context.Context, said knock, addrs []string) (met,
 		}
 	}
 	return met, others > 0 && unknown == 0, nil
+}
+
+// heardOfDuplicate takes in a peer's report of another process of this node; nil: it knows none. The error stops this
+// process.
+func (k *knocker) heardOfDuplicate(peer ring.NodeID, other *place) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if other == nil {
+		k.duplicates.Clear(peer)
+		return nil
+	}
+	self, connected := uint64(k.n.store.Incarnation()), len(k.n.transport.Links()) > 0
+	if k.duplicates.Report(k.n.now(), peer, self, other.Boot, connected) {
+		return k.n.opts.duplicateOf(other.Peer)
+	}
+	return nil
 }
 
 // resetOr gives up the node's identity if it holds nothing, else it says why it cannot go on.
@@ -254,6 +288,15 @@ func (k *knocker) answer(from tcp.Identity, said knock) answer {
 			return a
 		}
 		return answer{Refused: member.Expulsion(m, said.Member).Error()}
+	}
+	if from.Node == k.n.id.Node {
+		return a // a copy of this node, which the other members turn away
+	}
+	if connected, ok := k.n.transport.Remote(from.Node); ok && connected.Incarnation != from.Incarnation {
+		x, _ := k.n.directory.shown.Load().Member(from.Node)
+		running := placeOf(x, connected.Incarnation)
+		a.Running = &running
+		return a
 	}
 	k.n.directory.learnFrom(from.Node, placeOf(said.Member, said.Boot))
 	k.n.directory.redial(k.n.transport)

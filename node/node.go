@@ -37,7 +37,8 @@ type Node struct {
 	transport *tcp.Transport
 	server    *resp.Server
 	settings  *resp.Settings
-	clients   net.Listener // nil: all clients speak TLS
+	config    *configuration // live settings, and those of peers
+	clients   net.Listener   // nil: all clients speak TLS
 	console   *console.Server
 	metrics   *prometheus.Registry
 	rates     rates
@@ -48,6 +49,7 @@ type Node struct {
 
 	asker     asker
 	directory directory
+	progress  progressKeeper
 	gossiper  gossiper
 	entrant   entrant
 	knocker   knocker
@@ -100,6 +102,9 @@ type Node struct {
 		knowLeft map[ring.NodeID]bool // members that know that this node has left; nil: it has not
 
 		displaced string // why this node takes no more operations, "" when it does
+
+		wasReady bool // see NotReady
+		losses   losses
 	}
 }
 
@@ -133,6 +138,10 @@ func (n *Node) start() error {
 		return err
 	}
 	n.makeSettings()
+	if n.opts.Isolated {
+		n.opts.Join, n.opts.Expect = nil, 0
+	}
+	n.opts.Restored = n.opts.Restored || wasRolledBack(engine.Options{FS: n.world.FS, Dir: n.opts.Dir})
 	if err := n.openStore(); err != nil {
 		return err
 	}
@@ -146,6 +155,21 @@ func (n *Node) start() error {
 		wake(n.hurry)
 	}}
 	n.directory.recover()
+	from := origin{opts: &n.opts, self: n.id.Node, ring: m, lastAddress: n.directory.lastAddress(m)}
+	if n.opts.Isolated {
+		if m, err = from.isolate(n.store, &n.id, n.world.Random); err != nil {
+			return err
+		}
+		from.ring = m
+	}
+	n.progress = progressKeeper{store: n.store, log: n.log, nameOf: n.directory.nameOf, stop: func(err error) {
+		n.tick(func(int64) { n.mu.displaced = err.Error() })
+		n.fail(err)
+	}}
+	if err := n.progress.begin(n.store.Store); err != nil {
+		return err
+	}
+	n.mu.losses = readLosses(n.store, n.log)
 	if err := errors.Join(n.catalog.recoverLibraries(), n.catalog.recoverUsers()); err != nil {
 		return err
 	}
@@ -158,6 +182,10 @@ func (n *Node) start() error {
 	}
 	n.transport = tcp.New(n.transportConfig())
 	n.asker = asker{transport: n.transport, resolve: n.world.Resolve}
+	n.directory.remote = n.transport.Remote
+	if err := from.refuseCopy(n.ctx, &n.asker); err != nil {
+		return err
+	}
 	if err := n.transport.Start(); err != nil {
 		return fmt.Errorf("peer address %s: %w", n.opts.Peer, err)
 	}
@@ -283,6 +311,7 @@ func (n *Node) Close(ctx context.Context) error {
 	n.wg.Wait()
 	n.loop.Close()
 	if n.store != nil {
+		n.progress.save(n.directory.shown.Load())
 		errs = append(errs, n.store.Close())
 	}
 	for _, ln := range []net.Listener{n.clients, n.tlsClients} {

@@ -33,6 +33,7 @@ func (x *notes) fills(now int64, filling int, stats handoff.FillStats) (begun, o
 // note writes what has begun or is over. The lock is held.
 func (n *Node) note(now int64) {
 	n.noteSiblings(now)
+	n.mu.losses.note(now, n.wall(), n.mu.Refiller.TakeLost)
 	for _, key := range n.mu.Comparer.TakeResorted() {
 		n.log.Error("a key was damaged on its only owner, and has an older value now, or none: write it again",
 			"key", key[:min(len(key), keyShown)])

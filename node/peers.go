@@ -27,6 +27,7 @@ func (n *Node) transportConfig() tcp.Config {
 		Name:       n.directory.nameOf,
 		Loop:       n.loop,
 		MaxFrame:   wire.MaxFrame,
+		Progress:   &n.progress,
 		OnFrame:    n.onFrame,
 		OnUp:       n.onUp,
 		OnDown:     n.onDown,
@@ -52,6 +53,7 @@ func (n *Node) onUp(peer ring.NodeID, incarnation uint64) {
 		n.mu.stirred = true
 		n.mu.Up(now, peer, causal.Actor(incarnation))
 	})
+	n.knocker.tellAgain(peer)
 	if n.ctx.Err() == nil {
 		n.spawn(func() { n.catalog.compare(peer) })
 	}

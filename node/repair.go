@@ -61,7 +61,7 @@ func (n *Node) memberConfig() member.Config {
 		Compare: compareConfig(n.opts.CompareEvery),
 		Handoff: handoff.HintConfig{
 			Every: hintEvery, Retry: hintRetry, Timeout: hintTimeout, Window: hintWindow,
-			TickRows: hintTickRows, MaxPasses: hintPassesAtOnce, MaxBytes: n.hintRoom(),
+			TickRows: hintTickRows, MaxPasses: hintPassesAtOnce, MaxBytes: n.opts.hintRoom(n.world),
 		},
 		Fill: handoff.FillConfig{
 			Retry: fillRetry, Repeat: fillRepeat, MaxFills: fillsAtOnce, MaxRows: fillRows, MaxBytes: fillBytes,
@@ -112,11 +112,11 @@ func (n *Node) compareDamaged() {
 }
 
 // hintRoom is how many bytes of hints this node keeps.
-func (n *Node) hintRoom() int64 {
-	if n.opts.HintBytes > 0 {
-		return n.opts.HintBytes
+func (o *Options) hintRoom(world World) int64 {
+	if o.HintBytes > 0 {
+		return o.HintBytes
 	}
-	usage, err := n.world.FS.GetDiskUsage(n.opts.Dir)
+	usage, err := world.FS.GetDiskUsage(o.Dir)
 	if err != nil {
 		return hintLeast
 	}

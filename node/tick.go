@@ -69,6 +69,7 @@ func (n *Node) endPart() {
 		}
 		return // nothing of this tick is acknowledged; a full store keeps it, and the next tick tries again
 	}
+	n.progress.position.Store(n.store.LogPosition())
 	n.relay.tellChanges()
 	n.relay.publishEvents()
 	n.evictor.limitMemory()

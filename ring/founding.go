@@ -40,12 +40,12 @@ const followFor = 3000
 
 // FoundingWord is what a node without a map says of itself, when it asks as when it answers.
 type FoundingWord struct {
-	Member  Member
-	Expect  int
-	N       int
-	Told    bool
-	Leads   bool   // it wants to found, and follows nobody
-	Follows NodeID // 0: nobody
+	Member  Member `json:"Member"`
+	Expect  int    `json:"Expect"`
+	N       int    `json:"N"`
+	Told    bool   `json:"Told"`
+	Leads   bool   `json:"Leads"`   // it wants to found, and follows nobody
+	Follows NodeID `json:"Follows"` // 0: nobody
 }
 
 // NewFounding makes the machine of a node without a map. expect is how many nodes are to found the cluster together;

@@ -21,17 +21,17 @@ const (
 
 // Member is a node as the map lists it.
 type Member struct {
-	ID     NodeID
-	Name   string // unique in the map; letters, digits and ._-
-	Client string // host:port that clients are told
-	Peer   string // host:port that other nodes dial
-	Zone   string // failure domain; members without one share the zone ""
-	Weight uint32 // share of the load relative to the others, 1..MaxWeight; Found and WithMember take 0 for 1
-	State  MemberState
+	ID     NodeID      `json:"ID"`
+	Name   string      `json:"Name"`   // unique in the map; letters, digits and ._-
+	Client string      `json:"Client"` // host:port that clients are told
+	Peer   string      `json:"Peer"`   // host:port that other nodes dial
+	Zone   string      `json:"Zone"`   // failure domain; members without one share the zone ""
+	Weight uint32      `json:"Weight"` // relative load, 1..MaxWeight; Found and WithMember take 0 for 1
+	State  MemberState `json:"State"`
 	// port for clients that speak TLS, on the host of Client; 0: none. As Client's own it is the only one. No map keeps
 	// it
-	TLS  uint16
-	More string `json:",omitempty"` // what a later version of this program says of the member: kept byte for byte
+	TLS  uint16 `json:"TLS"`
+	More string `json:"More,omitempty"` // what a later version of this program says of the member: kept byte for byte
 }
 
 // MemberState says what a member is there for.

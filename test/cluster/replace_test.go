@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"shoal/node"
 )
 
 // wipe kills the node and empties its disk.
@@ -165,6 +167,8 @@ func TestAnOldCopyExpelsNobody(t *testing.T) {
 		case <-time.After(10 * time.Second):
 		}
 		n1.up()
+		n3.endsWith(node.ErrRolledBack) // n1 remembers its later boot
+		n3.up()
 		w.together(10*time.Second, n1, n2, n3)
 	})
 }

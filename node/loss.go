@@ -1,0 +1,60 @@
+package node
+
+import (
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"shoal/ring"
+)
+
+const (
+	metaLosses   = "lost-partitions" // kept, so that a restart does not silence the alert
+	lossShownFor = 24 * time.Hour    // in status and metrics
+	lossesEvery  = 1000              // ms between two log lines: losses come in hundreds
+)
+
+// losses records the partitions of which every copy was lost.
+type losses struct {
+	store metaStore
+	log   *slog.Logger
+	found map[ring.Partition]int64 // when this node found out, unix ms
+	noted int64                    // when the last were logged, on the node's clock
+}
+
+func readLosses(store metaStore, log *slog.Logger) losses {
+	l := losses{store: store, log: log, found: map[ring.Partition]int64{}}
+	if err := readJSON(store, metaLosses, &l.found); err != nil {
+		log.Warn("the record of lost partitions cannot be read", "err", err)
+	}
+	return l
+}
+
+// recent lists the partitions that are still reported, in order.
+func (l *losses) recent(wall int64) []ring.Partition {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.found)), func(p ring.Partition) bool {
+		return wall-l.found[p] > lossShownFor.Milliseconds()
+	})
+}
+
+// note logs and saves the partitions that take hands out.
+func (l *losses) note(now, wall int64, take func() []ring.Partition) {
+	if now-l.noted < lossesEvery {
+		return
+	}
+	lost := take()
+	if len(lost) == 0 {
+		return
+	}
+	l.noted = now
+	for _, p := range lost {
+		l.found[p] = wall
+	}
+	l.log.Error("DATA LOSS: every copy of these partitions was lost, and they continue without their keys. Restore "+
+		"the keys from a backup, and wait for /readyz before stopping the next node",
+		"count", len(lost), "partitions", lost)
+	if err := writeJSON(l.store, metaLosses, &l.found); err != nil {
+		l.log.Warn("the record of lost partitions cannot be saved", "err", err)
+	}
+}
