@@ -65,12 +65,15 @@ func (u *User) mayAll() bool {
 	return slices.ContainsFunc(u.selectors, func(s *selector) bool { return s.all && s.allKeys && s.allChannels })
 }
 
-// Accepts reports whether somebody may connect as this user.
-func (u *User) Accepts(password []byte) bool {
+// Accepts reports whether a client may log in as this user with a password.
+func (u *User) Accepts(password []byte) bool { return u.AcceptsHash(Hash(string(password))) }
+
+// AcceptsHash is Accepts for the Hash of a password. An empty hash stands for a client that sent none.
+func (u *User) AcceptsHash(passwordHash string) bool {
 	if !u.On || u.NoPass {
 		return u.On
 	}
-	hash, right := []byte(Hash(string(password))), 0
+	hash, right := []byte(passwordHash), 0
 	for _, p := range u.Passwords {
 		right |= subtle.ConstantTimeCompare(hash, []byte(p))
 	}
@@ -112,8 +115,7 @@ func (u *User) With(c *Catalog, rules []string) (*User, error) {
 	return x, nil
 }
 
-// Parse is a user of the rules that String wrote, perhaps in another version: commands that are not known here are
-// passed over.
+// Parse reads the rules that Text wrote, possibly in another release. It skips commands that are unknown here.
 func Parse(c *Catalog, text string) (*User, error) {
 	u := New(c)
 	rules, _ := Joined(strings.Fields(text))

@@ -2,56 +2,95 @@ package node
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
+	"time"
 
 	"shoal/resp"
 	"shoal/ring"
 	"shoal/script"
 )
 
-// scriptQuestion is about scripts, which every member knows by itself. Exactly one field is set.
+// scriptQuestion is a request about the catalog. Exactly one field is set. Older releases answer a request whose field
+// they do not know with an empty reply.
 type scriptQuestion struct {
-	SHA    string `json:",omitempty"` // whose text is wanted
-	Text   []byte `json:",omitempty"` // to be known from now on
-	Forget bool   `json:",omitempty"` // everything
+	SHA    string `json:"SHA,omitempty"`    // return the text of this script
+	Text   []byte `json:"Text,omitempty"`   // load this script
+	Forget bool   `json:"Forget,omitempty"` // flush all scripts
 
-	Libraries bool   `json:",omitempty"` // all libraries of functions are wanted
-	News      []byte `json:",omitempty"` // of libraries
+	Libraries bool   `json:"Libraries,omitempty"` // return all library entries
+	News      []byte `json:"News,omitempty"`      // merge these library entries; the reply is empty or a catalogReply
 
-	Users    bool   `json:",omitempty"` // all users are wanted
-	UserNews []byte `json:",omitempty"`
+	Users    bool   `json:"Users,omitempty"`    // return all user entries
+	UserNews []byte `json:"UserNews,omitempty"` // merge these user entries; the reply is empty or a catalogReply
+
+	Digests  bool        `json:"Digests,omitempty"`  // return a catalogReply with both digests
+	PullFrom ring.NodeID `json:"PullFrom,omitempty"` // fetch and merge this member's entries; return a catalogReply
 }
 
-// catalog is what every member knows by itself, outside of all partitions: scripts, libraries of functions and users.
-// It keeps the last two in the folder, and exchanges all three with the members that seem alive.
+// catalogReply answers the requests that return neither a script nor entries.
+type catalogReply struct {
+	Users     string `json:"Users,omitempty"`
+	Libraries string `json:"Libraries,omitempty"`
+	Error     string `json:"Error,omitempty"`
+}
+
+// catalog is the state that every member holds in full, outside the partitions: scripts, function libraries and users.
+// Libraries and users are stored in the data directory and replicated (see catalog_sync.go). Scripts are only a cache.
 type catalog struct {
 	n         *Node
 	scripts   *resp.Scripts
 	libraries *resp.Libraries
 	users     *resp.Users
+	sync      catalogSync
 }
 
-var _ resp.ScriptPeers = (*catalog)(nil)
+var (
+	_ resp.ScriptPeers = (*catalog)(nil)
+	_ catalogPeers     = (*catalog)(nil)
+)
 
-func (c *catalog) answer(q scriptQuestion) (text []byte) {
+func (c *catalog) answer(q scriptQuestion) []byte {
 	switch {
 	case q.Libraries:
 		return c.libraries.All()
 	case q.Users:
 		return c.users.All()
 	case q.UserNews != nil:
-		c.learnUsers(q.UserNews)
+		return c.confirm(c.n.server.LearnUsers(q.UserNews))
 	case q.News != nil:
-		c.learnLibraries(q.News)
+		return c.confirm(c.libraries.Merge(q.News))
+	case q.Digests:
+		return catalogReply{Users: c.users.Digest(), Libraries: c.libraries.Digest()}.encode()
+	case q.PullFrom != 0:
+		return c.confirm(c.sync.pullFrom(c.n.ctx, q.PullFrom))
 	case q.Forget:
 		c.scripts.Forget()
 	case q.Text != nil:
-		_, _ = c.scripts.Compile(q.Text) // whoever sent it has compiled it
+		_, _ = c.scripts.Load(q.Text) // the sender has compiled it
 	default:
 		if p := c.scripts.Named([]byte(q.SHA)); p != nil {
 			return p.Text
 		}
 	}
 	return nil
+}
+
+// confirm is the reply to a request that changes users or libraries.
+func (c *catalog) confirm(err error) []byte {
+	if err != nil {
+		c.n.log.Warn("cannot store users or function libraries from another node", "cause", err)
+		return catalogReply{Error: err.Error()}.encode()
+	}
+	return catalogReply{}.encode()
+}
+
+func (r catalogReply) encode() []byte {
+	raw, err := json.Marshal(r)
+	if err != nil {
+		panic(err) // strings always encode
+	}
+	return raw
 }
 
 func (c *catalog) Script(sha string) []byte {
@@ -66,9 +105,9 @@ func (c *catalog) Script(sha string) []byte {
 func (c *catalog) LearnScript(text []byte) { c.ask(scriptQuestion{Text: text}) }
 func (c *catalog) ForgetScripts()          { c.ask(scriptQuestion{Forget: true}) }
 
-func (c *catalog) LearnLibraries(news []byte) { c.ask(scriptQuestion{News: news}) }
+func (c *catalog) LearnLibraries(news []byte) { _ = c.libraries.Publish(news) }
 
-func (c *catalog) LearnUsers(news []byte) { c.ask(scriptQuestion{UserNews: news}) }
+func (c *catalog) LearnUsers(news []byte) { _ = c.users.Publish(news) }
 
 func (c *catalog) Libraries() (all [][]byte) {
 	for _, a := range c.ask(scriptQuestion{Libraries: true}) {
@@ -79,79 +118,110 @@ func (c *catalog) Libraries() (all [][]byte) {
 	return all
 }
 
-// recoverLibraries finds the libraries of functions that the node had.
+// recoverLibraries loads the function libraries from the data directory.
 func (c *catalog) recoverLibraries() error {
 	raw, err := c.n.store.Meta(metaLibraries)
 	if err == nil && raw != nil {
 		err = c.libraries.Merge(raw)
 	}
 	if err != nil {
-		return c.n.opts.unusable("the libraries of functions are damaged: %w", err)
+		return c.n.opts.unusable("the function libraries are corrupt: %w", err)
 	}
 	c.libraries.Save = func(all []byte) error { return c.n.store.SetMeta(metaLibraries, all) }
 	return nil
 }
 
-func (c *catalog) learnLibraries(news []byte) {
-	if err := c.libraries.Merge(news); err != nil {
-		c.n.log.Warn("libraries of functions that another node has are not kept", "cause", err)
-	}
-}
-
-// recoverUsers finds the users that the node had.
+// recoverUsers loads the users from the data directory.
 func (c *catalog) recoverUsers() error {
 	raw, err := c.n.store.Meta(metaUsers)
 	if err == nil {
 		err = c.users.Keep(raw, func(all []byte) error { return c.n.store.SetMeta(metaUsers, all) })
 	}
 	if err != nil {
-		return c.n.opts.unusable("the users are damaged: %w", err)
+		return c.n.opts.unusable("the users are corrupt: %w", err)
 	}
+	c.replicate()
 	return nil
 }
 
-func (c *catalog) learnUsers(news []byte) {
-	if err := c.n.server.LearnUsers(news); err != nil {
-		c.n.log.Warn("users that another node has are not kept", "cause", err)
+// replicate connects the users and libraries to the other members.
+func (c *catalog) replicate() {
+	users := newUserSet(c.users, func(entries []byte) error { return c.n.server.LearnUsers(entries) })
+	libraries := newLibrarySet(c.libraries)
+	c.sync = catalogSync{
+		self: c.n.id.Node, peers: c, sets: []*replicatedSet{users, libraries},
+		timeout: max(minConfirmTimeout, 2*c.n.opts.Timeout),
 	}
+	c.users.Publish = func(entries []byte) error { return c.sync.publish(c.n.ctx, users, entries) }
+	c.libraries.Publish = func(entries []byte) error { return c.sync.publish(c.n.ctx, libraries, entries) }
 }
 
-// compare takes what a node has that is back, or that was cut off. It does the same.
-func (c *catalog) compare(peer ring.NodeID) {
-	m := c.n.directory.shown.Load()
-	if m == nil {
-		return
-	}
-	for _, x := range m.Members {
-		if x.ID != peer {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(c.n.ctx, c.n.opts.Timeout)
-		defer cancel()
-		addrs := c.n.asker.addresses(ctx, x.Peer)
-		for _, a := range c.n.asker.askAll(ctx, addrs, question{Script: &scriptQuestion{Libraries: true}}) {
-			if a.err == nil && a.Script != nil {
-				c.learnLibraries(a.Script)
-			}
-		}
-		for _, a := range c.n.asker.askAll(ctx, addrs, question{Script: &scriptQuestion{Users: true}}) {
-			if a.err == nil && a.Script != nil {
-				c.learnUsers(a.Script)
-			}
-		}
-	}
-}
+func (c *catalog) learnUsers(entries []byte) { _ = c.join(entries, false) }
 
-func (c *catalog) ask(q scriptQuestion) []heard {
-	m := c.n.directory.shown.Load()
-	if m == nil {
+// join takes the users of the cluster that this node joins, before the node serves any data.
+func (c *catalog) join(users []byte, replaces bool) error {
+	if users == nil {
 		return nil
 	}
-	var addrs []string
-	for _, x := range m.Members {
-		if x.ID != c.n.id.Node && (backend{c.n}).Live(x.ID) {
-			addrs = append(addrs, x.Peer)
+	return c.n.server.JoinUsers(users, replaces)
+}
+
+// run compares the catalog with one member after another until the node stops.
+func (c *catalog) run() {
+	ticker := time.NewTicker(catalogCompareEvery)
+	defer ticker.Stop()
+	for turn := uint64(c.n.id.Node); ; turn++ {
+		select {
+		case <-c.n.ctx.Done():
+			return
+		case <-ticker.C:
 		}
+		if peers := c.reachable(); len(peers) > 0 {
+			c.compare(peers[turn%uint64(len(peers))].ID)
+		}
+	}
+}
+
+// compare brings the users and libraries of this node and a member to the same state.
+func (c *catalog) compare(peer ring.NodeID) {
+	if err := c.sync.compare(c.n.ctx, peer); err != nil && c.n.ctx.Err() == nil {
+		c.n.log.Warn("cannot compare users and function libraries; will retry",
+			"peer", c.n.directory.nameOf(peer), "cause", err)
+	}
+}
+
+// reachable lists the other members to which this node is connected.
+func (c *catalog) reachable() (peers []ring.Member) {
+	if m := c.n.directory.shown.Load(); m != nil {
+		for _, x := range m.Members {
+			if x.ID != c.n.id.Node && (backend{c.n}).Live(x.ID) {
+				peers = append(peers, x)
+			}
+		}
+	}
+	return peers
+}
+
+func (c *catalog) request(ctx context.Context, peer ring.Member, q scriptQuestion) ([]byte, error) {
+	err := errors.New("its address does not resolve")
+	for _, a := range c.n.asker.askAll(ctx, c.n.asker.addresses(ctx, peer.Peer), question{Script: &q}) {
+		switch {
+		case a.err != nil:
+			err = a.err
+		case a.Refused != "":
+			err = errors.New(a.Refused)
+		default:
+			return a.Script, nil
+		}
+	}
+	return nil, err
+}
+
+// ask sends a request to all reachable members, once.
+func (c *catalog) ask(q scriptQuestion) []heard {
+	var addrs []string
+	for _, x := range c.reachable() {
+		addrs = append(addrs, x.Peer)
 	}
 	ctx, cancel := context.WithTimeout(c.n.ctx, c.n.opts.Timeout)
 	defer cancel()

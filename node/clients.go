@@ -48,7 +48,6 @@ func (n *Node) makeServer() error {
 		Loop:        n.loop,
 		Shutdown:    func() { n.fail(resp.ErrShutdown) },
 		Sync:        func() error { return n.store.Sync() },
-		Copies:      n.opts.W,
 		ResetStats:  n.resetNumbers,
 		IsLoopback:  n.world.IsLoopback,
 		ConfigFile:  n.opts.ConfigFile,

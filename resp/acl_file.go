@@ -3,6 +3,7 @@ package resp
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"shoal/acl"
@@ -16,12 +17,12 @@ type ACLFile interface {
 }
 
 // readFile reads the file: a line for each user. The error names all that is wrong, in Redis's words.
-func (u *Users) readFile() (change, error) {
+func (u *Users) readFile() (declarations, error) {
 	text, err := u.file.Read()
 	if err != nil {
 		return nil, err
 	}
-	ch, wrong, catalog := change{}, "", u.rules()
+	ch, wrong, catalog := declarations{}, "", u.rules()
 	for i, line := range strings.Split(text, "\n") {
 		place, words := fmt.Sprint(u.file.Name(), ":", i+1), strings.Fields(line)
 		switch {
@@ -30,18 +31,44 @@ func (u *Users) readFile() (change, error) {
 		case words[0] != "user" || len(words) == 1:
 			wrong += place + " should start with user keyword followed by the username. "
 			continue
-		case ch[words[1]] != nil:
+		case ch[words[1]].user != nil:
 			wrong += fmt.Sprintf("WARNING: Duplicate user '%s' found on line %d. ", words[1], i+1)
 			continue
 		}
 		now, text := userOf(catalog, words[2:], place)
-		ch[words[1]], wrong = now, wrong+text
+		ch[words[1]], wrong = declaration{now, fingerprint(words[2:])}, wrong+text
 	}
 	if wrong != "" {
 		return nil, errors.New(wrong +
 			"WARNING: ACL errors detected, no change to the previously active ACL rules was performed")
 	}
 	return ch, nil
+}
+
+// parseLines parses the arguments of user directives, such as "alice on >secret ~cart:* +@read". Its errors quote
+// nothing that may be a password.
+func (u *Users) parseLines(lines [][]string) (declarations, error) {
+	declared, catalog := declarations{}, u.rules()
+	for i, line := range lines {
+		if len(line) == 0 || line[0] == "" || !validName(line[0]) {
+			return nil, fmt.Errorf("Error in user declaration number %d: %w", i+1, errUserName)
+		}
+		name, rules := line[0], line[1:]
+		if declared[name].user != nil {
+			return nil, fmt.Errorf("Error in user declaration '%s': Duplicate user found. A user can only be defined "+
+				"once in config files", name)
+		}
+		user, err := acl.New(catalog).With(catalog, rules)
+		if bad := (*acl.RuleError)(nil); errors.As(err, &bad) {
+			joined, _ := acl.Joined(rules)
+			return nil, fmt.Errorf("Error in user declaration '%s': %w (rule %d of user declaration number %d)",
+				quotableRule(bad.Rule), bad.Cause, slices.Index(joined, bad.Rule)+1, i+1)
+		} else if err != nil {
+			return nil, fmt.Errorf("Error in user declaration number %d: Unmatched parenthesis in acl selector", i+1)
+		}
+		declared[name] = declaration{user, fingerprint(rules)}
+	}
+	return declared, nil
 }
 
 // userOf makes a user of a line, and says what is wrong with it.
@@ -59,7 +86,8 @@ func userOf(c *acl.Catalog, rules []string, place string) (u *acl.User, wrong st
 		case err == nil:
 			u = next
 		case errors.Is(err, acl.ErrUnknown):
-			wrong += fmt.Sprintf("%s: Error in applying operation '%s': %v. ", place, rule, acl.ErrUnknown)
+			wrong += fmt.Sprintf("%s: Error in applying operation '%s': %v. ",
+				place, quotableRule(rule), acl.ErrUnknown)
 		case !syntax && errors.As(err, &bad):
 			wrong, syntax = wrong+place+": "+bad.Cause.Error()+". ", true
 		}

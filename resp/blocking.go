@@ -117,6 +117,8 @@ func (c *Conn) await(
 		timer := time.NewTimer(time.Duration(min(timeout, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond)
 		defer timer.Stop()
 		late = timer.C
+		c.srv.timed.Add(1)
+		defer c.srv.timed.Add(-1)
 	}
 	why := byTimeout
 	for {

@@ -1,8 +1,10 @@
 package resp
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
+	"errors"
 	"slices"
 	"strings"
 
@@ -41,16 +43,14 @@ func writeStrings(w *Writer, prefix string, list []string) {
 	}
 }
 
-// changeUsers puts a change into force here and on all nodes that are there.
-func (c *Conn) changeUsers(ch change, w *Writer) bool {
-	changed, news, err := c.srv.opts.Users.write(ch, c.srv.opts.Now().UnixMilli())
+// changeUsers applies a change on all reachable nodes. If that fails, it writes the error and returns false.
+func (c *Conn) changeUsers(w *Writer, plan func() (change, error)) bool {
+	var err error
+	c.outside(func() { err = c.srv.changeUsers(c, plan) })
 	if err != nil {
-		w.Error("ERR " + err.Error())
-		return false
+		w.Error(changeErrorText(err))
 	}
-	c.srv.enforce(c, changed)
-	c.outside(func() { c.srv.opts.ScriptPeers.LearnUsers(news) })
-	return true
+	return err == nil
 }
 
 const errUserName acl.Reason = "Usernames can't contain spaces or null characters"
@@ -63,37 +63,39 @@ func runACLSetUser(c *Conn, args [][]byte, w *Writer) {
 		w.Error("ERR " + errUserName.Error())
 		return
 	}
-	u := c.srv.opts.Users.named(name)
-	if u == nil {
-		u = acl.New(c.srv.opts.Users.rules())
-	}
 	var rules []string
 	for _, arg := range args[3:] {
 		rules = append(rules, string(arg))
 	}
-	now, err := u.With(c.srv.opts.Users.rules(), rules)
-	if err != nil {
-		w.Error("ERR " + err.Error())
-		return
-	}
-	if c.changeUsers(change{name: now}, w) {
+	users := c.srv.opts.Users
+	if c.changeUsers(w, func() (change, error) {
+		user, err := cmp.Or(users.current(name), acl.New(users.rules())).With(users.rules(), rules)
+		return change{name: user}, err
+	}) {
 		w.OK()
 	}
 }
 
+// runACLDelUser also removes users again that are already removed, so that repeating the command after an UNCERTAIN
+// reply asks the other nodes for their confirmation again.
 func runACLDelUser(c *Conn, args [][]byte, w *Writer) {
-	ch := change{}
-	for _, arg := range args[2:] {
-		if string(arg) == acl.Default {
-			w.Error("ERR The 'default' user cannot be removed")
-			return
-		}
-		if c.srv.opts.Users.find(string(arg)) != nil {
-			ch[string(arg)] = nil
-		}
+	if slices.ContainsFunc(args[2:], func(name []byte) bool { return string(name) == acl.Default }) {
+		w.Error("ERR The 'default' user cannot be removed")
+		return
 	}
-	if len(ch) == 0 || c.changeUsers(ch, w) {
-		w.Int(int64(len(ch)))
+	users, removed := c.srv.opts.Users, map[string]bool{}
+	if c.changeUsers(w, func() (change, error) {
+		ch := change{}
+		for _, name := range args[2:] {
+			if e, ok := users.entries[string(name)]; ok {
+				if ch[string(name)] = nil; e.Rules != nil {
+					removed[string(name)] = true
+				}
+			}
+		}
+		return ch, nil
+	}) {
+		w.Int(int64(len(removed)))
 	}
 }
 
@@ -202,23 +204,19 @@ func runACLLoad(c *Conn, _ [][]byte, w *Writer) {
 		w.Error(errNoACLFile)
 		return
 	}
-	ch, err := c.srv.opts.Users.readFile()
-	if err != nil {
-		w.Error("ERR " + err.Error())
+	users := c.srv.opts.Users
+	declared, err := users.readFile()
+	if err == nil {
+		c.outside(func() { err = c.srv.changeUsers(c, func() (change, error) { return users.replaceAll(declared) }) })
+	}
+	if err == nil {
+		w.OK()
+	} else if w.Error(changeErrorText(err)); !errors.As(err, new(uncertainError)) {
 		return
 	}
-	for _, name := range c.srv.opts.Users.names() {
-		if ch[name] == nil && c.srv.opts.Users.find(name) != nil {
-			ch[name] = nil
-		}
-	}
-	if !c.changeUsers(ch, w) {
-		return
-	}
-	w.OK()
 	for _, x := range c.srv.open() {
 		if x.account.Load() != nil {
-			c.srv.expel(c, x)
+			expel(c, x)
 		}
 	}
 }
@@ -228,12 +226,17 @@ func runACLSave(c *Conn, _ [][]byte, w *Writer) {
 		w.Error(errNoACLFile)
 		return
 	}
-	text := ""
-	for _, line := range c.srv.opts.Users.lines(false) {
-		text += "user " + line + "\n"
+	var text strings.Builder
+	lines := c.srv.opts.Users.lines(false)
+	for _, line := range lines {
+		text.WriteString("user " + line + "\n")
 	}
-	if err := c.srv.opts.ACLFile.Write(text); err != nil {
-		c.srv.opts.Log.Warn("the users are not written down", "cause", err)
+	err := c.srv.opts.ACLFile.Write(text.String())
+	if err == nil {
+		err = c.srv.opts.Users.noteWritten(lines)
+	}
+	if err != nil {
+		c.srv.opts.Log.Warn("ACL SAVE failed", "cause", err)
 		w.Error("ERR There was an error trying to save the ACLs. Please check the server logs for more information")
 		return
 	}

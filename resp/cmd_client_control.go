@@ -15,7 +15,7 @@ func clientControls() []*Command {
 		{Name: "no-touch", Arity: 3, Flags: own, Run: runClientSwitch},
 		{Name: "pause", Arity: -3, Flags: own | FlagAdmin, Run: runClientPause},
 		// EXEC's reply has one of each command
-		{Name: "reply", Arity: 3, Flags: own | FlagFast | FlagNoMulti, Run: runClientReply},
+		{Name: "reply", Arity: 3, Flags: own | FlagNoMulti, Run: runClientReply, quick: true},
 		{Name: "unblock", Arity: -3, Flags: own | FlagAdmin, Run: runClientUnblock},
 		{Name: "unpause", Arity: 2, Flags: own | FlagAdmin, Run: runClientUnpause},
 	}

@@ -6,6 +6,7 @@ import (
 )
 
 func clusterCommands() []*Command {
+	const changesRing = FlagAdmin | FlagStale | FlagNoAsyncLoading
 	return []*Command{{Name: "cluster", Arity: -2, Subcommands: []*Command{
 		{Name: "slots", Arity: 2, Flags: FlagStale, Run: withTopology(writeSlots)},
 		{Name: "shards", Arity: 2, Flags: FlagStale, Run: withTopology(writeShards)},
@@ -25,11 +26,11 @@ func clusterCommands() []*Command {
 		{Name: "countkeysinslot", Arity: 3, Flags: FlagStale, Run: runCountKeysInSlot},
 		{Name: "divergence", Arity: 2, Flags: FlagStale, Run: runDivergence},
 		{Name: "digest", Arity: 2, Flags: FlagStale, Run: runDigest},
-		{Name: "meet", Arity: -4, Flags: FlagAdmin | FlagStale, Run: runClusterMeet},
-		{Name: "forget", Arity: 3, Flags: FlagAdmin | FlagStale, Run: runClusterForget},
-		{Name: "addslots", Arity: -3, Flags: FlagAdmin | FlagStale, Run: runClusterSlots},
-		{Name: "delslots", Arity: -3, Flags: FlagAdmin | FlagStale, Run: runClusterSlots},
-		{Name: "setslot", Arity: -4, Flags: FlagAdmin | FlagStale, Run: runClusterSlots},
+		{Name: "meet", Arity: -4, Flags: changesRing, Run: runClusterMeet},
+		{Name: "forget", Arity: 3, Flags: changesRing, Run: runClusterForget},
+		{Name: "addslots", Arity: -3, Flags: changesRing, Run: runClusterSlots},
+		{Name: "delslots", Arity: -3, Flags: changesRing, Run: runClusterSlots},
+		{Name: "setslot", Arity: -4, Flags: changesRing, Run: runClusterSlots},
 		{Name: "repair", Arity: -2, Flags: FlagAdmin | FlagStale, Run: runRepair},
 	}}}
 }

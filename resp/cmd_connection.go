@@ -80,24 +80,18 @@ func runAuth(c *Conn, args [][]byte, w *Writer) {
 	w.OK()
 }
 
-// authenticate lets the connection in when the password is right. A wrong one leaves the connection as it was.
+// authenticate logs the connection in if the password is right. A wrong one leaves the connection as it was.
 func authenticate(c *Conn, user, password []byte) bool {
-	if u := c.srv.opts.Users.named(string(user)); u == nil || !u.Accepts(password) {
-		c.State().AuthFailures++
-		context := "toplevel"
-		if c.multi != nil {
-			context = "multi"
-		}
-		c.srv.denied(c, string(clip(user, maxErrorArg)), "auth", context, "AUTH")
-		return false
+	if c.srv.opts.Users.logIn(c, string(user), acl.Hash(string(password))) {
+		return true
 	}
-	a := c.srv.opts.Users.find(string(user))
-	if string(user) == acl.Default {
-		a = nil
+	c.State().AuthFailures++
+	context := "toplevel"
+	if c.multi != nil {
+		context = "multi"
 	}
-	c.account.Store(a)
-	c.SetAuthenticated(true)
-	return true
+	c.srv.denied(c, string(clip(user, maxErrorArg)), "auth", context, "AUTH")
+	return false
 }
 
 // helloOptions are the options of HELLO after the protocol version.

@@ -29,7 +29,7 @@ func debugCommands() []*Command {
 	for _, cmd := range list {
 		cmd.Run = whereAllowed(cmd.Run)
 	}
-	return []*Command{{Name: "debug", Arity: -2, Subcommands: list}}
+	return []*Command{{Name: "debug", Arity: -2, Flags: f, Subcommands: list}}
 }
 
 const errDebug = `ERR DEBUG command not allowed. If the enable-debug-command option is set to "local", you can run ` +

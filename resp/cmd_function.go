@@ -15,15 +15,21 @@ func functionCommands() []*Command {
 			{Name: "dump", Arity: 2, Flags: FlagNoscript, Run: runFunctionDump},
 			{Name: "restore", Arity: -3, Flags: FlagWrite | FlagDenyOOM | FlagNoscript, Run: runFunctionRestore},
 			{Name: "stats", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, Run: runFunctionStats},
-			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagFast | FlagAllowBusy, Run: killer(errBusyFunction)},
+			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, Run: killer(errBusyFunction), quick: true},
 		}},
 	}
 }
 
-func (c *Conn) tellLibraries(news []byte) {
-	if news != nil {
-		c.outside(func() { c.srv.opts.ScriptPeers.LearnLibraries(news) })
+// publishLibraries takes the results of Libraries.write and sends the change to all reachable nodes. If either step has
+// failed, it writes the error and returns false.
+func (c *Conn) publishLibraries(w *Writer, entries []byte, err error) bool {
+	if entries != nil {
+		c.outside(func() { err = c.srv.opts.Libraries.Publish.publish(entries, err) })
 	}
+	if err != nil {
+		w.Error(changeErrorText(err))
+	}
+	return err == nil
 }
 
 func runFunctionLoad(c *Conn, args [][]byte, w *Writer) {
@@ -40,12 +46,9 @@ func runFunctionLoad(c *Conn, args [][]byte, w *Writer) {
 		return
 	}
 	name, news, err := c.srv.opts.Libraries.load(args[len(args)-1], replace, c.srv.opts.Now().UnixMilli())
-	if err != nil {
-		w.Error("ERR " + err.Error())
-		return
+	if c.publishLibraries(w, news, err) {
+		w.BulkString(name)
 	}
-	c.tellLibraries(news)
-	w.BulkString(name)
 }
 
 func runFunctionDelete(c *Conn, args [][]byte, w *Writer) {
@@ -54,16 +57,11 @@ func runFunctionDelete(c *Conn, args [][]byte, w *Writer) {
 		return
 	}
 	news, err := c.srv.opts.Libraries.remove(string(args[2]), c.srv.opts.Now().UnixMilli())
-	switch {
-	case err != nil:
-		w.Error("ERR " + err.Error())
-		return
-	case news == nil:
+	if news == nil && err == nil {
 		w.Error("ERR Library not found")
-		return
+	} else if c.publishLibraries(w, news, err) {
+		w.OK()
 	}
-	c.tellLibraries(news)
-	w.OK()
 }
 
 func runFunctionFlush(c *Conn, args [][]byte, w *Writer) {
@@ -76,12 +74,9 @@ func runFunctionFlush(c *Conn, args [][]byte, w *Writer) {
 		return
 	}
 	news, err := c.srv.opts.Libraries.remove("", c.srv.opts.Now().UnixMilli())
-	if err != nil {
-		w.Error("ERR " + err.Error())
-		return
+	if c.publishLibraries(w, news, err) {
+		w.OK()
 	}
-	c.tellLibraries(news)
-	w.OK()
 }
 
 func runFunctionList(c *Conn, args [][]byte, w *Writer) {

@@ -27,7 +27,8 @@ func cmdServe(t *testing.T, b *cmdBackend, changes ...func(*Options)) (s *Server
 	if err != nil {
 		t.Fatal(err)
 	}
-	opts := Options{Backend: b, Commands: Commands(), Now: func() time.Time { return cmdNow }, Copies: 2}
+	opts := Options{Backend: b, Commands: Commands(), Now: func() time.Time { return cmdNow }, Settings: NewSettings()}
+	opts.Settings.Copies.Store(2)
 	inLoop(t, &opts)
 	for _, change := range changes {
 		change(&opts)

@@ -9,18 +9,18 @@ import (
 func scriptingCommands() []*Command {
 	return []*Command{
 		{Name: "script", Arity: -2, Subcommands: []*Command{
-			{Name: "load", Arity: 3, Flags: FlagNoscript, Run: runScriptLoad},
+			{Name: "load", Arity: 3, Flags: FlagNoscript | FlagStale, Run: runScriptLoad},
 			{Name: "exists", Arity: -3, Flags: FlagNoscript, Run: runScriptExists},
 			{Name: "flush", Arity: -2, Flags: FlagNoscript, Run: runScriptFlush},
-			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagFast | FlagAllowBusy, Run: killer(errBusyScript)},
+			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, Run: killer(errBusyScript), quick: true},
 			{Name: "show", Arity: 3, Flags: FlagNoscript, Run: runScriptShow},
-			{Name: "debug", Arity: 3, Flags: FlagNoscript | FlagFast, Run: runScriptDebug},
+			{Name: "debug", Arity: 3, Flags: FlagNoscript, Run: runScriptDebug, quick: true},
 		}},
 	}
 }
 
 func runScriptLoad(c *Conn, args [][]byte, w *Writer) {
-	p, err := c.srv.opts.Scripts.Compile(args[2])
+	p, err := c.srv.opts.Scripts.Load(args[2])
 	if err != nil {
 		w.Error("ERR " + err.Error())
 		return

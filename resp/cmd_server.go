@@ -21,7 +21,7 @@ func serverCommands() []*Command {
 		}},
 		{Name: "pfselftest", Arity: 1, Flags: FlagAdmin, Run: runSelfTest},
 		{Name: "lolwut", Arity: -1, Flags: FlagReadonly | FlagFast, Run: runLolwut},
-		{Name: "wait", Arity: 3, Flags: FlagNoscript | FlagFast, Run: runWait},
+		{Name: "wait", Arity: 3, Flags: FlagNoscript, Run: runWait, quick: true},
 		{Name: "save", Arity: 1, Flags: FlagAdmin | FlagNoscript | FlagNoAsyncLoading | FlagNoMulti, Run: runSave},
 		{Name: "shutdown", Arity: -1,
 			Flags: FlagAdmin | FlagNoscript | FlagLoading | FlagStale | FlagNoMulti | FlagAllowBusy, Run: runShutdown},
@@ -113,7 +113,7 @@ func runWait(c *Conn, args [][]byte, w *Writer) {
 	case ms < 0:
 		w.Error("ERR timeout is negative")
 	default:
-		copies := c.srv.opts.Copies
+		copies := int(c.Settings().Copies.Load())
 		if m := c.Backend().Ring(); m != nil {
 			copies = min(copies, m.N, len(m.Members))
 		}

@@ -11,23 +11,24 @@ type Flags uint32
 
 // The flags. FlagLoading and FlagNoAuth open a command before the node has its map and before AUTH.
 const (
-	FlagWrite          Flags = 1 << iota // may change data
-	FlagReadonly                         // reads keys, changes nothing
-	FlagDenyOOM                          // refused when memory is full
-	FlagAdmin                            // for operators
-	FlagPubsub                           // publish/subscribe
-	FlagNoscript                         // not from scripts
-	FlagBlocking                         // may wait
-	FlagLoading                          // allowed until the node has its map
-	FlagStale                            // allowed on a stale replica (shown only)
-	FlagFast                             // O(1) or O(log n)
-	FlagNoAuth                           // allowed before AUTH
-	FlagMovableKeys                      // key positions are not given by FirstKey, LastKey, KeyStep
-	FlagNoMulti                          // not inside MULTI
-	FlagAllowBusy                        // allowed while others are answered BUSY
-	FlagNoAsyncLoading                   // shown only
-	FlagSkipMonitor                      // shown only
-	FlagSkipSlowlog                      // shown only
+	FlagWrite           Flags = 1 << iota // may change data
+	FlagReadonly                          // reads keys, changes nothing
+	FlagDenyOOM                           // refused when memory is full
+	FlagAdmin                             // for operators
+	FlagPubsub                            // publish/subscribe
+	FlagNoscript                          // not from scripts
+	FlagBlocking                          // may wait
+	FlagLoading                           // allowed until the node has its map
+	FlagStale                             // allowed on a stale replica (shown only)
+	FlagFast                              // O(1) or O(log n)
+	FlagNoAuth                            // allowed before AUTH
+	FlagMovableKeys                       // key positions are not given by FirstKey, LastKey, KeyStep
+	FlagNoMulti                           // not inside MULTI
+	FlagAllowBusy                         // allowed while others are answered BUSY
+	FlagNoAsyncLoading                    // shown only
+	FlagSkipMonitor                       // shown only
+	FlagSkipSlowlog                       // omitted from SLOWLOG
+	FlagNoMandatoryKeys                   // shown only
 )
 
 // Command is one row of the command table. Data or Run is set, or both for a command on several keys at once; a
@@ -53,6 +54,8 @@ type Command struct {
 
 	// waits says of a fast command that Run may wait all the same, for instance for the Backend.
 	waits bool
+	// quick says that Run returns at once, although Redis does not list the command as fast.
+	quick bool
 
 	minds  bool // Run sees to it itself that it does not hold up the loop that serves the connection
 	atOnce bool // it runs between MULTI and EXEC, too, and is not queued
@@ -77,6 +80,10 @@ func (c *Command) Parent() *Command { return c.parent }
 
 // Has reports whether all of the given flags are set.
 func (c *Command) Has(f Flags) bool { return c.Flags&f == f }
+
+// mayWrite reports whether the command may change data. Scripts may, but as in Redis they lack FlagWrite, which would
+// put them in the ACL category @write.
+func (c *Command) mayWrite() bool { return c.Has(FlagWrite) || c.Data != nil && c.Data.Code.Write() }
 
 // Table is an immutable command table with case-insensitive lookup.
 type Table struct {

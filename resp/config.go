@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"shoal/acl"
 	"shoal/ring"
 	"shoal/types"
 )
@@ -233,28 +232,13 @@ func setEvents(r Relay) setter {
 	}
 }
 
-// setPassword is for the default user, who has it on all nodes if somebody has changed him there.
+// setPassword is CONFIG SET requirepass.
 func (s *Server) setPassword(_ *Settings, value string) (func(), string) {
 	return func() {
 		s.opts.Settings.SetPassword(value)
-		a, u := s.opts.Users.given.Load(), s.opts.Users
-		if a == nil {
-			return
+		if err := shareRequirePass(s); err != nil {
+			s.opts.Log.Error("CONFIG SET requirepass is incomplete", "cause", err)
 		}
-		rules := []string{"resetpass", ">" + value}
-		if value == "" {
-			rules = []string{"nopass"}
-		}
-		now, err := a.is.Load().With(u.catalog, rules)
-		var news []byte
-		if err == nil {
-			_, news, err = u.write(change{acl.Default: now}, s.opts.Now().UnixMilli())
-		}
-		if err != nil {
-			s.opts.Log.Error("the default user keeps the password that he had", "cause", err)
-			return
-		}
-		s.opts.ScriptPeers.LearnUsers(news)
 	}, ""
 }
 

@@ -37,8 +37,8 @@ func RewriteConfig(s *Server) error {
 			values = append(values, InfoField{p.name, p.value})
 		}
 	}
+	lines := s.opts.Users.lines(true)
 	if s.opts.ACLFile == nil {
-		lines := s.opts.Users.lines(true)
 		for _, line := range lines {
 			values = append(values, InfoField{"user", line})
 		}
@@ -46,7 +46,11 @@ func RewriteConfig(s *Server) error {
 			values = append(values, InfoField{Name: "user"})
 		}
 	}
-	if err := s.opts.Rewrite(values); err != nil {
+	err := s.opts.Rewrite(values)
+	if err == nil && s.opts.ACLFile == nil {
+		err = s.opts.Users.noteWritten(lines)
+	}
+	if err != nil {
 		return configError("Rewriting config file: " + err.Error())
 	}
 	return nil

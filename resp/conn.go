@@ -51,6 +51,7 @@ type Conn struct {
 
 	db       atomic.Int32            // the database
 	account  atomic.Pointer[account] // nil: the default user
+	login    atomic.Pointer[login]   // nil: neither AUTH nor RESET was sent
 	proto    atomic.Int32
 	authed   atomic.Bool
 	readOnly atomic.Bool
@@ -164,6 +165,7 @@ func (c *Conn) Reset() {
 	c.w.Flush()
 	c.w.muted = false
 	c.account.Store(nil)
+	c.login.Store(&login{at: c.srv.opts.Now().UnixMilli()})
 	c.SetAuthenticated(c.srv.opts.Users.admitsAll())
 }
 

@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"slices"
 	"strings"
 
 	"shoal/types"
@@ -37,7 +38,7 @@ func dataCommand(t *types.Command) *Command {
 	if t.Across != nil {
 		c.Run, c.minds = runAcross, true
 		if t.Help.Group == groupScripting {
-			c.Run, c.Flags = runEval, c.Flags|FlagNoscript
+			c.Run, c.Flags = runEval, FlagNoscript|FlagStale|FlagSkipMonitor|FlagNoMandatoryKeys
 		}
 	}
 	if t.Wait != nil {
@@ -50,6 +51,9 @@ func dataCommand(t *types.Command) *Command {
 	}
 	if t.Flags&types.Grows != 0 {
 		c.Flags |= FlagDenyOOM
+	}
+	if slices.Contains(t.Help.ACL, "admin") {
+		c.Flags |= FlagAdmin
 	}
 	if t.Flags&types.Fast != 0 {
 		c.Flags |= FlagFast

@@ -78,7 +78,17 @@ var operatorDocs = map[string]types.Help{
 		Args: []types.Argument{{Name: "bits", Kind: "integer", Flags: optional}}},
 
 	"role": {Summary: "Returns master: every node takes writes", Since: "2.8.12", Group: groupServer,
-		Complexity: constant},
+		Complexity: constant, ACL: []string{"admin", "dangerous"}},
+	"ring|config": {Summary: "Runs CONFIG GET, SET or REWRITE on all nodes, and names those that did not confirm",
+		Since: "0.3.0", Group: groupCluster, Complexity: "O(N) where N is the number of nodes",
+		Args: []types.Argument{
+			{Name: "operation", Kind: "oneof", Args: []types.Argument{
+				{Name: "pattern", Kind: "string", Token: "GET", Flags: multiple},
+				{Name: "data", Kind: "block", Token: "SET", Flags: multiple,
+					Args: []types.Argument{text("parameter"), text("value")}},
+				{Name: "rewrite", Kind: "pure-token", Token: "REWRITE"},
+			}},
+		}},
 	"module": {Summary: "Commands about modules: there are none", Since: "4.0.0", Group: groupServer,
 		Complexity: "Depends on subcommand."},
 	"module|list": {Summary: "Returns the modules: none", Since: "4.0.0", Group: groupServer,

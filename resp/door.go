@@ -114,6 +114,9 @@ func (s *Server) admit(nc net.Conn) *guard {
 	}
 	s.mu.conns[c.id] = c
 	s.mu.Unlock()
+	if !s.opts.Users.admitsAll() { // a password that arrived since newConn did not find this connection in the list
+		c.SetAuthenticated(false)
+	}
 	s.stats.Connections.Add(1)
 	return c.guard
 }

@@ -50,7 +50,7 @@ func (c *Conn) evaluate(cmd *types.Command, args [][]byte) (e evaluation, errTex
 		return e, "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	}
 	if c.limits() != nil {
-		e.text[0] = script.As(c.userName(), e.text[0])
+		e.text[0] = script.As(cmp.Or(c.userName(), emptyNameInScripts), e.text[0])
 	}
 	e.readOnly = !cmd.Code.Write() || flags&script.NoWrites != 0
 	return e, ""
@@ -114,7 +114,9 @@ func (c *Conn) firstKey(e *evaluation, command [][]byte) (key []byte, errText st
 	known, space := c.srv.opts.Scripts, &types.Space{}
 	m := known.machine()
 	defer known.giveBack(m)
-	find := &finder{Commands: script.Commands{Keys: space, Now: c.srv.opts.Now().UnixMilli()}}
+	find := &finder{Commands: script.Commands{
+		Keys: space, Now: c.srv.opts.Now().UnixMilli(), BuiltinName: c.srv.Commands().BuiltinName,
+	}}
 	run := e.run
 	run.Space, run.Limits, run.Stop = find, searchLimits, find.stop
 	if _, over := m.Run(&run); over && find.key == nil {

@@ -58,7 +58,7 @@ func (c *Conn) runLong(r *longRun, command [][]byte) wire.Result {
 	r.scripts = &script.Evaluator{
 		Compile: known.Compile, Machine: m, Limits: longLimits, Full: c.srv.fullAt,
 		Stop:    func() func() error { return running.stop },
-		Forbids: c.srv.ForbidsScript,
+		Forbids: c.srv.ForbidsScript, BuiltinName: c.srv.Commands().BuiltinName,
 		Wrote: func(code types.Code, key []byte, args [][]byte) {
 			r.running = append(r.running, wire.Op{
 				Code: code, Key: ring.InDatabase(r.space.Database(), key), Args: args,

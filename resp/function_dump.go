@@ -158,10 +158,7 @@ func runFunctionRestore(c *Conn, args [][]byte, w *Writer) {
 	if err == nil {
 		news, err = c.srv.opts.Libraries.restore(codes, flush, replace, c.srv.opts.Now().UnixMilli())
 	}
-	if err != nil {
-		w.Error("ERR " + err.Error())
-		return
+	if c.publishLibraries(w, news, err) {
+		w.OK()
 	}
-	c.tellLibraries(news)
-	w.OK()
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -13,30 +14,40 @@ import (
 	"shoal/script"
 )
 
-// Libraries are the libraries of functions that a node knows. All nodes keep all of them, on their disks, too: who is
-// told of one that is newer than his takes it, and nodes that meet again tell each other what they have. So FUNCTION
-// LOAD works on any node, and of two on both sides of a cut the later one stays.
+// Libraries holds the function libraries. Every node stores all of them, and the later of two changes to a library wins
+// (see replicated.go).
 type Libraries struct {
-	Save func(all []byte) error // writes down what Merge takes; nil: nothing is kept
+	// Both fields are set before the server starts.
+	Save    func(all []byte) error // stores a result of All; nil: nothing is stored
+	Publish Publisher              // nil: there are no other nodes
 
 	mu         sync.Mutex
 	entries    map[string]libraryEntry
 	loaded     map[string]*script.Library // by name
 	byFunction map[string]*script.Library
 	machine    *script.Machine
+	digest     string // of entries; "" if it must be computed again
+	unsaved    bool   // the disk lacks a change
 }
 
-// libraryEntry is what nodes tell each other.
+// libraryEntry is one library, on disk and between nodes.
 type libraryEntry struct {
-	Name string
-	Code []byte // nil: the library was removed
-	At   int64  // unix ms, or one more than what it replaces
+	Name string `json:"Name"`
+	Code []byte `json:"Code"` // nil: the library was removed
+	At   int64  `json:"At"`   // unix ms, or one more than the entry it replaces
 }
 
+func (e libraryEntry) revision() revision { return revision{e.Name, e.At, e.Code} }
+
+// Limits for all libraries together. As many tombstones as libraries are kept.
 const (
-	maxLibraries    = 10_000
-	maxLibraryBytes = 16 << 20 // together
+	maxLibraries     = 10_000
+	maxLibraryBytes  = 16 << 20
+	maxLibraryMemory = 128 << 20
 )
+
+var errManyLibraries = errors.New("the function libraries would exceed 10000 libraries, 16 MiB of code or 128 MiB " +
+	"of memory: remove some with FUNCTION DELETE")
 
 // NewLibraries knows none.
 func NewLibraries() *Libraries {
@@ -46,23 +57,40 @@ func NewLibraries() *Libraries {
 	}
 }
 
-// All is everything, for Merge.
+// All encodes all entries, for Merge on another node.
 func (l *Libraries) All() []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.encode(slices.Sorted(maps.Keys(l.entries)))
+	return encoded(l.sorted())
 }
 
-func (l *Libraries) encode(names []string) []byte {
+// Digest is equal on two nodes that hold the same libraries. It is "" if there are no entries.
+func (l *Libraries) Digest() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.digest == "" && len(l.entries) > 0 {
+		l.digest = digestOf(l.sorted())
+	}
+	return l.digest
+}
+
+// MissingFrom encodes the entries that another node lacks, given its result of All. It returns nil if there are none.
+func (l *Libraries) MissingFrom(peer []byte) ([]byte, error) {
+	l.mu.Lock()
+	ours := l.sorted()
+	l.mu.Unlock()
+	return missingFrom(ours, peer)
+}
+
+// sorted returns all entries by name.
+func (l *Libraries) sorted() []libraryEntry { return l.named(slices.Sorted(maps.Keys(l.entries))) }
+
+func (l *Libraries) named(names []string) []libraryEntry {
 	list := make([]libraryEntry, 0, len(names))
 	for _, name := range names {
 		list = append(list, l.entries[name])
 	}
-	raw, err := json.Marshal(list)
-	if err != nil {
-		panic(err) // there is nothing that cannot be written
-	}
-	return raw
+	return list
 }
 
 // Merge takes what is newer.
@@ -75,7 +103,7 @@ func (l *Libraries) Merge(raw []byte) error {
 	defer l.mu.Unlock()
 	var names []string
 	for _, e := range list {
-		if old, ok := l.entries[e.Name]; ok && cmp.Or(cmp.Compare(old.At, e.At), bytes.Compare(old.Code, e.Code)) >= 0 {
+		if old, ok := l.entries[e.Name]; ok && !e.revision().supersedes(old.revision()) {
 			continue
 		}
 		var lib *script.Library
@@ -99,6 +127,7 @@ func (l *Libraries) compile(code []byte) (*script.Library, error) {
 }
 
 func (l *Libraries) put(e libraryEntry, lib *script.Library) {
+	l.digest = ""
 	if l.entries[e.Name] = e; lib == nil {
 		delete(l.loaded, e.Name)
 	} else {
@@ -106,11 +135,11 @@ func (l *Libraries) put(e libraryEntry, lib *script.Library) {
 	}
 }
 
-// changed finds the functions again. Of two libraries with the same function, which only a cut can leave, the later one
-// has it.
+// changed indexes the functions again and saves the entries. If two libraries define one function, which only
+// concurrent changes can cause, the later library has it.
 func (l *Libraries) changed(names []string) error {
 	if len(names) == 0 {
-		return nil
+		return l.save()
 	}
 	clear(l.byFunction)
 	libs := slices.SortedFunc(maps.Values(l.loaded), func(a, b *script.Library) int {
@@ -121,10 +150,27 @@ func (l *Libraries) changed(names []string) error {
 			l.byFunction[strings.ToLower(f.Name)] = lib
 		}
 	}
-	if l.Save == nil {
+	if over := len(l.entries) - len(l.loaded) - maxLibraries; over > 0 {
+		gone := slices.DeleteFunc(l.sorted(), func(e libraryEntry) bool { return e.Code != nil })
+		slices.SortStableFunc(gone, func(a, b libraryEntry) int { return cmp.Compare(a.At, b.At) })
+		for _, e := range gone[:over] {
+			delete(l.entries, e.Name)
+		}
+	}
+	l.unsaved = l.Save != nil
+	return l.save()
+}
+
+// save writes unsaved changes to disk.
+func (l *Libraries) save() error {
+	if !l.unsaved {
 		return nil
 	}
-	return l.Save(l.encode(slices.Sorted(maps.Keys(l.entries))))
+	if err := l.Save(encoded(l.sorted())); err != nil {
+		return fmt.Errorf("the function libraries cannot be saved: %w", err)
+	}
+	l.unsaved = false
+	return nil
 }
 
 // load adds a library and answers its name, and what the other nodes are to be told.
@@ -177,18 +223,18 @@ func (l *Libraries) remove(name string, now int64) (news []byte, err error) {
 	return l.write(now, gone, nil)
 }
 
-// write removes libraries and adds others, if no two would have the same function, and answers what the other nodes are
-// to be told.
+// write removes libraries and adds others, unless two would define the same function, and returns the changed entries.
+// If it returns entries with an error, they are in force but not on disk.
 func (l *Libraries) write(now int64, gone []string, libs []*script.Library) (news []byte, err error) {
 	var names []string
-	size := 0
+	count, size, memory := len(libs), 0, 0
 	for name, e := range l.entries {
 		if slices.Contains(gone, name) ||
 			slices.ContainsFunc(libs, func(lib *script.Library) bool { return lib.Name == name }) {
 			continue
 		}
-		size += len(e.Code)
 		if has := l.loaded[name]; has != nil {
+			count, size, memory = count+1, size+len(e.Code), memory+has.Size()
 			for _, lib := range libs {
 				for _, f := range lib.Functions {
 					if slices.ContainsFunc(has.Functions, func(x script.Function) bool {
@@ -201,10 +247,10 @@ func (l *Libraries) write(now int64, gone []string, libs []*script.Library) (new
 		}
 	}
 	for _, lib := range libs {
-		size += len(lib.Code)
+		size, memory = size+len(lib.Code), memory+lib.Size()
 	}
-	if size > maxLibraryBytes || len(l.entries)+len(libs) > maxLibraries {
-		return nil, errors.New("there is no room for more libraries")
+	if len(libs) > 0 && (count > maxLibraries || size > maxLibraryBytes || memory > maxLibraryMemory) {
+		return nil, errManyLibraries
 	}
 	for _, name := range gone {
 		l.put(libraryEntry{Name: name, At: max(now, l.entries[name].At+1)}, nil)
@@ -216,7 +262,8 @@ func (l *Libraries) write(now int64, gone []string, libs []*script.Library) (new
 			names = append(names, lib.Name)
 		}
 	}
-	return l.encode(names), l.changed(names)
+	news = encoded(l.named(names))
+	return news, l.changed(names)
 }
 
 // list is all libraries by name.

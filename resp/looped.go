@@ -38,7 +38,7 @@ func (c *Conn) exec(ops []wire.Op, res []wire.Result) {
 // runCommand runs a command that is not planned. Those that are not known to be quick, and to wait for nothing, would
 // hold up all clients of the loop.
 func (c *Conn) runCommand(cmd *Command, args [][]byte) {
-	if !c.guard.task.Within() || cmd.minds || cmd.Has(FlagFast) && !cmd.waits {
+	if !c.guard.task.Within() || cmd.minds || cmd.quick || cmd.Has(FlagFast) && !cmd.waits {
 		cmd.Run(c, args, &c.w)
 		return
 	}

@@ -6,8 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"shoal/types"
 )
 
 // monitors are the clients that are shown each command of this node's clients (MONITOR). Their lines go through their
@@ -44,10 +42,10 @@ func (m *monitors) set(c *Conn, on bool) {
 	c.monitors.Store(on)
 }
 
-// showCommand shows a command to them, as Redis does: none for operators, and no password.
+// showCommand shows a call to the monitors. As in Redis, it omits administrative commands and passwords.
 func (c *Conn) showCommand(cmd *Command, args [][]byte) {
 	m := &c.srv.monitors
-	if cmd.Flags&(FlagAdmin|FlagSkipMonitor) != 0 {
+	if cmd.Has(FlagAdmin) {
 		return
 	}
 	now := c.srv.opts.Now()
@@ -56,21 +54,8 @@ func (c *Conn) showCommand(cmd *Command, args [][]byte) {
 	b = append(b, strconv.Itoa(1_000_000 + now.Nanosecond()/int(time.Microsecond))[1:]...)
 	b = append(strconv.AppendInt(append(b, " ["...), int64(c.DB()), 10), ' ')
 	b = append(append(b, c.remote...), ']')
-	secret := len(args)
-	if cmd.Name == "auth" {
-		secret = 1
-	} else if cmd.Name == "hello" {
-		secret = 1 + slices.IndexFunc(args, func(arg []byte) bool { return types.Is(arg, "auth") })
-		if secret == 0 {
-			secret = len(args)
-		}
-	}
-	for i, arg := range args {
-		if b = append(b, ' '); i >= secret {
-			b = append(b, `"(redacted)"`...)
-		} else {
-			b = appendQuoted(b, arg)
-		}
+	for _, arg := range redacted(cmd, args) {
+		b = appendQuoted(append(b, ' '), arg)
 	}
 	b = append(b, '\r', '\n')
 	m.mu.Lock()

@@ -140,7 +140,7 @@ func (t *transaction) each(f func(cmd *Command, args [][]byte)) {
 
 // writes reports whether any of the commands may change data.
 func (t *transaction) writes() bool {
-	return slices.ContainsFunc(t.queue, func(q queued) bool { return q.cmd.Has(FlagWrite) })
+	return slices.ContainsFunc(t.queue, func(q queued) bool { return q.cmd.mayWrite() })
 }
 
 // leavesTraces reports whether others may notice that the commands have run.

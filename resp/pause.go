@@ -80,7 +80,7 @@ func (s *Server) awaitTurn(c *Conn, b *pipeline) {
 func (s *Server) mayWrite(c *Conn, b *pipeline) bool {
 	for i := range b.ends {
 		cmd := s.opts.Commands.Lookup(b.command(i)[0])
-		if cmd != nil && (cmd.Has(FlagWrite) || cmd.minds && c.multi != nil && c.multi.writes()) {
+		if cmd != nil && (cmd.mayWrite() || cmd.minds && c.multi != nil && c.multi.writes()) {
 			return true
 		}
 	}

@@ -62,10 +62,21 @@ func (c *Conn) forbids(u *acl.User, cmd *Command, args [][]byte) string {
 	case why != acl.Allowed:
 		c.srv.denied(c, c.userName(), reasons[why], context, string(object))
 		return notAllowed[why]
-	case cmd.Name == "sort" || cmd.Name == "sort_ro":
-		if option := looksElsewhere(args); option != "" && !u.ReadsAll(&call) {
-			return "ERR " + option + " option of SORT denied due to insufficient ACL permissions."
-		}
+	}
+	if why := forbidsSort(u, cmd, &call); why != "" {
+		return "ERR " + why
+	}
+	return ""
+}
+
+// forbidsSort says why a user may not run a SORT that reads keys by pattern, which requires read access to all keys.
+// It returns "" for any other call.
+func forbidsSort(u *acl.User, cmd *Command, call *acl.Call) string {
+	if cmd.Name != "sort" && cmd.Name != "sort_ro" {
+		return ""
+	}
+	if option := looksElsewhere(call.Args); option != "" && !u.ReadsAll(call) {
+		return option + " option of SORT denied due to insufficient ACL permissions."
 	}
 	return ""
 }
@@ -100,6 +111,9 @@ func (c *Conn) forbidsExec(cmd *Command, args [][]byte) string {
 	call := c.srv.opts.Users.callOf(cmd, args)
 	why, object := u.Check(&call)
 	if why == acl.Allowed {
+		if why := forbidsSort(u, cmd, &call); why != "" {
+			return "ERR " + why
+		}
 		return ""
 	}
 	if why == acl.NoCommand {
@@ -110,14 +124,21 @@ func (c *Conn) forbidsExec(cmd *Command, args [][]byte) string {
 		"This command is no longer allowed for the following reason: " + notAllowedInExec[why]
 }
 
-// ForbidsScript says why a script that somebody called may not run a command, "" if it may. Who only asks is not noted.
+// emptyNameInScripts stands for the user whose name is empty. To a script, "" means a caller without restrictions.
+const emptyNameInScripts = " "
+
+// ForbidsScript says why a script that a user called may not run a command, or "" if it may. If the script only asks,
+// nothing is added to ACL LOG.
 func (s *Server) ForbidsScript(name string, command [][]byte, asks bool) string {
+	if name == emptyNameInScripts {
+		name = ""
+	}
 	cmd, u := s.opts.Users.commands.called(command), s.opts.Users.named(name)
 	why, object := acl.NoCommand, []byte(nil)
 	if cmd != nil && u != nil {
 		call := s.opts.Users.callOf(cmd, command)
 		if why, object = u.Check(&call); why == acl.Allowed {
-			return ""
+			return forbidsSort(u, cmd, &call)
 		}
 	}
 	if why == acl.NoCommand {

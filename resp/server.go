@@ -36,7 +36,6 @@ type Options struct {
 
 	ConfigFile string                          // the file that the node was started with, for INFO; "" none
 	Rewrite    func(changed []InfoField) error // writes parameters into it; nil: there is none
-	Copies     int                             // that a write has when it is answered, on as many nodes
 
 	ResetStats func() // is told of CONFIG RESETSTAT; nil: nobody is
 
@@ -79,7 +78,7 @@ func (o *Options) fill() {
 	if o.IsLoopback == nil {
 		o.IsLoopback = isLoopback
 	}
-	o.Users.settings, o.Users.file, o.Users.now = o.Settings, o.ACLFile, o.Now
+	o.Users.settings, o.Users.file, o.Users.now, o.Users.log = o.Settings, o.ACLFile, o.Now, o.Log
 	for _, d := range []struct {
 		at  *time.Duration
 		def time.Duration
@@ -130,6 +129,7 @@ type Server struct {
 	changed   changed
 	fed       atomic.Int64 // bytes that wait in feeds
 	blocked   atomic.Int64 // clients whose commands wait
+	timed     atomic.Int64 // blocked clients that have a timeout
 
 	mu struct {
 		sync.Mutex
@@ -194,12 +194,14 @@ type Holdings struct {
 	Bytes                         int64
 	Scripts, Libraries, Functions int
 	SlowCalls                     int
+	BlockedWithTimeout            int
 }
 
 // Holdings looks at every connection.
 func (s *Server) Holdings() Holdings {
 	h := Holdings{Blocked: int(s.blocked.Load()), Bytes: s.budget.used.Load() + s.strangers.used.Load() + s.fed.Load(),
 		Scripts: s.opts.Scripts.count(), SlowCalls: len(s.slowLog.last(-1))}
+	h.BlockedWithTimeout = int(s.timed.Load())
 	h.TrackedKeys, h.TrackedItems, h.TrackedPrefix, h.Tracking = s.trackingCounts()
 	for _, lib := range s.opts.Libraries.list() {
 		h.Libraries++

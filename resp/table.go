@@ -55,7 +55,7 @@ func describe(c *Command) {
 	if c.Name == "help" {
 		c.Help = types.Help{
 			Summary: "Tells of the subcommands", Since: c.parent.Help.Since, Group: c.parent.Help.Group,
-			Complexity: constant,
+			Complexity: constant, ACL: helpCategories[c.parent.Name],
 		}
 	} else if c.Data == nil {
 		if c.Help = docs[c.FullName()]; c.Help.Summary == "" {
@@ -63,6 +63,12 @@ func describe(c *Command) {
 		}
 	}
 	c.Categories = categories(c, c.Help.ACL)
+}
+
+// helpCategories are the ACL categories, besides @slow, of the HELP subcommands that have any in Redis.
+var helpCategories = map[string][]string{
+	"client": aclConnection, "command": aclConnection, "function": aclScripting, "script": aclScripting,
+	"object": aclKeyspace, "xgroup": {"stream"}, "xinfo": {"stream"},
 }
 
 // aclOrder is the order in which Redis lists a command's ACL categories.
@@ -103,8 +109,8 @@ var flagNames = []struct {
 	{FlagWrite, "write"}, {FlagReadonly, "readonly"}, {FlagDenyOOM, "denyoom"}, {FlagAdmin, "admin"},
 	{FlagPubsub, "pubsub"}, {FlagNoscript, "noscript"}, {FlagBlocking, "blocking"}, {FlagLoading, "loading"},
 	{FlagStale, "stale"}, {FlagSkipMonitor, "skip_monitor"}, {FlagSkipSlowlog, "skip_slowlog"}, {FlagFast, "fast"},
-	{FlagNoAuth, "no_auth"}, {FlagNoAsyncLoading, "no_async_loading"}, {FlagNoMulti, "no_multi"},
-	{FlagMovableKeys, "movablekeys"}, {FlagAllowBusy, "allow_busy"},
+	{FlagNoAuth, "no_auth"}, {FlagNoAsyncLoading, "no_async_loading"}, {FlagNoMandatoryKeys, "no_mandatory_keys"},
+	{FlagNoMulti, "no_multi"}, {FlagMovableKeys, "movablekeys"}, {FlagAllowBusy, "allow_busy"},
 }
 
 func (c *Command) flagList() []string {

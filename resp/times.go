@@ -111,7 +111,7 @@ func (s *Server) slow(d time.Duration) bool {
 func (s *Server) logSlow(c *Conn, cmd *Command, d time.Duration, args [][]byte) {
 	if limit := s.opts.Settings.SlowerThan.Load(); limit >= 0 && d.Microseconds() >= limit &&
 		!cmd.Has(FlagSkipSlowlog) {
-		s.slowLog.add(s.opts.Now(), d, args, c, int(s.opts.Settings.SlowMost.Load()))
+		s.slowLog.add(s.opts.Now(), d, redacted(cmd, args), c, int(s.opts.Settings.SlowMost.Load()))
 	}
 	if from := s.opts.Settings.LatencyFrom.Load(); from > 0 && d.Milliseconds() >= from {
 		event := "command"

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"strings"
@@ -14,65 +15,71 @@ import (
 	"time"
 
 	"shoal/acl"
-	"shoal/pubsub"
 )
 
-// Users are the users that a node knows. All nodes keep all of them, on their disks, too: who is told of a change that
-// is newer than his takes it, and nodes that meet again tell each other what they have. So ACL SETUSER works on any
-// node, and of two changes of one user on both sides of a cut the later one stays. The user "default" has the password
-// of requirepass until somebody changes him.
+// Users holds the ACL users. Every node stores all of them, and the later of two changes to a user wins (see
+// replicated.go). Until the default user is changed it has no entry, and its password is this node's requirepass.
 type Users struct {
+	// Both fields are set before the server starts.
+	Publish    Publisher // nil: there are no other nodes
+	PasswordAt int64     // modification time of the file that holds requirepass, unix ms; 0: unknown
+
 	commands *Table
 	catalog  *acl.Catalog
-	settings *Settings // of the server, as those below
+	settings *Settings // this field and the next three come from the server's options
 	file     ACLFile   // nil: there is none
 	now      func() time.Time
+	log      *slog.Logger
 
-	given atomic.Pointer[account] // the default user, once somebody has changed him
+	given atomic.Pointer[account] // the default user, if it has an entry
 
 	mu       sync.Mutex
 	entries  map[string]userEntry
 	accounts map[string]*account
-	seen     seenFile
-	keep     func(raw []byte) error // writes down keptUsers; nil: nothing is kept
+	digest   string                 // of entries; "" if it must be computed again
+	keep     func(raw []byte) error // stores keptUsers; nil: nothing is stored
+	unsaved  bool                   // the disk lacks a change
+	applied  *appliedConfig         // nil before the first start
+	legacy   *legacyFile            // set if the data directory was last written by a release without appliedConfig
+	startup  userConfig             // the configuration at this start
 }
 
-// keptUsers are what a node writes down.
+// keptUsers is the form of Users on disk.
 type keptUsers struct {
-	Users []userEntry
-	File  seenFile
+	Users  []userEntry    `json:"Users"`
+	File   *legacyFile    `json:"File,omitempty"`
+	Config *appliedConfig `json:"Config,omitempty"`
 }
 
-// seenFile is what this node's file has said when it was last read: what it says again is no change.
-type seenFile struct {
-	At    int64             // when it was written, unix ms
-	Rules map[string]string `json:",omitempty"` // by user
-}
-
-// account is a user and who is connected as him: connections see what becomes of him.
+// account links connections to their user, so that they see changes to it.
 type account struct {
 	name string
 	is   atomic.Pointer[acl.User]
 }
 
-// userEntry is what nodes tell each other.
+// userEntry is one user, on disk and between nodes.
 type userEntry struct {
-	Name, Rules []byte // no Rules: the user was removed
-	At          int64  // unix ms, or one more than what it replaces
+	Name  []byte `json:"Name"`
+	Rules []byte `json:"Rules"` // nil: the user was removed
+	At    int64  `json:"At"`    // unix ms, or one more than the entry it replaces; see also initialStamp
+
+	// Origin is what the configuration of the writing node said about the user. Older releases drop it.
+	Origin *userOrigin `json:"Origin,omitempty"`
 }
 
+func (e userEntry) revision() revision { return revision{string(e.Name), e.At, e.Rules} }
+
 const (
-	// and as many removed ones are remembered, so that a node that was away does not bring them back
-	maxUsers     = 10_000
+	maxUsers     = 10_000   // as many tombstones are kept, so that a node that was away does not restore removed users
 	maxUserBytes = 16 << 20 // of all rules together
 )
 
-var errManyUsers = errors.New("there is no room for more users")
+var errManyUsers = errors.New("the users would exceed 10000 users or 16 MiB of rules: remove some with ACL DELUSER")
 
-// usersTable is for who has no other: numbers of commands are the same in all tables.
+// usersTable is the table without rename-command: ACL rules always use the built-in names.
 var usersTable = sync.OnceValue(Commands)
 
-// NewUsers knows none but the default user.
+// NewUsers returns a set that holds only the default user.
 func NewUsers() *Users {
 	t := usersTable()
 	return &Users{commands: t, catalog: catalogOf(t), entries: map[string]userEntry{}, accounts: map[string]*account{}}
@@ -104,141 +111,185 @@ func catalogOf(t *Table) *acl.Catalog {
 	return acl.NewCatalog(aclOrder, list)
 }
 
-// plainToRules reports whether rules know no subcommands of a command, as they know none of DEBUG in Redis:
+// plainToRules reports whether ACL rules treat a command as having no subcommands. In Redis that is so for DEBUG:
 // +debug|object allows a first argument.
 func plainToRules(c *Command) bool { return c.Name == "debug" }
 
-// find is a user that somebody has made or changed, nil for none.
+// find returns the account of a user that has an entry, or nil.
 func (u *Users) find(name string) *account {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.accounts[name]
 }
 
-// All is everything, for Server.LearnUsers.
+// All encodes all entries, for Server.LearnUsers on another node.
 func (u *Users) All() []byte {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return encoded(u.sorted())
 }
 
-// sorted are all entries, by name.
+// Digest is equal on two nodes that hold the same users. It is "" if there are no entries.
+func (u *Users) Digest() string {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.digest == "" && len(u.entries) > 0 {
+		u.digest = digestOf(u.sorted())
+	}
+	return u.digest
+}
+
+// MissingFrom encodes the entries that another node lacks, given its result of All. It returns nil if there are none.
+func (u *Users) MissingFrom(peer []byte) ([]byte, error) {
+	u.mu.Lock()
+	ours := u.sorted()
+	u.mu.Unlock()
+	return missingFrom(ours, peer)
+}
+
+// sorted returns all entries by name. The lock is held.
 func (u *Users) sorted() []userEntry {
 	return slices.SortedFunc(maps.Values(u.entries), func(a, b userEntry) int { return bytes.Compare(a.Name, b.Name) })
 }
 
-// encoded is plain data as JSON.
-func encoded(x any) []byte {
-	raw, err := json.Marshal(x)
-	if err != nil {
-		panic(err) // there is nothing that cannot be written
-	}
-	return raw
-}
-
-// merge takes what is newer, and returns whom that changes.
-func (u *Users) merge(list []userEntry) (changed []*account, err error) {
+// merge stores the entries that are newer than this node's, and returns them.
+func (u *Users) merge(list []userEntry) (taken []userEntry, err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	hadDefault := u.given.Load() != nil
 	for _, e := range list {
-		old, ok := u.entries[string(e.Name)]
-		if ok && cmp.Or(cmp.Compare(old.At, e.At), bytes.Compare(old.Rules, e.Rules)) >= 0 {
-			continue
+		if old, ok := u.entries[string(e.Name)]; (!ok || e.revision().supersedes(old.revision())) && u.adopt(e) {
+			taken = append(taken, e)
 		}
-		now, err := acl.Parse(u.catalog, string(e.Rules))
-		if err != nil {
-			continue // of a later version of this program
-		}
-		changed = append(changed, u.put(e, now))
 	}
-	if len(changed) > 0 {
-		err = u.save()
+	if !hadDefault && u.passwordPostdatesDefault() {
+		u.commit(change{acl.Default: withPassword(u.catalog, u.given.Load().is.Load(), u.startup.password)},
+			u.now().UnixMilli())
 	}
-	return changed, err
+	return taken, u.save()
 }
 
-// put notes a user. One that is removed may do nothing any more, and nobody connects as him.
-func (u *Users) put(e userEntry, now *acl.User) *account {
+// adopt stores an entry, unless it has rules that only a later release understands. The lock is held.
+func (u *Users) adopt(e userEntry) bool {
+	user, err := acl.Parse(u.catalog, string(e.Rules))
+	if err == nil {
+		u.put(e, user)
+	}
+	return err == nil
+}
+
+// put stores an entry. The connections of a removed user lose all rights at once. The lock is held.
+func (u *Users) put(e userEntry, user *acl.User) {
 	name := string(e.Name)
 	a := u.accounts[name]
 	if a == nil {
 		a = &account{name: name}
 	}
-	a.is.Store(now)
-	u.entries[name], u.accounts[name] = e, a
 	if e.Rules == nil {
 		a.is.Store(acl.New(u.catalog))
 		delete(u.accounts, name)
+	} else {
+		a.is.Store(user)
+		u.accounts[name] = a
 	}
 	if name == acl.Default {
 		u.given.Store(u.accounts[name])
 	}
-	return a
+	u.entries[name], u.digest, u.unsaved = e, "", true
 }
 
-// save writes everything down, but for the oldest of very many users that were removed.
+// save writes unsaved changes to disk, after dropping the oldest tombstones beyond maxUsers. The lock is held.
 func (u *Users) save() error {
-	var gone []userEntry
-	for _, e := range u.entries {
-		if e.Rules == nil {
-			gone = append(gone, e)
-		}
+	if !u.unsaved {
+		return nil
 	}
-	if len(gone) > maxUsers {
-		slices.SortFunc(gone, func(a, b userEntry) int {
-			return cmp.Or(cmp.Compare(a.At, b.At), bytes.Compare(a.Name, b.Name))
-		})
-		for _, e := range gone[:len(gone)-maxUsers] {
+	if over := len(u.entries) - len(u.accounts) - maxUsers; over > 0 {
+		gone := slices.DeleteFunc(u.sorted(), func(e userEntry) bool { return e.Rules != nil })
+		slices.SortStableFunc(gone, func(a, b userEntry) int { return cmp.Compare(a.At, b.At) })
+		for _, e := range gone[:over] {
 			delete(u.entries, string(e.Name))
 		}
 	}
-	if u.keep == nil {
-		return nil
+	if u.keep != nil {
+		if err := u.keep(encoded(keptUsers{Users: u.sorted(), File: u.legacy, Config: u.applied})); err != nil {
+			return fmt.Errorf("the users cannot be saved: %w", err)
+		}
 	}
-	return u.keep(encoded(keptUsers{u.sorted(), u.seen}))
+	u.unsaved = false
+	return nil
 }
 
-// change is a new state of some users: nil ones are to be removed.
+// change maps user names to their new state. A nil user is removed.
 type change map[string]*acl.User
 
-// write puts a change into force, as a whole, and answers what the other nodes are to be told.
-func (u *Users) write(ch change, at int64) (changed []*account, news []byte, err error) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	size, count := 0, len(u.accounts)
-	for _, e := range u.entries {
-		size += len(e.Name) + len(e.Rules)
-	}
-	list := []userEntry{}
+// entriesOf turns a change into entries that supersede the present ones. The lock is held.
+func (u *Users) entriesOf(ch change, at int64) []userEntry {
+	list := make([]userEntry, 0, len(ch))
 	for _, name := range slices.Sorted(maps.Keys(ch)) {
-		old := u.entries[name]
-		e := userEntry{Name: []byte(name), At: max(at, old.At+1)}
+		e := userEntry{Name: []byte(name), At: at, Origin: u.applied.originOf(name)}
+		if old, ok := u.entries[name]; ok {
+			e.At = max(at, old.At+1)
+		}
 		if ch[name] != nil {
 			e.Rules = []byte(ch[name].Text(u.catalog))
-			size += len(e.Name) + len(e.Rules) - len(old.Name) - len(old.Rules)
-			if old.Rules == nil {
-				count++
-			}
 		}
 		list = append(list, e)
 	}
-	if count > maxUsers || size > maxUserBytes {
-		return nil, nil, errManyUsers
-	}
-	for _, e := range list {
-		changed = append(changed, u.put(e, ch[string(e.Name)]))
-	}
-	return changed, encoded(list), u.save()
+	return list
 }
 
-// touched reports whether users were ever made or changed.
+// commit applies a change in memory. The lock is held.
+func (u *Users) commit(ch change, at int64) []userEntry {
+	list := u.entriesOf(ch, at)
+	for _, e := range list {
+		u.put(e, ch[string(e.Name)])
+	}
+	return list
+}
+
+// fits reports whether a change stays within the limits, or at least does not grow. The lock is held.
+func (u *Users) fits(ch change) bool {
+	size, moreUsers, moreBytes := 0, 0, 0
+	for _, e := range u.entries {
+		size += len(e.Name) + len(e.Rules)
+	}
+	for name, user := range ch {
+		if old := u.entries[name]; old.Rules != nil {
+			moreUsers, moreBytes = moreUsers-1, moreBytes-len(name)-len(old.Rules)
+		}
+		if user != nil {
+			moreUsers, moreBytes = moreUsers+1, moreBytes+len(name)+len(user.Text(u.catalog))
+		}
+	}
+	return (moreUsers <= 0 || len(u.accounts)+moreUsers <= maxUsers) &&
+		(moreBytes <= 0 || size+moreBytes <= maxUserBytes)
+}
+
+// update applies the change that plan returns, all of it or none, and saves it. plan runs under the lock, so that
+// concurrent changes to one user do not overwrite each other. If entries are returned with an error, they are in force
+// but not on disk.
+func (u *Users) update(plan func() (change, error)) ([]userEntry, error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	ch, err := plan()
+	switch {
+	case err != nil || len(ch) == 0:
+		return nil, err
+	case !u.fits(ch):
+		return nil, errManyUsers
+	}
+	list := u.commit(ch, u.now().UnixMilli())
+	return list, u.save()
+}
+
+// touched reports whether any user was ever created or changed.
 func (u *Users) touched() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return len(u.entries) > 0
 }
 
-// names are those of all users, the default one among them.
+// names returns the names of all users, including the default user.
 func (u *Users) names() []string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -250,8 +301,7 @@ func (u *Users) names() []string {
 	return names
 }
 
-// Keep recovers the users that a node had, from what keep has written down, nil for nothing, and writes them down from
-// now on.
+// Keep loads the users from raw, which an earlier run passed to keep or is nil, and stores them with keep from now on.
 func (u *Users) Keep(raw []byte, keep func(raw []byte) error) error {
 	var had keptUsers
 	if raw != nil {
@@ -259,86 +309,36 @@ func (u *Users) Keep(raw []byte, keep func(raw []byte) error) error {
 			return err
 		}
 	}
-	_, err := u.merge(had.Users)
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.seen, u.keep = had.File, keep
-	return err
+	for _, e := range had.Users {
+		u.adopt(e)
+	}
+	u.applied, u.legacy, u.keep, u.unsaved = had.Config, had.File, keep, false
+	return nil
 }
 
-// Configure takes in the users that the node's file names. lines are the arguments of redis.conf's directive user;
-// where there is an ACL file it counts. at is when the file was written, unix ms: who was changed since stays as he is,
-// and so does everybody of whom the file says what it has said before.
-func (u *Users) Configure(lines [][]string, at int64) error {
-	ch, err := u.declared(lines)
-	if u.file != nil {
-		ch, err = u.readFile()
-	}
-	if err != nil {
-		return err
-	}
-	u.mu.Lock()
-	before := u.seen
-	if u.seen = (seenFile{At: at, Rules: map[string]string{}}); at <= before.At {
-		at = u.now().UnixMilli() // a copied file may have any time
-	}
-	var list []userEntry
-	for name, now := range ch {
-		text := now.Text(u.catalog)
-		if u.seen.Rules[name] = text; before.Rules[name] != text {
-			list = append(list, userEntry{Name: []byte(name), Rules: []byte(text), At: at})
-		}
-	}
-	if len(ch)+len(before.Rules) > 0 {
-		err = u.save()
-	}
-	u.mu.Unlock()
-	if err != nil {
-		return err
-	}
-	_, err = u.merge(list)
-	return err
-}
-
-// declared makes users of lines such as "alice on >secret ~cart:* +@read".
-func (u *Users) declared(lines [][]string) (change, error) {
-	ch, catalog := change{}, u.rules()
-	for _, line := range lines {
-		name := strings.Join(line[:min(len(line), 1)], "")
-		if name == "" || !validName(name) {
-			return nil, fmt.Errorf("Error in user declaration '%s': %w", name, errUserName)
-		}
-		if ch[name] != nil {
-			return nil,
-				fmt.Errorf("Error in user declaration '%s': Duplicate user found. A user can only be defined once in "+
-					"config files", name)
-		}
-		now, err := acl.New(catalog).With(catalog, line[1:])
-		if rule := (*acl.RuleError)(nil); errors.As(err, &rule) {
-			err = fmt.Errorf("Error in user declaration '%s': %w", rule.Rule, rule.Cause)
-		}
-		if err != nil {
-			return nil, err
-		}
-		ch[name] = now
-	}
-	return ch, nil
-}
-
-// lines are all users as ACL LIST shows them, but for the word user. changed: those alone that somebody has made or
-// changed.
+// lines returns the users as ACL LIST shows them, without the word "user". If changed is set, it omits a default user
+// that has no entry.
 func (u *Users) lines(changed bool) (lines []string) {
 	for _, name := range u.names() {
-		if a := u.find(name); a != nil || name == acl.Default && !changed {
-			lines = append(lines, name+" "+u.named(name).Text(u.catalog))
+		if user := u.named(name); user != nil && (!changed || u.find(name) != nil) {
+			lines = append(lines, name+" "+user.Text(u.catalog))
 		}
 	}
 	return lines
 }
 
-// named is a user as he is, nil for none.
+// named returns a user, or nil.
 func (u *Users) named(name string) *acl.User {
-	if a := u.find(name); a != nil {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.current(name)
+}
+
+// current is named for callers that hold the lock.
+func (u *Users) current(name string) *acl.User {
+	if a := u.accounts[name]; a != nil {
 		return a.is.Load()
 	}
 	if name != acl.Default {
@@ -347,65 +347,14 @@ func (u *Users) named(name string) *acl.User {
 	return acl.Everything(u.catalog, u.settings.Password())
 }
 
-// rules are for new rules.
+// rules returns the catalog with which new rules are parsed.
 func (u *Users) rules() *acl.Catalog { return u.catalog.Open(u.settings.AllChannels.Load()) }
 
-// admitsAll reports whether everybody may connect, as the default user.
+// admitsAll reports whether clients may act as the default user without AUTH.
 func (u *Users) admitsAll() bool {
 	if a := u.given.Load(); a != nil {
 		is := a.is.Load()
 		return is.On && is.NoPass
 	}
 	return u.settings.Password() == ""
-}
-
-// LearnUsers takes what another node told.
-func (s *Server) LearnUsers(news []byte) error {
-	var list []userEntry
-	if err := json.Unmarshal(news, &list); err != nil {
-		return err
-	}
-	changed, err := s.opts.Users.merge(list)
-	s.enforce(nil, changed)
-	return err
-}
-
-// enforce closes connections of users that are gone, or that may not listen to what they listen to any more: by's own
-// after its reply.
-func (s *Server) enforce(by *Conn, changed []*account) {
-	if len(changed) == 0 {
-		return
-	}
-	for _, c := range s.open() {
-		a := c.account.Load()
-		if a == nil {
-			a = s.opts.Users.given.Load()
-		}
-		if a == nil || !slices.Contains(changed, a) || s.opts.Users.find(a.name) == a && !s.overhears(c, a.is.Load()) {
-			continue
-		}
-		s.expel(by, c)
-	}
-}
-
-// expel closes a connection: by's own after its reply.
-func (s *Server) expel(by, c *Conn) {
-	if c.SetAuthenticated(false); c == by {
-		c.CloseAfterReply()
-	} else {
-		c.guard.Close()
-	}
-}
-
-// overhears reports whether a client listens to what a user may not.
-func (s *Server) overhears(c *Conn, u *acl.User) (yes bool) {
-	if !c.listens() {
-		return false
-	}
-	s.topics.Lock()
-	defer s.topics.Unlock()
-	s.topics.index.Of(c, func(k pubsub.Kind, name string, _ int) {
-		yes = yes || !u.Hears(acl.Channel{Name: []byte(name), Pattern: k == pubsub.Pattern})
-	})
-	return yes
 }
