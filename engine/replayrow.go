@@ -15,6 +15,9 @@ import (
 // something of what the difference follows, Pebble has the row as it was before it was written whole in a part of the
 // log that is still to come: so it is noted, and forgotten when that comes.
 func (s *opening) replayRow(r *replica, e *format.Entry) error {
+	if len(e.Name) < format.KeyAt+format.KeyEnd {
+		return fmt.Errorf("%w: row name too short", ErrUnreadable)
+	}
 	if len(e.Block) == 0 {
 		s.replayed(r, e, causal.Container{}, nil, s.rows.Segment())
 		return nil

@@ -26,7 +26,7 @@ type run struct {
 
 const (
 	runFile   = "run"
-	runFormat = 2   // of the whole folder. 1 had wider stamps in large collections, and is still read
+	runFormat = 2   // of the whole data directory. Package format1 migrates a directory of the first release
 	runMax    = 512 // bytes; longer boot ids are cut
 )
 

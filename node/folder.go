@@ -4,17 +4,27 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"slices"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"shoal/engine/files"
+	"shoal/engine/format1"
 )
 
-// FolderMark is a file that says whose folder it is in. It comes first, before anything else is written there.
+// FolderMark is the marker file of a data directory. It is the first file written to a new one.
 const FolderMark = "shoal"
 
-// ClaimFolder makes the folder one of shoal's, if it is empty or does not exist, and refuses one that holds something
-// else, of which nothing is touched.
+// IsDataDirectory reports whether a node has used the directory. The first release wrote no marker file.
+func IsDataDirectory(disk vfs.FS, dir string) bool {
+	_, err := disk.Stat(disk.PathJoin(dir, FolderMark))
+	return err == nil || format1.HoldsStore(disk, dir)
+}
+
+// ClaimFolder marks dir as a data directory if it is empty or does not exist, and refuses one that holds something
+// else without touching it. A directory of the first release is accepted, and gets its marker once it is migrated.
 func ClaimFolder(disk vfs.FS, dir string) error {
 	names, err := disk.List(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -24,7 +34,11 @@ func ClaimFolder(disk vfs.FS, dir string) error {
 		return nil
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return name == "lost+found" }) // of an empty file system
-	if len(names) > 0 {
+	if format1.HoldsStore(disk, dir) {
+		if old, err := format1.Needed(disk, dir); old || err != nil {
+			return err
+		}
+	} else if len(names) > 0 {
 		slices.Sort(names)
 		return fmt.Errorf("the folder %s holds something else than a node of shoal (%s): nothing in it was touched; "+
 			"give --dir an empty folder", dir, strings.Join(names[:min(len(names), 3)], ", "))
@@ -37,13 +51,23 @@ func ClaimFolder(disk vfs.FS, dir string) error {
 		return err
 	}
 	_, err = f.Write([]byte("This folder is the data and the identity of a node of shoal.\n"))
-	err = errors.Join(err, f.Sync(), f.Close())
-	if err != nil {
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	d, err := disk.OpenDir(dir)
-	if err != nil {
+	return files.SyncDir(disk, dir)
+}
+
+// migrate converts a data directory of the first release and leaves any other directory alone. The conversion cannot
+// be undone, so a directory that belongs to another node is refused first.
+func migrate(disk vfs.FS, dir, name string, log *slog.Logger) error {
+	if !format1.HoldsStore(disk, dir) {
+		return nil
+	}
+	if needed, err := format1.Needed(disk, dir); !needed {
 		return err
 	}
-	return errors.Join(d.Sync(), d.Close())
+	if owner, err := NameIn(disk, dir); err == nil && owner != "" && owner != name {
+		return wrongName(dir, owner, name)
+	}
+	return format1.Migrate(disk, dir, log)
 }

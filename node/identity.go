@@ -38,6 +38,11 @@ func (o *Options) unusable(format string, args ...any) error {
 		"folder and --join to be filled from the other members", o.Dir, fmt.Errorf(format, args...))
 }
 
+func wrongName(dir, owner, name string) error {
+	return fmt.Errorf("the data directory %s belongs to the node %q, not %q: start it under its own name, or use "+
+		"another directory", dir, owner, name)
+}
+
 // recover reads who this node is and which map it had, or makes a new identity in an empty folder. The map is nil for
 // a node that has not founded or joined a cluster yet.
 func (n *Node) recover() (*ring.Map, error) {
@@ -62,10 +67,7 @@ func (n *Node) recover() (*ring.Map, error) {
 		}
 	}
 	if n.id.Name != n.opts.Name {
-		return nil,
-			fmt.Errorf(
-				"the folder %s belongs to the node %q, not %q: start it under its own name, or use another folder",
-				n.opts.Dir, n.id.Name, n.opts.Name)
+		return nil, wrongName(n.opts.Dir, n.id.Name, n.opts.Name)
 	}
 	for _, a := range n.opts.Join {
 		if !slices.Contains(n.id.Seeds, a) {

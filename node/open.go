@@ -26,6 +26,9 @@ func (n *Node) openStore() error {
 		Log:     n.log,
 		OnFatal: n.opts.OnFatal,
 	}
+	if err := migrate(o.FS, o.Dir, n.opts.Name, n.log); err != nil {
+		return err
+	}
 	if err := ClaimFolder(o.FS, o.Dir); err != nil {
 		return err
 	}

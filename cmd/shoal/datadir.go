@@ -13,7 +13,7 @@ import (
 )
 
 // ofRedis are the files that a folder of Redis's may have.
-var ofRedis = []string{"*.rdb", "*.aof", "appendonlydir", "*.acl", "nodes*.conf"}
+var ofRedis = []string{"*.rdb", "*.aof", "appendonlydir", "*.acl", "*.conf"}
 
 // dataFolder is where the node keeps its data. In a folder that holds Redis's own, which a redis.conf names, that is a
 // folder inside. It stays where it is, whatever becomes of Redis's files.
@@ -26,10 +26,10 @@ func dataFolder(dir string) (folder string, inside bool, err error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", false, err
 	}
+	if node.IsDataDirectory(vfs.Default, dir) {
+		return dir, false, nil
+	}
 	for _, file := range list {
-		if file.Name() == node.FolderMark {
-			return dir, false, nil
-		}
 		inside = inside || file.Name() == folderInside || slices.ContainsFunc(ofRedis, func(pattern string) bool {
 			fits, _ := filepath.Match(pattern, file.Name()) // the patterns are in order
 			return fits

@@ -39,4 +39,21 @@ func TestAFolderStaysWhereItIs(t *testing.T) {
 		t.Fatal(err)
 	}
 	folder(shared, filepath.Join(shared, "shoal-data"))
+
+	configured := t.TempDir()
+	file(filepath.Join(configured, "redis.conf"))
+	folder(configured, filepath.Join(configured, "shoal-data"))
+}
+
+// The first release wrote no marker file and accepted a directory with other files in it.
+func TestDirectoryOfTheFirstReleaseIsFoundNextToRedisFiles(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"rows", "log", "meta", "spill", "appendonlydir"} {
+		if err := os.Mkdir(filepath.Join(dir, name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, inside, err := dataFolder(dir); got != dir || inside || err != nil {
+		t.Errorf("got %s, %v, %v, want %s", got, inside, err, dir)
+	}
 }

@@ -49,9 +49,24 @@ func (r *Recovery) last() *segment {
 // the last run stopped cleanly, which tears no record.
 func (l *Log) Recover(m Mark, afterStop bool, replay func(segment uint32, rec *Record) error) (*Recovery, error) {
 	r := &Recovery{Mark: m, highest: m.Through}
+	if err := l.recover(r, afterStop, replay); err != nil {
+		r.close()
+		return nil, err
+	}
+	return r, nil
+}
+
+// close closes the segments that were found.
+func (r *Recovery) close() {
+	for _, seg := range r.found {
+		seg.close()
+	}
+}
+
+func (l *Log) recover(r *Recovery, afterStop bool, replay func(segment uint32, rec *Record) error) error {
 	nums, err := List(l.fs, l.dir)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	var rest []uint32 // since the last segment that went on with the log
 	for _, num := range nums {
@@ -62,7 +77,7 @@ func (l *Log) Recover(m Mark, afterStop bool, replay func(segment uint32, rec *R
 		}
 		went, err := l.recoverSegment(r, num, replay)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if len(r.unused) > 0 && r.unused[len(r.unused)-1] == num { // made ready and never written to: its room is kept
 			continue
@@ -79,10 +94,10 @@ func (l *Log) Recover(m Mark, afterStop bool, replay func(segment uint32, rec *R
 		r.Next = r.Seq + 1
 	}
 	if r.Next <= r.Seq {
-		return nil, fmt.Errorf("engine: %w: the log ends at %d, and %d was durable",
+		return fmt.Errorf("engine: %w: the log ends at %d, and %d was durable",
 			format.ErrUnreadable, r.Next-1, r.Seq)
 	}
-	return r, l.judgeEnd(r, rest, afterStop)
+	return l.judgeEnd(r, rest, afterStop)
 }
 
 // List returns the numbers of the segments in a folder, in order, also of those that hold nothing.

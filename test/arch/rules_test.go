@@ -22,7 +22,7 @@ var floors = [][]string{
 	{"wire", "script", "acl", "wire/secure"},
 	{"wire/loop", "pubsub", "engine/files", "engine/format"},
 	{"engine/wal", "engine/sorted", "resp", "console", "ring/gossip"},
-	{"engine/rows", "wire/tcp", "coord", "antientropy"},
+	{"engine/rows", "engine/format1", "wire/tcp", "coord", "antientropy"},
 	{"engine", "handoff"},
 	{"member"},
 	{"node"},
