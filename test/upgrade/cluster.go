@@ -1,0 +1,191 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// process is one node. Every version is started with the same command line, which is that of the release.
+type process struct {
+	address
+	dir    string
+	args   []string
+	client *redis.Client
+	cmd    *exec.Cmd // nil while it is stopped
+}
+
+func (p *process) start(program string) error {
+	log, err := os.OpenFile(p.dir+".log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	cmd := exec.Command(program, p.args...)
+	cmd.Stdout, cmd.Stderr = log, log
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	p.cmd = cmd
+	return nil
+}
+
+// stop ends the process with SIGTERM, or with SIGKILL, and waits for it.
+func (p *process) stop(kill bool) error {
+	cmd := p.cmd
+	if cmd == nil {
+		return nil
+	}
+	p.cmd = nil
+	if kill {
+		err := cmd.Process.Kill()
+		_ = cmd.Wait() // it reports the signal
+		return err
+	}
+	defer time.AfterFunc(time.Minute, func() { _ = cmd.Process.Kill() }).Stop()
+	if err := errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Wait()); err != nil {
+		return fmt.Errorf("stop %s: %w", p.name, err)
+	}
+	return nil
+}
+
+func (p *process) awaitReady() error {
+	client := http.Client{Timeout: 5 * time.Second}
+	return eventually(p.name+" is ready", func() error {
+		reply, err := client.Get("http://" + p.http + "/readyz")
+		if err != nil {
+			return err
+		}
+		defer reply.Body.Close()
+		if reply.StatusCode != http.StatusOK {
+			return errors.New(reply.Status)
+		}
+		return nil
+	})
+}
+
+type cluster []*process
+
+// newCluster describes the nodes of a scenario, with their data directories and logs in dir. It starts none.
+func newCluster(r release, s scenario, dir string, firstPort int) cluster {
+	var peers []string
+	for i := range s.nodes {
+		peers = append(peers, addressOf(firstPort, i).peer)
+	}
+	var c cluster
+	for i := range s.nodes {
+		p := &process{address: addressOf(firstPort, i)}
+		p.dir, p.client = filepath.Join(dir, p.name), redis.NewClient(clientOptions(p.address.client))
+		// So little memory makes a node move rows from its log to its sorted store.
+		p.args = []string{
+			"serve", "--name", p.name, "--listen", p.address.client, "--http", p.http, "--dir", p.dir,
+			"--n", strconv.Itoa(s.copies), "--memory", "16mb",
+		}
+		switch {
+		case r.rolling && s.nodes > 1:
+			p.args = append(p.args, "--join", strings.Join(peers, ","), "--expect", strconv.Itoa(s.nodes))
+		case !r.rolling:
+			p.args = append(p.args, "--timeout", "5s")
+			if i > 0 {
+				p.args = append(p.args, "--join", peers[0])
+			}
+		}
+		c = append(c, p)
+	}
+	return c
+}
+
+func (c cluster) clients() (all []*redis.Client) {
+	for _, p := range c {
+		all = append(all, p.client)
+	}
+	return all
+}
+
+func (c cluster) start(program string) error {
+	for _, p := range c {
+		if err := p.start(program); err != nil {
+			return err
+		}
+	}
+	for _, p := range c {
+		if err := p.awaitReady(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c cluster) stop(kill bool) (err error) {
+	for _, p := range c {
+		err = errors.Join(err, p.stop(kill))
+	}
+	return err
+}
+
+func (c cluster) close() {
+	_ = c.stop(true) // nothing is left to verify
+	for _, p := range c {
+		_ = p.client.Close()
+	}
+}
+
+// bootstrap starts a new cluster and writes the first part of the dataset.
+func (c cluster) bootstrap(program string, s scenario, data *dataset) error {
+	if err := c.start(program); err != nil {
+		return err
+	}
+	if err := awaitSettled(s.copies, c.clients()...); err != nil {
+		return err
+	}
+	if err := writeAll(c[0].client, data.early); err != nil {
+		return err
+	}
+	return saveContext(c[0].client)
+}
+
+// fillAndStop plays a scenario with a release, up to the point where all nodes are stopped.
+func (c cluster) fillAndStop(program string, s scenario, data *dataset) error {
+	if err := c.bootstrap(program, s, data); err != nil {
+		return err
+	}
+	running := c
+	if n := len(c) - 1; n > 0 {
+		running = c[:n]
+		if err := errors.Join(c[n].stop(s.killed), awaitInfo("ring_live", n*n, running.clients()...)); err != nil {
+			return err
+		}
+	}
+	if err := writeAll(c[0].client, data.late); err != nil {
+		return err
+	}
+	hints, err := infoSum("repair_hints_waiting", running.clients()...)
+	if err != nil || s.leavesHints() && hints == 0 {
+		return fmt.Errorf("the release kept no hint (error: %v)", err)
+	}
+	if err := running.stop(s.killed); err != nil || !s.restamped {
+		return err
+	}
+	return c[0].restamp(filepath.Join(filepath.Dir(program), "shoal-a190762"))
+}
+
+// restamp adds the marker file to a directory of the first release and lets a190762 fail on it.
+func (p *process) restamp(program string) error {
+	if err := os.WriteFile(filepath.Join(p.dir, "shoal"), nil, 0o600); err != nil {
+		return err
+	}
+	out, err := exec.Command(program, "serve", "--listen", p.address.client, "--dir", p.dir).CombinedOutput()
+	if run, _ := os.ReadFile(filepath.Join(p.dir, "run")); err == nil || len(run) == 0 || run[0] != 2 {
+		return fmt.Errorf("a190762 did not restamp the directory and fail: %v: %s", err, out)
+	}
+	return nil
+}

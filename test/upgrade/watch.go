@@ -1,0 +1,94 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// eventually calls try until it succeeds, for up to a minute.
+func eventually(what string, try func() error) error {
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+		err := try()
+		if err == nil {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("gave up waiting until %s: %w", what, err)
+		}
+	}
+}
+
+// infoSum adds up a numeric INFO field over the nodes.
+func infoSum(field string, nodes ...*redis.Client) (sum int, err error) {
+	for _, c := range nodes {
+		info, err := c.Info(context.Background(), "everything").Result()
+		if err != nil {
+			return 0, err
+		}
+		_, rest, _ := strings.Cut(info, "\n"+field+":")
+		value, _, _ := strings.Cut(rest, "\r")
+		n, err := strconv.Atoi(value)
+		if err != nil {
+			return 0, fmt.Errorf("INFO field %s: %w", field, err)
+		}
+		sum += n
+	}
+	return sum, nil
+}
+
+// awaitInfo waits until the sum of an INFO field over the nodes has a value.
+func awaitInfo(field string, want int, nodes ...*redis.Client) error {
+	return eventually(fmt.Sprintf("%s is %d", field, want), func() error {
+		got, err := infoSum(field, nodes...)
+		if err == nil && got != want {
+			err = fmt.Errorf("it is %d", got)
+		}
+		return err
+	})
+}
+
+// awaitSettled waits until the nodes see each other, all their replicas are in sync, and no hint is left.
+func awaitSettled(copies int, nodes ...*redis.Client) error {
+	const partitions = 256
+	n := len(nodes)
+	replicas := partitions * min(copies, n)
+	for _, x := range []struct {
+		field string
+		want  int
+	}{
+		{"ring_members", n * n}, {"ring_live", n * n}, {"ring_replicas", replicas}, {"ring_replicas_whole", replicas},
+		{"repair_hints_waiting", 0}, {"unreadable_rows", 0},
+	} {
+		if err := awaitInfo(x.field, x.want, nodes...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// verifyUpgraded checks a cluster of the current version that was started on the data directories of a scenario.
+func verifyUpgraded(s scenario, data *dataset, nodes []*redis.Client) error {
+	if err := awaitSettled(s.copies, nodes...); err != nil {
+		return err
+	}
+	if replayed, err := infoSum("repair_hints_replayed", nodes...); err != nil || s.leavesHints() && replayed == 0 {
+		return fmt.Errorf("no hint was delivered (error: %v)", err)
+	}
+	for _, c := range nodes {
+		if err := data.verify(c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func clientOptions(addr string) *redis.Options {
+	return &redis.Options{
+		Addr: addr, Protocol: 2, MaxRetries: -1, DialerRetries: 1, ReadTimeout: 30 * time.Second, DisableIdentity: true,
+	}
+}
