@@ -43,6 +43,7 @@ func (n *Node) evaluator() *script.Evaluator {
 		Forbids: func(user string, command [][]byte, asks bool) string {
 			return n.server.ForbidsScript(user, command, asks)
 		},
-		Full: func(slot ring.Slot) bool { return n.settings.MemoryShort.Load() && n.evictor.full(slot) },
+		BuiltinName: func(name []byte) []byte { return n.server.Commands().BuiltinName(name) },
+		Full:        func(slot ring.Slot) bool { return n.settings.MemoryShort.Load() && n.evictor.full(slot) },
 	}
 }

@@ -161,8 +161,8 @@ func (e *entrant) joinAt(h heard, promised uint64) (m *ring.Map, why string, err
 			return nil, why, err
 		}
 	}
-	if h.Users != nil {
-		e.n.catalog.learnUsers(h.Users)
+	if err := e.n.catalog.join(h.Users, e.n.id.Replaces || h.Replaces); err != nil {
+		return nil, "cannot store the cluster's users: " + err.Error(), nil
 	}
 	e.n.mu.Lock()
 	defer e.n.mu.Unlock()

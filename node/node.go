@@ -206,6 +206,7 @@ func (n *Node) start() error {
 	n.spawn(n.syncs)
 	n.spawn(n.evictor.run)
 	n.spawn(n.knocker.run)
+	n.spawn(n.catalog.run)
 	return nil
 }
 
