@@ -28,6 +28,7 @@ var scenarios = map[string]func(context.Context, *house) error{
 	"grow-busy":   growBusy,
 	"weights":     weights,
 	"upgrade":     upgrade,
+	"rollout":     rollout,
 }
 
 const (

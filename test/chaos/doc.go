@@ -18,9 +18,10 @@
 //	                stretch all must be members, nothing may move any more, and what repair looks at is looked at
 //	accept NAME     one measured story each: a node that was down, wiped or damaged, a cut, carts and queues on both
 //	                sides of one, what catching up moves, what an idle node uses, what deletes leave behind; a
-//	                cluster that grows without clients and with them, weights and zones, a rolling upgrade, and its
-//	                whole life; locks and rate limiters under faults; and, without the proxy, hostile scripts, a
-//	                thousand subscribers, and what locks and counters cost beside a SET
+//	                cluster that grows without clients and with them, weights and zones, a rolling upgrade, a
+//	                rollout with empty data directories, and its whole life; locks and rate limiters under faults;
+//	                and, without the proxy, hostile scripts, a thousand subscribers, and what locks and counters cost
+//	                beside a SET
 //
 // In the last four all nodes reach each other through a proxy in this program. A node announces its front's address;
 // whose connection arrives there the proxy finds in the kernel's table of sockets. So each direction of each pair can
