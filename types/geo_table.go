@@ -48,14 +48,14 @@ var geoCommands = []*Command{
 			Args: slices.Concat([]Argument{{Name: "destination", Kind: "key"}, {Name: "source", Kind: "key"}},
 				argsArea, argsOrder,
 				[]Argument{optional(Token("storedist", "STOREDIST"))})}},
-	{Name: "georadius", Code: 288 | Writes, Arity: -6, Flags: Stores | Grows | Returns, Keys: keyAndStore,
+	{Name: "georadius", Code: 288 | Writes, Arity: -6, Flags: Stores | Grows | Returns, Keys: keyAndStore(6),
 		Across: geoStore(searchKind{from: fromPlace, stores: true}), Help: Help{
 			Summary: "Returns or stores the members within a circle around a place", Since: "3.2.0", Group: groupGeo,
 			Complexity: perRange,
 			ACL:        aclGeo, KeyFlags: keyRead, OtherKeyFlags: keyOverwrite,
 			Args: slices.Concat([]Argument{argKey, double("longitude"), double("latitude"), double("radius"), argUnit},
 				argsFound, argsStore)}},
-	{Name: "georadiusbymember", Code: 289 | Writes, Arity: -5, Flags: Stores | Grows | Returns, Keys: keyAndStore,
+	{Name: "georadiusbymember", Code: 289 | Writes, Arity: -5, Flags: Stores | Grows | Returns, Keys: keyAndStore(5),
 		Across: geoStore(searchKind{from: fromMember, stores: true}), Help: Help{
 			Summary: "Returns or stores the members within a circle around a member", Since: "3.2.0", Group: groupGeo,
 			Complexity: perRange,
@@ -65,7 +65,9 @@ var geoCommands = []*Command{
 
 const groupGeo = "geo"
 
-var keyAndStore = Keys{First: 1, Last: 1, Step: 1, Behind: "store storedist"}
+func keyAndStore(options int) Keys {
+	return Keys{First: 1, Last: 1, Step: 1, Behind: "store storedist", Options: options}
+}
 
 var (
 	aclGeo = []string{"geo"}

@@ -110,3 +110,19 @@ func TestKeyLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestArgumentsThatReadLikeStoreAreNoOptions(t *testing.T) {
+	for line, want := range map[string]string{
+		"sort k by store store to":              "[k to]",
+		"sort k store to by store alpha":        "[k to]",
+		"sort k get store get store":            "[k]",
+		"georadiusbymember k store 1 km":        "[k]",
+		"georadiusbymember k get 1 km store to": "[k to]",
+		"georadius k 0 0 1 km storedist by":     "[k by]",
+	} {
+		call := callOf(line)
+		if got := fmt.Sprintf("%s", Named(string(call[0])).Command().Keys.Of(call)); got != want {
+			t.Errorf("%s: keys %s, want %s", line, got, want)
+		}
+	}
+}

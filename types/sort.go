@@ -10,7 +10,7 @@ import (
 
 var sortCommands = []*Command{
 	{Name: "sort", Code: 342 | Writes, Arity: -2, Flags: Stores | Grows | Returns,
-		Keys: Keys{First: 1, Last: 1, Step: 1, Behind: "store"}, Across: sortElements(false), Help: Help{
+		Keys: Keys{First: 1, Last: 1, Step: 1, Behind: "store", Options: 2}, Across: sortElements(false), Help: Help{
 			Summary: "Returns or stores the elements of a list, a set or a sorted set in order", Since: "1.0.0",
 			Group: groupGeneric, Complexity: perRange,
 			ACL: aclSort, KeyFlags: keyRead, OtherKeyFlags: keyOverwrite,

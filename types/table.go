@@ -52,7 +52,8 @@ type Keys struct {
 
 	Streams bool // behind STREAMS stand keys, and behind them as many ids
 
-	Behind string // words of options behind which a key may stand, as in SORT ... STORE key. The last one counts
+	Behind  string // words of options behind which a key may stand, as in SORT ... STORE key. The last one counts
+	Options int    // the argument at which those options begin
 }
 
 var (
@@ -83,14 +84,17 @@ func (k Keys) Of(call [][]byte) (keys [][]byte) {
 		keys = r.keys
 	}
 	if k.Behind != "" {
-		keys = append(keys, k.behind(call[min(k.First+1, len(call)):])...)
+		keys = append(keys, k.behind(call[min(k.Options, len(call)):])...)
 	}
 	return keys
 }
 
 func (k Keys) behind(options [][]byte) (key [][]byte) {
 	for i := 0; i+1 < len(options); i++ {
-		if slices.ContainsFunc(strings.Fields(k.Behind), func(word string) bool { return Is(options[i], word) }) {
+		switch is := func(word string) bool { return Is(options[i], word) }; {
+		case is("by"), is("get"):
+			i++ // a pattern of SORT, which may read like an option
+		case slices.ContainsFunc(strings.Fields(k.Behind), is):
 			i++
 			key = options[i : i+1 : i+1]
 		}
