@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"shoal/test/bubble"
 )
 
 type backend struct{}
@@ -92,7 +94,7 @@ func TestStalledClientsDoNotBlockProbes(t *testing.T) {
 		"unread status":     get("/status.json"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				p := serve(t, true)
 				for range 1000 {
 					p.send(t, request)
@@ -111,7 +113,7 @@ func TestStalledClientsDoNotBlockProbes(t *testing.T) {
 }
 
 func TestAResponseInProgressIsNotEvicted(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		p := serve(t, true)
 		slow := p.send(t, get("/status.json"))
 		for range 4 * maxConns {
@@ -125,7 +127,7 @@ func TestAResponseInProgressIsNotEvicted(t *testing.T) {
 }
 
 func TestPprofCanBeSwitchedOff(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		if code := status(t, serve(t, true).send(t, get("/debug/pprof/"))); code != http.StatusOK {
 			t.Errorf("with pprof: status %d", code)
 		}

@@ -105,10 +105,6 @@ func (c *catalog) Script(sha string) []byte {
 func (c *catalog) LearnScript(text []byte) { c.ask(scriptQuestion{Text: text}) }
 func (c *catalog) ForgetScripts()          { c.ask(scriptQuestion{Forget: true}) }
 
-func (c *catalog) LearnLibraries(news []byte) { _ = c.libraries.Publish(news) }
-
-func (c *catalog) LearnUsers(news []byte) { _ = c.users.Publish(news) }
-
 func (c *catalog) Libraries() (all [][]byte) {
 	for _, a := range c.ask(scriptQuestion{Libraries: true}) {
 		if a.err == nil && a.Script != nil {

@@ -21,7 +21,7 @@ func (n *Node) startConsole() error {
 // httpBackend shows the node to the HTTP server.
 type httpBackend struct{ n *Node }
 
-func (b httpBackend) Ready() string { return b.n.notReady() }
+func (b httpBackend) Ready() string { return b.n.NotReady() }
 
 func (b httpBackend) Status() any {
 	st := b.n.Status()

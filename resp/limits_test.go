@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"shoal/script"
 	"shoal/types"
 	"shoal/wire"
 )
@@ -49,5 +50,19 @@ func TestLongKeys(t *testing.T) {
 		if got := c.askArgs(args...); got != want {
 			t.Errorf("%.20q: %.100s, want %s", args, got, want)
 		}
+	}
+}
+
+func TestLoadedScriptsSurviveEvalTraffic(t *testing.T) {
+	c := cmdConnect(t, scripted())
+	c.askArgs("SCRIPT", "LOAD", "return 'loaded'")
+	c.askArgs("EVAL", "return 'sent'", "0")
+	padding := strings.Repeat(" ", 100<<10)
+	for i := range sentScriptBytes / len(padding) {
+		c.askArgs("EVAL", fmt.Sprint("return ", i, " --", padding), "0")
+	}
+	got := c.askArgs("SCRIPT", "EXISTS", script.SHA("return 'loaded'"), script.SHA("return 'sent'"))
+	if got != "[:1 :0]" {
+		t.Errorf("SCRIPT EXISTS of a loaded script and of an evaluated one: %s", got)
 	}
 }

@@ -133,20 +133,16 @@ type ScriptPeers interface {
 	LearnScript(text []byte)  // tells all others
 	ForgetScripts()           // tells all others, too
 
-	LearnLibraries(news []byte) // tells all others, for Libraries.Merge
-	Libraries() [][]byte        // what each of the others has, for the same
+	Libraries() [][]byte // what each of the others has, for Libraries.Merge
 
-	LearnUsers(news []byte) // tells all others, for Server.LearnUsers
 }
 
 type noPeers struct{}
 
-func (noPeers) Script(string) []byte  { return nil }
-func (noPeers) LearnScript([]byte)    {}
-func (noPeers) ForgetScripts()        {}
-func (noPeers) LearnLibraries([]byte) {}
-func (noPeers) Libraries() [][]byte   { return nil }
-func (noPeers) LearnUsers([]byte)     {}
+func (noPeers) Script(string) []byte { return nil }
+func (noPeers) LearnScript([]byte)   {}
+func (noPeers) ForgetScripts()       {}
+func (noPeers) Libraries() [][]byte  { return nil }
 
 // program finds the program that EVAL or EVALSHA names by its first argument.
 func (c *Conn) program(cmd *types.Command, arg []byte) (*script.Program, error) {
