@@ -21,6 +21,8 @@ func (n *Node) makeSettings() {
 	if p := resp.PolicyNamed(n.opts.MemoryPolicy); p != nil {
 		s.MemoryPolicy.Store(p)
 	}
+	n.config = newConfiguration(n)
+	s.NodeParameters = n.config.tunables.parameters()
 	n.settings = s
 }
 
@@ -75,6 +77,8 @@ func (n *Node) makeServer() error {
 
 // serveClients opens the front door. Until there is a map it answers -LOADING.
 func (n *Node) serveClients() {
+	boot := uint64(n.store.Incarnation())
+	n.spawn(func() { n.config.watch(n.ctx, n.ready, placementGiven(&n.opts), boot) })
 	for _, ln := range []net.Listener{n.clients, n.tlsClients} {
 		if ln == nil {
 			continue
@@ -177,12 +181,7 @@ func (b backend) CountSlot(slot ring.Slot) (int64, wire.Result) {
 // Info gives the node's numbers, by the table, and what else it knows and resp does not.
 func (b backend) Info(section string) []resp.InfoField {
 	if section == "config" {
-		_, port, _ := net.SplitHostPort(b.n.opts.Listen)
-		return append(slices.Clone(b.n.opts.Shown), []resp.InfoField{
-			{Name: "dir", Value: b.n.opts.Dir},
-			{Name: "appendfsync", Value: b.n.opts.Durability.String()},
-			{Name: "port", Value: port},
-		}...)
+		return b.n.config.shown(&b.n.opts)
 	}
 	if !slices.ContainsFunc(numbers, func(x number) bool { return x.section == section }) {
 		return nil
@@ -191,7 +190,13 @@ func (b backend) Info(section string) []resp.InfoField {
 	if section == "keyspace" {
 		return keyspace(&st)
 	}
-	fields := infoOf(section, &st, b.n.since.Load())
+	since := b.n.since.Load()
+	fields := append(infoOf(section, &st, since), legacyInfo(section, &st, since)...)
+	if section == "ring" {
+		for _, d := range st.SettingsDiffer {
+			fields = append(fields, resp.InfoField{Name: "settings_differ_" + d.Setting, Value: d.byNode()})
+		}
+	}
 	if section == "persistence" && st.DiskFull { // what Redis calls it when it refuses writes with MISCONF
 		fields = append(fields, resp.InfoField{Name: "aof_last_write_status", Value: "err"})
 	}

@@ -50,6 +50,7 @@ func (c collector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range commandMetrics {
 		ch <- d
 	}
+	describeLegacy(ch)
 }
 
 // desc describes the number. Those that there are several of have a label.
@@ -74,6 +75,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 			ch <- prometheus.MustNewConstMetric(x.desc(), x.metricType(), x.metricValue(value))
 		}
 	}
+	collectLegacy(ch, &st)
 	count := func(d *prometheus.Desc, n int64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n), labels...)
 	}

@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"strconv"
 	"strings"
@@ -196,8 +197,10 @@ func counted(s *Status) *counts {
 func document(s *Status) map[string]any {
 	d := map[string]any{
 		"name": s.Name, "id": s.ID, "cluster": s.Cluster, "incarnation": s.Incarnation,
-		"ready": s.Ready, "displaced": s.Displaced, "peers": s.Peers,
+		"ready": s.Ready, "displaced": s.Displaced, "peers": s.Peers, "version": resp.ShoalVersion,
+		"settings_differ": s.SettingsDiffer, "settings_ignored": s.SettingsIgnored,
 	}
+	maps.Copy(d, legacyDocument(s))
 	for i := range numbers {
 		x := &numbers[i]
 		section, _ := d[x.section].(map[string]any)

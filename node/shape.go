@@ -36,7 +36,7 @@ func (o *operator) command(args []string) (string, error) {
 	args[0] = strings.ToLower(args[0])
 	switch {
 	case args[0] == "status":
-		return o.survey(m).status(o.n), nil
+		return o.status(m, args[1:])
 	case args[0] == "meet":
 		return "OK", o.meet(m, args[1:])
 	case args[0] == "force":
@@ -67,6 +67,18 @@ func (o *operator) command(args []string) (string, error) {
 		return "", err
 	}
 	return "OK", o.reshape(s)
+}
+
+// status is RING STATUS [JSON].
+func (o *operator) status(m *ring.Map, args []string) (string, error) {
+	if len(args) > 1 || len(args) == 1 && !strings.EqualFold(args[0], "json") {
+		return "", errors.New("RING STATUS takes JSON or no argument")
+	}
+	st := o.survey(m).status(backend{o.n}.Live)
+	if len(args) == 1 {
+		return st.json()
+	}
+	return st.text(), nil
 }
 
 // shapeOf reads a command and refuses what must not be.
@@ -222,12 +234,13 @@ func (o *operator) mayShrink(m *ring.Map, gone ring.Member) error {
 			stay++
 		}
 	}
+	r, w := o.n.config.tunables.quorums()
 	switch {
 	case stay == 0:
 		return fmt.Errorf("%s is the last node, and holds all data: to end the cluster, stop it", gone.Name)
-	case stay < m.N && min(o.n.opts.R, o.n.opts.W) < 2:
+	case stay < m.N && min(r, w) < 2:
 		return fmt.Errorf("with R=%d and W=%d the cluster cannot have fewer than N=%d nodes: start another one first",
-			o.n.opts.R, o.n.opts.W, m.N)
+			r, w, m.N)
 	}
 	return nil
 }

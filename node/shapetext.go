@@ -117,49 +117,6 @@ func together(m *ring.Map) (n int) {
 	return n
 }
 
-// status says which members there are, how far the moves are, and what holds them up.
-func (s *survey) status(n *Node) string {
-	m, zoned := s.ring, zones(s.ring) > 1
-	var b strings.Builder
-	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	row := func(name, state, zone string, rest ...any) {
-		if zoned {
-			state += "\t" + zone
-		}
-		fmt.Fprint(t, name, "\t", state)
-		for _, x := range rest {
-			fmt.Fprint(t, "\t", x)
-		}
-		fmt.Fprintln(t)
-	}
-	row("node", "state", "zone", "weight", "partitions", "to take", "to give", "keys")
-	for _, x := range byName(m.Members) {
-		has, will := s.owned(m, x.ID)
-		take := s.coming(x.ID)
-		row(x.Name, s.state(n, x), x.Zone, x.Weight, has.places, take, has.places+take-will.places, has.keys)
-	}
-	_ = t.Flush()
-	now := s.progress()
-	fmt.Fprintf(&b, "epoch %d: %s\n", m.Epoch, now)
-	if !now.done() {
-		b.WriteString(s.reasons(n))
-	}
-	return b.String()
-}
-
-// state is a member's in words.
-func (s *survey) state(n *Node, x ring.Member) string {
-	words := map[ring.MemberState]string{ring.Staying: "up", ring.Leaving: "leaving", ring.Lost: "lost"}[x.State]
-	switch {
-	case x.State == ring.Lost:
-	case x.ID != n.id.Node && !(backend{n}).Live(x.ID):
-		return strings.TrimPrefix(words+", not reached", "up, ")
-	case s.ring.Idle(x.ID):
-		return "staged"
-	}
-	return words
-}
-
 func (x progress) String() string {
 	var words []string
 	say := func(n int64, one, many string) {
@@ -169,19 +126,22 @@ func (x progress) String() string {
 			words = append(words, fmt.Sprintf(many, n))
 		}
 	}
-	say(int64(x.partitions), "1 partition is to get other owners", "%d partitions are to get other owners")
+	say(int64(x.partitions), "1 partition is moving", "%d partitions are moving")
 	if x.keys > 0 {
-		text := fmt.Sprintf("%d keys are to be copied, %d a second", x.keys, x.rate)
+		text := fmt.Sprintf("%d keys to copy at %d per second", x.keys, x.rate)
 		if left := x.secondsLeft(); left >= 0 {
 			text += ": " + inTime(left) + " left"
 		}
 		words = append(words, text)
 	}
-	say(int64(x.fills), "1 copy is filled", "%d copies are filled")
-	say(int64(x.former), "1 former copy is to be deleted", "%d former copies are to be deleted")
-	say(int64(x.leaving), "1 node is to go", "%d nodes are to go")
+	say(int64(x.fills), "1 replica is in a full sync", "%d replicas are in a full sync")
+	say(int64(x.former), "1 retired replica awaits deletion", "%d retired replicas await deletion")
+	say(int64(x.leaving), "1 node awaits removal", "%d nodes await removal")
 	say(int64(x.silent), "1 node does not answer", "%d nodes do not answer")
-	say(int64(x.behind), "1 node catches up", "%d nodes catch up")
+	say(int64(x.behind), "1 node is catching up", "%d nodes are catching up")
+	if words == nil && x.lost > 0 {
+		return "settled, but data was lost"
+	}
 	if words == nil {
 		return "settled"
 	}
@@ -191,14 +151,14 @@ func (x progress) String() string {
 // lines are for programs: see `shoal ring --wait`.
 func (x progress) lines() string {
 	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\n"+
-		"leaving:%d\nsilent:%d\nbehind:%d\n",
+		"leaving:%d\nsilent:%d\nbehind:%d\nlost:%d\n",
 		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fills, x.former, x.leaving,
-		x.silent, x.behind)
+		x.silent, x.behind, x.lost)
 }
 
 func inBytes(n float64) string {
 	for _, unit := range []string{"B", "KB", "MB", "GB"} {
-		if n < 1000 {
+		if n < 999.5 { // anything above would be rounded to 1e+03
 			return fmt.Sprintf("%.3g %s", n, unit)
 		}
 		n /= 1000

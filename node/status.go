@@ -25,6 +25,8 @@ type Status struct {
 	ClockOff    bool
 	Displaced   string // why this node takes no more operations
 
+	PartitionsLost int // of which every copy was lost lately
+
 	Replicas      int // partition replicas of this node
 	ReplicasWhole int // ... that may answer a read by themselves
 
@@ -56,15 +58,16 @@ type Status struct {
 	CompareAgeMs int64
 	CompareDue   int // comparisons due or under way
 
-	Hints      int // kept for owners that could not be reached
-	HintBytes  int64
-	Handoff    handoff.HintStats
-	HintsFor   []HintTarget // owners of partitions with hints
-	LogEntries int64        // kept since some owner is not known to have them on its disk
-	LogTrimmed int64        // log entries forgotten at the log's cap
-	Reap       antientropy.ReapStats
-	Close      antientropy.CloseStats
-	Refill     RefillStatus
+	Hints       int // kept for owners that could not be reached
+	HintBytes   int64
+	Handoff     handoff.HintStats
+	HintsFor    []HintTarget // owners of partitions with hints
+	LogEntries  int64        // kept since some owner is not known to have them on its disk
+	LogTrimmed  int64        // log entries forgotten at the log's cap
+	Reap        antientropy.ReapStats
+	ReapWaiting int // dead rows that cannot be garbage-collected yet
+	Close       antientropy.CloseStats
+	Refill      RefillStatus
 
 	Relay                             pubsub.Stats // messages between nodes
 	Channels, Patterns, ShardChannels int          // that somebody listens to, on any node
@@ -86,6 +89,9 @@ type Status struct {
 	MindsClients bool // of this node or of a peer: fills and walks take small steps
 
 	Peers []PeerStatus
+
+	SettingsDiffer  []SettingDifference
+	SettingsIgnored []IgnoredSetting
 }
 
 // HintTarget is what an owner is, or was, to be handed by this node.
@@ -117,12 +123,14 @@ type PeerStatus struct {
 func (n *Node) Status() Status {
 	shown := n.directory.shown.Load()
 	rates, peak := n.rates.perSecond(n.sampleRates())
+	differ, ignored := n.config.peers.differences(), n.config.ignoredSettings()
+	r, w := n.config.tunables.quorums()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	st := Status{
 		Name: n.opts.Name, ID: n.id.Node.Hex(), Ready: shown != nil,
 		Incarnation: uint64(n.store.Incarnation()),
-		R:           n.opts.R, W: n.opts.W,
+		R:           r, W: w, SettingsDiffer: differ, SettingsIgnored: ignored,
 		ClockOff: n.mu.Clock.Off(), Displaced: n.mu.displaced,
 		DiskFull: n.mu.Full(), Unsupported: n.mu.Unsupported, FramesSent: n.mu.frames,
 		Pending: n.mu.Coord.Pending(), PacePercent: n.mu.PacePercent(), Combined: n.mu.batches.combiner.Saved,
@@ -148,6 +156,7 @@ func (n *Node) Status() Status {
 	fills := n.mu.Refiller.Progress()
 	st.Refill = RefillStatus{FillStats: n.mu.Refiller.Stats, Filling: fills.Filling, Taken: fills.Rows}
 	st.PendingTransfers = fills.Filling + n.mu.Coord.View.PeersFilling()
+	st.PartitionsLost = len(n.mu.losses.recent(n.wall()))
 	st.Former = len(n.mu.Leaver.Holding())
 	if n.mu.closed || shown == nil {
 		return st
@@ -190,6 +199,7 @@ func (n *Node) countKeys(st *Status) {
 	now, left := n.wall(), [ring.Databases]int64{}
 	for _, p := range n.store.Partitions() {
 		st.OwnKeys += n.store.Count(p, now)
+		st.ReapWaiting += n.store.Waiting(p)
 		expired := n.store.Expired(p, now)
 		if !n.mu.Coord.View.Leads(p) {
 			continue

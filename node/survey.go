@@ -4,27 +4,34 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"shoal/causal"
 	"shoal/handoff"
+	"shoal/resp"
 	"shoal/ring"
 )
 
 // What a change of the ring would move, and how far one is, no member knows alone: the one that an operator asks asks
 // the others.
 
-// holdings is what a member says of its replicas.
+// holdings is what a member reports about its replicas and itself.
 type holdings struct {
-	Keys    []int64 // by partition, live ones; -1: it has none of its own to count
-	Bytes   int64   // of data, for all keys that it holds
-	Held    int64   // that many
-	Taken   int64   // keys that it has of replicas which it still fills, to come or to replace lost ones
-	Filling int     // such replicas
-	Lacking int     // replicas with a place that are not whole
-	Epoch   uint64  // of its ring map; 0 from a version that does not say it
-	Rate    int64   // keys a second that it is filled with
-	Waits   []handoff.Wait
+	Keys    []int64        `json:"Keys"`    // live keys by partition; -1: it has no complete replica to count
+	Bytes   int64          `json:"Bytes"`   // of data, for all keys that it holds
+	Held    int64          `json:"Held"`    // the number of those keys
+	Taken   int64          `json:"Taken"`   // keys received so far by replicas that are in a full sync
+	Filling int            `json:"Filling"` // the number of those replicas
+	Lacking int            `json:"Lacking"` // replicas of partitions that it owns which are not in sync
+	Epoch   uint64         `json:"Epoch"`   // of its ring map; 0 from a version that does not send it
+	Rate    int64          `json:"Rate"`    // keys per second that full syncs bring
+	Waits   []handoff.Wait `json:"Waits"`
+
+	// Versions before 0.3.0 do not send these.
+	Version   string           `json:"Version,omitempty"`
+	DiskBytes *int64           `json:"DiskBytes,omitempty"`
+	Settings  sharedSettings   `json:"Settings,omitempty"`
+	Ignored   []IgnoredSetting `json:"Ignored"`
+	Lost      []ring.Partition `json:"Lost,omitempty"` // every copy of these was lost in the last 24 hours
 }
 
 // survey is what all members say. Who cannot be reached is left out.
@@ -38,13 +45,17 @@ type survey struct {
 // holdings looks at this node's replicas.
 func (n *Node) holdings() *holdings {
 	rates, _ := n.rates.perSecond(n.sampleRates())
+	syncing := n.NotReady() != ""
+	settings, ignored := n.config.peers.own(), n.config.ignoredSettings()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	m := n.mu.ring
 	if m == nil {
 		return &holdings{}
 	}
+	disk := n.store.Stats().DiskBytes
 	h := &holdings{
+		Version: resp.ShoalVersion, DiskBytes: &disk, Settings: settings, Ignored: ignored,
 		Bytes: n.store.Data(), Held: n.ownKeys(), Keys: make([]int64, m.Q), Rate: int64(rates.filled),
 		Waits: n.mu.Mover.Waits(n.mu.Refiller),
 	}
@@ -57,7 +68,10 @@ func (n *Node) holdings() *holdings {
 		}
 	}
 	whole, all := n.mu.Puller.WholeCount()
-	h.Lacking, h.Epoch = all-whole, m.Epoch
+	h.Lacking, h.Epoch, h.Lost = all-whole, m.Epoch, n.mu.losses.recent(now)
+	if syncing && n.mu.displaced == "" { // "settled" must not be said before every node is ready
+		h.Lacking = max(h.Lacking, 1)
+	}
 	h.Filling = n.mu.Refiller.Progress().Filling
 	n.mu.Refiller.Taken(func(_ ring.Partition, rows int64) { h.Taken += rows })
 	return h
@@ -102,10 +116,11 @@ type progress struct {
 	leaving    int   // members that are to go
 	silent     int   // members that do not answer: nobody knows what they lack
 	behind     int   // members that catch up, after a boot or a new map
+	lost       int   // partitions of which every copy was lost lately; nothing is left to do for them
 }
 
 func (s *survey) progress() progress {
-	x := progress{partitions: s.ring.Moving()}
+	x := progress{partitions: s.ring.Moving(), lost: len(s.lost())}
 	for _, m := range s.ring.Members {
 		if m.State != ring.Staying {
 			x.leaving++
@@ -138,6 +153,16 @@ func (s *survey) progress() progress {
 	return x
 }
 
+// lost lists the partitions of which some member has found that every copy was lost.
+func (s *survey) lost() []ring.Partition {
+	all := []ring.Partition{}
+	for _, h := range s.of {
+		all = append(all, h.Lost...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
 // done reports whether nothing is left to do. Who restarts one node after the other goes on by it.
 func (x progress) done() bool { return x.partitions+x.fills+x.former+x.leaving+x.silent+x.behind == 0 }
 
@@ -153,7 +178,7 @@ func (x progress) secondsLeft() int64 {
 }
 
 // reasons says in words what partitions wait for, the most that wait first.
-func (s *survey) reasons(n *Node) string {
+func (s *survey) reasons() []string {
 	type reason struct {
 		who, whom ring.NodeID
 		why       handoff.Why
@@ -166,20 +191,29 @@ func (s *survey) reasons(n *Node) string {
 	}
 	var lines []string
 	for r, partitions := range count {
-		whom := n.directory.nameOf(r.whom)
+		whom := s.nameOf(r.whom)
 		if r.whom != 0 && s.of[r.whom] == nil {
 			whom += ", which cannot be reached"
 		}
 		lines = append(lines, fmt.Sprintf("%s: %d partitions %s",
-			n.directory.nameOf(r.who), partitions, because(r.why, r.whom != 0, whom)))
+			s.nameOf(r.who), partitions, because(r.why, r.whom != 0, whom)))
 	}
 	for _, x := range s.ring.Members {
 		if take := s.coming(x.ID); take > 0 && s.of[x.ID] == nil {
-			lines = append(lines, fmt.Sprintf("%s does not answer, and is to take %d partitions", x.Name, take))
+			lines = append(lines,
+				fmt.Sprintf("%s does not answer, and %d partitions are moving to it", x.Name, take))
 		}
 	}
 	slices.Sort(lines)
-	return strings.Join(lines, "\n") + "\n"
+	return lines
+}
+
+// nameOf is a member's name, or its ID if the ring map does not list it.
+func (s *survey) nameOf(id ring.NodeID) string {
+	if x, ok := s.ring.Member(id); ok {
+		return x.Name
+	}
+	return id.Hex()
 }
 
 // coming is how many partitions a member is to take.
@@ -198,20 +232,20 @@ func because(why handoff.Why, somebody bool, whom string) string {
 	case handoff.Queued:
 		return "wait for their turn to be copied"
 	case handoff.Sourceless:
-		return "have no owner that can be reached, such as " + whom
+		return "have no reachable owner to copy from, such as " + whom
 	case handoff.Filled:
-		return "are copied from " + whom
+		return "are being copied from " + whom
 	case handoff.Lagging, handoff.Handover:
 		if somebody {
 			return "wait for the last writes from " + whom
 		}
 	case handoff.Offered:
 		if somebody {
-			return "are kept until this is compared with " + whom
+			return "are kept until they have been compared with " + whom
 		}
 		return "are about to be deleted here"
 	case handoff.Crowded:
-		return "wait for another place of theirs to change hands"
+		return "wait until another of their replicas has moved"
 	}
 	return "are about to be taken over"
 }

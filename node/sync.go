@@ -6,26 +6,25 @@ import (
 	"shoal/engine"
 )
 
-// syncs fsyncs what was written each second. With `no` it does so every few seconds, for what other nodes are told
-// about durable clocks.
+// lazySyncEvery is the number of seconds between fsyncs with appendfsync no. They are still needed then, because peers
+// trim their logs by what this node has on its disk.
+const lazySyncEvery = 5
+
+// syncs fsyncs deferred writes as often as the current appendfsync asks.
 func (n *Node) syncs() {
-	if n.opts.Durability == engine.Always {
-		return
-	}
-	every := time.Second
-	if n.opts.Durability == engine.No {
-		every = 5 * time.Second
-	}
-	t := time.NewTicker(every)
+	t := time.NewTicker(time.Second)
 	defer t.Stop()
-	for {
+	for second := 1; ; second++ {
 		select {
 		case <-n.ctx.Done():
 			return
 		case <-t.C:
-			if err := n.store.Sync(); err != nil && n.ctx.Err() == nil {
-				n.fatal(err)
-			}
+		}
+		if d := n.config.tunables.fsync(); d == engine.Always || d == engine.No && second%lazySyncEvery != 0 {
+			continue
+		}
+		if err := n.store.Sync(); err != nil && n.ctx.Err() == nil {
+			n.fatal(err)
 		}
 	}
 }

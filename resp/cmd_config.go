@@ -45,7 +45,7 @@ func writeParameters(w *Writer, found []InfoField) {
 
 func writeOutcome(w *Writer, err error) {
 	if err != nil {
-		w.Error("ERR " + err.Error())
+		w.Error(changeErrorText(err))
 		return
 	}
 	w.OK()
@@ -105,6 +105,9 @@ func SetConfig(s *Server, pairs []string) error {
 		change()
 	}
 	s.changed.note(s.Settings(), before, parameters(s))
+	if slices.Contains(names, "requirepass") {
+		return shareRequirePass(s)
+	}
 	return nil
 }
 

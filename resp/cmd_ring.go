@@ -6,7 +6,7 @@ func ringCommands() []*Command {
 		return &Command{Name: name, Arity: arity, Flags: flags | FlagStale, Run: runRing}
 	}
 	return []*Command{{Name: "ring", Arity: -2, Subcommands: []*Command{
-		sub("status", 2, 0),
+		sub("status", -2, 0),
 		sub("progress", 2, 0),
 		sub("plan", -2, 0),
 		sub("commit", 2, FlagAdmin),
@@ -17,15 +17,12 @@ func ringCommands() []*Command {
 		sub("weight", 4, FlagAdmin),
 		sub("zone", 4, FlagAdmin),
 		sub("cancel", 2, FlagAdmin),
+		{Name: "config", Arity: -3, Flags: FlagAdmin | FlagNoscript | FlagStale, Run: runRingConfig},
 	}}}
 }
 
 func runRing(c *Conn, args [][]byte, w *Writer) {
-	words := make([]string, 0, len(args)-1)
-	for _, a := range args[1:] {
-		words = append(words, string(a))
-	}
-	text, err := c.Backend().RingCommand(words)
+	text, err := c.Backend().RingCommand(asStrings(args[1:]))
 	switch {
 	case err != nil:
 		w.Error("ERR " + err.Error())

@@ -103,16 +103,15 @@ func changeable(srv *Server) parameterList {
 		{"list-max-ziplist-size", strconv.FormatInt(s.ListSize.Load(), 10),
 			setNumber(math.MinInt32, math.MaxInt32, s.ListSize.Store)},
 		{"maxclients", strconv.FormatInt(s.MaxClients.Load(), 10), setMaxClients},
-		{"maxmemory", strconv.FormatInt(s.MaxMemory.Load(), 10), andTell(setMemory(s.MaxMemory.Store))},
+		{"maxmemory", strconv.FormatInt(s.MaxMemory.Load(), 10), andTell(setMemory(s.setMaxMemory))},
 		{"maxmemory-policy", s.MemoryPolicy.Load().Name, andTell(setPolicy)},
 		{"maxmemory-samples", strconv.FormatInt(s.MemorySamples.Load(), 10),
 			andTell(setNumber(1, math.MaxInt32, s.MemorySamples.Store))},
-		{"maxmemory-clients", strconv.FormatInt(s.ClientMemory.Load(), 10),
-			setBytes(0, math.MaxInt64, s.ClientMemory.Store)},
+		{"maxmemory-clients", s.clientMemoryText(), setClientMemory},
 		{"notify-keyspace-events", srv.opts.Relay.Events().String(), setEvents(srv.opts.Relay)},
 		{"proto-max-bulk-len", strconv.FormatInt(s.MaxBulk.Load(), 10), setBytes(1<<20, 512<<20, s.MaxBulk.Store)},
 		{"protected-mode", yesNo(s.ProtectedMode.Load()), setYesNo(s.ProtectedMode.Store)},
-		{"requirepass", s.Password(), srv.setPassword},
+		{"requirepass", s.Password(), setPassword},
 		{"script-time-limit", strconv.FormatInt(s.ScriptTime.Load(), 10),
 			setNumber(1, math.MaxInt32, s.ScriptTime.Store)},
 		{"slowlog-log-slower-than", strconv.FormatInt(s.SlowerThan.Load(), 10),
@@ -232,14 +231,9 @@ func setEvents(r Relay) setter {
 	}
 }
 
-// setPassword is CONFIG SET requirepass.
-func (s *Server) setPassword(_ *Settings, value string) (func(), string) {
-	return func() {
-		s.opts.Settings.SetPassword(value)
-		if err := shareRequirePass(s); err != nil {
-			s.opts.Log.Error("CONFIG SET requirepass is incomplete", "cause", err)
-		}
-	}, ""
+// setPassword changes requirepass on this node. SetConfig then passes it on to the others where that is needed.
+func setPassword(s *Settings, value string) (func(), string) {
+	return func() { s.SetPassword(value) }, ""
 }
 
 func yesNo(b bool) string {

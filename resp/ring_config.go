@@ -106,6 +106,6 @@ func unconfirmed(results []ConfigResult) error {
 	if failed == nil {
 		return nil
 	}
-	return fmt.Errorf("%d of %d nodes confirmed; repeat the command once these can: %s",
+	return fmt.Errorf("%d of %d nodes confirmed, but not %s: fix that and repeat the command",
 		len(results)-len(failed), len(results), strings.Join(failed, ", "))
 }

@@ -64,6 +64,8 @@ type Settings struct {
 	// NodeParameters are the parameters of CONFIG SET that the node owns. They are set before the server starts.
 	NodeParameters []Parameter
 
+	clientPercent atomic.Int64 // maxmemory-clients as a share of maxmemory; 0: it was given in bytes
+
 	packing packing
 
 	password atomic.Pointer[string]

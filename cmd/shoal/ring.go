@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"log/slog"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,34 +28,96 @@ func ringCommand() *cobra.Command {
 		Long: "Show which nodes there are and what they own, and change it. Nodes join by themselves: see shoal " +
 			"serve --join. `plan` before " +
 			"another command shows what that would do.",
-		Example: "  shoal ring status --wait\n  shoal ring plan leave n2\n  shoal ring leave n2 --wait\n  shoal " +
-			"ring replace n2 n5",
+		Example: "  shoal ring status --json\n  shoal ring status --wait --nodes 3 --timeout 2m\n" +
+			"  shoal ring plan leave n2\n  shoal ring leave n2 --wait\n  shoal ring replace n2 n5",
 		ValidArgs: commands,
 	}, 1, math.MaxInt, "ring wants a command: "+strings.Join(commands, ", "))
-	wait := c.Flags().Bool("wait", false, "show how far partitions have moved until all have")
-	ask := asks(c)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		words := []any{"RING"}
-		for _, a := range args {
-			words = append(words, a)
-		}
-		w := waiting{out: c.OutOrStdout(), ask: ask}
-		if *wait {
-			if err := w.others(c.Context()); err != nil {
-				return err
-			}
-		}
-		text, err := ask.do(c.Context(), words...)
-		if err != nil {
-			return err
-		}
-		fmt.Fprintln(c.OutOrStdout(), strings.TrimRight(text, "\n"))
-		if *wait {
-			return w.settled(c.Context())
-		}
-		return nil
-	}
+	var r ringRun
+	f := c.Flags()
+	f.BoolVar(&r.wait, "wait", false, "show progress until the ring has settled")
+	r.ask = asks(c)
+	f.BoolVar(&r.json, "json", false, "print the status as JSON; with --wait, once the ring has settled")
+	f.IntVar(&r.nodes, "nodes", 0, "with --wait: also wait until the ring has at least this `number` of nodes "+
+		"(command line only)")
+	f.DurationVar(&r.timeout, "timeout", 0, "with --wait: exit with status 1 after this `time`, for instance 2m "+
+		"(default: never; command line only)")
+	c.RunE = r.run
 	return c
+}
+
+// ringRun holds the flags of shoal ring.
+type ringRun struct {
+	ask        *asker
+	wait, json bool
+	nodes      int
+	timeout    time.Duration
+}
+
+func (r *ringRun) check(args []string) error {
+	switch {
+	case r.json && !strings.EqualFold(args[0], "status"):
+		return errors.New("--json works only with shoal ring status")
+	case r.nodes < 0 || r.timeout < 0:
+		return errors.New("--nodes and --timeout cannot be negative")
+	case !r.wait && (r.nodes > 0 || r.timeout > 0):
+		return errors.New("--nodes and --timeout work only with --wait")
+	}
+	return nil
+}
+
+func (r *ringRun) run(c *cobra.Command, args []string) error {
+	if err := errors.Join(fromEnvironment(r.ask.flags), r.check(args)); err != nil {
+		return wrong(err)
+	}
+	ctx, words := c.Context(), command("RING", args...)
+	if r.json {
+		words = append(words, "JSON")
+	}
+	if !r.wait {
+		return r.print(ctx, c.OutOrStdout(), words)
+	}
+	if r.timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, r.timeout)
+		defer cancel()
+	}
+	w := waiting{out: c.OutOrStdout(), ask: r.ask, want: r.nodes, timeout: r.timeout}
+	if r.json {
+		w.out = c.ErrOrStderr()
+	}
+	if err := w.begin(ctx); err != nil {
+		return err
+	}
+	if !r.json {
+		if err := r.print(ctx, c.OutOrStdout(), words); err != nil {
+			return w.explain(ctx, err)
+		}
+	}
+	if err := w.settled(ctx); err != nil || !r.json {
+		return err
+	}
+	return r.print(c.Context(), c.OutOrStdout(), words)
+}
+
+func (r *ringRun) print(ctx context.Context, out io.Writer, words []any) error {
+	text, err := r.ask.do(ctx, words...)
+	if err != nil && r.json && len(words) == 3 && strings.HasPrefix(err.Error(), "wrong number of arguments") {
+		return fmt.Errorf("the node at %s is older than 0.3.0 and has no --json: ask an upgraded node with --at",
+			r.ask.at)
+	}
+	if err == nil {
+		fmt.Fprintln(out, strings.TrimRight(text, "\n"))
+	}
+	return err
+}
+
+// command builds a command for an asker.
+func command(name string, args ...string) []any {
+	words := []any{name}
+	for _, a := range args {
+		words = append(words, a)
+	}
+	return words
 }
 
 // pingCommand is for scripts and health checks where there is no redis-cli.
@@ -74,50 +139,88 @@ func pingCommand() *cobra.Command {
 
 // asker asks one node.
 type asker struct {
-	flags                       *pflag.FlagSet
+	flags *pflag.FlagSet // those that the environment may set
+
 	at, user, password, keyfile string
 	secured                     clientTLS
 }
 
-// asks gives a command the flags of a client.
+// asks gives a command the flags of a client. Flags that are added later are not read from the environment, where
+// SHOAL_TIMEOUT and SHOAL_NODES belong to other commands.
 func asks(c *cobra.Command) *asker {
-	a := &asker{flags: c.Flags()}
-	a.flags.StringVar(&a.at, "at", "127.0.0.1:6379", "client address of any node, `host:port`")
-	a.flags.StringVar(&a.user, "as", "", "`user` to connect as (default: the one called default)")
-	a.flags.StringVar(&a.password, "requirepass", "", "`password` that clients need")
-	a.flags.StringVar(&a.keyfile, "requirepass-file", "", "`file` with the password that clients need")
-	a.secured.add(a.flags)
+	a, f := &asker{flags: pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)}, c.Flags()
+	f.StringVar(&a.at, "at", "127.0.0.1:6379", "client address of any node, `host:port`")
+	f.StringVar(&a.user, "as", "", "`user` to connect as (default: the one called default)")
+	f.StringVar(&a.password, "requirepass", "", "`password` that clients need")
+	f.StringVar(&a.keyfile, "requirepass-file", "", "`file` with the password that clients need")
+	a.secured.add(f)
+	a.flags.AddFlagSet(f)
 	return a
 }
 
 // do has the node run a command whose reply is text.
 func (a *asker) do(ctx context.Context, words ...any) (string, error) {
-	if err := fromEnvironment(a.flags); err != nil {
-		return "", wrong(err)
+	reply, err := a.call(ctx, words...)
+	if err != nil {
+		return "", err
 	}
-	password := a.password
-	if password == "" {
-		text, err := secretFile(a.keyfile)
-		if err != nil {
-			return "", err
-		}
-		password = string(text)
+	return reply.Text()
+}
+
+// call has the node run a command.
+func (a *asker) call(ctx context.Context, words ...any) (*redis.Cmd, error) {
+	if err := fromEnvironment(a.flags); err != nil {
+		return nil, wrong(err)
+	}
+	passwords, err := a.passwords()
+	if err != nil {
+		return nil, err
 	}
 	tls, err := a.secured.client()
 	if err != nil {
-		return "", wrong(err)
+		return nil, wrong(err)
 	}
-	client := redis.NewClient(&redis.Options{
-		Addr: a.at, TLSConfig: tls, Protocol: 2, Username: a.user, Password: password, MaxRetries: -1,
-		ReadTimeout: askTimeout, DisableIdentity: true,
-	})
-	defer client.Close()
-	text, err := client.Do(ctx, words...).Text()
-	switch {
+	var reply *redis.Cmd
+	for _, password := range passwords {
+		client := redis.NewClient(&redis.Options{
+			Addr: a.at, TLSConfig: tls, Protocol: 2, Username: a.user, Password: password, MaxRetries: -1,
+			ReadTimeout: askTimeout, ContextTimeoutEnabled: true, DisableIdentity: true,
+		})
+		reply = client.Do(ctx, words...)
+		_ = client.Close() // the reply is complete
+		if !redis.HasErrorPrefix(reply.Err(), "WRONGPASS") {
+			break
+		}
+	}
+	switch err := reply.Err(); {
 	case err == nil:
-		return text, nil
+		return reply, nil
 	case strings.HasPrefix(err.Error(), "NOAUTH"):
-		return "", errors.New("the node wants a password: say --requirepass-file FILE")
+		return nil, nodeError{"the node needs a password: add --requirepass-file FILE", err}
+	default:
+		return nil, nodeError{strings.TrimPrefix(err.Error(), "ERR "), err}
 	}
-	return "", errors.New(strings.TrimPrefix(err.Error(), "ERR "))
 }
+
+// passwords returns the passwords to try. Nodes before 0.3.0 take a byte order mark or trailing white space in the file
+// as part of the password.
+func (a *asker) passwords() ([]string, error) {
+	if a.password != "" {
+		return []string{a.password}, nil
+	}
+	password, err := passwordFile(a.keyfile, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return nil, err
+	}
+	raw, err := secretFile(a.keyfile)
+	return slices.Compact([]string{password, string(raw)}), err
+}
+
+// nodeError is a failure to run a command on a node, worded for the operator.
+type nodeError struct {
+	text  string
+	cause error
+}
+
+func (e nodeError) Error() string { return e.text }
+func (e nodeError) Unwrap() error { return e.cause }

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -15,10 +17,15 @@ import (
 
 // waiting shows how far partitions have moved: a bar on a terminal, else a line now and then.
 type waiting struct {
-	out   io.Writer
-	ask   *asker
-	nodes []string // client addresses: who is asked may be the one that leaves
-	most  int64    // keys that were to be copied when that was most
+	out     io.Writer
+	ask     *asker
+	want    int           // nodes that the ring must have
+	timeout time.Duration // of the context, for the error message
+
+	nodes   []string // client addresses of the others, because the node that is asked may be the one that leaves
+	members int      // as of the last refresh
+	most    int64    // the highest number of keys to copy so far
+	last    string   // what the wait was last held up by
 }
 
 const (
@@ -29,47 +36,105 @@ const (
 	progressWidth = 30
 )
 
-// others finds out whom else to ask.
-func (w *waiting) others(ctx context.Context) error {
+// begin finds the members. With --nodes or --timeout it also waits for a node that is still starting.
+func (w *waiting) begin(ctx context.Context) error {
+	redis.SetLogger(&logging.VoidLogger{}) // a node that is down is no failure here
+	for tries := 0; ; tries++ {
+		err := w.refresh(ctx)
+		if err == nil || w.want == 0 && w.timeout == 0 || !w.worthRetrying(err, tries) {
+			return err
+		}
+		if err := w.pause(ctx, err.Error()); err != nil {
+			return err
+		}
+	}
+}
+
+// worthRetrying reports whether an error may pass: the node has no ring map yet, or is down.
+func (w *waiting) worthRetrying(err error, tries int) bool {
+	var refusal redis.Error
+	if errors.As(err, &refusal) {
+		return redis.HasErrorPrefix(refusal, "LOADING")
+	}
+	return errors.As(err, new(nodeError)) && (w.timeout > 0 || tries < progressTries)
+}
+
+// refresh reads the list of members.
+func (w *waiting) refresh(ctx context.Context) error {
 	text, err := w.ask.do(ctx, "CLUSTER", "NODES")
+	if err != nil {
+		return err
+	}
+	w.nodes, w.members = nil, 0
 	for line := range strings.Lines(text) {
 		if words := strings.Fields(line); len(words) > 1 {
-			at, _, _ := strings.Cut(words[1], "@")
-			if at != w.ask.at {
+			w.members++
+			if at, _, _ := strings.Cut(words[1], "@"); at != w.ask.at {
 				w.nodes = append(w.nodes, at)
 			}
 		}
 	}
-	return err
+	return nil
 }
 
-// settled returns when no partition moves any more, and no copy is left that nobody needs.
+// progress asks how far the moves are. It counts the members first, so that the answer covers all that were counted.
+func (w *waiting) progress(ctx context.Context) (map[string]int64, error) {
+	if w.want > 0 {
+		if err := w.refresh(ctx); err != nil {
+			return nil, err
+		}
+	}
+	text, err := w.ask.do(ctx, "RING", "PROGRESS")
+	return fieldsOf(text), err
+}
+
+// settled returns when the ring has enough nodes, no partition moves, and no retired replica is left.
 func (w *waiting) settled(ctx context.Context) error {
-	redis.SetLogger(&logging.VoidLogger{}) // who is asked may go: that is no failure
 	began, tries := time.Now(), 0
 	for turn := 0; ; turn++ {
-		text, err := w.ask.do(ctx, "RING", "PROGRESS")
-		if err != nil {
-			if tries++; tries > progressTries || len(w.nodes) == 0 || ctx.Err() != nil {
+		var state string
+		switch now, err := w.progress(ctx); {
+		case err != nil:
+			if tries++; w.timeout == 0 && (tries > progressTries || len(w.nodes) == 0) {
 				return err
 			}
 			w.nodes = append(w.nodes, w.ask.at)
-			w.ask.at, w.nodes = w.nodes[0], w.nodes[1:]
-		} else {
-			tries = 0
-			now := fieldsOf(text)
-			if now["settled"] == 1 {
-				w.show(true, fmt.Sprintf("settled after %v", time.Since(began).Round(time.Second)))
-				return nil
+			w.ask.at, w.nodes, state = w.nodes[0], w.nodes[1:], err.Error()
+		case now["settled"] == 1 && w.members >= w.want:
+			w.show(true, fmt.Sprintf("settled after %v", time.Since(began).Round(time.Second)))
+			if lost := now["lost"]; lost > 0 {
+				fmt.Fprintf(w.out, "DATA LOSS: every copy of %d partitions was lost: see shoal ring status\n", lost)
 			}
-			w.show(turn%progressLines == 0, w.line(now, turn < progressEarly))
+			return nil
+		default:
+			tries, state = 0, w.line(now, turn < progressEarly)
+			w.show(turn%progressLines == 0, state)
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(progressEvery):
+		if err := w.pause(ctx, state); err != nil {
+			return err
 		}
 	}
+}
+
+// pause waits for the next turn. state says what the wait is held up by.
+func (w *waiting) pause(ctx context.Context, state string) error {
+	if end, ok := ctx.Deadline(); !ok || time.Now().Before(end) || w.last == "" { // else the timeout cut the turn short
+		w.last = state
+	}
+	select {
+	case <-ctx.Done():
+		return w.explain(ctx, ctx.Err())
+	case <-time.After(progressEvery):
+		return nil
+	}
+}
+
+// explain replaces an error that --timeout has caused by one that says so.
+func (w *waiting) explain(ctx context.Context, err error) error {
+	if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return err
+	}
+	return fmt.Errorf("timed out after %v: %s", w.timeout, cmp.Or(w.last, "the node did not answer"))
 }
 
 // show writes a line over the last one where that is possible, else when it is due.
@@ -93,33 +158,35 @@ func (w *waiting) line(now map[string]int64, early bool) string {
 	keys := now["keys"]
 	w.most = max(w.most, keys)
 	switch {
+	case w.members < w.want:
+		return fmt.Sprintf("the ring has %d of %d nodes", w.members, w.want)
 	case keys > 0:
 		done := 1 - float64(keys)/float64(w.most)
 		bar := strings.Repeat("#", int(done*progressWidth))
 		if early {
 			return fmt.Sprintf("[%-*s] %3.0f%%  %d keys to copy", progressWidth, bar, 100*done, keys)
 		}
-		left := "no key moves at the moment: see shoal ring status"
+		left := "no keys are moving: see shoal ring status"
 		if s := now["seconds"]; s >= 0 {
 			left = (time.Duration(s) * time.Second).String() + " left"
 		}
-		return fmt.Sprintf("[%-*s] %3.0f%%  %d keys to copy, %d a second, %s",
+		return fmt.Sprintf("[%-*s] %3.0f%%  %d keys to copy, %d per second, %s",
 			progressWidth, bar, 100*done, keys, now["keys_per_second"], left)
 	case now["partitions"] > 0:
-		return fmt.Sprintf("%d partitions are to get other owners", now["partitions"])
+		return fmt.Sprintf("%d partitions are moving", now["partitions"])
 	case now["fills"] > 0:
-		return fmt.Sprintf("%d copies are filled", now["fills"])
+		return fmt.Sprintf("%d replicas are in a full sync", now["fills"])
 	case now["former"] > 0:
-		return fmt.Sprintf("%d former copies are compared with those of the owners, then deleted", now["former"])
+		return fmt.Sprintf("%d retired replicas await comparison and deletion", now["former"])
 	case now["silent"] > 0:
 		return "not all nodes answer: see shoal ring status"
 	case now["behind"] > 0:
-		return "nodes catch up with each other"
+		return "nodes are catching up"
 	}
 	if now["leaving"] == 1 {
-		return "1 node is to go"
+		return "1 node awaits removal"
 	}
-	return fmt.Sprintf("%d nodes are to go", now["leaving"])
+	return fmt.Sprintf("%d nodes await removal", now["leaving"])
 }
 
 // fieldsOf reads lines of name:number.

@@ -312,7 +312,7 @@ func TestWhatWaitsIsSaid(t *testing.T) {
 		time.Sleep(6 * time.Second)
 		status := n1.client().Do(background, "RING", "STATUS").String()
 		for _, say := range []string{
-			"n4    not reached", "12 partitions are to get other owners", "n4 does not answer, and is to take 12",
+			"n4    not reached", "12 partitions are moving", "n4 does not answer, and 12 partitions are moving to it",
 		} {
 			if !strings.Contains(status, say) {
 				t.Errorf("no %q in %s", say, status)

@@ -1,0 +1,109 @@
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+)
+
+// scriptedNode answers each command with the raw reply that is listed for it, and refuses all others.
+func scriptedNode(t *testing.T, replies map[string]string) (addr string) {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = ln.Close() })
+	serve := func(c net.Conn) {
+		defer c.Close()
+		for lines := bufio.NewScanner(c); lines.Scan(); {
+			var count int
+			_, _ = fmt.Sscanf(lines.Text(), "*%d", &count)
+			var words []string
+			for ; count > 0 && lines.Scan() && lines.Scan(); count-- {
+				words = append(words, strings.ToUpper(lines.Text()))
+			}
+			reply, ok := replies[strings.Join(words, " ")]
+			if !ok {
+				reply = "-ERR unknown subcommand\r\n"
+			}
+			fmt.Fprint(c, reply)
+		}
+	}
+	go func() {
+		for c, err := ln.Accept(); err == nil; c, err = ln.Accept() {
+			go serve(c)
+		}
+	}()
+	return ln.Addr().String()
+}
+
+func bulkReply(s string) string { return fmt.Sprintf("$%d\r\n%s\r\n", len(s), s) }
+
+func runAgainst(c *cobra.Command, addr, args string) (string, error) {
+	var out bytes.Buffer
+	c.SetArgs(append(strings.Fields(args), "--at", addr))
+	c.SetOut(&out)
+	c.SetErr(new(bytes.Buffer))
+	c.SilenceUsage = true
+	err := c.Execute()
+	return out.String(), err
+}
+
+func TestRingWaitAndJSON(t *testing.T) {
+	t.Setenv("SHOAL_TIMEOUT", "300") // the idle timeout of shoal serve
+	t.Setenv("SHOAL_NODES", "9")
+	addr := scriptedNode(t, map[string]string{
+		"CLUSTER NODES":    bulkReply("a 127.0.0.1:1@2 myself\nb 127.0.0.1:3@4 master\n"),
+		"RING STATUS":      bulkReply("table\n"),
+		"RING STATUS JSON": bulkReply("{}\n"),
+		"RING PROGRESS":    bulkReply("settled:1\n"),
+	})
+	for args, want := range map[string]string{
+		"status": "table\n", "status --json": "{}\n", "status --wait --nodes 2 --timeout 1m --json": "{}\n",
+		"status --wait --nodes 2": "table\nsettled after ",
+	} {
+		if out, err := runAgainst(ringCommand(), addr, args); err != nil || !strings.HasPrefix(out, want) {
+			t.Errorf("%s: %q, %v; want %q", args, out, err, want)
+		}
+	}
+	out, err := runAgainst(ringCommand(), addr, "status --wait --nodes 3 --timeout 500ms")
+	if err == nil || !strings.HasPrefix(err.Error(), "timed out after 500ms") || strings.Contains(out, "settled") {
+		t.Errorf("waiting for a third node: %q, %v", out, err)
+	}
+	for _, args := range []string{"status --nodes 3", "status --timeout 1s", "leave n1 --json", "status --nodes -1"} {
+		if _, err := runAgainst(ringCommand(), addr, args); !errors.As(err, new(usageError)) {
+			t.Errorf("%s: %v, want a usage error", args, err)
+		}
+	}
+}
+
+func TestNewCommandsExplainAnOlderNode(t *testing.T) {
+	addr := scriptedNode(t, map[string]string{
+		"RING STATUS JSON": "-ERR wrong number of arguments for 'ring|status' command\r\n",
+	})
+	for args, c := range map[string]*cobra.Command{"status --json": ringCommand(), "set w 3": configCommand()} {
+		if _, err := runAgainst(c, addr, args); err == nil || !strings.Contains(err.Error(), "older than 0.3.0") {
+			t.Errorf("%s: %v", args, err)
+		}
+	}
+}
+
+func TestConfigGetNamesSilentNodes(t *testing.T) {
+	addr := scriptedNode(t, map[string]string{
+		"RING CONFIG GET W": "*4\r\n" + bulkReply("n1") + "*2\r\n" + bulkReply("w") + bulkReply("3") +
+			bulkReply("n2") + bulkReply("not reachable"),
+	})
+	out, err := runAgainst(configCommand(), addr, "get w")
+	if out != "setting  node  value\nw        n1    3\n" || fmt.Sprint(err) != "no values from n2 (not reachable)" {
+		t.Errorf("%q, %v", out, err)
+	}
+	if _, err := runAgainst(configCommand(), addr, "set w"); !errors.As(err, new(usageError)) {
+		t.Errorf("set without a value: %v", err)
+	}
+}

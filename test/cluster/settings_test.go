@@ -1,0 +1,257 @@
+package cluster
+
+import (
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"shoal/engine"
+	"shoal/node"
+	"shoal/resp"
+)
+
+func wantConfig(t *testing.T, c *redis.Client, name, value string) {
+	t.Helper()
+	if got, err := c.ConfigGet(background, name).Result(); err != nil || got[name] != value {
+		t.Fatalf("CONFIG GET %s answers %v, %v; want %s", name, got, err, value)
+	}
+}
+
+func wantInText(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is not in:\n%s", part, text)
+		}
+	}
+}
+
+func (w *world) awaitDifferences(n int, nodes ...*redis.Client) {
+	w.t.Helper()
+	w.eventually(5*time.Second, fmt.Sprint(n, " settings differ"), func() string {
+		for _, c := range nodes {
+			if got := infoField(w.t, c, "ring", "settings_differ"); got != fmt.Sprint(n) {
+				return c.String() + " counts " + got
+			}
+		}
+		return ""
+	})
+}
+
+func TestDifferingSettingsAreReported(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		all := clients(n1, n2, n3)
+		time.Sleep(3 * time.Second)
+		w.awaitDifferences(0, all...)
+
+		want(t, all[1], "OK", "CONFIG", "SET", "r", 3, "maxmemory-policy", "allkeys-lru")
+		w.awaitDifferences(2, all...)
+		if got := infoField(t, all[0], "ring", "settings_differ_r"); got != "n1=2,n2=3,n3=2" {
+			t.Errorf("INFO shows r as %s", got)
+		}
+		wantInText(t, do(t, all[2], "RING", "STATUS").(string), ": settled\n",
+			"warning: r differs between nodes: n1=2,n2=3,n3=2\n", "warning: maxmemory-policy differs")
+		want(t, all[0], "OK", "RING", "CONFIG", "SET", "r", 2, "maxmemory-policy", "noeviction")
+		w.awaitDifferences(0, all...)
+
+		n3.stop()
+		n3.opts.Strict, n3.opts.W = true, 3
+		all[2] = n3.up().client()
+		w.awaitDifferences(2, all...)
+		var status struct {
+			Differ []node.SettingDifference `json:"settings_differ"`
+		}
+		if err := json.Unmarshal([]byte(do(t, all[0], "RING", "STATUS", "JSON").(string)), &status); err != nil ||
+			fmt.Sprint(status.Differ) != "[{strict map[n1:no n2:no n3:yes]} {w map[n1:2 n2:2 n3:3]}]" {
+			t.Errorf("%v, %v", status, err)
+		}
+		n3.stop()
+		w.awaitDifferences(0, all[:2]...)
+		wantInText(t, w.logs.String(), "a setting differs between nodes")
+	})
+}
+
+func TestQuorumsChangeLiveOnAllNodes(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three(strict)
+		c := n1.client()
+		wantConfig(t, c, "n", "3")
+		wantError(t, c, "ERR CONFIG SET failed (possibly related to argument 'w') - argument must be between 1 and 3",
+			"RING", "CONFIG", "SET", "r", 1, "w", 4)
+		want(t, c, "OK", "RING", "CONFIG", "SET", "w", 3)
+		for _, x := range clients(n1, n2, n3) {
+			wantConfig(t, x, "r", "2")
+			wantConfig(t, x, "w", "3")
+		}
+		want(t, c, "OK", "SET", "k", "v")
+		want(t, c, 2, "WAIT", 2, 0)
+
+		n3.stop()
+		time.Sleep(3 * time.Second)
+		wantError(t, c, "NOREPLICAS", "SET", "k", "refused")
+		want(t, c, "v", "GET", "k")
+		wantError(t, c, "ERR 2 of 3 nodes confirmed, but not n3 (not reachable)",
+			"RING", "CONFIG", "SET", "w", 2, "r", 3)
+		want(t, c, "OK", "SET", "other", "v")
+		wantError(t, c, "CLUSTERDOWN", "GET", "k")
+		wantError(t, c, "CLUSTERDOWN", "SCAN", 0)
+		wantInText(t, fmt.Sprint(do(t, c, "RING", "CONFIG", "GET", "r")), "n1:map[r:3]", "n2:map[r:3]",
+			"n3:not reachable")
+
+		wantConfig(t, n3.up().client(), "w", "2") // a restart returns to the start-up value
+	})
+}
+
+// Clients read their own writes through other nodes while R and W change between overlapping quorums, with leases.
+func TestChangingQuorumsUnderLoadKeepsReadsFresh(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		all := clients(w.three())
+		time.Sleep(time.Second)
+		var load sync.WaitGroup
+		end := time.Now().Add(10 * time.Second)
+		for client := range 2 {
+			load.Go(func() {
+				key := fmt.Sprint("{one coordinator}", client)
+				for i := int64(1); time.Now().Before(end); i++ {
+					time.Sleep(8 * time.Millisecond)
+					written, err := all[i%3].Incr(background, key).Result()
+					read, readErr := all[(i+1)%3].Get(background, key).Int64()
+					if err != nil || readErr != nil || written != i || read != i {
+						t.Errorf("%s: step %d wrote %d (%v) and read %d (%v)", key, i, written, err, read, readErr)
+						return
+					}
+				}
+			})
+		}
+		for i := 0; time.Now().Before(end); i++ {
+			time.Sleep(2400 * time.Millisecond) // a lease needs a pull, which may be two seconds away
+			if err := all[i%3].Do(background, "RING", "CONFIG", "SET", "r", 2+i/2%2, "w", 3-i%2).Err(); err != nil {
+				t.Error(err)
+			}
+		}
+		load.Wait()
+		if !slices.ContainsFunc(w.all, func(m *machine) bool { return m.status().Coord.Alone > 0 }) {
+			t.Error("no operation used a lease")
+		}
+	})
+}
+
+func TestAppendfsyncChangesLive(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1 := w.machine("n1", durability(engine.No)).up()
+		c := n1.client()
+		wantError(t, c, "ERR CONFIG SET failed", "CONFIG", "SET", "appendfsync", "sometimes")
+		want(t, c, "OK", "CONFIG", "SET", "appendfsync", "always")
+		want(t, c, "OK", "SET", "a", "1")
+		n1.cutPower(0)
+
+		n1.opts.Durability = engine.Always
+		c = n1.up().client()
+		want(t, c, "1", "GET", "a")
+		want(t, c, "OK", "CONFIG", "SET", "appendfsync", "everysec")
+		want(t, c, "OK", "SET", "b", "2")
+		time.Sleep(1500 * time.Millisecond)
+		n1.cutPower(0)
+		want(t, n1.up().client(), "2", "GET", "b")
+	})
+}
+
+func TestRewriteKeepsLiveSettings(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		written, level := make(chan []resp.InfoField, 1), new(slog.LevelVar)
+		n1, _, _ := w.three(func(o *node.Options) {
+			if o.LogLevel = new(slog.LevelVar); o.Name == "n2" {
+				o.LogLevel = level
+				o.Rewrite = func(changed []resp.InfoField) error { written <- changed; return nil }
+			}
+		})
+		c := n1.client()
+		want(t, c, "OK", "RING", "CONFIG", "SET", "r", 3, "w", 1, "appendfsync", "one", "loglevel", "VERBOSE")
+		if level.Level() != slog.LevelDebug {
+			t.Errorf("n2 logs at %v", level.Level())
+		}
+		wantError(t, c, "ERR 1 of 3 nodes confirmed, but not n1 (The server is running "+
+			"without a config file), n3 (", "RING", "CONFIG", "REWRITE")
+		if got := <-written; !slices.Equal(got, []resp.InfoField{
+			{Name: "appendfsync", Value: "one"}, {Name: "loglevel", Value: "verbose"},
+			{Name: "r", Value: "3"}, {Name: "w", Value: "1"},
+		}) {
+			t.Errorf("n2 wrote %v", got)
+		}
+	})
+}
+
+func TestRingConfigIsProtectedLikeConfig(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1 := w.machine("n1").up()
+		c := n1.client()
+		for i, rule := range []string{"-config|set", "-@admin", "-@dangerous"} {
+			name := fmt.Sprint("user", i)
+			want(t, c, "OK", "ACL", "SETUSER", name, "on", ">pw", "+@all", rule)
+			limited := n1.client(func(o *redis.Options) { o.Username, o.Password = name, "pw" })
+			wantError(t, limited, "NOPERM", "RING", "CONFIG", "SET", "w", 1)
+		}
+		wantError(t, c, "ERR RING CONFIG does not set requirepass", "RING", "CONFIG", "SET", "RequirePass", "x")
+		wantError(t, c, "ERR RING CONFIG takes", "RING", "CONFIG", "RESETSTAT")
+		wantError(t, c, "ERR RING CONFIG takes", "RING", "CONFIG", "nonsense")
+		wantError(t, c, "ERR syntax error", "RING", "CONFIG", "SET", "w", 1, "r")
+		wantConfig(t, c, "w", "2")
+		if all := fmt.Sprint(do(t, c, "RING", "CONFIG", "GET", "*")); strings.Contains(all, "requirepass") {
+			t.Errorf("the password would travel between nodes: %s", all)
+		}
+
+		n1.stop()
+		n1.opts.Renames = [][2]string{{"CONFIG", "hidden"}}
+		wantError(t, n1.up().client(), "ERR rename-command hides CONFIG", "RING", "CONFIG", "SET", "w", 1)
+	})
+}
+
+func TestIgnoredZoneAndWeightAreReported(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, _ := w.three()
+		n2.stop()
+		n2.opts.Zone, n2.opts.ZoneGiven, n2.opts.Weight, n2.opts.WeightGiven = "b", true, 1, true
+		c := n2.up().client()
+		time.Sleep(3 * time.Second)
+		const report = `n2 was started with --zone "b", but the ring has ""`
+		wantInText(t, do(t, n1.client(), "RING", "STATUS").(string), report)
+		wantInText(t, w.logs.String(), "n2 was started with --zone")
+		wantConfig(t, c, "zone", "")
+		if got := infoField(t, c, "ring", "settings_ignored"); got != "1" {
+			t.Errorf("%s settings are ignored", got)
+		}
+
+		want(t, c, "OK", "RING", "ZONE", "n2", "b")
+		want(t, c, "OK", "RING", "WEIGHT", "n2", 2) // a deliberate change is no ignored flag
+		wantConfig(t, c, "weight", "2")
+		if got := infoField(t, c, "ring", "settings_ignored"); got != "0" {
+			t.Errorf("%s settings are still ignored", got)
+		}
+	})
+}
+
+func TestClientsInTimeoutTable(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1 := w.machine("n1").up()
+		var blocked sync.WaitGroup
+		for _, timeout := range []time.Duration{0, 5 * time.Second} {
+			c := n1.client()
+			blocked.Go(func() { c.BLPop(background, timeout, "queue") })
+		}
+		time.Sleep(time.Second)
+		c := n1.client()
+		if got := infoField(t, c, "clients", "clients_in_timeout_table"); got != "1" {
+			t.Errorf("%s of two blocked clients have a timeout", got)
+		}
+		do(t, c, "RPUSH", "queue", "a", "b")
+		blocked.Wait()
+	})
+}
