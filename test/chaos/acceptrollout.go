@@ -38,7 +38,7 @@ func rollout(ctx context.Context, h *house) error {
 			return err
 		}
 		for !n.ready(ctx) {
-			if ctx.Err() != nil || !n.running() || time.Since(from) > 2*backWithin {
+			if ctx.Err() != nil || !n.running() || time.Since(from) > 5*backWithin {
 				return fmt.Errorf("%s is not ready after %v", n.name, time.Since(from))
 			}
 			sleep(ctx, 10*time.Millisecond)

@@ -260,6 +260,7 @@ func (n *node) work(timer bool) {
 	if timer {
 		n.pace(now)
 		n.tick(now)
+		n.checkLosses()
 		n.mangleMoves()
 		n.move(now)
 		if n.w.cfg.flushes && n.w.rand.percent(5) {
