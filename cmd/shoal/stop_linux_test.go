@@ -13,6 +13,7 @@ import (
 // TestMain lets a test run this program itself: as what it is when the environment says so.
 func TestMain(m *testing.M) {
 	if os.Getenv("SHOAL_TEST_RUNS_MAIN") != "" {
+		go panicOnSignal()
 		main()
 		os.Exit(0)
 	}

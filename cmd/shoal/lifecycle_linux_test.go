@@ -1,0 +1,137 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// unitRestarts reports whether the systemd unit starts a process again that ended so.
+func unitRestarts(t *testing.T, status syscall.WaitStatus) bool {
+	unit := readFile(t, "../../deploy/systemd/shoal.service")
+	prevented := regexp.MustCompile(`(?m)^RestartPreventExitStatus=(.*)$`).FindStringSubmatch(unit)
+	if prevented == nil || !strings.Contains(unit, "\nRestart=on-failure\n") {
+		t.Fatal("the unit's restart policy has changed")
+	}
+	if status.Signaled() {
+		clean := []syscall.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGTERM, syscall.SIGPIPE}
+		return !slices.Contains(clean, status.Signal())
+	}
+	return status.ExitStatus() != 0 && !slices.Contains(strings.Fields(prevented[1]), strconv.Itoa(status.ExitStatus()))
+}
+
+func TestAPanicIsRestartedAndAUsageErrorIsNot(t *testing.T) {
+	dir := shortTempDir(t)
+	p := launch(t, dir, shoalServe(t, "--port", "0", "--unixsocket", "s"))
+	p.connect(filepath.Join(dir, "s"))
+	p.signal(syscall.SIGUSR2)
+	if status := p.exit(); !unitRestarts(t, status) || !strings.Contains(p.output(), "panic: the test asked") {
+		t.Errorf("%v: %s", p.cmd.ProcessState, p.output())
+	}
+	for _, args := range []string{"--bogus", "--maxmemory-policy some", "--deadline 1ms", "--zone a/b", "--user a +no"} {
+		p := launch(t, dir, shoalServe(t, strings.Fields("--port 0 --unixsocket s "+args)...))
+		if status := p.exit(); status.ExitStatus() != exitUsage || unitRestarts(t, status) {
+			t.Errorf("%s: %v: %s", args, p.cmd.ProcessState, p.output())
+		}
+	}
+}
+
+func TestANodeSurvivesSIGHUPAndSIGPIPE(t *testing.T) {
+	dir := shortTempDir(t)
+	p := launch(t, dir, shoalServe(t, "--port", "0", "--unixsocket", "s"))
+	p.awaitReady(1)
+	p.signal(syscall.SIGPIPE)
+	p.signal(syscall.SIGHUP)
+	p.await("it logged the signal", func() bool { return strings.Contains(p.output(), "SIGHUP is ignored") })
+	if reply := p.connect(filepath.Join(dir, "s"))("SET", "a", "1"); reply != "OK" {
+		t.Error(reply)
+	}
+	p.signal(syscall.SIGTERM)
+	if status := p.exit(); status != 0 || p.told("STOPPING=1") != 1 {
+		t.Errorf("%v, %v: %s", p.cmd.ProcessState, p.notified, p.output())
+	}
+}
+
+// Node c leaves. Then b is lost, a goes on without it by RING FORCE, and b comes back.
+func TestNodesThatAreNoLongerMembersAreNotRestartedForEver(t *testing.T) {
+	dir, web := t.TempDir(), address(freePort(t))
+	ports := map[string]int{"a": freePort(t), "b": freePort(t), "c": freePort(t)}
+	var join []string
+	for _, port := range ports {
+		join = append(join, address(port+peerPortOffset))
+	}
+	command := func(name string, more ...string) *exec.Cmd {
+		return shoalServe(t, slices.Concat([]string{
+			"--name", name, "--dir", name, "--listen", address(ports[name]), "--n", "2", "--expect", "3", "--join",
+		}, join, more)...)
+	}
+	a, b, c := launch(t, dir, command("a")), launch(t, dir, command("b")), launch(t, dir, command("c"))
+	for _, p := range []*process{a, b, c} {
+		p.awaitReady(1)
+	}
+	do := a.connect(address(ports["a"]))
+
+	// inKubernetes checks that a node stays alive and unready until it is stopped.
+	inKubernetes := func(name string) {
+		cmd := command(name, "--http", web)
+		cmd.Env = append(cmd.Env, "KUBERNETES_SERVICE_HOST=example")
+		p := launch(t, dir, cmd)
+		p.await("it idled", func() bool {
+			return strings.Contains(p.output(), "waits to be stopped") && httpStatus(web, "/healthz") == http.StatusOK
+		})
+		if httpStatus(web, "/readyz") != http.StatusServiceUnavailable || accepts("tcp", address(ports[name])) ||
+			p.told("STOPPING=1") != 0 {
+			t.Errorf("%s is ready, serves clients, or says that it stops: %s", name, p.output())
+		}
+		p.signal(syscall.SIGTERM)
+		if status := p.exit(); status != 0 {
+			t.Errorf("%s: %v", name, p.cmd.ProcessState)
+		}
+	}
+
+	a.await("it let c leave", func() bool { return do("RING", "LEAVE", "c") == "OK" })
+	for range 2 { // when it leaves, and after a reboot
+		if status := c.exit(); status != 0 || c.told("READY=1") == 0 || !strings.Contains(c.output(), "has left") {
+			t.Fatalf("%v, %v: %s", c.cmd.ProcessState, c.notified, c.output())
+		}
+		c = launch(t, dir, command("c"))
+	}
+	c.exit()
+	inKubernetes("c")
+
+	b.kill()
+	a.await("it gave up b", func() bool { return strings.Contains(fmt.Sprint(do("RING", "FORCE", "b")), "go on: a") })
+	a.awaitReady(2)
+	if a.told("STOPPING=1") != 0 {
+		t.Errorf("RING FORCE told systemd that the node stops: %v", a.notified)
+	}
+	b = launch(t, dir, command("b"))
+	if status := b.exit(); status.ExitStatus() != exitRemoved || unitRestarts(t, status) {
+		t.Errorf("%v: %s", b.cmd.ProcessState, b.output())
+	}
+	inKubernetes("b")
+
+	if err := os.RemoveAll(filepath.Join(dir, "c")); err != nil {
+		t.Fatal(err)
+	}
+	launch(t, dir, command("c")).awaitReady(1) // the remedy that the log names
+}
+
+// httpStatus is the status of a GET, 0 without an answer.
+func httpStatus(addr, path string) int {
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: patience}
+	r, err := client.Get("http://" + addr + path)
+	if err != nil {
+		return 0
+	}
+	defer r.Body.Close()
+	return r.StatusCode
+}
