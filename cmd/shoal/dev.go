@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"syscall"
 	"time"
 
@@ -49,11 +50,11 @@ func devCommand() *cobra.Command {
 	}, 0, 0, "")
 	c.Flags().IntVar(&nodes, "nodes", 3, "number of nodes")
 	c.Flags().IntVar(&port, "port", 6379, "client port of the first node; the others follow")
-	c.Flags().StringVar(&dir, "dir", "", "`folder` to keep the data in (default: a temporary one, removed at exit)")
+	c.Flags().StringVar(&dir, "dir", "", "`directory` to keep the data in (default: a temporary one, removed at exit)")
 	c.Flags().BoolVar(&verbose, "verbose", false, "log what the nodes do")
 	c.Flags().DurationVar(&deadline, "deadline", node.DefaultTimeout, "`time` within which an operation is answered")
 	c.Flags().BoolVar(&secured, "tls", false,
-		"speak TLS with clients and between nodes, with certificates made in the folder")
+		"speak TLS with clients and between nodes, with certificates made in --dir")
 	return c
 }
 
@@ -98,10 +99,7 @@ func dev(
 			port, how, port+nodes-1, how)
 		readInBackground()
 		go c.network.obey(stdin, stdout)
-		select {
-		case <-ctx.Done():
-		case err = <-c.failed():
-		}
+		err = c.supervise(ctx)
 	}
 	if ctx.Err() != nil || errors.Is(err, resp.ErrShutdown) {
 		err = nil
@@ -117,16 +115,14 @@ type devCluster struct {
 	level    slog.Level
 	stdout   io.Writer
 	stderr   io.Writer
-	nodes    []*node.Node
+	nodes    []*devNode
 
 	network *network
-	errs    chan error
 
 	certificates *secure.Certificates // nil: without TLS
 }
 
 func (c *devCluster) start(ctx context.Context, count int) error {
-	c.errs = make(chan error, count)
 	var join []string
 	for i := range count {
 		join = append(join, address(c.port+i+10000))
@@ -153,13 +149,13 @@ func (c *devCluster) start(ctx context.Context, count int) error {
 		if err != nil {
 			return err
 		}
-		c.nodes = append(c.nodes, n)
+		c.nodes = append(c.nodes, &devNode{Node: n, options: o, world: world})
 	}
 	for i, n := range c.nodes {
-		if err := c.await(ctx, n); err != nil {
+		if err := c.await(ctx, n.Node); err != nil {
 			return err
 		}
-		c.settle(ctx, n)
+		c.settle(ctx, n.Node)
 		fmt.Fprintf(c.stdout, "n%d ready on %s\n", i+1, n.ClientAddr())
 	}
 	return nil
@@ -192,12 +188,50 @@ func (c *devCluster) settle(ctx context.Context, n *node.Node) {
 	}
 }
 
-// failed receives the first failure of any node.
-func (c *devCluster) failed() <-chan error {
+// supervise keeps the nodes running until the cluster is stopped, and returns the first failure of any of them.
+func (c *devCluster) supervise(ctx context.Context) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var running sync.WaitGroup
 	for _, n := range c.nodes {
-		go func() { c.errs <- <-n.Failed() }()
+		running.Go(func() {
+			if err := n.keepRunning(ctx); node.Removed(err) {
+				fmt.Fprintf(c.stdout, "%s stopped: %v\n", n.options.Name, err)
+			} else if err != nil {
+				cancel(err)
+			}
+		})
 	}
-	return c.errs
+	running.Wait()
+	return context.Cause(ctx)
+}
+
+// devNode is one node of a devCluster, with what it takes to start it again.
+type devNode struct {
+	*node.Node // nil: it has ended
+	options    node.Options
+	world      node.World
+}
+
+// keepRunning restarts the node whenever it asks for that. It returns why the node ended, nil if ctx ended first.
+func (n *devNode) keepRunning(ctx context.Context) error {
+	for {
+		var cause error
+		select {
+		case <-ctx.Done():
+			return nil
+		case cause = <-n.Failed():
+		}
+		drain, cancel := context.WithTimeout(ctx, drainTime)
+		err := n.Close(drain)
+		cancel()
+		if n.Node = nil; err != nil || !restarts(cause) {
+			return errors.Join(cause, err)
+		}
+		if n.Node, err = node.Start(n.options, n.world); err != nil {
+			return err
+		}
+	}
 }
 
 func (c *devCluster) stop() error {
@@ -205,7 +239,9 @@ func (c *devCluster) stop() error {
 	defer cancel()
 	var errs []error
 	for _, n := range c.nodes {
-		errs = append(errs, n.Close(ctx))
+		if n.Node != nil {
+			errs = append(errs, n.Close(ctx))
+		}
 	}
 	return errors.Join(errs...)
 }

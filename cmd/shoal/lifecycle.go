@@ -57,7 +57,7 @@ func keepServing(ctx context.Context, s *settings, started func() bool) error {
 
 // restarts reports whether a node that ended for this cause is started again in the same process.
 func restarts(cause error) bool {
-	return errors.Is(cause, node.ErrReset) || errors.Is(cause, node.ErrForced)
+	return errors.Is(cause, node.ErrReset) || errors.Is(cause, node.ErrForced) || errors.Is(cause, node.ErrRolledBack)
 }
 
 // runNode starts a node and closes it when it ends. The cause is why it ended, nil if an operator stopped it. The

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -25,7 +26,8 @@ func unitRestarts(t *testing.T, status syscall.WaitStatus) bool {
 		clean := []syscall.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGTERM, syscall.SIGPIPE}
 		return !slices.Contains(clean, status.Signal())
 	}
-	return status.ExitStatus() != 0 && !slices.Contains(strings.Fields(prevented[1]), strconv.Itoa(status.ExitStatus()))
+	code := status.ExitStatus()
+	return code != 0 && !slices.Contains(strings.Fields(prevented[1]), strconv.Itoa(code))
 }
 
 func TestAPanicIsRestartedAndAUsageErrorIsNot(t *testing.T) {
@@ -36,7 +38,9 @@ func TestAPanicIsRestartedAndAUsageErrorIsNot(t *testing.T) {
 	if status := p.exit(); !unitRestarts(t, status) || !strings.Contains(p.output(), "panic: the test asked") {
 		t.Errorf("%v: %s", p.cmd.ProcessState, p.output())
 	}
-	for _, args := range []string{"--bogus", "--maxmemory-policy some", "--deadline 1ms", "--zone a/b", "--user a +no"} {
+	for _, args := range []string{
+		"--bogus", "--maxmemory-policy some", "--deadline 1ms", "--zone a/b", "--user a +no",
+	} {
 		p := launch(t, dir, shoalServe(t, strings.Fields("--port 0 --unixsocket s "+args)...))
 		if status := p.exit(); status.ExitStatus() != exitUsage || unitRestarts(t, status) {
 			t.Errorf("%s: %v: %s", args, p.cmd.ProcessState, p.output())
@@ -123,6 +127,31 @@ func TestNodesThatAreNoLongerMembersAreNotRestartedForEver(t *testing.T) {
 		t.Fatal(err)
 	}
 	launch(t, dir, command("c")).awaitReady(1) // the remedy that the log names
+}
+
+func TestDevGoesOnWithoutANodeThatLeftAndCleansUpAfterAHangup(t *testing.T) {
+	port, tmp := freePort(t), t.TempDir()
+	for next := freePort(t); next != port+1; next = freePort(t) { // the nodes' ports are consecutive
+		port = next
+	}
+	cmd := shoalServe(t)
+	cmd.Args = []string{cmd.Path, "dev", "--nodes", "2", "--port", strconv.Itoa(port)}
+	cmd.Env = append(cmd.Env, "TMPDIR="+tmp)
+	p := launch(t, tmp, cmd)
+	do := p.connect(address(port))
+	p.await("it let n2 leave", func() bool { return do("RING", "LEAVE", "n2") == "OK" })
+	p.await("n2 stopped", func() bool { return strings.Contains(p.output(), "n2 stopped") })
+	if reply := do("SET", "a", "1"); reply != "OK" {
+		t.Error(reply)
+	}
+	if signal.Ignored(syscall.SIGHUP) {
+		t.Skip("the test runs under nohup, which the process inherits")
+	}
+	p.signal(syscall.SIGHUP)
+	status := p.exit()
+	if left, _ := os.ReadDir(tmp); status != 0 || len(left) > 0 {
+		t.Errorf("%v, left behind %v: %s", p.cmd.ProcessState, left, p.output())
+	}
 }
 
 // httpStatus is the status of a GET, 0 without an answer.

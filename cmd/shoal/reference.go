@@ -16,7 +16,7 @@ import (
 func referenceCommand() *cobra.Command {
 	c := checked(&cobra.Command{
 		Use: "reference FOLDER", Short: "Write the reference of this command line", Hidden: true,
-	}, 1, 1, "reference wants a folder")
+	}, 1, 1, "reference wants a directory")
 	man := c.Flags().Bool("man", false, "write man pages")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := os.MkdirAll(args[0], 0o755); err != nil {
@@ -73,7 +73,7 @@ func configuration() string {
 	b.WriteString("# Settings of a node\n\n" + generated + `
 Each can be given on the command line, in the environment, and in the file of ` + "`shoal serve FILE`" + `, which has the form of redis.conf:
 ` + "`--maxmemory-policy allkeys-lru`, `SHOAL_MAXMEMORY_POLICY=allkeys-lru`, and the line `maxmemory-policy allkeys-lru`" + `. The command line
-counts before the environment, and that before the file. ` + "`CONFIG GET`" + ` shows all of them.
+counts before the environment, and that before the file. ` + "`CONFIG GET`" + ` shows them, except for secrets. See [Starting a node](../starting.md).
 
 | name | default | |
 |---|---|---|

@@ -69,7 +69,9 @@ func TestErrorsAndShownSettingsHoldNoSecrets(t *testing.T) {
 			t.Errorf("%s: %v", file, err)
 		}
 	}
-	for _, arg := range []string{"--user=a on '>sesame", "--requirepass:sesame", "-asesame", "--tls-key-file-pass=sesame"} {
+	for _, arg := range []string{
+		"--user=a on '>sesame", "--requirepass:sesame", "-asesame", "--tls-key-file-pass=sesame",
+	} {
 		if _, err := gathered(t, "", nil, arg); err == nil || strings.Contains(err.Error(), "sesame") {
 			t.Errorf("%s: %v", arg, err)
 		}

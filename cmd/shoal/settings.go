@@ -60,7 +60,7 @@ func newSettings() *settings {
 	o := &s.Options
 	o.Log = slog.New(slog.DiscardHandler) // until the level is known
 	s.StringVar(&o.Name, "name", "",
-		"`name` of this node, unique in the cluster (default: the one that its folder knows, else the host's)")
+		"`name` of this node, unique in the cluster (default: the one in its data directory, else the host's)")
 	s.StringVar(&s.bind, "bind", defaultBind, "`addresses` to listen on, separated by spaces: * is all of IPv4, "+
 		"::* all of IPv6, one written -ADDRESS may be missing, and \"\" is none")
 	s.Uint16Var(&s.port, "port", 6379, "`port` for clients; 0: only --unixsocket or --tls-port")
@@ -68,10 +68,10 @@ func newSettings() *settings {
 	s.StringVar(&o.Socket, "unixsocket", "", "`path` of a socket for clients on this machine, beside the port")
 	s.StringVar(&s.socketMode, "unixsocketperm", "", "`mode` of that socket, for instance 770")
 	s.StringVar(&o.Peer, "peer", "", "`host:port` for nodes, TCP and UDP (default: client port + 10000)")
-	s.StringVar(&o.Dir, "dir", "shoal-data", "`folder` of this node's data and identity")
-	s.StringSliceVar(&o.Join, "join", nil, "`host:peerport` of the nodes to found a cluster with, or to join, "+
+	s.StringVar(&o.Dir, "dir", "shoal-data", "`directory` of this node's data and identity")
+	s.StringSliceVar(&o.Join, "join", nil, "`host:peerport` of the nodes to form a cluster with, or to join, "+
 		"separated by commas; this node may be among them")
-	s.IntVar(&o.Expect, "expect", 0, "`how many` nodes with empty folders found the cluster together")
+	s.IntVar(&o.Expect, "expect", 0, "`how many` nodes with empty data directories form the cluster together")
 	s.BoolVar(&o.Staged, "staged", false,
 		"join a cluster, but take no data before an operator types ring commit, or replaces another node by this one")
 	s.StringVar(&o.Announce, "announce", "",
@@ -96,7 +96,8 @@ func newSettings() *settings {
 	s.Var((*size)(&o.HintBytes), "hints-max", "`disk` for hints, for instance 10gb (default: a tenth of the disk)")
 	s.Var((*size)(&o.LogKeepBytes), "log-max",
 		"`disk` for log entries that an owner still lacks (default: a tenth of the disk)")
-	s.BoolVar(&o.Restored, "restored", false, "the folder was put back from a copy (found out by itself on Linux)")
+	s.BoolVar(&o.Restored, "restored", false,
+		"the data directory was restored from a copy (detected automatically on Linux)")
 	s.BoolVar(&o.Isolated, "isolated", false,
 		"open a copy of a data directory as a cluster of its own that never contacts the original's members")
 	s.BoolVar(&o.NoLoop, "no-loop", false, "serve each connection by a goroutine of its own, not all by one loop: "+
@@ -116,7 +117,7 @@ func newSettings() *settings {
 	s.StringVar(&s.acceptSecretFile, "cluster-secret-accept-file", "",
 		"`file` with a second cluster secret that is accepted during a rotation; one written -FILE may be missing")
 	s.StringVar(&s.aclFile, "aclfile", "", "`file` with the users, in place of lines that begin with user: see ACL "+
-		"SAVE; without a folder it lies in --dir")
+		"SAVE; a relative path starts at --dir")
 	s.StringArray("user", nil,
 		"`user` and its ACL rules, as in redis.conf: 'alice on >secret ~cart:* +@read'; any number of times")
 	s.StringArray("rename-command", nil,

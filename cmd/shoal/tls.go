@@ -93,7 +93,7 @@ func (c *clientTLS) member() (o node.TLS, err error) {
 	return o, err
 }
 
-// devTLS makes certificates in a folder, unless it has them. Clients need not show any.
+// devTLS makes certificates in a directory, unless it has them. Clients need not show any.
 func devTLS(dir string) (*secure.Certificates, error) {
 	files := secure.FilesIn(dir)
 	if _, err := os.Stat(files.CA); err != nil {
