@@ -38,6 +38,11 @@ func TestAPanicIsRestartedAndAUsageErrorIsNot(t *testing.T) {
 	if status := p.exit(); !unitRestarts(t, status) || !strings.Contains(p.output(), "panic: the test asked") {
 		t.Errorf("%v: %s", p.cmd.ProcessState, p.output())
 	}
+	starting := shoalServe(t, "--port", "0", "--unixsocket", "s")
+	starting.Env = []string{"SHOAL_TEST_RUNS_MAIN=without a file system"}
+	if p = launch(t, dir, starting); !unitRestarts(t, p.exit()) || !strings.Contains(p.output(), "panic: runtime") {
+		t.Errorf("while starting: %v: %s", p.cmd.ProcessState, p.output())
+	}
 	for _, args := range []string{
 		"--bogus", "--maxmemory-policy some", "--deadline 1ms", "--zone a/b", "--user a +no",
 	} {

@@ -28,8 +28,8 @@ const (
 
 func main() {
 	abortOnPanic()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
+	// Only a signal cancels the context. A deferred cancel would run during a panic, and turn it into a clean stop.
+	ctx, _ := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	root := shoal()
 	root.SetArgs(withCommand(root, os.Args[1:]))
 	err := root.ExecuteContext(ctx)
@@ -122,8 +122,8 @@ func shoal() *cobra.Command {
 		}
 		return wrong(err)
 	})
-	root.AddCommand(devCommand(), serveCommand(), initCommand(), ringCommand(), pingCommand(), versionCommand(),
-		referenceCommand())
+	root.AddCommand(devCommand(), serveCommand(), initCommand(), ringCommand(), configCommand(), pingCommand(),
+		versionCommand(), referenceCommand())
 	return root
 }
 

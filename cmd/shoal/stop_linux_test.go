@@ -8,12 +8,17 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
 // TestMain lets a test run this program itself: as what it is when the environment says so.
 func TestMain(m *testing.M) {
 	if os.Getenv("SHOAL_TEST_RUNS_MAIN") != "" {
 		go panicOnSignal()
+		if os.Getenv("SHOAL_TEST_RUNS_MAIN") == "without a file system" {
+			vfs.Default = nil // the main goroutine panics while the node starts
+		}
 		main()
 		os.Exit(0)
 	}
