@@ -115,18 +115,24 @@ func TestChangingQuorumsUnderLoadKeepsReadsFresh(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		all := clients(w.three())
 		time.Sleep(time.Second)
+		do(t, all[0], "SET", "{one coordinator}", "v")
+		first := slices.IndexFunc(w.all, func(m *machine) bool { return m.status().Databases[0].Keys == 1 })
 		var load sync.WaitGroup
 		end := time.Now().Add(10 * time.Second)
 		for client := range 2 {
 			load.Go(func() {
 				key := fmt.Sprint("{one coordinator}", client)
 				for i := int64(1); time.Now().Before(end); i++ {
-					time.Sleep(8 * time.Millisecond)
-					written, err := all[i%3].Incr(background, key).Result()
-					read, readErr := all[(i+1)%3].Get(background, key).Int64()
-					if err != nil || readErr != nil || written != i || read != i {
-						t.Errorf("%s: step %d wrote %d (%v) and read %d (%v)", key, i, written, err, read, readErr)
+					time.Sleep(12 * time.Millisecond)
+					if written, err := all[i%3].Incr(background, key).Result(); err != nil || written != i {
+						t.Errorf("%s: step %d wrote %d (%v)", key, i, written, err)
 						return
+					}
+					for _, at := range []int{first, first, first, int(i+1) % 3} { // enough for the first owner to lease
+						if read, err := all[at].Get(background, key).Int64(); err != nil || read != i {
+							t.Errorf("%s: step %d read %d (%v)", key, i, read, err)
+							return
+						}
 					}
 				}
 			})
@@ -138,7 +144,7 @@ func TestChangingQuorumsUnderLoadKeepsReadsFresh(t *testing.T) {
 			}
 		}
 		load.Wait()
-		if !slices.ContainsFunc(w.all, func(m *machine) bool { return m.status().Coord.Alone > 0 }) {
+		if w.all[first].status().Coord.Alone == 0 {
 			t.Error("no operation used a lease")
 		}
 	})
