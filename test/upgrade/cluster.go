@@ -183,9 +183,10 @@ func (p *process) restamp(program string) error {
 	if err := os.WriteFile(filepath.Join(p.dir, "shoal"), nil, 0o600); err != nil {
 		return err
 	}
-	out, err := exec.Command(program, "serve", "--listen", p.address.client, "--dir", p.dir).CombinedOutput()
-	if run, _ := os.ReadFile(filepath.Join(p.dir, "run")); err == nil || len(run) == 0 || run[0] != 2 {
-		return fmt.Errorf("a190762 did not restamp the directory and fail: %v: %s", err, out)
+	// It panics, and its exit status after that varies.
+	exit := exec.Command(program, "serve", "--listen", p.address.client, "--dir", p.dir).Run()
+	if run, _ := os.ReadFile(filepath.Join(p.dir, "run")); len(run) == 0 || run[0] != 2 {
+		return fmt.Errorf("a190762 did not restamp the directory (error: %v)", exit)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func run() error {
 	pflag.StringVar(&o.out, "out", "", "record: directory for the golden data directories")
 	pflag.StringVar(&o.only, "only", "", "run only the cases whose name contains this, such as d751565/three")
 	pflag.IntVar(&o.port, "port", goldenPort, "rehearse: first client port; +10 is for HTTP and +10000 for peers")
-	pflag.IntVar(&o.keys, "keys", 10_000, "rehearse: keys of each of three kinds; one kind has values of 1 KiB")
+	pflag.IntVar(&o.keys, "keys", 2000, "rehearse: keys of each of three kinds; one kind has values of 8 KiB")
 	pflag.Parse()
 	switch {
 	case pflag.NArg() == 1 && pflag.Arg(0) == "rehearse" && o.releases != "" && o.next != "" && o.keys >= 4:
@@ -56,7 +56,7 @@ func (o options) program(r release) string { return filepath.Join(o.releases, "s
 
 func (o options) rehearsals() (cases []testCase) {
 	for _, r := range releases {
-		data := func() *dataset { return newDataset(r, o.keys, 1<<10) }
+		data := func() *dataset { return newDataset(r, o.keys, 8<<10) }
 		for _, s := range r.scenarios() {
 			cases = append(cases, testCase{r, s, func(c cluster) error {
 				return upgradeStopped(c, s, data(), o.program(r), o.next)
