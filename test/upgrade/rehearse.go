@@ -37,7 +37,7 @@ func upgradeRolling(c cluster, data *dataset, old, next string) error {
 	}
 	for pass, program := range []string{next, old, next} {
 		l := startLoad(c, pass)
-		err := roll(c, l, program, pass, data)
+		err := roll(c, l, program, program == old, pass, data)
 		written, loadErr := l.stop()
 		if err = errors.Join(err, loadErr); err != nil {
 			return fmt.Errorf("on the way to %s: %w", program, err)
@@ -54,7 +54,7 @@ func upgradeRolling(c cluster, data *dataset, old, next string) error {
 
 // roll replaces the program of one node after the other. While versions are mixed, it adds a user and a function
 // through every node, and adds the checks for them to the dataset.
-func roll(c cluster, l *load, program string, pass int, data *dataset) error {
+func roll(c cluster, l *load, program string, isRelease bool, pass int, data *dataset) error {
 	for i, p := range c {
 		if err := l.awaitProgress(); err != nil {
 			return err
@@ -68,9 +68,10 @@ func roll(c cluster, l *load, program string, pass int, data *dataset) error {
 		if err := p.awaitReady(); err != nil {
 			return err
 		}
-		// The /readyz of a release does not wait for the node's replicas.
-		if err := awaitSettled(rollingScenario.copies, c.clients()...); err != nil {
-			return err
+		if isRelease { // its /readyz does not wait for the node's replicas
+			if err := awaitSettled(rollingScenario.copies, c.clients()...); err != nil {
+				return err
+			}
 		}
 		for _, through := range c {
 			name := fmt.Sprintf("pass%d_step%d_%s", pass, i, through.name)

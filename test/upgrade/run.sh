@@ -26,9 +26,11 @@ go build -o "$work/upgrade" ./test/upgrade
 if [[ ${1:-} == record ]]; then
 	shift
 	"$work/upgrade" record --releases "$work" --out test/upgrade/testdata "$@"
-	mkdir "$work/d751565/cmd/generate"
-	cp engine/format1/testdata/generate.go "$work/d751565/cmd/generate"
-	go -C "$work/d751565" run ./cmd/generate "$PWD/engine/format1/testdata"
+	if (($# == 0)); then
+		mkdir "$work/d751565/cmd/generate"
+		cp engine/format1/testdata/generate.go "$work/d751565/cmd/generate"
+		go -C "$work/d751565" run ./cmd/generate "$PWD/engine/format1/testdata"
+	fi
 else
 	go build -o "$work/shoal" ./cmd/shoal
 	"$work/upgrade" rehearse --releases "$work" --new "$work/shoal" "$@"
