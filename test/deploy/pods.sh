@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Three pods of the Helm chart, imitated: each has a network namespace with an address of its own, the file system of the image, and the chart's
-# configuration and secrets. First they know each other by one DNS name alone, with equal command lines. They found a cluster; then all get new
-# addresses, twice, the second time each that of another one. Then they are told their own names, too, as the chart does; are updated one by one;
-# and one loses its volume. It must remain one cluster, with all data, and nobody types anything.
+# Imitates three pods of the Helm chart. Each has its own network namespace and address, the file system of the image, and the chart's
+# configuration and secrets. At first they know each other by one DNS name only. They bootstrap a cluster, and all get new addresses twice, the
+# second time each other's. Then they announce their own names, as in the chart, and are updated one by one; one loses its volume; and the cluster
+# secret is rotated. Without any operator action they must remain one cluster with all data, in which every pod becomes ready.
 #
-# Then two of them are two hosts with --r 1 --w 1: while the link between them is down both go on alone, and afterwards both have everything.
-# At last the chart has tls.enabled, with the certificates that it makes up.
+# Then two of them act as two hosts with --r 1 --w 1: both keep working during a network partition, and have all writes afterwards.
+# Finally the chart runs with tls.enabled and the certificates that it generates.
 #
 # Usage: test/deploy/pods.sh SHOAL CHECK      ./cmd/shoal, built without cgo, and test/deploy/check
 # Needs root, iproute2, dnsmasq, redis-cli.
@@ -92,11 +92,20 @@ whole() {
 	done
 }
 
+# http prints the status code with which a pod answers a path.
+http() {
+	ip netns exec "$net" bash -c 'exec 3<>"/dev/tcp/$0/8080" && printf "GET %s HTTP/1.0\r\n\r\n" "$1" >&3 && read -r _ code _ <&3 && echo "$code"' \
+		"10.77.0.${address[$1]}" "$2" 2>/dev/null
+}
+
+ready() { [[ $(http "$1" /readyz) == 200 ]]; }
+
 # one checks that the three are one cluster with all keys.
 one() {
 	local i
 	await 60 "$1: three members see each other" whole
 	for i in 0 1 2; do
+		await 60 "$1: pod $i is ready" ready "$i"
 		[[ $(cli "$i" GET "key$i") == "value$i" && $(cli "$i" DBSIZE) == 3 ]] || die "$1: pod $i lacks keys"
 	done
 	say "$1: one cluster, all data"
@@ -133,7 +142,8 @@ for i in 0 1 2; do start "$i"; done
 names # pods have no names before they run
 await 60 "three pods found a cluster" whole
 for i in 0 1 2; do [[ $(cli "$i" SET "key$i" "value$i") == OK ]] || die "SET"; done
-one "founded"
+one "bootstrapped"
+[[ $(http 0 /debug/pprof/) == 404 ]] || die "the profiler is served"
 
 for i in 0 1 2; do stop "$i"; done
 address=(21 22 23)
@@ -173,6 +183,20 @@ address[1]=41
 start 1
 names
 one "pod 1 lost its volume"
+
+password=$(<"$dir/pod0/run/secrets/shoal-password") old=$(<"$dir/pod0/run/secrets/shoal-cluster-secret") new=the-next-cluster-secret-0123456789
+for step in "$old,$new" "$new,$old" "$new,"; do
+	rm -rf "$dir/pod/run/secrets"
+	"$check" pod deploy/helm/shoal "$dir/pod" "auth.password=$password" "auth.clusterSecret=${step%,*}" "auth.clusterSecretAccept=${step#*,}"
+	chmod -R a+rX "$dir/pod"
+	for i in 0 1 2; do
+		stop "$i"
+		rm -rf "$dir/pod$i/run/secrets"
+		cp -a "$dir/pod/run/secrets" "$dir/pod$i/run"
+		start "$i"
+		one "pod $i took a step of the secret's rotation"
+	done
+done
 for i in 0 1 2; do stop "$i"; done
 
 both() { [[ $(cli 0 INFO ring) == *ring_live:2* && $(cli 1 INFO ring) == *ring_live:2* ]]; }
