@@ -22,7 +22,7 @@ var claimCommands = []*Command{
 	{Name: "getdel", Code: 97 | Writes, Arity: 2, Flags: Fast, Keys: oneKey, Run: getDel, Help: Help{
 		Summary: "Returns the value of a key and removes it: of all clients one is given it", Since: "6.2.0",
 		Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyRemove, Args: []Argument{argKey}}},
+		ACL: aclString, KeyFlags: keyPop, Args: []Argument{argKey}}},
 	{Name: "delifeq", Code: 98 | Writes, Arity: 3, Flags: Fast | Dots, Keys: oneKey, Run: delIfEqual, Help: Help{
 		Summary: "Removes a value if it is this one, such as a lock by its owner's token", Since: "0.1.0",
 		Group: groupString, Complexity: perSibling,

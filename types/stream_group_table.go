@@ -57,7 +57,7 @@ var streamGroupCommands = []*Command{
 	{Name: "xpending", Code: 378, Arity: -3, Flags: Returns, Keys: oneKey, Run: streamPending, Help: Help{
 		Summary: "Tells of entries that were given to consumers and not acknowledged", Since: "5.0.0",
 		Group: groupStream, Complexity: perElement,
-		ACL: aclStream, Tips: tipsVaries, KeyFlags: keyLook,
+		ACL: aclStream, Tips: tipsVaries, KeyFlags: keyRead,
 		Args: []Argument{argKey, text("group"),
 			{Name: "filters", Kind: "block", Flags: []string{"optional"}, Args: []Argument{
 				{Name: "min-idle-time", Kind: "integer", Token: "IDLE", Flags: []string{"optional"}}, text("start"),

@@ -52,14 +52,14 @@ var streamCommands = []*Command{
 	{Name: "xinfo|stream", Code: 367, Arity: -3, Keys: secondKey, Run: streamInfo, Help: Help{
 		Summary: "Describes a stream, with FULL also its entries and groups", Since: "5.0.0", Group: groupStream,
 		Complexity: perElement,
-		ACL:        aclStream, KeyFlags: keyLook,
+		ACL:        aclStream, KeyFlags: keyRead,
 		Args: []Argument{argKey, {Name: "full-block", Kind: "block", Flags: []string{"optional"},
 			Args: []Argument{Token("full", "FULL"), argCount}}}}},
 	{Name: "xinfo|groups", Code: 368, Arity: 3, Keys: secondKey, Run: streamGroups, Help: Help{
 		Summary: "Describes the consumer groups of a stream", Since: "5.0.0", Group: groupStream,
 		Complexity: perElement,
-		ACL:        aclStream, KeyFlags: keyLook, Args: []Argument{argKey}}},
+		ACL:        aclStream, KeyFlags: keyRead, Args: []Argument{argKey}}},
 	{Name: "xinfo|consumers", Code: 369, Arity: 4, Keys: secondKey, Run: streamConsumers, Help: Help{
 		Summary: "Describes the consumers of a group", Since: "5.0.0", Group: groupStream, Complexity: perElement,
-		ACL: aclStream, Tips: tipsVaries, KeyFlags: keyLook, Args: []Argument{argKey, argGroup}}},
+		ACL: aclStream, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey, argGroup}}},
 }
