@@ -129,6 +129,7 @@ func (c *catalog) recoverLibraries() error {
 
 // recoverUsers loads the users from the data directory.
 func (c *catalog) recoverUsers() error {
+	c.users.PasswordAt = c.n.opts.PasswordAt
 	raw, err := c.n.store.Meta(metaUsers)
 	if err == nil {
 		err = c.users.Keep(raw, func(all []byte) error { return c.n.store.SetMeta(metaUsers, all) })
@@ -151,8 +152,6 @@ func (c *catalog) replicate() {
 	c.users.Publish = func(entries []byte) error { return c.sync.publish(c.n.ctx, users, entries) }
 	c.libraries.Publish = func(entries []byte) error { return c.sync.publish(c.n.ctx, libraries, entries) }
 }
-
-func (c *catalog) learnUsers(entries []byte) { _ = c.join(entries, false) }
 
 // join takes the users of the cluster that this node joins, before the node serves any data.
 func (c *catalog) join(users []byte, replaces bool) error {

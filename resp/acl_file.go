@@ -36,7 +36,7 @@ func (u *Users) readFile() (declarations, error) {
 			continue
 		}
 		now, text := userOf(catalog, words[2:], place)
-		ch[words[1]], wrong = declaration{now, fingerprint(words[2:])}, wrong+text
+		ch[words[1]], wrong = newDeclaration(now, words[2:]), wrong+text
 	}
 	if wrong != "" {
 		return nil, errors.New(wrong +
@@ -54,19 +54,23 @@ func (u *Users) parseLines(lines [][]string) (declarations, error) {
 			return nil, fmt.Errorf("Error in user declaration number %d: %w", i+1, errUserName)
 		}
 		name, rules := line[0], line[1:]
+		shown := name
+		if strings.ContainsAny(name[:1], "><#!") { // the name was left out
+			shown = redactedText
+		}
 		if declared[name].user != nil {
 			return nil, fmt.Errorf("Error in user declaration '%s': Duplicate user found. A user can only be defined "+
-				"once in config files", name)
+				"once in config files", shown)
 		}
 		user, err := acl.New(catalog).With(catalog, rules)
 		if bad := (*acl.RuleError)(nil); errors.As(err, &bad) {
 			joined, _ := acl.Joined(rules)
-			return nil, fmt.Errorf("Error in user declaration '%s': %w (rule %d of user declaration number %d)",
-				quotableRule(bad.Rule), bad.Cause, slices.Index(joined, bad.Rule)+1, i+1)
+			return nil, fmt.Errorf("Error in user declaration '%s': %w (rule %d of user '%s')",
+				quotableRule(bad.Rule), bad.Cause, slices.Index(joined, bad.Rule)+1, shown)
 		} else if err != nil {
-			return nil, fmt.Errorf("Error in user declaration number %d: Unmatched parenthesis in acl selector", i+1)
+			return nil, fmt.Errorf("Error in user declaration '%s': Unmatched parenthesis in acl selector", shown)
 		}
-		declared[name] = declaration{user, fingerprint(rules)}
+		declared[name] = newDeclaration(user, rules)
 	}
 	return declared, nil
 }

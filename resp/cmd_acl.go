@@ -207,7 +207,8 @@ func runACLLoad(c *Conn, _ [][]byte, w *Writer) {
 	users := c.srv.opts.Users
 	declared, err := users.readFile()
 	if err == nil {
-		c.outside(func() { err = c.srv.changeUsers(c, func() (change, error) { return users.replaceAll(declared) }) })
+		plan := func() (change, error) { return users.replaceAll(declared), nil }
+		c.outside(func() { err = c.srv.changeUsers(c, plan) })
 	}
 	if err == nil {
 		w.OK()

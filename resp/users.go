@@ -60,7 +60,7 @@ type account struct {
 // userEntry is one user, on disk and between nodes.
 type userEntry struct {
 	Name  []byte `json:"Name"`
-	Rules []byte `json:"Rules"` // nil: the user was removed
+	Rules []byte `json:"Rules"` // see encodeRules; nil: the user was removed
 	At    int64  `json:"At"`    // unix ms, or one more than the entry it replaces; see also initialStamp
 
 	// Origin is what the configuration of the writing node said about the user. Older releases drop it.
@@ -82,15 +82,18 @@ var usersTable = sync.OnceValue(Commands)
 // NewUsers returns a set that holds only the default user.
 func NewUsers() *Users {
 	t := usersTable()
-	return &Users{commands: t, catalog: catalogOf(t), entries: map[string]userEntry{}, accounts: map[string]*account{}}
+	return &Users{
+		commands: t, catalog: catalogOf(t, func(c *Command) []string { return c.Categories }),
+		entries: map[string]userEntry{}, accounts: map[string]*account{},
+	}
 }
 
 // catalogOf lists the commands that ACL rules may name: those of the table and the unsupported ones.
-func catalogOf(t *Table) *acl.Catalog {
+func catalogOf(t *Table, categories func(*Command) []string) *acl.Catalog {
 	var entries func(list []*Command) []acl.Entry
 	entries = func(list []*Command) (out []acl.Entry) {
 		for _, c := range list {
-			e := acl.Entry{Name: c.Name, Categories: c.Categories}
+			e := acl.Entry{Name: c.Name, Categories: categories(c)}
 			if !plainToRules(c) {
 				e.Sub = entries(c.Subcommands)
 			}
@@ -171,7 +174,7 @@ func (u *Users) merge(list []userEntry) (taken []userEntry, err error) {
 
 // adopt stores an entry, unless it has rules that only a later release understands. The lock is held.
 func (u *Users) adopt(e userEntry) bool {
-	user, err := acl.Parse(u.catalog, string(e.Rules))
+	user, err := decodeRules(u.catalog, e.Rules)
 	if err == nil {
 		u.put(e, user)
 	}
@@ -231,7 +234,7 @@ func (u *Users) entriesOf(ch change, at int64) []userEntry {
 			e.At = max(at, old.At+1)
 		}
 		if ch[name] != nil {
-			e.Rules = []byte(ch[name].Text(u.catalog))
+			e.Rules = encodeRules(u.catalog, ch[name])
 		}
 		list = append(list, e)
 	}
@@ -239,26 +242,27 @@ func (u *Users) entriesOf(ch change, at int64) []userEntry {
 }
 
 // commit applies a change in memory. The lock is held.
-func (u *Users) commit(ch change, at int64) []userEntry {
-	list := u.entriesOf(ch, at)
+func (u *Users) commit(ch change, at int64) []userEntry { return u.putAll(u.entriesOf(ch, at), ch) }
+
+func (u *Users) putAll(list []userEntry, ch change) []userEntry {
 	for _, e := range list {
 		u.put(e, ch[string(e.Name)])
 	}
 	return list
 }
 
-// fits reports whether a change stays within the limits, or at least does not grow. The lock is held.
-func (u *Users) fits(ch change) bool {
+// fits reports whether new entries stay within the limits, or at least add nothing. The lock is held.
+func (u *Users) fits(list []userEntry) bool {
 	size, moreUsers, moreBytes := 0, 0, 0
 	for _, e := range u.entries {
 		size += len(e.Name) + len(e.Rules)
 	}
-	for name, user := range ch {
-		if old := u.entries[name]; old.Rules != nil {
-			moreUsers, moreBytes = moreUsers-1, moreBytes-len(name)-len(old.Rules)
+	for _, e := range list {
+		if old := u.entries[string(e.Name)]; old.Rules != nil {
+			moreUsers, moreBytes = moreUsers-1, moreBytes-len(old.Name)-len(old.Rules)
 		}
-		if user != nil {
-			moreUsers, moreBytes = moreUsers+1, moreBytes+len(name)+len(user.Text(u.catalog))
+		if e.Rules != nil {
+			moreUsers, moreBytes = moreUsers+1, moreBytes+len(e.Name)+len(e.Rules)
 		}
 	}
 	return (moreUsers <= 0 || len(u.accounts)+moreUsers <= maxUsers) &&
@@ -271,14 +275,17 @@ func (u *Users) fits(ch change) bool {
 func (u *Users) update(plan func() (change, error)) ([]userEntry, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	applied := u.applied
 	ch, err := plan()
-	switch {
-	case err != nil || len(ch) == 0:
+	if err != nil || len(ch) == 0 {
 		return nil, err
-	case !u.fits(ch):
+	}
+	list := u.entriesOf(ch, u.now().UnixMilli())
+	if !u.fits(list) {
+		u.applied = applied // the plan of ACL LOAD replaces it
 		return nil, errManyUsers
 	}
-	list := u.commit(ch, u.now().UnixMilli())
+	u.putAll(list, ch)
 	return list, u.save()
 }
 

@@ -16,7 +16,12 @@ import (
 // declaration is one user of the configuration.
 type declaration struct {
 	user        *acl.User
+	rules       []string
 	fingerprint string
+}
+
+func newDeclaration(user *acl.User, rules []string) declaration {
+	return declaration{user, rules, fingerprint(rules)}
 }
 
 type declarations map[string]declaration
@@ -112,9 +117,7 @@ func (c userConfig) diffLegacy(catalog *acl.Catalog, before *legacyFile, entries
 		return string(e.Rules) == before.Rules[name] || c.usersAt > e.At || c.usersAt < before.At || c.usersAt == 0
 	}
 	for name, x := range c.users {
-		text, known := before.Rules[name]
-		was, err := acl.Parse(catalog, text)
-		if (!known || err != nil || was.Text(catalog) != x.user.Text(catalog)) && overrides(name) {
+		if text, known := before.Rules[name]; (!known || !declaresSame(x.rules, text)) && overrides(name) {
 			d.users = append(d.users, name)
 		}
 	}
@@ -147,7 +150,7 @@ func (c userConfig) diffOrigins(catalog *acl.Catalog, entries map[string]userEnt
 // passwordLooksNewer decides whether requirepass overrides a default user for which no earlier requirepass is recorded.
 // In doubt it does, because otherwise the node would stay open or keep accepting a retired password.
 func (c userConfig) passwordLooksNewer(catalog *acl.Catalog, e userEntry) bool {
-	user, err := acl.Parse(catalog, string(e.Rules))
+	user, err := decodeRules(catalog, e.Rules)
 	if err != nil || e.Rules == nil || c.password == "" || slices.Contains(user.Passwords, c.passwordHash()) {
 		return false
 	}
@@ -209,13 +212,15 @@ func (u *Users) Configure(lines [][]string, at int64) error {
 	case u.legacy != nil:
 		d = c.diffLegacy(u.catalog, u.legacy, u.entries)
 	}
-	u.record(c, d.password)
 	initial := change{}
 	for name, x := range declared {
-		if _, ok := u.entries[name]; !ok {
+		// An entry that an older release made from this declaration is made again, with today's categories.
+		e, ok := u.entries[name]
+		if !ok || u.legacy != nil && e.Rules != nil && string(e.Rules) == u.legacy.Rules[name] {
 			initial[name] = x.user
 		}
 	}
+	u.record(c, d.password)
 	u.commit(initial, initialStamp(u.now().UnixMilli()))
 	u.apply(d)
 	u.warnIfPasswordUnused()
@@ -307,7 +312,7 @@ func (u *Users) join(cluster []userEntry, replaces bool) (changed []userEntry, e
 }
 
 // replaceAll plans ACL LOAD: the declared users replace all others. The lock is held.
-func (u *Users) replaceAll(declared declarations) (change, error) {
+func (u *Users) replaceAll(declared declarations) change {
 	ch := change{}
 	for name := range u.accounts {
 		ch[name] = nil
@@ -315,11 +320,8 @@ func (u *Users) replaceAll(declared declarations) (change, error) {
 	for name, x := range declared {
 		ch[name] = x.user
 	}
-	if !u.fits(ch) {
-		return nil, errManyUsers
-	}
 	u.noteDeclared(declared.fingerprints())
-	return ch, nil
+	return ch
 }
 
 // noteWritten records that the node itself wrote users to its configuration (ACL SAVE, CONFIG REWRITE), so that the
@@ -339,6 +341,8 @@ func (u *Users) noteWritten(lines []string) error {
 // noteDeclared replaces the fingerprints of the applied configuration. The lock is held.
 func (u *Users) noteDeclared(fingerprints map[string]string) {
 	if u.applied != nil && !maps.Equal(u.applied.Users, fingerprints) {
-		u.applied.Users, u.unsaved = fingerprints, true
+		applied := *u.applied
+		applied.Users = fingerprints
+		u.applied, u.unsaved = &applied, true
 	}
 }

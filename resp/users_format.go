@@ -1,0 +1,63 @@
+package resp
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"sync"
+
+	"shoal/acl"
+)
+
+// An entry stores a user's rights as the shortest rules that produce them, so its meaning depends on which commands are
+// in which category. Releases before formatMarker had EVAL and FCALL in @write and their _RO forms in @read, and stored
+// "+@write +eval" as "+@write". Their entries are read with those categories, so that no user gains or loses scripts in
+// an upgrade. DEBUG and ROLE are deliberately read as @admin and @dangerous in all entries.
+
+// formatMarker ends the rules that this release writes. Older releases skip it as an unknown category, and pass it on.
+const formatMarker = " -@format-2"
+
+var unmarkedCatalog = sync.OnceValue(func() *acl.Catalog {
+	return catalogOf(usersTable(), func(c *Command) []string {
+		switch {
+		case c.Data == nil || c.Help.Group != groupScripting:
+			return c.Categories
+		case c.mayWrite():
+			return append(slices.Clone(c.Categories), "write")
+		}
+		return append(slices.Clone(c.Categories), "read")
+	})
+})
+
+// encodeRules returns the rules of a user as an entry stores them.
+func encodeRules(catalog *acl.Catalog, user *acl.User) []byte {
+	return []byte(user.Text(catalog) + formatMarker)
+}
+
+// decodeRules reads the rules of an entry of any release.
+func decodeRules(catalog *acl.Catalog, rules []byte) (*acl.User, error) {
+	if text, marked := bytes.CutSuffix(rules, []byte(formatMarker)); marked {
+		return acl.Parse(catalog, string(text))
+	}
+	return acl.Parse(unmarkedCatalog(), string(rules))
+}
+
+// declaresSame reports whether an older release would have stored the declared rules as text. It disregards the
+// commands whose categories that release lacked.
+func declaresSame(rules []string, text string) bool {
+	catalog, disregard := unmarkedCatalog(), []string{"-debug", "-role"}
+	for _, c := range unsupportedCommands {
+		disregard = append(disregard, "-"+c.name)
+	}
+	for name := range helpCategories {
+		disregard = append(disregard, "-"+name+"|help")
+	}
+	normal := func(rules []string) string {
+		user, err := acl.New(catalog).With(catalog, slices.Concat(rules, disregard))
+		if err != nil {
+			return err.Error()
+		}
+		return user.Text(catalog)
+	}
+	return normal(rules) == normal(strings.Fields(text))
+}
