@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -29,6 +28,9 @@ const (
 
 	// maxPushBytes is the most entries that fit into one request, which is at most 1 MiB and holds them in base64.
 	maxPushBytes = 760 << 10
+
+	// hangsAfter separates a member that hangs from one that has stopped, whose address refuses requests at once.
+	hangsAfter = 500 * time.Millisecond
 
 	firstRetryPause = 10 * time.Millisecond
 	maxRetryPause   = 250 * time.Millisecond
@@ -155,12 +157,13 @@ func (s *catalogSync) pushToAll(ctx context.Context, set *replicatedSet, chunks 
 // catches up when it connects again. One that hangs is, because it may still be serving clients.
 func (s *catalogSync) retry(ctx context.Context, peer ring.NodeID, try func() error) error {
 	for pause := firstRetryPause; ; pause = min(2*pause, maxRetryPause) {
+		began := time.Now()
 		err := try()
 		if err == nil || errors.Is(err, errTooLargeForPeer) {
 			return err
 		}
 		if _, ok := s.member(peer); !ok {
-			if netErr := net.Error(nil); errors.As(err, &netErr) && netErr.Timeout() {
+			if time.Since(began) >= hangsAfter {
 				return err
 			}
 			return nil

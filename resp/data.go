@@ -38,7 +38,7 @@ func dataCommand(t *types.Command) *Command {
 	if t.Across != nil {
 		c.Run, c.minds = runAcross, true
 		if t.Help.Group == groupScripting {
-			c.Run, c.Flags = runEval, FlagNoscript|FlagStale|FlagSkipMonitor|FlagNoMandatoryKeys
+			c.Run, c.Flags = runEval, c.Flags&FlagReadonly|FlagNoscript|FlagStale|FlagSkipMonitor|FlagNoMandatoryKeys
 		}
 	}
 	if t.Wait != nil {

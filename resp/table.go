@@ -81,7 +81,7 @@ var aclOrder = []string{
 // categories follow from the flags, and from what the documentation adds.
 func categories(c *Command, extra []string) []string {
 	has := map[string]bool{
-		"read":      c.Has(FlagReadonly),
+		"read":      c.Has(FlagReadonly) && !slices.Contains(extra, "scripting"),
 		"write":     c.Has(FlagWrite),
 		"admin":     c.Has(FlagAdmin),
 		"dangerous": c.Has(FlagAdmin),
