@@ -69,8 +69,7 @@ const (
 	notesPath     = "../docs/reference/notes.txt"
 )
 
-// notes are lines "name: text", or "name*: text" for all commands that are not there and begin so; the longest that
-// fits counts.
+// notes are lines "name: text" that say how a command differs from Redis.
 type notes map[string]string
 
 func readNotes(t *testing.T) notes {
@@ -92,18 +91,6 @@ func readNotes(t *testing.T) notes {
 	return out
 }
 
-func (n notes) of(name string) string {
-	if note, ok := n[name]; ok {
-		return note
-	}
-	for i := len(name); i > 0; i-- {
-		if note, ok := n[name[:i]+"*"]; ok {
-			return note
-		}
-	}
-	return ""
-}
-
 // referencePage writes the page: every command of Redis 7.0.15, and shoal's own.
 func referencePage(t *testing.T) string {
 	have, notes, listed := ours(), readNotes(t), map[string]bool{}
@@ -117,7 +104,7 @@ func referencePage(t *testing.T) string {
 		}
 		total++
 		if c == nil {
-			note = notes.of(r.name)
+			note = unsupportedReason(r.name)
 		}
 		state := "works"
 		switch {
@@ -129,7 +116,7 @@ func referencePage(t *testing.T) string {
 		case c != nil:
 			works++
 		case note == "":
-			t.Errorf("%s is not there: say why in %s", r.name, notesPath)
+			t.Errorf("%s is not implemented: say why in unsupportedCommands", r.name)
 		default:
 			state = "refused"
 		}
