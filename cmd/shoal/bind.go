@@ -27,8 +27,12 @@ type bindAddress struct {
 }
 
 // parseBind reads the value of bind as Redis does: * and 0.0.0.0 are IPv4 only, ::* and :: are IPv6 only, and the
-// empty value is no address at all.
+// empty value is no address at all. The one exception is a lone *, which stays all addresses of both families so that
+// an IPv6 cluster survives an upgrade.
 func parseBind(value string) (list []bindAddress) {
+	if strings.TrimSpace(value) == "*" {
+		value = defaultBind
+	}
 	for _, word := range strings.Fields(value) {
 		var a bindAddress
 		a.host, a.optional = strings.CutPrefix(word, "-")

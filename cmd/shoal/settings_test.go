@@ -127,12 +127,12 @@ func TestWhereANodeListensAndWhatOthersAreTold(t *testing.T) {
 		{"--bind 127.0.0.1 10.0.0.7 -::1 --port=7", "10.0.0.7:7", "10.0.0.7:10007", "10.0.0.7:7", "10.0.0.7:10007"},
 		{"--bind 10.0.0.7 10.0.0.8 --announce-peer 10.0.0.8:1 --port 7", "10.0.0.8:7", "10.0.0.8:10007", "10.0.0.8:7",
 			"10.0.0.8:1"},
-		{"--bind * --announce=h:1", "0.0.0.0:6379", "0.0.0.0:16379", "h:1", "127.0.0.1:16379"},
+		{"--bind * --announce=h:1", ":6379", ":16379", "h:1", "127.0.0.1:16379"},
 		{"--bind ::*", "[::]:6379", "[::]:16379", "[::1]:6379", "[::1]:16379"},
 		{"--bind -192.0.2.1 127.0.0.1 --port 7", "127.0.0.1:7", "127.0.0.1:10007", "127.0.0.1:7", "127.0.0.1:10007"},
-		{"--bind * --cluster-port 7 --cluster-announce-ip 10.0.0.7 --cluster-announce-port 8", "0.0.0.0:6379",
+		{"--bind 0.0.0.0 --cluster-port 7 --cluster-announce-ip 10.0.0.7 --cluster-announce-port 8", "0.0.0.0:6379",
 			"0.0.0.0:7", "10.0.0.7:8", "10.0.0.7:7"},
-		{"--bind * --cluster-announce-hostname h --cluster-announce-bus-port 9", "0.0.0.0:6379", "0.0.0.0:16379",
+		{"--bind * --cluster-announce-hostname h --cluster-announce-bus-port 9", ":6379", ":16379",
 			"h:6379", "127.0.0.1:9"},
 	} {
 		s, err := gathered(t, "", nil, strings.Fields(c.args)...)

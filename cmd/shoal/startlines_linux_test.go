@@ -86,7 +86,7 @@ func TestBindOpensTheAddressesThatRedisOpens(t *testing.T) {
 	}
 	for _, c := range []struct{ bind, want string }{
 		{"", ""},
-		{"*", "127.0.0.1 127.0.0.2"},
+		{"* -192.0.2.1", "127.0.0.1 127.0.0.2"},
 		{"0.0.0.0", "127.0.0.1 127.0.0.2"},
 		{"::*", "::1"},
 		{"* -::*", "127.0.0.1 127.0.0.2 ::1"},

@@ -10,7 +10,7 @@ func (n *node) checkLosses() {
 			}
 			if rep := other.disk.Replica(p); rep != nil && !rep.Partial() && !rep.Clock.IsZero() &&
 				!n.disk.Replica(p).Clock.Covers(&rep.Clock) {
-				n.w.fail("node %d reports partition %d as lost, but node %d has an intact copy", n.index, p, other.index)
+				n.w.fail("node %d reports partition %d as lost, but node %d holds it", n.index, p, other.index)
 			}
 		}
 	}
