@@ -97,6 +97,17 @@ func TestKeyPatternsCannotBeBypassed(t *testing.T) {
 	c.wantPrefixes([]cmdCase{{"EXEC", "[-ERR GET option of SORT denied"}})
 }
 
+func TestWriteOnlyPatternsDoNotAllowReading(t *testing.T) {
+	c := cmdConnect(t, scripted())
+	c.dialogue([]cmdCase{{"ACL SETUSER app on nopass %W~* +@all", "+OK"}, {"AUTH app x", "+OK"}})
+	for _, line := range []string{
+		"GETDEL k", "XINFO STREAM k", "XINFO GROUPS k", "XINFO CONSUMERS k g", "XPENDING k g", "XREAD STREAMS k 0",
+		"XREADGROUP GROUP g c STREAMS k 0", "VGET k", "FENCE k",
+	} {
+		c.wantPrefixes([]cmdCase{{line, "-NOPERM"}})
+	}
+}
+
 func TestSlowlogAndMonitorShowNoSecrets(t *testing.T) {
 	_, address := cmdServe(t, scripted(), renaming(t, Rename{"ECHO", "hunter2"}))
 	c, monitor := cmdDial(t, address), cmdDial(t, address)
