@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cespare/xxhash/v2"
+
 	"shoal/ring"
 	"shoal/types"
 	"shoal/wire"
@@ -275,7 +277,8 @@ func (w *World) finished(op *operation, r wire.Result) {
 		w.trace("  op %d -> status %d found %v value %q int %d siblings %d %s",
 			op.id, r.Status, r.Found(), r.Value, r.Int, len(op.siblings), r.Err)
 	}
-	w.hash(uint64(op.id), uint64(r.Status), uint64(r.Int), uint64(len(op.siblings)))
+	w.hash(uint64(op.id), uint64(r.Status), uint64(r.Form), uint64(r.Int), uint64(r.Reached), uint64(r.Wanted),
+		xxhash.Sum64(r.Value), xxhash.Sum64String(r.Err))
 	if r.Status == wire.OK {
 		w.stats.ok++
 	}

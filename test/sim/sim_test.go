@@ -21,6 +21,7 @@ var (
 	fromSeed = flag.Uint64("from", 1, "the first of them")
 	watch    = flag.Bool("watch", false, "a trace shows all items that nodes take in, and all changes of replicas")
 	most     = flag.Int("failures", 1, "end after so many seeds that fail")
+	digest   = flag.Bool("digest", false, "print one hash of all events, frames and client replies of the seeds")
 	with     = flag.String("with", "", "of these seeds only those whose worlds have: damages, fulls or heavy")
 )
 
@@ -57,6 +58,7 @@ func TestSeeds(t *testing.T) {
 	const chunks = 16
 	var mu sync.Mutex
 	var total Stats
+	var sum uint64 // of the runs' hashes, so their order does not matter
 	failed := 0
 	t.Run("chunks", func(t *testing.T) {
 		for c := range chunks {
@@ -67,8 +69,9 @@ func TestSeeds(t *testing.T) {
 					if !chosen(configure(newRandom(seed))) {
 						continue
 					}
-					f, _, s := Run(seed, nil)
+					f, hash, s := Run(seed, nil)
 					mu.Lock()
+					sum += hash
 					if total.add(&s); f != nil {
 						failed++
 					}
@@ -85,6 +88,9 @@ func TestSeeds(t *testing.T) {
 		}
 	})
 	t.Log(total.String())
+	if *digest {
+		fmt.Printf("digest of %d seeds from %d: %016x\n", *seeds, *fromSeed, sum)
+	}
 }
 
 // report runs a failing seed again and shows how it came to it.

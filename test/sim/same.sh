@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# Checks that the working tree behaves exactly as a commit does: test/sim/same.sh [COMMIT [SEEDS]]
+#
+# It compares the digest of all events, frames and client replies of the simulator's seeds. That is stricter than the
+# simulator's checks, and is the test of a refactoring. The defaults are HEAD and 2000 seeds.
+
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+commit=${1:-HEAD} seeds=${2:-2000}
+
+other=$(mktemp -d)
+trap 'rm -rf "$other"' EXIT
+git archive "$commit" | tar -x -C "$other"
+
+digest() { go -C "$1/test/sim" test -timeout 0 -run '^TestSeeds$' -seeds="$seeds" -digest | grep -v '^ok\|^PASS'; }
+before=$(digest "$other") || { echo "$before"; exit 1; }
+after=$(digest .) || { echo "$after"; exit 1; }
+printf '%s: %s\nworking tree: %s\n' "$commit" "$before" "$after"
+[[ $before == "$after" ]]
