@@ -3,9 +3,9 @@ package antientropy
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Graves is where dots of actors that are over lie; see Store and Rows for the rules.

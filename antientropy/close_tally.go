@@ -3,9 +3,9 @@ package antientropy
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // tally is a walk over the rows of a partition for the highest seqs of actors in their vectors.

@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Rows keeps the partition replicas of this node; see coord.Store for the rules.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"shoal/causal"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // An only owner takes an older row for one that is damaged, and not for one that it will read again in a moment.

@@ -3,9 +3,9 @@ package antientropy
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // job is a question of a peer that needs a walk.

@@ -3,8 +3,8 @@ package antientropy
 import (
 	"testing"
 
-	"shoal/causal"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // An owner cannot tell what has expired, as after its boot, and has lost a row. Had it taken the lasting value

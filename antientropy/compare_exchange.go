@@ -4,9 +4,9 @@ import (
 	"errors"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // exchange is the comparison under way. It has one question open, and meanwhile walks over its own rows for it.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 )
 
 // skewMargin is how long after its expiry a version still counts in a comparison, ms: twice the bound of the clocks'

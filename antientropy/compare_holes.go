@@ -3,8 +3,8 @@ package antientropy
 import (
 	"slices"
 
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // No replica is filled from one with a damaged row, and a partition's only owner has nobody to compare with. So it asks

@@ -5,9 +5,9 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // A slot is taken apart by its keys' hashes: each level has as many children as a partition may have slots, so that the

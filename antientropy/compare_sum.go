@@ -1,7 +1,7 @@
 package antientropy
 
 import (
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // kept is memory as a store of a comparer: keys are in slot 7 but for those that name another.

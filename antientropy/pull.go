@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Store keeps the partition replicas of this node; see coord.Store for the rules.

@@ -3,9 +3,9 @@ package antientropy
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // A replica is behind another owner when its clock does not cover that one's horizon: it has gone back in time, or the

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"shoal/causal"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // An answer to a pull lists the dots that the puller lacks, and has for each what makes it true that the puller has

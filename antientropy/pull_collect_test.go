@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"shoal/causal"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // bytesPulled lets the second of two owners catch up, and is how many bytes of rows it is sent for that.

@@ -1,9 +1,9 @@
 package antientropy
 
 import (
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // onPull answers what the puller lacks.

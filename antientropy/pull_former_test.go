@@ -3,7 +3,7 @@ package antientropy
 import (
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

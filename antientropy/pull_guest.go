@@ -3,9 +3,9 @@ package antientropy
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // How a place of a partition changes hands. The node that is to have it makes a guest, which is filled and then pulls

@@ -3,7 +3,7 @@ package antientropy
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

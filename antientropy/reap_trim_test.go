@@ -3,9 +3,9 @@ package antientropy
 import (
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // cemetery has partitions with dead rows without end.

@@ -6,9 +6,9 @@ import (
 	"math"
 	"testing"
 
-	"shoal/causal"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // missedByA is a collection of so many elements, and a value of the element f that B and C have and A has missed.

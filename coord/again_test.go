@@ -3,9 +3,9 @@ package coord
 import (
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // alone drives the first owner by hand: a SET that it writes on its own row, and the second owner's answer that this

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // A batch of writes or reads at its coordinator and what the one owner that is needed answers; the figures are per

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // chain is commands on the key k as one operation.

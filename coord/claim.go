@@ -5,9 +5,9 @@ import (
 	"cmp"
 	"slices"
 
-	"shoal/causal"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // A claim is a write whose "yes" only one client may hear, such as a SET NX that made its key. A majority of owners

@@ -3,9 +3,9 @@ package coord
 import (
 	"testing"
 
-	"shoal/rdb"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/rdb"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 func claim(v string) wire.Op { return op("set", v, "nx") }

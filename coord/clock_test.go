@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 const jumped = 600_000 // ms, less than the tests' time

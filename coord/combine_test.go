@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // together sends commands of as many clients to a node in one tick. It returns their results, and how many operations

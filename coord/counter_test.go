@@ -3,8 +3,8 @@ package coord
 import (
 	"testing"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // An increment need not know what others have added: it takes as many messages as a SET, through any node.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"shoal/causal"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // filled is a cluster in which the key is a collection of a thousand elements.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"shoal/causal"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // Evaluator runs commands on this node's rows, gives what they write its dots, and stores that. It knows of no other

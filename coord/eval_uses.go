@@ -1,8 +1,8 @@
 package coord
 
 import (
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // Uses is what this node remembers of the use of keys, so that it can evict those which are needed least.

@@ -3,8 +3,8 @@ package coord
 import (
 	"testing"
 
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // fill makes a node's replica one that is being filled, and tells the others of it if told.

@@ -1,9 +1,9 @@
 package coord
 
 import (
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // A flush drops, by one range tombstone, every dot of the partition that R owners have processed: their exact clocks

@@ -5,10 +5,10 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // A large collection that is written to all the time is never the same on two owners at one moment, and whoever asked

@@ -1,9 +1,9 @@
 package coord
 
 import (
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 func (m *Machine) forward(now int64, op *wire.Op, o origin, target ring.NodeID) {

@@ -3,8 +3,8 @@ package coord
 import (
 	"slices"
 
-	"shoal/causal"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // A node whose disk is full answers reads for ever and stores nothing: it coordinates no write and takes no copy. Peers

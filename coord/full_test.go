@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/causal"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // fillUp makes a node's disk full, or gives it room again, and tells the others if told.

@@ -7,10 +7,10 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // An operation on several keys of a slot (types.Space) goes the way of one on a single key, with the rows of all its

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/internal/script"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/script"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // group is commands on keys of one slot as one operation, such as "set {k}a 1".

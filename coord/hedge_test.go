@@ -3,7 +3,7 @@ package coord
 import (
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 func TestAForwardedReadIsHedged(t *testing.T) {

@@ -1,8 +1,8 @@
 package coord
 
 import (
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // What is large takes its time, and is not to be cut off while it is on its way: the deadline of an operation follows

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/causal"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // newSlowCluster is one in which 100 bytes and more take a millisecond a byte.

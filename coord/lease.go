@@ -3,9 +3,9 @@ package coord
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Operations that ask nobody. The other owners of a partition promise its first owner, for a moment at a time, to tell

@@ -3,7 +3,7 @@ package coord
 import (
 	"github.com/cespare/xxhash/v2"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

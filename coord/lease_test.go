@@ -3,9 +3,9 @@ package coord
 import (
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // pulledAll says that each pull has brought everything, just now.

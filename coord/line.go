@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // line is the clients of all nodes that wait for one key, whoever has waited longest in front.

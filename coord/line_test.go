@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/causal"
-	"shoal/types"
+	"shoal/internal/causal"
+	"shoal/internal/types"
 )
 
 // readers is a line of clients that wait for one stream.

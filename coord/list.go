@@ -5,9 +5,9 @@ import (
 	"cmp"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // ListStore keeps the partition replicas of this node.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // books are the listers of three owners of one partition and of a member that owns nothing. Items are delivered at

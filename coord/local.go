@@ -1,9 +1,9 @@
 package coord
 
 import (
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // local is what all parts of a Machine know: the node's settings, its rows, the ring map and the time.

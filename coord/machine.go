@@ -1,10 +1,10 @@
 package coord
 
 import (
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // Store keeps the partition replicas of this node. The machine calls it synchronously; within one tick a Row sees the

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // cluster is three owners A B C (in the list's order) of one partition and members D (and E ...) that own nothing.

@@ -3,9 +3,9 @@ package coord
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // A ring map that comes while an operation is under way decides by which owners it ends: a copy counts only if its node

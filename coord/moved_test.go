@@ -3,8 +3,8 @@ package coord
 import (
 	"testing"
 
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // owned installs a map in which these nodes own the partition.

@@ -3,10 +3,10 @@ package coord
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // Outbox is what one peer is to be sent, in order.

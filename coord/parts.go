@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // What was written together is held together. The copies of a transaction come in one item; but whoever reads one of

@@ -3,9 +3,9 @@ package coord
 import (
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // onlyAtA is a cluster in which only A has a transaction, of {k}a and {k}b, and B fetches. It returns whom B asked.

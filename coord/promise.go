@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // The other side of a lease: what an owner has promised the first owner of a partition. While the promise binds, this

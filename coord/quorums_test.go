@@ -3,7 +3,7 @@ package coord
 import (
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // Two owners hold the row, which was enough for R=2. After R is raised, no read shows it before the third has it, even

@@ -1,8 +1,8 @@
 package coord
 
 import (
-	"shoal/causal"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // startRead begins a read at an owner.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"shoal/causal"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // While A is away B and C reap a collection that had an end, and it is made again. A keeps what had said when it ends,

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Owners of a large collection that is being written to differ most of the time, by a few writes that are on their way.

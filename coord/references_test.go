@@ -3,9 +3,9 @@ package coord
 import (
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // lagging is a cluster with a list of 1,001 items, of which B has missed the last, and C is gone. Who pulls is noted.

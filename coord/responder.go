@@ -3,9 +3,9 @@ package coord
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // responder is this node as an owner that others coordinate: it tells what it holds, takes copies in, and votes on

@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // A write to a large collection travels as the difference that it made (causal.Delta). An owner that lacks something of

@@ -3,9 +3,9 @@ package coord
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // onWrite takes in a container that a peer coordinated, or writes back. Id 0: nobody waits for the acknowledgement.

@@ -3,8 +3,8 @@ package coord
 import (
 	"slices"
 
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // A sloppy quorum counts places, not owners: a place is met by its owner's copy or by a hinted copy at the node that

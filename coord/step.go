@@ -1,9 +1,9 @@
 package coord
 
 import (
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // Exec takes in a batch: operations whose order does not matter (types.Chain makes one of several on a key), whose

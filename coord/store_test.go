@@ -3,9 +3,9 @@ package coord
 import (
 	"errors"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // memory is a Store of one partition's replica.

@@ -1,8 +1,8 @@
 package coord
 
 import (
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // View is what this node believes of the others: who is up, is being filled, has room, lags behind or has a wrong

@@ -1,8 +1,8 @@
 package coord
 
 import (
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // A replica that is being filled answers no read, coordinates nothing and is no place. One that is not whole, though it

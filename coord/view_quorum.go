@@ -1,8 +1,8 @@
 package coord
 
 import (
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // places is how many owners can take a copy.

@@ -4,10 +4,10 @@ import (
 	"maps"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // Waiters brings clients that wait for a key to get something (BLPOP and its kin) together with the writes that give it

@@ -1,6 +1,6 @@
 package coord
 
-import "shoal/wire"
+import "shoal/internal/wire"
 
 // Owners vote on the rows that a transaction writes. Two that have watched the same keys and write different ones would
 // so both win, at coordinators that do not see each other: write skew (Berenson et al., "A Critique of ANSI SQL

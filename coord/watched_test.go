@@ -3,7 +3,7 @@ package coord
 import (
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // watching begins a transaction at A that writes {k}a unless {k}b has changed, and lets it read. Its vote is to come.

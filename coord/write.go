@@ -3,9 +3,9 @@ package coord
 import (
 	"slices"
 
-	"shoal/causal"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // startWrite begins a write at an owner.

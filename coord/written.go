@@ -3,9 +3,9 @@ package coord
 import (
 	"bytes"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // An owner that forwards a write holds one of its copies: the coordinator's answer takes the row along, which saves a

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

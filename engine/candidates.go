@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 )
 
 // deadRows are the rows of a partition that can be reaped now or at some time: candidates, noted when they are put, so

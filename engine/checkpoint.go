@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/rows"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

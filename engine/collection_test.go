@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
 )
 
 // Collections of the random tests: elements come, go and are written again as a coordinator does, in the form in which

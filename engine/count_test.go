@@ -5,9 +5,9 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/rows"
+	"shoal/internal/causal"
 	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2/vfs"

@@ -5,10 +5,10 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"shoal/causal"
 	"shoal/engine/files"
 	"shoal/engine/format"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 	"shoal/test/bubble"
 
 	"github.com/cockroachdb/pebble/v2"

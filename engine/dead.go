@@ -1,8 +1,8 @@
 package engine
 
 import (
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2/vfs"

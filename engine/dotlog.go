@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"io"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/sorted"
+	"shoal/internal/causal"
 	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2"

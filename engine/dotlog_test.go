@@ -6,7 +6,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 )
 
 // TestAWriteOfManyDotsIsReadOnce: who walks the log, as the source of a refill does, reads what wrote many elements

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

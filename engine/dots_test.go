@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 )
 
 // Whatever the order in which dots are logged, each is found once, in its newest entry, and counted once.

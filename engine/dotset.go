@@ -1,6 +1,6 @@
 package engine
 
-import "shoal/causal"
+import "shoal/internal/causal"
 
 // dotSet is the set of dots that a partition's log has entries of, wherever they are.
 type dotSet struct {

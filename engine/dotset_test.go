@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 )
 
 // A set of dots does what a map does, and its encoding comes back, or is refused.

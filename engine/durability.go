@@ -3,7 +3,7 @@ package engine
 import (
 	"fmt"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 )
 
 // String is the name that operators use: Redis's appendfsync, and "one" of the copies.

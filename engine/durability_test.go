@@ -3,7 +3,7 @@ package engine
 import (
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )

@@ -1,7 +1,7 @@
 package engine
 
 import (
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"testing"
 
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2/vfs"

@@ -4,12 +4,12 @@ import (
 	"log/slog"
 	"sync/atomic"
 
-	"shoal/causal"
 	"shoal/engine/files"
 	"shoal/engine/format"
 	"shoal/engine/rows"
 	"shoal/engine/sorted"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

@@ -1,9 +1,9 @@
 package engine
 
 import (
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/rows"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/test/bubble"
 
 	"github.com/cockroachdb/pebble/v2/vfs"

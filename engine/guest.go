@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 	"shoal/test/bubble"
 

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/sorted"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Hints are containers kept for owners that could not be reached, under partition, slot and key, in a keyspace of their

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2"

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
 	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2"

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 )
 
 // fillHash makes a hash of n fields.

@@ -4,8 +4,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 )
 
 // Checksums stand before the decoders; these must survive any bytes all the same.

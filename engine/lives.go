@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

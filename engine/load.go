@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"math"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/rows"
 	"shoal/engine/sorted"
+	"shoal/internal/causal"
 	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 )
 
 // While nothing is trimmed the log grows with the keys that changed, not with the writes, and so stays below a cap that

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/sorted"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"testing"
 
-	"shoal/causal"
 	"shoal/engine/files"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
 	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

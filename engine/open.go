@@ -1,10 +1,10 @@
 package engine
 
 import (
-	"shoal/causal"
 	"shoal/engine/files"
 	"shoal/engine/format"
 	"shoal/engine/sorted"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"fmt"
 
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

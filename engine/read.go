@@ -3,8 +3,8 @@ package engine
 import (
 	"fmt"
 
-	"shoal/causal"
 	"shoal/engine/rows"
+	"shoal/internal/causal"
 )
 
 // Touch brings the rows of a batch towards the processor, all at once: their cache misses overlap. Call it before

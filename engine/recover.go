@@ -3,9 +3,9 @@ package engine
 import (
 	"fmt"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
 )
 
 // recoverLog reads the log into memory. It changes nothing on the disk.

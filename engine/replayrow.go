@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 )
 
 // replayRow applies a put or a reap of the log. A difference is made to the row as it is by then. Where that lacks

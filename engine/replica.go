@@ -5,9 +5,9 @@ import (
 	"errors"
 	"iter"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/rows"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

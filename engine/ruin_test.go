@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/test/bubble"
 
 	"github.com/cockroachdb/pebble/v2/vfs"

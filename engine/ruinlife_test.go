@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"shoal/causal"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
 )
 
 // What happens to the store of TestRuins between an Open and the next.

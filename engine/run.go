@@ -8,8 +8,8 @@ import (
 	"io"
 	"io/fs"
 
-	"shoal/causal"
 	"shoal/engine/files"
+	"shoal/internal/causal"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )

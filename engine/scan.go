@@ -3,8 +3,8 @@ package engine
 import (
 	"fmt"
 
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

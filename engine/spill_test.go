@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"

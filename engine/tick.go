@@ -1,8 +1,8 @@
 package engine
 
 import (
-	"shoal/causal"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

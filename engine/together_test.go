@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )

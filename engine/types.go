@@ -3,12 +3,12 @@ package engine
 import (
 	"log/slog"
 
-	"shoal/causal"
 	"shoal/engine/files"
 	"shoal/engine/format"
 	"shoal/engine/rows"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )

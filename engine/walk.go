@@ -3,9 +3,9 @@ package engine
 import (
 	"bytes"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/rows"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

@@ -3,9 +3,9 @@ package engine
 import (
 	"encoding/binary"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/rows"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

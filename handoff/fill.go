@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"shoal/antientropy"
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // FillStore keeps the partition replicas of this node; see coord.Store for the rules.

@@ -3,8 +3,8 @@ package handoff
 import (
 	"testing"
 
-	"shoal/causal"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // A replica that is being filled pulls nothing, is not whole, and says nothing about others being behind.

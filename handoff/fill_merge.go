@@ -5,9 +5,9 @@ import (
 	"errors"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // known is what a source knew when a range of it was read.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Rows are taken in no faster than the pace.

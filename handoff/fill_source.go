@@ -3,9 +3,9 @@ package handoff
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // onFill answers the next range of a replica, whatever state that is in. The clock is from before the first row was

@@ -3,9 +3,9 @@ package handoff
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // shelf is memory with a log, as pulls, fills and offers need it. All keys are in slot 0.

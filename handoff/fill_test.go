@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"shoal/antientropy"
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // ward is owners of one partition that pull and fill; items are delivered by hand.

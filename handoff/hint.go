@@ -3,9 +3,9 @@ package handoff
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // HintStore keeps hints, durably with the tick as rows are, and the partition replicas of this node; see coord.Store

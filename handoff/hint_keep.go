@@ -3,9 +3,9 @@ package handoff
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // onHint takes in a copy for owners that its coordinator could not reach.

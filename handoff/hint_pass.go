@@ -3,9 +3,9 @@ package handoff
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // part is a partition with hints.

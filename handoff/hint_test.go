@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 func TestAHintIsKeptAndMerged(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // memory is a HintStore of one partition's replica and of hints for it.

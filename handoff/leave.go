@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"shoal/antientropy"
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Leavings is where replicas stand whose place another node has.

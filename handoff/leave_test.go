@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"shoal/antientropy"
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

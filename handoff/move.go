@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"shoal/antientropy"
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

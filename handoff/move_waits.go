@@ -3,7 +3,7 @@ package handoff
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

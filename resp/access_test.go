@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/script"
+	"shoal/internal/script"
 )
 
 // testdata/redis-7.0.15-flags has one line for each command and subcommand in the reply of redis-server 7.0.15 to

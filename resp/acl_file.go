@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/acl"
+	"shoal/internal/acl"
 )
 
 // ACLFile is where ACL SAVE writes all users, and ACL LOAD reads them.

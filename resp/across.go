@@ -3,9 +3,9 @@ package resp
 import (
 	"slices"
 
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // A command on several keys (types.Command.Across) is one operation where they are of one slot. It runs at its place

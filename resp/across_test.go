@@ -4,7 +4,7 @@ import (
 	"io"
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // The replies are those of Redis 7.0.15, which is no cluster. Keys of one slot are one operation.

@@ -1,6 +1,6 @@
 package resp
 
-import "shoal/wire"
+import "shoal/internal/wire"
 
 // expected is what the batch holds and will hold, bytes: values are taken to be like the last ones.
 func (v *Batch) expected() int {

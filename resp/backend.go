@@ -1,9 +1,9 @@
 package resp
 
 import (
+	"shoal/internal/transport/loop"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
-	"shoal/wire/loop"
 )
 
 // Backend is the node behind the front door. All methods are called by many connections at once.

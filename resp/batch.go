@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
+	"shoal/internal/script"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/script"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // Bounds of one Backend.Exec call and of what one command may hold.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // noteBackend is a replica that notes the batches it was given.

@@ -4,8 +4,8 @@ import (
 	"math"
 	"time"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // Waiter is a Backend that can tell when a key gets something. Where it is none commands do not wait.

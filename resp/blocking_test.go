@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // vainWait is a backend at which one client waits, whose turn never comes.

@@ -6,7 +6,7 @@ import (
 	"time"
 	"unsafe"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"shoal/internal/wire"
 	"shoal/test/bubble"
-	"shoal/wire"
 )
 
 func setRequest(key string, size int) string {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // bufferLimit is one class of client-output-buffer-limit.

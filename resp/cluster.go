@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
+	"shoal/internal/types"
 	"shoal/ring"
-	"shoal/types"
 )
 
 // topology is the ring as clients are told: who of the live owners serves which slots. Clients with TLS and those

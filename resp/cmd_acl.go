@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/acl"
-	"shoal/types"
+	"shoal/internal/acl"
+	"shoal/internal/types"
 )
 
 func aclCommands() []*Command {

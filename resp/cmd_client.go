@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"shoal/pubsub"
-	"shoal/types"
+	"shoal/internal/pubsub"
+	"shoal/internal/types"
 )
 
 func clientCommands() []*Command {

@@ -3,7 +3,7 @@ package resp
 import (
 	"strings"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // clientControls are the subcommands of CLIENT that change what happens to connections.

@@ -1,8 +1,8 @@
 package resp
 
 import (
+	"shoal/internal/types"
 	"shoal/ring"
-	"shoal/types"
 )
 
 func clusterCommands() []*Command {

@@ -1,6 +1,6 @@
 package resp
 
-import "shoal/types"
+import "shoal/internal/types"
 
 func commandCommands() []*Command {
 	const open = FlagLoading | FlagStale

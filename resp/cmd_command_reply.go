@@ -1,6 +1,6 @@
 package resp
 
-import "shoal/types"
+import "shoal/internal/types"
 
 func writeCommandInfos(w *Writer, commands []*Command) {
 	w.Array(len(commands))

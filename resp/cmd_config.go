@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 func configCommands() []*Command {

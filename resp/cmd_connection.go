@@ -3,8 +3,8 @@ package resp
 import (
 	"bytes"
 
-	"shoal/acl"
-	"shoal/types"
+	"shoal/internal/acl"
+	"shoal/internal/types"
 )
 
 func connectionCommands() []*Command {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 func TestStrings(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // debugCommands are what tests of clients and applications use. Whoever runs the node allows them by

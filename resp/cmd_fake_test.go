@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // cmdNow is the time of every command test. It is in the future: the deadlines of real connections are set by it.

@@ -1,8 +1,8 @@
 package resp
 
 import (
-	"shoal/script"
-	"shoal/types"
+	"shoal/internal/script"
+	"shoal/internal/types"
 )
 
 func functionCommands() []*Command {

@@ -3,7 +3,7 @@ package resp
 import (
 	"strings"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // withHelp gives a command that has subcommands one more, HELP, which tells of the others.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 func latencyCommands() []*Command {

@@ -1,6 +1,6 @@
 package resp
 
-import "shoal/pubsub"
+import "shoal/internal/pubsub"
 
 func pubsubCommands() []*Command {
 	const listens = FlagPubsub | FlagNoscript | FlagLoading | FlagStale

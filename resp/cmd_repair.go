@@ -2,7 +2,7 @@ package resp
 
 import (
 	"fmt"
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // The commands about the comparison of replicas.

@@ -1,6 +1,6 @@
 package resp
 
-import "shoal/wire"
+import "shoal/internal/wire"
 
 // writeFailure answers a result that is not OK.
 func writeFailure(w *Writer, r wire.Result) bool {

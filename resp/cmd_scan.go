@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strconv"
 
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // The commands that look for keys in the whole cluster, whichever node is asked. They see those of their database.

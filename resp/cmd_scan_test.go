@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // scanAll follows the cursor to its end and returns what came, sorted, and in how many pages.

@@ -3,7 +3,7 @@ package resp
 import (
 	"strings"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 func scriptingCommands() []*Command {

@@ -3,8 +3,8 @@ package resp
 import (
 	"strconv"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 func serverCommands() []*Command {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 func TestCommandInfo(t *testing.T) {

@@ -3,7 +3,7 @@ package resp
 import (
 	"errors"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // ErrShutdown is why a node ends that a client told to.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 func trackingCommands() []*Command {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // The replies are those of Redis 7.0.15, but for numbers that say how shoal keeps a value.

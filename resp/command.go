@@ -3,7 +3,7 @@ package resp
 import (
 	"sync/atomic"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // Flags say what a command is like. They steer dispatch and are shown by COMMAND INFO.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"shoal/internal/types"
 	"shoal/ring"
-	"shoal/types"
 )
 
 // parameter is one name of CONFIG GET with its present value. set is nil for a value that cannot change at run time.

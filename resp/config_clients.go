@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // setClientMemory parses maxmemory-clients, which is a size or a percentage of maxmemory.

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"shoal/pubsub"
+	"shoal/internal/pubsub"
 )
 
 // State is what a connection carries from command to command. It belongs to the connection's own goroutine: commands

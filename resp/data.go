@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // dataCommands are the commands of package types, which says all that there is to say of them.

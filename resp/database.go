@@ -4,9 +4,9 @@ import (
 	"slices"
 	"sync"
 
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // Databases 1 to 15 are one slot each, so that whatever is done to several of their keys is one operation (see

@@ -1,6 +1,6 @@
 package resp
 
-import "shoal/types"
+import "shoal/internal/types"
 
 // What the documentation of many commands has in common.
 const (

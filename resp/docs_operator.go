@@ -1,6 +1,6 @@
 package resp
 
-import "shoal/types"
+import "shoal/internal/types"
 
 // operatorDocs documents what operators and their tools ask.
 var operatorDocs = map[string]types.Help{

@@ -1,6 +1,6 @@
 package resp
 
-import "shoal/types"
+import "shoal/internal/types"
 
 // docs documents the commands that are no data commands, by their full names.
 var docs = map[string]types.Help{

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"shoal/loglimit"
-	"shoal/wire/secure"
+	"shoal/internal/loglimit"
+	"shoal/internal/transport/secure"
 )
 
 // What a client is told that is not let in. The first text is Redis's, and so is the second's beginning; what to do is

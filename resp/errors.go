@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // Error texts of Redis 7.0.15, without the leading dash. Clients match some of them literally. What a

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 func TestErrorOfResult(t *testing.T) {

@@ -3,9 +3,9 @@ package resp
 import (
 	"cmp"
 
-	"shoal/script"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/script"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // Scripts run where their keys are coordinated, as one operation (see types.Scripts). They go there with their text.

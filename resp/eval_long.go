@@ -1,12 +1,12 @@
 package resp
 
 import (
-	"shoal/causal"
-	"shoal/pubsub"
+	"shoal/internal/causal"
+	"shoal/internal/pubsub"
+	"shoal/internal/script"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/script"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // A script that takes longer than a coordinator can wait runs here, beside everything else, on copies of its keys. What

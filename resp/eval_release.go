@@ -1,8 +1,8 @@
 package resp
 
 import (
-	"shoal/script"
-	"shoal/types"
+	"shoal/internal/script"
+	"shoal/internal/types"
 )
 
 var evalCode, evalSHACode = types.Named("eval"), types.Named("evalsha")

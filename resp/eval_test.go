@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/script"
+	"shoal/internal/script"
 )
 
 // lua is a script as one word of a command line.

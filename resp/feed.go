@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"shoal/pubsub"
+	"shoal/internal/pubsub"
 )
 
 // feed is what a client is sent without having asked for it then: messages. Others put them in, and only the connection

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"hash/crc64"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // FUNCTION DUMP and RESTORE speak the form of Redis's RDB files, so that functions can go from one to the other: for

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // A command that reads keys of several slots runs on copies of them. Each is read by itself, at a moment of its own,

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // withLargeKeys has, under names that begin with a prefix, a set and a sorted set of 1,000, a set of 500 of these, and

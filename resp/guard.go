@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"shoal/wire/loop"
+	"shoal/internal/transport/loop"
 )
 
 // Sizes of the query buffer in bytes.

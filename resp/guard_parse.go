@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 )
 
 // Redis's limits on what a request may look like, in bytes unless named otherwise.

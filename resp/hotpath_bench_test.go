@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // quickBackend answers at once: a 128-byte value for every GET.

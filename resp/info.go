@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"shoal/types"
+	"shoal/internal/types"
 	"strconv"
 	"strings"
 	"time"

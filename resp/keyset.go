@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"hash/maphash"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // keySet tells whether a key is in the running batch: open addressing over indexes into ops, emptied by moving to a

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"shoal/script"
+	"shoal/internal/script"
 )
 
 // Libraries holds the function libraries. Every node stores all of them, and the later of two changes to a library wins

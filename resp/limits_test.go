@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"shoal/script"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/script"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // askArgs sends a command as an array, which may be longer than an inline command, and reads the reply.

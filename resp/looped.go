@@ -3,11 +3,11 @@ package resp
 import (
 	"runtime"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
-// This file is where a connection's code meets the loop that may serve it (see wire/loop). In the loop it must not wait
-// but through its task, and it does the same as a goroutine of its own otherwise.
+// This file is where a connection's code meets the loop that may serve it (see package loop). In the loop it must not
+// wait but through its task, and it does the same as a goroutine of its own otherwise.
 
 // serve runs a pipeline. A large one has a goroutine: telling its arguments apart, planning it and making its reply
 // would each hold up all clients of the loop.

@@ -11,8 +11,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"shoal/wire"
-	"shoal/wire/loop"
+	"shoal/internal/transport/loop"
+	"shoal/internal/wire"
 )
 
 // TestMain runs every test twice: with a goroutine for each connection, and then with a loop that serves those that

@@ -1,7 +1,7 @@
 package resp
 
 import (
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // manyKeys is the number of keys from which a command is run in pieces, so that a million keys do not take a million

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // Commands on more keys than a batch holds answer like those on few, repeated keys included.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // transaction is what a client has said since MULTI. Nothing of it runs before EXEC (see runTransaction).

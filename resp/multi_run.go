@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // EXEC runs the commands on keys of one slot as one operation, in their order, so that nobody's command comes between

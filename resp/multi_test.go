@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // The replies are those of Redis 7.0.15.

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // Several operations of a batch may be on one key. They are executed as one, in their order (see types.Chain), so that

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"sync/atomic"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // packing is the settings that say up to which size Redis keeps a collection in one piece. They change nothing here but

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // pause is what CLIENT PAUSE asked for. It is for the clients of this node.

@@ -3,8 +3,8 @@ package resp
 import (
 	"slices"
 
-	"shoal/acl"
-	"shoal/types"
+	"shoal/internal/acl"
+	"shoal/internal/types"
 )
 
 // Redis's words for what a user may not do.

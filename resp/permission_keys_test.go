@@ -3,8 +3,8 @@ package resp
 import (
 	"testing"
 
-	"shoal/acl"
-	"shoal/types"
+	"shoal/internal/acl"
+	"shoal/internal/types"
 )
 
 // A command that stores must not let who may only write read its sources, nor who may only read write its target.

@@ -3,7 +3,7 @@ package resp
 import (
 	"bytes"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 const errNoAuth = "NOAUTH Authentication required."

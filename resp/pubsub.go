@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sync"
 
-	"shoal/pubsub"
-	"shoal/types"
+	"shoal/internal/pubsub"
+	"shoal/internal/types"
 )
 
 // Relay knows what the clients of all nodes listen to, and brings messages to those of other nodes. Its methods are

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/pubsub"
+	"shoal/internal/pubsub"
 )
 
 // listener is a client and a publisher on one server.

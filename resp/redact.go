@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"slices"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 const redactedText = "(redacted)"

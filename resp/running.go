@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"shoal/script"
+	"shoal/internal/script"
 )
 
 // A script that runs by itself (see eval_long.go) has a budget of time, script-time-limit, and holds up nobody. Redis's

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"shoal/script"
-	"shoal/types"
+	"shoal/internal/script"
+	"shoal/internal/types"
 )
 
 // Scripts are the scripts that a node knows, by their text and SHA1, and interpreters that are free. The front door and

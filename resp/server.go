@@ -12,8 +12,8 @@ import (
 
 	"github.com/tidwall/redcon"
 
-	"shoal/pubsub"
-	"shoal/wire/loop"
+	"shoal/internal/pubsub"
+	"shoal/internal/transport/loop"
 )
 
 // Options configure a Server. Backend and Commands are required.

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"shoal/internal/wire"
 	"shoal/test/bubble"
-	"shoal/wire"
 )
 
 // serveLoopback runs a server on a real loopback socket until the test ends.

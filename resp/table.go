@@ -3,7 +3,7 @@ package resp
 import (
 	"slices"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // Commands is the one command table: every command shoal knows, and all that is told about them. Whatever is not in it

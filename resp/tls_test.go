@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/wire/secure"
+	"shoal/internal/transport/secure"
 )
 
 // cmdSealed opens a port with TLS beside the one that a server has.

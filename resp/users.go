@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"shoal/acl"
+	"shoal/internal/acl"
 )
 
 // Users holds the ACL users. Every node stores all of them, and the later of two changes to a user wins (see

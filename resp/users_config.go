@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/acl"
+	"shoal/internal/acl"
 )
 
 // Users come from two sources: the node's configuration (requirepass, user lines, the ACL file) and ACL commands. The

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/acl"
+	"shoal/internal/acl"
 	"shoal/test/golden"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"shoal/acl"
+	"shoal/internal/acl"
 )
 
 // An entry stores a user's rights as the shortest rules that produce them, so its meaning depends on which commands are

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"math"
 
-	"shoal/acl"
-	"shoal/pubsub"
+	"shoal/internal/acl"
+	"shoal/internal/pubsub"
 )
 
 // login records how a connection was authenticated.

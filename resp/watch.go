@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // watched is a key that a client watches, and a mark of what it was.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/conf"
+	"shoal/internal/conf"
 )
 
 // commandLine is what follows `shoal serve`.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/conf"
+	"shoal/internal/conf"
 	"shoal/resp"
 )
 

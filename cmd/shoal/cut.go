@@ -12,9 +12,9 @@ import (
 	"strings"
 	"sync"
 
-	"shoal/node"
+	"shoal/internal/node"
+	"shoal/internal/transport/loop"
 	"shoal/ring/gossip"
-	"shoal/wire/loop"
 )
 
 // network is what the nodes of a cluster in this process hear each other through. It can be cut in two: the first half

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/wire/loop"
+	"shoal/internal/transport/loop"
 )
 
 func TestACutLiesBetweenTheHalves(t *testing.T) {

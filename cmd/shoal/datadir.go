@@ -9,7 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // ofRedis are the files that a folder of Redis's may have.

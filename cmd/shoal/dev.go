@@ -17,10 +17,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"shoal/node"
+	"shoal/internal/node"
+	"shoal/internal/transport/secure"
+	"shoal/internal/transport/tcp"
 	"shoal/resp"
-	"shoal/wire/secure"
-	"shoal/wire/tcp"
 )
 
 const settleTime = 5 * time.Second

@@ -6,7 +6,7 @@ import (
 	"os"
 	"sync"
 
-	"shoal/node"
+	"shoal/internal/node"
 	"shoal/ring/gossip"
 )
 

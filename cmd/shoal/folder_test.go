@@ -7,7 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // A node in Redis's folder has one inside, and finds it again whatever becomes of Redis's files.

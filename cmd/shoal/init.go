@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 const initTimeout = 10 * time.Second

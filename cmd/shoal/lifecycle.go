@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/coreos/go-systemd/v22/daemon"
 
-	"shoal/node"
+	"shoal/internal/node"
 	"shoal/resp"
 )
 

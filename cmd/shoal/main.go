@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"shoal/node"
+	"shoal/internal/node"
 	"shoal/resp"
 )
 

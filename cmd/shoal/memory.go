@@ -6,7 +6,7 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // available is how much memory the process may have, in bytes: the container's, by either version of cgroups, or else

@@ -12,7 +12,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // leftFile marks the data directory of a node that has left its cluster. Its last ring map still lists the node, so

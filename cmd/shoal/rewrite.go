@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"shoal/conf"
+	"shoal/internal/conf"
 	"shoal/resp"
 )
 

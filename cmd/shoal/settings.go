@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"shoal/engine"
-	"shoal/node"
+	"shoal/internal/node"
 	"shoal/resp"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/conf"
-	"shoal/wire/secure"
+	"shoal/internal/conf"
+	"shoal/internal/transport/secure"
 )
 
 func TestStartLines(t *testing.T) {

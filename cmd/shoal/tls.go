@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"shoal/node"
-	"shoal/wire/secure"
-	"shoal/wire/tcp"
+	"shoal/internal/node"
+	"shoal/internal/transport/secure"
+	"shoal/internal/transport/tcp"
 )
 
 // tlsFlags are those of redis.conf.

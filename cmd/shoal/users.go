@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"shoal/acl"
+	"shoal/internal/acl"
 	"shoal/resp"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"shoal/node"
+	"shoal/internal/node"
 	"shoal/ring/gossip"
 )
 

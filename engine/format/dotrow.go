@@ -4,9 +4,9 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // The payload of a dot's row in Pebble: what the dot did.

@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 	"math/bits"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Keyspaces: the first byte of every key. The values are part of the stored format: append, never renumber.

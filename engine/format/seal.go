@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 )
 
 // A stored value is a seal and a payload: format (1 byte), crc32c (4 bytes, big endian) over format, name and

@@ -15,10 +15,10 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/causal"
 	"shoal/engine"
 	"shoal/engine/files"
 	"shoal/engine/format1"
+	"shoal/internal/causal"
 	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2/vfs"

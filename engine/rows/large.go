@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 )
 
 // A large collection in memory is not in a slab but an object beside them: a container with Elements, which shares with

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"shoal/causal"
 	"shoal/engine/format"
 	"shoal/engine/sorted"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Memory is the rows of all partitions: those used last, and all that the sorted store does not have yet, in memory;

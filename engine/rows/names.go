@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"shoal/engine/format"
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // rowNames remembers the names of the rows that a batch touches. They are asked for next, mostly in the same order and

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"shoal/engine/format"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Whatever was touched before, and in whatever order rows are asked for, each has its own name.

@@ -5,9 +5,9 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"shoal/causal"
 	"shoal/engine/format"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // Overwriting at random, the slabs stay within what reclaim.go says, with much memory free and with little.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 )
 
 // Scan calls fn with the rows that have a name in [from, to), in order, until it answers false: as they were when it

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"math"
 
-	"shoal/causal"
 	"shoal/engine/format"
+	"shoal/internal/causal"
 )
 
 // Rows in memory lie in slabs, as records: header, name, sealed value. A record is written once and never changed but

@@ -1,6 +1,6 @@
 package rows
 
-import "shoal/causal"
+import "shoal/internal/causal"
 
 // Still is a still picture of the rows of a partition in memory: records do not change, so that it has no copies. It
 // keeps memory alive until it is dropped.

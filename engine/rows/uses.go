@@ -3,7 +3,7 @@ package rows
 import (
 	"encoding/binary"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // Uses is what is remembered of the use of rows, so that those which are needed least can be found. It is Redis's: 24

@@ -8,10 +8,10 @@ import (
 	"io/fs"
 	"log/slog"
 
-	"shoal/causal"
 	"shoal/engine/files"
 	"shoal/engine/format"
-	"shoal/loglimit"
+	"shoal/internal/causal"
+	"shoal/internal/loglimit"
 	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2"

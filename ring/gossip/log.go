@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"shoal/loglimit"
+	"shoal/internal/loglimit"
 )
 
 // Anybody who reaches the port can make memberlist write a line, so only so many are written per period, and the same

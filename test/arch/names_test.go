@@ -22,7 +22,7 @@ var (
 	filePath = regexp.MustCompile(`^[\w./-]+$`)
 )
 
-// TestDocumentsNameWhatExists: a name like coord.Machine.Exec and a path like node/table.go must lead somewhere.
+// TestDocumentsNameWhatExists: a name like coord.Machine.Exec and a path like coord/step.go must exist.
 func TestDocumentsNameWhatExists(t *testing.T) {
 	h, err := load(os.DirFS("../.."))
 	if err != nil {

@@ -16,16 +16,16 @@ const module = "shoal"
 // The top floor is cmd/* and test/*. Nothing under test is imported, with two exceptions: packages under test import
 // each other, and the binary may carry the simulator (topFloor).
 var floors = [][]string{
-	{"btree", "tally", "loglimit"},
-	{"causal", "ring", "rdb", "conf"},
-	{"types"},
-	{"wire", "script", "acl", "wire/secure"},
-	{"wire/loop", "pubsub", "engine/files", "engine/format"},
-	{"engine/wal", "engine/sorted", "resp", "console", "ring/gossip"},
-	{"engine/rows", "engine/format1", "wire/tcp", "coord", "antientropy"},
+	{"internal/btree", "internal/tally", "internal/loglimit"},
+	{"internal/causal", "ring", "internal/rdb", "internal/conf"},
+	{"internal/types"},
+	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure"},
+	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format"},
+	{"engine/wal", "engine/sorted", "resp", "internal/console", "ring/gossip"},
+	{"engine/rows", "engine/format1", "internal/transport/tcp", "coord", "antientropy"},
 	{"engine", "handoff"},
-	{"member"},
-	{"node"},
+	{"internal/member"},
+	{"internal/node"},
 }
 
 // topFloor says which packages of the top floor may be imported from where (both are prefixes of whole path elements).
@@ -37,8 +37,9 @@ var topFloor = []struct{ importer, imported string }{
 // pure packages are values in, values out. Time comes in as a number, chance as a seed; effects go out as values.
 // That makes a whole cluster replayable from one seed. They import pure packages only.
 var pure = []string{
-	"btree", "tally", "causal", "ring", "rdb", "conf", "types", "script", "acl", "wire", "pubsub", "engine/format",
-	"coord", "handoff", "antientropy", "member",
+	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
+	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
+	"antientropy", "internal/member",
 }
 
 // impureImports are the standard packages a pure package must not import, each with everything below it.

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"shoal/causal"
 	"shoal/coord"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // pulled says that each pull has brought everything.

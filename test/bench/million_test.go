@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // BenchmarkMillion is how long commands on a hash of a million fields hold up others, µs: all ticks of all three owners

@@ -11,12 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"shoal/causal"
 	"shoal/coord"
 	"shoal/engine"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // owner is what one of three nodes does for an operation between its sockets: coordinate, store and encode.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // A shopping cart: a hash of amounts and a set of vouchers. Both sides of a cut go on with it, and nothing that anybody

@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"shoal/engine"
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // snapshot is the disk as a block snapshot has it: nothing in it shows that it is a copy.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 func requirePass(password string) change { return func(o *node.Options) { o.Password = password } }

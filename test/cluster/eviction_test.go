@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 const evictionLimit = 200_000 // bytes of data for each node

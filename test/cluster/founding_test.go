@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 func TestANodeAloneFoundsAClusterAndServes(t *testing.T) {

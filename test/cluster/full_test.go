@@ -9,7 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // fullDisk is a disk that may say that it has no room.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // writers write new keys through some nodes, and read old ones, until they are stopped. Each tries once more what had

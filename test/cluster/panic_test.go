@@ -6,8 +6,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/node"
-	"shoal/types"
+	"shoal/internal/node"
+	"shoal/internal/types"
 )
 
 // A defect in one command must not end its coordinator: the client's next try would end the next owner.

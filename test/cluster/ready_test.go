@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/redis/go-redis/v9"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // awaitReadyz waits as a rollout does: until /readyz would answer 200, and no longer.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // digests waits until all nodes, each an owner of everything, have the same, with so many keys.

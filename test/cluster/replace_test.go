@@ -8,7 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // wipe kills the node and empties its disk.

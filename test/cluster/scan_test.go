@@ -10,7 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // scanned follows a cursor to its end, each call at the next of the clients, with something between two calls.

@@ -13,7 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"shoal/engine"
-	"shoal/node"
+	"shoal/internal/node"
 	"shoal/resp"
 )
 

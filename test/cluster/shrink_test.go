@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // With R=1 one of four nodes may leave. Two commands that come together both see four.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 func TestAReaderOfVersionsGetsAValueAndAContext(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // Workers of one group wait at every node, and so does a reader that wants all: each job is done once, and the reader

@@ -11,9 +11,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/node"
-	"shoal/wire/secure"
-	"shoal/wire/tcp"
+	"shoal/internal/node"
+	"shoal/internal/transport/secure"
+	"shoal/internal/transport/tcp"
 )
 
 // certificates are those of all machines, and of clients that show one.

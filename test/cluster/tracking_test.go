@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"shoal/node"
+	"shoal/internal/node"
 )
 
 // cacher is a client that keeps what it has read until it is told that it changed.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/node"
-	"shoal/types"
+	"shoal/internal/node"
+	"shoal/internal/types"
 
 	"github.com/redis/go-redis/v9"
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"shoal/engine"
-	"shoal/node"
+	"shoal/internal/node"
 	"shoal/ring/gossip"
 	"shoal/test/bubble"
 	"shoal/test/simnet"

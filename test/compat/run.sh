@@ -551,9 +551,9 @@ check_scripts() {
 	pids+=($!)
 	await 10 "redis-server answers" answers "$PORT" PING
 	has "$(redis-server --version)" "v=7.0."
-	go test ./script -count=1 -run TestRepliesAreThoseOfRedis -redis "127.0.0.1:$PORT" >"$dir/scripts.log" 2>&1 || die "scripts: $(head -c 4000 "$dir/scripts.log")"
+	go test ./internal/script -count=1 -run TestRepliesAreThoseOfRedis -redis "127.0.0.1:$PORT" >"$dir/scripts.log" 2>&1 || die "scripts: $(head -c 4000 "$dir/scripts.log")"
 	checks=$((checks + 1))
-	go test ./types -count=1 -run TestStreamsAnswerAsRedisDoes -redis "127.0.0.1:$PORT" >"$dir/streams.log" 2>&1 || die "streams: $(head -c 4000 "$dir/streams.log")"
+	go test ./internal/types -count=1 -run TestStreamsAnswerAsRedisDoes -redis "127.0.0.1:$PORT" >"$dir/streams.log" 2>&1 || die "streams: $(head -c 4000 "$dir/streams.log")"
 	checks=$((checks + 1))
 	ends $! TERM
 	say "scripts and streams are answered as redis-server does"

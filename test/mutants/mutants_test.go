@@ -35,12 +35,12 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAReaderThatIsStillPullingDoesNotAnswerWhatItKnowsToBeOld",
 	},
 	{
-		"an only owner does not ask a guest for a damaged row", "member/member.go",
+		"an only owner does not ask a guest for a damaged row", "internal/member/member.go",
 		"m.Refiller.Holes = m.holes", "",
 		"./test/sim", "TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace",
 	},
 	{ // where disks fill up the oracle takes a context to have seen more than elsewhere
-		"VSET replaces what its context had not seen", "types/siblings.go",
+		"VSET replaces what its context had not seen", "internal/types/siblings.go",
 		"left = c.Row.Discard(ctx)", "left = c.Row.Discard(c.Row.Context())",
 		"./test/sim", "TestSeeds -with=fulls",
 	},
@@ -65,7 +65,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows",
 	},
 	{
-		"a reference is taken for what it stands for", "causal/reference.go",
+		"a reference is taken for what it stands for", "internal/causal/reference.go",
 		"c.Vector.CoversAll(in.Vector) && (c.Digest()", "true || (c.Digest()",
 		"./test/sim", "TestSeeds",
 	},
@@ -85,24 +85,24 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./engine", "TestRuins",
 	},
 	{
-		"a merge changes a score and not the rank", "causal/elements.go",
+		"a merge changes a score and not the rank", "internal/causal/elements.go",
 		"e.unrank(name, b)\n\t\told := e.read(b)",
 		"defer func(was btree.Tree) { e.ranked = was }(e.ranked)\nold := e.read(b)",
-		"./causal", "TestDifferencesAreAsGoodAsTheWhole",
+		"./internal/causal", "TestDifferencesAreAsGoodAsTheWhole",
 	},
 	{
-		"a cursor is a rank", "types/scan.go",
+		"a cursor is a rank", "internal/types/scan.go",
 		"e.big.Between(from, to)(yield)", `const each = causal.PlaceEnd / 2000
 		for i := int(from / each); i < e.len() && (i < int(to/each) || to == causal.PlaceEnd) && yield(e.big.At(i)); i++ {}`,
-		"./types", "TestAScanMissesNothingWhileItsKeyShrinks",
+		"./internal/types", "TestAScanMissesNothingWhileItsKeyShrinks",
 	},
 	{
-		"a field that was replaced is acknowledged beside another value", "types/renew.go",
+		"a field that was replaced is acknowledged beside another value", "internal/types/renew.go",
 		", !stands && len(dots) > 1:", ":",
 		"./coord", "TestAFieldThatWasReplacedIsUncertainWhileAnotherValueStands",
 	},
 	{
-		"a field that was counted on is written again", "types/renew.go",
+		"a field that was counted on is written again", "internal/types/renew.go",
 		"case len(dots) > 1:", "default:",
 		"./coord", "TestASecondAttemptUndoesNothing",
 	},
@@ -122,9 +122,9 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAFieldWhoseDifferenceWasHeldIsWrittenAgain",
 	},
 	{
-		"a draft changes what an earlier one has made", "btree/tree.go",
+		"a draft changes what an earlier one has made", "internal/btree/tree.go",
 		"t.generation++", "t.generation = 1",
-		"./btree", "TestADraftChangesNoOtherTree",
+		"./internal/btree", "TestADraftChangesNoOtherTree",
 	},
 	{
 		"a first owner has all that its earlier boot wrote", "coord/promise.go",
@@ -197,7 +197,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./antientropy", "TestAnOnlyOwnerKeepsARowThatItCannotReadForNow",
 	},
 	{
-		"a node keeps to itself that it has clients", "node/tick.go",
+		"a node keeps to itself that it has clients", "internal/node/tick.go",
 		"if n.mu.demand.busy {", "if false {",
 		"./test/cluster", "TestRepairMindsTheClientsOfAPeer",
 	},
@@ -267,7 +267,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAReadThatWaitsForLongIsDoneByWhoHasEverything",
 	},
 	{
-		"a tombstone that all have is defended against one that was reaped", "causal/replica.go",
+		"a tombstone that all have is defended against one that was reaped", "internal/causal/replica.go",
 		"v.Kind == KindTombstone && r.Horizon.Covers(v.Dot)", "false",
 		"./coord", "TestOwnersThatKeptDifferentTombstonesConfirmEachOther",
 	},
@@ -287,7 +287,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestWhoIsNotWholeHandsOverTheLastGoodCopy",
 	},
 	{
-		"a large frame's deadlines go by an earlier frame's clock", "member/aside.go",
+		"a large frame's deadlines go by an earlier frame's clock", "internal/member/aside.go",
 		"m.Coord.View.Heard(now, from, h.HLC)", "if quick { m.Coord.View.Heard(now, from, h.HLC) }",
 		"./test/sim", "TestALargeWriteIsForwardedRightAfterAJump",
 	},

@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"shoal/causal"
-	"shoal/rdb"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/rdb"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // In some worlds clients use every command of the table that needs no context, with arguments made from what its help

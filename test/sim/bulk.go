@@ -3,7 +3,7 @@ package sim
 import (
 	"strings"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // In some worlds every third value that is written is large: a frame with it takes longer than an operation may, is

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"shoal/causal"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // checkVersions proves that one dot names one value for ever, and that nothing is stored that nobody wrote.

@@ -5,7 +5,7 @@ package sim
 import (
 	"strconv"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 // The planted bugs of counting lie in the commands.

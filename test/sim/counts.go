@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"shoal/causal"
-	"shoal/types"
+	"shoal/internal/causal"
+	"shoal/internal/types"
 )
 
 // In some worlds keys are numbers, and most writes add to them. What must come out follows from the oracle's sets of

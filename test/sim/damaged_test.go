@@ -3,9 +3,9 @@ package sim
 import (
 	"testing"
 
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // damageAt makes a node's row of a key unreadable.

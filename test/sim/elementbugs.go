@@ -5,8 +5,8 @@ package sim
 import (
 	"slices"
 
-	"shoal/causal"
-	"shoal/types"
+	"shoal/internal/causal"
+	"shoal/internal/types"
 )
 
 // The planted bugs of collections lie in the commands.

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/causal"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // In some worlds each key is a collection, of one type, whose few elements clients add, change and remove. An element

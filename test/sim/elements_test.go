@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // One owner adds an element of which no other hears for now, and then writes another key, of which they do. Who removes

@@ -3,9 +3,9 @@ package sim
 import (
 	"testing"
 
-	"shoal/causal"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // Histories of refill. A read's answer that comes after reaping is TestAReadAnswerMayComeAfterReaping; frames of two

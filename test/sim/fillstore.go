@@ -3,9 +3,9 @@ package sim
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // What a refill needs of a store: handoff.FillStore.

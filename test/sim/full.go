@@ -1,8 +1,8 @@
 package sim
 
 import (
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // A disk without room. A node's log has some left for what was under way when the disk filled up; whatever goes on

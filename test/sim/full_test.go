@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // Reads of what was written while the disk was full go on for ever: they write nothing.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Histories of what lives that ended leave behind, and of what is forgotten: random search rarely meets them. The same

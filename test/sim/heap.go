@@ -1,6 +1,6 @@
 package sim
 
-import "shoal/causal"
+import "shoal/internal/causal"
 
 // event is something that happens at a time. Which fields count depends on kind.
 type event struct {

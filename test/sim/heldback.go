@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"shoal/antientropy"
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // closed notes what a closing says of dots: those that it does not list exist nowhere.

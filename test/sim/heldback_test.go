@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 )
 
 // What may wait for the next write to its key, or for a clock that is right, is not held back; the same beside nothing

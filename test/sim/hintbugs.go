@@ -3,9 +3,9 @@ package sim
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // The planted bugs of sloppy quorums and hints.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // newSloppy is a world of three owners and one node that stands in; the partition's first owner can reach only that one

@@ -3,10 +3,10 @@ package sim
 import (
 	"slices"
 
-	"shoal/causal"
 	"shoal/handoff"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // A node's hints stand behind its replicas, in the last place of a state: a replica of no partition, of which only the

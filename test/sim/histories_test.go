@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // Histories that random search meets rarely or never. Each is a world without an adversary of its own: the test is it.

@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // Others coordinated while the first owner's clock was off, and one copy has not reached it. When it is right again its

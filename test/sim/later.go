@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 )
 
 // In some worlds node 0 runs a later version of the program: it says more than the others know, and marks what it

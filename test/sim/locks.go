@@ -3,8 +3,8 @@ package sim
 import (
 	"strconv"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // Clients that compete for one key. In some worlds it is a lock: they take it (SET NX, mostly with PX), hold it, and

@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // A lock stands on two owners. One loses its last second and boots, the other is gone: the third, which never had the

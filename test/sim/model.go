@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 // model is Redis: what one client per key must see in a world without faults (G4).

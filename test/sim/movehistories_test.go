@@ -3,9 +3,9 @@ package sim
 import (
 	"testing"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // More histories of places that change hands. Each broke a simpler protocol. The nodes are those of mover.

@@ -3,8 +3,8 @@ package sim
 import (
 	"testing"
 
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Histories of places that change hands while a member is lost for ever.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"shoal/member"
+	"shoal/internal/member"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // In some worlds an operator joins, removes, reweighs and cancels at random, several commands on top of each other,

@@ -3,8 +3,8 @@ package sim
 import (
 	"testing"
 
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // Histories of places that change hands, which random search is nearly blind to. Owners a, b and x; the newcomer y is

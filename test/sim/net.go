@@ -3,9 +3,9 @@ package sim
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // decoder decodes frames into memory that is shared by many and never used again. The items are good until the next

@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"shoal/antientropy"
-	"shoal/causal"
 	"shoal/coord"
 	"shoal/handoff"
-	"shoal/member"
+	"shoal/internal/causal"
+	"shoal/internal/member"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // node is one member: a disk that outlives boots, and what a boot makes.

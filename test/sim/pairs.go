@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/causal"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // Clients that write two keys of one slot as one operation, and read them so. In such worlds each owner has, after

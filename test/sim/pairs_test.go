@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // Whatever a power cut leaves of two keys that were written together, it is both or neither.

@@ -2,7 +2,7 @@
 
 package sim
 
-import "shoal/types"
+import "shoal/internal/types"
 
 // Planted is the planted bug that is switched on. Worlds that run at the same time share it.
 var Planted Bug

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"shoal/causal"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // lender is the memory that a real node uses again after each tick: the lists of the rows that its store has shown

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"shoal/causal"
-	"shoal/member"
+	"shoal/internal/causal"
+	"shoal/internal/member"
 	"shoal/ring"
 )
 

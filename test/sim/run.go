@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/types"
-	"shoal/wire"
 )
 
 // run is the history of a world: joins, load under faults, healing, rest, and a last look through every node.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // sequence judges sequential clients: each key has one client, which goes from node to node and waits for each answer,

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/causal"
-	"shoal/types"
-	"shoal/wire"
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 // One client's operations, one after the other, while the link between a key's first two owners is cut and everything

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"shoal/types"
+	"shoal/internal/types"
 )
 
 var (

@@ -3,7 +3,7 @@ package sim
 import (
 	"fmt"
 
-	"shoal/wire"
+	"shoal/internal/wire"
 )
 
 func (s *Stats) add(o *Stats) {

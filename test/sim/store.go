@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"shoal/antientropy"
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // replica is one partition replica in memory.

@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 

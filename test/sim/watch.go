@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
-	"shoal/causal"
+	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
-	"shoal/wire"
 )
 
 // watching makes a trace show what the verdict does not: each item that a node takes in, and each change of a replica.

@@ -3,7 +3,7 @@ package sim
 import (
 	"fmt"
 
-	"shoal/causal"
+	"shoal/internal/causal"
 	"shoal/ring"
 
 	"github.com/cespare/xxhash/v2"

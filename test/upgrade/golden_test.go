@@ -16,7 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/redis/go-redis/v9"
 
-	"shoal/node"
+	"shoal/internal/node"
 	"shoal/ring/gossip"
 	"shoal/test/bubble"
 	"shoal/test/simnet"

@@ -1,0 +1,71 @@
+package member
+
+import (
+	"testing"
+
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+func TestAPeersClockIsJudgedByItsFastestFrames(t *testing.T) {
+	s := &newBench(t).Clock
+	s.drifted(40)
+	now := int64(1_000_000)
+	say := func(ahead, late int64, jumps uint64) bool {
+		return s.heard(now, peer, uint64(now+ahead-late)<<16|jumps)
+	}
+	expect := func(ms int64) {
+		t.Helper()
+		if got := s.Lead(peer); got != ms-s.drift {
+			t.Fatalf("%d ms ahead, want %d", got, ms-s.drift)
+		}
+	}
+	if !say(100, 3, 0) {
+		t.Fatal("the first frame of a peer changes the judgement")
+	}
+	expect(97)
+	if say(100, 20_000, 0) {
+		t.Fatal("a late frame looks like a wrong clock")
+	}
+	expect(97)
+	if !say(-9000, 3, 1) { // it says that it has jumped
+		t.Fatal("a jump of the peer's clock went unnoticed")
+	}
+	expect(-9003)
+	for range 20 { // a clock that runs slower is found out without a jump
+		now += 1000
+		say(-9500, 3, 1)
+	}
+	expect(-9503)
+	if s.drifted(90) || s.jumps != 0 || !s.drifted(-9500) || s.jumps != 1 {
+		t.Fatal("jumps of the own clock")
+	}
+	if s.far(peer) { // now both are
+		t.Fatal("the own clock's jump does not count at once")
+	}
+	if uint16(s.hlc(now)) != 1 || int64(s.hlc(now)>>16) != now-9500 {
+		t.Fatalf("%x", s.hlc(now))
+	}
+}
+
+func TestAMemberStepsAsideWhenMostClocksDiffer(t *testing.T) {
+	b := newBench(t).amongThree(t)
+	expect := func(off bool, when string) {
+		t.Helper()
+		if got := b.Header(b.now).State&wire.StatePassOver != 0; got != off {
+			t.Fatalf("%s: passed over: %v", when, got)
+		}
+	}
+	for _, id := range []ring.NodeID{peer, other} {
+		expect(false, "without a majority against it")
+		b.Up(b.now, id, 5)
+		b.Heard(b.now, id, wire.Header{HLC: uint64(b.now+2000) << 16}, true)
+	}
+	expect(true, "two against one")
+	b.Clock.Drift(b.now, 1900)
+	expect(false, "set right")
+	b.Clock.Drift(b.now, 0)
+	expect(true, "set back")
+	b.Down(b.now, other)
+	expect(false, "one against one")
+}

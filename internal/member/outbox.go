@@ -1,0 +1,89 @@
+package member
+
+import (
+	"slices"
+
+	"shoal/coord"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// outbox is what the member itself has for its peers, and what it joins of all machines.
+type outbox struct {
+	ahead []wire.Out // ring maps: they go before all that is said by them
+	own   []wire.Out
+	boxes []coord.Outbox // those of repair keep their memory
+	all   []coord.Outbox
+}
+
+// keepItems bounds what a box holds while it rests.
+const keepItems = 1024
+
+// Send queues an item for a peer.
+func (m *Member) Send(to ring.NodeID, it wire.Item) {
+	m.out.own = append(m.out.own, wire.Out{To: to, Item: it})
+}
+
+// boxes joins what all machines have for each peer: that of the coordinator by itself, since clients wait for it. It is
+// valid until Reset.
+func (m *Member) boxes() []coord.Outbox {
+	x := &m.out
+	x.boxes = x.boxes[:0]
+	for _, part := range m.parts {
+		x.addAll(part.Outs())
+	}
+	x.addAll(x.own)
+	x.all = x.all[:0]
+	for _, o := range m.Coord.Effects().Peers {
+		if len(o.Items) > 0 {
+			x.all = append(x.all, o)
+		}
+	}
+	x.all = append(x.all, x.boxes...)
+	return x.all
+}
+
+func (x *outbox) addAll(outs []wire.Out) {
+	for i := range outs {
+		x.add(&outs[i])
+	}
+}
+
+func (x *outbox) add(o *wire.Out) {
+	i := slices.IndexFunc(x.boxes, func(b coord.Outbox) bool { return b.To == o.To })
+	if i < 0 {
+		if i = len(x.boxes); i < cap(x.boxes) {
+			x.boxes = x.boxes[:i+1] // with the memory of the box that was there
+		} else {
+			x.boxes = append(x.boxes, coord.Outbox{})
+		}
+		x.boxes[i].To, x.boxes[i].Items = o.To, x.boxes[i].Items[:0]
+	}
+	x.boxes[i].Items = append(x.boxes[i].Items, o.Item)
+}
+
+// forget drops what waits for a peer whose connection is gone.
+func (x *outbox) forget(peer ring.NodeID) {
+	gone := func(o wire.Out) bool { return o.To == peer }
+	x.ahead, x.own = slices.DeleteFunc(x.ahead, gone), slices.DeleteFunc(x.own, gone)
+}
+
+// Reset ends the tick: what the machines had to say has been sent.
+func (m *Member) Reset() {
+	m.Coord.Reset()
+	for _, part := range m.parts {
+		part.Reset()
+	}
+	x := &m.out
+	clear(x.ahead)
+	clear(x.own)
+	clear(x.all)
+	x.ahead, x.own, x.all = x.ahead[:0], x.own[:0], x.all[:0]
+	for i := range x.boxes {
+		items := x.boxes[i].Items
+		clear(items)
+		if x.boxes[i].Items = items[:0]; cap(items) > keepItems {
+			x.boxes[i].Items = nil
+		}
+	}
+}

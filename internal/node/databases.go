@@ -1,0 +1,54 @@
+package node
+
+import (
+	"slices"
+	"strings"
+
+	"shoal/internal/wire"
+	"shoal/resp"
+	"shoal/ring"
+)
+
+// countDatabases asks for the sizes of databases other than 0, each of the first live owner of its partition.
+func (b backend) countDatabases(list ...int) (out []wire.Result) {
+	ops := make([]wire.Op, len(list))
+	for i, db := range list {
+		ops[i] = wire.Op{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)}
+	}
+	out = make([]wire.Result, len(list))
+	b.n.Exec(ops, out)
+	return out
+}
+
+// DBSize is the number of live keys of a database. Those of database 0 are what the partitions have besides the others.
+func (b backend) DBSize(db int) (int64, wire.Result) {
+	if db > 0 {
+		out := b.countDatabases(db)
+		keys, _, _ := out[0].DatabaseSize()
+		return keys, out[0]
+	}
+	out, res := b.everyPartition(wire.OpCount)
+	out = append(out, b.countDatabases(otherDatabases...)...)
+	keys := int64(0)
+	for i := range out {
+		if out[i].Status != wire.OK {
+			return 0, out[i]
+		}
+		other, _, _ := out[i].DatabaseSize()
+		keys += out[i].Int - other
+	}
+	return max(0, keys), res // they were counted at different moments
+}
+
+var otherDatabases = func() (list []int) {
+	for db := 1; db < ring.Databases; db++ {
+		list = append(list, db)
+	}
+	return list
+}()
+
+// keyspace is INFO's section: as in Redis no empty database is listed.
+func keyspace(st *Status) []resp.InfoField {
+	lines := infoOf("keyspace", st, nil)
+	return slices.DeleteFunc(lines, func(l resp.InfoField) bool { return strings.HasPrefix(l.Value, "keys=0,") })
+}

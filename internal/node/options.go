@@ -1,0 +1,253 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"shoal/engine"
+	"shoal/internal/transport/tcp"
+	"shoal/internal/types"
+	"shoal/resp"
+	"shoal/ring"
+	"shoal/ring/gossip"
+)
+
+// World is the outside, as a node meets it: cmd gives the real one, tests one in memory.
+type World struct {
+	FS           vfs.FS
+	Listen       func(addr string) (net.Listener, error)
+	ListenPacket func(addr string) (gossip.PacketConn, error)
+	Dial         func(ctx context.Context, addr string) (net.Conn, error)
+	// ListenClients opens the port for clients with or without TLS, and for the latter Options.Socket; nil: Listen.
+	ListenClients func(addr string, secure bool) (net.Listener, error)
+	// the IP addresses of a name; nil: names are dialled as they are
+	Resolve     func(ctx context.Context, host string) ([]string, error)
+	Now         func() time.Time
+	Random      func() uint64
+	Uptime      func() time.Duration // by a clock that goes on while the machine is suspended; nil: it never is
+	MachineBoot string               // changes when the machine (not the process) restarts; "" unknown
+	IsLoopback  func(net.Addr) bool  // nil: loopback IP addresses
+
+	// OpenFiles tries to let the node have so many files open, and returns how many it may. Nil: any number.
+	OpenFiles func(need int64) int64
+}
+
+// Options say what a node is. Name, Listen and Dir are required; the zero value of the rest has a default.
+type Options struct {
+	Name         string
+	Listen       string   // host:port for clients
+	Socket       string   // path of a Unix socket for clients, which World.ListenClients opens; "" none
+	Peer         string   // host:port for nodes; default: Listen's port + 10000
+	Announce     string   // host:port told to clients; default: Listen
+	AnnouncePeer string   // host:port told to nodes; default: Peer
+	HTTP         string   // host:port of metrics and health; "" none
+	Join         []string // host:peerport of nodes to found a cluster with, or to join; this node may be among them
+	// how many nodes with empty folders found a cluster together; 0: others do, unless Join is empty, too
+	Expect int
+	Staged bool // where it joins a cluster it is given nothing before an operator says so: see RING COMMIT
+	Dir    string
+	// Isolated opens a copy of a data directory as a cluster of its own, which never contacts the original's members.
+	Isolated bool
+
+	Zone   string
+	Weight uint32
+	// ZoneGiven and WeightGiven say that the operator set Zone or Weight, so a ring that differs is reported.
+	ZoneGiven, WeightGiven bool
+
+	N, R, W    int // default 3, 2, 2; N is fixed when the cluster is founded
+	Partitions int // Q, fixed when the cluster is founded; default 256
+	Strict     bool
+	Timeout    time.Duration // deadline of an operation; default 1s
+	// for how long owners let the first of them answer reads alone, at most a quarter of Timeout; 0: never
+	ReadLease   time.Duration
+	Postpone    time.Duration // how long a copy that no client waits for may wait, with 3 nodes; negative: never
+	Durability  engine.Durability
+	Restored    bool  // Dir is a copy put back: the node does not trust its replicas before they have pulled
+	MemoryBytes int64 // for rows; 0: the engine's default
+	// CompareEvery is how often each partition is compared with its other owners; 0: the default, 24h; negative: never.
+	CompareEvery time.Duration
+	CacheBytes   int64  // for blocks of the sorted store; default 64 MiB
+	LogKeepBytes int64  // for log entries that some owner still lacks; 0: a tenth of the disk
+	HintBytes    int64  // for hints; 0: a tenth of the disk
+	MaxMemory    int64  // of data that this node holds, wherever; 0: no limit. See MemoryPolicy
+	MemoryPolicy string // what happens beyond MaxMemory, in Redis's words; default noeviction
+
+	TLS TLS // see there
+
+	NoLoop bool // every connection has a goroutine, as where there is no loop: see internal/transport/loop
+
+	Password string // of clients; "" none
+	// PasswordAt is when the file that Password came from was modified, unix ms; 0: unknown.
+	PasswordAt int64
+	Secret     []byte // of the cluster; nil none
+	// AcceptSecret is a second cluster secret that the node accepts while Secret is being rotated; nil: none.
+	AcceptSecret []byte
+
+	NoPprof bool // the HTTP port does not serve /debug/pprof
+
+	Ahead uint16 // for tests of upgrades: protocol versions by which this node says it is ahead
+
+	SiblingWarn int // log a warning when a key has more live values; default 25
+	SiblingMax  int // VSET is refused beyond; default 100
+
+	// Lacks names commands that the node takes for unknown when it coordinates them, as one of an earlier version
+	// would: for trying how versions get along. Nil: none.
+	Lacks func(types.Code) bool
+
+	// parameters of CONFIG SET and their values at the start, in this order
+	Config     []resp.InfoField
+	Shown      []resp.InfoField                     // more parameters, which CONFIG GET shows and nobody changes
+	ConfigFile string                               // for INFO; "" none
+	Rewrite    func(changed []resp.InfoField) error // what CONFIG REWRITE does; nil: there is no file
+
+	// names and rules that a file has, such as alice on >secret ~cart:* +@read; who was changed after it was written
+	// stays as he is
+	Users   [][]string
+	UsersAt int64        // when it was written, unix ms
+	ACLFile resp.ACLFile // for ACL SAVE and ACL LOAD; nil: there is none
+
+	// Renames are the rename-command directives in order: a command's name, and its new name or "" to disable it.
+	Renames [][2]string
+
+	Log *slog.Logger
+	// LogLevel is the level of Log, so that it can be changed while the node runs; nil: it cannot be changed.
+	LogLevel *slog.LevelVar
+
+	OnFatal func(error) // the disk failed: the process must stop
+}
+
+// Defaults and bounds.
+const (
+	DefaultN, DefaultR, DefaultW = 3, 2, 2
+	DefaultPartitions            = 256
+	DefaultTimeout               = time.Second
+	DefaultReadLease             = 150 * time.Millisecond
+	DefaultPostpone              = time.Millisecond
+	DefaultCompareEvery          = 24 * time.Hour
+
+	peerPortOffset = 10000 // Redis Cluster's bus port offset
+	maxPending     = 100_000
+	tickEvery      = 10 * time.Millisecond
+	hurriedEvery   = 4 * time.Millisecond   // while operations wait: an owner that is late is hedged around
+	idleEvery      = 500 * time.Millisecond // when none has waited for idleAfter
+	idleAfter      = time.Second
+	heldUp         = 100 * time.Millisecond        // a timer that comes later says that nothing else was done either
+	givenUpAfter   = tcp.DefaultDownAfter * 7 / 10 // the last sign of life is up to a quarter older than the last tick
+	pullEvery      = 2 * time.Second
+	pullRetry      = time.Second
+	frameBytes     = tcp.FragmentSize // a larger item leaves in pieces
+	maintainRows   = 256              // per timer tick
+	leaseFrom      = 10               // within a third of ReadLease: below it the messages cost more than they save
+	leaseKeys      = 1 << 20          // of 8 bytes each
+)
+
+// Check reports the mistakes in the options that can be found without opening the data directory. Name may be empty.
+func (o *Options) Check() error {
+	filled := *o
+	orElse(&filled.Name, "unnamed")
+	if err := filled.fill(); err != nil {
+		return err
+	}
+	return ring.Member{
+		ID: 1, Name: filled.Name, Client: filled.Announce, Peer: filled.AnnouncePeer, Zone: filled.Zone,
+		Weight: filled.Weight,
+	}.Validate()
+}
+
+func (o *Options) fill() error {
+	if o.Name == "" || o.Listen == "" || o.Dir == "" {
+		return errors.New("a node needs a name, an address to listen on and a folder for its data")
+	}
+	host, port, err := net.SplitHostPort(o.Listen)
+	if err != nil {
+		return fmt.Errorf("listen address %q: want host:port", o.Listen)
+	}
+	if port, err = o.fillTLS(host, port); err != nil {
+		return err
+	}
+	if o.Peer == "" {
+		n, err := strconv.Atoi(port)
+		if err != nil || n+peerPortOffset > 65535 {
+			return fmt.Errorf("client port %s + %d is no port: set the peer address", port, peerPortOffset)
+		}
+		o.Peer = net.JoinHostPort(host, strconv.Itoa(n+peerPortOffset))
+	}
+	orElse(&o.Announce, o.Listen)
+	orElse(&o.AnnouncePeer, o.Peer)
+	orElse(&o.R, DefaultR)
+	orElse(&o.W, DefaultW)
+	orElse(&o.Timeout, DefaultTimeout)
+	orElse(&o.Postpone, DefaultPostpone)
+	orElse(&o.CompareEvery, DefaultCompareEvery)
+	orElse(&o.SiblingWarn, 25)
+	orElse(&o.SiblingMax, 100)
+	o.ReadLease = min(o.ReadLease, o.Timeout/4)
+	orElse(&o.Weight, 1)
+	orElse(&o.CacheBytes, 64<<20)
+	orElse(&o.MemoryPolicy, "noeviction")
+	if resp.PolicyNamed(o.MemoryPolicy) == nil {
+		return fmt.Errorf("there is no maxmemory policy %q", o.MemoryPolicy)
+	}
+	if o.Log == nil {
+		o.Log = slog.New(slog.DiscardHandler)
+	}
+	if _, _, err := net.SplitHostPort(o.Peer); err != nil {
+		return fmt.Errorf("peer address %q: want host:port", o.Peer)
+	}
+	for _, a := range o.Join { // it would be kept in the folder, and be tried for ever
+		if h, p, err := net.SplitHostPort(a); err != nil || h == "" || p == "" {
+			return fmt.Errorf("address of a member to join %q: want host:peerport", a)
+		}
+	}
+	for _, a := range []string{o.Announce, o.AnnouncePeer} {
+		h, _, err := net.SplitHostPort(a)
+		if err != nil {
+			return fmt.Errorf("announced address %q: want host:port", a)
+		}
+		if ip := net.ParseIP(h); h == "" || ip != nil && ip.IsUnspecified() {
+			return fmt.Errorf("nodes and clients cannot dial %q: set the address to announce", a)
+		}
+	}
+	switch {
+	case o.Expect > 0 && len(slices.Compact(slices.Sorted(slices.Values(o.Join)))) > o.Expect:
+		return fmt.Errorf(
+			"%d nodes to join, but %d are expected to found the cluster: it is founded by all that are listed",
+			len(o.Join), o.Expect)
+	case o.R < 1 || o.W < 1:
+		return errors.New("read and write quorum must be at least 1")
+	case o.Timeout < 10*time.Millisecond:
+		return errors.New("the deadline of an operation must be at least 10ms")
+	}
+	return nil
+}
+
+func orElse[T comparable](at *T, def T) {
+	var zero T
+	if *at == zero {
+		*at = def
+	}
+}
+
+// partitions is Q of a cluster that this node founds.
+func (o *Options) partitions() int {
+	if o.Partitions != 0 {
+		return o.Partitions
+	}
+	return DefaultPartitions
+}
+
+// foundingN is N of a cluster that this node founds.
+func (o *Options) foundingN() int {
+	if o.N != 0 {
+		return o.N
+	}
+	return DefaultN
+}

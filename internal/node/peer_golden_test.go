@@ -1,0 +1,51 @@
+package node
+
+import (
+	"encoding/json"
+	"reflect"
+	"testing"
+
+	"shoal/internal/member"
+	"shoal/internal/wire"
+	"shoal/ring"
+	"shoal/test/golden"
+)
+
+// pinJSON fails if a value is encoded in a new way, or if an encoding of an earlier release no longer decodes to it.
+func pinJSON[T any](t *testing.T, corpus *golden.Corpus, name string, value T) {
+	t.Helper()
+	today, err := json.Marshal(value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, form := range corpus.Forms(name, today) {
+		var got T
+		if err := json.Unmarshal(form, &got); err != nil || !reflect.DeepEqual(got, value) {
+			t.Errorf("%s: %s decodes to %+v, %v", name, form, got, err)
+		}
+	}
+}
+
+func TestPeerRequestsAndMetaFilesKeepTheirJSON(t *testing.T) {
+	corpus := golden.Open(t, "testdata/peers.golden")
+	x := ring.Member{
+		ID: 7, Name: "n1", Client: "a:1", Peer: "a:2", Zone: "z", Weight: 2, State: ring.Leaving, TLS: 3, More: "m",
+	}
+	word := ring.FoundingWord{Member: x, Expect: 3, N: 3, Told: true, Leads: true, Follows: 5}
+	at := place{Boot: 9, Client: "a:1", Peer: "a:2", TLS: 3}
+	pinJSON(t, corpus, "question", question{
+		Founding: &word, Join: &member.JoinRequest{Member: x, N: 3, Staged: true},
+		Knock:    &knock{Member: x, Boot: 9, Cluster: ring.ClusterID{1}, Epoch: 4, Members: 3, For: x},
+		Holdings: true, Forced: []byte("map"), Found: true,
+	})
+	pinJSON(t, corpus, "answer", answer{
+		Founding: &word, Map: []byte("map"), Replaces: true, Retry: "later", Refused: "never", Node: 7,
+		Script: []byte("return 1"), Places: map[ring.NodeID]place{7: at}, Users: []byte("users"),
+	})
+	pinJSON(t, corpus, "answer to a duplicate", answer{Node: 7, Running: &at})
+	progress := wire.Progress{Boot: 9, Position: 100}
+	pinJSON(t, corpus, metaPlaces, map[ring.NodeID]place{7: at})
+	pinJSON(t, corpus, metaPeerProgress, map[ring.NodeID]wire.Progress{7: progress})
+	pinJSON(t, corpus, metaHistory, member.History{Boots: []wire.Progress{progress}, Since: 9, RolledBack: true})
+	pinJSON(t, corpus, metaLosses, map[ring.Partition]int64{3: 1_700_000_000_000})
+}

@@ -1,0 +1,243 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"shoal/internal/transport/tcp"
+	"shoal/resp"
+	"shoal/ring"
+)
+
+// configRequest is a peer request about settings. Either Announce or Command is set.
+type configRequest struct {
+	To       ring.NodeID   `json:"To"` // another node may have the member's address by now
+	Announce *announcement `json:"Announce,omitempty"`
+	Command  []string      `json:"Command,omitempty"` // the arguments of CONFIG
+}
+
+// announcement tells a peer the sender's shared settings.
+type announcement struct {
+	Boot     uint64         `json:"Boot"`
+	Revision uint64         `json:"Revision"` // grows with each change within one boot
+	Settings sharedSettings `json:"Settings"`
+}
+
+// configReply answers a configRequest. Versions before 0.3.0 send none.
+type configReply struct {
+	Values [][2]string `json:"Values,omitempty"` // names and values, for CONFIG GET
+	Error  string      `json:"Error,omitempty"`
+}
+
+const (
+	announceEvery = time.Second     // how often a node checks whether a peer lacks its settings
+	configTimeout = 5 * time.Second // for a peer's reply, which may take an fsync
+	configFanOut  = 16              // peers that are asked at once
+)
+
+var (
+	errPeerDown   = errors.New("not reachable")
+	errPeerSilent = errors.New("no reply; it may have run the command")
+	errPeerOld    = errors.New("its version is older than 0.3.0")
+)
+
+// peerConfig exchanges settings with the other members. It runs CONFIG commands on them, and it announces this node's
+// shared settings once per connection and once per change, so that every node can report differences without asking.
+type peerConfig struct {
+	log *slog.Logger
+
+	self      func() ring.NodeID
+	ring      func() *ring.Map // with current addresses; nil before the node has one
+	links     func() []tcp.Link
+	addresses func(ctx context.Context, addr string) []string
+	ask       func(ctx context.Context, addr string, r configRequest) (*configReply, error)
+	own       func() sharedSettings
+	runLocal  func(args []string) ([]resp.InfoField, error)
+
+	mu    sync.Mutex
+	heard map[ring.NodeID]announcement
+}
+
+// answer handles a peer's request.
+func (c *peerConfig) answer(from ring.NodeID, r configRequest) *configReply {
+	m := c.ring()
+	switch {
+	case r.To != c.self():
+		return &configReply{Error: "another node answers at its address"}
+	case m == nil || !m.Knows(from):
+		return &configReply{Error: "it does not know this node as a member yet"}
+	case r.Announce != nil:
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if last := c.heard[from]; last.Boot != r.Announce.Boot || last.Revision < r.Announce.Revision {
+			c.heard[from] = *r.Announce
+		}
+		return &configReply{}
+	}
+	values, err := c.runLocal(r.Command)
+	if err != nil {
+		return &configReply{Error: err.Error()}
+	}
+	reply := &configReply{}
+	for _, f := range values {
+		reply.Values = append(reply.Values, [2]string{f.Name, f.Value})
+	}
+	return reply
+}
+
+// request sends a request to one member.
+func (c *peerConfig) request(ctx context.Context, to ring.Member, r configRequest) (*configReply, error) {
+	r.To = to.ID
+	failure := errPeerDown
+	for _, addr := range c.addresses(ctx, to.Peer) {
+		switch reply, err := c.ask(ctx, addr, r); {
+		case err != nil:
+			failure = errPeerSilent
+		case reply == nil:
+			return nil, errPeerOld
+		case reply.Error != "":
+			failure = errors.New(reply.Error)
+		default:
+			return reply, nil
+		}
+	}
+	return nil, failure
+}
+
+// forEach calls f for all members, several at a time, under one deadline.
+func forEach(ctx context.Context, members []ring.Member, f func(ctx context.Context, i int)) {
+	ctx, cancel := context.WithTimeout(ctx, configTimeout)
+	defer cancel()
+	var all sync.WaitGroup
+	slots := make(chan struct{}, configFanOut)
+	for i := range members {
+		slots <- struct{}{}
+		all.Go(func() {
+			defer func() { <-slots }()
+			f(ctx, i)
+		})
+	}
+	all.Wait()
+}
+
+// connected returns when each open peer connection was made.
+func (c *peerConfig) connected() map[ring.NodeID]time.Time {
+	since := map[ring.NodeID]time.Time{}
+	for _, l := range c.links() {
+		since[l.Peer] = l.Since
+	}
+	return since
+}
+
+// runOnPeers runs a CONFIG command on every other member that has not been given up.
+func (c *peerConfig) runOnPeers(ctx context.Context, args []string) []resp.ConfigResult {
+	peers := slices.DeleteFunc(slices.Clone(c.ring().Members), func(x ring.Member) bool {
+		return x.ID == c.self() || x.State == ring.Lost
+	})
+	up, results := c.connected(), make([]resp.ConfigResult, len(peers))
+	forEach(ctx, peers, func(ctx context.Context, i int) {
+		result := &results[i]
+		result.Node, result.Err = peers[i].Name, errPeerDown
+		if _, ok := up[peers[i].ID]; !ok {
+			return
+		}
+		var reply *configReply
+		if reply, result.Err = c.request(ctx, peers[i], configRequest{Command: args}); result.Err == nil {
+			for _, v := range reply.Values {
+				result.Values = append(result.Values, resp.InfoField{Name: v[0], Value: v[1]})
+			}
+		}
+	})
+	return results
+}
+
+// differences compares this node's settings with those that its connected peers have announced.
+func (c *peerConfig) differences() []SettingDifference {
+	nodes := map[string]sharedSettings{}
+	if m := c.ring(); m != nil {
+		up, own := c.connected(), c.own()
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		for _, x := range m.Members {
+			if x.ID == c.self() {
+				nodes[x.Name] = own
+			} else if _, ok := up[x.ID]; ok {
+				nodes[x.Name] = c.heard[x.ID].Settings
+			}
+		}
+	}
+	return differences(nodes)
+}
+
+// delivery records which revision a peer has received, and during which connection.
+type delivery struct {
+	connected time.Time
+	revision  uint64
+}
+
+// keepAnnouncing announces this node's settings until ctx ends, and logs when settings begin and cease to differ.
+func (c *peerConfig) keepAnnouncing(ctx context.Context, boot uint64) {
+	current, delivered := announcement{Boot: boot}, map[ring.NodeID]delivery{}
+	var logged []SettingDifference
+	t := time.NewTicker(announceEvery)
+	defer t.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-t.C:
+		}
+		m := c.ring()
+		if m == nil {
+			continue
+		}
+		found := c.differences()
+		c.logChanges(logged, found)
+		logged = found
+		if own := c.own(); !maps.Equal(own, current.Settings) {
+			current.Settings, current.Revision = own, current.Revision+1
+		}
+		c.announce(ctx, m, current, delivered)
+	}
+}
+
+// announce sends the settings to the connected peers that lack them. A failed request is repeated in the next round.
+func (c *peerConfig) announce(ctx context.Context, m *ring.Map, a announcement, delivered map[ring.NodeID]delivery) {
+	up := c.connected()
+	due := slices.DeleteFunc(slices.Clone(m.Members), func(x ring.Member) bool {
+		since, ok := up[x.ID]
+		return !ok || delivered[x.ID] == delivery{since, a.Revision}
+	})
+	errs := make([]error, len(due))
+	forEach(ctx, due, func(ctx context.Context, i int) {
+		_, errs[i] = c.request(ctx, due[i], configRequest{Announce: &a})
+	})
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i, x := range due {
+		if errors.Is(errs[i], errPeerOld) { // it may have been downgraded
+			delete(c.heard, x.ID)
+		} else if errs[i] != nil {
+			continue
+		}
+		delivered[x.ID] = delivery{up[x.ID], a.Revision}
+	}
+	maps.DeleteFunc(c.heard, func(id ring.NodeID, _ announcement) bool { return !m.Knows(id) })
+	maps.DeleteFunc(delivered, func(id ring.NodeID, _ delivery) bool { return !m.Knows(id) })
+}
+
+func (c *peerConfig) logChanges(before, now []SettingDifference) {
+	for _, d := range now {
+		if !slices.ContainsFunc(before, func(x SettingDifference) bool { return x.Setting == d.Setting }) {
+			c.log.Warn("a setting differs between nodes", "setting", d.Setting, "values", d.byNode())
+		}
+	}
+	if len(before) > 0 && len(now) == 0 {
+		c.log.Info("the settings of all reachable nodes agree again")
+	}
+}

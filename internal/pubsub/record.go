@@ -1,0 +1,99 @@
+package pubsub
+
+import (
+	"encoding/binary"
+
+	"shoal/internal/types"
+	"shoal/ring"
+)
+
+// Message is what is published. Kind is Channel or Shard.
+type Message struct {
+	Kind    Kind
+	Channel []byte
+	Body    []byte
+}
+
+// The records of the streams: their length, then one of these bytes, then what the comment says.
+const (
+	sayListens    = iota // kind, times, name: so many of the sender's clients listen to that
+	sayReset             // forget what was said before
+	sayEverything        // the clients listen to more than is worth telling: send everything
+	sayMessage           // kind, length of the channel, channel, body
+	sayEvents            // a setting, see Setting: 8 bytes At, 8 bytes By, 2 bytes Events
+)
+
+// Setting is notify-keyspace-events of the whole cluster. The newest holds.
+type Setting struct {
+	Events types.Events
+	At     int64 // unix ms at which it was set, by the clock of who set it
+	By     ring.NodeID
+}
+
+func (s Setting) newer(than Setting) bool {
+	return s.At > than.At || s.At == than.At && s.By > than.By
+}
+
+func (s Setting) record() []byte {
+	return record(sayEvents, 18, func(b []byte) []byte {
+		b = binary.BigEndian.AppendUint64(b, uint64(s.At))
+		b = binary.BigEndian.AppendUint64(b, uint64(s.By))
+		return binary.BigEndian.AppendUint16(b, uint16(s.Events))
+	})
+}
+
+func readSetting(b []byte) (s Setting, ok bool) {
+	if len(b) != 18 {
+		return s, false
+	}
+	s.At, s.By = int64(binary.BigEndian.Uint64(b)), ring.NodeID(binary.BigEndian.Uint64(b[8:]))
+	s.Events = types.Events(binary.BigEndian.Uint16(b[16:]))
+	return s, s.At >= 0
+}
+
+func record(what byte, size int, fill func(b []byte) []byte) []byte {
+	b := binary.AppendUvarint(make([]byte, 0, size+16), uint64(size+1))
+	at := len(b)
+	b = fill(append(b, what))
+	if len(b)-at != size+1 {
+		panic("pubsub: a record has another length than it says")
+	}
+	return b
+}
+
+func listens(k Kind, name string, times int) []byte {
+	var n [binary.MaxVarintLen64]byte
+	count := binary.PutUvarint(n[:], uint64(times))
+	return record(sayListens, 1+count+len(name), func(b []byte) []byte {
+		return append(append(append(b, byte(k)), n[:count]...), name...)
+	})
+}
+
+func (m *Message) record() []byte {
+	var n [binary.MaxVarintLen64]byte
+	count := binary.PutUvarint(n[:], uint64(len(m.Channel)))
+	return record(sayMessage, 1+count+len(m.Channel)+len(m.Body), func(b []byte) []byte {
+		b = append(append(append(b, byte(m.Kind)), n[:count]...), m.Channel...)
+		return append(b, m.Body...)
+	})
+}
+
+// readNumber reads a kind and a number, and returns what is behind them.
+func readNumber(b []byte) (k Kind, n int, rest []byte, ok bool) {
+	if len(b) < 2 || Kind(b[0]) >= Kinds {
+		return 0, 0, nil, false
+	}
+	x, size := binary.Uvarint(b[1:])
+	if size <= 0 || x > 1<<31 {
+		return 0, 0, nil, false
+	}
+	return Kind(b[0]), int(x), b[1+size:], true
+}
+
+func readMessage(b []byte) (m Message, ok bool) {
+	k, n, rest, ok := readNumber(b)
+	if !ok || n > len(rest) || k == Pattern {
+		return m, false
+	}
+	return Message{Kind: k, Channel: rest[:n:n], Body: rest[n:]}, true
+}

@@ -1,0 +1,175 @@
+package script
+
+import (
+	"bytes"
+	"strings"
+
+	"shoal/internal/types"
+	"shoal/ring"
+)
+
+// Evaluator runs the scripts of a coordinator, one at a time: it is the types.Scripts of a node.
+type Evaluator struct {
+	Compile func(text []byte) (*Program, error) // which remembers programs
+	Limits  Limits
+	Hurried bool                // others wait: a script that needs more memory is too long, and may be run elsewhere
+	Stop    func() func() error // begins a run and answers its Run.Stop; nil: nobody stops runs
+	Log     func(level int, text string)
+	Full    func(slot ring.Slot) bool // reports whether there is no room for more data in a slot; nil: there always is
+
+	// says why a script that a user with rules calls may not run a command
+	Forbids func(user string, command [][]byte, asks bool) string
+
+	BuiltinName func(name []byte) []byte // see Commands
+
+	Machine *Machine                                         // nil: the first run makes one
+	Wrote   func(code types.Code, key []byte, args [][]byte) // see Commands
+	// by Stop or its limits was the last run, so that nothing that it wrote stays
+	Ended bool
+
+	libraries    map[string]*Library // by their text
+	libraryBytes int                 // memory of those
+	// SHA1s of programs and libraries of which a search (types.Space.Searches) tells more than their keys
+	pays     map[string]bool
+	runs     int64 // so that each has other random numbers
+	commands Commands
+}
+
+// As is the text of a script that a user calls who may not do everything: its commands are checked where it runs. No
+// program begins with a zero byte, and no name has one.
+func As(user string, text []byte) []byte {
+	return append([]byte("\x00"+user+"\x00"), text...)
+}
+
+// Caller takes apart what As has put together. "" is somebody who may do everything.
+func Caller(text []byte) (user string, program []byte) {
+	if len(text) == 0 || text[0] != 0 {
+		return "", text
+	}
+	name, program, _ := bytes.Cut(text[1:], []byte{0})
+	return string(name), program
+}
+
+// ErrTooLong ends a script that takes longer than a coordinator lets it.
+const ErrTooLong Refusal = types.ErrLongScript
+
+// Counted takes the arguments of EVAL behind the text apart: how many keys there are, the keys, and the arguments.
+func Counted(args [][]byte) (keys, rest [][]byte, errText string) {
+	n, ok := types.ParseInt(args[0])
+	switch {
+	case !ok:
+		return nil, nil, "ERR value is not an integer or out of range"
+	case n > int64(len(args)-1):
+		return nil, nil, "ERR Number of keys can't be greater than number of args"
+	case n < 0:
+		return nil, nil, "ERR Number of keys can't be negative"
+	}
+	return args[1 : 1+n], args[1+n:], ""
+}
+
+// Eval is types.Scripts.
+func (e *Evaluator) Eval(s *types.Space, args [][]byte, readOnly bool) types.Reply {
+	user, text := Caller(args[0])
+	p, err := e.Compile(text)
+	if err != nil {
+		return refuse("ERR " + err.Error())
+	}
+	return e.run(s, &Run{Program: p}, args[1:], p.Flags, readOnly, user)
+}
+
+// Call is types.Scripts, too.
+func (e *Evaluator) Call(s *types.Space, args [][]byte, readOnly bool) types.Reply {
+	user, text := Caller(args[0])
+	lib, err := e.library(text)
+	if err != nil {
+		return refuse("ERR " + err.Error())
+	}
+	for _, f := range lib.Functions {
+		if strings.EqualFold(f.Name, string(args[1])) {
+			return e.run(s, &Run{Library: lib, Function: f.Name}, args[2:], f.Flags, readOnly, user)
+		}
+	}
+	return refuse("ERR Function not found")
+}
+
+// library is that of a text, which is loaded once.
+func (e *Evaluator) library(code []byte) (*Library, error) {
+	if lib := e.libraries[string(code)]; lib != nil {
+		return lib, nil
+	}
+	e.ready()
+	lib, err := e.Machine.Library(append([]byte(nil), code...))
+	if err != nil {
+		return nil, err
+	}
+	if e.libraryBytes > maxRetained || e.libraries == nil {
+		e.libraries, e.libraryBytes = map[string]*Library{}, 0
+	}
+	e.libraryBytes += lib.size + allocated(len(lib.Code))
+	e.libraries[string(lib.Code)] = lib
+	return lib, nil
+}
+
+func (e *Evaluator) ready() {
+	if e.Machine == nil {
+		e.Machine = NewMachine()
+	}
+}
+
+// sha is the SHA1 of the text that runs.
+func (r *Run) sha() string {
+	if r.Library != nil {
+		return r.Library.sha
+	}
+	return r.Program.SHA
+}
+
+// run runs a script on the keys and arguments that it was called with.
+func (e *Evaluator) run(
+	s *types.Space, r *Run, args [][]byte, flags Flags, readOnly bool, user string,
+) (reply types.Reply) {
+	full := e.Full != nil && e.Full(s.Slot())
+	why := flags.MayRun(full)
+	if why != "" {
+		return refuse(why)
+	}
+	if r.Keys, r.Args, why = Counted(args); why != "" {
+		return refuse(why)
+	}
+	if !s.Has(r.Keys...) {
+		return refuse(types.ErrCrossSlot) // or their rows are missing, and nothing of this counts
+	}
+	if s.Searches && !e.pays[r.sha()] {
+		s.Skipped = true
+		return reply
+	}
+	e.ready()
+	e.runs++
+	e.commands = Commands{
+		Keys: s, Now: s.Now(), ReadOnly: readOnly || flags&NoWrites != 0, Full: full && flags&AllowOOM == 0,
+		Wrote: e.Wrote, Args: r.Args, BuiltinName: e.BuiltinName,
+	}
+	if user != "" && e.Forbids != nil {
+		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }
+	}
+	r.Space, r.Seed, r.Limits, r.Log = &e.commands, int32(s.Now()*31+e.runs), e.Limits, e.Log
+	if e.Stop != nil {
+		r.Stop = e.Stop()
+	}
+	known := s.Keys()
+	s.Attempt(func() bool {
+		reply, e.Ended = e.Machine.Run(r)
+		return !e.Ended
+	})
+	// it uses keys that it was not called with, or takes or releases a lock, which may be voted on at once
+	if s.Keys() > known || s.Claims {
+		if len(e.pays) >= maxPrograms || e.pays == nil {
+			e.pays = map[string]bool{}
+		}
+		e.pays[r.sha()] = true
+	}
+	if why := e.Machine.ended; e.Ended && (why == errSteps || why == errBytes && e.Hurried) {
+		reply.Err = string(ErrTooLong)
+	}
+	return reply
+}

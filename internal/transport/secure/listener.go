@@ -1,0 +1,176 @@
+package secure
+
+import (
+	"container/list"
+	"crypto/tls"
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+
+	"shoal/internal/loglimit"
+)
+
+const (
+	handshakeTimeout = 10 * time.Second
+	mostHalfOpen     = 512 // connections that have not shaken hands yet
+	logEvery         = 10 * time.Second
+
+	// What a client is told that speaks no TLS, and how long it may take to hear it.
+	textPlain = "-ERR this port speaks TLS: use redis-cli --tls, a rediss:// URL, or the port for plain " +
+		"connections\r\n"
+	plainWithin = 500 * time.Millisecond
+	plainMost   = 64 << 10 // bytes that are read from it meanwhile
+)
+
+// Listener accepts connections of clients that have shaken hands. Of those that have not there are so many at most;
+// when one more comes, the one that takes longest is closed: who opens connections and says nothing keeps out nobody.
+type Listener struct {
+	net.Listener
+	certs *Certificates
+	room  func() int
+	log   *slog.Logger
+	out   chan accepted
+	done  chan struct{}
+	wg    sync.WaitGroup
+
+	lock    sync.Mutex // guards what follows
+	waiting *list.List // of net.Conn, the oldest first
+	closed  bool
+	logged  loglimit.Limit
+}
+
+type accepted struct {
+	conn net.Conn
+	err  error
+}
+
+// Listen shakes hands with who connects to ln. room says how many more clients the server has room for.
+func (c *Certificates) Listen(ln net.Listener, room func() int) *Listener {
+	l := &Listener{
+		Listener: ln, certs: c, room: room, log: c.log,
+		out: make(chan accepted), done: make(chan struct{}), waiting: list.New(),
+	}
+	l.wg.Add(1)
+	go l.run()
+	return l
+}
+
+// Accept returns the next connection that has shaken hands, a *Conn.
+func (l *Listener) Accept() (net.Conn, error) {
+	select {
+	case a := <-l.out:
+		return a.conn, a.err
+	case <-l.done:
+		return nil, net.ErrClosed
+	}
+}
+
+// Close ends the listener and every handshake.
+func (l *Listener) Close() error {
+	l.lock.Lock()
+	if l.closed {
+		l.lock.Unlock()
+		return net.ErrClosed
+	}
+	l.closed = true
+	close(l.done)
+	for e := l.waiting.Front(); e != nil; e = e.Next() {
+		_ = e.Value.(net.Conn).Close()
+	}
+	l.lock.Unlock()
+	err := l.Listener.Close()
+	l.wg.Wait()
+	return err
+}
+
+func (l *Listener) run() {
+	defer l.wg.Done()
+	for {
+		nc, err := l.Listener.Accept()
+		if err == nil {
+			l.begin(nc)
+			continue
+		}
+		if !l.hand(accepted{err: err}) || errors.Is(err, net.ErrClosed) {
+			return
+		}
+	}
+}
+
+// hand gives something to Accept. False: nobody wants it any more.
+func (l *Listener) hand(a accepted) bool {
+	select {
+	case l.out <- a:
+		return true
+	case <-l.done:
+		return false
+	}
+}
+
+// begin makes room for a handshake and lets it begin.
+func (l *Listener) begin(nc net.Conn) {
+	most := min(max(l.room(), 1), mostHalfOpen)
+	l.lock.Lock()
+	defer l.lock.Unlock()
+	if l.closed {
+		_ = nc.Close()
+		return
+	}
+	for l.waiting.Len() >= most {
+		oldest := l.waiting.Front()
+		_ = oldest.Value.(net.Conn).Close()
+		l.waiting.Remove(oldest)
+	}
+	e := l.waiting.PushBack(nc)
+	l.wg.Add(1)
+	go l.shake(nc, e)
+}
+
+func (l *Listener) shake(nc net.Conn, e *list.Element) {
+	defer l.wg.Done()
+	_ = nc.SetDeadline(time.Now().Add(handshakeTimeout))
+	conn, err := l.certs.AnswerClient(nc)
+	if err != nil {
+		l.refused(nc, err)
+	}
+	if err == nil {
+		err = nc.SetDeadline(time.Time{})
+	}
+	if err != nil || !l.hand(accepted{conn: conn}) {
+		_ = nc.Close()
+	}
+	l.lock.Lock()
+	l.waiting.Remove(e) // nothing happens if it is not there any more
+	l.lock.Unlock()
+}
+
+// refused tells a client that speaks no TLS so, and the log why others were not let in.
+func (l *Listener) refused(nc net.Conn, err error) {
+	var plain tls.RecordHeaderError
+	switch {
+	case errors.As(err, &plain) && plain.Conn != nil:
+		_ = nc.SetDeadline(time.Now().Add(plainWithin))
+		if _, err := io.WriteString(nc, textPlain); err != nil {
+			return
+		}
+		// Closed at once, the system would answer what the client still sends with a reset, which may overtake the
+		// text.
+		if half, ok := nc.(interface{ CloseWrite() error }); ok {
+			_ = half.CloseWrite()
+		}
+		_, _ = io.CopyN(io.Discard, nc, plainMost)
+		return
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET),
+		errors.Is(err, net.ErrClosed), errors.Is(err, os.ErrDeadlineExceeded):
+		return // a health check, a port scan, or who was too slow
+	}
+	if skipped, due := l.logged.Due(logEvery); due {
+		l.log.Warn("client not let in: no TLS handshake",
+			"addr", nc.RemoteAddr(), "cause", err, "failed_since_last", skipped+1)
+	}
+}

@@ -1,0 +1,52 @@
+package tcp
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"shoal/internal/loglimit"
+)
+
+// logEvery is how often one kind of line is written.
+const logEvery = 10 * time.Second
+
+// limitedLog writes one line of a kind per logEvery and counts the others, since anybody who can connect can cause
+// them. Kinds are made of constants of this package, names of its errors and members of the ring map, hence few.
+type limitedLog struct {
+	log   *slog.Logger
+	kinds loglimit.Kinds
+}
+
+func newLimitedLog(l *slog.Logger) *limitedLog {
+	return &limitedLog{log: l}
+}
+
+func (l *limitedLog) info(kind, msg string, args ...any) { l.write(slog.LevelInfo, kind, msg, args) }
+func (l *limitedLog) warn(kind, msg string, args ...any) { l.write(slog.LevelWarn, kind, msg, args) }
+
+func (l *limitedLog) write(level slog.Level, kind, msg string, args []any) {
+	skipped, ok := l.kinds.Of(kind).Due(logEvery)
+	if !ok {
+		return
+	}
+	if skipped > 0 {
+		args = append(args, "similar_before", skipped)
+	}
+	l.log.Log(context.Background(), level, msg, args...)
+}
+
+// kindOf names an error by the one of this package's that it wraps.
+func kindOf(err error) string {
+	for _, known := range []error{
+		ErrVersion, ErrCluster, ErrSecret, ErrUnknownPeer, ErrSelf, ErrIdentity, ErrTwin, ErrNoAddress, ErrDirection,
+		ErrStale, ErrBusy, ErrNotLoopback, ErrTLS, ErrPlain,
+		ErrProtocol, ErrFrameSize, ErrSilent,
+	} {
+		if errors.Is(err, known) {
+			return known.Error()
+		}
+	}
+	return "other"
+}

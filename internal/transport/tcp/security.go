@@ -1,0 +1,99 @@
+package tcp
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+
+	"shoal/internal/transport/secure"
+)
+
+// Security says which connections with other nodes are under TLS.
+type Security uint8
+
+const (
+	Plain    Security = iota // none
+	Optional                 // those with nodes that can; a cluster is moved from one to the other by way of this
+	Sealed                   // all
+)
+
+var securities = [...]string{Plain: "no", Optional: "optional", Sealed: "yes"}
+
+// ParseSecurity reads tls-cluster: yes, no or optional.
+func ParseSecurity(s string) (Security, error) {
+	for i, name := range securities {
+		if strings.EqualFold(s, name) {
+			return Security(i), nil
+		}
+	}
+	return 0, fmt.Errorf("%q: want yes, no or optional", s)
+}
+
+func (s Security) String() string { return securities[s] }
+
+// preambleTLS is the first byte of a TLS connection, which holds one that begins as any other.
+const preambleTLS = 0x16
+
+// seal is the dialler's side: it puts a connection under TLS, if that is wanted and can be had. redial connects once
+// more.
+func (t *Transport) seal(ctx context.Context, conn net.Conn, redial func() (net.Conn, error)) (net.Conn, error) {
+	if t.cfg.Security == Plain {
+		return conn, nil
+	}
+	if by, ok := ctx.Deadline(); ok {
+		_ = conn.SetDeadline(by)
+	}
+	sealed, err := t.cfg.Certificates.GreetMember(conn)
+	switch {
+	case err == nil:
+		return t.replace(conn, sealed)
+	case t.cfg.Security == Sealed || ctx.Err() != nil:
+		t.drop(conn)
+		return nil, fmt.Errorf("%w: %w", ErrTLS, silent(err))
+	}
+	t.log.warn("no TLS", "connected with a node without TLS", "addr", conn.RemoteAddr(), "cause", err)
+	t.drop(conn)
+	return redial()
+}
+
+// unwrap is the acceptor's side: it returns what is under TLS, if the connection is, and its first byte.
+func (t *Transport) unwrap(conn net.Conn, first byte) (net.Conn, byte, error) {
+	switch {
+	case first != preambleTLS && t.cfg.Security == Sealed:
+		return conn, 0, ErrPlain
+	case first != preambleTLS || t.cfg.Security == Plain:
+		return conn, first, nil
+	}
+	sealed, err := t.cfg.Certificates.AnswerMember(conn, []byte{first})
+	if err != nil {
+		return conn, 0, fmt.Errorf("%w: %w", ErrTLS, silent(err))
+	}
+	under, err := t.replace(conn, sealed)
+	if err != nil {
+		return sealed, 0, err
+	}
+	var kind [1]byte
+	_, err = io.ReadFull(under, kind[:])
+	return under, kind[0], err
+}
+
+// replace tracks one connection instead of another.
+func (t *Transport) replace(old, by net.Conn) (net.Conn, error) {
+	t.untrack(old)
+	if !t.track(by) {
+		_ = by.Close()
+		return nil, ErrClosed
+	}
+	return by, nil
+}
+
+// binding ties proofs to the very TLS connection they are given in. Else who has any certificate of the same authority
+// could stand in between, pass the proofs on, and read and change all that follows.
+func binding(conn net.Conn) ([]byte, error) {
+	if sealed, ok := conn.(*secure.Conn); ok {
+		return sealed.Binding()
+	}
+	return nil, nil
+}

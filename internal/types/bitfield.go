@@ -1,0 +1,212 @@
+package types
+
+import "shoal/internal/tally"
+
+// bitfield is BITFIELD key [GET type offset | OVERFLOW how | SET type offset value | INCRBY type offset increment ...],
+// and with readOnly BITFIELD_RO, which knows GET alone.
+func bitfield(readOnly bool) func(*Call) {
+	return func(c *Call) {
+		ops, errText := parseFieldOps(c.Args)
+		size := int64(0) // in bytes, that writing takes
+		for i := range ops {
+			if x := &ops[i]; x.does != fieldGet {
+				size = max(size, (x.offset+int64(x.width)-1)/8+1)
+			}
+		}
+		if errText == "" && size > 0 && readOnly {
+			errText = "ERR BITFIELD_RO only supports the GET subcommand"
+		}
+		if errText != "" {
+			c.fail(errText)
+			return
+		}
+		v, ok := c.text()
+		if !ok {
+			return
+		}
+		value, grew, changed := payload(v), int64(len(payload(v))) < size, false
+		if size > 0 {
+			value = grown(value, size)
+		}
+		b := appendArray(nil, len(ops))
+		for i := range ops {
+			n, ok, wrote := ops[i].run(value)
+			changed = changed || wrote || ok && grew && ops[i].does != fieldGet
+			if ok {
+				b = appendInt(b, n)
+			} else {
+				b = appendNull(b)
+			}
+		}
+		if grew || changed {
+			c.keep(v, value)
+		}
+		if changed {
+			c.event(StringEvents, "setbit")
+		}
+		c.tree(b)
+	}
+}
+
+// field is an integer within a string, as two's complement if it is signed. Unsigned ones have up to 63 bits.
+type field struct {
+	offset int64 // bits
+	width  int   // bits
+	signed bool
+}
+
+// fieldOp is what to do to a field.
+type fieldOp struct {
+	field
+	does     fieldVerb
+	overflow overflow
+	number   int64 // the value or the increment
+}
+
+type fieldVerb uint8
+
+const (
+	fieldGet fieldVerb = iota
+	fieldSet
+	fieldAdd
+)
+
+// overflow says what becomes of a number that does not fit.
+type overflow uint8
+
+const (
+	wrap     overflow = iota // its upper bits are lost
+	saturate                 // the nearest that fits
+	refuse                   // nothing is done
+)
+
+func parseFieldOps(args [][]byte) (ops []fieldOp, errText string) {
+	how := wrap
+	for len(args) > 0 {
+		x := fieldOp{overflow: how}
+		switch more := len(args) - 1; {
+		case Is(args[0], "get") && more >= 2:
+		case Is(args[0], "set") && more >= 3:
+			x.does = fieldSet
+		case Is(args[0], "incrby") && more >= 3:
+			x.does = fieldAdd
+		case Is(args[0], "overflow") && more >= 1:
+			switch {
+			case Is(args[1], "wrap"):
+				how = wrap
+			case Is(args[1], "sat"):
+				how = saturate
+			case Is(args[1], "fail"):
+				how = refuse
+			default:
+				return nil, "ERR Invalid OVERFLOW type specified"
+			}
+			args = args[2:]
+			continue
+		default:
+			return nil, errSyntax
+		}
+		if x.field, errText = parseField(args[1], args[2]); errText != "" {
+			return nil, errText
+		}
+		if args = args[3:]; x.does != fieldGet {
+			var ok bool
+			if x.number, ok = ParseInt(args[0]); !ok {
+				return nil, errNotInteger
+			}
+			args = args[1:]
+		}
+		ops = append(ops, x)
+	}
+	return ops, ""
+}
+
+// parseField reads a type, such as u8 or i64, and an offset in bits, or in fields if # stands before it.
+func parseField(kind, offset []byte) (f field, errText string) {
+	f.signed = len(kind) > 0 && kind[0] == 'i'
+	if !f.signed && (len(kind) == 0 || kind[0] != 'u') {
+		return f, errFieldType
+	}
+	width, ok := ParseInt(kind[1:])
+	if !ok || width < 1 || width > 64 || width > 63 && !f.signed {
+		return f, errFieldType
+	}
+	f.width = int(width)
+	times := int64(1)
+	if len(offset) > 0 && offset[0] == '#' {
+		times, offset = width, offset[1:]
+	}
+	if f.offset, ok = parseBitOffset(offset); !ok || f.offset*times/8 >= maxString {
+		return f, errBitOffset
+	}
+	f.offset *= times
+	return f, ""
+}
+
+// run answers the field's value, of SET the one that it had; ok is false if nothing was done. wrote says that the bytes
+// differ.
+func (x *fieldOp) run(b []byte) (n int64, ok, wrote bool) {
+	was := x.get(b)
+	if x.does == fieldGet {
+		return was, true, false
+	}
+	next, by := x.number, int64(0)
+	if x.does == fieldAdd {
+		next, by = was, x.number
+	}
+	if next, ok = x.fit(next, by, x.overflow); !ok {
+		return 0, false, false
+	}
+	x.set(b, next)
+	if x.does == fieldSet {
+		return was, true, next != was
+	}
+	return next, true, next != was
+}
+
+func (f *field) get(b []byte) int64 {
+	v := uint64(0)
+	for i := range int64(f.width) {
+		v = v<<1 | uint64(bitAt(b, f.offset+i))
+	}
+	return f.cut(v)
+}
+
+func (f *field) set(b []byte, n int64) {
+	for i := range int64(f.width) {
+		at, bit := f.offset+i, byte(n>>(int64(f.width)-1-i)&1)
+		b[at/8] = b[at/8]&^(0x80>>(at%8)) | bit<<(7-at%8)
+	}
+}
+
+// cut is the number that the lower bits are.
+func (f *field) cut(v uint64) int64 {
+	spare := 64 - f.width
+	if f.signed {
+		return int64(v<<spare) >> spare
+	}
+	return int64(v << spare >> spare)
+}
+
+// fit adds two numbers, and says what the field is to hold if the sum is too large or too small for it.
+func (f *field) fit(n, by int64, how overflow) (fits int64, ok bool) {
+	low, high := int64(0), int64(uint64(1)<<f.width-1)
+	if f.signed {
+		low, high = -1<<(f.width-1), int64(uint64(1)<<(f.width-1)-1)
+	}
+	sum, whole := tally.AddInt(n, by)
+	// a negative number is a large one for Redis here
+	above := whole && sum > high || !whole && by > 0 || !f.signed && n < 0
+	below := !above && (!whole || sum < low)
+	switch {
+	case !above && !below:
+		return sum, true
+	case how == refuse:
+		return 0, false
+	case how == wrap:
+		return f.cut(uint64(n) + uint64(by)), true
+	case above:
+		return high, true
+	}
+	return low, true
+}

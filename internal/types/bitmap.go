@@ -1,0 +1,284 @@
+package types
+
+import (
+	"encoding/binary"
+	"math/bits"
+
+	"shoal/internal/causal"
+)
+
+var bitmapCommands = []*Command{
+	{Name: "setbit", Code: 296 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setBit, Help: Help{
+		Summary: "Sets or clears a bit of a string and returns what it was", Since: "2.2.0", Group: groupBitmap,
+		Complexity: perByte,
+		ACL:        aclBitmap, KeyFlags: keyExchange, Args: []Argument{argKey, integer("offset"), integer("value")}}},
+	{Name: "getbit", Code: 297, Arity: 3, Flags: Fast, Keys: oneKey, Run: getBit, Help: Help{
+		Summary: "Returns a bit of a string", Since: "2.2.0", Group: groupBitmap, Complexity: constant,
+		ACL: aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, integer("offset")}}},
+	{Name: "bitcount", Code: 298, Arity: -2, Keys: oneKey, Run: countBits, Help: Help{
+		Summary: "Counts the bits that are set in a string", Since: "2.6.0", Group: groupBitmap, Complexity: perByte,
+		ACL: aclBitmap, KeyFlags: keyRead,
+		Args: []Argument{argKey, {Name: "index", Kind: "block", Flags: []string{"optional"},
+			Args: []Argument{integer("start"), integer("end"), argIndexUnit}}}}},
+	{Name: "bitpos", Code: 299, Arity: -3, Keys: oneKey, Run: findBit, Help: Help{
+		Summary: "Finds the first bit that is set, or not set, in a string", Since: "2.8.7", Group: groupBitmap,
+		Complexity: perByte,
+		ACL:        aclBitmap, KeyFlags: keyRead,
+		Args: []Argument{argKey, integer("bit"), {Name: "index", Kind: "block", Flags: []string{"optional"},
+			Args: []Argument{
+				integer("start"),
+				{Name: "end_index", Kind: "block", Flags: []string{"optional"},
+					Args: []Argument{integer("end"), argIndexUnit}},
+			}}}}},
+	{Name: "bitfield", Code: 300 | Writes, Arity: -2, Flags: Grows, Keys: oneKey, Run: bitfield(false), Help: Help{
+		Summary: "Reads and changes integers of any width within a string", Since: "3.2.0", Group: groupBitmap,
+		Complexity: perByte,
+		ACL:        aclBitmap, KeyFlags: keyExchange,
+		Args: []Argument{argKey, {Name: "operation", Kind: "oneof", Flags: []string{"optional", "multiple"},
+			Args: []Argument{argFieldGet, {Name: "write", Kind: "block", Args: argsFieldWrite}}}}}},
+	{Name: "bitfield_ro", Code: 301, Arity: -2, Flags: Fast, Keys: oneKey, Run: bitfield(true), Help: Help{
+		Summary: "Reads integers of any width within a string", Since: "6.0.0", Group: groupBitmap,
+		Complexity: constant,
+		ACL:        aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, argFieldGet}}},
+	{Name: "bitop", Code: 302 | Writes, Arity: -4, Flags: Stores | Grows, Keys: Keys{First: 2, Last: -1, Step: 1},
+		Across: bitOp, Help: Help{
+			Summary: "Combines the bits of strings and stores the result", Since: "2.6.0", Group: groupBitmap,
+			Complexity: perByte,
+			ACL:        aclBitmap, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
+			Args: []Argument{text("operation"), {Name: "destkey", Kind: "key"}, argKeys}}},
+}
+
+const groupBitmap = "bitmap"
+
+var (
+	aclBitmap    = []string{"bitmap"}
+	argIndexUnit = Choice("index_unit", Token("byte", "BYTE"), Token("bit", "BIT"))
+
+	argFieldGet = Argument{
+		Name: "encoding_offset", Kind: "block", Token: "GET", Args: []Argument{text("encoding"), integer("offset")},
+	}
+	argsFieldWrite = []Argument{
+		{Name: "wrap_sat_fail", Kind: "oneof", Token: "OVERFLOW", Flags: []string{"optional"},
+			Args: []Argument{Token("wrap", "WRAP"), Token("sat", "SAT"), Token("fail", "FAIL")}},
+		{Name: "write_operation", Kind: "oneof", Args: []Argument{
+			{Name: "encoding_offset_value", Kind: "block", Token: "SET", Args: []Argument{
+				text("encoding"), integer("offset"), integer("value"),
+			}},
+			{Name: "encoding_offset_increment", Kind: "block", Token: "INCRBY", Args: []Argument{
+				text("encoding"), integer("offset"), integer("increment"),
+			}}}},
+	}
+)
+
+// A string is a row of bits, whose first one is the highest of the first byte. Behind its end all are 0.
+
+func setBit(c *Call) {
+	offset, ok := parseBitOffset(c.Args[0])
+	if !ok {
+		c.fail(errBitOffset)
+		return
+	}
+	if string(c.Args[1]) != "0" && string(c.Args[1]) != "1" {
+		c.fail(errBit)
+		return
+	}
+	v, ok := c.text()
+	if !ok {
+		return
+	}
+	was := bitAt(payload(v), offset)
+	if bit := int64(c.Args[1][0] - '0'); bit != was || offset/8 >= int64(len(payload(v))) {
+		value := grown(payload(v), offset/8+1)
+		value[offset/8] ^= byte(was^bit) << (7 - offset%8)
+		c.keep(v, value)
+		c.event(StringEvents, "setbit")
+	}
+	c.int(was)
+}
+
+// parseBitOffset reads the place of a bit that a string can have.
+func parseBitOffset(b []byte) (offset int64, ok bool) {
+	offset, ok = ParseInt(b)
+	return offset, ok && offset >= 0 && offset/8 < maxString
+}
+
+func bitAt(b []byte, offset int64) int64 {
+	if offset/8 >= int64(len(b)) {
+		return 0
+	}
+	return int64(b[offset/8] >> (7 - offset%8) & 1)
+}
+
+// grown is a copy with so many bytes, or more if it has them.
+func grown(b []byte, size int64) []byte {
+	value := make([]byte, max(int64(len(b)), size))
+	copy(value, b)
+	return value
+}
+
+// keep writes a changed value with the expiry that the old one had. v may be nil.
+func (c *Call) keep(v *causal.Version, value []byte) {
+	expiry := int64(0)
+	if v != nil {
+		expiry = v.Expiry
+	}
+	c.put(value, expiry)
+}
+
+func getBit(c *Call) {
+	offset, ok := parseBitOffset(c.Args[0])
+	if !ok {
+		c.fail(errBitOffset)
+		return
+	}
+	if v, ok := c.text(); ok {
+		c.int(bitAt(payload(v), offset))
+	}
+}
+
+// countBits is BITCOUNT key [start end [BYTE | BIT]].
+func countBits(c *Call) {
+	v, ok := c.text()
+	switch {
+	case !ok:
+		return
+	case v == nil:
+		c.int(0)
+		return
+	case len(c.Args) == 1 || len(c.Args) > 3:
+		c.fail(errSyntax)
+		return
+	}
+	from, to := int64(0), int64(len(v.Payload))*8
+	if len(c.Args) > 1 {
+		start, ok1 := ParseInt(c.Args[0])
+		end, ok2 := ParseInt(c.Args[1])
+		if !ok1 || !ok2 {
+			c.fail(errNotInteger)
+			return
+		}
+		if start < 0 && end < 0 && start > end {
+			c.int(0)
+			return
+		}
+		unit, ok := indexUnit(c.Args[2:])
+		if !ok {
+			c.fail(errSyntax)
+			return
+		}
+		from, to = bitRange(start, end, to, unit)
+	}
+	c.int(ones(v.Payload, from, to))
+}
+
+// indexUnit is how many bits an index counts.
+func indexUnit(args [][]byte) (unit int64, ok bool) {
+	switch {
+	case len(args) == 0 || Is(args[0], "byte"):
+		return 8, true
+	case Is(args[0], "bit"):
+		return 1, true
+	}
+	return 0, false
+}
+
+// bitRange turns a range of indexes, of which negative ones count from the end and the last one is part, into one of
+// bits.
+func bitRange(start, end, size, unit int64) (from, to int64) {
+	n := size / unit
+	if start < 0 {
+		start = max(0, n+start)
+	}
+	if end < 0 {
+		end = max(0, n+end)
+	}
+	end = min(end, n-1)
+	if start > end {
+		return 0, 0
+	}
+	return start * unit, (end + 1) * unit
+}
+
+// ones counts the bits that are set from one place to before another.
+func ones(b []byte, from, to int64) (n int64) {
+	for ; from < to && from%8 != 0; from++ {
+		n += bitAt(b, from)
+	}
+	for ; from < to && to%8 != 0; to-- {
+		n += bitAt(b, to-1)
+	}
+	b = b[from/8 : max(from, to)/8]
+	for ; len(b) >= 8; b = b[8:] {
+		n += int64(bits.OnesCount64(binary.LittleEndian.Uint64(b)))
+	}
+	for _, x := range b {
+		n += int64(bits.OnesCount8(x))
+	}
+	return n
+}
+
+// findBit is BITPOS key bit [start [end [BYTE | BIT]]]. Unless there is an end, a 0 stands behind the last byte.
+func findBit(c *Call) {
+	bit, ok := ParseInt(c.Args[0])
+	switch {
+	case !ok:
+		c.fail(errNotInteger)
+		return
+	case bit != 0 && bit != 1:
+		c.fail("ERR The bit argument must be 1 or 0.")
+		return
+	}
+	v, ok := c.text()
+	switch {
+	case !ok:
+		return
+	case v == nil:
+		c.int(-bit)
+		return
+	case len(c.Args) > 4:
+		c.fail(errSyntax)
+		return
+	}
+	start, end, unit := int64(0), int64(-1), int64(8)
+	ok1, ok2, ok3 := true, true, true
+	if len(c.Args) > 1 {
+		start, ok1 = ParseInt(c.Args[1])
+	}
+	if len(c.Args) > 2 {
+		end, ok2 = ParseInt(c.Args[2])
+		unit, ok3 = indexUnit(c.Args[3:])
+	}
+	switch {
+	case ok1 && !ok3:
+		c.fail(errSyntax)
+		return
+	case !ok1 || !ok2:
+		c.fail(errNotInteger)
+		return
+	}
+	from, to := bitRange(start, end, int64(len(v.Payload))*8, unit)
+	at := indexBit(v.Payload, bit, from, to)
+	if at < 0 && bit == 0 && from < to && len(c.Args) < 3 {
+		at = to
+	}
+	c.int(at)
+}
+
+// indexBit is the first place of a bit from one place to before another, -1 if there is none.
+func indexBit(b []byte, bit, from, to int64) int64 {
+	others := uint64(bit) - 1 // 64 bits that are not it
+	for ; from < to; from++ {
+		if from%8 == 0 {
+			for to-from >= 64 && binary.LittleEndian.Uint64(b[from/8:]) == others {
+				from += 64
+			}
+			for to-from >= 8 && b[from/8] == byte(others) {
+				from += 8
+			}
+		}
+		if from < to && bitAt(b, from) == bit {
+			return from
+		}
+	}
+	return -1
+}

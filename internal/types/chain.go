@@ -1,0 +1,139 @@
+package types
+
+import (
+	"encoding/binary"
+
+	"shoal/internal/causal"
+)
+
+// several is the operation of a Chain: commands on one key that run one after the other, each on the outcome of those
+// before it, and are stored as one. To whoever routes, coordinates and stores it, it is a command like any other.
+const several Code = 16
+
+// maxReplies bounds what a chain answers, bytes: fifty reads of a large value are short to ask for.
+var maxReplies = MaxReply
+
+// Chain makes one operation of several commands on a key. Its arguments are, for each command, a head, which is its
+// code and the number of its arguments, and those arguments.
+type Chain struct {
+	Args  [][]byte
+	Code  Code
+	heads []byte
+}
+
+// Add appends a command, which must have no Dots flag, or all of another chain. The arguments are not copied.
+func (b *Chain) Add(code Code, args [][]byte) {
+	if code&^Writes == several {
+		b.Args, b.Code = append(b.Args, args...), b.Code|code
+		return
+	}
+	at := len(b.heads)
+	b.heads = binary.AppendUvarint(binary.BigEndian.AppendUint16(b.heads, uint16(code)), uint64(len(args)))
+	b.Args = append(append(b.Args, b.heads[at:len(b.heads):len(b.heads)]), args...)
+	b.Code |= several | code&Writes
+}
+
+// Repeated is the command of a chain that has no other, and how often it stands there. n is 0, and the code the
+// operation's own, for any other operation.
+func Repeated(code Code, args [][]byte) (_ Code, n int) {
+	if code&^Writes != several {
+		return code, 0
+	}
+	first := code
+	for ; len(args) > 0; n++ {
+		next, count, ok := head(args[0])
+		if !ok || count >= len(args) || n > 0 && next != first {
+			return code, 0
+		}
+		first, args = next, args[1+count:]
+	}
+	return first, n
+}
+
+// Reset makes an empty chain. What it held must not be in use any more.
+func (b *Chain) Reset() {
+	clear(b.Args)
+	b.Args, b.Code, b.heads = b.Args[:0], 0, b.heads[:0]
+}
+
+// runSeveral answers the replies of the commands, one behind the other; see DecodeReply.
+//
+// Nobody has seen what is written and replaced within a chain, so that it needs no dot: what is left at the end is
+// given those that are issued next.
+func (c *Call) runSeveral() {
+	one, replies := *c, make([]byte, 0, min(4*len(c.Args), 256))
+	refuse := func(errText string) {
+		c.After, c.Dots, c.Events = causal.Container{}, c.Dots[:0], c.Events[:0]
+		c.fail(errText)
+	}
+	one.Dots, one.Events, one.Trial, one.Streams = nil, nil, false, false
+	args, writes, overwrites := c.Args, 0, false
+	for i := 0; len(args) > 0; i++ {
+		if e := one.Row.Elements; e != nil && i%causal.TouchMost == 0 {
+			touch(e, args, c.Code.Write())
+		}
+		code, n, ok := head(args[0])
+		cmd := c.Rules.command(code)
+		if !ok || n >= len(args) || cmd != nil && (cmd.Run == nil || cmd.Flags&Dots != 0) {
+			refuse("ERR the node that coordinates the key cannot read a batch of commands")
+			return
+		}
+		if cmd == nil { // a later version's: the others run all the same
+			unknown := Reply{Form: Error, Err: errNotHere}
+			replies, args = unknown.Append(replies), args[1+n:]
+			continue
+		}
+		one.Code, one.Args, args = code, args[1:1+n], args[1+n:]
+		one.Run()
+		if len(replies)+len(one.Reply.Value) > maxReplies {
+			refuse("ERR the replies to commands on one key are larger than 256 MiB: send fewer of them at once")
+			return
+		}
+		replies = one.Reply.Append(replies)
+		c.Events = append(c.Events, one.Events...)
+		c.Looked = c.Looked || one.Looked && !c.Replaces
+		c.Claims = c.Claims || one.Claims && !c.Replaces
+		if len(one.Dots) == 0 {
+			continue
+		}
+		writes, overwrites = writes+1, overwrites || one.Replaces || !one.Claims
+		c.Replaces = c.Replaces || one.Replaces
+		c.Renews = one.Renews && (c.Renews || len(c.Dots) == 0)
+		c.After, c.Dots, c.Stamp = one.After, append(c.Dots, one.Dots...), one.Stamp
+		one.Row, one.HLC = one.After, one.Stamp
+		one.Last.Seq += uint64(len(one.Dots))
+	}
+	c.Mixed = c.Claims && writes > 1 && overwrites && c.Row.Shown(c.Now) != nil
+	c.Reply = Reply{Form: Raw, Value: replies}
+	if len(c.Dots) > 0 {
+		next := c.Last
+		c.Dots = c.After.Renumber(c.Last, &next, c.Dots[:0])
+	}
+}
+
+// touch fetches the elements that the next commands of a chain probably name: a member of a sorted set stands last,
+// others stand first. A wrong guess costs a little time.
+func touch(e *causal.Elements, args [][]byte, writes bool) {
+	names := make([][]byte, 0, causal.TouchMost)
+	for len(args) > 0 && len(names) < cap(names) {
+		_, n, ok := head(args[0])
+		if !ok || n >= len(args) {
+			return
+		}
+		if n > 0 && e.Kind() == causal.KindSortedSet {
+			names = append(names, args[n])
+		} else if n > 0 {
+			names = append(names, args[1])
+		}
+		args = args[1+n:]
+	}
+	e.Touch(names, writes)
+}
+
+func head(b []byte) (code Code, args int, ok bool) {
+	if len(b) < 3 {
+		return 0, 0, false
+	}
+	n, size := binary.Uvarint(b[2:])
+	return Code(binary.BigEndian.Uint16(b)), int(min(n, 1<<31)), size > 0
+}

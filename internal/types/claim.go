@@ -1,0 +1,119 @@
+package types
+
+import (
+	"slices"
+	"strconv"
+
+	"shoal/internal/causal"
+)
+
+// claimCommands decide between clients: of all who ask at the same time one is told yes. SET NX does, too.
+var claimCommands = []*Command{
+	{Name: "setnx", Code: 96 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: setNew, Help: Help{
+		Summary: "Sets a key to a value if it does not exist: of all clients one is told that it did", Since: "1.0.0",
+		Group: groupString, Complexity: constant,
+		ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, argValue}}},
+	{Name: "msetnx", Code: 99 | Writes, Arity: -3, Flags: Grows, Keys: keyPairs, Across: setAllNew, Help: Help{
+		Summary: "Sets keys of one slot if none of them exists: of all clients one is told that it did", Since: "1.0.1",
+		Group: groupString, Complexity: perKey,
+		ACL: aclString, KeyFlags: keyInsert, Args: []Argument{
+			{Name: "data", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argKey, argValue}},
+		}}},
+	{Name: "getdel", Code: 97 | Writes, Arity: 2, Flags: Fast, Keys: oneKey, Run: getDel, Help: Help{
+		Summary: "Returns the value of a key and removes it: of all clients one is given it", Since: "6.2.0",
+		Group: groupString, Complexity: constant,
+		ACL: aclString, KeyFlags: keyPop, Args: []Argument{argKey}}},
+	{Name: "delifeq", Code: 98 | Writes, Arity: 3, Flags: Fast | Dots, Keys: oneKey, Run: delIfEqual, Help: Help{
+		Summary: "Removes a value if it is this one, such as a lock by its owner's token", Since: "0.1.0",
+		Group: groupString, Complexity: perSibling,
+		ACL: aclString, KeyFlags: keyRemove, Args: []Argument{argKey, argValue}}},
+	{Name: "fence", Code: 100, Arity: -2, Flags: Fast | Dots, Keys: oneKey, Run: fence, Help: Help{
+		Summary: "Returns a number for a lock that is larger for each holder, if it has this value", Since: "0.1.0",
+		Group: groupString, Complexity: constant,
+		ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey, optional(argValue)}}},
+}
+
+func setNew(c *Call) {
+	c.int(0)
+	if c.shown() == nil {
+		c.put(c.Args[0], 0)
+		c.event(StringEvents, "set")
+		c.Claims = true
+		c.int(1)
+	}
+}
+
+// setAllNew sets a key that is named twice to its last value, as Redis does.
+func setAllNew(s *Space, args [][]byte) Reply {
+	if len(args)%2 != 0 {
+		return Reply{Form: Error, Err: "ERR wrong number of arguments for 'msetnx' command"}
+	}
+	free := true
+	for i := 0; i < len(args); i += 2 {
+		if s.Has(args[i]) {
+			free = s.free(args[i]) && free
+		} else if text := s.lack(); text != errNotGiven {
+			return Reply{Form: Error, Err: text}
+		}
+	}
+	if !free {
+		return Reply{Form: Int}
+	}
+	for i := 0; i < len(args); i += 2 {
+		s.On(args[i], func(c *Call) {
+			c.put(args[i+1], 0)
+			c.Claims = true
+			c.event(StringEvents, "set")
+		})
+	}
+	return Reply{Form: Int, Int: 1}
+}
+
+func getDel(c *Call) {
+	if v, ok := c.text(); ok && v != nil {
+		c.remove()
+		c.event(GenericEvents, "del")
+		c.Claims = true
+		c.bulk(v.Payload)
+	}
+}
+
+// fence answers the hybrid logical clock of the value, as text since it is above 2^53. It grows from claim to claim:
+// the next one has seen what this one left, which is kept for longer than clocks differ.
+func fence(c *Call) {
+	if len(c.Args) > 1 {
+		c.fail("ERR wrong number of arguments for 'fence' command")
+		return
+	}
+	if v, ok := c.text(); ok && v != nil && (len(c.Args) == 0 || string(v.Payload) == string(c.Args[0])) {
+		c.bulk(strconv.AppendUint(nil, v.HLC, 10))
+	}
+}
+
+// delIfEqual removes the value that was compared and no other: who cleans up after a lock that he may not have got must
+// not remove the one that stands beside it.
+func delIfEqual(c *Call) {
+	c.flat()
+	c.int(0)
+	c.Looked = true
+	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Kind == causal.KindCount }) {
+		if v := c.current(); v != nil && string(v.Payload) == string(c.Args[0]) {
+			c.remove()
+			c.event(GenericEvents, "del")
+			c.int(1)
+		}
+		return
+	}
+	for i := range c.Row.Versions {
+		v := &c.Row.Versions[i]
+		if v.Live(c.Now) && isString(v) && string(plain(v)) == string(c.Args[0]) {
+			t := c.version(causal.KindTombstone)
+			c.over(&t, c.Row.Versions[i:i+1])
+			c.Row.ReplacedBy(&t, c.Row.Versions[i:i+1])
+			c.After = c.Row.Discard(causal.Context{Dots: []causal.Dot{v.Dot}}).Add(t)
+			c.event(GenericEvents, "del")
+			c.int(1)
+			return
+		}
+	}
+}

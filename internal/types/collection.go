@@ -1,0 +1,104 @@
+package types
+
+import (
+	"slices"
+
+	"shoal/internal/causal"
+)
+
+// What commands on collections of several kinds have in common.
+
+// tree answers a reply that was put together by the functions of tree.go.
+func (c *Call) tree(b []byte) { c.Reply = Reply{Form: Tree, Value: b} }
+
+func (e *elements) has(name []byte) bool {
+	_, ok := e.get(name)
+	return ok
+}
+
+// countElements is HLEN and its kin.
+func (c *Call) countElements(k causal.Kind) {
+	if e, ok := c.read(k); ok {
+		c.int(int64(e.len()))
+	}
+}
+
+// hasElement is HEXISTS and its kin.
+func (c *Call) hasElement(k causal.Kind) {
+	if e, ok := c.read(k); ok {
+		if c.int(0); e.has(c.Args[0]) {
+			c.int(1)
+		}
+	}
+}
+
+// dropElements is HDEL and its kin.
+func (c *Call) dropElements(k causal.Kind, class Events, event string) {
+	e, ok := c.read(k)
+	if !ok {
+		return
+	}
+	gone := int64(0)
+	for _, name := range c.Args {
+		if e.drop(name) {
+			gone++
+		}
+	}
+	if gone > 0 {
+		e.closeSmaller(class, event)
+	}
+	c.int(gone)
+}
+
+// closeSmaller is close after elements were taken out, and tells so.
+func (e *elements) closeSmaller(class Events, event string) {
+	e.close()
+	e.call.event(class, event)
+	if e.len() == 0 {
+		e.call.event(GenericEvents, "del")
+	}
+}
+
+func (e *elements) appendNames(b []byte) []byte {
+	for name := range e.all {
+		b = appendBulk(b, name)
+	}
+	return b
+}
+
+// nth is one of the elements of a collection from which nothing was taken out.
+func (e *elements) nth(i int) (name, value []byte) {
+	if !e.large {
+		return e.list[i].name, e.list[i].value
+	}
+	for name, value = range e.big.From(i) {
+		break
+	}
+	return name, value
+}
+
+// replaceBy writes a collection over all that the key holds, and answers the number of its elements. One without an
+// element removes the key.
+func (c *Call) replaceBy(k causal.Kind, e *elements, class Events, event string) {
+	if c.int(int64(e.len())); e.len() == 0 {
+		if c.shown() != nil {
+			c.remove()
+			c.event(GenericEvents, "del")
+		}
+		return
+	}
+	fresh := make([]causal.Version, 0, e.len()+1)
+	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Counts() }) {
+		t := c.version(causal.KindTombstone)
+		c.over(&t, c.Row.Versions)
+		fresh = append(fresh, t)
+	}
+	for name, value := range e.all {
+		v := c.version(k)
+		v.Payload = causal.ElementPayload(name, value)
+		fresh = append(fresh, v)
+	}
+	c.compose(nil, fresh)
+	c.Replaces = true
+	c.event(class, event)
+}

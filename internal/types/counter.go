@@ -1,0 +1,281 @@
+package types
+
+import (
+	"encoding/binary"
+	"math"
+	"math/big"
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/tally"
+)
+
+var counterCommands = []*Command{
+	{Name: "incr", Code: 32 | Writes, Arity: 2, Flags: Fast | Grows, Keys: oneKey, Run: incrementBy(1), Help: Help{
+		Summary: "Adds one to a number, from zero if there is none", Since: "1.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey}}},
+	{Name: "decr", Code: 33 | Writes, Arity: 2, Flags: Fast | Grows, Keys: oneKey, Run: incrementBy(-1), Help: Help{
+		Summary: "Takes one from a number, from zero if there is none", Since: "1.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey}}},
+	{Name: "incrby", Code: 34 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: increment, Help: Help{
+		Summary: "Adds to a number, from zero if there is none", Since: "1.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, integer("increment")}}},
+	{Name: "decrby", Code: 35 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: decrement, Help: Help{
+		Summary: "Takes from a number, from zero if there is none", Since: "1.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, integer("decrement")}}},
+	{Name: "incrbyfloat", Code: 36 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: incrementFloat,
+		Help: Help{
+			Summary: "Adds to a floating point number, from zero if there is none", Since: "2.6.0", Group: groupString,
+			Complexity: constant,
+			ACL:        aclString, KeyFlags: keyExchange,
+			Args: []Argument{argKey, {Name: "increment", Kind: "double"}}}},
+}
+
+// The value of a key that was counted on is the newest string, or nothing, and what was added beside it. What is added
+// is a version of its own, which replaces no string, so that a string is replaced by who has seen it and by nobody
+// else.
+
+func incrementBy(n int64) func(*Call) { return func(c *Call) { c.increment(n) } }
+
+func increment(c *Call) {
+	if n, ok := ParseInt(c.Args[0]); ok {
+		c.increment(n)
+		return
+	}
+	c.fail(errNotInteger)
+}
+
+func decrement(c *Call) {
+	switch n, ok := ParseInt(c.Args[0]); {
+	case !ok:
+		c.fail(errNotInteger)
+	case n == math.MinInt64:
+		c.fail(errDecrement)
+	default:
+		c.increment(-n)
+	}
+}
+
+// increment adds to the coordinator's row without asking others what they hold: what they had added counts all the
+// same. That the value is no number is not for one row to say.
+func (c *Call) increment(by int64) {
+	v, ok := c.addTo()
+	if !ok {
+		return
+	}
+	have := int64(0)
+	if v != nil {
+		n, ok := ParseInt(v.Payload)
+		if !ok {
+			c.Looked = true
+			c.fail(errNotInteger)
+			return
+		}
+		have = n
+	}
+	sum, ok := tally.AddInt(have, by)
+	if !ok && by != 0 {
+		c.Looked = true
+		c.fail(errOverflow)
+		return
+	}
+	c.add(tally.Whole(by), v)
+	c.event(StringEvents, "incrby")
+	c.int(sum)
+}
+
+// addTo is the value that is added to, nil for none; ok is false where it is of another type.
+func (c *Call) addTo() (v *causal.Version, ok bool) {
+	if v = c.current(); v != nil && v.Kind != causal.KindString {
+		c.Looked = true
+		c.fail(errWrongType)
+		return nil, false
+	}
+	return v, true
+}
+
+func incrementFloat(c *Call) {
+	v, ok := c.addTo()
+	if !ok {
+		return
+	}
+	have := new(big.Float).SetPrec(tally.Mantissa)
+	if v != nil {
+		have, ok = tally.ParseFloat(v.Payload)
+	}
+	by, ok2 := tally.ParseFloat(c.Args[0])
+	if !ok || !ok2 {
+		c.Looked = !ok
+		c.fail(errNotFloat)
+		return
+	}
+	if have.IsInf() || by.IsInf() {
+		c.fail(errInfinite)
+		return
+	}
+	before := tally.OfFloat(have)
+	after := tally.OfFloat(new(big.Float).SetPrec(tally.Mantissa).Add(have, by))
+	c.add(after.Minus(before), v)
+	c.event(StringEvents, "incrbyfloat")
+	c.bulk(after.Append(nil))
+}
+
+// add writes what is added to the value v, nil where there is none: then all that was there before is over.
+func (c *Call) add(by tally.Amount, v *causal.Version) {
+	t, expiry := c.counts(c.Row.Versions), int64(0)
+	if expiry, t.Until = c.ending(); v == nil {
+		t.End()
+	}
+	left := causal.Container{Vector: c.Row.Vector}
+	for i := range c.Row.Versions {
+		x := c.Row.Versions[i]
+		if isString(&x) && x.Live(c.Now) {
+			left = left.Add(x)
+		}
+	}
+	n := c.version(causal.KindCount)
+	n.Expiry = expiry
+	t.Add(by, uint64(n.Dot.Actor), n.HLC)
+	n.Payload = t.Encode()
+	if len(left.Versions) == 0 {
+		c.After = c.Rules.Arena.Overwrite(c.Row, n)
+	} else {
+		c.After = left.Add(n)
+	}
+}
+
+// ending is when the key ends, as the newest write says that had a say in it, and the hlc of that.
+func (c *Call) ending() (expiry int64, until uint64) {
+	for i := range c.Row.Versions {
+		v := &c.Row.Versions[i]
+		if !v.Live(c.Now) || v.Kind.Element() {
+			continue
+		}
+		at := v.HLC
+		if v.Kind == causal.KindCount {
+			at, _ = binary.Uvarint(v.Payload)
+		}
+		if at >= until {
+			expiry, until = v.Expiry, at
+		}
+	}
+	return expiry, until
+}
+
+func isString(v *causal.Version) bool {
+	return v.Kind == causal.KindString || v.Kind == causal.KindOverCounts
+}
+
+// counts joins what versions know of counts. It is valid until the next call.
+func (c *Call) counts(versions []causal.Version) *tally.Tally {
+	t := &c.tally
+	t.Reset()
+	for i := range versions {
+		if v := &versions[i]; v.Counts() {
+			t.Join(v.Payload, uint64(v.Dot.Actor))
+		}
+	}
+	return t
+}
+
+// current is the value of the key as plain commands show it, a string; nil when there is none. A key lives as long as
+// one of its versions; then all that was added counts, also in versions that are over.
+func (c *Call) current() *causal.Version {
+	v := c.Row.Shown(c.Now)
+	switch {
+	case v == nil || v.Kind == causal.KindString && len(c.Row.Versions) == 1:
+		return v
+	case v.Kind.Element():
+		c.value = *v
+		c.value.Expiry = c.collectionExpiry(v.Kind)
+		return &c.value
+	case v.Kind != causal.KindCount && !isString(v):
+		return v
+	}
+	return c.counted(v)
+}
+
+// counted works out the value of a key of which something was added, or written over something that was. v is what is
+// shown of its versions.
+func (c *Call) counted(v *causal.Version) *causal.Version {
+	var text *causal.Version
+	adds := false
+	for i := range c.Row.Versions {
+		x := &c.Row.Versions[i]
+		adds = adds || x.Kind == causal.KindCount
+		if isString(x) && x.Live(c.Now) &&
+			(text == nil || x.HLC > text.HLC || x.HLC == text.HLC && x.Dot.Compare(text.Dot) > 0) {
+			text = x
+		}
+	}
+	c.value = *v
+	v = &c.value
+	v.Kind = causal.KindString
+	v.Expiry, _ = c.ending()
+	if text != nil {
+		v.Payload = plain(text)
+	}
+	if !adds {
+		return v
+	}
+	sum := c.counts(c.Row.Versions).Total()
+	if text != nil {
+		base, ok := tally.OfText(v.Payload)
+		if !ok { // a text that was written without having seen the counts
+			return v
+		}
+		sum = sum.Plus(base)
+	}
+	v.Payload = sum.Append(nil)
+	return v
+}
+
+// plain is the text of a string.
+func plain(v *causal.Version) []byte {
+	if v.Kind != causal.KindOverCounts {
+		return v.Payload
+	}
+	var t tally.Tally
+	text, _ := t.Join(v.Payload, 0)
+	return text
+}
+
+// over lets a version that replaces others remember what it had seen of counts. Where there were none it stays as it
+// is.
+func (c *Call) over(v *causal.Version, gone []causal.Version) {
+	if !slices.ContainsFunc(gone, func(x causal.Version) bool { return x.Counts() }) {
+		return
+	}
+	t := c.counts(gone)
+	t.End()
+	t.Until = 0
+	v.Payload = append(t.Encode(), v.Payload...)
+	if v.Kind == causal.KindString {
+		v.Kind = causal.KindOverCounts
+	}
+}
+
+// siblings are the values that stand beside each other. What was added is none: it is part of the one that is shown.
+// The elements of a collection are one.
+func (c *Call) siblings(row causal.Container) (n int) {
+	counts, elements := 0, 0
+	if row.Large() && !row.Over(c.Now) {
+		elements = 1
+	}
+	for i := range row.Versions {
+		switch v := &row.Versions[i]; {
+		case !v.Live(c.Now):
+		case isString(v):
+			n++
+		case v.Kind.Element():
+			elements = 1
+		default:
+			counts = 1
+		}
+	}
+	return max(n, counts) + elements
+}

@@ -1,0 +1,219 @@
+package types
+
+import (
+	"shoal/internal/causal"
+	"shoal/internal/rdb"
+)
+
+var dumpCommands = []*Command{
+	{Name: "dump", Code: 340, Arity: 2, Flags: Returns, Keys: oneKey, Run: dump, Help: Help{
+		Summary: "Returns a key's value in Redis's own form, for RESTORE", Since: "2.6.0", Group: groupGeneric,
+		Complexity: perByte,
+		ACL:        aclKeyspace, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey}}},
+	{Name: "restore", Code: codeRestore, Arity: -4, Flags: Grows, Keys: oneKey, Run: restore, Help: Help{
+		Summary: "Makes a key of what DUMP has returned, here or of a Redis", Since: "2.6.0", Group: groupGeneric,
+		Complexity: perByte,
+		ACL:        []string{"keyspace", "dangerous"}, KeyFlags: keyOverwrite,
+		Args: []Argument{argKey, integer("ttl"), text("serialized-value"),
+			optional(Token("replace", "REPLACE")), optional(Token("absttl", "ABSTTL")),
+			{Name: "seconds", Kind: "integer", Token: "IDLETIME", Flags: []string{"optional"}},
+			{Name: "frequency", Kind: "integer", Token: "FREQ", Flags: []string{"optional"}}}}},
+}
+
+// dump answers the value as plain commands show it, without its siblings.
+func dump(c *Call) {
+	v := c.shown()
+	switch {
+	case v == nil:
+		return
+	case !v.Kind.Known():
+		c.fail(errWrongType)
+		return
+	case v.Kind == causal.KindStream:
+		if s, ok := c.stream(true); ok {
+			out := s.dump()
+			c.bulk(out.Append(nil))
+		}
+		return
+	}
+	out := rdb.Value{Kind: rdb.String, Items: [][]byte{v.Payload}}
+	if v.Kind == causal.KindList {
+		if l, ok := c.list(true); ok {
+			out = rdb.Value{Kind: rdb.List}
+			for _, x := range l.items() {
+				out.Items = append(out.Items, x.value)
+			}
+		}
+	} else if v.Kind.Element() {
+		if e, ok := c.read(v.Kind); ok {
+			out = e.dump()
+		}
+	}
+	c.bulk(out.Append(nil))
+}
+
+func (e *elements) dump() (out rdb.Value) {
+	out.Kind = map[causal.Kind]rdb.Kind{
+		causal.KindHash: rdb.Hash, causal.KindSet: rdb.Set, causal.KindSortedSet: rdb.SortedSet,
+	}[e.kind]
+	for name, value := range e.all {
+		out.Items = append(out.Items, name)
+		switch e.kind {
+		case causal.KindHash:
+			out.Items = append(out.Items, value)
+		case causal.KindSortedSet:
+			out.Scores = append(out.Scores, scoreOf(value))
+		}
+	}
+	return out
+}
+
+// restoring is the options of RESTORE.
+type restoring struct {
+	replace, absolute bool
+	use               Use
+}
+
+func (o *restoring) parse(args [][]byte) (errText string) {
+	for len(args) > 0 {
+		take := 1
+		switch more := len(args) > 1; {
+		case Is(args[0], "replace"):
+			o.replace = true
+		case Is(args[0], "absttl"):
+			o.absolute = true
+		case more && (Is(args[0], "idletime") && o.use.By != Rate || Is(args[0], "freq") && o.use.By != Idle):
+			n, ok := ParseInt(args[1])
+			if o.use, take = (Use{Idle, int(n)}), 2; Is(args[0], "freq") {
+				o.use.By = Rate
+			}
+			switch {
+			case !ok:
+				return errNotInteger
+			case o.use.By == Idle && n < 0:
+				return "ERR Invalid IDLETIME value, must be >= 0"
+			case o.use.By == Rate && (n < 0 || n > 255):
+				return "ERR Invalid FREQ value, must be >= 0 and <= 255"
+			}
+		default:
+			return errSyntax
+		}
+		args = args[take:]
+	}
+	return ""
+}
+
+// restore is RESTORE key ttl value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]. Without REPLACE it is a
+// claim, as SETNX is: of all who restore the key at the same time one is told OK.
+func restore(c *Call) {
+	var o restoring
+	if errText := o.parse(c.Args[2:]); errText != "" {
+		c.fail(errText)
+		return
+	}
+	if !o.replace && c.shown() != nil {
+		c.fail("BUSYKEY Target key name already exists.")
+		return
+	}
+	ttl, ok := ParseInt(c.Args[0])
+	at, inTime := c.moment(ttl, millis, o.absolute || ttl == 0)
+	switch {
+	case !ok:
+		c.fail(errNotInteger)
+		return
+	case ttl < 0 || !inTime:
+		c.fail("ERR Invalid TTL value, must be >= 0")
+		return
+	}
+	v, err := rdb.Decode(c.Args[1])
+	switch err {
+	case rdb.ErrChecksum:
+		c.fail("ERR DUMP payload version or checksum are wrong")
+		return
+	case rdb.ErrSize:
+		c.fail("ERR the value has too many elements for one RESTORE: it would take too much memory")
+		return
+	}
+	values, ok := c.restored(&v)
+	if err != nil || !ok {
+		c.fail("ERR Bad data format")
+		return
+	}
+	if c.Reply.Form = OK; at != 0 && at <= c.Now {
+		if c.shown() != nil {
+			c.remove()
+			c.event(GenericEvents, "del")
+		}
+		return
+	}
+	for i := range values {
+		values[i].Expiry = at
+	}
+	c.overwrite(values)
+	c.Claims = !o.replace
+	c.event(GenericEvents, "restore")
+}
+
+// restored makes versions of a value; ok is false where an element comes twice.
+func (c *Call) restored(v *rdb.Value) (values []causal.Version, ok bool) {
+	switch v.Kind {
+	case rdb.String:
+		if len(v.Items) != 1 {
+			return nil, false
+		}
+		return []causal.Version{{Kind: causal.KindString, Payload: v.Items[0]}}, true
+	case rdb.List:
+		return c.listOf(v.Items), true
+	case rdb.Streams:
+		return c.streamOf(v.Stream), true
+	}
+	var seen elements
+	add := func(k causal.Kind, name, value []byte) bool {
+		at, hash, free := seen.find(name)
+		if at >= 0 {
+			return false
+		}
+		seen.add(element{name: name}, hash, free)
+		values = append(values, causal.Version{Kind: k, Payload: causal.ElementPayload(name, value)})
+		return true
+	}
+	for ok, i := true, 0; i < len(v.Items); i++ {
+		switch v.Kind {
+		case rdb.Set:
+			ok = add(causal.KindSet, v.Items[i], nil)
+		case rdb.SortedSet:
+			ok = add(causal.KindSortedSet, v.Items[i], encodeScore(v.Scores[i]))
+		default:
+			ok = add(causal.KindHash, v.Items[i], v.Items[i+1])
+			i++
+		}
+		if !ok {
+			return nil, false
+		}
+	}
+	return values, true
+}
+
+// listOf makes a new list's versions of its items.
+func (c *Call) listOf(items [][]byte) []causal.Version {
+	values, at := make([]causal.Version, len(items)), []byte(nil)
+	for i, item := range items {
+		at = between(at, nil, c.Last.Actor, int64(max(uint64(c.Now)<<16, c.HLC+1))+int64(i))
+		values[i] = causal.Version{Kind: causal.KindList, Payload: causal.ElementPayload(at, item)}
+	}
+	return values
+}
+
+// storeList makes the key a list of these items, whatever it held, and answers their number. Without items the key is
+// removed.
+func (c *Call) storeList(items [][]byte, event string) {
+	if c.int(int64(len(items))); len(items) == 0 {
+		if c.shown() != nil {
+			c.remove()
+			c.event(GenericEvents, "del")
+		}
+		return
+	}
+	c.overwrite(c.listOf(items))
+	c.event(ListEvents, event)
+}

@@ -1,0 +1,22 @@
+package types
+
+import (
+	"fmt"
+	"testing"
+
+	"shoal/internal/causal"
+)
+
+// Each boot of a coordinator is a life, and a collection that is large stays so however many write to it.
+func TestALargeCollectionOfManyLivesIsReadAgain(t *testing.T) {
+	s := newStore(t)
+	s.large = true
+	for i := range 1100 {
+		s.r.Life, s.r.Seq = causal.Actor(i+1), 0
+		s.do("hset", "k", "f", fmt.Sprint(i))
+	}
+	row, err := causal.DecodeContainer(s.rows["k"].Append(nil))
+	if err != nil || !causal.Same(row, s.rows["k"]) {
+		t.Fatalf("it is not what was written: %v", err)
+	}
+}

@@ -1,0 +1,287 @@
+package types
+
+import (
+	"math"
+	"slices"
+
+	"shoal/internal/causal"
+)
+
+var expiryCommands = []*Command{
+	{Name: "expire", Code: 48 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: expire(seconds, false),
+		Help: helpExpire("Lets a key expire after seconds", "1.0.0", argSeconds)},
+	{Name: "pexpire", Code: 49 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: expire(millis, false),
+		Help: helpExpire("Lets a key expire after milliseconds", "2.6.0", argMillis)},
+	{Name: "expireat", Code: 50 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: expire(seconds, true),
+		Help: helpExpire("Lets a key expire at a Unix time in seconds", "1.2.0", argUnix)},
+	{Name: "pexpireat", Code: 51 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: expire(millis, true),
+		Help: helpExpire("Lets a key expire at a Unix time in milliseconds", "2.6.0", argUnixMs)},
+	{Name: "ttl", Code: 52, Arity: 2, Flags: Fast, Keys: oneKey, Run: expires(seconds, false),
+		Help: helpTTL("Returns the seconds until a key expires", "1.0.0", tipsVaries)},
+	{Name: "pttl", Code: 53, Arity: 2, Flags: Fast, Keys: oneKey, Run: expires(millis, false),
+		Help: helpTTL("Returns the milliseconds until a key expires", "2.6.0", tipsVaries)},
+	{Name: "expiretime", Code: 54, Arity: 2, Flags: Fast, Keys: oneKey, Run: expires(seconds, true),
+		Help: helpTTL("Returns the Unix time in seconds at which a key expires", "7.0.0", nil)},
+	{Name: "pexpiretime", Code: 55, Arity: 2, Flags: Fast, Keys: oneKey, Run: expires(millis, true),
+		Help: helpTTL("Returns the Unix time in milliseconds at which a key expires", "7.0.0", nil)},
+	{Name: "persist", Code: 56 | Writes, Arity: 2, Flags: Fast, Keys: oneKey, Run: persist, Help: Help{
+		Summary: "Takes the expiry off a key", Since: "2.2.0", Group: groupGeneric, Complexity: constant,
+		ACL: aclKeyspace, KeyFlags: keyUpdate, Args: []Argument{argKey}}},
+	{Name: "getex", Code: 57 | Writes, Arity: -2, Flags: Fast, Keys: oneKey, Run: getExpiring, Help: Help{
+		Summary: "Returns the value of a key and changes its expiry", Since: "6.2.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyExchange,
+		Args: []Argument{argKey, Choice("expiration", append(timeChoices[:4:4], Token("persist", "PERSIST"))...)}}},
+}
+
+func helpExpire(summary, since string, when Argument) Help {
+	return Help{Summary: summary, Since: since, Group: groupGeneric, Complexity: constant, ACL: aclKeyspace,
+		KeyFlags: keyUpdate,
+		Args: []Argument{
+			argKey, when,
+			Choice("condition", Token("nx", "NX"), Token("xx", "XX"), Token("gt", "GT"), Token("lt", "LT")),
+		}}
+}
+
+func helpTTL(summary, since string, tips []string) Help {
+	return Help{
+		Summary: summary, Since: since, Group: groupGeneric, Complexity: constant, ACL: aclKeyspace, Tips: tips,
+		KeyFlags: keyRead, Args: []Argument{argKey},
+	}
+}
+
+// expire is EXPIRE and its kin: key time [NX | XX | GT | LT].
+func expire(u unit, absolute bool) func(*Call) {
+	return func(c *Call) {
+		o, ok := c.conditions(c.Args[1:])
+		if !ok {
+			return
+		}
+		n, ok := ParseInt(c.Args[0])
+		if !ok {
+			c.fail(errNotInteger)
+			return
+		}
+		at, ok := c.moment(n, u, absolute)
+		if !ok {
+			c.failExpiry()
+			return
+		}
+		c.int(0)
+		if v := c.shown(); v != nil && o.allow(v.Expiry, at) {
+			c.end(at)
+			c.int(1)
+		}
+	}
+}
+
+// conditions reads the options of EXPIRE.
+func (c *Call) conditions(args [][]byte) (o condition, ok bool) {
+	for _, arg := range args {
+		switch {
+		case Is(arg, "nx"):
+			o.nx = true
+		case Is(arg, "xx"):
+			o.xx = true
+		case Is(arg, "gt"):
+			o.gt = true
+		case Is(arg, "lt"):
+			o.lt = true
+		default:
+			c.failOption(arg)
+			return o, false
+		}
+	}
+	switch {
+	case o.nx && (o.xx || o.gt || o.lt):
+		c.fail(errNXvsXX)
+		return o, false
+	case o.gt && o.lt:
+		c.fail(errGTvsLT)
+		return o, false
+	}
+	return o, true
+}
+
+// condition says when an expiry may be changed.
+type condition struct{ nx, xx, gt, lt bool }
+
+// allow takes the expiry that the key has, 0 for none, which counts as the latest.
+func (o condition) allow(have, at int64) bool {
+	switch {
+	case o.nx && have != 0, o.xx && have == 0:
+		return false
+	case o.gt && (have == 0 || at <= have), o.lt && have != 0 && at >= have:
+		return false
+	}
+	return true
+}
+
+// end lets the key end at a time. One that has passed deletes: a tombstone is reaped sooner than an expired version.
+func (c *Call) end(at int64) {
+	if at <= c.Now {
+		c.remove()
+		c.event(GenericEvents, "del")
+		return
+	}
+	c.renew(at)
+	c.event(GenericEvents, "expire")
+}
+
+// renew gives every live value the expiry, 0 for none. Each new version replaces only its own value, so that concurrent
+// ones stay siblings, in the order of their hlc, so that the one which GET shows stays the same. Counts are one value.
+// The elements of a collection are not written again: one version says when they end.
+func (c *Call) renew(expiry int64) {
+	if c.Row.Large() {
+		c.renewLarge(expiry)
+		return
+	}
+	counted := slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Kind == causal.KindCount })
+	elements := slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool {
+		return v.Kind.Element() && v.Live(c.Now)
+	})
+	var kept, renewed []causal.Version
+	for _, x := range byHLC(c.Row.Versions) {
+		switch live := x.Live(c.Now); {
+		case live && x.Kind.Element():
+			x.Expiry = expiry
+			kept = append(kept, x)
+		case live && x.Kind != causal.KindCount:
+			v := c.version(x.Kind)
+			v.Payload, v.Expiry = x.Payload, expiry
+			c.Row.ReplacedBy(&v, []causal.Version{x})
+			renewed = append(renewed, v)
+		case !live && !counted && !x.Ending() && !x.Kind.Element(): // an element would take the new end
+			kept = append(kept, x)
+		}
+	}
+	if counted {
+		v, t := c.version(causal.KindCount), c.counts(c.Row.Versions)
+		t.Until = v.HLC
+		v.Payload, v.Expiry = t.Encode(), expiry
+		renewed = append(renewed, v)
+	}
+	if shown := c.Row.Shown(c.Now); elements && shown.Kind.Element() {
+		had := uint64(0)
+		for _, x := range c.Row.Versions {
+			if x.Live(c.Now) && !x.Kind.Element() {
+				had = max(had, x.HLC)
+			}
+		}
+		for i := range renewed { // they stay behind the collection; their dots keep their order
+			renewed[i].HLC = min(had, shown.HLC-1)
+		}
+	}
+	if elements {
+		renewed = append(renewed, c.endOfElements(expiry))
+	}
+	slices.SortFunc(kept, func(a, b causal.Version) int { return a.Dot.Compare(b.Dot) })
+	c.compose(kept, renewed)
+}
+
+// endOfElements is the version that says when elements end, 0: never.
+func (c *Call) endOfElements(expiry int64) causal.Version {
+	v := c.version(causal.KindTombstone)
+	if v.Expiry = expiry; expiry == 0 {
+		v.Expiry = causal.Never
+	}
+	return v
+}
+
+// keepEnding leaves the newest version that says when elements end beside whatever is written, unless that says it
+// again. A DEL, too, has not seen the elements that were written on the other side of a cut: they stay, and an owner
+// that has merged them with that version lets them end, while one that never hears of it would not.
+func (c *Call) keepEnding() {
+	x := newestEnding(c.Row.Versions)
+	if x == nil {
+		return
+	}
+	if has := newestEnding(c.After.Versions); has != nil && !x.Overrules(has) {
+		return
+	}
+	i, _ := slices.BinarySearchFunc(c.After.Versions, x.Dot,
+		func(v causal.Version, d causal.Dot) int { return v.Dot.Compare(d) })
+	c.After.Versions = slices.Insert(slices.Clone(c.After.Versions), i, *x)
+}
+
+func newestEnding(versions []causal.Version) (x *causal.Version) {
+	for i := range versions {
+		if v := &versions[i]; v.Ending() && (x == nil || v.Overrules(x)) {
+			x = v
+		}
+	}
+	return x
+}
+
+func (c *Call) renewLarge(expiry int64) {
+	v, e := c.endOfElements(expiry), c.Row.Edit()
+	e.End(v)
+	left := slices.DeleteFunc(slices.Clone(c.Row.Versions), func(x causal.Version) bool { return x.Ending() })
+	c.compose(left, []causal.Version{v})
+	c.After.Edited(e)
+}
+
+// persist takes the expiry off, and answers whether the key had one: that of the value which is shown, as TTL has it.
+func persist(c *Call) {
+	c.int(0)
+	if v := c.shown(); v != nil && v.Expiry != 0 {
+		c.renew(0)
+		c.event(GenericEvents, "persist")
+		c.int(1)
+	}
+}
+
+// getExpiring is GETEX key [EX s | PX ms | EXAT s | PXAT ms | PERSIST].
+func getExpiring(c *Call) {
+	o, ok := c.options(c.Args, "persist")
+	if !ok {
+		return
+	}
+	v, ok := c.text()
+	if !ok || v == nil {
+		return
+	}
+	at, ok := c.expiry(&o)
+	if !ok {
+		return
+	}
+	if o.unit != 0 {
+		c.end(at)
+	} else if o.has("persist") && v.Expiry != 0 {
+		c.renew(0)
+		c.event(GenericEvents, "persist")
+	}
+	c.bulk(v.Payload)
+}
+
+// What TTL and its kin answer instead of a time.
+const (
+	neverExpires = -1
+	noSuchKey    = -2
+)
+
+// expires is TTL and its kin. What is left is by the coordinator's clock: that of another node may be one that nobody
+// goes by.
+func expires(u unit, absolute bool) func(*Call) {
+	return func(c *Call) {
+		switch v := c.shown(); {
+		case v == nil:
+			c.int(noSuchKey)
+		case v.Expiry == 0:
+			c.int(neverExpires)
+		case absolute:
+			c.int(rounded(v.Expiry, u))
+		default:
+			c.int(rounded(max(0, v.Expiry-c.Now), u))
+		}
+	}
+}
+
+// rounded turns ms into the unit, to the nearest as Redis does.
+func rounded(ms int64, u unit) int64 {
+	half := int64(u) / 2
+	if ms > math.MaxInt64-half {
+		return ms / int64(u)
+	}
+	return (ms + half) / int64(u)
+}

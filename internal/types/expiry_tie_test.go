@@ -1,0 +1,35 @@
+package types
+
+import (
+	"testing"
+
+	"shoal/internal/causal"
+)
+
+// Two coordinators give an end in one millisecond, and each is sent the other's difference.
+func TestEndingsOfOneMomentEndAlikeEverywhere(t *testing.T) {
+	for _, seconds := range [][2]string{{"10", "1000"}, {"1000", "10"}} {
+		a, b := sides(t)
+		a.large, b.large = true, true
+		a.say("hset k f 1")
+		meet("k", a, b)
+		var told [2]causal.Container
+		for i, s := range []*store{a, b} {
+			s.now++
+			s.do("expire", "k", seconds[i])
+			told[i], _ = s.call.After.Difference()
+		}
+		for i, s := range []*store{a, b} {
+			got := s.r.Admit(s.rows["k"], told[1-i])
+			s.rows["k"] = got.Row.Settled()
+			s.r.Mark(got.Fresh)
+		}
+		if x, y := a.say("ttl k"), b.say("ttl k"); x != "1000" || y != "1000" {
+			t.Errorf("%s and %s; the rows count as the same: %v", x, y, causal.Same(a.rows["k"], b.rows["k"]))
+		}
+		a.say("del k")
+		if x := newestEnding(a.rows["k"].Versions); x.Expiry != a.now+1_000_000 {
+			t.Errorf("DEL keeps the end in %d ms", x.Expiry-a.now)
+		}
+	}
+}

@@ -1,0 +1,73 @@
+package types
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"shoal/internal/causal"
+	"shoal/test/golden"
+)
+
+// goldenValues are values of every type, made by the commands before the bar and read by those behind it. They never
+// change: a type that gets more to say gets one more example.
+var goldenValues = map[string]string{
+	"string":             `set k v | get k => "v"`,
+	"string that ends":   `set k v px 5000 | pttl k => 5000`,
+	"deleted":            `set k v / del k | exists k => 0`,
+	"count":              `incr k / incrby k 4 | get k => "5"`,
+	"count over a text":  `set k 7 / incrbyfloat k 0.5 | get k => "7.5"`,
+	"string over counts": `incr k / set k v | get k => "v"`,
+	"hash":               `hset k a 1 b 2 / hincrby k a 4 / hdel k b | hgetall k => [a:5]`,
+	"hash that ends":     `hset k a 1 / pexpire k 5000 | pttl k => 5000`,
+	"set":                `sadd k a b | scard k => 2`,
+	"sorted set":         `zadd k 1.5 a -2 b / zincrby k 1 a | zscore k a => 2.5`,
+	"list":               `rpush k a b / lpush k c | lindex k 0 => "c"`,
+	"stream":             `xadd k 5-1 f v / xadd k 6-1 f w / xdel k 5-1 | xlen k => 1`,
+	"HyperLogLog":        `pfadd k a b c | strlen k => 27`,
+	"place":              `geoadd k 13.361389 38.115556 here | zscore k here => 3479099956230698`,
+	"bits":               `setbit k 9 1 | bitcount k => 1`,
+}
+
+func TestValuesOfAllVersionsAreRead(t *testing.T) {
+	c := golden.Open(t, "testdata/values")
+	for name, what := range goldenValues {
+		made, read, _ := strings.Cut(what, " | ")
+		for _, large := range []bool{false, true} {
+			s := newStore(t)
+			s.large = large
+			for line := range strings.SplitSeq(made, " / ") {
+				words := strings.Fields(line)
+				s.do(words[0], words[1], words[2:]...)
+			}
+			full := name
+			if s.rows["k"].Large() {
+				full = name + ", large"
+			} else if large {
+				continue
+			}
+			for _, form := range c.Forms(full, s.rows["k"].Append(nil)) {
+				row, err := causal.DecodeContainer(form)
+				if err != nil {
+					t.Errorf("%s: %v", full, err)
+					continue
+				}
+				s.rows["k"] = row
+				s.script(read)
+			}
+		}
+	}
+}
+
+// A context that a client was given is good for ever, also in a cluster that was made of what was left of the first
+// one.
+func TestContextsOfAllVersionsAreRead(t *testing.T) {
+	c := golden.Open(t, "testdata/contexts")
+	seal := Seal{Founding: []byte("founding"), Secret: []byte("secret")}
+	want := causal.Context{Vector: causal.Vector{{Actor: 3, Seq: 9}}, Dots: []causal.Dot{{Actor: 5, Seq: 2}}}
+	for _, form := range c.Forms("context", seal.seal([]byte("k"), want)) {
+		if got, ok := seal.open([]byte("k"), form); !ok || fmt.Sprint(got) != fmt.Sprint(want) {
+			t.Errorf("got %v, %v", got, ok)
+		}
+	}
+}

@@ -1,0 +1,108 @@
+package types
+
+import "shoal/internal/causal"
+
+var hyperLogLogCommands = []*Command{
+	{Name: "pfadd", Code: 304 | Writes, Arity: -2, Flags: Fast | Grows, Keys: oneKey, Run: hyperLogLogAdd, Help: Help{
+		Summary: "Adds elements to a HyperLogLog, and returns whether its estimate may have changed", Since: "2.8.9",
+		Group: groupHyperLogLog, Complexity: constant,
+		ACL: aclHyperLogLog, KeyFlags: keyInsert,
+		Args: []Argument{argKey, {Name: "element", Kind: "string", Flags: []string{"optional", "multiple"}}}}},
+	{Name: "pfcount", Code: 305, Arity: -2, Keys: allKeys, Across: hyperLogLogCount, Help: Help{
+		Summary: "Estimates how many different elements were added to HyperLogLogs", Since: "2.8.9",
+		Group: groupHyperLogLog, Complexity: perKey,
+		ACL: aclHyperLogLog, KeyFlags: keyRead, Args: []Argument{argKeys}}},
+	{Name: "pfmerge", Code: 306 | Writes, Arity: -2, Flags: Grows, Keys: allKeys, Across: hyperLogLogMerge, Help: Help{
+		Summary: "Adds to a HyperLogLog what was added to others", Since: "2.8.9", Group: groupHyperLogLog,
+		Complexity: perKey,
+		ACL:        aclHyperLogLog, KeyFlags: []string{"RW", "access", "insert"}, OtherKeyFlags: keyRead,
+		Args: []Argument{
+			{Name: "destkey", Kind: "key"}, {Name: "sourcekey", Kind: "key", Flags: []string{"multiple"}},
+		}}},
+}
+
+const groupHyperLogLog = "hyperloglog"
+
+var aclHyperLogLog = []string{"hyperloglog"}
+
+// hyperLogLog reads the value of the key into h. What both sides of a cut have added is in siblings, which count as
+// one. v is nil where there is no value; ok is false, and the error answered, where it is something else.
+func (c *Call) hyperLogLog(h *hyperLogLog) (v *causal.Version, ok bool) {
+	v, ok = c.text()
+	if !ok || v == nil {
+		return v, ok
+	}
+	if !isHyperLogLog(v.Payload) {
+		c.fail("WRONGTYPE Key is not a valid HyperLogLog string value.")
+		return nil, false
+	}
+	if !h.decode(v.Payload) {
+		c.fail("INVALIDOBJ Corrupted HLL object detected")
+		return nil, false
+	}
+	for i := range c.Row.Versions {
+		var other hyperLogLog
+		if x := &c.Row.Versions[i]; len(c.Row.Versions) > 1 && x.Live(c.Now) && isString(x) &&
+			isHyperLogLog(plain(x)) && other.decode(plain(x)) {
+			h.merge(&other)
+		}
+	}
+	return v, true
+}
+
+func hyperLogLogAdd(c *Call) {
+	var h hyperLogLog
+	v, ok := c.hyperLogLog(&h)
+	if !ok {
+		return
+	}
+	changed := v == nil
+	for _, element := range c.Args {
+		changed = h.add(element) || changed
+	}
+	if c.int(0); changed {
+		c.keep(v, h.encode())
+		c.event(StringEvents, "pfadd")
+		c.int(1)
+	}
+}
+
+// hyperLogLogs joins those of several keys, and answers what is wrong with one of them.
+func (s *Space) hyperLogLogs(keys [][]byte) (all hyperLogLog, errText string) {
+	if !s.Has(keys...) {
+		return all, s.lack()
+	}
+	for _, key := range keys {
+		r := s.On(key, func(c *Call) {
+			var h hyperLogLog
+			if _, ok := c.hyperLogLog(&h); ok {
+				all.merge(&h)
+			}
+		})
+		if r.Form == Error {
+			return all, r.Err
+		}
+	}
+	return all, ""
+}
+
+func hyperLogLogCount(s *Space, keys [][]byte) Reply {
+	all, errText := s.hyperLogLogs(keys)
+	if errText != "" {
+		return Reply{Form: Error, Err: errText}
+	}
+	return Reply{Form: Int, Int: all.count()}
+}
+
+func hyperLogLogMerge(s *Space, keys [][]byte) Reply {
+	all, errText := s.hyperLogLogs(keys)
+	if errText != "" {
+		return Reply{Form: Error, Err: errText}
+	}
+	s.On(keys[0], func(c *Call) {
+		v, _ := c.text()
+		c.keep(v, all.encode())
+		c.event(StringEvents, "pfadd")
+	})
+	return Reply{Form: OK}
+}

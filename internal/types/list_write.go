@@ -1,0 +1,183 @@
+package types
+
+import (
+	"bytes"
+	"math"
+
+	"shoal/internal/causal"
+)
+
+// What a list answers beside what all types do.
+const (
+	errNoKey    = "ERR no such key"
+	errIndex    = "ERR index out of range"
+	errZeroRank = "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use " +
+		"negative to start from the end of the list"
+	errNegativeLen = "ERR MAXLEN can't be negative"
+	errNegative    = "ERR COUNT can't be negative"
+)
+
+// listPush is LPUSH and RPUSH. LPUSHX and RPUSHX push to what is there only.
+func listPush(s side, there bool) func(*Call) {
+	return func(c *Call) {
+		l, ok := c.list(there)
+		if !ok {
+			return
+		}
+		if there && l.len() == 0 {
+			c.int(0)
+			return
+		}
+		l.push(s, c.Args...)
+		c.int(int64(l.len()))
+	}
+}
+
+// listPop is LPOP and RPOP key [count]. Without a count one item is answered, and with one a list of them.
+func listPop(s side) func(*Call) {
+	return func(c *Call) {
+		n, counts := 1, len(c.Args) == 1
+		switch {
+		case len(c.Args) > 1:
+			c.failArity()
+			return
+		case counts:
+			x, ok := ParseInt(c.Args[0])
+			if !ok || x < 0 {
+				c.fail(errNotPositive)
+				return
+			}
+			n = int(min(x, math.MaxInt32))
+		}
+		if c.breaks(causal.KindList) {
+			return
+		}
+		l, ok := c.list(true)
+		if !ok {
+			return
+		}
+		none := l.len() == 0
+		items := l.pop(s, n)
+		switch {
+		case counts && none:
+			c.Reply = Reply{Form: Tree, Value: nothing}
+		case counts:
+			c.bulks(items)
+		case !none:
+			c.bulk(items[0].value)
+		}
+	}
+}
+
+// listSet is LSET key index element.
+func listSet(c *Call) {
+	l, ok := c.list(true)
+	if !ok {
+		return
+	}
+	if l.len() == 0 {
+		c.fail(errNoKey)
+		return
+	}
+	index, ok := ParseInt(c.Args[0])
+	if !ok {
+		c.fail(errNotInteger)
+		return
+	}
+	x := l.at(index)
+	if x.name == nil {
+		c.fail(errIndex)
+		return
+	}
+	l.put(x.name, c.Args[1])
+	l.close()
+	c.event(ListEvents, "lset")
+	c.Reply.Form = OK
+}
+
+// listInsert is LINSERT key BEFORE|AFTER pivot element.
+func listInsert(c *Call) {
+	behind := Is(c.Args[0], "after")
+	if !behind && !Is(c.Args[0], "before") {
+		c.fail(errSyntax)
+		return
+	}
+	l, ok := c.list(true)
+	if !ok {
+		return
+	}
+	if l.len() == 0 {
+		c.int(0)
+		return
+	}
+	before, after, found := l.around(c.Args[1], behind)
+	if !found {
+		c.int(-1)
+		return
+	}
+	l.insert(before, after, c.Args[2])
+	l.close()
+	c.event(ListEvents, "linsert")
+	c.int(int64(l.len()))
+}
+
+// around is the names of the items between which one belongs that comes before the first item with a value, or behind
+// that.
+func (l *list) around(value []byte, behind bool) (before, after []byte, found bool) {
+	for x := range l.walk(false) {
+		if found {
+			return before, x.name, true
+		}
+		if found = bytes.Equal(x.value, value); found && !behind {
+			return before, x.name, true
+		}
+		before = x.name
+	}
+	return before, nil, found
+}
+
+// listRemove is LREM key count element: the first ones, with a negative count the last ones, with 0 all.
+func listRemove(c *Call) {
+	n, ok := ParseInt(c.Args[0])
+	if !ok {
+		c.fail(errNotInteger)
+		return
+	}
+	l, ok := c.list(true)
+	if !ok {
+		return
+	}
+	most := n
+	if most < 0 {
+		most = -n
+	}
+	var gone []item
+	for x := range l.walk(n < 0) {
+		if bytes.Equal(x.value, c.Args[1]) {
+			if gone = append(gone, x); int64(len(gone)) == most {
+				break
+			}
+		}
+	}
+	if len(gone) > 0 {
+		l.remove(gone, "lrem")
+	}
+	c.int(int64(len(gone)))
+}
+
+// listTrim is LTRIM key start stop.
+func listTrim(c *Call) {
+	start, stop, ok := c.indexes()
+	if !ok {
+		return
+	}
+	l, ok := c.list(true)
+	if !ok {
+		return
+	}
+	if l.len() > 0 {
+		from, to := within(start, stop, l.len())
+		l.remove(append(l.cut(0, from), l.cut(to, l.len())...), "ltrim")
+	}
+	c.Reply.Form = OK
+}

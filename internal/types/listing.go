@@ -1,0 +1,136 @@
+package types
+
+import "shoal/internal/causal"
+
+// Listing is a reply that lists elements of a large collection and is not written yet. It holds the collection as it
+// was when the command ran, which nobody changes. So whoever has the client's connection writes it piece by piece, at
+// the client's pace and in any goroutine, while other commands go on, also on the same key.
+type Listing struct {
+	of            *causal.Elements
+	names, values bool // what is shown of an element
+	from, to      int  // indexes of a list, ranks of a sorted set; else all
+	down          bool // the greatest rank comes first
+}
+
+// asTree stands for a version of RESP where that of the client is not known.
+const asTree = 0
+
+// listing answers a Listing, or what it would write. A short part of a collection is always written at once: its client
+// would keep all of the collection from being freed.
+func (c *Call) listing(l Listing) {
+	n, all := l.to-l.from, l.of.Len()
+	if c.Reply = (Reply{Form: Tree}); l.of.Kind() == causal.KindList {
+		c.Reply.Form = Raw
+	}
+	if c.Streams && n >= all/4 {
+		c.Reply.Listing = new(Listing)
+		*c.Reply.Listing = l
+		return
+	}
+	c.Reply.Value = l.Append(make([]byte, 0, replySize(n, n*(l.of.Bytes()/max(1, all)))), asTree, 0, nil)
+}
+
+// replySize is about how long a reply is that lists elements of so many bytes.
+func replySize(elements, bytes int) int { return bytes + 16*(elements+1) }
+
+// listAll is HGETALL, HKEYS, HVALS and SMEMBERS.
+func (c *Call) listAll(k causal.Kind, names, values bool) {
+	e, ok := c.read(k)
+	if !ok {
+		return
+	}
+	l := Listing{of: e.big.Elements, names: names, values: values, to: e.len()}
+	if e.large {
+		c.listing(l)
+		return
+	}
+	bytes := 0
+	if e.len() > 0 { // else the row may hold any amount that has expired
+		bytes = c.Row.Bytes()
+	}
+	b := l.appendHead(make([]byte, 0, replySize(e.len(), bytes)), k, asTree)
+	for name, value := range e.all {
+		b = l.appendElement(b, name, value)
+	}
+	c.tree(b)
+}
+
+// Memory is about how many bytes the listing keeps from being freed, at most.
+func (l *Listing) Memory() int { return l.of.Memory() }
+
+// Append appends the reply in RESP version 2 or 3. Whenever a piece of so many bytes has come together it is given to
+// send, if there is one, and its memory is used again; what is left in the end is returned. It stops when send fails.
+func (l *Listing) Append(b []byte, proto, piece int, send func([]byte) bool) []byte {
+	b = l.appendHead(b, l.of.Kind(), proto)
+	left := l.to - l.from
+	more := func() bool {
+		if left--; len(b) >= piece && send != nil {
+			if !send(b) {
+				left = 0
+			}
+			b = b[:0]
+		}
+		return left > 0
+	}
+	switch kind := l.of.Kind(); {
+	case left == 0:
+	case kind == causal.KindList:
+		l.of.Values(l.from)(func(value []byte) bool {
+			b = appendBulk(b, value)
+			return more()
+		})
+	case kind == causal.KindSortedSet:
+		start := l.from
+		if l.down {
+			start = l.to
+		}
+		l.of.ByScore(start, l.down)(func(member []byte, score float64) bool {
+			b = l.appendMember(b, member, score, proto)
+			return more()
+		})
+	default:
+		(&bigElements{Elements: l.of}).inTurn(func(name, value []byte) bool {
+			b = l.appendElement(b, name, value)
+			return more()
+		})
+	}
+	return b
+}
+
+func (l *Listing) appendHead(b []byte, k causal.Kind, proto int) []byte {
+	switch n, pairs := l.to-l.from, l.names && l.values; {
+	case pairs && proto == 2:
+		return appendArray(b, 2*n)
+	case pairs && k == causal.KindHash:
+		return appendMap(b, n)
+	case pairs && proto == asTree:
+		return appendPairs(b, n)
+	case k == causal.KindSet && proto != 2:
+		return appendSet(b, n)
+	default:
+		return appendArray(b, n)
+	}
+}
+
+func (l *Listing) appendElement(b, name, value []byte) []byte {
+	if l.names {
+		b = appendBulk(b, name)
+	}
+	if l.values {
+		b = appendBulk(b, value)
+	}
+	return b
+}
+
+func (l *Listing) appendMember(b, member []byte, score float64, proto int) []byte {
+	switch {
+	case !l.values:
+		return appendBulk(b, member)
+	case proto == 2:
+		var room [32]byte
+		return appendBulk(appendBulk(b, member), appendFloat(room[:0], score))
+	case proto == 3:
+		b = appendArray(b, 2)
+	}
+	return appendDouble(appendBulk(b, member), score)
+}

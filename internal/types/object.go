@@ -1,0 +1,81 @@
+package types
+
+import (
+	"strconv"
+
+	"shoal/internal/causal"
+)
+
+// objectCommands tell of a value what Redis tells of it.
+var objectCommands = []*Command{
+	{Name: "object|encoding", Code: 88, Arity: 3, Keys: secondKey, Run: encoding,
+		Help: helpObject("Returns how Redis would keep the value", "2.2.3", nil)},
+	{Name: "object|refcount", Code: 89, Arity: 3, Keys: secondKey, Run: references,
+		Help: helpObject("Returns 1: values are not shared", "2.2.3", nil)},
+	{Name: "object|idletime", Code: codeIdle, Arity: 3, Keys: secondKey, Run: idle,
+		Help: helpObject(
+			"Returns the seconds since the key was used, or was written where uses are not remembered: see maxmemory",
+			"2.2.3", tipsVaries)},
+	{Name: "object|freq", Code: codeRate, Arity: 3, Keys: secondKey, Run: frequency,
+		Help: helpObject("Returns how often the key was used, on a scale that grows ever more slowly: see the LFU "+
+			"policies of maxmemory", "4.0.0", tipsVaries)},
+	{Name: "memory|usage", Code: 92, Arity: -3, Keys: secondKey, Run: usage, Help: Help{
+		Summary: "Returns the bytes that one copy of a key and its value take", Since: "4.0.0", Group: groupGeneric,
+		Complexity: constant,
+		KeyFlags:   keyLook,
+		Args: []Argument{
+			argKey, {Name: "count", Kind: "integer", Token: "SAMPLES", Flags: []string{"optional"}},
+		}}},
+}
+
+func helpObject(summary, since string, tips []string) Help {
+	return Help{
+		Summary: summary, Since: since, Group: groupGeneric, Complexity: constant, ACL: aclKeyspace, Tips: tips,
+		KeyFlags: keyLook, Args: []Argument{argKey},
+	}
+}
+
+// isInt reports whether the bytes are a number as it is written usually, so that they can be made from it.
+func isInt(b []byte) bool {
+	n, ok := ParseInt(b)
+	return ok && strconv.FormatInt(n, 10) == string(b)
+}
+
+func references(c *Call) {
+	if c.shown() != nil {
+		c.int(1)
+	}
+}
+
+// versionHead is what a version takes beside its value: dot, time, kind, expiry and the entry of the vector.
+const versionHead = 48
+
+// usage is MEMORY USAGE key [SAMPLES count].
+func usage(c *Call) {
+	if len(c.Args) > 0 {
+		if len(c.Args) != 2 || !Is(c.Args[0], "samples") {
+			c.fail(errSyntax)
+			return
+		}
+		if n, ok := ParseInt(c.Args[1]); !ok {
+			c.fail(errNotInteger)
+			return
+		} else if n < 0 {
+			c.fail(errSyntax)
+			return
+		}
+	}
+	if c.shown() == nil {
+		return
+	}
+	n := len(c.Key)
+	for _, v := range c.Row.Versions {
+		if v.Kind != causal.KindTombstone {
+			n += versionHead + len(v.Payload)
+		}
+	}
+	if e := c.Row.Elements; e != nil {
+		n += versionHead*e.Versions() + e.Bytes()
+	}
+	c.int(int64(n))
+}

@@ -1,0 +1,182 @@
+package types
+
+import (
+	"iter"
+	"math"
+	"slices"
+
+	"shoal/internal/causal"
+)
+
+// HRANDFIELD, SRANDMEMBER, ZRANDMEMBER and SPOP choose elements at random.
+
+// chance is the random numbers of a coordinator: SplitMix64 (Steele, Lea, Flood: "Fast Splittable Pseudorandom Number
+// Generators", 2014). It begins with the first number that it is given.
+type chance uint64
+
+// below returns 0..n-1. n must be positive.
+func (x *chance) below(n int, first causal.Dot) int {
+	if *x == 0 {
+		*x = chance(first.Actor) ^ chance(first.Seq)<<32
+	}
+	*x += 0x9e3779b97f4a7c15
+	z := uint64(*x)
+	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
+	z = (z ^ z>>27) * 0x94d049bb133111eb
+	return int((z ^ z>>31) % uint64(n))
+}
+
+// random is key [count [word]]. show appends what stands behind a name if the client says the word.
+func (c *Call) random(k causal.Kind, word string, show func(b, value []byte) []byte) {
+	if len(c.Args) == 0 {
+		if e, ok := c.read(k); ok && e.len() > 0 {
+			name, _ := e.nth(c.below(e.len()))
+			c.bulk(name)
+		}
+		return
+	}
+	count, ok := ParseInt(c.Args[0])
+	switch {
+	case len(c.Args) > 1 && word == "":
+		c.fail(errSyntax)
+		return
+	case !ok:
+		c.fail(errNotInteger)
+		return
+	case count == math.MinInt64:
+		c.fail("ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807")
+		return
+	case len(c.Args) > 2 || len(c.Args) == 2 && !Is(c.Args[1], word):
+		c.fail(errSyntax)
+		return
+	case len(c.Args) == 1:
+		show = nil
+	case count < -math.MaxInt64/2 || count > math.MaxInt64/2:
+		c.fail("ERR value is out of range")
+		return
+	}
+	if e, ok := c.read(k); ok {
+		c.answerSome(e, count, show)
+	}
+}
+
+// answerSome answers count different elements, or, if count is negative, that many which may repeat. It draws twice
+// with the same random numbers: to measure the reply, and to build it.
+func (c *Call) answerSome(e *elements, count int64, show func(b, value []byte) []byte) {
+	var scratch []byte
+	sizeOf := func(name, value []byte) int {
+		switch {
+		case show == nil:
+			return bulkSize(len(name))
+		case len(value) > scoreBytes: // of a hash, and not worth a copy
+			return bulkSize(len(name)) + bulkSize(len(value))
+		}
+		scratch = show(scratch[:0], value)
+		return bulkSize(len(name)) + len(scratch)
+	}
+	n := int(min(count, int64(e.len())))
+	draw := func(yield func(name, value []byte) bool) { c.some(e, n, yield) }
+	switch {
+	case e.len() == 0:
+		n = 0
+	case count < 0 && tooMany(e, -count, sizeOf):
+		c.fail(ErrReplyTooLarge)
+		return
+	case count < 0:
+		n = int(-count)
+		draw = c.repeating(e, n)
+	}
+	size, before := 0, c.Rules.chance
+	for name, value := range draw {
+		if size += sizeOf(name, value); size > MaxReply {
+			c.fail(ErrReplyTooLarge)
+			return
+		}
+	}
+	c.Rules.chance = before
+	b := make([]byte, 0, maxHead+size)
+	if show != nil {
+		b = appendPairs(b, n)
+	} else {
+		b = appendArray(b, n)
+	}
+	for name, value := range draw {
+		if b = appendBulk(b, name); show != nil {
+			b = show(b, value)
+		}
+	}
+	c.tree(b)
+}
+
+const scoreBytes = 8
+
+// tooMany reports whether n elements of average size exceed MaxReply. It leaves the answer to the draw where that looks
+// at fewer elements than the average would.
+func tooMany(e *elements, n int64, sizeOf func(name, value []byte) int) bool {
+	switch {
+	case n > int64(MaxReply/bulkSize(0)):
+		return true
+	case n < int64(e.len()):
+		return false
+	}
+	total := int64(0)
+	for name, value := range e.all {
+		total += int64(sizeOf(name, value))
+	}
+	return n*total > MaxReply*int64(e.len())
+}
+
+// repeating yields n random elements, each drawn independently.
+func (c *Call) repeating(e *elements, n int) iter.Seq2[[]byte, []byte] {
+	nth := e.nth
+	if e.large && n > e.len() { // one walk of the tree costs less than a search for each draw
+		all := make([][2][]byte, 0, e.len())
+		for name, value := range e.all {
+			all = append(all, [2][]byte{name, value})
+		}
+		nth = func(i int) (name, value []byte) { return all[i][0], all[i][1] }
+	}
+	return func(yield func(name, value []byte) bool) {
+		for i := 0; i < n && yield(nth(c.below(e.len()))); i++ {
+		}
+	}
+}
+
+// some yields n different elements, in their order: Knuth's selection sampling (The Art of Computer Programming, 3.4.2,
+// S).
+func (c *Call) some(e *elements, n int, yield func(name, value []byte) bool) {
+	left := e.len()
+	if e.large && n < left/16 { // it would look at all for a few
+		for _, i := range c.places(left, n) {
+			if !yield(e.nth(i)) {
+				return
+			}
+		}
+		return
+	}
+	for name, value := range e.all {
+		if c.below(left) < n {
+			if n--; !yield(name, value) {
+				return
+			}
+		}
+		left--
+	}
+}
+
+// places chooses n different numbers below most, in order, by Floyd's algorithm (Bentley and Floyd: "A sample of
+// brilliance", Communications of the ACM, 1987).
+func (c *Call) places(most, n int) []int {
+	list := make([]int, 0, n)
+	for last := most - n; last < most; last++ {
+		x := c.below(last + 1)
+		i, taken := slices.BinarySearch(list, x)
+		if taken {
+			x, i = last, len(list)
+		}
+		list = slices.Insert(list, i, x)
+	}
+	return list
+}
+
+func (c *Call) below(n int) int { return c.Rules.chance.below(n, c.Last) }

@@ -1,0 +1,207 @@
+package types
+
+import (
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/ring"
+)
+
+// Commands that take a key's value to another key, of whatever type it is.
+var carryCommands = []*Command{
+	{Name: "rename", Code: 85 | Writes, Arity: 3, Keys: twoKeys, Across: rename, Help: Help{
+		Summary: "Gives a key another name, which may be taken", Since: "1.0.0", Group: groupGeneric,
+		Complexity: perByte,
+		ACL:        aclKeyspace, KeyFlags: keyMove, OtherKeyFlags: keyOverwrite,
+		Args: argsRename}},
+	{Name: "renamenx", Code: 86 | Writes, Arity: 3, Flags: Fast, Keys: twoKeys, Across: renameNew, Help: Help{
+		Summary: "Gives a key another name if that is free", Since: "1.0.0", Group: groupGeneric, Complexity: perByte,
+		ACL: aclKeyspace, KeyFlags: keyMove, OtherKeyFlags: keyInsert,
+		Args: argsRename}},
+	{Name: "copy", Code: 87 | Writes, Arity: -3, Flags: Grows, Keys: twoKeys, Across: copyKey, Help: Help{
+		Summary: "Copies a key's value to another key", Since: "6.2.0", Group: groupGeneric, Complexity: perByte,
+		ACL: aclKeyspace, KeyFlags: keyRead, OtherKeyFlags: keyOverwrite,
+		Args: []Argument{
+			{Name: "source", Kind: "key"}, {Name: "destination", Kind: "key"},
+			optional(Argument{Name: "destination-db", Kind: "integer", Token: "DB"}),
+			optional(Token("replace", "REPLACE"))}}},
+}
+
+var (
+	keyMove    = []string{"RW", "access", "delete"}
+	argsRename = []Argument{{Name: "key", Kind: "key"}, {Name: "newkey", Kind: "key"}}
+)
+
+func rename(s *Space, args [][]byte) Reply {
+	refusal := s.lacksSource(args)
+	switch {
+	case refusal != nil:
+		return *refusal
+	case string(args[0]) != string(args[1]) && !s.putsOff(args[0]):
+		values := s.contents(args[0])
+		s.On(args[0], leave)
+		s.On(args[1], func(c *Call) { c.become(values, "rename_to") })
+	}
+	return Reply{Form: OK}
+}
+
+// renameNew is a claim, as COPY without REPLACE is: of all who want the new name one is told that he got it.
+func renameNew(s *Space, args [][]byte) Reply {
+	refusal := s.lacksSource(args)
+	switch {
+	case refusal != nil:
+		return *refusal
+	case !s.free(args[1]):
+		return Reply{Form: Int}
+	case s.putsOff(args[0]):
+		return Reply{Form: Int, Int: 1}
+	}
+	values := s.contents(args[0])
+	s.On(args[0], leave)
+	s.On(args[1], func(c *Call) { c.claimAs(values, "rename_to") })
+	return Reply{Form: Int, Int: 1}
+}
+
+func copyKey(s *Space, args [][]byte) Reply {
+	replace, db, errText := CopyOptions(args)
+	switch {
+	case errText == "" && (db < 0 || db == s.database) && string(args[0]) == string(args[1]):
+		errText = errSameObject
+	case errText == "" && db >= 0 && db != s.database:
+		errText = "ERR a script cannot copy to another database"
+	}
+	if errText != "" {
+		return Reply{Form: Error, Err: errText}
+	}
+	refusal := s.lacksSource(args)
+	switch {
+	case refusal != nil && refusal.Err == errNoSuchKey, refusal == nil && !replace && !s.free(args[1]):
+		return Reply{Form: Int}
+	case refusal != nil:
+		return *refusal
+	case s.putsOff(args[0]):
+		return Reply{Form: Int, Int: 1}
+	}
+	values := s.contents(args[0])
+	s.On(args[1], func(c *Call) {
+		if replace {
+			c.become(values, "copy_to")
+		} else {
+			c.claimAs(values, "copy_to")
+		}
+	})
+	return Reply{Form: Int, Int: 1}
+}
+
+// CopyOptions reads the options of COPY source destination [DB n] [REPLACE], and says what is wrong with them. db is -1
+// where none is named.
+func CopyOptions(args [][]byte) (replace bool, db int, errText string) {
+	db = -1
+	for rest := args[2:]; len(rest) > 0; rest = rest[1:] {
+		switch {
+		case Is(rest[0], "replace"):
+			replace = true
+		case Is(rest[0], "db") && len(rest) > 1:
+			n, ok := ParseInt(rest[1])
+			switch {
+			case !ok:
+				return false, 0, errNotInteger
+			case n < 0 || n >= ring.Databases:
+				return false, 0, errDBIndex
+			}
+			db, rest = int(n), rest[1:]
+		default:
+			return false, 0, errSyntax
+		}
+	}
+	return replace, db, ""
+}
+
+// lacksSource is the answer where the first of two keys does not exist, or one of the two cannot be had.
+func (s *Space) lacksSource(keys [][]byte) (refusal *Reply) {
+	switch {
+	case !s.Has(keys[0], keys[1]):
+		return &Reply{Form: Error, Err: s.lack()}
+	case s.free(keys[0]):
+		return &Reply{Form: Error, Err: errNoSuchKey}
+	}
+	return nil
+}
+
+// putsOff reports whether a key is a large collection, which is not carried in a run that only Searches. A script
+// may go by what it finds afterwards.
+func (s *Space) putsOff(key []byte) (does bool) {
+	s.On(key, func(c *Call) { does = s.Searches && !s.scripted && c.Row.Large() })
+	s.Skipped = s.Skipped || does
+	return does
+}
+
+func (s *Space) contents(key []byte) (values []causal.Version) {
+	s.On(key, func(c *Call) { values = c.contents() })
+	return values
+}
+
+// free reports whether a key does not exist.
+func (s *Space) free(key []byte) (is bool) {
+	s.On(key, func(c *Call) { is = c.shown() == nil })
+	return is
+}
+
+// contents is all that is live in the row, in the order in which it was written. What was counted is one string. nil:
+// the key does not exist.
+func (c *Call) contents() (values []causal.Version) {
+	shown := c.shown()
+	if shown == nil {
+		return nil
+	}
+	c.flat()
+	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Counts() }) &&
+		shown.Kind == causal.KindString {
+		return []causal.Version{*shown}
+	}
+	values = make([]causal.Version, 0, len(c.Row.Versions))
+	for _, v := range byHLC(c.Row.Versions) {
+		if v.Live(c.Now) {
+			values = append(values, v)
+		}
+	}
+	return values
+}
+
+// become writes what contents has answered of another key over all that the coordinator holds.
+func (c *Call) become(values []causal.Version, event string) {
+	c.overwrite(values)
+	c.event(GenericEvents, event)
+}
+
+// overwrite writes values over all that the coordinator holds. An element that has an hlc keeps it, unless what was
+// there said when older ones end, or a string beside it would then be the newer.
+func (c *Call) overwrite(values []causal.Version) {
+	keep := newestEnding(c.Row.Versions) == nil &&
+		!slices.ContainsFunc(values, func(v causal.Version) bool { return !v.Kind.Element() })
+	fresh := make([]causal.Version, 0, len(values)+1)
+	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Counts() }) {
+		t := c.version(causal.KindTombstone)
+		c.over(&t, c.Row.Versions)
+		fresh = append(fresh, t)
+	}
+	for i := range values {
+		v := c.version(values[i].Kind)
+		if v.Payload, v.Expiry = values[i].Payload, values[i].Expiry; keep && values[i].HLC != 0 {
+			v.HLC = values[i].HLC
+		}
+		fresh = append(fresh, v)
+	}
+	c.compose(nil, fresh)
+	c.Replaces = true
+}
+
+func (c *Call) claimAs(values []causal.Version, event string) {
+	c.become(values, event)
+	c.Claims = true
+}
+
+func leave(c *Call) {
+	c.remove()
+	c.event(GenericEvents, "rename_from")
+}

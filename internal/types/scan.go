@@ -1,0 +1,108 @@
+package types
+
+import (
+	"math/bits"
+	"strconv"
+
+	"shoal/internal/causal"
+)
+
+// HSCAN, SSCAN and ZSCAN go over a collection in the order of a hash of the names (causal.PlaceOf). A cursor is a place
+// in that order, which is the same on every node and never changes, so that an element that is there throughout is
+// returned, whatever comes, goes or fails over meanwhile. Nobody remembers anything of a scan.
+
+const scanUsual = 10 // elements that a call without COUNT returns, more or less
+
+var argsScan = []Argument{argKey, integer("cursor"),
+	{Name: "pattern", Kind: "pattern", Token: "MATCH", Flags: []string{"optional"}},
+	{Name: "count", Kind: "integer", Token: "COUNT", Flags: []string{"optional"}}}
+
+// scan is key cursor [MATCH pattern] [COUNT count]. show appends what stands behind a name, nil: nothing. What is small
+// is returned as a whole, as Redis does.
+func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
+	from, err := strconv.ParseUint(string(c.Args[0][:min(len(c.Args[0]), maxIntLen+1)]), 10, 64)
+	if err != nil {
+		c.fail("ERR invalid cursor")
+		return
+	}
+	e, ok := c.read(k)
+	if !ok {
+		return
+	}
+	if e.len() == 0 {
+		c.tree(appendArray(appendBulk(appendArray(nil, 2), "0"), 0))
+		return
+	}
+	pattern, count, ok := c.scanOptions(c.Args[1:])
+	if !ok {
+		return
+	}
+	to := causal.PlaceEnd
+	if !e.compact(usualPacking) {
+		to = scanEnd(from, count, e.len())
+	} else {
+		from = 0
+	}
+	var found []byte
+	n := 0
+	for name, value := range e.between(from, to) {
+		if pattern != nil && !Match(pattern, name) {
+			continue
+		}
+		found = appendBulk(found, name)
+		if n++; show != nil {
+			found = show(found, value)
+			n++
+		}
+	}
+	b := appendBulk(appendArray(nil, 2), strconv.FormatUint(to%causal.PlaceEnd, 10))
+	c.tree(append(appendArray(b, n), found...))
+}
+
+// between yields the elements from one place up to another.
+func (e *elements) between(from, to uint64) func(yield func(name, value []byte) bool) {
+	return func(yield func(name, value []byte) bool) {
+		if whole := from == 0 && to == causal.PlaceEnd; e.large && !whole {
+			e.big.Between(from, to)(yield)
+			return
+		}
+		for name, value := range e.all {
+			if at := causal.PlaceOf(name); at >= from && at < to && !yield(name, value) {
+				return
+			}
+		}
+	}
+}
+
+// scanEnd is where a call ends that begins at a place: so far that count of n elements lie before, by expectation.
+func scanEnd(from uint64, count int64, n int) uint64 {
+	if count >= int64(n) || from >= causal.PlaceEnd {
+		return causal.PlaceEnd
+	}
+	hi, lo := bits.Mul64(causal.PlaceEnd, uint64(count))
+	step, _ := bits.Div64(hi, lo, uint64(n))
+	return min(causal.PlaceEnd, from+max(1, step))
+}
+
+func (c *Call) scanOptions(args [][]byte) (pattern []byte, count int64, ok bool) {
+	count = scanUsual
+	for ; len(args) > 0; args = args[2:] {
+		switch {
+		case len(args) > 1 && Is(args[0], "match"):
+			pattern = args[1]
+		case len(args) > 1 && Is(args[0], "count"):
+			if count, ok = ParseInt(args[1]); !ok {
+				c.fail(errNotInteger)
+				return nil, 0, false
+			}
+			if count >= 1 {
+				continue
+			}
+			fallthrough
+		default:
+			c.fail(errSyntax)
+			return nil, 0, false
+		}
+	}
+	return pattern, count, true
+}

@@ -1,0 +1,44 @@
+package types
+
+import (
+	"testing"
+
+	"shoal/internal/causal"
+	"shoal/ring"
+)
+
+// What an attempt wrote is there afterwards, or nothing of it; and one that looked and then only created or removed is
+// a claim.
+func TestAttempt(t *testing.T) {
+	key, other := []byte("{k}a"), []byte("{k}b")
+	get, set, del := Named("get"), Named("set"), Named("del")
+	value := [][]byte{[]byte("v")}
+	for _, c := range []struct {
+		name    string
+		run     func(s *Space)
+		stays   bool
+		changes int
+		claims  bool
+	}{
+		{"given up", func(s *Space) { s.Do(set, key, value) }, false, 0, false},
+		{"created without a look", func(s *Space) { s.Do(set, key, value) }, true, 1, false},
+		{"created after a look", func(s *Space) { s.Do(get, key, nil); s.Do(set, key, value) }, true, 1, true},
+		{"removed after a look", func(s *Space) { s.Do(get, other, nil); s.Do(del, other, nil) }, true, 1, true},
+		{"replaced after a look", func(s *Space) { s.Do(get, other, nil); s.Do(set, other, value) }, true, 1, false},
+		{"created and replaced", func(s *Space) { s.Do(get, key, nil); s.Do(set, key, value); s.Do(set, other, value) },
+			true, 2, false},
+		{"only looked", func(s *Space) { s.Do(get, key, nil) }, true, 0, false},
+	} {
+		s := &Space{Rules: &Rules{}}
+		s.Begin(ring.SlotOf(key), Picture{Now: 1, Last: causal.Dot{Actor: 1, Seq: 5}, Clock: new(causal.Clock)})
+		s.Give(key, causal.Container{})
+		there := causal.Dot{Actor: 2, Seq: 1}
+		s.Give(other, causal.Container{
+			Versions: []causal.Version{{Dot: there, Kind: causal.KindString}}, Vector: causal.Vector{there},
+		})
+		s.Attempt(func() bool { c.run(s); return c.stays })
+		if n := len(s.Changes()); n != c.changes || s.Claims != c.claims {
+			t.Errorf("%s: %d changes, claims %v", c.name, n, s.Claims)
+		}
+	}
+}

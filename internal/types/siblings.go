@@ -1,0 +1,274 @@
+package types
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	"shoal/internal/causal"
+)
+
+// siblingCommands are shoal's own: the paper's get(key) -> values and context, put(key, context, value).
+var siblingCommands = []*Command{
+	{Name: "vget", Code: 112, Arity: -2, Flags: Fast | Returns | Dots, Keys: oneKey, Run: vget, Help: Help{
+		Summary: "Returns every sibling of a key with its dot and time, and the context that has seen them",
+		Since:   "0.1.0", Group: groupSiblings,
+		Complexity: perSibling, ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey, argOfField}}},
+	{Name: "vset", Code: 113 | Writes, Arity: -4, Flags: Fast | Grows | Dots, Keys: oneKey, Run: vset, Help: Help{
+		Summary: "Writes a value that replaces what its context has seen, and returns the new context", Since: "0.1.0",
+		Group:      groupSiblings,
+		Complexity: perSibling, ACL: aclString, KeyFlags: keyUpdate,
+		Args: []Argument{argKey, argContext, argValue, Choice("expiration", timeChoices...), argOfField}}},
+	{Name: "vdel", Code: 114 | Writes, Arity: -3, Flags: Fast | Dots, Keys: oneKey, Run: vdel, Help: Help{
+		Summary: "Removes the values that a context has seen and returns how many there were", Since: "0.1.0",
+		Group:      groupSiblings,
+		Complexity: perSibling, ACL: aclKeyspace, KeyFlags: keyRemove,
+		Args: []Argument{argKey, argContext, argOfField}}},
+	{Name: "siblings", Code: 115, Arity: -2, Flags: Fast, Keys: oneKey, Run: countSiblings, Help: Help{
+		Summary: "Counts the siblings of a key", Since: "0.1.0", Group: groupSiblings,
+		Complexity: perSibling, ACL: aclKeyspace, KeyFlags: keyLook, Args: []Argument{argKey, argOfField}}},
+}
+
+var argOfField = Argument{Name: "field", Kind: "string", Token: "FIELD", Flags: []string{"optional"}}
+
+const perSibling = "O(N) where N is the number of siblings"
+
+func countSiblings(c *Call) {
+	switch field, ok := c.field(c.Args); {
+	case !ok:
+	case field != nil:
+		c.countTwins(field)
+	default:
+		c.int(int64(c.siblings(c.Row)))
+	}
+}
+
+// vget answers [context, [[value, dot, unix-ms], ...]], the value that a plain GET shows first. A dot is the actor in
+// 16 hexadecimal digits, a colon, and the sequence number.
+func vget(c *Call) {
+	field, ok := c.field(c.Args)
+	switch {
+	case !ok:
+		return
+	case field != nil:
+		c.vgetField(field)
+		return
+	}
+	if v := c.shown(); v != nil && (v.Kind.Element() || !v.Kind.Known()) {
+		c.fail(errWrongType)
+		return
+	}
+	c.answerSiblings(c.Key, c.values())
+}
+
+// answerSiblings answers values with a context that has seen the row. sealed is what the context is good for.
+func (c *Call) answerSiblings(sealed []byte, live []causal.Version) {
+	b := appendBulk(appendArray(nil, 2), c.Rules.Seal.seal(sealed, c.Row.Context()))
+	b = appendArray(b, len(live))
+	for i := range live {
+		v := &live[i]
+		b = appendBulk(appendArray(b, 3), v.Payload)
+		b = appendBulk(b, fmt.Sprintf("%016x:%d", uint64(v.Dot.Actor), v.Dot.Seq))
+		b = appendInt(b, int64(v.HLC>>16))
+	}
+	c.Reply = Reply{Form: Raw, Value: b}
+}
+
+// without is what the row has and the rest of it lacks.
+func without(row, left causal.Container) []causal.Version {
+	return slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool { return left.Find(v.Dot) != nil })
+}
+
+// values are the siblings, first the one that a plain GET shows, with what was added to it.
+func (c *Call) values() []causal.Version {
+	var out []causal.Version
+	for _, v := range byHLC(c.Row.Versions) {
+		if isString(&v) && v.Live(c.Now) {
+			v.Payload = plain(&v)
+			out = append(out, v)
+		}
+	}
+	slices.Reverse(out)
+	if v := c.current(); len(out) > 0 {
+		out[0].Payload = v.Payload
+	} else if v != nil {
+		out = append(out, *v)
+	}
+	return out
+}
+
+// byHLC is the versions from the one that a plain GET shows last to the one that it shows first.
+func byHLC(versions []causal.Version) []causal.Version {
+	if len(versions) < 2 {
+		return versions
+	}
+	versions = slices.Clone(versions)
+	slices.SortFunc(versions, func(a, b causal.Version) int {
+		return cmp.Or(cmp.Compare(a.HLC, b.HLC), a.Dot.Compare(b.Dot))
+	})
+	return versions
+}
+
+// vset is VSET key context value [EX s | PX ms | EXAT s | PXAT ms]. KEEPTTL has no meaning here: the value that is
+// written replaces those its context has seen, which need not be the one that is shown.
+func vset(c *Call) {
+	if len(c.Args) == 4 && Is(c.Args[2], "field") {
+		c.vsetField(c.Args[3])
+		return
+	}
+	o, ok := c.options(c.Args[2:])
+	if !ok {
+		return
+	}
+	expiry, ok := c.expiry(&o)
+	if !ok {
+		return
+	}
+	ctx, left, ok := c.discard()
+	switch {
+	case !ok:
+		return
+	case c.siblings(left) >= c.Rules.Siblings:
+		c.fail(errSiblings)
+		return
+	}
+	c.Beside = left.LiveCount(c.Now) > 0
+	v := c.version(causal.KindString)
+	v.Payload, v.Expiry = c.Args[1], expiry
+	c.over(&v, without(c.Row, left))
+	c.After = left.Add(v)
+	c.event(StringEvents, "set")
+	if expiry != 0 {
+		c.event(GenericEvents, "expire")
+	}
+	c.bulk(c.Rules.Seal.seal(c.Key, contextAfter(ctx, c.After, v.Dot)))
+}
+
+func vdel(c *Call) {
+	switch field, ok := c.field(c.Args[1:]); {
+	case !ok:
+		return
+	case field != nil:
+		c.vdelField(field)
+		return
+	}
+	_, left, ok := c.discard()
+	if !ok {
+		return
+	}
+	c.Looked = true
+	gone := c.siblings(c.Row) - c.siblings(left)
+	if gone > 0 {
+		v := c.version(causal.KindTombstone)
+		c.over(&v, without(c.Row, left))
+		c.After = left.Add(v)
+		c.event(GenericEvents, "del")
+	}
+	c.int(int64(gone))
+}
+
+// discard opens the client's context, the first argument, and takes from the row what it had seen.
+func (c *Call) discard() (ctx causal.Context, left causal.Container, ok bool) {
+	c.flat()
+	if ctx, ok = c.Rules.Seal.open(c.Key, c.Args[0]); !ok {
+		c.fail(errContext)
+		return ctx, left, false
+	}
+	c.Looked = ahead(ctx, c.Clock)
+	if unresolved(ctx, c.Row, c.Clock) {
+		c.fail(errContextNews)
+		return ctx, left, false
+	}
+	left = c.Row.Discard(ctx)
+	if slices.ContainsFunc(left.Versions, func(v causal.Version) bool {
+		return v.Kind == causal.KindCount && v.Live(c.Now)
+	}) {
+		c.Looked = true
+		c.fail(errCounted) // a context does not tell how much of it the client had seen
+		return ctx, left, false
+	}
+	left.Vector = left.Vector.Join(ctx.Vector)
+	return ctx, left, true
+}
+
+// ahead reports whether the context names something that the clock has not processed: this coordinator is stale.
+func ahead(ctx causal.Context, clock *causal.Clock) bool {
+	unknown := func(d causal.Dot) bool { return !clock.Contains(d) }
+	return slices.ContainsFunc(ctx.Vector, unknown) || slices.ContainsFunc(ctx.Dots, unknown)
+}
+
+// unresolved reports whether the context names a single dot that this replica has neither in the row nor processed:
+// no vector can say that it was superseded, so the write must wait until the dot is known here.
+func unresolved(ctx causal.Context, row causal.Container, clock *causal.Clock) bool {
+	return slices.ContainsFunc(ctx.Dots, func(d causal.Dot) bool { return !row.Vector.Covers(d) && !clock.Contains(d) })
+}
+
+// contextAfter is what the writer of dot has now seen. With no sibling left the row's vector covers only that and
+// what was superseded, so it is the context; else the old one plus the new dot. The dots that the old one named
+// beside its vector are superseded by the new dot and need no naming any more.
+func contextAfter(ctx causal.Context, after causal.Container, dot causal.Dot) causal.Context {
+	if len(after.Versions) == 1 {
+		return after.Context()
+	}
+	return causal.Context{Vector: ctx.Vector}.With(dot)
+}
+
+// Sibling is one live value as VGET shows it.
+type Sibling struct {
+	Value  []byte
+	Dot    causal.Dot
+	UnixMs int64
+}
+
+// DecodeSiblings reads an answer of VGET, for those who are no Redis client: the simulator, and tests.
+func DecodeSiblings(reply []byte) (context []byte, list []Sibling, err error) {
+	r := replyReader{b: reply}
+	r.line('*')
+	context = r.bulk()
+	for range r.line('*') {
+		r.line('*')
+		s := Sibling{Value: r.bulk()}
+		if _, err := fmt.Sscanf(string(r.bulk()), "%016x:%d", &s.Dot.Actor, &s.Dot.Seq); err != nil {
+			r.bad = true
+		}
+		s.UnixMs = r.line(':')
+		list = append(list, s)
+	}
+	if r.bad || len(r.b) > 0 {
+		return nil, nil, fmt.Errorf("not an answer of VGET: %q", reply)
+	}
+	return context, list, nil
+}
+
+// replyReader reads a reply from the front of b.
+type replyReader struct {
+	b   []byte
+	bad bool
+}
+
+// line reads the kind and the number of a line.
+func (r *replyReader) line(kind byte) int64 {
+	text, rest, ok := bytes.Cut(r.b, []byte("\r\n"))
+	if !ok || text[0] != kind {
+		r.b, r.bad = nil, true
+		return 0
+	}
+	n, ok := ParseInt(text[1:])
+	if r.b = rest; !ok || n > int64(len(rest)) && kind != ':' {
+		r.b, r.bad = nil, true
+		return 0
+	}
+	return n
+}
+
+func (r *replyReader) bulk() []byte {
+	n := r.line('$')
+	if r.bad || int(n)+2 > len(r.b) {
+		r.b, r.bad = nil, true
+		return nil
+	}
+	value := r.b[:n:n]
+	r.b = r.b[n+2:]
+	return value
+}

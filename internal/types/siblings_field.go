@@ -1,0 +1,154 @@
+package types
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"shoal/internal/causal"
+)
+
+// The commands of siblings.go on one field of a hash, which FIELD name at their end says: VGET key FIELD name. Two
+// values that were written on both sides of a cut stand beside each other until the field is written again. A context
+// is good for its field alone.
+
+// field is the name behind FIELD at the end of the arguments, nil where they end before. ok is false, and the error
+// answered, where anything else stands there.
+func (c *Call) field(args [][]byte) (name []byte, ok bool) {
+	switch {
+	case len(args) == 0:
+		return nil, true
+	case len(args) == 2 && Is(args[0], "field"):
+		return append([]byte{}, args[1]...), true // never nil
+	}
+	c.fail(errSyntax)
+	return nil, false
+}
+
+// ofField is what contexts of a field are sealed with instead of the key.
+func ofField(key, name []byte) []byte {
+	return slices.Concat(binary.BigEndian.AppendUint32(nil, uint32(len(key))), key, name)
+}
+
+// twins are the values of a field, the newest first; ok is false, and the error answered, where the key is no hash.
+func (c *Call) twins(name []byte) (list []causal.Version, ok bool) {
+	c.Looked = true
+	if v := c.Row.Shown(c.Now); v != nil && v.Kind != causal.KindHash {
+		c.fail(errWrongType)
+		return nil, false
+	}
+	versions := c.Row.Versions
+	if c.Row.Large() {
+		versions = c.Row.Elements.VersionsOf(name)
+	}
+	for _, v := range byHLC(versions) {
+		if value, is := c.valueOf(&v, name); is {
+			v.Payload = value
+			list = append(list, v)
+		}
+	}
+	slices.Reverse(list)
+	return list, true
+}
+
+// valueOf is the value of a version that is one of a field.
+func (c *Call) valueOf(v *causal.Version, name []byte) (value []byte, is bool) {
+	if v.Kind != causal.KindHash || !v.Live(c.Now) {
+		return nil, false
+	}
+	have, value := v.Element()
+	return value, string(have) == string(name)
+}
+
+func (c *Call) vgetField(name []byte) {
+	if list, ok := c.twins(name); ok {
+		c.answerSiblings(ofField(c.Key, name), list)
+	}
+}
+
+func (c *Call) countTwins(name []byte) {
+	if list, ok := c.twins(name); ok {
+		c.int(int64(len(list)))
+	}
+}
+
+// vsetField is VSET key context value FIELD name.
+func (c *Call) vsetField(name []byte) {
+	ctx, list, ok := c.seenOf(name)
+	if !ok {
+		return
+	}
+	if left := slices.DeleteFunc(list, func(v causal.Version) bool { return ctx.Covers(v.Dot) }); len(left) >=
+		c.Rules.Siblings {
+		c.fail(errSiblings)
+		return
+	} else if len(left) > 0 {
+		c.Beside = true
+	}
+	if c.Row.Large() && !c.Beside { // all values of the field go, as by HSET
+		e, _ := c.open(causal.KindHash)
+		e.put(name, c.Args[1])
+		e.close()
+	} else {
+		kept, expiry := c.withoutSeen(ctx, name), c.collectionExpiry(causal.KindHash)
+		v := c.version(causal.KindHash)
+		v.Payload, v.Expiry = causal.ElementPayload(name, c.Args[1]), expiry
+		c.compose(kept, []causal.Version{v})
+	}
+	c.event(HashEvents, "hset")
+	c.bulk(c.Rules.Seal.seal(ofField(c.Key, name), causal.Context{Vector: ctx.Vector}.With(c.Dots[0])))
+}
+
+// vdelField is VDEL key context FIELD name.
+func (c *Call) vdelField(name []byte) {
+	ctx, list, ok := c.seenOf(name)
+	if !ok {
+		return
+	}
+	all := len(list)
+	left := slices.DeleteFunc(list, func(v causal.Version) bool { return ctx.Covers(v.Dot) })
+	if c.int(int64(all - len(left))); all == len(left) {
+		return
+	}
+	if c.Row.Large() && len(left) == 0 && c.Row.Elements.Len() > 1 { // all values of the field go, as by HDEL
+		e, _ := c.open(causal.KindHash)
+		e.drop(name)
+		e.close()
+		c.event(HashEvents, "hdel")
+		return
+	}
+	kept := c.withoutSeen(ctx, name)
+	if !slices.ContainsFunc(kept, func(v causal.Version) bool { return v.Live(c.Now) }) {
+		c.remove()
+		c.event(HashEvents, "hdel")
+		c.event(GenericEvents, "del")
+		return
+	}
+	c.compose(kept, []causal.Version{c.version(causal.KindTombstone)})
+	c.event(HashEvents, "hdel")
+}
+
+// seenOf opens the client's context of a field, the first argument, and reads the field.
+func (c *Call) seenOf(name []byte) (ctx causal.Context, list []causal.Version, ok bool) {
+	if ctx, ok = c.Rules.Seal.open(ofField(c.Key, name), c.Args[0]); !ok {
+		c.fail(errContext)
+		return ctx, nil, false
+	}
+	if list, ok = c.twins(name); !ok {
+		return ctx, nil, false
+	}
+	if unresolved(ctx, c.Row, c.Clock) {
+		c.fail(errContextNews)
+		return ctx, nil, false
+	}
+	return ctx, list, true
+}
+
+// withoutSeen is the row without the values of a field that a context has seen, and without what is over and tells
+// nothing.
+func (c *Call) withoutSeen(ctx causal.Context, name []byte) []causal.Version {
+	c.flat()
+	return slices.DeleteFunc(slices.Clone(c.Row.Versions), func(v causal.Version) bool {
+		_, is := c.valueOf(&v, name)
+		return is && ctx.Covers(v.Dot) || !v.Live(c.Now) && !v.Counts()
+	})
+}

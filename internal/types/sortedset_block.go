@@ -1,0 +1,52 @@
+package types
+
+import "shoal/internal/causal"
+
+var blockingSortedSetCommands = []*Command{
+	{Name: "bzpopmin", Code: 236 | Writes, Arity: -3, Flags: Fast, Keys: keysThenTimeout,
+		Across: sortedSetBlockPop(false), Wait: waitsForKeys(causal.KindSortedSet), Help: Help{
+			Summary: "Removes the member with the least score of the first sorted set that is there, or " +
+				"waits for one, " +
+				"and returns it", Since: "5.0.0", Group: groupSortedSet, Complexity: perRange,
+			ACL: aclBlockingSortedSet, KeyFlags: keyPop, Args: []Argument{argKeys, argTimeout}}},
+	{Name: "bzpopmax", Code: 237 | Writes, Arity: -3, Flags: Fast, Keys: keysThenTimeout,
+		Across: sortedSetBlockPop(true), Wait: waitsForKeys(causal.KindSortedSet), Help: Help{
+			Summary: "Removes the member with the greatest score of the first sorted set that is there, or waits for " +
+				"one, and returns it", Since: "5.0.0", Group: groupSortedSet, Complexity: perRange,
+			ACL: aclBlockingSortedSet, KeyFlags: keyPop, Args: []Argument{argKeys, argTimeout}}},
+	{Name: "bzmpop", Code: 238 | Writes, Arity: -5, Flags: Returns, Keys: Keys{Counted: 2}, Across: sortedSetBlockTake,
+		Wait: waitsForCounted(causal.KindSortedSet), Help: Help{
+			Summary: "Removes members from the first of several sorted sets that has any, or waits for one, and " +
+				"returns them", Since: "7.0.0", Group: groupSortedSet, Complexity: perRange,
+			ACL: aclBlockingSortedSet, KeyFlags: keyPop, Args: []Argument{argTimeout, argNumKeys, argKeys,
+				{Name: "where", Kind: "oneof", Args: []Argument{Token("min", "MIN"), Token("max", "MAX")}}, argCount}}},
+}
+
+var aclBlockingSortedSet = []string{"sortedset", "blocking"}
+
+// sortedSetBlockPop is BZPOPMIN and BZPOPMAX key [key ...] timeout. It answers the key, a member and its score.
+func sortedSetBlockPop(greatest bool) func(s *Space, args [][]byte) Reply {
+	return func(s *Space, args [][]byte) Reply {
+		if _, errText := parseTimeout(args[len(args)-1]); errText != "" {
+			return failure(errText)
+		}
+		return s.firstOf(args[:len(args)-1], func(c *Call) {
+			if list, ok := c.popScores(greatest, 1); ok && len(list) > 0 {
+				b := appendBulk(appendBulk(appendArray(nil, 3), c.Key), list[0].member)
+				c.Reply = Reply{Form: Tree, Value: appendDouble(b, list[0].score)}
+			}
+		})
+	}
+}
+
+// sortedSetBlockTake is BZMPOP timeout numkeys key [key ...] MIN|MAX [COUNT n].
+func sortedSetBlockTake(s *Space, args [][]byte) Reply {
+	t, errText := parseTake(args[1:], "min", "max")
+	if errText == "" {
+		_, errText = parseTimeout(args[0])
+	}
+	if errText != "" {
+		return failure(errText)
+	}
+	return s.firstOf(t.keys, t.fromSortedSet)
+}

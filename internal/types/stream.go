@@ -1,0 +1,251 @@
+package types
+
+import (
+	"bytes"
+	"encoding/binary"
+	"iter"
+	"math"
+	"strconv"
+
+	"shoal/internal/causal"
+)
+
+// A stream is a collection of elements of several sorts, which the first byte of their names tells apart:
+//
+//	streamHead   life                    what the stream remembers of what is gone, see past
+//	streamEntry  id, life                an entry
+//	streamGroup  group, part of it ...   see group.go
+//
+// life is the coordinator's that wrote the element. So the same id from both sides of a cut makes two entries, and
+// neither side writes over the other's head: the stream has the largest of what all heads say.
+const (
+	streamHead  = 'h'
+	streamEntry = 'e'
+	streamGroup = 'g'
+)
+
+// streamID is milliseconds and a number.
+type streamID struct{ ms, seq uint64 }
+
+var lastStreamID = streamID{math.MaxUint64, math.MaxUint64}
+
+const streamIDBytes = 16
+
+func (id streamID) append(b []byte) []byte {
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, id.ms), id.seq)
+}
+
+func readStreamID(b []byte) streamID {
+	return streamID{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}
+}
+
+func (id streamID) compare(o streamID) int {
+	switch {
+	case id == o:
+		return 0
+	case id.ms < o.ms || id.ms == o.ms && id.seq < o.seq:
+		return -1
+	}
+	return 1
+}
+
+func (id streamID) max(o streamID) streamID {
+	if id.compare(o) < 0 {
+		return o
+	}
+	return id
+}
+
+// next is the id behind this one; ok is false for the last.
+func (id streamID) next() (_ streamID, ok bool) {
+	switch {
+	case id == lastStreamID:
+		return id, false
+	case id.seq == math.MaxUint64:
+		return streamID{id.ms + 1, 0}, true
+	}
+	return streamID{id.ms, id.seq + 1}, true
+}
+
+// previous is the id before this one; ok is false for 0-0.
+func (id streamID) previous() (_ streamID, ok bool) {
+	switch {
+	case id == streamID{}:
+		return id, false
+	case id.seq == 0:
+		return streamID{id.ms - 1, math.MaxUint64}, true
+	}
+	return streamID{id.ms, id.seq - 1}, true
+}
+
+// text is "ms-seq".
+func (id streamID) text() []byte {
+	b := strconv.AppendUint(nil, id.ms, 10)
+	return strconv.AppendUint(append(b, '-'), id.seq, 10)
+}
+
+// parseStreamID reads "ms-seq", or "ms" with the given number.
+func parseStreamID(b []byte, seq uint64) (id streamID, ok bool) {
+	ms, rest, both := bytes.Cut(b, []byte("-"))
+	if id.ms, ok = parseUint(ms); !ok {
+		return id, false
+	}
+	if id.seq = seq; both {
+		id.seq, ok = parseUint(rest)
+	}
+	return id, ok
+}
+
+// parseUint reads a decimal uint64. Unlike ParseInt it takes leading zeros, as Redis does in ids.
+func parseUint(b []byte) (n uint64, ok bool) {
+	if len(b) == 0 || len(b) > maxIntLen {
+		return 0, false
+	}
+	for _, ch := range b {
+		if ch < '0' || ch > '9' || n > math.MaxUint64/10 || n == math.MaxUint64/10 && ch > '5' {
+			return 0, false
+		}
+		n = n*10 + uint64(ch-'0')
+	}
+	return n, true
+}
+
+// stream is an open stream.
+type stream struct {
+	*elements
+	past
+	heads [][]byte // names of those that were joined
+}
+
+// stream opens the stream of the key.
+func (c *Call) stream(look bool) (s *stream, ok bool) {
+	c.Looked = c.Looked || look
+	e, ok := c.open(causal.KindStream)
+	if !ok {
+		return nil, false
+	}
+	s = &stream{elements: e}
+	for name, value := range s.ordered([]byte{streamHead}, []byte{streamHead + 1}, false) {
+		s.heads = append(s.heads, name)
+		s.join(value)
+	}
+	return s, true
+}
+
+// exists reports whether there is a stream, which may be empty.
+func (s *stream) exists() bool { return s.elements.len() > 0 }
+
+// length is the number of entries.
+func (s *stream) length() int { return s.count([]byte{streamEntry}, []byte{streamEntry + 1}) }
+
+// keep writes the head and closes the stream.
+func (s *stream) keep() {
+	s.keepHead()
+	s.close()
+}
+
+func (s *stream) keepHead() {
+	own := binary.BigEndian.AppendUint64([]byte{streamHead}, s.life())
+	for _, name := range s.heads {
+		if !bytes.Equal(name, own) {
+			s.drop(name)
+		}
+	}
+	s.put(own, s.append(nil))
+}
+
+// life is that of the coordinator.
+func (s *stream) life() uint64 { return uint64(s.call.Last.Actor) }
+
+// entry is one of a stream's.
+type entry struct {
+	id     streamID
+	life   uint64
+	name   []byte
+	fields []byte // encoded
+}
+
+func entryName(id streamID, life uint64) []byte {
+	return binary.BigEndian.AppendUint64(id.append([]byte{streamEntry}), life)
+}
+
+func entryOf(name, fields []byte) entry {
+	return entry{readStreamID(name[1:]), binary.BigEndian.Uint64(name[1+streamIDBytes:]), name, fields}
+}
+
+// between yields the entries from the first id to the last, in order or backwards. The stream must not be changed
+// meanwhile.
+func (s *stream) between(from, to streamID, backwards bool) iter.Seq[entry] {
+	return func(yield func(entry) bool) {
+		end := []byte{streamEntry + 1}
+		if next, ok := to.next(); ok {
+			end = entryName(next, 0)
+		}
+		for name, fields := range s.ordered(entryName(from, 0), end, backwards) {
+			if !yield(entryOf(name, fields)) {
+				return
+			}
+		}
+	}
+}
+
+// find is the entries of one id, of which there are several when both sides of a cut have given it.
+func (s *stream) find(id streamID) (list []entry) {
+	for _, m := range s.lives {
+		name := entryName(id, m.life)
+		if fields, ok := s.get(name); ok {
+			list = append(list, entryOf(name, fields))
+		}
+	}
+	return list
+}
+
+// edge is the first entry, or the last; ok is false when there is none.
+func (s *stream) edge(last bool) (x entry, ok bool) {
+	name, fields, ok := s.outermost([]byte{streamEntry}, []byte{streamEntry + 1}, last)
+	if !ok {
+		return entry{}, false
+	}
+	return entryOf(name, fields), true
+}
+
+// Fields and values of an entry stand one behind the other, each behind its length.
+
+func encodeFields(fields [][]byte) (b []byte) {
+	for _, f := range fields {
+		b = append(binary.AppendUvarint(b, uint64(len(f))), f...)
+	}
+	return b
+}
+
+func (x entry) each(yield func([]byte) bool) {
+	for b := x.fields; len(b) > 0; {
+		n, size := binary.Uvarint(b)
+		if size <= 0 || n > uint64(len(b)-size) || !yield(b[size:size+int(n)]) {
+			return
+		}
+		b = b[size+int(n):]
+	}
+}
+
+// appendEntries appends entries as XRANGE answers them.
+func appendEntries(b []byte, list []entry) []byte {
+	b = appendArray(b, len(list))
+	for _, x := range list {
+		b = appendEntry(b, x)
+	}
+	return b
+}
+
+func appendEntry(b []byte, x entry) []byte {
+	b = appendBulk(appendArray(b, 2), x.id.text())
+	n := 0
+	for range x.each {
+		n++
+	}
+	b = appendArray(b, n)
+	for f := range x.each {
+		b = appendBulk(b, f)
+	}
+	return b
+}

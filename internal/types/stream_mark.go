@@ -1,0 +1,24 @@
+package types
+
+import (
+	"encoding/binary"
+
+	"github.com/cespare/xxhash/v2"
+
+	"shoal/internal/causal"
+)
+
+// StreamMark changes when who waits for a stream may find something: an entry came, a group starts over or is gone, or
+// the key is something else. Reading from the stream does not change it. It is never 0.
+func StreamMark(row causal.Container, now int64) uint64 {
+	c := Call{Rules: &Rules{}, Picture: Picture{Row: row, Now: now}}
+	if c.lacksStream() {
+		return 1
+	}
+	s, _ := c.stream(false)
+	b := s.lives.append(nil)
+	for _, g := range s.groups() {
+		b = append(binary.BigEndian.AppendUint64(b, g.begun), g.name...)
+	}
+	return max(2, xxhash.Sum64(b))
+}

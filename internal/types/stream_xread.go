@@ -1,0 +1,378 @@
+package types
+
+import (
+	"bytes"
+	"iter"
+	"math"
+	"slices"
+	"strconv"
+
+	"shoal/internal/causal"
+)
+
+// reading is what XREAD and XREADGROUP ask for:
+//
+//	[GROUP group consumer] [COUNT n] [BLOCK ms] [NOACK] STREAMS key ... id ...
+type reading struct {
+	grouped         bool // XREADGROUP
+	group, consumer []byte
+	named           bool // the group, whose name may be empty
+	most            int64
+	block           int64 // ms, 0: for ever, -1: it does not wait
+	noAck           bool
+	woken           bool // it has waited: see Wait
+	keys, ids       [][]byte
+
+	from  []streamID
+	fresh []bool // what the group was not given
+}
+
+// awoken is the first argument of a command that has waited and runs again. No client needs to send it, and one that
+// does is answered as if it had waited.
+var awoken = []byte("\x00awoken")
+
+// blockedMost is how many entries who has waited is given at most when it did not say, as in Redis.
+const blockedMost = 1000
+
+func parseReading(args [][]byte, grouped bool) (r reading, errText string) {
+	r.grouped, r.most, r.block = grouped, math.MaxInt64, -1
+	ok := false
+	if len(args) > 0 && bytes.Equal(args[0], awoken) {
+		r.woken, args = true, args[1:]
+	}
+	for ; len(args) > 0 && r.keys == nil; args = args[1:] {
+		switch more := len(args) - 1; {
+		case Is(args[0], "block") && more > 0:
+			args = args[1:]
+			if r.block, ok = ParseInt(args[0]); !ok {
+				return r, "ERR timeout is not an integer or out of range"
+			} else if r.block < 0 {
+				return r, errTimeoutNegative
+			}
+		case Is(args[0], "count") && more > 0:
+			args = args[1:]
+			if r.most, ok = ParseInt(args[0]); !ok {
+				return r, errNotInteger
+			} else if r.most <= 0 {
+				r.most = math.MaxInt64
+			}
+		case Is(args[0], "streams") && more > 0:
+			if args = args[1:]; len(args)%2 != 0 {
+				return r, "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified."
+			}
+			r.keys, r.ids = args[:len(args)/2], args[len(args)/2:]
+			args = args[len(args)-1:]
+		case Is(args[0], "group") && more > 1:
+			if !grouped {
+				return r, "ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead."
+			}
+			r.group, r.consumer, r.named, args = args[1], args[2], true, args[2:]
+		case Is(args[0], "noack"):
+			if !grouped {
+				return r, "ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead."
+			}
+			r.noAck = true
+		default:
+			return r, errSyntax
+		}
+	}
+	switch {
+	case r.keys == nil:
+		return r, errSyntax
+	case grouped && !r.named:
+		return r, "ERR Missing GROUP option for XREADGROUP"
+	}
+	return r, ""
+}
+
+// streamRead is XREAD, and XREADGROUP. It answers streams and their entries, and only those that have any.
+func streamRead(grouped bool) func(s *Space, args [][]byte) Reply {
+	return func(s *Space, args [][]byte) Reply {
+		r, errText := parseReading(args, grouped)
+		if errText != "" {
+			return failure(errText)
+		}
+		if !s.Has(r.keys...) {
+			return failure(s.lack())
+		}
+		r.from, r.fresh = make([]streamID, len(r.keys)), make([]bool, len(r.keys))
+		for i, key := range r.keys {
+			if reply := s.On(key, func(c *Call) { r.look(c, i) }); reply.Form == Error {
+				return reply
+			}
+		}
+		if r.tooLarge(s) {
+			return failure(ErrReplyTooLarge)
+		}
+		n, streams := 0, []byte(nil)
+		for i, key := range r.keys {
+			s.On(key, func(c *Call) {
+				b := appendBulk(appendTwo(streams), key)
+				if r.grouped {
+					b = r.give(c, i, b)
+				} else {
+					b = r.show(c, i, b)
+				}
+				if b != nil {
+					streams = b
+					n++
+				}
+			})
+		}
+		if n == 0 {
+			return Reply{Form: Tree, Value: r.nothing()}
+		}
+		return Reply{Form: Tree, Value: append(appendMapOfTwo(nil, n), streams...)}
+	}
+}
+
+// tooLarge reports whether the streams that the call names more than once would exceed MaxReply. Any other reply is no
+// larger than its streams, and new entries are delivered to a group only once.
+func (r *reading) tooLarge(s *Space) bool {
+	if len(r.keys) == 1 {
+		return false
+	}
+	seen, size := make(map[string]bool, len(r.keys)), 0
+	for i, key := range r.keys {
+		if seen[string(key)] && !r.fresh[i] {
+			if s.On(key, func(c *Call) { size += r.measure(c, i) }); size > MaxReply {
+				return true
+			}
+		}
+		seen[string(key)] = true
+	}
+	return false
+}
+
+// measure is the size of what show or remind appends for the i-th stream.
+func (r *reading) measure(c *Call, i int) (size int) {
+	s, ok := c.stream(true)
+	from, more := r.from[i].next()
+	if !ok || !more {
+		return 0
+	}
+	n := int64(0)
+	add := func(found ...entry) bool {
+		n, size = n+1, size+max(entriesSize(found...), maxHead)
+		return n != r.most
+	}
+	if !r.grouped {
+		s.between(from, lastStreamID, false)(func(x entry) bool { return add(x) })
+		return size
+	}
+	g, _ := s.group(r.group)
+	for p := range g.pending(from, lastStreamID, r.consumer) {
+		if !add(s.find(p.id)...) {
+			break
+		}
+	}
+	return size
+}
+
+// look finds out from where on the i-th stream is to be read, and answers what is wrong with it.
+func (r *reading) look(c *Call, i int) {
+	id := r.ids[i]
+	if r.woken && !r.grouped && c.lacksStream() {
+		return // who waits without a group waits on
+	}
+	if r.woken && r.grouped && c.lacksStream() {
+		c.fail("UNBLOCKED the stream key no longer exists")
+		return
+	}
+	s, ok := c.stream(true)
+	if !ok {
+		return
+	}
+	if r.grouped {
+		if _, ok := s.group(r.group); !ok {
+			if c.failNeither(r.group); r.woken {
+				c.fail("NOGROUP the consumer group this client was blocked on no longer exists")
+			} else {
+				c.Reply.Err += " in XREADGROUP with GROUP option"
+			}
+			return
+		}
+	}
+	switch string(id) {
+	case "$":
+		if r.from[i] = s.last; r.grouped {
+			c.fail("ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this " +
+				"consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return " +
+				"an empty result set.")
+		}
+	case ">":
+		if r.fresh[i] = true; !r.grouped {
+			c.fail("ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> " +
+				"<consumer> option.")
+		}
+	default:
+		if r.from[i], ok = parseStreamID(id, 0); !ok {
+			c.fail(errStreamID)
+		}
+		r.fresh[i] = r.grouped && r.from[i] == lastStreamID
+	}
+}
+
+// lacksStream reports whether the key holds no stream.
+func (c *Call) lacksStream() bool {
+	v := c.shown()
+	return v == nil || v.Kind != causal.KindStream
+}
+
+// show appends the entries behind an id; nil when there are none.
+func (r *reading) show(c *Call, i int, b []byte) []byte {
+	s, ok := c.stream(true)
+	from, more := r.from[i].next()
+	if !ok || !more {
+		return nil
+	}
+	var list []entry
+	for x := range s.between(from, lastStreamID, false) {
+		if list = append(list, x); int64(len(list)) == r.most {
+			break
+		}
+	}
+	if len(list) == 0 {
+		return nil
+	}
+	return appendEntries(b, list)
+}
+
+// give appends what the consumer is given: what is new to the group, or what the consumer has not acknowledged; nil
+// when nothing is new.
+func (r *reading) give(c *Call, i int, b []byte) []byte {
+	s, ok := c.stream(true)
+	if !ok {
+		return nil
+	}
+	g, _ := s.group(r.group)
+	if !r.fresh[i] {
+		g.consumer(r.consumer)
+		b = r.remind(g, r.from[i], b)
+		g.keep()
+		s.close()
+		return b
+	}
+	list := g.fresh(r.most)
+	if len(list) == 0 {
+		return nil
+	}
+	g.consumer(r.consumer)
+	e := s.extent()
+	for _, x := range list {
+		if g.give(x, &e); !r.noAck {
+			g.assign(pending{id: x.id, consumer: r.consumer, at: c.Now, times: 1})
+		}
+	}
+	g.keep()
+	s.close()
+	return appendEntries(b, list)
+}
+
+// remind appends what the consumer was given behind an id and has not acknowledged. Of entries that are gone only the
+// id is left.
+func (r *reading) remind(g *group, behind streamID, b []byte) []byte {
+	var own []pending
+	if from, ok := behind.next(); ok {
+		for p := range g.pending(from, lastStreamID, r.consumer) {
+			if own = append(own, p); int64(len(own)) == r.most {
+				break
+			}
+		}
+	}
+	n, entries := 0, []byte(nil)
+	for _, p := range own {
+		found := g.s.find(p.id)
+		if len(found) == 0 {
+			entries = appendNullArray(appendBulk(appendArray(entries, 2), p.id.text()))
+			n++
+			continue
+		}
+		p.at, p.times = g.s.call.Now, p.times+1
+		g.assign(p)
+		for _, x := range found {
+			entries = appendEntry(entries, x)
+			n++
+		}
+	}
+	return append(appendArray(b, n), entries...)
+}
+
+// nothing is the reply when there is nothing to read. Behind it stand, for nobody but Wait, the ids that "$" meant.
+func (r *reading) nothing() []byte {
+	b := appendNullArray(nil)
+	if r.block >= 0 && !r.grouped {
+		for _, id := range r.from {
+			b = appendNote(b, id.text())
+		}
+	}
+	return b
+}
+
+// waitsForStreams is for XREAD and XREADGROUP with BLOCK.
+func waitsForStreams(grouped bool) func(args [][]byte, nothing []byte) Wait {
+	return func(args [][]byte, nothing []byte) Wait {
+		r, _ := parseReading(args, grouped)
+		if r.block < 0 {
+			return Wait{}
+		}
+		ids := r.ids
+		if notes := notesOf(nothing); len(notes) == len(ids) {
+			ids = notes
+		}
+		if r.most == math.MaxInt64 {
+			r.most = blockedMost
+		}
+		again := [][]byte{awoken}
+		if grouped {
+			again = append(again, []byte("group"), r.group, r.consumer)
+		}
+		if r.noAck {
+			again = append(again, []byte("noack"))
+		}
+		again = append(again, []byte("count"), strconv.AppendInt(nil, r.most, 10), []byte("streams"))
+		return Wait{Kind: causal.KindStream, Keys: r.keys, Timeout: r.block, Rivals: r.group,
+			again: func(key []byte) [][]byte {
+				i := slices.IndexFunc(r.keys, func(k []byte) bool { return bytes.Equal(k, key) })
+				return append(slices.Clip(again), key, ids[i])
+			}}
+	}
+}
+
+// EachStream takes a call of XREADGROUP, without its name, apart into one for each of its streams.
+func EachStream(args [][]byte) iter.Seq[[][]byte] {
+	return func(yield func([][]byte) bool) {
+		r, _ := parseReading(args, true)
+		options := args[:len(args)-2*len(r.keys)]
+		for i, key := range r.keys {
+			if !yield(append(slices.Clip(options), key, r.ids[i])) {
+				return
+			}
+		}
+	}
+}
+
+// Streams puts together what the parts of a call have answered.
+type Streams struct {
+	n    int
+	tree []byte
+}
+
+// Add takes in the reply of a part.
+func (s *Streams) Add(reply []byte) {
+	if !Nothing(Tree, reply) {
+		s.n++
+		s.tree = append(s.tree, reply[bytes.IndexByte(reply, '\n')+1:]...)
+	}
+}
+
+// Full reports whether the parts so far have reached MaxReply.
+func (s *Streams) Full() bool { return len(s.tree) > MaxReply }
+
+// Reply is that of the call.
+func (s *Streams) Reply() Reply {
+	if s.n == 0 {
+		return TimedOut
+	}
+	return Reply{Form: Tree, Value: append(appendMapOfTwo(nil, s.n), s.tree...)}
+}

@@ -1,0 +1,167 @@
+package types
+
+import "shoal/internal/causal"
+
+var stringCommands = []*Command{
+	{Name: "get", Code: 17, Arity: 2, Flags: Fast | Returns, Keys: oneKey, Run: get, Help: Help{
+		Summary: "Returns the value of a key, of several siblings the newest", Since: "1.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey}}},
+	{Name: "set", Code: 18 | Writes, Arity: -3, Flags: Grows, Keys: oneKey, Run: set, Help: Help{
+		Summary: "Sets a key to a value, replacing every version the coordinator holds", Since: "1.0.0",
+		Group: groupString, Complexity: constant,
+		ACL: aclString, KeyFlags: keyExchange,
+		Args: []Argument{argKey, argValue, Choice("condition", Token("nx", "NX"), Token("xx", "XX")),
+			optional(Token("get", "GET")),
+			Choice("expiration", append(timeChoices[:4:4], Token("keepttl", "KEEPTTL"))...)}}},
+	{Name: "setex", Code: 19 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setExpiring(seconds), Help: Help{
+		Summary: "Sets a key to a value that expires after seconds", Since: "2.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyOverwrite, Args: []Argument{argKey, argSeconds, argValue}}},
+	{Name: "psetex", Code: 20 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setExpiring(millis), Help: Help{
+		Summary: "Sets a key to a value that expires after milliseconds", Since: "2.6.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyOverwrite, Args: []Argument{argKey, argMillis, argValue}}},
+	{Name: "mget", Code: 21, Arity: -2, Flags: Fast | Returns, Keys: allKeys, Join: List, Run: getAny, Help: Help{
+		Summary: "Returns the values of several keys", Since: "1.0.0", Group: groupString, Complexity: perKey,
+		ACL: aclString, Tips: tipsGather, KeyFlags: keyRead, Args: []Argument{argKeys}}},
+	{Name: "mset", Code: 22 | Writes, Arity: -3, Flags: Grows, Keys: keyPairs, Join: AllOK, Run: set, Help: Help{
+		Summary: "Sets several keys, each by itself: not atomic", Since: "1.0.1", Group: groupString,
+		Complexity: perKey,
+		ACL:        aclString, Tips: tipsAllOK, KeyFlags: keyOverwrite, Args: []Argument{
+			{Name: "key_value", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argKey, argValue}}}}},
+	{Name: "strlen", Code: 23, Arity: 2, Flags: Fast, Keys: oneKey, Run: length, Help: Help{
+		Summary: "Returns the length of a value in bytes", Since: "2.2.0", Group: groupString, Complexity: constant,
+		ACL: aclString, KeyFlags: keyLook, Args: []Argument{argKey}}},
+	{Name: "getrange", Code: 24, Arity: 4, Flags: Returns, Keys: oneKey, Run: getRange, Help: Help{
+		Summary: "Returns a part of a value", Since: "2.4.0", Group: groupString, Complexity: perByte,
+		ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("end")}}},
+	{Name: "substr", Code: 25, Arity: 4, Flags: Returns, Keys: oneKey, Run: getRange, Help: Help{
+		Summary: "Returns a part of a value, the same as GETRANGE", Since: "1.0.0", Group: groupString,
+		Complexity: perByte,
+		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("end")}}},
+	{Name: "getset", Code: 26 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: getSet, Help: Help{
+		Summary: "Sets a key to a value and returns the one it had", Since: "1.0.0", Group: groupString,
+		Complexity: constant,
+		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, argValue}}},
+	{Name: "append", Code: 27 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: appendTo, Help: Help{
+		Summary: "Appends to a value, which is empty if there is none, and returns its length", Since: "2.0.0",
+		Group: groupString, Complexity: perByte,
+		ACL: aclString, KeyFlags: keyInsert, Args: []Argument{argKey, argValue}}},
+	{Name: "setrange", Code: 28 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setRange, Help: Help{
+		Summary: "Overwrites a part of a value, which becomes as long as that takes, and returns its length",
+		Since:   "2.2.0", Group: groupString, Complexity: perByte,
+		ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, integer("offset"), argValue}}},
+}
+
+func get(c *Call) {
+	if v, ok := c.text(); ok && v != nil {
+		c.bulk(v.Payload)
+	}
+}
+
+// getAny is for MGET: what is no string is null there.
+func getAny(c *Call) {
+	if v := c.shown(); v != nil && v.Kind == causal.KindString {
+		c.bulk(v.Payload)
+	}
+}
+
+func length(c *Call) {
+	if v, ok := c.text(); ok {
+		c.int(int64(len(payload(v))))
+	}
+}
+
+// payload is the bytes of a value, none of one that is not there.
+func payload(v *causal.Version) []byte {
+	if v == nil {
+		return nil
+	}
+	return v.Payload
+}
+
+// getRange takes negative positions from the end.
+func getRange(c *Call) {
+	start, ok1 := ParseInt(c.Args[0])
+	end, ok2 := ParseInt(c.Args[1])
+	if !ok1 || !ok2 {
+		c.fail(errNotInteger)
+		return
+	}
+	v, ok := c.text()
+	if !ok {
+		return
+	}
+	value := payload(v)
+	n := int64(len(value))
+	backwards := start < 0 && end < 0 && start > end
+	if start < 0 {
+		start = max(0, n+start)
+	}
+	if end < 0 {
+		end = max(0, n+end)
+	}
+	if end = min(end, n-1); backwards || start > end {
+		c.bulk([]byte{})
+		return
+	}
+	c.bulk(value[start : end+1])
+}
+
+func getSet(c *Call) {
+	if v, ok := c.text(); ok {
+		c.put(c.Args[0], 0)
+		c.event(StringEvents, "set")
+		if v != nil {
+			c.bulk(v.Payload)
+		}
+	}
+}
+
+func appendTo(c *Call) {
+	if v, ok := c.text(); ok {
+		c.splice("append", v, int64(len(payload(v))), c.Args[0])
+	}
+}
+
+func setRange(c *Call) {
+	offset, ok := ParseInt(c.Args[0])
+	if !ok {
+		c.fail(errNotInteger)
+		return
+	}
+	if offset < 0 {
+		c.fail(errOffset)
+		return
+	}
+	v, ok := c.text()
+	switch {
+	case !ok:
+	case len(c.Args[1]) == 0:
+		c.int(int64(len(payload(v))))
+	default:
+		c.splice("setrange", v, offset, c.Args[1])
+	}
+}
+
+// maxString is the longest value that grows piece by piece: as long as one may be that a client sends.
+const maxString = 64 << 20
+
+// splice writes the value with other bytes from an offset on, keeps its expiry, and answers its length.
+func (c *Call) splice(event string, v *causal.Version, offset int64, by []byte) {
+	if offset > maxString-int64(len(by)) {
+		c.fail(errTooLong)
+		return
+	}
+	was, expiry := payload(v), int64(0)
+	if v != nil {
+		expiry = v.Expiry
+	}
+	value := make([]byte, max(len(was), int(offset)+len(by)))
+	copy(value, was)
+	copy(value[offset:], by)
+	c.put(value, expiry)
+	c.event(StringEvents, event)
+	c.int(int64(len(value)))
+}

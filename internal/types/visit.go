@@ -1,0 +1,106 @@
+package types
+
+import (
+	"encoding/binary"
+
+	"shoal/internal/causal"
+)
+
+// A command that Narrows needs little of its largest key. Where its keys are of several slots that key is not copied
+// to whoever gathers them: the copies of the others visit it, and the command runs where it is.
+const (
+	Peek  = 124 // as Fetch; but of a collection of many elements it answers their number
+	Visit = 125 // see VisitArgs and Visited. It writes nothing
+)
+
+// peekMost is how many elements are copied for less than one more round trip costs.
+const peekMost = 256
+
+func (c *Call) peek() {
+	if e := c.Row.Elements; e != nil && e.Versions() > peekMost && c.shown() != nil {
+		c.int(int64(e.Versions()))
+		return
+	}
+	c.fetch()
+}
+
+// Overwritten stands for the answer of a Fetch where a command only writes over the key, or removes it.
+var Overwritten = func() []byte {
+	var c Call
+	c.Row = c.Row.Add(causal.Version{Dot: causal.Dot{Actor: 1, Seq: 1}, Kind: causal.KindString})
+	c.fetch()
+	return c.Reply.Value
+}()
+
+// VisitArgs are the arguments of a Visit that runs a command, with what stands behind its name. keys are all its other
+// keys, and answers what Fetch has answered of each.
+func VisitArgs(code Code, args, keys, answers [][]byte) [][]byte {
+	var copies []byte
+	for i := range keys {
+		copies = appendFields(copies, keys[i], answers[i])
+	}
+	return append([][]byte{binary.BigEndian.AppendUint16(nil, uint16(code)), copies}, args...)
+}
+
+func (c *Call) visit() {
+	var cmd *Command
+	if len(c.Args) >= 2 && len(c.Args[0]) == 2 {
+		cmd = c.Rules.command(Code(binary.BigEndian.Uint16(c.Args[0])))
+	}
+	if cmd == nil || cmd.Flags&Narrows == 0 || len(c.Args)-1 < -cmd.Arity {
+		c.fail(errNotHere)
+		return
+	}
+	var keys, answers [][]byte
+	copies, ok := fieldsOf(c.Args[1], 2)
+	for i := 0; i < len(copies); i += 2 {
+		keys, answers = append(keys, copies[i]), append(answers, copies[i+1])
+	}
+	s, readable := gatherAt(c.Now, keys, answers)
+	if !ok || !readable {
+		c.fail(ErrContents)
+		return
+	}
+	c.Looked = true
+	s.Give(c.Key, c.Row)
+	s.Run(cmd.Code, nil, c.Args[2:])
+	b := s.Reply.Append(nil)
+	for _, left := range s.Left() {
+		b = appendFields(b, left.Key, left.Contents, left.Event)
+	}
+	c.bulk(b)
+}
+
+// Visited takes the answer of a Visit apart: the command's reply, and what is to be written before that is given.
+func Visited(b []byte) (r Reply, list []Left, ok bool) {
+	if r, b, ok = DecodeReply(b); !ok {
+		return r, nil, false
+	}
+	fields, ok := fieldsOf(b, 3)
+	for i := 0; i < len(fields); i += 3 {
+		list = append(list, Left{Key: fields[i], Contents: fields[i+1], Event: fields[i+2]})
+	}
+	return r, list, ok
+}
+
+func appendFields(b []byte, fields ...[]byte) []byte {
+	for _, f := range fields {
+		b = append(binary.AppendUvarint(b, uint64(len(f))), f...)
+	}
+	return b
+}
+
+// fieldsOf reads what appendFields wrote, so many at a time.
+func fieldsOf(b []byte, each int) (fields [][]byte, ok bool) {
+	for len(b) > 0 {
+		var f []byte
+		if b, f, ok = Fetched(b); !ok {
+			return nil, false
+		}
+		fields = append(fields, f)
+	}
+	if len(fields)%each != 0 {
+		return nil, false
+	}
+	return fields, true
+}

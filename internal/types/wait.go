@@ -1,0 +1,82 @@
+package types
+
+import (
+	"bytes"
+	"math"
+	"math/big"
+
+	"shoal/internal/causal"
+	"shoal/internal/tally"
+)
+
+// Wait is what a command waits for that has found nothing (BLPOP and its kin). To run such a command is to look once:
+// in a transaction or a script it never waits.
+type Wait struct {
+	Kind    causal.Kind // of what the keys are to get
+	Keys    [][]byte    // none: it does not wait
+	Timeout int64       // ms, 0: for ever
+	Rivals  []byte      // who waits for a stream under the same name takes from the others; nil: all are given the same
+
+	again func(key []byte) [][]byte
+}
+
+// Again is the command's arguments, behind the name, for one of the keys alone.
+func (w *Wait) Again(key []byte) [][]byte { return w.again(key) }
+
+// Nothing reports whether a reply says that there was nothing to take.
+func Nothing(f Form, value []byte) bool {
+	return f == Null || f == Tree && bytes.HasPrefix(value, nothing)
+}
+
+var nothing = appendNullArray(nil)
+
+// TimedOut is the reply of all commands that have waited in vain.
+var TimedOut = Reply{Form: Tree, Value: nothing}
+
+const (
+	errTimeout         = "ERR timeout is not a float or out of range"
+	errTimeoutNegative = "ERR timeout is negative"
+)
+
+// parseTimeout reads seconds, which may have a fraction, as ms.
+func parseTimeout(arg []byte) (ms int64, errText string) {
+	f, ok := tally.ParseFloat(arg)
+	if !ok {
+		return 0, errTimeout
+	}
+	ms, accuracy := f.Mul(f, big.NewFloat(1000)).Int64()
+	switch {
+	case ms < 0, ms == math.MaxInt64: // there Redis's number has become negative
+		return 0, errTimeoutNegative
+	case accuracy == big.Below:
+		ms++
+	}
+	return ms, ""
+}
+
+// waitsForKeys is for commands whose last argument is the timeout, and all others are keys.
+func waitsForKeys(k causal.Kind) func(args [][]byte, _ []byte) Wait {
+	return func(args [][]byte, _ []byte) Wait {
+		keys, last := args[:len(args)-1], args[len(args)-1]
+		ms, _ := parseTimeout(last)
+		return Wait{Kind: k, Keys: keys, Timeout: ms, again: func(key []byte) [][]byte { return [][]byte{key, last} }}
+	}
+}
+
+// waitsForCounted is for those that begin with the timeout and the number of keys.
+func waitsForCounted(k causal.Kind) func(args [][]byte, _ []byte) Wait {
+	return func(args [][]byte, _ []byte) Wait {
+		ms, _ := parseTimeout(args[0])
+		n, _ := ParseInt(args[1])
+		rest := args[2+n:]
+		return Wait{Kind: k, Keys: args[2 : 2+n], Timeout: ms, again: func(key []byte) [][]byte {
+			return append([][]byte{args[0], []byte("1"), key}, rest...)
+		}}
+	}
+}
+
+// waitsForSource is for commands that take from their first argument and end with the timeout.
+func waitsForSource(args [][]byte, _ []byte) Wait {
+	ms, _ := parseTimeout(args[len(args)-1])
+	return Wait{Kind: causal.KindList, Keys: args[:1], Timeout: ms, again: func([]byte) [][]byte { return args }}
+}

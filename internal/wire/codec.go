@@ -1,0 +1,63 @@
+package wire
+
+import (
+	"encoding/binary"
+
+	"shoal/internal/types"
+)
+
+func (op *Op) append(b []byte) []byte {
+	flags := byte(0)
+	if op.ReadOne {
+		flags = 1
+	}
+	b = append(binary.BigEndian.AppendUint16(b, uint16(op.Code)), flags)
+	b = binary.BigEndian.AppendUint16(b, uint16(op.Partition))
+	b = binary.BigEndian.AppendUint16(b, uint16(op.Slot))
+	b = appendBytes(b, op.Key)
+	b = binary.AppendUvarint(b, uint64(len(op.Args)))
+	for _, arg := range op.Args {
+		b = appendBytes(b, arg)
+	}
+	return b
+}
+
+// op reads an operation. A code that this program does not know is no error: who coordinates it answers that.
+func (r *reader) op(op *Op) {
+	op.Code, op.ReadOne = types.Code(r.uint16()), r.byte()&1 != 0
+	op.Partition, op.Slot = r.partition(), r.slot()
+	op.Key = r.bytes()
+	n := r.count(1)
+	args := r.newArgs(n)
+	for i := range args {
+		args[i] = r.bytes()
+	}
+	op.Args = args
+}
+
+// append writes what a command has answered, be it an error, as a reply, and any other failure as its status.
+func (x *Result) append(b []byte) []byte {
+	if x.Status != OK && x.Form != types.Error {
+		return appendBytes(append(b, byte(x.Status), x.Reached, x.Wanted), []byte(x.Err))
+	}
+	reply := types.Reply{Form: x.Form, Int: x.Int, Value: x.Value, Err: x.Err}
+	return reply.Append(append(b, byte(OK), x.Reached, x.Wanted))
+}
+
+func (r *reader) result(x *Result) {
+	x.Status, x.Reached, x.Wanted = Status(r.byte()), r.byte(), r.byte()
+	switch {
+	case x.Status > Failed:
+		r.fail("unknown status %d", x.Status)
+	case x.Status != OK:
+		x.Err = string(r.bytes())
+	default:
+		reply, rest, ok := types.DecodeReply(r.b)
+		if r.b = rest; !ok {
+			r.fail("bad reply")
+		}
+		reached, wanted := x.Reached, x.Wanted
+		*x = Reply(reply)
+		x.Reached, x.Wanted = reached, wanted
+	}
+}

@@ -1,0 +1,27 @@
+package wire
+
+import (
+	"encoding/binary"
+
+	"shoal/internal/types"
+)
+
+// DatabaseSize is the answer to OpCountDatabase: live keys, how many of them expire, and how long those last, ms, all
+// together.
+func DatabaseSize(keys, expires, left int64) Result {
+	var b []byte
+	for _, n := range []int64{keys, expires, left} {
+		b = binary.AppendUvarint(b, uint64(max(0, n)))
+	}
+	return Result{Form: types.Bulk, Value: b}
+}
+
+// DatabaseSize takes that answer apart.
+func (x *Result) DatabaseSize() (keys, expires, left int64) {
+	b := x.Value
+	for _, n := range []*int64{&keys, &expires, &left} {
+		count, size := binary.Uvarint(b)
+		*n, b = int64(count), b[max(0, size):]
+	}
+	return keys, expires, left
+}

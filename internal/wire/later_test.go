@@ -1,0 +1,75 @@
+package wire
+
+import (
+	"bytes"
+	"encoding/binary"
+	"reflect"
+	"testing"
+
+	"shoal/internal/causal"
+)
+
+// later is a frame as a later version of the program may send it: behind each item stands one of a kind that there is
+// not today, and each has a field more.
+func later(frame []byte) []byte {
+	out := bytes.Clone(frame[:headerSize])
+	for b := frame[headerSize:]; len(b) > 0; {
+		n := int(binary.BigEndian.Uint32(b[2:]))
+		out = append(out, b[0], b[1])
+		out = binary.BigEndian.AppendUint32(out, uint32(n+3))
+		out = append(append(out, b[6:6+n]...), "new"...)
+		out = append(out, 250, 0, 0, 0, 0, 4, 9, 'n', 'e', 'w')
+		b = b[6+n:]
+	}
+	return out
+}
+
+func TestWhatALaterVersionSaysLeavesTheRestOfAFrame(t *testing.T) {
+	items := oneOfEach()
+	_, got, err := DecodeFrame(later(encode(someHeader, items, 1<<20)[0]))
+	if err != nil || len(got) != 2*len(items) {
+		t.Fatalf("%d items, %v", len(got), err)
+	}
+	for i := range items {
+		if !reflect.DeepEqual(got[2*i], items[i]) {
+			t.Errorf("item %d: got %+v, want %+v", i, got[2*i], items[i])
+		}
+		answer, ok := got[2*i+1].Unsupported()
+		if want := (Item{Kind: ItemUnsupported, ID: 9, Digest: 250}); !ok || !reflect.DeepEqual(answer, want) {
+			t.Errorf("behind item %d: %+v, %v", i, answer, ok)
+		}
+	}
+}
+
+// A row of a form that this version does not know costs its own item and no other.
+func TestARowOfALaterFormIsUnsupported(t *testing.T) {
+	row := causal.Container{Vector: causal.Vector{{Actor: 7, Seq: 3}}}
+	copies := []Item{{Kind: ItemWrite, ID: 3, Key: []byte("k"), Life: 7, Row: row}, {Kind: ItemAck, ID: 4}}
+	frame := encode(someHeader, copies, 1<<20)[0]
+	at := bytes.Index(frame, row.Append(nil))
+	frame[at] = 99 // its format
+	_, got, err := DecodeFrame(frame)
+	if err != nil || len(got) != 2 || got[1].Kind != ItemAck {
+		t.Fatalf("%+v, %v", got, err)
+	}
+	if answer, ok := got[0].Unsupported(); !ok || answer.ID != 3 || answer.Digest != uint64(ItemWrite) {
+		t.Errorf("%+v, %v", answer, ok)
+	}
+}
+
+func TestWhatIsNotKnownIsRefused(t *testing.T) {
+	for question, answer := range map[Kind]Kind{
+		ItemOp: ItemResult, ItemWrite: ItemAck, ItemHintAll: ItemAck, ItemRead: ItemRow, ItemReadAll: ItemRowAll,
+		ItemClockRead: ItemClock,
+		ItemPull:      ItemUnsupported,
+	} {
+		word := Item{Kind: ItemUnsupported, ID: 5, Digest: uint64(question)}
+		_, got, err := DecodeFrame(encode(someHeader, []Item{word}, 1<<20)[0])
+		if err != nil || len(got) != 1 || got[0].Kind != answer || got[0].ID != 5 || !got[0].Has(FlagRefused) {
+			t.Errorf("%d: %+v, %v", question, got, err)
+		}
+		if (got[0].Result != nil) != (answer == ItemResult) {
+			t.Errorf("%d: result %v", question, got[0].Result)
+		}
+	}
+}

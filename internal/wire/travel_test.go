@@ -1,0 +1,45 @@
+package wire
+
+import (
+	"shoal/internal/types"
+	"testing"
+)
+
+// Before a large answer, and only before that, goes a frame which says that it is coming, and how large it is.
+func TestLargeAnswersAreAnnounced(t *testing.T) {
+	const maxBytes = 1000
+	large, small := make([]byte, 5000), make([]byte, 10)
+	items := []Item{
+		{Kind: ItemResult, ID: 1, Result: &Result{Form: types.Bulk, Value: small}},
+		{Kind: ItemResult, ID: 2, Result: &Result{Form: types.Bulk, Value: large}},
+		{Kind: ItemMap, ID: 3, Blob: large}, // nobody waits for it
+	}
+	var frames [][]Item
+	for _, f := range encode(someHeader, items, maxBytes) {
+		_, got, err := DecodeFrame(f)
+		if err != nil {
+			t.Fatal(err)
+		}
+		frames = append(frames, got)
+	}
+	if len(frames) != 4 {
+		t.Fatalf("%d frames", len(frames))
+	}
+	kind, bytes := frames[1][0].Announced()
+	if it := &frames[1][0]; len(frames[1]) != 1 || it.Kind != ItemComing || it.ID != 2 || kind != ItemResult ||
+		bytes < len(large) || bytes > len(large)+100 {
+		t.Errorf("announced %+v: %d bytes of %d", it, bytes, kind)
+	}
+}
+
+func TestLargeMessagesHaveTime(t *testing.T) {
+	x := Travel{Free: 100, PerMs: 10}
+	for bytes, ms := range map[int]int64{0: 0, 100: 0, 101: 10, 5000: 500} {
+		if got := x.Time(bytes); got != ms {
+			t.Errorf("%d bytes: %d ms, want %d", bytes, got, ms)
+		}
+	}
+	if got := (Travel{}).Time(1 << 30); got != 0 {
+		t.Errorf("without a setting: %d ms", got)
+	}
+}
