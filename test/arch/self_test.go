@@ -82,7 +82,7 @@ var self = []struct {
 		"test/sim imports cmd/shoal"},
 
 	{"pure-imports", "harmless ones", map[string]string{
-		"internal/wire/a.go": `package wire; import (_ "bytes"; _ "shoal/internal/causal"; _ "github.com/cespare/xxhash/v2")`,
+		"internal/wire/a.go": `package wire; import (_ "bytes"; _ "shoal/ring"; _ "github.com/cespare/xxhash/v2")`,
 	}, ""},
 	{"pure-imports", "time", map[string]string{"coord/a.go": `package coord; import _ "time"`},
 		"coord imports time: time comes in"},
