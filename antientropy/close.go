@@ -16,8 +16,8 @@ type Graves interface {
 	Walk(p ring.Partition, deep bool) Walk
 }
 
-// CloseConfig is in milliseconds and counts.
-type CloseConfig struct {
+// RetireConfig is in milliseconds and counts.
+type RetireConfig struct {
 	Self        ring.NodeID
 	Incarnation causal.Actor // of this node's boot, as its peers are told in the handshake
 	Every       int64        // look for actors to close this often
@@ -28,8 +28,8 @@ type CloseConfig struct {
 	Actors      int          // asked about in one survey, at most
 }
 
-// CloseStats counts since the machine was made.
-type CloseStats struct {
+// RetireStats counts since the machine was made.
+type RetireStats struct {
 	Surveys uint64 // begun
 	Ended   uint64 // of those, actors that every member answered about
 	Refused uint64 // answers that ended a survey: too early, or somebody is being filled
@@ -37,7 +37,7 @@ type CloseStats struct {
 	Closed  uint64 // actors closed at this node's replicas
 }
 
-// Closer ends actors for good. A dot that died with its life would hold back reaping and trimming for ever: a hole in
+// Retirer ends actors for good. A dot that died with its life would hold back reaping and trimming for ever: a hole in
 // the clocks, or an entry of a row's vector, that nobody can fill. So when an actor blocks something here and is
 // nobody's current life, every member is asked what it knows of it. What no member knows exists nowhere: once an owner
 // holds the union of what they know, all other dots up to the highest seq that anybody names are void, and count as
@@ -58,10 +58,10 @@ type CloseStats struct {
 // nothing.
 //
 // It is not safe for concurrent use.
-type Closer struct {
-	cfg       CloseConfig
+type Retirer struct {
+	cfg       RetireConfig
 	store     Graves
-	lives     *Lives
+	lives     *PeerClocks
 	blocking  func(ring.Partition) causal.Vector
 	hintsHeld func(ring.Partition) bool
 	ring      *ring.Map
@@ -75,7 +75,7 @@ type Closer struct {
 	nextID    uint64
 	fenced    []causal.Actor
 	out       []Out
-	Stats     CloseStats
+	Stats     RetireStats
 }
 
 // suspect is an actor that blocks something.
@@ -99,39 +99,39 @@ type asked struct {
 	high  uint64
 }
 
-// NewCloser makes a closer without a ring map. lives is the puller's; blocking names what rows that wait to be reaped
+// NewRetirer makes a closer without a ring map. lives is the puller's; blocking names what rows that wait to be reaped
 // lack (Reaper.Blocking); hintsHeld says whether this node holds a hint of a partition, nil: never.
-func NewCloser(
-	cfg CloseConfig, store Graves, lives *Lives, blocking func(ring.Partition) causal.Vector,
+func NewRetirer(
+	cfg RetireConfig, store Graves, lives *PeerClocks, blocking func(ring.Partition) causal.Vector,
 	hintsHeld func(ring.Partition) bool,
-) *Closer {
-	return &Closer{
+) *Retirer {
+	return &Retirer{
 		cfg: cfg, store: store, lives: lives, blocking: blocking, hintsHeld: hintsHeld,
 		up: map[ring.NodeID]bool{}, boots: map[ring.NodeID]causal.Actor{},
 	}
 }
 
 // Install makes r the ring map.
-func (m *Closer) Install(r *ring.Map) {
+func (m *Retirer) Install(r *ring.Map) {
 	m.ring, m.suspects, m.next, m.now, m.jobs = r, make([][]suspect, r.Q), 0, nil, nil
 }
 
 // Connected says which incarnation of a peer a connection is with. It is called before Up.
-func (m *Closer) Connected(peer ring.NodeID, incarnation causal.Actor) { m.boots[peer] = incarnation }
+func (m *Retirer) Connected(peer ring.NodeID, incarnation causal.Actor) { m.boots[peer] = incarnation }
 
 // Up says that the connection to a peer stands.
-func (m *Closer) Up(_ int64, peer ring.NodeID) {
+func (m *Retirer) Up(_ int64, peer ring.NodeID) {
 	m.forget(peer)
 	m.up[peer] = true
 }
 
 // Down says that the connection to a peer is gone. A survey ends with it: the peer may lose what it told.
-func (m *Closer) Down(_ int64, peer ring.NodeID) {
+func (m *Retirer) Down(_ int64, peer ring.NodeID) {
 	m.forget(peer)
 	m.up[peer] = false
 }
 
-func (m *Closer) forget(peer ring.NodeID) {
+func (m *Retirer) forget(peer ring.NodeID) {
 	m.now = nil
 	m.jobs = slices.DeleteFunc(m.jobs, func(j *tally) bool { return j.from == peer || j.from == m.cfg.Self })
 	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
@@ -139,22 +139,22 @@ func (m *Closer) forget(peer ring.NodeID) {
 
 // Fenced lists actors whose frames must not be taken any more, found since the last Reset: whoever performs this drops,
 // from now on, every frame of a connection with an incarnation of this name.
-func (m *Closer) Fenced() []causal.Actor { return m.fenced }
+func (m *Retirer) Fenced() []causal.Actor { return m.fenced }
 
 // Outs returns what is to be sent, valid until Reset.
-func (m *Closer) Outs() []Out { return m.out }
+func (m *Retirer) Outs() []Out { return m.out }
 
 // Reset empties Outs and Fenced.
-func (m *Closer) Reset() {
+func (m *Retirer) Reset() {
 	clear(m.out)
 	m.out, m.fenced = m.out[:0], m.fenced[:0]
 }
 
 // Busy reports whether the next Ticks have work to do.
-func (m *Closer) Busy() bool { return m.now != nil || len(m.jobs) > 0 }
+func (m *Retirer) Busy() bool { return m.now != nil || len(m.jobs) > 0 }
 
 // Tick looks for actors to close, and goes on with the walks that answers need.
-func (m *Closer) Tick(now int64) {
+func (m *Retirer) Tick(now int64) {
 	if m.now != nil && now >= m.now.deadline {
 		m.now = nil
 	}
@@ -167,7 +167,7 @@ func (m *Closer) Tick(now int64) {
 }
 
 // search looks at some partitions, and begins a survey where an actor has blocked something for long enough.
-func (m *Closer) search(now int64) {
+func (m *Retirer) search(now int64) {
 	for left := m.cfg.Partitions; left > 0 && m.ring != nil; m.next++ {
 		if m.next >= len(m.suspects) {
 			m.next, m.nextPass = 0, now+m.cfg.Every
@@ -176,7 +176,7 @@ func (m *Closer) search(now int64) {
 		p := ring.Partition(m.next)
 		at := m.ring.Position(p, m.cfg.Self)
 		rep := m.store.Replica(p)
-		if at < 0 || rep == nil || rep.Filling {
+		if at < 0 || rep == nil || rep.Syncing {
 			continue
 		}
 		left--
@@ -198,7 +198,7 @@ func (m *Closer) search(now int64) {
 }
 
 // suspect notes which actors block something: they leave a hole, or a row that waits to be reaped names more of them.
-func (m *Closer) suspect(now int64, p ring.Partition, rep *causal.Replica) {
+func (m *Retirer) suspect(now int64, p ring.Partition, rep *causal.Replica) {
 	var list []suspect
 	add := func(a causal.Actor) {
 		same := func(s suspect) bool { return s.actor == a }
@@ -225,7 +225,7 @@ func (m *Closer) suspect(now int64, p ring.Partition, rep *causal.Replica) {
 }
 
 // reachable reports whether every member can be asked.
-func (m *Closer) reachable() bool {
+func (m *Retirer) reachable() bool {
 	for i := range m.ring.Members {
 		if id := m.ring.Members[i].ID; id != m.cfg.Self && !m.up[id] {
 			return false
@@ -234,7 +234,7 @@ func (m *Closer) reachable() bool {
 	return true
 }
 
-func (m *Closer) ask(now int64, p ring.Partition, actors []causal.Actor) {
+func (m *Retirer) ask(now int64, p ring.Partition, actors []causal.Actor) {
 	m.now = &inquest{partition: p, deadline: now + m.cfg.Timeout}
 	m.Stats.Surveys++
 	var members []ring.NodeID
@@ -254,7 +254,7 @@ func (m *Closer) ask(now int64, p ring.Partition, actors []causal.Actor) {
 	for _, x := range slices.Clone(m.now.actors) { // this node's own answers may end the survey
 		for _, id := range members {
 			m.send(id, wire.Item{
-				Kind: wire.ItemActor, ID: x.id, Partition: p, Life: x.actor, Digest: m.ring.Epoch,
+				Kind: wire.ItemActor, ID: x.id, Partition: p, ActorID: x.actor, Digest: m.ring.Epoch,
 				Repair: &wire.Repair{Boots: boots},
 			})
 		}
@@ -262,7 +262,7 @@ func (m *Closer) ask(now int64, p ring.Partition, actors []causal.Actor) {
 }
 
 // send sends an item, or takes it in when it is for this node.
-func (m *Closer) send(to ring.NodeID, it wire.Item) {
+func (m *Retirer) send(to ring.NodeID, it wire.Item) {
 	if to == m.cfg.Self {
 		m.step(to, &it)
 		return
@@ -271,30 +271,30 @@ func (m *Closer) send(to ring.NodeID, it wire.Item) {
 }
 
 // Step takes in items of a peer; those it has no part in are ignored.
-func (m *Closer) Step(_ int64, from ring.NodeID, items []wire.Item) {
+func (m *Retirer) Step(_ int64, from ring.NodeID, items []wire.Item) {
 	for i := range items {
 		m.step(from, &items[i])
 	}
 }
 
-func (m *Closer) step(from ring.NodeID, it *wire.Item) {
+func (m *Retirer) step(from ring.NodeID, it *wire.Item) {
 	switch it.Kind {
 	case wire.ItemActor:
 		m.onActor(from, it)
 	case wire.ItemActorKnown:
 		m.onKnown(from, it)
-	case wire.ItemClose:
+	case wire.ItemRetireActor:
 		m.onClose(it)
 	}
 }
 
 // onKnown takes in an answer. The last one closes the actor.
-func (m *Closer) onKnown(from ring.NodeID, it *wire.Item) {
+func (m *Retirer) onKnown(from ring.NodeID, it *wire.Item) {
 	x := m.now
 	if x == nil || x.partition != it.Partition {
 		return
 	}
-	i := slices.IndexFunc(x.actors, func(a asked) bool { return a.id == it.ID && a.actor == it.Life })
+	i := slices.IndexFunc(x.actors, func(a asked) bool { return a.id == it.ID && a.actor == it.ActorID })
 	if i < 0 || !slices.Contains(x.actors[i].left, from) {
 		return
 	}
@@ -308,7 +308,7 @@ func (m *Closer) onKnown(from ring.NodeID, it *wire.Item) {
 	default:
 		a.left = slices.DeleteFunc(a.left, func(id ring.NodeID) bool { return id == from })
 		a.dots.Union(it.Clock)
-		a.high = max(a.high, it.Digest, it.Clock.Max(it.Life))
+		a.high = max(a.high, it.Digest, it.Clock.Max(it.ActorID))
 		if over = len(a.left) == 0; over {
 			m.Stats.Ended++
 			m.close(x.partition, a)
@@ -321,31 +321,31 @@ func (m *Closer) onKnown(from ring.NodeID, it *wire.Item) {
 	}
 }
 
-func (m *Closer) close(p ring.Partition, a *asked) {
+func (m *Retirer) close(p ring.Partition, a *asked) {
 	for _, o := range m.ring.OwnersOf(p) {
 		dots := a.dots.Clone()
-		m.send(o, wire.Item{Kind: wire.ItemClose, Partition: p, Life: a.actor, Digest: a.high, Clock: &dots})
+		m.send(o, wire.Item{Kind: wire.ItemRetireActor, Partition: p, ActorID: a.actor, Digest: a.high, Clock: &dots})
 	}
 }
 
 // onClose makes the dots void that exist nowhere, if this replica holds all that exist. If it does not, it has lost
 // some since it answered, or never had them: once it has pulled them another survey will tell again.
-func (m *Closer) onClose(it *wire.Item) {
+func (m *Retirer) onClose(it *wire.Item) {
 	rep := m.replicaOf(it.Partition)
-	if rep == nil || m.store.Full() || rep.Partial() || rep.Life == it.Life || !rep.Clock.Covers(it.Clock) {
+	if rep == nil || m.store.Full() || rep.Partial() || rep.ActorID == it.ActorID || !rep.Clock.Covers(it.Clock) {
 		return
 	}
-	m.lives.noteClosed(it.Partition, it.Life)
-	if rep.Clock.Base(it.Life) >= it.Digest {
+	m.lives.noteClosed(it.Partition, it.ActorID)
+	if rep.Clock.Base(it.ActorID) >= it.Digest {
 		return
 	}
-	closed := causal.Upto(it.Life, it.Digest)
+	closed := causal.Upto(it.ActorID, it.Digest)
 	m.store.AdoptClock(it.Partition, &closed)
 	m.Stats.Closed++
 }
 
 // replicaOf is this node's replica of a partition, also when it owns it no more.
-func (m *Closer) replicaOf(p ring.Partition) *causal.Replica {
+func (m *Retirer) replicaOf(p ring.Partition) *causal.Replica {
 	if m.ring == nil || int(p) >= m.ring.Q {
 		return nil
 	}

@@ -18,20 +18,20 @@ type tally struct {
 }
 
 // onActor begins to look for what this node knows of an actor.
-func (m *Closer) onActor(from ring.NodeID, it *wire.Item) {
+func (m *Retirer) onActor(from ring.NodeID, it *wire.Item) {
 	if m.ring == nil || int(it.Partition) >= m.ring.Q {
 		return
 	}
-	answer := wire.Item{Kind: wire.ItemActorKnown, ID: it.ID, Partition: it.Partition, Life: it.Life}
+	answer := wire.Item{Kind: wire.ItemActorKnown, ID: it.ID, Partition: it.Partition, ActorID: it.ActorID}
 	rep := m.replicaOf(it.Partition)
-	if rep != nil && (rep.Life == it.Life || rep.Partial()) || m.ring.Epoch != it.Digest ||
+	if rep != nil && (rep.ActorID == it.ActorID || rep.Partial()) || m.ring.Epoch != it.Digest ||
 		!m.sameBoots(it.Repair.Boots) {
 		answer.Flags = wire.FlagRefused
 		m.send(from, answer)
 		return
 	}
-	if !slices.ContainsFunc(it.Repair.Boots, func(b wire.Boot) bool { return b.Incarnation == it.Life }) {
-		m.fenced = append(m.fenced, it.Life)
+	if !slices.ContainsFunc(it.Repair.Boots, func(b wire.Boot) bool { return b.Incarnation == it.ActorID }) {
+		m.fenced = append(m.fenced, it.ActorID)
 	} // else the actor is of a boot that still runs, in which its replica began another life: nothing of it is lost
 	if m.hintsHeld != nil && m.hintsHeld(it.Partition) {
 		answer.Flags, answer.Clock = wire.FlagShared, &causal.Clock{}
@@ -39,12 +39,12 @@ func (m *Closer) onActor(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	j := m.jobOf(from, it.Partition)
-	j.ids, j.high = append(j.ids, it.ID), append(j.high, causal.Dot{Actor: it.Life})
+	j.ids, j.high = append(j.ids, it.ID), append(j.high, causal.Dot{Actor: it.ActorID})
 }
 
 // jobOf is the walk that a question of a peer joins: one that has not begun, for the same partition. A peer makes one
 // survey at a time.
-func (m *Closer) jobOf(from ring.NodeID, p ring.Partition) *tally {
+func (m *Retirer) jobOf(from ring.NodeID, p ring.Partition) *tally {
 	for _, j := range m.jobs {
 		if j.from == from && j.partition == p && j.walk == nil && len(j.ids) < m.cfg.Actors {
 			return j
@@ -57,7 +57,7 @@ func (m *Closer) jobOf(from ring.NodeID, p ring.Partition) *tally {
 }
 
 // sameBoots reports whether this node is connected with no other boots of the members than these.
-func (m *Closer) sameBoots(boots []wire.Boot) bool {
+func (m *Retirer) sameBoots(boots []wire.Boot) bool {
 	for _, b := range boots {
 		mine, connected := m.boots[b.Node], m.up[b.Node]
 		if b.Node == m.cfg.Self {
@@ -71,7 +71,7 @@ func (m *Closer) sameBoots(boots []wire.Boot) bool {
 }
 
 // count goes on with the walks and answers what they have found.
-func (m *Closer) count() {
+func (m *Retirer) count() {
 	for left := m.cfg.Rows; left > 0 && len(m.jobs) > 0; {
 		j := m.jobs[0]
 		rep := m.store.Replica(j.partition)
@@ -80,7 +80,7 @@ func (m *Closer) count() {
 			if j.walk == nil {
 				j.walk = m.store.Walk(j.partition, false)
 			}
-			done = j.walk.Next(left, func(_ ring.Slot, _ []byte, row causal.Container, _ error) {
+			done = j.walk.Next(left, func(_ ring.Slot, _ []byte, row causal.Row, _ error) {
 				left--
 				j.see(row.Vector)
 			})
@@ -102,13 +102,13 @@ func (j *tally) see(v causal.Vector) {
 }
 
 // tell answers with the dots as they are now, after the walk: a dot that came meanwhile is among them.
-func (m *Closer) tell(j *tally, rep *causal.Replica) {
+func (m *Retirer) tell(j *tally, rep *causal.Replica) {
 	if rep != nil {
-		j.see(rep.Horizon)
+		j.see(rep.Watermark)
 	}
 	for i, h := range j.high {
 		answer := wire.Item{
-			Kind: wire.ItemActorKnown, ID: j.ids[i], Partition: j.partition, Life: h.Actor, Clock: &causal.Clock{},
+			Kind: wire.ItemActorKnown, ID: j.ids[i], Partition: j.partition, ActorID: h.Actor, Clock: &causal.Clock{},
 		}
 		if rep != nil {
 			dots := rep.Clock.Only(h.Actor)

@@ -14,7 +14,7 @@ type closing struct {
 	t       *testing.T
 	now     int64
 	ids     []ring.NodeID
-	closers []*Closer
+	closers []*Retirer
 	stores  []*kept
 	hints   map[ring.NodeID]bool
 	alter   func(from, to int, it *wire.Item) (lost bool)
@@ -37,9 +37,9 @@ func newClosing(t *testing.T, n int) *closing {
 	x.ids = append(slices.Clone(m.OwnersOf(0)), m.Fallbacks(0)...)
 	for i, id := range x.ids {
 		s := &kept{
-			memory: memory{rows: map[string]causal.Container{}, damaged: map[string]bool{}}, life: causal.Actor(10 + i),
+			memory: memory{rows: map[string]causal.Row{}, damaged: map[string]bool{}}, life: causal.Actor(10 + i),
 		}
-		s.replica.Life = s.life
+		s.replica.ActorID = s.life
 		lives := newLives(id, s)
 		lives.install(m)
 		blocking := func(ring.Partition) (v causal.Vector) {
@@ -50,7 +50,7 @@ func newClosing(t *testing.T, n int) *closing {
 			}
 			return v
 		}
-		c := NewCloser(CloseConfig{
+		c := NewRetirer(RetireConfig{
 			Self: id, Incarnation: causal.Actor(100 + i), Every: 10, After: 100, Timeout: 1000, Rows: 3, Partitions: 4,
 			Actors: 2,
 		}, s, lives, blocking, func(ring.Partition) bool { return x.hints[id] })
@@ -137,10 +137,10 @@ func TestAHoleThatNobodyCanFillIsClosed(t *testing.T) {
 // A dot that a version had superseded before anybody saw it is in no clock, only in vectors, and holds back the row.
 func TestWhatOnlyAVectorNamesIsClosed(t *testing.T) {
 	x := newClosing(t, 3)
-	dead := causal.Container{}.Add(causal.Version{Dot: causal.Dot{Actor: 77, Seq: 1}, Kind: causal.KindTombstone})
+	dead := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 77, Seq: 1}, Kind: causal.KindTombstone})
 	dead.Vector = causal.Vector{{Actor: over, Seq: 6}}.Join(dead.Vector)
 	for i := range 10 { // more than a slice
-		x.stores[1].rows[string(rune('a'+i))] = causal.Container{}
+		x.stores[1].rows[string(rune('a'+i))] = causal.Row{}
 	}
 	x.stores[1].rows["k"] = dead
 	x.hold(0, 1)
@@ -169,7 +169,7 @@ func TestAnOwnerThatLacksADotThatExistsDoesNotClose(t *testing.T) {
 func TestACurrentLifeIsNotClosed(t *testing.T) {
 	x := newClosing(t, 3)
 	x.hold(0, 4)
-	x.stores[1].replica.Life = over
+	x.stores[1].replica.ActorID = over
 	x.pass(1000)
 	x.bases(0, 0)
 	if s := x.closers[0].Stats; s.Surveys == 0 || s.Refused == 0 {
@@ -199,8 +199,8 @@ func TestEveryMemberMustAnswer(t *testing.T) {
 			return func() { x.hints[x.ids[2]] = false }
 		},
 		"filling": func(x *closing) func() {
-			x.stores[2].replica.Filling = true
-			return func() { x.stores[2].replica.Filling = false }
+			x.stores[2].replica.Syncing = true
+			return func() { x.stores[2].replica.Syncing = false }
 		},
 		"other map": func(x *closing) func() {
 			r := *x.closers[2].ring
@@ -249,7 +249,7 @@ func TestASurveyEndsWithAConnection(t *testing.T) {
 	if x.closers[0].now == nil || len(x.closers[0].now.actors[0].left) != 1 {
 		t.Fatal("nothing is asked")
 	}
-	late := wire.Item{Kind: wire.ItemActorKnown, ID: x.closers[0].now.actors[0].id, Life: over, Clock: &causal.Clock{}}
+	late := wire.Item{Kind: wire.ItemActorKnown, ID: x.closers[0].now.actors[0].id, ActorID: over, Clock: &causal.Clock{}}
 	x.closers[0].Down(x.now, x.ids[2])
 	x.connect(0, 2)
 	x.closers[0].Step(x.now, x.ids[2], []wire.Item{late})
@@ -279,11 +279,11 @@ func TestStrangeClosings(t *testing.T) {
 	dots := causal.Upto(over, 4)
 	x.hold(0, 1, 2, 3, 4, 7)
 	for _, it := range []wire.Item{
-		{Kind: wire.ItemClose, Life: over, Digest: 3, Clock: &dots},                         // lower than what there is
-		{Kind: wire.ItemClose, Life: x.stores[0].life, Digest: 9, Clock: &causal.Clock{}},   // the current life
-		{Kind: wire.ItemClose, Partition: 9, Life: over, Digest: 9, Clock: &causal.Clock{}}, // no partition of the map
-		{Kind: wire.ItemActorKnown, ID: 1, Life: over, Clock: &causal.Clock{}},              // not asked
-		{Kind: wire.ItemActor, Partition: 9, Life: over, Digest: 2, Repair: &wire.Repair{}}, // no partition of the map
+		{Kind: wire.ItemRetireActor, ActorID: over, Digest: 3, Clock: &dots},                         // lower than what there is
+		{Kind: wire.ItemRetireActor, ActorID: x.stores[0].life, Digest: 9, Clock: &causal.Clock{}},   // the current life
+		{Kind: wire.ItemRetireActor, Partition: 9, ActorID: over, Digest: 9, Clock: &causal.Clock{}}, // no partition of the map
+		{Kind: wire.ItemActorKnown, ID: 1, ActorID: over, Clock: &causal.Clock{}},                    // not asked
+		{Kind: wire.ItemActor, Partition: 9, ActorID: over, Digest: 2, Repair: &wire.Repair{}},       // no partition of the map
 	} {
 		x.closers[0].Step(x.now, x.ids[1], []wire.Item{it})
 	}

@@ -12,8 +12,8 @@ import (
 // Rows keeps the partition replicas of this node; see coord.Store for the rules.
 type Rows interface {
 	Replica(p ring.Partition) *causal.Replica
-	Row(ref wire.Ref) (causal.Container, error)
-	Put(ref wire.Ref, row causal.Container, dots []causal.Dot)
+	Row(ref wire.Ref) (causal.Row, error)
+	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
 	Full() bool // see Clocks
 	// Renew gives the replica a fresh actor, durably.
 	Renew(p ring.Partition) error
@@ -28,7 +28,7 @@ type Rows interface {
 // Walk shows every row of a partition once, in any order, as View shows it, with its checksum verified: else with an
 // error. Next shows up to limit rows and reports whether there are no more. What it passes is valid during the call.
 type Walk interface {
-	Next(limit int, fn func(slot ring.Slot, key []byte, row causal.Container, err error)) (done bool)
+	Next(limit int, fn func(slot ring.Slot, key []byte, row causal.Row, err error)) (done bool)
 }
 
 // CompareConfig is in milliseconds, bytes and counts.

@@ -28,7 +28,7 @@ const maxSuspicions = 16 // messages' worth of keys; what is beyond will be foun
 // former reports whether this node holds a full replica that nobody acts for any more.
 func (m *Comparer) former(p ring.Partition) bool {
 	rep := m.store.Replica(p)
-	return rep != nil && rep.Guest >= causal.GuestReady && !m.ring.Concerns(p, m.cfg.Self)
+	return rep != nil && rep.Learner >= causal.LearnerReady && !m.ring.Concerns(p, m.cfg.Self)
 }
 
 // replicaOf is the replica of a partition that this node owns, or did, nil when there is none or it is being filled:
@@ -43,7 +43,7 @@ func (m *Comparer) replicaOf(p ring.Partition) *causal.Replica {
 	if m.ring.Position(p, m.cfg.Self) < 0 {
 		return nil
 	}
-	if rep := m.store.Replica(p); rep != nil && !rep.Filling {
+	if rep := m.store.Replica(p); rep != nil && !rep.Syncing {
 		return rep
 	}
 	return nil
@@ -66,7 +66,7 @@ func (m *Comparer) onQuestion(from ring.NodeID, it *wire.Item) {
 	m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return j.from == from })
 	leaves := slices.Clone(it.Compare.Leaves)
 	slices.SortFunc(leaves, compareLeaves)
-	h := m.hashing(it.Partition, sum, false, leaves, it.Compare.At, it.Horizon.Join(rep.Horizon))
+	h := m.hashing(it.Partition, sum, false, leaves, it.Compare.At, it.Watermark.Join(rep.Watermark))
 	m.jobs = append(m.jobs, job{from: from, id: it.ID, hashing: h})
 }
 
@@ -82,7 +82,7 @@ func compareLeaves(a, b wire.Leaf) int {
 
 func (m *Comparer) answer(j *job) {
 	it := wire.Item{
-		Kind: wire.ItemHashed, ID: j.id, Partition: j.partition, Horizon: j.horizon,
+		Kind: wire.ItemHashed, ID: j.id, Partition: j.partition, Watermark: j.horizon,
 		Compare: &wire.Compare{Digests: j.digests()},
 	}
 	if !j.over {
@@ -95,7 +95,7 @@ func (m *Comparer) answer(j *job) {
 // it ends the answer, or, as the first, is refused.
 func (m *Comparer) onFetch(now int64, from ring.NodeID, it *wire.Item) {
 	rep := m.replicaOf(it.Partition)
-	if rep == nil && it.Has(wire.FlagGuest) && m.ring != nil && int(it.Partition) < m.ring.Q {
+	if rep == nil && it.Has(wire.FlagLearner) && m.ring != nil && int(it.Partition) < m.ring.Q {
 		rep = m.store.Replica(it.Partition)
 	}
 	if rep == nil {
@@ -122,7 +122,7 @@ func (m *Comparer) onFetch(now int64, from ring.NodeID, it *wire.Item) {
 		}
 		answer.Rows = append(answer.Rows, wire.KeyRow{Slot: d.Slot, Key: key, Row: row})
 		bytes += row.Size() + len(key)
-		mine := Fingerprint(rep, key, row, now+m.drift, rep.Horizon)
+		mine := Fingerprint(rep, key, row, now+m.drift, rep.Watermark)
 		if d.Digest != 0 && mine != d.Digest {
 			suspect = append(suspect, wire.KeyDigest{Slot: d.Slot, Key: key, Digest: mine})
 		}

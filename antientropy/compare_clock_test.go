@@ -16,7 +16,7 @@ func TestAClockThatIsOffLeavesNothingOutOfAMendedRow(t *testing.T) {
 
 func mendedWithAnEnd(t *testing.T, lose func(*kept)) {
 	x := newCircle(t, 2, nil)
-	var row causal.Container
+	var row causal.Row
 	var dots []causal.Dot
 	for i, expiry := range []int64{0, 1 << 50} {
 		dots = append(dots, x.stores[i].replica.Next())

@@ -100,7 +100,7 @@ func (m *Comparer) ask(now int64) {
 		if x.of != nil {
 			it.Flags = wire.FlagShared
 		} else if x.guest {
-			it.Flags = wire.FlagGuest
+			it.Flags = wire.FlagLearner
 		}
 		m.send(x.peer, it)
 		return
@@ -115,8 +115,8 @@ func (m *Comparer) ask(now int64) {
 		m.finish(now)
 		return
 	}
-	x.horizon = x.horizon.Join(rep.Horizon)
-	it.Horizon = x.horizon
+	x.horizon = x.horizon.Join(rep.Watermark)
+	it.Watermark = x.horizon
 	leaves := slices.Clone(it.Compare.Leaves)
 	slices.SortFunc(leaves, compareLeaves)
 	x.own = m.hashing(x.partition, it.Kind == wire.ItemSums, x.of.deep && leaves[0].Depth == 0, leaves, x.at, x.horizon)
@@ -149,7 +149,7 @@ func (m *Comparer) progress(now int64) {
 	if x == nil || x.own == nil || !x.own.done || x.theirs == nil {
 		return
 	}
-	if h := x.horizon.Join(x.theirs.Horizon); !slices.Equal(h, x.horizon) && x.restarts < 3 {
+	if h := x.horizon.Join(x.theirs.Watermark); !slices.Equal(h, x.horizon) && x.restarts < 3 {
 		x.restarts++ // their sums leave out more: begin again with both horizons
 		x.horizon, x.split, x.leaves = h, []wire.Leaf{{}}, nil
 		m.ask(now)
@@ -302,7 +302,7 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 	p := m.now.partition
 	row, err := m.store.Row(r.In(p))
 	if err != nil {
-		row = causal.Container{}
+		row = causal.Row{}
 	}
 	// What an only owner wrote after a former replica had stopped was in the damaged row alone, and is lost. Nothing
 	// better than the former's row will ever come, and that is about to be deleted.
@@ -391,7 +391,7 @@ func (m *Comparer) lastCopyAt(p ring.Partition, peer ring.NodeID) bool {
 
 // lacks reports whether an owner's row may have lost something that a former replica's has: a version that is neither
 // there nor was replaced by one that is.
-func lacks(owners, formers causal.Container) bool {
+func lacks(owners, formers causal.Row) bool {
 	owners, formers = owners.Flat(), formers.Flat()
 	return slices.ContainsFunc(formers.Versions, func(v causal.Version) bool {
 		return owners.Find(v.Dot) == nil && (len(owners.Versions) == 0 || !owners.Vector.Covers(v.Dot))
@@ -400,7 +400,7 @@ func lacks(owners, formers causal.Container) bool {
 
 // unexpired is what another owner holds without the versions that are missing here and expired by then: these were
 // reaped, or might as well be.
-func unexpired(rep *causal.Replica, row, in causal.Container, then int64) causal.Container {
+func unexpired(rep *causal.Replica, row, in causal.Row, then int64) causal.Row {
 	gone := func(v *causal.Version) bool {
 		return v.Kind != causal.KindTombstone && !v.Live(then) && rep.Clock.Contains(v.Dot) && row.Find(v.Dot) == nil
 	}
@@ -413,7 +413,7 @@ func unexpired(rep *causal.Replica, row, in causal.Container, then int64) causal
 	if len(kept) == len(in.Versions) {
 		return in
 	}
-	return causal.Container{Versions: kept, Vector: in.Vector}
+	return causal.Row{Versions: kept, Vector: in.Vector}
 }
 
 // finish ends an exchange that has looked at everything.

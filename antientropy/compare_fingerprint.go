@@ -16,7 +16,7 @@ const skewMargin = 2 * causal.SkewBound
 // and its vector; 0 for a row without a live version, as for one that is not there. row is the row as View shows it.
 // Left out are tombstones, versions that expired some time before at (unix ms), and what horizon and flushes cover of
 // the vector: these leave the owners' rows at different moments.
-func Fingerprint(rep *causal.Replica, key []byte, row causal.Container, at int64, horizon causal.Vector) uint64 {
+func Fingerprint(rep *causal.Replica, key []byte, row causal.Row, at int64, horizon causal.Vector) uint64 {
 	var buf [512]byte
 	b := buf[:0]
 	for i := range row.Versions {

@@ -77,14 +77,14 @@ type hashing struct {
 // step walks over up to limit rows and returns how many are left of it.
 func (h *hashing) step(rep *causal.Replica, limit int) (left int) {
 	left = limit
-	h.done = h.walk.Next(limit, func(slot ring.Slot, key []byte, row causal.Container, err error) {
+	h.done = h.walk.Next(limit, func(slot ring.Slot, key []byte, row causal.Row, err error) {
 		left--
 		h.row(rep, slot, key, row, err)
 	}) || h.over
 	return left
 }
 
-func (h *hashing) row(rep *causal.Replica, slot ring.Slot, key []byte, row causal.Container, err error) {
+func (h *hashing) row(rep *causal.Replica, slot ring.Slot, key []byte, row causal.Row, err error) {
 	leaf, hash := h.leafOf(slot, key)
 	if leaf == nil {
 		return

@@ -25,7 +25,7 @@ func NewSum(store Rows, p ring.Partition, at int64) *Sum {
 // Next looks at up to limit rows and reports whether there are no more.
 func (s *Sum) Next(limit int) (done bool) {
 	rep := s.store.Replica(s.p)
-	return rep == nil || s.walk.Next(limit, func(_ ring.Slot, key []byte, row causal.Container, err error) {
+	return rep == nil || s.walk.Next(limit, func(_ ring.Slot, key []byte, row causal.Row, err error) {
 		if err != nil {
 			return
 		}

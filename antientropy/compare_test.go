@@ -28,7 +28,7 @@ func slotOf(key []byte) ring.Slot {
 func (s *kept) Renew(ring.Partition) error {
 	s.renewed++
 	s.life += 100
-	s.replica.Life, s.replica.Seq = s.life, 0
+	s.replica.ActorID, s.replica.Seq = s.life, 0
 	return nil
 }
 
@@ -51,7 +51,7 @@ type keptWalk struct {
 	keys []string
 }
 
-func (w *keptWalk) Next(limit int, fn func(ring.Slot, []byte, causal.Container, error)) bool {
+func (w *keptWalk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)) bool {
 	for ; limit > 0 && len(w.keys) > 0; limit-- {
 		row, err := w.s.Row(wire.Ref{Key: []byte(w.keys[0])})
 		fn(slotOf([]byte(w.keys[0])), []byte(w.keys[0]), row, err)
@@ -61,7 +61,7 @@ func (w *keptWalk) Next(limit int, fn func(ring.Slot, []byte, causal.Container, 
 }
 
 // Put as an engine does: what is written is sound again.
-func (s *kept) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+func (s *kept) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	delete(s.damaged, string(ref.Key))
 	s.memory.Put(ref, row, dots)
 }
@@ -90,9 +90,9 @@ func newCircle(t *testing.T, n int, change func(*CompareConfig)) *circle {
 	x.ids = m.OwnersOf(0)
 	for i, id := range x.ids {
 		s := &kept{
-			memory: memory{rows: map[string]causal.Container{}, damaged: map[string]bool{}}, life: causal.Actor(10 + i),
+			memory: memory{rows: map[string]causal.Row{}, damaged: map[string]bool{}}, life: causal.Actor(10 + i),
 		}
-		s.replica.Life = s.life
+		s.replica.ActorID = s.life
 		cfg := CompareConfig{
 			Self: id, Every: 100_000, First: 1000, Retry: 500, Timeout: 10_000,
 			TickRows: 100, MaxKeys: 50, MaxBytes: 2000, Batch: 8, MaxRepairs: 1000,
@@ -255,7 +255,7 @@ func TestAFormerReplicaIsComparedOnceWhereNothingIsLost(t *testing.T) {
 		next := *x.comparers[0].ring
 		next.Epoch++
 		next.Owners = [][]ring.NodeID{x.ids[:2]}
-		x.stores[2].replica.Filling, x.stores[2].replica.Guest = true, causal.GuestFormer
+		x.stores[2].replica.Syncing, x.stores[2].replica.Learner = true, causal.LearnerRetired
 		all := x.stores
 		x.stores = all[:2]
 		for _, key := range keys[10:] {
@@ -333,7 +333,7 @@ func TestADamagedRowOfNothingIsEmptied(t *testing.T) {
 		s.replica.Flush(&dropped)
 		delete(s.rows, "sa-1")
 	}
-	x.stores[1].rows["sa-1"], x.stores[1].damaged["sa-1"] = causal.Container{}, true
+	x.stores[1].rows["sa-1"], x.stores[1].damaged["sa-1"] = causal.Row{}, true
 	x.pass(5000)
 	if row, err := x.stores[1].Row(wire.Ref{Key: []byte("sa-1")}); err != nil || !row.Empty() {
 		t.Fatalf("%+v, %v", row, err)
@@ -510,7 +510,7 @@ func TestHorizonsAreJoined(t *testing.T) {
 	x.write(1, "sa-1")
 	x.write(0, "sb-2")
 	low := causal.Vector{{Actor: x.stores[0].life, Seq: 1}}
-	x.stores[1].replica.Horizon = low
+	x.stores[1].replica.Watermark = low
 	row := x.stores[1].rows["sa-1"]
 	row.Vector = row.Vector[1:] // trimmed, as the horizon allows
 	x.stores[1].rows["sa-1"] = row
@@ -531,26 +531,26 @@ func TestHorizonsAreJoined(t *testing.T) {
 
 func TestFingerprintsLeaveOutWhatReplicasNeedNotShare(t *testing.T) {
 	var rep causal.Replica
-	of := func(c causal.Container) uint64 { return Fingerprint(&rep, []byte("k"), c, 5000, nil) }
+	of := func(c causal.Row) uint64 { return Fingerprint(&rep, []byte("k"), c, 5000, nil) }
 	v := causal.Version{Dot: causal.Dot{Actor: 1, Seq: 2}, Kind: causal.KindString, Payload: []byte("v")}
-	row := causal.Container{}.Add(v)
-	dead := causal.Container{}.Add(causal.Version{Dot: causal.Dot{Actor: 1, Seq: 3}, Kind: causal.KindTombstone})
-	if of(causal.Container{}) != 0 || of(dead) != 0 {
+	row := causal.Row{}.Add(v)
+	dead := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 1, Seq: 3}, Kind: causal.KindTombstone})
+	if of(causal.Row{}) != 0 || of(dead) != 0 {
 		t.Error("a row without a value counts")
 	}
 	expired := v
 	expired.Expiry = 4000
-	if of(causal.Container{}.Add(expired)) != 0 {
+	if of(causal.Row{}.Add(expired)) != 0 {
 		t.Error("a row that expired long ago counts")
 	}
 	expired.Expiry = 4001
-	if of(causal.Container{}.Add(expired)) == 0 {
+	if of(causal.Row{}.Add(expired)) == 0 {
 		t.Error("a row that another clock may show does not count")
 	}
 	other := v
 	other.Payload = []byte("w")
-	longer := causal.Container{Versions: row.Versions, Vector: row.Vector.Join(causal.Vector{{Actor: 9, Seq: 1}})}
-	for _, c := range []causal.Container{{}, causal.Container{}.Add(other), longer, causal.Container{}.Add(expired)} {
+	longer := causal.Row{Versions: row.Versions, Vector: row.Vector.Join(causal.Vector{{Actor: 9, Seq: 1}})}
+	for _, c := range []causal.Row{{}, causal.Row{}.Add(other), longer, causal.Row{}.Add(expired)} {
 		if of(c) == of(row) {
 			t.Errorf("%+v looks like %+v", c, row)
 		}

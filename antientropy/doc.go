@@ -17,8 +17,8 @@
 //
 // What the clocks cannot see, a row that vanished or is damaged, is found by the comparison of replicas: Comparer.
 //
-// What all owners hold durably (Lives, which pulls tell) is forgotten: Reaper. What died with a life and would hold
-// that back is declared void: Closer.
+// What all owners hold durably (Lives, which pulls tell) is forgotten: Collector. What died with a life and would hold
+// that back is declared void: Retirer.
 //
 // Each file begins with the verb of its machine: pull, compare, reap, close.
 // The package keeps no rows, opens no connection and does not read a key for a client (coord does).

@@ -12,17 +12,17 @@ import (
 // Store keeps the partition replicas of this node; see coord.Store for the rules.
 type Store interface {
 	Clocks
-	Row(ref wire.Ref) (causal.Container, error)
-	Look(ref wire.Ref) (causal.Container, error)
-	Put(ref wire.Ref, row causal.Container, dots []causal.Dot)
+	Row(ref wire.Ref) (causal.Row, error)
+	Look(ref wire.Ref) (causal.Row, error)
+	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
 	// Mark logs dots and marks them in the clock without touching the row.
 	Mark(ref wire.Ref, dots []causal.Dot)
 	Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock)
 	// AdoptClock marks every dot of c.
 	AdoptClock(p ring.Partition, c *causal.Clock)
-	// Host makes replicas guests of a kind; NoGuest: they take their places, and each begins a new life. Durable before
+	// Host makes replicas guests of a kind; NoLearner: they take their places, and each begins a new life. Durable before
 	// it returns.
-	Host(g causal.Guest, ps ...ring.Partition) error
+	Host(g causal.Learner, ps ...ring.Partition) error
 	// Log calls fn for log entries whose dots lacks does not hold, by (actor, seq), until fn returns false. After an
 	// error entries may be missing.
 	Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error
@@ -46,7 +46,7 @@ type Config struct {
 
 // Stats counts since the machine was made.
 type Stats struct {
-	Pulls, Answers, KeysTaken, DotsTaken uint64
+	Syncs, Answers, KeysTaken, DotsTaken uint64
 	Bytes                                uint64 // of rows taken
 	Behind                               uint64 // answers whose horizon the clock that was shown did not reach
 	TwoValues                            uint64
@@ -90,11 +90,11 @@ const quietMost = 3
 // answer may hold a row as large as there are, and come over a slow link behind many others.
 const slowMost = 4
 
-// Puller pulls for one node. It is not safe for concurrent use.
-type Puller struct {
+// Syncer pulls for one node. It is not safe for concurrent use.
+type Syncer struct {
 	cfg    Config
 	store  Store
-	lives  *Lives
+	lives  *PeerClocks
 	ring   *ring.Map
 	up     map[ring.NodeID]bool
 	pulls  [][]pull // per partition; empty where this node is no owner
@@ -105,9 +105,9 @@ type Puller struct {
 	asked  int
 	nextID uint64
 	lags   []Lag
-	theirs map[ring.NodeID]*wire.Filling // replicas without a place that peers hold
+	theirs map[ring.NodeID]*wire.Syncing // replicas without a place that peers hold
 	ready  []ring.Partition              // guests that may take their places: see seat
-	seated bool                          // some did: see TakeSeated
+	seated bool                          // some did: see TakePromoted
 	out    []Out
 	Stats  Stats
 
@@ -120,29 +120,29 @@ type Puller struct {
 type Out = wire.Out
 
 // New makes a puller without a ring map.
-func New(cfg Config, store Store) *Puller {
-	m := &Puller{
+func New(cfg Config, store Store) *Syncer {
+	m := &Syncer{
 		cfg: cfg, store: store, most: cfg.MaxAsked, lives: newLives(cfg.Self, store), up: map[ring.NodeID]bool{},
-		theirs: map[ring.NodeID]*wire.Filling{},
+		theirs: map[ring.NodeID]*wire.Syncing{},
 	}
 	m.lives.up = m.up
 	return m
 }
 
 // Pace lets only share parts in of of the usual number of pulls be under way at once.
-func (m *Puller) Pace(share, of int) { m.most = max(1, m.cfg.MaxAsked*share/of) }
+func (m *Syncer) Pace(share, of int) { m.most = max(1, m.cfg.MaxAsked*share/of) }
 
-// Lives is what pulls have told of the other owners. Other machines read it, and may add to it what they hear.
-func (m *Puller) Lives() *Lives { return m.lives }
+// PeerClocks is what pulls have told of the other owners. Other machines read it, and may add to it what they hear.
+func (m *Syncer) PeerClocks() *PeerClocks { return m.lives }
 
-// Whole reports whether this node's replica may answer a read by itself: nothing that was acknowledged before its
+// InSync reports whether this node's replica may answer a read by itself: nothing that was acknowledged before its
 // life began is missing from it.
-func (m *Puller) Whole(p ring.Partition) bool { return int(p) < len(m.whole) && m.whole[p] }
+func (m *Syncer) InSync(p ring.Partition) bool { return int(p) < len(m.whole) && m.whole[p] }
 
 // Current reports whether this node's replica has pulled from every other owner that is up since that one came up, and
 // since this node comes first. Until then the others may hold writes that were acknowledged while it could not be
 // reached, or had no part in them.
-func (m *Puller) Current(p ring.Partition) bool {
+func (m *Syncer) Current(p ring.Partition) bool {
 	if int(p) >= len(m.pulls) {
 		return false
 	}
@@ -154,8 +154,8 @@ func (m *Puller) Current(p ring.Partition) bool {
 	return true
 }
 
-// WholeCount returns how many of this node's replicas are whole, and how many there are.
-func (m *Puller) WholeCount() (whole, all int) {
+// InSyncCount returns how many of this node's replicas are whole, and how many there are.
+func (m *Syncer) InSyncCount() (whole, all int) {
 	for p := range m.pulls {
 		if m.ring.Position(ring.Partition(p), m.cfg.Self) < 0 {
 			continue
@@ -171,7 +171,7 @@ func (m *Puller) WholeCount() (whole, all int) {
 // Install makes r the ring map. trusted says of a partition's replica whether it lost nothing when its life began:
 // it was kept over the boot (or from the older map) with all that it had acknowledged. One that is being filled is not.
 // Partitions of which the map says the same as before go on as they were.
-func (m *Puller) Install(now int64, r *ring.Map, trusted func(ring.Partition) bool) {
+func (m *Syncer) Install(now int64, r *ring.Map, trusted func(ring.Partition) bool) {
 	lostNothing := make([]bool, r.Q)
 	for i := range lostNothing {
 		lostNothing[i] = trusted(ring.Partition(i)) // which may ask this machine
@@ -189,7 +189,7 @@ func (m *Puller) Install(now int64, r *ring.Map, trusted func(ring.Partition) bo
 		} else {
 			var kept []pull
 			// a guest must hear it all again, from nodes that have this map
-			if i < len(old) && m.guest(p) == causal.NoGuest {
+			if i < len(old) && m.guest(p) == causal.NoLearner {
 				kept = old[i]
 			}
 			m.pulls[i] = m.peersOf(now, p, kept)
@@ -212,7 +212,7 @@ func (m *Puller) Install(now int64, r *ring.Map, trusted func(ring.Partition) bo
 // judge: a replica becomes whole when it has pulled from N-W+1 others that were whole: any W owners that acknowledged a
 // write then include one of them, or this replica itself in a life that lost nothing. One that is not whole may lack
 // what it had acknowledged, just as this one, so it counts only together with all others: somewhere the write stands.
-func (m *Puller) judge(p ring.Partition) {
+func (m *Syncer) judge(p ring.Partition) {
 	if m.whole[p] || m.filling(p) || m.ring.Position(p, m.cfg.Self) < 0 {
 		return
 	}
@@ -222,20 +222,20 @@ func (m *Puller) judge(p ring.Partition) {
 // tooEarly reports whether a question was put too soon after the boot to count towards N-W+1. A write that this replica
 // acknowledged and lost may still be under way: its coordinator, who has not noticed the boot, counts that copy, and
 // the owner that is asked gets its own later. With W <= 2 all others are asked, and the coordinator is one of them.
-func (m *Puller) tooEarly(e *pull) bool {
-	return m.cfg.W > 2 && !m.whole[e.partition] && m.guest(e.partition) == causal.NoGuest &&
+func (m *Syncer) tooEarly(e *pull) bool {
+	return m.cfg.W > 2 && !m.whole[e.partition] && m.guest(e.partition) == causal.NoLearner &&
 		e.put < m.booted+m.cfg.Deadline
 }
 
-func (m *Puller) filling(p ring.Partition) bool {
+func (m *Syncer) filling(p ring.Partition) bool {
 	rep := m.store.Replica(p)
-	return rep != nil && rep.Filling
+	return rep != nil && rep.Syncing
 }
 
 // Up says that the connection to a peer stands: everything shared with it is due.
-func (m *Puller) Up(now int64, peer ring.NodeID) {
+func (m *Syncer) Up(now int64, peer ring.NodeID) {
 	m.up[peer] = true
-	m.theirs[peer] = new(wire.Filling)
+	m.theirs[peer] = new(wire.Syncing)
 	m.each(peer, func(e *pull) {
 		m.close(e)
 		e.due, e.current, e.quiet = now, false, 0
@@ -244,7 +244,7 @@ func (m *Puller) Up(now int64, peer ring.NodeID) {
 
 // Down says that the connection is gone. Where this node now comes first it takes over: the others are due. Nothing of
 // this connection may reach the next: the peer numbers its questions from the start after a boot.
-func (m *Puller) Down(now int64, peer ring.NodeID) {
+func (m *Syncer) Down(now int64, peer ring.NodeID) {
 	m.up[peer] = false
 	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
 	m.each(peer, func(e *pull) {
@@ -258,7 +258,7 @@ func (m *Puller) Down(now int64, peer ring.NodeID) {
 }
 
 // Renewed says that a replica began a new life in this boot, with all its rows but one that proved unreadable.
-func (m *Puller) Renewed(p ring.Partition) {
+func (m *Syncer) Renewed(p ring.Partition) {
 	if int(p) >= len(m.pulls) {
 		return
 	}
@@ -270,10 +270,10 @@ func (m *Puller) Renewed(p ring.Partition) {
 
 // Complete is when, ms, a whole replica of a peer was asked for what this node's lacked, and all of it came: the latest
 // such time, 0: never, or a row of this node's replica was lost since.
-func (m *Puller) Complete(p ring.Partition, peer ring.NodeID) int64 {
+func (m *Syncer) Complete(p ring.Partition, peer ring.NodeID) int64 {
 	if int(p) < len(m.pulls) {
 		for i := range m.pulls[p] {
-			if e := &m.pulls[p][i]; e.peer == peer && m.store.Replica(p).Life == e.whole {
+			if e := &m.pulls[p][i]; e.peer == peer && m.store.Replica(p).ActorID == e.whole {
 				return e.complete
 			}
 		}
@@ -282,13 +282,13 @@ func (m *Puller) Complete(p ring.Partition, peer ring.NodeID) int64 {
 }
 
 // DurableAt is what a peer's replica holds at least; nil: not known. It must not be changed.
-func (m *Puller) DurableAt(p ring.Partition, peer ring.NodeID) *causal.Clock {
+func (m *Syncer) DurableAt(p ring.Partition, peer ring.NodeID) *causal.Clock {
 	return m.lives.Durable(p, peer)
 }
 
 // Hurry lets the next pull of a partition from a peer come within Every, however quiet it was: something here waits for
 // what the peer will say.
-func (m *Puller) Hurry(now int64, p ring.Partition, peer ring.NodeID) {
+func (m *Syncer) Hurry(now int64, p ring.Partition, peer ring.NodeID) {
 	if int(p) >= len(m.pulls) {
 		return
 	}
@@ -300,7 +300,7 @@ func (m *Puller) Hurry(now int64, p ring.Partition, peer ring.NodeID) {
 }
 
 // Fetch pulls from another owner at once, and reports whether that is worth waiting for: not where much is to come.
-func (m *Puller) Fetch(now int64, p ring.Partition, peer ring.NodeID) bool {
+func (m *Syncer) Fetch(now int64, p ring.Partition, peer ring.NodeID) bool {
 	if int(p) >= len(m.pulls) || !m.up[peer] {
 		return false
 	}
@@ -317,13 +317,13 @@ func (m *Puller) Fetch(now int64, p ring.Partition, peer ring.NodeID) bool {
 
 // Asks reports whether an answer of a peer about a partition is still to come. One to a question that was put again may
 // come twice: only the first is taken in.
-func (m *Puller) Asks(p ring.Partition, peer ring.NodeID) bool {
+func (m *Syncer) Asks(p ring.Partition, peer ring.NodeID) bool {
 	return int(p) < len(m.pulls) && slices.ContainsFunc(m.pulls[p], func(e pull) bool {
 		return e.peer == peer && e.id != 0
 	})
 }
 
-func (m *Puller) each(peer ring.NodeID, f func(*pull)) {
+func (m *Syncer) each(peer ring.NodeID, f func(*pull)) {
 	for p := range m.pulls {
 		for i := range m.pulls[p] {
 			if m.pulls[p][i].peer == peer {
@@ -333,13 +333,13 @@ func (m *Puller) each(peer ring.NodeID, f func(*pull)) {
 	}
 }
 
-func (m *Puller) close(e *pull) {
+func (m *Syncer) close(e *pull) {
 	m.park(e)
 	e.id, e.parked, e.tries = 0, false, 0
 }
 
 // park lets an open question give up its place among those under way.
-func (m *Puller) park(e *pull) {
+func (m *Syncer) park(e *pull) {
 	if e.id != 0 && !e.parked {
 		e.parked = true
 		m.asked--
@@ -348,7 +348,7 @@ func (m *Puller) park(e *pull) {
 
 // Tick asks what is due, at most MaxAsked questions at once, each partition in its turn. A question that was not
 // answered in time gives up its place: peers without a map or a replica do not answer.
-func (m *Puller) Tick(now int64) {
+func (m *Syncer) Tick(now int64) {
 	defer func() { m.Eager = m.asked >= m.most }()
 	if m.asked >= m.most {
 		m.giveUp(now)
@@ -374,7 +374,7 @@ func (m *Puller) Tick(now int64) {
 	}
 }
 
-func (m *Puller) giveUp(now int64) {
+func (m *Syncer) giveUp(now int64) {
 	for p := range m.pulls {
 		for i := range m.pulls[p] {
 			if e := &m.pulls[p][i]; e.id != 0 && !e.parked && now >= e.due {
@@ -387,18 +387,18 @@ func (m *Puller) giveUp(now int64) {
 
 // ask puts a question. One that is still open is put again as it was, ever more rarely: it may have been answered
 // already, and an answer that is long on its way is as good as any.
-func (m *Puller) ask(now int64, e *pull) {
+func (m *Syncer) ask(now int64, e *pull) {
 	rep := m.store.Replica(e.partition)
 	if rep == nil || rep.Partial() || m.whole[e.partition] && m.store.Full() { // there is no room for what it lacks
 		return
 	}
-	if e.life != rep.Life {
+	if e.life != rep.ActorID {
 		e.taken = nil
 	}
-	if e.id == 0 || e.life != rep.Life {
+	if e.id == 0 || e.life != rep.ActorID {
 		m.close(e)
 		m.nextID++
-		e.id, e.parked, e.life, e.asked, e.put = m.nextID, true, rep.Life, rep.Clock.Clone(), now
+		e.id, e.parked, e.life, e.asked, e.put = m.nextID, true, rep.ActorID, rep.Clock.Clone(), now
 	}
 	if e.parked {
 		e.parked = false
@@ -406,7 +406,7 @@ func (m *Puller) ask(now int64, e *pull) {
 	}
 	e.due = now + m.cfg.Retry<<min(e.tries, slowMost)
 	e.tries++
-	m.Stats.Pulls++
+	m.Stats.Syncs++
 	flags := wire.Flags(0)
 	if e.rows {
 		flags |= wire.FlagRows
@@ -414,20 +414,20 @@ func (m *Puller) ask(now int64, e *pull) {
 	if len(e.taken) > 0 {
 		flags |= wire.FlagTaken
 	}
-	if rep.Guest != causal.NoGuest {
-		flags |= wire.FlagGuest
+	if rep.Learner != causal.NoLearner {
+		flags |= wire.FlagLearner
 	}
 	m.out = append(m.out, Out{To: e.peer, Item: wire.Item{
-		Kind: wire.ItemPull, Flags: flags, ID: e.id, Partition: e.partition, Life: rep.Life, Clock: &e.asked,
+		Kind: wire.ItemSync, Flags: flags, ID: e.id, Partition: e.partition, ActorID: rep.ActorID, Clock: &e.asked,
 		Repair: m.durable(e.partition), Rows: e.taken.rows(),
 	}})
 }
 
 // onComing takes in that a large answer is on its way: the question is not put again meanwhile, or the answer would
 // come, and be waited for, again and again.
-func (m *Puller) onComing(now int64, from ring.NodeID, it *wire.Item) {
+func (m *Syncer) onComing(now int64, from ring.NodeID, it *wire.Item) {
 	kind, bytes := it.Announced()
-	if kind != wire.ItemPulled {
+	if kind != wire.ItemSynced {
 		return
 	}
 	m.each(from, func(e *pull) {
@@ -438,7 +438,7 @@ func (m *Puller) onComing(now int64, from ring.NodeID, it *wire.Item) {
 }
 
 // durable is what both directions of a pull tell of this node's durable clock.
-func (m *Puller) durable(p ring.Partition) *wire.Repair {
+func (m *Syncer) durable(p ring.Partition) *wire.Repair {
 	var c causal.Clock
 	if d := m.store.Durable(p); d != nil {
 		c = d.Clone()
@@ -447,31 +447,31 @@ func (m *Puller) durable(p ring.Partition) *wire.Repair {
 }
 
 // Outs returns what is to be sent, valid until Reset.
-func (m *Puller) Outs() []Out { return m.out }
+func (m *Syncer) Outs() []Out { return m.out }
 
 // Reset empties Outs.
-func (m *Puller) Reset() {
+func (m *Syncer) Reset() {
 	clear(m.out)
 	m.out = m.out[:0]
 }
 
 // Step takes in items of a peer; those it has no part in are ignored.
-func (m *Puller) Step(now int64, from ring.NodeID, items []wire.Item) {
+func (m *Syncer) Step(now int64, from ring.NodeID, items []wire.Item) {
 	for i := range items {
-		if it := &items[i]; (it.Kind == wire.ItemPull || it.Kind == wire.ItemPulled) && it.Repair != nil {
-			m.lives.Heard(it.Partition, from, it.Life, it.Repair.Durable, it.Has(wire.FlagGuest))
+		if it := &items[i]; (it.Kind == wire.ItemSync || it.Kind == wire.ItemSynced) && it.Repair != nil {
+			m.lives.Heard(it.Partition, from, it.ActorID, it.Repair.Durable, it.Has(wire.FlagLearner))
 		}
 		switch items[i].Kind {
-		case wire.ItemPull:
+		case wire.ItemSync:
 			m.onPull(from, &items[i])
-		case wire.ItemPulled:
+		case wire.ItemSynced:
 			m.onPulled(now, from, &items[i])
 			if p := int(items[i].Partition); p < len(m.pulls) {
 				m.Eager = m.Eager || slices.ContainsFunc(m.pulls[p], func(e pull) bool { return e.due <= now })
 			}
 		case wire.ItemComing:
 			m.onComing(now, from, &items[i])
-		case wire.ItemFormer:
+		case wire.ItemRetired:
 			m.onFormer(now, from, &items[i])
 		}
 	}

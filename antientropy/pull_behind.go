@@ -21,20 +21,20 @@ const maxLags = 64 // the next pull finds again what is beyond
 
 // refuse answers a pull of a replica that is behind this one. While this one is being filled it stays silent: it is not
 // the one to judge, and two sides of a long cut, each behind the other, need not both be filled at once.
-func (m *Puller) refuse(from ring.NodeID, it *wire.Item, rep *causal.Replica) {
+func (m *Syncer) refuse(from ring.NodeID, it *wire.Item, rep *causal.Replica) {
 	if rep.Partial() {
 		return
 	}
 	m.out = append(m.out, Out{To: from, Item: wire.Item{
-		Kind: wire.ItemPulled, Flags: wire.FlagRefused, ID: it.ID, Partition: it.Partition, Life: rep.Life,
-		Horizon: rep.Horizon,
-		Repair:  m.durable(it.Partition),
+		Kind: wire.ItemSynced, Flags: wire.FlagRefused, ID: it.ID, Partition: it.Partition, ActorID: rep.ActorID,
+		Watermark: rep.Watermark,
+		Repair:    m.durable(it.Partition),
 	}})
 }
 
 // fallBehind takes in that a peer's horizon was above the clock that was shown to it. What was processed meanwhile may
 // have closed the gap: then the pull is repeated.
-func (m *Puller) fallBehind(now int64, e *pull, rep *causal.Replica, horizon causal.Vector) {
+func (m *Syncer) fallBehind(now int64, e *pull, rep *causal.Replica, horizon causal.Vector) {
 	m.Stats.Behind++
 	e.due = now
 	x := Lag{e.partition, e.peer}
@@ -48,14 +48,14 @@ func (m *Puller) fallBehind(now int64, e *pull, rep *causal.Replica, horizon cau
 }
 
 // TakeLags hands out which replicas were found to be behind, each once.
-func (m *Puller) TakeLags() []Lag {
+func (m *Syncer) TakeLags() []Lag {
 	out := m.lags
 	m.lags = nil
 	return out
 }
 
 // Restart makes a replica not whole: it is being filled, or was. What was pulled before counts no more.
-func (m *Puller) Restart(now int64, p ring.Partition) {
+func (m *Syncer) Restart(now int64, p ring.Partition) {
 	if int(p) >= len(m.pulls) {
 		return
 	}

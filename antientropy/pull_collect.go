@@ -22,7 +22,7 @@ type sent struct {
 }
 
 // collect fills the answer with log entries and rows and reports whether nothing was left out.
-func (m *Puller) collect(it, answer *wire.Item) bool {
+func (m *Syncer) collect(it, answer *wire.Item) bool {
 	whole, names, rows := true, 0, 0 // bytes
 	seen := map[string]*sent{}       // by key
 	for i := range it.Rows {
@@ -67,10 +67,10 @@ func (m *Puller) collect(it, answer *wire.Item) bool {
 func (x *sent) has(d causal.Dot) bool { return x.row || x.covered.Covers(d) || x.taken.Covers(d) }
 
 // more is what the answer to a pull needs for one more entry of the key.
-func (x *sent) more(store Store, pull *wire.Item, e *wire.LogEntry) (_ causal.Container, some bool) {
+func (x *sent) more(store Store, pull *wire.Item, e *wire.LogEntry) (_ causal.Row, some bool) {
 	switch {
 	case x.unreadable || x.has(e.Dot):
-		return causal.Container{}, false
+		return causal.Row{}, false
 	case e.Change.Delta != nil && !pull.Has(wire.FlagRows):
 		x.covered = e.Change.Vector
 		return e.Change, true
@@ -101,7 +101,7 @@ func (t *taken) note(rows []wire.KeyRow, left map[string]bool, least int) {
 		size := r.Row.Size()
 		if r.Row.Delta == nil && size >= least && len(r.Key) <= takenKey && !left[string(r.Key)] {
 			*t = slices.DeleteFunc(*t, func(x takenRow) bool { return string(x.Key) == string(r.Key) })
-			vector := causal.Container{Vector: slices.Clone(r.Row.Vector)}
+			vector := causal.Row{Vector: slices.Clone(r.Row.Vector)}
 			*t = append(*t, takenRow{wire.KeyRow{Slot: r.Slot, Key: slices.Clone(r.Key), Row: vector}, size})
 		}
 	}

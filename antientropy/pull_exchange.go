@@ -7,7 +7,7 @@ import (
 )
 
 // onPull answers what the puller lacks.
-func (m *Puller) onPull(from ring.NodeID, it *wire.Item) {
+func (m *Syncer) onPull(from ring.NodeID, it *wire.Item) {
 	if m.ring == nil || int(it.Partition) >= m.ring.Q {
 		return
 	}
@@ -16,7 +16,7 @@ func (m *Puller) onPull(from ring.NodeID, it *wire.Item) {
 		if !m.ring.Concerns(it.Partition, m.cfg.Self) { // whoever asks need not wait for what this node had
 			m.out = append(m.out, Out{
 				To: from, Item: wire.Item{
-					Kind: wire.ItemPulled, Flags: wire.FlagNothing, ID: it.ID, Partition: it.Partition,
+					Kind: wire.ItemSynced, Flags: wire.FlagNothing, ID: it.ID, Partition: it.Partition,
 					Repair: &wire.Repair{},
 				},
 			})
@@ -24,36 +24,36 @@ func (m *Puller) onPull(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	m.Stats.Answers++
-	if !it.Clock.CoversVector(rep.Horizon) {
+	if !it.Clock.CoversVector(rep.Watermark) {
 		m.refuse(from, it, rep)
 		return
 	}
 	clock := rep.Clock.Clone() // before the first row is read
 	answer := wire.Item{
-		Kind: wire.ItemPulled, ID: it.ID, Partition: it.Partition, Life: rep.Life, Repair: m.durable(it.Partition),
+		Kind: wire.ItemSynced, ID: it.ID, Partition: it.Partition, ActorID: rep.ActorID, Repair: m.durable(it.Partition),
 	}
 	whole := m.collect(it, &answer)
 	if whole {
-		answer.Flags, answer.Clock, answer.Horizon = wire.FlagComplete, &clock, rep.Horizon
+		answer.Flags, answer.Clock, answer.Watermark = wire.FlagComplete, &clock, rep.Watermark
 	}
-	if m.Whole(it.Partition) {
-		answer.Flags |= wire.FlagWhole
+	if m.InSync(it.Partition) {
+		answer.Flags |= wire.FlagInSync
 	}
-	if rep.Guest != causal.NoGuest && m.ring.Position(it.Partition, m.cfg.Self) >= 0 {
-		answer.Flags |= wire.FlagGuest
+	if rep.Learner != causal.NoLearner && m.ring.Position(it.Partition, m.cfg.Self) >= 0 {
+		answer.Flags |= wire.FlagLearner
 	}
 	m.out = append(m.out, Out{To: from, Item: answer})
 }
 
 // onPulled takes in an answer to this life's open question; any other is dropped whole.
-func (m *Puller) onPulled(now int64, from ring.NodeID, it *wire.Item) {
+func (m *Syncer) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 	e := m.open(from, it)
 	if e == nil {
 		return
 	}
 	m.close(e)
 	rep := m.store.Replica(it.Partition)
-	if rep == nil || rep.Life != e.life || rep.Partial() {
+	if rep == nil || rep.ActorID != e.life || rep.Partial() {
 		e.due = now
 		return
 	}
@@ -64,12 +64,12 @@ func (m *Puller) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 		return
 	}
 	if it.Has(wire.FlagRefused) {
-		if e.extra && (rep.Guest == causal.NoGuest || m.ring.PriorOf(it.Partition, m.cfg.Self) != e.peer) {
+		if e.extra && (rep.Learner == causal.NoLearner || m.ring.PriorOf(it.Partition, m.cfg.Self) != e.peer) {
 			// no owner is filled from it: it offers its rows, see handoff.Leaver
 			e.due = now + m.cfg.Every
 			return
 		}
-		m.fallBehind(now, e, rep, it.Horizon)
+		m.fallBehind(now, e, rep, it.Watermark)
 		return
 	}
 	if m.store.Full() && brings(rep, it) {
@@ -92,7 +92,7 @@ func (m *Puller) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 		return
 	}
 	// nobody compares a guest: a damaged row of it is filled again
-	if !all && rep.Guest != causal.NoGuest && len(m.lags) < maxLags {
+	if !all && rep.Learner != causal.NoLearner && len(m.lags) < maxLags {
 		m.lags = append(m.lags, Lag{it.Partition, from})
 		e.due = now + m.cfg.Retry
 		return
@@ -106,8 +106,8 @@ func (m *Puller) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 		}
 		return
 	}
-	if !e.asked.CoversVector(it.Horizon) { // the log was trimmed while the answer was made, or it would be a refusal
-		m.fallBehind(now, e, rep, it.Horizon)
+	if !e.asked.CoversVector(it.Watermark) { // the log was trimmed while the answer was made, or it would be a refusal
+		m.fallBehind(now, e, rep, it.Watermark)
 		return
 	}
 	if !rep.Clock.Covers(it.Clock) {
@@ -115,14 +115,14 @@ func (m *Puller) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 	}
 	e.current, e.told = true, true
 	e.close, e.more = !e.more, false
-	if !it.Has(wire.FlagGuest) { // else another still acts for its place
+	if !it.Has(wire.FlagLearner) { // else another still acts for its place
 		if e.pulled = true; m.tooEarly(e) {
 			e.due = min(e.due, m.booted+m.cfg.Deadline)
-		} else if it.Has(wire.FlagWhole) {
+		} else if it.Has(wire.FlagInSync) {
 			e.sound = true
 		}
-		if it.Has(wire.FlagWhole) && !e.renewed {
-			e.complete, e.whole = e.put, rep.Life
+		if it.Has(wire.FlagInSync) && !e.renewed {
+			e.complete, e.whole = e.put, rep.ActorID
 		}
 	}
 	m.judge(it.Partition)
@@ -134,7 +134,7 @@ func brings(rep *causal.Replica, it *wire.Item) bool {
 	return len(it.Rows)+len(it.Entries) > 0 || it.Clock != nil && !rep.Clock.Covers(it.Clock)
 }
 
-func (m *Puller) open(from ring.NodeID, it *wire.Item) *pull {
+func (m *Syncer) open(from ring.NodeID, it *wire.Item) *pull {
 	if int(it.Partition) >= len(m.pulls) {
 		return nil
 	}
@@ -148,7 +148,7 @@ func (m *Puller) open(from ring.NodeID, it *wire.Item) *pull {
 
 // take merges the rows, then marks the listed dots that no row brought: they were superseded. left are the keys
 // whose rows could not be merged. missing: some because they are differences, and what they follow is not here.
-func (m *Puller) take(rep *causal.Replica, it *wire.Item) (left map[string]bool, missing bool) {
+func (m *Syncer) take(rep *causal.Replica, it *wire.Item) (left map[string]bool, missing bool) {
 	p := it.Partition
 	left = map[string]bool{} // their dots are not to be marked
 	rows, early := it.Rows, []wire.KeyRow(nil)

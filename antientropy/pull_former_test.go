@@ -18,8 +18,8 @@ func (s *oneReplica) Replica(ring.Partition) *causal.Replica { return &s.replica
 // A node that gets a place back waits for the word of those who gave places up. Were it to ask none of them, since its
 // former replica is whole, it would never act for the place, and the partition would move for ever.
 func TestWhoGetsAPlaceBackAsksThoseWhoLeft(t *testing.T) {
-	for guest, asks := range map[causal.Guest]bool{causal.GuestFormer: true, causal.NoGuest: false} {
-		m := &Puller{store: &oneReplica{replica: causal.Replica{Guest: guest}}, whole: []bool{true}}
+	for guest, asks := range map[causal.Learner]bool{causal.LearnerRetired: true, causal.NoLearner: false} {
+		m := &Syncer{store: &oneReplica{replica: causal.Replica{Learner: guest}}, whole: []bool{true}}
 		if m.worth(&pull{extra: true}) != asks || m.worth(&pull{extra: true, none: true}) {
 			t.Errorf("a whole replica that is guest %d: want %v, and no question to who has nothing", guest, asks)
 		}
@@ -38,7 +38,7 @@ func TestAGuestWhoseOwnersAreAllLostIsNear(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &oneReplica{replica: causal.Replica{Guest: causal.GuestReady, Filling: true}}
+	s := &oneReplica{replica: causal.Replica{Learner: causal.LearnerReady, Syncing: true}}
 	m := New(Config{Self: 2, R: 2, W: 2}, s)
 	m.Install(1, r, func(ring.Partition) bool { return false })
 	if !r.Coming(0, 2) || !m.Near(0, 0) {

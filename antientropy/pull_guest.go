@@ -14,19 +14,19 @@ import (
 // the old holder has stopped. The guest acts for the place as soon as everything is here that was acknowledged by older
 // maps.
 
-func (m *Puller) guest(p ring.Partition) causal.Guest {
+func (m *Syncer) guest(p ring.Partition) causal.Learner {
 	if rep := m.store.Replica(p); rep != nil {
-		return rep.Guest
+		return rep.Learner
 	}
-	return causal.NoGuest
+	return causal.NoLearner
 }
 
 // former reports whether a replica has all that was acknowledged with the place that it had.
-func (m *Puller) former(p ring.Partition) bool { return m.guest(p) == causal.GuestFormer }
+func (m *Syncer) former(p ring.Partition) bool { return m.guest(p) == causal.LearnerRetired }
 
 // peersOf lists whom a partition is pulled from: its owners, and who had a place before. With an owner that was one
 // before it goes on as it was.
-func (m *Puller) peersOf(now int64, p ring.Partition, was []pull) (list []pull) {
+func (m *Syncer) peersOf(now int64, p ring.Partition, was []pull) (list []pull) {
 	if !m.ring.Concerns(p, m.cfg.Self) {
 		return nil
 	}
@@ -62,14 +62,14 @@ func lead(now int64, pulls []pull) {
 }
 
 // Holds reports whether a peer has a replica without a place, as it said.
-func (m *Puller) Holds(peer ring.NodeID, p ring.Partition) bool {
+func (m *Syncer) Holds(peer ring.NodeID, p ring.Partition) bool {
 	f := m.theirs[peer]
 	return f != nil && f.Has(p)
 }
 
 // onFormer takes in which replicas a peer holds that nobody acts for any more: what they have is pulled like an
 // owner's.
-func (m *Puller) onFormer(now int64, from ring.NodeID, it *wire.Item) {
+func (m *Syncer) onFormer(now int64, from ring.NodeID, it *wire.Item) {
 	f := m.theirs[from]
 	if f == nil || !f.Take(it) || m.ring == nil {
 		return
@@ -87,7 +87,7 @@ func (m *Puller) onFormer(now int64, from ring.NodeID, it *wire.Item) {
 
 // worth reports whether a peer is asked: one that is no owner if it holds something, or may while this replica has not
 // all that it should. A former replica is whole by the place that it had, not by one that it is given again.
-func (m *Puller) worth(e *pull) bool {
+func (m *Syncer) worth(e *pull) bool {
 	p := e.partition
 	return !e.extra || m.Holds(e.peer, p) || !e.none && (!m.whole[p] || m.former(p))
 }
@@ -97,8 +97,8 @@ func (m *Puller) worth(e *pull) bool {
 //   - from who held the place before, which had stopped by then and had lost nothing since it held the place;
 //   - or from so many whole holders of the older places that every quorum had one of them;
 //   - or from everybody who has, or had, a place, but for those who are lost.
-func (m *Puller) arrive(p ring.Partition) {
-	if m.guest(p) < causal.GuestReady || m.ring.Position(p, m.cfg.Self) < 0 || slices.Contains(m.ready, p) {
+func (m *Syncer) arrive(p ring.Partition) {
+	if m.guest(p) < causal.LearnerReady || m.ring.Position(p, m.cfg.Self) < 0 || slices.Contains(m.ready, p) {
 		return
 	}
 	prior := m.ring.PriorOf(p, m.cfg.Self)
@@ -113,11 +113,11 @@ func (m *Puller) arrive(p ring.Partition) {
 }
 
 // seat lets the guests that are ready take their places, together, since each time costs an fsync.
-func (m *Puller) seat(now int64) {
+func (m *Syncer) seat(now int64) {
 	if len(m.ready) == 0 {
 		return
 	}
-	if err := m.store.Host(causal.NoGuest, m.ready...); err != nil {
+	if err := m.store.Host(causal.NoLearner, m.ready...); err != nil {
 		m.ready = m.ready[:0] // the next pulls find them again
 		return
 	}
@@ -135,7 +135,7 @@ func (m *Puller) seat(now int64) {
 // heard reports whether so many whole holders have told everything that each quorum of w had one of them: of n places,
 // and also of those together with the places that were given up, as long as their holders have something. prior held
 // one of the n.
-func (m *Puller) heard(p ring.Partition, n, w int, prior ring.NodeID) bool {
+func (m *Syncer) heard(p ring.Partition, n, w int, prior ring.NodeID) bool {
 	all, sound, soundAll := n, 0, 0
 	for i := range m.pulls[p] {
 		e := &m.pulls[p][i]
@@ -159,7 +159,7 @@ func (m *Puller) heard(p ring.Partition, n, w int, prior ring.NodeID) bool {
 
 // toldAll reports whether everybody has told everything who has a place of the partition, or had one before its present
 // owner.
-func (m *Puller) toldAll(p ring.Partition) bool {
+func (m *Syncer) toldAll(p ring.Partition) bool {
 	return !slices.ContainsFunc(m.pulls[p], func(e pull) bool {
 		return !e.told && (!e.extra || m.ring.Gave(p, e.peer)) && !m.ring.Lost(e.peer)
 	})
@@ -168,8 +168,8 @@ func (m *Puller) toldAll(p ring.Partition) bool {
 // Near reports whether a guest has, or nearly has, what the owners have: in the connections that stand its last pull
 // from whose place it is to take, or from enough others, ended with the first answer. Nobody else may be just taking a
 // place.
-func (m *Puller) Near(p ring.Partition, from ring.NodeID) bool {
-	if m.guest(p) < causal.GuestReady || !m.ring.Coming(p, m.cfg.Self) {
+func (m *Syncer) Near(p ring.Partition, from ring.NodeID) bool {
+	if m.guest(p) < causal.LearnerReady || !m.ring.Coming(p, m.cfg.Self) {
 		return false
 	}
 	current, handing := 0, false
@@ -195,7 +195,7 @@ func (m *Puller) Near(p ring.Partition, from ring.NodeID) bool {
 }
 
 // Awaited is an owner, or a former one, whose word a guest lacks; 0: none. One that cannot be reached comes first.
-func (m *Puller) Awaited(p ring.Partition) (id ring.NodeID) {
+func (m *Syncer) Awaited(p ring.Partition) (id ring.NodeID) {
 	for i := range m.pulls[p] {
 		e := &m.pulls[p][i]
 		if e.extra && e.peer != m.ring.PriorOf(p, m.cfg.Self) || e.pulled && e.current && e.close && m.up[e.peer] {
@@ -208,8 +208,8 @@ func (m *Puller) Awaited(p ring.Partition) (id ring.NodeID) {
 	return id
 }
 
-// TakeSeated reports whether guests have taken their places since it was called last.
-func (m *Puller) TakeSeated() (some bool) {
+// TakePromoted reports whether guests have taken their places since it was called last.
+func (m *Syncer) TakePromoted() (some bool) {
 	some, m.seated = m.seated, false
 	return some
 }

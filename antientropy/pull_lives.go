@@ -17,17 +17,17 @@ type Clocks interface {
 	Full() bool
 }
 
-// Lives is what a node remembers of the other owners of its partitions: the current life of each replica, and the
+// PeerClocks is what a node remembers of the other owners of its partitions: the current life of each replica, and the
 // durable clock that this life told last. It is in memory only, and kept while a peer cannot be reached: what was
 // durable stays so.
-type Lives struct {
+type PeerClocks struct {
 	self    ring.NodeID
 	store   Clocks
 	ring    *ring.Map
 	known   [][]remembered // per partition
 	filling func(ring.Partition, ring.NodeID) bool
 	up      map[ring.NodeID]bool
-	closed  map[ring.Partition][]causal.Actor // by the Closer, since this node's boot
+	closed  map[ring.Partition][]causal.Actor // by the Retirer, since this node's boot
 }
 
 type remembered struct {
@@ -37,14 +37,14 @@ type remembered struct {
 	guest   bool // it has no place yet
 }
 
-func newLives(self ring.NodeID, store Clocks) *Lives {
-	return &Lives{self: self, store: store, closed: map[ring.Partition][]causal.Actor{}}
+func newLives(self ring.NodeID, store Clocks) *PeerClocks {
+	return &PeerClocks{self: self, store: store, closed: map[ring.Partition][]causal.Actor{}}
 }
 
-// FillingIf says how to tell that another owner's replica is being filled; nil: none is.
-func (m *Lives) FillingIf(filling func(ring.Partition, ring.NodeID) bool) { m.filling = filling }
+// SyncingIf says how to tell that another owner's replica is being filled; nil: none is.
+func (m *PeerClocks) SyncingIf(filling func(ring.Partition, ring.NodeID) bool) { m.filling = filling }
 
-func (m *Lives) install(r *ring.Map) {
+func (m *PeerClocks) install(r *ring.Map) {
 	known := make([][]remembered, r.Q)
 	for i := range known {
 		if i < len(m.known) {
@@ -58,7 +58,7 @@ func (m *Lives) install(r *ring.Map) {
 
 // Heard takes in what a frame of the current connection to an owner says of its replica. Of one life only a larger
 // clock counts. A new life replaces what was remembered, also by a smaller clock: its disk may have gone back in time.
-func (m *Lives) Heard(p ring.Partition, peer ring.NodeID, life causal.Actor, durable *causal.Clock, guest bool) {
+func (m *PeerClocks) Heard(p ring.Partition, peer ring.NodeID, life causal.Actor, durable *causal.Clock, guest bool) {
 	if m.ring == nil || int(p) >= len(m.known) || peer == m.self || !m.ring.Concerns(p, peer) || life == 0 ||
 		durable == nil {
 		return
@@ -78,11 +78,11 @@ func (m *Lives) Heard(p ring.Partition, peer ring.NodeID, life causal.Actor, dur
 }
 
 // away reports whether an owner of a partition cannot be reached.
-func (m *Lives) away(p ring.Partition) bool {
+func (m *PeerClocks) away(p ring.Partition) bool {
 	return slices.ContainsFunc(m.ring.OwnersOf(p), func(o ring.NodeID) bool { return o != m.self && !m.up[o] })
 }
 
-func (m *Lives) of(p ring.Partition, peer ring.NodeID) *remembered {
+func (m *PeerClocks) of(p ring.Partition, peer ring.NodeID) *remembered {
 	for i := range m.known[p] {
 		if x := &m.known[p][i]; x.peer == peer {
 			return x
@@ -92,7 +92,7 @@ func (m *Lives) of(p ring.Partition, peer ring.NodeID) *remembered {
 }
 
 // Known reports whether every other owner of a partition was heard of since this node's boot.
-func (m *Lives) Known(p ring.Partition) bool {
+func (m *PeerClocks) Known(p ring.Partition) bool {
 	if m.ring == nil || int(p) >= len(m.known) {
 		return false
 	}
@@ -105,19 +105,19 @@ func (m *Lives) Known(p ring.Partition) bool {
 }
 
 // guest reports whether an owner has not taken its place yet, as it said.
-func (m *Lives) guest(p ring.Partition, o ring.NodeID) bool {
+func (m *PeerClocks) guest(p ring.Partition, o ring.NodeID) bool {
 	x := m.of(p, o)
 	return x != nil && x.guest
 }
 
 // Serves reports whether an owner has said that it acts for its place. Silence does not mean that it does.
-func (m *Lives) Serves(p ring.Partition, o ring.NodeID) bool {
+func (m *PeerClocks) Serves(p ring.Partition, o ring.NodeID) bool {
 	return m.of(p, o) != nil && !m.guest(p, o) && !(m.filling != nil && m.filling(p, o))
 }
 
 // Current reports whether an actor is, as far as remembered, the current life of an owner's replica, own included.
-func (m *Lives) Current(p ring.Partition, a causal.Actor) bool {
-	if rep := m.store.Replica(p); rep != nil && rep.Life == a {
+func (m *PeerClocks) Current(p ring.Partition, a causal.Actor) bool {
+	if rep := m.store.Replica(p); rep != nil && rep.ActorID == a {
 		return true
 	}
 	return int(p) < len(m.known) && slices.ContainsFunc(m.known[p], func(x remembered) bool { return x.life == a })
@@ -127,7 +127,7 @@ func (m *Lives) Current(p ring.Partition, a causal.Actor) bool {
 const maxClosed = 1024
 
 // noteClosed remembers that the replica has all dots of an actor that any member had.
-func (m *Lives) noteClosed(p ring.Partition, a causal.Actor) {
+func (m *PeerClocks) noteClosed(p ring.Partition, a causal.Actor) {
 	if list := m.closed[p]; !slices.Contains(list, a) {
 		m.closed[p] = append(list[max(0, len(list)+1-maxClosed):], a)
 	}
@@ -135,12 +135,12 @@ func (m *Lives) noteClosed(p ring.Partition, a causal.Actor) {
 
 // mayBeHinted reports whether a hint may hold a dot of an actor that no owner knows of: its life has ended, perhaps
 // with the loss of its last writes, and there are members that stand in.
-func (m *Lives) mayBeHinted(p ring.Partition, a causal.Actor) bool {
+func (m *PeerClocks) mayBeHinted(p ring.Partition, a causal.Actor) bool {
 	return len(m.ring.Members) > len(m.ring.OwnersOf(p)) && !m.Current(p, a) && !slices.Contains(m.closed[p], a)
 }
 
 // Durable is the durable clock that an owner's current life told last, nil when none did. It must not be changed.
-func (m *Lives) Durable(p ring.Partition, peer ring.NodeID) *causal.Clock {
+func (m *PeerClocks) Durable(p ring.Partition, peer ring.NodeID) *causal.Clock {
 	if int(p) < len(m.known) {
 		if x := m.of(p, peer); x != nil {
 			return &x.durable
@@ -153,12 +153,12 @@ func (m *Lives) Durable(p ring.Partition, peer ring.NodeID) *causal.Clock {
 // with no hole. It is not known while one owner's clock is not, or while a replica of the partition is being filled.
 // Below it tombstones may be reaped and the log trimmed: nobody will ask for it again, and no power cut brings back
 // what it deleted.
-func (m *Lives) Stable(p ring.Partition) (v causal.Vector, known bool) {
+func (m *PeerClocks) Stable(p ring.Partition) (v causal.Vector, known bool) {
 	if !m.Known(p) || m.ring.Position(p, m.self) < 0 {
 		return nil, false
 	}
 	rep, own := m.store.Replica(p), m.store.Durable(p)
-	if rep == nil || rep.Filling || own == nil {
+	if rep == nil || rep.Syncing || own == nil {
 		return nil, false
 	}
 	for i := range m.known[p] {

@@ -12,7 +12,7 @@ import (
 // stable is what the first owner takes for stable.
 func (x *owners) stable(t *testing.T, known bool) causal.Vector {
 	t.Helper()
-	v, ok := x.pullers[0].Lives().Stable(0)
+	v, ok := x.pullers[0].PeerClocks().Stable(0)
 	if ok != known {
 		t.Fatalf("known: %v, %v", ok, v)
 	}
@@ -61,12 +61,12 @@ func TestStableIsWhatEveryOwnerHoldsDurably(t *testing.T) {
 	if v := x.stable(t, true); !slices.Equal(v, causal.Vector{d}) {
 		t.Fatalf("stable above a hole: %v", v)
 	}
-	x.stores[0].replica.Filling = true
+	x.stores[0].replica.Syncing = true
 	x.stable(t, false)
-	x.stores[0].replica.Filling = false
+	x.stores[0].replica.Syncing = false
 	x.pullers[0].Down(x.now, x.ids[1])
 	x.stable(t, true) // what was durable stays so
-	x.pullers[0].Lives().FillingIf(func(_ ring.Partition, n ring.NodeID) bool { return n == x.ids[2] })
+	x.pullers[0].PeerClocks().SyncingIf(func(_ ring.Partition, n ring.NodeID) bool { return n == x.ids[2] })
 	x.stable(t, false)
 }
 
@@ -74,7 +74,7 @@ func TestStableIsWhatEveryOwnerHoldsDurably(t *testing.T) {
 // lack what was durable. Of one life a smaller clock is an old message.
 func TestANewLifeReplacesWhatWasRemembered(t *testing.T) {
 	x := newOwners(t, 2, 2, true, nil)
-	m, peer := x.pullers[0].Lives(), x.ids[1]
+	m, peer := x.pullers[0].PeerClocks(), x.ids[1]
 	large, small := causal.Upto(5, 9), causal.Upto(5, 3)
 	m.Heard(0, peer, 11, &large, false)
 	m.Heard(0, peer, 11, &small, false)
@@ -105,7 +105,7 @@ func TestBothDirectionsOfAPullTellTheDurableClock(t *testing.T) {
 	x.pullers[1].Up(x.now, x.ids[0]) // only this one asks
 	x.settle()
 	for i := range x.pullers {
-		if c := x.pullers[i].Lives().Durable(0, x.ids[1-i]); c == nil || c.Base(x.stores[1-i].replica.Life) != 1 {
+		if c := x.pullers[i].PeerClocks().Durable(0, x.ids[1-i]); c == nil || c.Base(x.stores[1-i].replica.ActorID) != 1 {
 			t.Errorf("owner %d has heard %v", i, c)
 		}
 	}
@@ -121,16 +121,16 @@ func TestAHorizonThatRoseMeanwhile(t *testing.T) {
 	question := slices.Clone(x.pullers[1].Outs())
 	x.pullers[1].Reset()
 	x.stores[1].replica.Mark([]causal.Dot{d}) // comes by another way, is durable, is trimmed
-	x.stores[0].replica.Horizon = causal.Vector{d}
+	x.stores[0].replica.Watermark = causal.Vector{d}
 	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{question[0].Item})
 	answer := slices.Clone(x.pullers[0].Outs())
 	x.pullers[0].Reset()
 	x.pullers[1].Step(x.now, x.ids[0], []wire.Item{answer[0].Item})
-	if x.pullers[1].Stats.Behind != 1 || x.pullers[1].Whole(0) {
+	if x.pullers[1].Stats.Behind != 1 || x.pullers[1].InSync(0) {
 		t.Fatal("the clock was taken over")
 	}
 	x.settle()
-	if !x.pullers[1].Whole(0) {
+	if !x.pullers[1].InSync(0) {
 		t.Fatal("not asked again")
 	}
 }

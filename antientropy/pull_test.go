@@ -15,7 +15,7 @@ import (
 // memory is a Store of one partition's replica.
 type memory struct {
 	replica causal.Replica
-	rows    map[string]causal.Container
+	rows    map[string]causal.Row
 	log     []wire.LogEntry
 	damaged map[string]bool
 	broken  bool // the log breaks off
@@ -41,19 +41,19 @@ func (s *memory) sync() {
 	s.synced = &c
 }
 
-func (s *memory) Row(ref wire.Ref) (causal.Container, error) {
+func (s *memory) Row(ref wire.Ref) (causal.Row, error) {
 	if s.damaged[string(ref.Key)] {
-		return causal.Container{}, cmp.Or(s.passing, causal.ErrUnreadable)
+		return causal.Row{}, cmp.Or(s.passing, causal.ErrUnreadable)
 	}
 	return s.replica.View(s.rows[string(ref.Key)]), nil
 }
 
-func (s *memory) Look(ref wire.Ref) (causal.Container, error) {
+func (s *memory) Look(ref wire.Ref) (causal.Row, error) {
 	row, err := s.Row(ref)
 	return row.Grown(1), err
 }
 
-func (s *memory) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+func (s *memory) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.rows[string(ref.Key)] = row
 	s.Mark(ref, dots)
 }
@@ -71,8 +71,8 @@ func (s *memory) Flush(_ ring.Partition, dot causal.Dot, dropped *causal.Clock) 
 	s.log = append(s.log, wire.LogEntry{Dot: dot, Dropped: dropped})
 }
 
-func (s *memory) Host(g causal.Guest, _ ...ring.Partition) error {
-	s.replica.Guest, s.replica.Filling = g, g != causal.NoGuest
+func (s *memory) Host(g causal.Learner, _ ...ring.Partition) error {
+	s.replica.Learner, s.replica.Syncing = g, g != causal.NoLearner
 	return nil
 }
 
@@ -104,7 +104,7 @@ func (s *memory) write(key string) causal.Dot {
 type owners struct {
 	now     int64
 	ids     []ring.NodeID
-	pullers []*Puller
+	pullers []*Syncer
 	stores  []*memory
 	heard   func(*wire.Item) // is shown what is delivered; may be nil
 }
@@ -121,8 +121,8 @@ func newOwners(t *testing.T, n, w int, trusted bool, change func(*Config)) *owne
 	}
 	x.ids = m.OwnersOf(0)
 	for i, id := range x.ids {
-		s := &memory{rows: map[string]causal.Container{}, damaged: map[string]bool{}}
-		s.replica.Life = causal.Actor(10 + i)
+		s := &memory{rows: map[string]causal.Row{}, damaged: map[string]bool{}}
+		s.replica.ActorID = causal.Actor(10 + i)
 		cfg := Config{Self: id, Every: 1000, Retry: 100, W: w, MaxEntries: 100, MaxBytes: 1 << 20, MaxAsked: 10}
 		if change != nil {
 			change(&cfg)
@@ -193,8 +193,8 @@ func TestALargeAnswerComesInPieces(t *testing.T) {
 	}
 	x.connect(0, 1)
 	x.settle()
-	if len(x.stores[1].rows) != 10 || !x.pullers[1].Whole(0) {
-		t.Fatalf("%d of 10 rows, whole: %v", len(x.stores[1].rows), x.pullers[1].Whole(0))
+	if len(x.stores[1].rows) != 10 || !x.pullers[1].InSync(0) {
+		t.Fatalf("%d of 10 rows, whole: %v", len(x.stores[1].rows), x.pullers[1].InSync(0))
 	}
 	if n := x.pullers[0].Stats.Answers; n < 4 {
 		t.Fatalf("%d answers", n)
@@ -206,7 +206,7 @@ func TestAnIncompleteAnswerHasNoClock(t *testing.T) {
 	x := newOwners(t, 2, 2, true, func(c *Config) { c.MaxEntries = 1 })
 	x.stores[0].write("k")
 	x.stores[0].write("j")
-	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemPull, ID: 5, Clock: new(causal.Clock)}})
+	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemSync, ID: 5, Clock: new(causal.Clock)}})
 	if it := x.pullers[0].Outs()[0].Item; it.Has(wire.FlagComplete) || it.Clock != nil || len(it.Entries) != 1 {
 		t.Fatalf("%+v", it)
 	}
@@ -280,8 +280,8 @@ func TestADamagedRowKeepsItsDotsOpen(t *testing.T) {
 	x.connect(0, 1)
 	x.settle()
 	c := &x.stores[1].replica.Clock
-	if c.Contains(d) || c.Contains(last) || !c.Contains(other) || x.pullers[1].Whole(0) {
-		t.Fatalf("%v, whole: %v", c.Entries(), x.pullers[1].Whole(0))
+	if c.Contains(d) || c.Contains(last) || !c.Contains(other) || x.pullers[1].InSync(0) {
+		t.Fatalf("%v, whole: %v", c.Entries(), x.pullers[1].InSync(0))
 	}
 }
 
@@ -290,7 +290,7 @@ func TestABrokenLogGivesNoClock(t *testing.T) {
 	x := newOwners(t, 2, 2, false, nil)
 	d := x.stores[0].write("k")
 	x.stores[0].broken = true
-	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemPull, ID: 5, Clock: new(causal.Clock)}})
+	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemSync, ID: 5, Clock: new(causal.Clock)}})
 	it := x.pullers[0].Outs()[0].Item
 	if it.Has(wire.FlagComplete) || it.Clock != nil || len(it.Entries) != 1 || it.Entries[0].Dot != d {
 		t.Fatalf("%+v", it)
@@ -304,16 +304,16 @@ func TestWhenAReplicaIsWhole(t *testing.T) {
 		x.connect(0, j)
 	}
 	x.settle()
-	if x.pullers[0].Whole(0) {
+	if x.pullers[0].InSync(0) {
 		t.Fatal("whole by three of four that may all have lost the same write")
 	}
 	x.connect(0, 4)
 	x.settle()
-	if !x.pullers[0].Whole(0) {
+	if !x.pullers[0].InSync(0) {
 		t.Fatal("not whole after all others")
 	}
 	for i := 1; i < 5; i++ { // owner 0 is whole: it counts, the others do not yet
-		if x.pullers[i].Whole(0) {
+		if x.pullers[i].InSync(0) {
 			t.Fatalf("owner %d is whole by one", i)
 		}
 	}
@@ -327,14 +327,14 @@ func TestAReplicaIsNotWholeWhileAWriteThatItLostIsUnderWay(t *testing.T) {
 	dot := x.stores[2].write("k")
 	x.connect(0, 1)
 	x.settle()
-	if x.pullers[0].Whole(0) {
+	if x.pullers[0].InSync(0) {
 		t.Fatal("whole without the write")
 	}
 	x.connect(1, 2)
 	x.settle()
 	x.now += 1000
 	x.settle()
-	if !x.pullers[0].Whole(0) || !x.has(0, "k", dot) {
+	if !x.pullers[0].InSync(0) || !x.has(0, "k", dot) {
 		t.Fatal("one other owner is not enough after the deadline")
 	}
 }

@@ -11,15 +11,15 @@ import (
 // Remains is where deleted rows lie; see Store for the rules.
 type Remains interface {
 	Clocks
-	Look(ref wire.Ref) (causal.Container, error)
-	// Reap replaces a row by what is left of it (the zero Container: the row goes), without logging a dot, and raises
+	Look(ref wire.Ref) (causal.Row, error)
+	// Collect replaces a row by what is left of it (the zero Container: the row goes), without logging a dot, and raises
 	// the replica's horizon over `over` in the same step.
-	Reap(ref wire.Ref, left causal.Container, over causal.Vector)
+	Collect(ref wire.Ref, left causal.Row, over causal.Vector)
 	// Trim raises the replica's horizon over `to` and forgets the log entries at or below it, in one step.
 	Trim(p ring.Partition, to causal.Vector)
 	// Logged is how many log entries the partition has.
 	Logged(p ring.Partition) int
-	// Dead calls fn with rows that can be reaped of something (causal.Container.Due) at expired (unix ms): with each
+	// Dead calls fn with rows that can be reaped of something (causal.Row.Due) at expired (unix ms): with each
 	// when that has come to be, when it was written since, when stable covers the dot that fn answered, which the row
 	// waits for, and when expired reaches the time that it answered. Who answers neither reaps the row. Up to limit
 	// rows are looked at; more reports whether there are others. fn must not write; the row is valid during the call.
@@ -33,34 +33,34 @@ type Remains interface {
 }
 
 // DeadRow says until when a dead row is to be left alone; see Remains.Dead.
-type DeadRow = func(slot ring.Slot, key []byte, row causal.Container) (waitsFor causal.Dot, until int64)
+type DeadRow = func(slot ring.Slot, key []byte, row causal.Row) (waitsFor causal.Dot, until int64)
 
-// ReapConfig is in milliseconds and counts.
-type ReapConfig struct {
+// GCConfig is in milliseconds and counts.
+type GCConfig struct {
 	Self       ring.NodeID
 	Every      int64 // look this often at a partition in which something waits; at others ever less: see quietMost
 	Partitions int   // looked at in one Tick
 	Rows       int   // looked at in one Tick, and more when more die: see Tick
 }
 
-// ReapStats counts since the machine was made, but for Waiting.
-type ReapStats struct {
-	Reaped  uint64 // rows that went or lost tombstones
-	Trimmed uint64 // log entries forgotten
-	Blocked uint64 // times that a row could not be reaped yet
+// GCStats counts since the machine was made, but for Waiting.
+type GCStats struct {
+	Collected uint64 // rows that went or lost tombstones
+	Trimmed   uint64 // log entries forgotten
+	Blocked   uint64 // times that a row could not be reaped yet
 }
 
-// Reaper forgets what every owner of a partition holds durably: tombstones, expired versions, rows without a version,
-// and log entries. A row is reaped when its whole vector is stable (see Lives.Stable), not its dots alone: a dot that
+// Collector forgets what every owner of a partition holds durably: tombstones, expired versions, rows without a version,
+// and log entries. A row is reaped when its whole vector is stable (see PeerClocks.Stable), not its dots alone: a dot that
 // only the vector names may be of a version that some owner still has to take in, and the row is what will drop it. A
 // row whose versions are all mortal has nothing to drop when they have ended: it goes then, whoever is away, and the
 // horizon stays.
 //
 // It is not safe for concurrent use.
-type Reaper struct {
-	cfg    ReapConfig
+type Collector struct {
+	cfg    GCConfig
 	store  Remains
-	puller *Puller
+	puller *Syncer
 	ring   *ring.Map
 	rows   int    // looked at in one Tick
 	dying  uint64 // as of the last Tick
@@ -74,7 +74,7 @@ type Reaper struct {
 	tells  bool       // see Tell
 	ended  []wire.Ref // see Ended
 	behind bool       // see Busy
-	Stats  ReapStats
+	Stats  GCStats
 }
 
 // turn is when a partition is looked at, and what its rows wait for in vain.
@@ -85,7 +85,7 @@ type turn struct {
 	quiet   uint
 	blocked causal.Vector // what the vectors of rows that could not be reaped name above the bases of the own clock
 	since   int64         // when blocked began
-	// what blocked was when all rows were to be looked at again, until they are: the Closer waits for an actor that
+	// what blocked was when all rows were to be looked at again, until they are: the Retirer waits for an actor that
 	// blocks without a break
 	rechecked causal.Vector
 	more      bool         // there was no room in it for some
@@ -98,23 +98,23 @@ type found struct {
 	over causal.Vector // nil: nobody needs to hear of it
 }
 
-// NewReaper makes a reaper without a ring map. The puller tells it of the other owners' clocks, and is told when it
+// NewCollector makes a reaper without a ring map. The puller tells it of the other owners' clocks, and is told when it
 // waits for one. Until ClockOff says that this node's clock is right nothing has expired for it.
-func NewReaper(cfg ReapConfig, store Remains, puller *Puller) *Reaper {
-	return &Reaper{cfg: cfg, store: store, puller: puller, rows: cfg.Rows, off: true}
+func NewCollector(cfg GCConfig, store Remains, puller *Syncer) *Collector {
+	return &Collector{cfg: cfg, store: store, puller: puller, rows: cfg.Rows, off: true}
 }
 
 // Pace makes each Tick do only share parts in of of its full work.
-func (m *Reaper) Pace(share, of int) { m.rows = max(1, m.cfg.Rows*share/of) }
+func (m *Collector) Pace(share, of int) { m.rows = max(1, m.cfg.Rows*share/of) }
 
 // ClockOff says that this node's clock is so far off that it must not decide what has expired, nor how old a tombstone
 // is: such as are to be left alone until a time stay until it is right.
-func (m *Reaper) ClockOff(off bool) { m.off = off }
+func (m *Collector) ClockOff(off bool) { m.off = off }
 
 // Drift says by how many ms the machine's wall clock, which expiry goes by, is ahead of the time that steps are told.
 // When the clock was set back, all dead rows are looked at again: some were to be left alone until a time by it that is
 // far away now.
-func (m *Reaper) Drift(ms int64) {
+func (m *Collector) Drift(ms int64) {
 	back := ms < m.drift-skewMargin
 	if m.drift = ms; !back {
 		return
@@ -127,7 +127,7 @@ func (m *Reaper) Drift(ms int64) {
 }
 
 // Tell says whether anybody wants to know of keys that expire from now on.
-func (m *Reaper) Tell(now int64, on bool) {
+func (m *Collector) Tell(now int64, on bool) {
 	if on && !m.tells {
 		for i := range m.turns {
 			m.turns[i].told = now + m.drift - skewMargin
@@ -138,11 +138,11 @@ func (m *Reaper) Tell(now int64, on bool) {
 
 // Ended are keys whose last value has expired, since the last Reset. Each is told once, a second or two afterwards;
 // twice perhaps when very many expire together.
-func (m *Reaper) Ended() []wire.Ref { return m.ended }
+func (m *Collector) Ended() []wire.Ref { return m.ended }
 
 // Install makes r the ring map. The puller has it already. What rows are known to wait for stays known: the store does
-// not show them again before that has come, and the Closer must hear of it.
-func (m *Reaper) Install(now int64, r *ring.Map) {
+// not show them again before that has come, and the Retirer must hear of it.
+func (m *Collector) Install(now int64, r *ring.Map) {
 	was := m.turns
 	m.ring, m.turns, m.next, m.trims, m.dying = r, make([]turn, r.Q), 0, 0, m.store.Dying()
 	for i := range m.turns {
@@ -156,7 +156,7 @@ func (m *Reaper) Install(now int64, r *ring.Map) {
 
 // Blocking lists, per actor, the highest seq that a row which waits to be reaped names and the own clock does not
 // reach.
-func (m *Reaper) Blocking(p ring.Partition) causal.Vector {
+func (m *Collector) Blocking(p ring.Partition) causal.Vector {
 	if int(p) >= len(m.turns) {
 		return nil
 	}
@@ -169,12 +169,12 @@ const mostOwed = 4
 // Tick looks at the partitions whose turn it is. However little background work there is to be, each row that was
 // written to die is owed two looks, one when it has died and one when all owners know: else the dead would become ever
 // more.
-func (m *Reaper) Tick(now int64) {
+func (m *Collector) Tick(now int64) {
 	m.behind = false
 	if m.store.Full() {
 		return
 	}
-	forgotten := m.Stats.Trimmed + m.Stats.Reaped
+	forgotten := m.Stats.Trimmed + m.Stats.Collected
 	full := m.trim(now)
 	dying := m.store.Dying()
 	m.owed += 2 * int(dying-m.dying)
@@ -182,15 +182,15 @@ func (m *Reaper) Tick(now int64) {
 	rows := max(m.rows, min(m.owed, mostOwed*m.cfg.Rows))
 	left := m.look(now, rows)
 	m.owed = max(0, m.owed-(rows-left))
-	m.behind = (full || left == 0) && m.Stats.Trimmed+m.Stats.Reaped > forgotten
+	m.behind = (full || left == 0) && m.Stats.Trimmed+m.Stats.Collected > forgotten
 }
 
 // Busy reports whether the last Tick forgot something and did all that one may: the next should come soon. An owner
 // that coordinates nothing is written to as much as the others, and falls behind if it takes its time.
-func (m *Reaper) Busy() bool { return m.behind }
+func (m *Collector) Busy() bool { return m.behind }
 
 // look looks at up to so many rows and returns how many are left.
-func (m *Reaper) look(now int64, rows int) int {
+func (m *Collector) look(now int64, rows int) int {
 	left := m.cfg.Partitions
 	if m.tells {
 		left *= 8
@@ -220,7 +220,7 @@ func (m *Reaper) look(now int64, rows int) int {
 }
 
 // lookAt looks at dead rows of a partition.
-func (m *Reaper) lookAt(now int64, p ring.Partition, t *turn, rows int) (left int, more bool) {
+func (m *Collector) lookAt(now int64, p ring.Partition, t *turn, rows int) (left int, more bool) {
 	rep := m.store.Replica(p)
 	if rep == nil {
 		t.due = now + m.cfg.Every
@@ -249,7 +249,7 @@ const (
 
 // unblock forgets what the own clock has reached. All rows are looked at again when there was more to note, and when
 // some of it stays for long: it may be of rows that are no more. So they are when an actor was closed for them.
-func (m *Reaper) unblock(now int64, p ring.Partition, t *turn, rep *causal.Replica) {
+func (m *Collector) unblock(now int64, p ring.Partition, t *turn, rep *causal.Replica) {
 	t.blocked = slices.DeleteFunc(t.blocked, func(d causal.Dot) bool { return rep.Clock.Base(d.Actor) >= d.Seq })
 	if t.rechecked = nil; len(t.blocked) > 0 && now-t.since >= recheckAfter*m.cfg.Every {
 		t.rechecked = t.blocked
@@ -272,7 +272,7 @@ func (t *turn) block(now int64, d causal.Dot) {
 	t.blocked = t.blocked.With(d)
 }
 
-func (m *Reaper) reap(
+func (m *Collector) reap(
 	now int64, p ring.Partition, t *turn, rep *causal.Replica, stable causal.Vector, rows int,
 ) (left int, more bool) {
 	expired := int64(0)
@@ -282,7 +282,7 @@ func (m *Reaper) reap(
 	m.found = m.found[:0]
 	ended := len(m.ended)
 	more = m.store.Dead(p, expired, stable, rows,
-		func(slot ring.Slot, key []byte, row causal.Container) (causal.Dot, int64) {
+		func(slot ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
 			rows--
 			isKey := func(r wire.Ref) bool { return r.Slot == slot && string(r.Key) == string(key) }
 			// it may have died more than once
@@ -307,8 +307,8 @@ func (m *Reaper) reap(
 		kept := living(row.Outline(), expired)
 		// a large collection goes as a whole
 		if len(kept.Versions) == 0 || !row.Large() && len(kept.Versions) < len(row.Versions) {
-			m.store.Reap(wire.Ref{Partition: p, Slot: f.slot, Key: f.key}, kept, f.over)
-			m.Stats.Reaped++
+			m.store.Collect(wire.Ref{Partition: p, Slot: f.slot, Key: f.key}, kept, f.over)
+			m.Stats.Collected++
 		}
 	}
 	clear(m.found)
@@ -320,8 +320,8 @@ func (m *Reaper) reap(
 
 // waits says what a dead row waits for: a dot that not all owners have, and a time. Neither: it is to be reaped, and
 // the horizon rises over that vector.
-func (m *Reaper) waits(
-	now int64, p ring.Partition, t *turn, rep *causal.Replica, row causal.Container, stable causal.Vector,
+func (m *Collector) waits(
+	now int64, p ring.Partition, t *turn, rep *causal.Replica, row causal.Row, stable causal.Vector,
 	expired int64,
 ) (dot causal.Dot, until int64, over causal.Vector) {
 	for _, d := range row.Vector {
@@ -358,7 +358,7 @@ func (m *Reaper) waits(
 // young is when the newest tombstone of a row was written (unix ms), if that is less than skewMargin ago, else 0.
 // Whoever takes a lock next is to be told a later time than who had it, also where clocks differ, and learns that from
 // what removed it. What a clock has written that was far ahead is not waited for.
-func young(row causal.Container, expired int64) (at int64) {
+func young(row causal.Row, expired int64) (at int64) {
 	for i := range row.Versions {
 		if v := &row.Versions[i]; v.Kind == causal.KindTombstone && int64(v.HLC>>16) > expired &&
 			int64(v.HLC>>16) < expired+3*skewMargin {
@@ -369,7 +369,7 @@ func young(row causal.Container, expired int64) (at int64) {
 }
 
 // endedSince reports whether the last value of a row ended in that time.
-func endedSince(row causal.Container, since, by int64) bool {
+func endedSince(row causal.Row, since, by int64) bool {
 	last := int64(0)
 	for i := range row.Versions {
 		v := &row.Versions[i]
@@ -384,7 +384,7 @@ func endedSince(row causal.Container, since, by int64) bool {
 }
 
 // remembers reports whether the row holds a version that is over and knows what it had seen of counts.
-func remembers(row causal.Container, expired int64) bool {
+func remembers(row causal.Row, expired int64) bool {
 	return slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return v.Counts() && dead(&v, expired) })
 }
 
@@ -393,7 +393,7 @@ func remembers(row causal.Container, expired int64) bool {
 // its way here.
 
 // countsUntil is when the first ends of what lives beside a count, unix ms; 0: there is no count, or nothing lives.
-func countsUntil(row causal.Container, expired int64) int64 {
+func countsUntil(row causal.Row, expired int64) int64 {
 	counts := func(v causal.Version) bool { return v.Kind == causal.KindCount }
 	if left := living(row, expired); slices.ContainsFunc(row.Versions, counts) && !left.Empty() {
 		return left.Due()
@@ -402,10 +402,10 @@ func countsUntil(row causal.Container, expired int64) int64 {
 }
 
 // hinted is the next dot of an ended life that such a row names, none when all of those are closed. Its last count may
-// be left in a hint alone, of which no owner's clock tells; the Closer waits for hints.
+// be left in a hint alone, of which no owner's clock tells; the Retirer waits for hints.
 // All of them block, so that one survey closes them together.
-func (m *Reaper) hinted(
-	now int64, p ring.Partition, t *turn, rep *causal.Replica, row causal.Container,
+func (m *Collector) hinted(
+	now int64, p ring.Partition, t *turn, rep *causal.Replica, row causal.Row,
 ) (first causal.Dot) {
 	for _, d := range row.Vector {
 		if !m.puller.lives.mayBeHinted(p, d.Actor) {
@@ -422,7 +422,7 @@ func (m *Reaper) hinted(
 // unheard is a dot that such a row waits for, none when all counts have come. Who has the memory adds it to what it
 // writes, so only what an owner had before it had the row may be one that is still to come; and since all have the row
 // durably, their durable clocks tell of that.
-func (m *Reaper) unheard(p ring.Partition, rep *causal.Replica) causal.Dot {
+func (m *Collector) unheard(p ring.Partition, rep *causal.Replica) causal.Dot {
 	for _, peer := range m.ring.OwnersOf(p) {
 		c := m.puller.lives.Durable(p, peer)
 		if c == nil || rep.Clock.Covers(c) {
@@ -445,8 +445,8 @@ func dead(v *causal.Version, expired int64) bool {
 // keeps the vector: it still says what those had seen. What says when elements end stays while one lives: an older one
 // may still come from a hint or a former owner, which know nothing of it, and must end as the others do, and alike at
 // all owners.
-func living(row causal.Container, expired int64) causal.Container {
-	var out causal.Container
+func living(row causal.Row, expired int64) causal.Row {
+	var out causal.Row
 	elements := slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
 		return v.Kind.Element() && !dead(&v, expired)
 	})
@@ -462,7 +462,7 @@ func living(row causal.Container, expired int64) causal.Container {
 }
 
 // hurry asks those for their durable clocks which, as far as remembered, lack something that is durable here.
-func (m *Reaper) hurry(now int64, p ring.Partition) {
+func (m *Collector) hurry(now int64, p ring.Partition) {
 	own := m.store.Durable(p)
 	if own == nil {
 		return
@@ -475,13 +475,13 @@ func (m *Reaper) hurry(now int64, p ring.Partition) {
 }
 
 // Up, Down, Step and Outs make it a part: it says nothing itself.
-func (m *Reaper) Up(int64, ring.NodeID)                {}
-func (m *Reaper) Down(int64, ring.NodeID)              {}
-func (m *Reaper) Step(int64, ring.NodeID, []wire.Item) {}
-func (m *Reaper) Outs() []Out                          { return nil }
+func (m *Collector) Up(int64, ring.NodeID)                {}
+func (m *Collector) Down(int64, ring.NodeID)              {}
+func (m *Collector) Step(int64, ring.NodeID, []wire.Item) {}
+func (m *Collector) Outs() []Out                          { return nil }
 
 // Reset empties Ended.
-func (m *Reaper) Reset() {
+func (m *Collector) Reset() {
 	clear(m.ended)
 	m.ended = m.ended[:0]
 }

@@ -24,17 +24,17 @@ type wait struct {
 	until int64
 }
 
-func (s *grave) Reap(ref wire.Ref, left causal.Container, over causal.Vector) {
+func (s *grave) Collect(ref wire.Ref, left causal.Row, over causal.Vector) {
 	s.reaps++
 	if delete(s.rows, string(ref.Key)); !left.Empty() {
 		s.rows[string(ref.Key)] = left
 	}
-	s.replica.Horizon = s.replica.Horizon.Join(over)
+	s.replica.Watermark = s.replica.Watermark.Join(over)
 }
 
 func (s *grave) Trim(_ ring.Partition, to causal.Vector) {
 	s.trims++
-	s.replica.Horizon = s.replica.Horizon.Join(to)
+	s.replica.Watermark = s.replica.Watermark.Join(to)
 	s.log = slices.DeleteFunc(s.log, func(e wire.LogEntry) bool { return to.Covers(e.Dot) })
 }
 
@@ -69,7 +69,7 @@ func (s *grave) Dead(p ring.Partition, expired int64, stable causal.Vector, limi
 type reaping struct {
 	*owners
 	graves  []*grave
-	reapers []*Reaper
+	reapers []*Collector
 }
 
 func newReaping(t *testing.T, rows int) *reaping {
@@ -77,7 +77,7 @@ func newReaping(t *testing.T, rows int) *reaping {
 	for i, s := range x.stores {
 		s.sync()
 		g := &grave{memory: s, waits: map[string]wait{}}
-		r := NewReaper(ReapConfig{Self: x.ids[i], Every: 100, Partitions: 4, Rows: rows}, g, x.pullers[i])
+		r := NewCollector(GCConfig{Self: x.ids[i], Every: 100, Partitions: 4, Rows: rows}, g, x.pullers[i])
 		r.Install(x.now, x.pullers[i].ring)
 		r.ClockOff(false)
 		x.graves, x.reapers = append(x.graves, g), append(x.reapers, r)
@@ -127,16 +127,16 @@ func TestATombstoneGoesWhenAllHoldItDurably(t *testing.T) {
 	x.sync()
 	x.pass(25) // two intervals of the pulls, and some
 	for i, g := range x.graves {
-		if len(g.rows) != 1 || len(g.log) != 0 || g.replica.Horizon.Of(kept.Actor) != 3 {
-			t.Errorf("owner %d: %d rows, %d log entries, horizon %v", i, len(g.rows), len(g.log), g.replica.Horizon)
+		if len(g.rows) != 1 || len(g.log) != 0 || g.replica.Watermark.Of(kept.Actor) != 3 {
+			t.Errorf("owner %d: %d rows, %d log entries, horizon %v", i, len(g.rows), len(g.log), g.replica.Watermark)
 		}
-		if s := x.reapers[i].Stats; s.Reaped != 1 || s.Trimmed == 0 || len(g.waits) != 0 || s.Blocked == 0 {
+		if s := x.reapers[i].Stats; s.Collected != 1 || s.Trimmed == 0 || len(g.waits) != 0 || s.Blocked == 0 {
 			t.Errorf("owner %d: %+v", i, s)
 		}
 	}
-	pulls, looked := x.pullers[0].Stats.Pulls, x.graves[0].trims
+	pulls, looked := x.pullers[0].Stats.Syncs, x.graves[0].trims
 	x.pass(300)
-	if n := x.pullers[0].Stats.Pulls - pulls; n > 6 || x.graves[0].trims != looked { // 30 intervals
+	if n := x.pullers[0].Stats.Syncs - pulls; n > 6 || x.graves[0].trims != looked { // 30 intervals
 		t.Errorf("%d pulls, trimmed %d times while nothing is to be done", n, x.graves[0].trims-looked)
 	}
 }
@@ -148,7 +148,7 @@ func TestATombstoneBesideAValue(t *testing.T) {
 	dead := x.put("k", causal.Version{Kind: causal.KindTombstone})
 	s := x.stores[1]
 	v := causal.Version{Dot: s.replica.Next(), Kind: causal.KindString}
-	s.Put(wire.Ref{Key: []byte("k")}, causal.Container{}.Add(v), []causal.Dot{v.Dot})
+	s.Put(wire.Ref{Key: []byte("k")}, causal.Row{}.Add(v), []causal.Dot{v.Dot})
 	x.pass(20)
 	x.sync()
 	x.pass(25)
@@ -187,8 +187,8 @@ func TestARowWaitsForItsWholeVector(t *testing.T) {
 	x.sync()
 	x.pass(25)
 	for i, g := range x.graves {
-		if len(g.rows) != 0 || !g.replica.Horizon.Covers(late) || len(x.reapers[i].Blocking(0)) != 0 {
-			t.Errorf("owner %d: %+v, horizon %v, blocked by %v", i, g.rows, g.replica.Horizon, x.reapers[i].Blocking(0))
+		if len(g.rows) != 0 || !g.replica.Watermark.Covers(late) || len(x.reapers[i].Blocking(0)) != 0 {
+			t.Errorf("owner %d: %+v, horizon %v, blocked by %v", i, g.rows, g.replica.Watermark, x.reapers[i].Blocking(0))
 		}
 	}
 }
@@ -311,7 +311,7 @@ func TestADeletionOfCountsWaitsForThoseUnderWay(t *testing.T) {
 	x.put("j", causal.Version{Kind: causal.KindTombstone})
 	other := x.stores[1]
 	grown := causal.Version{Dot: other.replica.Next(), Kind: causal.KindCount}
-	other.Put(wire.Ref{Key: []byte("k")}, causal.Container{}.Add(grown), []causal.Dot{grown.Dot})
+	other.Put(wire.Ref{Key: []byte("k")}, causal.Row{}.Add(grown), []causal.Dot{grown.Dot})
 	x.pass(20)
 	x.sync()
 	x.pass(40)
@@ -381,12 +381,12 @@ func TestAMortalRowIsForgottenWhileAnOwnerIsAway(t *testing.T) {
 			x.now += 2000
 		}
 	}
-	if _, kept := s.rows["other"]; !kept || len(s.replica.Horizon) != 0 {
-		t.Fatalf("rows %v, horizon %v", s.rows, s.replica.Horizon)
+	if _, kept := s.rows["other"]; !kept || len(s.replica.Watermark) != 0 {
+		t.Fatalf("rows %v, horizon %v", s.rows, s.replica.Watermark)
 	}
 }
 
-// The Closer waits for an actor that blocks without a break, which looking at all rows again must not make.
+// The Retirer waits for an actor that blocks without a break, which looking at all rows again must not make.
 func TestAnActorBlocksAlsoWhileRowsAreLookedAtAgain(t *testing.T) {
 	x := newReaping(t, 100)
 	x.put("k", causal.Version{Kind: causal.KindTombstone})

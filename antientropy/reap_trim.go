@@ -8,7 +8,7 @@ import (
 // trim forgets the log entries that every owner has on its disk, of some partitions in their turn. What it costs
 // depends on how many partitions there are, not on how much was written, so it keeps its pace whatever else waits:
 // held up by other work, the log would grow as long as that lasts. full: it came to as many as it may look at.
-func (m *Reaper) trim(now int64) (full bool) {
+func (m *Collector) trim(now int64) (full bool) {
 	left := m.cfg.Partitions
 	for range m.turns {
 		if m.trims++; m.trims >= len(m.turns) {
@@ -32,12 +32,12 @@ func (m *Reaper) trim(now int64) (full bool) {
 	return false
 }
 
-func (m *Reaper) trimOne(now int64, p ring.Partition) {
+func (m *Collector) trimOne(now int64, p ring.Partition) {
 	rep, n := m.store.Replica(p), m.store.Logged(p)
 	if rep == nil {
 		return
 	}
-	if stable, known := m.puller.lives.Stable(p); known && !rep.Horizon.CoversAll(stable) {
+	if stable, known := m.puller.lives.Stable(p); known && !rep.Watermark.CoversAll(stable) {
 		m.store.Trim(p, stable)
 		m.Stats.Trimmed += uint64(n - m.store.Logged(p))
 	}
@@ -49,13 +49,13 @@ func (m *Reaper) trimOne(now int64, p ring.Partition) {
 // low reports whether the horizon is below the clock's bases. Not every dot has a log entry: with a row or a clock come
 // others that it had seen. Were the horizon left there when the log is empty, owners of the same rows would leave out
 // different parts of their vectors when they are compared.
-func (m *Reaper) low(p ring.Partition) bool {
+func (m *Collector) low(p ring.Partition) bool {
 	rep := m.store.Replica(p)
-	if rep == nil || rep.Filling {
+	if rep == nil || rep.Syncing {
 		return false
 	}
 	for _, e := range rep.Clock.Entries() {
-		if e.Base > 0 && !rep.Horizon.Covers(causal.Dot{Actor: e.Actor, Seq: e.Base}) {
+		if e.Base > 0 && !rep.Watermark.Covers(causal.Dot{Actor: e.Actor, Seq: e.Base}) {
 			return true
 		}
 	}

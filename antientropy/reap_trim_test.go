@@ -17,7 +17,7 @@ type cemetery struct {
 func (s *cemetery) Dead(_ ring.Partition, _ int64, _ causal.Vector, limit int, fn DeadRow) bool {
 	for range limit {
 		// it waits for a dot that never comes
-		fn(0, []byte("k"), causal.Container{Vector: causal.Vector{{Actor: 99, Seq: 1}}})
+		fn(0, []byte("k"), causal.Row{Vector: causal.Vector{{Actor: 99, Seq: 1}}})
 	}
 	return true
 }
@@ -28,13 +28,13 @@ func (s *cemetery) Trim(p ring.Partition, to causal.Vector) {
 }
 
 // onlyOwner is the reaper of a node that owns all of so many partitions alone. It looks at one in each turn.
-func onlyOwner(partitions int) (*cemetery, *Reaper) {
+func onlyOwner(partitions int) (*cemetery, *Collector) {
 	m := ring.Found(ring.ClusterID{1}, [32]byte{}, 1, partitions, member(1))
-	s := &cemetery{grave: &grave{memory: &memory{rows: map[string]causal.Container{}, damaged: map[string]bool{}}}}
-	s.replica.Life = 10
+	s := &cemetery{grave: &grave{memory: &memory{rows: map[string]causal.Row{}, damaged: map[string]bool{}}}}
+	s.replica.ActorID = 10
 	puller := New(Config{Self: 1, Every: 1000, Retry: 100, W: 1}, s)
 	puller.Install(0, m, func(ring.Partition) bool { return true })
-	r := NewReaper(ReapConfig{Self: 1, Every: 100, Partitions: 1, Rows: 5}, s, puller)
+	r := NewCollector(GCConfig{Self: 1, Every: 100, Partitions: 1, Rows: 5}, s, puller)
 	r.Install(0, m)
 	return s, r
 }
@@ -45,7 +45,7 @@ func TestLogsAreTrimmedWhileReapingIsBehind(t *testing.T) {
 	s, r := onlyOwner(2)
 	for turn := range int64(100) {
 		d := s.replica.Next()
-		s.Put(wire.Ref{Key: []byte("k")}, causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString}),
+		s.Put(wire.Ref{Key: []byte("k")}, causal.Row{}.Add(causal.Version{Dot: d, Kind: causal.KindString}),
 			[]causal.Dot{d})
 		r.Tick(turn * 50)
 	}
@@ -64,8 +64,8 @@ func TestTheHorizonRisesOverWhatWasNeverLogged(t *testing.T) {
 	for turn := range int64(20) {
 		r.Tick(turn * 50)
 	}
-	if !s.replica.Horizon.Covers(d) || s.trimmed[0] != 1 {
-		t.Fatalf("horizon %v after %d trims", s.replica.Horizon, s.trimmed[0])
+	if !s.replica.Watermark.Covers(d) || s.trimmed[0] != 1 {
+		t.Fatalf("horizon %v after %d trims", s.replica.Watermark, s.trimmed[0])
 	}
 }
 
@@ -75,7 +75,7 @@ func TestForgettingGoesOnWhileThereIsMuch(t *testing.T) {
 	s, r := onlyOwner(4)
 	write := func() {
 		d := s.replica.Next()
-		s.Put(wire.Ref{Key: []byte("k")}, causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString}),
+		s.Put(wire.Ref{Key: []byte("k")}, causal.Row{}.Add(causal.Version{Dot: d, Kind: causal.KindString}),
 			[]causal.Dot{d})
 	}
 	write()
@@ -89,7 +89,7 @@ func TestForgettingGoesOnWhileThereIsMuch(t *testing.T) {
 		t.Error("busy with nothing")
 	}
 	s.replica.Clock.Add(causal.Dot{Actor: 9, Seq: 2}) // a hole: the horizon cannot rise
-	s.Put(wire.Ref{Key: []byte("k")}, causal.Container{}, []causal.Dot{{Actor: 9, Seq: 2}})
+	s.Put(wire.Ref{Key: []byte("k")}, causal.Row{}, []causal.Dot{{Actor: 9, Seq: 2}})
 	for now := range int64(10) {
 		if r.Tick(3000 + 100*now); r.Busy() {
 			t.Fatal("busy with what waits for others")

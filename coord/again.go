@@ -51,7 +51,7 @@ func (p *pending) wrote() bool { return p.made != causal.Dot{} }
 
 // writeAgain makes the second attempt on the row that a quorum has told; at is by the wall clock. The reply stays that
 // of the first.
-func (m *Machine) writeAgain(at int64, p *pending, row causal.Container) {
+func (m *Machine) writeAgain(at int64, p *pending, row causal.Row) {
 	c, ok := m.Eval.repeat(at, p, row)
 	switch {
 	case !ok:
@@ -69,8 +69,8 @@ func (m *Machine) writeAgain(at int64, p *pending, row causal.Container) {
 // repeat evaluates the second attempt, nil when there is nothing to write. What somebody has seen and replaced is never
 // written again: it would take effect twice. Where that one had not seen either what the write met, and may never do
 // so, ok is false.
-func (e *Evaluator) repeat(at int64, p *pending, row causal.Container) (_ *types.Call, ok bool) {
-	c := e.run(at, p.op, causal.Container{}) // it looks at nothing, so this tells what it writes
+func (e *Evaluator) repeat(at int64, p *pending, row causal.Row) (_ *types.Call, ok bool) {
+	c := e.run(at, p.op, causal.Row{}) // it looks at nothing, so this tells what it writes
 	set, newest := c.After.Flat().Versions, causal.Dot{Actor: p.made.Actor, Seq: max(p.made.Seq, p.newest)}
 	switch {
 	case len(c.Dots) == 0: // this version of the program cannot run it
@@ -97,7 +97,7 @@ func (e *Evaluator) repeat(at int64, p *pending, row causal.Container) (_ *types
 
 // edited reports whether a first attempt, whose dots end with newest, has replaced its key by a collection, as RESTORE
 // does, which was changed since: an element is gone, or its coordinator has written another.
-func edited(row causal.Container, set []causal.Version, newest causal.Dot) bool {
+func edited(row causal.Row, set []causal.Version, newest causal.Dot) bool {
 	gone := 0
 	for i := range set {
 		if set[i].Kind.Element() {
@@ -120,7 +120,7 @@ func edited(row causal.Container, set []causal.Version, newest causal.Dot) bool 
 
 // builtOn reports whether somebody may have seen a first attempt, whose dots end with newest, and changed the key
 // without replacing it: INCR leaves a string in place, and EXPIRE elements. What has seen it has a larger clock.
-func builtOn(row causal.Container, made, newest causal.Dot) bool {
+func builtOn(row causal.Row, made, newest causal.Dot) bool {
 	first := row.Find(made)
 	return first != nil && slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
 		own := v.Dot.Actor == newest.Actor && v.Dot.Seq <= newest.Seq
@@ -129,7 +129,7 @@ func builtOn(row causal.Container, made, newest causal.Dot) bool {
 }
 
 // conflicts reports whether several values stand beside each other, elements of a collection aside.
-func conflicts(row causal.Container, at int64) bool {
+func conflicts(row causal.Row, at int64) bool {
 	n := 0
 	for i := range row.Versions {
 		if v := &row.Versions[i]; v.Live(at) && !v.Kind.Element() {
@@ -141,7 +141,7 @@ func conflicts(row causal.Container, at int64) bool {
 
 // contested reports whether a row holds several values, live at a time, of one of the elements that a write has set:
 // those versions of written that are not older than the dot from, and of its life.
-func contested(row, written causal.Container, from causal.Dot, at int64) bool {
+func contested(row, written causal.Row, from causal.Dot, at int64) bool {
 	written, _ = travels(written, false)
 	var set []causal.Version
 	for _, v := range written.Versions {

@@ -22,7 +22,7 @@ func missedByA(t *testing.T, add string, elements int, v causal.Version) *cluste
 	}
 	for _, link := range [][2]int{{b, c}, {c, b}} {
 		x.machines[link[0]].Step(x.now, x.ids[link[1]], []wire.Item{
-			{Kind: wire.ItemWrite, Key: []byte("k"), Life: newLife(c), Row: causal.Container{}.Add(v)},
+			{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newLife(c), Row: causal.Row{}.Add(v)},
 		})
 	}
 	return x

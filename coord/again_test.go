@@ -40,7 +40,7 @@ func TestASetThatIsWrittenAgainIsAcknowledgedAnew(t *testing.T) {
 	second := asked(m, x.ids[b], wire.ItemRead)
 	two := causal.Version{Dot: causal.Dot{Actor: newLife(b), Seq: 1}, HLC: 1 << 62, Payload: []byte("two")}
 	m.Step(x.now, x.ids[b], []wire.Item{
-		{Kind: wire.ItemRow, ID: second, Flags: wire.FlagWhole, Row: causal.Container{}.Add(two)},
+		{Kind: wire.ItemRow, ID: second, Flags: wire.FlagInSync, Row: causal.Row{}.Add(two)},
 	})
 	if n := len(x.stores[a].rows["k"].Versions); n != 1 {
 		t.Fatalf("%d versions", n)
@@ -63,14 +63,14 @@ func TestASetThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 		second := asked(m, x.ids[b], wire.ItemRead)
 		m.Exec(x.now, 2, []wire.Op{plainSet("four")})
 		m.Reset()
-		met, want := causal.Container{}, wire.OK
+		met, want := causal.Row{}, wire.OK
 		if stands {
 			two := causal.Version{
 				Dot: causal.Dot{Actor: newLife(b), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("two"),
 			}
 			met, want = met.Add(two), wire.Uncertain
 		}
-		m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: second, Flags: wire.FlagWhole, Row: met}})
+		m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: second, Flags: wire.FlagInSync, Row: met}})
 		if done := m.Effects().Done; len(done) != 1 || done[0].Token != 1 || done[0].Result.Status != want {
 			t.Errorf("%v: %+v", stands, done)
 		}
@@ -96,11 +96,11 @@ func TestAFieldThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 			second := asked(m, x.ids[b], wire.ItemRead)
 			m.Exec(x.now, 12, []wire.Op{op("hset", "f", "four")})
 			m.Reset()
-			met, want := causal.Container{}, wire.OK
+			met, want := causal.Row{}, wire.OK
 			if stands {
 				met, want = met.Add(field(b, "two")), wire.Uncertain
 			}
-			m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: second, Flags: wire.FlagWhole, Row: met}})
+			m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: second, Flags: wire.FlagInSync, Row: met}})
 			if done := m.Effects().Done; len(done) != 1 || done[0].Token != 11 || done[0].Result.Status != want {
 				t.Errorf("%v: %+v", stands, done)
 			}
@@ -115,7 +115,7 @@ func TestAFieldWhoseDifferenceWasHeldIsWrittenAgain(t *testing.T) {
 	x.machines[a].Exec(x.now, 11, []wire.Op{op("hset", "g", "nobody hears of it")})
 	x.machines[a].Reset()
 	x.machines[b].Step(x.now, x.ids[c], []wire.Item{
-		{Kind: wire.ItemWrite, Key: []byte("k"), Life: newLife(c), Row: causal.Container{}.Add(field(c, "two"))},
+		{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newLife(c), Row: causal.Row{}.Add(field(c, "two"))},
 	})
 	x.expect(x.do(b, op("hset", "f", "three")), wire.OK)
 	if r := x.do(b, op("hget", "f")); string(r.Value) != "three" {
@@ -134,7 +134,7 @@ func TestASetWhoseRowHasTakenAnotherValueInIsWrittenAgain(t *testing.T) {
 		Dot: causal.Dot{Actor: newLife(c), Seq: 1}, Kind: causal.KindString, HLC: 1 << 62, Payload: []byte("two"),
 	}
 	m.Step(x.now, x.ids[c], []wire.Item{
-		{Kind: wire.ItemWrite, Key: []byte("k"), Life: newLife(c), Row: causal.Container{}.Add(two)},
+		{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newLife(c), Row: causal.Row{}.Add(two)},
 	})
 	m.Reset()
 	m.Tick(x.now + 20) // b is slow: c is asked
@@ -153,7 +153,7 @@ func TestFieldsWhoseRowHasTakenAnotherValueInAreWrittenAgain(t *testing.T) {
 	m := x.machines[a]
 	m.Exec(x.now, 1, []wire.Op{op("hset", "e", "one", "f", "three")})
 	m.Step(x.now, x.ids[c], []wire.Item{
-		{Kind: wire.ItemWrite, Key: []byte("k"), Life: newLife(c), Row: causal.Container{}.Add(field(c, "two"))},
+		{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newLife(c), Row: causal.Row{}.Add(field(c, "two"))},
 	})
 	m.Reset()
 	m.Tick(x.now + 20) // b is slow: c is asked

@@ -34,7 +34,7 @@ func BenchmarkStep(b *testing.B) {
 							answers = append(answers, wire.Item{Kind: wire.ItemAck, ID: it.ID})
 						} else if it.Kind == wire.ItemRead {
 							answers = append(answers, wire.Item{
-								Kind: wire.ItemRow, ID: it.ID, Flags: wire.FlagSame | wire.FlagWhole,
+								Kind: wire.ItemRow, ID: it.ID, Flags: wire.FlagSame | wire.FlagInSync,
 							})
 						}
 					}

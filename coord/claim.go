@@ -29,7 +29,7 @@ func (m *Machine) claim(p *pending, c *types.Call) {
 	}
 	m.Eval.keep(p.op, c)
 	if !p.wrote() && !p.differed && !c.Mixed && len(c.Dots) == 1 &&
-		m.answerWithRow(p.op, p.origin(), p.owners, &res, c.After, wire.FlagClaim) {
+		m.answerWithRow(p.op, p.origin(), p.owners, &res, c.After, wire.FlagConditional) {
 		m.forget(p)
 		return
 	}
@@ -41,7 +41,7 @@ func (m *Machine) claim(p *pending, c *types.Call) {
 func (p *pending) mark() wire.Flags {
 	f := wire.Flags(0)
 	if p.claim && p.phase == phaseWrite {
-		f = wire.FlagClaim
+		f = wire.FlagConditional
 	}
 	if p.phase == phaseWriteBack || p.differed {
 		f |= wire.FlagPart
@@ -52,7 +52,7 @@ func (p *pending) mark() wire.Flags {
 // voteAgain goes on with a claim that too few owners took, on the row that a quorum has told since. The version that
 // was written may have been seen, so it is never written again under another dot: that would be a second value to
 // whoever took the first.
-func (m *Machine) voteAgain(now int64, p *pending, row causal.Container) {
+func (m *Machine) voteAgain(now int64, p *pending, row causal.Row) {
 	mine := row.Find(p.made)
 	if mine == nil || !m.View.majority(p.op.Partition, p.owners) { // somebody built on it, or nobody can decide
 		m.finish(p, status(wire.Uncertain))
@@ -89,7 +89,7 @@ func (m *Machine) voteAgain(now int64, p *pending, row causal.Container) {
 
 // untouched reports whether a row holds nothing of other lives that a claim had not seen when it was evaluated.
 // Its vector alone may have grown by what was reaped here and not yet elsewhere.
-func untouched(row, evaluated causal.Container, life causal.Actor) bool {
+func untouched(row, evaluated causal.Row, life causal.Actor) bool {
 	unseen := func(d causal.Dot) bool { return d.Actor != life && !evaluated.Vector.Covers(d) }
 	return !slices.ContainsFunc(row.Vector, unseen) ||
 		slices.EqualFunc(row.Flat().Versions, evaluated.Flat().Versions, func(x, y causal.Version) bool {
@@ -99,7 +99,7 @@ func untouched(row, evaluated causal.Container, life causal.Actor) bool {
 
 // overtaken reports whether a claimed string is no newer than something that its claim had not seen. That may be what
 // another holder of the lock has left, and FENCE would answer no more for this one than it did for that one.
-func overtaken(claimed *causal.Version, unseen causal.Container) bool {
+func overtaken(claimed *causal.Version, unseen causal.Row) bool {
 	return claimed.Kind == causal.KindString &&
 		slices.ContainsFunc(unseen.Versions, func(v causal.Version) bool { return v.HLC >= claimed.HLC })
 }

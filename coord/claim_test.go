@@ -101,7 +101,7 @@ func TestTheRowThatWasEvaluatedIsVotedOn(t *testing.T) {
 	x2.down(a)
 	x2.expect(x2.do(b, claim("two")), wire.OK)
 	lock := x2.stores[b].rows["k"]
-	m.Step(x.now, x.ids[c], []wire.Item{{Kind: wire.ItemWrite, Key: []byte("k"), Life: newLife(b), Row: lock}})
+	m.Step(x.now, x.ids[c], []wire.Item{{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newLife(b), Row: lock}})
 	m.Reset()
 	m.Down(x.now, x.ids[b]) // so that c is asked
 	m.Tick(x.now)

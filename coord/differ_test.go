@@ -245,7 +245,7 @@ func TestAWholeRowThatComesLateIsLookedThroughOnce(t *testing.T) {
 	row := x.stores[a].rows["k"].Flat()
 	x.expect(x.do(a, op("sadd", "meanwhile")), wire.OK)
 	late := wire.Item{
-		Kind: wire.ItemWrite, Partition: o.Partition, Slot: o.Slot, Key: o.Key, Life: row.Vector[0].Actor, Row: row,
+		Kind: wire.ItemWrite, Partition: o.Partition, Slot: o.Slot, Key: o.Key, ActorID: row.Vector[0].Actor, Row: row,
 	}
 	x.machines[b].Step(x.now, x.machines[a].cfg.Self, []wire.Item{late})
 	x.same()

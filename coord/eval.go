@@ -23,11 +23,11 @@ type Evaluator struct {
 
 // run runs an operation's command on a row at now, which is by the wall clock. Nothing is written by that: keep does.
 // The call is valid until the next one.
-func (e *Evaluator) run(now int64, op *wire.Op, row causal.Container) *types.Call {
+func (e *Evaluator) run(now int64, op *wire.Op, row causal.Row) *types.Call {
 	rep, c := e.store.Replica(op.Partition), &e.call
 	c.Code, c.Key, c.Args, c.Streams = op.Code, op.Key, op.Args, op.Streams
 	c.Picture = types.Picture{
-		Row: row, Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
+		Row: row, Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock,
 	}
 	if e.uses != nil && op.Code.AsksUse() {
 		c.Used = e.uses.Of(op.Ref())
@@ -57,7 +57,7 @@ func (e *Evaluator) contain(op *wire.Op, run func(), abandon func(errText string
 }
 
 // evalRead is the operation's answer on a row at now.
-func (e *Evaluator) evalRead(now int64, op *wire.Op, row causal.Container) wire.Result {
+func (e *Evaluator) evalRead(now int64, op *wire.Op, row causal.Row) wire.Result {
 	return wire.Reply(e.run(now, op, row).Reply)
 }
 
@@ -68,7 +68,7 @@ func (e *Evaluator) keep(op *wire.Op, c *types.Call) {
 		rep.Next()
 	}
 	e.hlc = c.Stamp
-	if c.Beside {
+	if c.Concurrent {
 		e.Stats.Conflicts++
 	}
 	e.writer = op.By
@@ -85,7 +85,7 @@ func (e *Evaluator) keep(op *wire.Op, c *types.Call) {
 func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 	rep := e.store.Replica(op.Partition)
 	e.space.Begin(op.Slot, types.Picture{
-		Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
+		Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock,
 	})
 	for i := range g.keys {
 		row, err := e.rowIn(op, g, i)
@@ -94,7 +94,7 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 		}
 		e.space.Give(g.keys[i].Key, row)
 	}
-	e.space.Row = func(key []byte) (causal.Container, bool) {
+	e.space.Row = func(key []byte) (causal.Row, bool) {
 		g.keys = append(g.keys, wire.KeyRow{Slot: op.Slot, Key: key})
 		row, failed := e.rowIn(op, g, len(g.keys)-1)
 		err = cmp.Or(err, failed)

@@ -9,7 +9,7 @@ import (
 
 // fill makes a node's replica one that is being filled, and tells the others of it if told.
 func (x *cluster) fill(n int, on, told bool) {
-	x.stores[n].replica.Filling = on
+	x.stores[n].replica.Syncing = on
 	x.whole[n] = false
 	if !told {
 		return
@@ -21,7 +21,7 @@ func (x *cluster) fill(n int, on, told bool) {
 	}
 	for i, m := range x.machines {
 		if i != n {
-			m.Step(x.now, x.ids[n], []wire.Item{{Kind: wire.ItemFilling, ID: x.notes, Blob: blob}})
+			m.Step(x.now, x.ids[n], []wire.Item{{Kind: wire.ItemSyncing, ID: x.notes, Blob: blob}})
 		}
 	}
 }
@@ -82,7 +82,7 @@ func TestThePeersWordOnFilling(t *testing.T) {
 	x := newCluster(t)
 	x.fill(a, true, true)
 	x.fill(a, false, true)
-	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{Kind: wire.ItemFilling, ID: 1, Blob: []byte{1}}}) // late
+	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{Kind: wire.ItemSyncing, ID: 1, Blob: []byte{1}}}) // late
 	if !x.machines[b].View.reaches(x.ids[a], 0) {
 		t.Fatal("an older word counts")
 	}
@@ -152,7 +152,7 @@ func TestAForwardedWriteSurvivesTheBeginningOfAFill(t *testing.T) {
 	asked := lasting(x.machines[b].Effects().Peers[0].Items)
 	x.machines[b].Reset()
 	x.machines[a].Step(x.now, x.ids[b], asked)
-	x.stores[b].replica.Filling, x.whole[b] = true, false
+	x.stores[b].replica.Syncing, x.whole[b] = true, false
 	x.settle()
 	if r, done := x.done[x.token]; !done || r.Status != wire.OK || len(x.stores[b].rows["k"].Versions) != 1 {
 		t.Fatalf("%+v, %v", r, x.stores[b].rows["k"])

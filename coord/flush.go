@@ -27,7 +27,7 @@ func (m *Machine) onClock(now int64, p *pending, at int, it *wire.Item) {
 	} else {
 		p.answered.add(at)
 		p.clock.Union(it.Clock)
-		if it.Has(wire.FlagWhole) {
+		if it.Has(wire.FlagInSync) {
 			p.whole.add(at)
 		}
 	}
@@ -72,7 +72,7 @@ func (m *Machine) clockProgress(now int64, p *pending) {
 		}
 		p.asked.add(i)
 		it := m.out.send(owner, wire.ItemFlush, p.id)
-		it.Partition, it.Life, it.Dot, it.Clock = p.op.Partition, rep.Life, dot, &dropped
+		it.Partition, it.ActorID, it.Dot, it.Clock = p.op.Partition, rep.ActorID, dot, &dropped
 	}
 	m.writeProgress(p)
 }

@@ -44,7 +44,7 @@ type follower struct {
 }
 
 // follow lets a read wait for one of this tick and reports whether it does. row is what this owner has now.
-func (m *Machine) follow(now int64, op *wire.Op, o origin, row causal.Container) bool {
+func (m *Machine) follow(now int64, op *wire.Op, o origin, row causal.Row) bool {
 	if o.from != 0 || op.ReadOne {
 		return false
 	}
@@ -84,7 +84,7 @@ func (s sharedReads) leave(p *pending) {
 }
 
 // evalFollowers evaluates the reads that follow on the row that their leader is about to show.
-func (e *Evaluator) evalFollowers(now int64, p *pending, row causal.Container) {
+func (e *Evaluator) evalFollowers(now int64, p *pending, row causal.Row) {
 	for i := range p.followers {
 		p.followers[i].result = e.evalRead(now, p.followers[i].op, row)
 	}

@@ -32,7 +32,7 @@ func (p *pending) pardon(v *View) {
 // setApart takes an answer in without storing the outcome, which lasts as long as the operation. This node's own row,
 // which the clock speaks of, stays what it is; it is not the one that is shown then and does not count any more: R
 // others must hold that, and who is asked from now on is asked for it.
-func (m *Machine) setApart(rep *causal.Replica, p *pending, own causal.Container, it *wire.Item) {
+func (m *Machine) setApart(rep *causal.Replica, p *pending, own causal.Row, it *wire.Item) {
 	own = own.Flat()
 	was := own
 	own = p.unflushed(own, it)
@@ -59,9 +59,9 @@ func (m *Machine) setApart(rep *causal.Replica, p *pending, own causal.Container
 }
 
 // rowOf is the row that an operation goes by.
-func (e *Evaluator) rowOf(p *pending) (causal.Container, error) {
+func (e *Evaluator) rowOf(p *pending) (causal.Row, error) {
 	if p.group != nil {
-		return causal.Container{}, e.refresh(p)
+		return causal.Row{}, e.refresh(p)
 	}
 	if p.apart != nil {
 		return *p.apart, nil
@@ -74,7 +74,7 @@ func (e *Evaluator) rowOf(p *pending) (causal.Container, error) {
 
 // unflushed is a row without what flushes have dropped at the owners that have answered. Who answers later may not have
 // heard of them.
-func (p *pending) unflushed(row causal.Container, it *wire.Item) causal.Container {
+func (p *pending) unflushed(row causal.Row, it *wire.Item) causal.Row {
 	if it.Has(wire.FlagFlushed) {
 		p.dropped.Union(it.Clock)
 	}
@@ -85,7 +85,7 @@ func (p *pending) unflushed(row causal.Container, it *wire.Item) causal.Containe
 }
 
 // undropped is a row without what flushes dropped at another owner.
-func undropped(row causal.Container, dropped *causal.Clock) causal.Container {
+func undropped(row causal.Row, dropped *causal.Clock) causal.Row {
 	row = row.Flat()
 	kept := slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool {
 		return dropped.Contains(v.Dot)

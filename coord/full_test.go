@@ -181,8 +181,8 @@ func TestWhatADelSawLastsLikeWhatAReadShows(t *testing.T) {
 // what they dropped.
 func TestAReaderWithoutRoomRemembersFlushes(t *testing.T) {
 	first, second := causal.Dot{Actor: 1, Seq: 1}, causal.Dot{Actor: 1, Seq: 2}
-	holding := func(d causal.Dot) causal.Container {
-		return causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString})
+	holding := func(d causal.Dot) causal.Row {
+		return causal.Row{}.Add(causal.Version{Dot: d, Kind: causal.KindString})
 	}
 	var dropped causal.Clock
 	dropped.Add(first)
@@ -211,7 +211,7 @@ func TestAWriteBackOfAVoidValueIsRefused(t *testing.T) {
 		key, heard := []byte("k"), x.stores[a].rows["k"]
 		x.stores[b].Replica(0).Clock.Add(heard.Versions[0].Dot) // as a closing does
 		x.machines[b].Step(x.now, x.ids[c], lasting([]wire.Item{{
-			Kind: kind, ID: 1, Flags: wire.FlagPart, Life: newLife(c),
+			Kind: kind, ID: 1, Flags: wire.FlagPart, ActorID: newLife(c),
 			Key: key, Row: heard, Rows: []wire.KeyRow{{Key: key, Row: heard}},
 		}}))
 		if row := x.stores[b].rows["k"]; len(row.Versions) != 1 || string(row.Versions[0].Payload) != "kept" {

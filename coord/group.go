@@ -24,7 +24,7 @@ import (
 type group struct {
 	keys []wire.KeyRow // that it touches, without their rows
 	// their rows as they are shown, where there was no room to store them; nil: they are in the store
-	apart   []causal.Container
+	apart   []causal.Row
 	copies  []wire.KeyRow // what other owners are sent
 	copied  []int         // by key: its place in copies, -1: none
 	made    []causal.Dot  // of a claim: what it wrote
@@ -46,7 +46,7 @@ const maxQuorums = 16
 var errKeys = errors.New("the operation finds ever more keys to look at")
 
 // rowIn is the row of the i-th key that an operation goes by.
-func (e *Evaluator) rowIn(op *wire.Op, g *group, i int) (causal.Container, error) {
+func (e *Evaluator) rowIn(op *wire.Op, g *group, i int) (causal.Row, error) {
 	if i < len(g.apart) {
 		return g.apart[i], nil
 	}
@@ -96,7 +96,7 @@ func (m *Machine) startGroup(now int64, op *wire.Op, o origin) {
 // that it votes on. What overwrites could not be taken back if it was refused.
 func (m *Machine) votesAtOnce(op *wire.Op, g *group, owners []ring.NodeID) bool {
 	s := &m.Eval.space
-	return s.Claims && !s.Skipped && (s.Creates() || s.Removes()) && len(s.Changes()) == len(g.keys) &&
+	return s.Conditional && !s.Skipped && (s.Creates() || s.Removes()) && len(s.Changes()) == len(g.keys) &&
 		!m.View.lacksSome(op.Partition, owners) && m.View.majority(op.Partition, owners)
 }
 
@@ -177,11 +177,11 @@ func (m *Machine) takeRows(rep *causal.Replica, p *pending, it *wire.Item) bool 
 
 // setRowsApart is setApart for several keys.
 func (m *Machine) setRowsApart(rep *causal.Replica, p *pending, shown []wire.KeyRow, it *wire.Item) {
-	apart := make([]causal.Container, len(shown))
+	apart := make([]causal.Row, len(shown))
 	for i := range shown {
 		own, err := m.store.Row(p.op.Ref().Beside(shown[i].Key))
 		if err != nil {
-			own = causal.Container{}
+			own = causal.Row{}
 		}
 		row := p.unflushed(causal.Merge(shown[i].Row, rep.Admit(own, it.Rows[i].Row).Row), it)
 		apart[i] = detached(row)
@@ -194,7 +194,7 @@ func (m *Machine) setRowsApart(rep *causal.Replica, p *pending, shown []wire.Key
 		return
 	}
 	m.retains = true // the answer's bytes
-	p.apart, p.group.apart = new(causal.Container), apart
+	p.apart, p.group.apart = new(causal.Row), apart
 	p.answered.drop(p.self)
 	p.whole.drop(p.self)
 }
@@ -215,7 +215,7 @@ func (m *Machine) confirmGroup(p *pending, res wire.Result) {
 	}
 	p.group.copies = rows
 	p.group.match()
-	m.confirm(p, res, digestAll(rows), causal.Container{})
+	m.confirm(p, res, digestAll(rows), causal.Row{})
 }
 
 // evaluateAsked runs an operation after a quorum has answered. It reports done when there is nothing more to do: if the
@@ -248,11 +248,11 @@ func (m *Machine) writeGroup(now int64, p *pending) {
 		return
 	}
 	votes := m.View.majority(p.op.Partition, p.owners)
-	if m.Eval.space.Claims && !votes && (m.cfg.Strict || !m.Eval.space.Removes()) {
+	if m.Eval.space.Conditional && !votes && (m.cfg.Strict || !m.Eval.space.Removes()) {
 		m.finish(p, m.View.unreachable(p.op, p.owners))
 		return
 	}
-	claims := votes && (m.Eval.space.Claims || m.Eval.space.Compares)
+	claims := votes && (m.Eval.space.Conditional || m.Eval.space.Compares)
 	if len(m.Eval.space.Changes()) == 0 { // it has only looked
 		m.out.Events = append(m.out.Events, m.Eval.space.Events...) // a script may have published something
 		m.confirmGroup(p, res)
@@ -277,7 +277,7 @@ func (m *Machine) keepGroup(p *pending, res wire.Result, claims bool) {
 		}
 	}
 	p.group.travel(claims)
-	m.replicate(p, res, causal.Container{})
+	m.replicate(p, res, causal.Row{})
 }
 
 // refresh makes the copies that are sent what the rows are now; those of a claim stay as they were evaluated.
@@ -322,10 +322,10 @@ func (g *group) whole() {
 }
 
 // flat is rows as they travel.
-func flat(rows []wire.KeyRow) []wire.KeyRow { return largeAs(rows, causal.Container.Flat) }
+func flat(rows []wire.KeyRow) []wire.KeyRow { return largeAs(rows, causal.Row.Flat) }
 
 // largeAs is rows with the large ones in another form, which leaves small ones as they are.
-func largeAs(rows []wire.KeyRow, form func(causal.Container) causal.Container) []wire.KeyRow {
+func largeAs(rows []wire.KeyRow, form func(causal.Row) causal.Row) []wire.KeyRow {
 	if !slices.ContainsFunc(rows, isLarge) {
 		return rows
 	}
@@ -359,7 +359,7 @@ func (m *Machine) voteOnGroupAgain(now int64, p *pending) {
 	g := p.group
 	g.whole()
 	ours, alone := causal.Context{Dots: g.made}, true
-	rest := make([]causal.Container, len(g.keys))
+	rest := make([]causal.Row, len(g.keys))
 	copies, found := slices.Clone(g.copies), 0
 	for i := range g.keys {
 		row, err := m.store.Row(p.op.Ref().Beside(g.keys[i].Key))
@@ -382,7 +382,7 @@ func (m *Machine) voteOnGroupAgain(now int64, p *pending) {
 		return
 	case alone:
 		g.copies = copies
-		m.replicate(p, p.result, causal.Container{})
+		m.replicate(p, p.result, causal.Row{})
 		return
 	}
 	g.apart = rest
@@ -401,10 +401,10 @@ func (m *Machine) voteOnGroupAgain(now int64, p *pending) {
 }
 
 // withdrawGroup takes back the versions of a claim that was refused, and nothing else.
-func (m *Machine) withdrawGroup(p *pending, rest []causal.Container) {
+func (m *Machine) withdrawGroup(p *pending, rest []causal.Row) {
 	rep := m.store.Replica(p.op.Partition)
 	m.Eval.space.Begin(p.op.Slot, types.Picture{
-		Now: m.wall(m.now), HLC: m.Eval.hlc, Last: causal.Dot{Actor: rep.Life, Seq: rep.Seq}, Clock: &rep.Clock,
+		Now: m.wall(m.now), HLC: m.Eval.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock,
 	})
 	for i, k := range p.group.keys {
 		if p.group.copied[i] >= 0 {
@@ -415,7 +415,7 @@ func (m *Machine) withdrawGroup(p *pending, rest []causal.Container) {
 	m.Eval.keepAll(p.op, p.group, wire.Result{})
 	for _, owner := range p.owners {
 		if owner != m.cfg.Self && m.View.reaches(owner, p.op.Partition) && m.View.takes(owner) {
-			m.out.sendCopy(p, owner, 0, causal.Container{})
+			m.out.sendCopy(p, owner, 0, causal.Row{})
 		}
 	}
 }

@@ -236,7 +236,7 @@ func TestAHedgedReadShowsNothingThatOnlyItsOwnerHas(t *testing.T) {
 	question := m.waiting.oldest.id
 	x.begin(a, op("rpush", "nobody hears of it"))
 	x.wait(10)
-	m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: question, Flags: wire.FlagSame | wire.FlagWhole}})
+	m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: question, Flags: wire.FlagSame | wire.FlagInSync}})
 	x.settle()
 	if x.ends(id, wire.OK); x.done[id].Int != 1000 {
 		t.Fatalf("%+v", x.done[id])

@@ -31,7 +31,7 @@ func (m *Machine) takesLong(p *pending, bytes int) bool {
 // onComing takes in that a large answer is on its way.
 func (m *Machine) onComing(now int64, from ring.NodeID, it *wire.Item) {
 	kind, bytes := it.Announced()
-	if kind == wire.ItemPulled {
+	if kind == wire.ItemSynced {
 		m.Parts.coming(now, from, bytes)
 		return
 	}
@@ -59,9 +59,9 @@ func (m *Machine) onComing(now int64, from ring.NodeID, it *wire.Item) {
 	}
 }
 
-// HeldUp says that this node did nothing for so many ms. What it waits for may have come meanwhile and lie unread, so
+// Paused says that this node did nothing for so many ms. What it waits for may have come meanwhile and lie unread, so
 // its operations are given that time back: they must not be taken for unanswered before anybody looked.
-func (m *Machine) HeldUp(ms int64) {
+func (m *Machine) Paused(ms int64) {
 	for p := m.waiting.oldest; p != nil; p = p.newer {
 		p.deadline += ms
 		p.hedgeAt += ms

@@ -87,7 +87,7 @@ func TestWhoForwardedHearsThatTheRowIsLarge(t *testing.T) {
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 	expire := op("expire", "1000")
 	id := x.begin(d, expire)
-	x.answer(a, b, wire.Item{Kind: wire.ItemRow, Flags: wire.FlagSame | wire.FlagWhole}) // it looks before it writes
+	x.answer(a, b, wire.Item{Kind: wire.ItemRow, Flags: wire.FlagSame | wire.FlagInSync}) // it looks before it writes
 	x.wait(1500)
 	x.expectOpen(id)
 	x.answer(a, b, wire.Item{Kind: wire.ItemAck})
@@ -102,7 +102,7 @@ func TestASmallWriteOverALargeRowIsHedged(t *testing.T) {
 	x.held[[2]int{a, b}] = true
 	id := x.begin(a, op("getset", "v")) // it looks before it writes
 	x.answer(a, b, wire.Coming(wire.ItemRow, 0, 3000))
-	x.answer(a, b, wire.Item{Kind: wire.ItemRow, Flags: wire.FlagSame | wire.FlagWhole})
+	x.answer(a, b, wire.Item{Kind: wire.ItemRow, Flags: wire.FlagSame | wire.FlagInSync})
 	x.expectOpen(id)
 	x.wait(100)
 	x.ends(id, wire.OK)
@@ -113,7 +113,7 @@ func TestOwnDelayIsNobodysSilence(t *testing.T) {
 	x := newCluster(t)
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 	id := x.begin(a, plainSet("v"))
-	x.machines[a].HeldUp(5000)
+	x.machines[a].Paused(5000)
 	x.wait(5000)
 	x.expectOpen(id)
 	x.wait(1000)
@@ -129,8 +129,8 @@ func TestAnswersFromBeforeAStandstillAreNotWrittenOn(t *testing.T) {
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 	id := x.begin(a, op("expire", "1000"))
 	x.now += 5000
-	x.machines[a].HeldUp(5000)
-	x.answer(a, b, wire.Item{Kind: wire.ItemRow, Flags: wire.FlagSame | wire.FlagWhole})
+	x.machines[a].Paused(5000)
+	x.answer(a, b, wire.Item{Kind: wire.ItemRow, Flags: wire.FlagSame | wire.FlagInSync})
 	if r, ok := x.done[id]; !ok || r.Status != wire.NoReplicas || x.stores[a].replica.Seq != before {
 		t.Fatalf("ended: %v, status %d, %d dots", ok, r.Status, x.stores[a].replica.Seq-before)
 	}
@@ -158,7 +158,7 @@ func TestValuesThatCouldNotBeReplicatedAreRefused(t *testing.T) {
 
 	// What a cut leaves is more than one owner would write. It can be deleted and replaced, not written again as it is.
 	for i := range x.stores[:3] {
-		row := causal.Container{}
+		row := causal.Row{}
 		for life := range 2 {
 			v := causal.Version{
 				Dot: causal.Dot{Actor: newLife(100 + life), Seq: 1}, Kind: causal.KindString, HLC: 1,

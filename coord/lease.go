@@ -65,7 +65,7 @@ func (ls *Leases) led(p ring.Partition) []*lease {
 func (ls *Leases) Hold(p ring.Partition) bool {
 	m, others, n := ls.m, ls.led(p), 0
 	if others == nil || len(m.View.full) > 0 || m.store.Full() || m.View.passedOver[m.cfg.Self] || !m.whole(p) ||
-		m.Promises.Quiet(p, false) {
+		m.Grants.Quiet(p, false) {
 		return false
 	}
 	for _, l := range others {
@@ -143,8 +143,8 @@ func (ls *Leases) onLeased(from ring.NodeID, it *wire.Item) {
 	if l == nil || !l.up || asked <= ls.mapped || until <= max(l.until, ls.m.Uptime) {
 		return
 	}
-	if l.since == 0 || l.life != it.Life {
-		l.life, l.since = it.Life, ls.m.now
+	if l.since == 0 || l.life != it.ActorID {
+		l.life, l.since = it.ActorID, ls.m.now
 	}
 	l.until = until
 	ls.held.goOn(until)
@@ -197,6 +197,6 @@ func (ls *Leases) Answer(ref wire.Ref) bool {
 
 // Promised reports whether a node goes by what another one has promised it, and whether that still binds the other one.
 func Promised(by, to *Machine) (goes, binds bool) {
-	l, x := to.Leases.of[by.cfg.Self], &by.Promises
+	l, x := to.Leases.of[by.cfg.Self], &by.Grants
 	return l != nil && to.Uptime < l.until, by.Uptime < max(x.to[to.cfg.Self].until, x.all)
 }

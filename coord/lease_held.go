@@ -23,13 +23,13 @@ func (x *rowsHeld) goOn(until int64) {
 }
 
 // find is the place that says whether a row is held, and the row's tag; nil: nothing is remembered of it.
-func (ls *Leases) find(p ring.Partition, key []byte, row *causal.Container) (at *uint64, tag uint64) {
+func (ls *Leases) find(p ring.Partition, key []byte, row *causal.Row) (at *uint64, tag uint64) {
 	if len(ls.held.tags) == 0 || ls.led(p) == nil || ls.held.blind || ls.m.Uptime >= ls.held.until {
 		return nil, 0
 	}
 	h := xxhash.Sum64(key)
 	tag = (h ^ row.Digest()) * 0x9e3779b97f4a7c15
-	tag = (tag ^ tag>>32 ^ uint64(ls.m.store.Replica(p).Life) + ls.held.drops) * 0xd6e8feb86659fd93
+	tag = (tag ^ tag>>32 ^ uint64(ls.m.store.Replica(p).ActorID) + ls.held.drops) * 0xd6e8feb86659fd93
 	return ls.held.at(h), tag &^ 1
 }
 
@@ -49,7 +49,7 @@ func (x *rowsHeld) changed(now int64, key []byte) {
 }
 
 // watch has an operation that asks R owners for a row, or sends it to them, tell when they hold it: see learn.
-func (ls *Leases) watch(p *pending, row *causal.Container) {
+func (ls *Leases) watch(p *pending, row *causal.Row) {
 	if at, tag := ls.find(p.op.Partition, p.op.Key, row); at != nil {
 		*at, p.learns = tag, tag
 	}
@@ -67,7 +67,7 @@ func (ls *Leases) learn(p *pending) {
 
 // heldByR reports whether R owners hold a row, as far as this node knows: it was acknowledged or read, or what they
 // have durably says so.
-func (ls *Leases) heldByR(p ring.Partition, key []byte, row *causal.Container) bool {
+func (ls *Leases) heldByR(p ring.Partition, key []byte, row *causal.Row) bool {
 	if ls.durableAtR(p, row) { // first, since clocks are in the processor's cache and a key's tag is not
 		return true
 	}
@@ -76,7 +76,7 @@ func (ls *Leases) heldByR(p ring.Partition, key []byte, row *causal.Container) b
 }
 
 // durableAtR reports whether the durable clocks of enough other owners have all versions of a row.
-func (ls *Leases) durableAtR(p ring.Partition, row *causal.Container) bool {
+func (ls *Leases) durableAtR(p ring.Partition, row *causal.Row) bool {
 	if row.Large() || len(row.Versions) == 0 || len(row.Versions) > maxLookedUp {
 		return false
 	}
@@ -94,7 +94,7 @@ func (ls *Leases) durableAtR(p ring.Partition, row *causal.Container) bool {
 // maxLookedUp bounds the versions of a row that are looked for in clocks.
 const maxLookedUp = 8
 
-func containsAll(c *causal.Clock, row *causal.Container) bool {
+func containsAll(c *causal.Clock, row *causal.Row) bool {
 	for i := range row.Versions {
 		if !c.Contains(row.Versions[i].Dot) {
 			return false

@@ -132,7 +132,7 @@ func TestAWriteWaitsForTheEndOfAPromise(t *testing.T) {
 func TestWhatTheFirstOwnerSaysIsToldAtOnce(t *testing.T) {
 	x := newLeasing(t)
 	x.machines[b].Took(0, []byte("other"), []causal.Dot{{Actor: 7, Seq: 1}})
-	if !x.machines[b].Promises.Quiet(0, false) {
+	if !x.machines[b].Grants.Quiet(0, false) {
 		t.Fatal("nobody is quiet")
 	}
 	x.expect(x.do(b, op("incr")), wire.Failed)
@@ -145,10 +145,10 @@ func TestWhatAnEarlierBootOfTheFirstOwnerWroteIsStrange(t *testing.T) {
 		x := newLeasing(t)
 		m := x.machines[b]
 		if booted {
-			m.Promises.Connected(x.ids[a], 99)
+			m.Grants.Connected(x.ids[a], 99)
 		}
 		m.Took(0, []byte("k"), []causal.Dot{{Actor: newLife(a), Seq: 9}})
-		if quiet := m.Promises.Quiet(0, false); quiet != booted {
+		if quiet := m.Grants.Quiet(0, false); quiet != booted {
 			t.Errorf("another boot: %v, quiet: %v", booted, quiet)
 		}
 	}

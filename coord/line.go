@@ -72,7 +72,7 @@ func (l *line) remember(q *queued, missed bool, at int) {
 
 // serveReaders calls those who wait for a stream, which takes nothing from it: all when it has changed, but of rivals
 // one after the other.
-func (l *line) serveReaders(now int64, row causal.Container) (turns []queued, called bool) {
+func (l *line) serveReaders(now int64, row causal.Row) (turns []queued, called bool) {
 	if !slices.ContainsFunc(l.list, func(q queued) bool { return q.kind == causal.KindStream }) {
 		return nil, false
 	}
@@ -99,7 +99,7 @@ func (l *line) leave(gone func(queued) bool) { l.list = slices.DeleteFunc(l.list
 
 // serve calls those in front whose turn it is, as many as the row has elements, and answers who. called: somebody else
 // has been, and may do nothing.
-func (l *line) serve(now int64, row causal.Container) (turns []queued, called bool) {
+func (l *line) serve(now int64, row causal.Row) (turns []queued, called bool) {
 	turns, called = l.serveReaders(now, row)
 	shown := row.Shown(now)
 	if shown == nil || shown.Kind == causal.KindStream {

@@ -14,7 +14,7 @@ type readers struct {
 	t   *testing.T
 	l   line
 	now int64
-	row causal.Container
+	row causal.Row
 	seq uint64
 }
 
@@ -107,7 +107,7 @@ func TestConsumersOfAGroupThatEnds(t *testing.T) {
 	r.called(2)
 	r.leaves(2)
 	r.waits(3, "g")
-	r.row = causal.Container{}
+	r.row = causal.Row{}
 	r.called(3)
 }
 

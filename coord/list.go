@@ -181,7 +181,7 @@ func (m *Lister) look(now int64, p ring.Partition, from ring.Cursor, limit int) 
 	if m.ring == nil || int(p) >= m.ring.Q || m.ring.Position(p, m.cfg.Self) < 0 {
 		return t, false
 	}
-	if rep := m.store.Replica(p); rep == nil || rep.Filling || !m.whole(p) {
+	if rep := m.store.Replica(p); rep == nil || rep.Syncing || !m.whole(p) {
 		return t, false
 	}
 	next, done, err := m.store.List(p, from, min(limit, m.cfg.MaxRows), m.cfg.MaxBytes, now+m.drift,

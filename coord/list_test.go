@@ -212,7 +212,7 @@ func TestFewerThanROwnersAreAnError(t *testing.T) {
 			}
 		},
 		"not whole": func(x *books, i int) { x.whole[i] = false },
-		"filling":   func(x *books, i int) { x.keys[i].replica.Filling = true },
+		"filling":   func(x *books, i int) { x.keys[i].replica.Syncing = true },
 		"damaged":   func(x *books, i int) { x.keys[i].damaged = true },
 	} {
 		t.Run(name, func(t *testing.T) {

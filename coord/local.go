@@ -26,7 +26,7 @@ func (l *local) replicaOf(p ring.Partition) *causal.Replica {
 	if l.ring == nil || int(p) >= l.ring.Q || l.ring.Position(p, l.cfg.Self) < 0 {
 		return nil
 	}
-	if rep := l.store.Replica(p); rep != nil && !rep.Filling {
+	if rep := l.store.Replica(p); rep != nil && !rep.Syncing {
 		return rep
 	}
 	return nil

@@ -14,13 +14,13 @@ type Store interface {
 	// Replica is the live causal state of a replica, nil when this node has none of the partition.
 	Replica(p ring.Partition) *causal.Replica
 	// Row is the key's container as Replica.View shows it; the zero Container when absent; an error when unreadable.
-	Row(ref wire.Ref) (causal.Container, error)
+	Row(ref wire.Ref) (causal.Row, error)
 	// Look is Row for who can do with a large collection's Elements; then it costs the same whatever the key holds.
-	Look(ref wire.Ref) (causal.Container, error)
+	Look(ref wire.Ref) (causal.Row, error)
 	// Touch may bring rows near that are about to be read; it changes nothing.
 	Touch(refs []wire.Ref)
 	// Put stores a row, its log entries and marks the dots in the clock, all in one step.
-	Put(ref wire.Ref, row causal.Container, dots []causal.Dot)
+	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
 	// Together lets f Put rows of which a crash leaves all or none. f calls nothing else.
 	Together(f func())
 	// Flush stores a range tombstone and marks its dot. It is fsynced before the tick ends, whatever the durability:
@@ -30,7 +30,7 @@ type Store interface {
 	// Full reports whether the disk is full: then nothing may be put that was not under way already.
 	Full() bool
 	// Hint is what this node keeps of a key for owners that could not be reached; the zero Container: nothing.
-	Hint(ref wire.Ref) (causal.Container, error)
+	Hint(ref wire.Ref) (causal.Row, error)
 	// Count is the number of live keys of a partition, CountSlot of a slot.
 	Count(p ring.Partition, now int64) int64
 	CountSlot(s ring.Slot, now int64) int64
@@ -88,13 +88,13 @@ type Machine struct {
 	Uptime int64
 
 	local
-	View     View
-	Eval     Evaluator
-	Leases   Leases
-	Promises Promises
-	Parts    Parts
-	owner    responder
-	out      sender
+	View   View
+	Eval   Evaluator
+	Leases Leases
+	Grants Grants
+	Parts  Parts
+	owner  responder
+	out    sender
 
 	waiting     waiting
 	free        []*pending
@@ -115,7 +115,7 @@ func New(cfg Config, store Store, whole func(ring.Partition) bool) *Machine {
 		sharedReads: sharedReads{},
 		Parts:       Parts{large: map[ring.NodeID]largePull{}},
 		Leases:      Leases{of: map[ring.NodeID]*lease{}},
-		Promises:    Promises{to: map[ring.NodeID]promise{}, until: map[ring.Partition]silence{}},
+		Grants:      Grants{to: map[ring.NodeID]promise{}, until: map[ring.Partition]silence{}},
 	}
 	l := &m.local
 	m.View, m.out = newView(l), sender{local: l}
@@ -123,11 +123,11 @@ func New(cfg Config, store Store, whole func(ring.Partition) bool) *Machine {
 		local: l, events: &m.out.Events, call: types.Call{Rules: rules}, space: types.Space{Rules: rules},
 	}
 	m.owner = responder{
-		local: l, view: &m.View, out: &m.out, promises: &m.Promises, parts: &m.Parts,
+		local: l, view: &m.View, out: &m.out, promises: &m.Grants, parts: &m.Parts,
 		held:    heldWrites{keys: map[string]*held{}},
 		refused: refusals{}, forwarded: &m.waiting, released: m.released,
 	}
-	m.Leases.m, m.Promises.m, m.Parts.m = m, m, m
+	m.Leases.m, m.Grants.m, m.Parts.m = m, m, m
 	return m
 }
 
@@ -136,7 +136,7 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 	was := m.ring
 	m.ring, m.View.fallbacks = r, nil
 	m.Leases.install()
-	m.Promises.install(was)
+	m.Grants.install(was)
 	m.Eval.call.Rules.Seal = types.Seal{Founding: r.Founding[:], Secret: r.ContextKey[:]}
 	m.installed(now)
 }
@@ -160,7 +160,7 @@ func (m *Machine) Reset() {
 func (m *Machine) Retains() bool { return m.retains }
 
 // Pending is the number of operations that wait for others.
-func (m *Machine) Pending() int { return m.waiting.n + len(m.Promises.later) }
+func (m *Machine) Pending() int { return m.waiting.n + len(m.Grants.later) }
 
 // quorum lowers a setting to the owners there are. A partition has at least one owner.
 func quorum(setting int, owners []ring.NodeID) int { return max(1, min(setting, len(owners))) }

@@ -108,13 +108,13 @@ func (m *Machine) mustHave(p *pending) {
 // is, -1 when it cannot.
 func (m *Machine) copyAt(p *pending, at int) int {
 	rep := m.store.Replica(p.op.Partition)
-	if rep == nil || rep.Filling && rep.Guest == causal.NoGuest {
+	if rep == nil || rep.Syncing && rep.Learner == causal.NoLearner {
 		return -1
 	}
 	if p.op.Code == wire.OpFlush {
 		dropped := p.clock.Clone()
 		it := m.out.send(p.owners[at], wire.ItemFlush, p.id)
-		it.Partition, it.Life, it.Dot, it.Clock = p.op.Partition, p.flush.Actor, p.flush, &dropped
+		it.Partition, it.ActorID, it.Dot, it.Clock = p.op.Partition, p.flush.Actor, p.flush, &dropped
 		p.asked.add(at)
 		return 0
 	}

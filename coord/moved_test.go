@@ -68,9 +68,9 @@ func TestAFlushWaitsForAnOwnerThatIsTakingItsPlace(t *testing.T) {
 	for _, m := range x.machines {
 		m.Install(x.now, &next)
 	}
-	x.stores[b].replica.Filling = true
+	x.stores[b].replica.Syncing = true
 	id := x.begin(a, wire.Op{Code: wire.OpFlush})
-	x.stores[b].replica.Filling = false
+	x.stores[b].replica.Syncing = false
 	x.wait(20)
 	x.ends(id, wire.OK)
 }

@@ -47,12 +47,12 @@ type sender struct {
 	Effects
 	results []wire.Result // of the items in Peers
 
-	large, listed causal.Container // the last large collection that the tick has sent as a whole, and its Flat
+	large, listed causal.Row // the last large collection that the tick has sent as a whole, and its Flat
 }
 
 // whole is all of a row as it travels. An owner that stood still finds many questions about one large collection, and
 // lists its elements once for all of them.
-func (s *sender) whole(row causal.Container) causal.Container {
+func (s *sender) whole(row causal.Row) causal.Row {
 	if !row.Large() {
 		return row
 	}
@@ -70,7 +70,7 @@ func (s *sender) reset() {
 	clear(s.Done)
 	clear(s.Events)
 	clear(s.results)
-	s.large, s.listed = causal.Container{}, causal.Container{}
+	s.large, s.listed = causal.Row{}, causal.Row{}
 	s.Done, s.Events, s.results = s.Done[:0], s.Events[:0], s.results[:0]
 }
 
@@ -142,30 +142,30 @@ func (s *sender) sendRead(p *pending, to ring.NodeID) {
 		it.Flags = wire.FlagHandedOver
 	}
 	if p.brief() && position(p.owners, to) >= 0 {
-		it.Flags |= wire.FlagBrief
+		it.Flags |= wire.FlagSummary
 	}
 }
 
-func (s *sender) sendRow(to ring.NodeID, id uint64, op *wire.Op, row causal.Container) *wire.Item {
+func (s *sender) sendRow(to ring.NodeID, id uint64, op *wire.Op, row causal.Row) *wire.Item {
 	it := s.send(to, wire.ItemWrite, id)
 	it.Partition, it.Slot, it.Key = op.Partition, op.Slot, op.Key
-	it.Life, it.Row = s.store.Replica(op.Partition).Life, s.whole(row)
+	it.ActorID, it.Row = s.store.Replica(op.Partition).ActorID, s.whole(row)
 	return it
 }
 
 // sendCopy sends an operation's row, or those of its group.
-func (s *sender) sendCopy(p *pending, to ring.NodeID, id uint64, row causal.Container) *wire.Item {
+func (s *sender) sendCopy(p *pending, to ring.NodeID, id uint64, row causal.Row) *wire.Item {
 	row, rows := p.copies(row)
 	if p.group == nil {
 		return s.sendRow(to, id, p.op, row)
 	}
 	it := s.send(to, wire.ItemWriteAll, id)
-	it.Partition, it.Life, it.Rows = p.op.Partition, s.store.Replica(p.op.Partition).Life, flat(rows)
+	it.Partition, it.ActorID, it.Rows = p.op.Partition, s.store.Replica(p.op.Partition).ActorID, flat(rows)
 	return it
 }
 
 // copies is what the operation sends of its row, or of those of its group.
-func (p *pending) copies(row causal.Container) (_ causal.Container, rows []wire.KeyRow) {
+func (p *pending) copies(row causal.Row) (_ causal.Row, rows []wire.KeyRow) {
 	if p.group != nil {
 		rows = p.group.copies
 	}
@@ -176,7 +176,7 @@ func (p *pending) copies(row causal.Container) (_ causal.Container, rows []wire.
 }
 
 // repair sends the row to owners that hold something else; id 0 when nobody waits for the acknowledgement.
-func (s *sender) repair(p *pending, owners set, id uint64, row causal.Container) {
+func (s *sender) repair(p *pending, owners set, id uint64, row causal.Row) {
 	for i, owner := range p.owners {
 		if owners.has(i) {
 			s.sendCopy(p, owner, id, row).Flags = wire.FlagPart | p.weight(&s.cfg, row)

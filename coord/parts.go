@@ -205,7 +205,7 @@ func (x *Parts) missing(rep *causal.Replica, p ring.Partition, it *wire.Item) (d
 	if len(it.Rows) == 0 {
 		return rep.Missing(it.Row)
 	}
-	rows := make([]causal.Container, len(it.Rows))
+	rows := make([]causal.Row, len(it.Rows))
 	for i := range rows {
 		rows[i] = it.Rows[i].Row
 	}

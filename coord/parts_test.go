@@ -142,7 +142,7 @@ func TestAWriteOverOneRowOfATransactionWaitsForTheOthers(t *testing.T) {
 				m, has := x.machines[b], x.stores[a].rows
 				m.cfg.R, x.machines[a].cfg.R = 1, 1
 				rows := []wire.KeyRow{{Key: []byte("{k}a"), Row: has["{k}a"]}, {Key: []byte("{k}b"), Row: has["{k}b"]}}
-				all := wire.Item{Kind: wire.ItemWriteAll, Flags: wire.FlagClaim, Life: newLife(a), Rows: rows}
+				all := wire.Item{Kind: wire.ItemWriteAll, Flags: wire.FlagConditional, ActorID: newLife(a), Rows: rows}
 				if why == "away" {
 					m.View.ReadFirstUnless(func(ring.Partition) bool { return false })
 				} else {
@@ -186,7 +186,7 @@ func TestARefusedTransactionIsNotForgottenOverAnother(t *testing.T) {
 				x.begin(at, groupOp(nil, "set "+one+" 1", "set "+two+" 1"))
 				has := x.stores[at].rows
 				rows := []wire.KeyRow{{Key: []byte(one), Row: has[one]}, {Key: []byte(two), Row: has[two]}}
-				all := []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagClaim, Life: newLife(at), Rows: rows}}
+				all := []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagConditional, ActorID: newLife(at), Rows: rows}}
 				x.whole[b] = false
 				m.Step(x.now, x.ids[at], all)
 				x.whole[b] = true
@@ -221,7 +221,7 @@ func TestACopyThatWaitsForALargePullIsWaitedFor(t *testing.T) {
 		}
 		announce := func(when string) {
 			if when == announced {
-				x.machines[b].Step(x.now, x.ids[a], []wire.Item{wire.Coming(wire.ItemPulled, 77, 3000)})
+				x.machines[b].Step(x.now, x.ids[a], []wire.Item{wire.Coming(wire.ItemSynced, 77, 3000)})
 				x.settle()
 			}
 		}

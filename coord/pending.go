@@ -43,7 +43,7 @@ type pending struct {
 	begun    int64
 	drift    int64 // of the wall clock when it began: one that is set meanwhile must not decide what has expired
 	deadline int64
-	held     int64 // of the time until then: given back by HeldUp
+	held     int64 // of the time until then: given back by Paused
 	hedgeAt  int64
 	hedged   bool
 	older    *pending // in order of arrival
@@ -77,18 +77,18 @@ type pending struct {
 	digest   uint64
 	digests  []uint64 // by owner
 	need     int
-	apart    *causal.Container // the row as it is shown, where there was no room to store it; nil: it is in the store
-	dropped  causal.Clock      // ... and what flushes had dropped at those who have answered
-	made     causal.Dot        // by a SET that was evaluated on one owner's row alone; see again
-	newest   uint64            // the last Seq of the dots that were issued with made, 0: made is the last
-	more     []causal.Dot      // by a claim besides: it may write a collection
-	beside   bool              // a copy met a value that the write had not seen
+	apart    *causal.Row  // the row as it is shown, where there was no room to store it; nil: it is in the store
+	dropped  causal.Clock // ... and what flushes had dropped at those who have answered
+	made     causal.Dot   // by a SET that was evaluated on one owner's row alone; see again
+	newest   uint64       // the last Seq of the dots that were issued with made, 0: made is the last
+	more     []causal.Dot // by a claim besides: it may write a collection
+	beside   bool         // a copy met a value that the write had not seen
 	repeated bool
-	claim    bool             // see there
-	mixed    bool             // of a claim: see types.Call.Mixed
-	row      causal.Container // of a claim: as it was evaluated. What was merged since its writer had not seen
+	claim    bool       // see there
+	mixed    bool       // of a claim: see types.Call.Mixed
+	row      causal.Row // of a claim: as it was evaluated. What was merged since its writer had not seen
 	// of a claim whose row differs: all of what was evaluated, for who lacks what the difference follows
-	all *causal.Container
+	all *causal.Row
 	// row is the difference that the write made, which owners are sent instead of all that the key holds
 	differs  bool
 	group    *group // of an operation on several keys
@@ -107,7 +107,7 @@ type pending struct {
 }
 
 // detached is a row of the Store for an operation that keeps it beyond the tick.
-func detached(row causal.Container) causal.Container {
+func detached(row causal.Row) causal.Row {
 	row.Versions, row.Vector = slices.Clone(row.Versions), slices.Clone(row.Vector)
 	return row
 }
@@ -194,7 +194,7 @@ type origin struct {
 }
 
 func (m *Machine) deliver(o origin, r wire.Result) {
-	if o.orphan || !o.known && m.Promises.postponeResult(o, &r) {
+	if o.orphan || !o.known && m.Grants.postponeResult(o, &r) {
 		return
 	}
 	if o.from == 0 {

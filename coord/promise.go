@@ -30,8 +30,8 @@ type promise struct {
 	boot    causal.Actor // of the peer, when it was connected last
 }
 
-// Promises are what this node has promised those that answer alone.
-type Promises struct {
+// Grants are what this node has promised those that answer alone.
+type Grants struct {
 	m      *Machine
 	to     map[ring.NodeID]promise
 	until  map[ring.Partition]silence
@@ -61,7 +61,7 @@ type later struct {
 const promiseRests = 20
 
 // onLease answers a peer that asks for promises.
-func (ps *Promises) onLease(from ring.NodeID, it *wire.Item) {
+func (ps *Grants) onLease(from ring.NodeID, it *wire.Item) {
 	x := ps.to[from]
 	if it.ID == 0 { // it makes no more use of it
 		x.until = 0
@@ -76,7 +76,7 @@ func (ps *Promises) onLease(from ring.NodeID, it *wire.Item) {
 	x.until = ps.m.Uptime + ps.m.cfg.Lease
 	ps.to[from] = x
 	yes := ps.m.out.send(from, wire.ItemLeased, it.ID)
-	yes.Digest, yes.Life = uint64(ps.m.cfg.Lease), x.strange
+	yes.Digest, yes.ActorID = uint64(ps.m.cfg.Lease), x.strange
 }
 
 // Took is told of all that the store is given of a key, whoever gives it, before anything is told of it. Without a key
@@ -90,19 +90,19 @@ func (m *Machine) Took(p ring.Partition, key []byte, dots []causal.Dot) {
 		m.Leases.held.changed(m.Uptime, key)
 		return
 	}
-	theirs := func(d causal.Dot) bool { return d.Actor == m.Promises.lives[p] }
+	theirs := func(d causal.Dot) bool { return d.Actor == m.Grants.lives[p] }
 	if len(dots) > 0 && !slices.ContainsFunc(dots, func(d causal.Dot) bool { return !theirs(d) }) {
 		return
 	}
-	x := m.Promises.to[first]
+	x := m.Grants.to[first]
 	if x.strange++; m.Uptime < x.until && m.ring.Position(p, m.cfg.Self) >= 0 {
-		m.Promises.beQuiet(p, silence{x.until, true})
+		m.Grants.beQuiet(p, silence{x.until, true})
 		x.rest = x.until + promiseRests*m.cfg.Lease
 	}
-	m.Promises.to[first] = x
+	m.Grants.to[first] = x
 }
 
-func (ps *Promises) beQuiet(p ring.Partition, x silence) {
+func (ps *Grants) beQuiet(p ring.Partition, x silence) {
 	if was := ps.until[p]; ps.m.Uptime < was.until {
 		x.until, x.open = max(x.until, was.until), x.open && was.open
 	}
@@ -110,7 +110,7 @@ func (ps *Promises) beQuiet(p ring.Partition, x silence) {
 }
 
 // heardLife notes in which life a replica of a partition's first owner writes.
-func (ps *Promises) heardLife(from ring.NodeID, p ring.Partition, life causal.Actor) {
+func (ps *Grants) heardLife(from ring.NodeID, p ring.Partition, life causal.Actor) {
 	if int(p) < len(ps.lives) && ps.m.ring.OwnersOf(p)[0] == from {
 		ps.lives[p] = life
 	}
@@ -118,7 +118,7 @@ func (ps *Promises) heardLife(from ring.NodeID, p ring.Partition, life causal.Ac
 
 // Connected says with which boot of a peer a connection stands. What an earlier boot wrote the peer may have lost, and
 // it may still come by a hint.
-func (ps *Promises) Connected(peer ring.NodeID, boot causal.Actor) {
+func (ps *Grants) Connected(peer ring.NodeID, boot causal.Actor) {
 	if x := ps.to[peer]; x.boot != boot {
 		x.boot = boot
 		ps.to[peer] = x
@@ -127,7 +127,7 @@ func (ps *Promises) Connected(peer ring.NodeID, boot causal.Actor) {
 }
 
 // forgetLives forgets what a peer's replicas were: some have another life by now, or will have.
-func (ps *Promises) forgetLives(peer ring.NodeID) {
+func (ps *Grants) forgetLives(peer ring.NodeID) {
 	for i := range ps.lives {
 		if ps.m.ring.OwnersOf(ring.Partition(i))[0] == peer {
 			ps.lives[i] = 0
@@ -136,7 +136,7 @@ func (ps *Promises) forgetLives(peer ring.NodeID) {
 }
 
 // Quiet reports whether something may not be told of a partition at present. known: its first owner has got that.
-func (ps *Promises) Quiet(p ring.Partition, known bool) bool {
+func (ps *Grants) Quiet(p ring.Partition, known bool) bool {
 	m := ps.m
 	if m.cfg.Lease == 0 || m.ring == nil {
 		return false
@@ -154,7 +154,7 @@ func (ps *Promises) Quiet(p ring.Partition, known bool) bool {
 
 // postpone keeps an answer to a peer until a promise to somebody else is over, and reports whether it did. The item is
 // an acknowledgement or a question.
-func (ps *Promises) postpone(to ring.NodeID, p ring.Partition, it *wire.Item) bool {
+func (ps *Grants) postpone(to ring.NodeID, p ring.Partition, it *wire.Item) bool {
 	first := ps.m.ring != nil && int(p) < ps.m.ring.Q && ps.m.ring.OwnersOf(p)[0] == to
 	if !ps.Quiet(p, first) {
 		return false
@@ -170,7 +170,7 @@ func (ps *Promises) postpone(to ring.NodeID, p ring.Partition, it *wire.Item) bo
 }
 
 // postponeResult is postpone for the result of an operation.
-func (ps *Promises) postponeResult(o origin, r *wire.Result) bool {
+func (ps *Grants) postponeResult(o origin, r *wire.Result) bool {
 	if !ps.Quiet(o.partition, o.known) || r.Status != wire.OK && r.Status != wire.Failed {
 		return false
 	}
@@ -182,7 +182,7 @@ func (ps *Promises) postponeResult(o origin, r *wire.Result) bool {
 }
 
 // keepPromises tells what may be told by now.
-func (ps *Promises) keepPromises() {
+func (ps *Grants) keepPromises() {
 	if ps.m.cfg.Lease == 0 {
 		return
 	}
@@ -217,16 +217,16 @@ func (ps *Promises) keepPromises() {
 }
 
 // dropLater forgets what a peer was to be told: the connection is gone.
-func (ps *Promises) dropLater(peer ring.NodeID) {
+func (ps *Grants) dropLater(peer ring.NodeID) {
 	ps.later = slices.DeleteFunc(ps.later, func(x later) bool { return x.to == peer })
 }
 
 // None says that this node, which has just got its first ring map, cannot have promised anything before: it is a
 // founder.
-func (ps *Promises) None() { ps.all = 0 }
+func (ps *Grants) None() { ps.all = 0 }
 
 // install keeps promises to who is not the first owner any more, by the map that replaces was.
-func (ps *Promises) install(was *ring.Map) {
+func (ps *Grants) install(was *ring.Map) {
 	if ps.m.cfg.Lease == 0 {
 		return
 	}

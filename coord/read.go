@@ -152,7 +152,7 @@ func (m *Machine) onRow(now int64, p *pending, at int, it *wire.Item) {
 			return
 		}
 	}
-	if it.Has(wire.FlagWhole) {
+	if it.Has(wire.FlagInSync) {
 		p.whole.add(at)
 	}
 	m.readProgress(now, p)
@@ -264,7 +264,7 @@ func (m *Machine) show(now int64, p *pending) {
 
 // confirm answers what was seen, which has that digest, after R owners hold it: else it might be unseen when this node
 // dies.
-func (m *Machine) confirm(p *pending, res wire.Result, shown uint64, row causal.Container) {
+func (m *Machine) confirm(p *pending, res wire.Result, shown uint64, row causal.Row) {
 	var same, differ, stuck set // stuck: differ, and have no room
 	for i, owner := range p.owners {
 		switch {

@@ -27,9 +27,9 @@ func TestOwnersThatKeptDifferentTombstonesConfirmEachOther(t *testing.T) {
 	theirs := x.stores[b].rows["k"]
 	for _, s := range x.stores[:d] {
 		s.replica.Clock.Union(&x.stores[b].replica.Clock)
-		s.replica.Horizon = before.Vector.Join(theirs.Vector)
+		s.replica.Watermark = before.Vector.Join(theirs.Vector)
 	}
-	row := causal.Merge(causal.Container{Versions: []causal.Version{ending}, Vector: before.Vector}, theirs)
+	row := causal.Merge(causal.Row{Versions: []causal.Version{ending}, Vector: before.Vector}, theirs)
 	row.Versions = slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool {
 		return v.Kind == causal.KindTombstone && !v.Ending()
 	})

@@ -11,11 +11,11 @@ import (
 
 // Owners of a large collection that is being written to differ most of the time, by a few writes that are on their way.
 // If they told each other their rows for that, each read would hold up two nodes, which would then differ by more. So
-// a read is answered, and written back, by reference (causal.Container.Reference). Who lacks something of a reference
+// a read is answered, and written back, by reference (causal.Row.Reference). Who lacks something of a reference
 // puts it off and pulls the differences (Parts). Only where that does not bring them the operation goes on in full.
 
 // references is rows as they travel briefly.
-func references(rows []wire.KeyRow) []wire.KeyRow { return largeAs(rows, causal.Container.Reference) }
+func references(rows []wire.KeyRow) []wire.KeyRow { return largeAs(rows, causal.Row.Reference) }
 
 // refers reports whether an item has a reference.
 func refers(it *wire.Item) bool {
@@ -31,7 +31,7 @@ func bare(it *wire.Item) bool {
 // mayRefer reports whether a question may be answered by reference. Not for a while after elements were dropped here by
 // a flush that has not come itself yet: no vector tells that they are gone.
 func (r *responder) mayRefer(question *wire.Item) bool {
-	return question.Has(wire.FlagBrief) && r.now >= r.stripped
+	return question.Has(wire.FlagSummary) && r.now >= r.stripped
 }
 
 // unreferred is a dot that a reference of an item names, that this node's row lacks, and that a pull may bring.
@@ -66,7 +66,7 @@ func (p *pending) brief() bool {
 
 // resolves reports whether this node's rows have all that the references of an answer stand for.
 func (e *Evaluator) resolves(p *pending, it *wire.Item) bool {
-	has := func(key []byte, in causal.Container) bool {
+	has := func(key []byte, in causal.Row) bool {
 		if !in.IsReference() {
 			return true
 		}
@@ -97,12 +97,12 @@ func (c *Config) pullsFor() int64 { return c.Timeout / 4 }
 // If each operation that waits for a slow pull asked for that, they would stand still for as long as clients come.
 const usuallyHeavy = 4096
 
-func (c *Config) isHeavy(row causal.Container) bool {
+func (c *Config) isHeavy(row causal.Row) bool {
 	return row.Large() && row.Elements.Versions() >= cmp.Or(c.HeavyFrom, usuallyHeavy)
 }
 
 // weight is the flag of the copies that the operation sends of a row, or of those of its group.
-func (p *pending) weight(c *Config, row causal.Container) wire.Flags {
+func (p *pending) weight(c *Config, row causal.Row) wire.Flags {
 	switch {
 	case !p.brief():
 		return 0
@@ -113,7 +113,7 @@ func (p *pending) weight(c *Config, row causal.Container) wire.Flags {
 }
 
 // weight is the flag of an item that refers to a row, or to several.
-func (c *Config) weight(row causal.Container, rows []wire.KeyRow) wire.Flags {
+func (c *Config) weight(row causal.Row, rows []wire.KeyRow) wire.Flags {
 	if c.isHeavy(row) || slices.ContainsFunc(rows, func(r wire.KeyRow) bool { return c.isHeavy(r.Row) }) {
 		return wire.FlagHeavy
 	}

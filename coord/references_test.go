@@ -138,7 +138,7 @@ func TestAHeavyCollectionIsNotAskedForWhileAPullGoesOn(t *testing.T) {
 // Nobody waits for what is repaired on the side, but it is stored together or not at all, too.
 func TestRowsThatComeWithAReferenceToWhatLacksAreNotStored(t *testing.T) {
 	x, _ := lagging(t, false)
-	small := causal.Container{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
+	small := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
 	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagPart, Rows: []wire.KeyRow{
 		{Key: []byte("k"), Row: x.stores[a].rows["k"].Grown(1).Reference()}, {Key: []byte("{k}s"), Row: small},
 	}}})
@@ -175,7 +175,7 @@ func TestWhoHasDroppedElementsForAFlushAnswersInFull(t *testing.T) {
 	first := x.stores[a].rows["k"].Flat().Versions[0].Dot
 	dropped, llen := causal.Upto(first.Actor, first.Seq), op("llen")
 	x.expect(x.do(a, op("rpush", "stays")), wire.OK)
-	owner, question := &x.machines[b].owner, &wire.Item{Flags: wire.FlagBrief}
+	owner, question := &x.machines[b].owner, &wire.Item{Flags: wire.FlagSummary}
 	if !owner.mayRefer(question) {
 		t.Fatal("no reference is answered before")
 	}
@@ -192,7 +192,7 @@ func TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows(t *testing.T) {
 	x, _ := lagging(t, true)
 	x.machines[b].cfg.Strict = true
 	list := x.stores[b].rows["k"].Grown(1).Reference()
-	small := causal.Container{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
+	small := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
 	small.Vector = small.Vector.With(causal.Dot{Actor: 98, Seq: 1})
 	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagPart, Rows: []wire.KeyRow{
 		{Key: []byte("k"), Row: list}, {Key: []byte("{k}s"), Row: small},

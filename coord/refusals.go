@@ -23,7 +23,7 @@ func (r refusals) note(p ring.Partition, it *wire.Item) {
 	if it.Kind != wire.ItemWriteAll || len(it.Rows) < 2 {
 		return
 	}
-	d := newestOf(it.Life, it.Rows[0].Row)
+	d := newestOf(it.ActorID, it.Rows[0].Row)
 	if d.Seq == 0 {
 		return
 	}

@@ -14,7 +14,7 @@ type responder struct {
 	*local
 	view      *View
 	out       *sender
-	promises  *Promises
+	promises  *Grants
 	parts     *Parts
 	held      heldWrites // differences that came too early
 	stripped  int64      // until when, ms, no reference is answered: see mayRefer
@@ -23,7 +23,7 @@ type responder struct {
 
 	// A difference that is held may be the outcome of a write that was forwarded from here.
 	forwarded *waiting
-	released  func(p *pending, outcome *wire.Item, row *causal.Container)
+	released  func(p *pending, outcome *wire.Item, row *causal.Row)
 }
 
 // onRead answers what this node holds of a key.
@@ -44,7 +44,7 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	if r.whole(it.Partition) {
-		answer.Flags |= wire.FlagWhole
+		answer.Flags |= wire.FlagInSync
 	}
 	if row.Digest() == it.Digest {
 		answer.Flags |= wire.FlagSame
@@ -108,7 +108,7 @@ func (r *responder) onReadAll(from ring.NodeID, it *wire.Item) {
 		}
 	}
 	if rep != nil && r.whole(it.Partition) {
-		answer.Flags |= wire.FlagWhole
+		answer.Flags |= wire.FlagInSync
 	}
 	if digestAll(rows) == it.Digest {
 		answer.Flags |= wire.FlagSame
@@ -119,7 +119,7 @@ func (r *responder) onReadAll(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	if r.mayRefer(it) {
-		answer.Flags |= r.cfg.weight(causal.Container{}, rows)
+		answer.Flags |= r.cfg.weight(causal.Row{}, rows)
 		rows = references(rows)
 	}
 	answer.Rows = flat(rows)
@@ -140,6 +140,6 @@ func (r *responder) onClockRead(from ring.NodeID, it *wire.Item) {
 	clock := rep.Clock.Clone()
 	answer.Clock = &clock
 	if r.whole(it.Partition) {
-		answer.Flags = wire.FlagWhole
+		answer.Flags = wire.FlagInSync
 	}
 }

@@ -44,7 +44,7 @@ const (
 )
 
 // hold keeps a difference that came too early, and reports whether it did.
-func (r *responder) hold(from ring.NodeID, it *wire.Item, row causal.Container) bool {
+func (r *responder) hold(from ring.NodeID, it *wire.Item, row causal.Row) bool {
 	d := it.Row.Delta
 	if d == nil {
 		return false
@@ -71,7 +71,7 @@ func (r *responder) hold(from ring.NodeID, it *wire.Item, row causal.Container) 
 	b := it.Row.Append(nil)
 	w := heldWrite{from, r.now, *it, len(b)}
 	w.it.Key = bytes.Clone(it.Key)
-	w.it.Row, _ = causal.DecodeContainer(b) // it was just encoded
+	w.it.Row, _ = causal.DecodeRow(b) // it was just encoded
 	h.writes = append(h.writes, w)
 	r.held.bytes += len(b)
 	if r.release(it.Key); h.pulls == 0 {
@@ -171,13 +171,13 @@ func (r *responder) lacks(from ring.NodeID, it *wire.Item) {
 		r.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)
 		return
 	}
-	if it.Has(wire.FlagClaim) || refers(it) { // they would be taken without a vote, or some without the others
+	if it.Has(wire.FlagConditional) || refers(it) { // they would be taken without a vote, or some without the others
 		return
 	}
 	for i := range it.Rows { // nobody waits for them to come together
 		x := &it.Rows[i]
 		r.onWrite(from, &wire.Item{
-			Kind: wire.ItemWrite, Partition: it.Partition, Slot: x.Slot, Key: x.Key, Life: it.Life, Row: x.Row,
+			Kind: wire.ItemWrite, Partition: it.Partition, Slot: x.Slot, Key: x.Key, ActorID: it.ActorID, Row: x.Row,
 		})
 	}
 }
@@ -194,5 +194,5 @@ func (r *responder) onLacks(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	whole := r.out.send(from, wire.ItemWrite, 0)
-	whole.Partition, whole.Slot, whole.Key, whole.Life, whole.Row = it.Partition, it.Slot, it.Key, rep.Life, row
+	whole.Partition, whole.Slot, whole.Key, whole.ActorID, whole.Row = it.Partition, it.Slot, it.Key, rep.ActorID, row
 }

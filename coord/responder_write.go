@@ -25,15 +25,15 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Item) {
 		r.acknowledge(from, it, wire.FlagRefused)
 		return
 	}
-	r.promises.heardLife(from, it.Partition, it.Life)
+	r.promises.heardLife(from, it.Partition, it.ActorID)
 	if it.Row.IsReference() {
 		r.takeReference(from, it, row)
 		return
 	}
-	if !it.Has(wire.FlagClaim) && r.hold(from, it, row) {
+	if !it.Has(wire.FlagConditional) && r.hold(from, it, row) {
 		return
 	}
-	if it.Has(wire.FlagClaim) {
+	if it.Has(wire.FlagConditional) {
 		switch {
 		case !r.whole(it.Partition): // it may have forgotten what forbids this
 			r.acknowledge(from, it, wire.FlagRefused)
@@ -51,7 +51,7 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Item) {
 }
 
 // takeReference tells who writes back whether this node has all that a reference stands for.
-func (r *responder) takeReference(from ring.NodeID, it *wire.Item, row causal.Container) {
+func (r *responder) takeReference(from ring.NodeID, it *wire.Item, row causal.Row) {
 	if row.Resolves(it.Row) {
 		r.acknowledge(from, it, 0)
 	} else {
@@ -61,11 +61,11 @@ func (r *responder) takeReference(from ring.NodeID, it *wire.Item, row causal.Co
 
 // takeCopy merges a copy into the row, and returns the outcome.
 func (r *responder) takeCopy(
-	from ring.NodeID, it *wire.Item, rep *causal.Replica, row causal.Container,
-) causal.Container {
+	from ring.NodeID, it *wire.Item, rep *causal.Replica, row causal.Row,
+) causal.Row {
 	a := r.admit(rep, it.Ref(), row, it.Row)
 	switch {
-	case !r.beside(&a, it.Life, it.Row):
+	case !r.beside(&a, it.ActorID, it.Row):
 		r.acknowledge(from, it, 0)
 	case it.ID == 0 && len(a.Fresh) > 0:
 		r.Stats.Conflicts++ // nobody waits to be told
@@ -78,12 +78,12 @@ func (r *responder) takeCopy(
 // onWriteAll takes in rows that a peer coordinated, or writes back, in one piece.
 func (r *responder) onWriteAll(from ring.NodeID, it *wire.Item) {
 	rep := r.replicaOf(it.Partition)
-	if rep == nil || r.store.Full() || it.Has(wire.FlagClaim) && !r.whole(it.Partition) {
+	if rep == nil || r.store.Full() || it.Has(wire.FlagConditional) && !r.whole(it.Partition) {
 		r.acknowledge(from, it, wire.FlagRefused)
 		return
 	}
-	r.promises.heardLife(from, it.Partition, it.Life)
-	own := make([]causal.Container, len(it.Rows))
+	r.promises.heardLife(from, it.Partition, it.ActorID)
+	own := make([]causal.Row, len(it.Rows))
 	for i := range it.Rows {
 		var err error
 		if own[i], err = r.store.Look(it.Rows[i].In(it.Partition)); err != nil {
@@ -100,7 +100,7 @@ func (r *responder) onWriteAll(from ring.NodeID, it *wire.Item) {
 			r.acknowledge(from, it, wire.FlagRefused)
 			return
 		}
-		if !it.Has(wire.FlagClaim) {
+		if !it.Has(wire.FlagConditional) {
 			continue
 		}
 		if _, ok := rep.FastForward(own[i], it.Rows[i].Row); !ok {
@@ -112,7 +112,7 @@ func (r *responder) onWriteAll(from ring.NodeID, it *wire.Item) {
 	r.store.Together(func() {
 		for i := range it.Rows {
 			x := &it.Rows[i]
-			if a := r.admit(rep, x.In(it.Partition), own[i], x.Row); r.beside(&a, it.Life, x.Row) {
+			if a := r.admit(rep, x.In(it.Partition), own[i], x.Row); r.beside(&a, it.ActorID, x.Row) {
 				f = wire.FlagUncovered
 			}
 		}
@@ -127,7 +127,7 @@ func (r *responder) onFlush(from ring.NodeID, it *wire.Item) {
 		r.out.send(from, wire.ItemAck, it.ID).Flags = wire.FlagRefused
 		return
 	}
-	r.promises.heardLife(from, it.Partition, it.Life)
+	r.promises.heardLife(from, it.Partition, it.ActorID)
 	Drop(r.store, rep, it.Partition, it.Dot, it.Clock)
 	r.acknowledge(from, it, 0)
 }
@@ -148,7 +148,7 @@ func (r *responder) acknowledge(from ring.NodeID, it *wire.Item, f wire.Flags) {
 
 // admit merges a container into the row by the late-message rule and stores the outcome.
 func (r *responder) admit(
-	rep *causal.Replica, ref wire.Ref, row, in causal.Container,
+	rep *causal.Replica, ref wire.Ref, row, in causal.Row,
 ) causal.Admitted {
 	if in.IsReference() { // the row Resolves it
 		return causal.Admitted{Row: row}
@@ -165,7 +165,7 @@ func (r *responder) admit(
 
 // accepts votes on a claim: it is stored, exactly as it came, or not at all.
 func (r *responder) accepts(
-	rep *causal.Replica, ref wire.Ref, row, in causal.Container,
+	rep *causal.Replica, ref wire.Ref, row, in causal.Row,
 ) bool {
 	if !r.whole(ref.Partition) {
 		return false
@@ -178,7 +178,7 @@ func (r *responder) accepts(
 }
 
 // strip takes from the local row what flushes dropped at another owner. The flush itself comes by pull.
-func (r *responder) strip(op *wire.Op, key []byte, row causal.Container, dropped *causal.Clock) causal.Container {
+func (r *responder) strip(op *wire.Op, key []byte, row causal.Row, dropped *causal.Clock) causal.Row {
 	if rep := r.store.Replica(op.Partition); row.Large() && rep.Flushed.Covers(dropped) {
 		return row
 	}
@@ -199,12 +199,12 @@ func (r *responder) strip(op *wire.Op, key []byte, row causal.Container, dropped
 // value that has ended for everybody: owners reap it at different moments, so that what is written at one after that
 // has not seen what another still has. Elements of one collection are not beside each other, but together, unless they
 // are values of the same one.
-func (r *responder) beside(a *causal.Admitted, life causal.Actor, in causal.Container) bool {
+func (r *responder) beside(a *causal.Admitted, life causal.Actor, in causal.Row) bool {
 	if !a.Uncovered {
 		return false
 	}
 	ended := r.wall(r.now) - 2*causal.SkewBound
-	if a.Row.AnyTwin(in.Versions, life, in.Vector, ended) {
+	if a.Row.AnySibling(in.Versions, life, in.Vector, ended) {
 		return true
 	}
 	elements := in.Delta != nil ||
@@ -218,7 +218,7 @@ func (r *responder) beside(a *causal.Admitted, life causal.Actor, in causal.Cont
 
 // joined reports whether this node's row has taken in a value since a write replaced all that it held, of a key or of
 // an element.
-func (r *responder) joined(row causal.Container, made causal.Dot) bool {
+func (r *responder) joined(row causal.Row, made causal.Dot) bool {
 	// made is only the first of the elements that were written
 	if contested(row, row, made, r.wall(r.now)-2*causal.SkewBound) {
 		return true

@@ -249,7 +249,7 @@ func TestOwnersThatWereJustLostAreWaitedFor(t *testing.T) {
 	x := newClusterOf(t, 5)
 	x.machines[a].Down(x.now, x.ids[b])
 	x.machines[a].Down(x.now, x.ids[c])
-	x.stores[b].rows["k"] = causal.Container{}.Add(causal.Version{
+	x.stores[b].rows["k"] = causal.Row{}.Add(causal.Version{
 		Dot: causal.Dot{Actor: newLife(b), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("v"),
 	})
 	del := x.begin(a, op("del"))

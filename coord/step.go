@@ -155,13 +155,13 @@ func (m *Machine) take(now int64, from ring.NodeID, it *wire.Item) {
 		m.owner.onRead(from, it)
 	case wire.ItemClockRead:
 		m.owner.onClockRead(from, it)
-	case wire.ItemFilling:
+	case wire.ItemSyncing:
 		if m.View.up[from] {
 			m.View.onFilling(from, it)
-			m.Promises.forgetLives(from)
+			m.Grants.forgetLives(from)
 		}
 	case wire.ItemLease:
-		m.Promises.onLease(from, it)
+		m.Grants.onLease(from, it)
 	case wire.ItemLeased:
 		m.Leases.onLeased(from, it)
 	case wire.ItemResult, wire.ItemAck, wire.ItemRow, wire.ItemRowAll, wire.ItemClock:
@@ -229,7 +229,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 	m.View.at(now)
 	m.View.connected(peer, false)
 	m.Leases.connected(peer, false)
-	m.Promises.dropLater(peer)
+	m.Grants.dropLater(peer)
 	m.owner.dropHeld(func(w *heldWrite) bool { return w.from == peer })
 	m.Parts.drop(func(x *part) bool { return x.from == peer })
 	delete(m.Parts.large, peer)
@@ -271,7 +271,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 func (m *Machine) Tick(now int64) {
 	m.View.at(now)
 	m.View.ticked = now
-	m.Promises.keepPromises()
+	m.Grants.keepPromises()
 	m.owner.dropHeld(func(w *heldWrite) bool { return now-w.came >= heldFor })
 	m.Parts.tick(now)
 	m.owner.releasePulled()

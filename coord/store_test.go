@@ -11,9 +11,9 @@ import (
 // memory is a Store of one partition's replica.
 type memory struct {
 	replica causal.Replica
-	rows    map[string]causal.Container
+	rows    map[string]causal.Row
 	damaged map[string]bool
-	hints   map[string]causal.Container
+	hints   map[string]causal.Row
 	full    bool // the disk
 	looks   int  // at rows
 
@@ -24,8 +24,8 @@ type memory struct {
 
 func newMemory(life causal.Actor) *memory {
 	return &memory{
-		replica: causal.Replica{Life: life}, rows: map[string]causal.Container{}, damaged: map[string]bool{},
-		hints: map[string]causal.Container{}, largeFrom: 1,
+		replica: causal.Replica{ActorID: life}, rows: map[string]causal.Row{}, damaged: map[string]bool{},
+		hints: map[string]causal.Row{}, largeFrom: 1,
 	}
 }
 
@@ -35,20 +35,20 @@ func (s *memory) Touch([]wire.Ref) {}
 
 func (s *memory) Replica(ring.Partition) *causal.Replica { return &s.replica }
 
-func (s *memory) Row(ref wire.Ref) (causal.Container, error) {
+func (s *memory) Row(ref wire.Ref) (causal.Row, error) {
 	s.looks++
 	if s.damaged[string(ref.Key)] {
-		return causal.Container{}, errors.New("checksum")
+		return causal.Row{}, errors.New("checksum")
 	}
 	return s.replica.View(s.rows[string(ref.Key)]), nil
 }
 
-func (s *memory) Look(ref wire.Ref) (causal.Container, error) {
+func (s *memory) Look(ref wire.Ref) (causal.Row, error) {
 	row, err := s.Row(ref)
 	return row.Grown(s.largeFrom), err
 }
 
-func (s *memory) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+func (s *memory) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.rows[string(ref.Key)] = row.Flat()
 	s.replica.Mark(dots)
 	if s.took != nil {
@@ -58,7 +58,7 @@ func (s *memory) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
 
 func (s *memory) Together(f func()) { f() }
 
-func (s *memory) Hint(ref wire.Ref) (causal.Container, error) {
+func (s *memory) Hint(ref wire.Ref) (causal.Row, error) {
 	return s.hints[string(ref.Key)], nil
 }
 

@@ -15,7 +15,7 @@ type View struct {
 	up         map[ring.NodeID]bool
 	lost       map[ring.NodeID]int64        // when the connection went
 	passedOver map[ring.NodeID]bool         // skewed clocks: alive, but not to coordinate
-	filling    map[ring.NodeID]wire.Filling // peers' replicas that are being filled, as they said in this connection
+	filling    map[ring.NodeID]wire.Syncing // peers' replicas that are being filled, as they said in this connection
 	full       map[ring.NodeID]bool         // peers whose disk is full, no others: see Full
 	ahead      map[ring.NodeID]lead         // peers' clocks: see Heard
 	lagging    map[ring.NodeID]int64        // until when: see late
@@ -32,7 +32,7 @@ func newView(l *local) View {
 		up:         map[ring.NodeID]bool{},
 		lost:       map[ring.NodeID]int64{},
 		passedOver: map[ring.NodeID]bool{},
-		filling:    map[ring.NodeID]wire.Filling{},
+		filling:    map[ring.NodeID]wire.Syncing{},
 		full:       map[ring.NodeID]bool{},
 		ahead:      map[ring.NodeID]lead{},
 		lagging:    map[ring.NodeID]int64{},

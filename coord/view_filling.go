@@ -16,8 +16,8 @@ func (v *View) onFilling(from ring.NodeID, it *wire.Item) {
 	v.filling[from] = f
 }
 
-// PeersFilling is how many of their replicas the peers that are up fill, as they said.
-func (v *View) PeersFilling() (n int) {
+// PeersSyncing is how many of their replicas the peers that are up fill, as they said.
+func (v *View) PeersSyncing() (n int) {
 	for _, f := range v.filling { // order-free: a sum
 		n += f.Count()
 	}
@@ -35,7 +35,7 @@ func (v *View) reaches(n ring.NodeID, p ring.Partition) bool {
 
 func (v *View) selfFilling(p ring.Partition) bool {
 	rep := v.store.Replica(p)
-	return rep != nil && rep.Filling
+	return rep != nil && rep.Syncing
 }
 
 // serves reports whether this owner evaluates an operation itself.

@@ -22,7 +22,7 @@ import (
 // It is a wire.Part, and not safe for concurrent use.
 type Waiters struct {
 	self  ring.NodeID
-	row   func(ref wire.Ref) (causal.Container, error)
+	row   func(ref wire.Ref) (causal.Row, error)
 	first func(p ring.Partition) (coordinator ring.NodeID, ok bool)
 	ring  *ring.Map
 	drift int64
@@ -77,7 +77,7 @@ const (
 // NewWaiters makes one without a ring map. row is that of a key as this node holds it, and first the node that
 // coordinates a partition as far as this one knows.
 func NewWaiters(
-	self ring.NodeID, row func(wire.Ref) (causal.Container, error),
+	self ring.NodeID, row func(wire.Ref) (causal.Row, error),
 	first func(ring.Partition) (ring.NodeID, bool),
 ) *Waiters {
 	return &Waiters{self: self, row: row, first: first, lines: map[string]*line{}}

@@ -50,7 +50,7 @@ func newHall(t *testing.T, seed int64) *hall {
 	}
 	h.first = m.OwnersOf(0)[0]
 	for id := ring.NodeID(1); id <= 3; id++ {
-		row := func(ref wire.Ref) (c causal.Container, _ error) {
+		row := func(ref wire.Ref) (c causal.Row, _ error) {
 			for i := range h.items[string(ref.Key)] {
 				c = c.Add(causal.Version{Dot: causal.Dot{Actor: 1, Seq: uint64(i + 1)}, Kind: causal.KindList})
 			}

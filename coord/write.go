@@ -53,7 +53,7 @@ func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 		m.readFirst(now, op, o, row, c)
 		return
 	}
-	claims := !alone && c.Claims && m.View.majority(op.Partition, owners)
+	claims := !alone && c.Conditional && m.View.majority(op.Partition, owners)
 	if !alone && c.Looked && !claims { // a vote tells what a quorum would
 		if !m.Leases.leads(op.Partition) || len(c.Dots) == 0 && !m.Leases.heldByR(op.Partition, op.Key, &row) {
 			m.readFirst(now, op, o, row, c)
@@ -76,7 +76,7 @@ func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 		made, f = c.Dots[0], 0
 	}
 	if claims {
-		made, f = c.Dots[0], wire.FlagClaim
+		made, f = c.Dots[0], wire.FlagConditional
 	}
 	if !(claims && len(c.Dots) > 1) && m.answerWithRow(op, o, owners, &res, row, f) {
 		return
@@ -94,7 +94,7 @@ func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
 // at the row, which cannot do with that: its answer would be wrong, and what it keeps of an old value would bring that
 // back. A write that only replaces can; see again. c is what came of it on this row, nil: it did not run. Where that
 // was nothing to write, it is a read and its answer stands as that of a read does: see show.
-func (m *Machine) readFirst(now int64, op *wire.Op, o origin, row causal.Container, c *types.Call) {
+func (m *Machine) readFirst(now int64, op *wire.Op, o origin, row causal.Row, c *types.Call) {
 	m.Stats.ReadFirst++
 	p := m.begin(now, op, o)
 	if c != nil && len(c.Dots) == 0 {
@@ -142,11 +142,11 @@ func (m *Machine) writeNow(now int64, p *pending) {
 		m.confirm(p, res, row.Digest(), row)
 		return
 	}
-	if c.Claims && m.View.majority(p.op.Partition, p.owners) {
+	if c.Conditional && m.View.majority(p.op.Partition, p.owners) {
 		m.claim(p, c)
 		return
 	}
-	if c.Claims && (m.cfg.Strict || !c.Removes()) {
+	if c.Conditional && (m.cfg.Strict || !c.Removes()) {
 		m.finish(p, m.View.unreachable(p.op, p.owners))
 		return
 	}
@@ -161,7 +161,7 @@ func (m *Machine) writeNow(now int64, p *pending) {
 // replicate sends the whole container to the other owners and waits for W copies. This node's own is one. Only as many
 // owners as are needed are asked to acknowledge theirs; when one of them fails or is slow another is asked. A large row
 // is not to be sent twice, so everybody is asked.
-func (m *Machine) replicate(p *pending, res wire.Result, row causal.Container) {
+func (m *Machine) replicate(p *pending, res wire.Result, row causal.Row) {
 	m.beginCopies(p, res)
 	sent, differs := travels(row, p.claim)
 	if p.differs, p.all = differs, nil; p.claim && differs {
@@ -203,13 +203,13 @@ func (m *Machine) replicate(p *pending, res wire.Result, row causal.Container) {
 
 // travels is a row as other owners are sent it: as a difference where that is possible. They vote on all that comes of
 // it.
-func travels(row causal.Container, vote bool) (_ causal.Container, differs bool) {
+func travels(row causal.Row, vote bool) (_ causal.Row, differs bool) {
 	if row.Elements == nil {
 		return row, false
 	}
-	difference := row.Difference
+	difference := row.ToDelta
 	if vote {
-		difference = row.DifferenceOrNothing
+		difference = row.ToDeltaOrNothing
 	}
 	if d, ok := difference(); ok {
 		return d, true
@@ -255,7 +255,7 @@ func (m *Machine) beginCopies(p *pending, res wire.Result) {
 }
 
 // copySize is about how many bytes a copy of the operation's rows takes.
-func (p *pending) copySize(row causal.Container) int {
+func (p *pending) copySize(row causal.Row) int {
 	row, rows := p.copies(row)
 	if p.group == nil {
 		return row.Size()

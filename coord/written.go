@@ -14,31 +14,31 @@ import (
 // answerWithRow ends a write that another owner forwarded where two copies are enough: the answer takes the container
 // there, and when that owner has stored it the two are made; the remaining owners are sent theirs and nobody waits for
 // them. It reports whether it could. The flag says what that owner is to do when it holds something that the write had
-// not seen: FlagClaim: take nothing, and go on with the claim; FlagComplete: nothing; none: repeat the write, see
+// not seen: FlagConditional: take nothing, and go on with the claim; FlagComplete: nothing; none: repeat the write, see
 // again.
 func (m *Machine) answerWithRow(
-	op *wire.Op, o origin, owners []ring.NodeID, res *wire.Result, row causal.Container, f wire.Flags,
+	op *wire.Op, o origin, owners []ring.NodeID, res *wire.Result, row causal.Row, f wire.Flags,
 ) bool {
 	if !o.shared || o.orphan || !m.View.up[o.from] || position(owners, o.from) < 0 ||
-		m.Promises.Quiet(op.Partition, false) {
+		m.Grants.Quiet(op.Partition, false) {
 		return false
 	}
-	if quorum(m.cfg.W, owners) > 2 || f == wire.FlagClaim && (m.View.votes(owners) > 2 || !m.whole(op.Partition)) {
+	if quorum(m.cfg.W, owners) > 2 || f == wire.FlagConditional && (m.View.votes(owners) > 2 || !m.whole(op.Partition)) {
 		return false
 	}
 	if first, ok := m.View.first(op.Partition, owners); ok && first != m.cfg.Self { // it must be among the W
 		return false
 	}
-	row, _ = travels(row, f == wire.FlagClaim)
+	row, _ = travels(row, f == wire.FlagConditional)
 	it := m.out.answer(o.from, wire.ItemWritten, o.reply, res)
-	it.Life, it.Row = m.store.Replica(op.Partition).Life, row
+	it.ActorID, it.Row = m.store.Replica(op.Partition).ActorID, row
 	it.Flags = f
 	if row.Delta == nil && len(row.Versions) == 1 && len(op.Args) > 0 && same(row.Versions[0].Payload, op.Args[0]) {
 		it.Flags |= wire.FlagShared
 	}
 	for _, owner := range owners {
 		if owner != m.cfg.Self && owner != o.from && m.View.reaches(owner, op.Partition) && m.View.takes(owner) {
-			m.out.sendRow(owner, 0, op, row).Flags = f & wire.FlagClaim
+			m.out.sendRow(owner, 0, op, row).Flags = f & wire.FlagConditional
 		}
 	}
 	return true
@@ -49,7 +49,7 @@ func same(a, b []byte) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] =
 
 // newestOf is the newest dot of a life in a row: what was claimed, where other elements of a collection stand beside
 // it.
-func newestOf(life causal.Actor, row causal.Container) (d causal.Dot) {
+func newestOf(life causal.Actor, row causal.Row) (d causal.Dot) {
 	for i := range row.Versions {
 		if x := row.Versions[i].Dot; x.Actor == life { // they are sorted
 			d = x
@@ -68,8 +68,8 @@ func (m *Machine) onWritten(p *pending, it *wire.Item) {
 		m.finish(p, wire.Result{Status: wire.Uncertain, Reached: 1, Wanted: 2})
 		return
 	}
-	m.Promises.heardLife(p.target, p.op.Partition, it.Life)
-	if !it.Has(wire.FlagClaim) && m.holdAnswer(p, it, row) {
+	m.Grants.heardLife(p.target, p.op.Partition, it.ActorID)
+	if !it.Has(wire.FlagConditional) && m.holdAnswer(p, it, row) {
 		return
 	}
 	m.Eval.writer = p.op.By
@@ -80,22 +80,22 @@ func (m *Machine) onWritten(p *pending, it *wire.Item) {
 		v.Payload = p.op.Args[0]
 		in.Versions = append(m.Eval.call.Rules.Arena.Versions(1), v)
 	}
-	if it.Has(wire.FlagClaim) {
+	if it.Has(wire.FlagConditional) {
 		if p.result = *it.Result; !p.moved && m.owner.accepts(rep, p.op.Ref(), row, in) {
 			m.finish(p, p.result)
 			return
 		}
 		m.retains = true // the answer's bytes
-		p.claim, p.made = true, newestOf(it.Life, in)
+		p.claim, p.made = true, newestOf(it.ActorID, in)
 		m.again(p)
 		return
 	}
-	if a := m.owner.admit(rep, p.op.Ref(), row, in); m.owner.beside(&a, it.Life, in) {
+	if a := m.owner.admit(rep, p.op.Ref(), row, in); m.owner.beside(&a, it.ActorID, in) {
 		m.Stats.Conflicts++
 		if !it.Has(wire.FlagComplete) {
 			p.result = *it.Result
 			p.result.Value = bytes.Clone(it.Result.Value)
-			p.made = newestOf(it.Life, in)
+			p.made = newestOf(it.ActorID, in)
 			m.again(p)
 			return
 		}
@@ -109,21 +109,21 @@ func (m *Machine) onWritten(p *pending, it *wire.Item) {
 
 // holdAnswer keeps the outcome of a write that this owner had forwarded, if it came too early, and reports whether it
 // did. Its client waits.
-func (m *Machine) holdAnswer(p *pending, it *wire.Item, row causal.Container) bool {
+func (m *Machine) holdAnswer(p *pending, it *wire.Item, row causal.Row) bool {
 	if it.Row.Delta == nil {
 		return false
 	}
 	p.result = *it.Result
 	p.result.Value = bytes.Clone(it.Result.Value)
 	return m.owner.hold(p.target, &wire.Item{
-		Partition: p.op.Partition, Slot: p.op.Slot, Key: p.op.Key, Life: it.Life, Row: it.Row, Digest: p.id,
+		Partition: p.op.Partition, Slot: p.op.Slot, Key: p.op.Key, ActorID: it.ActorID, Row: it.Row, Digest: p.id,
 		Flags: it.Flags & wire.FlagComplete,
 	}, row)
 }
 
 // released goes on with a write whose outcome was held. row is what came of storing that, nil: it cannot be stored.
-func (m *Machine) released(p *pending, outcome *wire.Item, row *causal.Container) {
-	life := outcome.Life
+func (m *Machine) released(p *pending, outcome *wire.Item, row *causal.Row) {
+	life := outcome.ActorID
 	switch {
 	case row == nil:
 		m.finish(p, wire.Result{Status: wire.Uncertain, Reached: 1, Wanted: 2})

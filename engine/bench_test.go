@@ -141,7 +141,7 @@ func BenchmarkVector(b *testing.B) {
 		must(b, err)
 		dots[0] = s.Replica(ref.Partition).Next()
 		version[0] = causal.Version{Dot: dots[0], Kind: causal.KindString, HLC: dots[0].Seq, Payload: value}
-		made := causal.Container{
+		made := causal.Row{
 			Versions: version[:], Vector: causal.Vector(append(vector[:0], row.Vector...)).With(dots[0]),
 		}
 		s.Put(ref, made, dots[:])

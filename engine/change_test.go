@@ -40,7 +40,7 @@ func (c *change) reap(t testing.TB, key string) {
 	}
 	row, err := c.s.Row(refOf(0, key))
 	must(t, err)
-	c.s.Reap(refOf(0, key), causal.Container{}, row.Vector)
+	c.s.Collect(refOf(0, key), causal.Row{}, row.Vector)
 	c.next.forget(key)
 	c.next.raise(row.Vector)
 }
@@ -96,20 +96,20 @@ func (c *change) hint(key string, size int) causal.Dot {
 		Dot: causal.Dot{Actor: 6, Seq: 1 + c.rng.Uint64N(1000)}, Kind: causal.KindString,
 		Payload: randomBytes(c.rng, size),
 	}
-	c.s.PutHint(refOf(5, key), causal.Container{}.Add(v))
+	c.s.PutHint(refOf(5, key), causal.Row{}.Add(v))
 	c.next.hints[key] = v.Dot
 	return v.Dot
 }
 
 func (c *change) dropHint(key string) {
-	c.s.PutHint(refOf(5, key), causal.Container{})
+	c.s.PutHint(refOf(5, key), causal.Row{})
 	delete(c.next.hints, key)
 }
 
 // lookForDead asks for rows that may go. None of them is one that shows something.
 func (c *change) lookForDead(t testing.TB) {
 	t.Helper()
-	c.s.Dead(0, 1<<60, nil, 3, func(_ ring.Slot, key []byte, _ causal.Container) (causal.Dot, int64) {
+	c.s.Dead(0, 1<<60, nil, 3, func(_ ring.Slot, key []byte, _ causal.Row) (causal.Dot, int64) {
 		if d, shown := c.next.newest[string(key)]; shown {
 			t.Fatalf("%q is dead and shows %v", key, d)
 		}

@@ -89,7 +89,7 @@ func (s *checkpoints) unneeded(through uint32) (_ uint32, some bool) {
 	for _, rep := range s.replicas.all() {
 		for i := range rep.dots {
 			e := &rep.dots[i]
-			if at := e.after(rep.Horizon.Of(e.actor)); at < len(e.dots) { // as a rule its life's oldest entry
+			if at := e.after(rep.Watermark.Of(e.actor)); at < len(e.dots) { // as a rule its life's oldest entry
 				last = min(last, e.dots[at].segment-1)
 			}
 		}
@@ -115,7 +115,7 @@ func (s *checkpoints) newCheckpoint(through uint32) *checkpoint {
 	}
 	r.horizons, r.droppedAt = make([]causal.Vector, len(s.replicas)), make([]uint64, len(s.replicas))
 	for p, rep := range s.replicas.all() {
-		r.horizons[p] = rep.Horizon // never changed in place
+		r.horizons[p] = rep.Watermark // never changed in place
 		r.droppedAt[p] = rep.droppedAt
 		for _, d := range rep.erase {
 			r.erase = append(r.erase, span{
@@ -147,7 +147,7 @@ func (s *checkpoints) findNeeded(r *checkpoint) {
 	for _, rep := range s.replicas.all() {
 		for i := range rep.dots {
 			e := &rep.dots[i]
-			for _, d := range e.dots[e.after(rep.Horizon.Of(e.actor)):] {
+			for _, d := range e.dots[e.after(rep.Watermark.Of(e.actor)):] {
 				// the index still has some of segments that are gone
 				if d.segment > r.through || d.segment <= s.rows.SpilledTo() {
 					continue
@@ -338,18 +338,18 @@ const guestUnit = 1 << 6
 
 // appendReplica appends a snapshot. logged is nil in entries of the log.
 func appendReplica(b []byte, r *replica, logged *dotSet) []byte {
-	b = binary.BigEndian.AppendUint64(b, uint64(r.Life)) // for a reader of the file: each boot begins another
+	b = binary.BigEndian.AppendUint64(b, uint64(r.ActorID)) // for a reader of the file: each boot begins another
 	b = format.AppendBlock(b, r.Clock.Append(nil))
 	b = format.AppendBlock(b, r.Flushed.Append(nil))
-	b = r.Horizon.Append(b)
+	b = r.Watermark.Append(b)
 	var flags byte
-	if r.Filling {
+	if r.Syncing {
 		flags |= snapshotFilling
 	}
 	if r.gone {
 		flags |= snapshotGone
 	}
-	flags |= byte(r.Guest) * guestUnit
+	flags |= byte(r.Learner) * guestUnit
 	if logged == nil {
 		return append(b, flags)
 	}

@@ -58,7 +58,7 @@ func (c *change) edit(t testing.TB, key string, size int) {
 // elementWriter changes a collection in either form.
 type elementWriter struct {
 	life     *causal.Replica
-	row      causal.Container
+	row      causal.Row
 	elements *causal.Elements // nil: the row is one list
 	versions []causal.Version
 	dots     []causal.Dot
@@ -100,12 +100,12 @@ func (w *elementWriter) drop(name string) {
 }
 
 // end is the row, with a tombstone when nothing else says that there was a write.
-func (w *elementWriter) end() (causal.Container, []causal.Dot) {
+func (w *elementWriter) end() (causal.Row, []causal.Dot) {
 	has := func(d causal.Dot) bool {
 		if w.elements == nil {
 			return slices.ContainsFunc(w.versions, func(v causal.Version) bool { return v.Dot == d })
 		}
-		return causal.Container{Elements: w.elements}.Find(d) != nil
+		return causal.Row{Elements: w.elements}.Find(d) != nil
 	}
 	if len(w.dots) == 0 || !has(w.dots[len(w.dots)-1]) {
 		d := w.life.Next()
@@ -114,7 +114,7 @@ func (w *elementWriter) end() (causal.Container, []causal.Dot) {
 	}
 	slices.SortFunc(w.versions, func(a, b causal.Version) int { return a.Dot.Compare(b.Dot) })
 	vector := slices.Clone(w.row.Vector).With(w.dots[len(w.dots)-1])
-	row := causal.Container{Versions: w.versions, Vector: vector}
+	row := causal.Row{Versions: w.versions, Vector: vector}
 	if w.elements != nil {
 		row.Edited(w.elements)
 	}
@@ -127,7 +127,7 @@ func elementValue(d causal.Dot, size int) []byte {
 }
 
 // showElements notes the dots of a collection's elements, under their names.
-func showElements(t testing.TB, rows map[string]causal.Dot, key []byte, row causal.Container) {
+func showElements(t testing.TB, rows map[string]causal.Dot, key []byte, row causal.Row) {
 	t.Helper()
 	for i := range row.Versions {
 		v := &row.Versions[i]
@@ -172,7 +172,7 @@ func differences(t testing.TB, b []byte, num uint32) (n int) {
 			if e.Kind != format.EntryPut || len(e.Block) == 0 {
 				continue
 			}
-			row, err := causal.DecodeContainer(e.Block[format.SealSize:])
+			row, err := causal.DecodeRow(e.Block[format.SealSize:])
 			must(t, err)
 			if row.Delta != nil {
 				n++

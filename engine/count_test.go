@@ -80,7 +80,7 @@ func step(t *testing.T, s *Store, rng *rand.Rand, now int64) {
 	switch rng.IntN(12) {
 	case 0: // a concurrent write of another owner
 		v.Dot = causal.Dot{Actor: causal.Actor(2 + rng.IntN(3)), Seq: uint64(1 + rng.IntN(100))}
-		in := r.Admit(row, causal.Container{}.Add(v))
+		in := r.Admit(row, causal.Row{}.Add(v))
 		s.Put(Ref{Slot: slot, Key: []byte(key)}, in.Row, in.Fresh)
 	case 1:
 		if rng.IntN(8) > 0 {
@@ -245,7 +245,7 @@ func TestAFlushedRowKeepsTheVectorThatGuardsALateDot(t *testing.T) {
 	must(t, s.Create(0))
 	r := s.Replica(0)
 	d := causal.Dot{Actor: 5, Seq: 6} // seq 5 was its predecessor, never seen here
-	row := causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString, Payload: []byte("new")})
+	row := causal.Row{}.Add(causal.Version{Dot: d, Kind: causal.KindString, Payload: []byte("new")})
 	s.Put(Ref{Slot: 1, Key: []byte("k")}, row, []causal.Dot{d})
 	var dropped causal.Clock
 	dropped.Add(d)
@@ -255,7 +255,7 @@ func TestAFlushedRowKeepsTheVectorThatGuardsALateDot(t *testing.T) {
 	must(t, s.EndTick())
 	left, err := s.Row(Ref{Slot: 1, Key: []byte("k")})
 	must(t, err)
-	in := r.Admit(left, causal.Container{}.Add(causal.Version{
+	in := r.Admit(left, causal.Row{}.Add(causal.Version{
 		Dot: causal.Dot{Actor: 5, Seq: 5}, Kind: causal.KindString, Payload: []byte("old"),
 	}))
 	if len(in.Row.Versions) != 0 || s.Count(0, 0) != 0 {
@@ -265,7 +265,7 @@ func TestAFlushedRowKeepsTheVectorThatGuardsALateDot(t *testing.T) {
 
 // What was added to a key stands beside its string and is no sibling of it.
 func TestACountIsNoSibling(t *testing.T) {
-	row := causal.Container{}.Add(causal.Version{Dot: causal.Dot{Actor: 1, Seq: 1}, Kind: causal.KindCount})
+	row := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 1, Seq: 1}, Kind: causal.KindCount})
 	if n := summarize(row).values; n != 1 {
 		t.Errorf("alone: %d values", n)
 	}
@@ -282,7 +282,7 @@ func TestAPlainRowIsOneValue(t *testing.T) {
 	for _, a := range kinds {
 		for _, b := range append(kinds, 99) { // 99: no second version
 			for _, expiry := range []int64{0, 7} {
-				row := causal.Container{}.Add(causal.Version{
+				row := causal.Row{}.Add(causal.Version{
 					Dot: causal.Dot{Actor: 1, Seq: 1}, Kind: a, Expiry: expiry,
 				})
 				if b != 99 {

@@ -38,7 +38,7 @@ func (m *model) randomTick(t *testing.T, s *Store, rng *rand.Rand, size int) {
 	m.states = append(m.states, c.next)
 	if rng.IntN(40) == 0 {
 		m.last().filling = rng.IntN(2) == 0
-		must(t, s.Fill(0, m.last().filling))
+		must(t, s.FullSync(0, m.last().filling))
 		m.filled = true
 		m.durable = len(m.states) - 1
 	}
@@ -87,12 +87,12 @@ func powerCuts(t *testing.T, seed uint64, durability Durability) {
 			m.reopen(t, s, synced)
 			synced = len(m.states) - 1 // Open makes durable what it found
 		}
-		for _, a := range []causal.Actor{s.Incarnation(), s.Replica(0).Life} {
+		for _, a := range []causal.Actor{s.Incarnation(), s.Replica(0).ActorID} {
 			if actors[a] && boot > 0 {
 				t.Fatalf("actor %d again", a)
 			}
 		}
-		actors[s.Incarnation()], actors[s.Replica(0).Life] = true, true
+		actors[s.Incarnation()], actors[s.Replica(0).ActorID] = true, true
 		for range rng.IntN(120) {
 			m.randomTick(t, s, rng, size)
 			synced = max(synced, m.durable)

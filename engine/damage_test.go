@@ -129,7 +129,7 @@ func TestARowUnderAnotherKeyIsUnreadable(t *testing.T) {
 	if _, err := s.Row(refOf(0, "key1")); err != nil {
 		t.Error(err)
 	}
-	set := causal.Container{}.Add(causal.Version{
+	set := causal.Row{}.Add(causal.Version{
 		Dot: s.Replica(0).Next(), Kind: causal.KindString, Payload: []byte("repaired"),
 	})
 	s.Put(refOf(0, "key2"), set, nil)

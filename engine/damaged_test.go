@@ -22,12 +22,12 @@ func TestDamagedPartitionsAreTold(t *testing.T) {
 	}
 	must(t, closeSpilled(s))
 	s = mustOpen(t, o)
-	if s.Damaged() != nil {
+	if s.TakeCorrupt() != nil {
 		t.Fatal("told without damage")
 	}
 	told := func(how, want string) {
 		t.Helper()
-		if got := fmt.Sprint(s.Damaged()); got != want || s.Damaged() != nil {
+		if got := fmt.Sprint(s.TakeCorrupt()); got != want || s.TakeCorrupt() != nil {
 			t.Fatalf("%s: told %s, want %s, once", how, got, want)
 		}
 	}
@@ -78,7 +78,7 @@ func TestDamagedBlocksAreTold(t *testing.T) {
 		}); err != nil && !errors.Is(err, ErrUnreadable) {
 			t.Fatal(err)
 		}
-		if d := fmt.Sprint(s.Damaged()); d == "[0]" {
+		if d := fmt.Sprint(s.TakeCorrupt()); d == "[0]" {
 			told++
 		} else if rows != 2000 || n != 2000 {
 			t.Fatalf("%d rows, %d read, told %s", rows, n, d)

@@ -23,9 +23,9 @@ const walkedPerLook = 4
 const deadPatience = 1024
 
 // showRow says until when a dead row is to be left alone; see Dead.
-type showRow = func(slot ring.Slot, key []byte, row causal.Container) (waitsFor causal.Dot, until int64)
+type showRow = func(slot ring.Slot, key []byte, row causal.Row) (waitsFor causal.Dot, until int64)
 
-// Dead calls fn with rows that can be reaped of something (causal.Container.Due) at expired (unix ms): with each when
+// Dead calls fn with rows that can be reaped of something (causal.Row.Due) at expired (unix ms): with each when
 // that has come to be, when it was written since, when stable covers the dot that fn answered, which the row waits for,
 // and when expired reaches the time that it answered. Who answers neither reaps the row. Up to limit rows are looked
 // at; more says that there are others. fn must not write; the row is as it counts, valid until Recycle, its key during

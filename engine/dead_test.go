@@ -28,7 +28,7 @@ func deadRound(t *testing.T, s *Store, expired int64, limit int) (keys map[strin
 	for more := true; more; calls++ {
 		shown := 0
 		more = s.Dead(0, expired, causal.Vector{roundDot(round - 1)}, limit,
-			func(slot ring.Slot, key []byte, row causal.Container) (causal.Dot, int64) {
+			func(slot ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
 				shown++
 				keys[string(key)]++
 				now, err := s.Row(Ref{Slot: slot, Key: key})
@@ -110,7 +110,7 @@ func TestDeadRowsAreThoseOfAReading(t *testing.T) {
 					reapOne(t, s, now)
 				case 5: // calls with writes between
 					s.Dead(0, now, nil, 1+rng.IntN(3),
-						func(ring.Slot, []byte, causal.Container) (causal.Dot, int64) { return roundDot(1), 0 })
+						func(ring.Slot, []byte, causal.Row) (causal.Dot, int64) { return roundDot(1), 0 })
 				case 6: // so that the log goes round
 					set(t, s, 0, fmt.Sprint("large", rng.IntN(3)), string(make([]byte, 30_000)), 0)
 				}
@@ -143,16 +143,16 @@ func TestDeadRowsAreThoseOfAReading(t *testing.T) {
 func reapOne(t *testing.T, s *Store, now int64) {
 	t.Helper()
 	reap := func() {}
-	s.Dead(0, now, nil, 1, func(slot ring.Slot, key []byte, row causal.Container) (causal.Dot, int64) {
+	s.Dead(0, now, nil, 1, func(slot ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
 		key = slices.Clone(key)
-		reap = func() { s.Reap(Ref{Slot: slot, Key: key}, causal.Container{}, row.Vector) }
+		reap = func() { s.Collect(Ref{Slot: slot, Key: key}, causal.Row{}, row.Vector) }
 		return causal.Dot{}, 0
 	})
 	reap()
 }
 
 // waits lets every row wait for a dot that the next round has.
-func waits(ring.Slot, []byte, causal.Container) (causal.Dot, int64) { return roundDot(1), 0 }
+func waits(ring.Slot, []byte, causal.Row) (causal.Dot, int64) { return roundDot(1), 0 }
 
 func del(t *testing.T, s *Store, key string) {
 	t.Helper()
@@ -262,7 +262,7 @@ func TestWhoEndsAgainIsShownAgain(t *testing.T) {
 			t.Fatalf("%v is shown before it ends at %d", keys, end)
 		}
 		shown := 0
-		s.Dead(0, end, nil, 10, func(ring.Slot, []byte, causal.Container) (causal.Dot, int64) {
+		s.Dead(0, end, nil, 10, func(ring.Slot, []byte, causal.Row) (causal.Dot, int64) {
 			shown++
 			return causal.Dot{Actor: 1, Seq: 1}, 0
 		})
@@ -280,7 +280,7 @@ func TestDeletedAgainBeforeTheSweep(t *testing.T) {
 	must(t, s.Create(0))
 	r := s.Replica(0)
 	old := r.Next()
-	s.Put(refOf(0, "key"), causal.Container{}.Add(causal.Version{Dot: old, Kind: causal.KindTombstone}),
+	s.Put(refOf(0, "key"), causal.Row{}.Add(causal.Version{Dot: old, Kind: causal.KindTombstone}),
 		[]causal.Dot{old})
 	kept := r.Next()
 	row, err := s.Row(refOf(0, "key"))
@@ -335,7 +335,7 @@ func TestAnAbandonedWalk(t *testing.T) {
 	}
 	shown := 0
 	for i := 0; shown == 0; i++ {
-		s.Dead(0, 0, nil, 10, func(ring.Slot, []byte, causal.Container) (causal.Dot, int64) {
+		s.Dead(0, 0, nil, 10, func(ring.Slot, []byte, causal.Row) (causal.Dot, int64) {
 			shown++
 			return roundDot(1), 0
 		})
@@ -362,12 +362,12 @@ func TestRowsThatWaitAreLeftAlone(t *testing.T) {
 		del(t, s, fmt.Sprint("key", i))
 	}
 	must(t, s.EndTick())
-	life := s.Replica(0).Life
+	life := s.Replica(0).ActorID
 	ask := func(upto uint64) (shown int) {
 		t.Helper()
 		stable := causal.Vector{{Actor: life, Seq: upto}}
 		for calls := 0; s.Dead(0, 0, stable, 100,
-			func(_ ring.Slot, _ []byte, row causal.Container) (causal.Dot, int64) {
+			func(_ ring.Slot, _ []byte, row causal.Row) (causal.Dot, int64) {
 				shown++
 				if stable.CoversAll(row.Vector) {
 					return causal.Dot{}, 0

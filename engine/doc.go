@@ -1,7 +1,7 @@
 // Package engine keeps containers on disk: one row per key, a log of processed dots, and the clock of every partition
 // replica. The three go back together after a crash, because all of them follow from one log.
 //
-// A tick is what became ready together: any number of Put, Mark, Flush, Adopt, Reap, Trim and PutHint, then EndTick.
+// A tick is what became ready together: any number of Put, Mark, Flush, Adopt, Collect, Trim and PutHint, then EndTick.
 // When EndTick returns the bytes are with the operating system, so that kill -9 loses nothing; when they are on the
 // disk is the Durability's business. A power cut loses a suffix of the ticks, never one from the middle.
 //

@@ -32,7 +32,7 @@ func (s *dotLog) Log(p ring.Partition, lacks *causal.Clock, limit int, fn func(L
 	if lacks == nil {
 		lacks = &causal.Clock{}
 	}
-	old := oldDots{p: p, lacks: lacks, horizon: r.Horizon}
+	old := oldDots{p: p, lacks: lacks, horizon: r.Watermark}
 	prefix := format.AppendSpace(nil, format.SpaceLog, p)
 	var err error
 	if old.it, err = s.sorted.Iter(prefix, format.After(prefix)); err != nil {
@@ -53,7 +53,7 @@ func (s *dotLog) Log(p ring.Partition, lacks *causal.Clock, limit int, fn func(L
 
 // mergeLog joins the dots of recycled segments, in Pebble, with those of live ones. A dot may be in both.
 func (s *dotLog) mergeLog(r *replica, old *oldDots, limit int, fn func(LogEntry) bool) error {
-	live := dotCursor{x: r.dots, lacks: old.lacks, horizon: r.Horizon, through: s.rows.SpilledTo()}
+	live := dotCursor{x: r.dots, lacks: old.lacks, horizon: r.Watermark, through: s.rows.SpilledTo()}
 	od, oldOK, err := old.first()
 	ld, at, liveOK := live.next()
 	begun := map[dotAt]begunEntry{}
@@ -153,11 +153,11 @@ func (s *dotLog) liveEntry(d causal.Dot, at dotAt) (LogEntry, error) {
 // mayDiffer reports whether the value of a put is a difference, as far as its first bytes tell.
 func mayDiffer(b []byte) bool {
 	_, size := binary.Uvarint(b)
-	return size == 0 || size > 0 && (len(b) <= size+format.SealSize || causal.IsDifference(b[size+format.SealSize:]))
+	return size == 0 || size > 0 && (len(b) <= size+format.SealSize || causal.IsDelta(b[size+format.SealSize:]))
 }
 
 // changeAt is the difference that the put at an offset has written, the zero Container if it is none or cannot be read.
-func changeAt(f io.ReaderAt, off int64) (none causal.Container) {
+func changeAt(f io.ReaderAt, off int64) (none causal.Row) {
 	var e format.Entry
 	for size := 1 << 10; ; size *= 16 {
 		b := make([]byte, size) // what is handed out aliases it
@@ -173,10 +173,10 @@ func changeAt(f io.ReaderAt, off int64) (none causal.Container) {
 		}
 	}
 	payload, err := format.Unseal(e.Name, e.Block)
-	if err != nil || !causal.IsDifference(payload) {
+	if err != nil || !causal.IsDelta(payload) {
 		return none
 	}
-	c, err := causal.DecodeContainer(payload)
+	c, err := causal.DecodeRow(payload)
 	if err != nil {
 		return none
 	}

@@ -25,7 +25,7 @@ func TestAWriteOfManyDotsIsReadOnce(t *testing.T) {
 		for i, key := range keys {
 			row, err := s.Look(refOf(0, key))
 			must(t, err)
-			in := causal.Container{Vector: causal.Vector{dots[i][len(dots[i])-1]}}
+			in := causal.Row{Vector: causal.Vector{dots[i][len(dots[i])-1]}}
 			if row.Large() {
 				in.Delta = &causal.Delta{Kind: causal.KindSet, From: row.Vector}
 			}

@@ -57,7 +57,7 @@ func (s *journal) indexDots() {
 	for _, i := range l.order {
 		d := &l.list[i]
 		// it may have been trimmed
-		if r := s.replicas[d.p]; !r.Horizon.Covers(d.dot) && r.dots.add(d.dot, d.segment, d.off) {
+		if r := s.replicas[d.p]; !r.Watermark.Covers(d.dot) && r.dots.add(d.dot, d.segment, d.off) {
 			added++
 		}
 	}

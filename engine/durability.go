@@ -38,7 +38,7 @@ func (s *journal) syncsNow() bool {
 // answer waits for this disk. The copies on other nodes are theirs to defer.
 func (s *journal) noteOwn(r *replica, dots []causal.Dot) {
 	for _, d := range dots {
-		s.tick.own = s.tick.own || d.Actor == r.Life
+		s.tick.own = s.tick.own || d.Actor == r.ActorID
 	}
 }
 

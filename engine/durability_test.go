@@ -17,7 +17,7 @@ func TestOneSyncsWhatWasIssuedHere(t *testing.T) {
 	must(t, s.Create(0))
 	foreign := func(seq uint64) {
 		d := causal.Dot{Actor: 7, Seq: seq}
-		row := causal.Container{}.Add(causal.Version{Dot: d, Kind: causal.KindString, Payload: []byte("foreign")})
+		row := causal.Row{}.Add(causal.Version{Dot: d, Kind: causal.KindString, Payload: []byte("foreign")})
 		s.Put(refOf(0, "copy"), row, []causal.Dot{d})
 		must(t, s.EndTick())
 	}

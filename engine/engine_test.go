@@ -109,7 +109,7 @@ func TestRowsSeenInTheirTickAndAfterReopen(t *testing.T) {
 		t.Fatal("empty with rows")
 	}
 	clock := s.Replica(3).Clock.Clone()
-	life := s.Replica(3).Life
+	life := s.Replica(3).ActorID
 	must(t, s.Close())
 
 	s = mustOpen(t, testOptions(fs, 2, EverySec))
@@ -118,7 +118,7 @@ func TestRowsSeenInTheirTickAndAfterReopen(t *testing.T) {
 		t.Error("a clean stop loses no tail")
 	}
 	r := s.Replica(3)
-	if !r.Clock.Equal(&clock) || r.Life == life || r.Life != s.Incarnation() || r.Seq != 0 {
+	if !r.Clock.Equal(&clock) || r.ActorID == life || r.ActorID != s.Incarnation() || r.Seq != 0 {
 		t.Fatalf("replica after reopen: %+v, clock before: %+v", r, clock)
 	}
 	if s.Replica(5) != nil || fmt.Sprint(s.Partitions()) != "[3 4]" {
@@ -283,7 +283,7 @@ func TestRenewBeginsAnotherLife(t *testing.T) {
 	d := set(t, s, 0, "k", "v", 0)
 	must(t, s.Renew(0))
 	r := s.Replica(0)
-	if r.Life == d.Actor || r.Life == s.Incarnation() || r.Seq != 0 || !r.Clock.Contains(d) {
+	if r.ActorID == d.Actor || r.ActorID == s.Incarnation() || r.Seq != 0 || !r.Clock.Contains(d) {
 		t.Fatalf("renewed replica %+v", r)
 	}
 	if err := s.Renew(9); err == nil {

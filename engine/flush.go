@@ -36,7 +36,7 @@ func (s *sweeper) flushed(p ring.Partition, r *replica, dropped *causal.Clock, a
 // recount counts the rows that a flush left something of: those of the log entries that it did not drop. What was
 // trimmed from the log, or compacted, has no entries, then the rows themselves are read.
 func (s *sweeper) recount(p ring.Partition, r *replica) {
-	count := func(key []byte, c causal.Container) {
+	count := func(key []byte, c causal.Row) {
 		size := 0
 		if c.Elements != nil {
 			size = c.Elements.Size()
@@ -49,7 +49,7 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 		return s.scan(p, 0, func(row Row) bool { count(row.Key, row.Container); return true })
 	}
 	var err error
-	complete := len(r.Horizon) == 0 && r.logged.n < compactFrom
+	complete := len(r.Watermark) == 0 && r.logged.n < compactFrom
 	if !complete {
 		err = scan()
 	} else {
@@ -59,7 +59,7 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 				return true
 			}
 			seen[string(e.Key)] = true
-			var c causal.Container
+			var c causal.Row
 			if s.row(&c, e.In(p)) == nil {
 				count(e.Key, c)
 			}
@@ -97,7 +97,7 @@ func (s *sweeper) sweep(p ring.Partition) {
 
 // buried reports whether a row without versions can go altogether: when every dot that its vector covers is flushed.
 // With a dot that is not, the vector must stay, or that dot would come back when it arrives late.
-func buried(r *replica, view causal.Container) bool {
+func buried(r *replica, view causal.Row) bool {
 	return len(view.Versions) == 0 && view.Elements == nil && r.Flushed.CoversVector(view.Vector)
 }
 
@@ -167,7 +167,7 @@ func (s *sweeper) Adopt(p ring.Partition, clock, flushed *causal.Clock, horizon 
 		flushed = &causal.Clock{}
 	}
 	flushes := !r.Flushed.Covers(flushed)
-	if !flushes && r.Clock.Covers(clock) && r.Horizon.CoversAll(horizon) {
+	if !flushes && r.Clock.Covers(clock) && r.Watermark.CoversAll(horizon) {
 		return
 	}
 	all := flushed.Covers(&r.Clock)

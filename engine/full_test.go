@@ -38,7 +38,7 @@ func largeWriteNearlyFull(t *testing.T) {
 	if !errors.Is(s.Full(), ErrFull) {
 		t.Error("more writes would be taken")
 	}
-	must(t, s.Host(causal.GuestFormer, 0)) // a new ring map does not ask
+	must(t, s.Host(causal.LearnerRetired, 0)) // a new ring map does not ask
 }
 
 // Else a boot takes a replica for whole that was filled and has not pulled since.
@@ -54,12 +54,12 @@ func TestAFillThatIsTriedAgainLeavesItsDoubtOnTheDisk(t *testing.T) {
 	s := mustOpen(t, testOptions(disk, 1, Always))
 	must(t, s.Create(0))
 	full.Store(true)
-	if s.Fill(0, true) == nil {
+	if s.FullSync(0, true) == nil {
 		t.Error("a full disk took the mark")
 	}
 	full.Store(false)
-	must(t, s.Fill(0, true))
-	must(t, s.Fill(0, false))
+	must(t, s.FullSync(0, true))
+	must(t, s.FullSync(0, false))
 	crashed := fs.CrashClone(vfs.CrashCloneCfg{})
 	must(t, s.Close())
 	s = mustOpen(t, testOptions(crashed, 2, Always))

@@ -47,7 +47,7 @@ func fillGolden(t *testing.T, fs vfs.FS) {
 	dropped := s.Replica(2).Clock.Clone()
 	s.Flush(2, s.Replica(2).Next(), &dropped)
 	s.Mark(Ref{Partition: 1, Slot: 5, Key: []byte("marked")}, []causal.Dot{{Actor: 77, Seq: 3}})
-	s.PutHint(Ref{Partition: 1, Slot: 5, Key: []byte("hinted")}, causal.Container{}.Add(causal.Version{
+	s.PutHint(Ref{Partition: 1, Slot: 5, Key: []byte("hinted")}, causal.Row{}.Add(causal.Version{
 		Dot: causal.Dot{Actor: 78, Seq: 1}, Kind: causal.KindString, Payload: []byte("hint"),
 	}))
 	must(t, s.SetMeta("map", []byte("a map")))

@@ -10,14 +10,14 @@ import (
 	"shoal/ring"
 )
 
-// Host makes replicas guests of a kind, and makes those that are not there; NoGuest: they take their places, and each
+// Host makes replicas guests of a kind, and makes those that are not there; NoLearner: they take their places, and each
 // begins a new life. Durable before return; the tick so far is ended with it.
-func (s *lives) Host(g causal.Guest, ps ...ring.Partition) error {
+func (s *lives) Host(g causal.Learner, ps ...ring.Partition) error {
 	life := causal.Actor(0)
 	for _, p := range ps {
 		r := s.replicas.of(p)
 		fresh := r == nil || r.gone
-		if life == 0 && (fresh || g == causal.NoGuest) {
+		if life == 0 && (fresh || g == causal.NoLearner) {
 			life = s.newActor(s.knownActor)
 		}
 		if fresh {
@@ -26,10 +26,10 @@ func (s *lives) Host(g causal.Guest, ps ...ring.Partition) error {
 				return err
 			}
 		}
-		if fresh || g == causal.NoGuest {
-			r.Life, r.Seq = life, 0
+		if fresh || g == causal.NoLearner {
+			r.ActorID, r.Seq = life, 0
 		}
-		r.Guest, r.Filling = g, g != causal.NoGuest
+		r.Learner, r.Syncing = g, g != causal.NoLearner
 		s.begun(p, r)
 	}
 	return s.EndDurably()

@@ -80,7 +80,7 @@ func TestADroppedReplicaIsGone(t *testing.T) {
 			}
 			reopen(uint64(step))
 		}
-		must(t, s.Host(causal.GuestPartial, 0))
+		must(t, s.Host(causal.LearnerPartial, 0))
 		if n := shown(0); n != 0 || s.Logged(0) != 0 || !s.Replica(0).Clock.IsZero() {
 			t.Fatalf("crash %v: the new replica has %d rows, %d log entries and %v",
 				crash, n, s.Logged(0), s.Replica(0).Clock)
@@ -101,19 +101,19 @@ func TestADroppedReplicaIsGone(t *testing.T) {
 func TestGuestsSurviveABoot(t *testing.T) {
 	fs := vfs.NewMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
-	for g := causal.GuestPartial; g <= causal.GuestFormer; g++ {
+	for g := causal.LearnerPartial; g <= causal.LearnerRetired; g++ {
 		must(t, s.Host(g, ring.Partition(g)))
 	}
 	must(t, s.Close())
 	s = mustOpen(t, testOptions(fs, 2, EverySec))
-	for g := causal.GuestPartial; g <= causal.GuestFormer; g++ {
-		if r := s.Replica(ring.Partition(g)); r == nil || r.Guest != g || !r.Filling {
+	for g := causal.LearnerPartial; g <= causal.LearnerRetired; g++ {
+		if r := s.Replica(ring.Partition(g)); r == nil || r.Learner != g || !r.Syncing {
 			t.Errorf("guest %d is %+v", g, r)
 		}
 	}
-	was := s.Replica(2).Life
-	must(t, s.Host(causal.NoGuest, 2))
-	if r := s.Replica(2); r.Filling || r.Guest != causal.NoGuest || r.Life == was {
+	was := s.Replica(2).ActorID
+	must(t, s.Host(causal.NoLearner, 2))
+	if r := s.Replica(2); r.Syncing || r.Learner != causal.NoLearner || r.ActorID == was {
 		t.Errorf("%+v", r)
 	}
 	must(t, s.Close())
@@ -150,7 +150,7 @@ func checkpointInADrop(t *testing.T) {
 		dropped(t, s, 0)
 	}
 	settle(t, s, func() bool { return s.checkpoint == nil })
-	must(t, s.Host(causal.GuestPartial, 0))
+	must(t, s.Host(causal.LearnerPartial, 0))
 	spills := s.Stats().Spills
 	write(1, func() bool { return s.Stats().Spills >= spills+4 })
 	must(t, s.Close())
@@ -197,7 +197,7 @@ func TestAReplicaThatWasDroppedOnAFullDiskIsMadeAgain(t *testing.T) {
 	defer func() { must(t, s.Close()) }()
 	disk.left.Store(uint64(s.opt.ReserveBytes) + 1<<20)
 	dropped(t, s, 0)
-	must(t, s.Host(causal.GuestPartial, 0))
+	must(t, s.Host(causal.LearnerPartial, 0))
 	s.rows.SetComplete(false)
 	if get(t, s, 0, "k", 0) != "" {
 		t.Error("the new replica has a row of the dropped one")
@@ -238,7 +238,7 @@ func TestAPowerCutInALateEraseLeavesTheOtherReplicas(t *testing.T) {
 	must(t, s.Close())
 	s = mustOpen(t, testOptions(crashed, 2, EverySec))
 	defer func() { must(t, s.Close()) }()
-	if s.Replica(1).Filling || get(t, s, 1, "k", 0) != "kept" {
+	if s.Replica(1).Syncing || get(t, s, 1, "k", 0) != "kept" {
 		t.Error("another replica was emptied")
 	}
 }
@@ -262,7 +262,7 @@ func TestALateEraseWaitsForACheckpoint(t *testing.T) {
 	if !s.replicas.of(0).drops {
 		t.Fatal("the rows are erased already: the test shows nothing")
 	}
-	must(t, s.Host(causal.GuestPartial, 0))
+	must(t, s.Host(causal.LearnerPartial, 0))
 	s.rows.SetComplete(false)
 	if get(t, s, 0, "k", 0) != "" || get(t, s, 1, "k", 0) != "kept" {
 		t.Error("the new replica has a row of the dropped one, or another has lost its own")

@@ -109,7 +109,7 @@ func (x *hints) account(ph *partHints, h *hint, by int) {
 
 // PutHint stores a hint in the current tick, in the place of one of the same key if there is one; the zero Container
 // deletes it. The partition need not have a replica here. Nothing of the arguments is kept.
-func (x *hints) PutHint(ref Ref, row causal.Container) {
+func (x *hints) PutHint(ref Ref, row causal.Row) {
 	name := appendHint(x.j.scratch.name[:0], ref)
 	x.j.scratch.name = name
 	if i, found := x.of(ref.Partition).find(name); row.Empty() && (!found || x.of(ref.Partition).list[i].size == 0) {
@@ -137,19 +137,19 @@ func (x *hints) countHints() {
 
 // Hint returns the hint of a key, with those of the current tick; the zero Container: there is none. An error wraps
 // ErrUnreadable. The memory is valid until Recycle.
-func (x *hints) Hint(ref Ref) (causal.Container, error) {
+func (x *hints) Hint(ref Ref) (causal.Row, error) {
 	x.j.scratch.name = appendHint(x.j.scratch.name[:0], ref)
 	i, found := x.of(ref.Partition).find(x.j.scratch.name)
 	if !found {
-		return causal.Container{}, nil
+		return causal.Row{}, nil
 	}
 	return x.readHint(x.of(ref.Partition).list[i])
 }
 
-func (x *hints) readHint(h *hint) (causal.Container, error) {
+func (x *hints) readHint(h *hint) (causal.Row, error) {
 	value := h.value
 	if h.size == 0 {
-		return causal.Container{}, nil
+		return causal.Row{}, nil
 	}
 	if value == nil {
 		stored, err := x.j.sorted.Load(h.name)
@@ -157,13 +157,13 @@ func (x *hints) readHint(h *hint) (causal.Container, error) {
 			err = fmt.Errorf("engine: %w: its value is missing", ErrUnreadable)
 		}
 		if err != nil {
-			return causal.Container{}, fmt.Errorf("hint of partition %d: %w", format.PartitionOf(h.name), err)
+			return causal.Row{}, fmt.Errorf("hint of partition %d: %w", format.PartitionOf(h.name), err)
 		}
 		value = bytes.Clone(stored) // payloads alias it
 	}
 	row, err := x.j.arena.Decode(value[format.SealSize:])
 	if err != nil {
-		return causal.Container{}, fmt.Errorf("hint of partition %d: %w: %w",
+		return causal.Row{}, fmt.Errorf("hint of partition %d: %w: %w",
 			format.PartitionOf(h.name), ErrUnreadable, err)
 	}
 	return row, nil
@@ -173,7 +173,7 @@ func (x *hints) readHint(h *hint) (causal.Container, error) {
 // set from the beginning; done says that there are none behind them. An unreadable hint is logged and left out. The
 // container is valid until Recycle and fn may keep the key. fn must not write.
 func (x *hints) Hints(
-	p ring.Partition, first bool, after wire.Ref, limit int, fn func(slot ring.Slot, key []byte, row causal.Container),
+	p ring.Partition, first bool, after wire.Ref, limit int, fn func(slot ring.Slot, key []byte, row causal.Row),
 ) (done bool) {
 	ph := x.of(p)
 	if ph == nil || x.j.sorted.Closed() {

@@ -17,8 +17,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-func hintOf(seq uint64, value string) causal.Container {
-	return causal.Container{}.Add(causal.Version{
+func hintOf(seq uint64, value string) causal.Row {
+	return causal.Row{}.Add(causal.Version{
 		Dot: causal.Dot{Actor: 9, Seq: seq}, Kind: causal.KindString, Payload: []byte(value),
 	})
 }
@@ -78,7 +78,7 @@ func TestHintsAreKept(t *testing.T) {
 		for range 300 {
 			p, key := []ring.Partition{0, 3, 300}[rng.IntN(3)], fmt.Sprint("key", rng.IntN(60))
 			if rng.IntN(3) == 0 {
-				s.PutHint(refOf(p, key), causal.Container{})
+				s.PutHint(refOf(p, key), causal.Row{})
 				delete(want, name(p, key))
 			} else {
 				want[name(p, key)] = strings.Repeat(key, 1+rng.IntN(300))
@@ -116,7 +116,7 @@ func TestHintsAreKept(t *testing.T) {
 		var at Ref
 		for first, done := true, false; !done; first = false {
 			n := 0
-			done = s.Hints(p, first, at, 7, func(slot ring.Slot, key []byte, row causal.Container) {
+			done = s.Hints(p, first, at, 7, func(slot ring.Slot, key []byte, row causal.Row) {
 				shown = append(shown, ring.CursorOf(slot, key))
 				at = Ref{Slot: slot, Key: key}
 				n++
@@ -134,7 +134,7 @@ func TestHintsAreKept(t *testing.T) {
 		}
 		for i := range 60 {
 			key := fmt.Sprint("key", i)
-			s.PutHint(refOf(p, key), causal.Container{})
+			s.PutHint(refOf(p, key), causal.Row{})
 		}
 	}
 	clear(want)
@@ -161,7 +161,7 @@ func TestHintsLeaveMemory(t *testing.T) {
 		set(t, s, 0, "row", strings.Repeat("v", 10_000), 0)
 		return h.value == nil
 	})
-	s.PutHint(Ref{Partition: 4, Slot: 9, Key: []byte("gone")}, causal.Container{})
+	s.PutHint(Ref{Partition: 4, Slot: 9, Key: []byte("gone")}, causal.Row{})
 	settle(t, s, func() bool {
 		set(t, s, 0, "row", strings.Repeat("v", 10_000), 0)
 		return len(s.hints.of(4).list) == 1 && len(s.hints.dirty) == 0
@@ -189,7 +189,7 @@ func TestADamagedHint(t *testing.T) {
 		t.Fatalf("%v", err)
 	}
 	n := 0
-	if done := s.Hints(2, true, Ref{}, 10, func(ring.Slot, []byte, causal.Container) { n++ }); !done || n != 4 {
+	if done := s.Hints(2, true, Ref{}, 10, func(ring.Slot, []byte, causal.Row) { n++ }); !done || n != 4 {
 		t.Fatalf("%d hints", n)
 	}
 }

@@ -19,10 +19,10 @@ func (s *dotLog) Logged(p ring.Partition) int {
 
 // raise raises the horizon and forgets.
 func (s *dotLog) raise(r *replica, to causal.Vector) {
-	if r.Horizon.CoversAll(to) {
+	if r.Watermark.CoversAll(to) {
 		return
 	}
-	r.Horizon = r.Horizon.Join(to) // a new slice: the spiller reads the old one
+	r.Watermark = r.Watermark.Join(to) // a new slice: the spiller reads the old one
 	for _, d := range to {
 		s.cutLog(r, d)
 	}
@@ -58,7 +58,7 @@ func (r *replica) take(e *format.Entry) error {
 		err = format.ErrEntry
 	}
 	if err == nil {
-		r.Horizon = r.Horizon.Join(v)
+		r.Watermark = r.Watermark.Join(v)
 	}
 	return err
 }

@@ -53,7 +53,7 @@ func TestATrimmedLog(t *testing.T) {
 	if n := len(loggedSeqs(t, s)); n != 90 {
 		t.Fatalf("%d entries after a trim", n)
 	}
-	s.Trim(0, causal.Vector{{Actor: s.Replica(0).Life, Seq: 40}})
+	s.Trim(0, causal.Vector{{Actor: s.Replica(0).ActorID, Seq: 40}})
 	if seqs := loggedSeqs(t, s); len(seqs) != 50 || s.Logged(1) != 100 || s.Stats().LogEntries != 150 {
 		t.Fatalf("entries %v after two trims; partition 1 has %d, all %d", seqs, s.Logged(1), s.Stats().LogEntries)
 	}
@@ -72,8 +72,8 @@ func TestATrimmedLog(t *testing.T) {
 	must(t, closeSpilled(s))
 	for i, disk := range []*vfs.MemFS{fs, crashed} {
 		s = mustOpen(t, testOptions(disk, 5, EverySec))
-		if n := len(loggedSeqs(t, s)); n != 50 || s.Count(0, 0) != 150 || s.Replica(0).Horizon.Of(first) != 60 {
-			t.Fatalf("disk %d: %d entries, %d rows, horizon %v", i, n, s.Count(0, 0), s.Replica(0).Horizon)
+		if n := len(loggedSeqs(t, s)); n != 50 || s.Count(0, 0) != 150 || s.Replica(0).Watermark.Of(first) != 60 {
+			t.Fatalf("disk %d: %d entries, %d rows, horizon %v", i, n, s.Count(0, 0), s.Replica(0).Watermark)
 		}
 		must(t, closeSpilled(s))
 		if n := sortedRows(t, disk, format.SpaceLog, 0); n != 50 {
@@ -215,18 +215,18 @@ func TestReaping(t *testing.T) {
 	if st := s.Stats(); st.Tombstones != 1 || st.Rows != 2 {
 		t.Fatalf("%+v", st)
 	}
-	s.Reap(Ref{Slot: 4, Key: []byte("gone")}, causal.Container{}, row.Vector)
+	s.Collect(Ref{Slot: 4, Key: []byte("gone")}, causal.Row{}, row.Vector)
 	st := s.Stats()
-	if st.Tombstones != 0 || st.Rows != 1 || st.Reaped != 1 || st.LogEntries != 0 || s.Logged(0) != 0 {
+	if st.Tombstones != 0 || st.Rows != 1 || st.Collected != 1 || st.LogEntries != 0 || s.Logged(0) != 0 {
 		t.Fatalf("%+v, logged %d", st, s.Logged(0)) // the other entry lies below the same horizon
 	}
 	left, err := s.Row(Ref{Slot: 4, Key: []byte("gone")})
 	if err != nil || !left.Empty() || !s.Replica(0).Clock.Contains(d) {
 		t.Fatalf("%+v %v", left, err)
 	}
-	s.Reap(Ref{Slot: 4, Key: []byte("gone")}, causal.Container{}, row.Vector)
-	s.Reap(Ref{Slot: 5, Key: []byte("value")}, causal.Container{Vector: causal.Vector{d}}, row.Vector)
-	if st := s.Stats(); st.Reaped != 2 || st.Rows != 1 || s.Count(0, 0) != 0 {
+	s.Collect(Ref{Slot: 4, Key: []byte("gone")}, causal.Row{}, row.Vector)
+	s.Collect(Ref{Slot: 5, Key: []byte("value")}, causal.Row{Vector: causal.Vector{d}}, row.Vector)
+	if st := s.Stats(); st.Collected != 2 || st.Rows != 1 || s.Count(0, 0) != 0 {
 		t.Fatalf("%+v", st)
 	}
 }
@@ -258,7 +258,7 @@ func TestAdopting(t *testing.T) {
 	s = mustOpen(t, testOptions(crashed, 2, EverySec))
 	defer func() { must(t, s.Close()) }()
 	r := s.Replica(0)
-	if !r.Clock.Covers(&clock) || !r.Flushed.Equal(&flushed) || r.Horizon.Of(3) != 5 || s.Count(0, 0) != 1 {
+	if !r.Clock.Covers(&clock) || !r.Flushed.Equal(&flushed) || r.Watermark.Of(3) != 5 || s.Count(0, 0) != 1 {
 		t.Fatalf("%+v", r)
 	}
 }
@@ -269,24 +269,24 @@ func TestFilling(t *testing.T) {
 	s := mustOpen(t, testOptions(fs, 1, No))
 	must(t, s.Create(0, 1))
 	for i, on := range []bool{true, false, true} {
-		life := s.Replica(0).Life
-		must(t, s.Fill(0, on))
-		if s.Replica(0).Life == life || s.Replica(0).Filling != on {
+		life := s.Replica(0).ActorID
+		must(t, s.FullSync(0, on))
+		if s.Replica(0).ActorID == life || s.Replica(0).Syncing != on {
 			t.Fatalf("%+v", s.Replica(0))
 		}
 		crashed := fs.CrashClone(vfs.CrashCloneCfg{})
 		again := mustOpen(t, testOptions(crashed, uint64(i+2), No))
-		if again.Replica(0).Filling != on || again.Replica(1).Filling {
-			t.Fatalf("after a power cut filling is %v", again.Replica(0).Filling)
+		if again.Replica(0).Syncing != on || again.Replica(1).Syncing {
+			t.Fatalf("after a power cut filling is %v", again.Replica(0).Syncing)
 		}
 		must(t, closeSpilled(again))
 		again = mustOpen(t, testOptions(crashed, uint64(i+20), No))
-		if again.Replica(0).Filling != on {
-			t.Fatalf("from the sorted store filling is %v", again.Replica(0).Filling)
+		if again.Replica(0).Syncing != on {
+			t.Fatalf("from the sorted store filling is %v", again.Replica(0).Syncing)
 		}
 		must(t, again.Close())
 	}
-	if s.Fill(9, true) == nil {
+	if s.FullSync(9, true) == nil {
 		t.Error("a replica that is not here is filled")
 	}
 	must(t, s.Close())

@@ -39,7 +39,7 @@ func setField(b testing.TB, s *Store, key string, i int) {
 	}
 	e := row.Edit()
 	e.Put(name, v, value)
-	after := causal.Container{Vector: vector}
+	after := causal.Row{Vector: vector}
 	after.Edited(e)
 	s.Put(Ref{Key: []byte(key)}, after, []causal.Dot{v.Dot})
 }

@@ -12,8 +12,8 @@ import (
 // Create makes empty replicas with a fresh actor. Durable before return; the tick so far is ended with it.
 func (s *lives) Create(ps ...ring.Partition) error { return s.create(ps, false) }
 
-// CreateFilling is Create for replicas that are to be filled: see Fill.
-func (s *lives) CreateFilling(ps ...ring.Partition) error {
+// CreateSyncing is Create for replicas that are to be filled: see FullSync.
+func (s *lives) CreateSyncing(ps ...ring.Partition) error {
 	if len(ps) > 0 {
 		if err := s.distrust(); err != nil {
 			return err
@@ -30,7 +30,7 @@ func (s *lives) create(ps []ring.Partition, filling bool) error {
 	}
 	life := s.newActor(s.knownActor)
 	for _, p := range ps {
-		r, err := s.addReplica(p, causal.Replica{Life: life, Filling: filling})
+		r, err := s.addReplica(p, causal.Replica{ActorID: life, Syncing: filling})
 		if err != nil {
 			return err
 		}
@@ -46,20 +46,20 @@ func (s *lives) Renew(p ring.Partition) error {
 	if r == nil {
 		return fmt.Errorf("engine: partition %d has no replica here", p)
 	}
-	r.Life, r.Seq = s.newActor(s.knownActor), 0
+	r.ActorID, r.Seq = s.newActor(s.knownActor), 0
 	s.begun(p, r)
 	return s.EndDurably()
 }
 
-// Fill marks a replica as being filled, or as no longer so. Either begins a new life, as Renew does. Durable before
+// FullSync marks a replica as being filled, or as no longer so. Either begins a new life, as Renew does. Durable before
 // return; the tick so far is ended with it. It stays so over Open. From then on the store is as one that may have lost
 // a tail: a replica that was filled is not whole before it has pulled, which a boot in between must not forget.
-func (s *lives) Fill(p ring.Partition, on bool) error {
+func (s *lives) FullSync(p ring.Partition, on bool) error {
 	if err := s.distrust(); err != nil {
 		return err
 	}
 	if r := s.replicas.of(p); r != nil {
-		r.Filling = on
+		r.Syncing = on
 	}
 	return s.Renew(p)
 }

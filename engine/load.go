@@ -52,7 +52,7 @@ func (s *opening) loadReplica(it *pebble.Iterator) error {
 	if err != nil {
 		s.sorted.Damage.Count()
 		s.log.Error("the clock of a replica is unreadable", "partition", format.PartitionOf(name), "error", err)
-		r = newReplica(causal.Replica{Filling: true})
+		r = newReplica(causal.Replica{Syncing: true})
 		r.lost = true // unless the log has all of it
 	}
 	r.drops = r.gone // in case that it could not be done when it was dropped
@@ -79,7 +79,7 @@ func (s *opening) loadRows() error {
 
 func (s *opening) loadPartition(p ring.Partition, r *replica) error {
 	sweeping := false
-	count := func(name, value []byte, c causal.Container) {
+	count := func(name, value []byte, c causal.Row) {
 		view := r.View(c)
 		sweeping = sweeping || !same(view, c) || buried(r, view)
 		size := rows.StoredSize(c, value)
@@ -103,7 +103,7 @@ func (s *opening) loadPartition(p ring.Partition, r *replica) error {
 			if s.rows.Peek(r.rows, name) != nil {
 				return true
 			}
-			var c causal.Container
+			var c causal.Row
 			if err == nil {
 				c, err = s.rows.Unpack(value)
 			}

@@ -53,7 +53,7 @@ func (r *replica) kept() int {
 	n := r.logged.n
 	for i := range r.dots {
 		e := &r.dots[i]
-		n -= len(e.dots) - e.after(r.Horizon.Of(e.actor))
+		n -= len(e.dots) - e.after(r.Watermark.Of(e.actor))
 	}
 	return max(0, n)
 }

@@ -44,13 +44,13 @@ func TestTheLogIsCapped(t *testing.T) {
 	if st.LogTrimmed*120 < 300<<10 {
 		t.Fatalf("trimmed at %d entries", st.LogTrimmed)
 	}
-	if len(s.Replica(0).Horizon) == 0 || !strings.Contains(said.String(), "trimmed") {
-		t.Fatalf("horizon %v, said %q", s.Replica(0).Horizon, said.String())
+	if len(s.Replica(0).Watermark) == 0 || !strings.Contains(said.String(), "trimmed") {
+		t.Fatalf("horizon %v, said %q", s.Replica(0).Watermark, said.String())
 	}
 	must(t, s.Close())
 	s = mustOpen(t, o)
 	defer func() { must(t, s.Close()) }()
-	if s.Count(0, 0) != int64(wrote) || len(s.Replica(0).Horizon) == 0 {
+	if s.Count(0, 0) != int64(wrote) || len(s.Replica(0).Watermark) == 0 {
 		t.Fatalf("%d rows of %d", s.Count(0, 0), wrote)
 	}
 }

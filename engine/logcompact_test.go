@@ -27,7 +27,7 @@ func TestTheLogIsCompacted(t *testing.T) {
 			for range 100 {
 				key := fmt.Sprint("key", wrote/5000, "-", wrote%20)
 				set(t, s, 0, key, "v", 0)
-				last[fmt.Sprint(life, key)] = causal.Dot{Actor: s.Replica(0).Life, Seq: s.Replica(0).Seq}
+				last[fmt.Sprint(life, key)] = causal.Dot{Actor: s.Replica(0).ActorID, Seq: s.Replica(0).Seq}
 				wrote++
 			}
 			return wrote >= writes

@@ -63,7 +63,7 @@ func (s *opening) dropLost() error {
 			lost = append(lost, p)
 			s.forgetLacking(r)
 			s.dropRows(r, s.wal.Seq()+1)
-			r.Replica = causal.Replica{Filling: true}
+			r.Replica = causal.Replica{Syncing: true}
 			s.tick.b = format.AppendBlocked(s.tick.b, format.EntryDrop, p, nil, appendReplica(nil, r, nil))
 		}
 	}

@@ -23,7 +23,7 @@ import (
 func sound(t *testing.T, s *Store, wrote map[causal.Dot]string) {
 	t.Helper()
 	r := s.Replica(0)
-	rows := map[string]causal.Container{}
+	rows := map[string]causal.Row{}
 	must(t, s.Scan(0, 0, func(row Row) bool {
 		must(t, row.Err)
 		rows[string(row.Key)] = row.Container
@@ -101,8 +101,8 @@ func TestDamageOfALogThatCheckpointsCountOn(t *testing.T) {
 
 		o.FS = crashed
 		s = mustOpen(t, o)
-		lost := s.Replica(0).Filling
-		if lost != s.Replica(1).Filling || lost && (!s.Replica(0).Clock.IsZero() || s.Count(0, 0) != 0) {
+		lost := s.Replica(0).Syncing
+		if lost != s.Replica(1).Syncing || lost && (!s.Replica(0).Clock.IsZero() || s.Count(0, 0) != 0) {
 			t.Fatalf("seed %d: %+v with %d rows", seed, s.Replica(0), s.Count(0, 0))
 		}
 		if lost {
@@ -117,8 +117,8 @@ func TestDamageOfALogThatCheckpointsCountOn(t *testing.T) {
 			o.FS = disk
 			for range 3 {
 				s = mustOpen(t, o)
-				if s.Replica(0).Filling != lost {
-					t.Fatalf("seed %d: filling %v, was %v", seed, s.Replica(0).Filling, lost)
+				if s.Replica(0).Syncing != lost {
+					t.Fatalf("seed %d: filling %v, was %v", seed, s.Replica(0).Syncing, lost)
 				}
 				sound(t, s, wrote)
 				for range 5 {
@@ -166,8 +166,8 @@ func TestADamagedClock(t *testing.T) {
 	check := func(rows int64) {
 		t.Helper()
 		r := s.Replica(0)
-		if !r.Filling || r.Clock.Contains(d) || s.Count(0, 0) != rows || s.Logged(0) != int(rows) ||
-			s.Replica(1).Filling || s.Count(1, 0) != 100 {
+		if !r.Syncing || r.Clock.Contains(d) || s.Count(0, 0) != rows || s.Logged(0) != int(rows) ||
+			s.Replica(1).Syncing || s.Count(1, 0) != 100 {
 			t.Fatalf("%+v with %d rows, %d entries; the other has %d", r, s.Count(0, 0), s.Logged(0), s.Count(1, 0))
 		}
 		n := int64(0)
@@ -238,7 +238,7 @@ func TestADamagedClockThatTheLogHas(t *testing.T) {
 	must(t, s.Close())
 	for i := range 2 {
 		s = mustOpen(t, testOptions(fs, uint64(3+i), EverySec))
-		if r := s.Replica(0); r.Filling || !r.Clock.Equal(&clock) || s.Count(0, 0) != 102 || s.Logged(0) != 102 {
+		if r := s.Replica(0); r.Syncing || !r.Clock.Equal(&clock) || s.Count(0, 0) != 102 || s.Logged(0) != 102 {
 			t.Fatalf("%+v with %d rows and %d entries", r, s.Count(0, 0), s.Logged(0))
 		}
 		must(t, closeSpilled(s))
@@ -275,11 +275,11 @@ func TestAnEmptiedStoreStaysAsItIs(t *testing.T) {
 	damage(first, 100)
 
 	s = mustOpen(t, o)
-	if r := s.Replica(0); !r.Filling || !r.Clock.IsZero() {
+	if r := s.Replica(0); !r.Syncing || !r.Clock.IsZero() {
 		t.Fatalf("%+v", r)
 	}
 	emptied := s.wal.Segment()
-	must(t, s.Fill(0, false))
+	must(t, s.FullSync(0, false))
 	for i := range 10 {
 		set(t, s, 0, fmt.Sprint("filled", i), "v", 0)
 		must(t, s.EndTick())
@@ -288,15 +288,15 @@ func TestAnEmptiedStoreStaysAsItIs(t *testing.T) {
 	must(t, s.Close())
 	for range 2 {
 		s = mustOpen(t, o)
-		if s.Replica(0).Filling || s.Count(0, 0) != 10 || get(t, s, 0, "filled3", 0) != "v" {
-			t.Fatalf("filling: %v, %d rows", s.Replica(0).Filling, s.Count(0, 0))
+		if s.Replica(0).Syncing || s.Count(0, 0) != 10 || get(t, s, 0, "filled3", 0) != "v" {
+			t.Fatalf("filling: %v, %d rows", s.Replica(0).Syncing, s.Count(0, 0))
 		}
 		must(t, s.Close())
 	}
 
 	damage(emptied, wal.HeaderSize)
 	s = mustOpen(t, o)
-	if r := s.Replica(0); !r.Filling || !r.Clock.IsZero() || s.Count(0, 0) != 0 {
+	if r := s.Replica(0); !r.Syncing || !r.Clock.IsZero() || s.Count(0, 0) != 0 {
 		t.Fatalf("%+v with %d rows", r, s.Count(0, 0))
 	}
 	must(t, s.Close())
@@ -338,7 +338,7 @@ func TestCrashesWhileOpenLooksAtDamage(t *testing.T) {
 	}}
 	s = mustOpen(t, o)
 	clock := s.Replica(0).Clock.Clone()
-	if !s.TailMayBeLost() || s.Replica(0).Filling {
+	if !s.TailMayBeLost() || s.Replica(0).Syncing {
 		t.Fatal("no damage was found")
 	}
 	sound(t, s, wrote)

@@ -71,7 +71,7 @@ func (st *state) raise(to causal.Vector) {
 
 // is reports whether the replica is that of the state.
 func (st *state) is(r *causal.Replica) bool {
-	return st.clock.Equal(&r.Clock) && st.filling == r.Filling && slices.Equal(st.horizon, r.Horizon) &&
+	return st.clock.Equal(&r.Clock) && st.filling == r.Syncing && slices.Equal(st.horizon, r.Watermark) &&
 		st.flushed.Equal(&r.Flushed)
 }
 
@@ -185,7 +185,7 @@ func (st *state) agreesOnHints(t testing.TB, s *Store) {
 func readHints(t testing.TB, s *Store) map[string]causal.Dot {
 	t.Helper()
 	hints := map[string]causal.Dot{}
-	s.Hints(5, true, Ref{}, 1000, func(slot ring.Slot, key []byte, row causal.Container) {
+	s.Hints(5, true, Ref{}, 1000, func(slot ring.Slot, key []byte, row causal.Row) {
 		if len(row.Versions) != 1 || slot != slotOf(string(key)) || hints[string(key)] != (causal.Dot{}) {
 			t.Fatalf("hint of %q is %+v", key, row)
 		}
@@ -236,7 +236,7 @@ func (st *state) agreesInRanges(t testing.TB, s *Store) {
 		s.rows.Orders.SortNow(1 << 30) // else Range waits for Maintain, which would change the store that is looked at
 		var err error
 		done, err = s.Range(0, first, last, 3, 10_000,
-			func(slot ring.Slot, key []byte, row causal.Container, err error) {
+			func(slot ring.Slot, key []byte, row causal.Row, err error) {
 				must(t, err)
 				last = Ref{Slot: slot, Key: slices.Clone(key)}
 				show(t, rows, key, row)
@@ -247,7 +247,7 @@ func (st *state) agreesInRanges(t testing.TB, s *Store) {
 }
 
 // show notes which version a row shows, if it has one.
-func show(t testing.TB, rows map[string]causal.Dot, key []byte, row causal.Container) {
+func show(t testing.TB, rows map[string]causal.Dot, key []byte, row causal.Row) {
 	if isCollection(key) {
 		showElements(t, rows, key, row)
 	} else if len(row.Versions) > 0 {

@@ -63,7 +63,7 @@ func (s *opening) recover() error {
 	if err != nil {
 		return err
 	}
-	if r.Cut && !r.Damaged {
+	if r.Cut && !r.Corrupt {
 		s.log.Warn("cut an unfinished tail of the log", "last", r.Next-1)
 		if err := s.wal.EndTail(r); err != nil { // else the next Open, behind a clean stop, would take it for damage
 			return err
@@ -72,14 +72,14 @@ func (s *opening) recover() error {
 			s.run.tailLost = true
 		}
 	}
-	if r.Damaged || !s.afterStop {
+	if r.Corrupt || !s.afterStop {
 		// While the next Open would still find the damage, and also where none is proven: what a checkpoint found
 		// durable may be gone with nothing behind it that says so.
-		if err := s.dropUnprocessed(r.Damaged); err != nil {
+		if err := s.dropUnprocessed(r.Corrupt); err != nil {
 			return err
 		}
 	}
-	if r.Damaged {
+	if r.Corrupt {
 		if err := s.setAside(r); err != nil {
 			return err
 		}
@@ -123,7 +123,7 @@ func (s *opening) settleRun() error {
 		s.run.incarnation = s.newActor(s.knownActor)
 	}
 	for _, r := range s.replicas.all() {
-		r.Life, r.Seq = s.run.incarnation, 0
+		r.ActorID, r.Seq = s.run.incarnation, 0
 	}
 	return writeRun(s.fs, s.opt.Dir, s.run)
 }
@@ -145,7 +145,7 @@ func (s *opening) settleHorizons() error {
 			}
 		}
 		s.stats.logEntries.Add(int64(r.logged.n))
-		for _, d := range r.Horizon {
+		for _, d := range r.Watermark {
 			s.cutLog(r, d)
 		}
 	}

@@ -20,7 +20,7 @@ import (
 //
 // A range costs what it shows.
 func (s *reader) Range(p ring.Partition, first bool, after Ref, limit, maxBytes int,
-	fn func(slot ring.Slot, key []byte, row causal.Container, err error)) (done bool, err error) {
+	fn func(slot ring.Slot, key []byte, row causal.Row, err error)) (done bool, err error) {
 	r := s.replicas.of(p)
 	if r == nil {
 		return true, nil
@@ -76,13 +76,13 @@ func endOf(p ring.Partition) []byte {
 }
 
 func (s *reader) showRow(
-	r *replica, name, value []byte, err error, fn func(ring.Slot, []byte, causal.Container, error),
+	r *replica, name, value []byte, err error, fn func(ring.Slot, []byte, causal.Row, error),
 ) {
 	ref, ok := format.ParseRow(name)
 	if !ok && err == nil {
 		err = fmt.Errorf("engine: %w: row under a malformed name", ErrUnreadable)
 	}
-	var row causal.Container
+	var row causal.Row
 	if err == nil {
 		if row, err = s.rows.Decode(&s.arena, value); err == nil {
 			row = r.View(row).Flat()

@@ -27,7 +27,7 @@ func ranged(t *testing.T, s *Store, limit, maxBytes int, between func()) (rows [
 		n, size, last := 0, 0, 0
 		var err error
 		done, err = s.Range(0, first, at, limit, maxBytes,
-			func(slot ring.Slot, key []byte, c causal.Container, err error) {
+			func(slot ring.Slot, key []byte, c causal.Row, err error) {
 				row := Row{Slot: slot, Key: key, Err: err}
 				row.Container.Versions = append(row.Container.Versions, c.Versions...)
 				rows = append(rows, row)
@@ -90,7 +90,7 @@ func TestRangesAreAScanInSlices(t *testing.T) {
 		set(t, s, 1, "other", "v", 0)
 		gone := ranged(t, s, 5000, 1<<30, nil)
 		for i := 500; i < 2500; i++ { // a long run of deletions
-			s.Reap(Ref{Slot: gone[i].Slot, Key: gone[i].Key}, causal.Container{}, nil)
+			s.Collect(Ref{Slot: gone[i].Slot, Key: gone[i].Key}, causal.Row{}, nil)
 		}
 		must(t, s.EndTick())
 		var want []string
@@ -149,7 +149,7 @@ func TestARangeShowsDamagedRows(t *testing.T) {
 	var at Ref
 	for first, done := true, false; !done; first = false {
 		var err error
-		done, err = s.Range(0, first, at, 100, 1<<20, func(slot ring.Slot, key []byte, _ causal.Container, err error) {
+		done, err = s.Range(0, first, at, 100, 1<<20, func(slot ring.Slot, key []byte, _ causal.Row, err error) {
 			n++
 			if err != nil {
 				if bad++; !errors.Is(err, ErrUnreadable) || string(key) != "key7" {
@@ -176,7 +176,7 @@ func BenchmarkRange(b *testing.B) {
 	must(b, s.EndTick())
 	for i := range b.N {
 		_, err := s.Range(0, false, Ref{Slot: 8, Key: []byte(fmt.Sprint("key", i%50_000))}, 200, 1<<20,
-			func(ring.Slot, []byte, causal.Container, error) {})
+			func(ring.Slot, []byte, causal.Row, error) {})
 		must(b, err)
 		s.Recycle()
 	}
@@ -211,7 +211,7 @@ func TestRangesCostWhatTheyShow(t *testing.T) {
 	if pass(1_000 + 1); s.rows.Orders.Len() > 0 {
 		t.Fatal("an order that was read to its end is kept")
 	}
-	_, err := s.Range(0, true, Ref{}, limit, 1<<20, func(ring.Slot, []byte, causal.Container, error) {})
+	_, err := s.Range(0, true, Ref{}, limit, 1<<20, func(ring.Slot, []byte, causal.Row, error) {})
 	must(t, err)
 	if pass(1_000 + 1); s.rows.Orders.Len() == 0 {
 		t.Fatal("an order that is being read is gone")

@@ -14,14 +14,14 @@ func (s *reader) Touch(refs []Ref) { s.rows.Touch(refs) }
 // Row returns the container of a key as it counts, without what a flush dropped, and with the Puts of the current
 // tick. The zero container means that nothing is known of the key. The error wraps ErrUnreadable when the stored bytes
 // fail their checksum. The returned memory is immutable, and not reused before Recycle.
-func (s *reader) Row(ref Ref) (c causal.Container, err error) {
+func (s *reader) Row(ref Ref) (c causal.Row, err error) {
 	err = s.row(&c, ref)
 	return c.Flat(), err
 }
 
 // Look is Row for who can work on a large collection as it is kept: it has its Elements, settled, and costs the same
 // whatever it holds. Such a container may be kept for as long as anybody likes.
-func (s *reader) Look(ref Ref) (c causal.Container, err error) {
+func (s *reader) Look(ref Ref) (c causal.Row, err error) {
 	err = s.row(&c, ref)
 	if err == nil && s.rows.MayBeLarge(&c) { // what a flush left of a large one is one list
 		c = c.Grown(s.opt.largeLeast)
@@ -30,7 +30,7 @@ func (s *reader) Look(ref Ref) (c causal.Container, err error) {
 }
 
 // row reads into a zero container, in the form in which it is kept.
-func (s *reader) row(c *causal.Container, ref Ref) error {
+func (s *reader) row(c *causal.Row, ref Ref) error {
 	r := s.replicas.of(ref.Partition)
 	if r == nil {
 		return nil

@@ -87,7 +87,7 @@ func (s *opening) replayEntry(r *replica, e *format.Entry) error {
 	r.Replica.Mark(e.Dots)
 	switch e.Kind {
 	case format.EntryPut, format.EntryReap:
-		r.Horizon = r.Horizon.Join(e.Over)
+		r.Watermark = r.Watermark.Join(e.Over)
 		return s.replayRow(r, e)
 	case format.EntryFlush, format.EntryAdopt:
 		c, err := causal.DecodeClock(e.Block)

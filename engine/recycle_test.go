@@ -15,7 +15,7 @@ func TestRecycleTakesContainersBackAndLeavesPayloads(t *testing.T) {
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0))
 	for round := range 5 {
-		var rows []causal.Container
+		var rows []causal.Row
 		var payloads [][]byte
 		for i := range 1000 {
 			key := fmt.Sprint("key", i)

@@ -19,7 +19,7 @@ func (s *opening) replayRow(r *replica, e *format.Entry) error {
 		return fmt.Errorf("%w: row name too short", ErrUnreadable)
 	}
 	if len(e.Block) == 0 {
-		s.replayed(r, e, causal.Container{}, nil, s.rows.Segment())
+		s.replayed(r, e, causal.Row{}, nil, s.rows.Segment())
 		return nil
 	}
 	if len(e.Block) < format.SealSize {
@@ -37,7 +37,7 @@ func (s *opening) replayRow(r *replica, e *format.Entry) error {
 	if err != nil && !errors.Is(err, ErrUnreadable) {
 		return err
 	}
-	var row causal.Container
+	var row causal.Row
 	if err == nil && rec.Present() {
 		row, err = s.rows.Decode(nil, rec.Value())
 	}
@@ -62,7 +62,7 @@ func (s *opening) replayRow(r *replica, e *format.Entry) error {
 var errLacking = errors.New("the log has changes of it that follow what is not there")
 
 // replayed puts a row of the log into memory. It is counted when all of the log is there.
-func (s *opening) replayed(r *replica, e *format.Entry, row causal.Container, value []byte, segment uint32) {
+func (s *opening) replayed(r *replica, e *format.Entry, row causal.Row, value []byte, segment uint32) {
 	delete(s.lacking, string(e.Name))
 	s.rows.Put(r.rows, e.Name, row, value, segment)
 }

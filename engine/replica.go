@@ -54,7 +54,7 @@ func decodeReplica(b []byte) (*replica, error) {
 	if len(b) < 8 {
 		return nil, errors.New("too short")
 	}
-	r := newReplica(causal.Replica{Life: causal.Actor(binary.BigEndian.Uint64(b))})
+	r := newReplica(causal.Replica{ActorID: causal.Actor(binary.BigEndian.Uint64(b))})
 	for i, c := range []*causal.Clock{&r.Clock, &r.Flushed} {
 		var block []byte
 		var err error
@@ -69,12 +69,12 @@ func decodeReplica(b []byte) (*replica, error) {
 		}
 	}
 	var err error
-	if r.Horizon, b, err = causal.DecodeVector(b); err != nil || len(b) == 0 {
+	if r.Watermark, b, err = causal.DecodeVector(b); err != nil || len(b) == 0 {
 		return r, err
 	}
 	flags := b[0]
-	r.Filling, r.loggedKnown, r.gone = flags&snapshotFilling != 0, flags&snapshotLogged != 0, flags&snapshotGone != 0
-	r.Guest = causal.Guest(flags / guestUnit)
+	r.Syncing, r.loggedKnown, r.gone = flags&snapshotFilling != 0, flags&snapshotLogged != 0, flags&snapshotGone != 0
+	r.Learner = causal.Learner(flags / guestUnit)
 	if b = b[1:]; r.loggedKnown {
 		r.logged, err = decodeDotSet(b)
 	} else if len(b) > 0 {

@@ -65,7 +65,7 @@ func (x *ruin) tick() {
 	x.ticking = true
 	if x.rng.IntN(80) == 0 && !x.full.Load() && x.s.Full() == nil {
 		x.last().filling = x.rng.IntN(2) == 0
-		must(x.t, x.s.Fill(0, x.last().filling))
+		must(x.t, x.s.FullSync(0, x.last().filling))
 		x.durably = true
 	}
 }

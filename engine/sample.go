@@ -17,7 +17,7 @@ type Sampled struct {
 }
 
 // Lasts reports whether a row has a value that never expires, so that Sample does not take it for an expiring one.
-func Lasts(row causal.Container) bool { return summarize(row).until == forever }
+func Lasts(row causal.Row) bool { return summarize(row).until == forever }
 
 // outOfMemory is above every Idle of a row in memory.
 const outOfMemory = 1 << 24

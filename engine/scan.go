@@ -30,7 +30,7 @@ func (s *reader) scan(p ring.Partition, from ring.Slot, fn func(Row) bool) error
 		return err
 	}
 	return s.rows.Scan(r.rows, format.AppendSlot(nil, format.SpaceData, p, from), endOf(p),
-		func(name []byte, c causal.Container, err error) bool {
+		func(name []byte, c causal.Row, err error) bool {
 			ref, ok := format.ParseRow(name)
 			if err == nil && !ok {
 				err = fmt.Errorf("engine: %w: row under a malformed name", ErrUnreadable)

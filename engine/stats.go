@@ -34,7 +34,7 @@ func (s *base) Stats() Stats {
 		Syncs: s.wal.Fsyncs(), DiskBytes: c.diskBytes.Load() + s.wal.OnDisk(), LogBytes: s.wal.Bytes(),
 		MemoryBytes: c.memory.Load(), Spills: c.spills.Load(), SpilledRows: c.spilledRows.Load(),
 		Evicted: s.rows.Evicted(), Stalls: c.stalls.Load(),
-		LogEntries: c.logEntries.Load(), LogTrimmed: c.logTrimmed.Load(), Reaped: c.reaped.Load(),
+		LogEntries: c.logEntries.Load(), LogTrimmed: c.logTrimmed.Load(), Collected: c.reaped.Load(),
 		Hints: c.hints.Load(), HintBytes: c.hintBytes.Load(),
 	}
 	for n := range c.withValues {
@@ -46,6 +46,6 @@ func (s *base) Stats() Stats {
 	return out
 }
 
-// Damaged returns the partitions in which an unreadable row or block of rows was met since the last call, in order:
+// TakeCorrupt returns the partitions in which an unreadable row or block of rows was met since the last call, in order:
 // Open's own reading is the first to be told.
-func (s *base) Damaged() []ring.Partition { return s.sorted.Damage.Take() }
+func (s *base) TakeCorrupt() []ring.Partition { return s.sorted.Damage.Take() }

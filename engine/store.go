@@ -15,7 +15,7 @@ import (
 //
 // It refuses a directory that another process has open, and one whose sorted store cannot say where it stands.
 // Unreadable rows are only counted, because the other replicas can make them good. After damage of the log it begins
-// with what stands before, and TailMayBeLost; a replica without a clock begins empty, with Filling set.
+// with what stands before, and TailMayBeLost; a replica without a clock begins empty, with Syncing set.
 func Open(o Options) (*Store, error) {
 	o.defaults()
 	s := &Store{}

@@ -22,7 +22,7 @@ type summary struct {
 
 const forever = math.MaxInt64
 
-func summarize(view causal.Container) summary {
+func summarize(view causal.Row) summary {
 	var s summary
 	counts, elements := 0, 0
 	if e := view.Elements; e != nil {
@@ -55,7 +55,7 @@ func summarize(view causal.Container) summary {
 }
 
 // summarize summarizes a row that is stored under a name and counts so many bytes: see rows.StoredSize.
-func (r *replica) summarize(name []byte, row causal.Container, stored int) summary {
+func (r *replica) summarize(name []byte, row causal.Row, stored int) summary {
 	if row.Elements == nil && r.Flushed.IsZero() && rows.IsPlain(row) {
 		return plain(name, stored)
 	}
@@ -78,6 +78,6 @@ func plain(name []byte, stored int) summary {
 }
 
 // same reports whether a row as it counts is all of the stored one.
-func same(view, row causal.Container) bool {
+func same(view, row causal.Row) bool {
 	return view.Elements == row.Elements && len(view.Versions) == len(row.Versions)
 }

@@ -118,7 +118,7 @@ func (s *journal) noteLogged(r *replica, n int) {
 
 func (s *journal) noteDots(r *replica, p ring.Partition, dots []causal.Dot, at int) {
 	for _, d := range dots {
-		if r.Horizon.Covers(d) {
+		if r.Watermark.Covers(d) {
 			continue
 		}
 		s.tick.dots = append(s.tick.dots, tickDot{p, d, uint32(at)})

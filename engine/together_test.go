@@ -23,7 +23,7 @@ func TestACrashLeavesAllOrNone(t *testing.T) {
 				v := causal.Version{
 					Dot: r.Next(), Kind: causal.KindString, HLC: 1, Payload: bytes.Repeat([]byte(key), maxTick),
 				}
-				s.Put(Ref{Key: []byte(key)}, causal.Container{}.Add(v), []causal.Dot{v.Dot})
+				s.Put(Ref{Key: []byte(key)}, causal.Row{}.Add(v), []causal.Dot{v.Dot})
 			}
 		}
 		if together {

@@ -237,7 +237,7 @@ func TestACheckpointOverADamagedSegment(t *testing.T) {
 				if !errors.Is(err, ErrUnreadable) || entries != 20 {
 					t.Fatalf("%d entries before the damaged one: %v", entries, err)
 				}
-				clock.Add(causal.Dot{Actor: s.Replica(0).Life, Seq: 21})
+				clock.Add(causal.Dot{Actor: s.Replica(0).ActorID, Seq: 21})
 				entries, err = entries+1, s.Log(0, &clock, 0, func(LogEntry) bool { entries++; return true })
 			}
 			if must(t, err); entries != keys || s.Logged(0) != keys || s.Stats().Unreadable == 0 {
@@ -286,8 +286,8 @@ func TestATrimWhileACheckpointMeetsDamage(t *testing.T) {
 	defer func() { must(t, s.Close()) }()
 	entries := 0
 	must(t, s.Log(0, nil, 0, func(LogEntry) bool { entries++; return true }))
-	if r := s.Replica(0); entries != s.Logged(0) || !r.Filling || !r.Clock.IsZero() {
+	if r := s.Replica(0); entries != s.Logged(0) || !r.Syncing || !r.Clock.IsZero() {
 		t.Fatalf("%d log entries, counted %d; filling: %v, clock %v",
-			entries, s.Logged(0), r.Filling, r.Clock.Entries())
+			entries, s.Logged(0), r.Syncing, r.Clock.Entries())
 	}
 }

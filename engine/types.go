@@ -74,7 +74,7 @@ type Ref = wire.Ref
 type Row struct {
 	Slot      ring.Slot
 	Key       []byte
-	Container causal.Container
+	Container causal.Row
 	Err       error
 }
 
@@ -102,7 +102,7 @@ type Stats struct {
 	Stalls       int64 // ticks that waited because the log was at its limit
 	LogEntries   int64 // dots that the log has entries of, all partitions
 	LogTrimmed   int64 // log entries trimmed since Open because they took too much of the disk
-	Reaped       int64 // rows reaped since Open
+	Collected    int64 // rows reaped since Open
 	Hints        int64 // hints kept, all partitions
 	HintBytes    int64 // of their names and values
 }

@@ -123,7 +123,7 @@ func (w *Walk) show(r *replica, name, value []byte, err error, fn func(Row)) {
 	}
 	row.Key, w.key = ref.Key, ref.Key
 	if row.Err = err; err == nil {
-		var c causal.Container
+		var c causal.Row
 		w.arena.Reset()
 		if c, row.Err = w.still.Decode(&w.arena, value); row.Err == nil {
 			if row.Container = r.View(c); !w.asKept {

@@ -12,7 +12,7 @@ import (
 // Put stores a row and logs the dots that it processed, in the current tick, and marks them in the replica's clock.
 // A row without versions still keeps its vector. The partition must have a replica here, and every version of the row
 // a dot that its clock has or dots adds. Nothing of the arguments is kept.
-func (s *writer) Put(ref Ref, row causal.Container, dots []causal.Dot) {
+func (s *writer) Put(ref Ref, row causal.Row, dots []causal.Dot) {
 	r := s.replicas.of(ref.Partition)
 	s.put(r, ref.Partition, s.rows.Name(ref), row, dots)
 	s.noteOwn(r, dots)
@@ -20,7 +20,7 @@ func (s *writer) Put(ref Ref, row causal.Container, dots []causal.Dot) {
 	s.noteLogged(r, len(dots))
 }
 
-func (s *writer) put(r *replica, p ring.Partition, name []byte, row causal.Container, dots []causal.Dot) {
+func (s *writer) put(r *replica, p ring.Partition, name []byte, row causal.Row, dots []causal.Dot) {
 	was, wasDue := s.forgetRow(r, p, name)
 	// then it waits for what may be needless now, or never come
 	if at := row.Due(); at < wasDue || wasDue <= r.dead.upto {
@@ -40,7 +40,7 @@ func (s *writer) put(r *replica, p ring.Partition, name []byte, row causal.Conta
 // keep counts a row that was logged and puts it into memory. value is what the log has of it, was the size of what it
 // replaces.
 func (s *writer) keep(
-	r *replica, p ring.Partition, name []byte, row causal.Container, value []byte, was int, segment uint32,
+	r *replica, p ring.Partition, name []byte, row causal.Row, value []byte, was int, segment uint32,
 ) {
 	size := rows.StoredSize(row, value)
 	r.counts.add(r.summarize(name, row, size), &s.stats)
@@ -49,7 +49,7 @@ func (s *writer) keep(
 }
 
 // logPut appends the put to the tick and returns the sealed value, which lies in the tick.
-func (s *writer) logPut(r *replica, p ring.Partition, name []byte, row causal.Container, dots []causal.Dot) []byte {
+func (s *writer) logPut(r *replica, p ring.Partition, name []byte, row causal.Row, dots []causal.Dot) []byte {
 	at := len(s.tick.b)
 	most := row.Size() + format.SealSize
 	width := format.UvarintSize(uint64(most)) // of the length, which stands before the value and is known after it
@@ -132,7 +132,7 @@ func (s *writer) AdoptClock(p ring.Partition, c *causal.Clock) {
 // Nothing happens when the horizon is there already.
 func (s *writer) Trim(p ring.Partition, to causal.Vector) {
 	r := s.replicas.of(p)
-	if r.Horizon.CoversAll(to) {
+	if r.Watermark.CoversAll(to) {
 		return
 	}
 	s.raise(r, to)
@@ -141,9 +141,9 @@ func (s *writer) Trim(p ring.Partition, to causal.Vector) {
 	s.noteLogged(r, 0)
 }
 
-// Reap replaces a row by what is left of it, the zero Container when the row goes, and raises the replica's horizon
+// Collect replaces a row by what is left of it, the zero Container when the row goes, and raises the replica's horizon
 // over a vector, in one step of the current tick. No dot is logged. Nothing of the arguments is kept.
-func (s *writer) Reap(ref Ref, left causal.Container, over causal.Vector) {
+func (s *writer) Collect(ref Ref, left causal.Row, over causal.Vector) {
 	s.scratch.name = format.AppendRow(s.scratch.name[:0], ref)
 	r, name := s.replicas.of(ref.Partition), s.scratch.name
 	s.raise(r, over)

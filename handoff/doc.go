@@ -5,7 +5,7 @@
 //	Mover     proposes the maps by which a place of a partition changes hands
 //	Leaver    offers the rows of a replica without a place to the owners, and deletes it when they have all
 //
-// The last three go by what pulls have told (antientropy.Puller), and a fill ends in pulls. Each file begins with the
+// The last three go by what pulls have told (antientropy.Syncer), and a fill ends in pulls. Each file begins with the
 // verb of its machine: hint, fill, move, leave.
 //
 // The package coordinates nothing (coord asks for hints and reads them), keeps no rows, does not decide who is an

@@ -9,8 +9,8 @@ import (
 	"shoal/ring"
 )
 
-// FillStore keeps the partition replicas of this node; see coord.Store for the rules.
-type FillStore interface {
+// FullSyncStore keeps the partition replicas of this node; see coord.Store for the rules.
+type FullSyncStore interface {
 	antientropy.Store
 	// Range shows rows as View shows them, in order of ring.Cursor, then key, after the position (first: from the
 	// beginning), up to limit rows or about maxBytes; one row may exceed it. done: there are none behind the last
@@ -18,31 +18,31 @@ type FillStore interface {
 	// that cannot be read is shown with its error. What it passes is valid during the call, in which fn must not write.
 	Range(
 		p ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
-		fn func(slot ring.Slot, key []byte, row causal.Container, err error),
+		fn func(slot ring.Slot, key []byte, row causal.Row, err error),
 	) (done bool, err error)
 	// Adopt joins what another replica has: clock, flushed (nil: none) and horizon, in one step of the current tick.
 	Adopt(p ring.Partition, clock, flushed *causal.Clock, horizon causal.Vector)
-	// Fill marks a replica as being filled, or as no longer so, durably before it returns. Either begins a new life. A
+	// FullSync marks a replica as being filled, or as no longer so, durably before it returns. Either begins a new life. A
 	// node with a replica that was filled is as one that may have lost a tail until all its replicas have pulled: a
 	// boot must not take the replica for whole.
-	Fill(p ring.Partition, on bool) error
+	FullSync(p ring.Partition, on bool) error
 }
 
-// FillConfig is in milliseconds, bytes and counts.
-type FillConfig struct {
+// FullSyncConfig is in milliseconds, bytes and counts.
+type FullSyncConfig struct {
 	Self ring.NodeID
 	// a question that was not answered is put again, to another owner if there is one; with each time it waits longer
 	Retry    int64
 	Repeat   int64 // peers are told again which replicas are being filled
-	MaxFills int   // partitions being filled at once; the others wait, and no more are begun for being behind
+	MaxSyncs int   // partitions being filled at once; the others wait, and no more are begun for being behind
 	MaxRows  int   // rows in one answer
 	MaxBytes int   // rows in one answer, about; one row may exceed it
 	TickRows int   // rows that are taken in, or looked at here, per Tick: see Pace
 	Travel   wire.Travel
 }
 
-// FillStats counts since the machine was made.
-type FillStats struct {
+// FullSyncStats counts since the machine was made.
+type FullSyncStats struct {
 	Begun, Ended uint64 // fills of a replica
 	Merges       uint64 // sources merged to their end
 	Again        uint64 // sources begun again: a new life of the source, or its horizon or flushes rose meanwhile
@@ -54,10 +54,10 @@ type FillStats struct {
 	Failed       uint64 // a replica could not be marked
 }
 
-// FillProgress says how far the fills are.
-type FillProgress struct {
-	Filling, Asking int   // replicas being filled; of those, with a source at work
-	Guests          int   // of those, such as have no place yet
+// FullSyncProgress says how far the fills are.
+type FullSyncProgress struct {
+	Syncing, Asking int   // replicas being filled; of those, with a source at work
+	Learners        int   // of those, such as have no place yet
 	Rows, Bytes     int64 // taken in by them so far
 }
 
@@ -89,7 +89,7 @@ type fill struct {
 	rows, bytes int64
 }
 
-// Refiller fills replicas from other owners, and hands rows to replicas that are being filled. Rows plus clock of any
+// FullSyncer fills replicas from other owners, and hands rows to replicas that are being filled. Rows plus clock of any
 // replica are a complete causal state, and two such states merge exactly: so a fill never replaces, every intermediate
 // state is legal, and a fill that broke off is begun again on what is there.
 //
@@ -102,53 +102,53 @@ type fill struct {
 //	        flushes, horizon too
 //	        S whole, or every other owner merged: filling := false, durably; then PULL until whole
 //
-// It begins with what a Puller finds to be behind, and with replicas that the store has marked. It is not safe for
+// It begins with what a Syncer finds to be behind, and with replicas that the store has marked. It is not safe for
 // concurrent use.
-type Refiller struct {
-	cfg    FillConfig
-	store  FillStore
-	puller *antientropy.Puller
+type FullSyncer struct {
+	cfg    FullSyncConfig
+	store  FullSyncStore
+	puller *antientropy.Syncer
 	ring   *ring.Map
 	up     map[ring.NodeID]bool
 	told   map[ring.NodeID]bool // was told of a fill in this connection
-	theirs map[ring.NodeID]*wire.Filling
+	theirs map[ring.NodeID]*wire.Syncing
 	fills  []*fill // by partition
 	rows   int     // that may be taken or looked at in a Tick
 	budget int     // ... now
 	nextID uint64
-	notes  uint64 // of ItemFilling
+	notes  uint64 // of ItemSyncing
 	change bool   // what is being filled has changed
 	repeat int64
 	out    []wire.Out
 	lost   []ring.Partition // see TakeLost
-	Stats  FillStats
+	Stats  FullSyncStats
 
 	// Holes is told of the rows that could not be read for a peer's fill: see antientropy.Comparer.Holes. May be nil.
 	Holes func(p ring.Partition, keys []wire.KeyDigest)
 }
 
-// NewRefiller makes a refiller without a ring map. It takes its work from the puller and makes that one start over with
+// NewFullSyncer makes a refiller without a ring map. It takes its work from the puller and makes that one start over with
 // each replica that was filled.
-func NewRefiller(cfg FillConfig, store FillStore, puller *antientropy.Puller) *Refiller {
-	m := &Refiller{
+func NewFullSyncer(cfg FullSyncConfig, store FullSyncStore, puller *antientropy.Syncer) *FullSyncer {
+	m := &FullSyncer{
 		cfg: cfg, store: store, puller: puller, rows: cfg.TickRows,
-		up: map[ring.NodeID]bool{}, told: map[ring.NodeID]bool{}, theirs: map[ring.NodeID]*wire.Filling{},
+		up: map[ring.NodeID]bool{}, told: map[ring.NodeID]bool{}, theirs: map[ring.NodeID]*wire.Syncing{},
 	}
-	puller.Lives().FillingIf(m.PeerFilling)
+	puller.PeerClocks().SyncingIf(m.PeerSyncing)
 	return m
 }
 
-// PeerFilling reports whether another owner fills its replica of a partition, as it said in the connection that stands.
-func (m *Refiller) PeerFilling(p ring.Partition, peer ring.NodeID) bool {
+// PeerSyncing reports whether another owner fills its replica of a partition, as it said in the connection that stands.
+func (m *FullSyncer) PeerSyncing(p ring.Partition, peer ring.NodeID) bool {
 	f := m.theirs[peer]
 	return f != nil && f.Has(p)
 }
 
 // Pace makes each Tick do only share parts in of of its full work.
-func (m *Refiller) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
+func (m *FullSyncer) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
 
-// Install makes r the ring map, after the Puller has it and every replica that it asks for has been made.
-func (m *Refiller) Install(now int64, r *ring.Map) {
+// Install makes r the ring map, after the Syncer has it and every replica that it asks for has been made.
+func (m *FullSyncer) Install(now int64, r *ring.Map) {
 	old := m.fills
 	m.ring, m.fills, m.change = r, nil, true
 	for i := range r.Q {
@@ -171,20 +171,20 @@ func (m *Refiller) Install(now int64, r *ring.Map) {
 	}
 }
 
-// MadeFilling says how a replica begins that a ring map asks for and this node does not have. replaces: this node was
+// NeedsFullSync says how a replica begins that a ring map asks for and this node does not have. replaces: this node was
 // made to replace another one that is gone, so the partition may hold data, and acknowledged copies went with the old
 // one: its replicas are filled before they are anything. One that joins an empty cluster, or gains a partition by such
 // a join, only pulls.
-func MadeFilling(m *ring.Map, replaces bool) bool { return replaces && m.Epoch > 1 }
+func NeedsFullSync(m *ring.Map, replaces bool) bool { return replaces && m.Epoch > 1 }
 
 // Behind makes a replica be filled, first from peer, of which it is behind (0: from any owner).
-func (m *Refiller) Behind(now int64, p ring.Partition, peer ring.NodeID) {
+func (m *FullSyncer) Behind(now int64, p ring.Partition, peer ring.NodeID) {
 	if m.ring == nil || !m.ring.Concerns(p, m.cfg.Self) || m.find(p) != nil || m.store.Replica(p) == nil {
 		return
 	}
-	again := func() error { return m.store.Fill(p, true) }
-	if m.store.Replica(p).Guest != causal.NoGuest {
-		again = func() error { return m.store.Host(causal.GuestPartial, p) }
+	again := func() error { return m.store.FullSync(p, true) }
+	if m.store.Replica(p).Learner != causal.NoLearner {
+		again = func() error { return m.store.Host(causal.LearnerPartial, p) }
 	}
 	if err := again(); err != nil {
 		m.Stats.Failed++
@@ -195,21 +195,21 @@ func (m *Refiller) Behind(now int64, p ring.Partition, peer ring.NodeID) {
 	m.Stats.Begun++
 	m.puller.Restart(now, p)
 	m.fills = append(m.fills, &fill{
-		partition: p, wanted: peer, due: now, intact: m.store.Replica(p).Guest == causal.NoGuest,
+		partition: p, wanted: peer, due: now, intact: m.store.Replica(p).Learner == causal.NoLearner,
 	})
 	slices.SortFunc(m.fills, func(a, b *fill) int { return int(a.partition) - int(b.partition) })
 	m.change = true
 }
 
-// Filling reports whether this node's replica of the partition is being filled.
-func (m *Refiller) Filling(p ring.Partition) bool { return m.find(p) != nil }
+// Syncing reports whether this node's replica of the partition is being filled.
+func (m *FullSyncer) Syncing(p ring.Partition) bool { return m.find(p) != nil }
 
 // Progress sums up the fills.
-func (m *Refiller) Progress() (x FillProgress) {
+func (m *FullSyncer) Progress() (x FullSyncProgress) {
 	for _, f := range m.fills {
-		x.Filling++
-		if rep := m.store.Replica(f.partition); rep != nil && rep.Guest != causal.NoGuest {
-			x.Guests++
+		x.Syncing++
+		if rep := m.store.Replica(f.partition); rep != nil && rep.Learner != causal.NoLearner {
+			x.Learners++
 		}
 		if f.source != 0 {
 			x.Asking++
@@ -221,18 +221,18 @@ func (m *Refiller) Progress() (x FillProgress) {
 }
 
 // Taken is how many rows each replica that is being filled has by now.
-func (m *Refiller) Taken(fn func(p ring.Partition, rows int64)) {
+func (m *FullSyncer) Taken(fn func(p ring.Partition, rows int64)) {
 	for _, f := range m.fills {
 		fn(f.partition, f.rows)
 	}
 }
 
 // Busy reports whether the next Ticks have work to do that waits for no answer.
-func (m *Refiller) Busy() bool {
+func (m *FullSyncer) Busy() bool {
 	return slices.ContainsFunc(m.fills, func(f *fill) bool { return f.sweep != nil })
 }
 
-func (m *Refiller) find(p ring.Partition) *fill {
+func (m *FullSyncer) find(p ring.Partition) *fill {
 	for _, f := range m.fills {
 		if f.partition == p {
 			return f
@@ -242,10 +242,10 @@ func (m *Refiller) find(p ring.Partition) *fill {
 }
 
 // Up says that the connection to a peer stands.
-func (m *Refiller) Up(now int64, peer ring.NodeID) {
+func (m *FullSyncer) Up(now int64, peer ring.NodeID) {
 	m.up[peer] = true
 	delete(m.told, peer)
-	m.theirs[peer] = new(wire.Filling)
+	m.theirs[peer] = new(wire.Syncing)
 	if m.ring != nil && len(m.absent()) > 0 {
 		m.tell(peer)
 	}
@@ -259,7 +259,7 @@ func (m *Refiller) Up(now int64, peer ring.NodeID) {
 }
 
 // Down says that the connection to a peer is gone. Nothing of it may reach the next.
-func (m *Refiller) Down(now int64, peer ring.NodeID) {
+func (m *FullSyncer) Down(now int64, peer ring.NodeID) {
 	m.up[peer] = false
 	delete(m.theirs, peer)
 	m.out = slices.DeleteFunc(m.out, func(o wire.Out) bool { return o.To == peer })
@@ -271,16 +271,16 @@ func (m *Refiller) Down(now int64, peer ring.NodeID) {
 }
 
 // Step takes in items of a peer; those it has no part in are ignored.
-func (m *Refiller) Step(now int64, from ring.NodeID, items []wire.Item) {
+func (m *FullSyncer) Step(now int64, from ring.NodeID, items []wire.Item) {
 	for i := range items {
 		switch it := &items[i]; it.Kind {
-		case wire.ItemFill:
+		case wire.ItemFullSync:
 			m.onFill(from, it)
-		case wire.ItemFilled:
+		case wire.ItemFullSynced:
 			m.onFilled(now, from, it)
 		case wire.ItemComing:
 			m.onComing(now, from, it)
-		case wire.ItemFilling:
+		case wire.ItemSyncing:
 			if f := m.theirs[from]; f != nil {
 				f.Take(it)
 			}
@@ -290,21 +290,21 @@ func (m *Refiller) Step(now int64, from ring.NodeID, items []wire.Item) {
 }
 
 // onComing takes in that a range with a large row is on its way.
-func (m *Refiller) onComing(now int64, from ring.NodeID, it *wire.Item) {
+func (m *FullSyncer) onComing(now int64, from ring.NodeID, it *wire.Item) {
 	kind, bytes := it.Announced()
 	for _, f := range m.fills {
-		if kind == wire.ItemFilled && f.source == from && f.id == it.ID && f.id != 0 {
+		if kind == wire.ItemFullSynced && f.source == from && f.id == it.ID && f.id != 0 {
 			f.deadline = max(f.deadline, now+m.cfg.Retry+m.cfg.Travel.Time(bytes))
 		}
 	}
 }
 
 // Tick takes work from the puller and goes on with the fills, within the budget.
-func (m *Refiller) Tick(now int64) {
+func (m *FullSyncer) Tick(now int64) {
 	full := m.store.Full()
 	for _, x := range m.puller.TakeLags() {
 		// the next pull finds the others again; till then they serve as they did
-		if len(m.fills) < m.cfg.MaxFills && !full {
+		if len(m.fills) < m.cfg.MaxSyncs && !full {
 			m.Behind(now, x.Partition, x.Peer)
 		}
 	}
@@ -332,7 +332,7 @@ func (m *Refiller) Tick(now int64) {
 			break
 		}
 		idle := f.source == 0
-		if idle && asking >= m.cfg.MaxFills {
+		if idle && asking >= m.cfg.MaxSyncs {
 			continue
 		}
 		open := f.id
@@ -347,17 +347,17 @@ func (m *Refiller) Tick(now int64) {
 }
 
 // Outs returns what is to be sent, valid until Reset.
-func (m *Refiller) Outs() []wire.Out { return m.out }
+func (m *FullSyncer) Outs() []wire.Out { return m.out }
 
 // Reset empties Outs.
-func (m *Refiller) Reset() {
+func (m *FullSyncer) Reset() {
 	clear(m.out)
 	m.out = m.out[:0]
 }
 
 // note tells the peers what is being filled, when that has changed.
-func (m *Refiller) note() {
-	m.change = m.puller.TakeSeated() || m.change
+func (m *FullSyncer) note() {
+	m.change = m.puller.TakePromoted() || m.change
 	if !m.change || m.ring == nil {
 		return
 	}
@@ -371,22 +371,22 @@ func (m *Refiller) note() {
 
 // absent lists the partitions of which this node holds no place that the map gives it, and those that it is to come to
 // and has not all rows of.
-func (m *Refiller) absent() (list []ring.Partition) {
+func (m *FullSyncer) absent() (list []ring.Partition) {
 	for i := range m.ring.Q {
 		p := ring.Partition(i)
 		if rep := m.store.Replica(p); rep != nil &&
-			(m.ring.Position(p, m.cfg.Self) >= 0 && rep.Filling || m.ring.Coming(p, m.cfg.Self) && rep.Partial()) {
+			(m.ring.Position(p, m.cfg.Self) >= 0 && rep.Syncing || m.ring.Coming(p, m.cfg.Self) && rep.Partial()) {
 			list = append(list, p)
 		}
 	}
 	return list
 }
 
-func (m *Refiller) tell(peer ring.NodeID) {
+func (m *FullSyncer) tell(peer ring.NodeID) {
 	list := m.absent()
 	m.notes++
 	m.told[peer] = true
-	m.out = append(m.out, wire.Out{To: peer, Item: wire.FillingItem(m.notes, list)})
+	m.out = append(m.out, wire.Out{To: peer, Item: wire.SyncingItem(m.notes, list)})
 }
 
 // drop gives the source up; what was merged stays.
@@ -401,7 +401,7 @@ func (f *fill) begin(source ring.NodeID) {
 }
 
 // ask puts the next question of a fill, if none is open and the budget allows it.
-func (m *Refiller) ask(now int64, f *fill) {
+func (m *FullSyncer) ask(now int64, f *fill) {
 	if f.id != 0 || f.sweep != nil || now < f.due || m.budget <= 0 {
 		return
 	}
@@ -426,13 +426,13 @@ func (m *Refiller) ask(now int64, f *fill) {
 	m.nextID++
 	f.id, f.deadline = m.nextID, now+m.patience(now, f)
 	m.out = append(m.out, wire.Out{To: f.source, Item: wire.Item{
-		Kind: wire.ItemFill, ID: f.id, Digest: f.number, Partition: f.partition, Slot: f.after.Slot, Key: f.after.Key,
+		Kind: wire.ItemFullSync, ID: f.id, Digest: f.number, Partition: f.partition, Slot: f.after.Slot, Key: f.after.Key,
 	}})
 }
 
 // alone reports whether nobody is to be waited for who may have anything of a partition: the others were lost for good.
 // Who is to get a place waits for this replica.
-func (m *Refiller) alone(p ring.Partition) bool {
+func (m *FullSyncer) alone(p ring.Partition) bool {
 	return !slices.ContainsFunc(m.ring.Members, func(x ring.Member) bool {
 		had := (m.ring.Gave(p, x.ID) || m.puller.Holds(x.ID, p)) && !m.ring.Coming(p, x.ID)
 		return x.ID != m.cfg.Self && (m.ring.Position(p, x.ID) >= 0 || had)
@@ -441,7 +441,7 @@ func (m *Refiller) alone(p ring.Partition) bool {
 
 // patience is how long the answer to a question is waited for: the longer, the more would have to be fetched again from
 // another source.
-func (m *Refiller) patience(now int64, f *fill) int64 {
+func (m *FullSyncer) patience(now int64, f *fill) int64 {
 	return max(m.cfg.Retry<<f.slow, min(now-f.since, m.cfg.Retry*mostPatience))
 }
 
@@ -452,15 +452,15 @@ const (
 )
 
 // sole reports whether this node is the only owner of a partition, and not just taking that place.
-func (m *Refiller) sole(p ring.Partition) bool {
+func (m *FullSyncer) sole(p ring.Partition) bool {
 	owners := m.ring.OwnersOf(p)
 	rep := m.store.Replica(p)
-	return len(owners) == 1 && owners[0] == m.cfg.Self && (rep == nil || rep.Guest == causal.NoGuest)
+	return len(owners) == 1 && owners[0] == m.cfg.Self && (rep == nil || rep.Learner == causal.NoLearner)
 }
 
 // sources are the nodes that a replica is filled from: the owners. An only owner has nobody but those who had a place
 // before, and they wait for it to act. Each of them may be the newest, so all are merged.
-func (m *Refiller) sources(p ring.Partition) (list []ring.NodeID) {
+func (m *FullSyncer) sources(p ring.Partition) (list []ring.NodeID) {
 	if !m.sole(p) {
 		return slices.Clone(m.ring.OwnersOf(p))
 	}
@@ -474,7 +474,7 @@ func (m *Refiller) sources(p ring.Partition) (list []ring.NodeID) {
 
 // choose takes a source: the one that this replica is behind of; else one that may be whole; else any that was not
 // merged yet; else one that was, in case it has become whole meanwhile.
-func (m *Refiller) choose(f *fill) bool {
+func (m *FullSyncer) choose(f *fill) bool {
 	owners := m.sources(f.partition)
 	if prior := m.ring.PriorOf(f.partition, m.cfg.Self); prior != 0 && prior != m.cfg.Self {
 		owners = append(owners, prior)
@@ -488,7 +488,7 @@ func (m *Refiller) choose(f *fill) bool {
 		}
 		return false
 	}
-	idle := func(id ring.NodeID) bool { return !m.PeerFilling(f.partition, id) && !slices.Contains(f.poor, id) }
+	idle := func(id ring.NodeID) bool { return !m.PeerSyncing(f.partition, id) && !slices.Contains(f.poor, id) }
 	fresh := func(id ring.NodeID) bool { return !slices.Contains(f.merged, id) }
 	f.settled = true
 	if find(func(id ring.NodeID) bool { return id == f.wanted && fresh(id) }) {
@@ -509,7 +509,7 @@ func (m *Refiller) choose(f *fill) bool {
 // finish: the source has been merged to its end. What it told of itself is taken over in one step, unless something
 // was reaped, trimmed or flushed between the first range and the last that its first clock does not know: rows read
 // later may then lack what that clock claims.
-func (m *Refiller) finish(now int64, f *fill, horizon causal.Vector, flushed *causal.Clock) {
+func (m *FullSyncer) finish(now int64, f *fill, horizon causal.Vector, flushed *causal.Clock) {
 	if !f.clock.CoversVector(horizon) || !f.flushed.Covers(flushed) {
 		m.Stats.Again++
 		f.begin(f.source)
@@ -525,7 +525,7 @@ func (m *Refiller) finish(now int64, f *fill, horizon causal.Vector, flushed *ca
 	if !slices.Contains(f.merged, f.source) {
 		f.merged = append(f.merged, f.source)
 	}
-	f.intact = f.intact || f.sound || !m.PeerFilling(f.partition, f.source)
+	f.intact = f.intact || f.sound || !m.PeerSyncing(f.partition, f.source)
 	sound := f.sound && !m.sole(f.partition)
 	f.drop(now)
 	if !sound && m.others(f) > 0 {
@@ -535,7 +535,7 @@ func (m *Refiller) finish(now int64, f *fill, horizon causal.Vector, flushed *ca
 }
 
 // others is the number of sources that were not merged, but for those that are lost.
-func (m *Refiller) others(f *fill) (n int) {
+func (m *FullSyncer) others(f *fill) (n int) {
 	for _, id := range m.sources(f.partition) {
 		if id != m.cfg.Self && !slices.Contains(f.merged, id) && !m.ring.Lost(id) {
 			n++
@@ -545,13 +545,13 @@ func (m *Refiller) others(f *fill) (n int) {
 }
 
 // end: the replica has all rows.
-func (m *Refiller) end(now int64, f *fill) {
-	if m.store.Replica(f.partition).Guest != causal.NoGuest {
-		if err := m.store.Host(causal.GuestReady, f.partition); err != nil {
+func (m *FullSyncer) end(now int64, f *fill) {
+	if m.store.Replica(f.partition).Learner != causal.NoLearner {
+		if err := m.store.Host(causal.LearnerReady, f.partition); err != nil {
 			m.Stats.Failed++
 			return
 		}
-	} else if err := m.store.Fill(f.partition, false); err != nil {
+	} else if err := m.store.FullSync(f.partition, false); err != nil {
 		m.Stats.Failed++
 		f.merged, f.due = nil, now+m.cfg.Retry
 		return

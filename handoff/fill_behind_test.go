@@ -12,19 +12,19 @@ func TestAFillingReplicaInAPull(t *testing.T) {
 	x := newWard(t, 2, nil)
 	x.stores[0].write("k")
 	x.stores[0].trim()
-	x.stores[0].Fill(0, true)
+	x.stores[0].FullSync(0, true)
 	x.install(0, true)
-	if x.pullers[0].Whole(0) {
+	if x.pullers[0].InSync(0) {
 		t.Fatal("whole")
 	}
 	x.pullers[0].Reset()
 	x.pullers[0].Tick(x.now)
-	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemPull, ID: 5, Clock: new(causal.Clock)}})
+	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemSync, ID: 5, Clock: new(causal.Clock)}})
 	if len(x.pullers[0].Outs()) != 0 {
 		t.Fatalf("%+v", x.pullers[0].Outs())
 	}
-	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemPull, ID: 6, Clock: &x.stores[0].replica.Clock}})
-	if out := x.pullers[0].Outs(); len(out) != 1 || out[0].Item.Has(wire.FlagWhole) {
+	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemSync, ID: 6, Clock: &x.stores[0].replica.Clock}})
+	if out := x.pullers[0].Outs(); len(out) != 1 || out[0].Item.Has(wire.FlagInSync) {
 		t.Fatalf("%+v", out)
 	}
 }
@@ -40,14 +40,14 @@ func TestAHorizonAboveTheQuestionsClockIsNotTakenOver(t *testing.T) {
 	d := causal.Dot{Actor: 77, Seq: 1}
 	clock.Add(d)
 	p.Step(x.now, x.ids[0], []wire.Item{{
-		Kind: wire.ItemPulled, Flags: wire.FlagComplete | wire.FlagWhole, ID: id, Clock: &clock,
-		Horizon: causal.Vector{d},
+		Kind: wire.ItemSynced, Flags: wire.FlagComplete | wire.FlagInSync, ID: id, Clock: &clock,
+		Watermark: causal.Vector{d},
 	}})
 	if x.stores[1].replica.Clock.Contains(d) || p.Stats.Behind != 1 {
 		t.Fatal("taken over")
 	}
 	x.refillers[1].Tick(x.now)
-	if !x.stores[1].replica.Filling || p.Whole(0) {
+	if !x.stores[1].replica.Syncing || p.InSync(0) {
 		t.Fatal("not filled")
 	}
 }
@@ -61,10 +61,10 @@ func TestARefusalOfAnOldClockIsNoReasonForAFill(t *testing.T) {
 	d := causal.Dot{Actor: 77, Seq: 1}
 	x.stores[1].replica.Clock.Add(d)
 	p.Step(x.now, x.ids[0], []wire.Item{
-		{Kind: wire.ItemPulled, Flags: wire.FlagRefused, ID: id, Horizon: causal.Vector{d}},
+		{Kind: wire.ItemSynced, Flags: wire.FlagRefused, ID: id, Watermark: causal.Vector{d}},
 	})
 	x.refillers[1].Tick(x.now)
-	if x.stores[1].replica.Filling {
+	if x.stores[1].replica.Syncing {
 		t.Fatal("filled")
 	}
 }

@@ -10,8 +10,8 @@ import (
 // noRoomToMark is as the engine when its log takes nothing: the mark is set, and written with a later tick.
 type noRoomToMark struct{ *shelf }
 
-func (s noRoomToMark) Fill(p ring.Partition, on bool) error {
-	return errors.Join(s.shelf.Fill(p, on), errors.New("no room"))
+func (s noRoomToMark) FullSync(p ring.Partition, on bool) error {
+	return errors.Join(s.shelf.FullSync(p, on), errors.New("no room"))
 }
 
 // A marked replica does not pull, so that nothing would find it to be behind again.

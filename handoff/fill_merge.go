@@ -20,18 +20,18 @@ type known struct {
 // dead reports whether the source has processed a dot that its row lacks, and what took the dot out of the row left its
 // trace there: a vector, a flush, or the horizon. Nothing else takes a dot out of a row, so without a trace the source
 // has lost it (see causal.Replica.Lost), and the copy here may be the last one.
-func (k *known) dead(theirs causal.Container, d causal.Dot) bool {
+func (k *known) dead(theirs causal.Row, d causal.Dot) bool {
 	return k.clock.Contains(d) && theirs.Find(d) == nil &&
 		(theirs.Vector.Covers(d) || k.flushed.Contains(d) || k.horizon.Covers(d))
 }
 
 // strip takes the dead dots out of a row. The vector stays, as the trace of what was here.
-func (k *known) strip(row, theirs causal.Container) causal.Container {
+func (k *known) strip(row, theirs causal.Row) causal.Row {
 	left := slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool { return k.dead(theirs, v.Dot) })
 	if len(left) == len(row.Versions) {
 		return row
 	}
-	return causal.Container{Versions: left, Vector: row.Vector}
+	return causal.Row{Versions: left, Vector: row.Vector}
 }
 
 // sweep looks, a few rows at a time, for rows here that the range lacks altogether.
@@ -59,13 +59,13 @@ func (a rowName) compare(b rowName) int {
 }
 
 // onFilled takes in a range of the source in the life in which it was begun.
-func (m *Refiller) onFilled(now int64, from ring.NodeID, it *wire.Item) {
+func (m *FullSyncer) onFilled(now int64, from ring.NodeID, it *wire.Item) {
 	f := m.find(it.Partition)
 	if f == nil || f.source != from || f.id == 0 || f.id != it.ID || f.number != it.Digest {
 		return
 	}
 	rep := m.replicaOf(it.Partition)
-	if rep == nil || !rep.Filling {
+	if rep == nil || !rep.Syncing {
 		return
 	}
 	f.id = 0
@@ -85,20 +85,20 @@ func (m *Refiller) onFilled(now int64, from ring.NodeID, it *wire.Item) {
 		return
 	case len(it.Rows) == 0 && !it.Has(wire.FlagComplete):
 		return // its store is getting ready: the same range is asked for again
-	case f.number == 0 && !f.settled && !it.Has(wire.FlagWhole):
+	case f.number == 0 && !f.settled && !it.Has(wire.FlagInSync):
 		f.poor = append(f.poor, from) // a whole one is better: it alone is enough
 		f.drop(now)
 		return
 	case f.number == 0:
-		f.clock, f.flushed, f.life, f.sound = it.Clock, it.Repair.Flushed, it.Life, it.Has(wire.FlagWhole)
+		f.clock, f.flushed, f.life, f.sound = it.Clock, it.Repair.Flushed, it.ActorID, it.Has(wire.FlagInSync)
 		m.takeFlushes(rep, it)
-	case it.Life != f.life:
+	case it.ActorID != f.life:
 		m.Stats.Again++
 		f.begin(from)
 		return
 	}
 	s := &sweep{
-		known: known{clock: it.Clock, flushed: it.Repair.Flushed, horizon: it.Horizon},
+		known: known{clock: it.Clock, flushed: it.Repair.Flushed, horizon: it.Watermark},
 		whole: it.Has(wire.FlagComplete),
 		after: wire.Ref{Partition: it.Partition, Slot: f.after.Slot, Key: f.after.Key}, started: f.number > 0,
 	}
@@ -116,7 +116,7 @@ func (m *Refiller) onFilled(now int64, from ring.NodeID, it *wire.Item) {
 	m.sweepOn(now, f)
 }
 
-func (m *Refiller) takeFlushes(rep *causal.Replica, it *wire.Item) {
+func (m *FullSyncer) takeFlushes(rep *causal.Replica, it *wire.Item) {
 	for i := range it.Entries {
 		if e := &it.Entries[i]; e.Dropped != nil && !rep.Clock.Contains(e.Dot) {
 			m.store.Flush(it.Partition, e.Dot, e.Dropped)
@@ -126,7 +126,7 @@ func (m *Refiller) takeFlushes(rep *causal.Replica, it *wire.Item) {
 
 // takeRow merges a row of the source: first what the source knows to be dead goes here, then the late-message rule
 // decides. A row that cannot be read here is replaced if the source has processed all that this replica has.
-func (m *Refiller) takeRow(rep *causal.Replica, f *fill, s *sweep, r *wire.KeyRow) {
+func (m *FullSyncer) takeRow(rep *causal.Replica, f *fill, s *sweep, r *wire.KeyRow) {
 	p := f.partition
 	s.keys = append(s.keys, nameOf(r.Slot, r.Key))
 	f.rows++
@@ -162,12 +162,12 @@ func (m *Refiller) takeRow(rep *causal.Replica, f *fill, s *sweep, r *wire.KeyRo
 
 // waitsForRow reports whether a row that was not read, and whose source is behind this replica, is worth another pass.
 // The sources of an only owner never catch up: its damaged row is left to the comparison, which follows the fill.
-func (m *Refiller) waitsForRow(p ring.Partition, err error) bool {
+func (m *FullSyncer) waitsForRow(p ring.Partition, err error) bool {
 	return !m.sole(p) || !errors.Is(err, causal.ErrUnreadable)
 }
 
 // sweepOn looks at more rows here, as the budget allows, and ends the range when all have been looked at.
-func (m *Refiller) sweepOn(now int64, f *fill) {
+func (m *FullSyncer) sweepOn(now int64, f *fill) {
 	s := f.sweep
 	for left := 0; m.budget > 0 && m.budget != left; { // unchanged: the store is getting ready
 		left = m.budget
@@ -190,15 +190,15 @@ func (m *Refiller) sweepOn(now int64, f *fill) {
 
 // sweepSome looks at up to limit rows. It reports whether that was the last of the range, and whether they could be
 // read.
-func (m *Refiller) sweepSome(f *fill, s *sweep, limit int) (done, ok bool) {
+func (m *FullSyncer) sweepSome(f *fill, s *sweep, limit int) (done, ok bool) {
 	type changed struct {
 		name rowName
-		row  causal.Container
+		row  causal.Row
 	}
 	var list []changed
 	passed := false
 	last, err := m.store.Range(f.partition, !s.started, s.after, limit, m.cfg.MaxBytes,
-		func(slot ring.Slot, key []byte, row causal.Container, err error) {
+		func(slot ring.Slot, key []byte, row causal.Row, err error) {
 			name := nameOf(slot, key)
 			m.budget--
 			passed = passed || !s.whole && name.compare(s.end) > 0
@@ -215,7 +215,7 @@ func (m *Refiller) sweepSome(f *fill, s *sweep, limit int) (done, ok bool) {
 					!s.clock.Covers(&m.store.Replica(f.partition).Clock) && m.waitsForRow(f.partition, err)
 				return // the comparison of replicas mends it
 			}
-			if left := s.strip(row, causal.Container{}); len(left.Versions) < len(row.Versions) {
+			if left := s.strip(row, causal.Row{}); len(left.Versions) < len(row.Versions) {
 				m.Stats.Dropped += uint64(len(row.Versions) - len(left.Versions))
 				list = append(list, changed{name, cloneRow(left)})
 			}

@@ -11,7 +11,7 @@ import (
 
 // Rows are taken in no faster than the pace.
 func TestAFillKeepsItsPace(t *testing.T) {
-	x := newWard(t, 2, func(c *FillConfig) { c.MaxRows, c.TickRows = 2, 100 })
+	x := newWard(t, 2, func(c *FullSyncConfig) { c.MaxRows, c.TickRows = 2, 100 })
 	x.refillers[1].Pace(1, 100)
 	for i := range 20 {
 		x.stores[0].write(fmt.Sprintf("k%02d", i))
@@ -19,12 +19,12 @@ func TestAFillKeepsItsPace(t *testing.T) {
 	x.pass(1500)
 	x.wipe(1)
 	x.pass(100)
-	if p := x.refillers[1].Progress(); p.Filling != 1 || p.Rows == 0 || p.Rows > 12 || p.Bytes == 0 {
+	if p := x.refillers[1].Progress(); p.Syncing != 1 || p.Rows == 0 || p.Rows > 12 || p.Bytes == 0 {
 		t.Fatalf("%+v after 10 ticks", p)
 	}
 	x.refillers[1].Pace(1, 1)
 	x.pass(200)
-	if x.refillers[1].Filling(0) {
+	if x.refillers[1].Syncing(0) {
 		t.Fatalf("%+v", x.refillers[1].Progress())
 	}
 	x.pass(2000)
@@ -39,10 +39,10 @@ func TestASilentSourceGivesWay(t *testing.T) {
 	x.wipe(2)
 	silent := -1
 	x.alter = func(_, to int, it *wire.Item) bool {
-		if it.Kind == wire.ItemFill && silent < 0 {
+		if it.Kind == wire.ItemFullSync && silent < 0 {
 			silent = to
 		}
-		return it.Kind == wire.ItemFill && to == silent
+		return it.Kind == wire.ItemFullSync && to == silent
 	}
 	x.pass(3000)
 	x.equal()
@@ -51,7 +51,7 @@ func TestASilentSourceGivesWay(t *testing.T) {
 // A source that falters is waited for about as long as it would take to fetch again what it has sent.
 func TestASourceIsGivenUpOnlyWhenThatCostsLess(t *testing.T) {
 	for _, rows := range []int{10, 200} {
-		x := newWard(t, 3, func(c *FillConfig) { c.MaxRows = 2 })
+		x := newWard(t, 3, func(c *FullSyncConfig) { c.MaxRows = 2 })
 		for i := range rows {
 			x.stores[0].write(fmt.Sprintf("k%03d", i))
 		}
@@ -60,7 +60,7 @@ func TestASourceIsGivenUpOnlyWhenThatCostsLess(t *testing.T) {
 		for i := 0; x.refillers[2].Stats.Rows < uint64(rows*3/4) && i < 1000; i++ {
 			x.pass(10)
 		}
-		x.alter = func(_, _ int, it *wire.Item) bool { return it.Kind == wire.ItemFill }
+		x.alter = func(_, _ int, it *wire.Item) bool { return it.Kind == wire.ItemFullSync }
 		x.pass(300) // Retry is 100
 		if kept := x.refillers[2].fills[0].number > 0; kept != (rows == 200) {
 			t.Errorf("%d rows: kept %v", rows, kept)
@@ -76,7 +76,7 @@ func TestPeersAreToldOfFills(t *testing.T) {
 	var heard [][]byte
 	last := uint64(0)
 	x.alter = func(_, _ int, it *wire.Item) bool {
-		if it.Kind == wire.ItemFilling {
+		if it.Kind == wire.ItemSyncing {
 			if it.ID <= last {
 				t.Errorf("word %d after %d", it.ID, last)
 			}
@@ -99,7 +99,7 @@ func TestOnlyTheOpenQuestionsAnswerIsTaken(t *testing.T) {
 	x.pass(2000)
 	x.wipe(2)
 	x.alter = func(_, to int, it *wire.Item) bool {
-		if it.Kind != wire.ItemFilled {
+		if it.Kind != wire.ItemFullSynced {
 			return false
 		}
 		for _, wrong := range []func(*wire.Item){
@@ -128,7 +128,7 @@ func TestWhichReplicasAMapMakesFilling(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if MadeFilling(m, true) || MadeFilling(next, false) || !MadeFilling(next, true) {
+	if NeedsFullSync(m, true) || NeedsFullSync(next, false) || !NeedsFullSync(next, true) {
 		t.Fatal("only a replacement's replicas begin filling")
 	}
 }

@@ -20,13 +20,13 @@ type shelf struct {
 
 func newShelf(life causal.Actor) *shelf {
 	return &shelf{lives: life, memory: memory{
-		replica: &causal.Replica{Life: life}, rows: map[string]causal.Container{}, damaged: map[string]bool{},
+		replica: &causal.Replica{ActorID: life}, rows: map[string]causal.Row{}, damaged: map[string]bool{},
 	}}
 }
 
 func (s *shelf) Range(
 	_ ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
-	fn func(ring.Slot, []byte, causal.Container, error),
+	fn func(ring.Slot, []byte, causal.Row, error),
 ) (bool, error) {
 	if s.ranges++; s.ranges%3 == 1 { // it is getting ready
 		return false, nil
@@ -57,23 +57,23 @@ func (s *shelf) Adopt(_ ring.Partition, clock, flushed *causal.Clock, horizon ca
 	s.adopts++
 	s.replica.Clock.Union(clock)
 	s.replica.Flushed.Union(flushed)
-	s.replica.Horizon = s.replica.Horizon.Join(horizon)
+	s.replica.Watermark = s.replica.Watermark.Join(horizon)
 }
 
-func (s *shelf) Fill(_ ring.Partition, on bool) error {
+func (s *shelf) FullSync(_ ring.Partition, on bool) error {
 	s.fills = append(s.fills, on)
 	s.lives++
-	s.replica.Filling, s.replica.Life, s.replica.Seq = on, s.lives, 0
+	s.replica.Syncing, s.replica.ActorID, s.replica.Seq = on, s.lives, 0
 	return nil
 }
 
-func (s *shelf) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+func (s *shelf) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	delete(s.damaged, string(ref.Key))
 	s.rows[string(ref.Key)] = row
 	s.Mark(ref, dots)
 }
 
-func (s *shelf) Look(ref wire.Ref) (causal.Container, error) { return s.Row(ref) }
+func (s *shelf) Look(ref wire.Ref) (causal.Row, error) { return s.Row(ref) }
 
 func (s *shelf) Durable(ring.Partition) *causal.Clock { return &s.replica.Clock }
 
@@ -90,8 +90,8 @@ func (s *shelf) Flush(_ ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	s.log = append(s.log, wire.LogEntry{Dot: dot, Dropped: dropped})
 }
 
-func (s *shelf) Host(g causal.Guest, _ ...ring.Partition) error {
-	s.replica.Guest, s.replica.Filling = g, g != causal.NoGuest
+func (s *shelf) Host(g causal.Learner, _ ...ring.Partition) error {
+	s.replica.Learner, s.replica.Syncing = g, g != causal.NoLearner
 	return nil
 }
 
@@ -127,12 +127,12 @@ func (s *shelf) trim() {
 	for _, e := range s.replica.Clock.Entries() {
 		to = to.With(causal.Dot{Actor: e.Actor, Seq: e.Base})
 	}
-	s.replica.Horizon = s.replica.Horizon.Join(to)
+	s.replica.Watermark = s.replica.Watermark.Join(to)
 	s.log = slices.DeleteFunc(s.log, func(e wire.LogEntry) bool { return to.Covers(e.Dot) })
 }
 
 // reap takes a row away that every owner is said to have.
 func (s *shelf) reap(key string) {
-	s.replica.Horizon = s.replica.Horizon.Join(s.rows[key].Vector)
+	s.replica.Watermark = s.replica.Watermark.Join(s.rows[key].Vector)
 	delete(s.rows, key)
 }

@@ -17,14 +17,14 @@ type ward struct {
 	now       int64
 	ring      *ring.Map
 	ids       []ring.NodeID
-	pullers   []*antientropy.Puller
-	refillers []*Refiller
+	pullers   []*antientropy.Syncer
+	refillers []*FullSyncer
 	stores    []*shelf
 	parted    map[[2]int]bool
 	alter     func(from, to int, it *wire.Item) (lost bool)
 }
 
-func newWard(t *testing.T, n int, change func(*FillConfig)) *ward {
+func newWard(t *testing.T, n int, change func(*FullSyncConfig)) *ward {
 	x := &ward{t: t, now: 1000, parted: map[[2]int]bool{}}
 	m := ring.Found(ring.ClusterID{1}, [32]byte{}, n, 1, member(1))
 	for id := ring.NodeID(2); int(id) <= n; id++ {
@@ -40,11 +40,11 @@ func newWard(t *testing.T, n int, change func(*FillConfig)) *ward {
 		p := antientropy.New(antientropy.Config{
 			Self: id, Every: 1000, Retry: 100, W: n/2 + 1, MaxEntries: 100, MaxBytes: 1 << 20, MaxAsked: 10,
 		}, s)
-		cfg := FillConfig{Self: id, Retry: 100, Repeat: 1000, MaxFills: 2, MaxRows: 2, MaxBytes: 1 << 20, TickRows: 100}
+		cfg := FullSyncConfig{Self: id, Retry: 100, Repeat: 1000, MaxSyncs: 2, MaxRows: 2, MaxBytes: 1 << 20, TickRows: 100}
 		if change != nil {
 			change(&cfg)
 		}
-		r := NewRefiller(cfg, s, p)
+		r := NewFullSyncer(cfg, s, p)
 		x.pullers, x.refillers, x.stores = append(x.pullers, p), append(x.refillers, r), append(x.stores, s)
 	}
 	for i := range x.ids {
@@ -136,16 +136,16 @@ func (x *ward) equal() {
 				}
 			}
 		}
-		if !x.pullers[i].Whole(0) || s.replica.Filling || x.refillers[i].Filling(0) {
-			x.t.Errorf("owner %d: whole %v, filling %v", i, x.pullers[i].Whole(0), s.replica.Filling)
+		if !x.pullers[i].InSync(0) || s.replica.Syncing || x.refillers[i].Syncing(0) {
+			x.t.Errorf("owner %d: whole %v, filling %v", i, x.pullers[i].InSync(0), s.replica.Syncing)
 		}
 	}
 }
 
 func (x *ward) wipe(i int) {
 	s := x.stores[i]
-	s.rows, s.log, s.replica, s.damaged = map[string]causal.Container{}, nil, new(causal.Replica), map[string]bool{}
-	s.Fill(0, true)
+	s.rows, s.log, s.replica, s.damaged = map[string]causal.Row{}, nil, new(causal.Replica), map[string]bool{}
+	s.FullSync(0, true)
 	x.install(i, false)
 }
 
@@ -165,7 +165,7 @@ func TestAnEmptyReplicaIsFilledByOneWholeSource(t *testing.T) {
 	if len(s.rows) != 9 || s.adopts != 1 || !slices.Equal(s.fills, []bool{true, false}) {
 		t.Fatalf("%d rows, %d adoptions, %v", len(s.rows), s.adopts, s.fills)
 	}
-	if !s.replica.Clock.CoversVector(x.stores[0].replica.Horizon) {
+	if !s.replica.Clock.CoversVector(x.stores[0].replica.Watermark) {
 		t.Fatal("the horizon is not covered")
 	}
 }
@@ -187,10 +187,10 @@ func TestAFillOverASlowLink(t *testing.T) {
 	}
 	var way []late
 	x.alter = func(from, to int, it *wire.Item) bool {
-		if it.Kind == wire.ItemFilled {
+		if it.Kind == wire.ItemFullSynced {
 			way = append(way, late{x.now + 350, from, *it})
 		}
-		return it.Kind == wire.ItemFilled
+		return it.Kind == wire.ItemFullSynced
 	}
 	x.wipe(1)
 	for range 1500 {
@@ -219,8 +219,8 @@ func TestAFillDropsWhatTheSourceKnowsToBeDead(t *testing.T) {
 		s.reap("old")
 	}
 	s := x.stores[2] // restored: the row, and the clock as it was
-	s.replica = &causal.Replica{Life: 900, Clock: clock}
-	s.rows, s.log = map[string]causal.Container{"old": old}, log
+	s.replica = &causal.Replica{ActorID: 900, Clock: clock}
+	s.rows, s.log = map[string]causal.Row{"old": old}, log
 	x.part(2, 0, true)
 	x.part(2, 1, true)
 	mine := s.write("mine")
@@ -244,27 +244,27 @@ func TestAFillKeepsWhatTheSourceLost(t *testing.T) {
 	delete(x.stores[0].rows, "k")
 	x.refillers[1].Behind(x.now, 0, x.ids[0])
 	x.pass(1000)
-	if x.stores[1].replica.Filling || x.stores[1].rows["k"].Find(d) == nil {
-		t.Fatalf("filling %v, %v", x.stores[1].replica.Filling, x.stores[1].rows["k"])
+	if x.stores[1].replica.Syncing || x.stores[1].rows["k"].Find(d) == nil {
+		t.Fatalf("filling %v, %v", x.stores[1].replica.Syncing, x.stores[1].rows["k"])
 	}
 }
 
 // The clock is of before the first range: what was written to a row that had been read comes later, by pull.
 func TestTheClockIsTheFirstRanges(t *testing.T) {
-	x := newWard(t, 2, func(c *FillConfig) { c.MaxRows = 1 })
+	x := newWard(t, 2, func(c *FullSyncConfig) { c.MaxRows = 1 })
 	x.stores[0].write("a")
 	x.stores[0].write("b")
 	x.pass(1500)
 	x.wipe(1)
 	late := causal.Dot{}
 	x.alter = func(_, to int, it *wire.Item) bool {
-		if to == 0 && it.Kind == wire.ItemFill && it.Digest == 1 && late.Seq == 0 {
+		if to == 0 && it.Kind == wire.ItemFullSync && it.Digest == 1 && late.Seq == 0 {
 			late = x.stores[0].write(firstRead)
 		}
-		return it.Kind == wire.ItemPulled
+		return it.Kind == wire.ItemSynced
 	}
 	x.pass(500)
-	if late.Seq == 0 || x.stores[1].replica.Filling {
+	if late.Seq == 0 || x.stores[1].replica.Syncing {
 		t.Fatal("not filled")
 	}
 	if x.stores[1].replica.Clock.Contains(late) {
@@ -278,7 +278,7 @@ func TestTheClockIsTheFirstRanges(t *testing.T) {
 // What happened between two ranges makes the fill begin again: see finish.
 func TestAFillBeginsAgain(t *testing.T) {
 	for name, between := range map[string]func(s *shelf){
-		"source reborn":  func(s *shelf) { s.lives++; s.replica.Life, s.replica.Seq = s.lives, 0 },
+		"source reborn":  func(s *shelf) { s.lives++; s.replica.ActorID, s.replica.Seq = s.lives, 0 },
 		"source trimmed": func(s *shelf) { s.write(firstRead); s.trim() },
 		"source flushed": func(s *shelf) {
 			clock := s.replica.Clock.Clone()
@@ -286,14 +286,14 @@ func TestAFillBeginsAgain(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			x := newWard(t, 2, func(c *FillConfig) { c.MaxRows = 1 })
+			x := newWard(t, 2, func(c *FullSyncConfig) { c.MaxRows = 1 })
 			x.stores[0].write("a")
 			x.stores[0].write("b")
 			x.pass(1500)
 			x.wipe(1)
 			happened := false
 			x.alter = func(_, to int, it *wire.Item) bool {
-				if to == 0 && it.Kind == wire.ItemFill && it.Digest == 1 && !happened {
+				if to == 0 && it.Kind == wire.ItemFullSync && it.Digest == 1 && !happened {
 					happened = true
 					between(x.stores[0])
 				}
@@ -332,14 +332,14 @@ func TestAFillFromReplicasThatAreNotWholeNeedsThemAll(t *testing.T) {
 	v := x.stores[0].write("k")
 	x.pass(2000)
 	// lost its tail
-	x.stores[1].rows, x.stores[1].log, x.stores[1].replica = map[string]causal.Container{}, nil,
-		&causal.Replica{Life: 950}
+	x.stores[1].rows, x.stores[1].log, x.stores[1].replica = map[string]causal.Row{}, nil,
+		&causal.Replica{ActorID: 950}
 	x.part(0, 1, true)
 	x.part(0, 2, true)
 	x.pullers[1].Restart(x.now, 0)
 	x.wipe(2)
 	x.pass(3000)
-	if !x.stores[2].replica.Filling {
+	if !x.stores[2].replica.Syncing {
 		t.Fatal("filled without the only owner that has the value")
 	}
 	x.part(0, 1, false)
@@ -362,7 +362,7 @@ func TestASourceWithADamagedRowRefuses(t *testing.T) {
 	x.stores[0].damaged["k"] = true
 	x.wipe(1)
 	x.pass(2000)
-	if x.stores[1].replica.Filling || x.stores[1].rows["k"].Find(v) == nil {
+	if x.stores[1].replica.Syncing || x.stores[1].rows["k"].Find(v) == nil {
 		t.Fatalf("%v", x.stores[1].rows["k"])
 	}
 	if x.refillers[0].Stats.Unreadable == 0 {
@@ -379,7 +379,7 @@ func TestADamagedRowIsReplacedByAFill(t *testing.T) {
 	delete(x.stores[1].rows, "k")
 	x.refillers[1].Behind(x.now, 0, x.ids[0])
 	x.pass(1000)
-	if x.stores[1].replica.Filling || x.stores[1].damaged["k"] || x.stores[1].rows["k"].Find(v) == nil {
+	if x.stores[1].replica.Syncing || x.stores[1].damaged["k"] || x.stores[1].rows["k"].Find(v) == nil {
 		t.Fatalf("%v", x.stores[1].rows["k"])
 	}
 }

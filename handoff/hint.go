@@ -12,15 +12,15 @@ import (
 // for the rules.
 type HintStore interface {
 	// Hint is what is kept of a key, the zero Container when nothing is; an error when it is unreadable.
-	Hint(ref wire.Ref) (causal.Container, error)
+	Hint(ref wire.Ref) (causal.Row, error)
 	// PutHint stores what is kept of a key; the zero Container deletes it.
-	PutHint(ref wire.Ref, row causal.Container)
+	PutHint(ref wire.Ref, row causal.Row)
 	// Hints shows the hints of a partition in the order of (slot, key) after a position (first: from the beginning), up
 	// to limit; done: none follow the last shown. What is passed is valid during the call, in which nothing may be
 	// written.
 	Hints(
 		p ring.Partition, first bool, after wire.Ref, limit int,
-		fn func(slot ring.Slot, key []byte, row causal.Container),
+		fn func(slot ring.Slot, key []byte, row causal.Row),
 	) (done bool)
 	HintStats() (count int, bytes int64) // of all partitions
 	HintCount(p ring.Partition) int
@@ -31,8 +31,8 @@ type HintStore interface {
 	Full() bool
 	// Durable is the replica's clock as of the last fsync, nil when there is no replica; valid until the next call.
 	Durable(p ring.Partition) *causal.Clock
-	Row(ref wire.Ref) (causal.Container, error)
-	Put(ref wire.Ref, row causal.Container, dots []causal.Dot)
+	Row(ref wire.Ref) (causal.Row, error)
+	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
 }
 
 // HintConfig is in milliseconds, bytes and counts.
@@ -114,7 +114,7 @@ type flight struct {
 type hint struct {
 	slot ring.Slot
 	key  []byte
-	row  causal.Container
+	row  causal.Row
 }
 
 // idBit marks the ids of this package's questions: the coordinator of the same node numbers its own without it.

@@ -88,7 +88,7 @@ func (m *Keeper) onDurable(from ring.NodeID, it *wire.Item) {
 	answer := wire.Item{Kind: wire.ItemAdvert, ID: it.ID, Partition: it.Partition, Flags: wire.FlagRefused}
 	if clock := m.durable(it.Partition); clock != nil {
 		c := clock.Clone()
-		answer.Life, answer.Flags = m.store.Replica(it.Partition).Life, 0
+		answer.ActorID, answer.Flags = m.store.Replica(it.Partition).ActorID, 0
 		answer.Repair = &wire.Repair{Durable: &c}
 	}
 	m.send(from, answer)
@@ -99,7 +99,7 @@ func (m *Keeper) durable(p ring.Partition) *causal.Clock {
 	if m.ring == nil || int(p) >= m.ring.Q || m.ring.Position(p, m.cfg.Self) < 0 {
 		return nil
 	}
-	if rep := m.store.Replica(p); rep == nil || rep.Filling {
+	if rep := m.store.Replica(p); rep == nil || rep.Syncing {
 		return nil
 	}
 	return m.store.Durable(p)

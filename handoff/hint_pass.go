@@ -203,7 +203,7 @@ func (m *Keeper) advance(now int64, x *part, limit int) int {
 	for limit > 0 && !r.ended {
 		m.batch = m.batch[:0]
 		done := m.store.Hints(x.partition, r.first, r.after, min(limit, m.cfg.Window),
-			func(s ring.Slot, key []byte, row causal.Container) {
+			func(s ring.Slot, key []byte, row causal.Row) {
 				m.batch = append(m.batch, hint{slot: s, key: slices.Clone(key), row: row})
 			})
 		for i := range m.batch {
@@ -247,7 +247,7 @@ func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 		}
 		m.Stats.Deleted++
 		r.did = true
-		m.store.PutHint(wire.Ref{Partition: x.partition, Slot: h.slot, Key: h.key}, causal.Container{})
+		m.store.PutHint(wire.Ref{Partition: x.partition, Slot: h.slot, Key: h.key}, causal.Row{})
 		return true
 	}
 	for _, o := range m.lack {
@@ -281,14 +281,14 @@ func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 }
 
 // has reports whether the clock contains the dot of each version.
-func has(clock *causal.Clock, row causal.Container) bool {
+func has(clock *causal.Clock, row causal.Row) bool {
 	return !slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return !clock.Contains(v.Dot) })
 }
 
 // take merges a hint of a partition that this node has come to own into the own row.
 func (m *Keeper) take(p ring.Partition, h *hint) {
 	rep := m.store.Replica(p)
-	if rep == nil || rep.Filling || m.store.Full() || has(&rep.Clock, h.row) {
+	if rep == nil || rep.Syncing || m.store.Full() || has(&rep.Clock, h.row) {
 		return
 	}
 	row, err := m.store.Row(wire.Ref{Partition: p, Slot: h.slot, Key: h.key})

@@ -230,10 +230,10 @@ func TestALateHintRevivesNothing(t *testing.T) {
 func TestAHintWithoutVersionsIsNotKept(t *testing.T) {
 	x := newWorld(t, nil)
 	row := x.value("k")
-	if !x.hint(d, hintItem("k", causal.Container{Vector: row.Vector})) || x.machines[d].Held(0) {
+	if !x.hint(d, hintItem("k", causal.Row{Vector: row.Vector})) || x.machines[d].Held(0) {
 		t.Fatal("kept, or refused")
 	}
-	x.stores[d].hints["k"] = causal.Container{Vector: row.Vector}
+	x.stores[d].hints["k"] = causal.Row{Vector: row.Vector}
 	x.machines[d].Install(x.now, x.ring)
 	x.connect(d, a)
 	if x.machines[d].Held(0) {
@@ -247,7 +247,7 @@ func TestOwnHintsOfANewOwner(t *testing.T) {
 	kept, reaped := x.value("k"), x.value("j")
 	x.hint(d, hintItem("k", kept))
 	x.hint(d, hintItem("j", reaped))
-	x.stores[d].replica = &causal.Replica{Life: 99}
+	x.stores[d].replica = &causal.Replica{ActorID: 99}
 	x.stores[d].replica.Mark([]causal.Dot{reaped.Versions[0].Dot})
 	next := *x.ring
 	next.Epoch++
@@ -286,14 +286,14 @@ func TestWhoSaysWhatIsDurable(t *testing.T) {
 		return it
 	}
 	x.value("k")
-	if it := ask(a, 0); it.Has(wire.FlagRefused) || it.ID != 5 || it.Life != 10 || !it.Repair.Durable.IsZero() {
+	if it := ask(a, 0); it.Has(wire.FlagRefused) || it.ID != 5 || it.ActorID != 10 || !it.Repair.Durable.IsZero() {
 		t.Fatalf("not synced: %+v", it)
 	}
 	x.sync()
 	if it := ask(a, 0); it.Repair.Durable.Max(10) != 1 {
 		t.Fatalf("%+v", it)
 	}
-	x.stores[a].replica.Filling = true
+	x.stores[a].replica.Syncing = true
 	for _, it := range []wire.Item{ask(a, 0), ask(d, 0), ask(b, 1)} {
 		if !it.Has(wire.FlagRefused) {
 			t.Fatalf("%+v", it)

@@ -14,21 +14,21 @@ import (
 type memory struct {
 	replica *causal.Replica // nil: none
 	synced  causal.Clock
-	rows    map[string]causal.Container
-	hints   map[string]causal.Container
+	rows    map[string]causal.Row
+	hints   map[string]causal.Row
 	damaged map[string]bool
 	shown   int // hints
 	full    bool
 }
 
-func (s *memory) Hint(ref wire.Ref) (causal.Container, error) {
+func (s *memory) Hint(ref wire.Ref) (causal.Row, error) {
 	if s.damaged[string(ref.Key)] {
-		return causal.Container{}, causal.ErrUnreadable
+		return causal.Row{}, causal.ErrUnreadable
 	}
 	return s.hints[string(ref.Key)], nil
 }
 
-func (s *memory) PutHint(ref wire.Ref, row causal.Container) {
+func (s *memory) PutHint(ref wire.Ref, row causal.Row) {
 	s.hints[string(ref.Key)] = row
 	if row.Empty() {
 		delete(s.hints, string(ref.Key))
@@ -36,7 +36,7 @@ func (s *memory) PutHint(ref wire.Ref, row causal.Container) {
 }
 
 func (s *memory) Hints(
-	_ ring.Partition, first bool, after wire.Ref, limit int, fn func(ring.Slot, []byte, causal.Container),
+	_ ring.Partition, first bool, after wire.Ref, limit int, fn func(ring.Slot, []byte, causal.Row),
 ) bool {
 	var keys []string
 	for k := range s.hints { // order-free: sorted below
@@ -80,14 +80,14 @@ func (s *memory) Full() bool { return s.full }
 
 func (s *memory) Durable(ring.Partition) *causal.Clock { return &s.synced }
 
-func (s *memory) Row(ref wire.Ref) (causal.Container, error) {
+func (s *memory) Row(ref wire.Ref) (causal.Row, error) {
 	if s.damaged[string(ref.Key)] {
-		return causal.Container{}, causal.ErrUnreadable
+		return causal.Row{}, causal.ErrUnreadable
 	}
 	return s.replica.View(s.rows[string(ref.Key)]), nil
 }
 
-func (s *memory) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+func (s *memory) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.rows[string(ref.Key)] = row
 	s.replica.Mark(dots)
 }
@@ -134,10 +134,10 @@ func newWorld(t *testing.T, change func(*HintConfig)) *world {
 	x.ids = append(append(x.ids, x.ring.OwnersOf(0)...), x.ring.Fallbacks(0)...)
 	for i, id := range x.ids {
 		s := &memory{
-			rows: map[string]causal.Container{}, hints: map[string]causal.Container{}, damaged: map[string]bool{},
+			rows: map[string]causal.Row{}, hints: map[string]causal.Row{}, damaged: map[string]bool{},
 		}
 		if i <= c {
-			s.replica = &causal.Replica{Life: causal.Actor(10 + i)}
+			s.replica = &causal.Replica{ActorID: causal.Actor(10 + i)}
 		}
 		cfg := HintConfig{
 			Self: id, Every: 1000, Retry: 100, Timeout: 500, Window: 2, TickRows: 10, MaxPasses: 4, MaxBytes: 1 << 20,
@@ -193,8 +193,8 @@ func (x *world) settle() {
 // write does what the coordinator at an owner does with a write.
 func (x *world) write(from, to int, it *wire.Item) {
 	x.writes[to]++
-	if it.Life != 0 || it.ID&idBit == 0 {
-		x.t.Fatalf("life %d id %x", it.Life, it.ID)
+	if it.ActorID != 0 || it.ID&idBit == 0 {
+		x.t.Fatalf("life %d id %x", it.ActorID, it.ID)
 	}
 	if x.silent[to] {
 		return
@@ -223,7 +223,7 @@ func (x *world) wait(ms int64) {
 }
 
 // value is a row of one version of owner A's, written over what A holds.
-func (x *world) value(key string) causal.Container {
+func (x *world) value(key string) causal.Row {
 	s := x.stores[a]
 	row := s.rows[key]
 	v := causal.Version{Dot: s.replica.Next(), Kind: causal.KindString, Payload: []byte(key)}
@@ -232,7 +232,7 @@ func (x *world) value(key string) causal.Container {
 	return row
 }
 
-func hintItem(key string, row causal.Container) wire.Item {
+func hintItem(key string, row causal.Row) wire.Item {
 	return wire.Item{Kind: wire.ItemHint, ID: 7, Key: []byte(key), Row: row}
 }
 
@@ -253,6 +253,6 @@ func (x *world) sync() {
 	}
 }
 
-func (x *world) holds(at int, key string, row causal.Container) bool {
+func (x *world) holds(at int, key string, row causal.Row) bool {
 	return x.stores[at].rows[key].Find(row.Versions[0].Dot) != nil
 }

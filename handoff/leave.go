@@ -33,7 +33,7 @@ type LeaveConfig struct {
 type Leaver struct {
 	cfg      LeaveConfig
 	store    Leavings
-	lives    *antientropy.Lives
+	lives    *antientropy.PeerClocks
 	compared func(p ring.Partition, owner ring.NodeID) bool
 	ring     *ring.Map
 	up       map[ring.NodeID]bool
@@ -63,7 +63,7 @@ type lacking struct {
 
 // NewLeaver makes a leaver without a ring map. compared is Comparer's.
 func NewLeaver(
-	cfg LeaveConfig, store Leavings, lives *antientropy.Lives, compared func(p ring.Partition, owner ring.NodeID) bool,
+	cfg LeaveConfig, store Leavings, lives *antientropy.PeerClocks, compared func(p ring.Partition, owner ring.NodeID) bool,
 ) *Leaver {
 	return &Leaver{
 		cfg: cfg, store: store, lives: lives, compared: compared, rows: cfg.TickRows,
@@ -173,8 +173,8 @@ func (m *Leaver) tell(list []ring.Partition) {
 	m.number++
 	for _, x := range m.ring.Members {
 		if m.up[x.ID] {
-			it := wire.FillingItem(m.number, list)
-			it.Kind = wire.ItemFormer
+			it := wire.SyncingItem(m.number, list)
+			it.Kind = wire.ItemRetired
 			m.out = append(m.out, wire.Out{To: x.ID, Item: it})
 		}
 	}
@@ -184,7 +184,7 @@ func (m *Leaver) tell(list []ring.Partition) {
 // once.
 func (m *Leaver) begin(p ring.Partition) *offer {
 	o := &offer{partition: p, all: true, had: m.store.Replica(p).Clock.Clone()}
-	life := m.store.Replica(p).Life
+	life := m.store.Replica(p).ActorID
 	for _, id := range m.ring.OwnersOf(p) {
 		clock := m.lives.Durable(p, id)
 		if clock == nil || !m.lives.Serves(p, id) {
@@ -198,7 +198,7 @@ func (m *Leaver) begin(p ring.Partition) *offer {
 				o.all = false
 				m.out = append(m.out, wire.Out{
 					To:   id,
-					Item: wire.Item{Kind: wire.ItemFlush, Partition: p, Life: life, Dot: e.Dot, Clock: e.Dropped},
+					Item: wire.Item{Kind: wire.ItemFlush, Partition: p, ActorID: life, Dot: e.Dot, Clock: e.Dropped},
 				})
 			}
 			return true
@@ -221,7 +221,7 @@ func (m *Leaver) goOn(o *offer, limit int) int {
 		o.walk, o.all = nil, false
 		return limit
 	}
-	done := o.walk.Next(limit, func(s ring.Slot, key []byte, row causal.Container, err error) {
+	done := o.walk.Next(limit, func(s ring.Slot, key []byte, row causal.Row, err error) {
 		limit--
 		for _, l := range o.owners {
 			if err != nil { // what it had is safe if the owner has processed all that was written to the key
@@ -231,7 +231,7 @@ func (m *Leaver) goOn(o *offer, limit int) int {
 			if slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return !l.clock.Contains(v.Dot) }) {
 				o.all = false
 				m.out = append(m.out, wire.Out{To: l.owner, Item: wire.Item{
-					Kind: wire.ItemWrite, Partition: o.partition, Slot: s, Key: slices.Clone(key), Life: rep.Life,
+					Kind: wire.ItemWrite, Partition: o.partition, Slot: s, Key: slices.Clone(key), ActorID: rep.ActorID,
 					Row: cloneRow(row),
 				}})
 			}

@@ -33,7 +33,7 @@ type walk struct {
 	keys []string
 }
 
-func (w *walk) Next(limit int, fn func(ring.Slot, []byte, causal.Container, error)) (done bool) {
+func (w *walk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)) (done bool) {
 	for ; limit > 0 && len(w.keys) > 0; limit, w.keys = limit-1, w.keys[1:] {
 		fn(0, []byte(w.keys[0]), w.of.rows[w.keys[0]], nil)
 	}
@@ -52,7 +52,7 @@ func newFormer(t *testing.T, rows int) *former {
 	}
 	puller := antientropy.New(antientropy.Config{Self: self}, s)
 	puller.Install(1, r, func(ring.Partition) bool { return true })
-	lives := puller.Lives()
+	lives := puller.PeerClocks()
 	lives.Heard(0, owner, causal.Actor(7), &s.replica.Clock, false)
 	s.leaver = NewLeaver(LeaveConfig{Self: self, Every: 100, TickRows: 2}, s, lives,
 		func(ring.Partition, ring.NodeID) bool { return true })

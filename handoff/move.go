@@ -12,30 +12,30 @@ import (
 type Hosting interface {
 	Replica(p ring.Partition) *causal.Replica
 	// Host is antientropy.Store's; it makes the replicas that are not there.
-	Host(g causal.Guest, ps ...ring.Partition) error
+	Host(g causal.Learner, ps ...ring.Partition) error
 }
 
-// House makes the guests that a ring map asks for and takes its places from the replicas that it gives to others. whole
+// AssignRoles makes the guests that a ring map asks for and takes its places from the replicas that it gives to others. whole
 // is as of the map before: such a replica has all that was acknowledged with its place. Before anything else goes by
 // the map.
-func House(m *ring.Map, self ring.NodeID, store Hosting, whole func(ring.Partition) bool) error {
-	var guests [causal.GuestFormer + 1][]ring.Partition // by kind
+func AssignRoles(m *ring.Map, self ring.NodeID, store Hosting, whole func(ring.Partition) bool) error {
+	var guests [causal.LearnerRetired + 1][]ring.Partition // by kind
 	for i := range m.Q {
 		p := ring.Partition(i)
-		rep, kind := store.Replica(p), causal.NoGuest
+		rep, kind := store.Replica(p), causal.NoLearner
 		switch {
 		case m.Position(p, self) >= 0:
-		case rep == nil && m.Coming(p, self), rep != nil && rep.Guest == causal.NoGuest && rep.Filling:
-			kind = causal.GuestPartial
-		case rep == nil || rep.Guest != causal.NoGuest:
+		case rep == nil && m.Coming(p, self), rep != nil && rep.Learner == causal.NoLearner && rep.Syncing:
+			kind = causal.LearnerPartial
+		case rep == nil || rep.Learner != causal.NoLearner:
 		case whole(p):
-			kind = causal.GuestFormer
+			kind = causal.LearnerRetired
 		default: // it may lack its tail, and still have the last good copy of a row
-			kind = causal.GuestReady
+			kind = causal.LearnerReady
 		}
 		guests[kind] = append(guests[kind], p)
 	}
-	for kind := causal.GuestPartial; kind <= causal.GuestFormer; kind++ {
+	for kind := causal.LearnerPartial; kind <= causal.LearnerRetired; kind++ {
 		if len(guests[kind]) == 0 {
 			continue
 		}
@@ -46,19 +46,19 @@ func House(m *ring.Map, self ring.NodeID, store Hosting, whole func(ring.Partiti
 	return nil
 }
 
-// Doubt is for a boot after which a tail may be lost: who held a place has not all any more that was acknowledged with
+// DoubtLearners is for a boot after which a tail may be lost: who held a place has not all any more that was acknowledged with
 // it, and nobody will give it back.
-func Doubt(q int, store Hosting) error {
+func DoubtLearners(q int, store Hosting) error {
 	var list []ring.Partition
 	for i := range q {
-		if rep := store.Replica(ring.Partition(i)); rep != nil && rep.Guest == causal.GuestFormer {
+		if rep := store.Replica(ring.Partition(i)); rep != nil && rep.Learner == causal.LearnerRetired {
 			list = append(list, ring.Partition(i))
 		}
 	}
 	if len(list) == 0 {
 		return nil
 	}
-	return store.Host(causal.GuestReady, list...)
+	return store.Host(causal.LearnerReady, list...)
 }
 
 // Step of a move.
@@ -77,7 +77,7 @@ type Mover struct {
 	self     ring.NodeID
 	patience int64 // a node that has just begun finds the others first
 	store    Hosting
-	puller   *antientropy.Puller
+	puller   *antientropy.Syncer
 	leaver   *Leaver
 	ring     *ring.Map
 	since    int64
@@ -87,7 +87,7 @@ type Mover struct {
 }
 
 // NewMover makes a mover without a ring map. patience is in ms.
-func NewMover(self ring.NodeID, patience int64, store Hosting, puller *antientropy.Puller, leaver *Leaver) *Mover {
+func NewMover(self ring.NodeID, patience int64, store Hosting, puller *antientropy.Syncer, leaver *Leaver) *Mover {
 	return &Mover{
 		self: self, patience: patience, store: store, puller: puller, leaver: leaver,
 		shared: map[ring.Partition]causal.Clock{},
@@ -170,12 +170,12 @@ func (m *Mover) connected(p ring.Partition) bool {
 // too.
 func (m *Mover) served(p ring.Partition) bool {
 	before, known := m.shared[p]
-	return m.puller.Whole(p) && !slices.ContainsFunc(m.ring.OwnersOf(p), func(id ring.NodeID) bool {
+	return m.puller.InSync(p) && !slices.ContainsFunc(m.ring.OwnersOf(p), func(id ring.NodeID) bool {
 		if id == m.self || m.ring.Lost(id) {
 			return false
 		}
-		has := m.puller.Lives().Durable(p, id)
-		return !m.up(id) || !m.puller.Lives().Serves(p, id) || known && (has == nil || !has.Covers(&before))
+		has := m.puller.PeerClocks().Durable(p, id)
+		return !m.up(id) || !m.puller.PeerClocks().Serves(p, id) || known && (has == nil || !has.Covers(&before))
 	})
 }
 

@@ -30,7 +30,7 @@ const (
 )
 
 // Waits lists what this node's partitions wait for that are to come, or to go.
-func (m *Mover) Waits(fills *Refiller) (list []Wait) {
+func (m *Mover) Waits(fills *FullSyncer) (list []Wait) {
 	if m.ring == nil {
 		return nil
 	}
@@ -38,7 +38,7 @@ func (m *Mover) Waits(fills *Refiller) (list []Wait) {
 		p := ring.Partition(i)
 		rep := m.store.Replica(p)
 		switch {
-		case m.ring.Concerns(p, m.self) && rep != nil && rep.Guest != causal.NoGuest:
+		case m.ring.Concerns(p, m.self) && rep != nil && rep.Learner != causal.NoLearner:
 			list = append(list, m.comes(p, rep, fills))
 		case !m.ring.Concerns(p, m.self) && rep != nil:
 			list = append(list, Wait{p, Offered, m.unproven(p)})
@@ -48,7 +48,7 @@ func (m *Mover) Waits(fills *Refiller) (list []Wait) {
 }
 
 // comes says what a guest waits for.
-func (m *Mover) comes(p ring.Partition, rep *causal.Replica, fills *Refiller) Wait {
+func (m *Mover) comes(p ring.Partition, rep *causal.Replica, fills *FullSyncer) Wait {
 	if rep.Partial() {
 		f := fills.find(p)
 		switch {
@@ -76,7 +76,7 @@ func (m *Mover) comes(p ring.Partition, rep *causal.Replica, fills *Refiller) Wa
 // comes first.
 func (m *Mover) unproven(p ring.Partition) (id ring.NodeID) {
 	for _, x := range m.ring.OwnersOf(p) {
-		if m.up(x) && m.puller.Lives().Serves(p, x) && m.leaver.compared(p, x) {
+		if m.up(x) && m.puller.PeerClocks().Serves(p, x) && m.leaver.compared(p, x) {
 			continue
 		}
 		if id == 0 || !m.up(x) {

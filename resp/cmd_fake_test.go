@@ -21,7 +21,7 @@ var cmdNow = time.UnixMilli(4_000_000_000_000)
 
 // rows is one replica that runs commands on its own.
 type rows struct {
-	list    map[string]causal.Container
+	list    map[string]causal.Row
 	replica causal.Replica
 	call    types.Call
 	space   types.Space
@@ -30,7 +30,7 @@ type rows struct {
 func newRows() rows {
 	rules := &types.Rules{Siblings: 10, Seal: types.Seal{Founding: []byte("c"), Secret: []byte("s")}}
 	return rows{
-		list: map[string]causal.Container{}, replica: causal.Replica{Life: 0xabc}, call: types.Call{Rules: rules},
+		list: map[string]causal.Row{}, replica: causal.Replica{ActorID: 0xabc}, call: types.Call{Rules: rules},
 		space: types.Space{Rules: rules},
 	}
 }
@@ -43,7 +43,7 @@ func (s *rows) run(now time.Time, op *wire.Op) wire.Result {
 		c.Args = append(c.Args, bytes.Clone(arg))
 	}
 	c.Picture = types.Picture{Row: s.list[string(op.Key)].Grown(100), Now: now.UnixMilli(), Clock: &s.replica.Clock,
-		Last: causal.Dot{Actor: s.replica.Life, Seq: s.replica.Seq}}
+		Last: causal.Dot{Actor: s.replica.ActorID, Seq: s.replica.Seq}}
 	if op.Code.Spans() {
 		return s.runTogether(op, c.Picture, c.Args)
 	}

@@ -25,7 +25,7 @@ func tooLong(r *wire.Result) bool { return r.Status == wire.Failed && r.Err == t
 // copied is a key as a script sees it.
 type copied struct {
 	key, mark []byte
-	row       causal.Container
+	row       causal.Row
 }
 
 // longRun is operations on keys of one slot that run on copies of them.
@@ -115,7 +115,7 @@ func (r *longRun) onCopies() (result wire.Result, done bool) {
 	for _, k := range r.keys {
 		writes.Unless(k.key, k.mark)
 	}
-	if space.Claims && len(r.wrote) > 0 {
+	if space.Conditional && len(r.wrote) > 0 {
 		writes.Claim(r.keys[0].key)
 	}
 	for _, op := range r.wrote {
@@ -136,7 +136,7 @@ func (r *longRun) onCopies() (result wire.Result, done bool) {
 }
 
 // copied is the row of a key that what runs has come to.
-func (r *longRun) copied(key []byte) (causal.Container, bool) {
+func (r *longRun) copied(key []byte) (causal.Row, bool) {
 	k, failed := r.conn.copyOf(key)
 	if failed.Status != wire.OK {
 		r.failed = failed
@@ -206,7 +206,7 @@ func (c *Conn) copyOf(key []byte) (k copied, failed wire.Result) {
 			k = copied{key: key, mark: res[0].Value}
 		case res[0].Form != types.Null:
 			contents, _, ok := types.Fetched(res[0].Value)
-			row, err := causal.DecodeContainer(contents)
+			row, err := causal.DecodeRow(contents)
 			if !ok || err != nil {
 				return k, unreadableCopy
 			}

@@ -43,15 +43,15 @@ func (m AgreeMsg) Append(b []byte) []byte {
 }
 
 // DecodeAgreeMsg is the inverse of Append. It takes any bytes and keeps no reference to them; the error wraps
-// ErrDamaged. The value is not looked into: Agreement does that.
+// ErrCorrupt. The value is not looked into: Agreement does that.
 func DecodeAgreeMsg(b []byte) (AgreeMsg, error) {
 	r := &reader{b: b}
 	if f := r.u8(); f != agreeFormat {
-		return AgreeMsg{}, fmt.Errorf("%w: agreement message format %d", ErrDamaged, f)
+		return AgreeMsg{}, fmt.Errorf("%w: agreement message format %d", ErrCorrupt, f)
 	}
 	m := AgreeMsg{Kind: AgreeKind(r.u8()), Epoch: r.u64(), Ballot: r.ballot(), Other: r.ballot(), Value: r.value()}
 	if !r.done() || !m.wellFormed() {
-		return AgreeMsg{}, fmt.Errorf("%w: agreement message", ErrDamaged)
+		return AgreeMsg{}, fmt.Errorf("%w: agreement message", ErrCorrupt)
 	}
 	return m, nil
 }

@@ -44,16 +44,16 @@ func (s AcceptorState) Append(b []byte) []byte {
 }
 
 // DecodeAcceptorState is the inverse of Append. It takes any bytes and keeps no reference to them; the error wraps
-// ErrDamaged.
+// ErrCorrupt.
 func DecodeAcceptorState(b []byte) (AcceptorState, error) {
 	r := &reader{b: b}
 	if f := r.u8(); f != stateFormat {
-		return AcceptorState{}, fmt.Errorf("%w: acceptor state format %d", ErrDamaged, f)
+		return AcceptorState{}, fmt.Errorf("%w: acceptor state format %d", ErrCorrupt, f)
 	}
 	s := AcceptorState{Epoch: r.u64(), Promised: r.ballot(), Accepted: r.ballot(), Value: r.value()}
 	accepted := s.Accepted != Ballot{}
 	if !r.done() || s.Promised.Compare(s.Accepted) < 0 || accepted != (s.Value != nil) {
-		return AcceptorState{}, fmt.Errorf("%w: acceptor state", ErrDamaged)
+		return AcceptorState{}, fmt.Errorf("%w: acceptor state", ErrCorrupt)
 	}
 	return s, nil
 }

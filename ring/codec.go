@@ -5,8 +5,8 @@ import (
 	"errors"
 )
 
-// ErrDamaged says that bytes are not what this package encodes, for errors.Is.
-var ErrDamaged = errors.New("ring: damaged encoding")
+// ErrCorrupt says that bytes are not what this package encodes, for errors.Is.
+var ErrCorrupt = errors.New("ring: damaged encoding")
 
 // reader takes fixed-width big-endian fields off a byte slice. After the first failure it yields zeros and stays bad,
 // so that a decoder checks once. Lengths are bounded by what is left, never trusted for an allocation.

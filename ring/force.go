@@ -99,9 +99,9 @@ func (m *Map) without(lost []NodeID) uint64 {
 	return xxhash.Sum64(b)
 }
 
-// Bereft is the number of partitions of which none of the owners is left when some are lost, and of those that have
+// Losses is the number of partitions of which none of the owners is left when some are lost, and of those that have
 // fewer left than every acknowledged write of w copies must have reached.
-func (m *Map) Bereft(lost []NodeID, w int) (none, few int) {
+func (m *Map) Losses(lost []NodeID, w int) (none, few int) {
 	for _, list := range m.Owners {
 		left := 0
 		for _, id := range list {

@@ -22,7 +22,7 @@ func TestForcedMap(t *testing.T) {
 	if !next.Succeeds(m) || m.Succeeds(next) || next.Succeeds(next) || len(next.Members) != 2 {
 		t.Errorf("%d members; the new cluster is not known for that of the old", len(next.Members))
 	}
-	none, few := m.Bereft(lost, 2)
+	none, few := m.Losses(lost, 2)
 	for p, list := range m.Owners {
 		left := slices.DeleteFunc(slices.Clone(list), func(id NodeID) bool { return slices.Contains(lost, id) })
 		now := next.Owners[p]

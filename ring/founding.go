@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Founding is the part of a node without a ring map in making the first one: nobody founds a cluster for others unless
+// Bootstrap is the part of a node without a ring map in making the first one: nobody founds a cluster for others unless
 // all of them stand behind it at one moment.
 //
 // A node asks all that it was told to join, in rounds (Ask, Heard, End), and answers those who ask it (Answer). Of the
@@ -18,7 +18,7 @@ import (
 // Nothing of this is on a disk but the map itself, so a crash or a lost folder at any moment only starts it over.
 //
 // Times are in ms of any clock that never jumps. It is not safe for concurrent use.
-type Founding struct {
+type Bootstrap struct {
 	self   Member
 	expect int    // how many found together; 0: it waits for others to found
 	n      int    // copies asked for; 0: any
@@ -31,15 +31,15 @@ type Founding struct {
 	heard      int64  // when the leader last asked
 	promised   uint64 // see Promised
 
-	round, last []FoundingWord // what was heard in this round and the one before
-	steady      int            // rounds that began since the node wants to found and follows nobody
+	round, last []BootstrapMessage // what was heard in this round and the one before
+	steady      int                // rounds that began since the node wants to found and follows nobody
 }
 
 // followFor is how long a leader that is silent is followed.
 const followFor = 3000
 
-// FoundingWord is what a node without a map says of itself, when it asks as when it answers.
-type FoundingWord struct {
+// BootstrapMessage is what a node without a map says of itself, when it asks as when it answers.
+type BootstrapMessage struct {
 	Member  Member `json:"Member"`
 	Expect  int    `json:"Expect"`
 	N       int    `json:"N"`
@@ -48,16 +48,16 @@ type FoundingWord struct {
 	Follows NodeID `json:"Follows"` // 0: nobody
 }
 
-// NewFounding makes the machine of a node without a map. expect is how many nodes are to found the cluster together;
+// NewBootstrap makes the machine of a node without a map. expect is how many nodes are to found the cluster together;
 // with 0 it waits for them.
-func NewFounding(self Member, expect, n int) *Founding {
-	f := &Founding{self: self, expect: expect, n: n}
+func NewBootstrap(self Member, expect, n int) *Bootstrap {
+	f := &Bootstrap{self: self, expect: expect, n: n}
 	f.follow(f.own(), false)
 	return f
 }
 
 // Tell makes the node found with whoever is there: an operator wants it.
-func (f *Founding) Tell() {
+func (f *Bootstrap) Tell() {
 	if !f.told {
 		f.told, f.listed = true, true
 		f.follow(f.self.ID, true)
@@ -65,22 +65,22 @@ func (f *Founding) Tell() {
 }
 
 // own is whom the node follows when nobody asks it to: itself, if it wants to found.
-func (f *Founding) own() NodeID {
+func (f *Bootstrap) own() NodeID {
 	if f.told || f.expect > 0 {
 		return f.self.ID
 	}
 	return 0
 }
 
-func (f *Founding) follow(id NodeID, told bool) {
+func (f *Bootstrap) follow(id NodeID, told bool) {
 	if f.leader != id {
 		f.leader, f.steady = id, 0
 	}
 	f.leaderTold = told
 }
 
-func (f *Founding) word() FoundingWord {
-	w := FoundingWord{Member: f.self, Expect: f.expect, N: f.n, Told: f.told}
+func (f *Bootstrap) word() BootstrapMessage {
+	w := BootstrapMessage{Member: f.self, Expect: f.expect, N: f.n, Told: f.told}
 	if f.leader == f.self.ID {
 		w.Leads = f.listed
 	} else {
@@ -90,18 +90,18 @@ func (f *Founding) word() FoundingWord {
 }
 
 // Promised counts the times that this node has told another that it follows it.
-func (f *Founding) Promised() uint64 { return f.promised }
+func (f *Bootstrap) Promised() uint64 { return f.promised }
 
 // Take reports whether a map that somebody made counts, and then ends the founding for this node. It does not if the
 // node has told another that it follows it since it asked the question (when Promised was this) that the map is the
 // answer to: that other may have made a map of its own meanwhile, and the answer may come from a folder that is lost.
-func (f *Founding) Take(promised uint64) bool {
+func (f *Bootstrap) Take(promised uint64) bool {
 	f.chosen = f.chosen || f.promised == promised
 	return f.chosen
 }
 
 // Answer takes in who asks, and says whom this node follows.
-func (f *Founding) Answer(now int64, asks FoundingWord) FoundingWord {
+func (f *Bootstrap) Answer(now int64, asks BootstrapMessage) BootstrapMessage {
 	f.listed = true
 	f.expire(now)
 	switch {
@@ -124,7 +124,7 @@ func (f *Founding) Answer(now int64, asks FoundingWord) FoundingWord {
 
 // prefers reports whether who asks is to be followed rather than who is: what an operator said goes first, then the
 // least id.
-func (f *Founding) prefers(asks FoundingWord) bool {
+func (f *Bootstrap) prefers(asks BootstrapMessage) bool {
 	switch {
 	case f.leader == 0 || f.leader == asks.Member.ID:
 		return true
@@ -134,14 +134,14 @@ func (f *Founding) prefers(asks FoundingWord) bool {
 	return asks.Member.ID < f.leader
 }
 
-func (f *Founding) expire(now int64) {
+func (f *Bootstrap) expire(now int64) {
 	if f.leader != f.own() && now-f.heard > followFor {
 		f.follow(f.own(), f.told)
 	}
 }
 
 // Ask begins a round: the word is for everybody that the node was told to join.
-func (f *Founding) Ask(now int64) FoundingWord {
+func (f *Bootstrap) Ask(now int64) BootstrapMessage {
 	f.expire(now)
 	f.last, f.round = f.round, nil
 	f.steady++
@@ -149,21 +149,21 @@ func (f *Founding) Ask(now int64) FoundingWord {
 }
 
 // Heard takes in an answer of the round. An answer of the node itself says that it is among those to join.
-func (f *Founding) Heard(w FoundingWord) {
+func (f *Bootstrap) Heard(w BootstrapMessage) {
 	switch {
 	case w.Member.ID == f.self.ID:
 		f.listed = true
-	case !slices.ContainsFunc(f.round, func(x FoundingWord) bool { return x.Member.ID == w.Member.ID }):
+	case !slices.ContainsFunc(f.round, func(x BootstrapMessage) bool { return x.Member.ID == w.Member.ID }):
 		f.round = append(f.round, w)
 	}
 }
 
 // Round is what was heard in it.
-func (f *Founding) Round() []FoundingWord { return f.round }
+func (f *Bootstrap) Round() []BootstrapMessage { return f.round }
 
 // End ends a round. Either all stand behind this node, and it returns those who found the cluster, itself included: it
 // must make the map durable and answer with it from then on. Or it says what it waits for.
-func (f *Founding) End() (founders []Member, waits string) {
+func (f *Bootstrap) End() (founders []Member, waits string) {
 	if why := f.differs(); why != "" {
 		return nil, why
 	}
@@ -196,12 +196,12 @@ func (f *Founding) End() (founders []Member, waits string) {
 
 // followed reports whether all have followed this node in this round and the one before, and it nobody since that
 // began.
-func (f *Founding) followed() bool {
+func (f *Bootstrap) followed() bool {
 	if f.steady < 2 || len(f.round) != len(f.last) {
 		return false
 	}
 	for _, w := range f.round {
-		before := slices.ContainsFunc(f.last, func(x FoundingWord) bool {
+		before := slices.ContainsFunc(f.last, func(x BootstrapMessage) bool {
 			return x.Member.ID == w.Member.ID && x.Follows == f.self.ID
 		})
 		if !before || w.Follows != f.self.ID {
@@ -212,7 +212,7 @@ func (f *Founding) followed() bool {
 }
 
 // differs says what the nodes were told differently, "" when nothing.
-func (f *Founding) differs() string {
+func (f *Bootstrap) differs() string {
 	names := map[string]bool{f.self.Name: true}
 	for _, w := range f.round {
 		switch {
@@ -230,7 +230,7 @@ func (f *Founding) differs() string {
 	return ""
 }
 
-func (f *Founding) waitsForLeader() string {
+func (f *Bootstrap) waitsForLeader() string {
 	for _, w := range f.round {
 		if w.Member.ID == f.leader {
 			return fmt.Sprintf("waiting for %s to found the cluster", w.Member.Name)
@@ -246,7 +246,7 @@ func (f *Founding) waitsForLeader() string {
 		"of them, or start all with --expect", f.names())
 }
 
-func (f *Founding) names() string {
+func (f *Bootstrap) names() string {
 	all := []string{f.self.Name}
 	for _, w := range f.round {
 		all = append(all, w.Member.Name)

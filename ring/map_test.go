@@ -123,11 +123,11 @@ func TestAMapSurvivesItsEncoding(t *testing.T) {
 			t.Fatalf("%d members: %+v, %v", size, got, err)
 		}
 		for cut := range b {
-			if _, err := DecodeMap(b[:cut]); !errors.Is(err, ErrDamaged) {
+			if _, err := DecodeMap(b[:cut]); !errors.Is(err, ErrCorrupt) {
 				t.Fatalf("cut at %d: %v", cut, err)
 			}
 		}
-		if _, err := DecodeMap(append(slices.Clone(b), 0, 1, 0, 0, 0, 1)); !errors.Is(err, ErrDamaged) {
+		if _, err := DecodeMap(append(slices.Clone(b), 0, 1, 0, 0, 0, 1)); !errors.Is(err, ErrCorrupt) {
 			t.Errorf("one byte more: %v", err)
 		}
 	}
@@ -154,7 +154,7 @@ func TestDecodeMapValidates(t *testing.T) {
 	} {
 		m, _ := DecodeMap(grown(t, 3, 64, 4).Append(nil))
 		spoil(m)
-		if got, err := DecodeMap(m.Append(nil)); !errors.Is(err, ErrDamaged) {
+		if got, err := DecodeMap(m.Append(nil)); !errors.Is(err, ErrCorrupt) {
 			t.Errorf("%s: %+v, %v", why, got, err)
 		}
 	}

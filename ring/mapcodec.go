@@ -82,16 +82,16 @@ func (m *Map) moved() bool {
 }
 
 // DecodeMap is the inverse of Append. It takes any bytes, keeps no reference to them, and returns only maps that hold
-// everything that Map promises; the error wraps ErrDamaged.
+// everything that Map promises; the error wraps ErrCorrupt.
 func DecodeMap(b []byte) (*Map, error) {
 	if len(b) > MaxMapBytes {
-		return nil, fmt.Errorf("%w: a map of %d bytes", ErrDamaged, len(b))
+		return nil, fmt.Errorf("%w: a map of %d bytes", ErrCorrupt, len(b))
 	}
 	r := &reader{b: b}
 	format := r.u8()
 	if format != mapFormat && format != mapFormatMoving {
 		return nil, fmt.Errorf("%w: map format %d, this version knows %d and %d",
-			ErrDamaged, format, mapFormat, mapFormatMoving)
+			ErrCorrupt, format, mapFormat, mapFormatMoving)
 	}
 	m := &Map{}
 	copy(m.Cluster[:], r.take(len(m.Cluster)))
@@ -102,10 +102,10 @@ func DecodeMap(b []byte) (*Map, error) {
 	m.N, m.Q, m.Step = int(r.u8()), int(r.u16()), r.u8()
 	m.Members = r.members(format)
 	if r.bad {
-		return nil, fmt.Errorf("%w: map cut short", ErrDamaged)
+		return nil, fmt.Errorf("%w: map cut short", ErrCorrupt)
 	}
 	if err := validateHead(m); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	if format == mapFormat {
 		m.Owners = r.owners(m)
@@ -117,10 +117,10 @@ func DecodeMap(b []byte) (*Map, error) {
 		m.Sections = append(m.Sections, Section{Tag: r.u16(), Body: string(r.take(int(r.u32())))})
 	}
 	if r.bad {
-		return nil, fmt.Errorf("%w: map of wrong length", ErrDamaged)
+		return nil, fmt.Errorf("%w: map of wrong length", ErrCorrupt)
 	}
 	if err := errors.Join(validateOwners(m), validateSections(m)); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	return m, nil
 }

@@ -178,7 +178,7 @@ func (c *devCluster) settle(ctx context.Context, n *node.Node) {
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
 	for ctx.Err() == nil {
-		if st := n.Status(); st.Live == st.Members && st.ReplicasWhole == st.Replicas {
+		if st := n.Status(); st.Live == st.Members && st.ReplicasInSync == st.Replicas {
 			return
 		}
 		select {

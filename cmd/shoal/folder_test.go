@@ -18,7 +18,7 @@ func TestAFolderStaysWhereItIs(t *testing.T) {
 		if err != nil || got != want {
 			t.Fatalf("%s (%v), want %s", got, err, want)
 		}
-		if err := node.ClaimFolder(vfs.Default, got); err != nil {
+		if err := node.ClaimDataDir(vfs.Default, got); err != nil {
 			t.Fatal(err)
 		}
 	}

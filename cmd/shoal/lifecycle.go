@@ -23,7 +23,7 @@ const drainTime = 8 * time.Second
 func keepServing(ctx context.Context, s *settings, started func() bool) error {
 	o := &s.Options
 	o.OnFatal = die
-	if err := node.ClaimFolder(vfs.Default, o.Dir); err != nil {
+	if err := node.ClaimDataDir(vfs.Default, o.Dir); err != nil {
 		return err
 	}
 	if hasLeft(o.Dir) && !o.Isolated {

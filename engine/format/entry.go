@@ -182,7 +182,7 @@ func (e *Entry) takeDots(b []byte) ([]byte, error) {
 }
 
 // AppendRowValue appends a sealed row behind its length, which takes width bytes.
-func AppendRowValue(b, name []byte, row causal.Container, width int) (out, value []byte) {
+func AppendRowValue(b, name []byte, row causal.Row, width int) (out, value []byte) {
 	head := len(b) + width
 	b = causal.GrowBytes(b, width+SealSize)
 	b = row.Append(b[:head+SealSize])

@@ -34,7 +34,7 @@ func Seal(name, value []byte) {
 }
 
 // Sealed is a row as a sealed value.
-func Sealed(name []byte, row causal.Container) []byte {
+func Sealed(name []byte, row causal.Row) []byte {
 	value := row.Append(make([]byte, SealSize, SealSize+row.Size()))
 	Seal(name, value)
 	return value

@@ -46,7 +46,7 @@ func convertRow(oldName, oldValue []byte) (pair, error) {
 	}
 	payload, err := format.Unseal(oldName, oldValue)
 	if err == nil {
-		_, err = causal.DecodeContainer(payload)
+		_, err = causal.DecodeRow(payload)
 	}
 	if err != nil {
 		return pair{}, err

@@ -84,7 +84,7 @@ func (s *source) eachRecord(
 		return false, corrupt("the log", err)
 	case err != nil:
 		return false, err
-	case found.Damaged:
+	case found.Corrupt:
 		return false, corrupt("the log", fmt.Errorf("record %d was durable and cannot be read", found.Next))
 	}
 	return found.Cut, nil

@@ -150,9 +150,9 @@ func describe(t *testing.T, s *engine.Store) (lines []string) {
 	for _, p := range s.Partitions() {
 		r := s.Replica(p)
 		add("replica %d: clock %x, flushed %x, horizon %v, filling %v, logged %d, keys %d",
-			p, r.Clock.Append(nil), r.Flushed.Append(nil), r.Horizon, r.Filling, s.Logged(p), s.Count(p, 1))
+			p, r.Clock.Append(nil), r.Flushed.Append(nil), r.Watermark, r.Syncing, s.Logged(p), s.Count(p, 1))
 		var refs []engine.Ref
-		collect := func(slot ring.Slot, key []byte, _ causal.Container, _ error) {
+		collect := func(slot ring.Slot, key []byte, _ causal.Row, _ error) {
 			refs = append(refs, engine.Ref{Partition: p, Slot: slot, Key: bytes.Clone(key)})
 		}
 		_, err := s.Range(p, true, engine.Ref{}, 1000, 1<<20, collect)
@@ -168,7 +168,7 @@ func describe(t *testing.T, s *engine.Store) (lines []string) {
 			add("dot %d %v: %d %q, flush %v", p, e.Dot, e.Slot, e.Key, e.Dropped != nil)
 			return true
 		}))
-		s.Hints(p, true, engine.Ref{}, 100, func(slot ring.Slot, key []byte, row causal.Container) {
+		s.Hints(p, true, engine.Ref{}, 100, func(slot ring.Slot, key []byte, row causal.Row) {
 			add("hint %d %d %q: %x", p, slot, key, row.Append(nil))
 		})
 	}

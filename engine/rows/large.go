@@ -27,9 +27,9 @@ type largeRows struct {
 }
 
 type largeRow struct {
-	row    causal.Container // never changed
-	vector [1]causal.Dot    // room for the usual one
-	taken  bool             // a checkpoint has it, and this is not written again since
+	row    causal.Row    // never changed
+	vector [1]causal.Dot // room for the usual one
+	taken  bool          // a checkpoint has it, and this is not written again since
 }
 
 // LargeLeast is how many elements a collection has that is kept so; one that has less than half of it is not any more.
@@ -41,7 +41,7 @@ const LargeLeast = 24
 const standIn = 0xFF
 
 // add keeps a container and returns the value of the record that stands for it, which is good until the next one.
-func (x *largeRows) add(row causal.Container) []byte {
+func (x *largeRows) add(row causal.Row) []byte {
 	n := uint32(len(x.list))
 	if last := len(x.free) - 1; last >= 0 {
 		n, x.free = x.free[last], x.free[:last]
@@ -78,7 +78,7 @@ func (x *largeRows) drop(value []byte) {
 func (x *largeRows) still() largeRows { return largeRows{list: slices.Clone(x.list)} }
 
 // decode returns the container of a value of the slabs or of Pebble. Without an arena it is the caller's to keep.
-func (x *largeRows) decode(a *causal.Arena, value []byte) (causal.Container, error) {
+func (x *largeRows) decode(a *causal.Arena, value []byte) (causal.Row, error) {
 	if l := x.of(value); l != nil {
 		return l.row, nil
 	}
@@ -94,7 +94,7 @@ func (x *largeRows) size(value []byte) int {
 }
 
 // StoredSize is how many bytes count for a row whose sealed value this is.
-func StoredSize(row causal.Container, value []byte) int {
+func StoredSize(row causal.Row, value []byte) int {
 	if row.Elements != nil {
 		return row.Elements.Size()
 	}
@@ -105,18 +105,18 @@ func StoredSize(row causal.Container, value []byte) int {
 type form struct{ largeLeast int }
 
 // Formed is a row in the form in which it is kept.
-func (m form) Formed(row causal.Container) causal.Container {
+func (m form) Formed(row causal.Row) causal.Row {
 	return row.Grown(m.largeLeast).Shrunk(m.largeLeast)
 }
 
 // MayBeLarge is false for nearly all rows, which Formed would leave as they are.
-func (m form) MayBeLarge(row *causal.Container) bool {
+func (m form) MayBeLarge(row *causal.Row) bool {
 	return row.Elements != nil || len(row.Versions) >= m.largeLeast
 }
 
 // Follow returns what the log needs to have of a row that was Formed and is about to be written, and the segment behind
 // which it then has all that Pebble lacks of the row.
-func (m *Memory) Follow(r *Part, name []byte, row causal.Container) (logged causal.Container, segment uint32) {
+func (m *Memory) Follow(r *Part, name []byte, row causal.Row) (logged causal.Row, segment uint32) {
 	rec, err := m.Find(r, name)
 	if err != nil || !rec.Present() {
 		return row, m.segment
@@ -125,7 +125,7 @@ func (m *Memory) Follow(r *Part, name []byte, row causal.Container) (logged caus
 	if old == nil {
 		return row, m.segment
 	}
-	difference, ok := row.DifferenceTo(old.row)
+	difference, ok := row.DeltaTo(old.row)
 	if !ok {
 		return row, m.segment
 	}
@@ -144,7 +144,7 @@ func (m *Memory) FirstWrite(rec Record) uint32 {
 
 // detached is a large collection as it is kept: without its difference, and with nothing that others may change or use
 // again but its vector, which add copies.
-func detached(row causal.Container) causal.Container {
+func detached(row causal.Row) causal.Row {
 	row = row.Settled()
 	row.Versions = slices.Clone(row.Versions)
 	for i := range row.Versions {

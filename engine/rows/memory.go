@@ -197,23 +197,23 @@ func (m *Memory) Find(r *Part, name []byte) (Record, error) {
 }
 
 // ScratchDecode decodes a sealed value, or what stands for one, to a container that is forgotten before the next call.
-func (m *Memory) ScratchDecode(value []byte) (causal.Container, error) {
+func (m *Memory) ScratchDecode(value []byte) (causal.Row, error) {
 	m.arena.Reset()
 	return m.slabs.large.decode(&m.arena, value)
 }
 
 // Unpack decodes a sealed value of the log or of Pebble, whose bytes are used again, to a container in the form in
 // which it is to be kept. It is forgotten before the next call unless it is large.
-func (m *Memory) Unpack(value []byte) (causal.Container, error) {
+func (m *Memory) Unpack(value []byte) (causal.Row, error) {
 	if causal.IsLarge(value[format.SealSize:]) {
-		return causal.DecodeContainer(bytes.Clone(value[format.SealSize:]))
+		return causal.DecodeRow(bytes.Clone(value[format.SealSize:]))
 	}
 	c, err := m.ScratchDecode(value)
 	return c.Grown(m.largeLeast), err
 }
 
 // Decode decodes the value of a record. Without an arena the container is the caller's to keep.
-func (m *Memory) Decode(a *causal.Arena, value []byte) (causal.Container, error) {
+func (m *Memory) Decode(a *causal.Arena, value []byte) (causal.Row, error) {
 	return m.slabs.large.decode(a, value)
 }
 
@@ -230,7 +230,7 @@ func (m *Memory) Peek(r *Part, name []byte) Record {
 }
 
 // admit puts a row that is in Pebble into memory; Unpack returned c.
-func (m *Memory) admit(r *Part, hash uint32, name, value []byte, c causal.Container) Record {
+func (m *Memory) admit(r *Part, hash uint32, name, value []byte, c causal.Row) Record {
 	flags := plainFlag(c)
 	if c.Elements != nil {
 		value, m.barren = m.slabs.large.add(c), 0 // one such row may take more memory than many slabs
@@ -250,7 +250,7 @@ func (m *Memory) insert(r *Part, c Cell) {
 }
 
 // Offer takes a row of the sorted store into memory if there is room; Unpack returned c.
-func (m *Memory) Offer(r *Part, name, value []byte, c causal.Container) {
+func (m *Memory) Offer(r *Part, name, value []byte, c causal.Row) {
 	if m.overBudget() {
 		m.complete = false
 	} else {
@@ -260,7 +260,7 @@ func (m *Memory) Offer(r *Part, name, value []byte, c causal.Container) {
 
 // Put puts a row of the current tick into memory, in the place of the old record if there is one. value is its sealed
 // value; segment is the one behind which the log has all that the sorted store lacks of the row: see Follow.
-func (m *Memory) Put(r *Part, name []byte, row causal.Container, value []byte, segment uint32) {
+func (m *Memory) Put(r *Part, name []byte, row causal.Row, value []byte, segment uint32) {
 	flags := plainFlag(row)
 	if row.Elements != nil {
 		value = m.slabs.large.add(detached(row))

@@ -17,7 +17,7 @@ func TestGarbageIsBounded(t *testing.T) {
 		m.SetComplete(true)
 		m.BeginSegment(1)
 		r, rng := m.Part(0), rand.New(rand.NewPCG(1, 1))
-		row := causal.Container{}.Add(causal.Version{
+		row := causal.Row{}.Add(causal.Version{
 			Dot: causal.Dot{Actor: 1, Seq: 1}, Kind: causal.KindString, Payload: make([]byte, 1000),
 		})
 		const keys, perTick = 5000, 16

@@ -13,10 +13,10 @@ import (
 // began, so that fn may write. Containers are the caller's to keep, in the form in which they are kept. A row that
 // cannot be read has its err; an error means that blocks could not be read, and rows may be missing. It looks at every
 // row of the partition in memory.
-func (m *Memory) Scan(r *Part, from, to []byte, fn func(name []byte, row causal.Container, err error) bool) error {
+func (m *Memory) Scan(r *Part, from, to []byte, fn func(name []byte, row causal.Row, err error) bool) error {
 	memory, large := m.between(r, from, to), m.slabs.large.still()
 	show := func(name, value []byte, err error) bool {
-		var row causal.Container
+		var row causal.Row
 		if err == nil {
 			if row, err = large.decode(nil, value); err != nil {
 				err = fmt.Errorf("engine: %w: %w", format.ErrUnreadable, err)

@@ -161,10 +161,10 @@ func (m *slabs) drop(id uint32) {
 }
 
 // IsPlain reports whether a row is a usual one: see Record.Plain.
-func IsPlain(row causal.Container) bool { return plainFlag(row) != 0 }
+func IsPlain(row causal.Row) bool { return plainFlag(row) != 0 }
 
 // plainFlag is flagPlain for the usual row, one value that does not expire, or nothing but elements of which none does.
-func plainFlag(c causal.Container) byte {
+func plainFlag(c causal.Row) byte {
 	for i := range c.Versions {
 		if v := &c.Versions[i]; v.Kind == causal.KindTombstone || v.Expiry != 0 || i > 0 && !v.Kind.Element() {
 			return 0

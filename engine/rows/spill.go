@@ -55,12 +55,12 @@ type Spill struct {
 	lists    []dirtyRows
 	list, at int // how far gathering has come
 	rows     []Record
-	large    map[string]causal.Container // those that rows stand for, as they were when they were gathered
+	large    map[string]causal.Row // those that rows stand for, as they were when they were gathered
 }
 
 // Spill begins with the segments up to one.
 func (x *unspilled) Spill(through uint32) Spill {
-	out := Spill{large: map[string]causal.Container{}}
+	out := Spill{large: map[string]causal.Row{}}
 	for _, d := range x.dirty {
 		if d.segment <= through {
 			out.lists = append(out.lists, d)

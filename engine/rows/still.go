@@ -58,7 +58,7 @@ func (x *Still) Size(value []byte) int { return x.frame.large.size(value) }
 func (x *Still) IsLarge(value []byte) bool { return x.frame.large.of(value) != nil }
 
 // Decode is memory.Decode for a value of the picture, or of the sorted store.
-func (x *Still) Decode(a *causal.Arena, value []byte) (causal.Container, error) {
+func (x *Still) Decode(a *causal.Arena, value []byte) (causal.Row, error) {
 	return x.frame.large.decode(a, value)
 }
 

@@ -26,7 +26,7 @@ type Mark struct {
 // torn tail, which is cut, or at damage.
 type Recovery struct {
 	Mark
-	Damaged bool   // the disk lost what it had promised to keep
+	Corrupt bool   // the disk lost what it had promised to keep
 	Cut     bool   // there is an unfinished record behind the end
 	Next    uint64 // the sequence that continues the log; 0: not begun
 
@@ -180,19 +180,19 @@ func (l *Log) judgeEnd(r *Recovery, rest []uint32, afterStop bool) error {
 		}
 		// A store that was stopped left no torn record. Less than a header may also be of an earlier life of the file.
 		lost = lost || begun && afterStop && len(b)-from >= HeaderSize
-		r.Damaged = r.Damaged || lost
+		r.Corrupt = r.Corrupt || lost
 		r.Cut = r.Cut || begun
 		from = 0
 	}
-	r.Damaged = r.Damaged || r.Next <= r.Needs
-	if n := len(r.found); r.Damaged && n > 0 && !slices.Contains(r.Aside, r.found[n-1].num) {
+	r.Corrupt = r.Corrupt || r.Next <= r.Needs
+	if n := len(r.found); r.Corrupt && n > 0 && !slices.Contains(r.Aside, r.found[n-1].num) {
 		r.Aside = append(r.Aside, r.found[n-1].num)
 	}
 	return nil
 }
 
 // Unsound reports whether the rows of Pebble lack what only a lost part of the log has.
-func (r *Recovery) Unsound() bool { return r.Next <= r.Needs || r.Damaged && !r.Exact }
+func (r *Recovery) Unsound() bool { return r.Next <= r.Needs || r.Corrupt && !r.Exact }
 
 // begunRecord reports whether there is a record behind the end of the log, or the beginning of the next one. What an
 // earlier life of the file left is neither.

@@ -171,18 +171,18 @@ func (a *Arena) takeGone(n int) []Touched {
 	return a.gone.take(n, a.again)
 }
 
-// Decode is DecodeContainer with the arena's memory.
-func (a *Arena) Decode(b []byte) (Container, error) {
+// Decode is DecodeRow with the arena's memory.
+func (a *Arena) Decode(b []byte) (Row, error) {
 	if versions, vector := a.decodeSingle(b); versions != nil {
-		return Container{Versions: versions, Vector: vector}, nil
+		return Row{Versions: versions, Vector: vector}, nil
 	}
 	d := decoder{b: b, arena: a}
 	return d.container()
 }
 
 // Overwrite is row.Discard(row.Context()).Add(v) with the arena's memory: a write that has seen all that the row holds.
-func (a *Arena) Overwrite(row Container, v Version) Container {
-	return Container{
+func (a *Arena) Overwrite(row Row, v Version) Row {
+	return Row{
 		Versions: append(a.takeVersions(1), v),
 		Vector:   a.Vector(row.Vector).With(v.Dot),
 	}

@@ -6,8 +6,8 @@ import (
 )
 
 // benchRow is a converged key of three owners: one version of 64 bytes, three vector entries.
-func benchRow(seq uint64) Container {
-	return Container{
+func benchRow(seq uint64) Row {
+	return Row{
 		Versions: []Version{
 			{Dot: Dot{1 << 50, seq}, Kind: KindString, HLC: 1_800_000_000_000 << 16,
 				Payload: bytes.Repeat([]byte("x"), 64)},
@@ -16,8 +16,8 @@ func benchRow(seq uint64) Container {
 	}
 }
 
-func benchSiblings(n int) Container {
-	var c Container
+func benchSiblings(n int) Row {
+	var c Row
 	for i := range n {
 		c = c.Add(Version{Dot: Dot{Actor(1<<50 + i), 9}, Kind: KindString, Payload: []byte("value")})
 	}
@@ -39,7 +39,7 @@ func BenchmarkDecodeContainer(b *testing.B) {
 	b.SetBytes(int64(len(buf)))
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := DecodeContainer(buf); err != nil {
+		if _, err := DecodeRow(buf); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -50,7 +50,7 @@ func BenchmarkMerge(b *testing.B) {
 	left, right := benchSiblings(3), benchSiblings(2).Add(Version{Dot: Dot{5, 1}, Kind: KindString})
 	for _, c := range []struct {
 		name string
-		x, y Container
+		x, y Row
 	}{{"overwrite", old, row}, {"late", row, old}, {"equal", row, row}, {"siblings", left, right}} {
 		b.Run(c.name, func(b *testing.B) {
 			b.ReportAllocs()
@@ -75,10 +75,10 @@ func BenchmarkAdmit(b *testing.B) {
 	for _, c := range []struct {
 		name    string
 		r       *Replica
-		row, in Container
+		row, in Row
 	}{
 		{"fresh", &before, old, row}, {"duplicate", &after, row, row},
-		{"late", &after, row, old}, {"late to a reaped row", &after, Container{}, old},
+		{"late", &after, row, old}, {"late to a reaped row", &after, Row{}, old},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			b.ReportAllocs()
@@ -90,7 +90,7 @@ func BenchmarkAdmit(b *testing.B) {
 }
 
 func BenchmarkPlainWrite(b *testing.B) {
-	r := Replica{Life: 1 << 50, Seq: 1_000_000}
+	r := Replica{ActorID: 1 << 50, Seq: 1_000_000}
 	row := benchRow(1_000_000)
 	v := row.Versions[0]
 	b.ReportAllocs()
@@ -164,7 +164,7 @@ func TestNothingNewAllocatesNothing(t *testing.T) {
 	for name, f := range map[string]func(){
 		"duplicate":             func() { r.Admit(row, row) },
 		"late":                  func() { r.Admit(row, old) },
-		"late to a reaped row":  func() { r.Admit(Container{}, old) },
+		"late to a reaped row":  func() { r.Admit(Row{}, old) },
 		"merge, newer":          func() { Merge(old, row) },
 		"merge, older":          func() { Merge(row, old) },
 		"union":                 func() { r.Clock.Union(&other) },
@@ -179,7 +179,7 @@ func TestNothingNewAllocatesNothing(t *testing.T) {
 
 // A collection of a thousand elements, as it is read for each command.
 func BenchmarkDecodeCollection(b *testing.B) {
-	var c Container
+	var c Row
 	for i := range 1000 {
 		d := Dot{Actor: 1 << 60, Seq: uint64(i + 1)}
 		c.Versions = append(c.Versions, Version{

@@ -40,7 +40,7 @@ func (v Vector) Append(b []byte) []byte {
 
 // Append encodes the container: format, vector, count, then per version the index of its actor in the vector, seq,
 // kind and flags in one byte, hlc, expiry, payload length, payload.
-func (c Container) Append(b []byte) []byte {
+func (c Row) Append(b []byte) []byte {
 	switch {
 	case c.Elements != nil:
 		return c.appendLarge(b)
@@ -87,7 +87,7 @@ func appendHLC(b []byte, hlc uint64) []byte {
 }
 
 // Size is an upper bound of the container's encoded length in bytes.
-func (c Container) Size() int {
+func (c Row) Size() int {
 	n := c.largeSize() + 1 + binary.MaxVarintLen64 + len(c.Vector)*(8+binary.MaxVarintLen64) + binary.MaxVarintLen64
 	for i := range c.Versions {
 		n += 5*binary.MaxVarintLen64 + 1 + len(c.Versions[i].Payload)
@@ -95,14 +95,14 @@ func (c Container) Size() int {
 	return n
 }
 
-// DecodeContainer decodes a whole buffer. Payloads alias b.
-func DecodeContainer(b []byte) (Container, error) {
+// DecodeRow decodes a whole buffer. Payloads alias b.
+func DecodeRow(b []byte) (Row, error) {
 	d := decoder{b: b}
 	return d.container()
 }
 
-func (d *decoder) container() (Container, error) {
-	var c Container
+func (d *decoder) container() (Row, error) {
+	var c Row
 	switch f := d.byte(); {
 	case f == formatLarge || f == formatWide:
 		c = d.large(f == formatWide)
@@ -114,13 +114,13 @@ func (d *decoder) container() (Container, error) {
 		c = d.flat()
 	}
 	if err := d.end(); err != nil {
-		return Container{}, err
+		return Row{}, err
 	}
 	return c, nil
 }
 
-func (d *decoder) flat() Container {
-	c := Container{Vector: d.vector()}
+func (d *decoder) flat() Row {
+	c := Row{Vector: d.vector()}
 	n := d.count(6)
 	if n > 0 {
 		c.Versions = d.arena.takeVersions(n)

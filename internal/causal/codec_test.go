@@ -12,8 +12,8 @@ import (
 )
 
 // Any container at all, as long as the vector covers its dots.
-var genContainer = rapid.Custom(func(t *rapid.T) Container {
-	var c Container
+var genContainer = rapid.Custom(func(t *rapid.T) Row {
+	var c Row
 	for _, d := range rapid.SliceOfN(genDot, 0, 3).Draw(t, "vector") {
 		c.Vector = c.Vector.With(d)
 	}
@@ -53,13 +53,13 @@ var genContext = rapid.Custom(func(t *rapid.T) Context {
 	return x
 })
 
-func checkRoundTrip(t *rapid.T, c Container) {
+func checkRoundTrip(t *rapid.T, c Row) {
 	t.Helper()
 	b := c.Append(nil)
 	if len(b) > c.Size() {
 		t.Fatalf("%d bytes, Size said at most %d", len(b), c.Size())
 	}
-	back, err := DecodeContainer(b)
+	back, err := DecodeRow(b)
 	if err != nil || !Same(c, back) {
 		t.Fatalf("%v came back as %v, %v", c, back, err)
 	}
@@ -110,7 +110,7 @@ func TestVectorRoundTripLeavesTheRest(t *testing.T) {
 
 // The stored bytes of format 1. A change here is a new format.
 func TestGoldenBytes(t *testing.T) {
-	container := Container{
+	container := Row{
 		Vector: Vector{{0x0102030405060708, 300}, {0xfffefdfcfbfaf9f8, math.MaxUint64}},
 		Versions: []Version{
 			{Dot: Dot{0x0102030405060708, 299}, Kind: KindString, HLC: 1 << 16, Expiry: 128, Payload: []byte("ab")},
@@ -122,7 +122,7 @@ func TestGoldenBytes(t *testing.T) {
 	}
 	context := Context{Vector: Vector{{1, 5}}, Dots: []Dot{{1, 7}, {2, 1}}}
 	for _, c := range []struct{ name, got, want string }{
-		{"empty container", hex.EncodeToString(Container{}.Append(nil)), "010000"},
+		{"empty container", hex.EncodeToString(Row{}.Append(nil)), "010000"},
 		{"container", hex.EncodeToString(container.Append(nil)),
 			"01" + "02" + "0102030405060708" + "ac02" + "fffefdfcfbfaf9f8" + "ffffffffffffffffff01" +
 				"02" + "00" + "ab02" + "01" + "808004" + "8001" + "02" + "6162" +
@@ -143,7 +143,7 @@ func TestGoldenBytes(t *testing.T) {
 // One value has one encoding: everything else is refused, never repaired.
 func TestRefusedEncodings(t *testing.T) {
 	const a1, a2 = "0000000000000001", "0000000000000002"
-	container := func(b []byte) error { _, err := DecodeContainer(b); return err }
+	container := func(b []byte) error { _, err := DecodeRow(b); return err }
 	clock := func(b []byte) error { _, err := DecodeClock(b); return err }
 	context := func(b []byte) error { _, err := DecodeContext(b); return err }
 	for _, c := range []struct {
@@ -199,7 +199,7 @@ func TestEveryCutOfAnEncodingIsRefused(t *testing.T) {
 				var err error
 				switch i {
 				case 0:
-					_, err = DecodeContainer(b[:n])
+					_, err = DecodeRow(b[:n])
 				case 1:
 					_, err = DecodeClock(b[:n])
 				case 2:

@@ -2,14 +2,14 @@ package causal
 
 import "slices"
 
-// Container is all that a replica knows of one key. Versions are sorted by dot, each dot once; every dot is covered
-// by the vector. The zero Container means "no information", never "deleted".
+// Row is all that a replica knows of one key. Versions are sorted by dot, each dot once; every dot is covered
+// by the vector. The zero Row means "no information", never "deleted".
 //
 // A container handed out or taken in is not changed afterwards: operations make new slices and share payloads.
 //
 // A large collection's elements are in Elements instead of Versions. Such a container is for who looks or writes to
 // them; all others take Flat, and only Flat ones, or differences, leave a node.
-type Container struct {
+type Row struct {
 	Versions []Version
 	Vector   Vector
 
@@ -20,12 +20,12 @@ type Container struct {
 }
 
 // Empty reports whether the container says nothing at all.
-func (c Container) Empty() bool {
+func (c Row) Empty() bool {
 	return len(c.Versions) == 0 && len(c.Vector) == 0 && c.Elements == nil
 }
 
 // Find returns the version under the dot, nil when the container does not hold it.
-func (c Container) Find(d Dot) *Version {
+func (c Row) Find(d Dot) *Version {
 	c = c.Flat()
 	if len(c.Versions) > 8 { // of a collection
 		if i, ok := slices.BinarySearchFunc(c.Versions, d, func(e Version, d Dot) int { return e.Dot.Compare(d) }); ok {
@@ -44,7 +44,7 @@ func (c Container) Find(d Dot) *Version {
 // Merge is the least container that has taken in both: a version stays when both hold it, or when one holds it and
 // the other's vector does not cover its dot. It is commutative, associative and idempotent. If, against the rule, one
 // dot names two values, a's stays.
-func Merge(a, b Container) Container {
+func Merge(a, b Row) Row {
 	a, b = a.Flat(), b.Flat()
 	if a.Empty() {
 		return b
@@ -55,7 +55,7 @@ func Merge(a, b Container) Container {
 	if b.absorbs(a) && b.agrees(a) {
 		return b
 	}
-	out := Container{
+	out := Row{
 		Versions: make([]Version, 0, max(len(a.Versions), len(b.Versions))),
 		Vector:   a.Vector.Join(b.Vector),
 	}
@@ -83,7 +83,7 @@ func Merge(a, b Container) Container {
 
 // absorbs reports whether b tells c nothing new: Merge would answer c again. Both orders of the usual write end here,
 // without an allocation.
-func (c Container) absorbs(b Container) bool {
+func (c Row) absorbs(b Row) bool {
 	if !c.Vector.CoversAll(b.Vector) {
 		return false
 	}
@@ -101,7 +101,7 @@ func (c Container) absorbs(b Container) bool {
 }
 
 // agrees reports whether no dot names another value in b.
-func (c Container) agrees(b Container) bool {
+func (c Row) agrees(b Row) bool {
 	theirs := b.Versions
 	for i := range c.Versions {
 		v := &c.Versions[i]
@@ -117,7 +117,7 @@ func (c Container) agrees(b Container) bool {
 
 // Discard returns the container without the versions that the context covers. The vector stays: what was taken in
 // was taken in.
-func (c Container) Discard(ctx Context) Container {
+func (c Row) Discard(ctx Context) Row {
 	c = c.Flat()
 	if len(ctx.Dots) > 8 { // of a collection
 		return c.discardMany(ctx)
@@ -137,11 +137,11 @@ func (c Container) Discard(ctx Context) Container {
 			kept = append(kept, c.Versions[i])
 		}
 	}
-	return Container{Versions: kept, Vector: c.Vector}
+	return Row{Versions: kept, Vector: c.Vector}
 }
 
 // discardMany is Discard where the context has many single dots, in whatever order.
-func (c Container) discardMany(ctx Context) Container {
+func (c Row) discardMany(ctx Context) Row {
 	dots := slices.SortedFunc(slices.Values(ctx.Dots), Dot.Compare)
 	kept := slices.DeleteFunc(slices.Clone(c.Versions), func(v Version) bool {
 		_, listed := slices.BinarySearchFunc(dots, v.Dot, Dot.Compare)
@@ -150,25 +150,25 @@ func (c Container) discardMany(ctx Context) Container {
 	if len(kept) == len(c.Versions) {
 		return c
 	}
-	return Container{Versions: kept, Vector: c.Vector}
+	return Row{Versions: kept, Vector: c.Vector}
 }
 
 // Add returns the container with one more version. Its dot must be new to the container.
-func (c Container) Add(v Version) Container {
+func (c Row) Add(v Version) Row {
 	i, _ := slices.BinarySearchFunc(c.Versions, v.Dot, func(e Version, d Dot) int { return e.Dot.Compare(d) })
 	versions := append(make([]Version, 0, len(c.Versions)+1), c.Versions[:i]...)
 	versions = append(append(versions, v), c.Versions[i:]...)
 	vector := append(make(Vector, 0, len(c.Vector)+1), c.Vector...)
-	return Container{Versions: versions, Vector: vector.With(v.Dot), Elements: c.Elements, since: c.since}
+	return Row{Versions: versions, Vector: vector.With(v.Dot), Elements: c.Elements, since: c.since}
 }
 
 // Context is everything that the container has taken in, as a client is shown it.
-func (c Container) Context() Context { return Context{Vector: c.Vector} }
+func (c Row) Context() Context { return Context{Vector: c.Vector} }
 
 // Shown returns the version that a plain read answers at now: the live one with the largest (hlc, actor, seq); nil when
 // none is live. A value beats a concurrent tombstone. Of a large collection it is one that has its kind and end, and
 // nothing else.
-func (c Container) Shown(now int64) *Version {
+func (c Row) Shown(now int64) *Version {
 	if e := c.Elements; e != nil {
 		if e.live(now) {
 			return &Version{Kind: e.kind, HLC: e.hlc, Expiry: e.Expiry()}
@@ -186,7 +186,7 @@ func (c Container) Shown(now int64) *Version {
 }
 
 // LiveCount is the number of values live at now.
-func (c Container) LiveCount(now int64) int {
+func (c Row) LiveCount(now int64) int {
 	if c.Elements != nil {
 		if c.Elements.live(now) {
 			return c.Elements.Versions()
@@ -204,7 +204,7 @@ func (c Container) LiveCount(now int64) int {
 
 // Same reports whether two containers hold the same dots and vectors. Since one dot names one value for ever, that
 // is equality.
-func Same(a, b Container) bool {
+func Same(a, b Row) bool {
 	if a.Elements != nil || b.Elements != nil {
 		return slices.Equal(a.Vector, b.Vector) && a.Digest() == b.Digest()
 	}
@@ -214,7 +214,7 @@ func Same(a, b Container) bool {
 
 // Digest is a hash of everything that distinguishes two containers: one dot names one value for ever, so dots and
 // vector are enough. That of a Reference is that of what it stands for.
-func (c Container) Digest() (sum uint64) {
+func (c Row) Digest() (sum uint64) {
 	if c.Delta != nil && c.IsReference() {
 		return c.Delta.Whole
 	}

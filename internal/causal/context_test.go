@@ -6,7 +6,7 @@ import "testing"
 // lists their dots as it issued them. If each version is looked for among all of these, this test does not end in time.
 func TestManyDotsAreDiscardedInOneGo(t *testing.T) {
 	const many = 1 << 20
-	row, dots := Container{Versions: make([]Version, many)}, make([]Dot, 0, many/2)
+	row, dots := Row{Versions: make([]Version, many)}, make([]Dot, 0, many/2)
 	for i := range row.Versions {
 		if row.Versions[i].Dot = (Dot{1, uint64(i + 1)}); i%2 == 0 {
 			dots = append(dots, Dot{1, uint64(many - i)})

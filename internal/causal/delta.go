@@ -20,10 +20,10 @@ type Delta struct {
 	Whole uint64
 }
 
-// DifferenceOrNothing is Difference for who is to have the same container afterwards, or to take nothing: see
+// ToDeltaOrNothing is ToDelta for who is to have the same container afterwards, or to take nothing: see
 // FastForward.
-func (c Container) DifferenceOrNothing() (_ Container, ok bool) {
-	out, ok := c.Difference()
+func (c Row) ToDeltaOrNothing() (_ Row, ok bool) {
+	out, ok := c.ToDelta()
 	if !ok {
 		return out, false
 	}
@@ -35,7 +35,7 @@ func (c Container) DifferenceOrNothing() (_ Container, ok bool) {
 
 // FastForward takes a container in if it has seen all that the row holds, and the row is then just what it is; else ok
 // is false. Of a difference that is what it makes of the container that it follows.
-func (r *Replica) FastForward(row, in Container) (a Admitted, ok bool) {
+func (r *Replica) FastForward(row, in Row) (a Admitted, ok bool) {
 	if !in.Vector.CoversAll(row.Vector) {
 		return a, false
 	}
@@ -45,15 +45,15 @@ func (r *Replica) FastForward(row, in Container) (a Admitted, ok bool) {
 	return a, Same(a.Row, in)
 }
 
-// DifferenceTo is the difference from which Replay makes the container of a row; ok is false where only all of it will
+// DeltaTo is the difference from which Replay makes the container of a row; ok is false where only all of it will
 // do.
-func (c Container) DifferenceTo(row Container) (_ Container, ok bool) {
+func (c Row) DeltaTo(row Row) (_ Row, ok bool) {
 	e, old := c.Elements, row.Elements
 	if e == nil || old == nil || c.since == nil || e.kind != old.kind || c.since.digest != old.digest ||
 		!slices.Equal(c.since.from, row.Vector) || !c.Vector.CoversAll(row.Vector) {
 		return c, false
 	}
-	out, _ := c.Difference()
+	out, _ := c.ToDelta()
 	for i := range out.Versions { // what had been superseded and was put back
 		if v := &out.Versions[i]; row.Vector.Covers(v.Dot) && !row.holds(v) {
 			return c, false
@@ -65,13 +65,13 @@ func (c Container) DifferenceTo(row Container) (_ Container, ok bool) {
 // Replay is a row after a difference that it had taken in before, as somebody kept it who lost the row since: no clock
 // is asked whether its dots are late. A row that is newer stays as it is. ok is false if the row lacks something of
 // what the difference follows.
-func Replay(row, difference Container) (_ Container, ok bool) {
+func Replay(row, difference Row) (_ Row, ok bool) {
 	a := new(Replica).admitDelta(row, difference)
 	return a.Row, !a.Lacks
 }
 
 // admitDelta is Admit for a difference.
-func (r *Replica) admitDelta(row, in Container) Admitted {
+func (r *Replica) admitDelta(row, in Row) Admitted {
 	d := in.Delta
 	switch {
 	case !row.Vector.CoversAll(d.From):
@@ -93,7 +93,7 @@ func (r *Replica) admitDelta(row, in Container) Admitted {
 	for i := range in.Versions {
 		v := &in.Versions[i]
 		if v.Kind != d.Kind {
-			if has := (Container{Versions: row.Versions}).Find(v.Dot) != nil; r.takes(&out, row, v.Dot, has) {
+			if has := (Row{Versions: row.Versions}).Find(v.Dot) != nil; r.takes(&out, row, v.Dot, has) {
 				others = append(others, *v)
 			}
 			continue
@@ -109,14 +109,14 @@ func (r *Replica) admitDelta(row, in Container) Admitted {
 	for i := 0; i < len(d.Gone) && left > 0; i++ {
 		e.remove(d.Gone[i].Name, d.Gone[i].Dot)
 	}
-	out.Uncovered = out.Uncovered || came && e.twins.Len() > 0 // perhaps: see Container.Twin
+	out.Uncovered = out.Uncovered || came && e.twins.Len() > 0 // perhaps: see Row.Sibling
 	for i := range row.Versions {
 		if v := &row.Versions[i]; !in.Vector.Covers(v.Dot) {
 			others = append(others, *v)
 			out.Uncovered = out.Uncovered || v.Kind != KindTombstone
 		}
 	}
-	out.Row = Container{Versions: byDot(others), Vector: row.Vector.Join(in.Vector)}
+	out.Row = Row{Versions: byDot(others), Vector: row.Vector.Join(in.Vector)}
 	put, gone := e.since.count()
 	out.Changed = !slices.Equal(row.Vector, out.Row.Vector) || put+gone > 0
 	if e.Versions() > 0 {
@@ -128,7 +128,7 @@ func (r *Replica) admitDelta(row, in Container) Admitted {
 // admitUsual takes in a difference where the row is what it was at the coordinator, and has one version of each name:
 // then it costs no more than that did, and is the difference that it makes here. ok is false if the row is another, or
 // anything is unusual.
-func (r *Replica) admitUsual(row, in Container) (out Admitted, ok bool) {
+func (r *Replica) admitUsual(row, in Row) (out Admitted, ok bool) {
 	d, was := in.Delta, row.Elements
 	if d.Whole != 0 || was.twins.Len() > 0 || row.since != nil || !slices.Equal(d.From, row.Vector) ||
 		!in.Vector.CoversAll(row.Vector) {
@@ -219,7 +219,7 @@ func (e *Elements) joinOver(name []byte, x *element, d *Delta) bool {
 
 // takes reports whether a version that came is to be in the row: it is there, or was neither processed nor superseded
 // before. Its dot is noted if it is new here.
-func (r *Replica) takes(out *Admitted, row Container, d Dot, has bool) bool {
+func (r *Replica) takes(out *Admitted, row Row, d Dot, has bool) bool {
 	seen := r.Clock.Contains(d)
 	if !seen {
 		out.Fresh = append(out.Fresh, d)
@@ -228,7 +228,7 @@ func (r *Replica) takes(out *Admitted, row Container, d Dot, has bool) bool {
 }
 
 // admitDeltaFlat is admitDelta where the row is kept as one list.
-func (r *Replica) admitDeltaFlat(row, in Container) Admitted {
+func (r *Replica) admitDeltaFlat(row, in Row) Admitted {
 	out, kept := Admitted{}, make([]Version, 0, len(row.Versions)+len(in.Versions))
 	for i := range row.Versions {
 		v := &row.Versions[i]
@@ -245,7 +245,7 @@ func (r *Replica) admitDeltaFlat(row, in Container) Admitted {
 			kept = append(kept, *v)
 		}
 	}
-	out.Row = Container{Versions: ended(byDot(kept)), Vector: row.Vector.Join(in.Vector)}
+	out.Row = Row{Versions: ended(byDot(kept)), Vector: row.Vector.Join(in.Vector)}
 	out.Changed = !Same(row, out.Row)
 	return out
 }
@@ -268,7 +268,7 @@ func byDot(versions []Version) []Version {
 
 // admitOver is Admit of a container that has seen all that a large row holds and keeps little of it, such as that of a
 // DEL.
-func (r *Replica) admitOver(row, in Container) Admitted {
+func (r *Replica) admitOver(row, in Row) Admitted {
 	out, kept := Admitted{Changed: true}, make([]Version, 0, len(in.Versions))
 	for i := range in.Versions {
 		v := &in.Versions[i]
@@ -276,7 +276,7 @@ func (r *Replica) admitOver(row, in Container) Admitted {
 			kept = append(kept, *v)
 		}
 	}
-	out.Row = Container{Versions: kept, Vector: row.Vector.Join(in.Vector)}
+	out.Row = Row{Versions: kept, Vector: row.Vector.Join(in.Vector)}
 	if Same(row, out.Row) { // it holds no more than that, and has it already
 		out.Row, out.Changed = row, false
 	}
@@ -284,12 +284,12 @@ func (r *Replica) admitOver(row, in Container) Admitted {
 }
 
 // holds reports whether a version is in the container.
-func (c Container) holds(v *Version) bool {
+func (c Row) holds(v *Version) bool {
 	if e := c.Elements; e != nil && v.Kind == e.kind {
 		name, _ := v.Element()
 		return e.has(name, v.Dot)
 	}
-	return Container{Versions: c.Versions}.Find(v.Dot) != nil
+	return Row{Versions: c.Versions}.Find(v.Dot) != nil
 }
 
 // saysWhole is the bit of a difference's kind that says that Delta.Whole follows.
@@ -297,7 +297,7 @@ const saysWhole = 0x80
 
 // appendDelta encodes a difference: format, kind, perhaps the digest of the whole, the vector it follows, what is gone,
 // and the rest as a container.
-func (c Container) appendDelta(b []byte) []byte {
+func (c Row) appendDelta(b []byte) []byte {
 	d := c.Delta
 	if b = append(b, formatDelta, byte(d.Kind)); d.Whole != 0 {
 		b[len(b)-1] |= saysWhole
@@ -310,7 +310,7 @@ func (c Container) appendDelta(b []byte) []byte {
 		b = binary.AppendUvarint(b, t.Dot.Seq)
 		b = append(binary.AppendUvarint(b, uint64(len(t.Name))), t.Name...)
 	}
-	return Container{Versions: c.Versions, Vector: c.Vector}.Append(b)
+	return Row{Versions: c.Versions, Vector: c.Vector}.Append(b)
 }
 
 func (d *Delta) size() int {
@@ -322,7 +322,7 @@ func (d *Delta) size() int {
 }
 
 // delta decodes what appendDelta wrote, behind the format.
-func (d *decoder) delta() Container {
+func (d *decoder) delta() Row {
 	out := d.arena.takeDelta()
 	out.Kind = Kind(d.byte())
 	if out.Kind&saysWhole != 0 {

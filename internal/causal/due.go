@@ -5,7 +5,7 @@ import "math"
 // Due is when the row can first be reaped of something: unix ms, 0: now, math.MaxInt64: not as it is. A large
 // collection is reaped as a whole: what is over beside its elements goes with the next write. What says when elements
 // end stays as long as one of them.
-func (c Container) Due() int64 {
+func (c Row) Due() int64 {
 	first, ending, elements := int64(math.MaxInt64), false, false
 	if c.Elements != nil {
 		if at := c.Elements.Expiry(); at != 0 {

@@ -15,15 +15,15 @@ type since struct {
 	put    []written
 	gone   []Touched
 	netted bool      // put and gone are what net answers
-	told   Container // the difference, if it is known already ...
+	told   Row       // the difference, if it is known already ...
 	beside []Version // ... where these stand beside the elements
 }
 
 // tell notes the difference that it is where some versions stand beside the elements.
-func (s *since) tell(beside []Version, difference Container) { s.told, s.beside = difference, beside }
+func (s *since) tell(beside []Version, difference Row) { s.told, s.beside = difference, beside }
 
 // saysOf reports whether the difference of a container is known.
-func (s *since) saysOf(c *Container) bool {
+func (s *since) saysOf(c *Row) bool {
 	return s.told.Delta != nil && slices.Equal(s.told.Vector, c.Vector) && len(s.beside) == len(c.Versions) &&
 		(len(s.beside) == 0 || &s.beside[0] == &c.Versions[0])
 }
@@ -44,7 +44,7 @@ type written struct {
 func (w *written) touched() Touched { return Touched{w.dot, w.name} }
 
 // Edit is a copy of the elements that is to be changed: see Edited.
-func (c Container) Edit() *Elements {
+func (c Row) Edit() *Elements {
 	e, s := new(Elements), new(sinceOne)
 	*e = *c.Elements
 	s.from, s.digest, s.since.put, s.since.gone = c.Vector, e.digest, s.put[:0], s.gone[:0]
@@ -56,19 +56,19 @@ func (c Container) Edit() *Elements {
 }
 
 // Edited gives the container elements that were made by Edit. What was changed is then a difference to the container
-// that had them: see Difference. They are not changed any more.
-func (c *Container) Edited(e *Elements) {
+// that had them: see ToDelta. They are not changed any more.
+func (c *Row) Edited(e *Elements) {
 	c.Elements, c.since, e.since = e, e.since, nil
 }
 
 // Settled is the container as it is kept: its difference was told, or is not wanted.
-func (c Container) Settled() Container {
+func (c Row) Settled() Row {
 	c.since = nil
 	return c
 }
 
-// Difference is what was changed since the container was settled; ok is false where only all of it will do.
-func (c Container) Difference() (_ Container, ok bool) {
+// ToDelta is what was changed since the container was settled; ok is false where only all of it will do.
+func (c Row) ToDelta() (_ Row, ok bool) {
 	e, s := c.Elements, c.since
 	if e == nil || s == nil {
 		return c, false
@@ -99,7 +99,7 @@ func (c Container) Difference() (_ Container, ok bool) {
 		})
 	}
 	one.delta = Delta{Kind: e.kind, From: s.from, Gone: gone}
-	out := Container{Versions: versions, Vector: c.Vector, Delta: &one.delta}
+	out := Row{Versions: versions, Vector: c.Vector, Delta: &one.delta}
 	slices.SortFunc(versions, func(a, b Version) int { return a.Dot.Compare(b.Dot) })
 	s.tell(c.Versions, out)
 	return out, true

@@ -51,9 +51,9 @@ func (v *Version) element() (name []byte, x element) {
 	return name, x
 }
 
-// Twin reports whether the container holds v and, beside it, another value of the same element, which is live at a
+// Sibling reports whether the container holds v and, beside it, another value of the same element, which is live at a
 // time, unix ms, and which seen does not cover.
-func (c Container) Twin(v *Version, seen Vector, at int64) bool {
+func (c Row) Sibling(v *Version, seen Vector, at int64) bool {
 	name, _ := v.Element()
 	other := func(x *element) bool {
 		return x.dot != v.Dot && !seen.Covers(x.dot) && (x.expiry == 0 || at < x.expiry)
@@ -70,7 +70,7 @@ func (c Container) Twin(v *Version, seen Vector, at int64) bool {
 		}
 		return ok && other(&newest) || slices.ContainsFunc(e.twinsOf(name), func(x element) bool { return other(&x) })
 	}
-	return (Container{Versions: c.Versions}).Find(v.Dot) != nil &&
+	return (Row{Versions: c.Versions}).Find(v.Dot) != nil &&
 		slices.ContainsFunc(c.Versions, func(y Version) bool {
 			if y.Kind != v.Kind {
 				return false
@@ -80,9 +80,9 @@ func (c Container) Twin(v *Version, seen Vector, at int64) bool {
 		})
 }
 
-// AnyTwin reports whether Twin holds for one of some versions that is an element and of a life. It looks through the
+// AnySibling reports whether Sibling holds for one of some versions that is an element and of a life. It looks through the
 // container once, however many they are.
-func (c Container) AnyTwin(of []Version, life Actor, seen Vector, at int64) bool {
+func (c Row) AnySibling(of []Version, life Actor, seen Vector, at int64) bool {
 	unseen := map[elementName]bool{}
 	for i := range c.Versions {
 		if v := &c.Versions[i]; v.Kind.Element() && !seen.Covers(v.Dot) && v.Live(at) {
@@ -95,7 +95,7 @@ func (c Container) AnyTwin(of []Version, life Actor, seen Vector, at int64) bool
 			return false
 		}
 		name, _ := v.Element()
-		return (c.Elements != nil || unseen[elementName{v.Kind, string(name)}]) && c.Twin(&v, seen, at)
+		return (c.Elements != nil || unseen[elementName{v.Kind, string(name)}]) && c.Sibling(&v, seen, at)
 	})
 }
 
@@ -107,13 +107,13 @@ type elementName struct {
 
 // Contested reports whether the container holds several values, live at a time (unix ms), of one of the elements that
 // some versions are values of. These need not be in the container.
-func (c Container) Contested(of []Version, at int64) bool {
+func (c Row) Contested(of []Version, at int64) bool {
 	return slices.ContainsFunc(c.LiveDots(of, at), func(dots []Dot) bool { return len(dots) > 1 })
 }
 
 // LiveDots is, for each of some versions, the dots of the values that the container holds of that element and that are
 // live at a time (unix ms). The versions need not be in the container. Of several of one element the first is answered.
-func (c Container) LiveDots(of []Version, at int64) [][]Dot {
+func (c Row) LiveDots(of []Version, at int64) [][]Dot {
 	dots, place := make([][]Dot, len(of)), map[elementName]int{}
 	for i := range of {
 		name, _ := of[i].Element()

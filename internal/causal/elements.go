@@ -12,7 +12,7 @@ import (
 
 // Elements are those of a large collection, kept so that a change costs what it touches and not what the key holds.
 // They stand for as many versions of one kind, each with its dot, as a small collection has in its container:
-// Container.Flat is that container, Container.Grown makes them of it.
+// Container.Flat is that container, Row.Grown makes them of it.
 //
 // They are immutable but for their owner: who works on a copy (Elements is copied by assignment) changes that alone.
 // Two copies of one that was changed must not both be changed further.
@@ -27,7 +27,7 @@ type Elements struct {
 	hlc      uint64     // the newest, ever
 	digest   uint64     // of all dots
 	bytes    int        // of names and values
-	since    *since     // while they are being changed: see Container.Edit
+	since    *since     // while they are being changed: see Row.Edit
 }
 
 // life is one that wrote elements.
@@ -510,7 +510,7 @@ func (e *Elements) Bytes() int { return e.bytes }
 func (e *Elements) Versions() int { return e.named.Len() + e.twins.Len() }
 
 // LiveDigest tells the live versions from others, whichever form the container has.
-func (c Container) LiveDigest(now int64) (sum uint64) {
+func (c Row) LiveDigest(now int64) (sum uint64) {
 	if c = c.Steady(now); c.Elements != nil && !c.Over(now) {
 		return c.Elements.digest
 	}

@@ -25,7 +25,7 @@ func benchmarkElements(b *testing.B, kind Kind, n int) {
 		}
 		return []byte("a value of 20 bytes.")
 	}
-	row, life := Container{Vector: Vector{{7, uint64(n)}}}, Actor(7)
+	row, life := Row{Vector: Vector{{7, uint64(n)}}}, Actor(7)
 	for i := range n {
 		row.Versions = append(row.Versions, Version{
 			Dot: Dot{life, uint64(i + 1)}, Kind: kind, HLC: uint64(i), Payload: ElementPayload(name(i), value(i)),
@@ -34,12 +34,12 @@ func benchmarkElements(b *testing.B, kind Kind, n int) {
 	row = row.Grown(1)
 	other, replica := row, new(Replica)
 	seq := uint64(n)
-	var change Container
-	write := func(i int) Container {
+	var change Row
+	write := func(i int) Row {
 		seq++
 		e := row.Edit()
 		e.Put(name(i*7919%n), Version{Dot: Dot{life, seq}, Kind: kind, HLC: seq}, value(i))
-		after := Container{Vector: Vector{{life, seq}}}
+		after := Row{Vector: Vector{{life, seq}}}
 		after.Edited(e)
 		return after
 	}
@@ -54,7 +54,7 @@ func benchmarkElements(b *testing.B, kind Kind, n int) {
 		b.ReportAllocs()
 		for i := 0; b.Loop(); i++ {
 			row = write(i)
-			change, _ = row.Difference()
+			change, _ = row.ToDelta()
 			row = row.Settled()
 			a := replica.Admit(other, change)
 			if a.Lacks {

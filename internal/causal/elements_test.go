@@ -13,13 +13,13 @@ import (
 // side is one owner of a key twice: as containers that travel whole, and as a large row whose differences travel.
 type side struct {
 	flat, large Replica
-	row, grown  Container
+	row, grown  Row
 }
 
 // pair is a write: the whole row after it, and the difference that it made.
 type pair struct {
 	from        int
-	whole, diff Container
+	whole, diff Row
 }
 
 // TestDifferencesAreAsGoodAsTheWhole: three owners write, remove and delete elements of one key. What one wrote reaches
@@ -32,7 +32,7 @@ func TestDifferencesAreAsGoodAsTheWhole(t *testing.T) {
 		kind := []Kind{KindHash, KindSet, KindSortedSet, KindList, KindStream}[seed%5]
 		sides := make([]*side, 3)
 		for i := range sides {
-			sides[i] = &side{flat: Replica{Life: Actor(100 + i)}, large: Replica{Life: Actor(100 + i)}}
+			sides[i] = &side{flat: Replica{ActorID: Actor(100 + i)}, large: Replica{ActorID: Actor(100 + i)}}
 		}
 		var way []pair
 		now := uint64(1)
@@ -69,7 +69,7 @@ func TestDifferencesAreAsGoodAsTheWhole(t *testing.T) {
 	}
 }
 
-func (r *Replica) take(row *Container, in Container) {
+func (r *Replica) take(row *Row, in Row) {
 	a := r.Admit(*row, in)
 	if a.Changed {
 		*row = a.Row
@@ -92,7 +92,7 @@ func (s *side) check(t *testing.T, where string) {
 	if len(b) > s.grown.Size() {
 		t.Fatalf("%s: %d bytes, Size says %d", where, len(b), s.grown.Size())
 	}
-	c, err := DecodeContainer(b)
+	c, err := DecodeRow(b)
 	if err != nil || !Same(c.Flat(), flat) || c.Digest() != s.grown.Digest() || !bytes.Equal(c.Append(nil), b) {
 		t.Fatalf("%s: decodes as %v, %v", where, c, err)
 	}
@@ -124,11 +124,11 @@ func (s *side) write(r *rand.Rand, at int, kind Kind, now uint64) pair {
 		s.large.Mark([]Dot{v.Dot})
 		return pair{at, s.row, s.row}
 	}
-	last := Dot{s.flat.Life, s.flat.Seq}
+	last := Dot{s.flat.ActorID, s.flat.Seq}
 	if s.grown.Elements == nil {
 		return pair{at, s.row, s.row}
 	}
-	after := Container{Vector: slices.Clone(s.grown.Vector)}
+	after := Row{Vector: slices.Clone(s.grown.Vector)}
 	e := s.grown.Edit()
 	flat, next := slices.Clone(s.row.Versions), last
 	for range 1 + r.IntN(4) {
@@ -161,7 +161,7 @@ func (s *side) write(r *rand.Rand, at int, kind Kind, now uint64) pair {
 		after.Edited(e)
 	}
 	slices.SortFunc(flat, func(a, b Version) int { return a.Dot.Compare(b.Dot) })
-	whole := Container{Versions: flat, Vector: slices.Clone(s.row.Vector).With(next)}
+	whole := Row{Versions: flat, Vector: slices.Clone(s.row.Vector).With(next)}
 
 	to := last
 	dots := whole.Renumber(last, &to, nil)
@@ -177,12 +177,12 @@ func (s *side) write(r *rand.Rand, at int, kind Kind, now uint64) pair {
 	s.flat.Mark(dots)
 	s.large.Mark(dots)
 	s.row = whole
-	diff, ok := after.Difference()
+	diff, ok := after.ToDelta()
 	if !ok {
 		diff = whole
 	}
 	b := diff.Append(nil)
-	if again, err := DecodeContainer(b); err != nil || !bytes.Equal(again.Append(nil), b) || len(b) > diff.Size() {
+	if again, err := DecodeRow(b); err != nil || !bytes.Equal(again.Append(nil), b) || len(b) > diff.Size() {
 		panic(fmt.Sprint("a difference does not decode: ", err))
 	}
 	s.grown = after.Settled()
@@ -259,7 +259,7 @@ func TestMembersStandByScore(t *testing.T) {
 // TestADotTakenBackMayGoToAnother: of what a batch writes and replaces itself nobody hears, and its dots are used
 // again. The difference names what is left.
 func TestADotTakenBackMayGoToAnother(t *testing.T) {
-	row := Container{
+	row := Row{
 		Versions: []Version{{Dot: Dot{1, 1}, Kind: KindHash, Payload: ElementPayload([]byte("z"), nil)}},
 		Vector:   Vector{{1, 1}},
 	}.Grown(1)
@@ -268,12 +268,12 @@ func TestADotTakenBackMayGoToAnother(t *testing.T) {
 		seq++
 		e.Put(fmt.Appendf(nil, "name %d", []int{i, i * 7}[i/50]%50), Version{Dot: Dot{1, seq}, Kind: KindHash}, nil)
 	}
-	after, next := Container{Vector: Vector{{1, seq}}}, Dot{1, 1}
+	after, next := Row{Vector: Vector{{1, seq}}}, Dot{1, 1}
 	after.Edited(e)
 	if dots := after.Renumber(next, &next, nil); len(dots) != 50 || next.Seq != 51 {
 		t.Fatalf("dots %v", dots)
 	}
-	d, ok := after.Difference()
+	d, ok := after.ToDelta()
 	if !ok || len(d.Versions) != 50 || len(d.Delta.Gone) != 0 {
 		t.Fatalf("%v", d)
 	}
@@ -287,16 +287,16 @@ func TestADotTakenBackMayGoToAnother(t *testing.T) {
 
 // A small container that comes once more changes nothing, also where its row is kept as a large one.
 func TestWhatALargeRowHasIsNoChange(t *testing.T) {
-	row := Container{
+	row := Row{
 		Versions: []Version{{Dot: Dot{1, 1}, Kind: KindHash, Payload: ElementPayload([]byte("z"), nil)}},
 		Vector:   Vector{{1, 1}},
 	}
-	r := &Replica{Life: 2}
+	r := &Replica{ActorID: 2}
 	r.Mark([]Dot{{1, 1}})
 	if a := r.Admit(row.Grown(1), row); a.Changed || len(a.Fresh) > 0 || !Same(a.Row, row) {
 		t.Errorf("%+v", a)
 	}
-	gone := Container{Versions: []Version{{Dot: Dot{1, 2}, Kind: KindTombstone}}, Vector: Vector{{1, 2}}}
+	gone := Row{Versions: []Version{{Dot: Dot{1, 2}, Kind: KindTombstone}}, Vector: Vector{{1, 2}}}
 	if a := r.Admit(row.Grown(1), gone); !a.Changed || len(a.Fresh) != 1 || !Same(a.Row, gone) {
 		t.Errorf("%+v", a)
 	}

@@ -37,8 +37,8 @@ func seeds(f *testing.F, encodings ...[]byte) {
 	f.Add([]byte{Format, 0xff, 0xff, 0xff, 0xff, 0x0f})
 }
 
-func someContainer() Container {
-	c := Container{}
+func someContainer() Row {
+	c := Row{}
 	for _, d := range []Dot{{1, 1}, {1, 4}, {1 << 40, 7}, {2, 200}} {
 		c = c.Add(versionUnder(d))
 	}
@@ -46,10 +46,10 @@ func someContainer() Container {
 }
 
 func FuzzDecodeContainer(f *testing.F) {
-	seeds(f, Container{}.Append(nil), someContainer().Append(nil))
+	seeds(f, Row{}.Append(nil), someContainer().Append(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		c, err := DecodeContainer(b)
-		checkMemory(t, b, func() { _, _ = DecodeContainer(b) })
+		c, err := DecodeRow(b)
+		checkMemory(t, b, func() { _, _ = DecodeRow(b) })
 		if err != nil {
 			if !c.Empty() {
 				t.Fatalf("an error and %v", c)
@@ -59,7 +59,7 @@ func FuzzDecodeContainer(f *testing.F) {
 		if again := c.Append(nil); !bytes.Equal(again, b) {
 			t.Fatalf("%x encodes again as %x", b, again)
 		}
-		if !Same(Merge(c, c), c) || !Same(Merge(c, Container{Vector: c.Vector}), Container{Vector: c.Vector}) {
+		if !Same(Merge(c, c), c) || !Same(Merge(c, Row{Vector: c.Vector}), Row{Vector: c.Vector}) {
 			t.Fatalf("%v does not merge", c)
 		}
 	})

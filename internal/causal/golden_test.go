@@ -14,7 +14,7 @@ import (
 // affair.
 func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 	c := golden.Open(t, "testdata/encodings")
-	row := Container{
+	row := Row{
 		Vector: Vector{{7, 300}, {9, 1}},
 		Versions: []Version{
 			{Dot: Dot{7, 299}, Kind: KindString, HLC: 1 << 50, Expiry: 128, Payload: []byte("ab")},
@@ -22,7 +22,7 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 			{Dot: Dot{9, 1}, Kind: KindTombstone, HLC: 127},
 		},
 	}
-	difference := Container{
+	difference := Row{
 		Vector: Vector{{7, 300}},
 		Versions: []Version{
 			{Dot: Dot{7, 300}, Kind: KindHash, HLC: 9, Payload: ElementPayload([]byte("field"), []byte("value"))},
@@ -31,9 +31,9 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 			Kind: KindHash, From: Vector{{7, 299}}, Gone: []Touched{{Dot: Dot{7, 4}, Name: []byte("field")}},
 		},
 	}
-	for name, want := range map[string]Container{"row": row, "difference": difference} {
+	for name, want := range map[string]Row{"row": row, "difference": difference} {
 		for _, form := range c.Forms(name, want.Append(nil)) {
-			got, err := DecodeContainer(form)
+			got, err := DecodeRow(form)
 			if err != nil || !Same(got, want) || (got.Delta == nil) != (want.Delta == nil) {
 				t.Fatalf("%s: %v, %v", name, got, err)
 			}
@@ -59,7 +59,7 @@ func TestLargeCollectionsOfAllVersionsAreRead(t *testing.T) {
 	c := golden.Open(t, "testdata/large")
 	for _, kind := range []Kind{KindHash, KindSet, KindSortedSet, KindList, KindStream} {
 		const n, then = 40, 1_800_000_000_000
-		r, want := rand.New(rand.NewPCG(1, 1)), Container{}
+		r, want := rand.New(rand.NewPCG(1, 1)), Row{}
 		for i := range uint64(n) {
 			v := Version{
 				Dot: Dot{Actor(7 + i%3), 1 + i*i}, Kind: kind, HLC: (then+i)<<16 + i*20,
@@ -76,7 +76,7 @@ func TestLargeCollectionsOfAllVersionsAreRead(t *testing.T) {
 		grown.Elements.End(Version{HLC: (then + 5) << 16, Expiry: 3 * then})
 		want = grown.Flat()
 		for _, form := range c.Forms(fmt.Sprint("kind ", kind), grown.Append(nil)) {
-			got, err := DecodeContainer(form)
+			got, err := DecodeRow(form)
 			if err != nil || !IsLarge(form) || !Same(got, want) ||
 				!bytes.Equal(got.Flat().Append(nil), want.Append(nil)) {
 				t.Fatalf("kind %d: %v, %v", kind, got.Flat(), err)

@@ -89,8 +89,8 @@ func (s events) vector() Vector {
 func (s events) dots() []Dot { return slices.SortedFunc(maps.Keys(s), Dot.Compare) }
 
 // container is the short form of the set.
-func (s events) container() Container {
-	c := Container{Vector: s.vector()}
+func (s events) container() Row {
+	c := Row{Vector: s.vector()}
 	for _, d := range s.latest().dots() {
 		c.Versions = append(c.Versions, s[d].version())
 	}

@@ -10,11 +10,11 @@ import (
 )
 
 // Large reports whether the elements are kept apart from the other versions.
-func (c Container) Large() bool { return c.Elements != nil }
+func (c Row) Large() bool { return c.Elements != nil }
 
 // Grown is the container with its elements as Elements, if it holds a large collection and nothing else that is live.
 // Nothing of c is aliased.
-func (c Container) Grown(least int) Container {
+func (c Row) Grown(least int) Row {
 	if c.Elements != nil || c.Delta != nil || len(c.Versions) < least || len(c.Vector) > livesMost {
 		return c
 	}
@@ -40,7 +40,7 @@ func (c Container) Grown(least int) Container {
 	e := newElements(kind)
 	e.end = newestEnding(others)
 	e.build(c.Versions)
-	return Container{Versions: others, Vector: slices.Clone(c.Vector), Elements: &e}
+	return Row{Versions: others, Vector: slices.Clone(c.Vector), Elements: &e}
 }
 
 // large reports whether many versions of the kind are kept as Elements.
@@ -99,14 +99,14 @@ func (e *Elements) build(versions []Version) {
 }
 
 // Flat is the container with all versions in one list, as it is merged and travels.
-func (c Container) Flat() Container {
+func (c Row) Flat() Row {
 	if c.Elements == nil {
 		return c
 	}
 	return c.flatten()
 }
 
-func (c *Container) flatten() Container {
+func (c *Row) flatten() Row {
 	e := c.Elements
 	versions := append(make([]Version, 0, e.Versions()+len(c.Versions)), c.Versions...)
 	payloads := make([]byte, 0, e.bytes+e.Versions()*6)
@@ -127,10 +127,10 @@ func (c *Container) flatten() Container {
 		add(key[4:len(key)-16], &x)
 	}
 	slices.SortFunc(versions, func(a, b Version) int { return a.Dot.Compare(b.Dot) })
-	return Container{Versions: versions, Vector: c.Vector}
+	return Row{Versions: versions, Vector: c.Vector}
 }
 
-// VersionsOf is the versions of one name, as Container.Flat has them, in any order.
+// VersionsOf is the versions of one name, as Row.Flat has them, in any order.
 func (e *Elements) VersionsOf(name []byte) (list []Version) {
 	var r room
 	b, ok := e.named.Get(e.key(&r, name))
@@ -146,7 +146,7 @@ func (e *Elements) VersionsOf(name []byte) (list []Version) {
 }
 
 // Shrunk is the container as one list when its collection has become small, or is no more.
-func (c Container) Shrunk(least int) Container {
+func (c Row) Shrunk(least int) Row {
 	if c.Elements != nil && c.Elements.Versions() < max(1, least/2) {
 		return c.Flat()
 	}
@@ -158,23 +158,23 @@ func IsLarge(b []byte) bool { return len(b) > 0 && (b[0] == formatLarge || b[0] 
 
 // Outline is the container with one version in the place of all elements of a large collection, which is live as long
 // as any of them and has no dot.
-func (c Container) Outline() Container {
+func (c Row) Outline() Row {
 	e := c.Elements
 	if e == nil {
 		return c
 	}
 	versions := append(make([]Version, 0, len(c.Versions)+1), c.Versions...)
-	return Container{
+	return Row{
 		Versions: append(versions, Version{Kind: e.kind, HLC: e.hlc, Expiry: e.Expiry()}), Vector: c.Vector,
 	}
 }
 
-// IsDifference reports whether b is the encoding of a difference.
-func IsDifference(b []byte) bool { return len(b) > 0 && b[0] == formatDelta }
+// IsDelta reports whether b is the encoding of a difference.
+func IsDelta(b []byte) bool { return len(b) > 0 && b[0] == formatDelta }
 
 // appendLarge encodes a container with Elements: format, kind, newest hlc, ending, lives, the trees, and the rest as a
 // container.
-func (c Container) appendLarge(b []byte) []byte {
+func (c Row) appendLarge(b []byte) []byte {
 	e := c.Elements
 	b = append(b, formatLarge, byte(e.kind))
 	b = binary.BigEndian.AppendUint64(b, e.hlc)
@@ -184,11 +184,11 @@ func (c Container) appendLarge(b []byte) []byte {
 		b = binary.BigEndian.AppendUint64(b, uint64(l.actor))
 	}
 	b = e.twins.Append(e.ranked.Append(e.named.Append(b)))
-	return Container{Versions: c.Versions, Vector: c.Vector}.Append(b)
+	return Row{Versions: c.Versions, Vector: c.Vector}.Append(b)
 }
 
 // largeSize is what elements or a difference add to Size.
-func (c Container) largeSize() int {
+func (c Row) largeSize() int {
 	switch {
 	case c.Elements != nil:
 		return c.Elements.size()
@@ -203,7 +203,7 @@ func (e *Elements) size() int {
 }
 
 // large decodes what appendLarge wrote, behind the format. The trees alias the bytes.
-func (d *decoder) large(wide bool) Container {
+func (d *decoder) large(wide bool) Row {
 	e := newElements(Kind(d.byte()))
 	if !e.kind.large() {
 		d.later("a large collection of kind %d", e.kind)
@@ -218,7 +218,7 @@ func (d *decoder) large(wide bool) Container {
 	}
 	for _, t := range []*btree.Tree{&e.named, &e.ranked, &e.twins} {
 		if d.err != nil {
-			return Container{}
+			return Row{}
 		}
 		var err error
 		if *t, d.b, err = btree.Decode(d.b, t.Share); err != nil {
@@ -250,7 +250,7 @@ func (d *decoder) large(wide bool) Container {
 		d.fail("%d ranks of %d elements", e.ranked.Len(), e.named.Len())
 	}
 	if d.err != nil {
-		return Container{}
+		return Row{}
 	}
 	e.hlc = hlc
 	d.format()
@@ -309,7 +309,7 @@ func (d *decoder) element(e *Elements, name int, b []byte) {
 
 // Steady is the container as commands may look at it at now: elements of which some have expired are merged with the
 // rest. Where all have they stay as they are, and are not to be looked at: see Over.
-func (c Container) Steady(now int64) Container {
+func (c Row) Steady(now int64) Row {
 	if e := c.Elements; e != nil && !e.live(now) && !c.Over(now) {
 		return c.Flat()
 	}
@@ -317,12 +317,12 @@ func (c Container) Steady(now int64) Container {
 }
 
 // Over reports whether the container holds a large collection of which all elements have expired, at now.
-func (c Container) Over(now int64) bool {
+func (c Row) Over(now int64) bool {
 	return c.Elements != nil && c.Elements.Expiry() != 0 && now >= c.Elements.Expiry()
 }
 
 // Bytes is how many bytes the values take, with the names of elements.
-func (c Container) Bytes() (n int) {
+func (c Row) Bytes() (n int) {
 	for i := range c.Versions {
 		n += len(c.Versions[i].Payload)
 	}

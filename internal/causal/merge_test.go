@@ -11,7 +11,7 @@ import (
 // expanded is a container written out: the dots it has taken in, and those of them that are still there.
 type expanded struct{ taken, there dots }
 
-func expand(c Container) expanded {
+func expand(c Row) expanded {
 	x := expanded{dots{}, dots{}}
 	for _, d := range c.Vector {
 		for seq := uint64(1); seq <= d.Seq; seq++ {
@@ -37,7 +37,7 @@ func (x expanded) merge(y expanded) expanded {
 	return out
 }
 
-func checkExpanded(t *rapid.T, got Container, want expanded) {
+func checkExpanded(t *rapid.T, got Row, want expanded) {
 	t.Helper()
 	if x := expand(got); !reflect.DeepEqual(x, want) {
 		t.Fatalf("got %v, want dots %v of %v", got, want.there.sorted(), want.taken.sorted())
@@ -74,7 +74,7 @@ func TestMergeIsMonotone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := genContainer.Draw(t, "a"), genContainer.Draw(t, "b")
 		ab, more := Merge(a, b), Merge(Merge(a, genContainer.Draw(t, "c")), b)
-		for _, c := range []Container{a, b} {
+		for _, c := range []Row{a, b} {
 			if !ab.Vector.CoversAll(c.Vector) {
 				t.Fatalf("%v has not taken in %v", ab, c)
 			}
@@ -119,7 +119,7 @@ func TestMergeOfHistoriesIsUnionOfEvents(t *testing.T) {
 func TestMergeWithNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := genContainer.Draw(t, "c")
-		if !Same(Merge(c, Container{}), c) || !Same(Merge(Container{}, c), c) {
+		if !Same(Merge(c, Row{}), c) || !Same(Merge(Row{}, c), c) {
 			t.Fatal("the empty container says nothing")
 		}
 	})
@@ -169,8 +169,8 @@ func TestContextWithIsOneDotMore(t *testing.T) {
 // Who merges two values under one dot keeps its own, whatever the vectors say; that it happened is Admit's to report.
 func TestMergeKeepsTheFirstOfTwoValues(t *testing.T) {
 	d := Dot{1, 1}
-	mine := Container{Versions: []Version{{Dot: d, Kind: KindString, Payload: []byte("mine")}}, Vector: Vector{d}}
-	theirs := Container{
+	mine := Row{Versions: []Version{{Dot: d, Kind: KindString, Payload: []byte("mine")}}, Vector: Vector{d}}
+	theirs := Row{
 		Versions: []Version{{Dot: d, Kind: KindString, Payload: []byte("theirs")}}, Vector: Vector{d, {2, 9}},
 	}
 	if got := Merge(mine, theirs).Find(d); string(got.Payload) != "mine" {
@@ -197,7 +197,7 @@ func TestShown(t *testing.T) {
 		{"then the largest seq", []Version{value(1, 8, 5, 0), value(1, 9, 5, 0)}, Dot{1, 9}, 2},
 		{"expired is absent", []Version{value(1, 1, 9, 1000), value(2, 1, 5, 1001)}, Dot{2, 1}, 1},
 	} {
-		container := Container{Versions: c.versions}
+		container := Row{Versions: c.versions}
 		got := Dot{}
 		if v := container.Shown(1000); v != nil {
 			got = v.Dot

@@ -12,7 +12,7 @@ const mortalFlag = 0x80
 
 // ReplacedBy says what a new version has replaced: of the row, these versions. It makes the version mortal if that is
 // so. What removes mortal values ends when the last of them would have.
-func (c Container) ReplacedBy(v *Version, gone []Version) {
+func (c Row) ReplacedBy(v *Version, gone []Version) {
 	switch {
 	case c.Large(), len(c.Versions) == 0 && len(c.Vector) > 0:
 		// a flush left the vector, which still replaces something
@@ -35,7 +35,7 @@ func (c Container) ReplacedBy(v *Version, gone []Version) {
 }
 
 // EndsAt is when the row can be forgotten without asking anybody, unix ms; 0: never.
-func (r *Replica) EndsAt(row Container) (at int64) {
+func (r *Replica) EndsAt(row Row) (at int64) {
 	if row.Large() || !r.Flushed.IsZero() && !row.accounted() {
 		return 0
 	}
@@ -52,7 +52,7 @@ func (r *Replica) EndsAt(row Container) (at int64) {
 // accounted reports whether nothing but versions that are here have replaced what the vector covers: of each actor the
 // last dot is one of theirs. Where a flush took some and left others, the vector may name what only those had seen that
 // are gone.
-func (c Container) accounted() bool {
+func (c Row) accounted() bool {
 	return !slices.ContainsFunc(c.Vector, func(d Dot) bool {
 		return !slices.ContainsFunc(c.Versions, func(v Version) bool { return v.Dot == d })
 	})

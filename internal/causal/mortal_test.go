@@ -22,13 +22,13 @@ func TestWhatIsMortal(t *testing.T) {
 		{"a removal that remembers counts", []Version{str(100), {Kind: KindTombstone, Payload: []byte("counts")}}, 0},
 		{"an element", []Version{{Kind: KindHash, Expiry: 100}}, 0},
 	} {
-		r, row := Replica{Life: 7}, Container{}
+		r, row := Replica{ActorID: 7}, Row{}
 		for _, v := range x.wrote {
 			v.Dot = r.Next()
 			row.ReplacedBy(&v, row.Versions)
 			row = row.Discard(row.Context()).Add(v)
 		}
-		back, err := DecodeContainer(row.Append(nil))
+		back, err := DecodeRow(row.Append(nil))
 		if at := r.EndsAt(row); at != x.at || err != nil || r.EndsAt(back) != at {
 			t.Errorf("%s can be forgotten at %d, want %d; %d when it was stored (%v)",
 				x.what, at, x.at, r.EndsAt(back), err)
@@ -41,8 +41,8 @@ func TestWhatIsMortal(t *testing.T) {
 
 // Where a flush took one of two values, the vector still replaces what that one had seen.
 func TestAFlushedRowIsNoMortalOne(t *testing.T) {
-	r := Replica{Life: 7}
-	row := Container{}.Add(Version{Dot: Dot{7, 1}, Kind: KindString, Expiry: 100, Mortal: true})
+	r := Replica{ActorID: 7}
+	row := Row{}.Add(Version{Dot: Dot{7, 1}, Kind: KindString, Expiry: 100, Mortal: true})
 	row.Vector = row.Vector.With(Dot{9, 4})
 	if r.EndsAt(row) != 100 {
 		t.Fatal("without a flush it is mortal")
@@ -51,7 +51,7 @@ func TestAFlushedRowIsNoMortalOne(t *testing.T) {
 	if r.Flush(&flushed); r.EndsAt(row) != 0 {
 		t.Fatal("it would be forgotten")
 	}
-	left, v := Container{Vector: Vector{{9, 4}}}, Version{Kind: KindString, Expiry: 100}
+	left, v := Row{Vector: Vector{{9, 4}}}, Version{Kind: KindString, Expiry: 100}
 	if left.ReplacedBy(&v, nil); v.Mortal {
 		t.Fatal("what follows an emptied row is mortal")
 	}

@@ -7,25 +7,25 @@ import (
 )
 
 func TestAReferenceIsResolvedByWhoHasTakenInAllThatItStandsFor(t *testing.T) {
-	member := func(c Container, actor Actor, seq uint64) Container {
+	member := func(c Row, actor Actor, seq uint64) Row {
 		payload := ElementPayload(fmt.Append(nil, actor, ":", seq), nil)
 		return c.Flat().Add(Version{Dot: Dot{actor, seq}, Kind: KindSet, Payload: payload}).Grown(1)
 	}
-	older := member(member(Container{}, 1, 1), 1, 2)
+	older := member(member(Row{}, 1, 1), 1, 2)
 	row := member(older, 1, 3)
 	flushed := row.Flat()
 	flushed.Versions = slices.Clone(flushed.Versions[1:])
-	reference, err := DecodeContainer(row.Reference().Append(nil))
+	reference, err := DecodeRow(row.Reference().Append(nil))
 	if err != nil || !reference.IsReference() || len(reference.Versions) > 0 || reference.Digest() != row.Digest() {
 		t.Fatalf("%+v, %v", reference, err)
 	}
 	for _, x := range []struct {
 		name     string
-		own      Container
+		own      Row
 		resolves bool
 	}{
 		{"the same", row, true}, {"the same as a list", row.Flat(), true}, {"a newer row", member(row, 2, 1), true},
-		{"an older row", older, false}, {"a concurrent row", member(older, 2, 1), false}, {"none", Container{}, false},
+		{"an older row", older, false}, {"a concurrent row", member(older, 2, 1), false}, {"none", Row{}, false},
 		{"the same without what a flush dropped", flushed, false},
 	} {
 		if x.own.Resolves(reference) != x.resolves {

@@ -2,7 +2,7 @@ package causal
 
 // Renumber gives the new versions of a row, whose dots are those of the partition's own life behind last, the numbers
 // after next, without a gap, and appends them to dots. Nobody else has the row yet.
-func (c *Container) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
+func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 	isNew := func(d Dot) bool { return d.Actor == last.Actor && d.Seq > last.Seq }
 	var put []written
 	if c.Elements != nil && c.since != nil {
@@ -39,7 +39,7 @@ func (c *Container) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 }
 
 // renumber gives one element the next number.
-func (c *Container) renumber(w *written, next *Dot) Dot {
+func (c *Row) renumber(w *written, next *Dot) Dot {
 	next.Seq++
 	if w.dot.Seq != next.Seq {
 		e := c.Edit()

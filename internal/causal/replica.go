@@ -6,45 +6,45 @@ import "slices"
 // has dropped as a whole, what it has forgotten. Rows, log and clock change together or not at all; the store that
 // keeps them makes that so.
 type Replica struct {
-	Life    Actor  // the actor of this life; fresh at every boot and every time the replica is created
-	Seq     uint64 // the last seq that Life issued
-	Clock   Clock  // every dot processed
-	Flushed Clock  // every dot that a range tombstone dropped, also those still to arrive
-	Horizon Vector // below it, tombstones were reaped or the log trimmed
+	ActorID   Actor  // the actor of this life; fresh at every boot and every time the replica is created
+	Seq       uint64 // the last seq that ActorID issued
+	Clock     Clock  // every dot processed
+	Flushed   Clock  // every dot that a range tombstone dropped, also those still to arrive
+	Watermark Vector // below it, tombstones were reaped or the log trimmed
 	// it is being filled, or a guest: it answers no read, coordinates nothing, takes no write and is no place
-	Filling bool
-	Guest   Guest // Filling, and it has no place, or not yet
+	Syncing bool
+	Learner Learner // Filling, and it has no place, or not yet
 }
 
-// Guest is what a replica is whose node does not own the partition, or does not act for it yet.
-type Guest uint8
+// Learner is what a replica is whose node does not own the partition, or does not act for it yet.
+type Learner uint8
 
 const (
-	NoGuest      Guest = iota
-	GuestPartial       // rows are missing that no pull will bring: it is to be filled
-	GuestReady         // it has all rows; what it lacks comes by pulls
+	NoLearner      Learner = iota
+	LearnerPartial         // rows are missing that no pull will bring: it is to be filled
+	LearnerReady           // it has all rows; what it lacks comes by pulls
 	// it had the place until its node learned of the map that gave it away, and has lost nothing since
-	GuestFormer
+	LearnerRetired
 )
 
 // Partial reports whether rows are missing that no pull will bring.
-func (r *Replica) Partial() bool { return r.Filling && r.Guest < GuestReady }
+func (r *Replica) Partial() bool { return r.Syncing && r.Learner < LearnerReady }
 
 // Next issues a dot. It is never issued again in any life.
 func (r *Replica) Next() Dot {
 	r.Seq++
-	return Dot{r.Life, r.Seq}
+	return Dot{r.ActorID, r.Seq}
 }
 
 // View is the row as it counts: without the versions that a flush dropped.
-func (r *Replica) View(row Container) Container {
+func (r *Replica) View(row Row) Row {
 	if r.Flushed.IsZero() {
 		return row
 	}
 	return r.look(row)
 }
 
-func (r *Replica) look(row Container) Container {
+func (r *Replica) look(row Row) Row {
 	if row.Elements != nil {
 		if row.Elements.behind(&r.Flushed) {
 			return row
@@ -59,30 +59,30 @@ func (r *Replica) look(row Container) Container {
 	return row
 }
 
-func (r *Replica) unflushed(row Container) Container {
+func (r *Replica) unflushed(row Row) Row {
 	kept := make([]Version, 0, len(row.Versions))
 	for i := range row.Versions {
 		if !r.Flushed.Contains(row.Versions[i].Dot) {
 			kept = append(kept, row.Versions[i])
 		}
 	}
-	return Container{Versions: kept, Vector: row.Vector}
+	return Row{Versions: kept, Vector: row.Vector}
 }
 
 // Admitted is the outcome of taking in a container.
 type Admitted struct {
-	Row       Container // the row afterwards
-	Changed   bool      // Row differs from the row before
-	Fresh     []Dot     // dots processed for the first time: they belong into log and clock
-	Uncovered bool      // the row held a value, expired or not, that the container had not seen; of an element: perhaps
-	TwoValues bool      // one dot came with two different values: an alarm; the row's own is kept
-	Lacks     bool      // nothing was done: a difference came, and the row lacks something of what it follows
+	Row       Row   // the row afterwards
+	Changed   bool  // Row differs from the row before
+	Fresh     []Dot // dots processed for the first time: they belong into log and clock
+	Uncovered bool  // the row held a value, expired or not, that the container had not seen; of an element: perhaps
+	TwoValues bool  // one dot came with two different values: an alarm; the row's own is kept
+	Lacks     bool  // nothing was done: a difference came, and the row lacks something of what it follows
 }
 
 // Missing is a dot that the vectors of rows name, and that neither the replica has processed nor the rows bring. some:
 // there is one.
-func (r *Replica) Missing(rows ...Container) (d Dot, some bool) {
-	if !slices.ContainsFunc(rows, func(c Container) bool { return !r.Clock.CoversVector(c.Vector) }) {
+func (r *Replica) Missing(rows ...Row) (d Dot, some bool) {
+	if !slices.ContainsFunc(rows, func(c Row) bool { return !r.Clock.CoversVector(c.Vector) }) {
 		return d, false
 	}
 	with := r.Clock.Clone()
@@ -110,7 +110,7 @@ func (r *Replica) Missing(rows ...Container) (d Dot, some bool) {
 //
 // A container that brings nothing but such dots does not raise a row that is not there (reaped, or lost): a vector
 // without its versions would stay for ever after a reaping, and after a loss would delete what others still hold.
-func (r *Replica) Admit(row, in Container) Admitted {
+func (r *Replica) Admit(row, in Row) Admitted {
 	if fresh := r.replacesWithSingle(&row, &in); fresh != nil {
 		return Admitted{Row: in, Changed: true, Fresh: fresh}
 	}
@@ -124,7 +124,7 @@ func (r *Replica) Admit(row, in Container) Admitted {
 }
 
 // admit is Admit; versions for which lost is true (nil: for none) are taken although the clock covers them.
-func (r *Replica) admit(row, in Container, lost func(Dot) bool) Admitted {
+func (r *Replica) admit(row, in Row, lost func(Dot) bool) Admitted {
 	var out Admitted
 	kept, back := in.Versions, false
 	follows := !row.Empty() && in.Vector.CoversAll(row.Vector) && !slices.Equal(in.Vector, row.Vector)
@@ -168,7 +168,7 @@ func (r *Replica) admit(row, in Container, lost func(Dot) bool) Admitted {
 	if row.Empty() && !back && r.Clock.CoversVector(in.Vector) { // then every dot of in was late
 		return out
 	}
-	out.Row = Merge(row, Container{Versions: kept, Vector: in.Vector})
+	out.Row = Merge(row, Row{Versions: kept, Vector: in.Vector})
 	out.Changed = !Same(row, out.Row)
 	return out
 }
@@ -179,12 +179,12 @@ func (r *Replica) admit(row, in Container, lost func(Dot) bool) Admitted {
 //
 // A version that was reaped here looks like a void one, and another owner may keep it: what says when elements end is
 // reaped only while none of them lives. So a tombstone that all owners have is not defended. The vector does its work.
-func (r *Replica) Voids(row, in Container) bool {
+func (r *Replica) Voids(row, in Row) bool {
 	void := func(v Version) bool {
 		return !row.Vector.Covers(v.Dot) && r.Clock.Contains(v.Dot) && !r.Flushed.Contains(v.Dot)
 	}
 	replaced := func(v Version) bool {
-		return in.Vector.Covers(v.Dot) && in.Find(v.Dot) == nil && !(v.Kind == KindTombstone && r.Horizon.Covers(v.Dot))
+		return in.Vector.Covers(v.Dot) && in.Find(v.Dot) == nil && !(v.Kind == KindTombstone && r.Watermark.Covers(v.Dot))
 	}
 	return in.Delta == nil && slices.ContainsFunc(in.Versions, void) &&
 		slices.ContainsFunc(row.Flat().Versions, replaced)

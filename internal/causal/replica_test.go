@@ -179,7 +179,7 @@ func (w *world) checkNothingComesBack(t *rapid.T) {
 
 func TestOverwriteIsDiscardAndAdd(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var row Container
+		var row Row
 		for i := range rapid.IntRange(0, 40).Draw(t, "versions") {
 			d := Dot{Actor(rapid.IntRange(1, 40).Draw(t, "actor")), uint64(i + 1)}
 			row = row.Add(Version{Dot: d, Kind: KindString})
@@ -197,12 +197,12 @@ func TestOverwriteIsDiscardAndAdd(t *testing.T) {
 
 // A row that names dots which the replica has not processed does not follow what it has, unless it brings them.
 func TestWhatARowFollows(t *testing.T) {
-	one, two := Container{Versions: []Version{{Dot: Dot{7, 1}}}, Vector: Vector{{7, 2}}}, Container{
+	one, two := Row{Versions: []Version{{Dot: Dot{7, 1}}}, Vector: Vector{{7, 2}}}, Row{
 		Versions: []Version{{Dot: Dot{7, 2}}}, Vector: Vector{{7, 2}},
 	}
-	over := Container{Versions: []Version{{Dot: Dot{8, 1}}}, Vector: Vector{{7, 2}, {8, 1}}}
-	r := &Replica{Life: 9}
-	missing := func(what string, want Dot, rows ...Container) {
+	over := Row{Versions: []Version{{Dot: Dot{8, 1}}}, Vector: Vector{{7, 2}, {8, 1}}}
+	r := &Replica{ActorID: 9}
+	missing := func(what string, want Dot, rows ...Row) {
 		if d, some := r.Missing(rows...); d != want || some != (want != Dot{}) {
 			t.Errorf("%s: %v is missing (%v), not %v", what, d, some, want)
 		}
@@ -213,7 +213,7 @@ func TestWhatARowFollows(t *testing.T) {
 	missing("one is brought", Dot{7, 2}, one, over)
 	missing("both are brought", Dot{}, one, two)
 	missing("all is brought", Dot{}, one, two, over)
-	missing("nothing is named", Dot{}, Container{})
+	missing("nothing is named", Dot{}, Row{})
 	r.Mark([]Dot{{7, 1}})
 	missing("the first is here", Dot{7, 2}, one)
 	missing("the first is here", Dot{}, two)

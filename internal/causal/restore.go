@@ -10,7 +10,7 @@ import "slices"
 //
 // It rests on two duties of whoever removes rows or trims vectors: a row removed for a flush has its whole vector
 // flushed, and the horizon rises, in the same step, over the whole vector of what is reaped or trimmed.
-func (r *Replica) untraced(row Container, d Dot) bool {
+func (r *Replica) untraced(row Row, d Dot) bool {
 	return r.Clock.Contains(d) && !row.Vector.Covers(d) && !r.Flushed.Contains(d)
 }
 
@@ -41,13 +41,13 @@ type Restored struct {
 //
 // As with an unreadable row, whoever puts something back begins a new life before it issues another dot: dots of this
 // life may be among what was lost, and the next vector would cover them unseen.
-func (r *Replica) Restore(row, in Container, theirs *Clock) Restored {
+func (r *Replica) Restore(row, in Row, theirs *Clock) Restored {
 	row, in = row.Flat(), in.Flat()
 	out := Restored{Admitted: Admitted{Row: row}}
-	told := theirs.CoversVector(r.Horizon)
+	told := theirs.CoversVector(r.Watermark)
 	for i := range in.Versions {
 		d := in.Versions[i].Dot
-		out.Doubtful = out.Doubtful || !told && r.Horizon.Covers(d) && r.untraced(row, d)
+		out.Doubtful = out.Doubtful || !told && r.Watermark.Covers(d) && r.untraced(row, d)
 	}
 	if out.Doubtful || len(in.Versions) == 0 {
 		return out

@@ -3,17 +3,17 @@ package causal
 import "testing"
 
 // restore takes in what another owner answered in a comparison.
-func (n *node) restore(in Container) Restored { return n.restoreBy(in, &n.Clock) }
+func (n *node) restore(in Row) Restored { return n.restoreBy(in, &n.Clock) }
 
 // restoreBy does so when the other's clock is known to be this.
-func (n *node) restoreBy(in Container, theirs *Clock) Restored {
+func (n *node) restoreBy(in Row, theirs *Clock) Restored {
 	out := n.Restore(n.View(n.row), in, theirs)
 	n.row = out.Row
 	n.Mark(out.Fresh)
 	return out
 }
 
-func (n *node) forget() { n.row = Container{} } // the row vanishes behind the replica's back
+func (n *node) forget() { n.row = Row{} } // the row vanishes behind the replica's back
 
 // Lost rows come back by a comparison, and by nothing else.
 func TestStoryALostRowIsPutBack(t *testing.T) {
@@ -63,7 +63,7 @@ func TestStoryALostSiblingIsPutBackBesideTheOther(t *testing.T) {
 	b.put("y", Context{})
 	lost := b.row
 	a.take(b.row)
-	b.row = Container{Versions: lost.Versions[1:], Vector: lost.Vector[1:]} // "x" and its entry are gone
+	b.row = Row{Versions: lost.Versions[1:], Vector: lost.Vector[1:]} // "x" and its entry are gone
 	expect(t, "b, damaged", b.values(), "y")
 	if out := b.restore(first); out.Lost != 1 { // an owner that never had "y"
 		t.Fatalf("restored: %+v", out)
@@ -106,7 +106,7 @@ func TestStoryAnAnswerOlderThanAReapedDeletion(t *testing.T) {
 	b.take(old)
 	before := a.Clock.Clone() // a answers with "v", slowly
 	a.take(b.del())
-	b.Horizon = b.row.Vector // reaped
+	b.Watermark = b.row.Vector // reaped
 	b.forget()
 	if out := b.restoreBy(old, &before); out.Changed || !out.Doubtful || !out.Row.Empty() {
 		t.Fatalf("restored: %+v", out)
@@ -126,7 +126,7 @@ func TestStoryAnAnswerOlderThanAReapedDeletion(t *testing.T) {
 func TestStoryBelowTheHorizonALostRowIsPutBack(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("v"))
-	b.Horizon = b.row.Vector // the log was trimmed
+	b.Watermark = b.row.Vector // the log was trimmed
 	b.forget()
 	short := Upto(9, 1)
 	if out := b.restoreBy(a.row, &short); !out.Doubtful || out.Changed {
@@ -146,7 +146,7 @@ func TestStoryTheWholeHorizonMustBeCovered(t *testing.T) {
 	old := a.set("v")
 	b.take(old)
 	b.del()
-	b.Horizon = b.row.Vector // reaped, of both actors
+	b.Watermark = b.row.Vector // reaped, of both actors
 	b.forget()
 	theirs := a.Clock.Clone() // has the value's actor, not the tombstone's
 	if out := b.restoreBy(old, &theirs); !out.Doubtful || out.Changed {
@@ -188,10 +188,10 @@ func TestStoryAnElementEndsAlike(t *testing.T) {
 	for _, x := range []struct{ a, b, want int64 }{{100, 200, 200}, {100, 0, 0}, {100, 100, 100}} {
 		a, b := newNode(1), newNode(2)
 		v := Version{Dot: a.Next(), Kind: KindSet, Expiry: x.a, Payload: ElementPayload([]byte("member"), nil)}
-		a.row = Container{}.Add(v)
+		a.row = Row{}.Add(v)
 		a.Mark([]Dot{v.Dot})
 		v.Expiry = x.b
-		b.row = Container{}.Add(v)
+		b.row = Row{}.Add(v)
 		b.Mark([]Dot{v.Dot})
 		was := a.row
 		first, second := a.restore(b.row), b.restore(was)

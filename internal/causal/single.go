@@ -40,7 +40,7 @@ func (a *Arena) decodeSingle(b []byte) (versions []Version, vector Vector) {
 
 // replacesWithSingle answers the dot of a container's only version if that is new here, and has seen all of the row;
 // else nil. The list is a piece of the container's vector.
-func (r *Replica) replacesWithSingle(row, in *Container) []Dot {
+func (r *Replica) replacesWithSingle(row, in *Row) []Dot {
 	if len(in.Versions) != 1 || in.Delta != nil || in.Elements != nil || row.Elements != nil {
 		return nil
 	}

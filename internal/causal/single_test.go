@@ -10,7 +10,7 @@ import (
 )
 
 // anySingle is a container of one version, of so few actors and seqs that two of them often meet.
-func anySingle(r *rand.Rand) (c Container) {
+func anySingle(r *rand.Rand) (c Row) {
 	for range 1 + r.IntN(3) {
 		c.Vector = c.Vector.Join(Vector{{Actor(1 + r.IntN(2)), 1 + r.Uint64N(4)}})
 	}
@@ -30,9 +30,9 @@ func TestASingleVersionIsDecodedAsAnyOther(t *testing.T) {
 		case 3:
 			b = append(b, 0)[:r.IntN(len(b)+2)]
 		}
-		want, err := DecodeContainer(b)
+		want, err := DecodeRow(b)
 		versions, vector := (*Arena)(nil).decodeSingle(b)
-		got := Container{Versions: versions, Vector: vector}
+		got := Row{Versions: versions, Vector: vector}
 		if (versions != nil || i%4 == 0) && (err != nil || !reflect.DeepEqual(got, want)) {
 			t.Fatalf("%x: %+v, want %+v, %v", b, got, want, err)
 		}
@@ -47,7 +47,7 @@ func TestASingleVersionIsAdmittedAsAnyOther(t *testing.T) {
 		rep.Mark([]Dot{row.Versions[0].Dot, anySingle(r).Vector[0]})
 		rep.Flushed.Add(anySingle(r).Vector[0])
 		if r.IntN(4) == 0 {
-			row = Container{}
+			row = Row{}
 		}
 		if rep.replacesWithSingle(&row, &in) != nil {
 			short++

@@ -10,24 +10,24 @@ import (
 // node is a replica with one key.
 type node struct {
 	Replica
-	row Container
+	row Row
 }
 
-func newNode(life Actor) *node { return &node{Replica: Replica{Life: life}} }
+func newNode(life Actor) *node { return &node{Replica: Replica{ActorID: life}} }
 
 // put writes the value under a context and returns the whole container, as it is sent.
-func (n *node) put(value string, ctx Context) Container {
+func (n *node) put(value string, ctx Context) Row {
 	return n.write(Version{Kind: KindString, Payload: []byte(value)}, ctx)
 }
 
 // set is a plain SET: everything that the coordinator holds is the context.
-func (n *node) set(value string) Container { return n.put(value, n.row.Context()) }
+func (n *node) set(value string) Row { return n.put(value, n.row.Context()) }
 
-func (n *node) del() Container {
+func (n *node) del() Row {
 	return n.write(Version{Kind: KindTombstone}, n.row.Context())
 }
 
-func (n *node) write(v Version, ctx Context) Container {
+func (n *node) write(v Version, ctx Context) Row {
 	v.Dot = n.Next()
 	v.HLC = v.Dot.Seq << 16
 	n.row = n.View(n.row).Discard(ctx).Add(v)
@@ -35,7 +35,7 @@ func (n *node) write(v Version, ctx Context) Container {
 	return n.row
 }
 
-func (n *node) take(in Container) Admitted {
+func (n *node) take(in Row) Admitted {
 	out := n.Admit(n.View(n.row), in)
 	n.row = out.Row
 	n.Mark(out.Fresh)
@@ -44,7 +44,7 @@ func (n *node) take(in Container) Admitted {
 
 func (n *node) values() []string { return valuesOf(n.View(n.row)) }
 
-func valuesOf(c Container) []string {
+func valuesOf(c Row) []string {
 	var out []string
 	for _, v := range c.Versions {
 		if v.Kind != KindTombstone {
@@ -112,7 +112,7 @@ func TestStoryLateTombstoneDoesNotKillARecreatedKey(t *testing.T) {
 	b.take(a.set("old"))
 	doomstone := a.del()
 	b.take(doomstone)
-	a.row, b.row = Container{}, Container{} // reaped: both have processed it
+	a.row, b.row = Row{}, Row{} // reaped: both have processed it
 
 	b.take(a.set("new"))
 	a.take(doomstone)
@@ -127,7 +127,7 @@ func TestStoryLateValueAfterReaping(t *testing.T) {
 	late := a.set("deleted")
 	b.take(late)
 	b.take(a.del())
-	a.row, b.row = Container{}, Container{}
+	a.row, b.row = Row{}, Row{}
 
 	for _, n := range []*node{a, b} {
 		if out := n.take(late); out.Changed || len(out.Fresh) > 0 || !n.row.Empty() {
@@ -177,14 +177,14 @@ func TestStoryBareDeltaLosesAnAcknowledgedWrite(t *testing.T) {
 	a := newNode(1)
 	first := a.put("first", Context{})
 	second := a.put("second", Context{}) // concurrent: its client had seen nothing
-	delta := Container{Versions: second.Versions[1:], Vector: second.Vector}
+	delta := Row{Versions: second.Versions[1:], Vector: second.Vector}
 
 	lossy := newNode(2)
 	lossy.take(delta)
 	lossy.take(first)
 	expect(t, "who took the delta first", lossy.values(), "second")
 
-	for _, order := range [][]Container{{first, second}, {second, first}} {
+	for _, order := range [][]Row{{first, second}, {second, first}} {
 		b := newNode(2)
 		b.take(order[0])
 		b.take(order[1])
@@ -196,17 +196,17 @@ func TestStoryBareDeltaLosesAnAcknowledgedWrite(t *testing.T) {
 // by it. Then each covers the other's overwriter and all four acknowledged values vanish. A second attempt must be a
 // new dot, whose context nobody knows yet.
 func TestStoryExtendedContextsEatEachOther(t *testing.T) {
-	one := func(d Dot, seen ...Dot) Container {
+	one := func(d Dot, seen ...Dot) Row {
 		v := Vector{}.With(d)
 		for _, s := range seen {
 			v = v.With(s)
 		}
-		return Container{
+		return Row{
 			Versions: []Version{{Dot: d, Kind: KindString, Payload: []byte{'a' + byte(d.Actor) - 1}}}, Vector: v,
 		}
 	}
-	mergeAll := func(all ...Container) Container {
-		out := Container{}
+	mergeAll := func(all ...Row) Row {
+		out := Row{}
 		for _, c := range all {
 			out = Merge(out, c)
 		}
@@ -303,7 +303,7 @@ func TestStoryFlushedRowForgottenTooEarly(t *testing.T) {
 	b.Flush(&dropped)
 
 	kept := b.View(b.row)
-	b.row = Container{} // too early: a has not processed (2,1)
+	b.row = Row{} // too early: a has not processed (2,1)
 	a.Clock.Union(&b.Clock)
 	expect(t, "a, told only b's clock", a.values(), "old")
 	a.take(kept)
@@ -315,7 +315,7 @@ func TestStoryFlushedRowForgottenTooEarly(t *testing.T) {
 func TestStoryLostRowDoesNotDeleteElsewhere(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("safe"))
-	b.row = Container{} // bit rot
+	b.row = Row{} // bit rot
 	b.take(a.row)
 	if !b.row.Empty() {
 		t.Fatalf("b says %v of a row it lost", b.row)

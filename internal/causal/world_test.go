@@ -11,7 +11,7 @@ import (
 // forgotten.
 type peer struct {
 	Replica
-	rows map[string]Container
+	rows map[string]Row
 
 	clock   dots
 	flushed dots
@@ -23,7 +23,7 @@ type peer struct {
 // message is a whole container on its way, with the sets it stands for. It stays in flight: it may arrive again.
 type message struct {
 	key         string
-	row         Container
+	row         Row
 	known, held events
 	dead        dots
 }
@@ -50,7 +50,7 @@ type world struct {
 func newWorld(peers int) *world {
 	w := &world{all: map[string]events{}, flushed: dots{}, reaped: dots{}}
 	for range peers {
-		p := &peer{rows: map[string]Container{}, clock: dots{}, flushed: dots{}, dead: dots{},
+		p := &peer{rows: map[string]Row{}, clock: dots{}, flushed: dots{}, dead: dots{},
 			known: map[string]events{}, held: map[string]events{}}
 		w.peers = append(w.peers, p)
 		w.newLife(p)
@@ -60,7 +60,7 @@ func newWorld(peers int) *world {
 
 func (w *world) newLife(p *peer) {
 	w.lives++
-	p.Life, p.Seq = Actor(w.lives), 0
+	p.ActorID, p.Seq = Actor(w.lives), 0
 }
 
 // live is the reference's answer to what the peer's row holds.
@@ -78,7 +78,7 @@ func (p *peer) gone(of events) events {
 	return out
 }
 
-func (p *peer) view(key string) Container { return p.View(p.rows[key]) }
+func (p *peer) view(key string) Row { return p.View(p.rows[key]) }
 
 // write lets the peer coordinate one write that has seen exactly seen, of which ctx is the short form.
 func (w *world) write(p *peer, key string, kind Kind, ctx Context, seen events) *event {

@@ -46,7 +46,7 @@ func (m *Member) stepAside(now int64, aside bool) {
 		}
 		m.Send(x.ID, wire.Item{Kind: wire.ItemMap})
 		if !aside {
-			m.Puller.Up(now, x.ID)
+			m.Syncer.Up(now, x.ID)
 		}
 	}
 }

@@ -136,6 +136,6 @@ func (c *Clock) SetOff(now int64, off bool) {
 
 // SetUnsure says whether the clock is, or may be, so far off that it must not decide what has expired.
 func (c *Clock) SetUnsure(unsure bool) {
-	c.m.Reaper.ClockOff(unsure)
+	c.m.Collector.ClockOff(unsure)
 	c.m.Comparer.ClockOff(unsure)
 }

@@ -9,7 +9,7 @@ import (
 
 func aCopy(key string, size int) wire.Item {
 	d := causal.Dot{Actor: 1, Seq: 1}
-	return wire.Item{Kind: wire.ItemWrite, Key: []byte(key), Row: causal.Container{
+	return wire.Item{Kind: wire.ItemWrite, Key: []byte(key), Row: causal.Row{
 		Versions: []causal.Version{{Dot: d, Kind: causal.KindString, HLC: 1, Payload: make([]byte, size)}},
 		Vector:   causal.Vector{d},
 	}}

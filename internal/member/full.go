@@ -4,7 +4,7 @@ package member
 // disk says may change with every tick, so there is room again only when it has said so for a while: each time that
 // there is, all that others wrote meanwhile is pulled.
 type room struct {
-	after int64 // Config.RoomAfter
+	after int64 // Config.SpaceAfter
 	full  bool
 	since int64 // the disk has said that there is room, unix ms; 0: it does not
 }
@@ -29,9 +29,9 @@ func (x *room) look(now int64, full bool) bool {
 	return true
 }
 
-// LookForRoom takes in whether the disk refuses writes, at the beginning of each tick. When that changes what Full
+// CheckDiskSpace takes in whether the disk refuses writes, at the beginning of each tick. When that changes what Full
 // says, the peers are told, and it reports true.
-func (m *Member) LookForRoom(now int64, refuses bool) (changed bool) {
+func (m *Member) CheckDiskSpace(now int64, refuses bool) (changed bool) {
 	if changed = m.room.look(now, refuses); changed {
 		m.stepAside(now, m.room.full)
 	}

@@ -77,16 +77,16 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	if !r.Knows(self) {
 		return fmt.Errorf("the ring map of epoch %d does not list this node", r.Epoch)
 	}
-	whole := m.Puller.Whole
+	whole := m.Syncer.InSync
 	if was == nil {
 		whole = func(ring.Partition) bool { return !m.store.TailMayBeLost() }
 		if m.store.TailMayBeLost() {
-			if err := handoff.Doubt(r.Q, m.store); err != nil {
+			if err := handoff.DoubtLearners(r.Q, m.store); err != nil {
 				return err
 			}
 		}
 	}
-	if err := handoff.House(r, self, m.store, whole); err != nil {
+	if err := handoff.AssignRoles(r, self, m.store, whole); err != nil {
 		return err
 	}
 	// A founder is whole from the start. But one of several that has the map without its replicas has lost them.
@@ -98,7 +98,7 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	trusted := func(p ring.Partition) bool {
 		switch {
 		case was != nil && was.Position(p, self) >= 0:
-			return m.Puller.Whole(p)
+			return m.Syncer.InSync(p)
 		case made[p]:
 			return founded
 		}
@@ -106,14 +106,14 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	}
 	m.maps.ring, m.maps.encoded = r, r.Append(nil)
 	if m.Coord.Install(now, r); founded {
-		m.Coord.Promises.None()
+		m.Coord.Grants.None()
 	}
 	m.Comparer.Install(now, r)
 	m.Keeper.Install(now, r)
-	m.Puller.Install(now, r, trusted)
-	m.Refiller.Install(now, r)
-	m.Reaper.Install(now, r)
-	m.Closer.Install(r)
+	m.Syncer.Install(now, r, trusted)
+	m.FullSyncer.Install(now, r)
+	m.Collector.Install(now, r)
+	m.Retirer.Install(r)
 	m.Leaver.Install(now, r)
 	m.Mover.Install(now, r)
 	m.Roster.install(now, was, r)
@@ -136,8 +136,8 @@ func (m *Member) makeReplicas(r *ring.Map, founded bool) (made map[ring.Partitio
 	switch {
 	case len(list) == 0:
 		return nil, nil
-	case !founded && (m.past.Kept || handoff.MadeFilling(r, m.past.Replaces)):
-		return made, m.store.CreateFilling(list...)
+	case !founded && (m.past.Kept || handoff.NeedsFullSync(r, m.past.Replaces)):
+		return made, m.store.CreateSyncing(list...)
 	}
 	return made, m.store.Create(list...)
 }

@@ -16,15 +16,15 @@ import (
 type Store interface {
 	coord.Store
 	handoff.HintStore
-	handoff.FillStore
+	handoff.FullSyncStore
 	antientropy.Rows
 	antientropy.Remains
 	handoff.Leavings
 
-	// Create makes replicas, CreateFilling such as are to be filled before they are anything. Durable before they
+	// Create makes replicas, CreateSyncing such as are to be filled before they are anything. Durable before they
 	// return.
 	Create(ps ...ring.Partition) error
-	CreateFilling(ps ...ring.Partition) error
+	CreateSyncing(ps ...ring.Partition) error
 	// TailMayBeLost reports whether the disk may lack the last of what it had acknowledged.
 	TailMayBeLost() bool
 	// KeepMap and KeepAcceptor are durable before they return. false: there is no room, and nothing was kept.
@@ -39,20 +39,20 @@ type Config struct {
 	R, W   int
 	Travel wire.Travel
 
-	Coord   coord.Config
-	Pull    antientropy.Config
-	Compare antientropy.CompareConfig
-	Handoff handoff.HintConfig
-	Fill    handoff.FillConfig
-	Reap    antientropy.ReapConfig
-	Close   antientropy.CloseConfig
-	Leave   handoff.LeaveConfig
-	Frames  FramesConfig
-	Clock   ClockConfig
-	Moves   MovesConfig
+	Coord    coord.Config
+	Sync     antientropy.Config
+	Compare  antientropy.CompareConfig
+	Handoff  handoff.HintConfig
+	FullSync handoff.FullSyncConfig
+	GC       antientropy.GCConfig
+	Close    antientropy.RetireConfig
+	Leave    handoff.LeaveConfig
+	Frames   FramesConfig
+	Clock    ClockConfig
+	Moves    MovesConfig
 
-	RoomAfter int64 // ms for which a disk that was full must have had room
-	AwayAfter int64 // ms without a connection after which a member is given nothing new
+	SpaceAfter int64 // ms for which a disk that was full must have had room
+	AwayAfter  int64 // ms without a connection after which a member is given nothing new
 	// ms that a member which has just begun looks for the others, before it proposes that places change hands
 	Settle int64
 
@@ -68,15 +68,15 @@ type Config struct {
 // Member is not safe for concurrent use. The machines may be asked, and told what only their driver knows; what all of
 // them are told goes through the member.
 type Member struct {
-	Coord    *coord.Machine
-	Puller   *antientropy.Puller
-	Comparer *antientropy.Comparer
-	Keeper   *handoff.Keeper
-	Refiller *handoff.Refiller
-	Reaper   *antientropy.Reaper
-	Closer   *antientropy.Closer
-	Leaver   *handoff.Leaver
-	Mover    *handoff.Mover
+	Coord      *coord.Machine
+	Syncer     *antientropy.Syncer
+	Comparer   *antientropy.Comparer
+	Keeper     *handoff.Keeper
+	FullSyncer *handoff.FullSyncer
+	Collector  *antientropy.Collector
+	Retirer    *antientropy.Retirer
+	Leaver     *handoff.Leaver
+	Mover      *handoff.Mover
 
 	Frames Frames
 	Clock  Clock
@@ -107,19 +107,19 @@ func New(cfg Config, store Store) *Member {
 	m.peers.up = map[ring.NodeID]bool{}
 	m.Clock = Clock{m: m, peers: map[ring.NodeID]lead{}}
 	m.Roster = Roster{m: m, missing: map[ring.NodeID]int64{}, replaced: map[ring.NodeID]bool{}}
-	m.Moves.m, m.room.after = m, cfg.RoomAfter
+	m.Moves.m, m.room.after = m, cfg.SpaceAfter
 	m.maps.make(&cfg)
-	m.Puller = antientropy.New(cfg.Pull, store)
+	m.Syncer = antientropy.New(cfg.Sync, store)
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
 	m.Keeper = handoff.NewKeeper(cfg.Handoff, store)
-	m.Refiller = handoff.NewRefiller(cfg.Fill, store, m.Puller)
-	m.Refiller.Holes = m.holes
-	m.Reaper = antientropy.NewReaper(cfg.Reap, store, m.Puller)
-	m.Closer = antientropy.NewCloser(cfg.Close, store, m.Puller.Lives(), m.Reaper.Blocking, m.Keeper.Held)
-	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Puller.Lives(), m.Comparer.Compared)
-	m.Mover = handoff.NewMover(cfg.Self, cfg.Settle, store, m.Puller, m.Leaver)
+	m.FullSyncer = handoff.NewFullSyncer(cfg.FullSync, store, m.Syncer)
+	m.FullSyncer.Holes = m.holes
+	m.Collector = antientropy.NewCollector(cfg.GC, store, m.Syncer)
+	m.Retirer = antientropy.NewRetirer(cfg.Close, store, m.Syncer.PeerClocks(), m.Collector.Blocking, m.Keeper.Held)
+	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Syncer.PeerClocks(), m.Comparer.Compared)
+	m.Mover = handoff.NewMover(cfg.Self, cfg.Settle, store, m.Syncer, m.Leaver)
 	m.Drive()
-	m.Coordinate(cfg.Coord, m.Puller.Whole)
+	m.Coordinate(cfg.Coord, m.Syncer.InSync)
 	return m
 }
 
@@ -127,7 +127,7 @@ func New(cfg Config, store Store) *Member {
 func (m *Member) holes(p ring.Partition, keys []wire.KeyDigest) {
 	r := m.maps.ring
 	if !slices.ContainsFunc(r.Members, func(x ring.Member) bool {
-		return !r.Concerns(p, x.ID) && m.Puller.Holds(x.ID, p)
+		return !r.Concerns(p, x.ID) && m.Syncer.Holds(x.ID, p)
 	}) {
 		m.Comparer.Holes(p, keys)
 	}
@@ -135,27 +135,27 @@ func (m *Member) holes(p ring.Partition, keys []wire.KeyDigest) {
 
 // Drive has the machines driven that the fields hold now, in this order.
 func (m *Member) Drive() {
-	m.parts = []wire.Part{m.Puller, m.Comparer, m.Keeper, m.Refiller, m.Reaper, m.Closer, m.Leaver}
+	m.parts = []wire.Part{m.Syncer, m.Comparer, m.Keeper, m.FullSyncer, m.Collector, m.Retirer, m.Leaver}
 	m.joined = len(m.parts)
 }
 
 // Coordinate makes the coordinator. whole: see coord.New.
 func (m *Member) Coordinate(cfg coord.Config, whole func(ring.Partition) bool) {
-	cfg.Others = m.Puller
+	cfg.Others = m.Syncer
 	m.Coord = coord.New(cfg, m.store, whole)
-	m.Coord.View.ReadFirstUnless(m.Puller.Current)
-	m.Coord.Parts.Fetch = m.Puller.Fetch
+	m.Coord.View.ReadFirstUnless(m.Syncer.Current)
+	m.Coord.Parts.Fetch = m.Syncer.Fetch
 }
 
 // distribute gives each machine what all have in common.
 func (c *Config) distribute() {
-	c.Pull.Deadline = c.Coord.Timeout
-	c.Coord.Self, c.Pull.Self, c.Compare.Self, c.Handoff.Self, c.Fill.Self = c.Self, c.Self, c.Self, c.Self, c.Self
-	c.Reap.Self, c.Close.Self, c.Leave.Self = c.Self, c.Self, c.Self
+	c.Sync.Deadline = c.Coord.Timeout
+	c.Coord.Self, c.Sync.Self, c.Compare.Self, c.Handoff.Self, c.FullSync.Self = c.Self, c.Self, c.Self, c.Self, c.Self
+	c.GC.Self, c.Close.Self, c.Leave.Self = c.Self, c.Self, c.Self
 	c.Coord.R, c.Coord.W = cmp.Or(c.Coord.R, c.R), cmp.Or(c.Coord.W, c.W)
-	c.Pull.R, c.Pull.W = cmp.Or(c.Pull.R, c.R), cmp.Or(c.Pull.W, c.W)
+	c.Sync.R, c.Sync.W = cmp.Or(c.Sync.R, c.R), cmp.Or(c.Sync.W, c.W)
 	for _, t := range []*wire.Travel{
-		&c.Coord.Travel, &c.Pull.Travel, &c.Compare.Travel, &c.Handoff.Travel, &c.Fill.Travel,
+		&c.Coord.Travel, &c.Sync.Travel, &c.Compare.Travel, &c.Handoff.Travel, &c.FullSync.Travel,
 	} {
 		*t = c.Travel
 	}
@@ -168,8 +168,8 @@ func (m *Member) Join(part wire.Part) { m.parts = append(m.parts, part) }
 func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor) {
 	m.peers.up[peer] = true
 	delete(m.Roster.missing, peer)
-	m.Closer.Connected(peer, boot)
-	m.Coord.Promises.Connected(peer, boot)
+	m.Retirer.Connected(peer, boot)
+	m.Coord.Grants.Connected(peer, boot)
 	m.Coord.Up(peer)
 	for _, part := range m.parts {
 		part.Up(now, peer)
@@ -200,16 +200,16 @@ func (m *Member) Step(now int64, from ring.NodeID, items []wire.Item) {
 	m.fence()
 	answered := false
 	for i := range items {
-		if items[i].Kind == wire.ItemPulled {
+		if items[i].Kind == wire.ItemSynced {
 			answered = true
-			if !m.Puller.Asks(items[i].Partition, from) {
+			if !m.Syncer.Asks(items[i].Partition, from) {
 				m.Coord.Fetched(now, items[i].Partition, from)
 			}
 		}
 		m.take(now, from, &items[i])
 	}
-	if answered && m.Puller.Eager {
-		m.Puller.Tick(now) // an answer makes room for the next question: a boot must not wait for the timer
+	if answered && m.Syncer.Eager {
+		m.Syncer.Tick(now) // an answer makes room for the next question: a boot must not wait for the timer
 	}
 }
 
@@ -260,13 +260,13 @@ func (m *Member) Tick(now int64) {
 
 // Busy reports whether repair has work to do that waits for no answer.
 func (m *Member) Busy(now int64) bool {
-	return m.Comparer.Busy(now) || m.Keeper.Busy(now) || m.Refiller.Busy() || m.Closer.Busy() ||
-		m.Reaper.Busy()
+	return m.Comparer.Busy(now) || m.Keeper.Busy(now) || m.FullSyncer.Busy() || m.Retirer.Busy() ||
+		m.Collector.Busy()
 }
 
 // CaughtUp reports whether this member has, of all that it had acknowledged, nothing less than it should: then what its
 // disk may have lost is no matter any more.
 func (m *Member) CaughtUp() bool {
-	whole, all := m.Puller.WholeCount()
+	whole, all := m.Syncer.InSyncCount()
 	return m.maps.ring != nil && whole == all
 }

@@ -36,7 +36,7 @@ func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, handoff.Step) {
 	if m.Map() == nil || x.farewell != nil || m.Proposing() || m.Full() {
 		return nil, ""
 	}
-	if now < x.proposed+rarerMoves*cfg.Every && !m.pace.alone(now) && m.Refiller.Progress().Asking > 0 {
+	if now < x.proposed+rarerMoves*cfg.Every && !m.pace.alone(now) && m.FullSyncer.Progress().Asking > 0 {
 		return nil, ""
 	}
 	next, step := m.Mover.Next(now, busy)

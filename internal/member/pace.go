@@ -38,10 +38,10 @@ func (m *Member) Pace(now, late int64, served bool) {
 		}
 	}
 	if now < m.Moves.proposed+m.cfg.Settle { // a place that was just taken serves nobody until it has been pulled for
-		m.Puller.Pace(max(share, fullPace), fullPace)
+		m.Syncer.Pace(max(share, fullPace), fullPace)
 	}
 	if !p.alone(now) { // these go through whole partitions, so they use all that they are given, tick after tick
-		m.Refiller.Pace(min(share, bulkPace), fullPace)
+		m.FullSyncer.Pace(min(share, bulkPace), fullPace)
 		walks := max(share/2, bulkPace) // to look at a row is cheap, and a member that leaves waits for it
 		m.Comparer.Pace(walks, fullPace)
 		m.Leaver.Pace(walks, fullPace)

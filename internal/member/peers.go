@@ -27,7 +27,7 @@ func (m *Member) Fenced(boot causal.Actor) bool { return slices.Contains(m.peers
 // fence notes the boots that closings have asked about.
 func (m *Member) fence() {
 	x := &m.peers
-	for _, boot := range m.Closer.Fenced() {
+	for _, boot := range m.Retirer.Fenced() {
 		if !slices.Contains(x.over, boot) {
 			x.over = append(x.over, boot)
 		}

@@ -8,5 +8,5 @@ import (
 // SetQuorums changes R and W of a running member.
 func (m *Member) SetQuorums(r, w int) {
 	coord.SetQuorums(m.Coord, r, w)
-	antientropy.NoteQuorums(m.Puller, r, w)
+	antientropy.NoteQuorums(m.Syncer, r, w)
 }

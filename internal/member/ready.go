@@ -16,7 +16,7 @@ type Backlog struct {
 // cut: otherwise one machine that stays down would keep all the others from ever becoming ready.
 func (m *Member) Backlog(now int64) (b Backlog) {
 	r := m.maps.ring
-	keptData := m.past.Kept && m.Refiller.Stats.Ended == 0
+	keptData := m.past.Kept && m.FullSyncer.Stats.Ended == 0
 	for i := range r.Q {
 		p := ring.Partition(i)
 		if r.Position(p, m.cfg.Self) < 0 {
@@ -31,8 +31,8 @@ func (m *Member) Backlog(now int64) (b Backlog) {
 				connecting = connecting || !m.Roster.Away(now, owner)
 			}
 		}
-		inSync := m.Puller.Whole(p) || keptData && unreachable != 0 && !m.Refiller.Filling(p)
-		if !inSync || connecting || !m.Puller.Current(p) {
+		inSync := m.Syncer.InSync(p) || keptData && unreachable != 0 && !m.FullSyncer.Syncing(p)
+		if !inSync || connecting || !m.Syncer.Current(p) {
 			b.Behind++
 			b.Awaited = max(b.Awaited, unreachable)
 		}

@@ -13,7 +13,7 @@ type told struct {
 	m *Member
 }
 
-func (s *told) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+func (s *told) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.Store.Put(ref, row, dots)
 	s.m.Coord.Took(ref.Partition, ref.Key, dots)
 }
@@ -26,7 +26,7 @@ func (s *told) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 func (s *told) Renew(p ring.Partition) error {
 	err := s.Store.Renew(p)
 	if err == nil {
-		s.m.Puller.Renewed(p)
+		s.m.Syncer.Renewed(p)
 	}
 	return err
 }

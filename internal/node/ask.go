@@ -16,30 +16,30 @@ import (
 // Nodes that have no connection with each other ask one question at a time (tcp.Transport.Request). Exactly one field
 // is set.
 type question struct {
-	Founding *ring.FoundingWord  `json:"Founding,omitempty"` // a node without a map asks who has one
-	Join     *member.JoinRequest `json:"Join,omitempty"`     // ... asks a member to be taken in
-	Knock    *knock              `json:"Knock,omitempty"`    // a member looks for another one
-	Script   *scriptQuestion     `json:"Script,omitempty"`   // a member looks for a script, or tells of one
-	Config   *configRequest      `json:"Config,omitempty"`   // a member announces its settings, or runs CONFIG
-	Holdings bool                `json:"Holdings,omitempty"` // a member looks at what others hold
-	Forced   []byte              `json:"Forced,omitempty"`   // a member: go on by this map, since most others are lost
-	Found    bool                `json:"Found,omitempty"`    // an operator: found a cluster with whoever is there
+	Bootstrap *ring.BootstrapMessage `json:"Founding,omitempty"` // a node without a map asks who has one
+	Join      *member.JoinRequest    `json:"Join,omitempty"`     // ... asks a member to be taken in
+	Probe     *knock                 `json:"Knock,omitempty"`    // a member looks for another one
+	Script    *scriptQuestion        `json:"Script,omitempty"`   // a member looks for a script, or tells of one
+	Config    *configRequest         `json:"Config,omitempty"`   // a member announces its settings, or runs CONFIG
+	Holdings  bool                   `json:"Holdings,omitempty"` // a member looks at what others hold
+	Forced    []byte                 `json:"Forced,omitempty"`   // a member: go on by this map, since most others are lost
+	Found     bool                   `json:"Found,omitempty"`    // an operator: found a cluster with whoever is there
 }
 
 // answer has the fields that the question asks for. Map is the encoded ring map of who answers.
 type answer struct {
-	Founding *ring.FoundingWord    `json:"Founding,omitempty"`
-	Map      []byte                `json:"Map,omitempty"`
-	Replaces bool                  `json:"Replaces,omitempty"` // the joining node replaces a member that was gone
-	Retry    string                `json:"Retry,omitempty"`    // not now
-	Refused  string                `json:"Refused,omitempty"`  // never
-	Node     ring.NodeID           `json:"Node,omitempty"`     // who answers a knock, or for its holdings
-	Holdings *holdings             `json:"Holdings,omitempty"`
-	Script   []byte                `json:"Script,omitempty"` // its text
-	Config   *configReply          `json:"Config,omitempty"`
-	Running  *place                `json:"Running,omitempty"` // another process of the node that knocks is connected
-	Places   map[ring.NodeID]place `json:"Places"`
-	Users    []byte                `json:"Users,omitempty"` // for a joining node, before it admits clients
+	Bootstrap *ring.BootstrapMessage `json:"Founding,omitempty"`
+	Map       []byte                 `json:"Map,omitempty"`
+	Replaces  bool                   `json:"Replaces,omitempty"` // the joining node replaces a member that was gone
+	Retry     string                 `json:"Retry,omitempty"`    // not now
+	Refused   string                 `json:"Refused,omitempty"`  // never
+	Node      ring.NodeID            `json:"Node,omitempty"`     // who answers a knock, or for its holdings
+	Holdings  *holdings              `json:"Holdings,omitempty"`
+	Script    []byte                 `json:"Script,omitempty"` // its text
+	Config    *configReply           `json:"Config,omitempty"`
+	Running   *place                 `json:"Running,omitempty"` // another process of the node that knocks is connected
+	Places    map[ring.NodeID]place  `json:"Places"`
+	Users     []byte                 `json:"Users,omitempty"` // for a joining node, before it admits clients
 }
 
 // maxAddresses bounds what names may stand for.
@@ -83,7 +83,7 @@ func (r *asker) askAll(ctx context.Context, addrs []string, q question) []heard 
 	for i, addr := range addrs {
 		all.Go(func() {
 			a, err := r.ask(ctx, addr, q)
-			if out[i] = (heard{addr, a, err}); a.Map != nil && q.Founding != nil {
+			if out[i] = (heard{addr, a, err}); a.Map != nil && q.Bootstrap != nil {
 				cancel()
 			}
 		})
@@ -128,12 +128,12 @@ func (n *Node) onStranger(from tcp.Identity, frame []byte) []byte {
 	a := answer{Refused: "the question cannot be read"}
 	if err := json.Unmarshal(frame, &q); err == nil {
 		switch {
-		case q.Founding != nil && q.Founding.Member.ID == from.Node:
-			a = n.entrant.answerFounding(*q.Founding)
+		case q.Bootstrap != nil && q.Bootstrap.Member.ID == from.Node:
+			a = n.entrant.answerFounding(*q.Bootstrap)
 		case q.Join != nil && q.Join.Member.ID == from.Node:
 			a = n.admitMember(*q.Join)
-		case q.Knock != nil && q.Knock.Member.ID == from.Node:
-			a = n.knocker.answer(from, *q.Knock)
+		case q.Probe != nil && q.Probe.Member.ID == from.Node:
+			a = n.knocker.answer(from, *q.Probe)
 		case q.Script != nil:
 			a = answer{Script: n.catalog.answer(*q.Script)}
 		case q.Config != nil:

@@ -25,7 +25,7 @@ type scriptQuestion struct {
 	UserNews []byte `json:"UserNews,omitempty"` // merge these user entries; the reply is empty or a catalogReply
 
 	Digests  bool        `json:"Digests,omitempty"`  // return a catalogReply with both digests
-	PullFrom ring.NodeID `json:"PullFrom,omitempty"` // fetch and merge this member's entries; return a catalogReply
+	SyncFrom ring.NodeID `json:"PullFrom,omitempty"` // fetch and merge this member's entries; return a catalogReply
 }
 
 // catalogReply answers the requests that return neither a script nor entries.
@@ -62,8 +62,8 @@ func (c *catalog) answer(q scriptQuestion) []byte {
 		return c.confirm(c.libraries.Merge(q.News))
 	case q.Digests:
 		return catalogReply{Users: c.users.Digest(), Libraries: c.libraries.Digest()}.encode()
-	case q.PullFrom != 0:
-		return c.confirm(c.sync.pullFrom(c.n.ctx, q.PullFrom))
+	case q.SyncFrom != 0:
+		return c.confirm(c.sync.pullFrom(c.n.ctx, q.SyncFrom))
 	case q.Forget:
 		c.scripts.Forget()
 	case q.Text != nil:

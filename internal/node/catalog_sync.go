@@ -190,7 +190,7 @@ func (s *catalogSync) member(id ring.NodeID) (ring.Member, bool) {
 // may be large and is then applied at once. An older release cannot do that, and gets the chunks one by one.
 func (s *catalogSync) push(ctx context.Context, peer ring.Member, set *replicatedSet, chunks [][]byte) error {
 	if len(chunks) > 1 || len(chunks[0]) > maxPushBytes {
-		if reply, err := s.call(ctx, peer, scriptQuestion{PullFrom: s.self}); reply != nil || err != nil {
+		if reply, err := s.call(ctx, peer, scriptQuestion{SyncFrom: s.self}); reply != nil || err != nil {
 			return err
 		}
 	}

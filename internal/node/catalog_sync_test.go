@@ -31,7 +31,7 @@ func newUserStore() userStore {
 type fakeMember struct {
 	users  userStore
 	source userStore // from which it pulls
-	older  bool      // it knows neither Digests nor PullFrom
+	older  bool      // it knows neither Digests nor SyncFrom
 
 	mu       sync.Mutex
 	failures []error // of its next requests
@@ -180,7 +180,7 @@ func TestCatalogRequestsKeepTheirForm(t *testing.T) {
 	for name, q := range map[string]scriptQuestion{
 		"SHA": {SHA: "abc"}, "Text": {Text: []byte("return 1")}, "Forget": {Forget: true},
 		"Libraries": {Libraries: true}, "News": {News: []byte("[]")}, "Users": {Users: true},
-		"UserNews": {UserNews: []byte("[]")}, "Digests": {Digests: true}, "PullFrom": {PullFrom: 1<<63 + 1},
+		"UserNews": {UserNews: []byte("[]")}, "Digests": {Digests: true}, "PullFrom": {SyncFrom: 1<<63 + 1},
 	} {
 		today, _ := json.Marshal(question{Script: &q})
 		for _, form := range corpus.Forms(name, today) {

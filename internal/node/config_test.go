@@ -31,7 +31,7 @@ func sameAfterDecoding[T any](t *testing.T, c *golden.Corpus, name string, value
 func TestSettingsAndHoldingsKeepTheirJSON(t *testing.T) {
 	c, disk, settings := golden.Open(t, "testdata/config.golden"), int64(9), sharedSettings{"r": "2", "strict": "no"}
 	sameAfterDecoding(t, c, "holdings", holdings{
-		Keys: []int64{1, -1}, Bytes: 2, Held: 3, Taken: 4, Filling: 5, Lacking: 6, Epoch: 7, Rate: 8,
+		Keys: []int64{1, -1}, Bytes: 2, Held: 3, Taken: 4, Syncing: 5, Lacking: 6, Epoch: 7, Rate: 8,
 		Waits:   []handoff.Wait{{Partition: 1, Why: handoff.Lagging, For: 77}},
 		Version: "0.3.0", DiskBytes: &disk, Settings: settings, Ignored: []IgnoredSetting{{"zone", "a", "b"}},
 		Lost: []ring.Partition{3},
@@ -51,7 +51,7 @@ func TestRingStatusWithAnOlderAndASilentNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := (holdings{
-		Keys: []int64{5, 6}, Bytes: 2, Held: 11, Taken: 4, Filling: 5, Lacking: 6, Epoch: 7, Rate: 8,
+		Keys: []int64{5, 6}, Bytes: 2, Held: 11, Taken: 4, Syncing: 5, Lacking: 6, Epoch: 7, Rate: 8,
 		Waits: []handoff.Wait{{Partition: 1, Why: handoff.Lagging, For: 77}},
 	}); !reflect.DeepEqual(old, want) {
 		t.Fatalf("%+v, want %+v", old, want)

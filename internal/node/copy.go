@@ -83,7 +83,7 @@ func (o origin) isolate(store metaStore, id *identity, random func() uint64) (*r
 	if err := store.SetMeta(metaMap, alone.Append(nil)); err != nil {
 		return nil, err
 	}
-	missing, _ := o.ring.Bereft(others, 1)
+	missing, _ := o.ring.Losses(others, 1)
 	o.opts.Log.Warn("the copy is now a cluster of its own, and never contacts the members of the original",
 		"partitions", o.ring.Q, "missing", missing)
 	return alone, store.SetMeta(metaIsolated, []byte("yes"))

@@ -233,7 +233,7 @@ func (x *evictor) chooseVictims() (ops []wire.Op) {
 }
 
 // markOf is by what the coordinator sees that the row is still this one.
-func markOf(row causal.Container, now int64) []byte {
+func markOf(row causal.Row, now int64) []byte {
 	c := types.Call{Code: types.Watch, Rules: &types.Rules{}, Picture: types.Picture{Row: row, Now: now}}
 	c.Run()
 	return c.Reply.Value

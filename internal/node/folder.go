@@ -14,23 +14,23 @@ import (
 	"shoal/engine/format1"
 )
 
-// FolderMark is the marker file of a data directory. It is the first file written to a new one.
-const FolderMark = "shoal"
+// DataDirMarker is the marker file of a data directory. It is the first file written to a new one.
+const DataDirMarker = "shoal"
 
 // IsDataDirectory reports whether a node has used the directory. The first release wrote no marker file.
 func IsDataDirectory(disk vfs.FS, dir string) bool {
-	_, err := disk.Stat(disk.PathJoin(dir, FolderMark))
+	_, err := disk.Stat(disk.PathJoin(dir, DataDirMarker))
 	return err == nil || format1.HoldsStore(disk, dir)
 }
 
-// ClaimFolder marks dir as a data directory if it is empty or does not exist, and refuses one that holds something
+// ClaimDataDir marks dir as a data directory if it is empty or does not exist, and refuses one that holds something
 // else without touching it. A directory of the first release is accepted, and gets its marker once it is migrated.
-func ClaimFolder(disk vfs.FS, dir string) error {
+func ClaimDataDir(disk vfs.FS, dir string) error {
 	names, err := disk.List(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if slices.Contains(names, FolderMark) {
+	if slices.Contains(names, DataDirMarker) {
 		return nil
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return name == "lost+found" }) // of an empty file system
@@ -46,7 +46,7 @@ func ClaimFolder(disk vfs.FS, dir string) error {
 	if err := disk.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	f, err := disk.Create(disk.PathJoin(dir, FolderMark), vfs.WriteCategoryUnspecified)
+	f, err := disk.Create(disk.PathJoin(dir, DataDirMarker), vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func (o *operator) force(m *ring.Map, lost []string, only bool) (string, error) 
 		return "", plain(err)
 	}
 	_, w := o.n.config.tunables.quorums()
-	none, few := m.Bereft(gone, w)
+	none, few := m.Losses(gone, w)
 	text := fmt.Sprintf("go on: %s\npartitions that begin empty, since no copy is left: %d of %d\npartitions that "+
 		"may lack the last writes: %d\n", names(next.Members), none, m.Q, few)
 	if only {

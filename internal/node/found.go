@@ -17,7 +17,7 @@ import (
 )
 
 // A node with an empty folder has no ring map. It asks all that it was told to join, again and again: if one has a map,
-// it joins that cluster; if none has, they found one together once all that are expected are there (ring.Founding). It
+// it joins that cluster; if none has, they found one together once all that are expected are there (ring.Bootstrap). It
 // never founds one by itself, unless it was told neither whom to join nor whom to expect.
 
 const (
@@ -34,7 +34,7 @@ type entrant struct {
 	waitsFor atomic.Pointer[string] // what clients are told meanwhile
 
 	// under the node's lock
-	founding   *ring.Founding
+	founding   *ring.Bootstrap
 	alone      bool                   // told neither whom to join nor whom to expect
 	remembered map[ring.NodeID]seeker // members of a cluster that look for a node of this name
 }
@@ -111,10 +111,10 @@ func (e *entrant) tryToEnter() (*ring.Map, string, error) {
 	word, promised := e.founding.Ask(e.n.now()), e.founding.Promised()
 	e.n.mu.Unlock()
 	var silent []string
-	for _, h := range e.n.asker.askAll(ctx, addrs, question{Founding: &word}) {
+	for _, h := range e.n.asker.askAll(ctx, addrs, question{Bootstrap: &word}) {
 		switch {
 		case errors.Is(h.err, tcp.ErrSelf):
-			h.Founding = &word
+			h.Bootstrap = &word
 		case h.err != nil:
 			silent = append(silent, fmt.Sprintf("%s: %v", h.addr, h.err))
 			continue
@@ -125,9 +125,9 @@ func (e *entrant) tryToEnter() (*ring.Map, string, error) {
 		if h.Map != nil {
 			return e.joinAt(h, promised)
 		}
-		if h.Founding != nil && h.Founding.Member.Validate() == nil {
+		if h.Bootstrap != nil && h.Bootstrap.Member.Validate() == nil {
 			e.n.mu.Lock()
-			e.founding.Heard(*h.Founding)
+			e.founding.Heard(*h.Bootstrap)
 			e.n.mu.Unlock()
 		}
 	}
@@ -191,7 +191,7 @@ func (e *entrant) found(founders []ring.Member) *ring.Map {
 }
 
 // answerFounding answers a node without a map.
-func (e *entrant) answerFounding(asks ring.FoundingWord) answer {
+func (e *entrant) answerFounding(asks ring.BootstrapMessage) answer {
 	if err := asks.Member.Validate(); err != nil {
 		return answer{Refused: err.Error()}
 	}
@@ -206,7 +206,7 @@ func (e *entrant) answerFounding(asks ring.FoundingWord) answer {
 		return answer{Retry: "it is about to found a cluster, being told of no other node"}
 	}
 	w := e.founding.Answer(e.n.now(), asks)
-	return answer{Founding: &w}
+	return answer{Bootstrap: &w}
 }
 
 // rememberedBy lists the members of a cluster that look for a node of this name.

@@ -15,7 +15,7 @@ func (n *Node) lookForRoom(now int64) {
 		return
 	}
 	why := n.store.Store.Full()
-	if !n.mu.LookForRoom(now, why != nil) {
+	if !n.mu.CheckDiskSpace(now, why != nil) {
 		return
 	}
 	if n.mu.Full() && errors.Is(why, engine.ErrFull) {

@@ -171,7 +171,7 @@ func (k *knocker) missing() (m *ring.Map, out []ring.Member) {
 // node.
 func (k *knocker) knockAt(ctx context.Context, said knock, addrs []string) (met, taken bool, err error) {
 	others, unknown, own := 0, 0, k.n.currentMap()
-	for _, h := range k.n.asker.askAll(ctx, addrs, question{Knock: &said}) {
+	for _, h := range k.n.asker.askAll(ctx, addrs, question{Probe: &said}) {
 		switch {
 		case errors.Is(h.err, tcp.ErrSelf):
 			continue

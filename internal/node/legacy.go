@@ -32,9 +32,9 @@ var legacyMetrics = []struct {
 	{renamed("two_values_total", "alarms_two_values_total"), prometheus.CounterValue,
 		func(s *Status) float64 { return float64(s.twoValues()) }},
 	{renamed("pulls_total", "repair_pulls_total"), prometheus.CounterValue,
-		func(s *Status) float64 { return float64(s.Pull.Pulls) }},
+		func(s *Status) float64 { return float64(s.Sync.Syncs) }},
 	{renamed("pulled_keys_total", "repair_log_total"), prometheus.CounterValue,
-		func(s *Status) float64 { return float64(s.Pull.KeysTaken) }},
+		func(s *Status) float64 { return float64(s.Sync.KeysTaken) }},
 	{renamed("compares_total", "repair_compares_total"), prometheus.CounterValue,
 		func(s *Status) float64 { return float64(s.Compare.Exchanges) }},
 	{renamed("compared_rows_total", "repair_compared_rows_total"), prometheus.CounterValue,
@@ -102,7 +102,7 @@ func legacyDocument(s *Status) map[string]any {
 	d := map[string]any{
 		"Name": s.Name, "ID": s.ID, "Ready": s.Ready, "Incarnation": s.Incarnation, "Epoch": s.Epoch,
 		"N": s.N, "R": s.R, "W": s.W, "Partitions": s.Partitions, "Members": s.Members, "Live": s.Live,
-		"ClockOff": s.ClockOff, "Replicas": s.Replicas, "ReplicasWhole": s.ReplicasWhole, "OwnKeys": s.OwnKeys,
+		"ClockOff": s.ClockOff, "Replicas": s.Replicas, "ReplicasWhole": s.ReplicasInSync, "OwnKeys": s.OwnKeys,
 		"Rows": s.Rows, "Tombstones": s.Tombstones, "SiblingsKeys": s.SiblingsKeys, "SiblingsMax": s.SiblingsMax,
 		"DiskBytes": s.DiskBytes, "DiskFull": s.DiskFull, "Unreadable": s.Unreadable, "Pending": s.Pending,
 		"CompareAgeMs": s.CompareAgeMs, "CompareDue": s.CompareDue, "Hints": s.Hints, "HintBytes": s.HintBytes,
@@ -116,9 +116,9 @@ func legacyDocument(s *Status) map[string]any {
 			"Late": s.Coord.Late,
 		},
 		"Pull": counters{
-			"Pulls": s.Pull.Pulls, "Answers": s.Pull.Answers, "KeysTaken": s.Pull.KeysTaken,
-			"DotsTaken": s.Pull.DotsTaken, "Bytes": s.Pull.Bytes, "Behind": s.Pull.Behind,
-			"TwoValues": s.Pull.TwoValues, "Unreadable": s.Pull.Unreadable,
+			"Pulls": s.Sync.Syncs, "Answers": s.Sync.Answers, "KeysTaken": s.Sync.KeysTaken,
+			"DotsTaken": s.Sync.DotsTaken, "Bytes": s.Sync.Bytes, "Behind": s.Sync.Behind,
+			"TwoValues": s.Sync.TwoValues, "Unreadable": s.Sync.Unreadable,
 		},
 		"Compare": counters{
 			"Exchanges": s.Compare.Exchanges, "Rows": s.Compare.Rows, "Differed": s.Compare.Differed,
@@ -132,18 +132,18 @@ func legacyDocument(s *Status) map[string]any {
 			"Unreadable": s.Handoff.Unreadable, "TwoValues": s.Handoff.TwoValues,
 		},
 		"Reap": counters{
-			"Reaped": s.Reap.Reaped, "Trimmed": s.Reap.Trimmed, "Blocked": s.Reap.Blocked,
-			"Waiting": uint64(s.ReapWaiting),
+			"Reaped": s.GC.Collected, "Trimmed": s.GC.Trimmed, "Blocked": s.GC.Blocked,
+			"Waiting": uint64(s.GCWaiting),
 		},
 		"Close": counters{
 			"Surveys": s.Close.Surveys, "Ended": s.Close.Ended, "Refused": s.Close.Refused, "Held": s.Close.Held,
 			"Closed": s.Close.Closed,
 		},
 		"Refill": counters{
-			"Begun": s.Refill.Begun, "Ended": s.Refill.Ended, "Merges": s.Refill.Merges, "Again": s.Refill.Again,
-			"Rows": s.Refill.Rows, "Bytes": s.Refill.Bytes, "Dropped": s.Refill.Dropped, "Served": s.Refill.Served,
-			"TwoValues": s.Refill.TwoValues, "Unreadable": s.Refill.Unreadable, "Failed": s.Refill.Failed,
-			"Filling": uint64(s.Refill.Filling), "Taken": uint64(s.Refill.Taken),
+			"Begun": s.FullSync.Begun, "Ended": s.FullSync.Ended, "Merges": s.FullSync.Merges, "Again": s.FullSync.Again,
+			"Rows": s.FullSync.Rows, "Bytes": s.FullSync.Bytes, "Dropped": s.FullSync.Dropped, "Served": s.FullSync.Served,
+			"TwoValues": s.FullSync.TwoValues, "Unreadable": s.FullSync.Unreadable, "Failed": s.FullSync.Failed,
+			"Filling": uint64(s.FullSync.Syncing), "Taken": uint64(s.FullSync.Taken),
 		},
 	}
 	var hints, peers []map[string]any

@@ -14,7 +14,7 @@ func distinctStatus() *Status {
 	s := aStatus()
 	s.ClockOff, s.DiskBytes, s.CompareDue = true, 101, 102
 	s.Coord.ReadRepairs, s.Coord.TwoValues, s.Coord.Conflicts, s.Coord.SloppyWrites = 103, 104, 105, 106
-	s.Pull.Pulls, s.Pull.KeysTaken = 107, 108
+	s.Sync.Syncs, s.Sync.KeysTaken = 107, 108
 	s.Compare.Exchanges, s.Compare.Rows, s.Compare.Differed = 109, 110, 111
 	return s
 }

@@ -25,12 +25,12 @@ func TestWhatIsRetainedOutlastsLaterTicks(t *testing.T) {
 	held := map[string][]wire.Item{} // by their frame
 	for i := range 2000 {
 		text, dot := fmt.Appendf(nil, "%0100d", i), causal.Dot{Actor: 1, Seq: uint64(i + 1)}
-		row := causal.Container{}.Add(causal.Version{Dot: dot, Kind: causal.KindString, Payload: text})
+		row := causal.Row{}.Add(causal.Version{Dot: dot, Kind: causal.KindString, Payload: text})
 		frame := frameOf(
 			wire.Item{
 				Kind: wire.ItemOp, ID: 1, Op: &wire.Op{Code: types.Named("set"), Key: text, Args: [][]byte{text}},
 			},
-			wire.Item{Kind: wire.ItemWrite, Key: text, Life: 1, Row: row})
+			wire.Item{Kind: wire.ItemWrite, Key: text, ActorID: 1, Row: row})
 		_, items, err := m.take(frame)
 		if err != nil {
 			t.Fatal(err)

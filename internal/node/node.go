@@ -224,7 +224,7 @@ func (n *Node) makeMachines() {
 		Self: n.id.Node, R: n.opts.R, Timeout: n.opts.Timeout.Milliseconds(),
 		Hedge:   max(1, n.opts.Timeout.Milliseconds()/10),
 		MaxRows: listRows, MaxBytes: listBytes,
-	}, n.store, n.mu.Puller.Whole)
+	}, n.store, n.mu.Syncer.InSync)
 	n.relay = relay{n: n, topics: pubsub.NewRelay(n.id.Node), told: map[uint64]chan struct{}{}}
 	n.parking.waiters = coord.NewWaiters(n.id.Node, n.store.Look, n.mu.Coord.View.First)
 	n.parking.coord = n.mu.Coord
@@ -233,7 +233,7 @@ func (n *Node) makeMachines() {
 	}
 	n.evictor.rememberUses()
 	n.entrant = entrant{
-		n: n, founding: ring.NewFounding(n.member(), n.opts.Expect, n.opts.N), alone: len(n.id.Seeds) == 0,
+		n: n, founding: ring.NewBootstrap(n.member(), n.opts.Expect, n.opts.N), alone: len(n.id.Seeds) == 0,
 		remembered: map[ring.NodeID]seeker{},
 	}
 	n.mu.listings = map[uint64]*listing{}
@@ -256,7 +256,7 @@ func (n *Node) fail(err error) {
 
 // settled reports whether nothing is being agreed on or caught up with. The lock is held.
 func (n *Node) settled() bool {
-	whole, all := n.mu.Puller.WholeCount()
+	whole, all := n.mu.Syncer.InSyncCount()
 	return n.mu.ring != nil && whole == all && n.mu.ring.Next == nil && !n.mu.Leaver.Busy()
 }
 

@@ -6,8 +6,8 @@ import "shoal/handoff"
 // each time that they come and go.
 type notes struct {
 	filling bool
-	filled  handoff.FillStats // when it began
-	last    int64             // when something was being filled last
+	filled  handoff.FullSyncStats // when it began
+	last    int64                 // when something was being filled last
 
 	crowded bool  // a key has more values than Options.SiblingWarn
 	counted int64 // when that was looked at
@@ -16,7 +16,7 @@ type notes struct {
 const filledAfter = 5_000 // ms without a replica that is being filled: that was all
 
 // fills takes in how many replicas are being filled, and reports whether that has begun or is over.
-func (x *notes) fills(now int64, filling int, stats handoff.FillStats) (begun, over bool) {
+func (x *notes) fills(now int64, filling int, stats handoff.FullSyncStats) (begun, over bool) {
 	if filling > 0 {
 		begun = !x.filling
 		if begun {
@@ -33,15 +33,15 @@ func (x *notes) fills(now int64, filling int, stats handoff.FillStats) (begun, o
 // note writes what has begun or is over. The lock is held.
 func (n *Node) note(now int64) {
 	n.noteSiblings(now)
-	n.mu.losses.note(now, n.wall(), n.mu.Refiller.TakeLost)
+	n.mu.losses.note(now, n.wall(), n.mu.FullSyncer.TakeLost)
 	for _, key := range n.mu.Comparer.TakeResorted() {
 		n.log.Error("a key was damaged on its only owner, and has an older value now, or none: write it again",
 			"key", key[:min(len(key), keyShown)])
 	}
-	stats := n.mu.Refiller.Stats
+	stats := n.mu.FullSyncer.Stats
 	n.filled.Store(int64(stats.Rows))
-	fills := n.mu.Refiller.Progress()
-	filling := fills.Filling - fills.Guests // a guest answers nobody, as before
+	fills := n.mu.FullSyncer.Progress()
+	filling := fills.Syncing - fills.Learners // a guest answers nobody, as before
 	switch begun, over := n.mu.notes.fills(now, filling, stats); {
 	case begun:
 		n.log.Warn("replicas lack what the other owners have: they are filled from them, and answer no reads meanwhile",

@@ -15,7 +15,7 @@ func TestFillsAreToldOfOnce(t *testing.T) {
 		if now < 20_000 && now/10%2 == 0 {
 			filling = 3
 		}
-		b, o := x.fills(now, filling, handoff.FillStats{Ended: uint64(now)})
+		b, o := x.fills(now, filling, handoff.FullSyncStats{Ended: uint64(now)})
 		if b {
 			begun++
 		}

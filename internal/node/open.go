@@ -29,7 +29,7 @@ func (n *Node) openStore() error {
 	if err := migrate(o.FS, o.Dir, n.opts.Name, n.log); err != nil {
 		return err
 	}
-	if err := ClaimFolder(o.FS, o.Dir); err != nil {
+	if err := ClaimDataDir(o.FS, o.Dir); err != nil {
 		return err
 	}
 	forced, _ := engine.Peek(o, metaForced) // what cannot be read is met again below

@@ -31,15 +31,15 @@ func TestPeerRequestsAndMetaFilesKeepTheirJSON(t *testing.T) {
 	x := ring.Member{
 		ID: 7, Name: "n1", Client: "a:1", Peer: "a:2", Zone: "z", Weight: 2, State: ring.Leaving, TLS: 3, More: "m",
 	}
-	word := ring.FoundingWord{Member: x, Expect: 3, N: 3, Told: true, Leads: true, Follows: 5}
+	word := ring.BootstrapMessage{Member: x, Expect: 3, N: 3, Told: true, Leads: true, Follows: 5}
 	at := place{Boot: 9, Client: "a:1", Peer: "a:2", TLS: 3}
 	pinJSON(t, corpus, "question", question{
-		Founding: &word, Join: &member.JoinRequest{Member: x, N: 3, Staged: true},
-		Knock:    &knock{Member: x, Boot: 9, Cluster: ring.ClusterID{1}, Epoch: 4, Members: 3, For: x},
+		Bootstrap: &word, Join: &member.JoinRequest{Member: x, N: 3, Staged: true},
+		Probe:    &knock{Member: x, Boot: 9, Cluster: ring.ClusterID{1}, Epoch: 4, Members: 3, For: x},
 		Holdings: true, Forced: []byte("map"), Found: true,
 	})
 	pinJSON(t, corpus, "answer", answer{
-		Founding: &word, Map: []byte("map"), Replaces: true, Retry: "later", Refused: "never", Node: 7,
+		Bootstrap: &word, Map: []byte("map"), Replaces: true, Retry: "later", Refused: "never", Node: 7,
 		Script: []byte("return 1"), Places: map[ring.NodeID]place{7: at}, Users: []byte("users"),
 	})
 	pinJSON(t, corpus, "answer to a duplicate", answer{Node: 7, Running: &at})

@@ -31,7 +31,7 @@ func (n *Node) transportConfig() tcp.Config {
 		OnFrame:    n.onFrame,
 		OnUp:       n.onUp,
 		OnDown:     n.onDown,
-		OnStranger: n.onStranger,
+		OnRequest:  n.onStranger,
 		OnGossip:   n.gossiper.accept,
 	}
 }

@@ -73,13 +73,13 @@ func (r *relay) notify() {
 		r.events = e
 		r.n.mu.Coord.Eval.Notify(e)
 	}
-	r.n.mu.Reaper.Tell(r.n.now(), r.events&types.ExpiredEvents != 0 || r.n.server.Tracks())
+	r.n.mu.Collector.Tell(r.n.now(), r.events&types.ExpiredEvents != 0 || r.n.server.Tracks())
 }
 
 // publishEvents tells what was done to keys in this tick. The lock is held.
 func (r *relay) publishEvents() {
 	events := r.n.mu.Coord.Effects().Events
-	for _, ref := range r.n.mu.Reaper.Ended() {
+	for _, ref := range r.n.mu.Collector.Ended() {
 		if r.events&types.ExpiredEvents != 0 && r.n.mu.Coord.View.Leads(ref.Partition) { // each owner notices
 			events = append(events, types.KeyEvent{
 				Key: ref.Key, Event: types.Event{Class: types.ExpiredEvents, Name: "expired"},

@@ -54,7 +54,7 @@ func (n *Node) memberConfig() member.Config {
 			SiblingMax: n.opts.SiblingMax, MaxPending: maxPending, MaxRow: wire.MaxRow, Scripts: n.evaluator(),
 			Lacks: n.opts.Lacks, Panicked: panicked,
 		},
-		Pull: antientropy.Config{
+		Sync: antientropy.Config{
 			Every: pullEvery.Milliseconds(), Retry: pullRetry.Milliseconds(), MaxEntries: 128, MaxBytes: 256 << 10,
 			MaxAsked: 16, LargeRow: 16 << 10,
 		},
@@ -63,12 +63,12 @@ func (n *Node) memberConfig() member.Config {
 			Every: hintEvery, Retry: hintRetry, Timeout: hintTimeout, Window: hintWindow,
 			TickRows: hintTickRows, MaxPasses: hintPassesAtOnce, MaxBytes: n.opts.hintRoom(n.world),
 		},
-		Fill: handoff.FillConfig{
-			Retry: fillRetry, Repeat: fillRepeat, MaxFills: fillsAtOnce, MaxRows: fillRows, MaxBytes: fillBytes,
+		FullSync: handoff.FullSyncConfig{
+			Retry: fillRetry, Repeat: fillRepeat, MaxSyncs: fillsAtOnce, MaxRows: fillRows, MaxBytes: fillBytes,
 			TickRows: fillTickRows,
 		},
-		Reap: antientropy.ReapConfig{Every: reapEvery, Partitions: reapPartitions, Rows: reapRows},
-		Close: antientropy.CloseConfig{
+		GC: antientropy.GCConfig{Every: reapEvery, Partitions: reapPartitions, Rows: reapRows},
+		Close: antientropy.RetireConfig{
 			Incarnation: n.store.Incarnation(), Every: closeEvery, After: closeAfter, Timeout: closeTimeout,
 			Rows: closeRows, Partitions: closePartitions, Actors: closeActors,
 		},
@@ -81,10 +81,10 @@ func (n *Node) memberConfig() member.Config {
 				n.transport.Send(to, frame)
 			},
 		},
-		Leave:     handoff.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
-		Clock:     member.ClockConfig{Changed: n.clockJudged},
-		Moves:     member.MovesConfig{Every: moveEvery, Drain: drainFor, Tell: tellEvery},
-		RoomAfter: roomAfter, AwayAfter: awayAfter,
+		Leave:      handoff.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
+		Clock:      member.ClockConfig{Changed: n.clockJudged},
+		Moves:      member.MovesConfig{Every: moveEvery, Drain: drainFor, Tell: tellEvery},
+		SpaceAfter: roomAfter, AwayAfter: awayAfter,
 		Acceptor: n.id.acceptor, Random: n.world.Random,
 		Installed: n.installed, Expelled: n.leave,
 		Unreadable: func(from ring.NodeID, err error) {
@@ -101,7 +101,7 @@ func (n *Node) memberConfig() member.Config {
 // hides, are taken back from the other owners. What stays damaged on the disk is met again and again, hence the pause.
 func (n *Node) compareDamaged() {
 	now := n.now()
-	for _, p := range n.store.Damaged() {
+	for _, p := range n.store.TakeCorrupt() {
 		if last, ok := n.mu.compared[p]; ok && now-last < damagedPause {
 			continue
 		}

@@ -27,8 +27,8 @@ type Status struct {
 
 	PartitionsLost int // of which every copy was lost lately
 
-	Replicas      int // partition replicas of this node
-	ReplicasWhole int // ... that may answer a read by themselves
+	Replicas       int // partition replicas of this node
+	ReplicasInSync int // ... that may answer a read by themselves
 
 	Databases [ring.Databases]DatabaseStatus
 	Expired   int64 // keys that have expired while this node coordinated them, since its start
@@ -51,23 +51,23 @@ type Status struct {
 	Unsupported  uint64 // items of other nodes that this version does not know
 
 	Coord coord.Stats
-	Pull  antientropy.Stats
+	Sync  antientropy.Stats
 
 	Compare antientropy.CompareStats
 	// since the comparison longest ago, of all partitions with all other owners; -1: not all took place
 	CompareAgeMs int64
 	CompareDue   int // comparisons due or under way
 
-	Hints       int // kept for owners that could not be reached
-	HintBytes   int64
-	Handoff     handoff.HintStats
-	HintsFor    []HintTarget // owners of partitions with hints
-	LogEntries  int64        // kept since some owner is not known to have them on its disk
-	LogTrimmed  int64        // log entries forgotten at the log's cap
-	Reap        antientropy.ReapStats
-	ReapWaiting int // dead rows that cannot be garbage-collected yet
-	Close       antientropy.CloseStats
-	Refill      RefillStatus
+	Hints      int // kept for owners that could not be reached
+	HintBytes  int64
+	Handoff    handoff.HintStats
+	HintsFor   []HintTarget // owners of partitions with hints
+	LogEntries int64        // kept since some owner is not known to have them on its disk
+	LogTrimmed int64        // log entries forgotten at the log's cap
+	GC         antientropy.GCStats
+	GCWaiting  int // dead rows that cannot be garbage-collected yet
+	Close      antientropy.RetireStats
+	FullSync   FullSyncStatus
 
 	Relay                             pubsub.Stats // messages between nodes
 	Channels, Patterns, ShardChannels int          // that somebody listens to, on any node
@@ -83,7 +83,7 @@ type Status struct {
 
 	PendingTransfers int // replicas that are being filled, of all members that are up
 	Moving           int // partitions that are to get other owners
-	Former           int // replicas that this node holds without a place, until every owner has what they hold
+	Retired          int // replicas that this node holds without a place, until every owner has what they hold
 
 	PacePercent  int  // share of its full pace that repair has at the moment: clients come first
 	MindsClients bool // of this node or of a peer: fills and walks take small steps
@@ -101,10 +101,10 @@ type HintTarget struct {
 	Replayed, Rejected uint64
 }
 
-// RefillStatus says what this node has had to fill, and how far it is.
-type RefillStatus struct {
-	handoff.FillStats
-	Filling int   // replicas that are being filled
+// FullSyncStatus says what this node has had to fill, and how far it is.
+type FullSyncStatus struct {
+	handoff.FullSyncStats
+	Syncing int   // replicas that are being filled
 	Taken   int64 // rows that they have by now
 }
 
@@ -135,7 +135,7 @@ func (n *Node) Status() Status {
 		DiskFull: n.mu.Full(), Unsupported: n.mu.Unsupported, FramesSent: n.mu.frames,
 		Pending: n.mu.Coord.Pending(), PacePercent: n.mu.PacePercent(), Combined: n.mu.batches.combiner.Saved,
 		MindsClients: n.mu.MindsClients(n.now()),
-		Coord:        n.mu.Coord.Stats, Pull: n.mu.Puller.Stats, Compare: n.mu.Comparer.Stats,
+		Coord:        n.mu.Coord.Stats, Sync: n.mu.Syncer.Stats, Compare: n.mu.Comparer.Stats,
 		CompareAgeMs: n.mu.Comparer.Age(n.now()), CompareDue: n.mu.Comparer.Due(n.now()),
 	}
 	st.rates, st.peak = rates, peak
@@ -152,12 +152,12 @@ func (n *Node) Status() Status {
 	st.Unreadable = es.Unreadable
 	st.DataBytes, st.Evicted = n.store.Data(), n.evictor.evicted
 	st.Hints, st.HintBytes, st.LogEntries, st.LogTrimmed = int(es.Hints), es.HintBytes, es.LogEntries, es.LogTrimmed
-	st.Handoff, st.Reap, st.Close = n.mu.Keeper.Stats, n.mu.Reaper.Stats, n.mu.Closer.Stats
-	fills := n.mu.Refiller.Progress()
-	st.Refill = RefillStatus{FillStats: n.mu.Refiller.Stats, Filling: fills.Filling, Taken: fills.Rows}
-	st.PendingTransfers = fills.Filling + n.mu.Coord.View.PeersFilling()
+	st.Handoff, st.GC, st.Close = n.mu.Keeper.Stats, n.mu.Collector.Stats, n.mu.Retirer.Stats
+	fills := n.mu.FullSyncer.Progress()
+	st.FullSync = FullSyncStatus{FullSyncStats: n.mu.FullSyncer.Stats, Syncing: fills.Syncing, Taken: fills.Rows}
+	st.PendingTransfers = fills.Syncing + n.mu.Coord.View.PeersSyncing()
 	st.PartitionsLost = len(n.mu.losses.recent(n.wall()))
-	st.Former = len(n.mu.Leaver.Holding())
+	st.Retired = len(n.mu.Leaver.Holding())
 	if n.mu.closed || shown == nil {
 		return st
 	}
@@ -170,7 +170,7 @@ func (n *Node) Status() Status {
 	st.Cluster, st.Epoch, st.N, st.Partitions, st.Members = hex(shown.Cluster), shown.Epoch, shown.N, shown.Q,
 		len(shown.Members)
 	st.Moving = shown.Moving()
-	st.ReplicasWhole, st.Replicas = n.mu.Puller.WholeCount()
+	st.ReplicasInSync, st.Replicas = n.mu.Syncer.InSyncCount()
 	st.Live = 1
 	for _, m := range shown.Members {
 		if m.ID == n.id.Node {
@@ -199,7 +199,7 @@ func (n *Node) countKeys(st *Status) {
 	now, left := n.wall(), [ring.Databases]int64{}
 	for _, p := range n.store.Partitions() {
 		st.OwnKeys += n.store.Count(p, now)
-		st.ReapWaiting += n.store.Waiting(p)
+		st.GCWaiting += n.store.Waiting(p)
 		expired := n.store.Expired(p, now)
 		if !n.mu.Coord.View.Leads(p) {
 			continue
@@ -229,12 +229,12 @@ func hex(id ring.ClusterID) string {
 
 // twoValues is how often one dot was seen with two values: an alarm.
 func (s *Status) twoValues() uint64 {
-	return s.Coord.TwoValues + s.Pull.TwoValues + s.Compare.TwoValues + s.Handoff.TwoValues + s.Refill.TwoValues
+	return s.Coord.TwoValues + s.Sync.TwoValues + s.Compare.TwoValues + s.Handoff.TwoValues + s.FullSync.TwoValues
 }
 
 // unreadable is how often a damaged row or block was met: the store counts most of what the machines do, and blocks
 // that they never see.
 func (s *Status) unreadable() uint64 {
-	return max(uint64(s.Unreadable), s.Coord.Unreadable+s.Pull.Unreadable+s.Compare.Unreadable+s.Handoff.Unreadable+
-		s.Refill.Unreadable)
+	return max(uint64(s.Unreadable), s.Coord.Unreadable+s.Sync.Unreadable+s.Compare.Unreadable+s.Handoff.Unreadable+
+		s.FullSync.Unreadable)
 }

@@ -67,14 +67,14 @@ func (s *store) Walk(p ring.Partition, deep bool) antientropy.Walk {
 
 type walk struct{ *engine.Walk }
 
-func (w walk) Next(limit int, fn func(ring.Slot, []byte, causal.Container, error)) bool {
+func (w walk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)) bool {
 	return w.Walk.Next(limit, func(r engine.Row) { fn(r.Slot, r.Key, r.Container, r.Err) })
 }
 
 // Range shows rows in order to a refill.
 func (s *store) Range(
 	p ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
-	fn func(ring.Slot, []byte, causal.Container, error),
+	fn func(ring.Slot, []byte, causal.Row, error),
 ) (bool, error) {
 	return s.Store.Range(p, first, after, limit, maxBytes, fn)
 }

@@ -20,7 +20,7 @@ type holdings struct {
 	Bytes   int64          `json:"Bytes"`   // of data, for all keys that it holds
 	Held    int64          `json:"Held"`    // the number of those keys
 	Taken   int64          `json:"Taken"`   // keys received so far by replicas that are in a full sync
-	Filling int            `json:"Filling"` // the number of those replicas
+	Syncing int            `json:"Filling"` // the number of those replicas
 	Lacking int            `json:"Lacking"` // replicas of partitions that it owns which are not in sync
 	Epoch   uint64         `json:"Epoch"`   // of its ring map; 0 from a version that does not send it
 	Rate    int64          `json:"Rate"`    // keys per second that full syncs bring
@@ -57,23 +57,23 @@ func (n *Node) holdings() *holdings {
 	h := &holdings{
 		Version: resp.ShoalVersion, DiskBytes: &disk, Settings: settings, Ignored: ignored,
 		Bytes: n.store.Data(), Held: n.ownKeys(), Keys: make([]int64, m.Q), Rate: int64(rates.filled),
-		Waits: n.mu.Mover.Waits(n.mu.Refiller),
+		Waits: n.mu.Mover.Waits(n.mu.FullSyncer),
 	}
 	now := n.wall()
 	for p := range h.Keys {
 		h.Keys[p] = -1
-		if r := n.store.Replica(ring.Partition(p)); r != nil && !r.Partial() && !r.Filling &&
-			r.Guest != causal.GuestReady {
+		if r := n.store.Replica(ring.Partition(p)); r != nil && !r.Partial() && !r.Syncing &&
+			r.Learner != causal.LearnerReady {
 			h.Keys[p] = n.store.Count(ring.Partition(p), now)
 		}
 	}
-	whole, all := n.mu.Puller.WholeCount()
+	whole, all := n.mu.Syncer.InSyncCount()
 	h.Lacking, h.Epoch, h.Lost = all-whole, m.Epoch, n.mu.losses.recent(now)
 	if syncing && n.mu.displaced == "" { // "settled" must not be said before every node is ready
 		h.Lacking = max(h.Lacking, 1)
 	}
-	h.Filling = n.mu.Refiller.Progress().Filling
-	n.mu.Refiller.Taken(func(_ ring.Partition, rows int64) { h.Taken += rows })
+	h.Syncing = n.mu.FullSyncer.Progress().Syncing
+	n.mu.FullSyncer.Taken(func(_ ring.Partition, rows int64) { h.Taken += rows })
 	return h
 }
 
@@ -147,7 +147,7 @@ func (s *survey) progress() progress {
 			}
 		}
 		x.keys -= h.Taken
-		x.fills += max(0, h.Filling-guests)
+		x.fills += max(0, h.Syncing-guests)
 	}
 	x.keys = max(0, x.keys)
 	return x

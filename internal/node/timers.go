@@ -48,7 +48,7 @@ func (n *Node) passTime(now int64) (next time.Duration) {
 	late := time.Since(t.due)
 	n.mu.Pace(now, late.Milliseconds(), n.mu.demand.look(now, n.server.Stats().Commands.Load()))
 	if late > heldUp {
-		n.mu.Coord.HeldUp(late.Milliseconds())
+		n.mu.Coord.Paused(late.Milliseconds())
 	}
 	next = tickEvery
 	switch more := n.maintain(); {

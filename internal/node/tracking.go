@@ -23,7 +23,7 @@ type changes struct {
 }
 
 // Put stores a row and notes that it changed: clients may keep its value, or wait for it.
-func (s *store) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+func (s *store) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.Store.Put(ref, row, dots)
 	s.written(ref.Key)
 	if s.changes.on() {
@@ -41,7 +41,7 @@ func (s *store) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 func (r *relay) tellChanges() {
 	x := r.n.store.changes
 	if r.n.server.Tracks() {
-		for _, ref := range r.n.mu.Reaper.Ended() {
+		for _, ref := range r.n.mu.Collector.Ended() {
 			x.list = append(x.list, resp.Change{Key: ref.Key})
 		}
 		if x.all {
@@ -58,9 +58,9 @@ func (r *relay) tellChanges() {
 // The lock is held.
 func (r *relay) hears(p ring.Partition) bool {
 	rep := r.n.store.Replica(p)
-	if rep == nil || rep.Filling || r.n.mu.Full() || r.n.mu.ring.Position(p, r.n.id.Node) < 0 ||
-		!r.n.mu.Puller.Whole(p) ||
-		!r.n.mu.Puller.Current(p) {
+	if rep == nil || rep.Syncing || r.n.mu.Full() || r.n.mu.ring.Position(p, r.n.id.Node) < 0 ||
+		!r.n.mu.Syncer.InSync(p) ||
+		!r.n.mu.Syncer.Current(p) {
 		return false
 	}
 	return !slices.ContainsFunc(r.n.mu.ring.OwnersOf(p), func(o ring.NodeID) bool {

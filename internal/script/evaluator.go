@@ -162,7 +162,7 @@ func (e *Evaluator) run(
 		return !e.Ended
 	})
 	// it uses keys that it was not called with, or takes or releases a lock, which may be voted on at once
-	if s.Keys() > known || s.Claims {
+	if s.Keys() > known || s.Conditional {
 		if len(e.pays) >= maxPrograms || e.pays == nil {
 			e.pays = map[string]bool{}
 		}

@@ -104,7 +104,7 @@ func emptySpace(keys ...[]byte) *types.Space {
 		Now: 1e12, HLC: 1, Last: causal.Dot{Actor: 1}, Clock: new(causal.Clock),
 	})
 	for _, key := range keys {
-		s.Give(key, causal.Container{})
+		s.Give(key, causal.Row{})
 	}
 	return s
 }

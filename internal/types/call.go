@@ -10,12 +10,12 @@ import (
 // Picture is what a coordinator holds of a key at one moment, and what it needs to write to it. Nothing in it changes
 // while a command runs.
 type Picture struct {
-	Row   causal.Container // as Replica.View shows it
-	Now   int64            // unix ms, by the coordinator's wall clock
-	HLC   uint64           // the newest hybrid logical clock value that the coordinator has given
-	Last  causal.Dot       // the newest dot that it has issued in the partition: new versions get those after it
-	Clock *causal.Clock    // what its replica has processed
-	Used  Use              // for commands that ask for it: see Code.AsksUse
+	Row   causal.Row    // as Replica.View shows it
+	Now   int64         // unix ms, by the coordinator's wall clock
+	HLC   uint64        // the newest hybrid logical clock value that the coordinator has given
+	Last  causal.Dot    // the newest dot that it has issued in the partition: new versions get those after it
+	Clock *causal.Clock // what its replica has processed
+	Used  Use           // for commands that ask for it: see Code.AsksUse
 }
 
 // Rules hold for all commands of a coordinator.
@@ -50,18 +50,18 @@ type Call struct {
 	Streams bool // the reply may be a Listing
 
 	Reply Reply
-	After causal.Container // the row as it is to be stored, if there are Dots
-	Dots  []causal.Dot     // of what is new in After, in the order to be issued. None: there is nothing to write
-	Stamp uint64           // of the newest version in After, if there are Dots
+	After causal.Row   // the row as it is to be stored, if there are Dots
+	Dots  []causal.Dot // of what is new in After, in the order to be issued. None: there is nothing to write
+	Stamp uint64       // of the newest version in After, if there are Dots
 
 	Events []Event // what was done to the key, in order, of the classes that Rules name; valid until the next Run
 
-	Looked   bool // what was done or answered depends on what others may hold: a value, or a dot that a context names
-	Replaces bool // what is written replaces all that the coordinator holds
-	Renews   bool // elements were written, whatever was there: see Renew
-	Claims   bool // only one client may be told that this was done
-	Mixed    bool // a chain Claims, and also writes over what was there, which cannot be taken back
-	Beside   bool // a live value stays beside what is written, which had not seen it
+	Looked      bool // what was done or answered depends on what others may hold: a value, or a dot that a context names
+	Replaces    bool // what is written replaces all that the coordinator holds
+	Renews      bool // elements were written, whatever was there: see Renew
+	Conditional bool // only one client may be told that this was done
+	Mixed       bool // a chain Conditional, and also writes over what was there, which cannot be taken back
+	Concurrent  bool // a live value stays beside what is written, which had not seen it
 	// the trial ended before the command took anything from a large collection, and nothing else came of it
 	Broken bool
 
@@ -105,8 +105,8 @@ func (c *Call) Run() {
 
 // begin forgets what came of the last command.
 func (c *Call) begin() {
-	c.Reply, c.After, c.Dots, c.Stamp = Reply{}, causal.Container{}, c.Dots[:0], c.HLC
-	c.Looked, c.Replaces, c.Renews, c.Claims, c.Beside, c.Broken, c.Events = false, false, false, false, false, false,
+	c.Reply, c.After, c.Dots, c.Stamp = Reply{}, causal.Row{}, c.Dots[:0], c.HLC
+	c.Looked, c.Replaces, c.Renews, c.Conditional, c.Concurrent, c.Broken, c.Events = false, false, false, false, false, false,
 		c.Events[:0]
 	c.Row, c.Mixed = c.Row.Steady(c.Now), false
 }

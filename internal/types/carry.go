@@ -29,7 +29,7 @@ func (c *Call) fetch() {
 		return
 	}
 	context := c.Row.Context().Append(nil)
-	row := causal.Container{Versions: slices.Clone(values)}
+	row := causal.Row{Versions: slices.Clone(values)}
 	for i := range row.Versions {
 		row.Versions[i].Dot = causal.Dot{Actor: 1, Seq: uint64(i + 1)}
 	}
@@ -64,7 +64,7 @@ func Fetched(b []byte) (contents, context []byte, ok bool) {
 }
 
 func (c *Call) place() {
-	row, err := causal.DecodeContainer(c.Args[0])
+	row, err := causal.DecodeRow(c.Args[0])
 	if err != nil || len(row.Versions) == 0 || len(c.Args) < 2 {
 		c.fail(ErrContents)
 		return
@@ -74,7 +74,7 @@ func (c *Call) place() {
 		if c.shown() != nil {
 			return
 		}
-		c.Claims = true
+		c.Conditional = true
 	}
 	c.overwrite(row.Versions)
 	e := eventOf(c.Args[1])
@@ -128,10 +128,10 @@ func gatherAt(now int64, keys, answers [][]byte) (s *Space, ok bool) {
 	s = &Space{Rules: &Rules{Events: AllEvents}}
 	s.Begin(anySlot, Picture{Now: now})
 	for i, key := range keys {
-		var row causal.Container
+		var row causal.Row
 		if contents, _, found := Fetched(answers[i]); found {
 			var err error
-			if row, err = causal.DecodeContainer(contents); err != nil {
+			if row, err = causal.DecodeRow(contents); err != nil {
 				return nil, false
 			}
 		}
@@ -169,7 +169,7 @@ func (s *Space) Left() (list []Left) {
 }
 
 // live is a row with its values alone, which are to be as new where they are placed.
-func live(row causal.Container) (out causal.Container) {
+func live(row causal.Row) (out causal.Row) {
 	for _, v := range row.Flat().Versions {
 		if v.Live(0) {
 			v.HLC, v.Dot = 0, causal.Dot{Actor: 1, Seq: uint64(len(out.Versions) + 1)}

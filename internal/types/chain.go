@@ -63,7 +63,7 @@ func (b *Chain) Reset() {
 func (c *Call) runSeveral() {
 	one, replies := *c, make([]byte, 0, min(4*len(c.Args), 256))
 	refuse := func(errText string) {
-		c.After, c.Dots, c.Events = causal.Container{}, c.Dots[:0], c.Events[:0]
+		c.After, c.Dots, c.Events = causal.Row{}, c.Dots[:0], c.Events[:0]
 		c.fail(errText)
 	}
 	one.Dots, one.Events, one.Trial, one.Streams = nil, nil, false, false
@@ -92,18 +92,18 @@ func (c *Call) runSeveral() {
 		replies = one.Reply.Append(replies)
 		c.Events = append(c.Events, one.Events...)
 		c.Looked = c.Looked || one.Looked && !c.Replaces
-		c.Claims = c.Claims || one.Claims && !c.Replaces
+		c.Conditional = c.Conditional || one.Conditional && !c.Replaces
 		if len(one.Dots) == 0 {
 			continue
 		}
-		writes, overwrites = writes+1, overwrites || one.Replaces || !one.Claims
+		writes, overwrites = writes+1, overwrites || one.Replaces || !one.Conditional
 		c.Replaces = c.Replaces || one.Replaces
 		c.Renews = one.Renews && (c.Renews || len(c.Dots) == 0)
 		c.After, c.Dots, c.Stamp = one.After, append(c.Dots, one.Dots...), one.Stamp
 		one.Row, one.HLC = one.After, one.Stamp
 		one.Last.Seq += uint64(len(one.Dots))
 	}
-	c.Mixed = c.Claims && writes > 1 && overwrites && c.Row.Shown(c.Now) != nil
+	c.Mixed = c.Conditional && writes > 1 && overwrites && c.Row.Shown(c.Now) != nil
 	c.Reply = Reply{Form: Raw, Value: replies}
 	if len(c.Dots) > 0 {
 		next := c.Last

@@ -81,7 +81,7 @@ func TestAChainOnSiblings(t *testing.T) {
 	vector := c.After.Vector
 	c, got = s.chain("expire 10", "set 3", "get")
 	if got != `1 OK "3"` || len(c.Dots) != 1 ||
-		!causal.Same(c.After, causal.Container{Versions: c.After.Versions, Vector: vector.With(c.Dots[0])}) {
+		!causal.Same(c.After, causal.Row{Versions: c.After.Versions, Vector: vector.With(c.Dots[0])}) {
 		t.Fatalf("%s, %v after %v: the vector covers a dot that is yet to be issued", got, c.After, vector)
 	}
 }

@@ -38,7 +38,7 @@ func setNew(c *Call) {
 	if c.shown() == nil {
 		c.put(c.Args[0], 0)
 		c.event(StringEvents, "set")
-		c.Claims = true
+		c.Conditional = true
 		c.int(1)
 	}
 }
@@ -62,7 +62,7 @@ func setAllNew(s *Space, args [][]byte) Reply {
 	for i := 0; i < len(args); i += 2 {
 		s.On(args[i], func(c *Call) {
 			c.put(args[i+1], 0)
-			c.Claims = true
+			c.Conditional = true
 			c.event(StringEvents, "set")
 		})
 	}
@@ -73,7 +73,7 @@ func getDel(c *Call) {
 	if v, ok := c.text(); ok && v != nil {
 		c.remove()
 		c.event(GenericEvents, "del")
-		c.Claims = true
+		c.Conditional = true
 		c.bulk(v.Payload)
 	}
 }

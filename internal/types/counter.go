@@ -130,7 +130,7 @@ func (c *Call) add(by tally.Amount, v *causal.Version) {
 	if expiry, t.Until = c.ending(); v == nil {
 		t.End()
 	}
-	left := causal.Container{Vector: c.Row.Vector}
+	left := causal.Row{Vector: c.Row.Vector}
 	for i := range c.Row.Versions {
 		x := c.Row.Versions[i]
 		if isString(&x) && x.Live(c.Now) {
@@ -261,7 +261,7 @@ func (c *Call) over(v *causal.Version, gone []causal.Version) {
 
 // siblings are the values that stand beside each other. What was added is none: it is part of the one that is shown.
 // The elements of a collection are one.
-func (c *Call) siblings(row causal.Container) (n int) {
+func (c *Call) siblings(row causal.Row) (n int) {
 	counts, elements := 0, 0
 	if row.Large() && !row.Over(c.Now) {
 		elements = 1

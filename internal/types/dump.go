@@ -150,7 +150,7 @@ func restore(c *Call) {
 		values[i].Expiry = at
 	}
 	c.overwrite(values)
-	c.Claims = !o.replace
+	c.Conditional = !o.replace
 	c.event(GenericEvents, "restore")
 }
 

@@ -56,7 +56,7 @@ func TestRestoreRefuses(t *testing.T) {
 		s.do("exists", "other"); got != "OK00" {
 		t.Error(got)
 	}
-	if c := s.try("restore", "k", "0", dump); !c.Claims {
+	if c := s.try("restore", "k", "0", dump); !c.Conditional {
 		t.Error("two clients may both be told that they have restored a key")
 	}
 }

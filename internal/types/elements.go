@@ -377,7 +377,7 @@ func (c *Call) compose(kept, fresh []causal.Version) {
 	for at > 0 && kept[at-1].Dot.Actor > c.Last.Actor {
 		at--
 	}
-	c.After = causal.Container{
+	c.After = causal.Row{
 		Versions: slices.Insert(kept, at, fresh...),
 		Vector:   slices.Clone(c.Row.Vector).With(fresh[len(fresh)-1].Dot),
 	}

@@ -51,7 +51,7 @@ func (e *elements) nextVersion() causal.Version {
 // rewriteLarge makes the row of a large collection that was changed. It costs what was changed.
 func (c *Call) rewriteLarge(e *elements) {
 	b := &e.big
-	c.After = causal.Container{Vector: c.Rules.Arena.Vector(c.Row.Vector)}
+	c.After = causal.Row{Vector: c.Rules.Arena.Vector(c.Row.Vector)}
 	c.After.Edited(b.Elements)
 	if b.issued == 1 && !b.dropped {
 		c.Dots = append(c.Dots, causal.Dot{Actor: c.Last.Actor, Seq: c.Last.Seq + 1})

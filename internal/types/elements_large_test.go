@@ -87,7 +87,7 @@ func TestLargeCollectionsAreSearchedAsSmallOnes(t *testing.T) {
 	}
 }
 
-func sameContents(t *testing.T, a, b causal.Container) {
+func sameContents(t *testing.T, a, b causal.Row) {
 	t.Helper()
 	payloads := map[string]int64{} // by name and value
 	text := func(v *causal.Version) string { name, value := v.Element(); return string(name) + "=" + string(value) }

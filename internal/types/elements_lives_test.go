@@ -12,10 +12,10 @@ func TestALargeCollectionOfManyLivesIsReadAgain(t *testing.T) {
 	s := newStore(t)
 	s.large = true
 	for i := range 1100 {
-		s.r.Life, s.r.Seq = causal.Actor(i+1), 0
+		s.r.ActorID, s.r.Seq = causal.Actor(i+1), 0
 		s.do("hset", "k", "f", fmt.Sprint(i))
 	}
-	row, err := causal.DecodeContainer(s.rows["k"].Append(nil))
+	row, err := causal.DecodeRow(s.rows["k"].Append(nil))
 	if err != nil || !causal.Same(row, s.rows["k"]) {
 		t.Fatalf("it is not what was written: %v", err)
 	}

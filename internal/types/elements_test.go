@@ -12,7 +12,7 @@ import (
 // sides are two coordinators of one key that do not see each other for a while.
 func sides(t testing.TB) (a, b *store) {
 	a, b = newStore(t), newStore(t)
-	b.r.Life = 0xb
+	b.r.ActorID = 0xb
 	return a, b
 }
 
@@ -20,7 +20,7 @@ func sides(t testing.TB) (a, b *store) {
 func meet(key string, a, b *store) {
 	x, y := a.rows[key], b.rows[key]
 	for _, s := range []*store{a, b} {
-		for _, in := range []causal.Container{x, y} {
+		for _, in := range []causal.Row{x, y} {
 			got := s.r.Admit(s.rows[key], in.Flat())
 			s.rows[key] = got.Row
 			if s.large {
@@ -81,7 +81,7 @@ func TestADeletedHashStillSaysWhenOldFieldsEnd(t *testing.T) {
 	for _, del := range []func(*store){func(s *store) { s.do("del", "k") }, func(s *store) { s.say("del k") }} {
 		a, b := sides(t)
 		c := newStore(t)
-		c.r.Life = 0xc
+		c.r.ActorID = 0xc
 		b.do("hset", "k", "b", "2")
 		a.now++
 		a.do("hset", "k", "a", "1")
@@ -124,7 +124,7 @@ func TestAHashThatIsRenamedDoesNotEndWithAnother(t *testing.T) {
 			c.Run()
 			contents, _, _ := Fetched(c.Reply.Value)
 			c.Code, c.Key, c.Args, c.Row = Place, []byte("k"), [][]byte{contents, []byte("grename_to")}, a.rows["k"]
-			c.HLC, c.Last = a.hlc, causal.Dot{Actor: a.r.Life, Seq: a.r.Seq}
+			c.HLC, c.Last = a.hlc, causal.Dot{Actor: a.r.ActorID, Seq: a.r.Seq}
 			c.Run()
 			a.keep(c)
 		}

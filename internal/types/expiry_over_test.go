@@ -16,7 +16,7 @@ func TestANewEndBringsNoElementBack(t *testing.T) {
 			t.Errorf("large %v: it is back at once", large)
 		}
 		c := newStore(t)
-		c.r.Life, c.now = 0xc, b.now
+		c.r.ActorID, c.now = 0xc, b.now
 		c.say("hset k third 1")
 		meet("k", a, c)
 		if got := a.say("hexists k old"); got != "0" {

@@ -13,11 +13,11 @@ func TestEndingsOfOneMomentEndAlikeEverywhere(t *testing.T) {
 		a.large, b.large = true, true
 		a.say("hset k f 1")
 		meet("k", a, b)
-		var told [2]causal.Container
+		var told [2]causal.Row
 		for i, s := range []*store{a, b} {
 			s.now++
 			s.do("expire", "k", seconds[i])
-			told[i], _ = s.call.After.Difference()
+			told[i], _ = s.call.After.ToDelta()
 		}
 		for i, s := range []*store{a, b} {
 			got := s.r.Admit(s.rows["k"], told[1-i])

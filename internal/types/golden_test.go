@@ -47,7 +47,7 @@ func TestValuesOfAllVersionsAreRead(t *testing.T) {
 				continue
 			}
 			for _, form := range c.Forms(full, s.rows["k"].Append(nil)) {
-				row, err := causal.DecodeContainer(form)
+				row, err := causal.DecodeRow(form)
 				if err != nil {
 					t.Errorf("%s: %v", full, err)
 					continue

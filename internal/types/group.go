@@ -66,7 +66,7 @@ func (s *Space) runGroup(args [][]byte) {
 		key, own := s.Enter(args[1]), args[2:1+n]
 		args = args[1+n:]
 		if code == unless && len(own) == 0 {
-			s.Claims = true
+			s.Conditional = true
 			continue
 		}
 		if code == unless && len(own) == 1 {
@@ -95,7 +95,7 @@ func (s *Space) Abandon(errText string) {
 	for i := range s.places {
 		s.places[i].written = false
 	}
-	s.Claims, s.Compares, s.Events, s.Reply = false, false, nil, Reply{Form: Error, Err: errText}
+	s.Conditional, s.Compares, s.Events, s.Reply = false, false, nil, Reply{Form: Error, Err: errText}
 }
 
 func (s *Space) unchanged(key, mark []byte) (is bool) {

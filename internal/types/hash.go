@@ -46,7 +46,7 @@ func hashSetNew(c *Call) {
 	e.put(c.Args[0], c.Args[1])
 	e.close()
 	c.event(HashEvents, "hset")
-	c.Claims = true
+	c.Conditional = true
 	c.int(1)
 }
 

@@ -15,7 +15,7 @@ import (
 type store struct {
 	t    testing.TB
 	now  int64
-	rows map[string]causal.Container
+	rows map[string]causal.Row
 	r    causal.Replica
 	hlc  uint64
 	call Call
@@ -26,7 +26,7 @@ type store struct {
 const testNow = 1_700_000_000_000
 
 func newStore(t testing.TB) *store {
-	s := &store{t: t, now: testNow, rows: map[string]causal.Container{}, r: causal.Replica{Life: 0xa}}
+	s := &store{t: t, now: testNow, rows: map[string]causal.Row{}, r: causal.Replica{ActorID: 0xa}}
 	s.call.Rules = &Rules{Siblings: 3, Seal: Seal{Founding: []byte("c"), Secret: []byte("s")}}
 	return s
 }
@@ -44,7 +44,7 @@ func (s *store) try(name, key string, args ...string) *Call {
 		c.Args = append(c.Args, []byte(a))
 	}
 	c.Picture = Picture{
-		Row: s.rows[key], Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.Life, Seq: s.r.Seq}, Clock: &s.r.Clock,
+		Row: s.rows[key], Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.ActorID, Seq: s.r.Seq}, Clock: &s.r.Clock,
 	}
 	c.Run()
 	return c

@@ -32,7 +32,7 @@ func TestListsOfThreeSides(t *testing.T) {
 		var sides [3]*store
 		for i := range sides {
 			sides[i] = newStore(t)
-			sides[i].r.Life = causal.Actor(10 + i)
+			sides[i].r.ActorID = causal.Actor(10 + i)
 		}
 		given, next := map[string]string{}, 0
 		for range 12 { // cuts

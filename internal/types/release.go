@@ -18,7 +18,7 @@ func release(c *Call) {
 	default:
 		c.remove()
 		c.event(GenericEvents, "del")
-		c.Claims = true
+		c.Conditional = true
 		c.int(1)
 	}
 }

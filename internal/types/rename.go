@@ -198,7 +198,7 @@ func (c *Call) overwrite(values []causal.Version) {
 
 func (c *Call) claimAs(values []causal.Version, event string) {
 	c.become(values, event)
-	c.Claims = true
+	c.Conditional = true
 }
 
 func leave(c *Call) {

@@ -132,7 +132,7 @@ func TestSetKeysThatAreNew(t *testing.T) {
 	`)
 	if space := s.together(func(space *Space) {
 		space.Run(Named("msetnx"), nil, [][]byte{[]byte("{k}e"), []byte("1")})
-	}); !space.Claims || !space.Creates() {
+	}); !space.Conditional || !space.Creates() {
 		t.Error("it is no claim")
 	}
 }

@@ -90,7 +90,7 @@ func (s *Space) Now() int64 { return s.picture.Now }
 // so.
 func (s *Space) Attempt(run func() (stays bool)) {
 	places, events := append([]place(nil), s.places...), len(s.Events)
-	looked, claims, compares := s.Looked, s.Claims, s.Compares
+	looked, claims, compares := s.Looked, s.Conditional, s.Compares
 	s.scripted = true
 	stays := run()
 	s.scripted = false
@@ -102,11 +102,11 @@ func (s *Space) Attempt(run func() (stays bool)) {
 				s.places[i].row, s.places[i].written, s.places[i].replaced = s.places[i].asked, false, false
 			}
 		}
-		s.Events, s.Looked, s.Claims, s.Compares = s.Events[:events], looked, claims, compares
+		s.Events, s.Looked, s.Conditional, s.Compares = s.Events[:events], looked, claims, compares
 		return
 	}
 	if s.Looked && s.writes() && (s.Creates() || s.Removes()) {
-		s.Claims = true
+		s.Conditional = true
 	}
 }
 

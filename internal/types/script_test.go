@@ -31,14 +31,14 @@ func TestAttempt(t *testing.T) {
 	} {
 		s := &Space{Rules: &Rules{}}
 		s.Begin(ring.SlotOf(key), Picture{Now: 1, Last: causal.Dot{Actor: 1, Seq: 5}, Clock: new(causal.Clock)})
-		s.Give(key, causal.Container{})
+		s.Give(key, causal.Row{})
 		there := causal.Dot{Actor: 2, Seq: 1}
-		s.Give(other, causal.Container{
+		s.Give(other, causal.Row{
 			Versions: []causal.Version{{Dot: there, Kind: causal.KindString}}, Vector: causal.Vector{there},
 		})
 		s.Attempt(func() bool { c.run(s); return c.stays })
-		if n := len(s.Changes()); n != c.changes || s.Claims != c.claims {
-			t.Errorf("%s: %d changes, claims %v", c.name, n, s.Claims)
+		if n := len(s.Changes()); n != c.changes || s.Conditional != c.claims {
+			t.Errorf("%s: %d changes, claims %v", c.name, n, s.Conditional)
 		}
 	}
 }

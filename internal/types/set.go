@@ -28,7 +28,7 @@ func set(c *Call) {
 		}
 	}
 	if v == nil && !o.has("xx") || v != nil && !o.has("nx") {
-		c.Claims = o.has("nx")
+		c.Conditional = o.has("nx")
 		if v != nil && o.has("keepttl") {
 			c.put(c.Args[0], v.Expiry)
 			c.event(StringEvents, "set")

@@ -76,7 +76,7 @@ func (c *Call) answerSiblings(sealed []byte, live []causal.Version) {
 }
 
 // without is what the row has and the rest of it lacks.
-func without(row, left causal.Container) []causal.Version {
+func without(row, left causal.Row) []causal.Version {
 	return slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool { return left.Find(v.Dot) != nil })
 }
 
@@ -133,7 +133,7 @@ func vset(c *Call) {
 		c.fail(errSiblings)
 		return
 	}
-	c.Beside = left.LiveCount(c.Now) > 0
+	c.Concurrent = left.LiveCount(c.Now) > 0
 	v := c.version(causal.KindString)
 	v.Payload, v.Expiry = c.Args[1], expiry
 	c.over(&v, without(c.Row, left))
@@ -169,7 +169,7 @@ func vdel(c *Call) {
 }
 
 // discard opens the client's context, the first argument, and takes from the row what it had seen.
-func (c *Call) discard() (ctx causal.Context, left causal.Container, ok bool) {
+func (c *Call) discard() (ctx causal.Context, left causal.Row, ok bool) {
 	c.flat()
 	if ctx, ok = c.Rules.Seal.open(c.Key, c.Args[0]); !ok {
 		c.fail(errContext)
@@ -200,14 +200,14 @@ func ahead(ctx causal.Context, clock *causal.Clock) bool {
 
 // unresolved reports whether the context names a single dot that this replica has neither in the row nor processed:
 // no vector can say that it was superseded, so the write must wait until the dot is known here.
-func unresolved(ctx causal.Context, row causal.Container, clock *causal.Clock) bool {
+func unresolved(ctx causal.Context, row causal.Row, clock *causal.Clock) bool {
 	return slices.ContainsFunc(ctx.Dots, func(d causal.Dot) bool { return !row.Vector.Covers(d) && !clock.Contains(d) })
 }
 
 // contextAfter is what the writer of dot has now seen. With no sibling left the row's vector covers only that and
 // what was superseded, so it is the context; else the old one plus the new dot. The dots that the old one named
 // beside its vector are superseded by the new dot and need no naming any more.
-func contextAfter(ctx causal.Context, after causal.Container, dot causal.Dot) causal.Context {
+func contextAfter(ctx causal.Context, after causal.Row, dot causal.Dot) causal.Context {
 	if len(after.Versions) == 1 {
 		return after.Context()
 	}

@@ -82,9 +82,9 @@ func (c *Call) vsetField(name []byte) {
 		c.fail(errSiblings)
 		return
 	} else if len(left) > 0 {
-		c.Beside = true
+		c.Concurrent = true
 	}
-	if c.Row.Large() && !c.Beside { // all values of the field go, as by HSET
+	if c.Row.Large() && !c.Concurrent { // all values of the field go, as by HSET
 		e, _ := c.open(causal.KindHash)
 		e.put(name, c.Args[1])
 		e.close()

@@ -20,16 +20,16 @@ import (
 type Space struct {
 	Rules *Rules
 
-	Reply    Reply // see Run
-	Looked   bool  // what was done or answered depends on what others may hold
-	Claims   bool  // only one client may be told that this was done
-	Compares bool  // it was done because keys were as a client had seen them
+	Reply       Reply // see Run
+	Looked      bool  // what was done or answered depends on what others may hold
+	Conditional bool  // only one client may be told that this was done
+	Compares    bool  // it was done because keys were as a client had seen them
 
 	Events []KeyEvent // what was done to keys, in order; see Call.Events
 
 	// Row answers the row of a stored key that is touched and was not given, as Replica.View shows it. The key's bytes
 	// stay as they are. false: it is Missing. Nil: all are.
-	Row func(key []byte) (causal.Container, bool)
+	Row func(key []byte) (causal.Row, bool)
 
 	Searches bool // it will run once more: what takes its time may end when it has touched the keys that it knows of
 	Skipped  bool // something did, so that only Missing counts
@@ -51,10 +51,10 @@ type Space struct {
 // place is a key and its row.
 type place struct {
 	key      []byte
-	row      causal.Container // as it is now. Dots behind Space.last are provisional: see Changes
-	asked    causal.Container // what Row answered
-	missing  bool             // the row was not given
-	was      bool             // the key had a value
+	row      causal.Row // as it is now. Dots behind Space.last are provisional: see Changes
+	asked    causal.Row // what Row answered
+	missing  bool       // the row was not given
+	was      bool       // the key had a value
 	written  bool
 	replaced bool // nothing of the row that was given is left
 }
@@ -71,7 +71,7 @@ const manyPlaces = 16
 // Change is a row that is to be stored.
 type Change struct {
 	Key   []byte
-	After causal.Container
+	After causal.Row
 	Dots  []causal.Dot // of what is new in After, in the order to be issued
 }
 
@@ -92,7 +92,7 @@ func (s *Space) Begin(slot ring.Slot, p Picture) {
 }
 
 // Give adds a key with its row as Replica.View shows it. The key's bytes must not change while the Space is used.
-func (s *Space) Give(key []byte, row causal.Container) {
+func (s *Space) Give(key []byte, row causal.Row) {
 	s.add(place{key: key, row: row, was: row.LiveCount(s.picture.Now) > 0})
 }
 
@@ -183,7 +183,7 @@ func (s *Space) on(key []byte, run func(*Call)) Reply {
 		s.Events = append(s.Events, KeyEvent{x.key, e})
 	}
 	s.Looked = s.Looked || c.Looked && !x.replaced
-	s.Claims = s.Claims || c.Claims && !x.replaced
+	s.Conditional = s.Conditional || c.Conditional && !x.replaced
 	if len(c.Dots) > 0 {
 		c.keepEnding()
 		x.row, x.written, x.replaced = c.After, true, x.replaced || c.Replaces

@@ -17,7 +17,7 @@ func (s *store) together(f func(*Space)) *Space {
 	var keys [][]byte
 	for range 10 {
 		space.Begin(ring.SlotOf([]byte("{k}")), Picture{
-			Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.Life, Seq: s.r.Seq}, Clock: &s.r.Clock,
+			Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.ActorID, Seq: s.r.Seq}, Clock: &s.r.Clock,
 		})
 		for _, key := range keys {
 			space.Give(key, s.rows[string(key)])
@@ -76,8 +76,8 @@ func TestCommandsOnKeysOfOneSlot(t *testing.T) {
 	if want := `"1" OK OK 4 2 "2x" 0 1 OK "5"`; strings.Join(got, " ") != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	if !space.Looked || space.Claims || s.r.Seq != 3 || len(space.Changes()) != 2 {
-		t.Errorf("looked %v, claims %v, %d dots, changes %v", space.Looked, space.Claims, s.r.Seq, space.Changes())
+	if !space.Looked || space.Conditional || s.r.Seq != 3 || len(space.Changes()) != 2 {
+		t.Errorf("looked %v, claims %v, %d dots, changes %v", space.Looked, space.Conditional, s.r.Seq, space.Changes())
 	}
 	for key, want := range map[string]string{"{k}a": `"5"`, "{k}b": `"2x"`, "{k}c": "(nil)"} {
 		if got := s.do("get", key); got != want {
@@ -209,7 +209,7 @@ func TestAGroupOfCommands(t *testing.T) {
 	if space, _ = s.group(nil, "get {k}a", "del {k}a", "del {k}b"); space.Creates() || !space.Removes() {
 		t.Errorf("creates %v, removes %v", space.Creates(), space.Removes())
 	}
-	if space, _ = s.group(nil, "set {k}a 1", "setnx {k}c 2"); !space.Claims {
+	if space, _ = s.group(nil, "set {k}a 1", "setnx {k}c 2"); !space.Conditional {
 		t.Error("SETNX is a claim among others, too")
 	}
 }
@@ -240,7 +240,7 @@ func TestRowsNameWhatWasWrittenWithThem(t *testing.T) {
 	s := newStore(t)
 	s.together(func(x *Space) { run(x, "set {k}a 1"); run(x, "hset {k}b f 1 g 2"); run(x, "sadd {k}c m") })
 	for _, key := range []string{"{k}a", "{k}b", "{k}c"} {
-		if got := s.rows[key].Vector.Of(s.r.Life); got != 4 {
+		if got := s.rows[key].Vector.Of(s.r.ActorID); got != 4 {
 			t.Errorf("%s names %d dots of 4", key, got)
 		}
 	}

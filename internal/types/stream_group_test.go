@@ -118,7 +118,7 @@ func TestNoEntryIsMissedOverCuts(t *testing.T) {
 			case 4:
 				meet("k", a, b)
 			case 5:
-				s.r.Life += 0x10 // it starts again
+				s.r.ActorID += 0x10 // it starts again
 				s.r.Seq = 0
 			}
 		}

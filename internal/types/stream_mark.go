@@ -10,7 +10,7 @@ import (
 
 // StreamMark changes when who waits for a stream may find something: an entry came, a group starts over or is gone, or
 // the key is something else. Reading from the stream does not change it. It is never 0.
-func StreamMark(row causal.Container, now int64) uint64 {
+func StreamMark(row causal.Row, now int64) uint64 {
 	c := Call{Rules: &Rules{}, Picture: Picture{Row: row, Now: now}}
 	if c.lacksStream() {
 		return 1

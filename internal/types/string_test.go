@@ -128,7 +128,7 @@ func TestWrongType(t *testing.T) {
 	s := newStore(t)
 	other := causal.Version{Dot: s.r.Next(), Kind: causal.KindHash, HLC: 1}
 	s.r.Mark([]causal.Dot{other.Dot})
-	s.rows["k"] = causal.Container{}.Add(other)
+	s.rows["k"] = causal.Row{}.Add(other)
 	for _, call := range [][]string{
 		{"get"}, {"strlen"}, {"getrange", "0", "1"}, {"getset", "v"}, {"set", "v", "get"}, {"getex", "ex", "1"},
 		{"incr"}, {"incrbyfloat", "1"}, {"append", "v"}, {"setrange", "0", "v"},

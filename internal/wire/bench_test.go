@@ -13,8 +13,8 @@ func copies(n int) []Item {
 	for i := range items {
 		d := causal.Dot{Actor: 7, Seq: uint64(i + 1)}
 		items[i] = Item{
-			Kind: ItemWrite, ID: uint64(i), Slot: 5, Key: fmt.Appendf(nil, "key:%012d", i), Life: 7,
-			Row: causal.Container{
+			Kind: ItemWrite, ID: uint64(i), Slot: 5, Key: fmt.Appendf(nil, "key:%012d", i), ActorID: 7,
+			Row: causal.Row{
 				Versions: []causal.Version{{Dot: d, Kind: causal.KindString, HLC: 1 << 50, Payload: make([]byte, 128)}},
 				Vector:   causal.Vector{d},
 			},

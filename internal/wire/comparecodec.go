@@ -8,7 +8,7 @@ func (it *Item) appendCompare(b []byte) []byte {
 	switch it.Kind {
 	case ItemSums, ItemKeys:
 		b = binary.AppendVarint(b, it.Compare.At)
-		b = it.Horizon.Append(b)
+		b = it.Watermark.Append(b)
 		b = binary.AppendUvarint(b, uint64(len(it.Compare.Leaves)))
 		for _, l := range it.Compare.Leaves {
 			b = append(b, l.Depth)
@@ -16,7 +16,7 @@ func (it *Item) appendCompare(b []byte) []byte {
 			b = binary.BigEndian.AppendUint64(b, l.Prefix)
 		}
 	case ItemHashed:
-		b = it.Horizon.Append(b)
+		b = it.Watermark.Append(b)
 		b = it.appendDigests(b)
 	case ItemFetch:
 		b = it.appendDigests(b)
@@ -51,12 +51,12 @@ func (r *reader) compare(it *Item) {
 	}
 	switch it.Kind {
 	case ItemSums, ItemKeys:
-		it.Compare.At, it.Horizon = r.varint(), r.vector()
+		it.Compare.At, it.Watermark = r.varint(), r.vector()
 		for range r.count(11) {
 			it.Compare.Leaves = append(it.Compare.Leaves, Leaf{Depth: r.byte(), Slot: r.slot(), Prefix: r.uint64()})
 		}
 	case ItemHashed:
-		it.Horizon = r.vector()
+		it.Watermark = r.vector()
 		r.digests(it)
 	case ItemFetch:
 		r.digests(it)

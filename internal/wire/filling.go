@@ -7,14 +7,14 @@ import (
 	"shoal/ring"
 )
 
-// Filling is which of its replicas a peer is filling, as of its newest word in a connection. The zero Filling: none.
-type Filling struct {
+// Syncing is which of its replicas a peer is filling, as of its newest word in a connection. The zero Syncing: none.
+type Syncing struct {
 	number uint64
 	bits   []byte
 }
 
-// FillingItem makes the number-th word: the partitions, in any order.
-func FillingItem(number uint64, partitions []ring.Partition) Item {
+// SyncingItem makes the number-th word: the partitions, in any order.
+func SyncingItem(number uint64, partitions []ring.Partition) Item {
 	var b []byte
 	for _, p := range partitions {
 		for len(b) <= int(p)/8 {
@@ -22,11 +22,11 @@ func FillingItem(number uint64, partitions []ring.Partition) Item {
 		}
 		b[p/8] |= 1 << (p % 8)
 	}
-	return Item{Kind: ItemFilling, ID: number, Blob: b}
+	return Item{Kind: ItemSyncing, ID: number, Blob: b}
 }
 
 // Take takes in a word and reports whether it was newer.
-func (f *Filling) Take(it *Item) bool {
+func (f *Syncing) Take(it *Item) bool {
 	if it.ID <= f.number {
 		return false
 	}
@@ -35,12 +35,12 @@ func (f *Filling) Take(it *Item) bool {
 }
 
 // Has reports whether the replica of a partition is being filled.
-func (f *Filling) Has(p ring.Partition) bool {
+func (f *Syncing) Has(p ring.Partition) bool {
 	return int(p)/8 < len(f.bits) && f.bits[p/8]&(1<<(p%8)) != 0
 }
 
 // Count is how many replicas are being filled.
-func (f *Filling) Count() (n int) {
+func (f *Syncing) Count() (n int) {
 	for _, b := range f.bits {
 		n += bits.OnesCount8(b)
 	}

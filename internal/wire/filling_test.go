@@ -9,8 +9,8 @@ import (
 
 func TestFillingIsThePeersNewestWord(t *testing.T) {
 	list := []ring.Partition{0, 9, 300}
-	var f Filling
-	first, second := FillingItem(1, list), FillingItem(2, nil)
+	var f Syncing
+	first, second := SyncingItem(1, list), SyncingItem(2, nil)
 	if !f.Take(&first) || f.Count() != len(list) {
 		t.Fatal("not taken")
 	}

@@ -27,11 +27,11 @@ func (it *Item) appendBody(b []byte) []byte {
 		b = it.Result.append(b)
 	case ItemWrite, ItemHint:
 		b = it.appendKey(b)
-		b = binary.BigEndian.AppendUint64(b, uint64(it.Life))
+		b = binary.BigEndian.AppendUint64(b, uint64(it.ActorID))
 		b = appendSized(b, it.Row.Append)
 	case ItemFlush:
 		b = binary.BigEndian.AppendUint16(b, uint16(it.Partition))
-		b = binary.BigEndian.AppendUint64(b, uint64(it.Life))
+		b = binary.BigEndian.AppendUint64(b, uint64(it.ActorID))
 		b = appendDot(b, it.Dot)
 		b = appendSized(b, it.Clock.Append)
 	case ItemRead, ItemTurn, ItemLeave, ItemLacks:
@@ -45,7 +45,7 @@ func (it *Item) appendBody(b []byte) []byte {
 		b = it.appendKeys(b)
 	case ItemWriteAll, ItemHintAll:
 		b = binary.BigEndian.AppendUint16(b, uint16(it.Partition))
-		b = binary.BigEndian.AppendUint64(b, uint64(it.Life))
+		b = binary.BigEndian.AppendUint64(b, uint64(it.ActorID))
 		b = it.appendRows(b)
 	case ItemRow, ItemRowAll:
 		switch {
@@ -62,45 +62,45 @@ func (it *Item) appendBody(b []byte) []byte {
 		b = binary.AppendUvarint(b, it.Digest)
 	case ItemLeased:
 		b = binary.AppendUvarint(b, it.Digest)
-		b = binary.BigEndian.AppendUint64(b, uint64(it.Life))
+		b = binary.BigEndian.AppendUint64(b, uint64(it.ActorID))
 	case ItemClockRead:
 		b = binary.BigEndian.AppendUint16(b, uint16(it.Partition))
 	case ItemClock:
 		if !it.Has(FlagRefused) {
 			b = appendSized(b, it.Clock.Append)
 		}
-	case ItemPull:
+	case ItemSync:
 		b = binary.BigEndian.AppendUint16(b, uint16(it.Partition))
-		b = binary.BigEndian.AppendUint64(b, uint64(it.Life))
+		b = binary.BigEndian.AppendUint64(b, uint64(it.ActorID))
 		b = appendSized(b, it.Clock.Append)
 		b = appendSized(b, it.Repair.durable().Append)
 		if it.Has(FlagTaken) {
 			b = it.appendRows(b)
 		}
-	case ItemPulled:
+	case ItemSynced:
 		b = it.appendPulled(b)
-	case ItemMap, ItemAgree, ItemFilling, ItemStream, ItemFormer:
+	case ItemMap, ItemAgree, ItemSyncing, ItemStream, ItemRetired:
 		b = appendBytes(b, it.Blob)
 	case ItemWritten:
-		b = binary.BigEndian.AppendUint64(b, uint64(it.Life))
+		b = binary.BigEndian.AppendUint64(b, uint64(it.ActorID))
 		b = appendSized(b, it.sharedRow().Append)
 		b = it.Result.append(b)
 	case ItemSums, ItemKeys, ItemHashed, ItemFetch, ItemFetched, ItemList, ItemListed:
 		b = it.appendCompare(b)
-	case ItemDurable, ItemAdvert, ItemFill, ItemFilled, ItemActor, ItemActorKnown, ItemClose:
+	case ItemDurable, ItemAdvert, ItemFullSync, ItemFullSynced, ItemActor, ItemActorKnown, ItemRetireActor:
 		b = it.appendRepair(b)
 	}
 	return b
 }
 
 // sharedRow is the row without the value that the receiver has.
-func (it *Item) sharedRow() causal.Container {
+func (it *Item) sharedRow() causal.Row {
 	if !it.Has(FlagShared) || len(it.Row.Versions) != 1 {
 		return it.Row
 	}
 	v := it.Row.Versions[0]
 	v.Payload = nil
-	return causal.Container{Versions: []causal.Version{v}, Vector: it.Row.Vector}
+	return causal.Row{Versions: []causal.Version{v}, Vector: it.Row.Vector}
 }
 
 func (it *Item) appendKey(b []byte) []byte {
@@ -122,7 +122,7 @@ func (it *Item) appendKeys(b []byte) []byte {
 
 func (it *Item) appendPulled(b []byte) []byte {
 	b = binary.BigEndian.AppendUint16(b, uint16(it.Partition))
-	b = binary.BigEndian.AppendUint64(b, uint64(it.Life))
+	b = binary.BigEndian.AppendUint64(b, uint64(it.ActorID))
 	b = appendSized(b, it.Repair.durable().Append)
 	b = it.appendEntries(b)
 	b = it.appendRows(b)
@@ -130,7 +130,7 @@ func (it *Item) appendPulled(b []byte) []byte {
 		b = appendSized(b, it.Clock.Append)
 	}
 	if it.Has(FlagComplete | FlagRefused) {
-		b = it.Horizon.Append(b)
+		b = it.Watermark.Append(b)
 	}
 	return b
 }
@@ -208,10 +208,10 @@ func (r *reader) body(it *Item) {
 		r.result(it.Result)
 	case ItemWrite, ItemHint:
 		r.key(it)
-		it.Life = causal.Actor(r.uint64())
+		it.ActorID = causal.Actor(r.uint64())
 		it.Row = r.container()
 	case ItemFlush:
-		it.Partition, it.Life = r.partition(), causal.Actor(r.uint64())
+		it.Partition, it.ActorID = r.partition(), causal.Actor(r.uint64())
 		it.Dot = r.dot()
 		it.Clock = r.clock()
 	case ItemAck, ItemLease:
@@ -228,7 +228,7 @@ func (r *reader) body(it *Item) {
 			it.Rows = append(it.Rows, KeyRow{Slot: it.Slot, Key: r.bytes()})
 		}
 	case ItemWriteAll, ItemHintAll:
-		it.Partition, it.Life = r.partition(), causal.Actor(r.uint64())
+		it.Partition, it.ActorID = r.partition(), causal.Actor(r.uint64())
 		r.rows(it)
 	case ItemRow, ItemRowAll:
 		switch {
@@ -244,7 +244,7 @@ func (r *reader) body(it *Item) {
 	case ItemComing, ItemTaken:
 		it.Digest = r.uvarint()
 	case ItemLeased:
-		it.Digest, it.Life = r.uvarint(), causal.Actor(r.uint64())
+		it.Digest, it.ActorID = r.uvarint(), causal.Actor(r.uint64())
 	case ItemUnsupported:
 		it.refuse(Kind(r.uvarint()))
 	case ItemClockRead:
@@ -253,19 +253,19 @@ func (r *reader) body(it *Item) {
 		if !it.Has(FlagRefused) {
 			it.Clock = r.clock()
 		}
-	case ItemPull:
-		it.Partition, it.Life = r.partition(), causal.Actor(r.uint64())
+	case ItemSync:
+		it.Partition, it.ActorID = r.partition(), causal.Actor(r.uint64())
 		it.Clock = r.clock()
 		it.Repair = &Repair{Durable: r.clock()}
 		if it.Has(FlagTaken) {
 			r.rows(it)
 		}
-	case ItemPulled:
+	case ItemSynced:
 		r.pulled(it)
-	case ItemMap, ItemAgree, ItemFilling, ItemStream, ItemFormer:
+	case ItemMap, ItemAgree, ItemSyncing, ItemStream, ItemRetired:
 		it.Blob = r.bytes()
 	case ItemWritten:
-		it.Life = causal.Actor(r.uint64())
+		it.ActorID = causal.Actor(r.uint64())
 		it.Row = r.container()
 		if v := it.Row.Versions; it.Has(FlagShared) && len(v) == 1 && (len(v[0].Payload) > 0 || it.Row.Delta != nil) {
 			r.fail("a row whose value the receiver is to put in has one, or is a difference")
@@ -274,7 +274,7 @@ func (r *reader) body(it *Item) {
 		r.result(it.Result)
 	case ItemSums, ItemKeys, ItemHashed, ItemFetch, ItemFetched, ItemList, ItemListed:
 		r.compare(it)
-	case ItemDurable, ItemAdvert, ItemFill, ItemFilled, ItemActor, ItemActorKnown, ItemClose:
+	case ItemDurable, ItemAdvert, ItemFullSync, ItemFullSynced, ItemActor, ItemActorKnown, ItemRetireActor:
 		r.repair(it)
 	default:
 		if r.err == nil {
@@ -289,7 +289,7 @@ func (r *reader) key(it *Item) {
 }
 
 func (r *reader) pulled(it *Item) {
-	it.Partition, it.Life = r.partition(), causal.Actor(r.uint64())
+	it.Partition, it.ActorID = r.partition(), causal.Actor(r.uint64())
 	it.Repair = &Repair{Durable: r.clock()}
 	r.entries(it)
 	r.rows(it)
@@ -297,7 +297,7 @@ func (r *reader) pulled(it *Item) {
 		it.Clock = r.clock()
 	}
 	if it.Has(FlagComplete | FlagRefused) {
-		it.Horizon = r.vector()
+		it.Watermark = r.vector()
 	}
 }
 

@@ -43,8 +43,8 @@ func TestWhatALaterVersionSaysLeavesTheRestOfAFrame(t *testing.T) {
 
 // A row of a form that this version does not know costs its own item and no other.
 func TestARowOfALaterFormIsUnsupported(t *testing.T) {
-	row := causal.Container{Vector: causal.Vector{{Actor: 7, Seq: 3}}}
-	copies := []Item{{Kind: ItemWrite, ID: 3, Key: []byte("k"), Life: 7, Row: row}, {Kind: ItemAck, ID: 4}}
+	row := causal.Row{Vector: causal.Vector{{Actor: 7, Seq: 3}}}
+	copies := []Item{{Kind: ItemWrite, ID: 3, Key: []byte("k"), ActorID: 7, Row: row}, {Kind: ItemAck, ID: 4}}
 	frame := encode(someHeader, copies, 1<<20)[0]
 	at := bytes.Index(frame, row.Append(nil))
 	frame[at] = 99 // its format
@@ -61,7 +61,7 @@ func TestWhatIsNotKnownIsRefused(t *testing.T) {
 	for question, answer := range map[Kind]Kind{
 		ItemOp: ItemResult, ItemWrite: ItemAck, ItemHintAll: ItemAck, ItemRead: ItemRow, ItemReadAll: ItemRowAll,
 		ItemClockRead: ItemClock,
-		ItemPull:      ItemUnsupported,
+		ItemSync:      ItemUnsupported,
 	} {
 		word := Item{Kind: ItemUnsupported, ID: 5, Digest: uint64(question)}
 		_, got, err := DecodeFrame(encode(someHeader, []Item{word}, 1<<20)[0])

@@ -150,7 +150,7 @@ func (r *reader) dot() causal.Dot {
 	return causal.Dot{Actor: causal.Actor(r.uint64()), Seq: r.uvarint()}
 }
 
-func (r *reader) container() causal.Container {
+func (r *reader) container() causal.Row {
 	c, err := r.memory.rows.Decode(r.sized())
 	if err != nil {
 		r.fail("%w", err)

@@ -29,7 +29,7 @@ func (t Travel) Time(bytes int) int64 {
 // answers reports whether the item is an answer that may be large and is waited for until a deadline.
 func (it *Item) answers() bool {
 	switch it.Kind {
-	case ItemResult, ItemWritten, ItemRow, ItemRowAll, ItemPulled, ItemFetched, ItemFilled:
+	case ItemResult, ItemWritten, ItemRow, ItemRowAll, ItemSynced, ItemFetched, ItemFullSynced:
 		return true
 	}
 	return false

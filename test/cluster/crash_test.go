@@ -88,8 +88,8 @@ func (w *world) whole(within time.Duration, machines ...*machine) {
 	w.t.Helper()
 	w.eventually(within, "every replica is whole", func() string {
 		for _, m := range machines {
-			if st := m.status(); st.ReplicasWhole != st.Replicas {
-				return fmt.Sprintf("%d of %d replicas of %s", st.ReplicasWhole, st.Replicas, m.name)
+			if st := m.status(); st.ReplicasInSync != st.Replicas {
+				return fmt.Sprintf("%d of %d replicas of %s", st.ReplicasInSync, st.Replicas, m.name)
 			}
 		}
 		return ""
@@ -167,7 +167,7 @@ func TestAPowerCutLosesASecondAtMostWithEverysec(t *testing.T) {
 			after := write(nodes, fmt.Sprint("after", round, "-"), func() { time.Sleep(time.Second) })
 			after.kept(t, n1, n2, n3)
 			for _, m := range w.all {
-				if st := m.status(); st.Coord.TwoValues+st.Pull.TwoValues != 0 {
+				if st := m.status(); st.Coord.TwoValues+st.Sync.TwoValues != 0 {
 					t.Errorf("%s: one dot has two values", m.name)
 				}
 			}

@@ -97,8 +97,8 @@ func TestAFullNodeDeletesWhatANewcomerTook(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		n4 := w.machine("n4", joining("n1")).up()
 		w.eventually(60*time.Second, "former replicas are deleted", func() string {
-			if st := n3.status(); !st.DiskFull || st.Former != 0 || st.Replicas != 12 {
-				return fmt.Sprintf("full: %v, %d former replicas, %d others", st.DiskFull, st.Former, st.Replicas)
+			if st := n3.status(); !st.DiskFull || st.Retired != 0 || st.Replicas != 12 {
+				return fmt.Sprintf("full: %v, %d former replicas, %d others", st.DiskFull, st.Retired, st.Replicas)
 			}
 			return ""
 		})

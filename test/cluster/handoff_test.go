@@ -30,9 +30,9 @@ func (w *world) settled(within time.Duration, machines ...*machine) {
 	w.t.Helper()
 	w.eventually(within, "nothing of the past is left", func() string {
 		for _, m := range machines {
-			if st := m.status(); st.Hints != 0 || st.Tombstones != 0 || st.LogEntries != 0 || st.Former != 0 {
+			if st := m.status(); st.Hints != 0 || st.Tombstones != 0 || st.LogEntries != 0 || st.Retired != 0 {
 				return fmt.Sprintf("%s: %d hints, %d rows of tombstones, %d log entries, %d former replicas",
-					m.name, st.Hints, st.Tombstones, st.LogEntries, st.Former)
+					m.name, st.Hints, st.Tombstones, st.LogEntries, st.Retired)
 			}
 		}
 		return ""
@@ -210,7 +210,7 @@ func TestAnOwnerThatIsTooFarBehindIsFilled(t *testing.T) {
 		w.together(15*time.Second, n1, n2, n3)
 		w.digests(clients(n1, n2, n3), 50, 60*time.Second) // a partition is whole until a pull finds it to be behind
 		w.filled(60*time.Second, n1, n2, n3)
-		if n3.status().Refill.Ended == 0 {
+		if n3.status().FullSync.Ended == 0 {
 			t.Fatal("no replica was filled: the test shows nothing")
 		}
 		n1.kill()

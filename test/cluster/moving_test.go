@@ -133,8 +133,8 @@ func TestAClusterGrowsAndShrinksWithItsData(t *testing.T) {
 		}
 		w.eventually(30*time.Second, "former replicas are deleted", func() string {
 			for _, x := range m {
-				if st := x.status(); st.Former != 0 || st.Replicas != 12 {
-					return fmt.Sprintf("%s holds %d former replicas and %d others", x.name, st.Former, st.Replicas)
+				if st := x.status(); st.Retired != 0 || st.Replicas != 12 {
+					return fmt.Sprintf("%s holds %d former replicas and %d others", x.name, st.Retired, st.Replicas)
 				}
 			}
 			return ""
@@ -205,8 +205,8 @@ func TestADeadNodeIsForgotten(t *testing.T) {
 		w.together(60*time.Second, n1, n2, n3)
 		w.eventually(30*time.Second, "three have everything", func() string {
 			for _, x := range []*machine{n1, n2, n3} {
-				if st := x.status(); st.Replicas != 16 || st.ReplicasWhole != 16 {
-					return fmt.Sprintf("%s has %d of %d replicas whole", x.name, st.ReplicasWhole, st.Replicas)
+				if st := x.status(); st.Replicas != 16 || st.ReplicasInSync != 16 {
+					return fmt.Sprintf("%s has %d of %d replicas whole", x.name, st.ReplicasInSync, st.Replicas)
 				}
 			}
 			return ""

@@ -116,11 +116,11 @@ func (o *operator) unsettled() string {
 	epoch := o.nodes[0].status().Epoch
 	for i, m := range o.nodes {
 		st := m.status()
-		if st.Live != 5 || st.Members != 5 || st.Epoch != epoch || st.Moving > 0 || st.ReplicasWhole < st.Replicas ||
-			st.Former > 0 ||
+		if st.Live != 5 || st.Members != 5 || st.Epoch != epoch || st.Moving > 0 || st.ReplicasInSync < st.Replicas ||
+			st.Retired > 0 ||
 			o.staying(i) < 5 {
 			return fmt.Sprintf("%s: %d of %d members at epoch %d, %d partitions move, %d former replicas",
-				m.name, st.Live, st.Members, st.Epoch, st.Moving, st.Former)
+				m.name, st.Live, st.Members, st.Epoch, st.Moving, st.Retired)
 		}
 	}
 	return ""

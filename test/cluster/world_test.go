@@ -327,7 +327,7 @@ func (w *world) together(within time.Duration, machines ...*machine) {
 		epoch := machines[0].status().Epoch
 		for _, m := range machines {
 			if st := m.status(); st.Live != len(machines) || st.Epoch != epoch || st.Moving > 0 ||
-				st.Members != len(machines) || st.ReplicasWhole < st.Replicas {
+				st.Members != len(machines) || st.ReplicasInSync < st.Replicas {
 				return fmt.Sprintf("%s sees %d of %d members at epoch %d, where %d partitions move",
 					m.name, st.Live, st.Members, st.Epoch, st.Moving)
 			}

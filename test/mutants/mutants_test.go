@@ -36,7 +36,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"an only owner does not ask a guest for a damaged row", "internal/member/member.go",
-		"m.Refiller.Holes = m.holes", "",
+		"m.FullSyncer.Holes = m.holes", "",
 		"./test/sim", "TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace",
 	},
 	{ // where disks fill up the oracle takes a context to have seen more than elsewhere
@@ -258,7 +258,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"of several fields the first alone is looked at", "coord/responder_write.go",
-		"if contested(row, row, made,", "if v := row.Find(made); v != nil && v.Kind.Element() && row.Twin(v, nil,",
+		"if contested(row, row, made,", "if v := row.Find(made); v != nil && v.Kind.Element() && row.Sibling(v, nil,",
 		"./coord", "TestFieldsWhoseRowHasTakenAnotherValueInAreWrittenAgain",
 	},
 	{
@@ -268,7 +268,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a tombstone that all have is defended against one that was reaped", "internal/causal/replica.go",
-		"v.Kind == KindTombstone && r.Horizon.Covers(v.Dot)", "false",
+		"v.Kind == KindTombstone && r.Watermark.Covers(v.Dot)", "false",
 		"./coord", "TestOwnersThatKeptDifferentTombstonesConfirmEachOther",
 	},
 	{
@@ -283,7 +283,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a former replica that is not whole is not compared", "handoff/move.go",
-		"kind = causal.GuestReady", "kind = causal.GuestPartial",
+		"kind = causal.LearnerReady", "kind = causal.LearnerPartial",
 		"./test/sim", "TestWhoIsNotWholeHandsOverTheLastGoodCopy",
 	},
 	{

@@ -80,14 +80,14 @@ func (w *World) anyArgs(op *operation, list []types.Argument) (args [][]byte) {
 
 // reference runs what a world without faults was asked on a single row for each key.
 type reference struct {
-	rows    map[string]causal.Container
+	rows    map[string]causal.Row
 	replica causal.Replica
 	call    types.Call
 }
 
 func newReference() *reference {
 	return &reference{
-		rows: map[string]causal.Container{}, replica: causal.Replica{Life: 1}, call: types.Call{Rules: &types.Rules{}},
+		rows: map[string]causal.Row{}, replica: causal.Replica{ActorID: 1}, call: types.Call{Rules: &types.Rules{}},
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // checkVersions proves that one dot names one value for ever, and that nothing is stored that nobody wrote.
-func (o *oracle) checkVersions(d *disk, key string, row causal.Container) {
+func (o *oracle) checkVersions(d *disk, key string, row causal.Row) {
 	for i := range row.Versions {
 		v := &row.Versions[i]
 		f := o.byDot[v.Dot]
@@ -26,7 +26,7 @@ func (o *oracle) checkVersions(d *disk, key string, row causal.Container) {
 // checkRow proves, for each single change of a row, that a version leaves only for one that had seen it, that none
 // stands beside one that had seen it, and that a plain write replaced whatever its own life had written before
 // (hence: siblings of plain writes <= incarnations that coordinated).
-func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.Container) {
+func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.Row) {
 	for i := range before.Versions {
 		dot := before.Versions[i].Dot
 		f := o.byDot[dot]
@@ -42,7 +42,7 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 				d.node, o.name(dot), key, f.value, f.op.id, o.names(after))
 		}
 	}
-	if r.Guest == causal.GuestFormer || r.Guest == causal.GuestReady && o.behind(d, key) {
+	if r.Learner == causal.LearnerRetired || r.Learner == causal.LearnerReady && o.behind(d, key) {
 		// Nobody reads it, and it may lack a deletion that the owners have reaped: what it offers them they drop by
 		// their clocks. Before it acts again it is filled.
 		return
@@ -71,18 +71,18 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 func (o *oracle) behind(d *disk, key string) bool {
 	p := o.w.partition(key)
 	return slices.ContainsFunc(o.w.nodes, func(n *node) bool {
-		return n.disk.live[p] != nil && !d.live[p].Clock.CoversVector(n.disk.live[p].Horizon)
+		return n.disk.live[p] != nil && !d.live[p].Clock.CoversVector(n.disk.live[p].Watermark)
 	})
 }
 
 // outdated reports whether a version says when elements end, and a row has a newer one that does.
-func outdated(v *causal.Version, row causal.Container) bool {
+func outdated(v *causal.Version, row causal.Row) bool {
 	return v.Ending() && slices.ContainsFunc(row.Versions, func(x causal.Version) bool {
 		return x.Ending() && x.HLC > v.HLC
 	})
 }
 
-func (o *oracle) seenByOneOf(f *fact, row causal.Container) bool {
+func (o *oracle) seenByOneOf(f *fact, row causal.Row) bool {
 	for i := range row.Versions {
 		if x := o.byDot[row.Versions[i].Dot]; x != nil && x.seen.has(f.n) {
 			return true
@@ -97,7 +97,7 @@ func (o *oracle) flushed(f *fact) bool {
 }
 
 // checkDiscarded proves that VSET and VDEL remove only what the client's context had seen.
-func (o *oracle) checkDiscarded(d *disk, f *fact, before, after causal.Container) {
+func (o *oracle) checkDiscarded(d *disk, f *fact, before, after causal.Row) {
 	for i := range before.Versions {
 		x := o.byDot[before.Versions[i].Dot]
 		if x != nil && after.Find(x.dot) == nil && !f.seen.has(x.n) && !x.reaped && !x.forgotten {
@@ -250,7 +250,7 @@ func (o *oracle) reflects(s state, f *fact) bool {
 }
 
 // holds reports whether the fact, or something that had seen it, is in a row.
-func (o *oracle) holds(row causal.Container, f *fact) bool {
+func (o *oracle) holds(row causal.Row, f *fact) bool {
 	for i := range row.Versions {
 		if x := o.byDot[row.Versions[i].Dot]; x == f || x != nil && x.seen.has(f.n) {
 			return true

@@ -270,7 +270,7 @@ func (c *Config) shapeCaches(r *random) {
 const calm = 900
 
 func (c *Config) shapeFaults(r *random) {
-	// A sentence about W-1 of the places holds for wholeness only while no more were lost: see Puller.
+	// A sentence about W-1 of the places holds for wholeness only while no more were lost: see Syncer.
 	c.careful = c.n > 3 || c.w != 2
 	c.pause, c.storm = calm, calm
 	if !c.faults {

@@ -54,7 +54,7 @@ func (w *World) drawCounting(key string) *operation {
 func (op *operation) number() string { return strconv.Itoa(op.id * 1_000_000) }
 
 // counted is what a plain read of the row answers.
-func counted(row causal.Container) (string, bool) {
+func counted(row causal.Row) (string, bool) {
 	c := types.Call{Code: opGet, Rules: &types.Rules{}, Picture: types.Picture{Row: row}}
 	c.Run()
 	return string(c.Reply.Value), c.Reply.Form != types.Null
@@ -100,7 +100,7 @@ func (o *oracle) count(key string) string {
 		}
 	})
 	if base != nil {
-		text, _ := counted(causal.Container{Versions: []causal.Version{{Kind: base.kind, Payload: []byte(base.value)}}})
+		text, _ := counted(causal.Row{Versions: []causal.Version{{Kind: base.kind, Payload: []byte(base.value)}}})
 		n, _ := strconv.ParseInt(text, 10, 64)
 		sum, found = sum+n, true
 	}
@@ -139,7 +139,7 @@ func (m *model) counts(op *operation) {
 }
 
 // seeReplaced: an increment has seen the versions that it takes the place of.
-func (o *oracle) seeReplaced(f *fact, before, after causal.Container) {
+func (o *oracle) seeReplaced(f *fact, before, after causal.Row) {
 	for i := range before.Versions {
 		if x := o.byDot[before.Versions[i].Dot]; x != nil && after.Find(x.dot) == nil {
 			o.closure(x, &f.seen)
@@ -148,7 +148,7 @@ func (o *oracle) seeReplaced(f *fact, before, after causal.Container) {
 }
 
 // forgetful is the row with deletions that remember nothing.
-func forgetful(row causal.Container) causal.Container {
+func forgetful(row causal.Row) causal.Row {
 	row.Versions = slices.Clone(row.Versions)
 	for i := range row.Versions {
 		if v := &row.Versions[i]; v.Kind == causal.KindTombstone {

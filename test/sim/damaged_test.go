@@ -166,7 +166,7 @@ func TestADamagedRowDoesNotHoldUpTheFillOfAnOnlyOwner(t *testing.T) {
 		h.ask(b, opSet, h.keys[1])
 	}
 	h.damageAt(b, h.keys[0])
-	h.nodes[b].Refiller.Behind(h.nodes[b].now(), 0, 0)
+	h.nodes[b].FullSyncer.Behind(h.nodes[b].now(), 0, 0)
 	h.until("it acts again, and the other has left", func() bool { return h.acts(b) && h.gone(x) })
 	if r := h.do(b, opGet); string(r.result.Value) != written.value {
 		t.Fatalf("the key is %q", r.result.Value)
@@ -189,7 +189,7 @@ func TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace(t *testing.T) {
 	}
 	h.becomes(b, x, ring.Staying)
 	h.until("it is called back", func() bool { return h.nodes[x].disk.ring.Concerns(0, h.nodes[x].id) })
-	h.nodes[x].Refiller.Behind(h.nodes[x].now(), 0, 0)
+	h.nodes[x].FullSyncer.Behind(h.nodes[x].now(), 0, 0)
 	h.joins(b, 2)
 	h.advance(h.now + 2000)
 	if !h.damaged(h.keys[0]) {

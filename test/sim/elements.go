@@ -160,7 +160,7 @@ func (f *fact) score() float64 {
 
 // checkPushed proves that a new item stands behind all that its coordinator held. So pushes of one client are in its
 // order wherever each write has seen those before it.
-func (o *oracle) checkPushed(f *fact, name string, before causal.Container) {
+func (o *oracle) checkPushed(f *fact, name string, before causal.Row) {
 	for i := range before.Versions {
 		v := &before.Versions[i]
 		if other, _ := v.Element(); v.Kind == causal.KindList && v.Live(o.w.now+epochMs) && string(other) >= name {
@@ -171,7 +171,7 @@ func (o *oracle) checkPushed(f *fact, name string, before causal.Container) {
 
 // checkRenewed proves that an operation writes an element twice at most, and the second time over its first value.
 // Where somebody has replaced or removed that, it would take effect twice, and undo what was done in between.
-func (o *oracle) checkRenewed(f *fact, before causal.Container) {
+func (o *oracle) checkRenewed(f *fact, before causal.Row) {
 	name, _ := elementOf(f.value)
 	for _, x := range f.op.facts {
 		if other, _ := elementOf(x.value); x != f && other == name && before.Find(x.dot) == nil {
@@ -183,7 +183,7 @@ func (o *oracle) checkRenewed(f *fact, before causal.Container) {
 
 // seeElement: what is written of an element replaces that element alone, and a removal what it took out. since is when
 // the value was written first: a new expiry makes nothing newer.
-func (o *oracle) seeElement(f *fact, before, after causal.Container) {
+func (o *oracle) seeElement(f *fact, before, after causal.Row) {
 	f.since = f.hlc
 	name := ""
 	if f.kind.Element() {

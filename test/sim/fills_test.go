@@ -58,8 +58,8 @@ func TestACapTrimOfAnUnconfirmedWrite(t *testing.T) {
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
 	h.advance(h.now + 500)
-	h.lost(b, wire.ItemWrite, wire.ItemPulled)
-	h.lost(c, wire.ItemWrite, wire.ItemPulled)
+	h.lost(b, wire.ItemWrite, wire.ItemSynced)
+	h.lost(c, wire.ItemWrite, wire.ItemSynced)
 	h.begin(a, opSet)
 	h.advance(h.now + 1100)
 	h.trimAt(h.nodes[a], 0, everyActor)
@@ -86,7 +86,7 @@ func TestACapTrimInsideAPull(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemPulled && from == a && to == c && len(it.Entries) > 0 && !trimmed {
+			if it := &items[i]; it.Kind == wire.ItemSynced && from == a && to == c && len(it.Entries) > 0 && !trimmed {
 				trimmed = true
 				h.trimAt(h.nodes[a], 0, everyActor)
 			}
@@ -128,7 +128,7 @@ func TestTheSourceGoesOnBetweenTwoRanges(t *testing.T) {
 	h.lose = func(from, to int, frame []byte) bool {
 		_, items, _ := wire.DecodeFrame(frame)
 		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemFill && it.Digest == 1 && late == nil {
+			if it := &items[i]; it.Kind == wire.ItemFullSync && it.Digest == 1 && late == nil {
 				late = h.newOp(opSet, first)
 				late.node, late.begun = a, h.now
 				h.nodes[a].take(input{kind: evClient, ops: []*operation{late}})
@@ -172,7 +172,7 @@ func TestTheSourceIsRebornBetweenTwoRanges(t *testing.T) {
 	h.lose = func(from, to int, frame []byte) bool {
 		_, items, _ := wire.DecodeFrame(frame)
 		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemFilled && it.Digest == 0 && from == a && !crashed {
+			if it := &items[i]; it.Kind == wire.ItemFullSynced && it.Digest == 0 && from == a && !crashed {
 				crashed = true
 				h.push(event{at: h.now + 3, kind: evClient, node: -1})
 			}
@@ -210,7 +210,7 @@ func (h *history) advanceTo(at int, due *bool) {
 func TestALostDiskIsReplaced(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges, c.keys = 400, 2, 3 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(c, wire.ItemWrite, wire.ItemPulled)
+	h.lost(c, wire.ItemWrite, wire.ItemSynced)
 	for _, key := range h.keys {
 		h.doKey(a, opSet, key) // on a and b
 	}
@@ -247,7 +247,7 @@ func TestARestoredBackupShowsNoDeletedValue(t *testing.T) {
 		n.disk.sync()
 	}
 	h.reapAll()
-	h.lost(a, wire.ItemPulled) // it does not learn yet how far it went back
+	h.lost(a, wire.ItemSynced) // it does not learn yet how far it went back
 	h.oracle.loses(h.nodes[a], old)
 	h.stop(h.nodes[a], old)
 	h.nodes[a].lostTail = true
@@ -277,16 +277,16 @@ func TestARestoredBackupShowsNoDeletedValue(t *testing.T) {
 func readWhileFilling(t *testing.T) (*operation, *Failure) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges = 400, 1 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(c, wire.ItemWrite, wire.ItemPulled)
+	h.lost(c, wire.ItemWrite, wire.ItemSynced)
 	h.do(a, opSet) // on a and b
 	h.advance(h.now + 50)
 	for _, n := range h.nodes {
 		n.disk.sync()
 	}
-	h.lost(b, wire.ItemFilled)
+	h.lost(b, wire.ItemFullSynced)
 	h.losesDisk(b)
 	h.advance(h.now + 2500)
-	if r := h.nodes[b].disk.live[0]; r == nil || !r.Filling {
+	if r := h.nodes[b].disk.live[0]; r == nil || !r.Syncing {
 		t.Fatal("b is not being filled")
 	}
 	h.crash(a, false)
@@ -309,16 +309,16 @@ func TestAFillingReplicaAnswersNoRead(t *testing.T) {
 func TestAFilledReplicaPullsBeforeItCounts(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges = 400, 1 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(c, wire.ItemWrite, wire.ItemPulled)
+	h.lost(c, wire.ItemWrite, wire.ItemSynced)
 	h.do(a, opSet) // on a and b
 	h.advance(h.now + 50)
 	h.losesDisk(b)
 	h.part(a, b, 4000) // c is the source
 	h.advance(h.now + 2500)
-	if r := h.nodes[b].disk.live[0]; r == nil || r.Filling {
+	if r := h.nodes[b].disk.live[0]; r == nil || r.Syncing {
 		t.Fatal("b was not filled")
 	}
-	if h.nodes[b].Puller.Whole(0) {
+	if h.nodes[b].Syncer.InSync(0) {
 		t.Fatal("b counts")
 	}
 	h.part(a, c, 1500)

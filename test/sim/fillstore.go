@@ -8,12 +8,12 @@ import (
 	"shoal/ring"
 )
 
-// What a refill needs of a store: handoff.FillStore.
+// What a refill needs of a store: handoff.FullSyncStore.
 
-// Range shows rows in order; see handoff.FillStore.
+// Range shows rows in order; see handoff.FullSyncStore.
 func (d *disk) Range(
 	p ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
-	fn func(ring.Slot, []byte, causal.Container, error),
+	fn func(ring.Slot, []byte, causal.Row, error),
 ) (bool, error) {
 	if d.ranges++; d.ranges%7 == 0 {
 		return false, nil // it is getting ready
@@ -31,7 +31,7 @@ func (d *disk) Range(
 		}
 		shown++
 		if r.damaged[key] {
-			fn(slot, []byte(key), causal.Container{}, errDamaged)
+			fn(slot, []byte(key), causal.Row{}, errDamaged)
 			continue
 		}
 		bytes += row.Size() + len(key)
@@ -73,8 +73,8 @@ func (d *disk) Adopt(p ring.Partition, clock, flushed *causal.Clock, horizon cau
 	d.do(change{kind: changeAdopt, partition: p, clock: &c, flushed: &f, horizon: slices.Clone(horizon)})
 }
 
-// Fill marks a replica, durably. A boot after it must not take the replica for whole.
-func (d *disk) Fill(p ring.Partition, on bool) error {
+// FullSync marks a replica, durably. A boot after it must not take the replica for whole.
+func (d *disk) FullSync(p ring.Partition, on bool) error {
 	d.do(change{kind: changeFill, partition: p, life: d.w.newLife(d.node), on: on})
 	d.sync()
 	d.suspect = true
@@ -93,10 +93,10 @@ func (d *disk) Create(ps ...ring.Partition) error {
 	return nil
 }
 
-// CreateFilling makes replicas that are to be filled.
-func (d *disk) CreateFilling(ps ...ring.Partition) error {
+// CreateSyncing makes replicas that are to be filled.
+func (d *disk) CreateSyncing(ps ...ring.Partition) error {
 	for _, p := range ps {
-		if err := d.Fill(p, true); err != nil {
+		if err := d.FullSync(p, true); err != nil {
 			return err
 		}
 	}
@@ -104,19 +104,19 @@ func (d *disk) CreateFilling(ps ...ring.Partition) error {
 }
 
 // Host makes replicas guests, or lets guests take their places.
-func (d *disk) Host(g causal.Guest, ps ...ring.Partition) error {
+func (d *disk) Host(g causal.Learner, ps ...ring.Partition) error {
 	for _, p := range ps {
-		if r := d.live[p]; bug(NotRetired) && r != nil && r.Guest == causal.NoGuest {
+		if r := d.live[p]; bug(NotRetired) && r != nil && r.Learner == causal.NoLearner {
 			continue
 		}
 		life := causal.Actor(0) // it goes on
-		if g == causal.NoGuest || d.live[p] == nil {
+		if g == causal.NoLearner || d.live[p] == nil {
 			life = d.w.newLife(d.node)
 		}
-		if g == causal.NoGuest {
+		if g == causal.NoLearner {
 			d.w.stats.taken++
 		}
-		if d.live[p] == nil || d.live[p].Guest == causal.NoGuest {
+		if d.live[p] == nil || d.live[p].Learner == causal.NoLearner {
 			d.hosted[p] = d.w.now
 		}
 		d.do(change{kind: changeGuest, partition: p, life: life, guest: g})

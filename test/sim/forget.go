@@ -23,7 +23,7 @@ func (d *disk) Durable(p ring.Partition) *causal.Clock {
 	return &r.Clock
 }
 
-func (d *disk) Reap(ref wire.Ref, left causal.Container, over causal.Vector) {
+func (d *disk) Collect(ref wire.Ref, left causal.Row, over causal.Vector) {
 	d.w.oracle.reaped(d, ref.Partition, string(ref.Key), left, over)
 	d.do(change{
 		kind: changeReap, partition: ref.Partition, slot: ref.Slot, key: string(ref.Key), row: left, horizon: over,
@@ -96,14 +96,14 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 		left.Versions = slices.DeleteFunc(slices.Clone(left.Versions),
 			func(v causal.Version) bool { return v.Ending() })
 		if stable.CoversAll(left.Vector) && len(left.Versions) < len(r.View(r.rows[key]).Versions) {
-			d.Reap(refOf(p, key), left, left.Vector)
+			d.Collect(refOf(p, key), left, left.Vector)
 		}
 	}
 	return false
 }
 
 // endsAlone is the row as if whatever ends had replaced nothing that lasts longer.
-func endsAlone(row causal.Container) causal.Container {
+func endsAlone(row causal.Row) causal.Row {
 	row.Versions = slices.Clone(row.Versions)
 	for i := range row.Versions {
 		v := &row.Versions[i]
@@ -126,7 +126,7 @@ func (d *disk) Recheck(p ring.Partition) { clear(d.live[p].shown) }
 func (d *disk) Dying() uint64 { return 0 }
 
 // reaped proves that nothing but tombstones and what has expired by every clock is reaped.
-func (o *oracle) reaped(d *disk, p ring.Partition, key string, left causal.Container, over causal.Vector) {
+func (o *oracle) reaped(d *disk, p ring.Partition, key string, left causal.Row, over causal.Vector) {
 	r := d.live[p]
 	row := r.View(r.rows[key])
 	if len(over) == 0 && len(row.Versions) > 0 {
@@ -153,7 +153,7 @@ func (o *oracle) reaped(d *disk, p ring.Partition, key string, left causal.Conta
 }
 
 // forgotten proves of a row that goes while some owner may lack it that nothing would be seen of what it had replaced.
-func (o *oracle) forgotten(d *disk, key string, row causal.Container) {
+func (o *oracle) forgotten(d *disk, key string, row causal.Row) {
 	o.w.stats.forgotten++
 	o.w.trace("  FORGET key %s on node %d: %s", key, d.node, o.names(row))
 	var seen set
@@ -182,12 +182,12 @@ func (o *oracle) checkForgotten(d *disk, p ring.Partition, over causal.Vector) {
 		return // an owner may have told more than its disk is left with: it is filled again
 	}
 	for _, n := range o.w.ownersOfPartition(p) {
-		if r := n.disk.live[p]; o.w.cfg.moves > 0 && (r == nil || r.Filling) {
+		if r := n.disk.live[p]; o.w.cfg.moves > 0 && (r == nil || r.Syncing) {
 			continue
 		}
 		if s := n.disk.synced[p]; s == nil || !s.Clock.CoversVector(over) {
 			o.w.fail("forgotten too early: the horizon of node %d rises over %s, which node %d does not hold durably",
-				d.node, o.names(causal.Container{Vector: over}), n.index)
+				d.node, o.names(causal.Row{Vector: over}), n.index)
 			return
 		}
 	}

@@ -56,7 +56,7 @@ type foundingMachine struct {
 
 	up    bool
 	life  int
-	f     *ring.Founding
+	f     *ring.Bootstrap
 	round struct {
 		number, open int
 		promised     uint64
@@ -90,7 +90,7 @@ type foundingEvent struct {
 	life     int // of the process that it is for, or that asked
 	round    int
 	promised uint64
-	word     ring.FoundingWord
+	word     ring.BootstrapMessage
 	id       ring.NodeID
 	m        *foundedMap
 }
@@ -195,7 +195,7 @@ func (w *foundings) boot(m *foundingMachine) {
 	m.up, m.f, m.round.open = true, nil, 0
 	m.life++
 	if m.disk == nil {
-		m.f = ring.NewFounding(w.member(m), w.expect, 0)
+		m.f = ring.NewBootstrap(w.member(m), w.expect, 0)
 	}
 	w.push(foundingEvent{at: w.now + int64(w.rand.between(0, 20)), kind: foundAsk, to: m.index, life: m.life})
 }
@@ -324,7 +324,7 @@ func (w *foundings) end(m *foundingMachine) {
 }
 
 // endRound ends a round of a node. The planted bug: it is enough that all have followed it in one.
-func endRound(f *ring.Founding) []ring.Member {
+func endRound(f *ring.Bootstrap) []ring.Member {
 	if bug(FoundedByOneRound) {
 		heard := f.Round()
 		f.Ask(0)

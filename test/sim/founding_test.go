@@ -27,9 +27,9 @@ func TestFoundingsMakeOneCluster(t *testing.T) {
 func TestWhoFollowedMayBeAMemberByNow(t *testing.T) { foundedMeanwhile(t) }
 
 func foundedMeanwhile(t testing.TB) {
-	node := func(i int) *ring.Founding {
+	node := func(i int) *ring.Bootstrap {
 		name := string(rune('a' + i))
-		return ring.NewFounding(ring.Member{ID: ring.NodeID(i), Name: name, Client: name + ":1", Peer: name + ":2"},
+		return ring.NewBootstrap(ring.Member{ID: ring.NodeID(i), Name: name, Client: name + ":1", Peer: name + ":2"},
 			3, 0)
 	}
 	asks, follows, emptied := node(1), node(2), node(3)

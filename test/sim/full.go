@@ -56,7 +56,7 @@ func (w *World) fillUp() {
 // recovering reports whether a node has not yet pulled what it missed.
 func (n *node) recovering() bool {
 	for p, r := range n.disk.live[:n.w.cfg.q] {
-		if r != nil && !n.Puller.Current(ring.Partition(p)) {
+		if r != nil && !n.Syncer.Current(ring.Partition(p)) {
 			return true
 		}
 	}

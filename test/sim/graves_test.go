@@ -46,7 +46,7 @@ func robbedVector(t testing.TB) {
 	if len(vector) == len(row.Vector) || !h.oracle.sameVectors(key) {
 		t.Fatal("nothing to take away")
 	}
-	disk.do(change{kind: changePut, key: key, row: causal.Container{Versions: row.Versions, Vector: vector}})
+	disk.do(change{kind: changePut, key: key, row: causal.Row{Versions: row.Versions, Vector: vector}})
 	disk.sync()
 	h.advance(h.now + 3000)
 	h.holds()
@@ -112,7 +112,7 @@ func heldElsewhere(t testing.TB) {
 	h := grave(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.losing(func(_, to int, k wire.Kind) bool { return to == c && k == wire.ItemWrite }, func() { h.put(a, 0, true) })
-	pulled := func(to int, k wire.Kind) bool { return to != b && k == wire.ItemPulled }
+	pulled := func(to int, k wire.Kind) bool { return to != b && k == wire.ItemSynced }
 	h.losing(func(_, to int, k wire.Kind) bool { return pulled(to, k) || to == b && k == wire.ItemWrite },
 		func() { h.put(a, 1, true) })
 	h.losing(func(_, to int, k wire.Kind) bool { return pulled(to, k) }, func() {
@@ -129,11 +129,11 @@ func closedBehind(t testing.TB) {
 	h := grave(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.losing(func(_, to int, k wire.Kind) bool {
-		return to == c && (k == wire.ItemWrite || k == wire.ItemPulled)
+		return to == c && (k == wire.ItemWrite || k == wire.ItemSynced)
 	}, func() {
 		h.put(a, 0, true)
 		h.losing(func(_, to int, k wire.Kind) bool {
-			return k == wire.ItemWrite || to == c && k == wire.ItemPulled || to == b && k == wire.ItemPulled
+			return k == wire.ItemWrite || to == c && k == wire.ItemSynced || to == b && k == wire.ItemSynced
 		}, func() { h.put(a, 1, false) }) // nobody takes the second one
 		h.put(a, 1, true)
 		h.crash(a, true)
@@ -236,10 +236,10 @@ func toldAndLost(t testing.TB) {
 	h := grave(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.advance(h.now + 100)
-	h.losing(func(_, to int, k wire.Kind) bool { return to == b && (k == wire.ItemWrite || k == wire.ItemPulled) },
+	h.losing(func(_, to int, k wire.Kind) bool { return to == b && (k == wire.ItemWrite || k == wire.ItemSynced) },
 		func() { h.put(a, 0, true) })
 	h.losing(func(_, to int, k wire.Kind) bool {
-		return to == c && k == wire.ItemWrite || to == b && k == wire.ItemPulled
+		return to == c && k == wire.ItemWrite || to == b && k == wire.ItemSynced
 	}, func() { h.put(a, 1, true) })
 	h.slow(c, b, 4000)
 	h.writeBack(c, b)
@@ -255,7 +255,9 @@ func toldAndLost(t testing.TB) {
 	h.advance(h.now + 300)
 	h.bootAgain(h.nodes[c])
 	h.bootAgain(h.nodes[a])
-	h.losing(func(_, to int, k wire.Kind) bool { return to == b && (k == wire.ItemClose || k == wire.ItemPulled) },
+	h.losing(func(_, to int, k wire.Kind) bool {
+		return to == b && (k == wire.ItemRetireActor || k == wire.ItemSynced)
+	},
 		func() { h.advance(h.now + 4500) })
 	l.planned = false
 	h.disconnect(h.nodes[b], h.nodes[c], 0)
@@ -267,7 +269,7 @@ func toldAndLost(t testing.TB) {
 func (h *history) writeBack(from, to int) {
 	n, key := h.nodes[from], []byte(h.keys[0])
 	it := wire.Item{
-		Kind: wire.ItemWrite, ID: 1 << 40, Slot: ring.SlotOf(key), Key: key, Life: n.disk.live[0].Life,
+		Kind: wire.ItemWrite, ID: 1 << 40, Slot: ring.SlotOf(key), Key: key, ActorID: n.disk.live[0].ActorID,
 		Row: n.disk.live[0].rows[h.keys[0]],
 	}
 	if it.Row.Empty() {
@@ -289,7 +291,7 @@ func onlyNamed(t testing.TB) {
 	h.advance(h.now + 1100)
 	h.do(b, opDel)
 	h.advance(h.now + 20)
-	h.losing(func(_, to int, k wire.Kind) bool { return to == a && k == wire.ItemPulled }, func() {
+	h.losing(func(_, to int, k wire.Kind) bool { return to == a && k == wire.ItemSynced }, func() {
 		h.bootAgain(h.nodes[a])
 		h.advance(h.now + 300)
 		h.do(a, opGet) // brings the tombstone, not the dot of the value
@@ -320,7 +322,7 @@ func lateComparison(t testing.TB) {
 			held = true
 			h.slow(a, c, ripe+400)
 		}
-		return !held && to == c && (kind(wire.ItemWrite) || kind(wire.ItemPulled))
+		return !held && to == c && (kind(wire.ItemWrite) || kind(wire.ItemSynced))
 	}
 	h.put(a, 0, true)
 	for limit := h.now + 3000; !held && h.now < limit; {
@@ -342,7 +344,7 @@ func lateVersion(t testing.TB) {
 	h.slow(a, b, 3000)
 	h.put(a, 0, true) // at a and c; on its way to b
 	h.slow(a, b, 0)
-	h.losing(func(from, to int, k wire.Kind) bool { return to == b && k == wire.ItemPulled }, func() {
+	h.losing(func(from, to int, k wire.Kind) bool { return to == b && k == wire.ItemSynced }, func() {
 		h.do(a, opDel)
 		for range 10 {
 			h.syncAll()
@@ -369,7 +371,7 @@ func lateCount(t testing.TB) {
 	h.finish(a, add())
 	h.advance(h.now + 50)
 	h.losing(func(from, _ int, k wire.Kind) bool {
-		return from == b && (k == wire.ItemWrite || k == wire.ItemRow || k == wire.ItemPulled)
+		return from == b && (k == wire.ItemWrite || k == wire.ItemRow || k == wire.ItemSynced)
 	}, func() {
 		h.part(a, b, 100)
 		h.start(b, add()) // on top of the first, and nobody is told
@@ -402,7 +404,7 @@ func endedCounts(t testing.TB) {
 	h.finish(a, expire)
 	h.advance(h.now + 50)
 	h.losing(func(from, _ int, k wire.Kind) bool {
-		return from == b && (k == wire.ItemWrite || k == wire.ItemRow || k == wire.ItemPulled)
+		return from == b && (k == wire.ItemWrite || k == wire.ItemRow || k == wire.ItemSynced)
 	}, func() {
 		h.part(a, b, 100)
 		h.start(b, add())
@@ -448,12 +450,12 @@ func holeyFlush(t testing.TB) {
 	h := grave(t, func(c *Config) { c.flushes = true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.losing(func(from, _ int, k wire.Kind) bool {
-		return from == a && (k == wire.ItemWrite || k == wire.ItemPulled)
+		return from == a && (k == wire.ItemWrite || k == wire.ItemSynced)
 	}, func() {
 		h.put(a, 0, false)
 		h.advance(h.now + 1100) // it is given up
 	})
-	h.losing(func(from, _ int, k wire.Kind) bool { return from == a && k == wire.ItemPulled }, func() {
+	h.losing(func(from, _ int, k wire.Kind) bool { return from == a && k == wire.ItemSynced }, func() {
 		h.put(a, 1, true)
 		h.advance(h.now + 20)
 		h.part(a, b, 1500)

@@ -13,13 +13,13 @@ import (
 // closed notes what a closing says of dots: those that it does not list exist nowhere.
 func (o *oracle) closed(it *wire.Item) {
 	for _, f := range o.facts {
-		if f.dot.Actor == it.Life && f.dot.Seq <= it.Digest && !it.Clock.Contains(f.dot) &&
+		if f.dot.Actor == it.ActorID && f.dot.Seq <= it.Digest && !it.Clock.Contains(f.dot) &&
 			f.op.partition == it.Partition && !f.void {
 			f.void = true
 			o.w.trace("  VOID %s of key %s (%s)", o.name(f.dot), f.key, f.value)
 		}
 	}
-	o.w.trace("  CLOSE %s", o.name(causal.Dot{Actor: it.Life, Seq: it.Digest}))
+	o.w.trace("  CLOSE %s", o.name(causal.Dot{Actor: it.ActorID, Seq: it.Digest}))
 }
 
 // heldBack says what still waits to be forgotten although nothing is wrong any more; "" when nothing does: no
@@ -56,7 +56,7 @@ func (o *oracle) heldBack(soon int64) string {
 				}
 			}
 			for _, e := range r.Clock.Entries() {
-				if d := (causal.Dot{Actor: e.Actor, Seq: e.Base}); e.Base > 0 && !r.Horizon.Covers(d) {
+				if d := (causal.Dot{Actor: e.Actor, Seq: e.Base}); e.Base > 0 && !r.Watermark.Covers(d) {
 					return fmt.Sprintf("%s has a horizon below %s", at, o.name(d))
 				}
 			}
@@ -70,7 +70,7 @@ func (o *oracle) heldBack(soon int64) string {
 
 // overdue is a version of a row that the node should have forgotten, nil when there is none. A node whose clock is off
 // does not know what has expired, nor which elements: what says when they end stays with them.
-func (n *node) overdue(row causal.Container, soon int64) *causal.Version {
+func (n *node) overdue(row causal.Row, soon int64) *causal.Version {
 	over := func(v causal.Version) bool {
 		return v.Kind == causal.KindTombstone || v.Expiry != 0 && v.Expiry < soon && !n.skewed()
 	}

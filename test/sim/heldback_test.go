@@ -33,7 +33,7 @@ func TestWhatIsOverdue(t *testing.T) {
 		{"a deletion, by a clock that is off", off, []causal.Version{over, deleted}, 6},
 	} {
 		got := uint64(0)
-		if v := x.at.overdue(causal.Container{Versions: x.row}, now); v != nil {
+		if v := x.at.overdue(causal.Row{Versions: x.row}, now); v != nil {
 			got = v.Dot.Seq
 		}
 		if got != x.want {

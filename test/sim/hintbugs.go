@@ -49,7 +49,7 @@ func (n *node) mangleHintsIn(peer int, it *wire.Item) {
 	switch {
 	case bug(HintGoneByAck) && it.Kind == wire.ItemAck && !it.Has(wire.FlagRefused):
 		if x, ok := n.asked[question{peer, it.ID}]; ok && it.ID&replayed != 0 {
-			n.disk.PutHint(x, causal.Container{})
+			n.disk.PutHint(x, causal.Row{})
 		}
 	case bug(HintGoneByOne) && it.Kind == wire.ItemAdvert && it.Repair != nil && !it.Has(wire.FlagRefused):
 		for _, ref := range n.disk.hinted(it.Partition) {
@@ -58,7 +58,7 @@ func (n *node) mangleHintsIn(peer int, it *wire.Item) {
 				return !it.Repair.Durable.Contains(v.Dot)
 			})
 			if !lacks {
-				n.disk.PutHint(ref, causal.Container{})
+				n.disk.PutHint(ref, causal.Row{})
 			}
 		}
 	case bug(HintCountedTwice) && it.Kind == wire.ItemAck:
@@ -80,7 +80,7 @@ func (d *disk) makeRoom(key string) {
 	for _, old := range d.w.keys {
 		if row, ok := d.live.hints()[old]; ok && old != key {
 			if bytes += int64(row.Size() + len(old)); bytes > d.w.cfg.hintMax {
-				d.PutHint(wire.Ref{Partition: d.w.partition(old), Key: []byte(old)}, causal.Container{})
+				d.PutHint(wire.Ref{Partition: d.w.partition(old), Key: []byte(old)}, causal.Row{})
 			}
 		}
 	}

@@ -19,7 +19,7 @@ func newState(q int) state {
 }
 
 // hints is what a state keeps for owners, by key.
-func (s state) hints() map[string]causal.Container { return s[len(s)-1].rows }
+func (s state) hints() map[string]causal.Row { return s[len(s)-1].rows }
 
 func (s state) applyHint(c *change) {
 	if c.row.Empty() {
@@ -31,11 +31,11 @@ func (s state) applyHint(c *change) {
 
 // What follows is of handoff.HintStore.
 
-func (d *disk) Hint(ref wire.Ref) (causal.Container, error) {
+func (d *disk) Hint(ref wire.Ref) (causal.Row, error) {
 	return d.lend(d.live.hints()[string(ref.Key)]), nil
 }
 
-func (d *disk) PutHint(ref wire.Ref, row causal.Container) {
+func (d *disk) PutHint(ref wire.Ref, row causal.Row) {
 	if bug(HintDroppedAtCap) && !row.Empty() {
 		d.makeRoom(string(ref.Key))
 	}
@@ -62,7 +62,7 @@ func compareRefs(a, b wire.Ref) int {
 }
 
 func (d *disk) Hints(
-	p ring.Partition, first bool, after wire.Ref, limit int, fn func(ring.Slot, []byte, causal.Container),
+	p ring.Partition, first bool, after wire.Ref, limit int, fn func(ring.Slot, []byte, causal.Row),
 ) bool {
 	for _, ref := range d.hinted(p) {
 		if !first && compareRefs(ref, after) <= 0 {
@@ -167,7 +167,7 @@ func (w *World) hintsOf(key string) (n int) {
 // cut of any owner would not take it any more: each has it durably, or what replaced it, or had it and broke its word:
 // who holds the hint may not have heard yet of a lost disk, or of one put back, and the adversary has counted that
 // loss.
-func (o *oracle) putHint(d *disk, key string, before, after causal.Container) {
+func (o *oracle) putHint(d *disk, key string, before, after causal.Row) {
 	o.checkVersions(d, key, after)
 	for i := range before.Versions {
 		dot := before.Versions[i].Dot
@@ -182,7 +182,7 @@ func (o *oracle) putHint(d *disk, key string, before, after causal.Container) {
 			return
 		}
 		for _, n := range o.w.ownersOf(key) {
-			if r := n.disk.live[f.op.partition]; r == nil || r.Filling { // it is not its place yet
+			if r := n.disk.live[f.op.partition]; r == nil || r.Syncing { // it is not its place yet
 				continue
 			}
 			if !o.reflects(n.disk.synced, f) && !f.broken.has(n.index) {

@@ -128,8 +128,8 @@ func (h *history) carries(frame []byte, kinds ...wire.Kind) bool {
 func TestReaderIsToldOfAFlush(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.taken = true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(a, wire.ItemPulled)
-	h.lost(c, wire.ItemPulled)
+	h.lost(a, wire.ItemSynced)
+	h.lost(c, wire.ItemSynced)
 	h.part(a, b, 300)
 	h.part(a, c, 300)
 	h.do(b, opSet)
@@ -202,8 +202,8 @@ func lostWord(t testing.TB) {
 	h.slow(a, c, 1200)
 	write := h.begin(a, opSet)
 	h.advance(h.now + 20)
-	h.nodes[a].Coord.HeldUp(2400) // more time than the deadline that the owner waits after its boot
-	h.losing(func(from, to int, k wire.Kind) bool { return from == a && to == b && k == wire.ItemPulled }, func() {
+	h.nodes[a].Coord.Paused(2400) // more time than the deadline that the owner waits after its boot
+	h.losing(func(from, to int, k wire.Kind) bool { return from == a && to == b && k == wire.ItemSynced }, func() {
 		h.crash(b, true)
 		h.bootAgain(h.nodes[b])
 		h.heap.drop(evBoot)
@@ -294,7 +294,7 @@ func (h *history) pullAll() {
 	for _, n := range h.nodes {
 		for peer, s := range n.session {
 			if s != 0 {
-				n.Puller.Up(n.now(), h.nodes[peer].id)
+				n.Syncer.Up(n.now(), h.nodes[peer].id)
 			}
 		}
 	}
@@ -302,7 +302,7 @@ func (h *history) pullAll() {
 	h.holds()
 }
 
-// ripe is how long a tombstone stays at least, ms: see antientropy.Reaper.
+// ripe is how long a tombstone stays at least, ms: see antientropy.Collector.
 const ripe = 1000
 
 // reapAll lets every owner hear of the others' durable clocks, and reap by them what is ripe.
@@ -317,7 +317,7 @@ func (h *history) reapRipe() {
 	h.syncAll()
 	h.pullAll()
 	for _, n := range h.nodes {
-		n.Reaper.Install(n.now(), n.disk.ring) // look now
+		n.Collector.Install(n.now(), n.disk.ring) // look now
 	}
 	h.advance(h.now + 100)
 	h.holds()
@@ -360,7 +360,7 @@ func TestAFlushSurvivesThePowerCutOfItsCoordinator(t *testing.T) {
 	}
 	for _, to := range []int{b, c} {
 		h.lost(to, wire.ItemFlush)
-		h.lost(to, wire.ItemPulled)
+		h.lost(to, wire.ItemSynced)
 	}
 	h.begin(a, wire.OpFlush)
 	h.advance(h.now + 20)

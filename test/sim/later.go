@@ -33,7 +33,7 @@ func laterFrame(frame []byte) []byte {
 }
 
 // laterFlags marks versions that the node has just made.
-func laterFlags(row causal.Container, life causal.Actor, dots []causal.Dot) {
+func laterFlags(row causal.Row, life causal.Actor, dots []causal.Dot) {
 	for i := range row.Versions {
 		if v := &row.Versions[i]; v.Dot.Actor == life && slices.Contains(dots, v.Dot) {
 			v.Flags = 3

@@ -77,7 +77,7 @@ func (w *World) checkLeases(n *node) {
 				w.fail("two leases: nodes %d and %d answer alone for partition %d", n.index, x.index, p)
 			}
 			owners := x.disk.ring.OwnersOf(p)
-			if promised && slices.Contains(owners, x.id) && owners[0] != n.id && !x.Coord.Promises.Quiet(p, false) {
+			if promised && slices.Contains(owners, x.id) && owners[0] != n.id && !x.Coord.Grants.Quiet(p, false) {
 				w.fail("broken promise: node %d answers alone for partition %d, and node %d, by a newer map, "+
 					"is not quiet",
 					n.index, p, x.index)
@@ -90,8 +90,8 @@ func (w *World) checkLeases(n *node) {
 func (w *World) checkRows(n, x *node, leased []ring.Partition) {
 	for _, key := range w.keys {
 		p := w.partition(key)
-		if !slices.Contains(leased, p) || x.disk.live[p] == nil || x.disk.live[p].Filling ||
-			x.Coord.Promises.Quiet(p, false) {
+		if !slices.Contains(leased, p) || x.disk.live[p] == nil || x.disk.live[p].Syncing ||
+			x.Coord.Grants.Quiet(p, false) {
 			continue
 		}
 		for _, v := range x.disk.live[p].rows[key].Versions {

@@ -28,14 +28,14 @@ func (n *node) mangleOut(peer int, items []wire.Item) []wire.Item {
 		}
 	case bug(ClaimMerged):
 		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemWrite && it.Has(wire.FlagClaim) {
+			if it := &items[i]; it.Kind == wire.ItemWrite && it.Has(wire.FlagConditional) {
 				it.Row, _ = n.disk.Row(it.Ref())
 			}
 		}
 	case bug(StrangeUntold):
 		for i := range items {
 			if it := &items[i]; it.Kind == wire.ItemLeased {
-				it.Life = 0
+				it.ActorID = 0
 			}
 		}
 	case bug(PromiseEndsWithMap), bug(PromiseNotKept): // see forgets
@@ -53,15 +53,15 @@ func (n *node) mangleOut(peer int, items []wire.Item) []wire.Item {
 	case bug(IncompleteTakenOver):
 		for i := range items {
 			it := &items[i]
-			if r := n.disk.live[it.Partition]; it.Kind == wire.ItemPulled && !it.Has(wire.FlagComplete) && r != nil {
+			if r := n.disk.live[it.Partition]; it.Kind == wire.ItemSynced && !it.Has(wire.FlagComplete) && r != nil {
 				clock := r.Clock.Clone()
 				it.Clock, it.Flags = &clock, it.Flags|wire.FlagComplete
 			}
 		}
 	case bug(WholeByNotWhole):
 		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemPulled {
-				it.Flags |= wire.FlagWhole
+			if it := &items[i]; it.Kind == wire.ItemSynced {
+				it.Flags |= wire.FlagInSync
 			}
 		}
 	case bug(ClosedUnasked):
@@ -85,10 +85,10 @@ func (n *node) mangleOut(peer int, items []wire.Item) []wire.Item {
 }
 
 // lone is the newest version of this life alone.
-func (n *node) lone(row causal.Container) causal.Container {
+func (n *node) lone(row causal.Row) causal.Row {
 	for i := range row.Versions {
 		if v := row.Versions[i]; slices.Contains(n.fresh, v.Dot) {
-			return causal.Container{Versions: []causal.Version{v}, Vector: causal.Vector{v.Dot}}
+			return causal.Row{Versions: []causal.Version{v}, Vector: causal.Vector{v.Dot}}
 		}
 	}
 	return row
@@ -135,7 +135,7 @@ func (n *node) mangleIn(peer int, it *wire.Item) {
 	switch {
 	case bug(LeaseFromAnswer) && it.Kind == wire.ItemLeased:
 		it.ID = uint64(n.uptime())
-	case bug(ReapOneMissing) && (it.Kind == wire.ItemPull || it.Kind == wire.ItemPulled):
+	case bug(ReapOneMissing) && (it.Kind == wire.ItemSync || it.Kind == wire.ItemSynced):
 		if owners := n.disk.ring.OwnersOf(it.Partition); owners[len(owners)-1] == n.w.nodes[peer].id {
 			if s := n.disk.synced[it.Partition]; s != nil {
 				c := s.Clock.Clone()
@@ -145,41 +145,41 @@ func (n *node) mangleIn(peer int, it *wire.Item) {
 	case (bug(ClosedWithoutFence) || bug(ClosedByActorAlone)) && it.Kind == wire.ItemActor:
 		for i := range it.Repair.Boots {
 			b := &it.Repair.Boots[i]
-			if of := n.w.nodes[n.w.lives[it.Life].node]; bug(ClosedByActorAlone) && b.Node == of.id {
+			if of := n.w.nodes[n.w.lives[it.ActorID].node]; bug(ClosedByActorAlone) && b.Node == of.id {
 				continue
 			}
 			if n.boots[b.Node] != 0 {
 				b.Incarnation = n.boots[b.Node]
 			}
 		}
-	case bug(TakenFromLostTail) && it.Kind == wire.ItemPulled && n.disk.live[it.Partition] != nil &&
-		n.disk.live[it.Partition].Guest != causal.NoGuest:
-		it.Flags |= wire.FlagWhole
-	case bug(GuestTakenForOwner) && (it.Kind == wire.ItemPull || it.Kind == wire.ItemPulled):
-		it.Flags &^= wire.FlagGuest
-	case bug(GuestTakenForOwner) && it.Kind == wire.ItemFilling:
+	case bug(TakenFromLostTail) && it.Kind == wire.ItemSynced && n.disk.live[it.Partition] != nil &&
+		n.disk.live[it.Partition].Learner != causal.NoLearner:
+		it.Flags |= wire.FlagInSync
+	case bug(GuestTakenForOwner) && (it.Kind == wire.ItemSync || it.Kind == wire.ItemSynced):
+		it.Flags &^= wire.FlagLearner
+	case bug(GuestTakenForOwner) && it.Kind == wire.ItemSyncing:
 		it.Blob = make([]byte, len(it.Blob))
 	case bug(DifferenceUnchecked) && it.Row.Delta != nil:
 		d := *it.Row.Delta
 		d.From, it.Row.Delta = nil, &d
-	case bug(ClosedUnchecked) && it.Kind == wire.ItemClose:
+	case bug(ClosedUnchecked) && it.Kind == wire.ItemRetireActor:
 		it.Clock = &causal.Clock{}
-	case bug(ClaimByNotWhole) && it.Kind == wire.ItemWrite && it.Has(wire.FlagClaim):
-		if r := n.disk.live[it.Partition]; r != nil && !n.Puller.Whole(it.Partition) &&
+	case bug(ClaimByNotWhole) && it.Kind == wire.ItemWrite && it.Has(wire.FlagConditional):
+		if r := n.disk.live[it.Partition]; r != nil && !n.Syncer.InSync(it.Partition) &&
 			it.Row.Vector.CoversAll(r.rows[string(it.Key)].Vector) {
-			it.Flags &^= wire.FlagClaim
+			it.Flags &^= wire.FlagConditional
 		}
 	case bug(RestoreReaped) && it.Kind == wire.ItemFetched:
-		for _, d := range n.disk.live[it.Partition].Horizon {
+		for _, d := range n.disk.live[it.Partition].Watermark {
 			c := causal.Upto(d.Actor, d.Seq)
 			it.Clock.Union(&c)
 		}
-	case bug(FillByLastClock) && it.Kind == wire.ItemFilled && !it.Has(wire.FlagRefused):
+	case bug(FillByLastClock) && it.Kind == wire.ItemFullSynced && !it.Has(wire.FlagRefused):
 		n.disk.lastClock[it.Partition] = it.Clock
-	case bug(FillReplaces) && it.Kind == wire.ItemFilled && !it.Has(wire.FlagRefused):
+	case bug(FillReplaces) && it.Kind == wire.ItemFullSynced && !it.Has(wire.FlagRefused):
 		n.replaceRange(it)
 	case (bug(FillingReads) || bug(FillingCounts)) && (it.Kind == wire.ItemRead || it.Kind == wire.ItemWrite):
-		if r := n.disk.live[it.Partition]; r != nil && r.Filling {
+		if r := n.disk.live[it.Partition]; r != nil && r.Syncing {
 			n.asked[question{peer, it.ID}] = it.Ref()
 		}
 	case bug(LostOwnerCounts) && it.Kind == wire.ItemAck && !it.Has(wire.FlagRefused):
@@ -190,10 +190,10 @@ func (n *node) mangleIn(peer int, it *wire.Item) {
 		it.Flags |= wire.FlagComplete
 	case bug(WriteReadsNobody) && it.Kind == wire.ItemRow && !it.Has(wire.FlagRefused):
 		if _, ok := n.asked[question{peer, it.ID}]; ok {
-			it.Flags, it.Row = it.Flags|wire.FlagSame, causal.Container{}
+			it.Flags, it.Row = it.Flags|wire.FlagSame, causal.Row{}
 		}
 	case bug(NotMerged) && it.Kind == wire.ItemRow && !it.Has(wire.FlagRefused):
-		it.Flags, it.Row = it.Flags|wire.FlagSame, causal.Container{}
+		it.Flags, it.Row = it.Flags|wire.FlagSame, causal.Row{}
 	case bug(ContextExtended) && it.Kind == wire.ItemAck && it.Has(wire.FlagUncovered):
 		if x, ok := n.asked[question{peer, it.ID}]; ok {
 			n.extend(peer, x)
@@ -211,7 +211,7 @@ func (n *node) mangleIn(peer int, it *wire.Item) {
 		n.dropOlder(it)
 	case bug(LateMessagesTaken) && it.Kind == wire.ItemWrite:
 		n.mergeRaw(it.Ref(), it.Row)
-	case bug(LateMessagesTaken) && it.Kind == wire.ItemPulled:
+	case bug(LateMessagesTaken) && it.Kind == wire.ItemSynced:
 		for _, r := range it.Rows {
 			n.mergeRaw(r.In(it.Partition), r.Row)
 		}
@@ -220,7 +220,7 @@ func (n *node) mangleIn(peer int, it *wire.Item) {
 
 // admitFilling turns the refusals of a replica that is being filled into answers, and lets nobody know of it.
 func (n *node) admitFilling(peer int, it *wire.Item) {
-	if it.Kind == wire.ItemFilling {
+	if it.Kind == wire.ItemSyncing {
 		it.Blob = nil
 	}
 	x, ok := n.asked[question{peer, it.ID}]
@@ -230,7 +230,7 @@ func (n *node) admitFilling(peer int, it *wire.Item) {
 		it.Flags = 0
 	case bug(FillingReads) && it.Kind == wire.ItemRow:
 		r := n.disk.live[x.Partition]
-		it.Flags, it.Row = wire.FlagWhole, r.View(r.rows[string(x.Key)])
+		it.Flags, it.Row = wire.FlagInSync, r.View(r.rows[string(x.Key)])
 	}
 }
 
@@ -249,11 +249,11 @@ func (n *node) dropOlder(it *wire.Item) {
 // replaceRange drops every version that the range lacks.
 func (n *node) replaceRange(it *wire.Item) {
 	r := n.disk.live[it.Partition]
-	if r == nil || !r.Filling {
+	if r == nil || !r.Syncing {
 		return
 	}
 	for _, key := range n.w.inOrder(it.Partition) {
-		row, theirs := r.rows[key], causal.Container{}
+		row, theirs := r.rows[key], causal.Row{}
 		found := it.Has(wire.FlagComplete) && it.Digest == 0
 		for _, x := range it.Rows {
 			if string(x.Key) == key {
@@ -281,7 +281,7 @@ func (n *node) extend(peer int, x wire.Ref) {
 	n.disk.Put(x, row, nil)
 }
 
-func (n *node) mergeRaw(ref wire.Ref, row causal.Container) {
+func (n *node) mergeRaw(ref wire.Ref, row causal.Row) {
 	if r := n.disk.live[ref.Partition]; r != nil {
 		n.disk.Put(ref, causal.Merge(r.rows[string(ref.Key)], row), nil)
 	}
@@ -299,7 +299,7 @@ func (n *node) putBack(p ring.Partition, r wire.KeyRow) {
 }
 
 // ownVector covers nothing but what the row's own versions make it cover.
-func ownVector(row causal.Container) (v causal.Vector) {
+func ownVector(row causal.Row) (v causal.Vector) {
 	for i := range row.Versions {
 		v = v.With(row.Versions[i].Dot)
 	}
@@ -324,7 +324,7 @@ func (n *node) gone(now int64, peer int) {
 	if bug(GoneAtOnce) {
 		n.Coord.Down(now-n.w.cfg.timeout, id) // as if it had been gone for long
 	}
-	for _, part := range []wire.Part{n.Puller, n.Comparer, n.Keeper, n.Refiller, n.Reaper, n.Closer, n.Leaver} {
+	for _, part := range []wire.Part{n.Syncer, n.Comparer, n.Keeper, n.FullSyncer, n.Collector, n.Retirer, n.Leaver} {
 		part.Down(now, id)
 	}
 }
@@ -361,10 +361,10 @@ func (n *node) mangleMoves() {
 		p := ring.Partition(i)
 		rep := n.disk.live[p]
 		switch {
-		case rep == nil || rep.Guest < causal.GuestReady:
+		case rep == nil || rep.Learner < causal.LearnerReady:
 		case bug(TakenAtOnce) && m.Position(p, n.id) >= 0:
 			n.early[p] = true
-			_ = n.disk.Host(causal.NoGuest, p)
+			_ = n.disk.Host(causal.NoLearner, p)
 		case bug(FormerDroppedAtOnce) && !m.Concerns(p, n.id):
 			_, _ = n.disk.Drop(p)
 		}

@@ -24,7 +24,7 @@ func (h *history) until(what string, is func() bool) {
 // acts reports whether a node acts for its place.
 func (h *history) acts(n int) bool {
 	r := h.nodes[n].disk.live[0]
-	return h.newest().Position(0, h.nodes[n].id) >= 0 && r != nil && !r.Filling && h.nodes[n].Puller.Whole(0)
+	return h.newest().Position(0, h.nodes[n].id) >= 0 && r != nil && !r.Syncing && h.nodes[n].Syncer.InSync(0)
 }
 
 func (h *history) leaving(at, x int) {
@@ -69,7 +69,7 @@ func endsByItsOldOwners(t testing.TB) {
 	h.nodes[y].Mover.Rest(0)
 	h.until("the place is taken", func() bool { return h.acts(y) })
 	h.lose = func(from, to int, frame []byte) bool {
-		return (to == a || to == y) && h.carries(frame, wire.ItemWrite, wire.ItemPulled)
+		return (to == a || to == y) && h.carries(frame, wire.ItemWrite, wire.ItemSynced)
 	}
 	h.begin(x, opSet)
 	h.advance(h.now + 700) // it has the map and the word of b
@@ -93,7 +93,7 @@ func TestWhoStaysAloneAsksWhoLeft(t *testing.T) {
 	h.nodes[x].Mover.Rest(1 << 60)
 	h.leaving(b, x)
 	h.do(b, opSet)
-	h.lost(b, wire.ItemPulled)
+	h.lost(b, wire.ItemSynced)
 	h.crash(b, true)
 	h.heap.drop(evBoot)
 	h.bootAgain(h.nodes[b])
@@ -102,7 +102,7 @@ func TestWhoStaysAloneAsksWhoLeft(t *testing.T) {
 	h.nodes[x].take(input{kind: evWork})
 	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
 	h.advance(h.now + 1000)
-	if h.nodes[b].Puller.Whole(0) {
+	if h.nodes[b].Syncer.InSync(0) {
 		t.Fatal("whole without the only place that has the value")
 	}
 	h.lose = nil
@@ -123,9 +123,9 @@ func TestAQuorumOfTheWrongList(t *testing.T) {
 	h.nodes[y].Mover.Rest(1 << 60)
 	h.joins(b, y)
 	h.nodes[y].Mover.Rest(1 << 60)
-	h.until("the newcomer is near", func() bool { return h.nodes[y].Puller.Near(0, 0) })
+	h.until("the newcomer is near", func() bool { return h.nodes[y].Syncer.Near(0, 0) })
 	h.lose = func(from, to int, frame []byte) bool {
-		return from == b && to == y && h.carries(frame, wire.ItemPulled, wire.ItemWrite)
+		return from == b && to == y && h.carries(frame, wire.ItemSynced, wire.ItemWrite)
 	}
 	h.do(b, opSet)
 	h.nodes[y].Mover.Rest(0)
@@ -149,7 +149,7 @@ func TestTwoNewcomersWaitForEachOther(t *testing.T) {
 	h.joins(a, y)
 	h.leaves(a, x, y)
 	h.syncAll()
-	h.lost(y, wire.ItemPulled)
+	h.lost(y, wire.ItemSynced)
 	h.nodes[y].Mover.Rest(0)
 	h.until("the first place is taken", func() bool { return h.newest().Position(0, h.nodes[y].id) >= 0 })
 	h.crash(y, false)
@@ -157,9 +157,9 @@ func TestTwoNewcomersWaitForEachOther(t *testing.T) {
 	h.becomes(a, x, ring.Staying)
 	h.nodes[x].Mover.Rest(1 << 60)
 	h.becomes(a, d, ring.Leaving)
-	h.until("it has a guest again", func() bool { return h.nodes[x].disk.live[0].Guest != causal.NoGuest })
+	h.until("it has a guest again", func() bool { return h.nodes[x].disk.live[0].Learner != causal.NoLearner })
 	h.advance(h.now + 500)
-	h.lost(x, wire.ItemPulled)
+	h.lost(x, wire.ItemSynced)
 	all := func(ring.Partition, ring.NodeID) bool { return true }
 	// it would wait for the other one, had it heard of it
 	h.nodes[x].adopt(h.nodes[x].disk.ring.Taken(h.nodes[x].id, all))
@@ -310,7 +310,7 @@ func TestAFormerOwnerPutsNobodyOutOfService(t *testing.T) {
 	h.joins(a, y)
 	h.leaves(a, x, y)
 	h.lose = func(from, to int, frame []byte) bool {
-		return from == x && h.carries(frame, wire.ItemWrite, wire.ItemPulled)
+		return from == x && h.carries(frame, wire.ItemWrite, wire.ItemSynced)
 	}
 	h.begin(x, opSet)
 	h.advance(h.now + 20)
@@ -321,7 +321,7 @@ func TestAFormerOwnerPutsNobodyOutOfService(t *testing.T) {
 	for i := range 300 {
 		h.advance(h.now + 10)
 		for _, n := range []int{a, b} {
-			if h.nodes[n].disk.live[0].Filling {
+			if h.nodes[n].disk.live[0].Syncing {
 				t.Fatalf("node %d is filled since it is behind a former owner", n)
 			}
 		}
@@ -340,7 +340,7 @@ func TestSupersededDotsHoldNobody(t *testing.T) {
 	x, a := h.owner(0), h.owner(1)
 	h.do(a, opSet)
 	h.lose = func(from, _ int, frame []byte) bool {
-		return from == x && h.carries(frame, wire.ItemWrite, wire.ItemPulled, wire.ItemFilled)
+		return from == x && h.carries(frame, wire.ItemWrite, wire.ItemSynced, wire.ItemFullSynced)
 	}
 	h.begin(x, opSet)
 	h.advance(h.now + 1100)
@@ -348,7 +348,7 @@ func TestSupersededDotsHoldNobody(t *testing.T) {
 	h.advance(h.now + 20)
 	h.joins(a, 3)
 	h.trimAt(h.nodes[x], 0, func(causal.Actor) bool { return true }) // its log would tell them
-	h.lose = func(from, _ int, frame []byte) bool { return from == x && h.carries(frame, wire.ItemFilled) }
+	h.lose = func(from, _ int, frame []byte) bool { return from == x && h.carries(frame, wire.ItemFullSynced) }
 	h.leaving(a, x)
 	h.until("it has left", func() bool { return h.gone(x) })
 	h.until("all rests", func() bool { return h.moving() == "" })
@@ -386,8 +386,8 @@ func TestWritesWaitForWhoTakesAPlace(t *testing.T) {
 	h.nodes[1].Mover.Rest(1 << 60)
 	h.joins(0, 1)
 	h.nodes[1].Mover.Rest(1 << 60)
-	h.until("the newcomer is near", func() bool { return h.nodes[1].Puller.Near(0, 0) })
-	h.lost(1, wire.ItemPulled)
+	h.until("the newcomer is near", func() bool { return h.nodes[1].Syncer.Near(0, 0) })
+	h.lost(1, wire.ItemSynced)
 	h.nodes[1].Mover.Rest(0)
 	h.until("the place is taken", func() bool { return len(h.nodes[0].disk.ring.OwnersOf(0)) == 2 })
 	op := h.begin(0, opSet)
@@ -433,7 +433,7 @@ func TestDeclaredLostLate(t *testing.T) {
 	for _, n := range []int{a, b} {
 		h.crash(n, true)
 		h.heap.drop(evBoot)
-		if err := h.nodes[n].disk.Fill(0, true); err != nil {
+		if err := h.nodes[n].disk.FullSync(0, true); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -480,8 +480,8 @@ func givenUpTooEarly(t testing.TB) {
 	h.joins(0, 1)
 	h.nodes[1].Mover.Rest(1 << 60)
 	h.leaving(0, 0)
-	h.until("the newcomer is near", func() bool { return h.nodes[1].Puller.Near(0, 0) })
-	h.lost(1, wire.ItemPulled)
+	h.until("the newcomer is near", func() bool { return h.nodes[1].Syncer.Near(0, 0) })
+	h.lost(1, wire.ItemSynced)
 	h.nodes[1].Mover.Rest(0)
 	h.until("the place is taken", func() bool { return h.newest().Position(0, h.nodes[1].id) >= 0 })
 	h.advance(h.now + 2000)
@@ -546,7 +546,7 @@ func TestWhoIsToGiveItsPlaceWaitsForNobody(t *testing.T) {
 	h.syncAll()
 	h.joins(a, y)
 	h.leaves(a, x, y)
-	if err := h.nodes[x].disk.Fill(0, true); err != nil {
+	if err := h.nodes[x].disk.FullSync(0, true); err != nil {
 		t.Fatal(err)
 	}
 	h.takeDisks([]*node{h.nodes[a], h.nodes[b]})

@@ -37,7 +37,7 @@ func TestNobodyWaitsForTheLostToTakeTheirPlace(t *testing.T) {
 	h.joins(a, y)
 	h.leaves(a, x, y)
 	h.nodes[y].Mover.Rest(0)
-	h.lose = func(from, to int, frame []byte) bool { return to == y && h.carries(frame, wire.ItemPulled) }
+	h.lose = func(from, to int, frame []byte) bool { return to == y && h.carries(frame, wire.ItemSynced) }
 	h.until("it has the place", func() bool { return h.nodes[a].disk.ring.Position(0, h.nodes[y].id) >= 0 })
 	h.advance(h.now + 300)
 	h.lose = nil
@@ -86,9 +86,9 @@ func TestTheOnlyOwnerIsFilledFromWhoLeft(t *testing.T) {
 	h.do(b, opSet)
 	h.leaving(b, x)
 	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
-	h.nodes[b].Refiller.Behind(h.nodes[b].now(), 0, 0)
+	h.nodes[b].FullSyncer.Behind(h.nodes[b].now(), 0, 0)
 	h.until("it acts again", func() bool { return h.acts(b) })
-	if h.nodes[b].Refiller.Stats.Rows == 0 {
+	if h.nodes[b].FullSyncer.Stats.Rows == 0 {
 		t.Fatal("it has taken nothing")
 	}
 }

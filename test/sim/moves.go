@@ -255,7 +255,7 @@ func (w *World) moving() string {
 			return fmt.Sprintf("node %d is to leave", n.index)
 		}
 		for p, r := range n.disk.live[:w.cfg.q] {
-			if member && r != nil && r.Filling {
+			if member && r != nil && r.Syncing {
 				return fmt.Sprintf("node %d does not act for its place in partition %d", n.index, p)
 			}
 		}
@@ -316,7 +316,7 @@ func (o *oracle) checkDropping(d *disk, p ring.Partition) {
 func (n *node) admits(now int64, in *input, from ring.NodeID, epoch uint64, items []wire.Item) bool {
 	if bug(EndsByOldOwners) && n.Coord.Pending() > 0 {
 		coordinator := n.Coord
-		n.Coordinate(n.coordinator(), n.Puller.Whole) // which hears of the map in its place
+		n.Coordinate(n.coordinator(), n.Syncer.InSync) // which hears of the map in its place
 		defer func() { n.Coord = coordinator }()
 	}
 	if bug(MapLater) || n.Admit(now, from, epoch, items) {

@@ -52,7 +52,7 @@ func (h *history) leaves(at, x, y int) {
 	h.commands(at, "LEAVE", func(m *ring.Map) (*ring.Map, error) {
 		return m.PlanState(h.nodes[x].id, nil, ring.Leaving)
 	})
-	for limit := h.now + 3000; !h.nodes[y].Puller.Near(0, h.nodes[x].id); h.advance(h.now + 10) {
+	for limit := h.now + 3000; !h.nodes[y].Syncer.Near(0, h.nodes[x].id); h.advance(h.now + 10) {
 		if h.now > limit {
 			h.t.Fatal("the newcomer does not come near")
 		}
@@ -108,8 +108,8 @@ func taking(t testing.TB, before func(h *history, a, x int)) (h *history, a, b i
 	h.leaves(a, x, y)
 	h.lose = func(from, to int, frame []byte) bool {
 		return from != b &&
-			(to == b && h.carries(frame, wire.ItemWrite, wire.ItemPulled) ||
-				to == y && h.carries(frame, wire.ItemPulled))
+			(to == b && h.carries(frame, wire.ItemWrite, wire.ItemSynced) ||
+				to == y && h.carries(frame, wire.ItemSynced))
 	}
 	h.do(a, opSet)
 	if before != nil {
@@ -149,7 +149,7 @@ func takenFromWhoLostItsTail(t testing.TB) {
 		h.nodes[a].disk.sync()
 		before := h.lose
 		h.lose = func(from, to int, frame []byte) bool {
-			return before(from, to, frame) || from == a && to == x && h.carries(frame, wire.ItemPulled)
+			return before(from, to, frame) || from == a && to == x && h.carries(frame, wire.ItemSynced)
 		}
 		h.crash(x, true)
 		h.heap.drop(evBoot)
@@ -158,7 +158,7 @@ func takenFromWhoLostItsTail(t testing.TB) {
 		h.advance(h.now + 300)
 	})
 	h.lose = func(from, to int, frame []byte) bool {
-		return from == a && h.carries(frame, wire.ItemPulled, wire.ItemWrite)
+		return from == a && h.carries(frame, wire.ItemSynced, wire.ItemWrite)
 	}
 	h.advance(h.now + 500)
 	h.readWithout(a, b)
@@ -192,11 +192,11 @@ func forcedWithoutHearing(t testing.TB) {
 	h.syncAll()
 	h.joins(a, y)
 	h.leaves(a, x, y)
-	h.lost(a, wire.ItemWrite, wire.ItemPulled)
+	h.lost(a, wire.ItemWrite, wire.ItemSynced)
 	h.do(b, opSet)
 	h.nodes[y].Mover.Rest(0)
 	for limit := h.now + 3000; h.newest().Position(0, h.nodes[y].id) < 0 ||
-		h.nodes[y].disk.live[0].Filling; h.advance(h.now + 10) {
+		h.nodes[y].disk.live[0].Syncing; h.advance(h.now + 10) {
 		if h.now > limit {
 			t.Fatal("the place is not taken")
 		}
@@ -223,7 +223,7 @@ func TestWhoIsLeftAloneHasEverything(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.start, c.moves, c.every, c.syncs, c.ranges = 3, 1<<40, 200, 200, 2 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
-	h.lost(c, wire.ItemWrite, wire.ItemPulled)
+	h.lost(c, wire.ItemWrite, wire.ItemSynced)
 	two := h.do(a, opSet)
 	for _, x := range []int{a, b} {
 		h.commands(c, "LEAVE", func(m *ring.Map) (*ring.Map, error) {

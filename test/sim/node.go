@@ -115,13 +115,13 @@ func (n *node) boot(lost bool) {
 	case bug(NotWholeCounts):
 		n.Coordinate(n.coordinator(), func(ring.Partition) bool { return true })
 	case bug(TakenAtOnce):
-		n.Coordinate(n.coordinator(), func(p ring.Partition) bool { return n.Puller.Whole(p) || n.early[p] })
+		n.Coordinate(n.coordinator(), func(p ring.Partition) bool { return n.Syncer.InSync(p) || n.early[p] })
 	case bug(FormerNotCompared):
 		cfg := n.settings().Leave
 		cfg.Self = n.id
-		n.Leaver = handoff.NewLeaver(cfg, d, n.Puller.Lives(),
+		n.Leaver = handoff.NewLeaver(cfg, d, n.Syncer.PeerClocks(),
 			func(ring.Partition, ring.NodeID) bool { return true })
-		n.Mover = handoff.NewMover(n.id, n.settings().Settle, d, n.Puller, n.Leaver)
+		n.Mover = handoff.NewMover(n.id, n.settings().Settle, d, n.Syncer, n.Leaver)
 		n.Drive()
 	}
 	if bug(PartTaken) || w.cfg.taken {
@@ -129,7 +129,7 @@ func (n *node) boot(lost bool) {
 	}
 	n.noParts = n.Coord.Parts
 	n.bootClock()
-	n.LookForRoom(n.now(), d.Full())
+	n.CheckDiskSpace(n.now(), d.Full())
 	for p, r := range d.live[:w.cfg.q] {
 		if r != nil {
 			if p == 0 { // the oracle wants dots to differ between partitions
@@ -156,7 +156,7 @@ func (n *node) settings() member.Config {
 	return member.Config{
 		Self: n.id, R: w.cfg.r, W: w.cfg.w, Travel: w.cfg.travel(), Settle: 2000,
 		Coord: n.coordinator(),
-		Pull: antientropy.Config{
+		Sync: antientropy.Config{
 			Every: w.cfg.every, Retry: 300, MaxEntries: w.cfg.entries, MaxBytes: 1 << 16, MaxAsked: w.cfg.asked,
 		},
 		Compare: antientropy.CompareConfig{
@@ -165,21 +165,21 @@ func (n *node) settings() member.Config {
 			TickRows: 3, MaxKeys: 2, MaxBytes: 200, Batch: 2, MaxRepairs: 3,
 		},
 		Handoff: w.cfg.handoff(n.id),
-		Fill: handoff.FillConfig{
-			Retry: 300, Repeat: 1000, MaxFills: 2, MaxRows: w.cfg.ranges, MaxBytes: 1 << 12, TickRows: 3,
+		FullSync: handoff.FullSyncConfig{
+			Retry: 300, Repeat: 1000, MaxSyncs: 2, MaxRows: w.cfg.ranges, MaxBytes: 1 << 12, TickRows: 3,
 		},
-		Reap: antientropy.ReapConfig{Every: w.cfg.reapEvery, Partitions: 2, Rows: 10},
-		Close: antientropy.CloseConfig{
+		GC: antientropy.GCConfig{Every: w.cfg.reapEvery, Partitions: 2, Rows: 10},
+		Close: antientropy.RetireConfig{
 			Incarnation: n.actor, Every: w.cfg.closeAfter / 4, After: w.cfg.closeAfter, Timeout: 1000, Rows: 2,
 			Partitions: 2, Actors: 3,
 		},
 		Frames: member.FramesConfig{
 			Bytes: w.cfg.frameBytes(), Postpone: w.cfg.postpone > 0, Emit: n.emit, Filter: n.outgoing,
 		},
-		Leave:     handoff.LeaveConfig{Every: int64(w.cfg.every/4 + 20), Grace: w.cfg.timeout, TickRows: 3},
-		Clock:     member.ClockConfig{Dictated: !w.cfg.judges, Changed: n.clockJudged},
-		Moves:     member.MovesConfig{Every: 100, Drain: timerEvery, Tell: 50},
-		RoomAfter: w.cfg.roomAfter, AwayAfter: 300,
+		Leave:      handoff.LeaveConfig{Every: int64(w.cfg.every/4 + 20), Grace: w.cfg.timeout, TickRows: 3},
+		Clock:      member.ClockConfig{Dictated: !w.cfg.judges, Changed: n.clockJudged},
+		Moves:      member.MovesConfig{Every: 100, Drain: timerEvery, Tell: 50},
+		SpaceAfter: w.cfg.roomAfter, AwayAfter: 300,
 		Acceptor: n.disk.acceptor, Random: w.rand.uint64,
 		Installed: n.installed, Expelled: n.goes, Failed: func(err error) { panic(err) },
 		Unreadable: func(from ring.NodeID, err error) {
@@ -250,7 +250,7 @@ func (n *node) work(timer bool) {
 	now := n.now()
 	n.fresh = n.fresh[:0]
 	n.Coord.Uptime = n.uptime()
-	n.LookForRoom(now, n.disk.Full())
+	n.CheckDiskSpace(now, n.disk.Full())
 	n.neverStill(now)
 	for i := range n.inbox {
 		n.input(now, &n.inbox[i])
@@ -401,7 +401,7 @@ func (n *node) frame(now int64, in *input) {
 	}
 	if bug(LateAnswerCounts) {
 		for i := range items {
-			if items[i].Kind == wire.ItemPulled {
+			if items[i].Kind == wire.ItemSynced {
 				n.Coord.Fetched(now, items[i].Partition, from)
 			}
 		}
@@ -428,7 +428,7 @@ func (n *node) send() {
 func (n *node) outgoing(to ring.NodeID, items []wire.Item) []wire.Item {
 	for i := range items {
 		switch it := &items[i]; {
-		case it.Kind == wire.ItemClose:
+		case it.Kind == wire.ItemRetireActor:
 			n.w.oracle.closed(it)
 		case it.Kind == wire.ItemOp && it.Op.Code.Keyed():
 			n.w.forwarded[forward{n.actor, it.ID}] = n.opOf(it.Op.Key)

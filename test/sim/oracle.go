@@ -121,7 +121,7 @@ func (o *oracle) flushes(r *replica) (out []*fact) {
 }
 
 // looked notes what a row held besides live values: whoever gets its vector as a context has seen that too.
-func (o *oracle) looked(d *disk, p ring.Partition, key string, row causal.Container) {
+func (o *oracle) looked(d *disk, p ring.Partition, key string, row causal.Row) {
 	if !o.w.cfg.contexts || len(row.Vector) == 0 {
 		return
 	}
@@ -180,11 +180,11 @@ func (o *oracle) contextSeen(key string, context []byte, listed []types.Sibling)
 }
 
 // put is told of every row that a node stores.
-func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal.Container, dots []causal.Dot) {
+func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal.Row, dots []causal.Dot) {
 	r := d.live[p]
 	for _, dot := range dots {
 		op := o.w.nodes[d.node].opOf(key)
-		if dot.Actor == r.Life && (o.byDot[dot] == nil || op != nil && o.byDot[dot].op != op) {
+		if dot.Actor == r.ActorID && (o.byDot[dot] == nil || op != nil && o.byDot[dot].op != op) {
 			o.create(d, r, op, string(key), dot, before, after)
 		}
 	}
@@ -194,7 +194,7 @@ func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal
 
 // create learns of a new version from the coordinator's own store.
 func (o *oracle) create(
-	d *disk, r *replica, op *operation, key string, dot causal.Dot, before, after causal.Container,
+	d *disk, r *replica, op *operation, key string, dot causal.Dot, before, after causal.Row,
 ) {
 	v := after.Find(dot)
 	if op == nil || v == nil {
@@ -257,7 +257,7 @@ func (o *oracle) create(
 
 // seeSame: a change of expiry replaces versions with the same value only, and of those that say when elements end
 // all but the newest; one into the past deletes them all. Elements that are over go, or they would take the new end.
-func (o *oracle) seeSame(f *fact, before, after causal.Container, v *causal.Version) {
+func (o *oracle) seeSame(f *fact, before, after causal.Row, v *causal.Version) {
 	for i := range before.Versions {
 		b := &before.Versions[i]
 		if after.Find(b.Dot) != nil {
@@ -286,7 +286,7 @@ func (o *oracle) flush(d *disk, p ring.Partition, dot causal.Dot, dropped *causa
 		n: len(o.facts), dot: dot, op: o.w.flushing, flush: true, kind: causal.KindTombstone, dropped: dropped,
 		at: o.w.now,
 	}
-	if f.op == nil || d.live[p].Life != dot.Actor {
+	if f.op == nil || d.live[p].ActorID != dot.Actor {
 		o.w.fail("invention: node %d stores a flush that nobody asked for", d.node)
 		return
 	}
@@ -375,7 +375,7 @@ func (o *oracle) name(d causal.Dot) string {
 	return fmt.Sprintf("?%x:%d", uint64(d.Actor), d.Seq)
 }
 
-func (o *oracle) names(c causal.Container) string {
+func (o *oracle) names(c causal.Row) string {
 	s := "{"
 	for i := range c.Versions {
 		s += o.name(c.Versions[i].Dot)

@@ -167,7 +167,7 @@ func (q *pairs) follows(op *operation, one types.Reply, key string, other types.
 // check looks at what a node has after a tick.
 func (q *pairs) check(n *node) {
 	r := n.disk.live[q.w.partition(pairA)]
-	if r == nil || r.Filling || q.w.ending || q.w.cfg.appends {
+	if r == nil || r.Syncing || q.w.ending || q.w.cfg.appends {
 		return
 	}
 	if a, b := valuesOf(r, pairA), valuesOf(r, pairB); !slices.Equal(a, b) {

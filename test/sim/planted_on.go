@@ -15,7 +15,7 @@ func init() {
 		if run := cmd.Run; run != nil && cmd.Code.Write() {
 			cmd.Run = func(c *types.Call) {
 				run(c)
-				c.Claims = c.Claims && !bug(ClaimByHints)
+				c.Conditional = c.Conditional && !bug(ClaimByHints)
 			}
 		}
 	}

@@ -12,14 +12,14 @@ import (
 // (engine's Recycle), and what its peers have said (node's memory). Where Config.reuses says so it is overwritten then,
 // and a history must be the same as without.
 type lender struct {
-	rows    []causal.Container
+	rows    []causal.Row
 	frames  [][]byte
 	decoder wire.Decoder
 	lasting bool // a result that is handed to a client points into the frames
 }
 
 // row is a row whose lists last for this tick.
-func (l *lender) row(row causal.Container) causal.Container {
+func (l *lender) row(row causal.Row) causal.Row {
 	row.Versions, row.Vector = slices.Clone(row.Versions), slices.Clone(row.Vector)
 	l.rows = append(l.rows, row)
 	return row
@@ -54,7 +54,7 @@ func (l *lender) release(retained bool) {
 }
 
 // lend is a row as the store shows it.
-func (d *disk) lend(row causal.Container) causal.Container {
+func (d *disk) lend(row causal.Row) causal.Row {
 	if !d.w.cfg.reuses {
 		return row
 	}
@@ -62,7 +62,7 @@ func (d *disk) lend(row causal.Container) causal.Container {
 }
 
 // owned is a flat row or a difference that shares no memory with what it was made of.
-func owned(row causal.Container) causal.Container {
+func owned(row causal.Row) causal.Row {
 	row.Versions, row.Vector = slices.Clone(row.Versions), slices.Clone(row.Vector)
 	for i := range row.Versions {
 		row.Versions[i].Payload = bytes.Clone(row.Versions[i].Payload)

@@ -143,7 +143,7 @@ func (w *World) trimAt(n *node, p ring.Partition, some func(causal.Actor) bool) 
 		}
 	}
 	w.stats.trims++
-	w.trace("TRIM of node %d partition %d: %s", n.index, p, w.oracle.names(causal.Container{Vector: to}))
+	w.trace("TRIM of node %d partition %d: %s", n.index, p, w.oracle.names(causal.Row{Vector: to}))
 	n.disk.do(change{kind: changeTrim, partition: p, horizon: to})
 	n.disk.endTick()
 }

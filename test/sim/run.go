@@ -140,7 +140,7 @@ func (w *World) restless() string {
 		switch {
 		case w.now < n.frozen+settles:
 			return fmt.Sprintf("node %d has just stood still", n.index)
-		case !n.CaughtUp() || n.Refiller.Progress().Filling > 0:
+		case !n.CaughtUp() || n.FullSyncer.Progress().Syncing > 0:
 			return fmt.Sprintf("node %d is not whole", n.index)
 		case n.Coord.Pending() > 0:
 			return fmt.Sprintf("an operation waits at node %d", n.index)
@@ -167,7 +167,7 @@ func (w *World) noneBehind() bool {
 				if i < 0 || j < 0 || w.nodes[i].disk.live[p] == nil || w.nodes[j].disk.live[p] == nil {
 					return false
 				}
-				if !w.nodes[i].disk.live[p].Clock.CoversVector(w.nodes[j].disk.live[p].Horizon) {
+				if !w.nodes[i].disk.live[p].Clock.CoversVector(w.nodes[j].disk.live[p].Watermark) {
 					return false
 				}
 			}

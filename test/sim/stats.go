@@ -80,12 +80,12 @@ func (w *World) finalStats() Stats {
 		s.later += int(m.Later)
 		s.vetoes += int(m.Vetoes)
 		s.readFirst += int(m.ReadFirst)
-		s.pulledKeys += int(n.Puller.Stats.KeysTaken)
+		s.pulledKeys += int(n.Syncer.Stats.KeysTaken)
 		s.exchanges += int(n.Comparer.Stats.Exchanges)
 		s.putBack += int(n.Comparer.Stats.Repaired)
-		s.surveys += int(n.Closer.Stats.Surveys)
-		s.closed += int(n.Closer.Stats.Closed)
-		s.filledRows += int(n.Refiller.Stats.Rows)
+		s.surveys += int(n.Retirer.Stats.Surveys)
+		s.closed += int(n.Retirer.Stats.Closed)
+		s.filledRows += int(n.FullSyncer.Stats.Rows)
 	}
 	return s
 }

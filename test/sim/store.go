@@ -13,7 +13,7 @@ import (
 // replica is one partition replica in memory.
 type replica struct {
 	causal.Replica
-	rows    map[string]causal.Container
+	rows    map[string]causal.Row
 	damaged map[string]bool  // rows that cannot be read
 	log     []wire.LogEntry  // by dot
 	shown   map[string]shown // dead rows, since they were put: see Dead
@@ -21,14 +21,14 @@ type replica struct {
 
 func newReplica(life causal.Actor) *replica {
 	return &replica{
-		Replica: causal.Replica{Life: life}, rows: map[string]causal.Container{}, damaged: map[string]bool{},
+		Replica: causal.Replica{ActorID: life}, rows: map[string]causal.Row{}, damaged: map[string]bool{},
 		shown: map[string]shown{},
 	}
 }
 
 func (r *replica) clone() *replica {
 	c := &replica{
-		Replica: r.Replica, rows: make(map[string]causal.Container, len(r.rows)), damaged: maps.Clone(r.damaged),
+		Replica: r.Replica, rows: make(map[string]causal.Row, len(r.rows)), damaged: maps.Clone(r.damaged),
 		log: slices.Clone(r.log), shown: map[string]shown{},
 	}
 	c.Clock, c.Flushed = r.Clock.Clone(), r.Flushed.Clone()
@@ -66,15 +66,15 @@ type change struct {
 	partition ring.Partition
 	slot      ring.Slot
 	key       string
-	row       causal.Container
-	wrote     causal.Container // what the put changed, if a log would have it as a difference
+	row       causal.Row
+	wrote     causal.Row // what the put changed, if a log would have it as a difference
 	dots      []causal.Dot
 	clock     *causal.Clock
 	life      causal.Actor
 	horizon   causal.Vector
 	flushed   *causal.Clock
 	on        bool
-	guest     causal.Guest
+	guest     causal.Learner
 }
 
 type changeKind uint8
@@ -109,9 +109,9 @@ func (s state) apply(c *change) {
 			r = newReplica(c.life)
 			s[c.partition] = r
 		}
-		r.Guest, r.Filling = c.guest, c.guest != causal.NoGuest
+		r.Learner, r.Syncing = c.guest, c.guest != causal.NoLearner
 		if c.life != 0 {
-			r.Life, r.Seq = c.life, 0
+			r.ActorID, r.Seq = c.life, 0
 		}
 		return
 	}
@@ -121,9 +121,9 @@ func (s state) apply(c *change) {
 			s[c.partition] = r
 		}
 		if c.kind == changeFill {
-			r.Filling, r.Guest = c.on, causal.NoGuest
+			r.Syncing, r.Learner = c.on, causal.NoLearner
 		}
-		r.Life, r.Seq = c.life, 0
+		r.ActorID, r.Seq = c.life, 0
 		return
 	}
 	if c.kind != changeMark {
@@ -170,7 +170,7 @@ func (r *replica) rise(to causal.Vector) {
 	}
 	r.log = slices.DeleteFunc(r.log, func(e wire.LogEntry) bool { return to.Covers(e.Dot) })
 	if !bug(HorizonNotKept) && !bug(HorizonNotRaised) {
-		r.Horizon = r.Horizon.Join(to)
+		r.Watermark = r.Watermark.Join(to)
 	}
 }
 
@@ -303,10 +303,10 @@ func (d *disk) Replica(p ring.Partition) *causal.Replica {
 	return &r.Replica
 }
 
-func (d *disk) Row(ref wire.Ref) (causal.Container, error) {
+func (d *disk) Row(ref wire.Ref) (causal.Row, error) {
 	r := d.live[ref.Partition]
 	if r.damaged[string(ref.Key)] {
-		return causal.Container{}, errDamaged
+		return causal.Row{}, errDamaged
 	}
 	row := r.View(r.rows[string(ref.Key)])
 	d.w.oracle.looked(d, ref.Partition, string(ref.Key), row)
@@ -314,7 +314,7 @@ func (d *disk) Row(ref wire.Ref) (causal.Container, error) {
 }
 
 // Look shows a collection as a large one in worlds where all of them are.
-func (d *disk) Look(ref wire.Ref) (causal.Container, error) {
+func (d *disk) Look(ref wire.Ref) (causal.Row, error) {
 	row, err := d.Row(ref)
 	if d.w.cfg.grown {
 		row = row.Grown(1)
@@ -322,15 +322,15 @@ func (d *disk) Look(ref wire.Ref) (causal.Container, error) {
 	return row, err
 }
 
-func (d *disk) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	r := d.live[ref.Partition]
 	if d.w.cfg.later && d.node == 0 {
-		laterFlags(row, r.Life, dots)
+		laterFlags(row, r.ActorID, dots)
 	}
 	before := r.View(r.rows[string(ref.Key)])
-	wrote, differs := row.DifferenceTo(r.rows[string(ref.Key)].Grown(1))
+	wrote, differs := row.DeltaTo(r.rows[string(ref.Key)].Grown(1))
 	if !differs {
-		wrote = causal.Container{}
+		wrote = causal.Row{}
 	}
 	row = row.Flat()
 	d.do(change{
@@ -371,7 +371,7 @@ func (d *disk) AdoptClock(p ring.Partition, c *causal.Clock) {
 func (d *disk) Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error {
 	for _, e := range d.live[p].log {
 		if compactLogs {
-			e.Change = causal.Container{} // entries that have left the engine's segments have none
+			e.Change = causal.Row{} // entries that have left the engine's segments have none
 		}
 		if !lacks.Contains(e.Dot) && !d.compacted(p, e) && !fn(e) {
 			return nil
@@ -420,16 +420,16 @@ type walk struct {
 	keys []string
 }
 
-func (w *walk) Next(limit int, fn func(ring.Slot, []byte, causal.Container, error)) bool {
+func (w *walk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)) bool {
 	for ; limit > 0 && len(w.keys) > 0; limit-- {
 		key := []byte(w.keys[0])
 		row, ok := w.r.rows[w.keys[0]]
 		row = w.r.View(row)
 		if bug(VectorNotHashed) || bug(ClosedWithoutVectors) {
-			row = causal.Container{Versions: row.Versions}
+			row = causal.Row{Versions: row.Versions}
 		}
 		if w.r.damaged[w.keys[0]] {
-			fn(ring.SlotOf(key), key, causal.Container{}, errDamaged)
+			fn(ring.SlotOf(key), key, causal.Row{}, errDamaged)
 		} else if ok {
 			fn(ring.SlotOf(key), key, w.d.lend(row), nil)
 		}

@@ -63,7 +63,7 @@ func (w *World) vanishAt(n *node, key string) bool {
 		c.kind = changeDamage
 	case 1:
 		if v := ownVector(row); len(v) < len(row.Vector) {
-			c.kind, c.row = changePut, causal.Container{Versions: row.Versions, Vector: v}
+			c.kind, c.row = changePut, causal.Row{Versions: row.Versions, Vector: v}
 		}
 	}
 	if c.kind != changePut {
@@ -96,7 +96,7 @@ func (w *World) mayVanish(n *node, p ring.Partition, key string) bool {
 			values++
 		}
 	}
-	if values == 0 || row.Vector.Of(r.Life) != 0 || !w.oracle.keyEqual(key) {
+	if values == 0 || row.Vector.Of(r.ActorID) != 0 || !w.oracle.keyEqual(key) {
 		return false
 	}
 	for _, f := range w.oracle.facts {
@@ -212,7 +212,7 @@ func (o *oracle) sameVectors(key string) bool {
 	owners := o.w.ownersOf(key)
 	for _, n := range owners {
 		if r := n.disk.live[p]; r != nil {
-			horizon = horizon.Join(r.Horizon)
+			horizon = horizon.Join(r.Watermark)
 		}
 	}
 	for i, n := range owners {
@@ -243,7 +243,7 @@ func (o *oracle) sameVectors(key string) bool {
 
 // checkRestored proves that a version which comes back to a row, although the clock had it, had not been superseded by
 // anything that this replica has processed.
-func (o *oracle) checkRestored(d *disk, r *replica, key string, before, after causal.Container, dots []causal.Dot) {
+func (o *oracle) checkRestored(d *disk, r *replica, key string, before, after causal.Row, dots []causal.Dot) {
 	for i := range after.Versions {
 		dot := after.Versions[i].Dot
 		f := o.byDot[dot]

@@ -55,8 +55,8 @@ func (n *node) traceReplicas() {
 
 func (n *node) describe(p ring.Partition, r *replica) string {
 	o := n.w.oracle
-	text := fmt.Sprintf("whole %t filling %t guest %d clock%s horizon %s", n.Puller.Whole(p), r.Filling, r.Guest,
-		o.clockNames(r.Clock.Clone()), o.names(causal.Container{Vector: r.Horizon}))
+	text := fmt.Sprintf("whole %t filling %t guest %d clock%s horizon %s", n.Syncer.InSync(p), r.Syncing, r.Learner,
+		o.clockNames(r.Clock.Clone()), o.names(causal.Row{Vector: r.Watermark}))
 	for _, key := range slices.Sorted(maps.Keys(r.rows)) {
 		if text += " " + key + " " + o.names(r.rows[key].Flat()); r.damaged[key] {
 			text += " damaged"

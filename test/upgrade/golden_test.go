@@ -51,7 +51,7 @@ func TestGoldenDirectories(t *testing.T) {
 func TestAnotherNodesDirectoryIsNotMigrated(t *testing.T) {
 	disk, _ := unpack(t, "testdata/d751565-one-stopped.zip")
 	before := disk.String()
-	if err := node.ClaimFolder(disk, "n1"); err != nil {
+	if err := node.ClaimDataDir(disk, "n1"); err != nil {
 		t.Fatal(err)
 	}
 	_, err := node.Start(node.Options{Name: "n2", Listen: "127.0.0.1:6379", Dir: "n1"},

@@ -50,7 +50,7 @@ func text(value string) causal.Version {
 }
 
 func hint(s *engine.Store, key, value string) {
-	var row causal.Container
+	var row causal.Row
 	if v := text(value); value != "" {
 		v.Dot = causal.Dot{Actor: 78, Seq: 1}
 		row = row.Add(v)
@@ -109,8 +109,8 @@ func fill(o engine.Options) {
 	hint(s, "delivered", "")
 	dot := put(s, "reaped", causal.Version{}, true)
 	p, slot, k := locate("reaped")
-	s.Reap(p, slot, k, causal.Container{}, causal.Vector{dot})
-	must(s.CreateFilling(7))
+	s.Collect(p, slot, k, causal.Row{}, causal.Vector{dot})
+	must(s.CreateSyncing(7))
 
 	m := ring.Found(ring.ClusterID{1, 2, 3}, [32]byte{4, 5, 6}, 3, partitions,
 		ring.Member{ID: 11, Name: "n1", Client: "10.0.0.1:6379", Peer: "10.0.0.1:16379", Zone: "east", Weight: 2})
@@ -131,7 +131,7 @@ func describe(s *engine.Store) string {
 	for _, p := range s.Partitions() {
 		r := s.Replica(p)
 		add("replica %d: clock %x, flushed %x, horizon %v, filling %v, logged %d, keys %d",
-			p, r.Clock.Append(nil), r.Flushed.Append(nil), r.Horizon, r.Filling, s.Logged(p), s.Count(p, 1))
+			p, r.Clock.Append(nil), r.Flushed.Append(nil), r.Watermark, r.Syncing, s.Logged(p), s.Count(p, 1))
 		must(s.Scan(p, 0, func(row engine.Row) bool {
 			must(row.Err)
 			if len(row.Container.Versions) > 0 {
@@ -143,7 +143,7 @@ func describe(s *engine.Store) string {
 			add("dot %d %v: %d %q, flush %v", p, e.Dot, e.Slot, e.Key, e.Dropped != nil)
 			return true
 		}))
-		s.Hints(p, true, engine.Ref{}, 100, func(slot ring.Slot, key []byte, row causal.Container) {
+		s.Hints(p, true, engine.Ref{}, 100, func(slot ring.Slot, key []byte, row causal.Row) {
 			add("hint %d %d %q: %x", p, slot, key, row.Append(nil))
 		})
 	}

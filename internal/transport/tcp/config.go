@@ -94,10 +94,10 @@ type Config struct {
 	OnUp    func(peer ring.NodeID, incarnation uint64)
 	OnDown  func(peer ring.NodeID, incarnation uint64, cause error)
 
-	// OnStranger answers the one question of a node that holds the secret but need not be in the map, or of this
+	// OnRequest answers the one question of a node that holds the secret but need not be in the map, or of this
 	// cluster. frame is valid during the call only. A nil reply refuses. It may be called by several goroutines at
 	// once. Nil: every stranger is refused.
-	OnStranger func(from Identity, frame []byte) (reply []byte)
+	OnRequest func(from Identity, frame []byte) (reply []byte)
 
 	// OnGossip becomes the owner of a gossip stream. It must not block. Nil: gossip streams are closed.
 	OnGossip func(net.Conn)

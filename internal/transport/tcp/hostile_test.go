@@ -63,7 +63,7 @@ func TestGarbageNeverPanics(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		a := simNode(t, network, 1, func(c *Config) {
-			c.OnStranger = func(Identity, []byte) []byte { t.Error("served"); return nil }
+			c.OnRequest = func(Identity, []byte) []byte { t.Error("served"); return nil }
 		})
 		a.SetPeers([]Peer{{ID: 2, Addr: "10.0.0.2:7000"}})
 		r := rand.New(rand.NewPCG(1, 1))

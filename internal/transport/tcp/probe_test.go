@@ -13,7 +13,7 @@ import (
 func TestProbe(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()
-		open := func(c *Config) { c.OnStranger = func(Identity, []byte) []byte { return nil } }
+		open := func(c *Config) { c.OnRequest = func(Identity, []byte) []byte { return nil } }
 		a, b := simNode(t, netw, 1), simNode(t, netw, 2, open)
 		defer a.Close()
 		defer b.Close()

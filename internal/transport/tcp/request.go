@@ -90,7 +90,7 @@ func (t *Transport) receiveStranger(conn net.Conn) {
 	defer t.drop(conn)
 	served := false
 	remote, err := t.answer(conn, preambleStranger, func(Identity) byte {
-		if t.cfg.OnStranger == nil {
+		if t.cfg.OnRequest == nil {
 			return verdictUnknown
 		}
 		select {
@@ -120,7 +120,7 @@ func (t *Transport) serveStranger(conn net.Conn, remote Identity) error {
 	if err != nil {
 		return err
 	}
-	reply := t.cfg.OnStranger(remote, question)
+	reply := t.cfg.OnRequest(remote, question)
 	if reply == nil {
 		return nil
 	}

@@ -36,7 +36,7 @@ func underTLS(t testing.TB, s Security) func(*Config) {
 func with(s Security, certs *secure.Certificates) func(*Config) {
 	return func(c *Config) {
 		c.Security, c.Certificates = s, certs
-		c.OnStranger = func(Identity, []byte) []byte { return nil }
+		c.OnRequest = func(Identity, []byte) []byte { return nil }
 	}
 }
 

@@ -222,7 +222,7 @@ func TestRequest(t *testing.T) {
 		net := simnet.New()
 		big := pattern(3<<20, 3)
 		a := simNode(t, net, 1, func(c *Config) {
-			c.OnStranger = func(from Identity, frame []byte) []byte {
+			c.OnRequest = func(from Identity, frame []byte) []byte {
 				if from.Node != 9 || string(frame) == "refuse" {
 					return nil
 				}
