@@ -154,29 +154,6 @@ func receiver(d *ast.FuncDecl) string {
 	}
 }
 
-func checkMethods(h *house) (broken []string) {
-	for _, p := range h.packages {
-		if strings.HasPrefix(p.dir, "test/") {
-			continue
-		}
-		methods := map[string]int{}
-		for _, f := range p.code() {
-			for _, d := range f.syntax.Decls {
-				if d, ok := d.(*ast.FuncDecl); ok && d.Recv != nil {
-					methods[receiver(d)]++
-				}
-			}
-		}
-		for _, name := range slices.Sorted(maps.Keys(methods)) {
-			full := path.Base(p.dir) + "." + name
-			if n, most := methods[name], max(maxMethods, broad[full].most); n > most {
-				broken = append(broken, fmt.Sprintf("%s has %d methods, %d are allowed", full, n, most))
-			}
-		}
-	}
-	return broken
-}
-
 var floorRow = regexp.MustCompile("(?m)^\\| (\\d+) \\| `([^`]+)` \\| (yes|) ?\\|")
 
 // TestThePlanIsTheHouse: docs/architecture.md lists the floors as they are.

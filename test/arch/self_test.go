@@ -183,7 +183,23 @@ var self = []struct {
 	{"methods", "50 of them", map[string]string{"internal/node/a.go": methods("T", 50)}, ""},
 	{"methods", "51 of them", map[string]string{"internal/node/a.go": methods("T", 51)},
 		"node.T has 51 methods, 50 are allowed"},
-	{"methods", "an exception", map[string]string{"internal/node/a.go": methods("Node", 51)}, ""},
+	{"methods", "an exception", map[string]string{"internal/types/a.go": methods("Call", 51)}, ""},
+	{"methods", "promoted ones", map[string]string{
+		"ring/a.go":  methods("T", 50),
+		"coord/a.go": "package coord; type U struct{ *ring.T }; func (U) more() {}",
+	}, "coord.U has 51 methods"},
+
+	{"fields", "25 of them", map[string]string{
+		"coord/a.go": "package coord; type T struct{" + strings.Repeat("_ int;", 25) + "}",
+	}, ""},
+	{"fields", "26, some in an inner struct", map[string]string{
+		"coord/a.go": "package coord; type T struct{ mu struct{ a, b int };" + strings.Repeat("_ int;", 24) + "}",
+	}, "coord.T has 26 fields"},
+
+	{"owners", "a list", map[string]string{"ring/a.go": "package ring; type T struct{ next *T }"}, ""},
+	{"owners", "a part of a part", map[string]string{
+		"ring/a.go": "package ring; type T struct{ u U }; type U struct{ v V }; type V struct{ t *T }",
+	}, "ring.V -> ring.T"},
 
 	{"sleep", "a test that sleeps", map[string]string{
 		"internal/node/a_test.go": `package node; import "time"; func f() { time.Sleep(1) }`,
