@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// The documents that name parts of the code. Others are for users.
-var documents = []string{"CONTRIBUTING.md", "DESIGN.md", "docs/architecture.md", "docs/tour.md", "docs/decisions/*.md"}
+// documents are the pages for developers, which refer to code by name.
+var documents = []string{"CONTRIBUTING.md", "docs/internals/*.md"}
 
 var (
 	codeSpan = regexp.MustCompile("`([^`\n]+)`")
@@ -52,7 +52,7 @@ func TestDocumentsNameWhatExists(t *testing.T) {
 	}
 }
 
-// misnamed says what is wrong with a name, "" if nothing, or if it names no code.
+// misnamed explains why a name does not exist. It returns "" if the name exists or does not refer to code.
 func (h *house) misnamed(name string, declared map[string]bool) string {
 	if m := goName.FindStringSubmatch(name); m != nil && declared[m[1]] {
 		if !declared[name] {
@@ -154,30 +154,59 @@ func receiver(d *ast.FuncDecl) string {
 	}
 }
 
-var floorRow = regexp.MustCompile("(?m)^\\| (\\d+) \\| `([^`]+)` \\| (yes|) ?\\|")
+var packageRow = regexp.MustCompile("(?m)^\\| (\\d+) \\| `([^`]+)` \\| (yes|) ?\\|")
 
-// TestThePlanIsTheHouse: docs/architecture.md lists the floors as they are.
-func TestThePlanIsTheHouse(t *testing.T) {
-	text, err := os.ReadFile("../../docs/architecture.md")
+// TestPackageTableIsCurrent compares the package table of the architecture page with the enforced layers.
+func TestPackageTableIsCurrent(t *testing.T) {
+	const page = "docs/internals/architecture.md"
+	text, err := os.ReadFile(filepath.Join("../..", page))
 	if err != nil {
 		t.Fatal(err)
 	}
-	var drawn, built []string
-	for _, m := range floorRow.FindAllSubmatch(text, -1) {
-		drawn = append(drawn, fmt.Sprintf("%s %s %s", m[1], m[2], m[3]))
+	var documented, enforced []string
+	for _, m := range packageRow.FindAllSubmatch(text, -1) {
+		documented = append(documented, fmt.Sprintf("| %s | `%s` | %s |", m[1], m[2], m[3]))
 	}
 	for i, floor := range append(slices.Clone(floors), []string{"cmd", "test"}) {
-		for _, room := range floor {
+		for _, dir := range floor {
 			isPure := ""
-			if slices.Contains(pure, room) {
+			if slices.Contains(pure, dir) {
 				isPure = "yes"
 			}
-			built = append(built, fmt.Sprintf("%d %s %s", i+1, room, isPure))
+			enforced = append(enforced, fmt.Sprintf("| %d | `%s` | %s |", i+1, dir, isPure))
 		}
 	}
-	slices.Sort(drawn)
-	slices.Sort(built)
-	if !slices.Equal(drawn, built) {
-		t.Errorf("docs/architecture.md draws\n%q\nand the house is\n%q", drawn, built)
+	for _, row := range enforced {
+		if !slices.Contains(documented, row) {
+			t.Errorf("%s lacks a row that begins with %s", page, row)
+		}
+	}
+	for _, row := range documented {
+		if !slices.Contains(enforced, row) {
+			t.Errorf("%s has the row %s, which does not match rules_test.go", page, row)
+		}
+	}
+}
+
+// quotedCode matches a code block that directly follows the name of its file and a colon.
+var quotedCode = regexp.MustCompile("(?s)`([\\w/]+\\.go)`:\n\n```go\n(.*?)```")
+
+// TestContributingQuotesTheCode checks that the example command in CONTRIBUTING.md is the one in the source.
+func TestContributingQuotesTheCode(t *testing.T) {
+	read := func(file string) string {
+		text, err := os.ReadFile(filepath.Join("../..", file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	quotes := quotedCode.FindAllStringSubmatch(read("CONTRIBUTING.md"), -1)
+	if len(quotes) == 0 {
+		t.Fatal("CONTRIBUTING.md quotes no source file")
+	}
+	for _, q := range quotes {
+		if file, code := q[1], q[2]; !strings.Contains(read(file), code) {
+			t.Errorf("CONTRIBUTING.md quotes code that %s does not contain:\n%s", file, code)
+		}
 	}
 }
