@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 
+	"shoal/internal/stats"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp"
@@ -183,28 +184,15 @@ func (b backend) Info(section string) []resp.InfoField {
 	if section == "config" {
 		return b.n.config.shown(&b.n.opts)
 	}
-	if !slices.ContainsFunc(numbers, func(x number) bool { return x.section == section }) {
+	if !stats.HasSection(section) {
 		return nil
 	}
 	st := b.n.Status()
-	if section == "keyspace" {
-		return keyspace(&st)
-	}
-	since := b.n.since.Load()
-	fields := append(infoOf(section, &st, since), legacyInfo(section, &st, since)...)
-	if section == "ring" {
-		for _, d := range st.SettingsDiffer {
-			fields = append(fields, resp.InfoField{Name: "settings_differ_" + d.Setting, Value: d.byNode()})
-		}
-	}
-	if section == "persistence" && st.DiskFull { // what Redis calls it when it refuses writes with MISCONF
-		fields = append(fields, resp.InfoField{Name: "aof_last_write_status", Value: "err"})
-	}
-	return fields
+	return stats.Info(section, &st, b.n.since.Load())
 }
 
 // resetNumbers lets INFO count from now on. Metrics go on, as whoever draws them expects.
 func (n *Node) resetNumbers() {
 	st := n.Status()
-	n.since.Store(counted(&st))
+	n.since.Store(stats.NewBaseline(&st))
 }

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"shoal/engine"
+	"shoal/internal/stats"
 	"shoal/internal/transport/tcp"
 	"shoal/resp"
 	"shoal/ring"
@@ -20,7 +21,7 @@ type configuration struct {
 	tunables tunables
 	peers    peerConfig
 	// ignored is the zone and weight that the node was started with, where its first ring map contradicted them.
-	ignored atomic.Pointer[placement]
+	ignored atomic.Pointer[stats.Placement]
 }
 
 // newConfiguration connects the settings to the node. The parts that it reaches need not exist yet.
@@ -67,9 +68,9 @@ func newConfiguration(n *Node) *configuration {
 		return a.Config, err
 	}
 	p.runLocal = func(args []string) ([]resp.InfoField, error) { return resp.RunConfig(n.server, args) }
-	p.own = func() sharedSettings {
+	p.own = func() stats.SharedSettings {
 		r, w := t.quorums()
-		return sharedSettings{
+		return stats.SharedSettings{
 			"r": strconv.Itoa(r), "w": strconv.Itoa(w),
 			"strict":           map[bool]string{true: "yes", false: "no"}[n.opts.Strict],
 			"maxmemory-policy": n.settings.MemoryPolicy.Load().Name,
@@ -79,18 +80,18 @@ func newConfiguration(n *Node) *configuration {
 }
 
 // watch reports ignored start-up settings as soon as the node is ready, and then exchanges settings until ctx ends.
-func (c *configuration) watch(ctx context.Context, ready <-chan struct{}, given placement, boot uint64) {
+func (c *configuration) watch(ctx context.Context, ready <-chan struct{}, given stats.Placement, boot uint64) {
 	select {
 	case <-ctx.Done():
 		return
 	case <-ready:
 	}
 	if self, ok := c.member(); ok {
-		inRing := placementOf(self)
+		inRing := stats.PlacementOf(self)
 		maps.DeleteFunc(given, func(name, value string) bool { return value == inRing[name] })
 		c.ignored.Store(&given)
-		for _, s := range given.ignoredBy(self) {
-			c.peers.log.Warn(s.describe(self.Name))
+		for _, s := range given.IgnoredBy(self) {
+			c.peers.log.Warn(s.Describe(self.Name))
 		}
 	}
 	c.peers.keepAnnouncing(ctx, boot)
@@ -105,12 +106,12 @@ func (c *configuration) member() (ring.Member, bool) {
 }
 
 // ignoredSettings lists the start-up settings that the ring contradicted and still does.
-func (c *configuration) ignoredSettings() []IgnoredSetting {
+func (c *configuration) ignoredSettings() []stats.IgnoredSetting {
 	self, ok := c.member()
 	if given := c.ignored.Load(); ok && given != nil {
-		return given.ignoredBy(self)
+		return given.IgnoredBy(self)
 	}
-	return []IgnoredSetting{}
+	return []stats.IgnoredSetting{}
 }
 
 // shown returns the fixed parameters of CONFIG GET. The ring's values replace those that the node was started with.
@@ -121,7 +122,7 @@ func (c *configuration) shown(o *Options) []resp.InfoField {
 		{Name: "n", Value: strconv.Itoa(c.tunables.copies())},
 	}...)
 	if self, ok := c.member(); ok {
-		for name, value := range placementOf(self) {
+		for name, value := range stats.PlacementOf(self) {
 			fields = append(fields, resp.InfoField{Name: name, Value: value})
 		}
 	}
@@ -133,4 +134,16 @@ var _ resp.ClusterConfig = backend{}
 // ConfigOnPeers implements resp.ClusterConfig.
 func (b backend) ConfigOnPeers(args []string) []resp.ConfigResult {
 	return b.n.config.peers.runOnPeers(b.n.ctx, args)
+}
+
+// placementGiven returns the zone and weight that the operator set explicitly.
+func placementGiven(o *Options) stats.Placement {
+	p := stats.Placement{}
+	if o.ZoneGiven {
+		p["zone"] = o.Zone
+	}
+	if o.WeightGiven {
+		p["weight"] = strconv.Itoa(int(o.Weight))
+	}
+	return p
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"shoal/handoff"
+	"shoal/internal/stats"
 	"shoal/ring"
 	"shoal/test/golden"
 )
@@ -29,12 +30,13 @@ func sameAfterDecoding[T any](t *testing.T, c *golden.Corpus, name string, value
 }
 
 func TestSettingsAndHoldingsKeepTheirJSON(t *testing.T) {
-	c, disk, settings := golden.Open(t, "testdata/config.golden"), int64(9), sharedSettings{"r": "2", "strict": "no"}
+	c, disk, settings := golden.Open(t, "testdata/config.golden"), int64(9), stats.SharedSettings{"r": "2", "strict": "no"}
 	sameAfterDecoding(t, c, "holdings", holdings{
 		Keys: []int64{1, -1}, Bytes: 2, Held: 3, Taken: 4, Syncing: 5, Lacking: 6, Epoch: 7, Rate: 8,
 		Waits:   []handoff.Wait{{Partition: 1, Why: handoff.Lagging, For: 77}},
-		Version: "0.3.0", DiskBytes: &disk, Settings: settings, Ignored: []IgnoredSetting{{"zone", "a", "b"}},
-		Lost: []ring.Partition{3},
+		Version: "0.3.0", DiskBytes: &disk, Settings: settings,
+		Ignored: []stats.IgnoredSetting{{Setting: "zone", Given: "a", Ring: "b"}},
+		Lost:    []ring.Partition{3},
 	})
 	sameAfterDecoding(t, c, "announcement", configRequest{To: 7, Announce: &announcement{1, 2, settings}})
 	sameAfterDecoding(t, c, "command", configRequest{To: 7, Command: []string{"set", "w", "3"}})
@@ -58,7 +60,7 @@ func TestRingStatusWithAnOlderAndASilentNode(t *testing.T) {
 	}
 	disk := int64(999_900)
 	s := &survey{ring: threeMembers(), keys: []int64{5, 6}, of: map[ring.NodeID]*holdings{
-		1: {Version: "0.3.0", DiskBytes: &disk, Settings: sharedSettings{"r": "2"}}, 2: {},
+		1: {Version: "0.3.0", DiskBytes: &disk, Settings: stats.SharedSettings{"r": "2"}}, 2: {},
 	}}
 	st := s.status(func(id ring.NodeID) bool { return id != 3 })
 	want := `node  state        weight  partitions  to take  to give  keys  address  version  disk
@@ -75,8 +77,8 @@ epoch 1: 1 node does not answer
 	if got := st.text(); !strings.Contains(got, "settled, but data was lost\nDATA LOSS: every copy of 2 of 2 ") {
 		t.Errorf("after a loss:\n%s", got)
 	}
-	st.Differences = differences(map[string]sharedSettings{"n1": {"r": "2"}, "n2": {"r": "3"}})
-	st.Nodes[0].Ignored = []IgnoredSetting{{"weight", "2", "1"}}
+	st.Differences = stats.Differences(map[string]stats.SharedSettings{"n1": {"r": "2"}, "n2": {"r": "3"}})
+	st.Nodes[0].Ignored = []stats.IgnoredSetting{{Setting: "weight", Given: "2", Ring: "1"}}
 	sameAfterDecoding(t, golden.Open(t, "testdata/ringstatus.golden"), "status", *st)
 }
 

@@ -1,11 +1,7 @@
 package node
 
 import (
-	"slices"
-	"strings"
-
 	"shoal/internal/wire"
-	"shoal/resp"
 	"shoal/ring"
 )
 
@@ -46,9 +42,3 @@ var otherDatabases = func() (list []int) {
 	}
 	return list
 }()
-
-// keyspace is INFO's section: as in Redis no empty database is listed.
-func keyspace(st *Status) []resp.InfoField {
-	lines := infoOf("keyspace", st, nil)
-	return slices.DeleteFunc(lines, func(l resp.InfoField) bool { return strings.HasPrefix(l.Value, "keys=0,") })
-}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"shoal/internal/console"
+	"shoal/internal/stats"
 )
 
 func (n *Node) startConsole() error {
@@ -25,5 +26,5 @@ func (b httpBackend) Ready() string { return b.n.NotReady() }
 
 func (b httpBackend) Status() any {
 	st := b.n.Status()
-	return document(&st)
+	return stats.Document(&st)
 }

@@ -17,6 +17,7 @@ import (
 	"shoal/internal/console"
 	"shoal/internal/member"
 	"shoal/internal/pubsub"
+	"shoal/internal/stats"
 	"shoal/internal/transport/loop"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/wire"
@@ -41,9 +42,9 @@ type Node struct {
 	clients   net.Listener   // nil: all clients speak TLS
 	console   *console.Server
 	metrics   *prometheus.Registry
-	rates     rates
-	filled    atomic.Int64           // rows that it was filled with, since its start
-	since     atomic.Pointer[counts] // what counters were at the last CONFIG RESETSTAT
+	rates     stats.RateMeter
+	filled    atomic.Int64                   // rows that it was filled with, since its start
+	since     atomic.Pointer[stats.Baseline] // what counters were at the last CONFIG RESETSTAT
 
 	tlsClients net.Listener // nil: no clients speak TLS
 
@@ -192,7 +193,7 @@ func (n *Node) start() error {
 	if err := n.listenForClients(); err != nil {
 		return err
 	}
-	n.metrics = newRegistry(n)
+	n.metrics = stats.NewRegistry(n.Status, n.server, n.opts.TLS.Certificates)
 	if err := n.startConsole(); err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"shoal/internal/stats"
 	"shoal/internal/transport/tcp"
 	"shoal/resp"
 	"shoal/ring"
@@ -23,9 +24,9 @@ type configRequest struct {
 
 // announcement tells a peer the sender's shared settings.
 type announcement struct {
-	Boot     uint64         `json:"Boot"`
-	Revision uint64         `json:"Revision"` // grows with each change within one boot
-	Settings sharedSettings `json:"Settings"`
+	Boot     uint64               `json:"Boot"`
+	Revision uint64               `json:"Revision"` // grows with each change within one boot
+	Settings stats.SharedSettings `json:"Settings"`
 }
 
 // configReply answers a configRequest. Versions before 0.3.0 send none.
@@ -56,7 +57,7 @@ type peerConfig struct {
 	links     func() []tcp.Link
 	addresses func(ctx context.Context, addr string) []string
 	ask       func(ctx context.Context, addr string, r configRequest) (*configReply, error)
-	own       func() sharedSettings
+	own       func() stats.SharedSettings
 	runLocal  func(args []string) ([]resp.InfoField, error)
 
 	mu    sync.Mutex
@@ -157,8 +158,8 @@ func (c *peerConfig) runOnPeers(ctx context.Context, args []string) []resp.Confi
 }
 
 // differences compares this node's settings with those that its connected peers have announced.
-func (c *peerConfig) differences() []SettingDifference {
-	nodes := map[string]sharedSettings{}
+func (c *peerConfig) differences() []stats.SettingDifference {
+	nodes := map[string]stats.SharedSettings{}
 	if m := c.ring(); m != nil {
 		up, own := c.connected(), c.own()
 		c.mu.Lock()
@@ -171,7 +172,7 @@ func (c *peerConfig) differences() []SettingDifference {
 			}
 		}
 	}
-	return differences(nodes)
+	return stats.Differences(nodes)
 }
 
 // delivery records which revision a peer has received, and during which connection.
@@ -183,7 +184,7 @@ type delivery struct {
 // keepAnnouncing announces this node's settings until ctx ends, and logs when settings begin and cease to differ.
 func (c *peerConfig) keepAnnouncing(ctx context.Context, boot uint64) {
 	current, delivered := announcement{Boot: boot}, map[ring.NodeID]delivery{}
-	var logged []SettingDifference
+	var logged []stats.SettingDifference
 	t := time.NewTicker(announceEvery)
 	defer t.Stop()
 	for {
@@ -231,10 +232,10 @@ func (c *peerConfig) announce(ctx context.Context, m *ring.Map, a announcement, 
 	maps.DeleteFunc(delivered, func(id ring.NodeID, _ delivery) bool { return !m.Knows(id) })
 }
 
-func (c *peerConfig) logChanges(before, now []SettingDifference) {
+func (c *peerConfig) logChanges(before, now []stats.SettingDifference) {
 	for _, d := range now {
-		if !slices.ContainsFunc(before, func(x SettingDifference) bool { return x.Setting == d.Setting }) {
-			c.log.Warn("a setting differs between nodes", "setting", d.Setting, "values", d.byNode())
+		if !slices.ContainsFunc(before, func(x stats.SettingDifference) bool { return x.Setting == d.Setting }) {
+			c.log.Warn("a setting differs between nodes", "setting", d.Setting, "values", d.ByNode())
 		}
 	}
 	if len(before) > 0 && len(now) == 0 {

@@ -8,41 +8,42 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"shoal/internal/stats"
 	"shoal/ring"
 )
 
 // ringStatus is the reply of RING STATUS. Its JSON form is public: keys may be added, but not changed.
 type ringStatus struct {
-	Epoch       uint64              `json:"epoch"`
-	Settled     bool                `json:"settled"`
-	Summary     string              `json:"summary"`
-	Partitions  int                 `json:"partitions"`
-	Lost        []ring.Partition    `json:"partitions_lost"` // every copy was lost in the last 24 hours
-	Nodes       []memberStatus      `json:"nodes"`
-	Waiting     []string            `json:"waiting"` // what holds up the moves
-	Differences []SettingDifference `json:"settings_differ"`
+	Epoch       uint64                    `json:"epoch"`
+	Settled     bool                      `json:"settled"`
+	Summary     string                    `json:"summary"`
+	Partitions  int                       `json:"partitions"`
+	Lost        []ring.Partition          `json:"partitions_lost"` // every copy was lost in the last 24 hours
+	Nodes       []memberStatus            `json:"nodes"`
+	Waiting     []string                  `json:"waiting"` // what holds up the moves
+	Differences []stats.SettingDifference `json:"settings_differ"`
 
 	zoned bool // the members are in several zones
 }
 
 // memberStatus is one node of a ringStatus. What only the node itself knows is null if it did not say.
 type memberStatus struct {
-	Name        string           `json:"name"`
-	ID          string           `json:"id"`
-	State       string           `json:"state"` // up, staged, leaving or lost
-	Reachable   bool             `json:"reachable"`
-	Address     string           `json:"address"`
-	PeerAddress string           `json:"peer_address"`
-	Zone        string           `json:"zone"`
-	Weight      uint32           `json:"weight"`
-	Partitions  int              `json:"partitions"`
-	ToTake      int              `json:"to_take"`
-	ToGive      int              `json:"to_give"`
-	Keys        int64            `json:"keys"`
-	Version     *string          `json:"version"`
-	DiskBytes   *int64           `json:"disk_bytes"`
-	Settings    sharedSettings   `json:"settings"`
-	Ignored     []IgnoredSetting `json:"settings_ignored"`
+	Name        string                 `json:"name"`
+	ID          string                 `json:"id"`
+	State       string                 `json:"state"` // up, staged, leaving or lost
+	Reachable   bool                   `json:"reachable"`
+	Address     string                 `json:"address"`
+	PeerAddress string                 `json:"peer_address"`
+	Zone        string                 `json:"zone"`
+	Weight      uint32                 `json:"weight"`
+	Partitions  int                    `json:"partitions"`
+	ToTake      int                    `json:"to_take"`
+	ToGive      int                    `json:"to_give"`
+	Keys        int64                  `json:"keys"`
+	Version     *string                `json:"version"`
+	DiskBytes   *int64                 `json:"disk_bytes"`
+	Settings    stats.SharedSettings   `json:"settings"`
+	Ignored     []stats.IgnoredSetting `json:"settings_ignored"`
 }
 
 // unnamedVersion is the only release that can be a peer and does not send its version.
@@ -55,13 +56,13 @@ func (s *survey) status(reachable func(ring.NodeID) bool) *ringStatus {
 		Epoch: s.ring.Epoch, Settled: now.done(), Summary: now.String(), Waiting: []string{}, zoned: zones(s.ring) > 1,
 		Partitions: s.ring.Q, Lost: s.lost(),
 	}
-	settings := map[string]sharedSettings{}
+	settings := map[string]stats.SharedSettings{}
 	for _, x := range byName(s.ring.Members) {
 		m := s.member(x)
 		m.Reachable, settings[x.Name] = reachable(x.ID), m.Settings
 		st.Nodes = append(st.Nodes, m)
 	}
-	st.Differences = differences(settings)
+	st.Differences = stats.Differences(settings)
 	if !now.done() {
 		st.Waiting = append(st.Waiting, s.reasons()...)
 	}
@@ -125,11 +126,11 @@ func (st *ringStatus) text() string {
 		fmt.Fprintln(&b, line)
 	}
 	for _, d := range st.Differences {
-		fmt.Fprintf(&b, "warning: %s differs between nodes: %s\n", d.Setting, d.byNode())
+		fmt.Fprintf(&b, "warning: %s differs between nodes: %s\n", d.Setting, d.ByNode())
 	}
 	for _, m := range st.Nodes {
 		for _, s := range m.Ignored {
-			fmt.Fprintln(&b, "warning:", s.describe(m.Name))
+			fmt.Fprintln(&b, "warning:", s.Describe(m.Name))
 		}
 	}
 	return b.String()

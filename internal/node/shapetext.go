@@ -1,13 +1,13 @@
 package node
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
 
+	"shoal/internal/stats"
 	"shoal/ring"
 )
 
@@ -28,11 +28,9 @@ type owned struct {
 // byName lists members as a reader looks for them: n2 before n10.
 func byName(members []ring.Member) []ring.Member {
 	list := slices.Clone(members)
-	slices.SortFunc(list, func(a, b ring.Member) int { return compareNames(a.Name, b.Name) })
+	slices.SortFunc(list, func(a, b ring.Member) int { return stats.CompareNames(a.Name, b.Name) })
 	return list
 }
-
-func compareNames(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }
 
 // owned counts, for a member, what it owns and what it will when all has moved.
 func (s *survey) owned(m *ring.Map, id ring.NodeID) (has, will owned) {

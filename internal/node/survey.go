@@ -7,6 +7,7 @@ import (
 
 	"shoal/handoff"
 	"shoal/internal/causal"
+	"shoal/internal/stats"
 	"shoal/resp"
 	"shoal/ring"
 )
@@ -27,11 +28,11 @@ type holdings struct {
 	Waits   []handoff.Wait `json:"Waits"`
 
 	// Versions before 0.3.0 do not send these.
-	Version   string           `json:"Version,omitempty"`
-	DiskBytes *int64           `json:"DiskBytes,omitempty"`
-	Settings  sharedSettings   `json:"Settings,omitempty"`
-	Ignored   []IgnoredSetting `json:"Ignored"`
-	Lost      []ring.Partition `json:"Lost,omitempty"` // every copy of these was lost in the last 24 hours
+	Version   string                 `json:"Version,omitempty"`
+	DiskBytes *int64                 `json:"DiskBytes,omitempty"`
+	Settings  stats.SharedSettings   `json:"Settings,omitempty"`
+	Ignored   []stats.IgnoredSetting `json:"Ignored"`
+	Lost      []ring.Partition       `json:"Lost,omitempty"` // every copy of these was lost in the last 24 hours
 }
 
 // survey is what all members say. Who cannot be reached is left out.
@@ -44,7 +45,7 @@ type survey struct {
 
 // holdings looks at this node's replicas.
 func (n *Node) holdings() *holdings {
-	rates, _ := n.rates.perSecond(n.sampleRates())
+	rates, _ := n.rates.PerSecond(n.sampleRates())
 	syncing := n.NotReady() != ""
 	settings, ignored := n.config.peers.own(), n.config.ignoredSettings()
 	n.mu.Lock()
@@ -56,7 +57,7 @@ func (n *Node) holdings() *holdings {
 	disk := n.store.Stats().DiskBytes
 	h := &holdings{
 		Version: resp.ShoalVersion, DiskBytes: &disk, Settings: settings, Ignored: ignored,
-		Bytes: n.store.Data(), Held: n.ownKeys(), Keys: make([]int64, m.Q), Rate: int64(rates.filled),
+		Bytes: n.store.Data(), Held: n.ownKeys(), Keys: make([]int64, m.Q), Rate: int64(rates.Synced),
 		Waits: n.mu.Mover.Waits(n.mu.FullSyncer),
 	}
 	now := n.wall()

@@ -67,7 +67,7 @@ func (n *Node) passTime(now int64) (next time.Duration) {
 	n.relay.listenForChanges()
 	n.note(now)
 	n.moves(now)
-	n.rates.take(n.sampleRates())
+	n.rates.Add(n.sampleRates())
 	t.idle, t.due = next == idleEvery, time.Now().Add(next)
 	return next
 }

@@ -14,6 +14,7 @@ import (
 
 	"shoal/engine"
 	"shoal/internal/node"
+	"shoal/internal/stats"
 	"shoal/resp"
 )
 
@@ -67,7 +68,7 @@ func TestDifferingSettingsAreReported(t *testing.T) {
 		all[2] = n3.up().client()
 		w.awaitDifferences(2, all...)
 		var status struct {
-			Differ []node.SettingDifference `json:"settings_differ"`
+			Differ []stats.SettingDifference `json:"settings_differ"`
 		}
 		if err := json.Unmarshal([]byte(do(t, all[0], "RING", "STATUS", "JSON").(string)), &status); err != nil ||
 			fmt.Sprint(status.Differ) != "[{strict map[n1:no n2:no n3:yes]} {w map[n1:2 n2:2 n3:3]}]" {

@@ -18,6 +18,7 @@ import (
 
 	"shoal/engine"
 	"shoal/internal/node"
+	"shoal/internal/stats"
 	"shoal/ring/gossip"
 	"shoal/test/bubble"
 	"shoal/test/simnet"
@@ -336,7 +337,7 @@ func (w *world) together(within time.Duration, machines ...*machine) {
 	})
 }
 
-func (m *machine) status() node.Status { return m.life.node.Status() }
+func (m *machine) status() stats.Status { return m.life.node.Status() }
 
 // eventually waits until the check finds nothing wrong.
 func (w *world) eventually(within time.Duration, what string, check func() string) {

@@ -1,4 +1,4 @@
-package node
+package stats
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
@@ -83,10 +83,10 @@ var legacyFields = []struct{ section, name, current string }{
 }
 
 // legacyInfo returns a section's fields of 0.1.0. CONFIG RESETSTAT resets them together with their current names.
-func legacyInfo(section string, s *Status, since *counts) (fields []resp.InfoField) {
+func legacyInfo(section string, s *Status, since *Baseline) (fields []resp.InfoField) {
 	for _, f := range legacyFields {
-		for i := range numbers {
-			if x := &numbers[i]; f.section == section && x.name == f.current {
+		for i := range table {
+			if x := &table[i]; f.section == section && x.name == f.current {
 				value, _ := x.value(s)
 				fields = append(fields, resp.InfoField{Name: f.name, Value: x.kind.text(value - since.of(x))})
 			}

@@ -1,5 +1,5 @@
 //go:build !unix
 
-package node
+package stats
 
 func cpuSeconds() (user, system float64) { return 0, 0 }

@@ -1,4 +1,4 @@
-package node
+package stats
 
 import (
 	"encoding/json"
@@ -22,13 +22,13 @@ func distinctStatus() *Status {
 func TestOlderMetricsEqualTheirCurrentNames(t *testing.T) {
 	s := distinctStatus()
 	for _, old := range legacyMetrics {
-		i := slices.IndexFunc(numbers, func(x number) bool {
+		i := slices.IndexFunc(table, func(x metric) bool {
 			return strings.Contains(old.desc.String(), "Older name of "+x.metricName()+".")
 		})
 		if i < 0 {
 			t.Fatalf("%v names no current metric", old.desc)
 		}
-		current := &numbers[i]
+		current := &table[i]
 		value, _ := current.value(s)
 		if old.read(s) != current.metricValue(value) || old.kind != current.metricType() || value == 0 {
 			t.Errorf("%v is %v, but %s is %v", old.desc, old.read(s), current.name, value)
@@ -45,7 +45,7 @@ func TestOlderInfoFieldsAndStatusKeys(t *testing.T) {
 	}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
-	raw, err := json.Marshal(document(s))
+	raw, err := json.Marshal(Document(s))
 	for _, want := range []string{
 		`"ClockOff":true`, `"DiskBytes":101`, `"KeysTaken":108`, `"CompareAgeMs":2500`,
 		`"HintsFor":[{"Name":"c","Rejected":0,"Replayed":6,"Waiting":5}]`,

@@ -1,6 +1,7 @@
-package node
+package stats
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,8 +11,8 @@ import (
 	"shoal/ring"
 )
 
-// sharedSettings are the settings that should be equal on all nodes, by their names in CONFIG GET.
-type sharedSettings map[string]string
+// SharedSettings are the settings that should be equal on all nodes, by their names in CONFIG GET.
+type SharedSettings map[string]string
 
 // SettingDifference is a setting on which nodes disagree.
 type SettingDifference struct {
@@ -19,8 +20,8 @@ type SettingDifference struct {
 	Values  map[string]string `json:"values"` // by node name
 }
 
-// differences compares the settings of nodes, given by name. A node that does not report a setting has no say in it.
-func differences(nodes map[string]sharedSettings) []SettingDifference {
+// Differences compares the settings of nodes, given by name. A node that does not report a setting has no say in it.
+func Differences(nodes map[string]SharedSettings) []SettingDifference {
 	bySetting := map[string]map[string]string{}
 	for node, settings := range nodes {
 		for name, value := range settings {
@@ -39,14 +40,17 @@ func differences(nodes map[string]sharedSettings) []SettingDifference {
 	return list
 }
 
-// byNode lists the values as n1=2,n2=3.
-func (d SettingDifference) byNode() string {
+// ByNode lists the values as n1=2,n2=3.
+func (d SettingDifference) ByNode() string {
 	var parts []string
-	for _, node := range slices.SortedFunc(maps.Keys(d.Values), compareNames) {
+	for _, node := range slices.SortedFunc(maps.Keys(d.Values), CompareNames) {
 		parts = append(parts, node+"="+d.Values[node])
 	}
 	return strings.Join(parts, ",")
 }
+
+// CompareNames orders node names so that n2 comes before n10.
+func CompareNames(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }
 
 // IgnoredSetting is a start-up setting that had no effect, because the ring already had another value for the node.
 type IgnoredSetting struct {
@@ -55,27 +59,17 @@ type IgnoredSetting struct {
 	Ring    string `json:"ring"`
 }
 
-// placement is the zone and weight that a node was started with, as far as the operator gave them.
-type placement map[string]string
+// Placement is the zone and weight that a node was started with, as far as the operator gave them.
+type Placement map[string]string
 
-func placementGiven(o *Options) placement {
-	p := placement{}
-	if o.ZoneGiven {
-		p["zone"] = o.Zone
-	}
-	if o.WeightGiven {
-		p["weight"] = strconv.Itoa(int(o.Weight))
-	}
-	return p
+// PlacementOf returns the zone and weight that the ring map has for a member.
+func PlacementOf(x ring.Member) Placement {
+	return Placement{"zone": x.Zone, "weight": strconv.Itoa(int(x.Weight))}
 }
 
-func placementOf(x ring.Member) placement {
-	return placement{"zone": x.Zone, "weight": strconv.Itoa(int(x.Weight))}
-}
-
-// ignoredBy lists what the ring's entry for the node contradicts.
-func (p placement) ignoredBy(x ring.Member) []IgnoredSetting {
-	list, inRing := []IgnoredSetting{}, placementOf(x)
+// IgnoredBy lists what the ring's entry for the node contradicts.
+func (p Placement) IgnoredBy(x ring.Member) []IgnoredSetting {
+	list, inRing := []IgnoredSetting{}, PlacementOf(x)
 	for _, name := range slices.Sorted(maps.Keys(p)) {
 		if p[name] != inRing[name] {
 			list = append(list, IgnoredSetting{name, p[name], inRing[name]})
@@ -84,8 +78,8 @@ func (p placement) ignoredBy(x ring.Member) []IgnoredSetting {
 	return list
 }
 
-// describe states the conflict and its remedy.
-func (s IgnoredSetting) describe(node string) string {
+// Describe states the conflict and its remedy.
+func (s IgnoredSetting) Describe(node string) string {
 	return fmt.Sprintf("%s was started with --%s %q, but the ring has %q, which stays in force: to change it, run "+
 		"shoal ring %s %s %q", node, s.Setting, s.Given, s.Ring, s.Setting, node, s.Given)
 }

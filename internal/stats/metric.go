@@ -1,4 +1,4 @@
-package node
+package stats
 
 import (
 	"fmt"
@@ -12,26 +12,25 @@ import (
 	"shoal/resp"
 )
 
-// number is something that a node counts or measures. It is declared once: its line in INFO, its metric at /metrics and
-// its place in /status.json follow, and mean the same.
-type number struct {
+// metric is one row of the table. Its INFO field, its Prometheus metric and its key in /status.json derive from it.
+type metric struct {
 	section string // of INFO and /status.json
-	// name is that in both. What stands before a dot is a line of INFO, and the rest a part of it:
+	// name is the INFO field and the JSON key. A dot separates an INFO line from a part of it, as in
 	// db0:keys=3,expires=1. A star stands for the name of a peer, or the number of a database.
 	name string
 	kind kind
 	help string
-	read func(*Status) any // a number, a bool or several
+	read func(*Status) any // a number, a bool or a series
 }
 
-// metricNames are those that do not follow from the name.
+// metricNames overrides the Prometheus names that do not derive from the INFO name.
 var metricNames = map[string]string{
 	"db*.keys": "keys", "db*.expires": "keys_expiring", "db*.avg_ttl": "keys_average_ttl",
 	"instantaneous_ops_per_sec": "instantaneous_commands_per_second",
 }
 
-// label is what there is one of each for, "" for a single number.
-func (x *number) label() string {
+// label returns the Prometheus label of a metric with one value per peer or database, and "" for a single value.
+func (x *metric) label() string {
 	switch {
 	case !strings.Contains(x.name, "*"):
 		return ""
@@ -41,10 +40,10 @@ func (x *number) label() string {
 	return "peer"
 }
 
-// value is the number, or that of each.
-func (x *number) value(s *Status) (value float64, of several) {
+// value returns the metric's single value, or its series.
+func (x *metric) value(s *Status) (value float64, of series) {
 	v := x.read(s)
-	if of, ok := v.(several); ok {
+	if of, ok := v.(series); ok {
 		return 0, of
 	}
 	return asFloat(v), nil
@@ -66,16 +65,15 @@ func asFloat(v any) float64 {
 		}
 		return 0
 	}
-	panic(fmt.Sprintf("node: %T is no number", v))
+	panic(fmt.Sprintf("stats: %T is not a number", v))
 }
 
-// kind says how a number behaves, and in which unit it is: metrics are in seconds, bytes and shares of 1 whatever INFO
-// has.
+// kind is a metric's type and unit. Prometheus gets seconds, bytes and ratios, whatever unit INFO uses.
 type kind uint8
 
 const (
 	gauge   kind = iota
-	flag         // 1 or 0
+	boolean      // 1 or 0
 	counter      // only grows, until CONFIG RESETSTAT in INFO
 	size         // bytes
 	sizeCounter
@@ -87,7 +85,7 @@ const (
 	secondCounter
 )
 
-func (k kind) counts() bool { return k == counter || k == sizeCounter || k == secondCounter }
+func (k kind) isCounter() bool { return k == counter || k == sizeCounter || k == secondCounter }
 
 // text is a value as INFO shows it.
 func (k kind) text(x float64) string {
@@ -100,10 +98,10 @@ func (k kind) text(x float64) string {
 	return strconv.FormatInt(int64(math.Round(x)), 10)
 }
 
-// units are how metrics are named, and what a value is to be multiplied by.
+// units gives the Prometheus suffix of each kind, and the factor that converts its value.
 var units = map[kind]struct {
-	cut, add string
-	scale    float64
+	trim, add string
+	scale     float64
 }{
 	size: {"_bytes", "_bytes", 1}, sizeCounter: {"_bytes", "_bytes", 1},
 	millis: {"_ms", "_seconds", 1e-3}, kilobytes: {"_kbps", "_bytes_per_second", 1024},
@@ -112,38 +110,38 @@ var units = map[kind]struct {
 }
 
 // metricName is the name at /metrics.
-func (x *number) metricName() string {
+func (x *metric) metricName() string {
 	name := metricNames[x.name]
 	if name == "" {
 		name = strings.TrimPrefix(strings.NewReplacer("_*", "", ".", "_").Replace(x.name), "total_")
 	}
 	if u, ok := units[x.kind]; ok {
-		name = strings.TrimSuffix(name, u.cut) + u.add
+		name = strings.TrimSuffix(name, u.trim) + u.add
 	}
-	if x.kind.counts() {
+	if x.kind.isCounter() {
 		name += "_total"
 	}
 	return "shoal_" + name
 }
 
-func (x *number) metricValue(value float64) float64 {
+func (x *metric) metricValue(value float64) float64 {
 	if u, ok := units[x.kind]; ok {
 		return value * u.scale
 	}
 	return value
 }
 
-func (x *number) metricType() prometheus.ValueType {
-	if x.kind.counts() {
+func (x *metric) metricType() prometheus.ValueType {
+	if x.kind.isCounter() {
 		return prometheus.CounterValue
 	}
 	return prometheus.GaugeValue
 }
 
-// infoOf are the numbers of a section of INFO. since is what counters had when they were last set back to zero.
-func infoOf(section string, s *Status, since *counts) (fields []resp.InfoField) {
+// infoOf returns the table's fields of a section of INFO. Counters count from since.
+func infoOf(section string, s *Status, since *Baseline) (fields []resp.InfoField) {
 	at := map[string]int{}
-	show := func(x *number, line, part string, value float64) {
+	show := func(x *metric, line, part string, value float64) {
 		text := x.kind.text(value)
 		if part != "" {
 			text = part + "=" + text
@@ -155,8 +153,8 @@ func infoOf(section string, s *Status, since *counts) (fields []resp.InfoField) 
 		at[line] = len(fields)
 		fields = append(fields, resp.InfoField{Name: line, Value: text})
 	}
-	for i := range numbers {
-		x := &numbers[i]
+	for i := range table {
+		x := &table[i]
 		if x.section != section {
 			continue
 		}
@@ -172,37 +170,37 @@ func infoOf(section string, s *Status, since *counts) (fields []resp.InfoField) 
 	return fields
 }
 
-// counts are what the counters were at some time.
-type counts map[string]float64
+// Baseline holds the values of the counters at the last CONFIG RESETSTAT.
+type Baseline map[string]float64
 
-func (c *counts) of(x *number) float64 {
+func (c *Baseline) of(x *metric) float64 {
 	if c == nil {
 		return 0
 	}
 	return (*c)[x.name]
 }
 
-// counted are the counters as they are now.
-func counted(s *Status) *counts {
-	now := counts{}
-	for i := range numbers {
-		if x := &numbers[i]; x.kind.counts() {
+// NewBaseline records the current values of the counters.
+func NewBaseline(s *Status) *Baseline {
+	now := Baseline{}
+	for i := range table {
+		if x := &table[i]; x.kind.isCounter() {
 			now[x.name], _ = x.value(s)
 		}
 	}
 	return &now
 }
 
-// document is the node for /status.json: who it is, who the others are, and all numbers by section.
-func document(s *Status) map[string]any {
+// Document returns the body of /status.json: the node's identity, its peers, and all metrics by section.
+func Document(s *Status) map[string]any {
 	d := map[string]any{
 		"name": s.Name, "id": s.ID, "cluster": s.Cluster, "incarnation": s.Incarnation,
 		"ready": s.Ready, "displaced": s.Displaced, "peers": s.Peers, "version": resp.ShoalVersion,
 		"settings_differ": s.SettingsDiffer, "settings_ignored": s.SettingsIgnored,
 	}
 	maps.Copy(d, legacyDocument(s))
-	for i := range numbers {
-		x := &numbers[i]
+	for i := range table {
+		x := &table[i]
 		section, _ := d[x.section].(map[string]any)
 		if section == nil {
 			section = map[string]any{}

@@ -1,4 +1,4 @@
-package node
+package stats
 
 import (
 	"maps"
@@ -20,9 +20,9 @@ import (
 // aStatus is a status in which numbers differ.
 func aStatus() *Status {
 	return &Status{
-		Front: &resp.Stats{}, rates: perSecond{commands: 7, input: 2048},
-		door:         func() resp.Holdings { return resp.Holdings{Clients: 3} },
-		process:      func() process { return process{Used: 3 << 20, Allocated: 100, Spans: 125} },
+		Server: &resp.Stats{}, Rates: Throughput{Commands: 7, Input: 2048},
+		Clients:      func() resp.Holdings { return resp.Holdings{Clients: 3} },
+		Process:      func() Process { return Process{Used: 3 << 20, Allocated: 100, Spans: 125} },
 		Databases:    [ring.Databases]DatabaseStatus{0: {Keys: 9, Expiring: 4, AverageTTL: 1500}, 7: {Keys: 2}},
 		CompareAgeMs: 2500, PacePercent: 40, DiskFull: true, Evicted: 12,
 		Peers:    []PeerStatus{{Name: "b", Up: true, ClockOffsetMs: -3}, {Name: "c"}},
@@ -32,21 +32,21 @@ func aStatus() *Status {
 
 // Each number has one name and one meaning: no two share a line of INFO, or a metric, and Prometheus's own check has
 // nothing against their names.
-func TestNumbersAreDeclaredOnce(t *testing.T) {
+func TestMetricsAreDeclaredOnce(t *testing.T) {
 	names, families := map[string]bool{}, map[string]*dto.MetricFamily{}
-	for i := range numbers {
-		x := &numbers[i]
-		metric, kind := x.metricName(), dto.MetricType_GAUGE
-		if names[x.name] || families[metric] != nil {
-			t.Errorf("%s, at /metrics %s, is declared twice", x.name, metric)
+	for i := range table {
+		x := &table[i]
+		promName, kind := x.metricName(), dto.MetricType_GAUGE
+		if names[x.name] || families[promName] != nil {
+			t.Errorf("%s, at /metrics %s, is declared twice", x.name, promName)
 		}
-		if x.kind.counts() {
+		if x.kind.isCounter() {
 			kind = dto.MetricType_COUNTER
 		}
 		value := 1.0
 		m := &dto.Metric{Gauge: &dto.Gauge{Value: &value}, Counter: &dto.Counter{Value: &value}}
-		names[x.name], families[metric] = true, &dto.MetricFamily{
-			Name: &metric, Help: &x.help, Type: &kind, Metric: []*dto.Metric{m},
+		names[x.name], families[promName] = true, &dto.MetricFamily{
+			Name: &promName, Help: &x.help, Type: &kind, Metric: []*dto.Metric{m},
 		}
 	}
 	problems, err := promlint.NewWithMetricFamilies(slices.Collect(maps.Values(families))).Lint()
@@ -58,9 +58,9 @@ func TestNumbersAreDeclaredOnce(t *testing.T) {
 	}
 }
 
-func TestANumberMeansTheSameEverywhere(t *testing.T) {
+func TestInfoMetricsAndStatusAgree(t *testing.T) {
 	st := aStatus()
-	doc, lasts := document(st), map[string]float64{}
+	doc, lasts := Document(st), map[string]float64{}
 	for db := range ring.Databases {
 		lasts[strconv.Itoa(db)] = 0
 	}
@@ -69,7 +69,7 @@ func TestANumberMeansTheSameEverywhere(t *testing.T) {
 		section, line string // of INFO
 		name          string
 		json          any
-		metric        string
+		promName      string
 		value         float64
 	}{
 		{"clients", "connected_clients:3", "connected_clients", 3.0, "shoal_connected_clients", 3},
@@ -95,14 +95,14 @@ func TestANumberMeansTheSameEverywhere(t *testing.T) {
 		if got := doc[x.section].(map[string]any)[x.name]; !reflect.DeepEqual(got, x.json) {
 			t.Errorf("/status.json: %s is %v, want %v", x.name, got, x.json)
 		}
-		i := slices.IndexFunc(numbers, func(n number) bool { return n.name == x.name })
-		n := &numbers[i]
+		i := slices.IndexFunc(table, func(n metric) bool { return n.name == x.name })
+		n := &table[i]
 		shown, of := n.value(st)
 		if of != nil {
 			shown = of[0].value
 		}
-		if n.metricName() != x.metric || n.metricValue(shown) != x.value {
-			t.Errorf("/metrics: %s %v, want %s %v", n.metricName(), n.metricValue(shown), x.metric, x.value)
+		if n.metricName() != x.promName || n.metricValue(shown) != x.value {
+			t.Errorf("/metrics: %s %v, want %s %v", n.metricName(), n.metricValue(shown), x.promName, x.value)
 		}
 	}
 }
@@ -118,13 +118,13 @@ func TestKeyspaceListsDatabasesWithKeys(t *testing.T) {
 }
 
 // Whoever renames a number finds the expressions that go by it.
-func TestDashboardAndAlertsNameWhatThereIs(t *testing.T) {
-	known := map[string]bool{certificateEnds: true}
-	for i := range numbers {
-		known[numbers[i].metricName()] = true
+func TestDashboardAndAlertsUseExistingMetrics(t *testing.T) {
+	known := map[string]bool{certificateExpiry.name: true}
+	for i := range table {
+		known[table[i].metricName()] = true
 	}
 	for _, d := range commandMetrics {
-		known[regexp.MustCompile(`fqName: "(\w+)"`).FindStringSubmatch(d.String())[1]] = true
+		known[d.name] = true
 	}
 	for _, path := range []string{"../../deploy/grafana/shoal.json", "../../deploy/prometheus/alerts.yml"} {
 		text, err := os.ReadFile(path)
@@ -146,7 +146,7 @@ func TestDashboardAndAlertsNameWhatThereIs(t *testing.T) {
 // CONFIG RESETSTAT sets INFO's counters back, and nothing else.
 func TestInfoCountsFromTheLastReset(t *testing.T) {
 	st := aStatus()
-	since := counted(st)
+	since := NewBaseline(st)
 	st.Evicted += 5
 	for _, want := range []resp.InfoField{
 		{Name: "evicted_keys", Value: "5"}, {Name: "instantaneous_ops_per_sec", Value: "7"},
@@ -158,15 +158,15 @@ func TestInfoCountsFromTheLastReset(t *testing.T) {
 }
 
 func TestRates(t *testing.T) {
-	var r rates
+	var r RateMeter
 	for at := int64(1000); at <= 5000; at += 100 {
-		r.take(rateSample{at: at, commands: 2 * at, input: at})
+		r.Add(Sample{At: at, Commands: 2 * at, Input: at})
 	}
-	per, _ := r.perSecond(rateSample{at: 5500, commands: 11_000 + 1500, input: 5500})
-	if per.commands < 2900 || per.commands > 3100 || per.input != 1000 || per.output != 0 {
+	per, _ := r.PerSecond(Sample{At: 5500, Commands: 11_000 + 1500, Input: 5500})
+	if per.Commands < 2900 || per.Commands > 3100 || per.Input != 1000 || per.Output != 0 {
 		t.Errorf("%+v", per)
 	}
-	if per, _ := new(rates).perSecond(rateSample{at: 1000, commands: 50}); per != (perSecond{}) {
+	if per, _ := new(RateMeter).PerSecond(Sample{At: 1000, Commands: 50}); per != (Throughput{}) {
 		t.Errorf("before there is a sample: %+v", per)
 	}
 }

@@ -1,4 +1,4 @@
-package node
+package stats
 
 import (
 	"math"
@@ -7,21 +7,21 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// process is what this program takes of the machine. Nodes of one process share it.
-type process struct {
+// Process is the resource usage of this process. Nodes that run in one process share it.
+type Process struct {
 	Used     int64 // bytes of Go's heap that the last collection found in use
 	Resident int64 // bytes of the machine's memory
 	Machine  int64 // bytes of memory that the machine has; 0: unknown
 
-	// Allocated are the heap's objects, garbage included, and Spans the memory that they lie in. What is more is
-	// fragmentation: it serves nothing else.
+	// Allocated is the size of the heap's objects, garbage included, and Spans the memory reserved for them. The
+	// difference is fragmentation.
 	Allocated, Spans int64
 
 	UserCPU, SystemCPU float64 // seconds
 }
 
-// measure looks at the process.
-func measure() process {
+// MeasureProcess reads the current resource usage.
+func MeasureProcess() Process {
 	samples := []metrics.Sample{
 		{Name: "/gc/heap/live:bytes"},
 		{Name: "/memory/classes/heap/objects:bytes"},
@@ -31,7 +31,7 @@ func measure() process {
 	}
 	metrics.Read(samples)
 	read := func(i int) int64 { return int64(min(samples[i].Value.Uint64(), math.MaxInt64)) }
-	p := process{Used: read(0), Allocated: read(1), Spans: read(1) + read(2), Resident: read(3) - read(4)}
+	p := Process{Used: read(0), Allocated: read(1), Spans: read(1) + read(2), Resident: read(3) - read(4)}
 	if p.Used == 0 { // there was no collection yet
 		p.Used = p.Allocated
 	}

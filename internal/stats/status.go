@@ -1,0 +1,137 @@
+package stats
+
+import (
+	"shoal/antientropy"
+	"shoal/coord"
+	"shoal/handoff"
+	"shoal/internal/pubsub"
+	"shoal/resp"
+	"shoal/ring"
+)
+
+// Status is a snapshot of a node. INFO, /metrics and /status.json render it through the metric table.
+type Status struct {
+	Name, ID    string
+	Ready       bool
+	Cluster     string
+	Incarnation uint64
+	Epoch       uint64
+	N, R, W     int
+	Partitions  int
+	Members     int
+	Live        int // members that answer this node, itself included
+	ClockOff    bool
+	Displaced   string // why this node refuses operations
+
+	PartitionsLost int // partitions that lost every replica in the last 24 hours
+
+	Replicas       int // partition replicas of this node
+	ReplicasInSync int // those that are in sync
+
+	Databases [ring.Databases]DatabaseStatus
+	Expired   int64 // keys that have expired while this node coordinated them, since its start
+
+	OwnKeys      int64 // live keys of this node's replicas
+	Rows         int64
+	Tombstones   int64
+	SiblingsKeys int64
+	SiblingsMax  int64
+	RowBytes     int64 // rows in memory
+	DiskBytes    int64
+	LogBytes     int64  // the log's share of DiskBytes
+	DataBytes    int64  // keys with their values, in memory or not: what maxmemory limits
+	Evicted      uint64 // keys, since the node's start
+	DiskFull     bool   // writes are refused
+	Unreadable   int64  // rows and blocks that the store found unreadable
+	Pending      int    // operations that wait for other nodes
+	FramesSent   uint64
+	Combined     uint64 // see coord.Combiner
+	Unsupported  uint64 // peer messages that this version does not know
+
+	Coord coord.Stats
+	Sync  antientropy.Stats
+
+	Compare antientropy.CompareStats
+	// CompareAgeMs is the age of the oldest anti-entropy comparison; -1: some partition was never compared.
+	CompareAgeMs int64
+	CompareDue   int // comparisons due or under way
+
+	Hints      int // kept for owners that could not be reached
+	HintBytes  int64
+	Handoff    handoff.HintStats
+	HintsFor   []HintTarget // owners of partitions with hints
+	LogEntries int64        // kept since some owner is not known to have them on its disk
+	LogTrimmed int64        // log entries dropped at the log's cap
+	GC         antientropy.GCStats
+	GCWaiting  int // dead rows that cannot be garbage-collected yet
+	Close      antientropy.RetireStats
+	FullSync   FullSyncStatus
+
+	Relay                             pubsub.Stats // messages between nodes
+	Channels, Patterns, ShardChannels int          // with a subscriber on any node
+
+	MaxClients, MaxMemory int64
+	Server                *resp.Stats // live counters of the RESP server
+
+	// Clients and Process are expensive, so they are computed on demand.
+	Clients    func() resp.Holdings
+	Process    func() Process
+	Rates      Throughput
+	PeakMemory int64 // bytes
+
+	PendingTransfers int // replicas in a full sync, on all reachable members
+	Moving           int // partitions that are moving to other owners
+	Retired          int // retired replicas, kept until every owner has their data
+
+	PacePercent  int  // current rate limit of repair, as a share of its maximum
+	MindsClients bool // repair takes small steps because this node or a peer has clients
+
+	Peers []PeerStatus
+
+	SettingsDiffer  []SettingDifference
+	SettingsIgnored []IgnoredSetting
+}
+
+// HintTarget counts the hints that this node holds or held for one owner.
+type HintTarget struct {
+	Name               string
+	Waiting            int
+	Replayed, Rejected uint64
+}
+
+// FullSyncStatus is the progress of this node's full syncs.
+type FullSyncStatus struct {
+	handoff.FullSyncStats
+	Syncing int   // replicas in a full sync
+	Taken   int64 // rows that they have received
+}
+
+// PeerStatus is another member as this node sees it.
+type PeerStatus struct {
+	Name          string `json:"name"`
+	ID            string `json:"id"`
+	Client        string `json:"client"`
+	Peer          string `json:"peer"`
+	Zone          string `json:"zone,omitempty"`
+	Up            bool   `json:"up"`
+	ClockOffsetMs int64  `json:"clock_offset_ms"`
+}
+
+// DatabaseStatus counts the keys of a database that this node coordinates. The counts of all nodes add up to the
+// cluster's. A database other than 0 has one coordinator.
+type DatabaseStatus struct {
+	Keys, Expiring int64 // live keys, and how many of them will expire
+	AverageTTL     int64 // remaining TTL of those keys, ms
+}
+
+// twoValues counts how often one dot was seen with two values, which must never happen.
+func (s *Status) twoValues() uint64 {
+	return s.Coord.TwoValues + s.Sync.TwoValues + s.Compare.TwoValues + s.Handoff.TwoValues + s.FullSync.TwoValues
+}
+
+// unreadable counts corrupt rows and blocks. The store sees most of what the protocols count, plus blocks that they
+// never see, so the larger count is the better one.
+func (s *Status) unreadable() uint64 {
+	return max(uint64(s.Unreadable), s.Coord.Unreadable+s.Sync.Unreadable+s.Compare.Unreadable+s.Handoff.Unreadable+
+		s.FullSync.Unreadable)
+}
