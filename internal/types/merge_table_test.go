@@ -123,13 +123,13 @@ var merges = map[string]struct {
 	},
 }
 
-// rowsOfTheTable are the first columns of docs/merging.md's table of what merges how.
+// rowsOfTheTable are the first columns of docs/merging.md's table of merge rules.
 func rowsOfTheTable(t *testing.T) (rows []string) {
 	text, err := os.ReadFile("../../docs/merging.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(text), "# What merges how")
+	_, table, _ := strings.Cut(string(text), "## Merge rules")
 	_, table, _ = strings.Cut(table, "|---|---|---|\n")
 	kind := ""
 	for line := range strings.Lines(table) {

@@ -51,7 +51,7 @@ func TestNumbersStay(t *testing.T) {
 var titles = map[string]string{
 	groupString: "strings", groupGeneric: "keys", groupSiblings: "siblings", groupHash: "hashes", "set": "sets",
 	"sorted-set": "sorted sets",
-	"list":       "lists", "stream": "streams", "geo": "places", "bitmap": "bitmaps", "hyperloglog": "HyperLogLog",
+	"list":       "lists", "stream": "streams", "geo": "geospatial", "bitmap": "bitmaps", "hyperloglog": "HyperLogLog",
 	groupScripting: "scripts",
 }
 
