@@ -30,7 +30,7 @@ type bench struct {
 	foreign  float64
 	progress io.Writer
 	only     *regexp.Regexp // nil: everything
-	profiles string         // folder, "": none
+	profiles string         // directory, "": none
 }
 
 // cells is what is measured of a system in a stage.
@@ -197,7 +197,7 @@ func (b *bench) say(format string, args ...any) {
 }
 
 // noSiblings fails when shoal kept concurrent versions although nothing was wrong: figures of a cluster that does more
-// work than it should are not worth having. A node that stands still is something wrong.
+// work than it should are not worth having. A paused node counts as a fault.
 func noSiblings(ctx context.Context, c *cluster, s stage) error {
 	if c.route == nil || slices.ContainsFunc(s.cellsOf("shoal"), func(x cell) bool { return shapes[x.Shape].stops }) {
 		return nil

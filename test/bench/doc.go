@@ -1,20 +1,20 @@
 //go:build linux
 
-// Command bench measures what shoal costs beside redis-server and Redis Cluster, on one machine and in one go:
+// Command bench compares shoal with redis-server and Redis Cluster on one machine:
 //
 //	go run ./test/bench                     the core suite, 3 rounds, about 6 minutes
-//	go run ./test/bench -suite all          everything, about 20 minutes
-//	go run ./test/bench -suite rate,stop -rounds 5 -out ""
+//	go run ./test/bench -suite all          every suite
+//	go run ./test/bench -suite rate,stop -rounds 5 -out /tmp/results
 //
-// In each round every system is started on empty folders, loaded, measured in every shape and stopped before the next
-// one starts: even an idle server takes CPU (three idle shoal nodes take several per cent of a core in timers), which
-// would be charged to the one under test. So the systems take turns, A B A B, and a ratio is always one of two systems
-// of the same round.
+// In each round, every system starts on empty data directories, is loaded and measured, and stops before the next one
+// starts, because even an idle server uses CPU. With -together, all systems keep running and take turns measurement by
+// measurement. A ratio always compares two systems in the same round.
 //
-// The figure to look at is the CPU that all processes of a system took per operation, background work included:
-// operations per second and latencies depend on who shares the machine's cores, and the load generator does. It is one
-// thread with one epoll loop in this process, which checks every reply.
+// The main figure is the CPU time per operation of all processes of a system, including background work. Throughput
+// and latency also depend on what shares the machine's cores, and the load generator does. The generator is one thread
+// with an epoll loop in this process, and it checks every reply.
 //
-// Servers keep their data in $TMPDIR, which should be a real disk: appendfsync always is otherwise free. It needs Linux
-// and redis-server; docs/benchmarks/README.md says what the columns mean and what the figures do not show.
+// Servers keep their data in $TMPDIR, which should be a real disk: otherwise appendfsync always costs nothing. The
+// command needs Linux and redis-server. docs/performance.md describes the method, the suites and the columns, and has
+// the command line that regenerates its table.
 package main

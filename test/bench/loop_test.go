@@ -220,7 +220,7 @@ func TestLoopNotices(t *testing.T) {
 	}
 }
 
-// TestOpenLoopCountsFromTheIntendedTime lets the server stand still once: everything that was due meanwhile has waited,
+// TestOpenLoopCountsFromTheIntendedTime pauses the server once: everything that was due meanwhile has waited,
 // not only what was under way.
 func TestOpenLoopCountsFromTheIntendedTime(t *testing.T) {
 	const still = 100 * time.Millisecond

@@ -24,7 +24,7 @@ type machine struct {
 	Processors int    `json:"processors"`
 	MemoryMiB  int    `json:"memory_mib"`
 	Kernel     string `json:"kernel"`
-	Disk       string `json:"file_system"` // of the servers' folders
+	Disk       string `json:"file_system"` // of the servers' directories
 	Go         string `json:"go"`
 	Redis      string `json:"redis"`
 }
@@ -81,7 +81,7 @@ func valueOf(path, name string) string {
 	return ""
 }
 
-// fileSystem names the kind a folder is on: in memory, fsync is free, and figures of appendfsync always mean nothing.
+// fileSystem names the file system of a directory. On tmpfs fsync is free, so appendfsync always measures nothing.
 func fileSystem(dir string) string {
 	var s unix.Statfs_t
 	if unix.Statfs(dir, &s) != nil {

@@ -27,7 +27,7 @@ func init() { runtime.LockOSThread() }
 
 func main() {
 	redis.SetLogger(silence{})
-	// SIGPIPE is among them: `bench | head` must not leave servers' folders behind.
+	// SIGPIPE is among them: `bench | head` must not leave servers' data directories behind.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP,
 		syscall.SIGPIPE)
 	err := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
@@ -43,6 +43,7 @@ func main() {
 type options struct {
 	suites []suite
 	out    string
+	pages  []string
 	port   int
 	shoal  string
 	before string
@@ -66,7 +67,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 			return err
 		})
 	f.StringVar(&o.bench.profiles, "profiles", "",
-		"`folder` for a CPU profile of each shoal node in each measurement; it costs some CPU itself")
+		"`directory` for a CPU profile of each shoal node in each measurement; it costs some CPU itself")
 	f.BoolVar(&o.bench.together, "together", false,
 		"start the systems once and keep all running: for many short rounds on a machine whose speed changes")
 	f.IntVar(&o.bench.rounds, "rounds", 3, "rounds; figures are medians over them")
@@ -74,7 +75,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	f.IntVar(&o.bench.limit, "n", 0, "commands of one measurement, instead of -seconds; not for fixed rates")
 	f.Float64Var(&o.bench.foreign, "foreign", 0.08,
 		"share of the machine's CPU time that others may take: a measurement with more is repeated")
-	f.StringVar(&o.out, "out", "docs/benchmarks", "folder for SUITE.md, SUITE.json and SUITE.svg; empty: print only")
+	f.StringVar(&o.out, "out", "", "`directory` for SUITE.md, SUITE.json and SUITE.svg (default: print only)")
+	pages := f.String("pages", "", "comma-separated Markdown `files` whose bench blocks get a summary of the suite")
 	f.IntVar(&o.port, "port", 17000, "first port to try; peers listen 10000 higher")
 	f.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
 	f.StringVar(&o.before, "before", "", "an earlier shoal, built, for the suites before and types")
@@ -96,6 +98,15 @@ func parse(args []string, stderr io.Writer) (options, error) {
 			return o, fmt.Errorf("no suite is called %s: want %s or all", name, strings.Join(names, ", "))
 		default:
 			o.suites = append(o.suites, suites[i])
+		}
+	}
+	o.pages = list(*pages)
+	if len(o.pages) > 0 && len(o.suites) != 1 {
+		return o, errors.New("-pages needs exactly one suite")
+	}
+	for _, page := range o.pages {
+		if err := checkPage(page); err != nil {
+			return o, err
 		}
 	}
 	o.bench.systems = list(*systemList)
@@ -151,6 +162,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 		if err := publish(r, stdout, o.out); err != nil {
 			return err
 		}
+		for _, page := range o.pages {
+			if err := r.updatePage(page); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }
@@ -165,7 +181,7 @@ func build(ctx context.Context, dir string) (string, error) {
 	return program, nil
 }
 
-// publish prints a suite's figures and, unless out is empty, writes them into that folder.
+// publish prints a suite's figures and, unless out is empty, writes them into that directory.
 func publish(r *results, stdout io.Writer, out string) error {
 	text := r.markdown()
 	if _, err := io.WriteString(stdout, text); err != nil {
@@ -180,6 +196,9 @@ func publish(r *results, stdout io.Writer, out string) error {
 	}
 	picture, err := r.svg()
 	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(out, 0o755); err != nil {
 		return err
 	}
 	for ext, content := range map[string][]byte{".md": []byte(text), ".json": raw, ".svg": picture} {

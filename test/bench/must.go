@@ -104,7 +104,7 @@ func rateRatio(op, mode string, limit float64) must {
 func stopLatency(what string, m metric, limit float64) must {
 	of := row{"shoal", cell{Data: small, Shape: "stop", Op: "50/50", Mode: plain}}
 	return must{
-		suite: "stop", group: "p99.9 latency while one of three nodes stands still for 100 ms in every second",
+		suite: "stop", group: "p99.9 latency while one of three nodes is paused for 100 ms in every second",
 		unit:  "ms",
 		limit: limit, row: of,
 		short:  what,

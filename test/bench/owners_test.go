@@ -42,7 +42,7 @@ type ownerStore struct {
 }
 
 // Put tells the coordinator, as package member does.
-func (s ownerStore) Put(ref wire.Ref, row causal.Container, dots []causal.Dot) {
+func (s ownerStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.Store.Put(ref, row, dots)
 	s.of.machine.Took(ref.Partition, ref.Key, dots)
 }

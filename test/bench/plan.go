@@ -63,7 +63,7 @@ type shape struct {
 }
 
 // openClients is how many clients a fixed rate has for reads, and as many for writes. 10,000 requests a second need
-// about ten; a node that stands still for 100 ms holds up a few hundred.
+// about ten; a node that is paused for 100 ms holds up a few hundred.
 const openClients = 256
 
 var shapes = map[string]shape{
@@ -113,6 +113,13 @@ var suites = []suite{
 	{"core", "100,000 keys of 128 bytes in shapes a, b and c", []stage{
 		{small, []string{reference, "redis-cluster", "shoal", "redis-always", "shoal-always", "shoal-one"}, coreCells},
 	}},
+	{"headline", "GET, SET and one write per collection type, with and without pipelining", []stage{
+		{small, []string{reference, "shoal"}, readsAndWrites(small, "a", "b")},
+		{collectionsOfSize("hash", 1000), []string{reference, "shoal"}, elementWrites},
+		{collectionsOfSize("set", 1000), []string{reference, "shoal"}, elementWrites},
+		{collectionsOfSize("zset", 1000), []string{reference, "shoal"}, elementWrites},
+		{collectionsOfSize("queue", 1000), []string{reference, "shoal"}, elementWrites},
+	}},
 	{"values", "values of 1 KiB and 64 KiB", []stage{
 		{medium, []string{reference, "shoal"}, readsAndWrites(medium, "a", "b")},
 		{large, []string{reference, "shoal"}, readsAndWrites(large, "a")},
@@ -126,7 +133,7 @@ var suites = []suite{
 	{"rate", "10,000 operations a second, open loop", []stage{
 		{small, []string{reference, "shoal"}, readsAndWrites(small, "rate")},
 	}},
-	{"stop", "10,000 operations a second while one of three nodes stands still for 100 ms in every second", []stage{
+	{"stop", "10,000 operations a second while one of three nodes is paused for 100 ms in every second", []stage{
 		{small, []string{"shoal"}, func(string) []cell {
 			return []cell{{Data: small, Shape: "stop", Op: "50/50", Mode: plain, writes: 50}}
 		}},
@@ -142,7 +149,7 @@ var suites = []suite{
 		{collectionsOfSize("zset", 1_000_000), ofTypes, elementCells("b")},
 		{collectionsOfSize("hash", 1_000_000), ofTypes, elementCells("b")},
 	}},
-	{"leases", "reads that ask nobody, and the same with --read-lease 0", []stage{
+	{"leases", "reads with a lease, and with --read-lease 0", []stage{
 		{small, []string{reference, "shoal", "shoal-asks"}, readsAndWrites(small, "a", "b", "c")},
 	}},
 	{"before", "this program and an earlier one in turn", []stage{
@@ -174,6 +181,12 @@ func elementCells(shapes ...string) func(string) []cell {
 		}
 		return cells
 	}
+}
+
+// elementWrites is writes of one element by plain clients, with and without pipelining.
+func elementWrites(string) []cell {
+	write := func(shape string) cell { return cell{Shape: shape, Op: "write", Mode: plain, writes: 100} }
+	return []cell{write("a"), write("b")}
 }
 
 // of is the cell on the elements of a dataset, with the names of its commands.

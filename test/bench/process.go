@@ -23,7 +23,7 @@ type process struct {
 	done     chan struct{} // closed when it has ended
 }
 
-// start runs a program with its output in a log file beside its folder. Callers must be on the main thread, which lives
+// start runs a program and logs its output beside its directory. Callers must be on the main thread, which lives
 // as long as this process: the kernel kills the server when the thread that started it ends.
 func start(dir, name, addr, program string, args ...string) (*process, error) {
 	logfile, err := os.Create(filepath.Join(dir, name+".log"))

@@ -42,11 +42,11 @@ func (t table) markdown() string {
 func (r *results) markdown() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s: %s\n\n%s.\n\n", r.Suite, r.About, r.Machine)
-	fmt.Fprintf(&b, "Written by `go run ./test/bench -suite %s`; README.md says what the columns mean. ", r.Suite)
+	fmt.Fprintf(&b, "Suite %s of test/bench; docs/performance.md explains the columns. ", r.Suite)
 	fmt.Fprintf(&b, "Medians of %d rounds [smallest-largest]. ", r.Rounds)
 	b.WriteString("Ratios are to redis-server (appendfsync everysec, one process, plain clients) in the same round.\n")
 	if all := r.judge(); len(all) > 0 {
-		t := table{{"must", "at most", "measured", ""}}
+		t := table{{"target", "at most", "measured", ""}}
 		for _, j := range all {
 			verdict := j.verdict()
 			if r.disturbed(j.row)+r.disturbed(r.compared(j.row)) > 0 {
@@ -54,13 +54,13 @@ func (r *results) markdown() string {
 			}
 			t.add(j.claim, fmt.Sprintf("%g %s", j.limit, j.unit), j.format(j.digits())+" "+j.unit, verdict)
 		}
-		b.WriteString("\n## What must hold\n\n" + t.markdown())
+		b.WriteString("\n## Targets\n\n" + t.markdown())
 	}
 	b.WriteString("\n## Figures\n\n" + r.figures().markdown())
 	if t := r.apart(); len(t) > 1 {
-		b.WriteString("\n## Reads and writes apart, latencies in µs\n\n" + t.markdown())
+		b.WriteString("\n## Read and write latencies in µs\n\n" + t.markdown())
 	}
-	b.WriteString("\n## Frames, system calls and switches of threads for each operation\n\n" + r.counted().markdown())
+	b.WriteString("\n## Frames, system calls and context switches per operation\n\n" + r.counted().markdown())
 	b.WriteString("\n## Loading\n\n" + r.loading().markdown())
 	b.WriteString("\n## Disturbances\n\n" + r.disturbances())
 	return b.String()
@@ -76,7 +76,7 @@ func (m must) digits() int {
 
 func (r *results) figures() table {
 	t := table{{"keys x bytes", "shape", "operation", "client", "system", "ops/s", "p50 µs", "p99 µs", "p99.9 µs",
-		"CPU µs/op", "CPU ratio", "must", "ops/s ratio", "p50 ratio", "p99 ratio", "generator µs/op", "peak RSS MiB"}}
+		"CPU µs/op", "CPU ratio", "target", "ops/s ratio", "p50 ratio", "p99 ratio", "generator µs/op", "peak RSS MiB"}}
 	limits := map[row]string{}
 	for _, j := range r.judge() {
 		if j.group == "" {

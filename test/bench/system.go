@@ -51,9 +51,9 @@ var systems = []system{
 	{"shoal-9", 9, "everysec", startShoal, nil},
 }
 
-// launcher starts servers, each in a folder of its own.
+// launcher starts servers, each in a directory of its own.
 type launcher struct {
-	dir    string // new folders go here
+	dir    string // new directories go here
 	redis  string // program
 	shoal  string // program
 	before string // program
@@ -93,7 +93,7 @@ func (c *cluster) stop() {
 	for _, p := range c.procs {
 		p.kill()
 	}
-	_ = os.RemoveAll(c.dir) // what is left goes with the launcher's folder
+	_ = os.RemoveAll(c.dir) // what is left goes with the launcher's directory
 }
 
 // check fails when a server has ended.
@@ -106,7 +106,7 @@ func (c *cluster) check() error {
 }
 
 // add starts a server on a free port and waits until it answers PING. args makes its arguments from its name, its
-// folder and its ports.
+// directory and its ports.
 func (c *cluster) add(
 	ctx context.Context, l *launcher, program string, args func(name, dir string, port int) []string,
 ) error {
