@@ -8,7 +8,7 @@ const [port, n] = process.argv.slice(2, 4).map(Number), file = process.argv[4];
 const connection = { host: '127.0.0.1', port, db: 1, maxRetriesPerRequest: null };
 const sleep = ms => new Promise(done => setTimeout(done, ms));
 
-// again repeats what a client may send again: see "Error prefixes" in README.md.
+// again repeats what a client may send again: see "Errors" in docs/guarantees.md.
 async function again(f) {
   for (;;) {
     try { return await f(); } catch (e) { if (!/^(NOREPLICAS|TRYAGAIN|CLUSTERDOWN|UNCERTAIN)/.test(e.message)) throw e; }
