@@ -140,8 +140,9 @@ func legacyDocument(s *Status) map[string]any {
 			"Closed": s.Close.Closed,
 		},
 		"Refill": counters{
-			"Begun": s.FullSync.Begun, "Ended": s.FullSync.Ended, "Merges": s.FullSync.Merges, "Again": s.FullSync.Again,
-			"Rows": s.FullSync.Rows, "Bytes": s.FullSync.Bytes, "Dropped": s.FullSync.Dropped, "Served": s.FullSync.Served,
+			"Begun": s.FullSync.Begun, "Ended": s.FullSync.Ended, "Merges": s.FullSync.Merges,
+			"Again": s.FullSync.Again, "Rows": s.FullSync.Rows, "Bytes": s.FullSync.Bytes,
+			"Dropped": s.FullSync.Dropped, "Served": s.FullSync.Served,
 			"TwoValues": s.FullSync.TwoValues, "Unreadable": s.FullSync.Unreadable, "Failed": s.FullSync.Failed,
 			"Filling": uint64(s.FullSync.Syncing), "Taken": uint64(s.FullSync.Taken),
 		},

@@ -60,7 +60,7 @@ func TestWhoeverLostItsFolderNeverFoundsASecondCluster(t *testing.T) {
 			if err := m.start(); err != nil {
 				t.Fatal(err)
 			}
-			m.waits("waiting for all 3 nodes", "1 there")
+			m.waits("waiting for all 3 nodes", ": 1 ")
 			w.net.HealAll()
 			m.ready(10 * time.Second)
 			w.together(5*time.Second, n1, n2, n3)
@@ -81,7 +81,7 @@ func TestTwoOfThreeFoundNothing(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		n1.waits("2 there (n1, n2)", "10.0.0.3:16379")
+		n1.waits(": 2 ", "(n1, n2)", "10.0.0.3:16379")
 		n3.up()
 		w.together(5*time.Second, n1, n2, n3)
 	})
@@ -176,7 +176,7 @@ func TestWhoIsRememberedNeverFoundsAgain(t *testing.T) {
 		if err := n1.start(); err != nil {
 			t.Fatal(err)
 		}
-		n1.waits("no node of --join answers")
+		n1.waits("waiting for a cluster to join: no ", "answers")
 		n2.up()
 		n3.up()
 		n1.ready(10 * time.Second)

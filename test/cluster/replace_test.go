@@ -82,7 +82,7 @@ func TestTheNameOfALivingMemberIsRefused(t *testing.T) {
 		_, n2, _ := w.three()
 		thief := w.machine("n4", joining("n1"))
 		thief.opts.Name = "n2"
-		thief.refused(`"n2"`, "alive", "folder")
+		thief.refused(`"n2"`, "alive", "another name")
 		if n2.status().Live != 3 {
 			t.Fatal("the member is gone")
 		}
