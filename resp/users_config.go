@@ -90,11 +90,12 @@ type legacyFile struct {
 type configDiff struct {
 	users    []string // added, edited or removed
 	password bool
+	previous string // hash of the requirepass that was replaced; "": none or unknown
 }
 
 // diffApplied compares the configuration with the one applied last. Dropping the aclfile setting removes no user.
 func (c userConfig) diffApplied(before *appliedConfig) configDiff {
-	d := configDiff{password: before.Password != c.passwordHash()}
+	d := configDiff{password: before.Password != c.passwordHash(), previous: before.Password}
 	for name, x := range c.users {
 		if before.Users[name] != x.fingerprint {
 			d.users = append(d.users, name)
@@ -140,7 +141,7 @@ func (c userConfig) diffOrigins(catalog *acl.Catalog, entries map[string]userEnt
 		}
 	}
 	if e := entries[acl.Default]; e.Origin != nil {
-		d.password = e.Origin.Password != c.passwordHash()
+		d.password, d.previous = e.Origin.Password != c.passwordHash(), e.Origin.Password
 	} else {
 		d.password = c.passwordLooksNewer(catalog, e)
 	}
@@ -170,9 +171,21 @@ func (c userConfig) plan(catalog *acl.Catalog, d configDiff, stored *acl.User) c
 		}
 	}
 	if _, edited := ch[acl.Default]; !edited && d.password && c.password != "" && stored != nil {
-		ch[acl.Default] = withPassword(catalog, stored, c.password)
+		ch[acl.Default] = c.rotate(catalog, stored, d.previous)
 	}
 	return ch
+}
+
+// rotate applies a changed requirepass to the default user. If an ACL command has added that password already, the
+// edit only completes a rotation: it retires the previous requirepass, and keeps passwords that were added since.
+func (c userConfig) rotate(catalog *acl.Catalog, stored *acl.User, previous string) *acl.User {
+	if !slices.Contains(stored.Passwords, c.passwordHash()) {
+		return withPassword(catalog, stored, c.password)
+	}
+	if user, err := stored.With(catalog, []string{"!" + previous}); err == nil {
+		return user
+	}
+	return stored // the previous password is retired already
 }
 
 // withPassword returns the user with password as its only one, or with none needed if password is "".

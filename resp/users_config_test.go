@@ -96,6 +96,17 @@ func (n *userNode) wantLogins(t *testing.T, logins ...string) {
 	}
 }
 
+func TestRestartDuringTheNextRotationKeepsItsPassword(t *testing.T) {
+	n := (&userNode{password: "first"}).start(t)
+	n.run(t, "ACL SETUSER default >second")
+	n.password = "second"
+	n.run(t, "ACL SETUSER default <first", "ACL SETUSER default >third")
+	n.start(t).wantLogins(t, "default:second", "default:third", "!default:first")
+
+	n.password = "third"
+	n.start(t).wantLogins(t, "default:third", "!default:second")
+}
+
 func TestChangedRequirePassWins(t *testing.T) {
 	n := (&userNode{}).start(t)
 	n.run(t, "ACL SETUSER default -flushall")

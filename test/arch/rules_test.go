@@ -24,7 +24,8 @@ var floors = [][]string{
 	{"engine/wal", "engine/sorted", "resp", "internal/console", "ring/gossip"},
 	{"engine/rows", "engine/format1", "internal/transport/tcp", "coord", "antientropy"},
 	{"engine", "handoff"},
-	{"internal/member"},
+	{"internal/member", "internal/stats", "internal/catalog"},
+	{"internal/discovery", "internal/admin"},
 	{"internal/node"},
 }
 
@@ -37,6 +38,7 @@ var topFloor = []struct{ importer, imported string }{
 // pure packages are values in, values out. Time comes in as a number, chance as a seed; effects go out as values.
 // That makes a whole cluster replayable from one seed. They import pure packages only.
 var pure = []string{
+	"internal/discovery",
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
 	"antientropy", "internal/member",
@@ -104,7 +106,7 @@ const maxFields = 25
 
 var (
 	smallStructs = []string{"coord", "internal/node"}
-	plainData    = []string{"coord.Config", "coord.Stats", "node.Options", "node.Status", "coord.pending", "node.Node"}
+	plainData    = []string{"coord.Config", "coord.Stats", "node.Options", "stats.Status", "coord.pending", "node.Node"}
 )
 
 // backPointers are the parts that still point to their owner. A part should get values or a small interface instead,
