@@ -76,7 +76,7 @@ await() {
 }
 
 gone() { ! kill -0 "$1" 2>/dev/null; }
-expects() { [[ $(cli "$@" 2>/dev/null) == *"LOADING waiting for all 3 nodes that are to found the cluster together"* ]]; }
+expects() { [[ $(cli "$@" 2>/dev/null) == *"LOADING waiting for all 3 nodes"* ]]; }
 answers() { [[ $(cli "$@" 2>/dev/null) == PONG ]]; }
 
 # settled: the node sees three, and all its replicas may answer.

@@ -5,7 +5,7 @@
 #   dev      a cluster in one process: what its output promises, values and versions through redis-cli, databases, pipelines,
 #            redis-cli --pipe and --cluster, redis-benchmark plain and --cluster, no siblings afterwards, and Ctrl-C
 #            stops it and removes its temporary folder
-#   cut      the first screen of README.md: a network cut in two, writes on both sides, and what is left of them
+#   cut      the network partition demo of README.md: a network cut in two, writes on both sides, and what is left of them
 #   serve    three processes with a password and a secret: joined, used with AUTH, ended with SIGTERM (exit 0 within
 #            10 s), started again with what they held
 #   comeback a founder with an empty folder and the same command line; init; nobody founds a second cluster
@@ -490,7 +490,7 @@ check_flags() {
 	say "wrong flags are refused"
 }
 
-# check_cut types the first screen of README.md.
+# check_cut types the network partition demo of README.md.
 check_cut() {
 	local a=$PORT b=$((PORT + 3)) pid line
 	mkfifo "$dir/typed"
