@@ -1,8 +1,6 @@
 package resp
 
 import (
-	"slices"
-
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -13,8 +11,8 @@ import (
 
 func runAcross(c *Conn, args [][]byte, w *Writer) {
 	cmd := c.Server().Commands().Lookup(args[0]).Data
-	if k := cmd.Keys; k.Last < 0 && (len(args)-k.First)%k.Step != 0 {
-		w.Error(errArity(cmd.Name))
+	if _, errText := c.session().Plan(cmd, args); errText != "" {
+		w.Error(errText)
 		return
 	}
 	r := c.across(cmd, args)
@@ -24,8 +22,8 @@ func runAcross(c *Conn, args [][]byte, w *Writer) {
 // across runs a command on several keys. One that takes from the first key that has something asks keys of several
 // slots one after the other.
 func (c *Conn) across(cmd *types.Command, args [][]byte) (r wire.Result) {
-	if c.oneSlot(cmd, args) {
-		r = c.run(acrossOp(c, cmd, args))
+	if c.session().OneSlot(cmd, args) {
+		r = c.runInSlot(cmd, args)
 		// else it has computed a key of another slot, and has written nothing
 		if r.Status != wire.Failed || r.Err != errCrossSlot {
 			return r
@@ -46,26 +44,6 @@ func (c *Conn) across(cmd *types.Command, args [][]byte) (r wire.Result) {
 		}
 	}
 	return r
-}
-
-// acrossOp is the operation of a command on keys of one slot. Without keys any node will do.
-func acrossOp(c *Conn, cmd *types.Command, args [][]byte) wire.Op {
-	op := wire.Op{Code: cmd.Code, Key: c.stored(args[0]), Args: args[1:], ReadOne: c.ReadOnly() && !cmd.Code.Write()}
-	if keys := cmd.Keys.Of(args); len(keys) > 0 {
-		op.Key = c.stored(keys[0])
-	}
-	return op
-}
-
-func (c *Conn) oneSlot(cmd *types.Command, args [][]byte) bool {
-	if c.copiesOut(cmd, args) {
-		return false
-	}
-	if c.DB() > 0 {
-		return true
-	}
-	keys := cmd.Keys.Of(args)
-	return !slices.ContainsFunc(keys, func(key []byte) bool { return ring.SlotOf(key) != ring.SlotOf(keys[0]) })
 }
 
 // crossing has the commands that can do with keys of different slots, where they are not atomic: the value is read,
@@ -113,7 +91,7 @@ func readGroups(c *Conn, args [][]byte) wire.Result {
 		if all.Full() {
 			return wire.Reply(types.Reply{Form: types.Error, Err: types.ErrReplyTooLarge})
 		}
-		r := c.run(acrossOp(c, cmd, append(args[:1:1], call...)))
+		r := c.runInSlot(cmd, append(args[:1:1], call...))
 		if r.Status != wire.OK {
 			if taken && r.Status != wire.Uncertain {
 				continue // they are answered, and a call that takes nothing says it
@@ -169,4 +147,14 @@ func (c *Conn) run(op wire.Op) wire.Result {
 	res := make([]wire.Result, 1)
 	c.exec([]wire.Op{op}, res)
 	return res[0]
+}
+
+// runInSlot executes a multi-key command whose keys are in one slot.
+func (c *Conn) runInSlot(cmd *types.Command, args [][]byte) wire.Result {
+	session := c.session()
+	p, errText := session.Plan(cmd, args)
+	if errText != "" {
+		return wire.Result{Status: wire.Failed, Err: errText}
+	}
+	return c.run(session.Op(&p, 0))
 }

@@ -9,6 +9,7 @@ import (
 	"shoal/internal/script"
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/resp/plan"
 	"shoal/ring"
 )
 
@@ -55,17 +56,10 @@ type pending struct {
 
 var batchPool = sync.Pool{New: func() any { return new(Batch) }}
 
-// add appends an operation. What the arguments point to stays until the pipeline's replies are written.
-func (v *Batch) add(t *types.Command, key []byte, args [][]byte) {
-	n := len(v.ops)
-	if n == cap(v.ops) {
-		v.ops = slices.Grow(v.ops, 1)
-	}
-	v.ops = v.ops[:n+1] // what is beyond the length is zero: see forget
-	op := &v.ops[n]
-	op.Code, op.Key, op.Args = t.Code, v.conn.stored(key), args
-	op.Streams = t.Join == types.Single
-	op.ReadOne = v.conn.ReadOnly() && !t.Code.Write()
+// add appends an operation. Its arguments stay valid until the replies of the pipeline are written.
+func (v *Batch) add(op wire.Op, join types.Join) {
+	op.Streams = join == types.Single
+	v.ops = append(v.ops, op)
 }
 
 // cut takes back the operations from ops[i] on.
@@ -74,32 +68,20 @@ func (v *Batch) cut(i int) {
 	v.ops = v.ops[:i]
 }
 
-// plan takes in a data command.
-func (v *Batch) plan(cmd *Command, args [][]byte) {
-	first := len(v.ops)
-	if cmd.Data.Join == types.Single {
-		rest := args[cmd.FirstKey+1:]
-		if cmd.Data.Code == encodingCode {
-			rest = v.conn.Settings().packing.args()
-		} else if cmd.Data.Code == xaddCode || cmd.Data.Code == xtrimCode {
-			rest = types.InRuns(v.conn.Settings().StreamNode.Load(), rest)
+// plan queues a data command.
+func (v *Batch) plan(session plan.Session, cmd *Command, args [][]byte) {
+	p, errText := session.Plan(cmd.Data, args)
+	switch first := len(v.ops); {
+	case errText != "":
+		v.fail(cmd, errText)
+	case p.Len() >= manyKeys:
+		v.runMany(session, cmd, &p)
+	default:
+		for i := range p.Len() {
+			v.add(session.Op(&p, i), cmd.Data.Join)
 		}
-		v.add(cmd.Data, args[cmd.FirstKey], rest)
-	} else {
-		keys := args[cmd.FirstKey:]
-		if len(keys)%cmd.KeyStep != 0 {
-			v.fail(cmd, errArity(cmd.Name))
-			return
-		}
-		if len(keys)/cmd.KeyStep >= manyKeys {
-			v.runMany(cmd, keys)
-			return
-		}
-		for ; len(keys) > 0; keys = keys[cmd.KeyStep:] {
-			v.add(cmd.Data, keys[0], keys[1:cmd.KeyStep])
-		}
+		v.place(cmd, nil, first)
 	}
-	v.place(cmd, nil, first)
 }
 
 // place lets a command wait for its operations, which are those from first on.

@@ -79,7 +79,7 @@ func (c *Conn) wait(waiter Waiter, cmd *types.Command, name []byte, what types.W
 	stored.Keys = make([][]byte, len(what.Keys))
 	for i, key := range what.Keys {
 		stored.Keys[i] = c.stored(key)
-		if args := again(i); c.oneSlot(cmd, args) {
+		if args := again(i); c.session().OneSlot(cmd, args) {
 			ops[i] = wire.Op{Code: cmd.Code, Key: stored.Keys[i], Args: args[1:]}
 		}
 	}

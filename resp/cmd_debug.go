@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"bytes"
 	"fmt"
 	"strconv"
 	"strings"
@@ -167,8 +168,11 @@ func writeThree(w *Writer) {
 // runDebugObject tells of a value what Redis tells of it, as far as it has that here: there is no address.
 func runDebugObject(c *Conn, args [][]byte, w *Writer) {
 	var ops []wire.Op
+	session := c.session()
 	for _, name := range []string{"object|encoding", "dump", "object|idletime"} {
-		ops = append(ops, wire.Op{Code: types.Named(name), Key: args[2]})
+		call := append(bytes.Split([]byte(name), []byte("|")), args[2])
+		p, _ := session.Plan(types.Named(name).Command(), call) // a single-key command always has a plan
+		ops = append(ops, session.Op(&p, 0))
 	}
 	res := make([]wire.Result, len(ops))
 	c.exec(ops, res)
@@ -208,7 +212,7 @@ func runDebugPopulate(c *Conn, args [][]byte, w *Writer) {
 			if copy(value, "value:"+n); size == 0 {
 				value = []byte("value:" + n)
 			}
-			ops[i] = wire.Op{Code: code, Key: []byte(prefix + ":" + n), Args: [][]byte{value}}
+			ops[i] = c.session().KeyOp(code, []byte(prefix+":"+n), [][]byte{value})
 		}
 		res := make([]wire.Result, len(ops))
 		c.exec(ops, res)

@@ -119,10 +119,8 @@ func changeable(srv *Server) parameterList {
 		{"slowlog-max-len", strconv.FormatInt(s.SlowMost.Load(), 10), setNumber(0, 100_000, s.SlowMost.Store)},
 		{"tracking-table-max-keys", strconv.FormatInt(s.TrackedKeys.Load(), 10),
 			setNumber(0, math.MaxInt64, srv.boundReaders)},
-		{"stream-node-max-entries", strconv.FormatInt(s.StreamNode.Load(), 10),
-			setNumber(0, math.MaxInt64, s.StreamNode.Store)},
 		{"timeout", strconv.FormatInt(s.IdleTimeout.Load(), 10), setNumber(0, math.MaxInt32, s.IdleTimeout.Store)},
-	}, s.packing.parameters()...)
+	}, s.data.parameters()...)
 }
 
 func (l parameterList) index(name string) int {

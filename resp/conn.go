@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"shoal/internal/pubsub"
+	"shoal/resp/plan"
 )
 
 // State is what a connection carries from command to command. It belongs to the connection's own goroutine: commands
@@ -289,4 +290,9 @@ func (c *Conn) finish() {
 		c.closing = true
 	}
 	c.guard.closing = c.closing
+}
+
+// session returns the state that affects the operations of the client's next command.
+func (c *Conn) session() plan.Session {
+	return plan.Session{DB: c.DB(), ReadOnly: c.ReadOnly(), Settings: c.Settings().data.load()}
 }

@@ -85,30 +85,17 @@ func runMove(c *Conn, args [][]byte, w *Writer) {
 	writeResult(w, &r)
 }
 
-// copiesOut reports whether a command takes a value to another database.
-func (c *Conn) copiesOut(cmd *types.Command, args [][]byte) bool {
-	if len(args) < 5 || cmd.Name != "copy" {
-		return false
-	}
-	_, db, errText := types.CopyOptions(args[1:])
-	return errText == "" && db >= 0 && db != c.DB()
-}
-
 // together runs and answers a command that there is for each of its keys, such as MSET, where all keys are of one slot:
 // as one operation.
 func (c *Conn) together(cmd *Command, args [][]byte, w *Writer) {
-	keys := args[cmd.FirstKey:]
-	if len(keys)%cmd.KeyStep != 0 {
-		w.Error(errArity(cmd.Name))
+	session := c.session()
+	p, errText := session.Plan(cmd.Data, args)
+	if errText != "" {
+		w.Error(errText)
 		return
 	}
-	var g types.Group
-	for key := range slices.Chunk(keys, cmd.KeyStep) {
-		g.Add(cmd.Data.Code, c.stored(key[0]), key[1:])
-	}
-	r := c.run(wire.Op{Code: g.Code, Key: c.stored(keys[0]), Args: g.Args, ReadOne: c.ReadOnly() && !g.Code.Write()})
-	all, t := r, tally{join: cmd.Data.Join}
-	for range len(keys) / cmd.KeyStep {
+	all, t := c.run(session.Atomic(&p)), tally{join: cmd.Data.Join}
+	for range p.Len() {
 		one := all.CutReply()
 		t.add(&one)
 	}

@@ -10,7 +10,7 @@ import (
 
 // departure sends cluster clients away from a node that is about to leave. Some of them ask for the slots again only
 // when they are answered MOVED, and would call the node for ever. Plain clients cannot follow a MOVED, so they are
-// served to the end. See docs/decisions/moved-by-who-leaves.md.
+// served to the end. See docs/internals/membership.md.
 type departure struct {
 	seen     *ring.Map
 	led      []bool                 // by partition: clients have been sent here for it

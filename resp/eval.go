@@ -49,9 +49,11 @@ func (c *Conn) evaluate(cmd *types.Command, args [][]byte) (e evaluation, errTex
 	case flags&script.NoCluster != 0:
 		return e, "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	}
+	source := script.Source{Code: e.text[0], Settings: c.session().Settings}
 	if c.limits() != nil {
-		e.text[0] = script.As(cmp.Or(c.userName(), emptyNameInScripts), e.text[0])
+		source.User = cmp.Or(c.userName(), emptyNameInScripts)
 	}
+	e.text[0] = source.Encode()
 	e.readOnly = !cmd.Code.Write() || flags&script.NoWrites != 0
 	return e, ""
 }
@@ -172,7 +174,7 @@ func runEval(c *Conn, args [][]byte, w *Writer) {
 	case errText != "":
 		w.Error(errText)
 		return
-	case !c.oneSlot(cmd, args):
+	case !c.session().OneSlot(cmd, args):
 		w.Error(errCrossSlot)
 		return
 	}

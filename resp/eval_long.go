@@ -78,8 +78,7 @@ func (r *longRun) name() (name string, function bool) {
 	for _, op := range r.ops {
 		switch code := op.Code; code {
 		case evalCodes[false][0], evalCodes[false][1]:
-			_, text := script.Caller(op.Args[0])
-			return script.SHA(text), false
+			return script.SHA(script.DecodeSource(op.Args[0]).Code), false
 		case evalCodes[true][0], evalCodes[true][1]:
 			return string(op.Args[1]), true
 		}

@@ -3,6 +3,7 @@ package resp
 import (
 	"shoal/internal/script"
 	"shoal/internal/types"
+	"shoal/resp/plan"
 )
 
 var evalCode, evalSHACode = types.Named("eval"), types.Named("evalsha")
@@ -27,9 +28,9 @@ func (c *Conn) releaseOf(cmd *Command, args [][]byte) (p *script.Program) {
 }
 
 // planRelease takes in such a call.
-func (v *Batch) planRelease(cmd *Command, p *script.Program, args [][]byte) {
+func (v *Batch) planRelease(session plan.Session, cmd *Command, p *script.Program, args [][]byte) {
 	first := len(v.ops)
-	v.add(types.Release.Command(), args[3], args[4:])
+	v.add(session.KeyOp(types.Release, args[3], args[4:]), types.Single)
 	v.place(cmd, p, first)
 }
 

@@ -2,6 +2,7 @@ package resp
 
 import (
 	"shoal/internal/types"
+	"shoal/resp/plan"
 )
 
 // manyKeys is the number of keys from which a command is run in pieces, so that a million keys do not take a million
@@ -11,22 +12,20 @@ const manyKeys = batchOps + 1
 // heldPerKey is what a List takes for each key until it is answered, besides the value, bytes.
 const heldPerKey = 32
 
-// runMany runs and answers a command on many keys, after all that was before it. keys are its arguments from the first
-// key on.
-func (v *Batch) runMany(cmd *Command, keys [][]byte) {
+// runMany executes and answers a command with many keys, after all commands before it.
+func (v *Batch) runMany(session plan.Session, cmd *Command, p *types.Plan) {
 	v.drain()
 	t, kept, errText := tally{join: cmd.Data.Join}, 0, ""
 	if t.join == types.List {
-		kept = len(keys) * heldPerKey
+		kept = p.Len() * heldPerKey
 	}
-	for begun := false; len(keys) > 0 && errText == "" && v.conn.w.err == nil; begun = true {
-		for len(keys) > 0 {
-			v.add(cmd.Data, keys[0], keys[1:cmd.KeyStep])
+	for next, begun := 0, false; next < p.Len() && errText == "" && v.conn.w.err == nil; begun = true {
+		for ; next < p.Len(); next++ {
+			v.add(session.Op(p, next), t.join)
 			if i := len(v.ops) - 1; !v.take(i) {
 				v.cut(i)
 				break
 			}
-			keys = keys[cmd.KeyStep:]
 		}
 		if errText = v.admitPiece(kept, begun); errText == "" {
 			v.runPiece(kept, &t)

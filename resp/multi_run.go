@@ -38,7 +38,7 @@ func (c *Conn) runTransaction(t *transaction, w *Writer) {
 // Those behind SELECT are on others.
 func (c *Conn) apart(cmd *Command, args [][]byte) bool {
 	if cmd.Data != nil {
-		return cmd.Data.Across != nil && !c.oneSlot(cmd.Data, args)
+		return cmd.Data.Across != nil && !c.session().OneSlot(cmd.Data, args)
 	}
 	return cmd.Flags&(FlagWrite|FlagReadonly) != 0 || cmd.Name == "select"
 }
@@ -102,15 +102,12 @@ func (e *execution) plan(cmd *Command, args [][]byte, apart bool) {
 		if op, c.err = e.conn.evalOp(cmd.Data, args); c.err == "" {
 			e.add(op)
 		}
-	case cmd.Data.Across != nil:
-		e.add(acrossOp(e.conn, cmd.Data, args))
-	case cmd.Data.Join == types.Single:
-		e.add(wire.Op{Code: cmd.Data.Code, Key: e.conn.stored(args[cmd.FirstKey]), Args: args[cmd.FirstKey+1:]})
-	case (len(args)-cmd.FirstKey)%cmd.KeyStep != 0:
-		c.err = errArity(cmd.Name)
 	default:
-		for keys := args[cmd.FirstKey:]; len(keys) > 0; keys = keys[cmd.KeyStep:] {
-			e.add(wire.Op{Code: cmd.Data.Code, Key: e.conn.stored(keys[0]), Args: keys[1:cmd.KeyStep:cmd.KeyStep]})
+		var p types.Plan
+		session := e.conn.session()
+		p, c.err = session.Plan(cmd.Data, args)
+		for i := range p.Len() {
+			e.add(session.Op(&p, i))
 		}
 	}
 	c.last = len(e.steps)

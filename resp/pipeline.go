@@ -97,11 +97,11 @@ func (s *Server) dispatch(c *Conn, v *Batch, args [][]byte) {
 			c.together(cmd, args, &c.w)
 			return
 		}
-		v.plan(cmd, args)
+		v.plan(c.session(), cmd, args)
 		return
 	}
 	if p := c.releaseOf(cmd, args); p != nil {
-		v.planRelease(cmd, p, args)
+		v.planRelease(c.session(), cmd, p, args)
 		return
 	}
 	c.counted.flush() // it may be the one that shows the counts

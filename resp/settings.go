@@ -40,8 +40,6 @@ type Settings struct {
 	// How tightly Redis packs lists, which no reply shows: these are kept for whoever saves and restores them.
 	ListDepth, ListSize atomic.Int64 // list-compress-depth, list-max-listpack-size
 
-	StreamNode atomic.Int64 // stream-node-max-entries: how many entries XADD and XTRIM with "~" remove together
-
 	MaxMemory     atomic.Int64           // maxmemory, bytes of data that the node holds; 0: no bound
 	MemorySamples atomic.Int64           // maxmemory-samples: keys that are compared for each one that is evicted
 	MemoryPolicy  atomic.Pointer[Policy] // maxmemory-policy
@@ -66,7 +64,7 @@ type Settings struct {
 
 	clientPercent atomic.Int64 // maxmemory-clients as a share of maxmemory; 0: it was given in bytes
 
-	packing packing
+	data dataSettings
 
 	password atomic.Pointer[string]
 }
@@ -87,9 +85,7 @@ func NewSettings() *Settings {
 	s.SlowerThan.Store(10_000)
 	s.SlowMost.Store(128)
 	s.ACLLogMost.Store(128)
-	s.packing.reset()
 	s.ListSize.Store(-2)
-	s.StreamNode.Store(100)
 	s.PubsubBuffer.Store(&bufferLimit{hard: 32 << 20, soft: 8 << 20, time: time.Minute})
 	return s
 }

@@ -13,6 +13,8 @@ import (
 // scripts use.
 type Commands struct {
 	Keys     *types.Space
+	Settings *types.Settings // of the node that the client is connected to; nil for the defaults
+
 	Now      int64 // unix ms
 	ReadOnly bool  // it was called by a command that may not write, or says so itself
 	Full     bool  // there is no room: what may need more is refused, unless the script has written before
@@ -199,28 +201,21 @@ func commandNamed(name []byte, command [][]byte) *types.Command {
 	return byName[string(name)+"|"+string(bytes.ToLower(command[1]))]
 }
 
-// run runs a command, once for each of its keys where the table says so, and makes one reply of theirs.
+// run executes the steps of a command and joins their replies.
 func (c *Commands) run(cmd *types.Command, command [][]byte) types.Reply {
-	switch {
-	case cmd.Keys.Streams && len(cmd.Wait(command[1:], nil).Keys) > 0:
+	if cmd.Keys.Streams && len(cmd.Wait(command[1:], nil).Keys) > 0 {
 		return refuse("ERR " + string(command[0]) + " command is not allowed with BLOCK option from scripts")
-	case cmd.Across != nil:
-		return c.do(cmd, nil, command[1:])
-	case cmd.Join == types.Single:
-		return c.do(cmd, command[cmd.Keys.First], command[cmd.Keys.First+1:])
 	}
-	last, step := cmd.Keys.Last, cmd.Keys.Step
-	if last < 0 {
-		last += len(command)
-	}
-	if (last-cmd.Keys.First+1)%step != 0 {
-		return refuse("ERR wrong number of arguments for '" + cmd.Name + "' command")
+	plan, errText := cmd.Plan(command, c.Settings)
+	if errText != "" {
+		return refuse(errText)
 	}
 	sum, list := int64(0), [][]byte(nil)
-	for i := cmd.Keys.First; i <= last; i += step {
-		r := c.do(cmd, command[i], command[i+1:i+step])
+	for i := range plan.Len() {
+		key, args := plan.Step(i)
+		r := c.do(cmd, key, args)
 		switch {
-		case r.Form == types.Error:
+		case r.Form == types.Error, cmd.Join == types.Single, cmd.Across != nil:
 			return r
 		case cmd.Join == types.Sum:
 			sum += r.Int

@@ -1,7 +1,6 @@
 package script
 
 import (
-	"bytes"
 	"strings"
 
 	"shoal/internal/types"
@@ -35,21 +34,6 @@ type Evaluator struct {
 	commands Commands
 }
 
-// As is the text of a script that a user calls who may not do everything: its commands are checked where it runs. No
-// program begins with a zero byte, and no name has one.
-func As(user string, text []byte) []byte {
-	return append([]byte("\x00"+user+"\x00"), text...)
-}
-
-// Caller takes apart what As has put together. "" is somebody who may do everything.
-func Caller(text []byte) (user string, program []byte) {
-	if len(text) == 0 || text[0] != 0 {
-		return "", text
-	}
-	name, program, _ := bytes.Cut(text[1:], []byte{0})
-	return string(name), program
-}
-
 // ErrTooLong ends a script that takes longer than a coordinator lets it.
 const ErrTooLong Refusal = types.ErrLongScript
 
@@ -69,24 +53,24 @@ func Counted(args [][]byte) (keys, rest [][]byte, errText string) {
 
 // Eval is types.Scripts.
 func (e *Evaluator) Eval(s *types.Space, args [][]byte, readOnly bool) types.Reply {
-	user, text := Caller(args[0])
-	p, err := e.Compile(text)
+	source := DecodeSource(args[0])
+	p, err := e.Compile(source.Code)
 	if err != nil {
 		return refuse("ERR " + err.Error())
 	}
-	return e.run(s, &Run{Program: p}, args[1:], p.Flags, readOnly, user)
+	return e.run(s, &Run{Program: p}, args[1:], p.Flags, readOnly, source)
 }
 
 // Call is types.Scripts, too.
 func (e *Evaluator) Call(s *types.Space, args [][]byte, readOnly bool) types.Reply {
-	user, text := Caller(args[0])
-	lib, err := e.library(text)
+	source := DecodeSource(args[0])
+	lib, err := e.library(source.Code)
 	if err != nil {
 		return refuse("ERR " + err.Error())
 	}
 	for _, f := range lib.Functions {
 		if strings.EqualFold(f.Name, string(args[1])) {
-			return e.run(s, &Run{Library: lib, Function: f.Name}, args[2:], f.Flags, readOnly, user)
+			return e.run(s, &Run{Library: lib, Function: f.Name}, args[2:], f.Flags, readOnly, source)
 		}
 	}
 	return refuse("ERR Function not found")
@@ -126,7 +110,7 @@ func (r *Run) sha() string {
 
 // run runs a script on the keys and arguments that it was called with.
 func (e *Evaluator) run(
-	s *types.Space, r *Run, args [][]byte, flags Flags, readOnly bool, user string,
+	s *types.Space, r *Run, args [][]byte, flags Flags, readOnly bool, source Source,
 ) (reply types.Reply) {
 	full := e.Full != nil && e.Full(s.Slot())
 	why := flags.MayRun(full)
@@ -147,9 +131,9 @@ func (e *Evaluator) run(
 	e.runs++
 	e.commands = Commands{
 		Keys: s, Now: s.Now(), ReadOnly: readOnly || flags&NoWrites != 0, Full: full && flags&AllowOOM == 0,
-		Wrote: e.Wrote, Args: r.Args, BuiltinName: e.BuiltinName,
+		Wrote: e.Wrote, Args: r.Args, BuiltinName: e.BuiltinName, Settings: source.Settings,
 	}
-	if user != "" && e.Forbids != nil {
+	if user := source.User; user != "" && e.Forbids != nil {
 		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }
 	}
 	r.Space, r.Seed, r.Limits, r.Log = &e.commands, int32(s.Now()*31+e.runs), e.Limits, e.Log

@@ -1,29 +1,32 @@
 package types
 
-import "shoal/internal/causal"
+import (
+	"strconv"
 
-// How Redis would keep a value, by its defaults for hash-max-listpack-entries and kin. OBJECT ENCODING tells it, and
-// what Redis keeps in one piece is scanned in one go.
+	"shoal/internal/causal"
+)
 
-// shortText is the most bytes of a string that Redis keeps in one piece with its head.
+// This file computes the encoding that Redis would use for a value. OBJECT ENCODING reports it, and HSCAN, SSCAN and
+// ZSCAN return a collection with a compact encoding in one call.
+
+// shortText is the length of the longest string that Redis encodes as embstr.
 const shortText = 44
 
-// packing is up to which size Redis keeps a collection in one piece.
-type packing struct {
-	hash, hashText, set, sortedSet, sortedSetText int64 // elements; longest name or value, bytes
+// withEncodingLimits is Command.WithSettings of OBJECT ENCODING, which has no arguments of its own.
+func withEncodingLimits(s *Settings, _ [][]byte) (args [][]byte) {
+	for i := HashEntries; i <= SortedSetValue; i++ {
+		args = append(args, strconv.AppendInt(nil, s[i], 10))
+	}
+	return args
 }
 
-var usualPacking = packing{512, 64, 512, 128, 64}
-
-// packing is what the node says that the client is connected with, in the order of the fields, or as usual.
-func (c *Call) packing() packing {
-	p := usualPacking
-	for i, n := range []*int64{&p.hash, &p.hashText, &p.set, &p.sortedSet, &p.sortedSetText} {
-		if i < len(c.Args) {
-			*n, _ = ParseInt(c.Args[i])
-		}
+// encodingLimits reads the arguments that withEncodingLimits made, if there are any.
+func encodingLimits(args [][]byte) *Settings {
+	s := DefaultSettings
+	for i := HashEntries; i <= SortedSetValue && len(args) > 0; i, args = i+1, args[1:] {
+		s[i], _ = ParseInt(args[0])
 	}
-	return p
+	return &s
 }
 
 func encoding(c *Call) {
@@ -37,7 +40,7 @@ func encoding(c *Call) {
 		c.bulk([]byte("stream"))
 	case v.Kind.Element():
 		if e, ok := c.read(v.Kind); ok {
-			c.bulk([]byte(e.encoding(c.packing())))
+			c.bulk([]byte(e.encoding(encodingLimits(c.Args))))
 		}
 	case isInt(v.Payload):
 		c.bulk([]byte("int"))
@@ -48,8 +51,8 @@ func encoding(c *Call) {
 	}
 }
 
-func (e *elements) encoding(p packing) string {
-	switch compact := e.compact(p); {
+func (e *elements) encoding(limits *Settings) string {
+	switch compact := e.compact(limits); {
 	case compact && e.kind == causal.KindSet:
 		return "intset"
 	case compact:
@@ -60,15 +63,14 @@ func (e *elements) encoding(p packing) string {
 	return "hashtable"
 }
 
-// compact reports whether Redis would keep the collection in one piece. Of a set that is so if all its members are
-// numbers.
-func (e *elements) compact(p packing) bool {
-	most, longest := p.hash, p.hashText
+// compact reports whether Redis would encode the collection as a listpack or, if it is a set, as an intset.
+func (e *elements) compact(limits *Settings) bool {
+	most, longest := limits[HashEntries], limits[HashValue]
 	switch e.kind {
 	case causal.KindSet:
-		most, longest = p.set, maxIntLen
+		most, longest = limits[IntsetEntries], maxIntLen
 	case causal.KindSortedSet:
-		most, longest = p.sortedSet, p.sortedSetText
+		most, longest = limits[SortedSetEntries], limits[SortedSetValue]
 	}
 	if int64(e.len()) > most {
 		return false

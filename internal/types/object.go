@@ -8,7 +8,7 @@ import (
 
 // objectCommands tell of a value what Redis tells of it.
 var objectCommands = []*Command{
-	{Name: "object|encoding", Code: 88, Arity: 3, Keys: secondKey, Run: encoding,
+	{Name: "object|encoding", Code: 88, Arity: 3, Keys: secondKey, Run: encoding, WithSettings: withEncodingLimits,
 		Help: helpObject("Returns how Redis would keep the value", "2.2.3", nil)},
 	{Name: "object|refcount", Code: 89, Arity: 3, Keys: secondKey, Run: references,
 		Help: helpObject("Returns 1: values are not shared", "2.2.3", nil)},

@@ -38,7 +38,7 @@ func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
 		return
 	}
 	to := causal.PlaceEnd
-	if !e.compact(usualPacking) {
+	if !e.compact(&DefaultSettings) {
 		to = scanEnd(from, count, e.len())
 	} else {
 		from = 0

@@ -2,7 +2,7 @@ package types
 
 import "math"
 
-// How Redis keeps a stream is told as if it were nodes of usualRun entries.
+// XINFO reports the radix tree that Redis would have with the default stream-node-max-entries.
 
 // streamInfo is XINFO STREAM key [FULL [COUNT n]].
 func streamInfo(c *Call) {
@@ -29,7 +29,8 @@ func streamInfo(c *Call) {
 		return
 	}
 	e := s.extent()
-	nodes := int64(e.length+usualRun-1) / usualRun
+	perNode := DefaultSettings[StreamNodeEntries]
+	nodes := (int64(e.length) + perNode - 1) / perNode
 	b := appendMap(nil, 10)
 	if full {
 		b = appendMap(nil, 9)

@@ -16,12 +16,13 @@ var (
 )
 
 var streamCommands = []*Command{
-	{Name: "xadd", Code: 360 | Writes, Arity: -5, Flags: Fast | Grows, Keys: oneKey, Run: streamAdd, Help: Help{
-		Summary: "Appends an entry to a stream and returns its id", Since: "5.0.0", Group: groupStream,
-		Complexity: perElement,
-		ACL:        aclStream, Tips: tipsVaries, KeyFlags: keyUpdate,
-		Args: []Argument{argKey, optional(Token("nomkstream", "NOMKSTREAM")), optional(argTrimming), argID,
-			{Name: "data", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argField, argValue}}}}},
+	{Name: "xadd", Code: 360 | Writes, Arity: -5, Flags: Fast | Grows, Keys: oneKey, Run: streamAdd,
+		WithSettings: withNodeEntries, Help: Help{
+			Summary: "Appends an entry to a stream and returns its id", Since: "5.0.0", Group: groupStream,
+			Complexity: perElement,
+			ACL:        aclStream, Tips: tipsVaries, KeyFlags: keyUpdate,
+			Args: []Argument{argKey, optional(Token("nomkstream", "NOMKSTREAM")), optional(argTrimming), argID,
+				{Name: "data", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argField, argValue}}}}},
 	{Name: "xlen", Code: 361, Arity: 2, Flags: Fast, Keys: oneKey, Run: streamLen, Help: Help{
 		Summary: "Returns the number of a stream's entries", Since: "5.0.0", Group: groupStream, Complexity: perElement,
 		ACL: aclStream, KeyFlags: keyLook, Args: []Argument{argKey}}},
@@ -40,10 +41,11 @@ var streamCommands = []*Command{
 		Complexity: perElement,
 		ACL:        aclStream, KeyFlags: keyRemove,
 		Args: []Argument{argKey, {Name: "id", Kind: "string", Flags: []string{"multiple"}}}}},
-	{Name: "xtrim", Code: 365 | Writes, Arity: -4, Keys: oneKey, Run: streamTrim, Help: Help{
-		Summary: "Removes the oldest entries of a stream and returns how many", Since: "5.0.0", Group: groupStream,
-		Complexity: perElement,
-		ACL:        aclStream, Tips: tipsVaries, KeyFlags: keyRemove, Args: []Argument{argKey, argTrimming}}},
+	{Name: "xtrim", Code: 365 | Writes, Arity: -4, Keys: oneKey, Run: streamTrim,
+		WithSettings: withNodeEntries, Help: Help{
+			Summary: "Removes the oldest entries of a stream and returns how many", Since: "5.0.0", Group: groupStream,
+			Complexity: perElement,
+			ACL:        aclStream, Tips: tipsVaries, KeyFlags: keyRemove, Args: []Argument{argKey, argTrimming}}},
 	{Name: "xsetid", Code: 366 | Writes, Arity: -3, Flags: Fast | Grows, Keys: oneKey, Run: streamSetID, Help: Help{
 		Summary: "Sets the last id of a stream", Since: "5.0.0", Group: groupStream, Complexity: perElement,
 		ACL: aclStream, KeyFlags: keyUpdate, Args: []Argument{argKey, {Name: "last-id", Kind: "string"},

@@ -37,7 +37,7 @@ type trimming struct {
 
 // trimming reads the options in front of XADD's id and of XTRIM, and returns what is behind them.
 func (c *Call) trimming(args [][]byte, adds bool) (t trimming, rest [][]byte, ok bool) {
-	t.create, t.run = true, usualRun
+	t.create, t.run = true, DefaultSettings[StreamNodeEntries]
 	if len(args) > 1 && bytes.Equal(args[0], nodeEntries) {
 		t.run, _ = ParseInt(args[1])
 		t.run, args = max(1, t.run), args[2:]
@@ -106,18 +106,15 @@ func (c *Call) trimming(args [][]byte, adds bool) (t trimming, rest [][]byte, ok
 	return t, rest, true
 }
 
-// usualRun is stream-node-max-entries. Another value comes with the command, in front of its options, behind
-// nodeEntries.
-const usualRun = 100
-
+// nodeEntries, followed by a number, precedes the options of XADD and XTRIM if stream-node-max-entries is changed.
 var nodeEntries = []byte("\x00node-entries")
 
-// InRuns are the arguments of XADD and XTRIM where stream-node-max-entries says so.
-func InRuns(entries int64, args [][]byte) [][]byte {
-	if entries == usualRun {
+// withNodeEntries is Command.WithSettings of XADD and XTRIM.
+func withNodeEntries(s *Settings, args [][]byte) [][]byte {
+	if s[StreamNodeEntries] == DefaultSettings[StreamNodeEntries] {
 		return args
 	}
-	return append([][]byte{nodeEntries, strconv.AppendInt(nil, entries, 10)}, args...)
+	return append([][]byte{nodeEntries, strconv.AppendInt(nil, s[StreamNodeEntries], 10)}, args...)
 }
 
 // trim removes entries and returns how many.

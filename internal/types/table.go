@@ -24,6 +24,10 @@ type Command struct {
 	// Wait is set for a command that may wait where it finds nothing. It is given what it was run with, which was no
 	// error, and what it has answered, if it has run as a whole.
 	Wait func(args [][]byte, nothing []byte) Wait
+
+	// WithSettings is set for a single-key command that depends on Settings. It returns the arguments with the settings
+	// added, in a form that Run reads. It is not called while all settings have their defaults.
+	WithSettings func(s *Settings, args [][]byte) [][]byte
 }
 
 // Flags say what a command is like.

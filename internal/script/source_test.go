@@ -1,0 +1,32 @@
+package script
+
+import (
+	"reflect"
+	"testing"
+
+	"shoal/internal/types"
+)
+
+// The encoded forms are sent between nodes.
+func TestSourceEncoding(t *testing.T) {
+	changed := types.DefaultSettings
+	changed[types.StreamNodeEntries] = 2
+	const code, line = "return 1 -- 2", "\n--shoal-settings 2 512 64 512 128 64"
+	for encoded, source := range map[string]Source{
+		code:                        {},
+		"\x00ann\x00" + code:        {User: "ann"},
+		code + line:                 {Settings: &changed},
+		"\x00ann\x00" + code + line: {User: "ann", Settings: &changed},
+	} {
+		source.Code = []byte(code)
+		if got := string(source.Encode()); got != encoded {
+			t.Errorf("encoded as %q, want %q", got, encoded)
+		}
+		if got := DecodeSource([]byte(encoded)); !reflect.DeepEqual(got, source) {
+			t.Errorf("%q decoded as %+v", encoded, got)
+		}
+	}
+	if _, err := Compile([]byte(code + line)); err != nil {
+		t.Errorf("a release that does not remove the settings cannot compile the script: %v", err)
+	}
+}
