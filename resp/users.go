@@ -229,7 +229,7 @@ type change map[string]*acl.User
 func (u *Users) entriesOf(ch change, at int64) []userEntry {
 	list := make([]userEntry, 0, len(ch))
 	for _, name := range slices.Sorted(maps.Keys(ch)) {
-		e := userEntry{Name: []byte(name), At: at, Origin: u.applied.originOf(name)}
+		e := userEntry{Name: []byte(name), At: at, Origin: u.originFor(name)}
 		if old, ok := u.entries[name]; ok {
 			e.At = max(at, old.At+1)
 		}

@@ -66,6 +66,8 @@ type appliedConfig struct {
 type userOrigin struct {
 	Rules    string `json:"Rules,omitempty"`
 	Password string `json:"Password,omitempty"` // only for the default user
+
+	Past []string `json:"Past,omitempty"` // earlier declarations and passwords, oldest first: see pastMark
 }
 
 func (c *appliedConfig) originOf(name string) *userOrigin {
@@ -258,6 +260,7 @@ func (u *Users) apply(d configDiff) []userEntry {
 	if a := u.given.Load(); a != nil {
 		stored = a.is.Load()
 	}
+	d = u.withoutStale(d, stored)
 	ch := u.startup.plan(u.catalog, d, stored)
 	if len(ch) > 0 {
 		names := slices.Sorted(maps.Keys(ch))

@@ -1,0 +1,61 @@
+package resp
+
+import "testing"
+
+// learnsFrom gives a node the users of another, as replication does.
+func (n *userNode) learnsFrom(t *testing.T, other *userNode) {
+	t.Helper()
+	if err := n.srv.LearnUsers(other.srv.opts.Users.All()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestACopiedACLFileDoesNotBringBackADeletedUser(t *testing.T) {
+	for name, write := range map[string]func(*userNode){
+		"edited and loaded": func(a *userNode) {
+			a.file.text = "user shop on >new"
+			a.run(t, "ACL LOAD")
+		},
+		"saved": func(a *userNode) { a.run(t, "ACL SETUSER shop resetpass >new", "ACL SAVE") },
+	} {
+		a := (&userNode{file: &memoryFile{"user shop on >old"}}).start(t)
+		b := (&userNode{file: &memoryFile{"user shop on >old"}}).start(t)
+		write(a)
+		b.learnsFrom(t, a)
+		b.file.text, b.filesAt = a.file.text, 1
+		b.run(t, "ACL DELUSER shop")
+		t.Run(name, func(t *testing.T) { b.start(t).wantLogins(t, "!shop:new", "!shop:old") })
+	}
+}
+
+func TestAStalePasswordFileDoesNotBringBackARetiredPassword(t *testing.T) {
+	for name, c := range map[string]struct {
+		filesAt int64
+		want    []string
+	}{
+		"written before it was retired": {1, []string{"default:third", "!default:leaked"}},
+		"written again afterwards":      {0, []string{"default:leaked", "!default:third"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := (&userNode{password: "first"}).start(t)
+			n.run(t, "ACL SETUSER default >leaked <first", "ACL SETUSER default >third <leaked")
+			n.password, n.filesAt = "leaked", c.filesAt
+			n.start(t).wantLogins(t, c.want...)
+		})
+	}
+}
+
+func TestAnEmptiedNodeWithAStalePasswordFileTakesTheClustersPassword(t *testing.T) {
+	a := (&userNode{password: "old"}).start(t)
+	a.run(t, "ACL SETUSER default >new")
+	a.password = "new"
+	a.start(t)
+	b := (&userNode{password: "old", filesAt: 1}).start(t)
+	a.srv.opts.Users.mu.Lock()
+	entries := a.srv.opts.Users.sorted()
+	a.srv.opts.Users.mu.Unlock()
+	if _, err := b.srv.opts.Users.join(entries, true); err != nil {
+		t.Fatal(err)
+	}
+	b.wantLogins(t, "default:new", "!default:old")
+}
