@@ -21,14 +21,13 @@ type Evaluator struct {
 	writer int64       // see Writer
 }
 
-// run runs an operation's command on a row at now, which is by the wall clock. Nothing is written by that: keep does.
+// run runs an operation's command on a row at now, which is by the wall clock. Nothing is written by that: commit does.
 // The call is valid until the next one.
 func (e *Evaluator) run(now int64, op *wire.Op, row causal.Row) *types.Call {
-	rep, c := e.store.Replica(op.Partition), &e.call
+	c := &e.call
 	c.Code, c.Key, c.Args, c.Streams = op.Code, op.Key, op.Args, op.Streams
-	c.Picture = types.Picture{
-		Row: row, Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock,
-	}
+	c.Picture = e.snapshot(now, op)
+	c.Row = row
 	if e.uses != nil && op.Code.AsksUse() {
 		c.Used = e.uses.Of(op.Ref())
 	}
@@ -39,6 +38,12 @@ func (e *Evaluator) run(now int64, op *wire.Op, row causal.Row) *types.Call {
 		c.Reply, c.Dots = types.Reply{Form: types.Error, Err: text}, c.Dots[:0]
 	}
 	return c
+}
+
+// snapshot is the state of an operation's replica, without a row, at the wall-clock time now.
+func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Picture {
+	rep := e.store.Replica(op.Partition)
+	return types.Picture{Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock}
 }
 
 // contain runs a command, which is abandoned if it panics. A command changes nothing but its own picture, so the node
@@ -61,8 +66,8 @@ func (e *Evaluator) evalRead(now int64, op *wire.Op, row causal.Row) wire.Result
 	return wire.Reply(e.run(now, op, row).Reply)
 }
 
-// keep issues the dots of what a command wrote and stores it.
-func (e *Evaluator) keep(op *wire.Op, c *types.Call) {
+// commit issues the dots of what a command wrote and stores it.
+func (e *Evaluator) commit(op *wire.Op, c *types.Call) {
 	rep := e.store.Replica(op.Partition)
 	for range c.Dots {
 		rep.Next()
@@ -83,12 +88,9 @@ func (e *Evaluator) keep(op *wire.Op, c *types.Call) {
 // evaluate runs an operation on the rows that its keys have now, and adds those that it touches besides. The outcome is
 // in e.space.
 func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
-	rep := e.store.Replica(op.Partition)
-	e.space.Begin(op.Slot, types.Picture{
-		Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock,
-	})
+	e.space.Begin(op.Slot, e.snapshot(now, op))
 	for i := range g.keys {
-		row, err := e.rowIn(op, g, i)
+		row, err := e.rowAt(op, g, i)
 		if err != nil {
 			return err
 		}
@@ -96,17 +98,17 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 	}
 	e.space.Row = func(key []byte) (causal.Row, bool) {
 		g.keys = append(g.keys, wire.KeyRow{Slot: op.Slot, Key: key})
-		row, failed := e.rowIn(op, g, len(g.keys)-1)
+		row, failed := e.rowAt(op, g, len(g.keys)-1)
 		err = cmp.Or(err, failed)
 		return row, failed == nil
 	}
-	e.space.Searches = g.searches
+	e.space.Searches = g.discovering
 	e.contain(op, func() { e.space.Run(op.Code, op.Key, op.Args) }, e.space.Abandon)
 	return err
 }
 
-// keepAll stores what ran on e.space, all of it or nothing, and answers its result.
-func (e *Evaluator) keepAll(op *wire.Op, g *group, res wire.Result) wire.Result {
+// commitAll stores what ran on e.space, all of it or nothing, and answers its result.
+func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) wire.Result {
 	changes := e.space.Changes()
 	if len(changes) == 0 {
 		*e.events = append(*e.events, e.space.Events...)
@@ -116,7 +118,8 @@ func (e *Evaluator) keepAll(op *wire.Op, g *group, res wire.Result) wire.Result 
 		return wire.Result{Status: wire.Failed, Err: text}
 	}
 	rep := e.store.Replica(op.Partition)
-	g.copies, g.made, g.creates = make([]wire.KeyRow, 0, len(changes)), nil, e.space.Creates()
+	copies := make([]wire.KeyRow, 0, len(changes))
+	g.dots, g.creates = nil, e.space.Creates()
 	e.writer = op.By
 	defer func() { e.writer = 0 }()
 	e.store.Together(func() {
@@ -126,11 +129,11 @@ func (e *Evaluator) keepAll(op *wire.Op, g *group, res wire.Result) wire.Result 
 				rep.Next()
 			}
 			e.store.Put(op.Ref().Beside(c.Key), c.After, c.Dots)
-			g.copies = append(g.copies, wire.KeyRow{Slot: op.Slot, Key: c.Key, Row: c.After})
-			g.made = append(g.made, c.Dots...)
+			copies = append(copies, wire.KeyRow{Slot: op.Slot, Key: c.Key, Row: c.After})
+			g.dots = append(g.dots, c.Dots...)
 		}
 	})
-	g.match()
+	g.setCopies(copies)
 	e.hlc = e.space.Stamp()
 	*e.events = append(*e.events, e.space.Events...)
 	return res

@@ -1,83 +1,91 @@
 package coord
 
 import (
+	"slices"
+
 	"shoal/internal/causal"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
 
-// A flush drops, by one range tombstone, every dot of the partition that R owners have processed: their exact clocks
-// are joined, holes and all, since a vector made from a clock with holes would drop writes that nobody had seen.
-
-func (m *Machine) startFlush(now int64, op *wire.Op, o origin) {
-	p := m.begin(now, op, o)
-	p.phase = phaseClocks
-	p.need = quorum(m.cfg.R, p.owners)
-	p.clock = m.store.Replica(op.Partition).Clock.Clone()
-	if m.whole(op.Partition) {
-		p.whole.add(p.self)
-	}
-	m.clockProgress(now, p)
+// flushState is a range tombstone that removes every dot of a partition that R owners have processed.
+type flushState struct {
+	// clock is the union of the owners' exact clocks, gaps included. A version vector would close the gaps, and remove
+	// writes that nobody had seen.
+	clock causal.Clock
+	dot   causal.Dot // set when the tombstone is stored
 }
 
-func (m *Machine) onClock(now int64, p *pending, at int, it *wire.Item) {
-	p.asked.drop(at)
-	if it.Has(wire.FlagRefused) {
-		p.refused.add(at)
+// flusher handles phaseClocks: it collects the clocks for a flush and stores the range tombstone.
+type flusher struct {
+	*local
+	view *View
+	out  *sender
+}
+
+func (f *flusher) start(p *operation) step {
+	p.read.need = quorum(f.cfg.R, p.owners)
+	p.flush.clock = f.store.Replica(p.op.Partition).Clock.Clone()
+	if f.inSync(p.op.Partition) {
+		p.read.answer(p.self, true)
+	}
+	return f.progress(p)
+}
+
+func (f *flusher) onReply(p *operation, from ring.NodeID, it *wire.Item) step {
+	q, at := &p.read, slices.Index(p.owners, from)
+	if it.Kind != wire.ItemClock || at < 0 || !q.asked.has(at) {
+		return stepWait
+	}
+	if q.asked.drop(at); it.Has(wire.FlagRefused) {
+		q.refused.add(at)
 	} else {
-		p.answered.add(at)
-		p.clock.Union(it.Clock)
-		if it.Has(wire.FlagInSync) {
-			p.whole.add(at)
-		}
+		q.answer(at, it.Has(wire.FlagInSync))
+		p.flush.clock.Union(it.Clock)
 	}
-	m.clockProgress(now, p)
+	return f.progress(p)
 }
 
-func (m *Machine) clockProgress(now int64, p *pending) {
-	if m.replicaOf(p.op.Partition) == nil {
-		m.yield(now, p)
-		return
+func (f *flusher) onDown(p *operation, peer ring.NodeID) step {
+	at := slices.Index(p.owners, peer)
+	if at < 0 {
+		return stepWait
 	}
-	if p.whole.count() < p.need {
-		for i, owner := range p.owners { // also one that has taken its place meanwhile
-			if i != p.self && !(p.asked | p.answered | p.refused).has(i) && m.View.reaches(owner, p.op.Partition) {
-				p.asked.add(i)
-				m.out.send(owner, wire.ItemClockRead, p.id).Partition = p.op.Partition
+	p.read.asked.drop(at)
+	return f.progress(p)
+}
+
+func (f *flusher) progress(p *operation) step {
+	q, part := &p.read, p.op.Partition
+	rep := f.replicaOf(part)
+	switch {
+	case rep == nil || q.reached() && f.store.Full():
+		return p.yield()
+	case !q.reached():
+		for i, owner := range p.owners { // including one that has taken over its position meanwhile
+			if i != p.self && q.untried(i) && f.view.reaches(owner, part) {
+				q.ask(i)
+				f.out.send(owner, wire.ItemClockRead, p.id).Partition = part
 			}
 		}
-		if p.asked == 0 && !(now < p.deadline && m.View.comes(p)) {
-			m.finish(p, status(wire.NoReplicas))
+		if q.asked == 0 && !(f.now < p.origin.deadline && f.view.expectsTakeover(p)) {
+			return f.expire(p)
 		}
-		return
+		return stepWait
+	case !f.view.canWrite(p.op, p.owners):
+		return p.finish(f.view.unavailable(p.op, p.owners))
 	}
-	if m.store.Full() {
-		m.yield(now, p)
-		return
-	}
-	rep := m.replicaOf(p.op.Partition)
-	if rep == nil ||
-		m.View.places(p.op.Partition, p.owners)+m.View.arriving(p.op.Partition, p.owners) < quorum(m.cfg.W, p.owners) {
-		m.finish(p, m.View.unreachable(p.op, p.owners))
-		return
-	}
-	dot := rep.Next()
-	m.store.Flush(p.op.Partition, dot, &p.clock)
-	p.flush = dot
-	dropped := p.clock.Clone()
-	m.beginCopies(p, wire.Result{})
-	for i, owner := range p.owners {
-		if i == p.self || !m.View.reaches(owner, p.op.Partition) || !m.View.takes(owner) {
-			continue
-		}
-		p.asked.add(i)
-		it := m.out.send(owner, wire.ItemFlush, p.id)
-		it.Partition, it.ActorID, it.Dot, it.Clock = p.op.Partition, rep.ActorID, dot, &dropped
-	}
-	m.writeProgress(p)
+	p.flush.dot = rep.Next()
+	f.store.Flush(part, p.flush.dot, &p.flush.clock)
+	return p.replicate(wire.Result{}, causal.Row{})
 }
 
-// Drop stores a range tombstone once.
+// hedge does nothing: all reachable owners have been asked.
+func (f *flusher) hedge(*operation) {}
+
+func (f *flusher) expire(p *operation) step { return p.finish(status(wire.NoReplicas)) }
+
+// Drop stores a range tombstone unless the replica has it already.
 func Drop(s Store, rep *causal.Replica, p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	if !rep.Clock.Contains(dot) {
 		s.Flush(p, dot, dropped)

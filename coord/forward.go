@@ -1,145 +1,119 @@
 package coord
 
 import (
+	"slices"
+
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
 
-func (m *Machine) forward(now int64, op *wire.Op, o origin, target ring.NodeID) {
-	p := m.begin(now, op, o)
-	m.Stats.Forwarded++
-	m.forwardTo(p, target, 0)
+// forwarder handles phaseForward and phaseParked: requests that another node coordinates, or will.
+type forwarder struct {
+	*local
+	view      *View
+	out       *sender
+	eval      *Evaluator
+	grants    *Grants
+	responder *responder
 }
 
-func (m *Machine) forwardTo(p *pending, target ring.NodeID, f wire.Flags) {
-	p.phase, p.target = phaseForward, target
-	p.tries++
-	if p.op.Code.Write() && p.op.Code.Keyed() && !p.op.Code.Spans() && p.self >= 0 && f == 0 &&
-		m.replicaOf(p.op.Partition) != nil && m.View.takes(m.cfg.Self) && m.whole(p.op.Partition) &&
-		!m.View.passedOver[m.cfg.Self] {
-		f |= wire.FlagShared
+func (f *forwarder) start(p *operation) step {
+	p.forward.tries++
+	it, op := f.out.sendOp(p, p.forward.target), p.op
+	if p.forward.handOver {
+		it.Flags = wire.FlagHandedOver
+	} else if op.Code.Write() && op.Code.Keyed() && !op.Code.Spans() && f.canServe(p) && !f.view.skewed[f.cfg.Self] {
+		it.Flags = wire.FlagShared // see answerWithRow
 	}
-	m.out.sendOp(p, target).Flags = f
+	return stepWait
 }
 
-// onOp takes in a forwarded operation. It is never forwarded again; an owner may hand it over once.
-func (m *Machine) onOp(now int64, from ring.NodeID, it *wire.Item) {
-	o := origin{
-		from: from, reply: it.ID, partition: it.Op.Partition, deadline: it.Deadline - m.View.ahead[from].ms,
-		handed: it.Has(wire.FlagHandedOver), shared: it.Has(wire.FlagShared),
-	}
+// canServe reports whether this node is an in-sync owner, with free space if the operation writes.
+func (f *forwarder) canServe(p *operation) bool {
+	return p.self >= 0 && f.replicaOf(p.op.Partition) != nil && f.inSync(p.op.Partition) &&
+		(!p.op.Code.Write() || f.view.hasSpace(f.cfg.Self))
+}
+
+// onReply processes the coordinator's result. If a hedged read fails on one of its two nodes, the other may still
+// succeed; but an error from the command itself is final.
+func (f *forwarder) onReply(p *operation, from ring.NodeID, it *wire.Item) step {
 	switch {
-	case m.ring == nil:
-		m.deliver(o, status(wire.Loading))
-	case now > o.deadline:
-		m.Stats.Late++
-		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "the operation came too late"})
-	case int(it.Op.Partition) >= m.ring.Q || m.ring.Position(it.Op.Partition, m.cfg.Self) < 0:
-		m.out.refuse(o)
-	case m.Pending() >= m.cfg.MaxPending:
-		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "too many operations in flight"})
+	case it.Kind == wire.ItemWritten && from == p.forward.target:
+		return f.onWritten(p, it)
+	case it.Kind != wire.ItemResult || !p.forward.awaits(from):
+		return stepWait
+	case it.Result.Status != wire.OK && it.Result.Form != types.Error && p.forward.second != 0:
+		p.forward.drop(from)
+		return stepWait
+	case it.Has(wire.FlagRefused):
+		return f.onRefused(p, from)
+	}
+	p.forward.target = from // for knownToFirst
+	return p.finish(*it.Result)
+}
+
+// onRefused tries this node if it can serve, or else the next owner that has not refused.
+func (f *forwarder) onRefused(p *operation, from ring.NodeID) step {
+	if at := slices.Index(p.owners, from); at >= 0 {
+		p.forward.refused.add(at)
+	}
+	target, ok := f.view.alternative(p.op, p.owners, p.forward.refused)
+	switch inTime := f.now < p.origin.deadline; {
+	case f.canServe(p):
+		p.origin.handedOver = true
+		return stepCoordinate
+	case p.origin.from != 0:
+		return stepYield
+	case inTime && ok:
+		if p.forward.tries <= len(p.owners) {
+			f.out.extend(p, p.op.Size()) // the request is sent once more
+		}
+		return p.forwardTo(target, true)
+	case inTime && f.view.expectsTakeover(p):
+		p.forward.target, p.forward.second = 0, 0
+		return stepPark
+	}
+	return p.finish(f.view.unavailable(p.op, p.owners))
+}
+
+// onDown sends a read to another owner. A write may have been applied, so it is never sent again.
+func (f *forwarder) onDown(p *operation, peer ring.NodeID) step {
+	if !p.forward.drop(peer) {
+		return stepWait
+	}
+	switch target, ok := f.view.preferred(p.op.Partition, p.owners); {
+	case p.op.Code.Write() || !ok || p.forward.tries > len(p.owners):
+		return f.expire(p)
+	case target == f.cfg.Self:
+		return stepCoordinate
 	default:
-		m.coordinate(now, it.Op, o)
+		return p.forwardTo(target, false)
 	}
 }
 
-// onResult ends a forwarded operation. A refusal of one of two nodes that a read was forwarded to is not the end; what
-// the command itself answers, be it an error, is.
-func (m *Machine) onResult(now int64, p *pending, from ring.NodeID, it *wire.Item) {
-	if it.Result.Status != wire.OK && it.Result.Form != types.Error && p.also != 0 {
-		if from == p.target {
-			p.target = p.also
+func (f *forwarder) progress(p *operation) step {
+	if p.phase == phaseParked {
+		return stepRestart
+	}
+	return stepWait
+}
+
+func (f *forwarder) hedge(p *operation) {
+	f.view.markLagging(p.forward.target)
+	f.view.inTurn(p, func(i int) bool {
+		if p.owners[i] == p.forward.target {
+			return true
 		}
-		p.also = 0
-		return
-	}
-	if it.Has(wire.FlagRefused) {
-		m.retry(now, p, from)
-		return
-	}
-	p.target = from // whose word this is
-	m.finish(p, *it.Result)
+		p.forward.second = p.owners[i]
+		f.out.sendOp(p, p.forward.second)
+		return false
+	})
 }
 
-// forwardLost: the connection went while the answer was awaited. A read is asked elsewhere; a write may be applied.
-func (m *Machine) forwardLost(now int64, p *pending) {
-	if p.op.Code.Write() {
-		m.finish(p, wire.Result{Status: wire.Uncertain, Reached: 0, Wanted: uint8(quorum(m.cfg.W, p.owners))})
-		return
+func (f *forwarder) expire(p *operation) step {
+	if p.phase == phaseForward && p.op.Code.Write() {
+		return p.finish(uncertain(0, quorum(f.cfg.W, p.owners)))
 	}
-	target, ok := m.View.first(p.op.Partition, p.owners)
-	if !ok || p.tries > len(p.owners) {
-		m.finish(p, status(wire.ClusterDown))
-		return
-	}
-	if target == m.cfg.Self {
-		op := p.op
-		m.coordinate(now, op, m.forget(p))
-		return
-	}
-	m.forwardTo(p, target, 0)
-}
-
-// elsewhere has another owner evaluate an operation of which nothing was done here: a client's is forwarded, a peer
-// is told to ask another.
-func (m *Machine) elsewhere(now int64, op *wire.Op, o origin) {
-	if o.from != 0 {
-		m.out.refuse(o)
-		return
-	}
-	owners := m.ring.OwnersOf(op.Partition)
-	target, ok := m.View.other(op, owners, 0)
-	if !ok {
-		m.deliver(o, m.View.unreachable(op, owners))
-		return
-	}
-	p := m.begin(now, op, o)
-	m.Stats.Forwarded++
-	m.forwardTo(p, target, wire.FlagHandedOver)
-}
-
-// yield gives up an operation that has collected answers and done nothing: this replica began to be filled.
-func (m *Machine) yield(now int64, p *pending) {
-	if p.wrote() {
-		m.finish(p, status(wire.TryAgain))
-		return
-	}
-	op, followers := p.op, p.followers
-	m.elsewhere(now, op, m.forget(p))
-	for i := range followers {
-		m.elsewhere(now, followers[i].op, followers[i].origin)
-	}
-}
-
-// retry has a forwarded operation that an owner refused done by another: by this node if it can, else by the next
-// owner, each asked at most once. When nobody is left it ends.
-func (m *Machine) retry(now int64, p *pending, from ring.NodeID) {
-	if at := position(p.owners, from); at >= 0 {
-		p.refused.add(at)
-	}
-	op := p.op
-	if p.self >= 0 && m.replicaOf(op.Partition) != nil && m.whole(op.Partition) &&
-		(m.View.takes(m.cfg.Self) || !op.Code.Write()) {
-		o := m.forget(p)
-		o.handed = true
-		m.coordinate(now, op, o)
-		return
-	}
-	if p.from != 0 {
-		m.out.refuse(m.forget(p))
-		return
-	}
-	if target, ok := m.View.other(op, p.owners, p.refused); ok && now < p.deadline {
-		if p.tries <= len(p.owners) {
-			m.takesLong(p, op.Size()) // it travels once more
-		}
-		m.forwardTo(p, target, wire.FlagHandedOver)
-		return
-	}
-	if now < p.deadline && m.View.comes(p) {
-		p.target, p.also, p.waits = 0, 0, true
-		return
-	}
-	m.finish(p, m.View.unreachable(op, p.owners))
+	return p.finish(f.view.unavailable(p.op, p.owners))
 }

@@ -111,7 +111,7 @@ func TestHintsStandInForFullOwners(t *testing.T) {
 // What was under way when the disk filled up still finds room, but not without bound.
 func TestTheLastCopiesOfAFullDisk(t *testing.T) {
 	x := newCluster(t)
-	large := strings.Repeat("x", lastCopies*2/3)
+	large := strings.Repeat("x", reserveBytes*2/3)
 	x.expect(x.filledMeanwhile(77, large), wire.OK)
 	x.expect(x.filledMeanwhile(78, large), wire.Uncertain)
 	x.stores[b].full = false
@@ -187,15 +187,15 @@ func TestAReaderWithoutRoomRemembersFlushes(t *testing.T) {
 	var dropped causal.Clock
 	dropped.Add(first)
 	dropped.Add(second)
-	p := &pending{}
-	if row := p.unflushed(holding(first), &wire.Item{}); len(row.Versions) != 1 {
+	p := &findings{}
+	if row := p.withoutFlushed(holding(first), &wire.Item{}); len(row.Versions) != 1 {
 		t.Error("nothing was flushed yet")
 	}
-	if row := p.unflushed(holding(first),
+	if row := p.withoutFlushed(holding(first),
 		&wire.Item{Flags: wire.FlagFlushed, Clock: &dropped}); len(row.Versions) != 0 {
 		t.Error("a flushed value is shown")
 	}
-	if row := p.unflushed(holding(second), &wire.Item{}); len(row.Versions) != 0 {
+	if row := p.withoutFlushed(holding(second), &wire.Item{}); len(row.Versions) != 0 {
 		t.Error("a flushed value is shown since another owner has not heard of the flush")
 	}
 }

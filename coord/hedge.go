@@ -2,90 +2,62 @@ package coord
 
 import "math/bits"
 
-// patience decides how long an owner may take before another one is asked as well: about the 99th percentile of what
-// answers took lately. Only a tenth of the operations may ask twice, so that a network or a cluster that has become
-// slow as a whole is measured, not burdened.
-type patience struct {
-	counts [16]uint32 // answers that took less than 2^i ms
-	total  uint32
-	top    int // no count above it has ever been raised
-	saved  int // hedges that may be made, in tenths
-	endeds uint64
+// hedger decides how long an owner may take before another one is asked too: about the 99th percentile of recent
+// latency. At most a tenth of the operations are hedged, so a cluster that is slow as a whole gets little extra load.
+type hedger struct {
+	counts     [16]uint32 // histogram: counts[i] is the operations that took less than 2^i ms
+	total      uint32     // the sum of counts
+	top        int        // the highest bucket ever used
+	budget     int        // each operation earns 1, and a hedge costs hedgeCost
+	operations uint64     // that have ended
 }
 
 const (
-	leastHedge  = 5    // ms: below it the timers are no finer
-	lagsFor     = 1000 // ms that an owner which had to be hedged around is asked last
-	hedgePrice  = 10
-	savedHedges = 1000 * hedgePrice
-	windowSize  = 4096 // answers, after which the older ones count half
+	minHedgeDelay  = 5    // ms; the timers are no finer
+	lagPeriod      = 1000 // ms for which an owner that caused a hedge is asked last
+	hedgeCost      = 10
+	maxHedgeBudget = 1000 * hedgeCost
+	windowSize     = 4096 // the histogram is halved when it has this many samples
 )
 
-// saw takes in how long an operation waited for its answers, ms, when it might have asked another owner and did not. A
-// forwarded write is not taken in: it can only wait, and while its owner stands still hedges would be measured by that.
-func (x *patience) saw(ms int64) {
-	i := min(bits.Len64(uint64(max(ms, 0))), len(x.counts)-1)
-	x.counts[i]++
-	x.top = max(x.top, i)
-	if x.total++; x.total < windowSize {
+// observe records the latency, in ms, of an operation that could have been hedged and was not. Forwarded writes are not
+// recorded: they can only wait, so a paused coordinator would inflate the hedge delay.
+func (h *hedger) observe(ms int64) {
+	i := min(bits.Len64(uint64(max(ms, 0))), len(h.counts)-1)
+	h.counts[i]++
+	h.top = max(h.top, i)
+	if h.total++; h.total < windowSize {
 		return
 	}
-	x.total = 0
-	for i := range x.counts {
-		x.counts[i] /= 2
-		x.total += x.counts[i]
+	h.total = 0
+	for i := range h.counts {
+		h.counts[i] /= 2
+		h.total += h.counts[i]
 	}
 }
 
-// ended notes that an operation ended, which earns a part of a hedge.
-func (x *patience) ended() {
-	x.saved = min(x.saved+1, savedHedges)
-	x.endeds++
+// ended records that an operation has ended.
+func (h *hedger) ended() {
+	h.budget = min(h.budget+1, maxHedgeBudget)
+	h.operations++
 }
 
-// Ended counts the operations that waited for other nodes and ended.
-func (m *Machine) Ended() uint64 { return m.patience.endeds }
-
-// spend reports whether a hedge may be made.
-func (x *patience) spend() bool {
-	if x.saved < hedgePrice {
+// spend pays for a hedge, and reports whether the budget allowed it.
+func (h *hedger) spend() bool {
+	if h.budget < hedgeCost {
 		return false
 	}
-	x.saved -= hedgePrice
+	h.budget -= hedgeCost
 	return true
 }
 
-// delay is the time to wait, ms, at most most.
-func (x *patience) delay(most int64) int64 { return min(most, max(leastHedge, x.p99())) }
+// delay is the hedge delay in ms, at most limit.
+func (h *hedger) delay(limit int64) int64 { return min(limit, max(minHedgeDelay, h.p99())) }
 
-// p99 is within which time all but a hundredth of the answers came, ms, rounded up to a power of two.
-func (x *patience) p99() int64 {
-	left := x.total / 100
-	i := x.top
-	for ; i > 0; i-- {
-		if x.counts[i] > left {
-			break
-		}
-		left -= x.counts[i]
+func (h *hedger) p99() int64 {
+	left, i := h.total/100, h.top
+	for ; i > 0 && h.counts[i] <= left; i-- {
+		left -= h.counts[i]
 	}
 	return int64(1) << i
-}
-
-// P99 is within which time, ms, all but a hundredth of the operations that saw measures lately had their answers,
-// rounded up to a power of two.
-func (m *Machine) P99() int64 { return m.patience.p99() }
-
-// askByNow lets a write ask from now on whether others have what this owner has now. By the old digest they would have
-// to send all of a row that was written to meanwhile, although nothing of it is new here.
-func (p *pending) askByNow(s Store) {
-	if !p.op.Code.Write() || p.early || p.claim || p.group != nil || p.apart != nil {
-		return
-	}
-	row, err := s.Look(p.op.Ref())
-	if err != nil {
-		return
-	}
-	if p.digest = row.Digest(); p.answered.has(p.self) {
-		p.digests[p.self] = p.digest
-	}
 }

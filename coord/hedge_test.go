@@ -30,7 +30,7 @@ func TestTheFirstErrorOfAHedgedReadIsItsAnswer(t *testing.T) {
 }
 
 func TestHedgesAreRare(t *testing.T) {
-	var p patience
+	var p hedger
 	for range 10 {
 		p.ended()
 	}
@@ -38,16 +38,16 @@ func TestHedgesAreRare(t *testing.T) {
 		t.Error("one operation in ten may be asked for twice")
 	}
 	for range 990 {
-		p.saw(0)
+		p.observe(0)
 	}
 	for range 9 {
-		p.saw(30)
+		p.observe(30)
 	}
-	if d := p.delay(100); d != leastHedge {
+	if d := p.delay(100); d != minHedgeDelay {
 		t.Errorf("1 answer in 100 is slow, and others are asked after %d ms", d)
 	}
 	for range 10 * windowSize {
-		p.saw(30)
+		p.observe(30)
 	}
 	if d := p.delay(100); d != 32 {
 		t.Errorf("answers take 30 ms, and others are asked after %d ms", d)
@@ -74,7 +74,7 @@ func TestAnOwnerThatLagsIsAskedLast(t *testing.T) {
 		t.Errorf("%d hedges", h)
 	}
 	x.held = map[[2]int]bool{}
-	x.wait(lagsFor)
+	x.wait(lagPeriod)
 	x.expect(x.do(a, plainSet("3")), wire.OK)
 	if v := x.stores[b].rows["k"].Versions; len(v) != 1 || string(v[0].Payload) != "3" {
 		t.Errorf("b holds %+v", v)
@@ -100,7 +100,7 @@ func TestNoReadWaitsForAFirstOwnerThatLags(t *testing.T) {
 	if h := x.machines[b].Stats.Hedges; h != hedges {
 		t.Errorf("%d hedges", h)
 	}
-	x.machines[b].View.lagging[x.ids[c]] = x.now + lagsFor
+	x.machines[b].View.lagging[x.ids[c]] = x.now + lagPeriod
 	x.held = map[[2]int]bool{}
 	x.sent = 0
 	if x.do(b, op("get")); x.sent != 2 {
@@ -121,7 +121,7 @@ func TestForwardedWritesDoNotMeasure(t *testing.T) {
 		x.settle()
 		x.ends(x.token, wire.OK)
 	}
-	if d := m.patience.delay(100); d != leastHedge {
+	if d := m.hedger.delay(100); d != minHedgeDelay {
 		t.Errorf("others are asked after %d ms", d)
 	}
 }
@@ -130,12 +130,12 @@ func TestForwardedWritesSpendNoHedges(t *testing.T) {
 	x := newCluster(t)
 	x.held[[2]int{b, a}] = true
 	id := x.begin(b, plainSet("v"))
-	saved := x.machines[b].patience.saved
+	saved := x.machines[b].hedger.budget
 	for range 5 {
 		x.wait(100)
 	}
-	if m := x.machines[b]; m.Stats.Hedges != 0 || m.patience.saved != saved {
-		t.Errorf("%d hedges, %d of %d saved", m.Stats.Hedges, m.patience.saved, saved)
+	if m := x.machines[b]; m.Stats.Hedges != 0 || m.hedger.budget != saved {
+		t.Errorf("%d hedges, %d of %d saved", m.Stats.Hedges, m.hedger.budget, saved)
 	}
 	x.wait(500)
 	x.ends(id, wire.Uncertain)
@@ -194,7 +194,7 @@ func TestAWriteAsksWhoIsSentAFrameAnyway(t *testing.T) {
 		"what the third gets waits": {func(x *cluster, m *Machine) { m.out.send(x.ids[c], wire.ItemLease, 7) }, b},
 		"the third lags": {func(x *cluster, m *Machine) {
 			m.out.send(x.ids[c], wire.ItemAck, 7)
-			m.View.lagging[x.ids[c]] = x.now + lagsFor
+			m.View.lagging[x.ids[c]] = x.now + lagPeriod
 		}, b},
 	} {
 		if who := asked(test.prepare); len(who) != 1 || who[0] != test.want {
@@ -207,7 +207,7 @@ func TestAWriteAsksWhoIsSentAFrameAnyway(t *testing.T) {
 // the next one does not send all of it, and the answer is of what that one has.
 func TestAHedgedReadIsNotSentTheKey(t *testing.T) {
 	x := filled(t, "rpush")
-	x.machines[a].patience.saved = savedHedges
+	x.machines[a].hedger.budget = maxHedgeBudget
 	x.held[[2]int{b, a}], x.held[[2]int{c, a}] = true, true
 	x.machines[a].View.lagging[x.ids[c]] = x.now + 1 // b is asked
 	before := x.bytes
@@ -229,11 +229,11 @@ func TestAHedgedReadIsNotSentTheKey(t *testing.T) {
 func TestAHedgedReadShowsNothingThatOnlyItsOwnerHas(t *testing.T) {
 	x := filled(t, "rpush")
 	m := x.machines[a]
-	m.patience.saved = savedHedges
+	m.hedger.budget = maxHedgeBudget
 	m.View.lagging[x.ids[c]] = x.now + 1 // b is asked
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 	id := x.begin(a, op("llen"))
-	question := m.waiting.oldest.id
+	question := m.ops.oldest.id
 	x.begin(a, op("rpush", "nobody hears of it"))
 	x.wait(10)
 	m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: question, Flags: wire.FlagSame | wire.FlagInSync}})

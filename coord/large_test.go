@@ -26,7 +26,7 @@ func (x *cluster) expectOpen(id uint64) {
 
 // answer lets a node have an answer to its last question, as if it came only now.
 func (x *cluster) answer(at, from int, it wire.Item) {
-	it.ID = x.machines[at].waiting.last
+	it.ID = x.machines[at].ops.last
 	x.machines[at].Step(x.now, x.ids[from], []wire.Item{it})
 	x.settle()
 }

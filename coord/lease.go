@@ -8,195 +8,194 @@ import (
 	"shoal/ring"
 )
 
-// Operations that ask nobody. The other owners of a partition promise its first owner, for a moment at a time, to tell
-// nobody anything that it has not got (see promise.go). This node holds a lease of the partition while
+// Leases lets a partition's first owner skip quorum reads. The other owners grant it, for a short time, that they will
+// reveal nothing it lacks (see Grants). This node holds the lease of a partition while
 //
-//   - it has such a promise of every owner that it is connected with, and of so many that each quorum without it has
-//     one of them;
-//   - and it has pulled from each of these all that it had, and nothing strange came to them since: nothing but from
-//     here.
+//   - it has a grant from every connected owner, and from enough that any quorum without it includes a grantor;
+//   - and it has synced everything from each grantor, which has stored no foreign write since.
 //
-// Then a read needs no quorum, if R owners hold the row: else what is shown might be gone with this node. Nor does a
-// write that looks at the row.
+// A read-modify-write then needs no quorum read. Nor does a read, if R owners hold the row; otherwise the value could
+// be lost with this node.
 //
-// A lease is counted from the moment when it was asked for, by a clock that goes on while the machine is suspended,
-// and for four fifths of the time that the promise binds. So clocks may run differently by a tenth.
+// A lease runs from the moment it was requested, by Uptime, for four fifths of the grant. So clock rates may differ by
+// a tenth.
+type Leases struct {
+	*local
+	view   *View
+	out    *sender
+	grants *Grants
 
-// Others is what pulls have told of the other owners of this node's partitions.
+	from        map[ring.NodeID]*lease
+	byPartition [][]*lease // of the other owners; nil if this node needs no lease for the partition
+	installedAt int64      // when the ring map came, by Uptime; an earlier grant may be for other partitions
+	windowStart int64      // when a renewal was last considered, by Uptime
+	demand      int        // operations since then that gain from a lease
+	rows        replicatedRows
+}
+
+// Others is what incremental syncs have shown about the other owners of this node's partitions.
 type Others interface {
-	// Complete is when, ms, a whole replica of the peer was asked for what this node's replica lacked, and all of it
-	// came: the latest such time, 0: never.
+	// Complete is the start, in ms, of the latest completed sync from an in-sync replica of the peer; 0: never.
 	Complete(p ring.Partition, peer ring.NodeID) int64
-	// DurableAt is what the peer's replica holds at least; nil: not known. It must not be changed.
+	// DurableAt is a lower bound of what the peer's replica holds durably; nil: unknown. It must not be modified.
 	DurableAt(p ring.Partition, peer ring.NodeID) *causal.Clock
-	// Hurry lets the next pull come soon.
+	// Hurry schedules the next sync soon.
 	Hurry(now int64, p ring.Partition, peer ring.NodeID)
 }
 
-// lease is what another owner has promised this one.
+// lease is another owner's grant to this node.
 type lease struct {
-	peer  ring.NodeID
-	up    bool
-	until int64        // by Uptime
-	life  causal.Actor // see wire.ItemLeased
-	since int64        // when it was told first, by the time of steps; 0: not in this connection, nor by this ring map
+	peer    ring.NodeID
+	up      bool
+	until   int64        // by Uptime
+	foreign causal.Actor // the grantor's count of foreign writes; see wire.ItemLeased
+	since   int64        // when that count was first seen, by now; 0: not on this connection with this ring map
 }
 
-// Leases are what this node may answer alone.
-type Leases struct {
-	m      *Machine
-	of     map[ring.NodeID]*lease
-	others [][]*lease // by partition; nil: this node is not its first owner
-	mapped int64      // when the ring map came, by Uptime: what was promised before may have been promised to another
-	asked  int64      // when it was last considered to ask, by Uptime
-	count  int        // operations since then that gain by a lease
-	held   rowsHeld
-}
-
-// led is what the other owners of a partition have promised, nil when there are no leases of it.
-func (ls *Leases) led(p ring.Partition) []*lease {
-	if int(p) >= len(ls.others) {
+// of is the grants for a partition, or nil if this node needs no lease for it.
+func (ls *Leases) of(p ring.Partition) []*lease {
+	if int(p) >= len(ls.byPartition) {
 		return nil
 	}
-	return ls.others[p]
+	return ls.byPartition[p]
 }
 
-// Hold reports whether this node holds a lease of a partition.
+// Hold reports whether this node holds the lease of a partition.
 func (ls *Leases) Hold(p ring.Partition) bool {
-	m, others, n := ls.m, ls.led(p), 0
-	if others == nil || len(m.View.full) > 0 || m.store.Full() || m.View.passedOver[m.cfg.Self] || !m.whole(p) ||
-		m.Grants.Quiet(p, false) {
+	others, n := ls.of(p), 0
+	if others == nil || len(ls.view.full) > 0 || ls.store.Full() || ls.view.skewed[ls.cfg.Self] || !ls.inSync(p) ||
+		ls.grants.Quiet(p, false) {
 		return false
 	}
 	for _, l := range others {
 		switch {
-		case m.Uptime >= l.until && l.up || m.Uptime < l.until && !ls.pulled(p, l):
+		case ls.Uptime >= l.until && l.up || ls.Uptime < l.until && !ls.synced(p, l):
 			return false
-		case m.Uptime < l.until:
+		case ls.Uptime < l.until:
 			n++
 		}
 	}
-	return n >= ls.promisesNeeded(len(others)+1)
+	return n >= ls.grantsNeeded(len(others)+1)
 }
 
-// pulled reports whether all is here that another owner has.
-func (ls *Leases) pulled(p ring.Partition, l *lease) bool {
-	return ls.m.cfg.Others.Complete(p, l.peer) > l.since
+// synced reports whether this node has everything that a grantor has.
+func (ls *Leases) synced(p ring.Partition, l *lease) bool {
+	return ls.cfg.Others.Complete(p, l.peer) > l.since
 }
 
-// promisesNeeded is of how many others a lease needs promises, where there are n owners: so many that every quorum
-// without this node has one of them, and that a newcomer which acts for a place has heard one.
-func (ls *Leases) promisesNeeded(n int) int {
-	r, w := max(1, min(ls.m.cfg.R, n)), max(1, min(ls.m.cfg.W, n))
+// grantsNeeded is how many grants a lease needs with n owners: enough that every quorum without this node includes a
+// grantor, and that a node which takes over a position has heard from one.
+func (ls *Leases) grantsNeeded(n int) int {
+	r, w := max(1, min(ls.cfg.R, n)), max(1, min(ls.cfg.W, n))
 	return max(n-r, n-w, min(r, w)-1)
 }
 
-// leads notes an operation that gains by a lease, and reports whether there is one. Leases are asked for as long as
-// there are enough such operations.
-func (ls *Leases) leads(p ring.Partition) bool {
-	others := ls.led(p)
+// use counts an operation that gains from a lease, and reports whether this node holds one. Leases are renewed as long
+// as there are enough such operations.
+func (ls *Leases) use(p ring.Partition) bool {
+	others := ls.of(p)
 	if others == nil {
 		return false
 	}
-	if ls.count++; ls.m.Uptime >= ls.asked+ls.m.cfg.Lease/3 {
-		if ls.count >= ls.m.cfg.LeaseFrom {
-			ls.ask(uint64(ls.m.Uptime))
+	if ls.demand++; ls.Uptime >= ls.windowStart+ls.cfg.Lease/3 {
+		if ls.demand >= ls.cfg.LeaseFrom {
+			ls.request(uint64(ls.Uptime))
 		}
-		ls.asked, ls.count = ls.m.Uptime, 0
+		ls.windowStart, ls.demand = ls.Uptime, 0
 	}
 	if ls.Hold(p) {
 		return true
 	}
 	for _, l := range others {
-		if ls.m.Uptime < l.until && !ls.pulled(p, l) {
-			ls.m.cfg.Others.Hurry(ls.m.now, p, l.peer)
+		if ls.Uptime < l.until && !ls.synced(p, l) {
+			ls.cfg.Others.Hurry(ls.now, p, l.peer)
 		}
 	}
 	return false
 }
 
-// ask asks all for promises who own something of which this node is the first owner. at is its time, or 0: see Resign.
-func (ls *Leases) ask(at uint64) {
+// request asks for grants from all peers that share a partition of which this node is the first owner. at is the
+// current Uptime, or 0 to give the leases up.
+func (ls *Leases) request(at uint64) {
 	var peers []ring.NodeID
-	for id, l := range ls.of { // order-free: sorted
-		if l.up && slices.ContainsFunc(ls.others, func(list []*lease) bool { return slices.Contains(list, l) }) {
+	for id, l := range ls.from { // order-free: sorted
+		if l.up && slices.ContainsFunc(ls.byPartition, func(list []*lease) bool { return slices.Contains(list, l) }) {
 			peers = append(peers, id)
 		}
 	}
 	slices.Sort(peers)
 	for _, id := range peers {
-		ls.m.out.send(id, wire.ItemLease, at)
+		ls.out.send(id, wire.ItemLease, at)
 	}
 }
 
-// Resign tells the others that this node, which is about to stop, answers nothing alone any more: nobody need wait for
-// that.
+// Resign gives up all leases before this node stops, so that no peer has to wait for them to expire.
 func (ls *Leases) Resign() {
-	ls.ask(0)
-	ls.others = nil
+	ls.request(0)
+	ls.byPartition = nil
 }
 
-// onLeased takes in a promise.
+// onLeased processes a grant.
 func (ls *Leases) onLeased(from ring.NodeID, it *wire.Item) {
-	l, asked := ls.of[from], int64(it.ID)
-	until := asked + min(ls.m.cfg.Lease, int64(it.Digest))*4/5
-	if l == nil || !l.up || asked <= ls.mapped || until <= max(l.until, ls.m.Uptime) {
+	l, requested := ls.from[from], int64(it.ID)
+	until := requested + min(ls.cfg.Lease, int64(it.Digest))*4/5
+	if l == nil || !l.up || requested <= ls.installedAt || until <= max(l.until, ls.Uptime) {
 		return
 	}
-	if l.since == 0 || l.life != it.ActorID {
-		l.life, l.since = it.ActorID, ls.m.now
+	if l.since == 0 || l.foreign != it.ActorID {
+		l.foreign, l.since = it.ActorID, ls.now
 	}
 	l.until = until
-	ls.held.goOn(until)
-	if ls.held.tags == nil {
-		ls.held.tags = make([]uint64, ls.m.cfg.LeaseKeys)
+	ls.rows.renew(until)
+	if ls.rows.tags == nil {
+		ls.rows.tags = make([]uint64, ls.cfg.LeaseKeys)
 	}
 }
 
-// connected notes that the connection to a peer stands, or is gone: a promise ends with it, as far as this node makes
-// use of it.
+// connected records that a peer has connected or disconnected. Either way this node stops relying on its grant.
 func (ls *Leases) connected(peer ring.NodeID, up bool) { *ls.leaseOf(peer) = lease{peer: peer, up: up} }
 
 func (ls *Leases) leaseOf(peer ring.NodeID) *lease {
-	l := ls.of[peer]
+	l := ls.from[peer]
 	if l == nil {
 		l = &lease{peer: peer}
-		ls.of[peer] = l
+		ls.from[peer] = l
 	}
 	return l
 }
 
-// install finds out whom to ask by a new ring map.
+// install drops all grants, and finds whom to ask by the current ring map.
 func (ls *Leases) install() {
-	if ls.m.cfg.Lease == 0 {
+	if ls.cfg.Lease == 0 {
 		return
 	}
-	for id, l := range ls.of { // order-free: each by itself
+	for id, l := range ls.from { // order-free: the entries are independent
 		ls.connected(id, l.up)
 	}
-	ls.mapped, ls.others = ls.m.Uptime, make([][]*lease, ls.m.ring.Q)
-	for p := range ls.others {
-		owners := ls.m.ring.OwnersOf(ring.Partition(p))
-		if owners[0] != ls.m.cfg.Self || quorum(ls.m.cfg.R, owners) == 1 { // who asks nobody anyway needs no lease
+	ls.installedAt, ls.byPartition = ls.Uptime, make([][]*lease, ls.ring.Q)
+	for p := range ls.byPartition {
+		owners := ls.ring.OwnersOf(ring.Partition(p))
+		if owners[0] != ls.cfg.Self || quorum(ls.cfg.R, owners) == 1 { // with R = 1 reads are local anyway
 			continue
 		}
 		for _, o := range owners[1:] {
-			ls.others[p] = append(ls.others[p], ls.leaseOf(o))
+			ls.byPartition[p] = append(ls.byPartition[p], ls.leaseOf(o))
 		}
 	}
 }
 
-// Answer reports whether this node would answer a read of a key without asking anybody.
+// Answer reports whether this node would answer a read of a key under its lease.
 func (ls *Leases) Answer(ref wire.Ref) bool {
 	if !ls.Hold(ref.Partition) {
 		return false
 	}
-	row, err := ls.m.store.Look(ref)
-	return err == nil && ls.heldByR(ref.Partition, ref.Key, &row)
+	row, err := ls.store.Look(ref)
+	return err == nil && ls.replicated(ref.Partition, ref.Key, &row)
 }
 
-// Promised reports whether a node goes by what another one has promised it, and whether that still binds the other one.
-func Promised(by, to *Machine) (goes, binds bool) {
-	l, x := to.Leases.of[by.cfg.Self], &by.Grants
-	return l != nil && to.Uptime < l.until, by.Uptime < max(x.to[to.cfg.Self].until, x.all)
+// Promised reports whether the holder relies on a grant from the grantor, and whether that still binds the grantor. The
+// simulator checks that the first implies the second.
+func Promised(grantor, holder *Machine) (relies, binds bool) {
+	l, g := holder.Leases.from[grantor.cfg.Self], &grantor.Grants
+	return l != nil && holder.Uptime < l.until, grantor.Uptime < max(g.to[holder.cfg.Self].until, g.quietAll)
 }

@@ -104,6 +104,9 @@ func (m *Lister) Install(r *ring.Map) {
 	}
 }
 
+// SetReadQuorum changes R for the pages that begin from now on.
+func (m *Lister) SetReadQuorum(r int) { m.cfg.R = r }
+
 // Drift says by how many ms the wall clock is ahead of the time that steps are told.
 func (m *Lister) Drift(ms int64) { m.drift = ms }
 
@@ -153,7 +156,7 @@ func (m *Lister) progress(now int64, l *listing) {
 // inTurn is the owners, this node first.
 func (m *Lister) inTurn(p ring.Partition) []ring.NodeID {
 	owners := m.ring.OwnersOf(p)
-	if i := position(owners, m.cfg.Self); i > 0 {
+	if i := slices.Index(owners, m.cfg.Self); i > 0 {
 		owners = append([]ring.NodeID{m.cfg.Self}, slices.Delete(slices.Clone(owners), i, i+1)...)
 	}
 	return owners

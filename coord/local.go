@@ -6,24 +6,36 @@ import (
 	"shoal/ring"
 )
 
-// local is what all parts of a Machine know: the node's settings, its rows, the ring map and the time.
+// local is what all parts of a Machine share: the node's settings, its rows, the ring map and the time.
 type local struct {
-	cfg   Config
-	store Store
-	ring  *ring.Map
-	whole func(ring.Partition) bool // see New
-	now   int64                     // of the step under way
-	drift int64                     // see Machine.Drift
-	Stats Stats
+	// Uptime is the time for leases, in ms, by a clock that keeps running while the host is suspended. The caller sets
+	// it after the input for the next step has arrived.
+	Uptime int64
+	Stats  Stats
+
+	cfg     Config
+	store   Store
+	ring    *ring.Map
+	inSync  func(ring.Partition) bool // see New
+	now     int64                     // of the current step
+	drift   int64                     // see Machine.Drift
+	retains bool                      // see Machine.Retains
 }
 
-// wall is what the wall clock shows at now.
-func (l *local) wall(now int64) int64 { return now + l.drift }
+// wall is the wall-clock time of the current step.
+func (l *local) wall() int64 { return l.now + l.drift }
 
-// replicaOf is the replica of a partition that the ring map gives to this node, nil when it is none of its business or
-// is being filled: then it answers nothing and takes nothing.
+// expiredForAll is a wall-clock time that has passed on every node, whatever the clock skew.
+func (l *local) expiredForAll() int64 { return l.wall() - 2*causal.SkewBound }
+
+// owns reports whether the ring map makes this node an owner of a partition.
+func (l *local) owns(p ring.Partition) bool {
+	return l.ring != nil && int(p) < l.ring.Q && l.ring.Position(p, l.cfg.Self) >= 0
+}
+
+// replicaOf is the replica that this node serves as an owner. It is nil for a non-owner and during a full sync.
 func (l *local) replicaOf(p ring.Partition) *causal.Replica {
-	if l.ring == nil || int(p) >= l.ring.Q || l.ring.Position(p, l.cfg.Self) < 0 {
+	if !l.owns(p) {
 		return nil
 	}
 	if rep := l.store.Replica(p); rep != nil && !rep.Syncing {
@@ -32,13 +44,19 @@ func (l *local) replicaOf(p ring.Partition) *causal.Replica {
 	return nil
 }
 
-// unreadable answers an operation whose row is damaged here. A write that was based on a lost row would claim to have
-// seen dots of its own life that it no longer holds: so nothing is written, and whoever takes the row back from another
-// owner begins a new life first. Each refusal beginning one would cost an fsync, the pulls under way, and an actor in
-// the vectors of other rows.
-func (l *local) unreadable(err error) wire.Result {
+// corrupt is the result of an operation whose local row is corrupt. A write on top of a lost row would claim to have
+// seen dots of its own actor that it no longer holds, so nothing is written. The replica takes a new actor ID when the
+// row is repaired, not here: each new ID costs an fsync, the syncs in progress, and an entry in other rows' vectors.
+func (l *local) corrupt(err error) wire.Result {
 	l.Stats.Unreadable++
 	return wire.Result{
 		Status: wire.Failed, Err: "this node's copy of the key is damaged and was not used: " + err.Error(),
 	}
+}
+
+// corruptRead is corrupt for a read. Another owner may succeed, so it is not an error of the command.
+func (l *local) corruptRead(err error) wire.Result {
+	r := l.corrupt(err)
+	r.Status = wire.ClusterDown
+	return r
 }

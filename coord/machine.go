@@ -7,145 +7,169 @@ import (
 	"shoal/ring"
 )
 
-// Store keeps the partition replicas of this node. The machine calls it synchronously; within one tick a Row sees the
-// Puts before it. What Row returns is immutable, and its lists of versions and dots are good until the tick ends;
-// Put copies what it keeps.
+// Store holds this node's partition replicas. The machine calls it synchronously, and a read sees every earlier Put.
+// A returned row is immutable, and its lists of versions and dots are valid until the tick ends. Put copies what it
+// keeps.
 type Store interface {
-	// Replica is the live causal state of a replica, nil when this node has none of the partition.
+	// Replica is the live causal state of a replica, or nil if this node has none for the partition.
 	Replica(p ring.Partition) *causal.Replica
-	// Row is the key's container as Replica.View shows it; the zero Container when absent; an error when unreadable.
+	// Row is a key's row as Replica.View shows it: the zero Row if it is absent, an error if it is unreadable.
 	Row(ref wire.Ref) (causal.Row, error)
-	// Look is Row for who can do with a large collection's Elements; then it costs the same whatever the key holds.
+	// Look is Row for a caller that can use a large collection's Elements. Its cost is independent of the row's size.
 	Look(ref wire.Ref) (causal.Row, error)
-	// Touch may bring rows near that are about to be read; it changes nothing.
+	// Touch may prefetch rows that are about to be read. It changes nothing.
 	Touch(refs []wire.Ref)
-	// Put stores a row, its log entries and marks the dots in the clock, all in one step.
+	// Put stores a row and its log entries, and adds the dots to the clock, in one step.
 	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
-	// Together lets f Put rows of which a crash leaves all or none. f calls nothing else.
+	// Together makes the Puts in f atomic across a crash. f calls nothing else.
 	Together(f func())
-	// Flush stores a range tombstone and marks its dot. It is fsynced before the tick ends, whatever the durability:
-	// what it dropped also leaves in the vectors of rows, without the flush's dot, so that its loss would leave
-	// replicas different for ever.
+	// Flush stores a range tombstone and adds its dot to the clock. It is fsynced before the tick ends, whatever the
+	// durability setting: row vectors spread its effect without its dot, so losing it would leave replicas different
+	// forever.
 	Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock)
-	// Full reports whether the disk is full: then nothing may be put that was not under way already.
+	// Full reports whether the disk is full. Then only writes that were already in progress may be stored.
 	Full() bool
-	// Hint is what this node keeps of a key for owners that could not be reached; the zero Container: nothing.
+	// Hint is what this node holds of a key for unreachable owners, or the zero Row.
 	Hint(ref wire.Ref) (causal.Row, error)
-	// Count is the number of live keys of a partition, CountSlot of a slot.
+	// Count is the number of live keys in a partition, CountSlot in a slot.
 	Count(p ring.Partition, now int64) int64
 	CountSlot(s ring.Slot, now int64) int64
-	// CountDatabase is the number of live keys of a database other than 0, which is in that partition, and of those
-	// that expire, and how long these last, ms, all together.
+	// CountDatabase describes a database other than 0, which lives in the given partition: its live keys, how many of
+	// them have a TTL, and the sum of those TTLs in ms.
 	CountDatabase(p ring.Partition, db int, now int64) (keys, expires, left int64)
 }
 
-// Config is what an operator sets. Times are milliseconds.
+// Config is a machine's settings. Times are in ms.
 type Config struct {
 	Self       ring.NodeID
-	R, W       int   // each is lowered to the number of owners there are
-	Strict     bool  // refuse reads that R owners cannot answer, and writes that W owners cannot take: no hints
-	Timeout    int64 // an operation's deadline after its arrival; large values have more: see Travel
-	Silence    int64 // after so long a gap between ticks the others may have given this node up; 0: they never do
-	Hedge      int64 // one more owner is asked after this long at the latest; sooner where answers are fast
-	SiblingMax int   // VSET is refused when it would leave more live values than this
-	MaxPending int   // operations waiting for others; beyond it new ones are refused
+	R, W       int   // each is capped at the number of owners
+	Strict     bool  // no sloppy quorums: refuse reads without R owners and writes without W owners
+	Timeout    int64 // from an operation's arrival to its deadline; Travel adds time for large values
+	Silence    int64 // after this gap between ticks, peers may consider this node down; 0: they never do
+	Hedge      int64 // the longest hedge delay; it is shorter when replies are fast
+	SiblingMax int   // VSET is refused if it would leave more live values
+	MaxPending int   // new operations are refused while this many are waiting
 	Travel     wire.Travel
-	// bytes that the values of a key may take together after a cut; 0: any number. See largest
-	MaxRow    int
-	HeavyFrom int                   // elements from which on a pull is waited for, however slow; 0: usuallyHeavy
-	Scripts   types.Scripts         // nil: none run
-	Lacks     func(types.Code) bool // see types.Rules
-	Lease     int64                 // for how long owners let the first of them answer reads alone, ms; 0: never
-	LeaseFrom int                   // operations within a third of that, from which on a lease is asked for
-	LeaseKeys int                   // of how many keys it is remembered that R owners hold their rows, a power of two
-	Others    Others                // with leases never nil
-	// is told, on the stack that panicked, of a command that then answers an error; nil: the panic goes on
+	MaxRow     int                   // bytes that a key's siblings may total; 0: no limit. See Evaluator.tooLarge
+	HeavyFrom  int                   // elements that make a collection heavy; 0: defaultHeavyFrom
+	Scripts    types.Scripts         // nil: scripts do not run
+	Lacks      func(types.Code) bool // see types.Rules
+	Lease      int64                 // the length of a read lease; 0: no leases
+	LeaseFrom  int                   // a lease is requested from this many operations per Lease/3
+	LeaseKeys  int                   // the size of the cache of rows that R owners hold; a power of two
+	Others     Others                // required with leases
+	// Panicked is called on the panicking stack when a command panics; the command then returns an error. If it is
+	// nil, the panic propagates.
 	Panicked func(code types.Code, cause any)
 }
 
-// Stats counts since the machine was made.
+// Stats counts events since the machine was created.
 type Stats struct {
 	Forwarded, HandedOver, ReadFirst   uint64
 	SloppyReads, ReadRepairs, Timeouts uint64
-	SloppyWrites                       uint64 // writes for which a node that is no owner was asked to keep a hint
+	SloppyWrites                       uint64 // writes for which a fallback was asked to store a hint
 	SharedReads, Hedges                uint64
-	Again                              uint64 // SETs that were written a second time, over what the first had not seen
-	Vetoes                             uint64 // claims that too few owners took at once, so that a quorum was read
-	Conflicts                          uint64 // writes that met a live value their context did not cover
-	TwoValues                          uint64 // one dot with two values: an alarm
-	Unreadable                         uint64 // rows whose bytes were damaged
-	Late                               uint64 // forwarded operations dropped for their deadline
-	Hits, Misses                       uint64 // reads of keys that this node coordinated, as its own row had them
-	Alone                              uint64 // operations that needed no quorum read, by a lease
-	Later                              uint64 // answers that waited for the end of a promise
+	Again                              uint64 // blind writes that were retried over a value they had not seen
+	Vetoes                             uint64 // lost votes on conditional writes
+	Conflicts                          uint64 // writes that met a live value that their context did not cover
+	TwoValues                          uint64 // dots with two different values; never expected
+	Unreadable                         uint64 // corrupt rows
+	Late                               uint64 // forwarded requests that arrived after their deadline
+	Hits, Misses                       uint64 // reads coordinated here, by whether the local row had a value
+	Alone                              uint64 // operations that skipped the quorum read because of a lease
+	Later                              uint64 // replies withheld until a lease grant expired
 }
 
-// Machine coordinates for one node: it takes each operation from its arrival through its quorums to its result. It is
+// Machine coordinates for one node: it takes each request from its arrival through its quorums to its result. It is
 // not safe for concurrent use.
 type Machine struct {
-	// Uptime is what a clock of this machine shows, ms, which goes on while the machine is suspended: leases go by it.
-	// It is to be read after what the next step is told has arrived.
-	Uptime int64
-
 	local
-	View   View
-	Eval   Evaluator
-	Leases Leases
-	Grants Grants
-	Parts  Parts
-	owner  responder
-	out    sender
+	View      View
+	Eval      Evaluator
+	Leases    Leases
+	Grants    Grants
+	Parts     Parts
+	responder responder
+	out       sender
 
-	waiting     waiting
-	free        []*pending
-	refs        []wire.Ref // scratch of touch
-	retains     bool       // see Retains
-	patience    patience
-	sharedReads sharedReads // the reads that began in this tick
+	forwarder forwarder
+	reader    reader
+	flusher   flusher
+	writer    writer
+	decider   decider
+	handlers  [phaseCount]handler // by phase
+
+	ops         opTable
+	free        []*operation // ended operations, cleared for reuse
+	refs        []wire.Ref   // scratch space for prefetching
+	hedger      hedger
+	sharedReads sharedReads
 }
 
-// New makes a machine without a ring map: until Install every operation answers Loading. whole says whether this
-// node's replica of a partition may answer reads by itself.
-func New(cfg Config, store Store, whole func(ring.Partition) bool) *Machine {
-	// never reset, since a store may keep rows
+// New makes a machine without a ring map; until Install, every request fails with Loading. inSync reports whether this
+// node's replica of a partition counts toward a read quorum.
+func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
+	// The arena is never reset, because a store may keep rows.
 	rules := &types.Rules{Siblings: cfg.SiblingMax, Arena: new(causal.Arena), Scripts: cfg.Scripts, Lacks: cfg.Lacks}
 	m := &Machine{
-		local:       local{cfg: cfg, store: store, whole: whole},
-		patience:    patience{saved: savedHedges},
+		local:       local{cfg: cfg, store: store, inSync: inSync},
+		hedger:      hedger{budget: maxHedgeBudget},
 		sharedReads: sharedReads{},
-		Parts:       Parts{large: map[ring.NodeID]largePull{}},
-		Leases:      Leases{of: map[ring.NodeID]*lease{}},
-		Grants:      Grants{to: map[ring.NodeID]promise{}, until: map[ring.Partition]silence{}},
 	}
-	l := &m.local
+	l, view, out, eval, grants, refused := &m.local, &m.View, &m.out, &m.Eval, &m.Grants, refusals{}
 	m.View, m.out = newView(l), sender{local: l}
-	m.Eval = Evaluator{
-		local: l, events: &m.out.Events, call: types.Call{Rules: rules}, space: types.Space{Rules: rules},
+	m.Eval = Evaluator{local: l, events: &out.Events, call: types.Call{Rules: rules}, space: types.Space{Rules: rules}}
+	m.Grants = Grants{
+		local: l, view: view, out: out, to: map[ring.NodeID]grant{}, quiet: map[ring.Partition]quietPeriod{},
 	}
-	m.owner = responder{
-		local: l, view: &m.View, out: &m.out, promises: &m.Grants, parts: &m.Parts,
-		held:    heldWrites{keys: map[string]*held{}},
-		refused: refusals{}, forwarded: &m.waiting, released: m.released,
+	m.Leases = Leases{local: l, view: view, out: out, grants: grants, from: map[ring.NodeID]*lease{}}
+	m.Parts = Parts{local: l, view: view, out: out, ops: &m.ops, refused: refused, large: map[ring.NodeID]largeSync{}}
+	m.responder = responder{
+		local: l, view: view, out: out, grants: grants, parts: &m.Parts, waiters: m, refused: refused,
+		deltas: map[string]*deltaQueue{},
 	}
-	m.Leases.m, m.Grants.m, m.Parts.m = m, m, m
+	m.forwarder = forwarder{local: l, view: view, out: out, eval: eval, grants: grants, responder: &m.responder}
+	m.reader = reader{local: l, view: view, out: out, eval: eval, responder: &m.responder}
+	m.flusher = flusher{local: l, view: view, out: out}
+	m.writer = writer{local: l, view: view, out: out, eval: eval, leases: &m.Leases, hedger: &m.hedger}
+	m.decider = decider{local: l, view: view, out: out, eval: eval, leases: &m.Leases, grants: grants}
+	m.handlers = [phaseCount]handler{
+		phaseForward: &m.forwarder, phaseParked: &m.forwarder, phaseRead: &m.reader, phaseClocks: &m.flusher,
+		phaseWrite: &m.writer, phaseWriteBack: &m.writer,
+	}
 	return m
 }
 
-// Install makes r the ring map. Operations under way end by its owners.
-func (m *Machine) Install(now int64, r *ring.Map) {
-	was := m.ring
-	m.ring, m.View.fallbacks = r, nil
-	m.Leases.install()
-	m.Grants.install(was)
-	m.Eval.call.Rules.Seal = types.Seal{Founding: r.Founding[:], Secret: r.ContextKey[:]}
-	m.installed(now)
+// SetQuorums changes R and W of a running machine.
+//
+// An operation in progress finishes its current round with the quorum that the round began with, and its next round
+// uses the new one. Read leases rest on the old quorums, so the machine gives them up and asks for new ones, and it
+// forgets which rows R owners were known to hold. Leases that it has granted to others still bind it.
+func SetQuorums(m *Machine, r, w int) {
+	m.cfg.R, m.cfg.W = r, w
+	m.Leases.rows.generation++
+	if m.ring != nil {
+		m.Leases.install()
+	}
 }
 
-// Drift says by how many ms the machine's wall clock is ahead of the time that steps are told. Deadlines and hedges go
-// by that time, which never jumps; expiry and hlc by the wall clock, which may.
+// Took must be called for everything that the store is given, from any source, before any of it is revealed. A nil key
+// means a flush.
+func (m *Machine) Took(p ring.Partition, key []byte, dots []causal.Dot) {
+	switch {
+	case m.cfg.Lease == 0 || m.ring == nil || int(p) >= m.ring.Q:
+	case m.ring.OwnersOf(p)[0] == m.cfg.Self:
+		m.Leases.rows.changed(m.Uptime, key)
+	default:
+		m.Grants.stored(p, dots)
+	}
+}
+
+// Drift sets how many ms the wall clock is ahead of the now that the machine is given. Deadlines and hedges use now,
+// which never jumps. Expiry and the hybrid logical clock use the wall clock, which may.
 func (m *Machine) Drift(ms int64) { m.drift = ms }
 
-// Effects returns what the steps since the last Reset ask for.
+// Effects returns the output since the last Reset.
 func (m *Machine) Effects() *Effects { return &m.out.Effects }
 
 // Reset empties the effects for the next tick.
@@ -155,12 +179,18 @@ func (m *Machine) Reset() {
 	clear(m.sharedReads)
 }
 
-// Retains reports whether an operation that a peer forwarded since the last Reset still waits, or did: then its bytes
-// must stay unchanged for as long as anybody may look at them. Other items are done with at the Reset.
+// Retains reports whether an operation has kept a pointer into a message received since the last Reset. If so, the
+// bytes of those messages must never be reused. Otherwise they are free after the Reset.
 func (m *Machine) Retains() bool { return m.retains }
 
-// Pending is the number of operations that wait for others.
-func (m *Machine) Pending() int { return m.waiting.n + len(m.Grants.later) }
+// Pending is the number of operations and withheld replies that are waiting.
+func (m *Machine) Pending() int { return m.ops.n + len(m.Grants.withheld) }
 
-// quorum lowers a setting to the owners there are. A partition has at least one owner.
+// Ended counts the operations that waited for other nodes and have ended.
+func (m *Machine) Ended() uint64 { return m.hedger.operations }
+
+// P99 is the recent 99th percentile of quorum latency in ms, rounded up to a power of two.
+func (m *Machine) P99() int64 { return m.hedger.p99() }
+
+// quorum caps a setting at the number of owners. A partition has at least one owner.
 func quorum(setting int, owners []ring.NodeID) int { return max(1, min(setting, len(owners))) }

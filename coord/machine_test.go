@@ -68,7 +68,7 @@ func newClusterOf(t *testing.T, members int) *cluster {
 func (x *cluster) giveUp() {
 	for _, m := range x.machines {
 		m.Tick(x.now)
-		m.View.stoodUntil = 0
+		m.View.graceUntil = 0
 		clear(m.View.lost)
 		m.Tick(x.now)
 	}

@@ -9,12 +9,12 @@ import (
 	"shoal/ring"
 )
 
-// Outbox is what one peer is to be sent, in order.
+// Outbox is the messages for one peer, in order.
 type Outbox struct {
 	To    ring.NodeID
 	Items []wire.Item
 
-	awaited bool // somebody waits for one of the items, so that they will not be postponed
+	awaited bool // an operation waits for one of the messages, so the frame will not be delayed
 }
 
 func (o *Outbox) empty() {
@@ -29,37 +29,37 @@ type Done struct {
 	Result wire.Result
 }
 
-// Effects is what the caller must do after the store's tick has ended. The slices are reused by the next step.
+// Effects is what the caller must send once the store's tick has ended. The slices are reused after Reset.
 type Effects struct {
 	Peers  []Outbox
 	Done   []Done
-	Events []types.KeyEvent // of what this node coordinated, in order; see Notify
+	Events []types.KeyEvent // of the writes that this node coordinated, in order; see Evaluator.Notify
 }
 
-// awaitedBy reports whether the tick has something for a peer that cannot be postponed.
+// awaitedBy reports whether this tick has a message for a peer that cannot be delayed.
 func (e *Effects) awaitedBy(peer ring.NodeID) bool {
 	return slices.ContainsFunc(e.Peers, func(o Outbox) bool { return o.To == peer && o.awaited })
 }
 
-// sender puts the effects of a tick together. It chooses no receiver.
+// sender builds the effects of a tick. It does not choose recipients.
 type sender struct {
 	*local
 	Effects
-	results []wire.Result // of the items in Peers
+	results []wire.Result // that the messages in Peers point to
 
-	large, listed causal.Row // the last large collection that the tick has sent as a whole, and its Flat
+	large, flattened causal.Row // the last large collection that this tick sent in full, and its Flat form
 }
 
-// whole is all of a row as it travels. An owner that stood still finds many questions about one large collection, and
-// lists its elements once for all of them.
-func (s *sender) whole(row causal.Row) causal.Row {
+// fullState is a row's full state as it is sent. After a pause an owner finds many requests for one large collection,
+// and flattens it once for all of them.
+func (s *sender) fullState(row causal.Row) causal.Row {
 	if !row.Large() {
 		return row
 	}
 	if row.Elements != s.large.Elements || !causal.Same(row, s.large) {
-		s.large, s.listed = row, row.Flat()
+		s.large, s.flattened = row, row.Flat()
 	}
-	return s.listed
+	return s.flattened
 }
 
 // reset empties the effects for the next tick.
@@ -70,11 +70,11 @@ func (s *sender) reset() {
 	clear(s.Done)
 	clear(s.Events)
 	clear(s.results)
-	s.large, s.listed = causal.Row{}, causal.Row{}
+	s.large, s.flattened = causal.Row{}, causal.Row{}
 	s.Done, s.Events, s.results = s.Done[:0], s.Events[:0], s.results[:0]
 }
 
-// send appends an item to the peer's outbox and returns it to be filled in.
+// send appends a message to a peer's outbox and returns it for the caller to fill in.
 func (s *sender) send(to ring.NodeID, kind wire.Kind, id uint64) *wire.Item {
 	i := slices.IndexFunc(s.Peers, func(o Outbox) bool { return o.To == to })
 	if i < 0 {
@@ -83,13 +83,13 @@ func (s *sender) send(to ring.NodeID, kind wire.Kind, id uint64) *wire.Item {
 	}
 	o := &s.Peers[i]
 	o.awaited = o.awaited || id != 0 && kind != wire.ItemLease && kind != wire.ItemLeased
-	o.Items = slices.Grow(o.Items, 1)[:len(o.Items)+1] // what lies beyond the length was cleared
+	o.Items = slices.Grow(o.Items, 1)[:len(o.Items)+1] // the spare capacity is already cleared
 	it := &o.Items[len(o.Items)-1]
 	it.Kind, it.ID = kind, id
 	return it
 }
 
-// answer appends an item with a result, which stays where it is until the Reset.
+// answer sends a message with a copy of a result, which is valid until the reset.
 func (s *sender) answer(to ring.NodeID, kind wire.Kind, id uint64, r *wire.Result) *wire.Item {
 	s.results = append(s.results, *r)
 	it := s.send(to, kind, id)
@@ -97,13 +97,31 @@ func (s *sender) answer(to ring.NodeID, kind wire.Kind, id uint64, r *wire.Resul
 	return it
 }
 
-// announce tells a peer that the answer to its question waits for so many bytes.
-func (s *sender) announce(to ring.NodeID, answer wire.Kind, id uint64, bytes int) {
-	c := wire.Coming(answer, id, bytes)
+// announce tells a peer that the reply to its request is waiting for a transfer of that many bytes.
+func (s *sender) announce(to ring.NodeID, reply wire.Kind, id uint64, bytes int) {
+	c := wire.Coming(reply, id, bytes)
 	*s.send(to, c.Kind, c.ID) = c
 }
 
-// dropBox forgets what this tick has for a peer.
+// extend gives an operation the time to transfer that many bytes, and reports whether they need any. It tells the node
+// that forwarded the request, so that its deadline never comes before this one. The operation is not hedged meanwhile,
+// which would only slow the transfer.
+func (s *sender) extend(p *operation, bytes int) bool {
+	more, o := s.cfg.Travel.Time(bytes), &p.origin
+	if more == 0 {
+		return false
+	}
+	if until := s.now + s.cfg.Timeout + more; until > o.deadline {
+		o.deadline = until
+		if o.from != 0 && !o.orphan {
+			s.announce(o.from, wire.ItemResult, o.reply, bytes)
+		}
+	}
+	p.timer.hedged, p.timer.hedgeAt = true, o.deadline
+	return true
+}
+
+// dropBox discards this tick's messages for a peer.
 func (s *sender) dropBox(to ring.NodeID) {
 	for i := range s.Peers {
 		if o := &s.Peers[i]; o.To == to {
@@ -112,49 +130,57 @@ func (s *sender) dropBox(to ring.NodeID) {
 	}
 }
 
-// refuse tells the peer that forwarded an operation that nothing was done, and that another owner may do it.
+// refuse tells the peer that forwarded a request that nothing was done, so that it may try another owner.
 func (s *sender) refuse(o origin) {
-	if o.orphan {
-		return
+	if !o.orphan {
+		r := wire.Result{Status: wire.TryAgain, Err: "the owner asked cannot coordinate yet"}
+		s.answer(o.from, wire.ItemResult, o.reply, &r).Flags = wire.FlagRefused
 	}
-	r := wire.Result{Status: wire.TryAgain, Err: "the owner asked cannot coordinate yet"}
-	s.answer(o.from, wire.ItemResult, o.reply, &r).Flags = wire.FlagRefused
 }
 
-// sendOp forwards the operation. Operations of a frame share their deadline, so it is cut down to what the operations
-// of one tick have in common.
-func (s *sender) sendOp(p *pending, target ring.NodeID) *wire.Item {
-	it := s.send(target, wire.ItemOp, p.id)
-	it.Op, it.Deadline = p.op, s.wall(p.deadline-p.deadline%max(1, s.cfg.Timeout/16))
+// sendOp forwards a request. The requests in a frame share a deadline, so it is rounded down to a value that is the
+// same for a whole tick.
+func (s *sender) sendOp(p *operation, target ring.NodeID) *wire.Item {
+	it, deadline := s.send(target, wire.ItemOp, p.id), p.origin.deadline
+	it.Op, it.Deadline = p.op, deadline-deadline%max(1, s.cfg.Timeout/16)+s.drift
 	return it
 }
 
-// sendRead asks a node what it holds.
-func (s *sender) sendRead(p *pending, to ring.NodeID) {
+// sendRead asks a node for its rows.
+func (s *sender) sendRead(p *operation, to ring.NodeID) {
 	it := s.send(to, wire.ItemRead, p.id)
-	it.Partition, it.Slot, it.Digest = p.op.Partition, p.op.Slot, p.digest
+	it.Partition, it.Slot, it.Digest = p.op.Partition, p.op.Slot, p.read.digest
 	if p.group != nil {
 		it.Kind, it.Rows = wire.ItemReadAll, p.group.keys
 	} else {
 		it.Key = p.op.Key
 	}
-	if p.mayGoTo(to) {
+	if p.mayHandOver(to) {
 		it.Flags = wire.FlagHandedOver
 	}
-	if p.brief() && position(p.owners, to) >= 0 {
+	if p.summarizes() && slices.Contains(p.owners, to) {
 		it.Flags |= wire.FlagSummary
 	}
 }
 
+// mayHandOver reports whether an owner may answer a read request by offering to coordinate the read itself.
+//
+// A large collection under constant writes is never the same on two owners, so each read would transfer it. The
+// coordinator of its writes does not have that problem: the others have what it sent them before its request.
+func (p *operation) mayHandOver(owner ring.NodeID) bool {
+	return !p.op.Code.Write() && p.origin.from == 0 && !p.origin.handedOver && slices.Contains(p.owners, owner)
+}
+
+// sendRow sends one row. With id 0 the peer does not acknowledge it.
 func (s *sender) sendRow(to ring.NodeID, id uint64, op *wire.Op, row causal.Row) *wire.Item {
 	it := s.send(to, wire.ItemWrite, id)
 	it.Partition, it.Slot, it.Key = op.Partition, op.Slot, op.Key
-	it.ActorID, it.Row = s.store.Replica(op.Partition).ActorID, s.whole(row)
+	it.ActorID, it.Row = s.store.Replica(op.Partition).ActorID, s.fullState(row)
 	return it
 }
 
-// sendCopy sends an operation's row, or those of its group.
-func (s *sender) sendCopy(p *pending, to ring.NodeID, id uint64, row causal.Row) *wire.Item {
+// sendCopy sends an operation's row, or the copies of its group.
+func (s *sender) sendCopy(p *operation, to ring.NodeID, id uint64, row causal.Row) *wire.Item {
 	row, rows := p.copies(row)
 	if p.group == nil {
 		return s.sendRow(to, id, p.op, row)
@@ -164,22 +190,43 @@ func (s *sender) sendCopy(p *pending, to ring.NodeID, id uint64, row causal.Row)
 	return it
 }
 
-// copies is what the operation sends of its row, or of those of its group.
-func (p *pending) copies(row causal.Row) (_ causal.Row, rows []wire.KeyRow) {
+// sendRepairs sends what a read has merged to the owners that hold something else.
+func (s *sender) sendRepairs(p *operation, owners ownerSet, id uint64, row causal.Row) {
+	for i, owner := range p.owners {
+		if owners.has(i) {
+			s.sendCopy(p, owner, id, row).Flags = wire.FlagPart | p.heavyFlag(&s.cfg, row)
+		}
+	}
+}
+
+// copies is what sendCopy sends: the row, or the group's rows, summarized where the phase allows it.
+func (p *operation) copies(row causal.Row) (_ causal.Row, rows []wire.KeyRow) {
 	if p.group != nil {
 		rows = p.group.copies
 	}
-	if p.brief() {
-		return row.Reference(), references(rows)
+	if p.summarizes() {
+		return row.Reference(), summaries(rows)
 	}
 	return row, rows
 }
 
-// repair sends the row to owners that hold something else; id 0 when nobody waits for the acknowledgement.
-func (s *sender) repair(p *pending, owners set, id uint64, row causal.Row) {
-	for i, owner := range p.owners {
-		if owners.has(i) {
-			s.sendCopy(p, owner, id, row).Flags = wire.FlagPart | p.weight(&s.cfg, row)
-		}
+// copySize is roughly how many bytes sendCopy sends.
+func (p *operation) copySize(row causal.Row) int {
+	row, rows := p.copies(row)
+	if p.group == nil {
+		return row.Size()
 	}
+	it := wire.Item{Rows: rows}
+	return it.RowSize()
+}
+
+// copyFlags is the flags of the copies that a write round sends.
+func (p *operation) copyFlags() (f wire.Flags) {
+	if p.attempt.conditional && p.phase == phaseWrite {
+		f = wire.FlagConditional
+	}
+	if p.phase == phaseWriteBack || p.found.diverged {
+		f |= wire.FlagPart
+	}
+	return f
 }

@@ -9,134 +9,74 @@ import (
 	"shoal/ring"
 )
 
-// What was written together is held together. The copies of a transaction come in one item; but whoever reads one of
-// its keys is told that key's row alone, and shows it to others (see confirm). A transaction that only its coordinator
-// holds, since the others voted against it or could not be reached, would so be torn: one key as it left it, and the
-// others as they were.
+// A transaction's copies arrive in one message, but a read of one of its keys transfers that row alone and writes it
+// back to others. A transaction that only its coordinator holds, because the others voted against it or were
+// unreachable, could be torn that way.
 //
-// So the rows of a transaction name each other's dots in their vectors, and so does all that is written over one of
-// them later. An owner to which one row is told in a read, and that has not processed what the row's vector names, puts
-// that off until it has pulled from who told it (package antientropy): a pull brings all that the other has. What it
-// lacked may also come by itself, sooner: each copy of a write travels on its own, and a large value is long on its
-// way.
+// So the rows of a transaction have each other's dots in their vectors, as does everything written over them later. An
+// owner that receives a row whose vector names dots it has not processed buffers the message, and runs an incremental
+// sync with the sender (package antientropy), which brings all that the sender has. The missing dots may also arrive
+// sooner on their own, since each copy of a write travels separately.
 
-// Parts are the items that were put off.
+// Parts buffers messages for causal delivery: rows that may be part of a transaction, and row summaries.
 type Parts struct {
-	// Fetch asks for all that a peer has of a partition and this node lacks, and reports whether that is worth waiting
-	// for. When the answer was taken in, Machine.Fetched is to be called. nil: nothing is put off.
+	// Fetch starts an incremental sync of a partition from a peer, and reports whether it is worth waiting for. The
+	// caller reports its end with Machine.Fetched. If Fetch is nil, nothing is buffered.
 	Fetch func(now int64, p ring.Partition, peer ring.NodeID) bool
 
-	m     *Machine
-	list  []part
-	bytes int
-	large map[ring.NodeID]largePull // the last of each peer
+	*local
+	view    *View
+	out     *sender
+	ops     *opTable
+	refused refusals // shared with the responder
+
+	list  []part                    // in order of arrival or of the last check
+	bytes int                       // the size of all frames in list; at most about maxPartBytes
+	large map[ring.NodeID]largeSync // the last one that each peer announced
 }
 
+// partSink receives what leaves the buffer.
+type partSink interface {
+	receive(from ring.NodeID, it *wire.Item)
+	advance(p *operation, s step)
+}
+
+// part is a buffered message.
 type part struct {
+	frame     []byte // the message, encoded
 	from      ring.NodeID
 	partition ring.Partition
-	came      int64
-	reader    uint64     // the operation of this node that it answers, 0: none
-	lacks     causal.Dot // some of what it follows, which is not here
-	again     bool       // that was fetched once
-	brief     bool       // it has a reference: however much there is to pull, all of a collection would take longer
-	heavy     bool       // ... and is not asked for while the pull goes on, also if its operation fails by that
-	bare      bool       // it has nothing but references
-	copy      uint64     // the peer's write that waits for its acknowledgement, 0: none
-	longer    int64      // ms that it waits beyond a deadline: see delay
-	delays    int        // times that it was told to
-	frame     []byte     // it alone
+	arrived   int64
+	missing   causal.Dot // one of its predecessors that is not here
+	refetched bool       // a second sync was started for it
+
+	summary     bool // it has a summary; any sync is faster than the collection's full state
+	onlySummary bool // it has nothing but summaries
+	heavy       bool // full state is not requested while the sync runs, even if the operation times out
+
+	readID     uint64 // the local single-key read that it answers; 0: none
+	writeID    uint64 // the peer's write that waits for its acknowledgement; 0: none
+	extra      int64  // ms that it may wait beyond the usual limit; see extend
+	extensions int    // at most maxExtensions
 }
 
-// partsMost bounds what is put off, bytes. What is more is taken as it comes.
-const partsMost = 16 << 20
-
-func (x *Parts) add(p part) {
-	x.list = append(x.list, p)
-	x.bytes += len(p.frame)
-}
-
-func (x *Parts) drop(which func(*part) bool) {
-	if len(x.list) == 0 {
-		return
-	}
-	x.list = slices.DeleteFunc(x.list, func(p part) bool {
-		gone := which(&p)
-		if gone {
-			x.bytes -= len(p.frame)
-		}
-		return gone
-	})
-}
-
-// tick takes what need not wait any longer. Unless Strict, no read is to fail since a pull is slow.
-func (x *Parts) tick(now int64) {
-	cfg := &x.m.cfg
-	x.takeWhatFollows(now)
-	never := func(*part) bool { return false }
-	x.take(now, func(p *part) bool { return p.bare && !p.heavy && now-p.came >= cfg.pullsFor() }, never)
-	if cfg.Strict {
-		x.handOver(now)
-		x.drop(func(p *part) bool { return now-p.came >= cfg.Timeout+cfg.Travel.Time(len(p.frame))+p.longer })
-		return
-	}
-	x.take(now, func(p *part) bool { return now-p.came >= cfg.Timeout/2 }, func(p *part) bool { return p.heavy })
-	x.drop(func(p *part) bool { return now-p.came >= 2*cfg.Timeout })
-}
-
-// largePull is the answer to a pull that a peer has announced.
-type largePull struct {
+// largeSync is a large reply to an incremental sync that a peer has announced.
+type largeSync struct {
 	bytes int
-	until int64 // ms: it should have come by then
+	until int64 // it should have arrived by then
 }
 
-// delaysMost bounds how often a copy waits longer: it fetches twice, and a pull may be under way before.
-const delaysMost = 3
+const (
+	maxPartBytes  = 16 << 20 // when the buffer is full, messages are processed as they come
+	maxExtensions = 3        // a copy starts two syncs, and one may be in progress already
+)
 
-// coming takes in that a peer's answer to a pull is large.
-func (x *Parts) coming(now int64, from ring.NodeID, bytes int) {
-	x.large[from] = largePull{bytes, now + x.m.cfg.Travel.Time(bytes)}
-	for i := range x.list {
-		if x.list[i].from == from {
-			x.delay(now, &x.list[i])
-		}
-	}
-}
-
-// delay lets a copy wait for a large pull that is on its way, where it must: with Strict. Its coordinator is told, as
-// of any answer that takes longer.
-func (x *Parts) delay(now int64, p *part) {
-	if pull := x.large[p.from]; x.m.cfg.Strict && p.copy != 0 && now < pull.until && p.delays < delaysMost {
-		p.delays++
-		p.longer = max(p.longer, pull.until-p.came)
-		x.m.out.announce(p.from, wire.ItemAck, p.copy, pull.bytes)
-	}
-}
-
-// handOver lets a client's read that has waited half of its time be done by the owner whose answer was put off. That
-// owner has all that its row follows, and the pull may have large values to bring.
-func (x *Parts) handOver(now int64) {
-	m := x.m
-	for i := range x.list {
-		late := &x.list[i]
-		if late.reader == 0 || now-late.came < m.cfg.Timeout/2 {
-			continue
-		}
-		if p := m.waiting.find(late.reader); p != nil && p.phase == phaseRead && p.mayGoTo(late.from) {
-			m.handOver(now, p, late.from)
-		}
-		late.reader = 0
-	}
-}
-
-// putOff keeps an item for later if its rows follow what this node lacks, and reports whether it did.
-func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
-	m := x.m
-	p := it.Partition
+// buffer keeps a message whose rows have predecessors that this node lacks, and reports whether it did.
+func (x *Parts) buffer(from ring.NodeID, it *wire.Item) bool {
+	p, reader := it.Partition, (*operation)(nil)
 	switch it.Kind {
 	case wire.ItemRow, wire.ItemRowAll:
-		reader := m.waiting.find(it.ID)
-		if reader == nil || it.Has(wire.FlagSame|wire.FlagRefused) {
+		if reader = x.ops.find(it.ID); reader == nil || it.Has(wire.FlagSame|wire.FlagRefused) {
 			return false
 		}
 		p = reader.op.Partition
@@ -145,7 +85,7 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 			return false
 		}
 	case wire.ItemWritten:
-		writer := m.waiting.find(it.ID)
+		writer := x.ops.find(it.ID)
 		if writer == nil || !x.mayFollow(writer.op.Partition, it) {
 			return false
 		}
@@ -153,54 +93,47 @@ func (x *Parts) putOff(now int64, from ring.NodeID, it *wire.Item) bool {
 	default:
 		return false
 	}
-	rep := m.replicaOf(p)
-	if rep == nil || x.Fetch == nil || m.store.Full() {
+	rep := x.replicaOf(p)
+	if rep == nil || x.Fetch == nil || x.store.Full() {
 		return false
 	}
-	lacks, some := x.missing(rep, p, it)
-	if !some {
+	missing, some := x.missing(rep, p, it)
+	summary := hasSummary(it)
+	if !some || x.bytes+it.RowSize() > maxPartBytes || !x.Fetch(x.now, p, from) && !summary {
 		return false
 	}
-	brief := refers(it)
-	if x.bytes+it.RowSize() > partsMost || !x.Fetch(now, p, from) && !brief {
-		return false
-	}
-	m.owner.refused.note(p, it) // what is written over one of its rows must not overtake it
-	late := part{from: from, partition: p, came: now, lacks: lacks, brief: brief}
-	late.bare, late.heavy = bare(it), brief && it.Has(wire.FlagHeavy)
+	x.refused.note(p, it) // a write over one of its rows must not overtake it
+	b := part{from: from, partition: p, arrived: x.now, missing: missing, summary: summary}
+	b.onlySummary, b.heavy = onlySummaries(it), summary && it.Has(wire.FlagHeavy)
 	switch it.Kind {
-	case wire.ItemRow, wire.ItemRowAll:
-		if it.Kind == wire.ItemRow {
-			late.reader = it.ID
-		}
-		reader := m.waiting.find(it.ID)
-		if at := position(reader.owners, from); at >= 0 {
-			reader.ahead.add(at)
-		}
+	case wire.ItemRow:
+		b.readID = it.ID
 	case wire.ItemWrite, wire.ItemWriteAll:
-		late.copy = it.ID
+		b.writeID = it.ID
 	}
-	keep := func(frame []byte) { late.frame = slices.Clone(frame) } // the last: one that announces it may go before
+	if reader != nil && slices.Contains(reader.owners, from) {
+		reader.found.ahead.add(slices.Index(reader.owners, from))
+	}
+	keep := func(frame []byte) { b.frame = slices.Clone(frame) } // the last frame; an announcement may precede it
 	wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, []wire.Item{*it}, math.MaxInt, 0, keep)
-	x.delay(now, &late)
-	x.add(late)
+	x.extend(&b)
+	x.add(b)
 	return true
 }
 
-// mayFollow reports whether the copy of a write, before which this node was not asked, may have been made of one row of
-// a transaction that is not here: this node has refused that, or was away and answers reads alone.
+// mayFollow reports whether a write that did not read this node first may be based on a row of a transaction that is
+// not here: this node has refused or buffered one, or it was disconnected and answers reads alone.
 func (x *Parts) mayFollow(p ring.Partition, it *wire.Item) bool {
-	m := x.m
-	if len(m.owner.refused) > 0 && m.owner.refused.precede(m.replicaOf(p), p, it) {
+	if len(x.refused) > 0 && x.refused.precede(x.replicaOf(p), p, it) {
 		return true
 	}
-	return m.cfg.R == 1 && m.View.current != nil && !m.View.current(p)
+	return x.cfg.R == 1 && x.view.current != nil && !x.view.current(p)
 }
 
-// missing is a dot that the rows of an item follow and a replica has not processed, but for what they bring.
-func (x *Parts) missing(rep *causal.Replica, p ring.Partition, it *wire.Item) (d causal.Dot, some bool) {
-	if bare(it) { // nothing of it is stored, so it tears nothing
-		return x.unreferred(rep, p, it)
+// missing returns a predecessor of a message's rows that the replica has not processed and the message does not bring.
+func (x *Parts) missing(rep *causal.Replica, p ring.Partition, it *wire.Item) (_ causal.Dot, some bool) {
+	if onlySummaries(it) { // nothing of it is stored, so it tears nothing
+		return x.unresolved(rep, p, it)
 	}
 	if len(it.Rows) == 0 {
 		return rep.Missing(it.Row)
@@ -212,58 +145,142 @@ func (x *Parts) missing(rep *causal.Replica, p ring.Partition, it *wire.Item) (d
 	return rep.Missing(rows...)
 }
 
-// Fetched says that an answer to a Fetch was taken in, and takes what had waited for it. What still lacks something was
-// perhaps told after the answer was made, and waits once more; then nobody has that.
-func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
-	m.Parts.take(now, func(x *part) bool { return x.from == peer && x.partition == p }, func(x *part) bool {
-		if x.again && !x.brief {
-			return false
+// unresolved returns a dot that a summary in the message names, that the local row lacks, and that a sync may bring.
+func (x *Parts) unresolved(rep *causal.Replica, p ring.Partition, it *wire.Item) (_ causal.Dot, some bool) {
+	rows := it.Rows
+	if len(rows) == 0 {
+		rows = []wire.KeyRow{{Slot: it.Slot, Key: it.Key, Row: it.Row}}
+	}
+	if reader := x.ops.find(it.ID); it.Kind == wire.ItemRow && reader != nil {
+		rows[0].Slot, rows[0].Key = reader.op.Slot, reader.op.Key
+	} else if it.Kind == wire.ItemRow {
+		return causal.Dot{}, false
+	}
+	for i := range rows {
+		if !rows[i].Row.IsReference() {
+			continue
 		}
-		if !m.Parts.Fetch(now, p, peer) { // much is to come
-			return x.brief
+		own, err := x.store.Look(rows[i].In(p))
+		for _, d := range rows[i].Row.Vector {
+			if err == nil && !own.Vector.Covers(d) && !rep.Clock.Contains(d) {
+				return d, true
+			}
 		}
-		first := !x.again
-		x.again = true
-		return first
-	})
-	m.View.at(now)
-	m.owner.releasePulled()
+	}
+	return causal.Dot{}, false
 }
 
-// takeWhatFollows takes what lacks nothing any more, whoever has brought that.
-func (x *Parts) takeWhatFollows(now int64) {
-	x.take(now, func(p *part) bool {
-		rep := x.m.replicaOf(p.partition)
-		return rep != nil && rep.Clock.Contains(p.lacks)
-	}, func(*part) bool { return true })
+func (x *Parts) add(p part) {
+	x.list = append(x.list, p)
+	x.bytes += len(p.frame)
 }
 
-// take takes items that were put off. One that still lacks something stays if it is to wait.
-func (x *Parts) take(now int64, which, waits func(*part) bool) {
-	var ready []part
-	x.drop(func(p *part) bool {
-		mine := which(p)
-		if mine {
-			ready = append(ready, *p)
+// remove takes the matching messages out of the buffer and returns them.
+func (x *Parts) remove(which func(*part) bool) (removed []part) {
+	kept := x.list[:0]
+	for i := range x.list {
+		if p := &x.list[i]; which(p) {
+			x.bytes -= len(p.frame)
+			removed = append(removed, *p)
+		} else {
+			kept = append(kept, *p)
 		}
-		return mine
-	})
-	for _, p := range ready {
-		x.m.View.at(now)
+	}
+	clear(x.list[len(kept):])
+	x.list = kept
+	return removed
+}
+
+func (x *Parts) disconnected(peer ring.NodeID) {
+	x.remove(func(p *part) bool { return p.from == peer })
+	delete(x.large, peer)
+}
+
+// release delivers the matching messages. One that still lacks a predecessor stays if waits says so.
+func (x *Parts) release(sink partSink, which, waits func(*part) bool) {
+	for _, p := range x.remove(which) {
 		_, items, err := wire.DecodeFrame(p.frame)
 		if err != nil || len(items) != 1 {
-			continue // it was just encoded
+			continue // impossible: this node encoded it
 		}
-		if rep := x.m.replicaOf(p.partition); rep != nil {
+		if rep := x.replicaOf(p.partition); rep != nil {
 			if p.heavy {
-				_, p.heavy = x.unreferred(rep, p.partition, &items[0])
+				_, p.heavy = x.unresolved(rep, p.partition, &items[0])
 			}
 			if d, some := x.missing(rep, p.partition, &items[0]); some && waits(&p) {
-				p.lacks = d
+				p.missing = d
 				x.add(p)
 				continue
 			}
 		}
-		x.m.take(now, p.from, &items[0])
+		sink.receive(p.from, &items[0])
+	}
+}
+
+// tick delivers what is complete or has waited long enough. Unless Strict, a slow sync must not fail a read.
+func (x *Parts) tick(sink partSink) {
+	cfg, age := &x.cfg, func(p *part) int64 { return x.now - p.arrived }
+	always, never := func(*part) bool { return true }, func(*part) bool { return false }
+	x.release(sink, func(p *part) bool {
+		rep := x.replicaOf(p.partition)
+		return rep != nil && rep.Clock.Contains(p.missing)
+	}, always)
+	x.release(sink, func(p *part) bool { return p.onlySummary && !p.heavy && age(p) >= cfg.syncWait() }, never)
+	if cfg.Strict {
+		x.handOver(sink)
+		x.remove(func(p *part) bool { return age(p) >= cfg.Timeout+cfg.Travel.Time(len(p.frame))+p.extra })
+		return
+	}
+	x.release(sink, func(p *part) bool { return age(p) >= cfg.Timeout/2 }, func(p *part) bool { return p.heavy })
+	x.remove(func(p *part) bool { return age(p) >= 2*cfg.Timeout })
+}
+
+// fetched delivers what waited for a sync. A message that is still incomplete may be newer than the sync's reply, so it
+// waits for one more; after that, nobody has its predecessors.
+func (x *Parts) fetched(sink partSink, partition ring.Partition, peer ring.NodeID) {
+	x.release(sink, func(p *part) bool { return p.from == peer && p.partition == partition }, func(p *part) bool {
+		if p.refetched && !p.summary {
+			return false
+		}
+		if !x.Fetch(x.now, partition, peer) { // the sync has far to go
+			return p.summary
+		}
+		first := !p.refetched
+		p.refetched = true
+		return first
+	})
+}
+
+// handOver passes a client's read that has used half of its time to the owner whose answer is buffered. That owner has
+// all predecessors of its row, while the sync may have large values to transfer.
+func (x *Parts) handOver(sink partSink) {
+	for i := range x.list {
+		b := &x.list[i]
+		if b.readID == 0 || x.now-b.arrived < x.cfg.Timeout/2 {
+			continue
+		}
+		if p := x.ops.find(b.readID); p != nil && p.phase == phaseRead && p.mayHandOver(b.from) {
+			sink.advance(p, p.handOver(b.from))
+		}
+		b.readID = 0
+	}
+}
+
+// onLargeSync processes a peer's announcement that its reply to a sync is large.
+func (x *Parts) onLargeSync(from ring.NodeID, bytes int) {
+	x.large[from] = largeSync{bytes, x.now + x.cfg.Travel.Time(bytes)}
+	for i := range x.list {
+		if x.list[i].from == from {
+			x.extend(&x.list[i])
+		}
+	}
+}
+
+// extend lets a copy wait for a large sync in transit, as it must with Strict, and tells its coordinator.
+func (x *Parts) extend(p *part) {
+	if sync := x.large[p.from]; x.cfg.Strict && p.writeID != 0 && x.now < sync.until && p.extensions < maxExtensions {
+		p.extensions++
+		p.extra = max(p.extra, sync.until-p.arrived)
+		x.out.announce(p.from, wire.ItemAck, p.writeID, sync.bytes)
 	}
 }

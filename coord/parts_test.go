@@ -186,7 +186,8 @@ func TestARefusedTransactionIsNotForgottenOverAnother(t *testing.T) {
 				x.begin(at, groupOp(nil, "set "+one+" 1", "set "+two+" 1"))
 				has := x.stores[at].rows
 				rows := []wire.KeyRow{{Key: []byte(one), Row: has[one]}, {Key: []byte(two), Row: has[two]}}
-				all := []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagConditional, ActorID: newLife(at), Rows: rows}}
+				all := []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagConditional, ActorID: newLife(at),
+					Rows: rows}}
 				x.whole[b] = false
 				m.Step(x.now, x.ids[at], all)
 				x.whole[b] = true

@@ -17,7 +17,7 @@ func TestRaisingRForgetsWhichRowsWereConfirmed(t *testing.T) {
 	if leases.Hold(0) {
 		t.Fatal("a lease outlived the quorums that it was granted under")
 	}
-	for _, l := range leases.led(0) {
+	for _, l := range leases.of(0) {
 		l.until = x.now + leaseTime
 	}
 	if !leases.Hold(0) {
@@ -38,7 +38,7 @@ func TestAWriteUnderWayKeepsItsQuorum(t *testing.T) {
 	if _, done := x.done[waiting]; done {
 		t.Fatal("a write that began under W=3 ended with two copies")
 	}
-	x.machines[a].Step(x.now, x.ids[c], []wire.Item{{Kind: wire.ItemAck, ID: x.machines[a].waiting.snapshot()[0]}})
+	x.machines[a].Step(x.now, x.ids[c], []wire.Item{{Kind: wire.ItemAck, ID: x.machines[a].ops.oldest.id}})
 	x.settle()
 	if r, done := x.done[waiting]; !done || r.Status != wire.OK {
 		t.Fatalf("with three copies: %+v, done %v", r, done)

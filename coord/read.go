@@ -1,327 +1,183 @@
 package coord
 
 import (
-	"shoal/internal/causal"
+	"slices"
+
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
-// startRead begins a read at an owner.
-func (m *Machine) startRead(now int64, op *wire.Op, o origin) {
-	if op.Code.Spans() {
-		m.startGroup(now, op, o)
-		return
-	}
-	if m.Eval.uses != nil && op.Code.AsksUse() { // it is no use itself
-		m.Eval.uses.Overlook(true)
-		defer m.Eval.uses.Overlook(false)
-	}
-	row, err := m.store.Look(op.Ref())
-	if err != nil {
-		m.readElsewhere(now, op, o, err)
-		return
-	}
-	if row.Shown(m.wall(now)) != nil {
-		m.Stats.Hits++
-	} else {
-		m.Stats.Misses++
-	}
-	owners := m.ring.OwnersOf(op.Partition)
-	if m.whole(op.Partition) && (op.ReadOne || quorum(m.cfg.R, owners) == 1) {
-		m.deliver(o, m.Eval.evalRead(m.wall(now), op, row))
-		return
-	}
-	if m.Leases.leads(op.Partition) && m.Leases.heldByR(op.Partition, op.Key, &row) {
-		m.Stats.Alone++
-		m.deliver(o, m.Eval.evalRead(m.wall(now), op, row))
-		return
-	}
-	if m.follow(now, op, o, row) {
-		return
-	}
-	p := m.begin(now, op, o)
-	m.sharedReads.lead(p)
-	m.Leases.watch(p, &row)
-	p.early, p.result = true, m.Eval.evalRead(m.wall(now), op, row)
-	m.ask(now, p, row.Digest())
+// reader handles phaseRead: it asks owners for their rows and merges the answers into the local rows.
+type reader struct {
+	*local
+	view      *View
+	out       *sender
+	eval      *Evaluator
+	responder *responder
 }
 
-// readElsewhere: the row is damaged here, so another owner coordinates a client's read.
-func (m *Machine) readElsewhere(now int64, op *wire.Op, o origin, err error) {
-	if o.from == 0 {
-		for _, owner := range m.ring.OwnersOf(op.Partition) {
-			if m.View.reaches(owner, op.Partition) {
-				m.Stats.Unreadable++
-				m.forward(now, op, o, owner)
-				return
-			}
+// start sends the first requests. The preferred coordinator, which sees all writes, is always asked.
+func (r *reader) start(p *operation) step {
+	q, op := &p.read, p.op
+	switch {
+	case op.Code.Keyed() && !op.Code.Write() && op.ReadOne:
+		q.need = 1
+	case r.view.mustReadAll(op.Partition, p.owners):
+		q.need = len(p.owners)
+	case p.attempt.conditional:
+		q.need = r.view.voteQuorum(p.owners)
+	default:
+		q.need = quorum(r.cfg.R, p.owners)
+	}
+	if p.self >= 0 && r.inSync(op.Partition) {
+		q.answer(p.self, true)
+	}
+	if at := r.view.preferredPeer(op.Partition, p.owners); at >= 0 {
+		r.ask(p, at)
+		if r.view.lags(p.owners[at]) {
+			r.askFaster(p)
 		}
 	}
-	m.deliver(o, m.unshown(err))
+	r.askMore(p, q.missing())
+	return r.progress(p)
 }
 
-// unshown is the answer of a read that met a damaged row. Another owner may do better, so it is no error of the
-// command.
-func (m *Machine) unshown(err error) wire.Result {
-	r := m.unreadable(err)
-	r.Status = wire.ClusterDown
-	return r
+func (r *reader) ask(p *operation, at int) {
+	p.read.ask(at)
+	r.out.sendRead(p, p.owners[at])
 }
 
-// ask begins to collect rows: for a read, or before a write. The first live owner, where writes are coordinated, is
-// always among those asked. digest is of what this one holds.
-func (m *Machine) ask(now int64, p *pending, digest uint64) {
-	p.phase = phaseRead
-	p.digest = digest
-	p.need = quorum(m.cfg.R, p.owners)
-	if p.op.Code.Keyed() && !p.op.Code.Write() && p.op.ReadOne {
-		p.need = 1
-	} else if m.View.hidesWrites(p) {
-		p.need = len(p.owners)
-	} else if p.claim {
-		p.need = m.View.votes(p.owners)
-	}
-	if p.self >= 0 && m.whole(p.op.Partition) {
-		p.answered.add(p.self)
-		p.whole.add(p.self)
-		p.digests[p.self] = p.digest
-	}
-	if first, ok := m.View.first(p.op.Partition, p.owners); ok && first != m.cfg.Self {
-		m.askOwner(p, position(p.owners, first))
-		if m.View.lags(first) {
-			m.askQuick(p)
-		}
-	}
-	m.askMore(p, p.need-p.whole.count()-p.asked.count())
-	m.readProgress(now, p)
-}
-
-// askQuick asks one more owner beside one that lags behind, so that nobody waits for that one. It asks no other that
-// lags: a cluster that is slow as a whole gets no more questions.
-func (m *Machine) askQuick(p *pending) {
-	m.View.inTurn(p, func(i int) bool {
-		if p.asked.has(i) {
+// askFaster asks one more owner in addition to a lagging one, but not another lagging one: a cluster that is slow as a
+// whole gets no extra requests.
+func (r *reader) askFaster(p *operation) {
+	r.view.inTurn(p, func(i int) bool {
+		if p.read.asked.has(i) {
 			return true
 		}
-		if !m.View.lags(p.owners[i]) {
-			m.askOwner(p, i)
+		if !r.view.lags(p.owners[i]) {
+			r.ask(p, i)
 		}
 		return false
 	})
 }
 
-// askMore asks up to n live owners that were not asked yet.
-func (m *Machine) askMore(p *pending, n int) {
-	m.View.inTurn(p, func(i int) bool {
-		if n > 0 && !p.asked.has(i) && !p.answered.has(i) && !p.refused.has(i) {
-			m.askOwner(p, i)
+// askMore asks up to n reachable owners that have not been asked yet.
+func (r *reader) askMore(p *operation, n int) {
+	if n <= 0 {
+		return
+	}
+	r.view.inTurn(p, func(i int) bool {
+		if p.read.untried(i) {
+			r.ask(p, i)
 			n--
 		}
 		return n > 0
 	})
 }
 
-func (m *Machine) askOwner(p *pending, at int) {
-	p.asked.add(at)
-	p.digests[at] = p.digest
-	m.out.sendRead(p, p.owners[at])
-}
+func isRows(it *wire.Item) bool { return it.Kind == wire.ItemRow || it.Kind == wire.ItemRowAll }
 
-// onRow takes in an owner's answer: it is a late message too, so it goes through the late-message rule into the local
-// row first, and the reader answers from that.
-func (m *Machine) onRow(now int64, p *pending, at int, it *wire.Item) {
-	p.asked.drop(at)
-	if it.Has(wire.FlagRefused) {
-		if it.Has(wire.FlagHandedOver) && p.mayGoTo(p.owners[at]) {
-			m.handOver(now, p, p.owners[at])
-			return
-		}
-		p.refused.add(at)
-		m.readProgress(now, p)
-		return
-	}
-	if !m.Eval.resolves(p, it) {
-		p.inFull = true
-		p.ahead.add(at)
-		m.askOwner(p, at)
-		return
-	}
-	p.answered.add(at)
-	if !it.Has(wire.FlagSame) { // else it holds what it was asked for
-		p.digests[at] = digestOf(it)
-		if !m.takeAnswer(p, it) {
-			return
-		}
-	}
-	if it.Has(wire.FlagInSync) {
-		p.whole.add(at)
-	}
-	m.readProgress(now, p)
-}
-
-// takeAnswer merges an answer's row into the local one. Where that is not possible it ends the operation and reports
-// false.
-func (m *Machine) takeAnswer(p *pending, it *wire.Item) bool {
-	p.early, p.differed = false, true
-	rep := m.replicaOf(p.op.Partition)
-	if p.onlyCompares(m.store) && p.untouchedIn(it.Rows) {
-		return true
-	}
-	if rep == nil {
-		m.yield(m.now, p)
-		return false
-	}
-	if p.group != nil {
-		return m.takeRows(rep, p, it)
-	}
-	row, err := m.store.Look(p.op.Ref())
-	if err != nil {
-		m.finish(p, status(wire.ClusterDown))
-		return false
-	}
-	if p.apart != nil || m.store.Full() {
-		m.setApart(rep, p, row, it)
-		return true
-	}
-	if it.Has(wire.FlagFlushed) {
-		row = m.owner.strip(p.op, p.op.Key, row, it.Clock)
-	}
-	if m.owner.admit(rep, p.op.Ref(), row, it.Row).Changed {
-		m.Stats.ReadRepairs++
-	}
-	return true
-}
-
-// readProgress ends the collecting when R whole owners have answered, or when no more answers can come.
-func (m *Machine) readProgress(now int64, p *pending) {
-	if m.replicaOf(p.op.Partition) == nil && !p.onlyCompares(m.store) {
-		m.yield(now, p)
-		return
-	}
-	if p.whole.count() < p.need {
-		if short := p.need - p.whole.count() - p.asked.count(); short > 0 && now < p.deadline {
-			m.askMore(p, short)
-		}
-		if p.asked != 0 || now < p.deadline && (m.View.hopes(p.owners) || m.View.comes(p)) || p.waitsForHints() ||
-			m.askHints(now, p) {
-			return
-		}
-		if p.op.Code.Write() {
-			m.writeUnread(now, p)
-			return
-		}
-		if m.cfg.Strict || p.whole == 0 || m.View.hopes(p.owners) {
-			m.finish(p, status(wire.ClusterDown))
-			return
-		}
-		m.Stats.SloppyReads++
-	}
+// onReply merges an answer. A fallback's hints are merged too, but never count toward the quorum.
+func (r *reader) onReply(p *operation, from ring.NodeID, it *wire.Item) step {
+	q, at := &p.read, slices.Index(p.owners, from)
 	switch {
-	case !p.op.Code.Write():
-		m.show(now, p)
-	case p.early && now < p.deadline: // it writes nothing
-		m.finish(p, p.result)
+	case !isRows(it):
+		return stepWait
+	case at >= 0 && q.asked.has(at):
+		return r.onRows(p, at, it)
+	case at >= 0 || !q.settle(from, fallbackDone):
+		return stepWait
+	case !it.Has(wire.FlagSame | wire.FlagRefused):
+		if s := r.merge(p, it); s != stepWait {
+			return s
+		}
+	}
+	return r.progress(p)
+}
+
+// onRows processes an owner's answer.
+func (r *reader) onRows(p *operation, at int, it *wire.Item) step {
+	q := &p.read
+	q.asked.drop(at)
+	switch {
+	case it.Has(wire.FlagRefused) && it.Has(wire.FlagHandedOver) && p.mayHandOver(p.owners[at]):
+		return p.handOver(p.owners[at])
+	case it.Has(wire.FlagRefused):
+		q.refused.add(at)
+		return r.progress(p)
+	case !r.eval.resolves(p, it):
+		p.found.needFull = true
+		p.found.ahead.add(at)
+		r.ask(p, at)
+		return stepWait
+	case !it.Has(wire.FlagSame):
+		q.digests[at] = digestOf(it)
+		if s := r.merge(p, it); s != stepWait {
+			return s
+		}
+	}
+	q.answer(at, it.Has(wire.FlagInSync))
+	return r.progress(p)
+}
+
+func (r *reader) onDown(p *operation, peer ring.NodeID) step {
+	if at := slices.Index(p.owners, peer); at >= 0 {
+		p.read.asked.drop(at)
+	} else if !p.read.settle(peer, fallbackDone) {
+		return stepWait
+	}
+	return r.progress(p)
+}
+
+// progress ends the round when the quorum has answered or no more answers can come. Without a quorum, and unless
+// Strict, the operation goes on if at least one in-sync owner answered.
+func (r *reader) progress(p *operation) step {
+	q, inTime := &p.read, r.now < p.origin.deadline
+	if r.replicaOf(p.op.Partition) == nil && !p.onlyCompares(r.store) {
+		return p.yield()
+	}
+	if q.reached() {
+		return stepDecide
+	}
+	if inTime {
+		r.askMore(p, q.missing())
+	}
+	if q.asked != 0 || inTime && (r.view.inGracePeriod(p.owners) || r.view.expectsTakeover(p)) || q.awaitsHints() ||
+		r.askForHints(p) {
+		return stepWait
+	}
+	switch sloppy := !r.cfg.Strict && q.inSync != 0; {
+	case p.op.Code.Write() && sloppy && inTime:
+		p.early = false
+	case p.op.Code.Write():
+		return p.finish(status(wire.NoReplicas))
+	case sloppy && !r.view.inGracePeriod(p.owners):
+		r.Stats.SloppyReads++
 	default:
-		m.writeNow(now, p)
+		return p.finish(status(wire.ClusterDown))
 	}
+	return stepDecide
 }
 
-// writeUnread: fewer than R owners could be read before a write. With nothing to read from, a coordinator that may
-// lack writes must not guess; otherwise it goes on with what it was told.
-func (m *Machine) writeUnread(now int64, p *pending) {
-	if m.cfg.Strict || p.whole == 0 || now >= p.deadline {
-		m.finish(p, status(wire.NoReplicas))
-		return
-	}
-	m.writeNow(now, p)
-}
-
-// show answers the local row, after R owners hold it. The others that were seen to differ are repaired on the side.
-//
-// As a rule nobody differs, and the answer that was made when the read began stands: R owners held that row after the
-// read had begun, so it has everything that was acknowledged before. The row is not read again, although it may be
-// newer by now.
-func (m *Machine) show(now int64, p *pending) {
-	if p.early {
-		if p.whole.count() >= quorum(m.cfg.R, p.owners) {
-			m.Leases.learn(p)
-		}
-		m.finish(p, p.result)
-		return
-	}
-	if p.group != nil {
-		m.showGroup(now, p)
-		return
-	}
-	row, err := m.Eval.rowOf(p)
-	if err != nil {
-		m.finish(p, m.unshown(err))
-		return
-	}
-	res := m.Eval.evalRead(now+p.drift, p.op, row)
-	m.Eval.evalFollowers(now+p.drift, p, row)
-	m.confirm(p, res, row.Digest(), row)
-}
-
-// confirm answers what was seen, which has that digest, after R owners hold it: else it might be unseen when this node
-// dies.
-func (m *Machine) confirm(p *pending, res wire.Result, shown uint64, row causal.Row) {
-	var same, differ, stuck set // stuck: differ, and have no room
-	for i, owner := range p.owners {
-		switch {
-		case i == p.self && p.answered.has(i):
-			same.add(i) // the local row is what is shown
-		case !p.answered.has(i) || !m.View.up[owner]:
-		case p.digests[i] == shown:
-			same.add(i)
-		case !m.View.takes(owner):
-			stuck.add(i)
-		default:
-			differ.add(i)
+func (r *reader) hedge(p *operation) {
+	r.view.markAllLagging(p.owners, p.read.asked)
+	// A write compares by the current row from now on. With the old digest an owner would send the full state of a row
+	// that was written meanwhile, although none of it is new here.
+	if p.op.Code.Write() && !p.early && !p.attempt.conditional && p.group == nil && p.found.overlay == nil {
+		if row, err := r.store.Look(p.op.Ref()); err == nil {
+			p.read.digest = row.Digest()
 		}
 	}
-	if differ|stuck == 0 || p.group == nil && row.Empty() {
-		m.finish(p, res)
-		return
-	}
-	need := min(p.need, quorum(m.cfg.R, p.owners), same.count()+differ.count()+stuck.count())
-	if same.count() >= need {
-		m.out.repair(p, differ, 0, row)
-		m.finish(p, res)
-		return
-	}
-	p.phase, p.result, p.need, p.digest = phaseWriteBack, res, need, shown
-	p.acked, p.asked, p.must, p.standins = same, differ, 0, p.standins[:0]
-	m.out.repair(p, differ, p.id, row)
-	m.takesLong(p, p.copySize(row))
-	m.writeProgress(p)
+	r.askMore(p, 1)
 }
 
-// onLateRow takes in the answer of an owner while what faster ones said is written back. If it holds just that it need
-// not be sent it.
-func (m *Machine) onLateRow(p *pending, at int, it *wire.Item) {
-	holds := p.digests[at]
-	if !it.Has(wire.FlagSame) {
-		holds = digestOf(it)
-	}
-	if !it.Has(wire.FlagRefused) && holds == p.digest {
-		p.acked.add(at)
-		m.writeProgress(p)
-	}
-}
+const errBehind = "this node is still taking in what another owner has of the key"
 
-// unconfirmed ends a read whose value no R owners can be brought to hold: some are gone meanwhile, or have no room for
-// it.
-func (m *Machine) unconfirmed(p *pending) {
-	if m.cfg.Strict {
-		m.finish(p, unshowable())
-		return
+func (r *reader) expire(p *operation) step {
+	if p.read.asked&p.found.ahead != 0 && !p.op.Code.Write() { // the local row is known to be stale
+		return p.finish(wire.Result{Status: wire.ClusterDown, Err: errBehind})
 	}
-	m.Stats.SloppyReads++
-	m.finish(p, p.result)
-}
-
-// unshowable is the answer of a read whose value could not be made durable on R owners: it is not shown, since it
-// might be unshown later.
-func unshowable() wire.Result {
-	return wire.Result{Status: wire.ClusterDown, Err: "the value could not be confirmed by enough owners in time"}
+	p.read.asked = 0
+	p.read.abandonHints()
+	return r.progress(p)
 }

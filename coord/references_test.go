@@ -115,7 +115,7 @@ func TestAHeavyCollectionIsNotAskedForWhileAPullGoesOn(t *testing.T) {
 	for name, o := range lengths() {
 		t.Run(name, func(t *testing.T) {
 			x, more := newCluster(t), op("rpush")
-			for range usuallyHeavy {
+			for range defaultHeavyFrom {
 				more.Args = append(more.Args, []byte("item"))
 			}
 			x.expect(x.do(a, more), wire.OK)
@@ -163,7 +163,7 @@ func TestAReferenceWaitsForItsOwnKeyAlone(t *testing.T) {
 func TestADifferenceThatWaitsPullsAgain(t *testing.T) {
 	x, pulled := lagging(t, true)
 	id := x.begin(a, op("rpush", "early"))
-	x.wait(x.machines[b].cfg.pullsFor() / 2)
+	x.wait(x.machines[b].cfg.syncWait() / 2)
 	if x.expectOpen(id); *pulled < 2 {
 		t.Errorf("%d pulls", *pulled)
 	}
@@ -175,14 +175,14 @@ func TestWhoHasDroppedElementsForAFlushAnswersInFull(t *testing.T) {
 	first := x.stores[a].rows["k"].Flat().Versions[0].Dot
 	dropped, llen := causal.Upto(first.Actor, first.Seq), op("llen")
 	x.expect(x.do(a, op("rpush", "stays")), wire.OK)
-	owner, question := &x.machines[b].owner, &wire.Item{Flags: wire.FlagSummary}
-	if !owner.mayRefer(question) {
+	owner, question := &x.machines[b].responder, &wire.Item{Flags: wire.FlagSummary}
+	if !owner.maySummarize(question) {
 		t.Fatal("no reference is answered before")
 	}
-	if owner.strip(&llen, llen.Key, x.stores[b].rows["k"].Grown(1), &dropped); owner.mayRefer(question) {
+	if owner.applyFlushed(llen.Ref(), x.stores[b].rows["k"].Grown(1), &dropped); owner.maySummarize(question) {
 		t.Error("a reference stands for elements that are gone")
 	}
-	if x.wait(heldFor + 10); !owner.mayRefer(question) {
+	if x.wait(deltaTTL + 10); !owner.maySummarize(question) {
 		t.Error("no reference is answered when the flush must have come")
 	}
 }

@@ -8,138 +8,89 @@ import (
 	"shoal/ring"
 )
 
-// responder is this node as an owner that others coordinate: it tells what it holds, takes copies in, and votes on
-// claims. It counts no quorum and runs no command.
+// responder is this node as a replica for other coordinators: it reports its rows, stores copies, and votes on
+// conditional writes. It counts no quorum, runs no command and sees no operation.
 type responder struct {
 	*local
-	view      *View
-	out       *sender
-	promises  *Grants
-	parts     *Parts
-	held      heldWrites // differences that came too early
-	stripped  int64      // until when, ms, no reference is answered: see mayRefer
-	overdrawn int        // see lastCopy
-	refused   refusals   // see Parts.mayFollow
+	view    *View
+	out     *sender
+	grants  *Grants
+	parts   *Parts // for its Fetch
+	waiters deltaWaiters
+	refused refusals // see Parts.mayFollow
 
-	// A difference that is held may be the outcome of a write that was forwarded from here.
-	forwarded *waiting
-	released  func(p *pending, outcome *wire.Item, row *causal.Row)
+	deltas      map[string]*deltaQueue // by key; see bufferDelta
+	deltaBytes  int                    // the size of all deltas; at most about maxDeltaBytes
+	inFullUntil int64                  // see maySummarize
+	reserveUsed int                    // see useReserve
 }
 
-// onRead answers what this node holds of a key.
+// onRead answers a request for one row or several. A non-owner answers from its hints, which never count toward R.
 func (r *responder) onRead(from ring.NodeID, it *wire.Item) {
-	if r.promises.postpone(from, it.Partition, it) {
+	if r.grants.withhold(from, it.Partition, it) {
 		return
 	}
-	answer := r.out.send(from, wire.ItemRow, it.ID)
-	rep := r.replicaOf(it.Partition)
-	if rep == nil {
-		r.answerHint(it, answer)
+	answer, rep := r.out.send(from, wire.ItemRow, it.ID), r.replicaOf(it.Partition)
+	if it.Kind == wire.ItemReadAll {
+		answer.Kind = wire.ItemRowAll
+	}
+	if rep == nil && (r.ring == nil || int(it.Partition) >= r.ring.Q || r.owns(it.Partition)) {
+		answer.Flags = wire.FlagRefused
 		return
 	}
-	row, err := r.store.Look(it.Ref())
+	row, rows, digest, err := r.lookUp(it, rep == nil)
 	if err != nil {
 		r.Stats.Unreadable++
 		answer.Flags = wire.FlagRefused
 		return
 	}
-	if r.whole(it.Partition) {
-		answer.Flags |= wire.FlagInSync
+	if rep != nil && r.inSync(it.Partition) {
+		answer.Flags = wire.FlagInSync
 	}
-	if row.Digest() == it.Digest {
+	if digest == it.Digest {
 		answer.Flags |= wire.FlagSame
 		return
 	}
-	if row.Large() && it.Has(wire.FlagHandedOver) && r.view.Leads(it.Partition) {
-		answer.Flags = wire.FlagRefused | wire.FlagHandedOver
+	large := row.Large() || slices.ContainsFunc(rows, isLarge)
+	if large && it.Has(wire.FlagHandedOver) && r.view.Leads(it.Partition) {
+		answer.Flags = wire.FlagRefused | wire.FlagHandedOver // see mayHandOver
 		return
 	}
-	if r.mayRefer(it) {
-		answer.Flags |= r.cfg.weight(row, nil)
-		row = row.Reference()
+	if r.maySummarize(it) {
+		answer.Flags |= r.cfg.heavyFlag(row, rows)
+		row, rows = row.Reference(), summaries(rows)
 	}
-	answer.Row = r.out.whole(row)
-	if !rep.Flushed.IsZero() { // where no row is, no vector can say that the reader's values were dropped
-		dropped := rep.Flushed.Clone()
-		answer.Clock, answer.Flags = &dropped, answer.Flags|wire.FlagFlushed
+	answer.Row, answer.Rows = r.out.fullState(row), flat(rows)
+	if rep != nil && !rep.Flushed.IsZero() { // an absent row has no vector to show that values were flushed
+		answer.Clock, answer.Flags = new(rep.Flushed.Clone()), answer.Flags|wire.FlagFlushed
 	}
 }
 
-// answerHint answers a read at a node that is no owner from what it keeps for owners. It never counts towards R.
-func (r *responder) answerHint(it, answer *wire.Item) {
-	if r.ring == nil || int(it.Partition) >= r.ring.Q || r.ring.Position(it.Partition, r.cfg.Self) >= 0 {
-		answer.Flags = wire.FlagRefused
-		return
+// lookUp returns the row or the rows that a read request asks for, and their digest.
+func (r *responder) lookUp(it *wire.Item, hints bool) (row causal.Row, rows []wire.KeyRow, digest uint64, err error) {
+	look := Store.Look
+	if hints {
+		look = Store.Hint
 	}
-	row, err := r.store.Hint(it.Ref())
-	if err != nil {
-		r.Stats.Unreadable++
-		answer.Flags = wire.FlagRefused
-		return
+	if it.Kind == wire.ItemRead {
+		row, err = look(r.store, it.Ref())
+		return row, nil, row.Digest(), err
 	}
-	if row.Digest() == it.Digest {
-		answer.Flags = wire.FlagSame
-		return
+	rows = slices.Clone(it.Rows)
+	for i := 0; i < len(rows) && err == nil; i++ {
+		rows[i].Row, err = look(r.store, it.Ref().Beside(rows[i].Key))
 	}
-	answer.Row = row
+	return row, rows, digestAll(rows), err
 }
 
-// onReadAll answers what this node holds of several keys.
-func (r *responder) onReadAll(from ring.NodeID, it *wire.Item) {
-	if r.promises.postpone(from, it.Partition, it) {
-		return
-	}
-	answer := r.out.send(from, wire.ItemRowAll, it.ID)
-	rep, look := r.replicaOf(it.Partition), r.store.Look
-	if rep == nil {
-		if r.ring == nil || int(it.Partition) >= r.ring.Q || r.ring.Position(it.Partition, r.cfg.Self) >= 0 {
-			answer.Flags = wire.FlagRefused
-			return
-		}
-		look = r.store.Hint
-	}
-	rows := slices.Clone(it.Rows)
-	for i := range rows {
-		var err error
-		if rows[i].Row, err = look(it.Ref().Beside(rows[i].Key)); err != nil {
-			r.Stats.Unreadable++
-			answer.Flags = wire.FlagRefused
-			return
-		}
-	}
-	if rep != nil && r.whole(it.Partition) {
-		answer.Flags |= wire.FlagInSync
-	}
-	if digestAll(rows) == it.Digest {
-		answer.Flags |= wire.FlagSame
-		return
-	}
-	if slices.ContainsFunc(rows, isLarge) && it.Has(wire.FlagHandedOver) && r.view.Leads(it.Partition) {
-		answer.Flags = wire.FlagRefused | wire.FlagHandedOver
-		return
-	}
-	if r.mayRefer(it) {
-		answer.Flags |= r.cfg.weight(causal.Row{}, rows)
-		rows = references(rows)
-	}
-	answer.Rows = flat(rows)
-	if rep != nil && !rep.Flushed.IsZero() {
-		dropped := rep.Flushed.Clone()
-		answer.Clock, answer.Flags = &dropped, answer.Flags|wire.FlagFlushed
-	}
-}
-
-// onClockRead answers what this node has processed of a partition.
+// onClockRead answers with the dots that this node has processed in a partition.
 func (r *responder) onClockRead(from ring.NodeID, it *wire.Item) {
-	answer := r.out.send(from, wire.ItemClock, it.ID)
-	rep := r.replicaOf(it.Partition)
+	answer, rep := r.out.send(from, wire.ItemClock, it.ID), r.replicaOf(it.Partition)
 	if rep == nil {
 		answer.Flags = wire.FlagRefused
 		return
 	}
-	clock := rep.Clock.Clone()
-	answer.Clock = &clock
-	if r.whole(it.Partition) {
+	if answer.Clock = new(rep.Clock.Clone()); r.inSync(it.Partition) {
 		answer.Flags = wire.FlagInSync
 	}
 }

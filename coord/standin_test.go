@@ -106,13 +106,13 @@ func TestAPlaceCountsOnce(t *testing.T) {
 	x.settle() // e stands in for b
 	x.machines[a].Up(x.ids[b])
 	x.held = map[[2]int]bool{}
-	p := x.machines[a].waiting.find(x.machines[a].waiting.last)
-	if p == nil || p.met().count() != 2 {
+	p := x.machines[a].ops.find(x.machines[a].ops.last)
+	if p == nil || p.write.held().count() != 2 {
 		t.Fatal("a and e for b are two places")
 	}
-	p.asked.add(1) // b is asked again, as by a hedge
-	if p.open() != 1<<2 {
-		t.Fatalf("open places %b: what b may answer brings no other place", p.open())
+	p.write.asked.add(1) // b is asked again, as by a hedge
+	if p.write.open() != 1<<2 {
+		t.Fatalf("open places %b: what b may answer brings no other place", p.write.open())
 	}
 	x.machines[a].Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemAck, ID: p.id}})
 	x.settle()

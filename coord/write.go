@@ -4,227 +4,120 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
-	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
-// startWrite begins a write at an owner.
-func (m *Machine) startWrite(now int64, op *wire.Op, o origin) {
-	owners := m.ring.OwnersOf(op.Partition)
-	if !m.View.enoughFor(op, owners) {
-		if !m.View.dials(owners) || !m.await(now, op, o) {
-			m.deliver(o, m.View.unreachable(op, owners))
+// writer handles phaseWrite and phaseWriteBack: it sends copies of stored rows and counts the acknowledgements.
+type writer struct {
+	*local
+	view   *View
+	out    *sender
+	eval   *Evaluator
+	leases *Leases
+	hedger *hedger
+}
+
+// start sends the write to all reachable owners. The local copy counts toward W.
+func (w *writer) start(p *operation) step {
+	a := &p.attempt
+	p.timer.hedgeAt = min(p.timer.hedgeAt, w.now+w.hedger.delay(w.cfg.Hedge)) // a large read may have postponed it
+	p.write = p.write.next()
+	w.setQuorum(p)
+	if !a.conditional || w.inSync(p.op.Partition) {
+		p.write.acked.add(p.self)
+	}
+	if p.op.Code == wire.OpFlush {
+		for i, owner := range p.owners {
+			if w.view.acceptsCopy(owner, p.op.Partition) {
+				w.copyTo(p, i)
+			}
 		}
-		return
+		return w.progress(p)
 	}
-	first, _ := m.View.first(op.Partition, owners)
-	if first != m.cfg.Self && !o.handed {
-		p := m.begin(now, op, o)
-		m.Stats.HandedOver++
-		m.forwardTo(p, first, wire.FlagHandedOver)
-		return
+	row := a.row
+	a.row, a.delta = wireForm(row, a.conditional)
+	if a.full = nil; a.conditional && a.delta {
+		a.full = new(row)
 	}
-	if op.Code == wire.OpFlush {
-		m.startFlush(now, op, o)
-		return
-	}
-	if op.Code.Spans() {
-		m.startGroup(now, op, o)
-		return
-	}
-	row, err := m.store.Look(op.Ref())
-	if err != nil {
-		m.deliver(o, m.unreadable(err))
-		return
-	}
-	alone := len(owners) == 1
-	if !alone && m.View.lacksSome(op.Partition, owners) {
-		m.readFirst(now, op, o, row, nil)
-		return
-	}
-	m.Eval.call.Trial = !alone && row.Large() && !m.Leases.Hold(op.Partition) // with a lease nobody is read first
-	c := m.Eval.run(m.wall(now), op, row)
-	if m.Eval.call.Trial = false; c.Broken {
-		m.Leases.leads(op.Partition) // it would have gained by one
-		m.readFirst(now, op, o, row, nil)
-		return
-	}
-	if !alone && c.Mixed { // if it was refused it could not be decided again
-		m.readFirst(now, op, o, row, c)
-		return
-	}
-	claims := !alone && c.Conditional && m.View.majority(op.Partition, owners)
-	if !alone && c.Looked && !claims { // a vote tells what a quorum would
-		if !m.Leases.leads(op.Partition) || len(c.Dots) == 0 && !m.Leases.heldByR(op.Partition, op.Key, &row) {
-			m.readFirst(now, op, o, row, c)
-			return
-		}
-		m.Stats.Alone++
-	}
-	res := wire.Reply(c.Reply)
-	if len(c.Dots) == 0 {
-		m.deliver(o, res)
-		return
-	}
-	m.Eval.keep(op, c)
-	if alone {
-		m.deliver(o, res)
-		return
-	}
-	row, made, f := c.After, causal.Dot{}, wire.FlagComplete
-	if (c.Replaces || c.Renews) && !c.Looked {
-		made, f = c.Dots[0], 0
-	}
-	if claims {
-		made, f = c.Dots[0], wire.FlagConditional
-	}
-	if !(claims && len(c.Dots) > 1) && m.answerWithRow(op, o, owners, &res, row, f) {
-		return
-	}
-	p := m.begin(now, op, o)
-	m.Leases.watch(p, &row)
-	p.made, p.newest = made, c.Dots[len(c.Dots)-1].Seq
-	if p.claim = claims; claims {
-		p.more = slices.Clone(c.Dots[1:])
-	}
-	m.replicate(p, res, row)
+	w.broadcast(p, a.row)
+	return w.progress(p)
 }
 
-// readFirst reads a quorum before a write, where this replica probably lacks something, and for every write that looks
-// at the row, which cannot do with that: its answer would be wrong, and what it keeps of an old value would bring that
-// back. A write that only replaces can; see again. c is what came of it on this row, nil: it did not run. Where that
-// was nothing to write, it is a read and its answer stands as that of a read does: see show.
-func (m *Machine) readFirst(now int64, op *wire.Op, o origin, row causal.Row, c *types.Call) {
-	m.Stats.ReadFirst++
-	p := m.begin(now, op, o)
-	if c != nil && len(c.Dots) == 0 {
-		p.early, p.result = true, wire.Reply(c.Reply)
+// setQuorum sets how many copies the write needs. The preferred coordinator must hold one of them.
+func (w *writer) setQuorum(p *operation) {
+	q := &p.write
+	if q.need, q.required = quorum(w.cfg.W, p.owners), 0; p.attempt.conditional {
+		q.need = w.view.voteQuorum(p.owners)
 	}
-	m.ask(now, p, row.Digest())
+	if at := w.view.preferredPeer(p.op.Partition, p.owners); at >= 0 {
+		q.required.add(at)
+	}
 }
 
-// writeNow evaluates a write whose quorum read is done, on the row as it is now.
-func (m *Machine) writeNow(now int64, p *pending) {
-	p.early = false // what it answers is decided again
-	// this node stood still: what the owners told may be old, and its client waits no more
-	if now >= p.deadline-p.held {
-		m.finish(p, status(wire.NoReplicas))
-		return
-	}
-	if m.store.Full() || p.apart != nil { // what the owners answered is not in the store
-		m.yield(now, p)
-		return
-	}
-	if !m.View.enoughFor(p.op, p.owners) {
-		m.finish(p, m.View.unreachable(p.op, p.owners))
-		return
-	}
-	if p.group != nil {
-		m.writeGroup(now, p)
-		return
-	}
-	row, err := m.store.Look(p.op.Ref())
-	if err != nil {
-		m.finish(p, m.unreadable(err))
-		return
-	}
-	if p.claim {
-		m.voteAgain(now, p, detached(row.Flat()))
-		return
-	}
-	if p.wrote() {
-		m.writeAgain(now+p.drift, p, row)
-		return
-	}
-	c := m.Eval.run(now+p.drift, p.op, row)
-	res := wire.Reply(c.Reply)
-	if len(c.Dots) == 0 { // it has only looked
-		m.confirm(p, res, row.Digest(), row)
-		return
-	}
-	if c.Conditional && m.View.majority(p.op.Partition, p.owners) {
-		m.claim(p, c)
-		return
-	}
-	if c.Conditional && (m.cfg.Strict || !c.Removes()) {
-		m.finish(p, m.View.unreachable(p.op, p.owners))
-		return
-	}
-	m.Eval.keep(p.op, c)
-	if !p.differed && m.answerWithRow(p.op, p.origin(), p.owners, &res, c.After, wire.FlagComplete) {
-		m.forget(p)
-		return
-	}
-	m.replicate(p, res, c.After)
-}
-
-// replicate sends the whole container to the other owners and waits for W copies. This node's own is one. Only as many
-// owners as are needed are asked to acknowledge theirs; when one of them fails or is slow another is asked. A large row
-// is not to be sent twice, so everybody is asked.
-func (m *Machine) replicate(p *pending, res wire.Result, row causal.Row) {
-	m.beginCopies(p, res)
-	sent, differs := travels(row, p.claim)
-	if p.differs, p.all = differs, nil; p.claim && differs {
-		all := row
-		p.all = &all
-	}
-	if row = sent; p.claim || differs {
-		p.row = row
-	}
-	want := p.need - p.acked.count() - p.must.count()
-	if m.takesLong(p, p.copySize(row)) {
+// broadcast sends the first copies. Only as many owners as the quorum needs are asked to acknowledge; another is asked
+// if one fails or is slow. For a large row all are asked, so that it is never sent twice.
+func (w *writer) broadcast(p *operation, row causal.Row) {
+	q := &p.write
+	want, chosen := q.need-q.acked.count()-q.required.count(), q.required
+	if w.out.extend(p, p.copySize(row)) {
 		want = len(p.owners)
 	}
-	chosen := p.must
-	for i, owner := range p.owners { // first those to whom a frame leaves with this tick anyway
-		if want > 0 && i != p.self && !chosen.has(i) && m.out.awaitedBy(owner) &&
-			m.View.reaches(owner, p.op.Partition) && m.View.takes(owner) && !m.View.lags(owner) {
+	for i, owner := range p.owners { // prefer owners that get a frame in this tick anyway
+		if want > 0 && !chosen.has(i) && w.out.awaitedBy(owner) && w.view.acceptsCopy(owner, p.op.Partition) &&
+			!w.view.lags(owner) {
 			chosen.add(i)
 			want--
 		}
 	}
-	m.View.inTurn(p, func(i int) bool {
-		if !m.View.takes(p.owners[i]) {
+	w.view.inTurn(p, func(i int) bool {
+		if !w.view.hasSpace(p.owners[i]) {
 			return true
 		}
-		id := uint64(0)
-		if chosen.has(i) || want > 0 {
-			if !chosen.has(i) {
-				want--
-			}
-			id = p.id
-			p.asked.add(i)
+		if want > 0 && !chosen.has(i) {
+			chosen.add(i)
+			want--
 		}
-		m.out.sendCopy(p, p.owners[i], id, row).Flags = p.mark()
+		id := uint64(0)
+		if chosen.has(i) {
+			id = p.id
+			q.asked.add(i)
+		}
+		w.out.sendCopy(p, p.owners[i], id, row).Flags = p.copyFlags()
 		return true
 	})
-	m.writeProgress(p)
 }
 
-// travels is a row as other owners are sent it: as a difference where that is possible. They vote on all that comes of
-// it.
-func travels(row causal.Row, vote bool) (_ causal.Row, differs bool) {
+// startWriteBack sends the rows that a read is about to return to the owners that decider.confirm found stale.
+func (w *writer) startWriteBack(p *operation) step {
+	w.out.sendRepairs(p, p.write.asked, p.id, p.attempt.row)
+	w.out.extend(p, p.copySize(p.attempt.row))
+	return w.progress(p)
+}
+
+// wireForm is a row as it is sent to other owners: a delta where possible. For a vote the delta must determine the
+// whole resulting row.
+func wireForm(row causal.Row, vote bool) (_ causal.Row, delta bool) {
 	if row.Elements == nil {
 		return row, false
 	}
-	difference := row.ToDelta
+	toDelta := row.ToDelta
 	if vote {
-		difference = row.ToDeltaOrNothing
+		toDelta = row.ToDeltaOrNothing
 	}
-	if d, ok := difference(); ok {
+	if d, ok := toDelta(); ok {
 		return d, true
 	}
 	return row.Flat(), false
 }
 
-// copyTo sends the row as it is now, of a claim as it was evaluated, to up to n more owners, which are asked to
-// acknowledge it, and answers how many. Owners whose disks are full, as far as this one knows, are asked only where
-// that is said.
-func (m *Machine) copyTo(p *pending, n int, full bool) int {
+// copyMore asks up to n more owners to store the write, and returns how many it asked. Owners whose disks are known to
+// be full are skipped unless evenFull is set.
+func (w *writer) copyMore(p *operation, n int, evenFull bool) int {
 	sent, size := 0, 0
-	m.View.inTurn(p, func(i int) bool {
-		if sent < n && !p.asked.has(i) && !p.acked.has(i) && !p.refused.has(i) && (full || m.View.takes(p.owners[i])) {
-			if size = m.copyAt(p, i); size < 0 {
+	w.view.inTurn(p, func(i int) bool {
+		if sent < n && p.write.untried(i) && (evenFull || w.view.hasSpace(p.owners[i])) {
+			if size = w.copyTo(p, i); size < 0 {
 				return false
 			}
 			sent++
@@ -232,106 +125,202 @@ func (m *Machine) copyTo(p *pending, n int, full bool) int {
 		return sent < n
 	})
 	if sent > 0 {
-		m.takesLong(p, size)
+		w.out.extend(p, size)
 	}
 	return sent
 }
 
-// beginCopies prepares a write's pending state: an owner before this one that is up must be among the W.
-func (m *Machine) beginCopies(p *pending, res wire.Result) {
-	p.phase, p.result = phaseWrite, res
-	p.hedgeAt = min(p.hedgeAt, m.now+m.patience.delay(m.cfg.Hedge)) // what was read before may have been large
-	p.need = quorum(m.cfg.W, p.owners)
-	p.asked, p.acked, p.must, p.refused, p.standins = 0, 0, 0, 0, p.standins[:0]
-	if p.claim {
-		p.need = m.View.votes(p.owners)
+// copyTo asks one owner to store the write. It returns the size of the copy in bytes, or -1 if it cannot be made.
+func (w *writer) copyTo(p *operation, at int) int {
+	rep, a := w.store.Replica(p.op.Partition), &p.attempt
+	if rep == nil || rep.Syncing && rep.Learner == causal.NoLearner {
+		return -1
 	}
-	if !p.claim || m.whole(p.op.Partition) {
-		p.acked.add(p.self)
+	if p.op.Code == wire.OpFlush {
+		it := w.out.send(p.owners[at], wire.ItemFlush, p.id)
+		it.Partition, it.ActorID, it.Dot = p.op.Partition, p.flush.dot.Actor, p.flush.dot
+		it.Clock = new(p.flush.clock.Clone())
+		p.write.asked.add(at)
+		return 0
 	}
-	if first, ok := m.View.first(p.op.Partition, p.owners); ok && first != m.cfg.Self {
-		p.must.add(position(p.owners, first))
+	row, err := w.eval.rowOf(p)
+	if err != nil {
+		return -1
 	}
+	if p.group == nil && !a.conditional && p.wrote() && !a.retried && gainedSibling(row, a.dot, w.expiredForAll()) {
+		p.write.conflict = true // the receiver cannot tell that the write had not seen all of this row
+	}
+	w.out.sendCopy(p, p.owners[at], p.id, row).Flags = p.copyFlags() | p.heavyFlag(&w.cfg, row)
+	p.write.asked.add(at)
+	return p.copySize(row)
 }
 
-// copySize is about how many bytes a copy of the operation's rows takes.
-func (p *pending) copySize(row causal.Row) int {
-	row, rows := p.copies(row)
-	if p.group == nil {
-		return row.Size()
+func (w *writer) onReply(p *operation, from ring.NodeID, it *wire.Item) step {
+	q, at := &p.write, slices.Index(p.owners, from)
+	switch {
+	case it.Kind == wire.ItemAck && at >= 0 && q.asked.has(at):
+		return w.onAck(p, at, it)
+	case it.Kind == wire.ItemAck && at < 0:
+		state := fallbackHolds
+		if it.Has(wire.FlagRefused) {
+			state = fallbackDone
+		}
+		if q.settle(from, state) {
+			return w.progress(p)
+		}
+	case isRows(it) && at >= 0 && p.phase == phaseWriteBack:
+		// A late answer to the read round counts if that owner holds exactly what is being written back.
+		holds := p.read.digests[at]
+		if !it.Has(wire.FlagSame) {
+			holds = digestOf(it)
+		}
+		if !it.Has(wire.FlagRefused) && holds == q.digest {
+			q.acked.add(at)
+			return w.progress(p)
+		}
 	}
-	it := wire.Item{Rows: rows}
-	return it.RowSize()
+	return stepWait
 }
 
-func (m *Machine) onAck(p *pending, at int, it *wire.Item) {
-	p.asked.drop(at)
-	if it.Has(wire.FlagLacks) { // until it has caught up, others are asked first
-		m.View.lagging[p.owners[at]] = m.now + lagsFor
-	}
-	// Each owner says so once at most: all of the rows follow nothing.
-	if it.Has(wire.FlagLacks) && (p.group != nil || p.phase == phaseWriteBack) {
-		if p.inFull = true; p.group != nil {
-			p.group.whole()
+func (w *writer) onAck(p *operation, at int, it *wire.Item) step {
+	q := &p.write
+	q.asked.drop(at)
+	if it.Has(wire.FlagLacks) {
+		w.view.markLagging(p.owners[at]) // ask others first until it has caught up
+		if w.resendInFull(p, at) {
+			return stepWait
 		}
-		if size := m.copyAt(p, at); size >= 0 {
-			m.takesLong(p, size)
-			return
-		}
-	}
-	if it.Has(wire.FlagLacks) && p.all != nil && p.phase == phaseWrite {
-		m.out.sendRow(p.owners[at], p.id, p.op, *p.all).Flags = p.mark()
-		p.asked.add(at)
-		return
 	}
 	if it.Has(wire.FlagRefused) {
-		p.must.drop(at)
-		if p.refused.add(at); !m.View.takes(p.owners[at]) {
-			p.noRoom.add(at)
+		q.required.drop(at)
+		if q.refused.add(at); !w.view.hasSpace(p.owners[at]) {
+			q.diskFull.add(at)
 		}
 	} else {
-		p.acked.add(at)
+		q.acked.add(at)
 	}
 	if it.Has(wire.FlagUncovered) && p.phase == phaseWrite {
-		m.Stats.Conflicts++
-		p.beside = true
+		w.Stats.Conflicts++
+		q.conflict = true
 	}
-	m.writeProgress(p)
+	return w.progress(p)
 }
 
-// writeProgress ends a write, or a read that writes back, when enough places hold it or enough never will. Where no
-// owner is left to ask, nodes that stand in for the missing ones are.
-func (m *Machine) writeProgress(p *pending) {
-	m.ownCopy(p)
-	p.pardon(&m.View)
-	have := p.met().count()
-	if short := p.need - have - p.open().count(); short > 0 {
-		if short -= m.copyTo(p, short, false); short > 0 && p.phase == phaseWrite && p.op.Code.Keyed() {
-			m.standIn(p, short)
-			if !m.View.hopes(p.owners) {
-				m.copyTo(p, p.need-have-p.open().count(), true) // there may be room by now
+// resendInFull sends full state to an owner that could not apply a delta or a summary, and reports whether it did. Full
+// state has no predecessors, so an owner asks for it at most once.
+func (w *writer) resendInFull(p *operation, at int) bool {
+	if p.group == nil && p.phase == phaseWrite {
+		if p.attempt.full != nil {
+			w.out.sendRow(p.owners[at], p.id, p.op, *p.attempt.full).Flags = p.copyFlags()
+			p.write.asked.add(at)
+		}
+		return p.attempt.full != nil
+	}
+	if p.found.needFull = true; p.group != nil {
+		p.group.useFullState()
+	}
+	size := w.copyTo(p, at)
+	if size >= 0 {
+		w.out.extend(p, size)
+	}
+	return size >= 0
+}
+
+// onDown also forgets the peer's acknowledgement: it may have lost its last second of writes, and be in sync again
+// before this write is acknowledged.
+func (w *writer) onDown(p *operation, peer ring.NodeID) step {
+	q := &p.write
+	if at := slices.Index(p.owners, peer); at >= 0 {
+		q.required.drop(at)
+		q.asked.drop(at)
+		q.acked.drop(at)
+	} else if !q.settle(peer, fallbackDone) {
+		return stepWait
+	}
+	return w.progress(p)
+}
+
+// progress ends the round when the quorum is reached or out of reach.
+func (w *writer) progress(p *operation) step {
+	w.recruit(p)
+	switch state := p.write.state(); {
+	case state == roundWaiting:
+		return stepWait
+	case state == roundReached:
+		return w.onQuorum(p)
+	case state == roundConflict && p.attempt.conditional && p.forward.tries+p.attempt.votes < maxVotes:
+		p.attempt.votes++
+		return stepRetry
+	case w.now < p.origin.deadline &&
+		(p.phase == phaseWrite && w.view.inGracePeriod(p.owners) || w.view.expectsTakeover(p)):
+		return stepWait
+	case p.phase == phaseWriteBack && !w.cfg.Strict:
+		w.Stats.SloppyReads++
+		return p.finish(p.result)
+	}
+	return w.expire(p)
+}
+
+// recruit asks more nodes if the open requests cannot complete the quorum: first owners, then fallbacks.
+func (w *writer) recruit(p *operation) {
+	q := &p.write
+	// A coordinator that lost its position and got it back still has the write, or has synced it from owners that did.
+	// Its vote does not count again, because others may have voted without it meanwhile.
+	if p.moved && p.phase == phaseWrite && !p.attempt.conditional && p.self >= 0 && w.replicaOf(p.op.Partition) != nil {
+		q.acked.add(p.self)
+	}
+	if q.diskFull&^q.retried != 0 { // a large value can be in transit for longer than a disk stays full
+		for i, owner := range p.owners {
+			if (q.diskFull &^ q.retried).has(i) && w.view.hasSpace(owner) {
+				q.retried.add(i)
+				q.refused.drop(i)
 			}
 		}
 	}
-	switch {
-	case have >= p.need && p.must&^p.acked == 0 && p.beside && p.wrote() && !p.repeated && !p.claim:
-		m.again(p)
-	case have >= p.need && p.must&^p.acked == 0 && p.group != nil && len(p.group.unwritten) > 0:
-		p.group.won, p.known = true, p.knownToFirst()
-		m.again(p)
-	case have >= p.need && p.must&^p.acked == 0:
-		if p.phase == phaseWrite && p.acked.count() >= quorum(m.cfg.R, p.owners) {
-			m.Leases.learn(p)
+	if short := q.missing(); short > 0 {
+		if short -= w.copyMore(p, short, false); short > 0 && p.phase == phaseWrite && p.op.Code.Keyed() {
+			w.sendHints(p, short)
+			if !w.view.inGracePeriod(p.owners) {
+				w.copyMore(p, q.missing(), true) // they may have space by now
+			}
 		}
-		m.finish(p, p.result)
-	case have+p.open().count() >= p.need:
-	case p.claim && p.beside && p.tries < maxVotes:
-		p.tries++
-		m.again(p)
-	case m.now < p.deadline && (m.View.hopes(p.owners) && p.phase == phaseWrite || m.View.comes(p)):
-	case p.phase == phaseWriteBack:
-		m.unconfirmed(p)
-	default:
-		m.finish(p, wire.Result{Status: wire.Uncertain, Reached: uint8(have), Wanted: uint8(p.need)})
 	}
+}
+
+// onQuorum continues after the quorum has the write.
+func (w *writer) onQuorum(p *operation) step {
+	switch {
+	case p.write.conflict && p.wrote() && !p.attempt.retried && !p.attempt.conditional:
+		return stepRetry
+	case p.group != nil && len(p.group.watched) > 0:
+		p.group.won, p.origin.known = true, p.knownToFirst()
+		return stepRetry
+	case p.phase == phaseWrite && p.write.acked.count() >= quorum(w.cfg.R, p.owners):
+		w.leases.confirm(p.op.Key, p.leaseTag)
+	}
+	return p.finish(p.result)
+}
+
+// hedge asks one more owner. If all have been asked, it waits for half the timeout before it sends a hint: the slow
+// owners do not know of a hinted write, and could form a read quorum without it.
+func (w *writer) hedge(p *operation) {
+	w.view.markAllLagging(p.owners, p.write.asked)
+	if w.copyMore(p, 1, false) > 0 || p.phase == phaseWriteBack {
+		return
+	}
+	if half := p.timer.begun + w.cfg.Timeout/2; w.now < half {
+		p.timer.hedgeAt = half
+	} else {
+		w.sendHints(p, 1)
+	}
+}
+
+const errUnconfirmed = "the value could not be confirmed by enough owners in time"
+
+// expire fails the round. A read does not return a value that fewer than R owners hold: a later read could miss it.
+func (w *writer) expire(p *operation) step {
+	if p.phase == phaseWriteBack {
+		return p.finish(wire.Result{Status: wire.ClusterDown, Err: errUnconfirmed})
+	}
+	return p.finish(uncertain(p.write.held().count(), p.write.need))
 }

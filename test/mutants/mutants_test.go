@@ -30,8 +30,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestSeeds",
 	},
 	{
-		"a reader answers what it was told is old", "coord/step.go",
-		"if p.asked&p.ahead != 0 &&", "if false &&",
+		"a read returns a row that it knows is stale", "coord/read.go",
+		"if p.read.asked&p.found.ahead != 0 &&", "if false &&",
 		"./coord", "TestAReaderThatIsStillPullingDoesNotAnswerWhatItKnowsToBeOld",
 	},
 	{
@@ -50,18 +50,18 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestSeeds -with=damages -seeds=100000",
 	},
 	{
-		"a difference pulls once", "coord/responder_held.go",
-		"case r.now-h.pulled >= r.cfg.pullsFor()/4:", "case false:",
+		"a buffered delta starts only one sync", "coord/responder_delta.go",
+		"case r.now-q.synced >= r.cfg.syncWait()/4:", "case false:",
 		"./coord", "TestADifferenceThatWaitsPullsAgain",
 	},
 	{
-		"a reference stands for what a flush has dropped", "coord/references.go",
-		" && r.now >= r.stripped", "",
+		"a summary describes elements that a flush removed", "coord/summary.go",
+		" && r.now >= r.inFullUntil", "",
 		"./coord", "TestWhoHasDroppedElementsForAFlushAnswersInFull",
 	},
 	{
-		"small rows wait no longer than the reference beside them", "coord/parts.go",
-		"p.bare && !p.heavy", "p.brief && !p.heavy",
+		"small rows wait no longer than a summary in their message", "coord/parts.go",
+		"p.onlySummary && !p.heavy", "p.summary && !p.heavy",
 		"./coord", "TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows",
 	},
 	{
@@ -70,13 +70,13 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestSeeds",
 	},
 	{
-		"who lacks what is written back by reference acknowledges it", "coord/responder_write.go",
-		"if row.Resolves(it.Row) {", "if true {",
+		"an owner acknowledges a summary that it cannot resolve", "coord/responder_write.go",
+		" && row.Resolves(it.Row):", ":",
 		"./coord", "TestWhatNoPullBringsIsWrittenBackInFull",
 	},
 	{
-		"a reference is given up when a pull comes in pieces", "coord/parts.go",
-		"return x.brief\n", "return false\n",
+		"a summary stops waiting when a sync comes in pieces", "coord/parts.go",
+		"return p.summary\n", "return false\n",
 		"./coord", "TestAReadWaitsForAnOwnerThatPullsWhatItLacks",
 	},
 	{
@@ -107,18 +107,18 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestASecondAttemptUndoesNothing",
 	},
 	{
-		"of a first attempt the first field alone is known", "coord/again.go",
-		"max(p.made.Seq, p.newest)", "p.made.Seq",
+		"a retry knows only the first field of its first attempt", "coord/retry.go",
+		"max(first.Seq, p.attempt.lastSeq)", "first.Seq",
 		"./coord", "TestASecondAttemptUndoesNothing",
 	},
 	{
-		"a collection that was edited is placed again", "coord/again.go",
-		"case edited(row, set, newest):", "case false:",
+		"a collection that was edited is written again", "coord/retry.go",
+		"case edited(row, written, last), ", "case ",
 		"./coord", "TestACollectionThatWasEditedIsNotPlacedAgain",
 	},
 	{
-		"a difference that was held is not written again", "coord/written.go",
-		"case !outcome.Has(wire.FlagComplete) &&", "case false &&",
+		"a write whose delta was buffered is not retried", "coord/forward_copy.go",
+		"case !delta.Has(wire.FlagComplete) &&", "case false &&",
 		"./coord", "TestAFieldWhoseDifferenceWasHeldIsWrittenAgain",
 	},
 	{
@@ -127,7 +127,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./internal/btree", "TestADraftChangesNoOtherTree",
 	},
 	{
-		"a first owner has all that its earlier boot wrote", "coord/promise.go",
+		"a first owner is assumed to have all that it wrote before a restart", "coord/grants.go",
 		"x.boot != boot", "false",
 		"./coord", "TestWhatAnEarlierBootOfTheFirstOwnerWroteIsStrange",
 	},
@@ -182,7 +182,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestARefusedTransactionIsNotForgottenOverAnother",
 	},
 	{
-		"refused transactions are of one life", "coord/refusals.go",
+		"refused transactions are kept for one actor only", "coord/refusals.go",
 		"len(list)+1-MaxOwners", "len(list)",
 		"./coord", "TestARefusedTransactionIsNotForgottenOverAnother",
 	},
@@ -202,28 +202,28 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/cluster", "TestRepairMindsTheClientsOfAPeer",
 	},
 	{
-		"a claim keeps the memory of the store", "coord/write.go",
+		"a conditional write keeps the store's memory", "coord/decide.go",
 		"detached(row.Flat())", "row.Flat()",
 		"./test/sim", "TestReusedMemoryChangesNoHistory",
 	},
 	{
-		"keys that were only watched are not read again", "coord/watched.go",
-		"!untouched(row, was.Row, p.made.Actor)", "row.Large()",
+		"keys that were only watched are not read again", "coord/watch.go",
+		"!unchanged(row, was.Row, p.attempt.dot.Actor)", "row.Large()",
 		"./coord", "TestOfTwoGroupsThatCompareTwoKeysAndWriteOneEachNotBothAreDone",
 	},
 	{
-		"a SET that was counted on is written again", "coord/again.go",
-		"case builtOn(row, p.made, newest):", "case false:",
+		"a SET that was incremented is written again", "coord/retry.go",
+		", builtOn(row, first, last):", ":",
 		"./coord", "TestWhatWasBuiltOnIsNotWrittenAgain",
 	},
 	{
-		"a chain that claims and overwrites is decided again", "coord/claim.go",
-		"if p.mixed {", "if false {",
+		"a chain with a condition and an overwrite is evaluated again", "coord/conditional.go",
+		"if a.mixed {", "if false {",
 		"./coord", "TestAChainThatClaimsAndOverwritesIsNotDecidedAgain",
 	},
 	{
-		"a transaction is alone by the number of versions", "coord/group.go",
-		"untouched(row, copies[at].Row, p.made.Actor)", "true",
+		"a transaction detects rivals by the number of versions", "coord/group.go",
+		"unchanged(row, copies[at].Row, p.attempt.dot.Actor)", "true",
 		"./coord", "TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone",
 	},
 	{
@@ -237,12 +237,12 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestACountInAHintBringsNothingBackThatWasDeleted",
 	},
 	{
-		"a flush gives up on who is taking its place", "coord/flush.go",
-		"p.refused.add(at)", "p.answered.add(at)",
+		"a flush gives up on an owner that is taking over", "coord/flush.go",
+		"q.refused.add(at)", "q.answered.add(at)",
 		"./coord", "TestAFlushWaitsForAnOwnerThatIsTakingItsPlace",
 	},
 	{
-		"a claim wins behind a later holder", "coord/claim.go",
+		"a conditional write wins behind a later lock holder", "coord/conditional.go",
 		"case len(c.Dots) > 0 && overtaken(mine, rest):", "case false:",
 		"./coord", "TestAClaimDoesNotWinBehindALaterHolder",
 	},
@@ -257,13 +257,14 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./antientropy", "TestWhoGetsAPlaceBackAsksThoseWhoLeft",
 	},
 	{
-		"of several fields the first alone is looked at", "coord/responder_write.go",
-		"if contested(row, row, made,", "if v := row.Find(made); v != nil && v.Kind.Element() && row.Sibling(v, nil,",
+		"only the first of several fields is checked for siblings", "coord/retry.go",
+		"if contested(row, row, first,",
+		"if v := row.Find(first); v != nil && v.Kind.Element() && row.Sibling(v, nil,",
 		"./coord", "TestFieldsWhoseRowHasTakenAnotherValueInAreWrittenAgain",
 	},
 	{
-		"a strict read waits for a pull until it fails", "coord/parts.go",
-		"x.handOver(now)", "",
+		"a strict read waits for a sync until it times out", "coord/parts.go",
+		"x.handOver(sink)", "",
 		"./coord", "TestAReadThatWaitsForLongIsDoneByWhoHasEverything",
 	},
 	{
@@ -272,13 +273,13 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestOwnersThatKeptDifferentTombstonesConfirmEachOther",
 	},
 	{
-		"an owner that was full is not asked again", "coord/write.go",
-		"p.pardon(&m.View)", "",
+		"an owner that has space again is not asked again", "coord/write.go",
+		"q.refused.drop(i)", "",
 		"./coord", "TestAnOwnerThatHasRoomAgainIsAskedAgain",
 	},
 	{
 		"a coordinator is not told that its copy waits", "coord/parts.go",
-		"x.m.out.announce(p.from, wire.ItemAck, p.copy, pull.bytes)", "",
+		"x.out.announce(p.from, wire.ItemAck, p.writeID, sync.bytes)", "",
 		"./coord", "TestACopyThatWaitsForALargePullIsWaitedFor",
 	},
 	{

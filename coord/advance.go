@@ -1,0 +1,218 @@
+package coord
+
+import (
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// phase says what an operation waits for. These transitions exist; every phase can also finish the operation.
+//
+//	new     -> forward, parked, read, clocks, write
+//	forward -> forward (the next owner), parked, read (the returned row conflicts), write (the owners changed)
+//	read    -> read (more keys, or other owners), write, write-back
+//	clocks  -> write
+//	write   -> read (a conflict, or watched keys to check)
+type phase uint8
+
+const (
+	phaseNew       phase = iota // nothing yet; it lasts only until the first advance
+	phaseForward                // the result from the node that coordinates
+	phaseParked                 // an owner that can coordinate
+	phaseRead                   // the rows of R owners, to evaluate the command on
+	phaseClocks                 // the clocks of R owners, for a flush
+	phaseWrite                  // W acknowledgements of a write, or a majority of votes
+	phaseWriteBack              // R owners holding what a read is about to return
+	phaseCount
+)
+
+// handler reacts to the events of a phase. It updates that phase's state and sends messages, but it neither changes
+// the phase nor ends the operation: it returns the step for Machine.advance to take.
+type handler interface {
+	onReply(p *operation, from ring.NodeID, it *wire.Item) step
+	onDown(p *operation, peer ring.NodeID) step
+	progress(p *operation) step // re-examines the operation, and asks more nodes if it needs them
+	hedge(p *operation)         // asks one more node, because a reply is late
+	expire(p *operation) step   // the deadline has passed
+}
+
+// step is what happens to an operation next. A step with arguments has a constructor below.
+type step uint8
+
+const (
+	stepWait step = iota // stay in the current phase
+
+	stepForward   // see forwardTo
+	stepPark      // wait until an owner can coordinate
+	stepRead      // see readQuorum
+	stepClocks    // start a flush
+	stepDecide    // the read round is over: evaluate the command
+	stepReplicate // see replicate
+	stepTakeOver  // replicate a stored write to the new owners
+	stepWriteBack // see decider.confirm
+	stepRetry     // a stored write needs another read round
+	stepReread    // start another read round
+
+	stepFinish   // see finish
+	stepAnswered // the result has already been sent
+
+	// These end an operation that has written nothing, and pass its request to Machine.reroute.
+	stepRestart    // route it again from the start
+	stepCoordinate // coordinate it on this node
+	stepYield      // see yield
+	stepHandOver   // see handOver
+)
+
+// advance takes steps until the operation waits or ends. It is the only place where a phase changes.
+func (m *Machine) advance(p *operation, s step) {
+	for s != stepWait {
+		switch s {
+		case stepForward:
+			p.phase = phaseForward
+			s = m.forwarder.start(p)
+		case stepPark:
+			p.phase, s = phaseParked, stepWait
+		case stepRead:
+			p.phase = phaseRead
+			s = m.reader.start(p)
+		case stepClocks:
+			p.phase = phaseClocks
+			s = m.flusher.start(p)
+		case stepDecide:
+			s = m.decider.decide(p)
+		case stepReplicate:
+			p.phase = phaseWrite
+			s = m.writer.start(p)
+		case stepTakeOver:
+			p.phase = phaseWrite
+			s = m.writer.takeOver(p)
+		case stepWriteBack:
+			p.phase = phaseWriteBack
+			s = m.writer.startWriteBack(p)
+		case stepRetry:
+			s = m.decider.retry(p)
+		case stepReread:
+			m.ops.renew(p) // late replies to an earlier round must not count in this one
+			s = m.decider.readStored(p)
+		case stepFinish:
+			m.finish(p)
+			return
+		case stepAnswered:
+			m.release(p)
+			return
+		case stepRestart, stepCoordinate, stepYield, stepHandOver:
+			op, followers, to := p.op, p.followers, p.forward.target
+			m.reroute(op, m.release(p), s, to)
+			for _, f := range followers {
+				m.reroute(f.op, f.origin, s, to)
+			}
+			return
+		}
+	}
+}
+
+// forwardTo sends the request to another node.
+func (p *operation) forwardTo(target ring.NodeID, handOver bool) step {
+	p.forward.target, p.forward.handOver = target, handOver
+	return stepForward
+}
+
+// readQuorum starts a read round that compares the owners' rows with the local ones, which have the given digest.
+func (p *operation) readQuorum(digest uint64) step {
+	p.read = readRound{round: round{fallbacks: p.read.fallbacks[:0]}, digest: digest}
+	return stepRead
+}
+
+// replicate starts a write round for a row that is stored locally, or for the copies of a group.
+func (p *operation) replicate(res wire.Result, row causal.Row) step {
+	p.result, p.attempt.row = res, row
+	return stepReplicate
+}
+
+// finish ends the operation with a result.
+func (p *operation) finish(r wire.Result) step {
+	p.outcome = r
+	return stepFinish
+}
+
+// yield leaves the request to another owner, because this one cannot go on. It is too late for that after a write.
+func (p *operation) yield() step {
+	if p.wrote() {
+		return p.finish(status(wire.TryAgain))
+	}
+	return stepYield
+}
+
+// handOver leaves a read to the given owner.
+func (p *operation) handOver(to ring.NodeID) step {
+	p.forward.target = to
+	return stepHandOver
+}
+
+// maxFree bounds the ended operations that are kept for reuse.
+const maxFree = 1024
+
+// begin makes an operation in phaseNew, which the caller must advance. op must stay unchanged until it ends.
+func (m *Machine) begin(op *wire.Op, o origin) *operation {
+	var p *operation
+	if n := len(m.free); n > 0 {
+		p, m.free = m.free[n-1], m.free[:n-1]
+	} else {
+		p = new(operation)
+	}
+	m.retains = m.retains || o.from != 0
+	p.op, p.origin = op, o
+	p.timer = timer{begun: m.now, drift: m.drift, hedgeAt: m.now + m.hedger.delay(m.cfg.Hedge)}
+	p.owners = m.ring.OwnersOf(op.Partition)
+	p.self = slices.Index(p.owners, m.cfg.Self)
+	m.ops.add(p)
+	return p
+}
+
+// finish delivers the outcome and releases the operation. After a stored attempt the only failure is Uncertain, apart
+// from the error of a script that failed after it had written.
+func (m *Machine) finish(p *operation) {
+	r := p.outcome
+	scriptError := r.Status == wire.Failed && r.Status == p.result.Status && r.Err == p.result.Err
+	if p.wrote() && r.Status != wire.OK && r.Status != wire.Uncertain && !scriptError {
+		r = uncertain(1, quorum(m.cfg.W, p.owners))
+	}
+	p.origin.known = p.origin.known || p.knownToFirst()
+	if !p.timer.hedged && p.hedgeable() {
+		m.hedger.observe(m.now - p.timer.begun)
+	}
+	if r.Status == wire.OK {
+		m.Eval.setUse(p.op)
+	}
+	followers := p.followers
+	m.deliver(m.release(p), r)
+	for i := range followers {
+		m.deliver(followers[i].origin, followers[i].resultAfter(&r))
+	}
+}
+
+// release ends an operation without a result, and returns where its result must go.
+func (m *Machine) release(p *operation) origin {
+	o := p.origin
+	m.ops.remove(p)
+	m.sharedReads.leave(p)
+	m.hedger.ended()
+	p.clear()
+	if len(m.free) < maxFree {
+		m.free = append(m.free, p)
+	}
+	return o
+}
+
+// deliver sends a result to its client or peer, unless a lease grant withholds it.
+func (m *Machine) deliver(o origin, r wire.Result) {
+	switch {
+	case o.orphan || !o.known && m.Grants.withholdResult(o, &r):
+	case o.from == 0:
+		m.out.Done = append(m.out.Done, Done{Token: o.token, Index: o.index, Result: r})
+	default:
+		m.out.answer(o.from, wire.ItemResult, o.reply, &r)
+	}
+}

@@ -1,0 +1,135 @@
+package coord
+
+import (
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+)
+
+// decider takes the steps between rounds: it evaluates the command on the rows that a read round has merged, stores
+// what the command writes, and chooses the next round.
+type decider struct {
+	*local
+	view   *View
+	out    *sender
+	eval   *Evaluator
+	leases *Leases
+	grants *Grants
+}
+
+// decide continues after a read round. Usually no owner differed, and the early result stands: R owners held that row
+// after the operation began, so it has every write acknowledged before. The row is not read again.
+func (d *decider) decide(p *operation) step {
+	switch write := p.op.Code.Write(); {
+	case write && p.early && d.now < p.origin.deadline: // it writes nothing
+		return p.finish(p.result)
+	case write:
+		return d.write(p)
+	case p.early:
+		if p.read.inSync.count() >= quorum(d.cfg.R, p.owners) {
+			d.leases.confirm(p.op.Key, p.leaseTag)
+		}
+		return p.finish(p.result)
+	case p.group != nil:
+		return d.decideGroup(p)
+	}
+	row, err := d.eval.rowOf(p)
+	if err != nil {
+		return p.finish(d.corruptRead(err))
+	}
+	res := d.eval.evalRead(d.evalTime(p), p.op, row)
+	for i := range p.followers {
+		p.followers[i].result = d.eval.evalRead(d.evalTime(p), p.followers[i].op, row)
+	}
+	return d.confirm(p, res, row.Digest(), row)
+}
+
+// evalTime is the wall-clock time at which the operation's command runs.
+func (d *decider) evalTime(p *operation) int64 { return d.now + p.timer.drift }
+
+// write evaluates a write on the row as it is after the read round.
+func (d *decider) write(p *operation) step {
+	p.early = false
+	switch {
+	case d.now >= p.origin.deadline-p.timer.paused: // after a pause the answers may be stale, and the client is gone
+		return p.finish(status(wire.NoReplicas))
+	case d.store.Full() || p.found.overlay != nil: // the answers are not in the store
+		return p.yield()
+	case !d.view.canWrite(p.op, p.owners):
+		return p.finish(d.view.unavailable(p.op, p.owners))
+	case p.group != nil:
+		return d.decideGroup(p)
+	}
+	row, err := d.store.Look(p.op.Ref())
+	switch {
+	case err != nil:
+		return p.finish(d.corrupt(err))
+	case p.attempt.conditional:
+		return d.voteAgain(p, detached(row.Flat()))
+	case p.wrote():
+		return d.writeAgain(p, row)
+	}
+	c := d.eval.run(d.evalTime(p), p.op, row)
+	res := wire.Reply(c.Reply)
+	switch {
+	case len(c.Dots) == 0: // it only read
+		return d.confirm(p, res, row.Digest(), row)
+	case c.Conditional && d.view.canVote(p.op.Partition, p.owners):
+		return d.propose(p, c)
+	case c.Conditional && (d.cfg.Strict || !c.Removes()):
+		return p.finish(d.view.unavailable(p.op, p.owners))
+	}
+	d.eval.commit(p.op, c)
+	if !p.found.diverged && d.answerWithRow(p.op, p.origin, p.owners, &res, c.After, wire.FlagComplete) {
+		return stepAnswered
+	}
+	return p.replicate(res, c.After)
+}
+
+// confirm returns a result once R owners hold the rows it is based on, which have the given digest. Otherwise a later
+// read could miss the value if this node dies. Owners that differ are repaired in any case.
+func (d *decider) confirm(p *operation, res wire.Result, digest uint64, row causal.Row) step {
+	var same, stale, full ownerSet // full: stale, with no space for a repair
+	for i, owner := range p.owners {
+		switch {
+		case !p.read.answered.has(i) || i != p.self && !d.view.up[owner]:
+		case i == p.self || p.read.digests[i] == digest:
+			same.add(i)
+		case !d.view.hasSpace(owner):
+			full.add(i)
+		default:
+			stale.add(i)
+		}
+	}
+	if stale|full == 0 || p.group == nil && row.Empty() {
+		return p.finish(res)
+	}
+	need := min(p.read.need, quorum(d.cfg.R, p.owners), (same | stale | full).count())
+	if same.count() >= need {
+		d.out.sendRepairs(p, stale, 0, row)
+		return p.finish(res)
+	}
+	p.result, p.attempt.row = res, row
+	p.write = writeRound{round: round{need: need, asked: stale, refused: p.read.refused}, acked: same, digest: digest}
+	return stepWriteBack
+}
+
+// readStored starts a read round that compares with the rows stored now.
+func (d *decider) readStored(p *operation) step {
+	p.attempt.delta = false
+	g := p.group
+	if g == nil {
+		row, err := d.store.Look(p.op.Ref())
+		if err != nil {
+			return p.finish(d.corrupt(err))
+		}
+		return p.readQuorum(row.Digest())
+	}
+	if g.rounds++; g.rounds > maxKeyRounds+maxVotes {
+		return p.finish(wire.Result{Status: wire.TryAgain, Err: errKeys})
+	}
+	rows, err := d.eval.rowsOf(p)
+	if err != nil {
+		return p.finish(d.corrupt(err))
+	}
+	return p.readQuorum(digestAll(rows))
+}

@@ -1,0 +1,118 @@
+package coord
+
+import (
+	"bytes"
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// When an owner forwards a write, the coordinator sends the row back with the result. The forwarding owner stores it
+// as the second copy, which saves a round trip.
+
+// answerWithRow ends a write that another owner forwarded, if two copies are a quorum, and reports whether it did. The
+// remaining owners get copies that nobody waits for. f says what the forwarding owner does if it holds a value that
+// the write had not seen: with FlagConditional it stores nothing and continues the vote, with FlagComplete it does
+// nothing special, and with neither it retries the write.
+func (d *decider) answerWithRow(
+	op *wire.Op, o origin, owners []ring.NodeID, res *wire.Result, row causal.Row, f wire.Flags,
+) bool {
+	if !o.takesCopy || o.orphan || !d.view.up[o.from] || !slices.Contains(owners, o.from) ||
+		d.grants.Quiet(op.Partition, false) {
+		return false
+	}
+	vote := f == wire.FlagConditional
+	if quorum(d.cfg.W, owners) > 2 || vote && (d.view.voteQuorum(owners) > 2 || !d.inSync(op.Partition)) ||
+		d.view.preferredPeer(op.Partition, owners) >= 0 { // the preferred coordinator must be among the W
+		return false
+	}
+	row, _ = wireForm(row, vote)
+	it := d.out.answer(o.from, wire.ItemWritten, o.reply, res)
+	it.ActorID, it.Row, it.Flags = d.store.Replica(op.Partition).ActorID, row, f
+	if row.Delta == nil && len(row.Versions) == 1 && len(op.Args) > 0 && aliases(row.Versions[0].Payload, op.Args[0]) {
+		it.Flags |= wire.FlagShared // the peer has the value already
+	}
+	for _, owner := range owners {
+		if owner != o.from && d.view.acceptsCopy(owner, op.Partition) {
+			d.out.sendRow(owner, 0, op, row).Flags = f & wire.FlagConditional
+		}
+	}
+	return true
+}
+
+// aliases reports whether two slices are the same memory.
+func aliases(a, b []byte) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
+
+// newestOf is an actor's newest dot in a row: the one just written, if the row has other elements too.
+func newestOf(actor causal.Actor, row causal.Row) (d causal.Dot) {
+	for i := range row.Versions {
+		if x := row.Versions[i].Dot; x.Actor == actor { // versions are sorted
+			d = x
+		}
+	}
+	return d
+}
+
+// onWritten stores the row that came with a result. It does so even if the replica has started a full sync meanwhile:
+// the row survives the sync like the rest of the replica, and the client gets a definite reply.
+func (f *forwarder) onWritten(p *operation, it *wire.Item) step {
+	op, vote := p.op, it.Has(wire.FlagConditional)
+	rep := f.store.Replica(op.Partition)
+	row, err := f.store.Look(op.Ref())
+	if rep == nil || err != nil || !f.responder.useReserve(max(it.Row.Size(), op.Size())) {
+		return p.finish(uncertain(1, 2))
+	}
+	f.grants.noteActor(p.forward.target, op.Partition, it.ActorID)
+	p.result = *it.Result
+	if !vote && it.Row.Delta != nil {
+		p.result.Value = bytes.Clone(it.Result.Value)
+		if f.responder.bufferDelta(p.forward.target, &wire.Item{
+			Partition: op.Partition, Slot: op.Slot, Key: op.Key, ActorID: it.ActorID, Row: it.Row, Digest: p.id,
+			Flags: it.Flags & wire.FlagComplete,
+		}, row) {
+			return stepWait // for deltaApplied, which may have run already
+		}
+	}
+	f.eval.writer = op.By
+	defer func() { f.eval.writer = 0 }()
+	in := it.Row
+	if it.Has(wire.FlagShared) && len(in.Versions) == 1 {
+		v := in.Versions[0]
+		v.Payload = op.Args[0]
+		in.Versions = append(f.eval.call.Rules.Arena.Versions(1), v)
+	}
+	if vote {
+		if !p.moved && f.responder.vote(rep, op.Ref(), row, in) {
+			return p.finish(p.result)
+		}
+		f.retains = true // the result points into the frame
+		p.attempt.conditional, p.attempt.dot = true, newestOf(it.ActorID, in)
+		return stepRetry
+	}
+	if a := f.responder.admit(rep, op.Ref(), row, in); f.responder.concurrent(&a, it.ActorID, in) {
+		f.Stats.Conflicts++
+		if !it.Has(wire.FlagComplete) {
+			p.result.Value = bytes.Clone(it.Result.Value)
+			p.attempt.dot = newestOf(it.ActorID, in)
+			return stepRetry
+		}
+	}
+	return p.complete()
+}
+
+// awaitsDelta and deltaApplied implement deltaWaiters.
+func (m *Machine) awaitsDelta(id uint64) bool { return m.ops.find(id) != nil }
+
+func (m *Machine) deltaApplied(id uint64, delta *wire.Item, row *causal.Row) {
+	switch p := m.ops.find(id); {
+	case row == nil:
+		m.advance(p, p.finish(uncertain(1, 2)))
+	case !delta.Has(wire.FlagComplete) && contested(*row, delta.Row, causal.Dot{Actor: delta.ActorID}, m.wall()):
+		p.attempt.dot = newestOf(delta.ActorID, delta.Row)
+		m.advance(p, stepRetry)
+	default:
+		m.advance(p, p.complete())
+	}
+}

@@ -1,0 +1,192 @@
+package coord
+
+import (
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// operation is a request that waits for other nodes. Its parts are values and it is pooled, so the common paths
+// allocate nothing.
+type operation struct {
+	id           uint64     // names it in messages; see opTable
+	older, newer *operation // see opTable
+	phase        phase      // written only by Machine.advance
+	op           *wire.Op   // points into the client's batch or the peer's frame, which stay unchanged meanwhile
+	origin       origin
+	timer        timer
+
+	owners []ring.NodeID // by the current ring map; every ownerSet indexes this list
+	self   int           // this node's position in owners, or -1
+	moved  bool          // the owners changed after the operation began
+
+	forward forwarding // phaseForward and phaseParked
+	read    readRound  // phaseRead and phaseClocks
+	write   writeRound // phaseWrite and phaseWriteBack
+	attempt attempt
+	found   findings
+	group   *group // nil unless the operation has several keys
+	flush   flushState
+
+	result wire.Result // the reply if the quorum is reached
+	// early means that result, and the followers' results, were evaluated before the read round, and that no answer
+	// has differed from the local row since.
+	early     bool
+	outcome   wire.Result // what stepFinish delivers
+	followers []follower  // reads that share this one's read round
+	leaseTag  uint64      // see Leases.watch; 0: none
+}
+
+// origin is where a request came from and where its result goes.
+type origin struct {
+	token uint64 // of a local client's batch
+	index int    // in that batch
+
+	from       ring.NodeID // the peer that forwarded the request; 0: a local client
+	reply      uint64      // the peer's ID for the request
+	takesCopy  bool        // the peer is an owner and can store the row that comes with the result
+	handedOver bool        // an owner chose this node, so the request is not handed over again
+	orphan     bool        // the peer disconnected, so the result is dropped
+
+	partition ring.Partition
+	deadline  int64
+	known     bool // the partition's first owner has what the result reveals, so no lease grant withholds it
+}
+
+// timer holds an operation's times, in ms.
+type timer struct {
+	begun   int64
+	drift   int64 // of the wall clock at begun: setting the clock meanwhile must not change what has expired
+	paused  int64 // how much of the deadline was added by Machine.Paused
+	hedgeAt int64 // when to ask one more node
+	hedged  bool  // the latency says nothing about a healthy owner, so the hedger ignores it
+}
+
+// forwarding is the state of a request that another node coordinates.
+type forwarding struct {
+	target   ring.NodeID // 0 while parked
+	second   ring.NodeID // a hedged read was also sent here; never target; 0: none
+	handOver bool        // target must coordinate even if it is not the preferred coordinator
+	tries    int         // targets so far
+	refused  ownerSet    // owners that declined, having done nothing
+}
+
+func (f *forwarding) awaits(peer ring.NodeID) bool { return peer == f.target || peer == f.second }
+
+// drop stops waiting for a peer, and reports whether nobody else is left to answer.
+func (f *forwarding) drop(peer ring.NodeID) (last bool) {
+	switch {
+	case peer == f.second:
+		f.second = 0
+	case peer == f.target && f.second != 0:
+		f.target, f.second = f.second, 0
+	case peer == f.target:
+		return true
+	}
+	return false
+}
+
+// attempt is what a write has stored. It outlasts rounds, because a conflict leads to a read and a second write round.
+type attempt struct {
+	// dot is set for a write that may be retried: a blind or a conditional write. From then on the client is never
+	// told that nothing was written; see Machine.finish.
+	dot         causal.Dot
+	lastSeq     uint64       // blind write: the last Seq issued together with dot; 0: dot is the last
+	moreDots    []causal.Dot // conditional write: its other dots, if it wrote several elements
+	conditional bool         // owners vote on it; see conditional.go
+	mixed       bool         // conditional write: see types.Call.Mixed
+	retried     bool         // a blind write is retried only once
+	votes       int          // votes lost so far; see maxVotes
+
+	// row is what the round sends. After the tick it is valid only if conditional or delta is set; other writes send
+	// the row as it is stored by then. A conditional write must not: it had not seen what was merged since.
+	row   causal.Row
+	delta bool        // row is a delta
+	full  *causal.Row // conditional and delta: the evaluated full state, for an owner that cannot apply the delta
+}
+
+// findings is what the replies of all of an operation's rounds have shown so far.
+type findings struct {
+	diverged bool     // an owner held other rows, so it may lack what this write overwrites
+	needFull bool     // a row summary was not enough, so full state is exchanged from now on
+	ahead    ownerSet // owners whose answer this node could not merge yet
+	// overlay is the merged row when the disk had no space for it; nil: the store has the merged row.
+	overlay *causal.Row
+	flushed causal.Clock // with overlay: what flushes removed at the owners that answered
+}
+
+// wrote reports whether a first attempt is stored and may survive, whatever happens to a second one.
+func (p *operation) wrote() bool { return p.attempt.dot != causal.Dot{} }
+
+func (p *operation) writing() bool { return p.phase == phaseWrite || p.phase == phaseWriteBack }
+
+// refused is the owners that declined in the current phase.
+func (p *operation) refused() *ownerSet {
+	switch p.phase {
+	case phaseForward, phaseParked:
+		return &p.forward.refused
+	case phaseWrite, phaseWriteBack:
+		return &p.write.refused
+	}
+	return &p.read.refused
+}
+
+// stuck reports whether the operation can only proceed if an owner reconnects or takes over a replica position.
+func (p *operation) stuck() bool {
+	switch p.phase {
+	case phaseRead, phaseClocks:
+		return p.read.asked == 0 && !p.read.awaitsHints()
+	case phaseWrite, phaseWriteBack:
+		return (p.write.held() | p.write.open()).count() < p.write.need
+	}
+	return p.phase == phaseParked
+}
+
+// hedgeable reports whether another owner may be asked to do the same. A forwarded write is never sent twice, and must
+// not use up the hedges that reads need.
+func (p *operation) hedgeable() bool {
+	switch p.phase {
+	case phaseRead:
+		return true
+	case phaseWrite, phaseWriteBack:
+		return p.op.Code.Keyed()
+	case phaseForward:
+		return !p.op.Code.Write() && p.op.Code.Keyed() && p.forward.second == 0
+	}
+	return false
+}
+
+// knownToFirst reports whether the partition's first owner has what the result reveals.
+func (p *operation) knownToFirst() bool {
+	switch p.phase {
+	case phaseForward:
+		return p.forward.target == p.owners[0]
+	case phaseRead:
+		return p.early && p.read.answered.has(0)
+	case phaseWrite, phaseWriteBack:
+		return p.write.acked.has(0)
+	}
+	return false
+}
+
+// clear resets the operation for reuse, keeping the capacity of its lists.
+func (p *operation) clear() {
+	read, write := p.read.fallbacks[:0], p.write.fallbacks[:0]
+	*p = operation{}
+	p.read.fallbacks, p.write.fallbacks = read, write
+}
+
+// detached copies a row of the Store so that it stays valid after the tick.
+func detached(row causal.Row) causal.Row {
+	row.Versions, row.Vector = slices.Clone(row.Versions), slices.Clone(row.Vector)
+	return row
+}
+
+func status(s wire.Status) wire.Result { return wire.Result{Status: s} }
+
+// uncertain is the result of a write that reached fewer replicas than it wanted, and may or may not survive.
+func uncertain(reached, wanted int) wire.Result {
+	return wire.Result{Status: wire.Uncertain, Reached: uint8(reached), Wanted: uint8(wanted)}
+}

@@ -1,0 +1,71 @@
+package coord
+
+import (
+	"slices"
+
+	"shoal/internal/types"
+	"shoal/ring"
+)
+
+// An operation ends by the newest ring map: a copy counts only if its node is still an owner. Every counted copy was
+// made under a map no newer than this node's, so whoever takes over that replica position later gets the copy too.
+//
+// While a position changes hands, briefly no node serves it. An operation that needs it waits instead of failing.
+
+// Install makes r the ring map. Operations in progress continue with its owners.
+func (m *Machine) Install(now int64, r *ring.Map) {
+	was := m.ring
+	m.ring, m.View.fallbacks = r, nil
+	m.Leases.install()
+	m.Grants.install(was)
+	m.Eval.call.Rules.Seal = types.Seal{Founding: r.Founding[:], Secret: r.ContextKey[:]}
+	m.View.at(now)
+	m.View.installedAt = now
+	for p := range m.ops.all {
+		was, owners := p.owners, r.OwnersOf(p.op.Partition)
+		if slices.Equal(was, owners) {
+			continue
+		}
+		p.owners, p.self, p.moved = owners, slices.Index(owners, m.cfg.Self), true
+		switch {
+		case p.phase == phaseForward || p.phase == phaseParked:
+			p.forward.refused = 0
+		case p.phase == phaseWrite:
+			p.write.remap(was, owners)
+			m.advance(p, m.writer.resume(p))
+		case p.wrote():
+			m.advance(p, stepRetry)
+		default:
+			m.advance(p, stepRestart)
+		}
+	}
+}
+
+// complete ends a write that has enough copies. If the owners changed meanwhile, some copies may be on former owners,
+// so this node replicates the write again.
+func (p *operation) complete() step {
+	if p.moved {
+		return stepTakeOver
+	}
+	return p.finish(p.result)
+}
+
+// takeOver starts a write round for a row that is already stored here, whichever node coordinated it.
+func (w *writer) takeOver(p *operation) step {
+	p.write = p.write.next()
+	if p.self >= 0 && w.replicaOf(p.op.Partition) != nil {
+		p.write.acked.add(p.self)
+	}
+	return w.resume(p)
+}
+
+// resume continues a write round with new owners.
+func (w *writer) resume(p *operation) step {
+	w.setQuorum(p)
+	for i := range p.owners {
+		if p.write.required.has(i) && p.write.untried(i) {
+			w.copyTo(p, i)
+		}
+	}
+	return w.progress(p)
+}

@@ -1,0 +1,161 @@
+package coord
+
+import (
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+const errOverloaded = "too many operations in flight"
+
+// route sends a local client's request to the node that evaluates it.
+func (m *Machine) route(op *wire.Op, o origin) {
+	if m.Pending() >= m.cfg.MaxPending {
+		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: errOverloaded})
+		return
+	}
+	owners := m.ring.OwnersOf(op.Partition)
+	target, ok := m.View.preferred(op.Partition, owners)
+	// Any owner coordinates a read of a key, unless it asks about usage: only the preferred coordinator sees all uses.
+	anyOwner := !op.Code.Write() && op.Code.Keyed() && !op.Code.AsksUse()
+	switch {
+	case !ok || op.Code.Write() && !m.View.hasSpace(target):
+		m.park(op, o, owners)
+	case target == m.cfg.Self || anyOwner && m.owns(op.Partition) && !m.View.selfSyncing(op.Partition):
+		m.coordinate(op, o)
+	default:
+		m.Stats.Forwarded++
+		m.forward(op, o, target, false)
+	}
+}
+
+// onOp processes a request that a peer forwarded. It is never forwarded again, but an owner may hand it over once.
+func (m *Machine) onOp(from ring.NodeID, it *wire.Item) {
+	o := origin{
+		from: from, reply: it.ID, partition: it.Op.Partition, deadline: it.Deadline - m.View.offsets[from].ms,
+		handedOver: it.Has(wire.FlagHandedOver), takesCopy: it.Has(wire.FlagShared),
+	}
+	switch {
+	case m.ring == nil:
+		m.deliver(o, status(wire.Loading))
+	case m.now > o.deadline:
+		m.Stats.Late++
+		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "the operation came too late"})
+	case !m.owns(it.Op.Partition):
+		m.out.refuse(o)
+	case m.Pending() >= m.cfg.MaxPending:
+		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: errOverloaded})
+	default:
+		m.coordinate(it.Op, o)
+	}
+}
+
+// coordinate evaluates a request on this node, which is an owner.
+func (m *Machine) coordinate(op *wire.Op, o origin) {
+	switch now := m.wall(); {
+	case m.store.Replica(op.Partition) == nil:
+		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "this owner has no replica of the partition yet"})
+	case !m.View.serves(op, o):
+		m.reroute(op, o, stepYield, 0)
+	case op.Code == wire.OpCount:
+		m.deliver(o, wire.Result{Form: types.Int, Int: m.store.Count(op.Partition, now)})
+	case op.Code == wire.OpCountSlot:
+		m.deliver(o, wire.Result{Form: types.Int, Int: m.store.CountSlot(op.Slot, now)})
+	case op.Code == wire.OpCountDatabase:
+		m.deliver(o, wire.DatabaseSize(m.store.CountDatabase(op.Partition, ring.DatabaseAt(op.Slot), now)))
+	case !op.Code.Keyed() && op.Code != wire.OpFlush:
+		m.deliver(o, wire.Result{
+			Status: wire.Failed,
+			Err:    "ERR the node that is asked runs a version of shoal that does not know this operation",
+		})
+	case op.Code.Write():
+		m.coordinateWrite(op, o)
+	default:
+		m.coordinateRead(op, o)
+	}
+}
+
+// coordinateRead starts a read, or hands it over if this node's clock or full disk would distort the result.
+func (m *Machine) coordinateRead(op *wire.Op, o origin) {
+	switch preferred, _ := m.View.First(op.Partition); {
+	case preferred != m.cfg.Self && !o.handedOver && m.View.unfitToRead(op):
+		m.reroute(op, o, stepHandOver, preferred)
+	case op.Code.Spans():
+		m.startGroup(op, o)
+	default:
+		m.startRead(op, o)
+	}
+}
+
+// coordinateWrite starts a write, or hands it over to the preferred coordinator.
+func (m *Machine) coordinateWrite(op *wire.Op, o origin) {
+	owners := m.ring.OwnersOf(op.Partition)
+	writable := m.View.canWrite(op, owners)
+	switch preferred, _ := m.View.preferred(op.Partition, owners); {
+	case !writable && m.View.reconnecting(owners):
+		m.park(op, o, owners)
+	case !writable:
+		m.deliver(o, m.View.unavailable(op, owners))
+	case preferred != m.cfg.Self && !o.handedOver:
+		m.reroute(op, o, stepHandOver, preferred)
+	case op.Code == wire.OpFlush:
+		m.advance(m.begin(op, o), stepClocks)
+	case op.Code.Spans():
+		m.startGroup(op, o)
+	default:
+		m.startWrite(op, o, owners)
+	}
+}
+
+// reroute finds another coordinator for a request that has written nothing. why is one of the four steps that end an
+// operation without a result; to is the target of stepHandOver.
+func (m *Machine) reroute(op *wire.Op, o origin, why step, to ring.NodeID) {
+	switch {
+	case why == stepHandOver:
+		m.Stats.HandedOver++
+		m.forward(op, o, to, true)
+	case why == stepRestart && o.from == 0:
+		m.route(op, o)
+	// If this owner refused a restarted request, the peer would skip it, and it may be the only owner.
+	case why == stepCoordinate, why == stepRestart && m.replicaOf(op.Partition) != nil:
+		m.coordinate(op, o)
+	case o.from != 0:
+		m.out.refuse(o) // the peer tries the next owner
+	default:
+		owners := m.ring.OwnersOf(op.Partition)
+		if target, ok := m.View.alternative(op, owners, 0); ok {
+			m.Stats.Forwarded++
+			m.forward(op, o, target, true)
+		} else {
+			m.deliver(o, m.View.unavailable(op, owners))
+		}
+	}
+}
+
+// rerouteCorrupt lets another owner coordinate a local client's read of a row that is corrupt here.
+func (m *Machine) rerouteCorrupt(op *wire.Op, o origin, err error) {
+	res := m.corruptRead(err)
+	for _, owner := range m.ring.OwnersOf(op.Partition) {
+		if o.from == 0 && m.View.reaches(owner, op.Partition) {
+			m.Stats.Forwarded++
+			m.forward(op, o, owner, false)
+			return
+		}
+	}
+	m.deliver(o, res)
+}
+
+func (m *Machine) forward(op *wire.Op, o origin, target ring.NodeID, handOver bool) {
+	p := m.begin(op, o)
+	m.advance(p, p.forwardTo(target, handOver))
+}
+
+// park keeps a request that no owner can serve now, if an owner is about to take over a position or this node is
+// reconnecting after a start or a pause. Otherwise the request fails.
+func (m *Machine) park(op *wire.Op, o origin, owners []ring.NodeID) {
+	if m.now < o.deadline && (m.View.takeovers(op.Partition, owners) > 0 || m.View.reconnecting(owners)) {
+		m.advance(m.begin(op, o), stepPark)
+	} else {
+		m.deliver(o, m.View.unavailable(op, owners))
+	}
+}

@@ -1,0 +1,136 @@
+package coord
+
+import (
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// A coordinator first evaluates a request on its own rows. It begins an operation only if other nodes must be asked.
+
+// startRead starts a read of one key.
+func (m *Machine) startRead(op *wire.Op, o origin) {
+	if m.Eval.uses != nil && op.Code.AsksUse() { // asking about usage is not a use
+		m.Eval.uses.Overlook(true)
+		defer m.Eval.uses.Overlook(false)
+	}
+	row, err := m.store.Look(op.Ref())
+	if err != nil {
+		m.rerouteCorrupt(op, o, err)
+		return
+	}
+	if row.Shown(m.wall()) != nil {
+		m.Stats.Hits++
+	} else {
+		m.Stats.Misses++
+	}
+	switch {
+	case m.View.readsLocally(op):
+		m.deliver(o, m.Eval.evalRead(m.wall(), op, row))
+	case m.Leases.use(op.Partition) && m.Leases.replicated(op.Partition, op.Key, &row):
+		m.Stats.Alone++
+		m.deliver(o, m.Eval.evalRead(m.wall(), op, row))
+	case m.sharedReads.follow(&m.Eval, op, o, row):
+		m.Stats.SharedReads++
+	default:
+		p := m.begin(op, o)
+		m.sharedReads.lead(p)
+		p.leaseTag = m.Leases.watch(op, &row)
+		p.early, p.result = true, m.Eval.evalRead(m.wall(), op, row)
+		m.advance(p, p.readQuorum(row.Digest()))
+	}
+}
+
+// startWrite starts a write of one key.
+func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
+	row, err := m.store.Look(op.Ref())
+	if err != nil {
+		m.deliver(o, m.corrupt(err))
+		return
+	}
+	replicated := len(owners) > 1
+	if replicated && m.View.mayBeStale(op.Partition, owners) {
+		m.readFirst(op, o, row, nil)
+		return
+	}
+	m.Eval.call.Trial = replicated && row.Large() && !m.Leases.Hold(op.Partition) // a lease saves the quorum read
+	c := m.Eval.run(m.wall(), op, row)
+	if m.Eval.call.Trial = false; c.Broken {
+		m.Leases.use(op.Partition) // it would have gained from a lease
+		m.readFirst(op, o, row, nil)
+		return
+	}
+	if replicated && c.Mixed { // it could not be evaluated again after a lost vote
+		m.readFirst(op, o, row, c)
+		return
+	}
+	vote := replicated && c.Conditional && m.View.canVote(op.Partition, owners)
+	if replicated && c.Looked && !vote { // a vote reveals what a quorum read would
+		if !m.Leases.use(op.Partition) || len(c.Dots) == 0 && !m.Leases.replicated(op.Partition, op.Key, &row) {
+			m.readFirst(op, o, row, c)
+			return
+		}
+		m.Stats.Alone++
+	}
+	res := wire.Reply(c.Reply)
+	if len(c.Dots) > 0 {
+		m.Eval.commit(op, c)
+	}
+	if len(c.Dots) == 0 || !replicated {
+		m.deliver(o, res)
+		return
+	}
+	row, dot, f := c.After, causal.Dot{}, wire.FlagComplete
+	if vote {
+		dot, f = c.Dots[0], wire.FlagConditional
+	} else if (c.Replaces || c.Renews) && !c.Looked {
+		dot, f = c.Dots[0], 0
+	}
+	if !(vote && len(c.Dots) > 1) && m.decider.answerWithRow(op, o, owners, &res, row, f) {
+		return
+	}
+	p := m.begin(op, o)
+	p.leaseTag = m.Leases.watch(op, &row)
+	a := &p.attempt
+	if a.dot, a.lastSeq, a.conditional = dot, c.Dots[len(c.Dots)-1].Seq, vote; vote {
+		a.moreDots = slices.Clone(c.Dots[1:])
+	}
+	m.advance(p, p.replicate(res, row))
+}
+
+// readFirst reads a quorum before a write. That is needed when the replica may be stale, and for a read-modify-write:
+// on a stale row its reply would be wrong, and it could resurrect an old value. c is the evaluation on the local row,
+// or nil. If it wrote nothing, its reply stands like that of a read; see decider.decide.
+func (m *Machine) readFirst(op *wire.Op, o origin, row causal.Row, c *types.Call) {
+	m.Stats.ReadFirst++
+	p := m.begin(op, o)
+	if c != nil && len(c.Dots) == 0 {
+		p.early, p.result = true, wire.Reply(c.Reply)
+	}
+	m.advance(p, p.readQuorum(row.Digest()))
+}
+
+// startGroup starts an operation on several keys.
+func (m *Machine) startGroup(op *wire.Op, o origin) {
+	owners, writes := m.ring.OwnersOf(op.Partition), op.Code.Write()
+	g := &group{discovering: writes && len(owners) > 1}
+	err := m.Eval.evaluate(m.wall(), op, g)
+	g.discovering = false
+	switch res := wire.Reply(m.Eval.space.Reply); {
+	case err != nil && !writes:
+		m.rerouteCorrupt(op, o, err)
+	case err != nil:
+		m.deliver(o, m.corrupt(err))
+	case writes && len(owners) == 1:
+		m.deliver(o, m.Eval.commitAll(op, g, res))
+	case !writes && m.View.readsLocally(op):
+		m.deliver(o, res)
+	default:
+		p := m.begin(op, o)
+		p.group = g
+		m.advance(p, m.decider.startGroup(p, res))
+	}
+}

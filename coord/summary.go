@@ -1,0 +1,94 @@
+package coord
+
+import (
+	"cmp"
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+)
+
+// The owners of a large collection under writes usually differ by a few writes in transit. Exchanging full state for
+// that would stall two nodes on every read, after which they would differ by more. So reads and write-backs exchange
+// row summaries (causal.Row.Reference). A node that lacks part of a summary buffers it and runs an incremental sync
+// (see Parts). The operation falls back to full state only if that does not help.
+
+// summaries replaces the large rows by their summaries.
+func summaries(rows []wire.KeyRow) []wire.KeyRow { return mapLarge(rows, causal.Row.Reference) }
+
+// hasSummary reports whether a message has a row summary.
+func hasSummary(it *wire.Item) bool {
+	return it.Row.IsReference() || slices.ContainsFunc(it.Rows, func(r wire.KeyRow) bool { return r.Row.IsReference() })
+}
+
+// onlySummaries reports whether a message has summaries and no rows.
+func onlySummaries(it *wire.Item) bool {
+	isRow := func(r wire.KeyRow) bool { return !r.Row.IsReference() && !r.Row.Empty() }
+	return hasSummary(it) && !slices.ContainsFunc(it.Rows, isRow)
+}
+
+// maySummarize reports whether a request may be answered with summaries. It may not for a while after applyFlushed has
+// removed elements, because no vector shows that they are gone.
+func (r *responder) maySummarize(request *wire.Item) bool {
+	return request.Has(wire.FlagSummary) && r.now >= r.inFullUntil
+}
+
+// summarizes reports whether the operation exchanges summaries in its current phase.
+func (p *operation) summarizes() bool {
+	return !p.found.needFull && (p.phase == phaseRead || p.phase == phaseWriteBack)
+}
+
+// resolves reports whether the local rows have everything that the summaries in an answer describe.
+func (e *Evaluator) resolves(p *operation, it *wire.Item) bool {
+	has := func(key []byte, in causal.Row) bool {
+		if !in.IsReference() {
+			return true
+		}
+		row, err := e.store.Look(p.op.Ref().Beside(key))
+		return err == nil && row.Resolves(in)
+	}
+	switch {
+	case !hasSummary(it):
+		return true
+	case e.replicaOf(p.op.Partition) == nil:
+		return false
+	case p.group == nil:
+		return has(p.op.Key, it.Row)
+	}
+	for i := range min(len(it.Rows), len(p.group.keys)) {
+		if !has(p.group.keys[i].Key, it.Rows[i].Row) {
+			return false
+		}
+	}
+	return true
+}
+
+// syncWait is how many ms to wait for an incremental sync before asking for the full state of a large collection.
+func (c *Config) syncWait() int64 { return c.Timeout / 4 }
+
+// defaultHeavyFrom is the size, in elements, from which sending a collection in full stalls both nodes for
+// milliseconds. If every operation that waits for a slow sync asked for that, they would stall as long as clients come.
+const defaultHeavyFrom = 4096
+
+func (c *Config) isHeavy(row causal.Row) bool {
+	return row.Large() && row.Elements.Versions() >= cmp.Or(c.HeavyFrom, defaultHeavyFrom)
+}
+
+// heavyFlag is FlagHeavy if the operation sends a summary of a heavy collection.
+func (p *operation) heavyFlag(c *Config, row causal.Row) wire.Flags {
+	switch {
+	case !p.summarizes():
+		return 0
+	case p.group != nil:
+		return c.heavyFlag(row, p.group.copies)
+	}
+	return c.heavyFlag(row, nil)
+}
+
+// heavyFlag is FlagHeavy if row, or one of rows, is heavy.
+func (c *Config) heavyFlag(row causal.Row, rows []wire.KeyRow) wire.Flags {
+	if c.isHeavy(row) || slices.ContainsFunc(rows, func(r wire.KeyRow) bool { return c.isHeavy(r.Row) }) {
+		return wire.FlagHeavy
+	}
+	return 0
+}
