@@ -17,7 +17,10 @@ func (w *writer) sendHints(p *operation, n int) {
 		w.replicaOf(p.op.Partition) == nil {
 		return
 	}
-	p.attempt.delta = false // a hint is full state
+	// A hint holds full state: the fallback has no row to apply a delta to.
+	if p.attempt.delta = false; p.group != nil {
+		p.group.useFullState()
+	}
 	row, err := w.eval.rowOf(p)
 	if err != nil {
 		return
