@@ -28,14 +28,14 @@ const (
 )
 
 // denied notes that a user was refused something. c may be nil.
-func (s *Server) denied(c *Conn, user, reason, context, object string) {
+func (a *accessControl) logDenial(c *Conn, user, reason, context, object string) {
 	r := refusal{
-		reason: reason, context: context, object: strings.Clone(object), user: user, count: 1, at: s.opts.Now(),
+		reason: reason, context: context, object: strings.Clone(object), user: user, count: 1, at: a.now(),
 	}
 	if c != nil {
 		r.client = strings.TrimSuffix(clientLine(c.Info(), r.at), "\n")
 	}
-	l, most := &s.aclLog, int(s.opts.Settings.ACLLogMost.Load())
+	l, most := &a.log, int(a.settings.ACLLogMost.Load())
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i, x := range l.list[:min(len(l.list), refusalsAlike)] {

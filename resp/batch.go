@@ -13,83 +13,101 @@ import (
 	"shoal/ring"
 )
 
-// Bounds of one Backend.Exec call and of what one command may hold.
+// Limits of one call of Backend.Exec, and of one command.
 const (
-	batchOps       = 1024      // operations
-	batchArgBytes  = 1 << 20   // keys and values sent along, bytes; a single operation may be larger
-	batchReplies   = 1 << 20   // values coming back, bytes: aimed at, see readCap
-	readCapFirst   = 4         // value-returning operations of a connection's first batch, at least
-	readCapMost    = 256       // and of any
-	commandReplies = 256 << 20 // values held for one command whose keys need several batches, bytes
+	batchOps        = 1024      // operations
+	batchArgBytes   = 1 << 20   // keys and arguments; a single operation may be larger
+	batchReplyBytes = 1 << 20   // returned values; a target, see readWindow
+	maxReplyBytes   = 256 << 20 // returned values of a command that needs several batches
 )
 
-// Batch gathers the operations of a pipeline and runs them in as few Backend.Exec calls as order and memory
-// allow. Operations on one key are executed as one where they can be: see follow.
-//
-// The size of values is known only when they are there. A batch therefore holds few value-returning operations at
-// first (readCap), more while the values that come back are small, fewer as soon as they are not. At first means: as
-// many as would fit if all were like the largest value this server has ever answered (largest).
-type Batch struct {
-	conn      *Conn
-	ops       []wire.Op
-	res       []wire.Result
-	pending   []pending // commands not answered yet, in order
-	done      int       // ops[:done] have their results
-	keys      keySet    // keys of ops[done:], as far as taken
-	reads     int       // value-returning operations among them
-	bytes     int       // argument bytes among them
-	followers []follower
-	grouping  grouping
-	held      int           // reply bytes held for the first pending command
-	took      time.Duration // that the last operations needed
+// batchClient is what a batcher needs from a connection.
+type batchClient interface {
+	namedClient
+	memoryReserver
+	exec(ops []wire.Op, res []wire.Result)
+	openWriter()
 }
 
-// pending is a command that waits for its reply's turn.
+// batchEnv is what a batcher works with during one pipeline.
+type batchEnv struct {
+	client batchClient
+	w      *Writer
+	memory *memoryAccount
+	window *readWindow
+	timer  *commandTimer
+	stats  *Stats
+}
+
+// batcher collects the operations of a pipeline, executes them in as few batches as order and memory allow, and writes
+// the replies in the order of the commands.
+type batcher struct {
+	batchEnv
+	ops        []wire.Op     // zero beyond its length
+	res        []wire.Result // zero beyond its length
+	done       int           // ops[:done] have their results
+	pending    []pending     // commands that have no reply yet, in order
+	replyBytes int           // of the values held for the first pending command
+	took       time.Duration // by the last batch
+
+	// The open batch: the operations of ops[done:] that take has accepted.
+	keys   keySet
+	merger plan.Merger
+	reads  int // operations that return values
+	bytes  int // of keys and arguments
+}
+
+// pending is a command whose reply is not written yet.
 type pending struct {
-	cmd   *Command
-	err   string // answered instead of a reply when not ""
-	first int    // its operations are ops[first:last]
-	last  int
-
-	release *script.Program // see releaseOf
+	cmd         *Command
+	err         string          // the reply, unless ""
+	first, last int             // its operations are ops[first:last]
+	release     *script.Program // set if the command is a lock release; see lockRelease
 }
 
-var batchPool = sync.Pool{New: func() any { return new(Batch) }}
+var batchers = sync.Pool{New: func() any { return new(batcher) }}
+
+// newBatcher takes a batcher from the pool. Call release when the pipeline is done.
+func newBatcher(env batchEnv) *batcher {
+	v := batchers.Get().(*batcher)
+	v.batchEnv = env
+	return v
+}
 
 // add appends an operation. Its arguments stay valid until the replies of the pipeline are written.
-func (v *Batch) add(op wire.Op, join types.Join) {
+func (v *batcher) add(op wire.Op, join types.Join) {
 	op.Streams = join == types.Single
 	v.ops = append(v.ops, op)
 }
 
 // cut takes back the operations from ops[i] on.
-func (v *Batch) cut(i int) {
+func (v *batcher) truncate(i int) {
 	clear(v.ops[i:])
 	v.ops = v.ops[:i]
 }
 
 // plan queues a data command.
-func (v *Batch) plan(session plan.Session, cmd *Command, args [][]byte) {
+func (v *batcher) addCommand(session plan.Session, cmd *Command, args [][]byte) {
 	p, errText := session.Plan(cmd.Data, args)
 	switch first := len(v.ops); {
 	case errText != "":
 		v.fail(cmd, errText)
-	case p.Len() >= manyKeys:
-		v.runMany(session, cmd, &p)
+	case p.Len() >= chunkedFrom:
+		v.runInChunks(session, cmd, &p)
 	default:
 		for i := range p.Len() {
 			v.add(session.Op(&p, i), cmd.Data.Join)
 		}
-		v.place(cmd, nil, first)
+		v.enqueue(cmd, nil, first)
 	}
 }
 
 // place lets a command wait for its operations, which are those from first on.
-func (v *Batch) place(cmd *Command, release *script.Program, first int) {
-	if v.expected() > holdFree {
+func (v *batcher) enqueue(cmd *Command, release *script.Program, first int) {
+	if v.expectedMemory() > freeMemory {
 		admitted := false
 		if first, admitted = v.admit(first); !admitted {
-			v.cut(first)
+			v.truncate(first)
 			v.fail(cmd, errClientMemory)
 			return
 		}
@@ -97,21 +115,21 @@ func (v *Batch) place(cmd *Command, release *script.Program, first int) {
 	v.pending = append(v.pending, pending{cmd: cmd, first: first, last: len(v.ops), release: release})
 	for i := first; i < len(v.ops); i++ {
 		if !v.take(i) {
-			i -= v.run(i) + 1 // again; unless the command was given up
+			i -= v.run(i) + 1 // retry the operation, unless its command was abandoned
 		}
 	}
 }
 
 // fail queues an error reply at its place.
-func (v *Batch) fail(cmd *Command, errText string) {
+func (v *batcher) fail(cmd *Command, errText string) {
 	v.pending = append(v.pending, pending{cmd: cmd, err: errText, first: len(v.ops), last: len(v.ops)})
 }
 
 // take takes ops[i] into the running batch, and reports false when that must be run first.
-func (v *Batch) take(i int) bool {
+func (v *batcher) take(i int) bool {
 	op := &v.ops[i]
 	if i > v.done {
-		if i == v.done+1 { // the first key is looked for by a second one only
+		if i == v.done+1 { // a batch of one operation needs no key set
 			v.keys.put(v.done, hashKey(v.ops[v.done].Key))
 		}
 		h := hashKey(op.Key)
@@ -127,86 +145,97 @@ func (v *Batch) take(i int) bool {
 		}
 	}
 	v.bytes += op.Size()
-	if returns(op) {
+	if plan.ReturnsValue(op) {
 		v.reads++
 	}
 	return true
 }
 
 // fits reports whether the running batch has room for ops[i].
-func (v *Batch) fits(i int) bool {
+func (v *batcher) fits(i int) bool {
 	op := &v.ops[i]
-	return i-v.done < batchOps && v.bytes+op.Size() <= batchArgBytes && !(returns(op) && v.reads >= v.conn.readCap)
+	return i-v.done < batchOps && v.bytes+op.Size() <= batchArgBytes && !(plan.ReturnsValue(op) && v.reads >= v.window.limit)
 }
 
-// returns reports whether a value comes back.
-func returns(op *wire.Op) bool { return op.Code.Command().Flags&types.Returns != 0 }
-
 // drain runs what is placed and answers every pending command.
-func (v *Batch) drain() {
+func (v *batcher) drain() {
 	v.run(len(v.ops))
 }
 
 // run executes ops[done:to], answers the commands that are complete with it, and returns by how much the remaining
 // operations moved to the front.
-func (v *Batch) run(to int) int {
+func (v *batcher) run(to int) int {
 	if to > v.done {
-		v.grow()
+		v.growResults()
 		began := time.Now()
 		v.exec(v.ops[v.done:to:to], v.res[v.done:to:to])
 		v.took = time.Since(began)
 		v.done = to
 	}
-	v.emptied()
-	return v.answer()
+	v.resetOpenBatch()
+	return v.writeReplies()
 }
 
 // emptied begins a new running batch.
-func (v *Batch) emptied() {
+func (v *batcher) resetOpenBatch() {
 	v.keys.clear()
 	v.reads, v.bytes = 0, 0
 }
 
 // grow makes res as long as ops. New results are zero.
-func (v *Batch) grow() {
+func (v *batcher) growResults() {
 	n := len(v.ops)
 	if n > cap(v.res) {
 		v.res = slices.Grow(v.res, n-len(v.res))
 	}
-	v.res = v.res[:n] // what is beyond the length is zero: see forget
+	v.res = v.res[:n]
 }
 
-// exec lets the backend run the running batch.
-func (v *Batch) exec(ops []wire.Op, res []wire.Result) {
-	if len(v.followers) > 0 {
-		v.execGrouped(ops, res)
+// follow adds ops[i] to the open batch, which already has an operation on its key, if the two can be merged.
+func (v *batcher) follow(i int, key *keySlot) bool {
+	last, op := &v.ops[key.last], &v.ops[i]
+	at, first := i-v.done, int(key.idx)-v.done
+	switch {
+	case at >= batchOps:
+		return false
+	case plan.SameRead(last, op):
+		v.merger.Share(at, first, int(key.last)-v.done)
+	case plan.MustRunAlone(last) || plan.MustRunAlone(op) || !v.fits(i):
+		return false
+	default:
+		v.merger.Chain(at, first)
+		key.last = int32(i)
+	}
+	return true
+}
+
+// exec executes the open batch.
+func (v *batcher) exec(ops []wire.Op, res []wire.Result) {
+	if v.merger.Empty() {
+		v.client.exec(ops, res)
+		v.account(res)
 		return
 	}
-	v.conn.exec(ops, res)
-	v.learn(res)
-}
-
-// learn adapts the number of value-returning operations to the size of the values that came.
-func (v *Batch) learn(res []wire.Result) {
-	size, most := resultBytes(res)
-	v.held += size
-	c := v.conn
-	c.srv.largest.seen(most)
-	c.held.batch = len(v.ops)*holdOp + v.held
-	c.settle()
-	if v.reads > 0 {
-		c.fitReadCap(v.reads, size)
+	merged, results := v.merger.Merge(ops)
+	v.client.exec(merged, results)
+	v.account(results)
+	v.merger.Split(res)
+	if hits, misses := v.merger.SharedReads(res); hits+misses > 0 {
+		v.stats.SharedHits.Add(hits)
+		v.stats.SharedMisses.Add(misses)
 	}
+	v.merger.Reset()
 }
 
-// fitReadCap takes in that so many operations have returned so many bytes.
-func (c *Conn) fitReadCap(reads, size int) {
-	c.typical = size / reads
-	fit := reads * batchReplies / max(size, 1)
-	if fit < c.readCap {
-		c.readCap = max(1, fit)
-	} else if reads >= c.readCap {
-		c.readCap = min(readCapMost, 4*c.readCap, fit)
+// account charges returned values to the connection, and adapts its read window to their size.
+func (v *batcher) account(res []wire.Result) {
+	size, largest := resultBytes(res)
+	v.replyBytes += size
+	v.window.largest.observe(largest)
+	v.memory.batch = len(v.ops)*opOverhead + v.replyBytes
+	v.memory.settle()
+	if v.reads > 0 {
+		v.window.adapt(v.reads, size)
 	}
 }
 
@@ -225,33 +254,32 @@ func resultBytes(res []wire.Result) (sum, most int) {
 
 // answer writes the replies of the commands that have all their results, forgets their operations and returns by how
 // much the rest moved to the front. A write error is left in the Writer; the pipeline stops for it.
-func (v *Batch) answer() int {
+func (v *batcher) writeReplies() int {
 	if len(v.pending) == 0 {
 		return 0
 	}
-	v.conn.openWriter()
+	v.client.openWriter()
 	n := 0
 	for n < len(v.pending) && v.pending[n].last <= v.done {
-		v.answerOne(&v.pending[n], nil)
+		v.writeReply(&v.pending[n], nil)
 		n++
 	}
-	v.note(n)
+	v.recordDurations(n)
 	if n > 0 {
-		v.held = 0
+		v.replyBytes = 0
 	}
 	if n < len(v.pending) {
-		v.tooMuch(n)
+		v.abandonIfTooLarge(n)
 	}
-	return v.forget(n)
+	return v.discard(n)
 }
 
 // note notes how long the first n pending commands took, which ran together: the client waited that long for each of
 // them.
-func (v *Batch) note(n int) {
-	srv := v.conn.srv
-	slow := srv.slow(v.took)
+func (v *batcher) recordDurations(n int) {
+	slow := v.timer.isSlow(v.took)
 	var last *Command
-	calls := int64(0) // of the last command, one after the other: they are counted at once
+	calls := int64(0) // consecutive calls of last, which are recorded together
 	for i := range n {
 		p := &v.pending[i]
 		if p.err != "" || p.last == p.first {
@@ -262,16 +290,16 @@ func (v *Batch) note(n int) {
 			last, calls = p.cmd, 0
 		}
 		calls++
-		// A run of one command took its time together: the first stands for it, unless all commands are to be logged.
-		if slow && (calls == 1 || srv.opts.Settings.SlowerThan.Load() == 0) {
-			srv.logSlow(v.conn, p.cmd, v.took, v.argsOf(p))
+		// Log only the first of consecutive calls of one command, unless every call is to be logged.
+		if slow && (calls == 1 || v.timer.logsAll()) {
+			v.timer.logSlow(v.client, p.cmd, v.argsOf(p), v.took)
 		}
 	}
 	last.took(v.took, calls)
 }
 
 // argsOf puts a command together again.
-func (v *Batch) argsOf(p *pending) (args [][]byte) {
+func (v *batcher) argsOf(p *pending) (args [][]byte) {
 	for name := range strings.SplitSeq(p.cmd.FullName(), "|") {
 		args = append(args, []byte(name))
 	}
@@ -286,9 +314,9 @@ func (v *Batch) argsOf(p *pending) (args [][]byte) {
 }
 
 // answerOne writes a command's reply, from t if its operations are not kept.
-func (v *Batch) answerOne(p *pending, t *tally) {
-	w := &v.conn.w
-	before := w.errors
+func (v *batcher) writeReply(p *pending, t *joinedReply) {
+	w := v.w
+	before := w.Errors()
 	switch {
 	case p.err != "":
 		w.Error(p.err)
@@ -299,30 +327,24 @@ func (v *Batch) answerOne(p *pending, t *tally) {
 	default:
 		writeReply(w, p.cmd.Data.Join, v.res[p.first:p.last])
 	}
-	if w.errors != before && p.cmd != nil {
+	if w.Errors() != before && p.cmd != nil {
 		p.cmd.stats.Failed.Add(1)
 	}
 }
 
-// tooMuch gives up a command in progress when its values have become too many to hold, for one command or for the
-// server. Only reads return values, so nothing was changed by the operations it skips.
-func (v *Batch) tooMuch(n int) {
-	if errText := v.excess(v.pending[n].cmd); errText != "" {
-		v.refuse(n, errText)
+// abandonIfTooLarge fails pending command n if its values take too much memory. Only reads return values, so skipping
+// its remaining operations changes no data.
+func (v *batcher) abandonIfTooLarge(n int) {
+	p := &v.pending[n]
+	if errText := v.checkReplySize(p.cmd); errText != "" {
+		clear(v.res[p.first:v.done])
+		v.truncate(v.done)
+		p.err, p.last, v.replyBytes = errText, v.done, 0
 	}
 }
 
-func (v *Batch) refuse(n int, errText string) {
-	p := &v.pending[n]
-	p.err = errText
-	clear(v.res[p.first:v.done])
-	v.cut(v.done)
-	p.last = v.done
-	v.held = 0
-}
-
 // forget drops the first n pending commands with their operations.
-func (v *Batch) forget(n int) int {
+func (v *batcher) discard(n int) int {
 	moved := len(v.ops)
 	if n < len(v.pending) {
 		moved = v.pending[n].first
@@ -345,15 +367,18 @@ func (v *Batch) forget(n int) int {
 }
 
 // release gives the batch back, unless one pipeline made it unusually large.
-func (v *Batch) release() {
+func (v *batcher) release() {
 	if cap(v.ops) > 4*batchOps || cap(v.pending) > 4*batchOps {
 		return
 	}
 	clear(v.ops)
 	clear(v.res)
 	clear(v.pending)
-	v.ops, v.res, v.pending, v.followers = v.ops[:0], v.res[:0], v.pending[:0], v.followers[:0]
-	v.conn, v.done, v.reads, v.bytes, v.held = nil, 0, 0, 0, 0
+	v.ops, v.res, v.pending = v.ops[:0], v.res[:0], v.pending[:0]
+	if !v.merger.Empty() {
+		v.merger.Reset()
+	}
+	v.batchEnv, v.done, v.reads, v.bytes, v.replyBytes = batchEnv{}, 0, 0, 0, 0
 	v.keys.clear()
-	batchPool.Put(v)
+	batchers.Put(v)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"shoal/internal/wire"
+	"shoal/resp/proto"
 	"shoal/ring"
 )
 
@@ -72,18 +73,18 @@ func (b *noteBackend) Info(string) []InfoField        { return nil }
 // miniTable has just enough commands to see how a pipeline runs.
 func miniTable() *Table {
 	return NewTable(append(dataCommands(), []*Command{
-		{Name: "ping", Arity: 1, Run: func(_ *Conn, _ [][]byte, w *Writer) { w.Simple("PONG") }},
-		{Name: "auth", Arity: 2, Flags: FlagNoAuth | FlagLoading, Run: func(c *Conn, args [][]byte, w *Writer) {
-			c.SetAuthenticated(string(args[1]) == c.Settings().Password())
+		{Name: "ping", Arity: 1, Run: func(_ *Server, _ *Conn, _ [][]byte, w *Writer) { w.Simple("PONG") }},
+		{Name: "auth", Arity: 2, Flags: FlagNoAuth | FlagLoading, Run: func(_ *Server, c *Conn, args [][]byte, w *Writer) {
+			c.SetAuthenticated(string(args[1]) == c.settings.Password())
 			w.OK()
 		}},
-		{Name: "quit", Arity: 1, Flags: FlagNoAuth | FlagLoading, Run: func(c *Conn, _ [][]byte, w *Writer) {
+		{Name: "quit", Arity: 1, Flags: FlagNoAuth | FlagLoading, Run: func(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 			w.OK()
 			c.CloseAfterReply()
 		}},
-		{Name: "panic", Arity: 1, Run: func(*Conn, [][]byte, *Writer) { panic("told to") }},
+		{Name: "panic", Arity: 1, Run: func(*Server, *Conn, [][]byte, *Writer) { panic("told to") }},
 		{Name: "config", Arity: -2, Subcommands: []*Command{
-			{Name: "get", Arity: 3, Run: func(_ *Conn, args [][]byte, w *Writer) { w.Bulk(args[2]) }},
+			{Name: "get", Arity: 3, Run: func(_ *Server, _ *Conn, args [][]byte, w *Writer) { w.Bulk(args[2]) }},
 		}},
 	}...))
 }
@@ -94,17 +95,17 @@ func run(t *testing.T, b *noteBackend, readCap int, requests string) string {
 	s := NewServer(Options{Backend: b, Commands: miniTable()})
 	s.Settings().ClientMemory.Store(b.clientMemory)
 	c := s.newConn(&scriptConn{pieces: []string{requests}})
-	c.readCap = readCap
+	c.reads.limit = readCap
 	var out strings.Builder
-	c.w.sink = func(p []byte) error { out.Write(p); return nil }
+	c.w = proto.NewWriter(2, func(p []byte) error { out.Write(p); return nil }, nil)
 	for {
-		if err := c.guard.nextPipeline(); err == io.EOF {
+		if err := c.socket.nextPipeline(); err == io.EOF {
 			return out.String()
 		} else if err != nil {
 			t.Fatal(err)
 		}
 		s.servePipeline(c)
-		if used := s.budget.used.Load(); used != 0 && c.held.query < holdFree {
+		if used := s.budgets.clients.used.Load(); used != 0 && c.memory.query < freeMemory {
 			t.Fatalf("%d bytes are counted after the pipeline", used)
 		}
 	}
@@ -199,7 +200,7 @@ func TestReadsPerBatchFollowTheSizeOfValues(t *testing.T) {
 		b.rows.set(fmt.Sprint("s", i), "v")
 	}
 	for i := range 4 {
-		b.rows.set(fmt.Sprint("large", i), strings.Repeat("v", batchReplies))
+		b.rows.set(fmt.Sprint("large", i), strings.Repeat("v", batchReplyBytes))
 	}
 	var sizes []int
 	b.onExec = func(ops []wire.Op) { sizes = append(sizes, len(ops)) }
@@ -207,7 +208,7 @@ func TestReadsPerBatchFollowTheSizeOfValues(t *testing.T) {
 	for i := range 400 {
 		fmt.Fprintf(&requests, "get s%d\n", i)
 	}
-	run(t, b, readCapFirst, requests.String())
+	run(t, b, minFirstReadWindow, requests.String())
 	if got, want := fmt.Sprint(sizes), "[4 16 64 256 60]"; got != want {
 		t.Errorf("small values: batches of %s, want %s", got, want)
 	}
@@ -230,7 +231,7 @@ func TestCommandWithTooLargeReplyIsRefused(t *testing.T) {
 	if !strings.HasPrefix(got, "-ERR the reply of 'mget' is larger") || !strings.HasSuffix(got, "\r\n$-1\r\n") {
 		t.Errorf("got %.100q", got)
 	}
-	if held := commandReplies >> 20; b.gets > held+3 {
+	if held := maxReplyBytes >> 20; b.gets > held+3 {
 		t.Errorf("%d MiB read for a refused reply of at most %d", b.gets, held)
 	}
 }
@@ -270,10 +271,10 @@ func BenchmarkPipeline(b *testing.B) {
 	}
 	s := NewServer(Options{Backend: nullBackend{newNoteBackend()}, Commands: miniTable()})
 	c := s.newConn(&loopConn{data: []byte(requests.String())})
-	c.w.sink = func([]byte) error { return nil }
+	c.w = proto.NewWriter(2, func([]byte) error { return nil }, nil)
 	b.ReportAllocs()
 	for n := 0; n < b.N; n += pipeline {
-		if err := c.guard.nextPipeline(); err != nil {
+		if err := c.socket.nextPipeline(); err != nil {
 			b.Fatal(err)
 		}
 		s.servePipeline(c)

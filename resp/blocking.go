@@ -33,11 +33,11 @@ type Turn struct {
 	Result wire.Result
 }
 
-// unblocking says why a client waits no more.
-type unblocking uint8
+// unblockReason says why a client waits no more.
+type unblockReason uint8
 
 const (
-	byTimeout unblocking = iota
+	byTimeout unblockReason = iota
 	byError
 	clientGone
 )
@@ -45,7 +45,7 @@ const (
 const errUnblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK"
 
 // unblock ends what the connection's command waits for, and reports whether it waited.
-func (c *Conn) unblock(why unblocking) bool {
+func (c *Conn) unblock(why unblockReason) bool {
 	end := c.blocked.Load()
 	if end == nil {
 		return false
@@ -58,12 +58,12 @@ func (c *Conn) unblock(why unblocking) bool {
 }
 
 // runBlocking runs a command that waits where it finds nothing.
-func runBlocking(c *Conn, args [][]byte, w *Writer) {
-	cmd := c.Server().Commands().Lookup(args[0]).Data
-	r := c.across(cmd, args)
-	if waiter, ok := c.Backend().(Waiter); ok && !c.executing && r.Missed() {
+func runBlocking(s *Server, c *Conn, args [][]byte, w *Writer) {
+	cmd := s.Commands().Lookup(args[0]).Data
+	r := execMultiKey(c, cmd, args)
+	if waiter, ok := c.backend.(Waiter); ok && c.tx.state != executing && r.Missed() {
 		if what := cmd.Wait(args[1:], r.Value); len(what.Keys) > 0 {
-			c.wait(waiter, cmd, args[0], what, &r)
+			waitForKeys(s, c, waiter, cmd, args[0], what, &r)
 		}
 	}
 	if !c.closing {
@@ -73,52 +73,52 @@ func runBlocking(c *Conn, args [][]byte, w *Writer) {
 
 // wait waits until the command of that name finds something, and leaves what is to be answered in r, which is nothing
 // now.
-func (c *Conn) wait(waiter Waiter, cmd *types.Command, name []byte, what types.Wait, r *wire.Result) {
+func waitForKeys(s *Server, c *Conn, waiter Waiter, cmd *types.Command, name []byte, what types.Wait, r *wire.Result) {
 	again := func(key int) [][]byte { return append([][]byte{name}, what.Again(what.Keys[key])...) }
 	ops, stored := make([]wire.Op, len(what.Keys)), what
 	stored.Keys = make([][]byte, len(what.Keys))
 	for i, key := range what.Keys {
-		stored.Keys[i] = c.stored(key)
+		stored.Keys[i] = c.storedKey(key)
 		if args := again(i); c.session().OneSlot(cmd, args) {
 			ops[i] = wire.Op{Code: cmd.Code, Key: stored.Keys[i], Args: args[1:]}
 		}
 	}
-	c.finish() // the replies before this one, and without a buffer
+	s.flush(c) // send the earlier replies, and hold no buffer while blocked
 	if c.closing {
 		return
 	}
 	defer c.openWriter()
-	end := make(chan unblocking, 1)
+	end := make(chan unblockReason, 1)
 	c.blocked.Store(&end)
 	defer c.blocked.Store(nil)
-	if c.guard.closed.Load() { // before it could be told
+	if c.socket.closed.Load() { // before it could be told
 		c.unblock(clientGone)
 	}
-	c.srv.blocked.Add(1)
-	defer c.srv.blocked.Add(-1)
-	stop := c.guard.watch(func() { c.unblock(clientGone) })
+	s.blocked.Add(1)
+	defer s.blocked.Add(-1)
+	stop := c.socket.watchDisconnect(func() { c.unblock(clientGone) })
 	defer stop()
 	turns := waiter.Wait(stored, ops) // in the loop: who came first stands first in line
 	if turns == nil {
 		*r = wire.Result{Status: wire.Failed, Err: "ERR too many clients wait for too many keys"}
 		return
 	}
-	c.guard.task.Outside(func() {
-		c.await(turns, what.Timeout, end, func(key int) wire.Result { return c.across(cmd, again(key)) }, r)
+	c.outsideLoop(func() {
+		awaitTurn(s, c, turns, what.Timeout, end, func(key int) wire.Result { return execMultiKey(c, cmd, again(key)) }, r)
 	})
 }
 
 // await is wait outside of the loop.
-func (c *Conn) await(
-	turns Waiting, timeout int64, end <-chan unblocking, again func(key int) wire.Result, r *wire.Result,
+func awaitTurn(
+	s *Server, c *Conn, turns Waiting, timeout int64, end <-chan unblockReason, again func(key int) wire.Result, r *wire.Result,
 ) {
 	var late <-chan time.Time
 	if timeout > 0 {
 		timer := time.NewTimer(time.Duration(min(timeout, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond)
 		defer timer.Stop()
 		late = timer.C
-		c.srv.timed.Add(1)
-		defer c.srv.timed.Add(-1)
+		s.blockedWithTimeout.Add(1)
+		defer s.blockedWithTimeout.Add(-1)
 	}
 	why := byTimeout
 	for {
@@ -137,7 +137,7 @@ func (c *Conn) await(
 			return
 		case <-late:
 		case why = <-end:
-		case <-c.srv.stop:
+		case <-s.clients.stop:
 			why = clientGone
 		}
 		break

@@ -8,6 +8,7 @@ import (
 
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/resp/proto"
 )
 
 // vainWait is a backend at which one client waits, whose turn never comes.
@@ -24,7 +25,7 @@ func (b *vainWait) Leave() bool                        { close(b.left); return f
 
 // Else the next item would be taken for it, and be lost.
 func TestAClientThatIsGoneWaitsNoMoreHoweverLargeItsPipeline(t *testing.T) {
-	for _, keys := range []int{1, pipelineArgs} {
+	for _, keys := range []int{1, proto.PipelineArgs} {
 		b := &vainWait{came: make(chan struct{}), left: make(chan struct{})}
 		_, address := cmdServe(t, newCmdBackend(), func(o *Options) {
 			b.Starter, _ = o.Backend.(Starter)

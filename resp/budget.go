@@ -7,41 +7,41 @@ import (
 	"unsafe"
 
 	"shoal/internal/wire"
+	"shoal/resp/proto"
 )
 
 const (
-	// holdFree is what a connection may hold without being counted, and the step of counting, bytes. The usual pipeline
-	// stays below, so that it touches no counter that others touch.
-	holdFree = 32 << 10
+	// freeMemory is how many bytes a connection may hold without drawing on the budget, and the step in which it draws.
+	// A typical pipeline stays below it, and so touches no shared counter.
+	freeMemory = 32 << 10
 
-	// budgetWait is how long a command waits for memory that others hold. A request that has not arrived as a whole
-	// waits for ReadTimeout.
+	// budgetWait is how long a command waits for memory. An incomplete request waits for Options.ReadTimeout.
 	budgetWait = time.Second
 
-	// strangersShare is what all connections that have not said the password may hold together, bytes, beside what the
-	// others have. Each may hold strangerFree without being counted: AUTH always fits, whatever strangers do.
-	strangersShare = 16 << 20
-	strangerFree   = queryFirst
+	// noAuthBudget is the separate budget of all unauthenticated connections, in bytes. Each may hold noAuthFreeMemory
+	// without drawing on it, so AUTH always fits.
+	noAuthBudget     = 16 << 20
+	noAuthFreeMemory = proto.InitialBuffer
 
-	// holdOp is what an operation takes beside its arguments and its value, bytes.
-	holdOp = int(unsafe.Sizeof(wire.Op{}) + unsafe.Sizeof(wire.Result{}) + unsafe.Sizeof(pending{}))
+	// opOverhead is the memory of one operation without its arguments and its value, in bytes.
+	opOverhead = int(unsafe.Sizeof(wire.Op{}) + unsafe.Sizeof(wire.Result{}) + unsafe.Sizeof(pending{}))
 )
 
-// budget bounds what all connections together hold of requests, operations under way and replies not taken yet
-// (maxmemory-clients; strangers have one of their own). What a connection cannot do without, for instance the results
-// of operations that have run, is counted even beyond the bound; nothing new begins then until others have given back.
+// budget limits the memory that connections hold together for requests, running operations and unsent replies. Memory
+// that a connection cannot do without, such as the results of executed operations, may exceed the limit. Then no new
+// work starts until some is returned.
 type budget struct {
-	limit *atomic.Int64 // bytes, 0: none
+	limit *atomic.Int64 // bytes; 0 means no limit
 	used  atomic.Int64  // bytes
 
 	waiting atomic.Int32
 	mu      struct {
 		sync.Mutex
-		freed chan struct{} // closed when some was given back
+		freed chan struct{} // closed when memory is returned
 	}
 }
 
-// try takes n bytes if they are there.
+// try takes n bytes if they are available.
 func (b *budget) try(n int64) bool {
 	for limit := b.limit.Load(); ; {
 		used := b.used.Load()
@@ -54,13 +54,13 @@ func (b *budget) try(n int64) bool {
 	}
 }
 
-// over reports whether more than the bound is held.
+// over reports whether the limit is exceeded.
 func (b *budget) over() bool {
 	limit := b.limit.Load()
 	return limit != 0 && b.used.Load() > limit
 }
 
-// give returns n bytes, or takes -n of them in any case.
+// give returns n bytes. If n is negative it takes -n bytes, regardless of the limit.
 func (b *budget) give(n int64) {
 	b.used.Add(-n)
 	if n > 0 && b.waiting.Load() > 0 {
@@ -73,7 +73,7 @@ func (b *budget) give(n int64) {
 	}
 }
 
-// await takes n bytes as soon as they are there, within the given time and unless stop is closed.
+// await takes n bytes as soon as they are available. It gives up after the given time or when stop is closed.
 func (b *budget) await(n int64, within time.Duration, stop <-chan struct{}) bool {
 	b.waiting.Add(1)
 	defer b.waiting.Add(-1)
@@ -102,66 +102,79 @@ func (b *budget) await(n int64, within time.Duration, stop <-chan struct{}) bool
 	}
 }
 
-// holding is what one connection holds, bytes. It belongs to the connection's goroutine.
-type holding struct {
-	from    *budget
-	free    int   // not counted, and the step of counting
-	query   int   // buffer and arguments of the requests
-	batch   int   // operations, and values that were read or are expected
-	writing int   // replies handed to the socket
-	queued  int   // what came since MULTI
-	watched int   // keys and their marks
-	counted int64 // taken from the budget
+// budgets are the two memory budgets of a server.
+type budgets struct {
+	clients budget // maxmemory-clients
+	noAuth  budget // of unauthenticated connections
 }
 
-// belongTo changes whose budget is drawn on.
-func (h *holding) belongTo(b *budget, free int) {
-	if h.from == b {
-		return
-	}
-	if h.from != nil {
-		h.from.give(h.counted)
-		b.give(-h.counted)
-	}
-	h.from, h.free = b, free
+func (b *budgets) used() int64 { return b.clients.used.Load() + b.noAuth.used.Load() }
+
+// memoryAccount is the memory that one connection holds, in bytes. A caller updates the field for its purpose and then
+// settles the account or reserves the shortfall. Only the connection's goroutine may use it.
+type memoryAccount struct {
+	budgets *budgets
+	budget  *budget // the one that it draws on
+	free    int     // freeMemory or noAuthFreeMemory
+	drawn   int64
+
+	query   int // the parser's buffers
+	batch   int // operations, and the values that they have returned or are expected to
+	writing int // replies passed to the socket
+	queued  int // commands queued since MULTI
+	watched int // watched keys and their versions
 }
 
-// due is what should be taken from the budget, in steps.
-func (h *holding) due() int64 {
-	if n := h.query + h.batch + h.writing + h.queued + h.watched; n > h.free {
-		return int64((n + h.free - 1) / h.free * h.free)
+// setAuthenticated moves the account to the budget for that kind of client.
+func (a *memoryAccount) setAuthenticated(ok bool) {
+	to, free := &a.budgets.clients, freeMemory
+	if !ok {
+		to, free = &a.budgets.noAuth, noAuthFreeMemory
 	}
-	return 0
+	if a.budget != nil && a.budget != to {
+		a.budget.give(a.drawn)
+		to.give(-a.drawn)
+	}
+	a.budget, a.free = to, free
 }
 
-// settle makes the budget know what the connection holds.
-func (c *Conn) settle() {
-	if due := c.held.due(); due != c.held.counted {
-		c.held.from.give(c.held.counted - due)
-		c.held.counted = due
+// shortfall returns how much more the account must draw to cover what it holds. It is negative if it has drawn too
+// much.
+func (a *memoryAccount) shortfall() int64 {
+	if n := a.query + a.batch + a.writing + a.queued + a.watched; n > a.free {
+		return int64((n+a.free-1)/a.free*a.free) - a.drawn
+	}
+	return -a.drawn
+}
+
+// settle draws or returns the shortfall, even beyond the budget's limit.
+func (a *memoryAccount) settle() {
+	if n := a.shortfall(); n != 0 {
+		a.budget.give(-n)
+		a.drawn += n
 	}
 }
 
-// mayHold is settle for what is about to be held: it waits for the budget if it must, and reports false when there is
-// not enough within that time. Nothing is taken then.
-func (c *Conn) mayHold(within time.Duration) bool {
-	more := c.held.due() - c.held.counted
-	if more > 0 {
-		b := c.held.from
-		if !b.try(more) {
-			if !c.Authenticated() { // waiting would be one more thing that strangers can make this node do
-				return false
-			}
-			c.w.Flush()
-			there := false
-			c.guard.task.Outside(func() { there = b.await(more, within, c.srv.stop) })
-			if !there {
-				return false
-			}
-		}
-		c.held.counted += more
-		return true
+// tryDraw draws n bytes if the budget has them.
+func (a *memoryAccount) tryDraw(n int64) bool {
+	ok := a.budget.try(n)
+	if ok {
+		a.drawn += n
 	}
-	c.settle()
-	return true
+	return ok
+}
+
+// awaitDraw draws n bytes as soon as the budget has them. It gives up after timeout or when stop is closed.
+func (a *memoryAccount) awaitDraw(n int64, timeout time.Duration, stop <-chan struct{}) bool {
+	ok := a.budget.await(n, timeout, stop)
+	if ok {
+		a.drawn += n
+	}
+	return ok
+}
+
+// close returns everything that the account has drawn.
+func (a *memoryAccount) close() {
+	a.budget.give(a.drawn)
+	a.drawn = 0
 }

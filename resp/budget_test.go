@@ -71,7 +71,7 @@ func TestClientsShareABudget(t *testing.T) {
 				for s.ConnCount() > 0 {
 					time.Sleep(time.Second) // virtual
 				}
-				if used := s.budget.used.Load(); used != 0 {
+				if used := s.budgets.clients.used.Load(); used != 0 {
 					t.Errorf("%d bytes counted when everybody has gone", used)
 				}
 			})
@@ -91,13 +91,13 @@ func TestStrangersHaveTheirOwnShare(t *testing.T) {
 		half := "*10\r\n" + strings.Repeat("$16384\r\n"+strings.Repeat("x", 16384)+"\r\n", 9)
 		var strangers []net.Conn
 		var refused atomic.Int64
-		for range 2 * strangersShare / len(half) {
+		for range 2 * noAuthBudget / len(half) {
 			conn, _ := ln.connect(t)
 			strangers = append(strangers, conn)
 			go io.WriteString(conn, half)
 			go func() {
 				reply, _ := io.ReadAll(conn)
-				if want := "-ERR Protocol error: " + protoStrangers + "\r\n"; string(reply) == want {
+				if want := "-ERR Protocol error: " + errNoAuthMemory + "\r\n"; string(reply) == want {
 					refused.Add(1)
 				} else if len(reply) > 0 {
 					t.Errorf("a stranger was told %q", reply)
@@ -108,7 +108,7 @@ func TestStrangersHaveTheirOwnShare(t *testing.T) {
 		if n := int(refused.Load()); n == 0 || n == len(strangers) {
 			t.Errorf("%d of %d strangers were refused", n, len(strangers))
 		}
-		if used := s.strangers.used.Load(); used > strangersShare {
+		if used := s.budgets.noAuth.used.Load(); used > noAuthBudget {
 			t.Errorf("strangers hold %d bytes", used)
 		}
 		begin := time.Now()
@@ -126,7 +126,7 @@ func TestStrangersHaveTheirOwnShare(t *testing.T) {
 		for s.ConnCount() > 0 {
 			time.Sleep(time.Second) // virtual
 		}
-		if used := s.budget.used.Load() + s.strangers.used.Load(); used != 0 {
+		if used := s.budgets.used(); used != 0 {
 			t.Errorf("%d bytes counted when everybody has gone", used)
 		}
 	})
@@ -138,12 +138,12 @@ func TestWatchedKeysCountAsMemoryOfTheirClient(t *testing.T) {
 	for i := range 100 {
 		c.ask("WATCH " + long[i:])
 	}
-	held := s.budget.used.Load()
+	held := s.budgets.clients.used.Load()
 	c.dialogue([]cmdCase{{"UNWATCH", "+OK"}, {"PING", "+PONG"}})
-	if left := s.budget.used.Load(); held < 190_000 || left != 0 {
+	if left := s.budgets.clients.used.Load(); held < 190_000 || left != 0 {
 		t.Errorf("%d bytes were held, and then %d", held, left)
 	}
-	s.budget.limit.Store(1)
+	s.budgets.clients.limit.Store(1)
 	for i := range 100 {
 		if c.ask("WATCH "+long[i:]) == "-"+errClientMemory {
 			return
@@ -160,14 +160,14 @@ func TestKeysOfSeveralSlotsAreGatheredWithinTheMemoryOfClients(t *testing.T) {
 		c.ask(fmt.Sprintf("SADD k%d %s", i, strings.Repeat("m", 3000)))
 		keys += fmt.Sprintf(" k%d", i)
 	}
-	s.budget.limit.Store(1 << 20)
+	s.budgets.clients.limit.Store(1 << 20)
 	before := len(b.seen)
 	c.dialogue([]cmdCase{{"SUNIONSTORE all" + keys, "-" + errClientMemory}, {"SUNIONSTORE all k1 k2", ":1"}})
 	// What a command holds is given back after its answer, and so is the buffer that its request had needed.
-	left := s.budget.used.Load()
+	left := s.budgets.clients.used.Load()
 	for try := 0; try < 1000 && left != 0; try++ {
 		c.ask("PING")
-		left = s.budget.used.Load()
+		left = s.budgets.clients.used.Load()
 	}
 	if read := len(b.seen) - before; read > 800 || left != 0 {
 		t.Errorf("%d keys were read, and %d bytes are still held", read, left)

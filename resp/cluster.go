@@ -40,9 +40,9 @@ func (s *Server) topology(sealed bool) *topology {
 	if m == nil {
 		return nil
 	}
-	shown := &s.shown[0]
+	shown := &s.topologies[0]
 	if sealed {
-		shown = &s.shown[1]
+		shown = &s.topologies[1]
 	}
 	t := shown.Load()
 	if t == nil || !t.current(m, b.Self(), b.Live) {

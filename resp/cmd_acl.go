@@ -17,12 +17,12 @@ func aclCommands() []*Command {
 	const open = FlagNoscript | FlagLoading | FlagStale
 	return []*Command{{Name: "acl", Arity: -2, Subcommands: []*Command{
 		{Name: "whoami", Arity: 2, Flags: open,
-			Run: func(c *Conn, _ [][]byte, w *Writer) { w.BulkString(c.userName()) }},
-		{Name: "users", Arity: 2, Flags: f, Run: func(c *Conn, _ [][]byte, w *Writer) {
-			writeStrings(w, "", c.srv.opts.Users.names())
+			Run: func(_ *Server, c *Conn, _ [][]byte, w *Writer) { w.BulkString(c.userName()) }},
+		{Name: "users", Arity: 2, Flags: f, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+			writeStrings(w, "", s.opts.Users.names())
 		}},
-		{Name: "list", Arity: 2, Flags: f, Run: func(c *Conn, _ [][]byte, w *Writer) {
-			writeStrings(w, "user ", c.srv.opts.Users.lines(false))
+		{Name: "list", Arity: 2, Flags: f, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+			writeStrings(w, "user ", s.opts.Users.lines(false))
 		}},
 		{Name: "getuser", Arity: 3, Flags: f, Run: runACLGetUser},
 		{Name: "setuser", Arity: -3, Flags: f, Run: runACLSetUser},
@@ -44,9 +44,9 @@ func writeStrings(w *Writer, prefix string, list []string) {
 }
 
 // changeUsers applies a change on all reachable nodes. If that fails, it writes the error and returns false.
-func (c *Conn) changeUsers(w *Writer, plan func() (change, error)) bool {
+func applyUserChange(s *Server, c *Conn, w *Writer, plan func() (change, error)) bool {
 	var err error
-	c.outside(func() { err = c.srv.changeUsers(c, plan) })
+	c.outsideLoop(func() { err = s.changeUsers(c, plan) })
 	if err != nil {
 		w.Error(changeErrorText(err))
 	}
@@ -57,7 +57,7 @@ const errUserName acl.Reason = "Usernames can't contain spaces or null character
 
 func validName(name string) bool { return !strings.ContainsAny(name, " \t\n\v\f\r\x00") }
 
-func runACLSetUser(c *Conn, args [][]byte, w *Writer) {
+func runACLSetUser(s *Server, c *Conn, args [][]byte, w *Writer) {
 	name := string(args[2])
 	if !validName(name) {
 		w.Error("ERR " + errUserName.Error())
@@ -67,8 +67,8 @@ func runACLSetUser(c *Conn, args [][]byte, w *Writer) {
 	for _, arg := range args[3:] {
 		rules = append(rules, string(arg))
 	}
-	users := c.srv.opts.Users
-	if c.changeUsers(w, func() (change, error) {
+	users := s.opts.Users
+	if applyUserChange(s, c, w, func() (change, error) {
 		user, err := cmp.Or(users.current(name), acl.New(users.rules())).With(users.rules(), rules)
 		return change{name: user}, err
 	}) {
@@ -78,13 +78,13 @@ func runACLSetUser(c *Conn, args [][]byte, w *Writer) {
 
 // runACLDelUser also removes users again that are already removed, so that repeating the command after an UNCERTAIN
 // reply asks the other nodes for their confirmation again.
-func runACLDelUser(c *Conn, args [][]byte, w *Writer) {
+func runACLDelUser(s *Server, c *Conn, args [][]byte, w *Writer) {
 	if slices.ContainsFunc(args[2:], func(name []byte) bool { return string(name) == acl.Default }) {
 		w.Error("ERR The 'default' user cannot be removed")
 		return
 	}
-	users, removed := c.srv.opts.Users, map[string]bool{}
-	if c.changeUsers(w, func() (change, error) {
+	users, removed := s.opts.Users, map[string]bool{}
+	if applyUserChange(s, c, w, func() (change, error) {
 		ch := change{}
 		for _, name := range args[2:] {
 			if e, ok := users.entries[string(name)]; ok {
@@ -99,13 +99,13 @@ func runACLDelUser(c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-func runACLGetUser(c *Conn, args [][]byte, w *Writer) {
-	u := c.srv.opts.Users.named(string(args[2]))
+func runACLGetUser(s *Server, _ *Conn, args [][]byte, w *Writer) {
+	u := s.opts.Users.named(string(args[2]))
 	if u == nil {
 		w.Null()
 		return
 	}
-	flags, selectors := u.Flags(), u.Selectors(c.srv.opts.Users.catalog)
+	flags, selectors := u.Flags(), u.Selectors(s.opts.Users.catalog)
 	w.Map(6)
 	w.BulkString("flags")
 	w.Set(len(flags))
@@ -130,13 +130,13 @@ func writeRules(w *Writer, r acl.Rules) {
 }
 
 // runACLDryRun is ACL DRYRUN username command [arg ...].
-func runACLDryRun(c *Conn, args [][]byte, w *Writer) {
-	u, call := c.srv.opts.Users.named(string(args[2])), args[3:]
+func runACLDryRun(s *Server, _ *Conn, args [][]byte, w *Writer) {
+	u, call := s.opts.Users.named(string(args[2])), args[3:]
 	if u == nil {
 		w.Error("ERR User '" + string(clip(args[2], maxErrorArg)) + "' not found")
 		return
 	}
-	cmd := c.srv.Commands().called(call)
+	cmd := s.Commands().called(call)
 	if cmd == nil {
 		w.Error("ERR Command '" + string(clip(call[0], maxErrorArg)) + "' not found")
 		return
@@ -145,7 +145,7 @@ func runACLDryRun(c *Conn, args [][]byte, w *Writer) {
 		w.Error("ERR wrong number of arguments for '" + cmd.FullName() + "' command")
 		return
 	}
-	asked := c.srv.opts.Users.callOf(cmd, call)
+	asked := s.opts.Users.callOf(cmd, call)
 	switch why, object := u.Check(&asked); why {
 	case acl.Allowed:
 		w.OK()
@@ -157,7 +157,7 @@ func runACLDryRun(c *Conn, args [][]byte, w *Writer) {
 }
 
 // runACLLog is ACL LOG [count | RESET].
-func runACLLog(c *Conn, args [][]byte, w *Writer) {
+func runACLLog(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	count := int64(10)
 	if len(args) > 3 {
 		w.Error(errSubcommandArity("acl", args[1]))
@@ -165,7 +165,7 @@ func runACLLog(c *Conn, args [][]byte, w *Writer) {
 	}
 	if len(args) == 3 {
 		if types.Is(args[2], "reset") {
-			c.srv.aclLog.reset()
+			s.access.log.reset()
 			w.OK()
 			return
 		}
@@ -176,7 +176,7 @@ func runACLLog(c *Conn, args [][]byte, w *Writer) {
 		}
 		count = n
 	}
-	list, now := c.srv.aclLog.last(int(min(count, 1<<30))), c.srv.opts.Now()
+	list, now := s.access.log.last(int(min(count, 1<<30))), s.opts.Now()
 	w.Array(len(list))
 	for _, r := range list {
 		w.Map(7)
@@ -199,45 +199,45 @@ const errNoACLFile = "ERR This Redis instance is not configured to use an ACL fi
 
 // runACLLoad replaces all users by those of the file, and closes the connections of all but the default user, as in
 // Redis 7.0.
-func runACLLoad(c *Conn, _ [][]byte, w *Writer) {
-	if c.srv.opts.ACLFile == nil {
+func runACLLoad(s *Server, c *Conn, _ [][]byte, w *Writer) {
+	if s.opts.ACLFile == nil {
 		w.Error(errNoACLFile)
 		return
 	}
-	users := c.srv.opts.Users
+	users := s.opts.Users
 	declared, err := users.readFile()
 	if err == nil {
 		plan := func() (change, error) { return users.replaceAll(declared), nil }
-		c.outside(func() { err = c.srv.changeUsers(c, plan) })
+		c.outsideLoop(func() { err = s.changeUsers(c, plan) })
 	}
 	if err == nil {
 		w.OK()
 	} else if w.Error(changeErrorText(err)); !errors.As(err, new(uncertainError)) {
 		return
 	}
-	for _, x := range c.srv.open() {
+	for _, x := range s.clients.open() {
 		if x.account.Load() != nil {
 			expel(c, x)
 		}
 	}
 }
 
-func runACLSave(c *Conn, _ [][]byte, w *Writer) {
-	if c.srv.opts.ACLFile == nil {
+func runACLSave(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+	if s.opts.ACLFile == nil {
 		w.Error(errNoACLFile)
 		return
 	}
 	var text strings.Builder
-	lines := c.srv.opts.Users.lines(false)
+	lines := s.opts.Users.lines(false)
 	for _, line := range lines {
 		text.WriteString("user " + line + "\n")
 	}
-	err := c.srv.opts.ACLFile.Write(text.String())
+	err := s.opts.ACLFile.Write(text.String())
 	if err == nil {
-		err = c.srv.opts.Users.noteWritten(lines)
+		err = s.opts.Users.noteWritten(lines)
 	}
 	if err != nil {
-		c.srv.opts.Log.Warn("ACL SAVE failed", "cause", err)
+		s.opts.Log.Warn("ACL SAVE failed", "cause", err)
 		w.Error("ERR There was an error trying to save the ACLs. Please check the server logs for more information")
 		return
 	}
@@ -245,7 +245,7 @@ func runACLSave(c *Conn, _ [][]byte, w *Writer) {
 }
 
 // runACLCat is ACL CAT [category].
-func runACLCat(c *Conn, args [][]byte, w *Writer) {
+func runACLCat(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	if len(args) == 2 {
 		w.Array(len(aclOrder))
 		for _, name := range aclOrder {
@@ -263,7 +263,7 @@ func runACLCat(c *Conn, args [][]byte, w *Writer) {
 		return
 	}
 	var names []string
-	c.srv.Commands().each(func(cmd *Command) {
+	s.Commands().each(func(cmd *Command) {
 		if len(cmd.Subcommands) == 0 && slices.Contains(cmd.Categories, aclOrder[i]) {
 			names = append(names, cmd.FullName())
 		}
@@ -275,7 +275,7 @@ func runACLCat(c *Conn, args [][]byte, w *Writer) {
 }
 
 // runACLGenPass is ACL GENPASS [bits]: random hexadecimal digits.
-func runACLGenPass(_ *Conn, args [][]byte, w *Writer) {
+func runACLGenPass(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 	n, ok := int64(256), true
 	if len(args) > 2 {
 		n, ok = types.ParseInt(args[2])

@@ -12,18 +12,18 @@ import (
 func clientCommands() []*Command {
 	const own = FlagNoscript | FlagLoading | FlagStale
 	return append([]*Command{
-		{Name: "id", Arity: 2, Flags: own, Run: func(c *Conn, _ [][]byte, w *Writer) { w.Int(c.ID()) }},
+		{Name: "id", Arity: 2, Flags: own, Run: func(_ *Server, c *Conn, _ [][]byte, w *Writer) { w.Int(c.ID()) }},
 		{Name: "getname", Arity: 2, Flags: own, Run: runClientGetName},
 		{Name: "setname", Arity: 3, Flags: own, Run: runClientSetName},
 		{Name: "setinfo", Arity: 4, Flags: own, Run: runClientSetInfo},
-		{Name: "info", Arity: 2, Flags: own, Run: func(c *Conn, _ [][]byte, w *Writer) {
-			w.Verbatim("txt", clientLine(c.Info(), c.Server().Now()))
+		{Name: "info", Arity: 2, Flags: own, Run: func(s *Server, c *Conn, _ [][]byte, w *Writer) {
+			w.Verbatim("txt", clientLine(c.Info(), s.Now()))
 		}},
 		{Name: "list", Arity: -2, Flags: own | FlagAdmin, Run: runClientList},
 	}, append(clientControls(), trackingCommands()...)...)
 }
 
-func runClientGetName(c *Conn, _ [][]byte, w *Writer) {
+func runClientGetName(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 	if name := c.Name(); name != "" {
 		w.BulkString(name)
 		return
@@ -31,7 +31,7 @@ func runClientGetName(c *Conn, _ [][]byte, w *Writer) {
 	w.Null()
 }
 
-func runClientSetName(c *Conn, args [][]byte, w *Writer) {
+func runClientSetName(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	if !plainText(args[2]) {
 		w.Error(errClientName)
 		return
@@ -41,7 +41,7 @@ func runClientSetName(c *Conn, args [][]byte, w *Writer) {
 }
 
 // runClientSetInfo is of Redis 7.2; most of today's client libraries send it at connect.
-func runClientSetInfo(c *Conn, args [][]byte, w *Writer) {
+func runClientSetInfo(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	set, attribute := c.SetLibName, "lib-name"
 	switch {
 	case types.Is(args[2], "lib-name"):
@@ -59,15 +59,15 @@ func runClientSetInfo(c *Conn, args [][]byte, w *Writer) {
 	w.OK()
 }
 
-func runClientList(c *Conn, args [][]byte, w *Writer) {
+func runClientList(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	show, errText := parseClientFilter(args[2:])
 	if errText != "" {
 		w.Error(errText)
 		return
 	}
 	var b strings.Builder
-	now := c.Server().Now()
-	for _, info := range c.Server().Conns() {
+	now := s.Now()
+	for _, info := range s.Conns() {
 		if show(&info) {
 			b.WriteString(clientLine(info, now))
 		}
@@ -102,7 +102,7 @@ func parseClientType(arg []byte) (show func(*ConnInfo) bool, errText string) {
 	if !normal && !listens && !types.Is(arg, "master") && !types.Is(arg, "replica") && !types.Is(arg, "slave") {
 		return nil, "ERR Unknown client type '" + string(clip(arg, maxErrorArg)) + "'"
 	}
-	return func(i *ConnInfo) bool { return i.listens() && listens || !i.listens() && normal }, ""
+	return func(i *ConnInfo) bool { return i.isSubscriber() && listens || !i.isSubscriber() && normal }, ""
 }
 
 // clientLine is one line of CLIENT LIST. Fields that have no meaning here are shown as Redis shows them when unused.
@@ -123,7 +123,7 @@ func clientLine(i ConnInfo, now time.Time) string {
 	for _, f := range []struct {
 		letter string
 		set    bool
-	}{{"P", i.listens()}, {"t", i.Tracks}, {"R", i.Broken}, {"B", i.Broadcast}} {
+	}{{"P", i.isSubscriber()}, {"t", i.Tracks}, {"R", i.Broken}, {"B", i.Broadcast}} {
 		if f.set {
 			flags = strings.TrimPrefix(flags+f.letter, "N")
 		}
@@ -140,13 +140,13 @@ func clientLine(i ConnInfo, now time.Time) string {
 		"qbuf=%d qbuf-free=%d argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=%d tot-mem=%d events=r cmd=%s "+
 		"user=%s redir=%d resp=%d lib-name=%s lib-ver=%s\n",
 		i.ID, i.RemoteAddr, i.LocalAddr, i.Name, seconds(i.Created, now), seconds(active, now), flags, i.DB,
-		i.Listens[pubsub.Channel], i.Listens[pubsub.Pattern], i.Listens[pubsub.Shard], i.Queued,
-		i.QueryLen, max(i.QueryCap-i.QueryLen, 0), i.Feed, i.QueryCap+int64(i.Feed), command, i.User, i.Redirect,
+		i.Subscriptions[pubsub.Channel], i.Subscriptions[pubsub.Pattern], i.Subscriptions[pubsub.Shard], i.Queued,
+		i.QueryLen, max(i.QueryCap-i.QueryLen, 0), i.Outbox, i.QueryCap+int64(i.Outbox), command, i.User, i.Redirect,
 		i.Proto, i.LibName, i.LibVer)
 }
 
 // listens reports whether the client is of type pubsub.
-func (i *ConnInfo) listens() bool { return i.Listens != [pubsub.Kinds]int{} }
+func (i *ConnInfo) isSubscriber() bool { return i.Subscriptions != [pubsub.Kinds]int{} }
 
 // seconds is the whole seconds since a time, 0 when the clock went back.
 func seconds(since, now time.Time) int64 { return max(int64(now.Sub(since)/time.Second), 0) }

@@ -15,14 +15,14 @@ func clientControls() []*Command {
 		{Name: "no-touch", Arity: 3, Flags: own, Run: runClientSwitch},
 		{Name: "pause", Arity: -3, Flags: own | FlagAdmin, Run: runClientPause},
 		// EXEC's reply has one of each command
-		{Name: "reply", Arity: 3, Flags: own | FlagNoMulti, Run: runClientReply, quick: true},
+		{Name: "reply", Arity: 3, Flags: own | FlagNoMulti, Run: runClientReply, nonBlocking: true},
 		{Name: "unblock", Arity: -3, Flags: own | FlagAdmin, Run: runClientUnblock},
 		{Name: "unpause", Arity: 2, Flags: own | FlagAdmin, Run: runClientUnpause},
 	}
 }
 
 // runClientUnblock is CLIENT UNBLOCK id [TIMEOUT | ERROR].
-func runClientUnblock(c *Conn, args [][]byte, w *Writer) {
+func runClientUnblock(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	why := byTimeout
 	if len(args) == 4 && types.Is(args[3], "error") {
 		why = byError
@@ -35,10 +35,7 @@ func runClientUnblock(c *Conn, args [][]byte, w *Writer) {
 		w.Error(errNotInteger)
 		return
 	}
-	c.srv.mu.Lock()
-	other := c.srv.mu.conns[id]
-	c.srv.mu.Unlock()
-	if other != nil && other.unblock(why) {
+	if other := s.clients.find(id); other != nil && other.unblock(why) {
 		w.Int(1)
 		return
 	}
@@ -47,7 +44,7 @@ func runClientUnblock(c *Conn, args [][]byte, w *Writer) {
 
 // runClientSwitch is NO-EVICT and NO-TOUCH. Both hold for every client, whatever it asks for: no connection is given up
 // for its memory, and no read changes what is kept.
-func runClientSwitch(_ *Conn, args [][]byte, w *Writer) {
+func runClientSwitch(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 	if !types.Is(args[2], "on") && !types.Is(args[2], "off") {
 		w.Error(errSyntax)
 		return
@@ -56,37 +53,24 @@ func runClientSwitch(_ *Conn, args [][]byte, w *Writer) {
 }
 
 // runClientReply is CLIENT REPLY ON, OFF or SKIP. Off has no answer itself.
-func runClientReply(c *Conn, args [][]byte, w *Writer) {
+func runClientReply(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	switch {
 	case types.Is(args[2], "on"):
-		w.Flush()
-		w.muted = false
+		w.Mute(false)
 		w.OK()
 	case types.Is(args[2], "off"):
-		w.Flush()
-		w.muted = true
+		w.Mute(true)
 	case types.Is(args[2], "skip"):
-		c.skips = !w.muted
+		c.skipReply = !w.Muted()
 	default:
 		w.Error(errSyntax)
 	}
 }
 
-// skip runs a command whose reply nobody wants.
-func (s *Server) skip(c *Conn, v *Batch, args [][]byte) {
-	c.skips = false
-	c.w.Flush()
-	c.w.muted = true
-	s.dispatch(c, v, args)
-	v.drain()
-	c.w.Flush()
-	c.w.muted = false
-}
-
 // runClientKill is CLIENT KILL address, or KILL with filters, which all must fit.
-func runClientKill(c *Conn, args [][]byte, w *Writer) {
+func runClientKill(s *Server, c *Conn, args [][]byte, w *Writer) {
 	if len(args) == 3 {
-		if kill(c, func(i *ConnInfo) bool { return i.RemoteAddr == string(args[2]) }) == 0 {
+		if kill(s, c, func(i *ConnInfo) bool { return i.RemoteAddr == string(args[2]) }) == 0 {
 			w.Error("ERR No such client")
 			return
 		}
@@ -103,14 +87,14 @@ func runClientKill(c *Conn, args [][]byte, w *Writer) {
 			skipMe = types.Is(value, "yes")
 			continue
 		}
-		fits, errText := c.killFilter(args[0], args[1])
+		fits, errText := killFilter(s.opts.Users, args[0], args[1])
 		if errText != "" {
 			w.Error(errText)
 			return
 		}
 		filters = append(filters, fits)
 	}
-	w.Int(int64(kill(c, func(i *ConnInfo) bool {
+	w.Int(int64(kill(s, c, func(i *ConnInfo) bool {
 		for _, fits := range filters {
 			if !fits(i) {
 				return false
@@ -120,7 +104,7 @@ func runClientKill(c *Conn, args [][]byte, w *Writer) {
 	})))
 }
 
-func (c *Conn) killFilter(name, value []byte) (fits func(*ConnInfo) bool, errText string) {
+func killFilter(users *Users, name, value []byte) (fits func(*ConnInfo) bool, errText string) {
 	text := strings.Clone(string(value))
 	switch {
 	case types.Is(name, "id"):
@@ -136,7 +120,7 @@ func (c *Conn) killFilter(name, value []byte) (fits func(*ConnInfo) bool, errTex
 	case types.Is(name, "type"):
 		return parseClientType(value)
 	case types.Is(name, "user"):
-		if c.srv.opts.Users.named(text) == nil {
+		if users.named(text) == nil {
 			return nil, "ERR No such user '" + string(clip(value, maxErrorArg)) + "'"
 		}
 		return func(i *ConnInfo) bool { return i.User == text }, ""
@@ -145,8 +129,8 @@ func (c *Conn) killFilter(name, value []byte) (fits func(*ConnInfo) bool, errTex
 }
 
 // kill closes the connections that fit, its own after the reply, and answers how many.
-func kill(c *Conn, fits func(*ConnInfo) bool) (n int) {
-	for _, other := range c.srv.open() {
+func kill(s *Server, c *Conn, fits func(*ConnInfo) bool) (n int) {
+	for _, other := range s.clients.open() {
 		info := other.Info()
 		if !fits(&info) {
 			continue
@@ -154,7 +138,7 @@ func kill(c *Conn, fits func(*ConnInfo) bool) (n int) {
 		if n++; other == c {
 			c.CloseAfterReply()
 		} else {
-			other.guard.Close()
+			other.socket.Close()
 		}
 	}
 	return n

@@ -14,13 +14,13 @@ func clusterCommands() []*Command {
 			w.Verbatim("txt", t.derived().nodes)
 		})},
 		{Name: "info", Arity: 2, Flags: FlagStale, Run: withTopology(func(c *Conn, t *topology, w *Writer) {
-			w.Verbatim("txt", fieldLines(mergeFields(t.infoFields(), c.Backend().Info("clusterinfo"))))
+			w.Verbatim("txt", fieldLines(mergeFields(t.infoFields(), c.backend.Info("clusterinfo"))))
 		})},
-		{Name: "myid", Arity: 2, Flags: FlagStale, Run: func(c *Conn, _ [][]byte, w *Writer) {
-			w.BulkString(c.Backend().Self().Hex())
+		{Name: "myid", Arity: 2, Flags: FlagStale, Run: func(_ *Server, c *Conn, _ [][]byte, w *Writer) {
+			w.BulkString(c.backend.Self().Hex())
 		}},
 		{Name: "links", Arity: 2, Flags: FlagStale, Run: runLinks},
-		{Name: "keyslot", Arity: 3, Flags: FlagStale, Run: func(_ *Conn, args [][]byte, w *Writer) {
+		{Name: "keyslot", Arity: 3, Flags: FlagStale, Run: func(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 			w.Int(int64(ring.SlotOf(args[2])))
 		}},
 		{Name: "countkeysinslot", Arity: 3, Flags: FlagStale, Run: runCountKeysInSlot},
@@ -36,9 +36,9 @@ func clusterCommands() []*Command {
 }
 
 // withTopology runs a command on the ring as it is now.
-func withTopology(run func(c *Conn, t *topology, w *Writer)) func(*Conn, [][]byte, *Writer) {
-	return func(c *Conn, _ [][]byte, w *Writer) {
-		t := c.Server().topology(c.sealed)
+func withTopology(run func(c *Conn, t *topology, w *Writer)) Handler {
+	return func(s *Server, c *Conn, _ [][]byte, w *Writer) {
+		t := s.topology(c.tls)
 		if t == nil {
 			w.Error("CLUSTERDOWN The node has no ring map yet")
 			return
@@ -120,8 +120,8 @@ func writeShardNode(t *topology, x ring.Member, w *Writer) {
 }
 
 // runLinks is CLUSTER LINKS. There is one connection with each other member, which both use.
-func runLinks(c *Conn, _ [][]byte, w *Writer) {
-	links := c.Backend().Links()
+func runLinks(_ *Server, c *Conn, _ [][]byte, w *Writer) {
+	links := c.backend.Links()
 	w.Array(len(links))
 	for _, l := range links {
 		direction, events := "from", "r"
@@ -147,7 +147,7 @@ func runLinks(c *Conn, _ [][]byte, w *Writer) {
 	}
 }
 
-func runCountKeysInSlot(c *Conn, args [][]byte, w *Writer) {
+func runCountKeysInSlot(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	slot, ok := types.ParseInt(args[2])
 	switch {
 	case !ok:
@@ -157,6 +157,6 @@ func runCountKeysInSlot(c *Conn, args [][]byte, w *Writer) {
 		w.Error(errInvalidSlot)
 		return
 	}
-	n, res := c.Backend().CountSlot(ring.Slot(slot))
+	n, res := c.backend.CountSlot(ring.Slot(slot))
 	writeCount(w, n, res)
 }

@@ -5,8 +5,8 @@ import "shoal/internal/types"
 func commandCommands() []*Command {
 	const open = FlagLoading | FlagStale
 	return []*Command{
-		{Name: "count", Arity: 2, Flags: open, Run: func(c *Conn, _ [][]byte, w *Writer) {
-			w.Int(int64(len(c.Server().Commands().All())))
+		{Name: "count", Arity: 2, Flags: open, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+			w.Int(int64(len(s.Commands().All())))
 		}},
 		{Name: "docs", Arity: -2, Flags: open, Run: runCommandDocs},
 		{Name: "getkeys", Arity: -4, Flags: open, Run: runCommandGetKeys},
@@ -16,16 +16,16 @@ func commandCommands() []*Command {
 }
 
 // runCommand answers COMMAND without a subcommand.
-func runCommand(c *Conn, args [][]byte, w *Writer) {
+func runCommand(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	if len(args) > 1 {
 		w.Error(errUnknownSubcommand("command", args[1]))
 		return
 	}
-	writeCommandInfos(w, c.Server().Commands().All())
+	writeCommandInfos(w, s.Commands().All())
 }
 
-func runCommandInfo(c *Conn, args [][]byte, w *Writer) {
-	t := c.Server().Commands()
+func runCommandInfo(s *Server, _ *Conn, args [][]byte, w *Writer) {
+	t := s.Commands()
 	if len(args) == 2 {
 		writeCommandInfos(w, t.All())
 		return
@@ -40,8 +40,8 @@ func runCommandInfo(c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-func runCommandDocs(c *Conn, args [][]byte, w *Writer) {
-	t := c.Server().Commands()
+func runCommandDocs(s *Server, _ *Conn, args [][]byte, w *Writer) {
+	t := s.Commands()
 	found := t.All()
 	if len(args) > 2 {
 		found = nil
@@ -55,9 +55,9 @@ func runCommandDocs(c *Conn, args [][]byte, w *Writer) {
 }
 
 // runCommandGetKeys answers the keys of a full command, and what is wrong with it in Redis's order.
-func runCommandGetKeys(c *Conn, args [][]byte, w *Writer) {
+func runCommandGetKeys(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	call := args[2:]
-	cmd := c.Server().Commands().Lookup(call[0])
+	cmd := s.Commands().Lookup(call[0])
 	if cmd != nil && len(cmd.Subcommands) > 0 && len(call) > 1 {
 		cmd = cmd.Subcommand(call[1])
 	}
@@ -80,8 +80,8 @@ func runCommandGetKeys(c *Conn, args [][]byte, w *Writer) {
 }
 
 // runCommandList answers COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern].
-func runCommandList(c *Conn, args [][]byte, w *Writer) {
-	all := c.Server().Commands().All()
+func runCommandList(s *Server, _ *Conn, args [][]byte, w *Writer) {
+	all := s.Commands().All()
 	if len(args) == 2 {
 		writeNames(w, withSubcommands(all))
 		return

@@ -11,18 +11,18 @@ import (
 func configCommands() []*Command {
 	const admin = FlagAdmin | FlagNoscript | FlagLoading | FlagStale
 	return []*Command{
-		{Name: "get", Arity: -3, Flags: admin, Run: func(c *Conn, args [][]byte, w *Writer) {
-			writeParameters(w, GetConfig(c.srv, asStrings(args[2:])))
+		{Name: "get", Arity: -3, Flags: admin, Run: func(s *Server, _ *Conn, args [][]byte, w *Writer) {
+			writeParameters(w, GetConfig(s, asStrings(args[2:])))
 		}},
-		{Name: "set", Arity: -4, Flags: admin, Run: func(c *Conn, args [][]byte, w *Writer) {
-			writeOutcome(w, SetConfig(c.srv, asStrings(args[2:])))
+		{Name: "set", Arity: -4, Flags: admin, Run: func(s *Server, _ *Conn, args [][]byte, w *Writer) {
+			writeOutcome(w, SetConfig(s, asStrings(args[2:])))
 		}},
-		{Name: "resetstat", Arity: 2, Flags: admin, Run: func(c *Conn, _ [][]byte, w *Writer) {
-			c.Server().ResetStats()
+		{Name: "resetstat", Arity: 2, Flags: admin, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+			s.ResetStats()
 			w.OK()
 		}},
-		{Name: "rewrite", Arity: 2, Flags: admin, Run: func(c *Conn, _ [][]byte, w *Writer) {
-			writeOutcome(w, RewriteConfig(c.srv))
+		{Name: "rewrite", Arity: 2, Flags: admin, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+			writeOutcome(w, RewriteConfig(s))
 		}},
 	}
 }

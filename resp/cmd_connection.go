@@ -11,34 +11,33 @@ func connectionCommands() []*Command {
 	const early = FlagNoscript | FlagLoading | FlagStale | FlagFast | FlagNoAuth | FlagAllowBusy
 	const always = FlagLoading | FlagStale | FlagFast
 	return []*Command{
-		{Name: "ping", Arity: -1, Flags: FlagFast, Run: runPing, listening: true},
+		{Name: "ping", Arity: -1, Flags: FlagFast, Run: runPing, inSubscriberMode: true},
 		{Name: "echo", Arity: 2, Flags: always, Run: runEcho},
-		{Name: "quit", Arity: -1, Flags: early, Run: runQuit, atOnce: true, listening: true},
-		{Name: "reset", Arity: 1, Flags: early, Run: runReset, atOnce: true, listening: true},
+		{Name: "quit", Arity: -1, Flags: early, Run: runQuit, notQueued: true, inSubscriberMode: true},
+		{Name: "reset", Arity: 1, Flags: early, Run: runReset, notQueued: true, inSubscriberMode: true},
 		{Name: "select", Arity: 2, Flags: always, Run: runSelect},
 		{Name: "auth", Arity: -2, Flags: early, Run: runAuth},
 		{Name: "hello", Arity: -1, Flags: early, Run: runHello},
 		{Name: "client", Arity: -2, Subcommands: clientCommands()},
-		{Name: "readonly", Arity: 1, Flags: always, Run: func(c *Conn, _ [][]byte, w *Writer) {
+		{Name: "readonly", Arity: 1, Flags: always, Run: func(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 			c.SetReadOnly(true)
 			w.OK()
 		}},
-		{Name: "readwrite", Arity: 1, Flags: always, Run: func(c *Conn, _ [][]byte, w *Writer) {
+		{Name: "readwrite", Arity: 1, Flags: always, Run: func(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 			c.SetReadOnly(false)
 			w.OK()
 		}},
-		{Name: "asking", Arity: 1, Flags: FlagFast, Run: func(c *Conn, _ [][]byte, w *Writer) {
-			c.State().Asking = true
-			w.OK()
+		{Name: "asking", Arity: 1, Flags: FlagFast, Run: func(_ *Server, _ *Conn, _ [][]byte, w *Writer) {
+			w.OK() // every node serves every slot
 		}},
 	}
 }
 
-func runPing(c *Conn, args [][]byte, w *Writer) {
+func runPing(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	switch {
 	case len(args) > 2:
 		w.Error(errArity("ping"))
-	case c.listensOnly(): // the answer is to look like a message
+	case c.inSubscriberMode(): // the answer is to look like a message
 		w.Array(2)
 		w.BulkString("pong")
 		w.Bulk(bytes.Join(args[1:], nil))
@@ -49,19 +48,29 @@ func runPing(c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-func runEcho(_ *Conn, args [][]byte, w *Writer) { w.Bulk(args[1]) }
+func runEcho(_ *Server, _ *Conn, args [][]byte, w *Writer) { w.Bulk(args[1]) }
 
-func runQuit(c *Conn, _ [][]byte, w *Writer) {
+func runQuit(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 	w.OK()
 	c.CloseAfterReply()
 }
 
-func runReset(c *Conn, _ [][]byte, w *Writer) {
-	c.Reset()
+// runReset returns the connection to the state of a new one.
+func runReset(s *Server, c *Conn, _ [][]byte, w *Writer) {
+	s.stopPushes(c)
+	c.SetName("")
+	c.SetProto(2)
+	c.SetReadOnly(false)
+	c.db.Store(0)
+	c.tx.reset()
+	w.Mute(false)
+	c.account.Store(nil)
+	c.login.Store(&login{at: s.Now().UnixMilli()})
+	c.SetAuthenticated(s.opts.Users.admitsAll())
 	w.Simple("RESET")
 }
 
-func runAuth(c *Conn, args [][]byte, w *Writer) {
+func runAuth(s *Server, c *Conn, args [][]byte, w *Writer) {
 	user, password := []byte("default"), args[1]
 	switch {
 	case len(args) > 3:
@@ -69,11 +78,11 @@ func runAuth(c *Conn, args [][]byte, w *Writer) {
 		return
 	case len(args) == 3:
 		user, password = args[1], args[2]
-	case c.srv.opts.Users.named(acl.Default).NoPass:
+	case s.opts.Users.named(acl.Default).NoPass:
 		w.Error(errNoPassword)
 		return
 	}
-	if !authenticate(c, user, password) {
+	if !authenticate(s, c, user, password) {
 		w.Error(errWrongPass)
 		return
 	}
@@ -81,16 +90,11 @@ func runAuth(c *Conn, args [][]byte, w *Writer) {
 }
 
 // authenticate logs the connection in if the password is right. A wrong one leaves the connection as it was.
-func authenticate(c *Conn, user, password []byte) bool {
-	if c.srv.opts.Users.logIn(c, string(user), acl.Hash(string(password))) {
+func authenticate(s *Server, c *Conn, user, password []byte) bool {
+	if s.opts.Users.logIn(c, string(user), acl.Hash(string(password))) {
 		return true
 	}
-	c.State().AuthFailures++
-	context := "toplevel"
-	if c.multi != nil {
-		context = "multi"
-	}
-	c.srv.denied(c, string(clip(user, maxErrorArg)), "auth", context, "AUTH")
+	s.access.logDenial(c, string(clip(user, maxErrorArg)), "auth", c.tx.aclContext(), "AUTH")
 	return false
 }
 
@@ -133,13 +137,13 @@ func parseHello(args [][]byte) (o helloOptions, errText string) {
 	return o, ""
 }
 
-func runHello(c *Conn, args [][]byte, w *Writer) {
+func runHello(s *Server, c *Conn, args [][]byte, w *Writer) {
 	o, errText := parseHello(args)
 	switch {
 	case errText != "":
 		w.Error(errText)
 		return
-	case o.auth && !authenticate(c, o.user, o.password):
+	case o.auth && !authenticate(s, c, o.user, o.password):
 		w.Error(errWrongPass)
 		return
 	case !c.Authenticated():

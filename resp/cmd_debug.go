@@ -21,9 +21,9 @@ func debugCommands() []*Command {
 		{Name: "object", Arity: 3, Flags: FlagAdmin | FlagNoscript, Run: runDebugObject},
 		{Name: "populate", Arity: -3, Flags: FlagAdmin | FlagNoscript, Run: runDebugPopulate},
 		{Name: "clock-offset", Arity: 3, Flags: f, Run: runDebugClockOffset},
-		{Name: "error", Arity: 3, Flags: f, Run: func(_ *Conn, args [][]byte, w *Writer) { w.Error(string(args[2])) }},
-		{Name: "log", Arity: 3, Flags: f, Run: func(c *Conn, args [][]byte, w *Writer) {
-			c.srv.opts.Log.Warn("DEBUG LOG", "client", c.remote, "text", string(clip(args[2], 1000)))
+		{Name: "error", Arity: 3, Flags: f, Run: func(_ *Server, _ *Conn, args [][]byte, w *Writer) { w.Error(string(args[2])) }},
+		{Name: "log", Arity: 3, Flags: f, Run: func(s *Server, c *Conn, args [][]byte, w *Writer) {
+			s.opts.Log.Warn("DEBUG LOG", "client", c.remote, "text", string(clip(args[2], 1000)))
 			w.OK()
 		}},
 	}
@@ -58,11 +58,11 @@ func setDebug(s *Settings, value string) (func(), string) {
 	return nil, "argument(s) must be one of the following: " + strings.Join(debugNames, ", ")
 }
 
-func whereAllowed(run func(*Conn, [][]byte, *Writer)) func(*Conn, [][]byte, *Writer) {
-	return func(c *Conn, args [][]byte, w *Writer) {
-		allowed := Debug(c.Settings().Debug.Load())
-		if allowed == DebugYes || allowed == DebugLocal && c.srv.opts.IsLoopback(c.guard.RemoteAddr()) {
-			run(c, args, w)
+func whereAllowed(run Handler) Handler {
+	return func(s *Server, c *Conn, args [][]byte, w *Writer) {
+		allowed := Debug(c.settings.Debug.Load())
+		if allowed == DebugYes || allowed == DebugLocal && s.opts.IsLoopback(c.socket.conn.RemoteAddr()) {
+			run(s, c, args, w)
 			return
 		}
 		w.Error(errDebug)
@@ -71,7 +71,7 @@ func whereAllowed(run func(*Conn, [][]byte, *Writer)) func(*Conn, [][]byte, *Wri
 
 // runDebugSleep lets no client of this node go on for some seconds. The node itself goes on, as a member of its
 // cluster.
-func runDebugSleep(c *Conn, args [][]byte, w *Writer) {
+func runDebugSleep(s *Server, c *Conn, args [][]byte, w *Writer) {
 	seconds, err := strconv.ParseFloat(string(args[2]), 64)
 	if err != nil || seconds < 0 || seconds > 1e6 {
 		w.Error("ERR value is not a valid float")
@@ -79,34 +79,26 @@ func runDebugSleep(c *Conn, args [][]byte, w *Writer) {
 	}
 	length := time.Duration(seconds * float64(time.Second))
 	p := &pause{time.Now().Add(length), false, make(chan struct{})}
-	c.srv.setPause(p)
-	c.outside(func() {
-		timer := time.NewTimer(length)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-		case <-p.over:
-		case <-c.srv.stop:
-		}
-	})
+	s.pause.set(p)
+	c.outsideLoop(func() { p.sleep(s.clients.stop) })
 	w.OK()
 }
 
 // runDebugClockOffset has the node go by a wall clock that is so many ms ahead of the machine's: processes of one
 // machine cannot be given different ones from outside.
-func runDebugClockOffset(c *Conn, args [][]byte, w *Writer) {
+func runDebugClockOffset(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	const year = 365 * 24 * 3600 * 1000
 	ms, ok := types.ParseInt(args[2])
 	if !ok || ms < -year || ms > year {
 		w.Error(errNotInteger)
 		return
 	}
-	c.Settings().ClockOffset.Store(ms)
+	c.settings.ClockOffset.Store(ms)
 	w.OK()
 }
 
 // runDebugProtocol answers something of each type that there is, for those who write clients.
-func runDebugProtocol(_ *Conn, args [][]byte, w *Writer) {
+func runDebugProtocol(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 	switch strings.ToLower(string(clip(args[2], 10))) {
 	case "string":
 		w.BulkString("Hello World")
@@ -166,7 +158,7 @@ func writeThree(w *Writer) {
 }
 
 // runDebugObject tells of a value what Redis tells of it, as far as it has that here: there is no address.
-func runDebugObject(c *Conn, args [][]byte, w *Writer) {
+func runDebugObject(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	var ops []wire.Op
 	session := c.session()
 	for _, name := range []string{"object|encoding", "dump", "object|idletime"} {
@@ -190,7 +182,7 @@ func runDebugObject(c *Conn, args [][]byte, w *Writer) {
 }
 
 // runDebugPopulate is DEBUG POPULATE count [prefix [size]]: it makes keys "prefix:0" and so on that are not there.
-func runDebugPopulate(c *Conn, args [][]byte, w *Writer) {
+func runDebugPopulate(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	count, ok := types.ParseInt(args[2])
 	prefix, size, sized := "key", int64(0), true
 	if len(args) > 3 {
@@ -199,7 +191,7 @@ func runDebugPopulate(c *Conn, args [][]byte, w *Writer) {
 	if len(args) > 4 {
 		size, sized = types.ParseInt(args[4])
 	}
-	if !ok || !sized || count < 0 || size < 0 || size > c.Settings().MaxBulk.Load() {
+	if !ok || !sized || count < 0 || size < 0 || size > c.settings.MaxBulk.Load() {
 		w.Error(errNotInteger)
 		return
 	}

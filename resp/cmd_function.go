@@ -15,16 +15,16 @@ func functionCommands() []*Command {
 			{Name: "dump", Arity: 2, Flags: FlagNoscript, Run: runFunctionDump},
 			{Name: "restore", Arity: -3, Flags: FlagWrite | FlagDenyOOM | FlagNoscript, Run: runFunctionRestore},
 			{Name: "stats", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, Run: runFunctionStats},
-			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, Run: killer(errBusyFunction), quick: true},
+			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, Run: killer(errBusyFunction), nonBlocking: true},
 		}},
 	}
 }
 
 // publishLibraries takes the results of Libraries.write and sends the change to all reachable nodes. If either step has
 // failed, it writes the error and returns false.
-func (c *Conn) publishLibraries(w *Writer, entries []byte, err error) bool {
+func publishLibraries(s *Server, c *Conn, w *Writer, entries []byte, err error) bool {
 	if entries != nil {
-		c.outside(func() { err = c.srv.opts.Libraries.Publish.publish(entries, err) })
+		c.outsideLoop(func() { err = s.opts.Libraries.Publish.publish(entries, err) })
 	}
 	if err != nil {
 		w.Error(changeErrorText(err))
@@ -32,7 +32,7 @@ func (c *Conn) publishLibraries(w *Writer, entries []byte, err error) bool {
 	return err == nil
 }
 
-func runFunctionLoad(c *Conn, args [][]byte, w *Writer) {
+func runFunctionLoad(s *Server, c *Conn, args [][]byte, w *Writer) {
 	replace := false
 	for _, arg := range args[2 : len(args)-1] {
 		if !types.Is(arg, "replace") {
@@ -45,26 +45,26 @@ func runFunctionLoad(c *Conn, args [][]byte, w *Writer) {
 		w.Error("ERR Function code is missing")
 		return
 	}
-	name, news, err := c.srv.opts.Libraries.load(args[len(args)-1], replace, c.srv.opts.Now().UnixMilli())
-	if c.publishLibraries(w, news, err) {
+	name, news, err := s.opts.Libraries.load(args[len(args)-1], replace, s.opts.Now().UnixMilli())
+	if publishLibraries(s, c, w, news, err) {
 		w.BulkString(name)
 	}
 }
 
-func runFunctionDelete(c *Conn, args [][]byte, w *Writer) {
+func runFunctionDelete(s *Server, c *Conn, args [][]byte, w *Writer) {
 	if len(args[2]) == 0 {
 		w.Error("ERR Library not found")
 		return
 	}
-	news, err := c.srv.opts.Libraries.remove(string(args[2]), c.srv.opts.Now().UnixMilli())
+	news, err := s.opts.Libraries.remove(string(args[2]), s.opts.Now().UnixMilli())
 	if news == nil && err == nil {
 		w.Error("ERR Library not found")
-	} else if c.publishLibraries(w, news, err) {
+	} else if publishLibraries(s, c, w, news, err) {
 		w.OK()
 	}
 }
 
-func runFunctionFlush(c *Conn, args [][]byte, w *Writer) {
+func runFunctionFlush(s *Server, c *Conn, args [][]byte, w *Writer) {
 	switch {
 	case len(args) > 3:
 		w.Error(errSubcommandArity("function", args[1]))
@@ -73,13 +73,13 @@ func runFunctionFlush(c *Conn, args [][]byte, w *Writer) {
 		w.Error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option")
 		return
 	}
-	news, err := c.srv.opts.Libraries.remove("", c.srv.opts.Now().UnixMilli())
-	if c.publishLibraries(w, news, err) {
+	news, err := s.opts.Libraries.remove("", s.opts.Now().UnixMilli())
+	if publishLibraries(s, c, w, news, err) {
 		w.OK()
 	}
 }
 
-func runFunctionList(c *Conn, args [][]byte, w *Writer) {
+func runFunctionList(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	code, pattern := false, []byte(nil)
 	for i := 2; i < len(args); i++ {
 		switch {
@@ -97,7 +97,7 @@ func runFunctionList(c *Conn, args [][]byte, w *Writer) {
 		}
 	}
 	var found []*script.Library
-	for _, lib := range c.srv.opts.Libraries.list() {
+	for _, lib := range s.opts.Libraries.list() {
 		if pattern == nil || types.Match(pattern, []byte(lib.Name)) {
 			found = append(found, lib)
 		}
@@ -141,14 +141,14 @@ func writeLibrary(w *Writer, lib *script.Library, code bool) {
 	}
 }
 
-func runFunctionStats(c *Conn, _ [][]byte, w *Writer) {
-	libs, functions := c.srv.opts.Libraries.list(), 0
+func runFunctionStats(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+	libs, functions := s.opts.Libraries.list(), 0
 	for _, lib := range libs {
 		functions += len(lib.Functions)
 	}
 	w.Map(2)
 	w.BulkString("running_script")
-	if r := c.srv.opts.Scripts.oldest(); r == nil {
+	if r := s.opts.Scripts.oldest(); r == nil {
 		w.Null()
 	} else {
 		w.Map(3)

@@ -12,7 +12,7 @@ func withHelp(c *Command) {
 		return
 	}
 	c.Subcommands = append(c.Subcommands, &Command{Name: "help", Arity: 2, Flags: FlagLoading | FlagStale,
-		Run: func(_ *Conn, _ [][]byte, w *Writer) {
+		Run: func(_ *Server, _ *Conn, _ [][]byte, w *Writer) {
 			w.Array(1 + 2*len(c.Subcommands))
 			w.Simple(strings.ToUpper(c.Name) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")
 			for _, sub := range c.Subcommands {

@@ -14,12 +14,12 @@ func latencyCommands() []*Command {
 		{Name: "slowlog", Arity: -2, Subcommands: []*Command{
 			{Name: "get", Arity: -2, Flags: FlagAdmin | FlagLoading | FlagStale, Run: runSlowGet},
 			{Name: "len", Arity: 2, Flags: FlagAdmin | FlagLoading | FlagStale,
-				Run: func(c *Conn, _ [][]byte, w *Writer) {
-					w.Int(int64(len(c.srv.slowLog.last(-1))))
+				Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+					w.Int(int64(len(s.timer.slowLog.last(-1))))
 				}},
 			{Name: "reset", Arity: 2, Flags: FlagAdmin | FlagLoading | FlagStale,
-				Run: func(c *Conn, _ [][]byte, w *Writer) {
-					c.srv.slowLog.reset()
+				Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+					s.timer.slowLog.reset()
 					w.OK()
 				}},
 		}},
@@ -35,7 +35,7 @@ func latencyCommands() []*Command {
 }
 
 // runSlowGet is SLOWLOG GET [count], the newest first; -1 asks for all.
-func runSlowGet(c *Conn, args [][]byte, w *Writer) {
+func runSlowGet(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	n := int64(10)
 	if len(args) > 3 {
 		w.Error(errArity("slowlog|get"))
@@ -48,7 +48,7 @@ func runSlowGet(c *Conn, args [][]byte, w *Writer) {
 			return
 		}
 	}
-	calls := c.srv.slowLog.last(int(min(n, 1<<30)))
+	calls := s.timer.slowLog.last(int(min(n, 1<<30)))
 	w.Array(len(calls))
 	for _, x := range calls {
 		w.Array(6)
@@ -64,11 +64,11 @@ func runSlowGet(c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-func runLatencyLatest(c *Conn, _ [][]byte, w *Writer) {
-	names := c.srv.latency.names()
+func runLatencyLatest(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+	names := s.timer.latency.names()
 	w.Array(len(names))
 	for _, name := range names {
-		worst, samples := c.srv.latency.of(name)
+		worst, samples := s.timer.latency.of(name)
 		last := latencySample{}
 		if len(samples) > 0 {
 			last = samples[len(samples)-1]
@@ -81,8 +81,8 @@ func runLatencyLatest(c *Conn, _ [][]byte, w *Writer) {
 	}
 }
 
-func runLatencyHistory(c *Conn, args [][]byte, w *Writer) {
-	_, samples := c.srv.latency.of(string(args[2]))
+func runLatencyHistory(s *Server, _ *Conn, args [][]byte, w *Writer) {
+	_, samples := s.timer.latency.of(string(args[2]))
 	w.Array(len(samples))
 	for _, x := range samples {
 		w.Array(2)
@@ -91,19 +91,19 @@ func runLatencyHistory(c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-func runLatencyReset(c *Conn, args [][]byte, w *Writer) {
+func runLatencyReset(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	var names []string
 	for _, arg := range args[2:] {
 		names = append(names, string(arg))
 	}
-	w.Int(c.srv.latency.forget(names))
+	w.Int(s.timer.latency.forget(names))
 }
 
 // runLatencyHistogram is LATENCY HISTOGRAM [command ...]: for each command that was called, how many calls took up to
 // 1, 2, 4, 8 ... µs.
-func runLatencyHistogram(c *Conn, args [][]byte, w *Writer) {
+func runLatencyHistogram(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	var found []*Command
-	c.srv.Commands().each(func(cmd *Command) {
+	s.Commands().each(func(cmd *Command) {
 		t := cmd.Stats().times.Load()
 		if t == nil || t.count() == 0 {
 			return
@@ -141,19 +141,19 @@ func runLatencyHistogram(c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-func runLatencyGraph(c *Conn, args [][]byte, w *Writer) {
+func runLatencyGraph(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	event := string(clip(args[2], maxErrorArg))
-	worst, samples := c.srv.latency.of(event)
+	worst, samples := s.timer.latency.of(event)
 	if len(samples) == 0 {
 		w.Error("ERR No samples available for event '" + event + "'")
 		return
 	}
-	w.Verbatim("txt", latencyGraph(event, worst, samples, c.srv.Now()))
+	w.Verbatim("txt", latencyGraph(event, worst, samples, s.Now()))
 }
 
-func runLatencyDoctor(c *Conn, _ [][]byte, w *Writer) {
+func runLatencyDoctor(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	var b strings.Builder
-	switch limit, names := c.Settings().LatencyFrom.Load(), c.srv.latency.names(); {
+	switch limit, names := c.settings.LatencyFrom.Load(), s.timer.latency.names(); {
 	case limit == 0:
 		b.WriteString("Latency monitoring is disabled. Set the threshold in ms, for instance: CONFIG SET " +
 			"latency-monitor-threshold 100\n")
@@ -161,7 +161,7 @@ func runLatencyDoctor(c *Conn, _ [][]byte, w *Writer) {
 		fmt.Fprintf(&b, "No command took %d ms or more.\n", limit)
 	default:
 		for _, name := range names {
-			worst, samples := c.srv.latency.of(name)
+			worst, samples := s.timer.latency.of(name)
 			fmt.Fprintf(&b, "%s: %d ms or more in %d of the seconds since it was reset, %d ms at worst. SLOWLOG GET "+
 				"names the calls.\n", name, limit, len(samples), worst)
 		}

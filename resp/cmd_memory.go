@@ -11,13 +11,13 @@ import (
 func memoryCommands() []*Command {
 	return []*Command{
 		{Name: "doctor", Arity: 2, Run: runMemoryDoctor},
-		{Name: "malloc-stats", Arity: 2, Run: func(_ *Conn, _ [][]byte, w *Writer) {
+		{Name: "malloc-stats", Arity: 2, Run: func(_ *Server, _ *Conn, _ [][]byte, w *Writer) {
 			w.Verbatim("txt", "Stats not supported for the current allocator")
 		}},
-		{Name: "purge", Arity: 2, Run: func(_ *Conn, _ [][]byte, w *Writer) {
+		{Name: "purge", Arity: 2, Run: func(_ *Server, _ *Conn, _ [][]byte, w *Writer) {
 			debug.FreeOSMemory()
 			w.OK()
-		}, waits: true},
+		}, mayBlock: true},
 		{Name: "stats", Arity: 2, Run: runMemoryStats},
 	}
 }
@@ -34,8 +34,8 @@ func (s *Server) figures(section string) map[string]float64 {
 }
 
 // runMemoryStats answers what Redis does where it has a meaning here.
-func runMemoryStats(c *Conn, _ [][]byte, w *Writer) {
-	m, keys := c.srv.figures("memory"), c.srv.figures("repair")["replica_keys"]
+func runMemoryStats(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+	m, keys := s.figures("memory"), s.figures("repair")["replica_keys"]
 	used, peak, data := m["used_memory"], m["used_memory_peak"], m["used_memory_dataset"]
 	whole := []struct {
 		name  string
@@ -63,8 +63,8 @@ const (
 	nearlyAll = 0.9       // of the machine's memory
 )
 
-func runMemoryDoctor(c *Conn, _ [][]byte, w *Writer) {
-	m := c.srv.figures("memory")
+func runMemoryDoctor(s *Server, c *Conn, _ [][]byte, w *Writer) {
+	m := s.figures("memory")
 	size := func(name string) string { return humanBytes(int64(m[name])) }
 	var b strings.Builder
 	fmt.Fprintf(&b,
@@ -83,7 +83,7 @@ func runMemoryDoctor(c *Conn, _ [][]byte, w *Writer) {
 	if most := m["maxmemory"]; most > 0 && m["used_memory_dataset"] > most {
 		fmt.Fprintf(&b,
 			"* The data is above maxmemory, %s: keys are evicted, or writes refused (maxmemory-policy %s).\n",
-			size("maxmemory"), c.Settings().MemoryPolicy.Load().Name)
+			size("maxmemory"), c.settings.MemoryPolicy.Load().Name)
 	}
 	if b.Len() == healthy {
 		b.WriteString("There is nothing to mind.\n")

@@ -8,8 +8,8 @@ import (
 // The commands about the comparison of replicas.
 
 // runDivergence answers [peer, partitions compared, keys that differed, ms since] per peer.
-func runDivergence(c *Conn, _ [][]byte, w *Writer) {
-	rows := c.Backend().Divergence()
+func runDivergence(_ *Server, c *Conn, _ [][]byte, w *Writer) {
+	rows := c.backend.Divergence()
 	w.Array(len(rows))
 	for _, d := range rows {
 		w.Array(4)
@@ -21,8 +21,8 @@ func runDivergence(c *Conn, _ [][]byte, w *Writer) {
 }
 
 // runDigest answers [partition, live keys, hash] per partition of this node.
-func runDigest(c *Conn, _ [][]byte, w *Writer) {
-	rows := c.Backend().Digests()
+func runDigest(_ *Server, c *Conn, _ [][]byte, w *Writer) {
+	rows := c.backend.Digests()
 	w.Array(len(rows))
 	for _, d := range rows {
 		w.Array(3)
@@ -33,9 +33,9 @@ func runDigest(c *Conn, _ [][]byte, w *Writer) {
 }
 
 // runRepair begins comparisons in the background, of all partitions or one, and answers how many.
-func runRepair(c *Conn, args [][]byte, w *Writer) {
+func runRepair(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	partition := -1
-	m := c.Backend().Ring()
+	m := c.backend.Ring()
 	switch {
 	case m == nil:
 		w.Error("CLUSTERDOWN The node has no ring map yet")
@@ -55,5 +55,5 @@ func runRepair(c *Conn, args [][]byte, w *Writer) {
 		}
 		partition = int(p)
 	}
-	w.Int(int64(c.Backend().Repair(partition)))
+	w.Int(int64(c.backend.Repair(partition)))
 }

@@ -21,8 +21,8 @@ func ringCommands() []*Command {
 	}}}
 }
 
-func runRing(c *Conn, args [][]byte, w *Writer) {
-	text, err := c.Backend().RingCommand(asStrings(args[1:]))
+func runRing(_ *Server, c *Conn, args [][]byte, w *Writer) {
+	text, err := c.backend.RingCommand(asStrings(args[1:]))
 	switch {
 	case err != nil:
 		w.Error("ERR " + err.Error())
@@ -34,17 +34,17 @@ func runRing(c *Conn, args [][]byte, w *Writer) {
 }
 
 // runClusterMeet lets an empty node join another's cluster.
-func runClusterMeet(c *Conn, args [][]byte, w *Writer) {
-	runRing(c, append([][]byte{args[0], []byte("meet")}, args[2:]...), w)
+func runClusterMeet(s *Server, c *Conn, args [][]byte, w *Writer) {
+	runRing(s, c, append([][]byte{args[0], []byte("meet")}, args[2:]...), w)
 }
 
 // runClusterForget gives up a dead node. One that is alive is refused, with what to type.
-func runClusterForget(c *Conn, args [][]byte, w *Writer) {
-	runRing(c, [][]byte{args[0], []byte("forget"), args[2]}, w)
+func runClusterForget(s *Server, c *Conn, args [][]byte, w *Writer) {
+	runRing(s, c, [][]byte{args[0], []byte("forget"), args[2]}, w)
 }
 
 // runClusterSlots is what moves single slots in Redis, for redis-cli --cluster reshard and the like.
-func runClusterSlots(_ *Conn, _ [][]byte, w *Writer) {
+func runClusterSlots(_ *Server, _ *Conn, _ [][]byte, w *Writer) {
 	w.Error("ERR slots are spread by the nodes' weights, and data follows by itself: type 'RING WEIGHT NODE W', or " +
 		"'RING LEAVE NODE'")
 }

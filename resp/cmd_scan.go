@@ -27,14 +27,14 @@ const (
 	randomTries = 10     // keys may go between two looks
 )
 
-// sieve is which keys are asked for.
-type sieve struct {
+// scanFilter is which keys are asked for.
+type scanFilter struct {
 	pattern []byte // nil: any
 	kind    []byte // in TYPE's words; nil: any
 }
 
 // rangeOf is where keys of a database that fit can be.
-func (s *sieve) rangeOf(db int) (from, to ring.Cursor) {
+func (s *scanFilter) rangeOf(db int) (from, to ring.Cursor) {
 	if db > 0 {
 		slot := ring.SlotOfDatabase(db)
 		return ring.CursorAt(slot), ring.CursorAt(slot + 1)
@@ -49,7 +49,7 @@ func (s *sieve) rangeOf(db int) (from, to ring.Cursor) {
 
 // runScan answers [cursor, keys]. The cursor is a place in the order of all keys, the same for every node: there is
 // nothing that a node remembers of a scan.
-func runScan(c *Conn, args [][]byte, w *Writer) {
+func runScan(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	cursor, ok := parseCursor(args[1])
 	if !ok {
 		w.Error(errCursor)
@@ -64,11 +64,11 @@ func runScan(c *Conn, args [][]byte, w *Writer) {
 	next := ring.Cursor(0)
 	var names [][]byte
 	if from = max(from, cursor); from < to {
-		page, res := c.list(from, to, count)
+		page, res := listKeys(c, from, to, count)
 		if writeFailure(w, res) {
 			return
 		}
-		if names, res = c.sift(&s, page.Keys); writeFailure(w, res) {
+		if names, res = filterKeys(c, &s, page.Keys); writeFailure(w, res) {
 			return
 		}
 		if page.Next < to {
@@ -89,7 +89,7 @@ func parseCursor(b []byte) (ring.Cursor, bool) {
 	return ring.Cursor(n), err == nil && n < uint64(ring.CursorEnd)
 }
 
-func scanOptions(args [][]byte) (s sieve, count int, errText string) {
+func scanOptions(args [][]byte) (s scanFilter, count int, errText string) {
 	count = scanUsual
 	for ; len(args) > 0; args = args[2:] {
 		switch {
@@ -117,12 +117,12 @@ func scanOptions(args [][]byte) (s sieve, count int, errText string) {
 
 // list is Backend.List for the keys of the connection's database. Others may be in the same slot, and many: of those it
 // passes over up to scanMost at once.
-func (c *Conn) list(from, to ring.Cursor, count int) (page Page, res wire.Result) {
+func listKeys(c *Conn, from, to ring.Cursor, count int) (page Page, res wire.Result) {
 	db, passed := c.DB(), 0
 	others := func(k Key) bool { is, _ := ring.DatabaseOf(k.Name); return is != db }
 	page.Next = from
 	for end := to; ; {
-		more, res := c.Backend().List(page.Next, end, count)
+		more, res := c.backend.List(page.Next, end, count)
 		if res.Status != wire.OK {
 			if page.Next > from { // what was found is shown, and the next call says it
 				res = wire.Result{}
@@ -142,7 +142,7 @@ func (c *Conn) list(from, to ring.Cursor, count int) (page Page, res wire.Result
 
 // sift returns the names of the keys that fit, as clients know them. Those of which the owners said different things
 // are read.
-func (c *Conn) sift(s *sieve, keys []Key) (names [][]byte, failed wire.Result) {
+func filterKeys(c *Conn, s *scanFilter, keys []Key) (names [][]byte, failed wire.Result) {
 	var unsure []wire.Op
 	for i := range keys {
 		k := &keys[i]
@@ -176,32 +176,32 @@ func (c *Conn) sift(s *sieve, keys []Key) (names [][]byte, failed wire.Result) {
 var typeCode = types.Named("type")
 
 // runKeys answers all keys that fit. They are gathered first, since a reply begins with their number.
-func runKeys(c *Conn, args [][]byte, w *Writer) {
-	s := sieve{pattern: args[1]}
+func runKeys(_ *Server, c *Conn, args [][]byte, w *Writer) {
+	s := scanFilter{pattern: args[1]}
 	var names [][]byte
-	before := c.held.batch
-	defer func() { c.held.batch = before; c.settle() }()
+	before := c.memory.batch
+	defer func() { c.memory.batch = before; c.memory.settle() }()
 	for from, to := s.rangeOf(c.DB()); from < to; {
-		page, res := c.list(from, to, scanMost)
+		page, res := listKeys(c, from, to, scanMost)
 		if writeFailure(w, res) {
 			return
 		}
-		found, res := c.sift(&s, page.Keys)
+		found, res := filterKeys(c, &s, page.Keys)
 		if writeFailure(w, res) {
 			return
 		}
 		names, from = append(names, found...), page.Next
 		for _, name := range found {
-			c.held.batch += len(name) + sliceBytes
+			c.memory.batch += len(name) + sliceBytes
 		}
 		switch {
-		case c.held.batch > commandReplies:
+		case c.memory.batch > maxReplyBytes:
 			w.Error("ERR the reply of 'keys' is larger than 256 MiB: use SCAN")
 			return
-		case !c.mayHold(budgetWait):
+		case !c.reserveMemory():
 			w.Error(errClientMemory)
 			return
-		case c.w.err != nil:
+		case c.w.Err() != nil:
 			return
 		}
 	}
@@ -214,12 +214,12 @@ func runKeys(c *Conn, args [][]byte, w *Writer) {
 const sliceBytes = 24 // of a slice's header
 
 // runRandomKey answers one of the database's keys, null when there is none.
-func runRandomKey(c *Conn, _ [][]byte, w *Writer) {
+func runRandomKey(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 	answered := func(page Page, res wire.Result) bool {
 		var names [][]byte
 		if res.Status == wire.OK {
 			others := func(k Key) bool { db, _ := ring.DatabaseOf(k.Name); return db != c.DB() }
-			names, res = c.sift(&sieve{}, slices.DeleteFunc(page.Keys, others))
+			names, res = filterKeys(c, &scanFilter{}, slices.DeleteFunc(page.Keys, others))
 		}
 		if !writeFailure(w, res) && len(names) > 0 {
 			w.Bulk(names[rand.IntN(len(names))])
@@ -227,7 +227,7 @@ func runRandomKey(c *Conn, _ [][]byte, w *Writer) {
 		return res.Status != wire.OK || len(names) > 0
 	}
 	for range randomTries {
-		page, res := c.Backend().Sample(c.DB())
+		page, res := c.backend.Sample(c.DB())
 		none := len(page.Keys) == 0
 		if answered(page, res) {
 			return
@@ -236,8 +236,8 @@ func runRandomKey(c *Conn, _ [][]byte, w *Writer) {
 			return
 		}
 	}
-	for from, to := (&sieve{}).rangeOf(c.DB()); from < to; { // few keys among many of other databases
-		page, res := c.list(from, to, scanUsual)
+	for from, to := (&scanFilter{}).rangeOf(c.DB()); from < to; { // few keys among many of other databases
+		page, res := listKeys(c, from, to, scanUsual)
 		from = page.Next
 		if answered(page, res) {
 			return

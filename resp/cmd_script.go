@@ -12,27 +12,27 @@ func scriptingCommands() []*Command {
 			{Name: "load", Arity: 3, Flags: FlagNoscript | FlagStale, Run: runScriptLoad},
 			{Name: "exists", Arity: -3, Flags: FlagNoscript, Run: runScriptExists},
 			{Name: "flush", Arity: -2, Flags: FlagNoscript, Run: runScriptFlush},
-			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, Run: killer(errBusyScript), quick: true},
+			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, Run: killer(errBusyScript), nonBlocking: true},
 			{Name: "show", Arity: 3, Flags: FlagNoscript, Run: runScriptShow},
-			{Name: "debug", Arity: 3, Flags: FlagNoscript, Run: runScriptDebug, quick: true},
+			{Name: "debug", Arity: 3, Flags: FlagNoscript, Run: runScriptDebug, nonBlocking: true},
 		}},
 	}
 }
 
-func runScriptLoad(c *Conn, args [][]byte, w *Writer) {
-	p, err := c.srv.opts.Scripts.Load(args[2])
+func runScriptLoad(s *Server, c *Conn, args [][]byte, w *Writer) {
+	p, err := s.opts.Scripts.Load(args[2])
 	if err != nil {
 		w.Error("ERR " + err.Error())
 		return
 	}
-	c.outside(func() { c.srv.opts.ScriptPeers.LearnScript(p.Text) })
+	c.outsideLoop(func() { s.opts.ScriptPeers.LearnScript(p.Text) })
 	w.BulkString(p.SHA)
 }
 
-func runScriptExists(c *Conn, args [][]byte, w *Writer) {
+func runScriptExists(s *Server, c *Conn, args [][]byte, w *Writer) {
 	w.Array(len(args) - 2)
 	for _, sha := range args[2:] {
-		if _, err := c.scriptNamed(sha); err == nil {
+		if _, err := findScript(s, c, sha); err == nil {
 			w.Int(1)
 		} else {
 			w.Int(0)
@@ -40,19 +40,19 @@ func runScriptExists(c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-func runScriptFlush(c *Conn, args [][]byte, w *Writer) {
+func runScriptFlush(s *Server, c *Conn, args [][]byte, w *Writer) {
 	if len(args) > 3 || len(args) == 3 && !types.Is(args[2], "sync") && !types.Is(args[2], "async") {
 		w.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
 		return
 	}
-	c.srv.opts.Scripts.Forget()
-	c.outside(c.srv.opts.ScriptPeers.ForgetScripts)
+	s.opts.Scripts.Forget()
+	c.outsideLoop(s.opts.ScriptPeers.ForgetScripts)
 	w.OK()
 }
 
 // runScriptShow answers a script's text, as SCRIPT SHOW of Valkey does.
-func runScriptShow(c *Conn, args [][]byte, w *Writer) {
-	p, err := c.scriptNamed(args[2])
+func runScriptShow(s *Server, c *Conn, args [][]byte, w *Writer) {
+	p, err := findScript(s, c, args[2])
 	if err != nil {
 		w.Error(types.ErrNoScript)
 		return
@@ -60,7 +60,7 @@ func runScriptShow(c *Conn, args [][]byte, w *Writer) {
 	w.Bulk(p.Text)
 }
 
-func runScriptDebug(_ *Conn, args [][]byte, w *Writer) {
+func runScriptDebug(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 	switch strings.ToLower(string(args[2])) {
 	case "no":
 		w.OK()

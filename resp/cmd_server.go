@@ -13,35 +13,35 @@ func serverCommands() []*Command {
 		{Name: "config", Arity: -2, Subcommands: configCommands()},
 		{Name: "info", Arity: -1, Flags: FlagLoading | FlagStale, Run: runInfo},
 		{Name: "time", Arity: 1, Flags: FlagLoading | FlagStale | FlagFast, Run: runTime},
-		{Name: "dbsize", Arity: 1, Flags: FlagReadonly | FlagFast, Run: runDBSize, waits: true},
+		{Name: "dbsize", Arity: 1, Flags: FlagReadonly | FlagFast, Run: runDBSize, mayBlock: true},
 		{Name: "role", Arity: 1, Flags: FlagNoscript | FlagLoading | FlagStale | FlagFast, Run: runRole},
 		{Name: "module", Arity: -2, Subcommands: []*Command{
 			{Name: "list", Arity: 2, Flags: FlagAdmin | FlagNoscript,
-				Run: func(_ *Conn, _ [][]byte, w *Writer) { w.Array(0) }},
+				Run: func(_ *Server, _ *Conn, _ [][]byte, w *Writer) { w.Array(0) }},
 		}},
 		{Name: "pfselftest", Arity: 1, Flags: FlagAdmin, Run: runSelfTest},
 		{Name: "lolwut", Arity: -1, Flags: FlagReadonly | FlagFast, Run: runLolwut},
-		{Name: "wait", Arity: 3, Flags: FlagNoscript, Run: runWait, quick: true},
+		{Name: "wait", Arity: 3, Flags: FlagNoscript, Run: runWait, nonBlocking: true},
 		{Name: "save", Arity: 1, Flags: FlagAdmin | FlagNoscript | FlagNoAsyncLoading | FlagNoMulti, Run: runSave},
 		{Name: "shutdown", Arity: -1,
 			Flags: FlagAdmin | FlagNoscript | FlagLoading | FlagStale | FlagNoMulti | FlagAllowBusy, Run: runShutdown},
 		{Name: "flushall", Arity: -1, Flags: FlagWrite, Run: runFlush},
 		{Name: "flushdb", Arity: -1, Flags: FlagWrite, Run: runFlush},
 		{Name: "move", Arity: 3, Flags: FlagWrite | FlagFast, FirstKey: 1, LastKey: 1, KeyStep: 1, Run: runMove,
-			minds: true},
+			leavesLoop: true},
 	}
 }
 
-func runTime(c *Conn, _ [][]byte, w *Writer) {
-	us := c.Server().Now().UnixMicro()
+func runTime(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+	us := s.Now().UnixMicro()
 	w.Array(2)
 	w.BulkString(strconv.FormatInt(us/1e6, 10))
 	w.BulkString(strconv.FormatInt(us%1e6, 10))
 }
 
 // runSelfTest answers whether estimates of HyperLogLogs are as good as they should be.
-func runSelfTest(c *Conn, _ [][]byte, w *Writer) {
-	if failure := types.CheckHyperLogLog(uint64(c.Now().UnixNano())); failure != "" {
+func runSelfTest(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+	if failure := types.CheckHyperLogLog(uint64(s.Now().UnixNano())); failure != "" {
 		w.Error(failure)
 		return
 	}
@@ -49,18 +49,18 @@ func runSelfTest(c *Conn, _ [][]byte, w *Writer) {
 }
 
 // runSave answers when a power cut would take nothing of what this node holds.
-func runSave(c *Conn, _ [][]byte, w *Writer) {
-	if c.srv.opts.Sync == nil {
+func runSave(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+	if s.opts.Sync == nil {
 		w.Error("ERR this server has no disk")
-	} else if err := c.srv.opts.Sync(); err != nil {
+	} else if err := s.opts.Sync(); err != nil {
 		w.Error("ERR " + err.Error())
 	} else {
 		w.OK()
 	}
 }
 
-func runDBSize(c *Conn, _ [][]byte, w *Writer) {
-	n, res := c.Backend().DBSize(c.DB())
+func runDBSize(_ *Server, c *Conn, _ [][]byte, w *Writer) {
+	n, res := c.backend.DBSize(c.DB())
 	writeCount(w, n, res)
 }
 
@@ -72,16 +72,16 @@ func writeCount(w *Writer, n int64, res wire.Result) {
 
 // runFlush drops every key of the cluster, or of the database. ASYNC and SYNC are accepted and mean the same: the keys
 // are gone when the answer comes, and the rows behind them go in the background.
-func runFlush(c *Conn, args [][]byte, w *Writer) {
+func runFlush(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	if len(args) > 2 || len(args) == 2 && !types.Is(args[1], "async") && !types.Is(args[1], "sync") {
 		w.Error(errSyntax)
 		return
 	}
 	var res wire.Result
 	if types.Is(args[0], "flushall") {
-		res = c.Backend().Flush(nil)
+		res = c.backend.Flush(nil)
 	} else {
-		res = c.flushDatabase()
+		res = flushDatabase(c.backend, c.DB())
 	}
 	if !writeFailure(w, res) {
 		w.OK()
@@ -89,7 +89,7 @@ func runFlush(c *Conn, args [][]byte, w *Writer) {
 }
 
 // runLolwut is LOLWUT [VERSION n ...], as Redis answers where a version has no drawing.
-func runLolwut(_ *Conn, args [][]byte, w *Writer) {
+func runLolwut(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 	if len(args) > 2 && types.Is(args[1], "version") {
 		if _, ok := types.ParseInt(args[2]); !ok {
 			w.Error(errNotInteger)
@@ -102,7 +102,7 @@ func runLolwut(_ *Conn, args [][]byte, w *Writer) {
 // runWait is WAIT replicas timeout. A write is answered when it has its copies, so there is nothing to wait for: what
 // this connection wrote has them, unless one of its writes was answered UNCERTAIN since it last asked. The first copy
 // is not counted, like Redis's master.
-func runWait(c *Conn, args [][]byte, w *Writer) {
+func runWait(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	_, ok := types.ParseInt(args[1])
 	ms, okTime := types.ParseInt(args[2])
 	switch {
@@ -113,19 +113,19 @@ func runWait(c *Conn, args [][]byte, w *Writer) {
 	case ms < 0:
 		w.Error("ERR timeout is negative")
 	default:
-		copies := int(c.Settings().Copies.Load())
-		if m := c.Backend().Ring(); m != nil {
+		copies := int(c.settings.Copies.Load())
+		if m := c.backend.Ring(); m != nil {
 			copies = min(copies, m.N, len(m.Members))
 		}
-		if w.doubt {
-			w.doubt, copies = false, 0
+		if w.Uncertain {
+			w.Uncertain, copies = false, 0
 		}
 		w.Int(int64(max(0, copies-1)))
 	}
 }
 
 // runRole is ROLE: every node takes writes, and none copies another's history.
-func runRole(_ *Conn, _ [][]byte, w *Writer) {
+func runRole(_ *Server, _ *Conn, _ [][]byte, w *Writer) {
 	w.Array(3)
 	w.BulkString("master")
 	w.Int(0)

@@ -11,7 +11,7 @@ var ErrShutdown = errors.New("a client sent SHUTDOWN")
 
 // runShutdown is SHUTDOWN [NOSAVE | SAVE] [NOW] [FORCE] [ABORT]. The first four change nothing: what was acknowledged
 // is in the log. As in Redis, the answer is that the connection ends.
-func runShutdown(c *Conn, args [][]byte, w *Writer) {
+func runShutdown(s *Server, c *Conn, args [][]byte, w *Writer) {
 	save, noSave, abort := false, false, false
 	for _, arg := range args[1:] {
 		switch {
@@ -31,11 +31,11 @@ func runShutdown(c *Conn, args [][]byte, w *Writer) {
 		w.Error(errSyntax)
 	case abort:
 		w.Error("ERR No shutdown in progress.")
-	case c.srv.opts.Shutdown == nil:
+	case s.opts.Shutdown == nil:
 		w.Error("ERR Errors trying to SHUTDOWN. Check logs.")
 	default:
-		c.srv.opts.Log.Info("User requested shutdown...", "client", c.remote)
-		c.srv.opts.Shutdown()
+		s.opts.Log.Info("User requested shutdown...", "client", c.remote)
+		s.opts.Shutdown()
 		c.CloseAfterReply()
 	}
 }

@@ -10,33 +10,25 @@ import (
 func trackingCommands() []*Command {
 	const own = FlagNoscript | FlagLoading | FlagStale
 	return []*Command{
-		{Name: "tracking", Arity: -3, Flags: own, Run: runClientTracking, minds: true},
-		{Name: "caching", Arity: 3, Flags: own, Run: runClientCaching, minds: true},
-		{Name: "trackinginfo", Arity: 2, Flags: own, Run: runClientTrackingInfo, minds: true},
-		{Name: "getredir", Arity: 2, Flags: own, minds: true, Run: func(c *Conn, _ [][]byte, w *Writer) {
-			w.Int(c.tracker.Load().redirects())
+		{Name: "tracking", Arity: -3, Flags: own, Run: runClientTracking, leavesLoop: true},
+		{Name: "caching", Arity: 3, Flags: own, Run: runClientCaching, leavesLoop: true},
+		{Name: "trackinginfo", Arity: 2, Flags: own, Run: runClientTrackingInfo, leavesLoop: true},
+		{Name: "getredir", Arity: 2, Flags: own, leavesLoop: true, Run: func(_ *Server, c *Conn, _ [][]byte, w *Writer) {
+			w.Int(c.tracker.Load().redirectID())
 		}},
 	}
 }
 
-// redirects is what CLIENT GETREDIR answers: -1 without tracking.
-func (t *tracker) redirects() int64 {
-	if t == nil {
-		return -1
-	}
-	return t.redirect
-}
-
 // runClientTracking is CLIENT TRACKING ON | OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP].
-func runClientTracking(c *Conn, args [][]byte, w *Writer) {
-	t, errText := c.parseTracking(args[3:])
+func runClientTracking(s *Server, c *Conn, args [][]byte, w *Writer) {
+	t, errText := parseTracking(s.clients, args[3:])
 	switch {
 	case errText != "":
 	case types.Is(args[2], "off"):
-		c.track(nil)
+		s.tracking.set(c, nil)
 	case types.Is(args[2], "on"):
-		if errText = c.mayTrack(t); errText == "" {
-			c.track(t)
+		if errText = t.extend(c.tracker.Load()); errText == "" {
+			s.tracking.set(c, t)
 		}
 	default:
 		errText = errSyntax
@@ -48,7 +40,7 @@ func runClientTracking(c *Conn, args [][]byte, w *Writer) {
 	w.OK()
 }
 
-func (c *Conn) parseTracking(args [][]byte) (t *tracker, errText string) {
+func parseTracking(clients *clientRegistry, args [][]byte) (t *tracker, errText string) {
 	t = new(tracker)
 	for i := 0; i < len(args); i++ {
 		more := i+1 < len(args)
@@ -62,7 +54,7 @@ func (c *Conn) parseTracking(args [][]byte) (t *tracker, errText string) {
 			if !ok {
 				return nil, errNotInteger
 			}
-			if t.redirect = id; c.srv.client(id) == nil {
+			if t.redirect = id; clients.find(id) == nil {
 				return nil, "ERR The client ID you want redirect to does not exist"
 			}
 		case types.Is(arg, "bcast"):
@@ -84,31 +76,29 @@ func (c *Conn) parseTracking(args [][]byte) (t *tracker, errText string) {
 }
 
 // mayTrack checks what a client asks for, and joins it with what it has.
-func (c *Conn) mayTrack(t *tracker) (errText string) {
-	had := c.tracker.Load()
+func (t *tracker) extend(old *tracker) (errText string) {
 	switch {
 	case len(t.prefixes) > 0 && !t.broadcast:
 		return "ERR PREFIX option requires BCAST mode to be enabled"
-	case had != nil && had.broadcast != t.broadcast:
+	case old != nil && old.broadcast != t.broadcast:
 		return "ERR You can't switch BCAST mode on/off before disabling tracking for this client, and then " +
 			"re-enabling it with a different mode."
 	case t.broadcast && (t.optIn || t.optOut):
 		return "ERR OPTIN and OPTOUT are not compatible with BCAST"
 	case t.optIn && t.optOut:
 		return "ERR You can't specify both OPTIN mode and OPTOUT mode"
-	case had != nil && (t.optIn && had.optOut || t.optOut && had.optIn):
+	case old != nil && (t.optIn && old.optOut || t.optOut && old.optIn):
 		return "ERR You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, and then " +
 			"re-enabling it with a different mode."
 	}
 	if !t.broadcast {
-		t.holds = had != nil && had.holds
 		return ""
 	}
 	overlap := func(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPrefix(b, a) }
 	for i, prefix := range t.prefixes {
-		if had != nil {
-			if at := slices.IndexFunc(had.prefixes, func(x string) bool { return overlap(x, prefix) }); at >= 0 {
-				return "ERR Prefix '" + prefix + "' overlaps with an existing prefix '" + had.prefixes[at] +
+		if old != nil {
+			if at := slices.IndexFunc(old.prefixes, func(x string) bool { return overlap(x, prefix) }); at >= 0 {
+				return "ERR Prefix '" + prefix + "' overlaps with an existing prefix '" + old.prefixes[at] +
 					"'. Prefixes for a single client must not overlap."
 			}
 		}
@@ -120,8 +110,8 @@ func (c *Conn) mayTrack(t *tracker) (errText string) {
 	if len(t.prefixes) == 0 {
 		t.prefixes = []string{""}
 	}
-	if had != nil {
-		t.prefixes = append(t.prefixes, had.prefixes...)
+	if old != nil {
+		t.prefixes = append(t.prefixes, old.prefixes...)
 		slices.Sort(t.prefixes)
 		t.prefixes = slices.Compact(t.prefixes)
 	}
@@ -129,7 +119,7 @@ func (c *Conn) mayTrack(t *tracker) (errText string) {
 }
 
 // runClientCaching is CLIENT CACHING YES | NO, for the next command, or transaction.
-func runClientCaching(c *Conn, args [][]byte, w *Writer) {
+func runClientCaching(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	t := c.tracker.Load()
 	yes, no := types.Is(args[2], "yes"), types.Is(args[2], "no")
 	switch {
@@ -148,7 +138,7 @@ func runClientCaching(c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-func runClientTrackingInfo(c *Conn, _ [][]byte, w *Writer) {
+func runClientTrackingInfo(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 	t := c.tracker.Load()
 	flags, prefixes := []string{"off"}, []string(nil)
 	if t != nil {
@@ -159,7 +149,7 @@ func runClientTrackingInfo(c *Conn, _ [][]byte, w *Writer) {
 		}{
 			{"on", true}, {"bcast", t.broadcast}, {"optin", t.optIn}, {"caching-yes", t.optIn && t.caching},
 			{"optout", t.optOut},
-			{"caching-no", t.optOut && t.caching}, {"noloop", t.noLoop}, {"broken_redirect", c.redirectBroken(t)},
+			{"caching-no", t.optOut && t.caching}, {"noloop", t.noLoop}, {"broken_redirect", t.redirectBroken.Load()},
 		} {
 			if f.set {
 				flags = append(flags, f.name)
@@ -174,16 +164,10 @@ func runClientTrackingInfo(c *Conn, _ [][]byte, w *Writer) {
 		w.BulkString(f)
 	}
 	w.BulkString("redirect")
-	w.Int(t.redirects())
+	w.Int(t.redirectID())
 	w.BulkString("prefixes")
 	w.Array(len(prefixes))
 	for _, prefix := range prefixes {
 		w.BulkString(prefix)
 	}
-}
-
-func (c *Conn) redirectBroken(t *tracker) bool {
-	c.srv.tracking.Lock()
-	defer c.srv.tracking.Unlock()
-	return t.broken
 }

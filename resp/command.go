@@ -31,6 +31,10 @@ const (
 	FlagNoMandatoryKeys                   // shown only
 )
 
+// Handler runs a command and writes exactly one reply. args begins with the command name and is valid only during the
+// call.
+type Handler func(s *Server, c *Conn, args [][]byte, w *Writer)
+
 // Command is one row of the command table. Data or Run is set, or both for a command on several keys at once; a
 // container of subcommands may have neither (then a call without a known subcommand is refused).
 type Command struct {
@@ -50,17 +54,17 @@ type Command struct {
 
 	// Run is set for everything that needs the connection or the server. It runs at its place between batches, alone,
 	// and writes exactly one reply. args is valid during the call only: copy what is kept.
-	Run func(c *Conn, args [][]byte, w *Writer)
+	Run Handler
 
 	// waits says of a fast command that Run may wait all the same, for instance for the Backend.
-	waits bool
+	mayBlock bool
 	// quick says that Run returns at once, although Redis does not list the command as fast.
-	quick bool
+	nonBlocking bool
 
-	minds  bool // Run sees to it itself that it does not hold up the loop that serves the connection
-	atOnce bool // it runs between MULTI and EXEC, too, and is not queued
+	leavesLoop bool // Run sees to it itself that it does not hold up the loop that serves the connection
+	notQueued  bool // it runs between MULTI and EXEC, too, and is not queued
 
-	listening bool // a client of RESP2 may send it while it listens to channels
+	inSubscriberMode bool // a client of RESP2 may send it while it listens to channels
 
 	parent *Command // set by NewTable
 	full   string   // "config|get", set by NewTable

@@ -118,7 +118,7 @@ func changeable(srv *Server) parameterList {
 			setNumber(-1, math.MaxInt64, s.SlowerThan.Store)},
 		{"slowlog-max-len", strconv.FormatInt(s.SlowMost.Load(), 10), setNumber(0, 100_000, s.SlowMost.Store)},
 		{"tracking-table-max-keys", strconv.FormatInt(s.TrackedKeys.Load(), 10),
-			setNumber(0, math.MaxInt64, srv.boundReaders)},
+			setNumber(0, math.MaxInt64, srv.tracking.setLimit)},
 		{"timeout", strconv.FormatInt(s.IdleTimeout.Load(), 10), setNumber(0, math.MaxInt32, s.IdleTimeout.Store)},
 	}, s.data.parameters()...)
 }

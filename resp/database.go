@@ -14,21 +14,10 @@ import (
 // among their arguments as the client does (see types.Space), so that no reply has to be translated but those that list
 // keys of the cluster.
 
-// DB is the connection's database.
-func (c *Conn) DB() int { return int(c.db.Load()) }
-
-// stored is the name under which a key of the connection's database is stored.
-func (c *Conn) stored(key []byte) []byte {
-	if c.db.Load() == 0 {
-		return key
-	}
-	return ring.InDatabase(c.DB(), key)
-}
-
 // strays reports whether a command of database 0 names a key that is stored as one of another database would be.
-func (c *Conn) strays(cmd *Command, args [][]byte) bool {
+func usesReservedKey(db int, cmd *Command, args [][]byte) bool {
 	switch {
-	case c.db.Load() != 0 || cmd.FirstKey == 0 && cmd.Data == nil:
+	case db != 0 || cmd.FirstKey == 0 && cmd.Data == nil:
 		return false
 	case cmd.Run == nil && cmd.Data.Join == types.Single:
 		return foreign(args[cmd.FirstKey])
@@ -56,7 +45,7 @@ func parseDB(arg []byte) (db int, errText string) {
 	return int(n), ""
 }
 
-func runSelect(c *Conn, args [][]byte, w *Writer) {
+func runSelect(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	db, errText := parseDB(args[1])
 	if errText != "" {
 		w.Error(errText)
@@ -67,7 +56,7 @@ func runSelect(c *Conn, args [][]byte, w *Writer) {
 }
 
 // runMove is MOVE key db.
-func runMove(c *Conn, args [][]byte, w *Writer) {
+func runMove(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	db, errText := parseDB(args[2])
 	if errText == "" && db == c.DB() {
 		errText = errSameObject
@@ -76,8 +65,8 @@ func runMove(c *Conn, args [][]byte, w *Writer) {
 		w.Error(errText)
 		return
 	}
-	r := c.carry(carriage{
-		from: c.stored(args[1]), to: ring.InDatabase(db, args[1]), leaves: "gmove_from", comes: "gmove_to", isNew: true,
+	r := transferValue(c, transfer{
+		from: c.storedKey(args[1]), to: ring.InDatabase(db, args[1]), leaves: "gmove_from", comes: "gmove_to", isNew: true,
 	})
 	if r.Err == errNoSuchKey {
 		r = wire.Result{Form: types.Int}
@@ -87,14 +76,14 @@ func runMove(c *Conn, args [][]byte, w *Writer) {
 
 // together runs and answers a command that there is for each of its keys, such as MSET, where all keys are of one slot:
 // as one operation.
-func (c *Conn) together(cmd *Command, args [][]byte, w *Writer) {
+func runAtomically(c *Conn, cmd *Command, args [][]byte, w *Writer) {
 	session := c.session()
 	p, errText := session.Plan(cmd.Data, args)
 	if errText != "" {
 		w.Error(errText)
 		return
 	}
-	all, t := c.run(session.Atomic(&p)), tally{join: cmd.Data.Join}
+	all, t := c.execOne(session.Atomic(&p)), joinedReply{join: cmd.Data.Join}
 	for range p.Len() {
 		one := all.CutReply()
 		t.add(&one)
@@ -104,14 +93,14 @@ func (c *Conn) together(cmd *Command, args [][]byte, w *Writer) {
 
 // flushDatabase drops all keys of the connection's database, and no others. Partitions that have no other database are
 // flushed. Where there are two, keys are removed one by one.
-func (c *Conn) flushDatabase() wire.Result {
-	m := c.Backend().Ring()
+func flushDatabase(backend Backend, db int) wire.Result {
+	m := backend.Ring()
 	if m == nil {
 		return wire.Result{Status: wire.Loading}
 	}
-	if db := c.DB(); db > 0 {
+	if db > 0 {
 		slot := ring.SlotOfDatabase(db)
-		return c.empty(db, ring.CursorAt(slot), ring.CursorAt(slot+1))
+		return dropKeys(backend, db, ring.CursorAt(slot), ring.CursorAt(slot+1))
 	}
 	var shared []ring.Partition
 	for db := 1; db < ring.Databases; db++ {
@@ -121,10 +110,10 @@ func (c *Conn) flushDatabase() wire.Result {
 	}
 	results := make([]wire.Result, 1+len(shared))
 	var all sync.WaitGroup
-	all.Go(func() { results[0] = c.Backend().Flush(shared) })
+	all.Go(func() { results[0] = backend.Flush(shared) })
 	for i, p := range shared {
 		first, last := m.SlotRange(p)
-		all.Go(func() { results[1+i] = c.empty(0, ring.CursorAt(first), ring.CursorAt(last+1)) })
+		all.Go(func() { results[1+i] = dropKeys(backend, 0, ring.CursorAt(first), ring.CursorAt(last+1)) })
 	}
 	all.Wait()
 	for _, r := range results {
@@ -136,9 +125,9 @@ func (c *Conn) flushDatabase() wire.Result {
 }
 
 // empty removes the keys of a database that are in a part of all keys' order.
-func (c *Conn) empty(db int, from, to ring.Cursor) wire.Result {
+func dropKeys(backend Backend, db int, from, to ring.Cursor) wire.Result {
 	for from < to {
-		page, r := c.Backend().List(from, to, scanMost)
+		page, r := backend.List(from, to, scanMost)
 		if r.Status != wire.OK {
 			return r
 		}
@@ -151,7 +140,7 @@ func (c *Conn) empty(db int, from, to ring.Cursor) wire.Result {
 		}
 		for some := range slices.Chunk(ops, batchOps) {
 			res := make([]wire.Result, len(some))
-			c.Backend().Exec(some, res)
+			backend.Exec(some, res)
 			for _, r := range res {
 				if r.Status != wire.OK {
 					return r
@@ -160,4 +149,11 @@ func (c *Conn) empty(db int, from, to ring.Cursor) wire.Result {
 		}
 	}
 	return wire.Result{}
+}
+
+// isAtomicInDatabase reports whether a command such as MSET names several keys in a database other than 0, and is small
+// enough for runAtomically.
+func isAtomicInDatabase(db int, cmd *Command, args [][]byte) bool {
+	return db != 0 && cmd.Data.Join != types.Single && len(args) > cmd.FirstKey+cmd.KeyStep &&
+		len(args) < maxTransactionArgs
 }

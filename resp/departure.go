@@ -54,7 +54,7 @@ func (s *Server) Follow(m *ring.Map, draining bool) {
 }
 
 // redirect is the MOVED that a command gets at a node which leaves, "" when it is served.
-func (c *Conn) redirect(led []bool, cmd *Command, args [][]byte) string {
+func (s *Server) redirect(c *Conn, led []bool, cmd *Command, args [][]byte) string {
 	keys := cmd.keysOf(args)
 	if len(keys) == 0 || c.db.Load() != 0 {
 		return ""
@@ -65,10 +65,10 @@ func (c *Conn) redirect(led []bool, cmd *Command, args [][]byte) string {
 	} else {
 		r.aimed--
 	}
-	if !r.moved && (r.aimed < leastAimed || !c.srv.departure.draining.Load()) {
+	if !r.moved && (r.aimed < leastAimed || !s.departure.draining.Load()) {
 		return ""
 	}
-	t := c.srv.topology(c.sealed)
+	t := s.topology(c.tls)
 	i := slices.IndexFunc(t.ranges, func(x slotRange) bool { return x.first <= slot && slot <= x.last })
 	if i < 0 || t.ranges[i].owners[0] == t.self {
 		return ""

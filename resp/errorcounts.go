@@ -48,11 +48,11 @@ func (e *errorCounts) reset() {
 }
 
 // ErrorsByKind are the error replies by their first word, since the start or the last ResetStats.
-func (s *Server) ErrorsByKind() map[string]int64 { return s.failures.all() }
+func (s *Server) ErrorsByKind() map[string]int64 { return s.errorCounts.all() }
 
 // errorFields are INFO's errorstats.
 func errorFields(s *Server) (fields []InfoField) {
-	all := s.failures.all()
+	all := s.errorCounts.all()
 	for _, kind := range slices.Sorted(maps.Keys(all)) {
 		fields = append(fields, InfoField{"errorstat_" + kind, "count=" + itoa(all[kind])})
 	}

@@ -45,7 +45,7 @@ func errArity(name string) string {
 	return "ERR wrong number of arguments for '" + name + "' command"
 }
 
-func errListening(cmd *Command) string {
+func errSubscriberMode(cmd *Command) string {
 	return "ERR Can't execute '" + cmd.FullName() +
 		"': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
 }
@@ -155,4 +155,10 @@ func hasPrefix(text string) bool {
 func errSubcommandArity(container string, sub []byte) string {
 	return fmt.Sprintf("ERR unknown subcommand or wrong number of arguments for '%s'. Try %s HELP.",
 		clip(sub, maxErrorArg), strings.ToUpper(container))
+}
+
+// isRetryable reports whether clients automatically resend a command that fails with this error.
+func isRetryable(text string) bool {
+	prefix, _, _ := strings.Cut(text, " ")
+	return prefix == "NOREPLICAS" || prefix == "CLUSTERDOWN" || prefix == "TRYAGAIN" || prefix == "LOADING"
 }

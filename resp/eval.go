@@ -19,16 +19,16 @@ type evaluation struct {
 }
 
 // evaluate checks a call of EVAL and its kin, whose first argument is the name.
-func (c *Conn) evaluate(cmd *types.Command, args [][]byte) (e evaluation, errText string) {
+func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e evaluation, errText string) {
 	var flags script.Flags
 	if cmd.Name == "fcall" || cmd.Name == "fcall_ro" {
-		lib, f, ok := c.function(args[1])
+		lib, f, ok := findFunction(s, c, args[1])
 		if !ok {
 			return e, "ERR Function not found"
 		}
 		e.run, e.text, flags = script.Run{Library: lib, Function: f.Name}, [][]byte{lib.Code, args[1]}, f.Flags
 	} else {
-		p, err := c.program(cmd, args[1])
+		p, err := findProgram(s, c, cmd, args[1])
 		switch {
 		case err == errNoScript:
 			return e, types.ErrNoScript
@@ -50,7 +50,7 @@ func (c *Conn) evaluate(cmd *types.Command, args [][]byte) (e evaluation, errTex
 		return e, "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	}
 	source := script.Source{Code: e.text[0], Settings: c.session().Settings}
-	if c.limits() != nil {
+	if s.access.restrictedUser(c) != nil {
 		source.User = cmp.Or(c.userName(), emptyNameInScripts)
 	}
 	e.text[0] = source.Encode()
@@ -59,15 +59,15 @@ func (c *Conn) evaluate(cmd *types.Command, args [][]byte) (e evaluation, errTex
 }
 
 // function finds a function here, or asks the others for theirs.
-func (c *Conn) function(name []byte) (lib *script.Library, f script.Function, ok bool) {
-	known := c.srv.opts.Libraries
+func findFunction(s *Server, c *Conn, name []byte) (lib *script.Library, f script.Function, ok bool) {
+	known := s.opts.Libraries
 	if lib, f, ok = known.function(name); ok {
 		return lib, f, ok
 	}
-	c.outside(func() {
-		for _, raw := range c.srv.opts.ScriptPeers.Libraries() {
+	c.outsideLoop(func() {
+		for _, raw := range s.opts.ScriptPeers.Libraries() {
 			if err := known.Merge(raw); err != nil {
-				c.srv.opts.Log.Warn("libraries of functions of another node are not kept", "cause", err)
+				s.opts.Log.Warn("libraries of functions of another node are not kept", "cause", err)
 			}
 		}
 	})
@@ -81,20 +81,20 @@ var evalCodes = map[bool][2]types.Code{
 }
 
 // evalOp is the operation of EVAL and its kin. One without keys goes to where the first one is that it uses.
-func (c *Conn) evalOp(cmd *types.Command, args [][]byte) (op wire.Op, errText string) {
-	e, errText := c.evaluate(cmd, args)
+func scriptOp(s *Server, c *Conn, cmd *types.Command, args [][]byte) (op wire.Op, errText string) {
+	e, errText := resolveScript(s, c, cmd, args)
 	if errText != "" {
 		return op, errText
 	}
 	codes := evalCodes[e.run.Library != nil]
-	op = wire.Op{Code: codes[0], Key: c.stored(args[0]), Args: append(e.text, args[2:]...)}
+	op = wire.Op{Code: codes[0], Key: c.storedKey(args[0]), Args: append(e.text, args[2:]...)}
 	if e.readOnly {
 		op.Code, op.ReadOne = codes[1], c.ReadOnly()
 	}
 	if len(e.run.Keys) > 0 {
-		op.Key = c.stored(e.run.Keys[0])
+		op.Key = c.storedKey(e.run.Keys[0])
 	} else if c.DB() == 0 {
-		key, errText := c.firstKey(&e, args)
+		key, errText := findFirstKey(s, c, &e, args)
 		switch {
 		case errText != "":
 			return op, errText
@@ -112,20 +112,20 @@ var searchLimits = script.Limits{Steps: 50_000, Bytes: 4 << 20}
 
 // firstKey runs a script up to its first command on a key, and answers that key, nil when there was none. An error says
 // that it has come to its limits, or was killed.
-func (c *Conn) firstKey(e *evaluation, command [][]byte) (key []byte, errText string) {
-	known, space := c.srv.opts.Scripts, &types.Space{}
+func findFirstKey(s *Server, c *Conn, e *evaluation, command [][]byte) (key []byte, errText string) {
+	known, space := s.opts.Scripts, &types.Space{}
 	m := known.machine()
 	defer known.giveBack(m)
 	find := &finder{Commands: script.Commands{
-		Keys: space, Now: c.srv.opts.Now().UnixMilli(), BuiltinName: c.srv.Commands().BuiltinName,
+		Keys: space, Now: s.opts.Now().UnixMilli(), BuiltinName: s.Commands().BuiltinName,
 	}}
 	run := e.run
 	run.Space, run.Limits, run.Stop = find, searchLimits, find.stop
 	if _, over := m.Run(&run); over && find.key == nil {
 		run.Limits = longLimits
-		c.outside(func() {
-			defer known.turn(c.srv.stop)()
-			running := known.begin(e.name(), e.run.Library != nil, command, c.Settings())
+		c.outsideLoop(func() {
+			defer known.turn(s.clients.stop)()
+			running := known.begin(e.name(), e.run.Library != nil, command, c.settings)
 			defer known.end(running)
 			run.Stop = func() error { return cmp.Or(find.stop(), running.stop()) }
 			if reply, ended := m.Run(&run); ended && find.key == nil {
@@ -167,9 +167,9 @@ func (f *finder) stop() error {
 	return nil
 }
 
-func runEval(c *Conn, args [][]byte, w *Writer) {
-	cmd := c.Server().Commands().Lookup(args[0]).Data
-	op, errText := c.evalOp(cmd, args)
+func runEval(s *Server, c *Conn, args [][]byte, w *Writer) {
+	cmd := s.Commands().Lookup(args[0]).Data
+	op, errText := scriptOp(s, c, cmd, args)
 	switch {
 	case errText != "":
 		w.Error(errText)
@@ -180,8 +180,8 @@ func runEval(c *Conn, args [][]byte, w *Writer) {
 	}
 	res := make([]wire.Result, 1)
 	c.exec([]wire.Op{op}, res)
-	if tooLong(&res[0]) {
-		c.outside(func() { res[0] = c.runLong(&longRun{ops: []wire.Op{op}}, args) })
+	if isTooLong(&res[0]) {
+		c.outsideLoop(func() { res[0] = runLong(s, &longRun{ops: []wire.Op{op}}, args) })
 	}
 	writeResult(w, &res[0])
 }

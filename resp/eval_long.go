@@ -1,11 +1,14 @@
 package resp
 
 import (
+	"time"
+
 	"shoal/internal/causal"
 	"shoal/internal/pubsub"
 	"shoal/internal/script"
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/resp/plan"
 	"shoal/ring"
 )
 
@@ -19,21 +22,24 @@ const longTries = 5
 // longLimits are those of a script that runs by itself. For its time see running.go.
 var longLimits = script.Limits{Steps: 1 << 40, Bytes: 256 << 20}
 
-// tooLong reports whether a coordinator has done nothing of an operation, since a script in it takes too long.
-func tooLong(r *wire.Result) bool { return r.Status == wire.Failed && r.Err == types.ErrLongScript }
+// isTooLong reports whether a coordinator has done nothing of an operation, since a script in it takes too long.
+func isTooLong(r *wire.Result) bool { return r.Status == wire.Failed && r.Err == types.ErrLongScript }
 
 // copied is a key as a script sees it.
 type copied struct {
-	key, mark []byte
-	row       causal.Row
+	key, version []byte
+	row          causal.Row
 }
 
 // longRun is operations on keys of one slot that run on copies of them.
 type longRun struct {
-	conn    *Conn
+	backend Backend
+	now     func() time.Time
+	publish func(pubsub.Message) int
+
 	ops     []wire.Op
-	several bool // the result is that of a types.Group
-	watched []watched
+	joined  bool // the result is that of a types.Group
+	watched []plan.WatchedKey
 	scripts *script.Evaluator
 
 	space   *types.Space
@@ -44,21 +50,21 @@ type longRun struct {
 	chance  bool      // it wrote what another run would not write
 }
 
-// runLong runs operations that a coordinator has refused with tooLong. The command is what the client is told of in
+// runLong runs operations that a coordinator has refused with isTooLong. The command is what the client is told of in
 // SLOWLOG and the like.
-func (c *Conn) runLong(r *longRun, command [][]byte) wire.Result {
-	known := c.srv.opts.Scripts
-	defer known.turn(c.srv.stop)()
+func runLong(s *Server, r *longRun, command [][]byte) wire.Result {
+	known := s.opts.Scripts
+	defer known.turn(s.clients.stop)()
 	name, function := r.name()
-	running := known.begin(name, function, command, c.Settings())
+	running := known.begin(name, function, command, s.Settings())
 	defer known.end(running)
 	m := known.machine()
 	defer known.giveBack(m)
-	r.conn = c
+	r.backend, r.now, r.publish = s.opts.Backend, s.opts.Now, s.Publish
 	r.scripts = &script.Evaluator{
-		Compile: known.Compile, Machine: m, Limits: longLimits, Full: c.srv.fullAt,
+		Compile: known.Compile, Machine: m, Limits: longLimits, Full: s.fullAt,
 		Stop:    func() func() error { return running.stop },
-		Forbids: c.srv.ForbidsScript, BuiltinName: c.srv.Commands().BuiltinName,
+		Forbids: s.ForbidsScript, BuiltinName: s.Commands().BuiltinName,
 		Wrote: func(code types.Code, key []byte, args [][]byte) {
 			r.running = append(r.running, wire.Op{
 				Code: code, Key: ring.InDatabase(r.space.Database(), key), Args: args,
@@ -88,7 +94,7 @@ func (r *longRun) name() (name string, function bool) {
 
 // onCopies runs the operations once. Done is false when a key has changed meanwhile.
 func (r *longRun) onCopies() (result wire.Result, done bool) {
-	now := r.conn.srv.opts.Now().UnixMilli()
+	now := r.now().UnixMilli()
 	space := &types.Space{Rules: &types.Rules{Siblings: 100, Scripts: r.scripts}}
 	space.Begin(ring.SlotOf(r.ops[0].Key), types.Picture{
 		Now: now, HLC: uint64(now) << 16, Last: causal.Dot{Actor: 2}, Clock: new(causal.Clock),
@@ -104,15 +110,15 @@ func (r *longRun) onCopies() (result wire.Result, done bool) {
 			Status: wire.Failed, Err: "ERR a script that takes so long cannot remove what is left to chance",
 		}, true
 	case len(r.keys) == 0 || len(r.keys) == 1 && len(r.wrote) == 0 && r.watched == nil:
-		r.conn.publishAll(space.Events)
+		r.publishAll(space.Events)
 		return result, true
 	}
 	var writes types.Group
 	for _, k := range r.watched {
-		writes.Unless(k.key, k.mark)
+		writes.Unless(k.Key, k.Version)
 	}
 	for _, k := range r.keys {
-		writes.Unless(k.key, k.mark)
+		writes.Unless(k.key, k.version)
 	}
 	if space.Conditional && len(r.wrote) > 0 {
 		writes.Claim(r.keys[0].key)
@@ -121,7 +127,7 @@ func (r *longRun) onCopies() (result wire.Result, done bool) {
 		writes.Add(op.Code, op.Key, op.Args)
 	}
 	res := make([]wire.Result, 1)
-	r.conn.srv.opts.Backend.Exec([]wire.Op{{Code: writes.Code, Key: r.ops[0].Key, Args: writes.Args}}, res)
+	r.backend.Exec([]wire.Op{{Code: writes.Code, Key: r.ops[0].Key, Args: writes.Args}}, res)
 	switch {
 	case res[0].Status != wire.OK:
 		return res[0], true
@@ -130,13 +136,13 @@ func (r *longRun) onCopies() (result wire.Result, done bool) {
 	case res[0].Form == types.Null:
 		return result, false
 	}
-	r.conn.publishAll(space.Events)
+	r.publishAll(space.Events)
 	return result, true
 }
 
 // copied is the row of a key that what runs has come to.
 func (r *longRun) copied(key []byte) (causal.Row, bool) {
-	k, failed := r.conn.copyOf(key)
+	k, failed := r.copyOf(key)
 	if failed.Status != wire.OK {
 		r.failed = failed
 		return k.row, false
@@ -162,7 +168,7 @@ func (r *longRun) run(space *types.Space) wire.Result {
 			r.chance = r.chance || w.Code.Command().Flags&types.Chance != 0
 		}
 		r.wrote = append(r.wrote, r.running...)
-		if !r.several {
+		if !r.joined {
 			return wire.Reply(reply)
 		}
 		replies = reply.Append(replies)
@@ -177,32 +183,32 @@ func (r *longRun) changed() bool {
 	}
 	var g types.Group
 	for _, k := range r.watched {
-		g.Unless(k.key, k.mark)
+		g.Unless(k.Key, k.Version)
 	}
 	res := make([]wire.Result, 1)
-	r.conn.srv.opts.Backend.Exec([]wire.Op{{Code: g.Code, Key: r.watched[0].key, Args: g.Args}}, res)
+	r.backend.Exec([]wire.Op{{Code: g.Code, Key: r.watched[0].Key, Args: g.Args}}, res)
 	return res[0].Status == wire.OK && res[0].Form == types.Null
 }
 
 // publishAll sends what a script published. Events of its keys come from where those are coordinated.
-func (c *Conn) publishAll(events []types.KeyEvent) {
+func (r *longRun) publishAll(events []types.KeyEvent) {
 	for _, e := range events {
 		if e.Class == types.Published {
-			c.srv.Publish(pubsub.Message{Channel: []byte(e.Name), Body: e.Key})
+			r.publish(pubsub.Message{Channel: []byte(e.Name), Body: e.Key})
 		}
 	}
 }
 
-// copyOf asks for a key's value, and before that for the mark that tells whether it has changed since.
-func (c *Conn) copyOf(key []byte) (k copied, failed wire.Result) {
+// copyOf asks for a key's value, and before that for the version that tells whether it has changed since.
+func (r *longRun) copyOf(key []byte) (k copied, failed wire.Result) {
 	for _, code := range []types.Code{types.Watch, types.Fetch} {
 		res := make([]wire.Result, 1)
-		c.srv.opts.Backend.Exec([]wire.Op{{Code: code, Key: key}}, res)
+		r.backend.Exec([]wire.Op{{Code: code, Key: key}}, res)
 		switch {
 		case res[0].Status != wire.OK:
 			return k, res[0]
 		case code == types.Watch:
-			k = copied{key: key, mark: res[0].Value}
+			k = copied{key: key, version: res[0].Value}
 		case res[0].Form != types.Null:
 			contents, _, ok := types.Fetched(res[0].Value)
 			row, err := causal.DecodeRow(contents)

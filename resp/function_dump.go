@@ -132,15 +132,15 @@ func unpackLZF(b []byte, size int) []byte {
 	return out
 }
 
-func runFunctionDump(c *Conn, _ [][]byte, w *Writer) {
+func runFunctionDump(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 	var codes [][]byte
-	for _, lib := range c.srv.opts.Libraries.list() {
+	for _, lib := range s.opts.Libraries.list() {
 		codes = append(codes, lib.Code)
 	}
 	w.Bulk(dumpFunctions(codes))
 }
 
-func runFunctionRestore(c *Conn, args [][]byte, w *Writer) {
+func runFunctionRestore(s *Server, c *Conn, args [][]byte, w *Writer) {
 	if len(args) > 4 {
 		w.Error(errSubcommandArity("function", args[1]))
 		return
@@ -156,9 +156,9 @@ func runFunctionRestore(c *Conn, args [][]byte, w *Writer) {
 	codes, err := dumpedFunctions(args[2])
 	var news []byte
 	if err == nil {
-		news, err = c.srv.opts.Libraries.restore(codes, flush, replace, c.srv.opts.Now().UnixMilli())
+		news, err = s.opts.Libraries.restore(codes, flush, replace, s.opts.Now().UnixMilli())
 	}
-	if c.publishLibraries(w, news, err) {
+	if publishLibraries(s, c, w, news, err) {
 		w.OK()
 	}
 }

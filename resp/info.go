@@ -46,8 +46,8 @@ var infoSections = []infoSection{
 }
 
 // runInfo answers INFO [section ...]. The backend's fields replace those of the same name and follow the others.
-func runInfo(c *Conn, args [][]byte, w *Writer) {
-	w.Verbatim("txt", infoText(c.Server(), args[1:]))
+func runInfo(s *Server, _ *Conn, args [][]byte, w *Writer) {
+	w.Verbatim("txt", infoText(s, args[1:]))
 }
 
 func infoText(s *Server, wanted [][]byte) string {

@@ -98,19 +98,17 @@ func (s *Server) outOfMemory(c *Conn, cmd *Command, args [][]byte) bool {
 			return cmd.Has(FlagDenyOOM)
 		}
 		for _, key := range cmd.Data.Keys.Of(args) {
-			if set.OutOfMemory(ring.SlotOf(c.stored(key))) {
+			if set.OutOfMemory(ring.SlotOf(c.storedKey(key))) {
 				return true
 			}
 		}
 		return false
 	}
-	if c.multi != nil && cmd.Name == "exec" {
-		first := 0
-		for _, q := range c.multi.queue {
-			if short(q.cmd, c.multi.args[first:q.last]) {
+	if cmd.Name == "exec" {
+		for queued, args := range c.tx.commands {
+			if short(queued, args) {
 				return true
 			}
-			first = q.last
 		}
 	}
 	return short(cmd, args)

@@ -11,19 +11,22 @@ import (
 // monitors are the clients that are shown each command of this node's clients (MONITOR). Their lines go through their
 // feeds, so that nobody waits for them.
 type monitors struct {
-	n    atomic.Int32
+	pusher *pusher
+	now    func() time.Time
+
+	n    atomic.Int32 // len(list)
 	mu   sync.Mutex
 	list []*Conn
 }
 
-func runMonitor(c *Conn, _ [][]byte, w *Writer) {
-	if c.executing {
+func runMonitor(s *Server, c *Conn, _ [][]byte, w *Writer) {
+	if c.tx.state == executing {
 		w.Error("ERR MONITOR isn't allowed for DENY BLOCKING client")
 		return
 	}
-	// Who has the answer misses nothing. No line passes it: the feed is written behind the replies.
-	c.needFeed()
-	c.srv.monitors.set(c, true)
+	// Register before the reply, so that no later command is missed. The outbox is written after the reply.
+	c.socket.openOutbox()
+	s.monitors.set(c, true)
 	w.OK()
 }
 
@@ -39,16 +42,15 @@ func (m *monitors) set(c *Conn, on bool) {
 		m.list = append(m.list, c)
 	}
 	m.n.Store(int32(len(m.list)))
-	c.monitors.Store(on)
+	c.monitoring.Store(on)
 }
 
 // showCommand shows a call to the monitors. As in Redis, it omits administrative commands and passwords.
-func (c *Conn) showCommand(cmd *Command, args [][]byte) {
-	m := &c.srv.monitors
+func (m *monitors) show(c *Conn, cmd *Command, args [][]byte) {
 	if cmd.Has(FlagAdmin) {
 		return
 	}
-	now := c.srv.opts.Now()
+	now := m.now()
 	b := strconv.AppendInt([]byte{'+'}, now.Unix(), 10)
 	b = append(b, '.')
 	b = append(b, strconv.Itoa(1_000_000 + now.Nanosecond()/int(time.Microsecond))[1:]...)
@@ -61,7 +63,7 @@ func (c *Conn) showCommand(cmd *Command, args [][]byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, x := range m.list {
-		c.srv.send(x, b)
+		m.pusher.push(x, b)
 	}
 }
 

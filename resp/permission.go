@@ -2,6 +2,7 @@ package resp
 
 import (
 	"slices"
+	"time"
 
 	"shoal/internal/acl"
 	"shoal/internal/types"
@@ -33,11 +34,19 @@ func (c *Conn) userName() string {
 	return acl.Default
 }
 
-// limits are the connection's user, nil if he may do everything.
-func (c *Conn) limits() *acl.User {
+// accessControl checks commands against the ACL rules, and records denials for ACL LOG.
+type accessControl struct {
+	users    *Users
+	settings *Settings
+	now      func() time.Time
+	log      aclLog
+}
+
+// restrictedUser returns the connection's user, or nil if that user may do everything.
+func (x *accessControl) restrictedUser(c *Conn) *acl.User {
 	a := c.account.Load()
 	if a == nil {
-		if a = c.srv.opts.Users.given.Load(); a == nil {
+		if a = x.users.given.Load(); a == nil {
 			return nil
 		}
 	}
@@ -48,19 +57,16 @@ func (c *Conn) limits() *acl.User {
 }
 
 // forbids says in Redis's words why a user may not run a command, and notes it.
-func (c *Conn) forbids(u *acl.User, cmd *Command, args [][]byte) string {
-	call := c.srv.opts.Users.callOf(cmd, args)
-	context := "toplevel"
-	if c.multi != nil {
-		context = "multi"
-	}
+func (x *accessControl) check(c *Conn, u *acl.User, cmd *Command, args [][]byte) string {
+	call := x.users.callOf(cmd, args)
+	context := c.tx.aclContext()
 	why, object := u.Check(&call)
 	switch {
 	case why == acl.NoCommand:
-		c.srv.denied(c, c.userName(), "command", context, cmd.FullName())
+		x.logDenial(c, c.userName(), "command", context, cmd.FullName())
 		return "NOPERM this user has no permissions to run the '" + cmd.FullName() + "' command"
 	case why != acl.Allowed:
-		c.srv.denied(c, c.userName(), reasons[why], context, string(object))
+		x.logDenial(c, c.userName(), reasons[why], context, string(object))
 		return notAllowed[why]
 	}
 	if why := forbidsSort(u, cmd, &call); why != "" {
@@ -103,12 +109,12 @@ func looksElsewhere(args [][]byte) string {
 }
 
 // forbidsExec says why a command that was queued may not run any more.
-func (c *Conn) forbidsExec(cmd *Command, args [][]byte) string {
-	u := c.limits()
+func (x *accessControl) checkQueued(c *Conn, cmd *Command, args [][]byte) string {
+	u := x.restrictedUser(c)
 	if u == nil {
 		return ""
 	}
-	call := c.srv.opts.Users.callOf(cmd, args)
+	call := x.users.callOf(cmd, args)
 	why, object := u.Check(&call)
 	if why == acl.Allowed {
 		if why := forbidsSort(u, cmd, &call); why != "" {
@@ -119,7 +125,7 @@ func (c *Conn) forbidsExec(cmd *Command, args [][]byte) string {
 	if why == acl.NoCommand {
 		object = []byte(cmd.FullName())
 	}
-	c.srv.denied(c, c.userName(), reasons[why], "multi", string(object))
+	x.logDenial(c, c.userName(), reasons[why], "multi", string(object))
 	return "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. " +
 		"This command is no longer allowed for the following reason: " + notAllowedInExec[why]
 }
@@ -129,14 +135,18 @@ const emptyNameInScripts = " "
 
 // ForbidsScript says why a script that a user called may not run a command, or "" if it may. If the script only asks,
 // nothing is added to ACL LOG.
-func (s *Server) ForbidsScript(name string, command [][]byte, asks bool) string {
+func (s *Server) ForbidsScript(name string, command [][]byte, dryRun bool) string {
+	return s.access.checkScript(name, command, dryRun)
+}
+
+func (x *accessControl) checkScript(name string, command [][]byte, dryRun bool) string {
 	if name == emptyNameInScripts {
 		name = ""
 	}
-	cmd, u := s.opts.Users.commands.called(command), s.opts.Users.named(name)
+	cmd, u := x.users.commands.called(command), x.users.named(name)
 	why, object := acl.NoCommand, []byte(nil)
 	if cmd != nil && u != nil {
-		call := s.opts.Users.callOf(cmd, command)
+		call := x.users.callOf(cmd, command)
 		if why, object = u.Check(&call); why == acl.Allowed {
 			return forbidsSort(u, cmd, &call)
 		}
@@ -146,8 +156,8 @@ func (s *Server) ForbidsScript(name string, command [][]byte, asks bool) string 
 			object = []byte(cmd.FullName())
 		}
 	}
-	if !asks {
-		s.denied(nil, name, reasons[why], "lua", string(object))
+	if !dryRun {
+		x.logDenial(nil, name, reasons[why], "lua", string(object))
 	}
 	return "The user executing the script " + notAllowedInScript[why]
 }

@@ -1,173 +1,189 @@
 package resp
 
 import (
+	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
+	"shoal/internal/acl"
 	"shoal/internal/pubsub"
 	"shoal/internal/types"
+	"shoal/resp/proto"
 )
 
-// Relay knows what the clients of all nodes listen to, and brings messages to those of other nodes. Its methods are
-// called by many connections at once, and may be called by a task of a loop, but for Tell.
+// Relay tracks the subscriptions of the whole cluster and forwards messages to other nodes. Many connections call it
+// concurrently. All methods except Tell may be called from an event loop.
 type Relay interface {
-	// Listen says that so many more of this node's clients listen to the names, or fewer.
+	// Listen changes the number of this node's subscribers to each of the names.
 	Listen(k pubsub.Kind, names []string, by int)
-	// Tell waits until the other nodes know what was said, as long as an operation may take.
+
+	// Tell waits until the other nodes have confirmed the changes so far, or an operation would time out.
 	Tell()
-	// Publish sends a message to the other nodes whose clients listen to it, and returns how many clients those are. It
-	// copies the message.
+
+	// Publish copies a message to the other nodes that have subscribers for it, and returns the number of those.
 	Publish(m pubsub.Message) (receivers int)
 
-	// Events is notify-keyspace-events of the cluster; SetEvents changes it, and returns when all nodes that are there
-	// know.
+	// Events returns the cluster's notify-keyspace-events. SetEvents changes it and waits for all reachable nodes.
 	Events() types.Events
 	SetEvents(e types.Events)
 
-	// Unheard are those of the keys of which this node does not, or may not, hear each write.
+	// Unheard returns those of the keys for which this node may not see every write.
 	Unheard(keys [][]byte) [][]byte
 
-	Listeners(k pubsub.Kind, name []byte) int     // clients of all nodes that listen to the name
-	Names(k pubsub.Kind, pattern []byte) []string // that clients of any node listen to; a nil pattern fits all
-	Topics(k pubsub.Kind) int                     // how many those are
+	Listeners(k pubsub.Kind, name []byte) int     // subscribers to the name in the cluster
+	Names(k pubsub.Kind, pattern []byte) []string // names with a subscriber in the cluster; a nil pattern matches all
+	Topics(k pubsub.Kind) int                     // the number of such names
 }
 
-// topics are what the clients of this node listen to.
-type topics struct {
-	sync.Mutex
+// subscriptions are the channels, patterns and shard channels of one client. Other goroutines may read the counts.
+type subscriptions struct {
+	names [pubsub.Kinds]map[string]struct{}
+	count [pubsub.Kinds]atomic.Int32
+}
+
+// set adds or removes a subscription, and reports whether that changed anything.
+func (s *subscriptions) set(k pubsub.Kind, name string, on bool) bool {
+	if _, had := s.names[k][name]; had == on {
+		return false
+	}
+	if s.names[k] == nil {
+		s.names[k] = map[string]struct{}{}
+	}
+	if on {
+		s.names[k][name] = struct{}{}
+	} else {
+		delete(s.names[k], name)
+	}
+	s.count[k].Store(int32(len(s.names[k])))
+	return true
+}
+
+func (s *subscriptions) sorted(k pubsub.Kind) []string { return slices.Sorted(maps.Keys(s.names[k])) }
+
+func (s *subscriptions) counts() (counts [pubsub.Kinds]int) {
+	for k := range s.count {
+		counts[k] = int(s.count[k].Load())
+	}
+	return counts
+}
+
+func (s *subscriptions) total() (n int) {
+	for k := range s.count {
+		n += int(s.count[k].Load())
+	}
+	return n
+}
+
+// replyCount returns the count in a reply to SUBSCRIBE and similar commands. Shard channels are counted separately.
+func (s *subscriptions) replyCount(k pubsub.Kind) int {
+	if k == pubsub.Shard {
+		return int(s.count[k].Load())
+	}
+	return int(s.count[pubsub.Channel].Load() + s.count[pubsub.Pattern].Load())
+}
+
+// broker delivers pub/sub messages to the subscribers on this node.
+type broker struct {
+	relay  Relay
+	pusher *pusher
+
+	mu    sync.Mutex
 	index pubsub.Index[*Conn]
 }
 
-// Publish sends a message to all who listen to it, on all nodes, and returns how many clients they are. The other nodes
-// count as they last said.
-func (s *Server) Publish(m pubsub.Message) int {
-	return s.Deliver(m) + s.opts.Relay.Publish(m)
+// set subscribes or unsubscribes a client, and reports whether that changed anything. The caller passes the changes on
+// to the relay.
+func (b *broker) set(c *Conn, k pubsub.Kind, name string, on bool) bool {
+	c.socket.openOutbox()
+	if !c.subscriptions.set(k, name, on) {
+		return false
+	}
+	by := 1
+	if !on {
+		by = -1
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.index.Add(k, name, c, by)
+	return true
 }
 
-// Deliver sends a message to the clients of this node that listen to it, and returns how many they are. It copies the
-// message, and waits for no client.
-func (s *Server) Deliver(m pubsub.Message) (receivers int) {
-	t := &s.topics
-	t.Lock()
-	defer t.Unlock()
+// unsubscribeAll ends all subscriptions of a client without notifying it.
+func (b *broker) unsubscribeAll(c *Conn) {
+	if !c.subscribed() {
+		return
+	}
+	for k := range pubsub.Kinds {
+		if names := c.subscriptions.sorted(k); len(names) > 0 {
+			for _, name := range names {
+				b.set(c, k, name, false)
+			}
+			b.relay.Listen(k, names, -1)
+		}
+	}
+}
+
+// hasForbidden reports whether a client is subscribed to a channel that a user may not use. Any goroutine may call it.
+func (b *broker) hasForbidden(c *Conn, u *acl.User) (found bool) {
+	if !c.subscribed() {
+		return false
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.index.Of(c, func(k pubsub.Kind, name string, _ int) {
+		found = found || !u.Hears(acl.Channel{Name: []byte(name), Pattern: k == pubsub.Pattern})
+	})
+	return found
+}
+
+func (b *broker) deliver(m pubsub.Message) (receivers int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	word := "message"
 	if m.Kind == pubsub.Shard {
 		word = "smessage"
 	}
-	receivers = s.spread(t.index.Exactly(m.Kind, m.Channel), word, m.Channel, m.Body)
+	receivers = b.fanOut(b.index.Exactly(m.Kind, m.Channel), word, m.Channel, m.Body)
 	if m.Kind == pubsub.Channel {
-		t.index.Matching(m.Channel, func(pattern string, who []pubsub.Listener[*Conn]) {
-			receivers += s.spread(who, "pmessage", []byte(pattern), m.Channel, m.Body)
+		b.index.Matching(m.Channel, func(pattern string, subscribers []pubsub.Listener[*Conn]) {
+			receivers += b.fanOut(subscribers, "pmessage", []byte(pattern), m.Channel, m.Body)
 		})
 	}
 	return receivers
 }
 
-// spread puts words into the feeds of clients, in the protocol of each.
-func (s *Server) spread(who []pubsub.Listener[*Conn], first string, rest ...[]byte) int {
-	var forms [2][]byte // RESP2, RESP3
-	for _, l := range who {
-		proto := l.Who.Proto()
-		if forms[proto-2] == nil {
+// fanOut pushes a message to subscribers. It encodes the message once per RESP version.
+func (b *broker) fanOut(subscribers []pubsub.Listener[*Conn], first string, rest ...[]byte) int {
+	var encoded [2][]byte // RESP2, RESP3
+	for _, l := range subscribers {
+		version := l.Who.Proto()
+		if encoded[version-2] == nil {
 			size := 64
-			for _, b := range rest {
-				size += len(b) + 16
+			for _, part := range rest {
+				size += len(part) + 16
 			}
-			w := Writer{proto: proto, buf: make([]byte, 0, size)}
+			w := proto.NewWriter(version, nil, nil)
+			w.Grow(size)
 			w.Push(1 + len(rest))
 			w.BulkString(first)
-			for _, b := range rest {
-				w.Bulk(b)
+			for _, part := range rest {
+				w.Bulk(part)
 			}
-			forms[proto-2] = w.buf
+			encoded[version-2] = w.Bytes()
 		}
-		s.send(l.Who, forms[proto-2])
+		b.pusher.push(l.Who, encoded[version-2])
 	}
-	return len(who)
+	return len(subscribers)
 }
 
-// listens reports whether the client listens to anything.
-func (c *Conn) listens() bool {
-	f := c.feed.Load()
-	return f != nil && f.total() > 0
-}
+// Publish sends a message to its subscribers on all nodes, and returns their number. For other nodes it uses the number
+// that they last reported.
+func (s *Server) Publish(m pubsub.Message) int { return s.broker.deliver(m) + s.opts.Relay.Publish(m) }
 
-// listensOnly reports whether the client may send little else for now: in RESP2 it could not tell replies from
-// messages.
-func (c *Conn) listensOnly() bool { return c.Proto() == 2 && c.listens() }
-
-func (f *feed) total() (n int) {
-	for k := range f.count {
-		n += int(f.count[k].Load())
-	}
-	return n
-}
-
-// topicsOf is what SUBSCRIBE and its kin count: sharded channels are apart.
-func (f *feed) topicsOf(k pubsub.Kind) int {
-	if k == pubsub.Shard {
-		return int(f.count[k].Load())
-	}
-	return int(f.count[pubsub.Channel].Load() + f.count[pubsub.Pattern].Load())
-}
-
-// needFeed is the connection's feed, which it has from then on.
-func (c *Conn) needFeed() *feed {
-	if c.feed.Load() == nil {
-		c.feed.CompareAndSwap(nil, &feed{all: &c.srv.fed})
-	}
-	return c.feed.Load()
-}
-
-// listen lets the client listen to a name, or not any more, and reports whether that is new.
-func (c *Conn) listen(k pubsub.Kind, name string, on bool) bool {
-	f := c.needFeed()
-	if _, had := f.names[k][name]; had == on {
-		return false
-	}
-	by := 1
-	if on {
-		if f.names[k] == nil {
-			f.names[k] = map[string]struct{}{}
-		}
-		f.names[k][name] = struct{}{}
-	} else {
-		by = -1
-		delete(f.names[k], name)
-	}
-	f.count[k].Add(int32(by))
-	t := &c.srv.topics
-	t.Lock()
-	defer t.Unlock()
-	t.index.Add(k, name, c, by)
-	return true
-}
-
-// endListening ends all that the client listens to. It is not told.
-func (c *Conn) endListening() {
-	f := c.feed.Load()
-	if f == nil {
-		return
-	}
-	for k := range pubsub.Kinds {
-		if names := f.list(k); len(names) > 0 {
-			for _, name := range names {
-				c.listen(k, name, false)
-			}
-			c.srv.opts.Relay.Listen(k, names, -1)
-		}
-	}
-}
-
-// list is what the client listens to, in order.
-func (f *feed) list(k pubsub.Kind) []string {
-	names := make([]string, 0, len(f.names[k]))
-	for name := range f.names[k] {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
-}
+// Deliver sends a message to its subscribers on this node, and returns their number. It copies the message and never
+// waits for a client.
+func (s *Server) Deliver(m pubsub.Message) (receivers int) { return s.broker.deliver(m) }
 
 // noRelay is the Relay of a server without other nodes.
 type noRelay struct {

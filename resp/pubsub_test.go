@@ -165,7 +165,7 @@ func TestASubscriberThatDoesNotRead(t *testing.T) {
 	if got := b.ask("PUBSUB NUMSUB n"); got != `["n" :0]` {
 		t.Error(got)
 	}
-	if left := s.fed.Load(); left != 0 {
+	if left := s.sockets.outboxBytes.Load(); left != 0 {
 		t.Errorf("%d bytes are still counted", left)
 	}
 }
@@ -192,7 +192,7 @@ func TestFeedsTogether(t *testing.T) {
 
 func TestSoftLimitOfAFeed(t *testing.T) {
 	s := NewServer(Options{Backend: newCmdBackend(), Commands: Commands()})
-	f, limit := &feed{all: &s.fed}, &bufferLimit{hard: 100, soft: 10, time: 5 * time.Second}
+	f, limit := &outbox{total: &s.sockets.outboxBytes}, &bufferLimit{hard: 100, soft: 10, time: 5 * time.Second}
 	for _, x := range []struct {
 		at   time.Duration
 		full bool

@@ -10,6 +10,8 @@ import (
 type Rename struct{ From, To string }
 
 // These messages are Redis's.
+//
+//lint:ignore ST1005 Redis capitalizes them.
 var (
 	errRenameUnknown = errors.New("No such command in rename-command")
 	errRenameTaken   = errors.New("Target command name already exists")

@@ -52,31 +52,31 @@ var (
 )
 
 // runRingConfig runs a CONFIG command on all nodes. The user needs the right to run that CONFIG command, too.
-func runRingConfig(c *Conn, args [][]byte, w *Writer) {
-	if !c.srv.Commands().keepsNames("config") {
+func runRingConfig(s *Server, c *Conn, args [][]byte, w *Writer) {
+	if !s.Commands().keepsNames("config") {
 		writeOutcome(w, errConfigHidden)
 		return
 	}
 	plain := append([][]byte{[]byte("config")}, args[2:]...)
-	if cmd := c.srv.Commands().called(plain); cmd == nil {
+	if cmd := s.Commands().called(plain); cmd == nil {
 		writeOutcome(w, errRingConfig)
 		return
-	} else if u := c.limits(); u != nil {
-		if why := c.forbids(u, cmd, plain); why != "" {
+	} else if u := s.access.restrictedUser(c); u != nil {
+		if why := s.access.check(c, u, cmd, plain); why != "" {
 			w.Error(why)
 			return
 		}
 	}
 	words := asStrings(args[2:])
 	verb := strings.ToLower(words[0])
-	values, err := RunConfig(c.srv, words)
+	values, err := RunConfig(s, words)
 	if err != nil && (verb != "rewrite" || errors.Is(err, errRingConfig)) { // the other nodes would refuse it, too
 		writeOutcome(w, err)
 		return
 	}
-	self, _ := c.Backend().Ring().Member(c.Backend().Self())
+	self, _ := c.backend.Ring().Member(c.backend.Self())
 	results := []ConfigResult{{Node: self.Name, Values: values, Err: err}}
-	if peers, ok := c.Backend().(ClusterConfig); ok {
+	if peers, ok := c.backend.(ClusterConfig); ok {
 		results = append(results, peers.ConfigOnPeers(words)...)
 	}
 	slices.SortFunc(results, func(a, b ConfigResult) int { return strings.Compare(a.Node, b.Node) })

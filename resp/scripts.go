@@ -145,18 +145,18 @@ func (noPeers) ForgetScripts()       {}
 func (noPeers) Libraries() [][]byte  { return nil }
 
 // program finds the program that EVAL or EVALSHA names by its first argument.
-func (c *Conn) program(cmd *types.Command, arg []byte) (*script.Program, error) {
-	known := c.srv.opts.Scripts
+func findProgram(s *Server, c *Conn, cmd *types.Command, arg []byte) (*script.Program, error) {
+	known := s.opts.Scripts
 	if cmd.Name == "eval" || cmd.Name == "eval_ro" {
 		return known.Compile(arg)
 	}
-	return c.scriptNamed(arg)
+	return findScript(s, c, arg)
 }
 
 var errNoScript error = script.Refusal(types.ErrNoScript)
 
-func (c *Conn) scriptNamed(sha []byte) (*script.Program, error) {
-	known := c.srv.opts.Scripts
+func findScript(s *Server, c *Conn, sha []byte) (*script.Program, error) {
+	known := s.opts.Scripts
 	p := known.Named(sha)
 	if p != nil || len(sha) != 40 {
 		if p == nil {
@@ -165,18 +165,9 @@ func (c *Conn) scriptNamed(sha []byte) (*script.Program, error) {
 		return p, nil
 	}
 	var text []byte
-	c.outside(func() { text = c.srv.opts.ScriptPeers.Script(string(bytes.ToLower(sha))) })
+	c.outsideLoop(func() { text = s.opts.ScriptPeers.Script(string(bytes.ToLower(sha))) })
 	if text == nil {
 		return nil, errNoScript
 	}
 	return known.Load(text)
-}
-
-// outside runs what takes its time, and does not hold up the loop that serves the connection.
-func (c *Conn) outside(f func()) {
-	if task := c.guard.task; task.Within() {
-		task.Outside(f)
-		return
-	}
-	f()
 }

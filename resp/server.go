@@ -1,11 +1,12 @@
 package resp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
 	"net"
-	"sort"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -106,50 +107,51 @@ type Stats struct {
 	CutOff       atomic.Int64 // connections closed since they did not take what is in their feeds
 }
 
-// Server is the front door: it accepts clients, guards what they send and runs their commands on the Backend.
+// Server accepts clients and runs their commands on the Backend. It owns the state that connections share.
 type Server struct {
-	opts      Options
-	started   time.Time
-	epoch     time.Time // when the stopwatch was started, in real time
-	nextID    atomic.Int64
-	stats     Stats
-	largest   largest
-	budget    budget                      // of clients
-	strangers budget                      // of who has not said the password
-	shown     [2]atomic.Pointer[topology] // the last that was asked for, without TLS and with it
-	paused    atomic.Pointer[pause]
-	departure departure
-	topics    topics
-	tracking  tracking
-	monitors  monitors
-	slowLog   slowLog
-	aclLog    aclLog
-	latency   latencyLog
-	failures  errorCounts
-	changed   changed
-	fed       atomic.Int64 // bytes that wait in feeds
-	blocked   atomic.Int64 // clients whose commands wait
-	timed     atomic.Int64 // blocked clients that have a timeout
+	opts    Options
+	started time.Time
+	nextID  atomic.Int64
 
-	mu struct {
-		sync.Mutex
-		conns    map[int64]*Conn
-		doors    []*doorListener
-		draining bool
-	}
-	empty chan struct{} // closed when draining and no connection is left
-	stop  chan struct{} // closed when draining begins
+	clients      *clientRegistry
+	sockets      socketConfig
+	budgets      budgets
+	largestValue largestValue
+	access       accessControl
+	broker       broker
+	tracking     trackingTable
+	monitors     monitors
+	pause        pauseGate
+	departure    departure
+	topologies   [2]atomic.Pointer[topology] // cached, for clients without TLS and with it
+	changed      changed
+
+	stats              Stats
+	timer              commandTimer
+	errorCounts        errorCounts
+	blocked            atomic.Int64 // clients in a blocking command
+	blockedWithTimeout atomic.Int64
+
+	mu        sync.Mutex // guards listeners, and orders Serve with beginDrain
+	listeners []*listener
 }
 
-// NewServer makes a server that serves nothing yet.
+// NewServer returns a server. Call Serve to accept clients.
 func NewServer(opts Options) *Server {
 	opts.fill()
-	s := &Server{
-		opts: opts, started: opts.Now(), epoch: time.Now(), empty: make(chan struct{}), stop: make(chan struct{}),
+	s := &Server{opts: opts, started: opts.Now(), clients: newClientRegistry()}
+	s.sockets = socketConfig{
+		settings: opts.Settings, stats: &s.stats, epoch: time.Now(), stop: s.clients.stop,
+		readTimeout: opts.ReadTimeout, writeTimeout: opts.WriteTimeout, authTimeout: opts.AuthTimeout,
 	}
-	s.mu.conns = make(map[int64]*Conn)
-	s.budget.limit, s.strangers.limit = &opts.Settings.ClientMemory, new(atomic.Int64)
-	s.strangers.limit.Store(strangersShare)
+	s.budgets.clients.limit, s.budgets.noAuth.limit = &opts.Settings.ClientMemory, new(atomic.Int64)
+	s.budgets.noAuth.limit.Store(noAuthBudget)
+	pusher := &pusher{config: &s.sockets, clients: s.clients, log: opts.Log}
+	s.access = accessControl{users: opts.Users, settings: opts.Settings, now: opts.Now}
+	s.broker = broker{relay: opts.Relay, pusher: pusher}
+	s.tracking = trackingTable{relay: opts.Relay, pusher: pusher, registry: s.clients, limit: &opts.Settings.TrackedKeys}
+	s.monitors = monitors{pusher: pusher, now: opts.Now}
+	s.timer = commandTimer{settings: opts.Settings, now: opts.Now}
 	return s
 }
 
@@ -165,9 +167,6 @@ func (s *Server) Commands() *Table { return s.opts.Commands }
 // Now is the server's clock.
 func (s *Server) Now() time.Time { return s.opts.Now() }
 
-// stopwatch is the real time since the server was made. It costs half of a time.Now.
-func (s *Server) stopwatch() time.Duration { return time.Since(s.epoch) }
-
 // Started is when NewServer ran.
 func (s *Server) Started() time.Time { return s.started }
 
@@ -179,7 +178,7 @@ func (s *Server) ResetStats() {
 	for _, c := range s.opts.Commands.All() {
 		c.resetStats()
 	}
-	s.failures.reset()
+	s.errorCounts.reset()
 	if s.opts.ResetStats != nil {
 		s.opts.ResetStats()
 	}
@@ -199,44 +198,34 @@ type Holdings struct {
 
 // Holdings looks at every connection.
 func (s *Server) Holdings() Holdings {
-	h := Holdings{Blocked: int(s.blocked.Load()), Bytes: s.budget.used.Load() + s.strangers.used.Load() + s.fed.Load(),
-		Scripts: s.opts.Scripts.count(), SlowCalls: len(s.slowLog.last(-1))}
-	h.BlockedWithTimeout = int(s.timed.Load())
-	h.TrackedKeys, h.TrackedItems, h.TrackedPrefix, h.Tracking = s.trackingCounts()
+	h := Holdings{Blocked: int(s.blocked.Load()), Bytes: s.budgets.used() + s.sockets.outboxBytes.Load(),
+		Scripts: s.opts.Scripts.count(), SlowCalls: len(s.timer.slowLog.last(-1))}
+	h.BlockedWithTimeout = int(s.blockedWithTimeout.Load())
+	h.TrackedKeys, h.TrackedItems, h.TrackedPrefix, h.Tracking = s.tracking.counts()
 	for _, lib := range s.opts.Libraries.list() {
 		h.Libraries++
 		h.Functions += len(lib.Functions)
 	}
-	for _, c := range s.open() {
+	for _, c := range s.clients.open() {
 		h.Clients++
 		h.LargestQuery = max(h.LargestQuery, c.queryLen.Load())
-		if f := c.feed.Load(); f != nil {
+		if o := c.socket.outbox.Load(); o != nil {
 			h.Listening++
-			h.LargestFeed = max(h.LargestFeed, int64(f.size()))
+			h.LargestFeed = max(h.LargestFeed, int64(o.size()))
 		}
 	}
 	return h
 }
 
-// ConnCount is the number of open connections.
-func (s *Server) ConnCount() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return len(s.mu.conns)
-}
+// ConnCount returns the number of connections.
+func (s *Server) ConnCount() int { return s.clients.count() }
 
-// Conns are snapshots of the open connections, oldest first.
-func (s *Server) Conns() []ConnInfo {
-	s.mu.Lock()
-	all := make([]*Conn, 0, len(s.mu.conns))
-	for _, c := range s.mu.conns {
-		all = append(all, c)
-	}
-	s.mu.Unlock()
-	sort.Slice(all, func(i, j int) bool { return all[i].id < all[j].id })
-	infos := make([]ConnInfo, len(all))
-	for i, c := range all {
-		infos[i] = c.Info()
+// Conns returns snapshots of the connections, oldest first.
+func (s *Server) Conns() (infos []ConnInfo) {
+	all := s.clients.all()
+	slices.SortFunc(all, func(a, b *Conn) int { return cmp.Compare(a.id, b.id) })
+	for _, c := range all {
+		infos = append(infos, c.Info())
 	}
 	return infos
 }
@@ -244,18 +233,18 @@ func (s *Server) Conns() []ConnInfo {
 // Room is how many more clients there may be.
 func (s *Server) Room() int { return int(s.opts.Settings.MaxClients.Load()) - s.ConnCount() }
 
-// Serve accepts clients until Close; it returns nil then. It may be called for several listeners, and the end of one
-// ends all.
+// Serve accepts clients until Close, and then returns nil. It may be called for several listeners. If one of them is
+// closed, the server shuts down.
 func (s *Server) Serve(ln net.Listener) error {
-	door := &doorListener{Listener: ln, srv: s}
+	l := &listener{Listener: ln, server: s, stop: s.clients.stop, empty: s.clients.empty, log: s.opts.Log}
 	s.mu.Lock()
-	if s.mu.draining {
+	if s.clients.isDraining() {
 		s.mu.Unlock()
 		return errors.New("resp: server closed")
 	}
-	s.mu.doors = append(s.mu.doors, door)
+	s.listeners = append(s.listeners, l)
 	s.mu.Unlock()
-	return redcon.Serve(door, s.takeOver, nil, s.closed)
+	return redcon.Serve(l, detach, nil, redconClosed)
 }
 
 // Close stops accepting, lets running pipelines answer and then closes every connection. When ctx ends first, the rest
@@ -263,70 +252,45 @@ func (s *Server) Serve(ln net.Listener) error {
 func (s *Server) Close(ctx context.Context) error {
 	s.beginDrain()
 	select {
-	case <-s.empty:
+	case <-s.clients.empty:
 		return nil
 	case <-ctx.Done():
 	}
-	for _, c := range s.open() {
-		c.guard.Close()
+	for _, c := range s.clients.open() {
+		c.socket.Close()
 	}
 	return ctx.Err()
 }
 
+// beginDrain closes the listeners, and makes each connection end after its current pipeline.
 func (s *Server) beginDrain() {
 	s.mu.Lock()
-	if s.mu.draining {
-		s.mu.Unlock()
-		return
-	}
-	s.mu.draining = true
-	close(s.stop)
-	doors := s.mu.doors
-	s.signalEmptyLocked()
+	first, listeners := s.clients.beginDrain(), s.listeners
 	s.mu.Unlock()
-	for _, door := range doors {
-		door.Close()
-	}
-	for _, c := range s.open() {
-		c.guard.drain()
-	}
-}
-
-// open are the connections, without those that were closed a moment ago and whose end is still to be noticed.
-func (s *Server) open() []*Conn {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	all := make([]*Conn, 0, len(s.mu.conns))
-	for _, c := range s.mu.conns {
-		if !c.guard.closed.Load() {
-			all = append(all, c)
-		}
-	}
-	return all
-}
-
-// signalEmptyLocked closes empty once nothing is left to drain.
-func (s *Server) signalEmptyLocked() {
-	if !s.mu.draining || len(s.mu.conns) > 0 {
+	if !first {
 		return
 	}
-	select {
-	case <-s.empty:
-	default:
-		close(s.empty)
+	for _, l := range listeners {
+		l.Close()
+	}
+	for _, c := range s.clients.open() {
+		c.socket.drain()
 	}
 }
 
+// forget releases everything that the server holds for a connection that has ended.
 func (s *Server) forget(c *Conn) {
-	c.held.from.give(c.held.counted)
-	c.endListening()
-	c.track(nil)
-	s.monitors.set(c, false)
-	if f := c.feed.Load(); f != nil {
-		f.end()
+	c.memory.close()
+	s.stopPushes(c)
+	if o := c.socket.outbox.Load(); o != nil {
+		o.close()
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.mu.conns, c.id)
-	s.signalEmptyLocked()
+	s.clients.remove(c)
+}
+
+// stopPushes ends a client's subscriptions, tracking and monitoring.
+func (s *Server) stopPushes(c *Conn) {
+	s.broker.unsubscribeAll(c)
+	s.tracking.set(c, nil)
+	s.monitors.set(c, false)
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"shoal/internal/wire"
+	"shoal/resp/proto"
 	"shoal/test/bubble"
 )
 
@@ -82,16 +83,16 @@ func converse(t *testing.T, addr, request string) string {
 func TestHostileBytes(t *testing.T) {
 	s, addr := serveLoopback(t, Options{})
 	for request, want := range map[string]string{
-		"*1\r\n$9223372036854775807\r\nx\r\n":                  protoBulkLen,
-		"*9223372036854775807\r\n":                             protoMultibulkLen,
-		"*1000000000\r\n":                                      protoMultibulkLen,
-		"*1\r\n$1000000000000\r\n" + strings.Repeat("x", 9999): protoBulkLen,
-		"*1\r\n$18446744073709551620\r\nPING\r\n":              protoBulkLen,
-		strings.Repeat("a", 200<<10):                           protoInline,
+		"*1\r\n$9223372036854775807\r\nx\r\n":                  proto.ErrBulkLength,
+		"*9223372036854775807\r\n":                             proto.ErrMultibulkLength,
+		"*1000000000\r\n":                                      proto.ErrMultibulkLength,
+		"*1\r\n$1000000000000\r\n" + strings.Repeat("x", 9999): proto.ErrBulkLength,
+		"*1\r\n$18446744073709551620\r\nPING\r\n":              proto.ErrBulkLength,
+		strings.Repeat("a", 200<<10):                           proto.ErrInlineLength,
 		"*3\r\n$3\r\nSET\r\n$1\r\nx\r\nfooz\r\n":               "expected '$', got 'f'",
-		"*" + strings.Repeat("1", 80<<10):                      protoMultibulkLine,
-		"*1\r\n$" + strings.Repeat("1", 80<<10):                protoBulkLine,
-		"PING \"a\r\n":                                         protoQuotes,
+		"*" + strings.Repeat("1", 80<<10):                      proto.ErrMultibulkLine,
+		"*1\r\n$" + strings.Repeat("1", 80<<10):                proto.ErrBulkLine,
+		"PING \"a\r\n":                                         proto.ErrQuotes,
 	} {
 		if got := converse(t, addr, request); got != "-ERR Protocol error: "+want+"\r\n" {
 			t.Errorf("%.40q: got %q, want %q", request, got, want)
@@ -187,7 +188,7 @@ func TestReplyThatIsNeverReadHoldsThePipeline(t *testing.T) {
 	b.mu.Lock()
 	gets := b.gets
 	b.mu.Unlock()
-	if gets > readCapFirst {
+	if gets > minFirstReadWindow {
 		t.Errorf("%d MiB were read for a client that takes nothing", gets)
 	}
 	n, err := io.Copy(io.Discard, conn)

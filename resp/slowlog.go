@@ -27,9 +27,9 @@ const (
 	slowLength = 128
 )
 
-func (l *slowLog) add(now time.Time, d time.Duration, args [][]byte, c *Conn, most int) {
+func (l *slowLog) add(now time.Time, d time.Duration, args [][]byte, c namedClient, most int) {
 	call := slowCall{
-		unix: now.Unix(), micros: d.Microseconds(), args: shortened(args), client: c.remote, name: c.Name(),
+		unix: now.Unix(), micros: d.Microseconds(), args: shortened(args), client: c.RemoteAddr(), name: c.Name(),
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -7,52 +7,109 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"shoal/resp/proto"
 	"shoal/ring"
 )
 
-// CLIENT TRACKING: clients keep values that they have read, and are told when these change. An owner of a key stores
-// every write to it, so each node knows by itself what has changed of the keys that it owns; who reads others is told
-// at once that they may have. What is told goes into the client's feed, which leaves after the replies of its pipeline:
-// so it cannot come before the value that it is about.
+// CLIENT TRACKING lets clients cache values, and sends them an invalidation when a value changes. An owner of a key
+// stores every write to it, so each node sees the changes to its own keys. A read of any other key is invalidated
+// immediately. Invalidations go through the outbox, so they never overtake the reply that carries the value.
 
-// tracking is who has read which keys of this node, and who wants to know of all.
-type tracking struct {
-	on atomic.Int32 // clients that track
-
-	sync.Mutex
-	clients map[int64]*Conn
-	readers map[string][]int64 // of each key, by the clients' ids, since it changed last. Who is gone stays for a while
-	items   int                // in readers
-}
-
-// tracker is what a client asked for. Others read it under the lock of tracking, but for the last fields, which are the
-// connection's own.
+// tracker is one client's CLIENT TRACKING state. The options do not change after trackingTable.set.
 type tracker struct {
 	broadcast, optIn, optOut, noLoop bool
-	redirect                         int64    // the client that is told instead, 0: this one
-	prefixes                         []string // of keys that are told whoever has read them
-	broken                           bool     // the one that is told is gone
-	holds                            bool     // it may have values
+	redirect                         int64    // ID of the client that receives the invalidations; 0 for this one
+	prefixes                         []string // BCAST: keys that are invalidated whether or not the client read them
 
-	caching bool     // CLIENT CACHING was said for the next command
-	read    [][]byte // in this pipeline, as the keys are stored
+	redirectBroken atomic.Bool // that client has disconnected
+	mayCache       bool        // the client may have cached values; guarded by trackingTable.mu
+
+	// Only the connection's goroutine uses these.
+	caching bool     // CLIENT CACHING applies to the next command
+	read    [][]byte // stored keys that the current pipeline has read
 }
 
-// Change is a stored key that was written, and the client of this node that did it, if that is known and wants to know
-// (wire.Op.By).
+// redirectID returns the reply to CLIENT GETREDIR. t is nil while tracking is off.
+func (t *tracker) redirectID() int64 {
+	if t == nil {
+		return -1
+	}
+	return t.redirect
+}
+
+// tracks reports whether the keys of a command must be recorded.
+func (t *tracker) tracks(cmd *Command) bool {
+	mayRead := cmd.Has(FlagReadonly) || cmd.Data != nil && cmd.Data.Help.Group == groupScripting
+	return t != nil && mayRead && (!t.optIn || t.caching) && (!t.optOut || !t.caching)
+}
+
+// commandDone ends CLIENT CACHING, which applies to one command or one transaction.
+func (t *tracker) commandDone(cmd *Command, inTransaction bool) {
+	if t != nil && !inTransaction && (cmd.parent == nil || cmd.parent.Name != "client") {
+		t.caching = false
+	}
+}
+
+// Change is a write to a stored key.
 type Change struct {
 	Key []byte
-	By  int64
+	By  int64 // ID of the writer if it is a client of this node with NOLOOP (wire.Op.By), otherwise 0
 }
 
-// Tracks reports whether any client wants to know what changes.
-func (s *Server) Tracks() bool { return s.tracking.on.Load() > 0 }
+// Tracks reports whether any client has tracking on.
+func (s *Server) Tracks() bool { return s.tracking.active.Load() > 0 }
 
-// remember notes the keys that a command is about to read, before it does: a write that comes in between is told.
-func (c *Conn) remember(cmd *Command, args [][]byte) {
+// Changed invalidates keys for the clients that track them.
+func (s *Server) Changed(changes []Change) { s.tracking.invalidateChanges(changes) }
+
+// ChangedAll invalidates all keys for all clients that may have cached any.
+func (s *Server) ChangedAll() { s.tracking.invalidateAll() }
+
+// trackingTable records which clients have read which keys, and sends the invalidations.
+type trackingTable struct {
+	relay    Relay
+	pusher   *pusher
+	registry *clientRegistry // to find the target of REDIRECT
+	limit    *atomic.Int64   // tracking-table-max-keys
+	active   atomic.Int32    // len(clients)
+
+	mu      sync.Mutex
+	clients map[int64]*Conn    // with tracking on
+	readers map[string][]int64 // by key: IDs of the clients that read it since it last changed; some may be stale
+	items   int                // IDs in readers
+}
+
+// set turns tracking on for a client, replaces its options, or turns tracking off if t is nil.
+func (x *trackingTable) set(c *Conn, t *tracker) {
+	old := c.tracker.Load()
+	if old == nil && t == nil {
+		return
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	switch {
+	case t == nil:
+		delete(x.clients, c.id)
+		if x.active.Add(-1) == 0 {
+			clear(x.readers)
+			x.items = 0
+		}
+	case old == nil:
+		if x.clients == nil {
+			x.clients, x.readers = map[int64]*Conn{}, map[string][]int64{}
+		}
+		x.clients[c.id] = c
+		x.active.Add(1)
+	default:
+		t.mayCache = old.mayCache
+	}
+	c.tracker.Store(t)
+}
+
+// recordReads records the keys of a command. Call it before the command runs, so that no write is missed.
+func (x *trackingTable) recordReads(c *Conn, cmd *Command, args [][]byte) {
 	t := c.tracker.Load()
-	reads := cmd.Has(FlagReadonly) || cmd.Data != nil && cmd.Data.Help.Group == groupScripting // which may read
-	if t == nil || !reads || t.optIn && !t.caching || t.optOut && t.caching {
+	if !t.tracks(cmd) {
 		return
 	}
 	keys := cmd.keysOf(args)
@@ -61,38 +118,28 @@ func (c *Conn) remember(cmd *Command, args [][]byte) {
 	}
 	if c.DB() > 0 {
 		for i, key := range keys {
-			keys[i] = c.stored(key)
+			keys[i] = c.storedKey(key)
 		}
 	}
 	t.read = append(t.read, keys...)
-	x := &c.srv.tracking
-	x.Lock()
-	defer x.Unlock()
-	t.holds = true
-	if t.broadcast {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if t.mayCache = true; t.broadcast {
 		return
 	}
 	for _, key := range keys {
-		x.add(string(key), c.id)
+		x.addReader(string(key), c.id)
 	}
-	c.srv.trimReaders()
+	x.evict()
 }
 
-// spent ends CLIENT CACHING, which is for one command, or all of a transaction.
-func (c *Conn) spent(cmd *Command) {
-	if t := c.tracker.Load(); t != nil && t.caching && c.multi == nil &&
-		(cmd.parent == nil || cmd.parent.Name != "client") {
-		t.caching = false
-	}
-}
-
-func (x *tracking) add(key string, id int64) {
+// addReader also drops the key's stale IDs whenever its list would have to grow. The lock is held.
+func (x *trackingTable) addReader(key string, id int64) {
 	ids := x.readers[key]
 	if slices.Contains(ids, id) {
 		return
 	}
-	if len(ids) == cap(ids) && len(ids) > 0 {
-		before := len(ids)
+	if before := len(ids); before == cap(ids) {
 		ids = slices.DeleteFunc(ids, func(id int64) bool { return x.clients[id] == nil })
 		x.items += len(ids) - before
 	}
@@ -100,89 +147,82 @@ func (x *tracking) add(key string, id int64) {
 	x.items++
 }
 
-// boundReaders changes tracking-table-max-keys.
-func (s *Server) boundReaders(most int64) {
-	s.tracking.Lock()
-	defer s.tracking.Unlock()
-	s.opts.Settings.TrackedKeys.Store(most)
-	s.trimReaders()
+// setLimit changes tracking-table-max-keys.
+func (x *trackingTable) setLimit(keys int64) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.limit.Store(keys)
+	x.evict()
 }
 
-// trimReaders forgets keys beyond tracking-table-max-keys, whose readers are told that they changed. The lock is held.
-func (s *Server) trimReaders() {
-	x, most := &s.tracking, int(s.opts.Settings.TrackedKeys.Load())
-	if most == 0 || len(x.readers) <= most {
+// evict invalidates arbitrary keys until the table is within its limit. The lock is held.
+func (x *trackingTable) evict() {
+	limit := int(x.limit.Load())
+	if limit == 0 || len(x.readers) <= limit {
 		return
 	}
 	for key := range x.readers {
-		s.tellReaders(Change{Key: []byte(key)})
-		if len(x.readers) <= most {
+		if x.invalidateReaders(Change{Key: []byte(key)}); len(x.readers) <= limit {
 			return
 		}
 	}
 }
 
-// answered looks at what was read in a pipeline when it was answered. What this node may not hear of when it changes is
-// told to have changed.
-func (c *Conn) answered() {
+// invalidateUnobserved invalidates the keys that a pipeline has read and whose writes this node may not see.
+func (x *trackingTable) invalidateUnobserved(c *Conn) {
 	t := c.tracker.Load()
 	if t == nil || len(t.read) == 0 {
 		return
 	}
-	if unheard := c.srv.opts.Relay.Unheard(t.read); len(unheard) > 0 {
-		x := &c.srv.tracking
-		x.Lock()
-		c.srv.invalidate(c, unheard)
-		x.Unlock()
+	if keys := x.relay.Unheard(t.read); len(keys) > 0 {
+		x.mu.Lock()
+		x.send(c, keys)
+		x.mu.Unlock()
 	}
 	clear(t.read)
 	t.read = t.read[:0]
 }
 
-// Changed tells who has read keys that these have changed.
-func (s *Server) Changed(changes []Change) {
-	x := &s.tracking
-	x.Lock()
-	defer x.Unlock()
+func (x *trackingTable) invalidateChanges(changes []Change) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	for _, change := range changes {
-		s.tellReaders(change)
+		x.invalidateReaders(change)
 	}
-	for _, id := range x.ids() {
+	for _, id := range x.sortedIDs() {
 		c := x.clients[id]
 		t := c.tracker.Load()
 		for _, prefix := range t.prefixes {
 			var keys [][]byte
 			for _, change := range changes {
 				_, name := ring.DatabaseOf(change.Key)
-				known := slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, change.Key) })
-				if strings.HasPrefix(string(name), prefix) && !(t.noLoop && change.By == id) && !known {
+				listed := slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, change.Key) })
+				if strings.HasPrefix(string(name), prefix) && !(t.noLoop && change.By == id) && !listed {
 					keys = append(keys, change.Key)
 				}
 			}
 			if len(keys) > 0 {
-				s.invalidate(c, keys)
+				x.send(c, keys)
 			}
 		}
 	}
 }
 
-// ChangedAll tells everybody who may hold values that any of them may have changed.
-func (s *Server) ChangedAll() {
-	x := &s.tracking
-	x.Lock()
-	defer x.Unlock()
+func (x *trackingTable) invalidateAll() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	clear(x.readers)
 	x.items = 0
-	for _, id := range x.ids() {
+	for _, id := range x.sortedIDs() {
 		c := x.clients[id]
-		if t := c.tracker.Load(); t.holds || t.broadcast {
-			t.holds = false
-			s.invalidate(c, nil)
+		if t := c.tracker.Load(); t.mayCache || t.broadcast {
+			t.mayCache = false
+			x.send(c, nil)
 		}
 	}
 }
 
-func (x *tracking) ids() []int64 {
+func (x *trackingTable) sortedIDs() []int64 {
 	ids := make([]int64, 0, len(x.clients))
 	for id := range x.clients {
 		ids = append(ids, id)
@@ -191,9 +231,8 @@ func (x *tracking) ids() []int64 {
 	return ids
 }
 
-// tellReaders tells the readers of a key, and forgets them. The lock is held.
-func (s *Server) tellReaders(change Change) {
-	x := &s.tracking
+// invalidateReaders notifies the readers of a key and removes it from the table. The lock is held.
+func (x *trackingTable) invalidateReaders(change Change) {
 	ids := x.readers[string(change.Key)]
 	if ids == nil {
 		return
@@ -203,38 +242,38 @@ func (s *Server) tellReaders(change Change) {
 	for _, id := range ids {
 		if c := x.clients[id]; c != nil {
 			if t := c.tracker.Load(); !t.broadcast && !(t.noLoop && change.By == id) {
-				s.invalidate(c, [][]byte{change.Key})
+				x.send(c, [][]byte{change.Key})
 			}
 		}
 	}
 }
 
-// invalidate tells a client, or the one that it named for that, that keys have changed; nil: all. The lock is held.
-func (s *Server) invalidate(c *Conn, keys [][]byte) {
+// send pushes an invalidation to a client or its REDIRECT target. nil stands for all keys. The lock is held.
+func (x *trackingTable) send(c *Conn, keys [][]byte) {
 	t, to := c.tracker.Load(), c
 	if t.redirect != 0 {
-		if to = s.client(t.redirect); to == nil {
-			t.broken = true
+		if to = x.registry.find(t.redirect); to == nil {
+			t.redirectBroken.Store(true)
 			if c.Proto() == 3 {
-				w := Writer{proto: 3}
+				w := proto.NewWriter(3, nil, nil)
 				w.Push(2)
 				w.BulkString("tracking-redir-broken")
 				w.Int(t.redirect)
-				s.send(c, w.buf)
+				x.pusher.push(c, w.Bytes())
 			}
 			return
 		}
 	}
-	w := Writer{proto: to.Proto()}
+	w := proto.NewWriter(to.Proto(), nil, nil)
 	switch {
-	case w.proto == 3:
+	case w.Proto() == 3:
 		w.Push(2)
 		w.BulkString("invalidate")
-	case to != c && to.listens():
+	case to != c && to.subscribed():
 		w.Push(3)
 		w.BulkString("message")
 		w.BulkString("__redis__:invalidate")
-	default: // it could not tell this from a reply
+	default: // the client could not distinguish the message from a reply
 		return
 	}
 	if keys == nil {
@@ -242,54 +281,17 @@ func (s *Server) invalidate(c *Conn, keys [][]byte) {
 	} else {
 		w.Array(len(keys))
 		for _, key := range keys {
-			_, name := ring.DatabaseOf(key) // as in Redis, which does not say of what database
+			_, name := ring.DatabaseOf(key) // as in Redis, an invalidation does not name the database
 			w.Bulk(name)
 		}
 	}
-	s.send(to, w.buf)
+	x.pusher.push(to, w.Bytes())
 }
 
-// client finds a connection by its id, nil when it is gone or about to go.
-func (s *Server) client(id int64) *Conn {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if c := s.mu.conns[id]; c != nil && !c.leaves.Load() && !c.guard.closed.Load() {
-		return c
-	}
-	return nil
-}
-
-// track begins or changes what a client is told, nil: nothing any more.
-func (c *Conn) track(t *tracker) {
-	was := c.tracker.Load()
-	if was == nil && t == nil {
-		return
-	}
-	x := &c.srv.tracking
-	x.Lock()
-	defer x.Unlock()
-	c.tracker.Store(t)
-	switch {
-	case t == nil:
-		delete(x.clients, c.id)
-		if x.on.Add(-1) == 0 {
-			clear(x.readers)
-			x.items = 0
-		}
-	case was == nil:
-		if x.clients == nil {
-			x.clients, x.readers = map[int64]*Conn{}, map[string][]int64{}
-		}
-		x.clients[c.id] = c
-		x.on.Add(1)
-	}
-}
-
-// trackingCounts are keys, their readers, prefixes and clients.
-func (s *Server) trackingCounts() (keys, items, prefixes, clients int) {
-	x := &s.tracking
-	x.Lock()
-	defer x.Unlock()
+// counts returns the tracking statistics of INFO.
+func (x *trackingTable) counts() (keys, items, prefixes, clients int) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	all := map[string]bool{}
 	for _, c := range x.clients {
 		for _, prefix := range c.tracker.Load().prefixes {

@@ -141,7 +141,7 @@ func TestTrackingTableIsBounded(t *testing.T) {
 	b.dialogue([]cmdCase{{"CONFIG SET tracking-table-max-keys 1", "+OK"}})
 	a.push()
 	a.push()
-	if keys, items, _, _ := s.trackingCounts(); keys != 1 || items != 1 {
+	if keys, items, _, _ := s.tracking.counts(); keys != 1 || items != 1 {
 		t.Errorf("%d keys, %d readers", keys, items)
 	}
 }

@@ -25,7 +25,8 @@ var (
 
 var unsupportedCommands = []unsupportedCommand{
 	{"bgrewriteaof", aclAdmin, "The write-ahead log is trimmed automatically."},
-	{"bgsave", aclAdmin, "Data is always on disk: to make a backup, run SAVE and copy the data directory."},
+	{"bgsave", aclAdmin, "Data is always on disk: to make a backup, snapshot the volume, or stop the node and copy " +
+		"its data directory."},
 	{"cluster|addslotsrange", aclAdmin, noSlotControl},
 	{"cluster|bumpepoch", aclAdmin, noRingEditing},
 	{"cluster|count-failure-reports", aclAdmin, "Nodes keep no failure reports: RING STATUS shows which are down."},

@@ -5,7 +5,6 @@ import (
 	"math"
 
 	"shoal/internal/acl"
-	"shoal/internal/pubsub"
 )
 
 // login records how a connection was authenticated.
@@ -35,7 +34,7 @@ func (u *Users) logIn(c *Conn, name, passwordHash string) bool {
 		a = nil
 	}
 	c.account.Store(a)
-	c.login.Store(&login{passwordHash, c.srv.opts.Now().UnixMilli()})
+	c.login.Store(&login{passwordHash, u.now().UnixMilli()})
 	c.SetAuthenticated(true)
 	return true
 }
@@ -98,14 +97,14 @@ func (s *Server) enforce(by *Conn, changed []userEntry, validUntil func(userEntr
 		until[string(e.Name)] = validUntil(e)
 	}
 	users := s.opts.Users
-	for _, c := range s.open() {
+	for _, c := range s.clients.open() {
 		name, a, l := c.userName(), c.account.Load(), lastLogin(c)
 		at, affected := until[name]
 		if !affected {
 			continue
 		}
 		switch user := users.named(name); {
-		case user == nil || a != nil && users.find(name) != a || overhears(c, user):
+		case user == nil || a != nil && users.find(name) != a || s.broker.hasForbidden(c, user):
 			expel(by, c)
 		case l.at > at && !user.AcceptsHash(l.passwordHash):
 			c.logOut()
@@ -117,8 +116,8 @@ func (s *Server) enforce(by *Conn, changed []userEntry, validUntil func(userEntr
 // closed instead. Any goroutine may call it.
 func (c *Conn) logOut() {
 	c.authed.Store(false)
-	if c.listens() || c.monitors.Load() || c.tracker.Load() != nil || c.blocked.Load() != nil {
-		c.guard.Close()
+	if c.subscribed() || c.monitoring.Load() || c.tracker.Load() != nil || c.blocked.Load() != nil {
+		c.socket.Close()
 	}
 }
 
@@ -127,19 +126,6 @@ func expel(by, c *Conn) {
 	if c.authed.Store(false); c == by {
 		c.CloseAfterReply()
 	} else {
-		c.guard.Close()
+		c.socket.Close()
 	}
-}
-
-// overhears reports whether a client is subscribed to a channel that a user may not use.
-func overhears(c *Conn, u *acl.User) (yes bool) {
-	if !c.listens() {
-		return false
-	}
-	c.srv.topics.Lock()
-	defer c.srv.topics.Unlock()
-	c.srv.topics.index.Of(c, func(k pubsub.Kind, name string, _ int) {
-		yes = yes || !u.Hears(acl.Channel{Name: []byte(name), Pattern: k == pubsub.Pattern})
-	})
-	return yes
 }

@@ -1,7 +1,8 @@
 // Package plan turns the data commands of a client into operations for the coordinator.
 //
-// Session makes the operations of one command, in a pipeline and in a transaction alike, from the steps of its
-// types.Plan. Scripts execute the same steps.
+// Session makes the operations of one command from the steps of its types.Plan, for pipelines and transactions alike.
+// Scripts execute the same steps. Merger then combines the operations of a pipeline that use one key, and Transaction
+// those of a MULTI block that use one slot.
 //
 // The package is pure: it executes nothing and knows no connection.
 package plan

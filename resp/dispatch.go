@@ -1,0 +1,234 @@
+package resp
+
+import (
+	"bytes"
+	"runtime/debug"
+	"time"
+
+	"shoal/internal/types"
+	"shoal/resp/proto"
+)
+
+const errNoAuth = "NOAUTH Authentication required."
+
+// serve serves a connection until it ends. A panic closes the connection and leaves the node running.
+func (s *Server) serve(c *Conn) {
+	inCommand := false
+	defer s.forget(c)
+	defer c.socket.Close()
+	defer func() {
+		if p := recover(); p != nil {
+			what := "the request parser"
+			if inCommand {
+				what = "a command"
+				s.stats.Panics.Add(1)
+			}
+			s.opts.Log.Error("client connection closed: "+what+" panicked",
+				"client", c.remote, "panic", p, "stack", string(debug.Stack()))
+		}
+	}()
+	for c.socket.nextPipeline() == nil {
+		inCommand = true
+		if c.socket.parser.CompleteArgs() < proto.PipelineArgs {
+			s.servePipeline(c)
+		} else { // planning and answering it would delay the other clients of the event loop
+			c.outsideLoop(func() { s.servePipeline(c) })
+		}
+		inCommand = false
+	}
+}
+
+// servePipeline runs the commands that the socket has read, and sends their replies.
+func (s *Server) servePipeline(c *Conn) {
+	p := c.beginPipeline(s.opts.Now())
+	if s.pause.current.Load() != nil {
+		s.waitWhilePaused(c, p)
+	}
+	v := newBatcher(batchEnv{client: c, w: &c.w, memory: &c.memory, window: &c.reads, timer: &s.timer, stats: &s.stats})
+	errorsBefore, ran := c.w.Errors(), 0
+	for ; ran < p.Len() && !c.closing && c.w.Err() == nil; ran++ {
+		s.dispatch(c, v, p.Command(ran))
+		if len(v.pending) == 0 { // otherwise it yields when it waits for the backend
+			c.socket.yieldIfDue()
+		}
+	}
+	if c.w.Err() == nil {
+		v.drain()
+	}
+	if p.Err != "" && !c.closing {
+		s.stats.ProtocolFails.Add(1)
+		c.openWriter()
+		c.w.Error("ERR Protocol error: " + p.Err)
+		c.closing, c.socket.lingers = true, true
+	}
+	c.calls.flush()
+	s.flush(c)
+	v.release() // not deferred: after a panic it must not return to the pool
+	s.stats.Commands.Add(int64(ran))
+	if n := c.w.Errors() - errorsBefore; n > 0 {
+		s.stats.ErrorReplies.Add(int64(n))
+	}
+}
+
+// flush sends a client the replies so far, followed by its pushed messages.
+func (s *Server) flush(c *Conn) {
+	c.w.Flush()
+	s.tracking.invalidateUnobserved(c)
+	c.flush()
+}
+
+// dispatch checks a command, and then queues it in the transaction or runs it.
+func (s *Server) dispatch(c *Conn, v *batcher, args [][]byte) {
+	if c.skipReply {
+		c.skipReply = false
+		c.w.Mute(true)
+		s.dispatch(c, v, args)
+		v.drain()
+		c.w.Mute(false)
+		return
+	}
+	switch cmd, errText := s.resolve(c, args); {
+	case errText != "":
+		if cmd != nil {
+			cmd.stats.Rejected.Add(1)
+		}
+		v.fail(nil, c.tx.reject(cmd, errText))
+	case cmd == nil: // the connection closes without a reply
+	case c.tx.open() && !cmd.notQueued:
+		v.drain()
+		c.openWriter()
+		if errText := c.tx.enqueue(cmd, args, s.opts.Settings.QueryBuffer.Load(), c); errText != "" {
+			cmd.stats.Rejected.Add(1)
+			c.w.Error(errText)
+		} else {
+			c.w.Simple("QUEUED")
+		}
+	case c.tracker.Load() != nil:
+		s.tracking.recordReads(c, cmd, args)
+		s.run(c, v, cmd, args)
+		c.tracker.Load().commandDone(cmd, c.tx.open())
+	default:
+		s.run(c, v, cmd, args)
+	}
+}
+
+// run adds a command's operations to the batcher if it can. Otherwise it runs the command after all earlier ones.
+func (s *Server) run(c *Conn, v *batcher, cmd *Command, args [][]byte) {
+	c.calls.count(cmd)
+	if s.monitors.n.Load() > 0 {
+		if cmd.Name == "exec" {
+			for queued, args := range c.tx.commands {
+				s.monitors.show(c, queued, args)
+			}
+		}
+		s.monitors.show(c, cmd, args)
+	}
+	if cmd.Run == nil {
+		if isAtomicInDatabase(c.DB(), cmd, args) {
+			v.drain()
+			c.openWriter()
+			runAtomically(c, cmd, args, &c.w)
+		} else {
+			v.addCommand(c.session(), cmd, args)
+		}
+		return
+	}
+	if p := lockRelease(s, c, cmd, args); p != nil {
+		v.addLockRelease(c.session(), cmd, p, args)
+		return
+	}
+	if v.drain(); c.w.Err() != nil {
+		return
+	}
+	c.openWriter()
+	before := c.w.Errors()
+	if s.runHandler(c, cmd, args); c.w.Errors() != before {
+		cmd.stats.Failed.Add(1)
+	}
+}
+
+// runHandler calls Command.Run and records its duration, unless the command is a blocking one. A handler that may block
+// or take long runs outside the event loop.
+func (s *Server) runHandler(c *Conn, cmd *Command, args [][]byte) {
+	c.calls.flush() // the command may be one that shows the counts
+	began := time.Now()
+	if !c.socket.task.Within() || cmd.leavesLoop || cmd.nonBlocking || cmd.Has(FlagFast) && !cmd.mayBlock {
+		cmd.Run(s, c, args, &c.w)
+	} else {
+		c.outsideLoop(func() { cmd.Run(s, c, args, &c.w) })
+	}
+	if !cmd.Has(FlagBlocking) {
+		s.timer.record(c, cmd, args, time.Since(began))
+	}
+}
+
+// resolve finds the command and checks, in Redis's order, that it exists, its arity, authentication and loading. The
+// command is returned with the error where it is known. Neither: the connection is to be closed.
+func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
+	cmd := c.lookups.lookup(s.opts.Commands, args[0])
+	if cmd == nil {
+		if crossProtocol(args[0]) {
+			s.opts.Log.Warn("client connection closed: it sent an HTTP request (possible cross-protocol attack)",
+				"client", c.remote)
+			c.closing = true
+			return nil, ""
+		}
+		return nil, errUnknownCommand(args)
+	}
+	if len(cmd.Subcommands) > 0 && len(args) > 1 {
+		if sub := cmd.Subcommand(args[1]); sub != nil {
+			cmd = sub
+		} else if cmd.Run == nil && cmd.Data == nil {
+			if u := s.access.restrictedUser(c); u != nil && c.Authenticated() && plainToRules(cmd) {
+				if why := s.access.check(c, u, cmd, args); why != "" {
+					return cmd, why
+				}
+			}
+			return cmd, errUnknownSubcommand(cmd.Name, args[1])
+		}
+	}
+	switch {
+	case !cmd.arityOK(len(args)):
+		return cmd, errArity(cmd.FullName())
+	case cmd.Run == nil && cmd.Data == nil: // a container, called without a subcommand
+		return cmd, errArity(cmd.FullName())
+	case !c.Authenticated() && !cmd.Has(FlagNoAuth):
+		return cmd, errNoAuth
+	}
+	if u := s.access.restrictedUser(c); u != nil { // load once: another connection may change the user
+		if why := s.access.check(c, u, cmd, args); why != "" {
+			return cmd, why
+		}
+	}
+	switch {
+	case usesReservedKey(c.DB(), cmd, args):
+		return cmd, types.ErrForeignKey
+	case cmd.Data != nil && cmd.Data.KeyTooLong(args):
+		return cmd, types.ErrKeyTooLong
+	case !cmd.inSubscriberMode && c.inSubscriberMode():
+		return cmd, errSubscriberMode(cmd)
+	}
+	if !c.backendReady && !cmd.Has(FlagLoading) {
+		if text := s.opts.Backend.Ready(); text != "" {
+			return cmd, "LOADING " + text
+		}
+		c.backendReady = true
+	}
+	if led := s.departure.leaving.Load(); led != nil {
+		if moved := s.redirect(c, *led, cmd, args); moved != "" {
+			return cmd, moved
+		}
+	}
+	if s.outOfMemory(c, cmd, args) {
+		return cmd, errOutOfMemory
+	}
+	if r := s.opts.Scripts.busy.Load(); r != nil && !cmd.Has(FlagAllowBusy) {
+		return cmd, r.busy
+	}
+	return cmd, ""
+}
+
+// crossProtocol recognises the first words of an HTTP request that a browser was tricked into sending.
+func crossProtocol(name []byte) bool {
+	return bytes.EqualFold(name, []byte("post")) || bytes.EqualFold(name, []byte("host:"))
+}

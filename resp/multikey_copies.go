@@ -1,0 +1,161 @@
+package resp
+
+import (
+	"bytes"
+	"slices"
+
+	"shoal/internal/types"
+	"shoal/internal/wire"
+)
+
+// A command that reads keys of several slots runs on copies of them. Each is read by itself, at a moment of its own,
+// and so is the key that is written.
+
+// gatherRounds is how often a command may ask for keys that it computes from others.
+const gatherRounds = 4
+
+// visitMost bounds the copies that visit a large key, bytes. They hold its coordinator up, as the key's own copy would.
+const visitMost = 4 << 20
+
+// copies are keys, and what types.Fetch has answered of each, for a command of a client.
+type copies struct {
+	keys, answers [][]byte
+}
+
+func (x *copies) add(key, answer []byte) {
+	x.keys, x.answers = append(x.keys, key), append(x.answers, answer)
+}
+
+func (x *copies) size() (n int) {
+	for i := range x.keys {
+		n += len(x.keys[i]) + len(x.answers[i])
+	}
+	return n
+}
+
+func distinct(keys [][]byte) [][]byte {
+	keys = slices.Clone(keys)
+	slices.SortFunc(keys, bytes.Compare)
+	return slices.CompactFunc(keys, bytes.Equal)
+}
+
+var unreadableCopy = wire.Result{Status: wire.Failed, Err: types.ErrContents}
+
+func execOnCopies(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
+	before := c.memory.batch
+	defer func() { c.memory.batch = before; c.memory.settle() }()
+	have := copies{}
+	wanted := distinct(cmd.Keys.Of(args))
+	if cmd.Flags&types.Narrows != 0 {
+		var r wire.Result
+		if wanted, r = have.fetchButLargest(c, cmd, args); r.Status != wire.OK {
+			return r
+		}
+		if len(wanted) == 1 && have.size() <= visitMost {
+			return have.visit(c, wanted[0], cmd, args)
+		}
+	}
+	for range gatherRounds {
+		if r := have.fetch(c, wanted); r.Status != wire.OK {
+			return r
+		}
+		s, ok := types.Gather(have.keys, have.answers)
+		if !ok {
+			return unreadableCopy
+		}
+		if s.Run(cmd.Code, nil, args[1:]); len(s.Missing()) == 0 {
+			return storeResults(c, s.Left(), s.Reply)
+		}
+		wanted = s.Missing()
+	}
+	return wire.Result{Status: wire.Failed, Err: errCrossSlot}
+}
+
+// fetchButLargest copies the keys of a command that types.Narrows. If some are large, the largest is left and answered.
+func (x *copies) fetchButLargest(c *Conn, cmd *types.Command, args [][]byte) (left [][]byte, failed wire.Result) {
+	keys := cmd.Keys.Of(args)
+	if cmd.Flags&types.Stores != 0 {
+		target := keys[0]
+		if keys = keys[1:]; !slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, target) }) {
+			x.add(target, types.Overwritten)
+		}
+	}
+	keys = distinct(keys)
+	res, failed := readEach(c, types.Peek, keys)
+	var large [][]byte // the largest first
+	most := int64(0)
+	for i := range res {
+		switch {
+		case res[i].Form != types.Int:
+			x.add(keys[i], res[i].Value)
+		case res[i].Int > most:
+			large, most = slices.Insert(large, 0, keys[i]), res[i].Int
+		default:
+			large = append(large, keys[i])
+		}
+	}
+	if len(large) == 0 {
+		return nil, failed
+	}
+	return large[:1], x.fetch(c, large[1:])
+}
+
+// visit runs a command where its largest key is.
+func (x *copies) visit(c *Conn, key []byte, cmd *types.Command, args [][]byte) wire.Result {
+	args = types.VisitArgs(cmd.Code, args[1:], x.keys, x.answers)
+	r := c.execOne(wire.Op{Code: types.Visit, Key: key, Args: args, ReadOne: c.ReadOnly()})
+	if r.Status != wire.OK {
+		return r
+	}
+	reply, left, ok := types.Visited(r.Value)
+	if !ok {
+		return unreadableCopy
+	}
+	return storeResults(c, left, reply)
+}
+
+// storeResults writes what a command has left in its copies, and then answers its reply.
+func storeResults(c *Conn, list []types.Left, reply types.Reply) (r wire.Result) {
+	for _, left := range list {
+		if len(left.Contents) == 0 {
+			r = c.execOnKey(types.Named("del"), left.Key)
+		} else {
+			r = c.execOnKey(types.Place, left.Key, left.Contents, left.Event)
+		}
+		if r.Status != wire.OK {
+			return r
+		}
+	}
+	return wire.Reply(reply)
+}
+
+func (x *copies) fetch(c *Conn, keys [][]byte) (failed wire.Result) {
+	res, failed := readEach(c, types.Fetch, keys)
+	for i := range res {
+		x.add(keys[i], res[i].Value)
+	}
+	return failed
+}
+
+// readEach has the results of one read of each key, or none and the first that failed. They count as memory of the
+// client, until the caller gives that back.
+func readEach(c *Conn, code types.Code, keys [][]byte) (res []wire.Result, failed wire.Result) {
+	ops := make([]wire.Op, len(keys))
+	for i, key := range keys {
+		ops[i] = wire.Op{Code: code, Key: key, ReadOne: c.ReadOnly()}
+	}
+	res = make([]wire.Result, len(keys))
+	for at, end := 0, 0; at < len(ops); at = end {
+		end = min(at+c.reads.limit, len(ops))
+		c.exec(ops[at:end], res[at:end])
+		size, _ := resultBytes(res[at:end])
+		c.reads.adapt(end-at, size)
+		if c.memory.batch += size + (end-at)*opOverhead; !c.reserveMemory() {
+			return nil, wire.Result{Status: wire.Failed, Err: errClientMemory}
+		}
+	}
+	if i := slices.IndexFunc(res, func(r wire.Result) bool { return r.Status != wire.OK }); i >= 0 {
+		return nil, res[i]
+	}
+	return res, wire.Result{}
+}

@@ -1,0 +1,152 @@
+package plan
+
+import (
+	"bytes"
+	"slices"
+
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// WatchedKey is a stored key, and its version at the time of WATCH.
+type WatchedKey struct{ Key, Version []byte }
+
+// Transaction groups the operations of a MULTI block into units. The operations of one slot form one unit, so they are
+// isolated from other clients and written together or not at all. Units of different slots are independent.
+//
+// The caller executes each unit's Op, stores its Result, and then reads the results of the steps in order.
+type Transaction struct {
+	Units []Unit // those with watched keys come first
+	Steps []Step // one for each call of Add
+
+	lastInSlot map[ring.Slot]int32 // index into Units
+}
+
+// Unit is a sequence of operations on keys of one slot that executes as one operation.
+type Unit struct {
+	Watched []WatchedKey // it executes only if none of these has changed
+	Ops     []wire.Op
+	Writes  bool
+	Result  wire.Result
+	Joined  bool // Result holds one reply per element of Ops, or an error that applies to all of them
+
+	after int32 // the unit of the same slot that must finish first, or -1
+	alone bool  // its only operation cannot be combined with others
+	reads int   // operations that return values
+	bytes int   // of keys and arguments
+	reply wire.Result
+}
+
+// Step locates the result of one added operation.
+type Step struct {
+	Unit    int32
+	repeats bool // it repeats the previous read of its unit and shares that result
+}
+
+// Watch makes the units of the keys' slots conditional on the keys being unchanged. Call it before Add.
+func (t *Transaction) Watch(keys []WatchedKey) {
+	for _, k := range keys {
+		slot := ring.SlotOf(k.Key)
+		at, found := t.lastInSlot[slot]
+		if !found {
+			at = t.addUnit(slot, Unit{after: -1})
+		}
+		t.Units[at].Watched = append(t.Units[at].Watched, k)
+	}
+}
+
+// Add appends an operation to the last unit of its slot if it can, and otherwise starts a unit.
+func (t *Transaction) Add(op wire.Op) {
+	slot := ring.SlotOf(op.Key)
+	switch at, found := t.lastInSlot[slot]; {
+	case !found:
+		t.addUnit(slot, Unit{after: -1, alone: MustRunAlone(&op)})
+	case t.Units[at].endsWithRead(&op):
+		t.Steps = append(t.Steps, Step{Unit: at, repeats: true})
+		return
+	case t.Units[at].alone || MustRunAlone(&op):
+		t.addUnit(slot, Unit{after: at, alone: MustRunAlone(&op)})
+	}
+	at := t.lastInSlot[slot]
+	u := &t.Units[at]
+	u.Ops = append(u.Ops, op)
+	u.Writes = u.Writes || op.Code.Write()
+	u.bytes += op.Size()
+	if ReturnsValue(&op) {
+		u.reads++
+	}
+	t.Steps = append(t.Steps, Step{Unit: at})
+}
+
+func (t *Transaction) addUnit(slot ring.Slot, u Unit) int32 {
+	if t.lastInSlot == nil {
+		t.lastInSlot = map[ring.Slot]int32{}
+	}
+	t.lastInSlot[slot] = int32(len(t.Units))
+	t.Units = append(t.Units, u)
+	return int32(len(t.Units) - 1)
+}
+
+// BatchEnd returns the end of the longest run of units, beginning at from, that can execute concurrently within the
+// given limits. The run has at least one unit.
+func (t *Transaction) BatchEnd(from, maxUnits, maxBytes, maxReads int) (to int) {
+	bytes, reads := 0, 0
+	for to = from; to < len(t.Units) && to-from < maxUnits; to++ {
+		u := &t.Units[to]
+		bytes, reads = bytes+u.bytes, reads+u.reads
+		if to > from && (len(u.Ops) == 0 || u.after >= int32(from) || bytes > maxBytes || reads > maxReads) {
+			break
+		}
+	}
+	return to
+}
+
+// Result returns the result of a step. Call it once per step, in order. The result is valid until the next call.
+func (t *Transaction) Result(s Step) *wire.Result {
+	u := &t.Units[s.Unit]
+	switch {
+	case s.repeats:
+	case u.Joined:
+		u.reply = u.Result.CutReply()
+	default:
+		u.reply = u.Result
+	}
+	return &u.reply
+}
+
+// endsWithRead reports whether the unit's last operation is the same read as op.
+func (u *Unit) endsWithRead(op *wire.Op) bool {
+	n := len(u.Ops)
+	return n > 0 && bytes.Equal(u.Ops[n-1].Key, op.Key) && SameRead(&u.Ops[n-1], op)
+}
+
+// Op returns the unit as one operation, and sets Joined. Several operations become a types.Chain if they use one key,
+// and otherwise a types.Group.
+func (u *Unit) Op() wire.Op {
+	if u.Joined = u.Watched != nil || len(u.Ops) != 1; !u.Joined {
+		return u.Ops[0]
+	}
+	var key []byte
+	if u.Watched != nil {
+		key = u.Watched[0].Key
+	} else {
+		key = u.Ops[0].Key
+	}
+	usesOtherKeys := func(op wire.Op) bool { return !bytes.Equal(op.Key, key) || op.Code.Spans() }
+	if u.Watched != nil || slices.ContainsFunc(u.Ops, usesOtherKeys) {
+		var g types.Group
+		for _, k := range u.Watched {
+			g.Unless(k.Key, k.Version)
+		}
+		for i := range u.Ops {
+			g.Add(u.Ops[i].Code, u.Ops[i].Key, u.Ops[i].Args)
+		}
+		return wire.Op{Code: g.Code, Key: key, Args: g.Args}
+	}
+	var chain types.Chain
+	for i := range u.Ops {
+		chain.Add(u.Ops[i].Code, u.Ops[i].Args)
+	}
+	return wire.Op{Code: chain.Code, Key: key, Args: chain.Args}
+}

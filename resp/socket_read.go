@@ -1,0 +1,242 @@
+package resp
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"os"
+	"time"
+
+	"shoal/resp/proto"
+)
+
+// nextPipeline reads until the parser has a complete command or a protocol error.
+func (s *socket) nextPipeline() error {
+	s.parser.Drop()
+	for {
+		if s.closing {
+			if s.lingers {
+				s.linger()
+			}
+			return io.EOF
+		}
+		if s.draining.Load() || s.closed.Load() {
+			return errDraining
+		}
+		if s.parse(); s.parser.Ready() {
+			s.partialSince = time.Time{}
+			return nil
+		}
+		if err := s.fill(); err != nil {
+			return err
+		}
+	}
+}
+
+// parse parses what has arrived. A command with very many arguments is parsed outside the event loop.
+func (s *socket) parse() {
+	limits := proto.Limits{MaxBulk: s.config.settings.MaxBulk.Load(), NoAuth: !s.client.Authenticated()}
+	if s.parser.MissingArgs() < proto.PipelineArgs {
+		s.parser.Parse(limits)
+		return
+	}
+	s.task.Outside(func() { s.parser.Parse(limits) })
+}
+
+// fill reads once. If the socket is woken instead, it flushes the outbox.
+func (s *socket) fill() error {
+	if errText := s.makeSpace(); errText != "" {
+		s.parser.Fail(errText)
+		return nil
+	}
+	if err := s.updateReadDeadline(); err != nil {
+		return err
+	}
+	n, err := 0, error(nil)
+	if !s.woken.Load() {
+		n, err = s.read()
+	}
+	if n <= 0 && s.wasWoken(err) {
+		s.woken.Store(false)
+		s.readDeadline = past
+		return s.flushOutbox()
+	}
+	if n <= 0 {
+		return cmp.Or(err, io.ErrNoProgress)
+	}
+	if s.task.Within() { // a task reads once per loop cycle, so the other connections have just run
+		s.sliceStart = s.config.uptime()
+	} else {
+		s.yieldIfDue()
+	}
+	s.parser.Advance(n)
+	s.bytesIn.Add(int64(n))
+	s.config.stats.BytesIn.Add(int64(n))
+	return nil
+}
+
+// read reads into the parser's buffer. Where the platform allows it, an idle client holds no buffer while read waits.
+func (s *socket) read() (int, error) {
+	switch {
+	case len(s.readAhead) > 0:
+		n := copy(s.readSpace(), s.readAhead)
+		if s.readAhead = s.readAhead[n:]; len(s.readAhead) == 0 {
+			s.readAhead = nil
+		}
+		return n, nil
+	case s.task.Within():
+		return s.readInLoop()
+	case s.poller != nil:
+		return s.poller.read()
+	}
+	return s.conn.Read(s.readSpace())
+}
+
+func (s *socket) readInLoop() (int, error) {
+	for {
+		if s.task.MayRead() {
+			space := s.readSpace()
+			if n, err := s.task.TryRead(space[:min(len(space), loopReadSize)]); n > 0 || err != nil {
+				return n, err
+			}
+		}
+		s.releaseIfIdle()
+		if err := s.task.WaitRead(); err != nil {
+			return 0, err
+		}
+	}
+}
+
+// readBuffer is a buffer that is held only while there is something to read.
+type readBuffer interface {
+	readSpace() []byte
+	releaseIfIdle()
+}
+
+func (s *socket) readSpace() []byte { return s.parser.Space() }
+
+func (s *socket) releaseIfIdle() {
+	if s.parser.Release() {
+		s.accountForParser()
+	}
+}
+
+func (s *socket) accountForParser() {
+	s.memory.query = s.parser.Memory()
+	s.memory.settle()
+}
+
+// makeSpace compacts or grows the parser's buffer so that more input fits. It returns a protocol error if a memory
+// limit prevents that.
+func (s *socket) makeSpace() (errText string) {
+	p := &s.parser
+	if p.Buffered() == 0 {
+		if p.Recycle(s.client.Authenticated()) {
+			s.accountForParser()
+		}
+		return ""
+	}
+	if p.MostlyConsumed() {
+		s.resize(p.Cap())
+	}
+	if !p.Full() {
+		return ""
+	}
+	limit := int(min(max(s.config.settings.QueryBuffer.Load(), minQueryBuffer), proto.MaxBuffer))
+	if p.Buffered() >= limit {
+		return errQueryBuffer
+	}
+	size := min(p.NextSize(), limit)
+	if size > proto.PooledBuffer || !s.client.Authenticated() {
+		before := s.memory.query
+		s.memory.query = p.Memory() - p.Cap() + size
+		if !s.reserveMemory(s.config.readTimeout, nil) {
+			if s.memory.query = before; !s.client.Authenticated() {
+				return errNoAuthMemory
+			}
+			return errQueryMemory
+		}
+	}
+	s.resize(size)
+	return ""
+}
+
+func (s *socket) resize(size int) {
+	if size <= largeCopy {
+		s.parser.Resize(size)
+		return
+	}
+	s.task.Outside(func() { s.parser.Resize(size) })
+}
+
+func (s *socket) updateReadDeadline() error {
+	if by := s.nextReadDeadline(); !by.Equal(s.readDeadline) {
+		if err := s.conn.SetReadDeadline(by); err != nil {
+			return err
+		}
+		s.readDeadline = by
+	}
+	if s.draining.Load() { // the call above may have replaced the deadline that drain set
+		return errDraining
+	}
+	return nil
+}
+
+// nextReadDeadline gives an incomplete command the read timeout plus one second per 64 KiB received, an idle client the
+// timeout setting, and an unauthenticated client at most the auth timeout since it connected.
+func (s *socket) nextReadDeadline() (by time.Time) {
+	if received := s.parser.Buffered(); received > 0 {
+		if s.partialSince.IsZero() {
+			s.partialSince = time.Now()
+		}
+		by = s.partialSince.Add(s.config.readTimeout + time.Duration(received>>16)*time.Second)
+	} else {
+		s.partialSince = time.Time{}
+		if seconds := s.config.settings.IdleTimeout.Load(); seconds > 0 && !s.client.subscribed() {
+			by = time.Now().Add(time.Duration(seconds) * time.Second)
+		}
+	}
+	if !s.client.Authenticated() {
+		if auth := s.accepted.Add(s.config.authTimeout); by.IsZero() || auth.Before(by) {
+			by = auth
+		}
+	}
+	return by
+}
+
+// Limits of watchDisconnect, in bytes. A disconnect goes unnoticed once a client has sent more than maxReadAhead after
+// a blocked command.
+const (
+	readAheadChunk = 512
+	maxReadAhead   = 64 << 10
+)
+
+// watchDisconnect calls disconnected once if the client disconnects before stop is called. Nothing else reads the
+// socket while a command is blocked.
+func (s *socket) watchDisconnect(disconnected func()) (stop func()) {
+	if s.task != nil {
+		s.task.OnEnd(disconnected)
+		return func() { s.task.OnEnd(nil) }
+	}
+	_ = s.conn.SetReadDeadline(time.Time{})
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for len(s.readAhead) < maxReadAhead {
+			var chunk [readAheadChunk]byte
+			n, err := s.conn.Read(chunk[:])
+			s.readAhead = append(s.readAhead, chunk[:n]...)
+			if err != nil {
+				if !errors.Is(err, os.ErrDeadlineExceeded) {
+					disconnected()
+				}
+				return
+			}
+		}
+	}()
+	return func() {
+		_ = s.conn.SetReadDeadline(past)
+		<-done
+		_ = s.conn.SetReadDeadline(s.readDeadline)
+	}
+}

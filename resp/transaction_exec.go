@@ -1,0 +1,233 @@
+package resp
+
+import (
+	"slices"
+	"time"
+
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/resp/plan"
+)
+
+// runTransaction executes the queued commands and writes the reply to EXEC. It runs all of them even if the client has
+// stopped reading.
+//
+// The commands run in segments, which end before and after each barrier. Within a segment the commands of one slot are
+// one atomic operation (see plan.Transaction). The replies are in order, but different slots execute concurrently.
+func runTransaction(s *Server, c *Conn) {
+	var e execution
+	e.plan.Watch(c.tx.watched)
+	for cmd, args := range c.tx.commands {
+		barrier := isBarrier(c.session(), cmd, args)
+		if barrier && !e.finishSegment(s, c) {
+			return
+		}
+		e.add(s, c, cmd, args, barrier)
+		if barrier && !e.finishSegment(s, c) {
+			return
+		}
+	}
+	e.finishSegment(s, c)
+}
+
+// isBarrier reports whether a command must run after all earlier commands and before all later ones: it uses several
+// slots or the whole keyspace, or it selects another database.
+func isBarrier(session plan.Session, cmd *Command, args [][]byte) bool {
+	if cmd.Data != nil {
+		return cmd.Data.Across != nil && !session.OneSlot(cmd.Data, args)
+	}
+	return cmd.Flags&(FlagWrite|FlagReadonly) != 0 || cmd.Name == "select"
+}
+
+// execution is the progress of one EXEC.
+type execution struct {
+	started bool // the array header of the reply is written
+	wrote   bool // something was, or may have been, written
+
+	// The current segment.
+	calls      []queuedCall
+	plan       plan.Transaction
+	took       []time.Duration // by unit
+	replyBytes int             // of the values returned so far
+	retryable  string          // the last retryable error of a unit, or ""
+}
+
+// queuedCall is a command of the current segment. Its steps follow those of the previous call and end at end.
+type queuedCall struct {
+	cmd     *Command
+	args    [][]byte
+	err     string // the reply, if the command must not run
+	handler bool   // it has no steps: its handler runs when its reply is due
+	end     int
+}
+
+// add adds a command to the segment.
+func (e *execution) add(s *Server, c *Conn, cmd *Command, args [][]byte, barrier bool) {
+	s.tracking.recordReads(c, cmd, args)
+	call := queuedCall{cmd: cmd, args: args, handler: cmd.Data == nil || barrier}
+	switch call.err = s.access.checkQueued(c, cmd, args); {
+	case call.err != "", call.handler:
+	case cmd.Data.Help.Group == groupScripting:
+		var op wire.Op
+		if op, call.err = scriptOp(s, c, cmd.Data, args); call.err == "" {
+			e.plan.Add(op)
+		}
+	default:
+		var p types.Plan
+		session := c.session()
+		p, call.err = session.Plan(cmd.Data, args)
+		for i := range p.Len() {
+			e.plan.Add(session.Op(&p, i))
+		}
+	}
+	call.end = len(e.plan.Steps)
+	e.calls = append(e.calls, call)
+}
+
+// finishSegment executes the segment and writes its replies. It returns false if the transaction must not run.
+func (e *execution) finishSegment(s *Server, c *Conn) bool {
+	e.took = make([]time.Duration, len(e.plan.Units))
+	next := 0
+	if !e.started {
+		// The reply to this segment is due before it is known what the later ones do.
+		e.started, e.wrote = true, len(e.calls) < len(c.tx.queue) && c.tx.hasSideEffects()
+		unchanged := false
+		if next, unchanged = e.checkWatched(s, c); !unchanged {
+			return false
+		}
+		c.w.Array(len(c.tx.queue))
+	}
+	for next < len(e.plan.Units) {
+		next = e.runBatch(s, c, next)
+	}
+	for i := range e.plan.Units {
+		u := &e.plan.Units[i]
+		e.wrote = e.wrote || u.Writes && (u.Result.Status == wire.OK || u.Result.Status == wire.Uncertain)
+		if text := errOfResult(&u.Result); isRetryable(text) {
+			e.retryable = text
+		}
+	}
+	c.tx.mayHaveWritten = e.wrote
+	first := 0
+	for i := range e.calls {
+		e.reply(s, c, &e.calls[i], e.plan.Steps[first:e.calls[i].end])
+		first = e.calls[i].end
+	}
+	c.tx.mayHaveWritten = false
+	*e = execution{started: true, wrote: e.wrote}
+	return true
+}
+
+// checkWatched compares the watched keys with their versions. If one has changed or cannot be read, it writes the reply
+// to EXEC and returns false. It also returns the number of units that it has executed.
+//
+// If the watched keys and all writes are in one slot, the check and the writes are one atomic operation. Otherwise all
+// keys are checked before anything is written, and another client's write can come in between.
+func (e *execution) checkWatched(s *Server, c *Conn) (executed int, unchanged bool) {
+	units, n := e.plan.Units, 0
+	for n < len(units) && units[n].Watched != nil {
+		n++
+	}
+	switch {
+	case n == 0:
+	case n == 1 && !slices.ContainsFunc(units[1:], func(u plan.Unit) bool { return u.Writes }):
+		e.exec(s, c, 0, 1)
+		executed = 1
+	default:
+		postponed := make([][]wire.Op, n)
+		for i := range postponed {
+			postponed[i], units[i].Ops = units[i].Ops, nil
+		}
+		e.exec(s, c, 0, n)
+		for i := range postponed {
+			units[i].Ops, units[i].Watched = postponed[i], nil
+		}
+	}
+	for i := range units[:n] {
+		switch r := units[i].Result; {
+		case writeFailure(&c.w, r):
+			return 0, false
+		case r.Form == types.Null:
+			c.w.NullArray()
+			return 0, false
+		}
+	}
+	return executed, true
+}
+
+// runBatch executes as many units as fit into one batch, and returns the index of the next one.
+func (e *execution) runBatch(s *Server, c *Conn, from int) (next int) {
+	switch u := &e.plan.Units[from]; {
+	case len(u.Ops) == 0: // it only had watched keys
+		return from + 1
+	case e.replyBytes > maxReplyBytes && !u.Writes:
+		u.Joined, u.Result = true, wire.Result{
+			Status: wire.Failed,
+			Err:    "ERR the replies of the transaction are larger than 256 MiB: ask for fewer keys at once",
+		}
+		return from + 1
+	}
+	next = e.plan.BatchEnd(from, batchOps, batchArgBytes, c.reads.limit)
+	e.exec(s, c, from, next)
+	return next
+}
+
+// execCommand is how FUNCTION STATS shows a transaction that contains a long-running script.
+var execCommand = [][]byte{[]byte("exec")}
+
+// exec executes the units from from up to to, and stores their results.
+func (e *execution) exec(s *Server, c *Conn, from, to int) {
+	units := e.plan.Units[from:to]
+	ops, res := make([]wire.Op, len(units)), make([]wire.Result, len(units))
+	for i := range units {
+		ops[i] = units[i].Op()
+		ops[i].ReadOne = c.ReadOnly() && !ops[i].Code.Write()
+	}
+	began := time.Now()
+	c.exec(ops, res)
+	for i := range res {
+		if u := &units[i]; isTooLong(&res[i]) {
+			c.outsideLoop(func() {
+				res[i] = runLong(s, &longRun{ops: u.Ops, joined: u.Joined, watched: u.Watched}, execCommand)
+			})
+		}
+	}
+	took := time.Since(began)
+	size, largest := resultBytes(res)
+	c.reads.largest.observe(largest)
+	e.replyBytes += size
+	c.memory.batch = len(e.plan.Steps)*opOverhead + e.replyBytes
+	c.memory.settle()
+	for i := range res {
+		units[i].Result, e.took[from+i] = res[i], took
+	}
+}
+
+// reply writes the reply of one command.
+func (e *execution) reply(s *Server, c *Conn, call *queuedCall, steps []plan.Step) {
+	c.calls.count(call.cmd)
+	w := &c.w
+	before := w.Errors()
+	switch {
+	case call.err != "":
+		w.Error(call.err)
+	case publishes(call.cmd) && e.retryable != "" && !e.wrote:
+		w.Error(e.retryable) // the message would announce a write that failed, and the retry would repeat it
+	case call.handler:
+		s.runHandler(c, call.cmd, call.args)
+	case call.cmd.Data.Join == types.Single:
+		writeResult(w, e.plan.Result(steps[0]))
+	default:
+		joined := joinedReply{join: call.cmd.Data.Join}
+		for _, step := range steps {
+			joined.add(e.plan.Result(step))
+		}
+		joined.write(w)
+	}
+	if w.Errors() != before {
+		call.cmd.stats.Failed.Add(1)
+	}
+	if len(steps) > 0 {
+		s.timer.record(c, call.cmd, call.args, e.took[steps[len(steps)-1].Unit])
+	}
+}
