@@ -7,29 +7,29 @@ import (
 	"time"
 )
 
-// aclLog keeps what users were refused, the newest first.
+// aclLog holds the entries of ACL LOG, newest first.
 type aclLog struct {
 	mu   sync.Mutex
-	list []refusal
+	list []denial
 }
 
-// refusal is an entry of ACL LOG: one refusal, or several alike.
-type refusal struct {
+// denial is an entry of ACL LOG: one denied command or login, or several identical ones.
+type denial struct {
 	reason, context, object, user string
 	count                         int64
 	at                            time.Time // of the last
 	client                        string    // as CLIENT LIST shows it; "" for a script, which runs where its keys are
 }
 
-// What is alike is counted together, if it is among the last ones and not older than this, as in Redis.
+// As in Redis, a denial is merged with an identical one among the last few, if that is recent.
 const (
-	refusalsAlike = 10
-	refusalAge    = time.Minute
+	denialsSearched = 10
+	denialMergeAge  = time.Minute
 )
 
-// denied notes that a user was refused something. c may be nil.
+// logDenial adds a denial to ACL LOG. c is nil for a script.
 func (a *accessControl) logDenial(c *Conn, user, reason, context, object string) {
-	r := refusal{
+	r := denial{
 		reason: reason, context: context, object: strings.Clone(object), user: user, count: 1, at: a.now(),
 	}
 	if c != nil {
@@ -38,9 +38,9 @@ func (a *accessControl) logDenial(c *Conn, user, reason, context, object string)
 	l, most := &a.log, int(a.settings.ACLLogMost.Load())
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for i, x := range l.list[:min(len(l.list), refusalsAlike)] {
+	for i, x := range l.list[:min(len(l.list), denialsSearched)] {
 		if x.reason == r.reason && x.context == r.context && x.object == r.object && x.user == r.user &&
-			r.at.Sub(x.at).Abs() <= refusalAge {
+			r.at.Sub(x.at).Abs() <= denialMergeAge {
 			r.count += x.count
 			l.list = slices.Delete(l.list, i, i+1)
 			break
@@ -50,7 +50,7 @@ func (a *accessControl) logDenial(c *Conn, user, reason, context, object string)
 	l.list = l.list[:min(len(l.list), most)]
 }
 
-func (l *aclLog) last(n int) []refusal {
+func (l *aclLog) last(n int) []denial {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.list[:min(len(l.list), max(n, 0))])

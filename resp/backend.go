@@ -6,82 +6,83 @@ import (
 	"shoal/ring"
 )
 
-// Backend is the node behind the front door. All methods are called by many connections at once.
+// Backend is the node that a Server runs commands on. Many connections call its methods concurrently.
 type Backend interface {
-	// Exec runs a batch of operations on distinct keys and blocks until every one has its result in out
-	// (len(out) == len(ops), zeroed). Operations point into the connection's buffers: what outlives the call must be
-	// copied. What results point to must never change: it is held until the client has taken the replies.
+	// Exec executes operations on distinct keys and blocks until out, which is zeroed and as long as ops, has their
+	// results. The operations point into the connection's buffers, so Exec must copy what it retains. The memory that
+	// results point to must never change.
 	Exec(ops []wire.Op, out []wire.Result)
 
-	// Ready is "" once the node has its map, and until then the text after "-LOADING ".
+	// Ready returns "" once the node has a ring map, and until then the text of the LOADING error.
 	Ready() string
 
 	DBSize(db int) (int64, wire.Result)            // live keys of a database, in the whole cluster
 	Flush(but []ring.Partition) wire.Result        // drop every key of the cluster but those of some partitions
 	CountSlot(slot ring.Slot) (int64, wire.Result) // live keys of one slot
 
-	// List lists keys of the cluster in their order, from a place on and before another one, after a look at about
-	// count. Page.Next may be the place where it began.
+	// List returns keys of the cluster in cursor order, from from up to to, after examining about count keys. Page.Next
+	// may equal from.
 	List(from, to ring.Cursor, count int) (Page, wire.Result)
-	// some keys from a random place where the database may have any; none: it has none
+	// Sample returns some keys from a random position. It returns none only if the database is empty.
 	Sample(db int) (Page, wire.Result)
 
 	Ring() *ring.Map // nil until the node has one
 	Self() ring.NodeID
-	Live(id ring.NodeID) bool // seems alive, a guess for routing
+	Live(id ring.NodeID) bool // the failure detector's guess, for routing
 
-	// Repair begins to compare a partition, or all when it is negative, with its other owners, and answers how many
-	// comparisons that is: 0 when this node does not own it.
+	// Repair starts hash-based anti-entropy for a partition, or for all if it is negative. It returns the number of
+	// comparisons started, which is 0 if this node does not own the partition.
 	Repair(partition int) int
-	// RingCommand runs a command of an operator about the ring, such as [leave n3], and answers its text. The error,
-	// one sentence, says why nothing was changed.
+	// RingCommand runs a RING subcommand, such as [leave n3], and returns its output. After an error nothing has
+	// changed.
 	RingCommand(words []string) (string, error)
 	Links() []Link                // the connections with other members
-	Divergence() []PeerDivergence // what comparisons have found, by other owner
+	Divergence() []PeerDivergence // anti-entropy results by peer
 	Digests() []PartitionDigest   // of this node's own rows; it reads all of them
 
-	// Info gives the fields of an INFO section whose numbers the node owns (lower-case section name), nil if none. They
-	// replace this package's fields of the same name and follow the others. Two more names are asked for: "config"
-	// gives what the node owns of CONFIG GET (appendfsync, dir, port and the like), and "clusterinfo" of CLUSTER INFO.
+	// Info returns the node's fields of an INFO section, named in lower case. They override this package's fields of
+	// the same name and follow the others. "config" gives the node's parameters of CONFIG GET, and "clusterinfo" its
+	// fields of CLUSTER INFO.
 	Info(section string) []InfoField
 }
 
-// Starter is a Backend that a task of a loop can ask.
+// Starter is a Backend that an event loop can call without blocking.
 type Starter interface {
-	// Start is Exec without the wait. True: the results come later, and the task, which must park now, is resumed then.
+	// Start is Exec without blocking. If it returns true, the task must park, and is resumed when the results are
+	// ready.
 	Start(ops []wire.Op, out []wire.Result, task *loop.Conn) (later bool)
 }
 
-// Page is some of the cluster's keys.
+// Page is a part of the cluster's keys.
 type Page struct {
 	Keys []Key
-	Next ring.Cursor // where to go on
+	Next ring.Cursor // where to continue
 }
 
 // Key is a key of a Page.
 type Key struct {
 	Name []byte // as it is stored
-	Type string // in TYPE's words
-	Sure bool   // else whether it is there, and its type, is for a read to say
+	Type string // as TYPE reports it
+	Sure bool   // if false, only a read can tell whether the key exists and its type
 }
 
-// PeerDivergence is what comparisons with one other owner have found.
+// PeerDivergence is what hash-based anti-entropy has found with one peer.
 type PeerDivergence struct {
 	Peer       ring.NodeID
 	Partitions int   // that were compared
 	Differed   int   // keys that differed when each was last compared
-	AgeMs      int64 // since the comparison longest ago; -1 while one never took place
+	AgeMs      int64 // since the oldest comparison; -1 if a partition was never compared
 }
 
-// Link is a connection with another member.
+// Link is a connection to another member.
 type Link struct {
 	Peer          ring.NodeID
 	Dialled       bool  // by this node
 	Since         int64 // unix ms
-	Waiting, Held int   // bytes that the other one has not taken yet, and of the buffers that they wait in
+	Waiting, Held int   // bytes not yet sent, and the size of their buffers
 }
 
-// PartitionDigest says what a replica holds; replicas that are equal have the same.
+// PartitionDigest summarizes a replica. Equal replicas have equal digests.
 type PartitionDigest struct {
 	Partition ring.Partition
 	Keys      int64 // live ones

@@ -80,13 +80,13 @@ func (v *batcher) add(op wire.Op, join types.Join) {
 	v.ops = append(v.ops, op)
 }
 
-// cut takes back the operations from ops[i] on.
+// truncate removes the operations from ops[i] on.
 func (v *batcher) truncate(i int) {
 	clear(v.ops[i:])
 	v.ops = v.ops[:i]
 }
 
-// plan queues a data command.
+// addCommand queues a data command.
 func (v *batcher) addCommand(session plan.Session, cmd *Command, args [][]byte) {
 	p, errText := session.Plan(cmd.Data, args)
 	switch first := len(v.ops); {
@@ -102,7 +102,7 @@ func (v *batcher) addCommand(session plan.Session, cmd *Command, args [][]byte) 
 	}
 }
 
-// place lets a command wait for its operations, which are those from first on.
+// enqueue queues a command whose operations are ops[first:]. It executes the open batch whenever that is full.
 func (v *batcher) enqueue(cmd *Command, release *script.Program, first int) {
 	if v.expectedMemory() > freeMemory {
 		admitted := false
@@ -120,12 +120,12 @@ func (v *batcher) enqueue(cmd *Command, release *script.Program, first int) {
 	}
 }
 
-// fail queues an error reply at its place.
+// fail queues an error reply.
 func (v *batcher) fail(cmd *Command, errText string) {
 	v.pending = append(v.pending, pending{cmd: cmd, err: errText, first: len(v.ops), last: len(v.ops)})
 }
 
-// take takes ops[i] into the running batch, and reports false when that must be run first.
+// take adds ops[i] to the open batch. It returns false if that batch must be executed first.
 func (v *batcher) take(i int) bool {
 	op := &v.ops[i]
 	if i > v.done {
@@ -151,19 +151,20 @@ func (v *batcher) take(i int) bool {
 	return true
 }
 
-// fits reports whether the running batch has room for ops[i].
+// fits reports whether ops[i] fits into the open batch.
 func (v *batcher) fits(i int) bool {
 	op := &v.ops[i]
-	return i-v.done < batchOps && v.bytes+op.Size() <= batchArgBytes && !(plan.ReturnsValue(op) && v.reads >= v.window.limit)
+	return i-v.done < batchOps && v.bytes+op.Size() <= batchArgBytes &&
+		!(plan.ReturnsValue(op) && v.reads >= v.window.limit)
 }
 
-// drain runs what is placed and answers every pending command.
+// drain executes all queued operations and writes all pending replies.
 func (v *batcher) drain() {
 	v.run(len(v.ops))
 }
 
-// run executes ops[done:to], answers the commands that are complete with it, and returns by how much the remaining
-// operations moved to the front.
+// run executes ops[done:to] and writes the replies that are complete. It returns by how much the remaining operations
+// have moved to the front.
 func (v *batcher) run(to int) int {
 	if to > v.done {
 		v.growResults()
@@ -176,13 +177,13 @@ func (v *batcher) run(to int) int {
 	return v.writeReplies()
 }
 
-// emptied begins a new running batch.
+// resetOpenBatch starts an empty open batch.
 func (v *batcher) resetOpenBatch() {
 	v.keys.clear()
 	v.reads, v.bytes = 0, 0
 }
 
-// grow makes res as long as ops. New results are zero.
+// growResults makes res as long as ops.
 func (v *batcher) growResults() {
 	n := len(v.ops)
 	if n > cap(v.res) {
@@ -239,7 +240,7 @@ func (v *batcher) account(res []wire.Result) {
 	}
 }
 
-// resultBytes sums the values of results, and finds the largest.
+// resultBytes returns the total size of the values in res, and the size of the largest.
 func resultBytes(res []wire.Result) (sum, most int) {
 	for i := range res {
 		n := len(res[i].Value)
@@ -252,8 +253,9 @@ func resultBytes(res []wire.Result) (sum, most int) {
 	return sum, most
 }
 
-// answer writes the replies of the commands that have all their results, forgets their operations and returns by how
-// much the rest moved to the front. A write error is left in the Writer; the pipeline stops for it.
+// writeReplies writes the replies of the commands that have all their results, and discards their operations. It
+// returns by how much the remaining operations have moved to the front. A write error stays in the Writer, where it
+// ends the pipeline.
 func (v *batcher) writeReplies() int {
 	if len(v.pending) == 0 {
 		return 0
@@ -274,8 +276,8 @@ func (v *batcher) writeReplies() int {
 	return v.discard(n)
 }
 
-// note notes how long the first n pending commands took, which ran together: the client waited that long for each of
-// them.
+// recordDurations records the duration of the last batch for each of the first n pending commands, because the client
+// waited that long for each.
 func (v *batcher) recordDurations(n int) {
 	slow := v.timer.isSlow(v.took)
 	var last *Command
@@ -298,7 +300,7 @@ func (v *batcher) recordDurations(n int) {
 	last.took(v.took, calls)
 }
 
-// argsOf puts a command together again.
+// argsOf reconstructs the arguments of a command for the slow log.
 func (v *batcher) argsOf(p *pending) (args [][]byte) {
 	for name := range strings.SplitSeq(p.cmd.FullName(), "|") {
 		args = append(args, []byte(name))
@@ -313,7 +315,7 @@ func (v *batcher) argsOf(p *pending) (args [][]byte) {
 	return args
 }
 
-// answerOne writes a command's reply, from t if its operations are not kept.
+// writeReply writes the reply of one command. t is nil unless the command ran in chunks.
 func (v *batcher) writeReply(p *pending, t *joinedReply) {
 	w := v.w
 	before := w.Errors()
@@ -343,7 +345,7 @@ func (v *batcher) abandonIfTooLarge(n int) {
 	}
 }
 
-// forget drops the first n pending commands with their operations.
+// discard removes the first n pending commands and their operations, and returns the number of those.
 func (v *batcher) discard(n int) int {
 	moved := len(v.ops)
 	if n < len(v.pending) {
@@ -366,7 +368,7 @@ func (v *batcher) discard(n int) int {
 	return moved
 }
 
-// release gives the batch back, unless one pipeline made it unusually large.
+// release returns the batcher to the pool, unless it has grown unusually large.
 func (v *batcher) release() {
 	if cap(v.ops) > 4*batchOps || cap(v.pending) > 4*batchOps {
 		return

@@ -5,14 +5,14 @@ import (
 	"shoal/resp/plan"
 )
 
-// chunkedFrom is the number of keys from which a command is run in pieces, so that a million keys do not take a million
-// operations and results at once, but only what their reply needs.
+// chunkedFrom is the number of keys from which a command runs in chunks, so that it does not hold an operation and a
+// result for every key at once.
 const chunkedFrom = batchOps + 1
 
-// listBytesPerKey is what a List takes for each key until it is answered, besides the value, bytes.
+// listBytesPerKey is the memory that a joinedReply holds for each key, without the value.
 const listBytesPerKey = 32
 
-// runMany executes and answers a command with many keys, after all commands before it.
+// runInChunks executes and answers a command with many keys, after all earlier commands.
 func (v *batcher) runInChunks(session plan.Session, cmd *Command, p *types.Plan) {
 	v.drain()
 	t, kept, errText := joinedReply{join: cmd.Data.Join}, 0, ""
@@ -38,8 +38,8 @@ func (v *batcher) runInChunks(session plan.Session, cmd *Command, p *types.Plan)
 	v.writeReply(&pending{cmd: cmd, err: errText}, &t)
 }
 
-// admitPiece asks the budget for the next piece. Writes that have begun go on: the client could not tell what was
-// written.
+// admitChunk reserves memory for the next chunk. A write that has begun continues regardless, because the client could
+// not tell which keys were written.
 func (v *batcher) admitChunk(kept int, begun bool) (errText string) {
 	v.memory.batch = kept + v.expectedMemory()
 	if v.ops[0].Code.Write() && begun {
@@ -59,7 +59,7 @@ func (v *batcher) runChunk(kept int, t *joinedReply) {
 	}
 }
 
-// drop forgets the piece.
+// discardChunk removes the operations of a finished chunk.
 func (v *batcher) discardChunk() {
 	clear(v.ops)
 	clear(v.res)

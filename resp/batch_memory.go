@@ -2,14 +2,13 @@ package resp
 
 import "shoal/internal/wire"
 
-// expected is what the batch holds and will hold, bytes: values are taken to be like the last ones.
+// expectedMemory estimates the bytes that the batcher will hold, assuming that values are as large as the last ones.
 func (v *batcher) expectedMemory() int {
 	return len(v.ops)*opOverhead + v.replyBytes + min(len(v.ops)-v.done, v.window.limit)*v.window.typical
 }
 
-// admit asks the server's budget for what the operations from first on need. If that is not there, the operations
-// before them, of earlier commands, run and give back what they hold before it waits. The command with the operations
-// from first on has not begun. It returns where they are now.
+// admit reserves memory for the command whose operations are ops[first:]. If it has to wait, it first executes the
+// earlier commands, which frees their memory. It returns the new index of the command's first operation.
 func (v *batcher) admit(first int) (at int, ok bool) {
 	v.memory.batch = v.expectedMemory()
 	if n := v.memory.shortfall(); n <= 0 || v.memory.tryDraw(n) {
@@ -28,8 +27,8 @@ func (v *batcher) admit(first int) (at int, ok bool) {
 	return 0, ok
 }
 
-// excess says why a command whose values are being gathered must be given up: they are too many for one command, or
-// the server has no room and it is not one that holds little.
+// checkReplySize returns an error if a command has read too much: more than one reply may hold, or more than one
+// batch's worth while the server is over its budget.
 func (v *batcher) checkReplySize(cmd *Command) (errText string) {
 	switch {
 	case v.replyBytes > maxReplyBytes:

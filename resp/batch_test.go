@@ -74,10 +74,11 @@ func (b *noteBackend) Info(string) []InfoField        { return nil }
 func miniTable() *Table {
 	return NewTable(append(dataCommands(), []*Command{
 		{Name: "ping", Arity: 1, Run: func(_ *Server, _ *Conn, _ [][]byte, w *Writer) { w.Simple("PONG") }},
-		{Name: "auth", Arity: 2, Flags: FlagNoAuth | FlagLoading, Run: func(_ *Server, c *Conn, args [][]byte, w *Writer) {
-			c.SetAuthenticated(string(args[1]) == c.settings.Password())
-			w.OK()
-		}},
+		{Name: "auth", Arity: 2, Flags: FlagNoAuth | FlagLoading,
+			Run: func(_ *Server, c *Conn, args [][]byte, w *Writer) {
+				c.SetAuthenticated(string(args[1]) == c.settings.Password())
+				w.OK()
+			}},
 		{Name: "quit", Arity: 1, Flags: FlagNoAuth | FlagLoading, Run: func(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 			w.OK()
 			c.CloseAfterReply()

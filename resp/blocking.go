@@ -8,32 +8,32 @@ import (
 	"shoal/internal/wire"
 )
 
-// Waiter is a Backend that can tell when a key gets something. Where it is none commands do not wait.
+// Waiter is a Backend that supports blocking commands. With any other Backend they return immediately.
 type Waiter interface {
-	// Wait begins to wait for one of the keys to get something. When the client's turn has come ops[i] runs, as if it
-	// had just been sent for the i-th key; one without a code is left to the client. What and ops must stay as they are
-	// until Leave. Nil: too many wait.
+	// Wait registers a client that waits for data in one of the keys. When it is the client's turn for key i, the
+	// backend executes ops[i], or asks the client to if that has no code. what and ops must not change until Leave.
+	// Wait returns nil if too many clients are blocked.
 	Wait(what types.Wait, ops []wire.Op) Waiting
 }
 
-// Waiting is a client that waits.
+// Waiting is a blocked client's registration.
 type Waiting interface {
-	// Turns has a token when an operation has found something, or failed, and when it is left to the client to run it.
+	// Turns delivers the result of an operation that found something or failed, or a request to run the operation.
 	Turns() <-chan Turn
-	// Missed says that an operation that was left to the client has found nothing, and that the client waits on.
+	// Missed reports that the client ran the operation, found nothing, and keeps waiting.
 	Missed(refused bool)
-	// Leave ends the wait. running: an operation is under way, whose outcome comes whatever it is.
+	// Leave ends the wait. If running is true, an operation is in flight and its result will arrive on Turns.
 	Leave() (running bool)
 }
 
-// Turn is what came of a client's turn, or what it is to do.
+// Turn is the result of a blocked client's operation, or a request that the client run it.
 type Turn struct {
 	Key    int
-	Mine   bool // the client is to run its operation on the key
+	Mine   bool // the client must run the operation itself
 	Result wire.Result
 }
 
-// unblockReason says why a client waits no more.
+// unblockReason says why a blocked command ends without a result.
 type unblockReason uint8
 
 const (
@@ -44,7 +44,7 @@ const (
 
 const errUnblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK"
 
-// unblock ends what the connection's command waits for, and reports whether it waited.
+// unblock interrupts the blocked command, and reports whether there was one. Any goroutine may call it.
 func (c *Conn) unblock(why unblockReason) bool {
 	end := c.blocked.Load()
 	if end == nil {
@@ -52,12 +52,12 @@ func (c *Conn) unblock(why unblockReason) bool {
 	}
 	select {
 	case *end <- why:
-	default: // somebody else was first
+	default: // already interrupted
 	}
 	return true
 }
 
-// runBlocking runs a command that waits where it finds nothing.
+// runBlocking runs a command that blocks if it finds nothing.
 func runBlocking(s *Server, c *Conn, args [][]byte, w *Writer) {
 	cmd := s.Commands().Lookup(args[0]).Data
 	r := execMultiKey(c, cmd, args)
@@ -71,8 +71,7 @@ func runBlocking(s *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-// wait waits until the command of that name finds something, and leaves what is to be answered in r, which is nothing
-// now.
+// waitForKeys blocks until the command finds something or is interrupted, and stores the reply in r.
 func waitForKeys(s *Server, c *Conn, waiter Waiter, cmd *types.Command, name []byte, what types.Wait, r *wire.Result) {
 	again := func(key int) [][]byte { return append([][]byte{name}, what.Again(what.Keys[key])...) }
 	ops, stored := make([]wire.Op, len(what.Keys)), what
@@ -91,26 +90,28 @@ func waitForKeys(s *Server, c *Conn, waiter Waiter, cmd *types.Command, name []b
 	end := make(chan unblockReason, 1)
 	c.blocked.Store(&end)
 	defer c.blocked.Store(nil)
-	if c.socket.closed.Load() { // before it could be told
+	if c.socket.closed.Load() { // closed before c.blocked was set
 		c.unblock(clientGone)
 	}
 	s.blocked.Add(1)
 	defer s.blocked.Add(-1)
 	stop := c.socket.watchDisconnect(func() { c.unblock(clientGone) })
 	defer stop()
-	turns := waiter.Wait(stored, ops) // in the loop: who came first stands first in line
+	turns := waiter.Wait(stored, ops) // register inside the event loop, so that clients are served in order
 	if turns == nil {
-		*r = wire.Result{Status: wire.Failed, Err: "ERR too many clients wait for too many keys"}
+		*r = wire.Result{Status: wire.Failed, Err: "ERR too many clients are blocked on too many keys"}
 		return
 	}
 	c.outsideLoop(func() {
-		awaitTurn(s, c, turns, what.Timeout, end, func(key int) wire.Result { return execMultiKey(c, cmd, again(key)) }, r)
+		retry := func(key int) wire.Result { return execMultiKey(c, cmd, again(key)) }
+		awaitTurn(s, c, turns, what.Timeout, end, retry, r)
 	})
 }
 
-// await is wait outside of the loop.
+// awaitTurn is the part of waitForKeys that runs outside the event loop.
 func awaitTurn(
-	s *Server, c *Conn, turns Waiting, timeout int64, end <-chan unblockReason, again func(key int) wire.Result, r *wire.Result,
+	s *Server, c *Conn, turns Waiting, timeout int64, end <-chan unblockReason,
+	again func(key int) wire.Result, r *wire.Result,
 ) {
 	var late <-chan time.Time
 	if timeout > 0 {
@@ -144,7 +145,7 @@ func awaitTurn(
 	}
 	if turns.Leave() {
 		if turn := <-turns.Turns(); !turn.Result.Missed() && !turn.Result.Refused() {
-			*r = turn.Result // it was just in time
+			*r = turn.Result // the operation has taken effect, so its result must be sent
 			return
 		}
 	}

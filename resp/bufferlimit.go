@@ -16,8 +16,8 @@ type bufferLimit struct {
 
 func (l *bufferLimit) String() string { return fmt.Sprint(l.hard, l.soft, int64(l.time/time.Second)) }
 
-// bufferLimits is the value of client-output-buffer-limit. Nothing waits for the other classes: commands whose replies
-// are not taken wait themselves, and there are no replicas of Redis's kind.
+// bufferLimits returns the value of client-output-buffer-limit. Only the pubsub class applies: other clients get
+// backpressure instead of a buffer, and there are no Redis replicas.
 func bufferLimits(s *Settings) string {
 	return "normal 0 0 0 slave 268435456 67108864 60 pubsub " + s.PubsubBuffer.Load().String()
 }
@@ -44,7 +44,7 @@ func setBufferLimits(s *Settings, value string) (change func(), reason string) {
 		case class == "pubsub":
 			limit = to
 		case class == "normal" && has != "0 0 0", class != "normal" && has != "268435456 67108864 60":
-			return nil, "only the limit of class pubsub can change"
+			return nil, "only the limit of the pubsub class can be changed"
 		}
 	}
 	return func() { s.PubsubBuffer.Store(limit) }, ""

@@ -16,7 +16,7 @@ import (
 type topology struct {
 	ring   *ring.Map
 	self   ring.NodeID
-	sealed bool // for clients with TLS
+	tls    bool // for clients with TLS
 	live   map[ring.NodeID]bool
 	ranges []slotRange
 
@@ -34,19 +34,19 @@ type slotRange struct {
 
 // topology is the ring as it is now, nil while there is none. It is derived again only when the map or who seems alive
 // has changed: clients and INFO ask for it often, and it costs a walk over all partitions.
-func (s *Server) topology(sealed bool) *topology {
+func (s *Server) topology(tls bool) *topology {
 	b := s.opts.Backend
 	m := b.Ring()
 	if m == nil {
 		return nil
 	}
 	shown := &s.topologies[0]
-	if sealed {
+	if tls {
 		shown = &s.topologies[1]
 	}
 	t := shown.Load()
 	if t == nil || !t.current(m, b.Self(), b.Live) {
-		t = newTopology(m, b.Self(), b.Live, sealed)
+		t = newTopology(m, b.Self(), b.Live, tls)
 		shown.Store(t)
 	}
 	return t
@@ -80,8 +80,8 @@ func (t *topology) derived() *topology {
 
 // newTopology asks once for every member whether it is alive, so that one reply does not contradict itself. A node is
 // alive to itself.
-func newTopology(m *ring.Map, self ring.NodeID, live func(ring.NodeID) bool, sealed bool) *topology {
-	t := &topology{ring: m, self: self, sealed: sealed, live: make(map[ring.NodeID]bool, len(m.Members))}
+func newTopology(m *ring.Map, self ring.NodeID, live func(ring.NodeID) bool, tls bool) *topology {
+	t := &topology{ring: m, self: self, tls: tls, live: make(map[ring.NodeID]bool, len(m.Members))}
 	for _, x := range m.Members {
 		t.live[x.ID] = x.ID == self || live(x.ID)
 	}
@@ -93,7 +93,7 @@ func newTopology(m *ring.Map, self ring.NodeID, live func(ring.NodeID) bool, sea
 
 // port is where clients of the topology's kind find a member, 0: nowhere.
 func (t *topology) port(x ring.Member) int64 {
-	if t.sealed {
+	if t.tls {
 		return int64(x.TLS)
 	}
 	return plainPort(x)

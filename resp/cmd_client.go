@@ -145,7 +145,7 @@ func clientLine(i ConnInfo, now time.Time) string {
 		i.Proto, i.LibName, i.LibVer)
 }
 
-// listens reports whether the client is of type pubsub.
+// isSubscriber reports whether the client is of type pubsub.
 func (i *ConnInfo) isSubscriber() bool { return i.Subscriptions != [pubsub.Kinds]int{} }
 
 // seconds is the whole seconds since a time, 0 when the clock went back.

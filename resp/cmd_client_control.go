@@ -42,8 +42,7 @@ func runClientUnblock(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	w.Int(0)
 }
 
-// runClientSwitch is NO-EVICT and NO-TOUCH. Both hold for every client, whatever it asks for: no connection is given up
-// for its memory, and no read changes what is kept.
+// runClientSwitch is CLIENT NO-EVICT and NO-TOUCH, which have no effect.
 func runClientSwitch(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 	if !types.Is(args[2], "on") && !types.Is(args[2], "off") {
 		w.Error(errSyntax)
@@ -52,7 +51,7 @@ func runClientSwitch(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 	w.OK()
 }
 
-// runClientReply is CLIENT REPLY ON, OFF or SKIP. Off has no answer itself.
+// runClientReply is CLIENT REPLY ON, OFF or SKIP. Only ON has a reply.
 func runClientReply(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	switch {
 	case types.Is(args[2], "on"):
@@ -67,7 +66,7 @@ func runClientReply(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-// runClientKill is CLIENT KILL address, or KILL with filters, which all must fit.
+// runClientKill is CLIENT KILL with an address, or with filters that must all match.
 func runClientKill(s *Server, c *Conn, args [][]byte, w *Writer) {
 	if len(args) == 3 {
 		if kill(s, c, func(i *ConnInfo) bool { return i.RemoteAddr == string(args[2]) }) == 0 {
@@ -128,7 +127,7 @@ func killFilter(users *Users, name, value []byte) (fits func(*ConnInfo) bool, er
 	return nil, errSyntax
 }
 
-// kill closes the connections that fit, its own after the reply, and answers how many.
+// kill closes the matching connections and returns their number. The caller's own connection closes after its reply.
 func kill(s *Server, c *Conn, fits func(*ConnInfo) bool) (n int) {
 	for _, other := range s.clients.open() {
 		info := other.Info()

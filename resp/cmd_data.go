@@ -8,7 +8,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// dataCommands are the commands of package types, which says all that there is to say of them.
+// dataCommands returns the commands of package types as rows of the command table.
 func dataCommands() []*Command {
 	var list []*Command
 	for _, t := range types.Commands {
@@ -61,7 +61,7 @@ func dataCommand(t *types.Command) *Command {
 	return c
 }
 
-// writeReply writes the one reply of a data command from the results of its operations.
+// writeReply writes the reply of a data command from the results of its operations.
 func writeReply(w *Writer, join types.Join, res []wire.Result) {
 	if join == types.Single {
 		writeResult(w, &res[0])
@@ -102,27 +102,27 @@ func writeResult(w *Writer, r *wire.Result) {
 	}
 }
 
-// joinedReply joins the replies of a command's operations, one for each of its keys.
+// joinedReply combines the results of a command that runs once per key.
 type joinedReply struct {
 	join   types.Join
 	failed wire.Result
 	sum    int64
-	list   []item
+	list   []listElement
 }
 
-// item is an element of a List.
-type item struct {
+// listElement is an element of a reply of the kind types.List.
+type listElement struct {
 	value []byte
 	null  bool
 }
 
-// add takes in a result. Of the operations that failed the first one's error is answered, but an uncertain write before
-// all others: the other errors say that nothing was written, and clients retry some of them. The other operations of
-// the command may have been applied: a command on several keys is not atomic.
+// add adds a result. The reply is the first error, except that UNCERTAIN takes precedence: other errors imply that
+// nothing was written, and clients retry some of them. The command is not atomic, so its other operations may have been
+// applied.
 func (t *joinedReply) add(r *wire.Result) {
 	switch {
 	case r.Status == wire.OK && t.join == types.List:
-		t.list = append(t.list, item{r.Value, r.Form == types.Null})
+		t.list = append(t.list, listElement{r.Value, r.Form == types.Null})
 	case r.Status == wire.OK:
 		t.sum += r.Int
 	case t.failed.Status == wire.OK || r.Status == wire.Uncertain && t.failed.Status != wire.Uncertain:

@@ -49,7 +49,7 @@ func TestDataCommandsAreForwarded(t *testing.T) {
 		{"EXPIRE k 1 GT LT", "-ERR GT and LT options at the same time are not compatible"},
 		{`VSET siblings "" v EX 0`, "-ERR invalid expire time in 'vset' command"},
 		{"SIBLINGS k", ":1"},
-		{"VDEL siblings ctx", "-ERR the context is damaged, or of another key or cluster"},
+		{"VDEL siblings ctx", "-ERR the context is corrupt, or belongs to another key or cluster"},
 		{"VSET k ctx", "-ERR wrong number of arguments for 'vset' command"},
 	})
 }

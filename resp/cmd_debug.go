@@ -21,7 +21,9 @@ func debugCommands() []*Command {
 		{Name: "object", Arity: 3, Flags: FlagAdmin | FlagNoscript, Run: runDebugObject},
 		{Name: "populate", Arity: -3, Flags: FlagAdmin | FlagNoscript, Run: runDebugPopulate},
 		{Name: "clock-offset", Arity: 3, Flags: f, Run: runDebugClockOffset},
-		{Name: "error", Arity: 3, Flags: f, Run: func(_ *Server, _ *Conn, args [][]byte, w *Writer) { w.Error(string(args[2])) }},
+		{Name: "error", Arity: 3, Flags: f, Run: func(_ *Server, _ *Conn, args [][]byte, w *Writer) {
+			w.Error(string(args[2]))
+		}},
 		{Name: "log", Arity: 3, Flags: f, Run: func(s *Server, c *Conn, args [][]byte, w *Writer) {
 			s.opts.Log.Warn("DEBUG LOG", "client", c.remote, "text", string(clip(args[2], 1000)))
 			w.OK()
@@ -69,8 +71,7 @@ func whereAllowed(run Handler) Handler {
 	}
 }
 
-// runDebugSleep lets no client of this node go on for some seconds. The node itself goes on, as a member of its
-// cluster.
+// runDebugSleep pauses the clients of this node. The node keeps serving its peers.
 func runDebugSleep(s *Server, c *Conn, args [][]byte, w *Writer) {
 	seconds, err := strconv.ParseFloat(string(args[2]), 64)
 	if err != nil || seconds < 0 || seconds > 1e6 {
@@ -84,8 +85,7 @@ func runDebugSleep(s *Server, c *Conn, args [][]byte, w *Writer) {
 	w.OK()
 }
 
-// runDebugClockOffset has the node go by a wall clock that is so many ms ahead of the machine's: processes of one
-// machine cannot be given different ones from outside.
+// runDebugClockOffset shifts this node's wall clock, so that tests can give processes on one machine different clocks.
 func runDebugClockOffset(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	const year = 365 * 24 * 3600 * 1000
 	ms, ok := types.ParseInt(args[2])
@@ -157,7 +157,7 @@ func writeThree(w *Writer) {
 	}
 }
 
-// runDebugObject tells of a value what Redis tells of it, as far as it has that here: there is no address.
+// runDebugObject reports the fields of Redis's DEBUG OBJECT that apply to shoal.
 func runDebugObject(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	var ops []wire.Op
 	session := c.session()

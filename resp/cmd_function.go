@@ -15,7 +15,8 @@ func functionCommands() []*Command {
 			{Name: "dump", Arity: 2, Flags: FlagNoscript, Run: runFunctionDump},
 			{Name: "restore", Arity: -3, Flags: FlagWrite | FlagDenyOOM | FlagNoscript, Run: runFunctionRestore},
 			{Name: "stats", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, Run: runFunctionStats},
-			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, Run: killer(errBusyFunction), nonBlocking: true},
+			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, nonBlocking: true,
+				Run: killer(errBusyFunction)},
 		}},
 	}
 }

@@ -162,8 +162,9 @@ func runLatencyDoctor(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	default:
 		for _, name := range names {
 			worst, samples := s.timer.latency.of(name)
-			fmt.Fprintf(&b, "%s: %d ms or more in %d of the seconds since it was reset, %d ms at worst. SLOWLOG GET "+
-				"names the calls.\n", name, limit, len(samples), worst)
+			fmt.Fprintf(&b,
+				"%s: at least %d ms in %d separate seconds since the last reset, %d ms at worst. SLOWLOG GET lists "+
+					"the calls.\n", name, limit, len(samples), worst)
 		}
 	}
 	w.Verbatim("txt", b.String())

@@ -56,7 +56,7 @@ func runMemoryStats(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 	w.Double(m["mem_fragmentation_ratio"])
 }
 
-// What MEMORY DOCTOR minds.
+// Thresholds of MEMORY DOCTOR.
 const (
 	sparse    = 1.5       // memory that objects lie in, to that which they take
 	sparseMin = 256 << 20 // ... and what that wastes, bytes
@@ -68,7 +68,7 @@ func runMemoryDoctor(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	size := func(name string) string { return humanBytes(int64(m[name])) }
 	var b strings.Builder
 	fmt.Fprintf(&b,
-		"This node uses %s of memory, %s at most, and its process holds %s. Its data takes %s, in memory or not.\n",
+		"This node uses %s of memory (peak %s, resident %s). Its data takes %s, including what is only on disk.\n",
 		size("used_memory"), size("used_memory_peak"), size("used_memory_rss"), size("used_memory_dataset"))
 	healthy := b.Len()
 	if all := m["total_system_memory"]; all > 0 && m["used_memory_rss"] > nearlyAll*all {
@@ -77,16 +77,16 @@ func runMemoryDoctor(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	}
 	if m["mem_fragmentation_ratio"] > sparse && m["mem_fragmentation_bytes"] > sparseMin {
 		fmt.Fprintf(&b,
-			"* %s of it lie between objects. MEMORY PURGE returns what is free; a restart makes the rest dense.\n",
+			"* %s are lost to fragmentation. MEMORY PURGE releases free pages; a restart compacts the rest.\n",
 			size("mem_fragmentation_bytes"))
 	}
 	if most := m["maxmemory"]; most > 0 && m["used_memory_dataset"] > most {
 		fmt.Fprintf(&b,
-			"* The data is above maxmemory, %s: keys are evicted, or writes refused (maxmemory-policy %s).\n",
+			"* The data exceeds maxmemory (%s): keys are evicted or writes are rejected (maxmemory-policy %s).\n",
 			size("maxmemory"), c.settings.MemoryPolicy.Load().Name)
 	}
 	if b.Len() == healthy {
-		b.WriteString("There is nothing to mind.\n")
+		b.WriteString("No memory problems were found.\n")
 	}
 	w.Verbatim("txt", b.String())
 }

@@ -7,12 +7,12 @@ func pubsubCommands() []*Command {
 	const publishing = FlagPubsub | FlagLoading | FlagStale | FlagFast
 	const inspecting = FlagPubsub | FlagLoading | FlagStale
 	return []*Command{
-		{Name: "subscribe", Arity: -2, Flags: subscribing, Run: subscribe(pubsub.Channel, "subscribe"), inSubscriberMode: true,
-			leavesLoop: true},
+		{Name: "subscribe", Arity: -2, Flags: subscribing, Run: subscribe(pubsub.Channel, "subscribe"),
+			inSubscriberMode: true, leavesLoop: true},
 		{Name: "unsubscribe", Arity: -1, Flags: subscribing, Run: unsubscribe(pubsub.Channel, "unsubscribe"),
 			inSubscriberMode: true, leavesLoop: true},
-		{Name: "psubscribe", Arity: -2, Flags: subscribing, Run: subscribe(pubsub.Pattern, "psubscribe"), inSubscriberMode: true,
-			leavesLoop: true},
+		{Name: "psubscribe", Arity: -2, Flags: subscribing, Run: subscribe(pubsub.Pattern, "psubscribe"),
+			inSubscriberMode: true, leavesLoop: true},
 		{Name: "punsubscribe", Arity: -1, Flags: subscribing, Run: unsubscribe(pubsub.Pattern, "punsubscribe"),
 			inSubscriberMode: true, leavesLoop: true},
 		{Name: "ssubscribe", Arity: -2, Flags: subscribing, FirstKey: 1, LastKey: -1, KeyStep: 1,
@@ -20,7 +20,8 @@ func pubsubCommands() []*Command {
 		{Name: "sunsubscribe", Arity: -1, Flags: subscribing, FirstKey: 1, LastKey: -1, KeyStep: 1,
 			Run: unsubscribe(pubsub.Shard, "sunsubscribe"), inSubscriberMode: true, leavesLoop: true},
 		{Name: "publish", Arity: 3, Flags: publishing, Run: publish(pubsub.Channel)},
-		{Name: "spublish", Arity: 3, Flags: publishing, FirstKey: 1, LastKey: 1, KeyStep: 1, Run: publish(pubsub.Shard)},
+		{Name: "spublish", Arity: 3, Flags: publishing, FirstKey: 1, LastKey: 1, KeyStep: 1,
+			Run: publish(pubsub.Shard)},
 		{Name: "pubsub", Arity: -2, Subcommands: []*Command{
 			{Name: "channels", Arity: -2, Flags: inspecting, Run: topicNames(pubsub.Channel)},
 			{Name: "numpat", Arity: 2, Flags: inspecting, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
@@ -33,8 +34,8 @@ func pubsubCommands() []*Command {
 	}
 }
 
-// confirm tells the client of a subscription that began or ended. Clients take that for a message, so that they are
-// told even if they want no replies.
+// confirmSubscription confirms a subscription or its end. Clients treat this as a message, so it is sent even after
+// CLIENT REPLY OFF.
 func confirmSubscription(w *Writer, word string, name *string, counts int) {
 	if w.Muted() {
 		w.Mute(false)
@@ -50,7 +51,8 @@ func confirmSubscription(w *Writer, word string, name *string, counts int) {
 	w.Int(int64(counts))
 }
 
-// subscribe answers when the other nodes know of it: what is published anywhere after the answer comes.
+// subscribe returns a handler that replies only after the other nodes know of the subscription. So the client receives
+// every message that is published after the reply, on any node.
 func subscribe(k pubsub.Kind, word string) Handler {
 	return func(s *Server, c *Conn, args [][]byte, w *Writer) {
 		names, counts, added := make([]string, len(args)-1), make([]int, len(args)-1), []string(nil)

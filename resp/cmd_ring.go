@@ -45,6 +45,6 @@ func runClusterForget(s *Server, c *Conn, args [][]byte, w *Writer) {
 
 // runClusterSlots is what moves single slots in Redis, for redis-cli --cluster reshard and the like.
 func runClusterSlots(_ *Server, _ *Conn, _ [][]byte, w *Writer) {
-	w.Error("ERR slots are spread by the nodes' weights, and data follows by itself: type 'RING WEIGHT NODE W', or " +
+	w.Error("ERR slots are spread by the nodes' weights, and data moves automatically: use 'RING WEIGHT NODE W' or " +
 		"'RING LEAVE NODE'")
 }

@@ -22,18 +22,18 @@ func scanCommands() []*Command {
 }
 
 const (
-	scanUsual   = 10     // keys that a SCAN without COUNT looks at
-	scanMost    = 10_000 // ... and any SCAN, whatever its COUNT
-	randomTries = 10     // keys may go between two looks
+	defaultScanCount = 10     // keys that SCAN examines without COUNT
+	maxScanCount     = 10_000 // upper bound of COUNT
+	randomTries      = 10     // sampled keys may be removed before they are checked
 )
 
-// scanFilter is which keys are asked for.
+// scanFilter holds the MATCH and TYPE options of SCAN.
 type scanFilter struct {
 	pattern []byte // nil: any
 	kind    []byte // in TYPE's words; nil: any
 }
 
-// rangeOf is where keys of a database that fit can be.
+// rangeOf returns the range of cursors in which matching keys of a database can be.
 func (s *scanFilter) rangeOf(db int) (from, to ring.Cursor) {
 	if db > 0 {
 		slot := ring.SlotOfDatabase(db)
@@ -47,8 +47,8 @@ func (s *scanFilter) rangeOf(db int) (from, to ring.Cursor) {
 	return 0, ring.CursorEnd
 }
 
-// runScan answers [cursor, keys]. The cursor is a place in the order of all keys, the same for every node: there is
-// nothing that a node remembers of a scan.
+// runScan replies with a cursor and keys. The cursor is a position in the order of all keys. It is valid on every node,
+// so no node keeps state for a scan.
 func runScan(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	cursor, ok := parseCursor(args[1])
 	if !ok {
@@ -72,7 +72,7 @@ func runScan(_ *Server, c *Conn, args [][]byte, w *Writer) {
 			return
 		}
 		if page.Next < to {
-			next = max(page.Next, 1) // no key is at 0, which would say that the scan has ended
+			next = max(page.Next, 1) // 0 would end the scan, and no key is at 0
 		}
 	}
 	w.Array(2)
@@ -90,7 +90,7 @@ func parseCursor(b []byte) (ring.Cursor, bool) {
 }
 
 func scanOptions(args [][]byte) (s scanFilter, count int, errText string) {
-	count = scanUsual
+	count = defaultScanCount
 	for ; len(args) > 0; args = args[2:] {
 		switch {
 		case len(args) == 1:
@@ -107,7 +107,7 @@ func scanOptions(args [][]byte) (s scanFilter, count int, errText string) {
 			if n < 1 {
 				return s, 0, errSyntax
 			}
-			count = int(min(n, scanMost))
+			count = int(min(n, maxScanCount))
 		default:
 			return s, 0, errSyntax
 		}
@@ -115,8 +115,8 @@ func scanOptions(args [][]byte) (s scanFilter, count int, errText string) {
 	return s, count, ""
 }
 
-// list is Backend.List for the keys of the connection's database. Others may be in the same slot, and many: of those it
-// passes over up to scanMost at once.
+// listKeys is Backend.List restricted to the selected database. It skips up to maxScanCount keys of other databases
+// that share the slot.
 func listKeys(c *Conn, from, to ring.Cursor, count int) (page Page, res wire.Result) {
 	db, passed := c.DB(), 0
 	others := func(k Key) bool { is, _ := ring.DatabaseOf(k.Name); return is != db }
@@ -124,7 +124,7 @@ func listKeys(c *Conn, from, to ring.Cursor, count int) (page Page, res wire.Res
 	for end := to; ; {
 		more, res := c.backend.List(page.Next, end, count)
 		if res.Status != wire.OK {
-			if page.Next > from { // what was found is shown, and the next call says it
+			if page.Next > from { // return the keys so far; the next call reports the error
 				res = wire.Result{}
 			}
 			return page, res
@@ -133,15 +133,15 @@ func listKeys(c *Conn, from, to ring.Cursor, count int) (page Page, res wire.Res
 		own := slices.DeleteFunc(more.Keys, others)
 		page.Keys, page.Next = append(page.Keys, own...), more.Next
 		passed += found - len(own)
-		if found == len(own) || waits || page.Next >= to || len(page.Keys) >= count || passed >= scanMost {
+		if found == len(own) || waits || page.Next >= to || len(page.Keys) >= count || passed >= maxScanCount {
 			return page, res
 		}
-		count, end = scanMost, min(to, ring.CursorAt(page.Next.Slot()+1))
+		count, end = maxScanCount, min(to, ring.CursorAt(page.Next.Slot()+1))
 	}
 }
 
-// sift returns the names of the keys that fit, as clients know them. Those of which the owners said different things
-// are read.
+// filterKeys returns the names of the matching keys, without the database prefix. It reads the keys on which the
+// replicas disagreed.
 func filterKeys(c *Conn, s *scanFilter, keys []Key) (names [][]byte, failed wire.Result) {
 	var unsure []wire.Op
 	for i := range keys {
@@ -175,14 +175,14 @@ func filterKeys(c *Conn, s *scanFilter, keys []Key) (names [][]byte, failed wire
 
 var typeCode = types.Named("type")
 
-// runKeys answers all keys that fit. They are gathered first, since a reply begins with their number.
+// runKeys collects all matching keys before it replies, because the reply begins with their number.
 func runKeys(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	s := scanFilter{pattern: args[1]}
 	var names [][]byte
 	before := c.memory.batch
 	defer func() { c.memory.batch = before; c.memory.settle() }()
 	for from, to := s.rangeOf(c.DB()); from < to; {
-		page, res := listKeys(c, from, to, scanMost)
+		page, res := listKeys(c, from, to, maxScanCount)
 		if writeFailure(w, res) {
 			return
 		}
@@ -213,7 +213,7 @@ func runKeys(_ *Server, c *Conn, args [][]byte, w *Writer) {
 
 const sliceBytes = 24 // of a slice's header
 
-// runRandomKey answers one of the database's keys, null when there is none.
+// runRandomKey replies with a key of the selected database, or null if it is empty.
 func runRandomKey(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 	answered := func(page Page, res wire.Result) bool {
 		var names [][]byte
@@ -237,7 +237,7 @@ func runRandomKey(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 		}
 	}
 	for from, to := (&scanFilter{}).rangeOf(c.DB()); from < to; { // few keys among many of other databases
-		page, res := listKeys(c, from, to, scanUsual)
+		page, res := listKeys(c, from, to, defaultScanCount)
 		from = page.Next
 		if answered(page, res) {
 			return
@@ -246,8 +246,8 @@ func runRandomKey(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 	w.Null()
 }
 
-// slotOfPattern returns the slot of all keys that fit a pattern, if there is one: a key itself, or a hash tag that
-// nothing in the pattern comes before but plain bytes.
+// slotOfPattern returns the slot of all keys that match a pattern, if there is only one: the pattern has no wildcard,
+// or a complete hash tag before the first.
 func slotOfPattern(pattern []byte) (slot ring.Slot, ok bool) {
 	i := bytes.IndexAny(pattern, `*?[\`)
 	if i < 0 {

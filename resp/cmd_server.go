@@ -99,9 +99,8 @@ func runLolwut(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 	w.Verbatim("txt", "Redis ver. "+RedisVersion+"\n")
 }
 
-// runWait is WAIT replicas timeout. A write is answered when it has its copies, so there is nothing to wait for: what
-// this connection wrote has them, unless one of its writes was answered UNCERTAIN since it last asked. The first copy
-// is not counted, like Redis's master.
+// runWait is WAIT replicas timeout. It never blocks, because a write is acknowledged only after W replicas have it. It
+// replies W-1, as Redis does not count the master, or 0 if a write was answered UNCERTAIN since the last WAIT.
 func runWait(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	_, ok := types.ParseInt(args[1])
 	ms, okTime := types.ParseInt(args[2])

@@ -13,9 +13,8 @@ func trackingCommands() []*Command {
 		{Name: "tracking", Arity: -3, Flags: own, Run: runClientTracking, leavesLoop: true},
 		{Name: "caching", Arity: 3, Flags: own, Run: runClientCaching, leavesLoop: true},
 		{Name: "trackinginfo", Arity: 2, Flags: own, Run: runClientTrackingInfo, leavesLoop: true},
-		{Name: "getredir", Arity: 2, Flags: own, leavesLoop: true, Run: func(_ *Server, c *Conn, _ [][]byte, w *Writer) {
-			w.Int(c.tracker.Load().redirectID())
-		}},
+		{Name: "getredir", Arity: 2, Flags: own, leavesLoop: true,
+			Run: func(_ *Server, c *Conn, _ [][]byte, w *Writer) { w.Int(c.tracker.Load().redirectID()) }},
 	}
 }
 
@@ -75,7 +74,7 @@ func parseTracking(clients *clientRegistry, args [][]byte) (t *tracker, errText 
 	return t, ""
 }
 
-// mayTrack checks what a client asks for, and joins it with what it has.
+// extend validates new options, and merges the client's previous ones into them. old is nil if tracking was off.
 func (t *tracker) extend(old *tracker) (errText string) {
 	switch {
 	case len(t.prefixes) > 0 && !t.broadcast:
@@ -118,7 +117,7 @@ func (t *tracker) extend(old *tracker) (errText string) {
 	return ""
 }
 
-// runClientCaching is CLIENT CACHING YES | NO, for the next command, or transaction.
+// runClientCaching is CLIENT CACHING YES | NO, which applies to the next command or transaction.
 func runClientCaching(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	t := c.tracker.Load()
 	yes, no := types.Is(args[2], "yes"), types.Is(args[2], "no")

@@ -49,22 +49,22 @@ type Command struct {
 	Help       types.Help
 	Categories []string // ACL categories without the '@'
 
-	// Data is set for commands on keys, which the coordinators of those keys run.
+	// Data is set for commands on keys, which the keys' coordinators execute.
 	Data *types.Command
 
-	// Run is set for everything that needs the connection or the server. It runs at its place between batches, alone,
-	// and writes exactly one reply. args is valid during the call only: copy what is kept.
+	// Run is set for commands that need the connection or the server. It runs after all earlier commands of the
+	// pipeline.
 	Run Handler
 
-	// waits says of a fast command that Run may wait all the same, for instance for the Backend.
+	// mayBlock makes Run leave the event loop although the command has FlagFast.
 	mayBlock bool
-	// quick says that Run returns at once, although Redis does not list the command as fast.
+	// nonBlocking lets Run stay in the event loop although the command lacks FlagFast.
 	nonBlocking bool
 
-	leavesLoop bool // Run sees to it itself that it does not hold up the loop that serves the connection
-	notQueued  bool // it runs between MULTI and EXEC, too, and is not queued
+	leavesLoop bool // Run starts in the event loop and leaves it by itself when necessary
+	notQueued  bool // it runs immediately between MULTI and EXEC
 
-	inSubscriberMode bool // a client of RESP2 may send it while it listens to channels
+	inSubscriberMode bool // a RESP2 client may send it while subscribed
 
 	parent *Command // set by NewTable
 	full   string   // "config|get", set by NewTable

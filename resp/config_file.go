@@ -73,7 +73,7 @@ func Changeable() (list []InfoField) {
 func (s *Server) Configure(name, value string) error {
 	p, ok := changeable(s).find(name)
 	if !ok {
-		return errors.New("there is no such parameter that can be set")
+		return errors.New("the parameter is unknown or cannot be set")
 	}
 	change, reason := p.change(s.Settings(), value)
 	if reason != "" {

@@ -9,23 +9,22 @@ import (
 	"shoal/ring"
 )
 
-// Databases 1 to 15 are one slot each, so that whatever is done to several of their keys is one operation (see
-// ring.InDatabase). Commands are planned as if there was one database. Operations name the stored key, and the keys
-// among their arguments as the client does (see types.Space), so that no reply has to be translated but those that list
-// keys of the cluster.
+// Databases 1 to 15 occupy one slot each, so a command on several of their keys is one operation (see ring.InDatabase).
+// An operation is routed by the stored key, but its arguments name keys as the client does (see types.Space). So only
+// replies that list keys need translating.
 
-// strays reports whether a command of database 0 names a key that is stored as one of another database would be.
+// usesReservedKey reports whether a command in database 0 names a key that has the stored prefix of another database.
 func usesReservedKey(db int, cmd *Command, args [][]byte) bool {
 	switch {
 	case db != 0 || cmd.FirstKey == 0 && cmd.Data == nil:
 		return false
 	case cmd.Run == nil && cmd.Data.Join == types.Single:
-		return foreign(args[cmd.FirstKey])
+		return isReservedKey(args[cmd.FirstKey])
 	}
-	return slices.ContainsFunc(args, foreign) && slices.ContainsFunc(cmd.keysOf(args), foreign)
+	return slices.ContainsFunc(args, isReservedKey) && slices.ContainsFunc(cmd.keysOf(args), isReservedKey)
 }
 
-func foreign(key []byte) bool {
+func isReservedKey(key []byte) bool {
 	if len(key) < 2 || key[0] != '{' || key[1] != 0xff {
 		return false
 	}
@@ -33,7 +32,7 @@ func foreign(key []byte) bool {
 	return db != 0
 }
 
-// parseDB reads the number of a database.
+// parseDB parses a database number.
 func parseDB(arg []byte) (db int, errText string) {
 	n, ok := types.ParseInt(arg)
 	switch {
@@ -66,7 +65,8 @@ func runMove(_ *Server, c *Conn, args [][]byte, w *Writer) {
 		return
 	}
 	r := transferValue(c, transfer{
-		from: c.storedKey(args[1]), to: ring.InDatabase(db, args[1]), leaves: "gmove_from", comes: "gmove_to", isNew: true,
+		from: c.storedKey(args[1]), to: ring.InDatabase(db, args[1]),
+		removeEvent: "gmove_from", storeEvent: "gmove_to", onlyIfAbsent: true,
 	})
 	if r.Err == errNoSuchKey {
 		r = wire.Result{Form: types.Int}
@@ -74,8 +74,7 @@ func runMove(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	writeResult(w, &r)
 }
 
-// together runs and answers a command that there is for each of its keys, such as MSET, where all keys are of one slot:
-// as one operation.
+// runAtomically runs a command such as MSET, whose keys are all in one slot, as one operation.
 func runAtomically(c *Conn, cmd *Command, args [][]byte, w *Writer) {
 	session := c.session()
 	p, errText := session.Plan(cmd.Data, args)
@@ -91,8 +90,8 @@ func runAtomically(c *Conn, cmd *Command, args [][]byte, w *Writer) {
 	t.write(w)
 }
 
-// flushDatabase drops all keys of the connection's database, and no others. Partitions that have no other database are
-// flushed. Where there are two, keys are removed one by one.
+// flushDatabase removes all keys of one database. It flushes the partitions that hold no other database, and removes
+// keys one by one from the others.
 func flushDatabase(backend Backend, db int) wire.Result {
 	m := backend.Ring()
 	if m == nil {
@@ -124,10 +123,10 @@ func flushDatabase(backend Backend, db int) wire.Result {
 	return wire.Result{}
 }
 
-// empty removes the keys of a database that are in a part of all keys' order.
+// dropKeys removes the keys of a database in a range of cursors.
 func dropKeys(backend Backend, db int, from, to ring.Cursor) wire.Result {
 	for from < to {
-		page, r := backend.List(from, to, scanMost)
+		page, r := backend.List(from, to, maxScanCount)
 		if r.Status != wire.OK {
 			return r
 		}

@@ -109,7 +109,7 @@ func TestFlushLeavesOtherDatabases(t *testing.T) {
 func TestDatabase0CannotNameKeysOfOthers(t *testing.T) {
 	c := cmdConnect(t, newCmdBackend())
 	c.dialogue([]cmdCase{{"SELECT 1", "+OK"}, {"SET a 1", "+OK"}, {"SELECT 0", "+OK"}})
-	const refused = "-ERR keys of database 0 cannot begin with the five bytes that mark another database: choose " +
+	const refused = "-ERR keys of database 0 cannot begin with the five-byte prefix of another database: choose " +
 		"another name"
 	key := `"` + strings.NewReplacer("\xff", `\xff`, "\x01", `\x01`).Replace(string(ring.InDatabase(1, []byte("a")))) +
 		`"`

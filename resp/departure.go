@@ -8,24 +8,24 @@ import (
 	"shoal/ring"
 )
 
-// departure sends cluster clients away from a node that is about to leave. Some of them ask for the slots again only
-// when they are answered MOVED, and would call the node for ever. Plain clients cannot follow a MOVED, so they are
-// served to the end. See docs/internals/membership.md.
+// departure redirects cluster clients away from a node that is leaving. Some of them refresh their slot map only after
+// MOVED, and would otherwise keep calling the node. Other clients cannot follow MOVED, so they are served to the end.
+// See docs/internals/membership.md.
 type departure struct {
 	seen     *ring.Map
-	led      []bool                 // by partition: clients have been sent here for it
+	led      []bool                 // by partition: this node has been its preferred coordinator
 	leaving  atomic.Pointer[[]bool] // led as it was when the node was told to leave; nil: it stays
 	draining atomic.Bool
 }
 
-// routing is what a connection has shown of its client since the node was told to leave.
+// routing is the evidence, since the node began to leave, that a client routes commands by slot.
 type routing struct {
-	aimed int  // commands on keys that the node led, less those on other keys
-	moved bool // once sent away always: a later command must not overtake one that is sent again elsewhere
+	affinity int  // commands on keys in led, minus those on other keys
+	moved    bool // after one MOVED all commands get it, so that none overtakes a redirected one
 }
 
-// leastAimed is hardly reached by a client that asks one of several nodes for all keys.
-const leastAimed = 4
+// minAffinity is unlikely to be reached by a client that sends all keys to one of several nodes.
+const minAffinity = 4
 
 // Follow tells the server the node's ring map, and whether the node has handed over everything. Calls must not overlap.
 func (s *Server) Follow(m *ring.Map, draining bool) {
@@ -41,7 +41,7 @@ func (s *Server) Follow(m *ring.Map, draining bool) {
 	}
 	self, _ := m.Member(s.opts.Backend.Self())
 	begins := self.State == ring.Leaving && d.leaving.Load() == nil
-	if begins || m.Next == nil && len(m.OwnersOf(0)) > 1 { // what a founder led alone says nothing of its clients
+	if begins || m.Next == nil && len(m.OwnersOf(0)) > 1 { // a single node leads everything, which is no evidence
 		for p := range d.led {
 			d.led[p] = d.led[p] || m.Position(ring.Partition(p), self.ID) == 0
 		}
@@ -53,7 +53,7 @@ func (s *Server) Follow(m *ring.Map, draining bool) {
 	}
 }
 
-// redirect is the MOVED that a command gets at a node which leaves, "" when it is served.
+// redirect returns the MOVED error for a command on a leaving node, or "" if the node serves it.
 func (s *Server) redirect(c *Conn, led []bool, cmd *Command, args [][]byte) string {
 	keys := cmd.keysOf(args)
 	if len(keys) == 0 || c.db.Load() != 0 {
@@ -61,11 +61,11 @@ func (s *Server) redirect(c *Conn, led []bool, cmd *Command, args [][]byte) stri
 	}
 	slot, r := ring.SlotOf(keys[0]), &c.routing
 	if led[int(slot)*len(led)/ring.Slots] {
-		r.aimed++
+		r.affinity++
 	} else {
-		r.aimed--
+		r.affinity--
 	}
-	if !r.moved && (r.aimed < leastAimed || !s.departure.draining.Load()) {
+	if !r.moved && (r.affinity < minAffinity || !s.departure.draining.Load()) {
 		return ""
 	}
 	t := s.topology(c.tls)

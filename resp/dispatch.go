@@ -162,8 +162,8 @@ func (s *Server) runHandler(c *Conn, cmd *Command, args [][]byte) {
 	}
 }
 
-// resolve finds the command and checks, in Redis's order, that it exists, its arity, authentication and loading. The
-// command is returned with the error where it is known. Neither: the connection is to be closed.
+// resolve looks up a command and checks it in Redis's order: arity, authentication, permissions, readiness, memory. It
+// returns the command with the error if it is known. If it returns neither, the connection closes.
 func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 	cmd := c.lookups.lookup(s.opts.Commands, args[0])
 	if cmd == nil {

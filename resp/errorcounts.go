@@ -7,14 +7,13 @@ import (
 	"sync"
 )
 
-// errorCounts counts error replies by their first word, which says what kind they are of: ERR, NOREPLICAS, WRONGTYPE.
+// errorCounts counts error replies by their prefix, such as ERR, NOREPLICAS or WRONGTYPE.
 type errorCounts struct {
 	mu     sync.Mutex
 	byKind map[string]int64
 }
 
-// errorKinds bounds what scripts can make of it, which choose the first words of their errors. Others are counted as
-// ERR.
+// errorKinds limits the number of prefixes, because scripts can choose their own. Further ones count as ERR.
 const errorKinds = 128
 
 func (e *errorCounts) add(text string) {

@@ -8,17 +8,17 @@ import (
 	"shoal/internal/wire"
 )
 
-// Scripts run where their keys are coordinated, as one operation (see types.Scripts). They go there with their text.
-// One that takes too long for that runs here; see eval_long.go.
+// A script runs as one operation on the coordinator of its keys (see types.Scripts), which gets its source with each
+// call. A script that runs too long for that runs on this node; see eval_long.go.
 
 // evaluation is a call of a script or function.
 type evaluation struct {
 	run      script.Run // which program or function, with its keys and arguments
-	text     [][]byte   // what a coordinator is sent before their number
+	text     [][]byte   // the operation's arguments before the number of keys
 	readOnly bool
 }
 
-// evaluate checks a call of EVAL and its kin, whose first argument is the name.
+// resolveScript finds the script or function of a call of EVAL, FCALL or their variants, and validates the call.
 func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e evaluation, errText string) {
 	var flags script.Flags
 	if cmd.Name == "fcall" || cmd.Name == "fcall_ro" {
@@ -58,7 +58,7 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 	return e, ""
 }
 
-// function finds a function here, or asks the others for theirs.
+// findFunction looks up a function. If this node does not have it, it first fetches the libraries of the other nodes.
 func findFunction(s *Server, c *Conn, name []byte) (lib *script.Library, f script.Function, ok bool) {
 	known := s.opts.Libraries
 	if lib, f, ok = known.function(name); ok {
@@ -67,20 +67,21 @@ func findFunction(s *Server, c *Conn, name []byte) (lib *script.Library, f scrip
 	c.outsideLoop(func() {
 		for _, raw := range s.opts.ScriptPeers.Libraries() {
 			if err := known.Merge(raw); err != nil {
-				s.opts.Log.Warn("libraries of functions of another node are not kept", "cause", err)
+				s.opts.Log.Warn("cannot store the function libraries received from another node", "cause", err)
 			}
 		}
 	})
 	return known.function(name)
 }
 
-// evalCodes are the operations of scripts and functions, and of those that do not write.
+// evalCodes are the codes of the writing and the read-only operation, for scripts (false) and functions (true).
 var evalCodes = map[bool][2]types.Code{
 	false: {types.Named("eval"), types.Named("eval_ro")},
 	true:  {types.Named("fcall"), types.Named("fcall_ro")},
 }
 
-// evalOp is the operation of EVAL and its kin. One without keys goes to where the first one is that it uses.
+// scriptOp returns the operation for a script or function call. A call that declares no keys is routed by the first key
+// that it uses.
 func scriptOp(s *Server, c *Conn, cmd *types.Command, args [][]byte) (op wire.Op, errText string) {
 	e, errText := resolveScript(s, c, cmd, args)
 	if errText != "" {
@@ -98,7 +99,7 @@ func scriptOp(s *Server, c *Conn, cmd *types.Command, args [][]byte) (op wire.Op
 		switch {
 		case errText != "":
 			return op, errText
-		case foreign(key):
+		case isReservedKey(key):
 			return op, types.ErrForeignKey
 		case key != nil:
 			op.Key = key
@@ -107,11 +108,11 @@ func scriptOp(s *Server, c *Conn, cmd *types.Command, args [][]byte) (op wire.Op
 	return op, ""
 }
 
-// searchLimits is what a script may take, while others wait, until it has shown its first key.
+// searchLimits bound the search for a script's first key while it runs in the event loop.
 var searchLimits = script.Limits{Steps: 50_000, Bytes: 4 << 20}
 
-// firstKey runs a script up to its first command on a key, and answers that key, nil when there was none. An error says
-// that it has come to its limits, or was killed.
+// findFirstKey runs a script up to its first command on a key, and returns that key, or nil if there is none. It
+// returns an error if the script exceeds its limits or is killed first.
 func findFirstKey(s *Server, c *Conn, e *evaluation, command [][]byte) (key []byte, errText string) {
 	known, space := s.opts.Scripts, &types.Space{}
 	m := known.machine()
@@ -136,7 +137,7 @@ func findFirstKey(s *Server, c *Conn, e *evaluation, command [][]byte) (key []by
 	return find.key, errText
 }
 
-// name is a function's, or the SHA1 of a script.
+// name returns the function's name or the script's SHA1.
 func (e *evaluation) name() string {
 	if e.run.Library != nil {
 		return e.run.Function
@@ -144,7 +145,7 @@ func (e *evaluation) name() string {
 	return e.run.Program.SHA
 }
 
-// finder is a Space that ends a script at its first command on a key.
+// finder is a script.Space that stops a script at its first command on a key.
 type finder struct {
 	script.Commands
 	key []byte
@@ -162,7 +163,7 @@ func (f *finder) Call(command [][]byte) types.Reply {
 
 func (f *finder) stop() error {
 	if f.key != nil {
-		return errNoScript // which nobody sees
+		return errNoScript // any error will do: it is discarded
 	}
 	return nil
 }

@@ -12,26 +12,26 @@ import (
 	"shoal/ring"
 )
 
-// A script that takes longer than a coordinator can wait runs here, beside everything else, on copies of its keys. What
-// it wrote is then done again as one operation, if the keys are still as it had seen them: as if a client had used
-// WATCH, MULTI and EXEC. If they are not, the script runs once more. So does a whole transaction that holds such a
-// script.
+// A script that runs too long for a coordinator runs on the client's node, on copies of its keys. Its writes are then
+// applied as one operation if no key has changed, as with WATCH, MULTI and EXEC. Otherwise the script runs again. The
+// same applies to a transaction that contains such a script.
 
-const longTries = 5
+const maxLongAttempts = 5
 
-// longLimits are those of a script that runs by itself. For its time see running.go.
+// longLimits are the limits of a long-running script. Its time limit is in runningScript.
 var longLimits = script.Limits{Steps: 1 << 40, Bytes: 256 << 20}
 
-// isTooLong reports whether a coordinator has done nothing of an operation, since a script in it takes too long.
+// isTooLong reports whether a coordinator has abandoned an operation, without writing anything, because a script in it
+// ran too long.
 func isTooLong(r *wire.Result) bool { return r.Status == wire.Failed && r.Err == types.ErrLongScript }
 
-// copied is a key as a script sees it.
+// copied is a copy of a key, with the version that it had.
 type copied struct {
 	key, version []byte
 	row          causal.Row
 }
 
-// longRun is operations on keys of one slot that run on copies of them.
+// longRun executes operations of one slot on copies of their keys.
 type longRun struct {
 	backend Backend
 	now     func() time.Time
@@ -46,12 +46,11 @@ type longRun struct {
 	keys    []copied
 	failed  wire.Result // of the last key that could not be copied
 	wrote   []wire.Op
-	running []wire.Op // by the script that runs
-	chance  bool      // it wrote what another run would not write
+	running []wire.Op // writes of the current operation
+	random  bool      // a write was random, so replaying it could have another effect
 }
 
-// runLong runs operations that a coordinator has refused with isTooLong. The command is what the client is told of in
-// SLOWLOG and the like.
+// runLong executes operations that failed with isTooLong. command is what FUNCTION STATS shows meanwhile.
 func runLong(s *Server, r *longRun, command [][]byte) wire.Result {
 	known := s.opts.Scripts
 	defer known.turn(s.clients.stop)()
@@ -71,15 +70,16 @@ func runLong(s *Server, r *longRun, command [][]byte) wire.Result {
 			})
 		},
 	}
-	for range longTries {
+	for range maxLongAttempts {
 		if result, done := r.onCopies(); done {
 			return result
 		}
 	}
-	return wire.Result{Status: wire.TryAgain, Err: "the script's keys change faster than it runs"}
+	return wire.Result{Status: wire.TryAgain,
+		Err: "other clients changed the script's keys during each attempt to run it"}
 }
 
-// name is that of its first function, or the SHA1 of its first script.
+// name returns the name of the first function or the SHA1 of the first script.
 func (r *longRun) name() (name string, function bool) {
 	for _, op := range r.ops {
 		switch code := op.Code; code {
@@ -92,7 +92,7 @@ func (r *longRun) name() (name string, function bool) {
 	return "", false
 }
 
-// onCopies runs the operations once. Done is false when a key has changed meanwhile.
+// onCopies makes one attempt. done is false if a key has changed in the meantime.
 func (r *longRun) onCopies() (result wire.Result, done bool) {
 	now := r.now().UnixMilli()
 	space := &types.Space{Rules: &types.Rules{Siblings: 100, Scripts: r.scripts}}
@@ -100,14 +100,14 @@ func (r *longRun) onCopies() (result wire.Result, done bool) {
 		Now: now, HLC: uint64(now) << 16, Last: causal.Dot{Actor: 2}, Clock: new(causal.Clock),
 	})
 	space.Row = r.copied
-	r.space, r.keys, r.wrote, r.chance, r.failed = space, r.keys[:0], r.wrote[:0], false, wire.Result{}
+	r.space, r.keys, r.wrote, r.random, r.failed = space, r.keys[:0], r.wrote[:0], false, wire.Result{}
 	result = r.run(space)
 	switch {
 	case r.failed.Status != wire.OK:
 		return r.failed, true
-	case r.chance:
+	case r.random:
 		return wire.Result{
-			Status: wire.Failed, Err: "ERR a script that takes so long cannot remove what is left to chance",
+			Status: wire.Failed, Err: "ERR a long-running script cannot use random writes such as SPOP",
 		}, true
 	case len(r.keys) == 0 || len(r.keys) == 1 && len(r.wrote) == 0 && r.watched == nil:
 		r.publishAll(space.Events)
@@ -140,7 +140,7 @@ func (r *longRun) onCopies() (result wire.Result, done bool) {
 	return result, true
 }
 
-// copied is the row of a key that what runs has come to.
+// copied fetches the row of a key when the script first uses it.
 func (r *longRun) copied(key []byte) (causal.Row, bool) {
 	k, failed := r.copyOf(key)
 	if failed.Status != wire.OK {
@@ -151,7 +151,7 @@ func (r *longRun) copied(key []byte) (causal.Row, bool) {
 	return k.row, true
 }
 
-// run runs the operations on the copies, and gathers what is to be written if the keys are still the same.
+// run executes the operations on the copies, and collects their writes.
 func (r *longRun) run(space *types.Space) wire.Result {
 	var replies []byte
 	for i := range r.ops {
@@ -165,7 +165,7 @@ func (r *longRun) run(space *types.Space) wire.Result {
 			r.running = append(r.running, *op)
 		}
 		for _, w := range r.running {
-			r.chance = r.chance || w.Code.Command().Flags&types.Chance != 0
+			r.random = r.random || w.Code.Command().Flags&types.Chance != 0
 		}
 		r.wrote = append(r.wrote, r.running...)
 		if !r.joined {
@@ -176,7 +176,7 @@ func (r *longRun) run(space *types.Space) wire.Result {
 	return wire.Result{Form: types.Raw, Value: replies}
 }
 
-// changed reports whether a key that the client watches has changed, so that nothing is to run.
+// changed reports whether a key that the client watches has changed.
 func (r *longRun) changed() bool {
 	if len(r.watched) == 0 {
 		return false
@@ -190,7 +190,7 @@ func (r *longRun) changed() bool {
 	return res[0].Status == wire.OK && res[0].Form == types.Null
 }
 
-// publishAll sends what a script published. Events of its keys come from where those are coordinated.
+// publishAll sends the messages that a script has published. Keyspace notifications come from the coordinator instead.
 func (r *longRun) publishAll(events []types.KeyEvent) {
 	for _, e := range events {
 		if e.Class == types.Published {
@@ -199,7 +199,7 @@ func (r *longRun) publishAll(events []types.KeyEvent) {
 	}
 }
 
-// copyOf asks for a key's value, and before that for the version that tells whether it has changed since.
+// copyOf reads a key's version and then its value.
 func (r *longRun) copyOf(key []byte) (k copied, failed wire.Result) {
 	for _, code := range []types.Code{types.Watch, types.Fetch} {
 		res := make([]wire.Result, 1)

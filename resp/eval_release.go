@@ -8,9 +8,9 @@ import (
 
 var evalCode, evalSHACode = types.Named("eval"), types.Named("evalsha")
 
-// releaseOf is the program of a call that only releases a lock, nil for any other. Such a call is one operation on one
-// key, which joins the batch as a SET does. The commands of a user with rules are checked one by one, by the
-// interpreter.
+// lockRelease returns the script of a call that only releases a lock, and otherwise nil. Such a call becomes a
+// single-key operation that joins the batch. A restricted user's call does not, because the interpreter must check each
+// of its commands.
 func lockRelease(s *Server, c *Conn, cmd *Command, args [][]byte) (p *script.Program) {
 	if cmd.Data == nil || len(args) != 5 || string(args[2]) != "1" || s.access.restrictedUser(c) != nil {
 		return nil
@@ -27,14 +27,14 @@ func lockRelease(s *Server, c *Conn, cmd *Command, args [][]byte) (p *script.Pro
 	return p
 }
 
-// planRelease takes in such a call.
+// addLockRelease queues a call that lockRelease has recognized.
 func (v *batcher) addLockRelease(session plan.Session, cmd *Command, p *script.Program, args [][]byte) {
 	first := len(v.ops)
 	v.add(session.KeyOp(types.Release, args[3], args[4:]), types.Single)
 	v.enqueue(cmd, p, first)
 }
 
-// releaseArgs are the arguments of such a call before its key.
+// releaseArgs returns the arguments of a lock release that precede its key.
 func (p *pending) releaseArgs() [][]byte {
 	if p.cmd.Data.Code == evalCode {
 		return [][]byte{p.release.Text, []byte("1")}

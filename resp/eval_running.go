@@ -8,9 +8,9 @@ import (
 	"shoal/internal/script"
 )
 
-// A script that runs by itself (see eval_long.go) has a budget of time, script-time-limit, and holds up nobody. Redis's
-// lua-time-limit keeps its meaning: no script is ended sooner, and while one runs longer the node's clients are
-// answered BUSY. By default the two are equal, so that nobody ever is.
+// A long-running script (see eval_long.go) blocks no other client, and is stopped after script-time-limit.
+// lua-time-limit keeps its Redis meaning: no script is stopped sooner, and while one runs longer, the node's clients
+// get BUSY. The two defaults are equal, so by default no client gets BUSY.
 
 const (
 	errBusyScript   = "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."
@@ -19,15 +19,15 @@ const (
 )
 
 var (
-	errScriptTime = errors.New("the script was ended after script-time-limit, and nothing that it wrote was kept")
-	errScriptKill = script.Refusal("Script killed by user with SCRIPT KILL... Nothing that it wrote was kept.")
+	errScriptTime = errors.New("the script exceeded script-time-limit, and its writes were discarded")
+	errScriptKill = script.Refusal("Script killed by user with SCRIPT KILL... Its writes were discarded.")
 )
 
-// running is a script that runs by itself.
-type running struct {
-	busySlot  *atomic.Pointer[running] // Scripts.busy
-	name      string                   // of a function, or a script's SHA1
-	busy      string                   // errBusyScript or errBusyFunction
+// runningScript is a long-running script.
+type runningScript struct {
+	busySlot  *atomic.Pointer[runningScript] // Scripts.busy
+	name      string                         // of a function, or a script's SHA1
+	busy      string                         // errBusyScript or errBusyFunction
 	command   [][]byte
 	began     time.Time
 	watch     Stopwatch
@@ -36,8 +36,8 @@ type running struct {
 	killed    atomic.Bool
 }
 
-// stop is asked by the script's own goroutine now and then.
-func (r *running) stop() error {
+// stop is called periodically by the script's goroutine. An error ends the script.
+func (r *runningScript) stop() error {
 	switch now := time.Now(); {
 	case r.killed.Load():
 		return errScriptKill
@@ -49,11 +49,13 @@ func (r *running) stop() error {
 	return nil
 }
 
-func (r *running) age() time.Duration { return time.Since(r.began) }
+func (r *runningScript) age() time.Duration { return time.Since(r.began) }
 
-func (s *Scripts) begin(name string, function bool, command [][]byte, set *Settings) *running {
+func (s *Scripts) begin(name string, function bool, command [][]byte, set *Settings) *runningScript {
 	now := time.Now()
-	r := &running{busySlot: &s.busy, name: name, busy: errBusyScript, command: command, began: now, watch: NewStopwatch(now)}
+	r := &runningScript{
+		busySlot: &s.busy, name: name, busy: errBusyScript, command: command, began: now, watch: NewStopwatch(now),
+	}
 	if function {
 		r.busy = errBusyFunction
 	}
@@ -67,15 +69,15 @@ func (s *Scripts) begin(name string, function bool, command [][]byte, set *Setti
 	return r
 }
 
-func (s *Scripts) end(r *running) {
+func (s *Scripts) end(r *runningScript) {
 	s.busy.CompareAndSwap(r, nil)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.running, r)
 }
 
-// oldest is the script that has run for longest, nil: none does.
-func (s *Scripts) oldest() (oldest *running) {
+// oldest returns the script that has been running longest, or nil.
+func (s *Scripts) oldest() (oldest *runningScript) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for r := range s.running {
@@ -86,7 +88,7 @@ func (s *Scripts) oldest() (oldest *running) {
 	return oldest
 }
 
-// killer is SCRIPT KILL or FUNCTION KILL: the one that a BUSY text names.
+// killer returns the handler of SCRIPT KILL or FUNCTION KILL, whichever the BUSY error names.
 func killer(busy string) Handler {
 	return func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 		if errText := s.opts.Scripts.kill(busy); errText != "" {
@@ -97,7 +99,7 @@ func killer(busy string) Handler {
 	}
 }
 
-// kill ends all scripts, or all functions, that run by themselves. The error says that there were none.
+// kill stops all long-running scripts, or all long-running functions. It returns an error if there are none.
 func (s *Scripts) kill(busy string) (errText string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -125,8 +125,8 @@ func TestLongScriptsInTransactions(t *testing.T) {
 	other.dialogue([]cmdCase{{"GET {k}b", `"7"`}})
 	c.dialogue([]cmdCase{{"SADD {k}set m", ":1"}, {"MULTI", "+OK"}, {"EVAL " + long + " 1 {k}a", "+QUEUED"},
 		{"SPOP {k}set", "+QUEUED"},
-		{"EXEC", "[-ERR a script that takes so long cannot remove what is left to chance -ERR a script that takes so " +
-			"long cannot remove what is left to chance]"},
+		{"EXEC", "[-ERR a long-running script cannot use random writes such as SPOP " +
+			"-ERR a long-running script cannot use random writes such as SPOP]"},
 		{"SCARD {k}set", ":1"}})
 }
 

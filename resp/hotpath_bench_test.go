@@ -85,7 +85,7 @@ func cpuTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkServe is the whole way of a command through the front door but for the socket and the backend. One op is
+// BenchmarkServe is the whole way of a command through the RESP server but for the socket and the backend. One op is
 // one command.
 func BenchmarkServe(b *testing.B) {
 	ln := newPipeListener()

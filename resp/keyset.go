@@ -7,8 +7,8 @@ import (
 	"shoal/internal/wire"
 )
 
-// keySet tells whether a key is in the running batch: open addressing over indexes into ops, emptied by moving to a
-// new generation.
+// keySet is the set of keys in the open batch: an open-addressing hash table of indexes into ops, which is cleared by
+// incrementing its generation.
 type keySet struct {
 	slots []keySlot
 	gen   uint32

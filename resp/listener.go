@@ -122,7 +122,9 @@ func (s *Server) admit(nc net.Conn) net.Conn {
 		c.SetAuthenticated(false)
 	}
 	s.stats.Connections.Add(1)
-	return &redconConn{Conn: c.socket.conn, socket: c.socket, serve: func() { s.serve(c) }, forget: func() { s.forget(c) }}
+	return &redconConn{
+		Conn: c.socket.conn, socket: c.socket, serve: func() { s.serve(c) }, forget: func() { s.forget(c) },
+	}
 }
 
 func (s *Server) newConn(nc net.Conn) *Conn {

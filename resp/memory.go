@@ -81,13 +81,12 @@ func andTell(set setter) setter {
 	}
 }
 
-// fullAt reports whether an owner of a slot has no room for more data.
+// fullAt reports whether an owner of a slot is out of memory.
 func (s *Server) fullAt(slot ring.Slot) bool {
 	return s.opts.Settings.MemoryShort.Load() && s.opts.Settings.OutOfMemory(slot)
 }
 
-// outOfMemory reports whether a command, or one that is queued for EXEC, would make data larger that an owner has no
-// room for.
+// outOfMemory reports whether a command, or one that EXEC would run, can add data on an owner that is out of memory.
 func (s *Server) outOfMemory(c *Conn, cmd *Command, args [][]byte) bool {
 	set := s.opts.Settings
 	if !set.MemoryShort.Load() {

@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// monitors are the clients that are shown each command of this node's clients (MONITOR). Their lines go through their
-// feeds, so that nobody waits for them.
+// monitors are the clients that have sent MONITOR. Their lines go through their outboxes, so no command waits for them.
 type monitors struct {
 	pusher *pusher
 	now    func() time.Time
@@ -30,7 +29,7 @@ func runMonitor(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	w.OK()
 }
 
-// set makes a client one of them, or not any more.
+// set adds or removes a client.
 func (m *monitors) set(c *Conn, on bool) {
 	if m.n.Load() == 0 && !on {
 		return
@@ -45,7 +44,7 @@ func (m *monitors) set(c *Conn, on bool) {
 	c.monitoring.Store(on)
 }
 
-// showCommand shows a call to the monitors. As in Redis, it omits administrative commands and passwords.
+// show sends a call to the monitors. As in Redis, it omits administrative commands and passwords.
 func (m *monitors) show(c *Conn, cmd *Command, args [][]byte) {
 	if cmd.Has(FlagAdmin) {
 		return
@@ -67,7 +66,7 @@ func (m *monitors) show(c *Conn, cmd *Command, args [][]byte) {
 	}
 }
 
-// appendQuoted writes bytes as Redis shows them: what is no printable ASCII is escaped.
+// appendQuoted appends s in quotes, and escapes it as Redis does.
 func appendQuoted(b, s []byte) []byte {
 	const hex = "0123456789abcdef"
 	b = append(b, '"')

@@ -9,6 +9,8 @@ import (
 // A command on several keys (types.Command.Across) is one operation where they are of one slot. It runs at its place
 // between batches, since each of its keys may be among theirs.
 
+// runMultiKey runs a multi-key command (types.Command.Across). It cannot join a batch, because any of its keys may be
+// in that batch.
 func runMultiKey(s *Server, c *Conn, args [][]byte, w *Writer) {
 	cmd := s.Commands().Lookup(args[0]).Data
 	if _, errText := c.session().Plan(cmd, args); errText != "" {
@@ -19,12 +21,12 @@ func runMultiKey(s *Server, c *Conn, args [][]byte, w *Writer) {
 	writeResult(w, &r)
 }
 
-// across runs a command on several keys. One that takes from the first key that has something asks keys of several
-// slots one after the other.
+// execMultiKey executes a multi-key command: as one operation if its keys are in one slot, and otherwise in several
+// steps. A command that pops from the first non-empty key then tries the keys in order.
 func execMultiKey(c *Conn, cmd *types.Command, args [][]byte) (r wire.Result) {
 	if c.session().OneSlot(cmd, args) {
 		r = execInSlot(c, cmd, args)
-		// else it has computed a key of another slot, and has written nothing
+		// On CROSSSLOT it has computed a key in another slot, and has written nothing.
 		if r.Status != wire.Failed || r.Err != errCrossSlot {
 			return r
 		}
@@ -46,19 +48,23 @@ func execMultiKey(c *Conn, cmd *types.Command, args [][]byte) (r wire.Result) {
 	return r
 }
 
-// crossSlotCommands has the commands that can do with keys of different slots, where they are not atomic: the value is
-// read, then written, then removed as far as it was read. So it may be there twice when a node is lost in between, and
-// is never lost.
+// crossSlotCommands are the writes that have their own implementation for keys in different slots. They are not atomic
+// there: a value is read, written, and then removed as far as it was read. A node failure in between can leave it under
+// both names, but cannot lose it.
 var crossSlotCommands = map[string]func(c *Conn, cmd *types.Command, args [][]byte) wire.Result{
 	"rename": func(c *Conn, _ *types.Command, args [][]byte) wire.Result {
-		r := transferValue(c, transfer{from: args[1], to: args[2], leaves: "grename_from", comes: "grename_to"})
+		r := transferValue(c, transfer{
+			from: args[1], to: args[2], removeEvent: "grename_from", storeEvent: "grename_to",
+		})
 		if r.Status == wire.OK {
 			r.Form = types.OK
 		}
 		return r
 	},
 	"renamenx": func(c *Conn, _ *types.Command, args [][]byte) wire.Result {
-		return transferValue(c, transfer{from: args[1], to: args[2], leaves: "grename_from", comes: "grename_to", isNew: true})
+		return transferValue(c, transfer{
+			from: args[1], to: args[2], removeEvent: "grename_from", storeEvent: "grename_to", onlyIfAbsent: true,
+		})
 	},
 	"copy": func(c *Conn, _ *types.Command, args [][]byte) wire.Result {
 		replace, db, errText := types.CopyOptions(args[1:])
@@ -69,7 +75,8 @@ var crossSlotCommands = map[string]func(c *Conn, cmd *types.Command, args [][]by
 			db = c.DB()
 		}
 		r := transferValue(c, transfer{
-			from: c.storedKey(args[1]), to: ring.InDatabase(db, args[2]), comes: "gcopy_to", isNew: !replace,
+			from: c.storedKey(args[1]), to: ring.InDatabase(db, args[2]), storeEvent: "gcopy_to",
+			onlyIfAbsent: !replace,
 		})
 		if r.Err == errNoSuchKey {
 			return wire.Result{Form: types.Int}
@@ -79,10 +86,10 @@ var crossSlotCommands = map[string]func(c *Conn, cmd *types.Command, args [][]by
 	"xreadgroup": readGroups,
 }
 
-// readGroups reads streams of different slots one after the other.
+// readGroups runs XREADGROUP on streams in different slots, one stream at a time.
 func readGroups(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
 	var all types.Streams
-	taken := false // entries, which the same call would not be given again
+	taken := false // entries were delivered that a retry would not return
 	for call := range types.EachStream(args[1:]) {
 		if all.Full() && taken {
 			break // the remaining streams keep their entries for the next call
@@ -93,9 +100,9 @@ func readGroups(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
 		r := execInSlot(c, cmd, append(args[:1:1], call...))
 		if r.Status != wire.OK {
 			if taken && r.Status != wire.Uncertain {
-				continue // they are answered, and a call that takes nothing says it
+				continue // return the delivered entries; a later call reports the error
 			}
-			return r // what was given before stays pending
+			return r // entries delivered so far stay pending
 		}
 		taken = taken || !r.Missed() && string(call[len(call)-1]) == ">"
 		all.Add(r.Value)
@@ -103,14 +110,14 @@ func readGroups(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
 	return wire.Reply(all.Reply())
 }
 
-// transfer is what one stored key holds on its way to another one.
+// transfer describes a copy or move of a value from one stored key to another.
 type transfer struct {
-	from, to      []byte
-	leaves, comes string // events in short, see types.Leave. The value stays where it was if it does not leave
-	isNew         bool   // it goes only to a key that does not exist
+	from, to                []byte
+	removeEvent, storeEvent string // see types.Leave; without removeEvent the source is kept
+	onlyIfAbsent            bool   // do not overwrite the destination
 }
 
-// carry answers 1, or 0 where the name is taken.
+// transferValue returns 1, or 0 if the destination exists and must not be overwritten.
 func transferValue(c *Conn, x transfer) wire.Result {
 	r := c.execOnKey(types.Fetch, x.from, types.WithCounts)
 	if r.Status != wire.OK {
@@ -121,17 +128,18 @@ func transferValue(c *Conn, x transfer) wire.Result {
 	if !ok {
 		return wire.Result{Status: wire.Failed, Err: errNoSuchKey}
 	}
-	place := [][]byte{contents, []byte(x.comes)}
-	if x.isNew {
+	place := [][]byte{contents, []byte(x.storeEvent)}
+	if x.onlyIfAbsent {
 		place = append(place, []byte("new"))
 	}
-	if r = c.execOnKey(types.Place, x.to, place...); r.Status != wire.OK || r.Int == 0 || x.leaves == "" {
+	if r = c.execOnKey(types.Place, x.to, place...); r.Status != wire.OK || r.Int == 0 || x.removeEvent == "" {
 		return r
 	}
-	if left := c.execOnKey(types.Leave, x.from, context, []byte(x.leaves), counts); left.Status != wire.OK {
+	if left := c.execOnKey(types.Leave, x.from, context, []byte(x.removeEvent), counts); left.Status != wire.OK {
 		return wire.Result{
 			Status: wire.Failed,
-			Err:    "UNCERTAIN the value has its new name, and may have the old one, too: " + errOfResult(&left),
+			Err: "UNCERTAIN the destination key was written, but the source key may still exist: " +
+				"" + errOfResult(&left),
 		}
 	}
 	return r

@@ -8,25 +8,25 @@ import (
 	"shoal/internal/wire"
 )
 
-// A command that reads keys of several slots runs on copies of them. Each is read by itself, at a moment of its own,
-// and so is the key that is written.
+// A command that reads keys of several slots runs on copies of them. Each key is read or written separately, so the
+// command does not see a snapshot.
 
-// gatherRounds is how often a command may ask for keys that it computes from others.
-const gatherRounds = 4
+// maxCopyRounds limits how often a command may ask for further keys whose names it computes from values.
+const maxCopyRounds = 4
 
-// visitMost bounds the copies that visit a large key, bytes. They hold its coordinator up, as the key's own copy would.
-const visitMost = 4 << 20
+// maxVisitBytes limits the copies that are sent to the coordinator of a large key, because they delay that node.
+const maxVisitBytes = 4 << 20
 
-// copies are keys, and what types.Fetch has answered of each, for a command of a client.
-type copies struct {
+// keyCopies are keys, each with the reply of types.Fetch.
+type keyCopies struct {
 	keys, answers [][]byte
 }
 
-func (x *copies) add(key, answer []byte) {
+func (x *keyCopies) add(key, answer []byte) {
 	x.keys, x.answers = append(x.keys, key), append(x.answers, answer)
 }
 
-func (x *copies) size() (n int) {
+func (x *keyCopies) size() (n int) {
 	for i := range x.keys {
 		n += len(x.keys[i]) + len(x.answers[i])
 	}
@@ -44,18 +44,18 @@ var unreadableCopy = wire.Result{Status: wire.Failed, Err: types.ErrContents}
 func execOnCopies(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
 	before := c.memory.batch
 	defer func() { c.memory.batch = before; c.memory.settle() }()
-	have := copies{}
+	have := keyCopies{}
 	wanted := distinct(cmd.Keys.Of(args))
 	if cmd.Flags&types.Narrows != 0 {
 		var r wire.Result
-		if wanted, r = have.fetchButLargest(c, cmd, args); r.Status != wire.OK {
+		if wanted, r = have.fetchAllButLargest(c, cmd, args); r.Status != wire.OK {
 			return r
 		}
-		if len(wanted) == 1 && have.size() <= visitMost {
+		if len(wanted) == 1 && have.size() <= maxVisitBytes {
 			return have.visit(c, wanted[0], cmd, args)
 		}
 	}
-	for range gatherRounds {
+	for range maxCopyRounds {
 		if r := have.fetch(c, wanted); r.Status != wire.OK {
 			return r
 		}
@@ -71,8 +71,9 @@ func execOnCopies(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
 	return wire.Result{Status: wire.Failed, Err: errCrossSlot}
 }
 
-// fetchButLargest copies the keys of a command that types.Narrows. If some are large, the largest is left and answered.
-func (x *copies) fetchButLargest(c *Conn, cmd *types.Command, args [][]byte) (left [][]byte, failed wire.Result) {
+// fetchAllButLargest copies the keys of a command with the flag types.Narrows. If some are large, it returns the
+// largest instead of copying it.
+func (x *keyCopies) fetchAllButLargest(c *Conn, cmd *types.Command, args [][]byte) (left [][]byte, failed wire.Result) {
 	keys := cmd.Keys.Of(args)
 	if cmd.Flags&types.Stores != 0 {
 		target := keys[0]
@@ -100,8 +101,8 @@ func (x *copies) fetchButLargest(c *Conn, cmd *types.Command, args [][]byte) (le
 	return large[:1], x.fetch(c, large[1:])
 }
 
-// visit runs a command where its largest key is.
-func (x *copies) visit(c *Conn, key []byte, cmd *types.Command, args [][]byte) wire.Result {
+// visit executes a command on the coordinator of its largest key, and sends the copies of the other keys along.
+func (x *keyCopies) visit(c *Conn, key []byte, cmd *types.Command, args [][]byte) wire.Result {
 	args = types.VisitArgs(cmd.Code, args[1:], x.keys, x.answers)
 	r := c.execOne(wire.Op{Code: types.Visit, Key: key, Args: args, ReadOne: c.ReadOnly()})
 	if r.Status != wire.OK {
@@ -114,7 +115,7 @@ func (x *copies) visit(c *Conn, key []byte, cmd *types.Command, args [][]byte) w
 	return storeResults(c, left, reply)
 }
 
-// storeResults writes what a command has left in its copies, and then answers its reply.
+// storeResults writes the keys that a command has changed in its copies, and then returns its reply.
 func storeResults(c *Conn, list []types.Left, reply types.Reply) (r wire.Result) {
 	for _, left := range list {
 		if len(left.Contents) == 0 {
@@ -129,7 +130,7 @@ func storeResults(c *Conn, list []types.Left, reply types.Reply) (r wire.Result)
 	return wire.Reply(reply)
 }
 
-func (x *copies) fetch(c *Conn, keys [][]byte) (failed wire.Result) {
+func (x *keyCopies) fetch(c *Conn, keys [][]byte) (failed wire.Result) {
 	res, failed := readEach(c, types.Fetch, keys)
 	for i := range res {
 		x.add(keys[i], res[i].Value)
@@ -137,8 +138,8 @@ func (x *copies) fetch(c *Conn, keys [][]byte) (failed wire.Result) {
 	return failed
 }
 
-// readEach has the results of one read of each key, or none and the first that failed. They count as memory of the
-// client, until the caller gives that back.
+// readEach reads each key once. It returns all results, or the first failure. The results are charged to the client
+// until the caller restores c.memory.batch.
 func readEach(c *Conn, code types.Code, keys [][]byte) (res []wire.Result, failed wire.Result) {
 	ops := make([]wire.Op, len(keys))
 	for i, key := range keys {

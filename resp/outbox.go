@@ -57,7 +57,8 @@ func (o *outbox) put(b []byte, limit *bufferLimit, now time.Duration) (wake, ful
 	}
 	wake = !o.mu.woken
 	o.mu.woken = true
-	return wake, limit.hard > 0 && int64(o.mu.size) > limit.hard || o.mu.overSoftSince > 0 && now-o.mu.overSoftSince > limit.time
+	overHard := limit.hard > 0 && int64(o.mu.size) > limit.hard
+	return wake, overHard || o.mu.overSoftSince > 0 && now-o.mu.overSoftSince > limit.time
 }
 
 // take empties the queue. Its bytes count toward the size until written is called.

@@ -8,7 +8,7 @@ import (
 	"shoal/internal/types"
 )
 
-// Redis's words for what a user may not do.
+// Redis's error texts for each kind of denial.
 var notAllowed = map[acl.Denial]string{
 	acl.NoKey:     "NOPERM this user has no permissions to access one of the keys used as arguments",
 	acl.NoChannel: "NOPERM this user has no permissions to access one of the channels used as arguments",
@@ -26,7 +26,7 @@ var notAllowedInScript = map[acl.Denial]string{
 	acl.NoChannel: "can't publish to the channel mentioned in the command",
 }
 
-// userName is that of the connection's user.
+// userName returns the name of the connection's user.
 func (c *Conn) userName() string {
 	if a := c.account.Load(); a != nil {
 		return a.name
@@ -56,7 +56,7 @@ func (x *accessControl) restrictedUser(c *Conn) *acl.User {
 	return nil
 }
 
-// forbids says in Redis's words why a user may not run a command, and notes it.
+// check returns Redis's error if a user may not run a command, and logs the denial.
 func (x *accessControl) check(c *Conn, u *acl.User, cmd *Command, args [][]byte) string {
 	call := x.users.callOf(cmd, args)
 	context := c.tx.aclContext()
@@ -81,7 +81,7 @@ func forbidsSort(u *acl.User, cmd *Command, call *acl.Call) string {
 	if cmd.Name != "sort" && cmd.Name != "sort_ro" {
 		return ""
 	}
-	if option := looksElsewhere(call.Args); option != "" && !u.ReadsAll(call) {
+	if option := patternOption(call.Args); option != "" && !u.ReadsAll(call) {
 		return option + " option of SORT denied due to insufficient ACL permissions."
 	}
 	return ""
@@ -89,8 +89,8 @@ func forbidsSort(u *acl.User, cmd *Command, call *acl.Call) string {
 
 var reasons = map[acl.Denial]string{acl.NoCommand: "command", acl.NoKey: "key", acl.NoChannel: "channel"}
 
-// looksElsewhere is the option by which SORT reads other keys, "" for none.
-func looksElsewhere(args [][]byte) string {
+// patternOption returns the option with which SORT reads other keys, or "".
+func patternOption(args [][]byte) string {
 	for i := 2; i < len(args)-1; i++ {
 		switch {
 		case types.Is(args[i], "by"):
@@ -108,7 +108,7 @@ func looksElsewhere(args [][]byte) string {
 	return ""
 }
 
-// forbidsExec says why a command that was queued may not run any more.
+// checkQueued is check for a queued command, at the time of EXEC.
 func (x *accessControl) checkQueued(c *Conn, cmd *Command, args [][]byte) string {
 	u := x.restrictedUser(c)
 	if u == nil {
@@ -133,8 +133,7 @@ func (x *accessControl) checkQueued(c *Conn, cmd *Command, args [][]byte) string
 // emptyNameInScripts stands for the user whose name is empty. To a script, "" means a caller without restrictions.
 const emptyNameInScripts = " "
 
-// ForbidsScript says why a script that a user called may not run a command, or "" if it may. If the script only asks,
-// nothing is added to ACL LOG.
+// ForbidsScript returns why a user's script may not run a command, or "" if it may. A dry run adds nothing to ACL LOG.
 func (s *Server) ForbidsScript(name string, command [][]byte, dryRun bool) string {
 	return s.access.checkScript(name, command, dryRun)
 }
@@ -162,7 +161,7 @@ func (x *accessControl) checkScript(name string, command [][]byte, dryRun bool) 
 	return "The user executing the script " + notAllowedInScript[why]
 }
 
-// called is the command that arguments name, with its subcommand, nil for none.
+// called returns the command or subcommand that the arguments name, or nil.
 func (t *Table) called(args [][]byte) *Command {
 	cmd := t.Lookup(args[0])
 	if cmd == nil || len(cmd.Subcommands) == 0 || len(args) == 1 {
@@ -200,7 +199,7 @@ func (u *Users) callOf(cmd *Command, args [][]byte) acl.Call {
 	return call
 }
 
-// accessOf is what a call does to its first key and to the others.
+// accessOf returns the access that a call needs to its first key and to the others.
 func accessOf(cmd *Command, args [][]byte) [2]acl.Access {
 	access := accessBy(cmd.Help.KeyFlags)
 	if other := cmd.Help.OtherKeyFlags; other != nil {

@@ -149,7 +149,7 @@ func TestASubscriberThatDoesNotRead(t *testing.T) {
 			`["client-output-buffer-limit" "normal 0 0 0 slave 268435456 67108864 60 pubsub 8388608 0 0"]`},
 		{`CONFIG SET client-output-buffer-limit "normal\x201\x200\x200"`,
 			"-ERR CONFIG SET failed (possibly related to argument 'client-output-buffer-limit') - only the limit of " +
-				"class pubsub can change"},
+				"the pubsub class can be changed"},
 	})
 	a.conn.(*net.TCPConn).SetReadBuffer(4096)
 	a.ask("SUBSCRIBE n")

@@ -10,17 +10,16 @@ import (
 	"shoal/internal/types"
 )
 
-// Scripts are the scripts that a node knows, by their text and SHA1, and interpreters that are free. The front door and
-// the node's coordinator share them. A script that a client uses by its SHA1 alone is looked for on the other nodes,
-// too (see ScriptPeers).
+// Scripts holds a node's script cache and idle interpreters, which the RESP server and the coordinator share. A SHA1
+// that is not in the cache is looked up on the other nodes (see ScriptPeers).
 type Scripts struct {
 	mu       sync.Mutex
 	cache    *script.Cache
 	machines []*script.Machine
-	running  map[*running]bool // by themselves
-	turns    chan struct{}     // taken by what runs for long: see turn
+	running  map[*runningScript]bool // long-running scripts
+	turns    chan struct{}           // semaphore; see turn
 
-	busy atomic.Pointer[running] // the script for which clients are answered BUSY; nil: none
+	busy atomic.Pointer[runningScript] // the script for which clients are answered BUSY; nil: none
 }
 
 // Memory limits of the script cache, in bytes. A client that calls an evicted script gets NOSCRIPT and sends it again.
@@ -35,14 +34,13 @@ const freeMachines = 4
 func NewScripts() *Scripts {
 	return &Scripts{
 		cache:   script.NewCache(sentScriptBytes, loadedScriptBytes),
-		running: map[*running]bool{},
+		running: map[*runningScript]bool{},
 		turns:   make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
 }
 
-// turn waits until a script may run for long, and returns what to call when it has ended. Half of the processors are
-// left to everybody else: a goroutine that became ready would wait behind all scripts that run, ten milliseconds for
-// each.
+// turn waits until another long-running script may start, and returns the function to call when it ends. Such scripts
+// get half of the CPUs, because each one delays a runnable goroutine by up to 10 ms.
 func (s *Scripts) turn(stop <-chan struct{}) (over func()) {
 	select {
 	case s.turns <- struct{}{}:
@@ -127,11 +125,11 @@ func (s *Scripts) giveBack(m *script.Machine) {
 	}
 }
 
-// ScriptPeers are the other nodes, as far as scripts are concerned. They may take their time.
+// ScriptPeers gives access to the scripts and libraries of the other nodes. Its methods may block.
 type ScriptPeers interface {
-	Script(sha string) []byte // its text, nil when nobody who answers has it
-	LearnScript(text []byte)  // tells all others
-	ForgetScripts()           // tells all others, too
+	Script(sha string) []byte // its source, or nil if no reachable node has it
+	LearnScript(text []byte)  // caches the script on all other nodes
+	ForgetScripts()           // flushes the cache of all other nodes
 
 	Libraries() [][]byte // what each of the others has, for Libraries.Merge
 
@@ -144,7 +142,7 @@ func (noPeers) LearnScript([]byte)   {}
 func (noPeers) ForgetScripts()       {}
 func (noPeers) Libraries() [][]byte  { return nil }
 
-// program finds the program that EVAL or EVALSHA names by its first argument.
+// findProgram returns the script that the first argument of EVAL or EVALSHA names.
 func findProgram(s *Server, c *Conn, cmd *types.Command, arg []byte) (*script.Program, error) {
 	known := s.opts.Scripts
 	if cmd.Name == "eval" || cmd.Name == "eval_ro" {

@@ -33,12 +33,12 @@ type Options struct {
 
 	Relay    Relay        // to the clients of other nodes; nil: there are none
 	Shutdown func()       // asks the program to end this node; nil: it cannot
-	Sync     func() error // puts all that this node has acknowledged on its disk; nil: it has none
+	Sync     func() error // writes all acknowledged data to disk; nil: there is no disk
 
 	ConfigFile string                          // the file that the node was started with, for INFO; "" none
 	Rewrite    func(changed []InfoField) error // writes parameters into it; nil: there is none
 
-	ResetStats func() // is told of CONFIG RESETSTAT; nil: nobody is
+	ResetStats func() // called by CONFIG RESETSTAT, unless nil
 
 	Now        func() time.Time         // nil: time.Now. What commands see; deadlines are in real time
 	IsLoopback func(addr net.Addr) bool // nil: loopback IP addresses and unix sockets
@@ -90,7 +90,7 @@ func (o *Options) fill() {
 	}
 }
 
-// Stats count what the server did since its start.
+// Stats are the server's counters since its start.
 type Stats struct {
 	Connections   atomic.Int64 // accepted
 	Rejected      atomic.Int64 // refused for maxclients
@@ -98,13 +98,13 @@ type Stats struct {
 	Commands      atomic.Int64 // processed, refused ones included
 	ErrorReplies  atomic.Int64
 	ProtocolFails atomic.Int64 // connections closed for a protocol error
-	Panics        atomic.Int64 // commands that panicked: in the front door that ends their connection
+	Panics        atomic.Int64 // commands that panicked; in the RESP server that closes the connection
 	BytesIn       atomic.Int64
 	BytesOut      atomic.Int64
-	// reads of a key that were answered with the result of the read before them in their pipeline
+	// Reads that shared the result of the previous read in their pipeline, by whether they found the key.
 	SharedHits   atomic.Int64
-	SharedMisses atomic.Int64 // ... and found none
-	CutOff       atomic.Int64 // connections closed since they did not take what is in their feeds
+	SharedMisses atomic.Int64
+	CutOff       atomic.Int64 // connections closed for exceeding an output buffer limit
 }
 
 // Server accepts clients and runs their commands on the Backend. It owns the state that connections share.
@@ -149,13 +149,15 @@ func NewServer(opts Options) *Server {
 	pusher := &pusher{config: &s.sockets, clients: s.clients, log: opts.Log}
 	s.access = accessControl{users: opts.Users, settings: opts.Settings, now: opts.Now}
 	s.broker = broker{relay: opts.Relay, pusher: pusher}
-	s.tracking = trackingTable{relay: opts.Relay, pusher: pusher, registry: s.clients, limit: &opts.Settings.TrackedKeys}
+	s.tracking = trackingTable{
+		relay: opts.Relay, pusher: pusher, registry: s.clients, limit: &opts.Settings.TrackedKeys,
+	}
 	s.monitors = monitors{pusher: pusher, now: opts.Now}
 	s.timer = commandTimer{settings: opts.Settings, now: opts.Now}
 	return s
 }
 
-// Backend is the node behind the door.
+// Backend returns the node behind the server.
 func (s *Server) Backend() Backend { return s.opts.Backend }
 
 // Settings are the values CONFIG SET changes.
@@ -184,7 +186,7 @@ func (s *Server) ResetStats() {
 	}
 }
 
-// Holdings are what the front door has at the moment.
+// Holdings is a snapshot of what the RESP server holds.
 type Holdings struct {
 	Clients, Blocked, Listening                        int
 	Tracking, TrackedKeys, TrackedItems, TrackedPrefix int
@@ -196,7 +198,7 @@ type Holdings struct {
 	BlockedWithTimeout            int
 }
 
-// Holdings looks at every connection.
+// Holdings examines every connection.
 func (s *Server) Holdings() Holdings {
 	h := Holdings{Blocked: int(s.blocked.Load()), Bytes: s.budgets.used() + s.sockets.outboxBytes.Load(),
 		Scripts: s.opts.Scripts.count(), SlowCalls: len(s.timer.slowLog.last(-1))}
@@ -230,7 +232,7 @@ func (s *Server) Conns() (infos []ConnInfo) {
 	return infos
 }
 
-// Room is how many more clients there may be.
+// Room returns how many more clients maxclients allows.
 func (s *Server) Room() int { return int(s.opts.Settings.MaxClients.Load()) - s.ConnCount() }
 
 // Serve accepts clients until Close, and then returns nil. It may be called for several listeners. If one of them is
@@ -247,8 +249,8 @@ func (s *Server) Serve(ln net.Listener) error {
 	return redcon.Serve(l, detach, nil, redconClosed)
 }
 
-// Close stops accepting, lets running pipelines answer and then closes every connection. When ctx ends first, the rest
-// is cut and ctx's error returned.
+// Close stops accepting, lets running pipelines reply, and closes all connections. If ctx ends first, it closes the
+// rest immediately and returns ctx's error.
 func (s *Server) Close(ctx context.Context) error {
 	s.beginDrain()
 	select {

@@ -37,23 +37,24 @@ type Settings struct {
 	ACLLogMost  atomic.Int64 // acllog-max-len
 	AllChannels atomic.Bool  // acl-pubsub-default: new users may use all channels
 	LatencyFrom atomic.Int64 // latency-monitor-threshold, ms; 0: not watched
-	// How tightly Redis packs lists, which no reply shows: these are kept for whoever saves and restores them.
+	// These have no effect. They exist for tools that save and restore them.
 	ListDepth, ListSize atomic.Int64 // list-compress-depth, list-max-listpack-size
 
 	MaxMemory     atomic.Int64           // maxmemory, bytes of data that the node holds; 0: no bound
 	MemorySamples atomic.Int64           // maxmemory-samples: keys that are compared for each one that is evicted
 	MemoryPolicy  atomic.Pointer[Policy] // maxmemory-policy
 
-	// MemoryShort says that some owners have no room for more data: then OutOfMemory is asked about a slot.
-	// MemoryChanged is told of other values of the three above. Both are set before the server starts, if at all.
+	// MemoryShort is set while some owner is out of memory; OutOfMemory then says whether a slot is affected.
+	// MemoryChanged is called when one of the three settings above changes. Both functions are set before the server
+	// starts, if at all.
 	MemoryShort   atomic.Bool
 	OutOfMemory   func(ring.Slot) bool
 	MemoryChanged func()
 
 	PubsubBuffer atomic.Pointer[bufferLimit] // client-output-buffer-limit pubsub
 
-	// FitClients is how many of so many clients the system can serve at once; nil: all. It is set before the server
-	// starts.
+	// FitClients returns how many of a number of clients the operating system allows. It is set before the server
+	// starts; nil means no limit.
 	FitClients func(clients int64) int64
 
 	// Copies is W: how many copies a write has when it is acknowledged. WAIT reports it.

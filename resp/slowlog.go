@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// slowLog keeps the last calls that took long.
+// slowLog holds the entries of SLOWLOG.
 type slowLog struct {
 	mu   sync.Mutex
 	next int64
@@ -76,7 +76,7 @@ func (l *slowLog) reset() {
 	l.list = nil
 }
 
-// latencyLog keeps, for each kind of event, the longest of each second in which there was one.
+// latencyLog holds, for each kind of event, the highest latency of each second in which it occurred.
 type latencyLog struct {
 	mu     sync.Mutex
 	events map[string]*latencyEvent

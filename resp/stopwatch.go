@@ -2,22 +2,22 @@ package resp
 
 import "time"
 
-// standstill is the most that counts of the time between two looks at a Stopwatch: with more of it the machine had
-// something else to do.
-const standstill = 4 * time.Millisecond
+// maxStopwatchStep is the most that one interval between two readings counts. In a longer interval the script was not
+// running.
+const maxStopwatchStep = 4 * time.Millisecond
 
-// Stopwatch counts for how long a script has run, and not how long it waited for a processor. Who runs the script looks
-// at it now and then.
+// Stopwatch measures how long a script has run, without the time that it waited for a CPU. The caller reads it
+// periodically.
 type Stopwatch struct {
 	ran  time.Duration
 	last time.Time
 }
 
-// NewStopwatch begins to count.
+// NewStopwatch starts a Stopwatch.
 func NewStopwatch(now time.Time) Stopwatch { return Stopwatch{last: now} }
 
-// Ran is the time since it began.
+// Ran returns the running time so far.
 func (s *Stopwatch) Ran(now time.Time) time.Duration {
-	s.ran, s.last = s.ran+min(now.Sub(s.last), standstill), now
+	s.ran, s.last = s.ran+min(now.Sub(s.last), maxStopwatchStep), now
 	return s.ran
 }

@@ -10,14 +10,14 @@ func TestAStandstillIsNoRunningTime(t *testing.T) {
 	now := time.Unix(0, 0)
 	s := NewStopwatch(now)
 	now = now.Add(time.Minute)
-	if ran := s.Ran(now); ran != standstill {
+	if ran := s.Ran(now); ran != maxStopwatchStep {
 		t.Errorf("a minute without a look counts as %v", ran)
 	}
 	for range 1000 {
 		now = now.Add(time.Millisecond)
 		s.Ran(now)
 	}
-	if ran := s.Ran(now); ran != standstill+time.Second {
+	if ran := s.Ran(now); ran != maxStopwatchStep+time.Second {
 		t.Errorf("a second more, and it counts %v", ran)
 	}
 }

@@ -54,7 +54,7 @@ func addTo(commands []*Command, name string, subcommands []*Command) {
 func describe(c *Command) {
 	if c.Name == "help" {
 		c.Help = types.Help{
-			Summary: "Tells of the subcommands", Since: c.parent.Help.Since, Group: c.parent.Help.Group,
+			Summary: "Lists the subcommands", Since: c.parent.Help.Since, Group: c.parent.Help.Group,
 			Complexity: constant, ACL: helpCategories[c.parent.Name],
 		}
 	} else if c.Data == nil {

@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// times counts how long calls took, in classes of which four make twice the time: a percentile is off by a fifth at
-// most.
+// times is a histogram of call durations with four buckets per doubling, so a percentile is off by at most 20 %.
 type times struct {
 	micros  atomic.Int64 // all together
 	classes [timeClasses]atomic.Int64
@@ -17,7 +16,7 @@ type times struct {
 
 const timeClasses = 4 * 32 // the last is for more than an hour
 
-// classOf is the class of a time in µs: times from 4 on by their first three bits.
+// classOf returns the bucket of a duration in µs. From 4 on, the three most significant bits select it.
 func classOf(micros int64) int {
 	if micros < 4 {
 		return int(max(micros, 0))
@@ -26,7 +25,7 @@ func classOf(micros int64) int {
 	return min(4*(n-2)+int(micros>>(n-3))&3, timeClasses-1)
 }
 
-// classEnd is the longest time in a class, µs.
+// classEnd returns the longest duration in a bucket, in µs.
 func classEnd(class int) int64 {
 	if class < 4 {
 		return int64(class)
@@ -35,7 +34,7 @@ func classEnd(class int) int64 {
 	return int64(4|class&3+1)<<(n-3) - 1
 }
 
-// add takes in calls that ran together: each took that long.
+// add records calls that each took the same time.
 func (t *times) add(micros, calls int64) {
 	t.micros.Add(micros * calls)
 	t.classes[classOf(micros)].Add(calls)
@@ -48,7 +47,7 @@ func (t *times) count() (n int64) {
 	return n
 }
 
-// percentile is a time that so many of a hundred calls did not exceed, µs.
+// percentile returns the duration in µs that p percent of the calls did not exceed.
 func (t *times) percentile(p float64) int64 {
 	left := int64(p / 100 * float64(t.count()))
 	for i := range t.classes {
@@ -66,7 +65,7 @@ func (t *times) reset() {
 	}
 }
 
-// timesOf are the command's times, which take room from its first call on.
+// timesOf returns the command's histogram, which it allocates on first use.
 func (s *CommandStats) timesOf() *times {
 	if t := s.times.Load(); t != nil {
 		return t
@@ -75,7 +74,7 @@ func (s *CommandStats) timesOf() *times {
 	return s.times.Load()
 }
 
-// took notes calls that ran together.
+// took records calls that each took d.
 func (c *Command) took(d time.Duration, calls int64) {
 	if calls > 0 {
 		c.stats.timesOf().add(d.Microseconds(), calls)
@@ -139,7 +138,7 @@ func latencyFields(s *Server) (fields []InfoField) {
 	return fields
 }
 
-// Called are the commands and subcommands that clients have called, since the start or the last ResetStats.
+// Called yields the commands and subcommands that were called since the start or the last ResetStats.
 func (t *Table) Called() iter.Seq[*Command] {
 	return func(yield func(*Command) bool) {
 		done := false

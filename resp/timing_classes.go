@@ -2,7 +2,7 @@ package resp
 
 import "math/bits"
 
-// A class is what a command is to whoever looks at latencies: those of one class are alike, and there are few classes.
+// Command classes group commands with similar latencies, to keep the number of metrics small.
 const (
 	classRead        = "read"
 	classWrite       = "write"
@@ -26,15 +26,15 @@ func (c *Command) Class() string {
 	return classRead
 }
 
-// Duration says how long calls took.
+// Duration is a histogram of call durations.
 type Duration struct {
 	Calls   uint64
 	Seconds float64            // all together
 	UpTo    map[float64]uint64 // calls that took at most so many seconds, among them those of lesser ones
 }
 
-// Durations says by class how long commands took, since the start or the last ResetStats. What blocking commands wait
-// for others is not in it.
+// Durations returns the call durations by command class, since the start or the last ResetStats. It omits blocking
+// commands.
 func (s *Server) Durations() map[string]*Duration {
 	all := map[string]*times{}
 	s.Commands().each(func(c *Command) {
@@ -59,7 +59,7 @@ func (s *Server) Durations() map[string]*Duration {
 	return out
 }
 
-// Times that are shown, µs: two for each doubling.
+// The range of the exported buckets, in µs. There are two per doubling.
 const (
 	shownFrom = 16
 	shownTo   = 64 << 20

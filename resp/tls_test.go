@@ -43,20 +43,20 @@ func TestClientsAreToldThePortsThatTheyCanUse(t *testing.T) {
 	b.ring = threeNodes(t)
 	b.ring.Members[0].TLS, b.ring.Members[2].TLS = 6380, 6379
 	s, address := cmdServe(t, b)
-	plain, sealed := cmdDial(t, address), cmdDialSealed(t, cmdSealed(t, s))
+	plain, tls := cmdDial(t, address), cmdDialSealed(t, cmdSealed(t, s))
 	for _, x := range []struct {
 		c          *cmdClient
 		ask, wants string
 	}{
 		{plain, "CLUSTER SLOTS", `[[:0 :8191 ["10.0.0.1" :6379 "one" []] ["10.0.0.2" :6379 "two" []]] ` +
 			`[:8192 :12287 ["10.0.0.2" :6379 "two" []]] [:12288 :16383 ["10.0.0.1" :6379 "one" []]]]`},
-		{sealed, "CLUSTER SLOTS", `[[:0 :8191 ["10.0.0.1" :6380 "one" []]] ` +
+		{tls, "CLUSTER SLOTS", `[[:0 :8191 ["10.0.0.1" :6380 "one" []]] ` +
 			`[:8192 :12287 ["10.0.0.3" :6379 "three" []]] [:12288 :16383 ["10.0.0.3" :6379 "three" []] ["10.0.0.1" ` +
 			`:6380 "one" []]]]`},
 		{plain, "CLUSTER NODES", `"one 10.0.0.1:6379@16380 myself,master - 0 0 3 connected 0-8191 12288-16383\n` +
 			`two 10.0.0.2:6379@16380 master - 0 0 3 connected 8192-12287\nthree 10.0.0.3:0@16380 master,noaddr - 0 0 ` +
 			`3 connected\n"`},
-		{sealed, "CLUSTER NODES", `"one 10.0.0.1:6380@16380 myself,master - 0 0 3 connected 0-8191\n` +
+		{tls, "CLUSTER NODES", `"one 10.0.0.1:6380@16380 myself,master - 0 0 3 connected 0-8191\n` +
 			`two 10.0.0.2:0@16380 master,noaddr - 0 0 3 connected\nthree 10.0.0.3:6379@16380 master - 0 0 3 ` +
 			`connected 8192-16383\n"`},
 	} {
@@ -64,7 +64,7 @@ func TestClientsAreToldThePortsThatTheyCanUse(t *testing.T) {
 			t.Errorf("%s\n got %s\nwant %s", x.ask, got, x.wants)
 		}
 	}
-	for _, c := range []*cmdClient{plain, sealed} {
+	for _, c := range []*cmdClient{plain, tls} {
 		got := named(c.ask("CLUSTER SHARDS"))
 		for _, want := range []string{
 			`"one" "port" :6379 "tls-port" :6380 "ip"`, `"two" "port" :6379 "ip"`, `"three" "tls-port" :6379 "ip"`,

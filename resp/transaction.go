@@ -158,7 +158,7 @@ func (t *transaction) reject(cmd *Command, errText string) string {
 // send the whole transaction again.
 func (t *transaction) errorReply(text string) string {
 	if t.mayHaveWritten && isRetryable(text) {
-		return "ERR not done, while other commands of the transaction may be: " + text
+		return "ERR not applied, but other commands of the transaction may have been: " + text
 	}
 	return text
 }

@@ -132,7 +132,7 @@ func TestAKeyOfATransactionFails(t *testing.T) {
 	b := newCmdBackend()
 	b.fails["k"] = wire.Result{Status: wire.NoReplicas}
 	const failed = "NOREPLICAS Not enough good replicas to write."
-	const partly = "-ERR not done, while other commands of the transaction may be: " + failed
+	const partly = "-ERR not applied, but other commands of the transaction may have been: " + failed
 	cmdConnect(t, b).dialogue([]cmdCase{
 		{"MULTI", "+OK"}, {"SET k 1", "+QUEUED"}, {"SET a 1", "+QUEUED"}, {"GET k", "+QUEUED"}, {"DEL k a", "+QUEUED"},
 		{"EXEC", "[" + partly + " +OK " + partly + " " + partly + "]"}, {"GET a", "nil"},
@@ -191,7 +191,7 @@ func TestNoTransactionIsSentAgainOfWhichAPartIsWritten(t *testing.T) {
 	b := newCmdBackend()
 	b.fails["k"] = wire.Result{Status: wire.ClusterDown}
 	const failed = "CLUSTERDOWN The cluster is down"
-	const partly = "-ERR not done, while other commands of the transaction may be: " + failed
+	const partly = "-ERR not applied, but other commands of the transaction may have been: " + failed
 	cmdConnect(t, b).dialogue([]cmdCase{
 		{"MULTI", "+OK"}, {"GET k", "+QUEUED"}, {"SUNION a b", "+QUEUED"}, {"INCR n", "+QUEUED"},
 		{"EXEC", "[" + partly + " [] :1]"},
@@ -206,7 +206,7 @@ func TestATransactionThatIsRefusedPublishesNothing(t *testing.T) {
 	b := newCmdBackend()
 	b.fails["k"] = wire.Result{Status: wire.NoReplicas}
 	const failed = "NOREPLICAS Not enough good replicas to write."
-	const partly = "-ERR not done, while other commands of the transaction may be: " + failed
+	const partly = "-ERR not applied, but other commands of the transaction may have been: " + failed
 	cmdConnect(t, b).dialogue([]cmdCase{
 		{"MULTI", "+OK"}, {"PUBLISH news k", "+QUEUED"}, {"SET k 1", "+QUEUED"},
 		{"EXEC", "[-" + failed + " -" + failed + "]"},

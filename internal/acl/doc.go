@@ -1,3 +1,3 @@
-// Package acl says who may do what: users with passwords and rules, as Redis 7.0 has them. It does not know commands,
-// but for their names and categories, which a Catalog lists.
+// Package acl implements the access control lists of Redis 7.0: users, their passwords, and the rules for which
+// commands, keys and channels they may use. It knows commands only by the names and categories in a Catalog.
 package acl

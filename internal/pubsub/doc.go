@@ -1,16 +1,16 @@
-// Package pubsub says where messages go: who listens to which channels and patterns, on this node and on the others.
+// Package pubsub routes pub/sub messages to the subscribers of channels and patterns, on this node and on others.
 //
-// An Index knows who listens to what. The front door has one of its clients. A Relay has one of nodes: each node tells
-// the others what its clients listen to, so that a message goes to those nodes only that have somebody for it, once to
-// each.
+// An Index maps channels and patterns to subscribers. The RESP server has one for its clients. A Relay has one for
+// nodes: each node announces its clients' subscriptions, so a message is sent once to each node that has a subscriber
+// for it, and to no other.
 //
-// What is promised of a message, as in Redis: it comes at most once, and messages of one publisher come in their order.
-// Whoever has been told that he subscribed gets what is published afterwards, on any node: the others have confirmed by
-// then that they know of it (Relay.Tell). Both hold while the connections between the nodes do. A node that does not
-// take messages as fast as they come loses some; nobody waits for it.
+// As in Redis, delivery is at most once, and the messages of one publisher arrive in order. A client whose subscription
+// was confirmed receives everything published afterwards on any node, because the other nodes have acknowledged the
+// subscription by then (Relay.Tell). This holds while the nodes stay connected. A node that cannot keep up loses
+// messages, and publishers never wait for it.
 //
-// To publish from elsewhere than the PUBLISH command, for instance what a script published once its patch is written,
-// call the front door's Server.Publish, in order and after the write was answered.
+// To publish from elsewhere than the PUBLISH command, such as from a script, call resp.Server.Publish in order and
+// after the write is acknowledged.
 //
-// It knows no sockets and no clock, and does not look into messages.
+// The package uses no socket or clock, and does not interpret messages.
 package pubsub

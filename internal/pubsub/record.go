@@ -56,7 +56,7 @@ func record(what byte, size int, fill func(b []byte) []byte) []byte {
 	at := len(b)
 	b = fill(append(b, what))
 	if len(b)-at != size+1 {
-		panic("pubsub: a record has another length than it says")
+		panic("pubsub: a record's length does not match its header")
 	}
 	return b
 }

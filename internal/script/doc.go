@@ -1,13 +1,12 @@
-// Package script runs Lua scripts as Redis 7.0 runs them: a Machine is one interpreter with Redis's sandbox and
-// libraries, a Program a compiled script, and Machine.Run calls it with keys and arguments on a Space, which executes
+// Package script runs Lua scripts as Redis 7.0 does. A Machine is an interpreter with Redis's sandbox and libraries,
+// and a Program is a compiled script. Machine.Run calls a program with keys and arguments on a Space, which executes
 // its commands.
 //
-// Lua 5.1 itself (parser, compiler, virtual machine) is github.com/yuin/gopher-lua. It differs from the original where
-// Redis's scripts notice, and it bounds nothing but instructions; hence none of its libraries is used, and a program's
-// syntax tree is rewritten before it is compiled, so that whatever may allocate (.., tables, their writes) goes through
-// functions that count; see rewrite.go.
+// The Lua 5.1 parser, compiler and virtual machine come from github.com/yuin/gopher-lua. Its standard library differs
+// from the reference implementation and has no memory limit, so this package has its own. It also rewrites a program's
+// syntax tree before compiling it, so that concatenation, table construction and table writes go through functions that
+// count allocations (rewrite.go).
 //
-// A run costs steps and bytes, and ends with an error when either is used up (Limits), whatever the script does.
-// Nothing here knows time, goroutines or the network: what a script may ask of the world comes in with Run, and what it
-// did is in its Space.
+// A run fails when it exceeds its instruction or memory limit (Limits), whatever the script does. The package uses no
+// clock, goroutine or network: its inputs are in Run, and its effects are in the Space.
 package script

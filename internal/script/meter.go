@@ -15,8 +15,8 @@ type Limits struct {
 const pollEvery = 1 << 14
 
 var (
-	errSteps = errors.New("the script was ended at its limit of instructions, and nothing that it wrote was kept")
-	errBytes = errors.New("the script was ended at its limit of memory, and nothing that it wrote was kept")
+	errSteps = errors.New("the script exceeded its instruction limit, and its writes were discarded")
+	errBytes = errors.New("the script exceeded its memory limit, and its writes were discarded")
 )
 
 // meter counts what a run costs. To the interpreter it is a context, whose Done is asked before each instruction: that

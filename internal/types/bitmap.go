@@ -9,7 +9,7 @@ import (
 
 var bitmapCommands = []*Command{
 	{Name: "setbit", Code: 296 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setBit, Help: Help{
-		Summary: "Sets or clears a bit of a string and returns what it was", Since: "2.2.0", Group: groupBitmap,
+		Summary: "Sets or clears a bit of a string and returns its old value", Since: "2.2.0", Group: groupBitmap,
 		Complexity: perByte,
 		ACL:        aclBitmap, KeyFlags: keyExchange, Args: []Argument{argKey, integer("offset"), integer("value")}}},
 	{Name: "getbit", Code: 297, Arity: 3, Flags: Fast, Keys: oneKey, Run: getBit, Help: Help{
@@ -21,7 +21,7 @@ var bitmapCommands = []*Command{
 		Args: []Argument{argKey, {Name: "index", Kind: "block", Flags: []string{"optional"},
 			Args: []Argument{integer("start"), integer("end"), argIndexUnit}}}}},
 	{Name: "bitpos", Code: 299, Arity: -3, Keys: oneKey, Run: findBit, Help: Help{
-		Summary: "Finds the first bit that is set, or not set, in a string", Since: "2.8.7", Group: groupBitmap,
+		Summary: "Finds the first set or clear bit in a string", Since: "2.8.7", Group: groupBitmap,
 		Complexity: perByte,
 		ACL:        aclBitmap, KeyFlags: keyRead,
 		Args: []Argument{argKey, integer("bit"), {Name: "index", Kind: "block", Flags: []string{"optional"},
@@ -42,7 +42,7 @@ var bitmapCommands = []*Command{
 		ACL:        aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, argFieldGet}}},
 	{Name: "bitop", Code: 302 | Writes, Arity: -4, Flags: Stores | Grows, Keys: Keys{First: 2, Last: -1, Step: 1},
 		Across: bitOp, Help: Help{
-			Summary: "Combines the bits of strings and stores the result", Since: "2.6.0", Group: groupBitmap,
+			Summary: "Stores the result of a bitwise operation on strings", Since: "2.6.0", Group: groupBitmap,
 			Complexity: perByte,
 			ACL:        aclBitmap, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: []Argument{text("operation"), {Name: "destkey", Kind: "key"}, argKeys}}},

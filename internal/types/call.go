@@ -56,12 +56,12 @@ type Call struct {
 
 	Events []Event // what was done to the key, in order, of the classes that Rules name; valid until the next Run
 
-	Looked      bool // what was done or answered depends on what others may hold: a value, or a dot that a context names
+	Looked      bool // the outcome depends on state that other replicas may have: a value, or a context's dot
 	Replaces    bool // what is written replaces all that the coordinator holds
 	Renews      bool // elements were written, whatever was there: see Renew
-	Conditional bool // only one client may be told that this was done
-	Mixed       bool // a chain Conditional, and also writes over what was there, which cannot be taken back
-	Concurrent  bool // a live value stays beside what is written, which had not seen it
+	Conditional bool // a conditional write: only one concurrent client may succeed
+	Mixed       bool // a conditional chain that also overwrites a value, which cannot be undone
+	Concurrent  bool // a live value that the write has not seen stays as a sibling
 	// the trial ended before the command took anything from a large collection, and nothing else came of it
 	Broken bool
 
@@ -106,8 +106,8 @@ func (c *Call) Run() {
 // begin forgets what came of the last command.
 func (c *Call) begin() {
 	c.Reply, c.After, c.Dots, c.Stamp = Reply{}, causal.Row{}, c.Dots[:0], c.HLC
-	c.Looked, c.Replaces, c.Renews, c.Conditional, c.Concurrent, c.Broken, c.Events = false, false, false, false, false, false,
-		c.Events[:0]
+	c.Looked, c.Replaces, c.Renews, c.Conditional, c.Concurrent, c.Broken = false, false, false, false, false, false
+	c.Events = c.Events[:0]
 	c.Row, c.Mixed = c.Row.Steady(c.Now), false
 }
 

@@ -18,7 +18,7 @@ const (
 )
 
 // ErrContents says that what Fetch has answered is damaged.
-const ErrContents = "ERR the contents of the key cannot be read"
+const ErrContents = "ERR the serialized value of the key cannot be decoded"
 
 // WithCounts is the argument of a Fetch whose answer is to say what had been added to a counter: see FetchedCounts.
 var WithCounts = []byte("counts")
@@ -85,7 +85,7 @@ func (c *Call) place() {
 func (c *Call) leave() {
 	ctx, err := causal.DecodeContext(c.Args[0])
 	if err != nil {
-		c.fail("ERR the context of the key cannot be read")
+		c.fail("ERR the causal context of the key cannot be decoded")
 		return
 	}
 	c.Looked = true

@@ -75,7 +75,7 @@ func (c *Call) runSeveral() {
 		code, n, ok := head(args[0])
 		cmd := c.Rules.command(code)
 		if !ok || n >= len(args) || cmd != nil && (cmd.Run == nil || cmd.Flags&Dots != 0) {
-			refuse("ERR the node that coordinates the key cannot read a batch of commands")
+			refuse("ERR the key's coordinator cannot decode a batch of commands")
 			return
 		}
 		if cmd == nil { // a later version's: the others run all the same

@@ -12,24 +12,25 @@ import (
 
 var counterCommands = []*Command{
 	{Name: "incr", Code: 32 | Writes, Arity: 2, Flags: Fast | Grows, Keys: oneKey, Run: incrementBy(1), Help: Help{
-		Summary: "Adds one to a number, from zero if there is none", Since: "1.0.0", Group: groupString,
+		Summary: "Increments an integer by one; a missing key counts as zero", Since: "1.0.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey}}},
 	{Name: "decr", Code: 33 | Writes, Arity: 2, Flags: Fast | Grows, Keys: oneKey, Run: incrementBy(-1), Help: Help{
-		Summary: "Takes one from a number, from zero if there is none", Since: "1.0.0", Group: groupString,
+		Summary: "Decrements an integer by one; a missing key counts as zero", Since: "1.0.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey}}},
 	{Name: "incrby", Code: 34 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: increment, Help: Help{
-		Summary: "Adds to a number, from zero if there is none", Since: "1.0.0", Group: groupString,
+		Summary: "Increments an integer; a missing key counts as zero", Since: "1.0.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, integer("increment")}}},
 	{Name: "decrby", Code: 35 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: decrement, Help: Help{
-		Summary: "Takes from a number, from zero if there is none", Since: "1.0.0", Group: groupString,
+		Summary: "Decrements an integer; a missing key counts as zero", Since: "1.0.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, integer("decrement")}}},
 	{Name: "incrbyfloat", Code: 36 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: incrementFloat,
 		Help: Help{
-			Summary: "Adds to a floating point number, from zero if there is none", Since: "2.6.0", Group: groupString,
+			Summary: "Increments a floating-point number; a missing key counts as zero", Since: "2.6.0",
+			Group:      groupString,
 			Complexity: constant,
 			ACL:        aclString, KeyFlags: keyExchange,
 			Args: []Argument{argKey, {Name: "increment", Kind: "double"}}}},

@@ -7,11 +7,11 @@ import (
 
 var dumpCommands = []*Command{
 	{Name: "dump", Code: 340, Arity: 2, Flags: Returns, Keys: oneKey, Run: dump, Help: Help{
-		Summary: "Returns a key's value in Redis's own form, for RESTORE", Since: "2.6.0", Group: groupGeneric,
+		Summary: "Serializes a value in Redis's format, for RESTORE", Since: "2.6.0", Group: groupGeneric,
 		Complexity: perByte,
 		ACL:        aclKeyspace, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey}}},
 	{Name: "restore", Code: codeRestore, Arity: -4, Flags: Grows, Keys: oneKey, Run: restore, Help: Help{
-		Summary: "Makes a key of what DUMP has returned, here or of a Redis", Since: "2.6.0", Group: groupGeneric,
+		Summary: "Creates a key from a DUMP of shoal or Redis", Since: "2.6.0", Group: groupGeneric,
 		Complexity: perByte,
 		ACL:        []string{"keyspace", "dangerous"}, KeyFlags: keyOverwrite,
 		Args: []Argument{argKey, integer("ttl"), text("serialized-value"),

@@ -41,11 +41,11 @@ const (
 // What only shoal has to say.
 const (
 	errSiblings = "ERR too many siblings: read the key with VGET and write with its newest context"
-	errContext  = "ERR the context is damaged, or of another key or cluster"
-	errCounted  = "ERR the key was counted on and the context has not seen it: read the key with VGET and write " +
-		"with its newest context"
-	errNotHere     = "ERR the node that coordinates the key runs a version of shoal that does not know this command"
-	errContextNews = "TRYAGAIN the context is ahead of what the owners that answer know"
+	errContext  = "ERR the context is corrupt, or belongs to another key or cluster"
+	errCounted  = "ERR the key was incremented after the context was read: read it with VGET and write with the " +
+		"new context"
+	errNotHere     = "ERR the key's coordinator runs a version of shoal that does not know this command"
+	errContextNews = "TRYAGAIN the context includes writes that the responding replicas have not received yet"
 )
 
 func (c *Call) failExpiry() {

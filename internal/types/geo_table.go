@@ -4,7 +4,7 @@ import "slices"
 
 var geoCommands = []*Command{
 	{Name: "geoadd", Code: 280 | Writes, Arity: -5, Flags: Grows, Keys: oneKey, Run: geoAdd, Help: Help{
-		Summary: "Adds members with their places on Earth to a sorted set", Since: "3.2.0", Group: groupGeo,
+		Summary: "Adds members with their coordinates to a geospatial index", Since: "3.2.0", Group: groupGeo,
 		Complexity: perElement,
 		ACL:        aclGeo, KeyFlags: keyUpdate,
 		Args: []Argument{argKey, Choice("condition", Token("nx", "NX"), Token("xx", "XX")),
@@ -18,25 +18,25 @@ var geoCommands = []*Command{
 			ACL:        aclGeo, KeyFlags: keyRead, Args: []Argument{argKey, argMembers}}},
 	{Name: "geohash", Code: 282, Arity: -2, Flags: Returns, Keys: oneKey, Run: geoEach(appendGeohash, appendNull),
 		Help: Help{
-			Summary: "Returns the places of members as geohashes", Since: "3.2.0", Group: groupGeo,
+			Summary: "Returns the positions of members as geohashes", Since: "3.2.0", Group: groupGeo,
 			Complexity: perElement,
 			ACL:        aclGeo, KeyFlags: keyRead, Args: []Argument{argKey, argMembers}}},
 	{Name: "geodist", Code: 283, Arity: -4, Keys: oneKey, Run: geoDistance, Help: Help{
-		Summary: "Returns how far one member is from another", Since: "3.2.0", Group: groupGeo, Complexity: perElement,
+		Summary: "Returns the distance between two members", Since: "3.2.0", Group: groupGeo, Complexity: perElement,
 		ACL: aclGeo, KeyFlags: keyRead, Args: []Argument{argKey, text("member1"), text("member2"), optional(argUnit)}}},
 	{Name: "geosearch", Code: 284, Arity: -7, Flags: Returns, Keys: oneKey, Run: geoSearch(searchKind{}), Help: Help{
 		Summary: "Returns the members within a circle or a box", Since: "6.2.0", Group: groupGeo, Complexity: perRange,
 		ACL: aclGeo, KeyFlags: keyRead, Args: append(append([]Argument{argKey}, argsArea...), argsFound...)}},
 	{Name: "georadius_ro", Code: 285, Arity: -6, Flags: Returns, Keys: oneKey,
 		Run: geoSearch(searchKind{from: fromPlace}), Help: Help{
-			Summary: "Returns the members within a circle around a place", Since: "3.2.10", Group: groupGeo,
+			Summary: "Returns the members within a radius of a coordinate", Since: "3.2.10", Group: groupGeo,
 			Complexity: perRange,
 			ACL:        aclGeo, KeyFlags: keyRead,
 			Args: append([]Argument{argKey, double("longitude"), double("latitude"), double("radius"), argUnit},
 				argsFound...)}},
 	{Name: "georadiusbymember_ro", Code: 286, Arity: -5, Flags: Returns, Keys: oneKey,
 		Run: geoSearch(searchKind{from: fromMember}), Help: Help{
-			Summary: "Returns the members within a circle around a member", Since: "3.2.10", Group: groupGeo,
+			Summary: "Returns the members within a radius of a member", Since: "3.2.10", Group: groupGeo,
 			Complexity: perRange,
 			ACL:        aclGeo, KeyFlags: keyRead,
 			Args: append([]Argument{argKey, argMember, double("radius"), argUnit}, argsFound...)}},
@@ -50,14 +50,14 @@ var geoCommands = []*Command{
 				[]Argument{optional(Token("storedist", "STOREDIST"))})}},
 	{Name: "georadius", Code: 288 | Writes, Arity: -6, Flags: Stores | Grows | Returns, Keys: keyAndStore(6),
 		Across: geoStore(searchKind{from: fromPlace, stores: true}), Help: Help{
-			Summary: "Returns or stores the members within a circle around a place", Since: "3.2.0", Group: groupGeo,
+			Summary: "Returns or stores the members within a radius of a coordinate", Since: "3.2.0", Group: groupGeo,
 			Complexity: perRange,
 			ACL:        aclGeo, KeyFlags: keyRead, OtherKeyFlags: keyOverwrite,
 			Args: slices.Concat([]Argument{argKey, double("longitude"), double("latitude"), double("radius"), argUnit},
 				argsFound, argsStore)}},
 	{Name: "georadiusbymember", Code: 289 | Writes, Arity: -5, Flags: Stores | Grows | Returns, Keys: keyAndStore(5),
 		Across: geoStore(searchKind{from: fromMember, stores: true}), Help: Help{
-			Summary: "Returns or stores the members within a circle around a member", Since: "3.2.0", Group: groupGeo,
+			Summary: "Returns or stores the members within a radius of a member", Since: "3.2.0", Group: groupGeo,
 			Complexity: perRange,
 			ACL:        aclGeo, KeyFlags: keyRead, OtherKeyFlags: keyOverwrite,
 			Args: slices.Concat([]Argument{argKey, argMember, double("radius"), argUnit}, argsFound, argsStore)}},

@@ -51,7 +51,7 @@ func (s *Space) runGroup(args [][]byte) {
 	for rest := args; len(rest) > 0; {
 		_, n, ok := head(rest[0])
 		if !ok || n < 1 || n >= len(rest) {
-			s.Abandon("ERR the node that coordinates the keys cannot read a group of commands")
+			s.Abandon("ERR the keys' coordinator cannot decode a group of commands")
 			return
 		}
 		s.Has(s.Enter(rest[1]))

@@ -13,7 +13,7 @@ var hashCommands = []*Command{
 		Summary: "Returns all fields and values of a hash", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, Tips: tipsOrder, KeyFlags: keyRead, Args: []Argument{argKey}}},
 	{Name: "hdel", Code: 131 | Writes, Arity: -3, Flags: Fast | Combines, Keys: oneKey, Run: hashDel, Help: Help{
-		Summary: "Removes fields of a hash and returns how many there were", Since: "2.0.0", Group: groupHash,
+		Summary: "Removes fields of a hash and returns how many existed", Since: "2.0.0", Group: groupHash,
 		Complexity: perElement,
 		ACL:        aclHash, KeyFlags: keyTake, Args: []Argument{argKey, argFields}}},
 	{Name: "hlen", Code: 132, Arity: 2, Flags: Fast, Keys: oneKey, Run: hashLen, Help: Help{
@@ -27,7 +27,7 @@ var hashCommands = []*Command{
 		Summary: "Sets fields of a hash", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, KeyFlags: keyUpdate, Args: []Argument{argKey, argFieldValues}}},
 	{Name: "hsetnx", Code: 135 | Writes, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: hashSetNew, Help: Help{
-		Summary: "Sets a field of a hash if it does not exist: of all clients one is told that it did", Since: "2.0.0",
+		Summary: "Sets a field of a hash if it does not exist; only one concurrent client succeeds", Since: "2.0.0",
 		Group: groupHash, Complexity: perElement,
 		ACL: aclHash, KeyFlags: keyInsert, Args: []Argument{argKey, argField, argValue}}},
 	{Name: "hexists", Code: 136, Arity: 3, Flags: Fast, Keys: oneKey, Run: hashExists, Help: Help{
@@ -45,23 +45,24 @@ var hashCommands = []*Command{
 		ACL: aclHash, Tips: tipsOrder, KeyFlags: keyRead, Args: []Argument{argKey}}},
 	{Name: "hincrby", Code: 140 | Writes, Arity: 4, Flags: Fast | Grows | Combines, Keys: oneKey, Run: hashIncrement,
 		Help: Help{
-			Summary: "Adds to the number in a field, from zero if there is none", Since: "2.0.0", Group: groupHash,
+			Summary: "Increments the integer in a field; a missing field counts as zero", Since: "2.0.0",
+			Group:      groupHash,
 			Complexity: perElement,
 			ACL:        aclHash, KeyFlags: keyExchange, Args: []Argument{argKey, argField, integer("increment")}}},
 	{Name: "hincrbyfloat", Code: 141 | Writes, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: hashIncrementFloat,
 		Help: Help{
-			Summary: "Adds to the floating point number in a field, from zero if there is none", Since: "2.6.0",
+			Summary: "Increments the floating-point number in a field; a missing field counts as zero", Since: "2.6.0",
 			Group: groupHash, Complexity: perElement,
 			ACL: aclHash, KeyFlags: keyExchange,
 			Args: []Argument{argKey, argField, {Name: "increment", Kind: "double"}}}},
 	{Name: "hrandfield", Code: 142, Arity: -2, Flags: Returns | Chance, Keys: oneKey, Run: hashRandom, Help: Help{
-		Summary: "Returns fields of a hash at random", Since: "6.2.0", Group: groupHash, Complexity: perElement,
+		Summary: "Returns random fields of a hash", Since: "6.2.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey,
 			{Name: "options", Kind: "block", Flags: []string{"optional"}, Args: []Argument{
 				integer("count"), optional(Token("withvalues", "WITHVALUES")),
 			}}}}},
 	{Name: "hscan", Code: 143, Arity: -3, Flags: Returns, Keys: oneKey, Run: hashScan, Help: Help{
-		Summary: "Goes over the fields and values of a hash, some at each call", Since: "2.8.0", Group: groupHash,
+		Summary: "Iterates over the fields and values of a hash", Since: "2.8.0", Group: groupHash,
 		Complexity: perElement,
 		ACL:        aclHash, Tips: tipsVaries, KeyFlags: keyRead, Args: argsScan}},
 }

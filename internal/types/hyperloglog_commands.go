@@ -9,11 +9,11 @@ var hyperLogLogCommands = []*Command{
 		ACL: aclHyperLogLog, KeyFlags: keyInsert,
 		Args: []Argument{argKey, {Name: "element", Kind: "string", Flags: []string{"optional", "multiple"}}}}},
 	{Name: "pfcount", Code: 305, Arity: -2, Keys: allKeys, Across: hyperLogLogCount, Help: Help{
-		Summary: "Estimates how many different elements were added to HyperLogLogs", Since: "2.8.9",
+		Summary: "Estimates the number of distinct elements in HyperLogLogs", Since: "2.8.9",
 		Group: groupHyperLogLog, Complexity: perKey,
 		ACL: aclHyperLogLog, KeyFlags: keyRead, Args: []Argument{argKeys}}},
 	{Name: "pfmerge", Code: 306 | Writes, Arity: -2, Flags: Grows, Keys: allKeys, Across: hyperLogLogMerge, Help: Help{
-		Summary: "Adds to a HyperLogLog what was added to others", Since: "2.8.9", Group: groupHyperLogLog,
+		Summary: "Merges HyperLogLogs into one", Since: "2.8.9", Group: groupHyperLogLog,
 		Complexity: perKey,
 		ACL:        aclHyperLogLog, KeyFlags: []string{"RW", "access", "insert"}, OtherKeyFlags: keyRead,
 		Args: []Argument{

@@ -10,7 +10,7 @@ import (
 var hyperLogLogDebugCommands = []*Command{
 	{Name: "pfdebug", Code: 307 | Writes, Arity: 3, Flags: Grows | Returns, Keys: secondKey, Across: hyperLogLogDebug,
 		Help: Help{
-			Summary: "Shows how a HyperLogLog is written: GETREG, DECODE, ENCODING, TODENSE", Since: "2.8.9",
+			Summary: "Inspects the encoding of a HyperLogLog: GETREG, DECODE, ENCODING, TODENSE", Since: "2.8.9",
 			Group: groupHyperLogLog, Complexity: constant,
 			ACL: append([]string{"admin", "dangerous"}, aclHyperLogLog...), KeyFlags: keyRead,
 			Args: []Argument{text("subcommand"), argKey}}},
@@ -79,7 +79,7 @@ func CheckHyperLogLog(seed uint64) (failure string) {
 			continue
 		}
 		if !again.decode(h.encode()) || again.registers != h.registers {
-			return fmt.Sprintf("TESTFAILED the registers of %d elements are written or read wrongly", n)
+			return fmt.Sprintf("TESTFAILED the registers of %d elements are encoded or decoded incorrectly", n)
 		}
 		if off := math.Abs(float64(h.count()) - float64(n)); off > max(1, math.Ceil(6*errorRate*float64(n))) {
 			return fmt.Sprintf("TESTFAILED Too big error. card:%d abserr:%.0f", n, off)

@@ -4,7 +4,7 @@ import "shoal/internal/causal"
 
 var keyCommands = []*Command{
 	{Name: "del", Code: 80 | Writes, Arity: -2, Keys: allKeys, Join: Sum, Run: del, Help: Help{
-		Summary: "Removes keys and returns how many there were", Since: "1.0.0", Group: groupGeneric,
+		Summary: "Removes keys and returns how many existed", Since: "1.0.0", Group: groupGeneric,
 		Complexity: perKey,
 		ACL:        aclKeyspace, Tips: tipsSum, KeyFlags: keyRemove, Args: []Argument{argKeys}}},
 	{Name: "unlink", Code: 81 | Writes, Arity: -2, Flags: Fast, Keys: allKeys, Join: Sum, Run: del, Help: Help{

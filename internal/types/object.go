@@ -9,18 +9,19 @@ import (
 // objectCommands tell of a value what Redis tells of it.
 var objectCommands = []*Command{
 	{Name: "object|encoding", Code: 88, Arity: 3, Keys: secondKey, Run: encoding, WithSettings: withEncodingLimits,
-		Help: helpObject("Returns how Redis would keep the value", "2.2.3", nil)},
+		Help: helpObject("Returns the encoding that Redis would use for the value", "2.2.3", nil)},
 	{Name: "object|refcount", Code: 89, Arity: 3, Keys: secondKey, Run: references,
 		Help: helpObject("Returns 1: values are not shared", "2.2.3", nil)},
 	{Name: "object|idletime", Code: codeIdle, Arity: 3, Keys: secondKey, Run: idle,
 		Help: helpObject(
-			"Returns the seconds since the key was used, or was written where uses are not remembered: see maxmemory",
+			"Returns the seconds since the key was accessed, or since it was written if maxmemory does not track "+
+				"access",
 			"2.2.3", tipsVaries)},
 	{Name: "object|freq", Code: codeRate, Arity: 3, Keys: secondKey, Run: frequency,
-		Help: helpObject("Returns how often the key was used, on a scale that grows ever more slowly: see the LFU "+
-			"policies of maxmemory", "4.0.0", tipsVaries)},
+		Help: helpObject("Returns the key's logarithmic access counter, which the LFU eviction policies use", "4.0.0",
+			tipsVaries)},
 	{Name: "memory|usage", Code: 92, Arity: -3, Keys: secondKey, Run: usage, Help: Help{
-		Summary: "Returns the bytes that one copy of a key and its value take", Since: "4.0.0", Group: groupGeneric,
+		Summary: "Returns the bytes that a key and its value take on one replica", Since: "4.0.0", Group: groupGeneric,
 		Complexity: constant,
 		KeyFlags:   keyLook,
 		Args: []Argument{

@@ -10,13 +10,14 @@ import (
 // Commands that take a key's value to another key, of whatever type it is.
 var carryCommands = []*Command{
 	{Name: "rename", Code: 85 | Writes, Arity: 3, Keys: twoKeys, Across: rename, Help: Help{
-		Summary: "Gives a key another name, which may be taken", Since: "1.0.0", Group: groupGeneric,
+		Summary: "Renames a key, overwriting the destination", Since: "1.0.0", Group: groupGeneric,
 		Complexity: perByte,
 		ACL:        aclKeyspace, KeyFlags: keyMove, OtherKeyFlags: keyOverwrite,
 		Args: argsRename}},
 	{Name: "renamenx", Code: 86 | Writes, Arity: 3, Flags: Fast, Keys: twoKeys, Across: renameNew, Help: Help{
-		Summary: "Gives a key another name if that is free", Since: "1.0.0", Group: groupGeneric, Complexity: perByte,
-		ACL: aclKeyspace, KeyFlags: keyMove, OtherKeyFlags: keyInsert,
+		Summary: "Renames a key unless the destination exists", Since: "1.0.0", Group: groupGeneric,
+		Complexity: perByte,
+		ACL:        aclKeyspace, KeyFlags: keyMove, OtherKeyFlags: keyInsert,
 		Args: argsRename}},
 	{Name: "copy", Code: 87 | Writes, Arity: -3, Flags: Grows, Keys: twoKeys, Across: copyKey, Help: Help{
 		Summary: "Copies a key's value to another key", Since: "6.2.0", Group: groupGeneric, Complexity: perByte,

@@ -19,14 +19,14 @@ var scriptCommands = []*Command{
 			ACL: aclScripting, KeyFlags: keyScript, Args: argsScript("script")}},
 	{Name: "eval_ro", Code: 321, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: runScript(Scripts.Eval, 2, true),
 		Help: Help{
-			Summary: "Runs a script that may not write", Since: "7.0.0", Group: groupScripting, Complexity: perScript,
+			Summary: "Runs a read-only script", Since: "7.0.0", Group: groupScripting, Complexity: perScript,
 			ACL: aclScripting, KeyFlags: keyScriptRead, Args: argsScript("script")}},
 	{Name: "evalsha", Code: 322 | Writes, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: unknownScript,
 		Help: Help{
 			Summary: "Runs a script by its SHA1", Since: "2.6.0", Group: groupScripting, Complexity: perScript,
 			ACL: aclScripting, KeyFlags: keyScript, Args: argsScript("sha1")}},
 	{Name: "evalsha_ro", Code: 323, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: unknownScript, Help: Help{
-		Summary: "Runs a script that may not write by its SHA1", Since: "7.0.0", Group: groupScripting,
+		Summary: "Runs a read-only script by its SHA1", Since: "7.0.0", Group: groupScripting,
 		Complexity: perScript,
 		ACL:        aclScripting, KeyFlags: keyScriptRead, Args: argsScript("sha1")}},
 	{Name: "fcall", Code: 324 | Writes, Arity: -3, Flags: Returns, Keys: scriptKeys,
@@ -36,7 +36,7 @@ var scriptCommands = []*Command{
 			ACL:        aclScripting, KeyFlags: keyScript, Args: argsScript("function")}},
 	{Name: "fcall_ro", Code: 325, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: runScript(Scripts.Call, 3, true),
 		Help: Help{
-			Summary: "Calls a function that may not write", Since: "7.0.0", Group: groupScripting,
+			Summary: "Calls a read-only function", Since: "7.0.0", Group: groupScripting,
 			Complexity: "Depends on the function that is executed.",
 			ACL:        aclScripting, KeyFlags: keyScriptRead, Args: argsScript("function")}},
 }
@@ -62,14 +62,14 @@ func argsScript(name string) []Argument {
 func runScript(run func(Scripts, *Space, [][]byte, bool) Reply, least int, readOnly bool) func(*Space, [][]byte) Reply {
 	return func(s *Space, args [][]byte) Reply {
 		if s.Rules.Scripts == nil || len(args) < least {
-			return Reply{Form: Error, Err: "ERR the node that coordinates the keys cannot run the script"}
+			return Reply{Form: Error, Err: "ERR the keys' coordinator cannot run the script"}
 		}
 		return run(s.Rules.Scripts, s, args, readOnly)
 	}
 }
 
-// ErrLongScript is the reply to a script that takes longer than a coordinator lets it. Nothing of the operation was
-// kept: whoever sent it may run it elsewhere.
+// ErrLongScript is the reply to a script that runs too long for a coordinator. The operation has written nothing, and
+// the sender may run it elsewhere. Nodes compare the text, so it must not change.
 const ErrLongScript = "BUSY the script takes longer than the coordinator of its keys can wait"
 
 // ErrNoScript is what Redis answers where nobody knows the script.

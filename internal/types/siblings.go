@@ -12,16 +12,17 @@ import (
 // siblingCommands are shoal's own: the paper's get(key) -> values and context, put(key, context, value).
 var siblingCommands = []*Command{
 	{Name: "vget", Code: 112, Arity: -2, Flags: Fast | Returns | Dots, Keys: oneKey, Run: vget, Help: Help{
-		Summary: "Returns every sibling of a key with its dot and time, and the context that has seen them",
+		Summary: "Returns every sibling of a key with its dot and timestamp, and their causal context",
 		Since:   "0.1.0", Group: groupSiblings,
 		Complexity: perSibling, ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey, argOfField}}},
 	{Name: "vset", Code: 113 | Writes, Arity: -4, Flags: Fast | Grows | Dots, Keys: oneKey, Run: vset, Help: Help{
-		Summary: "Writes a value that replaces what its context has seen, and returns the new context", Since: "0.1.0",
+		Summary:    "Replaces the siblings that a context covers with a value, and returns the new context",
+		Since:      "0.1.0",
 		Group:      groupSiblings,
 		Complexity: perSibling, ACL: aclString, KeyFlags: keyUpdate,
 		Args: []Argument{argKey, argContext, argValue, Choice("expiration", timeChoices...), argOfField}}},
 	{Name: "vdel", Code: 114 | Writes, Arity: -3, Flags: Fast | Dots, Keys: oneKey, Run: vdel, Help: Help{
-		Summary: "Removes the values that a context has seen and returns how many there were", Since: "0.1.0",
+		Summary: "Removes the siblings that a context covers and returns their number", Since: "0.1.0",
 		Group:      groupSiblings,
 		Complexity: perSibling, ACL: aclKeyspace, KeyFlags: keyRemove,
 		Args: []Argument{argKey, argContext, argOfField}}},
@@ -236,7 +237,7 @@ func DecodeSiblings(reply []byte) (context []byte, list []Sibling, err error) {
 		list = append(list, s)
 	}
 	if r.bad || len(r.b) > 0 {
-		return nil, nil, fmt.Errorf("not an answer of VGET: %q", reply)
+		return nil, nil, fmt.Errorf("not a reply of VGET: %q", reply)
 	}
 	return context, list, nil
 }

@@ -5,19 +5,18 @@ import "shoal/internal/causal"
 var blockingSortedSetCommands = []*Command{
 	{Name: "bzpopmin", Code: 236 | Writes, Arity: -3, Flags: Fast, Keys: keysThenTimeout,
 		Across: sortedSetBlockPop(false), Wait: waitsForKeys(causal.KindSortedSet), Help: Help{
-			Summary: "Removes the member with the least score of the first sorted set that is there, or " +
-				"waits for one, " +
-				"and returns it", Since: "5.0.0", Group: groupSortedSet, Complexity: perRange,
+			Summary: "Pops the lowest-scoring member of the first non-empty sorted set; blocks if all are empty",
+			Since:   "5.0.0", Group: groupSortedSet, Complexity: perRange,
 			ACL: aclBlockingSortedSet, KeyFlags: keyPop, Args: []Argument{argKeys, argTimeout}}},
 	{Name: "bzpopmax", Code: 237 | Writes, Arity: -3, Flags: Fast, Keys: keysThenTimeout,
 		Across: sortedSetBlockPop(true), Wait: waitsForKeys(causal.KindSortedSet), Help: Help{
-			Summary: "Removes the member with the greatest score of the first sorted set that is there, or waits for " +
-				"one, and returns it", Since: "5.0.0", Group: groupSortedSet, Complexity: perRange,
+			Summary: "Pops the highest-scoring member of the first non-empty sorted set; blocks if all are empty",
+			Since:   "5.0.0", Group: groupSortedSet, Complexity: perRange,
 			ACL: aclBlockingSortedSet, KeyFlags: keyPop, Args: []Argument{argKeys, argTimeout}}},
 	{Name: "bzmpop", Code: 238 | Writes, Arity: -5, Flags: Returns, Keys: Keys{Counted: 2}, Across: sortedSetBlockTake,
 		Wait: waitsForCounted(causal.KindSortedSet), Help: Help{
-			Summary: "Removes members from the first of several sorted sets that has any, or waits for one, and " +
-				"returns them", Since: "7.0.0", Group: groupSortedSet, Complexity: perRange,
+			Summary: "Pops members from the first non-empty sorted set; blocks if all are empty", Since: "7.0.0",
+			Group: groupSortedSet, Complexity: perRange,
 			ACL: aclBlockingSortedSet, KeyFlags: keyPop, Args: []Argument{argTimeout, argNumKeys, argKeys,
 				{Name: "where", Kind: "oneof", Args: []Argument{Token("min", "MIN"), Token("max", "MAX")}}, argCount}}},
 }

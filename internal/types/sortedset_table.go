@@ -16,7 +16,7 @@ var sortedSetCommands = []*Command{
 	{Name: "zincrby", Code: 193 | Writes, Arity: 4, Flags: Fast | Grows | Combines, Keys: oneKey,
 		Run: sortedSetIncrement,
 		Help: Help{
-			Summary: "Adds to the score of a sorted set's member, from zero if there is none", Since: "1.2.0",
+			Summary: "Increments the score of a sorted set's member; a missing member counts as zero", Since: "1.2.0",
 			Group: groupSortedSet, Complexity: perElement,
 			ACL: aclSortedSet, KeyFlags: keyExchange, Args: []Argument{argKey, integer("increment"), argMember}}},
 	{Name: "zscore", Code: 194, Arity: 3, Flags: Fast, Keys: oneKey, Run: sortedSetScore, Help: Help{
@@ -36,22 +36,25 @@ var sortedSetCommands = []*Command{
 		Group: groupSortedSet, Complexity: perElement,
 		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, double("min"), double("max")}}},
 	{Name: "zrank", Code: 198, Arity: 3, Flags: Fast, Keys: oneKey, Run: sortedSetRank(false), Help: Help{
-		Summary: "Returns how many members of a sorted set stand before one", Since: "2.0.0", Group: groupSortedSet,
+		Summary: "Returns the rank of a sorted set's member, from the lowest score", Since: "2.0.0",
+		Group:      groupSortedSet,
 		Complexity: perElement,
 		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMember}}},
 	{Name: "zrevrank", Code: 199, Arity: 3, Flags: Fast, Keys: oneKey, Run: sortedSetRank(true), Help: Help{
-		Summary: "Returns how many members of a sorted set stand behind one", Since: "2.0.0", Group: groupSortedSet,
+		Summary: "Returns the rank of a sorted set's member, from the highest score", Since: "2.0.0",
+		Group:      groupSortedSet,
 		Complexity: perElement,
 		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMember}}},
 	{Name: "zrange", Code: 200, Arity: -4, Flags: Returns, Keys: oneKey, Run: sortedSetRange(anyRange), Help: Help{
-		Summary: "Returns members of a sorted set by rank, score or name", Since: "1.2.0", Group: groupSortedSet,
+		Summary: "Returns members of a sorted set by rank, score or lexicographic range", Since: "1.2.0",
+		Group:      groupSortedSet,
 		Complexity: perRange,
 		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{
 			argKey, text("start"), text("stop"), argSortBy, optional(Token("rev", "REV")), argLimit, argWithScores,
 		}}},
 	{Name: "zrevrange", Code: 201, Arity: -4, Flags: Returns, Keys: oneKey,
 		Run: sortedSetRange(selection{by: byRank, down: true}), Help: Help{
-			Summary: "Returns members of a sorted set by rank, the greatest first", Since: "1.2.0",
+			Summary: "Returns members of a sorted set by rank, in descending order", Since: "1.2.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead,
@@ -65,62 +68,62 @@ var sortedSetCommands = []*Command{
 			Args: []Argument{argKey, double("min"), double("max"), argWithScores, argLimit}}},
 	{Name: "zrevrangebyscore", Code: 203, Arity: -4, Flags: Returns, Keys: oneKey,
 		Run: sortedSetRange(selection{by: byScore, down: true}), Help: Help{
-			Summary: "Returns members of a sorted set whose scores are in a range, the greatest first", Since: "2.2.0",
+			Summary: "Returns members of a sorted set whose scores are in a range, in descending order", Since: "2.2.0",
 			Group: groupSortedSet, Complexity: perRange,
 			ACL: aclSortedSet, KeyFlags: keyRead,
 			Args: []Argument{argKey, double("max"), double("min"), argWithScores, argLimit}}},
 	{Name: "zrangebylex", Code: 204, Arity: -4, Flags: Returns, Keys: oneKey,
 		Run: sortedSetRange(selection{by: byName}), Help: Help{
-			Summary: "Returns members of a sorted set whose names are in a range", Since: "2.8.9",
+			Summary: "Returns members of a sorted set in a lexicographic range", Since: "2.8.9",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("min"), text("max"), argLimit}}},
 	{Name: "zrevrangebylex", Code: 205, Arity: -4, Flags: Returns, Keys: oneKey,
 		Run: sortedSetRange(selection{by: byName, down: true}), Help: Help{
-			Summary: "Returns members of a sorted set whose names are in a range, the greatest first", Since: "2.8.9",
+			Summary: "Returns members of a sorted set in a lexicographic range, in descending order", Since: "2.8.9",
 			Group: groupSortedSet, Complexity: perRange,
 			ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("max"), text("min"), argLimit}}},
 	{Name: "zrem", Code: 206 | Writes, Arity: -3, Flags: Fast | Combines, Keys: oneKey, Run: sortedSetRemove,
 		Help: Help{
-			Summary: "Removes members of a sorted set and returns how many there were", Since: "1.2.0",
+			Summary: "Removes members of a sorted set and returns how many existed", Since: "1.2.0",
 			Group: groupSortedSet, Complexity: perElement,
 			ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, argMembers}}},
 	{Name: "zremrangebyrank", Code: 207 | Writes, Arity: 4, Keys: oneKey,
 		Run: sortedSetRemoveRange(byRank, "zremrangebyrank"), Help: Help{
-			Summary: "Removes members of a sorted set by rank and returns how many there were", Since: "2.0.0",
+			Summary: "Removes members of a sorted set by rank and returns their number", Since: "2.0.0",
 			Group: groupSortedSet, Complexity: perRange,
 			ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, integer("start"), integer("stop")}}},
 	{Name: "zremrangebyscore", Code: 208 | Writes, Arity: 4, Keys: oneKey,
 		Run: sortedSetRemoveRange(byScore, "zremrangebyscore"), Help: Help{
-			Summary: "Removes members of a sorted set whose scores are in a range and returns how many there were",
+			Summary: "Removes members of a sorted set whose scores are in a range and returns their number",
 			Since:   "1.2.0", Group: groupSortedSet, Complexity: perRange,
 			ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, double("min"), double("max")}}},
 	{Name: "zremrangebylex", Code: 209 | Writes, Arity: 4, Keys: oneKey,
 		Run: sortedSetRemoveRange(byName, "zremrangebylex"), Help: Help{
-			Summary: "Removes members of a sorted set whose names are in a range and returns how many there were",
+			Summary: "Removes members of a sorted set in a lexicographic range and returns their number",
 			Since:   "2.8.9", Group: groupSortedSet, Complexity: perRange,
 			ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, text("min"), text("max")}}},
 	{Name: "zpopmin", Code: 210 | Writes, Arity: -2, Flags: Fast, Keys: oneKey, Run: sortedSetPop(false), Help: Help{
-		Summary: "Removes the members with the least scores of a sorted set and returns them", Since: "5.0.0",
+		Summary: "Removes and returns the lowest-scoring members of a sorted set", Since: "5.0.0",
 		Group: groupSortedSet, Complexity: perRange,
 		ACL: aclSortedSet, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
 	{Name: "zpopmax", Code: 211 | Writes, Arity: -2, Flags: Fast, Keys: oneKey, Run: sortedSetPop(true), Help: Help{
-		Summary: "Removes the members with the greatest scores of a sorted set and returns them", Since: "5.0.0",
+		Summary: "Removes and returns the highest-scoring members of a sorted set", Since: "5.0.0",
 		Group: groupSortedSet, Complexity: perRange,
 		ACL: aclSortedSet, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
 	{Name: "zlexcount", Code: 212, Arity: 4, Flags: Fast, Keys: oneKey, Run: sortedSetCount(byName), Help: Help{
-		Summary: "Counts the members of a sorted set whose names are in a range", Since: "2.8.9", Group: groupSortedSet,
+		Summary: "Counts the members of a sorted set in a lexicographic range", Since: "2.8.9", Group: groupSortedSet,
 		Complexity: perElement,
 		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("min"), text("max")}}},
 	{Name: "zrandmember", Code: 213, Arity: -2, Flags: Returns | Chance, Keys: oneKey, Run: sortedSetRandom, Help: Help{
-		Summary: "Returns members of a sorted set at random", Since: "6.2.0", Group: groupSortedSet,
+		Summary: "Returns random members of a sorted set", Since: "6.2.0", Group: groupSortedSet,
 		Complexity: perElement,
 		ACL:        aclSortedSet, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey,
 			{Name: "options", Kind: "block", Flags: []string{"optional"}, Args: []Argument{
 				integer("count"), argWithScores,
 			}}}}},
 	{Name: "zscan", Code: 214, Arity: -3, Flags: Returns, Keys: oneKey, Run: sortedSetScan, Help: Help{
-		Summary: "Goes over the members of a sorted set, some at a time", Since: "2.8.0", Group: groupSortedSet,
+		Summary: "Iterates over the members of a sorted set", Since: "2.8.0", Group: groupSortedSet,
 		Complexity: perElement,
 		ACL:        aclSortedSet, Tips: tipsVaries, KeyFlags: keyRead, Args: argsScan}},
 	{Name: "zrangestore", Code: 215 | Writes, Arity: -5, Flags: Stores | Grows | Narrows, Keys: twoKeys,
@@ -132,26 +135,26 @@ var sortedSetCommands = []*Command{
 				argSortBy, optional(Token("rev", "REV")), argLimit}}},
 	{Name: "zunion", Code: 216, Arity: -3, Flags: Returns, Keys: countedKeys,
 		Across: sortedSetJoin(joining{does: joinUnion}), Help: Help{
-			Summary: "Returns the members of any of several sorted sets", Since: "6.2.0", Group: groupSortedSet,
+			Summary: "Returns the union of sorted sets", Since: "6.2.0", Group: groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead,
 			Args: slices.Concat(argsCounted, argsWeights, []Argument{argWithScores})}},
 	{Name: "zinter", Code: 217, Arity: -3, Flags: Returns | Narrows, Keys: countedKeys,
 		Across: sortedSetJoin(joining{does: joinInter}), Help: Help{
-			Summary: "Returns the members that several sorted sets have in common", Since: "6.2.0",
+			Summary: "Returns the intersection of sorted sets", Since: "6.2.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead,
 			Args: slices.Concat(argsCounted, argsWeights, []Argument{argWithScores})}},
 	{Name: "zdiff", Code: 218, Arity: -3, Flags: Returns | Narrows, Keys: countedKeys,
 		Across: sortedSetJoin(joining{does: joinDiff}), Help: Help{
-			Summary: "Returns the members of a sorted set that others do not have", Since: "6.2.0",
+			Summary: "Returns the members of the first sorted set that are in none of the others", Since: "6.2.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead, Args: append(argsCounted[:2:2], argWithScores)}},
 	{Name: "zintercard", Code: 219, Arity: -3, Flags: Narrows, Keys: countedKeys,
 		Across: sortedSetJoin(joining{does: joinInter, counts: true}), Help: Help{
-			Summary: "Counts the members that several sorted sets have in common", Since: "7.0.0",
+			Summary: "Returns the size of the intersection of sorted sets", Since: "7.0.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead,
@@ -160,26 +163,26 @@ var sortedSetCommands = []*Command{
 			})}},
 	{Name: "zunionstore", Code: 220 | Writes, Arity: -4, Flags: Stores | Grows, Keys: targetAndCounted,
 		Across: sortedSetJoin(joining{does: joinUnion, stores: true}), Help: Help{
-			Summary: "Stores the members of any of several sorted sets", Since: "2.0.0", Group: groupSortedSet,
+			Summary: "Stores the union of sorted sets", Since: "2.0.0", Group: groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: slices.Concat(argsTarget, argsCounted, argsWeights)}},
 	{Name: "zinterstore", Code: 221 | Writes, Arity: -4, Flags: Stores | Grows | Narrows, Keys: targetAndCounted,
 		Across: sortedSetJoin(joining{does: joinInter, stores: true}), Help: Help{
-			Summary: "Stores the members that several sorted sets have in common", Since: "2.0.0",
+			Summary: "Stores the intersection of sorted sets", Since: "2.0.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: slices.Concat(argsTarget, argsCounted, argsWeights)}},
 	{Name: "zdiffstore", Code: 222 | Writes, Arity: -4, Flags: Stores | Grows | Narrows, Keys: targetAndCounted,
 		Across: sortedSetJoin(joining{does: joinDiff, stores: true}), Help: Help{
-			Summary: "Stores the members of a sorted set that others do not have", Since: "6.2.0",
+			Summary: "Stores the difference of sorted sets", Since: "6.2.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: slices.Concat(argsTarget, argsCounted)}},
 	{Name: "zmpop", Code: 223 | Writes, Arity: -4, Flags: Returns, Keys: countedKeys, Across: sortedSetTake, Help: Help{
-		Summary: "Removes members from the first of several sorted sets that has any, and returns them", Since: "7.0.0",
+		Summary: "Pops members from the first non-empty sorted set", Since: "7.0.0",
 		Group: groupSortedSet, Complexity: perRange,
 		ACL: aclSortedSet, KeyFlags: keyPop,
 		Args: append(argsCounted[:2:2], Argument{
@@ -190,7 +193,7 @@ var sortedSetCommands = []*Command{
 
 const (
 	groupSortedSet = "sorted-set"
-	perRange       = "O(N+M*log(M)) where N is the number of elements and M that of those concerned"
+	perRange       = "O(N+M*log(M)) where N is the number of elements and M the number of affected ones"
 )
 
 var (

@@ -77,8 +77,8 @@ type Change struct {
 
 // What is answered when a command touches a key that it cannot have.
 const (
-	errNotGiven = "TRYAGAIN the key's row was not there when this ran"
-	errAlone    = "ERR commands that deal in dots and contexts run by themselves"
+	errNotGiven = "TRYAGAIN the key was not loaded when the command ran"
+	errAlone    = "ERR commands that use dots and causal contexts cannot be combined with other commands"
 )
 
 // Begin makes a Space without rows. The picture is that of the whole partition, and its Row is not used.
@@ -203,12 +203,12 @@ func (s *Space) Has(keys ...[]byte) bool {
 	return all
 }
 
-// ErrCrossSlot begins as Redis's text does, which clients look at, and goes on with the way out.
+// ErrCrossSlot is Redis's error, followed by a remedy. Nodes compare the text, so it must not change.
 const ErrCrossSlot = "CROSSSLOT Keys in request don't hash to the same slot. In databases 1 to 15 all keys do: " +
 	"SELECT 1, or /1 at the end of the URL"
 
 // ErrForeignKey refuses a key of database 0 that is stored as a key of another database would be.
-const ErrForeignKey = "ERR keys of database 0 cannot begin with the five bytes that mark another database: choose " +
+const ErrForeignKey = "ERR keys of database 0 cannot begin with the five-byte prefix of another database: choose " +
 	"another name"
 
 func foreign(key []byte) bool {

@@ -19,14 +19,13 @@ var (
 var streamGroupCommands = []*Command{
 	{Name: "xread", Code: 370, Arity: -4, Flags: Returns, Keys: streamKeys, Across: streamRead(false),
 		Wait: waitsForStreams(false), Help: Help{
-			Summary: "Returns the entries of streams that stand behind ids, or waits for some", Since: "5.0.0",
+			Summary: "Returns stream entries after the given IDs; can block until there are some", Since: "5.0.0",
 			Group: groupStream, Complexity: perElement,
 			ACL: aclBlockingStream, KeyFlags: keyRead, Args: []Argument{argCount, argBlock, argStreams}}},
 	{Name: "xreadgroup", Code: 371 | Writes, Arity: -7, Flags: Returns, Keys: streamKeys, Across: streamRead(true),
 		Wait: waitsForStreams(true), Help: Help{
-			Summary: "Returns entries that a group has not been given, or waits for some; or those that a " +
-				"consumer has " +
-				"not acknowledged", Since: "5.0.0", Group: groupStream, Complexity: perElement,
+			Summary: "Returns new entries for a consumer group, or a consumer's pending ones; can block",
+			Since:   "5.0.0", Group: groupStream, Complexity: perElement,
 			ACL: aclBlockingStream, KeyFlags: keyRead, Args: []Argument{
 				{Name: "group_consumer", Kind: "block", Token: "GROUP", Args: []Argument{
 					text("group"), text("consumer"),
@@ -37,25 +36,26 @@ var streamGroupCommands = []*Command{
 		ACL: aclStream, KeyFlags: keyInsert,
 		Args: []Argument{argKey, argGroup, argLastID, optional(Token("mkstream", "MKSTREAM")), argEntriesRed}}},
 	{Name: "xgroup|setid", Code: 373 | Writes, Arity: -5, Keys: secondKey, Run: groupSetID, Help: Help{
-		Summary: "Sets the id behind which a group goes on", Since: "5.0.0", Group: groupStream, Complexity: perElement,
-		ACL: aclStream, KeyFlags: keyUpdate, Args: []Argument{argKey, argGroup, argLastID, argEntriesRed}}},
+		Summary: "Sets the last delivered ID of a consumer group", Since: "5.0.0", Group: groupStream,
+		Complexity: perElement,
+		ACL:        aclStream, KeyFlags: keyUpdate, Args: []Argument{argKey, argGroup, argLastID, argEntriesRed}}},
 	{Name: "xgroup|destroy", Code: 374 | Writes, Arity: 4, Keys: secondKey, Run: groupDestroy, Help: Help{
 		Summary: "Removes a consumer group", Since: "5.0.0", Group: groupStream, Complexity: perElement,
 		ACL: aclStream, KeyFlags: keyRemove, Args: []Argument{argKey, argGroup}}},
 	{Name: "xgroup|createconsumer", Code: 375 | Writes, Arity: 5, Flags: Grows, Keys: secondKey, Run: groupAddConsumer,
 		Help: Help{
-			Summary: "Creates a consumer of a group", Since: "6.2.0", Group: groupStream, Complexity: perElement,
+			Summary: "Creates a consumer in a group", Since: "6.2.0", Group: groupStream, Complexity: perElement,
 			ACL: aclStream, KeyFlags: keyInsert, Args: []Argument{argKey, argGroup, argConsumer}}},
 	{Name: "xgroup|delconsumer", Code: 376 | Writes, Arity: 5, Keys: secondKey, Run: groupDropConsumer, Help: Help{
-		Summary: "Removes a consumer, and forgets what it has not acknowledged", Since: "5.0.0", Group: groupStream,
+		Summary: "Removes a consumer and its pending entries", Since: "5.0.0", Group: groupStream,
 		Complexity: perElement,
 		ACL:        aclStream, KeyFlags: keyRemove, Args: []Argument{argKey, argGroup, argConsumer}}},
 	{Name: "xack", Code: 377 | Writes, Arity: -4, Flags: Fast, Keys: oneKey, Run: streamAck, Help: Help{
-		Summary: "Says that entries are done, and returns how many were not yet", Since: "5.0.0", Group: groupStream,
+		Summary: "Acknowledges entries and returns how many were pending", Since: "5.0.0", Group: groupStream,
 		Complexity: perElement,
 		ACL:        aclStream, KeyFlags: keyUpdate, Args: []Argument{argKey, text("group"), argIDs}}},
 	{Name: "xpending", Code: 378, Arity: -3, Flags: Returns, Keys: oneKey, Run: streamPending, Help: Help{
-		Summary: "Tells of entries that were given to consumers and not acknowledged", Since: "5.0.0",
+		Summary: "Returns the entries that were delivered but not acknowledged", Since: "5.0.0",
 		Group: groupStream, Complexity: perElement,
 		ACL: aclStream, Tips: tipsVaries, KeyFlags: keyRead,
 		Args: []Argument{argKey, text("group"),
@@ -63,7 +63,7 @@ var streamGroupCommands = []*Command{
 				{Name: "min-idle-time", Kind: "integer", Token: "IDLE", Flags: []string{"optional"}}, text("start"),
 				text("end"), integer("count"), optional(text("consumer"))}}}}},
 	{Name: "xclaim", Code: 379 | Writes, Arity: -6, Flags: Fast, Keys: oneKey, Run: streamClaim, Help: Help{
-		Summary: "Gives pending entries to another consumer", Since: "5.0.0", Group: groupStream,
+		Summary: "Transfers pending entries to another consumer", Since: "5.0.0", Group: groupStream,
 		Complexity: perElement,
 		ACL:        aclStream, Tips: tipsVaries, KeyFlags: keyUpdate,
 		Args: []Argument{argKey, text("group"), text("consumer"), argMinIdle, argIDs,
@@ -73,7 +73,7 @@ var streamGroupCommands = []*Command{
 			optional(Token("force", "FORCE")), argJustID,
 			{Name: "id", Kind: "string", Token: "LASTID", Flags: []string{"optional"}}}}},
 	{Name: "xautoclaim", Code: 380 | Writes, Arity: -6, Flags: Fast, Keys: oneKey, Run: streamAutoClaim, Help: Help{
-		Summary: "Gives entries that are pending for long to another consumer", Since: "6.2.0", Group: groupStream,
+		Summary: "Transfers idle pending entries to another consumer", Since: "6.2.0", Group: groupStream,
 		Complexity: perElement,
 		ACL:        aclStream, Tips: tipsVaries, KeyFlags: keyUpdate,
 		Args: []Argument{argKey, text("group"), text("consumer"), argMinIdle, text("start"), argCount, argJustID}}},

@@ -18,7 +18,7 @@ var (
 var streamCommands = []*Command{
 	{Name: "xadd", Code: 360 | Writes, Arity: -5, Flags: Fast | Grows, Keys: oneKey, Run: streamAdd,
 		WithSettings: withNodeEntries, Help: Help{
-			Summary: "Appends an entry to a stream and returns its id", Since: "5.0.0", Group: groupStream,
+			Summary: "Appends an entry to a stream and returns its ID", Since: "5.0.0", Group: groupStream,
 			Complexity: perElement,
 			ACL:        aclStream, Tips: tipsVaries, KeyFlags: keyUpdate,
 			Args: []Argument{argKey, optional(Token("nomkstream", "NOMKSTREAM")), optional(argTrimming), argID,
@@ -27,17 +27,17 @@ var streamCommands = []*Command{
 		Summary: "Returns the number of a stream's entries", Since: "5.0.0", Group: groupStream, Complexity: perElement,
 		ACL: aclStream, KeyFlags: keyLook, Args: []Argument{argKey}}},
 	{Name: "xrange", Code: 362, Arity: -4, Flags: Returns, Keys: oneKey, Run: streamRange(false), Help: Help{
-		Summary: "Returns the entries of a stream between two ids", Since: "5.0.0", Group: groupStream,
+		Summary: "Returns the entries of a stream between two IDs", Since: "5.0.0", Group: groupStream,
 		Complexity: perElement,
 		ACL:        aclStream, KeyFlags: keyRead,
 		Args: []Argument{argKey, {Name: "start", Kind: "string"}, {Name: "end", Kind: "string"}, argCount}}},
 	{Name: "xrevrange", Code: 363, Arity: -4, Flags: Returns, Keys: oneKey, Run: streamRange(true), Help: Help{
-		Summary: "Returns the entries of a stream between two ids, the last one first", Since: "5.0.0",
+		Summary: "Returns the entries of a stream between two IDs, in reverse order", Since: "5.0.0",
 		Group: groupStream, Complexity: perElement,
 		ACL: aclStream, KeyFlags: keyRead,
 		Args: []Argument{argKey, {Name: "end", Kind: "string"}, {Name: "start", Kind: "string"}, argCount}}},
 	{Name: "xdel", Code: 364 | Writes, Arity: -3, Flags: Fast, Keys: oneKey, Run: streamDelete, Help: Help{
-		Summary: "Removes entries of a stream and returns how many there were", Since: "5.0.0", Group: groupStream,
+		Summary: "Removes entries of a stream and returns how many existed", Since: "5.0.0", Group: groupStream,
 		Complexity: perElement,
 		ACL:        aclStream, KeyFlags: keyRemove,
 		Args: []Argument{argKey, {Name: "id", Kind: "string", Flags: []string{"multiple"}}}}},
@@ -47,7 +47,7 @@ var streamCommands = []*Command{
 			Complexity: perElement,
 			ACL:        aclStream, Tips: tipsVaries, KeyFlags: keyRemove, Args: []Argument{argKey, argTrimming}}},
 	{Name: "xsetid", Code: 366 | Writes, Arity: -3, Flags: Fast | Grows, Keys: oneKey, Run: streamSetID, Help: Help{
-		Summary: "Sets the last id of a stream", Since: "5.0.0", Group: groupStream, Complexity: perElement,
+		Summary: "Sets the last ID of a stream", Since: "5.0.0", Group: groupStream, Complexity: perElement,
 		ACL: aclStream, KeyFlags: keyUpdate, Args: []Argument{argKey, {Name: "last-id", Kind: "string"},
 			{Name: "entries_added", Kind: "integer", Token: "ENTRIESADDED", Flags: []string{"optional"}},
 			{Name: "max_deleted_entry_id", Kind: "string", Token: "MAXDELETEDID", Flags: []string{"optional"}}}}},

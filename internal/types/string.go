@@ -4,7 +4,7 @@ import "shoal/internal/causal"
 
 var stringCommands = []*Command{
 	{Name: "get", Code: 17, Arity: 2, Flags: Fast | Returns, Keys: oneKey, Run: get, Help: Help{
-		Summary: "Returns the value of a key, of several siblings the newest", Since: "1.0.0", Group: groupString,
+		Summary: "Returns the value of a key, or the newest of its siblings", Since: "1.0.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey}}},
 	{Name: "set", Code: 18 | Writes, Arity: -3, Flags: Grows, Keys: oneKey, Run: set, Help: Help{
@@ -26,7 +26,7 @@ var stringCommands = []*Command{
 		Summary: "Returns the values of several keys", Since: "1.0.0", Group: groupString, Complexity: perKey,
 		ACL: aclString, Tips: tipsGather, KeyFlags: keyRead, Args: []Argument{argKeys}}},
 	{Name: "mset", Code: 22 | Writes, Arity: -3, Flags: Grows, Keys: keyPairs, Join: AllOK, Run: set, Help: Help{
-		Summary: "Sets several keys, each by itself: not atomic", Since: "1.0.1", Group: groupString,
+		Summary: "Sets several keys; not atomic in database 0", Since: "1.0.1", Group: groupString,
 		Complexity: perKey,
 		ACL:        aclString, Tips: tipsAllOK, KeyFlags: keyOverwrite, Args: []Argument{
 			{Name: "key_value", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argKey, argValue}}}}},
@@ -34,22 +34,22 @@ var stringCommands = []*Command{
 		Summary: "Returns the length of a value in bytes", Since: "2.2.0", Group: groupString, Complexity: constant,
 		ACL: aclString, KeyFlags: keyLook, Args: []Argument{argKey}}},
 	{Name: "getrange", Code: 24, Arity: 4, Flags: Returns, Keys: oneKey, Run: getRange, Help: Help{
-		Summary: "Returns a part of a value", Since: "2.4.0", Group: groupString, Complexity: perByte,
+		Summary: "Returns a substring of a value", Since: "2.4.0", Group: groupString, Complexity: perByte,
 		ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("end")}}},
 	{Name: "substr", Code: 25, Arity: 4, Flags: Returns, Keys: oneKey, Run: getRange, Help: Help{
-		Summary: "Returns a part of a value, the same as GETRANGE", Since: "1.0.0", Group: groupString,
+		Summary: "Returns a substring of a value, the same as GETRANGE", Since: "1.0.0", Group: groupString,
 		Complexity: perByte,
 		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("end")}}},
 	{Name: "getset", Code: 26 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: getSet, Help: Help{
-		Summary: "Sets a key to a value and returns the one it had", Since: "1.0.0", Group: groupString,
+		Summary: "Sets a key and returns its old value", Since: "1.0.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, argValue}}},
 	{Name: "append", Code: 27 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: appendTo, Help: Help{
-		Summary: "Appends to a value, which is empty if there is none, and returns its length", Since: "2.0.0",
+		Summary: "Appends to a value, creating the key if necessary, and returns the new length", Since: "2.0.0",
 		Group: groupString, Complexity: perByte,
 		ACL: aclString, KeyFlags: keyInsert, Args: []Argument{argKey, argValue}}},
 	{Name: "setrange", Code: 28 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setRange, Help: Help{
-		Summary: "Overwrites a part of a value, which becomes as long as that takes, and returns its length",
+		Summary: "Overwrites part of a value, extending it if necessary, and returns the new length",
 		Since:   "2.2.0", Group: groupString, Complexity: perByte,
 		ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, integer("offset"), argValue}}},
 }
