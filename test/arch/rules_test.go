@@ -20,7 +20,7 @@ var floors = [][]string{
 	{"internal/causal", "ring", "internal/rdb", "internal/conf"},
 	{"internal/types"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure"},
-	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format"},
+	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format", "resp/plan", "resp/proto"},
 	{"engine/wal", "engine/sorted", "resp", "internal/console", "ring/gossip"},
 	{"engine/rows", "engine/format1", "internal/transport/tcp", "coord", "antientropy"},
 	{"engine", "handoff"},
@@ -38,7 +38,7 @@ var topFloor = []struct{ importer, imported string }{
 // pure packages are values in, values out. Time comes in as a number, chance as a seed; effects go out as values.
 // That makes a whole cluster replayable from one seed. They import pure packages only.
 var pure = []string{
-	"internal/discovery",
+	"internal/discovery", "resp/plan",
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
 	"antientropy", "internal/member",
