@@ -12,9 +12,9 @@ import (
 	"shoal/internal/wire"
 )
 
-// In some worlds clients use every command of the table that needs no context, with arguments made from what its help
-// says of them, and several on a key as one operation. So a new command is tried here without a word about it. What it
-// must answer where nothing fails is what its own function says on a single row: see reference.
+// In some worlds clients send random single-key commands, alone or in chains, to keys of any type. The arguments only
+// roughly follow the command table, so many calls fail; the commands workload is the one that builds valid arguments.
+// Without faults, each reply must equal that of the same command on a single row: see reference.
 
 func (c *Config) shapeAnything(*random) { c.anything = c.expiry && !c.contexts && !c.sequence }
 

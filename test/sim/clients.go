@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,6 +28,8 @@ type operation struct {
 	token      string // DELIFEQ: what is compared
 	any        bool   // see drawAny
 	watches    bool   // see pairs
+	turn       bool   // it repeats the command of a blocked client
+	then       func() // runs when the reply has come; may be nil
 	args       [][]byte
 	collection *collection // its type, where it is about elements
 	by         int64
@@ -138,6 +141,9 @@ func (w *World) next(c *client) {
 		return
 	}
 	list := w.draw(c)
+	if c.waiting > 0 { // for a page of SCAN
+		return
+	}
 	if len(list) == 0 { // its keys rest
 		w.push(event{at: w.now + int64(w.rand.between(5, 50)), kind: evClient, node: c.index})
 		return
@@ -146,7 +152,7 @@ func (w *World) next(c *client) {
 		op.node, op.begun, op.client = c.node, w.now, c
 		if w.verbose != nil {
 			w.trace("client %d node %d op %d %s key %s value %s",
-				c.index, c.node, op.id, codeName(op.code), op.key, op.value)
+				c.index, c.node, op.id, codeName(op.code), op.key, op.shown())
 		}
 	}
 	c.waiting = len(list)
@@ -154,8 +160,19 @@ func (w *World) next(c *client) {
 	n.take(input{kind: evClient, ops: list})
 }
 
+// shown is what a trace says that an operation writes.
+func (op *operation) shown() string {
+	if op.args == nil {
+		return op.value
+	}
+	return fmt.Sprintf("%.60q", op.args)
+}
+
 // draw makes one to three operations on different keys.
 func (w *World) draw(c *client) []*operation {
+	if w.workload != nil {
+		return w.workload.draw(c)
+	}
 	r := w.rand
 	if w.cfg.flushes && (w.flushing == nil || w.now > w.flushing.begun+3*w.cfg.timeout) && r.percent(12) {
 		op := w.newOp(wire.OpFlush, "")
@@ -295,6 +312,12 @@ func (w *World) finished(op *operation, r wire.Result) {
 	if w.pairs != nil {
 		w.pairs.ended(op)
 	}
+	if w.workload != nil {
+		w.workload.ended(op)
+	}
+	if op.then != nil {
+		op.then()
+	}
 	c := op.client
 	if c == nil {
 		return
@@ -324,7 +347,11 @@ func (op *operation) decode(w *World) {
 
 func (w *World) released(c *client) {
 	if c.waiting--; c.waiting == 0 {
-		w.push(event{at: w.now + int64(w.rand.between(0, 40)), kind: evClient, node: c.index})
+		at := w.now + int64(w.rand.between(0, 40))
+		if w.cfg.burst > 0 {
+			at += w.cfg.burst - at%w.cfg.burst
+		}
+		w.push(event{at: at, kind: evClient, node: c.index})
 	}
 }
 
@@ -339,8 +366,14 @@ func (w *World) disconnected(n *node) {
 			if w.locks != nil {
 				w.locks.ended(op)
 			}
+			if w.workload != nil {
+				w.workload.ended(op)
+			}
 			w.released(op.client)
 		}
+	}
+	if n.front != nil {
+		n.crashFrontend()
 	}
 }
 

@@ -77,6 +77,8 @@ type Config struct {
 	judges     bool  // members judge their clocks themselves: see shapeJudging
 	busy       int   // percent of the timers that come late, which slows repair
 	roomAfter  int64 // a disk counts as full for so long after it was
+	rivals     bool  // the first two owners of a key are often partitioned from each other
+	burst      int64 // clients send at multiples of this time; 0: at any time
 	later      bool  // a node runs a later version of the program: see laterFrame
 }
 

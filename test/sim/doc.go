@@ -1,34 +1,56 @@
-// Package sim runs the pure cores of a whole cluster (coord.Machine, handoff.Keeper, the machines of antientropy, and
-// ring.Agreement per node, on an in-memory store) under one seeded heap of events in virtual time, beside an oracle
-// that keeps explicit causal histories. One seed is one history, bit for bit.
+// Package sim is a deterministic simulator of a whole cluster. It runs the pure state machines of every node (packages
+// coord, antientropy, handoff and ring) on in-memory stores, driven by one event queue in virtual time. A seed
+// determines the configuration, the client requests and the faults of one run, called a world, bit for bit.
 //
-//	go test ./test/sim                     a few thousand seeds
-//	go test ./test/sim -seed=N             one seed; a failure prints its whole trace
-//	go test ./test/sim -seed=N -watch      ... with each item between nodes, and each change of a replica
-//	go test ./test/sim -seeds=N [-from=M]  N seeds from M
-//	go test -tags planted ./test/sim       planted bugs: each check must find what it is there for
+//	go test ./test/sim                                          a few thousand seeds, and the directed tests
+//	go test ./test/sim -run TestSeeds -seed=N                   one seed; a failure prints the whole trace
+//	go test ./test/sim -run TestSeeds -seed=N -watch            also trace every message and every replica change
+//	go test ./test/sim -run TestSeeds -seeds=N -from=M          N seeds from M, and N/50 seeds of each workload
+//	go test ./test/sim -run Workloads -workload=scan -seeds=N   N seeds of one workload
+//	go test -tags planted ./test/sim -run Planted               check that every planted bug is found
+//	bash test/sim/same.sh COMMIT                                check that a refactoring changes no history
 //
-// A node is composed as package node composes it: one tick is a batch of inputs; then the store's tick ends; then
-// frames and results leave. Frames are encoded and decoded by package wire.
+// # Nodes
 //
-// The adversary delays, drops, doubles and reorders frames, stalls links, cuts them one way or both, stops processes
-// (nothing is lost) and machines (what was not synced is lost), skews clocks and sets them, lets nodes join at the same
-// time, lets messages arrive after what they speak of was reaped, takes rows away or damages them behind a replica's
-// back, makes rows unreadable that are being written to, loses disks (another node replaces the old one), puts disks
-// back to what they were, and trims logs that others still need. It keeps to one sentence: an acknowledged write
-// survives the loss of any W-1 of the places that acknowledged it, and its last copy is never destroyed. A place is an
-// owner or a node that keeps a hint for one; in some worlds it keeps owners apart from each other and hunts those that
-// keep hints.
+// A node is composed as in package node. In each tick it processes a batch of inputs, ends the tick of its store, and
+// only then sends frames and replies. Frames are encoded and decoded by package wire. Real disks, sockets and
+// goroutines are not simulated; test/cluster covers those.
 //
-// Beside it, in worlds of their own, nodes with empty folders found clusters while they crash, lose their folders and
-// are cut off: founding.go.
+// # Faults
 //
-// Clients use every command of package types that needs no context, and several on a key at once: anything.go.
+// The adversary delays, drops, duplicates and reorders frames, stalls links, and partitions the network in one or both
+// directions. It kills processes, cuts power (which loses unsynced writes), skews and sets clocks, fills disks,
+// corrupts or removes rows, replaces disks, restores old backups, and trims logs that peers still need. An operator
+// adds and removes nodes meanwhile. The adversary stays within the durability guarantee: it destroys at most W-1 of the
+// copies that acknowledged a write, or else leaves another copy. A copy is an owner's replica or a hint.
 //
-// In some worlds they write and read two keys of a slot as one operation, which no owner and no reader may have half
-// of: pairs.go.
+// # Checks
 //
-// At the end nothing may be held back: no tombstone, nothing expired, no hole in a clock, no log entry, no hint.
+// An oracle records the explicit causal history of every version, without using version vectors. It checks every stored
+// row and every reply against that history. After the faults end, the replicas must converge in bounded time, and
+// garbage collection must leave no tombstone, expired value, clock gap, log entry or hint.
 //
-// It does not simulate real disks, sockets or goroutines: test/cluster does.
+// # Clients
+//
+// Seeds below 10^12 run the default clients. Depending on the seed, they use strings and siblings (clients.go), random
+// single-key commands (anything.go), collections (elements.go), counters (counts.go), locks (locks.go) or two-key
+// transactions (pairs.go).
+//
+// Each following range of 10^12 seeds runs one workload (workload.go). Its nodes also have the write combiner, the
+// registry of blocked clients, the key lister and a Lua interpreter (frontend.go).
+//
+//	commands   every command with valid arguments; without faults, replies equal those of a single copy
+//	scripts    a script is atomic, an aborted one writes nothing, and a lock script has one winner
+//	blocking   no job and no wakeup is lost, and the client that has waited longest is served first
+//	scan       SCAN returns every key that exists throughout, and none that was deleted before
+//	combining  each client of a combined write gets its own reply, and its command takes effect once
+//	watch      transactions that use WATCH have no write skew
+//
+// Cluster bootstrap has a separate simulation, in which nodes with empty data directories form a cluster while they
+// crash, lose their data and are partitioned (founding.go).
+//
+// # Planted bugs
+//
+// A check that cannot fail proves nothing. Each Bug breaks one rule in the simulated surroundings of the state
+// machines, and a test requires that random seeds or a directed history find it.
 package sim

@@ -21,6 +21,10 @@ func (w *World) fault() {
 		w.dayFault(n)
 		return
 	}
+	if w.cfg.rivals && w.rand.percent(80) {
+		w.separateRivals()
+		return
+	}
 	if w.cfg.hints && w.loadEnds > 0 {
 		if n = w.prey(n); w.rand.percent(25) {
 			w.strand()

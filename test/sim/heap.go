@@ -41,6 +41,7 @@ const (
 	evOut     // a node learns that it is no member any more
 	evAmbush  // an acceptor stops and the proposer is cut off
 	evRelease // postponed copies have waited long enough
+	evCall    // an input only: a client calls into its node
 )
 
 // asksNode reports whether the node itself does it, and cannot while it stands still.

@@ -26,6 +26,12 @@ func (n *node) mangleOut(peer int, items []wire.Item) []wire.Item {
 				n.asked[question{peer, it.ID}] = it.Ref()
 			}
 		}
+	case bug(WatchedKeysNotRechecked):
+		for i := range items {
+			if it := &items[i]; it.Kind == wire.ItemReadAll && len(n.opOf(it.Rows[0].Key).facts) > 0 {
+				n.asked[question{peer, it.ID}] = it.Ref()
+			}
+		}
 	case bug(ClaimMerged):
 		for i := range items {
 			if it := &items[i]; it.Kind == wire.ItemWrite && it.Has(wire.FlagConditional) {
@@ -192,6 +198,12 @@ func (n *node) mangleIn(peer int, it *wire.Item) {
 		if _, ok := n.asked[question{peer, it.ID}]; ok {
 			it.Flags, it.Row = it.Flags|wire.FlagSame, causal.Row{}
 		}
+	case bug(WatchedKeysNotRechecked) && it.Kind == wire.ItemRowAll && !it.Has(wire.FlagRefused):
+		if _, ok := n.asked[question{peer, it.ID}]; ok {
+			it.Flags, it.Rows = it.Flags|wire.FlagSame, nil
+		}
+	case bug(WaitersOrderedByArrival) && it.Kind == wire.ItemAwait:
+		it.Digest = uint64(n.wall())<<8 | it.Digest&0xff
 	case bug(NotMerged) && it.Kind == wire.ItemRow && !it.Has(wire.FlagRefused):
 		it.Flags, it.Row = it.Flags|wire.FlagSame, causal.Row{}
 	case bug(ContextExtended) && it.Kind == wire.ItemAck && it.Has(wire.FlagUncovered):

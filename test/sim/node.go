@@ -31,6 +31,7 @@ type node struct {
 	frozen   int64 // it stands still until then
 	worked   int64 // its own time of the last tick, for a planted bug
 	*member.Member
+	front     *frontend                    // nil unless the node is up in a world with a workload
 	actor     causal.Actor                 // the incarnation: the life of the first replica, if the boot finds it
 	boots     map[ring.NodeID]causal.Actor // of the peers, as last connected
 	session   []int                        // by peer: the connection that stands in this node's eyes, 0 for none
@@ -71,7 +72,8 @@ type input struct {
 	twice bool
 	actor causal.Actor // evUp, evFrame: the peer's incarnation
 	ops   []*operation
-	id    ring.NodeID // evUp: the peer's
+	call  func(now int64) // evCall
+	id    ring.NodeID     // evUp: the peer's
 }
 
 // now is the node's own time, which never jumps; wall is what its clock shows.
@@ -128,6 +130,9 @@ func (n *node) boot(lost bool) {
 		n.Coord.Parts.Fetch = nil
 	}
 	n.noParts = n.Coord.Parts
+	if w.workload != nil {
+		n.startFrontend()
+	}
 	n.bootClock()
 	n.CheckDiskSpace(n.now(), d.Full())
 	for p, r := range d.live[:w.cfg.q] {
@@ -194,6 +199,9 @@ func (n *node) coordinator() coord.Config {
 		SiblingMax: 20, MaxPending: 1000, Travel: n.w.cfg.travel(), Lease: n.w.cfg.lease, LeaseFrom: 1, LeaseKeys: 8,
 		HeavyFrom: n.w.cfg.heavy, Silence: 700,
 	}
+	if n.w.workload != nil {
+		cfg.Scripts = n.w.newScripts(n)
+	}
 	if bug(AnsweredBeforeW) {
 		cfg.W = 1
 	}
@@ -226,6 +234,9 @@ func (n *node) installed(was, now *ring.Map) {
 	if bug(HintAtWhoLeaves) {
 		n.Keeper.Install(n.now(), hostsHints(now))
 	}
+	if n.front != nil {
+		n.front.install(now)
+	}
 	n.w.oracle.decided(now.Epoch, n.w.maps.encode(now), n.index)
 	if was != nil {
 		n.w.trace("  node %d has map %d", n.index, now.Epoch)
@@ -243,6 +254,9 @@ func (n *node) take(in input) {
 		n.w.push(event{at: n.w.now + int64(n.w.rand.below(2)), kind: evWork, node: n.index, life: n.life})
 	}
 }
+
+// later runs f in the node's next tick, unless the node stops before.
+func (n *node) later(f func(now int64)) { n.take(input{kind: evCall, call: f}) }
 
 // work is one tick: the inputs, the machines' own time, the end of the store's tick, and only then what leaves.
 func (n *node) work(timer bool) {
@@ -276,6 +290,22 @@ func (n *node) work(timer bool) {
 			}
 		}
 	}
+	if n.front != nil {
+		n.expireBlocked(now)
+		n.endFrontendTick(now)
+		return
+	}
+	n.endStoreTick()
+	if bug(NotWrittenBack) {
+		n.acknowledgeUnsent()
+	}
+	n.send()
+	n.deliver()
+	n.reset()
+}
+
+// endStoreTick ends the tick of the store, and checks what the node holds then.
+func (n *node) endStoreTick() {
 	if n.disk.suspect && n.CaughtUp() {
 		n.disk.sync() // what was pulled must not be lost while the mark that it is missing is gone
 		n.disk.suspect = false
@@ -283,14 +313,13 @@ func (n *node) work(timer bool) {
 	n.disk.endTick()
 	n.traceReplicas()
 	n.w.checkLeases(n)
-	if n.w.pairs != nil {
-		n.w.pairs.check(n)
+	if _, scripted := n.w.workload.(*scripts); scripted || n.w.pairs != nil {
+		n.w.checkPair(n)
 	}
-	if bug(NotWrittenBack) {
-		n.acknowledgeUnsent()
-	}
-	n.send()
-	n.deliver()
+}
+
+// reset releases the memory of a tick.
+func (n *node) reset() {
 	if n.w.cfg.reuses {
 		n.lent.release(n.Coord.Retains())
 	}
@@ -324,20 +353,29 @@ func (n *node) input(now int64, in *input) {
 		n.judgeClock(now)
 	case evClient:
 		n.exec(now, in.ops)
+	case evCall:
+		in.call(now)
 	case evFrame:
 		n.frame(now, in)
 	}
 }
 
 func (n *node) exec(now int64, list []*operation) {
+	if token, ops := n.batch(list); n.front == nil || !n.front.combiner.Add(token, ops) {
+		n.Coord.Exec(now, token, ops)
+	}
+}
+
+// batch registers operations under a new token, and returns them as the coordinator takes them.
+func (n *node) batch(list []*operation) (token uint64, ops []wire.Op) {
 	n.w.token++
 	n.waiting[n.w.token] = list
-	ops := make([]wire.Op, len(list))
+	ops = make([]wire.Op, len(list))
 	for i, op := range list {
 		ops[i] = op.wire(n.wall(), n.w.cfg.jumps > 0)
 		n.note(&ops[i], op)
 	}
-	n.Coord.Exec(now, n.w.token, ops)
+	return n.w.token, ops
 }
 
 // note remembers whose the keys of an operation are: one on several has them among its arguments.
@@ -459,16 +497,21 @@ func (n *node) emit(to ring.NodeID, frame []byte) {
 
 func (n *node) deliver() {
 	for _, d := range n.Coord.Effects().Done {
-		list := n.waiting[d.Token]
-		if d.Index >= len(list) {
-			n.w.fail("answered nobody: node %d has a result for a batch that none of its clients sent", n.index)
-			continue
+		if d.Token&coord.CombinedToken != 0 {
+			n.deliverCombined(&d)
+		} else {
+			n.deliverOne(d.Token, d.Index, d.Result)
 		}
-		op := list[d.Index]
-		if op.done {
-			n.w.fail("answered twice: op %d", op.id)
-			continue
-		}
-		n.w.finished(op, d.Result)
+	}
+}
+
+func (n *node) deliverOne(token uint64, index int, r wire.Result) {
+	switch list := n.waiting[token]; {
+	case index >= len(list):
+		n.w.fail("answered nobody: node %d has a result for a batch that none of its clients sent", n.index)
+	case list[index].done:
+		n.w.fail("answered twice: op %d", list[index].id)
+	default:
+		n.w.finished(list[index], r)
 	}
 }

@@ -164,14 +164,14 @@ func (q *pairs) follows(op *operation, one types.Reply, key string, other types.
 	}
 }
 
-// check looks at what a node has after a tick.
-func (q *pairs) check(n *node) {
-	r := n.disk.live[q.w.partition(pairA)]
-	if r == nil || r.Syncing || q.w.ending || q.w.cfg.appends {
+// checkPair checks that a node has the same values under both keys after a tick.
+func (w *World) checkPair(n *node) {
+	r := n.disk.live[w.partition(pairA)]
+	if r == nil || r.Syncing || w.ending || w.cfg.appends {
 		return
 	}
 	if a, b := valuesOf(r, pairA), valuesOf(r, pairB); !slices.Equal(a, b) {
-		q.w.fail("half of a write: node %d has %q and %q", n.index, a, b)
+		w.fail("half of a write: node %d has %q and %q", n.index, a, b)
 	}
 }
 

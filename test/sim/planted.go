@@ -101,6 +101,17 @@ const (
 	LateAnswerCounts      // one row of a transaction is taken after any two answers, to whatever was asked
 	LooksNoMore           // a dead row that waits for a time is never looked at again
 	PartWaitsForPull      // one that was put off waits for a pull, though all that it follows has come by itself
+
+	// The following bugs are found by workloads.
+
+	ScriptNotVotedOn        // a script that creates keys after reading them is not a conditional write
+	AbortedScriptWrites     // a script that exceeds its limits keeps its writes
+	WaitersNotToldOfWrites  // writes do not wake blocked clients
+	WaitersOrderedByArrival // a blocked client loses its position when it registers at a coordinator again
+	ScanAsksOneOwner        // a page of SCAN is built from one replica
+	ScanTrustsStaleReplica  // a replica that may have lost acknowledged writes counts toward the quorum of SCAN
+	CombinedRepliesRotated  // the clients of a combined operation get each other's replies
+	WatchedKeysNotRechecked // a transaction does not read its watched keys again after its vote
 	bugs
 )
 
@@ -199,6 +210,14 @@ var bugNames = [bugs]string{
 	"a late answer counts as what was waited for",
 	"a dead row that waits for a time is forgotten",
 	"what follows what is here waits for a pull",
+	"a script that takes a lock is not voted on",
+	"an aborted script keeps its writes",
+	"writes do not wake blocked clients",
+	"blocked clients are ordered by arrival",
+	"SCAN asks one owner",
+	"SCAN trusts a replica that is not in sync",
+	"combined replies go to the wrong clients",
+	"watched keys are not read again",
 }
 
 func (b Bug) String() string { return bugNames[b] }

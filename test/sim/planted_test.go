@@ -55,6 +55,18 @@ var directed = map[Bug]func(testing.TB){
 	PartWaitsForPull:        comesByItself,
 }
 
+// foundBy names the workload that finds a bug. The default clients find the others.
+var foundBy = map[Bug]string{
+	ScriptNotVotedOn:        "scripts",
+	AbortedScriptWrites:     "scripts",
+	WaitersNotToldOfWrites:  "blocking",
+	WaitersOrderedByArrival: "blocking",
+	ScanAsksOneOwner:        "scan",
+	ScanTrustsStaleReplica:  "scan",
+	CombinedRepliesRotated:  "combining",
+	WatchedKeysNotRechecked: "watch",
+}
+
 // manyFoundings is what planted bugs are to be found by.
 func manyFoundings(t testing.TB) {
 	for seed := range uint64(50_000) {
@@ -106,8 +118,12 @@ func TestPlantedBugsAreFound(t *testing.T) {
 			}
 			continue
 		}
-		if f := firstFailure(t); f != nil {
-			t.Logf("%-45s %5d seeds: %s", b, f.Seed, f.Check)
+		base := uint64(0)
+		if name := foundBy[b]; name != "" {
+			base = seedBase(name)
+		}
+		if f := firstFailure(t, base); f != nil {
+			t.Logf("%-45s %5d seeds: %s", b, f.Seed-base, f.Check)
 		} else {
 			t.Errorf("%-45s not found in %d seeds", b, enough)
 		}
@@ -126,8 +142,8 @@ func checked(t *testing.T, seed uint64) *Failure {
 	return f
 }
 
-// firstFailure searches on all processors for the lowest seed that fails.
-func firstFailure(t *testing.T) (first *Failure) {
+// firstFailure searches on all processors for the lowest seed above base that fails.
+func firstFailure(t *testing.T, base uint64) (first *Failure) {
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	taken := uint64(0)
@@ -136,7 +152,7 @@ func firstFailure(t *testing.T) (first *Failure) {
 			mu.Lock()
 			for first == nil && taken < enough {
 				taken++
-				seed := taken
+				seed := base + taken
 				mu.Unlock()
 				f := checked(t, seed)
 				mu.Lock()

@@ -9,11 +9,16 @@ func TestReusedMemoryChangesNoHistory(t *testing.T) {
 	for i := range uint64(*seeds / 10) {
 		list = append(list, *fromSeed+i)
 	}
+	for _, k := range workloadKinds {
+		for i := range uint64(*seeds / workloadShare / 10) {
+			list = append(list, seedBase(k.name)+*fromSeed+i)
+		}
+	}
 	failed := 0
 	for _, seed := range list {
 		_, want, _ := Run(seed, nil)
 		r := newRandom(seed)
-		cfg := configure(r)
+		cfg := configureSeed(seed, r)
 		cfg.reuses = true
 		w := build(seed, r, cfg, nil)
 		if w.run(); w.sum != want {

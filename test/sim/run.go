@@ -58,6 +58,11 @@ func (w *World) run() {
 	}
 	w.settleMoves()
 	w.rest()
+	if w.workload != nil && w.broken == nil {
+		w.cfg.latency = min(w.cfg.latency, 20) // slower links are a fault
+		w.workload.settled()
+		w.rest()
+	}
 	w.forget()
 	for _, key := range w.keys {
 		if !w.cfg.contexts && w.ownersOf(key)[0].disk.live[w.partition(key)].rows[key].LiveCount(w.now+epochMs) > 1 {
@@ -217,15 +222,20 @@ func (w *World) ask(at int, code types.Code, key string) *operation {
 	return w.askOp(at, w.newOp(code, key))
 }
 
+// submit starts an operation that belongs to no client.
+func (w *World) submit(n *node, op *operation) {
+	op.node, op.begun = n.index, w.now
+	w.trace("last look: node %d op %d %s key %s", n.index, op.id, codeName(op.code), op.key)
+	n.take(input{kind: evClient, ops: []*operation{op}})
+}
+
 // askOp runs an operation to its end and proves that it ends without an error.
 func (w *World) askOp(at int, op *operation) *operation {
 	if w.broken != nil {
 		return &operation{}
 	}
-	code, key := op.code, op.key
-	op.node, op.begun = at, w.now
-	w.trace("last look: node %d op %d %s key %s", at, op.id, codeName(code), key)
-	w.nodes[at].take(input{kind: evClient, ops: []*operation{op}})
+	code := op.code
+	w.submit(w.nodes[at], op)
 	for limit := w.now + 5000; !op.done && w.now < limit && w.broken == nil; {
 		w.advance(w.now + 5)
 	}

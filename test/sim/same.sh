@@ -12,7 +12,11 @@ other=$(mktemp -d)
 trap 'rm -rf "$other"' EXIT
 git archive "$commit" | tar -x -C "$other"
 
-digest() { go -C "$1/test/sim" test -timeout 0 -run '^TestSeeds$' -seeds="$seeds" -digest | grep -v '^ok\|^PASS'; }
+# A commit from before the workloads is compared by the default clients alone.
+tests='^TestSeeds$'
+[[ ! -e $other/test/sim/workload.go ]] || tests='^TestSeeds(OfWorkloads)?$'
+
+digest() { go -C "$1/test/sim" test -timeout 0 -run "$tests" -seeds="$seeds" -digest | grep -v '^ok\|^PASS'; }
 before=$(digest "$other") || { echo "$before"; exit 1; }
 after=$(digest .) || { echo "$after"; exit 1; }
 printf '%s: %s\nworking tree: %s\n' "$commit" "$before" "$after"

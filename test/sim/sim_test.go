@@ -55,18 +55,22 @@ func TestSeeds(t *testing.T) {
 	if chosen == nil {
 		t.Fatalf("-with %s: no such worlds", *with)
 	}
+	runSeeds(t, *fromSeed, *seeds, func(seed uint64) bool { return chosen(configureSeed(seed, newRandom(seed))) })
+}
+
+// runSeeds runs the chosen seeds of a range in parallel, and reports those that fail.
+func runSeeds(t *testing.T, from uint64, count int, chosen func(seed uint64) bool) (total Stats) {
 	const chunks = 16
 	var mu sync.Mutex
-	var total Stats
 	var sum uint64 // of the runs' hashes, so their order does not matter
 	failed := 0
 	t.Run("chunks", func(t *testing.T) {
 		for c := range chunks {
 			t.Run(fmt.Sprint(c), func(t *testing.T) {
 				t.Parallel()
-				for i := c; i < *seeds; i += chunks {
-					seed := *fromSeed + uint64(i)
-					if !chosen(configure(newRandom(seed))) {
+				for i := c; i < count; i += chunks {
+					seed := from + uint64(i)
+					if !chosen(seed) {
 						continue
 					}
 					f, hash, s := Run(seed, nil)
@@ -89,8 +93,9 @@ func TestSeeds(t *testing.T) {
 	})
 	t.Log(total.String())
 	if *digest {
-		fmt.Printf("digest of %d seeds from %d: %016x\n", *seeds, *fromSeed, sum)
+		fmt.Printf("digest of %d seeds from %d: %016x\n", count, from, sum)
 	}
+	return total
 }
 
 // report runs a failing seed again and shows how it came to it.
@@ -108,7 +113,16 @@ func report(t *testing.T, seed uint64, lines int) {
 
 // The same seed is the same history, bit for bit.
 func TestSameSeedSameHistory(t *testing.T) {
+	var list []uint64
 	for seed := uint64(1); seed <= 50; seed++ {
+		list = append(list, seed)
+	}
+	for _, k := range workloadKinds {
+		for i := range uint64(5) {
+			list = append(list, seedBase(k.name)+i)
+		}
+	}
+	for _, seed := range list {
 		_, a, _ := Run(seed, nil)
 		_, b, _ := Run(seed, func(string) {})
 		if a != b {

@@ -339,6 +339,9 @@ func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	})
 	d.w.oracle.put(d, ref.Partition, ref.Key, before, r.View(row), dots)
 	d.w.nodes[d.node].forgets(PromiseNotKept)
+	if f := d.w.nodes[d.node].front; f != nil && !bug(WaitersNotToldOfWrites) {
+		f.waiters.Changed(ref.Key)
+	}
 	d.w.oracle.checkRestored(d, r, string(ref.Key), before, r.View(row), dots)
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"shoal/internal/causal"
+	"shoal/internal/types"
 	"shoal/ring"
 
 	"github.com/cespare/xxhash/v2"
@@ -32,10 +33,13 @@ type World struct {
 	frames    decoder
 	glances   decoder // at frames on their way
 	oracle    *oracle
-	model     *model    // nil unless there are no faults and each key has one client
-	sequence  *sequence // nil unless each key has one client and quorums are strict
-	locks     *locks    // nil unless clients compete for a key
-	pairs     *pairs    // nil unless clients write two keys together
+	model     *model           // nil unless there are no faults and each key has one client
+	sequence  *sequence        // nil unless each key has one client and quorums are strict
+	locks     *locks           // nil unless clients compete for a key
+	pairs     *pairs           // nil unless clients write two keys together
+	workload  workload         // nil for the default clients
+	lua       *lua             // nil unless there is a workload
+	succeeded []*types.Command // by the commands workload
 	bad       calamity
 	resting   *resting // a key that nobody writes to
 	ending    bool     // the last look: nothing vanishes any more
@@ -62,6 +66,7 @@ type Stats struct {
 	disks, restored, fills, filledRows, replaced               int
 	jumps, again, fulls, locks, vetoes, pairs                  int
 	changes, taken, dropped, gone, shown, forced               int
+	scripts, blocked, scans, combined, commits                 int
 	leased, beside, alone, later                               int
 }
 
@@ -86,7 +91,14 @@ func Run(seed uint64, verbose func(string)) (*Failure, uint64, Stats) {
 
 func newWorld(seed uint64, verbose func(string)) *World {
 	r := newRandom(seed)
-	return build(seed, r, configure(r), verbose)
+	return build(seed, r, configureSeed(seed, r), verbose)
+}
+
+func configureSeed(seed uint64, r *random) Config {
+	if k := workloadOf(seed); k != nil {
+		return k.configure(r)
+	}
+	return configure(r)
 }
 
 func build(seed uint64, r *random, cfg Config, verbose func(string)) *World {
@@ -103,8 +115,10 @@ func build(seed uint64, r *random, cfg Config, verbose func(string)) *World {
 	for i := range cfg.members {
 		w.addNode(i)
 	}
-	for i := range cfg.keys {
-		w.keys = append(w.keys, fmt.Sprintf("k%d", i*7))
+	if k := workloadOf(seed); k != nil {
+		w.workload = k.start(w)
+	} else {
+		w.numberKeys()
 	}
 	if cfg.locks {
 		w.keys[0], w.locks = lockKey, newLocks(w)
@@ -131,6 +145,12 @@ func build(seed uint64, r *random, cfg Config, verbose func(string)) *World {
 		w.sequence = newSequence(w)
 	}
 	return w
+}
+
+func (w *World) numberKeys() {
+	for i := range w.cfg.keys {
+		w.keys = append(w.keys, fmt.Sprintf("k%d", i*7))
+	}
 }
 
 func (w *World) addNode(i int) {

@@ -1,0 +1,100 @@
+package sim
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+)
+
+// transactions is the workload of WATCH. Each client watches two keys and then writes one of them. It checks that there
+// is no write skew: of any two transactions that commit, one has seen the write of the other.
+type transactions struct {
+	w         *World
+	hashes    bool        // the keys are hashes, which may be replicated by deltas, instead of strings
+	marks     [][2][]byte // by client: the replies to its WATCH
+	watching  []bool      // by client
+	seen      map[*operation]set
+	committed []*operation
+}
+
+var watchedKeys = [2]string{"{watch}a", "{watch}b"}
+
+// shapeWatch requires strict majority quorums: otherwise each side of a network partition may commit.
+func shapeWatch(c *Config, r *random) bool {
+	c.clients, c.cuts, c.load = r.between(3, 5), c.faults, min(c.load, 4000)
+	c.focusOnRivals(r)
+	return c.strict && 2*c.w > c.n && c.members > 1 && !c.force
+}
+
+func startWatch(w *World) workload {
+	w.keys = watchedKeys[:]
+	n := w.cfg.clients
+	return &transactions{
+		w: w, hashes: w.rand.percent(40), marks: make([][2][]byte, n), watching: make([]bool, n),
+		seen: map[*operation]set{},
+	}
+}
+
+func (t *transactions) draw(c *client) []*operation {
+	var g types.Group
+	op := t.w.newOp(0, watchedKeys[0])
+	op.any, op.watches = true, !t.watching[c.index]
+	for i, key := range watchedKeys {
+		if op.watches {
+			g.Add(types.Watch, []byte(key), nil)
+		} else {
+			g.Unless([]byte(key), t.marks[c.index][i])
+		}
+	}
+	if !op.watches {
+		if key := []byte(watchedKeys[t.w.rand.below(2)]); t.hashes {
+			g.Add(types.Named("hset"), key, [][]byte{{byte('a' + t.w.rand.below(3))}, []byte(op.value)})
+		} else {
+			g.Add(opSet, key, [][]byte{[]byte(op.value)})
+		}
+		op.token = op.value // the oracle expects that it may be withdrawn
+		t.seen[op], t.watching[c.index] = t.seenBy(t.marks[c.index]), false
+	}
+	op.code, op.args = g.Code, g.Args
+	return []*operation{op}
+}
+
+// seenBy returns the writes that a client has seen by WATCH. A mark has a flag byte and a dot for each version.
+func (t *transactions) seenBy(marks [2][]byte) (seen set) {
+	for _, mark := range marks {
+		for version := range slices.Chunk(mark, 1+8+8) {
+			actor, seq := binary.BigEndian.Uint64(version[1:]), binary.BigEndian.Uint64(version[9:])
+			t.w.oracle.closure(t.w.oracle.byDot[causal.Dot{Actor: causal.Actor(actor), Seq: seq}], &seen)
+		}
+	}
+	return seen
+}
+
+func (t *transactions) ended(op *operation) {
+	if op.client == nil || op.status != wire.OK || op.result.Form != types.Raw { // EXEC returns null if a key changed
+		return
+	}
+	if op.watches {
+		rest := op.result
+		t.marks[op.client.index] = [2][]byte{slices.Clone(rest.CutReply().Value), slices.Clone(rest.CutReply().Value)}
+		t.watching[op.client.index] = true
+		return
+	}
+	if len(op.facts) == 0 {
+		t.w.fail("acknowledged, not written: transaction op %d wrote nothing", op.id)
+		return
+	}
+	for _, other := range t.committed {
+		if !t.seen[op].has(other.facts[0].n) && !t.seen[other].has(op.facts[0].n) {
+			t.w.fail("write skew: op %d wrote %s and op %d wrote %s, and neither had seen the other",
+				other.id, other.facts[0].key, op.id, op.facts[0].key)
+		}
+	}
+	t.committed = append(t.committed, op)
+	t.w.stats.commits++
+}
+
+func (t *transactions) settled() {}

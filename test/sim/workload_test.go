@@ -1,0 +1,75 @@
+package sim
+
+import (
+	"flag"
+	"slices"
+	"testing"
+
+	"shoal/internal/types"
+)
+
+var onlyWorkload = flag.String("workload", "", "run -seeds seeds of this workload only")
+
+// workloadShare is the ratio of -seeds to the number of seeds that each workload gets.
+const workloadShare = 50
+
+func TestSeedsOfWorkloads(t *testing.T) {
+	if *oneSeed >= 0 || *with != "" {
+		t.Skip("-seed and -with apply to TestSeeds")
+	}
+	// Each workload must exercise its feature.
+	exercised := map[string]func(*Stats) int{
+		"commands":  func(s *Stats) int { return s.acked },
+		"scripts":   func(s *Stats) int { return min(s.scripts, s.locks) },
+		"blocking":  func(s *Stats) int { return s.blocked },
+		"scan":      func(s *Stats) int { return s.scans },
+		"combining": func(s *Stats) int { return s.combined },
+		"watch":     func(s *Stats) int { return s.commits },
+	}
+	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
+		t.Fatalf("-workload %s: no such workload", *onlyWorkload)
+	}
+	for _, k := range workloadKinds {
+		count := max(4, *seeds/workloadShare)
+		if *onlyWorkload == k.name {
+			count = *seeds
+		} else if *onlyWorkload != "" {
+			continue
+		}
+		t.Run(k.name, func(t *testing.T) {
+			total := runSeeds(t, seedBase(k.name)+*fromSeed, count, func(uint64) bool { return true })
+			if count >= 20 && exercised[k.name](&total) == 0 && !t.Failed() {
+				t.Error("the workload never exercised its feature")
+			}
+		})
+	}
+}
+
+// A command that only ever returns errors, or a write command that never writes, is not tested by the simulator.
+func TestEveryCommandSucceeds(t *testing.T) {
+	missing := map[string][]string{} // by group
+	for _, cmd := range types.Commands {
+		if !slices.Contains(resolvedByServer, cmd.Name) {
+			missing[cmd.Help.Group] = append(missing[cmd.Help.Group], cmd.Name)
+		}
+	}
+	for i := range uint64(100 * len(dataTypes)) {
+		seed := seedBase("commands") + i
+		group := dataTypes[seed%uint64(len(dataTypes))].group
+		if len(missing[group]) == 0 {
+			continue
+		}
+		w := newWorld(seed, nil)
+		if w.run(); w.broken != nil {
+			t.Fatal(w.broken)
+		}
+		missing[group] = slices.DeleteFunc(missing[group], func(name string) bool {
+			return slices.Contains(w.succeeded, types.Named(name).Command())
+		})
+	}
+	for group, names := range missing {
+		if len(names) > 0 {
+			t.Errorf("these %s commands never succeed: %v; see arguments and dataTypes", group, names)
+		}
+	}
+}
