@@ -5,12 +5,12 @@
 #       static_configs: [{targets: ["10.0.0.1:9121", "10.0.0.2:9121", "10.0.0.3:9121"]}]
 #   rule_files: [alerts.yml]
 #
-# docs/operations.md says what to do about each. The Helm chart's files/alerts.yml is generated from
+# docs/monitoring.md says what to do about each. The Helm chart's files/alerts.yml is generated from
 # deploy/prometheus/alerts.yml by `go test ./test/deploy -update`.
 groups:
   - name: shoal
     rules:
-      # Clients notice.
+      # Clients are affected.
       - alert: ShoalRefusesOperations
         expr: sum by (kind) (rate(shoal_error_replies_by_kind_total{kind=~"NOREPLICAS|CLUSTERDOWN|UNCERTAIN|MISCONF|OOM"}[5m])) > 0
         for: 1m
@@ -39,13 +39,13 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is down, or Prometheus cannot scrape it"
       - alert: ShoalMemberUnreachable
         expr: shoal_ring_live < shoal_ring_members
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reaches only {{ $value }} of the members"
+          summary: "{{ $labels.instance }} can reach only {{ $value }} of the cluster members"
       - alert: ShoalReplicasNotWhole
         expr: shoal_ring_replicas_whole < shoal_ring_replicas
         for: 30m
@@ -57,12 +57,12 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot deliver {{ $value }} hints, although all members are reachable"
+          summary: "{{ $labels.instance }} cannot deliver {{ $value }} hints (writes kept for other nodes), although all members are reachable"
       - alert: ShoalComparedLate
         expr: shoal_repair_compare_age_seconds > 3 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has not compared its replicas for {{ $value | humanizeDuration }}"
+          summary: "{{ $labels.instance }} has not completed an anti-entropy comparison for {{ $value | humanizeDuration }}"
       - alert: ShoalSettingsDiffer
         expr: shoal_settings_differ > 0
         for: 15m # settings differ during every rollout that changes them
@@ -82,7 +82,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The clock of {{ $labels.instance }} is wrong: other nodes coordinate in its place"
+          summary: "The clock of {{ $labels.instance }} is skewed: other nodes coordinate its requests"
       - alert: ShoalCertificateEnds
         expr: shoal_tls_certificate_not_after_seconds - time() < 14 * 86400
         for: 1h
@@ -94,18 +94,18 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} holds {{ $value | humanizePercentage }} of its machine's memory"
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its machine's memory"
       - alert: ShoalClientsNearLimit
         expr: shoal_connected_clients / shoal_maxclients > 0.9
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the clients that it accepts"
+          summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of maxclients"
       - alert: ShoalDisplaced
         expr: shoal_ring_displaced == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} refuses all operations: its log says why"
+          summary: "{{ $labels.instance }} refuses all operations: see its log for the cause"
       - alert: ShoalDamagedData
         expr: increase(shoal_unreadable_rows_total[1h]) > 0
         labels: {severity: warning}

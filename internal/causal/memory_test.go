@@ -10,7 +10,7 @@ import (
 )
 
 // BenchmarkMemory is what a large collection takes in memory, bytes per element, whose names have 20 bytes and whose
-// values 32, or 8 where they are scores. Redis 7.0.15 takes, by MEMORY USAGE: see docs/benchmarks.
+// values 32, or 8 where they are scores. Redis 7.0.15 takes, by MEMORY USAGE: see docs/performance.md.
 func BenchmarkMemory(b *testing.B) {
 	for kind, value := range map[Kind][]byte{
 		KindHash: make([]byte, 32), KindSet: nil, KindSortedSet: make([]byte, 8), KindList: make([]byte, 32),
