@@ -4,24 +4,26 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"shoal/internal/loglimit"
 )
 
-// Anybody who reaches the port can make memberlist write a line, so only so many are written per period, and the same
-// line, for instance that a name cannot be looked up, only once in sameEvery.
+// Anyone who can reach the port can make memberlist log, so at most logLines are written per logPeriod, and an
+// identical line, such as a failed name lookup, only once per sameEvery.
 const (
 	logPeriod = 10 * time.Second
 	logLines  = 20
 	sameEvery = 5 * time.Minute
 )
 
-// limitedLog is where memberlist's lines go.
+// limitedLog forwards memberlist's log lines to slog, with a rate limit.
 type limitedLog struct {
 	log    *slog.Logger
-	closed atomic.Bool // what is said of a port that is being closed helps nobody
+	closed atomic.Bool // suppresses the errors that closing the port causes
 
 	same loglimit.Kinds
 	all  loglimit.Limit
@@ -35,7 +37,11 @@ func (l *limitedLog) Write(line []byte) (int, error) {
 			level, text = levelOf(string(name)), after
 		}
 	}
-	l.write(level, string(bytes.TrimPrefix(text, []byte("memberlist: "))))
+	message := string(bytes.TrimPrefix(text, []byte("memberlist: ")))
+	if isRoutine(message) {
+		level = slog.LevelDebug
+	}
+	l.write(level, message)
 	return len(line), nil
 }
 
@@ -60,8 +66,26 @@ func (l *limitedLog) write(level slog.Level, text string) {
 	l.log.Log(context.Background(), level, "gossip: "+text, args...)
 }
 
-// levelOf lowers memberlist's levels by one: what it calls an error is a failed dial or a damaged packet, and it goes
-// on.
+// routine lists the prefixes of the lines that memberlist logs whenever a member stops or restarts. They need no
+// action, and the node reports lost and restored peer connections itself.
+var routine = []string{
+	"Refuting a", // an alive, suspect or dead message about this node's previous process
+	"Failed fallback TCP ping",
+	"Failed to send UDP",
+	"Failed to send indirect",
+	"Failed to send gossip",
+	"Failed to send ack",
+	"Failed to send nack",
+	"Failed to forward ack",
+	"Push/Pull with",
+}
+
+func isRoutine(message string) bool {
+	return slices.ContainsFunc(routine, func(prefix string) bool { return strings.HasPrefix(message, prefix) })
+}
+
+// levelOf lowers memberlist's levels by one, because its errors are failed dials and corrupt packets, from which it
+// recovers.
 func levelOf(name string) slog.Level {
 	switch name {
 	case "ERR", "ERROR":

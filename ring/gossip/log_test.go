@@ -7,8 +7,25 @@ import (
 	"testing"
 )
 
-// What comes again and again is written once, floods are cut, and after the end nothing is said.
-func TestLinesAreFew(t *testing.T) {
+func TestRestartChatterIsLoggedAtDebugLevel(t *testing.T) {
+	for line, want := range map[string]string{
+		"[WARN] memberlist: Refuting a suspect message (from: 1f)":          "DEBUG",
+		"[WARN] memberlist: Refuting an alive message for '1f'":             "DEBUG",
+		"[ERR] memberlist: Failed fallback TCP ping: connection refused":    "DEBUG",
+		"[ERR] memberlist: Push/Pull with 1f failed: connection refused":    "DEBUG",
+		"[ERR] memberlist: Decrypt packet failed: no installed keys":        "WARN",
+		"[WARN] memberlist: Was able to connect to 1f over TCP but not UDP": "INFO",
+	} {
+		var out strings.Builder
+		l := &limitedLog{log: slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug}))}
+		if _, err := l.Write([]byte(line)); err != nil || !strings.Contains(out.String(), "level="+want) {
+			t.Errorf("%q is logged as %q (%v), want level %s", line, out.String(), err, want)
+		}
+	}
+}
+
+// A repeated line is logged once, a flood is cut off, and nothing is logged after Close.
+func TestLogIsRateLimited(t *testing.T) {
 	var out strings.Builder
 	l := &limitedLog{log: slog.New(slog.NewTextHandler(&out, nil))}
 	line := func(text string) {
