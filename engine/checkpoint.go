@@ -231,8 +231,8 @@ func (s *checkpoints) tell(r *checkpoint) {
 				}
 			}
 		}
-		s.log.Error("a segment of the log is damaged; its rows are in memory",
-			"segment", seg.num, "at", seg.from, "unreadable log entries", lost)
+		s.log.Error("write-ahead log segment is corrupt; its rows are intact in memory",
+			"segment", seg.num, "at", seg.from, "unreadable_entries", lost)
 	}
 }
 
@@ -308,7 +308,7 @@ func (s *checkpoints) readMark() (m wal.Mark, err error) {
 	}
 	v = v[format.SealSize:]
 	if len(v) != 12 && len(v) != 20 {
-		return wal.Mark{}, fmt.Errorf("engine: %w: mark of the sorted store", ErrUnreadable)
+		return wal.Mark{}, fmt.Errorf("engine: %w: checkpoint mark in the sorted store", ErrUnreadable)
 	}
 	m.Through, m.Seq = binary.BigEndian.Uint32(v), binary.BigEndian.Uint64(v[4:])
 	if m.Exact = len(v) == 20; m.Exact {

@@ -38,7 +38,7 @@ const (
 // way, and the store then knows of every row that there is.
 const scanAtMost = 500_000
 
-var errCounts = errors.New("malformed counters")
+var errCounts = errors.New("malformed key counts file")
 
 // saveCounts writes the file, when nothing is written to the log any more. Without it the next Open takes longer.
 func (s *Store) saveCounts() error {

@@ -113,7 +113,7 @@ func (s *dotLog) sharedEntry(begun map[dotAt]begunEntry, d causal.Dot, at dotAt)
 func (s *dotLog) liveEntry(d causal.Dot, at dotAt) (LogEntry, error) {
 	f, err := s.wal.Reader(at.segment)
 	if err == nil && f == nil {
-		err = errors.New("its segment is gone")
+		err = errors.New("its write-ahead log segment no longer exists")
 	}
 	if err != nil {
 		return LogEntry{}, fmt.Errorf("engine: log entry: %w", err)
@@ -126,7 +126,7 @@ func (s *dotLog) liveEntry(d causal.Dot, at dotAt) (LogEntry, error) {
 		b := s.scratch.entryBytes[:size]
 		n, rerr := f.ReadAt(b, int64(at.off))
 		if rerr != nil && !errors.Is(rerr, io.EOF) {
-			return LogEntry{}, fmt.Errorf("engine: read of the log: %w", rerr)
+			return LogEntry{}, fmt.Errorf("engine: read the write-ahead log: %w", rerr)
 		}
 		if rest, err = e.Decode(b[:n], false); err == nil || n < size {
 			break
@@ -141,7 +141,7 @@ func (s *dotLog) liveEntry(d causal.Dot, at dotAt) (LogEntry, error) {
 	}
 	ref, ok := format.ParseRow(e.Name)
 	if !ok {
-		return LogEntry{}, fmt.Errorf("engine: %w: log entry under a malformed name", ErrUnreadable)
+		return LogEntry{}, fmt.Errorf("engine: %w: log entry with a malformed name", ErrUnreadable)
 	}
 	out := LogEntry{Dot: d, Slot: ref.Slot, Key: ref.Key}
 	if e.Kind == format.EntryPut && mayDiffer(rest) {
@@ -198,7 +198,7 @@ func (o *oldDots) settle(ok bool) (causal.Dot, bool, error) {
 	for ok {
 		d, wellFormed := format.ParseDot(o.it.Key())
 		if !wellFormed {
-			return d, false, fmt.Errorf("engine: %w: log entry under a malformed name", ErrUnreadable)
+			return d, false, fmt.Errorf("engine: %w: log entry with a malformed name", ErrUnreadable)
 		}
 		if base := max(o.lacks.Through(d), o.horizon.Of(d.Actor)); d.Seq <= base {
 			ok = o.it.SeekGE(append(format.AppendDot(nil, o.p, causal.Dot{Actor: d.Actor, Seq: base}), 0))

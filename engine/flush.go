@@ -71,7 +71,7 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 		err = scan()
 	}
 	if err != nil {
-		s.log.Error("counting after a flush met unreadable rows; the counters are too low",
+		s.log.Error("corrupt rows found while recounting after FLUSHDB; reported key counts are too low",
 			"partition", p, "error", err)
 	}
 }

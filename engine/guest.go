@@ -44,7 +44,7 @@ func (s *lives) addReplica(p ring.Partition, state causal.Replica) (*replica, er
 				return nil, err
 			}
 			if !s.endCheckpoints() {
-				return nil, fmt.Errorf("engine: rows of an earlier replica of partition %d are still to be erased", p)
+				return nil, fmt.Errorf("engine: the dropped replica of partition %d has not been erased yet", p)
 			}
 		}
 		if was.drops {
@@ -68,7 +68,7 @@ func (s *lives) addReplica(p ring.Partition, state causal.Replica) (*replica, er
 func (s *lives) Drop(ps ...ring.Partition) (done bool, err error) {
 	for _, p := range ps {
 		if r := s.replicas.of(p); r == nil || r.gone {
-			return false, fmt.Errorf("engine: partition %d has no replica here", p)
+			return false, fmt.Errorf("engine: this node has no replica of partition %d", p)
 		}
 	}
 	s.dropsWait = true
@@ -91,7 +91,7 @@ func (s *lives) Drop(ps ...ring.Partition) (done bool, err error) {
 		return false, err
 	}
 	if err := s.eraseDropped(); err != nil { // it is tried again before they are made again, and by Open
-		s.log.Warn("rows of dropped replicas are still in the sorted store", "error", err)
+		s.log.Warn("cannot erase the rows of dropped replicas; will retry", "error", err)
 	}
 	s.dropsWait = false
 	if err := s.EndTick(); err != nil {

@@ -194,7 +194,7 @@ func (x *hints) Hints(
 		row, err := x.readHint(h)
 		ref, ok := parseHint(h.name)
 		if err != nil || !ok {
-			x.j.log.Error("a hint is unreadable", "partition", p, "error", err)
+			x.j.log.Error("skipping an unreadable hint (a write kept for another node)", "partition", p, "error", err)
 			continue
 		}
 		if limit--; limit < 0 {
@@ -272,7 +272,7 @@ func (x *hints) loadHints() error {
 		p, ok, err := x.nextHints(from)
 		if sorted.IsCorrupt(err) {
 			x.j.sorted.Damage.Count()
-			x.j.log.Error("blocks of hints are unreadable; hints are lost", "error", err)
+			x.j.log.Error("hints (writes kept for other nodes) are corrupt", "error", err)
 			return nil
 		}
 		if err != nil || !ok {
@@ -282,13 +282,13 @@ func (x *hints) loadHints() error {
 		if err := x.j.sorted.Scan(format.AppendSlot(nil, format.SpaceHint, p, 0), end,
 			func(name, value []byte, err error) bool {
 				if err != nil {
-					x.j.log.Error("a hint is unreadable; it is lost", "partition", p, "error", err)
+					x.j.log.Error("a hint (a write kept for another node) is corrupt", "partition", p, "error", err)
 					return true
 				}
 				x.set(name, nil, len(value), 0)
 				return true
 			}); err != nil {
-			x.j.log.Error("blocks of hints are unreadable; hints are lost", "partition", p, "error", err)
+			x.j.log.Error("hints (writes kept for other nodes) are corrupt", "partition", p, "error", err)
 		}
 		from = end
 	}

@@ -25,7 +25,7 @@ func (s *lives) CreateSyncing(ps ...ring.Partition) error {
 func (s *lives) create(ps []ring.Partition, filling bool) error {
 	for i, p := range ps {
 		if s.Replica(p) != nil || slices.Contains(ps[:i], p) {
-			return fmt.Errorf("engine: partition %d has a replica here already", p)
+			return fmt.Errorf("engine: this node already has a replica of partition %d", p)
 		}
 	}
 	life := s.newActor(s.knownActor)
@@ -44,7 +44,7 @@ func (s *lives) create(ps []ring.Partition, filling bool) error {
 func (s *lives) Renew(p ring.Partition) error {
 	r := s.replicas.of(p)
 	if r == nil {
-		return fmt.Errorf("engine: partition %d has no replica here", p)
+		return fmt.Errorf("engine: this node has no replica of partition %d", p)
 	}
 	r.ActorID, r.Seq = s.newActor(s.knownActor), 0
 	s.begun(p, r)

@@ -51,7 +51,7 @@ func (s *opening) loadReplica(it *pebble.Iterator) error {
 	}
 	if err != nil {
 		s.sorted.Damage.Count()
-		s.log.Error("the clock of a replica is unreadable", "partition", format.PartitionOf(name), "error", err)
+		s.log.Error("replica metadata is corrupt", "partition", format.PartitionOf(name), "error", err)
 		r = newReplica(causal.Replica{Syncing: true})
 		r.lost = true // unless the log has all of it
 	}
@@ -68,7 +68,7 @@ func (s *opening) loadRows() error {
 		err := s.loadPartition(p, s.replicas.of(p))
 		if errors.Is(err, ErrUnreadable) {
 			s.rows.SetComplete(false)
-			s.log.Error("blocks of rows are unreadable; the counters are too low", "partition", p, "error", err)
+			s.log.Error("data blocks are corrupt; reported key counts are too low", "partition", p, "error", err)
 		} else if err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (s *opening) loadPartition(p ring.Partition, r *replica) error {
 			}
 			if err != nil {
 				s.rows.SetComplete(false)
-				s.log.Error("a stored row is unreadable", "partition", p, "slot", format.SlotOfRow(name), "error", err)
+				s.log.Error("a stored row is corrupt", "partition", p, "slot", format.SlotOfRow(name), "error", err)
 				return true
 			}
 			count(name, value, c)
@@ -127,7 +127,7 @@ func (s *opening) loadPartition(p ring.Partition, r *replica) error {
 func (s *opening) takeCounts() bool {
 	saved, err := s.readCounts(s.wal.Seq())
 	if err != nil {
-		s.log.Warn("the counters of the last run cannot be used: the rows are counted", "error", err)
+		s.log.Warn("saved key counts are unusable; recounting all rows", "error", err)
 	}
 	if saved == nil || err != nil {
 		return false

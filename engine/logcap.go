@@ -90,7 +90,7 @@ func (s *checkpoints) capLog() {
 		trimmed, entries = trimmed+1, entries+before-r.logged.n
 	}
 	s.stats.logTrimmed.Add(int64(entries))
-	s.log.Warn("the log's old entries take more than their share of the disk: partitions are trimmed, and an owner "+
-		"that lacks those entries will be refilled",
+	s.log.Warn("the replication log reached its size limit and was trimmed; a replica "+
+		"that lacks the trimmed entries will need a full sync",
 		"partitions", trimmed, "entries", entries, "limit", s.cap.most)
 }

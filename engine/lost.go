@@ -26,8 +26,8 @@ import (
 
 // setAside keeps the segments that hold something behind the damage. What is lost is durably noted before.
 func (s *opening) setAside(r *wal.Recovery) error {
-	s.log.Error("the log is damaged where it was durable: the store goes on with what stands before; a tail is lost, "+
-		"and the damaged segments are kept aside",
+	s.log.Error("the write-ahead log is corrupt: this node lost the writes after the last intact record, "+
+		"and keeps the corrupt segments for inspection",
 		"last", r.Next-1, "needed", r.Needs, "segments", r.Aside)
 	s.sorted.Damage.Count()
 	s.run.tailLost = true
@@ -68,7 +68,7 @@ func (s *opening) dropLost() error {
 		}
 	}
 	if len(lost) > 0 {
-		s.log.Error("replicas have lost their clocks: they begin empty and are to be filled",
+		s.log.Error("replica metadata is lost; these replicas start empty and need a full sync",
 			"replicas", len(lost), "partitions", lost)
 	}
 	if s.tick.Len() > 0 {
@@ -107,7 +107,7 @@ func (s *opening) dropUnprocessed(proven bool) error {
 	}
 	if err := errors.Join(it.Error(), it.Close()); sorted.IsCorrupt(err) && !proven {
 		s.sorted.Damage.Count()
-		s.log.Error("log entries in the sorted store are unreadable", "error", err)
+		s.log.Error("stored replication log entries are corrupt", "error", err)
 	} else if err != nil {
 		t.End()
 		return sorted.Unreadable(err)

@@ -212,7 +212,7 @@ func TestLostClocksAreToldOfOnce(t *testing.T) {
 	o.Log = slog.New(slog.NewTextHandler(&out, nil))
 	s = mustOpen(t, o)
 	must(t, s.Close())
-	if strings.Count(out.String(), "lost their clocks") != 1 || !strings.Contains(out.String(), "replicas=3") {
+	if strings.Count(out.String(), "replica metadata is lost") != 1 || !strings.Contains(out.String(), "replicas=3") {
 		t.Fatal(out.String())
 	}
 }

@@ -64,7 +64,7 @@ func (s *opening) recover() error {
 		return err
 	}
 	if r.Cut && !r.Corrupt {
-		s.log.Warn("cut an unfinished tail of the log", "last", r.Next-1)
+		s.log.Warn("discarded an incomplete record at the end of the write-ahead log", "last", r.Next-1)
 		if err := s.wal.EndTail(r); err != nil { // else the next Open, behind a clean stop, would take it for damage
 			return err
 		}
@@ -171,7 +171,7 @@ func (s *opening) findLogged(p ring.Partition, r *replica) error {
 	}
 	if sorted.IsCorrupt(err) {
 		s.sorted.Damage.Count()
-		s.log.Error("log entries in the sorted store are unreadable", "partition", p, "error", err)
+		s.log.Error("stored replication log entries are corrupt", "partition", p, "error", err)
 		return nil
 	}
 	if err != nil {

@@ -49,7 +49,7 @@ func (o *Options) defaults() {
 	if o.OnFatal == nil {
 		log := o.Log
 		o.OnFatal = func(err error) {
-			log.Error("the disk failed; the process stops, because what it holds may not be what is stored",
+			log.Error("disk I/O failed; stopping, because data in memory may differ from data on disk",
 				"error", err)
 			panic(err)
 		}

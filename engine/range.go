@@ -80,7 +80,7 @@ func (s *reader) showRow(
 ) {
 	ref, ok := format.ParseRow(name)
 	if !ok && err == nil {
-		err = fmt.Errorf("engine: %w: row under a malformed name", ErrUnreadable)
+		err = fmt.Errorf("engine: %w: row with a malformed name", ErrUnreadable)
 	}
 	var row causal.Row
 	if err == nil {

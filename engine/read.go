@@ -86,7 +86,7 @@ func (s *reader) summaryOf(r *replica, rec rows.Record) summary {
 	}
 	c, err := s.rows.ScratchDecode(rec.Value())
 	if err != nil { // it was written or verified by this process
-		s.log.Error("a row in memory does not decode", "error", err)
+		s.log.Error("cannot decode a row in memory", "error", err)
 	}
 	out := r.summarize(rec.Name(), c, rows.StoredSize(c, rec.Value()))
 	// What a flush dropped and no sweep has removed yet counted when the candidate was noted, and no longer when it was

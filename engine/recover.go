@@ -51,7 +51,7 @@ func (s *opening) replay(segment uint32, rec *wal.Record, apply bool) error {
 		}
 		r := s.replicas.of(e.Partition)
 		if r == nil {
-			return fmt.Errorf("%w: entry of a replica that was not created", ErrUnreadable)
+			return fmt.Errorf("%w: log entry for a replica that does not exist", ErrUnreadable)
 		}
 		for _, d := range e.Dots {
 			s.logDot(e.Partition, d, segment, uint32(off))

@@ -59,7 +59,7 @@ func (s *opening) replayRow(r *replica, e *format.Entry) error {
 	return nil
 }
 
-var errLacking = errors.New("the log has changes of it that follow what is not there")
+var errLacking = errors.New("the write-ahead log has changes to a version of the row that is missing")
 
 // replayed puts a row of the log into memory. It is counted when all of the log is there.
 func (s *opening) replayed(r *replica, e *format.Entry, row causal.Row, value []byte, segment uint32) {
@@ -76,7 +76,7 @@ func (s *opening) spoilLacking() error {
 	t := s.sorted.NewTables(s.wal.RoomFor, nil)
 	for _, name := range slices.Sorted(maps.Keys(s.lacking)) {
 		r := s.replicas.of(format.PartitionOf([]byte(name)))
-		s.log.Error("a row is unreadable: it is to be had from other owners",
+		s.log.Error("a row is corrupt; it will be repaired from other replicas",
 			"partition", format.PartitionOf([]byte(name)), "error", s.lacking[name])
 		s.sorted.Damage.Count()
 		s.sorted.Damage.Note([]byte(name))

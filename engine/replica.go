@@ -78,7 +78,7 @@ func decodeReplica(b []byte) (*replica, error) {
 	if b = b[1:]; r.loggedKnown {
 		r.logged, err = decodeDotSet(b)
 	} else if len(b) > 0 {
-		err = errors.New("bytes too many")
+		err = errors.New("trailing bytes")
 	}
 	return r, err
 }

@@ -68,7 +68,7 @@ func decodeRun(b []byte) (run, error) {
 		return run{}, fmt.Errorf("engine: file %q is %w", runFile, ErrUnreadable)
 	}
 	if b[0] == 0 || b[0] > runFormat {
-		return run{}, fmt.Errorf("engine: file %q has format %d, this program knows %d", runFile, b[0], runFormat)
+		return run{}, fmt.Errorf("engine: file %q has format %d, but this version reads %d", runFile, b[0], runFormat)
 	}
 	return run{
 		clean:       b[1]&runClean != 0,

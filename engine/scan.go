@@ -33,7 +33,7 @@ func (s *reader) scan(p ring.Partition, from ring.Slot, fn func(Row) bool) error
 		func(name []byte, c causal.Row, err error) bool {
 			ref, ok := format.ParseRow(name)
 			if err == nil && !ok {
-				err = fmt.Errorf("engine: %w: row under a malformed name", ErrUnreadable)
+				err = fmt.Errorf("engine: %w: row with a malformed name", ErrUnreadable)
 			}
 			row := Row{Slot: ref.Slot, Key: ref.Key, Err: err}
 			if err == nil {

@@ -61,7 +61,7 @@ func (s *Store) releaseRun(clean bool) error {
 	err := s.sorted.Close()
 	if clean && err == nil && s.failed.Load() == nil {
 		if cerr := s.saveCounts(); cerr != nil {
-			s.log.Warn("the counters are not kept: the next start counts the rows", "error", cerr)
+			s.log.Warn("cannot save key counts; the next start will recount all rows", "error", cerr)
 		}
 		s.run.clean = true
 		err = writeRun(s.fs, s.opt.Dir, s.run)

@@ -22,7 +22,7 @@ func (s *checkpoints) EndTick() error {
 		err = s.failure()
 	}
 	if err != nil {
-		return fmt.Errorf("engine: end of tick: %w", err)
+		return fmt.Errorf("engine: commit a batch of writes: %w", err)
 	}
 	s.tick.pushed, s.tick.durably, s.tick.own = false, false, false
 	s.stats.ticks.Add(1)

@@ -107,7 +107,7 @@ func (w *Walk) sorted(r *replica, limit int, fn func(Row)) (done bool) {
 			return true
 		})
 	if err != nil {
-		w.s.log.Error("blocks of rows are unreadable; a walk leaves them out", "partition", w.p, "error", err)
+		w.s.log.Error("data blocks are corrupt; the partition scan skips them", "partition", w.p, "error", err)
 	}
 	for _, name := range rewrite {
 		w.s.rewrite(r, w.p, name)
@@ -140,7 +140,7 @@ func (s *writer) dropDamaged(r *replica, c rows.Cell, rec rows.Record) {
 	s.sorted.Damage.Count()
 	s.sorted.Damage.Note(rec.Name())
 	there := s.rows.Discard(r.rows, c, rec)
-	s.log.Error("a row in memory is damaged", "partition", format.PartitionOf(rec.Name()),
+	s.log.Error("a row in memory is corrupt", "partition", format.PartitionOf(rec.Name()),
 		"slot", format.SlotOfRow(rec.Name()), "current", there)
 	if !there {
 		return
@@ -170,7 +170,7 @@ func (s *writer) rewrite(r *replica, p ring.Partition, name []byte) {
 		return
 	}
 	if c, err := s.rows.Decode(nil, rec.Value()); err == nil {
-		s.log.Warn("a damaged row of the sorted store is written again from memory", "partition", p)
+		s.log.Warn("repairing a corrupt row on disk from its copy in memory", "partition", p)
 		s.put(r, p, name, c, nil)
 		s.pushLarge()
 	}

@@ -7,8 +7,8 @@ import (
 
 // The reasons why a node cannot propose now, for errors.Is.
 var (
-	ErrBusy      = errors.New("ring: another map is being proposed or was just decided here")
-	ErrNotMember = errors.New("ring: not a member of this node's map, or without a map that the members are at")
+	ErrBusy      = errors.New("ring: another membership change is in progress or has just finished")
+	ErrNotMember = errors.New("ring: this node is not a member, or its ring map is out of date")
 )
 
 // AgreeSend is one message for one member.

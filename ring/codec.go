@@ -6,7 +6,7 @@ import (
 )
 
 // ErrCorrupt says that bytes are not what this package encodes, for errors.Is.
-var ErrCorrupt = errors.New("ring: damaged encoding")
+var ErrCorrupt = errors.New("ring: corrupt encoding")
 
 // reader takes fixed-width big-endian fields off a byte slice. After the first failure it yields zeros and stays bad,
 // so that a decoder checks once. Lengths are bounded by what is left, never trusted for an allocation.

@@ -14,7 +14,7 @@ var (
 	ErrKnownID   = errors.New("ring: a member with this node id is already in the map")
 	ErrKnownName = errors.New("ring: a member with this name is already in the map")
 	ErrBadMember = errors.New("ring: bad member")
-	ErrFull      = errors.New("ring: the map has no room for another member")
+	ErrFull      = errors.New("ring: the cluster has the maximum number of members")
 )
 
 // Map says who owns what, as of an epoch. It never changes once made, so any number of goroutines may read it; the

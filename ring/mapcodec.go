@@ -102,7 +102,7 @@ func DecodeMap(b []byte) (*Map, error) {
 	m.N, m.Q, m.Step = int(r.u8()), int(r.u16()), r.u8()
 	m.Members = r.members(format)
 	if r.bad {
-		return nil, fmt.Errorf("%w: map cut short", ErrCorrupt)
+		return nil, fmt.Errorf("%w: truncated map", ErrCorrupt)
 	}
 	if err := validateHead(m); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
@@ -213,7 +213,7 @@ func validateHead(m *Map) error {
 	case m.Epoch == 0 || m.Epoch+1 == 0:
 		return fmt.Errorf("ring: epoch %d", m.Epoch)
 	case m.Step != 0:
-		return errors.New("ring: a move, which this version does not know")
+		return errors.New("ring: unsupported kind of partition move")
 	case len(m.Members) == 0 || len(m.Members) > MaxMembers:
 		return fmt.Errorf("ring: %d members", len(m.Members))
 	}
@@ -246,12 +246,12 @@ func validateOwners(m *Map) error {
 			return fmt.Errorf("ring: partition %d has %d owners after %d", p, len(list), len(prior))
 		}
 		if next := of(m.Next, p); len(next) > m.N {
-			return fmt.Errorf("ring: partition %d is to have %d owners", p, len(next))
+			return fmt.Errorf("ring: partition %d has %d target owners", p, len(next))
 		}
 		for _, list := range [][]NodeID{list, of(m.Next, p), of(m.Left, p)} {
 			for i, id := range list {
 				if _, ok := m.search(id); !ok || slices.Contains(list[:i], id) {
-					return fmt.Errorf("ring: partition %d lists %v twice or lists a stranger", p, id)
+					return fmt.Errorf("ring: partition %d lists %v twice or lists a non-member", p, id)
 				}
 			}
 		}

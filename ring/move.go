@@ -11,11 +11,11 @@ import (
 // says who held it before. That node has stopped by the time at which the newcomer acts: see package antientropy.
 
 // ErrLast is why a member cannot leave, for errors.Is.
-var ErrLast = errors.New("ring: nobody would be left")
+var ErrLast = errors.New("ring: no member would be left to own the data")
 
 // ErrLost is why a member that was given up is not changed any more, for errors.Is: others have stopped waiting for
 // what it knows, and would wait again.
-var ErrLost = errors.New("ring: the node was forgotten, and can come back only with an empty folder")
+var ErrLost = errors.New("ring: the node was forgotten, and can rejoin only with an empty data directory")
 
 // of is the list of a partition where some partitions may have one.
 func of(lists [][]NodeID, p int) []NodeID {

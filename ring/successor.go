@@ -6,7 +6,7 @@ import (
 )
 
 // ErrBadSuccessor says that a map cannot follow another, for errors.Is.
-var ErrBadSuccessor = errors.New("ring: not a map that can follow")
+var ErrBadSuccessor = errors.New("ring: invalid successor map")
 
 // checkNext reports why next cannot be the map that follows m, nil when it can. Everything fixed at founding stays,
 // and at most one member is added, removed, replaced by another or changed: majorities of maps that differ by more need
@@ -20,7 +20,7 @@ func (m *Map) checkNext(next *Map) error {
 	}
 	if next.Cluster != m.Cluster || next.Founding != m.Founding || next.Site != m.Site ||
 		next.ContextKey != m.ContextKey || next.N != m.N || next.Q != m.Q {
-		return fmt.Errorf("%w: of another cluster or shape", ErrBadSuccessor)
+		return fmt.Errorf("%w: different cluster ID, key, N or Q", ErrBadSuccessor)
 	}
 	if next.Epoch != m.Epoch+1 {
 		return fmt.Errorf("%w: epoch %d after %d", ErrBadSuccessor, next.Epoch, m.Epoch)

@@ -46,7 +46,7 @@ func (fs *FS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
 func (f *blockFile) ReadAt(p []byte, at int64) (int, error) {
 	n, err := f.File.ReadAt(p, at)
 	if err == nil && len(p) > smallBlock && at+int64(len(p)) < f.size && !soundBlock(p) {
-		return n, fmt.Errorf("%w: the sum of the block of %d bytes at %d in %s is wrong",
+		return n, fmt.Errorf("%w: checksum mismatch in the block of %d bytes at offset %d of %s",
 			pebble.ErrCorruption, len(p), at, f.name)
 	}
 	return n, err

@@ -131,7 +131,7 @@ func (f *checkedFile) check(err error) error {
 }
 
 // ErrFull is wrapped by errors that mean that the disk has no room. Nothing is lost, and it may pass.
-var ErrFull = errors.New("the disk or the log is full")
+var ErrFull = errors.New("the disk or the write-ahead log is full")
 
 // SyncDir fsyncs a folder: what was created, renamed or removed in it stays so.
 func SyncDir(fs vfs.FS, dir string) error {
@@ -176,7 +176,7 @@ func Replace(fs vfs.FS, dir, name string, b []byte) error {
 	return err
 }
 
-var errNoLinks = errors.New("no links here")
+var errNoLinks = errors.New("the file system does not support hard links")
 
 // Link implements vfs.FS. Pebble copies where there are no links. Its own memory file system, which only tests use,
 // has them, but can block for ever in Link beside a CrashClone.

@@ -43,7 +43,7 @@ func DecodeLog(d causal.Dot, name, value []byte) (wire.LogEntry, error) {
 	case len(b) >= 1 && b[0] == logFlush:
 		return FlushEntry(d, b[1:])
 	}
-	return wire.LogEntry{}, fmt.Errorf("engine: %w: log entry of unknown form", ErrUnreadable)
+	return wire.LogEntry{}, fmt.Errorf("engine: %w: log entry of unknown format", ErrUnreadable)
 }
 
 // FlushEntry is the log entry of a flush, which dropped an encoded clock.

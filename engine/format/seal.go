@@ -46,7 +46,7 @@ func Unseal(name, value []byte) ([]byte, error) {
 		return nil, fmt.Errorf("engine: %w: value of %d bytes has no checksum", ErrUnreadable, len(value))
 	}
 	if value[0] != sealFormat {
-		return nil, fmt.Errorf("engine: %w: format %d, this program knows %d", ErrUnreadable, value[0], sealFormat)
+		return nil, fmt.Errorf("engine: %w: format %d, but this version reads %d", ErrUnreadable, value[0], sealFormat)
 	}
 	if sum(name, value[SealSize:]) != binary.BigEndian.Uint32(value[1:]) {
 		return nil, fmt.Errorf("engine: %w: checksum mismatch", ErrUnreadable)

@@ -28,7 +28,7 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 		LBaseMaxBytes:         64 << 20,
 		Logger:                pebbleLog{x},
 		EventListener: &pebble.EventListener{
-			BackgroundError: func(err error) { x.log.Error("background work of the store failed", "error", err) },
+			BackgroundError: func(err error) { x.log.Error("background flush or compaction failed", "error", err) },
 			// Left unset, Pebble ends the process. The read that met it answers ErrUnreadable instead.
 			DataCorruption: func(info pebble.DataCorruptionInfo) {
 				x.Damage.Count()

@@ -49,9 +49,9 @@ func (x *Store) Lock(folder string) error {
 	lock, err := pebble.LockDirectory(x.dir, x.fs)
 	if err != nil {
 		if path := (*fs.PathError)(nil); errors.Is(err, fs.ErrPermission) || errors.As(err, &path) {
-			return fmt.Errorf("engine: folder %s cannot be locked: %w", folder, err)
+			return fmt.Errorf("engine: data directory %s cannot be locked: %w", folder, err)
 		}
-		return fmt.Errorf("engine: folder %s is in use by another process (%w)", folder, err)
+		return fmt.Errorf("engine: data directory %s is in use by another process (%w)", folder, err)
 	}
 	x.lock = lock
 	return nil

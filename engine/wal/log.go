@@ -132,7 +132,7 @@ func (l *Log) LastFull() (num uint32, any bool) {
 func (l *Log) Append(b []byte) (at int64, err error) {
 	s := l.current()
 	if s.at+int64(len(b)) > longestSegment {
-		return 0, fmt.Errorf("%w: the log cannot change to its next segment", files.ErrFull)
+		return 0, fmt.Errorf("%w: cannot start the next log segment", files.ErrFull)
 	}
 	sealTick(b, s.num, l.last+1, l.synced.Load())
 	if _, err = s.write.WriteAt(b, s.at); err != nil {

@@ -94,7 +94,7 @@ func (l *Log) recover(r *Recovery, afterStop bool, replay func(segment uint32, r
 		r.Next = r.Seq + 1
 	}
 	if r.Next <= r.Seq {
-		return fmt.Errorf("engine: %w: the log ends at %d, and %d was durable",
+		return fmt.Errorf("engine: %w: the write-ahead log ends at record %d, but record %d was durable",
 			format.ErrUnreadable, r.Next-1, r.Seq)
 	}
 	return l.judgeEnd(r, rest, afterStop)
@@ -123,7 +123,7 @@ func (l *Log) readSegmentNumber(num uint32) (vfs.File, []byte, error) {
 	}
 	b, err := ReadFile(f)
 	if err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("engine: read of the log's segment %d: %w", num, err), f.Close())
+		return nil, nil, errors.Join(fmt.Errorf("engine: read log segment %d: %w", num, err), f.Close())
 	}
 	return f, b, nil
 }
@@ -249,7 +249,7 @@ func (l *Log) shrinkLast(r *Recovery) error {
 	}
 	b := make([]byte, seg.at)
 	if n, err := seg.read.ReadAt(b, 0); n < len(b) {
-		return fmt.Errorf("engine: read of the log's segment %d: %w", seg.num, err)
+		return fmt.Errorf("engine: read log segment %d: %w", seg.num, err)
 	}
 	err := seg.read.Close()
 	seg.read = nil // opened again when needed

@@ -17,7 +17,7 @@ func (l *Log) Refuses(n int, spilling error) error {
 	room := l.size * 3 / 4
 	if l.current().scant {
 		if room = -1; !l.spares.ample.Load() { // also before it was found out why
-			return fmt.Errorf("engine: %w: the log began without room", files.ErrFull)
+			return fmt.Errorf("engine: %w: no space for a log segment at startup", files.ErrFull)
 		}
 	}
 	return l.stuck(room, n, spilling)

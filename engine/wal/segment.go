@@ -107,7 +107,7 @@ func ReadFile(f vfs.File) ([]byte, error) {
 		return nil, err
 	}
 	if info.Size() > longestSegment {
-		return nil, fmt.Errorf("a segment of %d bytes", info.Size())
+		return nil, fmt.Errorf("invalid log segment size: %d bytes", info.Size())
 	}
 	b := make([]byte, info.Size())
 	n := 0

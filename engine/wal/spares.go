@@ -146,7 +146,7 @@ func (l *Log) makeSpare() (*segment, error) {
 	p.mu.Unlock()
 	f, scant, err := l.openSpare(num, old)
 	if err != nil {
-		return nil, fmt.Errorf("engine: make segment %d of the log: %w", num, err)
+		return nil, fmt.Errorf("engine: create log segment %d: %w", num, err)
 	}
 	p.next++
 	p.made = true
@@ -195,7 +195,7 @@ func (l *Log) RoomFor(n int64) error {
 		return nil
 	}
 	if usage.AvailBytes < l.reserve+uint64(n) {
-		return fmt.Errorf("%w: the disk has %d bytes left, and %d are to stay free",
+		return fmt.Errorf("%w: the disk has %d bytes free, and %d are reserved",
 			files.ErrFull, usage.AvailBytes, l.reserve+uint64(n))
 	}
 	return nil

@@ -23,7 +23,7 @@ var ErrMalformed = errors.New("malformed causal encoding")
 var ErrUnreadable = errors.New("unreadable")
 
 // ErrLater is wrapped, too, where the encoding is of a form that this program does not know: a later version of it may.
-var ErrLater = errors.New("of a form that this version of the program does not know")
+var ErrLater = errors.New("unknown encoding, probably from a newer version of shoal")
 
 // All encodings are canonical: one value has one encoding, and a decoder refuses any other, so bytes can be compared
 // and hashed. Integers are minimal unsigned varints, actors 8 bytes big endian.
@@ -399,7 +399,7 @@ func (d *decoder) vector() Vector {
 
 func (d *decoder) end() error {
 	if d.err == nil && len(d.b) > 0 {
-		d.fail("%d bytes too many", len(d.b))
+		d.fail("%d trailing bytes", len(d.b))
 	}
 	return d.err
 }

@@ -332,7 +332,7 @@ func (d *decoder) delta() Row {
 		}
 	}
 	if !out.Kind.large() {
-		d.later("a difference of kind %d", out.Kind)
+		d.later("a delta of kind %d", out.Kind)
 	}
 	out.From = d.vector()
 	gone := d.count(10)
@@ -341,7 +341,7 @@ func (d *decoder) delta() Row {
 		t := Touched{Dot: Dot{Actor(d.uint64()), d.uvarint()}}
 		n := d.uvarint()
 		if n > uint64(len(d.b)) || i > 0 && out.Gone[i-1].Dot.Compare(t.Dot) >= 0 {
-			d.fail("malformed difference")
+			d.fail("malformed delta")
 			break
 		}
 		t.Name, d.b = d.b[:n:n], d.b[n:]

@@ -283,7 +283,7 @@ func (d *decoder) narrow(e *Elements) {
 		out := btree.Build(share)
 		for i, x := range list {
 			if i > 0 && bytes.Equal(list[i-1].key, x.key) {
-				d.fail("a name in two places")
+				d.fail("duplicate element name")
 				break
 			}
 			out.Add(x.key, x.value)

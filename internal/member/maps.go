@@ -191,7 +191,7 @@ func (m *Member) Admit(now int64, from ring.NodeID, epoch uint64, items []wire.I
 			!bytes.Equal(blob, x.encoded) {
 			r, err := ring.DecodeMap(blob)
 			if err == nil && r.Cluster != x.ring.Cluster {
-				err = errors.New("it is of another cluster")
+				err = errors.New("it belongs to another cluster")
 			}
 			if err != nil {
 				m.cfg.Unreadable(from, err)

@@ -145,7 +145,7 @@ func (d *Decoder) Decode(frame []byte) (Header, []Item, error) {
 		Version: r.byte(), State: r.uint32(), Epoch: r.uint64(), HLC: r.uint64(), Deadline: int64(r.uint64()),
 	}
 	if r.err == nil && (h.Version < OldestVersion || h.Version > ProtocolVersion) {
-		r.fail("protocol version %d, this program speaks %d to %d", h.Version, OldestVersion, ProtocolVersion)
+		r.fail("protocol version %d, this node supports %d to %d", h.Version, OldestVersion, ProtocolVersion)
 	}
 	items := d.items[:0]
 	for r.err == nil && len(r.b) > 0 {

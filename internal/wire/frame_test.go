@@ -74,7 +74,8 @@ func oneOfEach() []Item {
 		{Kind: ItemDurable, ID: 23, Partition: 1},
 		{Kind: ItemAdvert, ID: 24, Partition: 1, ActorID: 7, Repair: &Repair{Durable: clock}},
 		{Kind: ItemFullSync, ID: 25, Digest: 3, Partition: 1, Slot: 2, Key: []byte("k")},
-		{Kind: ItemFullSynced, ID: 26, Digest: 3, Partition: 1, ActorID: 7, Clock: clock, Repair: &Repair{Flushed: clock},
+		{Kind: ItemFullSynced, ID: 26, Digest: 3, Partition: 1, ActorID: 7, Clock: clock,
+			Repair:    &Repair{Flushed: clock},
 			Watermark: row.Vector,
 			Entries:   []LogEntry{{Dot: causal.Dot{Actor: 7, Seq: 4}, Dropped: clock}},
 			Rows:      []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}}},
@@ -110,8 +111,9 @@ func oneOfEach() []Item {
 		{Kind: ItemListed, ID: 33, Partition: 1, Digest: 6, Compare: &Compare{
 			Digests: []KeyDigest{{Slot: 3, Key: []byte("k"), Digest: 1}},
 		}},
-		{Kind: ItemSync, Flags: FlagTaken, ID: 34, Partition: 1, ActorID: 7, Clock: clock, Repair: &Repair{Durable: clock},
-			Rows: []KeyRow{{Slot: 3, Key: []byte("k"), Row: causal.Row{Vector: row.Vector}}}},
+		{Kind: ItemSync, Flags: FlagTaken, ID: 34, Partition: 1, ActorID: 7, Clock: clock,
+			Repair: &Repair{Durable: clock},
+			Rows:   []KeyRow{{Slot: 3, Key: []byte("k"), Row: causal.Row{Vector: row.Vector}}}},
 	}
 }
 

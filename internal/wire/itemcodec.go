@@ -268,7 +268,7 @@ func (r *reader) body(it *Item) {
 		it.ActorID = causal.Actor(r.uint64())
 		it.Row = r.container()
 		if v := it.Row.Versions; it.Has(FlagShared) && len(v) == 1 && (len(v[0].Payload) > 0 || it.Row.Delta != nil) {
-			r.fail("a row whose value the receiver is to put in has one, or is a difference")
+			r.fail("a row marked as omitting its value has a value or is a delta")
 		}
 		it.Result = r.newResult()
 		r.result(it.Result)

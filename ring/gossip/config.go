@@ -54,7 +54,7 @@ type Config struct {
 // Errors of Start.
 var (
 	ErrConfig = errors.New("gossip: incomplete configuration")
-	ErrMeta   = errors.New("gossip: announced metadata too long or damaged")
+	ErrMeta   = errors.New("gossip: node metadata is too long or corrupt")
 )
 
 func (c Config) withDefaults() Config {

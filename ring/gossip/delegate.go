@@ -12,9 +12,9 @@ import (
 const maxMembers = 4096
 
 var (
-	errForeign = errors.New("of another cluster")
-	errName    = errors.New("announces another id than its own")
-	errAddress = errors.New("gossips from an address that is not listened to")
+	errForeign = errors.New("a member of another cluster")
+	errName    = errors.New("node ID in the metadata does not match the sender")
+	errAddress = errors.New("gossip address is not allowed")
 	errCrowd   = errors.New("too many members")
 )
 
@@ -69,7 +69,8 @@ func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 
 // NotifyConflict tells of a second node that claims a known id; the first one stays known.
 func (d delegate) NotifyConflict(known, other *memberlist.Node) {
-	d.g.log.print(fmt.Sprintf("node %s is known at %s, refused at %s", known.Name, known.Address(), other.Address()))
+	d.g.log.print(fmt.Sprintf("node %s is already known at %s; ignoring its claim to be at %s",
+		known.Name, known.Address(), other.Address()))
 }
 
 // NotifyJoin tells of a node that is there.

@@ -151,7 +151,7 @@ func resolve(addr string) (net.IP, int, error) {
 		ip = ips[0]
 	}
 	if ip.IsUnspecified() {
-		return nil, 0, fmt.Errorf("%w: advertise %q: nobody can reach that address", ErrConfig, addr)
+		return nil, 0, fmt.Errorf("%w: advertise %q: other nodes cannot connect to that address", ErrConfig, addr)
 	}
 	if v4 := ip.To4(); v4 != nil {
 		ip = v4

@@ -95,7 +95,7 @@ func (t *transport) readPackets() {
 			continue
 		}
 		if !t.cfg.trusted(from) {
-			t.log.print("packet from an address that is not loopback dropped: there is no cluster secret")
+			t.log.print("dropped a packet from a non-loopback address: no cluster secret is set")
 			continue
 		}
 		p := &memberlist.Packet{Buf: append([]byte(nil), buf[:n]...), From: from, Timestamp: time.Now()}

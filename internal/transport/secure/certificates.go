@@ -50,7 +50,7 @@ func Open(files Files, ask Clients, log *slog.Logger) (*Certificates, error) {
 		return nil, errors.New("TLS needs a certificate and its key: set --tls-cert-file and --tls-key-file")
 	}
 	if files.CA == "" && ask.Auth != tls.NoClientCert {
-		return nil, errors.New("to check the certificates of clients those of their authorities are needed: set " +
+		return nil, errors.New("verifying client certificates requires a CA certificate: set " +
 			"--tls-ca-cert-file, or --tls-auth-clients no")
 	}
 	c := &Certificates{files: files, ask: ask, log: log, gate: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
@@ -93,11 +93,11 @@ func (c *Certificates) current() *loaded {
 	c.seen = seen
 	l, err := c.load()
 	if err != nil {
-		c.log.Error("the changed TLS certificates cannot be used: the old ones stay", "err", err)
+		c.log.Error("cannot load the changed TLS certificates; keeping the old ones", "err", err)
 		return c.now.Load()
 	}
 	c.now.Store(l)
-	c.log.Info("TLS certificates were read again",
+	c.log.Info("TLS certificates reloaded",
 		"cert", c.files.Cert, "valid_until", l.clients.Certificates[0].Leaf.NotAfter)
 	return l
 }
@@ -173,7 +173,7 @@ func readPair(cert, key string) (tls.Certificate, error) {
 	}
 	if strings.Contains(string(keyText), "ENCRYPTED") {
 		return tls.Certificate{}, fmt.Errorf("the key in %s is encrypted, which is not supported: write it without a "+
-			"password (openssl pkey -in KEY -out NEW), readable for this user alone", key)
+			"password (openssl pkey -in KEY -out NEW), readable only by this user", key)
 	}
 	pair, err := tls.X509KeyPair(certText, keyText)
 	if err != nil {

@@ -46,20 +46,20 @@ func TestRenewedCertificatesAreUsedAndBrokenOnesAreNot(t *testing.T) {
 	}
 	old := serial()
 	replace(files.Cert, renewed.Cert)
-	if serial() != old || strings.Count(log.String(), "the old ones stay") != 1 {
+	if serial() != old || strings.Count(log.String(), "keeping the old ones") != 1 {
 		t.Errorf("with another's key the certificate is used, or nothing is said of it: %s", &log)
 	}
-	if serial(); strings.Count(log.String(), "the old ones stay") != 1 {
+	if serial(); strings.Count(log.String(), "keeping the old ones") != 1 {
 		t.Error("it is said more than once")
 	}
 	replace(files.Key, renewed.Key)
-	if serial() == old || !strings.Contains(log.String(), "TLS certificates were read again") {
+	if serial() == old || !strings.Contains(log.String(), "TLS certificates reloaded") {
 		t.Errorf("the renewed certificate is not used: %s", &log)
 	}
 	if err := os.Remove(files.CA); err != nil {
 		t.Fatal(err)
 	}
-	if serial(); strings.Count(log.String(), "the old ones stay") != 2 {
+	if serial(); strings.Count(log.String(), "keeping the old ones") != 2 {
 		t.Errorf("a lost file is not told of: %s", &log)
 	}
 }

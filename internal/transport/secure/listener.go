@@ -170,7 +170,7 @@ func (l *Listener) refused(nc net.Conn, err error) {
 		return // a health check, a port scan, or who was too slow
 	}
 	if skipped, due := l.logged.Due(logEvery); due {
-		l.log.Warn("client not let in: no TLS handshake",
+		l.log.Warn("client rejected: TLS handshake failed",
 			"addr", nc.RemoteAddr(), "cause", err, "failed_since_last", skipped+1)
 	}
 }

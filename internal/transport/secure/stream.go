@@ -40,7 +40,7 @@ func (nothing) Error() string   { return "nothing to read now" }
 func (nothing) Timeout() bool   { return true }
 func (nothing) Temporary() bool { return true }
 
-var errUnread = errors.New("the other end asks much of TLS, and takes no answers")
+var errUnread = errors.New("the peer sends TLS control messages but does not read the replies")
 
 // Read reads what has come, perhaps nothing. more: there may be more, without anything new from the socket.
 func (s *Stream) Read(b []byte) (n int, more bool, err error) {

@@ -37,14 +37,14 @@ func (t *Transport) accept(ln net.Listener) {
 // admit starts to serve a connection if there is room for it and its address may be spoken to.
 func (t *Transport) admit(conn net.Conn) {
 	if !t.cfg.allowed(conn.RemoteAddr()) {
-		t.log.warn("not loopback", "peer connection refused", "addr", conn.RemoteAddr(), "cause", ErrNotLoopback)
+		t.log.warn("not loopback", "peer connection rejected", "addr", conn.RemoteAddr(), "cause", ErrNotLoopback)
 		_ = conn.Close()
 		return
 	}
 	select {
 	case t.handshakes <- struct{}{}:
 	default:
-		t.log.warn("handshakes", "peer connection refused", "addr", conn.RemoteAddr(), "cause", ErrBusy)
+		t.log.warn("handshakes", "peer connection rejected", "addr", conn.RemoteAddr(), "cause", ErrBusy)
 		_ = conn.Close()
 		return
 	}
@@ -69,7 +69,7 @@ func (t *Transport) receive(conn net.Conn) {
 	switch {
 	case errors.Is(err, ErrTLS), errors.Is(err, ErrPlain):
 		<-t.handshakes
-		t.log.warn("peer "+kindOf(err), "peer refused", "addr", conn.RemoteAddr(), "cause", err)
+		t.log.warn("peer "+kindOf(err), "peer connection rejected", "addr", conn.RemoteAddr(), "cause", err)
 		t.drop(conn)
 	case err != nil:
 		// A port scan or a health check; nothing to say about it.
@@ -84,7 +84,7 @@ func (t *Transport) receive(conn net.Conn) {
 		t.receiveGossip(conn)
 	default:
 		<-t.handshakes
-		t.log.info("preamble", "connection that is no node's", "addr", conn.RemoteAddr())
+		t.log.info("preamble", "non-shoal connection to the peer port closed", "addr", conn.RemoteAddr())
 		t.drop(conn)
 	}
 }
@@ -105,8 +105,8 @@ func (t *Transport) receivePeer(conn net.Conn) {
 		return
 	}
 	if err != nil {
-		t.log.warn("peer "+kindOf(err), "peer refused", "addr", conn.RemoteAddr(), "peer", t.cfg.Name(remote.Node),
-			"cause", err)
+		t.log.warn("peer "+kindOf(err), "peer connection rejected", "addr", conn.RemoteAddr(),
+			"peer", t.cfg.Name(remote.Node), "cause", err)
 		t.drop(conn)
 		return
 	}

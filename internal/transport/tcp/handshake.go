@@ -73,7 +73,7 @@ func (t *Transport) readVerdict(conn net.Conn, want [proofSize]byte) error {
 		return fmt.Errorf("%w: verdict %d", ErrProtocol, b[0])
 	}
 	if err := verdicts[b[0]]; err != nil {
-		return fmt.Errorf("refused by the other end: %w", err)
+		return fmt.Errorf("rejected by the peer: %w", err)
 	}
 	if !hmac.Equal(b[1:], want[:]) {
 		return ErrSecret

@@ -74,7 +74,7 @@ func decodeHeader(b []byte) (header, error) {
 		return header{}, fmt.Errorf("%w: length %d", ErrProtocol, h.length)
 	case h.kind == typePing:
 		if h.length != 0 || h.stream != 0 || h.more {
-			return header{}, fmt.Errorf("%w: a ping that carries something", ErrProtocol)
+			return header{}, fmt.Errorf("%w: a ping with a payload", ErrProtocol)
 		}
 	case h.kind == typePosition:
 		if h.length != positionSize || h.stream != 0 || h.more {
@@ -83,7 +83,7 @@ func decodeHeader(b []byte) (header, error) {
 	case h.kind != typeData:
 		return header{}, fmt.Errorf("%w: unknown type %d", ErrProtocol, h.kind)
 	case h.more && (h.stream == 0 || h.length == 0):
-		return header{}, fmt.Errorf("%w: an empty fragment or one of no stream", ErrProtocol)
+		return header{}, fmt.Errorf("%w: a fragment that is empty or has no stream ID", ErrProtocol)
 	}
 	return h, nil
 }

@@ -59,7 +59,7 @@ func (h hello) encode() []byte {
 func helloLeft(head [helloHead]byte) (int, error) {
 	n := int(binary.BigEndian.Uint16(head[4:]))
 	if [4]byte(head[:4]) != magic || n < helloSize-helloHead || n > maxHello {
-		return 0, fmt.Errorf("%w: not a node's greeting", ErrProtocol)
+		return 0, fmt.Errorf("%w: not a shoal handshake", ErrProtocol)
 	}
 	return n, nil
 }
@@ -126,7 +126,7 @@ var verdicts = [...]error{
 // compatible says whether two ends can talk at all. A stranger may belong to another cluster, or to none.
 func compatible(a, b Identity, kind byte) error {
 	if a.Version < b.Oldest || b.Version < a.Oldest {
-		return fmt.Errorf("%w: one end speaks %d to %d and the other %d to %d",
+		return fmt.Errorf("%w: one node supports versions %d to %d and the other %d to %d",
 			ErrVersion, a.Oldest, a.Version, b.Oldest, b.Version)
 	}
 	if kind == preamblePeer && a.Incarnation == b.Incarnation && a.Node != b.Node {

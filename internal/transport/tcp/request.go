@@ -109,7 +109,7 @@ func (t *Transport) receiveStranger(conn net.Conn) {
 		err = t.serveStranger(conn, remote)
 	}
 	if err != nil && !errors.Is(err, io.EOF) { // who only asks who is here hangs up: see Probe
-		t.log.warn("stranger "+kindOf(err), "stranger not served",
+		t.log.warn("stranger "+kindOf(err), "request on the peer port failed",
 			"addr", conn.RemoteAddr(), "peer", t.cfg.Name(remote.Node), "cause", err)
 	}
 }

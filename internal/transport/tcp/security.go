@@ -53,7 +53,7 @@ func (t *Transport) seal(ctx context.Context, conn net.Conn, redial func() (net.
 		t.drop(conn)
 		return nil, fmt.Errorf("%w: %w", ErrTLS, silent(err))
 	}
-	t.log.warn("no TLS", "connected with a node without TLS", "addr", conn.RemoteAddr(), "cause", err)
+	t.log.warn("no TLS", "connected to a peer without TLS", "addr", conn.RemoteAddr(), "cause", err)
 	t.drop(conn)
 	return redial()
 }
