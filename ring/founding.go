@@ -170,10 +170,10 @@ func (f *Bootstrap) End() (founders []Member, waits string) {
 	switch there := len(f.round) + 1; {
 	case f.told || f.expect == 0:
 	case there < f.expect:
-		return nil, fmt.Sprintf("waiting for all %d nodes that are to found the cluster together: %d there (%s)",
+		return nil, fmt.Sprintf("waiting for all %d nodes to bootstrap the cluster: %d reachable (%s)",
 			f.expect, there, f.names())
 	case there > f.expect:
-		return nil, fmt.Sprintf("%d nodes are there (%s), but --expect says %d: start all with the right number",
+		return nil, fmt.Sprintf("%d nodes are reachable (%s), but --expect says %d: start all with the right number",
 			there, f.names(), f.expect)
 	}
 	if f.leader != f.self.ID {
@@ -181,10 +181,10 @@ func (f *Bootstrap) End() (founders []Member, waits string) {
 	}
 	if !f.listed {
 		return nil,
-			"no address of --join leads to this node: it waits for the others to found the cluster, and joins them"
+			"no --join address leads to this node: it will join once the others have bootstrapped the cluster"
 	}
 	if !f.followed() {
-		return nil, fmt.Sprintf("the cluster is being founded by %s", f.names())
+		return nil, fmt.Sprintf("bootstrapping the cluster with %s", f.names())
 	}
 	f.chosen = true
 	founders = []Member{f.self}
@@ -233,14 +233,14 @@ func (f *Bootstrap) differs() string {
 func (f *Bootstrap) waitsForLeader() string {
 	for _, w := range f.round {
 		if w.Member.ID == f.leader {
-			return fmt.Sprintf("waiting for %s to found the cluster", w.Member.Name)
+			return fmt.Sprintf("waiting for %s to bootstrap the cluster", w.Member.Name)
 		}
 	}
 	if f.leader != 0 {
-		return "waiting for the node that is to found the cluster"
+		return "waiting for another node to bootstrap the cluster"
 	}
 	if len(f.round) == 0 {
-		return "waiting for a cluster to join: no node of --join answers"
+		return "waiting for a cluster to join: no --join address answers"
 	}
 	return fmt.Sprintf("waiting for a cluster to join: no node has a ring map yet (%s); run shoal init against one "+
 		"of them, or start all with --expect", f.names())

@@ -55,7 +55,7 @@ func (r *Roster) Successor(now int64, req JoinRequest, namesake Probe) (*ring.Ma
 	m := r.m.Map()
 	if req.N != 0 && req.N != m.N {
 		return nil, Refusal(fmt.Sprintf(
-			"the cluster was founded with N=%d, which cannot be changed; this node asks for N=%d", m.N, req.N))
+			"the cluster was created with N=%d, which cannot be changed; this node asks for N=%d", m.N, req.N))
 	}
 	if old, ok := Namesake(m, req.Member); ok {
 		if err := r.Gone(old, namesake); err != nil {
@@ -73,13 +73,14 @@ func (r *Roster) Successor(now int64, req JoinRequest, namesake Probe) (*ring.Ma
 func (r *Roster) Gone(old ring.Member, found Probe) error {
 	switch {
 	case found.Alive:
-		return Refusal(fmt.Sprintf("the name %q belongs to a member that is alive with another identity (its folder): "+
-			"start this node with its own folder, or under another name", old.Name))
+		return Refusal(fmt.Sprintf("the name %q belongs to a member that is alive and has a different node ID: "+
+			"start this node with its original data directory, or under another name", old.Name))
 	case !found.Vacant:
-		return fmt.Errorf("the member %q with this name does not answer, but its address %s does not refuse either "+
-			"(%v): it may only be cut off, and is replaced once it is gone", old.Name, found.Addr, found.Err)
+		return fmt.Errorf("the member %q with this name does not answer at %s "+
+			"(%v): it may be behind a network partition, and is replaced only once it has stopped",
+			old.Name, found.Addr, found.Err)
 	case r.m.Linked(old.ID):
-		return fmt.Errorf("the member %q with this name has only just gone", old.Name)
+		return fmt.Errorf("the member %q with this name disconnected only a moment ago", old.Name)
 	}
 	return nil
 }
@@ -110,9 +111,9 @@ func (r *Roster) install(now int64, was, next *ring.Map) {
 // Expulsion is what a node is told that was a member and is not listed by the map.
 func Expulsion(m *ring.Map, was ring.Member) Refusal {
 	if _, ok := Namesake(m, was); ok {
-		return Refusal(fmt.Sprintf("this node is no longer a member: while it was away another identity took the "+
-			"place of %q (ring map of epoch %d). Its data was not taken over, and its folder is of no use to the "+
-			"cluster any more", was.Name, m.Epoch))
+		return Refusal(fmt.Sprintf("this node is no longer a member: while it was down, another node took the "+
+			"place of %q (ring map of epoch %d). Its data was not transferred, and the cluster can no longer use "+
+			"its data directory", was.Name, m.Epoch))
 	}
 	return Refusal(fmt.Sprintf("this node is no longer a member of the ring map (epoch %d)", m.Epoch))
 }
