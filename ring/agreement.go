@@ -5,64 +5,63 @@ import (
 	"slices"
 )
 
-// The reasons why a node cannot propose now, for errors.Is.
+// The reasons why a node cannot propose now.
 var (
 	ErrBusy      = errors.New("ring: another membership change is in progress or has just finished")
 	ErrNotMember = errors.New("ring: this node is not a member, or its ring map is out of date")
 )
 
-// AgreeSend is one message for one member.
+// AgreeSend is a message addressed to one member.
 type AgreeSend struct {
 	To  NodeID
 	Msg AgreeMsg
 }
 
-// AgreeEffects is what a call asks of its caller. Order matters: Persist (when not nil) must be durable, whatever the
-// durability setting for data, before any of Sends leaves and before Decided is used; and the effects of a call must be
-// performed before those of the next. The slices in it must not be changed.
+// AgreeEffects lists what the caller must do, and the order matters. Persist, if not nil, must be durable before any of
+// Sends is sent and before Decided is used, whatever the durability setting for data. The effects of one call must be
+// performed before those of the next. The caller must not modify the slices.
 type AgreeEffects struct {
 	Persist *AcceptorState
 	Sends   []AgreeSend
-	Decided *Map // the next map, once per epoch: make it durable, then Install it
+	Decided *Map // the next map, reported once per epoch: make it durable, then Install it
 }
 
-// Agreement is one member's part in deciding the map that follows the one it has: single-decree Paxos (Lamport: "Paxos
-// Made Simple", 2001) with the members of the current map as acceptors, each of them also a possible proposer.
+// Agreement is one member's part in deciding the next ring map. It implements single-decree Paxos (Lamport, "Paxos Made
+// Simple", 2001). The members of the current map are the acceptors, and any of them may propose.
 //
-// A member takes part only in the instance that follows its own map: it answers nothing about a later one. Therefore
-// epoch e+2 cannot be decided before a majority of the members of e+1 has e+1.
+// A member takes part only in the instance that follows its own map, and ignores later ones. Epoch e+2 therefore cannot
+// be decided before a majority of the members of e+1 has installed e+1.
 //
-// It holds at most a few encoded maps. It is not safe for concurrent use.
+// An Agreement holds at most a few encoded maps. It is not safe for concurrent use.
 type Agreement struct {
 	self    NodeID
 	current *Map // nil before the first Install of a joining node
 	state   AcceptorState
-	decided *Map // the next map once known; stays until it is installed
+	decided *Map // the next map, from when it is known until it is installed
 	random  random
 	attempt *attempt // nil when not proposing
 
-	out AgreeEffects // of the call under way
+	out AgreeEffects // effects of the current call
 }
 
-// NewAgreement makes the machine of node self with the map that it has (nil for a node without one) and the acceptor
-// state that it persisted last (zero when it never did). The map must be durable before the machine may have it. seed
-// decides only the jitter of retries.
+// NewAgreement returns the state machine of node self. m is its ring map, which must already be durable, or nil. st is
+// the acceptor state that it persisted last, or the zero value. seed affects only the jitter of retries.
 func NewAgreement(self NodeID, m *Map, st AcceptorState, seed uint64) *Agreement {
 	a := &Agreement{self: self, current: m, state: st, random: random{seed}}
 	a.enter()
 	return a
 }
 
-// enter makes the acceptor state one of the instance that follows the current map. A state of an older instance is
-// obsolete. One of a newer instance means that the map was lost: it is kept until the map is back.
+// enter moves the acceptor state to the instance that follows the current map. The state of an older instance is
+// obsolete. The state of a newer instance means that the map was lost, and is kept until the map is back.
 func (a *Agreement) enter() {
 	if a.current != nil && a.state.Epoch <= a.current.Epoch {
 		a.state = AcceptorState{Epoch: a.current.Epoch + 1}
 	}
 }
 
-// taking reports whether this node is an acceptor of the instance that follows its map, with its memory intact.
-func (a *Agreement) taking() bool {
+// isAcceptor reports whether this node is an acceptor of the instance that follows its map, with its state intact.
+func (a *Agreement) isAcceptor() bool {
 	if a.current == nil || a.state.Epoch != a.current.Epoch+1 {
 		return false
 	}
@@ -70,11 +69,11 @@ func (a *Agreement) taking() bool {
 	return member
 }
 
-// Proposing reports whether an attempt is under way.
+// Proposing reports whether this node has a proposal in progress.
 func (a *Agreement) Proposing() bool { return a.attempt != nil }
 
-// Install takes a newer map, decided here or learned from anyone, and forgets everything about deciding it. It ignores
-// a map that is not newer, or of another cluster. The map must be durable first.
+// Install switches to a newer map, decided here or learned from any node, and discards the instance that decided it. It
+// ignores a map that is not newer or belongs to another cluster. The map must already be durable.
 func (a *Agreement) Install(m *Map) AgreeEffects {
 	if m == nil || a.current != nil && (m.Cluster != a.current.Cluster || m.Epoch <= a.current.Epoch) {
 		return AgreeEffects{}
@@ -84,8 +83,7 @@ func (a *Agreement) Install(m *Map) AgreeEffects {
 	return AgreeEffects{}
 }
 
-// Step takes a message from another node. Messages of non-members of the current map and of other epochs change
-// nothing.
+// Step handles a message from another node. Messages from non-members and about other epochs change no state.
 func (a *Agreement) Step(now int64, from NodeID, msg AgreeMsg) AgreeEffects {
 	if a.current == nil || from == a.self || !msg.wellFormed() {
 		return AgreeEffects{}
@@ -96,7 +94,7 @@ func (a *Agreement) Step(now int64, from NodeID, msg AgreeMsg) AgreeEffects {
 	if msg.Epoch == a.current.Epoch+1 {
 		a.receive(now, from, &msg)
 	} else if msg.Epoch == a.current.Epoch && (msg.Kind == AgreePrepare || msg.Kind == AgreeAccept) {
-		a.tell(from, a.current) // a member one epoch behind proposes what is long decided
+		a.sendDecided(from, a.current) // the sender is one epoch behind
 	}
 	return a.take()
 }
@@ -105,17 +103,17 @@ func (a *Agreement) receive(now int64, from NodeID, msg *AgreeMsg) {
 	switch msg.Kind {
 	case AgreePrepare, AgreeAccept:
 		if msg.Ballot.Node != from {
-			return // a proposer uses ballots of its own only: that is what makes them unique
+			return // ballots are unique only because each proposer uses its own
 		}
 		if a.decided != nil {
-			a.tell(from, a.decided)
-		} else if a.taking() {
+			a.sendDecided(from, a.decided)
+		} else if a.isAcceptor() {
 			if reply := a.answer(msg); reply.Kind != 0 {
 				a.send(from, reply)
 			}
 		}
 	case AgreePromise, AgreeAccepted, AgreeRefused:
-		a.hear(now, from, msg)
+		a.onReply(now, from, msg)
 	case AgreeDecided:
 		if next, err := a.current.decodeNext(msg.Value); err == nil {
 			a.decide(next)
@@ -123,13 +121,13 @@ func (a *Agreement) receive(now int64, from NodeID, msg *AgreeMsg) {
 	}
 }
 
-// answer is the acceptor. A message without a kind means silence.
+// answer implements the acceptor. A reply with Kind 0 is not sent.
 func (a *Agreement) answer(msg *AgreeMsg) AgreeMsg {
 	if msg.Ballot.Compare(a.state.Promised) < 0 {
 		return AgreeMsg{Kind: AgreeRefused, Epoch: msg.Epoch, Ballot: msg.Ballot, Other: a.state.Promised}
 	}
 	if msg.Kind == AgreePrepare {
-		a.remember(AcceptorState{msg.Epoch, msg.Ballot, a.state.Accepted, a.state.Value})
+		a.persist(AcceptorState{msg.Epoch, msg.Ballot, a.state.Accepted, a.state.Value})
 		return AgreeMsg{
 			Kind: AgreePromise, Epoch: msg.Epoch, Ballot: msg.Ballot,
 			Other: a.state.Accepted, Value: a.state.Value,
@@ -139,21 +137,21 @@ func (a *Agreement) answer(msg *AgreeMsg) AgreeMsg {
 		if _, err := a.current.decodeNext(msg.Value); err != nil {
 			return AgreeMsg{}
 		}
-		a.remember(AcceptorState{msg.Epoch, msg.Ballot, msg.Ballot, slices.Clone(msg.Value)})
+		a.persist(AcceptorState{msg.Epoch, msg.Ballot, msg.Ballot, slices.Clone(msg.Value)})
 	}
 	return AgreeMsg{Kind: AgreeAccepted, Epoch: msg.Epoch, Ballot: msg.Ballot}
 }
 
-// remember changes the acceptor state and has it persisted.
-func (a *Agreement) remember(s AcceptorState) {
+// persist updates the acceptor state and asks the caller to make it durable.
+func (a *Agreement) persist(s AcceptorState) {
 	if s.Promised == a.state.Promised && s.Accepted == a.state.Accepted {
-		return // a repeated question: already persisted
+		return // a repeated request: already persisted
 	}
 	a.state = s
 	a.out.Persist = &s
 }
 
-// decide learns the next map: it ends proposing and reports the map once.
+// decide records the next map, stops proposing and reports the map once.
 func (a *Agreement) decide(next *Map) {
 	if a.decided == nil {
 		a.decided, a.attempt = next, nil
@@ -161,7 +159,7 @@ func (a *Agreement) decide(next *Map) {
 	}
 }
 
-func (a *Agreement) tell(to NodeID, m *Map) {
+func (a *Agreement) sendDecided(to NodeID, m *Map) {
 	a.send(to, AgreeMsg{Kind: AgreeDecided, Epoch: m.Epoch, Value: m.Append(nil)})
 }
 
@@ -169,7 +167,7 @@ func (a *Agreement) send(to NodeID, msg AgreeMsg) {
 	a.out.Sends = append(a.out.Sends, AgreeSend{To: to, Msg: msg})
 }
 
-// take hands out the effects collected by a call.
+// take returns and clears the effects collected during a call.
 func (a *Agreement) take() AgreeEffects {
 	out := a.out
 	a.out = AgreeEffects{}

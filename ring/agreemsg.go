@@ -5,24 +5,24 @@ import (
 	"fmt"
 )
 
-// AgreeKind says what an AgreeMsg is.
+// AgreeKind is the type of an AgreeMsg.
 type AgreeKind uint8
 
-// The kinds. Values are part of the peer protocol: append, never renumber.
+// The values are part of the peer protocol: append new ones, and never renumber.
 const (
-	AgreePrepare  AgreeKind = 1 // promise to answer nothing below Ballot?
-	AgreePromise  AgreeKind = 2 // yes; Other and Value are what was accepted last, zero when nothing was
-	AgreeAccept   AgreeKind = 3 // accept Value under Ballot?
-	AgreeAccepted AgreeKind = 4 // yes
-	AgreeRefused  AgreeKind = 5 // no to either: Other was promised
-	AgreeDecided  AgreeKind = 6 // Value is the map of Epoch, for good; the ballots are zero
+	AgreePrepare  AgreeKind = 1 // phase 1 request: promise to refuse ballots below Ballot
+	AgreePromise  AgreeKind = 2 // phase 1 reply; Other and Value were accepted last, or are zero
+	AgreeAccept   AgreeKind = 3 // phase 2 request: accept Value under Ballot
+	AgreeAccepted AgreeKind = 4 // phase 2 reply
+	AgreeRefused  AgreeKind = 5 // refusal in either phase: Other was promised
+	AgreeDecided  AgreeKind = 6 // Value is the final map of Epoch; the ballots are zero
 )
 
-// AgreeMsg is what members say to each other to decide the map of Epoch.
+// AgreeMsg is a Paxos message about the ring map of Epoch.
 type AgreeMsg struct {
 	Kind   AgreeKind
 	Epoch  uint64 // the epoch being decided
-	Ballot Ballot // the attempt this belongs to, in answers as in questions
+	Ballot Ballot // the attempt that this request or reply belongs to
 	Other  Ballot // see AgreePromise and AgreeRefused
 	Value  []byte // encoded map, nil when there is none
 }
@@ -30,7 +30,7 @@ type AgreeMsg struct {
 // agreeFormat is the first byte of an encoded AgreeMsg.
 const agreeFormat = 1
 
-// maxRound bounds rounds, so that no message can exhaust them: a proposer adds one at a time.
+// maxRound bounds the round in a message, so that no message can make a proposer's increment overflow.
 const maxRound = 1 << 60
 
 // Append appends the message's encoding: format u8, kind u8, epoch u64, ballot and other {round u64, node u64}, value
@@ -42,8 +42,8 @@ func (m AgreeMsg) Append(b []byte) []byte {
 	return appendValue(b, m.Value)
 }
 
-// DecodeAgreeMsg is the inverse of Append. It takes any bytes and keeps no reference to them; the error wraps
-// ErrCorrupt. The value is not looked into: Agreement does that.
+// DecodeAgreeMsg is the inverse of Append. It accepts arbitrary bytes and keeps no reference to them. The error wraps
+// ErrCorrupt. Value is validated later, by Agreement.
 func DecodeAgreeMsg(b []byte) (AgreeMsg, error) {
 	r := &reader{b: b}
 	if f := r.u8(); f != agreeFormat {

@@ -5,15 +5,15 @@ import (
 	"slices"
 )
 
-// assign lists the owners of every partition. It is a pure function: every node that computes it gets the same lists.
-// members are sorted by id, previous holds the lists of the map before (nil at founding).
+// assign computes the owners of every partition. It is a pure function, so every node gets the same lists. members is
+// sorted by ID, and previous holds the lists of the previous map (nil at bootstrap).
 //
-// Hard rule: min(n, len(members)) distinct nodes per partition. Then, in this order: as many distinct zones per
-// partition as there can be, load proportional to weight (first positions too), and few copies moved.
+// Every partition gets min(n, len(members)) distinct nodes. The further goals, in order, are as many distinct zones per
+// partition as possible, load proportional to weight (also for preferred coordinators), and few moved replicas.
 //
-// It decides in three layers, each a flow of partitions to bins (see spread): how many copies of a partition each zone
-// gets, which nodes of the zone hold them, and which of the holders stands first. Each layer's targets are the exact
-// shares that the layers above leave possible, so a whole-numbered solution within one of them always exists, and
+// assign works in three layers, each a flow of partitions to bins (see spread): how many replicas of a partition each
+// zone gets, which nodes of the zone hold them, and which holder is the preferred coordinator. Each layer's targets are
+// the exact shares that the layers above allow, so an integer solution within one of the targets always exists, and
 // augmenting paths find it.
 func assign(members []Member, q, n int, previous [][]NodeID) [][]NodeID {
 	n = min(n, len(members))
@@ -31,11 +31,11 @@ func assign(members []Member, q, n int, previous [][]NodeID) [][]NodeID {
 	return out
 }
 
-// placement is what one run of assign works on.
+// placement is the working state of one call to assign.
 type placement struct {
 	members  []Member
 	q, n     int
-	previous [][]int // per partition, indexes of members that are still there
+	previous [][]int // per partition, the indexes of previous owners that are still members
 	zones    []zone  // sorted by name
 	zoneOf   []int   // member -> index into zones
 }
@@ -93,7 +93,7 @@ func (p *placement) spreadZones() []uint8 {
 		}
 	}
 	s.lo, s.hi = shares(want, p.q*p.n)
-	for z := range p.zones { // every partition near the average: that spreads copies evenly and is always possible
+	for z := range p.zones { // keeping each partition near the average spreads copies evenly and is always possible
 		s.min[z] = uint8(s.lo[z] / p.q)
 		for i := range p.q {
 			s.max[i*zones+z] = uint8((s.hi[z] + p.q - 1) / p.q)
@@ -139,7 +139,7 @@ func (p *placement) spreadNodes(z int, perZone []uint8, held []bool) {
 	}
 }
 
-// spreadFirsts returns per partition the holder that stands first, so that each member is first for its load / n.
+// spreadFirsts chooses each partition's preferred coordinator, so that a member coordinates 1/n of its replicas.
 func (p *placement) spreadFirsts(held []bool) []int {
 	bins := len(p.members)
 	s := newSpread(p.q, bins)
@@ -150,7 +150,7 @@ func (p *placement) spreadFirsts(held []bool) []int {
 		}
 	}
 	for b := range bins {
-		s.key[b] = ^uint64(p.members[b].ID) // not the key of the placement, or newcomers would always come first
+		s.key[b] = ^uint64(p.members[b].ID) // differs from the placement key, or new nodes would always come first
 		s.lo[b], s.hi[b] = s.hi[b]/p.n, (s.hi[b]+p.n-1)/p.n
 	}
 	for i, list := range p.previous {
@@ -168,8 +168,8 @@ func (p *placement) spreadFirsts(held []bool) []int {
 	return first
 }
 
-// list orders a partition's holders: the chosen first, the rest by score, so that many nodes share the work of one
-// that is down.
+// list orders a partition's holders: the preferred coordinator first, then the rest by score, so that many nodes share
+// the work of one that is down.
 func (p *placement) list(part Partition, held []bool, first int) []NodeID {
 	out := make([]NodeID, 1, p.n)
 	out[0] = p.members[first].ID

@@ -22,11 +22,11 @@ func (b Ballot) Compare(c Ballot) int {
 	return cmp.Compare(b.Node, c.Node)
 }
 
-// AcceptorState is what a member must never forget while an epoch is being decided. The zero state is that of a member
-// that has promised nothing.
+// AcceptorState is what a member must keep durably while an epoch is being decided. In the zero state, nothing has been
+// promised.
 type AcceptorState struct {
 	Epoch    uint64 // the epoch being decided: one more than the epoch of the map whose members decide
-	Promised Ballot // nothing below it is answered with anything but a refusal
+	Promised Ballot // lower ballots are refused
 	Accepted Ballot // ballot under which Value was accepted, zero when nothing was
 	Value    []byte // encoded map, nil when nothing was accepted
 }
@@ -43,8 +43,8 @@ func (s AcceptorState) Append(b []byte) []byte {
 	return appendValue(b, s.Value)
 }
 
-// DecodeAcceptorState is the inverse of Append. It takes any bytes and keeps no reference to them; the error wraps
-// ErrCorrupt.
+// DecodeAcceptorState is the inverse of Append. It accepts arbitrary bytes and keeps no reference to them. The error
+// wraps ErrCorrupt.
 func DecodeAcceptorState(b []byte) (AcceptorState, error) {
 	r := &reader{b: b}
 	if f := r.u8(); f != stateFormat {

@@ -5,11 +5,11 @@ import (
 	"errors"
 )
 
-// ErrCorrupt says that bytes are not what this package encodes, for errors.Is.
+// ErrCorrupt is wrapped by the errors of this package's decoders.
 var ErrCorrupt = errors.New("ring: corrupt encoding")
 
-// reader takes fixed-width big-endian fields off a byte slice. After the first failure it yields zeros and stays bad,
-// so that a decoder checks once. Lengths are bounded by what is left, never trusted for an allocation.
+// reader reads fixed-width big-endian fields from a byte slice. After the first failure it returns zeros and stays bad,
+// so that a decoder needs only one check. Lengths are checked against the remaining input before any allocation.
 type reader struct {
 	b   []byte
 	bad bool

@@ -1,14 +1,14 @@
 package ring
 
-// Databases is how many databases there are: 0 to 15, as Redis has by default.
+// Databases is the number of databases, 0 to 15, as in Redis by default.
 //
-// A key of database 0 lives in the slot of its own name. All keys of another database live in one slot, so that
-// whatever is done to several of them can be one operation. They are stored under names that begin with the database's
-// tag, which is a hash tag: who routes, keeps or repairs keys need not know of databases.
+// A key of database 0 is in the slot of its own name. All keys of any other database share one slot, so that a command
+// on several of them can be one operation. Their stored names start with the database's tag, which is a hash tag, so
+// routing, storage and repair need not know about databases.
 const Databases = 16
 
-// databaseTags are chosen so that database n lies in the n-th sixteenth of all slots, in a partition of its own, and
-// nodes that found a cluster together coordinate about as many of them each. Part of the stored format.
+// databaseTags are chosen so that database n is in the n-th sixteenth of the slots, in a partition of its own, and so
+// that nodes that bootstrap a cluster together coordinate about equally many. They are part of the stored format.
 var databaseTags = [Databases]string{
 	"", "{\xff\x01\x43}", "{\xff\x02\x06}", "{\xff\x13\x23}", "{\xff\x14\x01}", "{\xff\x15\x39}", "{\xff\x16\x7c}",
 	"{\xff\x07\x51}",
@@ -16,9 +16,9 @@ var databaseTags = [Databases]string{
 	"{\xff\x0e\x3e}", "{\xff\x0f\x0a}",
 }
 
-const databaseTag = 5 // bytes of each but the first
+const databaseTag = 5 // length of every tag except that of database 0
 
-// InDatabase is the name under which a key of a database is stored.
+// InDatabase returns the stored name of a key of a database.
 func InDatabase(db int, key []byte) []byte {
 	if db == 0 {
 		return key
@@ -26,12 +26,12 @@ func InDatabase(db int, key []byte) []byte {
 	return AppendInDatabase(make([]byte, 0, databaseTag+len(key)), db, key)
 }
 
-// AppendInDatabase appends that name to b.
+// AppendInDatabase appends the stored name of a key of a database to b.
 func AppendInDatabase(b []byte, db int, key []byte) []byte {
 	return append(append(b, databaseTags[db]...), key...)
 }
 
-// DatabaseOf returns the database in which a stored key is, and the key as its clients name it.
+// DatabaseOf splits a stored name into the database and the key that clients use.
 func DatabaseOf(stored []byte) (db int, key []byte) {
 	if len(stored) < databaseTag || stored[0] != '{' || stored[1] != 0xff {
 		return 0, stored
@@ -42,9 +42,8 @@ func DatabaseOf(stored []byte) (db int, key []byte) {
 	return db, stored[databaseTag:]
 }
 
-// SlotOfDatabase is the slot of all keys of a database other than 0.
+// SlotOfDatabase returns the slot that holds all keys of a database other than 0.
 func SlotOfDatabase(db int) Slot { return SlotOf([]byte(databaseTags[db])) }
 
-// DatabaseAt is the database other than 0 whose keys may be in a slot, or would be in one near it. Keys of database 0
-// are there, too.
+// DatabaseAt returns the database whose sixteenth of the slots contains slot. Keys of database 0 can be in any slot.
 func DatabaseAt(slot Slot) int { return int(slot) / (Slots / Databases) }

@@ -32,7 +32,7 @@ func TestKeysOfDatabase0KeepTheirNames(t *testing.T) {
 }
 
 // A cluster that is founded by three nodes has five databases on each, and those that are used most on different ones.
-func TestDatabasesAreSpreadOverTheFounders(t *testing.T) {
+func TestDatabasesAreSpreadOverTheInitialMembers(t *testing.T) {
 	var members []Member
 	for id := range NodeID(3) {
 		members = append(members, Member{ID: id + 1, Weight: 1})

@@ -1,13 +1,13 @@
-// Package ring knows who owns a key: hash slots, partitions, the immutable ring map with its epoch, the deterministic
-// assignment of partitions to nodes, and the machine by which the members agree on the next map.
+// Package ring decides which nodes own a key. It defines hash slots, partitions, the immutable ring map and its epoch,
+// the deterministic assignment of partitions to nodes, and the protocols by which members agree on a map.
 //
-//	key -> Slot (CRC16 of its hash tag) -> Partition (a run of Slots/Q slots) -> owners, then fallbacks
+//	key -> Slot (CRC16 of its hash tag) -> Partition (a range of Slots/Q slots) -> owners, then fallbacks
 //
 // The map of epoch e+1 is decided by one single-decree Paxos instance (Agreement) whose acceptors are the members of
-// epoch e. Any member may propose, none is special, and there is one map per epoch. The first map is made by nodes with
-// empty folders together (Founding). Data operations never need this.
+// epoch e. Any member may propose, and there is exactly one map per epoch. Nodes with empty data directories create the
+// first map together (Bootstrap). Reads and writes never wait for either protocol.
 //
-// Everything here is pure: values in, values out. It opens no connection, reads no clock, stores nothing and starts no
-// goroutine. It does not know who is alive (that is a guess for routing and never changes ownership), does not spread
-// the decided map, moves no data, and never proposes a map by itself.
+// The package is pure: it opens no connections, reads no clock, stores nothing and starts no goroutines. It does not
+// track which nodes are alive, since failure detection affects routing but never ownership. It also does not distribute
+// maps, move data, or propose a map on its own.
 package ring

@@ -8,38 +8,39 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// A map can only change with a majority of its members. When that many are gone for good, an operator says so, and
-// those who are left go on as another cluster: whoever is only cut off must never be heard again, and may even go on
-// for itself. The new cluster's id shares its first half with that of the old one, and its reign is later, so that a
-// survivor which was away finds its way.
+// Changing the ring map requires a majority of its members. When a majority is permanently lost, an operator can force
+// a new map, and the survivors continue as a different cluster. A node that was only behind a network partition must
+// never be heard again, and may even continue on its own. The new cluster ID shares its first half with the old one,
+// and the epoch jumps to the next generation, so that a survivor that was down can recognize its successor.
 
-// Reign is how many epochs lie between two forced maps, at least: more than any cluster ever decides.
-const reign = 1_000_000_000
+// generation is the number of epochs reserved for each forced map, more than any cluster ever decides.
+const generation = 1_000_000_000
 
-// ErrNobodyLeft is why a map cannot be forced, for errors.Is.
+// ErrNobodyLeft is returned by Forced if all members are lost.
 var ErrNobodyLeft = errors.New("ring: no member would be left")
 
-// Forced is the map of the members that are left when some are lost, in a cluster with a new id. That follows from this
-// map and the lost ones, so that two operators who say the same at two nodes do not part those that are left. A
-// partition of which they have no place goes to who may have something of it, or begins empty. What stood only on those
-// that are lost is lost. Quorums of the map before may have been such as none of those that are left now saw, so that
-// no replica is whole before it has heard all that are left: each is to boot as one that may have lost a tail. The
-// error is ErrNobodyLeft.
+// Forced returns the map of the members that survive the loss of the given ones, with a new cluster ID. The ID depends
+// only on m and lost, so that two operators who run the same command on two nodes do not split the survivors.
+//
+// A partition without a surviving owner goes to nodes that may still hold some of its data, or starts empty. Data that
+// was only on lost nodes is gone. An earlier quorum may have included no survivor, so no replica is in sync until it
+// has synced from all survivors: each must restart as a node that may have lost recent writes. The only error is
+// ErrNobodyLeft.
 func (m *Map) Forced(lost []NodeID) (*Map, error) {
 	next := m.successor()
-	next.Epoch = (m.Epoch/reign+1)*reign + m.Epoch%reign + 1
-	binary.BigEndian.PutUint64(next.Cluster[8:], m.without(lost))
+	next.Epoch = (m.Epoch/generation+1)*generation + m.Epoch%generation + 1
+	binary.BigEndian.PutUint64(next.Cluster[8:], m.hashWithout(lost))
 	next.Members = slices.DeleteFunc(next.Members, func(x Member) bool { return slices.Contains(lost, x.ID) })
 	if len(next.Members) == 0 {
 		return nil, ErrNobodyLeft
 	}
-	// there is nobody any more to leave to
+	// Cancel the departures if no member would remain to take the data.
 	if !slices.ContainsFunc(next.Members, func(x Member) bool { return x.State == Staying }) {
 		for i := range next.Members {
 			next.Members[i].State = Staying
 		}
 	}
-	for p, list := range next.Next { // nor does anybody else ask who was to come, and has what the lost ones told it
+	for p, list := range next.Next { // learners may hold data from the lost owners, so they must be asked
 		for _, x := range list {
 			if next.Knows(x) && next.Position(Partition(p), x) < 0 && !next.LeftBy(Partition(p), x) {
 				next.Left[p] = append(slices.Clone(next.Left[p]), x)
@@ -47,7 +48,7 @@ func (m *Map) Forced(lost []NodeID) (*Map, error) {
 		}
 	}
 	clear(next.Next)
-	for p, list := range next.Prior { // who handed a place to a lost one may know what nobody else does
+	for p, list := range next.Prior { // the predecessor of a lost owner may hold data that no other node has
 		for i, x := range list {
 			if gone := slices.Contains(lost, next.Owners[p][i]); gone && next.Knows(x) &&
 				next.Position(Partition(p), x) < 0 && !next.LeftBy(Partition(p), x) {
@@ -75,7 +76,7 @@ func (m *Map) Forced(lost []NodeID) (*Map, error) {
 				}
 			}
 		}
-		if owners == nil { // who may have something is not to be asked by one that has nothing, and waits for it
+		if owners == nil { // prefer nodes that may have data: an empty owner would only wait for them
 			left := next.Left[p]
 			owners, prior = slices.Clone(left[:min(len(left), m.N)]), nil
 		}
@@ -90,8 +91,8 @@ func (m *Map) Forced(lost []NodeID) (*Map, error) {
 	return next.plan(nil), nil
 }
 
-// without is a number for this map without these members.
-func (m *Map) without(lost []NodeID) uint64 {
+// hashWithout hashes the identity of this map together with the lost members.
+func (m *Map) hashWithout(lost []NodeID) uint64 {
 	b := binary.BigEndian.AppendUint64(slices.Clone(m.Cluster[:]), m.Epoch)
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(lost))) {
 		b = binary.BigEndian.AppendUint64(b, uint64(id))
@@ -99,8 +100,8 @@ func (m *Map) without(lost []NodeID) uint64 {
 	return xxhash.Sum64(b)
 }
 
-// Losses is the number of partitions of which none of the owners is left when some are lost, and of those that have
-// fewer left than every acknowledged write of w copies must have reached.
+// Losses counts the partitions that have no surviving owner, and those with too few survivors to be sure to hold every
+// write that w owners acknowledged.
 func (m *Map) Losses(lost []NodeID, w int) (none, few int) {
 	for _, list := range m.Owners {
 		left := 0
@@ -119,8 +120,8 @@ func (m *Map) Losses(lost []NodeID, w int) (none, few int) {
 	return none, few
 }
 
-// Succeeds reports whether a map is of the cluster that was forced out of that of another map.
+// Succeeds reports whether m belongs to a cluster that was forced from the cluster of old.
 func (m *Map) Succeeds(old *Map) bool {
 	return m.Cluster != old.Cluster && [8]byte(m.Cluster[:8]) == [8]byte(old.Cluster[:8]) &&
-		m.Epoch/reign > old.Epoch/reign
+		m.Epoch/generation > old.Epoch/generation
 }

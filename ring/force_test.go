@@ -66,7 +66,7 @@ func TestForcedMap(t *testing.T) {
 
 // One of two was to leave, holds nothing by the map, and is the only one left: it stays, and has a place of every
 // partition.
-func TestWhoWasToLeaveIsAllThatIsLeft(t *testing.T) {
+func TestOnlyLeavingMembersSurvive(t *testing.T) {
 	m := grown(t, 3, 16, 2)
 	stays, leaves := m.Members[0].ID, m.Members[1].ID
 	m, err := m.PlanState(leaves, nil, Leaving)

@@ -7,7 +7,7 @@ import (
 	"fmt"
 )
 
-// NodeID names a node: random, never zero, made together with the node's data directory and gone with it.
+// NodeID identifies a node. It is random and never zero, and is created and lost with the node's data directory.
 type NodeID uint64
 
 // Hex returns the 40 lower-case hexadecimal characters under which clients see the node (CLUSTER NODES). They are the
@@ -22,8 +22,8 @@ func (id NodeID) Hex() string {
 // String returns the id as 16 hexadecimal characters, for logs.
 func (id NodeID) String() string { return fmt.Sprintf("%016x", uint64(id)) }
 
-// ClusterID names a cluster: made once, when the cluster is founded, never zero. Nodes of different clusters are
-// strangers.
+// ClusterID identifies a cluster. It is created at bootstrap and is never zero. Nodes of different clusters do not
+// accept each other as peers.
 type ClusterID [16]byte
 
 // String returns the id as 32 hexadecimal characters, for logs.

@@ -9,7 +9,7 @@ import (
 	"sort"
 )
 
-// The reasons why a member cannot be added, for errors.Is.
+// The reasons why a member cannot be added.
 var (
 	ErrKnownID   = errors.New("ring: a member with this node id is already in the map")
 	ErrKnownName = errors.New("ring: a member with this name is already in the map")
@@ -17,36 +17,37 @@ var (
 	ErrFull      = errors.New("ring: the cluster has the maximum number of members")
 )
 
-// Map says who owns what, as of an epoch. It never changes once made, so any number of goroutines may read it; the
-// fields and slices are exported for reading only. Make one with Found, WithMember or DecodeMap.
+// Map is the ring map: the members and partition owners as of one epoch. It is immutable, so any number of goroutines
+// may read it; its fields are exported for reading only. Create one with Found, WithMember or DecodeMap.
 type Map struct {
 	Cluster ClusterID
-	// the id that the cluster had when it was founded, which a map made by force and clusters linked with it keep
+	// Founding is the cluster's ID at bootstrap. Forced maps and linked clusters keep it.
 	Founding   ClusterID
-	Site       uint8  // the cluster's number among those that are linked; 0
-	Epoch      uint64 // 1 at founding; the map of epoch e+1 is decided by the members of epoch e
-	N          int    // replicas wanted per partition, fixed at founding, 1..MaxN
-	Q          int    // partitions, fixed at founding, a power of two, 1..Slots
+	Site       uint8  // the cluster's number among linked clusters; currently 0
+	Epoch      uint64 // 1 at bootstrap; the map of epoch e+1 is decided by the members of epoch e
+	N          int    // replicas per partition, fixed at bootstrap, 1..MaxN
+	Q          int    // partitions, fixed at bootstrap, a power of two, 1..Slots
 	ContextKey [32]byte
 	Members    []Member   // sorted by ID
-	Owners     [][]NodeID // per partition 1 to N distinct nodes, the one that should coordinate first
-	Next       [][]NodeID // per partition the owners that are wanted; nil where they are those that it has. See move.go
-	// per partition and place, who held it before the owner; 0: not known any more; nil: no place was ever taken
+	Owners     [][]NodeID // per partition, 1 to N distinct nodes; the first is the preferred coordinator
+	Next       [][]NodeID // per partition, the target owners; nil if they equal Owners. See move.go
+	// Prior holds, per partition and replica position, the owner's predecessor, or 0 if that is no longer known. It is
+	// nil if no position ever changed hands.
 	Prior    [][]NodeID
-	Left     [][]NodeID // per partition, who gave up a place that nobody took; nil: nobody
+	Left     [][]NodeID // per partition, the nodes that gave up a position without a successor
 	Step     uint8      // reserved, 0
-	Sections []Section  // sorted by Tag: what a later version of this program has to say
+	Sections []Section  // extensions written by later versions, sorted by Tag
 }
 
-// Section is a part of a map that this program does not know. It is kept byte for byte.
+// Section is a part of a map that this version does not understand. It is preserved byte for byte.
 type Section struct {
 	Tag  uint16
 	Body string
 }
 
-// Found makes the first map of a cluster, epoch 1. contextKey authenticates the contexts that clients carry. It panics
-// when an argument is out of range, or two members have one id or name: the caller checks what came from outside with
-// Member.Validate and ValidateShape.
+// Found returns the first map of a cluster, with epoch 1. contextKey authenticates the causal contexts that clients
+// hold. Found panics if an argument is out of range or two members share an ID or a name, so the caller must check
+// external input with Member.Validate and ValidateShape.
 func Found(cluster ClusterID, contextKey [32]byte, n, q int, members ...Member) *Map {
 	m := &Map{Cluster: cluster, Founding: cluster, Epoch: 1, N: n, Q: q, ContextKey: contextKey}
 	for _, x := range members {
@@ -63,7 +64,7 @@ func Found(cluster ClusterID, contextKey [32]byte, n, q int, members ...Member) 
 	return m
 }
 
-// ValidateShape reports whether n replicas and q partitions are possible.
+// ValidateShape returns an error unless n replicas and q partitions are allowed.
 func ValidateShape(n, q int) error {
 	if n < 1 || n > MaxN {
 		return fmt.Errorf("ring: N is %d, want 1 to %d", n, MaxN)
@@ -74,9 +75,9 @@ func ValidateShape(n, q int) error {
 	return nil
 }
 
-// WithMember returns the map of the next epoch with one more member and as few partitions moved as balance allows. They
-// move at once, so it is for a cluster without data; see PlanJoin. The error is ErrKnownID, ErrKnownName, ErrBadMember
-// or ErrFull, wrapped.
+// WithMember returns the next map with one more member, moving as few partitions as balance allows. They move
+// immediately, so it suits only a cluster without data; see PlanJoin. The error wraps ErrKnownID, ErrKnownName,
+// ErrBadMember or ErrFull.
 func (m *Map) WithMember(add Member) (*Map, error) {
 	add = add.normal()
 	if err := m.admits(add); err != nil {
@@ -122,9 +123,9 @@ func (m *Map) SlotRange(p Partition) (first, last Slot) {
 // OwnersOf returns the partition's owners in order. The caller must not change the slice.
 func (m *Map) OwnersOf(p Partition) []NodeID { return m.Owners[p] }
 
-// Fallbacks returns every member that stays and does not own the partition, in the order in which they stand in for
-// owners. The order differs from partition to partition, is the same on every node, and a newcomer does not disturb it.
-// Owners and then fallbacks are the partition's preference list.
+// Fallbacks returns the staying members that do not own the partition, in the order in which they hold hints for its
+// owners. The order varies by partition, is the same on every node, and is stable when a node joins. The owners
+// followed by the fallbacks form the partition's preference list.
 func (m *Map) Fallbacks(p Partition) []NodeID {
 	rest := make([]NodeID, 0, len(m.Members)-len(m.Owners[p]))
 	for _, x := range m.Members {
@@ -144,14 +145,14 @@ func (m *Map) Member(id NodeID) (Member, bool) {
 	return Member{}, false
 }
 
-// Position returns the node's place in the partition's owners, -1 when it owns no copy.
+// Position returns the node's replica position, its index among the partition's owners, or -1 if it is not an owner.
 func (m *Map) Position(p Partition, id NodeID) int { return slices.Index(m.Owners[p], id) }
 
 func (m *Map) search(id NodeID) (int, bool) {
-	// by index: a Member is large to copy
+	// Search by index, because a Member is expensive to copy.
 	i := sort.Search(len(m.Members), func(i int) bool { return m.Members[i].ID >= id })
 	return i, i < len(m.Members) && m.Members[i].ID == id
 }
 
-// majority is the number of members that any two quorums of the map's members share one of.
+// majority returns the size of a quorum of the map's members.
 func (m *Map) majority() int { return len(m.Members)/2 + 1 }

@@ -25,7 +25,7 @@ func grown(t testing.TB, n, q, size int) *Map {
 	return m
 }
 
-func TestAFoundedClusterIsOneNodeThatOwnsEverything(t *testing.T) {
+func TestASingleNodeClusterOwnsEverything(t *testing.T) {
 	first := member(7, "", 0)
 	m := Found(testCluster, [32]byte{9}, 3, 256, first)
 	if m.Epoch != 1 || len(m.Owners) != 256 {

@@ -7,14 +7,14 @@ import (
 	"slices"
 )
 
-// The first byte of an encoded map. A map in which no place was ever taken by another node has the first format.
+// The first byte of an encoded map. A map in which no replica position ever changed hands uses mapFormat.
 const (
 	mapFormat       = 1
 	mapFormatMoving = 2
 )
 
-// nobody stands for an id of no member where the index of one is written.
-const nobody = 0xFFFF
+// noMember is written in place of a member index for an ID that is not in the map.
+const noMember = 0xFFFF
 
 // Append appends the map's canonical encoding: equal maps have equal bytes. All integers are big-endian. The layout is
 // format u8, cluster 16, founding 16, site u8, epoch u64, context key 32, n u8, q u16, step u8, members u16, per member
@@ -67,22 +67,22 @@ func (m *Map) appendIndexes(b []byte, list []NodeID) []byte {
 	for _, id := range list {
 		i, ok := m.search(id)
 		if !ok {
-			i = nobody
+			i = noMember
 		}
 		b = binary.BigEndian.AppendUint16(b, uint16(i))
 	}
 	return b
 }
 
-// moved reports whether the map says anything that the first format cannot.
+// moved reports whether the map contains anything that mapFormat cannot express.
 func (m *Map) moved() bool {
 	return m.Next != nil || m.Prior != nil || m.Left != nil ||
 		slices.ContainsFunc(m.Members, func(x Member) bool { return x.State != Staying }) ||
 		slices.ContainsFunc(m.Owners, func(list []NodeID) bool { return len(list) != min(m.N, len(m.Members)) })
 }
 
-// DecodeMap is the inverse of Append. It takes any bytes, keeps no reference to them, and returns only maps that hold
-// everything that Map promises; the error wraps ErrCorrupt.
+// DecodeMap is the inverse of Append. It accepts arbitrary bytes, keeps no reference to them, and returns only maps
+// that satisfy all invariants of Map. The error wraps ErrCorrupt.
 func DecodeMap(b []byte) (*Map, error) {
 	if len(b) > MaxMapBytes {
 		return nil, fmt.Errorf("%w: a map of %d bytes", ErrCorrupt, len(b))
@@ -110,8 +110,8 @@ func DecodeMap(b []byte) (*Map, error) {
 	if format == mapFormat {
 		m.Owners = r.owners(m)
 	} else {
-		r.places(m)
-		r.bad = r.bad || !m.moved() // the first format would do, and each map has one encoding
+		r.lists(m)
+		r.bad = r.bad || !m.moved() // the encoding is canonical, so such a map must use mapFormat
 	}
 	for !r.bad && len(r.b) > 0 {
 		m.Sections = append(m.Sections, Section{Tag: r.u16(), Body: string(r.take(int(r.u32())))})
@@ -144,7 +144,7 @@ func (r *reader) members(format byte) []Member {
 	return out
 }
 
-// owners reads the lists of a map whose head is valid, all of them cut from one array.
+// owners reads the owner lists of a map with a valid head. The lists share one array.
 func (r *reader) owners(m *Map) [][]NodeID {
 	width := min(m.N, len(m.Members))
 	if len(r.b) < m.Q*width*2 {
@@ -163,8 +163,8 @@ func (r *reader) owners(m *Map) [][]NodeID {
 	return slices.Collect(slices.Chunk(all, width))
 }
 
-// places reads the four lists of each partition.
-func (r *reader) places(m *Map) {
+// lists reads the four lists of each partition.
+func (r *reader) lists(m *Map) {
 	m.Owners, m.Next, m.Prior, m.Left = make([][]NodeID, m.Q), make([][]NodeID, m.Q), make([][]NodeID, m.Q),
 		make([][]NodeID, m.Q)
 	for p := range m.Q {
@@ -188,7 +188,7 @@ func (r *reader) list(m *Map) []NodeID {
 		x := int(r.u16())
 		if x < len(m.Members) {
 			out[i] = m.Members[x].ID
-		} else if x != nobody {
+		} else if x != noMember {
 			r.bad = true
 		}
 	}
@@ -233,7 +233,7 @@ func validateHead(m *Map) error {
 	return nil
 }
 
-// validateOwners checks that every partition has 1 to N distinct owners, and that all who are named are members.
+// validateOwners checks that every partition has 1 to N distinct owners, and that all listed nodes are members.
 func validateOwners(m *Map) error {
 	if len(m.Owners) != m.Q {
 		return fmt.Errorf("ring: owners of %d partitions instead of %d", len(m.Owners), m.Q)

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Bounds of a map. They bound its encoding and the memory that a decoder may use.
+// Limits of a map. They bound its encoding and the memory that a decoder may use.
 const (
 	MaxMembers  = 1024
 	MaxN        = 16
@@ -16,42 +16,42 @@ const (
 	MaxAddress  = 255 // bytes of a host:port
 	MaxMapBytes = 2 << 20
 	MaxMore     = 256      // bytes of Member.More
-	MaxSections = 64 << 10 // bytes of all Sections, with 6 for each
+	MaxSections = 64 << 10 // bytes of all Sections, including a 6-byte header for each
 )
 
 // Member is a node as the map lists it.
 type Member struct {
 	ID     NodeID      `json:"ID"`
 	Name   string      `json:"Name"`   // unique in the map; letters, digits and ._-
-	Client string      `json:"Client"` // host:port that clients are told
+	Client string      `json:"Client"` // host:port advertised to clients
 	Peer   string      `json:"Peer"`   // host:port that other nodes dial
 	Zone   string      `json:"Zone"`   // failure domain; members without one share the zone ""
-	Weight uint32      `json:"Weight"` // relative load, 1..MaxWeight; Found and WithMember take 0 for 1
+	Weight uint32      `json:"Weight"` // relative load, 1..MaxWeight; Found and WithMember treat 0 as 1
 	State  MemberState `json:"State"`
-	// port for clients that speak TLS, on the host of Client; 0: none. As Client's own it is the only one. No map keeps
-	// it
+	// TLS is the port for TLS clients on the host of Client, or 0. If it equals the port of Client, the node accepts
+	// only TLS clients. It is not stored in the map.
 	TLS  uint16 `json:"TLS"`
-	More string `json:"More,omitempty"` // what a later version of this program says of the member: kept byte for byte
+	More string `json:"More,omitempty"` // extensions written by later versions, preserved byte for byte
 }
 
-// MemberState says what a member is there for.
+// MemberState is a member's stage in its life cycle.
 type MemberState uint8
 
 const (
 	Staying MemberState = iota
-	Leaving             // it is to own nothing, keeps no hints, and goes when it has nothing left
-	Lost                // an operator's word: as Leaving, and nobody waits for what it may know
+	Leaving             // gives up its partitions, takes no hints, and is removed once it has no data
+	Lost                // declared lost by an operator: like Leaving, but no node waits for its data
 	memberStates
 )
 
-// Validate reports what makes the member unfit for a map, nil when it is fit.
+// Validate returns an error if the member cannot be part of a map.
 func (m Member) Validate() error {
 	switch {
 	case m.ID == 0:
 		return errors.New("the node id is zero")
-	case m.Name == "" || !word(m.Name):
+	case m.Name == "" || !plainName(m.Name):
 		return fmt.Errorf("name %q: want 1 to %d letters, digits or any of ._-", m.Name, MaxName)
-	case !word(m.Zone):
+	case !plainName(m.Zone):
 		return fmt.Errorf("zone %q: want at most %d letters, digits or any of ._-", m.Zone, MaxName)
 	case !address(m.Client):
 		return fmt.Errorf("client address %q: want host:port", m.Client)
@@ -67,7 +67,7 @@ func (m Member) Validate() error {
 	return nil
 }
 
-// normal returns the member as it stands in a map.
+// normal returns the member with defaults applied.
 func (m Member) normal() Member {
 	if m.Weight == 0 {
 		m.Weight = 1
@@ -75,8 +75,8 @@ func (m Member) normal() Member {
 	return m
 }
 
-// word reports whether s is short and plain: names and zones appear unquoted in the replies of text commands.
-func word(s string) bool {
+// plainName reports whether s is short and needs no quoting. Names and zones appear unquoted in text replies.
+func plainName(s string) bool {
 	if len(s) > MaxName {
 		return false
 	}

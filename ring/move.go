@@ -6,18 +6,19 @@ import (
 	"slices"
 )
 
-// A partition changes its owners one place at a time. Next says what is wanted, decides nothing, and may be planned
-// again, or dropped, at any moment. A node that is wanted fills itself and takes a place by a map of its own, which
-// says who held it before. That node has stopped by the time at which the newcomer acts: see package antientropy.
+// A partition changes owners one replica position at a time. Map.Next only records the target; it commits to nothing,
+// and may be replanned or dropped at any time. A target owner first copies the data as a learner, then takes a position
+// by proposing a map that also records its predecessor. The predecessor has stopped serving by the time the new owner
+// starts: see package antientropy.
 
-// ErrLast is why a member cannot leave, for errors.Is.
+// ErrLast is returned when the last staying member tries to leave.
 var ErrLast = errors.New("ring: no member would be left to own the data")
 
-// ErrLost is why a member that was given up is not changed any more, for errors.Is: others have stopped waiting for
-// what it knows, and would wait again.
+// ErrLost is returned on an attempt to reinstate a member that was declared lost. Other nodes have stopped waiting for
+// its data, and would have to wait again.
 var ErrLost = errors.New("ring: the node was forgotten, and can rejoin only with an empty data directory")
 
-// of is the list of a partition where some partitions may have one.
+// of returns a partition's entry in a table that may be nil.
 func of(lists [][]NodeID, p int) []NodeID {
 	if lists == nil {
 		return nil
@@ -25,19 +26,19 @@ func of(lists [][]NodeID, p int) []NodeID {
 	return lists[p]
 }
 
-// NextOf is the list of owners that are wanted for a partition, nil when they are those that it has.
+// NextOf returns a partition's target owners, or nil if it is not moving.
 func (m *Map) NextOf(p Partition) []NodeID { return of(m.Next, int(p)) }
 
-// Coming reports whether a node is to take a place of a partition.
+// Coming reports whether a node is a target owner of a partition but not yet an owner.
 func (m *Map) Coming(p Partition, id NodeID) bool {
 	return slices.Contains(m.NextOf(p), id) && m.Position(p, id) < 0
 }
 
-// Concerns reports whether a node owns a partition or is to.
+// Concerns reports whether a node is a current or target owner of a partition.
 func (m *Map) Concerns(p Partition, id NodeID) bool { return m.Position(p, id) >= 0 || m.Coming(p, id) }
 
-// PriorOf is who held the place of an owner before it: the owner itself where the place was new, 0 when that is not
-// known.
+// PriorOf returns an owner's predecessor in its replica position: the owner itself if the position was new, and 0 if it
+// is unknown.
 func (m *Map) PriorOf(p Partition, id NodeID) NodeID {
 	if at, prior := m.Position(p, id), of(m.Prior, int(p)); at >= 0 && prior != nil {
 		return prior[at]
@@ -45,11 +46,10 @@ func (m *Map) PriorOf(p Partition, id NodeID) NodeID {
 	return 0
 }
 
-// LeftBy reports whether a node gave up a place of the partition that nobody took.
+// LeftBy reports whether a node gave up a position of the partition without a successor.
 func (m *Map) LeftBy(p Partition, id NodeID) bool { return slices.Contains(of(m.Left, int(p)), id) }
 
-// Gave reports whether a node that is no owner had a place of the partition, which nobody took or whose owner came
-// next.
+// Gave reports whether a non-owner is the predecessor of a current owner, or gave up a position without a successor.
 func (m *Map) Gave(p Partition, id NodeID) bool {
 	return m.Position(p, id) < 0 && (slices.Contains(of(m.Prior, int(p)), id) || m.LeftBy(p, id))
 }
@@ -60,14 +60,13 @@ func (m *Map) Knows(id NodeID) bool {
 	return ok
 }
 
-// Lost reports whether nobody is to wait for what a node may know: an operator has said so, or the map does not list
-// it.
+// Lost reports whether no node should wait for id's data, because an operator declared it lost or it is not in the map.
 func (m *Map) Lost(id NodeID) bool {
 	x, ok := m.Member(id)
 	return !ok || x.State == Lost
 }
 
-// Moving is the number of partitions whose owners are not those wanted.
+// Moving returns the number of partitions that have not reached their target owners.
 func (m *Map) Moving() (n int) {
 	for _, list := range m.Next {
 		if list != nil {
@@ -77,14 +76,15 @@ func (m *Map) Moving() (n int) {
 	return n
 }
 
-// SameOwners reports whether two maps say the same of who owns a partition, and who did.
+// SameOwners reports whether two maps agree on a partition's current and former owners.
 func (m *Map) SameOwners(o *Map, p Partition) bool {
 	i := int(p)
 	return slices.Equal(m.Owners[i], o.Owners[i]) && slices.Equal(of(m.Prior, i), of(o.Prior, i)) &&
 		slices.Equal(of(m.Left, i), of(o.Left, i))
 }
 
-// successor is a map of the next epoch to be changed. The lists of the partitions are shared and must not be.
+// successor returns a modifiable copy with the next epoch. The per-partition lists are shared, and must be replaced
+// rather than modified.
 func (m *Map) successor() *Map {
 	next := *m
 	next.Epoch++
@@ -97,7 +97,7 @@ func (m *Map) successor() *Map {
 	return &next
 }
 
-// tidy leaves nothing where nothing is said, so that equal maps are equal.
+// tidy sets empty tables to nil, so that equivalent maps compare equal.
 func (m *Map) tidy() *Map {
 	for _, lists := range []*[][]NodeID{&m.Next, &m.Prior, &m.Left} {
 		if !slices.ContainsFunc(*lists, func(list []NodeID) bool { return len(list) > 0 }) {
@@ -107,7 +107,7 @@ func (m *Map) tidy() *Map {
 	return m
 }
 
-// forget takes a node out of what was.
+// forget removes a node from Prior and Left.
 func (m *Map) forget(id NodeID) {
 	replaced(m.Prior, id, 0)
 	for p, list := range m.Left {
@@ -117,8 +117,8 @@ func (m *Map) forget(id NodeID) {
 	}
 }
 
-// plan sets what is wanted for the members that stay. Who is away keeps what it has and gets nothing new. A list that
-// only changes its order does so at once.
+// plan computes the target owners among the staying members. An unreachable member keeps what it has and gets nothing
+// new. A list that only changes its order changes immediately.
 func (m *Map) plan(away func(NodeID) bool) *Map {
 	var stay []Member
 	for _, x := range m.Members {
@@ -133,7 +133,7 @@ func (m *Map) plan(away func(NodeID) bool) *Map {
 	return m.tidy()
 }
 
-// reachable leaves places with who has them where a newcomer is away.
+// reachable removes unreachable new owners from a target list, and leaves their positions with the current holders.
 func (m *Map) reachable(p Partition, want []NodeID, away func(NodeID) bool) []NodeID {
 	for i := 0; i < len(want); i++ {
 		if m.Position(p, want[i]) >= 0 || away == nil || !away(want[i]) {
@@ -153,7 +153,7 @@ func (m *Map) reachable(p Partition, want []NodeID, away func(NodeID) bool) []No
 	return want
 }
 
-// settle ends the move of a partition whose owners are those wanted: they get the order that is wanted.
+// settle finishes the move of a partition whose owners equal its target owners, and puts them in the target order.
 func (m *Map) settle(p Partition) {
 	want, have := m.Next[p], m.Owners[p]
 	if len(want) != len(have) || slices.ContainsFunc(want, func(id NodeID) bool { return !slices.Contains(have, id) }) {
@@ -171,8 +171,8 @@ func (m *Map) settle(p Partition) {
 	}
 }
 
-// PlanJoin adds a member that is to get its share. away says who cannot be reached, nil: nobody. The errors are those
-// of WithMember.
+// PlanJoin adds a member and plans the moves that give it its share. away reports unreachable members, and may be nil.
+// The errors are those of WithMember.
 func (m *Map) PlanJoin(add Member, away func(NodeID) bool) (*Map, error) {
 	next, err := m.with(add)
 	if err != nil {
@@ -181,8 +181,8 @@ func (m *Map) PlanJoin(add Member, away func(NodeID) bool) (*Map, error) {
 	return next.plan(away), nil
 }
 
-// Staged adds a member that gets nothing until the next plan, whatever that is made for: so several may come together,
-// or one in the place of another. The errors are those of WithMember.
+// Staged adds a member that gets no partitions until the next plan, whatever triggers that. This lets several nodes
+// join together, or one replace another. The errors are those of WithMember.
 func (m *Map) Staged(add Member) (*Map, error) {
 	next, err := m.with(add)
 	if err != nil {
@@ -202,18 +202,18 @@ func (m *Map) with(add Member) (*Map, error) {
 	return next, nil
 }
 
-// Idle reports whether a member stays, and neither has a place nor is to get one.
+// Idle reports whether a member is staying but is neither a current nor a target owner of any partition.
 func (m *Map) Idle(id NodeID) bool {
 	x, ok := m.Member(id)
 	has := func(list []NodeID) bool { return slices.Contains(list, id) }
 	return ok && x.State == Staying && !slices.ContainsFunc(m.Owners, has) && !slices.ContainsFunc(m.Next, has)
 }
 
-// Planned plans again for the members that there are.
+// Planned returns the next map, replanned for the current members.
 func (m *Map) Planned(away func(NodeID) bool) *Map { return m.successor().plan(away) }
 
-// PlanChange plans again with a member that change has changed: its weight or its state. The error is ErrUnknownID,
-// ErrLast, ErrLost or ErrBadMember, wrapped.
+// PlanChange applies change to a member's weight or state, and replans. The error wraps ErrUnknownID, ErrLast, ErrLost
+// or ErrBadMember.
 func (m *Map) PlanChange(id NodeID, away func(NodeID) bool, change func(*Member)) (*Map, error) {
 	i, ok := m.search(id)
 	if !ok {
@@ -232,13 +232,13 @@ func (m *Map) PlanChange(id NodeID, away func(NodeID) bool, change func(*Member)
 	return next.plan(away), nil
 }
 
-// PlanState is PlanChange of the state alone.
+// PlanState is PlanChange for the state only.
 func (m *Map) PlanState(id NodeID, away func(NodeID) bool, to MemberState) (*Map, error) {
 	return m.PlanChange(id, away, func(x *Member) { x.State = to })
 }
 
-// Cancelled leaves the partitions where they are. A member that was to leave stays; of several, one does (see
-// checkNext).
+// Cancelled returns the next map with all moves cancelled. It also cancels one member's departure; a map may change
+// only one member (see checkNext).
 func (m *Map) Cancelled() *Map {
 	next := m.successor()
 	clear(next.Next)
@@ -248,8 +248,8 @@ func (m *Map) Cancelled() *Map {
 	return next.tidy()
 }
 
-// Taken gives a node a place in each of the partitions where it is wanted and that may allows, which is told who held
-// the place before, 0 where the list gets longer. nil: in none.
+// Taken returns the next map, in which by takes a position in each partition where it is a target owner and may returns
+// true. may receives the previous holder, or 0 if the position is new. Taken returns nil if nothing changes.
 func (m *Map) Taken(by NodeID, may func(p Partition, from NodeID) bool) *Map {
 	var next *Map
 	for i := range m.Q {
@@ -282,8 +282,8 @@ func (m *Map) Taken(by NodeID, may func(p Partition, from NodeID) bool) *Map {
 	return next.tidy()
 }
 
-// Gives is whose place a coming node is to take, 0 when it makes the list longer, as it does while there are fewer than
-// N: no place is ever without anybody.
+// Gives returns the owner whose position a target owner will take. It returns 0 while the partition has fewer than N
+// owners, because the node then takes a new position; no position is ever vacant.
 func (m *Map) Gives(p Partition, to NodeID) NodeID {
 	have, want := m.Owners[p], m.NextOf(p)
 	if len(have) < m.N {
@@ -307,8 +307,9 @@ func (m *Map) Gives(p Partition, to NodeID) NodeID {
 	return 0
 }
 
-// GivenUp takes a node out of the lists that are to get shorter and that may allows. nil: there are none. Somebody who
-// is not lost stays in each list: of lost ones alone nobody could ever take the partition over.
+// GivenUp returns the next map, in which by is removed from each owner list that is to shrink and for which may returns
+// true. It returns nil if nothing changes. Each list keeps an owner that is not lost, because no node could take over a
+// partition from lost owners alone.
 func (m *Map) GivenUp(by NodeID, may func(p Partition) bool) *Map {
 	var next *Map
 	for i := range m.Q {
@@ -334,12 +335,12 @@ func (m *Map) GivenUp(by NodeID, may func(p Partition) bool) *Map {
 	return next.tidy()
 }
 
-// hasOther reports whether a partition has an owner that is neither lost nor a certain node.
+// hasOther reports whether a partition has an owner other than by that is not lost.
 func (m *Map) hasOther(p Partition, by NodeID) bool {
 	return slices.ContainsFunc(m.Owners[p], func(id NodeID) bool { return id != by && !m.Lost(id) })
 }
 
-// Without takes a member that owns nothing and is not wanted anywhere out of the map; else it returns nil.
+// Without returns the next map without a member, or nil unless the member is neither a current nor a target owner.
 func (m *Map) Without(id NodeID) *Map {
 	at, ok := m.search(id)
 	if !ok || slices.ContainsFunc(m.Owners, func(list []NodeID) bool { return slices.Contains(list, id) }) ||

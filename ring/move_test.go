@@ -199,7 +199,7 @@ func TestCopiesFollowTheZones(t *testing.T) {
 }
 
 // Who cannot be reached gets nothing new, and keeps what it has.
-func TestWhoIsAwayGetsNothingNew(t *testing.T) {
+func TestAnUnreachableMemberGetsNothingNew(t *testing.T) {
 	m := grown(t, 3, 64, 5)
 	gone, leaves := m.Members[0].ID, m.Members[1].ID
 	next, err := m.PlanState(leaves, func(id NodeID) bool { return id == gone }, Leaving)
@@ -226,7 +226,7 @@ func TestTheLastMemberCannotLeave(t *testing.T) {
 	}
 }
 
-func TestWhoWasGivenUpStaysSo(t *testing.T) {
+func TestALostMemberStaysLost(t *testing.T) {
 	m := grown(t, 3, 4, 4)
 	id := m.Members[3].ID
 	m, err := m.PlanState(id, nil, Lost)

@@ -5,21 +5,21 @@ import (
 	"slices"
 )
 
-// Times of a proposer, in ms of the caller's clock.
+// A proposer's timeouts, in milliseconds.
 const (
-	agreeResend     = 200  // without an answer, ask again: the message may be lost
-	agreeBackoff    = 50   // most that is waited after the first defeat; doubles with each
-	agreeBackoffMax = 3200 // ... up to this
+	agreeResend     = 200  // delay before an unanswered request is repeated
+	agreeBackoff    = 50   // maximum backoff after the first refusal; doubles with each further one
+	agreeBackoffMax = 3200 // upper limit of the backoff
 )
 
-// attempt is a proposer at work. It keeps one ballot until another proposer's defeats it, asking again whoever has not
-// answered, and then waits a random while before it takes a higher one: two proposers would otherwise defeat each
-// other for ever.
+// attempt is the state of a proposer. It keeps its ballot, and repeats unanswered requests, until another proposer's
+// ballot defeats it. It then waits a random time before taking a higher one, so that two proposers do not defeat each
+// other forever.
 type attempt struct {
-	wish      []byte // what this node would like
+	proposal  []byte // the map that this node wants
 	ballot    Ballot
-	accepting bool   // phase two: value is settled for this ballot
-	value     []byte // in phase one the value of best or nil, in phase two what is proposed
+	accepting bool   // in phase 2: value is fixed for this ballot
+	value     []byte // in phase 1, the value of best or nil; in phase 2, the proposed value
 	best      Ballot // highest ballot under which a promise reported a value
 	votes     []NodeID
 	highest   uint64 // highest round seen anywhere
@@ -28,28 +28,28 @@ type attempt struct {
 	resendAt  int64
 }
 
-// Propose starts to propose the map of the next epoch and goes on, through Tick, until a map is decided: this one or
-// another. The same map again changes nothing. The error is ErrBusy, ErrNotMember, or wraps ErrBadSuccessor.
+// Propose starts proposing the next map. Tick continues until some map is decided, which may be another node's.
+// Proposing the same map again has no effect. The error is ErrBusy or ErrNotMember, or wraps ErrBadSuccessor.
 func (a *Agreement) Propose(now int64, next *Map) (AgreeEffects, error) {
-	if !a.taking() {
+	if !a.isAcceptor() {
 		return AgreeEffects{}, ErrNotMember
 	}
 	if err := a.current.checkNext(next); err != nil {
 		return AgreeEffects{}, err
 	}
-	wish := next.Append(nil)
-	if a.attempt != nil && bytes.Equal(a.attempt.wish, wish) {
+	proposal := next.Append(nil)
+	if a.attempt != nil && bytes.Equal(a.attempt.proposal, proposal) {
 		return AgreeEffects{}, nil
 	}
 	if a.attempt != nil || a.decided != nil {
 		return AgreeEffects{}, ErrBusy
 	}
-	a.attempt = &attempt{wish: wish}
+	a.attempt = &attempt{proposal: proposal}
 	a.begin(now)
 	return a.take(), nil
 }
 
-// Tick lets time pass: it asks again or starts over when it is time to. Call it every few tens of ms while Proposing.
+// Tick repeats requests and restarts defeated attempts. Call it every few tens of milliseconds while Proposing.
 func (a *Agreement) Tick(now int64) AgreeEffects {
 	t := a.attempt
 	switch {
@@ -63,8 +63,8 @@ func (a *Agreement) Tick(now int64) AgreeEffects {
 	return a.take()
 }
 
-// begin takes a ballot that is higher than all seen, and never used before: this node's own promise of it is durable
-// before anyone hears of it, so that it is not used again after a crash either.
+// begin takes a new ballot, higher than all seen so far. This node's own promise is durable before the ballot is sent,
+// so the ballot is not reused after a crash.
 func (a *Agreement) begin(now int64) {
 	t := a.attempt
 	t.highest = max(t.highest, a.state.Promised.Round) + 1
@@ -74,7 +74,7 @@ func (a *Agreement) begin(now int64) {
 	a.ask(now)
 }
 
-// ask puts the question of the phase to every member that has not answered it yet, itself included.
+// ask sends the current phase's request to every member that has not answered it, including this node.
 func (a *Agreement) ask(now int64) {
 	t := a.attempt
 	msg := AgreeMsg{Kind: AgreePrepare, Epoch: a.state.Epoch, Ballot: t.ballot}
@@ -88,13 +88,14 @@ func (a *Agreement) ask(now int64) {
 	}
 	if !slices.Contains(t.votes, a.self) {
 		if reply := a.answer(&msg); reply.Kind != 0 {
-			a.hear(now, a.self, &reply)
+			a.onReply(now, a.self, &reply)
 		}
 	}
 }
 
-// hear takes an acceptor's answer. Answers to earlier ballots are stale, except that a refusal is always news.
-func (a *Agreement) hear(now int64, from NodeID, msg *AgreeMsg) {
+// onReply handles an acceptor's reply. Replies to earlier ballots are ignored, except that a refusal updates the
+// highest known round.
+func (a *Agreement) onReply(now int64, from NodeID, msg *AgreeMsg) {
 	t := a.attempt
 	if t == nil {
 		return
@@ -119,14 +120,14 @@ func (a *Agreement) hear(now int64, from NodeID, msg *AgreeMsg) {
 		return
 	}
 	if t.value == nil {
-		t.value = t.wish
+		t.value = t.proposal
 	}
 	t.accepting, t.votes = true, nil
 	t.resendAt = now + agreeResend
 	a.ask(now)
 }
 
-// defeated plans a higher ballot for later. The present one goes on until then: a majority may still be for it.
+// defeated schedules a higher ballot. The current one continues until then, because it may still win a majority.
 func (t *attempt) defeated(now int64, msg *AgreeMsg, r *random) {
 	t.highest = max(t.highest, msg.Other.Round)
 	if msg.Ballot != t.ballot || t.restartAt != 0 {
@@ -137,12 +138,12 @@ func (t *attempt) defeated(now int64, msg *AgreeMsg, r *random) {
 	t.restartAt = now + 1 + r.below(most)
 }
 
-// won: a majority has accepted the value, so nothing else can be decided. Tell everyone; who misses it learns the map
-// as any newer map is learned.
+// won announces a value that a majority has accepted. A member that misses the announcement learns the map as it would
+// any newer map.
 func (a *Agreement) won() {
 	next, err := a.current.decodeNext(a.attempt.value)
 	if err != nil {
-		return // cannot be: acceptors accept only what decodes
+		return // unreachable: acceptors accept only values that decode
 	}
 	msg := AgreeMsg{Kind: AgreeDecided, Epoch: next.Epoch, Value: a.attempt.value}
 	for _, m := range a.current.Members {

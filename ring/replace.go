@@ -6,13 +6,12 @@ import (
 	"slices"
 )
 
-// ErrUnknownID is why a member cannot be replaced, for errors.Is: the map does not list it.
+// ErrUnknownID is returned for a member that is not in the map.
 var ErrUnknownID = errors.New("ring: no member with this node id is in the map")
 
-// WithReplacement returns the map of the next epoch in which add takes every place of the member old, position for
-// position, and old is no member any more: for a node that is gone for good. add may have the name and the addresses
-// that old had; no partition moves between the members that stay. The error is ErrUnknownID, ErrKnownID, ErrKnownName
-// or ErrBadMember, wrapped.
+// WithReplacement returns the next map, in which add takes every replica position of the permanently lost member old,
+// and old is removed. add may reuse old's name and addresses. No partition moves between the other members. The error
+// wraps ErrUnknownID, ErrKnownID, ErrKnownName or ErrBadMember.
 func (m *Map) WithReplacement(old NodeID, add Member) (*Map, error) {
 	add = add.normal()
 	if err := add.Validate(); err != nil {
@@ -36,7 +35,7 @@ func (m *Map) WithReplacement(old NodeID, add Member) (*Map, error) {
 	next.Members = slices.Insert(next.Members, i, add)
 	replaced(next.Owners, old, add.ID)
 	replaced(next.Next, old, add.ID)
-	for p, list := range next.Prior { // who has lost a member's disk does not take its place over from it
+	for p, list := range next.Prior { // old's disk is lost, so add has no predecessor to sync from
 		if k := m.Position(Partition(p), old); k >= 0 && list != nil {
 			next.Prior[p] = slices.Clone(list)
 			next.Prior[p][k] = 0
@@ -46,7 +45,7 @@ func (m *Map) WithReplacement(old NodeID, add Member) (*Map, error) {
 	return next.tidy(), nil
 }
 
-// replaced puts a node in another's place in all lists. A list never changes, so that maps may share it.
+// replaced substitutes by for old in all lists. It copies the lists that it changes, because maps share them.
 func replaced(lists [][]NodeID, old, by NodeID) {
 	for p, list := range lists {
 		if k := slices.Index(list, old); k >= 0 {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestAReplacementTakesEveryPlaceOfTheOldMember(t *testing.T) {
+func TestAReplacementTakesEveryPositionOfTheOldMember(t *testing.T) {
 	m := grown(t, 3, 64, 5)
 	before := m.Append(nil)
 	for _, old := range m.Members {

@@ -15,11 +15,11 @@ func mix(x uint64) uint64 {
 
 const golden = 0x9e3779b97f4a7c15
 
-// score is how much the partition likes the candidate with the key: rendezvous hashing (Thaler, Ravishankar: "Using
-// name-based mappings to increase hit rates", 1998). Part of the format: every node must compute the same.
+// score ranks a candidate for a partition by rendezvous hashing (Thaler, Ravishankar: "Using name-based mappings to
+// increase hit rates", 1998). It is part of the format: every node must compute the same value.
 func score(p Partition, key uint64) uint64 { return mix(key ^ mix((uint64(p)+1)*golden)) }
 
-// byScore sorts nodes by falling score. Two nodes never have the same score for a partition.
+// byScore sorts nodes by descending score. Two nodes never have the same score for a partition.
 func byScore(ids []NodeID, p Partition) {
 	slices.SortFunc(ids, func(a, b NodeID) int { return cmp.Compare(score(p, uint64(b)), score(p, uint64(a))) })
 }

@@ -1,17 +1,17 @@
 package ring
 
-// want is what a bin asks for when a total is shared out: a part proportional to weight, between least and most.
+// want is a bin's claim on a total: a share proportional to weight, between least and most.
 type want struct{ weight, least, most int64 }
 
 func newWant(weight, least, most int) want { return want{int64(weight), int64(least), int64(most)} }
 
-// shares divides total among the bins in proportion to weight, cut to each bin's bounds, and returns every bin's exact
-// share rounded down and up. The sum of least must not exceed total, nor total the sum of most.
+// shares divides total among the bins in proportion to weight, clamped to each bin's bounds, and returns every bin's
+// exact share rounded down and up. The sum of least must not exceed total, nor total the sum of most.
 //
-// It settles the bins on the wrong side of a bound round by round: the too-high ones when they exceed by more than the
-// too-low ones fall short, else the too-low ones, and shares the rest again. The unsettled bins' shares have a common
-// denominator, so everything stays in whole numbers: at most MaxMembers*MaxWeight*Slots*MaxN, 48 bits, per term and
-// MaxMembers terms in a sum.
+// Each round fixes the bins that violate a bound: those above it if their excess is at least the shortfall of those
+// below, and otherwise those below. It then divides the rest again. The remaining shares have a common denominator, so
+// all arithmetic is in integers: each term is at most MaxMembers*MaxWeight*Slots*MaxN (48 bits), and a sum has at most
+// MaxMembers terms.
 func shares(bins []want, total int) (lo, hi []int) {
 	lo, hi = make([]int, len(bins)), make([]int, len(bins))
 	settled := make([]bool, len(bins))
@@ -24,7 +24,7 @@ func shares(bins []want, total int) (lo, hi []int) {
 				weight += x.weight
 			}
 		}
-		above, below := int64(0), int64(0) // by how much shares leave the bounds, times weight
+		above, below := int64(0), int64(0) // how far the shares exceed the bounds, times weight
 		for b, x := range bins {
 			if !settled[b] {
 				above += max(0, rest*x.weight-x.most*weight)

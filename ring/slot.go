@@ -15,13 +15,13 @@ type Partition uint16
 // one, modulo Slots.
 func SlotOf(key []byte) Slot { return Slot(crc16(hashTag(key)) % Slots) }
 
-// SlotOfAll returns the slot of all keys that begin so, if a whole hash tag is in it.
+// SlotOfAll returns the slot of all keys with this prefix. ok is false unless the prefix contains a complete hash tag.
 func SlotOfAll(prefix []byte) (slot Slot, ok bool) {
 	return SlotOf(prefix), len(hashTag(prefix)) < len(prefix)
 }
 
-// hashTag returns what is hashed of a key: the bytes between the first '{' and the first '}' after it, or the whole
-// key when there is no such pair or nothing stands between.
+// hashTag returns the part of a key that is hashed: the bytes between the first '{' and the next '}', or the whole key
+// if there is no such pair or it is empty.
 func hashTag(key []byte) []byte {
 	open := bytes.IndexByte(key, '{')
 	if open < 0 {

@@ -1,7 +1,7 @@
 package ring
 
-// spread is one layer of assign: partition i puts need[i] copies into bins, bin b taking min[b] to max of each
-// partition and lo[b] to hi[b] in all. It starts from where the copies were and changes little.
+// spread solves one layer of assign. Partition i puts need[i] copies into bins; bin b takes between min[b] and max of
+// each partition, and between lo[b] and hi[b] in total. It starts from the previous placement and changes little.
 type spread struct {
 	q, bins  int
 	need     []int
@@ -12,7 +12,7 @@ type spread struct {
 	key      []uint64
 	x        []uint8 // copies now
 	load     []int
-	from, by []int // scratch of path
+	from, by []int // scratch space for shift
 }
 
 func newSpread(q, bins int) *spread {
@@ -41,8 +41,8 @@ func (s *spread) solve() []uint8 {
 	return s.x
 }
 
-// fill gives partition i exactly the copies it needs: too many go from the fullest bins, missing ones into the
-// emptiest, in proportion to what each bin should have.
+// fill gives partition i exactly the copies it needs. It removes surplus copies from the fullest bins and adds missing
+// ones to the emptiest, relative to each bin's target.
 func (s *spread) fill(i int) {
 	row := s.x[i*s.bins : (i+1)*s.bins]
 	have := 0
@@ -86,9 +86,9 @@ func (s *spread) pick(i int, allowed func(b int) bool, beats func(b, c int) int6
 	return best
 }
 
-// balance brings every load between its bounds. Each round moves one copy along the shortest chain of bins: away from
-// the fullest bin above its bound, and when there is none, to the emptiest bin below its bound. A chain exists as long
-// as some placement within the bounds does (Ford, Fulkerson), and each round mends one unit and breaks none.
+// balance brings every load within its bounds. Each round moves one copy along the shortest chain of bins: away from
+// the fullest bin above its bound or, if there is none, to the emptiest bin below its bound. A chain exists whenever a
+// placement within the bounds does (Ford, Fulkerson), and each round removes one unit of violation and adds none.
 func (s *spread) balance() {
 	for {
 		if over, by := s.worst(func(b int) int { return s.load[b] - s.hi[b] }); by > 0 {

@@ -5,12 +5,11 @@ import (
 	"fmt"
 )
 
-// ErrBadSuccessor says that a map cannot follow another, for errors.Is.
+// ErrBadSuccessor is wrapped by the error for a map that cannot follow the current one.
 var ErrBadSuccessor = errors.New("ring: invalid successor map")
 
-// checkNext reports why next cannot be the map that follows m, nil when it can. Everything fixed at founding stays,
-// and at most one member is added, removed, replaced by another or changed: majorities of maps that differ by more need
-// not share a member.
+// checkNext returns an error unless next can follow m. Everything fixed at bootstrap must stay, and at most one member
+// may be added, removed, replaced or changed, because the majorities of maps that differ by more need not intersect.
 func (m *Map) checkNext(next *Map) error {
 	if next == nil {
 		return fmt.Errorf("%w: no map", ErrBadSuccessor)
