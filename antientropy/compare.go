@@ -9,166 +9,169 @@ import (
 	"shoal/ring"
 )
 
-// Rows keeps the partition replicas of this node; see coord.Store for the rules.
+// Rows is the storage that the Comparer needs. See coord.Store for the contract.
 type Rows interface {
 	Replica(p ring.Partition) *causal.Replica
 	Row(ref wire.Ref) (causal.Row, error)
 	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
 	Full() bool // see Clocks
-	// Renew gives the replica a fresh actor, durably.
+	// Renew durably gives the replica a new actor ID.
 	Renew(p ring.Partition) error
-	// EndDurably makes durable what was put so far.
+	// EndDurably makes all earlier Puts durable.
 	EndDurably() error
-	// Log is Store's.
+	// Log is the same as Store.Log.
 	Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error
-	// Walk begins a walk over the rows of a partition, of all that is stored of them if it is deep.
+	// Walk starts a scan of a partition. A deep scan also verifies redundant stored copies of the rows.
 	Walk(p ring.Partition, deep bool) Walk
 }
 
-// Walk shows every row of a partition once, in any order, as View shows it, with its checksum verified: else with an
-// error. Next shows up to limit rows and reports whether there are no more. What it passes is valid during the call.
+// Walk visits every row of a partition once, in any order, as Replica.View presents it. A row that fails its checksum
+// is passed with an error. Next visits up to limit rows and reports whether the scan is done. The arguments of fn are
+// valid only during the call.
 type Walk interface {
 	Next(limit int, fn func(slot ring.Slot, key []byte, row causal.Row, err error)) (done bool)
 }
 
-// CompareConfig is in milliseconds, bytes and counts.
+// CompareConfig configures a Comparer. Times are in milliseconds.
 type CompareConfig struct {
 	Self       ring.NodeID
-	Every      int64 // compare each partition with each other owner this often; 0: only when asked to
-	First      int64 // the first time so long after the boot
-	Retry      int64 // compare again so soon what could not be compared, or not be repaired in one exchange
-	Timeout    int64 // of one question; an answer may need a walk over the partition
-	TickRows   int   // rows looked at in one Tick
-	MaxKeys    int   // keys in one message
-	MaxBytes   int   // bytes of keys or rows in one message, about
-	Batch      int   // rows asked for in one question
-	MaxRepairs int   // keys looked at in one exchange; the rest comes with the next
+	Every      int64 // interval between comparisons of a partition with each other owner; 0: on request only
+	First      int64 // delay of the first comparison after startup
+	Retry      int64 // delay before retrying a comparison that failed or left rows unrepaired
+	Timeout    int64 // for one request; an answer may require a scan of the partition
+	TickRows   int   // rows scanned per Tick
+	MaxKeys    int   // keys per message
+	MaxBytes   int   // approximate bytes of keys or rows per message
+	Batch      int   // rows per fetch request
+	MaxRepairs int   // keys examined per exchange; the rest wait for the next
 	Travel     wire.Travel
 }
 
-// CompareStats counts since the machine was made.
+// CompareStats holds the Comparer's cumulative counters.
 type CompareStats struct {
-	Exchanges  uint64 // comparisons of a partition with another owner that came to their end
-	Rows       uint64 // looked at, here
+	Exchanges  uint64 // completed comparisons of a partition with another owner
+	Rows       uint64 // local rows scanned
 	Differed   uint64 // keys that differed
-	Repaired   uint64 // rows changed here by another owner's
-	Lost       uint64 // of those, rows that had lost a version
-	Bytes      uint64 // of rows taken
-	Unsettled  uint64 // rows left for later: the other owner had not processed all that this one had
-	Doubtful   uint64 // rows left alone: lost, or reaped
-	Unreadable uint64 // damaged rows met
+	Repaired   uint64 // local rows updated from another owner
+	Lost       uint64 // repaired rows that had lost a version
+	Bytes      uint64 // bytes of rows received
+	Unsettled  uint64 // rows deferred because the other owner was behind this one
+	Doubtful   uint64 // rows left alone because a version may be either lost or garbage-collected
+	Unreadable uint64 // corrupt rows found
 	TwoValues  uint64
 
-	LastResorts uint64 // of the repaired rows: see Comparer.TakeResorted
+	LastResorts uint64 // rows repaired as a last resort: see Comparer.TakeResorted
 }
 
-// pair is a partition and another owner of it.
+// pair is the comparison state for one partition and one other owner.
 type pair struct {
-	partition ring.Partition
-	peer      ring.NodeID
-	due       int64
-	tries     int           // in a row that did not come to their end
-	deep      bool          // the next time verify also what the store holds twice
-	horizon   causal.Vector // both horizons, when last heard of
-	compared  int64         // when an exchange last came to its end, unix ms; 0: never
-	differed  int           // keys that differed then
-	unread    []string      // keys whose rows the peer could not read, since the last exchange began
-	former    bool          // this node has no place of the partition any more: see Compared
-	exchanges int           // that came to their end
-	left      bool          // the last of them has left something out
+	partition  ring.Partition
+	peer       ring.NodeID
+	due        int64
+	tries      int           // consecutive incomplete exchanges
+	deep       bool          // the next exchange uses a deep scan
+	watermark  causal.Vector // join of both GC watermarks, as last known
+	compared   int64         // when the last exchange finished, Unix ms; 0: never
+	differed   int           // keys that differed in that exchange
+	unreadable []string      // keys that the peer could not read since the last exchange started
+	retired    bool          // this node's replica is retired: see Compared
+	exchanges  int           // finished exchanges
+	incomplete bool          // the last exchange left some keys out
 }
 
-// formerExchanges is how often a former replica is compared with an owner that differs each time: the owner takes in
-// what it lacks after an exchange, is written to meanwhile, and forgets what this one still has.
-const formerExchanges = 3
+// retiredExchanges bounds how often a retired replica is compared with an owner that keeps differing. They may never
+// match: the owner fetches what it lacks after an exchange, but meanwhile takes writes and garbage-collects rows that
+// the retired replica still has.
+const retiredExchanges = 3
 
-// Compared reports whether an owner had a chance to take in what only this node's former replica has. What cannot be
-// compared, a replica that is not full, has nothing to say.
+// Compared reports whether an owner has had the chance to fetch what only this node's retired replica has. A partial
+// replica cannot be compared, and counts as done.
 func (m *Comparer) Compared(p ring.Partition, owner ring.NodeID) bool {
 	if rep := m.store.Replica(p); rep != nil && rep.Partial() {
 		return true
 	}
-	i := slices.IndexFunc(m.pairs, func(x pair) bool { return x.partition == p && x.peer == owner && x.former })
+	i := slices.IndexFunc(m.pairs, func(x pair) bool { return x.partition == p && x.peer == owner && x.retired })
 	return i >= 0 && m.pairs[i].enough()
 }
 
 func (x *pair) enough() bool {
-	return x.exchanges > 0 && x.differed == 0 && !x.left || x.exchanges >= formerExchanges
+	return x.exchanges > 0 && x.differed == 0 && !x.incomplete || x.exchanges >= retiredExchanges
 }
 
 const never = math.MaxInt64
 
-// Comparer compares the partitions of one node with their other owners, one exchange at a time, and repairs what the
-// clocks cannot know of: a row that was deleted behind the store's back, damaged bytes, our own bugs.
+// Comparer runs hash-based anti-entropy. It compares this node's partitions with their other owners, one exchange at a
+// time, and repairs differences that clocks cannot reveal: rows deleted outside the store, corrupt bytes and bugs.
 //
-// An exchange asks for the sums of the slots' hashes, then for the keys and hashes of the slots that differ (of parts
-// of a slot that is too large for a message), then for the rows that differ. Sums and lists are made by walking over
-// the rows, a few per Tick, on both sides. A write that comes meanwhile makes a key look different; the rows then tell.
-// Only what is missing here is taken (see Replica.Restore); the other owner is told which keys to look at, and asks for
-// them in its turn. Nothing is kept between exchanges but when they were.
+// An exchange requests the hash sum of each slot, then the keys and hashes of the slots that differ (a slot too large
+// for one message is split), then the rows that differ. Both sides compute sums and lists by scanning a few rows per
+// Tick. A concurrent write can make a key look different; comparing the rows settles that. A node takes only what it
+// lacks itself (see Replica.Restore), and tells the other owner which keys to fetch in turn. No hashes are kept between
+// exchanges.
 //
-// It is not safe for concurrent use.
+// A Comparer is not safe for concurrent use.
 type Comparer struct {
 	cfg        CompareConfig
 	store      Rows
 	ring       *ring.Map
 	up         map[ring.NodeID]bool
 	pairs      []pair
-	rows       int   // to be looked at in one Tick
-	next       int   // where the search for a due pair goes on
-	wake       int64 // no pair is due before
-	now        *exchange
+	rows       int   // rows to scan per Tick
+	next       int   // where the search for a due pair resumes
+	wake       int64 // no pair is due before this time
+	active     *exchange
 	drift      int64 // see Drift
-	off        bool  // see ClockOff
+	clockOff   bool  // see ClockOff
 	jobs       []job
 	suspicions []suspicion
-	holes      holes
+	absences   absences
 	resorted   []string
 	nextID     uint64
 	out        []Out
 	Stats      CompareStats
 }
 
-// NewComparer makes a comparer without a ring map. Until ClockOff says that this node's clock is right it does not know
-// what has expired.
+// NewComparer returns a Comparer without a ring map. It treats nothing as expired until ClockOff(false) is called.
 func NewComparer(cfg CompareConfig, store Rows) *Comparer {
-	return &Comparer{cfg: cfg, store: store, rows: cfg.TickRows, up: map[ring.NodeID]bool{}, wake: never, off: true}
+	return &Comparer{
+		cfg: cfg, store: store, rows: cfg.TickRows, up: map[ring.NodeID]bool{}, wake: never, clockOff: true,
+	}
 }
 
-// Pace makes each Tick do only share parts in of of its full work.
+// Pace limits each Tick to the fraction share/of of its full work.
 func (m *Comparer) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
 
-// Drift says by how many ms the machine's wall clock, which expiry goes by, is ahead of the time that steps are told.
+// Drift sets how many milliseconds the wall clock, which decides expiry, is ahead of the time passed to Step and Tick.
 func (m *Comparer) Drift(ms int64) { m.drift = ms }
 
-// ClockOff says that this node's clock is so far off that it must not decide what has expired. Then it takes nothing
-// back that may have: others may have forgotten what replaced it.
-func (m *Comparer) ClockOff(off bool) { m.off = off }
+// ClockOff sets whether this node's clock is too skewed to decide expiry. While it is, the Comparer restores no version
+// that may have expired, because other owners may have garbage-collected what replaced it.
+func (m *Comparer) ClockOff(off bool) { m.clockOff = off }
 
-// Install makes r the ring map.
+// Install switches to the ring map r.
 func (m *Comparer) Install(now int64, r *ring.Map) {
 	old := m.pairs
 	first := int64(never)
 	if m.cfg.Every > 0 {
 		first = now + m.cfg.First
 	}
-	m.ring, m.pairs, m.next, m.holes = r, nil, 0, holes{}
+	m.ring, m.pairs, m.next, m.absences = r, nil, 0, absences{}
 	for i := range r.Q {
 		p := ring.Partition(i)
-		former := m.former(p)
-		if r.Position(p, m.cfg.Self) < 0 && !former {
+		retired := m.isRetired(p)
+		if r.Position(p, m.cfg.Self) < 0 && !retired {
 			continue
 		}
 		for _, o := range r.OwnersOf(p) {
 			if o == m.cfg.Self {
 				continue
 			}
-			x := pair{partition: p, peer: o, due: first, former: former}
-			if former {
+			x := pair{partition: p, peer: o, due: first, retired: retired}
+			if retired {
 				x.due = now
 			}
 			if k := slices.IndexFunc(old, func(e pair) bool {
-				return e.partition == p && e.peer == o && e.former == former
+				return e.partition == p && e.peer == o && e.retired == retired
 			}); k >= 0 {
 				x = old[k]
 			}
@@ -176,34 +179,34 @@ func (m *Comparer) Install(now int64, r *ring.Map) {
 		}
 	}
 	m.wake = now
-	m.goOn()
+	m.resume()
 }
 
-// goOn lets what is under way go on by a new map, where it may.
-func (m *Comparer) goOn() {
+// resume carries the work in progress over to a new ring map, and drops what no longer applies.
+func (m *Comparer) resume() {
 	m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return m.replicaOf(j.partition) == nil })
 	m.suspicions = slices.DeleteFunc(m.suspicions, func(h suspicion) bool { return m.replicaOf(h.partition) == nil })
-	x := m.now
+	x := m.active
 	if x == nil || x.of == nil {
 		return
 	}
 	i := slices.IndexFunc(m.pairs, func(e pair) bool {
-		return e.partition == x.partition && e.peer == x.peer && e.former == x.of.former
+		return e.partition == x.partition && e.peer == x.peer && e.retired == x.of.retired
 	})
 	if i < 0 {
-		m.now = nil
+		m.active = nil
 		return
 	}
 	x.of = &m.pairs[i]
 }
 
-// Up says that the connection to a peer stands.
+// Up records that a peer is connected.
 func (m *Comparer) Up(now int64, peer ring.NodeID) {
 	m.up[peer] = true
 	m.wake = now
 }
 
-// Down says that the connection to a peer is gone. Nothing of it may reach the next.
+// Down records that a peer disconnected. No state of this connection may carry over to the next.
 func (m *Comparer) Down(now int64, peer ring.NodeID) {
 	m.up[peer] = false
 	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
@@ -211,15 +214,16 @@ func (m *Comparer) Down(now int64, peer ring.NodeID) {
 	m.suspicions = slices.DeleteFunc(m.suspicions, func(h suspicion) bool { return h.peer == peer })
 	for i := range m.pairs {
 		if x := &m.pairs[i]; x.peer == peer {
-			x.unread = nil
+			x.unreadable = nil
 		}
 	}
-	if m.now != nil && m.now.peer == peer {
+	if m.active != nil && m.active.peer == peer {
 		m.abandon(now)
 	}
 }
 
-// Repair makes every comparison of a partition due now, and thorough; p < 0: of all partitions. It answers how many.
+// Repair schedules an immediate deep comparison of partition p, or of all partitions if p < 0. It returns the number of
+// comparisons.
 func (m *Comparer) Repair(now int64, p int) int {
 	n := 0
 	for i := range m.pairs {
@@ -234,13 +238,13 @@ func (m *Comparer) Repair(now int64, p int) int {
 
 // Busy reports whether the next Ticks have work to do.
 func (m *Comparer) Busy(now int64) bool {
-	return m.now != nil || len(m.jobs) > 0 || len(m.suspicions) > 0 || now >= m.wake
+	return m.active != nil || len(m.jobs) > 0 || len(m.suspicions) > 0 || now >= m.wake
 }
 
-// Due is how many comparisons are due or under way, also with owners that cannot be reached.
+// Due returns the number of comparisons that are due or running, including those with unreachable owners.
 func (m *Comparer) Due(now int64) int {
 	n := len(m.suspicions)
-	if m.now != nil && m.now.of == nil { // else its pair is due until it ends
+	if m.active != nil && m.active.of == nil { // an exchange with a pair is counted below
 		n++
 	}
 	for i := range m.pairs {
@@ -251,15 +255,15 @@ func (m *Comparer) Due(now int64) int {
 	return n
 }
 
-// Divergence is what comparisons with one other owner have found.
+// Divergence summarizes the comparisons with one other owner.
 type Divergence struct {
 	Peer       ring.NodeID
-	Partitions int   // shared ones that were compared
-	Differed   int   // keys that differed when each was last compared
-	Age        int64 // ms since the one compared longest ago; -1 while some were never compared
+	Partitions int   // shared partitions that have been compared
+	Differed   int   // keys that differed in the latest comparison of each
+	Age        int64 // ms since the oldest of those; -1 if a partition was never compared
 }
 
-// Divergences lists every peer that shares a partition, in the order of the ring.
+// Divergences returns an entry for every peer that shares a partition, in ring order.
 func (m *Comparer) Divergences(now int64) []Divergence {
 	var out []Divergence
 	for i := range m.pairs {
@@ -284,8 +288,8 @@ func (m *Comparer) Divergences(now int64) []Divergence {
 	return out
 }
 
-// Age is how long ago the comparison is that is longest ago, of every partition with every other owner; -1 while one
-// never took place.
+// Age returns the milliseconds since the least recently compared pair of partition and owner was compared, or -1 if
+// some pair never was.
 func (m *Comparer) Age(now int64) int64 {
 	if len(m.pairs) == 0 {
 		return -1
@@ -300,16 +304,16 @@ func (m *Comparer) Age(now int64) int64 {
 	return age
 }
 
-// Tick does a slice of work: at most TickRows rows are looked at. With nothing due it costs nothing.
+// Tick scans at most TickRows rows. It costs nothing when no comparison is due.
 func (m *Comparer) Tick(now int64) {
 	left := m.rows
-	if m.now != nil && now >= m.now.deadline {
+	if m.active != nil && now >= m.active.deadline {
 		m.abandon(now)
 	}
-	if m.now == nil && (len(m.suspicions) > 0 && !m.store.Full() || now >= m.wake) {
+	if m.active == nil && (len(m.suspicions) > 0 && !m.store.Full() || now >= m.wake) {
 		m.begin(now)
 	}
-	if x := m.now; x != nil && x.own != nil && !x.own.done {
+	if x := m.active; x != nil && x.own != nil && !x.own.done {
 		left = m.walk(x.own, left)
 		m.progress(now)
 	}
@@ -328,19 +332,19 @@ func (m *Comparer) walk(h *hashing, limit int) (left int) {
 		h.done = true
 		return limit
 	}
-	damaged := len(h.damaged)
+	corrupt := len(h.corrupt)
 	left = h.step(rep, limit)
 	m.Stats.Rows += uint64(limit - left)
-	m.Stats.Unreadable += uint64(len(h.damaged) - damaged)
+	m.Stats.Unreadable += uint64(len(h.corrupt) - corrupt)
 	return left
 }
 
-// Step takes in items of a peer; those it has no part in are ignored.
+// Step handles a peer's messages and ignores those meant for other state machines.
 func (m *Comparer) Step(now int64, from ring.NodeID, items []wire.Item) {
 	for i := range items {
 		switch it := &items[i]; it.Kind {
 		case wire.ItemSums, wire.ItemKeys:
-			m.onQuestion(from, it)
+			m.onHashRequest(from, it)
 		case wire.ItemHashed:
 			m.onHashed(now, from, it)
 		case wire.ItemFetch:
@@ -349,14 +353,14 @@ func (m *Comparer) Step(now int64, from ring.NodeID, items []wire.Item) {
 			m.onFetched(now, from, it)
 		case wire.ItemComing:
 			kind, bytes := it.Announced()
-			if x := m.now; kind == wire.ItemFetched && x != nil && x.peer == from && x.id == it.ID {
+			if x := m.active; kind == wire.ItemFetched && x != nil && x.peer == from && x.id == it.ID {
 				x.deadline = max(x.deadline, now+m.cfg.Timeout+m.cfg.Travel.Time(bytes))
 			}
 		}
 	}
 }
 
-// Outs returns what is to be sent, valid until Reset.
+// Outs returns the messages to send. They are valid until Reset.
 func (m *Comparer) Outs() []Out { return m.out }
 
 // Reset empties Outs.
@@ -368,10 +372,10 @@ func (m *Comparer) Reset() {
 func (m *Comparer) send(to ring.NodeID, it wire.Item) { m.out = append(m.out, Out{To: to, Item: it}) }
 
 func (m *Comparer) hashing(
-	p ring.Partition, sum, deep bool, leaves []wire.Leaf, at int64, horizon causal.Vector,
+	p ring.Partition, sum, deep bool, leaves []wire.Leaf, at int64, watermark causal.Vector,
 ) *hashing {
 	return &hashing{
-		partition: p, walk: m.store.Walk(p, deep), sum: sum, leaves: leaves, at: at, horizon: horizon,
+		partition: p, walk: m.store.Walk(p, deep), sum: sum, leaves: leaves, at: at, watermark: watermark,
 		salt: uint64(m.cfg.Self), sums: map[ring.Slot]uint64{}, maxKeys: m.cfg.MaxKeys, maxBytes: m.cfg.MaxBytes,
 	}
 }

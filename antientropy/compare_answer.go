@@ -8,36 +8,36 @@ import (
 	"shoal/ring"
 )
 
-// job is a question of a peer that needs a walk.
+// job is a peer's request that requires a scan.
 type job struct {
 	from ring.NodeID
 	id   uint64
 	*hashing
 }
 
-// suspicion is what a peer's question has made suspect: keys whose rows may be lost here.
+// suspicion lists keys whose rows may be lost here, judging by a peer's request.
 type suspicion struct {
 	partition ring.Partition
 	peer      ring.NodeID
 	keys      []wire.KeyDigest
-	guest     bool // see Holes
+	learner   bool // the peer is a learner: see Holes
 }
 
-const maxSuspicions = 16 // messages' worth of keys; what is beyond will be found by a comparison of this node's own
+const maxSuspicions = 16 // in messages; this node's own comparisons find any excess
 
-// former reports whether this node holds a full replica that nobody acts for any more.
-func (m *Comparer) former(p ring.Partition) bool {
+// isRetired reports whether this node holds a complete replica of a partition that it is no longer assigned.
+func (m *Comparer) isRetired(p ring.Partition) bool {
 	rep := m.store.Replica(p)
 	return rep != nil && rep.Learner >= causal.LearnerReady && !m.ring.Concerns(p, m.cfg.Self)
 }
 
-// replicaOf is the replica of a partition that this node owns, or did, nil when there is none or it is being filled:
-// that one is neither compared nor does it answer.
+// replicaOf returns the replica of a partition that this node owns or used to own. It returns nil if there is none or
+// it is in a full sync, during which it takes no part in comparisons.
 func (m *Comparer) replicaOf(p ring.Partition) *causal.Replica {
 	if m.ring == nil || int(p) >= m.ring.Q {
 		return nil
 	}
-	if m.former(p) {
+	if m.isRetired(p) {
 		return m.store.Replica(p)
 	}
 	if m.ring.Position(p, m.cfg.Self) < 0 {
@@ -49,8 +49,8 @@ func (m *Comparer) replicaOf(p ring.Partition) *causal.Replica {
 	return nil
 }
 
-// onQuestion begins the walk that a question needs. A peer asks one question at a time.
-func (m *Comparer) onQuestion(from ring.NodeID, it *wire.Item) {
+// onHashRequest starts the scan that a request needs. A peer has one request open at a time.
+func (m *Comparer) onHashRequest(from ring.NodeID, it *wire.Item) {
 	sum := it.Kind == wire.ItemSums
 	rep := m.replicaOf(it.Partition)
 	if !valid(it.Compare.Leaves, sum) || m.ring == nil || int(it.Partition) >= m.ring.Q {
@@ -82,17 +82,17 @@ func compareLeaves(a, b wire.Leaf) int {
 
 func (m *Comparer) answer(j *job) {
 	it := wire.Item{
-		Kind: wire.ItemHashed, ID: j.id, Partition: j.partition, Watermark: j.horizon,
+		Kind: wire.ItemHashed, ID: j.id, Partition: j.partition, Watermark: j.watermark,
 		Compare: &wire.Compare{Digests: j.digests()},
 	}
-	if !j.over {
+	if !j.overflow {
 		it.Flags = wire.FlagComplete
 	}
 	m.send(j.from, it)
 }
 
-// onFetch answers the rows of keys, as many as fit, with the clock as it was before. A row that cannot be read is none:
-// it ends the answer, or, as the first, is refused.
+// onFetch answers with as many of the requested rows as fit, and with the clock from before they were read. An
+// unreadable row ends the answer; if it is the first, the request is refused.
 func (m *Comparer) onFetch(now int64, from ring.NodeID, it *wire.Item) {
 	rep := m.replicaOf(it.Partition)
 	if rep == nil && it.Has(wire.FlagLearner) && m.ring != nil && int(it.Partition) < m.ring.Q {
@@ -108,13 +108,14 @@ func (m *Comparer) onFetch(now int64, from ring.NodeID, it *wire.Item) {
 		d := &it.Compare.Digests[i]
 		row, err := m.store.Row(d.In(it.Partition))
 		if err != nil && i > 0 {
-			break // asked for again, as the first
+			break // the peer requests it again, as the first key
 		}
 		key := slices.Clone(d.Key)
 		if err != nil {
 			m.Stats.Unreadable++
 			answer.Flags, answer.Rows = wire.FlagRefused, []wire.KeyRow{{Slot: d.Slot, Key: key}}
-			// An only owner begins no comparison: that a former replica has no such row is all that it will ever hear.
+			// A sole owner starts no comparisons, so this request is its only chance to learn that a retired replica
+			// has no such row.
 			if d.Digest != 0 || len(m.ring.OwnersOf(it.Partition)) == 1 {
 				suspect = append(suspect, wire.KeyDigest{Slot: d.Slot, Key: key})
 			}

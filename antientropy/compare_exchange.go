@@ -9,47 +9,47 @@ import (
 	"shoal/ring"
 )
 
-// exchange is the comparison under way. It has one question open, and meanwhile walks over its own rows for it.
+// exchange is the comparison in progress. It has one request open, and meanwhile computes the local side of it.
 type exchange struct {
 	partition ring.Partition
 	peer      ring.NodeID
-	of        *pair // nil: keys that a peer made suspect are fetched
-	guest     bool  // ... of a replica that may have any part of the rows: see Holes
+	of        *pair // nil if the exchange only fetches the keys of a suspicion
+	learner   bool  // the suspicion's peer is a learner, which may be partial: see Holes
 	id        uint64
 	deadline  int64
 	at        int64
-	horizon   causal.Vector
+	watermark causal.Vector
 
-	split  []wire.Leaf // their children are to be compared
-	leaves []wire.Leaf // their keys are to be compared
-	batch  int         // leaves in one question
-	own    *hashing    // of the open question; nil when rows are asked for
-	theirs *wire.Item  // its answer
+	split  []wire.Leaf // leaves whose children are still to be compared
+	leaves []wire.Leaf // leaves whose keys are still to be compared
+	batch  int         // leaves per request
+	own    *hashing    // local result for the open request; nil while fetching rows
+	theirs *wire.Item  // the peer's answer to it
 
-	fetch    []wire.KeyDigest // keys whose rows are to be asked for
-	asking   int              // so many of the first of them
-	found    map[string]bool  // keys that looked different
-	differed int              // keys that did
-	left     bool             // not all could be looked at, or repaired
-	restarts int
+	fetch      []wire.KeyDigest // keys whose rows are still to be fetched
+	asking     int              // how many of them the open request covers
+	found      map[string]bool  // keys whose hashes differed
+	differed   int              // keys whose rows differed
+	incomplete bool             // some keys could not be examined or repaired
+	restarts   int
 }
 
 const (
-	maxMissing = 1024 // dots that another owner lacks and whose keys are looked up
+	maxMissing = 1024 // dots missing at the peer whose keys are looked up in the log
 
-	maxBatch = 1024 // leaves in one question
-	maxTries = 5    // after which a comparison waits for its next turn
+	maxBatch = 1024 // leaves per request
+	maxTries = 5    // retries before a comparison waits for its next regular turn
 )
 
-// begin starts what is due: first what peers have made suspect. On a full disk former replicas alone are compared: to
-// delete them makes room.
+// begin starts the next due exchange, suspicions first. On a full disk only retired replicas are compared, because
+// deleting them frees space.
 func (m *Comparer) begin(now int64) {
 	full := m.store.Full()
 	if len(m.suspicions) > 0 && !full {
 		h := m.suspicions[0]
 		m.suspicions = slices.Delete(m.suspicions, 0, 1)
-		m.now = &exchange{
-			partition: h.partition, peer: h.peer, guest: h.guest, at: now + m.drift, fetch: h.keys,
+		m.active = &exchange{
+			partition: h.partition, peer: h.peer, learner: h.learner, at: now + m.drift, fetch: h.keys,
 			found: map[string]bool{},
 		}
 		m.ask(now)
@@ -65,12 +65,12 @@ func (m *Comparer) begin(now int64) {
 		case !m.up[x.peer]:
 		case x.due > now:
 			m.wake = min(m.wake, x.due)
-		case m.replicaOf(x.partition) == nil, full && !x.former:
+		case m.replicaOf(x.partition) == nil, full && !x.retired:
 			m.wake = min(m.wake, now+max(1, m.cfg.Retry))
 		default:
-			m.wake, x.unread = now, nil
-			m.now = &exchange{
-				partition: x.partition, peer: x.peer, of: x, at: now + m.drift, horizon: x.horizon,
+			m.wake, x.unreadable = now, nil
+			m.active = &exchange{
+				partition: x.partition, peer: x.peer, of: x, at: now + m.drift, watermark: x.watermark,
 				split: []wire.Leaf{{}}, batch: maxBatch, found: map[string]bool{},
 			}
 			m.ask(now)
@@ -79,16 +79,16 @@ func (m *Comparer) begin(now int64) {
 	}
 }
 
-// ask puts the next question of the exchange, or ends it.
+// ask sends the next request of the exchange, or finishes it.
 func (m *Comparer) ask(now int64) {
-	x := m.now
+	x := m.active
 	rep := m.replicaOf(x.partition)
 	if rep == nil {
 		m.abandon(now)
 		return
 	}
 	if len(x.found) >= m.cfg.MaxRepairs && len(x.leaves)+len(x.split) > 0 {
-		x.leaves, x.split, x.left = nil, nil, true
+		x.leaves, x.split, x.incomplete = nil, nil, true
 	}
 	m.nextID++
 	x.id, x.deadline, x.own, x.theirs, x.asking = m.nextID, now+m.cfg.Timeout, nil, nil, 0
@@ -99,7 +99,7 @@ func (m *Comparer) ask(now int64) {
 		it.Kind, it.Compare.Digests = wire.ItemFetch, x.fetch[:x.asking]
 		if x.of != nil {
 			it.Flags = wire.FlagShared
-		} else if x.guest {
+		} else if x.learner {
 			it.Flags = wire.FlagLearner
 		}
 		m.send(x.peer, it)
@@ -115,21 +115,22 @@ func (m *Comparer) ask(now int64) {
 		m.finish(now)
 		return
 	}
-	x.horizon = x.horizon.Join(rep.Watermark)
-	it.Watermark = x.horizon
+	x.watermark = x.watermark.Join(rep.Watermark)
+	it.Watermark = x.watermark
 	leaves := slices.Clone(it.Compare.Leaves)
 	slices.SortFunc(leaves, compareLeaves)
-	x.own = m.hashing(x.partition, it.Kind == wire.ItemSums, x.of.deep && leaves[0].Depth == 0, leaves, x.at, x.horizon)
+	x.own = m.hashing(x.partition, it.Kind == wire.ItemSums, x.of.deep && leaves[0].Depth == 0,
+		leaves, x.at, x.watermark)
 	m.send(x.peer, it)
 }
 
-// onHashed keeps the answer until the own walk has ended too.
+// onHashed keeps the peer's answer until the local scan has finished too.
 func (m *Comparer) onHashed(now int64, from ring.NodeID, it *wire.Item) {
-	x := m.now
+	x := m.active
 	if x == nil || x.peer != from || x.id != it.ID || x.own == nil || x.theirs != nil || x.partition != it.Partition {
 		return
 	}
-	if it.Has(wire.FlagRefused) { // it may be about to take its place
+	if it.Has(wire.FlagRefused) { // the peer may be about to be promoted
 		m.abandon(now)
 		return
 	}
@@ -143,44 +144,44 @@ func (m *Comparer) onHashed(now int64, from ring.NodeID, it *wire.Item) {
 	m.progress(now)
 }
 
-// progress compares when both sides are known.
+// progress compares the two sides once both are known.
 func (m *Comparer) progress(now int64) {
-	x := m.now
+	x := m.active
 	if x == nil || x.own == nil || !x.own.done || x.theirs == nil {
 		return
 	}
-	if h := x.horizon.Join(x.theirs.Watermark); !slices.Equal(h, x.horizon) && x.restarts < 3 {
-		x.restarts++ // their sums leave out more: begin again with both horizons
-		x.horizon, x.split, x.leaves = h, []wire.Leaf{{}}, nil
+	if h := x.watermark.Join(x.theirs.Watermark); !slices.Equal(h, x.watermark) && x.restarts < 3 {
+		x.restarts++ // the peer's sums omit more: restart with the joined watermarks
+		x.watermark, x.split, x.leaves = h, []wire.Leaf{{}}, nil
 		m.ask(now)
 		return
 	}
 	ours, theirs := x.own.digests(), x.theirs.Compare.Digests
-	whole := !x.own.over && x.theirs.Has(wire.FlagComplete)
+	complete := !x.own.overflow && x.theirs.Has(wire.FlagComplete)
 	switch {
 	case x.own.sum:
 		differing(ours, theirs, func(a, _ wire.KeyDigest) {
 			x.leaves = append(x.leaves, child(&x.own.leaves[0], a.Slot))
 		})
-	case whole:
+	case complete:
 		x.batch = m.fitting(x.own, len(theirs))
 		differing(ours, theirs, func(a, _ wire.KeyDigest) { m.suspect(x, a) })
 	default:
 		x.narrow()
 	}
-	for _, d := range x.own.damaged {
+	for _, d := range x.own.corrupt {
 		m.suspect(x, d)
 	}
 	m.ask(now)
 }
 
-// fitting is how many leaves like these fit in one question, nearly.
+// fitting estimates how many leaves of this size fit in one request.
 func (m *Comparer) fitting(h *hashing, theirs int) int {
 	full := max(1, 100*max(len(h.keys), theirs)/m.cfg.MaxKeys, 100*h.bytes/m.cfg.MaxBytes) // percent
 	return min(maxBatch, max(1, 80*len(h.leaves)/full))
 }
 
-// narrow asks for less at once: fewer leaves, or the parts of the one that is too large.
+// narrow shrinks the next request: to fewer leaves, or to the children of a single leaf that is too large.
 func (x *exchange) narrow() {
 	asked := x.own.leaves
 	if len(asked) > 1 {
@@ -192,14 +193,14 @@ func (x *exchange) narrow() {
 		x.split = append(x.split, asked[0])
 		return
 	}
-	x.left = true // thousands of keys of one hash: somebody made them so
+	x.incomplete = true // thousands of keys with the same hash: a deliberate collision
 }
 
-// suspect notes a key that differs.
+// suspect queues a differing key for fetching.
 func (m *Comparer) suspect(x *exchange, d wire.KeyDigest) {
 	if name := string(d.Key); !x.found[name] {
 		if len(x.found) >= m.cfg.MaxRepairs {
-			x.left = true
+			x.incomplete = true
 			return
 		}
 		x.found[name] = true
@@ -207,22 +208,22 @@ func (m *Comparer) suspect(x *exchange, d wire.KeyDigest) {
 	}
 }
 
-// onFetched takes in rows.
+// onFetched merges fetched rows.
 func (m *Comparer) onFetched(now int64, from ring.NodeID, it *wire.Item) {
-	x := m.now
+	x := m.active
 	if x == nil || x.peer != from || x.id != it.ID || x.asking == 0 || x.partition != it.Partition {
 		return
 	}
 	rep := m.replicaOf(x.partition)
 	n := min(len(it.Rows), x.asking)
-	if rep == nil || n == 0 || m.store.Full() && (x.of == nil || !x.of.former) {
+	if rep == nil || n == 0 || m.store.Full() && (x.of == nil || !x.of.retired) {
 		m.abandon(now)
 		return
 	}
 	settled := m.settled(x.partition, rep, it.Clock)
 	if it.Has(wire.FlagRefused) {
-		if !x.guest {
-			m.unread(now, rep, x.fetch[0], it.Clock, settled(x.fetch[0].Key))
+		if !x.learner {
+			m.onUnreadable(now, rep, x.fetch[0], it.Clock, settled(x.fetch[0].Key))
 		}
 		x.fetch = x.fetch[1:]
 		m.ask(now)
@@ -234,8 +235,7 @@ func (m *Comparer) onFetched(now int64, from ring.NodeID, it *wire.Item) {
 			back = m.repair(now, rep, r, it.Clock, settled(r.Key)) || back
 		}
 	}
-	// Who has no place any more deletes its replica once both are the same, and no clock tells whether what came back
-	// is durable.
+	// A retired replica is deleted once it matches this one, and no clock shows whether a restored row is durable.
 	if back && m.store.EndDurably() != nil {
 		m.abandon(now)
 		return
@@ -244,17 +244,19 @@ func (m *Comparer) onFetched(now int64, from ring.NodeID, it *wire.Item) {
 	m.ask(now)
 }
 
-// settled says of which keys the other owner had processed all that this replica has: of all, if the other's clock
-// covers this one's, else of those that none of the missing dots is of, if the log names the key of each. Three owners
-// of which each has a damaged row, and so cannot take in what the others write to that key, would else wait for each
-// other; and so would a comparison of a partition that is written to.
+// settled returns a function that reports whether the other owner has processed every write to a key that this replica
+// has. That holds for all keys if its clock covers ours. Otherwise it holds for the keys that none of the missing dots
+// belongs to, provided that the log names the key of each missing dot.
+//
+// Without the per-key test, a partition under constant writes would never be repaired. Three owners that each have a
+// corrupt row, and so cannot accept the others' writes to that key, would also wait for each other forever.
 func (m *Comparer) settled(p ring.Partition, rep *causal.Replica, theirs *causal.Clock) func(key []byte) bool {
 	if theirs.Covers(&rep.Clock) {
 		return func([]byte) bool { return true }
 	}
 	known, open, left := theirs.Clone(), map[string]bool{}, maxMissing
 	err := m.store.Log(p, theirs, func(e wire.LogEntry) bool {
-		if left--; left < 0 || e.Dropped != nil { // a flush is of every key
+		if left--; left < 0 || e.Dropped != nil { // a flush affects every key
 			left = -1
 			return false
 		}
@@ -266,11 +268,10 @@ func (m *Comparer) settled(p ring.Partition, rep *causal.Replica, theirs *causal
 	return func(key []byte) bool { return named && !open[string(key)] }
 }
 
-// unread takes in that the other owner cannot read its row of a key. Where this node's is damaged as well that says
-// nothing: a third owner may hold what both had, so only when no other owner can read its row is there nothing to wait
-// for.
-func (m *Comparer) unread(now int64, rep *causal.Replica, d wire.KeyDigest, theirs *causal.Clock, settled bool) {
-	x := m.now
+// onUnreadable handles the other owner being unable to read its row of a key. If the local row is corrupt too, a third
+// owner may still hold the data, so the row is given up only when no other owner can read it.
+func (m *Comparer) onUnreadable(now int64, rep *causal.Replica, d wire.KeyDigest, theirs *causal.Clock, settled bool) {
+	x := m.active
 	x.differed++
 	m.Stats.Differed++
 	all := true
@@ -279,9 +280,9 @@ func (m *Comparer) unread(now int64, rep *causal.Replica, d wire.KeyDigest, thei
 		if of.partition != x.partition {
 			continue
 		}
-		noted := slices.Contains(of.unread, string(d.Key))
-		if of.peer == x.peer && !noted && len(of.unread) < m.cfg.MaxRepairs {
-			of.unread, noted = append(of.unread, string(d.Key)), true
+		noted := slices.Contains(of.unreadable, string(d.Key))
+		if of.peer == x.peer && !noted && len(of.unreadable) < m.cfg.MaxRepairs {
+			of.unreadable, noted = append(of.unreadable, string(d.Key)), true
 		}
 		all = all && noted
 	}
@@ -289,48 +290,49 @@ func (m *Comparer) unread(now int64, rep *causal.Replica, d wire.KeyDigest, thei
 		return
 	}
 	if !all {
-		x.left = true
+		x.incomplete = true
 		return
 	}
 	m.repair(now, rep, &wire.KeyRow{Slot: d.Slot, Key: d.Key}, theirs, settled)
 }
 
-// repair takes in the row that another owner holds: see Replica.Restore for the rule and for what settled is. A damaged
-// row that the other owner knows nothing of becomes an empty one: a third owner's row can be taken in then, and the key
-// can be written again. It reports whether something that was lost is back.
+// repair merges another owner's row; see Replica.Restore for the rule and the meaning of settled. A corrupt row that
+// the other owner does not have becomes an empty row, so that a third owner's row can be merged and the key can be
+// written again. repair reports whether it restored something that was lost.
 func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs *causal.Clock, settled bool) bool {
-	p := m.now.partition
+	p := m.active.partition
 	row, err := m.store.Row(r.In(p))
 	if err != nil {
 		row = causal.Row{}
 	}
-	// What an only owner wrote after a former replica had stopped was in the damaged row alone, and is lost. Nothing
-	// better than the former's row will ever come, and that is about to be deleted.
-	last := errors.Is(err, causal.ErrUnreadable) && m.lastCopyAt(p, m.now.peer)
+	// Whatever a sole owner wrote after the other replica retired was only in the corrupt row, and is lost. The retired
+	// replica's row is the best copy there will ever be, and it is about to be deleted.
+	last := errors.Is(err, causal.ErrUnreadable) && m.lastCopyAt(p, m.active.peer)
 	if last {
 		settled, theirs = true, &rep.Clock
 	}
 	nothing := len(r.Row.Flat().Versions) == 0
-	if m.now.guest && (!last || nothing && !m.holes.nobodyHas(m.ring, r.In(p), m.now.peer)) {
+	if m.active.learner && (!last || nothing && !m.absences.nobodyHas(m.ring, r.In(p), m.active.peer)) {
 		return false
 	}
 	if !settled {
 		m.Stats.Unsettled++
-		m.now.left = true
+		m.active.incomplete = true
 		return false
 	}
-	if Fingerprint(rep, r.Key, row, m.now.at, m.now.horizon) != Fingerprint(rep, r.Key, r.Row, m.now.at,
-		m.now.horizon) {
+	if Fingerprint(rep, r.Key, row, m.active.at, m.active.watermark) != Fingerprint(rep, r.Key, r.Row, m.active.at,
+		m.active.watermark) {
 		m.Stats.Differed++
-		// else the key was only written to since the place was lost
-		if of := m.now.of; of == nil || !of.former || lacks(r.Row, row) {
-			m.now.differed++
+		// Otherwise the key was merely written after this replica retired.
+		if of := m.active.of; of == nil || !of.retired || lacks(r.Row, row) {
+			m.active.differed++
 		}
 	}
-	// What is left out the row's vector deletes everywhere, so only a clock that is right may leave anything out. With
-	// another a damaged row is taken whole, and one that may have been reaped waits.
+	// The row's vector deletes omitted versions on every replica, so only a node with a correct clock may omit expired
+	// ones. With a skewed clock, a corrupt row is replaced in full, and a row that may have been garbage-collected
+	// waits.
 	in := r.Row
-	if !m.off {
+	if !m.clockOff {
 		in = unexpired(rep, row, in, now+m.drift-skewMargin)
 	} else if err == nil && len(unexpired(rep, row, in, never).Versions) < len(in.Versions) {
 		return false
@@ -341,13 +343,13 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 	}
 	if out.Doubtful {
 		m.Stats.Doubtful++
-		m.now.left = true
+		m.active.incomplete = true
 	}
 	if !out.Changed && (err == nil || out.Doubtful) {
 		return false
 	}
 	if m.store.Full() || (out.Lost > 0 || err != nil) && rep.Seq > 0 && m.store.Renew(p) != nil {
-		m.now.left = true
+		m.active.incomplete = true
 		return false
 	}
 	m.store.Put(r.In(p), out.Row, out.Fresh)
@@ -365,16 +367,16 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 	return out.Lost > 0 || err != nil
 }
 
-// TakeResorted returns, once, the keys whose damaged rows this node replaced as their only owner: by what a node had
-// that is no owner, which may be older, or nothing.
+// TakeResorted returns and clears the keys whose corrupt rows this node, as their sole owner, replaced with a
+// non-owner's copy. That copy may be older, or empty.
 func (m *Comparer) TakeResorted() []string {
 	keys := m.resorted
 	m.resorted = nil
 	return keys
 }
 
-// lastCopyAt reports whether this node is a partition's only owner, and nobody gave a place of it up after a peer did.
-// Who did may have what was acknowledged in between.
+// lastCopyAt reports whether this node is the partition's sole owner and no node gave up a replica position after peer
+// did. A node that left later may have writes that were acknowledged in between.
 func (m *Comparer) lastCopyAt(p ring.Partition, peer ring.NodeID) bool {
 	if owners := m.ring.OwnersOf(p); len(owners) != 1 || owners[0] != m.cfg.Self {
 		return false
@@ -389,17 +391,17 @@ func (m *Comparer) lastCopyAt(p ring.Partition, peer ring.NodeID) bool {
 	return true
 }
 
-// lacks reports whether an owner's row may have lost something that a former replica's has: a version that is neither
-// there nor was replaced by one that is.
-func lacks(owners, formers causal.Row) bool {
-	owners, formers = owners.Flat(), formers.Flat()
-	return slices.ContainsFunc(formers.Versions, func(v causal.Version) bool {
-		return owners.Find(v.Dot) == nil && (len(owners.Versions) == 0 || !owners.Vector.Covers(v.Dot))
+// lacks reports whether an owner's row may have lost a version that a retired replica's row has: one that is neither
+// present nor superseded.
+func lacks(owner, retired causal.Row) bool {
+	owner, retired = owner.Flat(), retired.Flat()
+	return slices.ContainsFunc(retired.Versions, func(v causal.Version) bool {
+		return owner.Find(v.Dot) == nil && (len(owner.Versions) == 0 || !owner.Vector.Covers(v.Dot))
 	})
 }
 
-// unexpired is what another owner holds without the versions that are missing here and expired by then: these were
-// reaped, or might as well be.
+// unexpired returns the other owner's row without the versions that are missing here and had expired by then. Those
+// were garbage-collected, or could have been.
 func unexpired(rep *causal.Replica, row, in causal.Row, then int64) causal.Row {
 	gone := func(v *causal.Version) bool {
 		return v.Kind != causal.KindTombstone && !v.Live(then) && rep.Clock.Contains(v.Dot) && row.Find(v.Dot) == nil
@@ -416,42 +418,42 @@ func unexpired(rep *causal.Replica, row, in causal.Row, then int64) causal.Row {
 	return causal.Row{Versions: kept, Vector: in.Vector}
 }
 
-// finish ends an exchange that has looked at everything.
+// finish ends an exchange that has no more requests to send.
 func (m *Comparer) finish(now int64) {
-	x := m.now
-	m.now = nil
+	x := m.active
+	m.active = nil
 	if x.of == nil {
 		return
 	}
 	m.Stats.Exchanges++
 	of := x.of
-	of.compared, of.differed, of.horizon = now, x.differed, x.horizon
-	of.left = x.left
+	of.compared, of.differed, of.watermark = now, x.differed, x.watermark
+	of.incomplete = x.incomplete
 	of.exchanges++
-	m.again(now, of, x.left || of.former && !of.enough())
-	if !x.left {
+	m.reschedule(now, of, x.incomplete || of.retired && !of.enough())
+	if !x.incomplete {
 		of.deep = false
 	}
 }
 
-// abandon ends an exchange whose question was not answered.
+// abandon ends an exchange whose request was not answered.
 func (m *Comparer) abandon(now int64) {
-	x := m.now
-	m.now = nil
+	x := m.active
+	m.active = nil
 	if x.of != nil {
-		m.again(now, x.of, true)
+		m.reschedule(now, x.of, true)
 	}
 }
 
-// again plans the next comparison of a pair.
-func (m *Comparer) again(now int64, of *pair, soon bool) {
+// reschedule sets the time of a pair's next comparison.
+func (m *Comparer) reschedule(now int64, of *pair, soon bool) {
 	switch {
-	case soon && (of.tries < maxTries || of.former):
+	case soon && (of.tries < maxTries || of.retired):
 		of.tries = min(of.tries+1, maxTries)
-		if of.due = now + m.cfg.Retry*int64(of.tries); of.former { // it is in the way until it has been compared
+		if of.due = now + m.cfg.Retry*int64(of.tries); of.retired { // deletion waits for this
 			of.due = now + max(1, m.cfg.Retry/10)
 		}
-	case of.former:
+	case of.retired:
 		of.due, of.tries = never, 0
 	case m.cfg.Every > 0:
 		of.due, of.tries = now+m.cfg.Every, 0

@@ -8,15 +8,16 @@ import (
 	"shoal/internal/causal"
 )
 
-// skewMargin is how long after its expiry a version still counts in a comparison, ms: twice the bound of the clocks'
-// skew, so that no owner takes it for live that answers it as expired.
+// skewMargin is how many milliseconds an expired version still counts in a comparison. It is twice the bound on clock
+// skew, so that no owner considers a version live that another omits as expired.
 const skewMargin = 2 * causal.SkewBound
 
-// Fingerprint is a hash of a row as far as replicas must agree on it (design, section 8): its key, its live versions
-// and its vector; 0 for a row without a live version, as for one that is not there. row is the row as View shows it.
-// Left out are tombstones, versions that expired some time before at (unix ms), and what horizon and flushes cover of
-// the vector: these leave the owners' rows at different moments.
-func Fingerprint(rep *causal.Replica, key []byte, row causal.Row, at int64, horizon causal.Vector) uint64 {
+// Fingerprint hashes the parts of a row that replicas must agree on: its key, live versions and vector. It returns 0
+// for a row that is absent or has no live version. row is as Replica.View presents it.
+//
+// The hash omits tombstones, versions that expired skewMargin before at (Unix ms), and vector entries covered by the GC
+// watermark or a flush, because owners drop these at different times.
+func Fingerprint(rep *causal.Replica, key []byte, row causal.Row, at int64, watermark causal.Vector) uint64 {
 	var buf [512]byte
 	b := buf[:0]
 	for i := range row.Versions {
@@ -35,7 +36,7 @@ func Fingerprint(rep *causal.Replica, key []byte, row causal.Row, at int64, hori
 	}
 	b = append(b, '|')
 	for _, d := range row.Vector {
-		if !horizon.Covers(d) && rep.Flushed.Base(d.Actor) < d.Seq {
+		if !watermark.Covers(d) && rep.Flushed.Base(d.Actor) < d.Seq {
 			b = appendDot(b, d)
 		}
 	}
@@ -47,7 +48,7 @@ func appendDot(b []byte, d causal.Dot) []byte {
 	return binary.BigEndian.AppendUint64(b, d.Seq)
 }
 
-// mix makes one hash of two.
+// mix combines two hashes.
 func mix(a, b uint64) uint64 {
 	x := (a ^ b*0x9E3779B97F4A7C15) * 0xD6E8FEB86659FD93
 	return (x ^ x>>32) * 0xD6E8FEB86659FD93

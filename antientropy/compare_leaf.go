@@ -10,22 +10,22 @@ import (
 	"shoal/ring"
 )
 
-// A slot is taken apart by its keys' hashes: each level has as many children as a partition may have slots, so that the
-// few differing keys of millions stand among few others after one more walk.
+// A slot is split by key hash. Each level has as many children as a partition can have slots, so that one more scan
+// narrows millions of keys down to small groups around the differing ones.
 const (
 	levelBits = 14
-	maxDepth  = 2 + 63/levelBits // of a leaf whose prefix is a whole hash
+	maxDepth  = 2 + 63/levelBits // depth of a leaf whose prefix is a full hash
 )
 
-// prefixBits is how much of the hash the keys of a leaf have in common.
+// prefixBits returns how many hash bits the keys of a leaf share.
 func prefixBits(depth uint8) int { return min(64, levelBits*(int(depth)-1)) }
 
-// under reports whether a row lies under a leaf. hash is of the key, and asked for only where it counts.
+// under reports whether a row belongs to a leaf. hash is the key's hash, and is used only at depths above 1.
 func under(l *wire.Leaf, slot ring.Slot, hash uint64) bool {
 	return l.Depth == 0 || l.Slot == slot && (l.Depth == 1 || (hash^l.Prefix)>>(64-prefixBits(l.Depth)) == 0)
 }
 
-// childOf is the child of a leaf under which a row lies: its slot, or the next bits of its key's hash.
+// childOf returns the child of a leaf that a row belongs to: its slot, or the next bits of its key's hash.
 func childOf(l *wire.Leaf, slot ring.Slot, hash uint64) ring.Slot {
 	if l.Depth == 0 {
 		return slot
@@ -33,7 +33,7 @@ func childOf(l *wire.Leaf, slot ring.Slot, hash uint64) ring.Slot {
 	return ring.Slot(hash << prefixBits(l.Depth) >> (64 - levelBits))
 }
 
-// child is the leaf of that name.
+// child returns the named child of l.
 func child(l *wire.Leaf, name ring.Slot) wire.Leaf {
 	if l.Depth == 0 {
 		return wire.Leaf{Depth: 1, Slot: name}
@@ -43,7 +43,7 @@ func child(l *wire.Leaf, name ring.Slot) wire.Leaf {
 	}
 }
 
-// valid reports whether a leaf that a peer named makes sense as one whose keys, or children, are asked for.
+// valid reports whether a peer's request for the keys or child sums of these leaves is well-formed.
 func valid(leaves []wire.Leaf, sums bool) bool {
 	for i := range leaves {
 		if d := leaves[i].Depth; d > maxDepth || sums && d == maxDepth {
@@ -53,34 +53,34 @@ func valid(leaves []wire.Leaf, sums bool) bool {
 	return len(leaves) > 0 && (!sums || len(leaves) == 1)
 }
 
-// hashing is a walk over a partition that adds up the hashes of a leaf's children, or lists the keys under leaves. The
-// sum does not depend on the order of the rows.
+// hashing is a partition scan that either sums the row hashes for each child of a leaf, or lists the keys of some
+// leaves. The sums do not depend on the order of the rows.
 type hashing struct {
 	partition ring.Partition
 	walk      Walk
 	sum       bool
-	leaves    []wire.Leaf // sorted by slot; one, when sums are made
+	leaves    []wire.Leaf // sorted by slot; exactly one when summing
 	at        int64
-	horizon   causal.Vector
-	salt      uint64 // of this node: what is unreadable here differs from everything everywhere
+	watermark causal.Vector
+	salt      uint64 // unique to this node, so that a corrupt row matches nothing on any peer
 
 	sums     map[ring.Slot]uint64
 	keys     []wire.KeyDigest
 	bytes    int
-	over     bool // there are more keys than may be listed
-	damaged  []wire.KeyDigest
+	overflow bool // the keys exceed maxKeys or maxBytes
+	corrupt  []wire.KeyDigest
 	done     bool
 	maxKeys  int
 	maxBytes int
 }
 
-// step walks over up to limit rows and returns how many are left of it.
+// step scans up to limit rows and returns the unused part of limit.
 func (h *hashing) step(rep *causal.Replica, limit int) (left int) {
 	left = limit
 	h.done = h.walk.Next(limit, func(slot ring.Slot, key []byte, row causal.Row, err error) {
 		left--
 		h.row(rep, slot, key, row, err)
-	}) || h.over
+	}) || h.overflow
 	return left
 }
 
@@ -92,26 +92,26 @@ func (h *hashing) row(rep *causal.Replica, slot ring.Slot, key []byte, row causa
 	var digest uint64
 	if err != nil {
 		digest = max(1, mix(h.salt, xxhash.Sum64(key)))
-		if len(h.damaged) < h.maxKeys {
-			h.damaged = append(h.damaged, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
+		if len(h.corrupt) < h.maxKeys {
+			h.corrupt = append(h.corrupt, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
 		}
 	} else {
-		digest = Fingerprint(rep, key, row, h.at, h.horizon)
+		digest = Fingerprint(rep, key, row, h.at, h.watermark)
 	}
 	switch {
-	case digest == 0 || h.over:
+	case digest == 0 || h.overflow:
 	case h.sum:
 		h.sums[childOf(leaf, slot, hash)] += digest
 	default:
 		if h.bytes += len(key) + 16; len(h.keys) >= h.maxKeys || h.bytes > h.maxBytes && len(h.keys) > 0 {
-			h.over = true
+			h.overflow = true
 			return
 		}
 		h.keys = append(h.keys, wire.KeyDigest{Slot: slot, Key: slices.Clone(key), Digest: digest})
 	}
 }
 
-// leafOf finds the leaf that a row lies under.
+// leafOf returns the leaf that a row belongs to, or nil.
 func (h *hashing) leafOf(slot ring.Slot, key []byte) (leaf *wire.Leaf, hash uint64) {
 	i := 0
 	if h.leaves[0].Depth > 0 {
@@ -134,7 +134,7 @@ func (h *hashing) leafOf(slot ring.Slot, key []byte) (leaf *wire.Leaf, hash uint
 	return nil, 0
 }
 
-// digests is what was found, in an order that does not depend on the walk's.
+// digests returns the result in an order that does not depend on the scan order.
 func (h *hashing) digests() []wire.KeyDigest {
 	if !h.sum {
 		slices.SortFunc(h.keys, compareKeys)
@@ -155,8 +155,8 @@ func compareKeys(a, b wire.KeyDigest) int {
 	return slices.Compare(a.Key, b.Key)
 }
 
-// differing walks two sorted lists together and calls fn for what is in one alone or has two digests; a missing one
-// is 0.
+// differing calls fn for each entry that is in only one of two sorted lists, or has different digests in them. A
+// missing entry has digest 0.
 func differing(ours, theirs []wire.KeyDigest, fn func(ours, theirs wire.KeyDigest)) {
 	for len(ours) > 0 || len(theirs) > 0 {
 		c := 0

@@ -5,8 +5,8 @@ import (
 	"shoal/ring"
 )
 
-// Sum hashes the live versions of a partition, a few rows at a time: equal on replicas that show the same. The rows'
-// vectors are left out: which of their entries are forgotten differs from owner to owner at any moment.
+// Sum incrementally hashes the live versions of a partition. Replicas with the same visible data have the same sum. It
+// omits the rows' vectors, because owners trim those at different times.
 type Sum struct {
 	Keys int64 // rows with a live version
 	Hash uint64
@@ -17,12 +17,12 @@ type Sum struct {
 	at    int64
 }
 
-// NewSum begins with the rows as they are. at (unix ms) says which versions have expired.
+// NewSum starts a sum over the current rows. at (Unix ms) decides which versions have expired.
 func NewSum(store Rows, p ring.Partition, at int64) *Sum {
 	return &Sum{store: store, p: p, at: at, walk: store.Walk(p, false)}
 }
 
-// Next looks at up to limit rows and reports whether there are no more.
+// Next hashes up to limit rows and reports whether the scan is done.
 func (s *Sum) Next(limit int) (done bool) {
 	rep := s.store.Replica(s.p)
 	return rep == nil || s.walk.Next(limit, func(_ ring.Slot, key []byte, row causal.Row, err error) {

@@ -14,7 +14,7 @@ import (
 type kept struct {
 	memory
 	renewed int
-	life    causal.Actor
+	actor   causal.Actor
 	deep    int
 }
 
@@ -27,8 +27,8 @@ func slotOf(key []byte) ring.Slot {
 
 func (s *kept) Renew(ring.Partition) error {
 	s.renewed++
-	s.life += 100
-	s.replica.ActorID, s.replica.Seq = s.life, 0
+	s.actor += 100
+	s.replica.ActorID, s.replica.Seq = s.actor, 0
 	return nil
 }
 
@@ -62,7 +62,7 @@ func (w *keptWalk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)
 
 // Put as an engine does: what is written is sound again.
 func (s *kept) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
-	delete(s.damaged, string(ref.Key))
+	delete(s.corrupt, string(ref.Key))
 	s.memory.Put(ref, row, dots)
 }
 
@@ -90,9 +90,9 @@ func newCircle(t *testing.T, n int, change func(*CompareConfig)) *circle {
 	x.ids = m.OwnersOf(0)
 	for i, id := range x.ids {
 		s := &kept{
-			memory: memory{rows: map[string]causal.Row{}, damaged: map[string]bool{}}, life: causal.Actor(10 + i),
+			memory: memory{rows: map[string]causal.Row{}, corrupt: map[string]bool{}}, actor: causal.Actor(10 + i),
 		}
-		s.replica.ActorID = s.life
+		s.replica.ActorID = s.actor
 		cfg := CompareConfig{
 			Self: id, Every: 100_000, First: 1000, Retry: 500, Timeout: 10_000,
 			TickRows: 100, MaxKeys: 50, MaxBytes: 2000, Batch: 8, MaxRepairs: 1000,
@@ -159,8 +159,8 @@ func (x *circle) fill(n int) (keys []string) {
 func (x *circle) equal(n int) {
 	x.t.Helper()
 	for i, s := range x.stores {
-		if len(s.rows) != n || len(s.damaged) != 0 {
-			x.t.Fatalf("owner %d has %d rows of %d, %d damaged", i, len(s.rows), n, len(s.damaged))
+		if len(s.rows) != n || len(s.corrupt) != 0 {
+			x.t.Fatalf("owner %d has %d rows of %d, %d damaged", i, len(s.rows), n, len(s.corrupt))
 		}
 		for key, row := range s.rows {
 			if !causal.Same(row, x.stores[0].rows[key]) {
@@ -171,7 +171,7 @@ func (x *circle) equal(n int) {
 }
 
 // Rows vanish and are damaged at each of three owners; each key stands somewhere. One round repairs all of it.
-func TestLostAndDamagedRowsComeBack(t *testing.T) {
+func TestLostAndCorruptRowsAreRepaired(t *testing.T) {
 	for _, n := range []int{10, 300, 2000} {
 		x := newCircle(t, 3, nil)
 		keys := x.fill(n)
@@ -180,7 +180,7 @@ func TestLostAndDamagedRowsComeBack(t *testing.T) {
 			case 0:
 				delete(at.rows, key)
 			case 1:
-				at.damaged[key] = true
+				at.corrupt[key] = true
 			}
 		}
 		x.pass(90_000)
@@ -210,7 +210,7 @@ func TestLostAndDamagedRowsComeBack(t *testing.T) {
 
 // A row that ends may be missing because it has ended, and what replaced it, too. Whose clock is off cannot tell, and
 // leaves it to others to bring it back.
-func TestWhoIsUnsureOfTheTimeTakesBackNothingThatEnds(t *testing.T) {
+func TestASkewedClockRestoresNothingWithATTL(t *testing.T) {
 	for _, off := range []bool{true, false} {
 		x := newCircle(t, 2, nil)
 		for _, key := range []string{"ends", "stays"} {
@@ -248,7 +248,7 @@ func TestAFewLostRowsOfALargeSlotCostAFewWalks(t *testing.T) {
 
 // A replica without a place is compared with each owner before it goes. What was written since is no difference; what
 // an owner has lost is.
-func TestAFormerReplicaIsComparedOnceWhereNothingIsLost(t *testing.T) {
+func TestARetiredReplicaIsComparedOnceIfNothingIsLost(t *testing.T) {
 	for lost, most := range map[bool]uint64{false: 2, true: 3} { // exchanges, with two owners
 		x := newCircle(t, 3, nil)
 		keys := x.fill(20)
@@ -314,7 +314,7 @@ func TestNeverMeansOnlyOnDemand(t *testing.T) {
 	if n := x.comparers[1].Repair(x.now, 0); n != 1 { // the sound one: it tells the other what to look at
 		t.Fatalf("%d comparisons", n)
 	}
-	if x.comparers[1].Tick(x.now); x.comparers[1].now == nil || x.comparers[1].Due(x.now) != 1 {
+	if x.comparers[1].Tick(x.now); x.comparers[1].active == nil || x.comparers[1].Due(x.now) != 1 {
 		t.Errorf("%d due while it is under way", x.comparers[1].Due(x.now))
 	}
 	x.pass(3000)
@@ -325,7 +325,7 @@ func TestNeverMeansOnlyOnDemand(t *testing.T) {
 }
 
 // A damaged row that nobody else has (a flush dropped it there) can be used again.
-func TestADamagedRowOfNothingIsEmptied(t *testing.T) {
+func TestACorruptRowWithoutACopyIsEmptied(t *testing.T) {
 	x := newCircle(t, 2, nil)
 	x.write(0, "sa-1")
 	dropped := x.stores[0].replica.Clock.Clone()
@@ -333,7 +333,7 @@ func TestADamagedRowOfNothingIsEmptied(t *testing.T) {
 		s.replica.Flush(&dropped)
 		delete(s.rows, "sa-1")
 	}
-	x.stores[1].rows["sa-1"], x.stores[1].damaged["sa-1"] = causal.Row{}, true
+	x.stores[1].rows["sa-1"], x.stores[1].corrupt["sa-1"] = causal.Row{}, true
 	x.pass(5000)
 	if row, err := x.stores[1].Row(wire.Ref{Key: []byte("sa-1")}); err != nil || !row.Empty() {
 		t.Fatalf("%+v, %v", row, err)
@@ -341,11 +341,11 @@ func TestADamagedRowOfNothingIsEmptied(t *testing.T) {
 }
 
 // Two owners that cannot read their rows do not take that for an answer: the third one's row counts.
-func TestDamagedRowsWaitForTheOneThatCanBeRead(t *testing.T) {
+func TestCorruptRowsWaitForTheReadableCopy(t *testing.T) {
 	x := newCircle(t, 3, nil)
 	keys := x.fill(6)
 	for _, key := range keys[2:5] {
-		x.stores[0].damaged[key], x.stores[1].damaged[key] = true, true
+		x.stores[0].corrupt[key], x.stores[1].corrupt[key] = true, true
 	}
 	for _, i := range []int{0, 1} {
 		x.comparers[i].Down(x.now, x.ids[2])
@@ -365,11 +365,11 @@ func TestDamagedRowsWaitForTheOneThatCanBeRead(t *testing.T) {
 }
 
 // What no owner can read is lost, and the key can be used again.
-func TestARowDamagedEverywhereIsEmptied(t *testing.T) {
+func TestARowCorruptEverywhereIsEmptied(t *testing.T) {
 	x := newCircle(t, 3, nil)
 	keys := x.fill(6)
 	for _, s := range x.stores {
-		s.damaged[keys[2]] = true
+		s.corrupt[keys[2]] = true
 	}
 	x.pass(200_000)
 	for i, s := range x.stores {
@@ -405,7 +405,7 @@ func TestAnOwnerThatIsBehindIsNotBelieved(t *testing.T) {
 }
 
 // What was written, and damaged, while an answer was on its way is not in it: a value must not come back beside it.
-func TestAnAnswerIsOlderThanWhatWasDamagedMeanwhile(t *testing.T) {
+func TestAnAnswerOlderThanACorruptWrite(t *testing.T) {
 	x := newCircle(t, 2, nil)
 	x.write(0, "sa-1")
 	old := x.stores[1].rows["sa-1"]
@@ -418,11 +418,11 @@ func TestAnAnswerIsOlderThanWhatWasDamagedMeanwhile(t *testing.T) {
 		if answers++; answers == 1 {
 			s := x.stores[0]
 			s.Mark(wire.Ref{Key: []byte("sa-1")}, []causal.Dot{s.replica.Next()})
-			s.damaged["sa-1"] = true
+			s.corrupt["sa-1"] = true
 		}
 	}
 	x.pass(3000)
-	if answers == 0 || !x.stores[0].damaged["sa-1"] {
+	if answers == 0 || !x.stores[0].corrupt["sa-1"] {
 		t.Fatalf("%d answers; the row is %+v, after one that had replaced %+v", answers, x.stores[0].rows["sa-1"], old)
 	}
 }
@@ -473,7 +473,7 @@ func TestAnAnswerThatDoesNotCome(t *testing.T) {
 }
 
 // What is refused, at the places where a peer could do harm.
-func TestStrangeItemsAreIgnored(t *testing.T) {
+func TestInvalidMessagesAreIgnored(t *testing.T) {
 	x := newCircle(t, 2, nil)
 	x.fill(10)
 	c, from := x.comparers[0], x.ids[1]
@@ -504,12 +504,12 @@ func TestStrangeItemsAreIgnored(t *testing.T) {
 }
 
 // A horizon that one owner alone has is taken into account by both.
-func TestHorizonsAreJoined(t *testing.T) {
+func TestWatermarksAreJoined(t *testing.T) {
 	x := newCircle(t, 2, nil)
 	x.write(0, "sa-1")
 	x.write(1, "sa-1")
 	x.write(0, "sb-2")
-	low := causal.Vector{{Actor: x.stores[0].life, Seq: 1}}
+	low := causal.Vector{{Actor: x.stores[0].actor, Seq: 1}}
 	x.stores[1].replica.Watermark = low
 	row := x.stores[1].rows["sa-1"]
 	row.Vector = row.Vector[1:] // trimmed, as the horizon allows

@@ -1,25 +1,28 @@
-// Package antientropy brings replicas together without a client asking: the PULL by which an owner takes from every
-// other owner what its clock lacks. One exchange is catch-up, boot check and take-over at once; a pure machine.
+// Package antientropy makes replicas converge in the background, without client requests. It has four pure state
+// machines, each in the files that start with the name in parentheses:
 //
-//	D -> S  pull{id, life, clock, durable clock}
-//	S       c := my clock now; answer{id, life, durable clock, log entries that D's clock lacks, their rows as
-//	        read after c, and, if nothing was left out for size, c and my horizon}
-//	D       merge the rows by the late-message rule, mark the listed dots; with c, and if the clock that D asked with
-//	        covers that horizon: my clock := my clock + c, pulled[S]
+//   - Syncer (sync) fetches from every other owner the writes that the local clock lacks.
+//   - Comparer (compare) finds, by comparing hashes, what clocks cannot reveal: missing or corrupt rows.
+//   - Collector (gc) removes tombstones and log entries that all owners hold durably.
+//   - Retirer (retire) voids dots that were lost with their actor and would block garbage collection.
 //
-// The take-over of c is the most dangerous sentence of the protocol: c must be taken before the first row was read,
-// and nothing that D lacked may be missing from the answer. Therefore an answer is one message, never a series whose
-// pieces could be mixed with another answer's; what does not fit is asked for again with the larger clock, and only
-// an answer that left nothing out carries c. A listed dot is exact in itself, so marking it needs no such care.
+// One incremental sync exchange serves for catching up, for the check after a restart and for taking over as
+// coordinator. Between a destination D and a source S:
 //
-// A replica whose clock does not cover another one's horizon is behind it: no log can tell it what it lacks. It is
-// filled, which like the moving of partitions is package handoff's.
+//	D -> S  sync{id, actor ID, clock, durable clock}
+//	S       c := current clock
+//	S -> D  answer{id, actor ID, durable clock, log entries that D's clock lacks, their rows as read after c,
+//	        and, if nothing was omitted for size, c and S's GC watermark}
+//	D       merges the rows (Replica.Admit) and marks the listed dots. If the answer has c, and the clock
+//	        in the request covers the watermark: clock := clock + c
 //
-// What the clocks cannot see, a row that vanished or is damaged, is found by the comparison of replicas: Comparer.
+// Adopting c is the critical step. S must capture c before it reads the first row, and the answer must contain
+// everything that D lacked. An answer is therefore a single message, never a series whose parts could be mixed with
+// those of another answer. D requests what did not fit with its new, larger clock, and only a complete answer carries
+// c. Marking an individually listed dot is always safe.
 //
-// What all owners hold durably (Lives, which pulls tell) is forgotten: Collector. What died with a life and would hold
-// that back is declared void: Retirer.
+// A replica whose clock does not cover another replica's GC watermark cannot catch up from the log. It needs a full
+// sync, which package handoff provides, along with moving partitions.
 //
-// Each file begins with the verb of its machine: pull, compare, reap, close.
-// The package keeps no rows, opens no connection and does not read a key for a client (coord does).
+// This package stores no rows, opens no connections and serves no client reads.
 package antientropy

@@ -18,7 +18,7 @@ type Store interface {
 	handoff.HintStore
 	handoff.FullSyncStore
 	antientropy.Rows
-	antientropy.Remains
+	antientropy.GCStore
 	handoff.Leavings
 
 	// Create makes replicas, CreateSyncing such as are to be filled before they are anything. Durable before they

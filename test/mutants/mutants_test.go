@@ -16,16 +16,16 @@ var plant = flag.Bool("plant", false, "compile each mutant and run the test that
 var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"one guest's nothing goes before another one's row", "antientropy/compare_exchange.go",
-		"!m.holes.nobodyHas(m.ring, r.In(p), m.now.peer)", "false",
+		"!m.absences.nobodyHas(m.ring, r.In(p), m.active.peer)", "false",
 		"./test/sim", "TestAnOnlyOwnerAsksAllGuestsBeforeItGivesAKeyUp",
 	},
 	{
-		"a large collection travels with each answer to a pull", "antientropy/pull_collect.go",
+		"a large collection travels with each answer to a pull", "antientropy/sync_answer.go",
 		" || x.taken.Covers(d)", "",
 		"./antientropy", "TestALargeCollectionIsPulledOnceHoweverManyOfItsDotsAreGone",
 	},
 	{
-		"a row that was pulled stands for what was written since", "antientropy/pull_collect.go",
+		"a row that was pulled stands for what was written since", "antientropy/sync_answer.go",
 		"x.taken.Covers(d)", "x.taken != nil",
 		"./test/sim", "TestSeeds",
 	},
@@ -147,7 +147,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAWriteOverOneRowOfATransactionWaitsForTheOthers",
 	},
 	{
-		"a replica is whole while a write that it lost is under way", "antientropy/pull.go",
+		"a replica is whole while a write that it lost is under way", "antientropy/sync.go",
 		"return m.cfg.W > 2 &&", "return false &&",
 		"./antientropy", "TestAReplicaIsNotWholeWhileAWriteThatItLostIsUnderWay",
 	},
@@ -232,7 +232,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./antientropy", "TestAClockThatIsOffLeavesNothingOutOfAMendedRow",
 	},
 	{
-		"a deleted count is forgotten before hints have come", "antientropy/reap.go",
+		"a deleted count is forgotten before hints have come", "antientropy/gc.go",
 		"dot = m.hinted(now, p, t, rep, row)", "",
 		"./test/sim", "TestACountInAHintBringsNothingBackThatWasDeleted",
 	},
@@ -252,8 +252,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAWriteBackOfAVoidValueIsRefused",
 	},
 	{
-		"who gets a place back does not ask those who left", "antientropy/pull_guest.go",
-		"(!m.whole[p] || m.former(p))", "!m.whole[p]",
+		"who gets a place back does not ask those who left", "antientropy/sync_learner.go",
+		"(!m.inSync[p] || m.isRetired(p))", "!m.inSync[p]",
 		"./antientropy", "TestWhoGetsAPlaceBackAsksThoseWhoLeft",
 	},
 	{

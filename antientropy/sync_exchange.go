@@ -6,14 +6,14 @@ import (
 	"shoal/ring"
 )
 
-// onPull answers what the puller lacks.
-func (m *Syncer) onPull(from ring.NodeID, it *wire.Item) {
+// onSync answers a request with what the requester lacks.
+func (m *Syncer) onSync(from ring.NodeID, it *wire.Item) {
 	if m.ring == nil || int(it.Partition) >= m.ring.Q {
 		return
 	}
 	rep := m.store.Replica(it.Partition)
 	if rep == nil {
-		if !m.ring.Concerns(it.Partition, m.cfg.Self) { // whoever asks need not wait for what this node had
+		if !m.ring.Concerns(it.Partition, m.cfg.Self) { // tell the requester not to wait for this node
 			m.out = append(m.out, Out{
 				To: from, Item: wire.Item{
 					Kind: wire.ItemSynced, Flags: wire.FlagNothing, ID: it.ID, Partition: it.Partition,
@@ -30,10 +30,11 @@ func (m *Syncer) onPull(from ring.NodeID, it *wire.Item) {
 	}
 	clock := rep.Clock.Clone() // before the first row is read
 	answer := wire.Item{
-		Kind: wire.ItemSynced, ID: it.ID, Partition: it.Partition, ActorID: rep.ActorID, Repair: m.durable(it.Partition),
+		Kind: wire.ItemSynced, ID: it.ID, Partition: it.Partition, ActorID: rep.ActorID,
+		Repair: m.durable(it.Partition),
 	}
-	whole := m.collect(it, &answer)
-	if whole {
+	complete := m.buildAnswer(it, &answer)
+	if complete {
 		answer.Flags, answer.Clock, answer.Watermark = wire.FlagComplete, &clock, rep.Watermark
 	}
 	if m.InSync(it.Partition) {
@@ -45,27 +46,28 @@ func (m *Syncer) onPull(from ring.NodeID, it *wire.Item) {
 	m.out = append(m.out, Out{To: from, Item: answer})
 }
 
-// onPulled takes in an answer to this life's open question; any other is dropped whole.
-func (m *Syncer) onPulled(now int64, from ring.NodeID, it *wire.Item) {
+// onSynced handles the answer to the request that is open under the current actor ID, and drops any other.
+func (m *Syncer) onSynced(now int64, from ring.NodeID, it *wire.Item) {
 	e := m.open(from, it)
 	if e == nil {
 		return
 	}
 	m.close(e)
 	rep := m.store.Replica(it.Partition)
-	if rep == nil || rep.ActorID != e.life || rep.Partial() {
+	if rep == nil || rep.ActorID != e.actor || rep.Partial() {
 		e.due = now
 		return
 	}
 	if it.Has(wire.FlagNothing) {
-		e.told, e.none, e.due = true, true, now+m.cfg.Every
-		m.judge(it.Partition)
-		m.arrive(it.Partition)
+		e.drained, e.noReplica, e.due = true, true, now+m.cfg.Every
+		m.updateInSync(it.Partition)
+		m.checkReady(it.Partition)
 		return
 	}
 	if it.Has(wire.FlagRefused) {
-		if e.extra && (rep.Learner == causal.NoLearner || m.ring.PriorOf(it.Partition, m.cfg.Self) != e.peer) {
-			// no owner is filled from it: it offers its rows, see handoff.Leaver
+		if e.retired && (rep.Learner == causal.NoLearner || m.ring.PriorOf(it.Partition, m.cfg.Self) != e.peer) {
+			// An owner never takes a full sync from a retired replica, which pushes its rows instead: see
+			// handoff.Leaver.
 			e.due = now + m.cfg.Every
 			return
 		}
@@ -73,25 +75,25 @@ func (m *Syncer) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 		return
 	}
 	if m.store.Full() && brings(rep, it) {
-		e.due = now + m.cfg.Every<<quietMost
+		e.due = now + m.cfg.Every<<maxIdleShift
 		return
 	}
-	left, missing := m.take(rep, it)
+	left, missing := m.apply(rep, it)
 	all := len(left) == 0
 	if it.Has(wire.FlagComplete) && all {
 		e.taken = nil
 	} else {
 		e.taken.note(it.Rows, left, m.cfg.LargeRow)
 	}
-	if e.quiet = min(e.quiet+1, quietMost); len(it.Entries) > 0 || !it.Has(wire.FlagComplete) {
-		e.quiet = 0
+	if e.idle = min(e.idle+1, maxIdleShift); len(it.Entries) > 0 || !it.Has(wire.FlagComplete) {
+		e.idle = 0
 	}
-	e.due = now + m.cfg.Every<<e.quiet
-	if e.rows = missing; missing {
+	e.due = now + m.cfg.Every<<e.idle
+	if e.wantRows = missing; missing {
 		e.due = now
 		return
 	}
-	// nobody compares a guest: a damaged row of it is filled again
+	// Learners take no part in comparisons, so a corrupt row is repaired by another full sync.
 	if !all && rep.Learner != causal.NoLearner && len(m.lags) < maxLags {
 		m.lags = append(m.lags, Lag{it.Partition, from})
 		e.due = now + m.cfg.Retry
@@ -101,56 +103,56 @@ func (m *Syncer) onPulled(now int64, from ring.NodeID, it *wire.Item) {
 		e.more = true
 	}
 	if !it.Has(wire.FlagComplete) || !all {
-		if all && len(it.Entries) > 0 { // there is more; otherwise damaged rows are in the way, there or here
+		if all && len(it.Entries) > 0 { // more is to come; otherwise corrupt rows on either side block the sync
 			e.due = now
 		}
 		return
 	}
-	if !e.asked.CoversVector(it.Watermark) { // the log was trimmed while the answer was made, or it would be a refusal
+	if !e.asked.CoversVector(it.Watermark) { // the log was trimmed while the answer was being built
 		m.fallBehind(now, e, rep, it.Watermark)
 		return
 	}
 	if !rep.Clock.Covers(it.Clock) {
 		m.store.AdoptClock(it.Partition, it.Clock)
 	}
-	e.current, e.told = true, true
-	e.close, e.more = !e.more, false
-	if !it.Has(wire.FlagLearner) { // else another still acts for its place
-		if e.pulled = true; m.tooEarly(e) {
+	e.current, e.drained = true, true
+	e.caughtUp, e.more = !e.more, false
+	if !it.Has(wire.FlagLearner) { // otherwise another node still serves the peer's replica position
+		if e.synced = true; m.tooEarly(e) {
 			e.due = min(e.due, m.booted+m.cfg.Deadline)
 		} else if it.Has(wire.FlagInSync) {
-			e.sound = true
+			e.peerInSync = true
 		}
 		if it.Has(wire.FlagInSync) && !e.renewed {
-			e.complete, e.whole = e.put, rep.ActorID
+			e.complete, e.completeActor = e.sentAt, rep.ActorID
 		}
 	}
-	m.judge(it.Partition)
-	m.arrive(it.Partition)
+	m.updateInSync(it.Partition)
+	m.checkReady(it.Partition)
 }
 
-// brings reports whether taking an answer in would write anything.
+// brings reports whether applying an answer would write anything.
 func brings(rep *causal.Replica, it *wire.Item) bool {
 	return len(it.Rows)+len(it.Entries) > 0 || it.Clock != nil && !rep.Clock.Covers(it.Clock)
 }
 
-func (m *Syncer) open(from ring.NodeID, it *wire.Item) *pull {
-	if int(it.Partition) >= len(m.pulls) {
+func (m *Syncer) open(from ring.NodeID, it *wire.Item) *peerSync {
+	if int(it.Partition) >= len(m.syncs) {
 		return nil
 	}
-	for i := range m.pulls[it.Partition] {
-		if e := &m.pulls[it.Partition][i]; e.peer == from && e.id == it.ID && e.id != 0 {
+	for i := range m.syncs[it.Partition] {
+		if e := &m.syncs[it.Partition][i]; e.peer == from && e.id == it.ID && e.id != 0 {
 			return e
 		}
 	}
 	return nil
 }
 
-// take merges the rows, then marks the listed dots that no row brought: they were superseded. left are the keys
-// whose rows could not be merged. missing: some because they are differences, and what they follow is not here.
-func (m *Syncer) take(rep *causal.Replica, it *wire.Item) (left map[string]bool, missing bool) {
+// apply merges the rows, then marks the listed dots that no row contained, which were superseded. left holds the keys
+// whose rows could not be merged. missing reports that some of them are deltas whose predecessors are absent.
+func (m *Syncer) apply(rep *causal.Replica, it *wire.Item) (left map[string]bool, missing bool) {
 	p := it.Partition
-	left = map[string]bool{} // their dots are not to be marked
+	left = map[string]bool{} // the dots of these keys must not be marked
 	rows, early := it.Rows, []wire.KeyRow(nil)
 	for len(rows) > 0 {
 		before := len(rows)
@@ -163,7 +165,7 @@ func (m *Syncer) take(rep *causal.Replica, it *wire.Item) (left map[string]bool,
 				continue
 			}
 			a := rep.Admit(row, r.Row)
-			if a.Lacks { // differences come by their dots, and may follow one another otherwise
+			if a.Lacks { // deltas arrive in dot order, which may differ from causal order
 				early = append(early, *r)
 				continue
 			}

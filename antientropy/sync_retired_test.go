@@ -18,15 +18,15 @@ func (s *oneReplica) Replica(ring.Partition) *causal.Replica { return &s.replica
 // A node that gets a place back waits for the word of those who gave places up. Were it to ask none of them, since its
 // former replica is whole, it would never act for the place, and the partition would move for ever.
 func TestWhoGetsAPlaceBackAsksThoseWhoLeft(t *testing.T) {
-	for guest, asks := range map[causal.Learner]bool{causal.LearnerRetired: true, causal.NoLearner: false} {
-		m := &Syncer{store: &oneReplica{replica: causal.Replica{Learner: guest}}, whole: []bool{true}}
-		if m.worth(&pull{extra: true}) != asks || m.worth(&pull{extra: true, none: true}) {
-			t.Errorf("a whole replica that is guest %d: want %v, and no question to who has nothing", guest, asks)
+	for learner, asks := range map[causal.Learner]bool{causal.LearnerRetired: true, causal.NoLearner: false} {
+		m := &Syncer{store: &oneReplica{replica: causal.Replica{Learner: learner}}, inSync: []bool{true}}
+		if m.shouldAsk(&peerSync{retired: true}) != asks || m.shouldAsk(&peerSync{retired: true, noReplica: true}) {
+			t.Errorf("a whole replica that is guest %d: want %v, and no question to who has nothing", learner, asks)
 		}
 	}
 }
 
-func TestAGuestWhoseOwnersAreAllLostIsNear(t *testing.T) {
+func TestALearnerWhoseOwnersAreAllLostIsNear(t *testing.T) {
 	here := func(ring.NodeID) bool { return false }
 	r, err := ring.Found(ring.ClusterID{1}, [32]byte{}, 3, 1, member(1)).Staged(member(2))
 	if err == nil {

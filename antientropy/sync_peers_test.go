@@ -12,7 +12,7 @@ import (
 // stable is what the first owner takes for stable.
 func (x *owners) stable(t *testing.T, known bool) causal.Vector {
 	t.Helper()
-	v, ok := x.pullers[0].PeerClocks().Stable(0)
+	v, ok := x.syncers[0].PeerClocks().Stable(0)
 	if ok != known {
 		t.Fatalf("known: %v, %v", ok, v)
 	}
@@ -64,17 +64,17 @@ func TestStableIsWhatEveryOwnerHoldsDurably(t *testing.T) {
 	x.stores[0].replica.Syncing = true
 	x.stable(t, false)
 	x.stores[0].replica.Syncing = false
-	x.pullers[0].Down(x.now, x.ids[1])
+	x.syncers[0].Down(x.now, x.ids[1])
 	x.stable(t, true) // what was durable stays so
-	x.pullers[0].PeerClocks().SyncingIf(func(_ ring.Partition, n ring.NodeID) bool { return n == x.ids[2] })
+	x.syncers[0].PeerClocks().SyncingIf(func(_ ring.Partition, n ring.NodeID) bool { return n == x.ids[2] })
 	x.stable(t, false)
 }
 
 // A disk that went back in time shows a smaller clock in its next life, which must replace the old one: its replica may
 // lack what was durable. Of one life a smaller clock is an old message.
-func TestANewLifeReplacesWhatWasRemembered(t *testing.T) {
+func TestANewActorIDReplacesThePeerClock(t *testing.T) {
 	x := newOwners(t, 2, 2, true, nil)
-	m, peer := x.pullers[0].PeerClocks(), x.ids[1]
+	m, peer := x.syncers[0].PeerClocks(), x.ids[1]
 	large, small := causal.Upto(5, 9), causal.Upto(5, 3)
 	m.Heard(0, peer, 11, &large, false)
 	m.Heard(0, peer, 11, &small, false)
@@ -95,17 +95,18 @@ func TestANewLifeReplacesWhatWasRemembered(t *testing.T) {
 }
 
 // Both directions of a pull carry the durable clock, so one pull tells both ends.
-func TestBothDirectionsOfAPullTellTheDurableClock(t *testing.T) {
+func TestSyncRequestsAndAnswersCarryTheDurableClock(t *testing.T) {
 	x := newOwners(t, 2, 2, true, nil)
 	x.stores[0].write("k")
 	x.stores[1].write("j")
 	for _, s := range x.stores {
 		s.sync()
 	}
-	x.pullers[1].Up(x.now, x.ids[0]) // only this one asks
+	x.syncers[1].Up(x.now, x.ids[0]) // only this one asks
 	x.settle()
-	for i := range x.pullers {
-		if c := x.pullers[i].PeerClocks().Durable(0, x.ids[1-i]); c == nil || c.Base(x.stores[1-i].replica.ActorID) != 1 {
+	for i := range x.syncers {
+		c := x.syncers[i].PeerClocks().Durable(0, x.ids[1-i])
+		if c == nil || c.Base(x.stores[1-i].replica.ActorID) != 1 {
 			t.Errorf("owner %d has heard %v", i, c)
 		}
 	}
@@ -113,24 +114,24 @@ func TestBothDirectionsOfAPullTellTheDurableClock(t *testing.T) {
 
 // A horizon may rise while a question is on its way. The clock is not taken over then, but nothing is wrong: the puller
 // asks again at once.
-func TestAHorizonThatRoseMeanwhile(t *testing.T) {
+func TestAWatermarkThatRisesDuringASync(t *testing.T) {
 	x := newOwners(t, 2, 2, false, nil)
 	d := x.stores[0].write("k")
-	x.pullers[1].Up(x.now, x.ids[0])
-	x.pullers[1].Tick(x.now)
-	question := slices.Clone(x.pullers[1].Outs())
-	x.pullers[1].Reset()
+	x.syncers[1].Up(x.now, x.ids[0])
+	x.syncers[1].Tick(x.now)
+	question := slices.Clone(x.syncers[1].Outs())
+	x.syncers[1].Reset()
 	x.stores[1].replica.Mark([]causal.Dot{d}) // comes by another way, is durable, is trimmed
 	x.stores[0].replica.Watermark = causal.Vector{d}
-	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{question[0].Item})
-	answer := slices.Clone(x.pullers[0].Outs())
-	x.pullers[0].Reset()
-	x.pullers[1].Step(x.now, x.ids[0], []wire.Item{answer[0].Item})
-	if x.pullers[1].Stats.Behind != 1 || x.pullers[1].InSync(0) {
+	x.syncers[0].Step(x.now, x.ids[1], []wire.Item{question[0].Item})
+	answer := slices.Clone(x.syncers[0].Outs())
+	x.syncers[0].Reset()
+	x.syncers[1].Step(x.now, x.ids[0], []wire.Item{answer[0].Item})
+	if x.syncers[1].Stats.Behind != 1 || x.syncers[1].InSync(0) {
 		t.Fatal("the clock was taken over")
 	}
 	x.settle()
-	if !x.pullers[1].InSync(0) {
+	if !x.syncers[1].InSync(0) {
 		t.Fatal("not asked again")
 	}
 }

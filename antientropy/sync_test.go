@@ -17,7 +17,7 @@ type memory struct {
 	replica causal.Replica
 	rows    map[string]causal.Row
 	log     []wire.LogEntry
-	damaged map[string]bool
+	corrupt map[string]bool
 	broken  bool // the log breaks off
 	synced  *causal.Clock
 	full    bool
@@ -42,7 +42,7 @@ func (s *memory) sync() {
 }
 
 func (s *memory) Row(ref wire.Ref) (causal.Row, error) {
-	if s.damaged[string(ref.Key)] {
+	if s.corrupt[string(ref.Key)] {
 		return causal.Row{}, cmp.Or(s.passing, causal.ErrUnreadable)
 	}
 	return s.replica.View(s.rows[string(ref.Key)]), nil
@@ -104,7 +104,7 @@ func (s *memory) write(key string) causal.Dot {
 type owners struct {
 	now     int64
 	ids     []ring.NodeID
-	pullers []*Syncer
+	syncers []*Syncer
 	stores  []*memory
 	heard   func(*wire.Item) // is shown what is delivered; may be nil
 }
@@ -121,7 +121,7 @@ func newOwners(t *testing.T, n, w int, trusted bool, change func(*Config)) *owne
 	}
 	x.ids = m.OwnersOf(0)
 	for i, id := range x.ids {
-		s := &memory{rows: map[string]causal.Row{}, damaged: map[string]bool{}}
+		s := &memory{rows: map[string]causal.Row{}, corrupt: map[string]bool{}}
 		s.replica.ActorID = causal.Actor(10 + i)
 		cfg := Config{Self: id, Every: 1000, Retry: 100, W: w, MaxEntries: 100, MaxBytes: 1 << 20, MaxAsked: 10}
 		if change != nil {
@@ -129,7 +129,7 @@ func newOwners(t *testing.T, n, w int, trusted bool, change func(*Config)) *owne
 		}
 		p := New(cfg, s)
 		p.Install(x.now, m, func(ring.Partition) bool { return trusted })
-		x.pullers, x.stores = append(x.pullers, p), append(x.stores, s)
+		x.syncers, x.stores = append(x.syncers, p), append(x.stores, s)
 	}
 	return x
 }
@@ -143,15 +143,15 @@ func member(id ring.NodeID) ring.Member {
 
 // connect lets two owners hear each other.
 func (x *owners) connect(i, j int) {
-	x.pullers[i].Up(x.now, x.ids[j])
-	x.pullers[j].Up(x.now, x.ids[i])
+	x.syncers[i].Up(x.now, x.ids[j])
+	x.syncers[j].Up(x.now, x.ids[i])
 }
 
 // settle asks and delivers until nobody says anything.
 func (x *owners) settle() {
 	for quiet := false; !quiet; {
 		quiet = true
-		for i, p := range x.pullers {
+		for i, p := range x.syncers {
 			p.Tick(x.now)
 			out := slices.Clone(p.Outs())
 			p.Reset()
@@ -159,7 +159,7 @@ func (x *owners) settle() {
 				if quiet = false; x.heard != nil {
 					x.heard(&o.Item)
 				}
-				x.pullers[slices.Index(x.ids, o.To)].Step(x.now, x.ids[i], []wire.Item{o.Item})
+				x.syncers[slices.Index(x.ids, o.To)].Step(x.now, x.ids[i], []wire.Item{o.Item})
 			}
 		}
 	}
@@ -193,10 +193,10 @@ func TestALargeAnswerComesInPieces(t *testing.T) {
 	}
 	x.connect(0, 1)
 	x.settle()
-	if len(x.stores[1].rows) != 10 || !x.pullers[1].InSync(0) {
-		t.Fatalf("%d of 10 rows, whole: %v", len(x.stores[1].rows), x.pullers[1].InSync(0))
+	if len(x.stores[1].rows) != 10 || !x.syncers[1].InSync(0) {
+		t.Fatalf("%d of 10 rows, whole: %v", len(x.stores[1].rows), x.syncers[1].InSync(0))
 	}
-	if n := x.pullers[0].Stats.Answers; n < 4 {
+	if n := x.syncers[0].Stats.Answers; n < 4 {
 		t.Fatalf("%d answers", n)
 	}
 }
@@ -206,51 +206,51 @@ func TestAnIncompleteAnswerHasNoClock(t *testing.T) {
 	x := newOwners(t, 2, 2, true, func(c *Config) { c.MaxEntries = 1 })
 	x.stores[0].write("k")
 	x.stores[0].write("j")
-	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemSync, ID: 5, Clock: new(causal.Clock)}})
-	if it := x.pullers[0].Outs()[0].Item; it.Has(wire.FlagComplete) || it.Clock != nil || len(it.Entries) != 1 {
+	x.syncers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemSync, ID: 5, Clock: new(causal.Clock)}})
+	if it := x.syncers[0].Outs()[0].Item; it.Has(wire.FlagComplete) || it.Clock != nil || len(it.Entries) != 1 {
 		t.Fatalf("%+v", it)
 	}
 }
 
 // An answer to an earlier question (of this life or another, or of an earlier connection) is dropped whole: its clock
 // was not asked for with the clock that this replica asks with now.
-func TestAnAnswerToAnotherQuestionIsDropped(t *testing.T) {
+func TestAnAnswerToAnotherRequestIsDropped(t *testing.T) {
 	x := newOwners(t, 2, 2, true, nil)
 	d := x.stores[0].write("k")
 	answer := x.answered(1, 0)
-	x.pullers[1].Up(x.now, x.ids[0])
-	x.pullers[1].Tick(x.now)
-	x.pullers[1].Step(x.now, x.ids[0], []wire.Item{answer})
-	if x.stores[1].replica.Clock.Contains(d) || x.pullers[1].Current(0) {
+	x.syncers[1].Up(x.now, x.ids[0])
+	x.syncers[1].Tick(x.now)
+	x.syncers[1].Step(x.now, x.ids[0], []wire.Item{answer})
+	if x.stores[1].replica.Clock.Contains(d) || x.syncers[1].Current(0) {
 		t.Fatal("the late answer was taken")
 	}
 }
 
 // answered lets one owner ask another, and gives the answer.
 func (x *owners) answered(from, to int) wire.Item {
-	x.pullers[from].Up(x.now, x.ids[to])
-	x.pullers[from].Tick(x.now)
-	it := x.pullers[from].Outs()[0].Item
-	x.pullers[from].Reset()
-	x.pullers[to].Step(x.now, x.ids[from], []wire.Item{it})
-	defer x.pullers[to].Reset()
-	return x.pullers[to].Outs()[0].Item
+	x.syncers[from].Up(x.now, x.ids[to])
+	x.syncers[from].Tick(x.now)
+	it := x.syncers[from].Outs()[0].Item
+	x.syncers[from].Reset()
+	x.syncers[to].Step(x.now, x.ids[from], []wire.Item{it})
+	defer x.syncers[to].Reset()
+	return x.syncers[to].Outs()[0].Item
 }
 
 // An answer that takes long, for it is large or its link slow, is as good as any: the question stays the same however
 // often it is put again, and that becomes rare.
-func TestAnAnswerThatIsLongOnItsWay(t *testing.T) {
+func TestASlowAnswer(t *testing.T) {
 	x := newOwners(t, 2, 2, true, func(c *Config) { c.MaxAsked = 1 })
 	d := x.stores[0].write("k")
 	answer, again := x.answered(1, 0), 0
 	for range 300 {
 		x.now += 10
-		x.pullers[1].Tick(x.now)
-		again += len(x.pullers[1].Outs())
-		x.pullers[1].Reset()
+		x.syncers[1].Tick(x.now)
+		again += len(x.syncers[1].Outs())
+		x.syncers[1].Reset()
 	}
-	x.pullers[1].Step(x.now, x.ids[0], []wire.Item{answer, answer})
-	if !x.stores[1].replica.Clock.Contains(d) || !x.pullers[1].Current(0) || x.pullers[1].asked != 0 {
+	x.syncers[1].Step(x.now, x.ids[0], []wire.Item{answer, answer})
+	if !x.stores[1].replica.Clock.Contains(d) || !x.syncers[1].Current(0) || x.syncers[1].asked != 0 {
 		t.Fatal("the answer was dropped")
 	}
 	if again < 3 || again > 6 {
@@ -258,7 +258,7 @@ func TestAnAnswerThatIsLongOnItsWay(t *testing.T) {
 	}
 }
 
-func TestAFlushIsPulled(t *testing.T) {
+func TestAFlushIsSynced(t *testing.T) {
 	x := newOwners(t, 2, 2, true, nil)
 	x.stores[0].write("k")
 	x.connect(0, 1)
@@ -273,15 +273,15 @@ func TestAFlushIsPulled(t *testing.T) {
 }
 
 // A row that cannot be read hides its dots: they must not be marked, nor the clock taken over.
-func TestADamagedRowKeepsItsDotsOpen(t *testing.T) {
+func TestACorruptRowKeepsItsDotsUnmarked(t *testing.T) {
 	x := newOwners(t, 2, 2, false, nil)
 	d, last, other := x.stores[0].write("k"), x.stores[0].write("k"), x.stores[0].write("j")
-	x.stores[0].damaged["k"] = true
+	x.stores[0].corrupt["k"] = true
 	x.connect(0, 1)
 	x.settle()
 	c := &x.stores[1].replica.Clock
-	if c.Contains(d) || c.Contains(last) || !c.Contains(other) || x.pullers[1].InSync(0) {
-		t.Fatalf("%v, whole: %v", c.Entries(), x.pullers[1].InSync(0))
+	if c.Contains(d) || c.Contains(last) || !c.Contains(other) || x.syncers[1].InSync(0) {
+		t.Fatalf("%v, whole: %v", c.Entries(), x.syncers[1].InSync(0))
 	}
 }
 
@@ -290,30 +290,30 @@ func TestABrokenLogGivesNoClock(t *testing.T) {
 	x := newOwners(t, 2, 2, false, nil)
 	d := x.stores[0].write("k")
 	x.stores[0].broken = true
-	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemSync, ID: 5, Clock: new(causal.Clock)}})
-	it := x.pullers[0].Outs()[0].Item
+	x.syncers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemSync, ID: 5, Clock: new(causal.Clock)}})
+	it := x.syncers[0].Outs()[0].Item
 	if it.Has(wire.FlagComplete) || it.Clock != nil || len(it.Entries) != 1 || it.Entries[0].Dot != d {
 		t.Fatalf("%+v", it)
 	}
 }
 
 // With W of N, a replica that may have lost a tail is whole after N-W+1 others that are whole, or after all others.
-func TestWhenAReplicaIsWhole(t *testing.T) {
+func TestWhenAReplicaIsInSync(t *testing.T) {
 	x := newOwners(t, 5, 3, false, nil)
 	for j := 1; j < 4; j++ {
 		x.connect(0, j)
 	}
 	x.settle()
-	if x.pullers[0].InSync(0) {
+	if x.syncers[0].InSync(0) {
 		t.Fatal("whole by three of four that may all have lost the same write")
 	}
 	x.connect(0, 4)
 	x.settle()
-	if !x.pullers[0].InSync(0) {
+	if !x.syncers[0].InSync(0) {
 		t.Fatal("not whole after all others")
 	}
 	for i := 1; i < 5; i++ { // owner 0 is whole: it counts, the others do not yet
-		if x.pullers[i].InSync(0) {
+		if x.syncers[i].InSync(0) {
 			t.Fatalf("owner %d is whole by one", i)
 		}
 	}
@@ -323,41 +323,41 @@ func TestWhenAReplicaIsWhole(t *testing.T) {
 // owner 2 answers its client: three have acknowledged.
 func TestAReplicaIsNotWholeWhileAWriteThatItLostIsUnderWay(t *testing.T) {
 	x := newOwners(t, 3, 3, true, nil)
-	x.pullers[0].cfg.Deadline, x.pullers[0].whole[0] = 1000, false
+	x.syncers[0].cfg.Deadline, x.syncers[0].inSync[0] = 1000, false
 	dot := x.stores[2].write("k")
 	x.connect(0, 1)
 	x.settle()
-	if x.pullers[0].InSync(0) {
+	if x.syncers[0].InSync(0) {
 		t.Fatal("whole without the write")
 	}
 	x.connect(1, 2)
 	x.settle()
 	x.now += 1000
 	x.settle()
-	if !x.pullers[0].InSync(0) || !x.has(0, "k", dot) {
+	if !x.syncers[0].InSync(0) || !x.has(0, "k", dot) {
 		t.Fatal("one other owner is not enough after the deadline")
 	}
 }
 
 // Who comes first by a new map has had no part in some of what the one before it coordinated.
-func TestWhoComesFirstByANewMapAsksTheOthers(t *testing.T) {
+func TestANewPreferredCoordinatorSyncsFromTheOthers(t *testing.T) {
 	x := newOwners(t, 3, 2, true, nil)
 	for _, link := range [][2]int{{0, 1}, {0, 2}, {1, 2}} {
 		x.connect(link[0], link[1])
 	}
 	x.settle()
-	next := *x.pullers[0].ring
+	next := *x.syncers[0].ring
 	next.Epoch++
 	next.Owners = [][]ring.NodeID{{x.ids[1], x.ids[0], x.ids[2]}}
 	dot := x.stores[2].write("k") // by the old map, and no copy for the second owner
-	for i, p := range x.pullers {
+	for i, p := range x.syncers {
 		p.Install(x.now, &next, func(ring.Partition) bool { return true })
 		if got, want := p.Current(0), i != 1; got != want {
 			t.Errorf("owner %d has all that others coordinated: %v", i, got)
 		}
 	}
 	x.settle()
-	if !x.pullers[1].Current(0) || !x.has(1, "k", dot) {
+	if !x.syncers[1].Current(0) || !x.has(1, "k", dot) {
 		t.Fatal("the new first owner lacks what the others have")
 	}
 }
@@ -368,7 +368,7 @@ func TestEveryOwnerHasItsTurn(t *testing.T) {
 	x := newOwners(t, 3, 2, false, func(c *Config) { c.MaxAsked = 1 })
 	x.connect(0, 1)
 	x.connect(0, 2)
-	p, asked := x.pullers[0], map[ring.NodeID]int{}
+	p, asked := x.syncers[0], map[ring.NodeID]int{}
 	for range 10 {
 		x.now += 10_000
 		p.Tick(x.now)
@@ -376,7 +376,7 @@ func TestEveryOwnerHasItsTurn(t *testing.T) {
 		p.Reset()
 		for _, o := range out {
 			asked[o.To]++
-			peer := x.pullers[slices.Index(x.ids, o.To)]
+			peer := x.syncers[slices.Index(x.ids, o.To)]
 			peer.Step(x.now, x.ids[0], []wire.Item{o.Item})
 			p.Step(x.now, o.To, []wire.Item{peer.Outs()[0].Item})
 			peer.Reset()
@@ -388,9 +388,9 @@ func TestEveryOwnerHasItsTurn(t *testing.T) {
 }
 
 // Peers without a map or a replica do not answer. Their questions must not take all places for ever.
-func TestUnansweredQuestionsGiveUpTheirPlaces(t *testing.T) {
+func TestUnansweredRequestsAreParked(t *testing.T) {
 	x := newOwners(t, 3, 2, false, func(c *Config) { c.MaxAsked = 1 })
-	p := x.pullers[0]
+	p := x.syncers[0]
 	p.Up(x.now, x.ids[1])
 	p.Tick(x.now) // never answered
 	p.Up(x.now, x.ids[2])

@@ -30,18 +30,18 @@ func (s *cemetery) Trim(p ring.Partition, to causal.Vector) {
 // onlyOwner is the reaper of a node that owns all of so many partitions alone. It looks at one in each turn.
 func onlyOwner(partitions int) (*cemetery, *Collector) {
 	m := ring.Found(ring.ClusterID{1}, [32]byte{}, 1, partitions, member(1))
-	s := &cemetery{grave: &grave{memory: &memory{rows: map[string]causal.Row{}, damaged: map[string]bool{}}}}
+	s := &cemetery{grave: &grave{memory: &memory{rows: map[string]causal.Row{}, corrupt: map[string]bool{}}}}
 	s.replica.ActorID = 10
-	puller := New(Config{Self: 1, Every: 1000, Retry: 100, W: 1}, s)
-	puller.Install(0, m, func(ring.Partition) bool { return true })
-	r := NewCollector(GCConfig{Self: 1, Every: 100, Partitions: 1, Rows: 5}, s, puller)
+	syncer := New(Config{Self: 1, Every: 1000, Retry: 100, W: 1}, s)
+	syncer.Install(0, m, func(ring.Partition) bool { return true })
+	r := NewCollector(GCConfig{Self: 1, Every: 100, Partitions: 1, Rows: 5}, s, syncer)
 	r.Install(0, m)
 	return s, r
 }
 
 // However many dead rows wait to be looked at, the logs of all partitions are trimmed in their turn. Held up by them, a
 // log grew as long as more was deleted than could be looked at.
-func TestLogsAreTrimmedWhileReapingIsBehind(t *testing.T) {
+func TestLogsAreTrimmedWhileCollectionIsBehind(t *testing.T) {
 	s, r := onlyOwner(2)
 	for turn := range int64(100) {
 		d := s.replica.Next()
@@ -57,7 +57,7 @@ func TestLogsAreTrimmedWhileReapingIsBehind(t *testing.T) {
 // A replica was filled, or took a clock over: not every dot that it has processed has a log entry. Its horizon rises
 // over them all the same, or it would say another sum than the other owners of the same rows, until somebody writes
 // there again.
-func TestTheHorizonRisesOverWhatWasNeverLogged(t *testing.T) {
+func TestTheWatermarkRisesOverUnloggedDots(t *testing.T) {
 	s, r := onlyOwner(1)
 	d := causal.Dot{Actor: 9, Seq: 1}
 	s.replica.Clock.Add(d)
@@ -71,7 +71,7 @@ func TestTheHorizonRisesOverWhatWasNeverLogged(t *testing.T) {
 
 // Who has more to forget than one turn may says so while that goes on, so that turns come soon; and it is quiet when
 // all is done, or when the others are waited for.
-func TestForgettingGoesOnWhileThereIsMuch(t *testing.T) {
+func TestTheCollectorStaysBusyWithABacklog(t *testing.T) {
 	s, r := onlyOwner(4)
 	write := func() {
 		d := s.replica.Next()

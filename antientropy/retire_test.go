@@ -11,14 +11,14 @@ import (
 
 // closing is members of a map, owners first, that close actors; items are delivered by hand.
 type closing struct {
-	t       *testing.T
-	now     int64
-	ids     []ring.NodeID
-	closers []*Retirer
-	stores  []*kept
-	hints   map[ring.NodeID]bool
-	alter   func(from, to int, it *wire.Item) (lost bool)
-	fenced  [][]causal.Actor
+	t        *testing.T
+	now      int64
+	ids      []ring.NodeID
+	retirers []*Retirer
+	stores   []*kept
+	hints    map[ring.NodeID]bool
+	alter    func(from, to int, it *wire.Item) (lost bool)
+	fenced   [][]causal.Actor
 }
 
 const over causal.Actor = 5 // the actor that is to be closed
@@ -37,11 +37,11 @@ func newClosing(t *testing.T, n int) *closing {
 	x.ids = append(slices.Clone(m.OwnersOf(0)), m.Fallbacks(0)...)
 	for i, id := range x.ids {
 		s := &kept{
-			memory: memory{rows: map[string]causal.Row{}, damaged: map[string]bool{}}, life: causal.Actor(10 + i),
+			memory: memory{rows: map[string]causal.Row{}, corrupt: map[string]bool{}}, actor: causal.Actor(10 + i),
 		}
-		s.replica.ActorID = s.life
-		lives := newLives(id, s)
-		lives.install(m)
+		s.replica.ActorID = s.actor
+		peers := newPeerClocks(id, s)
+		peers.install(m)
 		blocking := func(ring.Partition) (v causal.Vector) {
 			for _, row := range s.rows { // order-free: joined
 				if len(row.Versions) == 0 || row.Versions[0].Kind == causal.KindTombstone {
@@ -53,9 +53,9 @@ func newClosing(t *testing.T, n int) *closing {
 		c := NewRetirer(RetireConfig{
 			Self: id, Incarnation: causal.Actor(100 + i), Every: 10, After: 100, Timeout: 1000, Rows: 3, Partitions: 4,
 			Actors: 2,
-		}, s, lives, blocking, func(ring.Partition) bool { return x.hints[id] })
+		}, s, peers, blocking, func(ring.Partition) bool { return x.hints[id] })
 		c.Install(m)
-		x.closers, x.stores = append(x.closers, c), append(x.stores, s)
+		x.retirers, x.stores = append(x.retirers, c), append(x.stores, s)
 	}
 	x.fenced = make([][]causal.Actor, n)
 	for i := range x.ids {
@@ -64,7 +64,7 @@ func newClosing(t *testing.T, n int) *closing {
 		}
 	}
 	for i := range 2 {
-		x.closers[i].lives.Heard(0, x.ids[1-i], x.stores[1-i].life, &causal.Clock{}, false)
+		x.retirers[i].peers.Heard(0, x.ids[1-i], x.stores[1-i].actor, &causal.Clock{}, false)
 	}
 	return x
 }
@@ -72,15 +72,15 @@ func newClosing(t *testing.T, n int) *closing {
 // connect tells i of a connection with the present boot of j.
 func (x *closing) connect(i, j int) {
 	if i != j {
-		x.closers[i].Connected(x.ids[j], x.closers[j].cfg.Incarnation)
-		x.closers[i].Up(x.now, x.ids[j])
+		x.retirers[i].Connected(x.ids[j], x.retirers[j].cfg.Incarnation)
+		x.retirers[i].Up(x.now, x.ids[j])
 	}
 }
 
 // pass lets time pass in steps of 10 ms.
 func (x *closing) pass(ms int64) {
 	for end := x.now + ms; x.now < end; x.now += 10 {
-		for i, c := range x.closers {
+		for i, c := range x.retirers {
 			c.Tick(x.now)
 			x.fenced[i] = append(x.fenced[i], c.Fenced()...)
 			out := slices.Clone(c.Outs())
@@ -88,9 +88,9 @@ func (x *closing) pass(ms int64) {
 			for _, o := range out {
 				to := slices.Index(x.ids, o.To)
 				if x.alter == nil || !x.alter(i, to, &o.Item) {
-					x.closers[to].Step(x.now, x.ids[i], []wire.Item{o.Item})
-					x.fenced[to] = append(x.fenced[to], x.closers[to].Fenced()...)
-					x.closers[to].fenced = nil
+					x.retirers[to].Step(x.now, x.ids[i], []wire.Item{o.Item})
+					x.fenced[to] = append(x.fenced[to], x.retirers[to].Fenced()...)
+					x.retirers[to].fenced = nil
 				}
 			}
 		}
@@ -112,7 +112,7 @@ func (x *closing) bases(want ...uint64) {
 	}
 }
 
-func TestAHoleThatNobodyCanFillIsClosed(t *testing.T) {
+func TestAnActorWithAPermanentGapIsRetired(t *testing.T) {
 	x := newClosing(t, 3)
 	x.hold(0, 1, 4)
 	x.hold(1, 1, 4)
@@ -120,7 +120,7 @@ func TestAHoleThatNobodyCanFillIsClosed(t *testing.T) {
 	x.bases(1, 1) // it may yet be filled
 	x.pass(200)
 	x.bases(4, 4)
-	if s := x.closers[0].Stats; s.Surveys != 1 || s.Ended != 1 || s.Closed != 1 {
+	if s := x.retirers[0].Stats; s.Surveys != 1 || s.Ended != 1 || s.Closed != 1 {
 		t.Errorf("%+v", s)
 	}
 	for i := range x.ids {
@@ -129,13 +129,13 @@ func TestAHoleThatNobodyCanFillIsClosed(t *testing.T) {
 		}
 	}
 	x.pass(2000)
-	if n := x.closers[0].Stats.Surveys + x.closers[1].Stats.Surveys; n != 1 {
+	if n := x.retirers[0].Stats.Surveys + x.retirers[1].Stats.Surveys; n != 1 {
 		t.Errorf("%d surveys", n)
 	}
 }
 
 // A dot that a version had superseded before anybody saw it is in no clock, only in vectors, and holds back the row.
-func TestWhatOnlyAVectorNamesIsClosed(t *testing.T) {
+func TestAnActorNamedOnlyByAVectorIsRetired(t *testing.T) {
 	x := newClosing(t, 3)
 	dead := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 77, Seq: 1}, Kind: causal.KindTombstone})
 	dead.Vector = causal.Vector{{Actor: over, Seq: 6}}.Join(dead.Vector)
@@ -150,7 +150,7 @@ func TestWhatOnlyAVectorNamesIsClosed(t *testing.T) {
 }
 
 // What one member alone holds exists. Whoever lacks it does not close, and takes it in later.
-func TestAnOwnerThatLacksADotThatExistsDoesNotClose(t *testing.T) {
+func TestAnOwnerThatLacksAnExistingDotDoesNotRetire(t *testing.T) {
 	x := newClosing(t, 3)
 	x.hold(0, 1, 4)
 	x.hold(1, 1, 2, 4)
@@ -166,18 +166,18 @@ func TestAnOwnerThatLacksADotThatExistsDoesNotClose(t *testing.T) {
 }
 
 // An actor that may still issue dots is not over; its own node knows best.
-func TestACurrentLifeIsNotClosed(t *testing.T) {
+func TestACurrentActorIsNotRetired(t *testing.T) {
 	x := newClosing(t, 3)
 	x.hold(0, 4)
 	x.stores[1].replica.ActorID = over
 	x.pass(1000)
 	x.bases(0, 0)
-	if s := x.closers[0].Stats; s.Surveys == 0 || s.Refused == 0 {
+	if s := x.retirers[0].Stats; s.Surveys == 0 || s.Refused == 0 {
 		t.Errorf("%+v", s)
 	}
-	x.closers[0].lives.Heard(0, x.ids[1], over, &causal.Clock{}, false)
-	n := x.closers[0].Stats.Surveys
-	if x.pass(1000); x.closers[0].Stats.Surveys != n {
+	x.retirers[0].peers.Heard(0, x.ids[1], over, &causal.Clock{}, false)
+	n := x.retirers[0].Stats.Surveys
+	if x.pass(1000); x.retirers[0].Stats.Surveys != n {
 		t.Error("asked although the life is known to be current")
 	}
 }
@@ -186,8 +186,8 @@ func TestACurrentLifeIsNotClosed(t *testing.T) {
 func TestEveryMemberMustAnswer(t *testing.T) {
 	for name, prevent := range map[string]func(x *closing) (undo func()){
 		"down": func(x *closing) func() {
-			x.closers[0].Down(x.now, x.ids[2])
-			x.closers[1].Down(x.now, x.ids[2])
+			x.retirers[0].Down(x.now, x.ids[2])
+			x.retirers[1].Down(x.now, x.ids[2])
 			return func() { x.connect(0, 2); x.connect(1, 2) }
 		},
 		"silent": func(x *closing) func() {
@@ -203,10 +203,10 @@ func TestEveryMemberMustAnswer(t *testing.T) {
 			return func() { x.stores[2].replica.Syncing = false }
 		},
 		"other map": func(x *closing) func() {
-			r := *x.closers[2].ring
+			r := *x.retirers[2].ring
 			r.Epoch++
-			x.closers[2].Install(&r)
-			return func() { x.closers[2].Install(x.closers[0].ring) }
+			x.retirers[2].Install(&r)
+			return func() { x.retirers[2].Install(x.retirers[0].ring) }
 		},
 	} {
 		x := newClosing(t, 3)
@@ -225,17 +225,17 @@ func TestEveryMemberMustAnswer(t *testing.T) {
 
 // A member that is still connected with an earlier boot may be sent something of the actor in that connection. It does
 // not answer before the connection is gone; then nothing can come of it.
-func TestAConnectionWithAnEarlierBootPreventsClosing(t *testing.T) {
+func TestAConnectionToAnEarlierBootPreventsRetirement(t *testing.T) {
 	x := newClosing(t, 3)
 	x.hold(0, 4)
-	x.closers[1].cfg.Incarnation = 201 // it has booted: member 2 has not noticed
+	x.retirers[1].cfg.Incarnation = 201 // it has booted: member 2 has not noticed
 	x.connect(0, 1)
 	x.pass(1000)
 	x.bases(0, 0)
-	if x.closers[0].Stats.Refused == 0 {
+	if x.retirers[0].Stats.Refused == 0 {
 		t.Error("member 2 has answered")
 	}
-	x.closers[2].Down(x.now, x.ids[1])
+	x.retirers[2].Down(x.now, x.ids[1])
 	x.pass(1000)
 	x.bases(4)
 }
@@ -246,21 +246,23 @@ func TestASurveyEndsWithAConnection(t *testing.T) {
 	x.hold(0, 4)
 	x.alter = func(from, _ int, it *wire.Item) bool { return from == 2 }
 	x.pass(150)
-	if x.closers[0].now == nil || len(x.closers[0].now.actors[0].left) != 1 {
+	if x.retirers[0].survey == nil || len(x.retirers[0].survey.actors[0].left) != 1 {
 		t.Fatal("nothing is asked")
 	}
-	late := wire.Item{Kind: wire.ItemActorKnown, ID: x.closers[0].now.actors[0].id, ActorID: over, Clock: &causal.Clock{}}
-	x.closers[0].Down(x.now, x.ids[2])
+	late := wire.Item{
+		Kind: wire.ItemActorKnown, ID: x.retirers[0].survey.actors[0].id, ActorID: over, Clock: &causal.Clock{},
+	}
+	x.retirers[0].Down(x.now, x.ids[2])
 	x.connect(0, 2)
-	x.closers[0].Step(x.now, x.ids[2], []wire.Item{late})
+	x.retirers[0].Step(x.now, x.ids[2], []wire.Item{late})
 	x.bases(0)
 }
 
 // The actor of a boot that still runs, in which a replica began another life, is not fenced: that would cut its node
 // off.
-func TestARenewedLifeIsNotFenced(t *testing.T) {
+func TestARenewedActorIsNotFenced(t *testing.T) {
 	x := newClosing(t, 3)
-	x.closers[1].cfg.Incarnation = over
+	x.retirers[1].cfg.Incarnation = over
 	x.connect(0, 1)
 	x.connect(2, 1)
 	x.hold(0, 4)
@@ -274,22 +276,27 @@ func TestARenewedLifeIsNotFenced(t *testing.T) {
 }
 
 // Nothing that arrives twice, late or wrong does harm.
-func TestStrangeClosings(t *testing.T) {
+func TestInvalidRetirementMessages(t *testing.T) {
 	x := newClosing(t, 2)
 	dots := causal.Upto(over, 4)
 	x.hold(0, 1, 2, 3, 4, 7)
 	for _, it := range []wire.Item{
-		{Kind: wire.ItemRetireActor, ActorID: over, Digest: 3, Clock: &dots},                         // lower than what there is
-		{Kind: wire.ItemRetireActor, ActorID: x.stores[0].life, Digest: 9, Clock: &causal.Clock{}},   // the current life
-		{Kind: wire.ItemRetireActor, Partition: 9, ActorID: over, Digest: 9, Clock: &causal.Clock{}}, // no partition of the map
-		{Kind: wire.ItemActorKnown, ID: 1, ActorID: over, Clock: &causal.Clock{}},                    // not asked
-		{Kind: wire.ItemActor, Partition: 9, ActorID: over, Digest: 2, Repair: &wire.Repair{}},       // no partition of the map
+		// below the known dots
+		{Kind: wire.ItemRetireActor, ActorID: over, Digest: 3, Clock: &dots},
+		// the current actor
+		{Kind: wire.ItemRetireActor, ActorID: x.stores[0].actor, Digest: 9, Clock: &causal.Clock{}},
+		// an unknown partition
+		{Kind: wire.ItemRetireActor, Partition: 9, ActorID: over, Digest: 9, Clock: &causal.Clock{}},
+		// not asked
+		{Kind: wire.ItemActorKnown, ID: 1, ActorID: over, Clock: &causal.Clock{}},
+		// an unknown partition
+		{Kind: wire.ItemActor, Partition: 9, ActorID: over, Digest: 2, Repair: &wire.Repair{}},
 	} {
-		x.closers[0].Step(x.now, x.ids[1], []wire.Item{it})
+		x.retirers[0].Step(x.now, x.ids[1], []wire.Item{it})
 	}
 	x.bases(4)
-	if c := &x.stores[0].replica.Clock; c.Contains(causal.Dot{Actor: x.stores[0].life, Seq: 1}) ||
-		len(x.closers[0].Outs()) != 0 {
+	if c := &x.stores[0].replica.Clock; c.Contains(causal.Dot{Actor: x.stores[0].actor, Seq: 1}) ||
+		len(x.retirers[0].Outs()) != 0 {
 		t.Fatalf("%+v", c)
 	}
 }

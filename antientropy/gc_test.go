@@ -68,8 +68,8 @@ func (s *grave) Dead(p ring.Partition, expired int64, stable causal.Vector, limi
 // reaping is two owners that reap.
 type reaping struct {
 	*owners
-	graves  []*grave
-	reapers []*Collector
+	graves     []*grave
+	collectors []*Collector
 }
 
 func newReaping(t *testing.T, rows int) *reaping {
@@ -77,10 +77,10 @@ func newReaping(t *testing.T, rows int) *reaping {
 	for i, s := range x.stores {
 		s.sync()
 		g := &grave{memory: s, waits: map[string]wait{}}
-		r := NewCollector(GCConfig{Self: x.ids[i], Every: 100, Partitions: 4, Rows: rows}, g, x.pullers[i])
-		r.Install(x.now, x.pullers[i].ring)
+		r := NewCollector(GCConfig{Self: x.ids[i], Every: 100, Partitions: 4, Rows: rows}, g, x.syncers[i])
+		r.Install(x.now, x.syncers[i].ring)
 		r.ClockOff(false)
-		x.graves, x.reapers = append(x.graves, g), append(x.reapers, r)
+		x.graves, x.collectors = append(x.graves, g), append(x.collectors, r)
 	}
 	x.connect(0, 1)
 	return x
@@ -91,7 +91,7 @@ func (x *reaping) pass(turns int) {
 	for range turns {
 		x.now += 100
 		x.settle()
-		for _, r := range x.reapers {
+		for _, r := range x.collectors {
 			r.Tick(x.now)
 		}
 	}
@@ -130,20 +130,20 @@ func TestATombstoneGoesWhenAllHoldItDurably(t *testing.T) {
 		if len(g.rows) != 1 || len(g.log) != 0 || g.replica.Watermark.Of(kept.Actor) != 3 {
 			t.Errorf("owner %d: %d rows, %d log entries, horizon %v", i, len(g.rows), len(g.log), g.replica.Watermark)
 		}
-		if s := x.reapers[i].Stats; s.Collected != 1 || s.Trimmed == 0 || len(g.waits) != 0 || s.Blocked == 0 {
+		if s := x.collectors[i].Stats; s.Collected != 1 || s.Trimmed == 0 || len(g.waits) != 0 || s.Blocked == 0 {
 			t.Errorf("owner %d: %+v", i, s)
 		}
 	}
-	pulls, looked := x.pullers[0].Stats.Syncs, x.graves[0].trims
+	pulls, looked := x.syncers[0].Stats.Syncs, x.graves[0].trims
 	x.pass(300)
-	if n := x.pullers[0].Stats.Syncs - pulls; n > 6 || x.graves[0].trims != looked { // 30 intervals
+	if n := x.syncers[0].Stats.Syncs - pulls; n > 6 || x.graves[0].trims != looked { // 30 intervals
 		t.Errorf("%d pulls, trimmed %d times while nothing is to be done", n, x.graves[0].trims-looked)
 	}
 }
 
 // A tombstone beside a live value goes, and the row keeps its vector: else the other owner's copy would bring it back,
 // or the value that it had deleted.
-func TestATombstoneBesideAValue(t *testing.T) {
+func TestATombstoneConcurrentWithAValue(t *testing.T) {
 	x := newReaping(t, 100)
 	dead := x.put("k", causal.Version{Kind: causal.KindTombstone})
 	s := x.stores[1]
@@ -176,8 +176,8 @@ func TestARowWaitsForItsWholeVector(t *testing.T) {
 		if len(g.rows) != 1 {
 			t.Errorf("owner %d has reaped it", i)
 		}
-		x.reapers[i].Install(x.now, x.pullers[i].ring) // the store shows the row no more
-		if v := x.reapers[i].Blocking(0); !slices.Equal(v, causal.Vector{late}) {
+		x.collectors[i].Install(x.now, x.syncers[i].ring) // the store shows the row no more
+		if v := x.collectors[i].Blocking(0); !slices.Equal(v, causal.Vector{late}) {
 			t.Errorf("owner %d: blocked by %v", i, v)
 		}
 	}
@@ -187,8 +187,9 @@ func TestARowWaitsForItsWholeVector(t *testing.T) {
 	x.sync()
 	x.pass(25)
 	for i, g := range x.graves {
-		if len(g.rows) != 0 || !g.replica.Watermark.Covers(late) || len(x.reapers[i].Blocking(0)) != 0 {
-			t.Errorf("owner %d: %+v, horizon %v, blocked by %v", i, g.rows, g.replica.Watermark, x.reapers[i].Blocking(0))
+		if len(g.rows) != 0 || !g.replica.Watermark.Covers(late) || len(x.collectors[i].Blocking(0)) != 0 {
+			t.Errorf("owner %d: %+v, watermark %v, blocked by %v",
+				i, g.rows, g.replica.Watermark, x.collectors[i].Blocking(0))
 		}
 	}
 }
@@ -201,7 +202,7 @@ func TestAnExpiredVersionGoesWhenAllClocksAgree(t *testing.T) {
 	x.sync()
 	x.pass(25)
 	x.sync()
-	x.reapers[1].ClockOff(true)
+	x.collectors[1].ClockOff(true)
 	x.pass(84) // now 10.9 s
 	if len(x.graves[0].rows) != 1 {
 		t.Fatal("reaped while another clock may show it")
@@ -210,7 +211,7 @@ func TestAnExpiredVersionGoesWhenAllClocksAgree(t *testing.T) {
 	if len(x.graves[0].rows) != 0 || len(x.graves[1].rows) != 1 {
 		t.Fatalf("%d and %d rows", len(x.graves[0].rows), len(x.graves[1].rows))
 	}
-	x.reapers[1].ClockOff(false)
+	x.collectors[1].ClockOff(false)
 	x.pass(20)
 	if len(x.graves[1].rows) != 0 {
 		t.Fatal("never reaped")
@@ -221,7 +222,7 @@ func TestAnExpiredVersionGoesWhenAllClocksAgree(t *testing.T) {
 func TestAClockThatIsSetBackHoldsNothingUp(t *testing.T) {
 	const hour = 3_600_000
 	x := newReaping(t, 100)
-	for _, r := range x.reapers {
+	for _, r := range x.collectors {
 		r.Drift(hour)
 	}
 	x.put("k", causal.Version{Kind: causal.KindTombstone, HLC: uint64(x.now+hour+2*skewMargin) << 16})
@@ -230,7 +231,7 @@ func TestAClockThatIsSetBackHoldsNothingUp(t *testing.T) {
 	if x.pass(12); len(x.graves[0].rows) != 1 {
 		t.Fatal("it is not left alone")
 	}
-	for _, r := range x.reapers {
+	for _, r := range x.collectors {
 		r.Drift(0)
 	}
 	if x.pass(12); len(x.graves[0].rows) != 0 {
@@ -239,7 +240,7 @@ func TestAClockThatIsSetBackHoldsNothingUp(t *testing.T) {
 }
 
 // A Tick looks at a bounded number of rows, and comes to all of them.
-func TestReapingIsDoneInSlices(t *testing.T) {
+func TestCollectionIsIncremental(t *testing.T) {
 	x := newReaping(t, 3)
 	for i := range 20 {
 		x.put(string(rune('a'+i)), causal.Version{Kind: causal.KindTombstone})
@@ -259,13 +260,13 @@ func TestReapingIsDoneInSlices(t *testing.T) {
 }
 
 // However little background work is allowed, the dead do not become more and more: what is written pays for its burial.
-func TestReapingKeepsUpWithDeleting(t *testing.T) {
+func TestCollectionKeepsUpWithDeletes(t *testing.T) {
 	x := newReaping(t, 30)
 	for i := range 300 {
 		for j := range 50 {
 			x.put(fmt.Sprint(i, "-", j), causal.Version{Kind: causal.KindTombstone})
 		}
-		for k, r := range x.reapers {
+		for k, r := range x.collectors {
 			x.graves[k].dying += 50
 			r.Pace(1, 64)
 		}
@@ -278,7 +279,7 @@ func TestReapingKeepsUpWithDeleting(t *testing.T) {
 }
 
 // Rows that wait for dots of more dead actors than are noted at once wait until all of them are closed, not for ever.
-func TestMoreBlocksThanAreNoted(t *testing.T) {
+func TestBlockingActorsOverflow(t *testing.T) {
 	x := newReaping(t, 100)
 	const actors = 3 * maxBlocking
 	for i := range actors {
@@ -292,7 +293,7 @@ func TestMoreBlocksThanAreNoted(t *testing.T) {
 		x.pass(30)
 		x.sync()
 		for i, s := range x.stores { // as a closing does
-			for _, d := range x.reapers[i].Blocking(0) {
+			for _, d := range x.collectors[i].Blocking(0) {
 				s.replica.Mark([]causal.Dot{d})
 			}
 		}
@@ -336,13 +337,13 @@ func TestADeletionOfCountsWaitsForThoseUnderWay(t *testing.T) {
 
 // Keys that expire are told once, however long their rows stay; one that had expired before anybody wanted to know is
 // not, nor one with a value that goes on.
-func TestExpiredKeysAreToldOnce(t *testing.T) {
+func TestExpiredKeysAreReportedOnce(t *testing.T) {
 	x := newReaping(t, 100)
 	ends := func(after int64) causal.Version {
 		return causal.Version{Kind: causal.KindString, Expiry: x.now + after}
 	}
 	x.put("old", ends(-skewMargin-1))
-	x.reapers[0].Tell(x.now, true)
+	x.collectors[0].Tell(x.now, true)
 	x.put("a", ends(500))
 	x.put("b", ends(700))
 	x.put("goes on", ends(700))
@@ -351,7 +352,7 @@ func TestExpiredKeysAreToldOnce(t *testing.T) {
 	told := ""
 	for range 60 {
 		x.pass(1)
-		for i, r := range x.reapers {
+		for i, r := range x.collectors {
 			for _, e := range r.Ended() {
 				told += fmt.Sprint(i, ":", string(e.Key), " ")
 			}
@@ -365,14 +366,14 @@ func TestExpiredKeysAreToldOnce(t *testing.T) {
 }
 
 // What is mortal goes when it has ended, whoever is away, and raises no horizon; what is not waits.
-func TestAMortalRowIsForgottenWhileAnOwnerIsAway(t *testing.T) {
+func TestAMortalRowIsCollectedWhileAnOwnerIsDown(t *testing.T) {
 	x := newReaping(t, 100)
 	x.pass(5)
-	x.pullers[0].Down(x.now, x.ids[1])
+	x.syncers[0].Down(x.now, x.ids[1])
 	x.put("session", causal.Version{Kind: causal.KindString, Expiry: x.now + 2000, Mortal: true})
 	x.put("lock", causal.Version{Kind: causal.KindTombstone, Expiry: x.now + 3000, Mortal: true})
 	x.put("other", causal.Version{Kind: causal.KindString, Expiry: x.now + 2000})
-	r, s := x.reapers[0], x.graves[0]
+	r, s := x.collectors[0], x.graves[0]
 	for _, want := range []int{3, 2, 1, 1} { // at 0, 3000, 4000 and 5000
 		if r.Tick(x.now + 1); len(s.rows) != want {
 			t.Fatalf("%d rows at %d, want %d", len(s.rows), x.now, want)
@@ -387,7 +388,7 @@ func TestAMortalRowIsForgottenWhileAnOwnerIsAway(t *testing.T) {
 }
 
 // The Retirer waits for an actor that blocks without a break, which looking at all rows again must not make.
-func TestAnActorBlocksAlsoWhileRowsAreLookedAtAgain(t *testing.T) {
+func TestAnActorKeepsBlockingDuringARecheck(t *testing.T) {
 	x := newReaping(t, 100)
 	x.put("k", causal.Version{Kind: causal.KindTombstone})
 	row := x.stores[0].rows["k"]
@@ -395,7 +396,7 @@ func TestAnActorBlocksAlsoWhileRowsAreLookedAtAgain(t *testing.T) {
 	x.stores[0].rows["k"] = row
 	x.pass(3)
 	for range 3 * recheckAfter {
-		if x.pass(1); x.reapers[0].Blocking(0).Of(1000) != 1 {
+		if x.pass(1); x.collectors[0].Blocking(0).Of(1000) != 1 {
 			t.Fatalf("at %d it does not", x.now)
 		}
 	}

@@ -49,7 +49,7 @@ func TestALargeCollectionIsPulledOnceHoweverManyOfItsDotsAreGone(t *testing.T) {
 	}
 }
 
-func TestALargeValueIsNotPulledOnceForEachOneThatItReplaced(t *testing.T) {
+func TestALargeValueIsNotResentForEachValueItReplaced(t *testing.T) {
 	x := newOwners(t, 2, 2, true, func(c *Config) { c.MaxBytes = 4 << 10 })
 	s := x.stores[0]
 	for range 50 {

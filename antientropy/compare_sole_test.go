@@ -16,8 +16,8 @@ func TestAnOnlyOwnerKeepsARowThatItCannotReadForNow(t *testing.T) {
 		x.write(0, "k")
 		older := wire.KeyRow{Slot: 7, Key: []byte("k"), Row: s.rows["k"]}
 		x.write(0, "k")
-		s.damaged["k"], s.passing = true, passing
-		m.now = &exchange{peer: 2}
+		s.corrupt["k"], s.passing = true, passing
+		m.active = &exchange{peer: 2}
 		m.repair(x.now, &s.replica, &older, &causal.Clock{}, false)
 		if taken := causal.Same(s.rows["k"], older.Row); taken != (passing == nil) {
 			t.Errorf("after the error %v the older row is taken: %v", passing, taken)

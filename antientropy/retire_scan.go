@@ -8,16 +8,16 @@ import (
 	"shoal/ring"
 )
 
-// tally is a walk over the rows of a partition for the highest seqs of actors in their vectors.
-type tally struct {
+// scanJob scans a partition for the highest sequence numbers of some actors in the rows' vectors.
+type scanJob struct {
 	from      ring.NodeID
 	partition ring.Partition
 	ids       []uint64
-	high      []causal.Dot // of the actors asked about, in the order of ids
-	walk      Walk         // nil before it has begun
+	high      []causal.Dot // one per surveyed actor, in the order of ids
+	walk      Walk         // nil until the scan starts
 }
 
-// onActor begins to look for what this node knows of an actor.
+// onActor handles a survey request by queueing a scan for the actor.
 func (m *Retirer) onActor(from ring.NodeID, it *wire.Item) {
 	if m.ring == nil || int(it.Partition) >= m.ring.Q {
 		return
@@ -32,7 +32,7 @@ func (m *Retirer) onActor(from ring.NodeID, it *wire.Item) {
 	}
 	if !slices.ContainsFunc(it.Repair.Boots, func(b wire.Boot) bool { return b.Incarnation == it.ActorID }) {
 		m.fenced = append(m.fenced, it.ActorID)
-	} // else the actor is of a boot that still runs, in which its replica began another life: nothing of it is lost
+	} // otherwise the actor's process is still running and only took a new actor ID, so none of its dots are lost
 	if m.hintsHeld != nil && m.hintsHeld(it.Partition) {
 		answer.Flags, answer.Clock = wire.FlagShared, &causal.Clock{}
 		m.send(from, answer)
@@ -42,21 +42,21 @@ func (m *Retirer) onActor(from ring.NodeID, it *wire.Item) {
 	j.ids, j.high = append(j.ids, it.ID), append(j.high, causal.Dot{Actor: it.ActorID})
 }
 
-// jobOf is the walk that a question of a peer joins: one that has not begun, for the same partition. A peer makes one
-// survey at a time.
-func (m *Retirer) jobOf(from ring.NodeID, p ring.Partition) *tally {
+// jobOf returns the scan that a peer's request joins: one for the same partition that has not started. A peer runs one
+// survey at a time, so its other scans are dropped.
+func (m *Retirer) jobOf(from ring.NodeID, p ring.Partition) *scanJob {
 	for _, j := range m.jobs {
 		if j.from == from && j.partition == p && j.walk == nil && len(j.ids) < m.cfg.Actors {
 			return j
 		}
 	}
-	m.jobs = slices.DeleteFunc(m.jobs, func(j *tally) bool { return j.from == from })
-	j := &tally{from: from, partition: p}
+	m.jobs = slices.DeleteFunc(m.jobs, func(j *scanJob) bool { return j.from == from })
+	j := &scanJob{from: from, partition: p}
 	m.jobs = append(m.jobs, j)
 	return j
 }
 
-// sameBoots reports whether this node is connected with no other boots of the members than these.
+// sameBoots reports whether every member that this node is connected to has the given incarnation.
 func (m *Retirer) sameBoots(boots []wire.Boot) bool {
 	for _, b := range boots {
 		mine, connected := m.boots[b.Node], m.up[b.Node]
@@ -70,8 +70,8 @@ func (m *Retirer) sameBoots(boots []wire.Boot) bool {
 	return true
 }
 
-// count goes on with the walks and answers what they have found.
-func (m *Retirer) count() {
+// runScans continues the scans and answers those that finish.
+func (m *Retirer) runScans() {
 	for left := m.cfg.Rows; left > 0 && len(m.jobs) > 0; {
 		j := m.jobs[0]
 		rep := m.store.Replica(j.partition)
@@ -89,20 +89,20 @@ func (m *Retirer) count() {
 			}
 		}
 		m.jobs = slices.Delete(m.jobs, 0, 1)
-		m.tell(j, rep)
+		m.answer(j, rep)
 		left--
 	}
 }
 
-func (j *tally) see(v causal.Vector) {
+func (j *scanJob) see(v causal.Vector) {
 	for i := range j.high {
 		h := &j.high[i]
 		h.Seq = max(h.Seq, v.Of(h.Actor))
 	}
 }
 
-// tell answers with the dots as they are now, after the walk: a dot that came meanwhile is among them.
-func (m *Retirer) tell(j *tally, rep *causal.Replica) {
+// answer reads the clock after the scan, so that it includes dots that arrived in the meantime.
+func (m *Retirer) answer(j *scanJob, rep *causal.Replica) {
 	if rep != nil {
 		j.see(rep.Watermark)
 	}

@@ -1,0 +1,63 @@
+package antientropy
+
+import (
+	"shoal/internal/causal"
+	"shoal/ring"
+)
+
+// trim drops the log entries that every owner holds durably, for the next few partitions. Its cost depends on the
+// number of partitions, not on the write volume, so it ignores the rate limit; otherwise the log would grow for as long
+// as other work takes priority. full reports that it used its whole budget.
+func (m *Collector) trim(now int64) (full bool) {
+	left := m.cfg.Partitions
+	for range m.partitions {
+		if m.trims++; m.trims >= len(m.partitions) {
+			m.trims = 0
+		}
+		p := ring.Partition(m.trims)
+		t := &m.partitions[p]
+		if now < t.trim {
+			continue
+		}
+		if t.trim = now + m.cfg.Every; m.store.Logged(p) == 0 && !m.watermarkLags(p) {
+			continue
+		}
+		if m.ring.Position(p, m.cfg.Self) >= 0 {
+			m.trimOne(now, p)
+		}
+		if left--; left == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (m *Collector) trimOne(now int64, p ring.Partition) {
+	rep, n := m.store.Replica(p), m.store.Logged(p)
+	if rep == nil {
+		return
+	}
+	if stable, known := m.syncer.peers.Stable(p); known && !rep.Watermark.CoversAll(stable) {
+		m.store.Trim(p, stable)
+		m.Stats.Trimmed += uint64(n - m.store.Logged(p))
+	}
+	if m.store.Logged(p) > 0 || m.watermarkLags(p) {
+		m.hurry(now, p)
+	}
+}
+
+// watermarkLags reports whether the GC watermark is below the clock's bases. Not every dot has a log entry, because
+// rows and adopted clocks bring dots too. If the watermark stayed behind once the log is empty, owners with identical
+// rows would omit different parts of their vectors in comparisons.
+func (m *Collector) watermarkLags(p ring.Partition) bool {
+	rep := m.store.Replica(p)
+	if rep == nil || rep.Syncing {
+		return false
+	}
+	for _, e := range rep.Clock.Entries() {
+		if e.Base > 0 && !rep.Watermark.Covers(causal.Dot{Actor: e.Actor, Seq: e.Base}) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,355 @@
+package antientropy
+
+import (
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// RetireStore is the storage that the Retirer needs. See Store and Rows for the contract.
+type RetireStore interface {
+	Replica(p ring.Partition) *causal.Replica
+	AdoptClock(p ring.Partition, c *causal.Clock)
+	Full() bool // see Clocks
+	Walk(p ring.Partition, deep bool) Walk
+}
+
+// RetireConfig configures a Retirer. Times are in milliseconds.
+type RetireConfig struct {
+	Self        ring.NodeID
+	Incarnation causal.Actor // of this process, as sent to peers in the handshake
+	Every       int64        // interval between searches for actors to retire
+	After       int64        // how long an actor must block GC first; multiplied by replica position + 1
+	Timeout     int64        // for one survey; an answer requires a scan of the partition
+	Rows        int          // rows scanned per Tick
+	Partitions  int          // partitions examined per Tick
+	Actors      int          // maximum number of actors in one survey
+}
+
+// RetireStats holds the Retirer's cumulative counters.
+type RetireStats struct {
+	Surveys uint64 // surveys started
+	Ended   uint64 // actors for which every member answered
+	Refused uint64 // answers that aborted a survey: too early, or a full sync is running
+	Held    uint64 // answers that reported a pending hint
+	Closed  uint64 // actors retired at this node's replicas
+}
+
+// Retirer permanently retires actors that are no longer in use. A dot that was lost together with its actor leaves a
+// gap in the clocks, or an entry in a row's vector, that no node can fill, and would block garbage collection and log
+// trimming forever. So when an actor blocks this node and is no replica's current actor, the Retirer surveys every
+// member for the dots it has of that actor. A dot that no member has exists nowhere. Once an owner holds the union of
+// the reported dots, all other dots up to the highest reported sequence number are void and count as processed.
+//
+//	surveyor  to every member: actor{id, a, ring epoch, each member's incarnation as the surveyor sees it}
+//	member    refuses unless it has the same ring map and is connected to no other incarnations, and
+//	          refuses if a is its current actor or its replica is in a full sync. Otherwise it fences a,
+//	          scans its rows and answers {dots of a, highest seq of a, whether it holds a hint}
+//	surveyor  if all answered on their original connections and none holds a hint:
+//	          U := union of the dots, n := highest seq; sends retire{a, n, U} to the owners
+//	owner     if its clock covers U, sets base(a) := n; otherwise ignores the message
+//
+// Safety depends on one invariant: a member that has answered never accepts a dot of a outside U. From a's own node,
+// such a dot could only arrive on a connection to an earlier incarnation, and the comparison of incarnations rules that
+// out. Any other member can send only what it had when it answered, unless the frame comes from an earlier incarnation,
+// which is ruled out in the same way. No state needs to be stored: a failed survey is discarded and the next one starts
+// afresh.
+//
+// A Retirer is not safe for concurrent use.
+type Retirer struct {
+	cfg       RetireConfig
+	store     RetireStore
+	peers     *PeerClocks
+	blocking  func(ring.Partition) causal.Vector
+	hintsHeld func(ring.Partition) bool
+	ring      *ring.Map
+	up        map[ring.NodeID]bool
+	boots     map[ring.NodeID]causal.Actor
+	suspects  [][]suspect // by partition
+	next      int
+	nextPass  int64 // when the next pass over the partitions starts
+	survey    *survey
+	jobs      []*scanJob
+	nextID    uint64
+	fenced    []causal.Actor
+	out       []Out
+	Stats     RetireStats
+}
+
+// suspect is an actor that blocks garbage collection or log trimming.
+type suspect struct {
+	actor causal.Actor
+	since int64
+}
+
+// survey is the survey in progress.
+type survey struct {
+	partition ring.Partition
+	deadline  int64
+	actors    []surveyedActor
+}
+
+type surveyedActor struct {
+	actor causal.Actor
+	id    uint64
+	left  []ring.NodeID // members that have not answered
+	dots  causal.Clock
+	high  uint64
+}
+
+// NewRetirer returns a Retirer without a ring map. peers comes from the Syncer. blocking returns the dots that rows
+// awaiting garbage collection lack (Collector.Blocking). hintsHeld reports whether this node holds a hint for a
+// partition; nil means never.
+func NewRetirer(
+	cfg RetireConfig, store RetireStore, peers *PeerClocks, blocking func(ring.Partition) causal.Vector,
+	hintsHeld func(ring.Partition) bool,
+) *Retirer {
+	return &Retirer{
+		cfg: cfg, store: store, peers: peers, blocking: blocking, hintsHeld: hintsHeld,
+		up: map[ring.NodeID]bool{}, boots: map[ring.NodeID]causal.Actor{},
+	}
+}
+
+// Install switches to the ring map r.
+func (m *Retirer) Install(r *ring.Map) {
+	m.ring, m.suspects, m.next, m.survey, m.jobs = r, make([][]suspect, r.Q), 0, nil, nil
+}
+
+// Connected records the incarnation of a newly connected peer. Call it before Up.
+func (m *Retirer) Connected(peer ring.NodeID, incarnation causal.Actor) { m.boots[peer] = incarnation }
+
+// Up records that a peer is connected.
+func (m *Retirer) Up(_ int64, peer ring.NodeID) {
+	m.forget(peer)
+	m.up[peer] = true
+}
+
+// Down records that a peer disconnected. It aborts the survey, because the peer may lose what it reported.
+func (m *Retirer) Down(_ int64, peer ring.NodeID) {
+	m.forget(peer)
+	m.up[peer] = false
+}
+
+func (m *Retirer) forget(peer ring.NodeID) {
+	m.survey = nil
+	m.jobs = slices.DeleteFunc(m.jobs, func(j *scanJob) bool { return j.from == peer || j.from == m.cfg.Self })
+	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
+}
+
+// Fenced returns the actors fenced since the last Reset. From now on, the caller must drop every frame from a
+// connection whose incarnation is one of them.
+func (m *Retirer) Fenced() []causal.Actor { return m.fenced }
+
+// Outs returns the messages to send. They are valid until Reset.
+func (m *Retirer) Outs() []Out { return m.out }
+
+// Reset empties Outs and Fenced.
+func (m *Retirer) Reset() {
+	clear(m.out)
+	m.out, m.fenced = m.out[:0], m.fenced[:0]
+}
+
+// Busy reports whether the next Ticks have work to do.
+func (m *Retirer) Busy() bool { return m.survey != nil || len(m.jobs) > 0 }
+
+// Tick searches for actors to retire and continues the scans that pending answers need.
+func (m *Retirer) Tick(now int64) {
+	if m.survey != nil && now >= m.survey.deadline {
+		m.survey = nil
+	}
+	if now >= m.nextPass {
+		m.search(now)
+	}
+	if len(m.jobs) > 0 {
+		m.runScans()
+	}
+}
+
+// search examines some partitions and starts a survey where an actor has been blocking for long enough.
+func (m *Retirer) search(now int64) {
+	for left := m.cfg.Partitions; left > 0 && m.ring != nil; m.next++ {
+		if m.next >= len(m.suspects) {
+			m.next, m.nextPass = 0, now+m.cfg.Every
+			return
+		}
+		p := ring.Partition(m.next)
+		at := m.ring.Position(p, m.cfg.Self)
+		rep := m.store.Replica(p)
+		if at < 0 || rep == nil || rep.Syncing {
+			continue
+		}
+		left--
+		m.updateSuspects(now, p, rep)
+		if m.survey != nil || !m.allReachable() || !m.peers.Known(p) {
+			continue
+		}
+		var due []causal.Actor
+		for i := range m.suspects[p] {
+			if s := &m.suspects[p][i]; now >= s.since+m.cfg.After*int64(at+1) && len(due) < m.cfg.Actors {
+				due = append(due, s.actor)
+				s.since = now // delays the next survey if this one fails
+			}
+		}
+		if len(due) > 0 {
+			m.startSurvey(now, p, due)
+		}
+	}
+}
+
+// updateSuspects records which actors are blocking: those with a gap in the clock, and those of which a row awaiting
+// garbage collection names more dots than the clock has.
+func (m *Retirer) updateSuspects(now int64, p ring.Partition, rep *causal.Replica) {
+	var list []suspect
+	add := func(a causal.Actor) {
+		same := func(s suspect) bool { return s.actor == a }
+		if m.peers.Current(p, a) || slices.ContainsFunc(list, same) {
+			return
+		}
+		if i := slices.IndexFunc(m.suspects[p], same); i >= 0 {
+			list = append(list, m.suspects[p][i])
+			return
+		}
+		list = append(list, suspect{a, now})
+	}
+	for _, e := range rep.Clock.Entries() {
+		if len(e.Above) > 0 {
+			add(e.Actor)
+		}
+	}
+	for _, d := range m.blocking(p) {
+		if rep.Clock.Base(d.Actor) < d.Seq {
+			add(d.Actor)
+		}
+	}
+	m.suspects[p] = list
+}
+
+// allReachable reports whether every member is connected.
+func (m *Retirer) allReachable() bool {
+	for i := range m.ring.Members {
+		if id := m.ring.Members[i].ID; id != m.cfg.Self && !m.up[id] {
+			return false
+		}
+	}
+	return true
+}
+
+func (m *Retirer) startSurvey(now int64, p ring.Partition, actors []causal.Actor) {
+	m.survey = &survey{partition: p, deadline: now + m.cfg.Timeout}
+	m.Stats.Surveys++
+	var members []ring.NodeID
+	var boots []wire.Boot
+	for i := range m.ring.Members {
+		id := m.ring.Members[i].ID
+		boot := m.boots[id]
+		if id == m.cfg.Self {
+			boot = m.cfg.Incarnation
+		}
+		members, boots = append(members, id), append(boots, wire.Boot{Node: id, Incarnation: boot})
+	}
+	for _, a := range actors {
+		m.nextID++
+		m.survey.actors = append(m.survey.actors, surveyedActor{actor: a, id: m.nextID, left: slices.Clone(members)})
+	}
+	for _, x := range slices.Clone(m.survey.actors) { // this node's own answers may end the survey
+		for _, id := range members {
+			m.send(id, wire.Item{
+				Kind: wire.ItemActor, ID: x.id, Partition: p, ActorID: x.actor, Digest: m.ring.Epoch,
+				Repair: &wire.Repair{Boots: boots},
+			})
+		}
+	}
+}
+
+// send queues a message, or handles it directly if it is addressed to this node.
+func (m *Retirer) send(to ring.NodeID, it wire.Item) {
+	if to == m.cfg.Self {
+		m.step(to, &it)
+		return
+	}
+	m.out = append(m.out, Out{To: to, Item: it})
+}
+
+// Step handles a peer's messages and ignores those meant for other state machines.
+func (m *Retirer) Step(_ int64, from ring.NodeID, items []wire.Item) {
+	for i := range items {
+		m.step(from, &items[i])
+	}
+}
+
+func (m *Retirer) step(from ring.NodeID, it *wire.Item) {
+	switch it.Kind {
+	case wire.ItemActor:
+		m.onActor(from, it)
+	case wire.ItemActorKnown:
+		m.onKnown(from, it)
+	case wire.ItemRetireActor:
+		m.onRetire(it)
+	}
+}
+
+// onKnown handles a survey answer. The last answer retires the actor.
+func (m *Retirer) onKnown(from ring.NodeID, it *wire.Item) {
+	x := m.survey
+	if x == nil || x.partition != it.Partition {
+		return
+	}
+	i := slices.IndexFunc(x.actors, func(a surveyedActor) bool { return a.id == it.ID && a.actor == it.ActorID })
+	if i < 0 || !slices.Contains(x.actors[i].left, from) {
+		return
+	}
+	a := &x.actors[i]
+	over := true
+	switch {
+	case it.Has(wire.FlagRefused):
+		m.Stats.Refused++
+	case it.Has(wire.FlagShared):
+		m.Stats.Held++
+	default:
+		a.left = slices.DeleteFunc(a.left, func(id ring.NodeID) bool { return id == from })
+		a.dots.Union(it.Clock)
+		a.high = max(a.high, it.Digest, it.Clock.Max(it.ActorID))
+		if over = len(a.left) == 0; over {
+			m.Stats.Ended++
+			m.retire(x.partition, a)
+		}
+	}
+	if over {
+		if x.actors = slices.Delete(x.actors, i, i+1); len(x.actors) == 0 {
+			m.survey = nil
+		}
+	}
+}
+
+func (m *Retirer) retire(p ring.Partition, a *surveyedActor) {
+	for _, o := range m.ring.OwnersOf(p) {
+		dots := a.dots.Clone()
+		m.send(o, wire.Item{Kind: wire.ItemRetireActor, Partition: p, ActorID: a.actor, Digest: a.high, Clock: &dots})
+	}
+}
+
+// onRetire voids the dots that exist nowhere, provided that this replica holds all that do exist. Otherwise it never
+// had some of them, or lost them after answering; a later survey retries once it has synced them.
+func (m *Retirer) onRetire(it *wire.Item) {
+	rep := m.replicaOf(it.Partition)
+	if rep == nil || m.store.Full() || rep.Partial() || rep.ActorID == it.ActorID || !rep.Clock.Covers(it.Clock) {
+		return
+	}
+	m.peers.noteRetired(it.Partition, it.ActorID)
+	if rep.Clock.Base(it.ActorID) >= it.Digest {
+		return
+	}
+	retired := causal.Upto(it.ActorID, it.Digest)
+	m.store.AdoptClock(it.Partition, &retired)
+	m.Stats.Closed++
+}
+
+// replicaOf returns this node's replica of a partition, even if the node no longer owns it.
+func (m *Retirer) replicaOf(p ring.Partition) *causal.Replica {
+	if m.ring == nil || int(p) >= m.ring.Q {
+		return nil
+	}
+	return m.store.Replica(p)
+}

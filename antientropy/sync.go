@@ -1,0 +1,483 @@
+package antientropy
+
+import (
+	"cmp"
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// Store is the storage that the Syncer needs. See coord.Store for the contract.
+type Store interface {
+	Clocks
+	Row(ref wire.Ref) (causal.Row, error)
+	Look(ref wire.Ref) (causal.Row, error)
+	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
+	// Mark logs dots and marks them in the clock without touching the row.
+	Mark(ref wire.Ref, dots []causal.Dot)
+	Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock)
+	// AdoptClock marks every dot of c as processed.
+	AdoptClock(p ring.Partition, c *causal.Clock)
+	// Host durably sets the learner state of replicas. NoLearner promotes them, and gives each a new actor ID.
+	Host(g causal.Learner, ps ...ring.Partition) error
+	// Log calls fn for each log entry whose dot is not in lacks, ordered by (actor, seq), until fn returns false. After
+	// an error, entries may have been skipped.
+	Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error
+}
+
+// Config configures a Syncer. Times are in milliseconds.
+type Config struct {
+	Self ring.NodeID
+	// Every is the interval between syncs with each other owner of each partition. It grows while syncs bring nothing:
+	// see maxIdleShift.
+	Every      int64
+	Retry      int64 // delay before an unanswered request is repeated
+	W          int   // write quorum; a replica is in sync after syncing from N-W+1 in-sync others
+	R          int   // read quorum
+	Deadline   int64 // of a write: see tooEarly
+	MaxEntries int   // log entries per answer
+	MaxBytes   int   // approximate bytes of rows per answer; a single row may exceed it
+	LargeRow   int   // a row of this many bytes is not resent in follow-up answers: see taken
+	MaxAsked   int   // concurrent sync requests
+	Travel     wire.Travel
+}
+
+// Stats holds the Syncer's cumulative counters.
+type Stats struct {
+	Syncs, Answers, KeysTaken, DotsTaken uint64
+	Bytes                                uint64 // bytes of rows received
+	Behind                               uint64 // answers whose GC watermark was above the clock in the request
+	TwoValues                            uint64
+	Unreadable                           uint64
+}
+
+// peerSync is the state of syncing one partition from one peer.
+type peerSync struct {
+	partition ring.Partition
+	peer      ring.NodeID
+	due       int64  // when to send the next request
+	id        uint64 // of the open request; 0: none
+	parked    bool   // the request no longer counts toward MaxAsked, but its answer is still accepted
+	tries     uint   // how often the request was sent
+	actor     causal.Actor
+	asked     causal.Clock
+	sentAt    int64 // when the request was first sent
+	// complete is sentAt of the latest request that an in-sync replica answered completely: see Complete.
+	complete      int64
+	completeActor causal.Actor // the local replica's actor ID at that time
+	renewed       bool         // a row was lost here, which the clocks do not show
+	synced        bool         // a sync has completed under the replica's current actor ID
+	peerInSync    bool         // and the peer's replica was in sync at the time
+	current       bool         // synced since the peer connected and since this node became the preferred coordinator
+	idle          uint         // syncs since the last one that brought data, at most maxIdleShift
+	retired       bool         // the peer is not an owner, but used to be
+	// drained means that everything the peer has is here, whether or not it serves its replica position, or that it
+	// reported having no replica.
+	drained   bool
+	noReplica bool // the peer reported having no replica
+	more      bool // the last answer was incomplete
+	wantRows  bool // a delta arrived without its predecessor, so full rows are requested
+	caughtUp  bool // the last sync completed with its first answer
+	taken     taken
+}
+
+// maxIdleShift bounds the backoff of syncs that bring nothing, as a power of two of Every. A connection loses messages
+// only by closing, which makes a sync due at once, so idle syncs only find writes that were dropped from a full queue.
+const maxIdleShift = 3
+
+// maxRetryShift bounds the wait before a request is repeated, as a power of two of Retry. An answer may contain a row
+// of the maximum size, and queue behind many others on a slow link.
+const maxRetryShift = 4
+
+// Syncer runs incremental sync for one node. It is not safe for concurrent use.
+type Syncer struct {
+	cfg       Config
+	store     Store
+	peers     *PeerClocks
+	ring      *ring.Map
+	up        map[ring.NodeID]bool
+	syncs     [][]peerSync // by partition; empty for partitions not assigned to this node
+	inSync    []bool
+	booted    int64 // when the first ring map was installed
+	maxOpen   int   // limit on concurrent requests
+	next      int   // the partition at which Tick resumes
+	asked     int
+	nextID    uint64
+	lags      []Lag
+	retiredAt map[ring.NodeID]*wire.Syncing // the retired replicas that each peer holds
+	ready     []ring.Partition              // learners that can be promoted: see promote
+	promoted  bool                          // a learner was promoted: see TakePromoted
+	out       []Out
+	Stats     Stats
+
+	// Eager means that a Tick would send a request right now, because the last Tick hit the concurrency limit or an
+	// answer made a sync due. Otherwise an early Tick would scan all partitions in vain.
+	Eager bool
+}
+
+// Out is a message for a peer.
+type Out = wire.Out
+
+// New returns a Syncer without a ring map.
+func New(cfg Config, store Store) *Syncer {
+	m := &Syncer{
+		cfg: cfg, store: store, maxOpen: cfg.MaxAsked, peers: newPeerClocks(cfg.Self, store),
+		up: map[ring.NodeID]bool{}, retiredAt: map[ring.NodeID]*wire.Syncing{},
+	}
+	m.peers.up = m.up
+	return m
+}
+
+// Pace limits concurrent requests to the fraction share/of of MaxAsked.
+func (m *Syncer) Pace(share, of int) { m.maxOpen = max(1, m.cfg.MaxAsked*share/of) }
+
+// PeerClocks returns what syncs have revealed about the other owners. Other state machines read it and may add to it.
+func (m *Syncer) PeerClocks() *PeerClocks { return m.peers }
+
+// InSync reports whether this node's replica may answer a read on its own: it has every write that was acknowledged
+// before it took its current actor ID.
+func (m *Syncer) InSync(p ring.Partition) bool { return int(p) < len(m.inSync) && m.inSync[p] }
+
+// Current reports whether this node's replica has synced from every connected owner since that owner connected, and
+// since this node became the preferred coordinator. Until then, the others may hold writes that were acknowledged
+// without this node.
+func (m *Syncer) Current(p ring.Partition) bool {
+	if int(p) >= len(m.syncs) {
+		return false
+	}
+	for i := range m.syncs[p] {
+		if e := &m.syncs[p][i]; !e.current && !e.retired && m.up[e.peer] {
+			return false
+		}
+	}
+	return true
+}
+
+// InSyncCount returns how many of this node's replicas are in sync, and their total number.
+func (m *Syncer) InSyncCount() (inSync, all int) {
+	for p := range m.syncs {
+		if m.ring.Position(ring.Partition(p), m.cfg.Self) < 0 {
+			continue
+		}
+		all++
+		if m.inSync[p] {
+			inSync++
+		}
+	}
+	return inSync, all
+}
+
+// Install switches to the ring map r. trusted reports whether a partition's replica still has everything that it
+// acknowledged before the restart, or under the previous map. A replica in a full sync is never trusted. Partitions
+// whose assignment is unchanged keep their state.
+func (m *Syncer) Install(now int64, r *ring.Map, trusted func(ring.Partition) bool) {
+	lostNothing := make([]bool, r.Q)
+	for i := range lostNothing {
+		lostNothing[i] = trusted(ring.Partition(i)) // trusted may call back into m
+	}
+	before, old, was := m.ring, m.syncs, m.inSync
+	if before == nil {
+		m.booted = now
+	}
+	m.ring, m.syncs, m.inSync, m.asked = r, make([][]peerSync, r.Q), make([]bool, r.Q), 0
+	m.peers.install(r)
+	for i := range m.syncs {
+		p := ring.Partition(i)
+		if before != nil && before.SameOwners(r, p) && before.Coming(p, m.cfg.Self) == r.Coming(p, m.cfg.Self) {
+			m.syncs[i], m.inSync[i] = old[i], was[i] && !m.inFullSync(p) || m.isRetired(p)
+		} else {
+			var kept []peerSync
+			// A learner must sync again from every peer, now that they have this map.
+			if i < len(old) && m.learnerState(p) == causal.NoLearner {
+				kept = old[i]
+			}
+			m.syncs[i] = m.peersOf(now, p, kept)
+			if r.Position(p, m.cfg.Self) == 0 && before != nil && before.Position(p, m.cfg.Self) != 0 {
+				takeOver(now, m.syncs[i])
+			}
+			m.inSync[i] = r.Position(p, m.cfg.Self) >= 0 && lostNothing[i] && !m.inFullSync(p) || m.isRetired(p)
+		}
+		for k := range m.syncs[i] {
+			if e := &m.syncs[i][k]; e.id != 0 && !e.parked {
+				m.asked++
+			}
+		}
+		m.updateInSync(p) // even if the owners are unchanged: an awaited node may have been declared lost
+		m.checkReady(p)
+	}
+	m.promote(now)
+}
+
+// updateInSync marks a replica in sync once it has synced from N-W+1 others that were in sync. Any W owners that
+// acknowledged a write then include one of those, or this replica at a time when it had lost nothing. A peer that is
+// not in sync may itself lack writes that it acknowledged, so it counts only when all peers have been drained: the
+// write must be on one of them.
+func (m *Syncer) updateInSync(p ring.Partition) {
+	if m.inSync[p] || m.inFullSync(p) || m.ring.Position(p, m.cfg.Self) < 0 {
+		return
+	}
+	m.inSync[p] = m.coversQuorums(p, len(m.ring.OwnersOf(p)), m.cfg.W, 0) || m.allDrained(p)
+}
+
+// tooEarly reports whether a request was sent too soon after startup to count toward N-W+1. A write that this replica
+// acknowledged and then lost may still be in flight: its coordinator, unaware of the restart, counts the lost copy, and
+// the owner being asked receives its own copy later. With W <= 2 all other owners are asked, and they include the
+// coordinator.
+func (m *Syncer) tooEarly(e *peerSync) bool {
+	return m.cfg.W > 2 && !m.inSync[e.partition] && m.learnerState(e.partition) == causal.NoLearner &&
+		e.sentAt < m.booted+m.cfg.Deadline
+}
+
+func (m *Syncer) inFullSync(p ring.Partition) bool {
+	rep := m.store.Replica(p)
+	return rep != nil && rep.Syncing
+}
+
+// Up records that a peer is connected, and makes all syncs with it due.
+func (m *Syncer) Up(now int64, peer ring.NodeID) {
+	m.up[peer] = true
+	m.retiredAt[peer] = new(wire.Syncing)
+	m.each(peer, func(e *peerSync) {
+		m.close(e)
+		e.due, e.current, e.idle = now, false, 0
+	})
+}
+
+// Down records that a peer disconnected. Syncs with the other owners become due, because this node may now take over as
+// coordinator. No state of this connection may carry over to the next: a restarted peer reuses request IDs.
+func (m *Syncer) Down(now int64, peer ring.NodeID) {
+	m.up[peer] = false
+	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
+	m.each(peer, func(e *peerSync) {
+		m.close(e)
+		for i := range m.syncs[e.partition] {
+			if x := &m.syncs[e.partition][i]; x.id == 0 {
+				x.due = now
+			}
+		}
+	})
+}
+
+// Renewed records that a replica took a new actor ID at run time, because one of its rows proved unreadable.
+func (m *Syncer) Renewed(p ring.Partition) {
+	if int(p) >= len(m.syncs) {
+		return
+	}
+	for i := range m.syncs[p] {
+		m.close(&m.syncs[p][i])
+		m.syncs[p][i].due, m.syncs[p][i].renewed, m.syncs[p][i].complete = 0, true, 0
+	}
+}
+
+// Complete returns the time (ms) of the latest request that the peer, while in sync, answered with everything this
+// replica lacked. It returns 0 if there was none, or if this replica has lost a row since.
+func (m *Syncer) Complete(p ring.Partition, peer ring.NodeID) int64 {
+	if int(p) < len(m.syncs) {
+		for i := range m.syncs[p] {
+			if e := &m.syncs[p][i]; e.peer == peer && m.store.Replica(p).ActorID == e.completeActor {
+				return e.complete
+			}
+		}
+	}
+	return 0
+}
+
+// DurableAt returns a lower bound on what a peer's replica holds, or nil if unknown. The caller must not modify it.
+func (m *Syncer) DurableAt(p ring.Partition, peer ring.NodeID) *causal.Clock {
+	return m.peers.Durable(p, peer)
+}
+
+// Hurry cancels the backoff, so that the next sync of a partition from a peer happens within Every. Callers use it when
+// they wait for the peer's clock.
+func (m *Syncer) Hurry(now int64, p ring.Partition, peer ring.NodeID) {
+	if int(p) >= len(m.syncs) {
+		return
+	}
+	for i := range m.syncs[p] {
+		if e := &m.syncs[p][i]; e.peer == peer && e.due > now+m.cfg.Every {
+			e.idle, e.due = 0, now+m.cfg.Every
+		}
+	}
+}
+
+// Fetch syncs from another owner at once. It reports whether the result is worth waiting for, which it is not when
+// there is a large backlog.
+func (m *Syncer) Fetch(now int64, p ring.Partition, peer ring.NodeID) bool {
+	if int(p) >= len(m.syncs) || !m.up[peer] {
+		return false
+	}
+	for i := range m.syncs[p] {
+		if e := &m.syncs[p][i]; e.peer == peer {
+			if e.id == 0 && (!e.more || now >= e.due) { // if not due, corrupt rows are blocking the sync
+				m.ask(now, e)
+			}
+			return e.id != 0 && !e.more
+		}
+	}
+	return false
+}
+
+// Asks reports whether a request to a peer about a partition is still unanswered. A repeated request may be answered
+// twice; only the first answer is used.
+func (m *Syncer) Asks(p ring.Partition, peer ring.NodeID) bool {
+	return int(p) < len(m.syncs) && slices.ContainsFunc(m.syncs[p], func(e peerSync) bool {
+		return e.peer == peer && e.id != 0
+	})
+}
+
+func (m *Syncer) each(peer ring.NodeID, f func(*peerSync)) {
+	for p := range m.syncs {
+		for i := range m.syncs[p] {
+			if m.syncs[p][i].peer == peer {
+				f(&m.syncs[p][i])
+			}
+		}
+	}
+}
+
+func (m *Syncer) close(e *peerSync) {
+	m.park(e)
+	e.id, e.parked, e.tries = 0, false, 0
+}
+
+// park stops an open request from counting toward the concurrency limit.
+func (m *Syncer) park(e *peerSync) {
+	if e.id != 0 && !e.parked {
+		e.parked = true
+		m.asked--
+	}
+}
+
+// Tick sends the due requests, round-robin by partition, with at most MaxAsked open at once. A request that times out
+// is parked, because peers without a ring map or a replica do not answer.
+func (m *Syncer) Tick(now int64) {
+	defer func() { m.Eager = m.asked >= m.maxOpen }()
+	if m.asked >= m.maxOpen {
+		m.parkOverdue(now)
+	}
+	for range m.syncs {
+		if m.asked >= m.maxOpen {
+			return
+		}
+		if m.next >= len(m.syncs) {
+			m.next = 0
+		}
+		// The longest-waiting peer goes first, so that none is starved.
+		if list := m.syncs[m.next]; m.asked+len(list) > m.maxOpen {
+			slices.SortFunc(list, func(a, b peerSync) int { return cmp.Compare(a.due, b.due) })
+		}
+		for i := range m.syncs[m.next] {
+			if e := &m.syncs[m.next][i]; now >= e.due && m.up[e.peer] && m.shouldAsk(e) &&
+				(e.id != 0 && !e.parked || m.asked < m.maxOpen) {
+				m.ask(now, e)
+			}
+		}
+		m.next++
+	}
+}
+
+func (m *Syncer) parkOverdue(now int64) {
+	for p := range m.syncs {
+		for i := range m.syncs[p] {
+			if e := &m.syncs[p][i]; e.id != 0 && !e.parked && now >= e.due {
+				m.park(e)
+				e.due = now + m.cfg.Retry // let other requests go first
+			}
+		}
+	}
+}
+
+// ask sends a request. An open request is repeated unchanged, with backoff: its answer may already be in flight, and a
+// late answer is as good as a new one.
+func (m *Syncer) ask(now int64, e *peerSync) {
+	rep := m.store.Replica(e.partition)
+	if rep == nil || rep.Partial() || m.inSync[e.partition] && m.store.Full() { // no space for what it lacks
+		return
+	}
+	if e.actor != rep.ActorID {
+		e.taken = nil
+	}
+	if e.id == 0 || e.actor != rep.ActorID {
+		m.close(e)
+		m.nextID++
+		e.id, e.parked, e.actor, e.asked, e.sentAt = m.nextID, true, rep.ActorID, rep.Clock.Clone(), now
+	}
+	if e.parked {
+		e.parked = false
+		m.asked++
+	}
+	e.due = now + m.cfg.Retry<<min(e.tries, maxRetryShift)
+	e.tries++
+	m.Stats.Syncs++
+	flags := wire.Flags(0)
+	if e.wantRows {
+		flags |= wire.FlagRows
+	}
+	if len(e.taken) > 0 {
+		flags |= wire.FlagTaken
+	}
+	if rep.Learner != causal.NoLearner {
+		flags |= wire.FlagLearner
+	}
+	m.out = append(m.out, Out{To: e.peer, Item: wire.Item{
+		Kind: wire.ItemSync, Flags: flags, ID: e.id, Partition: e.partition, ActorID: rep.ActorID, Clock: &e.asked,
+		Repair: m.durable(e.partition), Rows: e.taken.rows(),
+	}})
+}
+
+// onComing handles the announcement of a large answer by postponing the retry. Otherwise every retry would trigger
+// another copy of the answer.
+func (m *Syncer) onComing(now int64, from ring.NodeID, it *wire.Item) {
+	kind, bytes := it.Announced()
+	if kind != wire.ItemSynced {
+		return
+	}
+	m.each(from, func(e *peerSync) {
+		if e.id == it.ID {
+			e.due = max(e.due, now+m.cfg.Retry+m.cfg.Travel.Time(bytes))
+		}
+	})
+}
+
+// durable returns this node's durable clock, which both sync requests and answers carry.
+func (m *Syncer) durable(p ring.Partition) *wire.Repair {
+	var c causal.Clock
+	if d := m.store.Durable(p); d != nil {
+		c = d.Clone()
+	}
+	return &wire.Repair{Durable: &c}
+}
+
+// Outs returns the messages to send. They are valid until Reset.
+func (m *Syncer) Outs() []Out { return m.out }
+
+// Reset empties Outs.
+func (m *Syncer) Reset() {
+	clear(m.out)
+	m.out = m.out[:0]
+}
+
+// Step handles a peer's messages and ignores those meant for other state machines.
+func (m *Syncer) Step(now int64, from ring.NodeID, items []wire.Item) {
+	for i := range items {
+		if it := &items[i]; (it.Kind == wire.ItemSync || it.Kind == wire.ItemSynced) && it.Repair != nil {
+			m.peers.Heard(it.Partition, from, it.ActorID, it.Repair.Durable, it.Has(wire.FlagLearner))
+		}
+		switch items[i].Kind {
+		case wire.ItemSync:
+			m.onSync(from, &items[i])
+		case wire.ItemSynced:
+			m.onSynced(now, from, &items[i])
+			if p := int(items[i].Partition); p < len(m.syncs) {
+				m.Eager = m.Eager || slices.ContainsFunc(m.syncs[p], func(e peerSync) bool { return e.due <= now })
+			}
+		case wire.ItemComing:
+			m.onComing(now, from, &items[i])
+		case wire.ItemRetired:
+			m.onRetired(now, from, &items[i])
+		}
+	}
+	m.promote(now)
+}

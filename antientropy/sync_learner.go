@@ -1,0 +1,220 @@
+package antientropy
+
+import (
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// learnerState returns the learner state of this node's replica.
+//
+// A replica position changes hands as follows. The future owner creates a learner, which takes a full sync and then
+// syncs incrementally like an owner, but counts toward no quorum. When it has nearly caught up, a new ring map gives it
+// the position, and it syncs again under that map. A map is always delivered before any message that depends on it, so
+// every peer that answers has the map too, and the previous holder has stopped serving. The learner is promoted as soon
+// as it has every write that was acknowledged under older maps.
+
+func (m *Syncer) learnerState(p ring.Partition) causal.Learner {
+	if rep := m.store.Replica(p); rep != nil {
+		return rep.Learner
+	}
+	return causal.NoLearner
+}
+
+// isRetired reports whether a replica has every write that was acknowledged while it held its former position.
+func (m *Syncer) isRetired(p ring.Partition) bool { return m.learnerState(p) == causal.LearnerRetired }
+
+// peersOf lists the peers to sync a partition from: its owners and former owners. It keeps the state in was for peers
+// that remain owners.
+func (m *Syncer) peersOf(now int64, p ring.Partition, was []peerSync) (list []peerSync) {
+	if !m.ring.Concerns(p, m.cfg.Self) {
+		return nil
+	}
+	for _, o := range m.ring.OwnersOf(p) {
+		if o == m.cfg.Self {
+			continue
+		}
+		if i := slices.IndexFunc(was, func(x peerSync) bool { return x.peer == o && !x.retired }); i >= 0 {
+			list = append(list, was[i])
+			continue
+		}
+		list = append(list, peerSync{partition: p, peer: o, due: now})
+	}
+	if m.ring.Position(p, m.cfg.Self) < 0 {
+		return list
+	}
+	for _, x := range m.ring.Members {
+		if x.ID != m.cfg.Self && m.ring.Position(p, x.ID) < 0 && (m.Holds(x.ID, p) || m.ring.Gave(p, x.ID)) {
+			list = append(list, peerSync{partition: p, peer: x.ID, due: now, retired: true})
+		}
+	}
+	return list
+}
+
+// takeOver makes all syncs of a partition due, because this node is now the preferred coordinator and only the other
+// owners may have its predecessor's writes. It drops open requests, which may have been answered while the predecessor
+// was still writing.
+func takeOver(now int64, syncs []peerSync) {
+	for i := range syncs {
+		e := &syncs[i]
+		e.id, e.parked, e.tries, e.due, e.current, e.idle = 0, false, 0, now, false, 0
+	}
+}
+
+// Holds reports whether a peer has announced a retired replica of p.
+func (m *Syncer) Holds(peer ring.NodeID, p ring.Partition) bool {
+	f := m.retiredAt[peer]
+	return f != nil && f.Has(p)
+}
+
+// onRetired handles a peer's list of retired replicas, which are synced from like those of owners.
+func (m *Syncer) onRetired(now int64, from ring.NodeID, it *wire.Item) {
+	f := m.retiredAt[from]
+	if f == nil || !f.Take(it) || m.ring == nil {
+		return
+	}
+	for i := range m.syncs {
+		p := ring.Partition(i)
+		if !f.Has(p) || m.ring.Position(p, m.cfg.Self) < 0 || m.ring.Position(p, from) >= 0 {
+			continue
+		}
+		if !slices.ContainsFunc(m.syncs[i], func(e peerSync) bool { return e.peer == from }) {
+			m.syncs[i] = append(m.syncs[i], peerSync{partition: p, peer: from, due: now, retired: true})
+		}
+	}
+}
+
+// shouldAsk reports whether to sync from a peer. A non-owner is asked if it holds a retired replica, or if it might and
+// this replica is not in sync. A retired local replica is in sync only for its former position, not for one that it is
+// given again.
+func (m *Syncer) shouldAsk(e *peerSync) bool {
+	p := e.partition
+	return !e.retired || m.Holds(e.peer, p) || !e.noReplica && (!m.inSync[p] || m.isRetired(p))
+}
+
+// checkReady queues a learner for promotion to the position that the ring map gives it. Under this map or a later one,
+// the learner must have synced from one of:
+//
+//   - the previous holder of the position, which had stopped serving and was in sync;
+//   - enough in-sync holders of the older positions to intersect every quorum;
+//   - every current and former holder of a position, except those declared lost.
+func (m *Syncer) checkReady(p ring.Partition) {
+	if m.learnerState(p) < causal.LearnerReady || m.ring.Position(p, m.cfg.Self) < 0 || slices.Contains(m.ready, p) {
+		return
+	}
+	prior := m.ring.PriorOf(p, m.cfg.Self)
+	handed := slices.ContainsFunc(m.syncs[p], func(e peerSync) bool {
+		return e.peer == prior && e.synced && e.peerInSync
+	})
+	positions := len(m.ring.OwnersOf(p))
+	if prior == m.cfg.Self {
+		positions-- // the position is new
+	}
+	if handed || m.coversQuorums(p, positions, min(m.cfg.W, m.cfg.R), prior) || m.allDrained(p) {
+		m.ready = append(m.ready, p)
+	}
+}
+
+// promote promotes all ready learners together, because each call to Host costs an fsync.
+func (m *Syncer) promote(now int64) {
+	if len(m.ready) == 0 {
+		return
+	}
+	if err := m.store.Host(causal.NoLearner, m.ready...); err != nil {
+		m.ready = m.ready[:0] // the next syncs queue them again
+		return
+	}
+	for _, p := range m.ready {
+		m.inSync[p] = true
+		for i := range m.syncs[p] {
+			e := &m.syncs[p][i]
+			m.close(e)
+			e.current, e.idle, e.due = false, 0, now
+		}
+	}
+	m.ready, m.promoted, m.Eager = m.ready[:0], true, true
+}
+
+// coversQuorums reports whether the in-sync peers that this replica has synced from intersect every quorum of size w.
+// That must hold among the n positions, and also among those plus the given-up positions whose holders still have data.
+// prior held one of the n.
+func (m *Syncer) coversQuorums(p ring.Partition, n, w int, prior ring.NodeID) bool {
+	all, inSync, inSyncAll := n, 0, 0
+	for i := range m.syncs[p] {
+		e := &m.syncs[p][i]
+		held := !e.retired || e.peer == prior
+		left := !held && m.ring.LeftBy(p, e.peer) && !e.noReplica
+		if left {
+			all++
+		}
+		if !e.synced || !e.peerInSync {
+			continue
+		}
+		if held {
+			inSync++
+		}
+		if held || left {
+			inSyncAll++
+		}
+	}
+	return inSync >= n-min(w, n)+1 && inSyncAll >= all-min(w, all)+1
+}
+
+// allDrained reports whether every current holder of a position, and every predecessor of one, has been drained or
+// declared lost.
+func (m *Syncer) allDrained(p ring.Partition) bool {
+	return !slices.ContainsFunc(m.syncs[p], func(e peerSync) bool {
+		return !e.drained && (!e.retired || m.ring.Gave(p, e.peer)) && !m.ring.Lost(e.peer)
+	})
+}
+
+// Near reports whether a learner has nearly caught up: on the current connections, its last sync completed with the
+// first answer, either from the owner that it replaces or from enough other owners. It reports false while another
+// owner is still syncing or awaiting promotion.
+func (m *Syncer) Near(p ring.Partition, from ring.NodeID) bool {
+	if m.learnerState(p) < causal.LearnerReady || !m.ring.Coming(p, m.cfg.Self) {
+		return false
+	}
+	current, handing := 0, false
+	for i := range m.syncs[p] {
+		e := &m.syncs[p][i]
+		if e.retired || m.ring.Lost(e.peer) { // a lost node may have been awaiting promotion
+			continue
+		}
+		if m.peers.inFullSync != nil && m.peers.inFullSync(p, e.peer) || m.peers.isLearner(p, e.peer) {
+			return false
+		}
+		if e.current && e.caughtUp && m.up[e.peer] {
+			current++
+			handing = handing || e.peer == from
+		}
+	}
+	owners := m.ring.OwnersOf(p)
+	if !slices.ContainsFunc(owners, func(id ring.NodeID) bool { return !m.ring.Lost(id) }) { // all owners are lost
+		return true
+	}
+	n := len(owners)
+	return handing || current >= n-min(m.cfg.W, m.cfg.R, n)+1
+}
+
+// Awaited returns a current or former owner that a learner still has to sync from, or 0. It prefers an unreachable one.
+func (m *Syncer) Awaited(p ring.Partition) (id ring.NodeID) {
+	for i := range m.syncs[p] {
+		e := &m.syncs[p][i]
+		if e.retired && e.peer != m.ring.PriorOf(p, m.cfg.Self) || e.synced && e.current && e.caughtUp && m.up[e.peer] {
+			continue
+		}
+		if id == 0 || !m.up[e.peer] {
+			id = e.peer
+		}
+	}
+	return id
+}
+
+// TakePromoted reports whether a learner was promoted since the last call.
+func (m *Syncer) TakePromoted() (some bool) {
+	some, m.promoted = m.promoted, false
+	return some
+}
