@@ -1,13 +1,14 @@
-// Package handoff brings data to an owner that must have it; pure machines.
+// Package handoff delivers data to the owners that should have it. It has four pure state machines, each in the files
+// that start with the name in parentheses:
 //
-//	Keeper    keeps hints for owners that cannot be reached, and hands them over
-//	Refiller  fills a replica that is empty, or so far behind that no log can tell it what it lacks
-//	Mover     proposes the maps by which a place of a partition changes hands
-//	Leaver    offers the rows of a replica without a place to the owners, and deletes it when they have all
+//   - Keeper (hint) implements hinted handoff: it stores writes for unreachable owners and delivers them later.
+//   - FullSyncer (fullsync) copies a partition to a replica that is empty or too far behind to use the log.
+//   - Mover (move) proposes the ring maps that transfer replica positions between nodes.
+//   - Leaver (leave) pushes a retired replica's rows to the owners, and deletes it once they have them all.
 //
-// The last three go by what pulls have told (antientropy.Syncer), and a fill ends in pulls. Each file begins with the
-// verb of its machine: hint, fill, move, leave.
+// The last three rely on incremental sync (antientropy.Syncer) for the state of their peers, and every full sync is
+// followed by incremental syncs.
 //
-// The package coordinates nothing (coord asks for hints and reads them), keeps no rows, does not decide who is an
-// owner, and does not keep owners equal (antientropy does).
+// This package coordinates no requests (package coord sends and reads hints), stores no rows, does not choose owners
+// (package ring does) and does not keep owners equal (package antientropy does).
 package handoff

@@ -8,100 +8,104 @@ import (
 	"shoal/ring"
 )
 
-// HintStore keeps hints, durably with the tick as rows are, and the partition replicas of this node; see coord.Store
-// for the rules.
+// HintStore stores this node's hints and replicas. Hints become durable with the tick, like rows. See coord.Store for
+// the contract.
 type HintStore interface {
-	// Hint is what is kept of a key, the zero Container when nothing is; an error when it is unreadable.
+	// Hint returns a key's hint, the zero Row if there is none, or an error if it is unreadable.
 	Hint(ref wire.Ref) (causal.Row, error)
-	// PutHint stores what is kept of a key; the zero Container deletes it.
+	// PutHint stores a key's hint. The zero Row deletes it.
 	PutHint(ref wire.Ref, row causal.Row)
-	// Hints shows the hints of a partition in the order of (slot, key) after a position (first: from the beginning), up
-	// to limit; done: none follow the last shown. What is passed is valid during the call, in which nothing may be
-	// written.
+	// Hints passes up to limit hints of a partition to fn, ordered by (slot, key), starting after the given position
+	// or, if first is set, at the beginning. done means that none follow. fn must not write, and its arguments are
+	// valid only during the call.
 	Hints(
 		p ring.Partition, first bool, after wire.Ref, limit int,
 		fn func(slot ring.Slot, key []byte, row causal.Row),
 	) (done bool)
 	HintStats() (count int, bytes int64) // of all partitions
 	HintCount(p ring.Partition) int
-	HintParts() []ring.Partition // those with hints, in order
+	HintParts() []ring.Partition // the partitions with hints, in order
 
 	Replica(p ring.Partition) *causal.Replica
-	// Full reports whether the disk is full: then nothing may be written, nor deleted.
+	// Full reports whether the disk is full, in which case nothing may be written or deleted.
 	Full() bool
-	// Durable is the replica's clock as of the last fsync, nil when there is no replica; valid until the next call.
+	// Durable returns the replica's clock as of the last fsync, or nil if there is no replica. The result is valid
+	// until the next call.
 	Durable(p ring.Partition) *causal.Clock
 	Row(ref wire.Ref) (causal.Row, error)
 	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
 }
 
-// HintConfig is in milliseconds, bytes and counts.
+// HintConfig configures a Keeper. Times are in milliseconds.
 type HintConfig struct {
 	Self ring.NodeID
-	// a partition's hints are gone through this often; while that does nothing, ever less: see quietMost
+	// Every is the interval between passes over a partition's hints. It grows while passes do nothing: see
+	// maxIdleShift.
 	Every int64
-	// gone through again so soon after hints were sent (are they durable now?), or an owner could not take them
+	// Retry is the delay after a pass that sent hints, to check whether they are durable, or that an owner refused.
 	Retry     int64
-	Timeout   int64 // an owner that has not answered by then is left alone until the next pass
-	Window    int   // hints under way to one owner at a time
-	TickRows  int   // hints looked at in one Tick or Step, about
-	MaxPasses int   // partitions gone through at once
+	Timeout   int64 // an owner that has not answered by then is skipped until the next pass
+	Window    int   // hints in flight per owner
+	TickRows  int   // approximate number of hints examined per Tick or Step
+	MaxPasses int   // partitions scanned concurrently
 	Travel    wire.Travel
-	MaxBytes  int64 // hints beyond this are refused; what is kept is never dropped to make room
+	MaxBytes  int64 // further hints are refused; stored hints are never evicted
 }
 
-// HintStats counts since the machine was made.
+// HintStats holds the Keeper's cumulative counters.
 type HintStats struct {
-	Taken      uint64 // hints taken from coordinators
-	Refused    uint64 // hints refused: no room, an owner ourselves, or unreadable
-	Replayed   uint64 // copies that an owner acknowledged
-	Rejected   uint64 // copies that an owner refused or did not answer in time
-	Deleted    uint64 // hints that all owners had durably
-	Own        uint64 // hints taken into a row of this node, which has become an owner
+	Taken      uint64 // hints accepted from coordinators
+	Refused    uint64 // hints refused: no space, this node is an owner or leaving, or a read error
+	Replayed   uint64 // deliveries that an owner acknowledged
+	Rejected   uint64 // deliveries that an owner refused or did not answer in time
+	Deleted    uint64 // hints deleted because all owners had them durably
+	Own        uint64 // hints merged locally, because this node has become an owner
 	Unreadable uint64
-	TwoValues  uint64 // one dot with two values: an alarm
+	TwoValues  uint64 // one dot with two values, which violates an invariant
 }
 
-// quietMost bounds how rare passes become that find nothing to do.
-const quietMost = 3
+// maxIdleShift bounds the backoff of passes that find nothing to do, as a power of two of Every.
+const maxIdleShift = 3
 
-// Keeper keeps hints, the copies that a sloppy quorum gives to nodes which are no owners, and hands them over.
+// Keeper implements hinted handoff. It stores hints, the copies that a sloppy quorum writes to non-owners, and delivers
+// them to the owners.
 //
-// A hint names a partition and a key, not a node: who is to have it is looked up in the ring map of the day. It is
-// offered to every owner that lacks it, as a write that the late-message rule judges like any other late message, and
-// deleted only when the durable clocks of all owners, heard in the connections that stand, contain the dot of each of
-// its versions. An acknowledgement deletes nothing: it says what an owner holds, not what a power cut leaves there, and
-// of one owner only.
+// A hint names a partition and a key, not a node; its recipients come from the current ring map. It is sent to every
+// owner that lacks it as an ordinary late write (see Replica.Admit). It is deleted only when the durable clocks of all
+// owners, reported on the current connections, contain the dot of each of its versions. An acknowledgement is not
+// enough: it comes from one owner, and says nothing about what survives a power failure there.
 //
-//	F -> O  durable{id, partition}, to each owner that can be reached
-//	O       advert{id, life, the clock as of the last fsync}; refused where O is no owner by its map, or being filled
-//	F       for each hint of the partition, in order: all owners' clocks have it: delete it; else a write{id} to each
-//	        that lacks it, few under way to one owner at a time
-//	O       ack{id}, by the coordinator of writes, which takes the write in
+// Between a hint holder H and an owner O:
 //
-// Every owner answers durable, and every node keeps hints: the machine is both sides. A pass over a partition's hints
-// is made on a timer, at the start, and when an owner comes up.
+//	H -> O  durable{id, partition}, to each reachable owner
+//	O -> H  advert{id, actor ID, clock as of the last fsync}; refused if O is not an owner or is syncing
+//	H       for each hint of the partition, in order: deletes it if all owners' clocks contain it,
+//	        and otherwise sends write{id} to each owner that lacks it, within a window per owner
+//	O -> H  ack{id}, from package coord, which applies the write
+//
+// A Keeper plays both roles. It makes a pass over a partition's hints at startup, periodically, and when an owner
+// connects.
 //
 // A Keeper is not safe for concurrent use.
 type Keeper struct {
-	cfg    HintConfig
-	store  HintStore
-	ring   *ring.Map
-	up     map[ring.NodeID]bool
-	parts  []*part // with hints, in order
-	next   int     // where Tick goes on
-	rows   int     // hints looked at in one Tick or Step, about
-	passes int     // under way
-	under  []flight
-	nextID uint64
-	batch  []hint // scratch of advance
-	lack   []*owner
-	target map[ring.NodeID]*Target
-	out    []wire.Out
-	Stats  HintStats
+	cfg      HintConfig
+	store    HintStore
+	ring     *ring.Map
+	up       map[ring.NodeID]bool
+	parts    []*part // the partitions with hints, in order
+	next     int     // where Tick resumes
+	rows     int     // approximate number of hints to examine per Tick or Step
+	passes   int     // passes in progress
+	inFlight []flight
+	nextID   uint64
+	batch    []hint // scratch space for advance
+	lack     []*owner
+	target   map[ring.NodeID]*Target
+	out      []wire.Out
+	Stats    HintStats
 }
 
-// flight is a hint on its way to an owner.
+// flight is a hint that was sent to an owner and not yet acknowledged.
 type flight struct {
 	id    uint64
 	peer  ring.NodeID
@@ -110,29 +114,29 @@ type flight struct {
 	until int64
 }
 
-// hint is a copy of what the store showed.
+// hint is a copy of a stored hint.
 type hint struct {
 	slot ring.Slot
 	key  []byte
 	row  causal.Row
 }
 
-// idBit marks the ids of this package's questions: the coordinator of the same node numbers its own without it.
+// idBit distinguishes the Keeper's request IDs from those of this node's coordinator, which never sets it.
 const idBit = 1 << 63
 
-// NewKeeper makes a keeper without a ring map: it refuses every hint until Install.
+// NewKeeper returns a Keeper without a ring map. It refuses every hint until Install.
 func NewKeeper(cfg HintConfig, store HintStore) *Keeper {
 	return &Keeper{
 		cfg: cfg, store: store, rows: cfg.TickRows, up: map[ring.NodeID]bool{}, target: map[ring.NodeID]*Target{},
 	}
 }
 
-// Pace makes each Tick and Step do only share parts in of of its full work.
+// Pace limits each Tick and Step to the fraction share/of of its full work.
 func (m *Keeper) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
 
-// Install makes r the ring map. All hints that there are will be offered to the owners that it names.
+// Install switches to the ring map r, and schedules all hints for delivery to the owners that r names.
 func (m *Keeper) Install(now int64, r *ring.Map) {
-	m.ring, m.under, m.passes, m.next = r, nil, 0, 0
+	m.ring, m.inFlight, m.passes, m.next = r, nil, 0, 0
 	m.parts = m.parts[:0]
 	for _, p := range m.store.HintParts() {
 		if int(p) < r.Q {
@@ -142,17 +146,17 @@ func (m *Keeper) Install(now int64, r *ring.Map) {
 	clear(m.target)
 }
 
-// Held reports whether a hint of the partition is kept here.
+// Held reports whether this node holds a hint for the partition.
 func (m *Keeper) Held(p ring.Partition) bool { return m.store.HintCount(p) > 0 }
 
 // Busy reports whether the next Ticks have work to do.
 func (m *Keeper) Busy(now int64) bool {
 	return m.passes > 0 || slices.ContainsFunc(m.parts, func(x *part) bool {
-		return now >= x.due && m.reaches(x.partition)
+		return now >= x.due && m.ownerReachable(x.partition)
 	})
 }
 
-// Up says that the connection to a peer stands: what it may lack is offered at once.
+// Up records that a peer is connected, and immediately offers it the hints that it may lack.
 func (m *Keeper) Up(now int64, peer ring.NodeID) {
 	m.up[peer] = true
 	if m.ring == nil {
@@ -162,9 +166,9 @@ func (m *Keeper) Up(now int64, peer ring.NodeID) {
 		if m.ring.Position(x.partition, peer) < 0 {
 			continue
 		}
-		x.due, x.quiet = now, 0
+		x.due, x.idle = now, 0
 		if o := x.owner(peer); o != nil && !x.pass.began {
-			o.out = false
+			o.skipped = false
 			m.ask(now, x, o)
 		} else {
 			x.again = o != nil
@@ -173,27 +177,26 @@ func (m *Keeper) Up(now int64, peer ring.NodeID) {
 	m.begin(now)
 }
 
-// Down says that the connection is gone. Nothing of it may reach the next: what the peer said of its clock is
-// forgotten, since a power cut may have taken it back to an older one.
+// Down records that a peer disconnected. It forgets the peer's clock, which may be older when the peer returns.
 func (m *Keeper) Down(now int64, peer ring.NodeID) {
 	m.up[peer] = false
 	m.out = slices.DeleteFunc(m.out, func(o wire.Out) bool { return o.To == peer })
-	for i := 0; i < len(m.under); {
-		if m.under[i].peer == peer {
-			m.land(i, false)
+	for i := 0; i < len(m.inFlight); {
+		if m.inFlight[i].peer == peer {
+			m.endFlight(i, false)
 		} else {
 			i++
 		}
 	}
 	for _, x := range m.parts {
 		if o := x.owner(peer); o != nil {
-			o.clock, o.id, o.out = nil, 0, true
+			o.clock, o.id, o.skipped = nil, 0, true
 		}
 		x.late = slices.DeleteFunc(x.late, func(o owner) bool { return o.node == peer })
 	}
 }
 
-// Step takes in items of a peer; those it has no part in are ignored.
+// Step handles a peer's messages and ignores those meant for other state machines.
 func (m *Keeper) Step(now int64, from ring.NodeID, items []wire.Item) {
 	for i := range items {
 		switch it := &items[i]; it.Kind {
@@ -209,17 +212,17 @@ func (m *Keeper) Step(now int64, from ring.NodeID, items []wire.Item) {
 	}
 }
 
-// Tick begins the passes that are due and goes on with those under way.
+// Tick starts the passes that are due and continues the running ones.
 func (m *Keeper) Tick(now int64) {
 	if len(m.parts) == 0 {
 		return
 	}
-	for i := 0; i < len(m.under); {
-		if now < m.under[i].until {
+	for i := 0; i < len(m.inFlight); {
+		if now < m.inFlight[i].until {
 			i++
 			continue
 		}
-		m.land(i, false)
+		m.endFlight(i, false)
 	}
 	m.begin(now)
 	left := m.rows
@@ -236,7 +239,7 @@ func (m *Keeper) Tick(now int64) {
 	}
 }
 
-// Outs returns what is to be sent, valid until Reset.
+// Outs returns the messages to send. They are valid until Reset.
 func (m *Keeper) Outs() []wire.Out { return m.out }
 
 // Reset empties Outs.

@@ -8,7 +8,7 @@ import (
 	"shoal/ring"
 )
 
-// onHint takes in a copy for owners that its coordinator could not reach.
+// onHint stores a write for owners that its coordinator could not reach.
 func (m *Keeper) onHint(now int64, from ring.NodeID, it *wire.Item) {
 	answer := wire.Item{Kind: wire.ItemAck, ID: it.ID}
 	if !m.keepAll(now, it) {
@@ -20,7 +20,7 @@ func (m *Keeper) onHint(now int64, from ring.NodeID, it *wire.Item) {
 	}
 }
 
-// keepAll stores the copies of an item. They are kept and handed over one by one.
+// keepAll stores each row of a message as a separate hint.
 func (m *Keeper) keepAll(now int64, it *wire.Item) bool {
 	if it.Kind == wire.ItemHint {
 		return m.keep(now, it)
@@ -33,17 +33,17 @@ func (m *Keeper) keepAll(now int64, it *wire.Item) bool {
 	return true
 }
 
-// keep stores the copy beside what is kept of the key already, and reports whether it could.
+// keep merges a row into the key's hint, and reports whether it succeeded.
 func (m *Keeper) keep(now int64, it *wire.Item) bool {
 	if m.ring == nil || int(it.Partition) >= m.ring.Q || m.ring.Position(it.Partition, m.cfg.Self) >= 0 ||
 		m.store.Full() {
 		return false
 	}
-	// it would have to hand over its hints before it goes
+	// A leaving node takes no hints, because it would have to deliver them before it can leave.
 	if x, _ := m.ring.Member(m.cfg.Self); x.State != ring.Staying {
 		return false
 	}
-	if len(it.Row.Versions) == 0 { // a flush has dropped meanwhile what was to be kept
+	if len(it.Row.Versions) == 0 { // a flush has dropped the write in the meantime
 		return true
 	}
 	have, err := m.store.Hint(it.Ref())
@@ -63,19 +63,19 @@ func (m *Keeper) keep(now int64, it *wire.Item) bool {
 		m.store.PutHint(it.Ref(), row)
 	}
 	m.Stats.Taken++
-	m.expect(now, it.Partition)
+	m.schedule(now, it.Partition)
 	return true
 }
 
-// expect plans a pass for a partition that has a hint: the first at once, since the owners that its coordinator could
-// not reach may be reachable from here.
-func (m *Keeper) expect(now int64, p ring.Partition) {
+// schedule plans a pass for a partition that received a hint. The first pass is immediate, because owners that the
+// coordinator could not reach may be reachable from here.
+func (m *Keeper) schedule(now int64, p ring.Partition) {
 	i, found := m.find(p)
 	if !found {
 		m.parts = slices.Insert(m.parts, i, &part{partition: p, due: now})
 		return
 	}
-	m.parts[i].quiet = 0
+	m.parts[i].idle = 0
 	m.parts[i].due = min(m.parts[i].due, now+m.cfg.Every)
 }
 
@@ -83,7 +83,7 @@ func (m *Keeper) find(p ring.Partition) (int, bool) {
 	return slices.BinarySearchFunc(m.parts, p, func(x *part, p ring.Partition) int { return int(x.partition) - int(p) })
 }
 
-// onDurable answers what a power cut would leave of this node's replica.
+// onDurable answers with the durable clock of this node's replica.
 func (m *Keeper) onDurable(from ring.NodeID, it *wire.Item) {
 	answer := wire.Item{Kind: wire.ItemAdvert, ID: it.ID, Partition: it.Partition, Flags: wire.FlagRefused}
 	if clock := m.durable(it.Partition); clock != nil {
@@ -94,7 +94,7 @@ func (m *Keeper) onDurable(from ring.NodeID, it *wire.Item) {
 	m.send(from, answer)
 }
 
-// durable is the durable clock of this node's replica, nil where this node is no owner or its replica is being filled.
+// durable returns the durable clock of this node's replica, or nil if this node is not an owner or is syncing.
 func (m *Keeper) durable(p ring.Partition) *causal.Clock {
 	if m.ring == nil || int(p) >= m.ring.Q || m.ring.Position(p, m.cfg.Self) < 0 {
 		return nil

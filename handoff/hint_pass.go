@@ -8,41 +8,41 @@ import (
 	"shoal/ring"
 )
 
-// part is a partition with hints.
+// part is a partition that has hints.
 type part struct {
 	partition ring.Partition
-	due       int64 // when the next pass begins
-	quiet     uint  // passes since the last one that did something, at most quietMost
-	again     bool  // an owner came up during the pass: make another one at once
+	due       int64 // when the next pass starts
+	idle      uint  // passes since the last one that did something, at most maxIdleShift
+	again     bool  // an owner connected during the pass, so another follows at once
 	pass      *pass
-	late      []owner // asked in the last pass, and not heard before it ended: their answers are for the next
-	lacking   []int   // per owner: hints that it lacked, or may have lacked, in the last pass
+	late      []owner // owners that had not answered when the last pass ended; the next uses their answers
+	lacking   []int   // per owner, the hints that it lacked or may have lacked in the last pass
 }
 
-// patience is the part of Timeout that a pass waits for answers about clocks: one silent owner holds up no others.
-const patience = 10
+// clockWaitDivisor limits a pass's wait for clocks to a fraction of Timeout, so that a silent owner delays no others.
+const clockWaitDivisor = 10
 
-// pass goes once over the hints of a partition.
+// pass is one scan of a partition's hints.
 type pass struct {
 	owners []owner
-	until  int64 // answers about clocks are awaited until then
-	began  bool  // the walk has begun: first and after say where it is
+	until  int64 // how long to wait for the owners' clocks
+	began  bool  // the scan has started; first and after hold its position
 	first  bool
 	after  wire.Ref
-	ended  bool // all hints were looked at
-	open   int  // hints under way
-	did    bool // something was sent, taken or deleted
-	again  bool // something is worth looking at again soon
+	ended  bool // all hints were examined
+	open   int  // hints in flight
+	did    bool // a hint was sent, merged or deleted
+	again  bool // another pass should follow soon
 }
 
-// owner is one owner in a pass.
+// owner is the state of one owner during a pass.
 type owner struct {
-	node  ring.NodeID
-	id    uint64        // of the open question about its clock, 0: none
-	until int64         // ... which is put again then
-	clock *causal.Clock // its durable clock, heard in the connection that stands; nil: unknown
-	out   bool          // it is sent nothing in this pass
-	lacks int
+	node    ring.NodeID
+	id      uint64        // of the open request for its clock; 0: none
+	until   int64         // when that request times out
+	clock   *causal.Clock // its durable clock, as reported on the current connection; nil: unknown
+	skipped bool          // it is sent nothing in this pass
+	lacks   int
 }
 
 func (x *part) owner(node ring.NodeID) *owner {
@@ -57,28 +57,28 @@ func (x *part) owner(node ring.NodeID) *owner {
 	return nil
 }
 
-// reaches reports whether an owner can be told of the partition's hints.
-func (m *Keeper) reaches(p ring.Partition) bool {
+// ownerReachable reports whether this node owns the partition or is connected to an owner.
+func (m *Keeper) ownerReachable(p ring.Partition) bool {
 	return slices.ContainsFunc(m.ring.OwnersOf(p), func(o ring.NodeID) bool { return o == m.cfg.Self || m.up[o] })
 }
 
-// begin begins the passes that are due, as many as may be under way.
+// begin starts the passes that are due, up to MaxPasses.
 func (m *Keeper) begin(now int64) {
 	for i := range m.parts {
 		if m.passes >= m.cfg.MaxPasses {
 			return
 		}
 		x := m.parts[(m.next+1+i)%len(m.parts)]
-		if x.pass == nil && now >= x.due && m.reaches(x.partition) {
+		if x.pass == nil && now >= x.due && m.ownerReachable(x.partition) {
 			m.passes++
 			x.again = false
-			x.pass = &pass{until: now + m.cfg.Timeout/patience, first: true}
+			x.pass = &pass{until: now + m.cfg.Timeout/clockWaitDivisor, first: true}
 			for _, node := range m.ring.OwnersOf(x.partition) {
 				x.pass.owners = append(x.pass.owners, x.lateOf(now, node, !m.up[node]))
 			}
 			x.late = x.late[:0]
 			for i := range x.pass.owners {
-				if o := &x.pass.owners[i]; o.node != m.cfg.Self && !o.out && o.id == 0 && o.clock == nil {
+				if o := &x.pass.owners[i]; o.node != m.cfg.Self && !o.skipped && o.id == 0 && o.clock == nil {
 					m.ask(now, x, o)
 				}
 			}
@@ -86,18 +86,18 @@ func (m *Keeper) begin(now int64) {
 	}
 }
 
-// lateOf is how an owner begins a pass: with its answer to the last one's question, if that came too late or may still
-// come. Where an answer takes longer than a pass waits for it, passes would else never learn anything.
-func (x *part) lateOf(now int64, node ring.NodeID, out bool) owner {
+// lateOf returns an owner's initial state for a pass. It carries over the previous pass's request if the answer came
+// late or may still come. Otherwise an owner that answers more slowly than a pass waits would never be heard.
+func (x *part) lateOf(now int64, node ring.NodeID, skipped bool) owner {
 	for _, o := range x.late {
-		if o.node == node && !out && (o.clock != nil || o.id != 0 && now < o.until) {
+		if o.node == node && !skipped && (o.clock != nil || o.id != 0 && now < o.until) {
 			return owner{node: node, id: o.id, until: o.until, clock: o.clock}
 		}
 	}
-	return owner{node: node, out: out}
+	return owner{node: node, skipped: skipped}
 }
 
-// asked is the owner that a question went to, in the pass under way or in the last.
+// asked returns the owner that a request was sent to, in this pass or the previous one.
 func (x *part) asked(node ring.NodeID, id uint64) *owner {
 	if o := x.owner(node); o != nil && o.id == id {
 		return o
@@ -109,7 +109,7 @@ func (x *part) asked(node ring.NodeID, id uint64) *owner {
 	return &x.late[i]
 }
 
-// ask asks an owner what it holds durably.
+// ask requests an owner's durable clock.
 func (m *Keeper) ask(now int64, x *part, o *owner) {
 	o.id, o.until = m.id(), now+m.cfg.Timeout
 	m.send(o.node, wire.Item{Kind: wire.ItemDurable, ID: o.id, Partition: x.partition})
@@ -139,32 +139,32 @@ func (m *Keeper) onAdvert(now int64, from ring.NodeID, it *wire.Item) {
 		}
 		return
 	case !heard:
-		o.out, x.pass.again = true, true
+		o.skipped, x.pass.again = true, true
 	default:
-		x.again = x.again || x.pass.began // it has missed a part of the walk
+		x.again = x.again || x.pass.began // the owner has missed part of the scan
 	}
 	m.advance(now, x, m.rows)
 }
 
 func (m *Keeper) onAck(now int64, from ring.NodeID, it *wire.Item) {
-	if it.ID&idBit == 0 { // the coordinator's
+	if it.ID&idBit == 0 { // meant for the coordinator
 		return
 	}
-	i := slices.IndexFunc(m.under, func(f flight) bool { return f.id == it.ID && f.peer == from })
+	i := slices.IndexFunc(m.inFlight, func(f flight) bool { return f.id == it.ID && f.peer == from })
 	if i < 0 {
 		return
 	}
-	x := m.under[i].part
-	m.land(i, !it.Has(wire.FlagRefused))
+	x := m.inFlight[i].part
+	m.endFlight(i, !it.Has(wire.FlagRefused))
 	if x.pass != nil {
 		m.advance(now, x, m.rows)
 	}
 }
 
-// land ends a flight. An owner that did not take its hint is left alone for the rest of the pass.
-func (m *Keeper) land(i int, taken bool) {
-	f := m.under[i]
-	m.under = slices.Delete(m.under, i, i+1)
+// endFlight removes a flight. An owner that did not accept its hint is skipped for the rest of the pass.
+func (m *Keeper) endFlight(i int, taken bool) {
+	f := m.inFlight[i]
+	m.inFlight = slices.Delete(m.inFlight, i, i+1)
 	t := m.targetOf(f.peer)
 	t.UnderWay--
 	if f.pass != f.part.pass {
@@ -180,12 +180,12 @@ func (m *Keeper) land(i int, taken bool) {
 	t.Rejected++
 	f.pass.again = true
 	if o := f.part.owner(f.peer); o != nil {
-		o.out = true
+		o.skipped = true
 	}
 }
 
-// advance goes on with a pass, looking at up to about limit hints, and answers how many are left of that. It stops
-// where an owner has enough under way: the next ones follow its answers.
+// advance continues a pass for about limit hints and returns the unused part of limit. It stops when an owner's window
+// is full; that owner's acknowledgements resume it.
 func (m *Keeper) advance(now int64, x *part, limit int) int {
 	r := x.pass
 	if !r.began {
@@ -195,7 +195,7 @@ func (m *Keeper) advance(now int64, x *part, limit int) int {
 			case now < r.until:
 				return limit
 			default:
-				r.again = true // it may still answer
+				r.again = true // the owner may still answer
 			}
 		}
 		r.began = true
@@ -222,8 +222,7 @@ func (m *Keeper) advance(now int64, x *part, limit int) int {
 	return limit
 }
 
-// offer does with a hint what there is to do, and reports whether it could: an owner that lacks it may have enough
-// under way.
+// offer deletes a hint or sends it to the owners that lack it. It reports false if such an owner's window is full.
 func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 	r, all := x.pass, true
 	m.lack = m.lack[:0]
@@ -237,12 +236,12 @@ func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 			continue
 		}
 		all = false
-		if o.node == m.cfg.Self || clock != nil && !o.out {
+		if o.node == m.cfg.Self || clock != nil && !o.skipped {
 			m.lack = append(m.lack, o)
 		}
 	}
 	if all || len(h.row.Versions) == 0 {
-		if m.store.Full() { // a later pass finds it again
+		if m.store.Full() { // a later pass deletes it
 			return true
 		}
 		m.Stats.Deleted++
@@ -253,7 +252,7 @@ func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 	for _, o := range m.lack {
 		if n := m.targetOf(o.node).UnderWay; o.node != m.cfg.Self &&
 			(n >= m.cfg.Window || n > 0 && m.cfg.Travel.Time(h.row.Size()) > 0) {
-			return false // a large one goes alone, or they would fill the way to the owner
+			return false // large hints go one at a time, so that they do not clog the connection
 		}
 	}
 	for i := range r.owners {
@@ -264,13 +263,13 @@ func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 	for _, o := range m.lack {
 		r.did, r.again = true, true
 		if o.node == m.cfg.Self {
-			m.take(x.partition, h)
+			m.mergeLocally(x.partition, h)
 			continue
 		}
 		id := m.id()
 		r.open++
 		m.targetOf(o.node).UnderWay++
-		m.under = append(m.under, flight{
+		m.inFlight = append(m.inFlight, flight{
 			id: id, peer: o.node, part: x, pass: r, until: now + m.cfg.Timeout + m.cfg.Travel.Time(h.row.Size()),
 		})
 		m.send(o.node, wire.Item{
@@ -285,8 +284,8 @@ func has(clock *causal.Clock, row causal.Row) bool {
 	return !slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return !clock.Contains(v.Dot) })
 }
 
-// take merges a hint of a partition that this node has come to own into the own row.
-func (m *Keeper) take(p ring.Partition, h *hint) {
+// mergeLocally merges a hint into the local row, for a partition that this node now owns.
+func (m *Keeper) mergeLocally(p ring.Partition, h *hint) {
 	rep := m.store.Replica(p)
 	if rep == nil || rep.Syncing || m.store.Full() || has(&rep.Clock, h.row) {
 		return
@@ -306,7 +305,7 @@ func (m *Keeper) take(p ring.Partition, h *hint) {
 	}
 }
 
-// end plans the next pass.
+// end finishes a pass and schedules the next.
 func (m *Keeper) end(now int64, x *part) {
 	r := x.pass
 	x.pass = nil
@@ -326,11 +325,11 @@ func (m *Keeper) end(now int64, x *part) {
 	case x.again:
 		x.due = now
 	case r.again:
-		x.due, x.quiet = now+m.cfg.Retry, 0
+		x.due, x.idle = now+m.cfg.Retry, 0
 	default:
-		if x.quiet = min(x.quiet+1, quietMost); r.did {
-			x.quiet = 0
+		if x.idle = min(x.idle+1, maxIdleShift); r.did {
+			x.idle = 0
 		}
-		x.due = now + m.cfg.Every<<x.quiet
+		x.due = now + m.cfg.Every<<x.idle
 	}
 }

@@ -6,11 +6,11 @@ import (
 	"shoal/ring"
 )
 
-// Target is what one owner is, or was, to be handed since the ring map was installed.
+// Target holds the hint statistics for one owner since the ring map was installed.
 type Target struct {
 	Node     ring.NodeID
-	Waiting  int    // hints that it lacks as far as known; those it was not asked about count
-	UnderWay int    // sent and not answered yet
+	Waiting  int    // hints that it lacks, or has not been asked about
+	UnderWay int    // sent and not yet answered
 	Replayed uint64 // acknowledged
 	Rejected uint64 // refused, or not answered in time
 }
@@ -24,10 +24,10 @@ func (m *Keeper) targetOf(node ring.NodeID) *Target {
 	return t
 }
 
-// Waiting is the number of hints kept here, and their bytes.
+// Waiting returns the number and total size of the stored hints.
 func (m *Keeper) Waiting() (count int, bytes int64) { return m.store.HintStats() }
 
-// Targets lists the owners of partitions with hints and those that were sent any, in the order of their ids.
+// Targets lists the owners of partitions with hints, and the nodes that were sent any, ordered by ID.
 func (m *Keeper) Targets() []Target {
 	out := make([]Target, 0, len(m.target))
 	at := func(node ring.NodeID) *Target {
@@ -49,7 +49,7 @@ func (m *Keeper) Targets() []Target {
 		}
 		return &out[i]
 	}
-	for node := range m.target { // order-free: it is sorted into its place
+	for node := range m.target { // order-free: at inserts in sorted order
 		at(node)
 	}
 	for _, x := range m.parts {

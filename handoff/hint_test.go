@@ -277,7 +277,7 @@ func TestOwnHintsOfANewOwner(t *testing.T) {
 }
 
 // A replica that is being filled promises nothing, and a node that is no owner has nothing to promise.
-func TestWhoSaysWhatIsDurable(t *testing.T) {
+func TestWhichNodesReportADurableClock(t *testing.T) {
 	x := newWorld(t, nil)
 	ask := func(at int, p ring.Partition) wire.Item {
 		x.machines[at].Step(x.now, x.ids[e], []wire.Item{{Kind: wire.ItemDurable, ID: 5, Partition: p}})
@@ -329,7 +329,7 @@ func TestNothingToDoCostsLittle(t *testing.T) {
 }
 
 // A question that is not answered, and an answer to another question, end nothing.
-func TestUnansweredQuestions(t *testing.T) {
+func TestUnansweredRequests(t *testing.T) {
 	x := newWorld(t, nil)
 	row := x.value("k")
 	x.hint(d, hintItem("k", row))
@@ -392,7 +392,7 @@ func TestAnswersThatAlwaysComeLate(t *testing.T) {
 	had, questions := map[ring.NodeID]bool{}, 0
 	for end := x.now + 10_000; x.now < end && m.Held(0); x.now += 10 {
 		for _, o := range m.Outs() {
-			at := due{x.now + 2*m.cfg.Timeout/patience, o.To, wire.Item{Kind: wire.ItemAck, ID: o.Item.ID}}
+			at := due{x.now + 2*m.cfg.Timeout/clockWaitDivisor, o.To, wire.Item{Kind: wire.ItemAck, ID: o.Item.ID}}
 			if o.Item.Kind == wire.ItemDurable {
 				questions++
 				clock := new(causal.Clock)

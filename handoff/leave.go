@@ -9,73 +9,76 @@ import (
 	"shoal/ring"
 )
 
-// Leavings is where replicas stand whose place another node has.
-type Leavings interface {
+// LeaveStore is the storage that the Leaver needs.
+type LeaveStore interface {
 	Replica(p ring.Partition) *causal.Replica
 	Walk(p ring.Partition, deep bool) antientropy.Walk
 	Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error
-	// Drop deletes replicas, durably. One that is made later starts over. not: it cannot be done at the moment.
+	// Drop durably deletes replicas; one that is created later starts empty. done is false if that is not possible now.
 	Drop(ps ...ring.Partition) (done bool, err error)
 }
 
-// LeaveConfig is in milliseconds and counts.
+// LeaveConfig configures a Leaver. Times are in milliseconds.
 type LeaveConfig struct {
 	Self     ring.NodeID
-	Every    int64 // between two looks at what owners lack
-	Grace    int64 // operations that began before a place was lost have ended after it
-	TickRows int   // rows looked at in one Tick
+	Every    int64 // interval between checks of what the owners lack
+	Grace    int64 // time for operations that started before a position was given up to finish
+	TickRows int   // rows scanned per Tick
 }
 
-// Leaver tells which replicas this node holds without a place, so that the owners pull from them, hands them what they
-// lack, and deletes each replica when every owner has it durably. Clocks do not say it all: a row may have vanished, or
-// be damaged, where the clock has it. So each owner has compared its rows with the replica before. It is not safe for
-// concurrent use.
+// Leaver disposes of retired replicas, those of partitions that this node is no longer assigned. It announces them, so
+// that the owners sync from them, pushes the rows that the owners lack, and deletes each replica once every owner has
+// its data durably. Clocks alone do not prove that, because a row may be missing or corrupt although the clock contains
+// its dots, so the replica is first compared with each owner.
+//
+// A Leaver is not safe for concurrent use.
 type Leaver struct {
 	cfg      LeaveConfig
-	store    Leavings
-	lives    *antientropy.PeerClocks
+	store    LeaveStore
+	peers    *antientropy.PeerClocks
 	compared func(p ring.Partition, owner ring.NodeID) bool
 	ring     *ring.Map
 	up       map[ring.NodeID]bool
 	due      int64
-	rows     int // to be looked at in one Tick
+	rows     int // rows to scan per Tick
 	number   uint64
-	since    map[ring.Partition]int64 // when the place was lost, or this node began
-	offers   []*offer                 // one for a partition at most
+	since    map[ring.Partition]int64 // when the position was given up, or this node started
+	offers   []*offer                 // at most one per partition
 	out      []wire.Out
 	Dropped  int // replicas deleted
 }
 
-// offer is a walk over a replica for what its owners lack.
+// offer is a scan of a retired replica for rows that the owners lack.
 type offer struct {
 	partition ring.Partition
 	walk      antientropy.Walk
 	owners    []lacking
-	had       causal.Clock // the replica's own when the walk began
-	all       bool         // so far nobody lacks anything
+	had       causal.Clock // the replica's clock when the scan started
+	all       bool         // so far, no owner lacks anything
 }
 
 type lacking struct {
 	owner ring.NodeID
-	clock *causal.Clock   // durable there when the walk began
-	keys  map[string]bool // of dots that it lacks
+	clock *causal.Clock   // the owner's durable clock when the scan started
+	keys  map[string]bool // keys with dots that the owner lacks
 }
 
-// NewLeaver makes a leaver without a ring map. compared is Comparer's.
+// NewLeaver returns a Leaver without a ring map. compared is Comparer.Compared.
 func NewLeaver(
-	cfg LeaveConfig, store Leavings, lives *antientropy.PeerClocks, compared func(p ring.Partition, owner ring.NodeID) bool,
+	cfg LeaveConfig, store LeaveStore, peers *antientropy.PeerClocks,
+	compared func(p ring.Partition, owner ring.NodeID) bool,
 ) *Leaver {
 	return &Leaver{
-		cfg: cfg, store: store, lives: lives, compared: compared, rows: cfg.TickRows,
+		cfg: cfg, store: store, peers: peers, compared: compared, rows: cfg.TickRows,
 		up: map[ring.NodeID]bool{}, since: map[ring.Partition]int64{},
 	}
 }
 
-// Pace makes each Tick do only share parts in of of its full work.
+// Pace limits each Tick to the fraction share/of of its full work.
 func (m *Leaver) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
 
-// Install makes r the ring map. Offers to owners that stay the same go on: while a node is filled, maps come faster
-// than walks end.
+// Install switches to the ring map r. Offers whose owners are unchanged continue, because during rebalancing new maps
+// arrive faster than scans finish.
 func (m *Leaver) Install(now int64, r *ring.Map) {
 	before := m.ring
 	m.ring, m.due = r, now
@@ -92,7 +95,7 @@ func (m *Leaver) Install(now int64, r *ring.Map) {
 	}
 }
 
-// Holding lists the replicas without a place, of which this node is to have none.
+// Holding lists this node's retired replicas.
 func (m *Leaver) Holding() (list []ring.Partition) {
 	if m.ring == nil {
 		return nil
@@ -105,14 +108,14 @@ func (m *Leaver) Holding() (list []ring.Partition) {
 	return list
 }
 
-// Tick goes on with the offers, deletes what may go, and tells of the rest.
+// Tick continues the offers, deletes the replicas that are no longer needed, and announces the rest.
 func (m *Leaver) Tick(now int64) {
 	if m.ring == nil || len(m.since) == 0 {
 		return
 	}
 	left := m.rows
 	for _, o := range m.offers {
-		if left = m.goOn(o, left); left <= 0 {
+		if left = m.scan(o, left); left <= 0 {
 			break
 		}
 	}
@@ -120,7 +123,7 @@ func (m *Leaver) Tick(now int64) {
 		return
 	}
 	m.due = now + m.cfg.Every
-	m.offers = slices.DeleteFunc(m.offers, func(o *offer) bool { return !m.taken(o) })
+	m.offers = slices.DeleteFunc(m.offers, func(o *offer) bool { return !m.delivered(o) })
 	m.drop()
 	list := m.Holding()
 	for _, p := range list {
@@ -131,23 +134,23 @@ func (m *Leaver) Tick(now int64) {
 			}
 		}
 	}
-	m.tell(list)
+	m.announce(list)
 }
 
-// Busy reports whether there are replicas that wait to be deleted.
+// Busy reports whether any replica awaits deletion.
 func (m *Leaver) Busy() bool { return len(m.since) > 0 }
 
-// taken reports whether a walk found that nobody lacks anything, and that still holds: since it began a late copy may
-// have come here, or an owner's disk may have gone back.
-func (m *Leaver) taken(o *offer) bool {
+// delivered reports whether a scan found that no owner lacks anything, and that is still true. Since the scan started,
+// a late write may have arrived here, or an owner's disk may have been rolled back.
+func (m *Leaver) delivered(o *offer) bool {
 	rep := m.store.Replica(o.partition)
 	return o.all && rep != nil && o.had.Covers(&rep.Clock) && !slices.ContainsFunc(o.owners, func(l lacking) bool {
-		clock := m.lives.Durable(o.partition, l.owner)
-		return clock == nil || !clock.Covers(l.clock) || !m.lives.Serves(o.partition, l.owner)
+		clock := m.peers.Durable(o.partition, l.owner)
+		return clock == nil || !clock.Covers(l.clock) || !m.peers.Serves(o.partition, l.owner)
 	})
 }
 
-// drop deletes the replicas whose offers were taken, once they are compared with all owners.
+// drop deletes the delivered replicas that have been compared with all owners.
 func (m *Leaver) drop() {
 	var gone []ring.Partition
 	for _, o := range m.offers {
@@ -168,8 +171,8 @@ func (m *Leaver) drop() {
 	}
 }
 
-// tell says what is left, also nothing: each time to all, since a word may be lost.
-func (m *Leaver) tell(list []ring.Partition) {
+// announce sends the list of retired replicas, even if empty, to all peers. It repeats, because a message may be lost.
+func (m *Leaver) announce(list []ring.Partition) {
 	m.number++
 	for _, x := range m.ring.Members {
 		if m.up[x.ID] {
@@ -180,14 +183,14 @@ func (m *Leaver) tell(list []ring.Partition) {
 	}
 }
 
-// begin starts a walk, once every owner acts for its place and has said what it has durably. Flushes are offered at
-// once.
+// begin starts a scan, once every owner serves its position and has reported its durable clock. It sends missing
+// flushes at once.
 func (m *Leaver) begin(p ring.Partition) *offer {
 	o := &offer{partition: p, all: true, had: m.store.Replica(p).Clock.Clone()}
-	life := m.store.Replica(p).ActorID
+	actor := m.store.Replica(p).ActorID
 	for _, id := range m.ring.OwnersOf(p) {
-		clock := m.lives.Durable(p, id)
-		if clock == nil || !m.lives.Serves(p, id) {
+		clock := m.peers.Durable(p, id)
+		if clock == nil || !m.peers.Serves(p, id) {
 			return nil
 		}
 		then := clock.Clone()
@@ -198,7 +201,7 @@ func (m *Leaver) begin(p ring.Partition) *offer {
 				o.all = false
 				m.out = append(m.out, wire.Out{
 					To:   id,
-					Item: wire.Item{Kind: wire.ItemFlush, Partition: p, ActorID: life, Dot: e.Dot, Clock: e.Dropped},
+					Item: wire.Item{Kind: wire.ItemFlush, Partition: p, ActorID: actor, Dot: e.Dot, Clock: e.Dropped},
 				})
 			}
 			return true
@@ -210,9 +213,9 @@ func (m *Leaver) begin(p ring.Partition) *offer {
 	return o
 }
 
-// goOn sends the owners rows with versions that they lack, as late messages. What is only in the clock here was
-// superseded, and whatever did that is in a row. It returns how many rows more may be looked at.
-func (m *Leaver) goOn(o *offer, limit int) int {
+// scan sends the owners, as late writes, the rows with versions that they lack. A dot that is only in the clock was
+// superseded by a version that is in some row. scan returns the unused part of limit.
+func (m *Leaver) scan(o *offer, limit int) int {
 	if o.walk == nil {
 		return limit
 	}
@@ -224,7 +227,7 @@ func (m *Leaver) goOn(o *offer, limit int) int {
 	done := o.walk.Next(limit, func(s ring.Slot, key []byte, row causal.Row, err error) {
 		limit--
 		for _, l := range o.owners {
-			if err != nil { // what it had is safe if the owner has processed all that was written to the key
+			if err != nil { // nothing is lost if the owner has processed every write to the key
 				o.all = o.all && !l.keys[string(key)]
 				continue
 			}
@@ -243,19 +246,19 @@ func (m *Leaver) goOn(o *offer, limit int) int {
 	return limit
 }
 
-// Up says that the connection to a peer stands.
+// Up records that a peer is connected.
 func (m *Leaver) Up(now int64, peer ring.NodeID) { m.up[peer], m.due = true, now }
 
-// Down says that the connection to a peer is gone.
+// Down records that a peer disconnected.
 func (m *Leaver) Down(_ int64, peer ring.NodeID) {
 	m.up[peer] = false
 	m.out = slices.DeleteFunc(m.out, func(o wire.Out) bool { return o.To == peer })
 }
 
-// Step has no part in any item.
+// Step does nothing: the Leaver receives no messages.
 func (m *Leaver) Step(int64, ring.NodeID, []wire.Item) {}
 
-// Outs returns what is to be sent, valid until Reset.
+// Outs returns the messages to send. They are valid until Reset.
 func (m *Leaver) Outs() []wire.Out { return m.out }
 
 // Reset empties Outs.

@@ -50,17 +50,17 @@ func newFormer(t *testing.T, rows int) *former {
 	for i := range rows {
 		s.write(fmt.Sprint("k", i))
 	}
-	puller := antientropy.New(antientropy.Config{Self: self}, s)
-	puller.Install(1, r, func(ring.Partition) bool { return true })
-	lives := puller.PeerClocks()
-	lives.Heard(0, owner, causal.Actor(7), &s.replica.Clock, false)
-	s.leaver = NewLeaver(LeaveConfig{Self: self, Every: 100, TickRows: 2}, s, lives,
+	syncer := antientropy.New(antientropy.Config{Self: self}, s)
+	syncer.Install(1, r, func(ring.Partition) bool { return true })
+	peers := syncer.PeerClocks()
+	peers.Heard(0, owner, causal.Actor(7), &s.replica.Clock, false)
+	s.leaver = NewLeaver(LeaveConfig{Self: self, Every: 100, TickRows: 2}, s, peers,
 		func(ring.Partition, ring.NodeID) bool { return true })
 	s.leaver.Install(1, r)
 	return s
 }
 
-func TestMapsAboutOtherPartitionsHoldNoFormerReplica(t *testing.T) {
+func TestUnrelatedMapsDoNotDelayDeletingARetiredReplica(t *testing.T) {
 	s := newFormer(t, 10)
 	for now := int64(1); now < 20 && !s.dropped; now++ {
 		s.leaver.Install(now, s.ring)

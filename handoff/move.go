@@ -8,18 +8,18 @@ import (
 	"shoal/ring"
 )
 
-// Hosting keeps the partition replicas of this node.
-type Hosting interface {
+// RoleStore reads replicas and changes their learner state.
+type RoleStore interface {
 	Replica(p ring.Partition) *causal.Replica
-	// Host is antientropy.Store's; it makes the replicas that are not there.
+	// Host is the same as antientropy.Store.Host. It creates missing replicas.
 	Host(g causal.Learner, ps ...ring.Partition) error
 }
 
-// AssignRoles makes the guests that a ring map asks for and takes its places from the replicas that it gives to others. whole
-// is as of the map before: such a replica has all that was acknowledged with its place. Before anything else goes by
-// the map.
-func AssignRoles(m *ring.Map, self ring.NodeID, store Hosting, whole func(ring.Partition) bool) error {
-	var guests [causal.LearnerRetired + 1][]ring.Partition // by kind
+// AssignRoles creates the learners that a ring map requires, and retires the replicas whose positions it gives to other
+// nodes. inSync reports whether a replica had every acknowledged write under the previous map. Call AssignRoles before
+// anything else uses the map.
+func AssignRoles(m *ring.Map, self ring.NodeID, store RoleStore, inSync func(ring.Partition) bool) error {
+	var learners [causal.LearnerRetired + 1][]ring.Partition // by learner state
 	for i := range m.Q {
 		p := ring.Partition(i)
 		rep, kind := store.Replica(p), causal.NoLearner
@@ -28,27 +28,27 @@ func AssignRoles(m *ring.Map, self ring.NodeID, store Hosting, whole func(ring.P
 		case rep == nil && m.Coming(p, self), rep != nil && rep.Learner == causal.NoLearner && rep.Syncing:
 			kind = causal.LearnerPartial
 		case rep == nil || rep.Learner != causal.NoLearner:
-		case whole(p):
+		case inSync(p):
 			kind = causal.LearnerRetired
-		default: // it may lack its tail, and still have the last good copy of a row
+		default: // it may lack recent writes, but can still hold the last good copy of a row
 			kind = causal.LearnerReady
 		}
-		guests[kind] = append(guests[kind], p)
+		learners[kind] = append(learners[kind], p)
 	}
 	for kind := causal.LearnerPartial; kind <= causal.LearnerRetired; kind++ {
-		if len(guests[kind]) == 0 {
+		if len(learners[kind]) == 0 {
 			continue
 		}
-		if err := store.Host(kind, guests[kind]...); err != nil {
+		if err := store.Host(kind, learners[kind]...); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// DoubtLearners is for a boot after which a tail may be lost: who held a place has not all any more that was acknowledged with
-// it, and nobody will give it back.
-func DoubtLearners(q int, store Hosting) error {
+// DoubtLearners downgrades retired replicas to LearnerReady after a restart that may have lost recent writes. They may
+// now lack writes that they acknowledged, and no sync will restore those.
+func DoubtLearners(q int, store RoleStore) error {
 	var list []ring.Partition
 	for i := range q {
 		if rep := store.Replica(ring.Partition(i)); rep != nil && rep.Learner == causal.LearnerRetired {
@@ -61,40 +61,40 @@ func DoubtLearners(q int, store Hosting) error {
 	return store.Host(causal.LearnerReady, list...)
 }
 
-// Step of a move.
+// Step names a step of a partition move.
 type Step string
 
-// The steps that a node proposes by itself.
+// The steps that a node proposes on its own.
 const (
-	Take Step = "takes places" // it has what their holders have
-	Give Step = "gives places" // lists that are to get shorter
-	Go   Step = "leaves"       // it has nothing left
-	Bury Step = "buries"       // a member that is lost
+	Take Step = "take replica positions"    // its learners have caught up with the holders
+	Give Step = "give up replica positions" // the partitions are to have fewer owners
+	Go   Step = "leave the cluster"         // it holds no more data
+	Bury Step = "remove a lost member"      // it removes a member that was declared lost
 )
 
-// Mover proposes the maps by which places change hands. It is not safe for concurrent use.
+// Mover proposes the ring maps that transfer replica positions. It is not safe for concurrent use.
 type Mover struct {
-	self     ring.NodeID
-	patience int64 // a node that has just begun finds the others first
-	store    Hosting
-	puller   *antientropy.Syncer
-	leaver   *Leaver
-	ring     *ring.Map
-	since    int64
-	due      int64
+	self   ring.NodeID
+	grace  int64 // how long after startup to wait for all owners to connect
+	store  RoleStore
+	syncer *antientropy.Syncer
+	leaver *Leaver
+	ring   *ring.Map
+	since  int64
+	due    int64
 
-	shared map[ring.Partition]causal.Clock // what the other owners must have before their list gets shorter
+	shared map[ring.Partition]causal.Clock // what the other owners must have before the owner list shrinks
 }
 
-// NewMover makes a mover without a ring map. patience is in ms.
-func NewMover(self ring.NodeID, patience int64, store Hosting, puller *antientropy.Syncer, leaver *Leaver) *Mover {
+// NewMover returns a Mover without a ring map. grace is in milliseconds.
+func NewMover(self ring.NodeID, grace int64, store RoleStore, syncer *antientropy.Syncer, leaver *Leaver) *Mover {
 	return &Mover{
-		self: self, patience: patience, store: store, puller: puller, leaver: leaver,
+		self: self, grace: grace, store: store, syncer: syncer, leaver: leaver,
 		shared: map[ring.Partition]causal.Clock{},
 	}
 }
 
-// Install makes r the ring map.
+// Install switches to the ring map r.
 func (m *Mover) Install(now int64, r *ring.Map) {
 	before := m.ring
 	if m.ring = r; before == nil {
@@ -118,10 +118,11 @@ func shrinks(r *ring.Map, p ring.Partition) bool {
 	return want != nil && len(want) < len(r.OwnersOf(p))
 }
 
-// Rest lets the mover propose nothing before a time: proposals of several nodes must not meet again and again.
+// Rest suppresses proposals until the given time, so that those of several nodes do not keep colliding.
 func (m *Mover) Rest(until int64) { m.due = until }
 
-// Next is the map that this node wants next, nil: none. busy reports whether it has clients or hints to look after.
+// Next returns the ring map that this node wants to propose, or nil. busy reports whether the node still has clients or
+// hints.
 func (m *Mover) Next(now int64, busy func() bool) (*ring.Map, Step) {
 	r := m.ring
 	if r == nil || now < m.due ||
@@ -129,7 +130,7 @@ func (m *Mover) Next(now int64, busy func() bool) (*ring.Map, Step) {
 		return nil, ""
 	}
 	if next := r.Taken(m.self, func(p ring.Partition, from ring.NodeID) bool {
-		return (m.connected(p) || now >= m.since+m.patience) && m.puller.Near(p, from)
+		return (m.connected(p) || now >= m.since+m.grace) && m.syncer.Near(p, from)
 	}); next != nil {
 		return next, Take
 	}
@@ -157,34 +158,34 @@ func (m *Mover) Next(now int64, busy func() bool) (*ring.Map, Step) {
 
 func (m *Mover) up(id ring.NodeID) bool { return m.leaver.up[id] }
 
-// connected reports whether all owners of a partition can be reached.
+// connected reports whether all owners of a partition are reachable.
 func (m *Mover) connected(p ring.Partition) bool {
 	return !slices.ContainsFunc(m.ring.OwnersOf(p), func(id ring.NodeID) bool { return id != m.self && !m.up(id) })
 }
 
-// served reports whether this node's replica is whole and all other owners that are not lost have said that they act
-// for their places.
+// served reports whether this node's replica is in sync and all other owners, except lost ones, have confirmed that
+// they serve their positions.
 //
-// They also have on disk what this replica had when the list got shorter last, or was first to. What W of three owners
-// have acknowledged may be with one of the two that are left, and nobody who is asked would have it when that one goes,
-// too.
+// They must also durably hold what this replica had when the owner list last shrank, or was first planned to. A write
+// that W of three owners acknowledged may be on only one of the two that remain, and would be unreachable if that one
+// left too.
 func (m *Mover) served(p ring.Partition) bool {
 	before, known := m.shared[p]
-	return m.puller.InSync(p) && !slices.ContainsFunc(m.ring.OwnersOf(p), func(id ring.NodeID) bool {
+	return m.syncer.InSync(p) && !slices.ContainsFunc(m.ring.OwnersOf(p), func(id ring.NodeID) bool {
 		if id == m.self || m.ring.Lost(id) {
 			return false
 		}
-		has := m.puller.PeerClocks().Durable(p, id)
-		return !m.up(id) || !m.puller.PeerClocks().Serves(p, id) || known && (has == nil || !has.Covers(&before))
+		has := m.syncer.PeerClocks().Durable(p, id)
+		return !m.up(id) || !m.syncer.PeerClocks().Serves(p, id) || known && (has == nil || !has.Covers(&before))
 	})
 }
 
-// Majority reports whether a majority of a map's members are such as said: those who stay must be able to decide the
-// next map.
-func (m *Mover) Majority(r *ring.Map, such func(ring.NodeID) bool) bool {
+// Majority reports whether ok holds for a majority of a map's members. The members that stay must be able to agree on
+// the next map.
+func (m *Mover) Majority(r *ring.Map, ok func(ring.NodeID) bool) bool {
 	n := 0
 	for _, x := range r.Members {
-		if such(x.ID) {
+		if ok(x.ID) {
 			n++
 		}
 	}

@@ -7,30 +7,30 @@ import (
 	"shoal/ring"
 )
 
-// Wait is why a partition does not have the owners yet that it is to have, as one node sees it.
+// Wait explains, from one node's view, why a partition has not reached its target owners.
 type Wait struct {
 	Partition ring.Partition `json:"Partition"`
 	Why       Why            `json:"Why"`
-	For       ring.NodeID    `json:"For"` // whom it waits for; 0: nobody in particular
+	For       ring.NodeID    `json:"For"` // the node that it waits for; 0: none in particular
 }
 
 // Why is a reason to wait.
 type Why uint8
 
-// The reasons, in the order in which a partition that moves meets them.
+// The reasons, in the order in which a moving partition passes through them.
 const (
-	Queued     Why = iota // others are filled first
-	Sourceless            // no owner that could fill it can be reached
-	Filled                // its rows are coming
-	Lagging               // it has all rows, and has to hear what was written since
-	Crowded               // another place of the partition is changing hands
-	Near                  // it takes its place next
-	Handover              // it has its place, and has to hear what the old holder had
-	Offered               // nobody needs this copy any more, once its owners have shown that they have everything
+	Queued     Why = iota // other full syncs go first
+	Sourceless            // no owner is reachable to sync from
+	Filled                // the full sync is running
+	Lagging               // the learner has all rows and is catching up on newer writes
+	Crowded               // another position of the partition is changing hands
+	Near                  // the learner is about to take its position
+	Handover              // the learner has its position and must sync from the previous holder
+	Offered               // the retired replica is deleted once the owners prove that they have everything
 )
 
-// Waits lists what this node's partitions wait for that are to come, or to go.
-func (m *Mover) Waits(fills *FullSyncer) (list []Wait) {
+// Waits lists what this node's incoming and outgoing partitions are waiting for.
+func (m *Mover) Waits(fullSyncer *FullSyncer) (list []Wait) {
 	if m.ring == nil {
 		return nil
 	}
@@ -39,7 +39,7 @@ func (m *Mover) Waits(fills *FullSyncer) (list []Wait) {
 		rep := m.store.Replica(p)
 		switch {
 		case m.ring.Concerns(p, m.self) && rep != nil && rep.Learner != causal.NoLearner:
-			list = append(list, m.comes(p, rep, fills))
+			list = append(list, m.learnerWait(p, rep, fullSyncer))
 		case !m.ring.Concerns(p, m.self) && rep != nil:
 			list = append(list, Wait{p, Offered, m.unproven(p)})
 		}
@@ -47,10 +47,10 @@ func (m *Mover) Waits(fills *FullSyncer) (list []Wait) {
 	return list
 }
 
-// comes says what a guest waits for.
-func (m *Mover) comes(p ring.Partition, rep *causal.Replica, fills *FullSyncer) Wait {
+// learnerWait returns what a learner is waiting for.
+func (m *Mover) learnerWait(p ring.Partition, rep *causal.Replica, fullSyncer *FullSyncer) Wait {
 	if rep.Partial() {
-		f := fills.find(p)
+		f := fullSyncer.find(p)
 		switch {
 		case f != nil && f.source != 0:
 			return Wait{p, Filled, f.source}
@@ -60,23 +60,23 @@ func (m *Mover) comes(p ring.Partition, rep *causal.Replica, fills *FullSyncer) 
 		return Wait{p, Queued, 0}
 	}
 	if m.ring.Position(p, m.self) >= 0 {
-		return Wait{p, Handover, m.puller.Awaited(p)}
+		return Wait{p, Handover, m.syncer.Awaited(p)}
 	}
 	from := m.ring.Gives(p, m.self)
-	if m.puller.Near(p, from) {
+	if m.syncer.Near(p, from) {
 		return Wait{p, Near, 0}
 	}
-	if x := m.puller.Awaited(p); x != 0 {
+	if x := m.syncer.Awaited(p); x != 0 {
 		return Wait{p, Lagging, x}
 	}
 	return Wait{p, Crowded, 0}
 }
 
-// unproven is an owner that has not shown yet that it has all that a former replica has. One that cannot be reached
-// comes first.
+// unproven returns an owner that has not yet proved that it has all data of a retired replica. It prefers an
+// unreachable one.
 func (m *Mover) unproven(p ring.Partition) (id ring.NodeID) {
 	for _, x := range m.ring.OwnersOf(p) {
-		if m.up(x) && m.puller.PeerClocks().Serves(p, x) && m.leaver.compared(p, x) {
+		if m.up(x) && m.syncer.PeerClocks().Serves(p, x) && m.leaver.compared(p, x) {
 			continue
 		}
 		if id == 0 || !m.up(x) {

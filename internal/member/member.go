@@ -19,7 +19,7 @@ type Store interface {
 	handoff.FullSyncStore
 	antientropy.Rows
 	antientropy.GCStore
-	handoff.Leavings
+	handoff.LeaveStore
 
 	// Create makes replicas, CreateSyncing such as are to be filled before they are anything. Durable before they
 	// return.

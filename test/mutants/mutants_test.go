@@ -152,7 +152,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./antientropy", "TestAReplicaIsNotWholeWhileAWriteThatItLostIsUnderWay",
 	},
 	{
-		"an only owner is filled from owners alone", "handoff/fill.go",
+		"an only owner is filled from owners alone", "handoff/fullsync.go",
 		"return len(owners) == 1 &&", "return false &&",
 		"./test/sim", "TestTheOnlyOwnerIsFilledFromWhoLeft",
 	},
@@ -172,7 +172,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestWhoStaysAloneMendsADamagedRowByWhoLeftLast",
 	},
 	{
-		"an only owner waits for its source to catch up", "handoff/fill_merge.go",
+		"an only owner waits for its source to catch up", "handoff/fullsync_merge.go",
 		"return !m.sole(p) ||", "return true ||",
 		"./test/sim", "TestADamagedRowDoesNotHoldUpTheFillOfAnOnlyOwner",
 	},

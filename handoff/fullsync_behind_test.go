@@ -8,7 +8,7 @@ import (
 )
 
 // A replica that is being filled pulls nothing, is not whole, and says nothing about others being behind.
-func TestAFillingReplicaInAPull(t *testing.T) {
+func TestIncrementalSyncDuringAFullSync(t *testing.T) {
 	x := newWard(t, 2, nil)
 	x.stores[0].write("k")
 	x.stores[0].trim()
@@ -31,7 +31,7 @@ func TestAFillingReplicaInAPull(t *testing.T) {
 
 // The log may be trimmed while a pull is under way: a clock that came with a horizon above the one that was asked with
 // is not taken over.
-func TestAHorizonAboveTheQuestionsClockIsNotTakenOver(t *testing.T) {
+func TestAWatermarkAboveTheRequestsClockIsNotAdopted(t *testing.T) {
 	x := newWard(t, 2, nil)
 	p := x.pullers[1]
 	p.Tick(x.now)
@@ -53,7 +53,7 @@ func TestAHorizonAboveTheQuestionsClockIsNotTakenOver(t *testing.T) {
 }
 
 // What closed the gap meanwhile makes a refusal no reason for a fill.
-func TestARefusalOfAnOldClockIsNoReasonForAFill(t *testing.T) {
+func TestARefusalOfAnOldClockStartsNoFullSync(t *testing.T) {
 	x := newWard(t, 2, nil)
 	p := x.pullers[1]
 	p.Tick(x.now)
@@ -70,7 +70,7 @@ func TestARefusalOfAnOldClockIsNoReasonForAFill(t *testing.T) {
 }
 
 // Two cap trims on both sides of a cut: each side is behind the other, and all must become whole again.
-func TestTwoSidesOfACutFillEachOther(t *testing.T) {
+func TestBothSidesOfANetworkPartitionTakeAFullSync(t *testing.T) {
 	x := newWard(t, 3, nil)
 	x.stores[0].write("k")
 	x.pass(2000)

@@ -8,16 +8,16 @@ import (
 	"shoal/ring"
 )
 
-// onFill answers the next range of a replica, whatever state that is in. The clock is from before the first row was
-// read; horizon and flushes are of the same moment, as nothing happens in between.
-func (m *FullSyncer) onFill(from ring.NodeID, it *wire.Item) {
+// onRequest answers with the next range of a replica, whatever its state. The clock, GC watermark and flushes are
+// captured together, before the first row is read.
+func (m *FullSyncer) onRequest(from ring.NodeID, it *wire.Item) {
 	answer := wire.Item{
 		Kind: wire.ItemFullSynced, Flags: wire.FlagRefused, ID: it.ID, Digest: it.Digest, Partition: it.Partition,
 		Repair: &wire.Repair{},
 	}
 	if rep := m.replicaOf(it.Partition); rep == nil && m.ring != nil {
 		answer.Flags |= wire.FlagNothing
-	} else if rep != nil && m.collect(rep, it, &answer) {
+	} else if rep != nil && m.buildAnswer(rep, it, &answer) {
 		answer.Flags &^= wire.FlagRefused
 	}
 	m.out = append(m.out, wire.Out{To: from, Item: answer})
@@ -30,31 +30,31 @@ func (m *FullSyncer) replicaOf(p ring.Partition) *causal.Replica {
 	return m.store.Replica(p)
 }
 
-// collect fills an answer and reports whether everything in the range could be read: a range with a hole would make the
-// other one drop what is still safe there.
-func (m *FullSyncer) collect(rep *causal.Replica, it, answer *wire.Item) bool {
+// buildAnswer adds a range to answer and reports whether all of it was readable. A range with a gap would make the
+// requester drop rows that are still intact there.
+func (m *FullSyncer) buildAnswer(rep *causal.Replica, it, answer *wire.Item) bool {
 	p := it.Partition
 	clock, flushed := rep.Clock.Clone(), rep.Flushed.Clone()
 	answer.ActorID, answer.Clock, answer.Repair.Flushed, answer.Watermark = rep.ActorID, &clock, &flushed, rep.Watermark
-	var holes []wire.KeyDigest
+	var corrupt []wire.KeyDigest
 	done, err := m.store.Range(p, it.Digest == 0, wire.Ref{Partition: p, Slot: it.Slot, Key: it.Key}, m.cfg.MaxRows,
 		m.cfg.MaxBytes,
 		func(slot ring.Slot, key []byte, row causal.Row, err error) {
 			if err != nil {
-				holes = append(holes, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
+				corrupt = append(corrupt, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
 			}
 			answer.Rows = append(answer.Rows, wire.KeyRow{Slot: slot, Key: slices.Clone(key), Row: cloneRow(row)})
 		})
-	if len(holes) > 0 && m.Holes != nil {
-		m.Holes(p, holes)
+	if len(corrupt) > 0 && m.Holes != nil {
+		m.Holes(p, corrupt)
 	}
-	if err != nil || len(holes) > 0 {
+	if err != nil || len(corrupt) > 0 {
 		m.Stats.Unreadable++
 		answer.Rows, answer.Entries = nil, nil
 		return false
 	}
 	if !done && len(answer.Rows) == 0 {
-		return true // the store is getting ready
+		return true // the store is still preparing the scan
 	}
 	if it.Digest == 0 && !rep.Flushed.IsZero() {
 		if err := m.flushes(p, answer); err != nil {
@@ -66,15 +66,15 @@ func (m *FullSyncer) collect(rep *causal.Replica, it, answer *wire.Item) bool {
 	if done {
 		answer.Flags |= wire.FlagComplete
 	}
-	if !rep.Partial() && m.puller.InSync(p) {
+	if !rep.Partial() && m.syncer.InSync(p) {
 		answer.Flags |= wire.FlagInSync
 	}
 	m.Stats.Served += uint64(len(answer.Rows))
 	return true
 }
 
-// flushes adds the log's flushes: what they dropped is in Flushed, but others must be able to pull them from the
-// replica that is filled. They are few: each is reaped when every owner has it.
+// flushes adds the log's flush entries to answer. Flushed already holds the dots that they dropped, but other owners
+// must be able to sync the entries from the new replica. There are few, since each is trimmed once all owners have it.
 func (m *FullSyncer) flushes(p ring.Partition, answer *wire.Item) error {
 	return m.store.Log(p, &noDots, func(e wire.LogEntry) bool {
 		if e.Dropped != nil {
@@ -86,7 +86,7 @@ func (m *FullSyncer) flushes(p ring.Partition, answer *wire.Item) error {
 
 var noDots causal.Clock
 
-// cloneRow copies a row that is valid for a moment only.
+// cloneRow copies a row out of the store's memory.
 func cloneRow(row causal.Row) causal.Row {
 	out := causal.Row{Versions: slices.Clone(row.Versions), Vector: slices.Clone(row.Vector)}
 	for i := range out.Versions {

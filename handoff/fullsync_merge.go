@@ -10,23 +10,23 @@ import (
 	"shoal/ring"
 )
 
-// known is what a source knew when a range of it was read.
-type known struct {
-	clock   *causal.Clock
-	flushed *causal.Clock
-	horizon causal.Vector
+// sourceState is a source's causal state at the time a range was read.
+type sourceState struct {
+	clock     *causal.Clock
+	flushed   *causal.Clock
+	watermark causal.Vector
 }
 
-// dead reports whether the source has processed a dot that its row lacks, and what took the dot out of the row left its
-// trace there: a vector, a flush, or the horizon. Nothing else takes a dot out of a row, so without a trace the source
-// has lost it (see causal.Replica.Lost), and the copy here may be the last one.
-func (k *known) dead(theirs causal.Row, d causal.Dot) bool {
+// dead reports whether the source has processed a dot that its row lacks, and has evidence of its removal: the row's
+// vector, a flush or the GC watermark. Nothing else removes a dot from a row. Without evidence the source has lost the
+// version (see causal.Replica.Lost), and the local copy may be the last one.
+func (k *sourceState) dead(theirs causal.Row, d causal.Dot) bool {
 	return k.clock.Contains(d) && theirs.Find(d) == nil &&
-		(theirs.Vector.Covers(d) || k.flushed.Contains(d) || k.horizon.Covers(d))
+		(theirs.Vector.Covers(d) || k.flushed.Contains(d) || k.watermark.Covers(d))
 }
 
-// strip takes the dead dots out of a row. The vector stays, as the trace of what was here.
-func (k *known) strip(row, theirs causal.Row) causal.Row {
+// strip removes the dead dots from a row. The vector stays, as evidence of their removal.
+func (k *sourceState) strip(row, theirs causal.Row) causal.Row {
 	left := slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool { return k.dead(theirs, v.Dot) })
 	if len(left) == len(row.Versions) {
 		return row
@@ -34,17 +34,17 @@ func (k *known) strip(row, theirs causal.Row) causal.Row {
 	return causal.Row{Versions: left, Vector: row.Vector}
 }
 
-// sweep looks, a few rows at a time, for rows here that the range lacks altogether.
+// sweep incrementally scans the local rows of a range for keys that the source does not have.
 type sweep struct {
-	known
-	keys    []rowName // the range's, sorted
-	end     rowName   // its last
-	whole   bool      // it goes to the end of the partition
+	sourceState
+	keys    []rowName // the source's keys in the range, sorted
+	end     rowName   // the last of them
+	last    bool      // the range extends to the end of the partition
 	started bool
 	after   wire.Ref
 }
 
-// rowName is a row's place in the order of a partition.
+// rowName is a row's position in the order of a partition.
 type rowName struct {
 	at  ring.Cursor
 	key string
@@ -58,8 +58,8 @@ func (a rowName) compare(b rowName) int {
 	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.key, b.key))
 }
 
-// onFilled takes in a range of the source in the life in which it was begun.
-func (m *FullSyncer) onFilled(now int64, from ring.NodeID, it *wire.Item) {
+// onRange merges a range from the source, provided that the source's actor ID has not changed since range 0.
+func (m *FullSyncer) onRange(now int64, from ring.NodeID, it *wire.Item) {
 	f := m.find(it.Partition)
 	if f == nil || f.source != from || f.id == 0 || f.id != it.ID || f.number != it.Digest {
 		return
@@ -84,23 +84,23 @@ func (m *FullSyncer) onFilled(now int64, from ring.NodeID, it *wire.Item) {
 		f.drop(now)
 		return
 	case len(it.Rows) == 0 && !it.Has(wire.FlagComplete):
-		return // its store is getting ready: the same range is asked for again
-	case f.number == 0 && !f.settled && !it.Has(wire.FlagInSync):
-		f.poor = append(f.poor, from) // a whole one is better: it alone is enough
+		return // the source is still preparing: request the same range again
+	case f.number == 0 && !f.acceptAny && !it.Has(wire.FlagInSync):
+		f.notInSync = append(f.notInSync, from) // prefer a source that is in sync: it suffices on its own
 		f.drop(now)
 		return
 	case f.number == 0:
-		f.clock, f.flushed, f.life, f.sound = it.Clock, it.Repair.Flushed, it.ActorID, it.Has(wire.FlagInSync)
+		f.clock, f.flushed, f.actor, f.sourceInSync = it.Clock, it.Repair.Flushed, it.ActorID, it.Has(wire.FlagInSync)
 		m.takeFlushes(rep, it)
-	case it.ActorID != f.life:
+	case it.ActorID != f.actor:
 		m.Stats.Again++
 		f.begin(from)
 		return
 	}
 	s := &sweep{
-		known: known{clock: it.Clock, flushed: it.Repair.Flushed, horizon: it.Watermark},
-		whole: it.Has(wire.FlagComplete),
-		after: wire.Ref{Partition: it.Partition, Slot: f.after.Slot, Key: f.after.Key}, started: f.number > 0,
+		sourceState: sourceState{clock: it.Clock, flushed: it.Repair.Flushed, watermark: it.Watermark},
+		last:        it.Has(wire.FlagComplete),
+		after:       wire.Ref{Partition: it.Partition, Slot: f.after.Slot, Key: f.after.Key}, started: f.number > 0,
 	}
 	for i := range it.Rows {
 		m.takeRow(rep, f, s, &it.Rows[i])
@@ -113,7 +113,7 @@ func (m *FullSyncer) onFilled(now int64, from ring.NodeID, it *wire.Item) {
 	f.number++
 	f.sweep = s
 	m.budget -= len(it.Rows)
-	m.sweepOn(now, f)
+	m.continueSweep(now, f)
 }
 
 func (m *FullSyncer) takeFlushes(rep *causal.Replica, it *wire.Item) {
@@ -124,9 +124,9 @@ func (m *FullSyncer) takeFlushes(rep *causal.Replica, it *wire.Item) {
 	}
 }
 
-// takeRow merges a row of the source: first what the source knows to be dead goes here, then the late-message rule
-// decides. A row that cannot be read here is replaced if the source has processed all that this replica has.
-func (m *FullSyncer) takeRow(rep *causal.Replica, f *fill, s *sweep, r *wire.KeyRow) {
+// takeRow merges a row of the source: it drops the local versions that the source knows to be dead, then applies
+// Replica.Admit. An unreadable local row is replaced if the source's clock covers this replica's.
+func (m *FullSyncer) takeRow(rep *causal.Replica, f *fullSync, s *sweep, r *wire.KeyRow) {
 	p := f.partition
 	s.keys = append(s.keys, nameOf(r.Slot, r.Key))
 	f.rows++
@@ -137,7 +137,7 @@ func (m *FullSyncer) takeRow(rep *causal.Replica, f *fill, s *sweep, r *wire.Key
 	if err != nil {
 		m.Stats.Unreadable++
 		if !s.clock.Covers(&rep.Clock) {
-			f.left = f.left || m.waitsForRow(p, err)
+			f.incomplete = f.incomplete || m.waitsForRow(p, err)
 			return
 		}
 		var fresh []causal.Dot
@@ -160,16 +160,16 @@ func (m *FullSyncer) takeRow(rep *causal.Replica, f *fill, s *sweep, r *wire.Key
 	}
 }
 
-// waitsForRow reports whether a row that was not read, and whose source is behind this replica, is worth another pass.
-// The sources of an only owner never catch up: its damaged row is left to the comparison, which follows the fill.
+// waitsForRow reports whether an unreadable row, whose source is behind this replica, justifies another pass. The
+// sources of a sole owner never catch up, so its corrupt row is left to the comparison that follows the full sync.
 func (m *FullSyncer) waitsForRow(p ring.Partition, err error) bool {
 	return !m.sole(p) || !errors.Is(err, causal.ErrUnreadable)
 }
 
-// sweepOn looks at more rows here, as the budget allows, and ends the range when all have been looked at.
-func (m *FullSyncer) sweepOn(now int64, f *fill) {
+// continueSweep scans as many local rows as the budget allows, and ends the range when all have been scanned.
+func (m *FullSyncer) continueSweep(now int64, f *fullSync) {
 	s := f.sweep
-	for left := 0; m.budget > 0 && m.budget != left; { // unchanged: the store is getting ready
+	for left := 0; m.budget > 0 && m.budget != left; { // an unchanged budget means that the store is still preparing
 		left = m.budget
 		done, ok := m.sweepSome(f, s, m.budget)
 		if !ok {
@@ -181,16 +181,15 @@ func (m *FullSyncer) sweepOn(now int64, f *fill) {
 			continue
 		}
 		f.sweep = nil
-		if s.whole {
-			m.finish(now, f, s.horizon, s.flushed)
+		if s.last {
+			m.finish(now, f, s.watermark, s.flushed)
 		}
 		return
 	}
 }
 
-// sweepSome looks at up to limit rows. It reports whether that was the last of the range, and whether they could be
-// read.
-func (m *FullSyncer) sweepSome(f *fill, s *sweep, limit int) (done, ok bool) {
+// sweepSome scans up to limit rows. It reports whether it reached the end of the range, and whether the scan succeeded.
+func (m *FullSyncer) sweepSome(f *fullSync, s *sweep, limit int) (done, ok bool) {
 	type changed struct {
 		name rowName
 		row  causal.Row
@@ -201,7 +200,7 @@ func (m *FullSyncer) sweepSome(f *fill, s *sweep, limit int) (done, ok bool) {
 		func(slot ring.Slot, key []byte, row causal.Row, err error) {
 			name := nameOf(slot, key)
 			m.budget--
-			passed = passed || !s.whole && name.compare(s.end) > 0
+			passed = passed || !s.last && name.compare(s.end) > 0
 			if passed {
 				return
 			}
@@ -211,9 +210,9 @@ func (m *FullSyncer) sweepSome(f *fill, s *sweep, limit int) (done, ok bool) {
 			}
 			if err != nil {
 				m.Stats.Unreadable++
-				f.left = f.left ||
+				f.incomplete = f.incomplete ||
 					!s.clock.Covers(&m.store.Replica(f.partition).Clock) && m.waitsForRow(f.partition, err)
-				return // the comparison of replicas mends it
+				return // the Comparer repairs it
 			}
 			if left := s.strip(row, causal.Row{}); len(left.Versions) < len(row.Versions) {
 				m.Stats.Dropped += uint64(len(row.Versions) - len(left.Versions))

@@ -10,7 +10,7 @@ import (
 )
 
 // Rows are taken in no faster than the pace.
-func TestAFillKeepsItsPace(t *testing.T) {
+func TestAFullSyncKeepsItsRateLimit(t *testing.T) {
 	x := newWard(t, 2, func(c *FullSyncConfig) { c.MaxRows, c.TickRows = 2, 100 })
 	x.refillers[1].Pace(1, 100)
 	for i := range 20 {
@@ -62,14 +62,14 @@ func TestASourceIsGivenUpOnlyWhenThatCostsLess(t *testing.T) {
 		}
 		x.alter = func(_, _ int, it *wire.Item) bool { return it.Kind == wire.ItemFullSync }
 		x.pass(300) // Retry is 100
-		if kept := x.refillers[2].fills[0].number > 0; kept != (rows == 200) {
+		if kept := x.refillers[2].syncs[0].number > 0; kept != (rows == 200) {
 			t.Errorf("%d rows: kept %v", rows, kept)
 		}
 	}
 }
 
 // Peers hear which replicas are being filled, and when none is any more.
-func TestPeersAreToldOfFills(t *testing.T) {
+func TestFullSyncsAreAnnounced(t *testing.T) {
 	x := newWard(t, 2, nil)
 	x.stores[0].write("k")
 	x.pass(1500)
@@ -93,7 +93,7 @@ func TestPeersAreToldOfFills(t *testing.T) {
 }
 
 // An answer to another question, of another source or range is not taken.
-func TestOnlyTheOpenQuestionsAnswerIsTaken(t *testing.T) {
+func TestOnlyTheAnswerToTheOpenRequestIsAccepted(t *testing.T) {
 	x := newWard(t, 3, nil)
 	x.stores[0].write("k")
 	x.pass(2000)
@@ -122,7 +122,7 @@ func TestOnlyTheOpenQuestionsAnswerIsTaken(t *testing.T) {
 	x.equal()
 }
 
-func TestWhichReplicasAMapMakesFilling(t *testing.T) {
+func TestWhichReplicasNeedAFullSync(t *testing.T) {
 	m := ring.Found(ring.ClusterID{1}, [32]byte{}, 3, 4, member(1))
 	next, err := m.WithMember(member(2))
 	if err != nil {

@@ -12,15 +12,15 @@ import (
 type shelf struct {
 	memory
 	log    []wire.LogEntry
-	fills  []bool
-	lives  causal.Actor
+	syncs  []bool
+	peers  causal.Actor
 	adopts int
 	ranges int
 }
 
-func newShelf(life causal.Actor) *shelf {
-	return &shelf{lives: life, memory: memory{
-		replica: &causal.Replica{ActorID: life}, rows: map[string]causal.Row{}, damaged: map[string]bool{},
+func newShelf(actor causal.Actor) *shelf {
+	return &shelf{peers: actor, memory: memory{
+		replica: &causal.Replica{ActorID: actor}, rows: map[string]causal.Row{}, damaged: map[string]bool{},
 	}}
 }
 
@@ -53,17 +53,17 @@ func inOrder(a, b string) int { return nameOf(0, []byte(a)).compare(nameOf(0, []
 // firstRead is the one of "a" and "b" that a range shows first.
 var firstRead = slices.MinFunc([]string{"a", "b"}, inOrder)
 
-func (s *shelf) Adopt(_ ring.Partition, clock, flushed *causal.Clock, horizon causal.Vector) {
+func (s *shelf) Adopt(_ ring.Partition, clock, flushed *causal.Clock, watermark causal.Vector) {
 	s.adopts++
 	s.replica.Clock.Union(clock)
 	s.replica.Flushed.Union(flushed)
-	s.replica.Watermark = s.replica.Watermark.Join(horizon)
+	s.replica.Watermark = s.replica.Watermark.Join(watermark)
 }
 
 func (s *shelf) FullSync(_ ring.Partition, on bool) error {
-	s.fills = append(s.fills, on)
-	s.lives++
-	s.replica.Syncing, s.replica.ActorID, s.replica.Seq = on, s.lives, 0
+	s.syncs = append(s.syncs, on)
+	s.peers++
+	s.replica.Syncing, s.replica.ActorID, s.replica.Seq = on, s.peers, 0
 	return nil
 }
 

@@ -40,7 +40,9 @@ func newWard(t *testing.T, n int, change func(*FullSyncConfig)) *ward {
 		p := antientropy.New(antientropy.Config{
 			Self: id, Every: 1000, Retry: 100, W: n/2 + 1, MaxEntries: 100, MaxBytes: 1 << 20, MaxAsked: 10,
 		}, s)
-		cfg := FullSyncConfig{Self: id, Retry: 100, Repeat: 1000, MaxSyncs: 2, MaxRows: 2, MaxBytes: 1 << 20, TickRows: 100}
+		cfg := FullSyncConfig{
+			Self: id, Retry: 100, Repeat: 1000, MaxSyncs: 2, MaxRows: 2, MaxBytes: 1 << 20, TickRows: 100,
+		}
 		if change != nil {
 			change(&cfg)
 		}
@@ -149,7 +151,7 @@ func (x *ward) wipe(i int) {
 	x.install(i, false)
 }
 
-func TestAnEmptyReplicaIsFilledByOneWholeSource(t *testing.T) {
+func TestOneInSyncSourceSufficesForAnEmptyReplica(t *testing.T) {
 	x := newWard(t, 3, nil)
 	for i := range 9 {
 		x.stores[i%3].write(fmt.Sprint("k", i))
@@ -162,8 +164,8 @@ func TestAnEmptyReplicaIsFilledByOneWholeSource(t *testing.T) {
 	x.pass(2000)
 	x.equal()
 	s := x.stores[1]
-	if len(s.rows) != 9 || s.adopts != 1 || !slices.Equal(s.fills, []bool{true, false}) {
-		t.Fatalf("%d rows, %d adoptions, %v", len(s.rows), s.adopts, s.fills)
+	if len(s.rows) != 9 || s.adopts != 1 || !slices.Equal(s.syncs, []bool{true, false}) {
+		t.Fatalf("%d rows, %d adoptions, %v", len(s.rows), s.adopts, s.syncs)
 	}
 	if !s.replica.Clock.CoversVector(x.stores[0].replica.Watermark) {
 		t.Fatal("the horizon is not covered")
@@ -171,7 +173,7 @@ func TestAnEmptyReplicaIsFilledByOneWholeSource(t *testing.T) {
 }
 
 // Where ranges take longer on their way than Retry, for their rows are large or the link is slow, more is waited for.
-func TestAFillOverASlowLink(t *testing.T) {
+func TestAFullSyncOverASlowLink(t *testing.T) {
 	x := newWard(t, 3, nil)
 	for i := range 9 {
 		x.stores[i%3].write(fmt.Sprint("k", i))
@@ -207,7 +209,7 @@ func TestAFillOverASlowLink(t *testing.T) {
 }
 
 // A replica that went back in time has a value whose deletion was reaped: it goes, and what the source never saw stays.
-func TestAFillDropsWhatTheSourceKnowsToBeDead(t *testing.T) {
+func TestAFullSyncDropsWhatTheSourceKnowsToBeDead(t *testing.T) {
 	x := newWard(t, 3, nil)
 	x.stores[0].write("old")
 	x.pass(2000)
@@ -237,7 +239,7 @@ func TestAFillDropsWhatTheSourceKnowsToBeDead(t *testing.T) {
 }
 
 // A row that the source has lost without a trace is not taken for a deletion.
-func TestAFillKeepsWhatTheSourceLost(t *testing.T) {
+func TestAFullSyncKeepsWhatTheSourceLost(t *testing.T) {
 	x := newWard(t, 2, nil)
 	d := x.stores[0].write("k")
 	x.pass(2000)
@@ -276,9 +278,9 @@ func TestTheClockIsTheFirstRanges(t *testing.T) {
 }
 
 // What happened between two ranges makes the fill begin again: see finish.
-func TestAFillBeginsAgain(t *testing.T) {
+func TestAFullSyncRestarts(t *testing.T) {
 	for name, between := range map[string]func(s *shelf){
-		"source reborn":  func(s *shelf) { s.lives++; s.replica.ActorID, s.replica.Seq = s.lives, 0 },
+		"source reborn":  func(s *shelf) { s.peers++; s.replica.ActorID, s.replica.Seq = s.peers, 0 },
 		"source trimmed": func(s *shelf) { s.write(firstRead); s.trim() },
 		"source flushed": func(s *shelf) {
 			clock := s.replica.Clock.Clone()
@@ -309,7 +311,7 @@ func TestAFillBeginsAgain(t *testing.T) {
 }
 
 // Flushes come with the first range, also those that others will want to pull from here.
-func TestAFillBringsTheFlushes(t *testing.T) {
+func TestAFullSyncBringsTheFlushes(t *testing.T) {
 	x := newWard(t, 2, nil)
 	x.stores[0].write("k")
 	x.pass(1500)
@@ -327,7 +329,7 @@ func TestAFillBringsTheFlushes(t *testing.T) {
 }
 
 // Sources that are not whole count only all together.
-func TestAFillFromReplicasThatAreNotWholeNeedsThemAll(t *testing.T) {
+func TestAFullSyncWithoutAnInSyncSourceMergesAll(t *testing.T) {
 	x := newWard(t, 3, nil)
 	v := x.stores[0].write("k")
 	x.pass(2000)
@@ -352,7 +354,7 @@ func TestAFillFromReplicasThatAreNotWholeNeedsThemAll(t *testing.T) {
 }
 
 // A source with a row that it cannot read refuses: a range with a hole would be taken for deletions.
-func TestASourceWithADamagedRowRefuses(t *testing.T) {
+func TestASourceWithACorruptRowRefuses(t *testing.T) {
 	x := newWard(t, 3, nil)
 	v := x.stores[0].write("k")
 	x.pass(2000)
@@ -371,7 +373,7 @@ func TestASourceWithADamagedRowRefuses(t *testing.T) {
 }
 
 // A row that cannot be read here is replaced by that of a source which knows all that this replica knew.
-func TestADamagedRowIsReplacedByAFill(t *testing.T) {
+func TestAFullSyncReplacesACorruptRow(t *testing.T) {
 	x := newWard(t, 2, nil)
 	v := x.stores[0].write("k")
 	x.pass(2000)

@@ -15,7 +15,7 @@ func (s noRoomToMark) FullSync(p ring.Partition, on bool) error {
 }
 
 // A marked replica does not pull, so that nothing would find it to be behind again.
-func TestAReplicaThatWasMarkedOnAFullDiskIsFilled(t *testing.T) {
+func TestAReplicaMarkedOnAFullDiskTakesAFullSync(t *testing.T) {
 	x := newWard(t, 3, nil)
 	x.stores[0].write("k")
 	r := x.refillers[1]
