@@ -5,10 +5,10 @@ import (
 	"shoal/ring"
 )
 
-// A member steps aside while its clock is off or its disk is full: others coordinate in its place. Its frames' headers
-// say so, and those who would go on asking it are sent one at once.
+// A member steps aside while its clock is skewed or its disk is full, and other members coordinate for it. It announces
+// this in its frame headers, and sends every peer a frame as soon as the state changes.
 
-// Header is what the member's frames say of it.
+// Header returns the header for the member's outgoing frames.
 func (m *Member) Header(now int64) wire.Header {
 	h := wire.Header{HLC: m.Clock.hlc(now)}
 	if m.maps.ring != nil {
@@ -17,25 +17,26 @@ func (m *Member) Header(now int64) wire.Header {
 	if m.Clock.off {
 		h.State |= wire.StatePassOver
 	}
-	if m.room.full {
+	if m.disk.full {
 		h.State |= wire.StateFull
 	}
 	return h
 }
 
-// Heard takes in what a frame's header says of its sender. The sender's clock is judged only by quick frames: one that
-// came in pieces was long on its way. The deadlines in any frame are by the clock that it was sent with.
+// Heard handles the header of an incoming frame. Only quick frames are used to estimate the sender's clock skew,
+// because a fragmented frame may have been in transit for long. The deadlines in any frame are relative to the clock in
+// its own header.
 func (m *Member) Heard(now int64, from ring.NodeID, h wire.Header, quick bool) {
 	if quick && m.Clock.heard(now, from, h.HLC) {
-		m.Clock.judge(now)
+		m.Clock.check(now)
 	}
 	m.Coord.View.Heard(now, from, h.HLC)
 	m.Coord.View.PassOver(from, h.State&wire.StatePassOver != 0)
 	m.Coord.View.Full(from, h.State&wire.StateFull != 0)
 }
 
-// stepAside tells the peers. When the member is back, others have coordinated meanwhile: until all of that was pulled,
-// quorums are read before writes.
+// stepAside notifies the peers. When the member resumes, others have coordinated in the meantime, so it reads a quorum
+// before each write until it has synced their writes.
 func (m *Member) stepAside(now int64, aside bool) {
 	if m.maps.ring == nil {
 		return

@@ -5,56 +5,56 @@ import (
 	"shoal/ring"
 )
 
-// ClockConfig says how a member's clock is judged.
+// ClockConfig configures the detection of clock skew.
 type ClockConfig struct {
-	// Dictated leaves the verdict to the driver, which calls SetOff and SetUnsure. A simulator can thus let a member
-	// go on for longer with a wrong clock than its own judgement would.
+	// Dictated leaves the decision to the driver, which calls SetOff and SetUnsure. A simulator uses it to run a member
+	// with a wrong clock for longer than the member itself would.
 	Dictated bool
-	Changed  func(off bool, far, live int) // the member's own verdict has changed: so many live members are far
+	Changed  func(off bool, far, live int) // called when Off changes; far of live members exceed the skew bound
 }
 
-// Clock is how far the members' clocks are from this node's. Causality never uses wall time, but expiry and the order
-// in which siblings are shown do: a node whose clock is more than the bound from more than half of the live members,
-// itself counted among them, is passed over as coordinator.
+// Clock tracks the skew between this node's clock and its peers'. Causality never uses wall time, but expiry and the
+// order of siblings do. A node is skipped as coordinator while its clock differs by more than causal.SkewBound from
+// more than half of the live members, counting itself.
 type Clock struct {
-	m      *Member
-	drift  int64 // ms by which this machine's clock is ahead of the node's time, which never jumps
-	told   int64 // drift when the last jump was counted
-	jumps  uint16
-	peers  map[ring.NodeID]lead
-	off    bool  // this node's clock is the one that is off
-	judged int64 // unix ms
+	m        *Member
+	drift    int64 // ms by which the wall clock is ahead of the node's monotonic time
+	lastJump int64 // drift when the last jump was counted
+	jumps    uint16
+	peers    map[ring.NodeID]lead
+	off      bool  // this node's clock is the skewed one
+	checked  int64 // when check last ran, Unix ms
 }
 
-// lead is by how many ms a live peer's clock is ahead of the node's time: the fastest frame's of the last seconds, so
-// that a network or a node that stood still for a moment does not look like a wrong clock.
+// lead is how many milliseconds a live peer's clock is ahead of the node's time. It uses the fastest frame of the last
+// few seconds, so that a brief network delay or pause does not look like skew.
 type lead struct {
-	last, now int64 // of the last window and of this one
-	since     int64 // this one's start
+	last, now int64 // the maximum in the previous window and in this one
+	since     int64 // start of this window
 	jumps     uint16
 }
 
 const (
-	judgeEvery = 1000 // ms
-	jumpMs     = 100  // a clock that is set by less is slewed, as NTP does
+	checkEvery = 1000 // ms
+	jumpMs     = 100  // smaller changes count as slewing, as NTP does it
 	leadWindow = 5000 // ms
 )
 
-// drifted takes in the drift and reports whether the clock has jumped.
+// drifted records the drift and reports whether the clock has jumped.
 func (c *Clock) drifted(drift int64) bool {
 	c.drift = drift
-	if !beyond(drift-c.told, jumpMs) {
+	if !beyond(drift-c.lastJump, jumpMs) {
 		return false
 	}
-	c.told = drift
+	c.lastJump = drift
 	c.jumps++
 	return true
 }
 
-// hlc is what frames' headers say of this node's clock: the low bits count its jumps.
+// hlc returns the clock value for frame headers. The low 16 bits count the clock's jumps.
 func (c *Clock) hlc(now int64) uint64 { return uint64(now+c.drift)<<16 | uint64(c.jumps) }
 
-// heard takes in what a frame's header says and reports whether it changes the judgement of the peer's clock.
+// heard records the clock in a frame's header, and reports whether the peer is new or crossed the skew bound.
 func (c *Clock) heard(now int64, peer ring.NodeID, hlc uint64) bool {
 	sample, jumps := int64(hlc>>16)-now, uint16(hlc)
 	x, known := c.peers[peer]
@@ -71,7 +71,7 @@ func (c *Clock) heard(now int64, peer ring.NodeID, hlc uint64) bool {
 	return !known || was != c.far(peer)
 }
 
-// Lead is by how many ms a peer's clock is ahead of this machine's; 0 when it was not heard of.
+// Lead returns how many milliseconds a peer's clock is ahead of the local wall clock, or 0 if unknown.
 func (c *Clock) Lead(peer ring.NodeID) int64 {
 	if x, ok := c.peers[peer]; ok {
 		return max(x.last, x.now) - c.drift
@@ -83,8 +83,8 @@ func (c *Clock) far(peer ring.NodeID) bool { return beyond(c.Lead(peer), causal.
 
 func beyond(ms, bound int64) bool { return ms > bound || ms < -bound }
 
-// Drift says by how many ms the machine's wall clock, which expiry goes by, is ahead of the time that steps are told.
-// A jump is judged at once, so that nothing is evaluated by a clock that is known to be wrong.
+// Drift sets how many milliseconds the wall clock, which decides expiry, is ahead of the monotonic time in now. A jump
+// is checked at once, so that no command runs with a clock that is known to be wrong.
 func (c *Clock) Drift(now, ms int64) {
 	jumped := c.drifted(ms)
 	c.m.Coord.Drift(ms)
@@ -94,20 +94,20 @@ func (c *Clock) Drift(now, ms int64) {
 		}
 	}
 	if jumped {
-		c.judge(now)
+		c.check(now)
 	}
 }
 
-// Ahead is what Drift was told last.
+// Ahead returns the last value passed to Drift.
 func (c *Clock) Ahead() int64 { return c.drift }
 
-// Off reports whether the member is passed over for its clock.
+// Off reports whether the member is skipped as coordinator because of clock skew.
 func (c *Clock) Off() bool { return c.off }
 
-// judge compares the member's clock with its peers': once a second, and when a clock has jumped, a peer is gone or
-// the members have changed.
-func (c *Clock) judge(now int64) {
-	c.judged = now
+// check compares the member's clock with its peers'. It runs once a second, and when a clock jumps, a peer disconnects
+// or the membership changes.
+func (c *Clock) check(now int64) {
+	c.checked = now
 	if c.m.cfg.Clock.Dictated {
 		return
 	}
@@ -118,8 +118,8 @@ func (c *Clock) judge(now int64) {
 		}
 	}
 	off := far*2 > live
-	// What was reaped does not come back: for that most members must be there to agree. A member that is alone, or has
-	// just started, may coordinate by its clock, but not reap by it.
+	// Garbage collection cannot be undone, so it needs a majority of all members to agree on the time. A member that is
+	// isolated or has just started may coordinate with its clock, but not collect expired keys.
 	c.SetUnsure(off || r == nil || (live-far)*2 <= len(r.Members))
 	if off != c.off {
 		c.SetOff(now, off)
@@ -127,14 +127,14 @@ func (c *Clock) judge(now int64) {
 	}
 }
 
-// SetOff says whether the clock is off: see ClockConfig.Dictated.
+// SetOff sets whether the clock is skewed. See ClockConfig.Dictated.
 func (c *Clock) SetOff(now int64, off bool) {
 	c.off = off
 	c.m.Coord.View.PassOver(c.m.cfg.Self, off)
 	c.m.stepAside(now, off)
 }
 
-// SetUnsure says whether the clock is, or may be, so far off that it must not decide what has expired.
+// SetUnsure sets whether the clock may be too skewed to decide expiry.
 func (c *Clock) SetUnsure(unsure bool) {
 	c.m.Collector.ClockOff(unsure)
 	c.m.Comparer.ClockOff(unsure)

@@ -9,8 +9,8 @@ const (
 	duplicateReports = 5
 )
 
-// Duplicates decides which of two processes with one identity stops. There are two when a copy of a data directory is
-// started while the original runs. Peers keep the connection they have and report it to the other process.
+// Duplicates decides which of two processes with the same node ID stops. There are two when a copy of a data directory
+// is started while the original runs. Peers keep the connection they have and report it to the other process.
 //
 // The zero value is ready to use.
 type Duplicates struct {
@@ -24,8 +24,8 @@ type duplicate struct {
 	count int
 }
 
-// Report takes in that a peer is connected with the boot other of this node, whose own boot is self. It returns true
-// if this process must stop: it started later than the other, or no peer is connected with it.
+// Report records that a peer is connected to another boot of this node. self is this process's boot. Report returns
+// true if this process must stop, because it started later than the other or has no connected peer.
 func (d *Duplicates) Report(now int64, peer ring.NodeID, self, other uint64, connected bool) (stop bool) {
 	if d.reports == nil {
 		d.reports = map[ring.NodeID]duplicate{}
@@ -39,5 +39,5 @@ func (d *Duplicates) Report(now int64, peer ring.NodeID, self, other uint64, con
 	return r.count >= duplicateReports && now-r.since >= duplicateFor && (self > other || !connected)
 }
 
-// Clear takes in that a peer knows no other process of this node.
+// Clear records that a peer knows no other process of this node.
 func (d *Duplicates) Clear(peer ring.NodeID) { delete(d.reports, peer) }

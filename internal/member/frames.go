@@ -7,47 +7,47 @@ import (
 	"shoal/ring"
 )
 
-// FramesConfig says how items become frames.
+// FramesConfig configures how messages are packed into frames.
 type FramesConfig struct {
-	Bytes int // of a frame, unless it has a single item
-	Room  int // bytes before each frame, for a header of the transport's own
+	Bytes int // maximum size of a frame, unless it holds a single message
+	Room  int // bytes reserved before each frame for the transport's header
 
-	// Postpone lets copies wait that no client waits for. For how long is up to the driver, whose timers are finer than
-	// a member's time: see Frames.Waiting.
+	// Postpone allows delaying the writes that no client waits for. The driver chooses the delay, because its timers
+	// are finer than a member's milliseconds: see Frames.Waiting.
 	Postpone bool
 
 	Emit   func(to ring.NodeID, frame []byte)                  // see wire.AppendFrames
-	Filter func(to ring.NodeID, items []wire.Item) []wire.Item // sees items before they are encoded; may be nil
+	Filter func(to ring.NodeID, items []wire.Item) []wire.Item // sees messages before they are encoded; may be nil
 }
 
-// Frames joins what a member has for each peer into as few frames as fit.
+// Frames packs a member's messages for each peer into as few frames as possible.
 //
-// Copies beyond the W that a client waits for are not sent alone at once: waking the peer for a copy costs as much as
-// all the rest of its way. They go with the next frame for that peer, before its items, so that what one peer is told
-// keeps its order; or when the driver releases them, if nothing else is said.
+// Replica writes beyond the W that a client waits for are not sent immediately, because waking a peer costs as much as
+// all the rest of the write. They are put at the front of the next frame to that peer, which preserves the order of
+// messages, or are sent when the driver calls Release.
 type Frames struct {
 	cfg       FramesConfig
 	postponed []postponed
-	released  bool // this tick sends all that was postponed
+	released  bool // this tick sends all postponed messages
 	scratch   []byte
 }
 
-// What may be postponed for one peer.
+// Limits on the postponed messages for one peer.
 const (
 	postponedBytes = 32 << 10
 	postponedItems = 1 << 10
 )
 
-// Waiting reports whether something is postponed. Then the driver must call Release in time.
+// Waiting reports whether any message is postponed. If so, the driver must call Release soon.
 func (f *Frames) Waiting() bool {
 	return slices.ContainsFunc(f.postponed, func(p postponed) bool { return p.n > 0 })
 }
 
-// Release has all that is postponed leave with this tick.
+// Release makes this tick send all postponed messages.
 func (f *Frames) Release() { f.released = true }
 
-// Transmit emits what the tick has to say, ring maps before all that is said by them. The driver calls it when the
-// tick's changes are stored.
+// Transmit emits the tick's messages, with ring maps before the messages that depend on them. The driver calls it once
+// the tick's changes are stored.
 func (m *Member) Transmit(h wire.Header) {
 	f := &m.Frames
 	for _, o := range m.out.ahead {
@@ -66,7 +66,7 @@ func (m *Member) Transmit(h wire.Header) {
 		}
 	}
 	if cap(f.scratch) > 4*f.cfg.Bytes {
-		f.scratch = nil // one large value must not be held for ever
+		f.scratch = nil // do not retain the memory of one large value
 	}
 }
 
@@ -83,7 +83,7 @@ func (f *Frames) emit(h wire.Header, to ring.NodeID, first wire.Encoded, items [
 	})
 }
 
-// of finds what is postponed for a peer.
+// of returns the postponed messages for a peer.
 func (f *Frames) of(to ring.NodeID) *postponed {
 	i := slices.IndexFunc(f.postponed, func(p postponed) bool { return p.to == to })
 	if i < 0 {
@@ -93,23 +93,23 @@ func (f *Frames) of(to ring.NodeID) *postponed {
 	return &f.postponed[i]
 }
 
-// forget drops what waits for a peer whose connection is gone.
+// forget drops the postponed messages for a peer that disconnected.
 func (f *Frames) forget(peer ring.NodeID) {
 	f.postponed = slices.DeleteFunc(f.postponed, func(p postponed) bool { return p.to == peer })
 }
 
-// postponed are the items that wait for the next frame to one peer.
+// postponed holds the messages that wait for the next frame to one peer.
 type postponed struct {
 	to    ring.NodeID
 	items []byte // encoded
 	n     int
 }
 
-// mayWait reports whether nobody waits for any of the items.
+// mayWait reports whether all the messages can be delayed, because no operation waits for them.
 func mayWait(items []wire.Item) bool {
 	for i := range items {
 		switch it := &items[i]; it.Kind {
-		case wire.ItemLease, wire.ItemLeased: // leases are renewed long before they end
+		case wire.ItemLease, wire.ItemLeased: // leases are renewed long before they expire
 		case wire.ItemWrite, wire.ItemWriteAll:
 			if it.ID != 0 {
 				return false
@@ -121,7 +121,7 @@ func mayWait(items []wire.Item) bool {
 	return true
 }
 
-// add keeps the items if all of them may wait and have room, and reports whether it did.
+// add keeps the messages if all of them may wait and they fit, and reports whether it did.
 func (p *postponed) add(items []wire.Item, maxBytes int) bool {
 	if p.n+len(items) > postponedItems || !mayWait(items) {
 		return false
@@ -129,7 +129,7 @@ func (p *postponed) add(items []wire.Item, maxBytes int) bool {
 	kept := len(p.items)
 	for i := range items {
 		if items[i].RowSize() > maxBytes {
-			p.items = p.items[:kept] // not even tried: the row may have dozens of megabytes
+			p.items = p.items[:kept] // checked before encoding, because a row may be dozens of megabytes
 			return false
 		}
 		if p.items = items[i].Append(p.items); len(p.items) > maxBytes {
@@ -141,7 +141,7 @@ func (p *postponed) add(items []wire.Item, maxBytes int) bool {
 	return true
 }
 
-// take hands out the items, which are valid until the next add.
+// take returns and clears the messages. They are valid until the next add.
 func (p *postponed) take() wire.Encoded {
 	e := wire.Encoded{Bytes: p.items, Items: p.n}
 	p.items, p.n = p.items[:0], 0

@@ -10,12 +10,12 @@ import (
 	"shoal/ring"
 )
 
-// maps is the ring map that the member has, and its part in deciding the next one.
+// maps holds the member's ring map and its part in deciding the next one.
 type maps struct {
 	ring     *ring.Map // nil: none yet
-	encoded  []byte    // it
+	encoded  []byte    // the encoding of ring
 	agree    *ring.Agreement
-	acceptor ring.AcceptorState // as it is on the disk
+	acceptor ring.AcceptorState // as stored on disk
 	asked    map[ring.NodeID]int64
 }
 
@@ -24,42 +24,42 @@ func (x *maps) make(cfg *Config) {
 	x.agree = ring.NewAgreement(cfg.Self, nil, cfg.Acceptor, cfg.Random())
 }
 
-// askAgain is after how many ms a peer is asked again for its map.
+// askAgain is the minimum interval, in milliseconds, between requests for a peer's map.
 const askAgain = 100
 
-// Map is the ring map, nil before there is one.
+// Map returns the ring map, or nil before there is one.
 func (m *Member) Map() *ring.Map { return m.maps.ring }
 
-// Past is what a member knows of itself when it gets its first ring map.
+// Past describes how a member came to have its first ring map.
 type Past struct {
-	Kept     bool // the map was on its disk: it was a member before this boot
-	Replaces bool // it was made in the place of a member that is gone
+	Kept     bool // the map was on its disk: it was a member before this start
+	Replaces bool // it was created to replace a lost member
 }
 
-// Begin gives the member its first ring map, which is on its disk.
+// Begin gives the member its first ring map, which must already be on disk.
 func (m *Member) Begin(now int64, r *ring.Map, past Past) error {
 	m.past = past
 	return m.install(now, r)
 }
 
-// Adopt keeps a newer ring map, goes by it, and tells everybody, before anything that it says by that map.
+// Adopt stores and installs a newer ring map, and sends it to all peers ahead of any message that depends on it.
 func (m *Member) Adopt(now int64, r *ring.Map) {
 	was := m.maps.ring
 	if was == nil || r.Epoch <= was.Epoch {
 		return
 	}
 	if !r.Knows(m.cfg.Self) {
-		m.Moves.unlisted(r)
+		m.Moves.onRemoved(r)
 		return
 	}
 	if !m.store.KeepMap(r) {
-		return // peers that have it say so with each frame, and it is asked for again
+		return // the peers' frame headers show the newer epoch, so it is requested again
 	}
 	if err := m.install(now, r); err != nil {
 		m.cfg.Failed(fmt.Errorf("the ring map of epoch %d cannot be used: %w", r.Epoch, err))
 		return
 	}
-	// also those that the newer one does not list any more: each must hear that it is no member
+	// Use the old member list, so that removed members learn of their removal.
 	for _, x := range was.Members {
 		if m.Linked(x.ID) {
 			m.ShowMap(x.ID)
@@ -67,8 +67,8 @@ func (m *Member) Adopt(now int64, r *ring.Map) {
 	}
 }
 
-// install makes the replicas that a ring map asks for, and gives it to the machines. A replica that it makes is not
-// whole until it has pulled; one that was kept is, unless this boot may have lost a tail.
+// install creates the replicas that a ring map requires, and passes the map to the state machines. A new replica is not
+// in sync until it has synced. An existing one is, unless the node may have lost recent writes.
 func (m *Member) install(now int64, r *ring.Map) error {
 	was, self := m.maps.ring, m.cfg.Self
 	if was != nil && r.Epoch <= was.Epoch {
@@ -77,21 +77,22 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	if !r.Knows(self) {
 		return fmt.Errorf("the ring map of epoch %d does not list this node", r.Epoch)
 	}
-	whole := m.Syncer.InSync
+	inSync := m.Syncer.InSync
 	if was == nil {
-		whole = func(ring.Partition) bool { return !m.store.TailMayBeLost() }
+		inSync = func(ring.Partition) bool { return !m.store.TailMayBeLost() }
 		if m.store.TailMayBeLost() {
 			if err := handoff.DoubtLearners(r.Q, m.store); err != nil {
 				return err
 			}
 		}
 	}
-	if err := handoff.AssignRoles(r, self, m.store, whole); err != nil {
+	if err := handoff.AssignRoles(r, self, m.store, inSync); err != nil {
 		return err
 	}
-	// A founder is whole from the start. But one of several that has the map without its replicas has lost them.
-	founded := was == nil && r.Epoch == 1 && (!m.past.Kept || len(r.Members) == 1)
-	made, err := m.makeReplicas(r, founded)
+	// An initial member starts in sync. But if it is one of several, and has the map on disk without its replicas, it
+	// has lost them.
+	bootstrapped := was == nil && r.Epoch == 1 && (!m.past.Kept || len(r.Members) == 1)
+	made, err := m.createReplicas(r, bootstrapped)
 	if err != nil {
 		return err
 	}
@@ -100,12 +101,12 @@ func (m *Member) install(now int64, r *ring.Map) error {
 		case was != nil && was.Position(p, self) >= 0:
 			return m.Syncer.InSync(p)
 		case made[p]:
-			return founded
+			return bootstrapped
 		}
 		return !m.store.TailMayBeLost()
 	}
 	m.maps.ring, m.maps.encoded = r, r.Append(nil)
-	if m.Coord.Install(now, r); founded {
+	if m.Coord.Install(now, r); bootstrapped {
 		m.Coord.Grants.None()
 	}
 	m.Comparer.Install(now, r)
@@ -117,15 +118,16 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	m.Leaver.Install(now, r)
 	m.Mover.Install(now, r)
 	m.Roster.install(now, was, r)
-	m.Clock.judge(now)
+	m.Clock.check(now)
 	m.cfg.Installed(was, r)
 	m.perform(now, m.maps.agree.Install(r))
 	return nil
 }
 
-// makeReplicas makes those that a ring map asks for and this member does not have. They are to be filled where it
-// stands in another's place, or had them before and lost them; a member that joins an empty cluster only pulls.
-func (m *Member) makeReplicas(r *ring.Map, founded bool) (made map[ring.Partition]bool, err error) {
+// createReplicas creates the replicas that a ring map requires and this member lacks. They need a full sync if the
+// member replaces another, or had them before and lost them. A member that joins an empty cluster only syncs
+// incrementally.
+func (m *Member) createReplicas(r *ring.Map, bootstrapped bool) (made map[ring.Partition]bool, err error) {
 	var list []ring.Partition
 	made = map[ring.Partition]bool{}
 	for i := range r.Q {
@@ -136,18 +138,19 @@ func (m *Member) makeReplicas(r *ring.Map, founded bool) (made map[ring.Partitio
 	switch {
 	case len(list) == 0:
 		return nil, nil
-	case !founded && (m.past.Kept || handoff.NeedsFullSync(r, m.past.Replaces)):
+	case !bootstrapped && (m.past.Kept || handoff.NeedsFullSync(r, m.past.Replaces)):
 		return made, m.store.CreateSyncing(list...)
 	}
 	return made, m.store.Create(list...)
 }
 
-// perform does what the agreement asks for, in its order: durable first, then sent.
+// perform carries out the agreement's effects in the required order: persist, then send.
 func (m *Member) perform(now int64, e ring.AgreeEffects) {
 	x := &m.maps
 	if e.Persist != nil {
 		if !m.store.KeepAcceptor(e.Persist) {
-			// What could not be kept was never said: the agreement goes on from what is on the disk, as after a crash.
+			// No message based on the unsaved state was sent. Restart the agreement from the state on disk, as after a
+			// crash.
 			x.agree = ring.NewAgreement(m.cfg.Self, x.ring, x.acceptor, m.cfg.Random())
 			return
 		}
@@ -161,7 +164,7 @@ func (m *Member) perform(now int64, e ring.AgreeEffects) {
 	}
 }
 
-// Propose begins the agreement on a map that follows the member's.
+// Propose starts the agreement on the next ring map.
 func (m *Member) Propose(now int64, next *ring.Map) error {
 	e, err := m.maps.agree.Propose(now, next)
 	if err == nil {
@@ -170,20 +173,20 @@ func (m *Member) Propose(now int64, next *ring.Map) error {
 	return err
 }
 
-// Proposing reports whether a map of this member's is being decided.
+// Proposing reports whether this member has a proposal in progress.
 func (m *Member) Proposing() bool { return m.maps.agree.Proposing() }
 
-// ShowMap has a peer sent this member's ring map before anything else: see Admit.
+// ShowMap queues this member's ring map for a peer, ahead of all other messages. See Admit.
 func (m *Member) ShowMap(peer ring.NodeID) {
 	if m.maps.ring != nil {
 		m.out.ahead = append(m.out.ahead, wire.Out{To: peer, Item: wire.Item{Kind: wire.ItemMap, Blob: m.maps.encoded}})
 	}
 }
 
-// Admit takes in the ring maps of a frame, and reports whether the rest may be taken in. Whoever acts for a place by a
-// newer map must not be heard by those who go by an older one, in which another member has the place: so a map goes
-// before all that is said by it. That a frame comes without it means that this member could not keep it: then it is
-// asked for again.
+// Admit adopts the ring maps in a frame, and reports whether its other messages may be processed. A node that holds a
+// replica position under a newer map must not be heard by nodes with an older map, in which another member holds it, so
+// a map always precedes the messages that depend on it. If a frame's epoch is still ahead, this member failed to store
+// the map, and requests it again.
 func (m *Member) Admit(now int64, from ring.NodeID, epoch uint64, items []wire.Item) bool {
 	x := &m.maps
 	for i := range items {

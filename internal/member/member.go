@@ -12,7 +12,7 @@ import (
 	"shoal/ring"
 )
 
-// Store is the member's disk. Most of it is what the machines ask for; see there.
+// Store is the member's storage. Most of its methods are documented with the state machines that use them.
 type Store interface {
 	coord.Store
 	handoff.HintStore
@@ -21,19 +21,17 @@ type Store interface {
 	antientropy.GCStore
 	handoff.LeaveStore
 
-	// Create makes replicas, CreateSyncing such as are to be filled before they are anything. Durable before they
-	// return.
+	// Create durably creates replicas. CreateSyncing does the same for replicas that need a full sync first.
 	Create(ps ...ring.Partition) error
 	CreateSyncing(ps ...ring.Partition) error
-	// TailMayBeLost reports whether the disk may lack the last of what it had acknowledged.
+	// TailMayBeLost reports whether the disk may lack the most recent writes that this node acknowledged.
 	TailMayBeLost() bool
-	// KeepMap and KeepAcceptor are durable before they return. false: there is no room, and nothing was kept.
+	// KeepMap and KeepAcceptor store their argument durably. They return false, and store nothing, if the disk is full.
 	KeepMap(r *ring.Map) bool
 	KeepAcceptor(s *ring.AcceptorState) bool
 }
 
-// Config has the settings of all machines, each in its own words. What several of them need stands here once, and is
-// given to those that have it not set.
+// Config holds the settings of all state machines. Shared settings appear once, and New copies them to each machine.
 type Config struct {
 	Self   ring.NodeID
 	R, W   int
@@ -51,22 +49,22 @@ type Config struct {
 	Clock    ClockConfig
 	Moves    MovesConfig
 
-	SpaceAfter int64 // ms for which a disk that was full must have had room
-	AwayAfter  int64 // ms without a connection after which a member is given nothing new
-	// ms that a member which has just begun looks for the others, before it proposes that places change hands
+	SpaceAfter int64 // ms of free space before a full disk is used again
+	AwayAfter  int64 // ms without a connection before a member is assigned no new partitions
+	// Settle is how many milliseconds a member waits for the others after startup, before it proposes moves.
 	Settle int64
 
-	Acceptor ring.AcceptorState // as it was kept last
-	Random   func() uint64      // chance, for the moments at which proposals are repeated
+	Acceptor ring.AcceptorState // as last stored
+	Random   func() uint64      // source of jitter for proposals
 
-	Installed  func(was, now *ring.Map)        // the machines have a new ring map; was is nil after a boot
-	Expelled   func(now *ring.Map)             // a newer map does not list this member; said once
-	Unreadable func(from ring.NodeID, e error) // what a peer said of ring maps cannot be read
-	Failed     func(error)                     // the member cannot go by the map that was decided
+	Installed  func(was, now *ring.Map)        // a new ring map was installed; was is nil at startup
+	Expelled   func(now *ring.Map)             // a newer map does not list this member; called once
+	Unreadable func(from ring.NodeID, e error) // a peer's ring map or agreement message is invalid
+	Failed     func(error)                     // the member cannot install the decided map
 }
 
-// Member is not safe for concurrent use. The machines may be asked, and told what only their driver knows; what all of
-// them are told goes through the member.
+// Member combines the state machines of one node. The driver may query them directly, and pass them what only it knows,
+// but events that concern all of them go through the Member. A Member is not safe for concurrent use.
 type Member struct {
 	Coord      *coord.Machine
 	Syncer     *antientropy.Syncer
@@ -83,31 +81,31 @@ type Member struct {
 	Roster Roster
 	Moves  Moves
 
-	Unsupported uint64 // items of peers that this version does not know
+	Unsupported uint64 // messages from peers that this version does not know
 
 	cfg      Config
 	store    Store
-	parts    []wire.Part // but for the coordinator, in the order in which they are driven
-	joined   int         // from here on: see Join
-	repaired int64       // when the time of the others passed last
+	parts    []wire.Part // all state machines except the coordinator, in calling order
+	joined   int         // index of the first part added by Join
+	repaired int64       // when the background state machines last ticked
 	past     Past
-	room     room
-	pace     pace
+	disk     diskSpace
+	rate     rateLimit
 	peers    peers
 	maps     maps
 	out      outbox
 }
 
-// New makes a member without a ring map.
+// New returns a Member without a ring map.
 func New(cfg Config, store Store) *Member {
 	cfg.distribute()
 	m := &Member{cfg: cfg, Frames: Frames{cfg: cfg.Frames}}
-	m.store = &told{store, m}
+	m.store = &notifyingStore{store, m}
 	store = m.store
 	m.peers.up = map[ring.NodeID]bool{}
 	m.Clock = Clock{m: m, peers: map[ring.NodeID]lead{}}
 	m.Roster = Roster{m: m, missing: map[ring.NodeID]int64{}, replaced: map[ring.NodeID]bool{}}
-	m.Moves.m, m.room.after = m, cfg.SpaceAfter
+	m.Moves.m, m.disk.after = m, cfg.SpaceAfter
 	m.maps.make(&cfg)
 	m.Syncer = antientropy.New(cfg.Sync, store)
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
@@ -123,7 +121,7 @@ func New(cfg Config, store Store) *Member {
 	return m
 }
 
-// holes has guests asked for damaged rows, unless a former replica is still to be compared with them.
+// holes requests corrupt rows from learners, unless a retired replica is still to be compared.
 func (m *Member) holes(p ring.Partition, keys []wire.KeyDigest) {
 	r := m.maps.ring
 	if !slices.ContainsFunc(r.Members, func(x ring.Member) bool {
@@ -133,21 +131,21 @@ func (m *Member) holes(p ring.Partition, keys []wire.KeyDigest) {
 	}
 }
 
-// Drive has the machines driven that the fields hold now, in this order.
+// Drive sets the list of state machines, in calling order, from the Member's current fields.
 func (m *Member) Drive() {
 	m.parts = []wire.Part{m.Syncer, m.Comparer, m.Keeper, m.FullSyncer, m.Collector, m.Retirer, m.Leaver}
 	m.joined = len(m.parts)
 }
 
-// Coordinate makes the coordinator. whole: see coord.New.
-func (m *Member) Coordinate(cfg coord.Config, whole func(ring.Partition) bool) {
+// Coordinate creates the coordinator. For inSync, see coord.New.
+func (m *Member) Coordinate(cfg coord.Config, inSync func(ring.Partition) bool) {
 	cfg.Others = m.Syncer
-	m.Coord = coord.New(cfg, m.store, whole)
+	m.Coord = coord.New(cfg, m.store, inSync)
 	m.Coord.View.ReadFirstUnless(m.Syncer.Current)
 	m.Coord.Parts.Fetch = m.Syncer.Fetch
 }
 
-// distribute gives each machine what all have in common.
+// distribute copies the shared settings to each state machine's configuration.
 func (c *Config) distribute() {
 	c.Sync.Deadline = c.Coord.Timeout
 	c.Coord.Self, c.Sync.Self, c.Compare.Self, c.Handoff.Self, c.FullSync.Self = c.Self, c.Self, c.Self, c.Self, c.Self
@@ -161,10 +159,10 @@ func (c *Config) distribute() {
 	}
 }
 
-// Join has a machine of the driver's own driven with the others, behind them. It gets no ring map.
+// Join adds a state machine of the driver's own, which is called after the others. It receives no ring maps.
 func (m *Member) Join(part wire.Part) { m.parts = append(m.parts, part) }
 
-// Up says that the connection to a boot of a peer stands. The first that the peer hears is this member's ring map.
+// Up records a connection to a boot of a peer. The first message to the peer is this member's ring map.
 func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor) {
 	m.peers.up[peer] = true
 	delete(m.Roster.missing, peer)
@@ -177,11 +175,11 @@ func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor) {
 	m.ShowMap(peer)
 }
 
-// Down says that the connection is gone. Nothing of it may reach the next.
+// Down records that a peer disconnected. No state of this connection may carry over to the next.
 func (m *Member) Down(now int64, peer ring.NodeID) {
 	m.Roster.missing[peer] = now
 	delete(m.Clock.peers, peer)
-	m.Clock.judge(now)
+	m.Clock.check(now)
 	m.Coord.Down(now, peer)
 	for _, part := range m.parts {
 		part.Down(now, peer)
@@ -191,7 +189,7 @@ func (m *Member) Down(now int64, peer ring.NodeID) {
 	m.Frames.forget(peer)
 }
 
-// Step takes in the items of a frame that Admit has let in.
+// Step handles the messages of a frame that Admit has accepted.
 func (m *Member) Step(now int64, from ring.NodeID, items []wire.Item) {
 	m.Coord.Step(now, from, items)
 	for _, part := range m.parts {
@@ -206,15 +204,15 @@ func (m *Member) Step(now int64, from ring.NodeID, items []wire.Item) {
 				m.Coord.Fetched(now, items[i].Partition, from)
 			}
 		}
-		m.take(now, from, &items[i])
+		m.onControl(now, from, &items[i])
 	}
 	if answered && m.Syncer.Eager {
-		m.Syncer.Tick(now) // an answer makes room for the next question: a boot must not wait for the timer
+		m.Syncer.Tick(now) // send the next request now, so that startup does not wait for the timer
 	}
 }
 
-// take handles what concerns no data. The maps themselves were taken in by Admit.
-func (m *Member) take(now int64, from ring.NodeID, it *wire.Item) {
+// onControl handles the messages that carry no data. Admit has already adopted any ring maps.
+func (m *Member) onControl(now int64, from ring.NodeID, it *wire.Item) {
 	switch it.Kind {
 	case wire.ItemInvalid:
 		if answer, ok := it.Unsupported(); ok {
@@ -235,38 +233,38 @@ func (m *Member) take(now int64, from ring.NodeID, it *wire.Item) {
 	}
 }
 
-// repairEvery is how often, ms, repair looks whether there is something to do while it has nothing: clients that wait
-// need the coordinator's time to pass more often than that.
+// repairEvery is the interval, in milliseconds, at which idle background state machines tick. The coordinator ticks
+// more often, because clients wait for it.
 const repairEvery = 10
 
-// Tick lets time pass.
+// Tick advances the time of the state machines.
 func (m *Member) Tick(now int64) {
 	m.Coord.Tick(now)
-	rests := now-m.repaired < repairEvery && now >= m.repaired && !m.Busy(now)
-	if !rests {
+	idle := now-m.repaired < repairEvery && now >= m.repaired && !m.Busy(now)
+	if !idle {
 		m.repaired = now
 	}
 	for i, part := range m.parts {
-		if i >= m.joined || !rests {
+		if i >= m.joined || !idle {
 			part.Tick(now)
 		}
 	}
 	m.fence()
 	m.perform(now, m.maps.agree.Tick(now))
-	if now-m.Clock.judged >= judgeEvery {
-		m.Clock.judge(now)
+	if now-m.Clock.checked >= checkEvery {
+		m.Clock.check(now)
 	}
 }
 
-// Busy reports whether repair has work to do that waits for no answer.
+// Busy reports whether a background state machine has work that does not wait for an answer.
 func (m *Member) Busy(now int64) bool {
 	return m.Comparer.Busy(now) || m.Keeper.Busy(now) || m.FullSyncer.Busy() || m.Retirer.Busy() ||
 		m.Collector.Busy()
 }
 
-// CaughtUp reports whether this member has, of all that it had acknowledged, nothing less than it should: then what its
-// disk may have lost is no matter any more.
+// CaughtUp reports whether all of this member's replicas are in sync, so that any writes its disk lost no longer
+// matter.
 func (m *Member) CaughtUp() bool {
-	whole, all := m.Syncer.InSyncCount()
-	return m.maps.ring != nil && whole == all
+	inSync, all := m.Syncer.InSyncCount()
+	return m.maps.ring != nil && inSync == all
 }

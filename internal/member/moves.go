@@ -8,35 +8,34 @@ import (
 	"shoal/ring"
 )
 
-// MovesConfig has times in ms.
+// MovesConfig configures Moves. Times are in milliseconds.
 type MovesConfig struct {
-	Every int64 // between two proposals, and up to as much again
-	Drain int64 // a member without data stays, so that clients hear of it; twice as long while operations are under way
-	Tell  int64 // between two words of a member that has left to those who stay
+	Every int64 // minimum interval between proposals; jitter adds up to as much again
+	Drain int64 // how long an empty member stays, so that clients notice; doubled while operations run
+	Tell  int64 // interval at which a removed member resends the new map to the remaining ones
 }
 
-// Moves decides when a member proposes the steps by which partitions move, and when a member that has left may end.
+// Moves decides when a member proposes the next step of a partition move, and when a removed member may exit.
 type Moves struct {
 	m        *Member
-	proposed int64     // when the member last had a step to propose
-	empty    int64     // since when the member holds nothing; 0: it holds something
-	drained  bool      // it has held nothing at some time of this boot
+	proposed int64     // when the member last proposed a step
+	empty    int64     // since when the member has held no data; 0: it holds some
+	drained  bool      // it has been empty at some time since startup
 	farewell *ring.Map // the newest map that does not list the member
-	told     int64     // when those who stay were last sent that map
+	sentAt   int64     // when that map was last sent to the remaining members
 }
 
-// rarerMoves is how many times longer a member waits between two proposals while it has clients and more is being
-// copied: each map holds up all members for several fsyncs.
+// rarerMoves multiplies the interval between proposals while the member has clients and full syncs are running, because
+// each new map stalls all members for several fsyncs.
 const rarerMoves = 10
 
-// Next is the map to propose now, nil if there is none. busy reports whether the member still keeps anything for
-// others.
+// Next returns the map to propose now, or nil. busy reports whether the member still holds hints for others.
 func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, handoff.Step) {
 	m, cfg := x.m, &x.m.cfg.Moves
 	if m.Map() == nil || x.farewell != nil || m.Proposing() || m.Full() {
 		return nil, ""
 	}
-	if now < x.proposed+rarerMoves*cfg.Every && !m.pace.alone(now) && m.FullSyncer.Progress().Asking > 0 {
+	if now < x.proposed+rarerMoves*cfg.Every && !m.rate.alone(now) && m.FullSyncer.Progress().Asking > 0 {
 		return nil, ""
 	}
 	next, step := m.Mover.Next(now, busy)
@@ -44,7 +43,7 @@ func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, handoff.Step) {
 		x.empty = 0
 		return nil, ""
 	}
-	if step == handoff.Take && x.restarts(now) {
+	if step == handoff.Take && x.peerRestarting(now) {
 		return nil, ""
 	}
 	if step == handoff.Go {
@@ -60,20 +59,20 @@ func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, handoff.Step) {
 	return next, step
 }
 
-// restarts reports whether a member is missing that may be back in a moment. A place that changed hands meanwhile would
-// leave its partition with two owners less.
-func (x *Moves) restarts(now int64) bool {
+// peerRestarting reports whether a member is disconnected but may be back in a moment. Transferring a position now
+// would leave the partition two owners short.
+func (x *Moves) peerRestarting(now int64) bool {
 	m := x.m
 	return slices.ContainsFunc(m.Map().Members, func(o ring.Member) bool {
 		return o.ID != m.cfg.Self && o.State != ring.Lost && !m.Linked(o.ID) && !m.Roster.Away(now, o.ID)
 	})
 }
 
-// Farewell is the map that does not list the member any more, nil while it is one.
+// Farewell returns the map that removed this member, or nil while it is still a member.
 func (x *Moves) Farewell() *ring.Map { return x.farewell }
 
-// unlisted takes in a map that does not list the member.
-func (x *Moves) unlisted(r *ring.Map) {
+// onRemoved handles a map that does not list the member.
+func (x *Moves) onRemoved(r *ring.Map) {
 	first := x.farewell == nil
 	if first || r.Epoch > x.farewell.Epoch {
 		x.farewell = r
@@ -83,14 +82,14 @@ func (x *Moves) unlisted(r *ring.Map) {
 	}
 }
 
-// MayEnd reports whether a majority of those who stay knows the Farewell. Until then they are told: the member that has
-// left may be the only one that knows what was decided.
+// MayEnd reports whether a majority of the remaining members has the Farewell map. Until then it resends the map,
+// because the removed member may be the only node that knows the decision.
 func (x *Moves) MayEnd(now int64, knows func(ring.NodeID) bool) bool {
 	if x.m.Mover.Majority(x.farewell, knows) {
 		return true
 	}
-	if now >= x.told+x.m.cfg.Moves.Tell {
-		x.told = now
+	if now >= x.sentAt+x.m.cfg.Moves.Tell {
+		x.sentAt = now
 		for _, to := range x.farewell.Members {
 			x.m.Send(to.ID, wire.Item{Kind: wire.ItemMap, Blob: x.farewell.Append(nil)})
 		}
@@ -98,5 +97,5 @@ func (x *Moves) MayEnd(now int64, knows func(ring.NodeID) bool) bool {
 	return false
 }
 
-// Draining reports whether the member holds nothing and is about to leave, or has left.
+// Draining reports whether the member is empty and about to leave, or has left.
 func (x *Moves) Draining() bool { return x.drained || x.farewell != nil }

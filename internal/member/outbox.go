@@ -8,24 +8,24 @@ import (
 	"shoal/ring"
 )
 
-// outbox is what the member itself has for its peers, and what it joins of all machines.
+// outbox holds the member's own outgoing messages, and groups those of all state machines by peer.
 type outbox struct {
-	ahead []wire.Out // ring maps: they go before all that is said by them
+	ahead []wire.Out // ring maps, which precede the messages that depend on them
 	own   []wire.Out
-	boxes []coord.Outbox // those of repair keep their memory
+	boxes []coord.Outbox // background messages by peer; their memory is reused
 	all   []coord.Outbox
 }
 
-// keepItems bounds what a box holds while it rests.
+// keepItems bounds the capacity that a box keeps between ticks.
 const keepItems = 1024
 
-// Send queues an item for a peer.
+// Send queues a message for a peer.
 func (m *Member) Send(to ring.NodeID, it wire.Item) {
 	m.out.own = append(m.out.own, wire.Out{To: to, Item: it})
 }
 
-// boxes joins what all machines have for each peer: that of the coordinator by itself, since clients wait for it. It is
-// valid until Reset.
+// boxes groups all outgoing messages by peer. The coordinator's come first, in their own boxes, because clients wait
+// for them. The result is valid until Reset.
 func (m *Member) boxes() []coord.Outbox {
 	x := &m.out
 	x.boxes = x.boxes[:0]
@@ -53,7 +53,7 @@ func (x *outbox) add(o *wire.Out) {
 	i := slices.IndexFunc(x.boxes, func(b coord.Outbox) bool { return b.To == o.To })
 	if i < 0 {
 		if i = len(x.boxes); i < cap(x.boxes) {
-			x.boxes = x.boxes[:i+1] // with the memory of the box that was there
+			x.boxes = x.boxes[:i+1] // reuses the old box's memory
 		} else {
 			x.boxes = append(x.boxes, coord.Outbox{})
 		}
@@ -62,13 +62,13 @@ func (x *outbox) add(o *wire.Out) {
 	x.boxes[i].Items = append(x.boxes[i].Items, o.Item)
 }
 
-// forget drops what waits for a peer whose connection is gone.
+// forget drops the messages for a peer that disconnected.
 func (x *outbox) forget(peer ring.NodeID) {
 	gone := func(o wire.Out) bool { return o.To == peer }
 	x.ahead, x.own = slices.DeleteFunc(x.ahead, gone), slices.DeleteFunc(x.own, gone)
 }
 
-// Reset ends the tick: what the machines had to say has been sent.
+// Reset ends the tick, after all messages have been sent.
 func (m *Member) Reset() {
 	m.Coord.Reset()
 	for _, part := range m.parts {

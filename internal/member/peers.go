@@ -7,30 +7,29 @@ import (
 	"shoal/ring"
 )
 
-// peers are the other members that there is a connection with, and the boots that are over.
+// peers tracks the connected members and the fenced boots.
 type peers struct {
-	up   map[ring.NodeID]bool
-	over []causal.Actor // closings have asked about them, the newest last
+	up     map[ring.NodeID]bool
+	fenced []causal.Actor // boots that the Retirer has fenced, newest last
 }
 
-// mostOver bounds how many boots are remembered that are over. A greeting that one of them has begun ends within
-// seconds.
-const mostOver = 1024
+// maxFenced bounds the remembered fenced boots. Any handshake that one of them started ends within seconds.
+const maxFenced = 1024
 
-// Linked reports whether there is a connection with a peer.
+// Linked reports whether a peer is connected.
 func (m *Member) Linked(peer ring.NodeID) bool { return m.peers.up[peer] }
 
-// Fenced reports whether nothing of a boot may be taken in any more, since a closing has asked about it: also in a
-// connection that comes to stand only now.
-func (m *Member) Fenced(boot causal.Actor) bool { return slices.Contains(m.peers.over, boot) }
+// Fenced reports whether all frames of a boot must be dropped, because a retirement survey has asked about it. That
+// includes connections that are established later.
+func (m *Member) Fenced(boot causal.Actor) bool { return slices.Contains(m.peers.fenced, boot) }
 
-// fence notes the boots that closings have asked about.
+// fence records the boots that the Retirer has fenced.
 func (m *Member) fence() {
 	x := &m.peers
 	for _, boot := range m.Retirer.Fenced() {
-		if !slices.Contains(x.over, boot) {
-			x.over = append(x.over, boot)
+		if !slices.Contains(x.fenced, boot) {
+			x.fenced = append(x.fenced, boot)
 		}
 	}
-	x.over = slices.Delete(x.over, 0, max(0, len(x.over)-mostOver))
+	x.fenced = slices.Delete(x.fenced, 0, max(0, len(x.fenced)-maxFenced))
 }

@@ -7,40 +7,39 @@ import (
 	"shoal/ring"
 )
 
-// Roster decides who may come into the cluster, and in whose place.
+// Roster decides which nodes may join the cluster, and which member they replace.
 //
-// A node whose folder was lost comes back under its name as another identity and asks to join. It takes the place of
-// the old identity once that is gone: nobody is connected with it, and at its address nobody listens, or another
-// identity answers. An address from which nothing comes back at all may be that of a node which is only cut off: then
-// the newcomer waits.
+// A node that lost its data directory returns with the same name but a new ID, and asks to join. It replaces the old
+// member once that is known to be gone: it has no connection, and at its address either nothing listens or a different
+// node answers. An address that does not respond at all may be behind a network partition, so the new node waits.
 type Roster struct {
 	m        *Member
-	missing  map[ring.NodeID]int64 // members without a connection, and since when
-	replaced map[ring.NodeID]bool  // members that came in the place of others, as far as this boot has seen it
+	missing  map[ring.NodeID]int64 // disconnected members, and since when
+	replaced map[ring.NodeID]bool  // members seen to replace another since startup
 }
 
-// JoinRequest is what a node without a map asks a member.
+// JoinRequest is what a node without a ring map sends to a member.
 type JoinRequest struct {
 	Member ring.Member `json:"Member"`
 	N      int         `json:"N"` // 0: whatever the cluster has
 
-	Staged bool `json:"Staged,omitempty"` // to be given nothing before the next plan
+	Staged bool `json:"Staged,omitempty"` // assign it no partitions until the next plan
 }
 
-// Probe is what the driver has found at a member's address. The zero value says that it has not looked.
+// Probe is the result of probing a member's address. The zero value means that it was not probed.
 type Probe struct {
-	Alive  bool // the member itself has answered
-	Vacant bool // nobody listens there, or somebody else
+	Alive  bool // the member itself answered
+	Vacant bool // nothing listens there, or a different node does
 	Addr   string
 	Err    error // why neither is known
 }
 
-// Refusal is an error that asking again does not change.
+// Refusal is a permanent error: retrying does not help.
 type Refusal string
 
 func (r Refusal) Error() string { return string(r) }
 
-// Namesake finds the member whose place a newcomer would take.
+// Namesake returns the member with the newcomer's name, which the newcomer would replace.
 func Namesake(m *ring.Map, newcomer ring.Member) (ring.Member, bool) {
 	i := slices.IndexFunc(m.Members, func(x ring.Member) bool { return x.Name == newcomer.Name })
 	if i < 0 {
@@ -49,8 +48,8 @@ func Namesake(m *ring.Map, newcomer ring.Member) (ring.Member, bool) {
 	return m.Members[i], true
 }
 
-// Successor is the map that a join asks for: with one more member, or with the newcomer in the place of its Namesake,
-// whose address the driver has probed.
+// Successor returns the map that a join request asks for. It adds a member, or replaces the newcomer's Namesake, whose
+// address the driver has probed.
 func (r *Roster) Successor(now int64, req JoinRequest, namesake Probe) (*ring.Map, error) {
 	m := r.m.Map()
 	if req.N != 0 && req.N != m.N {
@@ -69,7 +68,7 @@ func (r *Roster) Successor(now int64, req JoinRequest, namesake Probe) (*ring.Ma
 	return m.PlanJoin(req.Member, func(id ring.NodeID) bool { return r.Away(now, id) })
 }
 
-// Gone returns nil if a member may be taken for gone for good, else why not.
+// Gone returns nil if a member can be considered permanently gone, and otherwise the reason why not.
 func (r *Roster) Gone(old ring.Member, found Probe) error {
 	switch {
 	case found.Alive:
@@ -85,17 +84,17 @@ func (r *Roster) Gone(old ring.Member, found Probe) error {
 	return nil
 }
 
-// Replaces reports whether a member came in the place of another, as far as this boot has seen it. A newcomer that is
-// not told so only pulls, and is filled as soon as an owner finds it to be behind.
+// Replaces reports whether a member was seen, since startup, to replace another. A new node that is not told so starts
+// with incremental sync, and takes a full sync as soon as an owner finds it to be behind.
 func (r *Roster) Replaces(id ring.NodeID) bool { return r.replaced[id] }
 
-// Away reports whether a member is to be given nothing new, since it could not be reached for a while.
+// Away reports whether a member has been unreachable for so long that it should be assigned no new partitions.
 func (r *Roster) Away(now int64, id ring.NodeID) bool {
 	since, missing := r.missing[id]
 	return missing && now > since+r.m.cfg.AwayAfter
 }
 
-// install notes since when the members of a new map are missing, and which of them came when others went.
+// install records which members of a new map are disconnected, and which of them replaced others.
 func (r *Roster) install(now int64, was, next *ring.Map) {
 	went := was != nil && slices.ContainsFunc(was.Members, func(x ring.Member) bool { return !next.Knows(x.ID) })
 	for _, x := range next.Members {
@@ -108,7 +107,7 @@ func (r *Roster) install(now int64, was, next *ring.Map) {
 	}
 }
 
-// Expulsion is what a node is told that was a member and is not listed by the map.
+// Expulsion returns the error for a former member that the map no longer lists.
 func Expulsion(m *ring.Map, was ring.Member) Refusal {
 	if _, ok := Namesake(m, was); ok {
 		return Refusal(fmt.Sprintf("this node is no longer a member: while it was down, another node took the "+

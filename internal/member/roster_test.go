@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOnlyWhoIsGoneIsReplaced(t *testing.T) {
+func TestOnlyAStoppedMemberIsReplaced(t *testing.T) {
 	newcomer := named(peer)
 	newcomer.ID = 9
 	for _, c := range []struct {

@@ -6,24 +6,24 @@ import (
 	"shoal/ring"
 )
 
-// told is the member's disk as its machines have it: who must know of what is written there is told, whichever machine
-// writes it.
-type told struct {
+// notifyingStore wraps the member's Store. It notifies the coordinator and the Syncer of writes, whichever state
+// machine makes them.
+type notifyingStore struct {
 	Store
 	m *Member
 }
 
-func (s *told) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
+func (s *notifyingStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.Store.Put(ref, row, dots)
 	s.m.Coord.Took(ref.Partition, ref.Key, dots)
 }
 
-func (s *told) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
+func (s *notifyingStore) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	s.Store.Flush(p, dot, dropped)
 	s.m.Coord.Took(p, nil, []causal.Dot{dot})
 }
 
-func (s *told) Renew(p ring.Partition) error {
+func (s *notifyingStore) Renew(p ring.Partition) error {
 	err := s.Store.Renew(p)
 	if err == nil {
 		s.m.Syncer.Renewed(p)
@@ -31,4 +31,4 @@ func (s *told) Renew(p ring.Partition) error {
 	return err
 }
 
-func (s *told) Full() bool { return s.m.room.full }
+func (s *notifyingStore) Full() bool { return s.m.disk.full }

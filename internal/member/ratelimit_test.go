@@ -4,8 +4,8 @@ import (
 	"testing"
 )
 
-func TestPaceShrinksAtOnceAndGrowsSlowly(t *testing.T) {
-	var p pace
+func TestTheRateLimitShrinksAtOnceAndGrowsSlowly(t *testing.T) {
+	var p rateLimit
 	if got := p.adjust(0, 0, false); got != fullPace {
 		t.Fatalf("begins with %d", got)
 	}
@@ -18,21 +18,21 @@ func TestPaceShrinksAtOnceAndGrowsSlowly(t *testing.T) {
 	for range 100 {
 		p.adjust(0, paceSlow+1, false)
 	}
-	if p.share != leastPace {
+	if p.share != minPace {
 		t.Fatalf("while clients wait %d", p.share)
 	}
 	ticks := 0
 	for ; p.share < fullPace; ticks++ {
 		p.adjust(1, 1, false)
 	}
-	if ticks != fullPace-leastPace {
+	if ticks != fullPace-minPace {
 		t.Fatalf("back after %d ticks", ticks)
 	}
 }
 
 // Where there are no clients, a busy machine is no reason to do less, and late ticks make up for what was left out.
-func TestPaceWithoutClients(t *testing.T) {
-	p := pace{share: leastPace}
+func TestTheRateLimitWithoutClients(t *testing.T) {
+	p := rateLimit{share: minPace}
 	for range fullPace {
 		p.adjust(30, 0, true)
 	}
@@ -42,7 +42,7 @@ func TestPaceWithoutClients(t *testing.T) {
 	if got := p.adjust(repairEvery, 0, true); got != (paceAlone+1)*fullPace {
 		t.Errorf("after a tick that was left out it is %d", got)
 	}
-	if got := p.adjust(60_000, 0, true); got != paceMakes*fullPace {
+	if got := p.adjust(60_000, 0, true); got != paceCatchUp*fullPace {
 		t.Errorf("after a minute it is %d", got)
 	}
 	if got := p.adjust(60_000, 0, false); got != fullPace/2 {

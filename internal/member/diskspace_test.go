@@ -5,17 +5,17 @@ import "testing"
 // A disk at the edge of being full changes its node's mind, and with it that of its peers, rarely: at once when it is
 // full, and back only after the engine has had room for a while.
 func TestADiskAtTheEdgeCountsAsFull(t *testing.T) {
-	x := room{after: 3000}
+	x := diskSpace{after: 3000}
 	changes := 0
 	for now := int64(1); now < 60_000; now += 10 {
-		if x.look(now, now < 30_000 && now/10%3 != 0) {
+		if x.update(now, now < 30_000 && now/10%3 != 0) {
 			changes++
 		}
 	}
 	if changes != 2 || x.full {
 		t.Fatalf("%d changes, and at the end full: %v", changes, x.full)
 	}
-	if x.look(60_001, false) {
+	if x.update(60_001, false) {
 		t.Error("nothing has changed")
 	}
 }
