@@ -2,7 +2,7 @@ package causal
 
 import "slices"
 
-// Upto is the clock of every dot of one actor up to n.
+// Upto returns the clock that contains every dot of actor a up to n.
 func Upto(a Actor, n uint64) (c Clock) {
 	if n > 0 {
 		c.entries = []Entry{{Actor: a, Base: n}}
@@ -10,7 +10,7 @@ func Upto(a Actor, n uint64) (c Clock) {
 	return c
 }
 
-// Only is what the clock has of one actor.
+// Only returns the part of the clock that belongs to one actor.
 func (c *Clock) Only(a Actor) (out Clock) {
 	c.settle()
 	if i, ok := c.find(a); ok {
@@ -20,7 +20,7 @@ func (c *Clock) Only(a Actor) (out Clock) {
 	return out
 }
 
-// Len is how many dots the clock has.
+// Len returns the number of dots in the clock.
 func (c *Clock) Len() (n uint64) {
 	for _, e := range c.Entries() {
 		n += e.Base
@@ -31,7 +31,8 @@ func (c *Clock) Len() (n uint64) {
 	return n
 }
 
-// Cut forgets the dots of an actor up to a seq, for who uses a clock as a set of dots, and returns how many there were.
+// Cut removes an actor's dots up to seq and returns how many it removed. It is for callers that use a Clock as a plain
+// set of dots.
 func (c *Clock) Cut(a Actor, seq uint64) (gone uint64) {
 	c.settle()
 	i, ok := c.find(a)
@@ -54,7 +55,7 @@ func (c *Clock) Cut(a Actor, seq uint64) (gone uint64) {
 	switch {
 	case len(e.Above) == 0:
 		c.entries = slices.Delete(c.entries, i, i+1)
-	case e.Above[0].From == 1: // nothing was cut
+	case e.Above[0].From == 1: // nothing was removed
 		e.Base = e.Above[0].To
 		e.drop(0)
 	}

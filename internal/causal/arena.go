@@ -2,38 +2,39 @@ package causal
 
 import "slices"
 
-// Arena decodes containers into memory that it allocates in chunks, so that a decoding costs a small part of an
-// allocation. What it returned stays valid and unchanged as long as the arena is not Reset.
+// Arena decodes rows into memory that it allocates in chunks, which amortizes the cost of allocation. What it returns
+// stays valid and unchanged until Reset.
 //
-// An arena that was Reset once keeps its chunks from then on and uses them again, so that one that is Reset regularly
-// comes to allocate nothing. One that never is leaves full chunks to the collector.
+// After its first Reset an arena keeps and reuses its chunks, so one that is reset regularly stops allocating. One that
+// is never reset leaves full chunks to the Go garbage collector.
 type Arena struct {
 	versions chunks[Version]
 	dots     chunks[Dot]
 	deltas   chunks[Delta]
 	gone     chunks[Touched]
-	again    bool // was Reset
+	reuse    bool // Reset has been called
 
-	lent, spare [][]Version // of large containers
+	lent, spare [][]Version // for large rows
 }
 
 const (
-	arenaChunk  = 128     // items; larger containers get their own slices
-	arenaChunks = 64      // kept of each kind, beside the one being filled
-	arenaLarge  = 8       // slices kept for large containers ...
-	arenaMost   = 1 << 16 // ... of at most so many versions each
+	arenaChunk       = 128     // elements per chunk; larger rows get their own slices
+	arenaChunks      = 64      // chunks kept per type, in addition to the current one
+	arenaLarge       = 8       // slices kept for large rows
+	arenaMaxVersions = 1 << 16 // maximum number of versions in such a slice
 )
 
-// chunks of items of one kind. Memory is used up to the length of now and of those in full.
+// chunks holds the memory for one type. now and the slices in full are in use up to their lengths.
 type chunks[T any] struct {
 	now   []T
 	full  [][]T
 	spare [][]T
 }
 
-// Reset makes the arena's memory available again. Nothing that it returned may be in use; payloads are not its memory.
+// Reset makes the arena's memory available again. Nothing that it returned may still be in use. Payloads are not part
+// of its memory.
 func (a *Arena) Reset() {
-	a.again = true
+	a.reuse = true
 	a.versions.reset()
 	a.dots.reset()
 	a.deltas.reset()
@@ -41,7 +42,7 @@ func (a *Arena) Reset() {
 	for _, x := range a.lent {
 		if len(a.spare) < arenaLarge {
 			x = x[:cap(x)]
-			clear(x) // lets go of payloads
+			clear(x) // releases the payloads
 			a.spare = append(a.spare, x[:0])
 		}
 	}
@@ -49,7 +50,7 @@ func (a *Arena) Reset() {
 	a.lent = a.lent[:0]
 }
 
-// Detach leaves what the arena has returned with whoever holds it: no Reset touches that any more.
+// Detach hands everything that the arena has returned over to its holders, so that Reset no longer affects it.
 func (a *Arena) Detach() {
 	a.versions.detach()
 	a.dots.detach()
@@ -58,10 +59,10 @@ func (a *Arena) Detach() {
 	a.lent = nil
 }
 
-// Poison is Reset for tests that look for users of what is not theirs any more: instead of being used again, the
-// memory is overwritten with versions and dots that nobody ever wrote.
+// Poison replaces Reset in tests that look for use after Reset. Instead of reusing the memory, it overwrites it with
+// invalid versions and dots.
 func (a *Arena) Poison() {
-	a.again = true
+	a.reuse = true
 	for _, x := range a.lent {
 		x = x[:cap(x)]
 		for i := range x {
@@ -80,7 +81,7 @@ var (
 	poisonVersion = Version{Dot: poisonDot, Kind: 0xEE, HLC: poisonDot.Seq, Payload: []byte("recycled")}
 )
 
-// take returns an empty slice with room for n items and no more.
+// take returns an empty slice with a capacity of exactly n.
 func (c *chunks[T]) take(n int, keep bool) []T {
 	if cap(c.now)-len(c.now) < n {
 		c.next(keep)
@@ -102,7 +103,7 @@ func (c *chunks[T]) next(keep bool) {
 }
 
 func (c *chunks[T]) reset() {
-	clear(c.now) // lets go of payloads
+	clear(c.now) // releases the payloads
 	c.now = c.now[:0]
 	for _, f := range c.full {
 		clear(f)
@@ -122,20 +123,20 @@ func (c *chunks[T]) poison(junk T) {
 	*c = chunks[T]{}
 }
 
-// Versions is an empty slice with room for n versions, of the arena's memory unless that is nil.
+// Versions returns an empty slice with capacity n. A nil arena allocates it on the heap.
 func (a *Arena) Versions(n int) []Version { return a.takeVersions(n) }
 
 func (a *Arena) takeVersions(n int) []Version {
 	switch {
-	case a == nil || n > arenaMost || n > arenaChunk/4 && !a.again:
+	case a == nil || n > arenaMaxVersions || n > arenaChunk/4 && !a.reuse:
 		return make([]Version, 0, n)
 	case n > arenaChunk/4:
 		return a.lend(n)
 	}
-	return a.versions.take(n, a.again)
+	return a.versions.take(n, a.reuse)
 }
 
-// lend is an empty slice for a large container, until the next Reset.
+// lend returns an empty slice for a large row, valid until the next Reset.
 func (a *Arena) lend(n int) []Version {
 	i := slices.IndexFunc(a.spare, func(x []Version) bool { return cap(x) >= n && cap(x) <= 4*n })
 	if i < 0 {
@@ -147,28 +148,28 @@ func (a *Arena) lend(n int) []Version {
 	return a.lent[len(a.lent)-1][:0:n]
 }
 
-// Vector is a copy of v with room for one more dot, of the arena's memory unless that is nil.
+// Vector returns a copy of v with capacity for one more dot. A nil arena allocates it on the heap.
 func (a *Arena) Vector(v Vector) Vector { return append(a.takeDots(len(v)+1), v...) }
 
 func (a *Arena) takeDots(n int) Vector {
 	if a == nil || n > arenaChunk/4 {
 		return make(Vector, 0, n)
 	}
-	return a.dots.take(n, a.again)
+	return a.dots.take(n, a.reuse)
 }
 
 func (a *Arena) takeDelta() *Delta {
 	if a == nil {
 		return new(Delta)
 	}
-	return &a.deltas.take(1, a.again)[:1][0]
+	return &a.deltas.take(1, a.reuse)[:1][0]
 }
 
 func (a *Arena) takeGone(n int) []Touched {
 	if a == nil || n == 0 || n > arenaChunk/4 {
 		return make([]Touched, 0, n)
 	}
-	return a.gone.take(n, a.again)
+	return a.gone.take(n, a.reuse)
 }
 
 // Decode is DecodeRow with the arena's memory.
@@ -177,10 +178,10 @@ func (a *Arena) Decode(b []byte) (Row, error) {
 		return Row{Versions: versions, Vector: vector}, nil
 	}
 	d := decoder{b: b, arena: a}
-	return d.container()
+	return d.row()
 }
 
-// Overwrite is row.Discard(row.Context()).Add(v) with the arena's memory: a write that has seen all that the row holds.
+// Overwrite is row.Discard(row.Context()).Add(v) in the arena's memory: a write that has seen everything in the row.
 func (a *Arena) Overwrite(row Row, v Version) Row {
 	return Row{
 		Versions: append(a.takeVersions(1), v),

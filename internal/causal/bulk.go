@@ -2,14 +2,14 @@ package causal
 
 import "slices"
 
-// A value may have dozens of megabytes. The runtime can stop a goroutine between two calls of copy, not within one:
-// while one large call lasts, the collector, which has to stop all of them, keeps the whole process waiting, signs of
-// life to other nodes included. So whoever moves values does it with these, in pieces.
+// A value can be dozens of megabytes. The Go runtime can preempt a goroutine between calls to copy, but not during one.
+// A single large copy would therefore stall the garbage collector's stop-the-world phase, and with it the whole
+// process, including heartbeats. Code that moves values uses these functions, which copy in pieces.
 
-// piece is what is copied at once, bytes.
+// piece is the number of bytes copied at once.
 const piece = 256 << 10
 
-// CopyBytes is copy for bytes of any number.
+// CopyBytes is a preemptible copy.
 func CopyBytes(to, from []byte) {
 	for len(from) > piece {
 		copy(to, from[:piece])
@@ -18,7 +18,7 @@ func CopyBytes(to, from []byte) {
 	copy(to, from)
 }
 
-// AppendBytes is append for bytes of any number.
+// AppendBytes is a preemptible append.
 func AppendBytes(b, x []byte) []byte {
 	if len(x) <= piece {
 		return append(b, x...)
@@ -34,7 +34,7 @@ func appendBulk(b, x []byte) []byte {
 	return b
 }
 
-// GrowBytes is slices.Grow for bytes of any number.
+// GrowBytes is a preemptible slices.Grow.
 func GrowBytes(b []byte, n int) []byte {
 	if cap(b)-len(b) >= n {
 		return b
@@ -46,8 +46,8 @@ func growBulk(b []byte, n int) []byte {
 	if n <= piece && len(b) <= piece {
 		return slices.Grow(b, n)
 	}
-	room := max(n+piece/16, len(b)/4) // a little mostly follows
-	grown := make([]byte, len(b), len(b)+room)
+	extra := max(n+piece/16, len(b)/4) // a little more is usually appended next
+	grown := make([]byte, len(b), len(b)+extra)
 	CopyBytes(grown, b)
 	return grown
 }

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// Range is a run of seqs, both ends included.
+// Range is an inclusive run of sequence numbers.
 type Range struct{ From, To uint64 }
 
-// Entry is what a clock knows of one actor: every seq up to Base, and the runs above it. The runs are sorted,
-// disjoint, not adjacent, and the first begins above Base+1.
+// Entry is a clock's content for one actor: every sequence number up to Base, and the runs in Above. The runs are
+// sorted, disjoint and not adjacent, and the first starts above Base+1.
 type Entry struct {
 	Actor Actor
 	Base  uint64
@@ -19,8 +19,8 @@ type Entry struct {
 // Clock is the exact set of dots that a partition replica has processed. The zero Clock is empty and usable. It is
 // changed in place: copy it with Clone, not by assignment.
 type Clock struct {
-	entries []Entry
-	late    []Dot // processed, but not in the runs yet: see late.go
+	entries  []Entry
+	buffered []Dot // processed dots that are not in entries yet: see clock_buffer.go
 }
 
 // Entries returns the clock's entries sorted by actor. The caller must not change them.
@@ -33,7 +33,7 @@ func (c *Clock) Entries() []Entry {
 func (c *Clock) IsZero() bool { return len(c.entries) == 0 }
 
 func (c *Clock) find(a Actor) (int, bool) {
-	if n := len(c.entries); n > 0 && c.entries[n-1].Actor == a { // the newest life is the last and the busiest
+	if n := len(c.entries); n > 0 && c.entries[n-1].Actor == a { // the newest actor is the last and the busiest
 		return n - 1, true
 	}
 	return slices.BinarySearchFunc(c.entries, a, func(e Entry, a Actor) int { return cmp.Compare(e.Actor, a) })
@@ -42,10 +42,10 @@ func (c *Clock) find(a Actor) (int, bool) {
 // Contains reports whether the dot has been processed.
 func (c *Clock) Contains(d Dot) bool {
 	i, ok := c.find(d.Actor)
-	return ok && (c.entries[i].contains(d.Seq) || len(c.late) > 0 && c.isLate(d))
+	return ok && (c.entries[i].contains(d.Seq) || len(c.buffered) > 0 && c.isBuffered(d))
 }
 
-// Through is the seq up to which the clock has the dot and those behind it without a hole, 0 when it lacks the dot.
+// Through returns the end of the gapless run of dots that contains d, or 0 if the clock lacks d.
 func (c *Clock) Through(d Dot) uint64 {
 	c.settle()
 	i, ok := c.find(d.Actor)
@@ -67,7 +67,7 @@ func (e *Entry) contains(seq uint64) bool {
 	return i > 0 && seq <= e.Above[i-1].To
 }
 
-// after is the index of the first run that begins above seq.
+// after returns the index of the first run that starts above seq.
 func (e *Entry) after(seq uint64) int {
 	i, found := slices.BinarySearchFunc(e.Above, seq, func(r Range, seq uint64) int { return cmp.Compare(r.From, seq) })
 	if found {
@@ -76,7 +76,7 @@ func (e *Entry) after(seq uint64) int {
 	return i
 }
 
-// Base returns the highest seq of the actor up to which the clock has no hole.
+// Base returns the actor's highest sequence number up to which the clock has no gap.
 func (c *Clock) Base(a Actor) uint64 {
 	if i, ok := c.find(a); ok {
 		return c.entries[i].Base
@@ -112,13 +112,13 @@ func (c *Clock) Add(d Dot) bool {
 		e.Base = d.Seq
 		return true
 	}
-	if n := len(e.Above); n > 0 && e.Above[n-1].To == d.Seq-1 && len(c.late) == 0 { // in order, behind a hole
+	if n := len(e.Above); n > 0 && e.Above[n-1].To == d.Seq-1 && len(c.buffered) == 0 { // in order, after a gap
 		e.Above[n-1].To = d.Seq
 		return true
 	}
-	if len(e.Above) >= manyRuns { // else none of this actor waits
+	if len(e.Above) >= manyRuns { // with fewer runs, none of this actor's dots are buffered
 		if d.Seq > e.Base+1 {
-			return c.addLate(e, d)
+			return c.addBuffered(e, d)
 		}
 		c.settle()
 	}
@@ -175,8 +175,8 @@ func (c *Clock) Union(o *Clock) {
 	}
 }
 
-// union merges two sorted lists of runs and restores the form of Entry. It subtracts from starts, never adds to ends:
-// the last seq of all has no successor.
+// union merges two sorted lists of runs and restores the invariants of Entry. It subtracts from starts rather than
+// adding to ends, which could overflow.
 func (e *Entry) union(o *Entry) {
 	e.Base = max(e.Base, o.Base)
 	x, y := e.Above, o.Above
@@ -215,7 +215,7 @@ func (c *Clock) Covers(o *Clock) bool {
 }
 
 func (e *Entry) covers(o *Entry) bool {
-	if o.Base > e.Base { // base+1 is a hole here
+	if o.Base > e.Base { // e lacks e.Base+1
 		return false
 	}
 	for _, r := range o.Above {
@@ -229,7 +229,7 @@ func (e *Entry) covers(o *Entry) bool {
 	return true
 }
 
-// CoversVector reports whether the clock has every dot up to each entry of v: whether its bases reach v.
+// CoversVector reports whether the clock has every dot up to each entry of v, that is, whether its bases reach v.
 func (c *Clock) CoversVector(v Vector) bool {
 	for _, d := range v {
 		if c.Base(d.Actor) < d.Seq {

@@ -8,21 +8,21 @@ import (
 	"slices"
 )
 
-// Format is the first byte of every encoding of this package: the version of the format. Containers have some more.
+// Format is the format version, the first byte of this package's encodings. Rows have additional formats.
 const (
 	Format      = 1
-	formatWide  = 2 // of a container with Elements as earlier versions wrote it: see decoder.narrow
-	formatDelta = 3 // of a difference
-	formatLarge = 4 // of a container with Elements
+	formatWide  = 2 // a row with Elements as earlier versions wrote it: see decoder.narrow
+	formatDelta = 3 // a delta
+	formatLarge = 4 // a row with Elements
 )
 
 // ErrMalformed is wrapped by every decoding error.
 var ErrMalformed = errors.New("malformed causal encoding")
 
-// ErrUnreadable is wrapped by what a store answers about bytes that are damaged. Its other errors may pass.
+// ErrUnreadable is wrapped by a store's errors about corrupt data. Its other errors may be transient.
 var ErrUnreadable = errors.New("unreadable")
 
-// ErrLater is wrapped, too, where the encoding is of a form that this program does not know: a later version of it may.
+// ErrLater is wrapped, along with ErrMalformed, for an encoding that only a later version of shoal may know.
 var ErrLater = errors.New("unknown encoding, probably from a newer version of shoal")
 
 // All encodings are canonical: one value has one encoding, and a decoder refuses any other, so bytes can be compared
@@ -38,8 +38,8 @@ func (v Vector) Append(b []byte) []byte {
 	return b
 }
 
-// Append encodes the container: format, vector, count, then per version the index of its actor in the vector, seq,
-// kind and flags in one byte, hlc, expiry, payload length, payload.
+// Append encodes the row: format, vector, count, then per version the index of its actor in the vector, seq, kind and
+// flags in one byte, hlc, expiry, payload length, payload.
 func (c Row) Append(b []byte) []byte {
 	switch {
 	case c.Elements != nil:
@@ -47,7 +47,7 @@ func (c Row) Append(b []byte) []byte {
 	case c.Delta != nil:
 		return c.appendDelta(b)
 	}
-	if len(c.Versions) > 1000 { // append alone would copy them five times
+	if len(c.Versions) > 1000 { // growing by append would copy them five times
 		b = slices.Grow(b, c.Size())
 	}
 	b = append(b, Format)
@@ -74,7 +74,7 @@ func (c Row) Append(b []byte) []byte {
 	return b
 }
 
-// appendHLC is binary.AppendUvarint, at once for the nine bytes that every time since 2004 takes.
+// appendHLC is binary.AppendUvarint with a fast path for nine bytes, the length of every timestamp since 2004.
 func appendHLC(b []byte, hlc uint64) []byte {
 	last := hlc >> 56
 	if last == 0 || last >= 0x80 {
@@ -86,7 +86,7 @@ func appendHLC(b []byte, hlc uint64) []byte {
 	return append(binary.LittleEndian.AppendUint64(b, x|0x80808080_80808080), byte(last))
 }
 
-// Size is an upper bound of the container's encoded length in bytes.
+// Size returns an upper bound on the row's encoded length in bytes.
 func (c Row) Size() int {
 	n := c.largeSize() + 1 + binary.MaxVarintLen64 + len(c.Vector)*(8+binary.MaxVarintLen64) + binary.MaxVarintLen64
 	for i := range c.Versions {
@@ -98,10 +98,10 @@ func (c Row) Size() int {
 // DecodeRow decodes a whole buffer. Payloads alias b.
 func DecodeRow(b []byte) (Row, error) {
 	d := decoder{b: b}
-	return d.container()
+	return d.row()
 }
 
-func (d *decoder) container() (Row, error) {
+func (d *decoder) row() (Row, error) {
 	var c Row
 	switch f := d.byte(); {
 	case f == formatLarge || f == formatWide:
@@ -149,7 +149,7 @@ func (d *decoder) flat() Row {
 	return c
 }
 
-// version reads a version into a zero one, but for its actor, of which it returns the index.
+// version reads a version into the zero value v, except for its actor, whose index it returns.
 func (d *decoder) version(v *Version) (actor uint64) {
 	b, ok := d.b, true
 	if actor, b, ok = cutUvarint(b); ok {
@@ -177,8 +177,8 @@ func (d *decoder) version(v *Version) (actor uint64) {
 	return actor
 }
 
-// cutUvarint reads a minimal varint from the front of b. Collections have thousands, so up to nine bytes are read
-// at once.
+// cutUvarint reads a minimal varint from the front of b. Collections contain thousands, so it reads up to nine bytes at
+// once.
 func cutUvarint(b []byte) (x uint64, rest []byte, ok bool) {
 	if len(b) == 0 {
 		return 0, nil, false
@@ -326,7 +326,7 @@ func (d *decoder) fail(format string, args ...any) {
 	}
 }
 
-// later fails because of something that is no damage.
+// later fails with ErrLater: the input is unknown rather than corrupt.
 func (d *decoder) later(format string, args ...any) {
 	if d.err == nil {
 		d.err = fmt.Errorf("%w: %s: %w", ErrMalformed, fmt.Sprintf(format, args...), ErrLater)

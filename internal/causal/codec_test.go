@@ -73,7 +73,7 @@ func checkRoundTrip(t *rapid.T, c Row) {
 	}
 }
 
-func TestContainerRoundTrip(t *testing.T) {
+func TestRowRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { checkRoundTrip(t, genContainer.Draw(t, "container")) })
 }
 
@@ -189,7 +189,7 @@ func TestRefusedEncodings(t *testing.T) {
 	}
 }
 
-func TestEveryCutOfAnEncodingIsRefused(t *testing.T) {
+func TestEveryTruncatedEncodingIsRefused(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := genContainer.Draw(t, "container")
 		clock, _ := clockOf(genDots.Draw(t, "clock"))

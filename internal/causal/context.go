@@ -2,8 +2,8 @@ package causal
 
 import "slices"
 
-// Context is what a client has seen of a key: a vector, and single dots that no vector may be raised to without
-// claiming more than was seen. The zero Context has seen nothing.
+// Context is the causal context of a client: what it has seen of a key. It consists of a vector, and individual dots
+// that the vector could not cover without claiming more than was seen. The zero Context has seen nothing.
 type Context struct {
 	Vector Vector
 	Dots   []Dot // sorted, none covered by Vector
@@ -12,7 +12,7 @@ type Context struct {
 // Covers reports whether the client had seen the dot.
 func (x Context) Covers(d Dot) bool { return x.Vector.Covers(d) || slices.Contains(x.Dots, d) }
 
-// With returns the context with one more dot and nothing else.
+// With returns the context extended by exactly the dot d.
 func (x Context) With(d Dot) Context {
 	if x.Covers(d) {
 		return x

@@ -8,19 +8,20 @@ import (
 	"shoal/internal/tally"
 )
 
-// HINCRBY and ZINCRBY add to a number in an element. On two sides of a cut each writes a version with its own sum, and
-// with what it has added since the last plain write, which both had seen: so when the versions meet, what both sides
-// have added counts. The next write replaces them by one. A plain write, or a removal, that one side had not seen is no
-// base for its additions: then the newest version is shown alone.
+// HINCRBY and ZINCRBY add to the number in an element. During a network partition, each side writes a version with its
+// own sum, and records what it has added since the last plain write, which both sides saw. When the versions merge, the
+// increments of both sides count, and the next write replaces them with one version. If one side did not see a plain
+// write or a removal, the increments have no common base, and only the newest version is shown.
 //
-// What was added is the dot of that plain write, zero where there was no element, and a tally.
+// The record, called "added" in this package, is the dot of that plain write (zero if the element did not exist)
+// followed by a tally.
 
-// lives in one tally: beyond them a sum becomes a plain value.
-const countedMost = 16
+// maxTallyActors bounds the actors in one tally. Beyond it, the sum becomes a plain value.
+const maxTallyActors = 16
 
-// Count is what was added to an element after one more addition, which is version v. last is the dot of the version
-// before, zero where there was none, and had what was added to its value, nil where that was written. nil: the sum is
-// to be written as a plain value.
+// Count returns an element's "added" record after the increment by, which is written as version v. last is the dot of
+// the previous version, or zero if there was none, and had is that version's record, or nil if it was a plain write. A
+// nil result means that the sum must be written as a plain value.
 func Count(had []byte, last Dot, by tally.Amount, v Version) []byte {
 	var t tally.Tally
 	if len(had) >= baseBytes {
@@ -28,7 +29,7 @@ func Count(had []byte, last Dot, by tally.Amount, v Version) []byte {
 		last = baseOf(had)
 	}
 	t.Add(by, uint64(v.Dot.Actor), v.HLC)
-	if t.Len() > countedMost {
+	if t.Len() > maxTallyActors {
 		return nil
 	}
 	b := binary.BigEndian.AppendUint64(make([]byte, 0, 64), uint64(last.Actor))
@@ -39,12 +40,13 @@ const baseBytes = 16
 
 func baseOf(added []byte) Dot {
 	if len(added) < baseBytes {
-		return Dot{} // nobody writes this
+		return Dot{} // never written
 	}
 	return Dot{Actor(binary.BigEndian.Uint64(added)), binary.BigEndian.Uint64(added[8:])}
 }
 
-// Together is what several live versions of one element show, what was added to that, and the dot for Count.
+// Together merges the live versions of one element. It returns the visible value, its "added" record, and the dot to
+// pass to Count.
 func Together(versions []Version) (value, added []byte, last Dot) {
 	list := make([]element, len(versions))
 	newest := 0
@@ -58,8 +60,8 @@ func Together(versions []Version) (value, added []byte, last Dot) {
 	return x.value, x.added, x.dot
 }
 
-// together is the newest version with what others have added besides. No life's version then shows that its part of the
-// tally is all that it has added, so that each begins another.
+// together returns the newest version x plus the increments of the others. The result has no dot: no single version
+// proves that an actor's part of the tally is complete, so each actor starts a new part.
 func together(k Kind, x element, others []element) element {
 	if len(x.added) < baseBytes || len(others) == 0 {
 		return x
@@ -86,7 +88,7 @@ func plus(k Kind, value []byte, by tally.Amount) []byte {
 		if len(value) != scoreBytes {
 			return value
 		}
-		more, _ := strconv.ParseFloat(string(by.Append(nil)), 64) // it is a number
+		more, _ := strconv.ParseFloat(string(by.Append(nil)), 64) // by is always a valid number
 		sum := math.Float64frombits(binary.BigEndian.Uint64(value)) + more
 		return binary.BigEndian.AppendUint64(nil, math.Float64bits(sum))
 	}

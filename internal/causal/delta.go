@@ -5,36 +5,37 @@ import (
 	"slices"
 )
 
-// Delta makes a container a difference: it stands for all that a container with the vector From held, without what is
-// gone, and with the versions that it lists. Versions that are no elements are always all listed.
+// Delta turns a Row into a delta. The row then represents everything that a row with the vector From held, minus Gone,
+// plus its own Versions. Versions that are not elements are always listed in full.
 //
-// Who has taken in all of From can merge it, whatever else he holds, and has then the same as by the whole container.
-// (This is the causal delta-merging condition of Almeida, Shoker, Baquero: "Delta state replicated data types", 2018.)
-// Who lacks anything of From must ask for the whole: else the vector would say more than was seen.
+// A replica that has seen all of From can merge the delta, whatever else it holds, with the same result as merging the
+// full state. This is the causal delta-merging condition of Almeida, Shoker, Baquero, "Delta state replicated data
+// types", 2018. A replica that lacks part of From must not merge it, or its vector would claim more than it has seen.
 type Delta struct {
 	Kind Kind // of the elements
 	From Vector
 	Gone []Touched
 
-	// Container.Digest of what it makes of From's container, for who is to take that or nothing; 0: not said
+	// Whole is the Digest of the full row after the delta, for a receiver that must end up with exactly that row. It is
+	// 0 if not given.
 	Whole uint64
 }
 
-// ToDeltaOrNothing is ToDelta for who is to have the same container afterwards, or to take nothing: see
+// ToDeltaOrNothing is ToDelta for a receiver that must either end up with an identical row or reject the delta. See
 // FastForward.
 func (c Row) ToDeltaOrNothing() (_ Row, ok bool) {
 	out, ok := c.ToDelta()
 	if !ok {
 		return out, false
 	}
-	d := *out.Delta // which others have, too
+	d := *out.Delta // copied, because the original is shared
 	d.Whole = c.Digest()
 	out.Delta = &d
 	return out, d.Whole != 0
 }
 
-// FastForward takes a container in if it has seen all that the row holds, and the row is then just what it is; else ok
-// is false. Of a difference that is what it makes of the container that it follows.
+// FastForward admits in only if it has seen everything in row and the result equals in; otherwise ok is false. If in is
+// a delta, the result must equal the full row that the delta was made from.
 func (r *Replica) FastForward(row, in Row) (a Admitted, ok bool) {
 	if !in.Vector.CoversAll(row.Vector) {
 		return a, false
@@ -45,8 +46,7 @@ func (r *Replica) FastForward(row, in Row) (a Admitted, ok bool) {
 	return a, Same(a.Row, in)
 }
 
-// DeltaTo is the difference from which Replay makes the container of a row; ok is false where only all of it will
-// do.
+// DeltaTo returns the delta that Replay turns row into c with. ok is false if only the full state will do.
 func (c Row) DeltaTo(row Row) (_ Row, ok bool) {
 	e, old := c.Elements, row.Elements
 	if e == nil || old == nil || c.since == nil || e.kind != old.kind || c.since.digest != old.digest ||
@@ -54,7 +54,7 @@ func (c Row) DeltaTo(row Row) (_ Row, ok bool) {
 		return c, false
 	}
 	out, _ := c.ToDelta()
-	for i := range out.Versions { // what had been superseded and was put back
+	for i := range out.Versions { // a superseded version that was restored needs the full state
 		if v := &out.Versions[i]; row.Vector.Covers(v.Dot) && !row.holds(v) {
 			return c, false
 		}
@@ -62,15 +62,14 @@ func (c Row) DeltaTo(row Row) (_ Row, ok bool) {
 	return out, true
 }
 
-// Replay is a row after a difference that it had taken in before, as somebody kept it who lost the row since: no clock
-// is asked whether its dots are late. A row that is newer stays as it is. ok is false if the row lacks something of
-// what the difference follows.
-func Replay(row, difference Row) (_ Row, ok bool) {
-	a := new(Replica).admitDelta(row, difference)
+// Replay reapplies a logged delta that the replica had admitted before it lost the row, without consulting a clock. A
+// newer row is unchanged. ok is false if the row lacks a predecessor of the delta.
+func Replay(row, delta Row) (_ Row, ok bool) {
+	a := new(Replica).admitDelta(row, delta)
 	return a.Row, !a.Lacks
 }
 
-// admitDelta is Admit for a difference.
+// admitDelta is Admit for a delta.
 func (r *Replica) admitDelta(row, in Row) Admitted {
 	d := in.Delta
 	switch {
@@ -109,7 +108,7 @@ func (r *Replica) admitDelta(row, in Row) Admitted {
 	for i := 0; i < len(d.Gone) && left > 0; i++ {
 		e.remove(d.Gone[i].Name, d.Gone[i].Dot)
 	}
-	out.Uncovered = out.Uncovered || came && e.twins.Len() > 0 // perhaps: see Row.Sibling
+	out.Uncovered = out.Uncovered || came && e.siblings.Len() > 0 // conservative: see Row.Sibling
 	for i := range row.Versions {
 		if v := &row.Versions[i]; !in.Vector.Covers(v.Dot) {
 			others = append(others, *v)
@@ -125,12 +124,12 @@ func (r *Replica) admitDelta(row, in Row) Admitted {
 	return out
 }
 
-// admitUsual takes in a difference where the row is what it was at the coordinator, and has one version of each name:
-// then it costs no more than that did, and is the difference that it makes here. ok is false if the row is another, or
-// anything is unusual.
+// admitUsual is the fast path for a delta whose base is exactly the local row, which has no siblings. It costs no more
+// than the write did at the coordinator, and reuses in as the resulting row's delta. ok is false if the fast path does
+// not apply.
 func (r *Replica) admitUsual(row, in Row) (out Admitted, ok bool) {
 	d, was := in.Delta, row.Elements
-	if d.Whole != 0 || was.twins.Len() > 0 || row.since != nil || !slices.Equal(d.From, row.Vector) ||
+	if d.Whole != 0 || was.siblings.Len() > 0 || row.since != nil || !slices.Equal(d.From, row.Vector) ||
 		!in.Vector.CoversAll(row.Vector) {
 		return out, false
 	}
@@ -144,11 +143,11 @@ func (r *Replica) admitUsual(row, in Row) (out Admitted, ok bool) {
 		switch seen := r.Clock.Contains(v.Dot); {
 		case r.Flushed.Contains(v.Dot) || v.Kind != d.Kind && v.Kind != KindTombstone:
 			return Admitted{}, false
-		case v.Ending(): // each write of a collection that has an end lists it
-			if !seen || v.HLC > was.end.hlc || !row.holds(v) {
+		case v.Ending(): // every delta of a collection with a TTL lists this version
+			if !seen || v.HLC > was.ttl.hlc || !row.holds(v) {
 				return Admitted{}, false
 			}
-		case seen || row.Vector.Covers(v.Dot): // it is late
+		case seen || row.Vector.Covers(v.Dot): // a late message
 			return Admitted{}, false
 		default:
 			out.Fresh = append(out.Fresh, v.Dot)
@@ -163,14 +162,14 @@ func (r *Replica) admitUsual(row, in Row) (out Admitted, ok bool) {
 	}
 	made.from, made.digest = row.Vector, was.digest
 	out.Row.Vector, out.Row.Elements, out.Row.since, out.Changed = in.Vector, e, &made.since, true
-	made.tell(out.Row.Versions, in)
+	made.cache(out.Row.Versions, in)
 	return out, true
 }
 
-// repeat does to elements without twins what a difference says, and reports whether just those versions went that it
-// lists as gone. If not, the elements are of no use.
+// repeat applies a delta to elements without siblings, and reports whether exactly the versions in d.Gone were removed.
+// If not, the elements must be discarded.
 func (e *Elements) repeat(versions []Version, d *Delta) bool {
-	var mem room
+	var mem scratch
 	left := len(d.Gone)
 	e.named, e.ranked = e.named.Draft(), e.ranked.Draft()
 	for i := range versions {
@@ -204,12 +203,12 @@ func (e *Elements) repeat(versions []Version, d *Delta) bool {
 	return left == 0
 }
 
-// joinOver takes a version in beside those of its name, or in the place of the only one where the difference says that
-// this is gone: then it answers true.
+// joinOver adds a version as a sibling of those with the same name. If there is only one and the delta lists it as
+// gone, joinOver replaces it and returns true.
 func (e *Elements) joinOver(name []byte, x *element, d *Delta) bool {
-	var mem room
+	var mem scratch
 	key := e.key(&mem, name)
-	if b, ok := e.named.Get(key); ok && e.twins.Len() == 0 && d.lists(Touched{e.read(b).dot, name}) {
+	if b, ok := e.named.Get(key); ok && e.siblings.Len() == 0 && d.lists(Touched{e.read(b).dot, name}) {
 		e.put(key, name, x)
 		return true
 	}
@@ -217,8 +216,8 @@ func (e *Elements) joinOver(name []byte, x *element, d *Delta) bool {
 	return false
 }
 
-// takes reports whether a version that came is to be in the row: it is there, or was neither processed nor superseded
-// before. Its dot is noted if it is new here.
+// takes reports whether an incoming version belongs in the row: it is already there, or was neither processed nor
+// superseded before. It adds a new dot to out.Fresh.
 func (r *Replica) takes(out *Admitted, row Row, d Dot, has bool) bool {
 	seen := r.Clock.Contains(d)
 	if !seen {
@@ -227,7 +226,7 @@ func (r *Replica) takes(out *Admitted, row Row, d Dot, has bool) bool {
 	return has || !seen && !r.Flushed.Contains(d) && !row.Vector.Covers(d)
 }
 
-// admitDeltaFlat is admitDelta where the row is kept as one list.
+// admitDeltaFlat is admitDelta for a flat row.
 func (r *Replica) admitDeltaFlat(row, in Row) Admitted {
 	out, kept := Admitted{}, make([]Version, 0, len(row.Versions)+len(in.Versions))
 	for i := range row.Versions {
@@ -245,12 +244,12 @@ func (r *Replica) admitDeltaFlat(row, in Row) Admitted {
 			kept = append(kept, *v)
 		}
 	}
-	out.Row = Row{Versions: ended(byDot(kept)), Vector: row.Vector.Join(in.Vector)}
+	out.Row = Row{Versions: applyTTL(byDot(kept)), Vector: row.Vector.Join(in.Vector)}
 	out.Changed = !Same(row, out.Row)
 	return out
 }
 
-// lists reports whether the difference says that a version is gone.
+// lists reports whether the delta lists a version as gone.
 func (d *Delta) lists(x Touched) bool {
 	_, found := slices.BinarySearchFunc(d.Gone, x, Touched.compare)
 	return found
@@ -266,8 +265,7 @@ func byDot(versions []Version) []Version {
 	return versions
 }
 
-// admitOver is Admit of a container that has seen all that a large row holds and keeps little of it, such as that of a
-// DEL.
+// admitOver is Admit for a small row that has seen all of a large one, such as the result of a DEL.
 func (r *Replica) admitOver(row, in Row) Admitted {
 	out, kept := Admitted{Changed: true}, make([]Version, 0, len(in.Versions))
 	for i := range in.Versions {
@@ -277,13 +275,13 @@ func (r *Replica) admitOver(row, in Row) Admitted {
 		}
 	}
 	out.Row = Row{Versions: kept, Vector: row.Vector.Join(in.Vector)}
-	if Same(row, out.Row) { // it holds no more than that, and has it already
+	if Same(row, out.Row) { // the row already has exactly this state
 		out.Row, out.Changed = row, false
 	}
 	return out
 }
 
-// holds reports whether a version is in the container.
+// holds reports whether a version is in the row.
 func (c Row) holds(v *Version) bool {
 	if e := c.Elements; e != nil && v.Kind == e.kind {
 		name, _ := v.Element()
@@ -292,15 +290,14 @@ func (c Row) holds(v *Version) bool {
 	return Row{Versions: c.Versions}.Find(v.Dot) != nil
 }
 
-// saysWhole is the bit of a difference's kind that says that Delta.Whole follows.
-const saysWhole = 0x80
+// hasDigest is the bit in a delta's kind byte that means that Delta.Whole follows.
+const hasDigest = 0x80
 
-// appendDelta encodes a difference: format, kind, perhaps the digest of the whole, the vector it follows, what is gone,
-// and the rest as a container.
+// appendDelta encodes a delta: format, kind, optionally Whole, From, Gone, and the rest as a flat row.
 func (c Row) appendDelta(b []byte) []byte {
 	d := c.Delta
 	if b = append(b, formatDelta, byte(d.Kind)); d.Whole != 0 {
-		b[len(b)-1] |= saysWhole
+		b[len(b)-1] |= hasDigest
 		b = binary.BigEndian.AppendUint64(b, d.Whole)
 	}
 	b = d.From.Append(b)
@@ -321,12 +318,12 @@ func (d *Delta) size() int {
 	return n
 }
 
-// delta decodes what appendDelta wrote, behind the format.
+// delta decodes the output of appendDelta, after the format byte.
 func (d *decoder) delta() Row {
 	out := d.arena.takeDelta()
 	out.Kind = Kind(d.byte())
-	if out.Kind&saysWhole != 0 {
-		out.Kind &^= saysWhole
+	if out.Kind&hasDigest != 0 {
+		out.Kind &^= hasDigest
 		if out.Whole = d.uint64(); out.Whole == 0 {
 			d.fail("no digest")
 		}

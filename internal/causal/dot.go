@@ -2,24 +2,25 @@ package causal
 
 import "cmp"
 
-// Actor names one life of one partition replica. It is 64 bits: milliseconds of the boot since actorEpoch (41 bits,
-// upper), the number of the site (5 bits; 0 while a cluster is the only one) and random bits (18, lower); see NewActor.
-// It is never a counter kept on disk: a restored backup would reuse that.
+// Actor is an actor ID: it identifies one partition replica from when it starts issuing dots until it restarts or loses
+// data. From the top, its 64 bits are the milliseconds since actorEpoch (41 bits), the site number (5 bits, 0 for a
+// standalone cluster) and 18 random bits. It is deliberately not a counter on disk, which a restored backup would
+// reuse.
 type Actor uint64
 
-// actorEpoch is 1 January 2024, in unix ms: 41 bits of milliseconds last until 2093 from then on.
+// actorEpoch is 1 January 2024 in Unix milliseconds. From there, 41 bits of milliseconds last until 2093.
 const actorEpoch = 1_704_067_200_000
 
 const actorRandomBits, actorSiteBits = 18, 5
 
-// NewActor makes the actor of a life that begins at unixMs, with 18 bits of random. The result is never zero.
+// NewActor returns an actor ID for the time unixMs, using 18 bits of random. The result is never zero.
 func NewActor(unixMs int64, random uint32) Actor {
 	return max(1,
 		Actor(uint64(unixMs-actorEpoch)<<(actorRandomBits+actorSiteBits)|uint64(random&(1<<actorRandomBits-1))))
 }
 
-// Dot names one version for ever: the Seq-th dot that Actor issued. Seq starts at 1 and counts per partition replica,
-// not per key.
+// Dot permanently identifies one version: the Seq-th that Actor issued. Seq starts at 1 and counts per partition
+// replica, not per key.
 type Dot struct {
 	Actor Actor
 	Seq   uint64

@@ -2,11 +2,11 @@ package causal
 
 import "math"
 
-// Due is when the row can first be reaped of something: unix ms, 0: now, math.MaxInt64: not as it is. A large
-// collection is reaped as a whole: what is over beside its elements goes with the next write. What says when elements
-// end stays as long as one of them.
+// Due returns when the row first contains garbage, in Unix milliseconds: 0 for now, and math.MaxInt64 for never. A
+// large collection is collected only as a whole; its other dead versions go with the next write. A version that holds a
+// collection's TTL stays as long as any element does.
 func (c Row) Due() int64 {
-	first, ending, elements := int64(math.MaxInt64), false, false
+	first, hasTTL, elements := int64(math.MaxInt64), false, false
 	if c.Elements != nil {
 		if at := c.Elements.Expiry(); at != 0 {
 			return at
@@ -19,7 +19,7 @@ func (c Row) Due() int64 {
 	for i := range c.Versions {
 		v := &c.Versions[i]
 		if v.Ending() {
-			ending = true
+			hasTTL = true
 			continue
 		}
 		if v.Kind == KindTombstone {
@@ -29,12 +29,12 @@ func (c Row) Due() int64 {
 			first = min(first, v.Expiry)
 		}
 	}
-	if ending && !elements {
+	if hasTTL && !elements {
 		return 0
 	}
 	return first
 }
 
-// SkewBound is by how many ms the wall clock of a node that coordinates or reaps differs from most others' at most. So
-// twice as long after its end a version has ended for everybody.
+// SkewBound is the maximum difference, in milliseconds, between the wall clock of a node that coordinates or collects
+// garbage and the clocks of most others. Twice this long after its expiry, a version has expired on every such node.
 const SkewBound = 500

@@ -6,29 +6,29 @@ import (
 	"slices"
 )
 
-// since is what was changed after a container with some vector: versions that were put, and those that are gone, some
-// of the former included.
+// since records the changes to a collection since it had the vector from: the versions that were put and those that
+// were removed. A version can be in both lists.
 type since struct {
 	from   Vector
-	digest uint64 // of the elements then
-	before *since // what earlier commands of a batch have changed, nil: there were none
+	digest uint64 // of the elements at that time
+	before *since // the changes of earlier commands in the batch, or nil
 	put    []written
 	gone   []Touched
-	netted bool      // put and gone are what net answers
-	told   Row       // the difference, if it is known already ...
-	beside []Version // ... where these stand beside the elements
+	netted bool      // put and gone are the result of net
+	delta  Row       // the cached delta, if any
+	others []Version // the row's non-element versions for which delta is valid
 }
 
-// tell notes the difference that it is where some versions stand beside the elements.
-func (s *since) tell(beside []Version, difference Row) { s.told, s.beside = difference, beside }
+// cache stores the delta of the row whose non-element versions are others.
+func (s *since) cache(others []Version, delta Row) { s.delta, s.others = delta, others }
 
-// saysOf reports whether the difference of a container is known.
-func (s *since) saysOf(c *Row) bool {
-	return s.told.Delta != nil && slices.Equal(s.told.Vector, c.Vector) && len(s.beside) == len(c.Versions) &&
-		(len(s.beside) == 0 || &s.beside[0] == &c.Versions[0])
+// cachedFor reports whether the cached delta is valid for c.
+func (s *since) cachedFor(c *Row) bool {
+	return s.delta.Delta != nil && slices.Equal(s.delta.Vector, c.Vector) && len(s.others) == len(c.Versions) &&
+		(len(s.others) == 0 || &s.others[0] == &c.Versions[0])
 }
 
-// sinceOne is since with room, in one piece of memory, for the usual change, which is of one element.
+// sinceOne is a since with inline space for the usual change, of one element, which saves allocations.
 type sinceOne struct {
 	since
 	put  [1]written
@@ -43,41 +43,41 @@ type written struct {
 
 func (w *written) touched() Touched { return Touched{w.dot, w.name} }
 
-// Edit is a copy of the elements that is to be changed: see Edited.
+// Edit returns a modifiable copy of the elements. See Edited.
 func (c Row) Edit() *Elements {
 	e, s := new(Elements), new(sinceOne)
 	*e = *c.Elements
 	s.from, s.digest, s.since.put, s.since.gone = c.Vector, e.digest, s.put[:0], s.gone[:0]
-	if was := c.since; was != nil { // this may come to nothing, and that stay
+	if was := c.since; was != nil { // was must stay intact, because this edit may be discarded
 		s.from, s.digest, s.before = was.from, was.digest, was
 	}
 	e.since = &s.since
 	return e
 }
 
-// Edited gives the container elements that were made by Edit. What was changed is then a difference to the container
-// that had them: see ToDelta. They are not changed any more.
+// Edited installs elements that came from Edit, and records their changes for ToDelta. e must not be modified
+// afterwards.
 func (c *Row) Edited(e *Elements) {
 	c.Elements, c.since, e.since = e, e.since, nil
 }
 
-// Settled is the container as it is kept: its difference was told, or is not wanted.
+// Settled returns the row without its pending changes, for storing once its delta has been taken or is not needed.
 func (c Row) Settled() Row {
 	c.since = nil
 	return c
 }
 
-// ToDelta is what was changed since the container was settled; ok is false where only all of it will do.
+// ToDelta returns the changes since the row was settled. ok is false if only the full state will do.
 func (c Row) ToDelta() (_ Row, ok bool) {
 	e, s := c.Elements, c.since
 	if e == nil || s == nil {
 		return c, false
 	}
-	if s.saysOf(&c) {
-		return s.told, true
+	if s.cachedFor(&c) {
+		return s.delta, true
 	}
 	put, gone := s.net()
-	one := new(struct { // as sinceOne
+	one := new(struct { // one allocation, as in sinceOne
 		delta   Delta
 		version [1]Version
 	})
@@ -95,18 +95,18 @@ func (c Row) ToDelta() (_ Row, ok bool) {
 		w := &put[i]
 		payload = appendElement(payload[len(payload):], w.name, w.added, w.value)
 		versions = append(versions, Version{
-			Dot: w.dot, Kind: e.kind, HLC: w.hlc, Expiry: e.end.of(w.hlc, w.expiry), Payload: slices.Clip(payload),
+			Dot: w.dot, Kind: e.kind, HLC: w.hlc, Expiry: e.ttl.of(w.hlc, w.expiry), Payload: slices.Clip(payload),
 		})
 	}
 	one.delta = Delta{Kind: e.kind, From: s.from, Gone: gone}
 	out := Row{Versions: versions, Vector: c.Vector, Delta: &one.delta}
 	slices.SortFunc(versions, func(a, b Version) int { return a.Dot.Compare(b.Dot) })
-	s.tell(c.Versions, out)
+	s.cache(c.Versions, out)
 	return out, true
 }
 
-// compare is the order by dots. A dot that was given to one element and taken from it may be given to another before
-// anybody sees it.
+// compare orders by dot, then name. Before a batch becomes visible, a dot that was removed from one element may be
+// reused for another.
 func (t Touched) compare(u Touched) int {
 	if t.Dot != u.Dot {
 		return t.Dot.Compare(u.Dot)
@@ -121,7 +121,8 @@ func (s *since) count() (put, gone int) {
 	return put, gone
 }
 
-// net leaves out what was put and is gone again. Nothing is added to s afterwards, and neither list may be changed.
+// net returns the changes without the versions that were both put and removed. Afterwards, s and the returned lists
+// must not be modified.
 func (s *since) net() (put []written, gone []Touched) {
 	puts, gones := s.count()
 	if s.netted ||
@@ -135,7 +136,7 @@ func (s *since) net() (put []written, gone []Touched) {
 		copy(gone[gones:], x.gone)
 	}
 	for i := 1; i < len(put); i++ {
-		if put[i-1].dot.Compare(put[i].dot) >= 0 { // as a rule they have come in order
+		if put[i-1].dot.Compare(put[i].dot) >= 0 { // they are usually in order already
 			slices.SortStableFunc(put, func(a, b written) int { return a.touched().compare(b.touched()) })
 			break
 		}

@@ -10,16 +10,15 @@ import (
 	"shoal/internal/btree"
 )
 
-// The payload of an element is twice the length of its name, the name, and its value. Where one more stands in front,
-// the value is a number that was added to, and what was added stands between name and value, behind its length: see
-// counted.go.
+// An element's payload is a varint of twice the name's length, the name, and the value. If the varint is odd, the value
+// is an incremented number, and its length-prefixed "added" record lies between the name and the value. See counted.go.
 
 // element is a version of an element without its name.
 type element struct {
 	dot    Dot
 	hlc    uint64
 	expiry int64
-	added  []byte // nil: the value was written
+	added  []byte // nil for a plain write
 	value  []byte
 }
 
@@ -27,7 +26,7 @@ func (x *element) newer(than *element) bool {
 	return x.hlc > than.hlc || x.hlc == than.hlc && x.dot.Compare(than.dot) > 0
 }
 
-// Element is the name and the value of a version that is an element of a collection. Both alias the payload.
+// Element returns the name and value of a version that is an element of a collection. Both alias the payload.
 func (v *Version) Element() (name, value []byte) {
 	name, x := v.element()
 	return name, x.value
@@ -37,7 +36,7 @@ func (v *Version) element() (name []byte, x element) {
 	x = element{dot: v.Dot, hlc: v.HLC, expiry: v.Expiry}
 	n, b, ok := cutUvarint(v.Payload)
 	if !ok || n/2 > uint64(len(b)) {
-		return nil, x // nobody writes this
+		return nil, x // never written
 	}
 	name, b = b[:n/2:n/2], b[n/2:]
 	if n&1 != 0 {
@@ -51,24 +50,25 @@ func (v *Version) element() (name []byte, x element) {
 	return name, x
 }
 
-// Sibling reports whether the container holds v and, beside it, another value of the same element, which is live at a
-// time, unix ms, and which seen does not cover.
+// Sibling reports whether the row holds both v and another value of the same element that is live at the time at (Unix
+// ms) and not covered by seen.
 func (c Row) Sibling(v *Version, seen Vector, at int64) bool {
 	name, _ := v.Element()
 	other := func(x *element) bool {
 		return x.dot != v.Dot && !seen.Covers(x.dot) && (x.expiry == 0 || at < x.expiry)
 	}
 	if e := c.Elements; e != nil && e.kind == v.Kind {
-		if e.twins.Len() == 0 || !e.has(name, v.Dot) {
+		if e.siblings.Len() == 0 || !e.has(name, v.Dot) {
 			return false
 		}
-		var r room
+		var r scratch
 		b, ok := e.named.Get(e.key(&r, name))
 		newest := element{}
 		if ok {
 			newest = e.read(b)
 		}
-		return ok && other(&newest) || slices.ContainsFunc(e.twinsOf(name), func(x element) bool { return other(&x) })
+		return ok && other(&newest) ||
+			slices.ContainsFunc(e.siblingsOf(name), func(x element) bool { return other(&x) })
 	}
 	return (Row{Versions: c.Versions}).Find(v.Dot) != nil &&
 		slices.ContainsFunc(c.Versions, func(y Version) bool {
@@ -80,9 +80,9 @@ func (c Row) Sibling(v *Version, seen Vector, at int64) bool {
 		})
 }
 
-// AnySibling reports whether Sibling holds for one of some versions that is an element and of a life. It looks through the
-// container once, however many they are.
-func (c Row) AnySibling(of []Version, life Actor, seen Vector, at int64) bool {
+// AnySibling reports whether Sibling is true for any element in of that actor wrote. It scans the row once, however
+// many there are.
+func (c Row) AnySibling(of []Version, actor Actor, seen Vector, at int64) bool {
 	unseen := map[elementName]bool{}
 	for i := range c.Versions {
 		if v := &c.Versions[i]; v.Kind.Element() && !seen.Covers(v.Dot) && v.Live(at) {
@@ -91,7 +91,7 @@ func (c Row) AnySibling(of []Version, life Actor, seen Vector, at int64) bool {
 		}
 	}
 	return slices.ContainsFunc(of, func(v Version) bool {
-		if !v.Kind.Element() || v.Dot.Actor != life {
+		if !v.Kind.Element() || v.Dot.Actor != actor {
 			return false
 		}
 		name, _ := v.Element()
@@ -99,29 +99,29 @@ func (c Row) AnySibling(of []Version, life Actor, seen Vector, at int64) bool {
 	})
 }
 
-// elementName tells an element from the others of its row.
+// elementName identifies an element within its row.
 type elementName struct {
 	kind Kind
 	name string
 }
 
-// Contested reports whether the container holds several values, live at a time (unix ms), of one of the elements that
-// some versions are values of. These need not be in the container.
+// Contested reports whether the row holds several live values, at the time at (Unix ms), for any element named in of.
+// The versions in of need not be in the row.
 func (c Row) Contested(of []Version, at int64) bool {
 	return slices.ContainsFunc(c.LiveDots(of, at), func(dots []Dot) bool { return len(dots) > 1 })
 }
 
-// LiveDots is, for each of some versions, the dots of the values that the container holds of that element and that are
-// live at a time (unix ms). The versions need not be in the container. Of several of one element the first is answered.
+// LiveDots returns, for each version in of, the dots of the row's values for the same element that are live at the time
+// at (Unix ms). The versions need not be in the row. If several name one element, only the first gets the result.
 func (c Row) LiveDots(of []Version, at int64) [][]Dot {
-	dots, place := make([][]Dot, len(of)), map[elementName]int{}
+	dots, index := make([][]Dot, len(of)), map[elementName]int{}
 	for i := range of {
 		name, _ := of[i].Element()
 		key := elementName{of[i].Kind, string(name)}
-		if _, asked := place[key]; asked {
+		if _, asked := index[key]; asked {
 			continue
 		}
-		place[key] = i
+		index[key] = i
 		if e := c.Elements; e != nil && e.kind == key.kind {
 			dots[i] = e.liveDots(name, at)
 		}
@@ -129,7 +129,7 @@ func (c Row) LiveDots(of []Version, at int64) [][]Dot {
 	for i := range c.Versions {
 		if v := &c.Versions[i]; v.Kind.Element() && v.Live(at) {
 			name, _ := v.Element()
-			if j, asked := place[elementName{v.Kind, string(name)}]; asked {
+			if j, asked := index[elementName{v.Kind, string(name)}]; asked {
 				dots[j] = append(dots[j], v.Dot)
 			}
 		}
@@ -137,14 +137,14 @@ func (c Row) LiveDots(of []Version, at int64) [][]Dot {
 	return dots
 }
 
-// liveDots is the dots of the versions of a name that are live at a time.
+// liveDots returns the dots of a name's versions that are live at the given time.
 func (e *Elements) liveDots(name []byte, at int64) (dots []Dot) {
-	var r room
+	var r scratch
 	newest, ok := e.named.Get(e.key(&r, name))
 	if !ok {
 		return nil
 	}
-	for _, x := range append(e.twinsOf(name), e.read(newest)) {
+	for _, x := range append(e.siblingsOf(name), e.read(newest)) {
 		if x.expiry == 0 || at < x.expiry {
 			dots = append(dots, x.dot)
 		}
@@ -152,10 +152,10 @@ func (e *Elements) liveDots(name []byte, at int64) (dots []Dot) {
 	return dots
 }
 
-// ElementPayload is the payload of an element whose value was written.
+// ElementPayload returns the payload of an element with a plainly written value.
 func ElementPayload(name, value []byte) []byte { return CountedPayload(name, nil, value) }
 
-// CountedPayload is the payload of an element. added is what Count answered, nil where the value was written.
+// CountedPayload returns the payload of an element. added is the result of Count, or nil for a plain write.
 func CountedPayload(name, added, value []byte) []byte {
 	return appendElement(make([]byte, 0, 2*binary.MaxVarintLen32+len(name)+len(added)+len(value)), name, added, value)
 }
@@ -170,38 +170,38 @@ func appendElement(b, name, added, value []byte) []byte {
 	return append(b, value...)
 }
 
-// Elements of hashes, sets and sorted sets stand in the order of a hash of their names, so that a place in it can be
-// the cursor of HSCAN and its kin: it is the same on every node and never changes. Cursors end at 2^53: some clients
-// read them as floating point numbers.
+// Elements of hashes, sets and sorted sets are ordered by a hash of their names, their position. A position is the same
+// on every node and never changes, so it serves as the cursor of HSCAN, SSCAN and ZSCAN. Positions stay below 2^53,
+// because some clients parse cursors as floating-point numbers.
 const (
-	placeBits  = 53
-	placeBytes = 3 // the first ones, which an element is kept by: a key has room for few elements that agree in them
-	PlaceEnd   = uint64(1) << placeBits
+	positionBits  = 53
+	positionBytes = 3 // leading bytes of the position in a tree key; few elements of one key share them
+	PlaceEnd      = uint64(1) << positionBits
 )
 
-// PlaceOf is the place of a name.
+// PlaceOf returns the position of a name.
 func PlaceOf(name []byte) uint64 {
-	const a, b = 0x656c656d656e7473, 0x6f66206120686173 // any two numbers; part of the stored format
-	return siphash.Hash(a, b, name) >> (64 - placeBits)
+	const a, b = 0x656c656d656e7473, 0x6f66206120686173 // arbitrary, but part of the stored format
+	return siphash.Hash(a, b, name) >> (64 - positionBits)
 }
 
-// hashed reports whether a kind's elements stand by place. Those of lists and streams stand by name.
+// hashed reports whether a kind's elements are ordered by position. Those of lists and streams are ordered by name.
 func (k Kind) hashed() bool { return k == KindHash || k == KindSet || k == KindSortedSet }
 
-// The value of a sorted set's member is its score: a float64, 8 bytes, big-endian. Members stand by score, and those of
-// one score by name.
+// The value of a sorted set's member is its score, an 8-byte big-endian float64. Members are ranked by score, then by
+// name.
 const scoreBytes = 8
 
-// rankKey is what brings a member to its rank, if keys are ordered by their bytes. It may lie in r.
-func rankKey(r *room, member, value []byte) []byte {
+// rankKey returns a key whose byte order is the member's rank order. It may alias r.
+func rankKey(r *scratch, member, value []byte) []byte {
 	binary.BigEndian.PutUint64(r[:], 0)
-	if len(value) == scoreBytes { // nobody writes anything else
+	if len(value) == scoreBytes { // always true for stored values
 		binary.BigEndian.PutUint64(r[:], sortable(binary.BigEndian.Uint64(value)))
 	}
 	return append(r[:scoreBytes], member...)
 }
 
-// sortable turns the bits of a float64 into a number of the same order.
+// sortable maps the bits of a float64 to an integer with the same order.
 func sortable(x uint64) uint64 {
 	if x>>63 == 1 {
 		return ^x

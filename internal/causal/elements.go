@@ -10,93 +10,92 @@ import (
 	"shoal/internal/tally"
 )
 
-// Elements are those of a large collection, kept so that a change costs what it touches and not what the key holds.
-// They stand for as many versions of one kind, each with its dot, as a small collection has in its container:
-// Container.Flat is that container, Row.Grown makes them of it.
+// Elements holds the elements of a large collection in trees, so that the cost of a change depends on the elements it
+// touches, not on the size of the collection. It is equivalent to a list of versions of one kind: Row.Flat converts to
+// that list, and Row.Grown converts from it.
 //
-// They are immutable but for their owner: who works on a copy (Elements is copied by assignment) changes that alone.
-// Two copies of one that was changed must not both be changed further.
+// Elements is a persistent data structure. It is copied by assignment, and modifying a copy affects only that copy. Of
+// two copies of a modified value, only one may be modified further.
 type Elements struct {
 	stamps
-	kind     Kind
-	named    btree.Tree // by place or name: of each name the version that is shown
-	twins    btree.Tree // by name and dot: other versions of a name, written on other sides of a cut
-	ranked   btree.Tree // of sorted sets: the members by score
-	ever     int        // how many versions do not end
-	expiries []endings  // of the others, by time
-	hlc      uint64     // the newest, ever
-	digest   uint64     // of all dots
-	bytes    int        // of names and values
-	since    *since     // while they are being changed: see Row.Edit
+	kind       Kind
+	named      btree.Tree    // by position or name: the newest version of each name
+	siblings   btree.Tree    // by name and dot: the other, concurrent versions of a name
+	ranked     btree.Tree    // for sorted sets: the members by score
+	persistent int           // number of versions without a TTL
+	expiries   []expiryCount // the other versions, by expiry time
+	hlc        uint64        // the newest that any element has had
+	digest     uint64        // of all dots
+	bytes      int           // of names and values
+	since      *since        // non-nil during an edit: see Row.Edit
 }
 
-// life is one that wrote elements.
-type life struct {
+// writer is an actor that wrote elements.
+type writer struct {
 	actor Actor
-	least uint64 // seq: none of its versions here has less
+	least uint64 // lower bound on the sequence numbers of its versions here
 }
 
-// endings counts the versions that end at one time, unix ms.
-type endings struct {
+// expiryCount counts the versions that expire at one time, in Unix milliseconds.
+type expiryCount struct {
 	at int64
 	n  int
 }
 
-// Touched is a version of an element.
+// Touched identifies a version of an element.
 type Touched struct {
 	Dot  Dot
 	Name []byte
 }
 
 const (
-	livesMost  = 1 << 10 // a row of more lives is merged as a container
+	maxActors  = 1 << 10 // a row with more actors stays flat
 	shareNames = 255
 )
 
 func newElements(k Kind) Elements {
 	e := Elements{kind: k, named: btree.Tree{Share: shareNames}, ranked: btree.Tree{Share: scoreBytes}}
 	if k.hashed() {
-		e.named.Share = placeBytes
+		e.named.Share = positionBytes
 	}
 	return e
 }
 
-// Kind is that of all elements.
+// Kind returns the kind of the elements.
 func (e *Elements) Kind() Kind { return e.kind }
 
-// Len is the number of names.
+// Len returns the number of distinct names.
 func (e *Elements) Len() int { return e.named.Len() }
 
-// room is memory on the stack in which keys are put together, and versions, since the trees copy what they keep. What
-// is longer is allocated.
-type room [128]byte
+// scratch is stack memory for building keys and versions, which the trees copy. Longer ones are allocated.
+type scratch [128]byte
 
-// key is what a name stands by. It may lie in r.
-func (e *Elements) key(r *room, name []byte) []byte {
+// key returns a name's key in named. It may alias r.
+func (e *Elements) key(r *scratch, name []byte) []byte {
 	if !e.kind.hashed() {
 		return name
 	}
-	putPlace(r[:placeBytes], PlaceOf(name))
-	return append(r[:placeBytes], name...)
+	putPosition(r[:positionBytes], PlaceOf(name))
+	return append(r[:positionBytes], name...)
 }
 
-func putPlace(b []byte, place uint64) {
-	for i := range placeBytes {
-		b[i] = byte(place >> (placeBits - 8*(i+1)))
+func putPosition(b []byte, position uint64) {
+	for i := range positionBytes {
+		b[i] = byte(position >> (positionBits - 8*(i+1)))
 	}
 }
 
-// nameOf is the name of an entry of named.
+// nameOf returns the name of an entry of named.
 func (e *Elements) nameOf(x *btree.Entry) []byte {
 	if e.kind.hashed() {
-		return x.Tail(placeBytes)
+		return x.Tail(positionBytes)
 	}
 	return x.Key()
 }
 
-// Get is the value that is shown of a name. It aliases memory that never changes.
+// Get returns the visible value of a name. It aliases immutable memory.
 func (e *Elements) Get(name []byte) (value []byte, ok bool) {
-	var r room
+	var r scratch
 	b, ok := e.named.Get(e.key(&r, name))
 	if !ok {
 		return nil, false
@@ -104,37 +103,36 @@ func (e *Elements) Get(name []byte) (value []byte, ok bool) {
 	return e.value(name, b), true
 }
 
-// value is that of show.
+// value returns the value of show(name, b).
 func (e *Elements) value(name, b []byte) []byte {
 	if b[0] >= shortStamp {
-		return behindShortStamp(b)
+		return afterShortStamp(b)
 	}
 	return e.show(name, b).value
 }
 
-// show is what the versions of a name come to. b is the newest of them.
+// show merges the versions of a name into the visible element. b is the newest of them, encoded.
 func (e *Elements) show(name, b []byte) element {
 	x := e.read(b)
-	if x.added != nil && e.twins.Len() > 0 {
-		return together(e.kind, x, e.twinsOf(name))
+	if x.added != nil && e.siblings.Len() > 0 {
+		return together(e.kind, x, e.siblingsOf(name))
 	}
 	return x
 }
 
-// Put writes an element in the place of all versions of its name, and reports whether the name is new. Name and value
-// are copied.
+// Put replaces all versions of a name with one, and reports whether the name is new. It copies name and value.
 func (e *Elements) Put(name []byte, v Version, value []byte) (isNew bool) {
-	var r room
+	var r scratch
 	return e.put(e.key(&r, name), name, &element{v.Dot, v.HLC, v.Expiry, nil, value})
 }
 
 func (e *Elements) put(key, name []byte, x *element) (isNew bool) {
-	if e.twins.Len() > 0 {
-		if twins := e.twinsOf(name); len(twins) > 0 {
+	if e.siblings.Len() > 0 {
+		if siblings := e.siblingsOf(name); len(siblings) > 0 {
 			b, _ := e.named.Get(key)
-			e.unrank(name, b) // their sum
-			for _, t := range twins {
-				e.twins, _ = e.twins.Delete(twinKey(name, t.dot))
+			e.unrank(name, b) // the rank is that of the merged value
+			for _, t := range siblings {
+				e.siblings, _ = e.siblings.Delete(siblingKey(name, t.dot))
 				e.forget(name, &t)
 			}
 			e.rank(name, b)
@@ -144,11 +142,11 @@ func (e *Elements) put(key, name []byte, x *element) (isNew bool) {
 	return !had
 }
 
-// swap writes an element in the place of the one version that there is of its name, if there is any.
+// swap replaces the only version of a name, or adds the first.
 func (e *Elements) swap(key, name []byte, x *element) (old element, had bool) {
-	x.expiry = e.end.of(x.hlc, x.expiry)
+	x.expiry = e.ttl.of(x.hlc, x.expiry)
 	e.remember(name, x)
-	var r room
+	var r scratch
 	var b []byte
 	if e.named, b, had = e.named.Swap(key, e.append(r[:0], x)); had {
 		old = e.read(b)
@@ -163,9 +161,9 @@ func (e *Elements) swap(key, name []byte, x *element) (old element, had bool) {
 	return old, had
 }
 
-// PutSum is Put for the outcome of an addition.
+// PutSum is Put for the result of an increment.
 func (e *Elements) PutSum(name []byte, v Version, value []byte, by tally.Amount) {
-	var r room
+	var r scratch
 	key, had := e.key(&r, name), element{}
 	if b, ok := e.named.Get(key); ok {
 		had = e.show(name, b)
@@ -175,7 +173,7 @@ func (e *Elements) PutSum(name []byte, v Version, value []byte, by tally.Amount)
 
 // Drop removes all versions of a name and reports whether there were any.
 func (e *Elements) Drop(name []byte) bool {
-	var r room
+	var r scratch
 	return e.drop(e.key(&r, name), name)
 }
 
@@ -183,16 +181,16 @@ func (e *Elements) drop(key, name []byte) bool {
 	if _, had := e.cut(key, name); !had {
 		return false
 	}
-	if e.twins.Len() > 0 {
-		for _, t := range e.twinsOf(name) {
-			e.twins, _ = e.twins.Delete(twinKey(name, t.dot))
+	if e.siblings.Len() > 0 {
+		for _, t := range e.siblingsOf(name) {
+			e.siblings, _ = e.siblings.Delete(siblingKey(name, t.dot))
 			e.forget(name, &t)
 		}
 	}
 	return true
 }
 
-// cut removes the newest version of a name, which is answered.
+// cut removes and returns the newest version of a name.
 func (e *Elements) cut(key, name []byte) (old element, had bool) {
 	named, b, had := e.named.Cut(key)
 	if had {
@@ -203,18 +201,18 @@ func (e *Elements) cut(key, name []byte) (old element, had bool) {
 	return old, had
 }
 
-// join takes a version in beside those of its name.
+// join adds a version as a sibling of those with the same name.
 func (e *Elements) join(key, name []byte, x *element) {
-	x.expiry = e.end.of(x.hlc, x.expiry)
+	x.expiry = e.ttl.of(x.hlc, x.expiry)
 	e.remember(name, x)
 	newest := e.append(nil, x)
 	if b, ok := e.named.Get(key); ok {
 		e.unrank(name, b)
 		old := e.read(b)
-		if twin := old.dot; x.newer(&old) {
-			e.twins = e.twins.Set(twinKey(name, twin), b)
+		if sibling := old.dot; x.newer(&old) {
+			e.siblings = e.siblings.Set(siblingKey(name, sibling), b)
 		} else {
-			e.twins = e.twins.Set(twinKey(name, x.dot), newest)
+			e.siblings = e.siblings.Set(siblingKey(name, x.dot), newest)
 			newest = b
 		}
 	}
@@ -222,11 +220,11 @@ func (e *Elements) join(key, name []byte, x *element) {
 	e.rank(name, newest)
 }
 
-// rank and unrank put a member of a sorted set where its score belongs, and take it away. b is its newest version.
+// rank and unrank add a member of a sorted set to the score index, and remove it. b is its newest version.
 
 func (e *Elements) rank(name, b []byte) {
 	if e.kind == KindSortedSet {
-		var r room
+		var r scratch
 		x := e.show(name, b)
 		e.ranked = e.ranked.Set(rankKey(&r, name, x.value), nil)
 	}
@@ -234,15 +232,15 @@ func (e *Elements) rank(name, b []byte) {
 
 func (e *Elements) unrank(name, b []byte) {
 	if e.kind == KindSortedSet {
-		var r room
+		var r scratch
 		x := e.show(name, b)
 		e.ranked, _ = e.ranked.Delete(rankKey(&r, name, x.value))
 	}
 }
 
-// remove takes out one version of a name, if it is there.
+// remove removes one version of a name, and reports whether it existed.
 func (e *Elements) remove(name []byte, d Dot) bool {
-	var r room
+	var r scratch
 	key := e.key(&r, name)
 	b, ok := e.named.Get(key)
 	if !ok || !e.has(name, d) {
@@ -251,16 +249,16 @@ func (e *Elements) remove(name []byte, d Dot) bool {
 	e.unrank(name, b)
 	newest := e.read(b)
 	if newest.dot != d {
-		twin, _ := e.twins.Get(twinKey(name, d))
-		x := e.read(twin)
-		e.twins, _ = e.twins.Delete(twinKey(name, d))
+		sibling, _ := e.siblings.Get(siblingKey(name, d))
+		x := e.read(sibling)
+		e.siblings, _ = e.siblings.Delete(siblingKey(name, d))
 		e.forget(name, &x)
 		e.rank(name, b)
 		return true
 	}
 	e.named, _ = e.named.Delete(key)
 	e.forget(name, &newest)
-	if others := e.twinsOf(name); len(others) > 0 { // the newest of them comes in its place
+	if others := e.siblingsOf(name); len(others) > 0 { // promote the newest sibling
 		next := slices.MaxFunc(others, func(a, b element) int {
 			if a.newer(&b) {
 				return 1
@@ -268,35 +266,35 @@ func (e *Elements) remove(name []byte, d Dot) bool {
 			return -1
 		})
 		b = e.append(nil, &next)
-		e.twins, _ = e.twins.Delete(twinKey(name, next.dot))
+		e.siblings, _ = e.siblings.Delete(siblingKey(name, next.dot))
 		e.named = e.named.Set(key, b)
 		e.rank(name, b)
 	}
 	return true
 }
 
-// has reports whether a version is there.
+// has reports whether a version exists.
 func (e *Elements) has(name []byte, d Dot) bool {
-	var r room
+	var r scratch
 	if b, ok := e.named.Get(e.key(&r, name)); ok && e.read(b).dot == d {
 		return true
 	}
-	_, ok := e.twins.Get(twinKey(name, d))
+	_, ok := e.siblings.Get(siblingKey(name, d))
 	return ok
 }
 
-func twinKey(name []byte, d Dot) []byte {
+func siblingKey(name []byte, d Dot) []byte {
 	b := binary.BigEndian.AppendUint32(make([]byte, 0, 4+len(name)+16), uint32(len(name)))
 	b = append(b, name...)
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, uint64(d.Actor)), d.Seq)
 }
 
-func (e *Elements) twinsOf(name []byte) (list []element) {
-	if e.twins.Len() == 0 {
+func (e *Elements) siblingsOf(name []byte) (list []element) {
+	if e.siblings.Len() == 0 {
 		return nil
 	}
-	from := twinKey(name, Dot{})
-	for x := range e.twins.From(e.twins.Rank(from)) {
+	from := siblingKey(name, Dot{})
+	for x := range e.siblings.From(e.siblings.Rank(from)) {
 		if string(x.Key()[:4+len(name)]) != string(from[:4+len(name)]) {
 			break
 		}
@@ -305,13 +303,13 @@ func (e *Elements) twinsOf(name []byte) (list []element) {
 	return list
 }
 
-// remember and forget keep account of a version that comes or goes.
+// remember and forget update the counters and the change list for a version that is added or removed.
 
 func (e *Elements) remember(name []byte, x *element) {
-	l := &e.life[e.number(x.dot.Actor)]
+	l := &e.writers[e.number(x.dot.Actor)]
 	if x.dot.Seq < l.least {
-		e.life = slices.Clone(e.life)
-		e.life[e.number(x.dot.Actor)].least = x.dot.Seq
+		e.writers = slices.Clone(e.writers)
+		e.writers[e.number(x.dot.Actor)].least = x.dot.Seq
 	}
 	e.count(x, 1, len(name)+len(x.added)+len(x.value))
 	if e.hlc = max(e.hlc, x.hlc); e.since != nil {
@@ -329,58 +327,60 @@ func (e *Elements) forget(name []byte, x *element) {
 func (e *Elements) count(x *element, n, bytes int) {
 	e.bytes += bytes
 	e.digest += uint64(n) * mix(x.dot)
-	e.countEnd(x.expiry, n)
+	e.countExpiry(x.expiry, n)
 }
 
-func (e *Elements) countEnd(at int64, n int) {
+func (e *Elements) countExpiry(at int64, n int) {
 	if at == 0 {
-		e.ever += n
+		e.persistent += n
 		return
 	}
-	i, found := slices.BinarySearchFunc(e.expiries, at, func(x endings, at int64) int { return cmp.Compare(x.at, at) })
+	i, found := slices.BinarySearchFunc(e.expiries, at, func(x expiryCount, at int64) int {
+		return cmp.Compare(x.at, at)
+	})
 	e.expiries = slices.Clone(e.expiries)
 	if !found {
-		e.expiries = slices.Insert(e.expiries, i, endings{at: at})
+		e.expiries = slices.Insert(e.expiries, i, expiryCount{at: at})
 	}
 	if e.expiries[i].n += n; e.expiries[i].n == 0 {
 		e.expiries = slices.Delete(e.expiries, i, i+1)
 	}
 }
 
-// Expiry is when the collection ends: with the last of its elements. 0: never.
+// Expiry returns when the collection's last element expires, or 0 for never.
 func (e *Elements) Expiry() int64 {
-	if e.ever > 0 || len(e.expiries) == 0 {
+	if e.persistent > 0 || len(e.expiries) == 0 {
 		return 0
 	}
 	return e.expiries[len(e.expiries)-1].at
 }
 
-// elementExtra is what an element takes beside its name and value, about, bytes.
+// elementExtra is the approximate number of bytes that an element needs in addition to its name and value.
 const elementExtra = 24
 
-// Size is about how many bytes the elements take where they are stored. It depends on them alone, and not on how they
-// came to be there: whoever counts can take off what was counted before.
+// Size returns the approximate stored size of the elements. It depends only on their content, not on their history, so
+// a caller can subtract exactly what it added earlier.
 func (e *Elements) Size() int { return e.bytes + elementExtra*e.Versions() }
 
-// Memory is about how many bytes the elements take in memory: pages, an eighth for the nodes above them, and what
-// the smallest collection has of both.
+// Memory returns the approximate size of the elements in memory: the pages, an eighth more for inner nodes, and a fixed
+// minimum.
 func (e *Elements) Memory() int {
-	pages := e.named.Size() + e.ranked.Size() + e.twins.Size()
+	pages := e.named.Size() + e.ranked.Size() + e.siblings.Size()
 	return pages + pages/8 + 640
 }
 
-// live reports whether all versions are, at now.
+// live reports whether all versions are live at now.
 func (e *Elements) live(now int64) bool { return len(e.expiries) == 0 || now < e.expiries[0].at }
 
-// behind reports whether all versions were written after whatever a clock has of their lives.
-func (e *Elements) behind(c *Clock) bool {
-	return !slices.ContainsFunc(e.life, func(l life) bool { return l.least <= c.Max(l.actor) })
+// allAfter reports whether every version is newer than all of its actor's dots in c.
+func (e *Elements) allAfter(c *Clock) bool {
+	return !slices.ContainsFunc(e.writers, func(l writer) bool { return l.least <= c.Max(l.actor) })
 }
 
-// All yields the elements, by place or name.
+// All yields the elements, ordered by position or name.
 func (e *Elements) All(yield func(name, value []byte) bool) { e.From(0)(yield) }
 
-// From yields the elements from an index on, by place or name.
+// From yields the elements from index i on, ordered by position or name.
 func (e *Elements) From(i int) func(yield func(name, value []byte) bool) {
 	return func(yield func(name, value []byte) bool) {
 		for x := range e.named.From(i) {
@@ -392,7 +392,7 @@ func (e *Elements) From(i int) func(yield func(name, value []byte) bool) {
 	}
 }
 
-// Values is From for a list, without the names, which would have to be put together.
+// Values is From for a list. It omits the names, which are costly to assemble.
 func (e *Elements) Values(i int) func(yield func(value []byte) bool) {
 	return func(yield func(value []byte) bool) {
 		for x := range e.named.From(i) {
@@ -403,7 +403,7 @@ func (e *Elements) Values(i int) func(yield func(value []byte) bool) {
 	}
 }
 
-// At is the element at an index, which must be there, by place or name.
+// At returns the element at index i, which must exist, in the order of From.
 func (e *Elements) At(i int) (name, value []byte) {
 	x := e.named.At(i)
 	name = e.nameOf(&x)
@@ -422,18 +422,18 @@ func (e *Elements) Down(i int) func(yield func(name, value []byte) bool) {
 	}
 }
 
-// Before is how many elements of a list or stream have lesser names.
+// Before returns the number of elements of a list or stream with smaller names.
 func (e *Elements) Before(name []byte) int { return e.named.Rank(name) }
 
-// Between yields the elements of a hash, set or sorted set from one place up to another.
+// Between yields the elements of a hash, set or sorted set whose positions are in [from, to).
 func (e *Elements) Between(from, to uint64) func(yield func(name, value []byte) bool) {
 	return func(yield func(name, value []byte) bool) {
 		if from >= PlaceEnd {
 			return
 		}
-		const rest = placeBits - 8*placeBytes // bits by which elements are not in order
-		var key [placeBytes]byte
-		putPlace(key[:], from)
+		const rest = positionBits - 8*positionBytes // low bits of a position, which the tree does not order by
+		var key [positionBytes]byte
+		putPosition(key[:], from)
 		for name, value := range e.From(e.named.Rank(key[:])) {
 			if at := PlaceOf(name); at>>rest > to>>rest || at >= from && at < to && !yield(name, value) {
 				return
@@ -442,8 +442,8 @@ func (e *Elements) Between(from, to uint64) func(yield func(name, value []byte) 
 	}
 }
 
-// ByScore yields members and scores of a sorted set, from a rank on, and down yields those before it, from the greatest
-// to the least.
+// ByScore yields the members and scores of a sorted set from a rank on. With down, it yields those before the rank, in
+// descending order.
 func (e *Elements) ByScore(rank int, down bool) func(yield func(member []byte, score float64) bool) {
 	return func(yield func(member []byte, score float64) bool) {
 		walk := e.ranked.From
@@ -458,25 +458,25 @@ func (e *Elements) ByScore(rank int, down bool) func(yield func(member []byte, s
 	}
 }
 
-// Rank is how many members of a sorted set stand before the first one for which is answers true; it must be true for
-// all behind.
+// Rank returns the number of members of a sorted set before the first for which is returns true. is must also return
+// true for all later members.
 func (e *Elements) Rank(is func(member []byte, score float64) bool) int {
 	return e.ranked.Search(func(x *btree.Entry) bool { return is(x.Tail(scoreBytes), scoreOfRank(x)) })
 }
 
-// mix makes of a dot a number that tells it from others: sums of them tell sets of dots apart.
+// mix hashes a dot, so that sums of hashes distinguish sets of dots.
 func mix(d Dot) uint64 {
 	hi, lo := bits.Mul64(uint64(d.Actor)^0xa0761d6478bd642f, d.Seq^0xe7037ed1a0b428db)
 	return hi ^ lo
 }
 
-// AsWritten yields the elements in the order in which they were written, as far as clocks tell it. It sorts them all.
+// AsWritten yields the elements in write order, as far as their timestamps show it. It sorts all of them.
 func (e *Elements) AsWritten(yield func(name, value []byte) bool) {
 	type shown struct {
 		name, value []byte
 		dot         Dot
 	}
-	type turn struct { // small, since sorting moves it
+	type turn struct { // small, because sorting moves it
 		hlc uint64
 		at  int
 	}
@@ -500,16 +500,16 @@ func (e *Elements) AsWritten(yield func(name, value []byte) bool) {
 	}
 }
 
-// Newest is the newest hybrid logical clock value that an element has, or had.
+// Newest returns the newest hybrid logical clock value that any element has had.
 func (e *Elements) Newest() uint64 { return e.hlc }
 
-// Bytes is the length of all names and values.
+// Bytes returns the total length of all names and values.
 func (e *Elements) Bytes() int { return e.bytes }
 
-// Versions is the number of versions: of a name there may be several.
-func (e *Elements) Versions() int { return e.named.Len() + e.twins.Len() }
+// Versions returns the number of versions. A name can have several.
+func (e *Elements) Versions() int { return e.named.Len() + e.siblings.Len() }
 
-// LiveDigest tells the live versions from others, whichever form the container has.
+// LiveDigest returns a hash of the live versions that is the same for the flat and the large form of a row.
 func (c Row) LiveDigest(now int64) (sum uint64) {
 	if c = c.Steady(now); c.Elements != nil && !c.Over(now) {
 		return c.Elements.digest

@@ -207,8 +207,8 @@ func value(r *rand.Rand, k Kind) []byte {
 	return bytes.Repeat([]byte{'v'}, r.IntN(30))
 }
 
-// TestMembersStandByScore: a sorted set's members come in the order of Redis: by score, then by name.
-func TestMembersStandByScore(t *testing.T) {
+// TestMembersAreOrderedByScore: a sorted set's members come in the order of Redis: by score, then by name.
+func TestMembersAreOrderedByScore(t *testing.T) {
 	type ranked struct {
 		member string
 		score  float64

@@ -22,7 +22,7 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 			{Dot: Dot{9, 1}, Kind: KindTombstone, HLC: 127},
 		},
 	}
-	difference := Row{
+	delta := Row{
 		Vector: Vector{{7, 300}},
 		Versions: []Version{
 			{Dot: Dot{7, 300}, Kind: KindHash, HLC: 9, Payload: ElementPayload([]byte("field"), []byte("value"))},
@@ -31,7 +31,7 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 			Kind: KindHash, From: Vector{{7, 299}}, Gone: []Touched{{Dot: Dot{7, 4}, Name: []byte("field")}},
 		},
 	}
-	for name, want := range map[string]Row{"row": row, "difference": difference} {
+	for name, want := range map[string]Row{"row": row, "difference": delta} {
 		for _, form := range c.Forms(name, want.Append(nil)) {
 			got, err := DecodeRow(form)
 			if err != nil || !Same(got, want) || (got.Delta == nil) != (want.Delta == nil) {
@@ -82,7 +82,7 @@ func TestLargeCollectionsOfAllVersionsAreRead(t *testing.T) {
 				t.Fatalf("kind %d: %v, %v", kind, got.Flat(), err)
 			}
 			e, was := got.Elements, grown.Elements
-			if e.end != was.end || e.hlc != was.hlc || e.Size() != was.Size() ||
+			if e.ttl != was.ttl || e.hlc != was.hlc || e.Size() != was.Size() ||
 				!slices.Equal(e.expiries, was.expiries) ||
 				e.ranked.Len() != was.ranked.Len() {
 				t.Errorf("kind %d: %+v, want %+v", kind, e, was)

@@ -9,24 +9,24 @@ import (
 	"shoal/internal/btree"
 )
 
-// Large reports whether the elements are kept apart from the other versions.
+// Large reports whether the row keeps its elements in Elements.
 func (c Row) Large() bool { return c.Elements != nil }
 
-// Grown is the container with its elements as Elements, if it holds a large collection and nothing else that is live.
-// Nothing of c is aliased.
+// Grown converts the row to the large form, if it has at least least elements of one kind and nothing else that is
+// live. The converted row shares no memory with c.
 func (c Row) Grown(least int) Row {
-	if c.Elements != nil || c.Delta != nil || len(c.Versions) < least || len(c.Vector) > livesMost {
+	if c.Elements != nil || c.Delta != nil || len(c.Versions) < least || len(c.Vector) > maxActors {
 		return c
 	}
 	kind, others := Kind(0), []Version(nil)
 	for i := range c.Versions {
 		v := &c.Versions[i]
 		switch {
-		case v.Flags != 0: // Elements have no room for them
+		case v.Flags != 0: // Elements cannot store flags
 			return c
 		case v.Kind.large() && (kind == 0 || kind == v.Kind):
 			kind = v.Kind
-		case v.Kind != KindTombstone || len(others) == othersMost:
+		case v.Kind != KindTombstone || len(others) == maxOthers:
 			return c
 		default:
 			x := *v
@@ -38,21 +38,21 @@ func (c Row) Grown(least int) Row {
 		return c
 	}
 	e := newElements(kind)
-	e.end = newestEnding(others)
+	e.ttl = newestTTL(others)
 	e.build(c.Versions)
 	return Row{Versions: others, Vector: slices.Clone(c.Vector), Elements: &e}
 }
 
-// large reports whether many versions of the kind are kept as Elements.
+// large reports whether versions of this kind can be kept in Elements.
 func (k Kind) large() bool { return k.Element() && k.Known() }
 
-// othersMost is how many versions a large collection has beside its elements: tombstones, which say that something was
-// removed.
-const othersMost = 16
+// maxOthers bounds the versions that a large collection has besides its elements. They are tombstones, which record
+// removals.
+const maxOthers = 16
 
-// build takes in versions of one kind, in one go.
+// build bulk-loads the versions of e's kind.
 func (e *Elements) build(versions []Version) {
-	var r room
+	var r scratch
 	size := 0
 	for i := range versions {
 		size += len(versions[i].Payload)
@@ -77,7 +77,7 @@ func (e *Elements) build(versions []Version) {
 		name, x := versions[i].element()
 		e.remember(name, &x)
 		if last != nil && bytes.Equal(last, key) {
-			e.twins = e.twins.Set(twinKey(name, x.dot), e.append(nil, &x))
+			e.siblings = e.siblings.Set(siblingKey(name, x.dot), e.append(nil, &x))
 			continue
 		}
 		at := len(values)
@@ -98,7 +98,7 @@ func (e *Elements) build(versions []Version) {
 	e.ranked = ranked.Tree()
 }
 
-// Flat is the container with all versions in one list, as it is merged and travels.
+// Flat returns the row with all versions in one list, the form in which full state is merged and sent.
 func (c Row) Flat() Row {
 	if c.Elements == nil {
 		return c
@@ -121,7 +121,7 @@ func (c *Row) flatten() Row {
 		x := e.read(entry.Value)
 		add(e.nameOf(&entry), &x)
 	}
-	for entry := range e.twins.From(0) {
+	for entry := range e.siblings.From(0) {
 		x := e.read(entry.Value)
 		key := entry.Key()
 		add(key[4:len(key)-16], &x)
@@ -130,14 +130,14 @@ func (c *Row) flatten() Row {
 	return Row{Versions: versions, Vector: c.Vector}
 }
 
-// VersionsOf is the versions of one name, as Row.Flat has them, in any order.
+// VersionsOf returns the versions of one name as Row.Flat would, in any order.
 func (e *Elements) VersionsOf(name []byte) (list []Version) {
-	var r room
+	var r scratch
 	b, ok := e.named.Get(e.key(&r, name))
 	if !ok {
 		return nil
 	}
-	for _, x := range append(e.twinsOf(name), e.read(b)) {
+	for _, x := range append(e.siblingsOf(name), e.read(b)) {
 		list = append(list, Version{
 			Dot: x.dot, Kind: e.kind, HLC: x.hlc, Expiry: x.expiry, Payload: appendElement(nil, name, x.added, x.value),
 		})
@@ -145,7 +145,7 @@ func (e *Elements) VersionsOf(name []byte) (list []Version) {
 	return list
 }
 
-// Shrunk is the container as one list when its collection has become small, or is no more.
+// Shrunk converts the row to the flat form if its collection has become small or empty.
 func (c Row) Shrunk(least int) Row {
 	if c.Elements != nil && c.Elements.Versions() < max(1, least/2) {
 		return c.Flat()
@@ -153,11 +153,11 @@ func (c Row) Shrunk(least int) Row {
 	return c
 }
 
-// IsLarge reports whether b is the encoding of a container with Elements: once decoded these alias b.
+// IsLarge reports whether b encodes a row with Elements. The decoded Elements alias b.
 func IsLarge(b []byte) bool { return len(b) > 0 && (b[0] == formatLarge || b[0] == formatWide) }
 
-// Outline is the container with one version in the place of all elements of a large collection, which is live as long
-// as any of them and has no dot.
+// Outline returns the row with all elements of a large collection replaced by one placeholder version, which has no dot
+// and is live as long as any element.
 func (c Row) Outline() Row {
 	e := c.Elements
 	if e == nil {
@@ -169,25 +169,25 @@ func (c Row) Outline() Row {
 	}
 }
 
-// IsDelta reports whether b is the encoding of a difference.
+// IsDelta reports whether b encodes a delta.
 func IsDelta(b []byte) bool { return len(b) > 0 && b[0] == formatDelta }
 
-// appendLarge encodes a container with Elements: format, kind, newest hlc, ending, lives, the trees, and the rest as a
-// container.
+// appendLarge encodes a row with Elements: format, kind, newest hlc, TTL, actors, the trees, and the rest as a flat
+// row.
 func (c Row) appendLarge(b []byte) []byte {
 	e := c.Elements
 	b = append(b, formatLarge, byte(e.kind))
 	b = binary.BigEndian.AppendUint64(b, e.hlc)
-	b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(e.end.at)), e.end.hlc)
-	b = binary.AppendUvarint(b, uint64(len(e.life)))
-	for _, l := range e.life {
+	b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(e.ttl.at)), e.ttl.hlc)
+	b = binary.AppendUvarint(b, uint64(len(e.writers)))
+	for _, l := range e.writers {
 		b = binary.BigEndian.AppendUint64(b, uint64(l.actor))
 	}
-	b = e.twins.Append(e.ranked.Append(e.named.Append(b)))
+	b = e.siblings.Append(e.ranked.Append(e.named.Append(b)))
 	return Row{Versions: c.Versions, Vector: c.Vector}.Append(b)
 }
 
-// largeSize is what elements or a difference add to Size.
+// largeSize returns what Elements or Delta add to Size.
 func (c Row) largeSize() int {
 	switch {
 	case c.Elements != nil:
@@ -199,24 +199,24 @@ func (c Row) largeSize() int {
 }
 
 func (e *Elements) size() int {
-	return 52 + 10*len(e.life) + e.named.AppendSize() + e.ranked.AppendSize() + e.twins.AppendSize()
+	return 52 + 10*len(e.writers) + e.named.AppendSize() + e.ranked.AppendSize() + e.siblings.AppendSize()
 }
 
-// large decodes what appendLarge wrote, behind the format. The trees alias the bytes.
+// large decodes the output of appendLarge, after the format byte. The trees alias the input.
 func (d *decoder) large(wide bool) Row {
 	e := newElements(Kind(d.byte()))
 	if !e.kind.large() {
 		d.later("a large collection of kind %d", e.kind)
 	}
 	hlc := d.uint64()
-	e.end.at, e.end.hlc = int64(d.uvarint()), d.uvarint()
+	e.ttl.at, e.ttl.hlc = int64(d.uvarint()), d.uvarint()
 	for range d.count(8) {
-		e.life = append(e.life, life{Actor(d.uint64()), 1<<64 - 1})
+		e.writers = append(e.writers, writer{Actor(d.uint64()), 1<<64 - 1})
 	}
 	if wide && e.kind.hashed() {
-		e.named.Share = widePlace
+		e.named.Share = widePosition
 	}
-	for _, t := range []*btree.Tree{&e.named, &e.ranked, &e.twins} {
+	for _, t := range []*btree.Tree{&e.named, &e.ranked, &e.siblings} {
 		if d.err != nil {
 			return Row{}
 		}
@@ -231,7 +231,7 @@ func (d *decoder) large(wide bool) Row {
 	for x := range e.named.From(0) {
 		n := x.KeyLen()
 		if e.kind.hashed() {
-			n -= placeBytes
+			n -= positionBytes
 		}
 		if n < 0 {
 			d.fail("short key")
@@ -239,7 +239,7 @@ func (d *decoder) large(wide bool) Row {
 		}
 		d.element(&e, n, x.Value)
 	}
-	for x := range e.twins.From(0) {
+	for x := range e.siblings.From(0) {
 		if x.KeyLen() < 20 {
 			d.fail("short key")
 			break
@@ -259,23 +259,24 @@ func (d *decoder) large(wide bool) Row {
 	return c
 }
 
-// widePlace is how many bytes of a place stand before a name in formatWide: all.
-const widePlace = 7
+// widePosition is the number of position bytes before a name in formatWide: all of them.
+const widePosition = 7
 
-// narrow writes the trees of formatWide again. All of its stamps are long ones, without the zero.
+// narrow converts the trees of formatWide to the current format. All its stamps are long ones, without the leading
+// zero.
 func (d *decoder) narrow(e *Elements) {
 	type entry struct{ key, value []byte }
 	again := func(t btree.Tree, share uint8, placed bool) btree.Tree {
-		var r room
+		var r scratch
 		list := make([]entry, 0, t.Len())
 		for old := range t.From(0) {
 			key, x := old.Key(), element{}
-			if !e.parseLong(old.Value, &x) || placed && len(key) < widePlace {
+			if !e.parseLong(old.Value, &x) || placed && len(key) < widePosition {
 				d.fail("malformed element")
 				break
 			}
 			if placed {
-				key = slices.Clone(e.key(&r, key[widePlace:]))
+				key = slices.Clone(e.key(&r, key[widePosition:]))
 			}
 			list = append(list, entry{key, e.append(nil, &x)})
 		}
@@ -291,24 +292,24 @@ func (d *decoder) narrow(e *Elements) {
 		return out.Tree()
 	}
 	e.named = again(e.named, newElements(e.kind).named.Share, e.kind.hashed())
-	e.twins = again(e.twins, e.twins.Share, false)
+	e.siblings = again(e.siblings, e.siblings.Share, false)
 }
 
-// element checks a version that was decoded and counts it.
+// element validates and counts a decoded version.
 func (d *decoder) element(e *Elements, name int, b []byte) {
 	var x element
 	if !e.parse(b, &x) {
 		d.fail("malformed element")
 		return
 	}
-	if l := &e.life[e.number(x.dot.Actor)]; x.dot.Seq < l.least {
+	if l := &e.writers[e.number(x.dot.Actor)]; x.dot.Seq < l.least {
 		l.least = x.dot.Seq
 	}
 	e.count(&x, 1, name+len(x.added)+len(x.value))
 }
 
-// Steady is the container as commands may look at it at now: elements of which some have expired are merged with the
-// rest. Where all have they stay as they are, and are not to be looked at: see Over.
+// Steady returns the row in a form that commands may read at now. A large collection in which some elements have
+// expired is flattened. One in which all have expired is unchanged, and its elements must be ignored: see Over.
 func (c Row) Steady(now int64) Row {
 	if e := c.Elements; e != nil && !e.live(now) && !c.Over(now) {
 		return c.Flat()
@@ -316,12 +317,12 @@ func (c Row) Steady(now int64) Row {
 	return c
 }
 
-// Over reports whether the container holds a large collection of which all elements have expired, at now.
+// Over reports whether the row is a large collection whose elements have all expired at now.
 func (c Row) Over(now int64) bool {
 	return c.Elements != nil && c.Elements.Expiry() != 0 && now >= c.Elements.Expiry()
 }
 
-// Bytes is how many bytes the values take, with the names of elements.
+// Bytes returns the size of the values, including the names of elements.
 func (c Row) Bytes() (n int) {
 	for i := range c.Versions {
 		n += len(c.Versions[i].Payload)

@@ -2,20 +2,20 @@ package causal
 
 import "slices"
 
-// A row that has ended is kept until all owners have it, so that what it had replaced does not come back with one that
-// was away. Sessions, locks and caches need not wait for that: where everything that a version replaced ends no later
-// than the version does, an owner that comes back has nothing that anybody would see. Such a version is mortal. When
-// all versions of a row are, and have ended, the row is forgotten at once, and nobody is asked.
+// An expired row is normally kept until all owners have it, so that an owner that was down cannot bring back what it
+// replaced. Sessions, locks and caches need not wait for that. If everything that a version replaced expires no later
+// than the version itself, a returning owner has nothing visible to bring back. Such a version is called mortal. A row
+// whose versions are all mortal and expired is removed at once, without consulting other owners.
 
-// mortalFlag stands beside the kind in a stored version.
+// mortalFlag shares a byte with the kind in a stored version.
 const mortalFlag = 0x80
 
-// ReplacedBy says what a new version has replaced: of the row, these versions. It makes the version mortal if that is
-// so. What removes mortal values ends when the last of them would have.
+// ReplacedBy marks the new version v as mortal if it qualifies, given that it replaces the row's versions gone. A
+// tombstone that removes mortal values expires when the last of them would have.
 func (c Row) ReplacedBy(v *Version, gone []Version) {
 	switch {
 	case c.Large(), len(c.Versions) == 0 && len(c.Vector) > 0:
-		// a flush left the vector, which still replaces something
+		// A flush left only the vector, which still supersedes something.
 		return
 	case v.Kind == KindString && v.Expiry == 0,
 		v.Kind == KindTombstone && (v.Expiry != 0 || len(v.Payload) > 0 || len(gone) == 0):
@@ -34,7 +34,7 @@ func (c Row) ReplacedBy(v *Version, gone []Version) {
 	v.Mortal, v.Expiry = true, until
 }
 
-// EndsAt is when the row can be forgotten without asking anybody, unix ms; 0: never.
+// EndsAt returns when the row can be removed without consulting other owners, in Unix milliseconds, or 0 for never.
 func (r *Replica) EndsAt(row Row) (at int64) {
 	if row.Large() || !r.Flushed.IsZero() && !row.accounted() {
 		return 0
@@ -49,9 +49,9 @@ func (r *Replica) EndsAt(row Row) (at int64) {
 	return at
 }
 
-// accounted reports whether nothing but versions that are here have replaced what the vector covers: of each actor the
-// last dot is one of theirs. Where a flush took some and left others, the vector may name what only those had seen that
-// are gone.
+// accounted reports whether each entry of the vector is the dot of a version in the row, so that only those versions
+// superseded what it covers. After a flush that dropped some versions, the vector may cover dots that only the dropped
+// ones had seen.
 func (c Row) accounted() bool {
 	return !slices.ContainsFunc(c.Vector, func(d Dot) bool {
 		return !slices.ContainsFunc(c.Versions, func(v Version) bool { return v.Dot == d })

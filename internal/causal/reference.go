@@ -2,9 +2,9 @@ package causal
 
 import "slices"
 
-// Reference is what stands for a large collection among those who have it already, or can get it by its differences:
-// the difference from the container to itself. Who has taken in all of its vector would gain nothing by the whole
-// container, and needs only to know that. Any other container is its own reference.
+// Reference returns a summary of a large collection, for replicas that already have it or can sync it through deltas.
+// The summary is the empty delta from the row to itself. A replica that has seen its whole vector would gain nothing
+// from the full state. Any other row is its own summary.
 func (c Row) Reference() Row {
 	if c.Elements == nil {
 		return c
@@ -14,13 +14,13 @@ func (c Row) Reference() Row {
 	}
 }
 
-// IsReference reports whether the container is a Reference to a large collection.
+// IsReference reports whether the row is a summary of a large collection. See Reference.
 func (c Row) IsReference() bool {
 	return c.Delta != nil && c.Delta.Whole != 0 && slices.Equal(c.Delta.From, c.Vector)
 }
 
-// Resolves reports whether the container can take another one in without being told more: unless that is a Reference to
-// what it has not taken in, or to other versions under its own vector, of which a flush may have dropped some.
+// Resolves reports whether c can merge in without more data. It cannot if in is a summary of versions that c has not
+// seen, or of different versions under c's own vector, which a flush can cause.
 func (c Row) Resolves(in Row) bool {
 	return !in.IsReference() ||
 		c.Vector.CoversAll(in.Vector) && (c.Digest() == in.Delta.Whole || !in.Vector.CoversAll(c.Vector))

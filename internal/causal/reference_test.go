@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAReferenceIsResolvedByWhoHasTakenInAllThatItStandsFor(t *testing.T) {
+func TestASummaryResolvesOnceItsVectorIsCovered(t *testing.T) {
 	member := func(c Row, actor Actor, seq uint64) Row {
 		payload := ElementPayload(fmt.Append(nil, actor, ":", seq), nil)
 		return c.Flat().Add(Version{Dot: Dot{actor, seq}, Kind: KindSet, Payload: payload}).Grown(1)

@@ -1,12 +1,12 @@
 package causal
 
-// Renumber gives the new versions of a row, whose dots are those of the partition's own life behind last, the numbers
-// after next, without a gap, and appends them to dots. Nobody else has the row yet.
+// Renumber gives the row's new versions, those of last.Actor after last, consecutive sequence numbers after next, and
+// appends their dots to dots. The row must not have been shared yet.
 func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 	isNew := func(d Dot) bool { return d.Actor == last.Actor && d.Seq > last.Seq }
 	var put []written
 	if c.Elements != nil && c.since != nil {
-		put, _ = c.since.net() // in the order of their dots, so the new ones stand together
+		put, _ = c.since.net() // sorted by dot, so the new ones are contiguous
 		for len(put) > 0 && !isNew(put[0].dot) {
 			put = put[1:]
 		}
@@ -46,7 +46,7 @@ func (c *Row) renumber(w *written, next *Dot) Dot {
 		e.remove(w.name, w.dot)
 		x := w.element
 		x.dot = *next
-		e.join(e.key(new(room), w.name), w.name, &x)
+		e.join(e.key(new(scratch), w.name), w.name, &x)
 		c.Edited(e)
 	}
 	return *next

@@ -2,41 +2,42 @@ package causal
 
 import "slices"
 
-// Replica is the causal state of one partition replica beside its rows: who it is, what it has processed, what it
-// has dropped as a whole, what it has forgotten. Rows, log and clock change together or not at all; the store that
-// keeps them makes that so.
+// Replica is the causal state of a partition replica, apart from its rows: its actor ID, and the dots that it has
+// processed, flushed and garbage-collected. The store must change rows, log and clock atomically.
 type Replica struct {
-	ActorID   Actor  // the actor of this life; fresh at every boot and every time the replica is created
+	ActorID   Actor  // new at every start, and whenever the replica is created
 	Seq       uint64 // the last seq that ActorID issued
 	Clock     Clock  // every dot processed
-	Flushed   Clock  // every dot that a range tombstone dropped, also those still to arrive
-	Watermark Vector // below it, tombstones were reaped or the log trimmed
-	// it is being filled, or a guest: it answers no read, coordinates nothing, takes no write and is no place
+	Flushed   Clock  // every dot that a flush dropped, including those that have not arrived yet
+	Watermark Vector // GC watermark: up to it, tombstones may be collected and the log trimmed
+	// Syncing is set during a full sync and for learners. Such a replica serves no reads or writes, coordinates nothing
+	// and counts toward no quorum.
 	Syncing bool
-	Learner Learner // Filling, and it has no place, or not yet
+	Learner Learner // anything but NoLearner implies Syncing
 }
 
-// Learner is what a replica is whose node does not own the partition, or does not act for it yet.
+// Learner is the state of a replica whose node does not own the partition, or does not serve it yet.
 type Learner uint8
 
 const (
 	NoLearner      Learner = iota
-	LearnerPartial         // rows are missing that no pull will bring: it is to be filled
-	LearnerReady           // it has all rows; what it lacks comes by pulls
-	// it had the place until its node learned of the map that gave it away, and has lost nothing since
+	LearnerPartial         // lacks rows that incremental sync cannot bring, so it needs a full sync
+	LearnerReady           // has all rows; incremental sync brings the rest
+	// LearnerRetired is a retired replica. It held its position until its node installed the map that reassigned it,
+	// and has lost nothing since.
 	LearnerRetired
 )
 
-// Partial reports whether rows are missing that no pull will bring.
+// Partial reports whether the replica lacks rows that incremental sync cannot bring.
 func (r *Replica) Partial() bool { return r.Syncing && r.Learner < LearnerReady }
 
-// Next issues a dot. It is never issued again in any life.
+// Next issues a new dot, which is never issued again.
 func (r *Replica) Next() Dot {
 	r.Seq++
 	return Dot{r.ActorID, r.Seq}
 }
 
-// View is the row as it counts: without the versions that a flush dropped.
+// View returns the row without the versions that a flush dropped.
 func (r *Replica) View(row Row) Row {
 	if r.Flushed.IsZero() {
 		return row
@@ -46,7 +47,7 @@ func (r *Replica) View(row Row) Row {
 
 func (r *Replica) look(row Row) Row {
 	if row.Elements != nil {
-		if row.Elements.behind(&r.Flushed) {
+		if row.Elements.allAfter(&r.Flushed) {
 			return row
 		}
 		row = row.Flat()
@@ -69,25 +70,25 @@ func (r *Replica) unflushed(row Row) Row {
 	return Row{Versions: kept, Vector: row.Vector}
 }
 
-// Admitted is the outcome of taking in a container.
+// Admitted is the result of merging an incoming row.
 type Admitted struct {
-	Row       Row   // the row afterwards
-	Changed   bool  // Row differs from the row before
-	Fresh     []Dot // dots processed for the first time: they belong into log and clock
-	Uncovered bool  // the row held a value, expired or not, that the container had not seen; of an element: perhaps
-	TwoValues bool  // one dot came with two different values: an alarm; the row's own is kept
-	Lacks     bool  // nothing was done: a difference came, and the row lacks something of what it follows
+	Row       Row   // the merged row
+	Changed   bool  // Row differs from the previous row
+	Fresh     []Dot // dots processed for the first time, to be added to the log and the clock
+	Uncovered bool  // the row held a value, even an expired one, that in had not seen; conservative for elements
+	TwoValues bool  // one dot had two different values, which violates an invariant; the local one is kept
+	Lacks     bool  // nothing was merged, because the row lacks a predecessor of the incoming delta
 }
 
-// Missing is a dot that the vectors of rows name, and that neither the replica has processed nor the rows bring. some:
-// there is one.
+// Missing returns a dot that the rows' vectors cover, but that is neither processed by the replica nor contained in the
+// rows. some reports whether there is one.
 func (r *Replica) Missing(rows ...Row) (d Dot, some bool) {
 	if !slices.ContainsFunc(rows, func(c Row) bool { return !r.Clock.CoversVector(c.Vector) }) {
 		return d, false
 	}
 	with := r.Clock.Clone()
 	for _, c := range rows {
-		if c.IsReference() { // it brings nothing
+		if c.IsReference() { // a summary contains no elements
 			continue
 		}
 		for _, v := range c.Flat().Versions {
@@ -104,12 +105,12 @@ func (r *Replica) Missing(rows ...Row) (d Dot, some bool) {
 	return d, false
 }
 
-// Admit merges an incoming container into the row (as View shows it) by the late-message rule: a dot that the clock
-// covers and the row lacks was processed before and is dropped, dot by dot, while the container's other dots are
-// still merged. It changes neither clock nor row: the caller stores Row and marks Fresh in one step.
+// Admit merges the incoming row in into row, which is as View returns it. It applies the late-message rule: a version
+// whose dot is in the clock but not in the row was processed before, and is dropped, while the other versions of in are
+// still merged. Admit modifies neither the clock nor row; the caller must store Row and mark Fresh atomically.
 //
-// A container that brings nothing but such dots does not raise a row that is not there (reaped, or lost): a vector
-// without its versions would stay for ever after a reaping, and after a loss would delete what others still hold.
+// If in has only such late dots, it does not recreate a row that is absent because it was collected or lost. After a
+// collection, the bare vector would stay forever; after a loss, it would delete versions that other owners still hold.
 func (r *Replica) Admit(row, in Row) Admitted {
 	if fresh := r.replacesWithSingle(&row, &in); fresh != nil {
 		return Admitted{Row: in, Changed: true, Fresh: fresh}
@@ -117,25 +118,25 @@ func (r *Replica) Admit(row, in Row) Admitted {
 	switch {
 	case in.Delta != nil:
 		return r.admitDelta(row, in)
-	case row.Elements != nil && in.Elements == nil && len(in.Versions) <= othersMost && in.Vector.CoversAll(row.Vector):
+	case row.Elements != nil && in.Elements == nil && len(in.Versions) <= maxOthers && in.Vector.CoversAll(row.Vector):
 		return r.admitOver(row, in)
 	}
 	return r.admit(row.Flat(), in.Flat(), nil)
 }
 
-// admit is Admit; versions for which lost is true (nil: for none) are taken although the clock covers them.
+// admit is Admit, but accepts the versions for which lost returns true even if they are late. lost may be nil.
 func (r *Replica) admit(row, in Row, lost func(Dot) bool) Admitted {
 	var out Admitted
 	kept, back := in.Versions, false
 	follows := !row.Empty() && in.Vector.CoversAll(row.Vector) && !slices.Equal(in.Vector, row.Vector)
-	held := row.Versions // from the dot on that is looked at
+	held := row.Versions // the local versions from the current dot on
 	for i := range in.Versions {
 		v := &in.Versions[i]
 		for len(held) > 0 && held[0].Dot.Compare(v.Dot) < 0 {
 			held = held[1:]
 		}
 		has := len(held) > 0 && held[0].Dot == v.Dot
-		seen := has || r.Clock.Contains(v.Dot) // the clock has what the row has
+		seen := has || r.Clock.Contains(v.Dot) // the clock contains every dot of the row
 		if !seen {
 			out.Fresh = append(out.Fresh, v.Dot)
 		}
@@ -155,7 +156,7 @@ func (r *Replica) admit(row, in Row, lost func(Dot) bool) Admitted {
 			kept = append(kept, *v)
 		}
 	}
-	if follows && len(kept) == len(in.Versions) { // as a rule: it had seen the row, and takes its place
+	if follows && len(kept) == len(in.Versions) { // the usual case: in has seen the row, and replaces it
 		out.Row, out.Changed = in, true
 		return out
 	}
@@ -165,7 +166,7 @@ func (r *Replica) admit(row, in Row, lost func(Dot) bool) Admitted {
 			out.Uncovered = true
 		}
 	}
-	if row.Empty() && !back && r.Clock.CoversVector(in.Vector) { // then every dot of in was late
+	if row.Empty() && !back && r.Clock.CoversVector(in.Vector) { // every dot of in was late
 		return out
 	}
 	out.Row = Merge(row, Row{Versions: kept, Vector: in.Vector})
@@ -173,24 +174,27 @@ func (r *Replica) admit(row, in Row, lost func(Dot) bool) Admitted {
 	return out
 }
 
-// Voids reports whether a container would take a version from the row on the word of one that is void: the clock has
-// its dot, since its life was closed, and the row has never taken it in. Admit would keep neither of the two. A closing
-// knows of all that is stored, but not of what a reader without room has heard and writes back.
+// Voids reports whether in would remove a version from the row on the authority of a void version: one whose dot is in
+// the clock only because its actor was retired, and that the row has never seen. Admit would keep neither version. This
+// can happen because retirement accounts for all stored versions, but not for one that a reader with a full disk has
+// received and writes back.
 //
-// A version that was reaped here looks like a void one, and another owner may keep it: what says when elements end is
-// reaped only while none of them lives. So a tombstone that all owners have is not defended. The vector does its work.
+// A version that was garbage-collected here looks like a void one, and another owner may still have it, since a TTL
+// version is collected only while no element is live. A tombstone that all owners have is therefore not protected; the
+// vector has the same effect.
 func (r *Replica) Voids(row, in Row) bool {
 	void := func(v Version) bool {
 		return !row.Vector.Covers(v.Dot) && r.Clock.Contains(v.Dot) && !r.Flushed.Contains(v.Dot)
 	}
 	replaced := func(v Version) bool {
-		return in.Vector.Covers(v.Dot) && in.Find(v.Dot) == nil && !(v.Kind == KindTombstone && r.Watermark.Covers(v.Dot))
+		return in.Vector.Covers(v.Dot) && in.Find(v.Dot) == nil &&
+			!(v.Kind == KindTombstone && r.Watermark.Covers(v.Dot))
 	}
 	return in.Delta == nil && slices.ContainsFunc(in.Versions, void) &&
 		slices.ContainsFunc(row.Flat().Versions, replaced)
 }
 
-// sameValue is about what was written. When an element ends may have been said since.
+// sameValue compares what was written. It ignores an element's expiry, which a later TTL version may have changed.
 func sameValue(a, b *Version) bool {
 	return a.Kind == b.Kind && a.Flags == b.Flags && a.HLC == b.HLC && (a.Expiry == b.Expiry || a.Kind.Element()) &&
 		string(a.Payload) == string(b.Payload)

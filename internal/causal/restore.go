@@ -2,52 +2,51 @@ package causal
 
 import "slices"
 
-// untraced reports whether the replica has processed the dot and neither row nor flush shows what became of it. A
-// processed dot stands in its row, or its row's vector covers it because something superseded it, or a flush dropped
-// it, or it lies at or below the horizon because its row was reaped. Nothing else takes a dot out of a row, so above
-// the horizon this means loss: a row that was deleted behind the replica's back, or whose bytes are damaged (row is
-// then zero). row is the row as View shows it.
+// untraced reports whether the replica has processed d but neither the row nor a flush shows what became of it. A
+// processed dot is in its row, or is superseded and covered by the row's vector, or was flushed, or is at or below the
+// GC watermark because its row was collected. Nothing else removes a dot, so above the watermark untraced means lost:
+// the row was deleted outside the store, or is corrupt (row is then zero). row is as View returns it.
 //
-// It rests on two duties of whoever removes rows or trims vectors: a row removed for a flush has its whole vector
-// flushed, and the horizon rises, in the same step, over the whole vector of what is reaped or trimmed.
+// This relies on two rules for code that removes rows or trims vectors. A row is removed for a flush only if its whole
+// vector is flushed. And the watermark rises, atomically, over the whole vector of whatever is collected or trimmed.
 func (r *Replica) untraced(row Row, d Dot) bool {
 	return r.Clock.Contains(d) && !row.Vector.Covers(d) && !r.Flushed.Contains(d)
 }
 
-// Restored is what a container did to a row in a comparison.
+// Restored is the result of Restore.
 type Restored struct {
 	Admitted
-	Lost     int  // versions put back
-	Doubtful bool // nothing was done: a version is missing that was lost or reaped, and theirs does not tell which
+	Lost     int  // lost versions that were restored
+	Doubtful bool // nothing was merged: a missing version may be lost or collected, and theirs does not show which
 }
 
-// Restore merges the container that another owner holds of a key into the row, in a comparison of replicas. It is Admit
-// with one exception to the late-message rule: a version that was lost here is taken back. theirs is the other owner's
-// clock as it was before it read the container.
+// Restore merges another owner's row during hash-based anti-entropy. It is Admit with one exception to the late-message
+// rule: a version that was lost here is restored. theirs is the other owner's clock from before it read the row.
 //
-// Above the horizon what left no trace was lost. At or below it a version may have been reaped as well, and only the
-// other owner can tell: if theirs covers our whole horizon, as it is now, then the other had processed whatever deleted
-// the versions that we reaped, and would not hold the version if it were one of them. So it was lost, and is taken. If
-// theirs does not cover the horizon, nothing is done.
+// Above the GC watermark, a version that left no trace was lost. At or below it, the version may have been collected
+// instead, and only the other owner can tell. If theirs covers our current watermark, that owner has processed whatever
+// deleted the versions that we collected, and would not hold one of them; so the version was lost, and is restored. If
+// theirs does not cover the watermark, nothing is merged.
 //
-// The caller answers for this: when the other owner read its container it had processed all of this key that this
-// replica has. So theirs must cover this replica's clock, but for dots that are known to be of other keys. Without it
-// the container may be older than a deletion that this replica has processed and lost as well, and would bring the
-// deleted value back. It is not enough that theirs covers what this replica had when it asked: what was processed since
-// has left its trace in the row, but that may be what is damaged.
+// The caller must ensure that the other owner, when it read its row, had processed every write to this key that this
+// replica has. So theirs must cover this replica's clock, except for dots known to belong to other keys. Otherwise in
+// may predate a deletion that this replica has processed and also lost, and would resurrect the deleted value. Covering
+// the clock as of the request is not enough: later writes left their trace in the row, but the row may be what is
+// corrupt.
 //
-// A container without versions does nothing: only a flush leaves one, and the flush itself comes by the log. A row that
-// was robbed of its versions looks the same, and must not delete what is still safe here.
+// An incoming row without versions has no effect. Only a flush produces one, and the flush itself arrives through the
+// log. A row that lost its versions looks the same, and must not delete what is still intact here.
 //
-// As with an unreadable row, whoever puts something back begins a new life before it issues another dot: dots of this
-// life may be among what was lost, and the next vector would cover them unseen.
+// After restoring a version, as after finding an unreadable row, the caller must take a new actor ID before it issues
+// another dot. Dots of the current actor may be among those lost, and the next vector would cover them without having
+// seen them.
 func (r *Replica) Restore(row, in Row, theirs *Clock) Restored {
 	row, in = row.Flat(), in.Flat()
 	out := Restored{Admitted: Admitted{Row: row}}
-	told := theirs.CoversVector(r.Watermark)
+	decidable := theirs.CoversVector(r.Watermark)
 	for i := range in.Versions {
 		d := in.Versions[i].Dot
-		out.Doubtful = out.Doubtful || !told && r.Watermark.Covers(d) && r.untraced(row, d)
+		out.Doubtful = out.Doubtful || !decidable && r.Watermark.Covers(d) && r.untraced(row, d)
 	}
 	if out.Doubtful || len(in.Versions) == 0 {
 		return out
@@ -59,15 +58,15 @@ func (r *Replica) Restore(row, in Row, theirs *Clock) Restored {
 		out.Lost++
 		return true
 	})
-	if versions, changed := laterEnds(out.Row.Versions, in.Versions); changed {
+	if versions, changed := laterExpiries(out.Row.Versions, in.Versions); changed {
 		out.Row.Versions, out.Changed = versions, true
 	}
 	return out
 }
 
-// laterEnds lets elements that another owner has, too, end as there where that is later. Owners may differ in it when
-// what had said when they end was forgotten before they came, at some of them.
-func laterEnds(versions, theirs []Version) (out []Version, changed bool) {
+// laterExpiries gives each element that the other owner also has the later of the two expiries. Owners can disagree if
+// some had garbage-collected the TTL version before the element arrived.
+func laterExpiries(versions, theirs []Version) (out []Version, changed bool) {
 	if slices.ContainsFunc(versions, func(v Version) bool { return v.Ending() }) {
 		return versions, false
 	}

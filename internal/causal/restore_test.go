@@ -100,7 +100,7 @@ func TestStoryFlushedValuesAreNotPutBack(t *testing.T) {
 
 // Below the horizon a row that is not there may have been reaped. An answer from before the other owner had the
 // tombstone must not bring the value back; nothing is done then, also not to what else the row holds.
-func TestStoryAnAnswerOlderThanAReapedDeletion(t *testing.T) {
+func TestStoryAnAnswerOlderThanACollectedDeletion(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	old := a.set("v")
 	b.take(old)
@@ -123,7 +123,7 @@ func TestStoryAnAnswerOlderThanAReapedDeletion(t *testing.T) {
 
 // Once the other owner has processed all that was reaped here, what it still holds was lost here: also below the
 // horizon, to which trimming the log takes nearly every dot.
-func TestStoryBelowTheHorizonALostRowIsPutBack(t *testing.T) {
+func TestStoryBelowTheWatermarkALostRowIsPutBack(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("v"))
 	b.Watermark = b.row.Vector // the log was trimmed
@@ -141,7 +141,7 @@ func TestStoryBelowTheHorizonALostRowIsPutBack(t *testing.T) {
 }
 
 // The whole horizon counts, not its entry for the version's actor: the deletion may be of another actor.
-func TestStoryTheWholeHorizonMustBeCovered(t *testing.T) {
+func TestStoryTheWholeWatermarkMustBeCovered(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	old := a.set("v")
 	b.take(old)
@@ -184,7 +184,7 @@ func TestStoryAVectorAloneDeletesNothing(t *testing.T) {
 
 // Two owners have the same element, which ends at different times since one of them had forgotten what said when. The
 // later end counts.
-func TestStoryAnElementEndsAlike(t *testing.T) {
+func TestStoryAnElementExpiresAlike(t *testing.T) {
 	for _, x := range []struct{ a, b, want int64 }{{100, 200, 200}, {100, 0, 0}, {100, 100, 100}} {
 		a, b := newNode(1), newNode(2)
 		v := Version{Dot: a.Next(), Kind: KindSet, Expiry: x.a, Payload: ElementPayload([]byte("member"), nil)}

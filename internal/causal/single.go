@@ -2,13 +2,13 @@ package causal
 
 import "encoding/binary"
 
-// Nearly every row is a single version, and nearly every write replaces one. These are short ways for that case. They
-// decide nothing: whatever is unusual takes the general way, and a test holds the two against each other.
+// Nearly every row has a single version, and nearly every write replaces one. This file has fast paths for that case.
+// They never change a result: anything unusual takes the general path, and a test compares the two.
 
-// decodeSingle decodes a well-formed container of one version; versions is nil when b is anything else.
+// decodeSingle decodes a well-formed row with one version. versions is nil if b is anything else.
 func (a *Arena) decodeSingle(b []byte) (versions []Version, vector Vector) {
-	const mostActors = 16
-	if len(b) < 2 || b[0] != Format || b[1] == 0 || b[1] > mostActors {
+	const maxSingleActors = 16
+	if len(b) < 2 || b[0] != Format || b[1] == 0 || b[1] > maxSingleActors {
 		return nil, nil
 	}
 	var ok bool
@@ -38,8 +38,8 @@ func (a *Arena) decodeSingle(b []byte) (versions []Version, vector Vector) {
 	return versions, vector
 }
 
-// replacesWithSingle answers the dot of a container's only version if that is new here, and has seen all of the row;
-// else nil. The list is a piece of the container's vector.
+// replacesWithSingle returns the dot of the only version of in, if that dot is new here and in has seen all of row.
+// Otherwise it returns nil. The result aliases the vector of in.
 func (r *Replica) replacesWithSingle(row, in *Row) []Dot {
 	if len(in.Versions) != 1 || in.Delta != nil || in.Elements != nil || row.Elements != nil {
 		return nil

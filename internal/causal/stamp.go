@@ -6,39 +6,39 @@ import (
 	"slices"
 )
 
-// A version stands in the trees of Elements as its stamp and its value. Of a set's member the stamp is a third of all
-// that is kept, so the usual one is short:
+// The trees of Elements store a version as a stamp followed by the value. For a set member the stamp is a third of the
+// stored bytes, so the common case has a short form:
 //
-//	short  7 bytes: a bit that is set, the number of its life, the hlc's milliseconds and its counter; then seq
-//	long   a zero, the number of its life, seq, the hlc in 8 bytes, twice the expiry. Where one is added to that, what
-//	       was added to the value follows, behind its length
+//	short  7 bytes: a set bit, the actor's number, the HLC's milliseconds and its counter; then seq
+//	long   a zero byte, the actor's number, seq, the HLC in 8 bytes, and twice the expiry;
+//	       if that is odd, the length-prefixed "added" record follows
 //
-// Numbers whose size is not said are unsigned varints.
+// Numbers without a stated size are unsigned varints.
 const (
-	shortStamp                         = 0x80 // the least first byte
-	shortBytes                         = 7
-	shortLife, shortTime, shortCounter = 4, 42, 9 // bits
+	shortStamp                          = 0x80 // smallest first byte of a short stamp
+	shortBytes                          = 7
+	shortActor, shortTime, shortCounter = 4, 42, 9 // bits
 )
 
-// stamps is what the stamps of a collection leave out.
+// stamps holds what the stamps of a collection share.
 type stamps struct {
-	life []life // whose dots there are; only appended to, since versions name them by their number
-	end  ending // when older versions end
+	writers []writer // append-only, because stamps refer to actors by index
+	ttl     ttl      // applies to older versions
 }
 
 func (s *stamps) number(a Actor) int {
-	i := slices.IndexFunc(s.life, func(l life) bool { return l.actor == a })
+	i := slices.IndexFunc(s.writers, func(l writer) bool { return l.actor == a })
 	if i < 0 {
-		i = len(s.life)
-		s.life = append(s.life[:i:i], life{a, math.MaxUint64})
+		i = len(s.writers)
+		s.writers = append(s.writers[:i:i], writer{a, math.MaxUint64})
 	}
 	return i
 }
 
 func (s *stamps) append(b []byte, x *element) []byte {
 	number, ms, counter := uint64(s.number(x.dot.Actor)), x.hlc>>16, x.hlc&0xFFFF
-	if x.added == nil && x.expiry == 0 && number>>shortLife|ms>>shortTime|counter>>shortCounter == 0 {
-		bits := ((1<<shortLife|number)<<shortTime|ms)<<shortCounter | counter
+	if x.added == nil && x.expiry == 0 && number>>shortActor|ms>>shortTime|counter>>shortCounter == 0 {
+		bits := ((1<<shortActor|number)<<shortTime|ms)<<shortCounter | counter
 		b = binary.BigEndian.AppendUint64(b, bits<<8)
 		return append(binary.AppendUvarint(b[:len(b)-1], x.dot.Seq), x.value...)
 	}
@@ -53,13 +53,13 @@ func (s *stamps) append(b []byte, x *element) []byte {
 	return append(b, x.value...)
 }
 
-// read is for what append wrote, or parse has accepted.
+// read decodes bytes that append wrote or parse accepted.
 func (s *stamps) read(b []byte) (x element) {
 	s.parse(b, &x)
 	return x
 }
 
-// parse reads a version into a zero one and reports whether the bytes are one.
+// parse decodes a version into the zero value x, and reports whether b is valid.
 func (s *stamps) parse(b []byte, x *element) (ok bool) {
 	if len(b) <= shortBytes {
 		return false
@@ -70,12 +70,12 @@ func (s *stamps) parse(b []byte, x *element) (ok bool) {
 	bits := binary.BigEndian.Uint64(b) >> 8
 	x.hlc = bits>>shortCounter&(1<<shortTime-1)<<16 | bits&(1<<shortCounter-1)
 	x.dot.Seq, b, ok = cutUvarint(b[shortBytes:])
-	return ok && s.complete(x, bits>>(shortTime+shortCounter)&(1<<shortLife-1), b)
+	return ok && s.complete(x, bits>>(shortTime+shortCounter)&(1<<shortActor-1), b)
 }
 
-// parseLong is parse behind the zero of a long stamp.
+// parseLong is parse for a long stamp, after its zero byte.
 func (s *stamps) parseLong(b []byte, x *element) bool {
-	number, b, _ := cutUvarint(b) // which leaves nothing where it fails
+	number, b, _ := cutUvarint(b) // on failure b is empty, which the next check catches
 	if x.dot.Seq, b, _ = cutUvarint(b); len(b) < 8 {
 		return false
 	}
@@ -91,16 +91,16 @@ func (s *stamps) parseLong(b []byte, x *element) bool {
 	return ok && s.complete(x, number, b)
 }
 
-// complete gives a version its value, and what the collection knows of it: its life and its end.
-func (s *stamps) complete(x *element, life uint64, value []byte) bool {
-	if life >= uint64(len(s.life)) {
+// complete fills in a version's value, and its actor and effective expiry from the collection.
+func (s *stamps) complete(x *element, number uint64, value []byte) bool {
+	if number >= uint64(len(s.writers)) {
 		return false
 	}
-	x.dot.Actor, x.value, x.expiry = s.life[life].actor, value[:len(value):len(value)], s.end.of(x.hlc, x.expiry)
+	x.dot.Actor, x.value, x.expiry = s.writers[number].actor, value[:len(value):len(value)], s.ttl.of(x.hlc, x.expiry)
 	return true
 }
 
-func behindShortStamp(b []byte) (value []byte) {
+func afterShortStamp(b []byte) (value []byte) {
 	i := shortBytes
 	for b[i] >= 0x80 {
 		i++

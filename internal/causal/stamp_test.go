@@ -10,7 +10,7 @@ import (
 // On both sides of each limit of the short stamp a version is read as it was written, and no part of a stamp is one.
 func TestStampsKeepAllOfAVersion(t *testing.T) {
 	e, short := newElements(KindHash), 0
-	for life := range Actor(1<<shortLife + 2) {
+	for life := range Actor(1<<shortActor + 2) {
 		for _, ms := range []uint64{0, 1<<shortTime - 1, 1 << shortTime} {
 			for _, counter := range []uint64{0, 1<<shortCounter - 1, 1 << shortCounter} {
 				for _, x := range []element{{}, {expiry: 1}, {added: []byte{1}}} {
@@ -29,7 +29,7 @@ func TestStampsKeepAllOfAVersion(t *testing.T) {
 			}
 		}
 	}
-	if short != 4<<shortLife {
+	if short != 4<<shortActor {
 		t.Errorf("%d stamps were short", short)
 	}
 }
@@ -40,7 +40,7 @@ func TestCursorsPartElementsThatAreKeptTogether(t *testing.T) {
 	places := []uint64{0, PlaceEnd}
 	for i := uint64(1); e.Len() < 20; i++ {
 		name := fmt.Append(nil, i)
-		kept := PlaceOf(name) >> (placeBits - 8*placeBytes)
+		kept := PlaceOf(name) >> (positionBits - 8*positionBytes)
 		if other := seen[kept]; other != nil {
 			e.Put(name, Version{Dot: Dot{1, i}}, nil)
 			e.Put(other, Version{Dot: Dot{2, i}}, nil)

@@ -122,7 +122,7 @@ func TestStoryLateTombstoneDoesNotKillARecreatedKey(t *testing.T) {
 }
 
 // The other side of it: after the reaping a late copy of the deleted value must not bring it back, nor leave anything.
-func TestStoryLateValueAfterReaping(t *testing.T) {
+func TestStoryLateValueAfterCollection(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	late := a.set("deleted")
 	b.take(late)
@@ -137,7 +137,7 @@ func TestStoryLateValueAfterReaping(t *testing.T) {
 }
 
 // The rule works dot by dot: a frame that carries one old dot and one new one loses the old one only.
-func TestStoryLateDotAndFreshDotInOneContainer(t *testing.T) {
+func TestStoryLateDotAndFreshDotInOneRow(t *testing.T) {
 	a, b, c := newNode(1), newNode(2), newNode(3)
 	old := a.set("old")
 	c.take(old)
@@ -326,9 +326,9 @@ func TestStoryLostRowDoesNotDeleteElsewhere(t *testing.T) {
 
 // One dot names one value for ever. Two values are an alarm; nobody's row changes because of it.
 func TestStoryTwoValuesUnderOneDot(t *testing.T) {
-	a, twin, b := newNode(1), newNode(1), newNode(2)
+	a, sibling, b := newNode(1), newNode(1), newNode(2)
 	b.take(a.set("one"))
-	out := b.take(twin.set("another"))
+	out := b.take(sibling.set("another"))
 	if !out.TwoValues || out.Changed {
 		t.Fatalf("%+v", out)
 	}

@@ -2,17 +2,16 @@ package causal
 
 import "shoal/internal/btree"
 
-// TouchMost is how many names Touch takes.
+// TouchMost is the maximum number of names for Touch.
 const TouchMost = btree.TouchMost
 
-// Touch brings some elements towards the processor, all at once, for who is about to read or write them: their waits
-// for memory overlap. It changes nothing and may be left out. moving: members of a sorted set are to change their
-// ranks.
+// Touch prefetches elements that are about to be read or written, so that their cache misses overlap. It is optional
+// and changes nothing. moving means that members of a sorted set are about to change rank.
 func (e *Elements) Touch(names [][]byte, moving bool) {
-	if len(names) < 2 || !e.kind.hashed() { // what is done to a list or a stream is at its ends
+	if len(names) < 2 || !e.kind.hashed() { // lists and streams are accessed at their ends
 		return
 	}
-	var r room
+	var r scratch
 	heads := make([]uint64, 0, TouchMost)
 	for _, name := range names {
 		heads = append(heads, btree.Head(e.key(&r, name)))
@@ -29,12 +28,12 @@ func (e *Elements) Touch(names [][]byte, moving bool) {
 	e.ranked.Touch(heads)
 }
 
-// touchVersions is Elements.Touch for the first of some versions that are about to be put.
+// touchVersions calls Touch for the first TouchMost of the versions that are about to be put.
 func touchVersions(e *Elements, versions []Version) {
 	if len(versions) < 2 || !e.kind.hashed() {
 		return
 	}
-	var r room
+	var r scratch
 	names, ranks := make([][]byte, 0, TouchMost), make([]uint64, 0, TouchMost)
 	for i := range min(len(versions), TouchMost) {
 		if v := &versions[i]; v.Kind == e.kind {

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// Vector says, per actor, the highest seq taken in for one key. It is sorted by actor, each actor once, no seq zero.
+// Vector is a version vector: per actor, the highest sequence number seen for one key. It is sorted by actor, and has
+// no duplicate actors and no zero sequence numbers.
 type Vector []Dot
 
 // Of returns the highest seq of the actor, 0 when there is none.
@@ -31,7 +32,7 @@ func (v Vector) CoversAll(w Vector) bool {
 	return true
 }
 
-// Raise lets the entry of the dot's actor, if there is one, reach up to the dot.
+// Raise raises the entry of d's actor to cover d, if the vector has such an entry.
 func (v Vector) Raise(d Dot) {
 	for i := range v {
 		if v[i].Actor == d.Actor {
@@ -42,7 +43,7 @@ func (v Vector) Raise(d Dot) {
 
 // With returns the vector raised to cover the dot. The receiver may be changed: use the result.
 func (v Vector) With(d Dot) Vector {
-	if d.Seq == 0 { // no dot, and an entry of zero has no encoding
+	if d.Seq == 0 { // not a dot, and a zero entry cannot be encoded
 		return v
 	}
 	i, found := slices.BinarySearchFunc(v, d.Actor, func(e Dot, a Actor) int { return cmp.Compare(e.Actor, a) })

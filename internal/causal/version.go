@@ -1,32 +1,32 @@
 package causal
 
-// Kind says what a version holds. A program that does not know one, since a later version of it wrote it, keeps it and
-// passes it on.
+// Kind is the type of a version's content. Versions of an unknown kind, written by a later release, are stored and
+// replicated unchanged.
 type Kind uint8
 
-// The kinds. The values are part of the stored format: append, never renumber. Those of elements that are still to come
-// begin at firstElement, so that whoever does not know them can tell them from values of a whole key.
+// The values are part of the stored format: append new ones, and never renumber. Future element kinds start at
+// firstElement, so that older releases can distinguish them from whole-key values.
 const (
 	KindTombstone  Kind = 0
 	KindString     Kind = 1
-	KindCount      Kind = 2 // what was added to a key: it counts beside a string, and with other versions of its kind
+	KindCount      Kind = 2 // increments to a key; they add to a concurrent string and to other counts
 	KindHash       Kind = 3 // a field of a hash
 	KindSet        Kind = 4 // a member of a set
-	KindOverCounts Kind = 5 // a string that remembers what it had seen of counts: they may come once more, and larger
+	KindOverCounts Kind = 5 // a string that records the counts it had seen, which may arrive again, larger
 	KindSortedSet  Kind = 6 // a member of a sorted set
-	KindList       Kind = 7 // an item of a list
-	KindStream     Kind = 8 // an entry of a stream, or its head
+	KindList       Kind = 7 // an element of a list
+	KindStream     Kind = 8 // an entry of a stream, or its header
 
 	firstElement Kind = 16
 )
 
-const kindBits = 5 // of the byte that a version is stored with; its flags have the rest
+const kindBits = 5 // bits of a stored version's kind byte; the rest are flags
 
-// Known reports whether this program knows what versions of the kind hold.
+// Known reports whether this release understands versions of the kind.
 func (k Kind) Known() bool { return k <= KindStream }
 
-// Element reports whether a version of this kind is one element of a collection: the others of the key stand beside it
-// by right, and are no siblings of it.
+// Element reports whether a version of this kind is one element of a collection. The key's other elements coexist with
+// it, and are not its siblings.
 func (k Kind) Element() bool {
 	return k == KindHash || k == KindSet || k == KindSortedSet || k == KindList || k == KindStream || k >= firstElement
 }
@@ -35,11 +35,11 @@ func (k Kind) Element() bool {
 type Version struct {
 	Dot     Dot
 	Kind    Kind
-	Mortal  bool   // with it ends all that it replaced: see ReplacedBy
-	Flags   uint8  // two bits that later versions of this program may give a meaning: kept and passed on
-	HLC     uint64 // unix ms << 16 | counter: display and ties only, never causality
-	Expiry  int64  // unix ms, 0 = none
-	Payload []byte // of a tombstone: what it had seen of counts, if anything
+	Mortal  bool   // everything that it replaced expires no later than it does: see ReplacedBy
+	Flags   uint8  // two bits reserved for later releases; stored and replicated unchanged
+	HLC     uint64 // Unix ms << 16 | counter; for display and tie-breaking, never for causality
+	Expiry  int64  // Unix ms; 0: none
+	Payload []byte // for a tombstone: the counts that it had seen, if any
 }
 
 // Live reports whether the version shows a value at now (unix ms): neither a tombstone nor expired.
@@ -47,7 +47,7 @@ func (v *Version) Live(now int64) bool {
 	return v.Kind != KindTombstone && (v.Expiry == 0 || now < v.Expiry)
 }
 
-// Counts reports whether the version knows something of counts that others may need, even when it is over itself.
+// Counts reports whether the version holds information about counts that merging may need, even after it is dead.
 func (v *Version) Counts() bool {
 	return v.Kind == KindCount || v.Kind == KindOverCounts || v.Kind == KindTombstone && len(v.Payload) > 0
 }

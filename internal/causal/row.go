@@ -2,32 +2,32 @@ package causal
 
 import "slices"
 
-// Row is all that a replica knows of one key. Versions are sorted by dot, each dot once; every dot is covered
-// by the vector. The zero Row means "no information", never "deleted".
+// Row is everything that a replica knows about one key: a dotted causal container. Versions is sorted by dot and has no
+// duplicates, and Vector covers every dot. The zero Row means "no information", never "deleted".
 //
-// A container handed out or taken in is not changed afterwards: operations make new slices and share payloads.
+// A Row is immutable once it has been passed on: operations create new slices and share payloads.
 //
-// A large collection's elements are in Elements instead of Versions. Such a container is for who looks or writes to
-// them; all others take Flat, and only Flat ones, or differences, leave a node.
+// A large collection keeps its elements in Elements instead of Versions. That form is for code that reads or writes
+// elements. Other code calls Flat, and only flat rows and deltas are sent to other nodes.
 type Row struct {
 	Versions []Version
 	Vector   Vector
 
-	Elements *Elements // nil but for large collections
-	Delta    *Delta    // nil unless this is a difference
+	Elements *Elements // nil except for large collections
+	Delta    *Delta    // nil unless the row is a delta
 
-	since *since // of Elements: see Edit. nil: not known
+	since *since // pending changes to Elements: see Edit. nil: unknown
 }
 
-// Empty reports whether the container says nothing at all.
+// Empty reports whether the row carries no information.
 func (c Row) Empty() bool {
 	return len(c.Versions) == 0 && len(c.Vector) == 0 && c.Elements == nil
 }
 
-// Find returns the version under the dot, nil when the container does not hold it.
+// Find returns the version with the given dot, or nil.
 func (c Row) Find(d Dot) *Version {
 	c = c.Flat()
-	if len(c.Versions) > 8 { // of a collection
+	if len(c.Versions) > 8 { // a collection
 		if i, ok := slices.BinarySearchFunc(c.Versions, d, func(e Version, d Dot) int { return e.Dot.Compare(d) }); ok {
 			return &c.Versions[i]
 		}
@@ -41,9 +41,9 @@ func (c Row) Find(d Dot) *Version {
 	return nil
 }
 
-// Merge is the least container that has taken in both: a version stays when both hold it, or when one holds it and
-// the other's vector does not cover its dot. It is commutative, associative and idempotent. If, against the rule, one
-// dot names two values, a's stays.
+// Merge returns the CRDT join of two rows. A version is kept if both rows hold it, or if one holds it and the other's
+// vector does not cover its dot. Merge is commutative, associative and idempotent. If one dot names two values, which
+// violates an invariant, the value in a wins.
 func Merge(a, b Row) Row {
 	a, b = a.Flat(), b.Flat()
 	if a.Empty() {
@@ -77,12 +77,12 @@ func Merge(a, b Row) Row {
 			x, y = x[1:], y[1:]
 		}
 	}
-	out.Versions = ended(out.Versions)
+	out.Versions = applyTTL(out.Versions)
 	return out
 }
 
-// absorbs reports whether b tells c nothing new: Merge would answer c again. Both orders of the usual write end here,
-// without an allocation.
+// absorbs reports whether b adds nothing to c, so that Merge would return c. A typical write takes this path in either
+// argument order, without allocating.
 func (c Row) absorbs(b Row) bool {
 	if !c.Vector.CoversAll(b.Vector) {
 		return false
@@ -100,7 +100,7 @@ func (c Row) absorbs(b Row) bool {
 	return true
 }
 
-// agrees reports whether no dot names another value in b.
+// agrees reports whether every dot that is in both rows names the same value.
 func (c Row) agrees(b Row) bool {
 	theirs := b.Versions
 	for i := range c.Versions {
@@ -115,11 +115,11 @@ func (c Row) agrees(b Row) bool {
 	return true
 }
 
-// Discard returns the container without the versions that the context covers. The vector stays: what was taken in
-// was taken in.
+// Discard returns the row without the versions that the context covers. The vector is unchanged, because the row has
+// still seen them.
 func (c Row) Discard(ctx Context) Row {
 	c = c.Flat()
-	if len(ctx.Dots) > 8 { // of a collection
+	if len(ctx.Dots) > 8 { // a collection
 		return c.discardMany(ctx)
 	}
 	left := 0
@@ -140,7 +140,7 @@ func (c Row) Discard(ctx Context) Row {
 	return Row{Versions: kept, Vector: c.Vector}
 }
 
-// discardMany is Discard where the context has many single dots, in whatever order.
+// discardMany is Discard for a context with many individual dots, in any order.
 func (c Row) discardMany(ctx Context) Row {
 	dots := slices.SortedFunc(slices.Values(ctx.Dots), Dot.Compare)
 	kept := slices.DeleteFunc(slices.Clone(c.Versions), func(v Version) bool {
@@ -153,7 +153,7 @@ func (c Row) discardMany(ctx Context) Row {
 	return Row{Versions: kept, Vector: c.Vector}
 }
 
-// Add returns the container with one more version. Its dot must be new to the container.
+// Add returns the row with one more version, whose dot must be new to the row.
 func (c Row) Add(v Version) Row {
 	i, _ := slices.BinarySearchFunc(c.Versions, v.Dot, func(e Version, d Dot) int { return e.Dot.Compare(d) })
 	versions := append(make([]Version, 0, len(c.Versions)+1), c.Versions[:i]...)
@@ -162,12 +162,12 @@ func (c Row) Add(v Version) Row {
 	return Row{Versions: versions, Vector: vector.With(v.Dot), Elements: c.Elements, since: c.since}
 }
 
-// Context is everything that the container has taken in, as a client is shown it.
+// Context returns the causal context that a client gets by reading the row.
 func (c Row) Context() Context { return Context{Vector: c.Vector} }
 
-// Shown returns the version that a plain read answers at now: the live one with the largest (hlc, actor, seq); nil when
-// none is live. A value beats a concurrent tombstone. Of a large collection it is one that has its kind and end, and
-// nothing else.
+// Shown returns the version that a plain read returns at now: the live one with the largest (hlc, actor, seq), or nil
+// if none is live. A value beats a concurrent tombstone. For a large collection it returns a placeholder with only the
+// kind, HLC and expiry.
 func (c Row) Shown(now int64) *Version {
 	if e := c.Elements; e != nil {
 		if e.live(now) {
@@ -185,7 +185,7 @@ func (c Row) Shown(now int64) *Version {
 	return best
 }
 
-// LiveCount is the number of values live at now.
+// LiveCount returns the number of values that are live at now.
 func (c Row) LiveCount(now int64) int {
 	if c.Elements != nil {
 		if c.Elements.live(now) {
@@ -202,8 +202,8 @@ func (c Row) LiveCount(now int64) int {
 	return n
 }
 
-// Same reports whether two containers hold the same dots and vectors. Since one dot names one value for ever, that
-// is equality.
+// Same reports whether two rows have the same dots and vectors. That implies equality, because a dot always names the
+// same value.
 func Same(a, b Row) bool {
 	if a.Elements != nil || b.Elements != nil {
 		return slices.Equal(a.Vector, b.Vector) && a.Digest() == b.Digest()
@@ -212,8 +212,8 @@ func Same(a, b Row) bool {
 		slices.EqualFunc(a.Versions, b.Versions, func(x, y Version) bool { return x.Dot == y.Dot })
 }
 
-// Digest is a hash of everything that distinguishes two containers: one dot names one value for ever, so dots and
-// vector are enough. That of a Reference is that of what it stands for.
+// Digest returns a hash that distinguishes rows. The dots and the vector suffice, because a dot always names the same
+// value. A Reference has the digest of the row that it summarizes.
 func (c Row) Digest() (sum uint64) {
 	if c.Delta != nil && c.IsReference() {
 		return c.Delta.Whole

@@ -8,7 +8,7 @@ import (
 
 // Dots in no order at all, as a replica that is being filled takes them: the clock is what it is with any order, at
 // each moment, and no more than a few of them wait.
-func TestDotsInNoOrder(t *testing.T) {
+func TestDotsInRandomOrder(t *testing.T) {
 	const dots = 4000
 	rng := rand.New(rand.NewPCG(4, 4))
 	var c Clock
@@ -19,7 +19,7 @@ func TestDotsInNoOrder(t *testing.T) {
 			t.Fatalf("%v is new once", d)
 		}
 		want[d] = true
-		waited = max(waited, len(c.late))
+		waited = max(waited, len(c.buffered))
 		base := uint64(0)
 		for want[Dot{d.Actor, base + 1}] {
 			base++
