@@ -22,7 +22,7 @@ func (op *Op) append(b []byte) []byte {
 	return b
 }
 
-// op reads an operation. A code that this program does not know is no error: who coordinates it answers that.
+// op reads an operation. An unknown code is not a decoding error; the coordinator rejects it.
 func (r *reader) op(op *Op) {
 	op.Code, op.ReadOne = types.Code(r.uint16()), r.byte()&1 != 0
 	op.Partition, op.Slot = r.partition(), r.slot()
@@ -35,7 +35,7 @@ func (r *reader) op(op *Op) {
 	op.Args = args
 }
 
-// append writes what a command has answered, be it an error, as a reply, and any other failure as its status.
+// append encodes a command's reply, even an error reply, as a reply, and any other failure as its status.
 func (x *Result) append(b []byte) []byte {
 	if x.Status != OK && x.Form != types.Error {
 		return appendBytes(append(b, byte(x.Status), x.Reached, x.Wanted), []byte(x.Err))

@@ -2,7 +2,7 @@ package wire
 
 import "encoding/binary"
 
-// The byte form of the items of a comparison, and of a list of keys: partition, then the fields of the kind.
+// Comparison and key list messages are encoded as the partition, then the fields of the kind.
 func (it *Item) appendCompare(b []byte) []byte {
 	b = binary.BigEndian.AppendUint16(b, uint16(it.Partition))
 	switch it.Kind {

@@ -6,8 +6,8 @@ import (
 	"shoal/internal/types"
 )
 
-// DatabaseSize is the answer to OpCountDatabase: live keys, how many of them expire, and how long those last, ms, all
-// together.
+// DatabaseSize returns the result of OpCountDatabase: the live keys, how many of them have a TTL, and the sum of those
+// TTLs in milliseconds.
 func DatabaseSize(keys, expires, left int64) Result {
 	var b []byte
 	for _, n := range []int64{keys, expires, left} {
@@ -16,7 +16,7 @@ func DatabaseSize(keys, expires, left int64) Result {
 	return Result{Form: types.Bulk, Value: b}
 }
 
-// DatabaseSize takes that answer apart.
+// DatabaseSize decodes the result of OpCountDatabase.
 func (x *Result) DatabaseSize() (keys, expires, left int64) {
 	b := x.Value
 	for _, n := range []*int64{&keys, &expires, &left} {

@@ -1,5 +1,5 @@
-// Package wire is what nodes say to each other and its byte form: the vocabulary of operations and results (which
-// the front door shares), the items that carry them, and frames, which are lists of items.
+// Package wire defines the peer protocol and its encoding: operations and results (which the RESP server uses too), the
+// messages that carry them (Item), and frames, which are batches of messages.
 //
-// It opens no connection (that is internal/transport/tcp), decides nothing, and never evaluates an operation.
+// It opens no connections (internal/transport/tcp does), makes no decisions and never evaluates an operation.
 package wire

@@ -7,9 +7,9 @@ import (
 	"shoal/internal/causal"
 )
 
-// ProtocolVersion is the first byte of every frame: the newest version of what nodes say that this program speaks, and
-// OldestVersion the oldest. Two nodes speak the newest that both know, and nothing if there is none. New kinds of
-// items, and fields behind those that an item has, need no new version: see Item.Append.
+// ProtocolVersion is the newest protocol version that this release supports, and the first byte of every frame.
+// OldestVersion is the oldest. Two nodes use the newest version that both support, and do not connect if there is none.
+// New message kinds, and new fields at the end of a message, need no new version: see Item.Append.
 const (
 	OldestVersion   = 1
 	ProtocolVersion = 1
@@ -18,9 +18,9 @@ const (
 // ErrMalformed is wrapped by every decoding error of this package.
 var ErrMalformed = errors.New("malformed frame")
 
-// Header stands before the items of a frame: version, the sender's state (StatePassOver ...), its map epoch, its
-// hybrid logical clock, and the deadline of the operations inside (unix ms by the sender's clock, 0 = none).
-// Stream id and more-fragments bit stand one layer below, in the transport's header, where frames are cut into pieces.
+// Header precedes the messages of a frame. It holds the protocol version, the sender's state bits (StatePassOver and so
+// on), ring epoch and hybrid logical clock, and the deadline of the frame's operations (Unix ms by the sender's clock;
+// 0: none). Fragmentation is handled by the transport, in its own header.
 type Header struct {
 	Version  uint8
 	State    uint32
@@ -31,38 +31,38 @@ type Header struct {
 
 const headerSize = 1 + 4 + 8 + 8 + 8
 
-// StatePassOver is the bit by which a node says that its clock is off, or that it is about to stop: do not let
-// it coordinate.
+// StatePassOver means that the sender must not coordinate, because its clock is skewed or it is about to stop.
 const StatePassOver uint32 = 1 << 0
 
-// StateFull is the bit by which a node says that its disk is full: it takes no copies and coordinates no
-// write.
+// StateFull means that the sender's disk is full, so it neither accepts nor coordinates writes.
 const StateFull uint32 = 1 << 1
 
-// StateShort is the bit by which a node says that it holds more data than it may, and can evict nothing: what
-// would make its data larger is refused.
+// StateShort means that the sender is over its memory limit and can evict nothing, so it refuses writes that would grow
+// its data.
 const StateShort uint32 = 1 << 2
 
-// StateBusy is the bit by which a node says that it has clients: repair is to leave them room.
+// StateBusy means that the sender has clients, so background repair should be throttled.
 const StateBusy uint32 = 1 << 3
 
-// MaxItems bounds the items of a frame: an item is at least 7 bytes on the wire and some hundred in memory.
+// MaxItems bounds the messages in a frame. One takes at least 7 bytes on the wire, but a few hundred in memory.
 const MaxItems = 1 << 14
 
-// MaxArgs bounds the arguments of a frame's operations: one is at least a byte on the wire and 24 in memory.
+// MaxArgs bounds the arguments of a frame's operations. One takes at least 1 byte on the wire, but 24 in memory.
 const MaxArgs = 1 << 21
 
-// Encoded is items in their byte form (Item.Append), one after another.
+// Encoded is a sequence of messages encoded by Item.Append.
 type Encoded struct {
 	Bytes []byte
 	Items int
 }
 
-// AppendFrames encodes the items in order, after those of first, as few frames as maxBytes, MaxItems and their
-// deadlines allow, and hands each to emit after room bytes that emit may use for a header of its own. first is at most
-// MaxItems items without a deadline, and less than maxBytes; only a frame of a single item may be larger than that,
-// room not counted. Such a unit is emit's to keep, any other valid during the call only; before one that somebody waits
-// for goes a frame that announces it. The scratch buffer is returned for the next call.
+// AppendFrames encodes the messages of first and then items, in order, into as few frames as maxBytes, MaxItems and
+// their deadlines allow. It passes each frame to emit, preceded by room bytes that emit may use for its own header.
+// first must be smaller than maxBytes, and have at most MaxItems messages, none with a deadline.
+//
+// Only a frame with a single message may exceed maxBytes, not counting room. emit may keep such a frame; any other is
+// valid only during the call. If it is an awaited answer, a frame that announces it is emitted first. AppendFrames
+// returns the scratch buffer for the next call.
 func AppendFrames(
 	scratch []byte, h Header, first Encoded, items []Item, maxBytes, room int, emit func(unit []byte),
 ) []byte {
@@ -92,7 +92,7 @@ func AppendFrames(
 		large := len(b)-start+headerSize > maxBytes
 		if n > 0 && len(b)-room > maxBytes {
 			flush(start)
-			if large { // it stays where it is: its header takes the place of what has left
+			if large { // avoid a copy: write its header over the end of the emitted frame
 				b = b[start-head:]
 				h.append(b[:room])
 			} else {
@@ -125,7 +125,7 @@ func (h Header) append(b []byte) []byte {
 	return binary.BigEndian.AppendUint64(b, uint64(h.Deadline))
 }
 
-// Decoder decodes frames into memory that it uses again.
+// Decoder decodes frames into memory that it reuses.
 type Decoder struct {
 	items   []Item
 	ops     []Op
@@ -134,9 +134,9 @@ type Decoder struct {
 	rows    causal.Arena
 }
 
-// Decode decodes header and items. It takes any bytes; what it allocates is bounded by a small multiple of their
-// number. The items alias frame. The slice is valid until the next Decode, what the items point to until Reset. The
-// error wraps ErrMalformed. An item that a later version of the program has sent comes as ItemInvalid: see
+// Decode decodes a frame's header and messages. It accepts arbitrary bytes, and allocates at most a small multiple of
+// their number. The messages alias frame. The slice is valid until the next Decode, and what the messages point to
+// until Reset. The error wraps ErrMalformed. An unknown message from a later release is returned as ItemInvalid: see
 // Item.Unsupported.
 func (d *Decoder) Decode(frame []byte) (Header, []Item, error) {
 	clear(d.items)
@@ -164,7 +164,7 @@ func (d *Decoder) Decode(frame []byte) (Header, []Item, error) {
 	return h, items, nil
 }
 
-// Reset makes the memory available again. What the items decoded so far point to must not be in use any more.
+// Reset makes the memory available again. Nothing that earlier messages point to may still be in use.
 func (d *Decoder) Reset() {
 	if cap(d.items) > keepItems || cap(d.ops) > keepItems || cap(d.args) > keepItems || cap(d.results) > keepItems {
 		*d = Decoder{}
@@ -178,14 +178,14 @@ func (d *Decoder) Reset() {
 	d.rows.Reset()
 }
 
-// Detach leaves what the items decoded so far point to with whoever holds it: no Reset touches that any more.
+// Detach hands what the decoded messages point to over to its holders, so that Reset no longer affects it.
 func (d *Decoder) Detach() {
 	d.ops, d.args, d.results = d.ops[len(d.ops):], d.args[len(d.args):], d.results[len(d.results):]
 	d.rows.Detach()
 }
 
-// keepItems bounds what a Decoder holds while it rests.
+// keepItems bounds the capacity that a Decoder keeps across Reset.
 const keepItems = 4096
 
-// DecodeFrame is Decoder.Decode with memory of its own.
+// DecodeFrame is Decoder.Decode with freshly allocated memory.
 func DecodeFrame(frame []byte) (Header, []Item, error) { return new(Decoder).Decode(frame) }

@@ -5,183 +5,192 @@ import (
 	"shoal/ring"
 )
 
-// Kind says what an item is.
+// Kind is the type of a message.
 type Kind uint8
 
-// The items. Values are part of the peer protocol: append, never renumber.
+// The message kinds, each with the fields that it uses. The values are part of the peer protocol: append new ones, and
+// never renumber.
 const (
-	ItemInvalid Kind = iota // never sent. Decoded: what this program does not know: ID, Digest: its kind
+	ItemInvalid Kind = iota // never sent; a message that this release does not know: ID, Digest (its kind)
 	ItemOp                  // an operation forwarded to a coordinator: ID, Hop, Deadline, Op
-	ItemResult              // its answer: ID, Result; FlagRefused: another owner may do it
-	ItemWrite               // a container to take in: ID, Partition, Slot, Key, ActorID, Row
-	ItemFlush               // a range tombstone to take in: ID, Partition, ActorID, Dot, Clock
+	ItemResult              // its answer: ID, Result; FlagRefused: another owner may run it
+	ItemWrite               // a row to merge: ID, Partition, Slot, Key, ActorID, Row
+	ItemFlush               // a range tombstone to apply: ID, Partition, ActorID, Dot, Clock
 	ItemAck                 // answer to ItemWrite and ItemFlush: ID, FlagRefused, FlagUncovered
-	ItemRead                // what do you hold: ID, Partition, Slot, Key, Digest of what the reader holds
-	// answer to ItemRead: ID, FlagSame or Row, FlagInSync, FlagRefused; with FlagFlushed Clock
+	ItemRead                // requests a row: ID, Partition, Slot, Key, Digest (of the reader's row)
+	// ItemRow answers ItemRead: ID, FlagSame or Row, FlagInSync, FlagRefused; with FlagFlushed, Clock.
 	ItemRow
-	ItemClockRead // what have you processed: ID, Partition
+	ItemClockRead // requests a replica's clock: ID, Partition
 	ItemClock     // its answer: ID, Clock, FlagInSync, FlagRefused
-	ItemSync      // what do I lack: ID, Partition, ActorID, Clock, Repair.Durable; with FlagTaken Rows
-	// its answer: ID, Partition, ActorID, Repair.Durable, Entries, Rows, and with FlagComplete Clock and Watermark;
-	// FlagRefused: the clock shown does not cover Watermark
+	ItemSync      // incremental sync: ID, Partition, ActorID, Clock, Repair.Durable; with FlagTaken, Rows
+	// ItemSynced answers ItemSync: ID, Partition, ActorID, Repair.Durable, Entries, Rows; with FlagComplete, Clock and
+	// Watermark. FlagRefused: the request's clock does not cover Watermark.
 	ItemSynced
-	ItemMap     // a ring map: Blob; empty: please send yours
-	ItemAgree   // a message of the map agreement: Blob
-	ItemWritten // answer to an ItemOp with FlagShared: ID, ActorID, Row to take in, Result, FlagShared
-	// hash what you hold under a leaf, child by child: ID, Partition, At, Watermark, Leaves (one)
+	ItemMap     // a ring map: Blob; if empty, a request for the receiver's map
+	ItemAgree   // a ring.AgreeMsg: Blob
+	ItemWritten // answers an ItemOp with FlagShared: ID, ActorID, Row (to merge), Result, FlagShared
+	// ItemSums requests the hash sum of each child of a leaf: ID, Partition, At, Watermark, Leaves (exactly one).
 	ItemSums
-	ItemKeys // list what you hold under leaves: ID, Partition, At, Watermark, Leaves
-	// answer to both: ID, Partition, Watermark, Digests (of children, or of keys), FlagComplete: none was left out;
-	// FlagRefused: not an owner that can
+	ItemKeys // requests the keys and hashes under leaves: ID, Partition, At, Watermark, Leaves
+	// ItemHashed answers both: ID, Partition, Watermark, Digests (of children or of keys). FlagComplete: none was
+	// omitted. FlagRefused: the sender has no replica to compare.
 	ItemHashed
-	// the rows of keys: ID, Partition, Digests as the asker has them; FlagShared: see whether yours is lost
+	// ItemFetch requests rows: ID, Partition, Digests (the keys, with the requester's hashes). FlagShared: the receiver
+	// should check whether it has lost its own rows.
 	ItemFetch
-	// answer: ID, Partition, Clock before the rows were read, Rows of the first of the keys, in their order;
-	// FlagRefused: the first one's cannot be read
+	// ItemFetched answers ItemFetch: ID, Partition, Clock (from before the rows were read), Rows (for a prefix of the
+	// keys, in order). FlagRefused: the first key's row is unreadable.
 	ItemFetched
-	// a copy to keep for owners that cannot be reached, answered by ItemAck: ID, Partition, Slot, Key, ActorID, Row
+	// ItemHint is a row to keep for unreachable owners: ID, Partition, Slot, Key, ActorID, Row. ItemAck answers it.
 	ItemHint
-	ItemDurable // what is durable at your replica: ID, Partition
+	ItemDurable // requests a replica's durable clock: ID, Partition
 	ItemAdvert  // its answer: ID, Partition, ActorID, Repair.Durable, FlagRefused
-	// the rows of the next range: ID, Digest: number of the range from 0; Partition; but for range 0 Slot, Key: after
-	// this row
+	// ItemFullSync requests the next range of rows: ID, Digest (the range's number, from 0), Partition; after range 0,
+	// Slot and Key (the last row received).
 	ItemFullSync
-	// its answer: ID, Digest, Partition, ActorID, Clock before the rows were read, Repair.Flushed, Watermark, Entries (of
-	// range 0: flushes), Rows; FlagComplete: none follow; FlagInSync, FlagRefused
+	// ItemFullSynced answers it: ID, Digest, Partition, ActorID, Clock (from before the rows were read),
+	// Repair.Flushed, Watermark, Entries (in range 0, the flushes), Rows, FlagInSync, FlagRefused. FlagComplete: no
+	// rows follow.
 	ItemFullSynced
-	// what do you know of an actor whose life is over, which is fenced from now on: ID, Digest: the map's epoch;
-	// Partition, ActorID (of the actor), Repair.Boots
+	// ItemActor surveys an actor that is to be retired, and fences it: ID, Digest (the ring epoch), Partition, ActorID
+	// (the surveyed actor), Repair.Boots.
 	ItemActor
-	// its answer: ID, Partition, ActorID (of the actor), Clock: its dots; Digest: its highest seq known; FlagShared: a
-	// hint is held; FlagRefused: it is not over, or this replica is being filled, or Boots are not those connected here
+	// ItemActorKnown answers it: ID, Partition, ActorID (the surveyed actor), Clock (its dots), Digest (its highest
+	// known seq). FlagShared: the sender holds a hint. FlagRefused: the actor is still in use, the replica is in a full
+	// sync, or Boots does not match the sender's connections.
 	ItemActorKnown
-	// an actor's dots that are not in Clock exist nowhere: Partition, ActorID (of the actor), Digest: its highest seq;
-	// Clock
+	// ItemRetireActor declares void an actor's dots that are not in Clock: Partition, ActorID (the retired actor),
+	// Digest (its highest seq), Clock.
 	ItemRetireActor
-	// the sender's replicas that are being filled: ID: counts up in a connection; Blob: a bit per partition, the lowest
-	// bit of the first byte first
+	// ItemSyncing lists the sender's replicas that are in a full sync: ID (increases on a connection), Blob (one bit
+	// per partition, starting with the lowest bit of the first byte).
 	ItemSyncing
-	ItemComing // the answer to a question of the receiver takes longer, since it is large: see Coming
-	// which keys have a value at your replica: ID, Partition, Digest: the ring.Cursor to begin at, Compare.At: rows to
-	// look at
+	ItemComing // announces a large, and therefore slow, answer: see Coming
+	// ItemList requests the keys that have a value: ID, Partition, Digest (the ring.Cursor to start at), Compare.At
+	// (the number of rows to scan).
 	ItemList
-	// its answer: ID, Partition, Digest: the ring.Cursor to go on at, Compare.Digests: of a key it is the causal.Kind
-	// shown; FlagComplete: no key is behind them; FlagRefused
+	// ItemListed answers it: ID, Partition, Digest (the ring.Cursor to resume at), Compare.Digests (the keys, each with
+	// its causal.Kind), FlagRefused. FlagComplete: no keys follow.
 	ItemListed
-	// ItemRead of several keys of a slot: ID, Partition, Slot, Digest of their rows together, Rows (keys alone)
+	// ItemReadAll is ItemRead for several keys of a slot: ID, Partition, Slot, Digest (of all their rows), Rows (keys
+	// only).
 	ItemReadAll
-	ItemRowAll   // answer to ItemReadAll, as ItemRow: Rows instead of Row, one for each key
-	ItemWriteAll // rows of a slot to take in together, as ItemWrite: ID, Partition, ActorID, Rows
-	ItemHintAll  // rows of a slot to keep, as ItemHint: ID, Partition, ActorID, Rows
-	ItemStream   // the next bytes of one of package pubsub's streams: ID: which, Blob
-	ItemTaken    // so many of its bytes have come: ID: which, Digest
-	ItemRetired  // the sender's replicas that are nobody's place any more: as ItemSyncing
-	// a client of the sender waits for a key to get something, or goes on to: ID: of the client; Partition, Slot, Key,
-	// Digest: since when (unix ms) << 8 | the causal.Kind it waits for, Blob: its rivals, see types.Wait
+	ItemRowAll   // its answer, like ItemRow, with Rows (one per key) instead of Row
+	ItemWriteAll // rows of a slot to merge together, like ItemWrite: ID, Partition, ActorID, Rows
+	ItemHintAll  // rows of a slot to keep, like ItemHint: ID, Partition, ActorID, Rows
+	ItemStream   // the next bytes of a pub/sub stream: ID (the stream), Blob
+	ItemTaken    // acknowledges a stream's bytes: ID (the stream), Digest (their number)
+	ItemRetired  // lists the sender's retired replicas, like ItemSyncing
+	// ItemAwait registers or renews a blocked client of the sender: ID (the client), Partition, Slot, Key, Digest (the
+	// start of the wait in Unix ms << 8 | the awaited causal.Kind), Blob (its rivals, see types.Wait).
 	ItemAwait
-	ItemTurn  // it has something, and it is that client's turn: ID, Partition, Slot, Key
-	ItemLeave // the client does not wait any more: ID, Partition, Slot, Key
-	// a difference came, and the sender lacks something of what it follows: send all of the row as an ItemWrite that
-	// nobody waits for: Partition, Slot, Key
+	ItemTurn  // the key has data, and this client is next: ID, Partition, Slot, Key
+	ItemLeave // the client is no longer blocked: ID, Partition, Slot, Key
+	// ItemLacks requests a row's full state, as an unacknowledged ItemWrite, because the sender lacks a predecessor of
+	// a delta: Partition, Slot, Key.
 	ItemLacks
-	// answer to an item that this program does not know: ID, Digest: its kind. Decoded it is a refusal: see refuse
+	// ItemUnsupported answers a message that the sender does not know: ID, Digest (its kind). It is decoded as a
+	// refusal: see refuse.
 	ItemUnsupported
-	// may I answer reads alone where I am the first owner: ID: the asker's time; 0: it does so no more
+	// ItemLease requests a read lease for the partitions of which the sender is the preferred coordinator: ID (the
+	// sender's time; 0 releases the lease).
 	ItemLease
-	// its answer: yes: ID, Digest: for how many ms, ActorID: another one whenever something came to the sender that the
-	// asker may lack
+	// ItemLeased grants the lease: ID, Digest (its duration in ms), ActorID (changes whenever the sender has received a
+	// write that the holder may lack).
 	ItemLeased
 	itemKinds
 )
 
-// Flags of an item.
+// Flags are the flags of a message.
 type Flags uint8
 
-// The flags.
+// The flag bits. Their meaning depends on the message kind, and some have further names below.
 const (
-	FlagSame      Flags = 1 << iota // the answerer holds exactly what Digest says
-	FlagInSync                      // the answerer's replica is whole: its answer counts towards R
-	FlagRefused                     // nothing was done: not an owner here, older map, or not able to
+	FlagSame      Flags = 1 << iota // the sender's row matches Digest
+	FlagInSync                      // the sender's replica is in sync, so its answer counts toward R
+	FlagRefused                     // nothing was done: the sender is not an owner, has an older map, or cannot
 	FlagUncovered                   // the row held a live dot that the write had not seen
-	// nothing that the puller lacked was left out. ItemWritten: a quorum was read before, or need not be
+	// FlagComplete means that the answer omits nothing that the requester lacked. On ItemWritten, it means that a
+	// quorum was read before the write, or did not need to be.
 	FlagComplete
-	FlagHandedOver // an owner hands the operation to the first owner: coordinate it or refuse it
-	FlagFlushed    // Clock is what flushes dropped at the answerer
-	// ItemFetch: see there. ItemOp: the asker is an owner and takes the outcome in itself; ItemWritten: the value of
-	// Row's only version is the operation's first argument and left out
+	FlagHandedOver // an owner passes the operation to the preferred coordinator, to run or refuse
+	FlagFlushed    // Clock holds the dots that flushes dropped at the sender
+	// FlagShared on ItemOp means that the sender is an owner and merges the outcome itself. On ItemWritten, the value
+	// of Row's only version is omitted, because it is the operation's first argument. See also ItemFetch.
 	FlagShared
 )
 
-// FlagConditional of ItemWrite, ItemWriteAll and ItemWritten: take the row exactly as it is, if it has seen all that you
-// hold, or refuse it; of several rows all or none.
+// FlagConditional on ItemWrite, ItemWriteAll and ItemWritten marks a conditional write. The receiver takes the row
+// exactly as it is if the row has seen everything that it holds, and otherwise refuses. It takes all rows or none.
 const FlagConditional = FlagHandedOver
 
-// FlagPart of ItemWrite and ItemWriteAll: the rows may follow what the receiver lacks, since they were read at several
-// owners that did not hold the same.
+// FlagPart on ItemWrite and ItemWriteAll means that the rows may depend on writes that the receiver lacks, because they
+// were merged from owners that differed.
 const FlagPart = FlagComplete
 
-// FlagSummary of ItemRead and ItemReadAll: of a large collection a reference will do (causal.Row.Reference).
+// FlagSummary on ItemRead and ItemReadAll means that a summary (causal.Row.Reference) suffices for a large collection.
 const FlagSummary = FlagShared
 
-// FlagHeavy of ItemRow, ItemRowAll, ItemWrite and ItemWriteAll: a reference stands for so much that all of it is not to
-// be asked for while a pull goes on.
+// FlagHeavy on ItemRow, ItemRowAll, ItemWrite and ItemWriteAll means that a summarized row is so large that its full
+// state should not be requested while an incremental sync is running.
 const FlagHeavy = FlagUncovered
 
-// FlagLacks of ItemAck: nothing was done, since a row is a reference, or that of an ItemWriteAll or a claim is a
-// difference, and something of what it follows is not here.
+// FlagLacks on ItemAck means that nothing was done, because the sender lacks a predecessor of a summary, or of a delta
+// in an ItemWriteAll or a conditional write.
 const FlagLacks = FlagShared
 
 // Flags of ItemSync and ItemSynced.
 const (
-	FlagLearner = FlagHandedOver // the sender's replica does not act for a place
-	FlagRows    = FlagSame       // ItemSync: answer all of each row, and no differences
-	FlagTaken   = FlagComplete   // ItemSync: Rows are keys, and vectors that the sender has merged rows of
-	FlagNothing = FlagShared     // ItemSynced: the sender has no replica of the partition, and is to have none
+	FlagLearner = FlagHandedOver // the sender's replica is a learner
+	FlagRows    = FlagSame       // ItemSync: answer with full rows, not deltas
+	FlagTaken   = FlagComplete   // ItemSync: Rows lists the keys and vectors of rows already merged
+	FlagNothing = FlagShared     // ItemSynced: the sender has no replica, and is not assigned one
 )
 
-// LogEntry names a dot and the key it belongs to; with Dropped it is a range tombstone and has no key.
+// LogEntry is an entry of the replication log: a dot and its key. With Dropped, it is a range tombstone and has no key.
 type LogEntry struct {
 	Dot     causal.Dot
 	Slot    ring.Slot
 	Key     []byte
 	Dropped *causal.Clock
-	Change  causal.Row // what was written with the dot, if the log has it as a difference. It stays at home
+	Change  causal.Row // the delta written with the dot, if the log has it; not encoded
 }
 
-// KeyRow is a row by key.
+// KeyRow is a row with its key.
 type KeyRow struct {
 	Slot ring.Slot
 	Key  []byte
 	Row  causal.Row
 }
 
-// Leaf names some of the rows of a partition: at depth 0 all, at depth 1 those of a slot, and with each further level
-// those with 14 more bits, from the front, of their keys' hash in common, which are the upper bits of Prefix.
+// Leaf selects rows of a partition: all at depth 0, and those of Slot at depth 1. Each further level fixes 14 more
+// leading bits of the key's hash, which are the upper bits of Prefix.
 type Leaf struct {
 	Depth  uint8
 	Slot   ring.Slot
 	Prefix uint64
 }
 
-// KeyDigest is the hash of a row by key, or of a leaf's child: then Key is empty and Slot the child's slot or bits.
+// KeyDigest is the hash of a key's row, or of a leaf's child. For a child, Key is empty and Slot holds the child's slot
+// or hash bits.
 type KeyDigest struct {
 	Slot   ring.Slot
 	Key    []byte
 	Digest uint64
 }
 
-// Compare are fields of the items of a comparison, apart so that the items of every write need not carry them.
+// Compare holds the fields of comparison messages. It is separate to keep Item small for writes.
 type Compare struct {
-	At      int64 // unix ms at which versions count as expired or not
+	At      int64 // the time that decides expiry, Unix ms
 	Leaves  []Leaf
 	Digests []KeyDigest
 }
 
-// Repair are fields of the items of repair, apart for the same reason.
+// Repair holds the fields of repair messages. It is separate to keep Item small for writes.
 type Repair struct {
 	Durable *causal.Clock // the sender's clock as of its last fsync
 	Flushed *causal.Clock // what flushes have dropped at the sender
-	Boots   []Boot        // the members' incarnations, as the sender is connected with them
+	Boots   []Boot        // the members' incarnations, as seen on the sender's connections
 }
 
 // Boot is an incarnation of a node.
@@ -190,20 +199,20 @@ type Boot struct {
 	Incarnation causal.Actor
 }
 
-// Out is an item for a peer.
+// Out is a message for a peer.
 type Out struct {
 	To   ring.NodeID
 	Item Item
 }
 
-// Item is one message of a frame. Which fields count depends on Kind. A decoded item aliases the frame's bytes.
+// Item is one message of a frame. Kind determines which fields are used. A decoded Item aliases the frame's bytes.
 type Item struct {
 	Kind      Kind
 	Flags     Flags
 	Partition ring.Partition
 	Slot      ring.Slot
-	ID        uint64 // of the question; answers repeat it
-	Deadline  int64  // ItemOp: unix ms after which it must not begin; travels in the frame's header
+	ID        uint64 // of the request; answers repeat it
+	Deadline  int64  // ItemOp: Unix ms after which it must not start; sent in the frame's header
 	ActorID   causal.Actor
 	Digest    uint64
 	Dot       causal.Dot
@@ -220,7 +229,7 @@ type Item struct {
 	Repair    *Repair  // ItemSync, ItemSynced, ItemAdvert, ItemFullSynced, ItemActor: never nil when decoded
 }
 
-// RowSize is about how many bytes the rows of a copy take.
+// RowSize returns the approximate size of the message's rows in bytes.
 func (it *Item) RowSize() int {
 	n := it.Row.Size()
 	for i := range it.Rows {

@@ -7,9 +7,9 @@ import (
 	"shoal/internal/causal"
 )
 
-// Append appends the byte form of an item: kind, flags, how many bytes follow (4 bytes), id, then the fields of its
-// kind in the order of its comment. Who does not know the kind passes over it. A later version may add fields at the
-// end, which others pass over, too, so they must say nothing that has to be heeded.
+// Append appends a message's encoding: kind, flags, body length (4 bytes), ID, then the fields of its kind. A receiver
+// skips an unknown kind. A later release may add fields at the end, which older ones skip too, so they must be safe to
+// ignore.
 func (it *Item) Append(b []byte) []byte {
 	b = append(b, byte(it.Kind), byte(it.Flags), 0, 0, 0, 0)
 	at := len(b)
@@ -78,7 +78,7 @@ func (it *Item) appendBody(b []byte) []byte {
 			b = it.appendRows(b)
 		}
 	case ItemSynced:
-		b = it.appendPulled(b)
+		b = it.appendSynced(b)
 	case ItemMap, ItemAgree, ItemSyncing, ItemStream, ItemRetired:
 		b = appendBytes(b, it.Blob)
 	case ItemWritten:
@@ -93,7 +93,7 @@ func (it *Item) appendBody(b []byte) []byte {
 	return b
 }
 
-// sharedRow is the row without the value that the receiver has.
+// sharedRow returns the row without the value that the receiver already has.
 func (it *Item) sharedRow() causal.Row {
 	if !it.Has(FlagShared) || len(it.Row.Versions) != 1 {
 		return it.Row
@@ -120,7 +120,7 @@ func (it *Item) appendKeys(b []byte) []byte {
 	return b
 }
 
-func (it *Item) appendPulled(b []byte) []byte {
+func (it *Item) appendSynced(b []byte) []byte {
 	b = binary.BigEndian.AppendUint16(b, uint16(it.Partition))
 	b = binary.BigEndian.AppendUint64(b, uint64(it.ActorID))
 	b = appendSized(b, it.Repair.durable().Append)
@@ -172,7 +172,7 @@ func appendBytes(b, x []byte) []byte {
 	return causal.AppendBytes(b, x)
 }
 
-// appendSized appends what encode appends, behind its length in 4 bytes.
+// appendSized appends the output of encode, prefixed with its length in 4 bytes.
 func appendSized(b []byte, encode func([]byte) []byte) []byte {
 	at := len(b)
 	b = encode(append(b, 0, 0, 0, 0))
@@ -209,7 +209,7 @@ func (r *reader) body(it *Item) {
 	case ItemWrite, ItemHint:
 		r.key(it)
 		it.ActorID = causal.Actor(r.uint64())
-		it.Row = r.container()
+		it.Row = r.row()
 	case ItemFlush:
 		it.Partition, it.ActorID = r.partition(), causal.Actor(r.uint64())
 		it.Dot = r.dot()
@@ -234,7 +234,7 @@ func (r *reader) body(it *Item) {
 		switch {
 		case it.Has(FlagSame | FlagRefused):
 		case it.Kind == ItemRow:
-			it.Row = r.container()
+			it.Row = r.row()
 		default:
 			r.rows(it)
 		}
@@ -261,12 +261,12 @@ func (r *reader) body(it *Item) {
 			r.rows(it)
 		}
 	case ItemSynced:
-		r.pulled(it)
+		r.synced(it)
 	case ItemMap, ItemAgree, ItemSyncing, ItemStream, ItemRetired:
 		it.Blob = r.bytes()
 	case ItemWritten:
 		it.ActorID = causal.Actor(r.uint64())
-		it.Row = r.container()
+		it.Row = r.row()
 		if v := it.Row.Versions; it.Has(FlagShared) && len(v) == 1 && (len(v[0].Payload) > 0 || it.Row.Delta != nil) {
 			r.fail("a row marked as omitting its value has a value or is a delta")
 		}
@@ -278,7 +278,7 @@ func (r *reader) body(it *Item) {
 		r.repair(it)
 	default:
 		if r.err == nil {
-			r.err = causal.ErrLater // item passes over it, so nobody reads a text
+			r.err = causal.ErrLater // item skips the message, so the error needs no detail
 		}
 	}
 }
@@ -288,7 +288,7 @@ func (r *reader) key(it *Item) {
 	it.Key = r.bytes()
 }
 
-func (r *reader) pulled(it *Item) {
+func (r *reader) synced(it *Item) {
 	it.Partition, it.ActorID = r.partition(), causal.Actor(r.uint64())
 	it.Repair = &Repair{Durable: r.clock()}
 	r.entries(it)
@@ -316,7 +316,7 @@ func (r *reader) entries(it *Item) {
 
 func (r *reader) rows(it *Item) {
 	for range r.count(10) {
-		it.Rows = append(it.Rows, KeyRow{Slot: r.slot(), Key: r.bytes(), Row: r.container()})
+		it.Rows = append(it.Rows, KeyRow{Slot: r.slot(), Key: r.bytes(), Row: r.row()})
 	}
 }
 

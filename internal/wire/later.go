@@ -1,19 +1,18 @@
 package wire
 
-// What nodes of different versions say to each other.
+// This file lets nodes of different releases work together.
 
-// Unsupported is the answer to an item that a later version of the program has sent and this one does not know. ok is
-// false where nobody waits for one.
+// Unsupported returns the answer to an unknown message from a later release. ok is false if no answer is expected.
 func (it *Item) Unsupported() (answer Item, ok bool) {
 	return Item{Kind: ItemUnsupported, ID: it.ID, Digest: it.Digest}, it.Kind == ItemInvalid && it.ID != 0 &&
 		it.Digest != 0
 }
 
-// refuse makes of a peer's word that it does not know a question the answer that says that nothing was done, so that
-// whoever asked turns to others at once. Questions that have no such answer time out.
-func (it *Item) refuse(question Kind) {
-	it.Flags, it.Digest = FlagRefused, uint64(question)
-	switch question {
+// refuse converts a peer's ItemUnsupported into the refusal that answers the request, so that the requester tries other
+// nodes at once. Requests that have no refusal time out.
+func (it *Item) refuse(request Kind) {
+	it.Flags, it.Digest = FlagRefused, uint64(request)
+	switch request {
 	case ItemOp:
 		it.Kind, it.Result = ItemResult, &Result{
 			Status: TryAgain, Err: "the node that coordinates the key runs an earlier version of shoal",

@@ -5,30 +5,31 @@ import (
 	"shoal/ring"
 )
 
-// The operations that are no commands of package types. Values are part of the peer protocol: append, never renumber.
+// The operations that are not commands of package types. The values are part of the peer protocol: append new ones, and
+// never renumber.
 const (
 	OpInvalid   types.Code = iota
 	OpCount                                   // live keys in Op.Partition (Op.Key nil)
 	OpCountSlot                               // live keys in Op.Slot
 	OpFlush                = types.Writes | 3 // drop everything in Op.Partition (range tombstone)
 
-	OpCountDatabase types.Code = 4 // how many keys are in the database whose slot is Op.Slot: see DatabaseSize
+	OpCountDatabase types.Code = 4 // keys in the database whose slot is Op.Slot: see DatabaseSize
 )
 
-// Op is one operation of a batch. It travels as its code and the arguments as the client sent them, and is evaluated
-// by the coordinator on the container it holds; a ready-made value never travels as an operation.
+// Op is one operation of a batch. It is sent as its code and the client's arguments, and the coordinator evaluates it
+// on its own row. An operation never carries a precomputed value.
 type Op struct {
 	Code      types.Code
 	ReadOne   bool // an owner may answer a read from its own rows (R=1, READONLY)
-	Streams   bool // who asks can write a Result.Listing. It does not travel
+	Streams   bool // the caller can write a Result.Listing; not encoded
 	Partition ring.Partition
 	Slot      ring.Slot
 	Key       []byte
-	Args      [][]byte // those behind the key
-	By        int64    // the client that asks, if it wants no news of its own writes. It does not travel
+	Args      [][]byte // the arguments after the key
+	By        int64    // the requesting client, if it wants no notice of its own writes; not encoded
 }
 
-// Size is what the operation sends along, bytes.
+// Size returns the size of the operation's key and arguments in bytes.
 func (op *Op) Size() int {
 	n := len(op.Key)
 	for _, arg := range op.Args {
@@ -40,7 +41,7 @@ func (op *Op) Size() int {
 // Status is the outcome of an operation.
 type Status uint8
 
-// The outcomes. Every status but OK and Uncertain means: certainly nothing was written anywhere.
+// The outcomes. Every status except OK and Uncertain guarantees that nothing was written anywhere.
 const (
 	OK          Status = iota
 	NoReplicas         // fewer than W owners reachable, nothing was sent
@@ -51,7 +52,7 @@ const (
 	Failed             // Result.Err says why
 )
 
-// Result is the answer to one Op: where Status is OK a reply, as types.Reply has it.
+// Result is the answer to one Op. If Status is OK, it holds the fields of a types.Reply.
 type Result struct {
 	Status  Status
 	Form    types.Form
@@ -61,10 +62,10 @@ type Result struct {
 	Value   []byte
 	Err     string // why Status is not OK
 
-	Listing *types.Listing // stands for Value, only where Op.Streams allows it
+	Listing *types.Listing // replaces Value, if Op.Streams allows it
 }
 
-// Reply is the result of an operation that a command has answered.
+// Reply converts a command's reply to a Result.
 func Reply(r types.Reply) Result {
 	x := Result{Form: r.Form, Int: r.Int, Value: r.Value, Err: r.Err, Listing: r.Listing}
 	if r.Form == types.Error {
@@ -73,8 +74,8 @@ func Reply(r types.Reply) Result {
 	return x
 }
 
-// CutReply takes the result of the next command from that of a chain. Where the chain as a whole has failed, it is
-// that failure.
+// CutReply removes and returns the next command's result from the result of a chain. If the whole chain failed, it
+// returns that failure.
 func (x *Result) CutReply() Result {
 	if x.Status != OK {
 		return *x
@@ -86,24 +87,24 @@ func (x *Result) CutReply() Result {
 	return Reply(reply)
 }
 
-// CutChain is CutReply for so many commands, whose result is that of a chain of them alone.
+// CutChain is CutReply for several commands. It returns the result that a chain of only those commands would have.
 func (x *Result) CutChain(commands int) Result {
 	out := *x
 	if x.Status != OK {
 		return out
 	}
 	for range commands {
-		_, x.Value, _ = types.DecodeReply(x.Value) // what cannot be read is met again by who cuts the outcome
+		_, x.Value, _ = types.DecodeReply(x.Value) // a decoding error recurs when the caller cuts the replies
 	}
 	n := len(out.Value) - len(x.Value)
 	out.Value = out.Value[:n:n]
 	return out
 }
 
-// Missed reports whether a command that takes something has found nothing.
+// Missed reports whether a command that pops something found nothing.
 func (x Result) Missed() bool { return x.Status == OK && types.Nothing(x.Form, x.Value) }
 
-// Refused reports whether nothing was done, and the same may be tried again.
+// Refused reports whether nothing was done, so that the operation may be retried.
 func (x Result) Refused() bool {
 	switch x.Status {
 	case NoReplicas, ClusterDown, TryAgain, Loading:
@@ -112,5 +113,5 @@ func (x Result) Refused() bool {
 	return false
 }
 
-// Found reports whether there was anything to answer.
+// Found reports whether the reply is not null.
 func (x Result) Found() bool { return x.Form != types.Null }

@@ -16,13 +16,13 @@ type reader struct {
 	memory *Decoder
 }
 
-// newOp takes memory for an operation. What was taken before stays where it is when the slice grows.
+// newOp allocates an operation. Earlier ones stay valid when the slice grows.
 func (r *reader) newOp() *Op {
 	r.memory.ops = append(r.memory.ops, Op{})
 	return &r.memory.ops[len(r.memory.ops)-1]
 }
 
-// newArgs takes memory for n arguments.
+// newArgs allocates n arguments.
 func (r *reader) newArgs(n int) [][]byte {
 	d := r.memory
 	at := len(d.args)
@@ -150,7 +150,7 @@ func (r *reader) dot() causal.Dot {
 	return causal.Dot{Actor: causal.Actor(r.uint64()), Seq: r.uvarint()}
 }
 
-func (r *reader) container() causal.Row {
+func (r *reader) row() causal.Row {
 	c, err := r.memory.rows.Decode(r.sized())
 	if err != nil {
 		r.fail("%w", err)

@@ -7,7 +7,7 @@ import (
 	"shoal/ring"
 )
 
-// The byte form of the items of repair: partition, then the fields of the kind.
+// Repair messages are encoded as the partition, then the fields of the kind.
 func (it *Item) appendRepair(b []byte) []byte {
 	b = binary.BigEndian.AppendUint16(b, uint16(it.Partition))
 	switch it.Kind {

@@ -7,13 +7,14 @@ import (
 	"shoal/ring"
 )
 
-// Syncing is which of its replicas a peer is filling, as of its newest word in a connection. The zero Syncing: none.
+// Syncing is the set of partitions in a peer's latest ItemSyncing or ItemRetired on a connection. The zero value is
+// empty.
 type Syncing struct {
 	number uint64
 	bits   []byte
 }
 
-// SyncingItem makes the number-th word: the partitions, in any order.
+// SyncingItem returns the announcement with the given sequence number. The partitions may be in any order.
 func SyncingItem(number uint64, partitions []ring.Partition) Item {
 	var b []byte
 	for _, p := range partitions {
@@ -25,7 +26,7 @@ func SyncingItem(number uint64, partitions []ring.Partition) Item {
 	return Item{Kind: ItemSyncing, ID: number, Blob: b}
 }
 
-// Take takes in a word and reports whether it was newer.
+// Take applies an announcement if it is newer, and reports whether it was.
 func (f *Syncing) Take(it *Item) bool {
 	if it.ID <= f.number {
 		return false
@@ -34,12 +35,12 @@ func (f *Syncing) Take(it *Item) bool {
 	return true
 }
 
-// Has reports whether the replica of a partition is being filled.
+// Has reports whether the set contains a partition.
 func (f *Syncing) Has(p ring.Partition) bool {
 	return int(p)/8 < len(f.bits) && f.bits[p/8]&(1<<(p%8)) != 0
 }
 
-// Count is how many replicas are being filled.
+// Count returns the number of partitions in the set.
 func (f *Syncing) Count() (n int) {
 	for _, b := range f.bits {
 		n += bits.OnesCount8(b)
