@@ -23,20 +23,21 @@ type PacketConn interface {
 	Close() error
 }
 
-// Config says who this node is and how it reaches others. Self, Advertise, Cluster, Packet and DialStream are required.
+// Config identifies this node and says how it reaches others. Self, Advertise, Cluster, Packet and DialStream are
+// required.
 type Config struct {
 	Self      ring.NodeID
 	Meta      Meta
 	Advertise string         // host:port at which others reach this node, packets and streams alike
-	Cluster   ring.ClusterID // others are ignored
-	Secret    []byte         // cluster secret; empty: only loopback addresses are listened to
+	Cluster   ring.ClusterID // nodes of other clusters are ignored
+	Secret    []byte         // cluster secret; if empty, only loopback addresses are accepted
 	// AcceptSecret is a second secret that incoming gossip may be encrypted with, so that Secret can be rotated.
 	AcceptSecret []byte
 
-	Packet     PacketConn // gossip becomes its owner
+	Packet     PacketConn // Gossip takes ownership of it
 	DialStream func(ctx context.Context, addr string) (net.Conn, error)
 
-	Seeds       func() []string // host:port of persisted members and of configured seeds; asked at every attempt
+	Seeds       func() []string // host:port of stored members and configured seeds; called for every attempt
 	RejoinEvery time.Duration   // 0: DefaultRejoinEvery
 
 	LoopbackOnly bool                // ignore other addresses even with a secret
@@ -44,9 +45,9 @@ type Config struct {
 
 	Log *slog.Logger // nil: discarded
 
-	// OnAlive tells that a node joined, came back, or changed its Meta; OnDead that it seems gone. They are called by
-	// one goroutine, never at once; news of one node that were overtaken by later ones are left out. They may take
-	// their time, but may not call Close.
+	// OnAlive reports that a node joined, returned or changed its Meta, and OnDead that it seems to be down. One
+	// goroutine calls both, and skips updates that a later one for the same node has superseded. They may block, but
+	// must not call Close.
 	OnAlive func(ring.NodeID, Meta)
 	OnDead  func(ring.NodeID)
 }
@@ -79,7 +80,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// isLoopback reports whether the address is an IP address of this machine only.
+// isLoopback reports whether the address is a loopback IP address.
 func isLoopback(a net.Addr) bool {
 	if a == nil {
 		return false
@@ -88,8 +89,8 @@ func isLoopback(a net.Addr) bool {
 	return err == nil && ap.Addr().Unmap().IsLoopback()
 }
 
-// trusted reports whether anything from the address is listened to: without a secret a packet proves nothing about its
-// sender, so only this machine is trusted.
+// trusted reports whether traffic from an address is accepted. Without a secret, packets are not authenticated, so only
+// the local machine is trusted.
 func (c *Config) trusted(a net.Addr) bool {
 	if len(c.Secret) > 0 && !c.LoopbackOnly {
 		return true

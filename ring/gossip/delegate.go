@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// maxMembers bounds what a stranger without a secret on this machine could make a node remember.
+// maxMembers bounds how many nodes an unauthenticated local process can make this node remember.
 const maxMembers = 4096
 
 var (
@@ -18,8 +18,7 @@ var (
 	errCrowd   = errors.New("too many members")
 )
 
-// delegate is what memberlist asks and tells. memberlist holds its lock meanwhile, so nothing in here waits or calls
-// it.
+// delegate implements memberlist's callbacks. memberlist holds its lock during them, so they must not block or call it.
 type delegate struct{ g *Gossip }
 
 var (
@@ -50,14 +49,14 @@ func (d delegate) LocalState(bool) []byte { return nil }
 // MergeRemoteState does nothing: there is no state beside membership.
 func (d delegate) MergeRemoteState([]byte, bool) {}
 
-// NotifyAlive refuses news of a node that is not of this cluster or not who it says. News of a known id from another
-// address memberlist itself refuses while the known one is alive.
+// NotifyAlive rejects a node that belongs to another cluster or whose ID does not match its name. memberlist itself
+// rejects a known ID at another address while the known node is alive.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	_, err := d.judge(n)
 	return err
 }
 
-// NotifyMerge refuses to join with anybody who has a node of another cluster among its members.
+// NotifyMerge refuses to merge with a member list that contains a node of another cluster.
 func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	for _, n := range nodes {
 		if a, err := decodeAnnouncement(n.Meta); err == nil && a.cluster != d.g.cfg.Cluster {
@@ -67,19 +66,19 @@ func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	return nil
 }
 
-// NotifyConflict tells of a second node that claims a known id; the first one stays known.
+// NotifyConflict logs a second node that claims a known ID. The first node is kept.
 func (d delegate) NotifyConflict(known, other *memberlist.Node) {
 	d.g.log.print(fmt.Sprintf("node %s is already known at %s; ignoring its claim to be at %s",
 		known.Name, known.Address(), other.Address()))
 }
 
-// NotifyJoin tells of a node that is there.
+// NotifyJoin records a node that joined.
 func (d delegate) NotifyJoin(n *memberlist.Node) { d.alive(n) }
 
-// NotifyUpdate tells of a node that announces something else.
+// NotifyUpdate records a node whose metadata changed.
 func (d delegate) NotifyUpdate(n *memberlist.Node) { d.alive(n) }
 
-// NotifyLeave tells of a node that left or died.
+// NotifyLeave records a node that left or failed.
 func (d delegate) NotifyLeave(n *memberlist.Node) {
 	if a, err := decodeAnnouncement(n.Meta); err == nil {
 		d.g.view.dead(a.node)
@@ -102,7 +101,7 @@ func (d delegate) judge(n *memberlist.Node) (announcement, error) {
 	case a.node.String() != n.Name:
 		return a, errName
 	case a.node == d.g.cfg.Self:
-		// This node itself, wherever it is; memberlist could not do without. It refuses others that claim the id.
+		// memberlist needs its own node at any address, and itself rejects others that claim the ID.
 		return a, nil
 	case !d.g.cfg.trusted(&net.UDPAddr{IP: n.Addr, Port: int(n.Port)}):
 		return a, errAddress

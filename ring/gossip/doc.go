@@ -1,11 +1,11 @@
-// Package gossip finds the members of a cluster and says who seems alive, by memberlist over this package's own
-// transport, so that gossip shares the one peer address: streams come and go through the caller's peer port, packets
-// through a packet connection that the caller opens.
+// Package gossip provides peer discovery and failure detection with hashicorp/memberlist. It has its own memberlist
+// transport, so that gossip shares the node's peer address: streams use the caller's peer port, and packets use a
+// packet connection that the caller opens.
 //
-// A node is known by its id, never by its name or address; what a member announces beside that is its Meta. memberlist
-// forgets members that stay away for long and never dials them again, so a partition of some minutes would last for
-// ever: this package keeps joining the addresses that Seeds returns.
+// A node is identified by its ID, never by its name or address; everything else that it announces is in its Meta.
+// memberlist forgets members that stay unreachable and never dials them again, so a network partition of a few minutes
+// would never heal. This package therefore keeps rejoining the addresses that Seeds returns.
 //
-// What the package does not do: it decides nothing. Who is a member and who owns what is the ring map's; alive and dead
-// are guesses for routing. It does not carry the map, and it gives no order among the news of different nodes.
+// Gossip decides nothing. The ring map defines membership and ownership, and liveness is only a hint for routing.
+// Gossip does not carry the ring map, and does not order the updates of different nodes.
 package gossip

@@ -20,10 +20,10 @@ import (
 const (
 	streamTimeout = 3 * time.Second // of a dial, and of a whole exchange on a stream
 	leaveTimeout  = time.Second
-	// gossipEvery is how often news leave, beside those that ride on the probes: addresses change rarely, and an idle
-	// node would wake for nothing. Close waits for as long.
+	// gossipEvery is the interval between dedicated gossip messages, in addition to the updates carried by probes. It
+	// is long because addresses rarely change, and an idle node would wake for nothing. Close waits this long.
 	gossipEvery = 500 * time.Millisecond
-	// reclaimAfter is how long a dead node's id stays tied to its address; then the node may come back at another one.
+	// reclaimAfter is how long a dead node's ID stays tied to its address. After that, the node may return at another.
 	reclaimAfter = 5 * time.Second
 )
 
@@ -34,7 +34,7 @@ type Member struct {
 	Addr string // ip:port it gossips from
 }
 
-// Gossip is a running member. Its methods may be called by any goroutine.
+// Gossip is a running gossip member. It is safe for concurrent use.
 type Gossip struct {
 	cfg       Config
 	log       *limitedLog
@@ -43,14 +43,14 @@ type Gossip struct {
 	transport *transport
 	list      *memberlist.Memberlist
 
-	ctx    context.Context // ends when Close begins
+	ctx    context.Context // cancelled when Close starts
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 	once   sync.Once
 }
 
-// Start begins to gossip. It does not wait for anybody to answer; only an Advertise that is a name is looked up. The
-// errors are ErrConfig, ErrMeta and that of the look-up; after an error Packet is closed.
+// Start starts gossiping. It does not wait for other nodes, only for the lookup of Advertise if that is a name. The
+// errors are ErrConfig, ErrMeta and lookup errors. After an error, Packet is closed.
 func Start(cfg Config) (*Gossip, error) {
 	cfg = cfg.withDefaults()
 	g := &Gossip{cfg: cfg, log: &limitedLog{log: cfg.Log}, view: newView(cfg.Self)}
@@ -63,7 +63,7 @@ func Start(cfg Config) (*Gossip, error) {
 		return nil, err
 	}
 	g.wg.Add(2)
-	go g.tell()
+	go g.notify()
 	go g.rejoin()
 	return g, nil
 }
@@ -101,7 +101,7 @@ func (g *Gossip) memberlistConfig(ip net.IP, port int) (*memberlist.Config, erro
 	mc.TCPTimeout = streamTimeout
 	mc.GossipInterval = gossipEvery
 	mc.DeadNodeReclaimTime = reclaimAfter
-	mc.EnableCompression = false // what travels is small
+	mc.EnableCompression = false // the messages are small
 	mc.Logger = log.New(g.log, "", 0)
 	d := delegate{g}
 	mc.Delegate, mc.Events, mc.Alive, mc.Merge, mc.Conflict = d, d, d, d, d
@@ -132,7 +132,7 @@ func keyring(secrets ...[]byte) (*memberlist.Keyring, error) {
 	return memberlist.NewKeyring(keys, keys[0])
 }
 
-// resolve turns host:port into what memberlist can pass on.
+// resolve converts host:port to the IP address and port that memberlist advertises.
 func resolve(addr string) (net.IP, int, error) {
 	host, service, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -173,8 +173,8 @@ func (g *Gossip) announce(m Meta) error {
 // Members returns the nodes that seem alive, this one included, sorted by id.
 func (g *Gossip) Members() []Member { return g.view.list() }
 
-// tell calls the callbacks.
-func (g *Gossip) tell() {
+// notify runs the callbacks.
+func (g *Gossip) notify() {
 	defer g.wg.Done()
 	for {
 		select {
@@ -196,9 +196,9 @@ func (g *Gossip) tell() {
 	}
 }
 
-// Close says goodbye, which takes up to a second, stops, and waits until no callback runs. The packet connection and
-// all streams are closed. A few goroutines of memberlist itself outlive it by seconds: they wait for a timer and then
-// end.
+// Close announces that this node is leaving, which takes up to a second, then stops and waits for running callbacks. It
+// closes the packet connection and all streams. A few of memberlist's goroutines wait for a timer, and end some seconds
+// later.
 func (g *Gossip) Close() error {
 	g.once.Do(func() {
 		g.cancel()

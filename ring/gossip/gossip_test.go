@@ -215,7 +215,7 @@ func TestSecondNodeWithAKnownIDIsRefused(t *testing.T) {
 		if m := a.Members()[1]; m.Addr != addr(2) || m.Meta != meta(2) {
 			t.Fatalf("%+v", m)
 		}
-		if !strings.Contains(a.logged(), "refused at 10.0.0.3:7000") {
+		if !strings.Contains(a.logged(), "ignoring its claim to be at 10.0.0.3:7000") {
 			t.Fatal(a.logged())
 		}
 		stop(a, b, thief)

@@ -7,19 +7,19 @@ import (
 	"shoal/ring"
 )
 
-// MetaMax is the number of bytes that what a member announces may take.
+// MetaMax is the maximum size of a member's announcement in bytes.
 const MetaMax = 512
 
 // metaVersion is the first byte. A later version may only append fields, which older nodes skip.
 const metaVersion = 1
 
-// Meta is what a member announces beside its id and cluster.
+// Meta is what a member announces in addition to its ID and cluster.
 type Meta struct {
 	Name   string // human name
 	Client string // host:port that clients connect to
 	Peer   string // host:port of the peer port
-	Boot   uint64 // larger at each start of the node: what it announced before is old
-	TLS    uint16 // port of clients that speak TLS, 0: none
+	Boot   uint64 // increases with each start, and so supersedes earlier announcements
+	TLS    uint16 // port for TLS clients; 0: none
 }
 
 // announcement is Meta with what ties it to a node.
@@ -48,7 +48,7 @@ func (a announcement) encode() ([]byte, error) {
 	return b, nil
 }
 
-// decodeAnnouncement reads what a member announced. It takes any bytes; the error is ErrMeta.
+// decodeAnnouncement decodes a member's announcement from arbitrary bytes. The error is ErrMeta.
 func decodeAnnouncement(b []byte) (announcement, error) {
 	var a announcement
 	const fixed = 1 + len(a.cluster) + 8 + 8

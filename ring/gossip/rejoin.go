@@ -7,13 +7,13 @@ import (
 
 const (
 	joinsAtOnce = 4
-	// joinRest is how long an address that answered is left alone although no member announces it: a seed given by name
-	// never equals a member's address.
+	// joinRest is how long an address that answered is skipped even if no member announces it. A seed that is given by
+	// name never equals a member's address.
 	joinRest = 10 * time.Second
 )
 
-// rejoin keeps joining addresses at which no member is known, for ever: memberlist itself forgets whoever was away for
-// half a minute, and would stay split.
+// rejoin keeps joining the addresses at which no member is known. memberlist forgets a node that is unreachable for
+// half a minute, and would never heal a longer network partition.
 func (g *Gossip) rejoin() {
 	defer g.wg.Done()
 	tick := time.NewTicker(g.cfg.RejoinEvery)
@@ -52,7 +52,7 @@ func (g *Gossip) missing() []string {
 	return out
 }
 
-// joins is what is known about the attempts.
+// joins tracks the join attempts.
 type joins struct {
 	mu      sync.Mutex
 	running int
@@ -62,7 +62,7 @@ type joins struct {
 
 type joinState struct {
 	running bool
-	rest    time.Time // not before
+	rest    time.Time // no attempt before this time
 }
 
 // start returns the addresses whose turn it is and counts them as running.
@@ -87,7 +87,7 @@ func (j *joins) start(addrs []string, now time.Time) []string {
 	return out
 }
 
-// done takes the outcome of an attempt.
+// done records the outcome of an attempt.
 func (j *joins) done(addr string, ok bool, now time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -99,7 +99,7 @@ func (j *joins) done(addr string, ok bool, now time.Time) {
 	}
 }
 
-// forget drops what is known about addresses that nobody asks for any more.
+// forget drops the state of addresses that are no longer wanted.
 func (j *joins) forget(addrs []string) {
 	wanted := make(map[string]bool, len(addrs))
 	for _, a := range addrs {

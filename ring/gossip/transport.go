@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	packetQueue = 256 // packets waiting for memberlist; more are lost, as packets may be
+	packetQueue = 256 // packets queued for memberlist; further ones are dropped
 	streamLimit = 64  // streams open at once, either way
 	packetMax   = 64 << 10
 )
@@ -22,8 +22,7 @@ var (
 	errUntrusted = errors.New("gossip: not a loopback address, and packets are not authenticated")
 )
 
-// transport is memberlist's view of the network. Whatever it is doing, Shutdown ends it: nothing in here waits for
-// memberlist to take something.
+// transport implements memberlist.Transport. It never blocks on memberlist, so Shutdown can always stop it.
 type transport struct {
 	cfg     *Config
 	ip      net.IP
@@ -56,7 +55,7 @@ func newTransport(cfg *Config, ip net.IP, port int, log *limitedLog) *transport 
 	return t
 }
 
-// FinalAdvertiseAddr returns the address given to newTransport; memberlist has no other opinion.
+// FinalAdvertiseAddr returns the address given to newTransport.
 func (t *transport) FinalAdvertiseAddr(string, int) (net.IP, int, error) { return t.ip, t.port, nil }
 
 // PacketCh is where memberlist takes packets from.
@@ -79,7 +78,7 @@ func (t *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 	return time.Now(), err
 }
 
-// readPackets hands on what may be listened to until the socket is closed.
+// readPackets forwards packets from trusted addresses until the socket is closed.
 func (t *transport) readPackets() {
 	defer t.wg.Done()
 	buf := make([]byte, packetMax)
@@ -132,7 +131,7 @@ func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, e
 	return s, nil
 }
 
-// accept takes an incoming stream, or closes it when it may not be listened to or there are too many.
+// accept takes an incoming stream, or closes it if its address is not trusted or there are too many.
 func (t *transport) accept(conn net.Conn) {
 	if !t.cfg.trusted(conn.RemoteAddr()) {
 		_ = conn.Close()
@@ -150,7 +149,7 @@ func (t *transport) accept(conn net.Conn) {
 	}
 }
 
-// own counts a stream as open, so that Shutdown closes it; nil when stopped or when there are too many.
+// own tracks a stream, so that Shutdown closes it. It returns nil if the transport has stopped or has too many.
 func (t *transport) own(conn net.Conn) *stream {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -162,7 +161,7 @@ func (t *transport) own(conn net.Conn) *stream {
 	return s
 }
 
-// Shutdown ends everything and waits for it; afterwards nothing of this transport runs. Calling it again does nothing.
+// Shutdown stops the transport and waits for its goroutines. Further calls do nothing.
 func (t *transport) Shutdown() error {
 	t.mu.Lock()
 	t.cancel()

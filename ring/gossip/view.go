@@ -8,23 +8,23 @@ import (
 	"shoal/ring"
 )
 
-// view is who seems alive, and what of that the callbacks have not been told yet: at most one piece of news per node,
-// the newest.
+// view holds the nodes that seem alive, and the changes that the callbacks have not seen yet: at most one per node, the
+// newest.
 type view struct {
 	self ring.NodeID
-	wake chan struct{} // holds a token when there is news
+	wake chan struct{} // signals a change
 
-	mu      sync.Mutex
-	members map[ring.NodeID]Member
-	news    []ring.NodeID // whose state changed, in order, each once
-	told    map[ring.NodeID]Member
+	mu       sync.Mutex
+	members  map[ring.NodeID]Member
+	changed  []ring.NodeID // the nodes whose state changed, in order, without duplicates
+	notified map[ring.NodeID]Member
 }
 
 func newView(self ring.NodeID) *view {
 	return &view{
 		self: self, wake: make(chan struct{}, 1),
-		members: make(map[ring.NodeID]Member),
-		told:    make(map[ring.NodeID]Member),
+		members:  make(map[ring.NodeID]Member),
+		notified: make(map[ring.NodeID]Member),
 	}
 }
 
@@ -39,8 +39,8 @@ func (v *view) dead(id ring.NodeID) {
 func (v *view) change(id ring.NodeID, f func()) {
 	v.mu.Lock()
 	f()
-	if id != v.self && !slices.Contains(v.news, id) {
-		v.news = append(v.news, id)
+	if id != v.self && !slices.Contains(v.changed, id) {
+		v.changed = append(v.changed, id)
 	}
 	v.mu.Unlock()
 	select {
@@ -49,7 +49,7 @@ func (v *view) change(id ring.NodeID, f func()) {
 	}
 }
 
-// full reports whether there is no place for one more node.
+// full reports whether adding id would exceed maxMembers.
 func (v *view) full(id ring.NodeID) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -57,21 +57,21 @@ func (v *view) full(id ring.NodeID) bool {
 	return !known && len(v.members) >= maxMembers
 }
 
-// next takes the oldest piece of news; ok is false when there is none.
+// next returns the oldest pending change. ok is false if there is none.
 func (v *view) next() (m Member, alive, ok bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for len(v.news) > 0 {
-		id := v.news[0]
-		v.news = v.news[1:]
+	for len(v.changed) > 0 {
+		id := v.changed[0]
+		v.changed = v.changed[1:]
 		now, isAlive := v.members[id]
-		before, wasAlive := v.told[id]
+		before, wasAlive := v.notified[id]
 		switch {
 		case isAlive && !(wasAlive && before.Meta == now.Meta):
-			v.told[id] = now
+			v.notified[id] = now
 			return now, true, true
 		case !isAlive && wasAlive:
-			delete(v.told, id)
+			delete(v.notified, id)
 			return before, false, true
 		}
 	}

@@ -6,37 +6,37 @@ import (
 	"time"
 )
 
-// calm is how the loop waits while little happens: through the runtime's own poller, which is told of the loop's epoll
-// as of any other descriptor. A thread that blocks in a system call keeps its processor, and the runtime's monitor
-// wakes dozens of times, in the course of 10 ms, until it has taken that away: measured, two thirds of what an idle
-// node costs. While much happens waits are shorter than that, and the way through the scheduler is the dearer one.
+// calm implements waiting while the loop is mostly idle: the loop's epoll descriptor is registered with the Go
+// runtime's poller. A thread that blocks in a system call keeps its processor, and the runtime's monitor wakes dozens
+// of times in 10 ms before it takes it away, which measured as two thirds of an idle node's CPU. Under load, waits are
+// shorter than that, and going through the scheduler costs more.
 //
-// The runtime's poller watches a descriptor of its own, which there is only while the loop is calm: else each event of
-// any socket would wake a thread of the runtime, too. Measured, that is three times as many switches of threads, and
-// half as much CPU again for an operation.
+// The runtime's poller watches a duplicate descriptor that exists only while the loop is idle. Otherwise every socket
+// event would also wake a runtime thread, which measured as three times as many context switches and 50% more CPU per
+// operation.
 type calm struct {
-	epoll  int
-	file   *os.File        // another descriptor of the epoll; nil: the runtime's poller does not watch it
-	raw    syscall.RawConn // of file
-	timed  bool            // a deadline is set
-	rushes int             // short waits of late: a long one halves them
-	look   func() int
-	n      int
-	try    func(fd uintptr) bool // attempt, bound once: binding it allocates
+	epoll      int
+	file       *os.File        // duplicate of the epoll descriptor; nil: the runtime's poller is not watching
+	raw        syscall.RawConn // of file
+	timed      bool            // a deadline is set
+	shortWaits int             // recent short waits; a long one halves the count
+	look       func() int
+	n          int
+	try        func(fd uintptr) bool // the method value of attempt, created once because that allocates
 }
 
 const (
-	calmWait   = 10 * time.Millisecond // what a long wait is
-	calmRushes = 16                    // after so many short waits the next one will be short, too
-	calmMost   = 4 * calmRushes        // so that a single long wait, as there are on a busy machine, changes nothing
+	calmWait      = 10 * time.Millisecond // a wait of this length counts as long
+	busyAfter     = 16                    // after this many short waits, the next is expected to be short
+	maxShortWaits = 4 * busyAfter         // high enough that one long wait on a busy machine changes nothing
 )
 
 func (c *calm) begin(epoll int) {
-	_ = syscall.SetNonblock(epoll, true) // or the runtime's poller does not take it
+	_ = syscall.SetNonblock(epoll, true) // the runtime's poller requires it
 	c.epoll, c.try = epoll, c.attempt
 }
 
-// end has the runtime's poller watch the epoll no more.
+// end removes the epoll descriptor from the runtime's poller.
 func (c *calm) end() {
 	if c.file != nil {
 		_ = c.file.Close()
@@ -44,16 +44,16 @@ func (c *calm) end() {
 	}
 }
 
-// expected reports whether the next wait is likely to be a long one, and prepares it.
+// expected reports whether the next wait is likely to be long, and if so prepares for it.
 func (c *calm) expected() bool {
-	if c.rushes >= calmRushes {
+	if c.shortWaits >= busyAfter {
 		c.end()
 		return false
 	}
 	return c.file != nil || c.watch()
 }
 
-// watch has the runtime's poller watch the epoll, unless there is no descriptor left or it does not take it.
+// watch registers the epoll descriptor with the runtime's poller, and reports whether that succeeded.
 func (c *calm) watch() bool {
 	fd, _, errno := syscall.Syscall(syscall.SYS_FCNTL, uintptr(c.epoll), syscall.F_DUPFD_CLOEXEC, 0)
 	if errno != 0 {
@@ -66,16 +66,16 @@ func (c *calm) watch() bool {
 	}
 	if err != nil {
 		c.end()
-		c.rushes = calmMost
+		c.shortWaits = maxShortWaits
 	}
 	return err == nil
 }
 
 func (c *calm) waited(d time.Duration) {
 	if d >= calmWait {
-		c.rushes /= 2
-	} else if c.rushes < calmMost {
-		c.rushes++
+		c.shortWaits /= 2
+	} else if c.shortWaits < maxShortWaits {
+		c.shortWaits++
 	}
 }
 
@@ -84,7 +84,7 @@ func (c *calm) attempt(uintptr) bool {
 	return c.n > 0
 }
 
-// wait waits until look finds something, but not longer than ms; negative: for ever.
+// wait blocks until look returns events, for at most ms milliseconds. A negative ms means no limit.
 func (c *calm) wait(ms int, look func() int) int {
 	began := time.Now()
 	if ms >= 0 || c.timed {

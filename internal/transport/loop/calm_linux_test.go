@@ -21,7 +21,7 @@ func TestNobodyElseIsWokenWhileMuchHappens(t *testing.T) {
 		if !c.expected() || c.file == nil {
 			t.Fatal("a loop that rests keeps a thread")
 		}
-		for range calmMost {
+		for range maxShortWaits {
 			c.waited(0)
 		}
 		if c.expected() || c.file != nil {

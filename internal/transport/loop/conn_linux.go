@@ -12,19 +12,19 @@ import (
 	"shoal/internal/transport/secure"
 )
 
-// Conn is a socket that the loop waits for. It is a net.Conn of which the task reads, and others write; the task writes
-// with Send. Close and the deadlines may be called by any goroutine.
+// Conn is a net.Conn whose socket the loop polls. Only its task reads from it. The task writes with Send, and other
+// goroutines with Write. Any goroutine may call Close and set deadlines.
 type Conn struct {
 	loop          *Loop
 	local, remote net.Addr
 
-	lock   sync.RWMutex // held for each system call on fd, so that its number is not somebody else's meanwhile
+	lock   sync.RWMutex // held during each system call on fd, so that its number cannot be reused meanwhile
 	fd     int
 	closed atomic.Bool // set under the lock
 
 	readBy, writeBy atomic.Int64 // deadlines on the loop's clock, 0: none
 
-	// Of the task and the loop.
+	// The remaining fields belong to the task and the loop.
 	next    func() (struct{}, bool)
 	yield   func(struct{}) bool
 	waits   waiting
@@ -33,31 +33,31 @@ type Conn struct {
 	late    bool  // the deadline ended the wait
 	alarm   int64 // see deadlines
 	slot    int32
-	sealed  *secure.Stream // nil: it is not under TLS
+	tls     *secure.Stream // nil without TLS
 	read    uint64         // the cycle of the last read
-	drained bool           // there was nothing left to read, and no event since
-	ended   bool           // the other end has closed, or there was an error: reads are never short
-	onEnd   func()         // to be called then
+	drained bool           // the last read emptied the socket, and there was no event since
+	ended   bool           // the peer closed, or an error occurred: a short read no longer means drained
+	onEnd   func()         // called when ended is set
 
-	room chan struct{} // holds a token when the socket may take more, for whoever writes outside the loop
+	writable chan struct{} // signals writers outside the loop that the socket may be writable
 }
 
-// Wrapped is a socket of which somebody keeps account, who is told what has it when a loop took it.
+// Wrapped is a wrapper that tracks a socket, and is notified when a loop adopts it.
 type Wrapped interface {
 	Socket() net.Conn
 	Adopted(by *Conn)
 }
 
-// Adopt takes a socket that is not in use yet out of the hands of Go's poller, which would wake threads for it, and
-// closes nc. Nil: it is no TCP socket of the system, and stays as it is.
+// Adopt takes an unused socket away from Go's poller, which would wake threads for it, and closes nc. It returns nil,
+// and leaves nc unchanged, if nc is not an operating system TCP socket.
 func (l *Loop) Adopt(nc net.Conn) *Conn {
 	wrapped, _ := nc.(Wrapped)
 	if wrapped != nil {
 		nc = wrapped.Socket()
 	}
-	sealed, _ := nc.(*secure.Conn)
-	if sealed != nil {
-		nc = sealed.Socket()
+	tlsConn, _ := nc.(*secure.Conn)
+	if tlsConn != nil {
+		nc = tlsConn.Socket()
 	}
 	sock, ok := nc.(*net.TCPConn)
 	if l == nil || !ok || !l.start() {
@@ -77,10 +77,10 @@ func (l *Loop) Adopt(nc net.Conn) *Conn {
 	if err != nil || fd < 0 {
 		return nil
 	}
-	c := &Conn{loop: l, fd: fd, local: nc.LocalAddr(), remote: nc.RemoteAddr(), room: make(chan struct{}, 1)}
+	c := &Conn{loop: l, fd: fd, local: nc.LocalAddr(), remote: nc.RemoteAddr(), writable: make(chan struct{}, 1)}
 	_ = nc.Close()
-	if sealed != nil {
-		c.sealed = sealed.Over(c.readSealed, c.writeSocket)
+	if tlsConn != nil {
+		c.tls = tlsConn.Over(c.readTLS, c.writeSocket)
 	}
 	if wrapped != nil {
 		wrapped.Adopted(c)
@@ -91,7 +91,7 @@ func (l *Loop) Adopt(nc net.Conn) *Conn {
 // Closed reports whether this end was closed.
 func (c *Conn) Closed() bool { return c.closed.Load() }
 
-// event is what the loop was told of the socket.
+// event handles an epoll event for the socket.
 func (c *Conn) event(e uint32) {
 	const over = syscall.EPOLLRDHUP | syscall.EPOLLHUP | syscall.EPOLLERR
 	if e&(syscall.EPOLLIN|over) != 0 {
@@ -101,22 +101,22 @@ func (c *Conn) event(e uint32) {
 			c.setOnEnd(c.onEnd)
 		}
 		if c.waits == forRead {
-			c.goOn()
+			c.runTask()
 		}
 	}
 	if e&(syscall.EPOLLOUT|over) != 0 {
 		if c.waits == forWrite {
-			c.goOn()
+			c.runTask()
 		}
 		select {
-		case c.room <- struct{}{}:
+		case c.writable <- struct{}{}:
 		default:
 		}
 	}
 }
 
-// OnEnd has the loop call f once the other end has closed its side or the connection is broken, which may be so
-// already. Nil: nobody wants to know. For the task, and for what it calls outside.
+// OnEnd makes the loop call f once the peer has closed its side or the connection has failed, even if that has already
+// happened. A nil f cancels it. Only the task, or code that it runs with Outside, may call OnEnd.
 func (c *Conn) OnEnd(f func()) {
 	if !c.within {
 		c.loop.post(func() { c.setOnEnd(f) })
@@ -132,7 +132,7 @@ func (c *Conn) setOnEnd(f func()) {
 	}
 }
 
-// hold makes a system call while the descriptor is certainly this connection's.
+// hold runs a system call while the descriptor cannot be closed.
 func (c *Conn) hold(f func(fd int) error) error {
 	c.lock.RLock()
 	defer c.lock.RUnlock()
@@ -156,10 +156,10 @@ func (c *Conn) call(f func(fd int, b []byte) (int, error), b []byte) (int, error
 	}
 }
 
-// MayRead reports whether there may be something to read. For the task.
+// MayRead reports whether there may be data to read. Only the task may call it.
 func (c *Conn) MayRead() bool { return !c.drained }
 
-// WaitRead leaves the task until there may be something to read. Errors: net.ErrClosed, os.ErrDeadlineExceeded.
+// WaitRead suspends the task until there may be data to read. The error is net.ErrClosed or os.ErrDeadlineExceeded.
 func (c *Conn) WaitRead() error {
 	for c.drained {
 		if err := c.wait(forRead); err != nil {
@@ -169,22 +169,22 @@ func (c *Conn) WaitRead() error {
 	return nil
 }
 
-// TryRead reads once; 0 and no error: there was nothing. A task reads once a cycle.
+// TryRead reads once, and returns 0 and no error if there is no data. A task reads at most once per cycle.
 func (c *Conn) TryRead(b []byte) (int, error) {
 	if c.read == c.loop.cycle {
 		c.Yield()
 	}
 	c.read = c.loop.cycle
-	if c.sealed == nil {
+	if c.tls == nil {
 		return c.readSocket(b)
 	}
-	n, more, err := c.sealed.Read(b)
+	n, more, err := c.tls.Read(b)
 	c.drained = c.drained && !more
 	return n, err
 }
 
-// readSealed is what TLS reads of the socket.
-func (c *Conn) readSealed(b []byte) (int, error) {
+// readTLS reads from the socket for the TLS layer.
+func (c *Conn) readTLS(b []byte) (int, error) {
 	if c.drained {
 		return 0, nil
 	}
@@ -202,11 +202,11 @@ func (c *Conn) readSocket(b []byte) (int, error) {
 	case n == 0 && len(b) > 0:
 		return 0, io.EOF
 	}
-	c.drained = n < len(b) && !c.ended // what comes later is a new event
+	c.drained = n < len(b) && !c.ended // later data raises a new event
 	return n, nil
 }
 
-// Read is for the task.
+// Read implements net.Conn. Only the task may call it.
 func (c *Conn) Read(b []byte) (int, error) {
 	for {
 		if err := c.WaitRead(); err != nil {
@@ -218,11 +218,11 @@ func (c *Conn) Read(b []byte) (int, error) {
 	}
 }
 
-// TryWrite writes what the socket takes at once, perhaps nothing. Any goroutine may call it, one at a time. What was
-// not taken must be written next.
+// TryWrite writes as much as the socket accepts without blocking, possibly nothing. Any goroutine may call it, one at a
+// time. The unwritten bytes must be written next.
 func (c *Conn) TryWrite(b []byte) (int, error) {
-	if c.sealed != nil {
-		return c.sealed.Write(b)
+	if c.tls != nil {
+		return c.tls.Write(b)
 	}
 	return c.writeSocket(b)
 }
@@ -238,13 +238,13 @@ func (c *Conn) writeSocket(b []byte) (int, error) {
 	return n, nil
 }
 
-// Send is Write for the task: while the socket takes nothing others have their turns.
+// Send is Write for the task. Other tasks run while the socket is full.
 func (c *Conn) Send(b []byte) (int, error) {
 	return c.write(b, func() error { return c.wait(forWrite) })
 }
 
-// Write is for everybody but the task.
-func (c *Conn) Write(b []byte) (int, error) { return c.write(b, c.waitRoom) }
+// Write implements net.Conn. The task must use Send instead.
+func (c *Conn) Write(b []byte) (int, error) { return c.write(b, c.waitWritable) }
 
 func (c *Conn) write(b []byte, wait func() error) (done int, err error) {
 	for {
@@ -260,8 +260,8 @@ func (c *Conn) write(b []byte, wait func() error) (done int, err error) {
 	}
 }
 
-// waitRoom waits outside the loop until the socket may take more.
-func (c *Conn) waitRoom() error {
+// waitWritable blocks, outside the loop, until the socket may be writable.
+func (c *Conn) waitWritable() error {
 	var end <-chan time.Time
 	if by := c.writeBy.Load(); by != 0 {
 		timer := time.NewTimer(time.Duration(by - c.loop.now()))
@@ -269,17 +269,17 @@ func (c *Conn) waitRoom() error {
 		end = timer.C
 	}
 	select {
-	case <-c.room: // perhaps an old one: then the next write says so
+	case <-c.writable: // may be stale, which the next write reveals
 		return nil
 	case <-end:
 		return os.ErrDeadlineExceeded
 	}
 }
 
-// Close ends the connection, and whatever waits for it.
+// Close closes the connection and ends all waits on it.
 func (c *Conn) Close() error {
-	if c.sealed != nil && !c.closed.Load() {
-		c.sealed.Bye()
+	if c.tls != nil && !c.closed.Load() {
+		c.tls.Bye()
 	}
 	c.lock.Lock()
 	if c.closed.Load() {
@@ -290,17 +290,17 @@ func (c *Conn) Close() error {
 	err := syscall.Close(c.fd)
 	c.lock.Unlock()
 	select {
-	case c.room <- struct{}{}:
+	case c.writable <- struct{}{}:
 	default:
 	}
 	c.loop.post(c.check)
 	return err
 }
 
-// CloseWrite tells the other end that nothing more comes.
+// CloseWrite shuts down the writing side of the connection.
 func (c *Conn) CloseWrite() error {
-	if c.sealed != nil {
-		c.sealed.Bye()
+	if c.tls != nil {
+		c.tls.Bye()
 	}
 	return c.hold(func(fd int) error { return syscall.Shutdown(fd, syscall.SHUT_WR) })
 }
@@ -323,8 +323,8 @@ func (c *Conn) SetDeadline(t time.Time) error {
 func (c *Conn) SetReadDeadline(t time.Time) error  { return c.set(&c.readBy, t) }
 func (c *Conn) SetWriteDeadline(t time.Time) error { return c.set(&c.writeBy, t) }
 
-// set moves a deadline. A wait that is under way is ended if that is over, and else looks at it when the old one has
-// come.
+// set changes a deadline. A wait in progress ends if the new deadline has passed, and otherwise sees it when the old
+// one expires.
 func (c *Conn) set(at *atomic.Int64, t time.Time) error {
 	if t.IsZero() {
 		at.Store(0)

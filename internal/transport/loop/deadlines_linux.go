@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// deadlines are the times at which a task that waits must be looked at. A connection has one that counts (its alarm);
-// moving a deadline back leaves it, and the task is looked at too early for once.
+// deadlines is a heap of the times at which waiting tasks must be checked. Only one entry per connection is current,
+// its alarm. Extending a deadline leaves the alarm in place, so the task is checked once too early.
 type deadlines []alarm
 
 type alarm struct {
@@ -25,7 +25,7 @@ func (d *deadlines) Pop() any {
 	return last
 }
 
-// first is the next time, 0 when there is none.
+// first returns the earliest time, or 0 if there is none.
 func (d deadlines) first() int64 {
 	if len(d) == 0 {
 		return 0
@@ -33,12 +33,12 @@ func (d deadlines) first() int64 {
 	return d[0].at
 }
 
-// settleFor is how near an alarm must be to be looked at before it rings, ns. Those of peers are a second after the
-// last word, and the next one comes each quarter of a second.
+// settleFor is how close, in nanoseconds, an alarm must be for settle to update it. A peer's deadline is a second after
+// its last message, and heartbeats arrive every quarter of a second.
 const settleFor = int64(300 * time.Millisecond)
 
-// settle moves alarms that are near and whose connections' deadlines were moved back since: peers that speak now and
-// then must not make the loop wake for each of them to see that they did.
+// settle postpones imminent alarms whose deadlines have been extended, so that the loop does not wake just to find that
+// a peer has sent a heartbeat.
 func (d deadlines) settle(now int64) {
 	for len(d) > 0 && d[0].at < now+settleFor {
 		c := d[0].c
@@ -54,7 +54,7 @@ func (d deadlines) settle(now int64) {
 	}
 }
 
-// remind has the connection looked at when at has come.
+// remind schedules a check of the connection at the given time.
 func (d *deadlines) remind(c *Conn, at int64) {
 	if c.alarm != 0 && c.alarm <= at {
 		return
@@ -63,8 +63,8 @@ func (d *deadlines) remind(c *Conn, at int64) {
 	heap.Push(d, alarm{at, c})
 }
 
-// expire ends the waits whose time was over when the sockets were last looked at. While a task held up the loop nobody
-// was heard: that says nothing of who is silent.
+// expire ends the waits whose deadlines had passed at the last poll. It ignores the time since then, because no socket
+// is read while a task blocks the loop, so silence in that time means nothing.
 func (l *Loop) expire() {
 	if len(l.times) == 0 {
 		return
@@ -72,7 +72,7 @@ func (l *Loop) expire() {
 	for len(l.times) > 0 && l.times[0].at <= l.seen {
 		a := heap.Pop(&l.times).(alarm)
 		if a.c.alarm != a.at {
-			continue // an earlier one was set later, and has rung
+			continue // superseded by an earlier alarm
 		}
 		a.c.alarm = 0
 		a.c.check()

@@ -1,10 +1,10 @@
-// Package loop serves many sockets from one goroutine (Linux only: elsewhere there is no loop, and every connection has
-// a goroutine that waits for it).
+// Package loop is an event loop that serves many sockets from one goroutine. It works only on Linux; elsewhere there is
+// no loop, and every connection has its own goroutine.
 //
-// What a connection does stays written as if it waited: it is a task, a coroutine of the loop. A task that waits for
-// its socket, or for what a tick brings, is left at once for the next one that can go on, without the scheduler,
-// another thread or a system call. The loop waits for all sockets together; it runs every task that can go on, and then
-// ends the cycle, so that all they asked for shares one tick.
+// Connection code is written in blocking style and runs as a task, a coroutine of the loop. When a task waits for its
+// socket or for the end of a tick, the loop switches directly to the next runnable task, without the scheduler, another
+// thread or a system call. The loop polls all sockets together, runs every runnable task and then ends the cycle, so
+// that all their requests share one tick.
 //
-// A task must never wait for anything else. What may, runs outside: see Conn.Outside.
+// A task must never block on anything else. Code that may block runs through Conn.Outside.
 package loop

@@ -8,8 +8,8 @@ import (
 	"unsafe"
 )
 
-// How much is done before a cycle ends: sockets that are looked at, and things that others posted, most of which are
-// new connections. Without bounds those who connect without end would hold up the rest.
+// Limits on the work per cycle: socket events, and functions posted by other goroutines, mostly for new connections.
+// Without them, a flood of connections would starve the existing ones.
 const (
 	maxEvents = 128
 	maxPosts  = 16
@@ -19,30 +19,30 @@ const edges = syscall.EPOLLIN | syscall.EPOLLOUT | syscall.EPOLLRDHUP | epollET
 
 const epollET = 1 << 31
 
-// Loop is the goroutine and what it waits for. Fields without a remark are its own.
+// Loop is an event loop. Its fields belong to the loop's goroutine, except for the atomic ones and inbox.
 type Loop struct {
-	epoll    int // of all sockets
+	epoll    int // watches all sockets
 	calm     calm
 	hold     hold
-	wake     int // an eventfd among them, which ends a wait
+	wake     int // an eventfd in the epoll set, which interrupts a wait
 	endCycle func() (rest time.Duration)
 	born     time.Time
 
 	events  [maxEvents]syscall.EpollEvent
 	posts   [maxPosts]func()
-	slots   []*Conn // by what events carry
+	slots   []*Conn // indexed by the data of an epoll event
 	free    []int32
-	turns   []*Conn // tasks that gave way: they go on in the next cycle
+	turns   []*Conn // tasks that yielded, and resume in the next cycle
 	spare   []*Conn
 	times   deadlines
-	seen    int64 // when the last poll had returned: what came before has been looked at
+	seen    int64 // when the last poll returned; all earlier events have been handled
 	cycle   uint64
 	tasks   int
 	closing bool
 
 	running atomic.Bool
-	asleep  atomic.Bool // waiting, or about to: whoever has something new must wake it
-	kicked  atomic.Bool // there is something new
+	asleep  atomic.Bool // the loop is waiting or about to, so new work must wake it
+	kicked  atomic.Bool // there is new work
 	inbox   struct {
 		sync.Mutex
 		list []func()
@@ -50,14 +50,14 @@ type Loop struct {
 	done chan struct{}
 }
 
-// New makes a loop, which begins to run with the first connection. endCycle is called by the loop at the end of each
-// cycle, and says how long the loop may wait for something new before it is called again; negative: for ever. Nil: the
-// system has no loops.
+// New returns a loop that starts with its first connection, or nil on systems without a loop. The loop calls endCycle
+// at the end of each cycle. endCycle returns how long the loop may wait for events before calling it again; a negative
+// duration means no limit.
 func New(endCycle func() (rest time.Duration)) *Loop {
 	return &Loop{endCycle: endCycle, born: time.Now(), done: make(chan struct{})}
 }
 
-// start runs the loop if it does not run yet, and reports false when there are no descriptors left for it.
+// start starts the loop if it is not running. It returns false if the process is out of descriptors.
 func (l *Loop) start() bool {
 	l.inbox.Lock()
 	defer l.inbox.Unlock()
@@ -76,7 +76,7 @@ func (l *Loop) start() bool {
 	}
 	l.epoll, l.wake = ep, int(wake)
 	l.calm.begin(ep)
-	// With edges, each write to it is an event, and it need not be read.
+	// In edge-triggered mode every write to the eventfd is an event, so it never needs to be read.
 	if l.watch(l.wake, -1) != nil {
 		l.shut()
 		return false
@@ -86,11 +86,11 @@ func (l *Loop) start() bool {
 	return true
 }
 
-// Running reports whether there are, or were, connections that the loop serves.
+// Running reports whether the loop has started.
 func (l *Loop) Running() bool { return l != nil && l.running.Load() }
 
-// Close waits until every task has ended, which their owners must see to, and ends the loop. No connection may come
-// any more.
+// Close waits for all tasks to end, which their owners must bring about, and stops the loop. No connection may be
+// adopted afterwards.
 func (l *Loop) Close() {
 	if !l.Running() {
 		return
@@ -115,7 +115,7 @@ func (l *Loop) Kick() {
 	}
 }
 
-// post has the loop call f soon.
+// post makes the loop call f soon.
 func (l *Loop) post(f func()) {
 	l.inbox.Lock()
 	l.inbox.list = append(l.inbox.list, f)
@@ -152,9 +152,9 @@ func (l *Loop) run() {
 	}
 }
 
-// poll waits for events, but not longer than it is told.
+// poll waits for events, for at most rest.
 func (l *Loop) poll(rest time.Duration) int {
-	wait := l.patience(rest)
+	wait := l.timeout(rest)
 	if wait != 0 {
 		l.asleep.Store(true)
 		defer l.asleep.Store(false)
@@ -174,7 +174,7 @@ func (l *Loop) poll(rest time.Duration) int {
 	return n
 }
 
-// waitBriefly is the wait of a busy loop, of so many ms at most; -1: any number.
+// waitBriefly is how a busy loop waits, for at most ms milliseconds; -1 means no limit.
 func (l *Loop) waitBriefly(ms int) int {
 	if l.hold.may(l.cycle) {
 		if 0 <= ms && ms <= holdFor {
@@ -189,10 +189,10 @@ func (l *Loop) waitBriefly(ms int) int {
 	return max(n, 0)
 }
 
-// look takes the events that are there. It does not block, so the scheduler need not know of it.
+// look collects the pending events. It does not block, so the scheduler need not know about it.
 func (l *Loop) look() int { return l.take(0) }
 
-// take waits so many ms for events without telling the scheduler.
+// take waits up to ms milliseconds for events, without notifying the scheduler.
 func (l *Loop) take(ms int) int {
 	n, _, errno := syscall.RawSyscall6(syscall.SYS_EPOLL_PWAIT, uintptr(l.epoll), uintptr(unsafe.Pointer(&l.events[0])),
 		maxEvents, uintptr(ms), 0, 0)
@@ -202,8 +202,8 @@ func (l *Loop) take(ms int) int {
 	return int(n)
 }
 
-// patience is how long to wait, ms; -1: for ever.
-func (l *Loop) patience(rest time.Duration) int {
+// timeout returns how many milliseconds to wait, or -1 for no limit.
+func (l *Loop) timeout(rest time.Duration) int {
 	if rest != 0 && len(l.times) > 0 {
 		now := l.now()
 		l.times.settle(now)
@@ -237,20 +237,20 @@ func (l *Loop) takeTurns() {
 	turns := l.turns
 	l.turns = l.spare[:0]
 	for _, c := range turns {
-		c.goOn()
+		c.runTask()
 	}
 	clear(turns)
 	l.spare = turns
 }
 
-// now is the time since the loop was made, never 0.
+// now returns the time since the loop was created, which is never 0.
 func (l *Loop) now() int64 { return int64(time.Since(l.born)) + 1 }
 
 func (l *Loop) watch(fd int, slot int32) error {
 	return syscall.EpollCtl(l.epoll, syscall.EPOLL_CTL_ADD, fd, &syscall.EpollEvent{Events: edges, Fd: slot})
 }
 
-// add watches a connection from now on.
+// add starts watching a connection.
 func (l *Loop) add(c *Conn) error {
 	if len(l.free) == 0 {
 		l.free = append(l.free, int32(len(l.slots)))
@@ -266,7 +266,7 @@ func (l *Loop) add(c *Conn) error {
 	return nil
 }
 
-// drop forgets a connection whose task has ended.
+// drop stops watching a connection whose task has ended.
 func (l *Loop) drop(c *Conn) {
 	_ = c.hold(func(fd int) error { return syscall.EpollCtl(l.epoll, syscall.EPOLL_CTL_DEL, fd, nil) })
 	l.slots[c.slot] = nil

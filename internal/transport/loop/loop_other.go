@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Loop is not known here.
+// Loop is not available on this system.
 type Loop struct{}
 
 // New returns nil: there is no loop.
@@ -25,10 +25,10 @@ func (l *Loop) Kick() {}
 // Adopt returns nil: every socket stays as it is.
 func (l *Loop) Adopt(net.Conn) *Conn { return nil }
 
-// Conn does not exist here.
+// Conn is never created on this system.
 type Conn struct{ net.Conn }
 
-// Wrapped is never told anything here.
+// Wrapped is never notified on this system.
 type Wrapped interface {
 	Socket() net.Conn
 	Adopted(by *Conn)

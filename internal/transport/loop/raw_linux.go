@@ -7,8 +7,8 @@ import (
 	"unsafe"
 )
 
-// readNow and writeNow are system calls on a socket that never blocks. The scheduler is not told of them: it would give
-// this goroutine's processor away, and wake a thread for it, when the machine is busy and a call takes a little longer.
+// readNow and writeNow are raw system calls on a non-blocking socket. They bypass the scheduler, which would hand this
+// goroutine's processor to another thread whenever a call is slightly slow on a busy machine.
 
 func readNow(fd int, b []byte) (int, error) { return now(syscall.SYS_READ, fd, b) }
 

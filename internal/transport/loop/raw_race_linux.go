@@ -4,7 +4,7 @@ package loop
 
 import "syscall"
 
-// The race detector takes a byte written and read for an order of events, if it sees the calls.
+// These versions use ordinary system calls, from which the race detector derives happens-before edges.
 
 func readNow(fd int, b []byte) (int, error) {
 	n, err := syscall.Read(fd, b)

@@ -16,11 +16,11 @@ const (
 	forRead
 	forWrite
 	forTurn
-	forWord // Resume
+	forResume // Resume
 )
 
-// Go runs f as the connection's task, which must have none yet. The connection must be closed when f has ended, or by
-// f.
+// Go runs f as the connection's task, of which there can be only one. The connection must be closed by f, or after it
+// returns.
 func (c *Conn) Go(f func()) {
 	c.loop.post(func() {
 		c.next, _ = iter.Pull(func(yield func(struct{}) bool) {
@@ -32,14 +32,14 @@ func (c *Conn) Go(f func()) {
 		c.loop.tasks++
 		c.watched = c.loop.add(c) == nil
 		if !c.watched {
-			_ = c.Close() // the task finds out
+			_ = c.Close() // the task sees the closed connection
 		}
-		c.goOn()
+		c.runTask()
 	})
 }
 
-// goOn lets the task run until it waits. The loop calls it.
-func (c *Conn) goOn() {
+// runTask runs the task until it waits. The loop calls it.
+func (c *Conn) runTask() {
 	c.waits = running
 	if _, more := c.next(); more {
 		return
@@ -50,29 +50,29 @@ func (c *Conn) goOn() {
 	}
 }
 
-// park leaves the task until goOn.
+// park suspends the task until runTask.
 func (c *Conn) park(w waiting) {
 	c.waits = w
 	c.yield(struct{}{})
 }
 
-// Within reports whether the code that runs is the task's and must not wait for anything but through the Conn. It is
-// for the task, and for what it calls outside.
+// Within reports whether the caller is running as the task, and so must not block except through the Conn. Only the
+// task, or code that it runs with Outside, may call it.
 func (c *Conn) Within() bool { return c != nil && c.within }
 
-// Park leaves the task until Resume.
-func (c *Conn) Park() { c.park(forWord) }
+// Park suspends the task until Resume.
+func (c *Conn) Park() { c.park(forResume) }
 
-// Resume lets a parked task go on, at once. It is called in endCycle only.
-func (c *Conn) Resume() { c.goOn() }
+// Resume runs a parked task immediately. It may be called only from endCycle.
+func (c *Conn) Resume() { c.runTask() }
 
-// Yield lets the other tasks have their turn.
+// Yield lets the other tasks run.
 func (c *Conn) Yield() {
 	c.loop.turns = append(c.loop.turns, c)
 	c.park(forTurn)
 }
 
-// Outside has f run by another goroutine and leaves the task until it has ended. Within is false for f.
+// Outside runs f on another goroutine, and suspends the task until f returns. Within is false during f.
 func (c *Conn) Outside(f func()) {
 	if !c.Within() {
 		f()
@@ -81,7 +81,7 @@ func (c *Conn) Outside(f func()) {
 	failure := ""
 	c.within, c.loop.hold.wanted = false, true
 	go func() {
-		defer c.loop.post(c.goOn)
+		defer c.loop.post(c.runTask)
 		defer func() {
 			if p := recover(); p != nil {
 				failure = fmt.Sprintf("%v\n%s", p, debug.Stack())
@@ -89,14 +89,14 @@ func (c *Conn) Outside(f func()) {
 		}()
 		f()
 	}()
-	c.park(forWord)
+	c.park(forResume)
 	c.within = true
 	if failure != "" {
 		panic(failure)
 	}
 }
 
-// wait leaves the task until its socket can do what it waits for, its deadline has come, or the connection is closed.
+// wait suspends the task until its socket is ready, its deadline expires or the connection is closed.
 func (c *Conn) wait(w waiting) error {
 	if c.closed.Load() {
 		return net.ErrClosed
@@ -118,7 +118,7 @@ func (c *Conn) wait(w waiting) error {
 	return nil
 }
 
-// check ends a wait whose deadline has come, or whose connection is closed. The loop calls it.
+// check ends a wait whose deadline has expired or whose connection is closed. The loop calls it.
 func (c *Conn) check() {
 	if c.waits != forRead && c.waits != forWrite {
 		return
@@ -126,11 +126,11 @@ func (c *Conn) check() {
 	by := c.deadline(c.waits).Load()
 	switch {
 	case c.closed.Load():
-		c.goOn()
+		c.runTask()
 	case by == 0:
 	case by <= c.loop.seen:
 		c.late = true
-		c.goOn()
+		c.runTask()
 	default:
 		c.loop.times.remind(c, by)
 	}

@@ -14,28 +14,28 @@ import (
 	"time"
 )
 
-// Files are the names of the PEM files that a node proves itself with, and knows others by.
+// Files names the PEM files with a node's certificate and key, and the CAs that it trusts.
 type Files struct {
 	Cert, Key string
-	CA        string // certificates of the authorities that others' certificates must come from; "" none
+	CA        string // the certificate authorities that must have signed other certificates; "": none
 }
 
-// lookEvery is how often, at most, the files are looked at: at a handshake.
-const lookEvery = time.Second
+// checkEvery is the minimum interval between checks for changed files, which happen during handshakes.
+const checkEvery = time.Second
 
-// Certificates are what the files hold, read again when they have changed. What cannot be used is said in the log, and
-// the old ones stay.
+// Certificates holds the contents of the files, and reloads them when they change. If the new files are invalid, it
+// logs an error and keeps the old contents.
 type Certificates struct {
 	files Files
 	ask   Clients
 	log   *slog.Logger
-	gate  chan struct{} // holds a token for each handshake that computes: see under
+	gate  chan struct{} // semaphore for the handshakes that are computing: see rawConn
 
-	forClients *tls.Config // asks for the present one at each handshake
+	forClients *tls.Config // fetches the current configuration for each handshake
 
 	now  atomic.Pointer[loaded]
 	lock sync.Mutex    // guards what follows
-	at   time.Time     // when the files were last looked at
+	at   time.Time     // when the files were last checked
 	seen []os.FileInfo // of the files when they were last read
 }
 
@@ -44,7 +44,7 @@ type loaded struct {
 	clients, members *tls.Config
 }
 
-// Open reads the files.
+// Open loads the files.
 func Open(files Files, ask Clients, log *slog.Logger) (*Certificates, error) {
 	if files.Cert == "" || files.Key == "" {
 		return nil, errors.New("TLS needs a certificate and its key: set --tls-cert-file and --tls-key-file")
@@ -60,7 +60,7 @@ func Open(files Files, ask Clients, log *slog.Logger) (*Certificates, error) {
 	c.forClients = &tls.Config{
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.current().clients, nil },
 	}
-	c.seen, c.at = c.look(), time.Now()
+	c.seen, c.at = c.stat(), time.Now()
 	l, err := c.load()
 	if err != nil {
 		return nil, err
@@ -69,24 +69,24 @@ func Open(files Files, ask Clients, log *slog.Logger) (*Certificates, error) {
 	return c, nil
 }
 
-// Files are those that were opened.
+// Files returns the files that were opened.
 func (c *Certificates) Files() Files { return c.files }
 
-// Clients is what is asked of clients.
+// Clients returns the requirements for clients.
 func (c *Certificates) Clients() Clients { return c.ask }
 
-// Until is when the node's certificate ends. It looks at the files as a handshake does.
+// Until returns when the node's certificate expires. It checks for changed files as a handshake does.
 func (c *Certificates) Until() time.Time { return c.current().clients.Certificates[0].Leaf.NotAfter }
 
-// current is what the files hold by now.
+// current returns the current contents, reloading the files if they have changed.
 func (c *Certificates) current() *loaded {
 	c.lock.Lock()
 	defer c.lock.Unlock()
-	if time.Since(c.at) < lookEvery {
+	if time.Since(c.at) < checkEvery {
 		return c.now.Load()
 	}
 	c.at = time.Now()
-	seen := c.look()
+	seen := c.stat()
 	if same(seen, c.seen) {
 		return c.now.Load()
 	}
@@ -102,8 +102,8 @@ func (c *Certificates) current() *loaded {
 	return l
 }
 
-// look tells which files there are. nil stands for one that cannot be looked at.
-func (c *Certificates) look() []os.FileInfo {
+// stat returns the files' metadata, with nil for a file that is inaccessible.
+func (c *Certificates) stat() []os.FileInfo {
 	var seen []os.FileInfo
 	for _, name := range []string{c.files.Cert, c.files.Key, c.files.CA} {
 		info, _ := os.Stat(name)
@@ -142,16 +142,16 @@ func (c *Certificates) load() (*loaded, error) {
 	l := &loaded{clients: base.Clone(), members: base.Clone()}
 	l.clients.ClientAuth, l.clients.ClientCAs = c.ask.Auth, roots
 	l.clients.MinVersion, l.clients.MaxVersion = max(c.ask.Least, tls.VersionTLS12), c.ask.Most
-	m := l.members // for both ends
+	m := l.members // used for dialing and accepting
 	m.MinVersion, m.SessionTicketsDisabled = tls.VersionTLS13, true
-	m.ClientAuth, m.InsecureSkipVerify = tls.RequireAnyClientCert, true // instead of both there is knows
-	m.VerifyConnection = func(s tls.ConnectionState) error { return knows(roots, s) }
+	m.ClientAuth, m.InsecureSkipVerify = tls.RequireAnyClientCert, true // verifyMember replaces both checks
+	m.VerifyConnection = func(s tls.ConnectionState) error { return verifyMember(roots, s) }
 	return l, nil
 }
 
-// knows checks a member's certificate. Names and addresses of members change, and a certificate need not say what it is
-// for: that its holder is a member is proven by the cluster's secret, over this very connection (see Binding).
-func knows(roots *x509.CertPool, s tls.ConnectionState) error {
+// verifyMember verifies a member's certificate chain, but not its names or key usage. Members' names and addresses
+// change, and membership is proven by the cluster secret, bound to this connection (see Binding).
+func verifyMember(roots *x509.CertPool, s tls.ConnectionState) error {
 	others := x509.NewCertPool()
 	for _, x := range s.PeerCertificates[1:] {
 		others.AddCert(x)
@@ -194,8 +194,8 @@ func readRoots(name string) (*x509.CertPool, error) {
 	return roots, nil
 }
 
-// Client is how a client speaks TLS with a node: it trusts the authorities in files.CA, or the system's if that is "",
-// and shows the certificate, if there is one.
+// Client returns the TLS configuration for a client of a node. It trusts the CAs in files.CA, or the system's if that
+// is "", and presents the certificate if there is one.
 func Client(files Files) (*tls.Config, error) {
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12}
 	if files.CA != "" {

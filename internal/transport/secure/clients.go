@@ -6,17 +6,17 @@ import (
 	"strings"
 )
 
-// Clients is what is asked of clients. The zero value: no certificate, and TLS 1.2 or 1.3.
+// Clients holds the TLS requirements for clients. The zero value requires no certificate, and TLS 1.2 or 1.3.
 type Clients struct {
 	Auth        tls.ClientAuthType
-	Least, Most uint16 // versions, as crypto/tls names them; 0: any that there is
+	Least, Most uint16 // crypto/tls version numbers; 0: no limit
 }
 
 var auths = map[string]tls.ClientAuthType{
 	"yes": tls.RequireAndVerifyClientCert, "optional": tls.VerifyClientCertIfGiven, "no": tls.NoClientCert,
 }
 
-// SetAuth reads tls-auth-clients: whether clients must show a certificate.
+// SetAuth parses tls-auth-clients, which says whether clients must present a certificate.
 func (c *Clients) SetAuth(s string) error {
 	auth, ok := auths[strings.ToLower(s)]
 	if !ok {
@@ -26,7 +26,7 @@ func (c *Clients) SetAuth(s string) error {
 	return nil
 }
 
-// SetProtocols reads tls-protocols: which versions are spoken, with blanks between them. "" is all.
+// SetProtocols parses tls-protocols, a space-separated list of the allowed versions. "" allows all.
 func (c *Clients) SetProtocols(s string) error {
 	c.Least, c.Most = 0, 0
 	for _, word := range strings.Fields(s) {

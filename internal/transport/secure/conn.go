@@ -8,28 +8,28 @@ import (
 	"time"
 )
 
-// Conn is a connection under TLS that has shaken hands.
+// Conn is a TLS connection that has completed its handshake.
 type Conn struct {
 	*tls.Conn
-	under *under
+	raw *rawConn
 }
 
-// under is what crypto/tls reads from and writes to. It is the socket, until a loop takes that over: see Stream.
-type under struct {
+// rawConn is what crypto/tls reads from and writes to. It uses the socket until a loop adopts that: see Stream.
+type rawConn struct {
 	net.Conn
-	ahead  []byte        // was read before TLS began
+	ahead  []byte        // bytes that were read before TLS started
 	gate   chan struct{} // nil after the handshake
 	stream atomic.Pointer[Stream]
 
-	parting atomic.Bool // the last word is being said
+	closing atomic.Bool // the close_notify alert is being sent
 }
 
-// partWithin is how long closing a connection may take that the other end does not read from.
-const partWithin = 10 * time.Millisecond
+// closeTimeout bounds how long Close takes when the peer is not reading.
+const closeTimeout = 10 * time.Millisecond
 
-// Read gives others their turn to compute while a handshake waits for the other end: however many are under way, most
-// processors are there for those who are connected.
-func (u *under) Read(b []byte) (int, error) {
+// Read releases the gate while a handshake waits for the peer. However many handshakes are in progress, the gate leaves
+// most processors to established connections.
+func (u *rawConn) Read(b []byte) (int, error) {
 	if s := u.stream.Load(); s != nil {
 		return s.receive(b)
 	}
@@ -42,8 +42,8 @@ func (u *under) Read(b []byte) (int, error) {
 	return u.Conn.Read(b)
 }
 
-// pause ends the turn of a handshake to compute, until what it returns is called.
-func (u *under) pause() (goOn func()) {
+// pause releases a handshake's gate until the returned function is called.
+func (u *rawConn) pause() (resume func()) {
 	gate := u.gate
 	if gate == nil {
 		return func() {}
@@ -52,7 +52,7 @@ func (u *under) pause() (goOn func()) {
 	return func() { gate <- struct{}{} }
 }
 
-func (u *under) Write(b []byte) (int, error) {
+func (u *rawConn) Write(b []byte) (int, error) {
 	if s := u.stream.Load(); s != nil {
 		return s.send(b)
 	}
@@ -60,46 +60,46 @@ func (u *under) Write(b []byte) (int, error) {
 	return u.Conn.Write(b)
 }
 
-// SetWriteDeadline does nothing for a Stream, which never waits.
-func (u *under) SetWriteDeadline(t time.Time) error {
+// SetWriteDeadline does nothing for a Stream, which never blocks.
+func (u *rawConn) SetWriteDeadline(t time.Time) error {
 	if u.stream.Load() != nil {
 		return nil
 	}
-	if soon := time.Now().Add(partWithin); u.parting.Load() && t.After(soon) {
+	if soon := time.Now().Add(closeTimeout); u.closing.Load() && t.After(soon) {
 		t = soon
 	}
 	return u.Conn.SetWriteDeadline(t)
 }
 
-// AnswerClient shakes hands with a client that has connected. The caller sets a deadline, and closes nc if it fails.
+// AnswerClient performs the server handshake with a client. The caller sets a deadline, and closes nc on failure.
 func (c *Certificates) AnswerClient(nc net.Conn) (*Conn, error) {
-	return c.shake(nc, nil, func(u *under) *tls.Conn { return tls.Server(u, c.forClients) })
+	return c.handshake(nc, nil, func(u *rawConn) *tls.Conn { return tls.Server(u, c.forClients) })
 }
 
-// AnswerMember is AnswerClient for a node whose first bytes were read already.
+// AnswerMember is AnswerClient for a peer whose first bytes, ahead, have already been read.
 func (c *Certificates) AnswerMember(nc net.Conn, ahead []byte) (*Conn, error) {
-	conn, err := c.shake(nc, ahead, func(u *under) *tls.Conn { return tls.Server(u, c.current().members) })
+	conn, err := c.handshake(nc, ahead, func(u *rawConn) *tls.Conn { return tls.Server(u, c.current().members) })
 	if err == nil {
 		_, err = conn.Write([]byte{welcome})
 	}
 	return conn, err
 }
 
-// GreetMember shakes hands with a node that nc was dialled to, as AnswerClient does.
+// GreetMember performs the client handshake with a peer. The caller sets a deadline, and closes nc on failure.
 func (c *Certificates) GreetMember(nc net.Conn) (*Conn, error) {
-	conn, err := c.shake(nc, nil, func(u *under) *tls.Conn { return tls.Client(u, c.current().members) })
+	conn, err := c.handshake(nc, nil, func(u *rawConn) *tls.Conn { return tls.Client(u, c.current().members) })
 	if err == nil {
 		_, err = io.ReadFull(conn, make([]byte, 1))
 	}
 	return conn, err
 }
 
-// welcome is one byte from the node that was dialled: only when something comes does the dialler know that its
+// welcome is a byte that the acceptor sends after the handshake. Only by receiving data does the dialler learn that its
 // certificate was accepted.
 const welcome = 'W'
 
-func (c *Certificates) shake(nc net.Conn, ahead []byte, begin func(*under) *tls.Conn) (*Conn, error) {
-	u := &under{Conn: nc, ahead: ahead, gate: c.gate}
+func (c *Certificates) handshake(nc net.Conn, ahead []byte, begin func(*rawConn) *tls.Conn) (*Conn, error) {
+	u := &rawConn{Conn: nc, ahead: ahead, gate: c.gate}
 	conn := begin(u)
 	c.gate <- struct{}{}
 	err := conn.Handshake()
@@ -111,17 +111,17 @@ func (c *Certificates) shake(nc net.Conn, ahead []byte, begin func(*under) *tls.
 	return &Conn{conn, u}, nil
 }
 
-// Binding is a secret that only the two ends of this connection have, for proofs that hold for nobody in between.
+// Binding returns a secret that only the two ends of this connection know, for channel binding.
 func (c *Conn) Binding() ([]byte, error) {
 	s := c.ConnectionState()
 	return s.ExportKeyingMaterial("EXPORTER-shoal-member", nil, 32)
 }
 
-// Close tells the other end, if it listens, and closes the socket.
+// Close sends a close_notify alert, if the peer is reading, and closes the socket.
 func (c *Conn) Close() error {
-	c.under.parting.Store(true)
+	c.raw.closing.Store(true)
 	return c.Conn.Close()
 }
 
-// Socket is the connection under TLS.
-func (c *Conn) Socket() net.Conn { return c.under.Conn }
+// Socket returns the underlying connection.
+func (c *Conn) Socket() net.Conn { return c.raw.Conn }

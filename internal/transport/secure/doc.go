@@ -1,7 +1,6 @@
-// Package secure is TLS as the node speaks it, with clients and with other nodes: certificates that are read again when
-// their files change, a listener that hands out connections which have shaken hands, and connections whose socket a
-// loop may take over afterwards.
+// Package secure provides TLS for clients and peers: certificates that are reloaded when their files change, a listener
+// that returns connections after their handshake, and connections that an event loop can adopt.
 //
-// crypto/tls does the cryptography. What is here is when it may compute, how much may be under way, and how it reads
-// and writes without ever waiting.
+// crypto/tls does the cryptography. This package limits the CPU and the number of concurrent handshakes, and adds
+// non-blocking reads and writes.
 package secure

@@ -14,18 +14,18 @@ import (
 	"time"
 )
 
-// issuedFor is how long certificates are good that Issue makes.
+// issuedFor is the validity period of the certificates that Issue creates.
 const issuedFor = 365 * 24 * time.Hour
 
-// FilesIn are the files that Issue writes into a folder.
+// FilesIn returns the names of the files that Issue writes to a directory.
 func FilesIn(dir string) Files {
 	return Files{
 		Cert: filepath.Join(dir, "node.crt"), Key: filepath.Join(dir, "node.key"), CA: filepath.Join(dir, "ca.crt"),
 	}
 }
 
-// Issue writes a certificate for these names and addresses, its key and the certificate of an authority made for it
-// into a folder: for trying things out. The authority's key is kept nowhere.
+// Issue writes a certificate for the given names and addresses, its key, and the certificate of a new CA to a
+// directory. It is meant for trying out TLS. The CA's key is discarded.
 func Issue(dir string, hosts ...string) (Files, error) {
 	files := FilesIn(dir)
 	authority := template("authority of " + filepath.Base(dir))

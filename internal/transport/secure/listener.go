@@ -17,18 +17,18 @@ import (
 
 const (
 	handshakeTimeout = 10 * time.Second
-	mostHalfOpen     = 512 // connections that have not shaken hands yet
+	maxHalfOpen      = 512 // connections whose handshake has not finished
 	logEvery         = 10 * time.Second
 
-	// What a client is told that speaks no TLS, and how long it may take to hear it.
+	// The reply to a client that does not use TLS, and the time that it has to read it.
 	textPlain = "-ERR this port speaks TLS: use redis-cli --tls, a rediss:// URL, or the port for plain " +
 		"connections\r\n"
 	plainWithin = 500 * time.Millisecond
-	plainMost   = 64 << 10 // bytes that are read from it meanwhile
+	plainMost   = 64 << 10 // bytes read from such a client meanwhile
 )
 
-// Listener accepts connections of clients that have shaken hands. Of those that have not there are so many at most;
-// when one more comes, the one that takes longest is closed: who opens connections and says nothing keeps out nobody.
+// Listener accepts client connections and completes their TLS handshakes. The number of unfinished handshakes is
+// bounded. At the limit, the oldest is closed, so that idle connections cannot lock out other clients.
 type Listener struct {
 	net.Listener
 	certs *Certificates
@@ -38,7 +38,7 @@ type Listener struct {
 	done  chan struct{}
 	wg    sync.WaitGroup
 
-	lock    sync.Mutex // guards what follows
+	lock    sync.Mutex // guards the fields below
 	waiting *list.List // of net.Conn, the oldest first
 	closed  bool
 	logged  loglimit.Limit
@@ -49,7 +49,7 @@ type accepted struct {
 	err  error
 }
 
-// Listen shakes hands with who connects to ln. room says how many more clients the server has room for.
+// Listen wraps ln. room returns how many more clients the server accepts.
 func (c *Certificates) Listen(ln net.Listener, room func() int) *Listener {
 	l := &Listener{
 		Listener: ln, certs: c, room: room, log: c.log,
@@ -60,7 +60,7 @@ func (c *Certificates) Listen(ln net.Listener, room func() int) *Listener {
 	return l
 }
 
-// Accept returns the next connection that has shaken hands, a *Conn.
+// Accept returns the next connection that has completed its handshake, as a *Conn.
 func (l *Listener) Accept() (net.Conn, error) {
 	select {
 	case a := <-l.out:
@@ -70,7 +70,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 	}
 }
 
-// Close ends the listener and every handshake.
+// Close closes the listener and aborts all handshakes.
 func (l *Listener) Close() error {
 	l.lock.Lock()
 	if l.closed {
@@ -102,7 +102,7 @@ func (l *Listener) run() {
 	}
 }
 
-// hand gives something to Accept. False: nobody wants it any more.
+// hand passes a result to Accept. It returns false if the listener is closed.
 func (l *Listener) hand(a accepted) bool {
 	select {
 	case l.out <- a:
@@ -112,9 +112,9 @@ func (l *Listener) hand(a accepted) bool {
 	}
 }
 
-// begin makes room for a handshake and lets it begin.
+// begin starts a handshake, evicting older ones if necessary.
 func (l *Listener) begin(nc net.Conn) {
-	most := min(max(l.room(), 1), mostHalfOpen)
+	most := min(max(l.room(), 1), maxHalfOpen)
 	l.lock.Lock()
 	defer l.lock.Unlock()
 	if l.closed {
@@ -128,10 +128,10 @@ func (l *Listener) begin(nc net.Conn) {
 	}
 	e := l.waiting.PushBack(nc)
 	l.wg.Add(1)
-	go l.shake(nc, e)
+	go l.handshake(nc, e)
 }
 
-func (l *Listener) shake(nc net.Conn, e *list.Element) {
+func (l *Listener) handshake(nc net.Conn, e *list.Element) {
 	defer l.wg.Done()
 	_ = nc.SetDeadline(time.Now().Add(handshakeTimeout))
 	conn, err := l.certs.AnswerClient(nc)
@@ -145,11 +145,11 @@ func (l *Listener) shake(nc net.Conn, e *list.Element) {
 		_ = nc.Close()
 	}
 	l.lock.Lock()
-	l.waiting.Remove(e) // nothing happens if it is not there any more
+	l.waiting.Remove(e) // a no-op if it was evicted
 	l.lock.Unlock()
 }
 
-// refused tells a client that speaks no TLS so, and the log why others were not let in.
+// refused sends an error to a client that does not use TLS, and logs why other handshakes failed.
 func (l *Listener) refused(nc net.Conn, err error) {
 	var plain tls.RecordHeaderError
 	switch {
@@ -158,8 +158,7 @@ func (l *Listener) refused(nc net.Conn, err error) {
 		if _, err := io.WriteString(nc, textPlain); err != nil {
 			return
 		}
-		// Closed at once, the system would answer what the client still sends with a reset, which may overtake the
-		// text.
+		// After an immediate close, the kernel would answer further input with a reset, which may overtake the text.
 		if half, ok := nc.(interface{ CloseWrite() error }); ok {
 			_ = half.CloseWrite()
 		}
@@ -167,7 +166,7 @@ func (l *Listener) refused(nc net.Conn, err error) {
 		return
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET),
 		errors.Is(err, net.ErrClosed), errors.Is(err, os.ErrDeadlineExceeded):
-		return // a health check, a port scan, or who was too slow
+		return // a health check, a port scan or a slow client
 	}
 	if skipped, due := l.logged.Due(logEvery); due {
 		l.log.Warn("client rejected: TLS handshake failed",

@@ -6,32 +6,31 @@ import (
 )
 
 const (
-	record   = 16 << 10 // the most that TLS seals as one, bytes
-	mostRest = 64 << 10 // sealed bytes that wait for the socket: a record and answers to what the other end asks of TLS
+	record     = 16 << 10 // maximum plaintext of a TLS record, in bytes
+	maxPending = 64 << 10 // encrypted bytes waiting for the socket: a record, and replies to control messages
 )
 
-// Stream is a connection under TLS for a loop, which must never wait: it reads and writes what is possible at once. One
-// goroutine may read and another write at a time.
+// Stream is a non-blocking TLS connection for an event loop. One goroutine may read while another writes.
 type Stream struct {
 	conn  *Conn
-	read  func([]byte) (int, error) // of the socket; 0 and no error: there is nothing now
-	write func([]byte) (int, error) // to the socket, as much as it takes now
+	read  func([]byte) (int, error) // reads the socket; 0 and no error: no data yet
+	write func([]byte) (int, error) // writes as much as the socket accepts now
 
-	held bool // the last byte that was written counts as not taken, until all of its record has left
+	held bool // the last byte is reported as unwritten until its whole record has been sent
 
-	lock sync.Mutex // guards rest
-	rest []byte     // sealed, and not taken by the socket yet
+	lock    sync.Mutex // guards rest
+	pending []byte     // encrypted bytes that the socket has not accepted yet
 }
 
-// Over has TLS go on over a socket that is read and written by these functions, and nothing else from now on.
+// Over switches the connection to the given non-blocking functions, which do all its I/O from now on.
 func (c *Conn) Over(read, write func([]byte) (int, error)) *Stream {
 	s := &Stream{conn: c, read: read, write: write}
-	c.under.stream.Store(s)
+	c.raw.stream.Store(s)
 	return s
 }
 
-// errNothing is what crypto/tls is told when there is nothing to read now. It goes on later where it was, since the
-// error says that it is temporary.
+// errNothing tells crypto/tls that there is no data yet. The error is temporary, so a later read resumes where this one
+// stopped.
 var errNothing = nothing{}
 
 type nothing struct{}
@@ -42,7 +41,8 @@ func (nothing) Temporary() bool { return true }
 
 var errUnread = errors.New("the peer sends TLS control messages but does not read the replies")
 
-// Read reads what has come, perhaps nothing. more: there may be more, without anything new from the socket.
+// Read returns the available data, possibly none. more means that further data may be buffered, without new input on
+// the socket.
 func (s *Stream) Read(b []byte) (n int, more bool, err error) {
 	for n < len(b) {
 		got, err := s.conn.Conn.Read(b[n:])
@@ -51,7 +51,7 @@ func (s *Stream) Read(b []byte) (n int, more bool, err error) {
 		case errors.Is(err, errNothing):
 			return n, false, nil
 		case err != nil && n > 0:
-			return n, true, nil // it comes again
+			return n, true, nil // the next call returns the error
 		case err != nil:
 			return 0, true, err
 		}
@@ -59,10 +59,10 @@ func (s *Stream) Read(b []byte) (n int, more bool, err error) {
 	return n, true, nil
 }
 
-// Write writes what the socket takes now, perhaps nothing. What was not taken must be written next.
+// Write writes as much as the socket accepts now, possibly nothing. The unwritten bytes must be written next.
 //
-// A record that has been sealed must leave as it is. So when the socket takes a part of one, the rest is kept, and all
-// but its last byte is said to be taken: whoever has bytes left comes again.
+// An encrypted record must be sent unchanged. When the socket accepts only part of one, Write keeps the rest and
+// reports all but the last byte as written, so that the caller calls again.
 func (s *Stream) Write(b []byte) (n int, err error) {
 	for n < len(b) {
 		if s.held {
@@ -86,10 +86,10 @@ func (s *Stream) Write(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// Bye tells the other end that nothing more comes, if the socket takes it now. Any goroutine may call it.
+// Bye sends a close_notify alert, if the socket accepts it now. Any goroutine may call it.
 func (s *Stream) Bye() { _ = s.conn.CloseWrite() }
 
-// receive is a read of crypto/tls.
+// receive serves a read by crypto/tls.
 func (s *Stream) receive(b []byte) (int, error) {
 	n, err := s.read(b)
 	if n == 0 && err == nil {
@@ -98,34 +98,34 @@ func (s *Stream) receive(b []byte) (int, error) {
 	return n, err
 }
 
-// send is a write of crypto/tls, of whole records. It takes all of them.
+// send serves a write of whole records by crypto/tls. It buffers what the socket does not accept.
 func (s *Stream) send(b []byte) (int, error) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	n := 0
-	if len(s.rest) == 0 {
+	if len(s.pending) == 0 {
 		var err error
 		if n, err = s.write(b); err != nil || n == len(b) {
 			return n, err
 		}
 	}
-	if len(s.rest)+len(b)-n > mostRest {
+	if len(s.pending)+len(b)-n > maxPending {
 		return n, errUnread
 	}
-	s.rest = append(s.rest, b[n:]...)
+	s.pending = append(s.pending, b[n:]...)
 	return len(b), nil
 }
 
-// flush reports whether nothing waits for the socket any more.
+// flush writes buffered bytes, and reports whether none remain.
 func (s *Stream) flush() (whole bool, err error) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
-	if len(s.rest) == 0 {
+	if len(s.pending) == 0 {
 		return true, nil
 	}
-	n, err := s.write(s.rest)
-	if s.rest = s.rest[n:]; len(s.rest) == 0 {
-		s.rest = nil
+	n, err := s.write(s.pending)
+	if s.pending = s.pending[n:]; len(s.pending) == 0 {
+		s.pending = nil
 	}
-	return s.rest == nil, err
+	return s.pending == nil, err
 }

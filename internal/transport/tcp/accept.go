@@ -9,8 +9,8 @@ import (
 	"shoal/ring"
 )
 
-// accept takes connections until the listener is closed. It rests when accepting fails, as it does for as long as there
-// are no descriptors left.
+// accept accepts connections until the listener is closed. It backs off after an error, which persists while the
+// process is out of descriptors.
 func (t *Transport) accept(ln net.Listener) {
 	defer t.wg.Done()
 	rest := time.Duration(0)
@@ -34,7 +34,7 @@ func (t *Transport) accept(ln net.Listener) {
 	}
 }
 
-// admit starts to serve a connection if there is room for it and its address may be spoken to.
+// admit starts serving a connection if its address is allowed and the handshake limit is not reached.
 func (t *Transport) admit(conn net.Conn) {
 	if !t.cfg.allowed(conn.RemoteAddr()) {
 		t.log.warn("not loopback", "peer connection rejected", "addr", conn.RemoteAddr(), "cause", ErrNotLoopback)
@@ -57,14 +57,14 @@ func (t *Transport) admit(conn net.Conn) {
 	go t.receive(conn)
 }
 
-// receive finds out what a connection is for, and serves it to its end.
+// receive determines a connection's type, and serves it until it ends.
 func (t *Transport) receive(conn net.Conn) {
 	defer t.wg.Done()
 	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	var kind [1]byte
 	_, err := io.ReadFull(conn, kind[:])
 	if err == nil {
-		conn, kind[0], err = t.unwrap(conn, kind[0])
+		conn, kind[0], err = t.acceptTLS(conn, kind[0])
 	}
 	switch {
 	case errors.Is(err, ErrTLS), errors.Is(err, ErrPlain):
@@ -72,13 +72,13 @@ func (t *Transport) receive(conn net.Conn) {
 		t.log.warn("peer "+kindOf(err), "peer connection rejected", "addr", conn.RemoteAddr(), "cause", err)
 		t.drop(conn)
 	case err != nil:
-		// A port scan or a health check; nothing to say about it.
+		// A port scan or a health check, which is not worth logging.
 		<-t.handshakes
 		t.drop(conn)
 	case kind[0] == preamblePeer:
 		t.receivePeer(conn)
-	case kind[0] == preambleStranger:
-		t.receiveStranger(conn)
+	case kind[0] == preambleRequest:
+		t.receiveRequest(conn)
 	case kind[0] == preambleGossip:
 		<-t.handshakes
 		t.receiveGossip(conn)
@@ -89,7 +89,7 @@ func (t *Transport) receive(conn net.Conn) {
 	}
 }
 
-// receivePeer shakes hands with a member and serves it.
+// receivePeer performs the handshake with a member and serves it.
 func (t *Transport) receivePeer(conn net.Conn) {
 	remote, err := t.answer(conn, preamblePeer, t.judgePeer)
 	<-t.handshakes
@@ -100,7 +100,7 @@ func (t *Transport) receivePeer(conn net.Conn) {
 	if err == nil {
 		err = conn.SetDeadline(time.Time{})
 	}
-	if errors.Is(err, ErrCluster) && t.cfg.Self().Cluster == (ring.ClusterID{}) { // it joins, and a member was faster
+	if errors.Is(err, ErrCluster) && t.cfg.Self().Cluster == (ring.ClusterID{}) { // still joining
 		t.drop(conn)
 		return
 	}
@@ -113,7 +113,7 @@ func (t *Transport) receivePeer(conn net.Conn) {
 	t.serve(p, newLink(t.adopt(conn), remote, t.cfg.MaxQueued))
 }
 
-// judgePeer says whether a member that dialled is to be served.
+// judgePeer returns the verdict on a member that has dialled this node.
 func (t *Transport) judgePeer(remote Identity) byte {
 	self := t.cfg.Self().Node
 	p := (*t.table.Load())[remote.Node]
@@ -143,7 +143,7 @@ func (t *Transport) receiveGossip(conn net.Conn) {
 	t.cfg.OnGossip(conn)
 }
 
-// drop closes a connection that leads nowhere.
+// drop closes a connection and stops tracking it.
 func (t *Transport) drop(conn net.Conn) {
 	t.untrack(conn)
 	_ = conn.Close()

@@ -6,14 +6,14 @@ import (
 	"shoal/internal/causal"
 )
 
-// maxStreams is how many fragmented frames may be under way in one direction of a connection.
+// maxStreams bounds the fragmented frames in flight in one direction of a connection.
 const maxStreams = 4
 
 // keepBuffer is the largest buffer that a writer keeps for later use.
 const keepBuffer = 4 << 20
 
-// assembly puts fragments together again. It holds at most maxStreams frames of at most max bytes, and grows by what
-// arrived, never by what was announced.
+// assembly reassembles fragments. It holds at most maxStreams frames of at most max bytes, and allocates only for bytes
+// that have arrived.
 type assembly struct {
 	max  int
 	open []stream
@@ -24,7 +24,7 @@ type stream struct {
 	data []byte
 }
 
-// add takes a fragment and returns the frame it completes, which is the caller's to keep, or nil.
+// add adds a fragment. If that completes a frame, add returns it, and the caller owns it.
 func (a *assembly) add(h header, payload []byte) ([]byte, error) {
 	i := a.find(h.stream)
 	if i < 0 {
@@ -38,7 +38,7 @@ func (a *assembly) add(h header, payload []byte) ([]byte, error) {
 	if len(payload) > a.max-len(s.data) {
 		return nil, fmt.Errorf("%w: %w", ErrProtocol, ErrFrameSize)
 	}
-	// append's small steps would copy a large frame five times
+	// Growing by append would copy a large frame five times.
 	if len(s.data) > 0 && cap(s.data)-len(s.data) < len(payload) {
 		s.data = causal.GrowBytes(s.data, max(len(s.data), len(payload)))
 	}

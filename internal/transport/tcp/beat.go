@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// beats are the moments at which a node tells all its peers together that it is there. Who hears a peer's sign of life
-// when its own beat is half over gives its own at once: so the nodes of a cluster soon beat together, as fireflies do,
-// and an idle one wakes once for all that it says and hears, and not for each peer by itself.
+// beats schedules the heartbeats, which a node sends to all its peers at once. A node that receives a heartbeat in the
+// second half of its own interval sends its own immediately. The nodes of a cluster therefore soon synchronize, and an
+// idle node wakes once per interval instead of once per peer.
 type beats struct {
 	every time.Duration
 	born  time.Time
@@ -16,7 +16,7 @@ type beats struct {
 	ping  func()
 }
 
-// heard takes in a peer's sign of life.
+// heard handles a peer's heartbeat.
 func (b *beats) heard() {
 	now, last := int64(time.Since(b.born)), b.last.Load()
 	if now-last > int64(b.every/2) && b.last.CompareAndSwap(last, now) {
@@ -25,7 +25,7 @@ func (b *beats) heard() {
 	}
 }
 
-// keepBeating gives signs of life while no peer is the first to.
+// keepBeating sends heartbeats when no peer's heartbeat has triggered them.
 func (t *Transport) keepBeating() {
 	defer t.wg.Done()
 	defer t.beats.due.Stop()
@@ -41,8 +41,8 @@ func (t *Transport) keepBeating() {
 	}
 }
 
-// ping tells every peer that was told nothing lately that this node is there. An eighth: what was said a moment before
-// this beat would leave too long a silence until the next.
+// ping sends a heartbeat to every peer that was sent nothing in the last eighth of the interval. A longer window would
+// leave too long a silence until the next heartbeat.
 func (t *Transport) ping() {
 	for _, p := range *t.table.Load() {
 		if l := p.link.Load(); l != nil {

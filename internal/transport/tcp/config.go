@@ -13,7 +13,7 @@ import (
 	"shoal/ring"
 )
 
-// FragmentSize is the payload, in bytes, above which a frame is cut into fragments of at most this size.
+// FragmentSize is the largest payload, in bytes, that is sent unfragmented, and the maximum size of a fragment.
 const FragmentSize = 256 << 10
 
 // Defaults and bounds.
@@ -24,21 +24,21 @@ const (
 	DefaultDownAfter = time.Second
 
 	handshakeTimeout = time.Second
-	requestTimeout   = 5 * time.Second // a stranger's question, and the answer to it, must cross within this
+	requestTimeout   = 5 * time.Second // for sending a one-shot request, and for sending its answer
 	minBackoff       = 50 * time.Millisecond
 	maxBackoff       = 500 * time.Millisecond
 	maxHandshakes    = 128     // accepted connections that are not yet a peer
-	maxStrangers     = 16      // strangers served at once
-	maxRequest       = 1 << 20 // bytes of a stranger's question
+	maxRequests      = 16      // one-shot requests served concurrently
+	maxRequest       = 1 << 20 // bytes of a one-shot request
 	stallFactor      = 10      // a single write may take this many times DownAfter
 )
 
-// Identity is what a node says of itself in the handshake.
+// Identity is what a node declares about itself in the handshake.
 type Identity struct {
 	Node         ring.NodeID
 	Incarnation  uint64         // one boot of the node
 	Cluster      ring.ClusterID // zero while the node belongs to none
-	Oldest       uint16         // ... and newest protocol version spoken: both ends must have one in common
+	Oldest       uint16         // with Version, the supported protocol versions; the ranges must overlap
 	Version      uint16
 	Capabilities uint64 // optional features: CapProgress, and bits whose meaning the caller owns
 
@@ -51,59 +51,59 @@ type Peer struct {
 	Addr string // host:port of its peer listener
 }
 
-// Config says how a Transport reaches the world and whom it tells. Listen, Dial, Self and OnFrame are required.
+// Config configures a Transport. Listen, Dial, Self and OnFrame are required.
 //
-// OnUp, OnFrame and OnDown of one peer never run at the same time and come in this order: up, its frames, down; and
-// only then the next up. They are called by the goroutine that reads the connection: a slow one holds up that peer's
-// frames (not its pings). With a loop OnFrame is called by it, and holds up all that it serves. No callback may call
+// The callbacks for one peer never run concurrently, and come in this order: OnUp, OnFrame for each frame, OnDown, and
+// only then the next OnUp. They run on the goroutine that reads the connection, so a slow one delays that peer's frames
+// (but not heartbeats). With a Loop, OnFrame runs on the loop and delays all its connections. No callback may call
 // Close.
 type Config struct {
 	Listen func() (net.Listener, error)
 	Dial   func(ctx context.Context, addr string) (net.Conn, error)
-	Self   func() Identity // asked at every handshake
+	Self   func() Identity // called for every handshake
 
-	// Resolve gives the addresses that a peer's address stands for today. They are dialled in turn until the peer
-	// answers at one, since a name may be that of many nodes. Nil: the address is one.
+	// Resolve returns the addresses that a peer's address currently resolves to. They are dialled in turn until the
+	// peer answers, because one name may cover many nodes. If nil, the address is used as it is.
 	Resolve func(ctx context.Context, addr string) []string
 
 	Security     Security
 	Certificates *secure.Certificates // required unless Security is Plain
 
-	Secret []byte // cluster secret; empty: only loopback addresses are spoken to
+	Secret []byte // cluster secret; if empty, only loopback addresses are allowed
 	// AcceptSecret is a second secret that nodes dialling this one may prove instead, so that Secret can be rotated.
 	AcceptSecret []byte
 
 	IsLoopback func(net.Addr) bool // nil: the address is a loopback IP
 
 	MaxFrame int // bytes of one frame; 0: DefaultMaxFrame
-	// bytes waiting for one peer, and so many again of frames larger than FragmentSize; 0: DefaultMaxQueued
+	// MaxQueued bounds the bytes queued for one peer. Frames larger than FragmentSize have a separate allowance of the
+	// same size. 0 means DefaultMaxQueued.
 	MaxQueued int
 	PingEvery time.Duration            // 0: DefaultPingEvery
 	DownAfter time.Duration            // silence after which a peer is down; 0: DefaultDownAfter
 	Log       *slog.Logger             // nil: discarded
-	Name      func(ring.NodeID) string // of a node in log lines; nil: its id
-	Loop      *loop.Loop               // reads the peers' connections that it can; nil: each has a goroutine
+	Name      func(ring.NodeID) string // names a node in log lines; nil: its ID
+	Loop      *loop.Loop               // reads the connections that it can adopt; nil: one goroutine each
 
 	Progress ProgressKeeper // nil: log positions are not exchanged
 
-	// OnFrame takes a frame. The slice is valid during the call only; one that is larger than FragmentSize is the
-	// caller's to keep. more says that the next call, of OnFrame or OnDown, comes without a wait for the network, since
-	// another whole frame has already been read, or that the loop's cycle ends before it waits; without more it may
-	// come at once all the same.
+	// OnFrame receives a frame. The slice is valid only during the call, unless it is larger than FragmentSize; then
+	// the callee may keep it. more guarantees that the next call of OnFrame or OnDown, or the end of the loop's cycle,
+	// comes without waiting for the network. Without more, the next call may still be immediate.
 	OnFrame func(from ring.NodeID, incarnation uint64, frame []byte, more bool)
 	OnUp    func(peer ring.NodeID, incarnation uint64)
 	OnDown  func(peer ring.NodeID, incarnation uint64, cause error)
 
-	// OnRequest answers the one question of a node that holds the secret but need not be in the map, or of this
-	// cluster. frame is valid during the call only. A nil reply refuses. It may be called by several goroutines at
-	// once. Nil: every stranger is refused.
+	// OnRequest answers a one-shot request from a node that has the cluster secret, but need not be in the ring map or
+	// in this cluster. frame is valid only during the call. A nil reply refuses the request. OnRequest may be called
+	// concurrently. If it is nil, all requests are refused.
 	OnRequest func(from Identity, frame []byte) (reply []byte)
 
-	// OnGossip becomes the owner of a gossip stream. It must not block. Nil: gossip streams are closed.
+	// OnGossip takes ownership of a gossip stream. It must not block. If it is nil, gossip streams are closed.
 	OnGossip func(net.Conn)
 }
 
-// withDefaults fills what was left out.
+// withDefaults fills in the unset fields.
 func (c Config) withDefaults() Config {
 	if c.MaxFrame <= 0 {
 		c.MaxFrame = DefaultMaxFrame
@@ -138,7 +138,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// isLoopback reports whether the address is an IP address of this machine only.
+// isLoopback reports whether the address is a loopback IP address.
 func isLoopback(a net.Addr) bool {
 	if a == nil {
 		return false
@@ -147,8 +147,8 @@ func isLoopback(a net.Addr) bool {
 	return err == nil && ap.Addr().Unmap().IsLoopback()
 }
 
-// allowed reports whether this node may speak with the address at all: without a secret nothing tells a member from
-// anybody else, so only this machine is trusted.
+// allowed reports whether this node may communicate with an address. Without a secret, members cannot be authenticated,
+// so only the local machine is trusted.
 func (c *Config) allowed(a net.Addr) bool {
 	return len(c.Secret) > 0 || c.IsLoopback(a)
 }

@@ -11,19 +11,19 @@ import (
 	"shoal/internal/transport/loop"
 )
 
-// direct writes to a socket past the runtime's poller, so that it never waits. One call at a time.
+// direct writes to a socket without blocking, bypassing the runtime's poller. It is not safe for concurrent use.
 type direct struct {
 	raw syscall.RawConn
-	try func(fd uintptr) bool // attempt, bound once: binding it allocates
+	try func(fd uintptr) bool // the method value of attempt, created once because that allocates
 
-	// Of the call under way.
+	// The state of the current call.
 	b   []byte
 	n   int
 	err error
 }
 
-// newDirect returns a function that writes what the connection takes at once, which may be nothing; nil if the
-// connection is no socket.
+// newDirect returns a function that writes as much as the connection accepts without blocking, possibly nothing. It
+// returns nil if the connection is not a socket.
 func newDirect(conn net.Conn) func([]byte) (int, error) {
 	if looped, ok := conn.(*loop.Conn); ok {
 		return looped.TryWrite
@@ -54,13 +54,13 @@ func (d *direct) write(b []byte) (int, error) {
 	case errors.Is(err, syscall.EAGAIN):
 		return 0, nil
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		// The deadline of the writer's last write has passed since. The writer sets a new one before it writes.
+		// The deadline of the writer's last write has expired. The writer sets a new one before it writes.
 		return 0, nil
 	}
 	return 0, err
 }
 
-// attempt makes one write. It reports true whatever comes of it: false would mean to wait until the socket is writable.
+// attempt makes one write. It always returns true, because false would wait until the socket is writable.
 func (d *direct) attempt(fd uintptr) bool {
 	for {
 		d.n, d.err = syscall.Write(int(fd), d.b)

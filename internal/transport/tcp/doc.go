@@ -1,19 +1,18 @@
-// Package tcp is the transport between nodes: it keeps one TCP connection per pair of members alive for ever, carries
-// opaque frames over it both ways, and says who is up.
+// Package tcp is the transport between nodes. It maintains one TCP connection per pair of members, carries opaque
+// frames over it in both directions, and reports which peers are up.
 //
-// One listener takes three kinds of connection, told apart by their first byte: a peer (a member of the map, with which
-// frames are exchanged), a stranger (a node that is not in the map yet and asks one question), and a gossip stream
-// (handed on untouched). Peers and strangers shake hands: both ends show the protocol versions they speak, cluster,
-// node and incarnation, and prove by answering the other's fresh nonce that they are there now and hold the cluster
-// secret.
+// One listener accepts three types of connection, distinguished by their first byte: a peer (a member of the ring map,
+// with which frames are exchanged), a one-shot request (from a node that need not be a member), and a gossip stream
+// (which is passed on unread). The first two start with a handshake. Both ends declare their protocol versions,
+// cluster, node ID and incarnation, and prove that they have the cluster secret by answering the other's fresh nonce.
 //
-// Frames up to FragmentSize leave in the order of Send. A larger frame travels in fragments between which small frames
-// pass, so it may arrive after frames that were sent later; whoever needs an order across that size must carry it in
-// the frame.
+// Frames up to FragmentSize are delivered in the order of Send. A larger frame is sent in fragments that are
+// interleaved with small frames, so later frames may overtake it. Callers that need an order across sizes must encode
+// it in the frames.
 //
-// Connections may be under TLS (see Security). Without it nothing is encrypted: the secret proves who is there, it does
-// not hide or seal what follows, and a checksum finds damage, not forgery.
+// Connections may use TLS (see Security). Without TLS nothing is encrypted: the secret authenticates only the
+// handshake, and the checksum of later frames detects corruption but not forgery.
 //
-// What the package does not do: it does not look into frames, it does not resend anything (a frame
-// accepted by Send is lost when the connection ends first), and it does not decide who is a member.
+// The package does not interpret frames or decide membership, and it never retransmits: a frame that Send accepted is
+// lost if the connection ends first.
 package tcp

@@ -2,7 +2,7 @@ package tcp
 
 import "errors"
 
-// Why a connection was refused or ended. Errors of this package wrap one of these, or are what the network said.
+// The reasons why a connection is refused or ends. This package's errors wrap one of them, or come from the network.
 var (
 	ErrClosed      = errors.New("transport closed")
 	ErrVersion     = errors.New("no protocol version in common")
@@ -11,7 +11,7 @@ var (
 	ErrUnknownPeer = errors.New("the connecting node is not in the ring map")
 	ErrSelf        = errors.New("this node itself answers at this address")
 	ErrIdentity    = errors.New("another node answers at this address")
-	ErrTwin        = errors.New("both nodes drew the same random incarnation ID: restart one of them")
+	ErrTwin        = errors.New("both nodes have the same incarnation ID: restart one of them")
 	ErrDirection   = errors.New("wrong direction: the accepting node opens this connection itself")
 	ErrStale       = errors.New("another process with this node's identity is still connected")
 	ErrNoAddress   = errors.New("the peer's host name has not been resolved")

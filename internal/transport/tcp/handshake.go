@@ -14,13 +14,13 @@ import (
 // The handshake, after the preamble byte:
 //
 //	dialler  -> hello
-//	acceptor -> hello            both now know version, cluster and id, and part here if these do not fit
+//	acceptor -> hello            both now know version, cluster and ID, and disconnect on a mismatch
 //	dialler  -> proof
 //	acceptor -> verdict, proof
 //
-// The dialler proves first, so that whoever merely connects learns nothing that the secret was used on.
+// The dialler proves first, so that an unauthenticated client receives nothing derived from the secret.
 
-// newHello is this node's greeting with a fresh nonce, for a connection of some kind with a node.
+// newHello returns this node's hello, with a fresh nonce, for a connection of the given kind.
 func (t *Transport) newHello(kind byte, to ring.NodeID) hello {
 	h := hello{Identity: t.cfg.Self()}
 	if kind == preamblePeer && t.cfg.Progress != nil {
@@ -31,7 +31,7 @@ func (t *Transport) newHello(kind byte, to ring.NodeID) hello {
 	return h
 }
 
-// greet is the dialler's side. want is who must answer; 0: anybody.
+// greet performs the dialler's side of the handshake. want is the node that must answer, or 0 for any.
 func (t *Transport) greet(conn net.Conn, kind byte, want ring.NodeID) (Identity, error) {
 	bound, err := binding(conn)
 	if err != nil {
@@ -50,7 +50,7 @@ func (t *Transport) greet(conn net.Conn, kind byte, want ring.NodeID) (Identity,
 		return Identity{}, err
 	}
 	// A request may go to another process with this node's ID: that is how a copy finds the original.
-	if other.Node == self.Node && (other.Incarnation == self.Incarnation || kind != preambleStranger) {
+	if other.Node == self.Node && (other.Incarnation == self.Incarnation || kind != preambleRequest) {
 		return Identity{}, ErrSelf
 	}
 	if want != 0 && other.Node != want {
@@ -63,7 +63,7 @@ func (t *Transport) greet(conn net.Conn, kind byte, want ring.NodeID) (Identity,
 	return other.Identity, t.readVerdict(conn, proof(t.keys[0], roleAcceptor, kind, mine, theirs, bound))
 }
 
-// readVerdict reads the acceptor's last word and its proof.
+// readVerdict reads the acceptor's verdict and proof.
 func (t *Transport) readVerdict(conn net.Conn, want [proofSize]byte) error {
 	var b [1 + proofSize]byte
 	if _, err := io.ReadFull(conn, b[:]); err != nil {
@@ -81,7 +81,7 @@ func (t *Transport) readVerdict(conn net.Conn, want [proofSize]byte) error {
 	return nil
 }
 
-// answer is the acceptor's side. judge says whether the proven identity is welcome.
+// answer performs the acceptor's side of the handshake. judge decides whether to accept the authenticated identity.
 func (t *Transport) answer(conn net.Conn, kind byte, judge func(Identity) byte) (Identity, error) {
 	bound, err := binding(conn)
 	if err != nil {
@@ -123,7 +123,7 @@ func (t *Transport) answer(conn net.Conn, kind byte, judge func(Identity) byte) 
 	return other.Identity, verdicts[verdict]
 }
 
-// readHello returns the other end's greeting also as its bytes, which the proofs cover: all of them, whatever they say.
+// readHello returns the peer's hello and its raw bytes. The proofs cover all those bytes, including unknown fields.
 func readHello(conn net.Conn) (hello, []byte, error) {
 	var head [helloHead]byte
 	if _, err := io.ReadFull(conn, head[:]); err != nil {

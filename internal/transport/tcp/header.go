@@ -6,10 +6,10 @@ import (
 	"hash/crc32"
 )
 
-// HeaderSize is the size, in bytes, of what begins every frame, fragment and ping. Big-endian:
+// HeaderSize is the size in bytes of the header of every frame, fragment and ping. It is big-endian:
 //
-//	0  u32 bytes of payload that follow
-//	4  u16 stream: 0 for a whole frame, else which frame this is a fragment of
+//	0  u32 payload length
+//	4  u16 stream: 0 for an unfragmented frame, otherwise the frame that this fragment belongs to
 //	6  u8  flags: bit 0, more fragments follow
 //	7  u8  type
 //	8  u32 CRC-32C of bytes 0..7 and the payload
@@ -17,10 +17,10 @@ const HeaderSize = 12
 
 const flagMore = 1
 
-// What a header announces.
+// The unit types.
 const (
 	typeData = 1
-	typePing = 2 // no payload; says only that the sender is there
+	typePing = 2 // a heartbeat; no payload
 	// typePosition carries the sender's log position. It is sent only to peers with CapProgress.
 	typePosition = 3
 )
@@ -57,8 +57,8 @@ func appendUnit(b []byte, kind uint8, stream uint16, more bool, payload []byte) 
 	return b
 }
 
-// decodeHeader reads the header at the start of b, which holds at least HeaderSize bytes, and refuses whatever this
-// package would not send, before anybody allocates by it.
+// decodeHeader decodes the first HeaderSize bytes of b. It rejects any header that this package would not send, before
+// its length is used for an allocation.
 func decodeHeader(b []byte) (header, error) {
 	h := header{
 		length: int(binary.BigEndian.Uint32(b)),
@@ -88,7 +88,7 @@ func decodeHeader(b []byte) (header, error) {
 	return h, nil
 }
 
-// check compares the checksum of a header's first eight bytes, as received, and its payload.
+// check verifies the checksum over the header's first eight bytes, as received, and the payload.
 func (h header) check(first8, payload []byte) error {
 	if crc32.Update(crc32.Checksum(first8, castagnoli), castagnoli, payload) != h.sum {
 		return fmt.Errorf("%w: checksum", ErrProtocol)

@@ -11,9 +11,9 @@ import (
 
 // The first byte of a connection.
 const (
-	preamblePeer     = 'P'
-	preambleStranger = 'S'
-	preambleGossip   = 'G'
+	preamblePeer    = 'P'
+	preambleRequest = 'S'
+	preambleGossip  = 'G'
 )
 
 const (
@@ -25,18 +25,18 @@ const (
 	proofSize    = sha256.Size
 )
 
-// magic also names the layout of the handshake.
+// magic also identifies the layout of the handshake.
 var magic = [4]byte{'s', 'h', 'l', '1'}
 
-// hello is what each end shows first.
+// hello is the first handshake message of each end.
 type hello struct {
 	Identity
 	nonce [nonceSize]byte
 }
 
-// encode returns, big-endian: magic, bytes that follow u16, oldest and newest version spoken u16, capabilities u64,
+// encode returns, big-endian: magic, remaining length u16, oldest and newest supported version u16, capabilities u64,
 // cluster, node u64, incarnation u64, nonce, and with CapProgress the recorded boot u64 and position u64. A later
-// version may say more behind them.
+// version may append fields.
 func (h hello) encode() []byte {
 	b := append(make([]byte, 0, helloSize), magic[:]...)
 	b = binary.BigEndian.AppendUint16(b, 0)
@@ -55,16 +55,17 @@ func (h hello) encode() []byte {
 	return b
 }
 
-// helloLeft is how many bytes follow the head of a greeting; the error is ErrProtocol.
+// helloLeft returns how many bytes follow the head of a hello. The error wraps ErrProtocol.
 func helloLeft(head [helloHead]byte) (int, error) {
 	n := int(binary.BigEndian.Uint16(head[4:]))
 	if [4]byte(head[:4]) != magic || n < helloSize-helloHead || n > maxHello {
-		return 0, fmt.Errorf("%w: not a shoal handshake", ErrProtocol)
+		return 0, fmt.Errorf("%w: the other end is not shoal, or runs shoal 0.1.0; "+
+			"to upgrade from 0.1.0, stop all nodes first", ErrProtocol)
 	}
 	return n, nil
 }
 
-// decodeHello takes any bytes, as many as a greeting has at least; the error is ErrProtocol.
+// decodeHello decodes arbitrary bytes, of which there must be at least helloSize. The error wraps ErrProtocol.
 func decodeHello(b []byte) (hello, error) {
 	var h hello
 	h.Oldest = binary.BigEndian.Uint16(b[6:])
@@ -87,14 +88,14 @@ func decodeHello(b []byte) (hello, error) {
 	return h, nil
 }
 
-// Whose proof it is; the two differ so that neither can be played back as the other.
+// The role is part of a proof, so that one end's proof cannot be replayed as the other's.
 const (
 	roleDialler  = 'd'
 	roleAcceptor = 'a'
 )
 
-// proof is HMAC-SHA256 over role, kind of connection and both greetings. It holds the other end's nonce, hence was made
-// for this connection, by somebody who has the key. bound is that of binding.
+// proof returns an HMAC-SHA256 of the role, the connection kind, both hellos and the TLS binding. It covers the other
+// end's nonce, so it was made for this connection by a holder of the key.
 func proof(key []byte, role, kind byte, dialler, acceptor, bound []byte) [proofSize]byte {
 	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte{role, kind})
@@ -106,7 +107,7 @@ func proof(key []byte, role, kind byte, dialler, acceptor, bound []byte) [proofS
 	return out
 }
 
-// The acceptor's verdict on a dialler, one byte before its own proof.
+// The acceptor's verdict on a dialler, sent as one byte before its own proof.
 const (
 	verdictOK = iota
 	verdictSecret
@@ -117,13 +118,14 @@ const (
 	verdictBusy
 )
 
-// verdicts are what the bytes mean; the index is the byte.
+// verdicts maps verdict bytes to errors.
 var verdicts = [...]error{
 	verdictOK: nil, verdictSecret: ErrSecret, verdictUnknown: ErrUnknownPeer, verdictIdentity: ErrIdentity,
 	verdictDirection: ErrDirection, verdictStale: ErrStale, verdictBusy: ErrBusy,
 }
 
-// compatible says whether two ends can talk at all. A stranger may belong to another cluster, or to none.
+// compatible returns an error if two nodes cannot communicate. A one-shot request may come from another cluster, or
+// from a node without one.
 func compatible(a, b Identity, kind byte) error {
 	if a.Version < b.Oldest || b.Version < a.Oldest {
 		return fmt.Errorf("%w: one node supports versions %d to %d and the other %d to %d",
@@ -132,7 +134,7 @@ func compatible(a, b Identity, kind byte) error {
 	if kind == preamblePeer && a.Incarnation == b.Incarnation && a.Node != b.Node {
 		return ErrTwin
 	}
-	if kind != preambleStranger && (a.Cluster != b.Cluster || a.Cluster == ring.ClusterID{}) {
+	if kind != preambleRequest && (a.Cluster != b.Cluster || a.Cluster == ring.ClusterID{}) {
 		return ErrCluster
 	}
 	return nil

@@ -9,11 +9,11 @@ import (
 	"shoal/internal/loglimit"
 )
 
-// logEvery is how often one kind of line is written.
+// logEvery is the minimum interval between log lines of one kind.
 const logEvery = 10 * time.Second
 
-// limitedLog writes one line of a kind per logEvery and counts the others, since anybody who can connect can cause
-// them. Kinds are made of constants of this package, names of its errors and members of the ring map, hence few.
+// limitedLog writes one line of each kind per logEvery and counts the rest, because anyone who can connect can cause
+// them. Kinds are built from this package's constants and errors and from ring members, so their number is small.
 type limitedLog struct {
 	log   *slog.Logger
 	kinds loglimit.Kinds
@@ -37,7 +37,7 @@ func (l *limitedLog) write(level slog.Level, kind, msg string, args []any) {
 	l.log.Log(context.Background(), level, msg, args...)
 }
 
-// kindOf names an error by the one of this package's that it wraps.
+// kindOf classifies an error by the error of this package that it wraps.
 func kindOf(err error) string {
 	for _, known := range []error{
 		ErrVersion, ErrCluster, ErrSecret, ErrUnknownPeer, ErrSelf, ErrIdentity, ErrTwin, ErrNoAddress, ErrDirection,

@@ -6,16 +6,16 @@ import (
 	"shoal/ring"
 )
 
-// Link is a connection with a peer, as CLUSTER LINKS tells of it.
+// Link describes a peer connection, for CLUSTER LINKS.
 type Link struct {
 	Peer    ring.NodeID
 	Dialled bool // by this node
 	Since   time.Time
-	Waiting int // bytes that the peer has not taken yet
-	Held    int // bytes of the buffers that they wait in
+	Waiting int // bytes queued for the peer
+	Held    int // bytes allocated for the queue
 }
 
-// Links are the connections that are up.
+// Links returns the connections that are up.
 func (t *Transport) Links() (all []Link) {
 	for id, p := range *t.table.Load() {
 		l := p.link.Load()

@@ -6,42 +6,42 @@ import (
 	"time"
 )
 
-// A write costs some microseconds however little it writes, as much as dozens of small frames in one write. So a frame
-// below gatherBelow bytes that follows what was written less than gather ago is left to the writer: until that runs,
-// the frames after it join. A request and its answer are further apart than this, the frames of a burst are not.
+// A write costs a few microseconds however small it is, as much as adding dozens of small frames to another write. A
+// frame below gatherBelow bytes that comes within gather of the last write is therefore queued for the writer, and
+// later frames join it until the writer runs. A request and its answer are further apart than that; the frames of a
+// burst are not.
 const (
 	gather      = 10 * time.Microsecond
 	gatherBelow = 16 << 10
 )
 
-// outbox is the sending end of one connection. A small frame that nothing precedes is written at once, as far as the
-// connection takes it without waiting. The rest waits here for the writer: small frames in wire form, one after
-// another, and large ones whole. Its lock is held while bytes are copied and for a write that does not wait, never
-// longer.
+// outbox is the sending end of one connection. A small frame with nothing ahead of it is written immediately, as far as
+// possible without blocking. Everything else is queued for the writer: small frames encoded and concatenated, large
+// ones as they are. The lock is held only for copying and for non-blocking writes.
 type outbox struct {
 	limit  int
-	wake   chan struct{} // holds a token when something may be waiting
+	wake   chan struct{} // signals that something may be queued
 	born   time.Time
 	gather time.Duration // see the constant
 
-	mu     sync.Mutex
-	direct func([]byte) (int, error) // writes what the connection takes at once; nil: everything goes to the writer
-	busy   bool                      // the writer is writing: whatever is sent now must follow
-	small  []byte                    // the first frame may have lost its beginning to direct
-	large  [][]byte
-	queued int           // bytes of small frames waiting, and taken but not yet written
-	bulk   int           // the same of large ones
-	said   time.Duration // when bytes last went out, since born
+	mu        sync.Mutex
+	direct    func([]byte) (int, error) // non-blocking write; nil: everything goes through the writer
+	busy      bool                      // the writer is writing, so new frames must be queued
+	small     []byte                    // direct may already have written the start of the first frame
+	large     [][]byte
+	queued    int           // bytes of small frames that are queued or being written
+	bulk      int           // the same for large frames
+	lastWrite time.Duration // when bytes were last written, since born
 }
 
-// newOutbox makes an outbox of at most limit waiting bytes. direct: see outbox.
+// newOutbox returns an outbox that queues at most limit bytes. For direct, see outbox.
 func newOutbox(limit int, direct func([]byte) (int, error)) *outbox {
 	return &outbox{limit: limit, direct: direct, wake: make(chan struct{}, 1), born: time.Now(), gather: gather}
 }
 
-// push sends a unit: HeaderSize bytes of room and the frame. The unit is the caller's again afterwards, unless its
-// frame is larger than FragmentSize: then it is kept as it is. After ErrNoRoom the large frame was not taken; after any
-// other error, which is ErrQueueFull or that of the write, the connection must be closed.
+// push sends a unit: HeaderSize reserved bytes followed by the frame. The caller may reuse the unit afterwards, unless
+// the frame is larger than FragmentSize, in which case the outbox keeps it. ErrNoRoom means that a large frame was not
+// accepted. After any other error, ErrQueueFull or a write error, the connection must be closed.
 func (o *outbox) push(unit []byte) error {
 	var whole []byte
 	if len(unit)-HeaderSize > FragmentSize {
@@ -62,36 +62,36 @@ func (o *outbox) push(unit []byte) error {
 	case whole != nil:
 		o.large = append(o.large, whole)
 		o.bulk += len(whole)
-	case idle && !o.busy && (len(unit) >= gatherBelow || time.Since(o.born)-o.said >= o.gather):
+	case idle && !o.busy && (len(unit) >= gatherBelow || time.Since(o.born)-o.lastWrite >= o.gather):
 		return o.send(unit)
 	default:
 		o.small = append(o.small, unit...)
 		o.queued += len(unit)
 	}
 	if idle {
-		o.call()
+		o.wakeWriter()
 	}
 	return nil
 }
 
-// call wakes the writer.
-func (o *outbox) call() {
+// wakeWriter wakes the writer.
+func (o *outbox) wakeWriter() {
 	select {
 	case o.wake <- struct{}{}:
 	default:
 	}
 }
 
-// take returns the small frames that wait, leaving buf for the next ones, and, if fewer than maxStreams large ones are
-// under way, the next large one. written and bulk are how many bytes of small and large frames are off the caller's
-// hands since the last call. As long as the caller has something to write the connection is his, and push only queues.
+// take returns the queued small frames, and keeps buf as the next queue. If fewer than maxStreams large frames are in
+// flight, it also returns the next large one. written and bulk are the bytes of small and large frames written since
+// the last call. While the writer has something to write, it owns the connection and push only queues.
 func (o *outbox) take(buf []byte, underWay, written, bulk int) (small, large []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.queued -= written
 	o.bulk -= bulk
 	if written+bulk > 0 {
-		o.said = time.Since(o.born)
+		o.lastWrite = time.Since(o.born)
 	}
 	small = o.small
 	o.small = buf[:0]
@@ -104,12 +104,12 @@ func (o *outbox) take(buf []byte, underWay, written, bulk int) (small, large []b
 	return small, large
 }
 
-// ping says that this end is there, unless something was said less than quiet ago, or waits to be. An error is that of
-// the write: the connection must be closed.
+// ping sends a heartbeat, unless data is queued or was written less than quiet ago. After an error, the connection must
+// be closed.
 func (o *outbox) ping(quiet time.Duration) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.busy || len(o.small) > 0 || len(o.large) > 0 || time.Since(o.born)-o.said < quiet {
+	if o.busy || len(o.small) > 0 || len(o.large) > 0 || time.Since(o.born)-o.lastWrite < quiet {
 		return nil
 	}
 	var unit [HeaderSize]byte
@@ -117,8 +117,8 @@ func (o *outbox) ping(quiet time.Duration) error {
 	return o.send(unit[:])
 }
 
-// control queues a small unit of the transport's own, behind the small frames that wait. An error closes the
-// connection, as in push.
+// control queues one of the transport's own units after the queued small frames. After an error, the connection must be
+// closed.
 func (o *outbox) control(unit []byte) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -127,11 +127,11 @@ func (o *outbox) control(unit []byte) error {
 	}
 	o.small = append(o.small, unit...)
 	o.queued += len(unit)
-	o.call()
+	o.wakeWriter()
 	return nil
 }
 
-// send writes what the connection takes at once and leaves the rest to the writer. Nothing precedes it.
+// send writes as much as possible without blocking, and queues the rest. Nothing may be queued ahead of it.
 func (o *outbox) send(unit []byte) error {
 	if o.direct != nil {
 		n, err := o.direct(unit)
@@ -139,7 +139,7 @@ func (o *outbox) send(unit []byte) error {
 			return fmt.Errorf("write: %w", err)
 		}
 		if n > 0 {
-			o.said = time.Since(o.born)
+			o.lastWrite = time.Since(o.born)
 		}
 		if unit = unit[n:]; len(unit) == 0 {
 			return nil
@@ -147,6 +147,6 @@ func (o *outbox) send(unit []byte) error {
 	}
 	o.small = append(o.small, unit...)
 	o.queued += len(unit)
-	o.call()
+	o.wakeWriter()
 	return nil
 }

@@ -15,15 +15,15 @@ import (
 type peer struct {
 	id     ring.NodeID
 	addr   atomic.Pointer[string]
-	ctx    context.Context // ends when it is no longer a peer
+	ctx    context.Context // cancelled when the node is no longer a peer
 	cancel context.CancelFunc
 
 	latest atomic.Pointer[link] // the newest connection, whatever its state
-	link   atomic.Pointer[link] // the one that is up
+	link   atomic.Pointer[link] // the connection that is up
 	turn   chan struct{}        // held while a connection is up, so that one ends before the next begins
 }
 
-// remove ends everything about the peer.
+// remove stops dialling the peer and closes its connection.
 func (p *peer) remove(cause error) {
 	p.cancel()
 	if l := p.latest.Load(); l != nil {
@@ -38,7 +38,7 @@ type link struct {
 	dialled bool // by this node
 	box     *outbox
 
-	reported atomic.Uint64 // the log position that the peer was told last, plus 1
+	reported atomic.Uint64 // the log position last sent to the peer, plus 1
 
 	ended atomic.Bool
 	cause error // set before done is closed
@@ -53,7 +53,7 @@ func newLink(conn net.Conn, remote Identity, maxQueued int) *link {
 	return l
 }
 
-// close ends the connection; the first cause is the one that is told.
+// close ends the connection. Only the first cause is reported.
 func (l *link) close(cause error) {
 	if l.ended.CompareAndSwap(false, true) {
 		l.cause = cause
@@ -62,8 +62,8 @@ func (l *link) close(cause error) {
 	}
 }
 
-// serve runs a connection that has shaken hands, in the caller's goroutine, until it ends. A newer connection of the
-// same process displaces an older one: the other end would not have made it if it still had the old one.
+// serve runs a connection after its handshake, on the caller's goroutine, until it ends. A newer connection from the
+// same process replaces an older one, because the peer would not have dialled if it still had the old one.
 func (t *Transport) serve(p *peer, l *link) {
 	defer t.untrack(l.conn)
 	if t.tracksProgress(l) {
@@ -93,7 +93,7 @@ func (t *Transport) serve(p *peer, l *link) {
 	}
 }
 
-// exchange is the life of the connection that is up.
+// exchange runs a connection from OnUp to OnDown.
 func (t *Transport) exchange(p *peer, l *link) {
 	writerDone := make(chan struct{})
 	go func() {
@@ -108,14 +108,14 @@ func (t *Transport) exchange(p *peer, l *link) {
 	}
 	p.link.Store(l)
 	t.cfg.OnUp(p.id, l.remote.Incarnation)
-	l.close(t.readWhole(p.id, l))
+	l.close(t.runReader(p.id, l))
 	p.link.Store(nil)
 	<-writerDone
 	t.cfg.OnDown(p.id, l.remote.Incarnation, l.cause)
 }
 
-// readWhole is read, by the loop if the connection is its.
-func (t *Transport) readWhole(id ring.NodeID, l *link) error {
+// runReader calls read, on the loop if the loop has adopted the connection.
+func (t *Transport) runReader(id ring.NodeID, l *link) error {
 	task, ok := l.conn.(*loop.Conn)
 	if !ok {
 		return t.read(id, l)
@@ -125,7 +125,7 @@ func (t *Transport) readWhole(id ring.NodeID, l *link) error {
 	return <-cause
 }
 
-// read hands out frames until the connection ends and says why it did.
+// read delivers frames until the connection ends, and returns the cause.
 func (t *Transport) read(id ring.NodeID, l *link) error {
 	rd := newReader(l.conn, t.cfg.MaxFrame, t.cfg.DownAfter)
 	rd.onPing = t.beats.heard
@@ -144,7 +144,7 @@ func (t *Transport) read(id ring.NodeID, l *link) error {
 	}
 }
 
-// keepDialling dials the peer for ever.
+// keepDialling keeps the peer connected until it is removed.
 func (t *Transport) keepDialling(p *peer) {
 	defer t.wg.Done()
 	wait := minBackoff

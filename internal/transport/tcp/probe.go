@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Probe asks who answers at addr and hangs up. The identity is proven: the other end holds the cluster secret. The
-// errors are those of the handshake, of the network (a refused connection among them) and of ctx.
+// Probe returns the identity of the node at addr, authenticated by the cluster secret, and disconnects. The errors come
+// from the handshake, the network (including a refused connection) or ctx.
 func (t *Transport) Probe(ctx context.Context, addr string) (Identity, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -16,5 +16,5 @@ func (t *Transport) Probe(ctx context.Context, addr string) (Identity, error) {
 	}
 	defer t.drop(conn)
 	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
-	return t.greet(conn, preambleStranger, 0)
+	return t.greet(conn, preambleRequest, 0)
 }

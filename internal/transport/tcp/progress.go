@@ -13,10 +13,10 @@ const CapProgress uint64 = 1 << 63
 
 const positionSize = 8 // payload of a typePosition unit
 
-// ProgressKeeper takes part in detecting a data directory that went back in time. Its methods are called by any
-// goroutine, and only Admit may wait.
+// ProgressKeeper helps to detect a data directory that was rolled back. Its methods must be safe for concurrent use,
+// and only Admit may block.
 type ProgressKeeper interface {
-	// Position is this node's log position. Peers are told within a heartbeat when it changes.
+	// Position returns this node's log position. Peers learn of a change within one heartbeat.
 	Position() uint64
 	// Record notes what a peer has reported, and Recorded returns it for the next handshake with that peer.
 	Record(peer ring.NodeID, p wire.Progress)
@@ -31,7 +31,7 @@ func (t *Transport) tracksProgress(l *link) bool {
 	return t.cfg.Progress != nil && l.remote.Capabilities&CapProgress != 0
 }
 
-// reportPosition tells a peer this node's position, unless the peer has it.
+// reportPosition sends this node's position to a peer, unless the peer already has it.
 func (t *Transport) reportPosition(l *link) error {
 	if !t.tracksProgress(l) {
 		return nil

@@ -11,20 +11,20 @@ import (
 
 const (
 	readBuffer     = 64 << 10
-	readBufferFull = readBuffer + HeaderSize + FragmentSize // once fragments arrive, or much at once
+	readBufferFull = readBuffer + HeaderSize + FragmentSize // used once fragments or bursts arrive
 )
 
-// reader takes frames off a connection. A whole frame is handed out where it lies in the buffer.
+// reader reads frames from a connection. An unfragmented frame is returned in place, without copying.
 type reader struct {
 	conn    net.Conn
 	silence time.Duration // longest time without a byte; 0: the connection's own deadline
-	armed   time.Time     // when the deadline was last moved
+	armed   time.Time     // when the deadline was last extended
 	buf     []byte
 	r, w    int  // unread bytes are buf[r:w]
-	filled  bool // the last read filled the buffer: a larger one would have taken more
+	filled  bool // the last read filled the buffer, so a larger one would help
 	parts   assembly
 	max     int
-	onPing  func() // nil: nobody wants to know
+	onPing  func() // may be nil
 
 	onPosition func(uint64) // nil: positions are ignored
 }
@@ -36,7 +36,7 @@ func newReader(conn net.Conn, maxFrame int, silence time.Duration) *reader {
 	}
 }
 
-// next returns the next frame, valid until the next call; one that came in fragments is the caller's to keep.
+// next returns the next frame. It is valid until the next call, unless it was fragmented; then the caller owns it.
 func (rd *reader) next() ([]byte, error) {
 	for {
 		h, payload, err := rd.unit()
@@ -73,7 +73,7 @@ func (rd *reader) more() bool {
 	for b := rd.buf[rd.r:rd.w]; len(b) >= HeaderSize; {
 		h, err := decodeHeader(b)
 		if err != nil {
-			return true // next finds it too
+			return true // next returns the error
 		}
 		if len(b) < HeaderSize+h.length {
 			return false
@@ -104,7 +104,7 @@ func (rd *reader) unit() (header, []byte, error) {
 	return h, payload, h.check(b[:8], payload)
 }
 
-// need reads until n unread bytes are there. n is at most HeaderSize+FragmentSize.
+// need reads until n unread bytes are buffered. n is at most HeaderSize+FragmentSize.
 func (rd *reader) need(n int) error {
 	if rd.w-rd.r >= n {
 		return nil
@@ -126,7 +126,7 @@ func (rd *reader) need(n int) error {
 	return nil
 }
 
-// makeRoom moves the unread bytes to the front, of a larger buffer if n bytes would not fit into this one or the last
+// makeRoom moves the unread bytes to the front of the buffer. It grows the buffer if n bytes would not fit or the last
 // read filled it.
 func (rd *reader) makeRoom(n int) {
 	to := rd.buf
@@ -142,7 +142,7 @@ func (rd *reader) makeRoom(n int) {
 	rd.buf = to
 }
 
-// arm moves the deadline on, but not at each read: a sixteenth too early is near enough.
+// arm extends the read deadline. It skips the update if the deadline is at most a sixteenth too early.
 func (rd *reader) arm() error {
 	if rd.silence == 0 {
 		return nil
@@ -154,7 +154,7 @@ func (rd *reader) arm() error {
 	return rd.conn.SetReadDeadline(rd.armed.Add(rd.silence))
 }
 
-// silent says a timeout in this package's words.
+// silent converts a timeout to ErrSilent.
 func silent(err error) error {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return ErrSilent

@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// dial connects to an address that may be spoken to, under TLS if that is to be, and tracks the connection.
+// dial connects to an allowed address, with TLS if configured, and tracks the connection.
 func (t *Transport) dial(ctx context.Context, addr string) (net.Conn, error) {
 	conn, err := t.connect(ctx, addr)
 	if err != nil {
 		return nil, err
 	}
-	return t.seal(ctx, conn, func() (net.Conn, error) { return t.connect(ctx, addr) })
+	return t.dialTLS(ctx, conn, func() (net.Conn, error) { return t.connect(ctx, addr) })
 }
 
 func (t *Transport) connect(ctx context.Context, addr string) (net.Conn, error) {
@@ -34,9 +34,9 @@ func (t *Transport) connect(ctx context.Context, addr string) (net.Conn, error) 
 	return conn, nil
 }
 
-// Request asks the node at addr one question (at most 1 MiB) as a stranger and returns its answer. The errors are those
-// of the handshake, of the network and of ctx, and ErrRefused when the other end closes without an answer. Without a
-// deadline in ctx it waits as long as the other end thinks.
+// Request sends a one-shot request of at most 1 MiB to the node at addr, and returns its answer. The errors come from
+// the handshake, the network or ctx; ErrRefused means that the other node closed the connection without answering.
+// Without a deadline in ctx, Request waits as long as the other node takes.
 func (t *Transport) Request(ctx context.Context, addr string, frame []byte) ([]byte, error) {
 	if len(frame) > maxRequest {
 		return nil, ErrFrameSize
@@ -67,7 +67,7 @@ func (t *Transport) request(ctx context.Context, addr string, frame []byte) ([]b
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 
 	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
-	if _, err := t.greet(conn, preambleStranger, 0); err != nil {
+	if _, err := t.greet(conn, preambleRequest, 0); err != nil {
 		return nil, err
 	}
 	_ = conn.SetDeadline(time.Now().Add(requestTimeout))
@@ -85,16 +85,16 @@ func (t *Transport) request(ctx context.Context, addr string, frame []byte) ([]b
 	return append([]byte(nil), reply...), nil
 }
 
-// receiveStranger serves one question.
-func (t *Transport) receiveStranger(conn net.Conn) {
+// receiveRequest serves a one-shot request.
+func (t *Transport) receiveRequest(conn net.Conn) {
 	defer t.drop(conn)
 	served := false
-	remote, err := t.answer(conn, preambleStranger, func(Identity) byte {
+	remote, err := t.answer(conn, preambleRequest, func(Identity) byte {
 		if t.cfg.OnRequest == nil {
 			return verdictUnknown
 		}
 		select {
-		case t.strangers <- struct{}{}:
+		case t.requests <- struct{}{}:
 			served = true
 			return verdictOK
 		default:
@@ -103,24 +103,24 @@ func (t *Transport) receiveStranger(conn net.Conn) {
 	})
 	<-t.handshakes
 	if served {
-		defer func() { <-t.strangers }()
+		defer func() { <-t.requests }()
 	}
 	if err == nil {
-		err = t.serveStranger(conn, remote)
+		err = t.serveRequest(conn, remote)
 	}
-	if err != nil && !errors.Is(err, io.EOF) { // who only asks who is here hangs up: see Probe
-		t.log.warn("stranger "+kindOf(err), "request on the peer port failed",
+	if err != nil && !errors.Is(err, io.EOF) { // Probe disconnects without a request
+		t.log.warn("request "+kindOf(err), "request on the peer port failed",
 			"addr", conn.RemoteAddr(), "peer", t.cfg.Name(remote.Node), "cause", err)
 	}
 }
 
-func (t *Transport) serveStranger(conn net.Conn, remote Identity) error {
+func (t *Transport) serveRequest(conn net.Conn, remote Identity) error {
 	_ = conn.SetDeadline(time.Now().Add(requestTimeout))
-	question, err := newReader(conn, maxRequest, 0).next()
+	request, err := newReader(conn, maxRequest, 0).next()
 	if err != nil {
 		return err
 	}
-	reply := t.cfg.OnRequest(remote, question)
+	reply := t.cfg.OnRequest(remote, request)
 	if reply == nil {
 		return nil
 	}
@@ -128,7 +128,7 @@ func (t *Transport) serveStranger(conn net.Conn, remote Identity) error {
 	return writeFrame(conn, reply)
 }
 
-// writeFrame writes one frame, in fragments when it is large, with nothing between them.
+// writeFrame writes one frame, in consecutive fragments if it is large.
 func writeFrame(conn net.Conn, frame []byte) error {
 	unit := append(make([]byte, HeaderSize, HeaderSize+len(frame)), frame...)
 	box := newOutbox(len(unit), nil)

@@ -10,18 +10,18 @@ import (
 	"shoal/internal/transport/secure"
 )
 
-// Security says which connections with other nodes are under TLS.
+// Security selects which peer connections use TLS.
 type Security uint8
 
 const (
 	Plain    Security = iota // none
-	Optional                 // those with nodes that can; a cluster is moved from one to the other by way of this
+	Optional                 // those to nodes that support it; used to migrate between Plain and Sealed
 	Sealed                   // all
 )
 
 var securities = [...]string{Plain: "no", Optional: "optional", Sealed: "yes"}
 
-// ParseSecurity reads tls-cluster: yes, no or optional.
+// ParseSecurity parses tls-cluster: yes, no or optional.
 func ParseSecurity(s string) (Security, error) {
 	for i, name := range securities {
 		if strings.EqualFold(s, name) {
@@ -33,12 +33,12 @@ func ParseSecurity(s string) (Security, error) {
 
 func (s Security) String() string { return securities[s] }
 
-// preambleTLS is the first byte of a TLS connection, which holds one that begins as any other.
+// preambleTLS is the first byte of a TLS connection. The usual preamble follows inside TLS.
 const preambleTLS = 0x16
 
-// seal is the dialler's side: it puts a connection under TLS, if that is wanted and can be had. redial connects once
-// more.
-func (t *Transport) seal(ctx context.Context, conn net.Conn, redial func() (net.Conn, error)) (net.Conn, error) {
+// dialTLS starts TLS on a dialled connection, if configured. If TLS is optional and fails, it calls redial for a plain
+// connection.
+func (t *Transport) dialTLS(ctx context.Context, conn net.Conn, redial func() (net.Conn, error)) (net.Conn, error) {
 	if t.cfg.Security == Plain {
 		return conn, nil
 	}
@@ -58,8 +58,8 @@ func (t *Transport) seal(ctx context.Context, conn net.Conn, redial func() (net.
 	return redial()
 }
 
-// unwrap is the acceptor's side: it returns what is under TLS, if the connection is, and its first byte.
-func (t *Transport) unwrap(conn net.Conn, first byte) (net.Conn, byte, error) {
+// acceptTLS completes TLS on an accepted connection that uses it, and returns the inner connection and its preamble.
+func (t *Transport) acceptTLS(conn net.Conn, first byte) (net.Conn, byte, error) {
 	switch {
 	case first != preambleTLS && t.cfg.Security == Sealed:
 		return conn, 0, ErrPlain
@@ -89,8 +89,8 @@ func (t *Transport) replace(old, by net.Conn) (net.Conn, error) {
 	return by, nil
 }
 
-// binding ties proofs to the very TLS connection they are given in. Else who has any certificate of the same authority
-// could stand in between, pass the proofs on, and read and change all that follows.
+// binding ties the handshake's proofs to this TLS connection. Otherwise anyone with a certificate from the same CA
+// could relay the proofs as a man in the middle, and read and modify all later traffic.
 func binding(conn net.Conn) ([]byte, error) {
 	if sealed, ok := conn.(*secure.Conn); ok {
 		return sealed.Binding()

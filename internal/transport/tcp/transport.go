@@ -13,7 +13,7 @@ import (
 	"shoal/ring"
 )
 
-// Transport keeps the connections of one node. Its methods may be called by any goroutine.
+// Transport manages the peer connections of one node. It is safe for concurrent use.
 type Transport struct {
 	cfg  Config
 	keys [][]byte // for handshake proofs: this node dials with the first and accepts any
@@ -21,22 +21,22 @@ type Transport struct {
 
 	beats beats
 
-	ctx    context.Context // ends with Close
+	ctx    context.Context // cancelled by Close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
 	table      atomic.Pointer[map[ring.NodeID]*peer] // immutable; replaced by SetPeers
-	handshakes chan struct{}                         // counts accepted connections that are not yet a peer
-	strangers  chan struct{}                         // counts strangers being served
+	handshakes chan struct{}                         // semaphore for accepted connections in their handshake
+	requests   chan struct{}                         // semaphore for one-shot requests
 
-	mu       sync.Mutex // guards what follows; never held across a wait or a call of the network
+	mu       sync.Mutex // guards the fields below; never held across a wait or network I/O
 	closed   bool
 	listener net.Listener
 	conns    map[net.Conn]struct{} // all that Close must close
 	turns    map[ring.NodeID]chan struct{}
 }
 
-// New makes a Transport that does nothing yet.
+// New returns a Transport that is not started yet.
 func New(cfg Config) *Transport {
 	cfg = cfg.withDefaults()
 	t := &Transport{
@@ -44,7 +44,7 @@ func New(cfg Config) *Transport {
 		keys:       [][]byte{handshakeKey(cfg.Secret)},
 		log:        newLimitedLog(cfg.Log),
 		handshakes: make(chan struct{}, maxHandshakes),
-		strangers:  make(chan struct{}, maxStrangers),
+		requests:   make(chan struct{}, maxRequests),
 		conns:      make(map[net.Conn]struct{}),
 		turns:      make(map[ring.NodeID]chan struct{}),
 	}
@@ -57,8 +57,8 @@ func New(cfg Config) *Transport {
 	return t
 }
 
-// handshakeKey derives the key of the proofs, so that the same secret can serve other purposes too. An empty secret
-// gives a key that everybody knows: the proofs then show only that the other end is alive.
+// handshakeKey derives the key for the proofs, so that the same secret can serve other purposes too. An empty secret
+// gives a public constant, and the proofs then show only that the peer is alive.
 func handshakeKey(secret []byte) []byte {
 	key, err := hkdf.Key(sha256.New, secret, nil, "shoal peer handshake", sha256.Size)
 	if err != nil {
@@ -86,8 +86,8 @@ func (t *Transport) Start() error {
 	return nil
 }
 
-// SetPeers replaces the set of members to stay connected with; this node itself is left out if named. The connection of
-// one that is no longer named is closed. A changed address counts from the next dial on.
+// SetPeers replaces the set of members to stay connected to, ignoring this node itself. Connections to removed members
+// are closed. A changed address takes effect at the next dial.
 func (t *Transport) SetPeers(peers []Peer) {
 	self := t.cfg.Self().Node
 	t.mu.Lock()
@@ -117,7 +117,7 @@ func (t *Transport) SetPeers(peers []Peer) {
 	}
 }
 
-// newPeer makes a peer and, if this node is the one that dials, starts to dial it. t.mu is held.
+// newPeer creates a peer, and starts dialling it if this node has the lower ID. t.mu must be held.
 func (t *Transport) newPeer(want Peer, self ring.NodeID) *peer {
 	turn := t.turns[want.ID]
 	if turn == nil {
@@ -134,16 +134,17 @@ func (t *Transport) newPeer(want Peer, self ring.NodeID) *peer {
 	return p
 }
 
-// Send sends a frame to the peer and returns without waiting for the network. The frame is what follows the first
-// HeaderSize bytes of unit, which are room for the header that Send writes there; a unit shorter than that panics. The
-// buffer is the caller's again when Send returns, and what the connection does not take at once is copied and queued;
-// but one with a frame larger than FragmentSize must not be changed any more: it leaves in pieces, between which other
-// frames pass.
+// Send sends a frame to a peer without waiting for the network. unit consists of HeaderSize bytes, in which Send writes
+// the header, followed by the frame; a shorter unit panics. The caller may reuse the buffer when Send returns, because
+// unwritten bytes are copied. The exception is a frame larger than FragmentSize, which is sent in fragments from the
+// caller's buffer and must not be modified.
 //
-// False: there is no connection, the frame is larger than MaxFrame, or than FragmentSize while about MaxQueued bytes of
-// such frames wait, more than MaxQueued bytes of others would wait, or the write failed; in the last two cases the
-// connection is dropped, with ErrQueueFull, since the peer has stopped taking what it is sent, or with the error of the
-// write. True promises no more than that the frame was written to the socket or queued.
+// True means only that the frame was written to the socket or queued. Send returns false if:
+//
+//   - the peer is not connected, or the frame is larger than MaxFrame;
+//   - the frame is larger than FragmentSize, and about MaxQueued bytes of such frames are queued;
+//   - the queue of small frames would exceed MaxQueued bytes, which closes the connection with ErrQueueFull;
+//   - the write failed, which closes the connection with that error.
 func (t *Transport) Send(to ring.NodeID, unit []byte) bool {
 	p := (*t.table.Load())[to]
 	if p == nil {
@@ -167,13 +168,13 @@ func (t *Transport) Send(to ring.NodeID, unit []byte) bool {
 	return true
 }
 
-// Up reports whether there is a connection with the peer.
+// Up reports whether the peer is connected.
 func (t *Transport) Up(id ring.NodeID) bool {
 	p := (*t.table.Load())[id]
 	return p != nil && p.link.Load() != nil
 }
 
-// Remote returns what the connected peer said of itself; false when there is no connection.
+// Remote returns the identity of a connected peer, or false if it is not connected.
 func (t *Transport) Remote(id ring.NodeID) (Identity, bool) {
 	p := (*t.table.Load())[id]
 	if p == nil {
@@ -186,8 +187,8 @@ func (t *Transport) Remote(id ring.NodeID) (Identity, bool) {
 	return l.remote, true
 }
 
-// Close ends every connection (queued frames are dropped) and waits until no goroutine and no callback of this
-// Transport runs. Gossip streams belong to whoever took them and are not closed.
+// Close closes every connection, drops queued frames, and waits for all goroutines and callbacks of the Transport to
+// end. Gossip streams belong to the code that took them, and stay open.
 func (t *Transport) Close() {
 	t.mu.Lock()
 	t.closed = true
@@ -211,7 +212,7 @@ func (t *Transport) Close() {
 	t.wg.Wait()
 }
 
-// track notes a connection that Close must close; false when it is too late for that.
+// track registers a connection for Close to close. It returns false if the Transport is already closed.
 func (t *Transport) track(c net.Conn) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -222,7 +223,7 @@ func (t *Transport) track(c net.Conn) bool {
 	return true
 }
 
-// adopt gives a connection that has shaken hands to the loop, if it takes it, and returns what it is from now on.
+// adopt hands a connection to the loop after its handshake, if possible, and returns the connection to use.
 func (t *Transport) adopt(conn net.Conn) net.Conn {
 	looped := t.cfg.Loop.Adopt(conn)
 	if looped == nil {
@@ -230,7 +231,7 @@ func (t *Transport) adopt(conn net.Conn) net.Conn {
 	}
 	t.untrack(conn)
 	if !t.track(looped) {
-		_ = looped.Close() // the reader finds out
+		_ = looped.Close() // the reader sees the closed connection
 	}
 	return looped
 }

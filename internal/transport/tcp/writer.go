@@ -6,25 +6,25 @@ import (
 	"time"
 )
 
-// writeChunk bounds one call of Write, so that its deadline means the same however much waits.
+// writeChunk bounds one call of Write, so that its deadline does not depend on how much is queued.
 const writeChunk = 1 << 20
 
-// writer empties an outbox into a connection: everything small that waits and one fragment of a large frame per turn,
-// in one write.
+// writer drains an outbox into a connection. Each write contains all queued small frames and one fragment of a large
+// frame.
 type writer struct {
 	conn    net.Conn
 	box     *outbox
 	stall   time.Duration // longest time one write may take
-	armed   time.Time     // when the deadline was last moved
+	armed   time.Time     // when the deadline was last extended
 	batch   []byte        // being written
 	spare   []byte        // for the outbox to fill meanwhile
-	written int           // bytes of small frames written since the outbox was told
-	bulk    int           // the same of large ones
-	large   []outgoing    // under way, the next to send a fragment first
+	written int           // bytes of small frames written since the last take
+	bulk    int           // the same for large frames
+	large   []outgoing    // in flight, in round-robin order
 	lastID  uint16
 }
 
-// outgoing is a large frame under way.
+// outgoing is a large frame in flight.
 type outgoing struct {
 	id   uint16
 	rest []byte
@@ -48,7 +48,7 @@ func (w *writer) run(done <-chan struct{}) error {
 	}
 }
 
-// fill takes what is to be written next into batch.
+// fill moves the next bytes to write into batch.
 func (w *writer) fill() {
 	small, large := w.box.take(w.spare, len(w.large), w.written, w.bulk)
 	w.spare, w.batch = w.batch, small
@@ -76,7 +76,7 @@ func (w *writer) fragment() {
 	}
 }
 
-// nextID names a large frame; never 0, and never one under way.
+// nextID returns the stream ID for a large frame, which is never 0.
 func (w *writer) nextID() uint16 {
 	w.lastID++
 	if w.lastID == 0 {
@@ -104,7 +104,7 @@ func (w *writer) flush() error {
 	return nil
 }
 
-// arm moves the write deadline on when a good part of it has gone.
+// arm extends the write deadline once an eighth of it has passed.
 func (w *writer) arm() error {
 	if time.Since(w.armed) < w.stall/8 {
 		return nil
