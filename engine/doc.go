@@ -1,75 +1,77 @@
-// Package engine keeps containers on disk: one row per key, a log of processed dots, and the clock of every partition
-// replica. The three go back together after a crash, because all of them follow from one log.
+// Package engine is the storage engine. It stores one row per key, a replication log of processed dots, and the clock
+// of every partition replica. All three derive from one write-ahead log, so they are consistent after a crash.
 //
-// A tick is what became ready together: any number of Put, Mark, Flush, Adopt, Collect, Trim and PutHint, then EndTick.
-// When EndTick returns the bytes are with the operating system, so that kill -9 loses nothing; when they are on the
-// disk is the Durability's business. A power cut loses a suffix of the ticks, never one from the middle.
+// Writes are grouped into ticks: any number of Put, Mark, Flush, Adopt, Collect, Trim and PutHint calls, then EndTick.
+// When EndTick returns, the operating system has the bytes, so kill -9 loses nothing. The Durability setting decides
+// when they are fsynced. A power failure can lose only the most recent ticks, never one in the middle.
 //
-// There are three places, each a package of its own:
+// # Tiers
 //
-//   - The log (engine/wal): a row of segments of which the last is written; a tick is one record and one write. It is
-//     also the log of dots: an index in memory (dots.go) finds a partition's dots in it, those that some owner may
-//     still ask for.
-//   - Memory (engine/rows): the rows used last, and all that the sorted store does not have yet, within a budget.
-//     Reading and writing touch nothing else while the data fits.
-//   - The sorted store, Pebble (engine/sorted): when much of the log is used, everything that its older full segments
-//     alone hold is written to sorted tables, which Pebble takes in as a whole, with the clocks as they were at the
-//     end of those segments. Then the segments are used again. Pebble has no log of its own and is never written to
-//     otherwise.
+//   - The write-ahead log (engine/wal) is a sequence of segments; a tick is one record and one write. It doubles as the
+//     replication log: an index in memory (dots.go) finds the dots that another owner may still request.
+//   - Memory (engine/rows) holds, within a budget, the recently used rows and all rows that the sorted store does not
+//     have yet. While the data fits, reads and writes use nothing else.
+//   - The sorted store (engine/sorted) is Pebble. When the log grows, a checkpoint writes everything that exists only
+//     in its older segments to sorted tables, with the clocks as of the end of those segments. Pebble ingests the
+//     tables atomically, and the segments are reused. Pebble has no log of its own and gets no other writes.
 //
-// The files below them are those of engine/files; what their bytes mean is in engine/format.
+// Package engine/files provides the file system, and engine/format defines the encodings.
 //
-// This package says in which order the three are used. It is built in floors (floors.go): each is a type that stands on
-// the one before and can name nothing above. Read them from the ground up:
+// # Layers
 //
-//	journal      gathers a tick and puts it into the log    tick.go, dots.go, durability.go
-//	dotLog       the log of dots, above the horizon         dotlog.go, horizon.go, durable.go
-//	reader       reads rows, one by one, in order, by numberread.go, scan.go, range.go, list.go, sample.go, count.go
-//	writer       changes rows                               write.go, walk.go, candidates.go
-//	reaper       shows the rows that are dead               dead.go
-//	sweeper      drops what flushes dropped                 flush.go
-//	hints        keeps rows for owners that are away        hints.go
-//	checkpoints  ends ticks, and spills the log to Pebble   turn.go, checkpoint.go, spiller.go, logcap.go
-//	lives        makes, renews and drops replicas           lives.go, guest.go, run.go
-//	Store        opens and closes                           store.go, meta.go, countfile.go
-//	opening      finds out what the last run left           open.go, load.go, recover.go, replayrow.go, lost.go
+// This package coordinates the tiers. It is built in layers (floors.go): each is a type that embeds the previous one
+// and cannot refer to a later one. From the bottom:
 //
-// A large collection is one row, too, but neither kept nor logged in one piece (engine/rows, replayrow.go): a write
-// costs what it changes, and the log has the change alone.
+//	journal      builds a tick and appends it to the log  tick.go, dots.go, durability.go
+//	dotLog       the replication log and GC watermark     dotlog.go, horizon.go, durable.go
+//	reader       point reads, scans and samples           read.go, scan.go, range.go, list.go, sample.go, count.go
+//	writer       modifies rows                            write.go, walk.go, candidates.go
+//	reaper       finds rows to garbage-collect            dead.go
+//	sweeper      removes flushed rows                     flush.go
+//	hints        stores hints for unreachable owners      hints.go
+//	checkpoints  ends ticks and writes checkpoints        turn.go, checkpoint.go, spiller.go, logcap.go
+//	lives        creates, renews and drops replicas       lives.go, guest.go, run.go
+//	Store        the public type; Close                   store.go, meta.go, countfile.go
+//	opening      Open and crash recovery                  open.go, load.go, recover.go, replayrow.go, lost.go
 //
-// Why they agree. Pebble is changed in single steps, and after each it holds the state at some tick, its mark, but for
-// rows that were written again behind the mark, which may be older there; the log behind the mark has those. Large
-// collections may be newer there instead, and to replay the log on them changes nothing. A step is taken only after an
-// fsync of the log up to the last write that was seen when the step was put together, so Pebble never holds what the
-// log may still lose, nor lacks what only a lost record would make up. Open reads Pebble, then the log behind the mark,
-// in sequence, and stops where it ends.
+// A large collection is one row too, but is neither stored nor logged in one piece (engine/rows, replayrow.go). The
+// cost of a write depends on what it changes, and the log holds only the delta.
 //
-// Open then counts the rows, which verifies every checksum and fills memory. After a clean stop the counters are in a
-// file (countfile.go), and when the sorted store is large they are taken from there: rows are then read, and verified,
-// when they are asked for.
+// # Recovery
 //
-// Where the log ends early is judged by what lies behind: each record says up to where everything was durable when it
-// was written. When nothing behind knew the missing record to be durable, a crash tore it, and it is cut; but not
-// behind a clean stop, which tears none. Else the disk lost what it had promised to keep (lost.go): the state before
-// that is a state of the past, which Open takes, says so (TailMayBeLost) and keeps the damaged segments aside. A
-// replica whose clock may say more than its rows hold must not take part: it begins empty, to be filled.
+// Pebble changes in atomic steps. After each, it holds the state as of one tick, its mark. A row that was rewritten
+// after the mark may be older in Pebble, but the log after the mark has it. A large collection may be newer, and
+// replaying the log onto it changes nothing. A step is taken only after the log is fsynced up to the last write that
+// the step saw, so Pebble never holds what the log could still lose, and never depends on a record that could be lost.
+// Open reads Pebble, then replays the log from the mark to its end.
 //
-// Every row carries a format version and a checksum over its own name and value, made once when it is put, and
-// verified whenever it is read from the sorted store: a flipped bit, or a row that ended up under another key, is
-// ErrUnreadable and never data. Records and entries of the log have their own.
+// Open then counts the rows, which verifies every checksum and warms memory. After a clean shutdown the counts are in a
+// file (countfile.go), which Open uses if the sorted store is large. Rows are then read and verified on demand.
 //
-// A full disk: Full says so before anything is done, while the room allocated for the segment still holds what is
-// under way. Reads go on, nothing is lost, and it ends by itself. Small files are written even without a free byte
-// (engine/files). A failed fsync, or a failed write for any other reason, ends the store.
+// Each log record states how much of the log was durable when it was written. If a record is unreadable and no later
+// one says that it was durable, a crash tore it, and the log is truncated there. That cannot happen after a clean
+// shutdown. Otherwise the disk has lost durable data (lost.go): Open recovers the earlier state, reports it
+// (TailMayBeLost) and keeps the corrupt segments aside. A replica whose clock may claim more than its rows hold starts
+// empty and needs a full sync.
 //
-// A Store has a single caller: its methods, and the replicas that it hands out, are not safe for concurrent use.
-// Exceptions: Sync, Stats, Meta and SetMeta may run beside anything but Close; Sync and Stats also beside and after it.
-// The store has two goroutines of its own, one that makes the next segment ready and one that fills Pebble; both end
-// at Close. No method waits for time to pass. EndTick waits for the second of them only when the log is at its limit.
-// No mutex is held across a wait.
+// # Corruption and disk errors
 //
-// It does not decide anything about causality (package causal does), issues no dots, talks to nobody, and never
-// repairs from elsewhere: what is unreadable is reported to the caller (Walk verifies all rows).
-// What to reap, to trim and to adopt is the caller's decision; the store does it in one step with the horizon
-// (horizon.go).
+// Every row carries a format version and a checksum of its name and value, computed when it is put and verified
+// whenever it is read from the sorted store. A flipped bit, or a row under the wrong key, yields ErrUnreadable and
+// never data. Log records and entries have their own checksums.
+//
+// Full reports a full disk in advance, while the space allocated for the current segment still holds the writes in
+// progress. Reads continue, nothing is lost, and the state clears when space is freed. Small files can be written even
+// without free space (engine/files). A failed fsync, or any other failed write, stops the store.
+//
+// # Concurrency
+//
+// A Store and the replicas that it returns are not safe for concurrent use. The exceptions are Sync, Stats, Meta and
+// SetMeta, which may run concurrently with anything but Close; Sync and Stats may also run during and after Close. The
+// store has two goroutines, one that prepares the next segment and one that writes to Pebble. Close ends both. EndTick
+// waits for the second only when the log is at its size limit. No method sleeps, and no mutex is held across a wait.
+//
+// The engine makes no decisions about causality (package causal does), issues no dots and contacts no other node. It
+// reports unreadable rows to the caller, which repairs them (Walk verifies all rows). The caller also decides what to
+// collect, trim and adopt; the store applies that atomically with the GC watermark (horizon.go).
 package engine

@@ -1,9 +1,10 @@
-// Package files is the file system under a store: one on which nothing goes wrong unseen.
+// Package files wraps the file system under a store so that no failure goes unnoticed.
 //
-//   - A failed fsync is told at once, before whoever asked for it sees the error (files.go): it must never be repeated.
-//   - Small files are written even without a free byte, at the cost of ballast (ballast.go).
-//   - Blocks of sorted tables that are damaged are found before Pebble sees them (blocks.go).
-//   - Replace, SyncDir and MakeDirs leave all or nothing of what they do behind a power cut.
+//   - A failed fsync is reported at once, before its caller sees the error (files.go), because it must never be
+//     retried.
+//   - Small files can be written on a full disk, by releasing reserved space (ballast.go).
+//   - Corrupt blocks of sorted tables are detected before Pebble reads them (blocks.go).
+//   - Replace, SyncDir and MakeDirs are atomic across a power failure.
 //
-// It knows nothing of what is in the files.
+// The package does not interpret the contents of the files.
 package files

@@ -1,7 +1,6 @@
-// Package format is what the bytes of a store mean, wherever they are: names of rows (names.go), the seal of a value
-// (seal.go), what a record of the log is made of (entry.go), and the row that is left of a processed dot when its
-// segment is gone (dotrow.go).
+// Package format defines the storage encodings: row names (names.go), the checksum envelope of a value (seal.go), the
+// entries of a log record (entry.go), and the row that records a processed dot after its log segment is recycled
+// (dotrow.go).
 //
-// All of it is on disks that exist: kinds and keyspaces are appended, never given a second meaning. It reads and writes
-// no file, and does not know what a store does with a row.
+// Existing disks hold all of these, so kinds and keyspaces may be added but never redefined. The package does no I/O.
 package format

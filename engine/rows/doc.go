@@ -1,14 +1,13 @@
-// Package rows keeps sealed rows by name: those used last, and all that the sorted store does not have yet, in memory,
-// within a budget; the others are read from the sorted store when they are asked for.
+// Package rows is the store's memory tier. Within a budget, it holds the recently used rows and all rows that the
+// sorted store does not have yet. Other rows are read from the sorted store on demand.
 //
-//   - Memory (memory.go) finds, takes and forgets rows. They lie as records in slabs (slab.go); a table for each
-//     partition finds them (table.go). A large collection lies beside the slabs, and a record stands for it
-//     (large.go).
-//   - Garbage is reclaimed, and rows that nobody uses leave memory, at the pace of writing (reclaim.go, uses.go).
-//   - Rows are shown in order with those of the sorted store (scan.go), range by range for whoever comes again
-//     (order.go), or as they were at a moment (still.go).
-//   - What the sorted store lacks is gathered for it, by segments of the log (spill.go).
+//   - Memory (memory.go) finds, inserts and evicts rows. Rows are records in slabs (slab.go), indexed by one table per
+//     partition (table.go). A large collection lives outside the slabs, and a record refers to it (large.go).
+//   - Garbage is reclaimed, and unused rows are evicted, in proportion to the write rate (reclaim.go, uses.go).
+//   - Scans merge memory with the sorted store in order (scan.go), resume range by range (order.go), or read a snapshot
+//     (still.go).
+//   - Checkpoints collect, per log segment, the rows that the sorted store lacks (spill.go).
 //
-// Memory has a single caller, but for Evicted, and for what was gathered. It writes nothing to the disk: that a row is
-// in the log is its caller's business, and so is what a row says about causality.
+// Memory is not safe for concurrent use, except for Evicted and the rows collected for a checkpoint. It writes nothing
+// to disk: the caller logs each row, and interprets its causal metadata.
 package rows

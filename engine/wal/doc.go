@@ -1,17 +1,14 @@
-// Package wal is the write-ahead log of a store: records that are written once, in order, and read back when the store
-// opens.
+// Package wal is the store's write-ahead log. Records are appended in order, and replayed when the store opens.
 //
-//   - A row of segments, of which the last is written (log.go); the bytes of one (segment.go); the next one, which is
-//     made ready before it is needed (spares.go).
-//   - What is found after a stop or a crash (recover.go), also when the disk lost what it had promised to keep
-//     (damaged.go).
-//   - When there is no room for more (room.go).
+//   - The log is a sequence of segments, of which the last is being written (log.go, segment.go). The next segment is
+//     prepared in advance (spares.go).
+//   - Recovery handles clean shutdowns and crashes (recover.go), and disks that lost durable data (damaged.go).
+//   - A full disk is detected before a write fails (room.go).
 //
-// Each record says up to where everything was durable when it was written. So where the log ends early, what lies
-// behind says why: when nothing there knew the missing record to be durable, a crash tore it, and it is cut; else the
-// disk lost it.
+// Each record states how much of the log was durable when it was written. If a record is unreadable and no later one
+// says that it was durable, a crash tore it, and the log is truncated there. Otherwise the disk has lost it.
 //
-// Append, Rotate and Recycle have a single caller; Sync may come from anywhere. One goroutine makes segments ready,
-// until Close. The log does not know what a record says, nor when its segments are needed no more: that is its
-// caller's to say.
+// Append, Rotate and Recycle must be called by one goroutine at a time; Sync is safe for concurrent use. A background
+// goroutine prepares segments until Close. The log does not interpret records, and the caller tells it when a segment
+// is no longer needed.
 package wal

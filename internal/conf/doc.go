@@ -1,3 +1,3 @@
-// Package conf reads and rewrites configuration files in the form of redis.conf: a directive and its arguments on each
-// line. It does not know what directives mean.
+// Package conf reads and rewrites configuration files in the format of redis.conf: one directive and its arguments per
+// line. It does not interpret the directives.
 package conf

@@ -1,3 +1,3 @@
-// Package loglimit keeps a line that would come again and again from filling the log: one that anybody who can connect
-// may cause, or every read of a damaged block.
+// Package loglimit rate-limits log messages that could otherwise flood the log, such as those that any client can
+// trigger, or that every read of a corrupt block causes.
 package loglimit

@@ -1,8 +1,8 @@
-// Package rdb reads and writes values as Redis's DUMP and RESTORE have them: one value, in the form that it has in
-// Redis's database files, with a version and a checksum behind it.
+// Package rdb encodes and decodes the payload of Redis's DUMP and RESTORE commands: one value in RDB format, followed
+// by a version and a checksum.
 //
-// Read is what any Redis from 2.8 on has written, but for modules and hashes whose fields expire. Written are the plain
-// forms, which all of them can read, and streams as Redis 7.0 writes them.
+// It reads what any Redis from 2.8 on writes, except module types and hashes with field TTLs. It writes the plain
+// encodings, which all those versions can read, and streams in the encoding of Redis 7.0.
 //
-// It knows no commands and no keys.
+// The package knows nothing of commands or keys.
 package rdb

@@ -1,5 +1,5 @@
-// Package tally adds up what several writers have added to a number, each by itself: whichever of their tallies meet,
-// in any order and however often, the sum is right. Numbers are exact decimals.
+// Package tally implements a counter CRDT. It records what each writer has added to a number, so that merging tallies
+// in any order, and any number of times, gives the right sum. Amounts are exact decimals.
 //
-// It knows no keys and no versions, and does not decide which number something was added to.
+// The package knows nothing of keys or versions, and does not decide which base value the increments apply to.
 package tally

@@ -1,49 +1,47 @@
-// Command chaos attacks a real cluster: `shoal serve` processes on the loopback interface, hostile clients, kill -9,
-// SIGSTOP, cut and slow networks, lost disks and restored backups.
+// Command chaos injects faults into a real cluster of `shoal serve` processes on the loopback interface: hostile
+// clients, kill -9, SIGSTOP, network partitions, slow links, lost disks and restored backups. Its subcommands are:
 //
-//	hostile         hostile bytes and hostile behaviour, at the client port and at the peer port. No node may die or
-//	                stall, grow without bound or lose descriptors, and what Redis answers to such bytes shoal
-//	                answers too (a redis-server is asked the same).
-//	failover        nodes are killed, stopped and restarted under load: what clients see, and when, and that every
-//	                acknowledged write reads back
-//	repair          faults while clients write: keys that are set once, sets that grow by VGET and VSET, a few keys
-//	                that are set, deleted and made to expire, and keys of sequential clients, whose every answer is
-//	                judged. After each stretch replicas must become equal by themselves, and every node must answer
-//	                what was acknowledged; at the end of a long run nothing may have gone on growing: memory, disk,
-//	                log entries, tombstones, descriptors, goroutines
-//	reads           nodes stand still, single links are cut and clocks jump, under --strict, while so much is read
-//	                that coordinators answer alone. No read may show less than was acknowledged before it
-//	ring            an operator's commands at random, several on top of each other, while clients write and nodes
-//	                die: nodes leave and come again, weights and zones change, plans are cancelled. After each
-//	                stretch all must be members, nothing may move any more, and what repair looks at is looked at
-//	accept NAME     one measured story each: a node that was down, wiped or damaged, a cut, carts and queues on both
-//	                sides of one, what catching up moves, what an idle node uses, what deletes leave behind; a
-//	                cluster that grows without clients and with them, weights and zones, a rolling upgrade, a
-//	                rollout with empty data directories, and its whole life; locks and rate limiters under faults;
-//	                and, without the proxy, hostile scripts, a thousand subscribers, and what locks and counters cost
-//	                beside a SET
+//   - hostile sends malformed input to the client port and the peer port, and misbehaves on both. No node may crash,
+//     stall, grow without bound or leak descriptors, and replies must match those of a redis-server.
+//   - failover kills, pauses and restarts nodes under load. It reports what clients see and when, and checks that every
+//     acknowledged write can be read.
+//   - repair injects faults while clients write: keys that are set once, sets that grow through VGET and VSET, a few
+//     keys that are set, deleted and expired, and keys of sequential clients whose every reply is checked. After each
+//     phase, replicas must converge on their own and every node must return the acknowledged writes. After a long run,
+//     memory, disk, log entries, tombstones, descriptors and goroutines must have stopped growing.
+//   - reads pauses nodes, cuts single links and makes clocks jump, under --strict and with enough reads that
+//     coordinators answer from their leases. No read may miss a write that was acknowledged before it.
+//   - ring issues random, overlapping operator commands while clients write and nodes crash: nodes leave and rejoin,
+//     weights and zones change, and plans are cancelled. After each phase, all nodes must be members, no partition may
+//     be moving, and the checks of repair must pass.
+//   - accept NAME runs and measures one scenario: a node that was down, wiped or corrupted; a network partition, with
+//     carts and queues on both sides; catch-up traffic; the cost of an idle node; what deletes leave behind; growth
+//     with and without clients; weights and zones; a rolling upgrade; a rollout with empty data directories; a
+//     cluster's whole life cycle; locks and rate limiters under faults; and, without the proxy, hostile scripts, a
+//     thousand subscribers, and the cost of locks and counters compared with SET.
 //
-// In the last four all nodes reach each other through a proxy in this program. A node announces its front's address;
-// whose connection arrives there the proxy finds in the kernel's table of sockets. So each direction of each pair can
-// be cut. A seed fixes the order of faults, not their moments: nothing here replays. To judge the registers of five
-// nodes strictly, run with --strict: a sloppy quorum may take a write where the next one does not look.
+// In the last four, nodes reach each other through a proxy in this program. Each node advertises its proxy address, and
+// the proxy identifies the dialing node from the kernel's socket table, so it can cut each direction of each link. A
+// seed fixes the order of faults but not their timing, so runs cannot be replayed. Use --strict to check the registers
+// of five nodes strictly, because consecutive sloppy quorums need not overlap.
 //
-// The faults of repair:
+// The faults of repair are:
 //
-//	kill stop       kill -9 and SIGSTOP of a node
-//	link cut        one link between two nodes, or one direction of it; a node, or a smaller side, from all others
-//	slow lossy      what a node sends, or both directions of a link, is late, or some of it has to be sent again
-//	storm roll      a node dies again and again while it starts; all nodes are restarted in turn
-//	move            a node comes back at another address
-//	full            a node's disk is full, or nearly: see disks.go for what that needs
-//	wipe backup     a node loses its folder, or gets an old copy of it back
+//	kill stop    kill -9 and SIGSTOP
+//	link cut     cut one link, or one direction of it; isolate a node or a minority
+//	slow lossy   delay what a node sends, or both directions of a link; force retransmissions
+//	storm roll   kill a node repeatedly during startup; restart all nodes in turn
+//	move         restart a node at another address
+//	full         fill a node's disk, or nearly: see disks.go for the requirements
+//	wipe backup  erase a node's data directory, or restore an old copy of it
 //
-// smoke.sh builds it and runs the first three, short, and one story. Longer runs by hand: see the flags.
+// smoke.sh builds the program, and runs short versions of the first three subcommands and one scenario. See the flags
+// for longer runs.
 //
-// Latencies are those of a machine that others use too. A process of its own sends PING to the attacked node and, at
-// the same moments, to a node that nobody attacks. What the second sees is the machine's noise, and so is the share of
-// the processors that other programs use: a round that was disturbed is run again. All these figures are printed.
+// Latencies depend on the machine's other load. A separate process sends PING to the node under test and, at the same
+// moments, to an undisturbed node. The latter's latency, and the CPU share of other programs, measure the noise, and a
+// noisy round is repeated. All these figures are printed.
 //
-// It makes no rows vanish: test/sim does. It measures no throughput.
-// It needs Linux: memory and descriptors of the nodes are read from /proc.
+// chaos does not make individual rows vanish (test/sim does) or measure throughput. It needs Linux, because it reads
+// the nodes' memory and descriptors from /proc.
 package main

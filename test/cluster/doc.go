@@ -1,8 +1,8 @@
-// Package cluster runs whole clusters in memory: real nodes (package node, with their store, transport, gossip and
-// front door) inside a testing/synctest bubble, so in virtual time, on disks that can lose what was not synced and a
-// network that can be cut, driven by a stock Redis client. Each test is one promise to a user.
+// Package cluster tests whole clusters in one process. It runs real nodes (package node, with its store, transport,
+// gossip and RESP server) in virtual time inside a testing/synctest bubble, and drives them with a standard Redis
+// client. The simulated disks can lose unsynced data, and the simulated network can be partitioned. Each test checks
+// one guarantee to users.
 //
-// What the package does not do: it replays nothing (the order of goroutines is not recorded; test/sim is for that), it
-// uses no real disk, socket or signal (test/compat and test/load do), and it holds nothing that another package
-// imports.
+// Runs cannot be replayed, because goroutine scheduling is not recorded; test/sim is deterministic. The tests use no
+// real disks, sockets or signals; test/compat and test/load do. No other package imports this one.
 package cluster

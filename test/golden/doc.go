@@ -1,4 +1,4 @@
-// Package golden keeps what this program and its earlier versions have written: frames, rows, maps, segments of the
-// log. Whatever is in the files under testdata must be read for ever, since disks and peers have it. Nothing is ever
-// taken out of them.
+// Package golden manages golden files with the encodings that current and earlier versions have written: frames, rows,
+// ring maps and log segments. Disks and peers hold this data, so everything in the files under testdata must stay
+// readable, and no entry is ever removed.
 package golden

@@ -1,2 +1,3 @@
-// Package refusal knows which errors promise that nothing was written anywhere, for the programs that judge a cluster.
+// Package refusal identifies the errors that guarantee that a write was not applied anywhere, for the programs that
+// check a cluster's behavior.
 package refusal

@@ -1,2 +1,2 @@
-// Package server starts servers for the programs beside it, and speaks RESP2 and RESP3 with them.
+// Package server starts servers for the compatibility tests, and provides a RESP2 and RESP3 client for them.
 package server

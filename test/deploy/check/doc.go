@@ -1,11 +1,10 @@
-// Command check reads what is in deploy/ as the programs do that it is for. It is a module of its own, for what Helm,
-// Kubernetes and Docker bring along.
+// Command check validates the files in deploy/ with the libraries of the tools that consume them. It is a separate
+// module, because Helm, Kubernetes and Docker have many dependencies.
 //
-//	check chart CHART [name=value...]   renders the chart as `helm install` does, and prints it. The result is read
-//	                                    as strictly as Kubernetes' own types are written: a field that does not
-//	                                    exist, or has another type, is an error
-//	check pod CHART DIR [name=value...] writes what the chart's pod finds in its file system into DIR, and its
-//	                                    command line: test/deploy/pods.sh runs it
-//	check docker DIR                    reads DIR/compose.yaml, also with compose.tls.yaml, as `docker compose
-//	                                    config` does, and DIR/Dockerfile as BuildKit does; a warning is an error
+//   - "check chart CHART [name=value...]" renders the chart as `helm install` does, and prints it. It decodes the
+//     result strictly into Kubernetes' own types, so an unknown or mistyped field is an error.
+//   - "check pod CHART DIR [name=value...]" writes the files and the command line of the chart's pod to DIR, for
+//     test/deploy/pods.sh to run.
+//   - "check docker DIR" reads DIR/compose.yaml, with and without compose.tls.yaml, as `docker compose config` does,
+//     and DIR/Dockerfile as BuildKit does. A warning is an error.
 package main

@@ -1,3 +1,3 @@
-// Command golang does ../scenario.txt with client libraries in Go. It is a module of its own, since shoal needs none of
-// them.
+// Command golang runs ../scenario.txt with the Go client libraries. It is a separate module, so that shoal does not
+// depend on them.
 package main

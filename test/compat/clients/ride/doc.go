@@ -1,3 +1,3 @@
-// Command ride is a client of ride.sh: go-redis with its own settings. It sets keys and reads them back until SIGTERM,
-// and ends with status 1 if any of that failed. Arguments: host:port, plain or cluster.
+// Command ride is a client for ride.sh that uses go-redis with its default settings. It sets keys and reads them back
+// until SIGTERM, and exits with status 1 if any operation failed. Its arguments are host:port, and plain or cluster.
 package main
