@@ -82,7 +82,7 @@ func userOf(c *acl.Catalog, rules []string, place string) (u *acl.User, wrong st
 	if open != "" {
 		wrong = place + ": Unmatched parenthesis in selector definition."
 	}
-	syntax := false // of other errors only the first is told, since it may lead to the next
+	syntax := false // report only the first syntax error, because it may cause the next
 	for _, rule := range rules {
 		next, err := u.With(c, []string{rule})
 		bad := (*acl.RuleError)(nil)

@@ -81,7 +81,7 @@ func TestClientsShareABudget(t *testing.T) {
 
 // Very many connections that have not said the password send half requests and wait. They use up a small share of their
 // own: who knows the password gets in, and finds all of the clients' memory there.
-func TestStrangersHaveTheirOwnShare(t *testing.T) {
+func TestUnauthenticatedClientsHaveTheirOwnBudget(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		set := NewSettings()
 		set.ClientMemory.Store(600 << 10)
@@ -89,11 +89,11 @@ func TestStrangersHaveTheirOwnShare(t *testing.T) {
 		ln := newPipeListener()
 		s := startServer(t, Options{Settings: set, IsLoopback: func(net.Addr) bool { return true }}, ln)
 		half := "*10\r\n" + strings.Repeat("$16384\r\n"+strings.Repeat("x", 16384)+"\r\n", 9)
-		var strangers []net.Conn
+		var unauthenticated []net.Conn
 		var refused atomic.Int64
 		for range 2 * noAuthBudget / len(half) {
 			conn, _ := ln.connect(t)
-			strangers = append(strangers, conn)
+			unauthenticated = append(unauthenticated, conn)
 			go io.WriteString(conn, half)
 			go func() {
 				reply, _ := io.ReadAll(conn)
@@ -105,11 +105,11 @@ func TestStrangersHaveTheirOwnShare(t *testing.T) {
 			}()
 		}
 		synctest.Wait()
-		if n := int(refused.Load()); n == 0 || n == len(strangers) {
-			t.Errorf("%d of %d strangers were refused", n, len(strangers))
+		if n := int(refused.Load()); n == 0 || n == len(unauthenticated) {
+			t.Errorf("%d of %d unauthenticated clients were refused", n, len(unauthenticated))
 		}
 		if used := s.budgets.noAuth.used.Load(); used > noAuthBudget {
-			t.Errorf("strangers hold %d bytes", used)
+			t.Errorf("unauthenticated clients hold %d bytes", used)
 		}
 		begin := time.Now()
 		client, _ := ln.connect(t)
@@ -120,7 +120,7 @@ func TestStrangersHaveTheirOwnShare(t *testing.T) {
 				t.Errorf("who knows the password: %q, %v after %v", line, err, time.Since(begin))
 			}
 		}
-		for _, conn := range append(strangers, client) {
+		for _, conn := range append(unauthenticated, client) {
 			conn.Close()
 		}
 		for s.ConnCount() > 0 {

@@ -11,8 +11,8 @@ import (
 	"shoal/ring"
 )
 
-// topology is the ring as clients are told: who of the live owners serves which slots. Clients with TLS and those
-// without are told different ports, and of members that have none for them, that they serve nothing.
+// topology is the ring as CLUSTER SLOTS presents it: the live owners of each slot range. Clients with and without TLS
+// get different ports, and a member without a port for the client's kind serves no slots.
 type topology struct {
 	ring   *ring.Map
 	self   ring.NodeID
@@ -32,8 +32,8 @@ type slotRange struct {
 	owners      []ring.NodeID
 }
 
-// topology is the ring as it is now, nil while there is none. It is derived again only when the map or who seems alive
-// has changed: clients and INFO ask for it often, and it costs a walk over all partitions.
+// topology returns the current topology, or nil if there is no ring map. It is cached until the map or the set of live
+// members changes, because clients ask often and computing it visits all partitions.
 func (s *Server) topology(tls bool) *topology {
 	b := s.opts.Backend
 	m := b.Ring()
@@ -52,7 +52,7 @@ func (s *Server) topology(tls bool) *topology {
 	return t
 }
 
-// current reports whether the topology is that of the given map and of who is alive.
+// current reports whether the topology matches a ring map and the members' liveness.
 func (t *topology) current(m *ring.Map, self ring.NodeID, live func(ring.NodeID) bool) bool {
 	if t.ring != m || t.self != self {
 		return false
@@ -65,7 +65,7 @@ func (t *topology) current(m *ring.Map, self ring.NodeID, live func(ring.NodeID)
 	return true
 }
 
-// derived is the topology with everything that follows from it.
+// derived returns the topology after computing its lazy fields.
 func (t *topology) derived() *topology {
 	t.derive.Do(func() {
 		t.primary = make(map[ring.NodeID][][2]ring.Slot, len(t.ring.Members))
@@ -78,8 +78,7 @@ func (t *topology) derived() *topology {
 	return t
 }
 
-// newTopology asks once for every member whether it is alive, so that one reply does not contradict itself. A node is
-// alive to itself.
+// newTopology samples each member's liveness once, so that a reply is consistent. This node always counts as live.
 func newTopology(m *ring.Map, self ring.NodeID, live func(ring.NodeID) bool, tls bool) *topology {
 	t := &topology{ring: m, self: self, tls: tls, live: make(map[ring.NodeID]bool, len(m.Members))}
 	for _, x := range m.Members {
@@ -91,7 +90,7 @@ func newTopology(m *ring.Map, self ring.NodeID, live func(ring.NodeID) bool, tls
 	return t
 }
 
-// port is where clients of the topology's kind find a member, 0: nowhere.
+// port returns a member's port for the topology's kind of client, or 0 if it has none.
 func (t *topology) port(x ring.Member) int64 {
 	if t.tls {
 		return int64(x.TLS)
@@ -106,9 +105,8 @@ func plainPort(x ring.Member) int64 {
 	return 0
 }
 
-// extend adds a partition's slots, to the last range when that one has the same owners and ends just before. Clients
-// hold the whole list and ask for it often, so it is kept short. What no owner can serve to these clients this node
-// does.
+// extend adds the slots of a partition, and merges them into the last range if that is adjacent and has the same
+// owners. If no live owner has a port for these clients, this node serves the slots.
 func (t *topology) extend(p ring.Partition) {
 	var owners []ring.NodeID
 	live := false
@@ -135,8 +133,8 @@ func (t *topology) extend(p ring.Partition) {
 	t.ranges = append(t.ranges, slotRange{first, last, owners})
 }
 
-// primaryRanges are the slots whose first live owner the node is, as [first, last] pairs in order, merged where they
-// touch.
+// primaryRanges returns the slots of which a node is the preferred live coordinator, as sorted and merged [first, last]
+// pairs.
 func (t *topology) primaryRanges(id ring.NodeID) [][2]ring.Slot {
 	var found [][2]ring.Slot
 	for _, r := range t.ranges {

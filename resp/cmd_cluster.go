@@ -47,8 +47,8 @@ func withTopology(run func(c *Conn, t *topology, w *Writer)) Handler {
 	}
 }
 
-// writeSlots answers [first, last, node, node...] per range; a node is [host, port, id, metadata]. The live owners
-// stand in order, so that a client sends a key to the owner that coordinates it.
+// writeSlots writes [first, last, node, node...] for each range; a node is [host, port, id, metadata]. The preferred
+// coordinator comes first, so that clients send each key to it.
 func writeSlots(_ *Conn, t *topology, w *Writer) {
 	w.Array(len(t.ranges))
 	for _, r := range t.ranges {
@@ -67,8 +67,8 @@ func writeSlots(_ *Conn, t *topology, w *Writer) {
 	}
 }
 
-// writeShards answers one shard per member, with that member alone as its master: a shard knows one role per node, so
-// the other owners of a range cannot be told here.
+// writeShards writes one shard per member, with that member as its only node. A node has one role in a shard, so the
+// other owners of a range cannot be listed.
 func writeShards(_ *Conn, t *topology, w *Writer) {
 	w.Array(len(t.ring.Members))
 	for _, x := range t.ring.Members {

@@ -11,8 +11,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// debugCommands are what tests of clients and applications use. Whoever runs the node allows them by
-// enable-debug-command.
+// debugCommands are for testing clients and applications. The setting enable-debug-command allows them.
 func debugCommands() []*Command {
 	const f = FlagAdmin | FlagNoscript | FlagLoading | FlagStale
 	list := []*Command{
@@ -39,7 +38,7 @@ const errDebug = `ERR DEBUG command not allowed. If the enable-debug-command opt
 	`it from a local connection, ` +
 	"otherwise you need to set this option to yes with CONFIG SET."
 
-// Debug is who may use DEBUG: nobody, clients on this machine, or all.
+// Debug says which clients may use DEBUG: none, local ones, or all.
 type Debug int32
 
 // The values of enable-debug-command.

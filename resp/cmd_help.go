@@ -6,7 +6,7 @@ import (
 	"shoal/internal/types"
 )
 
-// withHelp gives a command that has subcommands one more, HELP, which tells of the others.
+// withHelp adds the HELP subcommand to a command that has subcommands.
 func withHelp(c *Command) {
 	if len(c.Subcommands) == 0 {
 		return
@@ -22,7 +22,7 @@ func withHelp(c *Command) {
 		}})
 }
 
-// usageOf shows arguments as people write them: <key> [SAMPLES <count>].
+// usageOf formats arguments in the usual notation: <key> [SAMPLES <count>].
 func usageOf(args []types.Argument) string {
 	text := ""
 	for _, a := range args {

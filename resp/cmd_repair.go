@@ -5,7 +5,7 @@ import (
 	"shoal/internal/types"
 )
 
-// The commands about the comparison of replicas.
+// The commands for hash-based anti-entropy.
 
 // runDivergence answers [peer, partitions compared, keys that differed, ms since] per peer.
 func runDivergence(_ *Server, c *Conn, _ [][]byte, w *Writer) {
@@ -32,7 +32,7 @@ func runDigest(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 	}
 }
 
-// runRepair begins comparisons in the background, of all partitions or one, and answers how many.
+// runRepair starts hash-based anti-entropy for one partition or all, and replies with the number of comparisons.
 func runRepair(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	partition := -1
 	m := c.backend.Ring()

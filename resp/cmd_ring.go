@@ -1,6 +1,6 @@
 package resp
 
-// ringCommands let an operator change which nodes there are and what they own. The node knows how.
+// ringCommands change the cluster's membership and data placement. The Backend implements them.
 func ringCommands() []*Command {
 	sub := func(name string, arity int, flags Flags) *Command {
 		return &Command{Name: name, Arity: arity, Flags: flags | FlagStale, Run: runRing}
@@ -33,17 +33,17 @@ func runRing(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-// runClusterMeet lets an empty node join another's cluster.
+// runClusterMeet joins an empty node to another node's cluster.
 func runClusterMeet(s *Server, c *Conn, args [][]byte, w *Writer) {
 	runRing(s, c, append([][]byte{args[0], []byte("meet")}, args[2:]...), w)
 }
 
-// runClusterForget gives up a dead node. One that is alive is refused, with what to type.
+// runClusterForget removes a permanently failed node. It fails for a live node.
 func runClusterForget(s *Server, c *Conn, args [][]byte, w *Writer) {
 	runRing(s, c, [][]byte{args[0], []byte("forget"), args[2]}, w)
 }
 
-// runClusterSlots is what moves single slots in Redis, for redis-cli --cluster reshard and the like.
+// runClusterSlots rejects the commands with which Redis moves single slots, as redis-cli --cluster reshard does.
 func runClusterSlots(_ *Server, _ *Conn, _ [][]byte, w *Writer) {
 	w.Error("ERR slots are spread by the nodes' weights, and data moves automatically: use 'RING WEIGHT NODE W' or " +
 		"'RING LEAVE NODE'")

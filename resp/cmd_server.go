@@ -48,7 +48,7 @@ func runSelfTest(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 	w.OK()
 }
 
-// runSave answers when a power cut would take nothing of what this node holds.
+// runSave replies once all of this node's data would survive a power failure.
 func runSave(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 	if s.opts.Sync == nil {
 		w.Error("ERR this server has no disk")
@@ -123,7 +123,7 @@ func runWait(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-// runRole is ROLE: every node takes writes, and none copies another's history.
+// runRole is ROLE. Every node accepts writes, so each reports master.
 func runRole(_ *Server, _ *Conn, _ [][]byte, w *Writer) {
 	w.Array(3)
 	w.BulkString("master")

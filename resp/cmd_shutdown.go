@@ -6,11 +6,11 @@ import (
 	"shoal/internal/types"
 )
 
-// ErrShutdown is why a node ends that a client told to.
+// ErrShutdown is the cause of a shutdown that a client requested.
 var ErrShutdown = errors.New("a client sent SHUTDOWN")
 
-// runShutdown is SHUTDOWN [NOSAVE | SAVE] [NOW] [FORCE] [ABORT]. The first four change nothing: what was acknowledged
-// is in the log. As in Redis, the answer is that the connection ends.
+// runShutdown is SHUTDOWN [NOSAVE | SAVE] [NOW] [FORCE] [ABORT]. The first four options have no effect, because
+// acknowledged writes are in the log. As in Redis, the connection closes without a reply.
 func runShutdown(s *Server, c *Conn, args [][]byte, w *Writer) {
 	save, noSave, abort := false, false, false
 	for _, arg := range args[1:] {

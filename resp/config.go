@@ -103,10 +103,10 @@ func changeable(srv *Server) parameterList {
 		{"list-max-ziplist-size", strconv.FormatInt(s.ListSize.Load(), 10),
 			setNumber(math.MinInt32, math.MaxInt32, s.ListSize.Store)},
 		{"maxclients", strconv.FormatInt(s.MaxClients.Load(), 10), setMaxClients},
-		{"maxmemory", strconv.FormatInt(s.MaxMemory.Load(), 10), andTell(setMemory(s.setMaxMemory))},
-		{"maxmemory-policy", s.MemoryPolicy.Load().Name, andTell(setPolicy)},
+		{"maxmemory", strconv.FormatInt(s.MaxMemory.Load(), 10), notifyNode(setMemory(s.setMaxMemory))},
+		{"maxmemory-policy", s.MemoryPolicy.Load().Name, notifyNode(setPolicy)},
 		{"maxmemory-samples", strconv.FormatInt(s.MemorySamples.Load(), 10),
-			andTell(setNumber(1, math.MaxInt32, s.MemorySamples.Store))},
+			notifyNode(setNumber(1, math.MaxInt32, s.MemorySamples.Store))},
 		{"maxmemory-clients", s.clientMemoryText(), setClientMemory},
 		{"notify-keyspace-events", srv.opts.Relay.Events().String(), setEvents(srv.opts.Relay)},
 		{"proto-max-bulk-len", strconv.FormatInt(s.MaxBulk.Load(), 10), setBytes(1<<20, 512<<20, s.MaxBulk.Store)},
@@ -135,8 +135,8 @@ func (l parameterList) find(name string) (parameter, bool) {
 	return l[i], true
 }
 
-// change checks a new value. A parameter that cannot change takes the value it has, and refuses any other: an OK to a
-// setting without effect would be a lie that somebody builds on.
+// change validates a new value. An immutable parameter accepts only its current value, so that no client gets OK for a
+// setting that has no effect.
 func (p *parameter) change(s *Settings, value string) (change func(), reason string) {
 	if p.set != nil {
 		return p.set(s, value)

@@ -14,7 +14,7 @@ import (
 type departure struct {
 	seen     *ring.Map
 	led      []bool                 // by partition: this node has been its preferred coordinator
-	leaving  atomic.Pointer[[]bool] // led as it was when the node was told to leave; nil: it stays
+	leaving  atomic.Pointer[[]bool] // led when the node began to leave; nil if it is not leaving
 	draining atomic.Bool
 }
 
@@ -27,7 +27,7 @@ type routing struct {
 // minAffinity is unlikely to be reached by a client that sends all keys to one of several nodes.
 const minAffinity = 4
 
-// Follow tells the server the node's ring map, and whether the node has handed over everything. Calls must not overlap.
+// Follow passes on the node's ring map, and whether the node has handed off all its data. Calls must not overlap.
 func (s *Server) Follow(m *ring.Map, draining bool) {
 	d := &s.departure
 	if d.draining.Load() != draining {

@@ -87,9 +87,8 @@ func clip(b []byte, n int) []byte {
 	return b
 }
 
-// errOfResult is the error text of a result that is not OK, and "" for one that is. The prefixes NOREPLICAS,
-// CLUSTERDOWN, TRYAGAIN and LOADING make clients retry by themselves: they are used only when certainly nothing was
-// written. UNCERTAIN is known to no client and so is never retried behind the caller's back.
+// errOfResult returns the error reply for a result, or "" if it is OK. Clients retry NOREPLICAS, CLUSTERDOWN, TRYAGAIN
+// and LOADING automatically, so these are used only if nothing was written. No client retries UNCERTAIN.
 func errOfResult(r *wire.Result) string {
 	switch r.Status {
 	case wire.OK:
@@ -113,7 +112,7 @@ func errOfResult(r *wire.Result) string {
 	}
 }
 
-// withDetail lets a node replace the words after the fixed prefix, never the prefix.
+// withDetail replaces the text after the prefix with the node's detail, if there is one.
 func withDetail(text, detail string) string {
 	if detail == "" {
 		return text

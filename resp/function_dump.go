@@ -95,8 +95,8 @@ func dumpedLength(b []byte) (n int, rest []byte, packed bool) {
 	return -1, nil, false
 }
 
-// unpackLZF is the inverse of Redis's compression, nil when the data is damaged: pieces as they are, and references to
-// what came before.
+// unpackLZF decompresses LZF data, which consists of literals and back-references. It returns nil if the data is
+// corrupt.
 func unpackLZF(b []byte, size int) []byte {
 	out := make([]byte, 0, min(size, 1<<20))
 	for len(b) > 0 {

@@ -188,8 +188,8 @@ func humanBytes(n int64) string {
 	return fmt.Sprintf("%.2f%c", size, units[i])
 }
 
-// persistenceFields say of Redis's snapshots and rewrites that none is made, or needed: what is acknowledged is in the
-// log. So whoever watches over the age of the last save sees no old one.
+// persistenceFields report that no snapshot or rewrite is running or needed, because acknowledged writes are in the
+// log. The last save is always now, so that monitoring does not alert on its age.
 func persistenceFields(s *Server) []InfoField {
 	loading := "0"
 	if s.Backend().Ready() != "" {

@@ -173,7 +173,7 @@ func (l *Libraries) save() error {
 	return nil
 }
 
-// load adds a library and answers its name, and what the other nodes are to be told.
+// load adds a library, and returns its name and the entries to send to the other nodes.
 func (l *Libraries) load(code []byte, replace bool, now int64) (name string, news []byte, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -188,7 +188,7 @@ func (l *Libraries) load(code []byte, replace bool, now int64) (name string, new
 	return lib.Name, news, err
 }
 
-// restore adds libraries, all or none, after it has removed all others if it is to flush.
+// restore adds all of the libraries or none. With flush it first removes the existing ones.
 func (l *Libraries) restore(codes [][]byte, flush, replace bool, now int64) (news []byte, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -210,7 +210,7 @@ func (l *Libraries) restore(codes [][]byte, flush, replace bool, now int64) (new
 	return l.write(now, gone, libs)
 }
 
-// remove removes a library, or all when there is no name. It answers nil where there is none.
+// remove removes a library, or all if name is "". It returns nil if there is no such library.
 func (l *Libraries) remove(name string, now int64) (news []byte, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -6,14 +6,14 @@ import (
 	"shoal/ring"
 )
 
-// Policy says what a node does when it holds more than maxmemory.
+// Policy is a value of maxmemory-policy.
 type Policy struct {
 	Name     string
 	By       Choice
 	Expiring bool // only keys that expire may go
 }
 
-// Choice is how the keys to evict are chosen.
+// Choice is how eviction selects keys.
 type Choice uint8
 
 // The choices. Nothing is evicted with Refuse: then writes that may make the data larger are refused.
@@ -70,8 +70,8 @@ func setMemory(store func(int64)) setter {
 	}
 }
 
-// andTell lets the node know of a change at once.
-func andTell(set setter) setter {
+// notifyNode makes a setter call Settings.MemoryChanged.
+func notifyNode(set setter) setter {
 	return func(s *Settings, value string) (func(), string) {
 		change, reason := set(s, value)
 		if reason != "" || s.MemoryChanged == nil {

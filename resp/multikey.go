@@ -6,9 +6,6 @@ import (
 	"shoal/ring"
 )
 
-// A command on several keys (types.Command.Across) is one operation where they are of one slot. It runs at its place
-// between batches, since each of its keys may be among theirs.
-
 // runMultiKey runs a multi-key command (types.Command.Across). It cannot join a batch, because any of its keys may be
 // in that batch.
 func runMultiKey(s *Server, c *Conn, args [][]byte, w *Writer) {

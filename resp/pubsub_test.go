@@ -171,7 +171,7 @@ func TestASubscriberThatDoesNotRead(t *testing.T) {
 }
 
 // All feeds together are bounded: the largest goes first.
-func TestFeedsTogether(t *testing.T) {
+func TestOutboxesShareMaxmemoryClients(t *testing.T) {
 	s, address := cmdServe(t, newCmdBackend())
 	s.Settings().ClientMemory.Store(6 << 20)
 	slow, quick, b := cmdDial(t, address), cmdDial(t, address), cmdDial(t, address)
@@ -190,7 +190,7 @@ func TestFeedsTogether(t *testing.T) {
 	}
 }
 
-func TestSoftLimitOfAFeed(t *testing.T) {
+func TestOutboxSoftLimit(t *testing.T) {
 	s := NewServer(Options{Backend: newCmdBackend(), Commands: Commands()})
 	f, limit := &outbox{total: &s.sockets.outboxBytes}, &bufferLimit{hard: 100, soft: 10, time: 5 * time.Second}
 	for _, x := range []struct {

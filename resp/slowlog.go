@@ -38,7 +38,7 @@ func (l *slowLog) add(now time.Time, d time.Duration, args [][]byte, c namedClie
 	l.list = append(l.list, call)
 	if over := len(l.list) - most; over > 0 {
 		clear(l.list[:over])
-		l.list = l.list[over:] // append moves what is left when there is no room behind it
+		l.list = l.list[over:] // append reallocates once the capacity is used up
 	}
 }
 

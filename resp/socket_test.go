@@ -265,7 +265,7 @@ func FuzzGuard(f *testing.F) {
 	f.Add("*2\r\n$3\r\nGET\r\n$1\r\nk\r\nPING\r\n", int64(1), false)
 	f.Add("*1\r\n$9223372036854775807\r\n", int64(2), true)
 	f.Add("SET \"a\\x41\" 'b'\n*0\r\n*-1\r\n", int64(3), false)
-	f.Add("*1\r\n$100000000\r\n", int64(4), true) // beyond the limit of strangers and that of all
+	f.Add("*1\r\n$100000000\r\n", int64(4), true) // beyond both the limit before AUTH and the general one
 	f.Fuzz(func(t *testing.T, data string, seed int64, noAuth bool) {
 		want, wantErr := reference(data, DefaultMaxBulk, noAuth)
 		got, errText := frame(t, splits(rand.New(rand.NewSource(seed)), data), noAuth)

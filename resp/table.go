@@ -6,8 +6,7 @@ import (
 	"shoal/internal/types"
 )
 
-// Commands is the one command table: every command shoal knows, and all that is told about them. Whatever is not in it
-// is answered as Redis answers an unknown command.
+// Commands returns the table of all commands that shoal supports, with their documentation.
 func Commands() *Table {
 	commands := slices.Concat(
 		connectionCommands(),
