@@ -123,8 +123,8 @@ func TestClusterCommands(t *testing.T) {
 		{"CLUSTER COUNTKEYSINSLOT x", "-ERR value is not an integer or out of range"},
 		{"CLUSTER MEET h 1", `"meet h 1"`},
 		{"CLUSTER FORGET n3", `"forget n3"`},
-		{"CLUSTER SETSLOT 7 IMPORTING x", "-ERR slots are spread by the nodes' weights, and data moves automatically: " +
-			"use 'RING WEIGHT NODE W' or 'RING LEAVE NODE'"},
+		{"CLUSTER SETSLOT 7 IMPORTING x", "-ERR slots are spread by the nodes' weights, and data moves " +
+			"automatically: use 'RING WEIGHT NODE W' or 'RING LEAVE NODE'"},
 		{"RING PLAN weight n1 2", `"PLAN weight n1 2"`},
 		{"RING LEAVE n9", `-ERR no node of this cluster is called "n9"`},
 		{"RING LEAVE", "-ERR wrong number of arguments for 'ring|leave' command"},

@@ -261,7 +261,7 @@ func randomRequests(rng *rand.Rand) string {
 
 func pick(rng *rand.Rand, from string) byte { return from[rng.Intn(len(from))] }
 
-func FuzzGuard(f *testing.F) {
+func FuzzSocket(f *testing.F) {
 	f.Add("*2\r\n$3\r\nGET\r\n$1\r\nk\r\nPING\r\n", int64(1), false)
 	f.Add("*1\r\n$9223372036854775807\r\n", int64(2), true)
 	f.Add("SET \"a\\x41\" 'b'\n*0\r\n*-1\r\n", int64(3), false)

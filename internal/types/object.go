@@ -14,8 +14,7 @@ var objectCommands = []*Command{
 		Help: helpObject("Returns 1: values are not shared", "2.2.3", nil)},
 	{Name: "object|idletime", Code: codeIdle, Arity: 3, Keys: secondKey, Run: idle,
 		Help: helpObject(
-			"Returns the seconds since the key was accessed, or since it was written if maxmemory does not track "+
-				"access",
+			"Returns the seconds since the last access, or since the last write if accesses are not tracked",
 			"2.2.3", tipsVaries)},
 	{Name: "object|freq", Code: codeRate, Arity: 3, Keys: secondKey, Run: frequency,
 		Help: helpObject("Returns the key's logarithmic access counter, which the LFU eviction policies use", "4.0.0",
