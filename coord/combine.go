@@ -9,27 +9,26 @@ import (
 	"shoal/internal/wire"
 )
 
-// Combiner makes one operation, a chain, of the same command that several clients send to one key within a tick: a
-// queue or a leaderboard that everybody writes to then costs one quorum and one entry of the log for all of them. It is
-// the flat combining of Hendler, Incze, Shavit and Tzafrir (2010). Nobody waits for it, since nothing leaves before the
-// tick ends.
+// Combiner turns the same command from several clients, on one key and within one tick, into a single operation: a
+// chain. A hot queue or leaderboard then costs one quorum and one log entry for all of them. This is the flat combining
+// of Hendler, Incze, Shavit and Tzafrir (2010). It adds no latency, because nothing is sent before the tick ends.
 //
-// Only commands with the flag types.Combines are combined, and only with their like, so that each needs of the owners
-// what it would have needed alone. A client's lone operation of any kind, if it is small, is taken, too, and stays by
-// itself: in one batch with those of others, the waits for their rows overlap (Store.Touch).
+// Only commands with the flag types.Combines are combined, and only with the same command, so each needs the quorum it
+// would have needed alone. A client's single small operation of any kind is batched too, but stays separate, so that
+// the cache misses for the rows overlap (Store.Touch).
 //
-// The zero value is ready. It is not safe for concurrent use.
+// The zero value is ready to use. It is not safe for concurrent use.
 type Combiner struct {
 	Saved uint64 // operations that became part of another
 
-	open   *combined      // of this tick, nil: none
-	byKey  map[uint64]int // the operation of open that others may join, by a hash of key and code
+	open   *combined      // this tick's batch; nil: none
+	byKey  map[uint64]int // the operation in open that others may join, by a hash of key and code
 	all    []*combined    // by token
-	ended  []*combined    // in this tick, whose frames may still name their operations
+	ended  []*combined    // ended in this tick; outgoing messages may still point to their operations
 	unused []*combined
 }
 
-// combined is the batch that stands for those of several clients.
+// combined is one batch that replaces those of several clients.
 type combined struct {
 	token   uint64
 	ops     []wire.Op
@@ -38,51 +37,51 @@ type combined struct {
 	left    int // operations without a result
 }
 
-// share says whose an operation is.
+// share lists the clients that share one operation.
 type share struct {
 	first, last int // in senders
 	n           int // senders
 	code        types.Code
 	commands    int
-	chain       types.Chain // where n > 1
+	chain       types.Chain // used if n > 1
 }
 
-// sent is an operation of a client's batch.
+// sent is an operation in a client's own batch.
 type sent struct {
 	token   uint64
 	index   int
-	next    int // who shares the operation, in senders
-	chained int // commands, if it is a chain of one command; else 0
+	next    int // the next sender of the same operation, in senders
+	chained int // the number of commands if it is a chain of one command, else 0
 }
 
-// CombinedToken is set in the tokens of a Combiner's batches. The caller's own must not have it.
+// CombinedToken is set in the tokens of a Combiner's batches. The caller's own tokens must not have it.
 const CombinedToken = 1 << 31
 
-// Bounds of what is combined: one client's large value must not hold the others up.
+// Limits on combining: one client's large value must not delay the others.
 const (
-	combinedMost  = 64      // commands of a chain
-	combinedBytes = 4 << 10 // of each client's part
-	combinedKept  = 4096    // operations for which memory is kept between ticks, in each of
-	combinedIdle  = 16      // so many batches
-	combinedArgs  = 512     // arguments of a chain for which memory is kept
+	maxChainCommands = 64      // in one chain
+	maxCombinedBytes = 4 << 10 // of each client's operation
+	maxKeptOps       = 4096    // a batch with more operations frees its memory
+	maxIdleBatches   = 16      // idle batches that keep their memory
+	maxKeptArgs      = 512     // a chain with more arguments frees its memory
 )
 
-// combines reports whether an operation may be combined with others of a command. chained is how often it has that
-// command if it is a client's own chain, else 0.
+// combines reports whether an operation may be combined with others of the same command. chained is the number of
+// commands if it is a client's own chain, else 0.
 func combines(op *wire.Op) (code types.Code, chained int, ok bool) {
 	if !op.Code.Write() {
 		return 0, 0, false
 	}
 	code, chained = types.Repeated(op.Code, op.Args)
 	cmd := code.Command()
-	return code, chained, cmd != nil && cmd.Flags&types.Combines != 0 && op.By == 0 && op.Size() <= combinedBytes
+	return code, chained, cmd != nil && cmd.Flags&types.Combines != 0 && op.By == 0 && op.Size() <= maxCombinedBytes
 }
 
-// Add takes a client's batch in the place of Machine.Exec, if it is one small operation or some of it may be combined,
-// and reports whether it did. The operations' bytes must stay unchanged until their results have come.
+// Add takes a client's batch instead of Machine.Exec, if it is one small operation or has one that can be combined, and
+// reports whether it did. The operations' bytes must stay unchanged until their results arrive.
 func (c *Combiner) Add(token uint64, ops []wire.Op) bool {
 	for i := range ops {
-		if _, _, ok := combines(&ops[i]); ok || len(ops) == 1 && ops[0].Size() <= combinedBytes {
+		if _, _, ok := combines(&ops[i]); ok || len(ops) == 1 && ops[0].Size() <= maxCombinedBytes {
 			c.take(token, ops)
 			return true
 		}
@@ -125,7 +124,7 @@ func (c *Combiner) begin() {
 
 // add appends the operation of the newest sender.
 func (x *combined) add(op *wire.Op, code types.Code) {
-	if len(x.shares) == len(x.ops) { // else there is one whose chain has memory already
+	if len(x.shares) == len(x.ops) { // otherwise reuse a share and its chain's memory
 		x.shares = append(x.shares, share{})
 	}
 	s, newest := &x.shares[len(x.ops)], len(x.senders)-1
@@ -138,7 +137,7 @@ func (x *combined) add(op *wire.Op, code types.Code) {
 func (x *combined) join(at int, op *wire.Op, code types.Code) bool {
 	s, first, newest := &x.shares[at], &x.ops[at], len(x.senders)-1
 	commands := s.commands + max(1, x.senders[newest].chained)
-	if commands > combinedMost || s.code != code || !bytes.Equal(first.Key, op.Key) {
+	if commands > maxChainCommands || s.code != code || !bytes.Equal(first.Key, op.Key) {
 		return false
 	}
 	if s.n == 1 {
@@ -150,7 +149,7 @@ func (x *combined) join(at int, op *wire.Op, code types.Code) bool {
 	return true
 }
 
-// Batch ends the taking, and returns what Machine.Exec is to be given before the tick ends; no operations: nothing.
+// Batch closes this tick's batch and returns it, to be passed to Machine.Exec before the tick ends. It may be empty.
 func (c *Combiner) Batch() (token uint64, ops []wire.Op) {
 	x := c.open
 	if x == nil {
@@ -166,7 +165,7 @@ func (c *Combiner) Batch() (token uint64, ops []wire.Op) {
 	return x.token, x.ops
 }
 
-// Split gives put the result of each client's operation that d, whose token has CombinedToken, stands for.
+// Split calls put with the result of each client operation that d stands for. d's token must have CombinedToken.
 func (c *Combiner) Split(d *Done, put func(token uint64, index int, r wire.Result)) {
 	x := c.all[d.Token&^CombinedToken]
 	if x.left--; x.left == 0 {
@@ -188,21 +187,21 @@ func (c *Combiner) Split(d *Done, put func(token uint64, index int, r wire.Resul
 	}
 }
 
-// Reset ends the tick: its frames have been encoded.
+// Reset ends the tick. Call it after the tick's frames have been encoded.
 func (c *Combiner) Reset() {
 	for _, x := range c.ended {
 		for i := range x.ops {
 			chain := &x.shares[i].chain
-			if chain.Reset(); cap(chain.Args) > combinedArgs {
+			if chain.Reset(); cap(chain.Args) > maxKeptArgs {
 				*chain = types.Chain{}
 			}
 		}
 		clear(x.ops)
-		if x.ops, x.senders = x.ops[:0], x.senders[:0]; cap(x.senders) > combinedKept {
+		if x.ops, x.senders = x.ops[:0], x.senders[:0]; cap(x.senders) > maxKeptOps {
 			*x = combined{token: x.token}
 		}
-		if c.unused = append(c.unused, x); len(c.unused) > combinedIdle { // the last ones are used first
-			old := c.unused[len(c.unused)-1-combinedIdle]
+		if c.unused = append(c.unused, x); len(c.unused) > maxIdleBatches { // the newest are reused first
+			old := c.unused[len(c.unused)-1-maxIdleBatches]
 			*old = combined{token: old.token}
 		}
 	}

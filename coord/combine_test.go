@@ -129,7 +129,7 @@ func TestACombinerAllocatesNothingAfterABurst(t *testing.T) {
 		}
 		c.Reset()
 	}
-	atOnce(3 * combinedIdle)
+	atOnce(3 * maxIdleBatches)
 	if n := testing.AllocsPerRun(10, func() { atOnce(2) }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
@@ -150,11 +150,11 @@ func TestWhatIsNotCombined(t *testing.T) {
 	var c Combiner
 	tracked := op("rpush", "v")
 	tracked.By = 7
-	large := op("rpush", strings.Repeat("v", combinedBytes))
+	large := op("rpush", strings.Repeat("v", maxCombinedBytes))
 	if c.Add(1, []wire.Op{op("get"), plainSet("v"), op("hsetnx", "f", "v"), tracked, large, {Code: wire.OpFlush}}) {
 		t.Error("a batch was taken of which nothing may be combined")
 	}
-	for i := range combinedMost + 1 {
+	for i := range maxChainCommands + 1 {
 		c.Add(uint64(i), []wire.Op{op("rpush", "v")})
 	}
 	if _, ops := c.Batch(); len(ops) != 2 {

@@ -9,20 +9,20 @@ import (
 	"shoal/internal/wire"
 )
 
-// Evaluator runs commands on this node's rows, gives what they write its dots, and stores that. It knows of no other
-// node: when a command may run, and who must hear of the outcome, is decided by the Machine.
+// Evaluator runs commands on this node's rows, assigns dots to what they write, and stores it. It knows nothing of
+// other nodes: the Machine decides when a command may run and who must receive the result.
 type Evaluator struct {
 	*local
-	events *[]types.KeyEvent // of the tick
+	events *[]types.KeyEvent // of this tick
 	hlc    uint64
-	uses   Uses        // nil: none are remembered
+	uses   Uses        // nil: usage is not tracked
 	call   types.Call  // see run
 	space  types.Space // see evaluate
 	writer int64       // see Writer
 }
 
-// run runs an operation's command on a row at now, which is by the wall clock. Nothing is written by that: commit does.
-// The call is valid until the next one.
+// run runs an operation's command on a row at the wall-clock time now. It stores nothing; commit does. The call is
+// valid until the next run.
 func (e *Evaluator) run(now int64, op *wire.Op, row causal.Row) *types.Call {
 	c := &e.call
 	c.Code, c.Key, c.Args, c.Streams = op.Code, op.Key, op.Args, op.Streams
@@ -46,8 +46,8 @@ func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Picture {
 	return types.Picture{Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock}
 }
 
-// contain runs a command, which is abandoned if it panics. A command changes nothing but its own picture, so the node
-// can go on; if it ended instead, a client that tries again would end the next owner, too.
+// contain runs a command and abandons it if it panics. A command changes only its own snapshot, so the node can go on.
+// If the node crashed instead, a retrying client would crash the next owner too.
 func (e *Evaluator) contain(op *wire.Op, run func(), abandon func(errText string)) {
 	if e.cfg.Panicked != nil {
 		defer func() {
@@ -61,12 +61,12 @@ func (e *Evaluator) contain(op *wire.Op, run func(), abandon func(errText string
 	run()
 }
 
-// evalRead is the operation's answer on a row at now.
+// evalRead is a read's result on a row at the wall-clock time now.
 func (e *Evaluator) evalRead(now int64, op *wire.Op, row causal.Row) wire.Result {
 	return wire.Reply(e.run(now, op, row).Reply)
 }
 
-// commit issues the dots of what a command wrote and stores it.
+// commit issues the dots of what a command wrote, and stores it.
 func (e *Evaluator) commit(op *wire.Op, c *types.Call) {
 	rep := e.store.Replica(op.Partition)
 	for range c.Dots {
@@ -85,8 +85,8 @@ func (e *Evaluator) commit(op *wire.Op, c *types.Call) {
 	}
 }
 
-// evaluate runs an operation on the rows that its keys have now, and adds those that it touches besides. The outcome is
-// in e.space.
+// evaluate runs a multi-key operation on the current rows of its keys, and adds any other keys that it touches to the
+// group. The outcome is in e.space.
 func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 	e.space.Begin(op.Slot, e.snapshot(now, op))
 	for i := range g.keys {
@@ -107,7 +107,7 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 	return err
 }
 
-// commitAll stores what ran on e.space, all of it or nothing, and answers its result.
+// commitAll atomically stores what ran in e.space. It returns res, or an error if the rows are too large.
 func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) wire.Result {
 	changes := e.space.Changes()
 	if len(changes) == 0 {
@@ -139,9 +139,9 @@ func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) wire.Resul
 	return res
 }
 
-// tooLarge says why a write is refused after which the key's values would take more than an owner's share of what
-// owners can tell each other. Each owner may be alone on its side of a cut, and afterwards their values stand side by
-// side: beyond MaxRow they would never be replicated. A write that only removes goes on.
+// tooLarge returns an error if a write would make a key's values exceed one owner's share of MaxRow. In a network
+// partition each owner may write alone, and afterward all their values are siblings: beyond MaxRow they could never be
+// replicated. A write that only removes is allowed.
 func (e *Evaluator) tooLarge(c *types.Call) (errText string) {
 	if len(c.Dots) == 0 || e.cfg.MaxRow == 0 {
 		return ""
@@ -154,7 +154,7 @@ func (e *Evaluator) tooLarge(c *types.Call) (errText string) {
 		"remove siblings (VGET, VDEL)", bytes, most)
 }
 
-// tooLargeTogether is tooLarge for rows that travel together.
+// tooLargeTogether is tooLarge for rows that are sent in one message.
 func (e *Evaluator) tooLargeTogether(changes []types.Change) (errText string) {
 	most, bytes := e.cfg.MaxRow/max(1, e.ring.N), 0
 	for i := range changes {
@@ -167,9 +167,10 @@ func (e *Evaluator) tooLargeTogether(changes []types.Change) (errText string) {
 		"ERR the values of the keys would take %d bytes together, and the most is %d: write less at once", bytes, most)
 }
 
-// Notify says which events anybody wants to know of. They are told when the coordinator has stored what they are about:
-// whoever reads the key from then on asks it, too. Of a claim that too few owners take it is told all the same.
+// Notify sets which keyspace events are wanted. An event is published when the coordinator has stored its write,
+// because every later read asks the coordinator too. It is published even for a conditional write that then loses its
+// vote.
 func (e *Evaluator) Notify(wanted types.Events) { e.call.Rules.Events = wanted }
 
-// Writer is the client, by Op.By, whose write is being stored: for the Store, during Put. 0: it is not known.
+// Writer is the client, by Op.By, whose write is being stored, or 0 if it is unknown. The Store may call it during Put.
 func (e *Evaluator) Writer() int64 { return e.writer }

@@ -5,19 +5,19 @@ import (
 	"shoal/internal/wire"
 )
 
-// Uses is what this node remembers of the use of keys, so that it can evict those which are needed least.
+// Uses tracks how keys are used on this node, so that the least needed ones can be evicted.
 type Uses interface {
 	Of(ref wire.Ref) types.Use
 	Set(ref wire.Ref, u types.Use)
-	// Overlook says whether rows that are looked at from now on are not used by that.
+	// Overlook sets whether the following lookups are left out of the usage.
 	Overlook(bool)
 }
 
-// Remembers tells the machine of the uses. nil: none are remembered.
+// Remembers sets the usage tracker; nil turns tracking off.
 func (e *Evaluator) Remembers(u Uses) { e.uses = u }
 
-// setUse lets a key begin with the use that its command says. To look at the key's row for the copies is a use, too, so
-// it is said once more when they are made.
+// setUse gives a key the initial usage that its command specifies, as RESTORE can. Reading the row to replicate it
+// counts as a use, so this is repeated when the operation finishes.
 func (e *Evaluator) setUse(op *wire.Op) {
 	if e.uses == nil {
 		return

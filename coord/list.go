@@ -10,35 +10,36 @@ import (
 	"shoal/ring"
 )
 
-// ListStore keeps the partition replicas of this node.
+// ListStore holds this node's partition replicas.
 type ListStore interface {
 	Replica(p ring.Partition) *causal.Replica
-	// List shows the keys of a partition that have a value at now (unix ms), in order, from a place on. It looks at
-	// about limit rows, or maxBytes of them, and at those of one place together. next is where to go on; done: there
-	// are none. Neither: the store is getting ready, and is to be asked again in a later Tick. A row that cannot be
-	// read is shown as a tombstone. An error means that keys may be missing. What is shown is valid during the call.
+	// List calls fn, in order and starting at from, for the keys of a partition that have a value at now (Unix ms). It
+	// examines about limit rows or maxBytes, and never splits the rows at one cursor. next is where to continue, and
+	// done means that no rows are left. If next is from and done is false, the store is not ready: ask again in a later
+	// Tick. An unreadable row is reported as a tombstone. An error means that keys may be missing. The key is valid
+	// only during the call.
 	List(
 		p ring.Partition, from ring.Cursor, limit, maxBytes int, now int64,
 		fn func(at ring.Cursor, key []byte, kind causal.Kind),
 	) (next ring.Cursor, done bool, err error)
 }
 
-// ListConfig has times in milliseconds.
+// ListConfig is a Lister's settings. Times are in ms.
 type ListConfig struct {
 	Self     ring.NodeID
-	R        int   // owners that must answer, whatever reads are content with: nobody misses a key that was not shown
-	Timeout  int64 // until a page is given up
+	R        int   // owners that must answer; unlike for reads, there is no sloppy quorum
+	Timeout  int64 // until a page fails
 	Hedge    int64 // one more owner is asked after this long
-	MaxRows  int   // looked at for one page
-	MaxBytes int   // ... about
+	MaxRows  int   // rows examined for one page
+	MaxBytes int   // bytes examined for one page, roughly
 }
 
 // Key is a key of a Page.
 type Key struct {
 	At   ring.Cursor
 	Name []byte
-	Kind causal.Kind // of the value that is shown
-	Sure bool        // else owners differ: whether it is there, and its kind, is for a read of the key to say
+	Kind causal.Kind // of the visible value
+	Sure bool        // false: the owners differ, and only a read can tell the key's existence and kind
 }
 
 // Page is some of the keys of a partition, in order.
@@ -47,17 +48,17 @@ type Page struct {
 	Index  int
 	Status wire.Status // OK, ClusterDown or Loading
 	Keys   []Key
-	Next   ring.Cursor // from where there may be more. The question's own place: the owners are getting ready
-	Done   bool        // there are none
+	Next   ring.Cursor // where to continue; the request's own cursor if the owners are not ready
+	Done   bool        // no keys are left
 }
 
-// Lister lists keys for SCAN and its like: R owners are asked for the same part, and what any of them has is in the
-// page. So nothing is missed that was acknowledged before the question, by the argument by which reads miss nothing. It
-// keeps nothing between pages. It is not safe for concurrent use.
+// Lister lists keys for SCAN and similar commands. R owners are asked for the same range, and the page is the union of
+// their answers. So, as with reads, it misses no write that was acknowledged before the request. It keeps no state
+// between pages, and is not safe for concurrent use.
 type Lister struct {
 	cfg     ListConfig
 	store   ListStore
-	whole   func(ring.Partition) bool
+	inSync  func(ring.Partition) bool
 	ring    *ring.Map
 	drift   int64
 	up      map[ring.NodeID]bool
@@ -68,7 +69,7 @@ type Lister struct {
 	pages   []Page
 }
 
-// listing is a page in the making.
+// listing is a page in progress.
 type listing struct {
 	id        uint64
 	page      Page
@@ -76,46 +77,46 @@ type listing struct {
 	from      ring.Cursor
 	limit     int
 	need      int
-	asked     []ring.NodeID // and have not answered
-	tried     []ring.NodeID // were asked, or are asked
-	told      []told
+	asked     []ring.NodeID // owners with an unanswered request
+	tried     []ring.NodeID // owners that have been asked, including those in asked
+	answers   []pageAnswer
 	begun     int64
 	hedged    bool
 }
 
-// told is what one owner has answered.
-type told struct {
+// pageAnswer is one owner's answer.
+type pageAnswer struct {
 	keys []Key
 	next ring.Cursor
 	done bool
 }
 
-// NewLister makes a lister without a ring map. whole says whether this node's replica may answer reads by itself.
-func NewLister(cfg ListConfig, store ListStore, whole func(ring.Partition) bool) *Lister {
-	return &Lister{cfg: cfg, store: store, whole: whole, up: map[ring.NodeID]bool{}}
+// NewLister makes a Lister without a ring map. inSync reports whether the local replica counts toward a read quorum.
+func NewLister(cfg ListConfig, store ListStore, inSync func(ring.Partition) bool) *Lister {
+	return &Lister{cfg: cfg, store: store, inSync: inSync, up: map[ring.NodeID]bool{}}
 }
 
-// Install makes r the ring map. Pages in the making are made by its owners: all are asked again, under other ids.
+// Install makes r the ring map. Pages in progress start over with its owners, under new IDs.
 func (m *Lister) Install(r *ring.Map) {
 	m.ring = r
 	for _, l := range m.open {
 		m.last++
-		l.id, l.need, l.asked, l.tried, l.told = m.last, quorum(m.cfg.R, r.OwnersOf(l.partition)), nil, nil, nil
+		l.id, l.need, l.asked, l.tried, l.answers = m.last, quorum(m.cfg.R, r.OwnersOf(l.partition)), nil, nil, nil
 	}
 }
 
 // SetReadQuorum changes R for the pages that begin from now on.
 func (m *Lister) SetReadQuorum(r int) { m.cfg.R = r }
 
-// Drift says by how many ms the wall clock is ahead of the time that steps are told.
+// Drift sets how many ms the wall clock is ahead of the now that the Lister is given.
 func (m *Lister) Drift(ms int64) { m.drift = ms }
 
-// Busy reports whether a page is in the making, here or at a peer that waits for this node's store: then time must pass
-// quickly.
+// Busy reports whether Tick should be called often: a page is in progress here, or a peer is waiting for this node's
+// store to become ready.
 func (m *Lister) Busy(now int64) bool { return len(m.open) > 0 || now < m.readyBy }
 
-// List begins a page: the keys of a partition from a place on, after a look at about limit rows. It comes with the
-// token.
+// List starts a page: the keys of a partition from a cursor on, out of about limit rows. The Page carries the token and
+// the index.
 func (m *Lister) List(now int64, token uint64, index int, p ring.Partition, from ring.Cursor, limit int) {
 	m.last++
 	l := &listing{
@@ -133,12 +134,12 @@ func (m *Lister) List(now int64, token uint64, index int, p ring.Partition, from
 
 // progress asks as many owners as are needed, and ends the page when they have answered.
 func (m *Lister) progress(now int64, l *listing) {
-	want := l.need - len(l.told)
+	want := l.need - len(l.answers)
 	if l.hedged {
 		want++
 	}
 	for _, o := range m.inTurn(l.partition) {
-		if len(l.asked) >= want || len(l.told) >= l.need {
+		if len(l.asked) >= want || len(l.answers) >= l.need {
 			break
 		}
 		if !slices.Contains(l.tried, o) && (o == m.cfg.Self || m.up[o]) {
@@ -148,8 +149,8 @@ func (m *Lister) progress(now int64, l *listing) {
 			}
 		}
 	}
-	if len(l.told) >= l.need {
-		m.end(l, merge(l.told))
+	if len(l.answers) >= l.need {
+		m.end(l, mergePages(l.answers))
 	}
 }
 
@@ -162,12 +163,12 @@ func (m *Lister) inTurn(p ring.Partition) []ring.NodeID {
 	return owners
 }
 
-// ask puts the question to an owner, and reports whether the answer is there.
+// ask sends the request to an owner, and reports whether the answer is already there.
 func (m *Lister) ask(now int64, l *listing, o ring.NodeID) bool {
 	if o == m.cfg.Self {
 		t, ok := m.look(now, l.partition, l.from, l.limit)
 		if ok {
-			l.told = append(l.told, t)
+			l.answers = append(l.answers, t)
 		}
 		return ok
 	}
@@ -179,12 +180,12 @@ func (m *Lister) ask(now int64, l *listing, o ring.NodeID) bool {
 	return false
 }
 
-// look lists what this node holds, if its word counts.
-func (m *Lister) look(now int64, p ring.Partition, from ring.Cursor, limit int) (t told, ok bool) {
+// look lists the local keys, if the local replica counts toward the quorum.
+func (m *Lister) look(now int64, p ring.Partition, from ring.Cursor, limit int) (t pageAnswer, ok bool) {
 	if m.ring == nil || int(p) >= m.ring.Q || m.ring.Position(p, m.cfg.Self) < 0 {
 		return t, false
 	}
-	if rep := m.store.Replica(p); rep == nil || rep.Syncing || !m.whole(p) {
+	if rep := m.store.Replica(p); rep == nil || rep.Syncing || !m.inSync(p) {
 		return t, false
 	}
 	next, done, err := m.store.List(p, from, min(limit, m.cfg.MaxRows), m.cfg.MaxBytes, now+m.drift,
@@ -228,19 +229,19 @@ func (m *Lister) onListed(now int64, from ring.NodeID, it *wire.Item) {
 	}
 	l.asked = slices.Delete(l.asked, at, at+1)
 	if !it.Has(wire.FlagRefused) {
-		t := told{next: ring.Cursor(it.Digest), done: it.Has(wire.FlagComplete)}
+		t := pageAnswer{next: ring.Cursor(it.Digest), done: it.Has(wire.FlagComplete)}
 		for _, k := range it.Compare.Digests {
 			t.keys = append(t.keys, Key{
 				At: ring.CursorOf(k.Slot, k.Key), Name: bytes.Clone(k.Key), Kind: causal.Kind(k.Digest),
 			})
 		}
-		l.told = append(l.told, t)
+		l.answers = append(l.answers, t)
 	}
 	m.progress(now, l)
 }
 
-// merge joins what owners have told of one part, up to where all of them have looked.
-func merge(all []told) Page {
+// mergePages joins the owners' answers, up to the cursor that all of them have reached.
+func mergePages(all []pageAnswer) Page {
 	page := Page{Done: true}
 	for _, t := range all {
 		if !t.done && (page.Done || t.next < page.Next) {
@@ -279,32 +280,32 @@ func (m *Lister) end(l *listing, page Page) {
 	m.open = slices.DeleteFunc(m.open, func(x *listing) bool { return x == l })
 }
 
-// Up says that the connection to a peer stands.
+// Up reports that a peer has connected.
 func (m *Lister) Up(now int64, peer ring.NodeID) {
 	m.up[peer] = true
-	m.again(now, func(l *listing) {
+	m.updateAll(now, func(l *listing) {
 		l.tried = slices.DeleteFunc(l.tried, func(id ring.NodeID) bool { return id == peer })
 	})
 }
 
-// Down says that the connection to a peer is gone, with the answers that were to come by it.
+// Down reports that a peer has disconnected, so its answers will not come.
 func (m *Lister) Down(now int64, peer ring.NodeID) {
 	m.up[peer] = false
 	m.out = slices.DeleteFunc(m.out, func(o wire.Out) bool { return o.To == peer })
-	m.again(now, func(l *listing) {
+	m.updateAll(now, func(l *listing) {
 		l.asked = slices.DeleteFunc(l.asked, func(id ring.NodeID) bool { return id == peer })
 	})
 }
 
-// again looks at every page in the making, after a change.
-func (m *Lister) again(now int64, change func(l *listing)) {
+// updateAll applies a change to every page in progress, and continues it.
+func (m *Lister) updateAll(now int64, change func(l *listing)) {
 	for _, l := range slices.Clone(m.open) {
 		change(l)
 		m.progress(now, l)
 	}
 }
 
-// Step takes in items of a peer; those it has no part in are ignored.
+// Step processes a peer's messages, and ignores those meant for other parts.
 func (m *Lister) Step(now int64, from ring.NodeID, items []wire.Item) {
 	for i := range items {
 		switch it := &items[i]; it.Kind {
@@ -316,9 +317,8 @@ func (m *Lister) Step(now int64, from ring.NodeID, items []wire.Item) {
 	}
 }
 
-// Tick asks one owner more where one is late. Where too few can answer it asks them all again, as an owner that has
-// just started may be ready in a moment, and gives up after half of the time; else an answer is waited for until the
-// end of it.
+// Tick hedges late requests. If too few owners can answer, it asks them all again, because one that has just started
+// may be ready soon, and gives up after half the timeout. An open request is awaited for the whole timeout.
 func (m *Lister) Tick(now int64) {
 	for _, l := range slices.Clone(m.open) {
 		if passed := now - l.begun; passed >= m.cfg.Timeout || len(l.asked) == 0 && passed >= m.cfg.Timeout/2 {
@@ -327,16 +327,16 @@ func (m *Lister) Tick(now int64) {
 		}
 		l.hedged = l.hedged || now-l.begun >= m.cfg.Hedge
 		if len(l.asked) == 0 {
-			l.tried, l.told = l.tried[:0], nil
+			l.tried, l.answers = l.tried[:0], nil
 		}
 		m.progress(now, l)
 	}
 }
 
-// Outs returns what is to be sent, valid until Reset.
+// Outs returns the messages to send, valid until Reset.
 func (m *Lister) Outs() []wire.Out { return m.out }
 
-// Pages returns those that are ready, valid until Reset.
+// Pages returns the finished pages, valid until Reset.
 func (m *Lister) Pages() []Page { return m.pages }
 
 // Reset empties Outs and Pages.

@@ -8,17 +8,17 @@ import (
 	"shoal/ring"
 )
 
-// refusals are the transactions that this node refused or put off and may still lack, by partition and by the life
-// that coordinated them. Of more than MaxOwners lives the earliest is forgotten.
+// refusals are the transactions that this node has refused or buffered and may still lack, by partition and by the
+// actor that coordinated them. Beyond MaxOwners actors, the oldest entry is dropped.
 type refusals map[ring.Partition][]refusal
 
-// refusal spans the refused transactions of one life: a dot of the first, and the Seq of one of the last.
+// refusal spans one actor's refused transactions: a dot of the first, and the Seq of a dot of the last.
 type refusal struct {
 	first causal.Dot
 	last  uint64
 }
 
-// note remembers an item that is a transaction, by one of its dots.
+// note records a message by one of its dots, if it is a transaction.
 func (r refusals) note(p ring.Partition, it *wire.Item) {
 	if it.Kind != wire.ItemWriteAll || len(it.Rows) < 2 {
 		return
@@ -37,8 +37,8 @@ func (r refusals) note(p ring.Partition, it *wire.Item) {
 	r[p] = append(list[max(0, len(list)+1-MaxOwners):], refusal{d, d.Seq})
 }
 
-// precede reports whether a row of an item may follow one of them. It forgets those that the replica has got since,
-// and all where that is nil.
+// precede reports whether a row in a message may follow a refused transaction. It forgets those that the replica has
+// received since, or all of them if rep is nil.
 func (r refusals) precede(rep *causal.Replica, p ring.Partition, it *wire.Item) bool {
 	list := slices.DeleteFunc(r[p], func(x refusal) bool {
 		return rep == nil || rep.Clock.Base(x.first.Actor) >= x.last ||

@@ -10,36 +10,37 @@ import (
 	"shoal/ring"
 )
 
-// line is the clients of all nodes that wait for one key, whoever has waited longest in front.
-type line struct {
+// waitQueue is the clients of all nodes that wait for one key, longest wait first.
+type waitQueue struct {
 	wire.Ref
 	list    []queued
-	changed bool // the key is written to, or somebody came, went or passed
+	changed bool // the key was written, or a client joined, left or missed its turn
 }
 
-// queued is a client in a line.
+// queued is a client in a waitQueue.
 type queued struct {
-	since  int64 // by the clock of its node, ms: places outlive a change of coordinator
+	since  int64 // ms, by its own node's clock, so that the order survives a change of coordinator
 	node   ring.NodeID
-	id     uint64 // counts up at its node
+	id     uint64 // increases on its node
 	kind   causal.Kind
-	called int64 // when it was told that it is its turn, 0: it waits
+	called int64 // when it was given a turn; 0: it is waiting
 
 	rivals string // see types.Wait
-	seen   uint64 // types.StreamMark of the key when it was called last
+	seen   uint64 // types.StreamMark of the key at its last turn
 }
 
 func (a queued) compare(b queued) int {
 	return cmp.Or(cmp.Compare(a.since, b.since), cmp.Compare(a.node, b.node), cmp.Compare(a.id, b.id))
 }
 
-// turnTime is how long, ms, others wait for who was called. Its node may stand still.
+// turnTime is how many ms the others wait for a client that has a turn. Its node may be paused.
 const turnTime = 1000
 
-// join gives a client its place, or its turn to somebody behind it if it was called.
-func (l *line) join(q queued) {
+// join adds a client. If the client had a turn, the turn passes to the next one.
+func (l *waitQueue) join(q queued) {
 	at, found := slices.BinarySearchFunc(l.list, q, queued.compare)
-	// Who asks for the place that it has, and was not called, looks once more: a call may have been taken for missed.
+	// A client that renews its subscription without a turn looks once more, because a turn may have been counted as
+	// missed.
 	if q.kind == causal.KindStream && (!found || l.list[at].called != 0) {
 		l.remember(&q, found, at)
 	}
@@ -50,9 +51,9 @@ func (l *line) join(q queued) {
 	l.list = slices.Insert(l.list, at, q)
 }
 
-// remember lets a client that waits for a stream, and is about to stand at a place of the line, wait on until the
-// stream has changed since it has found nothing, or its rivals have. missed: its command has run for nothing.
-func (l *line) remember(q *queued, missed bool, at int) {
+// remember makes a stream reader that is joining at index at wait until the stream has changed since it, or one of its
+// rivals, last found nothing. missed means that its own command has just found nothing.
+func (l *waitQueue) remember(q *queued, missed bool, at int) {
 	if missed {
 		q.seen = l.list[at].seen
 	}
@@ -70,9 +71,9 @@ func (l *line) remember(q *queued, missed bool, at int) {
 	}
 }
 
-// serveReaders calls those who wait for a stream, which takes nothing from it: all when it has changed, but of rivals
-// one after the other.
-func (l *line) serveReaders(now int64, row causal.Row) (turns []queued, called bool) {
+// serveReaders gives turns to stream readers, which remove nothing. All get one when the stream changes, but rivals get
+// theirs one at a time.
+func (l *waitQueue) serveReaders(now int64, row causal.Row) (turns []queued, called bool) {
 	if !slices.ContainsFunc(l.list, func(q queued) bool { return q.kind == causal.KindStream }) {
 		return nil, false
 	}
@@ -95,11 +96,11 @@ func (l *line) serveReaders(now int64, row causal.Row) (turns []queued, called b
 	return turns, called || len(turns) > 0
 }
 
-func (l *line) leave(gone func(queued) bool) { l.list = slices.DeleteFunc(l.list, gone) }
+func (l *waitQueue) leave(gone func(queued) bool) { l.list = slices.DeleteFunc(l.list, gone) }
 
-// serve calls those in front whose turn it is, as many as the row has elements, and answers who. called: somebody else
-// has been, and may do nothing.
-func (l *line) serve(now int64, row causal.Row) (turns []queued, called bool) {
+// serve gives turns to the clients at the front, as many as the row has elements, and returns them. called reports that
+// a turn may be outstanding, and may expire unused.
+func (l *waitQueue) serve(now int64, row causal.Row) (turns []queued, called bool) {
 	turns, called = l.serveReaders(now, row)
 	shown := row.Shown(now)
 	if shown == nil || shown.Kind == causal.KindStream {

@@ -263,7 +263,7 @@ func TestNobodyWaitsBesideAnItem(t *testing.T) {
 		for a := range ring.NodeID(3) {
 			h.link(a+1, (a+1)%3+1, true)
 		}
-		h.quiet(2 * tellEvery)
+		h.quiet(2 * renewEvery)
 		for _, g := range h.waits {
 			for _, key := range g.keys {
 				if h.items[string(key)] > 0 {

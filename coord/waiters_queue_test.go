@@ -12,7 +12,7 @@ import (
 // readers is a line of clients that wait for one stream.
 type readers struct {
 	t   *testing.T
-	l   line
+	l   waitQueue
 	now int64
 	row causal.Row
 	seq uint64
@@ -123,7 +123,7 @@ func TestNoConsumerWaitsBesideAnEntryForEver(t *testing.T) {
 	r.called(1)
 	r.waits(1, "g") // sent before the call came
 	r.leaves(1)     // with one entry
-	r.now += tellEvery
+	r.now += renewEvery
 	r.waits(2, "g")
 	r.called(2)
 	r.waits(2, "g")
