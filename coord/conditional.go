@@ -62,8 +62,10 @@ func (d *decider) voteAgain(p *operation, row causal.Row) step {
 	case !removal && len(c.Dots) == 0:
 		d.withdraw(p, c)
 		return p.finish(res)
-	case removal && len(c.Dots) > 0:
-		return d.propose(p, c) // there is another value, which a new tombstone removes
+	case removal && len(c.Dots) > 0 && !isCollection(rest, d.evalTime(p)):
+		// There is another value, which a new tombstone removes. A collection is different: the first attempt has
+		// already removed elements, and the new reply would not return them to anybody.
+		return d.propose(p, c)
 	}
 	return p.finish(status(wire.Uncertain)) // a rival's tombstone is there too, and either may have won the value
 }
@@ -83,6 +85,11 @@ func unchanged(row, evaluated causal.Row, actor causal.Actor) bool {
 func overtaken(written *causal.Version, unseen causal.Row) bool {
 	return written.Kind == causal.KindString &&
 		slices.ContainsFunc(unseen.Versions, func(v causal.Version) bool { return v.HLC >= written.HLC })
+}
+
+func isCollection(row causal.Row, at int64) bool {
+	v := row.Shown(at)
+	return v != nil && v.Kind.Element()
 }
 
 func sameReply(a, b *wire.Result) bool {
