@@ -66,14 +66,14 @@ func (f *forwarder) onWritten(p *operation, it *wire.Item) step {
 	}
 	f.grants.noteActor(p.forward.target, op.Partition, it.ActorID)
 	p.result = *it.Result
-	if !vote && it.Row.Delta != nil {
+	if p.moved || it.Row.Delta != nil { // the result may outlast the frame
 		p.result.Value = bytes.Clone(it.Result.Value)
-		if f.responder.bufferDelta(p.forward.target, &wire.Item{
-			Partition: op.Partition, Slot: op.Slot, Key: op.Key, ActorID: it.ActorID, Row: it.Row, Digest: p.id,
-			Flags: it.Flags & wire.FlagComplete,
-		}, row) {
-			return stepWait // for deltaApplied, which may have run already
-		}
+	}
+	if !vote && it.Row.Delta != nil && f.responder.bufferDelta(p.forward.target, &wire.Item{
+		Partition: op.Partition, Slot: op.Slot, Key: op.Key, ActorID: it.ActorID, Row: it.Row, Digest: p.id,
+		Flags: it.Flags & wire.FlagComplete,
+	}, row) {
+		return stepWait // for deltaApplied, which may have run already
 	}
 	f.eval.writer = op.By
 	defer func() { f.eval.writer = 0 }()

@@ -74,3 +74,36 @@ func TestAFlushWaitsForAnOwnerThatIsTakingItsPlace(t *testing.T) {
 	x.wait(20)
 	x.ends(id, wire.OK)
 }
+
+// The owners change while a forwarded write is in flight, so its result waits for another write round. By then the
+// frame that brought the result has been reused.
+func TestATakenOverWriteKeepsItsOwnCopyOfTheResult(t *testing.T) {
+	x := newCluster(t)
+	x.expect(x.do(a, plainSet("old")), wire.OK)
+	coordinator, forwarder := x.machines[a], x.machines[b]
+	forwarder.Exec(x.now, 77, []wire.Op{op("getset", "new")})
+	next := *forwarder.ring
+	next.Owners = [][]ring.NodeID{{x.ids[b], x.ids[c], x.ids[d]}}
+	forwarder.Install(x.now, &next)
+	x.hand(b, a)
+	x.hand(a, b) // the quorum read
+	x.hand(b, a)
+	var frame []wire.Item
+	for _, o := range coordinator.Effects().Peers {
+		if o.To == x.ids[b] {
+			frame = lasting(o.Items)
+		}
+	}
+	coordinator.Reset()
+	if len(frame) != 1 || frame[0].Kind != wire.ItemWritten {
+		t.Fatalf("the coordinator sent %+v", frame)
+	}
+	forwarder.Step(x.now, x.ids[a], frame)
+	if !forwarder.Retains() {
+		clear(frame[0].Result.Value)
+	}
+	x.settle()
+	if r := x.done[77]; r.Status != wire.OK || string(r.Value) != "old" {
+		t.Fatalf("status %d, value %q", r.Status, r.Value)
+	}
+}

@@ -122,6 +122,11 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAFieldWhoseDifferenceWasHeldIsWrittenAgain",
 	},
 	{
+		"a result that waits for new owners points into its frame", "coord/forward_copy.go",
+		"p.moved || it.Row.Delta != nil", "it.Row.Delta != nil",
+		"./coord", "TestATakenOverWriteKeepsItsOwnCopyOfTheResult",
+	},
+	{
 		"a draft changes what an earlier one has made", "internal/btree/tree.go",
 		"t.generation++", "t.generation = 1",
 		"./internal/btree", "TestADraftChangesNoOtherTree",
