@@ -3,7 +3,6 @@ package coord
 import (
 	"slices"
 
-	"shoal/internal/causal"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -125,9 +124,9 @@ func (p *operation) readQuorum(digest uint64) step {
 	return stepRead
 }
 
-// replicate starts a write round for a row that is stored locally, or for the copies of a group.
-func (p *operation) replicate(res wire.Result, row causal.Row) step {
-	p.result, p.attempt.row = res, row
+// replicate starts a write round for rows that are stored locally.
+func (p *operation) replicate(res wire.Result, rows rowSet) step {
+	p.result, p.attempt.rows = res, rows
 	return stepReplicate
 }
 

@@ -31,7 +31,7 @@ func (d *decider) propose(p *operation, c *types.Call) step {
 		return stepAnswered
 	}
 	a.conditional, a.mixed, a.dot, a.moreDots = true, c.Mixed, c.Dots[0], slices.Clone(c.Dots[1:])
-	return p.replicate(res, c.After)
+	return p.replicate(res, oneRow(c.After))
 }
 
 // voteAgain continues after a lost vote, on the row that a quorum has reported since. The written version may have been
@@ -43,8 +43,8 @@ func (d *decider) voteAgain(p *operation, row causal.Row) step {
 		return p.finish(status(wire.Uncertain))
 	}
 	if a.mixed { // removing its versions does not restore the row that it found
-		if unchanged(row, *cmp.Or(a.full, &a.row), a.dot.Actor) {
-			return p.replicate(p.result, row)
+		if unchanged(row, cmp.Or(a.full, &a.rows).one, a.dot.Actor) {
+			return p.replicate(p.result, oneRow(row))
 		}
 		return p.finish(status(wire.Uncertain))
 	}
@@ -58,7 +58,7 @@ func (d *decider) voteAgain(p *operation, row causal.Row) step {
 		d.withdraw(p, c)
 		return p.finish(status(wire.Uncertain)) // the key is free, so a refusal would be untrue
 	case len(rest.Versions) == 0, !removal && len(c.Dots) > 0 && sameReply(&res, &p.result):
-		return p.replicate(p.result, row) // no rival won: propose the same version, merged with what was read
+		return p.replicate(p.result, oneRow(row)) // no rival won: propose the same version, merged with what was read
 	case !removal && len(c.Dots) == 0:
 		d.withdraw(p, c)
 		return p.finish(res)
@@ -100,18 +100,14 @@ func sameReply(a, b *wire.Result) bool {
 func (d *decider) withdraw(p *operation, c *types.Call) {
 	c.Bury()
 	d.eval.commit(p.op, c)
-	d.sendWithdrawal(p, c.After)
+	d.sendWithdrawal(p, oneRow(c.After))
 }
 
 // sendWithdrawal sends a withdrawal to the other owners, without waiting for them.
-func (d *decider) sendWithdrawal(p *operation, row causal.Row) {
+func (d *decider) sendWithdrawal(p *operation, rows rowSet) {
 	for _, owner := range p.owners {
-		switch {
-		case !d.view.acceptsCopy(owner, p.op.Partition):
-		case p.group == nil:
-			d.out.sendRow(owner, 0, p.op, row)
-		default:
-			d.out.sendCopy(p, owner, 0, row)
+		if d.view.acceptsCopy(owner, p.op.Partition) {
+			d.out.sendRows(owner, 0, p.op, rows)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package coord
 
 import (
-	"shoal/internal/causal"
 	"shoal/internal/wire"
 )
 
@@ -32,15 +31,15 @@ func (d *decider) decide(p *operation) step {
 	case p.group != nil:
 		return d.decideGroup(p)
 	}
-	row, err := d.eval.rowOf(p)
+	rows, err := d.eval.rowsOf(p)
 	if err != nil {
 		return p.finish(d.corruptRead(err))
 	}
-	res := d.eval.evalRead(d.evalTime(p), p.op, row)
+	res := d.eval.evalRead(d.evalTime(p), p.op, rows.one)
 	for i := range p.followers {
-		p.followers[i].result = d.eval.evalRead(d.evalTime(p), p.followers[i].op, row)
+		p.followers[i].result = d.eval.evalRead(d.evalTime(p), p.followers[i].op, rows.one)
 	}
-	return d.confirm(p, res, row.Digest(), row)
+	return d.confirm(p, res, rows)
 }
 
 // evalTime is the wall-clock time at which the operation's command runs.
@@ -72,7 +71,7 @@ func (d *decider) write(p *operation) step {
 	res := wire.Reply(c.Reply)
 	switch {
 	case len(c.Dots) == 0: // it only read
-		return d.confirm(p, res, row.Digest(), row)
+		return d.confirm(p, res, oneRow(row))
 	case c.Conditional && d.view.canVote(p.op.Partition, p.owners):
 		return d.propose(p, c)
 	case c.Conditional && (d.cfg.Strict || !c.Removes()):
@@ -82,12 +81,13 @@ func (d *decider) write(p *operation) step {
 	if !p.found.diverged && d.answerWithRow(p.op, p.origin, p.owners, &res, c.After, wire.FlagComplete) {
 		return stepAnswered
 	}
-	return p.replicate(res, c.After)
+	return p.replicate(res, oneRow(c.After))
 }
 
-// confirm returns a result once R owners hold the rows it is based on, which have the given digest. Otherwise a later
-// read could miss the value if this node dies. Owners that differ are repaired in any case.
-func (d *decider) confirm(p *operation, res wire.Result, digest uint64, row causal.Row) step {
+// confirm returns a result once R owners hold the rows it is based on. Otherwise a later read could miss the value if
+// this node dies. Owners that differ are repaired in any case.
+func (d *decider) confirm(p *operation, res wire.Result, rows rowSet) step {
+	digest := rows.digest()
 	var same, stale, full ownerSet // full: stale, with no space for a repair
 	for i, owner := range p.owners {
 		switch {
@@ -100,36 +100,30 @@ func (d *decider) confirm(p *operation, res wire.Result, digest uint64, row caus
 			stale.add(i)
 		}
 	}
-	if stale|full == 0 || p.group == nil && row.Empty() {
+	if stale|full == 0 || !rows.multi && rows.one.Empty() {
 		return p.finish(res)
 	}
 	need := min(p.read.need, quorum(d.cfg.R, p.owners), (same | stale | full).count())
 	if same.count() >= need {
-		d.out.sendRepairs(p, stale, 0, row)
+		d.out.sendRepairs(p, stale, 0, rows)
 		return p.finish(res)
 	}
-	p.result, p.attempt.row = res, row
+	p.result, p.attempt.rows = res, rows
 	p.write = writeRound{round: round{need: need, asked: stale, refused: p.read.refused}, acked: same, digest: digest}
 	return stepWriteBack
 }
 
-// readStored starts a read round that compares with the rows stored now.
+// readStored starts a read round that compares with the current rows.
 func (d *decider) readStored(p *operation) step {
 	p.attempt.delta = false
-	g := p.group
-	if g == nil {
-		row, err := d.store.Look(p.op.Ref())
-		if err != nil {
-			return p.finish(d.corrupt(err))
+	if g := p.group; g != nil {
+		if g.rounds++; g.rounds > maxKeyRounds+maxVotes {
+			return p.finish(wire.Result{Status: wire.TryAgain, Err: errKeys})
 		}
-		return p.readQuorum(row.Digest())
-	}
-	if g.rounds++; g.rounds > maxKeyRounds+maxVotes {
-		return p.finish(wire.Result{Status: wire.TryAgain, Err: errKeys})
 	}
 	rows, err := d.eval.rowsOf(p)
 	if err != nil {
 		return p.finish(d.corrupt(err))
 	}
-	return p.readQuorum(digestAll(rows))
+	return p.readQuorum(rows.digest())
 }

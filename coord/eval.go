@@ -107,18 +107,19 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 	return err
 }
 
-// commitAll atomically stores what ran in e.space. It returns res, or an error if the rows are too large.
-func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) wire.Result {
+// commitAll atomically stores what ran in e.space. It returns res and the written rows, or an error if they are too
+// large.
+func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) (_ wire.Result, written []wire.KeyRow) {
 	changes := e.space.Changes()
 	if len(changes) == 0 {
 		*e.events = append(*e.events, e.space.Events...)
-		return res
+		return res, nil
 	}
 	if text := e.tooLargeTogether(changes); text != "" {
-		return wire.Result{Status: wire.Failed, Err: text}
+		return wire.Result{Status: wire.Failed, Err: text}, nil
 	}
 	rep := e.store.Replica(op.Partition)
-	copies := make([]wire.KeyRow, 0, len(changes))
+	written = make([]wire.KeyRow, 0, len(changes))
 	g.dots, g.creates = nil, e.space.Creates()
 	e.writer = op.By
 	defer func() { e.writer = 0 }()
@@ -129,14 +130,19 @@ func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) wire.Resul
 				rep.Next()
 			}
 			e.store.Put(op.Ref().Beside(c.Key), c.After, c.Dots)
-			copies = append(copies, wire.KeyRow{Slot: op.Slot, Key: c.Key, Row: c.After})
+			written = append(written, wire.KeyRow{Slot: op.Slot, Key: c.Key, Row: c.After})
 			g.dots = append(g.dots, c.Dots...)
 		}
 	})
-	g.setCopies(copies)
+	g.wrote = make([]bool, len(g.keys))
+	for i, next := 0, 0; i < len(g.keys) && next < len(written); i++ { // both lists are in the same order
+		if g.wrote[i] = string(written[next].Key) == string(g.keys[i].Key); g.wrote[i] {
+			next++
+		}
+	}
 	e.hlc = e.space.Stamp()
 	*e.events = append(*e.events, e.space.Events...)
-	return res
+	return res, written
 }
 
 // tooLarge returns an error if a write would make a key's values exceed one owner's share of MaxRow. In a network

@@ -77,7 +77,7 @@ func (f *flusher) progress(p *operation) step {
 	}
 	p.flush.dot = rep.Next()
 	f.store.Flush(part, p.flush.dot, &p.flush.clock)
-	return p.replicate(wire.Result{}, causal.Row{})
+	return p.replicate(wire.Result{}, rowSet{})
 }
 
 // hedge does nothing: all reachable owners have been asked.

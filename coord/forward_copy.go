@@ -36,7 +36,7 @@ func (d *decider) answerWithRow(
 	}
 	for _, owner := range owners {
 		if owner != o.from && d.view.acceptsCopy(owner, op.Partition) {
-			d.out.sendRow(owner, 0, op, row).Flags = f & wire.FlagConditional
+			d.out.sendRows(owner, 0, op, oneRow(row)).Flags = f & wire.FlagConditional
 		}
 	}
 	return true

@@ -10,22 +10,19 @@ import (
 // that owner. Fallbacks are asked only when no owner is left. The coordinator is an owner and stores the write first,
 // so at least one owner is among the W.
 
-// sendHints asks up to n more fallbacks to store the current row, each for one owner that cannot be asked.
+// sendHints asks up to n more fallbacks to store the current rows, each for one owner that cannot be asked.
 func (w *writer) sendHints(p *operation, n int) {
 	q := &p.write
 	if w.cfg.Strict || p.attempt.conditional || w.view.inGracePeriod(p.owners) || w.view.expectsTakeover(p) ||
 		w.replicaOf(p.op.Partition) == nil {
 		return
 	}
-	// A hint holds full state: the fallback has no row to apply a delta to.
-	if p.attempt.delta = false; p.group != nil {
-		p.group.useFullState()
-	}
-	row, err := w.eval.rowOf(p)
+	p.attempt.useFullState() // the fallback has no row to apply a delta to
+	rows, err := w.eval.rowsToSend(p)
 	if err != nil {
 		return
 	}
-	w.out.extend(p, p.copySize(row))
+	w.out.extend(p, rows.size())
 	at := 0
 	for _, f := range w.view.fallbacksOf(p.op.Partition) {
 		if !w.view.up[f] || !w.view.hasSpace(f) || slices.Contains(p.owners, f) || q.fallback(f) != nil {
@@ -42,8 +39,8 @@ func (w *writer) sendHints(p *operation, n int) {
 			p.timer.hedged = true
 		}
 		q.fallbacks = append(q.fallbacks, fallback{node: f, position: at})
-		it := w.out.sendCopy(p, f, p.id, row)
-		if it.Kind = wire.ItemHint; p.group != nil {
+		it := w.out.sendRows(f, p.id, p.op, rows)
+		if it.Kind = wire.ItemHint; rows.multi {
 			it.Kind = wire.ItemHintAll
 		}
 		n--

@@ -100,11 +100,34 @@ type attempt struct {
 	retried     bool         // a blind write is retried only once
 	votes       int          // votes lost so far; see maxVotes
 
-	// row is what the round sends. After the tick it is valid only if conditional or delta is set; other writes send
-	// the row as it is stored by then. A conditional write must not: it had not seen what was merged since.
-	row   causal.Row
-	delta bool        // row is a delta
-	full  *causal.Row // conditional and delta: the evaluated full state, for an owner that cannot apply the delta
+	// rows is what the round sends first. It is valid after the tick only if conditional or delta is set, and is then
+	// what every node gets: a conditional write had not seen what was merged since. Other rounds send the current rows.
+	rows  rowSet
+	delta bool    // some of rows are deltas
+	full  *rowSet // conditional and delta: the evaluated full state, for an owner that cannot apply the deltas
+}
+
+// encode converts the rows with wireForm.
+func (a *attempt) encode() {
+	if a.delta, a.full = false, nil; !a.rows.some(causal.Row.Large) {
+		return
+	}
+	evaluated := a.rows
+	a.rows = evaluated.mapLarge(func(row causal.Row) causal.Row {
+		row, delta := wireForm(row, a.conditional)
+		a.delta = a.delta || delta
+		return row
+	})
+	if a.conditional && a.delta {
+		a.full = new(evaluated)
+	}
+}
+
+// useFullState stops sending deltas.
+func (a *attempt) useFullState() {
+	if a.delta = false; a.full != nil {
+		a.rows, a.full = a.full.mapLarge(causal.Row.Flat), nil
+	}
 }
 
 // findings is what the replies of all of an operation's rounds have shown so far.

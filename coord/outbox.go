@@ -171,53 +171,31 @@ func (p *operation) mayHandOver(owner ring.NodeID) bool {
 	return !p.op.Code.Write() && p.origin.from == 0 && !p.origin.handedOver && slices.Contains(p.owners, owner)
 }
 
-// sendRow sends one row. With id 0 the peer does not acknowledge it.
-func (s *sender) sendRow(to ring.NodeID, id uint64, op *wire.Op, row causal.Row) *wire.Item {
-	it := s.send(to, wire.ItemWrite, id)
-	it.Partition, it.Slot, it.Key = op.Partition, op.Slot, op.Key
-	it.ActorID, it.Row = s.store.Replica(op.Partition).ActorID, s.fullState(row)
+// sendRows sends copies of rows. With id 0 the peer does not acknowledge them.
+func (s *sender) sendRows(to ring.NodeID, id uint64, op *wire.Op, rows rowSet) *wire.Item {
+	it := s.send(to, wire.ItemWriteAll, id)
+	if !rows.multi {
+		it.Kind, it.Slot, it.Key = wire.ItemWrite, op.Slot, op.Key
+	}
+	it.Partition, it.ActorID = op.Partition, s.store.Replica(op.Partition).ActorID
+	s.attach(it, rows)
 	return it
 }
 
-// sendCopy sends an operation's row, or the copies of its group.
-func (s *sender) sendCopy(p *operation, to ring.NodeID, id uint64, row causal.Row) *wire.Item {
-	row, rows := p.copies(row)
-	if p.group == nil {
-		return s.sendRow(to, id, p.op, row)
+// attach puts rows into a message.
+func (s *sender) attach(it *wire.Item, rows rowSet) {
+	if it.Row = s.fullState(rows.one); rows.multi {
+		it.Rows = rows.mapLarge(causal.Row.Flat).list
 	}
-	it := s.send(to, wire.ItemWriteAll, id)
-	it.Partition, it.ActorID, it.Rows = p.op.Partition, s.store.Replica(p.op.Partition).ActorID, flat(rows)
-	return it
 }
 
 // sendRepairs sends what a read has merged to the owners that hold something else.
-func (s *sender) sendRepairs(p *operation, owners ownerSet, id uint64, row causal.Row) {
+func (s *sender) sendRepairs(p *operation, owners ownerSet, id uint64, rows rowSet) {
 	for i, owner := range p.owners {
 		if owners.has(i) {
-			s.sendCopy(p, owner, id, row).Flags = wire.FlagPart | p.heavyFlag(&s.cfg, row)
+			s.sendRows(owner, id, p.op, p.outgoing(rows)).Flags = wire.FlagPart | p.heavyFlag(&s.cfg, rows)
 		}
 	}
-}
-
-// copies is what sendCopy sends: the row, or the group's rows, summarized where the phase allows it.
-func (p *operation) copies(row causal.Row) (_ causal.Row, rows []wire.KeyRow) {
-	if p.group != nil {
-		rows = p.group.copies
-	}
-	if p.summarizes() {
-		return row.Reference(), summaries(rows)
-	}
-	return row, rows
-}
-
-// copySize is roughly how many bytes sendCopy sends.
-func (p *operation) copySize(row causal.Row) int {
-	row, rows := p.copies(row)
-	if p.group == nil {
-		return row.Size()
-	}
-	it := wire.Item{Rows: rows}
-	return it.RowSize()
 }
 
 // copyFlags is the flags of the copies that a write round sends.

@@ -43,10 +43,11 @@ func (r *reader) mergeGroup(rep *causal.Replica, p *operation, it *wire.Item) st
 	if len(it.Rows) != len(p.group.keys) {
 		return p.finish(status(wire.ClusterDown))
 	}
-	own, err := r.eval.rowsOf(p)
+	rows, err := r.eval.rowsOf(p)
 	if err != nil {
 		return p.finish(status(wire.ClusterDown))
 	}
+	own := rows.list
 	if p.found.overlay != nil || r.store.Full() {
 		r.overlayRows(rep, p, own, it)
 		return stepWait
@@ -94,7 +95,7 @@ func (r *reader) overlayRow(rep *causal.Replica, p *operation, own causal.Row, i
 
 // overlayRows is overlayRow for several keys. rows are those that the operation has used so far.
 func (r *reader) overlayRows(rep *causal.Replica, p *operation, rows []wire.KeyRow, it *wire.Item) {
-	overlay, before := make([]causal.Row, len(rows)), digestAll(rows)
+	overlay, before := make([]causal.Row, len(rows)), rowList(rows).digest()
 	for i := range rows {
 		own, err := r.store.Row(p.op.Ref().Beside(rows[i].Key))
 		if err != nil {
@@ -103,7 +104,7 @@ func (r *reader) overlayRows(rep *causal.Replica, p *operation, rows []wire.KeyR
 		overlay[i] = detached(p.found.withoutFlushed(causal.Merge(rows[i].Row, rep.Admit(own, it.Rows[i].Row).Row), it))
 		rows[i].Row = overlay[i]
 	}
-	if p.read.digest = digestAll(rows); p.read.digest != before {
+	if p.read.digest = rowList(rows).digest(); p.read.digest != before {
 		p.group.overlay = overlay
 		r.setOverlay(p, causal.Row{})
 	}
@@ -138,17 +139,4 @@ func without(row causal.Row, dots *causal.Clock) causal.Row {
 		row.Versions = kept
 	}
 	return row
-}
-
-// rowOf is the row that an operation evaluates or sends. For a group it refreshes the copies instead.
-func (e *Evaluator) rowOf(p *operation) (causal.Row, error) {
-	switch {
-	case p.group != nil:
-		return causal.Row{}, e.refresh(p)
-	case p.found.overlay != nil:
-		return *p.found.overlay, nil
-	case p.attempt.conditional || p.attempt.delta:
-		return p.attempt.row, nil
-	}
-	return e.store.Look(p.op.Ref())
 }

@@ -38,7 +38,7 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Item) {
 		answer.Flags = wire.FlagRefused
 		return
 	}
-	row, rows, digest, err := r.lookUp(it, rep == nil)
+	rows, err := r.lookUp(it, rep == nil)
 	if err != nil {
 		r.Stats.Unreadable++
 		answer.Flags = wire.FlagRefused
@@ -47,40 +47,41 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Item) {
 	if rep != nil && r.inSync(it.Partition) {
 		answer.Flags = wire.FlagInSync
 	}
-	if digest == it.Digest {
+	if rows.digest() == it.Digest {
 		answer.Flags |= wire.FlagSame
 		return
 	}
-	large := row.Large() || slices.ContainsFunc(rows, isLarge)
-	if large && it.Has(wire.FlagHandedOver) && r.view.Leads(it.Partition) {
+	if rows.some(causal.Row.Large) && it.Has(wire.FlagHandedOver) && r.view.Leads(it.Partition) {
 		answer.Flags = wire.FlagRefused | wire.FlagHandedOver // see mayHandOver
 		return
 	}
 	if r.maySummarize(it) {
-		answer.Flags |= r.cfg.heavyFlag(row, rows)
-		row, rows = row.Reference(), summaries(rows)
+		if rows.some(r.cfg.isHeavy) {
+			answer.Flags |= wire.FlagHeavy
+		}
+		rows = rows.mapLarge(causal.Row.Reference)
 	}
-	answer.Row, answer.Rows = r.out.fullState(row), flat(rows)
+	r.out.attach(answer, rows)
 	if rep != nil && !rep.Flushed.IsZero() { // an absent row has no vector to show that values were flushed
 		answer.Clock, answer.Flags = new(rep.Flushed.Clone()), answer.Flags|wire.FlagFlushed
 	}
 }
 
-// lookUp returns the row or the rows that a read request asks for, and their digest.
-func (r *responder) lookUp(it *wire.Item, hints bool) (row causal.Row, rows []wire.KeyRow, digest uint64, err error) {
+// lookUp returns the rows that a read request asks for.
+func (r *responder) lookUp(it *wire.Item, hints bool) (_ rowSet, err error) {
 	look := Store.Look
 	if hints {
 		look = Store.Hint
 	}
 	if it.Kind == wire.ItemRead {
-		row, err = look(r.store, it.Ref())
-		return row, nil, row.Digest(), err
+		row, err := look(r.store, it.Ref())
+		return oneRow(row), err
 	}
-	rows = slices.Clone(it.Rows)
+	rows := slices.Clone(it.Rows)
 	for i := 0; i < len(rows) && err == nil; i++ {
 		rows[i].Row, err = look(r.store, it.Ref().Beside(rows[i].Key))
 	}
-	return row, rows, digestAll(rows), err
+	return rowList(rows), err
 }
 
 // onClockRead answers with the dots that this node has processed in a partition.

@@ -98,7 +98,7 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 	if a.dot, a.lastSeq, a.conditional = dot, c.Dots[len(c.Dots)-1].Seq, vote; vote {
 		a.moreDots = slices.Clone(c.Dots[1:])
 	}
-	m.advance(p, p.replicate(res, row))
+	m.advance(p, p.replicate(res, oneRow(row)))
 }
 
 // readFirst reads a quorum before a write. That is needed when the replica may be stale, and for a read-modify-write:
@@ -125,7 +125,8 @@ func (m *Machine) startGroup(op *wire.Op, o origin) {
 	case err != nil:
 		m.deliver(o, m.corrupt(err))
 	case writes && len(owners) == 1:
-		m.deliver(o, m.Eval.commitAll(op, g, res))
+		res, _ = m.Eval.commitAll(op, g, res)
+		m.deliver(o, res)
 	case !writes && m.View.readsLocally(op):
 		m.deliver(o, res)
 	default:

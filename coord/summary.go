@@ -13,9 +13,6 @@ import (
 // row summaries (causal.Row.Reference). A node that lacks part of a summary buffers it and runs an incremental sync
 // (see Parts). The operation falls back to full state only if that does not help.
 
-// summaries replaces the large rows by their summaries.
-func summaries(rows []wire.KeyRow) []wire.KeyRow { return mapLarge(rows, causal.Row.Reference) }
-
 // hasSummary reports whether a message has a row summary.
 func hasSummary(it *wire.Item) bool {
 	return it.Row.IsReference() || slices.ContainsFunc(it.Rows, func(r wire.KeyRow) bool { return r.Row.IsReference() })
@@ -36,6 +33,14 @@ func (r *responder) maySummarize(request *wire.Item) bool {
 // summarizes reports whether the operation exchanges summaries in its current phase.
 func (p *operation) summarizes() bool {
 	return !p.found.needFull && (p.phase == phaseRead || p.phase == phaseWriteBack)
+}
+
+// outgoing is rows as the operation sends them in its current phase.
+func (p *operation) outgoing(rows rowSet) rowSet {
+	if p.summarizes() {
+		return rows.mapLarge(causal.Row.Reference)
+	}
+	return rows
 }
 
 // resolves reports whether the local rows have everything that the summaries in an answer describe.
@@ -75,19 +80,8 @@ func (c *Config) isHeavy(row causal.Row) bool {
 }
 
 // heavyFlag is FlagHeavy if the operation sends a summary of a heavy collection.
-func (p *operation) heavyFlag(c *Config, row causal.Row) wire.Flags {
-	switch {
-	case !p.summarizes():
-		return 0
-	case p.group != nil:
-		return c.heavyFlag(row, p.group.copies)
-	}
-	return c.heavyFlag(row, nil)
-}
-
-// heavyFlag is FlagHeavy if row, or one of rows, is heavy.
-func (c *Config) heavyFlag(row causal.Row, rows []wire.KeyRow) wire.Flags {
-	if c.isHeavy(row) || slices.ContainsFunc(rows, func(r wire.KeyRow) bool { return c.isHeavy(r.Row) }) {
+func (p *operation) heavyFlag(c *Config, rows rowSet) wire.Flags {
+	if p.summarizes() && rows.some(c.isHeavy) {
 		return wire.FlagHeavy
 	}
 	return 0

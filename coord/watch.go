@@ -10,8 +10,8 @@ import "shoal/internal/wire"
 // noteWatched records the rows that a transaction has just read and not written.
 func (e *Evaluator) noteWatched(p *operation) error {
 	g := p.group
-	for i, at := range g.copyOf {
-		if at >= 0 {
+	for i, wrote := range g.wrote {
+		if wrote {
 			continue
 		}
 		row, err := e.rowAt(p.op, g, i)
@@ -45,12 +45,12 @@ func (p *operation) onlyCompares(s Store) bool {
 
 // unchangedIn reports whether an owner's rows, one for each key, have nothing new for the watched keys.
 func (p *operation) unchangedIn(rows []wire.KeyRow) bool {
-	if len(rows) != len(p.group.copyOf) {
+	if len(rows) != len(p.group.wrote) {
 		return false
 	}
 	was := p.group.watched
-	for i, at := range p.group.copyOf {
-		if at >= 0 {
+	for i, wrote := range p.group.wrote {
+		if wrote {
 			continue
 		}
 		if !unchanged(rows[i].Row, was[0].Row, p.attempt.dot.Actor) {

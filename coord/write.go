@@ -35,12 +35,8 @@ func (w *writer) start(p *operation) step {
 		}
 		return w.progress(p)
 	}
-	row := a.row
-	a.row, a.delta = wireForm(row, a.conditional)
-	if a.full = nil; a.conditional && a.delta {
-		a.full = new(row)
-	}
-	w.broadcast(p, a.row)
+	a.encode()
+	w.broadcast(p)
 	return w.progress(p)
 }
 
@@ -57,10 +53,10 @@ func (w *writer) setQuorum(p *operation) {
 
 // broadcast sends the first copies. Only as many owners as the quorum needs are asked to acknowledge; another is asked
 // if one fails or is slow. For a large row all are asked, so that it is never sent twice.
-func (w *writer) broadcast(p *operation, row causal.Row) {
-	q := &p.write
+func (w *writer) broadcast(p *operation) {
+	q, rows := &p.write, p.attempt.rows
 	want, chosen := q.need-q.acked.count()-q.required.count(), q.required
-	if w.out.extend(p, p.copySize(row)) {
+	if w.out.extend(p, rows.size()) {
 		want = len(p.owners)
 	}
 	for i, owner := range p.owners { // prefer owners that get a frame in this tick anyway
@@ -83,32 +79,16 @@ func (w *writer) broadcast(p *operation, row causal.Row) {
 			id = p.id
 			q.asked.add(i)
 		}
-		w.out.sendCopy(p, p.owners[i], id, row).Flags = p.copyFlags()
+		w.out.sendRows(p.owners[i], id, p.op, rows).Flags = p.copyFlags()
 		return true
 	})
 }
 
 // startWriteBack sends the rows that a read is about to return to the owners that decider.confirm found stale.
 func (w *writer) startWriteBack(p *operation) step {
-	w.out.sendRepairs(p, p.write.asked, p.id, p.attempt.row)
-	w.out.extend(p, p.copySize(p.attempt.row))
+	w.out.sendRepairs(p, p.write.asked, p.id, p.attempt.rows)
+	w.out.extend(p, p.outgoing(p.attempt.rows).size())
 	return w.progress(p)
-}
-
-// wireForm is a row as it is sent to other owners: a delta where possible. For a vote the delta must determine the
-// whole resulting row.
-func wireForm(row causal.Row, vote bool) (_ causal.Row, delta bool) {
-	if row.Elements == nil {
-		return row, false
-	}
-	toDelta := row.ToDelta
-	if vote {
-		toDelta = row.ToDeltaOrNothing
-	}
-	if d, ok := toDelta(); ok {
-		return d, true
-	}
-	return row.Flat(), false
 }
 
 // copyMore asks up to n more owners to store the write, and returns how many it asked. Owners whose disks are known to
@@ -143,16 +123,16 @@ func (w *writer) copyTo(p *operation, at int) int {
 		p.write.asked.add(at)
 		return 0
 	}
-	row, err := w.eval.rowOf(p)
+	rows, err := w.eval.rowsToSend(p)
 	if err != nil {
 		return -1
 	}
-	if p.group == nil && !a.conditional && p.wrote() && !a.retried && gainedSibling(row, a.dot, w.expiredForAll()) {
+	if p.wrote() && !a.conditional && !a.retried && gainedSibling(rows.one, a.dot, w.expiredForAll()) {
 		p.write.conflict = true // the receiver cannot tell that the write had not seen all of this row
 	}
-	w.out.sendCopy(p, p.owners[at], p.id, row).Flags = p.copyFlags() | p.heavyFlag(&w.cfg, row)
+	w.out.sendRows(p.owners[at], p.id, p.op, p.outgoing(rows)).Flags = p.copyFlags() | p.heavyFlag(&w.cfg, rows)
 	p.write.asked.add(at)
-	return p.copySize(row)
+	return p.outgoing(rows).size()
 }
 
 func (w *writer) onReply(p *operation, from ring.NodeID, it *wire.Item) step {
@@ -172,7 +152,7 @@ func (w *writer) onReply(p *operation, from ring.NodeID, it *wire.Item) step {
 		// A late answer to the read round counts if that owner holds exactly what is being written back.
 		holds := p.read.digests[at]
 		if !it.Has(wire.FlagSame) {
-			holds = digestOf(it)
+			holds = answerRows(it).digest()
 		}
 		if !it.Has(wire.FlagRefused) && holds == q.digest {
 			q.acked.add(at)
@@ -209,16 +189,15 @@ func (w *writer) onAck(p *operation, at int, it *wire.Item) step {
 // resendInFull sends full state to an owner that could not apply a delta or a summary, and reports whether it did. Full
 // state has no predecessors, so an owner asks for it at most once.
 func (w *writer) resendInFull(p *operation, at int) bool {
-	if p.group == nil && p.phase == phaseWrite {
+	if p.group == nil && p.phase == phaseWrite { // the other owners still get the delta
 		if p.attempt.full != nil {
-			w.out.sendRow(p.owners[at], p.id, p.op, *p.attempt.full).Flags = p.copyFlags()
+			w.out.sendRows(p.owners[at], p.id, p.op, *p.attempt.full).Flags = p.copyFlags()
 			p.write.asked.add(at)
 		}
 		return p.attempt.full != nil
 	}
-	if p.found.needFull = true; p.group != nil {
-		p.group.useFullState()
-	}
+	p.found.needFull = true
+	p.attempt.useFullState()
 	size := w.copyTo(p, at)
 	if size >= 0 {
 		w.out.extend(p, size)

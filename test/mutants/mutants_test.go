@@ -228,7 +228,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a transaction detects rivals by the number of versions", "coord/group.go",
-		"unchanged(row, copies[at].Row, p.attempt.dot.Actor)", "true",
+		"unchanged(row, x.Row, p.attempt.dot.Actor)", "true",
 		"./coord", "TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone",
 	},
 	{

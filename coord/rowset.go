@@ -1,0 +1,109 @@
+package coord
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+)
+
+// rowSet is the rows of an operation or a message. The row of a single key is inline, so it needs no allocation. The
+// methods never modify list, which an outgoing message may point to.
+type rowSet struct {
+	one   causal.Row    // unless multi
+	list  []wire.KeyRow // if multi; it may be empty
+	multi bool
+}
+
+func oneRow(row causal.Row) rowSet      { return rowSet{one: row} }
+func rowList(list []wire.KeyRow) rowSet { return rowSet{list: list, multi: true} }
+
+// answerRows is the rows in an answer to a read request.
+func answerRows(it *wire.Item) rowSet { return rowSet{it.Row, it.Rows, it.Kind == wire.ItemRowAll} }
+
+func (s rowSet) digest() uint64 {
+	if !s.multi {
+		return s.one.Digest()
+	}
+	b := make([]byte, 0, 8*len(s.list))
+	for i := range s.list {
+		b = binary.BigEndian.AppendUint64(b, s.list[i].Row.Digest())
+	}
+	return xxhash.Sum64(b)
+}
+
+// size is roughly the encoded size in bytes.
+func (s rowSet) size() int {
+	if !s.multi {
+		return s.one.Size()
+	}
+	it := wire.Item{Rows: s.list}
+	return it.RowSize()
+}
+
+// some reports whether f is true for any row.
+func (s rowSet) some(f func(causal.Row) bool) bool {
+	if !s.multi {
+		return f(s.one)
+	}
+	return slices.ContainsFunc(s.list, func(r wire.KeyRow) bool { return f(r.Row) })
+}
+
+// mapLarge converts the large rows.
+func (s rowSet) mapLarge(convert func(causal.Row) causal.Row) rowSet {
+	switch {
+	case !s.some(causal.Row.Large):
+	case !s.multi:
+		s.one = convert(s.one)
+	default:
+		s.list = slices.Clone(s.list)
+		for i := range s.list {
+			if row := &s.list[i].Row; row.Large() {
+				*row = convert(*row)
+			}
+		}
+	}
+	return s
+}
+
+// wireForm is a row as it is sent to other owners: a delta where possible. For a vote the delta must determine the
+// whole resulting row.
+func wireForm(row causal.Row, vote bool) (_ causal.Row, delta bool) {
+	if !row.Large() {
+		return row, false
+	}
+	toDelta := row.ToDelta
+	if vote {
+		toDelta = row.ToDeltaOrNothing
+	}
+	if d, ok := toDelta(); ok {
+		return d, true
+	}
+	return row.Flat(), false
+}
+
+// rowsOf is the current rows of all of an operation's keys.
+func (e *Evaluator) rowsOf(p *operation) (rowSet, error) {
+	switch {
+	case p.group != nil:
+		return e.groupRows(p, true)
+	case p.found.overlay != nil:
+		return oneRow(*p.found.overlay), nil
+	}
+	row, err := e.store.Look(p.op.Ref())
+	return oneRow(row), err
+}
+
+// rowsToSend is what a write round sends to one more node; see attempt.rows.
+func (e *Evaluator) rowsToSend(p *operation) (rowSet, error) {
+	switch a := &p.attempt; {
+	case a.conditional || a.delta:
+		return a.rows, nil
+	case p.group != nil && p.phase == phaseWrite:
+		return e.groupRows(p, false)
+	}
+	return e.rowsOf(p)
+}
