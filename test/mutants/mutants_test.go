@@ -127,6 +127,11 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestATakenOverWriteKeepsItsOwnCopyOfTheResult",
 	},
 	{
+		"a hint holds a delta", "coord/hints.go",
+		"p.attempt.useFullState()", "",
+		"./test/sim", "TestAHintOfAMultiKeyWriteHoldsTheFullState",
+	},
+	{
 		"a draft changes what an earlier one has made", "internal/btree/tree.go",
 		"t.generation++", "t.generation = 1",
 		"./internal/btree", "TestADraftChangesNoOtherTree",
