@@ -13,7 +13,7 @@ import (
 //   - no acknowledged job is lost, except by a pop whose outcome its client does not know;
 //   - without faults and ring changes, no job is given to two consumers;
 //   - once the faults have ended, no consumer stays blocked on a queue that has a job;
-//   - the consumer that has waited longest is served first, whatever happened to the coordinators meanwhile.
+//   - on a list or sorted set, the consumer that has waited longest is served first, even if the coordinator changed.
 type blocking struct {
 	w         *World
 	queue     *queueType
