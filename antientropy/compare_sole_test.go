@@ -8,7 +8,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// An only owner takes an older row for one that is damaged, and not for one that it will read again in a moment.
+// A sole owner replaces a corrupt row with an older copy, but not a row whose read error is transient.
 func TestAnOnlyOwnerKeepsARowThatItCannotReadForNow(t *testing.T) {
 	for _, passing := range []error{nil, errors.New("too many open files")} {
 		x := newCircle(t, 1, nil)

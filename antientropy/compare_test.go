@@ -170,7 +170,7 @@ func (x *circle) equal(n int) {
 	}
 }
 
-// Rows vanish and are damaged at each of three owners; each key stands somewhere. One round repairs all of it.
+// Rows vanish or are corrupted at each of three owners, but every key survives somewhere. One round repairs them all.
 func TestLostAndCorruptRowsAreRepaired(t *testing.T) {
 	for _, n := range []int{10, 300, 2000} {
 		x := newCircle(t, 3, nil)
@@ -246,8 +246,8 @@ func TestAFewLostRowsOfALargeSlotCostAFewWalks(t *testing.T) {
 	}
 }
 
-// A replica without a place is compared with each owner before it goes. What was written since is no difference; what
-// an owner has lost is.
+// A retired replica is compared with each owner before it is deleted. Later writes do not count as differences; rows
+// that an owner has lost do.
 func TestARetiredReplicaIsComparedOnceIfNothingIsLost(t *testing.T) {
 	for lost, most := range map[bool]uint64{false: 2, true: 3} { // exchanges, with two owners
 		x := newCircle(t, 3, nil)
@@ -324,7 +324,7 @@ func TestNeverMeansOnlyOnDemand(t *testing.T) {
 	}
 }
 
-// A damaged row that nobody else has (a flush dropped it there) can be used again.
+// A corrupt row that no other owner has, because a flush dropped it there, becomes usable again.
 func TestACorruptRowWithoutACopyIsEmptied(t *testing.T) {
 	x := newCircle(t, 2, nil)
 	x.write(0, "sa-1")
@@ -395,7 +395,7 @@ func TestAnOwnerThatIsBehindIsNotBelieved(t *testing.T) {
 	if x.comparers[0].Stats.Unsettled == 0 || x.comparers[0].Due(x.now) != 0 {
 		t.Errorf("%+v", x.comparers[0].Stats)
 	}
-	// Once it has (by a pull that brought the dot alone), what it holds is what there is.
+	// Once it has the dot, from a sync that brought no row, its state counts.
 	x.stores[1].replica.Clock.Union(&x.stores[0].replica.Clock)
 	x.comparers[0].Repair(x.now, 0)
 	x.pass(5000)
@@ -404,7 +404,7 @@ func TestAnOwnerThatIsBehindIsNotBelieved(t *testing.T) {
 	}
 }
 
-// What was written, and damaged, while an answer was on its way is not in it: a value must not come back beside it.
+// An answer in flight lacks a row that is written and corrupted meanwhile. It must not bring back the older value.
 func TestAnAnswerOlderThanACorruptWrite(t *testing.T) {
 	x := newCircle(t, 2, nil)
 	x.write(0, "sa-1")
@@ -450,7 +450,7 @@ func TestRepairsPerExchangeAreBounded(t *testing.T) {
 	x.equal(50)
 }
 
-// A question that is not answered does not hold up the others for ever.
+// An unanswered request does not block the others forever.
 func TestAnAnswerThatDoesNotCome(t *testing.T) {
 	x := newCircle(t, 3, func(c *CompareConfig) { c.Timeout = 400 })
 	keys := x.fill(40)
@@ -472,7 +472,7 @@ func TestAnAnswerThatDoesNotCome(t *testing.T) {
 	}
 }
 
-// What is refused, at the places where a peer could do harm.
+// Messages with which a peer could do harm are rejected.
 func TestInvalidMessagesAreIgnored(t *testing.T) {
 	x := newCircle(t, 2, nil)
 	x.fill(10)
@@ -493,7 +493,7 @@ func TestInvalidMessagesAreIgnored(t *testing.T) {
 			t.Errorf("kind %d: answered", it.Kind)
 		}
 	}
-	// A prefix of a whole hash is a leaf like any other.
+	// A leaf whose prefix is a full hash is valid.
 	c.Step(x.now, from, []wire.Item{
 		{Kind: wire.ItemKeys, Compare: &wire.Compare{Leaves: []wire.Leaf{{Depth: maxDepth, Slot: 97, Prefix: 5}}}},
 	})
@@ -503,7 +503,7 @@ func TestInvalidMessagesAreIgnored(t *testing.T) {
 	}
 }
 
-// A horizon that one owner alone has is taken into account by both.
+// Both owners use a GC watermark that only one of them has.
 func TestWatermarksAreJoined(t *testing.T) {
 	x := newCircle(t, 2, nil)
 	x.write(0, "sa-1")
@@ -512,7 +512,7 @@ func TestWatermarksAreJoined(t *testing.T) {
 	low := causal.Vector{{Actor: x.stores[0].actor, Seq: 1}}
 	x.stores[1].replica.Watermark = low
 	row := x.stores[1].rows["sa-1"]
-	row.Vector = row.Vector[1:] // trimmed, as the horizon allows
+	row.Vector = row.Vector[1:] // trimmed, as the watermark allows
 	x.stores[1].rows["sa-1"] = row
 	x.pass(10_000)
 	for i, c := range x.comparers {
@@ -520,7 +520,7 @@ func TestWatermarksAreJoined(t *testing.T) {
 			t.Errorf("owner %d: %+v", i, c.Stats)
 		}
 	}
-	delete(x.stores[1].rows, "sa-1") // not below the horizon: the row's own dot is above
+	delete(x.stores[1].rows, "sa-1") // the row's own dot is above the watermark
 	delete(x.stores[0].rows, "sb-2")
 	x.comparers[1].Repair(x.now, -1)
 	x.pass(5000)

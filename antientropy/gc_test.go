@@ -65,7 +65,7 @@ func (s *grave) Dead(p ring.Partition, expired int64, stable causal.Vector, limi
 	return len(keys) > limit
 }
 
-// reaping is two owners that reap.
+// reaping is two owners with Collectors.
 type reaping struct {
 	*owners
 	graves     []*grave
@@ -86,7 +86,7 @@ func newReaping(t *testing.T, rows int) *reaping {
 	return x
 }
 
-// pass lets so many turns of the reapers pass, and pulls as they come.
+// pass runs the Collectors for the given number of ticks, along with any syncs that are due.
 func (x *reaping) pass(turns int) {
 	for range turns {
 		x.now += 100
@@ -125,7 +125,7 @@ func TestATombstoneGoesWhenAllHoldItDurably(t *testing.T) {
 		t.Fatalf("%d rows wait, and were looked at %d times", len(g.waits), g.looks)
 	}
 	x.sync()
-	x.pass(25) // two intervals of the pulls, and some
+	x.pass(25) // a little over two sync intervals
 	for i, g := range x.graves {
 		if len(g.rows) != 1 || len(g.log) != 0 || g.replica.Watermark.Of(kept.Actor) != 3 {
 			t.Errorf("owner %d: %d rows, %d log entries, horizon %v", i, len(g.rows), len(g.log), g.replica.Watermark)
@@ -141,8 +141,8 @@ func TestATombstoneGoesWhenAllHoldItDurably(t *testing.T) {
 	}
 }
 
-// A tombstone beside a live value goes, and the row keeps its vector: else the other owner's copy would bring it back,
-// or the value that it had deleted.
+// A tombstone that is concurrent with a live value is collected, but the row keeps its vector. Otherwise the other
+// owner's copy would bring back the tombstone, or the value that it deleted.
 func TestATombstoneConcurrentWithAValue(t *testing.T) {
 	x := newReaping(t, 100)
 	dead := x.put("k", causal.Version{Kind: causal.KindTombstone})
@@ -278,7 +278,7 @@ func TestCollectionKeepsUpWithDeletes(t *testing.T) {
 	}
 }
 
-// Rows that wait for dots of more dead actors than are noted at once wait until all of them are closed, not for ever.
+// Rows that wait for more unused actors than can be recorded at once are collected when all those are retired.
 func TestBlockingActorsOverflow(t *testing.T) {
 	x := newReaping(t, 100)
 	const actors = 3 * maxBlocking
@@ -292,7 +292,7 @@ func TestBlockingActorsOverflow(t *testing.T) {
 	for range 20 {
 		x.pass(30)
 		x.sync()
-		for i, s := range x.stores { // as a closing does
+		for i, s := range x.stores { // as retirement does
 			for _, d := range x.collectors[i].Blocking(0) {
 				s.replica.Mark([]causal.Dot{d})
 			}
@@ -305,7 +305,7 @@ func TestBlockingActorsOverflow(t *testing.T) {
 	}
 }
 
-// What a DEL had seen of counts is needed as long as the rest of them may come: they would count whole.
+// A DEL's record of the counts it saw is needed while those counts may still arrive, or they would count in full.
 func TestADeletionOfCountsWaitsForThoseUnderWay(t *testing.T) {
 	x := newReaping(t, 100)
 	x.put("k", causal.Version{Kind: causal.KindTombstone, Payload: []byte("seen")})
@@ -365,7 +365,7 @@ func TestExpiredKeysAreReportedOnce(t *testing.T) {
 	}
 }
 
-// What is mortal goes when it has ended, whoever is away, and raises no horizon; what is not waits.
+// A mortal row is collected on expiry even while an owner is down, and does not raise the watermark. Other rows wait.
 func TestAMortalRowIsCollectedWhileAnOwnerIsDown(t *testing.T) {
 	x := newReaping(t, 100)
 	x.pass(5)

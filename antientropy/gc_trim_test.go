@@ -27,7 +27,7 @@ func (s *cemetery) Trim(p ring.Partition, to causal.Vector) {
 	s.grave.Trim(p, to)
 }
 
-// onlyOwner is the reaper of a node that owns all of so many partitions alone. It looks at one in each turn.
+// onlyOwner returns the Collector of the sole owner of the given number of partitions. It visits one per tick.
 func onlyOwner(partitions int) (*cemetery, *Collector) {
 	m := ring.Found(ring.ClusterID{1}, [32]byte{}, 1, partitions, member(1))
 	s := &cemetery{grave: &grave{memory: &memory{rows: map[string]causal.Row{}, corrupt: map[string]bool{}}}}
@@ -54,9 +54,8 @@ func TestLogsAreTrimmedWhileCollectionIsBehind(t *testing.T) {
 	}
 }
 
-// A replica was filled, or took a clock over: not every dot that it has processed has a log entry. Its horizon rises
-// over them all the same, or it would say another sum than the other owners of the same rows, until somebody writes
-// there again.
+// After a full sync or an adopted clock, not every processed dot has a log entry. The watermark must still rise over
+// them. Otherwise the replica's hash sum would differ from that of owners with the same rows until the next write.
 func TestTheWatermarkRisesOverUnloggedDots(t *testing.T) {
 	s, r := onlyOwner(1)
 	d := causal.Dot{Actor: 9, Seq: 1}
@@ -69,8 +68,8 @@ func TestTheWatermarkRisesOverUnloggedDots(t *testing.T) {
 	}
 }
 
-// Who has more to forget than one turn may says so while that goes on, so that turns come soon; and it is quiet when
-// all is done, or when the others are waited for.
+// A Collector with more than one tick of garbage reports Busy, so that ticks come soon. It stops when it is done or
+// waits for other owners.
 func TestTheCollectorStaysBusyWithABacklog(t *testing.T) {
 	s, r := onlyOwner(4)
 	write := func() {
@@ -88,7 +87,7 @@ func TestTheCollectorStaysBusyWithABacklog(t *testing.T) {
 	if r.Busy() {
 		t.Error("busy with nothing")
 	}
-	s.replica.Clock.Add(causal.Dot{Actor: 9, Seq: 2}) // a hole: the horizon cannot rise
+	s.replica.Clock.Add(causal.Dot{Actor: 9, Seq: 2}) // a gap, which blocks the watermark
 	s.Put(wire.Ref{Key: []byte("k")}, causal.Row{}, []causal.Dot{{Actor: 9, Seq: 2}})
 	for now := range int64(10) {
 		if r.Tick(3000 + 100*now); r.Busy() {

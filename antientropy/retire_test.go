@@ -9,7 +9,7 @@ import (
 	"shoal/ring"
 )
 
-// closing is members of a map, owners first, that close actors; items are delivered by hand.
+// closing is a set of members with Retirers, owners first. The test delivers their messages.
 type closing struct {
 	t        *testing.T
 	now      int64
@@ -21,7 +21,7 @@ type closing struct {
 	fenced   [][]causal.Actor
 }
 
-const over causal.Actor = 5 // the actor that is to be closed
+const over causal.Actor = 5 // the actor to retire
 
 // newClosing makes n members, of which the first two own the only partition.
 func newClosing(t *testing.T, n int) *closing {
@@ -117,7 +117,7 @@ func TestAnActorWithAPermanentGapIsRetired(t *testing.T) {
 	x.hold(0, 1, 4)
 	x.hold(1, 1, 4)
 	x.pass(60)
-	x.bases(1, 1) // it may yet be filled
+	x.bases(1, 1) // the gap may still be filled
 	x.pass(200)
 	x.bases(4, 4)
 	if s := x.retirers[0].Stats; s.Surveys != 1 || s.Ended != 1 || s.Closed != 1 {
@@ -149,7 +149,8 @@ func TestAnActorNamedOnlyByAVectorIsRetired(t *testing.T) {
 	x.bases(6, 6)
 }
 
-// What one member alone holds exists. Whoever lacks it does not close, and takes it in later.
+// A dot that only one member holds still exists. An owner that lacks it does not retire the actor, and accepts it
+// later.
 func TestAnOwnerThatLacksAnExistingDotDoesNotRetire(t *testing.T) {
 	x := newClosing(t, 3)
 	x.hold(0, 1, 4)
@@ -258,8 +259,7 @@ func TestASurveyEndsWithAConnection(t *testing.T) {
 	x.bases(0)
 }
 
-// The actor of a boot that still runs, in which a replica began another life, is not fenced: that would cut its node
-// off.
+// An old actor of a process that is still running is not fenced, because that would cut off its node.
 func TestARenewedActorIsNotFenced(t *testing.T) {
 	x := newClosing(t, 3)
 	x.retirers[1].cfg.Incarnation = over

@@ -23,7 +23,7 @@ func (x *owners) bytesPulled(t *testing.T) (bytes int) {
 	return bytes
 }
 
-// Two sets have lost every other member again, and the log has no differences. Each is larger than an answer may be.
+// Every other member of two sets has been removed, and the log has no deltas. Each set exceeds the size of an answer.
 func TestALargeCollectionIsPulledOnceHoweverManyOfItsDotsAreGone(t *testing.T) {
 	x := newOwners(t, 2, 2, true, func(c *Config) { c.MaxBytes, c.LargeRow = 4<<10, 1<<10 })
 	s := x.stores[0]

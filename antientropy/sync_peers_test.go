@@ -24,8 +24,8 @@ func (x *owners) everyPull() {
 	x.settle()
 }
 
-// Only what every owner has told to be durable, without a hole, is stable. A power cut takes the rest, and what it
-// deleted would come back.
+// Only dots that every owner has reported as durable, without a gap, are stable. A power failure can lose the rest, and
+// what they deleted would come back.
 func TestStableIsWhatEveryOwnerHoldsDurably(t *testing.T) {
 	x := newOwners(t, 3, 2, true, nil)
 	for _, s := range x.stores {
@@ -70,8 +70,8 @@ func TestStableIsWhatEveryOwnerHoldsDurably(t *testing.T) {
 	x.stable(t, false)
 }
 
-// A disk that went back in time shows a smaller clock in its next life, which must replace the old one: its replica may
-// lack what was durable. Of one life a smaller clock is an old message.
+// A rolled-back disk reports a smaller clock under a new actor ID. That clock must replace the old one, because the
+// replica may lack what was durable. Under the same actor ID, a smaller clock is just an old message.
 func TestANewActorIDReplacesThePeerClock(t *testing.T) {
 	x := newOwners(t, 2, 2, true, nil)
 	m, peer := x.syncers[0].PeerClocks(), x.ids[1]
@@ -94,7 +94,7 @@ func TestANewActorIDReplacesThePeerClock(t *testing.T) {
 	}
 }
 
-// Both directions of a pull carry the durable clock, so one pull tells both ends.
+// Both the request and the answer carry the durable clock, so one sync informs both ends.
 func TestSyncRequestsAndAnswersCarryTheDurableClock(t *testing.T) {
 	x := newOwners(t, 2, 2, true, nil)
 	x.stores[0].write("k")
@@ -112,8 +112,8 @@ func TestSyncRequestsAndAnswersCarryTheDurableClock(t *testing.T) {
 	}
 }
 
-// A horizon may rise while a question is on its way. The clock is not taken over then, but nothing is wrong: the puller
-// asks again at once.
+// The watermark may rise while a request is in flight. The requester then does not adopt the clock, and asks again at
+// once.
 func TestAWatermarkThatRisesDuringASync(t *testing.T) {
 	x := newOwners(t, 2, 2, false, nil)
 	d := x.stores[0].write("k")

@@ -15,8 +15,8 @@ type oneReplica struct {
 
 func (s *oneReplica) Replica(ring.Partition) *causal.Replica { return &s.replica }
 
-// A node that gets a place back waits for the word of those who gave places up. Were it to ask none of them, since its
-// former replica is whole, it would never act for the place, and the partition would move for ever.
+// A node that regains a position must sync from the nodes that gave positions up. If it skipped them because its
+// retired replica is in sync, it would never be promoted, and the move would never finish.
 func TestWhoGetsAPlaceBackAsksThoseWhoLeft(t *testing.T) {
 	for learner, asks := range map[causal.Learner]bool{causal.LearnerRetired: true, causal.NoLearner: false} {
 		m := &Syncer{store: &oneReplica{replica: causal.Replica{Learner: learner}}, inSync: []bool{true}}

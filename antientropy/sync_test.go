@@ -21,7 +21,7 @@ type memory struct {
 	broken  bool // the log breaks off
 	synced  *causal.Clock
 	full    bool
-	passing error // what damaged rows answer instead: they are sound, and cannot be read for now
+	passing error // a transient error that the corrupt rows return instead
 }
 
 func (s *memory) Replica(ring.Partition) *causal.Replica { return &s.replica }
@@ -100,7 +100,7 @@ func (s *memory) write(key string) causal.Dot {
 	return d
 }
 
-// owners are pullers of one partition; items are delivered by hand.
+// owners is a set of Syncers for one partition. The test delivers their messages.
 type owners struct {
 	now     int64
 	ids     []ring.NodeID
@@ -212,8 +212,8 @@ func TestAnIncompleteAnswerHasNoClock(t *testing.T) {
 	}
 }
 
-// An answer to an earlier question (of this life or another, or of an earlier connection) is dropped whole: its clock
-// was not asked for with the clock that this replica asks with now.
+// An answer to an earlier request, under any actor ID or connection, is dropped entirely. Its clock does not belong to
+// the clock in the current request.
 func TestAnAnswerToAnotherRequestIsDropped(t *testing.T) {
 	x := newOwners(t, 2, 2, true, nil)
 	d := x.stores[0].write("k")
@@ -237,8 +237,7 @@ func (x *owners) answered(from, to int) wire.Item {
 	return x.syncers[to].Outs()[0].Item
 }
 
-// An answer that takes long, for it is large or its link slow, is as good as any: the question stays the same however
-// often it is put again, and that becomes rare.
+// An answer that is large or on a slow link is still accepted. Retries repeat the same request, with backoff.
 func TestASlowAnswer(t *testing.T) {
 	x := newOwners(t, 2, 2, true, func(c *Config) { c.MaxAsked = 1 })
 	d := x.stores[0].write("k")
@@ -297,7 +296,7 @@ func TestABrokenLogGivesNoClock(t *testing.T) {
 	}
 }
 
-// With W of N, a replica that may have lost a tail is whole after N-W+1 others that are whole, or after all others.
+// A replica that may have lost recent writes is in sync after syncing from N-W+1 in-sync others, or from all others.
 func TestWhenAReplicaIsInSync(t *testing.T) {
 	x := newOwners(t, 5, 3, false, nil)
 	for j := 1; j < 4; j++ {
@@ -312,7 +311,7 @@ func TestWhenAReplicaIsInSync(t *testing.T) {
 	if !x.syncers[0].InSync(0) {
 		t.Fatal("not whole after all others")
 	}
-	for i := 1; i < 5; i++ { // owner 0 is whole: it counts, the others do not yet
+	for i := 1; i < 5; i++ { // only owner 0 is in sync and counts
 		if x.syncers[i].InSync(0) {
 			t.Fatalf("owner %d is whole by one", i)
 		}
@@ -339,7 +338,7 @@ func TestAReplicaIsNotWholeWhileAWriteThatItLostIsUnderWay(t *testing.T) {
 	}
 }
 
-// Who comes first by a new map has had no part in some of what the one before it coordinated.
+// A new preferred coordinator has missed some of the writes that its predecessor coordinated.
 func TestANewPreferredCoordinatorSyncsFromTheOthers(t *testing.T) {
 	x := newOwners(t, 3, 2, true, nil)
 	for _, link := range [][2]int{{0, 1}, {0, 2}, {1, 2}} {
@@ -362,8 +361,7 @@ func TestANewPreferredCoordinatorSyncsFromTheOthers(t *testing.T) {
 	}
 }
 
-// Where there is time for one question only, and each is due again before all had their turn, every owner is asked all
-// the same.
+// Every owner is asked, even if only one request fits at a time and each is due again before all have had a turn.
 func TestEveryOwnerHasItsTurn(t *testing.T) {
 	x := newOwners(t, 3, 2, false, func(c *Config) { c.MaxAsked = 1 })
 	x.connect(0, 1)
@@ -387,7 +385,7 @@ func TestEveryOwnerHasItsTurn(t *testing.T) {
 	}
 }
 
-// Peers without a map or a replica do not answer. Their questions must not take all places for ever.
+// Peers without a map or a replica do not answer. Requests to them must not exhaust the concurrency limit.
 func TestUnansweredRequestsAreParked(t *testing.T) {
 	x := newOwners(t, 3, 2, false, func(c *Config) { c.MaxAsked = 1 })
 	p := x.syncers[0]

@@ -156,7 +156,7 @@ func mayDiffer(b []byte) bool {
 	return size == 0 || size > 0 && (len(b) <= size+format.SealSize || causal.IsDelta(b[size+format.SealSize:]))
 }
 
-// changeAt is the difference that the put at an offset has written, the zero Container if it is none or cannot be read.
+// changeAt is the difference that the put at an offset has written, the zero Row if it is none or cannot be read.
 func changeAt(f io.ReaderAt, off int64) (none causal.Row) {
 	var e format.Entry
 	for size := 1 << 10; ; size *= 16 {

@@ -107,7 +107,7 @@ func (x *hints) account(ph *partHints, h *hint, by int) {
 	}
 }
 
-// PutHint stores a hint in the current tick, in the place of one of the same key if there is one; the zero Container
+// PutHint stores a hint in the current tick, in the place of one of the same key if there is one; the zero Row
 // deletes it. The partition need not have a replica here. Nothing of the arguments is kept.
 func (x *hints) PutHint(ref Ref, row causal.Row) {
 	name := appendHint(x.j.scratch.name[:0], ref)
@@ -135,7 +135,7 @@ func (x *hints) countHints() {
 	x.j.stats.hintBytes.Store(x.bytes)
 }
 
-// Hint returns the hint of a key, with those of the current tick; the zero Container: there is none. An error wraps
+// Hint returns the hint of a key, with those of the current tick; the zero Row: there is none. An error wraps
 // ErrUnreadable. The memory is valid until Recycle.
 func (x *hints) Hint(ref Ref) (causal.Row, error) {
 	x.j.scratch.name = appendHint(x.j.scratch.name[:0], ref)

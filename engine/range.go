@@ -13,7 +13,7 @@ import (
 // set from the beginning: up to limit rows, fewer when their names and values come to maxBytes, but at least one if
 // there is one. done says that there are none behind the last that was shown; else its slot and key are the next
 // position. Nothing shown and not done: the rows are being sorted, and the same range is to be asked for again, after
-// Maintain. A row that cannot be read is shown with its err and the zero Container. An error, which wraps
+// Maintain. A row that cannot be read is shown with its err and the zero Row. An error, which wraps
 // ErrUnreadable, means that blocks could not be read, and that rows before the last one shown may be missing. The rows
 // are those of now, with the current tick's; the container is valid until Recycle and fn may keep the key. fn must not
 // write.

@@ -141,7 +141,7 @@ func (s *writer) Trim(p ring.Partition, to causal.Vector) {
 	s.noteLogged(r, 0)
 }
 
-// Collect replaces a row by what is left of it, the zero Container when the row goes, and raises the replica's horizon
+// Collect replaces a row by what is left of it, the zero Row when the row goes, and raises the replica's horizon
 // over a vector, in one step of the current tick. No dot is logged. Nothing of the arguments is kept.
 func (s *writer) Collect(ref Ref, left causal.Row, over causal.Vector) {
 	s.scratch.name = format.AppendRow(s.scratch.name[:0], ref)

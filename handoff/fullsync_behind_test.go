@@ -7,7 +7,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// A replica that is being filled pulls nothing, is not whole, and says nothing about others being behind.
+// A replica in a full sync does not sync incrementally, is not in sync, and does not tell others that they are behind.
 func TestIncrementalSyncDuringAFullSync(t *testing.T) {
 	x := newWard(t, 2, nil)
 	x.stores[0].write("k")
@@ -29,8 +29,7 @@ func TestIncrementalSyncDuringAFullSync(t *testing.T) {
 	}
 }
 
-// The log may be trimmed while a pull is under way: a clock that came with a horizon above the one that was asked with
-// is not taken over.
+// The log may be trimmed during a sync. A clock is not adopted if its watermark is above the request's clock.
 func TestAWatermarkAboveTheRequestsClockIsNotAdopted(t *testing.T) {
 	x := newWard(t, 2, nil)
 	p := x.pullers[1]
@@ -52,7 +51,7 @@ func TestAWatermarkAboveTheRequestsClockIsNotAdopted(t *testing.T) {
 	}
 }
 
-// What closed the gap meanwhile makes a refusal no reason for a fill.
+// A refusal starts no full sync if the gap has been closed in the meantime.
 func TestARefusalOfAnOldClockStartsNoFullSync(t *testing.T) {
 	x := newWard(t, 2, nil)
 	p := x.pullers[1]
@@ -69,7 +68,8 @@ func TestARefusalOfAnOldClockStartsNoFullSync(t *testing.T) {
 	}
 }
 
-// Two cap trims on both sides of a cut: each side is behind the other, and all must become whole again.
+// Both sides of a network partition trim their logs at the size limit. Each is then behind the other, and all replicas
+// must get in sync again.
 func TestBothSidesOfANetworkPartitionTakeAFullSync(t *testing.T) {
 	x := newWard(t, 3, nil)
 	x.stores[0].write("k")

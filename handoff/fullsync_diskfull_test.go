@@ -14,7 +14,7 @@ func (s noRoomToMark) FullSync(p ring.Partition, on bool) error {
 	return errors.Join(s.shelf.FullSync(p, on), errors.New("no room"))
 }
 
-// A marked replica does not pull, so that nothing would find it to be behind again.
+// A marked replica does not sync incrementally, so nothing would find it to be behind again.
 func TestAReplicaMarkedOnAFullDiskTakesAFullSync(t *testing.T) {
 	x := newWard(t, 3, nil)
 	x.stores[0].write("k")

@@ -9,7 +9,7 @@ import (
 	"shoal/ring"
 )
 
-// Rows are taken in no faster than the pace.
+// Rows are merged no faster than the rate limit allows.
 func TestAFullSyncKeepsItsRateLimit(t *testing.T) {
 	x := newWard(t, 2, func(c *FullSyncConfig) { c.MaxRows, c.TickRows = 2, 100 })
 	x.refillers[1].Pace(1, 100)
@@ -68,7 +68,7 @@ func TestASourceIsGivenUpOnlyWhenThatCostsLess(t *testing.T) {
 	}
 }
 
-// Peers hear which replicas are being filled, and when none is any more.
+// Peers learn which replicas are in a full sync, and when none is any more.
 func TestFullSyncsAreAnnounced(t *testing.T) {
 	x := newWard(t, 2, nil)
 	x.stores[0].write("k")
@@ -92,7 +92,7 @@ func TestFullSyncsAreAnnounced(t *testing.T) {
 	}
 }
 
-// An answer to another question, of another source or range is not taken.
+// An answer to another request, from another source or for another range is ignored.
 func TestOnlyTheAnswerToTheOpenRequestIsAccepted(t *testing.T) {
 	x := newWard(t, 3, nil)
 	x.stores[0].write("k")

@@ -8,7 +8,7 @@ import (
 	"shoal/ring"
 )
 
-// shelf is memory with a log, as pulls, fills and offers need it. All keys are in slot 0.
+// shelf is a memory store with a log, which syncs and offers need. All keys are in slot 0.
 type shelf struct {
 	memory
 	log    []wire.LogEntry
@@ -131,7 +131,7 @@ func (s *shelf) trim() {
 	s.log = slices.DeleteFunc(s.log, func(e wire.LogEntry) bool { return to.Covers(e.Dot) })
 }
 
-// reap takes a row away that every owner is said to have.
+// reap garbage-collects a row that every owner is assumed to have.
 func (s *shelf) reap(key string) {
 	s.replica.Watermark = s.replica.Watermark.Join(s.rows[key].Vector)
 	delete(s.rows, key)

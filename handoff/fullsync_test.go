@@ -11,7 +11,7 @@ import (
 	"shoal/ring"
 )
 
-// ward is owners of one partition that pull and fill; items are delivered by hand.
+// ward is the owners of one partition, with Syncers and FullSyncers. The test delivers their messages.
 type ward struct {
 	t         *testing.T
 	now       int64
@@ -118,7 +118,7 @@ func (x *ward) deliver(from int, out []wire.Out) {
 	}
 }
 
-// equal fails unless all owners hold the same versions, and are whole.
+// equal fails unless all owners hold the same versions and are in sync.
 func (x *ward) equal() {
 	x.t.Helper()
 	dots := func(s *shelf, key string) (out []causal.Dot) {
@@ -158,7 +158,7 @@ func TestOneInSyncSourceSufficesForAnEmptyReplica(t *testing.T) {
 	}
 	x.pass(2000)
 	for _, s := range x.stores {
-		s.trim() // the log is gone: pulls alone could not give it back
+		s.trim() // without the log, incremental sync cannot restore the data
 	}
 	x.wipe(1)
 	x.pass(2000)
@@ -208,7 +208,8 @@ func TestAFullSyncOverASlowLink(t *testing.T) {
 	}
 }
 
-// A replica that went back in time has a value whose deletion was reaped: it goes, and what the source never saw stays.
+// A rolled-back replica has a value whose tombstone was collected. The value is dropped, and writes that the source
+// never saw are kept.
 func TestAFullSyncDropsWhatTheSourceKnowsToBeDead(t *testing.T) {
 	x := newWard(t, 3, nil)
 	x.stores[0].write("old")
@@ -251,7 +252,8 @@ func TestAFullSyncKeepsWhatTheSourceLost(t *testing.T) {
 	}
 }
 
-// The clock is of before the first range: what was written to a row that had been read comes later, by pull.
+// The adopted clock predates the first range, so later writes to a row that was already read arrive by incremental
+// sync.
 func TestTheClockIsTheFirstRanges(t *testing.T) {
 	x := newWard(t, 2, func(c *FullSyncConfig) { c.MaxRows = 1 })
 	x.stores[0].write("a")
@@ -277,7 +279,7 @@ func TestTheClockIsTheFirstRanges(t *testing.T) {
 	x.equal()
 }
 
-// What happened between two ranges makes the fill begin again: see finish.
+// Changes between two ranges can restart the full sync: see finish.
 func TestAFullSyncRestarts(t *testing.T) {
 	for name, between := range map[string]func(s *shelf){
 		"source reborn":  func(s *shelf) { s.peers++; s.replica.ActorID, s.replica.Seq = s.peers, 0 },
@@ -310,7 +312,7 @@ func TestAFullSyncRestarts(t *testing.T) {
 	}
 }
 
-// Flushes come with the first range, also those that others will want to pull from here.
+// Flushes arrive with the first range, including those that other owners will sync from this one.
 func TestAFullSyncBringsTheFlushes(t *testing.T) {
 	x := newWard(t, 2, nil)
 	x.stores[0].write("k")
@@ -328,7 +330,7 @@ func TestAFullSyncBringsTheFlushes(t *testing.T) {
 	}
 }
 
-// Sources that are not whole count only all together.
+// Sources that are not in sync count only when all of them have been merged.
 func TestAFullSyncWithoutAnInSyncSourceMergesAll(t *testing.T) {
 	x := newWard(t, 3, nil)
 	v := x.stores[0].write("k")

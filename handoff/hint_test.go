@@ -125,7 +125,7 @@ func TestHintsAreHandedOverAfterABoot(t *testing.T) {
 	}
 }
 
-// What an owner said of its clock is worth nothing after its connection: a power cut may have taken it back.
+// An owner's reported clock is valid only for its connection, because a power failure may have rolled it back.
 func TestClocksOfAnEarlierConnectionDoNotCount(t *testing.T) {
 	x := newWorld(t, func(cfg *HintConfig) { cfg.TickRows = 1 })
 	for i := range 3 {
@@ -219,7 +219,7 @@ func TestARefusalIsTriedAgain(t *testing.T) {
 func TestALateHintRevivesNothing(t *testing.T) {
 	x := newWorld(t, nil)
 	row := x.value("k")
-	x.stores[b].replica.Mark([]causal.Dot{row.Versions[0].Dot}) // processed, deleted and reaped
+	x.stores[b].replica.Mark([]causal.Dot{row.Versions[0].Dot}) // processed, deleted and collected
 	x.hint(d, hintItem("k", row))
 	x.connect(d, b)
 	if x.writes[b] != 1 || len(x.stores[b].rows["k"].Versions) != 0 {
@@ -276,7 +276,7 @@ func TestOwnHintsOfANewOwner(t *testing.T) {
 	}
 }
 
-// A replica that is being filled promises nothing, and a node that is no owner has nothing to promise.
+// Neither a replica in a full sync nor a non-owner reports a durable clock.
 func TestWhichNodesReportADurableClock(t *testing.T) {
 	x := newWorld(t, nil)
 	ask := func(at int, p ring.Partition) wire.Item {
@@ -328,7 +328,7 @@ func TestNothingToDoCostsLittle(t *testing.T) {
 	}
 }
 
-// A question that is not answered, and an answer to another question, end nothing.
+// Neither an unanswered request nor an answer to another request settles anything.
 func TestUnansweredRequests(t *testing.T) {
 	x := newWorld(t, nil)
 	row := x.value("k")

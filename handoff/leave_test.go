@@ -11,7 +11,7 @@ import (
 	"shoal/ring"
 )
 
-// former is a replica without a place, whose only owner has all of it.
+// former is a retired replica whose sole owner has all its data.
 type former struct {
 	*shelf
 	leaver  *Leaver

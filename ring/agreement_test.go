@@ -96,7 +96,7 @@ func TestAMemberThatIsBehindIsToldTheMap(t *testing.T) {
 	}
 }
 
-// The heart of it: what a majority may have accepted is proposed again by whoever comes later.
+// The core of Paxos: a later proposer proposes the value that a majority may have accepted.
 func TestAProposerAdoptsTheHighestAcceptedValue(t *testing.T) {
 	m := grown(t, 3, 4, 3)
 	self, second, third := m.Members[0].ID, m.Members[1].ID, m.Members[2].ID
@@ -119,7 +119,7 @@ func TestAProposerAdoptsTheHighestAcceptedValue(t *testing.T) {
 	}
 }
 
-// A promise binds the acceptor's next life as well.
+// A promise still binds the acceptor after a restart.
 func TestAPromiseOutlivesACrash(t *testing.T) {
 	m := grown(t, 3, 4, 3)
 	self, low, high := m.Members[0].ID, m.Members[1].ID, m.Members[2].ID
@@ -186,7 +186,7 @@ func TestOnlyFreshAnswersCount(t *testing.T) {
 	}
 }
 
-// Loss is answered by asking again, under the same ballot and only those who have not answered.
+// Lost messages are resent under the same ballot, only to the members that have not answered.
 func TestAProposerAsksAgain(t *testing.T) {
 	m := grown(t, 3, 4, 3)
 	next, _ := m.WithMember(member(5, "", 1))

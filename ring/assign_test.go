@@ -52,7 +52,7 @@ func TestAssignKeepsItsRulesOverAnyJoins(t *testing.T) {
 			checkLists(t, what, members, q, n, lists)
 			checkWeights(t, what, members, q, n, lists)
 			load, first := loads(lists)
-			for _, m := range members { // who holds a copy in N stands first for one partition in N of its load
+			for _, m := range members { // each member is the preferred coordinator of 1/N of its replicas
 				if d := float64(first[m.ID]) - float64(load[m.ID])/float64(min(n, len(members))); math.Abs(d) >= 1 {
 					t.Fatalf("%s: node %v holds %d, first for %d", what, m.ID, load[m.ID], first[m.ID])
 				}
@@ -86,8 +86,7 @@ func TestAssignMovesLittle(t *testing.T) {
 	})
 }
 
-// With zones some copies change places within the zones as well. There is no proven bound; this one watches for a
-// change for the worse.
+// With zones, some replicas also move within a zone. There is no proven bound; this one guards against regressions.
 func TestAssignMovesLittleAcrossZones(t *testing.T) {
 	for _, zones := range []int{2, 3, 5} {
 		var members []Member
@@ -139,7 +138,7 @@ func TestAssignWithoutALeaver(t *testing.T) {
 	}
 }
 
-// Nodes that share partitions with one node are many, so that its refill or absence weighs on all of them.
+// Each node shares partitions with many others, so that its full sync or absence spreads load over all of them.
 func TestAssignMixesTheOwners(t *testing.T) {
 	var members []Member
 	var lists [][]NodeID
@@ -272,7 +271,7 @@ func evenly(t fataler, what string, members []Member, load map[NodeID]int, total
 	}
 }
 
-// moved counts the copies that stand where none stood before.
+// moved counts the replicas that are on a new node.
 func moved(before, after [][]NodeID) (n int) {
 	for p := range before {
 		for _, id := range after[p] {

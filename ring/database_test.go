@@ -31,7 +31,7 @@ func TestKeysOfDatabase0KeepTheirNames(t *testing.T) {
 	}
 }
 
-// A cluster that is founded by three nodes has five databases on each, and those that are used most on different ones.
+// In a cluster bootstrapped by three nodes, each has five databases, and the most used ones are on different nodes.
 func TestDatabasesAreSpreadOverTheInitialMembers(t *testing.T) {
 	var members []Member
 	for id := range NodeID(3) {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Two of five are left. They keep the places that they had, share what nobody has, and everything gets its copies
-// again.
+// Two of five members survive. They keep their positions and share the orphaned partitions, and replication is
+// restored.
 func TestForcedMap(t *testing.T) {
 	m := grown(t, 3, 64, 5)
 	lost := []NodeID{m.Members[0].ID, m.Members[2].ID, m.Members[4].ID}
@@ -64,8 +64,7 @@ func TestForcedMap(t *testing.T) {
 	}
 }
 
-// One of two was to leave, holds nothing by the map, and is the only one left: it stays, and has a place of every
-// partition.
+// The only survivor of two members was leaving and owns nothing. It stays, and becomes an owner of every partition.
 func TestOnlyLeavingMembersSurvive(t *testing.T) {
 	m := grown(t, 3, 16, 2)
 	stays, leaves := m.Members[0].ID, m.Members[1].ID

@@ -35,8 +35,8 @@ func proceed(t rapid.TB, m *Map) *Map {
 	return nil
 }
 
-// follows checks what holds of every step: it is a map that can follow, it survives its encoding, and no partition
-// changes more than one place, or ever has none.
+// follows checks the invariants of every step: the map is a valid successor, it survives encoding, and no partition
+// changes more than one position or is left without an owner.
 func follows(t rapid.TB, m, next *Map) {
 	t.Helper()
 	if err := m.checkNext(next); err != nil {
@@ -59,8 +59,7 @@ func follows(t rapid.TB, m, next *Map) {
 	}
 }
 
-// Whatever is commanded, in whatever order and while other changes go on, ends with the lists that the members who stay
-// would have.
+// Any sequence of commands, even during other moves, ends with the owner lists of the staying members.
 func TestCommandsEndWithTheOwnersWanted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n, q := rapid.IntRange(1, 4).Draw(t, "N"), 1<<rapid.IntRange(0, 5).Draw(t, "log2 Q")
@@ -134,7 +133,7 @@ func same(a, b []NodeID) bool {
 	return !slices.ContainsFunc(a, func(id NodeID) bool { return !slices.Contains(b, id) })
 }
 
-// One that was staged takes the places of a node of its weight and zone that leaves, and next to nothing else moves.
+// A staged node takes the positions of a leaving node with the same weight and zone, and almost nothing else moves.
 func TestAStagedNodeReplacesAnother(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		zones := rapid.SampledFrom([]int{1, 3, 20}).Draw(t, "zones")
@@ -198,7 +197,7 @@ func TestCopiesFollowTheZones(t *testing.T) {
 	}
 }
 
-// Who cannot be reached gets nothing new, and keeps what it has.
+// An unreachable member gets nothing new, and keeps what it has.
 func TestAnUnreachableMemberGetsNothingNew(t *testing.T) {
 	m := grown(t, 3, 64, 5)
 	gone, leaves := m.Members[0].ID, m.Members[1].ID

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Dots in no order at all, as a replica that is being filled takes them: the clock is what it is with any order, at
-// each moment, and no more than a few of them wait.
+// Dots in random order, as in a full sync, give the same clock at every moment as any other order, and only a few of
+// them are buffered.
 func TestDotsInRandomOrder(t *testing.T) {
 	const dots = 4000
 	rng := rand.New(rand.NewPCG(4, 4))
@@ -46,7 +46,7 @@ func TestDotsInRandomOrder(t *testing.T) {
 	}
 }
 
-// A set of dots that is cut and added to in no order.
+// Cut and Add, in random order, keep an exact set of dots.
 func TestCuts(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 5))
 	for range 50 {

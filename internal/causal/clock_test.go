@@ -42,7 +42,7 @@ func TestClockIsASetOfDots(t *testing.T) {
 	})
 }
 
-// checkClock compares every question one can ask.
+// checkClock compares the result of every query with the reference.
 func checkClock(t *rapid.T, c *Clock, ref dots) {
 	t.Helper()
 	if !sameEntries(c.Entries(), ref.clock()) {

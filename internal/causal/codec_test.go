@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Any container at all, as long as the vector covers its dots.
+// Any row whose vector covers its dots.
 var genContainer = rapid.Custom(func(t *rapid.T) Row {
 	var c Row
 	for _, d := range rapid.SliceOfN(genDot, 0, 3).Draw(t, "vector") {

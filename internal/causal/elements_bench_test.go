@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// BenchmarkElements is one write to a large collection at its coordinator, the difference that it makes, and what
-// another owner does with that.
+// BenchmarkElements measures one write to a large collection at its coordinator, building its delta, and applying that
+// at another owner.
 func BenchmarkElements(b *testing.B) {
 	for _, kind := range []Kind{KindHash, KindSortedSet, KindList} {
 		for _, n := range []int{1000, 1_000_000} {

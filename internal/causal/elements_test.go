@@ -10,21 +10,21 @@ import (
 	"testing"
 )
 
-// side is one owner of a key twice: as containers that travel whole, and as a large row whose differences travel.
+// side models one owner of a key twice: with flat rows sent as full state, and with a large row sent as deltas.
 type side struct {
 	flat, large Replica
 	row, grown  Row
 }
 
-// pair is a write: the whole row after it, and the difference that it made.
+// pair is a write: the full row after it, and its delta.
 type pair struct {
 	from        int
 	whole, diff Row
 }
 
-// TestDifferencesAreAsGoodAsTheWhole: three owners write, remove and delete elements of one key. What one wrote reaches
-// the others late, in any order, or never. An owner that takes in differences, and asks for the whole where it lacks
-// something, always has what one has that takes in whole containers.
+// Three owners write, remove and delete elements of one key. Each write reaches the others late, in any order, or
+// never. An owner that merges deltas, and requests the full state when it lacks a predecessor, always has the same row
+// as one that merges full states.
 func TestDifferencesAreAsGoodAsTheWhole(t *testing.T) {
 	lacks, taken := 0, 0
 	for seed := range uint64(400) {
@@ -112,7 +112,7 @@ func (s *side) check(t *testing.T, where string) {
 
 // write changes a few elements in both forms.
 func (s *side) write(r *rand.Rand, at int, kind Kind, now uint64) pair {
-	if s.row.Empty() || r.IntN(20) == 0 { // DEL, or the first write: it is told whole
+	if s.row.Empty() || r.IntN(20) == 0 { // DEL, or the first write: sent as full state
 		v := Version{Dot: s.flat.Next(), HLC: now << 16}
 		s.large.Next()
 		if s.row.Empty() {
@@ -256,8 +256,8 @@ func TestMembersAreOrderedByScore(t *testing.T) {
 	}
 }
 
-// TestADotTakenBackMayGoToAnother: of what a batch writes and replaces itself nobody hears, and its dots are used
-// again. The difference names what is left.
+// A version that a batch both writes and replaces is never visible, and its dot is reused. The delta lists only what
+// remains.
 func TestADotTakenBackMayGoToAnother(t *testing.T) {
 	row := Row{
 		Versions: []Version{{Dot: Dot{1, 1}, Kind: KindHash, Payload: ElementPayload([]byte("z"), nil)}},
@@ -285,7 +285,7 @@ func TestADotTakenBackMayGoToAnother(t *testing.T) {
 	}
 }
 
-// A small container that comes once more changes nothing, also where its row is kept as a large one.
+// A small row that arrives again changes nothing, even if the local row is in the large form.
 func TestWhatALargeRowHasIsNoChange(t *testing.T) {
 	row := Row{
 		Versions: []Version{{Dot: Dot{1, 1}, Kind: KindHash, Payload: ElementPayload([]byte("z"), nil)}},

@@ -10,7 +10,7 @@ import (
 // what it accepts encodes to the same bytes again.
 const (
 	bytesPerByte = 16
-	bytesAlways  = 8 << 10 // the error, and what the runtime does beside
+	bytesAlways  = 8 << 10 // the error, and the runtime's own allocations
 )
 
 // checkMemory is retried because other goroutines of the test binary allocate too.

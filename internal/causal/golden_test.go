@@ -10,8 +10,7 @@ import (
 	"shoal/test/golden"
 )
 
-// Rows, differences and clocks as this version and earlier ones wrote them. What their payloads mean is package types'
-// affair.
+// Rows, deltas and clocks as this and earlier versions wrote them. Package types tests their payloads.
 func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 	c := golden.Open(t, "testdata/encodings")
 	row := Row{
@@ -54,7 +53,7 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 	}
 }
 
-// Large collections of several pages, with twins, sums and an end, in each form in which stores have kept them.
+// Large collections of several pages, with siblings, sums and a TTL, in every format that stores have used.
 func TestLargeCollectionsOfAllVersionsAreRead(t *testing.T) {
 	c := golden.Open(t, "testdata/large")
 	for _, kind := range []Kind{KindHash, KindSet, KindSortedSet, KindList, KindStream} {

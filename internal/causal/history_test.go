@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// The slow reference of this package. It compresses nothing: an event knows the exact set of events it has seen, and
-// what a replica knows of a key is a set of events. Every short form in the package (vector, container, clock) must
-// answer as these sets do.
+// This is the package's slow reference model. It compresses nothing: an event knows the exact set of events that it has
+// seen, and a replica's knowledge of a key is a set of events. Every compact form in the package (vector, row, clock)
+// must behave as these sets do.
 
 // event is one write of one key.
 type event struct {
@@ -88,7 +88,7 @@ func (s events) vector() Vector {
 // dots lists the set in dot order.
 func (s events) dots() []Dot { return slices.SortedFunc(maps.Keys(s), Dot.Compare) }
 
-// container is the short form of the set.
+// container returns the Row that represents the set.
 func (s events) container() Row {
 	c := Row{Vector: s.vector()}
 	for _, d := range s.latest().dots() {

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// BenchmarkMemory is what a large collection takes in memory, bytes per element, whose names have 20 bytes and whose
-// values 32, or 8 where they are scores. Redis 7.0.15 takes, by MEMORY USAGE: see docs/performance.md.
+// BenchmarkMemory measures the bytes per element of a large collection, with 20-byte names and 32-byte values (8 for
+// scores).
 func BenchmarkMemory(b *testing.B) {
 	for kind, value := range map[Kind][]byte{
 		KindHash: make([]byte, 32), KindSet: nil, KindSortedSet: make([]byte, 8), KindList: make([]byte, 32),

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// expanded is a container written out: the dots it has taken in, and those of them that are still there.
+// expanded is a row as explicit sets: the dots that it has seen, and those of them that it still holds.
 type expanded struct{ taken, there dots }
 
 func expand(c Row) expanded {
@@ -69,7 +69,7 @@ func TestMergeLaws(t *testing.T) {
 	})
 }
 
-// Nothing is forgotten: what one side has taken in stays taken in, and what one side superseded stays superseded.
+// What either side has seen stays seen, and what either side has superseded stays superseded.
 func TestMergeIsMonotone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := genContainer.Draw(t, "a"), genContainer.Draw(t, "b")
@@ -90,7 +90,7 @@ func TestMergeIsMonotone(t *testing.T) {
 	})
 }
 
-// Containers of real histories merge as the sets of events do that they stand for.
+// Rows from real histories merge like the sets of events that they represent.
 func TestMergeOfHistoriesIsUnionOfEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rows := make([]events, 3) // one replica, one actor each
@@ -166,7 +166,7 @@ func TestContextWithIsOneDotMore(t *testing.T) {
 	})
 }
 
-// Who merges two values under one dot keeps its own, whatever the vectors say; that it happened is Admit's to report.
+// Merging two values under one dot keeps the first, whatever the vectors say. Admit reports the violation.
 func TestMergeKeepsTheFirstOfTwoValues(t *testing.T) {
 	d := Dot{1, 1}
 	mine := Row{Versions: []Version{{Dot: d, Kind: KindString, Payload: []byte("mine")}}, Vector: Vector{d}}

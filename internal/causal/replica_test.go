@@ -8,9 +8,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Random histories of one partition: three replicas, lives that end, clients with old contexts, messages late, twice
-// and in any order, reaping and flushes. After every step each replica must hold what explicit histories say; in the
-// end all must agree, and no late message may bring anything back.
+// Random histories of one partition have three replicas, changing actor IDs, clients with old contexts, late,
+// duplicated and reordered messages, garbage collection and flushes. After every step each replica must match the
+// explicit histories. In the end all must agree, and no late message may resurrect anything.
 func TestReplicasFollowExplicitHistories(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(3)
@@ -152,9 +152,9 @@ func (w *world) checkOutcome(t *rapid.T) {
 	}
 }
 
-// checkNothingComesBack reaps all that can be reaped and delivers every message ever sent once more: no version comes
-// or goes, and a key without values leaves nothing behind. Of a key that was written again after all had reaped it, the
-// vector may learn of what was reaped.
+// checkNothingComesBack collects all garbage and redelivers every message ever sent. No version may appear or vanish,
+// and a key without values must leave nothing behind. If a key was rewritten after all replicas had collected it, its
+// vector may learn of the collected dots.
 func (w *world) checkNothingComesBack(t *rapid.T) {
 	for _, p := range w.peers {
 		for _, key := range slices.Sorted(maps.Keys(w.all)) {

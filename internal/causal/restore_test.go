@@ -2,7 +2,7 @@ package causal
 
 import "testing"
 
-// restore takes in what another owner answered in a comparison.
+// restore merges another owner's answer in a comparison.
 func (n *node) restore(in Row) Restored { return n.restoreBy(in, &n.Clock) }
 
 // restoreBy does so when the other's clock is known to be this.
@@ -48,7 +48,7 @@ func TestStoryAnOverwrittenValueIsNotPutBack(t *testing.T) {
 	tombstone := b.del()
 	b.restore(old)
 	expect(t, "b, deleted", b.values())
-	a.forget() // and so did its version: the tombstone takes its place
+	a.forget() // and so did its version, which the tombstone replaces
 	if a.restore(tombstone).Changed != true {
 		t.Fatal("the tombstone was not taken")
 	}
@@ -98,15 +98,15 @@ func TestStoryFlushedValuesAreNotPutBack(t *testing.T) {
 	expect(t, "b", b.values())
 }
 
-// Below the horizon a row that is not there may have been reaped. An answer from before the other owner had the
-// tombstone must not bring the value back; nothing is done then, also not to what else the row holds.
+// Below the watermark, an absent row may have been collected. An answer from before the other owner had the tombstone
+// must not resurrect the value, so nothing of that row is merged.
 func TestStoryAnAnswerOlderThanACollectedDeletion(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	old := a.set("v")
 	b.take(old)
 	before := a.Clock.Clone() // a answers with "v", slowly
 	a.take(b.del())
-	b.Watermark = b.row.Vector // reaped
+	b.Watermark = b.row.Vector // collected
 	b.forget()
 	if out := b.restoreBy(old, &before); out.Changed || !out.Doubtful || !out.Row.Empty() {
 		t.Fatalf("restored: %+v", out)
@@ -121,8 +121,8 @@ func TestStoryAnAnswerOlderThanACollectedDeletion(t *testing.T) {
 	}
 }
 
-// Once the other owner has processed all that was reaped here, what it still holds was lost here: also below the
-// horizon, to which trimming the log takes nearly every dot.
+// Once the other owner has processed everything that was collected here, what it still holds was lost here. That
+// includes dots below the watermark, which log trimming raises over nearly every dot.
 func TestStoryBelowTheWatermarkALostRowIsPutBack(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("v"))
@@ -140,13 +140,13 @@ func TestStoryBelowTheWatermarkALostRowIsPutBack(t *testing.T) {
 	}
 }
 
-// The whole horizon counts, not its entry for the version's actor: the deletion may be of another actor.
+// The whole watermark counts, not just its entry for the version's actor, because another actor may have deleted it.
 func TestStoryTheWholeWatermarkMustBeCovered(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	old := a.set("v")
 	b.take(old)
 	b.del()
-	b.Watermark = b.row.Vector // reaped, of both actors
+	b.Watermark = b.row.Vector // collected, for both actors
 	b.forget()
 	theirs := a.Clock.Clone() // has the value's actor, not the tombstone's
 	if out := b.restoreBy(old, &theirs); !out.Doubtful || out.Changed {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// anySingle is a container of one version, of so few actors and seqs that two of them often meet.
+// anySingle returns a row with one version, from so few actors and seqs that two such rows often overlap.
 func anySingle(r *rand.Rand) (c Row) {
 	for range 1 + r.IntN(3) {
 		c.Vector = c.Vector.Join(Vector{{Actor(1 + r.IntN(2)), 1 + r.Uint64N(4)}})

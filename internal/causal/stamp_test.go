@@ -34,7 +34,7 @@ func TestStampsKeepAllOfAVersion(t *testing.T) {
 	}
 }
 
-// Elements whose places begin alike stand by name. A cursor that falls between their places parts them all the same.
+// Elements whose positions share a prefix are ordered by name. A cursor between their positions still separates them.
 func TestCursorsPartElementsThatAreKeptTogether(t *testing.T) {
 	e, seen := newElements(KindSet), map[uint64][]byte{}
 	places := []uint64{0, PlaceEnd}

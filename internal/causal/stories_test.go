@@ -15,7 +15,7 @@ type node struct {
 
 func newNode(life Actor) *node { return &node{Replica: Replica{ActorID: life}} }
 
-// put writes the value under a context and returns the whole container, as it is sent.
+// put writes the value under a context and returns the full row, as it is sent.
 func (n *node) put(value string, ctx Context) Row {
 	return n.write(Version{Kind: KindString, Payload: []byte(value)}, ctx)
 }
@@ -105,14 +105,14 @@ func TestStoryBlindLoadDoesNotPileUpSiblings(t *testing.T) {
 	expect(t, "the coordinator", nodes[1].values(), "last")
 }
 
-// Doomstone: a tombstone is reaped, the key is made again, and an old copy of the tombstone arrives. With a counter per
-// key the new value would carry an old dot and die. Here seq counts per replica and goes on.
+// A tombstone is collected, the key is recreated, and an old copy of the tombstone arrives (a "doomstone"). With a
+// counter per key, the new value would get an old dot and be deleted. Here seq counts per replica and never restarts.
 func TestStoryLateTombstoneDoesNotKillARecreatedKey(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("old"))
 	doomstone := a.del()
 	b.take(doomstone)
-	a.row, b.row = Row{}, Row{} // reaped: both have processed it
+	a.row, b.row = Row{}, Row{} // collected: both have processed it
 
 	b.take(a.set("new"))
 	a.take(doomstone)
@@ -121,7 +121,7 @@ func TestStoryLateTombstoneDoesNotKillARecreatedKey(t *testing.T) {
 	expect(t, "b", b.values(), "new")
 }
 
-// The other side of it: after the reaping a late copy of the deleted value must not bring it back, nor leave anything.
+// Conversely, after collection a late copy of the deleted value must neither resurrect it nor leave anything behind.
 func TestStoryLateValueAfterCollection(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	late := a.set("deleted")
@@ -142,7 +142,7 @@ func TestStoryLateDotAndFreshDotInOneRow(t *testing.T) {
 	old := a.set("old")
 	c.take(old)
 	for _, n := range []*node{b, c} {
-		n.Mark([]Dot{{1, 1}}) // b processed it, deleted it and reaped all
+		n.Mark([]Dot{{1, 1}}) // b processed, deleted and collected it
 	}
 	c.put("new", Context{})
 	expect(t, "c", c.values(), "new", "old")
@@ -154,8 +154,8 @@ func TestStoryLateDotAndFreshDotInOneRow(t *testing.T) {
 	}
 }
 
-// Amnesia: a replica that lost its last writes and goes on under its old actor issues the same dots again, and its
-// acknowledged write is taken for one that others have long overwritten. A fresh life cannot.
+// A replica that loses its last writes and keeps its actor ID issues the same dots again, and others mistake its
+// acknowledged write for one that was overwritten long ago. A new actor ID prevents that.
 func TestStoryActorUsedAgainLosesAnAcknowledgedWrite(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("v1"))
@@ -171,8 +171,8 @@ func TestStoryActorUsedAgainLosesAnAcknowledgedWrite(t *testing.T) {
 	expect(t, "b", b.values(), "acknowledged", "v2")
 }
 
-// A bare delta, dot and context without the rest of the row, says (1,2) and cannot say "but not (1,1)". If it comes
-// first, the concurrent (1,1) looks seen. The whole container does not have that fault in either order.
+// A bare delta, a dot and context without the rest of the row, says (1,2) and cannot say "but not (1,1)". If it arrives
+// first, the concurrent (1,1) looks seen. The full state does not have that fault in either order.
 func TestStoryBareDeltaLosesAnAcknowledgedWrite(t *testing.T) {
 	a := newNode(1)
 	first := a.put("first", Context{})
@@ -251,7 +251,7 @@ func TestStoryContextAheadOfTheCoordinator(t *testing.T) {
 	expect(t, "a", a.values(), "new")
 }
 
-// An EXPIRE writes a new version of each live value, each replacing its own. A concurrent SET stays beside it.
+// An EXPIRE replaces each live value with a new version of its own. A concurrent SET stays as a sibling.
 func TestStoryNewExpiryReplacesOnlyItsOwnVersion(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("v"))
@@ -272,7 +272,7 @@ func TestStoryFlush(t *testing.T) {
 	b.take(first)
 	second := a.set("second")
 	var dropped Clock
-	dropped.Add(Dot{1, 2}) // whoever decided the flush knew second alone
+	dropped.Add(Dot{1, 2}) // the node that decided the flush knew only second
 
 	b.Flush(&dropped)
 	expect(t, "b, not reached by second", b.values(), "first")
@@ -291,8 +291,8 @@ func TestStoryFlush(t *testing.T) {
 	expect(t, "a", a.values(), "after")
 }
 
-// Before everybody's clock covers it, the vector of a flushed row must be kept: without it the value that a dropped
-// one had superseded lives on where the dropped one never came.
+// A flushed row's vector must be kept until every clock covers it. Otherwise a value that a dropped version had
+// superseded survives on a replica that never got the dropped one.
 func TestStoryFlushedRowForgottenTooEarly(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("old"))

@@ -7,8 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// peer is one partition replica and, beside it, its reference: what it would know if nothing were ever compressed or
-// forgotten.
+// peer is one partition replica and its reference model: what it would know if nothing were compressed or collected.
 type peer struct {
 	Replica
 	rows map[string]Row
@@ -16,11 +15,11 @@ type peer struct {
 	clock   dots
 	flushed dots
 	known   map[string]events // every event that reached it, for ever
-	held    map[string]events // those since the row last was not there: what the row's vector stands for
+	held    map[string]events // the events since the row was last absent, which its vector represents
 	dead    dots              // dots that must not come back, whatever arrives
 }
 
-// message is a whole container on its way, with the sets it stands for. It stays in flight: it may arrive again.
+// message is a full row in flight, with the sets that it represents. It may be delivered repeatedly.
 type message struct {
 	key         string
 	row         Row
@@ -148,7 +147,7 @@ func (w *world) admit(t *rapid.T, p *peer, m message) {
 	}
 }
 
-// pull is the exchange that closes holes: the rows first, the clock as it was before them after.
+// pull is an incremental sync: it merges the rows, then the clock from before they were read.
 func (w *world) pull(t *rapid.T, to, from *peer) {
 	for _, key := range slices.Sorted(maps.Keys(from.rows)) {
 		w.admit(t, to, from.message(key))
@@ -157,7 +156,7 @@ func (w *world) pull(t *rapid.T, to, from *peer) {
 	to.clock.add(from.clock)
 }
 
-// reap forgets a row without values, if everybody's clock covers all that its vector stands for.
+// reap collects a row without values, if every clock covers all that its vector represents.
 func (w *world) reap(p *peer, key string) bool {
 	row := p.view(key)
 	for i := range row.Versions {
@@ -210,12 +209,12 @@ func (w *world) check(t *rapid.T) {
 	}
 }
 
-// compared leaves out what somebody reaped: it is dead everywhere, and a tombstone may be forgotten at any time.
+// compared omits the dots that any replica has collected: they are dead everywhere, and may be dropped at any time.
 func (w *world) compared(list []Dot) []Dot {
 	return slices.DeleteFunc(list, func(d Dot) bool { return w.reaped[d] })
 }
 
-// checkContext: a context covers what the row has taken in, and never an event that has not reached the peer.
+// checkContext checks that a context covers what the row has seen, and no event that has not reached the peer.
 func (w *world) checkContext(t *rapid.T, p *peer, key string) {
 	ctx := p.view(key).Context()
 	for d := range w.all[key] {

@@ -2,8 +2,8 @@ package member
 
 import "testing"
 
-// A disk at the edge of being full changes its node's mind, and with it that of its peers, rarely: at once when it is
-// full, and back only after the engine has had room for a while.
+// The state of a nearly full disk rarely flips: it becomes full at once, but clears only after the engine has had free
+// space for a while.
 func TestADiskAtTheEdgeCountsAsFull(t *testing.T) {
 	x := diskSpace{after: 3000}
 	changes := 0
