@@ -10,7 +10,7 @@ import (
 	"shoal/ring"
 )
 
-// What the store forgets: antientropy.Remains.
+// The methods in this file implement antientropy.GCStore.
 
 func (d *disk) Durable(p ring.Partition) *causal.Clock {
 	r := d.synced[p]
