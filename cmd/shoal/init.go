@@ -34,7 +34,7 @@ func initCommand() *cobra.Command {
 			}
 			ctx, cancel := context.WithTimeout(c.Context(), initTimeout)
 			defer cancel()
-			names, err := node.Found(ctx, args[0], key, tls, realWorld())
+			names, err := node.Bootstrap(ctx, args[0], key, tls, realWorld())
 			if err != nil {
 				return err
 			}

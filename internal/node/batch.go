@@ -8,18 +8,18 @@ import (
 	"shoal/internal/wire"
 )
 
-// batch is a client's operations under way.
+// batch is a client's operations in progress.
 type batch struct {
-	out  []wire.Result
-	left int
-	done chan struct{} // holds a token when left is 0
-	task *loop.Conn    // of the client, if a loop serves it: resumed when left is 0, instead of done
-	wait *parked       // whose turn it is, which hears of it instead
+	out     []wire.Result
+	left    int
+	done    chan struct{}  // holds a token when left is 0
+	task    *loop.Conn     // if set, the event loop resumes this client instead
+	blocked *blockedClient // if set, the batch is this client's turn
 }
 
 var batchPool = sync.Pool{New: func() any { return &batch{done: make(chan struct{}, 1)} }}
 
-// put takes in the result of one operation and reports whether it was the last.
+// put records the result of one operation and reports whether it was the last.
 func (v *batch) put(index int, r *wire.Result) bool {
 	v.out[index] = *r
 	v.left--
@@ -34,22 +34,22 @@ func (v *batch) abandon() {
 	}
 }
 
-// batches are those under way, by token: a place in the list, and above it how often the place was used.
+// batches holds the batches in progress. A token is an index into the list, with the entry's reuse count above it.
 type batches struct {
 	list []struct {
 		*batch
 		token uint64
 	}
-	free  []int
-	ended []*batch  // whose tasks the loop must resume
-	ran   []*parked // whose turns have ended
-	// whose clients go on when the tick's frames have left: these name keys where the clients' buffers have them
+	free      []int
+	ended     []*batch         // finished batches whose tasks the event loop must resume
+	turnsDone []*blockedClient // blocked clients whose turns have finished
+	// These clients resume only after the tick's frames have left, because the frames point into their buffers.
 	woken []*batch
 
 	combiner coord.Combiner
 }
 
-const placeBits = 32 // no place is as high as coord.CombinedToken
+const indexBits = 32 // no token reaches coord.CombinedToken
 
 // add returns the batch's token.
 func (x *batches) add(v *batch) uint64 {
@@ -63,11 +63,11 @@ func (x *batches) add(v *batch) uint64 {
 	i := x.free[len(x.free)-1]
 	x.free = x.free[:len(x.free)-1]
 	x.list[i].batch = v
-	x.list[i].token += 1 << placeBits
+	x.list[i].token += 1 << indexBits
 	return x.list[i].token
 }
 
-// done takes in the results of a tick.
+// done records the results of a tick.
 func (x *batches) done(list []coord.Done) {
 	for i := range list {
 		if d := &list[i]; d.Token&coord.CombinedToken == 0 {
@@ -78,9 +78,9 @@ func (x *batches) done(list []coord.Done) {
 	}
 }
 
-// put takes in a result and wakes the client if it was the batch's last.
+// put records a result, and ends the batch if it was the batch's last.
 func (x *batches) put(token uint64, index int, r *wire.Result) {
-	i := int(token & (1<<placeBits - 1))
+	i := int(token & (1<<indexBits - 1))
 	if i >= len(x.list) || x.list[i].token != token || x.list[i].batch == nil {
 		return
 	}
@@ -91,10 +91,10 @@ func (x *batches) put(token uint64, index int, r *wire.Result) {
 	}
 }
 
-// end lets the client go on, soon.
+// end queues a finished batch's client to be resumed.
 func (x *batches) end(v *batch) {
-	if v.wait != nil {
-		x.ran = append(x.ran, v.wait)
+	if v.blocked != nil {
+		x.turnsDone = append(x.turnsDone, v.blocked)
 		v.release()
 		return
 	}
@@ -105,7 +105,7 @@ func (x *batches) end(v *batch) {
 	x.woken = append(x.woken, v)
 }
 
-// wake lets clients go on.
+// wake resumes the clients that have their own goroutines.
 func (x *batches) wake() {
 	for _, v := range x.woken {
 		v.done <- struct{}{}
@@ -122,44 +122,58 @@ func (x *batches) abandon() {
 			x.end(v)
 		}
 	}
-	*x = batches{ended: x.ended, ran: x.ran, woken: x.woken}
+	*x = batches{ended: x.ended, turnsDone: x.turnsDone, woken: x.woken}
 }
 
-// Exec runs a client's batch and waits for its results: see resp.Backend. Until then ops and their bytes belong to
-// the node.
-func (n *Node) Exec(ops []wire.Op, out []wire.Result) {
+func (v *batch) release() {
+	v.out, v.task, v.blocked = nil, nil, nil
+	batchPool.Put(v)
+}
+
+// run executes a client's batch and waits for its results: see resp.Backend. Until it returns, ops and their bytes
+// belong to the executor.
+func (x *executor) run(ops []wire.Op, out []wire.Result) {
 	if len(ops) == 0 {
 		return
 	}
 	v := batchPool.Get().(*batch)
 	v.out, v.left = out, len(ops)
 	later := false
-	n.tick(func(now int64) { later = n.begin(now, v, ops) })
+	x.tick(func(now int64) { later = x.accept(now, v, ops) })
 	if later {
 		<-v.done
 	}
 	v.release()
 }
 
-// begin takes a batch into the tick, and reports whether results of it come later. The lock is held.
-func (n *Node) begin(now int64, v *batch, ops []wire.Op) (later bool) {
-	if n.mu.closed {
+// start is run for a client of the event loop: see resp.Starter.
+func (x *executor) start(ops []wire.Op, out []wire.Result, task *loop.Conn) (later bool) {
+	if len(ops) == 0 {
+		return false
+	}
+	v := batchPool.Get().(*batch)
+	v.out, v.left, v.task = out, len(ops), task
+	x.step(func(now int64) { later = x.accept(now, v, ops) })
+	if !later {
+		v.release()
+	}
+	return later
+}
+
+// accept adds a batch to the tick, and reports whether its results come later. The lock is held.
+func (x *executor) accept(now int64, v *batch, ops []wire.Op) (later bool) {
+	if x.service.closed {
 		v.abandon()
 		return false
 	}
-	if n.mu.displaced != "" {
+	if x.service.refusal != "" {
 		for i := range v.out {
-			v.out[i] = wire.Result{Status: wire.Failed, Err: "CLUSTERDOWN " + n.mu.displaced}
+			v.out[i] = wire.Result{Status: wire.Failed, Err: "CLUSTERDOWN " + x.service.refusal}
 		}
 		return false
 	}
-	if token := n.mu.batches.add(v); !n.mu.batches.combiner.Add(token, ops) {
-		n.mu.Coord.Exec(now, token, ops)
+	if token := x.batches.add(v); !x.batches.combiner.Add(token, ops) {
+		x.member.Coord.Exec(now, token, ops)
 	}
 	return true
-}
-
-func (v *batch) release() {
-	v.out, v.task, v.wait = nil, nil, nil
-	batchPool.Put(v)
 }

@@ -11,69 +11,62 @@ import (
 
 	"shoal/engine"
 	"shoal/internal/stats"
-	"shoal/internal/transport/tcp"
 	"shoal/resp"
 	"shoal/ring"
 )
 
 // configuration is what the node knows about its settings and those of its peers.
 type configuration struct {
+	settings *resp.Settings
 	tunables tunables
 	peers    peerConfig
 	// ignored is the zone and weight that the node was started with, where its first ring map contradicted them.
 	ignored atomic.Pointer[stats.Placement]
 }
 
-// newConfiguration connects the settings to the node. The parts that it reaches need not exist yet.
-func newConfiguration(n *Node) *configuration {
-	c := &configuration{}
+// newConfiguration connects the settings to the parts that use them. The caller sets peers.server.
+func newConfiguration(e env, x *executor, book *addressBook, ask requester, settings *resp.Settings) *configuration {
+	c := &configuration{settings: settings}
 	t := &c.tunables
-	t.r.Store(int64(n.opts.R))
-	t.w.Store(int64(n.opts.W))
-	t.durability.Store(uint32(n.opts.Durability))
-	t.verbose.Store(slices.ContainsFunc(n.opts.Shown, func(f resp.InfoField) bool {
+	t.r.Store(int64(e.opts.R))
+	t.w.Store(int64(e.opts.W))
+	t.durability.Store(uint32(e.opts.Durability))
+	t.verbose.Store(slices.ContainsFunc(e.opts.Shown, func(f resp.InfoField) bool {
 		return f.Name == "loglevel" && strings.EqualFold(f.Value, "verbose")
 	}))
-	t.level, t.log = n.opts.LogLevel, n.log
+	t.level, t.log = e.opts.LogLevel, e.log
 	t.copies = func() int {
-		if m := n.directory.shown.Load(); m != nil {
+		if m := book.current.Load(); m != nil {
 			return m.N
 		}
-		return n.opts.foundingN()
+		return e.opts.initialN()
 	}
 	t.setQuorums = func(r, w int) {
-		n.tick(func(int64) {
-			n.mu.SetQuorums(r, w)
-			n.mu.lister.SetReadQuorum(r)
+		x.tick(func(int64) {
+			x.member.SetQuorums(r, w)
+			x.scans.lister.SetReadQuorum(r)
 		})
-		n.settings.Copies.Store(int64(w))
+		settings.Copies.Store(int64(w))
 	}
 	t.setDurability = func(d engine.Durability) error {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		if n.mu.closed {
-			return net.ErrClosed
-		}
-		return n.store.SetDurability(d)
+		err := net.ErrClosed
+		x.locked(func() {
+			if !x.service.closed {
+				err = x.store.SetDurability(d)
+			}
+		})
+		return err
 	}
 
 	p := &c.peers
-	p.self = func() ring.NodeID { return n.id.Node }
-	p.log, p.heard = n.log, map[ring.NodeID]announcement{}
-	p.ring = func() *ring.Map { return n.directory.shown.Load() }
-	p.links = func() []tcp.Link { return n.transport.Links() }
-	p.addresses = func(ctx context.Context, addr string) []string { return n.asker.addresses(ctx, addr) }
-	p.ask = func(ctx context.Context, addr string, r configRequest) (*configReply, error) {
-		a, err := n.asker.ask(ctx, addr, question{Config: &r})
-		return a.Config, err
-	}
-	p.runLocal = func(args []string) ([]resp.InfoField, error) { return resp.RunConfig(n.server, args) }
+	p.self, p.log, p.ring, p.ask = e.self.ID, e.log, book.current.Load, ask
+	p.heard = map[ring.NodeID]announcement{}
 	p.own = func() stats.SharedSettings {
 		r, w := t.quorums()
 		return stats.SharedSettings{
 			"r": strconv.Itoa(r), "w": strconv.Itoa(w),
-			"strict":           map[bool]string{true: "yes", false: "no"}[n.opts.Strict],
-			"maxmemory-policy": n.settings.MemoryPolicy.Load().Name,
+			"strict":           map[bool]string{true: "yes", false: "no"}[e.opts.Strict],
+			"maxmemory-policy": settings.MemoryPolicy.Load().Name,
 		}
 	}
 	return c
@@ -100,7 +93,7 @@ func (c *configuration) watch(ctx context.Context, ready <-chan struct{}, given 
 // member is this node's entry in the ring map.
 func (c *configuration) member() (ring.Member, bool) {
 	if m := c.peers.ring(); m != nil {
-		return m.Member(c.peers.self())
+		return m.Member(c.peers.self)
 	}
 	return ring.Member{}, false
 }
@@ -114,8 +107,8 @@ func (c *configuration) ignoredSettings() []stats.IgnoredSetting {
 	return []stats.IgnoredSetting{}
 }
 
-// shown returns the fixed parameters of CONFIG GET. The ring's values replace those that the node was started with.
-func (c *configuration) shown(o *Options) []resp.InfoField {
+// fixedParameters returns the fixed parameters of CONFIG GET. The ring's values replace those that the node was started with.
+func (c *configuration) fixedParameters(o *Options) []resp.InfoField {
 	_, port, _ := net.SplitHostPort(o.Listen)
 	fields := append(slices.Clone(o.Shown), []resp.InfoField{
 		{Name: "dir", Value: o.Dir}, {Name: "port", Value: port},
@@ -127,13 +120,6 @@ func (c *configuration) shown(o *Options) []resp.InfoField {
 		}
 	}
 	return fields
-}
-
-var _ resp.ClusterConfig = backend{}
-
-// ConfigOnPeers implements resp.ClusterConfig.
-func (b backend) ConfigOnPeers(args []string) []resp.ConfigResult {
-	return b.n.config.peers.runOnPeers(b.n.ctx, args)
 }
 
 // placementGiven returns the zone and weight that the operator set explicitly.

@@ -16,9 +16,6 @@ import (
 // ErrDuplicate is why a node stops whose identity another running process has.
 var ErrDuplicate = errors.New("another process is running as this node")
 
-// metaIsolated marks a data directory that has been made a cluster of its own.
-const metaIsolated = "isolated"
-
 func (o *Options) duplicateOf(addr string) error {
 	return fmt.Errorf("%w (%s at %s), so %s is a copy of its data directory. To read the copy, start it with "+
 		"--isolated; to move the node here, stop the other process first", ErrDuplicate, o.Name, addr, o.Dir)
@@ -36,7 +33,7 @@ type origin struct {
 func (o origin) mayBeCopy() bool { return o.opts.Restored || o.lastAddress != o.opts.AnnouncePeer }
 
 // refuseCopy fails if the original still answers at its address. It runs before the node contacts any other member.
-func (o origin) refuseCopy(ctx context.Context, a *asker) error {
+func (o origin) refuseCopy(ctx context.Context, a requester) error {
 	if o.ring == nil || len(o.ring.Members) == 1 || !o.mayBeCopy() {
 		return nil
 	}

@@ -5,19 +5,19 @@ import (
 	"shoal/ring"
 )
 
-// countDatabases asks for the sizes of databases other than 0, each of the first live owner of its partition.
-func (b backend) countDatabases(list ...int) (out []wire.Result) {
+// countDatabases returns the sizes of databases other than 0, each from the first live owner of its partition.
+func (b *backend) countDatabases(list ...int) (out []wire.Result) {
 	ops := make([]wire.Op, len(list))
 	for i, db := range list {
 		ops[i] = wire.Op{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)}
 	}
 	out = make([]wire.Result, len(list))
-	b.n.Exec(ops, out)
+	b.Exec(ops, out)
 	return out
 }
 
-// DBSize is the number of live keys of a database. Those of database 0 are what the partitions have besides the others.
-func (b backend) DBSize(db int) (int64, wire.Result) {
+// DBSize counts the live keys of a database. For database 0, that is all keys minus those of the other databases.
+func (b *backend) DBSize(db int) (int64, wire.Result) {
 	if db > 0 {
 		out := b.countDatabases(db)
 		keys, _, _ := out[0].DatabaseSize()
@@ -33,7 +33,7 @@ func (b backend) DBSize(db int) (int64, wire.Result) {
 		other, _, _ := out[i].DatabaseSize()
 		keys += out[i].Int - other
 	}
-	return max(0, keys), res // they were counted at different moments
+	return max(0, keys), res // the counts were taken at different times
 }
 
 var otherDatabases = func() (list []int) {

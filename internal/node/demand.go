@@ -1,22 +1,22 @@
 package node
 
-// demand measures whether clients ask, here or at a peer, for the pace of repair. A node that is being filled has no
-// clients yet; but the ranges that it asks for, and the maps that it proposes, hold up those of the others.
+// demand measures whether this node or a peer is serving clients, which lowers the rate limit of repair. A node in its
+// first full sync has no clients yet, but its requests and proposals delay the clients of others.
 type demand struct {
-	commands    int64 // of this node's clients, when it was last looked at
-	since, from int64 // when the present window began, ms, and the commands by then
+	commands    int64 // of this node's clients, at the last observation
+	since, from int64 // when the current window began, in ms, and the command count then
 	busy        bool  // in the last window: see wire.StateBusy
-	peersUntil  int64 // a peer is taken to be busy
+	peersUntil  int64 // until then, a peer counts as busy
 }
 
 const (
 	demandWindow = 250 // ms
-	demandBusy   = 100 // commands a second: more than those who only watch a node send
+	demandBusy   = 100 // commands per second; more than monitoring sends
 )
 
-// look takes in how many commands this node's clients have sent so far, and reports whether anybody was served since
-// the last look.
-func (d *demand) look(now, commands int64) (served bool) {
+// observe takes the number of commands that this node has received, and reports whether any client was served since the
+// last call.
+func (d *demand) observe(now, commands int64) (served bool) {
 	if passed := now - d.since; passed >= demandWindow {
 		d.busy = (commands-d.from)*1000 >= demandBusy*passed
 		d.since, d.from = now, commands
@@ -25,5 +25,5 @@ func (d *demand) look(now, commands int64) (served bool) {
 	return served || now < d.peersUntil
 }
 
-// peerIsBusy takes in that a peer has said so.
+// peerIsBusy records that a peer is serving clients.
 func (d *demand) peerIsBusy(now int64) { d.peersUntil = now + demandWindow }

@@ -19,10 +19,10 @@ func TestANodeWithoutClientsMindsThoseOfItsPeers(t *testing.T) {
 			if now++; now%phase.every == 0 {
 				commands++
 			}
-			if owner.look(now, commands); owner.busy {
+			if owner.observe(now, commands); owner.busy {
 				newcomer.peerIsBusy(now)
 			}
-			if minds = newcomer.look(now, 0); newcomer.busy {
+			if minds = newcomer.observe(now, 0); newcomer.busy {
 				t.Fatalf("%s: the newcomer repeats what it has heard: the two would keep each other slow", phase.what)
 			}
 		}

@@ -1,13 +1,23 @@
-// Package node is one running member: it owns the goroutines, the lock and the time, performs what the pure machines
-// ask for (package member), and joins them with the engine, the transport, gossip and the front door.
+// Package node runs one member of a cluster. It supplies the goroutines, the lock, the clock and the I/O for the pure
+// state machines of package member, and connects them to the engine, the transport, gossip and the RESP server.
 //
-// Everything happens in ticks: whatever became ready together (client batches, peer frames, timers) is executed under
-// one lock; then the engine's tick ends, with one write, and only after that do frames, acknowledgements and results
-// leave. The goroutine that opens a tick yields once, so that others can join, and ends it.
+// Node only constructs, starts and stops the parts. No part points back to it.
 //
-// What goes on beside the ticks has types of its own: the entrant finds a cluster, the knocker members that are
-// missing, the directory knows their addresses, the operator changes the ring, the evictor makes room, the catalog
-// spreads scripts and users.
+//	executor      the lock, the member, the store, client batches, ticks and timers
+//	backend       the RESP server's access to the node; pubsubService and memoryLimiter serve it too
+//	peerHandler   the transport's callbacks, and the requests of other nodes
+//	bootstrapper  bootstraps or joins a cluster while the node has no ring map
+//	prober        looks for missing members, as package discovery decides
+//	addressBook   the current addresses of the members
+//	membership    reads the ring map, proposes changes and admits new members
+//	restarter     erases an empty node, or restarts it with a forced ring map
+//	reporter      status, readiness and holdings, for packages stats and admin
 //
-// It makes no protocol decision of its own: those are in the pure packages, where the simulator runs them.
+// All work on data happens in ticks. Whatever is ready at the same time (client batches, peer frames, timers) runs
+// under the executor's lock. The engine then ends the tick with one write, and only after that do frames and results
+// leave. Other parts never take that lock: they pass a function to the executor's tick, step or locked.
+//
+// Lock order: the prober's or the bootstrapper's mutex, then the executor's, then the address book's.
+//
+// Protocol decisions belong in the pure packages, where simulations can run them.
 package node

@@ -9,25 +9,25 @@ import (
 	"shoal/ring"
 )
 
-// What a coordinator lets a script take, while everybody on the node waits. A script takes some 10 ms for its steps.
-// The time is for costly commands, and the bytes take about as long to fill. None is lower, because a script that is
-// run elsewhere costs far more, and may have to run again and again where others write to its keys.
+// Limits of a script on its coordinator, where it blocks the whole node. The steps take about 10 ms, the time limit
+// catches expensive commands, and the bytes take about as long to fill. They are not lower because a script that
+// exceeds them runs elsewhere, which costs far more and must be retried whenever its keys change meanwhile.
 const (
 	scriptSteps = 500_000
 	scriptTime  = 20 * time.Millisecond
 	scriptBytes = 8 << 20
 )
 
-// scriptLevels are those of redis.log.
+// scriptLevels maps the levels of redis.log.
 var scriptLevels = []slog.Level{
 	script.LogDebug: slog.LevelDebug, script.LogVerbose: slog.LevelDebug, script.LogNotice: slog.LevelInfo,
 	script.LogWarning: slog.LevelWarn,
 }
 
-// evaluator runs the scripts of the node's coordinator.
-func (n *Node) evaluator() *script.Evaluator {
+// newEvaluator returns the evaluator with which the coordinator runs scripts.
+func newEvaluator(e env, server *resp.Server, scripts *resp.Scripts, full func(ring.Slot) bool) *script.Evaluator {
 	return &script.Evaluator{
-		Compile: n.catalog.scripts.Compile,
+		Compile: scripts.Compile,
 		Limits:  script.Limits{Steps: scriptSteps, Bytes: scriptBytes},
 		Hurried: true,
 		Stop: func() func() error {
@@ -39,11 +39,9 @@ func (n *Node) evaluator() *script.Evaluator {
 				return nil
 			}
 		},
-		Log: func(level int, text string) { n.log.Log(n.ctx, scriptLevels[level], text) },
-		Forbids: func(user string, command [][]byte, asks bool) string {
-			return n.server.ForbidsScript(user, command, asks)
-		},
-		BuiltinName: func(name []byte) []byte { return n.server.Commands().BuiltinName(name) },
-		Full:        func(slot ring.Slot) bool { return n.settings.MemoryShort.Load() && n.evictor.full(slot) },
+		Log:         func(level int, text string) { e.log.Log(e.tasks.ctx, scriptLevels[level], text) },
+		Forbids:     server.ForbidsScript,
+		BuiltinName: func(name []byte) []byte { return server.Commands().BuiltinName(name) },
+		Full:        full,
 	}
 }

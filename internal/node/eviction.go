@@ -7,214 +7,166 @@ import (
 
 	"shoal/engine"
 	"shoal/internal/causal"
+	"shoal/internal/member"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp"
 	"shoal/ring"
 )
 
-// When this node holds more data than maxmemory, it has keys deleted, as maxmemory-policy says. It deletes nothing by
-// itself: what is missing here and nowhere else would come back with the next repair. The key's coordinator does, as
-// with a DEL, if the key still is as it was when it was chosen. So replicas agree, and no write that came meanwhile is
-// lost.
+// evictor enforces maxmemory. It never deletes locally, because repair would bring back a key that only this replica
+// lacks. Instead the key's coordinator deletes it, like a DEL, if the key has not changed since it was chosen. So the
+// replicas agree, and no concurrent write is lost.
 //
-// All owners of a key hold it and are over their limits together. So each chooses among the keys that it coordinates,
-// of which it has seen every use, and among the others only when it finds none there.
+// All owners of a key reach their limits at about the same time. So each picks among the keys that it coordinates,
+// whose every use it has seen, and among the others only if it finds none.
+//
+// The executor's lock guards the evictor, except settings and overfull.
 type evictor struct {
-	n        *Node
-	overfull chan struct{} // holds a token when something is to be evicted
+	env
+	member   *member.Member
+	store    *store
+	settings *resp.Settings
+	overfull chan struct{} // holds a token when keys must be evicted
 
-	// under the node's lock
-	short   bool                 // this node is over its limit, and nothing can be evicted
-	shorts  map[ring.NodeID]bool // peers that say the same
-	barren  int                  // looks in a row that found nothing to evict
-	pool    []victim             // the best that were seen, the best last
-	evicted uint64               // keys
+	short      bool                 // this node is over its limit and can evict nothing
+	shortPeers map[ring.NodeID]bool // peers that report the same
+	barren     int                  // consecutive attempts that evicted nothing
+	pool       []victim             // the best candidates so far, the best one last
+	evicted    uint64               // keys
 }
 
 // victim is a key that may be evicted.
 type victim struct {
 	wire.Ref
-	worth int64 // to have it gone
+	score int64 // the higher, the better to evict
 }
 
 const (
-	poolSize    = 16   // as in Redis
-	mostEvicted = 128  // keys in one batch, so that others wait for little
-	barrenMost  = 3    // looks, until writes are refused
-	leastMemory = 4096 // bytes: a lower maxmemory has no room for anything, as in Redis, where tests set 1 to meet -OOM
+	poolSize   = 16   // as in Redis
+	maxEvicted = 128  // keys per batch, so that clients wait little
+	maxBarren  = 3    // failed attempts before writes are refused
+	minMemory  = 4096 // bytes; as in Redis, nothing fits into a lower maxmemory
 )
 
-// limitMemory compares the data with the limit, at the end of each tick. The lock is held.
-func (x *evictor) limitMemory() {
-	limit := x.n.settings.MaxMemory.Load()
+// checkLimit compares the data with maxmemory at the end of each tick. It reports whether short has changed, which the
+// peers must then be told.
+func (x *evictor) checkLimit() (changed bool) {
+	limit := x.settings.MaxMemory.Load()
 	if limit == 0 && !x.short {
-		return
+		return false
 	}
 	short := false
 	switch {
-	case x.over() <= 0:
+	case x.excess() <= 0:
 		x.barren = 0
-	case x.n.settings.MemoryPolicy.Load().By == resp.Refuse:
+	case x.settings.MemoryPolicy.Load().By == resp.Refuse:
 		short = true
 	default:
-		short = x.barren >= barrenMost
+		short = x.barren >= maxBarren
 		wake(x.overfull)
 	}
 	if short == x.short {
-		return
-	}
-	x.short = short
-	x.n.settings.MemoryShort.Store(short || len(x.shorts) > 0)
-	if short {
-		x.n.log.Warn("this node holds more data than maxmemory, and nothing can be evicted: writes that may need more "+
-			"are refused", "data", x.n.store.Data(), "maxmemory", limit)
-	}
-	x.n.tellHeader()
-}
-
-// peerShort notes what a peer's frame says of its memory. The lock is held.
-func (x *evictor) peerShort(peer ring.NodeID, short bool) {
-	if x.shorts[peer] == short {
-		return
-	}
-	if short {
-		x.shorts[peer] = true
-	} else {
-		delete(x.shorts, peer)
-	}
-	x.n.settings.MemoryShort.Store(x.short || len(x.shorts) > 0)
-}
-
-// outOfMemory reports whether an owner of a slot has no room for more data.
-func (x *evictor) outOfMemory(slot ring.Slot) bool {
-	x.n.mu.Lock()
-	defer x.n.mu.Unlock()
-	return x.full(slot)
-}
-
-// full is outOfMemory where the lock is held.
-func (x *evictor) full(slot ring.Slot) bool {
-	if x.n.mu.ring == nil {
 		return false
 	}
-	return slices.ContainsFunc(x.n.mu.ring.OwnersOf(x.n.mu.ring.PartitionOfSlot(slot)), func(id ring.NodeID) bool {
-		return x.shorts[id] || id == x.n.id.Node && x.short
+	x.short = short
+	x.settings.MemoryShort.Store(short || len(x.shortPeers) > 0)
+	if short {
+		x.log.Warn("this node holds more data than maxmemory and can evict nothing; refusing writes that may add data",
+			"data", x.store.Data(), "maxmemory", limit)
+	}
+	return true
+}
+
+// setPeerShort records whether a peer is out of memory.
+func (x *evictor) setPeerShort(peer ring.NodeID, short bool) {
+	if x.shortPeers[peer] == short {
+		return
+	}
+	if short {
+		x.shortPeers[peer] = true
+	} else {
+		delete(x.shortPeers, peer)
+	}
+	x.settings.MemoryShort.Store(x.short || len(x.shortPeers) > 0)
+}
+
+// ownerIsShort reports whether an owner of a slot is out of memory.
+func (x *evictor) ownerIsShort(slot ring.Slot) bool {
+	m := x.member.Map()
+	return m != nil && slices.ContainsFunc(m.OwnersOf(m.PartitionOfSlot(slot)), func(id ring.NodeID) bool {
+		return x.shortPeers[id] || id == x.self.ID && x.short
 	})
 }
 
-// memoryChanged takes in new values of maxmemory and the like.
-func (x *evictor) memoryChanged() {
-	x.n.tick(func(int64) {
-		x.rememberUses()
-		x.pool, x.barren = nil, 0
-	})
+// refusesScriptWrite is ownerIsShort with a fast path for a cluster in which no node is short.
+func (x *evictor) refusesScriptWrite(slot ring.Slot) bool {
+	return x.settings.MemoryShort.Load() && x.ownerIsShort(slot)
 }
 
-// rememberUses lets the store remember what the policy goes by.
-func (x *evictor) rememberUses() {
-	by := x.n.settings.MemoryPolicy.Load().By
+// trackUses has the store record what the eviction policy needs: the last use of each key, its frequency, or nothing.
+func (x *evictor) trackUses() {
+	by := x.settings.MemoryPolicy.Load().By
 	switch {
 	case by == resp.LeastUsed:
-		x.n.store.Remember(engine.UseRate)
-		x.n.mu.Coord.Eval.Remembers(uses{x.n.store.Store, types.Rate})
-	case by == resp.LongIdle || x.n.settings.MaxMemory.Load() > 0:
-		x.n.store.Remember(engine.LastUse)
-		x.n.mu.Coord.Eval.Remembers(uses{x.n.store.Store, types.Idle})
+		x.store.Remember(engine.UseRate)
+		x.member.Coord.Eval.Remembers(uses{x.store.Store, types.Rate})
+	case by == resp.LongIdle || x.settings.MaxMemory.Load() > 0:
+		x.store.Remember(engine.LastUse)
+		x.member.Coord.Eval.Remembers(uses{x.store.Store, types.Idle})
 	default:
-		x.n.store.Remember(engine.NoUses)
-		x.n.mu.Coord.Eval.Remembers(nil)
+		x.store.Remember(engine.NoUses)
+		x.member.Coord.Eval.Remembers(nil)
 	}
 }
 
-// uses is the store as the coordinator's memory of uses.
+// uses gives the coordinator access to the store's record of key uses.
 type uses struct {
 	*engine.Store
-	by types.UseBy // what it remembers
+	by types.UseBy // what the store records
 }
 
 func (x uses) Of(ref wire.Ref) types.Use {
 	n, ok := x.UseOf(ref)
 	if !ok && x.by == types.Idle {
-		return types.Use{} // when it was written is known
+		return types.Use{} // the caller falls back to the time of the last write
 	}
 	return types.Use{By: x.by, N: n}
 }
 
-// Set is told of a RESTORE. What it says in other terms than the policy's is passed over, as in Redis.
+// Set applies the IDLETIME or FREQ of a RESTORE. As in Redis, the one that does not match the policy is ignored.
 func (x uses) Set(ref wire.Ref, u types.Use) {
 	if u.By == x.by {
 		x.SetUse(ref, u.N)
 	}
 }
 
-// run goes on for as long as the node runs.
-func (x *evictor) run() {
-	for {
-		select {
-		case <-x.n.ctx.Done():
-			return
-		case <-x.overfull:
-		}
-		for x.n.ctx.Err() == nil && x.evictSome() {
-		}
-	}
-}
-
-// evictSome has some keys deleted and reports whether it did.
-func (x *evictor) evictSome() bool {
-	var ops []wire.Op
-	x.n.mu.Lock()
-	if x.n.mu.ring != nil && !x.n.mu.closed {
-		ops = x.chooseVictims()
-	}
-	x.n.mu.Unlock()
-	out, gone := make([]wire.Result, len(ops)), uint64(0)
-	x.n.Exec(ops, out)
-	for i := range out {
-		if out[i].Status == wire.OK && out[i].Int == 1 {
-			gone++
-		}
-	}
-	x.n.mu.Lock()
-	if x.evicted += gone; gone > 0 {
-		x.barren = 0
-	} else if x.over() > 0 {
-		x.barren++
-	}
-	x.n.mu.Unlock()
-	if gone == 0 { // what was chosen is used, or the key's owners are away: others may do
-		x.n.sleep(tickEvery)
-	}
-	return gone > 0
-}
-
-// over is by how many bytes the data is over the limit. The lock is held.
-func (x *evictor) over() int64 {
-	switch limit := x.n.settings.MaxMemory.Load(); {
+// excess returns by how many bytes the data exceeds the limit.
+func (x *evictor) excess() int64 {
+	switch limit := x.settings.MaxMemory.Load(); {
 	case limit == 0:
 		return 0
-	case limit <= leastMemory:
-		return x.n.store.Data() + 1
+	case limit <= minMemory:
+		return x.store.Data() + 1
 	default:
-		return x.n.store.Data() - limit
+		return x.store.Data() - limit
 	}
 }
 
-// chooseVictims makes the operations that delete as many keys as are needed. The lock is held.
+// chooseVictims returns the operations that evict this node's share of the excess.
 func (x *evictor) chooseVictims() (ops []wire.Op) {
-	over := x.over()
-	if over <= 0 || x.n.settings.MemoryPolicy.Load().By == resp.Refuse {
+	over := x.excess()
+	if over <= 0 || x.settings.MemoryPolicy.Load().By == resp.Refuse {
 		return nil
 	}
 	where := x.evictable()
 	if where.rows == 0 {
 		return nil
 	}
-	each := max(1, x.n.store.Data()/max(1, x.n.ownKeys()))
-	owners := int64(min(x.n.mu.ring.N, len(x.n.mu.ring.Members))) // who all have as much to do
+	each := max(1, x.store.Data()/max(1, x.store.liveKeys(x.clock.wall())))
+	owners := int64(min(x.member.Map().N, len(x.member.Map().Members))) // they all evict the same share
 	chosen := map[string]bool{}
-	for want := min(mostEvicted, over/each/owners+1); want > 0; want-- {
+	for want := min(maxEvicted, over/each/owners+1); want > 0; want-- {
 		v, ok := x.chooseVictim(&where)
 		if !ok {
 			break
@@ -222,41 +174,41 @@ func (x *evictor) chooseVictims() (ops []wire.Op) {
 		if chosen[string(v.Key)] {
 			continue
 		}
-		row, err := x.n.store.Look(v.Ref)
-		if err != nil || x.n.settings.MemoryPolicy.Load().Expiring && engine.Lasts(row) {
-			continue // it may have been in the pool for long
+		row, err := x.store.Look(v.Ref)
+		if err != nil || x.settings.MemoryPolicy.Load().Expiring && engine.Lasts(row) {
+			continue // the key may have changed since it entered the pool
 		}
 		chosen[string(v.Key)] = true
-		ops = append(ops, wire.Op{Code: types.Evict, Key: v.Key, Args: [][]byte{markOf(row, x.n.wall())}})
+		ops = append(ops, wire.Op{Code: types.Evict, Key: v.Key, Args: [][]byte{versionOf(row, x.clock.wall())}})
 	}
 	return ops
 }
 
-// markOf is by what the coordinator sees that the row is still this one.
-func markOf(row causal.Row, now int64) []byte {
+// versionOf returns the value by which the coordinator checks that a row has not changed.
+func versionOf(row causal.Row, now int64) []byte {
 	c := types.Call{Code: types.Watch, Rules: &types.Rules{}, Picture: types.Picture{Row: row, Now: now}}
 	c.Run()
 	return c.Reply.Value
 }
 
-// chooseVictim looks at some more keys and takes the best of all that were seen.
+// chooseVictim samples some more keys, and takes the best one from the pool.
 func (x *evictor) chooseVictim(where *candidates) (v victim, ok bool) {
-	policy := x.n.settings.MemoryPolicy.Load()
-	samples := int(min(x.n.settings.MemorySamples.Load(), 64))
+	policy := x.settings.MemoryPolicy.Load()
+	samples := int(min(x.settings.MemorySamples.Load(), 64))
 	if policy.By == resp.AnyKey {
 		samples, x.pool = 1, x.pool[:0]
 	}
 	for tries := 0; tries < 4 && (tries == 0 || len(x.pool) == 0); tries++ {
-		p := where.draw(x.n.world.Random())
-		first, last := x.n.mu.ring.SlotRange(p)
+		p := where.draw(x.world.Random())
+		first, last := x.member.Map().SlotRange(p)
 		from, to := ring.CursorAt(first), ring.CursorAt(last+1)
-		at := from + ring.Cursor(x.n.world.Random()%uint64(to-from))
-		x.n.store.Sample(p, x.n.world.Random(), at, samples, policy.Expiring, func(s engine.Sampled) {
-			worth := s.Idle
+		at := from + ring.Cursor(x.world.Random()%uint64(to-from))
+		x.store.Sample(p, x.world.Random(), at, samples, policy.Expiring, func(s engine.Sampled) {
+			score := s.Idle
 			if policy.By == resp.SoonOver {
-				worth = -s.Until
+				score = -s.Until
 			}
-			x.offer(victim{wire.Ref{Partition: p, Slot: s.Slot, Key: bytes.Clone(s.Key)}, worth})
+			x.offer(victim{wire.Ref{Partition: p, Slot: s.Slot, Key: bytes.Clone(s.Key)}, score})
 		})
 	}
 	if len(x.pool) == 0 {
@@ -267,12 +219,12 @@ func (x *evictor) chooseVictim(where *candidates) (v victim, ok bool) {
 	return v, true
 }
 
-// offer keeps a key if it is among the best.
+// offer adds a key to the pool if it is among the best.
 func (x *evictor) offer(v victim) {
 	if slices.ContainsFunc(x.pool, func(have victim) bool { return bytes.Equal(have.Key, v.Key) }) {
 		return
 	}
-	at, _ := slices.BinarySearchFunc(x.pool, v, func(a, b victim) int { return cmp.Compare(a.worth, b.worth) })
+	at, _ := slices.BinarySearchFunc(x.pool, v, func(a, b victim) int { return cmp.Compare(a.score, b.score) })
 	if x.pool = slices.Insert(x.pool, at, v); len(x.pool) > poolSize {
 		x.pool = slices.Delete(x.pool, 0, 1)
 	}
@@ -285,17 +237,17 @@ type candidates struct {
 	rows       int64
 }
 
-// evictable lists the partitions that this node coordinates, or all of its own when those are empty. The lock is held.
+// evictable lists the partitions that this node coordinates, or all of its own when those are empty.
 func (x *evictor) evictable() (own candidates) {
 	var all candidates
-	now := x.n.wall()
-	for _, p := range x.n.store.Partitions() {
-		keys := x.n.store.Count(p, now)
+	now := x.clock.wall()
+	for _, p := range x.store.Partitions() {
+		keys := x.store.Count(p, now)
 		if keys == 0 {
 			continue
 		}
 		all.add(p, keys)
-		if first, ok := x.n.mu.Coord.View.First(p); ok && first == x.n.id.Node {
+		if first, ok := x.member.Coord.View.First(p); ok && first == x.self.ID {
 			own.add(p, keys)
 		}
 	}
@@ -309,11 +261,73 @@ func (x *candidates) add(p ring.Partition, keys int64) {
 	x.partitions, x.keys, x.rows = append(x.partitions, p), append(x.keys, keys), x.rows+keys
 }
 
-// draw draws a partition, by the keys that each has.
+// draw picks a partition with a probability proportional to its keys.
 func (x *candidates) draw(random uint64) ring.Partition {
 	at, i := int64(random%uint64(x.rows)), 0
 	for ; at >= x.keys[i]; i++ {
 		at -= x.keys[i]
 	}
 	return x.partitions[i]
+}
+
+// memoryLimiter drives the evictor through the executor.
+type memoryLimiter struct {
+	exec    *executor
+	evictor *evictor
+}
+
+// outOfMemory reports whether an owner of a slot is out of memory.
+func (l memoryLimiter) outOfMemory(slot ring.Slot) (short bool) {
+	l.exec.locked(func() { short = l.evictor.ownerIsShort(slot) })
+	return short
+}
+
+// settingsChanged applies a new maxmemory or policy.
+func (l memoryLimiter) settingsChanged() {
+	l.exec.tick(func(int64) {
+		l.evictor.trackUses()
+		l.evictor.pool, l.evictor.barren = nil, 0
+	})
+}
+
+// run evicts keys whenever the node is over its limit, until the node stops.
+func (l memoryLimiter) run() {
+	for {
+		select {
+		case <-l.exec.tasks.ctx.Done():
+			return
+		case <-l.evictor.overfull:
+		}
+		for !l.exec.tasks.stopping() && l.evictBatch() {
+		}
+	}
+}
+
+// evictBatch evicts some keys, and reports whether it succeeded for any.
+func (l memoryLimiter) evictBatch() bool {
+	var ops []wire.Op
+	e := l.evictor
+	l.exec.locked(func() {
+		if e.member.Map() != nil && !l.exec.service.closed {
+			ops = e.chooseVictims()
+		}
+	})
+	out, gone := make([]wire.Result, len(ops)), uint64(0)
+	l.exec.run(ops, out)
+	for i := range out {
+		if out[i].Status == wire.OK && out[i].Int == 1 {
+			gone++
+		}
+	}
+	l.exec.locked(func() {
+		if e.evicted += gone; gone > 0 {
+			e.barren = 0
+		} else if e.excess() > 0 {
+			e.barren++
+		}
+	})
+	if gone == 0 { // the keys have changed or their owners are unreachable; other keys may do later
+		l.exec.tasks.sleep(tickEvery)
+	}
+	return gone > 0
 }

@@ -2,46 +2,44 @@ package node
 
 import "fmt"
 
-// A process may have only so many files open, and each client is one. A node keeps some of them back, whatever clients
-// do: without one for the next segment of its log it could take no more writes, and without one for a peer it would be
-// alone.
+// Each client takes one of a limited number of file descriptors. A node reserves some for itself, so that clients can
+// never keep it from opening the next log segment or connecting to a peer.
 
-// What a node keeps for itself, files.
+// Reserved file descriptors.
 const (
-	tablesMost  = 1000 // of the sorted store, open at once; fewer cost a read an open now and then
-	tablesLeast = 74   // the store has no use for a smaller number
-	filesBeside = 320  // log, members, listeners; and who has not said yet what he wants of the peers' port
-	filesLeast  = 128  // without strangers at the peers' port a node gets along with this
+	maxTables   = 1000 // open tables of the sorted store; with fewer, reads sometimes reopen one
+	minTables   = 74   // the store's minimum
+	otherFiles  = 320  // the log, peers, listeners and handshakes on the peer port
+	minReserved = 128  // enough while no unauthenticated client connects to the peer port
 )
 
-// filesKept is how many of the files that may be open are not for clients, and how many of those are the sorted
-// store's.
-func filesKept(open int64) (kept, tables int64) {
-	tables = min(max((open-filesBeside)/4, tablesLeast), tablesMost)
-	return max(min(filesBeside+tables, open/2), filesLeast), tables
+// reservedFiles returns how many of the open files are not for clients, and how many of those are for the sorted store.
+func reservedFiles(open int64) (kept, tables int64) {
+	tables = min(max((open-otherFiles)/4, minTables), maxTables)
+	return max(min(otherFiles+tables, open/2), minReserved), tables
 }
 
-// openFiles asks for as many open files as so many clients need, and returns how many there may be.
+// openFiles asks for as many open files as the clients need, and returns how many the process may have.
 func (w *World) openFiles(clients int64) int64 {
-	need := clients + filesBeside + tablesMost
+	need := clients + otherFiles + maxTables
 	if w.OpenFiles == nil {
 		return need
 	}
 	return min(need, w.OpenFiles(need))
 }
 
-// fitClients is how many of so many clients there are files for.
+// fitClients returns how many of the clients fit into the limit on open files.
 func (w *World) fitClients(clients int64) int64 {
 	open := w.openFiles(clients)
-	kept, _ := filesKept(open)
+	kept, _ := reservedFiles(open)
 	return min(clients, open-kept)
 }
 
-// checkFiles refuses a start that would leave no client. The words are Redis's.
+// checkFiles refuses to start if no client would fit. The text is Redis's.
 func (w *World) checkFiles() error {
-	if open := w.openFiles(1); open <= filesLeast {
+	if open := w.openFiles(1); open <= minReserved {
 		return fmt.Errorf("your current 'ulimit -n' of %d is not enough for the server to start: please increase "+
-			"your open file limit to at least %d", open, filesLeast+1)
+			"your open file limit to at least %d", open, minReserved+1)
 	}
 	return nil
 }

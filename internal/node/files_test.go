@@ -10,7 +10,7 @@ func TestFilesAreShared(t *testing.T) {
 		{4096, 2832, 944},
 		{11320, 10000, 1000},
 	} {
-		kept, tables := filesKept(c.open)
+		kept, tables := reservedFiles(c.open)
 		if c.open-kept != c.clients || tables != c.tables {
 			t.Errorf("of %d files clients get %d and the sorted store %d, want %d and %d",
 				c.open, c.open-kept, tables, c.clients, c.tables)

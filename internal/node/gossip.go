@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,32 +12,33 @@ import (
 	"shoal/ring/gossip"
 )
 
-// gossiper runs the node's gossip, from its first ring map to its end.
+// gossiper runs gossip from the node's first ring map until the node stops.
 type gossiper struct {
-	n *Node
+	env
+	book *addressBook
+	ask  requester
 
 	mu     sync.Mutex
-	gossip *gossip.Gossip // nil: it does not run
+	gossip *gossip.Gossip // nil: it is not running
 }
 
-// start begins to gossip once there is a map, whose cluster id separates clusters. A name that this node
-// announces may be known only later.
-func (gs *gossiper) start(m *ring.Map) error {
-	packet, err := gs.n.world.ListenPacket(gs.n.opts.Peer)
+// start needs a ring map, because the cluster ID keeps clusters apart. If the announced host name does not resolve yet,
+// gossip starts once it does.
+func (g *gossiper) start(m *ring.Map, seeds []string) error {
+	packet, err := g.world.ListenPacket(g.opts.Peer)
 	if err != nil {
 		return err
 	}
-	if at := gs.n.asker.addresses(gs.n.ctx, gs.n.opts.AnnouncePeer); len(at) > 0 {
-		return gs.startAt(at[0], packet, m)
+	if at := g.ask.addresses(g.tasks.ctx, g.self.Peer); len(at) > 0 {
+		return g.startAt(at[0], packet, m, seeds)
 	}
-	gs.n.log.Warn("the name that this node announces is not known to be any address yet",
-		"name", gs.n.opts.AnnouncePeer)
-	gs.n.spawn(func() {
-		for gs.n.ctx.Err() == nil {
-			gs.n.sleep(time.Second)
-			if at := gs.n.asker.addresses(gs.n.ctx, gs.n.opts.AnnouncePeer); len(at) > 0 {
-				if err := gs.startAt(at[0], packet, m); err != nil {
-					gs.n.fail(fmt.Errorf("gossip on %s: %w", gs.n.opts.Peer, err))
+	g.log.Warn("the announced host name does not resolve yet; will retry", "name", g.self.Peer)
+	g.tasks.spawn(func() {
+		for !g.tasks.stopping() {
+			g.tasks.sleep(time.Second)
+			if at := g.ask.addresses(g.tasks.ctx, g.self.Peer); len(at) > 0 {
+				if err := g.startAt(at[0], packet, m, seeds); err != nil {
+					g.tasks.fail(fmt.Errorf("gossip on %s: %w", g.opts.Peer, err))
 				}
 				return
 			}
@@ -46,76 +48,71 @@ func (gs *gossiper) start(m *ring.Map) error {
 	return nil
 }
 
-func (gs *gossiper) startAt(advertise string, packet gossip.PacketConn, m *ring.Map) error {
-	g, err := gossip.Start(gossip.Config{
-		Self: gs.n.id.Node,
-		Meta: gossip.Meta{
-			Name: gs.n.opts.Name, Client: gs.n.opts.Announce, Peer: gs.n.opts.AnnouncePeer,
-			Boot: uint64(gs.n.store.Incarnation()),
-			TLS:  gs.n.opts.announcedTLS(),
-		},
+func (g *gossiper) startAt(advertise string, packet gossip.PacketConn, m *ring.Map, seeds []string) error {
+	started, err := gossip.Start(gossip.Config{
+		Self: g.self.ID,
+		Meta: gossip.Meta{Name: g.self.Name, Client: g.self.Client, Peer: g.self.Peer, Boot: g.boot, TLS: g.self.TLS},
+
 		Advertise:    advertise,
 		Cluster:      m.Cluster,
-		Secret:       gs.n.opts.Secret,
-		AcceptSecret: gs.n.opts.AcceptSecret,
+		Secret:       g.opts.Secret,
+		AcceptSecret: g.opts.AcceptSecret,
 		Packet:       packet,
-		DialStream: func(ctx context.Context, addr string) (net.Conn, error) {
-			return gs.n.transport.DialGossip(ctx, addr)
-		},
-		Seeds:      gs.seeds,
-		IsLoopback: gs.n.world.IsLoopback,
-		Log:        gs.n.log,
-		OnAlive:    gs.n.directory.onAlive,
+		DialStream:   g.ask.transport.DialGossip,
+		Seeds:        func() []string { return g.targets(seeds) },
+		IsLoopback:   g.world.IsLoopback,
+		Log:          g.log,
+		OnAlive:      g.book.onAlive,
 	})
 	if err != nil {
 		return err
 	}
-	gs.mu.Lock()
-	stopping := gs.n.ctx.Err() != nil // Close has looked already
+	g.mu.Lock()
+	stopping := g.tasks.stopping() // close may already have run
 	if !stopping {
-		gs.gossip = g
+		g.gossip = started
 	}
-	gs.mu.Unlock()
+	g.mu.Unlock()
 	if stopping {
-		return g.Close()
+		return started.Close()
 	}
 	return nil
 }
 
-// seeds are the addresses gossip tries for ever: of the map's members and those given by the operator.
-func (gs *gossiper) seeds() []string {
-	out := append([]string(nil), gs.n.id.Seeds...)
-	if m := gs.n.directory.shown.Load(); m != nil {
+// targets returns the addresses that gossip keeps trying: the seeds and the members.
+func (g *gossiper) targets(seeds []string) []string {
+	out := slices.Clone(seeds)
+	if m := g.book.current.Load(); m != nil {
 		for _, x := range m.Members {
-			if x.ID != gs.n.id.Node {
+			if x.ID != g.self.ID {
 				out = append(out, x.Peer)
 			}
 		}
 	}
-	ctx, cancel := context.WithTimeout(gs.n.ctx, time.Second)
+	ctx, cancel := context.WithTimeout(g.tasks.ctx, time.Second)
 	defer cancel()
-	return gs.n.asker.allAddresses(ctx, out)
+	return g.ask.allAddresses(ctx, out)
 }
 
-func (gs *gossiper) accept(c net.Conn) {
-	gs.mu.Lock()
-	g := gs.gossip
-	gs.mu.Unlock()
-	if g == nil {
+func (g *gossiper) accept(c net.Conn) {
+	g.mu.Lock()
+	running := g.gossip
+	g.mu.Unlock()
+	if running == nil {
 		_ = c.Close()
 		return
 	}
-	g.AcceptStream(c)
+	running.AcceptStream(c)
 }
 
-// close ends the gossip, after the node's context has ended.
-func (gs *gossiper) close() error {
-	gs.mu.Lock()
-	g := gs.gossip
-	gs.gossip = nil
-	gs.mu.Unlock()
-	if g == nil {
+// close stops gossip. The node's context must have ended.
+func (g *gossiper) close() error {
+	g.mu.Lock()
+	running := g.gossip
+	g.gossip = nil
+	g.mu.Unlock()
+	if running == nil {
 		return nil
 	}
-	return g.Close()
+	return running.Close()
 }

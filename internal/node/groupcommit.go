@@ -1,17 +1,17 @@
 package node
 
-// groupCommit tells whether it is worth to wait for others to join a tick: giving way costs a wake-up of another
-// thread, which a client that is alone would pay for nothing. It is worth it while recent ticks had more than one part;
-// now and then a tick waits to find out.
+// groupCommit decides whether a tick should yield so that others can join it. Yielding wakes another thread, which a
+// lone client would pay for in vain. It pays while recent ticks had several parts, and an occasional tick yields to
+// find out.
 type groupCommit struct {
 	joins  int // of this tick
-	recent int // ticks for which there is hope
+	recent int // remaining ticks that yield
 	ticks  int
 }
 
 const (
 	groupLasts = 8  // ticks
-	groupProbe = 16 // one tick in so many waits anyway
+	groupProbe = 16 // one tick in this many yields anyway
 )
 
 func (g *groupCommit) expected() bool {

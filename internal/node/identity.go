@@ -11,31 +11,21 @@ import (
 	"shoal/ring"
 )
 
-// identity is who this node is, for as long as its folder exists: no folder, no identity.
+// identity says who a node is. It exists exactly as long as the data directory. Its JSON is a disk format.
 type identity struct {
 	Node  ring.NodeID `json:"Node"`
 	Name  string      `json:"Name"`
 	Seeds []string    `json:"Seeds"` // peer addresses to try
 
-	Replaces bool `json:"Replaces,omitempty"` // it was taken in in the place of a member that was gone
+	Replaces bool `json:"Replaces,omitempty"` // it was admitted as the replacement of a lost member
 
 	acceptor ring.AcceptorState
 }
 
-// The keys of the engine's small keyspace.
-const (
-	metaIdentity = "identity"
-	metaMap      = "map"
-	metaAcceptor = "acceptor"
-
-	metaLibraries = "libraries"
-	metaUsers     = "users"
-)
-
-// unusable is why a node does not start in its folder, and what to do.
+// unusable returns the error of a node that cannot start in its data directory, with the remedy.
 func (o *Options) unusable(format string, args ...any) error {
-	return fmt.Errorf("the folder %s cannot be used: %w. Put it back from a copy, or start the node with an empty "+
-		"folder and --join to be filled from the other members", o.Dir, fmt.Errorf(format, args...))
+	return fmt.Errorf("the data directory %s cannot be used: %w. Restore it from a backup, or start the node with an "+
+		"empty data directory and --join to sync from the other members", o.Dir, fmt.Errorf(format, args...))
 }
 
 func wrongName(dir, owner, name string) error {
@@ -43,75 +33,69 @@ func wrongName(dir, owner, name string) error {
 		"another directory", dir, owner, name)
 }
 
-// recover reads who this node is and which map it had, or makes a new identity in an empty folder. The map is nil for
-// a node that has not founded or joined a cluster yet.
-func (n *Node) recover() (*ring.Map, error) {
-	m, err := n.recoverMap()
-	if err != nil {
-		return nil, err
-	}
-	raw, err := n.store.Meta(metaIdentity)
+// loadIdentity reads the node's identity and ring map, or creates an identity in an empty data directory. The map is
+// nil for a node that has not bootstrapped or joined a cluster yet. It may reset o.Expect.
+func loadIdentity(s *engine.Store, o *Options, random func() uint64) (*identity, *ring.Map, error) {
+	id := new(identity)
+	raw, err := s.Meta(metaAcceptor)
 	if err == nil && raw != nil {
-		err = json.Unmarshal(raw, &n.id)
+		id.acceptor, err = ring.DecodeAcceptorState(raw)
 	}
 	if err != nil {
-		return nil, n.opts.unusable("the identity is damaged: %w", err)
+		return nil, nil, o.unusable("the state of the ring map agreement is corrupt: %w", err)
 	}
-	holds := m != nil || len(n.store.Partitions()) > 0
-	if raw == nil {
-		if holds { // rows of whoever it was must not get into another cluster, or count as another member's
-			return nil, n.opts.unusable("it holds data, but the identity is lost")
+	m, err := loadMap(s, o)
+	if err != nil {
+		return nil, nil, err
+	}
+	raw, err = s.Meta(metaIdentity)
+	if err == nil && raw != nil {
+		err = json.Unmarshal(raw, id)
+	}
+	hasData := m != nil || len(s.Partitions()) > 0
+	switch {
+	case err != nil:
+		return nil, nil, o.unusable("the identity is corrupt: %w", err)
+	case raw == nil && hasData: // its rows must not enter another cluster, or count as another member's
+		return nil, nil, o.unusable("it holds data, but the identity is lost")
+	case raw == nil:
+		id.Node, id.Name, id.Seeds = ring.NodeID(random()|1), o.Name, o.Join
+	case id.Name != o.Name:
+		return nil, nil, wrongName(o.Dir, id.Name, o.Name)
+	}
+	for _, a := range o.Join {
+		if !slices.Contains(id.Seeds, a) {
+			id.Seeds = append(id.Seeds, a)
 		}
-		n.id = identity{
-			Node: ring.NodeID(n.world.Random() | 1), Name: n.opts.Name, Seeds: n.opts.Join, acceptor: n.id.acceptor,
-		}
 	}
-	if n.id.Name != n.opts.Name {
-		return nil, wrongName(n.opts.Dir, n.id.Name, n.opts.Name)
-	}
-	for _, a := range n.opts.Join {
-		if !slices.Contains(n.id.Seeds, a) {
-			n.id.Seeds = append(n.id.Seeds, a)
-		}
-	}
-	if err := n.member().Validate(); err != nil {
-		return nil, err
-	}
-	if m == nil && holds { // it must not found another cluster over its rows
-		if len(n.id.Seeds) == 0 {
-			return nil, n.opts.unusable("it holds data, but the ring map is lost")
-		}
-		n.opts.Expect = 0
+	if err := o.member(id.Node).Validate(); err != nil {
+		return nil, nil, err
 	}
 	if m == nil {
-		if n.opts.Expect > 1 && len(n.id.Seeds) == 0 {
-			return nil, fmt.Errorf("to found a cluster of %d nodes together each must be told to join the others",
-				n.opts.Expect)
-		}
-		if err := ring.ValidateShape(n.opts.foundingN(), n.opts.partitions()); err != nil {
-			return nil, err
+		if err := o.prepareBootstrap(hasData, id.Seeds); err != nil {
+			return nil, nil, err
 		}
 	}
-	return m, n.saveIdentity()
+	return id, m, writeJSON(s, metaIdentity, id)
 }
 
-func (n *Node) saveIdentity() error {
-	raw, err := json.Marshal(n.id)
-	if err != nil {
-		return err
+// prepareBootstrap checks the options of a node without a ring map. One that has data may only join, because it must
+// not bootstrap a new cluster over its rows.
+func (o *Options) prepareBootstrap(hasData bool, seeds []string) error {
+	switch {
+	case hasData && len(seeds) == 0:
+		return o.unusable("it holds data, but the ring map is lost")
+	case hasData:
+		o.Expect = 0
+	case o.Expect > 1 && len(seeds) == 0:
+		return fmt.Errorf("to bootstrap a cluster of %d nodes, each needs --join with the others' addresses", o.Expect)
 	}
-	return n.store.SetMeta(metaIdentity, raw)
+	return ring.ValidateShape(o.initialN(), o.partitions())
 }
 
-func (n *Node) recoverMap() (*ring.Map, error) {
-	raw, err := n.store.Meta(metaAcceptor)
-	if err == nil && raw != nil {
-		n.id.acceptor, err = ring.DecodeAcceptorState(raw)
-	}
-	if err != nil {
-		return nil, n.opts.unusable("the acceptor state is damaged: %w", err)
-	}
-	raw, err = n.store.Meta(metaMap)
+// loadMap reads the ring map; nil if there is none.
+func loadMap(s metaStore, o *Options) (*ring.Map, error) {
+	raw, err := s.Meta(metaMap)
 	if err == nil && raw == nil {
 		return nil, nil
 	}
@@ -120,17 +104,16 @@ func (n *Node) recoverMap() (*ring.Map, error) {
 		m, err = ring.DecodeMap(raw)
 	}
 	if err != nil {
-		return nil, n.opts.unusable("the ring map is damaged: %w", err)
+		return nil, o.unusable("the ring map is corrupt: %w", err)
 	}
-	if n.opts.N != 0 && n.opts.N != m.N {
-		return nil,
-			fmt.Errorf("the cluster was founded with N=%d, which cannot be changed: do not start its node with N=%d",
-				m.N, n.opts.N)
+	if o.N != 0 && o.N != m.N {
+		return nil, fmt.Errorf("the cluster was created with N=%d, which cannot be changed, but this node was "+
+			"started with N=%d", m.N, o.N)
 	}
 	return m, nil
 }
 
-// NameIn is the name of the node whose folder this is, "" when it has none yet. The node must not run.
+// NameIn returns the name of the node that owns a data directory; "" if it has none yet. The node must not be running.
 func NameIn(disk vfs.FS, dir string) (string, error) {
 	raw, err := engine.Peek(engine.Options{FS: disk, Dir: dir}, metaIdentity)
 	if err != nil || raw == nil {
@@ -140,16 +123,17 @@ func NameIn(disk vfs.FS, dir string) (string, error) {
 	return id.Name, json.Unmarshal(raw, &id)
 }
 
-// member is this node as the ring map lists it.
-func (n *Node) member() ring.Member {
+// member returns the ring map entry of a node with these options.
+func (o *Options) member(id ring.NodeID) ring.Member {
 	return ring.Member{
-		ID: n.id.Node, Name: n.opts.Name, Client: n.opts.Announce, Peer: n.opts.AnnouncePeer, Zone: n.opts.Zone,
-		Weight: n.opts.Weight, TLS: n.opts.announcedTLS(),
+		ID: id, Name: o.Name, Client: o.Announce, Peer: o.AnnouncePeer, Zone: o.Zone, Weight: o.Weight,
+		TLS: o.announcedTLS(),
 	}
 }
 
-// copiesElsewhere reports whether, by the ring map kept in a folder, other members hold copies of all that is in it.
-func copiesElsewhere(o engine.Options) bool {
+// replicatedElsewhere reports whether, according to a data directory's ring map, other members have replicas of all its
+// data.
+func replicatedElsewhere(o engine.Options) bool {
 	raw, err := engine.Peek(o, metaMap)
 	if err != nil || raw == nil {
 		return false

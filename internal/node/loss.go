@@ -10,17 +10,16 @@ import (
 )
 
 const (
-	metaLosses   = "lost-partitions" // kept, so that a restart does not silence the alert
-	lossShownFor = 24 * time.Hour    // in status and metrics
-	lossesEvery  = 1000              // ms between two log lines: losses come in hundreds
+	lossShownFor = 24 * time.Hour // in status and metrics
+	lossesEvery  = 1000           // ms between two log lines: losses come in hundreds
 )
 
 // losses records the partitions of which every copy was lost.
 type losses struct {
-	store metaStore
-	log   *slog.Logger
-	found map[ring.Partition]int64 // when this node found out, unix ms
-	noted int64                    // when the last were logged, on the node's clock
+	store  metaStore
+	log    *slog.Logger
+	found  map[ring.Partition]int64 // when this node found out, unix ms
+	logged int64                    // when losses were last logged, on the monotonic clock
 }
 
 func readLosses(store metaStore, log *slog.Logger) losses {
@@ -38,16 +37,16 @@ func (l *losses) recent(wall int64) []ring.Partition {
 	})
 }
 
-// note logs and saves the partitions that take hands out.
-func (l *losses) note(now, wall int64, take func() []ring.Partition) {
-	if now-l.noted < lossesEvery {
+// record logs and saves the partitions that take returns.
+func (l *losses) record(now, wall int64, take func() []ring.Partition) {
+	if now-l.logged < lossesEvery {
 		return
 	}
 	lost := take()
 	if len(lost) == 0 {
 		return
 	}
-	l.noted = now
+	l.logged = now
 	for _, p := range lost {
 		l.found[p] = wall
 	}

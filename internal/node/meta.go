@@ -4,6 +4,21 @@ import (
 	"encoding/json"
 )
 
+// Keys of the metaStore. They are part of the disk format. Package catalog has two more.
+const (
+	metaIdentity     = "identity"
+	metaMap          = "map"
+	metaAcceptor     = "acceptor"        // ring.AcceptorState
+	metaAddresses    = "places"          // the address book
+	metaHistory      = "boots"           // member.History
+	metaPeerProgress = "peer-progress"   // the last wire.Progress of each peer
+	metaLosses       = "lost-partitions" // stored so that a restart does not silence the alert
+	metaIsolated     = "isolated"        // the directory has been made a cluster of its own
+	metaForced       = "forced"          // the ring map that the next start applies
+	metaReset        = "anew"            // the next start erases the directory
+	metaResetJoin    = "anew-at"         // and joins the node at this address
+)
+
 // metaStore keeps small named values in the data directory.
 type metaStore interface {
 	Meta(key string) ([]byte, error)

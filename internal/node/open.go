@@ -4,77 +4,75 @@ import (
 	"errors"
 
 	"shoal/engine"
-	"shoal/internal/loglimit"
 	"shoal/resp"
-	"shoal/ring"
 )
 
-func (n *Node) openStore() error {
-	_, tables := filesKept(n.world.openFiles(resp.DefaultMaxClients))
+// openStore opens the data directory, after migrating it or applying what the last boot left to do: a forced ring map
+// or an erasure. It may add to the options' join addresses.
+func openStore(e env) (*store, error) {
+	_, tables := reservedFiles(e.world.openFiles(resp.DefaultMaxClients))
 	o := engine.Options{
-		Dir: n.opts.Dir, FS: n.world.FS, Durability: n.opts.Durability,
-		Now:         n.wall,
-		Random:      func() uint32 { return uint32(n.world.Random()) },
-		MachineBoot: n.world.MachineBoot,
-		Restored:    n.opts.Restored,
-		MemoryBytes: n.opts.MemoryBytes,
-		CacheBytes:  n.opts.CacheBytes,
+		Dir: e.opts.Dir, FS: e.world.FS, Durability: e.opts.Durability,
+		Now:         e.clock.wall,
+		Random:      func() uint32 { return uint32(e.world.Random()) },
+		MachineBoot: e.world.MachineBoot,
+		Restored:    e.opts.Restored,
+		MemoryBytes: e.opts.MemoryBytes,
+		CacheBytes:  e.opts.CacheBytes,
 		OpenTables:  int(tables),
 
-		LogKeepBytes: n.opts.LogKeepBytes,
+		LogKeepBytes: e.opts.LogKeepBytes,
 
-		Log:     n.log,
-		OnFatal: n.opts.OnFatal,
+		Log:     e.log,
+		OnFatal: e.opts.OnFatal,
 	}
-	if err := migrate(o.FS, o.Dir, n.opts.Name, n.log); err != nil {
-		return err
+	if err := migrate(o.FS, o.Dir, e.opts.Name, e.log); err != nil {
+		return nil, err
 	}
 	if err := ClaimDataDir(o.FS, o.Dir); err != nil {
-		return err
+		return nil, err
 	}
-	forced, _ := engine.Peek(o, metaForced) // what cannot be read is met again below
-	// quorums of the map before may have been such as this node had no part in
+	forced, _ := engine.Peek(o, metaForced) // Open reports a read error again
+	// The replicas cannot be trusted under a forced map: quorums of the old map may not have included this node.
 	o.Restored = o.Restored || len(forced) > 0
 	s, err := engine.Open(o)
 	if err == nil && len(forced) > 0 {
-		err = beginForced(s, forced)
+		err = applyForced(s, forced)
 	}
 	if err == nil {
-		if why, _ := s.Meta(metaReset); why != nil { // see reset
-			if at, _ := s.Meta(metaResetAt); len(at) > 0 {
-				n.opts.Join, n.opts.Expect = append(n.opts.Join, string(at)), 0
+		if why, _ := s.Meta(metaReset); why != nil { // see restarter.resolve
+			if at, _ := s.Meta(metaResetJoin); len(at) > 0 {
+				e.opts.Join, e.opts.Expect = append(e.opts.Join, string(at)), 0
 			}
 			if err = errors.Join(s.Close(), engine.Erase(o)); err == nil {
 				s, err = engine.Open(o)
 			}
 		}
 	}
-	if errors.Is(err, engine.ErrUnreadable) && copiesElsewhere(o) {
-		n.log.Error("the store is damaged beyond reading: what it holds is put aside, and the replicas are filled "+
-			"from the other members", "dir", o.Dir, "err", err)
+	if errors.Is(err, engine.ErrUnreadable) && replicatedElsewhere(o) {
+		e.log.Error("the store is too corrupt to open; moving it aside and starting a full sync from the other members",
+			"dir", o.Dir, "err", err)
 		if err := engine.SetAside(o); err != nil {
-			return err
+			return nil, err
 		}
 		s, err = engine.Open(o)
 	}
 	if errors.Is(err, engine.ErrUnreadable) {
-		return n.opts.unusable("%w", err)
+		return nil, e.opts.unusable("%w", err)
 	}
 	if err != nil {
-		return err
-	}
-	n.store = &store{
-		Store: s, log: n.log, logUnread: &loglimit.Limit{},
-		changes: &changes{
-			on: func() bool { return n.server != nil && n.server.Tracks() },
-			by: func() int64 { return n.mu.Coord.Eval.Writer() },
-		},
-		written:     func(key []byte) { n.parking.waiters.Changed(key) },
-		fatal:       n.fatal,
-		partitionOf: func(s ring.Slot) ring.Partition { return n.mu.ring.PartitionOfSlot(s) },
+		return nil, err
 	}
 	for _, p := range s.Partitions() {
-		s.Expired(p, n.wall()) // what expired before this start is not counted
+		s.Expired(p, e.clock.wall()) // discards the count of keys that expired before this boot
 	}
-	return nil
+	return &store{Store: s, log: e.log, tasks: e.tasks, onFatal: e.opts.OnFatal}, nil
+}
+
+// applyForced makes a forced map the node's ring map.
+func applyForced(s *engine.Store, raw []byte) error {
+	if err := s.SetMeta(metaMap, raw); err != nil {
+		return err
+	}
+	return s.SetMeta(metaForced, nil)
 }

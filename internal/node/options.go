@@ -13,14 +13,14 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"shoal/engine"
+	"shoal/internal/admin"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/types"
 	"shoal/resp"
-	"shoal/ring"
 	"shoal/ring/gossip"
 )
 
-// World is the outside, as a node meets it: cmd gives the real one, tests one in memory.
+// World is a node's access to the machine. cmd/shoal provides the real one, and tests an in-memory one.
 type World struct {
 	FS           vfs.FS
 	Listen       func(addr string) (net.Listener, error)
@@ -28,31 +28,31 @@ type World struct {
 	Dial         func(ctx context.Context, addr string) (net.Conn, error)
 	// ListenClients opens the port for clients with or without TLS, and for the latter Options.Socket; nil: Listen.
 	ListenClients func(addr string, secure bool) (net.Listener, error)
-	// the IP addresses of a name; nil: names are dialled as they are
+	// Resolve returns the IP addresses of a name; nil: names are dialled as they are
 	Resolve     func(ctx context.Context, host string) ([]string, error)
 	Now         func() time.Time
 	Random      func() uint64
-	Uptime      func() time.Duration // by a clock that goes on while the machine is suspended; nil: it never is
+	Uptime      func() time.Duration // includes time in suspend; nil: the machine is never suspended
 	MachineBoot string               // changes when the machine (not the process) restarts; "" unknown
 	IsLoopback  func(net.Addr) bool  // nil: loopback IP addresses
 
-	// OpenFiles tries to let the node have so many files open, and returns how many it may. Nil: any number.
+	// OpenFiles tries to raise the limit on open files to need, and returns the limit. Nil: any number.
 	OpenFiles func(need int64) int64
 }
 
-// Options say what a node is. Name, Listen and Dir are required; the zero value of the rest has a default.
+// Options configure a node. Name, Listen and Dir are required; the zero value of the rest has a default.
 type Options struct {
 	Name         string
 	Listen       string   // host:port for clients
 	Socket       string   // path of a Unix socket for clients, which World.ListenClients opens; "" none
 	Peer         string   // host:port for nodes; default: Listen's port + 10000
-	Announce     string   // host:port told to clients; default: Listen
-	AnnouncePeer string   // host:port told to nodes; default: Peer
+	Announce     string   // host:port announced to clients; default: Listen
+	AnnouncePeer string   // host:port announced to nodes; default: Peer
 	HTTP         string   // host:port of metrics and health; "" none
-	Join         []string // host:peerport of nodes to found a cluster with, or to join; this node may be among them
-	// how many nodes with empty folders found a cluster together; 0: others do, unless Join is empty, too
+	Join         []string // host:peerport of nodes to bootstrap with or to join; may include this node
+	// Expect is how many new nodes bootstrap a cluster together. With 0 the node only joins, unless Join is empty.
 	Expect int
-	Staged bool // where it joins a cluster it is given nothing before an operator says so: see RING COMMIT
+	Staged bool // a joining node gets no partitions until RING COMMIT
 	Dir    string
 	// Isolated opens a copy of a data directory as a cluster of its own, which never contacts the original's members.
 	Isolated bool
@@ -62,25 +62,25 @@ type Options struct {
 	// ZoneGiven and WeightGiven say that the operator set Zone or Weight, so a ring that differs is reported.
 	ZoneGiven, WeightGiven bool
 
-	N, R, W    int // default 3, 2, 2; N is fixed when the cluster is founded
-	Partitions int // Q, fixed when the cluster is founded; default 256
+	N, R, W    int // default 3, 2, 2; N is fixed at bootstrap
+	Partitions int // Q, fixed at bootstrap; default 256
 	Strict     bool
 	Timeout    time.Duration // deadline of an operation; default 1s
-	// for how long owners let the first of them answer reads alone, at most a quarter of Timeout; 0: never
+	// ReadLease is how long the preferred coordinator may answer reads alone, at most Timeout/4; 0: never.
 	ReadLease   time.Duration
-	Postpone    time.Duration // how long a copy that no client waits for may wait, with 3 nodes; negative: never
+	Postpone    time.Duration // delay of a replica write that no client waits for, with 3 nodes; negative: none
 	Durability  engine.Durability
-	Restored    bool  // Dir is a copy put back: the node does not trust its replicas before they have pulled
+	Restored    bool  // Dir was restored from a backup: the replicas are not trusted until they have synced
 	MemoryBytes int64 // for rows; 0: the engine's default
 	// CompareEvery is how often each partition is compared with its other owners; 0: the default, 24h; negative: never.
 	CompareEvery time.Duration
 	CacheBytes   int64  // for blocks of the sorted store; default 64 MiB
 	LogKeepBytes int64  // for log entries that some owner still lacks; 0: a tenth of the disk
 	HintBytes    int64  // for hints; 0: a tenth of the disk
-	MaxMemory    int64  // of data that this node holds, wherever; 0: no limit. See MemoryPolicy
-	MemoryPolicy string // what happens beyond MaxMemory, in Redis's words; default noeviction
+	MaxMemory    int64  // of data on this node, in memory or on disk; 0: no limit. See MemoryPolicy
+	MemoryPolicy string // what happens beyond MaxMemory, by Redis's name; default noeviction
 
-	TLS TLS // see there
+	TLS TLS
 
 	NoLoop bool // every connection has a goroutine, as where there is no loop: see internal/transport/loop
 
@@ -93,25 +93,25 @@ type Options struct {
 
 	NoPprof bool // the HTTP port does not serve /debug/pprof
 
-	Ahead uint16 // for tests of upgrades: protocol versions by which this node says it is ahead
+	Ahead uint16 // for tests of upgrades: protocol versions that this node pretends to be ahead
 
 	SiblingWarn int // log a warning when a key has more live values; default 25
 	SiblingMax  int // VSET is refused beyond; default 100
 
-	// Lacks names commands that the node takes for unknown when it coordinates them, as one of an earlier version
-	// would: for trying how versions get along. Nil: none.
+	// Lacks names commands that the node treats as unknown when it coordinates them, as an older version
+	// would. It is for tests of mixed versions. Nil: none.
 	Lacks func(types.Code) bool
 
-	// parameters of CONFIG SET and their values at the start, in this order
+	// Config holds parameters of CONFIG SET that are applied at the start, in this order.
 	Config     []resp.InfoField
-	Shown      []resp.InfoField                     // more parameters, which CONFIG GET shows and nobody changes
+	Shown      []resp.InfoField                     // read-only parameters of CONFIG GET
 	ConfigFile string                               // for INFO; "" none
 	Rewrite    func(changed []resp.InfoField) error // what CONFIG REWRITE does; nil: there is no file
 
-	// names and rules that a file has, such as alice on >secret ~cart:* +@read; who was changed after it was written
-	// stays as he is
+	// Users holds the names and rules from a file, such as alice on >secret ~cart:* +@read. A user that was changed
+	// after the file was written keeps its rules.
 	Users   [][]string
-	UsersAt int64        // when it was written, unix ms
+	UsersAt int64        // when the file was written, unix ms
 	ACLFile resp.ACLFile // for ACL SAVE and ACL LOAD; nil: there is none
 
 	// Renames are the rename-command directives in order: a command's name, and its new name or "" to disable it.
@@ -133,52 +133,48 @@ const (
 	DefaultPostpone              = time.Millisecond
 	DefaultCompareEvery          = 24 * time.Hour
 
-	peerPortOffset = 10000 // Redis Cluster's bus port offset
-	maxPending     = 100_000
-	tickEvery      = 10 * time.Millisecond
-	hurriedEvery   = 4 * time.Millisecond   // while operations wait: an owner that is late is hedged around
-	idleEvery      = 500 * time.Millisecond // when none has waited for idleAfter
-	idleAfter      = time.Second
-	heldUp         = 100 * time.Millisecond        // a timer that comes later says that nothing else was done either
-	givenUpAfter   = tcp.DefaultDownAfter * 7 / 10 // the last sign of life is up to a quarter older than the last tick
-	pullEvery      = 2 * time.Second
-	pullRetry      = time.Second
-	frameBytes     = tcp.FragmentSize // a larger item leaves in pieces
-	maintainRows   = 256              // per timer tick
-	leaseFrom      = 10               // within a third of ReadLease: below it the messages cost more than they save
-	leaseKeys      = 1 << 20          // of 8 bytes each
+	maxPending       = 100_000
+	tickEvery        = 10 * time.Millisecond
+	hurriedEvery     = 4 * time.Millisecond   // while operations wait, so that hedges are sent on time
+	idleEvery        = 500 * time.Millisecond // after idleAfter without work
+	idleAfter        = time.Second
+	pausedAfter      = 100 * time.Millisecond        // a timer that fires this late means the process was paused
+	assumedDownAfter = tcp.DefaultDownAfter * 7 / 10 // the last heartbeat can be a quarter older than the last tick
+	syncEvery        = 2 * time.Second
+	syncRetry        = time.Second
+	frameBytes       = tcp.FragmentSize // a larger message is sent in fragments
+	maintainRows     = 256              // per timer tick
+	leaseFrom        = 10               // reads per ReadLease/3; with fewer, a lease costs more than it saves
+	leaseKeys        = 1 << 20          // of 8 bytes each
 )
 
 // Check reports the mistakes in the options that can be found without opening the data directory. Name may be empty.
 func (o *Options) Check() error {
 	filled := *o
 	orElse(&filled.Name, "unnamed")
-	if err := filled.fill(); err != nil {
+	if err := filled.applyDefaults(); err != nil {
 		return err
 	}
-	return ring.Member{
-		ID: 1, Name: filled.Name, Client: filled.Announce, Peer: filled.AnnouncePeer, Zone: filled.Zone,
-		Weight: filled.Weight,
-	}.Validate()
+	return filled.member(1).Validate()
 }
 
-func (o *Options) fill() error {
+func (o *Options) applyDefaults() error {
 	if o.Name == "" || o.Listen == "" || o.Dir == "" {
-		return errors.New("a node needs a name, an address to listen on and a folder for its data")
+		return errors.New("a node needs a name, a listen address and a data directory")
 	}
 	host, port, err := net.SplitHostPort(o.Listen)
 	if err != nil {
 		return fmt.Errorf("listen address %q: want host:port", o.Listen)
 	}
-	if port, err = o.fillTLS(host, port); err != nil {
+	if port, err = o.applyTLSDefaults(host, port); err != nil {
 		return err
 	}
 	if o.Peer == "" {
 		n, err := strconv.Atoi(port)
-		if err != nil || n+peerPortOffset > 65535 {
-			return fmt.Errorf("client port %s + %d is no port: set the peer address", port, peerPortOffset)
+		if err != nil || n+admin.PeerPortOffset > 65535 {
+			return fmt.Errorf("client port %s + %d is not a valid port: set the peer address", port, admin.PeerPortOffset)
 		}
-		o.Peer = net.JoinHostPort(host, strconv.Itoa(n+peerPortOffset))
+		o.Peer = net.JoinHostPort(host, strconv.Itoa(n+admin.PeerPortOffset))
 	}
 	orElse(&o.Announce, o.Listen)
 	orElse(&o.AnnouncePeer, o.Peer)
@@ -194,7 +190,7 @@ func (o *Options) fill() error {
 	orElse(&o.CacheBytes, 64<<20)
 	orElse(&o.MemoryPolicy, "noeviction")
 	if resp.PolicyNamed(o.MemoryPolicy) == nil {
-		return fmt.Errorf("there is no maxmemory policy %q", o.MemoryPolicy)
+		return fmt.Errorf("unknown maxmemory policy %q", o.MemoryPolicy)
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -202,7 +198,7 @@ func (o *Options) fill() error {
 	if _, _, err := net.SplitHostPort(o.Peer); err != nil {
 		return fmt.Errorf("peer address %q: want host:port", o.Peer)
 	}
-	for _, a := range o.Join { // it would be kept in the folder, and be tried for ever
+	for _, a := range o.Join { // a bad address would be stored and retried forever
 		if h, p, err := net.SplitHostPort(a); err != nil || h == "" || p == "" {
 			return fmt.Errorf("address of a member to join %q: want host:peerport", a)
 		}
@@ -219,12 +215,12 @@ func (o *Options) fill() error {
 	switch {
 	case o.Expect > 0 && len(slices.Compact(slices.Sorted(slices.Values(o.Join)))) > o.Expect:
 		return fmt.Errorf(
-			"%d nodes to join, but %d are expected to found the cluster: it is founded by all that are listed",
+			"--join lists %d nodes, but --expect is %d: all listed nodes bootstrap the cluster together",
 			len(o.Join), o.Expect)
 	case o.R < 1 || o.W < 1:
 		return errors.New("read and write quorum must be at least 1")
 	case o.Timeout < 10*time.Millisecond:
-		return errors.New("the deadline of an operation must be at least 10ms")
+		return errors.New("the timeout of an operation must be at least 10ms")
 	}
 	return nil
 }
@@ -236,7 +232,7 @@ func orElse[T comparable](at *T, def T) {
 	}
 }
 
-// partitions is Q of a cluster that this node founds.
+// partitions is Q of a cluster that this node bootstraps.
 func (o *Options) partitions() int {
 	if o.Partitions != 0 {
 		return o.Partitions
@@ -244,8 +240,8 @@ func (o *Options) partitions() int {
 	return DefaultPartitions
 }
 
-// foundingN is N of a cluster that this node founds.
-func (o *Options) foundingN() int {
+// initialN is N of a cluster that this node bootstraps.
+func (o *Options) initialN() int {
 	if o.N != 0 {
 		return o.N
 	}

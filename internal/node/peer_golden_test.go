@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	"shoal/internal/discovery"
 	"shoal/internal/member"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -32,19 +33,19 @@ func TestPeerRequestsAndMetaFilesKeepTheirJSON(t *testing.T) {
 		ID: 7, Name: "n1", Client: "a:1", Peer: "a:2", Zone: "z", Weight: 2, State: ring.Leaving, TLS: 3, More: "m",
 	}
 	word := ring.BootstrapMessage{Member: x, Expect: 3, N: 3, Told: true, Leads: true, Follows: 5}
-	at := place{Boot: 9, Client: "a:1", Peer: "a:2", TLS: 3}
-	pinJSON(t, corpus, "question", question{
+	at := discovery.Address{Boot: 9, Client: "a:1", Peer: "a:2", TLS: 3}
+	pinJSON(t, corpus, "question", request{
 		Bootstrap: &word, Join: &member.JoinRequest{Member: x, N: 3, Staged: true},
-		Probe:    &knock{Member: x, Boot: 9, Cluster: ring.ClusterID{1}, Epoch: 4, Members: 3, For: x},
-		Holdings: true, Forced: []byte("map"), Found: true,
+		Probe:    &discovery.Probe{Member: x, Boot: 9, Cluster: ring.ClusterID{1}, Epoch: 4, Members: 3, For: x},
+		Holdings: true, Forced: []byte("map"), Init: true,
 	})
-	pinJSON(t, corpus, "answer", answer{
+	pinJSON(t, corpus, "answer", reply{
 		Bootstrap: &word, Map: []byte("map"), Replaces: true, Retry: "later", Refused: "never", Node: 7,
-		Script: []byte("return 1"), Places: map[ring.NodeID]place{7: at}, Users: []byte("users"),
+		Catalog: []byte("return 1"), Addresses: addresses{7: at}, Users: []byte("users"),
 	})
-	pinJSON(t, corpus, "answer to a duplicate", answer{Node: 7, Running: &at})
+	pinJSON(t, corpus, "answer to a duplicate", reply{Node: 7, Duplicate: &at})
 	progress := wire.Progress{Boot: 9, Position: 100}
-	pinJSON(t, corpus, metaPlaces, map[ring.NodeID]place{7: at})
+	pinJSON(t, corpus, metaAddresses, addresses{7: at})
 	pinJSON(t, corpus, metaPeerProgress, map[ring.NodeID]wire.Progress{7: progress})
 	pinJSON(t, corpus, metaHistory, member.History{Boots: []wire.Progress{progress}, Since: 9, RolledBack: true})
 	pinJSON(t, corpus, metaLosses, map[ring.Partition]int64{3: 1_700_000_000_000})

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"shoal/internal/stats"
-	"shoal/internal/transport/tcp"
 	"shoal/resp"
 	"shoal/ring"
 )
@@ -50,15 +49,12 @@ var (
 // peerConfig exchanges settings with the other members. It runs CONFIG commands on them, and it announces this node's
 // shared settings once per connection and once per change, so that every node can report differences without asking.
 type peerConfig struct {
-	log *slog.Logger
-
-	self      func() ring.NodeID
-	ring      func() *ring.Map // with current addresses; nil before the node has one
-	links     func() []tcp.Link
-	addresses func(ctx context.Context, addr string) []string
-	ask       func(ctx context.Context, addr string, r configRequest) (*configReply, error)
-	own       func() stats.SharedSettings
-	runLocal  func(args []string) ([]resp.InfoField, error)
+	self   ring.NodeID
+	log    *slog.Logger
+	ring   func() *ring.Map // with current addresses; nil before the node has one
+	ask    requester
+	server *resp.Server
+	own    func() stats.SharedSettings
 
 	mu    sync.Mutex
 	heard map[ring.NodeID]announcement
@@ -68,7 +64,7 @@ type peerConfig struct {
 func (c *peerConfig) answer(from ring.NodeID, r configRequest) *configReply {
 	m := c.ring()
 	switch {
-	case r.To != c.self():
+	case r.To != c.self:
 		return &configReply{Error: "another node answers at its address"}
 	case m == nil || !m.Knows(from):
 		return &configReply{Error: "it does not know this node as a member yet"}
@@ -80,7 +76,7 @@ func (c *peerConfig) answer(from ring.NodeID, r configRequest) *configReply {
 		}
 		return &configReply{}
 	}
-	values, err := c.runLocal(r.Command)
+	values, err := resp.RunConfig(c.server, r.Command)
 	if err != nil {
 		return &configReply{Error: err.Error()}
 	}
@@ -95,16 +91,16 @@ func (c *peerConfig) answer(from ring.NodeID, r configRequest) *configReply {
 func (c *peerConfig) request(ctx context.Context, to ring.Member, r configRequest) (*configReply, error) {
 	r.To = to.ID
 	failure := errPeerDown
-	for _, addr := range c.addresses(ctx, to.Peer) {
-		switch reply, err := c.ask(ctx, addr, r); {
+	for _, addr := range c.ask.addresses(ctx, to.Peer) {
+		switch a, err := c.ask.send(ctx, addr, request{Config: &r}); {
 		case err != nil:
 			failure = errPeerSilent
-		case reply == nil:
+		case a.Config == nil:
 			return nil, errPeerOld
-		case reply.Error != "":
-			failure = errors.New(reply.Error)
+		case a.Config.Error != "":
+			failure = errors.New(a.Config.Error)
 		default:
-			return reply, nil
+			return a.Config, nil
 		}
 	}
 	return nil, failure
@@ -129,16 +125,16 @@ func forEach(ctx context.Context, members []ring.Member, f func(ctx context.Cont
 // connected returns when each open peer connection was made.
 func (c *peerConfig) connected() map[ring.NodeID]time.Time {
 	since := map[ring.NodeID]time.Time{}
-	for _, l := range c.links() {
+	for _, l := range c.ask.transport.Links() {
 		since[l.Peer] = l.Since
 	}
 	return since
 }
 
-// runOnPeers runs a CONFIG command on every other member that has not been given up.
+// runOnPeers runs a CONFIG command on every other member that is not marked as lost.
 func (c *peerConfig) runOnPeers(ctx context.Context, args []string) []resp.ConfigResult {
 	peers := slices.DeleteFunc(slices.Clone(c.ring().Members), func(x ring.Member) bool {
-		return x.ID == c.self() || x.State == ring.Lost
+		return x.ID == c.self || x.State == ring.Lost
 	})
 	up, results := c.connected(), make([]resp.ConfigResult, len(peers))
 	forEach(ctx, peers, func(ctx context.Context, i int) {
@@ -165,7 +161,7 @@ func (c *peerConfig) differences() []stats.SettingDifference {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		for _, x := range m.Members {
-			if x.ID == c.self() {
+			if x.ID == c.self {
 				nodes[x.Name] = own
 			} else if _, ok := up[x.ID]; ok {
 				nodes[x.Name] = c.heard[x.ID].Settings

@@ -2,5 +2,5 @@
 
 package node
 
-// poison makes the end of a tick overwrite the bytes that peers said in it, so that tests find who still uses them.
+// poison overwrites the received frames at the end of each tick, so that tests catch code that still uses them.
 const poison = true

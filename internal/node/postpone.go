@@ -2,40 +2,43 @@ package node
 
 import "time"
 
-// The timer of postponed copies. What may wait is decided by member.Frames, for how long here.
-
-// timePostponed has what was postponed sent in time.
-func (n *Node) timePostponed() {
-	if n.mu.postponing || !n.mu.Frames.Waiting() {
-		return
-	}
-	n.mu.postponing = true
-	if n.loop.Running() { // a timer would wake a thread
-		n.mu.postponedUntil = time.Now().Add(n.postponeFor())
-		if !n.mu.inCycle {
-			n.loop.Kick()
-		}
-		return
-	}
-	if n.mu.postponeTimer == nil {
-		n.mu.postponeTimer = time.AfterFunc(n.postponeFor(), n.sendPostponed)
-		return
-	}
-	n.mu.postponeTimer.Reset(n.postponeFor())
+// postponed is the timer of replica writes that no client waits for. member.Frames decides which writes may wait.
+type postponed struct {
+	waiting bool
+	until   time.Time   // the deadline, if the event loop keeps it
+	timer   *time.Timer // otherwise
 }
 
-// sendPostponed ends the wait.
-func (n *Node) sendPostponed() {
-	n.tick(func(int64) {
-		n.mu.postponing = false
-		n.mu.Frames.Release()
-	})
-}
-
-// postponePeers is up to how many peers the wait grows: clients that cache values wait as long for an invalidation.
+// postponePeers is the number of peers up to which the delay grows. Clients that cache values wait that long for an
+// invalidation.
 const postponePeers = 10
 
-// postponeFor grows with the number of peers, since frames to each of them are so much rarer. The lock is held.
-func (n *Node) postponeFor() time.Duration {
-	return n.opts.Postpone * time.Duration(max(2, min(len(n.members())-1, postponePeers))) / 2
+// schedulePostponed sets a deadline for the postponed writes, if they have none. The lock is held.
+func (x *executor) schedulePostponed() {
+	p := &x.postponed
+	if p.waiting || !x.member.Frames.Waiting() {
+		return
+	}
+	p.waiting = true
+	// With more peers, frames to each one are rarer, so a write has to wait longer to share one.
+	delay := x.opts.Postpone * time.Duration(max(2, min(len(x.members())-1, postponePeers))) / 2
+	switch {
+	case x.loop.Running(): // a timer would wake another thread
+		p.until = time.Now().Add(delay)
+		if !x.ticks.inCycle {
+			x.loop.Kick()
+		}
+	case p.timer == nil:
+		p.timer = time.AfterFunc(delay, x.sendPostponed)
+	default:
+		p.timer.Reset(delay)
+	}
+}
+
+// sendPostponed sends the postponed writes now.
+func (x *executor) sendPostponed() {
+	x.tick(func(int64) {
+		x.postponed.waiting = false
+		x.member.Frames.Release()
+	})
 }

@@ -3,84 +3,44 @@ package node
 import (
 	"strconv"
 
+	"shoal/internal/member"
 	"shoal/internal/pubsub"
 	"shoal/internal/types"
 	"shoal/resp"
 	"shoal/ring"
 )
 
-// relay joins the front door with the other nodes' subscribers, and tells clients what happens to keys: events and
-// invalidations.
+// relay carries pub/sub messages between nodes, and tells clients about keys: keyspace events, and the invalidations of
+// CLIENT TRACKING. The executor's lock guards it.
 type relay struct {
-	n *Node
+	env
+	member *member.Member
+	store  *store
+	server *resp.Server
 
-	// under the node's lock
 	topics *pubsub.Relay
-	events types.Events             // that the machines tell
-	told   map[uint64]chan struct{} // by token: closed when all know what this node's clients listen to
+	events types.Events // the keyspace events that the coordinator reports
+	// A barrier is closed once all peers know this node's subscriptions.
+	barriers    map[uint64]chan struct{}
+	lastBarrier uint64
+	covered     []bool // by partition, the last result of seesAllWrites; nil while no client tracks keys
 }
 
-var _ resp.Relay = (*relay)(nil)
-
-// soon runs f as part of a tick that the loop ends, where there is one: it may be a task of the loop that calls.
-func (r *relay) soon(f func(now int64)) {
-	if !r.n.loop.Running() {
-		r.n.tick(f)
-		return
-	}
-	r.n.step(f)
-	r.n.loop.Kick()
-}
-
-func (r *relay) Listen(k pubsub.Kind, names []string, by int) {
-	r.soon(func(int64) {
-		for _, name := range names {
-			r.topics.Listen(k, name, by)
-		}
-	})
-}
-
-func (r *relay) Tell() {
-	known := make(chan struct{})
-	r.soon(func(now int64) {
-		r.n.mu.token++
-		if r.n.mu.closed || r.topics.Tell(r.n.mu.token, now+r.n.opts.Timeout.Milliseconds()) {
-			close(known)
-			return
-		}
-		r.told[r.n.mu.token] = known
-	})
-	<-known
-}
-
-func (r *relay) Events() types.Events {
-	r.n.mu.Lock()
-	defer r.n.mu.Unlock()
-	return r.topics.Setting().Events
-}
-
-func (r *relay) SetEvents(e types.Events) {
-	r.soon(func(int64) {
-		r.topics.Set(r.n.wall(), e)
-		r.notify()
-	})
-	r.Tell()
-}
-
-// notify lets the machines know which events are wanted. The lock is held.
-func (r *relay) notify() {
+// applyEventSetting tells the state machines which keyspace events are wanted.
+func (r *relay) applyEventSetting() {
 	if e := r.topics.Setting().Events; e != r.events {
 		r.events = e
-		r.n.mu.Coord.Eval.Notify(e)
+		r.member.Coord.Eval.Notify(e)
 	}
-	r.n.mu.Collector.Tell(r.n.now(), r.events&types.ExpiredEvents != 0 || r.n.server.Tracks())
+	r.member.Collector.Tell(r.clock.now(), r.events&types.ExpiredEvents != 0 || r.server.Tracks())
 }
 
-// publishEvents tells what was done to keys in this tick. The lock is held.
+// publishEvents publishes the keyspace events of this tick, and the messages of its scripts.
 func (r *relay) publishEvents() {
-	events := r.n.mu.Coord.Effects().Events
-	for _, ref := range r.n.mu.Collector.Ended() {
-		if r.events&types.ExpiredEvents != 0 && r.n.mu.Coord.View.Leads(ref.Partition) { // each owner notices
+	events := r.member.Coord.Effects().Events
+	for _, ref := range r.member.Collector.Ended() {
+		// Every owner sees the key expire, but only one publishes the event.
+		if r.events&types.ExpiredEvents != 0 && r.member.Coord.View.Leads(ref.Partition) {
 			events = append(events, types.KeyEvent{
 				Key: ref.Key, Event: types.Event{Class: types.ExpiredEvents, Name: "expired"},
 			})
@@ -92,7 +52,7 @@ func (r *relay) publishEvents() {
 	publish := func(channel string, body []byte) {
 		m := pubsub.Message{Channel: []byte(channel), Body: body}
 		r.topics.Publish(m)
-		r.n.server.Deliver(m)
+		r.server.Deliver(m)
 	}
 	for _, e := range events {
 		if e.Class == types.Published {
@@ -109,41 +69,94 @@ func (r *relay) publishEvents() {
 	}
 }
 
-// takeKnown lets those go on whose words are known. The lock is held.
-func (r *relay) takeKnown() {
+// releaseConfirmed closes the barriers that all peers have confirmed.
+func (r *relay) releaseConfirmed() {
 	for _, token := range r.topics.Known() {
-		close(r.told[token])
-		delete(r.told, token)
+		close(r.barriers[token])
+		delete(r.barriers, token)
 	}
 }
 
-// Publish costs a look where nobody else listens.
-func (r *relay) Publish(m pubsub.Message) (receivers int) {
-	r.n.mu.Lock()
-	sent := r.topics.Stats.Sent
-	receivers = r.topics.Publish(m)
-	sends := r.topics.Stats.Sent != sent
-	r.n.mu.Unlock()
-	if sends {
-		r.soon(func(int64) {})
+// releaseAll closes every barrier, at shutdown.
+func (r *relay) releaseAll() {
+	for _, barrier := range r.barriers {
+		close(barrier)
+	}
+	clear(r.barriers)
+}
+
+// pubsubService runs the RESP server's calls on the relay, through the executor.
+type pubsubService struct {
+	exec  *executor
+	relay *relay
+}
+
+var _ resp.Relay = pubsubService{}
+
+func (s pubsubService) Listen(k pubsub.Kind, names []string, by int) {
+	s.exec.soon(func(int64) {
+		for _, name := range names {
+			s.relay.topics.Listen(k, name, by)
+		}
+	})
+}
+
+func (s pubsubService) Tell() {
+	r, barrier := s.relay, make(chan struct{})
+	s.exec.soon(func(now int64) {
+		r.lastBarrier++
+		if s.exec.service.closed || r.topics.Tell(r.lastBarrier, now+r.opts.Timeout.Milliseconds()) {
+			close(barrier)
+			return
+		}
+		r.barriers[r.lastBarrier] = barrier
+	})
+	<-barrier
+}
+
+func (s pubsubService) Events() (e types.Events) {
+	s.exec.locked(func() { e = s.relay.topics.Setting().Events })
+	return e
+}
+
+func (s pubsubService) SetEvents(e types.Events) {
+	s.exec.soon(func(int64) {
+		s.relay.topics.Set(s.relay.clock.wall(), e)
+		s.relay.applyEventSetting()
+	})
+	s.Tell()
+}
+
+// Publish needs a tick only if another node has a subscriber.
+func (s pubsubService) Publish(m pubsub.Message) (receivers int) {
+	topics, relayed := s.relay.topics, false
+	s.exec.locked(func() {
+		before := topics.Stats.Sent
+		receivers = topics.Publish(m)
+		relayed = topics.Stats.Sent != before
+	})
+	if relayed {
+		s.exec.soon(func(int64) {})
 	}
 	return receivers
 }
 
-func (r *relay) Listeners(k pubsub.Kind, name []byte) int {
-	r.n.mu.Lock()
-	defer r.n.mu.Unlock()
-	return r.topics.Listeners(k, name)
+func (s pubsubService) Listeners(k pubsub.Kind, name []byte) (n int) {
+	s.exec.locked(func() { n = s.relay.topics.Listeners(k, name) })
+	return n
 }
 
-func (r *relay) Names(k pubsub.Kind, pattern []byte) []string {
-	r.n.mu.Lock()
-	defer r.n.mu.Unlock()
-	return r.topics.Names(k, pattern)
+func (s pubsubService) Names(k pubsub.Kind, pattern []byte) (names []string) {
+	s.exec.locked(func() { names = s.relay.topics.Names(k, pattern) })
+	return names
 }
 
-func (r *relay) Topics(k pubsub.Kind) int {
-	r.n.mu.Lock()
-	defer r.n.mu.Unlock()
-	return r.topics.Count(k)
+func (s pubsubService) Topics(k pubsub.Kind) (n int) {
+	s.exec.locked(func() { n = s.relay.topics.Count(k) })
+	return n
+}
+
+func (s pubsubService) Unheard(keys [][]byte) (uncacheable [][]byte) {
+	s.exec.locked(func() { uncacheable = s.relay.uncacheable(keys) })
+	return uncacheable
 }

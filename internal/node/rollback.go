@@ -14,11 +14,6 @@ import (
 	"shoal/ring"
 )
 
-const (
-	metaHistory      = "boots"         // member.History
-	metaPeerProgress = "peer-progress" // the last wire.Progress of each peer
-)
-
 // ErrRolledBack is why a node ends that is to be started again at once: its data directory went back in time, and the
 // next boot does not trust its replicas until they have synced.
 var ErrRolledBack = errors.New("the node restarts because its data directory is older than its peers remember")

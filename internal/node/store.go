@@ -1,33 +1,71 @@
 package node
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
 	"shoal/antientropy"
 	"shoal/engine"
 	"shoal/internal/causal"
+	"shoal/internal/discovery"
 	"shoal/internal/loglimit"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
 
-// store shows the engine to the machines: coord.Store and antientropy.Store.
+// store adapts the engine to member.Store.
 type store struct {
 	*engine.Store
-	log         *slog.Logger
-	logUnread   *loglimit.Limit // of what every pull meets again
-	changes     *changes
-	fatal       func(error)
-	partitionOf func(ring.Slot) ring.Partition
-	written     func(key []byte) // is told of every row that is stored
+	log        *slog.Logger
+	tasks      *tasks
+	onFatal    func(error)    // Options.OnFatal
+	logFailure loglimit.Limit // every incremental sync hits an unreadable log again
+
+	// The executor sets these.
+	changes changes
+	ringMap func() *ring.Map
+	written func(key []byte) // called for every row that is stored
 }
 
-// KeepMap keeps a ring map.
+// fatal stops the node after a disk failure. Continuing could acknowledge writes that are not stored.
+func (s *store) fatal(err error) {
+	s.log.Error("the disk failed: stopping", "err", err)
+	if s.onFatal != nil {
+		s.onFatal(err)
+	}
+	s.tasks.fail(fmt.Errorf("the disk failed: %w", err))
+}
+
+// lazySyncEvery is the number of seconds between fsyncs with appendfsync no. They are still needed then, because peers
+// trim their logs by what this node has on its disk.
+const lazySyncEvery = 5
+
+// syncPeriodically fsyncs deferred writes as often as the current appendfsync asks, until ctx ends.
+func (s *store) syncPeriodically(ctx context.Context, appendfsync func() engine.Durability) {
+	t := time.NewTicker(time.Second)
+	defer t.Stop()
+	for second := 1; ; second++ {
+		select {
+		case <-ctx.Done():
+			return
+		case <-t.C:
+		}
+		if d := appendfsync(); d == engine.Always || d == engine.No && second%lazySyncEvery != 0 {
+			continue
+		}
+		if err := s.Sync(); err != nil && ctx.Err() == nil {
+			s.fatal(err)
+		}
+	}
+}
+
+// KeepMap stores a ring map durably.
 func (s *store) KeepMap(r *ring.Map) bool { return s.keep(metaMap, r.Append(nil)) }
 
-// KeepAcceptor keeps what the node has promised and accepted.
+// KeepAcceptor durably stores what the node has promised and accepted in the agreement on ring maps.
 func (s *store) KeepAcceptor(x *ring.AcceptorState) bool { return s.keep(metaAcceptor, x.Append(nil)) }
 
 func (s *store) keep(name string, raw []byte) bool {
@@ -38,13 +76,13 @@ func (s *store) keep(name string, raw []byte) bool {
 	return err == nil
 }
 
-// Full reports whether the engine refuses writes at this moment. The machines go by member.Member.Full.
+// Full reports whether the engine refuses writes at this moment. The state machines use member.Member.Full.
 func (s *store) Full() bool { return s.Store.Full() != nil }
 
 func (s *store) CountSlot(slot ring.Slot, now int64) int64 {
-	keys, err := s.Store.CountSlot(s.partitionOf(slot), slot, now)
+	keys, err := s.Store.CountSlot(s.ringMap().PartitionOfSlot(slot), slot, now)
 	if err != nil {
-		s.log.Error("rows of a slot cannot be read: they are not counted", "slot", slot, "err", err)
+		s.log.Error("cannot read some rows of a slot; they are not counted", "slot", slot, "err", err)
 	}
 	return keys
 }
@@ -54,13 +92,13 @@ func (s *store) Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry
 	if err == nil {
 		return nil
 	}
-	if _, due := s.logUnread.Due(time.Minute); due {
+	if _, due := s.logFailure.Due(time.Minute); due {
 		s.log.Error("the log of a partition cannot be read", "partition", p, "err", err)
 	}
 	return err
 }
 
-// Walk shows the engine's walk to the comparison of replicas.
+// Walk adapts the engine's walk for anti-entropy.
 func (s *store) Walk(p ring.Partition, deep bool) antientropy.Walk {
 	return walk{s.Store.Walk(p, deep)}
 }
@@ -71,7 +109,7 @@ func (w walk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)) boo
 	return w.Walk.Next(limit, func(r engine.Row) { fn(r.Slot, r.Key, r.Container, r.Err) })
 }
 
-// Range shows rows in order to a refill.
+// Range returns rows in order, for a full sync.
 func (s *store) Range(
 	p ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
 	fn func(ring.Slot, []byte, causal.Row, error),
@@ -80,6 +118,26 @@ func (s *store) Range(
 }
 
 func (s *store) Renew(p ring.Partition) error {
-	s.log.Error("a row was damaged or lost: the partition's replica begins a new life", "partition", p)
+	s.log.Error("a row is corrupt or missing; the replica takes a new actor ID", "partition", p)
 	return s.Store.Renew(p)
+}
+
+// hasHints reports whether the store holds writes for other nodes, which keeps a leaving node from stopping.
+func (s *store) hasHints() bool {
+	hints, _ := s.HintStats()
+	return hints > 0
+}
+
+// liveKeys counts the live keys of all replicas.
+func (s *store) liveKeys(now int64) (keys int64) {
+	for _, p := range s.Partitions() {
+		keys += s.Count(p, now)
+	}
+	return keys
+}
+
+// contents counts everything that erasing the store would lose.
+func (s *store) contents(now int64) discovery.Contents {
+	hints, _ := s.HintStats()
+	return discovery.Contents{Keys: s.liveKeys(now), Tombstones: s.Stats().Tombstones, Hints: int64(hints)}
 }

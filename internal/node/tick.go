@@ -8,114 +8,167 @@ import (
 	"shoal/internal/wire"
 )
 
-// tick runs f as part of a tick, and ends the tick if nobody else will. What f asks for has left when the tick that
-// it was part of has ended, which may be after tick returns.
-func (n *Node) tick(f func(now int64)) {
-	n.mu.Lock()
-	f(n.beginPart())
-	n.mu.group.joins++
-	if n.mu.ticking {
-		n.mu.Unlock()
-		return
-	}
-	if n.mu.group.expected() {
-		n.mu.ticking = true
-		n.mu.Unlock()
-		runtime.Gosched() // let others join this tick: their frames and their write are shared
-		n.mu.Lock()
-		n.mu.ticking = false
-	}
-	n.endTick()
-	n.mu.group.ended()
-	n.tellLoop()
-	n.mu.Unlock()
+// tickState tracks the tick in progress.
+type tickState struct {
+	ending  bool // a goroutine has yielded and will end the tick
+	inCycle bool // the event loop is ending its cycle
+	open    bool // a step has run since the last tick ended
+	group   groupCommit
+	resumed []*batch // a spare list that only the event loop uses, without the lock
 }
 
-// beginPart looks at what every part of a tick goes by, and answers now.
-func (n *Node) beginPart() int64 {
-	now := n.readClocks()
-	n.lookForRoom(now)
+// tick runs f as part of a tick, and ends the tick unless another goroutine will. The frames and results of f leave
+// when that tick ends, which may be after tick returns.
+func (x *executor) tick(f func(now int64)) {
+	x.mu.Lock()
+	f(x.beginPart())
+	x.ticks.group.joins++
+	if x.ticks.ending {
+		x.mu.Unlock()
+		return
+	}
+	if x.ticks.group.expected() {
+		x.ticks.ending = true
+		x.mu.Unlock()
+		runtime.Gosched() // others can join this tick, and share its frames and its disk write
+		x.mu.Lock()
+		x.ticks.ending = false
+	}
+	x.endTick()
+	x.ticks.group.ended()
+	x.kickLoop()
+	x.mu.Unlock()
+}
+
+// step runs f as part of a tick without ending it. A call of tick, or the end of the loop's cycle, must follow soon.
+func (x *executor) step(f func(now int64)) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	f(x.beginPart())
+	x.ticks.open = true
+}
+
+// soon runs f as part of a tick that the event loop ends, if there is a loop. Unlike tick, it may be called by a task
+// of the loop.
+func (x *executor) soon(f func(now int64)) {
+	if !x.loop.Running() {
+		x.tick(f)
+		return
+	}
+	x.step(f)
+	x.loop.Kick()
+}
+
+// beginPart reads the clocks and the disk's state for one part of a tick, and returns the time.
+func (x *executor) beginPart() int64 {
+	now := x.readClocks()
+	x.checkDiskSpace(now)
 	return now
 }
 
-// step runs f as part of a tick that the caller, or whoever ends one before him, ends: a call of tick, or the end of
-// the loop's cycle, must follow soon.
-func (n *Node) step(f func(now int64)) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	f(n.beginPart())
-	n.mu.open = true
+// readClocks returns the time. If the wall clock was set, it tells the member at once, so that no TTL is evaluated by a
+// clock that is known to be wrong.
+func (x *executor) readClocks() int64 {
+	now := x.clock.now()
+	drift := x.clock.wall() - now
+	if by := drift - x.member.Clock.Ahead(); by > 1 || by < -1 { // the clock was set, or the machine was suspended
+		x.readUptime(now)
+	}
+	x.member.Coord.Uptime = now + x.timers.suspended
+	if drift != x.member.Clock.Ahead() {
+		x.member.Clock.Drift(now, drift)
+	}
+	return now
 }
 
-// endTick makes the tick's changes durable as far as configured, and only then lets frames and results out.
-func (n *Node) endTick() {
-	n.endPart()
-	for n.parking.takeTurns(n.now()) { // what they do is a tick of its own
-		n.endPart()
+// readUptime measures the time that the monotonic clock has missed.
+func (x *executor) readUptime(now int64) {
+	if x.world.Uptime != nil {
+		x.timers.suspended = x.world.Uptime().Milliseconds() - now
 	}
 }
 
-func (n *Node) endPart() {
-	n.mu.open = false
-	if n.mu.closed {
+// checkDiskSpace tells the member whether the disk is full, and logs each change.
+func (x *executor) checkDiskSpace(now int64) {
+	if x.service.closed {
 		return
 	}
-	if token, ops := n.mu.batches.combiner.Batch(); len(ops) > 0 {
-		n.mu.Coord.Exec(n.beginPart(), token, ops)
+	why := x.store.Store.Full()
+	if !x.member.CheckDiskSpace(now, why != nil) {
+		return
 	}
-	if err := n.store.EndTick(); err != nil {
+	if x.member.Full() && errors.Is(why, engine.ErrFull) {
+		x.log.Error("the disk is full; other owners take the writes until space is freed, and reads continue",
+			"dir", x.opts.Dir, "err", why)
+	} else if !x.member.Full() {
+		x.log.Info("the disk has free space again; accepting writes", "dir", x.opts.Dir)
+	}
+}
+
+// endTick makes the tick's changes as durable as configured, and only then releases frames and results.
+func (x *executor) endTick() {
+	x.commit()
+	for x.blocked.runTurns(x.clock.now()) { // the commands of unblocked clients need a commit of their own
+		x.commit()
+	}
+}
+
+func (x *executor) commit() {
+	x.ticks.open = false
+	if x.service.closed {
+		return
+	}
+	if token, ops := x.batches.combiner.Batch(); len(ops) > 0 {
+		x.member.Coord.Exec(x.beginPart(), token, ops)
+	}
+	if err := x.store.EndTick(); err != nil {
 		if !errors.Is(err, engine.ErrFull) {
-			n.fatal(err)
+			x.store.fatal(err)
 		}
-		return // nothing of this tick is acknowledged; a full store keeps it, and the next tick tries again
+		return // nothing is acknowledged; a full store keeps the changes, and the next tick tries again
 	}
-	n.progress.position.Store(n.store.LogPosition())
-	n.relay.tellChanges()
-	n.relay.publishEvents()
-	n.evictor.limitMemory()
-	n.mu.batches.done(n.mu.Coord.Effects().Done)
-	n.parking.settle()
-	n.mu.Transmit(n.header())
-	n.timePostponed()
-	n.parking.wake()
-	n.endIdle()
-	n.takePages()
-	n.relay.takeKnown()
-	n.mu.memory.release(n.mu.Coord.Retains())
-	n.store.Recycle()
-	n.mu.batches.combiner.Reset()
-	n.mu.Reset()
+	x.progress.position.Store(x.store.LogPosition())
+	x.relay.sendInvalidations()
+	x.relay.publishEvents()
+	if x.evictor.checkLimit() {
+		x.sendHeader()
+	}
+	x.batches.done(x.member.Coord.Effects().Done)
+	x.blocked.settle()
+	x.member.Transmit(x.header())
+	x.schedulePostponed()
+	x.blocked.wake()
+	x.endIdle()
+	x.scans.deliver()
+	x.relay.releaseConfirmed()
+	x.inbox.release(x.member.Coord.Retains())
+	x.store.Recycle()
+	x.batches.combiner.Reset()
+	x.member.Reset()
 }
 
-// wake leaves a token for whoever waits, unless there is one.
-func wake(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
-func (n *Node) header() wire.Header {
-	h := n.mu.Header(n.now())
-	if n.evictor.short {
+// header returns the header of this tick's frames.
+func (x *executor) header() wire.Header {
+	h := x.member.Header(x.clock.now())
+	if x.evictor.short {
 		h.State |= wire.StateShort
 	}
-	if n.mu.demand.busy {
+	if x.demand.busy {
 		h.State |= wire.StateBusy
 	}
-	if n.mu.resigned {
+	if x.service.resigned {
 		h.State |= wire.StatePassOver
 	}
 	return h
 }
 
-// tellHeader sends each peer a frame for the sake of its header, and reports whether there is any. The lock is held.
-func (n *Node) tellHeader() (told bool) {
-	for _, peer := range n.members() {
-		if n.mu.Linked(peer.ID) {
-			n.mu.Send(peer.ID, wire.Item{Kind: wire.ItemMap})
-			told = true
+// sendHeader sends each connected peer a frame for the sake of its header, and reports whether there is such a peer.
+func (x *executor) sendHeader() (sent bool) {
+	for _, peer := range x.members() {
+		if x.member.Linked(peer.ID) {
+			x.member.Send(peer.ID, wire.Item{Kind: wire.ItemMap})
+			sent = true
 		}
 	}
-	return told
+	return sent
 }

@@ -1,73 +1,128 @@
 package node
 
-import "time"
+import (
+	"errors"
+	"time"
 
-// timers say when time passes next for the machines. Where a loop runs it does that at the end of a cycle: a goroutine
-// would wake a second thread for it, 250 times a second under load, which then waits for the loop's lock.
+	"shoal/engine"
+	"shoal/ring"
+)
+
+// ErrLeft is the failure of a node that has finished leaving its cluster.
+var ErrLeft = errors.New("the node has left the cluster: the other nodes have its data, and its data directory can " +
+	"be deleted")
+
+// timers says when the state machines are next told that time has passed. The event loop, if there is one, does that at
+// the end of a cycle: a goroutine would wake a second thread 250 times a second under load, only to wait for the lock.
 type timers struct {
-	due  time.Time // zero: the node has not started yet
-	busy int64     // when there was something to do last
-	idle bool      // time passes rarely
+	due       time.Time     // zero: the node has not started yet
+	lastBusy  int64         // when there last was work
+	idle      bool          // the timers fire rarely
+	stirred   bool          // an event needs follow-up work, so the timers must fire often for a while
+	hurry     chan struct{} // holds a token when runTimers has work before due
+	suspended int64         // ms by which World.Uptime is ahead of the monotonic clock
 }
 
-// keepTime lets time pass for as long as no loop does, and does for the loop what must not be done under the lock.
-func (n *Node) keepTime() {
-	n.mu.Lock()
-	n.mu.timers = timers{due: time.Now().Add(tickEvery), busy: n.now()}
-	n.mu.Unlock()
+// runTimers fires the timers while no event loop does, and redials peers, which must not happen under the lock.
+func (x *executor) runTimers() {
+	x.mu.Lock()
+	x.timers.due, x.timers.lastBusy, x.timers.idle = time.Now().Add(tickEvery), x.clock.now(), false
+	x.mu.Unlock()
 	t := time.NewTimer(tickEvery)
 	defer t.Stop()
 	for {
 		select {
-		case <-n.ctx.Done():
+		case <-x.tasks.ctx.Done():
 			return
 		case <-t.C:
-		case <-n.hurry:
+		case <-x.timers.hurry:
 		}
-		if n.loop.Running() {
-			n.loop.Kick()
+		if x.loop.Running() {
+			x.loop.Kick()
 		} else {
-			n.tick(func(now int64) { t.Reset(n.passTime(now)) })
+			x.tick(func(now int64) { t.Reset(x.fireTimers(now)) })
 		}
-		n.directory.redial(n.transport)
+		x.book.redial()
 	}
 }
 
-// endIdle has time pass at once if it passes rarely and something has come up. The lock is held.
-func (n *Node) endIdle() {
-	t := &n.mu.timers
-	if t.idle && (n.mu.stirred || n.mu.Coord.Pending() > 0 || n.mu.lister.Busy(n.now()) || n.mu.Busy(n.now())) {
+// endIdle fires the timers at once if they are idle and work has come up. The lock is held.
+func (x *executor) endIdle() {
+	t, m := &x.timers, x.member
+	if t.idle && (t.stirred || m.Coord.Pending() > 0 || x.scans.lister.Busy(x.clock.now()) || m.Busy(x.clock.now())) {
 		t.idle, t.due = false, time.Now()
-		wake(n.hurry)
+		wake(t.hurry)
 	}
 }
 
-// passTime drives everything that waits for time to pass, and says when that is due again. The lock is held.
-func (n *Node) passTime(now int64) (next time.Duration) {
-	t := &n.mu.timers
+// fireTimers drives everything that waits for time to pass, and returns the time until the next call. The lock is held.
+func (x *executor) fireTimers(now int64) (next time.Duration) {
+	t, m := &x.timers, x.member
 	late := time.Since(t.due)
-	n.mu.Pace(now, late.Milliseconds(), n.mu.demand.look(now, n.server.Stats().Commands.Load()))
-	if late > heldUp {
-		n.mu.Coord.Paused(late.Milliseconds())
+	m.Pace(now, late.Milliseconds(), x.demand.observe(now, x.server.Stats().Commands.Load()))
+	if late > pausedAfter {
+		m.Coord.Paused(late.Milliseconds())
 	}
 	next = tickEvery
-	switch more := n.maintain(); {
-	case n.mu.Coord.Pending() > 0 || n.mu.lister.Busy(now):
-		next, t.busy = hurriedEvery, now
-	case more || n.mu.stirred || n.mu.Busy(now):
-		t.busy, n.mu.stirred = now, false
-	case now-t.busy <= idleAfter.Milliseconds():
-	case n.settled(): // which looks at all partitions
+	switch more := x.maintain(); {
+	case m.Coord.Pending() > 0 || x.scans.lister.Busy(now):
+		next, t.lastBusy = hurriedEvery, now
+	case more || t.stirred || m.Busy(now):
+		t.lastBusy, t.stirred = now, false
+	case now-t.lastBusy <= idleAfter.Milliseconds():
+	case x.settled(): // last, because it visits every partition
 		next = idleEvery
 	default:
-		t.busy = now
+		t.lastBusy = now
 	}
-	n.mu.Tick(now)
-	n.relay.notify()
-	n.relay.listenForChanges()
-	n.note(now)
-	n.moves(now)
-	n.rates.Add(n.sampleRates())
+	m.Tick(now)
+	x.relay.applyEventSetting()
+	x.relay.checkCoverage()
+	x.repairs.report(now)
+	x.meter.syncedRows.Store(int64(m.FullSyncer.Stats.Rows))
+	x.proposeMove(now)
+	x.meter.record()
 	t.idle, t.due = next == idleEvery, time.Now().Add(next)
 	return next
+}
+
+// settled reports whether all replicas are in sync and no partition is moving.
+func (x *executor) settled() bool {
+	inSync, all := x.member.Syncer.InSyncCount()
+	m := x.member.Map()
+	return m != nil && inSync == all && m.Next == nil && !x.member.Leaver.Busy()
+}
+
+// maintain does a little of the engine's background work, tells the engine when a lost log tail has been made up for,
+// and reports whether more work remains.
+func (x *executor) maintain() (more bool) {
+	more, err := x.store.Maintain(maintainRows)
+	if err != nil {
+		x.log.Error("background maintenance of the store failed", "err", err)
+	}
+	if x.member.Map() == nil {
+		return more
+	}
+	x.repairs.repairCorrupt()
+	if x.store.TailMayBeLost() && x.member.CaughtUp() {
+		// With a full disk the tail stays in doubt until the next call.
+		if err := x.store.TailRestored(); err != nil && !errors.Is(err, engine.ErrFull) {
+			x.store.fatal(err)
+		}
+	}
+	return more
+}
+
+// proposeMove proposes the next step of moving partitions, if member.Moves has one, and stops a node that has left.
+func (x *executor) proposeMove(now int64) {
+	moves, knownBy := &x.member.Moves, x.service.leftKnownBy
+	x.server.Follow(x.member.Map(), moves.Draining())
+	if knownBy != nil && moves.MayEnd(now, func(id ring.NodeID) bool { return knownBy[id] }) {
+		x.tasks.fail(ErrLeft)
+	}
+	next, step := moves.Next(now, x.store.hasHints)
+	if next == nil || x.member.Propose(now, next) != nil { // an error means that another change is in progress
+		return
+	}
+	x.log.Info("moving partitions", "step", string(step), "epoch", next.Epoch, "remaining", next.Moving())
 }

@@ -10,31 +10,31 @@ import (
 	"shoal/internal/transport/tcp"
 )
 
-// TLS says who is spoken to under TLS, and where. The zero value: nobody.
+// TLS says which connections use TLS. The zero value means none.
 type TLS struct {
-	Certificates *secure.Certificates // required for everything else
-	// for clients, on the host of Options.Listen; 0: none. When Listen's own port is 0 it is the only one
+	Certificates *secure.Certificates // required by all other fields
+	// Port is for clients, on the host of Options.Listen; 0: none. If the port of Listen is 0, it is the only one.
 	Port         int
-	AnnouncePort int          // told to clients; default: Port
+	AnnouncePort int          // announced to clients; default: Port
 	Cluster      tcp.Security // of connections with other nodes
 }
 
-// fillTLS settles the ports of clients. It returns the port that the address for nodes follows from.
-func (o *Options) fillTLS(host, port string) (string, error) {
+// applyTLSDefaults fills in the client ports. It returns the port from which the default peer port derives.
+func (o *Options) applyTLSDefaults(host, port string) (string, error) {
 	switch t := &o.TLS; {
 	case t.Certificates == nil && (t.Port != 0 || t.Cluster != tcp.Plain):
 		return "", errors.New("TLS needs a certificate and its key")
 	case t.Cluster != tcp.Plain && t.Certificates.Files().CA == "":
 		return "", errors.New(
-			"to check the certificates of other nodes those of their authorities are needed: set --tls-ca-cert-file")
+			"verifying the certificates of other nodes needs a certificate authority: set --tls-ca-cert-file")
 	case t.Port == 0:
 		return port, nil
 	case t.Port < 0 || t.Port > 65535 || t.AnnouncePort < 0 || t.AnnouncePort > 65535:
 		return "", fmt.Errorf("TLS port %d, announced as %d: want 1 to 65535", t.Port, t.AnnouncePort)
 	case strconv.Itoa(t.Port) == port:
 		return "",
-			fmt.Errorf("port %s cannot be for clients with TLS and for those without: set the plain port to 0, or to "+
-				"another one", port)
+			fmt.Errorf("port %s cannot serve clients both with and without TLS: set the plain port to 0 or to "+
+				"another port", port)
 	}
 	if port == "0" {
 		port = strconv.Itoa(o.TLS.Port)
@@ -53,10 +53,10 @@ func (o *Options) onlyTLS() bool {
 	return o.TLS.Port != 0 && port == "0" && o.Socket == ""
 }
 
-// announcedTLS is the port that clients with TLS are told, 0: none.
+// announcedTLS returns the TLS port that is announced to clients; 0: none.
 func (o *Options) announcedTLS() uint16 { return uint16(o.TLS.AnnouncePort) }
 
-// listenForClients opens the ports for clients: one, or two when some speak TLS and some do not.
+// listenForClients opens the plain client port, the TLS port, or both.
 func (n *Node) listenForClients() (err error) {
 	if !n.opts.onlyTLS() {
 		if n.clients, err = n.world.listenClients(n.opts.Listen, false); err != nil {
@@ -70,7 +70,7 @@ func (n *Node) listenForClients() (err error) {
 	addr := net.JoinHostPort(host, strconv.Itoa(n.opts.TLS.Port))
 	ln, err := n.world.listenClients(addr, true)
 	if err != nil {
-		return fmt.Errorf("address of clients with TLS %s: %w", addr, err)
+		return fmt.Errorf("TLS client address %s: %w", addr, err)
 	}
 	n.tlsClients = n.opts.TLS.Certificates.Listen(ln, n.server.Room)
 	return nil

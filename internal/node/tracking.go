@@ -9,100 +9,94 @@ import (
 	"shoal/ring"
 )
 
-// An owner of a key stores every write to it: its own, the copies of others', and what it missed and takes back. So
-// clients of this node that keep values (CLIENT TRACKING) are told when the store is written to. While an owner may
-// miss writes, since it cannot reach another one or has not caught up, nothing that it answers may be kept.
+// An owner stores every write to a key, whether it coordinates, replicates or repairs it. So a write to the store
+// invalidates the key for this node's clients that use CLIENT TRACKING. While an owner may miss writes, because it is
+// disconnected from another owner or has not caught up, clients must not cache what it returns.
 
-// changes are those of this tick, while clients track.
+// changes collects the keys that were written in this tick, while any client tracks keys.
 type changes struct {
-	list  []resp.Change
-	all   bool   // any key may have changed
-	hears []bool // by partition: whether this node heard of each write when last looked at
-	on    func() bool
-	by    func() int64
+	list    []resp.Change
+	all     bool         // any key may have changed
+	tracked func() bool  // reports whether any client tracks keys
+	writer  func() int64 // returns the ID of the client whose command is running
 }
 
-// Put stores a row and notes that it changed: clients may keep its value, or wait for it.
+// Put stores a row and records the change, because clients may cache the key or be blocked on it.
 func (s *store) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.Store.Put(ref, row, dots)
 	s.written(ref.Key)
-	if s.changes.on() {
-		s.changes.list = append(s.changes.list, resp.Change{Key: slices.Clone(ref.Key), By: s.changes.by()})
+	if s.changes.tracked() {
+		s.changes.list = append(s.changes.list, resp.Change{Key: slices.Clone(ref.Key), By: s.changes.writer()})
 	}
 }
 
-// Flush drops what a partition holds.
+// Flush drops the rows of a partition and records the change.
 func (s *store) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	s.Store.Flush(p, dot, dropped)
 	s.changes.all = true
 }
 
-// tellChanges tells the clients of this node what has changed in this tick. The lock is held.
-func (r *relay) tellChanges() {
-	x := r.n.store.changes
-	if r.n.server.Tracks() {
-		for _, ref := range r.n.mu.Collector.Ended() {
-			x.list = append(x.list, resp.Change{Key: ref.Key})
+// sendInvalidations tells this node's clients which keys have changed or expired in this tick.
+func (r *relay) sendInvalidations() {
+	c := &r.store.changes
+	if r.server.Tracks() {
+		for _, ref := range r.member.Collector.Ended() {
+			c.list = append(c.list, resp.Change{Key: ref.Key})
 		}
-		if x.all {
-			r.n.server.ChangedAll()
-		} else if len(x.list) > 0 {
-			r.n.server.Changed(x.list)
+		if c.all {
+			r.server.ChangedAll()
+		} else if len(c.list) > 0 {
+			r.server.Changed(c.list)
 		}
 	}
-	clear(x.list)
-	x.list, x.all = x.list[:0], false
+	clear(c.list)
+	c.list, c.all = c.list[:0], false
 }
 
-// hears reports whether this node stores each write to a partition, a moment after it was acknowledged at the latest.
-// The lock is held.
-func (r *relay) hears(p ring.Partition) bool {
-	rep := r.n.store.Replica(p)
-	if rep == nil || rep.Syncing || r.n.mu.Full() || r.n.mu.ring.Position(p, r.n.id.Node) < 0 ||
-		!r.n.mu.Syncer.InSync(p) ||
-		!r.n.mu.Syncer.Current(p) {
+// seesAllWrites reports whether this node stores every write to a partition, at the latest shortly after the write is
+// acknowledged.
+func (r *relay) seesAllWrites(p ring.Partition) bool {
+	m, replica := r.member, r.store.Replica(p)
+	if replica == nil || replica.Syncing || m.Full() || m.Map().Position(p, r.self.ID) < 0 ||
+		!m.Syncer.InSync(p) || !m.Syncer.Current(p) {
 		return false
 	}
-	return !slices.ContainsFunc(r.n.mu.ring.OwnersOf(p), func(o ring.NodeID) bool {
-		return o != r.n.id.Node && !r.n.mu.Linked(o)
-	})
+	return !slices.ContainsFunc(m.Map().OwnersOf(p), func(o ring.NodeID) bool { return o != r.self.ID && !m.Linked(o) })
 }
 
-// listenForChanges tells all clients that everything may have changed if this node has begun to miss writes. The lock
-// is held.
-func (r *relay) listenForChanges() {
-	x := r.n.store.changes
-	if r.n.mu.ring == nil || !x.on() {
-		x.hears = nil
+// checkCoverage invalidates all keys if this node has begun to miss writes to some partition.
+func (r *relay) checkCoverage() {
+	m := r.member.Map()
+	if m == nil || !r.server.Tracks() {
+		r.covered = nil
 		return
 	}
-	if len(x.hears) != r.n.mu.ring.Q {
-		x.hears = make([]bool, r.n.mu.ring.Q)
+	if len(r.covered) != m.Q {
+		r.covered = make([]bool, m.Q)
 	}
-	for p := range x.hears {
-		now := r.hears(ring.Partition(p))
-		x.all = x.all || x.hears[p] && !now
-		x.hears[p] = now
+	for p, was := range r.covered {
+		r.covered[p] = r.seesAllWrites(ring.Partition(p))
+		if was && !r.covered[p] {
+			r.store.changes.all = true
+		}
 	}
 }
 
-// Unheard: see resp.Relay.
-func (r *relay) Unheard(keys [][]byte) (unheard [][]byte) {
-	r.n.mu.Lock()
-	defer r.n.mu.Unlock()
-	if r.n.mu.ring == nil {
+// uncacheable returns those of the keys for which this node may miss writes.
+func (r *relay) uncacheable(keys [][]byte) (out [][]byte) {
+	m := r.member.Map()
+	if m == nil {
 		return keys
 	}
-	if len(r.n.store.changes.hears) != r.n.mu.ring.Q {
-		r.listenForChanges()
+	if len(r.covered) != m.Q {
+		r.checkCoverage()
 	}
 	for _, key := range keys {
-		p := r.n.mu.ring.PartitionOfSlot(ring.SlotOf(key))
-		if hears := r.hears(p); !hears {
-			unheard = append(unheard, key)
-		} else if len(r.n.store.changes.hears) > 0 {
-			r.n.store.changes.hears[p] = true
+		if p := m.PartitionOfSlot(ring.SlotOf(key)); !r.seesAllWrites(p) {
+			out = append(out, key)
+		} else if len(r.covered) > 0 {
+			r.covered[p] = true
 		}
 	}
-	return unheard
+	return out
 }

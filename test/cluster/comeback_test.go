@@ -228,7 +228,7 @@ func TestAnOperatorFoundsTheCluster(t *testing.T) {
 		n1.waits("shoal init", "n1, n2")
 		tell := func(m *machine) ([]string, error) {
 			host := w.net.Host(inside)
-			return node.Found(t.Context(), peerAddr(m.name), n1.opts.Secret, node.TLS{},
+			return node.Bootstrap(t.Context(), peerAddr(m.name), n1.opts.Secret, node.TLS{},
 				node.World{Dial: host.Dial, Random: random})
 		}
 		names, err := tell(n2)

@@ -1,0 +1,298 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"shoal/internal/member"
+	"shoal/ring"
+)
+
+// change is a command that changes the ring map.
+type change struct {
+	plan Planner
+	done func(m *ring.Map) bool // reports whether a map contains the change
+}
+
+// Run runs a command and returns its output. m is the ring map with the members' current addresses, or nil. An error
+// says in one sentence why nothing was changed.
+func (o *Operator) Run(ctx context.Context, m *ring.Map, args []string) (string, error) {
+	if m == nil {
+		return "", errors.New("the node has no ring map yet")
+	}
+	args[0] = strings.ToLower(args[0])
+	switch {
+	case args[0] == "status":
+		return o.status(m, args[1:])
+	case args[0] == "meet":
+		return "OK", o.meet(m, args[1:])
+	case args[0] == "force":
+		return o.force(m, args[1:], false)
+	case args[0] == "plan" && len(args) > 2 && strings.EqualFold(args[1], "force"):
+		return o.force(m, args[2:], true)
+	case args[0] == "progress":
+		return o.survey(m).progress().lines(), nil
+	case args[0] == "plan" && len(args) == 1: // the moves in progress, or those that a commit would start
+		next := m
+		if slices.ContainsFunc(m.Members, func(x ring.Member) bool { return m.Idle(x.ID) }) {
+			next = m.Planned(o.Membership.Away)
+		}
+		return o.survey(m).plan(next), nil
+	case args[0] == "plan":
+		s, err := o.parseChange(m, args[1:])
+		if err != nil {
+			return "", err
+		}
+		next, err := s.plan(m, o.Membership.Away)
+		if err != nil {
+			return "", plain(err)
+		}
+		return o.survey(m).plan(next), nil
+	}
+	s, err := o.parseChange(m, args)
+	if err != nil {
+		return "", err
+	}
+	return "OK", o.apply(ctx, s)
+}
+
+// status is RING STATUS [JSON].
+func (o *Operator) status(m *ring.Map, args []string) (string, error) {
+	if len(args) > 1 || len(args) == 1 && !strings.EqualFold(args[0], "json") {
+		return "", errors.New("RING STATUS takes JSON or no argument")
+	}
+	st := o.survey(m).status(o.Membership.Live)
+	if len(args) == 1 {
+		return st.json()
+	}
+	return st.text(), nil
+}
+
+// parseChange parses and validates a command that changes the ring map.
+func (o *Operator) parseChange(m *ring.Map, args []string) (s change, err error) {
+	switch args[0] = strings.ToLower(args[0]); args[0] {
+	case "cancel":
+		return change{
+			plan: func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) { return m.Cancelled(), nil },
+			done: func(m *ring.Map) bool { // each new map cancels one leave
+				leaves := func(x ring.Member) bool { return x.State == ring.Leaving }
+				return m.Next == nil && !slices.ContainsFunc(m.Members, leaves)
+			},
+		}, nil
+	case "commit":
+		return change{
+			plan: func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) { return m.Planned(away), nil },
+			done: o.committed,
+		}, nil
+	}
+	if len(args) < 2 {
+		return s, fmt.Errorf("RING %s needs the name of a node", strings.ToUpper(args[0]))
+	}
+	x, err := named(m, args[1])
+	if err != nil {
+		return s, err
+	}
+	edit := func(f func(x *ring.Member)) Planner {
+		return func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) { return m.PlanChange(x.ID, away, f) }
+	}
+	switch args[0] {
+	case "leave":
+		if x.State == ring.Leaving {
+			return s, fmt.Errorf("%s is leaving already", x.Name)
+		}
+		return o.removal(x, ring.Leaving), nil
+	case "replace":
+		return o.replacement(m, x, args[2:])
+	case "forget":
+		if err := o.checkDead(x); err != nil {
+			return s, err
+		}
+		return o.removal(x, ring.Lost), nil
+	case "zone":
+		if len(args) < 3 {
+			return s, errors.New(`RING ZONE needs the name of a node and its zone, "" for none`)
+		}
+		x.Zone = args[2]
+		if err := x.Validate(); err != nil {
+			return s, err
+		}
+		return change{
+			edit(func(x *ring.Member) { x.Zone = args[2] }),
+			func(m *ring.Map) bool { now, _ := m.Member(x.ID); return now.Zone == args[2] },
+		}, nil
+	case "weight":
+		if len(args) < 3 {
+			return s, errors.New("RING WEIGHT needs the name of a node and its weight")
+		}
+		w, err := strconv.ParseUint(args[2], 10, 32)
+		if err != nil || w == 0 || w > ring.MaxWeight {
+			return s, fmt.Errorf("the weight %q is not a number from 1 to %d", args[2], ring.MaxWeight)
+		}
+		return change{
+			edit(func(x *ring.Member) { x.Weight, x.State = uint32(w), ring.Staying }),
+			func(m *ring.Map) bool {
+				now, _ := m.Member(x.ID)
+				return now.Weight == uint32(w) && now.State == ring.Staying
+			},
+		}, nil
+	}
+	return s, fmt.Errorf("unknown command RING %s", strings.ToUpper(args[0]))
+}
+
+// named finds a member by its name or ID.
+func named(m *ring.Map, name string) (ring.Member, error) {
+	i := slices.IndexFunc(m.Members, func(x ring.Member) bool { return x.Name == name || x.ID.Hex() == name })
+	if i < 0 {
+		return ring.Member{}, fmt.Errorf("no node of this cluster is named %q; the nodes are %s", name, Names(m.Members))
+	}
+	return m.Members[i], nil
+}
+
+// removal removes a member. The check runs on the map that is being changed, because another command may have come
+// first.
+func (o *Operator) removal(x ring.Member, to ring.MemberState) change {
+	return change{
+		func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) {
+			if err := o.checkShrink(m, x); err != nil {
+				return nil, member.Refusal(err.Error())
+			}
+			return m.PlanState(x.ID, away, to)
+		},
+		state(x.ID, to),
+	}
+}
+
+// replacement hands the partitions of a member, alive or dead, to one that has none yet. If both have the same weight
+// and zone, nothing else moves.
+func (o *Operator) replacement(m *ring.Map, old ring.Member, by []string) (s change, err error) {
+	if len(by) != 1 {
+		return s, errors.New("RING REPLACE needs the names of the old node and the new node")
+	}
+	x, err := named(m, by[0])
+	switch {
+	case err != nil:
+		return s, err
+	case x.ID == old.ID:
+		return s, fmt.Errorf("%s cannot replace itself", old.Name)
+	case old.State != ring.Staying:
+		return s, fmt.Errorf("%s is already being removed", old.Name)
+	case !m.Idle(x.ID):
+		return s,
+			fmt.Errorf(
+				"%s already owns partitions: start a new node with --staged, or run RING LEAVE %s to spread its data",
+				x.Name, old.Name)
+	case o.Membership.Away(x.ID):
+		return s, fmt.Errorf("%s cannot be reached", x.Name)
+	}
+	to := ring.Leaving
+	if old.ID != o.Self.ID && o.Membership.Away(old.ID) {
+		if err := o.checkDead(old); err != nil {
+			return s, err
+		}
+		to = ring.Lost
+	}
+	return change{
+		func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) {
+			return m.PlanState(old.ID, away, to)
+		},
+		state(old.ID, to),
+	}, nil
+}
+
+// committed reports whether a map's plan includes every reachable staged member.
+func (o *Operator) committed(m *ring.Map) bool {
+	waits := func(x ring.Member) bool { return m.Idle(x.ID) && !o.Membership.Away(x.ID) }
+	return !slices.ContainsFunc(m.Members, waits) && (m.Next != nil || m.Planned(o.Membership.Away).Next == nil)
+}
+
+// state returns a test for whether a map has a member in the given state, or no longer lists it.
+func state(id ring.NodeID, want ring.MemberState) func(m *ring.Map) bool {
+	return func(m *ring.Map) bool {
+		x, listed := m.Member(id)
+		return !listed || x.State == want
+	}
+}
+
+// checkShrink refuses to leave fewer than N nodes while R or W is 1: a removed owner behind a network partition would
+// keep answering alone with its old map.
+func (o *Operator) checkShrink(m *ring.Map, gone ring.Member) error {
+	stay := 0
+	for _, x := range m.Members {
+		if x.State == ring.Staying && x.ID != gone.ID {
+			stay++
+		}
+	}
+	r, w := o.Quorums()
+	switch {
+	case stay == 0:
+		return fmt.Errorf("%s is the last node and holds all data: to shut the cluster down, stop it", gone.Name)
+	case stay < m.N && min(r, w) < 2:
+		return fmt.Errorf("with R=%d and W=%d the cluster cannot have fewer than N=%d nodes: start another one first",
+			r, w, m.N)
+	}
+	return nil
+}
+
+// checkDead fails if a member answers, or may only be unreachable.
+func (o *Operator) checkDead(x ring.Member) error {
+	if x.ID == o.Self.ID {
+		return fmt.Errorf("%s is this node, and alive: to remove it, run RING LEAVE %[1]s", x.Name)
+	}
+	alive := fmt.Errorf("%s is alive: to remove it, run RING LEAVE %[1]s", x.Name)
+	if o.Membership.Live(x.ID) {
+		return alive
+	}
+	switch err := o.Membership.Gone(x); {
+	case isRefusal(err):
+		return alive
+	case err != nil:
+		return fmt.Errorf("%s may only be behind a network partition: its peer address does not refuse connections. "+
+			"Make sure that the node is stopped, and have that address refuse connections", x.Name)
+	}
+	return nil
+}
+
+// apply gets the members to agree on a change, and retries if another change wins.
+func (o *Operator) apply(ctx context.Context, s change) error {
+	err := errors.New("a majority of the members has not agreed to the change yet, but still may: see RING STATUS. " +
+		"If a majority is permanently lost, see RING FORCE")
+	for end := time.Now().Add(agreeTimeout); time.Now().Before(end) && ctx.Err() == nil; {
+		m := o.Membership.Map()
+		if perr := o.Membership.Propose(m, s.plan); perr != nil {
+			if errors.Is(perr, ring.ErrLast) || errors.Is(perr, ring.ErrUnknownID) || errors.Is(perr, ring.ErrLost) ||
+				errors.Is(perr, ring.ErrBadMember) || isRefusal(perr) {
+				return plain(perr)
+			}
+			pause(ctx)
+			continue
+		}
+		for time.Now().Before(end) && ctx.Err() == nil {
+			if now := o.Membership.Map(); now.Epoch > m.Epoch {
+				if s.done(now) {
+					return nil
+				}
+				break
+			}
+			pause(ctx)
+		}
+	}
+	return err
+}
+
+// plain strips the package prefix from an error.
+func plain(err error) error { return errors.New(strings.TrimPrefix(err.Error(), "ring: ")) }
+
+// Names returns the members' names, sorted and separated by commas.
+func Names(members []ring.Member) string {
+	var list []string
+	for _, x := range members {
+		list = append(list, x.Name)
+	}
+	slices.Sort(list)
+	return strings.Join(list, ", ")
+}

@@ -1,0 +1,78 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"shoal/ring"
+)
+
+// force is RING FORCE. When a majority of the members is permanently lost, no ring map can be agreed on. The operator
+// Names the lost members, and the rest continue as a new cluster: see ring.Map.Forced. The output says what that costs.
+func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, error) {
+	gone, err := o.lostMembers(m, lost)
+	if err != nil {
+		return "", err
+	}
+	next, err := m.Forced(gone)
+	if err != nil {
+		return "", plain(err)
+	}
+	_, w := o.Quorums()
+	none, few := m.Losses(gone, w)
+	text := fmt.Sprintf("remaining nodes: %s\npartitions that start empty because no replica is left: %d of %d\n"+
+		"partitions that may lack recent writes: %d\n", Names(next.Members), none, m.Q, few)
+	if planOnly {
+		return text, nil
+	}
+	if err := o.Peers.SendForced(next); err != nil {
+		return "", err
+	}
+	return text, o.Restarter.FollowForced(next)
+}
+
+// lostMembers resolves the names given to RING FORCE, and checks that these are exactly the unreachable members and at
+// least half of all.
+func (o *Operator) lostMembers(m *ring.Map, lost []string) (gone []ring.NodeID, err error) {
+	var probed sync.WaitGroup
+	var mu sync.Mutex
+	var alive []string
+	for _, name := range lost {
+		x, err := named(m, name)
+		if err != nil {
+			return nil, err
+		}
+		if slices.Contains(gone, x.ID) {
+			continue
+		}
+		gone = append(gone, x.ID)
+		probed.Go(func() {
+			if isRefusal(o.Membership.Gone(x)) || o.Membership.Live(x.ID) {
+				mu.Lock()
+				alive = append(alive, x.Name)
+				mu.Unlock()
+			}
+		})
+	}
+	probed.Wait()
+	slices.Sort(alive)
+	var silent []string
+	for _, x := range m.Members {
+		if !slices.Contains(gone, x.ID) && !o.Membership.Live(x.ID) {
+			silent = append(silent, x.Name)
+		}
+	}
+	switch {
+	case len(alive) > 0:
+		return nil, fmt.Errorf("only lost nodes can be removed by force, but these are alive: %s", strings.Join(alive, ", "))
+	case len(silent) > 0:
+		return nil, fmt.Errorf("%s cannot be reached either: start it, or name it as lost too",
+			strings.Join(silent, ", "))
+	case 2*len(gone) < len(m.Members):
+		return nil, fmt.Errorf("a majority of the nodes remains, so RING FORCE is not needed: run RING FORGET %s",
+			strings.Join(lost, ", then "))
+	}
+	return gone, nil
+}

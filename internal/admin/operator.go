@@ -1,0 +1,71 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"shoal/internal/member"
+	"shoal/ring"
+)
+
+// Planner computes the successor of a ring map. away reports the members that must get no new partitions.
+type Planner func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error)
+
+// Membership is this node's view of the cluster, and its part in agreeing on ring maps.
+type Membership interface {
+	// Map returns the agreed ring map.
+	Map() *ring.Map
+	// Live reports whether a member is this node or connected to it.
+	Live(ring.NodeID) bool
+	// Away reports whether a member has been unreachable for long enough to get no new partitions.
+	Away(ring.NodeID) bool
+	// Gone probes a member's address. It returns nil if the member is gone, and a member.Refusal if it is alive.
+	Gone(ring.Member) error
+	// Propose starts the agreement on the successor of m.
+	Propose(m *ring.Map, plan Planner) error
+}
+
+// Peers sends an operator's requests to other nodes.
+type Peers interface {
+	// Holdings collects the reports of the members that answer, including this node.
+	Holdings(m *ring.Map) map[ring.NodeID]*Holdings
+	// SendForced sends a forced map to its other members, and fails if one refuses it.
+	SendForced(next *ring.Map) error
+	// CheckJoinable fails unless a member of some cluster answers at a peer address.
+	CheckJoinable(addr string) error
+}
+
+// Restarter restarts this node in another cluster.
+type Restarter interface {
+	// FollowForced restarts the node with a forced map.
+	FollowForced(next *ring.Map) error
+	// ResetAndJoin erases the node if it holds no data, and has it join the node at a peer address.
+	ResetAndJoin(addr string) error
+}
+
+// Operator runs RING commands. Each runs in its client's goroutine and may block.
+type Operator struct {
+	Self       ring.Member
+	Membership Membership
+	Peers      Peers
+	Restarter  Restarter
+	Quorums    func() (r, w int)
+}
+
+// PeerPortOffset is the default distance from a node's client port to its peer port, as in Redis Cluster.
+const PeerPortOffset = 10000
+
+const (
+	agreeTimeout = 3 * time.Second
+	pollEvery    = 10 * time.Millisecond
+)
+
+func pause(ctx context.Context) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(pollEvery):
+	}
+}
+
+func isRefusal(err error) bool { return errors.As(err, new(member.Refusal)) }

@@ -1,0 +1,147 @@
+package admin
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+
+	"shoal/internal/stats"
+	"shoal/ring"
+)
+
+// ringStatus is the reply of RING STATUS. Its JSON form is public: keys may be added, but not changed.
+type ringStatus struct {
+	Epoch       uint64                    `json:"epoch"`
+	Settled     bool                      `json:"settled"`
+	Summary     string                    `json:"summary"`
+	Partitions  int                       `json:"partitions"`
+	Lost        []ring.Partition          `json:"partitions_lost"` // every copy was lost in the last 24 hours
+	Nodes       []memberStatus            `json:"nodes"`
+	Waiting     []string                  `json:"waiting"` // what holds up the moves
+	Differences []stats.SettingDifference `json:"settings_differ"`
+
+	zoned bool // the members are in several zones
+}
+
+// memberStatus is one node of a ringStatus. What only the node itself knows is null if it did not say.
+type memberStatus struct {
+	Name        string                 `json:"name"`
+	ID          string                 `json:"id"`
+	State       string                 `json:"state"` // up, staged, leaving or lost
+	Reachable   bool                   `json:"reachable"`
+	Address     string                 `json:"address"`
+	PeerAddress string                 `json:"peer_address"`
+	Zone        string                 `json:"zone"`
+	Weight      uint32                 `json:"weight"`
+	Partitions  int                    `json:"partitions"`
+	ToTake      int                    `json:"to_take"`
+	ToGive      int                    `json:"to_give"`
+	Keys        int64                  `json:"keys"`
+	Version     *string                `json:"version"`
+	DiskBytes   *int64                 `json:"disk_bytes"`
+	Settings    stats.SharedSettings   `json:"settings"`
+	Ignored     []stats.IgnoredSetting `json:"settings_ignored"`
+}
+
+// unnamedVersion is the only release that can be a peer and does not send its version.
+const unnamedVersion = "0.2.0"
+
+// status describes the members, how far the moves are, and what holds them up.
+func (s *survey) status(reachable func(ring.NodeID) bool) *ringStatus {
+	now := s.progress()
+	st := &ringStatus{
+		Epoch: s.ring.Epoch, Settled: now.done(), Summary: now.String(), Waiting: []string{}, zoned: zones(s.ring) > 1,
+		Partitions: s.ring.Q, Lost: s.lost(),
+	}
+	settings := map[string]stats.SharedSettings{}
+	for _, x := range byName(s.ring.Members) {
+		m := s.member(x)
+		m.Reachable, settings[x.Name] = reachable(x.ID), m.Settings
+		st.Nodes = append(st.Nodes, m)
+	}
+	st.Differences = stats.Differences(settings)
+	if !now.done() {
+		st.Waiting = append(st.Waiting, s.reasons()...)
+	}
+	return st
+}
+
+var stateNames = map[ring.MemberState]string{ring.Staying: "up", ring.Leaving: "leaving", ring.Lost: "lost"}
+
+func (s *survey) member(x ring.Member) memberStatus {
+	has, will := s.owned(s.ring, x.ID)
+	take := s.incoming(x.ID)
+	m := memberStatus{
+		Name: x.Name, ID: x.ID.Hex(), Address: x.Client, PeerAddress: x.Peer, Zone: x.Zone, Weight: x.Weight,
+		State:      stateNames[x.State],
+		Partitions: has.replicas, ToTake: take, ToGive: has.replicas + take - will.replicas, Keys: has.keys,
+	}
+	if x.State != ring.Lost && s.ring.Idle(x.ID) {
+		m.State = "staged"
+	}
+	if h := s.of[x.ID]; h != nil {
+		version := cmp.Or(h.Version, unnamedVersion)
+		m.Version, m.DiskBytes, m.Settings, m.Ignored = &version, h.DiskBytes, h.Settings, h.Ignored
+	}
+	return m
+}
+
+func (st *ringStatus) json() (string, error) {
+	raw, err := json.MarshalIndent(st, "", "  ")
+	return string(raw) + "\n", err
+}
+
+// text is the status for people. Scripts read its columns by position, so new ones go to the end and have no blanks.
+func (st *ringStatus) text() string {
+	var b strings.Builder
+	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	row := func(name, state, zone string, rest ...string) {
+		if st.zoned {
+			state += "\t" + zone
+		}
+		fmt.Fprintln(t, name+"\t"+state+"\t"+strings.Join(rest, "\t"))
+	}
+	row("node", "state", "zone", "weight", "partitions", "to take", "to give", "keys", "address", "version", "disk")
+	for _, m := range st.Nodes {
+		version, disk := "-", "-"
+		if m.Version != nil {
+			version = *m.Version
+		}
+		if m.DiskBytes != nil {
+			disk = strings.ReplaceAll(formatBytes(float64(*m.DiskBytes)), " ", "")
+		}
+		row(m.Name, m.stateText(), m.Zone, fmt.Sprint(m.Weight), strconv.Itoa(m.Partitions), strconv.Itoa(m.ToTake),
+			strconv.Itoa(m.ToGive), fmt.Sprint(m.Keys), m.Address, version, disk)
+	}
+	_ = t.Flush() // a strings.Builder does not fail
+	fmt.Fprintf(&b, "epoch %d: %s\n", st.Epoch, st.Summary)
+	if len(st.Lost) > 0 {
+		fmt.Fprintf(&b, "DATA LOSS: every copy of %d of %d partitions was lost in the last 24 hours; "+
+			"restore their keys from a backup\n", len(st.Lost), st.Partitions)
+	}
+	for _, line := range st.Waiting {
+		fmt.Fprintln(&b, line)
+	}
+	for _, d := range st.Differences {
+		fmt.Fprintf(&b, "warning: %s differs between nodes: %s\n", d.Setting, d.ByNode())
+	}
+	for _, m := range st.Nodes {
+		for _, s := range m.Ignored {
+			fmt.Fprintln(&b, "warning:", s.Describe(m.Name))
+		}
+	}
+	return b.String()
+}
+
+func (m *memberStatus) stateText() string {
+	switch {
+	case m.Reachable || m.State == "lost":
+		return m.State
+	case m.State == "leaving":
+		return "leaving, not reached"
+	}
+	return "not reached"
+}

@@ -1,0 +1,200 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+
+	"shoal/handoff"
+	"shoal/internal/stats"
+	"shoal/ring"
+)
+
+// Holdings is what a member reports about its replicas and itself.
+type Holdings struct {
+	Keys    []int64        `json:"Keys"`    // live keys by partition; -1: it has no complete replica to count
+	Bytes   int64          `json:"Bytes"`   // of data, for all keys that it holds
+	Held    int64          `json:"Held"`    // the number of those keys
+	Taken   int64          `json:"Taken"`   // keys received so far by replicas that are in a full sync
+	Syncing int            `json:"Filling"` // the number of those replicas
+	Lacking int            `json:"Lacking"` // replicas of partitions that it owns which are not in sync
+	Epoch   uint64         `json:"Epoch"`   // of its ring map; 0 from a version that does not send it
+	Rate    int64          `json:"Rate"`    // keys per second that full syncs bring
+	Waits   []handoff.Wait `json:"Waits"`
+
+	// Versions before 0.3.0 do not send these.
+	Version   string                 `json:"Version,omitempty"`
+	DiskBytes *int64                 `json:"DiskBytes,omitempty"`
+	Settings  stats.SharedSettings   `json:"Settings,omitempty"`
+	Ignored   []stats.IgnoredSetting `json:"Ignored"`
+	Lost      []ring.Partition       `json:"Lost,omitempty"` // every copy of these was lost in the last 24 hours
+}
+
+// survey holds the reports of all members that answered.
+type survey struct {
+	ring *ring.Map
+	of   map[ring.NodeID]*Holdings
+	keys []int64 // by partition
+	size float64 // bytes of a key with its value, on average
+}
+
+// survey collects the members' reports: no member knows alone what a change would move, or how far it has come.
+func (o *Operator) survey(m *ring.Map) *survey {
+	s := &survey{ring: m, of: o.Peers.Holdings(m), keys: make([]int64, m.Q)}
+	held, bytes := int64(0), int64(0)
+	for _, h := range s.of {
+		held, bytes = held+h.Held, bytes+h.Bytes
+		for p, keys := range h.Keys {
+			if p < len(s.keys) {
+				s.keys[p] = max(s.keys[p], keys)
+			}
+		}
+	}
+	s.size = float64(bytes) / float64(max(1, held))
+	return s
+}
+
+// progress is the work that remains until the cluster has settled.
+type progress struct {
+	partitions int   // that are moving to other owners
+	keys       int64 // still to be copied
+	rate       int64 // keys copied per second
+	fullSyncs  int   // replicas in a full sync, other than learners
+	retired    int   // retired replicas
+	leaving    int   // members that are being removed
+	silent     int   // members that do not answer, so their state is unknown
+	behind     int   // members that are catching up after a restart or a new map
+	lost       int   // partitions that lost every replica in the last 24 hours; they need no more work
+}
+
+func (s *survey) progress() progress {
+	x := progress{partitions: s.ring.Moving(), lost: len(s.lost())}
+	for _, m := range s.ring.Members {
+		if m.State != ring.Staying {
+			x.leaving++
+		}
+		h := s.of[m.ID]
+		if h == nil {
+			if m.State != ring.Lost {
+				x.silent++
+			}
+			continue
+		}
+		if h.Lacking > 0 || h.Epoch != 0 && h.Epoch != s.ring.Epoch {
+			x.behind++
+		}
+		x.rate += h.Rate
+		learners := 0
+		for _, w := range h.Waits {
+			switch w.Why {
+			case handoff.Offered:
+				x.retired++
+			case handoff.Queued, handoff.Filled, handoff.Sourceless:
+				learners++
+				x.keys += s.keys[w.Partition]
+			}
+		}
+		x.keys -= h.Taken
+		x.fullSyncs += max(0, h.Syncing-learners)
+	}
+	x.keys = max(0, x.keys)
+	return x
+}
+
+// lost lists the partitions of which some member has found that every copy was lost.
+func (s *survey) lost() []ring.Partition {
+	all := []ring.Partition{}
+	for _, h := range s.of {
+		all = append(all, h.Lost...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// done reports whether the cluster has settled. A rolling restart waits for that between nodes.
+func (x progress) done() bool {
+	return x.partitions+x.fullSyncs+x.retired+x.leaving+x.silent+x.behind == 0
+}
+
+// secondsLeft estimates the remaining time for copying; -1: unknown.
+func (x progress) secondsLeft() int64 {
+	switch {
+	case x.keys == 0:
+		return 0
+	case x.rate == 0:
+		return -1
+	}
+	return (x.keys + x.rate - 1) / x.rate
+}
+
+// reasons describes what the moving partitions wait for, in sorted lines.
+func (s *survey) reasons() []string {
+	type reason struct {
+		who, whom ring.NodeID
+		why       handoff.Why
+	}
+	count := map[reason]int{}
+	for id, h := range s.of {
+		for _, w := range h.Waits {
+			count[reason{id, w.For, w.Why}]++
+		}
+	}
+	var lines []string
+	for r, partitions := range count {
+		whom := s.nameOf(r.whom)
+		if r.whom != 0 && s.of[r.whom] == nil {
+			whom += ", which cannot be reached"
+		}
+		lines = append(lines, fmt.Sprintf("%s: %d partitions %s",
+			s.nameOf(r.who), partitions, describeWait(r.why, r.whom != 0, whom)))
+	}
+	for _, x := range s.ring.Members {
+		if take := s.incoming(x.ID); take > 0 && s.of[x.ID] == nil {
+			lines = append(lines,
+				fmt.Sprintf("%s does not answer, and %d partitions are moving to it", x.Name, take))
+		}
+	}
+	slices.Sort(lines)
+	return lines
+}
+
+// nameOf is a member's name, or its ID if the ring map does not list it.
+func (s *survey) nameOf(id ring.NodeID) string {
+	if x, ok := s.ring.Member(id); ok {
+		return x.Name
+	}
+	return id.Hex()
+}
+
+// incoming counts the partitions that are moving to a member.
+func (s *survey) incoming(id ring.NodeID) (n int) {
+	for p := range s.ring.Q {
+		if s.ring.Coming(ring.Partition(p), id) {
+			n++
+		}
+	}
+	return n
+}
+
+// describeWait words the reason why partitions wait.
+func describeWait(why handoff.Why, somebody bool, whom string) string {
+	switch why {
+	case handoff.Queued:
+		return "wait for their turn to be copied"
+	case handoff.Sourceless:
+		return "have no reachable owner to copy from, such as " + whom
+	case handoff.Filled:
+		return "are being copied from " + whom
+	case handoff.Lagging, handoff.Handover:
+		if somebody {
+			return "wait for the last writes from " + whom
+		}
+	case handoff.Offered:
+		if somebody {
+			return "are kept until they have been compared with " + whom
+		}
+		return "are about to be deleted here"
+	case handoff.Crowded:
+		return "wait until another of their replicas has moved"
+	}
+	return "are about to be taken over"
+}

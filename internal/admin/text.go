@@ -1,0 +1,165 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"shoal/internal/stats"
+	"shoal/ring"
+)
+
+// Typical speed of a full sync on idle machines, per second.
+const (
+	typicalKeyRate  = 40_000
+	typicalByteRate = 30 << 20
+)
+
+// owned counts a member's replicas and their keys.
+type owned struct {
+	replicas int
+	keys     int64
+}
+
+// byName sorts members so that n2 comes before n10.
+func byName(members []ring.Member) []ring.Member {
+	list := slices.Clone(members)
+	slices.SortFunc(list, func(a, b ring.Member) int { return stats.CompareNames(a.Name, b.Name) })
+	return list
+}
+
+// owned counts, what a member owns now, and what it will own once all moves are done.
+func (s *survey) owned(m *ring.Map, id ring.NodeID) (has, will owned) {
+	for i := range m.Q {
+		p := ring.Partition(i)
+		list := m.OwnersOf(p)
+		if slices.Contains(list, id) {
+			has = owned{has.replicas + 1, has.keys + max(0, s.keys[i])}
+		}
+		if next := m.NextOf(p); next != nil {
+			list = next
+		}
+		if slices.Contains(list, id) {
+			will = owned{will.replicas + 1, will.keys + max(0, s.keys[i])}
+		}
+	}
+	return has, will
+}
+
+// plan shows what another map would change.
+func (s *survey) plan(next *ring.Map) string {
+	var b strings.Builder
+	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "node\tpartitions\tafter\tkeys\tafter\tdata\tafter")
+	all, move, longest := 0, owned{}, 0.0
+	for _, x := range byName(next.Members) {
+		has, _ := s.owned(s.ring, x.ID)
+		_, will := s.owned(next, x.ID)
+		comes := owned{}
+		for p := range next.Q {
+			if list := next.NextOf(ring.Partition(p)); slices.Contains(list, x.ID) &&
+				s.ring.Position(ring.Partition(p), x.ID) < 0 {
+				comes = owned{comes.replicas + 1, comes.keys + max(0, s.keys[p])}
+			}
+		}
+		all, move = all+has.replicas, owned{move.replicas + comes.replicas, move.keys + comes.keys}
+		longest = max(longest, float64(comes.keys)/typicalKeyRate, s.bytes(comes.keys)/typicalByteRate)
+		fmt.Fprintf(t, "%s\t%d\t%d\t%d\t%d\t%s\t%s\n", x.Name, has.replicas, will.replicas, has.keys, will.keys,
+			formatBytes(s.bytes(has.keys)), formatBytes(s.bytes(will.keys)))
+	}
+	_ = t.Flush()
+	fmt.Fprintf(&b, "%d of %d replicas move: %d keys, %s", move.replicas, all, move.keys, formatBytes(s.bytes(move.keys)))
+	if longest >= 1 {
+		fmt.Fprintf(&b, ", in %s or more", formatSeconds(int64(longest)))
+	}
+	b.WriteByte('\n')
+	if before, after, spread := sharingZone(s.ring), sharingZone(next), zones(next); spread > 1 {
+		fmt.Fprintf(&b, "partitions with two replicas in one zone: %d, after: %d\n", before, after)
+	}
+	return b.String()
+}
+
+func (s *survey) bytes(keys int64) float64 { return float64(keys) * s.size }
+
+// zones counts the zones of the members that are not being removed.
+func zones(m *ring.Map) int {
+	seen := map[string]bool{}
+	for _, x := range m.Members {
+		if x.State == ring.Staying {
+			seen[x.Zone] = true
+		}
+	}
+	return len(seen)
+}
+
+// sharingZone counts the partitions that have two replicas in one zone once all moves are done.
+func sharingZone(m *ring.Map) (n int) {
+	for i := range m.Q {
+		list := m.OwnersOf(ring.Partition(i))
+		if next := m.NextOf(ring.Partition(i)); next != nil {
+			list = next
+		}
+		seen := map[string]bool{}
+		for _, id := range list {
+			x, _ := m.Member(id)
+			seen[x.Zone] = true
+		}
+		if len(seen) < len(list) {
+			n++
+		}
+	}
+	return n
+}
+
+func (x progress) String() string {
+	var words []string
+	say := func(n int64, one, many string) {
+		if n == 1 {
+			words = append(words, one)
+		} else if n > 0 {
+			words = append(words, fmt.Sprintf(many, n))
+		}
+	}
+	say(int64(x.partitions), "1 partition is moving", "%d partitions are moving")
+	if x.keys > 0 {
+		text := fmt.Sprintf("%d keys to copy at %d per second", x.keys, x.rate)
+		if left := x.secondsLeft(); left >= 0 {
+			text += ": " + formatSeconds(left) + " left"
+		}
+		words = append(words, text)
+	}
+	say(int64(x.fullSyncs), "1 replica is in a full sync", "%d replicas are in a full sync")
+	say(int64(x.retired), "1 retired replica awaits deletion", "%d retired replicas await deletion")
+	say(int64(x.leaving), "1 node awaits removal", "%d nodes await removal")
+	say(int64(x.silent), "1 node does not answer", "%d nodes do not answer")
+	say(int64(x.behind), "1 node is catching up", "%d nodes are catching up")
+	if words == nil && x.lost > 0 {
+		return "settled, but data was lost"
+	}
+	if words == nil {
+		return "settled"
+	}
+	return strings.Join(words, "; ")
+}
+
+// lines is the output of RING PROGRESS, which `shoal ring --wait` parses.
+func (x progress) lines() string {
+	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\n"+
+		"leaving:%d\nsilent:%d\nbehind:%d\nlost:%d\n",
+		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fullSyncs, x.retired, x.leaving,
+		x.silent, x.behind, x.lost)
+}
+
+func formatBytes(n float64) string {
+	for _, unit := range []string{"B", "KB", "MB", "GB"} {
+		if n < 999.5 { // anything above would be rounded to 1e+03
+			return fmt.Sprintf("%.3g %s", n, unit)
+		}
+		n /= 1000
+	}
+	return fmt.Sprintf("%.4g TB", n)
+}
+
+func formatSeconds(seconds int64) string { return (time.Duration(seconds) * time.Second).String() }

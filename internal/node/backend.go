@@ -1,0 +1,183 @@
+package node
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"shoal/antientropy"
+	"shoal/internal/admin"
+	"shoal/internal/stats"
+	"shoal/internal/transport/loop"
+	"shoal/internal/transport/tcp"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/resp"
+	"shoal/ring"
+)
+
+// backend is the RESP server's access to the node.
+type backend struct {
+	env
+	exec      *executor
+	book      *addressBook
+	transport *tcp.Transport
+	config    *configuration
+	reporter  *reporter
+	operator  *admin.Operator
+}
+
+var (
+	_ resp.Backend       = (*backend)(nil)
+	_ resp.Starter       = (*backend)(nil)
+	_ resp.Waiter        = (*backend)(nil)
+	_ resp.ClusterConfig = (*backend)(nil)
+)
+
+func (b *backend) Exec(ops []wire.Op, out []wire.Result) { b.exec.run(ops, out) }
+
+func (b *backend) Start(ops []wire.Op, out []wire.Result, task *loop.Conn) (later bool) {
+	return b.exec.start(ops, out, task)
+}
+
+func (b *backend) Ready() string            { return b.reporter.loading() }
+func (b *backend) Ring() *ring.Map          { return b.book.current.Load() }
+func (b *backend) Self() ring.NodeID        { return b.self.ID }
+func (b *backend) Live(id ring.NodeID) bool { return b.exec.live(id) }
+
+func (b *backend) RingCommand(args []string) (string, error) {
+	return b.operator.Run(b.tasks.ctx, b.Ring(), args)
+}
+
+func (b *backend) ConfigOnPeers(args []string) []resp.ConfigResult {
+	return b.config.peers.runOnPeers(b.tasks.ctx, args)
+}
+
+// everyPartition runs one operation on each partition, with some exceptions, as one batch.
+func (b *backend) everyPartition(code types.Code, except ...ring.Partition) ([]wire.Result, wire.Result) {
+	m := b.Ring()
+	if m == nil {
+		return nil, wire.Result{Status: wire.Loading}
+	}
+	ops := make([]wire.Op, 0, m.Q)
+	for p := range ring.Partition(m.Q) {
+		if !slices.Contains(except, p) {
+			ops = append(ops, wire.Op{Code: code, Partition: p})
+		}
+	}
+	out := make([]wire.Result, len(ops))
+	b.Exec(ops, out)
+	return out, wire.Result{}
+}
+
+// Flush reports a partial flush with a prefix that clients do not retry.
+func (b *backend) Flush(except []ring.Partition) wire.Result {
+	out, res := b.everyPartition(wire.OpFlush, except...)
+	done, failed := 0, wire.Result{}
+	for i := range out {
+		switch {
+		case out[i].Status == wire.OK:
+			done++
+		case failed.Status == wire.OK || out[i].Status == wire.Uncertain:
+			failed = out[i]
+		}
+	}
+	switch {
+	case done == len(out):
+		return res
+	case done == 0 && failed.Status != wire.Uncertain:
+		return failed
+	}
+	return wire.Result{
+		Status: wire.Failed,
+		Err: fmt.Sprintf(
+			"UNCERTAIN the flush reached %d of %d partitions; it may or may not be applied to the others",
+			done, len(out)),
+	}
+}
+
+func (b *backend) CountSlot(slot ring.Slot) (int64, wire.Result) {
+	ops, out := []wire.Op{{Code: wire.OpCountSlot, Slot: slot}}, make([]wire.Result, 1)
+	b.Exec(ops, out)
+	return out[0].Int, out[0]
+}
+
+func (b *backend) Info(section string) []resp.InfoField {
+	if section == "config" {
+		return b.config.fixedParameters(b.opts)
+	}
+	if !stats.HasSection(section) {
+		return nil
+	}
+	st := b.reporter.status()
+	return stats.Info(section, &st, b.reporter.baseline.Load())
+}
+
+// resetStats makes INFO's counters start from zero. Prometheus counters must never decrease, so they are not reset.
+func (b *backend) resetStats() {
+	st := b.reporter.status()
+	b.reporter.baseline.Store(stats.NewBaseline(&st))
+}
+
+// Links returns the peer connections, sorted by node ID.
+func (b *backend) Links() []resp.Link {
+	var out []resp.Link
+	for _, l := range b.transport.Links() {
+		out = append(out, resp.Link{
+			Peer: l.Peer, Dialled: l.Dialled, Since: l.Since.UnixMilli(), Waiting: l.Waiting, Held: l.Held,
+		})
+	}
+	slices.SortFunc(out, func(a, b resp.Link) int { return cmp.Compare(a.Peer, b.Peer) })
+	return out
+}
+
+func (b *backend) Divergence() (out []resp.PeerDivergence) {
+	b.exec.locked(func() {
+		for _, d := range b.exec.member.Comparer.Divergences(b.clock.now()) {
+			out = append(out, resp.PeerDivergence{
+				Peer: d.Peer, Partitions: d.Partitions, Differed: d.Differed, AgeMs: d.Age,
+			})
+		}
+	})
+	return out
+}
+
+func (b *backend) Repair(partition int) (started int) {
+	b.exec.tick(func(now int64) { started = b.exec.member.Comparer.Repair(now, partition) })
+	return started
+}
+
+func (b *backend) Digests() []resp.PartitionDigest {
+	var partitions []ring.Partition
+	b.exec.locked(func() {
+		if !b.exec.service.closed {
+			partitions = b.exec.store.Partitions()
+		}
+	})
+	out := make([]resp.PartitionDigest, 0, len(partitions))
+	for _, p := range partitions {
+		out = append(out, b.digest(p))
+	}
+	return out
+}
+
+// digest hashes this node's rows of a partition, a few at a time so that clients do not wait long for the lock.
+func (b *backend) digest(p ring.Partition) resp.PartitionDigest {
+	var sum *antientropy.Sum
+	for done := false; !done && !b.tasks.stopping(); {
+		b.exec.locked(func() {
+			switch {
+			case b.exec.service.closed:
+				done = true
+			case sum == nil:
+				sum = antientropy.NewSum(b.exec.store, p, b.clock.wall())
+			default:
+				done = sum.Next(compareRows)
+			}
+		})
+	}
+	if sum == nil {
+		return resp.PartitionDigest{Partition: p}
+	}
+	return resp.PartitionDigest{Partition: p, Keys: sum.Keys, Hash: sum.Hash}
+}

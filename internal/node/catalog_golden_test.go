@@ -1,0 +1,20 @@
+package node
+
+import (
+	"testing"
+
+	"shoal/internal/catalog"
+	"shoal/test/golden"
+)
+
+func TestCatalogRequestsKeepTheirJSON(t *testing.T) {
+	corpus := golden.Open(t, "testdata/catalog.golden")
+	for name, q := range map[string]catalog.Request{
+		"SHA": {SHA: "abc"}, "Text": {Text: []byte("return 1")}, "Forget": {Forget: true},
+		"Libraries": {Libraries: true}, "News": {LibraryEntries: []byte("[]")}, "Users": {Users: true},
+		"UserNews": {UserEntries: []byte("[]")}, "Digests": {Digests: true}, "PullFrom": {SyncFrom: 1<<63 + 1},
+	} {
+		pinJSON(t, corpus, name, request{Catalog: &q})
+	}
+	pinJSON(t, corpus, "reply", catalog.Reply{Users: "a", Libraries: "b", Error: "c"})
+}

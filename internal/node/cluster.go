@@ -1,0 +1,116 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"shoal/internal/admin"
+	"shoal/internal/catalog"
+	"shoal/internal/transport/tcp"
+	"shoal/ring"
+)
+
+// cluster sends the requests of packages admin and catalog to other nodes.
+type cluster struct {
+	env
+	members *membership
+	book    *addressBook
+	ask     requester
+	own     func() *admin.Holdings
+}
+
+var (
+	_ admin.Peers   = (*cluster)(nil)
+	_ catalog.Peers = (*cluster)(nil)
+)
+
+// connected lists the other members of a map to which this node is connected.
+func (c *cluster) connected(m *ring.Map) (peers []ring.Member) {
+	if m == nil {
+		return nil
+	}
+	for _, x := range m.Members {
+		if x.ID != c.self.ID && c.members.Live(x.ID) {
+			peers = append(peers, x)
+		}
+	}
+	return peers
+}
+
+// sendTo sends a request to some members, except this node, and returns the replies that arrive in time.
+func (c *cluster) sendTo(members []ring.Member, timeout time.Duration, q request) []response {
+	var addrs []string
+	for _, x := range members {
+		if x.ID != c.self.ID {
+			addrs = append(addrs, x.Peer)
+		}
+	}
+	ctx, cancel := context.WithTimeout(c.tasks.ctx, timeout)
+	defer cancel()
+	return slices.DeleteFunc(c.ask.sendAll(ctx, addrs, q), func(r response) bool { return r.err != nil })
+}
+
+func (c *cluster) Reachable() []ring.Member { return c.connected(c.book.current.Load()) }
+
+func (c *cluster) Request(ctx context.Context, peer ring.Member, q catalog.Request) ([]byte, error) {
+	err := errUnresolved
+	for _, r := range c.ask.sendAll(ctx, []string{peer.Peer}, request{Catalog: &q}) {
+		switch {
+		case r.err != nil:
+			err = r.err
+		case r.Refused != "":
+			err = errors.New(r.Refused)
+		default:
+			return r.Catalog, nil
+		}
+	}
+	return nil, err
+}
+
+// broadcast implements catalog.Config.Broadcast.
+func (c *cluster) broadcast(q catalog.Request) (replies [][]byte) {
+	for _, r := range c.sendTo(c.Reachable(), c.opts.Timeout, request{Catalog: &q}) {
+		if r.Catalog != nil {
+			replies = append(replies, r.Catalog)
+		}
+	}
+	return replies
+}
+
+func (c *cluster) Holdings(m *ring.Map) map[ring.NodeID]*admin.Holdings {
+	all := map[ring.NodeID]*admin.Holdings{c.self.ID: c.own()}
+	for _, r := range c.sendTo(c.connected(m), c.opts.Timeout, request{Holdings: true}) {
+		if r.Holdings != nil && m.Knows(r.Node) {
+			all[r.Node] = r.Holdings
+		}
+	}
+	return all
+}
+
+func (c *cluster) SendForced(next *ring.Map) error {
+	for _, r := range c.sendTo(next.Members, probeTimeout, request{Forced: next.Append(nil)}) {
+		if r.Refused != "" {
+			return errors.New(r.Refused)
+		}
+	}
+	return nil
+}
+
+func (c *cluster) CheckJoinable(addr string) error {
+	ctx, cancel := context.WithTimeout(c.tasks.ctx, probeTimeout)
+	defer cancel()
+	err := errUnresolved
+	for _, resolved := range c.ask.addresses(ctx, addr) {
+		var id tcp.Identity
+		if id, err = c.ask.transport.Probe(ctx, resolved); err == nil && id.Cluster == (ring.ClusterID{}) {
+			return fmt.Errorf("the node at %s has no cluster yet", addr)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("the node at %s cannot be joined: %w", addr, err)
+	}
+	return nil
+}

@@ -1,0 +1,259 @@
+package node
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"shoal/coord"
+	"shoal/internal/causal"
+	"shoal/internal/member"
+	"shoal/internal/pubsub"
+	"shoal/internal/transport/loop"
+	"shoal/internal/transport/tcp"
+	"shoal/internal/wire"
+	"shoal/resp"
+	"shoal/ring"
+)
+
+// executor runs the member's state machines on the store, in ticks. It is the only part that takes its lock.
+type executor struct {
+	// These fields do not change after attach, and are safe to use without the lock.
+	env
+	loop      *loop.Loop // nil: every connection has its own goroutine
+	server    *resp.Server
+	transport *tcp.Transport
+	book      *addressBook
+	progress  *progressKeeper
+	meter     meter
+
+	// mu guards the fields below. Its holder never waits for anything but the disk.
+	mu      sync.Mutex
+	member  *member.Member
+	store   *store
+	service service
+	batches batches
+	inbox   frameBuffer
+
+	ticks     tickState
+	timers    timers
+	postponed postponed
+	demand    demand
+
+	scans   scans
+	relay   relay
+	blocked blockedClients
+	evictor evictor
+	repairs repairLog
+
+	framesSent uint64
+	expired    int64 // keys that expired while this node coordinated them
+}
+
+// service says whether the node takes operations.
+type service struct {
+	refusal  string // why it refuses them; "" if it does not
+	resigned bool   // it is shutting down, and peers are told to use other coordinators
+	closed   bool   // no more ticks will end
+	// leftKnownBy holds the members that know that this node has left the cluster; nil until it has.
+	leftKnownBy map[ring.NodeID]bool
+}
+
+// newExecutor returns an executor that the RESP server and the transport can be built on. It cannot run until attach.
+func newExecutor(e env, s *store, book *addressBook, progress *progressKeeper, settings *resp.Settings) *executor {
+	x := &executor{env: e, store: s, book: book, progress: progress}
+	x.timers.hurry = make(chan struct{}, 1)
+	x.evictor = evictor{
+		env: e, store: s, settings: settings, overfull: make(chan struct{}, 1), shortPeers: map[ring.NodeID]bool{},
+	}
+	if !e.opts.NoLoop {
+		x.loop = loop.New(x.endCycle)
+	}
+	book.changed = func() { wake(x.timers.hurry) }
+	return x
+}
+
+// attach connects the executor to its outputs and creates the state machines.
+func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.Scripts, acceptor ring.AcceptorState) {
+	x.server, x.transport = server, t
+	x.meter.server, x.meter.clock = server, x.clock
+
+	cfg := memberConfig(x.env, x.store.Incarnation(), x.book.nameOf)
+	cfg.Acceptor, cfg.Installed, cfg.Expelled = acceptor, x.onInstalled, x.onExpelled
+	cfg.Coord.Scripts = newEvaluator(x.env, server, scripts, x.evictor.refusesScriptWrite)
+	cfg.Coord.Panicked = panicLogger(x.log, server.Stats())
+	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
+	cfg.Frames.Emit = func(to ring.NodeID, frame []byte) {
+		x.framesSent++
+		t.Send(to, frame)
+	}
+	m := member.New(cfg, x.store)
+	x.member, x.evictor.member = m, m
+
+	x.scans = newScans(x.env, x.store, m.Syncer.InSync)
+	x.relay = relay{
+		env: x.env, member: m, store: x.store, server: server,
+		topics: pubsub.NewRelay(x.self.ID), barriers: map[uint64]chan struct{}{},
+	}
+	x.blocked = blockedClients{
+		waiters: coord.NewWaiters(x.self.ID, x.store.Look, m.Coord.View.First),
+		coord:   m.Coord, batches: &x.batches, clock: x.clock, byID: map[uint64]*blockedClient{},
+	}
+	x.repairs = newRepairLog(x.env, m, x.store)
+	for _, part := range []wire.Part{x.scans.lister, x.relay.topics, x.blocked.waiters} {
+		m.Join(part)
+	}
+	x.store.written, x.store.ringMap = x.blocked.waiters.Changed, m.Map
+	x.store.changes.tracked, x.store.changes.writer = server.Tracks, func() int64 { return m.Coord.Eval.Writer() }
+	x.evictor.trackUses()
+	x.readUptime(x.clock.now())
+	m.Clock.Drift(x.clock.now(), x.clock.wall()-x.clock.now())
+}
+
+// locked runs f under the lock, outside any tick. f must not produce frames or results, because nothing would send
+// them.
+func (x *executor) locked(f func()) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	f()
+}
+
+// ringMap returns the agreed ring map; nil until the node has one.
+func (x *executor) ringMap() *ring.Map {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.member.Map()
+}
+
+// live reports whether a member is this node or connected to it.
+func (x *executor) live(id ring.NodeID) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return id == x.self.ID || x.member.Linked(id)
+}
+
+// members returns the members of the ring map, if there is one. The lock is held.
+func (x *executor) members() []ring.Member {
+	if m := x.member.Map(); m != nil {
+		return m.Members
+	}
+	return nil
+}
+
+// install gives the member its first ring map of this boot.
+func (x *executor) install(m *ring.Map, past member.Past) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.member.Begin(x.clock.now(), m, past)
+}
+
+// onInstalled passes on a ring map that the member has installed. The lock is held.
+func (x *executor) onInstalled(was, m *ring.Map) {
+	x.scans.lister.Install(m)
+	x.blocked.waiters.Install(m)
+	x.book.install(m)
+	x.timers.stirred = true
+	if was != nil {
+		x.log.Info("ring map changed", "epoch", m.Epoch, "members", len(m.Members), "moving", m.Moving())
+	}
+}
+
+// onExpelled handles a ring map that no longer lists this node. The lock is held.
+func (x *executor) onExpelled(m *ring.Map) {
+	if self, _ := x.member.Map().Member(x.self.ID); self.State != ring.Leaving {
+		x.tasks.fail(member.Expulsion(m, self))
+		return
+	}
+	x.service.refusal, x.service.leftKnownBy = "this node has left the cluster", map[ring.NodeID]bool{}
+	x.log.Info("the ring map no longer lists this node", "epoch", m.Epoch)
+}
+
+func (x *executor) peerUp(peer ring.NodeID, incarnation uint64) {
+	x.tick(func(now int64) {
+		x.timers.stirred = true
+		x.member.Up(now, peer, causal.Actor(incarnation))
+	})
+}
+
+func (x *executor) peerDown(peer ring.NodeID) {
+	x.tick(func(now int64) {
+		x.timers.stirred = true
+		wake(x.book.recheck)
+		x.evictor.setPeerShort(peer, false)
+		x.member.Down(now, peer)
+		x.relay.checkCoverage()
+	})
+}
+
+// onFrame handles a peer's frame. Frames that arrived together share a tick, which the last of them ends, or peerDown
+// if the connection breaks first.
+func (x *executor) onFrame(from ring.NodeID, incarnation uint64, frame []byte, more bool) {
+	run := x.tick
+	if more {
+		run = x.step
+	}
+	var messages []pubsub.Message
+	run(func(now int64) {
+		if x.member.Fenced(causal.Actor(incarnation)) {
+			return
+		}
+		h, items, err := x.inbox.take(frame)
+		if err != nil {
+			x.log.Error("dropped a malformed frame from a peer", "peer", x.book.nameOf(from), "err", err)
+			return
+		}
+		x.member.Heard(now, from, h, len(frame) <= tcp.FragmentSize)
+		x.evictor.setPeerShort(from, h.State&wire.StateShort != 0)
+		if h.State&wire.StateBusy != 0 {
+			x.demand.peerIsBusy(now)
+		}
+		if !x.member.Admit(now, from, h.Epoch, items) {
+			return
+		}
+		x.member.Step(now, from, items)
+		messages = x.relay.topics.Arrived()
+		x.relay.applyEventSetting()
+	})
+	for _, m := range messages {
+		x.server.Deliver(m)
+	}
+}
+
+// refuseAndStop fails all further operations and has the node stop.
+func (x *executor) refuseAndStop(err error) {
+	x.tick(func(int64) { x.service.refusal = err.Error() })
+	x.tasks.fail(err)
+}
+
+// resign tells the peers to use other coordinators, and briefly keeps answering what they have already forwarded: a
+// write whose reply is lost can only end in -UNCERTAIN.
+func (x *executor) resign(ctx context.Context) {
+	sent := false
+	x.tick(func(int64) {
+		x.member.Coord.Leases.Resign()
+		x.service.resigned = true
+		sent = x.sendHeader()
+	})
+	if sent {
+		select {
+		case <-ctx.Done():
+		case <-time.After(x.opts.Timeout / 10):
+		}
+	}
+}
+
+// abandon fails all operations in progress. No tick could finish them any more, and a connection closes only once it
+// has its replies.
+func (x *executor) abandon() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.service.closed = true
+	if x.postponed.timer != nil {
+		x.postponed.timer.Stop()
+	}
+	x.batches.abandon()
+	x.relay.releaseAll()
+	x.blocked.collectFinished()
+	x.blocked.wake()
+	x.kickLoop()
+}

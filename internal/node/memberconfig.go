@@ -1,0 +1,139 @@
+package node
+
+import (
+	"log/slog"
+	"runtime/debug"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"shoal/antientropy"
+	"shoal/coord"
+	"shoal/handoff"
+	"shoal/internal/causal"
+	"shoal/internal/loglimit"
+	"shoal/internal/member"
+	"shoal/internal/transport/tcp"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/resp"
+	"shoal/ring"
+)
+
+// Settings of the state machines. Times are in ms. Row counts are per timer tick, when repair is not rate-limited.
+const (
+	gcEvery, gcPartitions, gcRows = 500, 8, 256
+
+	retireEvery, retireAfter, retireTimeout = 1000, 2000, 5000
+	retireRows, retirePartitions            = 500, 8
+	retireActors                            = 16
+
+	fullSyncRetry, fullSyncRepeat   = 1000, 2000
+	fullSyncsAtOnce, fullSyncRows   = 8, 256
+	fullSyncBytes, fullSyncTickRows = 256 << 10, 512
+
+	hintEvery, hintRetry           = 2000, 1500 // an acknowledged hint normally reaches the disk within a second
+	hintTimeout, hintWindow        = 1000, 64
+	hintTickRows, hintPassesAtOnce = 256, 8
+	hintDiskPercent                = 10
+	minHintBytes                   = 64 << 20 // if the disk is small or its size unknown
+
+	compareRows       = 500 // about half a millisecond under the lock
+	compareKeys       = 4096
+	compareBytes      = 256 << 10
+	compareBatch      = 256
+	compareMaxRepairs = 16384 // keys of a partition per comparison
+
+	moveEvery      = 500  // between two proposals of a node, plus up to as much jitter
+	moveStartDelay = 2000 // for a node that has just started to find the others
+	leaveEvery     = 1000 // between two checks of what the owners lack of a retired replica
+	leaveRows      = 512
+	drainFor       = 3000 // a leaving node without data stays this long, or twice that while it has operations
+	announceLeave  = 500  // between two messages of a leaving node to those that stay
+	awayAfter      = 5000 // long enough that a node which has just joined or is restarting is not away
+	diskSpaceAfter = 3000 // a full disk must have had free space for this long before it takes writes
+)
+
+// memberConfig returns the settings of the state machines, without the callbacks that need the executor.
+func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) string) member.Config {
+	o := e.opts
+	timeout, compareEvery := o.Timeout.Milliseconds(), max(0, o.CompareEvery.Milliseconds())
+	return member.Config{
+		Self: e.self.ID, R: o.R, W: o.W, Travel: wire.UsualTravel, Settle: moveStartDelay,
+		Coord: coord.Config{
+			Strict: o.Strict, Timeout: timeout, Hedge: max(1, timeout/10),
+			Silence: assumedDownAfter.Milliseconds(),
+			Lease:   o.ReadLease.Milliseconds(), LeaseFrom: leaseFrom, LeaseKeys: leaseKeys,
+			SiblingMax: o.SiblingMax, MaxPending: maxPending, MaxRow: wire.MaxRow, Lacks: o.Lacks,
+		},
+		Sync: antientropy.Config{
+			Every: syncEvery.Milliseconds(), Retry: syncRetry.Milliseconds(), MaxEntries: 128, MaxBytes: 256 << 10,
+			MaxAsked: 16, LargeRow: 16 << 10,
+		},
+		Compare: antientropy.CompareConfig{
+			// The first comparison comes early, so that a node which is restarted often still compares.
+			Every: compareEvery, First: compareEvery / 24, Retry: 10_000, Timeout: 60_000, TickRows: compareRows,
+			MaxKeys: compareKeys, MaxBytes: compareBytes, Batch: compareBatch, MaxRepairs: compareMaxRepairs,
+		},
+		Handoff: handoff.HintConfig{
+			Every: hintEvery, Retry: hintRetry, Timeout: hintTimeout, Window: hintWindow,
+			TickRows: hintTickRows, MaxPasses: hintPassesAtOnce, MaxBytes: o.hintLimit(e.world.FS),
+		},
+		FullSync: handoff.FullSyncConfig{
+			Retry: fullSyncRetry, Repeat: fullSyncRepeat, MaxSyncs: fullSyncsAtOnce, MaxRows: fullSyncRows,
+			MaxBytes: fullSyncBytes, TickRows: fullSyncTickRows,
+		},
+		GC: antientropy.GCConfig{Every: gcEvery, Partitions: gcPartitions, Rows: gcRows},
+		Close: antientropy.RetireConfig{
+			Incarnation: incarnation, Every: retireEvery, After: retireAfter, Timeout: retireTimeout,
+			Rows: retireRows, Partitions: retirePartitions, Actors: retireActors,
+		},
+		Frames:     member.FramesConfig{Bytes: frameBytes, Room: tcp.HeaderSize, Postpone: o.Postpone > 0},
+		Leave:      handoff.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
+		Clock:      member.ClockConfig{Changed: clockLogger(e.log)},
+		Moves:      member.MovesConfig{Every: moveEvery, Drain: drainFor, Tell: announceLeave},
+		SpaceAfter: diskSpaceAfter, AwayAfter: awayAfter, Random: e.world.Random,
+		Unreadable: func(from ring.NodeID, err error) {
+			e.log.Error("a peer sent a malformed message about the ring map", "peer", nameOf(from), "err", err)
+		},
+		Failed: func(err error) {
+			e.log.Error("cannot apply the ring map; stopping", "err", err)
+			e.tasks.fail(err)
+		},
+	}
+}
+
+func clockLogger(log *slog.Logger) func(off bool, far, live int) {
+	return func(off bool, far, live int) {
+		if !off {
+			log.Info("this machine's clock agrees with the other members' again")
+			return
+		}
+		log.Error("this machine's clock differs from most members' by more than 500 ms; other nodes coordinate until "+
+			"it is corrected", "disagreeing", far, "live", live)
+	}
+}
+
+// panicLogger counts the commands that panic, and logs at most one per second.
+func panicLogger(log *slog.Logger, counters *resp.Stats) func(types.Code, any) {
+	var limit loglimit.Limit
+	return func(code types.Code, cause any) {
+		counters.Panics.Add(1)
+		if _, due := limit.Due(time.Second); due {
+			log.Error("a command panicked and wrote nothing", "code", code, "panic", cause,
+				"stack", string(debug.Stack()))
+		}
+	}
+}
+
+// hintLimit returns how many bytes of hints the node stores.
+func (o *Options) hintLimit(disk vfs.FS) int64 {
+	if o.HintBytes > 0 {
+		return o.HintBytes
+	}
+	usage, err := disk.GetDiskUsage(o.Dir)
+	if err != nil {
+		return minHintBytes
+	}
+	return max(minHintBytes, int64(usage.TotalBytes/100*hintDiskPercent))
+}

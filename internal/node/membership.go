@@ -1,0 +1,150 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"syscall"
+	"time"
+
+	"shoal/internal/admin"
+	"shoal/internal/member"
+	"shoal/internal/transport/tcp"
+	"shoal/resp"
+	"shoal/ring"
+)
+
+// joinTimeout is how long a member waits for agreement on the map that admits a node.
+const joinTimeout = 3 * time.Second
+
+// membership reads the ring map, proposes changes to it and admits new members. member.Roster makes the decisions.
+type membership struct {
+	env
+	exec  *executor
+	book  *addressBook
+	ask   requester
+	users *resp.Users
+}
+
+var _ admin.Membership = (*membership)(nil)
+
+func (s *membership) Map() *ring.Map           { return s.exec.ringMap() }
+func (s *membership) Live(id ring.NodeID) bool { return s.exec.live(id) }
+
+func (s *membership) Away(id ring.NodeID) (away bool) {
+	s.exec.locked(func() { away = s.exec.member.Roster.Away(s.clock.now(), id) })
+	return away
+}
+
+func (s *membership) Gone(x ring.Member) (err error) {
+	found := s.checkAddress(x)
+	s.exec.locked(func() { err = s.exec.member.Roster.Gone(x, found) })
+	return err
+}
+
+// Propose runs plan under the executor's lock.
+func (s *membership) Propose(m *ring.Map, plan admin.Planner) (err error) {
+	local := s.exec.member
+	s.exec.tick(func(now int64) {
+		if local.Map().Epoch != m.Epoch {
+			err = errors.New("the ring map has just changed")
+			return
+		}
+		var next *ring.Map
+		if next, err = plan(m, func(id ring.NodeID) bool { return local.Roster.Away(now, id) }); err != nil {
+			return
+		}
+		if err = local.Propose(now, next); err != nil {
+			err = fmt.Errorf("another change of the ring map is in progress: %w", err)
+		}
+	})
+	return err
+}
+
+// adopt installs a map of this cluster, if it is newer than the node's.
+func (s *membership) adopt(m *ring.Map) {
+	s.exec.tick(func(now int64) { s.exec.member.Adopt(now, m) })
+}
+
+// hasLeft reports whether this node has left the cluster at an operator's request.
+func (s *membership) hasLeft() (left bool) {
+	s.exec.locked(func() { left = s.exec.service.leftKnownBy != nil })
+	return left
+}
+
+// confirmLeft records that a member knows that this node has left. It requires hasLeft.
+func (s *membership) confirmLeft(id ring.NodeID) {
+	s.exec.locked(func() { s.exec.service.leftKnownBy[id] = true })
+}
+
+// welcome returns what a node without a ring map needs to start as a member of m.
+func (s *membership) welcome(m *ring.Map, id ring.NodeID) reply {
+	r := reply{Map: m.Append(nil), Users: s.users.All()}
+	s.exec.locked(func() { r.Replaces = s.exec.member.Roster.Replaces(id) })
+	return r
+}
+
+// admit checks a join request, proposes the next map and waits for agreement on it.
+func (s *membership) admit(req member.JoinRequest) reply {
+	m, id := s.Map(), req.Member.ID
+	if m == nil {
+		return reply{Retry: "that node has no ring map yet"}
+	}
+	if _, ok := m.Member(id); ok {
+		return s.welcome(m, id)
+	}
+	deadline := time.Now().Add(joinTimeout)
+	var found member.Probe
+	old, replaces := member.Namesake(m, req.Member)
+	if replaces {
+		found = s.checkAddress(old)
+	}
+	if err := s.Propose(m, func(*ring.Map, func(ring.NodeID) bool) (*ring.Map, error) {
+		return s.exec.member.Roster.Successor(s.clock.now(), req, found)
+	}); err != nil {
+		return declined(err)
+	}
+	if replaces {
+		s.log.Warn("replacing a lost member with a node of the same name that has an empty data directory",
+			"name", old.Name, "old", old.ID.Hex(), "new", id.Hex())
+	}
+	for ; time.Now().Before(deadline); s.tasks.sleep(tickEvery) {
+		now := s.Map()
+		switch _, ok := now.Member(id); {
+		case ok:
+			return s.welcome(now, id)
+		case now.Epoch > m.Epoch:
+			return reply{Retry: "another change of the ring map came first"}
+		case s.tasks.stopping():
+			return reply{Retry: "that node is stopping"}
+		}
+	}
+	return reply{Retry: "a majority of the members has not agreed to the next ring map yet"}
+}
+
+// checkAddress finds out which node, if any, answers at a member's last known address.
+func (s *membership) checkAddress(old ring.Member) member.Probe {
+	addr := old.Peer
+	if m := s.book.current.Load(); m != nil {
+		if x, ok := m.Member(old.ID); ok {
+			addr = x.Peer
+		}
+	}
+	ctx, cancel := context.WithTimeout(s.tasks.ctx, probeTimeout)
+	defer cancel()
+	err := errUnresolved
+	for _, at := range s.ask.addresses(ctx, addr) {
+		var id tcp.Identity
+		id, err = s.ask.transport.Probe(ctx, at)
+		switch {
+		case err == nil && id.Node == old.ID:
+			return member.Probe{Alive: true}
+		case errors.Is(err, tcp.ErrSelf) || errors.Is(err, syscall.ECONNREFUSED):
+			err = nil
+		}
+		if err != nil {
+			break
+		}
+	}
+	return member.Probe{Vacant: err == nil, Addr: addr, Err: err}
+}

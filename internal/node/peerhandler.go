@@ -1,0 +1,90 @@
+package node
+
+import (
+	"encoding/json"
+	"net"
+
+	"shoal/internal/catalog"
+	"shoal/internal/transport/tcp"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// peerHandler passes the transport's events and other nodes' requests to the parts that handle them.
+type peerHandler struct {
+	env
+	exec         *executor
+	book         *addressBook
+	members      *membership
+	bootstrapper *bootstrapper
+	prober       *prober
+	restart      *restarter
+	gossiper     *gossiper
+	catalog      *catalog.Catalog
+	config       *configuration
+	reporter     *reporter
+}
+
+// identity returns what this node sends in a handshake.
+func (h *peerHandler) identity() tcp.Identity {
+	id := tcp.Identity{
+		Node: h.self.ID, Incarnation: h.boot, Oldest: wire.OldestVersion, Version: wire.ProtocolVersion + h.opts.Ahead,
+	}
+	if m := h.book.current.Load(); m != nil {
+		id.Cluster = m.Cluster
+	}
+	return id
+}
+
+func (h *peerHandler) onUp(peer ring.NodeID, incarnation uint64) {
+	h.log.Info("peer up", "peer", h.book.nameOf(peer))
+	h.exec.peerUp(peer, incarnation)
+	h.prober.reconnected(peer)
+	if !h.tasks.stopping() {
+		h.tasks.spawn(func() { h.catalog.Compare(peer) })
+	}
+}
+
+func (h *peerHandler) onDown(peer ring.NodeID, _ uint64, cause error) {
+	if !h.tasks.stopping() {
+		h.log.Info("peer down", "peer", h.book.nameOf(peer), "cause", cause)
+	}
+	h.exec.peerDown(peer)
+}
+
+func (h *peerHandler) onGossip(c net.Conn) { h.gossiper.accept(c) }
+
+// onRequest answers a request. Its sender has proven that it has the cluster secret, but need not be a member.
+func (h *peerHandler) onRequest(from tcp.Identity, frame []byte) []byte {
+	var q request
+	if json.Unmarshal(frame, &q) != nil {
+		q = request{}
+	}
+	raw, err := json.Marshal(h.answer(from, q))
+	if err != nil {
+		return nil
+	}
+	return raw
+}
+
+func (h *peerHandler) answer(from tcp.Identity, q request) reply {
+	switch {
+	case q.Bootstrap != nil && q.Bootstrap.Member.ID == from.Node:
+		return h.bootstrapper.answer(*q.Bootstrap)
+	case q.Join != nil && q.Join.Member.ID == from.Node:
+		return h.members.admit(*q.Join)
+	case q.Probe != nil && q.Probe.Member.ID == from.Node:
+		return h.prober.answer(from, *q.Probe)
+	case q.Catalog != nil:
+		return reply{Catalog: h.catalog.Answer(*q.Catalog)}
+	case q.Config != nil:
+		return reply{Config: h.config.peers.answer(from.Node, *q.Config)}
+	case q.Holdings:
+		return reply{Node: h.self.ID, Holdings: h.reporter.holdings()}
+	case q.Forced != nil:
+		return h.restart.answerForced(q.Forced)
+	case q.Init:
+		return h.bootstrapper.bootstrapNow()
+	}
+	return reply{Refused: "the request is malformed, or unknown to this version"}
+}

@@ -1,0 +1,150 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"shoal/internal/discovery"
+	"shoal/internal/transport/tcp"
+	"shoal/ring"
+)
+
+const (
+	probeEvery     = 500 * time.Millisecond // while a member is missing
+	idleProbeEvery = 5 * time.Second        // otherwise
+)
+
+// prober sends and answers probes, and carries out what package discovery decides about them.
+type prober struct {
+	env
+	members  *membership
+	book     *addressBook
+	progress *progressKeeper
+	ask      requester
+	restart  *restarter
+	remember func(discovery.Probe) addresses // see bootstrapper.remember
+
+	mu    sync.Mutex
+	state *discovery.Prober
+}
+
+// run probes in rounds until the node stops. After each round it saves what the node has learned of its peers.
+func (p *prober) run(seeds []string) {
+	for !p.tasks.stopping() {
+		p.mu.Lock()
+		round := p.state.Round(p.clock.now(), p.book.current.Load(), seeds, p.members.Live)
+		p.mu.Unlock()
+		for _, out := range round.Send { // concurrently, so that a silent address delays no other
+			p.tasks.spawn(func() {
+				if err := p.act(out.Probe.For.ID, p.send(out)); err != nil && !p.tasks.stopping() {
+					p.tasks.fail(err)
+				}
+			})
+		}
+		p.resolve(round.Conflict)
+		p.book.save()
+		p.progress.save(p.book.current.Load())
+		wait := idleProbeEvery
+		if round.Searching {
+			wait = probeEvery
+		}
+		select {
+		case <-p.tasks.ctx.Done():
+		case <-time.After(wait):
+		case <-p.book.recheck:
+		}
+	}
+}
+
+// send sends a probe and has its replies evaluated.
+func (p *prober) send(out discovery.Outgoing) discovery.Findings {
+	ctx, cancel := context.WithTimeout(p.tasks.ctx, probeTimeout)
+	defer cancel()
+	local := discovery.Local{Map: p.members.Map()}
+	var replies []discovery.Reply
+	for _, r := range p.ask.sendAll(ctx, out.Addresses, request{Probe: &out.Probe}) {
+		if errors.Is(r.err, tcp.ErrSelf) {
+			continue
+		}
+		theirs, err := ring.DecodeMap(r.Map)
+		if err != nil {
+			theirs = nil
+		}
+		replies = append(replies, discovery.Reply{
+			From: r.addr, Silent: r.err != nil, Refusal: r.Refused, Node: r.Node, Map: theirs, Addresses: r.Addresses,
+			Duplicate: r.Duplicate,
+		})
+	}
+	local.Left, local.Connected = p.members.hasLeft(), len(p.ask.transport.Links()) > 0
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.state.Finish(p.clock.now(), out.Probe, replies, local)
+}
+
+// act carries out the findings of a probe for a member. The error stops the node.
+func (p *prober) act(sought ring.NodeID, f discovery.Findings) (err error) {
+	for _, learned := range f.Addresses {
+		p.book.merge(learned)
+	}
+	for _, m := range f.Maps {
+		p.members.adopt(m)
+	}
+	if f.KnowsLeft {
+		p.members.confirmLeft(sought)
+	}
+	switch {
+	case f.Refusal != "":
+		err = errors.New(f.Refusal)
+	case f.Duplicate != nil:
+		err = p.opts.duplicateOf(f.Duplicate.Peer)
+	case f.Forced != nil:
+		err = p.restart.discoveredForced(f.Forced)
+	case f.Conflict != nil:
+		_, err = p.restart.resolve(*f.Conflict)
+	}
+	return err
+}
+
+// resolve handles a conflict, if there is one.
+func (p *prober) resolve(c *discovery.Conflict) {
+	if c == nil {
+		return
+	}
+	if _, err := p.restart.resolve(*c); err != nil {
+		p.tasks.fail(err)
+	}
+}
+
+func (p *prober) reconnected(peer ring.NodeID) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.state.Reconnected(peer)
+}
+
+// answer replies to the probe of a member of this or another cluster.
+func (p *prober) answer(from tcp.Identity, probe discovery.Probe) reply {
+	m := p.members.Map()
+	other, connected := p.ask.transport.Remote(from.Node)
+	a := discovery.Respond(p.self, m, probe, connected && other.Incarnation != from.Incarnation)
+	p.resolve(a.Conflict)
+	r := reply{Node: p.self.ID}
+	switch a.Response {
+	case discovery.Refuse:
+		return reply{Refused: a.Refusal}
+	case discovery.Remember:
+		r.Addresses = p.remember(probe)
+	case discovery.ShowMap:
+		r.Map = m.Append(nil)
+	case discovery.ReportDuplicate:
+		x, _ := p.book.current.Load().Member(from.Node)
+		at := discovery.AddressOf(x, other.Incarnation)
+		r.Duplicate = &at
+	case discovery.Welcome:
+		p.book.set(from.Node, discovery.AddressOf(probe.Member, probe.Boot))
+		p.book.redial()
+		r.Map, r.Addresses = m.Append(nil), p.book.all()
+	}
+	return r
+}

@@ -1,0 +1,131 @@
+package node
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"shoal/internal/admin"
+	"shoal/internal/member"
+	"shoal/internal/stats"
+	"shoal/resp"
+	"shoal/ring"
+)
+
+// reporter takes snapshots of the node for INFO, the HTTP port and RING commands.
+type reporter struct {
+	env
+	exec     *executor
+	config   *configuration
+	waitsFor func() string // why the node has no ring map yet
+
+	wasReady atomic.Bool                    // see notReady
+	baseline atomic.Pointer[stats.Baseline] // of the last CONFIG RESETSTAT
+}
+
+// meter measures the node's throughput. It is safe for concurrent use.
+type meter struct {
+	server     *resp.Server
+	clock      *clock
+	syncedRows atomic.Int64 // received by full syncs since the start
+	rates      stats.RateMeter
+}
+
+func (m *meter) sample() stats.Sample {
+	st := m.server.Stats()
+	return stats.Sample{
+		At: m.clock.now(), Commands: st.Commands.Load(), Input: st.BytesIn.Load(), Output: st.BytesOut.Load(),
+		Synced: m.syncedRows.Load(),
+	}
+}
+
+func (m *meter) record() { m.rates.Add(m.sample()) }
+
+func (m *meter) read() (rates stats.Throughput, peakMemory int64) {
+	return m.rates.PerSecond(m.sample())
+}
+
+// loading says why the node serves no data yet; "" once it has a ring map.
+func (r *reporter) loading() string {
+	if r.exec.book.current.Load() != nil {
+		return ""
+	}
+	return r.waitsFor()
+}
+
+// notReady explains why the next node of a rolling restart must not be stopped yet; /readyz answers 503 with it. It is
+// empty once this node's replicas have caught up and are on its disk. From then on the node stays ready whatever
+// happens to its peers, so that one failure does not take every node out of a load balancer.
+func (r *reporter) notReady() string {
+	why, wasReady, x := r.loading(), r.wasReady.Load(), r.exec
+	if why != "" {
+		return why
+	}
+	x.locked(func() {
+		why = x.service.refusal
+		if x.service.closed || x.service.resigned {
+			why = "the node is stopping"
+		}
+		if why == "" && !wasReady {
+			why = describeBacklog(x.member.Backlog(r.clock.now()), x.book.nameOf)
+		}
+	})
+	if why != "" || wasReady {
+		return why
+	}
+	if err := x.store.Sync(); err != nil {
+		return fmt.Sprintf("the synced data cannot be written to disk: %v", err)
+	}
+	r.wasReady.Store(true)
+	return ""
+}
+
+// describeBacklog says what the replicas wait for; "" if nothing.
+func describeBacklog(b member.Backlog, nameOf func(ring.NodeID) string) string {
+	if b.Behind == 0 {
+		return ""
+	}
+	why := fmt.Sprintf("%d of %d replicas are still syncing with the other nodes", b.Behind, b.Replicas)
+	if b.Awaited != 0 {
+		why += fmt.Sprintf(`; %s cannot be reached: start it, or run "shoal ring forget %[1]s" if it is gone for good`,
+			nameOf(b.Awaited))
+	}
+	return why
+}
+
+func (r *reporter) status() stats.Status {
+	server, settings := r.exec.server, r.config.settings
+	st := stats.Status{
+		Name: r.self.Name, ID: r.self.ID.Hex(), Incarnation: r.boot,
+		SettingsDiffer: r.config.peers.differences(), SettingsIgnored: r.config.ignoredSettings(),
+		Server: server.Stats(), MaxClients: settings.MaxClients.Load(), MaxMemory: settings.MaxMemory.Load(),
+		Clients: sync.OnceValue(server.Holdings), Process: sync.OnceValue(stats.MeasureProcess),
+	}
+	st.R, st.W = r.config.tunables.quorums()
+	st.Rates, st.PeakMemory = r.exec.meter.read()
+	r.exec.fillStatus(&st)
+	return st
+}
+
+// holdings returns this node's report for RING commands.
+func (r *reporter) holdings() *admin.Holdings {
+	rates, _ := r.exec.meter.read()
+	h := &admin.Holdings{
+		Version: resp.ShoalVersion, Rate: int64(rates.Synced),
+		Settings: r.config.peers.own(), Ignored: r.config.ignoredSettings(),
+	}
+	if !r.exec.fillHoldings(h, r.notReady() == "") {
+		return &admin.Holdings{}
+	}
+	return h
+}
+
+// httpBackend implements console.Backend.
+type httpBackend struct{ reporter *reporter }
+
+func (b httpBackend) Ready() string { return b.reporter.notReady() }
+
+func (b httpBackend) Status() any {
+	st := b.reporter.status()
+	return stats.Document(&st)
+}

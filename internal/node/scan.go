@@ -1,0 +1,205 @@
+package node
+
+import (
+	"shoal/coord"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/resp"
+	"shoal/ring"
+)
+
+// Limits of a call that lists keys.
+const (
+	listRows     = 512       // per request to one partition, which blocks the node that answers
+	listBytes    = 256 << 10 // per request, roughly: key names, and values that are read from disk
+	listWidth    = 64        // partitions asked at once
+	listMaxBytes = 1 << 20   // of key names, after which no further request is sent
+	sampleKeys   = 16        // that Sample returns
+)
+
+// listing is a set of pages that a client waits for.
+type listing struct {
+	pages []coord.Page
+	left  int
+	done  chan struct{}
+}
+
+// scans holds the listings in progress. The executor's lock guards it.
+type scans struct {
+	lister    *coord.Lister
+	byToken   map[uint64]*listing
+	lastToken uint64
+}
+
+func newScans(e env, s *store, inSync func(ring.Partition) bool) scans {
+	timeout := e.opts.Timeout.Milliseconds()
+	return scans{byToken: map[uint64]*listing{}, lister: coord.NewLister(coord.ListConfig{
+		Self: e.self.ID, R: e.opts.R, Timeout: timeout, Hedge: max(1, timeout/10),
+		MaxRows: listRows, MaxBytes: listBytes,
+	}, s, inSync)}
+}
+
+// begin requests one page from each of consecutive partitions, starting at a cursor, and returns the listing's token.
+func (s *scans) begin(now int64, l *listing, m *ring.Map, from ring.Cursor, limit int) uint64 {
+	s.lastToken++
+	s.byToken[s.lastToken] = l
+	first := m.PartitionOfSlot(from.Slot())
+	for i := range l.pages {
+		s.lister.List(now, s.lastToken, i, first+ring.Partition(i), from, limit)
+		from = partitionEnd(m, first+ring.Partition(i))
+	}
+	return s.lastToken
+}
+
+// deliver hands the finished pages to their clients.
+func (s *scans) deliver() {
+	for _, page := range s.lister.Pages() {
+		l := s.byToken[page.Token]
+		if l == nil {
+			continue
+		}
+		l.pages[page.Index] = page
+		if l.left--; l.left == 0 {
+			delete(s.byToken, page.Token)
+			close(l.done)
+		}
+	}
+}
+
+// listPages returns one page from each of consecutive partitions, starting at a cursor.
+func (b *backend) listPages(from ring.Cursor, m *ring.Map, partitions, limit int) []coord.Page {
+	l := &listing{pages: make([]coord.Page, partitions), left: partitions, done: make(chan struct{})}
+	var token uint64
+	b.exec.tick(func(now int64) {
+		if b.exec.service.refusal == "" {
+			token = b.exec.scans.begin(now, l, m, from, limit)
+		}
+	})
+	if token != 0 {
+		select {
+		case <-l.done:
+			return l.pages
+		case <-b.tasks.ctx.Done():
+			b.exec.locked(func() { delete(b.exec.scans.byToken, token) })
+		}
+	}
+	return []coord.Page{{Status: wire.ClusterDown}}
+}
+
+func partitionEnd(m *ring.Map, p ring.Partition) ring.Cursor {
+	_, last := m.SlotRange(p)
+	return ring.CursorAt(last + 1)
+}
+
+// List implements resp.Backend. It asks one partition first, and more at a time while they return few keys.
+func (b *backend) List(from, to ring.Cursor, count int) (resp.Page, wire.Result) {
+	out := resp.Page{Next: from}
+	m := b.Ring()
+	if m == nil {
+		return out, wire.Result{Status: wire.Loading}
+	}
+	by := b.clock.now() + b.opts.Timeout.Milliseconds()
+	last := int(m.PartitionOfSlot((to - 1).Slot()))
+	looked, size := 0, 0
+	for width := 1; looked < count && size < listMaxBytes && out.Next < to; width = max(1, min(2*width, listWidth)) {
+		first, limit := m.PartitionOfSlot(out.Next.Slot()), min(count-looked, listRows)
+		for i, page := range b.listPages(out.Next, m, min(width, last-int(first)+1), limit) {
+			if page.Status != wire.OK {
+				if out.Next > from { // return what was found; the next call reports the error
+					return out, wire.Result{}
+				}
+				return out, wire.Result{
+					Status: page.Status, Err: "too few owners of a partition are available to list its keys",
+				}
+			}
+			size += appendKeys(&out, page.Keys, to)
+			if page.Done {
+				out.Next = partitionEnd(m, first+ring.Partition(i))
+				if looked += len(page.Keys); looked < count {
+					continue
+				}
+				break
+			}
+			width = 0
+			if page.Next > out.Next {
+				out.Next = page.Next
+				looked += limit
+				break
+			}
+			if b.clock.now() >= by {
+				return out, wire.Result{}
+			}
+			b.tasks.sleep(hurriedEvery) // the owners are still sorting their rows
+			break
+		}
+	}
+	out.Next = min(out.Next, to) // keys from to onward were dropped
+	return out, wire.Result{}
+}
+
+// appendKeys adds the keys before a cursor to a page, and returns their size.
+func appendKeys(out *resp.Page, keys []coord.Key, to ring.Cursor) (size int) {
+	for _, k := range keys {
+		if k.At < to {
+			out.Keys = append(out.Keys, resp.Key{Name: k.Name, Type: types.NameOf(k.Kind), Sure: k.Sure})
+			size += len(k.Name)
+		}
+	}
+	return size
+}
+
+// Sample implements resp.Backend. It picks a partition with a probability proportional to its keys.
+func (b *backend) Sample(db int) (resp.Page, wire.Result) {
+	if db > 0 {
+		return b.sampleSlot(ring.SlotOfDatabase(db))
+	}
+	counts, res := b.everyPartition(wire.OpCount)
+	for i, r := range b.countDatabases(otherDatabases...) {
+		if m := b.Ring(); res.Status == wire.OK && r.Status == wire.OK {
+			keys, _, _ := r.DatabaseSize()
+			p := m.PartitionOfSlot(ring.SlotOfDatabase(otherDatabases[i]))
+			counts[p].Int = max(0, counts[p].Int-keys)
+		}
+	}
+	total := int64(0)
+	for i := range counts {
+		if counts[i].Status != wire.OK {
+			return resp.Page{}, counts[i]
+		}
+		total += counts[i].Int
+	}
+	if total == 0 || res.Status != wire.OK {
+		return resp.Page{}, res
+	}
+	at := int64(b.world.Random() % uint64(total))
+	p := 0
+	for ; at >= counts[p].Int; p++ {
+		at -= counts[p].Int
+	}
+	m := b.Ring()
+	first, _ := m.SlotRange(ring.Partition(p))
+	from, to := ring.CursorAt(first), partitionEnd(m, ring.Partition(p))
+	cursor := from + ring.Cursor(b.world.Random()%uint64(to-from))
+	page, res := b.List(cursor, to, sampleKeys)
+	if res.Status == wire.OK && len(page.Keys) == 0 {
+		page, res = b.List(from, to, sampleKeys)
+	}
+	if res.Status != wire.OK || len(page.Keys) == 0 {
+		return page, res
+	}
+	// The cursor was most likely in an empty slot. The next slot may hold millions of keys, so sample within it
+	// instead of always returning its first.
+	if inner, res := b.sampleSlot(ring.SlotOf(page.Keys[0].Name)); res.Status == wire.OK && len(inner.Keys) > 0 {
+		return inner, res
+	}
+	return page, res
+}
+
+func (b *backend) sampleSlot(slot ring.Slot) (resp.Page, wire.Result) {
+	from, to := ring.CursorAt(slot), ring.CursorAt(slot+1)
+	page, res := b.List(from+ring.Cursor(b.world.Random()%uint64(to-from)), to, sampleKeys)
+	if res.Status == wire.OK && len(page.Keys) == 0 {
+		return b.List(from, to, sampleKeys)
+	}
+	return page, res
+}

@@ -1,0 +1,120 @@
+package node
+
+import (
+	"encoding/hex"
+
+	"shoal/internal/admin"
+	"shoal/internal/causal"
+	"shoal/internal/pubsub"
+	"shoal/internal/stats"
+	"shoal/ring"
+)
+
+// fillStatus adds the executor's state to a status.
+func (x *executor) fillStatus(st *stats.Status) {
+	current := x.book.current.Load()
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	m, now := x.member, x.clock.now()
+	st.Ready, st.Displaced, st.ClockOff, st.DiskFull = current != nil, x.service.refusal, m.Clock.Off(), m.Full()
+	st.Unsupported, st.FramesSent, st.Combined = m.Unsupported, x.framesSent, x.batches.combiner.Saved
+	st.Pending, st.PacePercent, st.MindsClients = m.Coord.Pending(), m.PacePercent(), m.MindsClients(now)
+	st.Coord, st.Sync, st.Compare = m.Coord.Stats, m.Syncer.Stats, m.Comparer.Stats
+	st.Handoff, st.GC, st.Close = m.Keeper.Stats, m.Collector.Stats, m.Retirer.Stats
+	st.CompareAgeMs, st.CompareDue = m.Comparer.Age(now), m.Comparer.Due(now)
+
+	topics := x.relay.topics
+	st.Relay, st.Channels = topics.Stats, topics.Count(pubsub.Channel)
+	st.Patterns, st.ShardChannels = topics.Count(pubsub.Pattern), topics.Count(pubsub.Shard)
+
+	es := x.store.Stats()
+	st.RowBytes, st.LogBytes, st.DiskBytes, st.DataBytes = es.MemoryBytes, es.LogBytes, es.DiskBytes, x.store.Data()
+	st.Rows, st.Tombstones, st.SiblingsKeys, st.SiblingsMax = es.Rows, es.Tombstones, es.SiblingsKeys, es.SiblingsMax
+	st.Hints, st.HintBytes, st.LogEntries, st.LogTrimmed = int(es.Hints), es.HintBytes, es.LogEntries, es.LogTrimmed
+	st.Unreadable, st.Evicted = es.Unreadable, x.evictor.evicted
+
+	syncs := m.FullSyncer.Progress()
+	st.FullSync = stats.FullSyncStatus{FullSyncStats: m.FullSyncer.Stats, Syncing: syncs.Syncing, Taken: syncs.Rows}
+	st.PendingTransfers = syncs.Syncing + m.Coord.View.PeersSyncing()
+	st.PartitionsLost, st.Retired = len(x.repairs.losses.recent(x.clock.wall())), len(m.Leaver.Holding())
+	if !x.service.closed && current != nil {
+		x.fillKeyCounts(st)
+		x.fillRingStatus(st, current)
+	}
+}
+
+// fillRingStatus adds the ring map and the peers. The lock is held.
+func (x *executor) fillRingStatus(st *stats.Status, current *ring.Map) {
+	m := x.member
+	for _, t := range m.Keeper.Targets() {
+		st.HintsFor = append(st.HintsFor, stats.HintTarget{
+			Name: x.book.nameOf(t.Node), Waiting: t.Waiting, Replayed: t.Replayed, Rejected: t.Rejected,
+		})
+	}
+	st.Cluster, st.Epoch, st.Moving = hex.EncodeToString(current.Cluster[:]), current.Epoch, current.Moving()
+	st.N, st.Partitions, st.Members, st.Live = current.N, current.Q, len(current.Members), 1
+	st.ReplicasInSync, st.Replicas = m.Syncer.InSyncCount()
+	for _, peer := range current.Members {
+		if peer.ID == x.self.ID {
+			continue
+		}
+		if m.Linked(peer.ID) {
+			st.Live++
+		}
+		st.Peers = append(st.Peers, stats.PeerStatus{
+			Name: peer.Name, ID: peer.ID.Hex(), Client: peer.Client, Peer: peer.Peer, Zone: peer.Zone,
+			Up: m.Linked(peer.ID), ClockOffsetMs: m.Clock.Lead(peer.ID),
+		})
+	}
+}
+
+// fillKeyCounts counts the keys of this node's replicas, and those that it coordinates. The lock is held.
+func (x *executor) fillKeyCounts(st *stats.Status) {
+	now, totalTTL := x.clock.wall(), [ring.Databases]int64{}
+	for _, p := range x.store.Partitions() {
+		st.OwnKeys += x.store.Count(p, now)
+		st.GCWaiting += x.store.Waiting(p)
+		expired := x.store.Expired(p, now)
+		if !x.member.Coord.View.Leads(p) {
+			continue
+		}
+		x.expired += expired
+		for db := range st.Databases {
+			keys, expiring, ttl := x.store.CountDatabase(p, db, now)
+			d := &st.Databases[db]
+			d.Keys, d.Expiring, totalTTL[db] = d.Keys+keys, d.Expiring+expiring, totalTTL[db]+ttl
+		}
+	}
+	st.Expired = x.expired
+	for db := range st.Databases {
+		d := &st.Databases[db]
+		d.AverageTTL = totalTTL[db] / max(1, d.Expiring)
+	}
+}
+
+// fillHoldings adds the state of the replicas to a report. It returns false if the node has no ring map.
+func (x *executor) fillHoldings(h *admin.Holdings, ready bool) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	m, now := x.member.Map(), x.clock.wall()
+	if m == nil {
+		return false
+	}
+	disk := x.store.Stats().DiskBytes
+	h.DiskBytes, h.Bytes, h.Held = &disk, x.store.Data(), x.store.liveKeys(now)
+	h.Keys, h.Waits = make([]int64, m.Q), x.member.Mover.Waits(x.member.FullSyncer)
+	for p := range ring.Partition(m.Q) {
+		h.Keys[p] = -1
+		if r := x.store.Replica(p); r != nil && !r.Partial() && !r.Syncing && r.Learner != causal.LearnerReady {
+			h.Keys[p] = x.store.Count(p, now)
+		}
+	}
+	inSync, all := x.member.Syncer.InSyncCount()
+	h.Lacking, h.Epoch, h.Lost = all-inSync, m.Epoch, x.repairs.losses.recent(now)
+	if !ready && x.service.refusal == "" { // the cluster is not "settled" before every node is ready
+		h.Lacking = max(h.Lacking, 1)
+	}
+	h.Syncing = x.member.FullSyncer.Progress().Syncing
+	x.member.FullSyncer.Taken(func(_ ring.Partition, rows int64) { h.Taken += rows })
+	return true
+}
