@@ -36,7 +36,7 @@ type grammar struct {
 	isFile func(path string) bool
 }
 
-var errTwoFiles = errors.New("serve wants one configuration file, or none")
+var errTwoFiles = errors.New("serve takes at most one configuration file")
 
 func (g grammar) parse(args []string) (line commandLine, err error) {
 	for len(args) > 0 && err == nil {

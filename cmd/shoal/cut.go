@@ -26,7 +26,7 @@ type network struct {
 	links map[*link]bool // the connections over the place of the cut
 }
 
-var errCut = errors.New("the network is cut")
+var errCut = errors.New("simulated network partition")
 
 // apart reports whether a cut would lie between a node and an address.
 func (w *network) apart(node int, addr string) bool {
@@ -139,7 +139,8 @@ func (w *network) obey(in io.Reader, out io.Writer) {
 		switch strings.TrimSpace(lines.Text()) {
 		case "cut":
 			w.set(true)
-			fmt.Fprintf(out, "cut: %s no longer hear %s\n", w.names(0, w.count/2), w.names(w.count/2, w.count))
+			fmt.Fprintf(out, "cut: network partition separates %s from %s\n",
+				w.names(0, w.count/2), w.names(w.count/2, w.count))
 		case "heal":
 			w.set(false)
 			fmt.Fprintln(out, "healed")

@@ -25,7 +25,8 @@ func TestACutLiesBetweenTheHalves(t *testing.T) {
 	}
 	var said strings.Builder
 	w.obey(strings.NewReader("cut\nwhat\n"), &said)
-	if want := "cut: n1 and n2 no longer hear n3 and n4\ntype cut or heal\n"; said.String() != want {
+	want := "cut: network partition separates n1 and n2 from n3 and n4\ntype cut or heal\n"
+	if said.String() != want {
 		t.Errorf("%s", said.String())
 	}
 	if _, err := link.Read(make([]byte, 1)); !errors.Is(err, net.ErrClosed) {

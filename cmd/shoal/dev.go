@@ -32,8 +32,8 @@ func devCommand() *cobra.Command {
 	var deadline time.Duration
 	c := checked(&cobra.Command{
 		Use: "dev", Short: "Run a cluster in this process, for trying things out",
-		Long: "Run a cluster in this process, for trying things out. Type cut to cut the network between its nodes " +
-			"in two, and heal to mend it.",
+		Long: "Run a cluster in this process, for trying things out. Type cut to split its nodes with a network " +
+			"partition, and heal to reconnect them.",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := fromEnvironment(c.Flags()); err != nil {
 				return wrong(err)
@@ -51,10 +51,10 @@ func devCommand() *cobra.Command {
 	c.Flags().IntVar(&nodes, "nodes", 3, "number of nodes")
 	c.Flags().IntVar(&port, "port", 6379, "client port of the first node; the others follow")
 	c.Flags().StringVar(&dir, "dir", "", "`directory` to keep the data in (default: a temporary one, removed at exit)")
-	c.Flags().BoolVar(&verbose, "verbose", false, "log what the nodes do")
-	c.Flags().DurationVar(&deadline, "deadline", node.DefaultTimeout, "`time` within which an operation is answered")
+	c.Flags().BoolVar(&verbose, "verbose", false, "show the nodes' logs")
+	c.Flags().DurationVar(&deadline, "deadline", node.DefaultTimeout, "`timeout` of an operation")
 	c.Flags().BoolVar(&secured, "tls", false,
-		"speak TLS with clients and between nodes, with certificates made in --dir")
+		"use TLS for clients and between nodes, with certificates generated in --dir")
 	return c
 }
 
@@ -66,7 +66,7 @@ func dev(
 	case nodes < 1 || nodes > 64:
 		return wrong(fmt.Errorf("--nodes %d: want 1 to 64", nodes))
 	case port < 1 || port+nodes-1+10000 > 65535:
-		return wrong(fmt.Errorf("--port %d: want a port that leaves room for the peer ports, 10000 above", port))
+		return wrong(fmt.Errorf("--port %d: too high: each peer port is the client port + 10000", port))
 	}
 	if dir == "" {
 		tmp, err := os.MkdirTemp("", "shoal-dev-")
@@ -94,8 +94,8 @@ func dev(
 	}
 	err := c.start(ctx, nodes)
 	if err == nil {
-		fmt.Fprintf(stdout, "\nConnect to any of them, for instance:\n  redis-cli -p %d%s\n  redis-cli -c -p %d%s\n"+
-			"Type cut to cut the network between the nodes in two, and heal to mend it. Ctrl-C stops the cluster.\n",
+		fmt.Fprintf(stdout, "\nConnect to any of them, for example:\n  redis-cli -p %d%s\n  redis-cli -c -p %d%s\n"+
+			"Type cut to simulate a network partition, and heal to end it. Ctrl-C stops the cluster.\n",
 			port, how, port+nodes-1, how)
 		readInBackground()
 		go c.network.obey(stdin, stdout)

@@ -20,24 +20,25 @@ var listDirectives = map[string]arity{
 // refusedDirectives are those of redis.conf that shoal does not have, and without which a node would let in whom it
 // should not, or have other data than its operator believes. Nothing is refused that is switched off.
 var refusedDirectives = map[string]string{
-	"loadmodule": "modules cannot be loaded here",
-	"replicaof":  "nodes have no master here, they join each other: see join",
-	"slaveof":    "nodes have no master here, they join each other: see join",
+	"loadmodule": "shoal does not support modules",
+	"replicaof":  "shoal has no master; nodes join each other: see join",
+	"slaveof":    "shoal has no master; nodes join each other: see join",
 
 	"databases":             "there are 16 databases here, 0 to 15",
-	"tls-auth-clients-user": "a certificate names no user here: see tls-auth-clients",
+	"tls-auth-clients-user": "shoal does not map certificates to users: see tls-auth-clients",
 
-	"cluster-announce-client-ipv4":     "say announce HOST:PORT, which clients are told",
-	"cluster-announce-client-ipv6":     "say announce HOST:PORT, which clients are told",
-	"cluster-announce-client-port":     "say announce HOST:PORT, which clients are told",
+	"cluster-announce-client-ipv4":     "use announce HOST:PORT to set the address announced to clients",
+	"cluster-announce-client-ipv6":     "use announce HOST:PORT to set the address announced to clients",
+	"cluster-announce-client-port":     "use announce HOST:PORT to set the address announced to clients",
 	"cluster-announce-client-tls-port": "say cluster-announce-tls-port",
 
 	"tls-key-file-pass": plainKey, "tls-client-key-file-pass": plainKey,
-	"tls-ca-cert-dir":      "say tls-ca-cert-file, which may hold many certificates",
-	"tls-client-cert-file": "a node shows the same certificate, tls-cert-file, to all",
-	"tls-client-key-file":  "a node shows the same certificate, tls-cert-file, to all",
-	"tls-replication":      "say tls-cluster yes: nodes copy data over the connections that it is about",
-	"tls-ciphers":          "what is safe is chosen by itself", "tls-ciphersuites": "what is safe is chosen by itself",
+	"tls-ca-cert-dir":      "use tls-ca-cert-file, which may hold several certificates",
+	"tls-client-cert-file": "a node uses tls-cert-file for all connections",
+	"tls-client-key-file":  "a node uses tls-cert-file for all connections",
+	"tls-replication":      "use tls-cluster yes, which also covers replication",
+	"tls-ciphers":          "shoal selects secure ciphers automatically",
+	"tls-ciphersuites":     "shoal selects secure ciphers automatically",
 }
 
 // harmless reports whether a refused directive says what is so in shoal, too.
@@ -49,7 +50,7 @@ func harmless(name, value string) bool {
 	return slices.Contains([]string{"", "no", "off", "0", "no one"}, strings.ToLower(value))
 }
 
-const plainKey = "keys with a password cannot be read: write the key without one, readable for this user alone"
+const plainKey = "encrypted keys are not supported: store the key without a password, readable only by this user"
 
 // ignoredDirectives are those of Redis 7 and 8 and of Valkey that have no meaning here: what they are about does not
 // exist in shoal, or is as it is. Who uses one is told so.

@@ -19,7 +19,7 @@ func initCommand() *cobra.Command {
 	var secured clientTLS
 	c := checked(&cobra.Command{
 		Use:   "init HOST:PEERPORT",
-		Short: "Tell a node that waits for others to found a cluster with those that are there",
+		Short: "Tell a waiting node to bootstrap a cluster with the nodes that it can reach",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := fromEnvironment(c.Flags()); err != nil {
 				return wrong(err)
@@ -38,11 +38,11 @@ func initCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(c.OutOrStdout(), "founded a cluster of %d: %s\n", len(names), strings.Join(names, ", "))
+			fmt.Fprintf(c.OutOrStdout(), "bootstrapped a cluster of %d: %s\n", len(names), strings.Join(names, ", "))
 			return nil
 		},
-	}, 1, 1, "init wants the peer address of one waiting node, host:peerport")
-	c.Flags().StringVar(&secret, "cluster-secret-file", "", "`file` with the secret that nodes share")
+	}, 1, 1, "init needs the peer address of one waiting node, host:peerport")
+	c.Flags().StringVar(&secret, "cluster-secret-file", "", "`file` with the cluster secret")
 	secured.add(c.Flags())
 	return c
 }

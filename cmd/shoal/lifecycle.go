@@ -35,8 +35,8 @@ func keepServing(ctx context.Context, s *settings, started func() bool) error {
 		return err
 	}
 	if o.Restored = o.Restored || copied; o.Restored {
-		o.Log.Warn("the data directory was restored from a copy: the node fetches what it lacks from the others "+
-			"before it answers alone", "dir", o.Dir)
+		o.Log.Warn("the data directory was restored from a copy: the node syncs with the others "+
+			"before it trusts its replicas", "dir", o.Dir)
 	}
 	for {
 		cause, err := runNode(ctx, s, started)
@@ -72,13 +72,13 @@ func runNode(ctx context.Context, s *settings, started func() bool) (cause, err 
 	notify("STATUS=waiting for the other nodes")
 	if o.Restored { // the store remembers it from now on
 		if err := markOrigin(o.Dir, filepath.Join(o.Dir, originFile)); err != nil {
-			o.Log.Error("the data directory will be taken for a copy at the next start, too", "err", err)
+			o.Log.Error("the data directory will be treated as a copy at the next start too", "err", err)
 		}
 	}
 	select {
 	case <-n.Ready():
 		o.Log.Info("ready", "clients", n.ClientAddr())
-		notify(daemon.SdNotifyReady + "\nSTATUS=serves clients at " + n.ClientAddr().String())
+		notify(daemon.SdNotifyReady + "\nSTATUS=serving clients at " + n.ClientAddr().String())
 		select {
 		case <-ctx.Done():
 		case cause = <-n.Failed():
@@ -113,7 +113,7 @@ func runNode(ctx context.Context, s *settings, started func() bool) (cause, err 
 // takes time, nothing needs an orderly stop yet, and the directory survives an interruption at any moment.
 func endsWhileStarting(ctx context.Context, log *slog.Logger) (started func() bool) {
 	return context.AfterFunc(ctx, func() {
-		log.Info("stopped while it was starting")
+		log.Info("stopped during start-up")
 		os.Exit(0)
 	})
 }

@@ -117,7 +117,7 @@ func TestNodesThatAreNoLongerMembersAreNotRestartedForEver(t *testing.T) {
 	inKubernetes("c")
 
 	b.kill()
-	a.await("it gave up b", func() bool { return strings.Contains(fmt.Sprint(do("RING", "FORCE", "b")), "go on: a") })
+	a.await("it gave up b", func() bool { return strings.Contains(fmt.Sprint(do("RING", "FORCE", "b")), "nodes: a") })
 	a.awaitReady(2)
 	if a.told("STOPPING=1") != 0 {
 		t.Errorf("RING FORCE told systemd that the node stops: %v", a.notified)

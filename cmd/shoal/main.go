@@ -101,7 +101,7 @@ func shoal() *cobra.Command {
 			if len(args) == 0 {
 				return nil
 			}
-			return wrong(fmt.Errorf("there is no command %q%s", args[0], orRather(c.SuggestionsFor(args[0]))))
+			return wrong(fmt.Errorf("unknown command %q%s", args[0], orRather(c.SuggestionsFor(args[0]))))
 		},
 		RunE: func(*cobra.Command, []string) error {
 			return wrong(errors.New("no command given: try shoal help"))

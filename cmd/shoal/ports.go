@@ -107,7 +107,7 @@ func (s *settings) clientAddresses() (port string, err error) {
 	present := slices.DeleteFunc(parseBind(s.bind), func(a bindAddress) bool {
 		missing := a.optional && !machineHas(a)
 		if missing && s.Changed("bind") {
-			s.Log.Info("this machine does not have an optional address of bind", "address", a.host)
+			s.Log.Info("skipping an optional bind address that this machine does not have", "address", a.host)
 		}
 		return missing
 	})
@@ -133,11 +133,11 @@ func (s *settings) peerAddresses(clientPort string, hasTCP bool) error {
 	case hasTCP:
 		n, err := strconv.Atoi(clientPort)
 		if err != nil || n+peerPortOffset > 65535 {
-			return fmt.Errorf("client port %s + 10000 is no port: say --peer", clientPort)
+			return fmt.Errorf("client port %s + 10000 is not a valid port: set --peer", clientPort)
 		}
 		o.Peer = net.JoinHostPort(e.clients[0].host, strconv.Itoa(n+peerPortOffset))
 	case len(o.Join) > 0 || o.Expect > 1 || o.AnnouncePeer != "":
-		return errors.New("a node without a TCP port for clients has none for other nodes either: set --peer HOST:PORT")
+		return errors.New("without a client TCP port there is no default peer port: set --peer HOST:PORT")
 	default:
 		o.Peer, o.AnnouncePeer = noAddress, noAddress
 		o.Log.Info("the node opens no TCP port, so other nodes cannot reach it: set --peer to use it in a cluster")

@@ -31,7 +31,8 @@ func (s *settings) warnOfRedisData(dataDir string) {
 	for _, dir := range dirs {
 		names := redisData(dir, s.Lookup("dbfilename").Value.String(), s.Lookup("appenddirname").Value.String())
 		if len(names) > 0 {
-			s.Log.Warn("the directory holds Redis's data, which is left alone and not read", "in", dir, "files", names,
+			s.Log.Warn("the directory holds Redis's data files, which shoal neither reads nor changes",
+				"in", dir, "files", names,
 				"dir", dataDir)
 		}
 	}

@@ -24,14 +24,14 @@ func ringCommand() *cobra.Command {
 	c := checked(&cobra.Command{
 		Use: "ring status | plan ... | commit | cancel | leave NODE | replace OLD NEW | forget NODE | weight NODE " +
 			"W | zone NODE Z | force LOST ...",
-		Short: "Show which nodes there are and what they own, and change it",
-		Long: "Show which nodes there are and what they own, and change it. Nodes join by themselves: see shoal " +
+		Short: "Show or change the nodes and the partitions that they own",
+		Long: "Show or change the nodes and the partitions that they own. Nodes join by themselves: see shoal " +
 			"serve --join. `plan` before " +
 			"another command shows what that would do.",
 		Example: "  shoal ring status --json\n  shoal ring status --wait --nodes 3 --timeout 2m\n" +
 			"  shoal ring plan leave n2\n  shoal ring leave n2 --wait\n  shoal ring replace n2 n5",
 		ValidArgs: commands,
-	}, 1, math.MaxInt, "ring wants a command: "+strings.Join(commands, ", "))
+	}, 1, math.MaxInt, "ring needs a command: "+strings.Join(commands, ", "))
 	var r ringRun
 	f := c.Flags()
 	f.BoolVar(&r.wait, "wait", false, "show progress until the ring has settled")
@@ -39,7 +39,7 @@ func ringCommand() *cobra.Command {
 	f.BoolVar(&r.json, "json", false, "print the status as JSON; with --wait, once the ring has settled")
 	f.IntVar(&r.nodes, "nodes", 0, "with --wait: also wait until the ring has at least this `number` of nodes "+
 		"(command line only)")
-	f.DurationVar(&r.timeout, "timeout", 0, "with --wait: exit with status 1 after this `time`, for instance 2m "+
+	f.DurationVar(&r.timeout, "timeout", 0, "with --wait: exit with status 1 after this `time`, for example 2m "+
 		"(default: never; command line only)")
 	c.RunE = r.run
 	return c
@@ -124,7 +124,7 @@ func command(name string, args ...string) []any {
 func pingCommand() *cobra.Command {
 	c := checked(&cobra.Command{
 		Use:   "ping",
-		Short: "Ask a node whether it serves clients: exit status 0 if it does",
+		Short: "Check whether a node serves clients: exit status 0 if it does",
 	}, 0, 0, "")
 	ask := asks(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -150,9 +150,9 @@ type asker struct {
 func asks(c *cobra.Command) *asker {
 	a, f := &asker{flags: pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)}, c.Flags()
 	f.StringVar(&a.at, "at", "127.0.0.1:6379", "client address of any node, `host:port`")
-	f.StringVar(&a.user, "as", "", "`user` to connect as (default: the one called default)")
-	f.StringVar(&a.password, "requirepass", "", "`password` that clients need")
-	f.StringVar(&a.keyfile, "requirepass-file", "", "`file` with the password that clients need")
+	f.StringVar(&a.user, "as", "", "`user` to connect as (default: the default user)")
+	f.StringVar(&a.password, "requirepass", "", "client `password`")
+	f.StringVar(&a.keyfile, "requirepass-file", "", "`file` with the client password")
 	a.secured.add(f)
 	a.flags.AddFlagSet(f)
 	return a

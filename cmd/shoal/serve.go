@@ -20,8 +20,8 @@ func serveCommand() *cobra.Command {
 		Long: "Run one node. With empty data directories, N nodes that are told to join each other form a cluster " +
 			"together; without --join and --expect a node is a cluster of one.\n\nThe arguments are those of " +
 			"redis-server: FILE has the form of redis.conf, - reads more of it from standard input, and each flag " +
-			"is a directive with all words up to the next flag. The command line counts before the environment, " +
-			"and that before the file.",
+			"is a directive with all words up to the next flag. The command line overrides the environment, " +
+			"which overrides the file.",
 		Example: "  shoal serve\n  shoal serve /etc/redis/redis.conf --port 7000\n" +
 			"  shoal serve --bind 127.0.0.1 ::1 --user app on '>secret' '~cart:*' +@all\n" +
 			"  shoal serve --cluster-secret-file secret --join 10.0.0.1,10.0.0.2,10.0.0.3 --expect 3",
@@ -81,10 +81,10 @@ func serve(c *cobra.Command, s *settings) error {
 	o.Log, o.LogLevel = newLog(c.ErrOrStderr(), level)
 	defer surviveHangups(o.Log)()
 	if names := s.ignored(); len(names) > 0 {
-		o.Log.Warn("these settings of Redis have no meaning here", "names", strings.Join(names, " "))
+		o.Log.Warn("ignoring Redis settings that do not apply to shoal", "names", strings.Join(names, " "))
 	}
 	if names := strangers(knownVariables(c.Root()), os.Environ()); len(names) > 0 {
-		o.Log.Warn("these variables are no settings of shoal", "names", strings.Join(names, " "))
+		o.Log.Warn("ignoring environment variables that are not shoal settings", "names", strings.Join(names, " "))
 	}
 	started := endsWhileStarting(c.Context(), o.Log)
 	if err := s.finish(); err != nil {

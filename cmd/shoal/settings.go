@@ -60,76 +60,77 @@ func newSettings() *settings {
 	o := &s.Options
 	o.Log = slog.New(slog.DiscardHandler) // until the level is known
 	s.StringVar(&o.Name, "name", "",
-		"`name` of this node, unique in the cluster (default: the one in its data directory, else the host's)")
+		"`name` of this node, unique in the cluster (default: the one in its data directory, or the host name)")
 	s.StringVar(&s.bind, "bind", defaultBind, "`addresses` to listen on, separated by spaces: * is all of IPv4, "+
-		"::* all of IPv6, one written -ADDRESS may be missing, and \"\" is none")
+		"::* all of IPv6, -ADDRESS is optional, and \"\" is none")
 	s.Uint16Var(&s.port, "port", 6379, "`port` for clients; 0: only --unixsocket or --tls-port")
 	s.StringVar(&s.listen, "listen", "", "`host:port` for clients: --bind and --port in one")
-	s.StringVar(&o.Socket, "unixsocket", "", "`path` of a socket for clients on this machine, beside the port")
-	s.StringVar(&s.socketMode, "unixsocketperm", "", "`mode` of that socket, for instance 770")
+	s.StringVar(&o.Socket, "unixsocket", "", "`path` of a Unix socket for clients, in addition to the port")
+	s.StringVar(&s.socketMode, "unixsocketperm", "", "`mode` of that socket, for example 770")
 	s.StringVar(&o.Peer, "peer", "", "`host:port` for nodes, TCP and UDP (default: client port + 10000)")
 	s.StringVar(&o.Dir, "dir", "shoal-data", "`directory` of this node's data and identity")
 	s.StringSliceVar(&o.Join, "join", nil, "`host:peerport` of the nodes to form a cluster with, or to join, "+
 		"separated by commas; this node may be among them")
-	s.IntVar(&o.Expect, "expect", 0, "`how many` nodes with empty data directories form the cluster together")
+	s.IntVar(&o.Expect, "expect", 0, "`number` of new nodes that bootstrap the cluster together")
 	s.BoolVar(&o.Staged, "staged", false,
-		"join a cluster, but take no data before an operator types ring commit, or replaces another node by this one")
+		"join a cluster, but take no partitions until shoal ring commit or shoal ring replace")
 	s.StringVar(&o.Announce, "announce", "",
-		"`host:port` that clients are told (default: --listen, or this machine's address)")
+		"`host:port` announced to clients (default: --listen, or this machine's address)")
 	s.StringVar(&o.AnnouncePeer, "announce-peer", "",
-		"`host:port` that nodes are told (default: --peer, or this machine's address)")
-	s.StringVar(&o.Zone, "zone", "", "failure `domain`: copies are spread over zones")
+		"`host:port` announced to other nodes (default: --peer, or this machine's address)")
+	s.StringVar(&o.Zone, "zone", "", "failure `domain`: replicas are spread across zones")
 	s.Uint32Var(&o.Weight, "weight", 1, "`share` of the load relative to the other nodes")
-	s.IntVar(&o.N, "n", 0, "`copies` of each key, fixed when the cluster is founded (default 3)")
-	s.IntVar(&o.R, "r", node.DefaultR, "`owners` that must answer a read")
-	s.IntVar(&o.W, "w", node.DefaultW, "`owners` that must have a write before it is acknowledged")
+	s.IntVar(&o.N, "n", 0, "`replicas` of each key, fixed at bootstrap (default 3)")
+	s.IntVar(&o.R, "r", node.DefaultR, "read quorum: `owners` that must answer a read")
+	s.IntVar(&o.W, "w", node.DefaultW, "write quorum: `owners` that must store a write before it is acknowledged")
 	s.StringVar(&s.fsync, "appendfsync", "everysec",
-		"when writes are forced to the disk: `always`, one (of the copies), everysec or no")
+		"fsync `policy`: always, one (on one replica), everysec or no")
 	s.Var((*size)(&o.MemoryBytes), "memory",
-		"`memory` for rows, for instance 512mb or 4gb (default: a quarter of the container's or the machine's)")
+		"`memory` for rows, for example 512mb or 4gb (default: a quarter of the container's or the machine's)")
 	s.Var((*size)(&o.MaxMemory), "maxmemory",
-		"`data` that this node may hold, in memory or not, for instance 10gb (default: no limit)")
+		"maximum `size` of the data on this node, in memory or on disk, for example 10gb (default: no limit)")
 	s.StringVar(&o.MemoryPolicy, "maxmemory-policy", "noeviction",
-		"`which` keys are evicted beyond that: allkeys-lru and the other names of Redis")
+		"eviction `policy` at maxmemory, as in Redis, for example allkeys-lru")
 	s.BoolVar(&o.Strict, "strict", false,
-		"refuse reads that fewer than R owners can answer, and writes that fewer than W owners can take: no hints")
-	s.Var((*size)(&o.HintBytes), "hints-max", "`disk` for hints, for instance 10gb (default: a tenth of the disk)")
+		"strict quorums: fail a read without R owners and a write without W owners, instead of using hints")
+	s.Var((*size)(&o.HintBytes), "hints-max",
+		"disk `space` for hints, for example 10gb (default: a tenth of the disk)")
 	s.Var((*size)(&o.LogKeepBytes), "log-max",
-		"`disk` for log entries that an owner still lacks (default: a tenth of the disk)")
+		"disk `space` for log entries that an owner still lacks (default: a tenth of the disk)")
 	s.BoolVar(&o.Restored, "restored", false,
 		"the data directory was restored from a copy (detected automatically on Linux)")
 	s.BoolVar(&o.Isolated, "isolated", false,
 		"open a copy of a data directory as a cluster of its own that never contacts the original's members")
-	s.BoolVar(&o.NoLoop, "no-loop", false, "serve each connection by a goroutine of its own, not all by one loop: "+
-		"more CPU per operation, but more than one core")
+	s.BoolVar(&o.NoLoop, "no-loop", false, "use a goroutine per connection instead of one event loop: "+
+		"more CPU per operation, but it can use several cores")
 	s.DurationVar(&o.Timeout, "deadline", node.DefaultTimeout,
-		"`time` within which an operation is answered; --timeout with a unit, such as 500ms, sets it too")
-	s.DurationVar(&o.ReadLease, "read-lease", node.DefaultReadLease, "for `how long` at a time the owners of a key "+
-		"let the first of them answer reads alone; a write may wait that long after a node has vanished (0: never)")
+		"`timeout` of an operation; --timeout with a unit, such as 500ms, sets it too")
+	s.DurationVar(&o.ReadLease, "read-lease", node.DefaultReadLease, "`duration` of the lease under which a key's "+
+		"coordinator answers reads alone; a write may wait this long after a node fails (0: no leases)")
 	s.DurationVar(&s.compare, "compare-every", node.DefaultCompareEvery,
-		"`how often` replicas are compared with each other (0: never)")
+		"`interval` of hash-based anti-entropy between replicas (0: never)")
 	s.StringVar(&o.Password, "requirepass", "",
-		"the clients' `password`; others on this machine may see it here: better in a file")
+		"client `password`; other users of this machine can see flags, so prefer --requirepass-file")
 	s.StringVar(&s.passwordFile, "requirepass-file", "",
-		"`file` with the clients' password; one written -FILE may be missing")
+		"`file` with the client password; -FILE is optional")
 	s.StringVar(&s.secretFile, "cluster-secret-file", "",
-		"`file` with the secret that nodes share; one written -FILE may be missing")
+		"`file` with the cluster secret; -FILE is optional")
 	s.StringVar(&s.acceptSecretFile, "cluster-secret-accept-file", "",
-		"`file` with a second cluster secret that is accepted during a rotation; one written -FILE may be missing")
+		"`file` with a second cluster secret that is accepted during a rotation; -FILE is optional")
 	s.StringVar(&s.aclFile, "aclfile", "", "`file` with the users, in place of lines that begin with user: see ACL "+
 		"SAVE; a relative path starts at --dir")
 	s.StringArray("user", nil,
-		"`user` and its ACL rules, as in redis.conf: 'alice on >secret ~cart:* +@read'; any number of times")
+		"`user` and its ACL rules, as in redis.conf: 'alice on >secret ~cart:* +@read'; repeatable")
 	s.StringArray("rename-command", nil,
-		"`command` and its new name, or \"\" to disable it: --rename-command FLUSHALL \"\"; any number of times")
+		"`command` and its new name, or \"\" to disable it: --rename-command FLUSHALL \"\"; repeatable")
 	s.StringArray("include", nil, "configuration `file`, or a pattern of files, to read at this point")
 	s.tls.add(s.FlagSet)
 	s.cluster.add(s.FlagSet)
-	s.StringVar(&s.whenRemoved, "when-removed", "auto", "`what` the process does once the node is no longer a "+
+	s.StringVar(&s.whenRemoved, "when-removed", "auto", "`action` when the node is no longer a "+
 		"member: exit, wait (alive but not ready), or auto (wait in Kubernetes and as a container's first process)")
 	s.StringVar(&o.HTTP, "http", "", "`host:port` of /metrics, /healthz, /readyz and /status.json")
 	s.BoolVar(&s.pprof, "pprof", true, "serve Go's profiler at /debug/pprof on the --http port")
-	s.StringVar(&s.level, "loglevel", "notice", "`least` that is logged: debug, verbose, notice, warning or nothing")
+	s.StringVar(&s.level, "loglevel", "notice", "log `level`: debug, verbose, notice, warning or nothing")
 
 	trial := resp.NewServer(resp.Options{})
 	for _, p := range resp.Changeable() {
@@ -148,7 +149,7 @@ func newSettings() *settings {
 		})
 	}
 	for _, name := range strings.Fields(ignoredDirectives) {
-		s.hidden(name, "", kindIgnored, "no meaning here", func(string) error { return nil })
+		s.hidden(name, "", kindIgnored, "ignored by shoal", func(string) error { return nil })
 	}
 	return s
 }
@@ -203,7 +204,7 @@ func (s *settings) finish() (err error) {
 	}
 	for name, v := range map[string]int{"r": o.R, "w": o.W} {
 		if s.Changed("n") && s.Changed(name) && v > o.N {
-			return fmt.Errorf("--%s=%d cannot be more than --n=%d: there are no more copies", name, v, o.N)
+			return fmt.Errorf("--%s=%d cannot be more than --n=%d: a key has only N replicas", name, v, o.N)
 		}
 	}
 	if o.Timeout <= 0 {

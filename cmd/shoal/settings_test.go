@@ -80,14 +80,14 @@ func TestARedisConfStartsANode(t *testing.T) {
 
 func TestWhatIsWrongIsSaidInOneSentence(t *testing.T) {
 	for _, c := range []struct{ file, want string }{
-		{"port 1\nmaxmemroy 1gb", "line 2: maxmemroy: there is no such directive: is it maxmemory?"},
-		{"port", "line 1: port: it wants a value"},
+		{"port 1\nmaxmemroy 1gb", "line 2: maxmemroy: unknown directive: is it maxmemory?"},
+		{"port", "line 1: port: it needs a value"},
 		{"port many", `line 1: port: "many": must be a non-negative integer`},
 		{"maxmemory much", `line 1: maxmemory: "much": want a size such as 512mb or 4gb`},
 		{"timeout -1", `line 1: timeout: "-1": argument must be between 0 and 2147483647 inclusive`},
-		{"replicaof 10.0.0.1 6379", "nodes have no master here, they join each other: see join"},
+		{"replicaof 10.0.0.1 6379", "shoal has no master; nodes join each other: see join"},
 		{"databases 17", "there are 16 databases here, 0 to 15"},
-		{"aclfile x\nuser alice on", "say aclfile, or lines that begin with user, and not both"},
+		{"aclfile x\nuser alice on", "use either aclfile or user directives, not both"},
 		{"requirepass \"x", "line 1: unbalanced quotes"},
 		{"include none.conf", "none.conf: no such file"},
 		{"loglevel loud\nw 0", "--w must be at least 1"},
@@ -194,10 +194,10 @@ func TestConfigRewriteKeepsTheFileAndItsMode(t *testing.T) {
 
 func TestWrongUsageIsToldFromFailure(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
-		{"", "no command given: try shoal help"}, {"bake", `there is no command "bake"`},
-		{"serv", `there is no command "serv": is it serve?`},
+		{"", "no command given: try shoal help"}, {"bake", `unknown command "bake"`},
+		{"serv", `unknown command "serv": is it serve?`},
 		{"serve --bogus", "unknown flag: --bogus"}, {"dev now", `unexpected argument "now"`},
-		{"serve a b", "serve wants one configuration file, or none"},
+		{"serve a b", "serve takes at most one configuration file"},
 	} {
 		root := shoal()
 		root.SetArgs(strings.Fields(c.args))

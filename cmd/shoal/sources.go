@@ -159,7 +159,7 @@ func (s *settings) read(name string, r io.Reader, by source, depth int) error {
 		return err
 	}
 	if len(text) > maxFileBytes {
-		return fmt.Errorf("%s is larger than %d MiB, which no configuration file is", name, maxFileBytes>>20)
+		return fmt.Errorf("%s is larger than %d MiB, too large for a configuration file", name, maxFileBytes>>20)
 	}
 	list, err := conf.Parse(string(text))
 	if err != nil {
@@ -184,7 +184,7 @@ func (s *settings) unknown(d conf.Directive) error {
 	if name == "" || guess == "" && len(d.Args) == 0 {
 		return errors.New("the line does not begin with a directive")
 	}
-	return fmt.Errorf("%s: there is no such directive%s", name, guess)
+	return fmt.Errorf("%s: unknown directive%s", name, guess)
 }
 
 // includeAll reads files, and those that fit a pattern such as /etc/shoal/*.conf: none is no error then, as in Redis.
@@ -233,7 +233,7 @@ func (s *settings) arity(name string) arity {
 func (s *settings) take(d conf.Directive, by source, depth int) error {
 	switch takes := s.arity(d.Name); {
 	case len(d.Args) == 0 && takes != anyWords:
-		return errors.New("it wants a value")
+		return errors.New("it needs a value")
 	case len(d.Args) > 1 && (takes == oneWord || takes == optionalYesNo):
 		return errors.New("wrong number of arguments: quote a value that has spaces, and put a comment on a line " +
 			"of its own")

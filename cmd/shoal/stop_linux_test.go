@@ -48,7 +48,7 @@ func TestAStartEndsWhenAsked(t *testing.T) {
 	if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	if err := cmd.Wait(); err != nil || !strings.Contains(said.String(), "while it was starting") {
+	if err := cmd.Wait(); err != nil || !strings.Contains(said.String(), "during start-up") {
 		t.Fatalf("%v: %s", err, said.String())
 	}
 }

@@ -24,18 +24,18 @@ type tlsFlags struct {
 
 func (t *tlsFlags) add(f *pflag.FlagSet) {
 	f.IntVar(&t.port, "tls-port", 0,
-		"`port` for clients that speak TLS, on the addresses of --bind; with --port 0 the only one")
+		"`port` for TLS clients, on the addresses of --bind; with --port 0 the only one")
 	f.StringVar(&t.files.Cert, "tls-cert-file", "",
-		"`file` with the certificate of this node, PEM; read again when it changes")
-	f.StringVar(&t.files.Key, "tls-key-file", "", "`file` with its key, PEM, without a password")
+		"`file` with this node's certificate (PEM); reloaded when it changes")
+	f.StringVar(&t.files.Key, "tls-key-file", "", "`file` with the certificate's key (PEM), without a password")
 	f.StringVar(&t.files.CA, "tls-ca-cert-file", "",
-		"`file` with the certificates of the authorities that clients' and nodes' must come from, PEM")
-	f.StringVar(&t.auth, "tls-auth-clients", "yes", "`whether` clients must show a certificate: yes, no or optional")
+		"`file` with the CA certificates (PEM) that verify clients and nodes")
+	f.StringVar(&t.auth, "tls-auth-clients", "yes", "client certificate `requirement`: yes, no or optional")
 	f.StringVar(&t.protocols, "tls-protocols", "",
-		"`versions` that clients may speak: TLSv1.2, TLSv1.3 or, by default, both")
+		"TLS `versions` that clients may use: TLSv1.2, TLSv1.3 or, by default, both")
 	f.StringVar(&t.cluster, "tls-cluster", "no",
-		"`whether` nodes speak TLS with each other: yes, no or optional (with those that can)")
-	f.IntVar(&t.announce, "cluster-announce-tls-port", 0, "TLS `port` that clients are told (default: --tls-port)")
+		"TLS `mode` between nodes: yes, no or optional (with the nodes that support it)")
+	f.IntVar(&t.announce, "cluster-announce-tls-port", 0, "TLS `port` announced to clients (default: --tls-port)")
 }
 
 // options reads the certificates, if there are any.
@@ -65,11 +65,11 @@ type clientTLS struct {
 }
 
 func (c *clientTLS) add(f *pflag.FlagSet) {
-	f.BoolVar(&c.on, "tls", false, "speak TLS with the node")
+	f.BoolVar(&c.on, "tls", false, "connect with TLS")
 	f.StringVar(&c.files.CA, "cacert", "",
-		"`file` with the certificates of the authorities that the node's must come from, PEM (default: the system's)")
-	f.StringVar(&c.files.Cert, "cert", "", "`file` with a certificate to show, PEM")
-	f.StringVar(&c.files.Key, "key", "", "`file` with its key, PEM")
+		"`file` with the CA certificates (PEM) that verify the node (default: the system's)")
+	f.StringVar(&c.files.Cert, "cert", "", "`file` with a client certificate (PEM)")
+	f.StringVar(&c.files.Key, "key", "", "`file` with the certificate's key (PEM)")
 }
 
 // client is for the ports of clients. Nil: no TLS.
@@ -86,7 +86,7 @@ func (c *clientTLS) member() (o node.TLS, err error) {
 		return o, nil
 	}
 	if c.files.CA == "" || c.files.Cert == "" || c.files.Key == "" {
-		return o, errors.New("nodes that speak TLS with each other want a certificate: set --cacert, --cert and --key")
+		return o, errors.New("TLS between nodes needs a certificate: set --cacert, --cert and --key")
 	}
 	o.Cluster = tcp.Sealed
 	o.Certificates, err = secure.Open(c.files, secure.Clients{}, nil)

@@ -34,7 +34,7 @@ func (s *settings) users(commands *resp.Table) error {
 // findACLFile looks for a relative path in --dir, as Redis does. Redis's default for that is the working directory.
 func (s *settings) findACLFile() error {
 	if len(s.Users) > 0 {
-		return errors.New("say aclfile, or lines that begin with user, and not both")
+		return errors.New("use either aclfile or user directives, not both")
 	}
 	path := s.aclFile
 	if inDir := filepath.Join(s.Dir, path); !filepath.IsAbs(path) && (s.Changed("dir") || isFile(inDir)) {

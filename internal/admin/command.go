@@ -148,7 +148,7 @@ func (o *Operator) parseChange(m *ring.Map, args []string) (s change, err error)
 func named(m *ring.Map, name string) (ring.Member, error) {
 	i := slices.IndexFunc(m.Members, func(x ring.Member) bool { return x.Name == name || x.ID.Hex() == name })
 	if i < 0 {
-		return ring.Member{}, fmt.Errorf("no node of this cluster is named %q; the nodes are %s", name, Names(m.Members))
+		return ring.Member{}, fmt.Errorf("no node of this cluster is named %q; it has %s", name, Names(m.Members))
 	}
 	return m.Members[i], nil
 }

@@ -66,7 +66,7 @@ func (o *Operator) lostMembers(m *ring.Map, lost []string) (gone []ring.NodeID, 
 	}
 	switch {
 	case len(alive) > 0:
-		return nil, fmt.Errorf("only lost nodes can be removed by force, but these are alive: %s", strings.Join(alive, ", "))
+		return nil, fmt.Errorf("RING FORCE is for lost nodes, but these are alive: %s", strings.Join(alive, ", "))
 	case len(silent) > 0:
 		return nil, fmt.Errorf("%s cannot be reached either: start it, or name it as lost too",
 			strings.Join(silent, ", "))

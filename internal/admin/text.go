@@ -70,7 +70,8 @@ func (s *survey) plan(next *ring.Map) string {
 			formatBytes(s.bytes(has.keys)), formatBytes(s.bytes(will.keys)))
 	}
 	_ = t.Flush()
-	fmt.Fprintf(&b, "%d of %d replicas move: %d keys, %s", move.replicas, all, move.keys, formatBytes(s.bytes(move.keys)))
+	fmt.Fprintf(&b, "%d of %d replicas move: %d keys, %s", move.replicas, all, move.keys,
+		formatBytes(s.bytes(move.keys)))
 	if longest >= 1 {
 		fmt.Fprintf(&b, ", in %s or more", formatSeconds(int64(longest)))
 	}
@@ -148,8 +149,8 @@ func (x progress) String() string {
 func (x progress) lines() string {
 	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\n"+
 		"leaving:%d\nsilent:%d\nbehind:%d\nlost:%d\n",
-		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fullSyncs, x.retired, x.leaving,
-		x.silent, x.behind, x.lost)
+		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fullSyncs, x.retired,
+		x.leaving, x.silent, x.behind, x.lost)
 }
 
 func formatBytes(n float64) string {

@@ -107,7 +107,8 @@ func (c *configuration) ignoredSettings() []stats.IgnoredSetting {
 	return []stats.IgnoredSetting{}
 }
 
-// fixedParameters returns the fixed parameters of CONFIG GET. The ring's values replace those that the node was started with.
+// fixedParameters returns the read-only parameters of CONFIG GET. The ring's values replace those that the node was
+// started with.
 func (c *configuration) fixedParameters(o *Options) []resp.InfoField {
 	_, port, _ := net.SplitHostPort(o.Listen)
 	fields := append(slices.Clone(o.Shown), []resp.InfoField{

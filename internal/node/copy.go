@@ -17,8 +17,8 @@ import (
 var ErrDuplicate = errors.New("another process is running as this node")
 
 func (o *Options) duplicateOf(addr string) error {
-	return fmt.Errorf("%w (%s at %s), so %s is a copy of its data directory. To read the copy, start it with "+
-		"--isolated; to move the node here, stop the other process first", ErrDuplicate, o.Name, addr, o.Dir)
+	return fmt.Errorf("%w (%s at %s), on a copy of %s or on its original: stop one of the two, or start the "+
+		"copy with --isolated", ErrDuplicate, o.Name, addr, o.Dir)
 }
 
 // origin is what a starting member knows about where its data directory comes from.
@@ -55,6 +55,7 @@ func (o origin) isolate(store metaStore, id *identity, random func() uint64) (*r
 			"give --dir the copy", o.opts.Dir)
 	}
 	if done, _ := store.Meta(metaIsolated); done != nil {
+		id.Seeds = nil
 		return o.ring, nil
 	}
 	if !o.mayBeCopy() {

@@ -163,7 +163,7 @@ func (x *evictor) chooseVictims() (ops []wire.Op) {
 	if where.rows == 0 {
 		return nil
 	}
-	each := max(1, x.store.Data()/max(1, x.store.liveKeys(x.clock.wall())))
+	each := max(1, x.store.Data()/max(1, liveKeys(x.store.Store, x.clock.wall())))
 	owners := int64(min(x.member.Map().N, len(x.member.Map().Members))) // they all evict the same share
 	chosen := map[string]bool{}
 	for want := min(maxEvicted, over/each/owners+1); want > 0; want-- {

@@ -105,12 +105,18 @@ func (n *Node) start() error {
 
 // openDataDir opens the store and loads what the node remembers of itself and its cluster.
 func (n *Node) openDataDir() (from origin, err error) {
-	if n.opts.Isolated {
-		n.opts.Join, n.opts.Expect = nil, 0
-	}
 	n.opts.Restored = n.opts.Restored || wasRolledBack(engine.Options{FS: n.world.FS, Dir: n.opts.Dir})
 	if n.store, err = openStore(n.env); err != nil {
 		return from, err
+	}
+	if mark, _ := n.store.Meta(metaIsolated); mark != nil { // isolation is permanent, with or without the flag
+		n.opts.Isolated = true
+	}
+	if n.opts.Isolated {
+		if len(n.opts.Join) > 0 {
+			n.log.Warn("ignoring --join: the data directory is an isolated copy", "dir", n.opts.Dir)
+		}
+		n.opts.Join, n.opts.Expect = nil, 0
 	}
 	var m *ring.Map
 	if n.id, m, err = loadIdentity(n.store.Store, n.opts, n.world.Random); err != nil {

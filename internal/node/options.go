@@ -172,7 +172,7 @@ func (o *Options) applyDefaults() error {
 	if o.Peer == "" {
 		n, err := strconv.Atoi(port)
 		if err != nil || n+admin.PeerPortOffset > 65535 {
-			return fmt.Errorf("client port %s + %d is not a valid port: set the peer address", port, admin.PeerPortOffset)
+			return fmt.Errorf("client port %s + %d is not a valid port: set --peer", port, admin.PeerPortOffset)
 		}
 		o.Peer = net.JoinHostPort(host, strconv.Itoa(n+admin.PeerPortOffset))
 	}

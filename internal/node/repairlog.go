@@ -57,7 +57,7 @@ func (s *fullSyncSeries) observe(now int64, syncing int, counters handoff.FullSy
 // report logs what has begun or ended.
 func (l *repairLog) report(now int64) {
 	l.reportSiblings(now)
-	l.losses.record(now, l.clock.wall(), l.member.FullSyncer.TakeLost)
+	l.losses.record(now, l.clock.wall(), l.takeLost)
 	for _, key := range l.member.Comparer.TakeResorted() {
 		l.log.Error("a key was corrupt on its only owner, and now has an older value or none; write it again",
 			"key", key[:min(len(key), keyShown)])
@@ -72,6 +72,16 @@ func (l *repairLog) report(now int64) {
 		from := l.fullSyncs.start
 		l.log.Info("full sync finished", "replicas", counters.Ended-from.Ended, "rows", counters.Rows-from.Rows)
 	}
+}
+
+// takeLost returns the partitions that have newly lost every replica. An isolated copy starts without the partitions
+// that its original did not own, which is not a loss.
+func (l *repairLog) takeLost() []ring.Partition {
+	lost := l.member.FullSyncer.TakeLost()
+	if len(lost) > 0 && l.opts.Isolated && len(l.member.Map().Members) == 1 {
+		return nil
+	}
+	return lost
 }
 
 func (l *repairLog) reportSiblings(now int64) {

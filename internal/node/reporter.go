@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -54,8 +55,8 @@ func (r *reporter) loading() string {
 }
 
 // notReady explains why the next node of a rolling restart must not be stopped yet; /readyz answers 503 with it. It is
-// empty once this node's replicas have caught up and are on its disk. From then on the node stays ready whatever
-// happens to its peers, so that one failure does not take every node out of a load balancer.
+// empty once this node reaches a write quorum and its replicas have caught up and are on its disk. From then on the
+// node stays ready whatever happens to its peers, so that one failure does not take every node out of a load balancer.
 func (r *reporter) notReady() string {
 	why, wasReady, x := r.loading(), r.wasReady.Load(), r.exec
 	if why != "" {
@@ -67,7 +68,9 @@ func (r *reporter) notReady() string {
 			why = "the node is stopping"
 		}
 		if why == "" && !wasReady {
-			why = describeBacklog(x.member.Backlog(r.clock.now()), x.book.nameOf)
+			_, w := r.config.tunables.quorums()
+			why = cmp.Or(describeBacklog(x.member.Backlog(r.clock.now()), x.book.nameOf),
+				describeMissingQuorum(x.member.Map(), r.self.ID, w, x.member.Linked))
 		}
 	})
 	if why != "" || wasReady {
@@ -91,6 +94,24 @@ func describeBacklog(b member.Backlog, nameOf func(ring.NodeID) string) string {
 			nameOf(b.Awaited))
 	}
 	return why
+}
+
+// describeMissingQuorum says why the node cannot reach a write quorum; "" if it can.
+func describeMissingQuorum(m *ring.Map, self ring.NodeID, w int, connected func(ring.NodeID) bool) string {
+	members, reachable := 0, 0
+	for _, x := range m.Members {
+		if x.State != ring.Lost {
+			members++
+		}
+		if x.ID == self || connected(x.ID) {
+			reachable++
+		}
+	}
+	if need := min(w, m.N, members); reachable < need {
+		return fmt.Sprintf("only %d of %d members can be reached, and a write needs %d: see the log for the cause",
+			reachable, members, need)
+	}
+	return ""
 }
 
 func (r *reporter) status() stats.Status {

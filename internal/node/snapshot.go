@@ -101,7 +101,7 @@ func (x *executor) fillHoldings(h *admin.Holdings, ready bool) bool {
 		return false
 	}
 	disk := x.store.Stats().DiskBytes
-	h.DiskBytes, h.Bytes, h.Held = &disk, x.store.Data(), x.store.liveKeys(now)
+	h.DiskBytes, h.Bytes, h.Held = &disk, x.store.Data(), liveKeys(x.store.Store, now)
 	h.Keys, h.Waits = make([]int64, m.Q), x.member.Mover.Waits(x.member.FullSyncer)
 	for p := range ring.Partition(m.Q) {
 		h.Keys[p] = -1

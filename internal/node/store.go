@@ -122,22 +122,16 @@ func (s *store) Renew(p ring.Partition) error {
 	return s.Store.Renew(p)
 }
 
-// hasHints reports whether the store holds writes for other nodes, which keeps a leaving node from stopping.
-func (s *store) hasHints() bool {
-	hints, _ := s.HintStats()
-	return hints > 0
-}
-
 // liveKeys counts the live keys of all replicas.
-func (s *store) liveKeys(now int64) (keys int64) {
+func liveKeys(s *engine.Store, now int64) (keys int64) {
 	for _, p := range s.Partitions() {
 		keys += s.Count(p, now)
 	}
 	return keys
 }
 
-// contents counts everything that erasing the store would lose.
-func (s *store) contents(now int64) discovery.Contents {
+// contentsOf counts everything that erasing the store would lose.
+func contentsOf(s *engine.Store, now int64) discovery.Contents {
 	hints, _ := s.HintStats()
-	return discovery.Contents{Keys: s.liveKeys(now), Tombstones: s.Stats().Tombstones, Hints: int64(hints)}
+	return discovery.Contents{Keys: liveKeys(s, now), Tombstones: s.Stats().Tombstones, Hints: int64(hints)}
 }

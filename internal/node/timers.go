@@ -120,7 +120,10 @@ func (x *executor) proposeMove(now int64) {
 	if knownBy != nil && moves.MayEnd(now, func(id ring.NodeID) bool { return knownBy[id] }) {
 		x.tasks.fail(ErrLeft)
 	}
-	next, step := moves.Next(now, x.store.hasHints)
+	next, step := moves.Next(now, func() bool { // a leaving node stays while it holds writes for others
+		hints, _ := x.store.HintStats()
+		return hints > 0
+	})
 	if next == nil || x.member.Propose(now, next) != nil { // an error means that another change is in progress
 		return
 	}

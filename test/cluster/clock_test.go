@@ -84,7 +84,7 @@ func TestANodeSaysThatItsClockIsOff(t *testing.T) {
 			m.setClock(0)
 			w.offClock(nil)
 			for _, line := range []string{
-				m.name + " level=ERROR msg=\"this machine's clock is more than",
+				m.name + " level=ERROR msg=\"this machine's clock differs",
 				m.name + " level=INFO msg=\"this machine's clock agrees",
 			} {
 				if !strings.Contains(w.logs.String(), line) {

@@ -144,7 +144,7 @@ func TestAClusterOfOneThatIsRememberedJoins(t *testing.T) {
 		w.net.HealAll()
 		w.eventually(5*time.Second, "n1 takes no more writes", func() string {
 			if err := n1.client().Do(background, "SET", "x", 1).Err(); err == nil ||
-				!strings.HasPrefix(err.Error(), "CLUSTERDOWN this node founded a cluster of its own") {
+				!strings.HasPrefix(err.Error(), "CLUSTERDOWN this node bootstrapped a cluster of its own") {
 				return fmt.Sprint(err)
 			}
 			return ""
@@ -153,7 +153,7 @@ func TestAClusterOfOneThatIsRememberedJoins(t *testing.T) {
 		if got := infoField(t, n1.client(), "ring", "ring_displaced"); got != "1" {
 			t.Errorf("ring_displaced:%s", got)
 		}
-		if !strings.Contains(w.logs.String(), "takes no more operations") {
+		if !strings.Contains(w.logs.String(), "refusing all operations") {
 			t.Error("the log does not say so")
 		}
 	})
@@ -196,7 +196,7 @@ func TestAFolderWithAClusterOfItsOwnIsToldToJoinAnother(t *testing.T) {
 		}
 		select {
 		case err := <-n2.life.node.Failed():
-			if s := err.Error(); !strings.Contains(s, "only member of a cluster of its own") ||
+			if s := err.Error(); !strings.Contains(s, "only member of its own cluster") ||
 				!strings.Contains(s, "1 keys") {
 				t.Fatalf("ends with %q", s)
 			}
@@ -353,7 +353,7 @@ func TestAFolderWithSomethingElseIsNotTouched(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		n1.refused("/data", "something else", "log", "empty folder")
+		n1.refused("/data", "not empty", "log", "empty directory")
 		names, err := n1.disk.List("/data")
 		inner, _ := n1.disk.List("/data/log")
 		if err != nil || len(names) != 2 || len(inner) != 1 {

@@ -213,3 +213,41 @@ func TestRestoringAllDirectoriesUndoesAFlush(t *testing.T) {
 		}
 	})
 }
+
+func TestAnIsolatedCopyStaysIsolatedWithoutTheFlag(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		clone := n2.cloneTo("n9")
+		clone.opts.Isolated = true
+		clone.up().awaitReadyz(5 * time.Second)
+		clone.stop()
+		n2.stop()
+		clone.opts.Isolated, clone.opts.Join = false, []string{peerAddr("n1"), peerAddr("n3")}
+		clone.up()
+		select {
+		case err := <-clone.life.node.Failed():
+			t.Fatalf("the empty copy ends with: %v", err)
+		case <-time.After(10 * time.Second):
+		}
+		if members := clone.status().Members; members != 1 {
+			t.Errorf("the copy is in a cluster of %d", members)
+		}
+		n2.up()
+		w.together(5*time.Second, n1, n2, n3)
+	})
+}
+
+func TestAnIsolatedCopyReportsNoLossOfPartitionsThatItNeverHad(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, _, _ := w.three(func(o *node.Options) { o.N = 2 })
+		n1.fillKeys(100)
+		time.Sleep(time.Second)
+		clone := n1.cloneTo("n9")
+		clone.opts.Isolated = true
+		clone.up().awaitReadyz(time.Minute)
+		time.Sleep(5 * time.Second)
+		if st := clone.status(); st.OwnKeys == 100 || st.PartitionsLost > 0 {
+			t.Errorf("the copy has %d of 100 keys, and reports %d lost partitions", st.OwnKeys, st.PartitionsLost)
+		}
+	})
+}

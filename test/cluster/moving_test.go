@@ -222,17 +222,17 @@ func TestRingCommandsThatAreRefused(t *testing.T) {
 		c := n1.client()
 		before := n1.status().Epoch
 		for text, args := range map[string][]any{
-			`ERR no node of this cluster is called "n9"`:        {"RING", "LEAVE", "n9"},
+			`ERR no node of this cluster is named "n9"`:         {"RING", "LEAVE", "n9"},
 			"ERR n1 is this node, and alive":                    {"RING", "FORGET", "n1"},
 			`ERR the weight "0" is no number from 1`:            {"RING", "WEIGHT", "n1", "0"},
 			"ERR unknown subcommand 'WHAT'":                     {"RING", "WHAT"},
-			"ERR this node has a cluster with others":           {"CLUSTER", "MEET", "127.0.0.1", "7000"},
-			"ERR n2 is alive: to remove it, type RING LEAVE n2": {"CLUSTER", "FORGET", "n2"},
+			"ERR this node is already in a cluster":             {"CLUSTER", "MEET", "127.0.0.1", "7000"},
+			"ERR n2 is alive: to remove it, run RING LEAVE n2":  {"CLUSTER", "FORGET", "n2"},
 			"ERR slots are spread by the nodes' weights":        {"CLUSTER", "SETSLOT", "1", "NODE", "n2"},
 			`ERR zone "a zone": want at most 64 letters`:        {"RING", "ZONE", "n2", "a zone"},
-			"ERR n2 has a share already: start a new node with": {"RING", "REPLACE", "n3", "n2"},
+			"ERR n2 already owns partitions: start a new node":  {"RING", "REPLACE", "n3", "n2"},
 			"ERR n2 cannot replace itself":                      {"RING", "REPLACE", "n2", "n2"},
-			"ERR RING WEIGHT wants the name of a node and its ": {"RING", "PLAN", "WEIGHT", "n1"},
+			"ERR RING WEIGHT needs the name of a node and its ": {"RING", "PLAN", "WEIGHT", "n1"},
 		} {
 			wantError(t, c, text, args...)
 		}
@@ -256,7 +256,7 @@ func TestAStagedNodeTakesAnothersPlace(t *testing.T) {
 			t.Errorf("staged, n4 holds %d replicas and sees %d partitions move", st.Replicas, st.Moving)
 		}
 		plan := n1.client().Do(background, "RING", "PLAN", "REPLACE", "n2", "n4").String()
-		if !strings.Contains(plan, "16 of 48 copies move") {
+		if !strings.Contains(plan, "16 of 48 replicas move") {
 			t.Error(plan)
 		}
 		want(t, n1.client(), "OK", "RING", "REPLACE", "n2", "n4")
@@ -354,13 +354,13 @@ func TestTheOthersGoOnWithoutAMajority(t *testing.T) {
 			want(t, n1.client(), "OK", "SET", fmt.Sprint("k", i), i)
 		}
 		time.Sleep(5 * time.Second)
-		wantError(t, n1.client(), "ERR alive: n3, n4", "RING", "FORCE", "n3", "n4")
+		wantError(t, n1.client(), "ERR RING FORCE is for lost nodes, but these are alive: n3, n4", "RING", "FORCE", "n3", "n4")
 		n3.kill()
 		n4.kill()
 		time.Sleep(3 * time.Second)
 		wantError(t, n1.client(), "ERR n4 cannot be reached either", "RING", "FORCE", "n3")
 		if said := n1.client().Do(background, "RING", "PLAN", "FORCE", "n3", "n4").String(); !strings.Contains(said,
-			"no copy is left: 0 of 16") {
+			"no replica is left: 0 of 16") {
 			t.Error(said)
 		}
 		if err := n1.client().Do(background, "RING", "FORCE", "n3", "n4").Err(); err != nil {

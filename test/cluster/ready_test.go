@@ -139,3 +139,21 @@ func TestLosingEveryCopyIsReported(t *testing.T) {
 		}
 	})
 }
+
+func TestANodeIsNotReadyBeforeItReachesAWriteQuorum(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		n1.fillKeys(100)
+		n1.stop()
+		n2.stop()
+		n3.stop()
+		n1.up()
+		time.Sleep(time.Minute)
+		if why := n1.life.node.NotReady(); !strings.Contains(why, "only 1 of 3 members can be reached") {
+			t.Fatalf("alone, n1 says %q", why)
+		}
+		n2.up()
+		n1.awaitReadyz(time.Minute)
+		n2.awaitReadyz(time.Minute)
+	})
+}

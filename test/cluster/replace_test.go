@@ -54,7 +54,7 @@ func TestALostDiskIsReplacedAndFilled(t *testing.T) {
 		}
 		w.filled(20*time.Second, n1, n2, n3)
 		time.Sleep(6 * time.Second)
-		for _, line := range []string{"replicas lack what the other owners have", "the replicas are filled"} {
+		for _, line := range []string{"full sync started", "full sync finished"} {
 			if n := strings.Count(w.logs.String(), line); n != 1 {
 				t.Errorf("%d lines say: %s", n, line)
 			}

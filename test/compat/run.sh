@@ -373,7 +373,7 @@ check_comeback() {
 	serve ic "$c" --join "$peer"
 	waits() { [[ $(cli "$a" "${auth[@]}" GET k) == *"LOADING"*"(ia, ib, ic)"*"shoal init"* ]]; }
 	await 10 "all wait to be told" waits
-	has "$("$SHOAL" init --cluster-secret-file "$dir/secret" "127.0.0.1:$((a + 10000))")" "founded a cluster of 3: ia, ib, ic"
+	has "$("$SHOAL" init --cluster-secret-file "$dir/secret" "127.0.0.1:$((a + 10000))")" "bootstrapped a cluster of 3: ia, ib, ic"
 	await 20 "the node on $b sees three" settled "$b" "${auth[@]}"
 	is OK "$b" "${auth[@]}" SET kept yes
 	for pid in "${pids[@]:first:3}"; do ends "$pid" TERM; done
@@ -466,13 +466,13 @@ check_refusals() {
 check_flags() {
 	local ok=(--name f --listen "127.0.0.1:$PORT" --dir "$dir/f")
 	refuses "no command given"
-	refuses "there is no command" bake
+	refuses "unknown command" bake
 	refuses "unknown flag" serve "${ok[@]}" --bogus
 	refuses "no such file" serve "${ok[@]}" none.conf
-	refuses "must be told to join the others" serve "${ok[@]}" --expect 3
-	refuses "4 nodes to join, but 3 are expected" serve "${ok[@]}" --expect 3 --join a:1,b:1,c:1,d:1
-	refuses "holds something else" serve --name f --listen "127.0.0.1:$PORT" --dir "$PWD"
-	refuses "init wants" init
+	refuses "each needs --join" serve "${ok[@]}" --expect 3
+	refuses "lists 4 nodes, but --expect is 3" serve "${ok[@]}" --expect 3 --join a:1,b:1,c:1,d:1
+	refuses "is not a shoal data directory" serve --name f --listen "127.0.0.1:$PORT" --dir "$PWD"
+	refuses "init needs" init
 	refuses "connection refused" init "127.0.0.1:$PORT"
 	refuses "want always, one, everysec or no" serve "${ok[@]}" --appendfsync sometimes
 	refuses "cannot be more than --n=3" serve "${ok[@]}" --n 3 --w 4
@@ -500,7 +500,7 @@ check_cut() {
 	exec 3>"$dir/typed"
 	await 20 "dev is ready" grep -q 'Ctrl-C' "$dir/cut.log"
 	echo cut >&3
-	await 5 "the network is cut" grep -q 'cut: n1 and n2 no longer hear n3 and n4' "$dir/cut.log"
+	await 5 "the network is cut" grep -q 'cut: network partition separates n1 and n2 from n3 and n4' "$dir/cut.log"
 	is OK "$a" SET cart milk
 	is OK "$b" SET cart bread
 	is milk "$a" GET cart
@@ -528,7 +528,7 @@ check_conf() {
 	pids+=($!)
 	await 10 "the node answers" answers "$PORT" PING
 	(($(grep -c level=WARN "$log") == 1)) || die "not one warning: $(<"$log")"
-	has "$(<"$log")" "have no meaning here"
+	has "$(<"$log")" "do not apply to shoal"
 	is PONG "$PORT" -h ::1 PING
 	is $'bind\n127.0.0.1 -::1\nport\n'"$PORT" "$PORT" CONFIG GET bind port
 	is $'dir\n'"$dir/conf" "$PORT" CONFIG GET dir
