@@ -9,8 +9,8 @@ import (
 	"shoal/internal/wire"
 )
 
-// A batch of writes or reads at its coordinator and what the one owner that is needed answers; the figures are per
-// batch, without a store's and a network's work.
+// BenchmarkStep measures a batch of writes or reads on its coordinator, with the one reply that each needs. The figures
+// are per batch, without the work of a store or a network.
 func BenchmarkStep(b *testing.B) {
 	for _, code := range []string{"set", "get"} {
 		for _, n := range []int{1, 16, 256} {

@@ -49,7 +49,7 @@ func TestAChainIsOneWrite(t *testing.T) {
 	}
 }
 
-// What this program does not know is answered, writes nothing, and is no reason to drop what came with it.
+// An unknown command gets an error and writes nothing, and the rest of its chain still runs.
 func TestAnUnknownCommandSpoilsNothing(t *testing.T) {
 	x := newCluster(t)
 	x.token++

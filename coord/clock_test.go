@@ -13,7 +13,7 @@ func ttlSet(v string, ms int64) wire.Op { return op("set", v, "px", fmt.Sprint(m
 
 func ttl() wire.Op { return op("pttl") }
 
-// wrong lets a node's clock jump; everybody knows.
+// wrong makes a node's clock jump, and tells all nodes.
 func (x *cluster) wrong(at int, ms int64) {
 	x.machines[at].Drift(ms)
 	for _, m := range x.machines {
@@ -22,8 +22,7 @@ func (x *cluster) wrong(at int, ms int64) {
 	}
 }
 
-// Who is passed over evaluates nothing: neither writes nor, since they decide what has expired, reads of its own
-// clients.
+// A node with a skewed clock evaluates no writes, and no reads either, because reads decide what has expired.
 func TestANodeWhoseClockIsOffEvaluatesNothing(t *testing.T) {
 	for _, by := range []int64{jumped, -jumped} {
 		for at := range 3 {
@@ -52,7 +51,7 @@ func TestANodeWhoseClockIsOffEvaluatesNothing(t *testing.T) {
 	}
 }
 
-// With nobody else to ask it is better than none.
+// With no other owner reachable, a skewed node is better than none.
 func TestANodeWhoseClockIsOffAnswersWhenItIsAlone(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, plainSet("v")), wire.OK)
@@ -64,7 +63,7 @@ func TestANodeWhoseClockIsOffAnswersWhenItIsAlone(t *testing.T) {
 	}
 }
 
-// An operation goes by the clock that it began with.
+// An operation keeps the wall clock that it began with.
 func TestAClockThatJumpsDecidesNothingOfWhatIsUnderWay(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, ttlSet("v", 5000)), wire.OK)
@@ -81,7 +80,7 @@ func TestAClockThatJumpsDecidesNothingOfWhatIsUnderWay(t *testing.T) {
 	}
 }
 
-// Timeouts do not go by the clock, and what a peer knew of it before it jumped is forgotten.
+// Timeouts do not use the wall clock, and a peer forgets its offset when the clock jumps.
 func TestNothingIsLateForAClockThatJumped(t *testing.T) {
 	for _, by := range []int64{jumped, -jumped} {
 		x := newCluster(t)

@@ -10,11 +10,11 @@ import (
 
 func claim(v string) wire.Op { return op("set", v, "nx") }
 
-// won reports whether a claim was told yes.
+// won reports whether a conditional write succeeded.
 func won(r wire.Result) bool { return r.Status == wire.OK && r.Form != types.Null }
 
-// What a claim costs is what a SET costs: nobody is asked before the vote.
-func TestAClaimCostsAsMuchAsASet(t *testing.T) {
+// A conditional write costs as much as a SET: there is no read before the vote.
+func TestAConditionalWriteCostsAsMuchAsASet(t *testing.T) {
 	for _, at := range []int{a, b, d} {
 		x := newCluster(t)
 		x.do(at, op("set", "v"))
@@ -29,7 +29,7 @@ func TestAClaimCostsAsMuchAsASet(t *testing.T) {
 	}
 }
 
-func TestOfTwoCoordinatorsThatDoNotSeeEachOtherOneClaims(t *testing.T) {
+func TestOfTwoPartitionedCoordinatorsOneWins(t *testing.T) {
 	x := newCluster(t)
 	x.machines[a].Down(x.now, x.ids[b]) // c still sees both
 	x.machines[b].Down(x.now, x.ids[a])
@@ -44,7 +44,7 @@ func TestOfTwoCoordinatorsThatDoNotSeeEachOtherOneClaims(t *testing.T) {
 	}
 }
 
-// Whoever loses takes back all that it wrote, also where that was a collection.
+// The loser withdraws all that it wrote, even a collection.
 func TestOfTwoCollectionsOneIsThere(t *testing.T) {
 	restore := func(field string) wire.Op {
 		hash := rdb.Value{Kind: rdb.Hash}
@@ -71,8 +71,8 @@ func TestOfTwoCollectionsOneIsThere(t *testing.T) {
 	}
 }
 
-// A minority claims nothing, and says so before anything is written; hints do not vote.
-func TestAMinorityClaimsNothing(t *testing.T) {
+// A minority refuses a conditional write before anything is written. Fallbacks do not vote.
+func TestAMinorityRefusesConditionalWrites(t *testing.T) {
 	x := newCluster(t)
 	x.down(b)
 	x.down(c)
@@ -89,7 +89,8 @@ func TestAMinorityClaimsNothing(t *testing.T) {
 	}
 }
 
-// Who asks another owner later must not send what he has learned meanwhile: that would cover everything, and be taken.
+// A coordinator that asks another owner later must not send what it has merged meanwhile: that row would cover
+// everything and be accepted.
 func TestTheRowThatWasEvaluatedIsVotedOn(t *testing.T) {
 	x := newCluster(t)
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
@@ -101,7 +102,7 @@ func TestTheRowThatWasEvaluatedIsVotedOn(t *testing.T) {
 	x2.down(a)
 	x2.expect(x2.do(b, claim("two")), wire.OK)
 	lock := x2.stores[b].rows["k"]
-	m.Step(x.now, x.ids[c], []wire.Item{{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newLife(b), Row: lock}})
+	m.Step(x.now, x.ids[c], []wire.Item{{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newActor(b), Row: lock}})
 	m.Reset()
 	m.Down(x.now, x.ids[b]) // so that c is asked
 	m.Tick(x.now)
@@ -114,20 +115,20 @@ func TestTheRowThatWasEvaluatedIsVotedOn(t *testing.T) {
 	}
 }
 
-// An owner that may have forgotten what forbids a claim does not vote, be it the coordinator.
-func TestWhoIsNotWholeDoesNotVote(t *testing.T) {
+// An owner that is not in sync does not vote, even if it is the coordinator.
+func TestAnOwnerThatIsNotInSyncDoesNotVote(t *testing.T) {
 	x := newCluster(t)
-	x.whole[a], x.whole[b] = false, false
+	x.inSync[a], x.inSync[b] = false, false
 	if r := x.do(c, claim("v")); won(r) {
 		t.Fatalf("one owner that is whole decided: %+v", r)
 	}
-	x.whole[b] = true
+	x.inSync[b] = true
 	if r := x.do(c, claim("w")); r.Status == wire.NoReplicas {
 		t.Fatalf("%+v", r)
 	}
 }
 
-// A release removes the value that it compared, and no other that stands beside it.
+// Releasing a lock removes the value that was compared, and none of its siblings.
 func TestAReleaseRemovesOnlyItsOwn(t *testing.T) {
 	x := newCluster(t)
 	x.do(a, vset("mine", nil))
@@ -143,9 +144,9 @@ func TestAReleaseRemovesOnlyItsOwn(t *testing.T) {
 	}
 }
 
-// FENCE grows from holder to holder. A claim keeps its time when it is voted on again, so it must not win after a
-// holder whose time is later.
-func TestAClaimDoesNotWinBehindALaterHolder(t *testing.T) {
+// FENCE grows from holder to holder. A conditional write keeps its timestamp when it is voted on again, so it must not
+// win after a holder with a later timestamp.
+func TestAConditionalWriteDoesNotWinBehindALaterHolder(t *testing.T) {
 	x := newCluster(t)
 	x.machines[b].Down(x.now, x.ids[a])
 	x.giveUp()
@@ -162,8 +163,8 @@ func TestAClaimDoesNotWinBehindALaterHolder(t *testing.T) {
 	}
 }
 
-// What a pipeline has overwritten beside its claim is not in the row on which a refused claim is decided again.
-func TestAChainThatClaimsAndOverwritesIsNotDecidedAgain(t *testing.T) {
+// A value that a pipeline overwrote is not in the row on which its conditional write would be evaluated again.
+func TestAMixedChainIsNotEvaluatedAgain(t *testing.T) {
 	for name, h := range map[string]struct {
 		before, other, write wire.Op
 		read, want           string

@@ -26,7 +26,7 @@ func TestAnIncrementCostsWhatASetDoes(t *testing.T) {
 	}
 }
 
-// That a key holds no number is not for one owner to say, whose row may be old.
+// One owner alone cannot say that a key holds no number, because its row may be stale.
 func TestARefusedIncrementHasAskedAQuorum(t *testing.T) {
 	x := newCluster(t)
 	x.do(a, plainSet("text"))

@@ -32,9 +32,8 @@ func (x *cluster) same() {
 	}
 }
 
-// TestACostOfAClaimIsNotThatOfTheKey: who takes one element from a large collection sends nobody the others, whichever
-// node was asked.
-func TestACostOfAClaimIsNotThatOfTheKey(t *testing.T) {
+// Popping one element from a large collection does not send the others, whichever node gets the request.
+func TestAPopSendsADelta(t *testing.T) {
 	for fill, take := range map[string]string{"rpush": "rpop", "sadd": "spop", "hset": "hsetnx"} {
 		for _, at := range []int{a, b, d} {
 			x := filled(t, fill)
@@ -54,9 +53,8 @@ func TestACostOfAClaimIsNotThatOfTheKey(t *testing.T) {
 	}
 }
 
-// TestWhoLacksSomethingVotesOnTheWhole: an owner that missed a write, and one that took what others did not, vote all
-// the same.
-func TestWhoLacksSomethingVotesOnTheWhole(t *testing.T) {
+// An owner that missed a write can still vote, as can one that has a write the others lack.
+func TestAnOwnerThatMissedAWriteVotesOnFullState(t *testing.T) {
 	x := filled(t, "rpush")
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 	x.begin(a, op("rpush", "nobody hears of it"))
@@ -70,9 +68,8 @@ func TestWhoLacksSomethingVotesOnTheWhole(t *testing.T) {
 	x.same()
 }
 
-// TestAnEmptyFieldIsNoWholeHash: what removes the field without a name leaves the others where they are, also at the
-// owner that forwarded it.
-func TestAnEmptyFieldIsNoWholeHash(t *testing.T) {
+// Deleting the field with the empty name leaves the other fields, also on the owner that forwarded the write.
+func TestDeletingTheEmptyFieldKeepsTheHash(t *testing.T) {
 	for _, at := range []int{a, b, c, d} {
 		x := filled(t, "hset")
 		x.expect(x.do(a, op("hset", "", "v")), wire.OK)
@@ -84,9 +81,8 @@ func TestAnEmptyFieldIsNoWholeHash(t *testing.T) {
 	}
 }
 
-// TestWhoReadsWhileOthersWriteIsNotSentTheKey: a read at any owner costs what it reads, also where a large collection
-// is never the same on two owners.
-func TestWhoReadsWhileOthersWriteIsNotSentTheKey(t *testing.T) {
+// A read on any owner costs only what it reads, even if a large collection is never the same on two owners.
+func TestAReadDuringWritesTransfersNoFullState(t *testing.T) {
 	for _, at := range []int{a, b, c, d} {
 		x := filled(t, "hset")
 		before := x.bytes
@@ -111,8 +107,8 @@ func TestWhoReadsWhileOthersWriteIsNotSentTheKey(t *testing.T) {
 	}
 }
 
-// TestWhoReadsSeveralKeysWhileOthersWriteIsNotSentThem: the same holds for SINTER, EVAL_RO and transactions that read.
-func TestWhoReadsSeveralKeysWhileOthersWriteIsNotSentThem(t *testing.T) {
+// The same holds for SINTER, EVAL_RO and transactions that read.
+func TestAMultiKeyReadDuringWritesTransfersNoFullState(t *testing.T) {
 	for _, at := range []int{a, b, c, d} {
 		x, fill := newCluster(t), "hset {k}a"
 		for i := range 1000 {
@@ -136,9 +132,9 @@ func TestWhoReadsSeveralKeysWhileOthersWriteIsNotSentThem(t *testing.T) {
 	}
 }
 
-// TestWhoWritesNothingWhileOthersWriteSendsNobodyTheKey: so does a write that finds nothing to do after a quorum was
-// read, such as a script that only looks, or the second of two that remove one element.
-func TestWhoWritesNothingWhileOthersWriteSendsNobodyTheKey(t *testing.T) {
+// It also holds for a write that finds nothing to do after its quorum read, such as a script that only reads, or the
+// second of two removals of one element.
+func TestANoOpWriteTransfersNoFullState(t *testing.T) {
 	x, fill := newCluster(t), "hset {k}a"
 	for i := range 1000 {
 		fill += fmt.Sprintf(" field:%d value", i)
@@ -160,7 +156,7 @@ func TestWhoWritesNothingWhileOthersWriteSendsNobodyTheKey(t *testing.T) {
 	}
 }
 
-// TestOneCommandsErrorIsNotAnothers: reads that share a question have each their own answer.
+// Reads that share a read round each get their own reply.
 func TestOneCommandsErrorIsNotAnothers(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, op("set", "v")), wire.OK)
@@ -173,8 +169,7 @@ func TestOneCommandsErrorIsNotAnothers(t *testing.T) {
 	}
 }
 
-// TestATransactionThatComparesCostsWhatItTouches: EXEC after WATCH sends what it changed in large collections, and all
-// of them only to who lacks something.
+// EXEC after WATCH sends deltas of large collections, and full state only to an owner that needs it.
 func TestATransactionThatComparesCostsWhatItTouches(t *testing.T) {
 	x := newCluster(t)
 	fill := "hset {k}a"
@@ -208,9 +203,8 @@ func TestATransactionThatComparesCostsWhatItTouches(t *testing.T) {
 	x.group(b, "1001", "hlen {k}a")
 }
 
-// TestAllWhoLackSomethingAreSentTheWhole: where a transaction needs the votes of several owners that missed a write,
-// each is sent all of the keys.
-func TestAllWhoLackSomethingAreSentTheWhole(t *testing.T) {
+// If a transaction needs the votes of several owners that missed a write, each is sent the full state.
+func TestAllOwnersThatMissedAWriteGetFullState(t *testing.T) {
 	x := newCluster(t)
 	for _, m := range x.machines {
 		m.cfg.W = 3
@@ -234,9 +228,9 @@ func TestAllWhoLackSomethingAreSentTheWhole(t *testing.T) {
 	x.group(b, "1001", "hlen {k}a")
 }
 
-// TestAWholeRowThatComesLateIsLookedThroughOnce: a large collection that was written to while all of it was on its way,
-// as read repair sends it, is not searched once for each of its elements. If it is, this test does not end in time.
-func TestAWholeRowThatComesLateIsLookedThroughOnce(t *testing.T) {
+// A large collection that changed while its full state was in transit, as in read repair, is not searched once per
+// element. If it is, this test times out.
+func TestLateFullStateIsScannedOnce(t *testing.T) {
 	x, o := newCluster(t), op("sadd")
 	for i := range 150_000 {
 		o.Args = append(o.Args, fmt.Appendf(nil, "%d", i))
@@ -251,9 +245,9 @@ func TestAWholeRowThatComesLateIsLookedThroughOnce(t *testing.T) {
 	x.same()
 }
 
-// TestQuestionsThatHaveWaitedShareOneList: an owner that stood still finds many questions about a large collection, and
-// lists its elements once for all of them, until it changes.
-func TestQuestionsThatHaveWaitedShareOneList(t *testing.T) {
+// After a pause an owner finds many requests for a large collection, and flattens it once for all of them, until it
+// changes.
+func TestQueuedRequestsShareOneFlattenedRow(t *testing.T) {
 	x := filled(t, "rpush")
 	m, s := x.machines[b], x.stores[b]
 	questions := make([]wire.Item, 20)

@@ -8,7 +8,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// fillUp makes a node's disk full, or gives it room again, and tells the others if told.
+// fillUp makes a node's disk full or frees it, and tells the others if told is set.
 func (x *cluster) fillUp(at int, full, told bool) {
 	x.stores[at].full = full
 	for i, m := range x.machines {
@@ -18,8 +18,8 @@ func (x *cluster) fillUp(at int, full, told bool) {
 	}
 }
 
-// Whoever asks, and whether the peers know yet or not: a full owner's writes are made by the next ones, and every node
-// reads what was written, the full one too, which stores nothing.
+// The next owner coordinates the writes of one with a full disk, whichever node gets the request and whether or not the
+// peers know. Every node reads the result, including the full one, which stores nothing.
 func TestAFullOwnerHandsItsWritesOver(t *testing.T) {
 	for full := range 3 {
 		for _, told := range []bool{false, true} {
@@ -44,7 +44,7 @@ func TestAFullOwnerHandsItsWritesOver(t *testing.T) {
 	}
 }
 
-// A flush is a write like any other, and what it dropped is not shown by a node that has no room to note it.
+// A node with no space to store a flush still does not return what the flush removed.
 func TestAFlushWhileAnOwnerIsFull(t *testing.T) {
 	for full := range 3 {
 		x := newCluster(t)
@@ -62,8 +62,8 @@ func TestAFlushWhileAnOwnerIsFull(t *testing.T) {
 	}
 }
 
-// With no room anywhere writes are refused before anything is done, and reads go on, also of a value that stands on one
-// owner alone: nobody can take a copy of it. With Strict such a value is not shown.
+// If all disks are full, writes are refused before anything is done and reads continue. A value that only one owner
+// holds cannot be written back; with Strict it is not returned.
 func TestReadsGoOnWhenAllAreFull(t *testing.T) {
 	x := newCluster(t)
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
@@ -86,9 +86,9 @@ func TestReadsGoOnWhenAllAreFull(t *testing.T) {
 	x.expect(x.do(b, op("get")), wire.ClusterDown)
 }
 
-// Where too few owners have room others keep hints for them. Then the full ones, which agree, may not outvote the one
-// that has the write.
-func TestHintsStandInForFullOwners(t *testing.T) {
+// If too few owners have space, fallbacks store hints. The full owners, which agree with each other, must not outvote
+// the one that has the write.
+func TestHintsReplaceFullOwners(t *testing.T) {
 	x := newClusterOf(t, 4)
 	x.expect(x.do(a, plainSet("old")), wire.OK)
 	x.fillUp(b, true, true)
@@ -108,8 +108,8 @@ func TestHintsStandInForFullOwners(t *testing.T) {
 	}
 }
 
-// What was under way when the disk filled up still finds room, but not without bound.
-func TestTheLastCopiesOfAFullDisk(t *testing.T) {
+// Writes that were in progress when the disk filled up are still stored, up to a limit.
+func TestTheReserveOfAFullDisk(t *testing.T) {
 	x := newCluster(t)
 	large := strings.Repeat("x", reserveBytes*2/3)
 	x.expect(x.filledMeanwhile(77, large), wire.OK)
@@ -142,9 +142,8 @@ func (x *cluster) hand(from, to int) {
 	}
 }
 
-// A write for which no owner that is known to have room can be found is offered to those that had none: one may have by
-// now.
-func TestRoomComesBackWhileAnotherDiskFillsUp(t *testing.T) {
+// If no owner is known to have space, the write is offered to those that had none: one may have space by now.
+func TestSpaceComesBackWhileAnotherDiskFillsUp(t *testing.T) {
 	x := newClusterOf(t, 3)
 	x.fillUp(b, true, true)
 	x.stores[b].full = false // nobody has been told
@@ -155,8 +154,7 @@ func TestRoomComesBackWhileAnotherDiskFillsUp(t *testing.T) {
 	}
 }
 
-// A DEL that finds nothing has only looked, and what it saw must not be unseen: a deletion that stands on one owner
-// alone is written to another one first.
+// A DEL that finds nothing is a read: a deletion that only one owner holds is written back to another first.
 func TestWhatADelSawLastsLikeWhatAReadShows(t *testing.T) {
 	x := newClusterOf(t, 3)
 	x.machines[a].cfg.Strict = true
@@ -177,9 +175,8 @@ func TestWhatADelSawLastsLikeWhatAReadShows(t *testing.T) {
 	}
 }
 
-// A reader without room to store what it is told remembers of which flushes it was told: who answers later may show
-// what they dropped.
-func TestAReaderWithoutRoomRemembersFlushes(t *testing.T) {
+// A reader with a full disk remembers the flushes it was told of, because a later answer may have what they removed.
+func TestAReaderWithoutSpaceRemembersFlushes(t *testing.T) {
 	first, second := causal.Dot{Actor: 1, Seq: 1}, causal.Dot{Actor: 1, Seq: 2}
 	holding := func(d causal.Dot) causal.Row {
 		return causal.Row{}.Add(causal.Version{Dot: d, Kind: causal.KindString})
@@ -200,8 +197,8 @@ func TestAReaderWithoutRoomRemembersFlushes(t *testing.T) {
 	}
 }
 
-// A reader without room stores nothing, so a closing does not learn what it has heard. What it writes back afterwards
-// must not take away the acknowledged value that the void one had replaced.
+// A reader with a full disk stores nothing, so an actor can be retired without what it has merged. Its write-back must
+// not remove the acknowledged value that the void one had replaced.
 func TestAWriteBackOfAVoidValueIsRefused(t *testing.T) {
 	for _, kind := range []wire.Kind{wire.ItemWrite, wire.ItemWriteAll} {
 		x := newCluster(t)
@@ -209,9 +206,9 @@ func TestAWriteBackOfAVoidValueIsRefused(t *testing.T) {
 		x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 		x.begin(a, plainSet("void"))
 		key, heard := []byte("k"), x.stores[a].rows["k"]
-		x.stores[b].Replica(0).Clock.Add(heard.Versions[0].Dot) // as a closing does
+		x.stores[b].Replica(0).Clock.Add(heard.Versions[0].Dot) // as retiring an actor does
 		x.machines[b].Step(x.now, x.ids[c], lasting([]wire.Item{{
-			Kind: kind, ID: 1, Flags: wire.FlagPart, ActorID: newLife(c),
+			Kind: kind, ID: 1, Flags: wire.FlagPart, ActorID: newActor(c),
 			Key: key, Row: heard, Rows: []wire.KeyRow{{Key: key, Row: heard}},
 		}}))
 		if row := x.stores[b].rows["k"]; len(row.Versions) != 1 || string(row.Versions[0].Payload) != "kept" {
@@ -220,8 +217,8 @@ func TestAWriteBackOfAVoidValueIsRefused(t *testing.T) {
 	}
 }
 
-// One disk is full when a copy comes, and has room again when the next owner's is found to be full.
-func TestAnOwnerThatHasRoomAgainIsAskedAgain(t *testing.T) {
+// One disk is full when a copy arrives, and has space again when the next owner's is found to be full.
+func TestAnOwnerThatHasSpaceAgainIsAskedAgain(t *testing.T) {
 	x := newCluster(t)
 	x.machines[a].cfg.Strict = true
 	x.fillUp(b, true, false)

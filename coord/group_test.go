@@ -95,7 +95,7 @@ func TestAGroupOnAnyNode(t *testing.T) {
 	}
 }
 
-// Owners have all of it or nothing, whichever items come.
+// Each owner has all of a transaction or none of it, whichever messages arrive.
 func TestAGroupTravelsInOnePiece(t *testing.T) {
 	x := newCluster(t)
 	x.held[[2]int{a, b}] = true
@@ -144,7 +144,7 @@ func TestAGroupThatCompares(t *testing.T) {
 	x.group(c, "1 1", "get {k}a", "get {k}b")
 }
 
-// Two that compared the same marks at coordinators that do not see each other are not both told yes.
+// Of two transactions that watch the same keys, on coordinators that do not see each other, at most one succeeds.
 func TestOfTwoGroupsThatCompareOneIsDone(t *testing.T) {
 	for _, first := range []int{a, b} {
 		x := newCluster(t)
@@ -171,9 +171,9 @@ func TestOfTwoGroupsThatCompareOneIsDone(t *testing.T) {
 	}
 }
 
-// A claim on all keys that a group touches takes one round, as SET NX does. A key that it only reads has to be read
-// from a quorum.
-func TestAGroupThatClaimsIsVotedOnAtOnce(t *testing.T) {
+// A write that is conditional on all its keys takes one round, like SET NX. A key that it only reads needs a quorum
+// read.
+func TestAConditionalGroupIsVotedOnAtOnce(t *testing.T) {
 	for _, c := range []struct {
 		want  string
 		read  int
@@ -196,7 +196,7 @@ func TestAGroupThatClaimsIsVotedOnAtOnce(t *testing.T) {
 	}
 }
 
-// Of two that create the same keys one is refused, and takes back what it wrote.
+// Of two transactions that create the same keys, one is refused and withdraws what it wrote.
 func TestOfTwoGroupsThatCreateOneDoes(t *testing.T) {
 	x := newCluster(t)
 	x.machines[a].Down(x.now, x.ids[b])
@@ -232,7 +232,7 @@ func TestAGroupIsReadWhereDisksAreFull(t *testing.T) {
 	}
 }
 
-func TestADamagedRowOfAGroup(t *testing.T) {
+func TestACorruptRowOfAGroup(t *testing.T) {
 	x := newCluster(t)
 	x.group(a, "OK OK", "set {k}a 1", "set {k}b 1")
 	x.wait(10)
@@ -299,7 +299,7 @@ func TestOfTwoGroupsThatCompareTwoKeysAndWriteOneEachNotBothAreDone(t *testing.T
 	}
 }
 
-// What its own coordinator writes to a watched key while a transaction is voted on comes after it.
+// A write to a watched key by the same coordinator, during the vote, is ordered after the transaction.
 func TestAWatchedKeyMayBeWrittenBehindAGroup(t *testing.T) {
 	x := newCluster(t)
 	x.group(a, "OK OK", "set {k}a 1", "set {k}b 1")

@@ -141,7 +141,7 @@ func TestForwardedWritesSpendNoHedges(t *testing.T) {
 	x.ends(id, wire.Uncertain)
 }
 
-// Who is asked later than others, about a key that was written to meanwhile, need not send what this owner has itself.
+// An owner that is asked late, about a key that was written meanwhile, need not send what the coordinator has already.
 func TestAHedgedWriteAsksByWhatThereIsNow(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, plainSet("1")), wire.OK)
@@ -169,7 +169,7 @@ func TestAHedgedWriteAsksByWhatThereIsNow(t *testing.T) {
 	}
 }
 
-// A write asks the owner for an acknowledgement to whom a frame leaves anyway, so that the other copy can be postponed.
+// A write asks for its acknowledgement from the owner that gets a frame anyway, so that the other copy can be delayed.
 func TestAWriteAsksWhoIsSentAFrameAnyway(t *testing.T) {
 	asked := func(prepare func(x *cluster, m *Machine)) (who []int) {
 		x := newCluster(t)
@@ -203,8 +203,8 @@ func TestAWriteAsksWhoIsSentAFrameAnyway(t *testing.T) {
 	}
 }
 
-// TestAHedgedReadIsNotSentTheKey: where a large collection was written to while one owner kept a read waiting,
-// the next one does not send all of it, and the answer is of what that one has.
+// If a large collection was written while one owner kept a read waiting, the next owner does not send its full state,
+// and the reply is based on what that owner has.
 func TestAHedgedReadIsNotSentTheKey(t *testing.T) {
 	x := filled(t, "rpush")
 	x.machines[a].hedger.budget = maxHedgeBudget
@@ -224,8 +224,7 @@ func TestAHedgedReadIsNotSentTheKey(t *testing.T) {
 	}
 }
 
-// TestAHedgedReadShowsNothingThatOnlyItsOwnerHas: if the owner that was asked first answers after all, that is about
-// the row as it was.
+// If the first owner that was asked answers after all, its answer is about the row as it was.
 func TestAHedgedReadShowsNothingThatOnlyItsOwnerHas(t *testing.T) {
 	x := filled(t, "rpush")
 	m := x.machines[a]

@@ -33,7 +33,7 @@ func (x *cluster) hint(i int, key string) string {
 	return ""
 }
 
-func TestAFallbackStandsInForAMissingOwner(t *testing.T) {
+func TestAFallbackHoldsAHintForAMissingOwner(t *testing.T) {
 	x := sloppy(t)
 	for _, at := range []int{a, d, e} {
 		v := string(rune('0' + at))
@@ -64,7 +64,7 @@ func TestAHintThatIsRefusedGoesToTheNext(t *testing.T) {
 		t.Fatal("the second fallback was not asked")
 	}
 	x.stores[e].full = true
-	r := x.do(a, plainSet("w")) // stored at a: nobody can say that it never was
+	r := x.do(a, plainSet("w")) // stored on a, so the write cannot be reported as not applied
 	x.expect(r, wire.Uncertain)
 	if r.Reached != 1 || r.Wanted != 2 {
 		t.Fatalf("%d of %d", r.Reached, r.Wanted)
@@ -77,7 +77,7 @@ func TestNoOwnerNoWrite(t *testing.T) {
 	x.expect(x.do(d, plainSet("v")), wire.NoReplicas)
 }
 
-// W places need W-1 fallbacks that are up; what is certain before anything is written is said before.
+// W positions need W-1 connected fallbacks. Without them the write is refused before anything is stored.
 func TestTooFewFallbacksWriteNothing(t *testing.T) {
 	x := sloppy(t)
 	for _, m := range x.machines {
@@ -92,18 +92,18 @@ func TestTooFewFallbacksWriteNothing(t *testing.T) {
 	}
 }
 
-// Two hints, of which one stands in for an owner that has the write as well, are two places and not three.
-func TestAPlaceCountsOnce(t *testing.T) {
+// A hint for an owner that also has the write does not count as another position.
+func TestAPositionCountsOnce(t *testing.T) {
 	x := newClusterOf(t, 5)
 	for _, m := range x.machines {
 		m.cfg.W = 3
 	}
 	x.down(c)
 	x.held[[2]int{b, a}], x.held[[2]int{d, a}] = true, true
-	id := x.begin(a, plainSet("v")) // b is asked, d stands in for c; neither answer arrives
+	id := x.begin(a, plainSet("v")) // b is asked, and d for a hint for c; neither reply arrives
 	x.machines[a].Down(x.now, x.ids[b])
 	x.giveUp()
-	x.settle() // e stands in for b
+	x.settle() // e holds a hint for b
 	x.machines[a].Up(x.ids[b])
 	x.held = map[[2]int]bool{}
 	p := x.machines[a].ops.find(x.machines[a].ops.last)
@@ -124,7 +124,7 @@ func TestAPlaceCountsOnce(t *testing.T) {
 	x.ends(id, wire.OK)
 }
 
-func TestOwnersThatFailDuringAWriteAreStoodInFor(t *testing.T) {
+func TestOwnersThatFailDuringAWriteGetHints(t *testing.T) {
 	x := newClusterOf(t, 5)
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 	id := x.begin(a, plainSet("v"))
@@ -139,8 +139,8 @@ func TestOwnersThatFailDuringAWriteAreStoodInFor(t *testing.T) {
 	}
 }
 
-// While one owner is down, another that is up and silent costs half of an operation's time, not the write. No hint is
-// taken for one that is merely slow: it answers reads, and does not know of the write.
+// While one owner is down, another that is connected but silent delays a write by half the timeout and does not fail
+// it. No hint is stored for an owner that is merely slow: it answers reads, and does not know of the write.
 func TestAHedgeGoesToAFallbackInTheEnd(t *testing.T) {
 	x := newClusterOf(t, 5)
 	x.down(b)
@@ -169,7 +169,7 @@ func TestAFallbackThatGoesIsReplaced(t *testing.T) {
 	}
 }
 
-// With fewer than R owners a reader takes in what fallbacks keep. It is merged, and agrees with nobody.
+// With fewer than R owners, a read merges the fallbacks' hints. They count toward no quorum.
 func TestAReadWithTooFewOwnersSeesHints(t *testing.T) {
 	x := sloppy(t)
 	x.expect(x.do(a, plainSet("v")), wire.OK)
@@ -193,9 +193,9 @@ func TestAReadWithTooFewOwnersSeesHints(t *testing.T) {
 	if r := x.do(b, op("siblings")); r.Int != 1 {
 		t.Fatalf("%d siblings: the write at b had not seen the hint", r.Int)
 	}
-	x.whole[b] = false
+	x.inSync[b] = false
 	x.expect(x.do(b, op("get")), wire.ClusterDown)
-	x.whole[b] = true
+	x.inSync[b] = true
 	x.machines[b].cfg.Strict = true
 	x.expect(x.do(b, op("get")), wire.ClusterDown)
 }
@@ -244,13 +244,13 @@ func TestFallbacksAreForgottenWithTheirMap(t *testing.T) {
 	}
 }
 
-// Who has just lost the other owners waits for them for a while, and takes them for gone only then.
+// A node that has just lost the other owners waits for a grace period before it treats them as down.
 func TestOwnersThatWereJustLostAreWaitedFor(t *testing.T) {
 	x := newClusterOf(t, 5)
 	x.machines[a].Down(x.now, x.ids[b])
 	x.machines[a].Down(x.now, x.ids[c])
 	x.stores[b].rows["k"] = causal.Row{}.Add(causal.Version{
-		Dot: causal.Dot{Actor: newLife(b), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("v"),
+		Dot: causal.Dot{Actor: newActor(b), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("v"),
 	})
 	del := x.begin(a, op("del"))
 	set := x.begin(a, wire.Op{Code: types.Named("set"), Key: []byte("other"), Args: [][]byte{nil}})

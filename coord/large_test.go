@@ -24,7 +24,7 @@ func (x *cluster) expectOpen(id uint64) {
 	}
 }
 
-// answer lets a node have an answer to its last question, as if it came only now.
+// answer delivers a reply to a node's last request.
 func (x *cluster) answer(at, from int, it wire.Item) {
 	it.ID = x.machines[at].ops.last
 	x.machines[at].Step(x.now, x.ids[from], []wire.Item{it})
@@ -52,7 +52,7 @@ func TestALargeWriteIsUncertainOnlyAfterItsTime(t *testing.T) {
 	}
 }
 
-// Who was asked has given its place to another meanwhile: the value travels once more.
+// The target has lost its position meanwhile, so the value is sent once more.
 func TestALargeWriteThatIsForwardedAgainHasItsTimeAgain(t *testing.T) {
 	x := newSlowCluster(t)
 	x.held[[2]int{d, a}], x.held[[2]int{d, b}] = true, true
@@ -80,27 +80,26 @@ func TestAnAnnouncedAnswerIsWaitedFor(t *testing.T) {
 	x.ends(id, wire.ClusterDown)
 }
 
-// A small operation on a large row takes as long as a large one, and who forwarded it must know.
-func TestWhoForwardedHearsThatTheRowIsLarge(t *testing.T) {
+// A small operation on a large row takes as long as a large one, and the forwarding node must be told.
+func TestTheForwardingNodeHearsThatTheRowIsLarge(t *testing.T) {
 	x := newSlowCluster(t)
 	x.expect(x.do(a, plainSet(strings.Repeat("v", 2000))), wire.OK)
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 	expire := op("expire", "1000")
 	id := x.begin(d, expire)
-	x.answer(a, b, wire.Item{Kind: wire.ItemRow, Flags: wire.FlagSame | wire.FlagInSync}) // it looks before it writes
+	x.answer(a, b, wire.Item{Kind: wire.ItemRow, Flags: wire.FlagSame | wire.FlagInSync}) // a read-modify-write
 	x.wait(1500)
 	x.expectOpen(id)
 	x.answer(a, b, wire.Item{Kind: wire.ItemAck})
 	x.ends(id, wire.OK)
 }
 
-// Rows that came after a long time are no reason to wait as long for the copies of what is written then, if that is
-// small.
+// A slow read of large rows does not delay the hedge of a small write that follows.
 func TestASmallWriteOverALargeRowIsHedged(t *testing.T) {
 	x := newSlowCluster(t)
 	x.expect(x.do(a, plainSet(strings.Repeat("v", 2000))), wire.OK)
 	x.held[[2]int{a, b}] = true
-	id := x.begin(a, op("getset", "v")) // it looks before it writes
+	id := x.begin(a, op("getset", "v")) // a read-modify-write
 	x.answer(a, b, wire.Coming(wire.ItemRow, 0, 3000))
 	x.answer(a, b, wire.Item{Kind: wire.ItemRow, Flags: wire.FlagSame | wire.FlagInSync})
 	x.expectOpen(id)
@@ -108,8 +107,8 @@ func TestASmallWriteOverALargeRowIsHedged(t *testing.T) {
 	x.ends(id, wire.OK)
 }
 
-// What came while the node itself did nothing must be looked at before anything is taken for unanswered.
-func TestOwnDelayIsNobodysSilence(t *testing.T) {
+// Replies that arrived during a pause are processed before any request times out.
+func TestAPauseTimesNothingOut(t *testing.T) {
 	x := newCluster(t)
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 	id := x.begin(a, plainSet("v"))
@@ -120,9 +119,9 @@ func TestOwnDelayIsNobodysSilence(t *testing.T) {
 	x.ends(id, wire.Uncertain)
 }
 
-// What owners told before this node stood still is no ground to write on: others have written since, and the old value
-// would come back beside theirs, as the newest.
-func TestAnswersFromBeforeAStandstillAreNotWrittenOn(t *testing.T) {
+// A write must not rely on answers from before a pause: others have written since, and the old value would return as
+// the newest sibling.
+func TestAnswersFromBeforeAPauseAreNotWrittenOn(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, plainSet("v")), wire.OK)
 	before := x.stores[a].replica.Seq
@@ -136,7 +135,7 @@ func TestAnswersFromBeforeAStandstillAreNotWrittenOn(t *testing.T) {
 	}
 }
 
-// Each of three owners may be alone on its side of a cut, so each writes a third of what a row may be when they meet.
+// A network partition may isolate each of three owners, so each may write a third of the largest row.
 func TestValuesThatCouldNotBeReplicatedAreRefused(t *testing.T) {
 	x := newCluster(t)
 	for _, m := range x.machines {
@@ -156,12 +155,13 @@ func TestValuesThatCouldNotBeReplicatedAreRefused(t *testing.T) {
 	refused(b, vset(strings.Repeat("2", 600), nil))
 	x.expect(x.do(b, vset(strings.Repeat("2", 600), first.Value)), wire.OK)
 
-	// What a cut leaves is more than one owner would write. It can be deleted and replaced, not written again as it is.
+	// A network partition can leave more than one owner may write. That row can be deleted or replaced, but not
+	// rewritten.
 	for i := range x.stores[:3] {
 		row := causal.Row{}
 		for life := range 2 {
 			v := causal.Version{
-				Dot: causal.Dot{Actor: newLife(100 + life), Seq: 1}, Kind: causal.KindString, HLC: 1,
+				Dot: causal.Dot{Actor: newActor(100 + life), Seq: 1}, Kind: causal.KindString, HLC: 1,
 				Payload: []byte(strings.Repeat("s", 900)),
 			}
 			row = row.Add(v)
@@ -175,9 +175,9 @@ func TestValuesThatCouldNotBeReplicatedAreRefused(t *testing.T) {
 	x.expect(x.do(a, op("del")), wire.OK)
 }
 
-// The others have given A up while it stood still, and B has pushed. A's clients come before the news that its
+// The others declared A down during its pause, and B has pushed. A's clients arrive before A notices that its
 // connections are gone.
-func TestWhoStoodStillDoesNotPushBeforeWhatOthersPushedMeanwhile(t *testing.T) {
+func TestAResumedNodePushesAfterWhatOthersPushed(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, op("rpush", "1")), wire.OK)
 	row, clock := x.stores[a].rows["k"], x.stores[a].replica.Clock.Clone()
@@ -192,7 +192,7 @@ func TestWhoStoodStillDoesNotPushBeforeWhatOthersPushedMeanwhile(t *testing.T) {
 	}
 }
 
-func TestWhoStoodStillDoesNotRefuseWritesWhileItConnectsAgain(t *testing.T) {
+func TestAResumedNodeQueuesWritesWhileItReconnects(t *testing.T) {
 	x := newClusterOf(t, 3)
 	x.now += 5000
 	m := x.machines[a]

@@ -8,12 +8,12 @@ import (
 	"shoal/ring"
 )
 
-// pulledAll says that each pull has brought everything, just now.
-type pulledAll struct{ now *int64 }
+// syncedAll reports that every incremental sync has just completed.
+type syncedAll struct{ now *int64 }
 
-func (x pulledAll) Complete(ring.Partition, ring.NodeID) int64          { return *x.now + 1 }
-func (x pulledAll) DurableAt(ring.Partition, ring.NodeID) *causal.Clock { return nil }
-func (x pulledAll) Hurry(int64, ring.Partition, ring.NodeID)            {}
+func (x syncedAll) Complete(ring.Partition, ring.NodeID) int64          { return *x.now + 1 }
+func (x syncedAll) DurableAt(ring.Partition, ring.NodeID) *causal.Clock { return nil }
+func (x syncedAll) Hurry(int64, ring.Partition, ring.NodeID)            {}
 
 const leaseTime = 150
 
@@ -21,14 +21,14 @@ const leaseTime = 150
 func newLeasing(t *testing.T) *cluster {
 	x := newCluster(t)
 	for i, m := range x.machines {
-		m.cfg.Lease, m.cfg.LeaseFrom, m.cfg.LeaseKeys, m.cfg.Others = leaseTime, 1, 8, pulledAll{&x.now}
+		m.cfg.Lease, m.cfg.LeaseFrom, m.cfg.LeaseKeys, m.cfg.Others = leaseTime, 1, 8, syncedAll{&x.now}
 		m.Uptime = x.now
 		m.Install(x.now, m.ring)
 		x.stores[i].took = m.Took
 	}
 	x.pass(leaseTime)
 	x.do(a, plainSet("v"))
-	for range 2 { // the first asks for promises, the second finds out who holds the row
+	for range 2 { // the first requests grants, the second learns who holds the row
 		x.do(a, op("get"))
 	}
 	return x
@@ -56,7 +56,7 @@ func TestTheFirstOwnerAnswersAlone(t *testing.T) {
 	if r := x.do(a, op("get")); string(r.Value) != "vw" || x.sent != 0 {
 		t.Fatalf("%q after %d messages", r.Value, x.sent)
 	}
-	x.pass(leaseTime) // nobody has asked for more
+	x.pass(leaseTime) // the lease was not renewed
 	x.sent = 0
 	if x.do(a, op("get")); x.sent < 2 {
 		t.Fatal("answered alone after the lease")
@@ -80,7 +80,7 @@ func TestAPopOfALargeListReadsNobodyFirst(t *testing.T) {
 	}
 }
 
-// What only its coordinator holds is not shown, though nobody knows of anything newer.
+// A row that only its coordinator holds is not returned under a lease.
 func TestARowThatNobodyElseHoldsIsConfirmedFirst(t *testing.T) {
 	x := newLeasing(t)
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
@@ -90,8 +90,8 @@ func TestARowThatNobodyElseHoldsIsConfirmedFirst(t *testing.T) {
 	}
 }
 
-// One that stops in order says so, and nobody waits.
-func TestWhoStopsInOrderIsNotWaitedFor(t *testing.T) {
+// A node that shuts down cleanly gives up its leases, so nobody waits.
+func TestACleanShutdownGivesUpItsLeases(t *testing.T) {
 	x := newLeasing(t)
 	x.machines[a].Leases.Resign()
 	x.settle()
@@ -99,9 +99,9 @@ func TestWhoStopsInOrderIsNotWaitedFor(t *testing.T) {
 	x.expect(x.do(b, plainSet("newer")), wire.OK)
 }
 
-// A coordinator that has vanished without a word may still answer: nobody tells of anything newer until it cannot any
-// more.
-func TestAWriteWaitsForTheEndOfAPromise(t *testing.T) {
+// A coordinator that has disappeared may still answer reads, so nobody reveals a newer write until its lease has
+// expired.
+func TestAWriteWaitsForTheEndOfAGrant(t *testing.T) {
 	x := newLeasing(t)
 	x.machines[b].Down(x.now, x.ids[a])
 	x.machines[c].Down(x.now, x.ids[a])
@@ -128,7 +128,7 @@ func TestAWriteWaitsForTheEndOfAPromise(t *testing.T) {
 	}
 }
 
-// An owner to which something strange came is quiet, but what the first owner itself has said may be told.
+// After a foreign write an owner is quiet, but it may reveal what the first owner itself has sent.
 func TestWhatTheFirstOwnerSaysIsToldAtOnce(t *testing.T) {
 	x := newLeasing(t)
 	x.machines[b].Took(0, []byte("other"), []causal.Dot{{Actor: 7, Seq: 1}})
@@ -139,24 +139,24 @@ func TestWhatTheFirstOwnerSaysIsToldAtOnce(t *testing.T) {
 	x.expect(x.do(b, plainSet("newer")), wire.OK)
 }
 
-// The first owner wrote something that only a hint holds, and lost it with its last second.
-func TestWhatAnEarlierBootOfTheFirstOwnerWroteIsStrange(t *testing.T) {
+// The first owner wrote something that only a hint holds, and lost it in a crash.
+func TestWhatAnEarlierBootOfTheFirstOwnerWroteIsForeign(t *testing.T) {
 	for _, booted := range []bool{false, true} {
 		x := newLeasing(t)
 		m := x.machines[b]
 		if booted {
 			m.Grants.Connected(x.ids[a], 99)
 		}
-		m.Took(0, []byte("k"), []causal.Dot{{Actor: newLife(a), Seq: 9}})
+		m.Took(0, []byte("k"), []causal.Dot{{Actor: newActor(a), Seq: 9}})
 		if quiet := m.Grants.Quiet(0, false); quiet != booted {
 			t.Errorf("another boot: %v, quiet: %v", booted, quiet)
 		}
 	}
 }
 
-// A map makes another owner the first one, and the old one has not heard of it: who has promised it to be quiet is,
-// also to the new one.
-func TestAPromiseOutlivesTheMap(t *testing.T) {
+// A ring map changes the first owner, and the old one has not received it. Its grantors stay quiet, even toward the new
+// first owner.
+func TestAGrantOutlivesTheMap(t *testing.T) {
 	x := newLeasing(t)
 	next := *x.machines[a].ring
 	next.Epoch++

@@ -20,10 +20,10 @@ type books struct {
 	ids     []ring.NodeID
 	listers []*Lister
 	keys    []shelf // by lister
-	whole   []bool
+	inSync  []bool
 	mute    map[ring.NodeID]bool // connected, and does not answer
 	pages   []Page
-	asked   int // questions sent
+	asked   int // requests sent
 }
 
 // shelf is a store that knows only names and kinds.
@@ -31,7 +31,7 @@ type shelf struct {
 	replica causal.Replica
 	kinds   map[string]causal.Kind
 	unready bool // it sorts its rows
-	damaged bool
+	corrupt bool
 	looked  int
 }
 
@@ -40,9 +40,9 @@ func (s *shelf) Replica(ring.Partition) *causal.Replica { return &s.replica }
 func (s *shelf) List(
 	_ ring.Partition, from ring.Cursor, limit, _ int, _ int64, fn func(ring.Cursor, []byte, causal.Kind),
 ) (ring.Cursor, bool, error) {
-	if s.unready || s.damaged {
+	if s.unready || s.corrupt {
 		err := error(nil)
-		if s.damaged {
+		if s.corrupt {
 			err = errors.New("checksum")
 		}
 		return from, false, err
@@ -67,7 +67,7 @@ func (s *shelf) List(
 func placeOf(key string) ring.Cursor { return ring.CursorOf(ring.SlotOf([]byte(key)), []byte(key)) }
 
 func newBooks(t *testing.T) *books {
-	x := &books{t: t, now: 1_000_000, mute: map[ring.NodeID]bool{}, whole: []bool{true, true, true, true}}
+	x := &books{t: t, now: 1_000_000, mute: map[ring.NodeID]bool{}, inSync: []bool{true, true, true, true}}
 	m := ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
 	for id := ring.NodeID(2); id <= 4; id++ {
 		var err error
@@ -80,7 +80,7 @@ func newBooks(t *testing.T) *books {
 	for i, id := range x.ids {
 		x.keys[i].kinds = map[string]causal.Kind{}
 		l := NewLister(ListConfig{Self: id, R: 2, Timeout: 1000, Hedge: 100, MaxRows: 50, MaxBytes: 1 << 20},
-			&x.keys[i], func(ring.Partition) bool { return x.whole[i] })
+			&x.keys[i], func(ring.Partition) bool { return x.inSync[i] })
 		l.Install(m)
 		for _, peer := range x.ids {
 			if peer != id {
@@ -148,8 +148,8 @@ func show(p Page) (out string) {
 	return fmt.Sprint(out, p.Done)
 }
 
-// Whatever R owners have is shown, on whichever node it is asked for, in pieces of any size. Where they differ that is
-// said.
+// A page has every key that any of R owners has, on any node and for any page size. Keys on which they differ are
+// marked.
 func TestAPageHasWhatAnyOfTheOwnersHas(t *testing.T) {
 	for limit := 1; limit <= 40; limit += 13 {
 		for at := range 4 {
@@ -190,8 +190,8 @@ func TestOwnersThatDifferMakeAKeyUnsure(t *testing.T) {
 	x.put("one", a)
 	x.put("kind", a, b)
 	x.keys[b].kinds["kind"] = causal.KindHash
-	x.put("damaged", a, b)
-	x.keys[a].kinds["damaged"], x.keys[b].kinds["damaged"] = causal.KindTombstone, causal.KindTombstone
+	x.put("corrupt", a, b)
+	x.keys[a].kinds["corrupt"], x.keys[b].kinds["corrupt"] = causal.KindTombstone, causal.KindTombstone
 	p, _ := x.page(a, 0, 50)
 	for _, k := range p.Keys {
 		if k.Sure != bytes.Equal(k.Name, []byte("same")) {
@@ -203,7 +203,7 @@ func TestOwnersThatDifferMakeAKeyUnsure(t *testing.T) {
 	}
 }
 
-// An owner that cannot say which keys it has is passed over while R others can; below R that is an error, and no page.
+// An owner that cannot list its keys is skipped while R others can. Below R the result is an error.
 func TestFewerThanROwnersAreAnError(t *testing.T) {
 	for name, fail := range map[string]func(x *books, i int){
 		"gone": func(x *books, i int) {
@@ -211,9 +211,9 @@ func TestFewerThanROwnersAreAnError(t *testing.T) {
 				l.Down(x.now, x.ids[i])
 			}
 		},
-		"not whole": func(x *books, i int) { x.whole[i] = false },
+		"not whole": func(x *books, i int) { x.inSync[i] = false },
 		"filling":   func(x *books, i int) { x.keys[i].replica.Syncing = true },
-		"damaged":   func(x *books, i int) { x.keys[i].damaged = true },
+		"corrupt":   func(x *books, i int) { x.keys[i].corrupt = true },
 	} {
 		t.Run(name, func(t *testing.T) {
 			x := newBooks(t)
@@ -244,9 +244,9 @@ func TestFewerThanROwnersAreAnError(t *testing.T) {
 func TestAnOwnerThatComesBackInTimeEndsThePage(t *testing.T) {
 	x := newBooks(t)
 	x.put("k", a, b, c)
-	x.whole[b], x.whole[c] = false, false
+	x.inSync[b], x.inSync[c] = false, false
 	x.page(a, 0, 10)
-	x.whole[c] = true
+	x.inSync[c] = true
 	x.wait(10)
 	if len(x.pages) != 1 || show(x.pages[0]) != "k true" {
 		t.Fatalf("%+v", x.pages)
@@ -270,7 +270,7 @@ func TestALateOwnerIsHedgedAround(t *testing.T) {
 	}
 }
 
-// While an owner sorts its rows the page says that nothing has been looked at.
+// While an owner sorts its rows, the page makes no progress.
 func TestAnOwnerThatIsGettingReady(t *testing.T) {
 	x := newBooks(t)
 	x.put("k", a, b, c)

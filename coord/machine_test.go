@@ -20,7 +20,7 @@ type cluster struct {
 	ids      []ring.NodeID // by name: A is 0
 	machines []*Machine
 	stores   []*memory
-	whole    []bool
+	inSync   []bool
 	held     map[[2]int]bool // links whose items stay where they are
 	token    uint64
 	done     map[uint64]wire.Result
@@ -37,7 +37,7 @@ func newCluster(t *testing.T) *cluster { return newClusterOf(t, 4) }
 func newClusterOf(t *testing.T, members int) *cluster {
 	x := &cluster{
 		t: t, now: 1_000_000, held: map[[2]int]bool{}, done: map[uint64]wire.Result{},
-		whole: slices.Repeat([]bool{true}, members),
+		inSync: slices.Repeat([]bool{true}, members),
 	}
 	m := ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
 	for id := ring.NodeID(2); int(id) <= members; id++ {
@@ -49,9 +49,9 @@ func newClusterOf(t *testing.T, members int) *cluster {
 	}
 	x.ids = append(append(x.ids, m.OwnersOf(0)...), m.Fallbacks(0)...)
 	for i, id := range x.ids {
-		s := newMemory(newLife(i))
+		s := newMemory(newActor(i))
 		cfg := Config{Self: id, R: 2, W: 2, Timeout: 1000, Hedge: 10, SiblingMax: 3, MaxPending: 10}
-		mc := New(cfg, s, func(ring.Partition) bool { return x.whole[i] })
+		mc := New(cfg, s, func(ring.Partition) bool { return x.inSync[i] })
 		mc.Install(0, m)
 		for _, peer := range x.ids {
 			if peer != id {
@@ -64,7 +64,7 @@ func newClusterOf(t *testing.T, members int) *cluster {
 	return x
 }
 
-// giveUp lets the nodes take for gone whom they cannot reach, as they do after a while.
+// giveUp ends the grace period for unreachable nodes.
 func (x *cluster) giveUp() {
 	for _, m := range x.machines {
 		m.Tick(x.now)
@@ -74,7 +74,7 @@ func (x *cluster) giveUp() {
 	}
 }
 
-// lasting is items as the receiver decodes them.
+// lasting is messages as the receiver decodes them.
 func lasting(items []wire.Item) (out []wire.Item) {
 	for i := range items {
 		wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, items[i:i+1], 1<<30, 0, func(frame []byte) {
@@ -223,7 +223,7 @@ func (x *cluster) expect(r wire.Result, want wire.Status) {
 	}
 }
 
-// ends wants that an operation has ended, and how.
+// ends checks that an operation has ended with a status.
 func (x *cluster) ends(id uint64, want wire.Status) {
 	x.t.Helper()
 	r, ok := x.done[id]
@@ -316,12 +316,12 @@ func TestAValueIsOnROwnersBeforeItIsShown(t *testing.T) {
 	}
 }
 
-func TestAnOwnerThatIsNotWholeDoesNotCount(t *testing.T) {
+func TestAnOwnerThatIsNotInSyncDoesNotCount(t *testing.T) {
 	x := newCluster(t)
-	x.whole[a], x.whole[b], x.whole[c] = false, false, false
+	x.inSync[a], x.inSync[b], x.inSync[c] = false, false, false
 	x.expect(x.do(a, op("get")), wire.ClusterDown)
 	x.expect(x.do(a, plainSet("v")), wire.NoReplicas)
-	x.whole[b], x.whole[c] = true, true
+	x.inSync[b], x.inSync[c] = true, true
 	x.expect(x.do(a, plainSet("v")), wire.OK)
 }
 
@@ -376,7 +376,7 @@ func TestAFlushDropsWhatWasSeenAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestADamagedRowIsNotUsed(t *testing.T) {
+func TestACorruptRowIsNotUsed(t *testing.T) {
 	x := newCluster(t)
 	x.do(a, plainSet("v"))
 	x.stores[a].damaged["k"] = true
@@ -386,7 +386,7 @@ func TestADamagedRowIsNotUsed(t *testing.T) {
 	x.expect(x.do(a, plainSet("w")), wire.Failed)
 }
 
-// A node numbers its questions from the start after a boot: what the one before had asked must not be answered then.
+// After a restart a node numbers its requests from the start, so requests from before must not be answered.
 func TestNothingOfAConnectionReachesTheNext(t *testing.T) {
 	x := newCluster(t)
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
@@ -430,8 +430,8 @@ func (x *cluster) items(at int, op wire.Op) int {
 	return x.sent
 }
 
-// The price of a write in messages: at its coordinator two copies and one acknowledgement; through another owner the
-// question, an answer that is a copy, too, and the third owner's copy.
+// A write on its coordinator takes two copies and one acknowledgement. Through another owner it takes the request, a
+// result that is also a copy, and the third owner's copy.
 func TestAWriteTakesThreeMessages(t *testing.T) {
 	x := newCluster(t)
 	for _, at := range []int{a, b, c} {
@@ -474,8 +474,7 @@ func TestASharedWriteNeedsAQuorumOfTwo(t *testing.T) {
 	x.ends(id, wire.Uncertain)
 }
 
-// A read that was forwarded to a node that has fallen silent is forwarded to another owner, too.
-// Reads of one key that begin together ask once; one that begins when the question has left asks again.
+// Reads of one key that begin together share a round. One that begins after the requests have left starts its own.
 func TestReadsThatBeginTogetherShareAQuorumRead(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, plainSet("v")), wire.OK)
@@ -506,11 +505,7 @@ func TestReadsThatBeginTogetherShareAQuorumRead(t *testing.T) {
 	x.ends(104, wire.ClusterDown)
 }
 
-// An owner that had to be hedged around is asked last for a while: not every operation waits for a hedge. The first
-// owner is asked by every read. While it lags another is asked with it, so that the read waits for neither a hedge nor
-// its end; but not when everybody lags. How long a forwarded write waits says nothing of when to hedge: it cannot be.
-// While its owner stands still reads would wait as long as that. An owner that refuses a copy, for instance because its
-// disk is full, costs a question more and no write.
+// If an owner refuses a copy, for example with a full disk, the write goes to another owner.
 func TestARefusedCopyGoesToAnotherOwner(t *testing.T) {
 	x := newCluster(t)
 	m := x.machines[a]
@@ -529,10 +524,7 @@ func TestARefusedCopyGoesToAnotherOwner(t *testing.T) {
 	x.ends(77, wire.OK)
 }
 
-// Forwarded writes that wait for a silent coordinator cannot be hedged, and leave the hedges to those who can.
-
-// A value that is written beside one which its writer had not seen is a conflict, also where both met on the
-// coordinator.
+// A write that leaves a sibling counts as a conflict, even if both values met on the coordinator.
 func TestAVSetThatLeavesASiblingIsAConflict(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, vset("1", nil)), wire.OK)
@@ -548,8 +540,8 @@ func TestAVSetThatLeavesASiblingIsAConflict(t *testing.T) {
 	}
 }
 
-// Where the owners agree the row is read once on each, and the answer is of when the read began; else the newer row is
-// shown.
+// If the owners agree, each reads the row once and the reply is from when the read began. Otherwise the newer row is
+// returned.
 func TestAReadThatOwnersAgreeOnLooksOnce(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, plainSet("1")), wire.OK)

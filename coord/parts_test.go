@@ -59,7 +59,7 @@ func TestOneRowOfATransactionWaitsForTheOthers(t *testing.T) {
 	}
 }
 
-// What a reader is answered waits in the same way.
+// An answer to a read is buffered in the same way.
 func TestAReaderWaitsForTheOthers(t *testing.T) {
 	x, _ := onlyAtA(t)
 	id := x.begin(b, getA())
@@ -71,8 +71,8 @@ func TestAReaderWaitsForTheOthers(t *testing.T) {
 	}
 }
 
-// The pull is slow. With Strict the row is not taken alone, and the read need not fail for that.
-func TestAReadThatWaitsForLongIsDoneByWhoHasEverything(t *testing.T) {
+// The sync is slow. With Strict the row is not stored alone, and the read need not fail.
+func TestAReadThatWaitsForLongIsHandedOver(t *testing.T) {
 	x, _ := onlyAtA(t)
 	x.fetched(c, a)
 	clear(x.held)
@@ -86,7 +86,7 @@ func TestAReadThatWaitsForLongIsDoneByWhoHasEverything(t *testing.T) {
 	}
 }
 
-// What nobody has any more is not waited for: an answer that was made after the row was told brings all that there is.
+// Predecessors that nobody has are not awaited: a sync that started after the row arrived brings all there is.
 func TestWhatIsNowhereIsNotWaitedFor(t *testing.T) {
 	x, asked := onlyAtA(t)
 	delete(x.stores[a].rows, "{k}b")
@@ -100,7 +100,7 @@ func TestWhatIsNowhereIsNotWaitedFor(t *testing.T) {
 	}
 }
 
-func TestWhatIsPutOffHasAnEnd(t *testing.T) {
+func TestBufferedMessagesExpire(t *testing.T) {
 	x, _ := onlyAtA(t)
 	x.begin(a, getA())
 	m := &x.machines[b].Parts
@@ -117,7 +117,7 @@ func TestWhatIsPutOffHasAnEnd(t *testing.T) {
 	}
 }
 
-// What it lacked need not come from who told it, nor by a pull.
+// The predecessors need not come from the sender, nor by a sync.
 func TestWhatComesByItselfIsTaken(t *testing.T) {
 	x, _ := onlyAtA(t)
 	x.begin(b, getA())
@@ -130,8 +130,8 @@ func TestWhatComesByItselfIsTaken(t *testing.T) {
 	}
 }
 
-// With R=1 an APPEND asks nobody before it writes. An owner that has refused the transaction, or was away, must not
-// take the one row, however it comes.
+// With R=1 an APPEND reads nobody before it writes. An owner that refused the transaction, or was disconnected, must
+// not store the single row, however it arrives.
 func TestAWriteOverOneRowOfATransactionWaitsForTheOthers(t *testing.T) {
 	more := op("append", "2")
 	more.Key = []byte("{k}a")
@@ -142,13 +142,13 @@ func TestAWriteOverOneRowOfATransactionWaitsForTheOthers(t *testing.T) {
 				m, has := x.machines[b], x.stores[a].rows
 				m.cfg.R, x.machines[a].cfg.R = 1, 1
 				rows := []wire.KeyRow{{Key: []byte("{k}a"), Row: has["{k}a"]}, {Key: []byte("{k}b"), Row: has["{k}b"]}}
-				all := wire.Item{Kind: wire.ItemWriteAll, Flags: wire.FlagConditional, ActorID: newLife(a), Rows: rows}
+				all := wire.Item{Kind: wire.ItemWriteAll, Flags: wire.FlagConditional, ActorID: newActor(a), Rows: rows}
 				if why == "away" {
 					m.View.ReadFirstUnless(func(ring.Partition) bool { return false })
 				} else {
-					x.whole[b] = false
+					x.inSync[b] = false
 					m.Step(x.now, x.ids[a], []wire.Item{all})
-					x.whole[b] = true
+					x.inSync[b] = true
 				}
 				var id uint64
 				switch how {
@@ -186,11 +186,11 @@ func TestARefusedTransactionIsNotForgottenOverAnother(t *testing.T) {
 				x.begin(at, groupOp(nil, "set "+one+" 1", "set "+two+" 1"))
 				has := x.stores[at].rows
 				rows := []wire.KeyRow{{Key: []byte(one), Row: has[one]}, {Key: []byte(two), Row: has[two]}}
-				all := []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagConditional, ActorID: newLife(at),
+				all := []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagConditional, ActorID: newActor(at),
 					Rows: rows}}
-				x.whole[b] = false
+				x.inSync[b] = false
 				m.Step(x.now, x.ids[at], all)
-				x.whole[b] = true
+				x.inSync[b] = true
 				return all
 			}
 			if other == "an earlier one comes after all" {
@@ -213,8 +213,8 @@ func TestARefusedTransactionIsNotForgottenOverAnother(t *testing.T) {
 	}
 }
 
-// With Strict a copy waits for all that it follows. Where that is large, its coordinator must wait as long.
-func TestACopyThatWaitsForALargePullIsWaitedFor(t *testing.T) {
+// With Strict a copy waits for all its predecessors. If they are large, its coordinator must wait as long.
+func TestACopyThatWaitsForALargeSyncIsWaitedFor(t *testing.T) {
 	for _, announced := range []string{"before", "after"} {
 		x, _ := onlyAtA(t)
 		for _, m := range x.machines {

@@ -22,13 +22,13 @@ func missedByA(t *testing.T, add string, elements int, v causal.Version) *cluste
 	}
 	for _, link := range [][2]int{{b, c}, {c, b}} {
 		x.machines[link[0]].Step(x.now, x.ids[link[1]], []wire.Item{
-			{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newLife(c), Row: causal.Row{}.Add(v)},
+			{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newActor(c), Row: causal.Row{}.Add(v)},
 		})
 	}
 	return x
 }
 
-// atOnce has A do something without reading the others, as under a lease: before any message that is under way.
+// atOnce runs an operation on A without a quorum read, as under a lease, ahead of any message in transit.
 func (x *cluster) atOnce(o wire.Op) {
 	m := x.machines[a]
 	m.cfg.R = 1
@@ -38,8 +38,7 @@ func (x *cluster) atOnce(o wire.Op) {
 	x.ends(1001, wire.OK)
 }
 
-// An HSET of two fields is written again for the sake of one. Meanwhile somebody has counted on the other, or removed
-// it.
+// An HSET of two fields is retried because of one. Meanwhile another client has incremented or deleted the other.
 func TestASecondAttemptUndoesNothing(t *testing.T) {
 	for name, write := range map[string]wire.Op{
 		"f first": op("hset", "f", "three", "n", "10"), "f last": op("hset", "n", "10", "f", "three"),
@@ -72,7 +71,7 @@ func TestASecondAttemptKeepsTheFirstReply(t *testing.T) {
 	for _, elements := range []int{0, 100} {
 		for _, clock := range []uint64{1, 1 << 62} {
 			x := missedByA(t, "zadd", elements, causal.Version{
-				Dot: causal.Dot{Actor: newLife(c), Seq: 1}, Kind: causal.KindSortedSet, HLC: clock,
+				Dot: causal.Dot{Actor: newActor(c), Seq: 1}, Kind: causal.KindSortedSet, HLC: clock,
 				Payload: causal.ElementPayload([]byte("f"), binary.BigEndian.AppendUint64(nil, math.Float64bits(-9))),
 			})
 			r, one := x.do(a, chain("zadd 1 new", "zadd -5 f")), types.Reply{Form: types.Int, Int: 1}
@@ -87,7 +86,7 @@ func TestASecondAttemptKeepsTheFirstReply(t *testing.T) {
 }
 
 // A write that replaces its key by a whole collection cannot be repeated in part.
-func TestACollectionThatWasEditedIsNotPlacedAgain(t *testing.T) {
+func TestACollectionThatWasEditedIsNotWrittenAgain(t *testing.T) {
 	for _, then := range []struct {
 		op     wire.Op
 		fields int64
@@ -107,7 +106,7 @@ func TestACollectionThatWasEditedIsNotPlacedAgain(t *testing.T) {
 // INCR leaves the version of a SET in place, and EXPIRE those of a collection.
 func TestWhatWasBuiltOnIsNotWrittenAgain(t *testing.T) {
 	old := causal.Version{
-		Dot: causal.Dot{Actor: newLife(c), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("5"),
+		Dot: causal.Dot{Actor: newActor(c), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("5"),
 	}
 	for _, h := range []struct {
 		write, between wire.Op

@@ -23,7 +23,7 @@ func alone(t *testing.T) (x *cluster, m *Machine, first uint64) {
 	return x, m, first
 }
 
-// asked is the id of the last question of a kind to a peer.
+// asked is the ID of the last request of a kind to a peer.
 func asked(m *Machine, to ring.NodeID, kind wire.Kind) (id uint64) {
 	for _, o := range m.Effects().Peers {
 		for _, it := range o.Items {
@@ -38,7 +38,7 @@ func asked(m *Machine, to ring.NodeID, kind wire.Kind) (id uint64) {
 func TestASetThatIsWrittenAgainIsAcknowledgedAnew(t *testing.T) {
 	x, m, first := alone(t)
 	second := asked(m, x.ids[b], wire.ItemRead)
-	two := causal.Version{Dot: causal.Dot{Actor: newLife(b), Seq: 1}, HLC: 1 << 62, Payload: []byte("two")}
+	two := causal.Version{Dot: causal.Dot{Actor: newActor(b), Seq: 1}, HLC: 1 << 62, Payload: []byte("two")}
 	m.Step(x.now, x.ids[b], []wire.Item{
 		{Kind: wire.ItemRow, ID: second, Flags: wire.FlagInSync, Row: causal.Row{}.Add(two)},
 	})
@@ -55,8 +55,8 @@ func TestASetThatIsWrittenAgainIsAcknowledgedAnew(t *testing.T) {
 	}
 }
 
-// Another SET replaces it before a quorum was read, and has not seen the value either that the first one met. That may
-// be acknowledged and older: nobody can say that it is over.
+// Another SET replaces the first attempt before its quorum read, and has not seen the conflicting value either. That
+// value may be older and acknowledged, so the outcome is uncertain.
 func TestASetThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 	for _, stands := range []bool{true, false} {
 		x, m, _ := alone(t)
@@ -66,7 +66,7 @@ func TestASetThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 		met, want := causal.Row{}, wire.OK
 		if stands {
 			two := causal.Version{
-				Dot: causal.Dot{Actor: newLife(b), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("two"),
+				Dot: causal.Dot{Actor: newActor(b), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("two"),
 			}
 			met, want = met.Add(two), wire.Uncertain
 		}
@@ -80,7 +80,7 @@ func TestASetThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 // field is a value of the field f that an owner has written by itself, by a clock that is ahead.
 func field(owner int, value string) causal.Version {
 	return causal.Version{
-		Dot: causal.Dot{Actor: newLife(owner), Seq: 1}, Kind: causal.KindHash, HLC: 1 << 62,
+		Dot: causal.Dot{Actor: newActor(owner), Seq: 1}, Kind: causal.KindHash, HLC: 1 << 62,
 		Payload: causal.ElementPayload([]byte("f"), []byte(value)),
 	}
 }
@@ -108,14 +108,14 @@ func TestAFieldThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 	}
 }
 
-// The owner that forwarded an HSET lacks what its difference follows, and has a value of the field that the coordinator
-// had not seen. It finds that out only when all of the row has come.
-func TestAFieldWhoseDifferenceWasHeldIsWrittenAgain(t *testing.T) {
+// The owner that forwarded an HSET lacks its delta's predecessors, and has a value of the field that the coordinator
+// had not seen. It finds that out only when the full row arrives.
+func TestAFieldWhoseDeltaWasBufferedIsWrittenAgain(t *testing.T) {
 	x := filled(t, "hset")
 	x.machines[a].Exec(x.now, 11, []wire.Op{op("hset", "g", "nobody hears of it")})
 	x.machines[a].Reset()
 	x.machines[b].Step(x.now, x.ids[c], []wire.Item{
-		{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newLife(c), Row: causal.Row{}.Add(field(c, "two"))},
+		{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newActor(c), Row: causal.Row{}.Add(field(c, "two"))},
 	})
 	x.expect(x.do(b, op("hset", "f", "three")), wire.OK)
 	if r := x.do(b, op("hget", "f")); string(r.Value) != "three" {
@@ -123,18 +123,18 @@ func TestAFieldWhoseDifferenceWasHeldIsWrittenAgain(t *testing.T) {
 	}
 }
 
-// A copy that is sent later is the row as it is then. What that has taken in meanwhile its receiver takes for seen by
-// the write: so whoever sends it must remember that it was not.
-func TestASetWhoseRowHasTakenAnotherValueInIsWrittenAgain(t *testing.T) {
+// A later copy is the current row. Its receiver assumes that the write had seen all of it, so the sender must note the
+// conflict.
+func TestASetThatGainedASiblingIsWrittenAgain(t *testing.T) {
 	x := newCluster(t)
 	m := x.machines[a]
 	m.Exec(x.now, 1, []wire.Op{plainSet("three")})
 	m.Reset()
 	two := causal.Version{
-		Dot: causal.Dot{Actor: newLife(c), Seq: 1}, Kind: causal.KindString, HLC: 1 << 62, Payload: []byte("two"),
+		Dot: causal.Dot{Actor: newActor(c), Seq: 1}, Kind: causal.KindString, HLC: 1 << 62, Payload: []byte("two"),
 	}
 	m.Step(x.now, x.ids[c], []wire.Item{
-		{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newLife(c), Row: causal.Row{}.Add(two)},
+		{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newActor(c), Row: causal.Row{}.Add(two)},
 	})
 	m.Reset()
 	m.Tick(x.now + 20) // b is slow: c is asked
@@ -148,12 +148,12 @@ func TestASetWhoseRowHasTakenAnotherValueInIsWrittenAgain(t *testing.T) {
 }
 
 // The same where it is the second of two fields that has got another value.
-func TestFieldsWhoseRowHasTakenAnotherValueInAreWrittenAgain(t *testing.T) {
+func TestFieldsThatGainedASiblingAreWrittenAgain(t *testing.T) {
 	x := newCluster(t)
 	m := x.machines[a]
 	m.Exec(x.now, 1, []wire.Op{op("hset", "e", "one", "f", "three")})
 	m.Step(x.now, x.ids[c], []wire.Item{
-		{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newLife(c), Row: causal.Row{}.Add(field(c, "two"))},
+		{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newActor(c), Row: causal.Row{}.Add(field(c, "two"))},
 	})
 	m.Reset()
 	m.Tick(x.now + 20) // b is slow: c is asked
@@ -173,8 +173,7 @@ func TestASetThatCannotBeWrittenAgainIsUncertain(t *testing.T) {
 	}
 }
 
-// An owner that is away makes no SET dearer at the first owner: it asks one other to take a copy, and nobody what it
-// holds.
+// A disconnected owner does not make a SET cost more: the first owner sends one copy and reads nobody.
 func TestASetCostsTheSameWhileAnOwnerIsAway(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, plainSet("v")), wire.OK)
@@ -186,9 +185,9 @@ func TestASetCostsTheSameWhileAnOwnerIsAway(t *testing.T) {
 	}
 }
 
-// An owner that acknowledged a copy and is lost before the write is answered counts no more: it may come back without
-// its last second, be whole by what others tell it, and answer reads as if the write had never been.
-func TestWhoIsLostBeforeTheAnswerHasAcknowledgedNothing(t *testing.T) {
+// An owner that acknowledges a copy and disconnects before the reply no longer counts: it may return without its last
+// second of writes, be in sync again, and answer reads without the write.
+func TestADisconnectedOwnersAcknowledgementDoesNotCount(t *testing.T) {
 	x := newCluster(t)
 	m := x.machines[a]
 	m.cfg.W, m.cfg.Strict = 3, true
@@ -207,8 +206,8 @@ func TestWhoIsLostBeforeTheAnswerHasAcknowledgedNothing(t *testing.T) {
 	x.ends(id, wire.OK)
 }
 
-// What owners told before this node stood still may be old by now. A write that looked at it ends without having been
-// made: its client waits no more, and somebody may build on what it left.
+// Answers from before a pause may be stale. A write that read them ends without being applied, because its client has
+// stopped waiting.
 func TestAQuorumThatWasReadTooLongAgoIsWorthNothing(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, plainSet("v")), wire.OK)

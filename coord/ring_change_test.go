@@ -20,8 +20,8 @@ func (x *cluster) owned(by ...int) {
 	x.settle()
 }
 
-// A coordinator gives its place away while its copies are under way, and has it again before anybody acknowledges one:
-// its own still counts.
+// A coordinator loses its position while its copies are in transit, and regains it before any acknowledgement. Its own
+// copy still counts.
 func TestACoordinatorThatIsAnOwnerAgainCounts(t *testing.T) {
 	x := newCluster(t)
 	x.machines[a].cfg.Strict = true
@@ -36,8 +36,8 @@ func TestACoordinatorThatIsAnOwnerAgainCounts(t *testing.T) {
 	}
 }
 
-// A write to a large collection that another owner did has to wait at who forwarded it, which lacks something.
-// Meanwhile the other one gives its place away: two copies are not enough then, since one is no owner's.
+// A delta is buffered on the owner that forwarded the write. Meanwhile the coordinator loses its position, so its copy
+// no longer counts.
 func TestACopyThatWaitedCountsByTheNewestMap(t *testing.T) {
 	for _, moves := range []bool{false, true} {
 		x := filled(t, "hset")
@@ -60,8 +60,8 @@ func TestACopyThatWaitedCountsByTheNewestMap(t *testing.T) {
 	}
 }
 
-// The other owner has just been given its place, and does not act for it yet when a flush asks for its clock.
-func TestAFlushWaitsForAnOwnerThatIsTakingItsPlace(t *testing.T) {
+// The other owner has just been given its position, and does not serve it yet when a flush asks for its clock.
+func TestAFlushWaitsForAnOwnerThatIsTakingOver(t *testing.T) {
 	x := newCluster(t)
 	next := *x.machines[a].ring
 	next.Owners, next.Prior = [][]ring.NodeID{{x.ids[a], x.ids[b]}}, [][]ring.NodeID{{0, x.ids[c]}}

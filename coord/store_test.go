@@ -82,4 +82,4 @@ func (s *memory) CountDatabase(ring.Partition, int, int64) (keys, expires, left 
 	return 0, 0, 0
 }
 
-func newLife(i int) causal.Actor { return causal.Actor(10 + i) }
+func newActor(i int) causal.Actor { return causal.Actor(10 + i) }

@@ -8,7 +8,7 @@ import (
 	"shoal/ring"
 )
 
-// lagging is a cluster with a list of 1,001 items, of which B has missed the last, and C is gone. Who pulls is noted.
+// lagging is a cluster with a list of 1,001 items, where B has missed the last and C is down. It counts the syncs.
 func lagging(t *testing.T, pulls bool) (x *cluster, pulled *int) {
 	return lag(filled(t, "rpush"), pulls)
 }
@@ -21,7 +21,7 @@ func lag(x *cluster, pulls bool) (_ *cluster, pulled *int) {
 	if x.down(c); pulls {
 		x.machines[b].Parts.Fetch = func(int64, ring.Partition, ring.NodeID) bool {
 			*pulled++
-			return false // much is to come
+			return false // the sync has far to go
 		}
 	}
 	x.bytes = 0
@@ -44,7 +44,7 @@ func (x *cluster) answersLength(id uint64) {
 	}
 }
 
-func TestAReadWaitsForAnOwnerThatPullsWhatItLacks(t *testing.T) {
+func TestAReadWaitsForAnOwnerThatSyncsWhatItLacks(t *testing.T) {
 	for name, o := range lengths() {
 		t.Run(name, func(t *testing.T) {
 			x, pulled := lagging(t, true)
@@ -64,7 +64,7 @@ func TestAReadWaitsForAnOwnerThatPullsWhatItLacks(t *testing.T) {
 	}
 }
 
-func TestWhatNoPullBringsIsWrittenBackInFull(t *testing.T) {
+func TestWhatNoSyncBringsIsWrittenBackInFull(t *testing.T) {
 	for name, o := range lengths() {
 		for _, pulls := range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {
@@ -78,7 +78,7 @@ func TestWhatNoPullBringsIsWrittenBackInFull(t *testing.T) {
 }
 
 // The first owner is the one that is behind here, so that nobody hands the read over to it.
-func TestWhoIsAnsweredAReferenceToWhatItLacksAsksForAll(t *testing.T) {
+func TestAnUnresolvedSummaryLeadsToFullState(t *testing.T) {
 	for name, o := range lengths() {
 		t.Run(name, func(t *testing.T) {
 			x, _ := lagging(t, false)
@@ -89,7 +89,7 @@ func TestWhoIsAnsweredAReferenceToWhatItLacksAsksForAll(t *testing.T) {
 	}
 }
 
-func TestADifferenceThatComesTooEarlyWaitsForAPull(t *testing.T) {
+func TestAnEarlyDeltaWaitsForASync(t *testing.T) {
 	for _, comes := range []bool{true, false} {
 		x, pulled := lagging(t, true)
 		missed, clock := x.stores[a].rows["k"], x.stores[a].replica.Clock.Clone()
@@ -111,7 +111,7 @@ func TestADifferenceThatComesTooEarlyWaitsForAPull(t *testing.T) {
 	}
 }
 
-func TestAHeavyCollectionIsNotAskedForWhileAPullGoesOn(t *testing.T) {
+func TestAHeavyCollectionIsNotRequestedDuringASync(t *testing.T) {
 	for name, o := range lengths() {
 		t.Run(name, func(t *testing.T) {
 			x, more := newCluster(t), op("rpush")
@@ -126,7 +126,7 @@ func TestAHeavyCollectionIsNotAskedForWhileAPullGoesOn(t *testing.T) {
 			}
 			x.expectOpen(id)
 			x.machines[b].Parts.Fetch = func(int64, ring.Partition, ring.NodeID) bool { return true }
-			for range 2 { // pulls that left nothing out have not brought it
+			for range 2 { // complete syncs have not brought it
 				x.machines[b].Fetched(x.now, 0, x.ids[a])
 				x.settle()
 			}
@@ -135,8 +135,8 @@ func TestAHeavyCollectionIsNotAskedForWhileAPullGoesOn(t *testing.T) {
 	}
 }
 
-// Nobody waits for what is repaired on the side, but it is stored together or not at all, too.
-func TestRowsThatComeWithAReferenceToWhatLacksAreNotStored(t *testing.T) {
+// Nobody waits for a background repair, but it is atomic too.
+func TestRowsWithAnUnresolvedSummaryAreNotStored(t *testing.T) {
 	x, _ := lagging(t, false)
 	small := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
 	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagPart, Rows: []wire.KeyRow{
@@ -147,8 +147,8 @@ func TestRowsThatComeWithAReferenceToWhatLacksAreNotStored(t *testing.T) {
 	}
 }
 
-// A pull may be held up by another key for good, which is damaged.
-func TestAReferenceWaitsForItsOwnKeyAlone(t *testing.T) {
+// A corrupt row of another key may block a sync forever.
+func TestASummaryWaitsForItsOwnKeyAlone(t *testing.T) {
 	x, pulled := lagging(t, true)
 	x.stores[b].rows["k"] = x.stores[a].rows["k"]
 	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{
@@ -159,8 +159,8 @@ func TestAReferenceWaitsForItsOwnKeyAlone(t *testing.T) {
 	}
 }
 
-// One pull may have been under way before the write that is missing, or its answer may be lost.
-func TestADifferenceThatWaitsPullsAgain(t *testing.T) {
+// One sync may have started before the missing write, or its reply may be lost.
+func TestABufferedDeltaSyncsAgain(t *testing.T) {
 	x, pulled := lagging(t, true)
 	id := x.begin(a, op("rpush", "early"))
 	x.wait(x.machines[b].cfg.syncWait() / 2)
@@ -169,8 +169,9 @@ func TestADifferenceThatWaitsPullsAgain(t *testing.T) {
 	}
 }
 
-// B has heard in a read that a flush dropped the first items of a list. Its vector is A's still, and its row is not.
-func TestWhoHasDroppedElementsForAFlushAnswersInFull(t *testing.T) {
+// B has learned in a read that a flush removed the first items of a list. Its vector still equals A's, but its row does
+// not.
+func TestAnOwnerThatAppliedAFlushEarlyAnswersInFull(t *testing.T) {
 	x := filled(t, "rpush")
 	first := x.stores[a].rows["k"].Flat().Versions[0].Dot
 	dropped, llen := causal.Upto(first.Actor, first.Seq), op("llen")
@@ -187,7 +188,7 @@ func TestWhoHasDroppedElementsForAFlushAnswersInFull(t *testing.T) {
 	}
 }
 
-// A transaction has written a small row beside the list, after something that B lacks.
+// A transaction has written a small row together with the list, after a write that B lacks.
 func TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows(t *testing.T) {
 	x, _ := lagging(t, true)
 	x.machines[b].cfg.Strict = true
@@ -202,8 +203,8 @@ func TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows(t *testing.T) {
 	}
 }
 
-// A is told by B, which is there, that its own list is old. That list is no answer.
-func TestAReaderThatIsStillPullingDoesNotAnswerWhatItKnowsToBeOld(t *testing.T) {
+// B, which is connected, shows A that its list is stale. A must not return that list.
+func TestAReadDoesNotReturnARowKnownToBeStale(t *testing.T) {
 	for name, o := range lengths() {
 		t.Run(name, func(t *testing.T) {
 			x, _ := lagging(t, false)

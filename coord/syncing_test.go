@@ -7,10 +7,10 @@ import (
 	"shoal/ring"
 )
 
-// fill makes a node's replica one that is being filled, and tells the others of it if told.
+// fill starts a full sync of a node's replica, and tells the others if told is set.
 func (x *cluster) fill(n int, on, told bool) {
 	x.stores[n].replica.Syncing = on
-	x.whole[n] = false
+	x.inSync[n] = false
 	if !told {
 		return
 	}
@@ -26,9 +26,9 @@ func (x *cluster) fill(n int, on, told bool) {
 	}
 }
 
-// Whether the others have heard of it or not: a replica that is being filled coordinates nothing, answers no read and
-// is no place, and no client is told of an error while W others are there.
-func TestAFillingReplicaIsNoPlace(t *testing.T) {
+// A replica in a full sync coordinates nothing, answers no read and counts toward no quorum, whether or not the others
+// know. No client gets an error while W other owners are up.
+func TestASyncingReplicaCountsTowardNoQuorum(t *testing.T) {
 	for _, told := range []bool{true, false} {
 		for _, filling := range []int{a, b} {
 			x := newCluster(t)
@@ -50,7 +50,7 @@ func TestAFillingReplicaIsNoPlace(t *testing.T) {
 	}
 }
 
-func TestWithTwoFillingThereAreNoReplicas(t *testing.T) {
+func TestWithTwoSyncingThereAreNoReplicas(t *testing.T) {
 	for _, told := range []bool{true, false} {
 		x := newCluster(t)
 		x.down(d) // there is nobody to keep a hint
@@ -60,11 +60,11 @@ func TestWithTwoFillingThereAreNoReplicas(t *testing.T) {
 			!told && r.Status != wire.Uncertain && r.Status != wire.NoReplicas {
 			t.Fatalf("told %v: status %d", told, r.Status)
 		}
-		x.expect(x.do(a, op("get")), wire.OK) // c alone is whole: a sloppy read
+		x.expect(x.do(a, op("get")), wire.OK) // only c is in sync: a sloppy read
 	}
 }
 
-func TestAllFillingAnswersThatNobodyCan(t *testing.T) {
+func TestWithAllSyncingRequestsFail(t *testing.T) {
 	for _, told := range []bool{true, false} {
 		x := newCluster(t)
 		for _, n := range []int{a, b, c} {
@@ -77,8 +77,8 @@ func TestAllFillingAnswersThatNobodyCan(t *testing.T) {
 	}
 }
 
-// What peers were told lasts as long as the connection, and an older word does not undo a newer one.
-func TestThePeersWordOnFilling(t *testing.T) {
+// A report of a full sync lasts as long as the connection, and an older one does not override a newer one.
+func TestAPeersReportOfItsFullSyncs(t *testing.T) {
 	x := newCluster(t)
 	x.fill(a, true, true)
 	x.fill(a, false, true)
@@ -98,14 +98,14 @@ func TestThePeersWordOnFilling(t *testing.T) {
 	}
 }
 
-// A replica that begins to be filled gives up what it only collected answers for; another owner does it.
+// A replica that starts a full sync leaves operations that have only read to another owner.
 func TestAnOperationUnderWayMovesToAnotherOwner(t *testing.T) {
 	for _, code := range []wire.Op{op("get"), vset("w", nil)} {
 		x := newCluster(t)
 		x.expect(x.do(a, plainSet("v")), wire.OK)
-		x.whole[b] = false
+		x.inSync[b] = false
 		x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
-		x.whole[a] = true
+		x.inSync[a] = true
 		if code.Code.Write() { // the first owner reads before it writes
 			x.machines[a].View.ReadFirstUnless(func(ring.Partition) bool { return false })
 		}
@@ -113,7 +113,7 @@ func TestAnOperationUnderWayMovesToAnotherOwner(t *testing.T) {
 		if _, done := x.done[id]; done {
 			t.Fatal("answered without the others")
 		}
-		x.whole[b] = true
+		x.inSync[b] = true
 		x.fill(a, true, true)
 		x.held = map[[2]int]bool{}
 		x.machines[a].Down(x.now, x.ids[b]) // whatever makes it look again
@@ -126,12 +126,13 @@ func TestAnOperationUnderWayMovesToAnotherOwner(t *testing.T) {
 	}
 }
 
-// A coordinator that is not whole may hold what was deleted and reaped elsewhere: another owner coordinates.
-func TestAnOwnerThatIsNotWholeLeavesCoordinatingToOthers(t *testing.T) {
+// A replica that is not in sync may hold what was deleted and garbage-collected elsewhere, so another owner
+// coordinates.
+func TestAnOwnerThatIsNotInSyncLeavesCoordinatingToOthers(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, plainSet("v")), wire.OK)
 	seq := x.stores[a].replica.Seq
-	x.whole[a] = false
+	x.inSync[a] = false
 	for at := range x.machines {
 		x.expect(x.do(at, plainSet("w")), wire.OK)
 		x.expect(x.do(at, op("get")), wire.OK)
@@ -144,15 +145,15 @@ func TestAnOwnerThatIsNotWholeLeavesCoordinatingToOthers(t *testing.T) {
 	}
 }
 
-// The outcome of a write that an owner forwarded before it began to be filled is kept, and its client is told.
-func TestAForwardedWriteSurvivesTheBeginningOfAFill(t *testing.T) {
+// An owner that forwarded a write before its full sync began still stores the row and replies.
+func TestAForwardedWriteSurvivesTheStartOfAFullSync(t *testing.T) {
 	x := newCluster(t)
 	x.token++
 	x.machines[b].Exec(x.now, x.token, []wire.Op{plainSet("v")})
 	asked := lasting(x.machines[b].Effects().Peers[0].Items)
 	x.machines[b].Reset()
 	x.machines[a].Step(x.now, x.ids[b], asked)
-	x.stores[b].replica.Syncing, x.whole[b] = true, false
+	x.stores[b].replica.Syncing, x.inSync[b] = true, false
 	x.settle()
 	if r, done := x.done[x.token]; !done || r.Status != wire.OK || len(x.stores[b].rows["k"].Versions) != 1 {
 		t.Fatalf("%+v, %v", r, x.stores[b].rows["k"])

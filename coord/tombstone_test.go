@@ -8,8 +8,9 @@ import (
 	"shoal/internal/wire"
 )
 
-// While A is away B and C reap a collection that had an end, and it is made again. A keeps what had said when it ends,
-// beside the new element, and reaps a tombstone that the others keep. To them its row seems to have a void version.
+// While A is disconnected, B and C garbage-collect an expired collection, which is then created again. A keeps the old
+// TTL version next to the new element, and collects a tombstone that the others keep. To them its row seems to have a
+// void version.
 func TestOwnersThatKeptDifferentTombstonesConfirmEachOther(t *testing.T) {
 	x := newCluster(t)
 	x.machines[a].cfg.Strict = true

@@ -9,7 +9,7 @@ import (
 	"shoal/internal/types"
 )
 
-// readers is a line of clients that wait for one stream.
+// readers is a queue of clients that wait for one stream.
 type readers struct {
 	t   *testing.T
 	l   waitQueue
@@ -31,7 +31,7 @@ func (r *readers) write(command string) {
 	r.row, r.seq = c.After, r.seq+uint64(len(c.Dots))
 }
 
-// waits gives a client its place, again when it has found nothing.
+// waits queues a client, or queues it again after it has found nothing.
 func (r *readers) waits(id uint64, rivals string) {
 	r.l.join(queued{since: int64(id), id: id, kind: causal.KindStream, rivals: rivals})
 }
@@ -50,7 +50,7 @@ func (r *readers) called(want ...uint64) {
 	}
 }
 
-// All who read a stream are called when it has changed, and not again before it changes again.
+// All readers of a stream get a turn when it changes, and no other until it changes again.
 func TestReadersOfAStream(t *testing.T) {
 	r := &readers{t: t, now: 1000}
 	r.write("xadd 1-1 f v")
@@ -68,8 +68,7 @@ func TestReadersOfAStream(t *testing.T) {
 	r.called(2)
 }
 
-// Of a group's consumers one is called at a time: the next when the one before has something, nobody when it has found
-// nothing.
+// A group's consumers get turns one at a time: the next if the previous one got an entry, none if it found nothing.
 func TestConsumersOfAGroup(t *testing.T) {
 	r := &readers{t: t, now: 1000}
 	r.write("xgroup|create g $ mkstream")
@@ -92,8 +91,8 @@ func TestConsumersOfAGroup(t *testing.T) {
 	r.called()
 }
 
-// Who was called and does not answer holds up the others for a moment only; a group that is gone, or a key, is told to
-// all.
+// A client that does not use its turn delays the others only briefly. All are woken when the group or the key is
+// deleted.
 func TestConsumersOfAGroupThatEnds(t *testing.T) {
 	r := &readers{t: t, now: 1000}
 	r.write("xgroup|create g $ mkstream")
@@ -111,9 +110,8 @@ func TestConsumersOfAGroupThatEnds(t *testing.T) {
 	r.called(3)
 }
 
-// A place is asked for again now and then. When that crosses a call it is taken for a command that has found nothing:
-// the next time makes up for it.
-func TestNoConsumerWaitsBesideAnEntryForEver(t *testing.T) {
+// A renewal that crosses a turn is mistaken for a miss. The next renewal makes up for it.
+func TestNoConsumerStaysBlockedOnAnUnreadEntry(t *testing.T) {
 	r := &readers{t: t, now: 1000}
 	r.write("xgroup|create g $ mkstream")
 	r.waits(1, "g")

@@ -21,21 +21,21 @@ type hall struct {
 	up    map[[2]ring.NodeID]bool
 	wires map[[2]ring.NodeID][]wire.Item
 	items map[string]int
-	waits []*guest
-	got   []*guest // in the order in which they got something
+	waits []*client
+	got   []*client // in the order in which they got something
 	runs  []run
 }
 
-// guest is a client that waits, at a node under a number.
-type guest struct {
+// client is a blocked client, with its node and ID.
+type client struct {
 	node int
 	id   uint64
 	keys [][]byte
 }
 
-// run is the command of a guest, on its way to the coordinator.
+// run is the command of a client, on its way to the coordinator.
 type run struct {
-	*guest
+	*client
 	key int
 }
 
@@ -88,8 +88,8 @@ func (h *hall) link(a, b ring.NodeID, up bool) {
 	}
 }
 
-func (h *hall) wait(node int, keys ...string) *guest {
-	g := &guest{node: node}
+func (h *hall) wait(node int, keys ...string) *client {
+	g := &client{node: node}
 	for _, k := range keys {
 		g.keys = append(g.keys, []byte(k))
 	}
@@ -120,7 +120,7 @@ func (h *hall) settle() {
 		}
 		w.Reset()
 		for _, t := range w.Turns() {
-			at := slices.IndexFunc(h.waits, func(g *guest) bool { return g.node == i && g.id == t.ID })
+			at := slices.IndexFunc(h.waits, func(g *client) bool { return g.node == i && g.id == t.ID })
 			if at < 0 {
 				h.t.Fatal("a turn of somebody who has left")
 			}
@@ -155,8 +155,8 @@ func (h *hall) step() bool {
 			break
 		}
 		h.nodes[x.node].Leave(h.now, x.id)
-		h.waits = slices.DeleteFunc(h.waits, func(g *guest) bool { return g == x.guest })
-		h.got = append(h.got, x.guest)
+		h.waits = slices.DeleteFunc(h.waits, func(g *client) bool { return g == x.client })
+		h.got = append(h.got, x.client)
 		h.push(key, -1)
 	case len(links) == 0:
 		return false
@@ -177,10 +177,10 @@ func (h *hall) quiet(ms int64) {
 	}
 }
 
-func TestWhoWaitsLongestIsServedFirst(t *testing.T) {
+func TestTheLongestWaitIsServedFirst(t *testing.T) {
 	for seed := range int64(50) {
 		h := newHall(t, seed)
-		var all []*guest
+		var all []*client
 		for i := range 9 {
 			h.now++
 			all = append(all, h.wait(i%3, "k"))
@@ -196,12 +196,12 @@ func TestWhoWaitsLongestIsServedFirst(t *testing.T) {
 	}
 }
 
-// Places are by time, also where another node coordinates since.
-func TestPlacesOutliveTheCoordinator(t *testing.T) {
+// The queue is ordered by waiting time, even after a change of coordinator.
+func TestTheQueueOrderOutlivesTheCoordinator(t *testing.T) {
 	h := newHall(t, 1)
 	first := h.first
 	others := slices.DeleteFunc([]ring.NodeID{1, 2, 3}, func(id ring.NodeID) bool { return id == first })
-	var all []*guest
+	var all []*client
 	for i := range 6 {
 		h.now++
 		all = append(all, h.wait(int(others[i%2]-1), "k"))
@@ -213,13 +213,13 @@ func TestPlacesOutliveTheCoordinator(t *testing.T) {
 	h.quiet(1000)
 	h.push("k", 3)
 	h.quiet(1000)
-	early := func(g *guest) bool { return slices.Contains(all[:3], g) }
-	if len(h.got) != 3 || slices.ContainsFunc(h.got, func(g *guest) bool { return !early(g) }) {
+	early := func(g *client) bool { return slices.Contains(all[:3], g) }
+	if len(h.got) != 3 || slices.ContainsFunc(h.got, func(g *client) bool { return !early(g) }) {
 		t.Fatalf("%d served, or others than the first", len(h.got))
 	}
 }
 
-// Whoever was called and does nothing, since his node stands still, holds nobody up for long.
+// A client whose node is paused does not delay the others for long.
 func TestATurnIsLost(t *testing.T) {
 	h := newHall(t, 1)
 	h.wait(0, "k")
@@ -236,8 +236,8 @@ func TestATurnIsLost(t *testing.T) {
 	}
 }
 
-// Nobody waits beside an item, whatever was lost, moved or cut meanwhile.
-func TestNobodyWaitsBesideAnItem(t *testing.T) {
+// No client stays blocked while the list has an item, whatever the losses, ring changes and network partitions.
+func TestNoClientStaysBlockedOnANonEmptyList(t *testing.T) {
 	served := 0
 	for seed := range int64(300) {
 		h := newHall(t, seed)
@@ -278,8 +278,8 @@ func TestNobodyWaitsBesideAnItem(t *testing.T) {
 	}
 }
 
-// A client whose time is over goes on at once, while somebody else may end the tick in which it has left.
-func TestWhoHasLeftMayUseItsBufferAgain(t *testing.T) {
+// A client that times out continues at once, possibly before the tick in which it left has ended.
+func TestAClientThatLeftMayReuseItsBuffer(t *testing.T) {
 	h := newHall(t, 1)
 	w, key := h.nodes[h.first%3], []byte("jobs") // not the coordinator
 	id := w.Wait(h.now, types.Wait{Kind: causal.KindList, Keys: [][]byte{key}})

@@ -14,8 +14,8 @@ func (x *cluster) watching() (id uint64) {
 	return 1001
 }
 
-// A node joins, and takes the coordinator's place while the vote is under way.
-func TestAGroupThatWatchesEndsAtWhoHasGivenItsPlaceAway(t *testing.T) {
+// A node joins and takes over the coordinator's position during the vote.
+func TestAWatchingGroupEndsOnAFormerOwner(t *testing.T) {
 	for _, want := range []wire.Status{wire.OK, wire.Uncertain} {
 		x := newCluster(t)
 		x.group(a, "OK OK", "set {k}a 1", "set {k}b 1")

@@ -32,7 +32,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a read returns a row that it knows is stale", "coord/read.go",
 		"if p.read.asked&p.found.ahead != 0 &&", "if false &&",
-		"./coord", "TestAReaderThatIsStillPullingDoesNotAnswerWhatItKnowsToBeOld",
+		"./coord", "TestAReadDoesNotReturnARowKnownToBeStale",
 	},
 	{
 		"an only owner does not ask a guest for a damaged row", "internal/member/member.go",
@@ -52,12 +52,12 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a buffered delta starts only one sync", "coord/responder_delta.go",
 		"case r.now-q.synced >= r.cfg.syncWait()/4:", "case false:",
-		"./coord", "TestADifferenceThatWaitsPullsAgain",
+		"./coord", "TestABufferedDeltaSyncsAgain",
 	},
 	{
 		"a summary describes elements that a flush removed", "coord/summary.go",
 		" && r.now >= r.inFullUntil", "",
-		"./coord", "TestWhoHasDroppedElementsForAFlushAnswersInFull",
+		"./coord", "TestAnOwnerThatAppliedAFlushEarlyAnswersInFull",
 	},
 	{
 		"small rows wait no longer than a summary in their message", "coord/parts.go",
@@ -72,12 +72,12 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"an owner acknowledges a summary that it cannot resolve", "coord/responder_write.go",
 		" && row.Resolves(it.Row):", ":",
-		"./coord", "TestWhatNoPullBringsIsWrittenBackInFull",
+		"./coord", "TestWhatNoSyncBringsIsWrittenBackInFull",
 	},
 	{
 		"a summary stops waiting when a sync comes in pieces", "coord/parts.go",
 		"return p.summary\n", "return false\n",
-		"./coord", "TestAReadWaitsForAnOwnerThatPullsWhatItLacks",
+		"./coord", "TestAReadWaitsForAnOwnerThatSyncsWhatItLacks",
 	},
 	{
 		"a collection keeps the segment of its last write", "engine/rows/large.go",
@@ -114,12 +114,12 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a collection that was edited is written again", "coord/retry.go",
 		"case edited(row, written, last), ", "case ",
-		"./coord", "TestACollectionThatWasEditedIsNotPlacedAgain",
+		"./coord", "TestACollectionThatWasEditedIsNotWrittenAgain",
 	},
 	{
 		"a write whose delta was buffered is not retried", "coord/forward_copy.go",
 		"case !delta.Has(wire.FlagComplete) &&", "case false &&",
-		"./coord", "TestAFieldWhoseDifferenceWasHeldIsWrittenAgain",
+		"./coord", "TestAFieldWhoseDeltaWasBufferedIsWrittenAgain",
 	},
 	{
 		"a result that waits for new owners points into its frame", "coord/forward_copy.go",
@@ -139,7 +139,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a first owner is assumed to have all that it wrote before a restart", "coord/grants.go",
 		"x.boot != boot", "false",
-		"./coord", "TestWhatAnEarlierBootOfTheFirstOwnerWroteIsStrange",
+		"./coord", "TestWhatAnEarlierBootOfTheFirstOwnerWroteIsForeign",
 	},
 	{
 		"the copy of a write never waits for a transaction", "coord/parts.go",
@@ -229,7 +229,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a chain with a condition and an overwrite is evaluated again", "coord/conditional.go",
 		"if a.mixed {", "if false {",
-		"./coord", "TestAChainThatClaimsAndOverwritesIsNotDecidedAgain",
+		"./coord", "TestAMixedChainIsNotEvaluatedAgain",
 	},
 	{
 		"a transaction detects rivals by the number of versions", "coord/group.go",
@@ -249,12 +249,12 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a flush gives up on an owner that is taking over", "coord/flush.go",
 		"q.refused.add(at)", "q.answered.add(at)",
-		"./coord", "TestAFlushWaitsForAnOwnerThatIsTakingItsPlace",
+		"./coord", "TestAFlushWaitsForAnOwnerThatIsTakingOver",
 	},
 	{
 		"a conditional write wins behind a later lock holder", "coord/conditional.go",
 		"case len(c.Dots) > 0 && overtaken(mine, rest):", "case false:",
-		"./coord", "TestAClaimDoesNotWinBehindALaterHolder",
+		"./coord", "TestAConditionalWriteDoesNotWinBehindALaterHolder",
 	},
 	{
 		"a void value is written back", "coord/responder_write.go",
@@ -270,12 +270,12 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"only the first of several fields is checked for siblings", "coord/retry.go",
 		"if contested(row, row, first,",
 		"if v := row.Find(first); v != nil && v.Kind.Element() && row.Sibling(v, nil,",
-		"./coord", "TestFieldsWhoseRowHasTakenAnotherValueInAreWrittenAgain",
+		"./coord", "TestFieldsThatGainedASiblingAreWrittenAgain",
 	},
 	{
 		"a strict read waits for a sync until it times out", "coord/parts.go",
 		"x.handOver(sink)", "",
-		"./coord", "TestAReadThatWaitsForLongIsDoneByWhoHasEverything",
+		"./coord", "TestAReadThatWaitsForLongIsHandedOver",
 	},
 	{
 		"a tombstone that all have is defended against one that was reaped", "internal/causal/replica.go",
@@ -285,12 +285,12 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"an owner that has space again is not asked again", "coord/write.go",
 		"q.refused.drop(i)", "",
-		"./coord", "TestAnOwnerThatHasRoomAgainIsAskedAgain",
+		"./coord", "TestAnOwnerThatHasSpaceAgainIsAskedAgain",
 	},
 	{
 		"a coordinator is not told that its copy waits", "coord/parts.go",
 		"x.out.announce(p.from, wire.ItemAck, p.writeID, sync.bytes)", "",
-		"./coord", "TestACopyThatWaitsForALargePullIsWaitedFor",
+		"./coord", "TestACopyThatWaitsForALargeSyncIsWaitedFor",
 	},
 	{
 		"a former replica that is not whole is not compared", "handoff/move.go",
