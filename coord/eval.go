@@ -53,8 +53,8 @@ func (e *Evaluator) contain(op *wire.Op, run func(), abandon func(errText string
 		defer func() {
 			if cause := recover(); cause != nil {
 				e.cfg.Panicked(op.Code, cause)
-				abandon("ERR the command met a defect of shoal and wrote nothing: please report what the node that " +
-					"coordinates the key has logged")
+				abandon("ERR the command met a defect in shoal and wrote nothing: please report it, with the log " +
+					"of the key's coordinator")
 			}
 		}()
 	}
@@ -156,7 +156,7 @@ func (e *Evaluator) tooLarge(c *types.Call) (errText string) {
 	if bytes <= most || len(c.After.Find(c.Dots[0]).Payload) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("ERR the values of the key would take %d bytes together, and the most is %d: write less, or "+
+	return fmt.Sprintf("ERR the values of the key would total %d bytes, and the limit is %d: write less, or "+
 		"remove siblings (VGET, VDEL)", bytes, most)
 }
 
@@ -170,7 +170,7 @@ func (e *Evaluator) tooLargeTogether(changes []types.Change) (errText string) {
 		return ""
 	}
 	return fmt.Sprintf(
-		"ERR the values of the keys would take %d bytes together, and the most is %d: write less at once", bytes, most)
+		"ERR the values of the keys would total %d bytes, and the limit is %d: write less at once", bytes, most)
 }
 
 // Notify sets which keyspace events are wanted. An event is published when the coordinator has stored its write,

@@ -28,7 +28,7 @@ type group struct {
 // maxKeyRounds bounds the read rounds that an operation needs because it finds new keys.
 const maxKeyRounds = 16
 
-const errKeys = "the operation finds ever more keys to look at"
+const errKeys = "the transaction or script accessed new keys on every attempt"
 
 // rowAt is the row that a group uses for its i-th key.
 func (e *Evaluator) rowAt(op *wire.Op, g *group, i int) (causal.Row, error) {

@@ -145,7 +145,8 @@ func TestValuesThatCouldNotBeReplicatedAreRefused(t *testing.T) {
 		t.Helper()
 		before := x.stores[a].replica.Seq
 		r := x.do(at, o)
-		if x.expect(r, wire.Failed); !strings.Contains(r.Err, "the most is 1000") || x.stores[a].replica.Seq != before {
+		x.expect(r, wire.Failed)
+		if !strings.Contains(r.Err, "the limit is 1000") || x.stores[a].replica.Seq != before {
 			t.Fatalf("%q, and %d dots", r.Err, x.stores[a].replica.Seq-before)
 		}
 	}

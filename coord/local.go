@@ -50,7 +50,7 @@ func (l *local) replicaOf(p ring.Partition) *causal.Replica {
 func (l *local) corrupt(err error) wire.Result {
 	l.Stats.Unreadable++
 	return wire.Result{
-		Status: wire.Failed, Err: "this node's copy of the key is damaged and was not used: " + err.Error(),
+		Status: wire.Failed, Err: "this node's copy of the key is corrupt and was not used: " + err.Error(),
 	}
 }
 

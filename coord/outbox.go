@@ -133,7 +133,7 @@ func (s *sender) dropBox(to ring.NodeID) {
 // refuse tells the peer that forwarded a request that nothing was done, so that it may try another owner.
 func (s *sender) refuse(o origin) {
 	if !o.orphan {
-		r := wire.Result{Status: wire.TryAgain, Err: "the owner asked cannot coordinate yet"}
+		r := wire.Result{Status: wire.TryAgain, Err: "this owner cannot coordinate the request yet"}
 		s.answer(o.from, wire.ItemResult, o.reply, &r).Flags = wire.FlagRefused
 	}
 }

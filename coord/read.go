@@ -171,7 +171,7 @@ func (r *reader) hedge(p *operation) {
 	r.askMore(p, 1)
 }
 
-const errBehind = "this node is still taking in what another owner has of the key"
+const errBehind = "this node's copy of the key is stale and is still syncing from another owner"
 
 func (r *reader) expire(p *operation) step {
 	if p.read.asked&p.found.ahead != 0 && !p.op.Code.Write() { // the local row is known to be stale

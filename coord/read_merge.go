@@ -11,8 +11,8 @@ import (
 // answers count toward R, but it does not count toward W. It catches up by incremental sync when it has space again.
 
 // DiskFull is the error of a write that would reach W owners if their disks had space. Nothing was written.
-const DiskFull = "MISCONF the disks of this key's owners are full: writes are refused until there is room again; " +
-	"reads go on"
+const DiskFull = "MISCONF the disks of this key's owners are full: writes are refused until disk space is freed; " +
+	"reads still work"
 
 // merge merges an answer into the local rows by the late-message rule. It returns stepWait if the round goes on.
 func (r *reader) merge(p *operation, it *wire.Item) step {

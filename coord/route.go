@@ -40,7 +40,7 @@ func (m *Machine) onOp(from ring.NodeID, it *wire.Item) {
 		m.deliver(o, status(wire.Loading))
 	case m.now > o.deadline:
 		m.Stats.Late++
-		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "the operation came too late"})
+		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "the request reached the key's owner after its deadline"})
 	case !m.owns(it.Op.Partition):
 		m.out.refuse(o)
 	case m.Pending() >= m.cfg.MaxPending:
@@ -66,7 +66,7 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 	case !op.Code.Keyed() && op.Code != wire.OpFlush:
 		m.deliver(o, wire.Result{
 			Status: wire.Failed,
-			Err:    "ERR the node that is asked runs a version of shoal that does not know this operation",
+			Err:    "ERR the coordinating node runs a version of shoal that does not support this operation",
 		})
 	case op.Code.Write():
 		m.coordinateWrite(op, o)
