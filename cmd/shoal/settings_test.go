@@ -93,7 +93,7 @@ func TestWhatIsWrongIsSaidInOneSentence(t *testing.T) {
 		{"loglevel loud\nw 0", "--w must be at least 1"},
 		{"n 3\nw 4", "--w=4 cannot be more than --n=3"},
 		{"listen nowhere", `--listen "nowhere": want host:port`},
-		{"port 60000", "client port 60000 + 10000 is no port"},
+		{"port 60000", "client port 60000 + 10000 is not a valid port"},
 	} {
 		if _, err := gathered(t, c.file, nil); err == nil || !strings.Contains(err.Error(), c.want) ||
 			strings.Contains(err.Error(), "\n") {
