@@ -88,15 +88,13 @@ const maxMethods = 50
 
 // broad are the types that have more, promoted ones included, with how many they may have. The numbers only go down.
 var broad = map[string]int{
-	"coord.Machine": 106, "node.Node": 91, "shoal.devNode": 92, "resp.Conn": 95, "resp.Server": 65,
-
 	// The engine is a stack of layers, each of which embeds the one below.
 	"engine.reader": 51, "engine.writer": 69, "engine.reaper": 75, "engine.sweeper": 83, "engine.checkpoints": 124,
 	"engine.lives": 142, "engine.Store": 162, "engine.opening": 187, "node.store": 165, "node.uses": 164,
 	"rows.Memory": 57,
 
 	// What commands and Lua libraries can do with their key or interpreter.
-	"types.Call": 125, "types.bigElements": 58, "causal.Elements": 56,
+	"types.Call": 119, "types.bigElements": 58, "causal.Elements": 56,
 	"script.jsonDecoder": 58, "script.jsonEncoder": 52, "script.layout": 51, "script.unpacker": 51,
 }
 
@@ -106,7 +104,7 @@ const maxFields = 25
 
 var (
 	smallStructs = []string{"coord", "internal/node"}
-	plainData    = []string{"coord.Config", "coord.Stats", "node.Options", "stats.Status", "coord.pending", "node.Node"}
+	plainData    = []string{"coord.Config", "coord.Stats", "node.Options", "stats.Status"}
 )
 
 // backPointers are the parts that still point to their owner. A part should get values or a small interface instead,
@@ -115,24 +113,9 @@ var backPointers = []string{
 	"causal.Elements -> causal.since",
 	"causal.Row -> causal.Elements",
 	"causal.Row -> causal.since",
-	"coord.Grants -> coord.Machine",
-	"coord.Leases -> coord.Machine",
-	"coord.Parts -> coord.Machine",
-	"coord.responder -> coord.Grants",
-	"coord.responder -> coord.Parts",
 	"member.Clock -> member.Member",
 	"member.Moves -> member.Member",
 	"member.Roster -> member.Member",
-	"node.catalog -> node.Node",
-	"node.entrant -> node.Node",
-	"node.evictor -> node.Node",
-	"node.gossiper -> node.Node",
-	"node.knocker -> node.Node",
-	"node.relay -> node.Node",
-	"resp.Conn -> resp.guard",
-	"resp.guard -> resp.Conn",
-	"resp.guard -> resp.readiness",
-	"resp.readiness -> resp.guard",
 	"rows.Order -> rows.Part",
 	"rows.Orders -> rows.Memory",
 	"rows.Part -> rows.Order",
