@@ -26,13 +26,13 @@ func (s *base) writable() error {
 	return s.failure()
 }
 
-// place puts a replica, which has no rows yet, in its partition.
+// place installs a replica, which has no rows yet, for a partition.
 func (s *base) place(p ring.Partition, r *replica) {
 	r.rows = s.rows.Part(p)
 	s.replicas.set(p, r)
 }
 
-// Partitions returns those that have a replica here, in order.
+// Partitions returns the partitions that have a local replica, in order.
 func (s *base) Partitions() []ring.Partition {
 	var ps []ring.Partition
 	for p, r := range s.replicas.all() {
@@ -43,8 +43,8 @@ func (s *base) Partitions() []ring.Partition {
 	return ps
 }
 
-// Replica returns the live causal state of a partition, nil when there is no replica of it here. The single caller may
-// issue dots from it (Next); its clock is changed by Put, Mark, Flush and AdoptClock alone, so that it is stored.
+// Replica returns the current causal state of a partition, or nil if it has no local replica. The caller may issue dots
+// from it (Next), but must change its clock only through Put, Mark, Flush and AdoptClock, which persist the change.
 func (s *base) Replica(p ring.Partition) *causal.Replica {
 	if r := s.replicas.of(p); r != nil && !r.gone {
 		return &r.Replica

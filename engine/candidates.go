@@ -9,42 +9,42 @@ import (
 	"shoal/internal/causal"
 )
 
-// deadRows are the rows of a partition that can be reaped now or at some time: candidates, noted when they are put, so
-// that nobody has to look for them among the others.
+// deadRows tracks the candidates for garbage collection in one partition: rows that can be collected now or later. They
+// are recorded when they are put, so finding them needs no scan.
 //
-// A row is due at 0 when it holds a tombstone or no version, else when the first of its versions expires. It is looked
-// at then, and waits for the dot that the caller of Dead names. So most rows that die are looked at twice, however long
-// they wait and however many there are.
+// A row is due at time 0 if it holds a tombstone or no version, and otherwise when its first version expires. It is
+// examined then, and waits for the dot that the caller of Dead names. Most dead rows are therefore examined twice,
+// regardless of how many there are and how long they wait.
 //
-// Of every row that is due at all there is a candidate, which is due no later or waits, or a walk over the partition
-// will find it: walkAt is no later, or missed has a dot no later than the one it waits for. Then candidates were
-// dropped, or never noted. A row that changed since is forgotten or noted again. What a flush dropped and no sweep has
-// removed yet is out of this: the sweep notes what it leaves.
+// Invariant: every row that is ever due has a candidate that is waiting or is due no later than the row. If the
+// candidate was dropped or never recorded, a walk over the partition will find the row instead: walkAt is no later than
+// its due time, or missed has a dot no later than the one it waits for. The candidate of a row that has changed is
+// discarded or recorded again. Flushed data that has not been swept is exempt, because the sweep records what remains.
 type deadRows struct {
-	rows   deadHeap // by when they are due
+	rows   deadHeap // ordered by due time
 	bytes  int
 	walkAt int64 // unix ms; forever: no walk is needed
-	upto   int64 // unix ms: what was due by then was looked at, and may wait for ever
+	upto   int64 // unix ms; rows due by then were examined and may wait indefinitely
 
 	waits     []waitingRows
 	waitBytes int
-	missed    []causal.Dot // of each actor the first that a row waits for which is not among waits
+	missed    []causal.Dot // per actor, the lowest dot awaited by a row that is not in waits
 }
 
-// waitingRows wait for dots of one actor.
+// waitingRows holds the rows that wait for dots of one actor.
 type waitingRows struct {
 	actor causal.Actor
 	rows  deadHeap // by seq
 }
 
 type deadRow struct {
-	at   int64 // when it is due, or the seq that it waits for
+	at   int64 // due time, or the seq that the row waits for
 	name string
 }
 
-const deadRowSize = 24 // bytes, beside the name
+const deadRowSize = 24 // bytes, excluding the name
 
-// deadLeast is how many bytes of candidates a partition may have at least.
+// deadLeast is the minimum budget for the candidates of a partition, in bytes.
 const deadLeast = 16 << 10
 
 func (d *deadRows) add(x deadRow) {
@@ -66,7 +66,7 @@ func (d *deadRows) shrink(most int) {
 	}
 }
 
-// wait keeps a row until the caller knows that all owners have a dot.
+// wait parks a row until the caller knows that all owners have the dot.
 func (d *deadRows) wait(name string, dot causal.Dot, most int) {
 	i := slices.IndexFunc(d.waits, func(w waitingRows) bool { return w.actor == dot.Actor })
 	if i < 0 {
@@ -78,7 +78,7 @@ func (d *deadRows) wait(name string, dot causal.Dot, most int) {
 	}
 }
 
-// halve drops, of each actor, the half of the rows that wait longest.
+// halve drops, for each actor, the half of the waiting rows with the highest seqs.
 func (d *deadRows) halve() {
 	d.waitBytes = 0
 	for i := range d.waits {
@@ -104,7 +104,7 @@ func (d *deadRows) miss(dot causal.Dot) {
 	d.missed = append(d.missed, dot)
 }
 
-// ready is where the next candidate to look at stands, nil when there is none.
+// ready returns the heap that holds the next candidate to examine, or nil if there is none.
 func (d *deadRows) ready(expired int64, stable causal.Vector) (h *deadHeap, bytes *int) {
 	if len(d.rows) > 0 && d.rows[0].at <= expired {
 		return &d.rows, &d.bytes
@@ -117,8 +117,8 @@ func (d *deadRows) ready(expired int64, stable causal.Vector) (h *deadHeap, byte
 	return nil, nil
 }
 
-// next takes out the next candidate to look at. A row that died, lived and died again may have several: those of one
-// time are one.
+// next removes and returns the next candidate to examine. A row that died more than once may have several candidates;
+// those with the same time are returned once.
 func (d *deadRows) next(expired int64, stable causal.Vector) (name string, ok bool) {
 	h, bytes := d.ready(expired, stable)
 	if h == nil {
@@ -133,17 +133,17 @@ func (d *deadRows) next(expired int64, stable causal.Vector) (name string, ok bo
 	return x.name, true
 }
 
-// needsWalk reports whether a row that has no candidate may have to be looked at.
+// needsWalk reports whether a row without a candidate may need to be examined.
 func (d *deadRows) needsWalk(expired int64, stable causal.Vector) bool {
 	return d.walkAt <= expired || slices.ContainsFunc(d.missed, stable.Covers)
 }
 
-// forget says that candidates may be missing.
+// forget records that candidates may be missing, which forces a walk.
 func (d *deadRows) forget() { d.walkAt = 0 }
 
 type deadHeap []deadRow
 
-// sort sorts, which a heap may be, and makes one of those that are the same.
+// sort sorts the heap and removes duplicates. A sorted slice is still a valid heap.
 func (h *deadHeap) sort() {
 	slices.SortFunc(*h, func(a, b deadRow) int {
 		return cmp.Or(cmp.Compare(a.at, b.at), strings.Compare(a.name, b.name))
@@ -164,7 +164,7 @@ func (h *deadHeap) Pop() any {
 	return last
 }
 
-// noteDead notes a row that will be due.
+// noteDead records a candidate for a row that is due at the given time.
 func (s *writer) noteDead(r *replica, name []byte, at int64) {
 	d := &r.dead
 	if at >= d.walkAt { // the walk will find it; forever is never earlier
@@ -177,7 +177,7 @@ func (s *writer) noteDead(r *replica, name []byte, at int64) {
 	}
 }
 
-// deadShare bounds the candidates of a partition, bytes.
+// deadShare returns the budget for the candidates of one partition, in bytes.
 func (s *writer) deadShare() int {
 	return max(deadLeast, int(s.opt.MemoryBytes/16)/max(1, len(s.replicas)))
 }

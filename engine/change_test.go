@@ -61,12 +61,12 @@ func (c *change) adopt() bool {
 	foreign := causal.Dot{Actor: 7, Seq: 1 + c.rng.Uint64N(1000)}
 	clock.Add(foreign)
 	flushed.Add(causal.Dot{Actor: 7, Seq: 1 + c.rng.Uint64N(1000)})
-	horizon := causal.Vector{{Actor: 8, Seq: 1 + c.rng.Uint64N(1000)}}
-	c.s.Adopt(0, &clock, &flushed, horizon)
+	watermark := causal.Vector{{Actor: 8, Seq: 1 + c.rng.Uint64N(1000)}}
+	c.s.Adopt(0, &clock, &flushed, watermark)
 	flushes := !c.next.flushed.Covers(&flushed)
 	c.next.clock.Add(foreign)
 	c.next.flushed.Union(&flushed)
-	c.next.raise(horizon)
+	c.next.raise(watermark)
 	return flushes
 }
 

@@ -13,53 +13,54 @@ import (
 	"shoal/ring"
 )
 
-// A checkpoint empties the oldest segments of the log, up to through, whose last sequence is mark. What goes to
-// Pebble, in one step, is every row whose last write lies in those segments, every replica's clock as it was at mark
-// (segmentend.go), and mark itself. A row written again since is left out: the log behind mark has it, and is fsynced
-// before the step. So at any moment Pebble holds, of each row, a state not newer than mark, and the log behind mark
-// makes up exactly the rest; and Pebble never holds what the log could still lose. Large collections go as they are
-// when they are gathered, newer than mark (large.go); the log is needed up to there.
+// A checkpoint frees the oldest log segments, up to segment through, whose last sequence number is mark. It writes to
+// Pebble, atomically: every row whose last write is in those segments, every replica's clock as of mark
+// (segmentend.go), and mark itself. A row that was rewritten later is omitted, because the log after mark has it and is
+// fsynced first. So no row in Pebble is newer than mark, the log after mark supplies exactly the rest, and Pebble never
+// holds what the log could still lose. Large collections are the exception: they are written as of when they are
+// gathered, which is after mark (rows/large.go), so the log is needed up to that point.
 //
-// The newest full segments stay out of a checkpoint: a row that is written often is then nearly always written again
-// before its turn comes, and never leaves the log.
+// The newest full segments are excluded. A frequently written row is then almost always rewritten before its segment is
+// checkpointed, and never leaves the log.
 //
-// The single caller gathers the rows, a few per tick: slices of slabs, no copies. The spiller does the rest.
+// The store's caller gathers the rows, a few per tick, as slices of slabs rather than copies. The spiller does the
+// rest.
 type checkpoint struct {
-	through   uint32
-	mark      uint64
-	needs     uint64        // the last sequence that Pebble counts on, for what the checkpoint leaves out
-	segments  []fullSegment // whose dots are to be kept
-	states    []pair        // snapshots of replicas
-	dots      int64         // kept, with the bytes of their rows
-	dotBytes  int64
-	horizons  []causal.Vector // by partition: dots up to them are not kept
-	droppedAt []uint64        // by partition: nor are those of records before it
-	erase     []span          // dots that were forgotten
-	hints     []spilledHint
-	rows      rows.Spill
-	asks      bool   // the spiller gave it back: a segment is damaged, and tell has not seen it
-	told      []pair // the dots of what the spiller could not read
+	through      uint32
+	mark         uint64
+	needs        uint64        // last sequence that Pebble depends on for what the checkpoint omits
+	segments     []fullSegment // segments whose dots must be preserved
+	states       []pair        // snapshots of replicas
+	dots         int64         // number of dots preserved; dotBytes is the size of their rows
+	dotBytes     int64
+	watermarks   []causal.Vector // by partition; dots at or below it are not preserved
+	droppedAt    []uint64        // by partition; dots of earlier records are not preserved
+	erase        []span          // ranges of trimmed dots
+	hints        []spilledHint
+	rows         rows.Spill
+	needsSalvage bool   // the spiller returned it: a corrupt segment needs salvage
+	salvaged     []pair // dots from the parts that the spiller could not read
 
-	dotsOf      []int // kept, by partition
+	dotsOf      []int // number of dots preserved, by partition
 	compactions []compaction
 }
 
-// fullSegment is one as a checkpoint found it.
+// fullSegment describes a full log segment as the checkpoint found it.
 type fullSegment struct {
-	num     uint32
-	end     int64 // of its records
-	needed  bool  // some owner may still ask for a dot of it
-	damaged bool
-	from    int64 // where the first record is that cannot be read
-	told    bool
+	num      uint32
+	end      int64 // offset of the end of its records
+	needed   bool  // an owner may still request one of its dots
+	corrupt  bool
+	from     int64 // offset of the first unreadable record
+	salvaged bool
 }
 
 type pair struct{ name, value []byte }
 
-// span is the names from from up to, and without, to.
+// span is the half-open range of names [from, to).
 type span struct{ from, to []byte }
 
-// beginCheckpoint begins a checkpoint if one is due. No tick may be under way.
+// beginCheckpoint starts a checkpoint if one is due. No tick may be in progress.
 func (s *checkpoints) beginCheckpoint() {
 	if s.checkpoint != nil || !s.wal.Used(5) {
 		return
@@ -78,10 +79,10 @@ func (s *checkpoints) beginCheckpoint() {
 	}
 }
 
-// unneeded is the segment up to which no owner will ask for a dot any more, through at most; if there is none, through
-// and false. Under load the owners' word that they have a dot comes about when its segment is due: a segment that is
-// waited for, or left to the next checkpoint, then goes as a whole, instead of being read and having its dots written
-// to Pebble.
+// unneeded returns the last segment, at most through, up to which no owner will request a dot any more. If there is
+// none, it returns through and false. Under load, owners acknowledge a dot at about the time its segment is due.
+// Waiting for that, or leaving the segment to the next checkpoint, lets it be recycled without reading it and writing
+// its dots to Pebble.
 func (s *checkpoints) unneeded(through uint32) (_ uint32, some bool) {
 	s.indexDots()
 	first, _ := s.wal.At(0)
@@ -89,7 +90,7 @@ func (s *checkpoints) unneeded(through uint32) (_ uint32, some bool) {
 	for _, rep := range s.replicas.all() {
 		for i := range rep.dots {
 			e := &rep.dots[i]
-			if at := e.after(rep.Watermark.Of(e.actor)); at < len(e.dots) { // as a rule its life's oldest entry
+			if at := e.after(rep.Watermark.Of(e.actor)); at < len(e.dots) { // usually the actor's oldest entry
 				last = min(last, e.dots[at].segment-1)
 			}
 		}
@@ -100,11 +101,11 @@ func (s *checkpoints) unneeded(through uint32) (_ uint32, some bool) {
 	return last, true
 }
 
-// trimsLately reports whether the log of dots was trimmed in one of the two newest segments. Else an owner is away, and
-// its word is not worth waiting for.
+// trimsLately reports whether the replication log was trimmed in one of the two newest segments. If not, an owner is
+// unreachable, and its acknowledgement is not worth waiting for.
 func (s *checkpoints) trimsLately() bool { return s.trimmedIn > 0 && s.trimmedIn+1 >= s.wal.Segment() }
 
-// newCheckpoint prepares a checkpoint up to a segment that has an end, when no tick is under way.
+// newCheckpoint prepares a checkpoint up to a segment that has a segmentEnd. No tick may be in progress.
 func (s *checkpoints) newCheckpoint(through uint32) *checkpoint {
 	r := &checkpoint{through: through, rows: s.rows.Spill(through)}
 	r.mark, r.states = s.takeEnds(through)
@@ -113,9 +114,9 @@ func (s *checkpoints) newCheckpoint(through uint32) *checkpoint {
 			r.segments = append(r.segments, fullSegment{num: num, end: end})
 		}
 	}
-	r.horizons, r.droppedAt = make([]causal.Vector, len(s.replicas)), make([]uint64, len(s.replicas))
+	r.watermarks, r.droppedAt = make([]causal.Vector, len(s.replicas)), make([]uint64, len(s.replicas))
 	for p, rep := range s.replicas.all() {
-		r.horizons[p] = rep.Watermark // never changed in place
+		r.watermarks[p] = rep.Watermark // never changed in place
 		r.droppedAt[p] = rep.droppedAt
 		for _, d := range rep.erase {
 			r.erase = append(r.erase, span{
@@ -129,7 +130,7 @@ func (s *checkpoints) newCheckpoint(through uint32) *checkpoint {
 	return r
 }
 
-// gather collects up to limit rows; done says that all are.
+// gather collects up to limit rows and reports whether all have been collected.
 func (s *checkpoints) gather(r *checkpoint, limit int) (done bool) {
 	if !s.rows.Gather(&r.rows, limit) {
 		return false
@@ -139,8 +140,9 @@ func (s *checkpoints) gather(r *checkpoint, limit int) (done bool) {
 	return true
 }
 
-// findNeeded notes which segments have a dot above the horizons. While every owner is there none has: the index holds
-// the dots of the last seconds, all of newer segments. While one is away all have, which is seen soon.
+// findNeeded marks the segments that have a dot above the GC watermarks. While all owners are reachable there are none:
+// the index holds only the last few seconds of dots, all in newer segments. While an owner is unreachable every segment
+// has one, and the loop ends early.
 func (s *checkpoints) findNeeded(r *checkpoint) {
 	s.indexDots()
 	left := len(r.segments)
@@ -148,7 +150,7 @@ func (s *checkpoints) findNeeded(r *checkpoint) {
 		for i := range rep.dots {
 			e := &rep.dots[i]
 			for _, d := range e.dots[e.after(rep.Watermark.Of(e.actor)):] {
-				// the index still has some of segments that are gone
+				// The index may still hold dots of recycled segments.
 				if d.segment > r.through || d.segment <= s.rows.SpilledTo() {
 					continue
 				}
@@ -174,50 +176,50 @@ const (
 func (s *checkpoints) advance(limit int) {
 	if !s.handed {
 		if s.gather(s.checkpoint, limit) {
-			s.spiller.in <- s.checkpoint // room for one, and there is one
+			s.spiller.in <- s.checkpoint // never blocks: the buffer holds one, and only one exists
 			s.handed = true
 		}
 		return
 	}
 	select {
 	case <-s.spiller.done:
-		s.spiltOrAsked()
+		s.finishOrSalvage()
 	default:
 	}
 }
 
-func (s *checkpoints) spiltOrAsked() {
-	if !s.checkpoint.asks {
+func (s *checkpoints) finishOrSalvage() {
+	if !s.checkpoint.needsSalvage {
 		s.finish()
 		return
 	}
-	s.tell(s.checkpoint)
+	s.salvage(s.checkpoint)
 	s.spiller.in <- s.checkpoint
 }
 
-// tell finds the dots in what the spiller could not read: the index knows them all, and most entries can be read one by
-// one. Those that cannot stay in the log as unreadable. Left out they would look like dots that nobody needs, and
-// whoever pulls would take over our clock without their rows.
+// salvage recovers the dots in the parts of segments that the spiller could not read. The index knows all of them, and
+// most entries can still be read individually. The others are preserved as unreadable entries: if omitted, they would
+// look like dots that nobody needs, and a syncing peer would adopt this clock without their rows.
 //
-// What was trimmed since the checkpoint began, or logged again, the index does not find in the segment, so it is left
-// out. The log says why: if it came to end before that, the dots would be owed again, and be nowhere. So it is needed
-// up to here.
-func (s *checkpoints) tell(r *checkpoint) {
-	r.asks, r.needs = false, s.wal.Seq()
+// Dots that were trimmed or logged again since the checkpoint began are no longer indexed under the segment, so they
+// are omitted. Only later log records justify that. If those were lost, the dots would be required again but exist
+// nowhere, so the checkpoint depends on the log up to the current sequence.
+func (s *checkpoints) salvage(r *checkpoint) {
+	r.needsSalvage, r.needs = false, s.wal.Seq()
 	s.indexDots()
 	for i := range r.segments {
 		seg := &r.segments[i]
-		if !seg.damaged || seg.told {
+		if !seg.corrupt || seg.salvaged {
 			continue
 		}
-		seg.told = true
+		seg.salvaged = true
 		s.sorted.Damage.Count()
 		lost := 0
 		for p, rep := range s.replicas.all() {
 			for _, e := range rep.dots {
 				for _, at := range e.dots {
 					d := causal.Dot{Actor: e.actor, Seq: at.seq}
-					if at.segment != seg.num || int64(at.off) < seg.from || r.horizons[p].Covers(d) {
+					if at.segment != seg.num || int64(at.off) < seg.from || r.watermarks[p].Covers(d) {
 						continue
 					}
 					name := format.AppendDot(nil, p, d)
@@ -227,7 +229,7 @@ func (s *checkpoints) tell(r *checkpoint) {
 					} else {
 						lost++
 					}
-					r.told = append(r.told, row)
+					r.salvaged = append(r.salvaged, row)
 				}
 			}
 		}
@@ -236,7 +238,7 @@ func (s *checkpoints) tell(r *checkpoint) {
 	}
 }
 
-// finish notes that the checkpoint is in Pebble.
+// finish records that the checkpoint is in Pebble.
 func (s *checkpoints) finish() {
 	r := s.checkpoint
 	s.checkpoint, s.handed = nil, false
@@ -245,7 +247,7 @@ func (s *checkpoints) finish() {
 	s.cap.note(r)
 	s.noteCompactions(r)
 	s.wal.Recycle(r.through)
-	s.indexDots() // those of the segments given back among them
+	s.indexDots() // including the dots of the recycled segments
 	s.forgetting = s.Partitions()
 	s.stats.spills.Add(1)
 	s.stats.spilledRows.Add(int64(r.rows.Len()))
@@ -253,43 +255,43 @@ func (s *checkpoints) finish() {
 	s.beginCheckpoint()
 }
 
-// waitForRoom holds up the caller while the log is at its limit, until checkpoints have made room. When they cannot go
-// on it returns at once, and Full says why.
+// waitForRoom blocks while the log is at its size limit, until checkpoints have freed space. If checkpoints are failing
+// it returns at once, and Full reports why.
 func (s *checkpoints) waitForRoom() {
 	if s.checkpoint == nil || !s.wal.AtLimit() {
-		return // the next segment is only not ready yet
+		return // the next segment just is not ready yet
 	}
 	s.stats.stalls.Add(1)
 	s.waitWhile(s.wal.AtLimit)
 }
 
-// endCheckpoints holds up the caller until no checkpoint is under way. It reports false when they cannot go on. No
-// tick may be under way.
+// endCheckpoints blocks until no checkpoint is in progress. It returns false if checkpoints are failing. No tick may be
+// in progress.
 func (s *checkpoints) endCheckpoints() bool {
 	s.waitWhile(func() bool { s.dropsWait = true; return true }) // the next one begins only if it must
 	s.dropsWait = false
 	return s.checkpoint == nil
 }
 
-// waitWhile drives checkpoints as fast as they go, as long as they can and that is needed.
+// waitWhile runs checkpoints at full speed while needed returns true and they make progress.
 func (s *checkpoints) waitWhile(needed func() bool) {
 	s.spiller.hurry.Store(true)
-	for s.checkpoint != nil && needed() && s.spiller.trouble() == nil && s.failure() == nil {
+	for s.checkpoint != nil && needed() && s.spiller.lastError() == nil && s.failure() == nil {
 		for !s.handed {
 			s.advance(1 << 20)
 		}
 		select {
 		case <-s.spiller.done:
-			s.spiltOrAsked()
-		case <-s.spiller.upset:
+			s.finishOrSalvage()
+		case <-s.spiller.failing:
 		}
 	}
 }
 
 const markName = "spilled"
 
-// markRow says how far Pebble has come: the last segment, its last sequence, and the sequence up to which the log is
-// needed for rows and log entries that were left out.
+// markRow encodes how far Pebble has advanced: the last segment, its last sequence, and the sequence up to which the
+// log is needed for omitted rows and log entries.
 func markRow(m wal.Mark) pair {
 	name := format.AppendMeta(nil, markName)
 	b := make([]byte, format.SealSize, format.SealSize+20)
@@ -300,7 +302,7 @@ func markRow(m wal.Mark) pair {
 	return pair{name, b}
 }
 
-// readMark reads what markRow wrote. What is needed is not known in stores of old.
+// readMark reads what markRow wrote. Stores in an older format do not record the needed sequence.
 func (s *checkpoints) readMark() (m wal.Mark, err error) {
 	v, err := s.sorted.Load(format.AppendMeta(nil, markName))
 	if err != nil || v == nil {
@@ -317,7 +319,7 @@ func (s *checkpoints) readMark() (m wal.Mark, err error) {
 	return m, nil
 }
 
-// snapshotRow is the replica's state as kept in Pebble and, without its name, in entries of the log.
+// snapshotRow encodes a replica's state as it is stored in Pebble and, without the name, in log entries.
 func snapshotRow(p ring.Partition, r *replica) pair {
 	name := format.AppendSpace(nil, format.SpaceReplica, p)
 	b := appendReplica(make([]byte, format.SealSize, 256), r, &r.logged)
@@ -325,31 +327,31 @@ func snapshotRow(p ring.Partition, r *replica) pair {
 	return pair{name, b}
 }
 
-// What follows the horizon in a snapshot: one byte of flags, missing in snapshots of old, then, in Pebble, the dots
-// that the log has entries of.
+// In a snapshot, the GC watermark is followed by one byte of flags (absent in older formats) and, in Pebble only, by
+// the set of dots that have log entries.
 const (
-	snapshotFilling = 1 << iota
+	snapshotSyncing = 1 << iota
 	snapshotLogged
-	snapshotGone // there is no replica any more
+	snapshotGone // the replica was dropped
 )
 
-// guestUnit is the lowest of the upper two bits of the flags, which are the kind of a guest.
-const guestUnit = 1 << 6
+// learnerUnit is the lower of the top two flag bits, which hold the kind of learner.
+const learnerUnit = 1 << 6
 
-// appendReplica appends a snapshot. logged is nil in entries of the log.
+// appendReplica appends a snapshot of a replica. For a log entry, logged is nil.
 func appendReplica(b []byte, r *replica, logged *dotSet) []byte {
-	b = binary.BigEndian.AppendUint64(b, uint64(r.ActorID)) // for a reader of the file: each boot begins another
+	b = binary.BigEndian.AppendUint64(b, uint64(r.ActorID)) // informational: each start takes a new actor ID
 	b = format.AppendBlock(b, r.Clock.Append(nil))
 	b = format.AppendBlock(b, r.Flushed.Append(nil))
 	b = r.Watermark.Append(b)
 	var flags byte
 	if r.Syncing {
-		flags |= snapshotFilling
+		flags |= snapshotSyncing
 	}
 	if r.gone {
 		flags |= snapshotGone
 	}
-	flags |= byte(r.Learner) * guestUnit
+	flags |= byte(r.Learner) * learnerUnit
 	if logged == nil {
 		return append(b, flags)
 	}

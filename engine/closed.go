@@ -8,10 +8,10 @@ import (
 	"shoal/engine/wal"
 )
 
-// What is left when Open refuses for damage: the caller, who knows whether others hold copies of everything, may begin
-// again.
+// The functions in this file work on a store that is not open. If Open fails because of corruption, the caller can use
+// them to start over, provided that it knows that other nodes hold copies of everything.
 
-// Peek reads a small value (see Meta) of a store that is not open, nil when there is none.
+// Peek reads a metadata value (see Meta) from a store that is not open. It returns nil if there is none.
 func Peek(o Options, key string) ([]byte, error) {
 	o.defaults()
 	m, err := openMeta(o.FS, o.FS.PathJoin(o.Dir, "meta"))
@@ -24,9 +24,9 @@ func Peek(o Options, key string) ([]byte, error) {
 	return m.values[key], m.damage[key]
 }
 
-// SetAside puts rows and log of a store that Open found unreadable under other names, in the place of what an earlier
-// call put there. The small values stay: the next Open makes an empty store with them, for replicas that are to be
-// filled. Durable before return.
+// SetAside renames the rows and the log of a store that Open found unreadable, replacing what an earlier call set
+// aside. The metadata stays, so the next Open creates an empty store with it, whose replicas need a full sync. The
+// change is durable on return.
 func SetAside(o Options) error {
 	o.defaults()
 	for _, name := range []string{"rows", "log"} {
@@ -42,7 +42,8 @@ func SetAside(o Options) error {
 	return files.SyncDir(o.FS, o.Dir)
 }
 
-// Erase removes a store that is not open. The small values go last: until then the caller finds them, and erases again.
+// Erase removes a store that is not open. The metadata is removed last, so after an interruption the caller still finds
+// it and erases again.
 func Erase(o Options) error {
 	o.defaults()
 	for _, name := range []string{

@@ -32,7 +32,7 @@ func (c *change) edit(t testing.TB, key string, size int) {
 	key = collectionOf(key)
 	row, err := c.s.Look(refOf(0, key))
 	must(t, err)
-	w := elementWriter{life: c.s.Replica(0), row: row}
+	w := elementWriter{actorID: c.s.Replica(0), row: row}
 	w.begin()
 	for range 1 + c.rng.IntN(editDots-1) {
 		name := fmt.Sprint("element ", c.rng.IntN(elementNames))
@@ -57,7 +57,7 @@ func (c *change) edit(t testing.TB, key string, size int) {
 
 // elementWriter changes a collection in either form.
 type elementWriter struct {
-	life     *causal.Replica
+	actorID  *causal.Replica
 	row      causal.Row
 	elements *causal.Elements // nil: the row is one list
 	versions []causal.Version
@@ -74,7 +74,7 @@ func (w *elementWriter) begin() {
 }
 
 func (w *elementWriter) put(name string, size int, expiry int64) causal.Dot {
-	d := w.life.Next()
+	d := w.actorID.Next()
 	w.dots = append(w.dots, d)
 	v := causal.Version{Dot: d, Kind: causal.KindHash, HLC: d.Seq, Expiry: expiry}
 	value := elementValue(d, size)
@@ -108,7 +108,7 @@ func (w *elementWriter) end() (causal.Row, []causal.Dot) {
 		return causal.Row{Elements: w.elements}.Find(d) != nil
 	}
 	if len(w.dots) == 0 || !has(w.dots[len(w.dots)-1]) {
-		d := w.life.Next()
+		d := w.actorID.Next()
 		w.dots = append(w.dots, d)
 		w.versions = append(w.versions, causal.Version{Dot: d, HLC: d.Seq})
 	}

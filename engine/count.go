@@ -8,30 +8,31 @@ import (
 	"shoal/ring"
 )
 
-// counts are the exact numbers of one partition. Rows are counted as stored, the rest as they count.
+// counts holds the exact counters of one partition. Rows and their bytes are counted as stored; the other counters
+// exclude flushed data.
 type counts struct {
 	rows       int64
-	bytes      int64 // of them, as in Stats
+	bytes      int64 // size of the rows, as in Stats
 	tombstones int64 // rows with tombstones and no value
 	data       int64 // bytes of rows with a value
 	values     map[int]int64
 
-	living                    // of all rows
-	databases map[int]*living // ... and of those in a database other than 0
+	liveCounts                     // over all databases
+	databases  map[int]*liveCounts // per database, except database 0
 }
 
-// living counts rows that show a value.
-type living struct {
+// liveCounts counts the rows that have a visible value.
+type liveCounts struct {
 	lasting int64 // rows with a value that does not expire
 
-	// Rows whose last value expires: how many at each instant later than settled. Times whose count fell to zero may
-	// stay in the heap for a while.
+	// Rows whose last value expires: at holds their number for each expiry time after settled. A time whose count fell
+	// to zero may stay in the heap for a while.
 	expiring int64
 	at       map[int64]int32
 	times    timeHeap
 	settled  int64
-	ends     int64 // the sum of those instants, modulo 2^64
-	expired  int64 // rows that have ended since Expired was asked
+	ends     int64 // sum of the expiry times, modulo 2^64
+	expired  int64 // rows that expired since the last call of Expired
 }
 
 func (c *counts) add(s summary, all *counters)    { c.change(s, 1, all) }
@@ -51,24 +52,24 @@ func (c *counts) change(s summary, by int64, all *counters) {
 		c.values[s.values] += by
 		all.siblings(s.values, by)
 	}
-	// A row that is replaced after its end has expired, and one that comes later has not done so here.
+	// A row that is replaced after its expiry counts as expired. A row that arrives already expired does not.
 	if s.until != forever && s.until > c.settled && s.until <= all.now() {
 		c.expired -= by
 	}
 	c.count(s.until, by)
 	if s.database > 0 && s.until > 0 {
 		if c.databases == nil {
-			c.databases = map[int]*living{}
+			c.databases = map[int]*liveCounts{}
 		}
 		if c.databases[s.database] == nil {
-			c.databases[s.database] = &living{settled: c.settled}
+			c.databases[s.database] = &liveCounts{settled: c.settled}
 		}
 		c.databases[s.database].count(s.until, by)
 	}
 }
 
-// count counts rows whose last value expires then; 0: they have none.
-func (c *living) count(until, by int64) {
+// count adjusts the number of rows whose last value expires at until. An until of 0 means that they have no value.
+func (c *liveCounts) count(until, by int64) {
 	switch {
 	case until == forever:
 		c.lasting += by
@@ -77,7 +78,7 @@ func (c *living) count(until, by int64) {
 	}
 }
 
-func (c *living) expire(at, by int64) {
+func (c *liveCounts) expire(at, by int64) {
 	if c.at == nil {
 		c.at = map[int64]int32{}
 	}
@@ -92,7 +93,7 @@ func (c *living) expire(at, by int64) {
 	if known {
 		return
 	}
-	if len(c.times) > 2*len(c.at)+64 { // keys whose expiry moves on leave their old times behind
+	if len(c.times) > 2*len(c.at)+64 { // keys whose TTL is extended leave stale times behind
 		c.times = c.times[:0]
 		for t := range c.at {
 			c.times = append(c.times, t)
@@ -103,8 +104,8 @@ func (c *living) expire(at, by int64) {
 	heap.Push(&c.times, at)
 }
 
-// live is how many rows show a value at now. A now before an earlier one answers as that did.
-func (c *living) live(now int64) int64 {
+// live returns the number of rows with a visible value at now. If now goes backwards, the latest time seen applies.
+func (c *liveCounts) live(now int64) int64 {
 	for len(c.times) > 0 && c.times[0] <= now {
 		at := heap.Pop(&c.times).(int64)
 		n := int64(c.at[at])
@@ -115,14 +116,14 @@ func (c *living) live(now int64) int64 {
 	return c.lasting + c.expiring
 }
 
-// clear forgets everything but the stored rows.
+// clear resets all counters except those of the stored rows.
 func (c *counts) clear(all *counters) {
 	all.tombstones.Add(-c.tombstones)
 	all.data -= c.data
 	for n, keys := range c.values {
 		all.siblings(n, -keys)
 	}
-	*c = counts{rows: c.rows, bytes: c.bytes, living: living{settled: c.settled}}
+	*c = counts{rows: c.rows, bytes: c.bytes, liveCounts: liveCounts{settled: c.settled}}
 }
 
 type timeHeap []int64
@@ -137,8 +138,8 @@ func (h *timeHeap) Pop() any {
 	return last
 }
 
-// Count is the exact number of keys of a partition that show a value at now (unix ms). It costs nothing per key;
-// expired versions leave it by themselves. now should not go back: an earlier one is answered as the latest was.
+// Count returns the exact number of keys in a partition that have a visible value at now (unix ms). It does no work per
+// key, and expired versions drop out automatically. If now goes backwards, the latest time seen applies.
 func (s *reader) Count(p ring.Partition, now int64) int64 {
 	if r := s.replicas.of(p); r != nil {
 		return r.counts.live(now)
@@ -146,26 +147,26 @@ func (s *reader) Count(p ring.Partition, now int64) int64 {
 	return 0
 }
 
-// CountDatabase is the exact number of live keys of a database in a partition, how many of them will end, and how long
-// those last from now on, ms, all together.
+// CountDatabase returns the exact number of live keys of a database in a partition, how many of them have a TTL, and
+// the sum of those TTLs in ms.
 func (s *reader) CountDatabase(p ring.Partition, db int, now int64) (keys, expires, left int64) {
 	r := s.replicas.of(p)
 	if r == nil {
 		return 0, 0, 0
 	}
 	if db > 0 {
-		return r.counts.databases[db].lasts(now)
+		return r.counts.databases[db].keyspace(now)
 	}
-	keys, expires, left = r.counts.lasts(now)
+	keys, expires, left = r.counts.keyspace(now)
 	for _, other := range r.counts.databases {
-		k, e, l := other.lasts(now)
+		k, e, l := other.keyspace(now)
 		keys, expires, left = keys-k, expires-e, left-l
 	}
 	return keys, expires, left
 }
 
-// lasts is live, with how many of the rows end, and the time that those have left, ms, all together.
-func (c *living) lasts(now int64) (keys, expires, left int64) {
+// keyspace returns the result of live, the number of rows with a TTL, and the sum of those TTLs in ms.
+func (c *liveCounts) keyspace(now int64) (keys, expires, left int64) {
 	if c == nil {
 		return 0, 0, 0
 	}
@@ -173,7 +174,7 @@ func (c *living) lasts(now int64) (keys, expires, left int64) {
 	return keys, c.expiring, c.ends - now*c.expiring
 }
 
-// Expired is how many keys of a partition have expired since it was asked last, or since Open.
+// Expired returns how many keys of a partition have expired since the last call, or since Open.
 func (s *reader) Expired(p ring.Partition, now int64) int64 {
 	r := s.replicas.of(p)
 	if r == nil {
@@ -185,12 +186,12 @@ func (s *reader) Expired(p ring.Partition, now int64) int64 {
 	return n
 }
 
-// Data is how many bytes the rows take that hold a value, with their names, in memory or not: what a limit on data goes
-// by. Expired values count until they are reaped, or replaced.
+// Data returns the size in bytes of all rows that hold a value, including their names, whether in memory or not. A
+// limit on data applies to this number. Expired values count until they are garbage-collected or replaced.
 func (s *reader) Data() int64 { return s.stats.data }
 
-// CountSlot is the exact number of keys of a slot that show a value at now. It looks at every row of the partition in
-// memory, and reads what only the sorted store has of the slot.
+// CountSlot returns the exact number of keys in a slot that have a visible value at now. It examines all of the
+// partition's rows in memory, and reads the slot's remaining rows from the sorted store.
 func (s *reader) CountSlot(p ring.Partition, slot ring.Slot, now int64) (n int64, err error) {
 	r := s.replicas.of(p)
 	if r == nil {

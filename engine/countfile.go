@@ -14,35 +14,35 @@ import (
 	"shoal/ring"
 )
 
-// The counters of a store that was closed cleanly are in a file, so that the next Open need not look at every row.
-// The file says after which record of the log they are right: they are used when the log ends there and in no other
-// case, so a file that is old, or missing, or damaged costs a scan and is otherwise harmless. It is not written when a
-// row was found unreadable in the run: then the counters are not exact, and the scan makes them so again.
+// A clean shutdown saves the counters to a file, so that the next Open need not scan every row. The file names the log
+// record at which they were correct, and is used only if the log ends there. A stale, missing or corrupt file therefore
+// costs a scan and is otherwise harmless. The file is not written if an unreadable row was found during the run,
+// because the counters are then inexact and the scan corrects them.
 //
 // The file is a sealed value:
 //
 //	sequence of the last record of the log, number of partitions
 //	per partition: number, 1 when a sweep goes on, rows, their bytes, tombstones, data,
 //	  number of counts of values, per count: values, rows
-//	  the living, number of databases other than 0, per database: number, its living
-//	living: settled, lasting, number of expiries, per expiry: its distance from settled (ms), rows
+//	  live counts, number of databases other than 0, per database: number, its live counts
+//	live counts: settled, lasting, number of expiries, per expiry: its distance from settled (ms), rows
 //
 // all of it unsigned varints.
 const (
 	countsFile = "counts"
-	// what the seal is of: earlier versions counted otherwise
+	// The name under which the file is sealed. It rejects files of earlier versions, which counted differently.
 	countsSeal = "counts, with data, bytes, large collections from 24 elements on and databases"
 )
 
-// scanAtMost is how many rows Open reads for want of counters even if it has them: fewer are in memory at once that
-// way, and the store then knows of every row that there is.
+// scanAtMost is the number of rows up to which Open scans even if it has saved counters. The scan loads a small store
+// into memory at once, and the store then knows every row that exists.
 const scanAtMost = 500_000
 
 var errCounts = errors.New("malformed key counts file")
 
-// saveCounts writes the file, when nothing is written to the log any more. Without it the next Open takes longer.
+// saveCounts writes the file, after the last write to the log. Without the file, the next Open takes longer.
 func (s *Store) saveCounts() error {
-	// An old one must not stay: when the log has lost records, other ones have their sequences.
+	// A stale file must not remain: if the log loses records, other records reuse their sequence numbers.
 	if err := s.fs.Remove(s.fs.PathJoin(s.opt.Dir, countsFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -70,7 +70,7 @@ func (c *counts) append(b []byte) []byte {
 		b = binary.AppendUvarint(b, uint64(values))
 		b = binary.AppendUvarint(b, uint64(n))
 	}
-	b = c.living.append(b)
+	b = c.liveCounts.append(b)
 	b = binary.AppendUvarint(b, uint64(len(c.databases)))
 	for db, x := range c.databases {
 		b = x.append(binary.AppendUvarint(b, uint64(db)))
@@ -78,7 +78,7 @@ func (c *counts) append(b []byte) []byte {
 	return b
 }
 
-func (c *living) append(b []byte) []byte {
+func (c *liveCounts) append(b []byte) []byte {
 	b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(c.settled)), uint64(c.lasting))
 	b = binary.AppendUvarint(b, uint64(len(c.at)))
 	for at, n := range c.at {
@@ -88,7 +88,7 @@ func (c *living) append(b []byte) []byte {
 	return b
 }
 
-// savedCounts are the counters of the file.
+// savedCounts is the decoded counts file.
 type savedCounts struct {
 	seq        uint64
 	partitions []savedPartition
@@ -100,7 +100,7 @@ type savedPartition struct {
 	counts counts
 }
 
-// readCounts returns the counters of the file, nil when there are none that can be used for a log that ends at seq.
+// readCounts returns the saved counters, or nil if there are none for a log that ends at seq.
 func (s *opening) readCounts(seq uint64) (*savedCounts, error) {
 	f, err := s.fs.Open(s.fs.PathJoin(s.opt.Dir, countsFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -143,7 +143,7 @@ func (r *countReader) next() int64 {
 	return int64(n)
 }
 
-// many reads a number of items that take at least two bytes each.
+// many reads the length of a list whose items take at least two bytes each.
 func (r *countReader) many() int64 {
 	n := r.next()
 	if n > int64(r.r.Len()/2) {
@@ -179,18 +179,18 @@ func (c *counts) read(r *countReader) {
 			c.values[values] = r.next()
 		}
 	}
-	c.living.read(r)
+	c.liveCounts.read(r)
 	if n := r.many(); n > 0 {
-		c.databases = make(map[int]*living, n)
+		c.databases = make(map[int]*liveCounts, n)
 		for range n {
-			db, x := int(r.next()), new(living)
+			db, x := int(r.next()), new(liveCounts)
 			x.read(r)
 			c.databases[db] = x
 		}
 	}
 }
 
-func (c *living) read(r *countReader) {
+func (c *liveCounts) read(r *countReader) {
 	c.settled, c.lasting = r.next(), r.next()
 	n := r.many()
 	if n == 0 {

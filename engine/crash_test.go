@@ -37,8 +37,8 @@ func (m *model) randomTick(t *testing.T, s *Store, rng *rand.Rand, size int) {
 	c.each(t)
 	m.states = append(m.states, c.next)
 	if rng.IntN(40) == 0 {
-		m.last().filling = rng.IntN(2) == 0
-		must(t, s.FullSync(0, m.last().filling))
+		m.last().syncing = rng.IntN(2) == 0
+		must(t, s.FullSync(0, m.last().syncing))
 		m.filled = true
 		m.durable = len(m.states) - 1
 	}

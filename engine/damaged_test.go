@@ -25,7 +25,7 @@ func TestDamagedPartitionsAreTold(t *testing.T) {
 	if s.TakeCorrupt() != nil {
 		t.Fatal("told without damage")
 	}
-	told := func(how, want string) {
+	salvaged := func(how, want string) {
 		t.Helper()
 		if got := fmt.Sprint(s.TakeCorrupt()); got != want || s.TakeCorrupt() != nil {
 			t.Fatalf("%s: told %s, want %s, once", how, got, want)
@@ -35,19 +35,19 @@ func TestDamagedPartitionsAreTold(t *testing.T) {
 	w := s.Walk(3, false)
 	for !w.Next(100, func(Row) {}) {
 	}
-	told("walk", "[3]")
+	salvaged("walk", "[3]")
 	_, err := s.Row(refOf(3, "key1"))
 	if err == nil {
 		t.Fatal("read")
 	}
-	told("row", "[3]")
+	salvaged("row", "[3]")
 	must(t, s.Corrupt(refOf(5, "key1")))
 	must(t, s.sorted.DB.Flush())
 	must(t, s.Close())
 	s = mustOpen(t, o)
-	told("open", "[3 5]")
+	salvaged("open", "[3 5]")
 	must(t, s.Scan(5, 0, func(Row) bool { return true }))
-	told("scan", "[5]")
+	salvaged("scan", "[5]")
 	must(t, s.Close())
 }
 
@@ -55,7 +55,7 @@ func TestDamagedPartitionsAreTold(t *testing.T) {
 func TestDamagedBlocksAreTold(t *testing.T) {
 	clean := filled(t)
 	rng := rand.New(rand.NewPCG(3, 4))
-	told := 0
+	salvaged := 0
 	for range 20 {
 		fs := clean.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rng})
 		names, err := fs.List("data/rows")
@@ -79,13 +79,13 @@ func TestDamagedBlocksAreTold(t *testing.T) {
 			t.Fatal(err)
 		}
 		if d := fmt.Sprint(s.TakeCorrupt()); d == "[0]" {
-			told++
+			salvaged++
 		} else if rows != 2000 || n != 2000 {
 			t.Fatalf("%d rows, %d read, told %s", rows, n, d)
 		}
 		must(t, s.Close())
 	}
-	if told == 0 {
+	if salvaged == 0 {
 		t.Error("no flip hit a block of rows")
 	}
 }

@@ -6,32 +6,33 @@ import (
 	"shoal/ring"
 )
 
-// deadWalk is a walk of Dead, one at a time for the whole store, because a walk keeps memory alive.
+// deadWalk is a walk started by Dead. The store runs one at a time, because a walk pins memory.
 type deadWalk struct {
 	p       ring.Partition
 	walk    *Walk    // nil: none
-	found   [][]byte // names of rows that are due at some time, not looked at yet
-	over    bool     // it has come to the end
-	skipped int      // calls for other partitions that wanted one since it went on
+	found   [][]byte // names of rows that will be due and have not been examined
+	over    bool     // the walk has reached the end
+	skipped int      // calls for other partitions that it blocked since it last advanced
 }
 
-// walkedPerLook is how many rows a walk passes where one would be looked at. A partition may have several times as many
-// rows that expire as it may note, and must still be rid of them as fast as they are written.
+// walkedPerLook is how many rows a walk passes for each row that may be examined. A partition may have several times
+// more expiring rows than it can track, and must still collect them as fast as they are written.
 const walkedPerLook = 4
 
-// deadPatience is how many calls a walk may hold up that does not go on.
-const deadPatience = 1024
+// maxSkippedWalks is how many calls an idle walk may block before it is abandoned.
+const maxSkippedWalks = 1024
 
-// showRow says until when a dead row is to be left alone; see Dead.
+// showRow receives a dead row and returns what the row must wait for; see Dead.
 type showRow = func(slot ring.Slot, key []byte, row causal.Row) (waitsFor causal.Dot, until int64)
 
-// Dead calls fn with rows that can be reaped of something (causal.Row.Due) at expired (unix ms): with each when
-// that has come to be, when it was written since, when stable covers the dot that fn answered, which the row waits for,
-// and when expired reaches the time that it answered. Who answers neither reaps the row. Up to limit rows are looked
-// at; more says that there are others. fn must not write; the row is as it counts, valid until Recycle, its key during
-// the call. It costs what has died, but after Open, or when very much is dead or expires, it may walk over the
-// partition.
-func (s *reaper) Dead(p ring.Partition, expired int64, stable causal.Vector, limit int, fn showRow) (more bool) {
+// Dead calls fn with rows that have something to garbage-collect (causal.Row.Due) at time expired (unix ms). A row is
+// passed when it first becomes due, after it is rewritten, when stable covers the dot that fn returned for it, and when
+// expired reaches the time that fn returned. If fn returns neither, the caller must collect the row.
+//
+// Dead examines up to limit rows and reports whether more remain. fn must not write. The row excludes flushed data and
+// is valid until Recycle; its key is valid during the call. The cost is proportional to the number of dead rows, but
+// after Open, or when very many rows are dead or expiring, Dead may walk the whole partition.
+func (s *collector) Dead(p ring.Partition, expired int64, stable causal.Vector, limit int, fn showRow) (more bool) {
 	r := s.replicas.of(p)
 	if r == nil || s.writable() != nil {
 		return false
@@ -53,8 +54,8 @@ func (s *reaper) Dead(p ring.Partition, expired int64, stable causal.Vector, lim
 	return h != nil
 }
 
-// Waiting is how many rows of the partition wait to be reaped, as far as they are noted.
-func (s *reaper) Waiting(p ring.Partition) (n int) {
+// Waiting returns how many tracked rows of the partition are waiting for garbage collection.
+func (s *collector) Waiting(p ring.Partition) (n int) {
 	if r := s.replicas.of(p); r != nil {
 		for i := range r.dead.waits {
 			n += len(r.dead.waits[i].rows)
@@ -64,20 +65,20 @@ func (s *reaper) Waiting(p ring.Partition) (n int) {
 	return n
 }
 
-// Recheck lets Dead show all dead rows of the partition again.
-func (s *reaper) Recheck(p ring.Partition) {
+// Recheck makes Dead report all dead rows of the partition again.
+func (s *collector) Recheck(p ring.Partition) {
 	if r := s.replicas.of(p); r != nil {
 		r.dead.forget()
 	}
 }
 
-// Dying counts the rows that were noted because they are dead or will expire, since Open.
-func (s *reaper) Dying() uint64 { return s.dying }
+// Dying returns how many dead or expiring rows have been recorded as candidates since Open.
+func (s *collector) Dying() uint64 { return s.dying }
 
-// showDead shows a row if it is dead, and else notes when it will be.
-func (s *reaper) showDead(r *replica, name []byte, expired int64, fn showRow) {
+// showDead passes a row to fn if it is dead, and otherwise records when it will be.
+func (s *collector) showDead(r *replica, name []byte, expired int64, fn showRow) {
 	rec, err := s.rows.Find(r.rows, name)
-	if err != nil || !rec.Present() { // what cannot be read cannot be reaped
+	if err != nil || !rec.Present() { // an unreadable row cannot be collected
 		return
 	}
 	row, err := s.rows.Decode(&s.arena, rec.Value())
@@ -102,12 +103,12 @@ func (s *reaper) showDead(r *replica, name []byte, expired int64, fn showRow) {
 	}
 }
 
-// walkDead goes on with the walk over a partition, or begins it. It answers whether it did anything: not when another
-// partition's walk is under way; this one's turn comes later then.
-func (s *reaper) walkDead(p ring.Partition, r *replica, expired int64, limit int, fn showRow) bool {
+// walkDead starts or continues the walk over a partition. It returns false, having done nothing, if another partition's
+// walk is in progress; a later call then gets its turn.
+func (s *collector) walkDead(p ring.Partition, r *replica, expired int64, limit int, fn showRow) bool {
 	w := &s.deadWalk
 	if w.walk != nil && w.p != p {
-		if w.skipped++; w.skipped < deadPatience {
+		if w.skipped++; w.skipped < maxSkippedWalks {
 			return false
 		}
 		if other := s.replicas.of(w.p); other != nil {

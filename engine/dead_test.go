@@ -339,7 +339,7 @@ func TestAnAbandonedWalk(t *testing.T) {
 			shown++
 			return roundDot(1), 0
 		})
-		if i > 3*deadPatience {
+		if i > 3*maxSkippedWalks {
 			t.Fatal("never shown")
 		}
 	}
@@ -362,10 +362,10 @@ func TestRowsThatWaitAreLeftAlone(t *testing.T) {
 		del(t, s, fmt.Sprint("key", i))
 	}
 	must(t, s.EndTick())
-	life := s.Replica(0).ActorID
+	actorID := s.Replica(0).ActorID
 	ask := func(upto uint64) (shown int) {
 		t.Helper()
-		stable := causal.Vector{{Actor: life, Seq: upto}}
+		stable := causal.Vector{{Actor: actorID, Seq: upto}}
 		for calls := 0; s.Dead(0, 0, stable, 100,
 			func(_ ring.Slot, _ []byte, row causal.Row) (causal.Dot, int64) {
 				shown++

@@ -19,18 +19,18 @@
 //
 // # Layers
 //
-// This package coordinates the tiers. It is built in layers (floors.go): each is a type that embeds the previous one
+// This package coordinates the tiers. It is built in layers (layers.go): each is a type that embeds the previous one
 // and cannot refer to a later one. From the bottom:
 //
 //	journal      builds a tick and appends it to the log  tick.go, dots.go, durability.go
-//	dotLog       the replication log and GC watermark     dotlog.go, horizon.go, durable.go
+//	dotLog       the replication log and GC watermark     dotlog.go, watermark.go, durable.go
 //	reader       point reads, scans and samples           read.go, scan.go, range.go, list.go, sample.go, count.go
 //	writer       modifies rows                            write.go, walk.go, candidates.go
-//	reaper       finds rows to garbage-collect            dead.go
+//	collector    finds rows to garbage-collect            dead.go
 //	sweeper      removes flushed rows                     flush.go
 //	hints        stores hints for unreachable owners      hints.go
-//	checkpoints  ends ticks and writes checkpoints        turn.go, checkpoint.go, spiller.go, logcap.go
-//	lives        creates, renews and drops replicas       lives.go, guest.go, run.go
+//	checkpoints  ends ticks and writes checkpoints        endtick.go, checkpoint.go, spiller.go, logcap.go
+//	lifecycle    creates, renews and drops replicas       lifecycle.go, guest.go, run.go
 //	Store        the public type; Close                   store.go, meta.go, countfile.go
 //	opening      Open and crash recovery                  open.go, load.go, recover.go, replayrow.go, lost.go
 //
@@ -73,5 +73,5 @@
 //
 // The engine makes no decisions about causality (package causal does), issues no dots and contacts no other node. It
 // reports unreadable rows to the caller, which repairs them (Walk verifies all rows). The caller also decides what to
-// collect, trim and adopt; the store applies that atomically with the GC watermark (horizon.go).
+// collect, trim and adopt; the store applies that atomically with the GC watermark (watermark.go).
 package engine

@@ -14,25 +14,27 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// Log calls fn with the entries of the partition whose dots lacks does not contain (nil lacks all), by actor, then seq,
-// with those of the current tick and without those at or below the horizon, until fn answers false or limit entries
-// were passed (0: no limit). It seeks past what lacks has, so it costs what is missing. Entries are the caller's to
-// keep, but not to change; fn must not write. An entry that cannot be read ends it with an error that wraps
-// ErrUnreadable: what follows is not known to be complete. An old entry may be missing where its life wrote the key
-// again: see logcompact.go.
+// Log calls fn with the partition's log entries whose dots are not in lacks (nil: all entries), ordered by actor, then
+// seq. It includes the current tick and excludes entries at or below the GC watermark. It stops when fn returns false
+// or after limit entries (0: no limit). It seeks past what lacks contains, so the cost is proportional to what is
+// missing.
+//
+// The caller may keep entries but not modify them, and fn must not write. An unreadable entry ends the call with an
+// error that wraps ErrUnreadable, because what follows may be incomplete. An old entry may be absent if the same actor
+// wrote the key again; see logcompact.go.
 func (s *dotLog) Log(p ring.Partition, lacks *causal.Clock, limit int, fn func(LogEntry) bool) error {
 	if err := s.push(); err != nil {
 		return err
 	}
 	r := s.replicas.of(p)
-	if r == nil || lacks != nil && lacks.Covers(&r.Clock) { // as a rule, and then nothing is looked for
+	if r == nil || lacks != nil && lacks.Covers(&r.Clock) { // the common case, which needs no search
 		return nil
 	}
 	s.indexDots()
 	if lacks == nil {
 		lacks = &causal.Clock{}
 	}
-	old := oldDots{p: p, lacks: lacks, horizon: r.Watermark}
+	old := oldDots{p: p, lacks: lacks, watermark: r.Watermark}
 	prefix := format.AppendSpace(nil, format.SpaceLog, p)
 	var err error
 	if old.it, err = s.sorted.Iter(prefix, format.After(prefix)); err != nil {
@@ -51,9 +53,10 @@ func (s *dotLog) Log(p ring.Partition, lacks *causal.Clock, limit int, fn func(L
 	return nil
 }
 
-// mergeLog joins the dots of recycled segments, in Pebble, with those of live ones. A dot may be in both.
+// mergeLog merges the dots of recycled segments, which are in Pebble, with those of live segments. A dot may be in
+// both.
 func (s *dotLog) mergeLog(r *replica, old *oldDots, limit int, fn func(LogEntry) bool) error {
-	live := dotCursor{x: r.dots, lacks: old.lacks, horizon: r.Watermark, through: s.rows.SpilledTo()}
+	live := dotCursor{x: r.dots, lacks: old.lacks, watermark: r.Watermark, through: s.rows.SpilledTo()}
 	od, oldOK, err := old.first()
 	ld, at, liveOK := live.next()
 	begun := map[dotAt]begunEntry{}
@@ -83,14 +86,14 @@ func (s *dotLog) mergeLog(r *replica, old *oldDots, limit int, fn func(LogEntry)
 	return err
 }
 
-// begunEntry is an entry of a segment that was read for one of its dots, and how many others it has left.
+// begunEntry is a log entry that was read for one of its dots, with the number of its dots still to come.
 type begunEntry struct {
 	entry LogEntry
 	left  int
 }
 
-// sharedEntry is liveEntry for who walks the log. A write of many elements is one entry, which lists all of their dots:
-// it is read once, and kept in begun, by its place, until the last of them has come.
+// sharedEntry is liveEntry with a cache, for iterating over the log. A write of many elements is one entry that lists
+// all their dots. It is read once and kept in begun, by position, until its last dot has been returned.
 func (s *dotLog) sharedEntry(begun map[dotAt]begunEntry, d causal.Dot, at dotAt) (_ LogEntry, err error) {
 	place := dotAt{segment: at.segment, off: at.off}
 	x, ok := begun[place]
@@ -144,23 +147,23 @@ func (s *dotLog) liveEntry(d causal.Dot, at dotAt) (LogEntry, error) {
 		return LogEntry{}, fmt.Errorf("engine: %w: log entry with a malformed name", ErrUnreadable)
 	}
 	out := LogEntry{Dot: d, Slot: ref.Slot, Key: ref.Key}
-	if e.Kind == format.EntryPut && mayDiffer(rest) {
+	if e.Kind == format.EntryPut && mayBeDelta(rest) {
 		out.Change = changeAt(f, int64(at.off))
 	}
 	return out, nil
 }
 
-// mayDiffer reports whether the value of a put is a difference, as far as its first bytes tell.
-func mayDiffer(b []byte) bool {
+// mayBeDelta reports whether the value of a put may be a delta, judging by its first bytes.
+func mayBeDelta(b []byte) bool {
 	_, size := binary.Uvarint(b)
 	return size == 0 || size > 0 && (len(b) <= size+format.SealSize || causal.IsDelta(b[size+format.SealSize:]))
 }
 
-// changeAt is the difference that the put at an offset has written, the zero Row if it is none or cannot be read.
+// changeAt returns the delta written by the put at an offset, or the zero Row if it is not a delta or is unreadable.
 func changeAt(f io.ReaderAt, off int64) (none causal.Row) {
 	var e format.Entry
 	for size := 1 << 10; ; size *= 16 {
-		b := make([]byte, size) // what is handed out aliases it
+		b := make([]byte, size) // the result aliases this buffer
 		n, err := f.ReadAt(b, off)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return none
@@ -183,12 +186,12 @@ func changeAt(f io.ReaderAt, off int64) (none causal.Row) {
 	return c
 }
 
-// oldDots walks the dots of a partition that are in Pebble, past a clock.
+// oldDots iterates over a partition's dots in Pebble, skipping those that a clock contains.
 type oldDots struct {
-	p       ring.Partition
-	lacks   *causal.Clock
-	horizon causal.Vector
-	it      *pebble.Iterator
+	p         ring.Partition
+	lacks     *causal.Clock
+	watermark causal.Vector
+	it        *pebble.Iterator
 }
 
 func (o *oldDots) first() (causal.Dot, bool, error) { return o.settle(o.it.First()) }
@@ -200,7 +203,7 @@ func (o *oldDots) settle(ok bool) (causal.Dot, bool, error) {
 		if !wellFormed {
 			return d, false, fmt.Errorf("engine: %w: log entry with a malformed name", ErrUnreadable)
 		}
-		if base := max(o.lacks.Through(d), o.horizon.Of(d.Actor)); d.Seq <= base {
+		if base := max(o.lacks.Through(d), o.watermark.Of(d.Actor)); d.Seq <= base {
 			ok = o.it.SeekGE(append(format.AppendDot(nil, o.p, causal.Dot{Actor: d.Actor, Seq: base}), 0))
 			continue
 		}

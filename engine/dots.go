@@ -8,12 +8,12 @@ import (
 	"shoal/ring"
 )
 
-// loggedDots are dots of the log that are not in their partition's index yet. Adding one to its index touches memory
-// that nothing else of a write touches, so they are gathered in one list, and brought into the indexes a partition
-// after the other, before anything reads or forgets an index, or when there are many.
+// loggedDots buffers logged dots that are not in their partition's index yet. Adding to an index touches memory that
+// the rest of a write does not. Dots are therefore collected in one list and indexed partition by partition, before an
+// index is read or pruned, or when the list is full.
 type loggedDots struct {
 	list  []loggedDot
-	order []uint32 // scratch: places in list, by partition
+	order []uint32 // scratch: positions in list, by partition
 	ends  []uint32 // scratch, by partition
 }
 
@@ -23,7 +23,7 @@ type loggedDot struct {
 	p            ring.Partition
 }
 
-// mostLogged bounds the list: half a megabyte, indexed in a fraction of a millisecond.
+// mostLogged bounds the list to half a megabyte, which is indexed in a fraction of a millisecond.
 const mostLogged = 16 << 10
 
 func (s *journal) logDot(p ring.Partition, d causal.Dot, segment, off uint32) {
@@ -33,7 +33,7 @@ func (s *journal) logDot(p ring.Partition, d causal.Dot, segment, off uint32) {
 	s.logged.list = append(s.logged.list, loggedDot{d, segment, off, p})
 }
 
-// indexDots brings every index up to date. Within a partition the order of the log is kept.
+// indexDots brings every index up to date. It preserves log order within a partition.
 func (s *journal) indexDots() {
 	l := &s.logged
 	if len(l.list) == 0 {
@@ -56,7 +56,7 @@ func (s *journal) indexDots() {
 	added := 0
 	for _, i := range l.order {
 		d := &l.list[i]
-		// it may have been trimmed
+		// The dot may have been trimmed in the meantime.
 		if r := s.replicas[d.p]; !r.Watermark.Covers(d.dot) && r.dots.add(d.dot, d.segment, d.off) {
 			added++
 		}
@@ -72,22 +72,22 @@ func (s *journal) indexDots() {
 	s.countIndexed(added)
 }
 
-// countIndexed counts dots that came to the indexes, or left them: they take a part of the memory that rows may have.
+// countIndexed accounts for dots added to or removed from the indexes, which share the memory budget of the rows.
 func (s *journal) countIndexed(by int) {
 	s.indexed += by
 	s.rows.Beside(int64(s.indexed) * dotAtSize)
 }
 
-// dotIndex finds the entries of a partition's dots in the live segments, by actor, then seq: those that some owner may
-// still ask for. While all owners are there that is what was written within the last seconds; else it grows with the
-// live log, and takes its part of the memory that rows may have. Dots arrive nearly in order, so adding is appending;
-// only a replica that is filled takes them in the order of the keys, and those are brought in together.
+// dotIndex locates, by actor and seq, the entries in live segments that another owner may still request. While all
+// owners are reachable, these are the writes of the last few seconds. Otherwise the index grows with the live log and
+// counts against the memory budget of the rows. Dots arrive almost in order, so adding usually appends. Only a full
+// sync delivers them in key order; such dots are merged in batches.
 type dotIndex []actorDots
 
 type actorDots struct {
 	actor causal.Actor
 	dots  []dotAt // by seq
-	late  []dotAt // came after a higher one: until settle
+	late  []dotAt // arrived out of order; merged by settle
 }
 
 type dotAt struct {
@@ -98,7 +98,7 @@ type dotAt struct {
 const dotAtSize = 16 // bytes
 
 func (x dotIndex) find(a causal.Actor) (int, bool) {
-	if n := len(x); n > 0 && x[n-1].actor == a { // the newest life is the last and the busiest
+	if n := len(x); n > 0 && x[n-1].actor == a { // the newest actor is the last and the busiest
 		return n - 1, true
 	}
 	return slices.BinarySearchFunc(x, a, func(e actorDots, a causal.Actor) int { return cmp.Compare(e.actor, a) })
@@ -127,7 +127,7 @@ func (x *dotIndex) add(d causal.Dot, segment, off uint32) bool {
 	return true
 }
 
-// settle brings in the dots that came late. It returns how many were added twice.
+// settle merges the dots that arrived out of order. It returns how many were duplicates.
 func (x dotIndex) settle() (twice int) {
 	for i := range x {
 		if e := &x[i]; len(e.late) > 0 {
@@ -152,7 +152,7 @@ func (e *actorDots) settle() (twice int) {
 	}
 	i, j := len(e.dots)-1, n-1
 	e.dots = append(e.dots, late[:n]...)
-	for k := len(e.dots) - 1; j >= 0; k-- { // from behind, in place
+	for k := len(e.dots) - 1; j >= 0; k-- { // merge backwards, in place
 		if i >= 0 && e.dots[i].seq > late[j].seq {
 			e.dots[k] = e.dots[i]
 			i--
@@ -164,7 +164,7 @@ func (e *actorDots) settle() (twice int) {
 	return twice
 }
 
-// size is how many dots it has.
+// size returns the number of dots in the index.
 func (x dotIndex) size() (n int) {
 	for i := range x {
 		n += len(x[i].dots)
@@ -172,7 +172,7 @@ func (x dotIndex) size() (n int) {
 	return n
 }
 
-// forget drops the dots of segments up to a number, and returns how many.
+// forget drops the dots of all segments up to through and returns how many there were.
 func (x *dotIndex) forget(through uint32) (gone int) {
 	kept := (*x)[:0]
 	for _, e := range *x {
@@ -203,7 +203,7 @@ func (x *dotIndex) cut(a causal.Actor, seq uint64) (gone int) {
 	return gone
 }
 
-// after is the index of the first dot above seq.
+// after returns the index of the first dot above seq.
 func (e *actorDots) after(seq uint64) int {
 	i, found := slices.BinarySearchFunc(e.dots, seq, bySeq)
 	if found {
@@ -212,20 +212,20 @@ func (e *actorDots) after(seq uint64) int {
 	return i
 }
 
-// dotCursor walks an index past a clock.
+// dotCursor iterates over an index, skipping the dots that a clock contains.
 type dotCursor struct {
-	x       dotIndex
-	lacks   *causal.Clock
-	horizon causal.Vector // dots up to it are forgotten
-	through uint32        // segments up to it are gone
-	i, j    int
+	x         dotIndex
+	lacks     *causal.Clock
+	watermark causal.Vector // dots at or below it were trimmed
+	through   uint32        // segments up to it were recycled
+	i, j      int
 }
 
 // next returns the next dot that the clock lacks.
 func (c *dotCursor) next() (d causal.Dot, at dotAt, ok bool) {
 	for ; c.i < len(c.x); c.i, c.j = c.i+1, 0 {
 		e := &c.x[c.i]
-		if base := max(c.lacks.Base(e.actor), c.horizon.Of(e.actor)); c.j == 0 && base > 0 {
+		if base := max(c.lacks.Base(e.actor), c.watermark.Of(e.actor)); c.j == 0 && base > 0 {
 			c.j = e.after(base)
 		}
 		for ; c.j < len(e.dots); c.j++ {

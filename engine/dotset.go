@@ -2,7 +2,7 @@ package engine
 
 import "shoal/internal/causal"
 
-// dotSet is the set of dots that a partition's log has entries of, wherever they are.
+// dotSet is the set of dots that have entries in a partition's log, in live segments or in Pebble.
 type dotSet struct {
 	set causal.Clock
 	n   int // dots

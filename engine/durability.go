@@ -6,7 +6,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// String is the name that operators use: Redis's appendfsync, and "one" of the copies.
+// String returns the name that operators use: a value of Redis's appendfsync, or "one".
 func (d Durability) String() string {
 	switch d {
 	case Always:
@@ -29,22 +29,22 @@ func ParseDurability(name string) (Durability, error) {
 	return 0, fmt.Errorf("%q: want always, one, everysec or no", name)
 }
 
-// syncsNow reports whether the tick must be on the disk before it ends.
+// syncsNow reports whether the tick must be fsynced before it ends.
 func (s *journal) syncsNow() bool {
 	return s.tick.durably || s.opt.Durability == Always || s.opt.Durability == One && s.tick.own
 }
 
-// noteOwn notes whether a dot of the tick was issued here: then this node coordinates the write, and with One the
-// answer waits for this disk. The copies on other nodes are theirs to defer.
+// noteOwn records whether this node issued one of the dots. If so, it coordinates the write, and with durability One
+// the reply waits for its fsync. Other replicas may defer theirs.
 func (s *journal) noteOwn(r *replica, dots []causal.Dot) {
 	for _, d := range dots {
 		s.tick.own = s.tick.own || d.Actor == r.ActorID
 	}
 }
 
-// SetDurability changes the durability of a running store, from the current tick on. After an error the old one stays
-// in force. The run file must say that fsyncs are deferred whenever an acknowledged write may not be on the disk, or a
-// power cut would lose that write unnoticed.
+// SetDurability changes the durability of a running store, starting with the current tick. After an error the old
+// setting stays in force. The run file must record that fsyncs are deferred whenever an acknowledged write may not be
+// on disk; otherwise a power failure would lose that write undetected.
 func (s *Store) SetDurability(d Durability) error {
 	if err := s.writable(); err != nil || d == s.opt.Durability {
 		return err

@@ -5,19 +5,19 @@ import (
 	"shoal/ring"
 )
 
-// durableClock is what is known to be on the disk of a replica's clock. Writes do nothing for it but note in which
-// record of the log the last change goes; whoever asks has a copy made, which is promoted when the log is durable up to
-// that record.
+// durableClock tracks the part of a replica's clock that is known to be on disk. A write only records which log record
+// holds the last change. Durable copies the clock on demand, and promotes the copy once the log is durable up to that
+// record.
 type durableClock struct {
-	clock     *causal.Clock // never changed
+	clock     *causal.Clock // immutable
 	pending   *causal.Clock // nil: none
 	pendingAt uint64
-	copied    bool // nothing has changed since the newest copy, not even within its record
+	copied    bool // the clock is unchanged since the newest copy, even within its record
 }
 
-// Durable is the clock of a replica as of the last fsync, or a little older: never ahead of what a power cut leaves.
-// It only grows while the store is open, and reaches the replica's clock when everything is fsynced. It is valid until
-// the next call for the partition; the caller must not change it. nil: no replica here.
+// Durable returns a replica's clock as of the last fsync or slightly earlier, so never ahead of what survives a power
+// failure. It only grows while the store is open, and equals the replica's clock once everything is fsynced. The result
+// is valid until the next call for the partition and must not be modified. It is nil if there is no local replica.
 func (s *dotLog) Durable(p ring.Partition) *causal.Clock {
 	r := s.replicas.of(p)
 	if r == nil {

@@ -109,7 +109,7 @@ func TestRowsSeenInTheirTickAndAfterReopen(t *testing.T) {
 		t.Fatal("empty with rows")
 	}
 	clock := s.Replica(3).Clock.Clone()
-	life := s.Replica(3).ActorID
+	actorID := s.Replica(3).ActorID
 	must(t, s.Close())
 
 	s = mustOpen(t, testOptions(fs, 2, EverySec))
@@ -118,7 +118,7 @@ func TestRowsSeenInTheirTickAndAfterReopen(t *testing.T) {
 		t.Error("a clean stop loses no tail")
 	}
 	r := s.Replica(3)
-	if !r.Clock.Equal(&clock) || r.ActorID == life || r.ActorID != s.Incarnation() || r.Seq != 0 {
+	if !r.Clock.Equal(&clock) || r.ActorID == actorID || r.ActorID != s.Incarnation() || r.Seq != 0 {
 		t.Fatalf("replica after reopen: %+v, clock before: %+v", r, clock)
 	}
 	if s.Replica(5) != nil || fmt.Sprint(s.Partitions()) != "[3 4]" {

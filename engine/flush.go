@@ -7,10 +7,10 @@ import (
 	"shoal/ring"
 )
 
-// Flush stores a range tombstone under its dot in the current tick: every dot of dropped is dropped, here and whenever
-// it arrives. The tick is fsynced before it ends, whatever the durability: what a flush dropped leaves no trace in the
-// rows that others are sent, so a flush that is forgotten could not be told from one that never was. Rows read, scanned
-// and counted from now on are without them; Maintain removes their bytes.
+// Flush stores a range tombstone under its dot in the current tick. Every dot in dropped is dropped, now or whenever it
+// arrives. The tick is fsynced before it ends, regardless of the durability setting: flushed data leaves no trace in
+// the rows sent to other nodes, so a lost flush would be indistinguishable from none. Reads, scans and counts exclude
+// the flushed data immediately; Maintain reclaims its space.
 func (s *sweeper) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	r := s.replicas.of(p)
 	all := dropped.Covers(&r.Clock)
@@ -22,7 +22,7 @@ func (s *sweeper) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock)
 	s.flushed(p, r, dropped, all)
 }
 
-// flushed takes in a clock of what a flush dropped, which is logged. all: it leaves nothing of any row.
+// flushed applies an already logged clock of flushed dots. If all is set, no row survives.
 func (s *sweeper) flushed(p ring.Partition, r *replica, dropped *causal.Clock, all bool) {
 	r.Replica.Flush(dropped)
 	s.tick.durably = true
@@ -33,8 +33,8 @@ func (s *sweeper) flushed(p ring.Partition, r *replica, dropped *causal.Clock, a
 	}
 }
 
-// recount counts the rows that a flush left something of: those of the log entries that it did not drop. What was
-// trimmed from the log, or compacted, has no entries, then the rows themselves are read.
+// recount counts the rows that survive a flush, by following the log entries that it did not drop. If the log was
+// trimmed or may have been compacted, entries are missing, so it scans the rows instead.
 func (s *sweeper) recount(p ring.Partition, r *replica) {
 	count := func(key []byte, c causal.Row) {
 		size := 0
@@ -66,7 +66,7 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 			return true
 		})
 	}
-	if err != nil && complete { // a log that is damaged, or full
+	if err != nil && complete { // the log is corrupt or full
 		r.counts.clear(&s.stats)
 		err = scan()
 	}
@@ -76,8 +76,8 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 	}
 }
 
-// sweep is the removal of what flushes left in a partition, and how far it has come: first the rows in memory, then
-// those in Pebble alone.
+// sweep tracks the removal of flushed data from a partition: first the rows in memory, then those that are only in
+// Pebble.
 type sweep struct {
 	partition ring.Partition
 	next      uint64 // hash of the next row in memory
@@ -95,9 +95,9 @@ func (s *sweeper) sweep(p ring.Partition) {
 	s.sweeps = append(s.sweeps, start)
 }
 
-// buried reports whether a row without versions can go altogether: when every dot that its vector covers is flushed.
-// With a dot that is not, the vector must stay, or that dot would come back when it arrives late.
-func buried(r *replica, view causal.Row) bool {
+// fullyFlushed reports whether a row has no versions and every dot that its vector covers is flushed, so that it can be
+// deleted. If one dot is not flushed, the vector must stay, or a late delivery would resurrect that dot.
+func fullyFlushed(r *replica, view causal.Row) bool {
 	return len(view.Versions) == 0 && view.Elements == nil && r.Flushed.CoversVector(view.Vector)
 }
 
@@ -135,7 +135,7 @@ func (s *sweeper) sweepSome(w *sweep, r *replica, limit int) (done bool, err err
 	return done || err != nil, err
 }
 
-// strip stores a row without what a flush dropped, or removes it.
+// strip rewrites a row without its flushed data, or deletes it.
 func (s *sweeper) strip(r *replica, p ring.Partition, name []byte) {
 	rec, err := s.rows.Find(r.rows, name)
 	if err != nil || !rec.Present() {
@@ -147,7 +147,7 @@ func (s *sweeper) strip(r *replica, p ring.Partition, name []byte) {
 	}
 	view := r.View(row)
 	switch {
-	case buried(r, view):
+	case fullyFlushed(r, view):
 		s.remove(r, p, name, s.rows.Size(rec.Value()))
 	case !same(view, row):
 		s.put(r, p, name, view, nil)
@@ -155,10 +155,10 @@ func (s *sweeper) strip(r *replica, p ring.Partition, name []byte) {
 	s.pushLarge()
 }
 
-// Adopt joins what another replica has, its clock, what flushes dropped there and its horizon (each may be nil), in one
-// step of the current tick. The caller answers for having stored everything that the clock covers. A tick that took
-// over a flush is fsynced before it ends, as one that flushes.
-func (s *sweeper) Adopt(p ring.Partition, clock, flushed *causal.Clock, horizon causal.Vector) {
+// Adopt merges another replica's clock, flushed dots and GC watermark (each may be nil) atomically in the current tick.
+// The caller must have stored everything that the clock covers. A tick that adopts a flush is fsynced before it ends,
+// as with Flush.
+func (s *sweeper) Adopt(p ring.Partition, clock, flushed *causal.Clock, watermark causal.Vector) {
 	r := s.replicas.of(p)
 	if clock == nil {
 		clock = &causal.Clock{}
@@ -167,14 +167,14 @@ func (s *sweeper) Adopt(p ring.Partition, clock, flushed *causal.Clock, horizon 
 		flushed = &causal.Clock{}
 	}
 	flushes := !r.Flushed.Covers(flushed)
-	if !flushes && r.Clock.Covers(clock) && r.Watermark.CoversAll(horizon) {
+	if !flushes && r.Clock.Covers(clock) && r.Watermark.CoversAll(watermark) {
 		return
 	}
 	all := flushed.Covers(&r.Clock)
 	r.Clock.Union(clock)
-	s.raise(r, horizon)
+	s.raise(r, watermark)
 	block := format.AppendBlock(format.AppendBlock(nil, clock.Append(nil)), flushed.Append(nil))
-	s.tick.b = format.AppendBlocked(s.tick.b, format.EntryJoin, p, nil, horizon.Append(block))
+	s.tick.b = format.AppendBlocked(s.tick.b, format.EntryJoin, p, nil, watermark.Append(block))
 	s.noteLogged(r, 0)
 	if flushes {
 		s.flushed(p, r, flushed, all)

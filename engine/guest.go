@@ -10,15 +10,15 @@ import (
 	"shoal/ring"
 )
 
-// Host makes replicas guests of a kind, and makes those that are not there; NoLearner: they take their places, and each
-// begins a new life. Durable before return; the tick so far is ended with it.
-func (s *lives) Host(g causal.Learner, ps ...ring.Partition) error {
-	life := causal.Actor(0)
+// Host makes the replicas learners of kind g, creating those that do not exist. With NoLearner it promotes them to
+// owners, and each takes a new actor ID. It ends the current tick and is durable on return.
+func (s *lifecycle) Host(g causal.Learner, ps ...ring.Partition) error {
+	actorID := causal.Actor(0)
 	for _, p := range ps {
 		r := s.replicas.of(p)
 		fresh := r == nil || r.gone
-		if life == 0 && (fresh || g == causal.NoLearner) {
-			life = s.newActor(s.knownActor)
+		if actorID == 0 && (fresh || g == causal.NoLearner) {
+			actorID = s.newActor(s.knownActor)
 		}
 		if fresh {
 			var err error
@@ -27,16 +27,16 @@ func (s *lives) Host(g causal.Learner, ps ...ring.Partition) error {
 			}
 		}
 		if fresh || g == causal.NoLearner {
-			r.ActorID, r.Seq = life, 0
+			r.ActorID, r.Seq = actorID, 0
 		}
 		r.Learner, r.Syncing = g, g != causal.NoLearner
-		s.begun(p, r)
+		s.logReplica(p, r)
 	}
 	return s.EndDurably()
 }
 
-// addReplica puts a replica where there is none.
-func (s *lives) addReplica(p ring.Partition, state causal.Replica) (*replica, error) {
+// addReplica creates a replica for a partition that has none.
+func (s *lifecycle) addReplica(p ring.Partition, state causal.Replica) (*replica, error) {
 	r := newReplica(state)
 	if was := s.replicas.of(p); was != nil {
 		if was.drops && s.checkpoint != nil {
@@ -48,7 +48,7 @@ func (s *lives) addReplica(p ring.Partition, state causal.Replica) (*replica, er
 			}
 		}
 		if was.drops {
-			// Pebble is about to count on all of the log, and on the drop, which a full disk may have kept out of it.
+			// Pebble is about to depend on the whole log, including the drop, which a full disk may have delayed.
 			if err := errors.Join(s.push(), s.Sync()); err != nil {
 				return nil, err
 			}
@@ -56,16 +56,16 @@ func (s *lives) addReplica(p ring.Partition, state causal.Replica) (*replica, er
 				return nil, err
 			}
 		}
-		r.droppedAt, r.loggedKnown = was.droppedAt, true // the log may still have records of what was dropped
+		r.droppedAt, r.loggedKnown = was.droppedAt, true // the log may still hold the old replica's records
 	}
 	s.place(p, r)
 	return r, nil
 }
 
-// Drop deletes replicas with all their rows: first in the log, so that nothing before that is replayed again, then in
-// the sorted store, where all that there is is older. It answers false, with none dropped, while a checkpoint is under
-// way, and then keeps the next one waiting for a while. Durable before return; the tick so far is ended with it.
-func (s *lives) Drop(ps ...ring.Partition) (done bool, err error) {
+// Drop deletes replicas with all their rows: first in the log, so that earlier records are not replayed, then in the
+// sorted store, whose contents are all older. While a checkpoint is in progress, it drops nothing, returns false and
+// delays the next checkpoint for a while. It ends the current tick and is durable on return.
+func (s *lifecycle) Drop(ps ...ring.Partition) (done bool, err error) {
 	for _, p := range ps {
 		if r := s.replicas.of(p); r == nil || r.gone {
 			return false, fmt.Errorf("engine: this node has no replica of partition %d", p)
@@ -90,7 +90,7 @@ func (s *lives) Drop(ps ...ring.Partition) (done bool, err error) {
 	if err := s.Sync(); err != nil {
 		return false, err
 	}
-	if err := s.eraseDropped(); err != nil { // it is tried again before they are made again, and by Open
+	if err := s.eraseDropped(); err != nil { // retried by addReplica and by Open
 		s.log.Warn("cannot erase the rows of dropped replicas; will retry", "error", err)
 	}
 	s.dropsWait = false
@@ -101,8 +101,8 @@ func (s *lives) Drop(ps ...ring.Partition) (done bool, err error) {
 	return true, nil
 }
 
-// forgetReplica leaves a partition as one without a replica.
-func (s *lives) forgetReplica(p ring.Partition) {
+// forgetReplica clears a replica's state in memory and logs the drop.
+func (s *lifecycle) forgetReplica(p ring.Partition) {
 	r := s.replicas.of(p)
 	s.sweeps = slices.DeleteFunc(s.sweeps, func(w sweep) bool { return w.partition == p })
 	if s.deadWalk.p == p {
@@ -120,10 +120,11 @@ func (s *lives) forgetReplica(p ring.Partition) {
 	s.noteLogged(r, 0)
 }
 
-// eraseDropped deletes from Pebble what dropped replicas had there. No checkpoint may be under way. From then on Pebble
-// counts on the log up to here: without the records that say so older ones would bring back a part of the rows.
-func (s *lives) eraseDropped() error {
-	t := s.sorted.NewTables(func(int64) error { return nil }, nil) // a few bytes, of those that are to stay free
+// eraseDropped deletes the data of dropped replicas from Pebble. No checkpoint may be in progress. Afterwards Pebble
+// depends on the log up to the current sequence: without the drop records, older records would restore some of the
+// rows.
+func (s *lifecycle) eraseDropped() error {
+	t := s.sorted.NewTables(func(int64) error { return nil }, nil) // small enough to use the disk reserve
 	for _, space := range []byte{format.SpaceLog, format.SpaceData} {
 		for p, r := range s.replicas.all() {
 			if prefix := format.AppendSpace(nil, space, p); r.drops && s.sorted.MayHave(prefix, format.After(prefix)) {
@@ -131,7 +132,7 @@ func (s *lives) eraseDropped() error {
 			}
 		}
 	}
-	if t.Any() { // else nothing is written: each Open comes here again, also on a full disk
+	if t.Any() { // otherwise write nothing: every Open runs this, even on a full disk
 		m, err := s.readMark()
 		if err != nil {
 			t.End()
@@ -150,9 +151,9 @@ func (s *lives) eraseDropped() error {
 	return nil
 }
 
-// dropRows forgets all rows and log entries of a replica, those in memory; drops says that those in Pebble are to go,
-// and droppedAt, a sequence, that those of earlier records are not to come there.
-func (s *lives) dropRows(r *replica, seq uint64) {
+// dropRows discards a replica's rows and log entries in memory. It sets drops, so that those in Pebble are erased, and
+// droppedAt, so that records before seq never reach Pebble.
+func (s *lifecycle) dropRows(r *replica, seq uint64) {
 	s.indexDots()
 	s.rows.Drop(r.rows)
 	s.countIndexed(-r.dots.size())

@@ -13,30 +13,29 @@ import (
 	"shoal/ring"
 )
 
-// Hints are containers kept for owners that could not be reached, under partition, slot and key, in a keyspace of their
-// own: no rows, no keys, no part of a replica, which need not be here. They go through the log and into Pebble as rows
-// do. The names of all are in memory, in order, and the values of those that only the log holds; the caller bounds
-// their number (HintStats).
+// hints stores rows on behalf of unreachable owners, by partition, slot and key. They have their own keyspace: they are
+// not counted as rows or keys, and need no local replica. Like rows, they pass through the log into Pebble. Memory
+// holds all their names, sorted, and the values that are not in Pebble yet. The caller bounds their number (HintStats).
 type hints struct {
 	j *journal
 
 	parts []*partHints // by partition, nil: none
 	count int
 	bytes int64
-	dirty []*hint // whose value only the log holds
+	dirty []*hint // hints that are not in Pebble yet
 }
 
 type partHints struct {
-	list []*hint // by name; also those that stand for a deletion that Pebble does not have yet
-	n    int     // without those
+	list []*hint // sorted by name; includes deletions that are not in Pebble yet
+	n    int     // number of hints, excluding deletions
 }
 
-// hint is a row that is kept for its owners. Its value is nil when Pebble has it, or when it is deleted.
+// hint is a row kept for its owners. Its value is nil once it is in Pebble, or if it is deleted.
 type hint struct {
 	name    []byte
 	value   []byte // sealed
 	size    int    // of the value, bytes; 0: deleted
-	segment uint32 // of the log that holds its last write; 0: Pebble has it
+	segment uint32 // log segment of its last write; 0: it is in Pebble
 	listed  bool   // in dirty
 }
 
@@ -47,7 +46,7 @@ func appendHint(b []byte, ref Ref) []byte {
 	return b
 }
 
-// parseHint takes a hint's name apart. The key is a copy.
+// parseHint parses the name of a hint. The key is a copy.
 func parseHint(name []byte) (ref Ref, ok bool) {
 	if len(name) == 0 || name[0] != format.SpaceHint {
 		return Ref{}, false
@@ -79,7 +78,7 @@ func (ph *partHints) find(name []byte) (int, bool) {
 	return slices.BinarySearchFunc(ph.list, name, func(h *hint, name []byte) int { return bytes.Compare(h.name, name) })
 }
 
-// set notes a value, of no bytes for a deletion, that is in a segment of the log, or with segment 0 in Pebble.
+// set records a hint's value (size 0 for a deletion) and the log segment that holds it (0 for Pebble).
 func (x *hints) set(name, value []byte, size int, segment uint32) {
 	ph := x.make(format.PartitionOf(name))
 	i, found := ph.find(name)
@@ -107,8 +106,8 @@ func (x *hints) account(ph *partHints, h *hint, by int) {
 	}
 }
 
-// PutHint stores a hint in the current tick, in the place of one of the same key if there is one; the zero Row
-// deletes it. The partition need not have a replica here. Nothing of the arguments is kept.
+// PutHint stores a hint in the current tick, replacing any hint for the same key. The zero Row deletes the hint. The
+// partition needs no local replica. The arguments are not retained.
 func (x *hints) PutHint(ref Ref, row causal.Row) {
 	name := appendHint(x.j.scratch.name[:0], ref)
 	x.j.scratch.name = name
@@ -135,8 +134,8 @@ func (x *hints) countHints() {
 	x.j.stats.hintBytes.Store(x.bytes)
 }
 
-// Hint returns the hint of a key, with those of the current tick; the zero Row: there is none. An error wraps
-// ErrUnreadable. The memory is valid until Recycle.
+// Hint returns the hint for a key, including changes in the current tick, or the zero Row if there is none. An error
+// wraps ErrUnreadable. The row is valid until Recycle.
 func (x *hints) Hint(ref Ref) (causal.Row, error) {
 	x.j.scratch.name = appendHint(x.j.scratch.name[:0], ref)
 	i, found := x.of(ref.Partition).find(x.j.scratch.name)
@@ -169,9 +168,9 @@ func (x *hints) readHint(h *hint) (causal.Row, error) {
 	return row, nil
 }
 
-// Hints calls fn with up to limit hints of a partition in order of slot and key, those after a position, or with first
-// set from the beginning; done says that there are none behind them. An unreadable hint is logged and left out. The
-// container is valid until Recycle and fn may keep the key. fn must not write.
+// Hints calls fn with up to limit hints of a partition, ordered by slot and key. It starts after the given position, or
+// at the beginning if first is set, and reports whether it reached the end. An unreadable hint is logged and skipped.
+// The row is valid until Recycle. fn may keep the key, and must not write.
 func (x *hints) Hints(
 	p ring.Partition, first bool, after wire.Ref, limit int, fn func(slot ring.Slot, key []byte, row causal.Row),
 ) (done bool) {
@@ -205,10 +204,10 @@ func (x *hints) Hints(
 	return true
 }
 
-// HintStats is the number of hints of all partitions, and the bytes of their names and values.
+// HintStats returns the number of hints in all partitions, and the total size of their names and values.
 func (x *hints) HintStats() (count int, bytes int64) { return x.count, x.bytes }
 
-// HintCount is the number of hints of a partition.
+// HintCount returns the number of hints in a partition.
 func (x *hints) HintCount(p ring.Partition) int {
 	if ph := x.of(p); ph != nil {
 		return ph.n
@@ -216,7 +215,7 @@ func (x *hints) HintCount(p ring.Partition) int {
 	return 0
 }
 
-// HintParts are the partitions that have hints, in order.
+// HintParts returns the partitions that have hints, in order.
 func (x *hints) HintParts() []ring.Partition {
 	var ps []ring.Partition
 	for p, ph := range x.parts {
@@ -227,7 +226,7 @@ func (x *hints) HintParts() []ring.Partition {
 	return ps
 }
 
-// spillHints is the hints that only the segments up to through hold.
+// spillHints returns the hints whose last write is in a segment up to through.
 func (x *hints) spillHints(through uint32) (out []spilledHint) {
 	for _, h := range x.dirty {
 		if h.segment <= through {
@@ -243,7 +242,7 @@ type spilledHint struct {
 	value []byte
 }
 
-// hintsSpilled notes that those hints are in Pebble.
+// hintsSpilled records that a checkpoint has written these hints to Pebble.
 func (x *hints) hintsSpilled(spilled []spilledHint, through uint32) {
 	gone := map[ring.Partition]bool{}
 	for _, sp := range spilled {
@@ -266,7 +265,7 @@ func (x *hints) hintsSpilled(spilled []spilledHint, through uint32) {
 	}
 }
 
-// loadHints reads the names of those in Pebble. What cannot be read is left out, and said.
+// loadHints reads the names of the hints in Pebble. It logs and skips unreadable ones.
 func (x *hints) loadHints() error {
 	for from := []byte{format.SpaceHint}; ; {
 		p, ok, err := x.nextHints(from)
@@ -294,7 +293,7 @@ func (x *hints) loadHints() error {
 	}
 }
 
-// nextHints is the first partition from a name on that has hints in Pebble.
+// nextHints returns the first partition at or after a name that has hints in Pebble.
 func (x *hints) nextHints(from []byte) (p ring.Partition, ok bool, err error) {
 	it, err := x.j.sorted.Iter(from, []byte{format.SpaceHint + 1})
 	if err != nil {

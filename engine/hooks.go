@@ -8,9 +8,10 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// What tests of repair do to a store. Nothing else calls these.
+// This file injects faults for tests of repair. Nothing else calls it.
 
-// Lose deletes a row behind the back of clock and log, for tests of repair: everything else says that it is there.
+// Lose deletes a row without updating the clock or the replication log, which still imply that it exists. It is for
+// tests of repair.
 func (s *writer) Lose(ref Ref) {
 	name := format.AppendRow(nil, ref)
 	r := s.replicas.of(ref.Partition)

@@ -11,9 +11,9 @@ import (
 
 // fillHash makes a hash of n fields.
 func fillHash(b testing.TB, s *Store, key string, n int) {
-	w := elementWriter{life: s.Replica(0)}
+	w := elementWriter{actorID: s.Replica(0)}
 	for i := range n {
-		d := w.life.Next()
+		d := w.actorID.Next()
 		w.dots = append(w.dots, d)
 		w.versions = append(w.versions, causal.Version{Dot: d, Kind: causal.KindHash, HLC: d.Seq, Payload: field(i)})
 	}

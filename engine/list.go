@@ -8,14 +8,14 @@ import (
 	"shoal/ring"
 )
 
-// List calls fn with the keys of a partition that show a value at now (unix ms), and its kind, in order from a place
-// on. It looks at up to limit rows, fewer when their names and values come to maxBytes, and then at what else is at the
-// same place. next is where to go on; done says that there are none behind. next is from: the rows are being sorted,
-// and the same part is to be asked for again, after Maintain. A row that cannot be read is shown as a tombstone, since
-// nobody knows what is in it. An error, which wraps ErrUnreadable, means that blocks could not be read and keys may be
-// missing. The key is valid during the call. fn must not write.
+// List calls fn with each key of a partition that has a visible value at now (unix ms), and with its kind, in order
+// from a cursor. It examines up to limit rows, fewer if their names and values reach maxBytes, and then the remaining
+// rows with the same cursor. It returns the cursor to continue from, and whether it reached the end. If next equals
+// from, the rows are still being sorted: call Maintain and repeat the request.
 //
-// It costs what it looks at.
+// An unreadable row is reported as a tombstone, since its content is unknown. An error wraps ErrUnreadable and means
+// that blocks could not be read, so keys may be missing. The key is valid during the call, and fn must not write. The
+// cost is proportional to the rows examined.
 func (s *reader) List(p ring.Partition, from ring.Cursor, limit, maxBytes int, now int64,
 	fn func(at ring.Cursor, key []byte, kind causal.Kind)) (next ring.Cursor, done bool, err error) {
 	r := s.replicas.of(p)
@@ -56,14 +56,14 @@ func (s *reader) List(p ring.Partition, from ring.Cursor, limit, maxBytes int, n
 		case bytes.Equal(to, end):
 			order.End()
 			return from, true, nil
-		case format.CursorOf(to) > from: // as far as memory was looked at; the rest of that place is looked at again
+		case format.CursorOf(to) > from: // resume where the pass over memory ended; that cursor is revisited
 			return format.CursorOf(to), false, nil
 		}
 		at = to
 	}
 }
 
-// kindShown is the kind of a row's value, if it shows one.
+// kindShown returns the kind of a row's visible value, if it has one.
 func (s *reader) kindShown(r *replica, value []byte, now int64, err error) (causal.Kind, bool) {
 	if err != nil {
 		return causal.KindTombstone, true

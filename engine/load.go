@@ -14,7 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// loadReplicas reads the snapshots.
+// loadReplicas reads the replica snapshots from Pebble.
 func (s *opening) loadReplicas() error {
 	it, err := s.sorted.Iter([]byte{format.SpaceReplica}, []byte{format.SpaceReplica + 1})
 	if err != nil {
@@ -55,13 +55,13 @@ func (s *opening) loadReplica(it *pebble.Iterator) error {
 		r = newReplica(causal.Replica{Syncing: true})
 		r.lost = true // unless the log has all of it
 	}
-	r.drops = r.gone // in case that it could not be done when it was dropped
+	r.drops = r.gone // in case erasing failed when it was dropped
 	s.place(format.PartitionOf(name), r)
 	return nil
 }
 
-// loadRows counts every row at Open if there are no counters to be had, which also verifies every checksum, takes as
-// many into memory as the budget allows, and finds rows that a flush left behind.
+// loadRows counts every row during Open if there are no usable saved counters. It also verifies every checksum, loads
+// as many rows into memory as the budget allows, and finds flushed rows that still need sweeping.
 func (s *opening) loadRows() error {
 	s.rows.SetComplete(true)
 	for _, p := range s.Partitions() {
@@ -81,7 +81,7 @@ func (s *opening) loadPartition(p ring.Partition, r *replica) error {
 	sweeping := false
 	count := func(name, value []byte, c causal.Row) {
 		view := r.View(c)
-		sweeping = sweeping || !same(view, c) || buried(r, view)
+		sweeping = sweeping || !same(view, c) || fullyFlushed(r, view)
 		size := rows.StoredSize(c, value)
 		r.counts.rows++
 		r.counts.add(r.summarize(name, c, size), &s.stats)
@@ -122,8 +122,8 @@ func (s *opening) loadPartition(p ring.Partition, r *replica) error {
 	return err
 }
 
-// takeCounts takes the counters of the file in the place of a scan, if they are those of this log and spare enough.
-// Rows that the log did not bring then enter memory when they are asked for.
+// takeCounts uses the saved counters instead of a scan, if they match this log and save enough work. Rows that were not
+// in the log are then loaded on demand.
 func (s *opening) takeCounts() bool {
 	saved, err := s.readCounts(s.wal.Seq())
 	if err != nil {

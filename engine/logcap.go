@@ -7,18 +7,19 @@ import (
 	"shoal/ring"
 )
 
-// The log entries that left the log's segments, one row of Pebble each, may take Options.LogKeepBytes. Beyond it the
-// partitions with most of them are trimmed, to what their own clocks have without a hole, until a quarter of the room
-// is free: an owner that was away for so long is refilled then.
+// logCap limits the replication log entries that checkpoints moved to Pebble (one Pebble row each) to
+// Options.LogKeepBytes. Above the limit, the partitions with the most entries are trimmed to the gap-free prefix of
+// their clocks, until a quarter of the budget is free. An owner that was unreachable for that long then needs a full
+// sync.
 type logCap struct {
 	most  int64 // bytes
 	bytes int64 // of rows that checkpoints wrote
-	dots  int64 // how many
+	dots  int64 // number of those rows
 }
 
 const (
 	leastLogKeep  = 64 << 20
-	dotRowBytes   = 64 // of a dot's row, until a checkpoint tells
+	dotRowBytes   = 64 // assumed size of a dot's row until a checkpoint measures it
 	diskShareKeep = 10 // of the disk, percent
 )
 
@@ -33,7 +34,7 @@ func (s *checkpoints) settleLogCap() {
 	}
 }
 
-// dotRow is the mean size of a dot's row.
+// dotRow returns the mean size of a dot's row.
 func (c *logCap) dotRow() int64 {
 	if c.dots == 0 {
 		return dotRowBytes
@@ -48,7 +49,8 @@ func (c *logCap) note(r *checkpoint) {
 	c.dots, c.bytes = c.dots+r.dots, c.bytes+r.dotBytes
 }
 
-// kept is how many of a partition's entries are in Pebble alone, when its index was cleared of segments that are gone.
+// kept returns how many of a partition's entries are only in Pebble. The dots of recycled segments must have been
+// removed from its index.
 func (r *replica) kept() int {
 	n := r.logged.n
 	for i := range r.dots {
@@ -58,7 +60,7 @@ func (r *replica) kept() int {
 	return max(0, n)
 }
 
-// capLog trims if the entries in Pebble take too much.
+// capLog trims the replication log if its entries in Pebble exceed the limit.
 func (s *checkpoints) capLog() {
 	type part struct {
 		p    ring.Partition
@@ -68,7 +70,7 @@ func (s *checkpoints) capLog() {
 	var parts []part
 	total, row := int64(0), s.cap.dotRow()
 	for p, r := range s.replicas.all() {
-		// else a compaction will tell how many there are
+		// Skip a partition whose exact number will be known only after a compaction.
 		if n := r.stored(); n > 0 && (r.compacted.known || n < compactFrom) {
 			parts = append(parts, part{p, n})
 			total += int64(n) * row

@@ -6,35 +6,36 @@ import (
 	"shoal/ring"
 )
 
-// While an owner is away the log's entries in Pebble are compacted: of those that one life wrote to one key only the
-// newest stays. It brings the row, which has taken in the older ones; whoever has processed it has them, too, and gets
-// their dots with the clock at the end of its pull. A partition is compacted whenever its entries have doubled.
+// While an owner is unreachable, the replication log in Pebble is compacted: of the entries that one actor wrote for
+// one key, only the newest stays. Syncing that entry transfers the row, which includes the older writes, and the peer
+// gets their dots with the clock at the end of its incremental sync. A partition is compacted whenever its entries have
+// doubled.
 
 const (
 	compactFrom = 4 << 10 // entries of a partition
 
-	// One compaction looks at the oldest entries only, up to any of these. Each entry that stays may be a range in the
-	// clock of who catches up, which travels with every pull.
+	// One compaction examines only the oldest entries, up to the first of these limits. Each remaining entry may become
+	// a range in the clock of the peer that catches up, and that clock is sent with every sync request.
 	compactEntries = 1 << 20
 	compactKeys    = 16 << 10
 	compactBytes   = 16 << 20 // of keys
 )
 
-// compacted is what is known of a partition's entries in Pebble, from its first compaction since Open on.
+// compacted estimates the number of a partition's entries in Pebble, from its first compaction after Open.
 type compacted struct {
 	known bool
-	left  int // by the last one
-	since int // added by checkpoints
+	left  int // entries left by the last compaction
+	since int // entries added by checkpoints since then
 }
 
 // compaction is the task of a checkpoint for one partition.
 type compaction struct {
 	p       ring.Partition
-	entries int // about, before the checkpoint; when done, after it
+	entries int // estimate before the checkpoint; once done, after it
 	done    bool
 }
 
-// stored is how many entries a partition has in Pebble alone, at most.
+// stored returns an upper bound on the number of a partition's entries that are only in Pebble.
 func (r *replica) stored() int {
 	if c := r.compacted; c.known {
 		return min(r.kept(), c.left+c.since)
@@ -56,7 +57,7 @@ func (s *checkpoints) dueCompactions() (due []compaction) {
 	return due
 }
 
-// noteCompactions takes in what a checkpoint has added and removed.
+// noteCompactions accounts for the entries that a checkpoint added and removed.
 func (s *checkpoints) noteCompactions(r *checkpoint) {
 	for p, n := range r.dotsOf {
 		if n > 0 {
@@ -70,7 +71,7 @@ func (s *checkpoints) noteCompactions(r *checkpoint) {
 	}
 }
 
-// compact follows a checkpoint that is in Pebble, with work in proportion to the checkpoint's. The rest stays due.
+// compact runs after a checkpoint is in Pebble, and does work in proportion to it. The remaining partitions stay due.
 func (w *spiller) compact(r *checkpoint) {
 	budget := 4*int(r.dots) + compactFrom
 	for i := 0; i < len(r.compactions) && budget > 0; i++ {
@@ -89,7 +90,7 @@ func (w *spiller) compact(r *checkpoint) {
 				gone++
 			}
 		}
-		if t.Ingest() == nil { // else they stay, which does no harm
+		if t.Ingest() == nil { // on failure the entries stay, which is harmless
 			c.entries = max(0, c.entries-gone)
 		}
 	}
@@ -97,7 +98,7 @@ func (w *spiller) compact(r *checkpoint) {
 
 type oldEntry struct {
 	dot      causal.Dot
-	followed bool // by an entry of the same life and key
+	followed bool // by a newer entry of the same actor and key
 }
 
 // oldEntries reads a partition's entries in order, up to the limits or to one that cannot be read.
@@ -107,7 +108,7 @@ func (w *spiller) oldEntries(p ring.Partition) (entries []oldEntry, all bool) {
 	if err != nil {
 		return nil, false
 	}
-	defer func() { _ = it.Close() }() // what was read has its seals
+	defer func() { _ = it.Close() }() // every entry read was verified by its checksum
 	type written struct {
 		by  causal.Actor
 		key string

@@ -16,9 +16,9 @@ func TestTheLogIsCompacted(t *testing.T) {
 	o.LogBytes, o.MemoryBytes, o.LogKeepBytes = 256<<10, 32<<20, 600<<10
 	const writes = 30_000
 	last := map[string]causal.Dot{}
-	for life := range 2 {
+	for actorID := range 2 {
 		s := mustOpen(t, o)
-		if life == 0 {
+		if actorID == 0 {
 			must(t, s.Create(0))
 		}
 		wrote := 0
@@ -27,23 +27,23 @@ func TestTheLogIsCompacted(t *testing.T) {
 			for range 100 {
 				key := fmt.Sprint("key", wrote/5000, "-", wrote%20)
 				set(t, s, 0, key, "v", 0)
-				last[fmt.Sprint(life, key)] = causal.Dot{Actor: s.Replica(0).ActorID, Seq: s.Replica(0).Seq}
+				last[fmt.Sprint(actorID, key)] = causal.Dot{Actor: s.Replica(0).ActorID, Seq: s.Replica(0).Seq}
 				wrote++
 			}
 			return wrote >= writes
 		})
-		var told causal.Clock
+		var salvaged causal.Clock
 		for more := true; more; {
-			asked := told.Clone()
+			asked := salvaged.Clone()
 			more = false
-			must(t, s.Log(0, &asked, 128, func(e LogEntry) bool { more = told.Add(e.Dot); return true }))
+			must(t, s.Log(0, &asked, 128, func(e LogEntry) bool { more = salvaged.Add(e.Dot); return true }))
 		}
-		if trimmed := s.Stats().LogTrimmed; told.Len() > writes/2 || trimmed != 0 {
-			t.Errorf("life %d: %d entries are left, %d were trimmed", life, told.Len(), trimmed)
+		if trimmed := s.Stats().LogTrimmed; salvaged.Len() > writes/2 || trimmed != 0 {
+			t.Errorf("life %d: %d entries are left, %d were trimmed", actorID, salvaged.Len(), trimmed)
 		}
 		for key, d := range last {
-			if !told.Contains(d) {
-				t.Errorf("life %d: the last write of %s has no entry", life, key)
+			if !salvaged.Contains(d) {
+				t.Errorf("life %d: the last write of %s has no entry", actorID, key)
 			}
 		}
 		must(t, s.Close())

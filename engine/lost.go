@@ -12,19 +12,20 @@ import (
 	"shoal/ring"
 )
 
-// What Open does when the disk lost what it had promised to keep.
+// This file handles, during Open, the loss of data that had been fsynced.
 //
-// A damaged log: the store begins with what stands before the damage, a consistent state of the past, says that a tail
-// may be lost, and keeps the damaged segments aside. What was lost the others have, or they find that this replica is
-// behind. There is one thing more: a row that was written again before a checkpoint was put together, in a newer
-// segment than the checkpoint takes, is not in Pebble, which counts on the log for it, up to the sequence that the mark
-// calls needed. So are log entries that were trimmed before the checkpoint kept them. When the log ends before that,
-// the clocks say more than there is.
+// If the log is corrupt, the store starts from the records before the corruption, which form a consistent earlier
+// state. It sets TailMayBeLost and keeps the corrupt segments aside. Other replicas have the lost writes, or detect
+// that this one is behind.
 //
-// Where a clock says too much, or is unreadable, neither the clock nor the rows are of use: the replica begins empty,
-// as one that is to be filled.
+// A checkpoint omits rows that were rewritten in a newer segment, and log entries that were trimmed before it could
+// preserve them. For those, Pebble depends on the log up to the sequence in the mark's Needs. If the log ends earlier,
+// the clocks claim more than the store holds.
+//
+// If a clock claims too much or is unreadable, neither it nor the rows are usable. The replica starts empty and needs a
+// full sync.
 
-// setAside keeps the segments that hold something behind the damage. What is lost is durably noted before.
+// setAside preserves the segments that hold data after the corruption. It first records the loss durably.
 func (s *opening) setAside(r *wal.Recovery) error {
 	s.log.Error("the write-ahead log is corrupt: this node lost the writes after the last intact record, "+
 		"and keeps the corrupt segments for inspection",
@@ -54,8 +55,8 @@ func (s *opening) replayDrop(e *format.Entry, seq uint64) error {
 	return nil
 }
 
-// dropLost empties replicas that have lost their clock, and makes it durable: first in the log, so that nothing before
-// that is replayed again, then in Pebble, where all that there is is older.
+// dropLost durably empties the replicas that have lost their clock: first in the log, so that earlier records are not
+// replayed, then in Pebble, whose contents are all older.
 func (s *opening) dropLost() error {
 	var lost []ring.Partition
 	for p, r := range s.replicas.all() {
@@ -81,14 +82,14 @@ func (s *opening) dropLost() error {
 		}
 	}
 	for _, r := range s.replicas.all() {
-		s.afterStop = s.afterStop && !(r.drops && !r.gone) // the counters of the last run are not those of this store
+		s.afterStop = s.afterStop && !(r.drops && !r.gone) // the saved counters no longer apply
 	}
 	return s.eraseDropped()
 }
 
-// dropUnprocessed deletes the entries of dots that no clock has any more: their segments were about to be recycled when
-// the log lost them. A peer that was told such a dot would take it as processed, without its row.
-// Entries that cannot be read are an error behind proven damage alone.
+// dropUnprocessed deletes the log entries in Pebble whose dots are in no clock any more. Their segments were about to
+// be recycled when the log lost them. A peer that received such a dot would treat it as processed without having its
+// row. Unreadable entries are an error only if the log is proven corrupt.
 func (s *opening) dropUnprocessed(proven bool) error {
 	t := s.sorted.NewTables(s.wal.RoomFor, nil)
 	it, err := s.sorted.Iter([]byte{format.SpaceLog}, []byte{format.SpaceLog + 1})
@@ -98,7 +99,7 @@ func (s *opening) dropUnprocessed(proven bool) error {
 	for ok := it.First(); ok; ok = it.Next() {
 		d, wellFormed := format.ParseDot(it.Key())
 		r := s.replicas.of(format.PartitionOf(it.Key()))
-		if r != nil && r.drops { // all of them go, which takes no room
+		if r != nil && r.drops { // all its entries are erased anyway, which needs no space
 			continue
 		}
 		if r == nil || !wellFormed || !r.Clock.Contains(d) {

@@ -321,7 +321,7 @@ func TestCrashesWhileOpenLooksAtDamage(t *testing.T) {
 	_, end := s.wal.At(0)
 	second, _ := s.wal.At(1)
 	r := s.newCheckpoint(second)
-	must(t, s.newSpiller().spill(&checkpoint{segments: r.segments, horizons: r.horizons, droppedAt: r.droppedAt}))
+	must(t, s.newSpiller().spill(&checkpoint{segments: r.segments, watermarks: r.watermarks, droppedAt: r.droppedAt}))
 	damaged := fs.CrashClone(vfs.CrashCloneCfg{})
 	must(t, s.Close())
 	b := content(t, damaged, onlySegment)
@@ -447,7 +447,7 @@ func TestDamageThatOnlyACheckpointKnows(t *testing.T) {
 	}
 	second, _ := s.wal.At(1)
 	r := s.newCheckpoint(second)
-	must(t, s.newSpiller().spill(&checkpoint{segments: r.segments, horizons: r.horizons, droppedAt: r.droppedAt}))
+	must(t, s.newSpiller().spill(&checkpoint{segments: r.segments, watermarks: r.watermarks, droppedAt: r.droppedAt}))
 	damaged := fs.CrashClone(vfs.CrashCloneCfg{})
 	must(t, s.Close())
 	b := content(t, damaged, onlySegment)

@@ -15,12 +15,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// metaFiles keeps a few small values, each in a file of its own that is replaced as a whole: identity, map, acceptor
-// state. They are written rarely and must be on the disk at once, also while the log is busy or full.
+// metaFiles stores a few small values (identity, cluster map, acceptor state), each in its own file that is replaced
+// atomically. They are written rarely and must reach the disk at once, even while the log is busy or full.
 type metaFiles struct {
 	fs   vfs.FS
 	dir  string
-	turn chan struct{} // held by who writes
+	turn chan struct{} // semaphore that serializes writers
 
 	mu     sync.Mutex
 	values map[string][]byte
@@ -82,14 +82,14 @@ func (m *metaFiles) write(key string, value []byte) error {
 		return err
 	}
 	m.mu.Lock()
-	m.values[key] = append([]byte{}, value...) // b is the file's: vfs.File.Write may change it
+	m.values[key] = append([]byte{}, value...) // not b, which vfs.File.Write may modify
 	delete(m.damage, key)
 	m.mu.Unlock()
 	return nil
 }
 
-// Meta returns the value under a name of the small keyspace for identity, map and acceptor state; nil when there is
-// none. Safe beside the single caller. The value must not be changed.
+// Meta returns a metadata value (identity, cluster map, acceptor state), or nil if there is none. It may run
+// concurrently with the store's caller. The value must not be modified.
 func (s *Store) Meta(key string) ([]byte, error) {
 	s.meta.mu.Lock()
 	v, err := s.meta.values[key], s.meta.damage[key]
@@ -101,7 +101,8 @@ func (s *Store) Meta(key string) ([]byte, error) {
 	return v, nil
 }
 
-// SetMeta stores the value and fsyncs it before it returns, whatever the durability. Safe beside the single caller.
+// SetMeta stores a metadata value and fsyncs it, regardless of the durability setting. It may run concurrently with the
+// store's caller.
 func (s *Store) SetMeta(key string, value []byte) error {
 	if err := s.failure(); err != nil {
 		return err

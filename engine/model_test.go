@@ -23,14 +23,14 @@ type model struct {
 }
 
 type state struct {
-	newest  map[string]causal.Dot // the version that a key shows
-	clock   causal.Clock
-	logged  map[causal.Dot]bool
-	flushed causal.Clock
-	horizon causal.Vector
-	filling bool
-	hints   map[string]causal.Dot // of partition 5, which has no replica here
-	seq     uint64                // of the last record of the log, for tests that need it
+	newest    map[string]causal.Dot // the version that a key shows
+	clock     causal.Clock
+	logged    map[causal.Dot]bool
+	flushed   causal.Clock
+	watermark causal.Vector
+	syncing   bool
+	hints     map[string]causal.Dot // of partition 5, which has no replica here
+	seq       uint64                // of the last record of the log, for tests that need it
 }
 
 // next is a copy to be changed.
@@ -54,7 +54,7 @@ func (m *model) next() state {
 // log adds a dot to the clock and the log.
 func (st *state) log(d causal.Dot) {
 	st.clock.Add(d)
-	if !st.horizon.Covers(d) {
+	if !st.watermark.Covers(d) {
 		st.logged[d] = true
 	}
 }
@@ -65,13 +65,13 @@ func (st *state) write(key string, d causal.Dot) {
 }
 
 func (st *state) raise(to causal.Vector) {
-	st.horizon = st.horizon.Join(to)
-	maps.DeleteFunc(st.logged, func(d causal.Dot, _ bool) bool { return st.horizon.Covers(d) })
+	st.watermark = st.watermark.Join(to)
+	maps.DeleteFunc(st.logged, func(d causal.Dot, _ bool) bool { return st.watermark.Covers(d) })
 }
 
 // is reports whether the replica is that of the state.
 func (st *state) is(r *causal.Replica) bool {
-	return st.clock.Equal(&r.Clock) && st.filling == r.Syncing && slices.Equal(st.horizon, r.Watermark) &&
+	return st.clock.Equal(&r.Clock) && st.syncing == r.Syncing && slices.Equal(st.watermark, r.Watermark) &&
 		st.flushed.Equal(&r.Flushed)
 }
 

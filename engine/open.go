@@ -30,7 +30,7 @@ func (s *opening) open() error {
 	return s.recover()
 }
 
-// beginRun reads what the last run left and makes this run known.
+// beginRun reads the previous run's state and records the start of this run.
 func (s *opening) beginRun() error {
 	last, found, err := readRun(s.fs, s.opt.Dir)
 	if err != nil {
@@ -40,7 +40,7 @@ func (s *opening) beginRun() error {
 		last = run{clean: true}
 		if begun, err := s.wal.Begun(); err != nil {
 			return err
-		} else if begun { // rows without their run file: nobody knows how it stopped
+		} else if begun { // data without a run file: assume an unclean stop
 			last = run{deferred: true, tailLost: true}
 		}
 	}
@@ -65,16 +65,16 @@ func (s *opening) recover() error {
 	}
 	if r.Cut && !r.Corrupt {
 		s.log.Warn("discarded an incomplete record at the end of the write-ahead log", "last", r.Next-1)
-		if err := s.wal.EndTail(r); err != nil { // else the next Open, behind a clean stop, would take it for damage
+		if err := s.wal.EndTail(r); err != nil { // or an Open after a clean stop would see corruption
 			return err
 		}
-		if s.run.deferred { // even on the same boot of the machine it may have been acknowledged
+		if s.run.deferred { // the record may have been acknowledged, even without a reboot
 			s.run.tailLost = true
 		}
 	}
 	if r.Corrupt || !s.afterStop {
-		// While the next Open would still find the damage, and also where none is proven: what a checkpoint found
-		// durable may be gone with nothing behind it that says so.
+		// Do this while the next Open would still detect the corruption. Do it also if none is proven: records that a
+		// checkpoint saw as durable may be gone, with no later record to reveal it.
 		if err := s.dropUnprocessed(r.Corrupt); err != nil {
 			return err
 		}
@@ -107,7 +107,7 @@ func (s *opening) recover() error {
 	s.countHints()
 	s.settleLogCap()
 	s.settleDurable()
-	if err := s.settleHorizons(); err != nil {
+	if err := s.settleWatermarks(); err != nil {
 		return err
 	}
 	if s.afterStop && s.takeCounts() {
@@ -116,7 +116,7 @@ func (s *opening) recover() error {
 	return s.loadRows()
 }
 
-// settleRun is called when all that the last run wrote is durable and all clocks are known.
+// settleRun updates the run file, once everything from the previous run is durable and all clocks are known.
 func (s *opening) settleRun() error {
 	s.run.deferred = s.opt.Durability != Always
 	if s.knownActor(s.run.incarnation) {
@@ -128,7 +128,7 @@ func (s *opening) settleRun() error {
 	return writeRun(s.fs, s.opt.Dir, s.run)
 }
 
-// settleDurable notes that everything recovered is on the disk.
+// settleDurable records that everything recovered is on disk.
 func (s *opening) settleDurable() {
 	for p, r := range s.replicas.all() {
 		r.touched = s.wal.Seq()
@@ -136,8 +136,8 @@ func (s *opening) settleDurable() {
 	}
 }
 
-// settleHorizons makes the sets of logged dots right after the log was replayed.
-func (s *opening) settleHorizons() error {
+// settleWatermarks rebuilds the sets of logged dots after replay and trims them to the GC watermarks.
+func (s *opening) settleWatermarks() error {
 	for p, r := range s.replicas.all() {
 		if !r.loggedKnown {
 			if err := s.findLogged(p, r); err != nil {
@@ -152,7 +152,7 @@ func (s *opening) settleHorizons() error {
 	return nil
 }
 
-// findLogged reads which dots have entries in Pebble, where no snapshot says it.
+// findLogged reads which dots have entries in Pebble, for a replica whose snapshot does not list them.
 func (s *opening) findLogged(p ring.Partition, r *replica) error {
 	r.loggedKnown = true
 	prefix := format.AppendSpace(nil, format.SpaceLog, p)

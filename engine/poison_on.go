@@ -2,5 +2,5 @@
 
 package engine
 
-// poison makes Recycle overwrite what it takes back.
+// poison makes Recycle overwrite the memory that it reclaims.
 const poison = true

@@ -9,16 +9,14 @@ import (
 	"shoal/ring"
 )
 
-// Range calls fn with the rows of a partition in order of ring.Cursor and key, those after a position, or with first
-// set from the beginning: up to limit rows, fewer when their names and values come to maxBytes, but at least one if
-// there is one. done says that there are none behind the last that was shown; else its slot and key are the next
-// position. Nothing shown and not done: the rows are being sorted, and the same range is to be asked for again, after
-// Maintain. A row that cannot be read is shown with its err and the zero Row. An error, which wraps
-// ErrUnreadable, means that blocks could not be read, and that rows before the last one shown may be missing. The rows
-// are those of now, with the current tick's; the container is valid until Recycle and fn may keep the key. fn must not
-// write.
+// Range calls fn with the rows of a partition, ordered by ring.Cursor and key. It starts after the given position, or
+// at the beginning if first is set. It passes up to limit rows, fewer if their names and values reach maxBytes, but at
+// least one if any exists. It reports whether it reached the end; if not, the last slot and key are the next position.
+// If it passes nothing and is not done, the rows are still being sorted: call Maintain and repeat the request.
 //
-// A range costs what it shows.
+// An unreadable row is passed as the zero Row with its error. A returned error wraps ErrUnreadable and means that
+// blocks could not be read, so rows before the last one passed may be missing. Rows include the current tick and are
+// valid until Recycle. fn may keep the key, and must not write. The cost is proportional to the rows passed.
 func (s *reader) Range(p ring.Partition, first bool, after Ref, limit, maxBytes int,
 	fn func(slot ring.Slot, key []byte, row causal.Row, err error)) (done bool, err error) {
 	r := s.replicas.of(p)
@@ -40,7 +38,7 @@ func (s *reader) Range(p ring.Partition, first bool, after Ref, limit, maxBytes 
 		size += len(name) + s.rows.Size(value)
 		return shown < limit && size < maxBytes
 	}
-	// no order, which each write would pay for: all partitions are so in a new cluster
+	// Build no order for an empty partition, as all are in a new cluster: every later write would pay for it.
 	if r.rows.Len() == 0 && s.rows.Complete() {
 		return true, nil
 	}
@@ -51,7 +49,7 @@ func (s *reader) Range(p ring.Partition, first bool, after Ref, limit, maxBytes 
 	for {
 		going := true
 		to, whole, err := order.Show(from, end, limit+1, func(name, value []byte, err error) bool {
-			if !going { // one more: there is something behind
+			if !going { // one more row exists, so the range is not done
 				return false
 			}
 			going = show(name, value, err)
@@ -70,7 +68,7 @@ func (s *reader) Range(p ring.Partition, first bool, after Ref, limit, maxBytes 
 	}
 }
 
-// endOf is the least name above every row of the partition.
+// endOf returns the smallest name above every row of the partition.
 func endOf(p ring.Partition) []byte {
 	return format.After(format.AppendSpace(nil, format.SpaceData, p))
 }

@@ -7,29 +7,29 @@ import (
 	"shoal/internal/causal"
 )
 
-// Touch brings the rows of a batch towards the processor, all at once: their cache misses overlap. Call it before
-// Row or Put of many keys. It answers nothing and may be left out.
+// Touch prefetches the rows of a batch, so that their cache misses overlap. It is an optional optimization before
+// calling Row or Put for many keys.
 func (s *reader) Touch(refs []Ref) { s.rows.Touch(refs) }
 
-// Row returns the container of a key as it counts, without what a flush dropped, and with the Puts of the current
-// tick. The zero container means that nothing is known of the key. The error wraps ErrUnreadable when the stored bytes
-// fail their checksum. The returned memory is immutable, and not reused before Recycle.
+// Row returns the row of a key, without flushed data and including the current tick. The zero row means that nothing is
+// known about the key. The error wraps ErrUnreadable if the stored bytes fail their checksum. The returned memory is
+// immutable, and is not reused before Recycle.
 func (s *reader) Row(ref Ref) (c causal.Row, err error) {
 	err = s.row(&c, ref)
 	return c.Flat(), err
 }
 
-// Look is Row for who can work on a large collection as it is kept: it has its Elements, settled, and costs the same
-// whatever it holds. Such a container may be kept for as long as anybody likes.
+// Look is Row for callers that can work on a large collection in its stored form. Such a row has settled Elements,
+// costs the same to read regardless of its size, and may be retained indefinitely.
 func (s *reader) Look(ref Ref) (c causal.Row, err error) {
 	err = s.row(&c, ref)
-	if err == nil && s.rows.MayBeLarge(&c) { // what a flush left of a large one is one list
+	if err == nil && s.rows.MayBeLarge(&c) { // a partly flushed large row is a flat list
 		c = c.Grown(s.opt.largeLeast)
 	}
 	return c, err
 }
 
-// row reads into a zero container, in the form in which it is kept.
+// row reads a row, in its stored form, into c, which must be zero.
 func (s *reader) row(c *causal.Row, ref Ref) error {
 	r := s.replicas.of(ref.Partition)
 	if r == nil {
@@ -54,7 +54,7 @@ func (s *reader) row(c *causal.Row, ref Ref) error {
 	return nil
 }
 
-// Get reads a batch: out[i] answers refs[i] and borrows its key.
+// Get reads a batch: out[i] is the result for refs[i] and borrows its key.
 func (s *reader) Get(refs []Ref, out []Row) {
 	if len(refs) > 1 {
 		s.Touch(refs)
@@ -65,12 +65,12 @@ func (s *reader) Get(refs []Ref, out []Row) {
 	}
 }
 
-// Recycle says that what Row and Get returned since the last Recycle is no longer in use: the slices of versions and
-// the vectors of those containers, also where another container was made of them. Payload bytes stay valid; so do rows
-// of Scan. The single caller says it after each tick, and then rows are read without an allocation; it may as well
-// never say it, and the collector does the work.
+// Recycle declares that the rows returned by Row and Get since the last Recycle are no longer in use. That covers their
+// version slices and vectors, even if another row was built from them. Payload bytes and the rows of Scan stay valid.
+// Calling it after each tick lets rows be read without allocating. It is optional: without it, Go's garbage collector
+// frees the memory.
 //
-// A build with the tag poison overwrites those containers, so that tests find who still uses one.
+// With the build tag poison, Recycle overwrites those rows, so that tests detect any later use.
 func (s *reader) Recycle() {
 	if poison {
 		s.arena.Poison()
@@ -89,8 +89,7 @@ func (s *reader) summaryOf(r *replica, rec rows.Record) summary {
 		s.log.Error("cannot decode a row in memory", "error", err)
 	}
 	out := r.summarize(rec.Name(), c, rows.StoredSize(c, rec.Value()))
-	// What a flush dropped and no sweep has removed yet counted when the candidate was noted, and no longer when it was
-	// checked.
+	// Flushed data that has not been swept counted when the candidate was recorded, but not when it was checked.
 	out.due = max(c.Due(), r.View(c).Due())
 	return out
 }

@@ -8,7 +8,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// recoverLog reads the log into memory. It changes nothing on the disk.
+// recoverLog replays the log into memory. It changes nothing on disk.
 func (s *opening) recoverLog() (*wal.Recovery, error) {
 	m, err := s.readMark()
 	if err != nil {
@@ -22,7 +22,8 @@ func (s *opening) recoverLog() (*wal.Recovery, error) {
 	})
 }
 
-// replay applies a record: its dots to the index, and, if Pebble does not have it, its rows and clocks.
+// replay indexes the dots of a record. If apply is set, because Pebble lacks the record, it also applies its rows and
+// clocks.
 func (s *opening) replay(segment uint32, rec *wal.Record, apply bool) error {
 	e := &s.scratch.entry
 	for body := rec.Body; len(body) > 0; {
@@ -77,7 +78,7 @@ func (s *opening) replayReplica(e *format.Entry) error {
 		s.place(e.Partition, r)
 	}
 	r.Replica, r.gone = in.Replica, in.gone
-	r.lost = false // all of the clock is here again
+	r.lost = false // the entry restores the complete clock
 	r.changed = true
 	return nil
 }

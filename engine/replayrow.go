@@ -11,9 +11,9 @@ import (
 	"shoal/internal/causal"
 )
 
-// replayRow applies a put or a reap of the log. A difference is made to the row as it is by then. Where that lacks
-// something of what the difference follows, Pebble has the row as it was before it was written whole in a part of the
-// log that is still to come: so it is noted, and forgotten when that comes.
+// replayRow applies a put or garbage-collection entry of the log. A delta is applied to the row's current state. If
+// that state lacks something that the delta depends on, Pebble's copy predates a full-state write later in the log. The
+// row is then recorded in lacking until that write is replayed.
 func (s *opening) replayRow(r *replica, e *format.Entry) error {
 	if len(e.Name) < format.KeyAt+format.KeyEnd {
 		return fmt.Errorf("%w: row name too short", ErrUnreadable)
@@ -61,14 +61,14 @@ func (s *opening) replayRow(r *replica, e *format.Entry) error {
 
 var errLacking = errors.New("the write-ahead log has changes to a version of the row that is missing")
 
-// replayed puts a row of the log into memory. It is counted when all of the log is there.
+// replayed puts a replayed row into memory. Rows are counted after the whole log is replayed.
 func (s *opening) replayed(r *replica, e *format.Entry, row causal.Row, value []byte, segment uint32) {
 	delete(s.lacking, string(e.Name))
 	s.rows.Put(r.rows, e.Name, row, value, segment)
 }
 
-// spoilLacking makes those rows unreadable that the log has changes of and nothing has the rest of: other owners have
-// it. No checkpoint may be under way.
+// spoilLacking marks as unreadable the rows that have deltas in the log but no base state, so that they are repaired
+// from other owners. No checkpoint may be in progress.
 func (s *opening) spoilLacking() error {
 	if len(s.lacking) == 0 {
 		return nil
@@ -87,7 +87,7 @@ func (s *opening) spoilLacking() error {
 	return t.Ingest()
 }
 
-// forgetLacking is for a partition whose rows are dropped.
+// forgetLacking removes the rows of a dropped replica from lacking.
 func (s *opening) forgetLacking(r *replica) {
 	maps.DeleteFunc(s.lacking, func(name string, _ error) bool {
 		return s.replicas.of(format.PartitionOf([]byte(name))) == r

@@ -11,7 +11,8 @@ import (
 	"shoal/ring"
 )
 
-// replicas are indexed by partition, which are few and dense: every operation looks one up. nil: none here.
+// replicas is indexed by partition, because partitions are few and dense and every operation looks one up. An entry is
+// nil if there is no local replica.
 type replicas []*replica
 
 func (x replicas) of(p ring.Partition) *replica {
@@ -28,7 +29,7 @@ func (x *replicas) set(p ring.Partition, r *replica) {
 	(*x)[p] = r
 }
 
-// all walks those that are here, by partition.
+// all iterates over the local replicas in partition order.
 func (x replicas) all() iter.Seq2[ring.Partition, *replica] {
 	return func(yield func(ring.Partition, *replica) bool) {
 		for p, r := range x {
@@ -73,8 +74,8 @@ func decodeReplica(b []byte) (*replica, error) {
 		return r, err
 	}
 	flags := b[0]
-	r.Syncing, r.loggedKnown, r.gone = flags&snapshotFilling != 0, flags&snapshotLogged != 0, flags&snapshotGone != 0
-	r.Learner = causal.Learner(flags / guestUnit)
+	r.Syncing, r.loggedKnown, r.gone = flags&snapshotSyncing != 0, flags&snapshotLogged != 0, flags&snapshotGone != 0
+	r.Learner = causal.Learner(flags / learnerUnit)
 	if b = b[1:]; r.loggedKnown {
 		r.logged, err = decodeDotSet(b)
 	} else if len(b) > 0 {
@@ -83,24 +84,24 @@ func decodeReplica(b []byte) (*replica, error) {
 	return r, err
 }
 
-// replica is what the store keeps of one partition.
+// replica is the store's state for one partition.
 type replica struct {
 	causal.Replica
 	counts  counts
 	rows    *rows.Part
 	dots    dotIndex      // of live segments
-	logged  dotSet        // dots that were logged, here and in Pebble, compacted or not: those above the horizon
-	erase   causal.Vector // dots up to it may have entries in Pebble that are to go with the next checkpoint
+	logged  dotSet        // logged dots above the GC watermark, including those in Pebble or compacted
+	erase   causal.Vector // the next checkpoint erases Pebble's log entries up to these dots
 	changed bool          // since the last snapshot in Pebble
-	touched uint64        // record of the log that the last change goes to
+	touched uint64        // log record that holds the last change
 	durable durableClock
 	dead    deadRows
 
 	compacted compacted
 
-	loggedKnown bool   // the snapshot that Open read had logged
-	lost        bool   // during Open: its clock is unreadable or says too much
-	gone        bool   // there is no replica: it was dropped
-	drops       bool   // its rows in Pebble are to go
-	droppedAt   uint64 // record of the log before which no entry counts
+	loggedKnown bool   // the snapshot that Open read included the set logged
+	lost        bool   // during Open: its clock is unreadable or claims too much
+	gone        bool   // the replica was dropped
+	drops       bool   // its rows in Pebble must still be erased
+	droppedAt   uint64 // entries in earlier log records are ignored
 }

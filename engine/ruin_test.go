@@ -73,7 +73,7 @@ type ruin struct {
 	size, keys int
 	rests      int                            // one in so many ticks lets the store's goroutines come to rest
 	flipping   bool                           // bits flip
-	filling    bool                           // the disk is full now and then
+	syncing    bool                           // the disk is full now and then
 	offered    map[string]map[causal.Dot]bool // all hints ever put
 
 	s       *Store
@@ -124,7 +124,7 @@ func newRuin(t *testing.T, seed uint64, met map[string]int) *ruin {
 		keys:       []int{10, 60, 400}[rng.IntN(3)],
 		rests:      []int{1, 5, 40}[rng.IntN(3)],
 		flipping:   rng.IntN(2) == 0,
-		filling:    rng.IntN(3) == 0,
+		syncing:    rng.IntN(3) == 0,
 		offered:    map[string]map[causal.Dot]bool{},
 	}
 	x.flushes = true
@@ -274,7 +274,7 @@ func (x *ruin) back(owed promise) int {
 			i = x.find(r, before, before)
 		}
 	}
-	if len(owed.before) > 0 && (&state{filling: true}).is(r) &&
+	if len(owed.before) > 0 && (&state{syncing: true}).is(r) &&
 		(i < 0 || !maps.Equal(readHints(x.t, x.s), x.states[i].hints)) {
 		return x.emptied() // it may be a second time, from another end of the log
 	}
@@ -300,7 +300,7 @@ func (x *ruin) emptied() int {
 			x.t.Fatalf("hint %v of %q was never put", d, key)
 		}
 	}
-	x.states = []state{{filling: true, hints: hints, seq: x.s.wal.Seq()}}
+	x.states = []state{{syncing: true, hints: hints, seq: x.s.wal.Seq()}}
 	x.durable = 0
 	return 0
 }

@@ -15,7 +15,7 @@ import (
 
 // live is one turn of the node that has the store.
 func (x *ruin) live() {
-	if x.filling && x.rng.IntN(60) == 0 {
+	if x.syncing && x.rng.IntN(60) == 0 {
 		x.full.Store(!x.full.Load())
 	}
 	if x.s.Full() != nil && x.rng.IntN(3) > 0 { // else it had room when the node asked
@@ -64,8 +64,8 @@ func (x *ruin) tick() {
 	}
 	x.ticking = true
 	if x.rng.IntN(80) == 0 && !x.full.Load() && x.s.Full() == nil {
-		x.last().filling = x.rng.IntN(2) == 0
-		must(x.t, x.s.FullSync(0, x.last().filling))
+		x.last().syncing = x.rng.IntN(2) == 0
+		must(x.t, x.s.FullSync(0, x.last().syncing))
 		x.durably = true
 	}
 }
@@ -112,7 +112,7 @@ func (x *ruin) flush(c *change) {
 // endTick answers false when the disk is full: then the tick stays.
 func (x *ruin) endTick() bool {
 	err := x.s.EndTick()
-	if x.filling && errors.Is(err, ErrFull) {
+	if x.syncing && errors.Is(err, ErrFull) {
 		return false
 	}
 	must(x.t, err)

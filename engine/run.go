@@ -14,13 +14,13 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// run is what one run of the store leaves for the next, in a file of its own because it must be known before the
-// sorted store can be opened.
+// run is the state that one run of the store leaves for the next. It has its own file because it must be known before
+// the sorted store is opened.
 type run struct {
 	incarnation causal.Actor
 	clean       bool   // stopped by Close
 	deferred    bool   // some of its writes may not have been fsynced
-	tailLost    bool   // a tail may be lost and the caller has not said that it is restored
+	tailLost    bool   // recent writes may be lost, and TailRestored has not been called
 	boot        string // Options.MachineBoot
 }
 
@@ -38,7 +38,7 @@ const (
 
 var runSums = crc32.MakeTable(crc32.Castagnoli)
 
-// next is the run that follows: what it knows about the tail it begins with.
+// next returns the initial state of the following run, including whether the log's tail may be lost.
 func (r run) next(boot string, deferred bool) run {
 	sameBoot := boot != "" && boot == r.boot
 	lost := r.tailLost || !r.clean && r.deferred && !sameBoot
@@ -79,7 +79,7 @@ func decodeRun(b []byte) (run, error) {
 	}, nil
 }
 
-// readRun returns the last run. found is false when the file is missing. An unreadable file answers the worst case.
+// readRun returns the previous run. found is false if the file is missing. An unreadable file yields the worst case.
 func readRun(fsys vfs.FS, dir string) (r run, found bool, err error) {
 	f, err := fsys.Open(fsys.PathJoin(dir, runFile))
 	if errors.Is(err, fs.ErrNotExist) {

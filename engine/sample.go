@@ -7,27 +7,28 @@ import (
 	"shoal/ring"
 )
 
-// Sampled is a row that somebody may do without. Its key is valid during the call.
+// Sampled is a candidate for eviction. Its key is valid during the call.
 type Sampled struct {
 	Slot  ring.Slot
 	Key   []byte
 	Until int64 // when its last value expires, unix ms; 0: never
-	// how little it is needed, by what Remember says: the more the less. Rows that left memory are needed least
+	// Idle ranks the row by the statistic chosen with Remember: higher means less used. Rows that are not in memory
+	// rank highest.
 	Idle int64
 }
 
-// Lasts reports whether a row has a value that never expires, so that Sample does not take it for an expiring one.
+// Lasts reports whether a row has a value that never expires, in which case Sample does not treat it as expiring.
 func Lasts(row causal.Row) bool { return summarize(row).until == forever }
 
-// outOfMemory is above every Idle of a row in memory.
+// outOfMemory exceeds the Idle of every row in memory.
 const outOfMemory = 1 << 24
 
-// sampleLooks is how many cells, or rows of the sorted store, are looked at for each row that is asked for.
+// sampleLooks is how many cells, or rows of the sorted store, are examined per requested row.
 const sampleLooks = 10
 
-// Sample shows up to n rows of a partition that hold a value; with expiring only those that expire. Where it begins to
-// look follows from a random number and, for rows that are not in memory, from a random place in the partition: one
-// search in the sorted store, if there are any.
+// Sample calls show with up to n rows of a partition that hold a value; if expiring is set, only with rows that expire.
+// random selects where it starts in memory. If some rows are not in memory, it first does one search in the sorted
+// store, starting at the random cursor from.
 func (s *reader) Sample(p ring.Partition, random uint64, from ring.Cursor, n int, expiring bool, show func(Sampled)) {
 	r := s.replicas.of(p)
 	if r == nil || n <= 0 || s.writable() != nil {
@@ -78,7 +79,7 @@ func (s *reader) Sample(p ring.Partition, random uint64, from ring.Cursor, n int
 	})
 }
 
-// sampleDying looks at rows that were noted because they expire: there may be few of them among many others.
+// sampleDying samples the candidates for garbage collection, because expiring rows may be rare among all rows.
 func (s *reader) sampleDying(
 	r *replica, random uint64, n int, one func(name, value []byte, plain bool, idle int64) bool,
 ) {

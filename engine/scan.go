@@ -8,11 +8,11 @@ import (
 	"shoal/ring"
 )
 
-// Scan calls fn with the rows of a partition from a slot on, in order of ring.Cursor, then key, until fn answers false.
-// It shows the rows as they were when it began, the current tick's included; fn may Put. An unreadable row is passed
-// with its Err, and the scan goes on; when a whole block cannot be read the rest of the slot is skipped and the error,
-// which wraps ErrUnreadable, comes at the end. Rows are the caller's to keep. It looks at every row of the partition in
-// memory.
+// Scan calls fn with the rows of a partition, starting at a slot and ordered by ring.Cursor and key, until fn returns
+// false. It sees a snapshot taken at the start, including the current tick, so fn may call Put. An unreadable row is
+// passed with its Err, and the scan continues. If a whole block is unreadable, the rest of the slot is skipped, and an
+// error that wraps ErrUnreadable is returned at the end. The caller may keep the rows. Scan examines all of the
+// partition's rows in memory.
 func (s *reader) Scan(p ring.Partition, from ring.Slot, fn func(Row) bool) error {
 	return s.scan(p, from, func(row Row) bool {
 		row.Container = row.Container.Flat()
@@ -20,7 +20,7 @@ func (s *reader) Scan(p ring.Partition, from ring.Slot, fn func(Row) bool) error
 	})
 }
 
-// scan is Scan with the containers in the form in which they are kept.
+// scan is Scan with the rows in their stored form.
 func (s *reader) scan(p ring.Partition, from ring.Slot, fn func(Row) bool) error {
 	r := s.replicas.of(p)
 	if r == nil {

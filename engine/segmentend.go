@@ -1,15 +1,14 @@
 package engine
 
-// segmentEnd is how things stood when the log went on from a segment: its last sequence, and those replicas, as they
-// are kept in Pebble, that had changed since the end before. The ends of the segments that no checkpoint has taken yet
-// are kept.
+// segmentEnd is the state at the moment the log moved past a segment: its last sequence, and snapshots of the replicas
+// that changed since the previous end. It is kept until a checkpoint covers the segment.
 type segmentEnd struct {
 	segment uint32
 	seq     uint64
 	states  []pair
 }
 
-// noteEnd notes the end of a segment, the newest full one. No tick may be under way.
+// noteEnd records the end of the newest full segment. No tick may be in progress.
 func (s *checkpoints) noteEnd(segment uint32) {
 	end := segmentEnd{segment: segment, seq: s.wal.Seq()}
 	for p, rep := range s.replicas.all() {
@@ -21,8 +20,8 @@ func (s *checkpoints) noteEnd(segment uint32) {
 	s.ends = append(s.ends, end)
 }
 
-// endFor is the newest end up to a segment, the oldest one if none is. ok is false when there is none. The segments
-// that Open found have one end together.
+// endFor returns the newest segment up to through that has a recorded end, or else the oldest that has one. ok is false
+// if no end is recorded. The segments that Open found share one end.
 func (s *checkpoints) endFor(through uint32) (segment uint32, ok bool) {
 	if len(s.ends) == 0 {
 		return 0, false
@@ -36,8 +35,8 @@ func (s *checkpoints) endFor(through uint32) (segment uint32, ok bool) {
 	return s.ends[best].segment, true
 }
 
-// takeEnds gives up the ends of the segments up to one that has an end, and returns its sequence and every replica that
-// had changed by then, as it was there.
+// takeEnds removes the ends up to segment through, which must have one. It returns that segment's last sequence and the
+// snapshot, as of then, of every replica that had changed.
 func (s *checkpoints) takeEnds(through uint32) (seq uint64, states []pair) {
 	at := map[string]int{}
 	for len(s.ends) > 0 && s.ends[0].segment <= through {

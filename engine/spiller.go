@@ -12,19 +12,19 @@ import (
 	"shoal/engine/wal"
 )
 
-// spiller writes checkpoints to Pebble, as sorted tables that Pebble takes in whole, in a goroutine of its own.
-// Everything may be done twice: a checkpoint that failed is tried again until it succeeds.
+// spiller writes checkpoints in its own goroutine, as sorted tables that Pebble ingests atomically. Every step is
+// idempotent, and a failed checkpoint is retried until it succeeds.
 type spiller struct {
 	sorted *sorted.Store
 	wal    *wal.Log
 
 	in      chan *checkpoint
 	done    chan struct{}
-	upset   chan struct{} // trouble began
+	failing chan struct{} // signalled when an attempt fails
 	stop    chan struct{}
 	stopped chan struct{}
 	failed  atomic.Pointer[error]
-	hurry   atomic.Bool // the log fills up: no pauses
+	hurry   atomic.Bool // the log is filling up: do not pause
 
 	slice time.Time
 }
@@ -35,13 +35,13 @@ const retryEvery = time.Second
 func (s *journal) newSpiller() *spiller {
 	return &spiller{
 		sorted: s.sorted, wal: s.wal,
-		in: make(chan *checkpoint, 1), done: make(chan struct{}, 1), upset: make(chan struct{}, 1),
+		in: make(chan *checkpoint, 1), done: make(chan struct{}, 1), failing: make(chan struct{}, 1),
 		stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
 }
 
-// trouble is why checkpoints do not end, nil while they do, or when there is no spiller yet.
-func (w *spiller) trouble() error {
+// lastError returns why checkpoints are failing. It returns nil if they succeed, or if there is no spiller yet.
+func (w *spiller) lastError() error {
 	if w == nil {
 		return nil
 	}
@@ -60,7 +60,7 @@ func (w *spiller) run() {
 			if !w.persist(r) {
 				return
 			}
-			if !r.asks {
+			if !r.needsSalvage {
 				w.compact(r)
 			}
 			w.done <- struct{}{}
@@ -75,7 +75,7 @@ func (w *spiller) close() {
 	<-w.stopped
 }
 
-// persist tries until the checkpoint is in Pebble. false: the store is being closed.
+// persist retries until the checkpoint is in Pebble. It returns false if the store is closing.
 func (w *spiller) persist(r *checkpoint) bool {
 	for {
 		err := w.spill(r)
@@ -85,7 +85,7 @@ func (w *spiller) persist(r *checkpoint) bool {
 		}
 		w.failed.Store(&err)
 		select {
-		case w.upset <- struct{}{}:
+		case w.failing <- struct{}{}:
 		default:
 		}
 		select {
@@ -96,27 +96,27 @@ func (w *spiller) persist(r *checkpoint) bool {
 	}
 }
 
-// spill puts the checkpoint into Pebble. When it returns nil everything is on the disk, or the checkpoint asks.
+// spill writes the checkpoint to Pebble. If it returns nil, either everything is on disk or needsSalvage is set.
 func (w *spiller) spill(r *checkpoint) error {
 	w.slice = time.Now()
-	// What left a row out of the checkpoint, a later write of it, must not be lost after this step.
+	// A row is omitted from the checkpoint because of a later write, which must therefore be durable first.
 	if err := w.wal.Sync(); err != nil {
 		return err
 	}
-	if err := w.spillTold(r); err != nil {
+	if err := w.spillSalvaged(r); err != nil {
 		return err
 	}
 	for i := range r.segments {
 		seg := &r.segments[i]
-		if !seg.needed { // it goes as a whole
+		if !seg.needed { // recycled without being read
 			continue
 		}
 		if err := w.spillDots(r, seg); err != nil {
 			return err
 		}
-		r.asks = r.asks || seg.damaged && !seg.told
+		r.needsSalvage = r.needsSalvage || seg.corrupt && !seg.salvaged
 	}
-	if r.asks {
+	if r.needsSalvage {
 		return nil
 	}
 	states := append(slices.Clone(r.states), markRow(wal.Mark{Through: r.through, Seq: r.mark, Needs: r.needs}))
@@ -142,20 +142,20 @@ func (w *spiller) spill(r *checkpoint) error {
 	return t.Ingest()
 }
 
-// spillTold keeps the dots that the single caller told. Those of them that can be read after all follow.
-func (w *spiller) spillTold(r *checkpoint) error {
-	slices.SortFunc(r.told, func(a, b pair) int { return bytes.Compare(a.name, b.name) })
+// spillSalvaged writes the dots that salvage recovered. spillDots then overwrites those that it can read after all.
+func (w *spiller) spillSalvaged(r *checkpoint) error {
+	slices.SortFunc(r.salvaged, func(a, b pair) int { return bytes.Compare(a.name, b.name) })
 	t := w.sorted.NewTables(w.wal.RoomFor, w.stop)
-	for i, d := range r.told {
-		if i == 0 || !bytes.Equal(d.name, r.told[i-1].name) {
+	for i, d := range r.salvaged {
+		if i == 0 || !bytes.Equal(d.name, r.salvaged[i-1].name) {
 			t.Set(d.name, d.value)
 		}
 	}
 	return t.Ingest()
 }
 
-// spillDots keeps the dots of a segment that is about to be recycled, those above the horizons, and notes where it is
-// damaged.
+// spillDots preserves the dots above the GC watermarks of a segment that is about to be recycled, and records where the
+// segment is corrupt.
 func (w *spiller) spillDots(r *checkpoint, seg *fullSegment) error {
 	var dots []pair
 	var e format.Entry
@@ -166,7 +166,7 @@ func (w *spiller) spillDots(r *checkpoint, seg *fullSegment) error {
 				return err
 			}
 			for _, d := range e.Dots {
-				if !r.horizons[e.Partition].Covers(d) && rec.Seq >= r.droppedAt[e.Partition] {
+				if !r.watermarks[e.Partition].Covers(d) && rec.Seq >= r.droppedAt[e.Partition] {
 					name := format.AppendDot(nil, e.Partition, d)
 					dots = append(dots, pair{name, format.AppendDotRow(nil, name, &e)})
 				}
@@ -178,8 +178,8 @@ func (w *spiller) spillDots(r *checkpoint, seg *fullSegment) error {
 	if err != nil {
 		return err
 	}
-	if upTo < seg.end && (!seg.damaged || upTo < seg.from) {
-		seg.damaged, seg.from, seg.told = true, upTo, false
+	if upTo < seg.end && (!seg.corrupt || upTo < seg.from) {
+		seg.corrupt, seg.from, seg.salvaged = true, upTo, false
 	}
 	slices.SortFunc(dots, func(a, b pair) int { return bytes.Compare(a.name, b.name) })
 	t := w.sorted.NewTables(w.wal.RoomFor, w.stop)
@@ -197,7 +197,7 @@ func (w *spiller) spillDots(r *checkpoint, seg *fullSegment) error {
 	return t.Ingest()
 }
 
-// pause lets others have the processor: it yields, and unless there is hurry it rests as long as it worked.
+// pause yields the processor and, unless hurry is set, sleeps for as long as the spiller has worked.
 func (w *spiller) pause() {
 	runtime.Gosched()
 	worked := time.Since(w.slice)

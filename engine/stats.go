@@ -8,23 +8,24 @@ import (
 
 const maxSiblings = 128
 
-// counters are the numbers of Stats, kept so that another goroutine may read them.
+// counters holds the numbers behind Stats, in a form that other goroutines may read.
 type counters struct {
 	rows, tombstones, bytes              atomic.Int64
 	ticks, tickRows, tickDots, diskBytes atomic.Int64
 	spills, spilledRows, stalls          atomic.Int64
 	memory                               atomic.Int64
-	logEntries, logTrimmed, reaped       atomic.Int64
+	logEntries, logTrimmed, collected    atomic.Int64
 	hints, hintBytes                     atomic.Int64
 	withValues                           [maxSiblings + 1]atomic.Int64
 
-	data int64        // for the single caller alone
+	data int64        // accessed only by the store's caller
 	now  func() int64 // see Options
 }
 
 func (c *counters) siblings(values int, by int64) { c.withValues[min(values, maxSiblings)].Add(by) }
 
-// Stats returns the counters. Safe for concurrent use; numbers of one moment may differ by what is being written.
+// Stats returns the counters. It is safe for concurrent use, but during a write the numbers may be mutually
+// inconsistent.
 func (s *base) Stats() Stats {
 	c := &s.stats
 	out := Stats{
@@ -34,7 +35,7 @@ func (s *base) Stats() Stats {
 		Syncs: s.wal.Fsyncs(), DiskBytes: c.diskBytes.Load() + s.wal.OnDisk(), LogBytes: s.wal.Bytes(),
 		MemoryBytes: c.memory.Load(), Spills: c.spills.Load(), SpilledRows: c.spilledRows.Load(),
 		Evicted: s.rows.Evicted(), Stalls: c.stalls.Load(),
-		LogEntries: c.logEntries.Load(), LogTrimmed: c.logTrimmed.Load(), Collected: c.reaped.Load(),
+		LogEntries: c.logEntries.Load(), LogTrimmed: c.logTrimmed.Load(), Collected: c.collected.Load(),
 		Hints: c.hints.Load(), HintBytes: c.hintBytes.Load(),
 	}
 	for n := range c.withValues {
@@ -46,6 +47,6 @@ func (s *base) Stats() Stats {
 	return out
 }
 
-// TakeCorrupt returns the partitions in which an unreadable row or block of rows was met since the last call, in order:
-// Open's own reading is the first to be told.
+// TakeCorrupt returns, in order, the partitions in which an unreadable row or block was found since the last call. The
+// first call includes what Open found.
 func (s *base) TakeCorrupt() []ring.Partition { return s.sorted.Damage.Take() }

@@ -10,12 +10,13 @@ import (
 	"shoal/engine/wal"
 )
 
-// Open opens the store in o.Dir, creating it when there is none, and begins a new life of every replica in it. When
-// it returns, the incarnation is fsynced and so is everything that the last run left.
+// Open opens the store in o.Dir, creating it if necessary, and gives every replica a new actor ID. On return, that ID
+// and everything that the previous run left are fsynced.
 //
-// It refuses a directory that another process has open, and one whose sorted store cannot say where it stands.
-// Unreadable rows are only counted, because the other replicas can make them good. After damage of the log it begins
-// with what stands before, and TailMayBeLost; a replica without a clock begins empty, with Syncing set.
+// Open fails if another process has the directory open, or if the sorted store's position in the log is unknown.
+// Unreadable rows are only counted, because other replicas can repair them. If the log is corrupt, the store starts
+// from the records before the corruption and sets TailMayBeLost. A replica without a clock starts empty, with Syncing
+// set.
 func Open(o Options) (*Store, error) {
 	o.defaults()
 	s := &Store{}
@@ -40,8 +41,8 @@ func Open(o Options) (*Store, error) {
 	return s, nil
 }
 
-// Close ends the tick, fsyncs and releases the directory. Rows that only the log holds stay there: the next Open reads
-// them from it, which costs about what it costs from the sorted store, and a stop takes no time.
+// Close ends the tick, fsyncs and releases the directory. It writes no checkpoint, so it is fast: the next Open reads
+// the remaining rows from the log, at about the cost of reading them from the sorted store.
 func (s *Store) Close() error {
 	if s.sorted.Closed() {
 		return nil
@@ -74,9 +75,9 @@ func (s *Store) release() error {
 	return errors.Join(s.sorted.Close(), s.sorted.Unlock())
 }
 
-// Maintain does a slice of background work in the current tick: it looks at up to limit rows of flushed partitions and
-// removes the bytes of what was dropped, and goes on with a checkpoint. more says that there is something left
-// to do for it; spilling goes on by itself as long as there are ticks.
+// Maintain does a slice of background work in the current tick. It examines up to limit rows of flushed partitions,
+// removes their flushed data, and advances a checkpoint. It reports whether sweeping work remains. Checkpoints also
+// advance without it, as long as there are ticks.
 func (s *Store) Maintain(limit int) (more bool, err error) {
 	s.rows.Tend()
 	if err := s.writable(); err != nil {
@@ -91,7 +92,7 @@ func (s *Store) Maintain(limit int) (more bool, err error) {
 	}
 	w := &s.sweeps[0]
 	done, err := s.sweepSome(w, s.replicas.of(w.partition), limit)
-	if done { // also with an error: what cannot be read cannot be removed
+	if done { // even after an error: unreadable rows cannot be removed
 		s.sweeps = append(s.sweeps[:0], s.sweeps[1:]...)
 		s.measure()
 	}

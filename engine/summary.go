@@ -9,12 +9,12 @@ import (
 	"shoal/ring"
 )
 
-// summary is what the counters know of a row as it counts, without the versions that a flush dropped.
+// summary is what a row contributes to the counters, excluding flushed versions.
 type summary struct {
-	// versions that are not tombstones; counts belong to the value that they stand beside, elements are one
+	// Versions that are not tombstones. Counts belong to their sibling value, and all elements count as one.
 	values     int
-	tombstones int   // versions that are
-	due        int64 // there may be no candidate that is due earlier: see deadRows
+	tombstones int   // versions that are tombstones
+	due        int64 // the row may have no candidate that is due earlier; see deadRows
 	until      int64 // unix ms at which the last value expires; 0: no value, forever: one does not expire
 	bytes      int64 // of the row with its name, if it holds a value: see Data
 	database   int   // of the key
@@ -54,7 +54,7 @@ func summarize(view causal.Row) summary {
 	return s
 }
 
-// summarize summarizes a row that is stored under a name and counts so many bytes: see rows.StoredSize.
+// summarize summarizes a row, given its name and stored size (rows.StoredSize).
 func (r *replica) summarize(name []byte, row causal.Row, stored int) summary {
 	if row.Elements == nil && r.Flushed.IsZero() && rows.IsPlain(row) {
 		return plain(name, stored)
@@ -71,13 +71,13 @@ func (r *replica) summarize(name []byte, row causal.Row, stored int) summary {
 	return s
 }
 
-// plain is what the counters know of a row that is one value for ever, as most are.
+// plain returns the summary of the most common row: one value without a TTL.
 func plain(name []byte, stored int) summary {
 	database, _ := ring.DatabaseOf(name[format.KeyAt:])
 	return summary{values: 1, until: forever, due: forever, bytes: int64(len(name) + stored), database: database}
 }
 
-// same reports whether a row as it counts is all of the stored one.
+// same reports whether the view of a row equals the stored row, that is, whether nothing of it was flushed.
 func same(view, row causal.Row) bool {
 	return view.Elements == row.Elements && len(view.Versions) == len(row.Versions)
 }

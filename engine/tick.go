@@ -6,25 +6,26 @@ import (
 	"shoal/ring"
 )
 
-// maxTick bounds what a tick gathers in memory, bytes. A larger one goes to the log in pieces, in order; EndTick still
-// answers for all of them.
+// maxTick bounds the bytes that a tick buffers in memory. A larger tick is written to the log in pieces, in order, and
+// EndTick still covers all of them.
 const maxTick = 4 << 20
 
-// tick is what came since the last EndTick, as the record that it becomes. Rows and clocks in memory have it already.
+// tick holds the changes since the last EndTick, encoded as a log record. They are already applied to the rows and
+// clocks in memory.
 type tick struct {
-	b       []byte // wal.HeaderSize bytes of room, then entries
-	dots    []tickDot
-	pushed  bool // a part is in the log
-	durably bool // it must be on the disk before it ends, whatever the durability
-	own     bool // it holds a dot issued here
-	whole   bool // what is put now is not to be cut in pieces: see Together
-	work    int  // rows and dots: what background work is paced by
+	b        []byte // wal.HeaderSize reserved bytes, then entries
+	dots     []tickDot
+	pushed   bool // a part is in the log
+	durably  bool // fsync before it ends, regardless of the durability setting
+	own      bool // it holds a dot issued here
+	together bool // do not split the record now; see Together
+	work     int  // rows and dots; background work is proportional to it
 
 	counted tickCounts
 }
 
-// tickCounts is what the store's counters have not been told yet. They are atomic, and an atomic addition for each row
-// would wait until the row's bytes have left the processor.
+// tickCounts batches updates to the store's atomic counters. An atomic addition per row would stall until the row's
+// bytes had left the processor.
 type tickCounts struct{ rows, dots int64 }
 
 func (x *tickCounts) publish(to *counters) {
@@ -39,7 +40,7 @@ type tickDot struct {
 	off uint32 // of its entry in b
 }
 
-// Len is the bytes gathered.
+// Len returns the number of buffered bytes.
 func (t *tick) Len() int { return len(t.b) - wal.HeaderSize }
 
 func (t *tick) reset() {
@@ -49,7 +50,7 @@ func (t *tick) reset() {
 	t.b, t.dots = t.b[:wal.HeaderSize], t.dots[:0]
 }
 
-// push writes the tick so far to the log, as a piece.
+// push writes the buffered part of the tick to the log.
 func (s *journal) push() error {
 	if err := s.writable(); err != nil {
 		return err
@@ -58,7 +59,7 @@ func (s *journal) push() error {
 		return nil
 	}
 	s.tick.counted.publish(&s.stats)
-	// Also beyond the room of its segment, as far as the disk takes it: Full refuses what would follow.
+	// The record may overrun its segment if the disk has space. Full then refuses further writes.
 	at, err := s.wal.Append(s.tick.b)
 	if err != nil {
 		return err
@@ -73,34 +74,34 @@ func (s *journal) push() error {
 	return nil
 }
 
-// pushLarge keeps the tick within maxTick. An error shows again in EndTick.
+// pushLarge keeps the tick within maxTick. EndTick reports any error.
 func (s *journal) pushLarge() {
-	if len(s.tick.b) > maxTick && !s.tick.whole {
+	if len(s.tick.b) > maxTick && !s.tick.together {
 		_ = s.push()
 	}
 }
 
-// Together lets f put rows of which a crash leaves all or none: they are in one record of the log. f reads nothing.
+// Together runs f and writes the rows that it puts in one log record, so a crash keeps all of them or none. f must not
+// read.
 func (s *journal) Together(f func()) {
-	s.tick.whole = true
+	s.tick.together = true
 	f()
-	s.tick.whole = false
+	s.tick.together = false
 	s.pushLarge()
 }
 
-// Full answers an error that wraps ErrFull while there is no room for more writes: the disk is full, or background
-// work cannot take anything out of the log. Callers ask before they begin a write, so that it can be refused with
-// nothing done: behind this check room for a few large ticks is kept. Reads go on, and it ends by itself when there is
-// space again.
+// Full returns an error that wraps ErrFull while there is no space for more writes: the disk is full, or checkpoints
+// cannot free the log. Callers check it before starting a write, so that the write can be refused without effect; space
+// for a few large ticks is reserved beyond this check. Reads continue, and the condition clears when space is freed.
 func (s *journal) Full() error {
 	if err := s.writable(); err != nil {
 		return err
 	}
-	return s.wal.Refuses(s.tick.Len(), s.spiller.trouble())
+	return s.wal.Refuses(s.tick.Len(), s.spiller.lastError())
 }
 
-// Sync fsyncs what was deferred: every tick that ended before the call is on the disk when it returns nil. Safe for
-// concurrent use, and it does not hold up ticks.
+// Sync performs the deferred fsync. If it returns nil, every tick that ended before the call is on disk. It is safe for
+// concurrent use and does not block ticks.
 func (s *journal) Sync() error {
 	if err := s.failure(); err != nil {
 		return err

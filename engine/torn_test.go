@@ -36,7 +36,7 @@ func logged(t *testing.T) (fs *vfs.MemFS, m *model, ends []int64, synced int) {
 		synced = max(synced, m.durable)
 	}
 	made := differences(t, content(t, fs, onlySegment), 1)
-	if l := m.last(); len(l.hints) == 0 || l.flushed.IsZero() || len(l.horizon) == 0 || !l.filling || made == 0 {
+	if l := m.last(); len(l.hints) == 0 || l.flushed.IsZero() || len(l.watermark) == 0 || !l.syncing || made == 0 {
 		t.Fatal("not everything is among the ticks") // another seed has it
 	}
 	clone := fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rng})
@@ -270,12 +270,12 @@ func TestATrimWhileACheckpointMeetsDamage(t *testing.T) {
 	s.handed = s.gather(s.checkpoint, 1<<62) // to w, not to the store's own spiller
 	flipBit(t, fs, onlySegment, 3000, rand.New(rand.NewPCG(1, 1)))
 	w := s.newSpiller()
-	if must(t, w.spill(s.checkpoint)); !s.checkpoint.asks {
+	if must(t, w.spill(s.checkpoint)); !s.checkpoint.needsSalvage {
 		t.Fatal("the checkpoint did not meet the damage")
 	}
 	s.Trim(0, bases(&s.Replica(0).Clock))
 	must(t, s.EndTick())
-	s.tell(s.checkpoint)
+	s.salvage(s.checkpoint)
 	must(t, w.spill(s.checkpoint))
 	s.finish()
 	last, end := s.wal.Path(s.rows.Segment()), s.wal.End()

@@ -13,8 +13,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Durability says when acknowledged bytes reach the disk. In every mode they are with the operating system when
-// EndTick returns, so a killed process loses nothing; a power cut may lose what was not fsynced.
+// Durability says when acknowledged writes reach the disk. In every mode the operating system has them when EndTick
+// returns, so a killed process loses nothing. A power failure may lose what was not fsynced.
 type Durability uint8
 
 // The durabilities, with the meaning of Redis's appendfsync.
@@ -25,10 +25,11 @@ const (
 	One                        // fsync before EndTick returns when the tick holds a dot issued here, else as EverySec
 )
 
-// ErrUnreadable is wrapped by every answer about bytes that are there but fail their checksum or do not decode.
+// ErrUnreadable is wrapped by every error about stored bytes that fail their checksum or cannot be decoded.
 var ErrUnreadable = format.ErrUnreadable
 
-// ErrFull is wrapped by errors that mean that there is no room for more writes. Nothing is lost, and it may pass.
+// ErrFull is wrapped by errors that mean there is no space for more writes. Nothing is lost, and the condition may
+// clear.
 var ErrFull = files.ErrFull
 
 // Options configure Open. Dir is required; the rest has defaults.
@@ -38,15 +39,15 @@ type Options struct {
 	Durability  Durability    // zero value: EverySec
 	Now         func() int64  // unix ms; nil: time.Now
 	Random      func() uint32 // nil: crypto/rand
-	Restored    bool          // the folder is a copy put back: it may lack what was acknowledged since
+	Restored    bool          // the directory was restored from a backup and may lack acknowledged writes
 	MachineBoot string        // changes with every boot of the machine, as the kernel's boot id; "": unknown
 	MemoryBytes int64         // memory for rows, bytes; 0: 256 MiB
 	// disk for the log's files, bytes; 0: three quarters of MemoryBytes, at least 13, at most 384 MiB
 	LogBytes     int64
-	CacheBytes   int64 // memory for blocks of rows that left memory, bytes; 0: 32 MiB
+	CacheBytes   int64 // block cache of the sorted store, bytes; 0: 32 MiB
 	OpenTables   int   // files of the sorted store that are open at once; 0: 1000
 	ReserveBytes int64 // left free on the disk, bytes; 0: 64 MiB
-	// for log entries that left the log's segments, bytes; 0: a tenth of the disk, at least 64 MiB
+	// disk for replication log entries in the sorted store, bytes; 0: a tenth of the disk, at least 64 MiB
 	LogKeepBytes int64
 	Log          *slog.Logger // nil: discarded
 
@@ -56,10 +57,10 @@ type Options struct {
 	OnFatal func(error) // a failed fsync or log write: the process must stop; nil: log, then panic
 }
 
-// Uses is what is remembered of the use of rows: see rows.Usage.
+// Uses selects the access statistic that is kept for each row; see rows.Usage.
 type Uses = rows.Uses
 
-// What can be remembered.
+// The available access statistics.
 const (
 	NoUses  = rows.NoUses
 	LastUse = rows.LastUse
@@ -69,8 +70,8 @@ const (
 // Ref names a row.
 type Ref = wire.Ref
 
-// Row is a row as it counts (causal.Replica.View). Err wraps ErrUnreadable when its bytes failed their check; the
-// container is then zero. Its memory is immutable; that of the containers of Get is taken back by Recycle.
+// Row is a row without its flushed data (causal.Replica.View). If its bytes fail their checksum, Err wraps
+// ErrUnreadable and Container is zero. Its memory is immutable; Recycle reclaims that of rows returned by Get.
 type Row struct {
 	Slot      ring.Slot
 	Key       []byte
@@ -87,7 +88,7 @@ type Stats struct {
 	Tombstones   int64 // rows whose versions are all tombstones
 	SiblingsKeys int64 // rows with two or more values, expired ones included until they are replaced
 	SiblingsMax  int64 // most values of one row; more than 128 show as 128
-	Bytes        int64 // keys and encoded containers
+	Bytes        int64 // keys and encoded rows
 	Unreadable   int64 // rows and blocks found unreadable since Open
 	Ticks        int64 // ticks that wrote something since Open
 	TickRows     int64 // rows written since Open
@@ -98,11 +99,11 @@ type Stats struct {
 	MemoryBytes  int64 // rows in memory, garbage included
 	Spills       int64 // checkpoints since Open
 	SpilledRows  int64 // rows written to the sorted store since Open
-	Evicted      int64 // rows that left memory since Open
+	Evicted      int64 // rows evicted from memory since Open
 	Stalls       int64 // ticks that waited because the log was at its limit
 	LogEntries   int64 // dots that the log has entries of, all partitions
 	LogTrimmed   int64 // log entries trimmed since Open because they took too much of the disk
-	Collected    int64 // rows reaped since Open
+	Collected    int64 // rows garbage-collected since Open
 	Hints        int64 // hints kept, all partitions
 	HintBytes    int64 // of their names and values
 }

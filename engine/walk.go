@@ -9,30 +9,30 @@ import (
 	"shoal/ring"
 )
 
-// Walk shows the rows of a partition once each, in no order, a few at a time, with ticks between. Rows in memory are
-// shown as they were when the walk began; a row that was in the sorted store alone then, and was changed since, may be
-// shown as it is now. It holds no resource that must be given back, but keeps memory alive until it is dropped.
+// Walk visits each row of a partition once, in no particular order, a few at a time, with ticks in between. Rows in
+// memory appear as they were when the walk began. A row that was only in the sorted store then, and has changed since,
+// may appear in its current state. A Walk need not be closed, but it pins memory while it is referenced.
 //
-// It verifies every checksum it meets, those in memory too. A row in memory that is damaged leaves memory: from then on
-// the row is what the sorted store has, and is shown as that or with its Err.
+// It verifies every checksum, including those in memory. A corrupt row in memory is evicted. The sorted store's copy
+// then becomes the row, and the walk reports that copy or an Err.
 type Walk struct {
 	s     *writer
 	p     ring.Partition
 	deep  bool
-	still *rows.Still // of memory, as it was at the beginning
-	from  []byte      // where in the sorted store to go on, nil: it has not begun
+	still *rows.Still // snapshot of memory at the start
+	from  []byte      // next name in the sorted store; nil: not started
 	done  bool
 	key   []byte       // scratch
 	arena causal.Arena // scratch
 
-	asKept bool // containers are shown in the form in which they are kept, and else as one list
+	asKept bool // pass rows in their stored form instead of flattened
 }
 
-// walkBytes ends a step of a walk early, bytes of rows.
+// walkBytes limits the total size of the rows in one step of a walk.
 const walkBytes = 1 << 20
 
-// Walk begins a walk. A deep one also reads what the sorted store holds of rows that are in memory; one of those that
-// is damaged is written again from memory.
+// Walk starts a walk. A deep walk also reads the sorted store's copies of rows that are in memory, and rewrites corrupt
+// copies from memory.
 func (s *writer) Walk(p ring.Partition, deep bool) *Walk {
 	w := &Walk{s: s, p: p, deep: deep}
 	r := s.replicas.of(p)
@@ -44,9 +44,9 @@ func (s *writer) Walk(p ring.Partition, deep bool) *Walk {
 	return w
 }
 
-// Next calls fn for up to limit rows and reports whether there are no more. The row's container is valid during the
-// call only; its key is too. An unreadable row has its Err and an empty container. Block errors of the sorted store
-// skip rows: what was skipped is not shown.
+// Next calls fn for up to limit rows and reports whether the walk is complete. A row and its key are valid only during
+// the call. An unreadable row has its Err and an empty Container. Rows in unreadable blocks of the sorted store are
+// skipped.
 func (w *Walk) Next(limit int, fn func(Row)) (done bool) {
 	if w.done || w.s.writable() != nil || w.s.replicas.of(w.p) == nil {
 		w.done = true
@@ -65,7 +65,7 @@ func (w *Walk) Next(limit int, fn func(Row)) (done bool) {
 			continue
 		}
 		if _, err := format.Unseal(rec.Name(), rec.Value()); err != nil {
-			w.s.dropDamaged(r, at, rec)
+			w.s.dropCorrupt(r, at, rec)
 			w.show(r, rec.Name(), nil, err, fn)
 			continue
 		}
@@ -81,7 +81,7 @@ func (w *Walk) Next(limit int, fn func(Row)) (done bool) {
 	return w.done
 }
 
-// sorted goes on in the sorted store, with limit rows.
+// sorted continues the walk in the sorted store, for up to limit rows.
 func (w *Walk) sorted(r *replica, limit int, fn func(Row)) (done bool) {
 	if w.from == nil {
 		w.from = format.AppendSlot(nil, format.SpaceData, w.p, 0)
@@ -134,9 +134,9 @@ func (w *Walk) show(r *replica, name, value []byte, err error, fn func(Row)) {
 	fn(row)
 }
 
-// dropDamaged takes a row out of memory whose bytes there changed by themselves, if it is still there. What is in the
-// sorted store, the same row or an older one or none, is the row from now on.
-func (s *writer) dropDamaged(r *replica, c rows.Cell, rec rows.Record) {
+// dropCorrupt evicts a row whose bytes in memory are corrupt, if it is still there. The sorted store's copy, which may
+// be the same, older or absent, becomes the row.
+func (s *writer) dropCorrupt(r *replica, c rows.Cell, rec rows.Record) {
 	s.sorted.Damage.Count()
 	s.sorted.Damage.Note(rec.Name())
 	there := s.rows.Discard(r.rows, c, rec)
@@ -163,7 +163,7 @@ func (s *writer) dropDamaged(r *replica, c rows.Cell, rec rows.Record) {
 	s.resize(r, len(rec.Name()), was, now)
 }
 
-// rewrite writes a row of memory again, because its copy in the sorted store is damaged.
+// rewrite writes a row again from memory, because its copy in the sorted store is corrupt.
 func (s *writer) rewrite(r *replica, p ring.Partition, name []byte) {
 	rec := s.rows.Peek(r.rows, name)
 	if !rec.Present() || !s.rows.Clean(rec) { // it will be written anyway

@@ -9,9 +9,9 @@ import (
 	"shoal/ring"
 )
 
-// Put stores a row and logs the dots that it processed, in the current tick, and marks them in the replica's clock.
-// A row without versions still keeps its vector. The partition must have a replica here, and every version of the row
-// a dot that its clock has or dots adds. Nothing of the arguments is kept.
+// Put stores a row, logs the dots that it processed and adds them to the replica's clock, all in the current tick. A
+// row without versions keeps its vector. The partition must have a local replica, and the dot of every version must be
+// in its clock or in dots. The arguments are not retained.
 func (s *writer) Put(ref Ref, row causal.Row, dots []causal.Dot) {
 	r := s.replicas.of(ref.Partition)
 	s.put(r, ref.Partition, s.rows.Name(ref), row, dots)
@@ -22,7 +22,7 @@ func (s *writer) Put(ref Ref, row causal.Row, dots []causal.Dot) {
 
 func (s *writer) put(r *replica, p ring.Partition, name []byte, row causal.Row, dots []causal.Dot) {
 	was, wasDue := s.forgetRow(r, p, name)
-	// then it waits for what may be needless now, or never come
+	// If the old row was already examined, its candidate may wait for a dot that is now irrelevant or never arrives.
 	if at := row.Due(); at < wasDue || wasDue <= r.dead.upto {
 		s.noteDead(r, name, at)
 	}
@@ -37,8 +37,8 @@ func (s *writer) put(r *replica, p ring.Partition, name []byte, row causal.Row, 
 	s.tick.work++
 }
 
-// keep counts a row that was logged and puts it into memory. value is what the log has of it, was the size of what it
-// replaces.
+// keep counts a logged row and puts it into memory. value is its encoding in the log, and was is the size of the row
+// that it replaces.
 func (s *writer) keep(
 	r *replica, p ring.Partition, name []byte, row causal.Row, value []byte, was int, segment uint32,
 ) {
@@ -48,11 +48,11 @@ func (s *writer) keep(
 	s.rows.Put(r.rows, name, row, value, segment)
 }
 
-// logPut appends the put to the tick and returns the sealed value, which lies in the tick.
+// logPut appends the put to the tick and returns the sealed value, which aliases the tick's buffer.
 func (s *writer) logPut(r *replica, p ring.Partition, name []byte, row causal.Row, dots []causal.Dot) []byte {
 	at := len(s.tick.b)
 	most := row.Size() + format.SealSize
-	width := format.UvarintSize(uint64(most)) // of the length, which stands before the value and is known after it
+	width := format.UvarintSize(uint64(most)) // of the length prefix, which is filled in afterwards
 	b := causal.GrowBytes(s.tick.b,
 		format.EntryHeader+2*binary.MaxVarintLen64+len(name)+len(dots)*(8+binary.MaxVarintLen64)+width+most)
 	b, value := format.AppendRowValue(format.AppendNamed(b, format.EntryPut, name, dots), name, row, width)
@@ -69,8 +69,8 @@ func (s *writer) remove(r *replica, p ring.Partition, name []byte, was int) {
 	s.tick.work++
 }
 
-// forgetRow takes a row that is about to be replaced out of the counters and returns its size (rows.Memory.Size), 0
-// when there is none, and when it was due.
+// forgetRow subtracts a row that is about to be replaced from the counters. It returns the row's size
+// (rows.Memory.Size; 0 if there is none) and its due time.
 func (s *writer) forgetRow(r *replica, p ring.Partition, name []byte) (was int, wasDue int64) {
 	old, err := s.rows.Find(r.rows, name)
 	if err != nil { // unreadable: replaced now, and its part in the counters is unknown
@@ -85,7 +85,7 @@ func (s *writer) forgetRow(r *replica, p ring.Partition, name []byte) (was int, 
 	return s.rows.Size(old.Value()), sum.due
 }
 
-// resize counts a row whose size (rows.Memory.Size) changed; 0 is no row.
+// resize accounts for a change in a row's size (rows.Memory.Size). A size of 0 means no row.
 func (s *writer) resize(r *replica, name, was, now int) {
 	if was == now {
 		return
@@ -119,8 +119,8 @@ func (s *writer) Mark(ref Ref, dots []causal.Dot) {
 	s.noteLogged(r, len(dots))
 }
 
-// AdoptClock takes over another replica's clock at the end of a pull, in the current tick. The caller answers for
-// having stored everything that the clock covers.
+// AdoptClock merges another replica's clock at the end of an incremental sync, in the current tick. The caller must
+// have stored everything that the clock covers.
 func (s *writer) AdoptClock(p ring.Partition, c *causal.Clock) {
 	r := s.replicas.of(p)
 	r.Clock.Union(c)
@@ -128,8 +128,8 @@ func (s *writer) AdoptClock(p ring.Partition, c *causal.Clock) {
 	s.noteLogged(r, 0)
 }
 
-// Trim raises the replica's horizon over a vector and forgets the log entries at or below it, in the current tick.
-// Nothing happens when the horizon is there already.
+// Trim raises the replica's GC watermark to cover a vector and discards the log entries at or below it, in the current
+// tick. It does nothing if the watermark already covers the vector.
 func (s *writer) Trim(p ring.Partition, to causal.Vector) {
 	r := s.replicas.of(p)
 	if r.Watermark.CoversAll(to) {
@@ -141,8 +141,8 @@ func (s *writer) Trim(p ring.Partition, to causal.Vector) {
 	s.noteLogged(r, 0)
 }
 
-// Collect replaces a row by what is left of it, the zero Row when the row goes, and raises the replica's horizon
-// over a vector, in one step of the current tick. No dot is logged. Nothing of the arguments is kept.
+// Collect replaces a row with what remains after garbage collection (the zero Row deletes it) and raises the replica's
+// GC watermark to cover a vector, atomically in the current tick. No dot is logged. The arguments are not retained.
 func (s *writer) Collect(ref Ref, left causal.Row, over causal.Vector) {
 	s.scratch.name = format.AppendRow(s.scratch.name[:0], ref)
 	r, name := s.replicas.of(ref.Partition), s.scratch.name
@@ -161,11 +161,11 @@ func (s *writer) Collect(ref Ref, left causal.Row, over causal.Vector) {
 		var value []byte
 		s.tick.b, value = format.AppendRowValue(b, name, logged,
 			format.UvarintSize(uint64(logged.Size()+format.SealSize)))
-		s.noteDead(r, name, left.Due()) // its candidate brought it here
+		s.noteDead(r, name, left.Due()) // its previous candidate was consumed
 		s.keep(r, ref.Partition, name, left, value, was, segment)
 	}
 	if was > 0 {
-		s.stats.reaped.Add(1)
+		s.stats.collected.Add(1)
 	}
 	s.tick.counted.rows++
 	s.tick.work++

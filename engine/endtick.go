@@ -2,10 +2,10 @@ package engine
 
 import "fmt"
 
-// EndTick writes what came since the last one. When it returns nil the bytes are with the operating system, and on the
-// disk when the durability is Always, or One and a dot of the tick was issued here. After an error nothing of the tick
-// may be acknowledged. An error that wraps ErrFull keeps the tick: what was put stays readable here, and a later
-// EndTick tries again to write it, together with what came since. After any other error the store is done.
+// EndTick writes the changes since the previous call. If it returns nil, the operating system has the bytes. They are
+// also on disk if the durability is Always, or if it is One and this node issued a dot of the tick. After an error,
+// nothing in the tick may be acknowledged. An error that wraps ErrFull keeps the tick: its rows stay readable, and a
+// later EndTick retries it together with newer changes. Any other error stops the store.
 func (s *checkpoints) EndTick() error {
 	if err := s.writable(); err != nil {
 		return err
@@ -32,7 +32,7 @@ func (s *checkpoints) EndTick() error {
 	return nil
 }
 
-// EndDurably ends the tick and fsyncs it whatever the durability.
+// EndDurably ends the tick and fsyncs it, regardless of the durability setting.
 func (s *checkpoints) EndDurably() error {
 	if err := s.EndTick(); err != nil {
 		return err
@@ -40,7 +40,7 @@ func (s *checkpoints) EndDurably() error {
 	return s.Sync()
 }
 
-// turn goes on to the next segment when this one is full, and begins a checkpoint when much of the log is used.
+// turn rotates to the next segment if the current one is full, and starts a checkpoint if much of the log is used.
 func (s *checkpoints) turn() {
 	if !s.wal.Full() {
 		return
@@ -55,7 +55,7 @@ func (s *checkpoints) turn() {
 	s.spiller.hurry.Store(s.wal.Used(6))
 }
 
-// background does a slice of what is due, in proportion to the work of the tick.
+// background does a slice of pending work, in proportion to the work of the tick.
 func (s *checkpoints) background(work int) {
 	if s.checkpoint != nil {
 		s.advance(gatherPerWork*work + gatherLeast)

@@ -269,9 +269,9 @@ func TestFilling(t *testing.T) {
 	s := mustOpen(t, testOptions(fs, 1, No))
 	must(t, s.Create(0, 1))
 	for i, on := range []bool{true, false, true} {
-		life := s.Replica(0).ActorID
+		actorID := s.Replica(0).ActorID
 		must(t, s.FullSync(0, on))
-		if s.Replica(0).ActorID == life || s.Replica(0).Syncing != on {
+		if s.Replica(0).ActorID == actorID || s.Replica(0).Syncing != on {
 			t.Fatalf("%+v", s.Replica(0))
 		}
 		crashed := fs.CrashClone(vfs.CrashCloneCfg{})

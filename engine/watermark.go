@@ -6,10 +6,11 @@ import (
 	"shoal/ring"
 )
 
-// The horizon of a replica is below what it has forgotten. Whatever raises it forgets the log entries at or below it,
-// in the same step: at once for everybody who asks, in Pebble with the next checkpoint.
+// A replica's GC watermark covers everything that it has garbage-collected or trimmed. Raising it discards the log
+// entries at or below it in the same step: immediately for readers, and in Pebble at the next checkpoint.
 
-// Logged is how many dots of the partition were logged and not trimmed, each counted once, compacted or not.
+// Logged returns the number of distinct dots of the partition that were logged and not trimmed, including compacted
+// ones.
 func (s *dotLog) Logged(p ring.Partition) int {
 	if r := s.replicas.of(p); r != nil {
 		return r.logged.n
@@ -17,7 +18,7 @@ func (s *dotLog) Logged(p ring.Partition) int {
 	return 0
 }
 
-// raise raises the horizon and forgets.
+// raise raises the GC watermark and discards the log entries that it covers.
 func (s *dotLog) raise(r *replica, to causal.Vector) {
 	if r.Watermark.CoversAll(to) {
 		return
@@ -36,7 +37,7 @@ func (s *dotLog) cutLog(r *replica, d causal.Dot) {
 	}
 }
 
-// take applies a trim or a join of the log.
+// take replays a trim or join entry of the log.
 func (r *replica) take(e *format.Entry) error {
 	b := e.Block
 	if e.Kind == format.EntryJoin {
@@ -63,7 +64,7 @@ func (r *replica) take(e *format.Entry) error {
 	return err
 }
 
-// bases is the vector of a clock: up to it, it has no hole.
+// bases returns the vector up to which a clock has no gaps.
 func bases(c *causal.Clock) causal.Vector {
 	v := make(causal.Vector, 0, len(c.Entries()))
 	for _, e := range c.Entries() {

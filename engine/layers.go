@@ -1,0 +1,108 @@
+package engine
+
+import (
+	"log/slog"
+	"sync/atomic"
+
+	"shoal/engine/files"
+	"shoal/engine/format"
+	"shoal/engine/rows"
+	"shoal/engine/sorted"
+	"shoal/engine/wal"
+	"shoal/internal/causal"
+	"shoal/ring"
+)
+
+// The store is built in layers. Each is a type that embeds the previous one, so it can use the layers below it and
+// cannot refer to those above. They are declared from the bottom up.
+
+// base holds what every layer uses: the file system, the tiers, the replicas and the counters.
+type base struct {
+	opt    Options
+	fs     *files.FS
+	log    *slog.Logger
+	wal    *wal.Log
+	sorted *sorted.Store
+	rows   *rows.Memory
+	failed atomic.Pointer[error] // set once; nothing is written afterwards
+
+	replicas replicas
+	stats    counters
+	arena    causal.Arena
+	scratch  scratch
+}
+
+// journal builds a tick, appends it to the log as a record, and tracks the log position of each dot.
+type journal struct {
+	base
+	tick    tick
+	logged  loggedDots
+	indexed int      // dots in the indexes of all replicas
+	spiller *spiller // writes checkpoints, which free log segments
+}
+
+// dotLog is the replication log: the dots that a replica has processed, above its GC watermark.
+type dotLog struct{ journal }
+
+// reader serves point reads, ordered scans and counts.
+type reader struct{ dotLog }
+
+// writer modifies rows and records candidates for garbage collection.
+type writer struct {
+	reader
+	dying     uint64 // see Dying
+	trimmedIn uint32 // the segment that has the newest Trim, 0: none
+}
+
+// collector finds the rows that can be garbage-collected.
+type collector struct {
+	writer
+	deadWalk deadWalk
+}
+
+// sweeper applies flushes: it hides the flushed data at once, then removes it row by row.
+type sweeper struct {
+	collector
+	sweeps []sweep
+}
+
+// checkpoints ends ticks and moves data from the log to the sorted store before the log fills up.
+type checkpoints struct {
+	sweeper
+	hints
+
+	ends       []segmentEnd
+	checkpoint *checkpoint // in progress; nil if none
+	dropsWait  bool        // delay the next checkpoint until Drop is called again
+	handed     bool        // the spiller has the checkpoint
+	forgetting []ring.Partition
+	cap        logCap
+}
+
+// lifecycle creates, renews and drops replicas.
+type lifecycle struct {
+	checkpoints
+	run          run
+	issuedActors []causal.Actor // actors issued in this run, so that none is issued twice
+}
+
+// Store keeps rows in one directory. The package comment says which methods may be called concurrently.
+type Store struct {
+	lifecycle
+	*rows.Usage // access statistics of rows
+	meta        *metaFiles
+}
+
+// opening is a store during Open, while it recovers the state of the previous run.
+type opening struct {
+	*Store
+	afterStop bool             // the last run stopped cleanly
+	lacking   map[string]error // rows that cannot be rebuilt from what was read so far, and why
+}
+
+// scratch holds buffers that the store's caller reuses.
+type scratch struct {
+	name, key  []byte
+	entry      format.Entry
+	entryBytes []byte
+}
