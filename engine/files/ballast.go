@@ -11,9 +11,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// ballast is files that hold nothing but room. A start, the ring map and the acceptor's state write small files, and
-// must do so when every byte of the disk is taken, by whomever: such a write throws one of these files out and is tried
-// again at once, so that nobody else gets the room. What is thrown out comes back when there is room.
+// ballast is a set of files that only reserve disk space. Startup, the cluster map and the acceptor state write small
+// files, and must succeed even if the disk is completely full. Such a write deletes one ballast file and retries at
+// once, before anything else takes the space. Deleted files are recreated when there is space.
 type ballast struct {
 	fs  vfs.FS
 	dir string
@@ -27,7 +27,7 @@ const (
 	BallastBytes = 512 << 10 // of each
 )
 
-// openBallast counts what earlier runs left. The folder may be missing.
+// openBallast counts the files that earlier runs left. The directory may be missing.
 func openBallast(fs vfs.FS, dir string) *ballast {
 	x := &ballast{fs: fs, dir: dir}
 	names, err := fs.List(dir)
@@ -39,7 +39,7 @@ func openBallast(fs vfs.FS, dir string) *ballast {
 
 func (x *ballast) path(i int) string { return x.fs.PathJoin(x.dir, string(rune('a'+i))) }
 
-// take fills the folder as far as there is room.
+// take creates the missing ballast files, as far as there is space.
 func (x *ballast) take() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -58,7 +58,7 @@ func (x *ballast) take() {
 	}
 }
 
-// drop throws a file out and reports whether there was one.
+// drop deletes one ballast file and reports whether it did.
 func (x *ballast) drop() bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -69,7 +69,7 @@ func (x *ballast) drop() bool {
 	return x.fs.Remove(x.path(x.left)) == nil
 }
 
-// retry runs f again, while there is ballast, when the disk had no room for it.
+// retry runs f. While f fails for lack of space, it deletes a ballast file and runs f again.
 func (x *ballast) retry(f func() error) error {
 	err := f()
 	for NoRoom(err) && x != nil && x.drop() {
@@ -78,16 +78,16 @@ func (x *ballast) retry(f func() error) error {
 	return err
 }
 
-// Files that hold rows, by the end of their names.
+// Suffixes of the files that hold rows.
 const (
 	tableSuffix   = ".sst" // of the sorted store
 	SegmentSuffix = ".log" // of the log
 )
 
-// mayDrop reports whether a file is worth ballast: not those that hold rows, which may be of any size.
+// mayDrop reports whether writing a file may consume ballast. Files that hold rows may not, as their size is unbounded.
 func mayDrop(path string) bool {
 	return !strings.HasSuffix(path, tableSuffix) && !strings.HasSuffix(path, SegmentSuffix)
 }
 
-// NoRoom reports whether an error means that the disk has no room.
+// NoRoom reports whether an error means that the disk is full.
 func NoRoom(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }

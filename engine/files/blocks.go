@@ -11,11 +11,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// When the sum of a block is wrong, Pebble flips each of its first 327,680 bits and sums it up again, to say whether it
-// was one bit: half a second for a block of 16 KB, a minute for 1 MB, an hour for the largest value, each time that it
-// is read, and the node stands still meanwhile. So blocks that are not small are looked at before Pebble sees them.
+// When a block's checksum is wrong, Pebble flips each of its first 327,680 bits and recomputes the checksum, to report
+// whether one bit was at fault. That takes half a second for a 16 KB block, a minute for 1 MB and an hour for the
+// largest value, on every read, and stalls the node. All but small blocks are therefore verified before Pebble sees
+// them.
 
-// blockFile is a sorted table that is read: blocks, each followed by its kind and its sum, and at the end a footer.
+// blockFile is a sorted table open for reading: blocks, each followed by its type and checksum, and then a footer.
 type blockFile struct {
 	vfs.File
 	name string
@@ -42,7 +43,7 @@ func (fs *FS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
 	return &blockFile{File: f, name: name, size: info.Size()}, nil
 }
 
-// ReadAt implements vfs.File. Pebble reads a block with its kind and sum at once, and else only the file's end.
+// ReadAt implements vfs.File. Pebble reads either one block with its type and checksum, or the end of the file.
 func (f *blockFile) ReadAt(p []byte, at int64) (int, error) {
 	n, err := f.File.ReadAt(p, at)
 	if err == nil && len(p) > smallBlock && at+int64(len(p)) < f.size && !soundBlock(p) {

@@ -12,25 +12,25 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// FS reports a failed fsync before anybody sees it: Pebble retries some of them, and a failed fsync must never be
-// repeated, because the kernel may have dropped the dirty pages and report success the second time.
+// FS reports a failed fsync before its caller sees the error. Pebble retries some fsyncs, but a failed one must never
+// be repeated: the kernel may have dropped the dirty pages and report success the second time.
 //
-// Small files are written at the cost of the ballast when the disk is full.
+// When the disk is full, FS frees ballast to write small files.
 type FS struct {
 	vfs.FS
 	fail    func(error)
 	ballast *ballast
 }
 
-// New makes an FS of disk. The ballast is in a folder, which need not be there yet; fail is told of a failed fsync.
+// New wraps disk. ballast is the ballast directory, which need not exist yet. fail is called when an fsync fails.
 func New(disk vfs.FS, ballast string, fail func(error)) *FS {
 	return &FS{FS: disk, fail: fail, ballast: openBallast(disk, ballast)}
 }
 
-// TakeBallast fills the ballast's folder as far as there is room.
+// TakeBallast creates the missing ballast files, as far as there is space.
 func (fs *FS) TakeBallast() { fs.ballast.take() }
 
-// HasBallast reports whether all of the ballast is there.
+// HasBallast reports whether all ballast files exist.
 func (fs *FS) HasBallast() bool {
 	fs.ballast.mu.Lock()
 	defer fs.ballast.mu.Unlock()
@@ -130,10 +130,10 @@ func (f *checkedFile) check(err error) error {
 	return err
 }
 
-// ErrFull is wrapped by errors that mean that the disk has no room. Nothing is lost, and it may pass.
+// ErrFull is wrapped by errors that mean the disk is full. Nothing is lost, and the condition may clear.
 var ErrFull = errors.New("the disk or the write-ahead log is full")
 
-// SyncDir fsyncs a folder: what was created, renamed or removed in it stays so.
+// SyncDir fsyncs a directory, which makes creations, renames and removals in it durable.
 func SyncDir(fs vfs.FS, dir string) error {
 	d, err := fs.OpenDir(dir)
 	if err != nil {
@@ -146,7 +146,7 @@ func SyncDir(fs vfs.FS, dir string) error {
 	return err
 }
 
-// Replace puts a file with these bytes in the place of one, if there is one, all or nothing, and fsyncs it.
+// Replace atomically creates or replaces a file with these bytes, and fsyncs it.
 func Replace(fs vfs.FS, dir, name string, b []byte) error {
 	path := fs.PathJoin(dir, name)
 	f, err := fs.Create(path+".new", vfs.WriteCategoryUnspecified)
@@ -169,7 +169,7 @@ func Replace(fs vfs.FS, dir, name string, b []byte) error {
 	if err == nil {
 		return SyncDir(fs, dir)
 	}
-	_ = fs.Remove(path + ".new") // it takes room, and will be made again
+	_ = fs.Remove(path + ".new") // free its space; a retry recreates it
 	if NoRoom(err) {
 		err = fmt.Errorf("%w: %w", ErrFull, err)
 	}
@@ -178,8 +178,8 @@ func Replace(fs vfs.FS, dir, name string, b []byte) error {
 
 var errNoLinks = errors.New("the file system does not support hard links")
 
-// Link implements vfs.FS. Pebble copies where there are no links. Its own memory file system, which only tests use,
-// has them, but can block for ever in Link beside a CrashClone.
+// Link implements vfs.FS. Pebble copies if links are unsupported. Its in-memory file system, which only tests use,
+// supports them, but Link can deadlock there with a concurrent CrashClone.
 func (fs *FS) Link(from, to string) error {
 	if _, memory := vfs.Root(fs.FS).(*vfs.MemFS); memory {
 		return errNoLinks
@@ -187,7 +187,7 @@ func (fs *FS) Link(from, to string) error {
 	return fs.FS.Link(from, to)
 }
 
-// MakeDirs makes folders in an outer one, which is made too, durably.
+// MakeDirs durably creates the directory outer and the directories inner inside it.
 func MakeDirs(disk vfs.FS, outer string, inner ...string) error {
 	for _, dir := range inner {
 		if err := disk.MkdirAll(dir, 0o700); err != nil {
@@ -203,7 +203,7 @@ func MakeDirs(disk vfs.FS, outer string, inner ...string) error {
 	return nil
 }
 
-// Empty removes the files of a folder: tables that no checkpoint finished.
+// Empty removes the files in a directory, such as the tables of an unfinished checkpoint.
 func Empty(disk vfs.FS, dir string) error {
 	names, err := disk.List(dir)
 	if err != nil {

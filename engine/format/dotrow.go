@@ -46,7 +46,7 @@ func DecodeLog(d causal.Dot, name, value []byte) (wire.LogEntry, error) {
 	return wire.LogEntry{}, fmt.Errorf("engine: %w: log entry of unknown format", ErrUnreadable)
 }
 
-// FlushEntry is the log entry of a flush, which dropped an encoded clock.
+// FlushEntry returns the log entry of a flush, given the encoded clock of the dropped dots.
 func FlushEntry(d causal.Dot, block []byte) (wire.LogEntry, error) {
 	c, err := causal.DecodeClock(block)
 	if err != nil {

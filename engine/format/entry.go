@@ -10,24 +10,23 @@ import (
 	"shoal/ring"
 )
 
-// What the body of a log record is made of. An entry is a kind (1 byte), a crc32c (4) over kind and what the sum
-// covers, and:
+// The body of a log record is a sequence of entries. An entry is a kind (1 byte), a crc32c (4 bytes), and:
 //
 //	put      name, dots | value: the sealed row, or what changed of a large collection; empty when the row was removed
 //	mark     name, dots
 //	flush    partition (2 bytes), dots (one), clock of what was dropped
 //	adopt    partition, clock taken over
 //	replica  partition, snapshot of the replica
-//	reap     name, vector that the horizon is raised over | value, as in put
-//	trim     partition, vector that the horizon is raised over
-//	join     partition, what was taken over: clock, clock of what flushes dropped, horizon
+//	reap     name, vector that the GC watermark is raised to | value, as in put
+//	trim     partition, vector that the GC watermark is raised to
+//	join     partition, what was taken over: clock, clock of what flushes dropped, GC watermark
 //	hint     name | value, as in put
 //	drop     partition, snapshot of the replica: no row before it counts
 //
-// Names, values, clocks and snapshots have their length before them, a varint that need not be minimal; dots their
-// number. The sum covers what stands
-// before the bar, all of it when there is none; a value has its own seal. So an entry can be read on its own, as the
-// log of dots does, without reading the whole record.
+// Names, values, clocks and snapshots are prefixed with their length, a varint that need not be minimal. Dots are
+// prefixed with their number. The checksum covers the kind and everything before the bar, or the whole entry if there
+// is no bar; a value has its own seal. The replication log can therefore read one entry without reading the whole
+// record.
 const (
 	EntryPut     = 1
 	EntryMark    = 2
@@ -41,10 +40,10 @@ const (
 	EntryDrop    = 10
 )
 
-// EntryHeader is the length of kind and sum, bytes.
+// EntryHeader is the size of the kind and the checksum, in bytes.
 const EntryHeader = 5
 
-// Entry is a decoded one. It aliases what it was decoded from, and dots is reused by the next decode into it.
+// Entry is a decoded entry. It aliases its input, and the next Decode reuses Dots.
 type Entry struct {
 	Kind      byte
 	Partition ring.Partition
@@ -54,7 +53,7 @@ type Entry struct {
 	Block     []byte // value, clock, vector or snapshot
 }
 
-// ErrEntry answers bytes that are no entry.
+// ErrEntry is returned for bytes that are not a valid entry.
 var ErrEntry = errors.New("malformed log entry")
 
 func appendDots(b []byte, dots []causal.Dot) []byte {
@@ -66,10 +65,10 @@ func appendDots(b []byte, dots []causal.Dot) []byte {
 	return b
 }
 
-// BeginEntry appends the head of an entry; endEntry fills in the sum of what was appended since.
+// BeginEntry appends the header of an entry. EndEntry fills in the checksum of what was appended since.
 func BeginEntry(b []byte, kind byte) []byte { return append(b, kind, 0, 0, 0, 0) }
 
-// EndEntry fills in the sum of the entry at an offset: see BeginEntry.
+// EndEntry fills in the checksum of the entry at an offset; see BeginEntry.
 func EndEntry(b []byte, at int) {
 	binary.LittleEndian.PutUint32(b[at+1:], entrySum(b[at], b[at+EntryHeader:]))
 }
@@ -89,7 +88,7 @@ func AppendNamed(b []byte, kind byte, name []byte, dots []causal.Dot) []byte {
 	return b
 }
 
-// AppendReaped appends a reap up to its value.
+// AppendReaped appends a garbage-collection (reap) entry, up to its value.
 func AppendReaped(b, name []byte, over causal.Vector) []byte {
 	at := len(b)
 	b = BeginEntry(b, EntryReap)
@@ -112,8 +111,8 @@ func AppendBlocked(b []byte, kind byte, p ring.Partition, dots []causal.Dot, blo
 	return b
 }
 
-// Decode reads the entry at the front of b and returns what follows it. With whole unset it needs no more of a put
-// than comes before its value.
+// Decode reads the entry at the front of b and returns the remaining bytes. Unless whole is set, it stops before the
+// value, which b then need not contain.
 func (e *Entry) Decode(b []byte, whole bool) (rest []byte, err error) {
 	if len(b) < EntryHeader+2 {
 		return nil, ErrEntry
@@ -181,7 +180,7 @@ func (e *Entry) takeDots(b []byte) ([]byte, error) {
 	return b, nil
 }
 
-// AppendRowValue appends a sealed row behind its length, which takes width bytes.
+// AppendRowValue appends a sealed row with a length prefix of width bytes.
 func AppendRowValue(b, name []byte, row causal.Row, width int) (out, value []byte) {
 	head := len(b) + width
 	b = causal.GrowBytes(b, width+SealSize)
@@ -195,7 +194,7 @@ func AppendRowValue(b, name []byte, row causal.Row, width int) (out, value []byt
 // UvarintSize is the length of x as a varint, bytes.
 func UvarintSize(x uint64) int { return (bits.Len64(x|1) + 6) / 7 }
 
-// putUvarint fills all of b with x, which must fit, as an unsigned varint. It may be longer than it need be.
+// putUvarint fills all of b with x, which must fit, as an unsigned varint. The encoding need not be minimal.
 func putUvarint(b []byte, x uint64) {
 	last := len(b) - 1
 	for i := range last {
@@ -205,7 +204,7 @@ func putUvarint(b []byte, x uint64) {
 	b[last] = byte(x)
 }
 
-// AppendBlock appends bytes behind their length.
+// AppendBlock appends bytes with a length prefix.
 func AppendBlock(b, block []byte) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(block))), block...)
 }

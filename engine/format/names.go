@@ -11,7 +11,7 @@ import (
 
 // Keyspaces: the first byte of every key. The values are part of the stored format: append, never renumber.
 const (
-	spaceMeta    = 0x01 // name: what the store keeps of itself
+	spaceMeta    = 0x01 // name: the store's own metadata
 	SpaceReplica = 0x02 // partition: snapshot of the replica
 	SpaceLog     = 0x03 // partition | actor | seq: a processed dot
 	SpaceData    = 0x04 // partition | slot | hash | key | kind ...: rows, in the order of ring.Cursor
@@ -37,25 +37,25 @@ func AppendSlot(b []byte, space byte, p ring.Partition, slot ring.Slot) []byte {
 	return binary.BigEndian.AppendUint16(b, uint16(slot))
 }
 
-// AppendCursor appends the beginning of the names of rows at a place, below every name at a later one.
+// AppendCursor appends the common prefix of the row names at a cursor. It sorts below every name at a later cursor.
 func AppendCursor(b []byte, p ring.Partition, at ring.Cursor) []byte {
 	h := at.Hash()
 	return append(AppendSlot(b, SpaceData, p, at.Slot()), byte(h>>32), byte(h>>24), byte(h>>16), byte(h>>8), byte(h))
 }
 
-// CursorOf is the place of a row by its name.
+// CursorOf returns the cursor of a row, given its name.
 func CursorOf(name []byte) ring.Cursor {
 	return ring.CursorAt(SlotOfRow(name)) | ring.Cursor(name[KeyAt-5])<<32 |
 		ring.Cursor(binary.BigEndian.Uint32(name[KeyAt-4:]))
 }
 
-// A key stands in a row's name between these.
+// In a row's name, the key has KeyAt bytes before it and KeyEnd bytes after it.
 const (
 	KeyAt  = 1 + 2 + 2 + 5
 	KeyEnd = 3
 )
 
-// AppendRow appends the name of the row that holds the key's container.
+// AppendRow appends the name of a key's row.
 func AppendRow(b []byte, ref wire.Ref) []byte {
 	b = AppendCursor(b, ref.Partition, ring.CursorOf(ref.Slot, ref.Key))
 	for key := ref.Key; ; {
@@ -70,7 +70,7 @@ func AppendRow(b []byte, ref wire.Ref) []byte {
 	return append(b, escape, terminator, rowContainer)
 }
 
-// ParseRow takes a row's name apart. ok is false for names of another kind. The key is a copy.
+// ParseRow parses a row's name. ok is false for names of another kind. The key is a copy.
 func ParseRow(name []byte) (ref wire.Ref, ok bool) {
 	return ParseRowInto(make([]byte, 0, len(name)), name)
 }
@@ -83,8 +83,8 @@ func ParseRowInto(buf, name []byte) (ref wire.Ref, ok bool) {
 	return ParseEscaped(buf, name)
 }
 
-// ParseEscaped takes a name of any keyspace that has partition, slot and key apart, and appends the key to buf, which
-// is empty. ok is false for names of another form.
+// ParseEscaped parses a name from any keyspace that has a partition, slot and key. It appends the key to buf, which
+// must be empty. ok is false for names of another form.
 func ParseEscaped(buf, name []byte) (ref wire.Ref, ok bool) {
 	if len(name) < KeyAt+KeyEnd {
 		return wire.Ref{}, false
@@ -130,7 +130,7 @@ func AppendDot(b []byte, p ring.Partition, d causal.Dot) []byte {
 	return binary.BigEndian.AppendUint64(b, d.Seq)
 }
 
-// ParseDot takes the name of a log entry apart.
+// ParseDot parses the name of a log entry.
 func ParseDot(name []byte) (causal.Dot, bool) {
 	if len(name) != 19 || name[0] != SpaceLog {
 		return causal.Dot{}, false
@@ -140,7 +140,7 @@ func ParseDot(name []byte) (causal.Dot, bool) {
 	}, true
 }
 
-// AppendMeta appends the name of what the store keeps of itself.
+// AppendMeta appends the name of one of the store's own metadata values.
 func AppendMeta(b []byte, key string) []byte { return append(append(b, spaceMeta), key...) }
 
 // After returns the least name above every name with the prefix. No prefix here is all 0xFF.

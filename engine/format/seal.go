@@ -8,14 +8,14 @@ import (
 	"shoal/internal/causal"
 )
 
-// A stored value is a seal and a payload: format (1 byte), crc32c (4 bytes, big endian) over format, name and
-// payload, payload. The name is in the sum so that a row under a wrong name fails too.
+// A stored value is a seal followed by a payload. The seal is a format (1 byte) and a crc32c (4 bytes, big endian) over
+// the format, name and payload. The checksum covers the name, so a row under the wrong name fails it too.
 const (
 	sealFormat = 1
 	SealSize   = 5
 )
 
-// ErrUnreadable is wrapped by every answer about bytes that fail their checksum or do not decode.
+// ErrUnreadable is wrapped by every error about bytes that fail their checksum or cannot be decoded.
 var ErrUnreadable = causal.ErrUnreadable
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -27,13 +27,13 @@ func sum(name, payload []byte) uint32 {
 	return crc32.Update(c, castagnoli, payload)
 }
 
-// Seal fills the first sealSize bytes of value, whose payload follows them.
+// Seal fills the first SealSize bytes of value, whose payload follows them.
 func Seal(name, value []byte) {
 	value[0] = sealFormat
 	binary.BigEndian.PutUint32(value[1:], sum(name, value[SealSize:]))
 }
 
-// Sealed is a row as a sealed value.
+// Sealed encodes a row as a sealed value.
 func Sealed(name []byte, row causal.Row) []byte {
 	value := row.Append(make([]byte, SealSize, SealSize+row.Size()))
 	Seal(name, value)

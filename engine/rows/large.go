@@ -8,17 +8,16 @@ import (
 	"shoal/internal/causal"
 )
 
-// A large collection in memory is not in a slab but an object beside them: a container with Elements, which shares with
-// the one before it all pages but those that a write touched. In the slab a record stands for it, whose value is a
-// number. So tables, orders, lists of what to spill and reclaiming treat it as any other row, and nothing costs what
-// the collection holds.
+// largeRows holds the large collections in memory. Each is an object outside the slabs: a row with Elements, which
+// shares all pages with its predecessor except those that a write touched. The slab has a placeholder record whose
+// value is the object's index. Tables, orders, spill lists and reclamation therefore treat it like any other row, and
+// no operation costs in proportion to the collection's size.
 //
-// The log has a difference for each write, where one will do, and the record's segment is then that of the oldest write
-// that Pebble lacks: behind it, the log has all of the differences, but may have the whole nowhere. So a checkpoint
-// that takes the row takes it as it is at that moment, newer than the checkpoint's mark. A difference that such a row
-// has already changes nothing when Open replays it.
+// Where possible, a write logs only a delta. The record's segment is then that of the oldest write that Pebble lacks:
+// from there on the log has every delta, but perhaps no full state. A checkpoint therefore writes the row's current
+// state, which is newer than its mark. Replaying a delta that the row already includes changes nothing.
 //
-// The numbers of what is gone are used again, the objects never: a copy of the list is a still picture.
+// Indexes are reused but objects never are, so a copy of the list is a snapshot.
 type largeRows struct {
 	list   []*largeRow
 	free   []uint32
@@ -28,19 +27,20 @@ type largeRows struct {
 
 type largeRow struct {
 	row    causal.Row    // never changed
-	vector [1]causal.Dot // room for the usual one
-	taken  bool          // a checkpoint has it, and this is not written again since
+	vector [1]causal.Dot // inline storage for the usual vector of one dot
+	taken  bool          // a checkpoint has gathered it, and it was not written since
 }
 
-// LargeLeast is how many elements a collection has that is kept so; one that has less than half of it is not any more.
-// A write to a smaller one sends and logs all of it, which from about 15 elements on costs more than to change a tree.
+// LargeLeast is the number of elements from which a collection is stored as a large one. It reverts below half that
+// number. A write to a smaller collection sends and logs all of it, which from about 15 elements costs more than
+// updating a tree.
 const LargeLeast = 24
 
-// standIn is the first byte of a value that stands for a large collection, where others have sealFormat. It is never on
-// the disk.
-const standIn = 0xFF
+// placeholderTag is the first byte of a placeholder for a large collection, where other values have their seal format.
+// It never reaches the disk.
+const placeholderTag = 0xFF
 
-// add keeps a container and returns the value of the record that stands for it, which is good until the next one.
+// add stores a row and returns the value of its placeholder record, which is valid until the next call.
 func (x *largeRows) add(row causal.Row) []byte {
 	n := uint32(len(x.list))
 	if last := len(x.free) - 1; last >= 0 {
@@ -52,20 +52,20 @@ func (x *largeRows) add(row causal.Row) []byte {
 	l.row.Vector = slices.Clip(append(l.vector[:0], row.Vector...))
 	x.list[n] = l
 	x.memory += int64(row.Elements.Memory())
-	x.stand[0] = standIn
+	x.stand[0] = placeholderTag
 	binary.BigEndian.PutUint32(x.stand[1:], n)
 	return x.stand[:]
 }
 
-// of is what a value stands for, nil when it is a row itself, or none.
+// of returns the large collection that a placeholder refers to, or nil for any other value.
 func (x *largeRows) of(value []byte) *largeRow {
-	if len(value) != format.SealSize || value[0] != standIn {
+	if len(value) != format.SealSize || value[0] != placeholderTag {
 		return nil
 	}
 	return x.list[binary.BigEndian.Uint32(value[1:])]
 }
 
-// drop lets go of what a value stands for, if it does.
+// drop releases the large collection that a value refers to, if any.
 func (x *largeRows) drop(value []byte) {
 	if l := x.of(value); l != nil {
 		n := binary.BigEndian.Uint32(value[1:])
@@ -74,10 +74,10 @@ func (x *largeRows) drop(value []byte) {
 	}
 }
 
-// still is a picture of the rows for who looks at records later.
+// still returns a snapshot of the rows, for resolving placeholders later.
 func (x *largeRows) still() largeRows { return largeRows{list: slices.Clone(x.list)} }
 
-// decode returns the container of a value of the slabs or of Pebble. Without an arena it is the caller's to keep.
+// decode returns the row for a value from the slabs or from Pebble. Without an arena, the caller may keep it.
 func (x *largeRows) decode(a *causal.Arena, value []byte) (causal.Row, error) {
 	if l := x.of(value); l != nil {
 		return l.row, nil
@@ -85,7 +85,7 @@ func (x *largeRows) decode(a *causal.Arena, value []byte) (causal.Row, error) {
 	return a.Decode(value[format.SealSize:])
 }
 
-// size is the length of a sealed value, or what counts as that for the row that it stands for.
+// size returns the length of a sealed value, or the equivalent for the collection behind a placeholder.
 func (x *largeRows) size(value []byte) int {
 	if l := x.of(value); l != nil {
 		return StoredSize(l.row, value) + format.SealSize
@@ -93,7 +93,7 @@ func (x *largeRows) size(value []byte) int {
 	return len(value)
 }
 
-// StoredSize is how many bytes count for a row whose sealed value this is.
+// StoredSize returns the bytes that a row counts for, given its sealed value.
 func StoredSize(row causal.Row, value []byte) int {
 	if row.Elements != nil {
 		return row.Elements.Size()
@@ -101,21 +101,21 @@ func StoredSize(row causal.Row, value []byte) int {
 	return len(value) - format.SealSize
 }
 
-// form is the form in which rows are kept: a collection of at least so many elements as a large one.
+// form decides the stored form of rows: a collection of at least largeLeast elements is stored as a large one.
 type form struct{ largeLeast int }
 
-// Formed is a row in the form in which it is kept.
+// Formed converts a row to its stored form.
 func (m form) Formed(row causal.Row) causal.Row {
 	return row.Grown(m.largeLeast).Shrunk(m.largeLeast)
 }
 
-// MayBeLarge is false for nearly all rows, which Formed would leave as they are.
+// MayBeLarge is a cheap check that is false for almost all rows that Formed would leave unchanged.
 func (m form) MayBeLarge(row *causal.Row) bool {
 	return row.Elements != nil || len(row.Versions) >= m.largeLeast
 }
 
-// Follow returns what the log needs to have of a row that was Formed and is about to be written, and the segment behind
-// which it then has all that Pebble lacks of the row.
+// Follow returns what to log for a Formed row that is about to be written (a delta or the full state), and the segment
+// from which the log then has everything that Pebble lacks of the row.
 func (m *Memory) Follow(r *Part, name []byte, row causal.Row) (logged causal.Row, segment uint32) {
 	rec, err := m.Find(r, name)
 	if err != nil || !rec.Present() {
@@ -132,8 +132,8 @@ func (m *Memory) Follow(r *Part, name []byte, row causal.Row) (logged causal.Row
 	return difference, m.FirstWrite(rec)
 }
 
-// FirstWrite is the segment of the oldest write of a row that the sorted store lacks, when a difference is written to
-// it now; of a row that is no large collection it is the present one.
+// FirstWrite returns the segment of the row's oldest write that the sorted store lacks, assuming that a delta is
+// written now. For a row that is not a large collection, that is the current segment.
 func (m *Memory) FirstWrite(rec Record) uint32 {
 	old, segment := m.slabs.large.of(rec.Value()), rec.segment()
 	if old != nil && !old.taken && segment > m.spilled {
@@ -142,8 +142,8 @@ func (m *Memory) FirstWrite(rec Record) uint32 {
 	return m.segment
 }
 
-// detached is a large collection as it is kept: without its difference, and with nothing that others may change or use
-// again but its vector, which add copies.
+// detached prepares a large collection for storage. The result has no delta and shares no mutable or reusable memory
+// except its vector, which add copies.
 func detached(row causal.Row) causal.Row {
 	row = row.Settled()
 	row.Versions = slices.Clone(row.Versions)

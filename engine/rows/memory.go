@@ -13,8 +13,8 @@ import (
 	"shoal/ring"
 )
 
-// Memory is the rows of all partitions: those used last, and all that the sorted store does not have yet, in memory;
-// the others are read from there.
+// Memory gives access to the rows of all partitions. It holds the recently used rows and all rows that the sorted store
+// does not have yet, and reads the others from the sorted store.
 type Memory struct {
 	unspilled
 	form
@@ -26,7 +26,7 @@ type Memory struct {
 	parts     []*Part // by partition, nil: none
 	slabs     slabs
 	cellBytes int64        // of all tables
-	beside    int64        // what others take of the budget, bytes
+	external  int64        // bytes of the budget that others use
 	complete  bool         // every row is in memory
 	barren    int          // slabs emptied since a row left memory or became clean
 	evicted   atomic.Int64 // rows that left memory
@@ -36,7 +36,7 @@ type Memory struct {
 	uses    Usage
 	last    lastFound
 	touches []touch
-	arena   causal.Arena // for containers that nobody keeps
+	arena   causal.Arena // for temporary rows
 }
 
 // Part is the rows of one partition in memory.
@@ -46,7 +46,8 @@ type Part struct {
 	order *Order // nil: nobody reads ranges
 }
 
-// New is empty. It may take most bytes; collections with at least so many elements are kept as large ones.
+// New returns an empty Memory with a budget of most bytes. Collections of at least largeLeast elements are stored as
+// large ones.
 func New(sorted *sorted.Store, now func() int64, most int64, largeLeast int) *Memory {
 	m := &Memory{sorted: sorted, now: now, most: most, form: form{largeLeast}}
 	m.uses.m, m.Orders.m, m.Orders.sorting = m, m, orderPerTurn
@@ -60,7 +61,7 @@ func (m *Memory) part(p ring.Partition) *Part {
 	return nil
 }
 
-// Part is the rows of a partition; it is there from then on.
+// Part returns the rows of a partition, creating the Part if necessary.
 func (m *Memory) Part(p ring.Partition) *Part {
 	if n := int(p) + 1 - len(m.parts); n > 0 {
 		m.parts = append(m.parts, make([]*Part, n)...)
@@ -80,10 +81,10 @@ func (m *Memory) Complete() bool { return m.complete }
 // SetComplete says whether every row is in memory.
 func (m *Memory) SetComplete(yes bool) { m.complete = yes }
 
-// Beside says what others take of the budget, bytes.
-func (m *Memory) Beside(bytes int64) { m.beside = bytes }
+// Beside sets how many bytes of the budget others use.
+func (m *Memory) Beside(bytes int64) { m.external = bytes }
 
-// Evicted is how many rows left memory. Safe for concurrent use.
+// Evicted returns the number of evicted rows. It is safe for concurrent use.
 func (m *Memory) Evicted() int64 { return m.evicted.Load() }
 
 // Name is the name of a row, valid until the next call.
@@ -91,11 +92,11 @@ func (m *Memory) Name(ref wire.Ref) []byte {
 	return m.names.of(ref)
 }
 
-// Touch brings the rows of a batch towards the processor, all at once: their cache misses overlap. Call it before
-// Row or Put of many keys. It answers nothing and may be left out.
+// Touch prefetches the rows of a batch, so that their cache misses overlap. It is an optional optimization before
+// reading or writing many keys.
 //
-// Four passes, because a wait for memory only overlaps with the next one if little is computed, and no branch guessed
-// wrong, between them: where each row's cell is, then the cells, where each row is, then the rows.
+// Cache misses overlap only if there is little computation and no mispredicted branch between them. Hence four passes:
+// locate the cells, load them, locate the rows, load them.
 func (m *Memory) Touch(refs []wire.Ref) {
 	list := m.touches[:0]
 	m.names.reset()
@@ -126,7 +127,7 @@ func (m *Memory) Touch(refs []wire.Ref) {
 	}
 	for i := range list {
 		if b, last := list[i].record, len(list[i].record)-1; last >= 0 {
-			sink += uint32(b[0] + b[min(64, last)] + b[min(128, last)] + b[min(192, last)]) // lines of the cache
+			sink += uint32(b[0] + b[min(64, last)] + b[min(128, last)] + b[min(192, last)]) // one byte per cache line
 		}
 	}
 	clear(list)
@@ -142,11 +143,11 @@ type touch struct {
 	record []byte // and what follows it in its slab; nil: not found
 }
 
-// touchCells is how far from its home a row's cell is looked for.
+// touchCells is how many cells Touch probes from a row's home position.
 const touchCells = 32
 
-// lastFound remembers where the row of the last look-up is: what was read is mostly written next. It is forgotten when
-// any table changes, but not when a record moves, because then its cell stays where it is.
+// lastFound caches the last lookup, because a row that was read is usually written next. It is invalidated when any
+// table changes, but not when a record moves, because its cell stays in place.
 type lastFound struct {
 	known bool
 	name  []byte
@@ -171,7 +172,7 @@ func (m *Memory) look(r *Part, name []byte) (hash uint32, cell int) {
 // Present reports whether there is a row; a nil record is none.
 func (r Record) Present() bool { return r != nil && binary.LittleEndian.Uint32(r[4:]) > 0 }
 
-// Find returns the record of a row, from memory or from Pebble, which then enters memory. nil: nothing is known.
+// Find returns the record of a row from memory, loading it from Pebble if necessary. It returns nil for an unknown row.
 func (m *Memory) Find(r *Part, name []byte) (Record, error) {
 	hash, i := m.look(r, name)
 	if i >= 0 {
@@ -196,14 +197,14 @@ func (m *Memory) Find(r *Part, name []byte) (Record, error) {
 	return m.admit(r, hash, name, value, c), nil
 }
 
-// ScratchDecode decodes a sealed value, or what stands for one, to a container that is forgotten before the next call.
+// ScratchDecode decodes a sealed value or a placeholder. The row is valid until the next call.
 func (m *Memory) ScratchDecode(value []byte) (causal.Row, error) {
 	m.arena.Reset()
 	return m.slabs.large.decode(&m.arena, value)
 }
 
-// Unpack decodes a sealed value of the log or of Pebble, whose bytes are used again, to a container in the form in
-// which it is to be kept. It is forgotten before the next call unless it is large.
+// Unpack decodes a sealed value from the log or Pebble into its stored form. The caller may reuse the value's bytes.
+// Unless the row is large, it is valid only until the next call.
 func (m *Memory) Unpack(value []byte) (causal.Row, error) {
 	if causal.IsLarge(value[format.SealSize:]) {
 		return causal.DecodeRow(bytes.Clone(value[format.SealSize:]))
@@ -212,15 +213,15 @@ func (m *Memory) Unpack(value []byte) (causal.Row, error) {
 	return c.Grown(m.largeLeast), err
 }
 
-// Decode decodes the value of a record. Without an arena the container is the caller's to keep.
+// Decode decodes the value of a record. Without an arena, the caller may keep the row.
 func (m *Memory) Decode(a *causal.Arena, value []byte) (causal.Row, error) {
 	return m.slabs.large.decode(a, value)
 }
 
-// Size is the length of a sealed value, or what counts as that for the large collection that it stands for.
+// Size returns the length of a sealed value, or the equivalent for the collection behind a placeholder.
 func (m *Memory) Size(value []byte) int { return m.slabs.large.size(value) }
 
-// Peek is the record of a row that is in memory, also one that stands for a deletion; nil: there is none.
+// Peek returns the record of a row in memory, which may be a deletion, or nil if there is none.
 func (m *Memory) Peek(r *Part, name []byte) Record {
 	i := r.find(&m.slabs, hashOf(name), name)
 	if i < 0 {
@@ -229,7 +230,7 @@ func (m *Memory) Peek(r *Part, name []byte) Record {
 	return m.slabs.at(r.cells[i].slab, r.cells[i].off)
 }
 
-// admit puts a row that is in Pebble into memory; Unpack returned c.
+// admit puts a row from Pebble into memory. c is the result of Unpack.
 func (m *Memory) admit(r *Part, hash uint32, name, value []byte, c causal.Row) Record {
 	flags := plainFlag(c)
 	if c.Elements != nil {
@@ -249,7 +250,7 @@ func (m *Memory) insert(r *Part, c Cell) {
 	m.cellBytes += int64(len(r.cells)-before) * cellSize
 }
 
-// Offer takes a row of the sorted store into memory if there is room; Unpack returned c.
+// Offer puts a row from the sorted store into memory if the budget allows. c is the result of Unpack.
 func (m *Memory) Offer(r *Part, name, value []byte, c causal.Row) {
 	if m.overBudget() {
 		m.complete = false
@@ -258,8 +259,8 @@ func (m *Memory) Offer(r *Part, name, value []byte, c causal.Row) {
 	}
 }
 
-// Put puts a row of the current tick into memory, in the place of the old record if there is one. value is its sealed
-// value; segment is the one behind which the log has all that the sorted store lacks of the row: see Follow.
+// Put puts a row of the current tick into memory, replacing any old record. value is its sealed value. From segment on,
+// the log has everything that the sorted store lacks of the row; see Follow.
 func (m *Memory) Put(r *Part, name []byte, row causal.Row, value []byte, segment uint32) {
 	flags := plainFlag(row)
 	if row.Elements != nil {
@@ -271,8 +272,8 @@ func (m *Memory) Put(r *Part, name []byte, row causal.Row, value []byte, segment
 // Remove notes that a row is deleted in the current tick.
 func (m *Memory) Remove(r *Part, name []byte) { m.write(r, name, nil, 0, m.segment) }
 
-// write puts a value into memory, which may be empty. seg is the segment behind which the log has all that Pebble lacks
-// of the row: the present one, or that of the old record.
+// write puts a value, which may be empty, into memory. From segment seg on, the log has everything that Pebble lacks of
+// the row. It is the current segment or that of the old record.
 func (m *Memory) write(r *Part, name, value []byte, flags byte, seg uint32) {
 	hash, i := m.look(r, name)
 	use := m.uses.first()
@@ -309,7 +310,7 @@ func (m *Memory) Drop(r *Part) {
 	m.last.known = false
 }
 
-// Forget forgets a row: what the sorted store has of it is the row from now on.
+// Forget removes a row from memory, so that the sorted store's copy becomes the row.
 func (m *Memory) Forget(r *Part, name []byte) {
 	if i := r.find(&m.slabs, hashOf(name), name); i >= 0 {
 		m.slabs.release(r.cells[i].slab, r.cells[i].off)
@@ -325,7 +326,7 @@ func (m *Memory) Corrupt(r *Part, name []byte) {
 		return
 	}
 	if m.slabs.large.of(rec.Value()) != nil {
-		rec.Value()[0] ^= 4 // else it would stand for another
+		rec.Value()[0] ^= 4 // flipping the index would refer to another collection
 	} else {
 		rec[len(rec)-1] ^= 4
 	}

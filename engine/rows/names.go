@@ -7,15 +7,15 @@ import (
 	"shoal/internal/wire"
 )
 
-// rowNames remembers the names of the rows that a batch touches. They are asked for next, mostly in the same order and
-// more than once, and a name costs more to make than to recognise: a hash of the key stands in it.
+// rowNames caches the names of the rows in a batch. They are requested next, mostly in the same order and more than
+// once, and a name is cheaper to recognize than to build, because it contains a hash of the key.
 type rowNames struct {
 	buf  []byte
-	list [][]byte // those in which nothing is escaped
+	list [][]byte // the names that need no escaping
 	at   int      // of the name that was asked for last
 }
 
-// namesAhead is how many names are looked through: those of operations that were forwarded are not asked for.
+// namesAhead is how many names a lookup searches, to skip those of forwarded operations, which are never requested.
 const namesAhead = 12
 
 func (x *rowNames) reset() { x.buf, x.list, x.at = x.buf[:0], x.list[:0], 0 }

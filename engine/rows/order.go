@@ -7,20 +7,19 @@ import (
 	"github.com/google/btree"
 )
 
-// Order is the rows of a partition in memory sorted by name, for whoever reads the partition range by range: each range
-// costs what it shows, and not a look at every row. There is one only while ranges are read. It is made a slice at a
-// time, in the order of the table, so that no range holds anybody up, and follows every change of the table from its
-// beginning.
+// Order is a sorted index of a partition's rows in memory, so that reading a range costs only the rows in it. It exists
+// only while ranges are being read. It is built incrementally, in table order, so that no request stalls the node, and
+// it tracks every change to the table from the start.
 type Order struct {
 	m    *Memory
 	part *Part
 	tree *btree.BTreeG[place]
-	from []byte // the name that the place 0 stands for, to look for one
+	from []byte // search key, represented by the zero place
 	next uint64 // rows whose hash is below it are in the tree
 	used int64  // by the clock of Options.Now, ms
 }
 
-// place is where a record lies.
+// place is the location of a record.
 type place struct{ slab, off uint32 }
 
 const (
@@ -31,7 +30,7 @@ const (
 	orderDegree  = 32
 )
 
-// Orders are those that there are.
+// Orders is the set of existing orders.
 type Orders struct {
 	m       *Memory
 	all     []*Order
@@ -39,7 +38,7 @@ type Orders struct {
 	ranged  int // rows that were looked at to show them
 }
 
-// Of is the order of a partition, nil while it is being made.
+// Of returns the order of a partition, or nil while it is still being built.
 func (x *Orders) Of(r *Part) *Order {
 	m := x.m
 	o := r.order
@@ -72,22 +71,22 @@ func (o *Order) nameAt(at place) []byte {
 	return o.m.slabs.at(at.slab, at.off).Name()
 }
 
-// put adds a row, or notes where its record is now. The old record must still be there. A nil order is none.
+// put adds a row or updates the location of its record. The old record must still exist. A nil order is ignored.
 func (o *Order) put(c Cell) {
 	if o != nil {
 		o.tree.ReplaceOrInsert(place{c.slab, c.off})
 	}
 }
 
-// remove takes a row out whose record is still there.
+// remove removes a row, whose record must still exist.
 func (o *Order) remove(c Cell) {
 	if o != nil {
 		o.tree.Delete(place{c.slab, c.off})
 	}
 }
 
-// between returns the first limit records with a name in [from, to), in order, and the name up to which they are all
-// there are.
+// between returns, in order, the first limit records with a name in [from, to), and the name up to which that list is
+// complete.
 func (o *Order) between(from, to []byte, limit int) (out []Record, upTo []byte) {
 	m := o.m
 	o.from = from
@@ -108,8 +107,9 @@ func (o *Order) between(from, to []byte, limit int) (out []Record, upTo []byte) 
 	return out, append(bytes.Clone(out[limit-1].Name()), 0)
 }
 
-// Show calls fn with the rows that have a name in [from, to), in order, those of the sorted store too, until it answers
-// false: whole says that it never did. It looks at limit rows in memory at most, and answers up to where it came.
+// Show calls fn, in order, with the rows in memory and in the sorted store whose names are in [from, to), until fn
+// returns false. whole reports that it never did. Show examines at most limit rows in memory and returns how far it
+// got.
 func (o *Order) Show(
 	from, to []byte, limit int, fn func(name, value []byte, err error) bool,
 ) (upTo []byte, whole bool, err error) {
@@ -131,8 +131,8 @@ func (o *Order) Show(
 	return upTo, whole, nil
 }
 
-// End notes that somebody has read it to its end: each write pays for it, and others mostly read another partition
-// next.
+// End records that a reader has reached the end, so that the order is dropped sooner. Every write pays for it, and
+// readers usually move on to another partition.
 func (o *Order) End() { o.used = o.m.now() - orderKept + orderLeft }
 
 // Drop forgets the order of a partition; the next range makes it again.
@@ -153,7 +153,7 @@ func (x *Orders) MaySort() bool { return x.sorting > 0 }
 // SortNow lets so many rows be sorted before the next turn.
 func (x *Orders) SortNow(rows int) { x.sorting = rows }
 
-// tend lets the next rows be sorted, and drops orders that nobody has asked for lately.
+// tend renews the sorting budget and drops orders that have not been used recently.
 func (x *Orders) tend(now int64) {
 	x.sorting = orderPerTurn
 	for i := len(x.all) - 1; i >= 0; i-- {

@@ -2,18 +2,18 @@ package rows
 
 import "shoal/engine/format"
 
-// Reclaiming copies the live records of one slab after the other to the slab being filled and gives the old ones up:
-// when too much of what the slabs hold is garbage, and when memory is over its budget. In the second case a row that
-// is in Pebble as it is, and was not used since the hand last passed, is not copied: it leaves memory.
+// Reclamation copies the live records of one slab at a time to the current slab and frees the old one. It runs when the
+// slabs hold too much garbage, or when memory is over budget. In the second case, it evicts instead of copying any row
+// that is unchanged in Pebble and was not used since the previous pass.
 //
-// How much is too much follows from what memory costs. While half of the budget is free, the slabs may hold four times
-// what is live: a slab has then lost nearly all of its rows when its turn comes, or all of them, and copying costs next
-// to nothing. Above that they may hold twice what is live. So the slabs hold at most
+// The tolerated garbage depends on memory pressure. While half of the budget is free, the slabs may hold four times the
+// live data: a slab then has few or no live rows left when its turn comes, so copying is almost free. Beyond that they
+// may hold twice the live data. So the slabs hold at most
 //
 //	max(reclaimFloor, min(4 * live, half of the budget), 2 * live)
 //
-// and what one tick adds, since reclaiming goes on at the pace of writing; rows that were never written again hold no
-// garbage at all.
+// plus what one tick adds, because reclamation keeps pace with writes. Rows that are never rewritten produce no
+// garbage.
 
 const (
 	reclaimPerWork = 3 // records looked at per row written
@@ -21,23 +21,23 @@ const (
 	reclaimFloor   = 4 << 20 // bytes below which garbage does not matter
 )
 
-// Used is what memory takes, and others beside it, bytes.
+// Used returns the bytes of the budget in use, including those reported by Beside.
 func (m *Memory) Used() int64 {
-	return m.slabs.held + m.slabs.large.memory + m.cellBytes + m.Orders.bytes() + m.beside
+	return m.slabs.held + m.slabs.large.memory + m.cellBytes + m.Orders.bytes() + m.external
 }
 
-// Tend is for now and then: it looks at the clock, and lets orders be made, and go.
+// Tend must be called periodically. It reads the clock, and lets orders be built and expire.
 func (m *Memory) Tend() {
 	m.uses.now = m.now()
 	m.Orders.tend(m.uses.now)
 }
 
-// Reclaim does what is due for so much work: rows and dots that were written.
+// Reclaim reclaims memory in proportion to work, the number of rows and dots written.
 func (m *Memory) Reclaim(work int) { m.reclaim(reclaimPerWork * work) }
 
 func (m *Memory) overBudget() bool { return m.Used() > m.most }
 
-// reclaim looks at up to limit records if there is reason to.
+// reclaim examines up to limit records, if memory needs reclaiming.
 func (m *Memory) reclaim(limit int) {
 	for limit > 0 {
 		if m.slabs.emptying == 0 && !m.pickSlab() {
@@ -47,7 +47,7 @@ func (m *Memory) reclaim(limit int) {
 	}
 }
 
-// wasteful reports whether so much of the slabs is garbage that it must go.
+// wasteful reports whether the slabs hold too much garbage.
 func (m *Memory) wasteful() bool {
 	x := &m.slabs
 	if x.held < reclaimFloor {
@@ -59,11 +59,12 @@ func (m *Memory) wasteful() bool {
 	return x.live <= x.held/2
 }
 
-// pickSlab chooses the next slab to empty: the next of the clock over budget, else the one with the most garbage.
+// pickSlab chooses the next slab to empty: when over budget, the next in CLOCK order, otherwise the one with the most
+// garbage.
 func (m *Memory) pickSlab() bool {
 	x := &m.slabs
 	if over := m.overBudget(); over && m.barren < len(x.all) {
-		// records that stand for most of what there is may all be in the slab that is being filled
+		// Large collections dominate memory, and their placeholders may all be in the current slab.
 		if x.large.memory > x.held {
 			x.head = 0
 		}
@@ -93,7 +94,7 @@ func (m *Memory) pickSlab() bool {
 	return best != 0
 }
 
-// emptySlab goes on with the slab and returns what is left of limit.
+// emptySlab continues emptying the chosen slab and returns what is left of limit.
 func (m *Memory) emptySlab(limit int) int {
 	x := &m.slabs
 	for ; limit > 0; limit-- {
@@ -111,7 +112,7 @@ func (m *Memory) emptySlab(limit int) int {
 }
 
 func (m *Memory) moveRecord(rec Record, id, off uint32) {
-	if rec.has(flagGarbage) { // seen without a look at its table, which would be a cache miss
+	if rec.has(flagGarbage) { // avoids a table lookup, which would be a cache miss
 		return
 	}
 	name := rec.Name()

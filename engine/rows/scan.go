@@ -9,10 +9,10 @@ import (
 	"shoal/internal/causal"
 )
 
-// Scan calls fn with the rows that have a name in [from, to), in order, until it answers false: as they were when it
-// began, so that fn may write. Containers are the caller's to keep, in the form in which they are kept. A row that
-// cannot be read has its err; an error means that blocks could not be read, and rows may be missing. It looks at every
-// row of the partition in memory.
+// Scan calls fn, in order, with the rows whose names are in [from, to), until fn returns false. It sees a snapshot
+// taken at the start, so fn may write. Rows are in their stored form, and the caller may keep them. An unreadable row
+// is passed with its error. A returned error means that blocks could not be read, so rows may be missing. Scan examines
+// all of the partition's rows in memory.
 func (m *Memory) Scan(r *Part, from, to []byte, fn func(name []byte, row causal.Row, err error) bool) error {
 	memory, large := m.between(r, from, to), m.slabs.large.still()
 	show := func(name, value []byte, err error) bool {
@@ -36,7 +36,7 @@ func (m *Memory) Scan(r *Part, from, to []byte, fn func(name []byte, row causal.
 	return m.merge(memory, from, to, show)
 }
 
-// between returns the records in memory with a name in [from, to), in order, also those that stand for a deletion.
+// between returns, in order, the records in memory whose names are in [from, to), including deletions.
 func (m *Memory) between(r *Part, from, to []byte) []Record {
 	var out []Record
 	for _, c := range r.cells {
@@ -52,7 +52,7 @@ func (m *Memory) between(r *Part, from, to []byte) []Record {
 	return out
 }
 
-// merge walks memory and Pebble together. A row in memory stands for the one in Pebble.
+// merge iterates over memory and Pebble together. A row in memory overrides the one in Pebble.
 func (m *Memory) merge(memory []Record, from, to []byte, show func(name, value []byte, err error) bool) error {
 	going := true
 	upTo := func(name []byte) (same bool) { // name nil: to the end
@@ -84,11 +84,11 @@ func (m *Memory) merge(memory []Record, from, to []byte, show func(name, value [
 	return err
 }
 
-// AllSlices is where Slice has come to the end.
+// AllSlices is the position that Slice returns at the end.
 const AllSlices = allHashes
 
-// Slice returns about n records of a partition, from a place on, and the next place, AllSlices at the end. The
-// partition may change between two calls: rows that are there all the time are in one of the slices.
+// Slice returns about n records of a partition, starting at a position, and the next position (AllSlices at the end).
+// The partition may change between calls: a row that exists throughout is in one of the slices.
 func (m *Memory) Slice(r *Part, from uint64, n int) (out []Record, next uint64) {
 	cells, next := r.slice(from, min(n, walkAhead))
 	m.slabs.touch(cells)
@@ -98,8 +98,8 @@ func (m *Memory) Slice(r *Part, from uint64, n int) (out []Record, next uint64) 
 	return out, next
 }
 
-// From calls fn with records of a partition from a random place on, until it answers false or so many places were
-// looked at.
+// From calls fn with a partition's records, starting at a random cell, until fn returns false or looks cells were
+// examined.
 func (m *Memory) From(r *Part, random uint64, looks int, fn func(rec Record) bool) {
 	if r.n == 0 {
 		return
@@ -112,10 +112,10 @@ func (m *Memory) From(r *Part, random uint64, looks int, fn func(rec Record) boo
 	}
 }
 
-// walkAhead is how many rows are touched together.
+// walkAhead is how many rows are prefetched together.
 const walkAhead = 32
 
-// touch brings the rows of a few cells towards the processor together, so that the waits for memory overlap.
+// touch prefetches the rows of a few cells, so that their cache misses overlap.
 func (m *slabs) touch(cells []Cell) {
 	sink := m.sink
 	for _, c := range cells {

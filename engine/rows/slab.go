@@ -8,14 +8,14 @@ import (
 	"shoal/internal/causal"
 )
 
-// Rows in memory lie in slabs, as records: header, name, sealed value. A record is written once and never changed but
-// for its header's flags, and a slab is only appended to; when enough of a slab is garbage its rows are copied on and
-// the slab is left to the collector. So what a read hands out may alias a slab for as long as anybody likes, and the
-// collector sees a few pointers per megabyte rather than several per row.
+// Rows in memory are stored in slabs, as records: header, name, sealed value. A record is immutable except for its
+// header's flags and access statistic, and a slab is append-only. When enough of a slab is garbage, its live rows are
+// copied elsewhere and Go's garbage collector frees it. The result of a read may therefore alias a slab indefinitely,
+// and the collector sees a few pointers per megabyte rather than several per row.
 //
-// header: name length (4 bytes), value length (4), segment of the log that holds the row's last write (4), flags (1),
-// when or how often the row was used (3; see uses.go), little endian. A value of no bytes says that there is no row: it
-// stands for a row deleted since the last spill. Other values that are no rows stand for large collections (large.go).
+// The header is little endian: name length (4 bytes), value length (4), log segment of the row's last write (4), flags
+// (1), access statistic (3; see uses.go). An empty value marks a row that was deleted since the last checkpoint. A
+// value can also be a placeholder for a large collection (large.go).
 const (
 	recordHeader = 16
 	slabBytes    = 256 << 10
@@ -47,7 +47,7 @@ func (r Record) Value() []byte {
 	return v[:len(v):len(v)]
 }
 
-// Container is the encoded container, without its seal.
+// Container returns the encoded row, without its seal.
 func (r Record) Container() []byte { return r.Value()[format.SealSize:] }
 
 // Plain reports whether the row holds one value that does not expire.
@@ -67,7 +67,7 @@ type slab struct {
 	buf  []byte // length: what is filled
 	live int    // bytes of records that a table points to
 
-	oldest uint32 // no record in it is of a segment before
+	oldest uint32 // lower bound on the segments of its records
 }
 
 // slabs are all slabs. Number 0 is never used: it marks an empty cell of a table.
@@ -77,14 +77,14 @@ type slabs struct {
 	head  uint32 // the one being filled, 0: none
 	large largeRows
 
-	sink uint32 // keeps reads alive that only fetch lines of the cache
+	sink uint32 // keeps the compiler from eliminating prefetch reads
 
 	held int64 // bytes allocated
 	live int64 // bytes of live records
 
-	hand     uint32 // of the clock: where reclaiming over budget goes on
+	hand     uint32 // CLOCK hand: where eviction continues
 	emptying uint32 // the slab being emptied, 0: none
-	emptied  int    // bytes of it
+	emptied  int    // bytes of that slab already processed
 }
 
 // at returns the record at an offset.
@@ -153,17 +153,17 @@ func (m *slabs) unlive(id uint32, size int) {
 	m.live -= int64(size)
 }
 
-// drop gives a slab up. Nothing points into it but what was handed out.
+// drop frees a slab. Only data returned by earlier reads may still point into it.
 func (m *slabs) drop(id uint32) {
 	m.held -= int64(cap(m.all[id].buf))
 	m.all[id] = slab{}
 	m.free = append(m.free, id)
 }
 
-// IsPlain reports whether a row is a usual one: see Record.Plain.
+// IsPlain reports whether a row is of the common kind; see Record.Plain.
 func IsPlain(row causal.Row) bool { return plainFlag(row) != 0 }
 
-// plainFlag is flagPlain for the usual row, one value that does not expire, or nothing but elements of which none does.
+// plainFlag returns flagPlain for the common kind of row: one value, or only elements, without a TTL.
 func plainFlag(c causal.Row) byte {
 	for i := range c.Versions {
 		if v := &c.Versions[i]; v.Kind == causal.KindTombstone || v.Expiry != 0 || i > 0 && !v.Kind.Element() {

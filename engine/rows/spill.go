@@ -9,29 +9,30 @@ import (
 	"shoal/ring"
 )
 
-// dirtyRows are the rows that a segment was the first to be written in since they were clean or last in another.
+// dirtyRows lists the rows whose record was assigned to a segment. A row is listed once, however often it is rewritten
+// in that segment.
 type dirtyRows struct {
 	segment uint32
 	rows    []rowID
 }
 
-// rowID finds a row in memory, or a few others with the same hash.
+// rowID identifies a row in memory, along with any others that have the same hash.
 type rowID struct {
 	hash uint32
 	p    ring.Partition
 }
 
-// unspilled knows which rows the log has and the sorted store lacks.
+// unspilled tracks the rows that are in the log but not yet in the sorted store.
 type unspilled struct {
-	segment uint32      // of the log that is written
+	segment uint32      // current log segment
 	dirty   []dirtyRows // per live segment
 	spilled uint32      // segments up to it are in the sorted store
 }
 
-// Segment is the one of the log that is written.
+// Segment returns the current log segment.
 func (x *unspilled) Segment() uint32 { return x.segment }
 
-// BeginSegment says that the log goes on in a new segment.
+// BeginSegment records that the log has rotated to a new segment.
 func (x *unspilled) BeginSegment(num uint32) {
 	x.segment = num
 	x.dirty = append(x.dirty, dirtyRows{segment: num})
@@ -40,25 +41,25 @@ func (x *unspilled) BeginSegment(num uint32) {
 // SpilledTo is the segment up to which the sorted store has all rows.
 func (x *unspilled) SpilledTo() uint32 { return x.spilled }
 
-// Clean reports whether the sorted store has a record as it is.
+// Clean reports whether the sorted store has the record's current value.
 func (x *unspilled) Clean(rec Record) bool { return rec.segment() <= x.spilled }
 
-// note notes a row that was written for the first time in the present segment.
+// note records a row's first write in the current segment.
 func (x *unspilled) note(id rowID) {
 	d := &x.dirty[len(x.dirty)-1]
 	d.rows = append(d.rows, id)
 }
 
-// Spill is the rows whose last write lies in segments that are to be given back. The single caller gathers them, a few
-// at a time: slices of slabs, no copies. Then they may be read beside it.
+// Spill holds the rows whose last write is in the segments that a checkpoint will recycle. The store's caller gathers
+// them a few at a time, as slices of slabs rather than copies. Another goroutine may then read them.
 type Spill struct {
 	lists    []dirtyRows
 	list, at int // how far gathering has come
 	rows     []Record
-	large    map[string]causal.Row // those that rows stand for, as they were when they were gathered
+	large    map[string]causal.Row // large collections behind placeholders, as of when they were gathered
 }
 
-// Spill begins with the segments up to one.
+// Spill starts a Spill of the segments up to through.
 func (x *unspilled) Spill(through uint32) Spill {
 	out := Spill{large: map[string]causal.Row{}}
 	for _, d := range x.dirty {
@@ -69,7 +70,7 @@ func (x *unspilled) Spill(through uint32) Spill {
 	return out
 }
 
-// Gather collects up to limit rows; done says that all are.
+// Gather collects up to limit rows and reports whether all have been collected.
 func (m *Memory) Gather(x *Spill, limit int) (done bool) {
 	for ; x.list < len(x.lists); x.list, x.at = x.list+1, 0 {
 		l := &x.lists[x.list]
@@ -87,7 +88,7 @@ func (m *Memory) Gather(x *Spill, limit int) (done bool) {
 	return true
 }
 
-// gatherAhead is how many rows have their waits for memory overlap: see Touch.
+// gatherAhead is how many rows are prefetched together; see Touch.
 const gatherAhead = 32
 
 func (m *Memory) touchHomes(ids []rowID) {
@@ -107,7 +108,7 @@ func (m *Memory) gatherRow(x *Spill, segment uint32, id rowID) {
 	}
 	mask := len(t.cells) - 1
 	for i := int(id.hash >> t.shift); t.cells[i].slab != 0; i = (i + 1) & mask {
-		// Most rows were written again since, which their slab tells without a wait for the record's memory.
+		// Most rows were rewritten since. The slab reveals that without a cache miss on the record.
 		if c := t.cells[i]; c.hash == id.hash && m.slabs.all[c.slab].oldest <= segment {
 			if rec := m.slabs.at(c.slab, c.off); rec.segment() == segment {
 				x.rows = append(x.rows, rec)
@@ -141,7 +142,7 @@ func (x *Spill) Show(fn func(name, value []byte)) {
 	}
 }
 
-// Spilled says that the sorted store has all rows of the segments up to one.
+// Spilled records that the sorted store has all rows of the segments up to through.
 func (m *Memory) Spilled(through uint32) {
 	m.spilled, m.barren = through, 0
 	for len(m.dirty) > 0 && m.dirty[0].segment <= through {

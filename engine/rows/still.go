@@ -2,8 +2,8 @@ package rows
 
 import "shoal/internal/causal"
 
-// Still is a still picture of the rows of a partition in memory: records do not change, so that it has no copies. It
-// keeps memory alive until it is dropped.
+// Still is a snapshot of a partition's rows in memory. Records are immutable, so it does not copy them. It pins their
+// memory while it is referenced.
 type Still struct {
 	m     *Memory
 	frame slabs
@@ -11,14 +11,14 @@ type Still struct {
 	at    int
 }
 
-// Still takes the picture.
+// Still takes a snapshot of a partition.
 func (m *Memory) Still(r *Part) *Still {
 	x := &Still{m: m, table: table{cells: append([]Cell(nil), r.cells...), n: r.n, shift: r.shift}}
 	x.frame.all, x.frame.large = append(x.frame.all, m.slabs.all...), m.slabs.large.still()
 	return x
 }
 
-// Next is the next row, with the place where it was; a nil record: there are no more.
+// Next returns the next record and its location, or a nil record at the end.
 func (x *Still) Next() (rec Record, at Cell) {
 	for ; x.at < len(x.table.cells); x.at++ {
 		if x.at%walkAhead == 0 {
@@ -36,7 +36,7 @@ func (x *Still) Next() (rec Record, at Cell) {
 	return nil, Cell{}
 }
 
-// touch brings the next rows towards the processor together, so that the waits for memory overlap.
+// touch prefetches the next rows, so that their cache misses overlap.
 func (x *Still) touch() {
 	sink := x.m.slabs.sink
 	for _, c := range x.table.cells[x.at:min(len(x.table.cells), x.at+walkAhead)] {
@@ -48,29 +48,29 @@ func (x *Still) touch() {
 	x.m.slabs.sink = sink
 }
 
-// Has reports whether the picture has a row, or its deletion.
+// Has reports whether the snapshot has a row or its deletion.
 func (x *Still) Has(name []byte) bool { return x.table.find(&x.frame, hashOf(name), name) >= 0 }
 
-// Size is memory.Size for a value of the picture.
+// Size is Memory.Size for a value from the snapshot.
 func (x *Still) Size(value []byte) int { return x.frame.large.size(value) }
 
-// IsLarge reports whether a value stands for a large collection, which has no seal.
+// IsLarge reports whether a value is a placeholder for a large collection, which has no seal.
 func (x *Still) IsLarge(value []byte) bool { return x.frame.large.of(value) != nil }
 
-// Decode is memory.Decode for a value of the picture, or of the sorted store.
+// Decode is Memory.Decode for a value from the snapshot or the sorted store.
 func (x *Still) Decode(a *causal.Arena, value []byte) (causal.Row, error) {
 	return x.frame.large.decode(a, value)
 }
 
-// Discard takes a record out of memory whose bytes there changed by themselves, if it is still there: what the sorted
-// store has is the row from now on.
+// Discard removes a corrupt record from memory and reports whether it was still there. The sorted store's copy becomes
+// the row.
 func (m *Memory) Discard(r *Part, at Cell, rec Record) (there bool) {
 	i := r.findAt(at.hash, at.slab, at.off)
 	if i < 0 {
 		return false
 	}
 	m.complete, m.last.known = false, false
-	m.Orders.Drop(r) // its name may be what is damaged
+	m.Orders.Drop(r) // the name itself may be corrupt
 	rec[12] |= flagGarbage
 	r.remove(i)
 	m.slabs.unlive(at.slab, len(rec))

@@ -8,16 +8,16 @@ import (
 	"shoal/engine/format"
 )
 
-// table finds the rows of one partition in memory: open addressing, linear probing, the upper bits of the hash are
-// the home. The hash is kept, so growing reads no row. One table per partition keeps growing short and lets a scan
-// look at its own partition alone.
+// table is a hash table of one partition's rows in memory, with open addressing and linear probing. The upper bits of
+// the hash give the home cell. Hashes are stored, so growing reads no rows. One table per partition keeps resizes short
+// and lets a scan visit only its own partition.
 type table struct {
 	cells []Cell
 	n     int
 	shift uint8 // 32 - log2(len(cells))
 }
 
-// Cell is where a record lies: its slab, the offset there, and the hash of its name.
+// Cell locates a record: its slab, its offset and the hash of its name.
 type Cell struct{ hash, slab, off uint32 } // slab 0: empty
 
 const (
@@ -25,11 +25,11 @@ const (
 	cellSize   = 12 // bytes
 )
 
-// hashSeed is of this process: nobody outside can choose keys that all meet in one place. It is odd.
+// hashSeed is an odd random number per process, so that clients cannot choose keys that collide.
 var hashSeed = maphash.Comparable(maphash.MakeSeed(), 0) | 1
 
-// hashOf hashes a row's name. Slot and hash of the key stand in it: they need only be multiplied with something
-// unknown.
+// hashOf hashes a row's name. The name already contains the slot and a hash of the key, so multiplying them by the seed
+// is enough.
 func hashOf(name []byte) uint32 {
 	return uint32(binary.BigEndian.Uint64(name[format.KeyAt-8:]) * hashSeed >> 32)
 }
@@ -104,8 +104,8 @@ func (t *table) grow() {
 // allHashes is above every hash.
 const allHashes = 1 << 32
 
-// slice returns the cells whose hashes begin at from, about n of them, and the hash at which the next slice begins. It
-// may be called on while the table changes: rows that are there all the time are in one of the slices.
+// slice returns about n cells, starting at hash from, and the hash at which the next slice starts. The table may change
+// between calls: a row that exists throughout is in one of the slices.
 func (t *table) slice(from uint64, n int) (out []Cell, next uint64) {
 	if t.n == 0 {
 		return nil, allHashes
@@ -121,7 +121,7 @@ func (t *table) slice(from uint64, n int) (out []Cell, next uint64) {
 	return out, uint64(last) << t.shift
 }
 
-// remove empties a cell and moves those back that its being full had pushed on.
+// remove empties a cell and shifts back the cells that it had displaced.
 func (t *table) remove(i int) {
 	t.n--
 	mask := len(t.cells) - 1

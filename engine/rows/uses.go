@@ -6,28 +6,26 @@ import (
 	"shoal/internal/wire"
 )
 
-// Uses is what is remembered of the use of rows, so that those which are needed least can be found. It is Redis's: 24
-// bits a row, in the header of its record, so that a row which has left memory is remembered as one that was not used
-// for long.
+// Uses selects the access statistic that is kept per row, to choose rows for eviction. As in Redis, it takes 24 bits
+// per row. They are in the record's header, so a row that has left memory counts as long unused.
 type Uses uint8
 
-// What can be remembered. NoUses costs nothing.
+// The available statistics. NoUses costs nothing.
 const (
 	NoUses  Uses = iota
-	LastUse      // the second of the last one, modulo 2^24
-	// how often: 16 bits for the minute of the last one, 8 for a counter that grows ever more slowly and falls by one a
-	// minute
+	LastUse      // LRU: time of the last use in seconds, modulo 2^24
+	// LFU: 16 bits for the minute of the last use, and 8 for a logarithmic counter that decays by one per minute
 	UseRate
 )
 
-// uses is what a record says.
+// uses is the statistic stored in a record.
 type uses uint32
 
 func (r Record) uses() uses { return uses(binary.LittleEndian.Uint32(r[12:]) >> 8) }
 
 func (r Record) setUses(u uses) { r[13], r[14], r[15] = byte(u), byte(u>>8), byte(u>>16) }
 
-// Usage remembers.
+// Usage maintains the access statistics.
 type Usage struct {
 	kept   Uses
 	now    int64 // unix ms, as of the last Maintain
@@ -38,7 +36,7 @@ type Usage struct {
 	m *Memory
 }
 
-// Redis's parameters: lfu-log-factor, lfu-decay-time (minutes), and what a new key begins with.
+// Redis's parameters: lfu-log-factor, and the initial and maximum counter. lfu-decay-time is one minute.
 const (
 	rateSlows = 10
 	RateFirst = 5
@@ -48,7 +46,7 @@ const (
 func (x *Usage) seconds() uses { return uses(x.now/1000) & 0xffffff }
 func (x *Usage) minutes() uses { return uses(x.now/60_000) & 0xffff }
 
-// first is what a new row begins with.
+// first returns the initial statistic of a new row.
 func (x *Usage) first() uses {
 	switch x.kept {
 	case LastUse:
@@ -59,7 +57,7 @@ func (x *Usage) first() uses {
 	return 0
 }
 
-// note notes a use. It writes only what has changed, so that reading does not dirty the processor's cache all the time.
+// note records a use. It writes only if the value changes, so that reads do not keep dirtying cache lines.
 func (x *Usage) note(r Record) {
 	if x.overlooks {
 		return
@@ -78,12 +76,12 @@ func (x *Usage) note(r Record) {
 	}
 }
 
-// rate is the counter as it is by now.
+// rate returns the counter after decay.
 func (x *Usage) rate(u uses) int {
 	return max(0, int(u&0xff)-int((x.minutes()-u>>8)&0xffff))
 }
 
-// idle says how little a row is needed: the more the less.
+// idle ranks a row for eviction: higher means less used.
 func (x *Usage) idle(u uses) int64 {
 	switch x.kept {
 	case LastUse:
@@ -101,21 +99,20 @@ func (m *Memory) Use(rec Record) {
 	}
 }
 
-// Idle says how little a record is needed: the more the less.
+// Idle ranks a record for eviction: higher means less used.
 func (m *Memory) Idle(rec Record) int64 { return m.uses.idle(rec.uses()) }
 
-// Usage is what callers ask and say of the use of rows.
+// Usage returns the access statistics.
 func (m *Memory) Usage() *Usage { return &m.uses }
 
-// Remember begins to remember something else. What is known is not translated: it is right when rows have been used for
-// a while.
+// Remember switches to another statistic. Existing values are not converted; they become accurate as rows are used.
 func (x *Usage) Remember(u Uses) { x.kept, x.now = u, x.m.now() }
 
-// Overlook says whether rows that are read from now on are not used by that.
+// Overlook sets whether subsequent reads are excluded from the statistics.
 func (x *Usage) Overlook(yes bool) { x.overlooks = yes }
 
-// UseOf is what is remembered of a key: the seconds since its last use, or with UseRate how often it was used, a
-// counter of 8 bits. ok is false when nothing is, since the key is not in memory or nothing is remembered.
+// UseOf returns a key's statistic: the seconds since its last use or, with UseRate, its 8-bit frequency counter. ok is
+// false if the key is not in memory or no statistic is kept.
 func (x *Usage) UseOf(ref wire.Ref) (n int, ok bool) {
 	rec := x.record(ref)
 	switch {
@@ -127,7 +124,7 @@ func (x *Usage) UseOf(ref wire.Ref) (n int, ok bool) {
 	return int((x.seconds() - rec.uses()) & 0xffffff), true
 }
 
-// SetUse makes what UseOf answers n, if something is remembered.
+// SetUse sets the value that UseOf returns, if a statistic is kept.
 func (x *Usage) SetUse(ref wire.Ref, n int) {
 	rec := x.record(ref)
 	switch {
@@ -139,7 +136,7 @@ func (x *Usage) SetUse(ref wire.Ref, n int) {
 	}
 }
 
-// record is the record of a key whose use is remembered, nil: there is none.
+// record returns the record of a key, or nil if it is not in memory or no statistic is kept.
 func (x *Usage) record(ref wire.Ref) Record {
 	r := x.m.part(ref.Partition)
 	if r == nil || x.kept == NoUses {

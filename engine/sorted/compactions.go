@@ -7,15 +7,15 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// compactions lets Pebble compact as much at once as it says that it may, like its own scheduler. That one wakes every
-// 100 ms, for ever, to see whether more has become allowed; this one only while a compaction waits for that.
+// compactions is a scheduler that, like Pebble's own, runs as many compactions at once as Pebble allows. Pebble's wakes
+// every 100 ms to check whether more are allowed; this one does so only while a compaction is waiting.
 type compactions struct {
 	db   pebble.DBForCompaction
-	turn sync.Mutex // held while the database is asked and told; never taken by what it calls with its own locks held
+	turn sync.Mutex // held while calling the database; never taken by callbacks that run under its locks
 
 	mu      sync.Mutex // guards what follows; no call is made with it
 	running int
-	waits   bool // one was refused, or more than one, and may wait still
+	waits   bool // a compaction was refused and may still be waiting
 	over    bool
 	again   *time.Timer
 }
@@ -24,14 +24,14 @@ const lookAgain = 100 * time.Millisecond
 
 var _ pebble.CompactionScheduler = (*compactions)(nil)
 
-// Register begins.
+// Register starts the scheduler.
 func (c *compactions) Register(_ int, db pebble.DBForCompaction) {
 	c.db = db
 	c.again = time.AfterFunc(time.Hour, c.grant)
 	c.again.Stop()
 }
 
-// Unregister ends, when the database is not being called any more.
+// Unregister stops the scheduler and waits for its calls into the database to return.
 func (c *compactions) Unregister() {
 	c.mu.Lock()
 	c.over = true
@@ -41,7 +41,7 @@ func (c *compactions) Unregister() {
 	defer c.turn.Unlock()
 }
 
-// TrySchedule answers whether a compaction may begin at once.
+// TrySchedule reports whether a compaction may start now.
 func (c *compactions) TrySchedule() (bool, pebble.CompactionGrantHandle) {
 	if c.begin(true) {
 		return true, c
@@ -58,7 +58,7 @@ func (c *compactions) UpdateGetAllowedWithoutPermission() {
 	}
 }
 
-// begin counts one more as running, if that is allowed. Else, if one waits, it is looked for again.
+// begin counts one more running compaction, if allowed. Otherwise it schedules a retry if one is waiting.
 func (c *compactions) begin(waits bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -75,7 +75,7 @@ func (c *compactions) begin(waits bool) bool {
 	return false
 }
 
-// end takes that back. waits: others may.
+// end undoes begin. waits says whether other compactions may be waiting.
 func (c *compactions) end(waits bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -83,7 +83,7 @@ func (c *compactions) end(waits bool) {
 	c.waits = waits
 }
 
-// grant begins those that wait, as many as may run.
+// grant starts as many waiting compactions as are allowed.
 func (c *compactions) grant() {
 	c.turn.Lock()
 	defer c.turn.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 )
 
-const memtableBytes = 1 << 20 // nothing is ever written to it: tables are taken in whole
+const memtableBytes = 1 << 20 // never written to: tables are ingested directly
 
 // pebbleFormat is the format of Pebble's files in every release so far. Pebble irreversibly upgrades a directory to the
 // version it is opened with, so raising this locks out earlier releases and needs a new data directory format.
@@ -29,7 +29,7 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 		Logger:                pebbleLog{x},
 		EventListener: &pebble.EventListener{
 			BackgroundError: func(err error) { x.log.Error("background flush or compaction failed", "error", err) },
-			// Left unset, Pebble ends the process. The read that met it answers ErrUnreadable instead.
+			// Without this handler, Pebble exits the process. With it, the read returns ErrUnreadable.
 			DataCorruption: func(info pebble.DataCorruptionInfo) {
 				x.Damage.Count()
 				if _, due := x.corruptLog.Due(time.Minute); due {
@@ -41,15 +41,14 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 	o.Experimental.CompactionScheduler = &compactions{}
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
-		// A block ends before a value that does not fit, however little is in it. By default it must be nearly full for
-		// that: then a value of dozens of megabytes stands in one block with the keys before it, and each look at those
-		// reads it.
+		// End a block before a value that does not fit, however empty the block is. By default it must be almost full,
+		// so a value of dozens of megabytes would share a block with the preceding keys and be read with each of them.
 		o.Levels[i].BlockSizeThreshold = 1
 	}
 	return o
 }
 
-// pebbleLog turns Pebble's fatal errors into ours and keeps its chatter for debugging.
+// pebbleLog stops the store on Pebble's fatal errors, logs its other errors and discards the rest.
 type pebbleLog struct{ x *Store }
 
 func (l pebbleLog) Infof(format string, args ...any) {}

@@ -22,10 +22,10 @@ import (
 type Store struct {
 	fs     *files.FS
 	dir    string
-	spill  string // folder for tables being made
+	spill  string // directory for tables being built
 	log    *slog.Logger
 	fatal  func(error)
-	Damage damage
+	Damage corruption
 
 	lock       *pebble.Lock
 	DB         *pebble.DB // nil: closed
@@ -35,29 +35,29 @@ type Store struct {
 	corruptLog loglimit.Limit
 }
 
-// New is the sorted store in a folder, not open; its tables are made in another. fatal is told of an error after
-// which nothing more may be written.
+// New returns an unopened sorted store in dir, which builds its tables in spill. fatal is called with any error after
+// which nothing may be written.
 func New(fs *files.FS, dir, spill string, log *slog.Logger, fatal func(error)) *Store {
 	return &Store{fs: fs, dir: dir, spill: spill, log: log, fatal: fatal}
 }
 
-// ErrClosed answers a call that came too late.
+// ErrClosed is returned by calls on a closed store.
 var ErrClosed = errors.New("engine: the store is closed")
 
-// Lock keeps other processes out of the store whose folder is named.
-func (x *Store) Lock(folder string) error {
+// Lock keeps other processes out of the store. dataDir names the data directory in errors.
+func (x *Store) Lock(dataDir string) error {
 	lock, err := pebble.LockDirectory(x.dir, x.fs)
 	if err != nil {
 		if path := (*fs.PathError)(nil); errors.Is(err, fs.ErrPermission) || errors.As(err, &path) {
-			return fmt.Errorf("engine: data directory %s cannot be locked: %w", folder, err)
+			return fmt.Errorf("engine: data directory %s cannot be locked: %w", dataDir, err)
 		}
-		return fmt.Errorf("engine: data directory %s is in use by another process (%w)", folder, err)
+		return fmt.Errorf("engine: data directory %s is in use by another process (%w)", dataDir, err)
 	}
 	x.lock = lock
 	return nil
 }
 
-// Open opens the store, with so many bytes for blocks and so many tables open at once (0: a default). It is locked.
+// Open opens the locked store, with a block cache of cacheBytes and at most openTables open tables (0: the default).
 func (x *Store) Open(cacheBytes int64, openTables int) error {
 	if err := files.Empty(x.fs, x.spill); err != nil {
 		return err
@@ -96,7 +96,7 @@ func (x *Store) Close() error {
 	return err
 }
 
-// Unlock lets others have the folder.
+// Unlock releases the directory lock.
 func (x *Store) Unlock() error {
 	if x.lock == nil {
 		return nil
@@ -106,7 +106,7 @@ func (x *Store) Unlock() error {
 	return err
 }
 
-// Iter walks names in [from, to). What it says of damage is to be given to unreadable.
+// Iter returns an iterator over the names in [from, to). Pass its errors through Unreadable.
 func (x *Store) Iter(from, to []byte) (*pebble.Iterator, error) {
 	it, err := x.DB.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
 	if err != nil {
@@ -125,7 +125,7 @@ func (x *Store) MayHave(from, to []byte) bool {
 	return errors.Join(it.Error(), it.Close()) != nil || found
 }
 
-// DiskBytes is what its files take.
+// DiskBytes returns the size of the store's files.
 func (x *Store) DiskBytes() int64 { return int64(x.DB.Metrics().DiskSpaceUsage()) }
 
 // Load returns the sealed value of a row in Pebble, verified, nil when there is none. It is valid until the next load.
@@ -155,17 +155,17 @@ func (x *Store) Load(name []byte) ([]byte, error) {
 	return x.value, nil
 }
 
-// Scan walks the rows of one partition in Pebble in [from, to); from begins with a slot. Values are sealed and
-// verified, and valid during the call only. At a block that cannot be read it goes on with the next slot, and takes
-// longer and longer steps while it meets nothing else, so that a damaged index costs a few tries and not one per slot.
+// Scan iterates over the rows of one partition in [from, to); from must begin with a slot. Values are sealed, verified
+// and valid only during the call. After an unreadable block it continues with the next slot, doubling the step while it
+// finds nothing readable, so a corrupt index costs a few attempts instead of one per slot.
 func (x *Store) Scan(from, to []byte, fn func(name, value []byte, err error) bool) error {
 	var skipped error
 	for step := 1; ; step *= 2 {
-		last, progress, err := x.scanUntilDamage(from, to, fn)
+		last, progress, err := x.scanUntilCorrupt(from, to, fn)
 		if err == nil {
 			return skipped
 		}
-		skipped = err // the last stands for all
+		skipped = err // only the last error is returned
 		if progress {
 			step = 1
 		}
@@ -180,8 +180,8 @@ func (x *Store) Scan(from, to []byte, fn func(name, value []byte, err error) boo
 	}
 }
 
-// scanUntilDamage scans from..to and answers the error it met and the last name before that.
-func (x *Store) scanUntilDamage(
+// scanUntilCorrupt scans [from, to) and returns the first error, with the last name before it.
+func (x *Store) scanUntilCorrupt(
 	from, to []byte, fn func(name, value []byte, err error) bool,
 ) (last []byte, progress bool, err error) {
 	last = append(make([]byte, 0, 64), from...)
@@ -220,7 +220,7 @@ func (x *Store) scanUntilDamage(
 	return last, progress, err
 }
 
-// Unreadable marks errors of Pebble that mean damaged bytes.
+// Unreadable wraps a Pebble error, adding ErrUnreadable if it indicates corruption.
 func Unreadable(err error) error {
 	if IsCorrupt(err) {
 		return fmt.Errorf("engine: %w: %w", format.ErrUnreadable, err)

@@ -26,13 +26,13 @@ type tables struct {
 	err   error
 }
 
-// NewTables begins none yet. room fails when the disk has not so many bytes for the next; no table is begun any more
-// when stop is closed. There must be no others under way.
+// NewTables returns a builder of tables. Before each table it calls room, which must fail if the disk lacks that many
+// bytes. It starts no table once stop is closed. Only one builder may be active at a time.
 func (x *Store) NewTables(room func(int64) error, stop <-chan struct{}) *tables {
 	return &tables{x: x, room: room, stop: stop}
 }
 
-// Any reports whether a table is under way.
+// Any reports whether a table is being built.
 func (t *tables) Any() bool { return t.open != nil }
 
 // Set adds a key. An empty value deletes it.
@@ -53,7 +53,7 @@ func (t *tables) Set(name, value []byte) {
 	}
 }
 
-// Erase deletes a range of keys: what was there before, and nothing that the same tables bring.
+// Erase deletes a range of existing keys. It does not affect keys set in the same tables.
 func (t *tables) Erase(from, to []byte) {
 	if t.err == nil && t.open == nil {
 		t.begin()
@@ -85,7 +85,7 @@ func (t *tables) begin() {
 	t.open = sstable.NewWriter(objstorageprovider.NewFileWritable(f), x.tables)
 }
 
-// End ends the table under way.
+// End finishes the current table.
 func (t *tables) End() {
 	if t.open == nil {
 		return
@@ -95,7 +95,7 @@ func (t *tables) End() {
 	t.open, t.size = nil, 0
 }
 
-// Ingest makes all tables part of Pebble in one step, durably. After an error nothing is.
+// Ingest adds all tables to Pebble, atomically and durably. After an error, none is added.
 func (t *tables) Ingest() error {
 	t.End()
 	if t.err == nil && len(t.paths) > 0 {

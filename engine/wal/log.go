@@ -18,18 +18,18 @@ type segment struct {
 	at    int64    // bytes used
 	last  uint64   // sequence of its last record
 	dirty bool     // under Log.mu: has bytes that were not fsynced
-	scant bool     // made of the reserve, without room of its own: see openSpare
+	scant bool     // created from the disk reserve, without preallocation; see openSpare
 }
 
-// Log is the log: a row of segments of which the last is written. The single caller appends, rotates and recycles;
-// fsyncs may come from anywhere.
+// Log is the write-ahead log: a sequence of segments, of which the last is being written. One goroutine appends,
+// rotates and recycles; any goroutine may fsync.
 //
-// Nothing waits for the disk under mu. Fsyncs come one at a time (syncing), older segments first. A segment is given
-// back only after a spill that began with an fsync of all of it, so none is closed while it is being fsynced.
+// No disk I/O happens under mu. Fsyncs run one at a time (syncing), older segments first. A segment is recycled only
+// after a checkpoint that began by fsyncing all of it, so none is closed during an fsync.
 type Log struct {
 	fs      *files.FS
 	dir     string
-	size    int64 // a segment is left when it has grown to this, bytes
+	size    int64 // size at which the log rotates, bytes
 	limit   int64 // all full segments together, bytes
 	reserve uint64
 	fail    func(error)
@@ -38,18 +38,18 @@ type Log struct {
 	synced   atomic.Uint64 // highest sequence known to be on the disk
 	syncs    atomic.Int64
 	taken    atomic.Int64 // of all live segments
-	spilling atomic.Bool  // segments are about to be given back
+	spilling atomic.Bool  // segments are about to be recycled
 
 	mu   sync.Mutex
 	live []*segment // oldest first
 
-	syncing chan struct{} // held by who fsyncs
-	lost    error         // under syncing: a failed fsync; no later one says that those bytes are on the disk
+	syncing chan struct{} // semaphore held during an fsync
+	lost    error         // under syncing: a failed fsync, which all later calls also return
 	spares  spares
 }
 
-// New is the log in a folder, whose files take up to most bytes and leave reserve bytes of the disk free. It is to
-// be recovered first. fail is told of an error after which nothing more may be written.
+// New returns the log in dir. Its files take up to most bytes and leave reserve bytes of the disk free. Call Recover
+// first. fail is called with any error after which nothing may be written.
 func New(fs *files.FS, dir string, most, reserve int64, fail func(error)) *Log {
 	l := &Log{fs: fs, dir: dir, fail: fail, reserve: uint64(reserve), syncing: make(chan struct{}, 1)}
 	l.size = max(most/sizesInLog, leastSegment)
@@ -58,18 +58,18 @@ func New(fs *files.FS, dir string, most, reserve int64, fail func(error)) *Log {
 	return l
 }
 
-// The log has up to eight full segments, the one being written and the next: ten files, each with room for a quarter
-// more than a segment should hold. Together that is less than thirteen sizes.
+// The log has up to eight full segments, the current one and the next: ten files, each allocated a quarter more than
+// the segment size. That totals less than thirteen segment sizes.
 const (
 	segmentsInLog = 8
 	sizesInLog    = 13
 	leastSegment  = 64 << 10
 )
 
-// Room is what a segment's file is given on the disk.
+// Room returns the disk space allocated for a segment's file.
 func (l *Log) Room() int64 { return l.size + l.size/4 }
 
-// OnDisk is about what the log's files take: also the room that is not used yet.
+// OnDisk estimates the size of the log's files, including preallocated space.
 func (l *Log) OnDisk() (n int64) {
 	l.mu.Lock()
 	for _, s := range l.live {
@@ -83,8 +83,8 @@ func (l *Log) OnDisk() (n int64) {
 	return n + int64(len(l.spares.pool)+1)*l.Room() // and the next
 }
 
-// weight is what a full segment counts for. A short one, of a run that ended early, counts for more than its bytes, so
-// that many of them are emptied, too.
+// weight returns what a full segment counts for against the limit. A short one, from a run that ended early, counts for
+// more than its size, so that many short segments also trigger a checkpoint.
 func (l *Log) weight(s *segment) int64 { return max(s.at, l.size/8) }
 
 func (l *Log) current() *segment { return l.live[len(l.live)-1] }
@@ -95,28 +95,28 @@ func (l *Log) Seq() uint64 { return l.last }
 // Durable is the highest sequence that is known to be on the disk. Safe for concurrent use.
 func (l *Log) Durable() uint64 { return l.synced.Load() }
 
-// End is where the records of the segment that is written end, bytes.
+// End returns the offset at which the records of the current segment end.
 func (l *Log) End() int64 { return l.current().at }
 
-// Fsyncs is how many there were. Safe for concurrent use.
+// Fsyncs returns the number of fsyncs so far. It is safe for concurrent use.
 func (l *Log) Fsyncs() int64 { return l.syncs.Load() }
 
 // Bytes is what the records of all live segments take. Safe for concurrent use.
 func (l *Log) Bytes() int64 { return l.taken.Load() }
 
-// Begun reports whether there are files of a log.
+// Begun reports whether any segment file exists.
 func (l *Log) Begun() (bool, error) {
 	nums, err := List(l.fs, l.dir)
 	return len(nums) > 0, err
 }
 
-// Segments is how many segments are live, the one that is written among them.
+// Segments returns the number of live segments, including the current one.
 func (l *Log) Segments() int { return len(l.live) }
 
-// At is the number of a live segment, the oldest first, and where its records end.
+// At returns the number of the i-th oldest live segment and the offset at which its records end.
 func (l *Log) At(i int) (num uint32, end int64) { return l.live[i].num, l.live[i].at }
 
-// Segment is the number of the one that is written.
+// Segment returns the number of the current segment.
 func (l *Log) Segment() uint32 { return l.current().num }
 
 // LastFull is the number of the newest full segment, if there is one.
@@ -127,8 +127,8 @@ func (l *Log) LastFull() (num uint32, any bool) {
 	return 0, false
 }
 
-// Append writes a record, whose first HeaderSize bytes it fills in, behind the last one, with one write. After an error
-// that wraps files.ErrFull nothing has changed and the same record may be tried again.
+// Append fills in the first HeaderSize bytes of a record and appends it with one write. After an error that wraps
+// files.ErrFull, nothing has changed and the record may be retried.
 func (l *Log) Append(b []byte) (at int64, err error) {
 	s := l.current()
 	if s.at+int64(len(b)) > longestSegment {
@@ -178,13 +178,13 @@ func (l *Log) Sync() error {
 			return err
 		}
 	}
-	if upto > l.synced.Load() { // only who holds syncing writes it
+	if upto > l.synced.Load() { // written only while holding syncing
 		l.synced.Store(upto)
 	}
 	return nil
 }
 
-// Rotate goes on in a new segment if there is one ready. The old one has no more bytes added.
+// Rotate switches to the next segment if one is ready, and reports whether it did.
 func (l *Log) Rotate() bool {
 	select {
 	case s := <-l.spares.ready:
@@ -197,19 +197,20 @@ func (l *Log) Rotate() bool {
 	}
 }
 
-// Full reports whether the segment that is written is, so that the log should rotate.
+// Full reports whether the current segment is full, so that the log should rotate.
 func (l *Log) Full() bool { return l.current().at >= l.size }
 
-// Used reports whether the full segments take so many eighths of what they may.
+// Used reports whether the full segments take at least this many eighths of their limit.
 func (l *Log) Used(eighths int64) bool { return l.sealed() >= l.limit*eighths/8 }
 
-// AtLimit reports whether one more full segment would be more than there may be.
+// AtLimit reports whether one more full segment would exceed the limit.
 func (l *Log) AtLimit() bool { return l.sealed()+l.size > l.limit }
 
-// AwaitRoom says that segments are about to be given back: while the log is at its limit no next one is made.
+// AwaitRoom announces that segments are about to be recycled. Until then, no new one is created while the log is at its
+// limit.
 func (l *Log) AwaitRoom() { l.spilling.Store(true) }
 
-// Recycle gives back the segments up to a number.
+// Recycle releases the segments up to through for reuse.
 func (l *Log) Recycle(through uint32) {
 	l.spilling.Store(false)
 	defer l.spares.wake()
@@ -220,7 +221,7 @@ func (l *Log) Recycle(through uint32) {
 		l.mu.Unlock()
 		l.taken.Add(-s.at)
 		s.close()
-		if s.at > 2*l.size { // it held a large tick: used again it would keep that room for ever
+		if s.at > 2*l.size { // grown by a large tick; reusing it would keep that space forever
 			_ = l.fs.Remove(l.Path(s.num)) // else removed at the next Open
 			l.spares.wake()
 			continue
@@ -239,8 +240,8 @@ func (s *segment) close() {
 	s.write, s.read = nil, nil
 }
 
-// Read shows the records of a full segment up to an end. It answers where the first is that cannot be read, or the end.
-// Safe for concurrent use as long as the segment is not given back.
+// Read passes the records of a full segment, up to end, to show. It returns the offset of the first unreadable record,
+// or end. It is safe for concurrent use until the segment is recycled.
 func (l *Log) Read(num uint32, end int64, show func(rec *Record) error) (upTo int64, err error) {
 	f, b, err := l.readSegmentNumber(num)
 	if err == nil {
@@ -294,7 +295,8 @@ func (l *Log) Close() {
 	}
 }
 
-// Older is the newest full segment that has a quarter of the log in full ones behind it, or the oldest.
+// Older returns the newest full segment that is followed by full segments worth a quarter of the limit, or else the
+// oldest.
 func (l *Log) Older() uint32 {
 	l.mu.Lock()
 	defer l.mu.Unlock()

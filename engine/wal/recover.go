@@ -13,27 +13,27 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Mark is how far the sorted store has come: it has everything up to the last record of the segments that are done
-// with.
+// Mark says how far the sorted store has advanced: it has everything up to the last record of the checkpointed
+// segments.
 type Mark struct {
 	Through uint32 // the last of those segments
 	Seq     uint64 // of their last record
-	Needs   uint64 // the sorted store counts on the log up to here
-	Exact   bool   // needs is known
+	Needs   uint64 // the sorted store depends on the log up to this sequence
+	Exact   bool   // Needs is known
 }
 
-// Recovery is what was found in the log. Behind the mark it is read in order; it ends where the sequence does: at a
-// torn tail, which is cut, or at damage.
+// Recovery describes what was found in the log. After the mark, the log is read in order until the sequence breaks: at
+// a torn tail, which is truncated, or at corruption.
 type Recovery struct {
 	Mark
-	Corrupt bool   // the disk lost what it had promised to keep
-	Cut     bool   // there is an unfinished record behind the end
+	Corrupt bool   // the disk lost data that had been fsynced
+	Cut     bool   // an incomplete record follows the end
 	Next    uint64 // the sequence that continues the log; 0: not begun
 
-	Aside   []uint32 // segments with something behind the damage
+	Aside   []uint32 // segments with data after the corruption
 	found   []*segment
 	unused  []uint32 // files that hold nothing, to be used again
-	stray   []uint32 // files with records behind the end: to be removed before anything is written
+	stray   []uint32 // files with records after the end, to be removed before any write
 	highest uint32
 }
 
@@ -45,8 +45,8 @@ func (r *Recovery) last() *segment {
 	return r.found[len(r.found)-1]
 }
 
-// Recover reads the log from its beginning and shows each record. It changes nothing on the disk. afterStop says that
-// the last run stopped cleanly, which tears no record.
+// Recover reads the log from the beginning and passes each record to replay. It changes nothing on disk. afterStop says
+// that the previous run stopped cleanly, so no record can be torn.
 func (l *Log) Recover(m Mark, afterStop bool, replay func(segment uint32, rec *Record) error) (*Recovery, error) {
 	r := &Recovery{Mark: m, highest: m.Through}
 	if err := l.recover(r, afterStop, replay); err != nil {
@@ -68,7 +68,7 @@ func (l *Log) recover(r *Recovery, afterStop bool, replay func(segment uint32, r
 	if err != nil {
 		return err
 	}
-	var rest []uint32 // since the last segment that went on with the log
+	var rest []uint32 // segments after the last one that continued the log
 	for _, num := range nums {
 		r.highest = max(r.highest, num)
 		if num <= r.Through {
@@ -79,7 +79,7 @@ func (l *Log) recover(r *Recovery, afterStop bool, replay func(segment uint32, r
 		if err != nil {
 			return err
 		}
-		if len(r.unused) > 0 && r.unused[len(r.unused)-1] == num { // made ready and never written to: its room is kept
+		if len(r.unused) > 0 && r.unused[len(r.unused)-1] == num { // prepared but never written: keep its space
 			continue
 		}
 		if went {
@@ -100,7 +100,7 @@ func (l *Log) recover(r *Recovery, afterStop bool, replay func(segment uint32, r
 	return l.judgeEnd(r, rest, afterStop)
 }
 
-// List returns the numbers of the segments in a folder, in order, also of those that hold nothing.
+// List returns the numbers of the segments in a directory, in order, including empty ones.
 func List(disk vfs.FS, dir string) ([]uint32, error) {
 	names, err := disk.List(dir)
 	if err != nil {
@@ -128,7 +128,7 @@ func (l *Log) readSegmentNumber(num uint32) (vfs.File, []byte, error) {
 	return f, b, nil
 }
 
-// recoverSegment applies what a segment adds to the log. It answers whether it adds anything.
+// recoverSegment replays a segment and reports whether it continues the log.
 func (l *Log) recoverSegment(r *Recovery, num uint32, replay func(uint32, *Record) error) (bool, error) {
 	f, b, err := l.readSegmentNumber(num)
 	if err != nil {
@@ -136,7 +136,7 @@ func (l *Log) recoverSegment(r *Recovery, num uint32, replay func(uint32, *Recor
 	}
 	rec, ok := RecordAt(b, 0, num)
 	if ok && (r.Next != 0 && rec.Seq != r.Next || r.Next == 0 && rec.Seq > r.Mark.Seq+1) {
-		ok = false // it went on from records that did not reach the disk
+		ok = false // it follows records that did not reach the disk
 	}
 	if !ok {
 		if len(b) == 0 {
@@ -159,7 +159,7 @@ func (l *Log) recoverSegment(r *Recovery, num uint32, replay func(uint32, *Recor
 	return true, nil
 }
 
-// judgeEnd looks at what lies behind the end of the log: nothing, a torn tail, or proof that more was durable.
+// judgeEnd classifies what follows the end of the log: nothing, a torn tail, or proof that more was durable.
 func (l *Log) judgeEnd(r *Recovery, rest []uint32, afterStop bool) error {
 	from := 0
 	if n := len(r.found); n > 0 {
@@ -178,7 +178,7 @@ func (l *Log) judgeEnd(r *Recovery, rest []uint32, afterStop bool) error {
 		if lost || begun {
 			r.Aside = append(r.Aside, num)
 		}
-		// A store that was stopped left no torn record. Less than a header may also be of an earlier life of the file.
+		// A clean stop leaves no torn record. Less than a header may be left over from an earlier use of the file.
 		lost = lost || begun && afterStop && len(b)-from >= HeaderSize
 		r.Corrupt = r.Corrupt || lost
 		r.Cut = r.Cut || begun
@@ -191,11 +191,11 @@ func (l *Log) judgeEnd(r *Recovery, rest []uint32, afterStop bool) error {
 	return nil
 }
 
-// Unsound reports whether the rows of Pebble lack what only a lost part of the log has.
+// Unsound reports whether Pebble may depend on a part of the log that is lost.
 func (r *Recovery) Unsound() bool { return r.Next <= r.Needs || r.Corrupt && !r.Exact }
 
-// begunRecord reports whether there is a record behind the end of the log, or the beginning of the next one. What an
-// earlier life of the file left is neither.
+// begunRecord reports whether a record, or the beginning of the next one, follows the end of the log. Leftovers from an
+// earlier use of the file are neither.
 func begunRecord(b []byte, at int, num uint32, next uint64) bool {
 	if len(b)-at < HeaderSize {
 		return len(b) > at
@@ -226,7 +226,7 @@ func (l *Log) Settle(r *Recovery) error {
 	l.live = r.found
 	l.last = r.Next - 1
 	l.synced.Store(l.last)
-	for len(r.unused) > usedAtOnce { // the others give their room back
+	for len(r.unused) > usedAtOnce { // free the space of the others
 		_ = l.fs.Remove(l.Path(r.unused[0]))
 		r.unused = r.unused[1:]
 	}
@@ -234,11 +234,11 @@ func (l *Log) Settle(r *Recovery) error {
 	return l.begin(r.highest + 1)
 }
 
-// usedAtOnce is how many files a run begins with: the segment that is written and the next.
+// usedAtOnce is how many files a run starts with: the current segment and the next.
 const usedAtOnce = 2
 
-// shrinkLast gives back the room that the last run's last segment did not use, when that is most of it: a store that is
-// started again and again would take as much each time. The others were left full, or shrunk by an earlier run.
+// shrinkLast frees the unused space of the previous run's last segment, if that is most of it. Otherwise every restart
+// would take another segment's space. The other segments are full, or were shrunk by an earlier run.
 func (l *Log) shrinkLast(r *Recovery) error {
 	if len(r.found) == 0 {
 		return nil
@@ -265,7 +265,7 @@ func (l *Log) begin(next uint32) error {
 		l.live = append(l.live, seg)
 		l.mu.Unlock()
 		return nil
-	case <-l.spares.upset:
+	case <-l.spares.failing:
 		return l.spares.problem()
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// A segment is a file of log records from its first byte on, and after them whatever an earlier life of the file left.
-// A record is one tick, or a piece of a large one:
+// A segment is a file that starts with log records, followed by leftovers from any earlier use of the file. A record is
+// one tick, or a piece of a large one:
 //
 //	crc32c (4 bytes) over the segment's number and all that follows
 //	length of the body (4)
@@ -21,8 +21,8 @@ import (
 //	durable (8): a sequence up to which everything was on the disk when this was written
 //	body: entries
 //
-// all little endian. What an earlier life of the file left fails the sum, because the number is another. A record that
-// fails it where others follow that knew it to be durable is damage; else it is where a crash ended the log.
+// All fields are little endian. Leftovers fail the checksum, because the segment number differs. A record that fails it
+// is corrupt if a later record says that it was durable; otherwise it is where a crash ended the log.
 const (
 	HeaderSize     = 24
 	longestSegment = 1 << 31 // offsets are 32 bits
@@ -79,14 +79,14 @@ func RecordAt(b []byte, at int, num uint32) (r Record, ok bool) {
 	}, true
 }
 
-// Offset is where the rest of the body stands in the segment.
+// Offset returns the position in the segment of rest, a suffix of the body.
 func (r *Record) Offset(rest []byte) int { return r.End() - len(rest) }
 
-// End is the offset behind the record.
+// End returns the offset after the record.
 func (r *Record) End() int { return r.at + HeaderSize + len(r.Body) }
 
-// durableBehind looks, behind the place where the log ended, for records that were written after sequence seq was
-// durable. They prove that what is missing was once there. After a clean stop any record does: all of them were synced.
+// durableBehind searches past the end of the log for records that were written after sequence seq was durable. They
+// prove that the missing records once existed. After a clean stop any record proves it, because all were fsynced.
 func durableBehind(b []byte, from int, num uint32, seq uint64, afterStop bool) bool {
 	for at := from; len(b)-at > HeaderSize; at++ {
 		// Nearly every offset fails here: a sequence is a small number at a fixed place.

@@ -11,22 +11,21 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// spares makes the next segment of the log ready before it is needed, in a goroutine of its own: its blocks allocated
-// or taken over from a segment given back, its name fsynced. So going on to the next segment costs nothing, and inside
-// a segment there is room even when the disk is full.
+// spares prepares the next segment in its own goroutine, before it is needed: it allocates a file or reuses a recycled
+// one, and fsyncs the name. Rotation therefore costs nothing, and a segment has space even when the disk is full.
 type spares struct {
 	ready   chan *segment
 	freed   chan struct{} // something changed that may let the next one be made
 	stop    chan struct{}
 	stopped chan struct{}
-	upset   chan struct{} // trouble began
+	failing chan struct{} // signalled when an attempt fails
 	started bool
-	made    bool                  // one was made in this run; the goroutine's own
-	ample   atomic.Bool           // one was made with room of its own
-	trouble atomic.Pointer[error] // why none can be made
-	tight   atomic.Pointer[error] // one is ready, and the disk has less left than is to stay free
+	made    bool                  // a segment was created in this run; used only by the goroutine
+	ample   atomic.Bool           // a segment was created with preallocated space
+	lastErr atomic.Pointer[error] // why no segment can be created
+	tight   atomic.Pointer[error] // a segment is ready, but free disk space is below the reserve
 
-	next uint32 // number of the next segment; the goroutine's own
+	next uint32 // number of the next segment; used only by the goroutine
 
 	mu   sync.Mutex
 	pool []uint32 // numbers of files to be used again
@@ -34,7 +33,7 @@ type spares struct {
 
 func (p *spares) init() {
 	p.ready, p.freed = make(chan *segment), make(chan struct{}, 1)
-	p.stop, p.stopped, p.upset = make(chan struct{}), make(chan struct{}), make(chan struct{}, 1)
+	p.stop, p.stopped, p.failing = make(chan struct{}), make(chan struct{}), make(chan struct{}, 1)
 }
 
 func (p *spares) wake() {
@@ -77,9 +76,9 @@ func (l *Log) prepare(next uint32) {
 			s, err := l.makeSpare()
 			switch {
 			case err != nil:
-				p.trouble.Store(&err)
+				p.lastErr.Store(&err)
 				select {
-				case p.upset <- struct{}{}:
+				case p.failing <- struct{}{}:
 				default:
 				}
 				select {
@@ -88,15 +87,15 @@ func (l *Log) prepare(next uint32) {
 				case <-p.stop:
 					return
 				}
-			case s == nil: // as many as there may be
-				p.trouble.Store(nil) // a checkpoint makes room; if the disk has none for it, that says so
+			case s == nil: // the log is at its limit
+				p.lastErr.Store(nil) // a checkpoint will free space, or report its own error
 				select {
 				case <-p.freed:
 				case <-p.stop:
 					return
 				}
 			default:
-				p.trouble.Store(nil)
+				p.lastErr.Store(nil)
 				if !s.scant {
 					p.ample.Store(true)
 					l.fs.TakeBallast()
@@ -110,8 +109,8 @@ func (l *Log) prepare(next uint32) {
 	}()
 }
 
-// offer waits until the segment is needed and looks after the disk meanwhile: a tick may be larger than what a segment
-// has room for, so that there must be some beside. false: the store is being closed.
+// offer waits until the segment is needed, and meanwhile monitors free disk space, because a tick may exceed a
+// segment's allocation. It returns false if the store is closing.
 func (l *Log) offer(s *segment) bool {
 	p := &l.spares
 	for {
@@ -153,11 +152,11 @@ func (l *Log) makeSpare() (*segment, error) {
 	return &segment{num: num, write: f, scant: scant}, nil
 }
 
-// openSpare makes a segment's file. When the disk is full the first of a run is taken from the reserve, so that a node
-// which is started then goes on reading; it gets no room before there is need, and Full counts on none in it.
+// openSpare creates a segment's file. On a full disk, the first segment of a run comes from the reserve, so that the
+// node can start and serve reads. That segment is not preallocated, and Refuses assumes that it has no space.
 func (l *Log) openSpare(num, old uint32) (f vfs.File, scant bool, err error) {
 	if old != 0 {
-		// Not ReuseForWrite: in Pebble's memory file system it can block for ever beside a CrashClone.
+		// Not ReuseForWrite: in Pebble's in-memory file system it can deadlock with a concurrent CrashClone.
 		if err = l.fs.Rename(l.Path(old), l.Path(num)); err == nil {
 			f, err = l.fs.OpenReadWrite(l.Path(num), vfs.WriteCategoryUnspecified)
 		}
@@ -172,7 +171,7 @@ func (l *Log) openSpare(num, old uint32) (f vfs.File, scant bool, err error) {
 	}
 	if !scant {
 		if err = f.Preallocate(0, l.Room()); files.NoRoom(err) && !l.spares.made {
-			scant, err = true, nil // it began without, too
+			scant, err = true, nil // start without preallocation
 		}
 	}
 	if err == nil {
@@ -188,10 +187,10 @@ func (l *Log) openSpare(num, old uint32) (f vfs.File, scant bool, err error) {
 	return f, scant, nil
 }
 
-// RoomFor fails when the disk would have less than the reserve left.
+// RoomFor fails if writing n bytes would leave less than the reserve free.
 func (l *Log) RoomFor(n int64) error {
 	usage, err := l.fs.GetDiskUsage(l.dir)
-	if err != nil { // not known here: the write will tell
+	if err != nil { // unknown here; the write will report a full disk
 		return nil
 	}
 	if usage.AvailBytes < l.reserve+uint64(n) {
@@ -201,15 +200,15 @@ func (l *Log) RoomFor(n int64) error {
 	return nil
 }
 
-// problem is why no segment can be made, nil while nothing is wrong.
+// problem returns why no segment can be created, or nil.
 func (p *spares) problem() error {
-	if err := p.trouble.Load(); err != nil {
+	if err := p.lastErr.Load(); err != nil {
 		return *err
 	}
 	return nil
 }
 
-// sealed is what the live segments but the current one count for.
+// sealed returns the total weight of the live segments other than the current one.
 func (l *Log) sealed() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -28,7 +28,7 @@ func TestWhatIsKeptAside(t *testing.T) {
 		t.Fatal(err)
 	}
 	names, err := disk.List("log")
-	if err != nil || len(names) != mostAside {
+	if err != nil || len(names) != maxSetAside {
 		t.Fatalf("%v, %v", names, err)
 	}
 	if _, err := disk.Stat(l.Path(1024) + DamagedSuffix); err != nil {

@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	DamagedSuffix = ".damaged" // of the names of files that are kept aside
-	mostAside     = 16         // files; older ones go
+	DamagedSuffix = ".damaged" // suffix of corrupt files that are set aside
+	maxSetAside   = 16         // files; older ones are deleted
 )
 
-// SetAside copies or renames the segments that hold something behind the damage. What is lost must be durably noted
-// before.
+// SetAside copies or renames the segments that hold data after the corruption. The caller must first record the loss
+// durably.
 func (l *Log) SetAside(r *Recovery) error {
 	for _, num := range r.Aside {
 		if last := r.last(); last != nil && last.num == num {
@@ -34,7 +34,7 @@ func (l *Log) SetAside(r *Recovery) error {
 	return l.boundAside()
 }
 
-// copyAside copies a segment whose front is good, and ends the original there.
+// copyAside copies a segment whose beginning is intact, and ends the original after that part.
 func (l *Log) copyAside(seg *segment) error {
 	in, b, err := l.readSegmentNumber(seg.num)
 	if err != nil {
@@ -50,7 +50,7 @@ func (l *Log) copyAside(seg *segment) error {
 	return l.endSegment(seg)
 }
 
-// EndTail makes the end of the log plain: an unfinished record behind it is not found again.
+// EndTail marks the end of the log, so that an incomplete record after it is not found again.
 func (l *Log) EndTail(r *Recovery) error {
 	if last := r.last(); last != nil {
 		return l.endSegment(last)
@@ -58,7 +58,7 @@ func (l *Log) EndTail(r *Recovery) error {
 	return nil
 }
 
-// endSegment makes the end of the log in a segment plain: what lies behind is not found again.
+// endSegment marks the end of the log in a segment, so that the bytes after it are not found again.
 func (l *Log) endSegment(seg *segment) error {
 	out, err := l.fs.OpenReadWrite(l.Path(seg.num), vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -77,7 +77,7 @@ func (l *Log) boundAside() error {
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, DamagedSuffix) })
 	slices.Sort(names)
-	for ; len(names) > mostAside; names = names[1:] {
+	for ; len(names) > maxSetAside; names = names[1:] {
 		if err := l.fs.Remove(l.fs.PathJoin(l.dir, names[0])); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -9,21 +9,21 @@ import (
 	"shoal/ring"
 )
 
-// damage is what was found unreadable. Rows and blocks are counted by whoever finds them; partitions are for the single
-// caller.
-type damage struct {
+// corruption records what was found unreadable. Any goroutine may count rows and blocks; only the store's caller may
+// access the set of partitions.
+type corruption struct {
 	found atomic.Int64
 	parts map[ring.Partition]bool
 }
 
-// Count counts one more. Safe for concurrent use.
-func (d *damage) Count() { d.found.Add(1) }
+// Count counts one unreadable row or block. It is safe for concurrent use.
+func (d *corruption) Count() { d.found.Add(1) }
 
 // Total is how many were counted. Safe for concurrent use.
-func (d *damage) Total() int64 { return d.found.Load() }
+func (d *corruption) Total() int64 { return d.found.Load() }
 
-// Note notes that a row, or a block of rows, was found unreadable; name is the row's or of that place.
-func (d *damage) Note(name []byte) {
+// Note records the partition of an unreadable row or block. name is the row's name, or one near the block.
+func (d *corruption) Note(name []byte) {
 	if len(name) < 3 || name[0] != format.SpaceData {
 		return
 	}
@@ -34,7 +34,7 @@ func (d *damage) Note(name []byte) {
 }
 
 // Take returns the partitions that were noted since the last call, in order.
-func (d *damage) Take() []ring.Partition {
+func (d *corruption) Take() []ring.Partition {
 	if len(d.parts) == 0 {
 		return nil
 	}

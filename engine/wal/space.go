@@ -1,0 +1,41 @@
+package wal
+
+import (
+	"errors"
+	"fmt"
+	"syscall"
+
+	"shoal/engine/files"
+)
+
+// Refuses returns an error that wraps files.ErrFull if there is no space beyond the n pending bytes and a few large
+// ticks. spilling is the error that makes checkpoints fail, or nil.
+func (l *Log) Refuses(n int, spilling error) error {
+	if tight := l.spares.tight.Load(); tight != nil {
+		return fmt.Errorf("engine: %w", *tight)
+	}
+	room := l.size * 3 / 4
+	if l.current().scant {
+		if room = -1; !l.spares.ample.Load() { // even before the cause is known
+			return fmt.Errorf("engine: %w: no space for a log segment at startup", files.ErrFull)
+		}
+	}
+	return l.stuck(room, n, spilling)
+}
+
+// stuck returns why the log cannot grow by n bytes if that takes the current segment past size, or nil if it can.
+func (l *Log) stuck(size int64, n int, spilling error) error {
+	if l.current().at+int64(n) <= size {
+		return nil
+	}
+	for _, lastErr := range []error{spilling, l.spares.problem()} {
+		if lastErr != nil && !noFiles(lastErr) {
+			return fmt.Errorf("engine: %w: %w", files.ErrFull, lastErr)
+		}
+	}
+	return nil
+}
+
+// noFiles reports whether the process or the machine is out of file descriptors. That is not a full disk: the log
+// continues in its current segment.
+func noFiles(err error) bool { return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) }
