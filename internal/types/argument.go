@@ -40,7 +40,7 @@ func ParseInt(b []byte) (int64, bool) {
 	return int64(n), true
 }
 
-// Is compares an argument, in any case, with a word in lower-case ASCII.
+// Is reports whether an argument equals a lower-case ASCII word, ignoring case.
 func Is(arg []byte, word string) bool {
 	if len(arg) != len(word) {
 		return false

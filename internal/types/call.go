@@ -7,31 +7,31 @@ import (
 	"shoal/internal/tally"
 )
 
-// Picture is what a coordinator holds of a key at one moment, and what it needs to write to it. Nothing in it changes
+// Picture is a snapshot of a key at its coordinator, with everything needed to write to the key. It does not change
 // while a command runs.
 type Picture struct {
-	Row   causal.Row    // as Replica.View shows it
+	Row   causal.Row    // as returned by Replica.View
 	Now   int64         // unix ms, by the coordinator's wall clock
-	HLC   uint64        // the newest hybrid logical clock value that the coordinator has given
-	Last  causal.Dot    // the newest dot that it has issued in the partition: new versions get those after it
-	Clock *causal.Clock // what its replica has processed
-	Used  Use           // for commands that ask for it: see Code.AsksUse
+	HLC   uint64        // the newest hybrid logical clock value that the coordinator has issued
+	Last  causal.Dot    // the newest dot that it has issued in the partition; new versions continue from it
+	Clock *causal.Clock // the dots that its replica has processed
+	Used  Use           // access statistics, for commands that need them; see Code.AsksUse
 }
 
-// Rules hold for all commands of a coordinator.
+// Rules is the configuration shared by all commands of a coordinator.
 type Rules struct {
 	Siblings int           // VSET is refused when it would leave more live values than this
-	Seal     Seal          // of contexts
-	Arena    *causal.Arena // of rows that commands make, nil: none. It must not be reset while anybody has one
-	Events   Events        // that anybody wants to know of
-	// commands that are taken for unknown, as an earlier version of the program would; nil: none
+	Seal     Seal          // seals the contexts that clients receive
+	Arena    *causal.Arena // allocates the rows that commands build; may be nil. Do not reset it while one is in use
+	Events   Events        // the event classes to report
+	// Lacks reports commands to treat as unknown, to imitate an earlier version. It may be nil.
 	Lacks   func(Code) bool
-	Scripts Scripts // nil: none run here
+	Scripts Scripts // nil if scripts cannot run here
 
 	chance chance
 }
 
-// command is the command of a code, nil when there is none here.
+// command returns the command with this code, or nil if it is unknown here.
 func (r *Rules) command(code Code) *Command {
 	if r.Lacks != nil && r.Lacks(code) {
 		return nil
@@ -39,38 +39,38 @@ func (r *Rules) command(code Code) *Command {
 	return code.Command()
 }
 
-// Call is one command with its arguments on a picture of its key, and what came of it. It may be used again.
+// Call is one execution of a command on a snapshot of its key: the inputs, followed by the results. It may be reused.
 type Call struct {
 	Code  Code
 	Key   []byte
-	Args  [][]byte // what the client sent behind the key
+	Args  [][]byte // the arguments after the key
 	Rules *Rules
 	Picture
-	Trial   bool // a write that looks will run once more, on what a quorum has, and need not be done now: see Broken
+	Trial   bool // a read-modify-write will run again on a quorum's state, so it may stop early; see Broken
 	Streams bool // the reply may be a Listing
 
 	Reply Reply
-	After causal.Row   // the row as it is to be stored, if there are Dots
-	Dots  []causal.Dot // of what is new in After, in the order to be issued. None: there is nothing to write
-	Stamp uint64       // of the newest version in After, if there are Dots
+	After causal.Row   // the row to store, if there are Dots
+	Dots  []causal.Dot // dots of the new versions in After, in issue order; empty if there is nothing to write
+	Stamp uint64       // HLC of the newest version in After, if there are Dots
 
-	Events []Event // what was done to the key, in order, of the classes that Rules name; valid until the next Run
+	Events []Event // keyspace events of the classes in Rules, in order; valid until the next Run
 
 	Looked      bool // the outcome depends on state that other replicas may have: a value, or a context's dot
-	Replaces    bool // what is written replaces all that the coordinator holds
-	Renews      bool // elements were written, whatever was there: see Renew
+	Replaces    bool // the write replaces all versions that the coordinator holds
+	Renews      bool // elements were written regardless of the previous state; see Renew
 	Conditional bool // a conditional write: only one concurrent client may succeed
 	Mixed       bool // a conditional chain that also overwrites a value, which cannot be undone
 	Concurrent  bool // a live value that the write has not seen stays as a sibling
-	// the trial ended before the command took anything from a large collection, and nothing else came of it
+	// Broken says that a trial stopped, without effect, before removing anything from a large collection.
 	Broken bool
 
-	tally    tally.Tally    // memory of counts
-	value    causal.Version // of current
-	elements elements       // of the collection that is open
+	tally    tally.Tally    // scratch space for counters
+	value    causal.Version // backs the result of current
+	elements elements       // the open collection
 }
 
-// Run runs the command. One that this program does not know answers an error.
+// Run executes the command. An unknown command gets an error reply.
 func (c *Call) Run() {
 	c.begin()
 	switch cmd := c.Rules.command(c.Code); {
@@ -103,7 +103,7 @@ func (c *Call) Run() {
 	}
 }
 
-// begin forgets what came of the last command.
+// begin clears the results of the previous command.
 func (c *Call) begin() {
 	c.Reply, c.After, c.Dots, c.Stamp = Reply{}, causal.Row{}, c.Dots[:0], c.HLC
 	c.Looked, c.Replaces, c.Renews, c.Conditional, c.Concurrent, c.Broken = false, false, false, false, false, false
@@ -111,13 +111,13 @@ func (c *Call) begin() {
 	c.Row, c.Mixed = c.Row.Steady(c.Now), false
 }
 
-// shown is the value that a plain read answers, nil when there is none.
+// shown returns the value that a plain read sees, or nil if there is none. It sets Looked.
 func (c *Call) shown() *causal.Version {
 	c.Looked = true
 	return c.current()
 }
 
-// text is shown for commands on strings: what is of another type is answered, and ok is false.
+// text is shown for string commands. If the key has another type, it replies WRONGTYPE and ok is false.
 func (c *Call) text() (v *causal.Version, ok bool) {
 	if v = c.shown(); v != nil && v.Kind != causal.KindString {
 		c.fail(errWrongType)
@@ -126,23 +126,23 @@ func (c *Call) text() (v *causal.Version, ok bool) {
 	return v, true
 }
 
-// put writes a string that replaces all that the coordinator holds. expiry is unix ms, 0: none.
+// put writes a string that replaces all versions that the coordinator holds. expiry is in unix ms; 0 means no TTL.
 func (c *Call) put(value []byte, expiry int64) {
 	v := c.version(causal.KindString)
 	v.Payload, v.Expiry = value, expiry
 	c.replace(v)
 }
 
-// remove writes that nothing of what the coordinator holds is there any more.
+// remove writes a tombstone that replaces all versions that the coordinator holds.
 func (c *Call) remove() { c.replace(c.version(causal.KindTombstone)) }
 
-// Removes reports whether what was written is that nothing is there any more.
+// Removes reports whether the write leaves only tombstones.
 func (c *Call) Removes() bool {
 	dead := func(v causal.Version) bool { return v.Kind != causal.KindTombstone }
 	return !c.After.Large() && len(c.After.Versions) > 0 && !slices.ContainsFunc(c.After.Versions, dead)
 }
 
-// Bury writes a tombstone beside all that the row holds, for a version that was taken out of it before.
+// Bury adds a tombstone as a sibling of the row's versions, for a version that was removed from the row earlier.
 func (c *Call) Bury() {
 	c.Dots = c.Dots[:0]
 	c.After = c.Row.Add(c.version(causal.KindTombstone))
@@ -154,18 +154,18 @@ func (c *Call) replace(v causal.Version) {
 	c.After, c.Replaces = c.Rules.Arena.Overwrite(c.Row, v), true
 }
 
-// dot is the next dot to be issued.
+// dot allocates the next dot and appends it to Dots.
 func (c *Call) dot() causal.Dot {
 	d := causal.Dot{Actor: c.Last.Actor, Seq: c.Last.Seq + uint64(len(c.Dots)) + 1}
 	c.Dots = append(c.Dots, d)
 	return d
 }
 
-// version begins a new version.
+// version returns a new version of a kind, with the next dot and timestamp.
 func (c *Call) version(k causal.Kind) causal.Version {
 	d := c.dot()
 	c.Stamp = max(uint64(c.Now)<<16, c.Stamp+1)
-	if len(c.Dots) == 1 { // the first is later than all that there is
+	if len(c.Dots) == 1 { // the first must be newer than every existing version
 		for i := range c.Row.Versions {
 			c.Stamp = max(c.Stamp, c.Row.Versions[i].HLC+1)
 		}
@@ -176,7 +176,7 @@ func (c *Call) version(k causal.Kind) causal.Version {
 	return causal.Version{Dot: d, Kind: k, HLC: c.Stamp}
 }
 
-// flat lets the command see all versions of the key in one list, which costs what the key holds.
+// flat converts the row to a single list of versions. The cost is proportional to the size of the key's value.
 func (c *Call) flat() { c.Row = c.Row.Flat() }
 
 func (c *Call) int(n int64)      { c.Reply = Reply{Form: Int, Int: n} }

@@ -8,19 +8,20 @@ import (
 	"shoal/ring"
 )
 
-// The operations by which a key's value goes to a key of another slot, where no Space has both. Whoever carries it
-// copies first and removes then, and only what he has seen: so a value may be there twice, and is never lost.
+// These operations move a key's value to a key in another slot, where no Space holds both. The caller copies first and
+// then removes only what it has seen, so a value may exist twice but is never lost.
 const (
-	Fetch = 123 // answers what Place takes and Leave takes, see Fetched; null where the key does not exist
-	// contents, the event in short, and "new" to write them only if the key does not exist: answers 1, else 0
+	Fetch = 123 // replies with the inputs of Place and Leave (see Fetched), or null if the key does not exist
+	// arguments: contents, encoded event, and "new" to write only if the key does not exist; replies 1 if it wrote,
+	// else 0
 	Place = 124 | Writes
-	Leave = 125 | Writes // context, the event in short, and perhaps counts: removes what it has seen
+	Leave = 125 | Writes // arguments: context, encoded event, optional counts; removes what the context covers
 )
 
-// ErrContents says that what Fetch has answered is damaged.
+// ErrContents says that a reply of Fetch is corrupt.
 const ErrContents = "ERR the serialized value of the key cannot be decoded"
 
-// WithCounts is the argument of a Fetch whose answer is to say what had been added to a counter: see FetchedCounts.
+// WithCounts is the argument that makes Fetch include a counter's increments; see FetchedCounts.
 var WithCounts = []byte("counts")
 
 func (c *Call) fetch() {
@@ -43,8 +44,8 @@ func (c *Call) fetch() {
 	c.bulk(row.Append(b))
 }
 
-// FetchedCounts takes the counts, for Leave, from the front of the answer of a Fetch WithCounts. They stand behind a
-// zero, which is the length of no context. There are none of other keys, or from an earlier version of the program.
+// FetchedCounts splits the counts, for Leave, from the front of the reply of a Fetch WithCounts. They follow a zero
+// byte, which is never the length of a context. Other keys, and replies from earlier versions, have none.
 func FetchedCounts(b []byte) (counts, rest []byte) {
 	if len(b) == 0 || b[0] != 0 {
 		return nil, b
@@ -53,7 +54,7 @@ func FetchedCounts(b []byte) (counts, rest []byte) {
 	return counts, rest
 }
 
-// Fetched takes the answer of Fetch apart.
+// Fetched decodes the reply of Fetch.
 func Fetched(b []byte) (contents, context []byte, ok bool) {
 	n, size := binary.Uvarint(b)
 	if size <= 0 || n > uint64(len(b)-size) {
@@ -94,12 +95,12 @@ func (c *Call) leave() {
 	gone := without(c.Row, left)
 	removes := slices.ContainsFunc(gone, func(v causal.Version) bool { return v.Live(c.Now) })
 	counted := func(v causal.Version) bool { return v.Kind == causal.KindCount && v.Live(c.Now) }
-	// EXPIRE writes the number that counts were added to again: without them it would be a value of long ago.
+	// EXPIRE rewrites the counter's base string. Without its increments, that string would be a stale value.
 	based := func(v causal.Version) bool { return isString(&v) && v.Live(c.Now) }
 	if len(c.Args) > 2 && len(c.Args[2]) > 0 && slices.ContainsFunc(left.Versions, counted) &&
 		!slices.ContainsFunc(left.Versions, based) {
-		// A count that has grown since is another version, with all that was carried away in it. This is the DEL that
-		// had seen so much of it.
+		// A count that has grown since is a new version that still includes the moved increments. This tombstone acts
+		// as a DEL that had seen exactly those.
 		gone, removes = append(gone, causal.Version{Kind: causal.KindTombstone, Payload: c.Args[2]}), true
 	}
 	if removes {
@@ -115,13 +116,13 @@ func (c *Call) leave() {
 	c.Reply = Reply{Form: OK}
 }
 
-// anySlot is the slot of a Space whose keys are copies, and may be of any.
+// anySlot is the slot of a Space of copies, whose keys may be in any slot.
 const anySlot ring.Slot = 1<<16 - 1
 
-// Gather makes a Space of copies of keys that may be of any slot, for whoever is at none of them. Fetch has answered
-// what each holds. What is run on the Space is written by whoever gathers, each key by itself: see Left.
+// Gather returns a Space of copies of keys from any slots, given the Fetch reply for each. The caller applies the
+// resulting writes itself, one key at a time; see Left.
 func Gather(keys, answers [][]byte) (s *Space, ok bool) {
-	return gatherAt(0, keys, answers) // at 0 all lives that has come
+	return gatherAt(0, keys, answers) // at time 0, every fetched version is live
 }
 
 func gatherAt(now int64, keys, answers [][]byte) (s *Space, ok bool) {
@@ -140,7 +141,7 @@ func gatherAt(now int64, keys, answers [][]byte) (s *Space, ok bool) {
 	return s, true
 }
 
-// Left is what a command has left in a key of a Space of copies.
+// Left is the result that a command wrote to one key of a Space of copies.
 type Left struct {
 	Key      []byte
 	Contents []byte // for Place, empty: the key is to be removed
@@ -168,7 +169,7 @@ func (s *Space) Left() (list []Left) {
 	return list
 }
 
-// live is a row with its values alone, which are to be as new where they are placed.
+// live returns only the live values of a row, with dots and timestamps reset so that they are written as new.
 func live(row causal.Row) (out causal.Row) {
 	for _, v := range row.Flat().Versions {
 		if v.Live(0) {
@@ -180,7 +181,7 @@ func live(row causal.Row) (out causal.Row) {
 	return out
 }
 
-// text is an event in short: the letter of its class and its name.
+// text encodes an event as the letter of its class followed by its name.
 func (e Event) text() []byte { return append([]byte(e.Class.String()), e.Name...) }
 
 func eventOf(text []byte) Event {

@@ -6,15 +6,16 @@ import (
 	"shoal/internal/causal"
 )
 
-// several is the operation of a Chain: commands on one key that run one after the other, each on the outcome of those
-// before it, and are stored as one. To whoever routes, coordinates and stores it, it is a command like any other.
+// several is the operation of a Chain: commands on one key that run in sequence, each on the result of the previous
+// ones, and are stored as one write. Routing, coordination and storage treat it like any other command.
 const several Code = 16
 
-// maxReplies bounds what a chain answers, bytes: fifty reads of a large value are short to ask for.
+// maxReplies bounds the total size of a chain's replies in bytes, because a short request can read a large value many
+// times.
 var maxReplies = MaxReply
 
-// Chain makes one operation of several commands on a key. Its arguments are, for each command, a head, which is its
-// code and the number of its arguments, and those arguments.
+// Chain combines several commands on a key into one operation. Its arguments are, for each command, a header (the code
+// and the number of arguments) followed by those arguments.
 type Chain struct {
 	Args  [][]byte
 	Code  Code
@@ -33,8 +34,8 @@ func (b *Chain) Add(code Code, args [][]byte) {
 	b.Code |= several | code&Writes
 }
 
-// Repeated is the command of a chain that has no other, and how often it stands there. n is 0, and the code the
-// operation's own, for any other operation.
+// Repeated returns the command and the count of a chain that repeats a single command. For any other operation it
+// returns that operation's code and 0.
 func Repeated(code Code, args [][]byte) (_ Code, n int) {
 	if code&^Writes != several {
 		return code, 0
@@ -50,16 +51,16 @@ func Repeated(code Code, args [][]byte) (_ Code, n int) {
 	return first, n
 }
 
-// Reset makes an empty chain. What it held must not be in use any more.
+// Reset empties the chain. Its previous contents must no longer be in use.
 func (b *Chain) Reset() {
 	clear(b.Args)
 	b.Args, b.Code, b.heads = b.Args[:0], 0, b.heads[:0]
 }
 
-// runSeveral answers the replies of the commands, one behind the other; see DecodeReply.
+// runSeveral runs a chain and replies with the concatenated replies of its commands; see DecodeReply.
 //
-// Nobody has seen what is written and replaced within a chain, so that it needs no dot: what is left at the end is
-// given those that are issued next.
+// A version that is written and replaced within a chain is never visible and needs no dot, so the remaining versions
+// are renumbered with the next dots.
 func (c *Call) runSeveral() {
 	one, replies := *c, make([]byte, 0, min(4*len(c.Args), 256))
 	refuse := func(errText string) {
@@ -78,7 +79,7 @@ func (c *Call) runSeveral() {
 			refuse("ERR the key's coordinator cannot decode a batch of commands")
 			return
 		}
-		if cmd == nil { // a later version's: the others run all the same
+		if cmd == nil { // a command of a later version; the others still run
 			unknown := Reply{Form: Error, Err: errNotHere}
 			replies, args = unknown.Append(replies), args[1+n:]
 			continue
@@ -111,8 +112,8 @@ func (c *Call) runSeveral() {
 	}
 }
 
-// touch fetches the elements that the next commands of a chain probably name: a member of a sorted set stands last,
-// others stand first. A wrong guess costs a little time.
+// touch prefetches the elements that the next commands of a chain probably name: the last argument for a sorted set,
+// otherwise the first. A wrong guess only costs a little time.
 func touch(e *causal.Elements, args [][]byte, writes bool) {
 	names := make([][]byte, 0, causal.TouchMost)
 	for len(args) > 0 && len(names) < cap(names) {

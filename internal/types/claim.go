@@ -7,7 +7,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// claimCommands decide between clients: of all who ask at the same time one is told yes. SET NX does, too.
+// claimCommands are conditional writes: among concurrent clients, only one succeeds. SET NX is one too.
 var claimCommands = []*Command{
 	{Name: "setnx", Code: 96 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: setNew, Help: Help{
 		Summary: "Sets a key if it does not exist; only one concurrent client succeeds", Since: "1.0.0",
@@ -79,8 +79,8 @@ func getDel(c *Call) {
 	}
 }
 
-// fence answers the hybrid logical clock of the value, as text since it is above 2^53. It grows from claim to claim:
-// the next one has seen what this one left, which is kept for longer than clocks differ.
+// fence replies with the hybrid logical clock of the value, as a string because it exceeds 2^53. It increases with each
+// conditional write: the next one has seen what this one left, which is kept for longer than the clock skew.
 func fence(c *Call) {
 	if len(c.Args) > 1 {
 		c.fail("ERR wrong number of arguments for 'fence' command")
@@ -91,8 +91,8 @@ func fence(c *Call) {
 	}
 }
 
-// delIfEqual removes the value that was compared and no other: who cleans up after a lock that he may not have got must
-// not remove the one that stands beside it.
+// delIfEqual removes only the version that matches. A client that cleans up a lock it may not have acquired must not
+// remove another client's concurrent sibling.
 func delIfEqual(c *Call) {
 	c.flat()
 	c.int(0)

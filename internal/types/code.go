@@ -1,13 +1,13 @@
 package types
 
-// Code names an operation among peers. The upper bit says that it may write: so a node can also route, hand over or
-// refuse a command that it does not know.
+// Code identifies an operation in the peer protocol. The top bit says that it may write, so a node can route, forward
+// or refuse a command that it does not know.
 type Code uint16
 
 // Writes is the bit of operations that may write.
 const Writes Code = 1 << 15
 
-// FirstCommand is the first number of a command. Those below it are for operations on something else than a key.
+// FirstCommand is the lowest command number. Lower numbers are for operations that do not concern a key.
 const FirstCommand Code = 16
 
 // Write reports whether the operation may change data.

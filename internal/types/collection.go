@@ -6,9 +6,9 @@ import (
 	"shoal/internal/causal"
 )
 
-// What commands on collections of several kinds have in common.
+// This file holds the helpers that commands on several kinds of collection share.
 
-// tree answers a reply that was put together by the functions of tree.go.
+// tree sets a reply that was built with the functions in tree.go.
 func (c *Call) tree(b []byte) { c.Reply = Reply{Form: Tree, Value: b} }
 
 func (e *elements) has(name []byte) bool {
@@ -16,14 +16,14 @@ func (e *elements) has(name []byte) bool {
 	return ok
 }
 
-// countElements is HLEN and its kin.
+// countElements implements HLEN and its equivalents for other types.
 func (c *Call) countElements(k causal.Kind) {
 	if e, ok := c.read(k); ok {
 		c.int(int64(e.len()))
 	}
 }
 
-// hasElement is HEXISTS and its kin.
+// hasElement implements HEXISTS and its equivalents for other types.
 func (c *Call) hasElement(k causal.Kind) {
 	if e, ok := c.read(k); ok {
 		if c.int(0); e.has(c.Args[0]) {
@@ -32,7 +32,7 @@ func (c *Call) hasElement(k causal.Kind) {
 	}
 }
 
-// dropElements is HDEL and its kin.
+// dropElements implements HDEL and its equivalents for other types.
 func (c *Call) dropElements(k causal.Kind, class Events, event string) {
 	e, ok := c.read(k)
 	if !ok {
@@ -50,7 +50,7 @@ func (c *Call) dropElements(k causal.Kind, class Events, event string) {
 	c.int(gone)
 }
 
-// closeSmaller is close after elements were taken out, and tells so.
+// closeSmaller closes a collection after removals and emits the event, followed by "del" if it is now empty.
 func (e *elements) closeSmaller(class Events, event string) {
 	e.close()
 	e.call.event(class, event)
@@ -66,7 +66,7 @@ func (e *elements) appendNames(b []byte) []byte {
 	return b
 }
 
-// nth is one of the elements of a collection from which nothing was taken out.
+// nth returns the element at index i. No element may have been dropped since the collection was opened.
 func (e *elements) nth(i int) (name, value []byte) {
 	if !e.large {
 		return e.list[i].name, e.list[i].value
@@ -77,8 +77,8 @@ func (e *elements) nth(i int) (name, value []byte) {
 	return name, value
 }
 
-// replaceBy writes a collection over all that the key holds, and answers the number of its elements. One without an
-// element removes the key.
+// replaceBy overwrites the key with a collection and replies with its number of elements. An empty collection deletes
+// the key.
 func (c *Call) replaceBy(k causal.Kind, e *elements, class Events, event string) {
 	if c.int(int64(e.len())); e.len() == 0 {
 		if c.shown() != nil {

@@ -36,9 +36,8 @@ var counterCommands = []*Command{
 			Args: []Argument{argKey, {Name: "increment", Kind: "double"}}}},
 }
 
-// The value of a key that was counted on is the newest string, or nothing, and what was added beside it. What is added
-// is a version of its own, which replaces no string, so that a string is replaced by who has seen it and by nobody
-// else.
+// The value of a counter is the newest string, if any, plus the increments. Increments are stored in a separate version
+// that replaces no string, so only a write that has seen a string replaces it.
 
 func incrementBy(n int64) func(*Call) { return func(c *Call) { c.increment(n) } }
 
@@ -61,8 +60,8 @@ func decrement(c *Call) {
 	}
 }
 
-// increment adds to the coordinator's row without asking others what they hold: what they had added counts all the
-// same. That the value is no number is not for one row to say.
+// increment adds to the coordinator's row without reading other replicas; their increments count regardless. An error
+// sets Looked, because one replica's row cannot prove that the value is not a number.
 func (c *Call) increment(by int64) {
 	v, ok := c.addTo()
 	if !ok {
@@ -89,7 +88,7 @@ func (c *Call) increment(by int64) {
 	c.int(sum)
 }
 
-// addTo is the value that is added to, nil for none; ok is false where it is of another type.
+// addTo returns the value to increment, or nil if there is none. ok is false if the key has another type.
 func (c *Call) addTo() (v *causal.Version, ok bool) {
 	if v = c.current(); v != nil && v.Kind != causal.KindString {
 		c.Looked = true
@@ -125,7 +124,7 @@ func incrementFloat(c *Call) {
 	c.bulk(after.Append(nil))
 }
 
-// add writes what is added to the value v, nil where there is none: then all that was there before is over.
+// add writes an increment of the value v. If v is nil, the counter restarts and earlier increments are discarded.
 func (c *Call) add(by tally.Amount, v *causal.Version) {
 	t, expiry := c.counts(c.Row.Versions), int64(0)
 	if expiry, t.Until = c.ending(); v == nil {
@@ -149,7 +148,7 @@ func (c *Call) add(by tally.Amount, v *causal.Version) {
 	}
 }
 
-// ending is when the key ends, as the newest write says that had a say in it, and the hlc of that.
+// ending returns the key's expiry according to the newest write that set it, and the HLC of that write.
 func (c *Call) ending() (expiry int64, until uint64) {
 	for i := range c.Row.Versions {
 		v := &c.Row.Versions[i]
@@ -171,7 +170,7 @@ func isString(v *causal.Version) bool {
 	return v.Kind == causal.KindString || v.Kind == causal.KindOverCounts
 }
 
-// counts joins what versions know of counts. It is valid until the next call.
+// counts merges the counter state of the versions. The result is valid until the next call.
 func (c *Call) counts(versions []causal.Version) *tally.Tally {
 	t := &c.tally
 	t.Reset()
@@ -183,8 +182,8 @@ func (c *Call) counts(versions []causal.Version) *tally.Tally {
 	return t
 }
 
-// current is the value of the key as plain commands show it, a string; nil when there is none. A key lives as long as
-// one of its versions; then all that was added counts, also in versions that are over.
+// current returns the key's value as plain commands see it, or nil if there is none. A counter appears as a string. A
+// key exists while any of its versions is live, and then all increments count, including those in expired versions.
 func (c *Call) current() *causal.Version {
 	v := c.Row.Shown(c.Now)
 	switch {
@@ -200,8 +199,8 @@ func (c *Call) current() *causal.Version {
 	return c.counted(v)
 }
 
-// counted works out the value of a key of which something was added, or written over something that was. v is what is
-// shown of its versions.
+// counted computes the value of a key that was incremented, or whose increments were overwritten. v is its visible
+// version.
 func (c *Call) counted(v *causal.Version) *causal.Version {
 	var text *causal.Version
 	adds := false
@@ -226,7 +225,7 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	sum := c.counts(c.Row.Versions).Total()
 	if text != nil {
 		base, ok := tally.OfText(v.Payload)
-		if !ok { // a text that was written without having seen the counts
+		if !ok { // a non-numeric string written concurrently with the increments
 			return v
 		}
 		sum = sum.Plus(base)
@@ -235,7 +234,7 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	return v
 }
 
-// plain is the text of a string.
+// plain returns the text of a string version, without any counter state.
 func plain(v *causal.Version) []byte {
 	if v.Kind != causal.KindOverCounts {
 		return v.Payload
@@ -245,8 +244,7 @@ func plain(v *causal.Version) []byte {
 	return text
 }
 
-// over lets a version that replaces others remember what it had seen of counts. Where there were none it stays as it
-// is.
+// over makes v record the increments in the versions that it replaces. If there are none, v is unchanged.
 func (c *Call) over(v *causal.Version, gone []causal.Version) {
 	if !slices.ContainsFunc(gone, func(x causal.Version) bool { return x.Counts() }) {
 		return
@@ -260,8 +258,8 @@ func (c *Call) over(v *causal.Version, gone []causal.Version) {
 	}
 }
 
-// siblings are the values that stand beside each other. What was added is none: it is part of the one that is shown.
-// The elements of a collection are one.
+// siblings counts the concurrent values of a row. Increments are part of the visible value, not a sibling of it, and
+// all elements of a collection count as one.
 func (c *Call) siblings(row causal.Row) (n int) {
 	counts, elements := 0, 0
 	if row.Large() && !row.Over(c.Now) {

@@ -9,23 +9,26 @@ import (
 	"shoal/internal/tally"
 )
 
-// elements is a collection as commands see it: one element for each name, in the order in which they were last written
-// at one coordinator. A name is a hash's field, the member of a set, the position of a list's item.
+// elements is a collection as commands see it: one element per name, in the order in which they were last written at
+// one coordinator. A name is a hash field, a set member or the position of a list item.
 //
-// In the key's row each element is a version under a dot of its own, so that owners join what was written on both sides
-// of a cut as they join siblings: what a removal had not seen stays, and of two values of one name the newest is shown.
-// Commands open a collection, change it by put and drop, and close it, which makes the row. All names and values alias
-// the row.
+// In the key's row, each element is a version with its own dot. Owners therefore merge writes from both sides of a
+// network partition as they merge siblings: an element that a removal had not seen survives, and of two values for one
+// name the newest is visible.
+//
+// A command opens a collection with open or read, changes it with put and drop, and calls close, which builds the new
+// row. All names and values alias the row.
 type elements struct {
 	call    *Call
 	kind    causal.Kind
-	list    []element // what was dropped stays in place
-	count   int       // of those that are there
+	list    []element // dropped elements keep their position
+	count   int       // number of elements that were not dropped
 	expiry  int64     // of the key, unix ms, 0: none
-	twins   bool      // two versions of one name are in the row
+	twins   bool      // the row has several versions of some name
 	changed bool
 
-	// by hash of the name: that without its lower half, and the place in list plus one; empty for a few elements
+	// table indexes list by name. An entry is the upper half of the name's hash and the position in list plus one. It
+	// is empty for small collections.
 	table []uint64
 
 	addition addition
@@ -36,14 +39,14 @@ type elements struct {
 
 type element struct {
 	name, value []byte
-	version     int32 // in the row, -1: none
+	version     int32 // index in the row's versions; -1: none
 	state       elementState
 	twin        bool // it has several versions
 }
 
-// addition is what a command adds to the number in an element: see causal.Count.
+// addition is the increment that a command applies to a numeric element; see causal.Count.
 type addition struct {
-	at   int // place in the list, plus one; 0: there is none
+	at   int // position in list, plus one; 0: no increment
 	by   tally.Amount
 	had  []byte
 	last causal.Dot
@@ -57,12 +60,12 @@ const (
 	elementGone
 )
 
-// fewElements is how many are searched one by one.
+// fewElements is the size up to which a collection is searched linearly.
 const fewElements = 12
 
-// open reads the collection of a kind. It is empty where the key does not exist; ok is false, and the error answered,
-// where the key holds another type. It does not say that the command looked: a command whose reply or effect depends on
-// what is there sets Looked; one that only adds need not, and is written at once.
+// open opens the key as a collection of kind k, which is empty if the key does not exist. If the key has another type,
+// it replies WRONGTYPE and ok is false. On success it does not set Looked, so a command that only adds elements is
+// written at once. A command whose reply or effect depends on the contents must use read instead.
 func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 	e = &c.elements
 	*e = elements{call: c, kind: k, list: e.list[:0], table: e.table[:0]}
@@ -83,7 +86,7 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 	if len(c.Row.Versions) > fewElements {
 		e.makeTable(len(c.Row.Versions))
 	}
-	var twins [][]causal.Version // by place in the list
+	var twins [][]causal.Version // by position in list
 	for i := range c.Row.Versions {
 		v := &c.Row.Versions[i]
 		if v.Kind != k || !v.Live(c.Now) {
@@ -115,7 +118,7 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 	return e, true
 }
 
-// versionsOf is the live versions of an element.
+// versionsOf returns the live versions of an element.
 func (c *Call) versionsOf(k causal.Kind, name []byte) (list []causal.Version) {
 	for i := range c.Row.Versions {
 		if v := &c.Row.Versions[i]; v.Kind == k && v.Live(c.Now) {
@@ -127,14 +130,14 @@ func (c *Call) versionsOf(k causal.Kind, name []byte) (list []causal.Version) {
 	return list
 }
 
-// read is open for commands whose reply or effect depends on what is there.
+// read is open for commands whose reply or effect depends on the contents. It sets Looked.
 func (c *Call) read(k causal.Kind) (e *elements, ok bool) {
 	c.Looked = true
 	return c.open(k)
 }
 
-// breaks ends a trial of a command that takes something from a collection of a kind, whatever is in it, where that is
-// large, and reports whether it did.
+// breaks stops a trial if the key is a large collection of kind k, and reports whether it did. It is for commands that
+// remove something regardless of the contents.
 func (c *Call) breaks(k causal.Kind) bool {
 	if c.Broken = c.Trial && c.Row.Elements != nil && c.Row.Elements.Kind() == k; c.Broken {
 		c.Looked = true
@@ -142,8 +145,8 @@ func (c *Call) breaks(k causal.Kind) bool {
 	return c.Broken
 }
 
-// collectionExpiry is when a collection ends: with the last of its elements, since what one side of a cut has prolonged
-// must not end by what the other had said. 0: never.
+// collectionExpiry returns when a collection expires, or 0 for never. That is the latest expiry of its elements, so
+// that a TTL extended on one side of a network partition is not cut short by the other side's TTL.
 func (c *Call) collectionExpiry(k causal.Kind) (expiry int64) {
 	if c.Row.Elements != nil {
 		return c.Row.Elements.Expiry()
@@ -163,13 +166,13 @@ func newer(a, b *causal.Version) bool {
 	return a.HLC > b.HLC || a.HLC == b.HLC && a.Dot.Compare(b.Dot) > 0
 }
 
-// at is the place of a name in the list, -1 when it is not there. What was dropped is found, too.
+// at returns the position of a name in list, or -1 if it is absent. It also finds dropped elements.
 func (e *elements) at(name []byte) int {
 	at, _, _ := e.find(name)
 	return at
 }
 
-// find is at; for a name that is not there it returns the hash and the free slot of the table for add.
+// find is like at. For an absent name it also returns the hash and the free table slot, to be passed to add.
 func (e *elements) find(name []byte) (at int, hash uint64, free int) {
 	if len(e.table) == 0 {
 		for i := range e.list {
@@ -192,7 +195,7 @@ func (e *elements) find(name []byte) (at int, hash uint64, free int) {
 	}
 }
 
-// makeTable begins an empty table with room for twice as many elements.
+// makeTable resets the table, with capacity for at least 2n elements.
 func (e *elements) makeTable(n int) {
 	size := 64
 	for size < 4*n {
@@ -222,7 +225,7 @@ func (e *elements) add(x element, hash uint64, free int) {
 	}
 }
 
-// len is the number of elements.
+// len returns the number of elements.
 func (e *elements) len() int {
 	if e.large {
 		return e.big.Len()
@@ -230,7 +233,7 @@ func (e *elements) len() int {
 	return e.count
 }
 
-// get is the value of a name.
+// get returns the value of a name.
 func (e *elements) get(name []byte) (value []byte, ok bool) {
 	if e.large {
 		return e.big.Get(name)
@@ -241,7 +244,7 @@ func (e *elements) get(name []byte) (value []byte, ok bool) {
 	return nil, false
 }
 
-// all yields each name and its value. The collection must not be changed meanwhile.
+// all yields each name and its value. The collection must not be modified during the iteration.
 func (e *elements) all(yield func(name, value []byte) bool) {
 	if e.large {
 		e.big.inTurn(yield)
@@ -254,7 +257,7 @@ func (e *elements) all(yield func(name, value []byte) bool) {
 	}
 }
 
-// put writes an element and reports whether its name is new. Neither slice may be changed afterwards.
+// put writes an element and reports whether its name is new. Neither slice may be modified afterwards.
 func (e *elements) put(name, value []byte) (added bool) {
 	e.changed = true
 	if e.large {
@@ -273,8 +276,8 @@ func (e *elements) put(name, value []byte) (added bool) {
 	return added
 }
 
-// putSum is put for the outcome of an addition, of which a command has one at most: where others have added at the same
-// time, on the other side of a cut, both count.
+// putSum is put for the result of an increment. It records the amount, so that concurrent increments, such as those on
+// the other side of a network partition, all count. A command may call it at most once.
 func (e *elements) putSum(name, value []byte, by tally.Amount) {
 	if e.large {
 		e.changed = true
@@ -290,7 +293,7 @@ func (e *elements) putSum(name, value []byte, by tally.Amount) {
 	e.addition = a
 }
 
-// drop removes an element and reports whether it was there.
+// drop removes an element and reports whether it existed.
 func (e *elements) drop(name []byte) bool {
 	if e.large {
 		gone := e.big.edit(e.call).Drop(name)
@@ -307,8 +310,8 @@ func (e *elements) drop(name []byte) bool {
 	return true
 }
 
-// close writes what was changed, if anything was: the key's row with the changed elements in place of all versions of
-// their names. A collection without an element is no more: its key is removed as DEL removes it.
+// close builds the new row if anything changed: each changed element replaces all versions of its name. If no element
+// remains, the key is deleted as by DEL.
 func (e *elements) close() {
 	if !e.changed {
 		return
@@ -326,8 +329,8 @@ func (e *elements) close() {
 	}
 }
 
-// rewrite makes the row of a changed collection. What is over goes, but for memory of counts. Twins of an element stay
-// siblings of it until it is written again.
+// rewrite builds the row of a changed collection. It drops dead versions, but carries their counter state over into a
+// tombstone. Concurrent versions of an element remain siblings until the element is written again.
 func (c *Call) rewrite(e *elements) {
 	rows := c.Row.Versions
 	var fresh []causal.Version
@@ -343,7 +346,7 @@ func (c *Call) rewrite(e *elements) {
 	}
 	kept := c.Rules.Arena.Versions(len(rows) + len(fresh) + 1)
 	var memory []causal.Version
-	next := 0 // in the list, which has the elements of the row in its order unless there are twins
+	next := 0 // position in list, which follows the row's order unless an element has siblings
 	for i := range rows {
 		v := &rows[i]
 		switch {
@@ -357,7 +360,7 @@ func (c *Call) rewrite(e *elements) {
 				kept = append(kept, *v)
 			}
 		case v.Live(c.Now) || v.Ending():
-			kept = append(kept, *v) // of another type, written on the other side of a cut, or when elements end
+			kept = append(kept, *v) // a concurrent write of another type, or a version that holds the TTL
 		case v.Counts():
 			memory = append(memory, *v)
 		}
@@ -370,8 +373,7 @@ func (c *Call) rewrite(e *elements) {
 	c.compose(kept, fresh)
 }
 
-// compose makes the row of versions that were kept and of new ones, which are in the order of their dots. Kept may be
-// changed.
+// compose builds After from the kept versions and the new ones, both in dot order. It may modify kept.
 func (c *Call) compose(kept, fresh []causal.Version) {
 	at := len(kept)
 	for at > 0 && kept[at-1].Dot.Actor > c.Last.Actor {

@@ -6,17 +6,16 @@ import (
 	"shoal/internal/causal"
 )
 
-// bigElements is a large collection that a command has open: the key's elements, or a copy on which it works directly.
+// bigElements is an open large collection: the key's elements, or a copy that the command modifies in place.
 type bigElements struct {
 	*causal.Elements
-	edited  bool   // they are a copy
-	issued  uint64 // dots given to new versions
-	stamp   uint64 // the newest hybrid logical clock value given
+	edited  bool   // Elements is a copy
+	issued  uint64 // number of dots assigned to new versions
+	stamp   uint64 // the newest hybrid logical clock value assigned
 	dropped bool   // an element was removed, perhaps a new one
 }
 
-// inPiece is up to how many fields Redis keeps a hash in one piece, and shows them in the order in which they were
-// written.
+// inPiece is the number of fields up to which Redis stores a hash as a listpack, and so returns them in write order.
 const inPiece = 512
 
 func (b *bigElements) inTurn(yield func(name, value []byte) bool) {
@@ -27,7 +26,7 @@ func (b *bigElements) inTurn(yield func(name, value []byte) bool) {
 	b.All(yield)
 }
 
-// edit is the elements for who changes them.
+// edit returns the elements for modification, copying them on first use.
 func (b *bigElements) edit(c *Call) *causal.Elements {
 	if !b.edited {
 		b.Elements, b.edited = c.Row.Edit(), true
@@ -35,7 +34,8 @@ func (b *bigElements) edit(c *Call) *causal.Elements {
 	return b.Elements
 }
 
-// nextVersion is Call.version for a large collection, whose command may find at its end that it writes nothing.
+// nextVersion is Call.version for a large collection. It does not add to Call.Dots, because the command may end up
+// writing nothing.
 func (e *elements) nextVersion() causal.Version {
 	c, b := e.call, &e.big
 	if b.issued == 0 {
@@ -48,14 +48,14 @@ func (e *elements) nextVersion() causal.Version {
 	}
 }
 
-// rewriteLarge makes the row of a large collection that was changed. It costs what was changed.
+// rewriteLarge builds the row of a changed large collection. The cost is proportional to the change.
 func (c *Call) rewriteLarge(e *elements) {
 	b := &e.big
 	c.After = causal.Row{Vector: c.Rules.Arena.Vector(c.Row.Vector)}
 	c.After.Edited(b.Elements)
 	if b.issued == 1 && !b.dropped {
 		c.Dots = append(c.Dots, causal.Dot{Actor: c.Last.Actor, Seq: c.Last.Seq + 1})
-	} else if b.issued > 0 { // what was put and replaced since leaves gaps
+	} else if b.issued > 0 { // elements that were put and then replaced leave gaps in the dots
 		next := c.Last
 		c.Dots = c.After.Renumber(c.Last, &next, c.Dots)
 	}
@@ -68,7 +68,7 @@ func (c *Call) rewriteLarge(e *elements) {
 			kept = append(kept, *v)
 		}
 	}
-	if len(c.Dots) == 0 || len(memory) > 0 { // that something is gone needs a dot, too
+	if len(c.Dots) == 0 || len(memory) > 0 { // a removal needs a dot too
 		t := c.version(causal.KindTombstone)
 		c.over(&t, memory)
 		kept = append(kept, t)

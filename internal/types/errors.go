@@ -38,7 +38,7 @@ const (
 	errNotPositive  = "ERR value is out of range, must be positive"
 )
 
-// What only shoal has to say.
+// Error texts specific to shoal.
 const (
 	errSiblings = "ERR too many siblings: read the key with VGET and write with its newest context"
 	errContext  = "ERR the context is corrupt, or belongs to another key or cluster"
@@ -52,12 +52,12 @@ func (c *Call) failExpiry() {
 	c.fail("ERR invalid expire time in '" + c.Code.Command().Name + "' command")
 }
 
-// failArity is for commands whose arguments come in pairs.
+// failArity replies with the arity error. It is for commands whose arguments come in pairs.
 func (c *Call) failArity() {
 	c.fail("ERR wrong number of arguments for '" + c.Code.Command().Name + "' command")
 }
 
-// maxRepeated is how much of an argument an error repeats, bytes.
+// maxRepeated is how many bytes of an argument an error message quotes.
 const maxRepeated = 128
 
 func (c *Call) failOption(arg []byte) {

@@ -7,17 +7,17 @@ import (
 	"shoal/internal/causal"
 )
 
-// Event is something that a command did to its key, as subscribers are told it (notify-keyspace-events): "set", "del",
-// "expire".
+// Event is a keyspace notification (notify-keyspace-events), such as "set", "del" or "expire".
 //
-// A command says so where it writes, in Redis's words and order: c.event(HashEvents, "hset"). Of a collection whose
-// last element it removed it also says c.event(GenericEvents, "del"). New keys are noticed by Run.
+// A command emits events where it writes, with Redis's names and in Redis's order: c.event(HashEvents, "hset"). If it
+// removes the last element of a collection, it also calls c.event(GenericEvents, "del"). Run emits the event for a new
+// key.
 type Event struct {
 	Class Events
 	Name  string
 }
 
-// Events is a set of classes of events, and of the ways to tell them.
+// Events is a set of event classes and of the channels on which they are published.
 type Events uint16
 
 // The classes. Their letters are Redis's: see eventLetters.
@@ -32,12 +32,12 @@ const (
 	EvictedEvents
 	StreamEvents
 	ModuleEvents
-	NewEvents // a key was made. It is not among AllEvents, as in Redis
+	NewEvents // a key was created; not part of AllEvents, as in Redis
 
-	ByKey   // told on the channel __keyspace@<database>__:<key>, the message is the event
-	ByEvent // told on the channel __keyevent@<database>__:<event>, the message is the key
+	ByKey   // published on __keyspace@<database>__:<key>; the message is the event
+	ByEvent // published on __keyevent@<database>__:<event>; the message is the key
 
-	// no event of a key, but what a script published: the name is the channel, and the message stands for the key
+	// not a key event but a message that a script published: the name is the channel, and the key holds the message
 	Published
 
 	AllEvents = NewEvents - 1
@@ -46,7 +46,7 @@ const (
 // eventLetters are in the order in which CONFIG GET shows them.
 const eventLetters = "g$lshzxetdnKE"
 
-// ParseEvents reads the letters of notify-keyspace-events. Redis's m, for reads that find nothing, is not known.
+// ParseEvents parses the letters of notify-keyspace-events. Redis's m, for key misses, is not supported.
 func ParseEvents(letters string) (e Events, ok bool) {
 	for _, ch := range []byte(letters) {
 		i := strings.IndexByte(eventLetters, ch)
@@ -62,7 +62,7 @@ func ParseEvents(letters string) (e Events, ok bool) {
 	return e, true
 }
 
-// String is the letters of the set.
+// String returns the letters of the set.
 func (e Events) String() string {
 	var b []byte
 	if e&AllEvents == AllEvents {
@@ -77,18 +77,18 @@ func (e Events) String() string {
 	return string(b)
 }
 
-// event tells what is being done to the key, if anybody wants to know.
+// event emits an event for the key, if its class is enabled.
 func (c *Call) event(class Events, name string) {
 	if c.Rules.Events&class != 0 {
 		c.Events = append(c.Events, Event{class, name})
 	}
 }
 
-// expiryTold is how long after its end a key is told to have expired by whoever reaps it, ms. It is the margin that
-// repair has for clocks.
+// expiryTold is how long after a key expires the garbage collector emits its "expired" event, in ms. It equals the
+// margin that repair allows for clock skew.
 const expiryTold = 1000
 
-// eventsBefore puts before the events that the key had expired, which nobody can tell later, and that it was made.
+// eventsBefore prepends "expired", which nobody could emit after this write, and "new", if the write created the key.
 func (c *Call) eventsBefore() {
 	if c.Rules.Events&(NewEvents|ExpiredEvents) == 0 || len(c.Dots) == 0 {
 		return

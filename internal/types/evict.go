@@ -1,11 +1,10 @@
 package types
 
-// Evict is the operation by which a node that holds more than maxmemory has a key deleted. Its argument is the mark
-// that Watch answers on the row that was chosen: a key that was written since, or does not expire any more, stays. It
-// answers 1 or 0.
+// Evict is the operation with which a node above maxmemory deletes a key. Its argument is the mark that Watch returned
+// for the chosen row, so a key that was written since, or whose TTL was removed, stays. It replies 1 or 0.
 const Evict = 123 | Writes
 
-// Drop removes a key and tells nobody: FLUSHDB does it to each key where it cannot flush a partition.
+// Drop deletes a key without a keyspace event. FLUSHDB uses it on each key when it cannot flush a whole partition.
 const Drop = 126 | Writes
 
 func (c *Call) drop() {

@@ -50,7 +50,7 @@ func helpTTL(summary, since string, tips []string) Help {
 	}
 }
 
-// expire is EXPIRE and its kin: key time [NX | XX | GT | LT].
+// expire implements EXPIRE and its variants: key time [NX | XX | GT | LT].
 func expire(u unit, absolute bool) func(*Call) {
 	return func(c *Call) {
 		o, ok := c.conditions(c.Args[1:])
@@ -106,7 +106,7 @@ func (c *Call) conditions(args [][]byte) (o condition, ok bool) {
 // condition says when an expiry may be changed.
 type condition struct{ nx, xx, gt, lt bool }
 
-// allow takes the expiry that the key has, 0 for none, which counts as the latest.
+// allow reports whether the expiry may change from have to at. A have of 0 means no TTL and counts as the latest.
 func (o condition) allow(have, at int64) bool {
 	switch {
 	case o.nx && have != 0, o.xx && have == 0:
@@ -117,7 +117,8 @@ func (o condition) allow(have, at int64) bool {
 	return true
 }
 
-// end lets the key end at a time. One that has passed deletes: a tombstone is reaped sooner than an expired version.
+// end sets the key's expiry. A time in the past deletes the key, because a tombstone is garbage-collected sooner than
+// an expired version.
 func (c *Call) end(at int64) {
 	if at <= c.Now {
 		c.remove()
@@ -128,9 +129,9 @@ func (c *Call) end(at int64) {
 	c.event(GenericEvents, "expire")
 }
 
-// renew gives every live value the expiry, 0 for none. Each new version replaces only its own value, so that concurrent
-// ones stay siblings, in the order of their hlc, so that the one which GET shows stays the same. Counts are one value.
-// The elements of a collection are not written again: one version says when they end.
+// renew sets the expiry of every live value; 0 removes it. Each new version replaces only its own value, so concurrent
+// values stay siblings. They are written in HLC order, so GET keeps returning the same one. All counts form one value.
+// The elements of a collection are not rewritten: one TTL version covers them.
 func (c *Call) renew(expiry int64) {
 	if c.Row.Large() {
 		c.renewLarge(expiry)
@@ -151,7 +152,7 @@ func (c *Call) renew(expiry int64) {
 			v.Payload, v.Expiry = x.Payload, expiry
 			c.Row.ReplacedBy(&v, []causal.Version{x})
 			renewed = append(renewed, v)
-		case !live && !counted && !x.Ending() && !x.Kind.Element(): // an element would take the new end
+		case !live && !counted && !x.Ending() && !x.Kind.Element(): // the new TTL would revive an element
 			kept = append(kept, x)
 		}
 	}
@@ -168,7 +169,7 @@ func (c *Call) renew(expiry int64) {
 				had = max(had, x.HLC)
 			}
 		}
-		for i := range renewed { // they stay behind the collection; their dots keep their order
+		for i := range renewed { // keep them older than the collection; their dots preserve their order
 			renewed[i].HLC = min(had, shown.HLC-1)
 		}
 	}
@@ -179,7 +180,7 @@ func (c *Call) renew(expiry int64) {
 	c.compose(kept, renewed)
 }
 
-// endOfElements is the version that says when elements end, 0: never.
+// endOfElements returns a TTL version for a collection; an expiry of 0 means never.
 func (c *Call) endOfElements(expiry int64) causal.Version {
 	v := c.version(causal.KindTombstone)
 	if v.Expiry = expiry; expiry == 0 {
@@ -188,9 +189,9 @@ func (c *Call) endOfElements(expiry int64) causal.Version {
 	return v
 }
 
-// keepEnding leaves the newest version that says when elements end beside whatever is written, unless that says it
-// again. A DEL, too, has not seen the elements that were written on the other side of a cut: they stay, and an owner
-// that has merged them with that version lets them end, while one that never hears of it would not.
+// keepEnding carries the newest TTL version over into After, unless After has one that is at least as new. This applies
+// even to DEL, which has not seen the elements written on the other side of a network partition. Those survive, and
+// would expire on an owner that merged them with the TTL version but not on one that never received it.
 func (c *Call) keepEnding() {
 	x := newestEnding(c.Row.Versions)
 	if x == nil {
@@ -221,7 +222,7 @@ func (c *Call) renewLarge(expiry int64) {
 	c.After.Edited(e)
 }
 
-// persist takes the expiry off, and answers whether the key had one: that of the value which is shown, as TTL has it.
+// persist removes the TTL and replies whether the key had one. As for TTL, that refers to the visible value.
 func persist(c *Call) {
 	c.int(0)
 	if v := c.shown(); v != nil && v.Expiry != 0 {
@@ -254,14 +255,14 @@ func getExpiring(c *Call) {
 	c.bulk(v.Payload)
 }
 
-// What TTL and its kin answer instead of a time.
+// Special replies of TTL and its variants.
 const (
 	neverExpires = -1
 	noSuchKey    = -2
 )
 
-// expires is TTL and its kin. What is left is by the coordinator's clock: that of another node may be one that nobody
-// goes by.
+// expires implements TTL and its variants. The remaining time is measured by the coordinator's clock, because another
+// node's clock may not be the one that decides expiry.
 func expires(u unit, absolute bool) func(*Call) {
 	return func(c *Call) {
 		switch v := c.shown(); {
@@ -277,7 +278,7 @@ func expires(u unit, absolute bool) func(*Call) {
 	}
 }
 
-// rounded turns ms into the unit, to the nearest as Redis does.
+// rounded converts ms to the unit, rounding to the nearest as Redis does.
 func rounded(ms int64, u unit) int64 {
 	half := int64(u) / 2
 	if ms > math.MaxInt64-half {

@@ -5,9 +5,9 @@ import "encoding/binary"
 // together is the operation of a Group.
 const together Code = 122
 
-// Group makes one operation of commands on keys of one slot, as Chain does of commands on one key. It runs on a Space.
-// Its Args are for each command a head, a key as it is stored, and what Space.Do takes as its arguments; the
-// operation's own key is that of any of them.
+// Group combines commands on keys of one slot into one operation, as Chain does for one key. It runs on a Space. Its
+// Args are, for each command, a header, a stored key and the arguments for Space.Do. The operation's own key is any one
+// of those keys.
 type Group struct{ Chain }
 
 // Add appends a command, which must have no Dots flag. Nothing is copied.
@@ -18,15 +18,15 @@ func (g *Group) Add(code Code, key []byte, args [][]byte) {
 	g.Code |= together | code&Writes
 }
 
-// Unless makes the whole group do nothing, and answer null, if the key is not as it was when Watch answered the mark.
-// It comes before every command.
+// Unless makes the whole group do nothing and reply null if the key has changed since Watch returned the mark. It must
+// precede all commands.
 func (g *Group) Unless(key, changed []byte) { g.Add(unless, key, [][]byte{changed}) }
 
-// Claim makes the group a claim, whatever its commands are: they repeat the writes of a script that was one. It comes
-// behind Unless, and names one of its keys.
+// Claim makes the group a conditional write regardless of its commands, which replay the writes of a script that was
+// one. It must follow any Unless, and key must be one of the group's keys.
 func (g *Group) Claim(key []byte) { g.Add(unless, key, nil) }
 
-// Spans reports whether the operation runs on a Space, since it may touch other keys than its own.
+// Spans reports whether the operation runs on a Space, because it may touch keys other than its own.
 func (c Code) Spans() bool {
 	if c&^Writes == together {
 		return true
@@ -35,8 +35,8 @@ func (c Code) Spans() bool {
 	return cmd != nil && cmd.Across != nil
 }
 
-// Run runs an operation whose code Spans, and leaves what is answered in s.Reply. For a Group that is the replies of
-// its commands, one behind the other; see DecodeReply.
+// Run runs an operation whose code Spans and leaves the reply in s.Reply. For a Group, that is the concatenated replies
+// of its commands; see DecodeReply.
 func (s *Space) Run(code Code, key []byte, args [][]byte) {
 	if code&^Writes == together {
 		s.runGroup(args)
@@ -45,8 +45,8 @@ func (s *Space) Run(code Code, key []byte, args [][]byte) {
 	s.Reply = s.Do(code, s.Enter(key), args)
 }
 
-// runGroup first asks for all keys that the commands name, also where the first one would end it: who reads some of the
-// rows that were written together would bring them alone to owners that lack them.
+// runGroup first requests all keys that the commands name, even if the first condition would end the group. Reading
+// only some of the rows that were written together would deliver just those to owners that lack them.
 func (s *Space) runGroup(args [][]byte) {
 	for rest := args; len(rest) > 0; {
 		_, n, ok := head(rest[0])
@@ -90,7 +90,7 @@ func (s *Space) runGroup(args [][]byte) {
 	s.Reply = Reply{Form: Raw, Value: replies}
 }
 
-// Abandon ends what runs with an error, and with nothing written.
+// Abandon ends the run with an error and discards its writes.
 func (s *Space) Abandon(errText string) {
 	for i := range s.places {
 		s.places[i].written = false

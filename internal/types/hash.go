@@ -8,7 +8,7 @@ func hashSet(c *Call) {
 	}
 }
 
-// hashSetAll is HMSET.
+// hashSetAll implements HMSET.
 func hashSetAll(c *Call) {
 	if _, ok := c.setFields(); ok {
 		c.Reply.Form = OK

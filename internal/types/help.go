@@ -1,13 +1,13 @@
 package types
 
-// Help is what COMMAND DOCS and COMMAND INFO say of a command beside its other columns.
+// Help is the documentation that COMMAND DOCS and COMMAND INFO report for a command.
 type Help struct {
 	Summary, Since, Group, Complexity string
 
 	ACL      []string // categories that do not follow from the flags
 	Tips     []string // advice for cluster clients and proxies
 	KeyFlags []string // what the command does with its keys, in the words of Redis's key specifications
-	// what it does with the keys behind the first, if that is something else: a user's rights to each follow from these
+	// what it does with the keys after the first, if that differs; ACL key permissions are derived from these
 	OtherKeyFlags []string
 	Args          []Argument
 }
@@ -20,7 +20,7 @@ type Argument struct {
 	Args       []Argument
 }
 
-// What the help of many commands has in common.
+// Values shared by the help of many commands.
 const (
 	constant = "O(1)"
 	perKey   = "O(N) where N is the number of keys"
@@ -67,16 +67,16 @@ var (
 
 func integer(name string) Argument { return Argument{Name: name, Kind: "integer"} }
 
-// Token is an argument that is a word.
+// Token returns an argument that is a literal word.
 func Token(name, word string) Argument { return Argument{Name: name, Kind: "pure-token", Token: word} }
 
-// optional makes an argument one that may be left out.
+// optional marks an argument as optional.
 func optional(a Argument) Argument {
 	a.Flags = []string{"optional"}
 	return a
 }
 
-// Choice is an optional argument, one of several.
+// Choice returns an optional argument that is one of several alternatives.
 func Choice(name string, args ...Argument) Argument {
 	return optional(Argument{Name: name, Kind: "oneof", Args: args})
 }

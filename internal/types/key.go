@@ -46,7 +46,7 @@ func typeOf(c *Call) {
 	c.Reply = Reply{Form: Simple, Value: []byte(name)}
 }
 
-// NameOf is what TYPE answers of a value, also of one that only counts or has.
+// NameOf returns the name that TYPE reports for a kind. Counters are strings.
 func NameOf(k causal.Kind) string {
 	if !k.Known() {
 		return "unknown" // a later version of the program wrote it

@@ -2,9 +2,9 @@ package types
 
 import "shoal/internal/causal"
 
-// Listing is a reply that lists elements of a large collection and is not written yet. It holds the collection as it
-// was when the command ran, which nobody changes. So whoever has the client's connection writes it piece by piece, at
-// the client's pace and in any goroutine, while other commands go on, also on the same key.
+// Listing is a reply with elements of a large collection that has not been encoded yet. It holds an immutable snapshot
+// of the collection. The connection can therefore stream it in pieces, at the client's speed and from any goroutine,
+// while other commands run, even on the same key.
 type Listing struct {
 	of            *causal.Elements
 	names, values bool // what is shown of an element
@@ -12,11 +12,11 @@ type Listing struct {
 	down          bool // the greatest rank comes first
 }
 
-// asTree stands for a version of RESP where that of the client is not known.
+// asTree is the protocol version to use when the client's is unknown; it produces a Tree.
 const asTree = 0
 
-// listing answers a Listing, or what it would write. A short part of a collection is always written at once: its client
-// would keep all of the collection from being freed.
+// listing replies with a Listing or with its encoding. A small part of a collection is always encoded at once, because
+// a Listing would pin the whole collection in memory.
 func (c *Call) listing(l Listing) {
 	n, all := l.to-l.from, l.of.Len()
 	if c.Reply = (Reply{Form: Tree}); l.of.Kind() == causal.KindList {
@@ -30,7 +30,7 @@ func (c *Call) listing(l Listing) {
 	c.Reply.Value = l.Append(make([]byte, 0, replySize(n, n*(l.of.Bytes()/max(1, all)))), asTree, 0, nil)
 }
 
-// replySize is about how long a reply is that lists elements of so many bytes.
+// replySize estimates the size of a reply, given the number of elements and their total size.
 func replySize(elements, bytes int) int { return bytes + 16*(elements+1) }
 
 // listAll is HGETALL, HKEYS, HVALS and SMEMBERS.
@@ -55,11 +55,11 @@ func (c *Call) listAll(k causal.Kind, names, values bool) {
 	c.tree(b)
 }
 
-// Memory is about how many bytes the listing keeps from being freed, at most.
+// Memory estimates an upper bound on the bytes that the listing pins.
 func (l *Listing) Memory() int { return l.of.Memory() }
 
-// Append appends the reply in RESP version 2 or 3. Whenever a piece of so many bytes has come together it is given to
-// send, if there is one, and its memory is used again; what is left in the end is returned. It stops when send fails.
+// Append appends the reply in RESP version 2 or 3. If send is not nil, it receives the buffer whenever that reaches
+// piece bytes, and the buffer is reused. Append returns the unsent remainder, and stops if send fails.
 func (l *Listing) Append(b []byte, proto, piece int, send func([]byte) bool) []byte {
 	b = l.appendHead(b, l.of.Kind(), proto)
 	left := l.to - l.from

@@ -6,7 +6,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// objectCommands tell of a value what Redis tells of it.
+// objectCommands report the same properties of a value as in Redis.
 var objectCommands = []*Command{
 	{Name: "object|encoding", Code: 88, Arity: 3, Keys: secondKey, Run: encoding, WithSettings: withEncodingLimits,
 		Help: helpObject("Returns the encoding that Redis would use for the value", "2.2.3", nil)},
@@ -35,7 +35,7 @@ func helpObject(summary, since string, tips []string) Help {
 	}
 }
 
-// isInt reports whether the bytes are a number as it is written usually, so that they can be made from it.
+// isInt reports whether the bytes are an integer in canonical form.
 func isInt(b []byte) bool {
 	n, ok := ParseInt(b)
 	return ok && strconv.FormatInt(n, 10) == string(b)
@@ -47,7 +47,7 @@ func references(c *Call) {
 	}
 }
 
-// versionHead is what a version takes beside its value: dot, time, kind, expiry and the entry of the vector.
+// versionHead is the overhead of a version: dot, timestamp, kind, expiry and vector entry.
 const versionHead = 48
 
 // usage is MEMORY USAGE key [SAMPLES count].

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// unit is the unit of a time among the arguments, ms.
+// unit is the unit of a time argument, in ms.
 type unit int64
 
 const (
@@ -13,7 +13,7 @@ const (
 	millis  unit = 1
 )
 
-// options are the options of SET and its kin.
+// options holds the options of SET and similar commands.
 type options struct {
 	words    []string // those given that take no argument
 	when     []byte   // the argument of EX, PX, EXAT or PXAT
@@ -37,8 +37,8 @@ var times = []timeOption{
 	{"pxat", millis, true},
 }
 
-// options reads options behind the value, of which the given words need no argument. Like Redis it lets one be repeated
-// and the last time count, and answers a syntax error to two that exclude each other.
+// options parses the options after the value; words lists those that take no argument. As in Redis, an option may be
+// repeated and the last one wins, and mutually exclusive options are a syntax error.
 func (c *Call) options(args [][]byte, words ...string) (o options, ok bool) {
 	kind := "" // of the expiry chosen so far
 	for i := 0; i < len(args); i++ {
@@ -79,8 +79,8 @@ func wordOf(arg []byte, words []string) string {
 	return ""
 }
 
-// expiry is the unix time in ms that the options ask for, 0 for none. A time that is not positive is refused; one that
-// has passed is not.
+// expiry returns the unix time in ms that the options specify, or 0 for none. It rejects a time that is not positive,
+// but accepts one in the past.
 func (c *Call) expiry(o *options) (at int64, ok bool) {
 	if o.unit == 0 {
 		return 0, true
@@ -99,7 +99,7 @@ func (c *Call) expiry(o *options) (at int64, ok bool) {
 	return 0, false
 }
 
-// moment is the unix time in ms of a time that a client gave, unless that is too large a number.
+// moment converts a client's time argument to unix ms. ok is false on overflow.
 func (c *Call) moment(n int64, u unit, absolute bool) (at int64, ok bool) {
 	if n > math.MaxInt64/int64(u) || n < math.MinInt64/int64(u) {
 		return 0, false

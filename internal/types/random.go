@@ -10,8 +10,8 @@ import (
 
 // HRANDFIELD, SRANDMEMBER, ZRANDMEMBER and SPOP choose elements at random.
 
-// chance is the random numbers of a coordinator: SplitMix64 (Steele, Lea, Flood: "Fast Splittable Pseudorandom Number
-// Generators", 2014). It begins with the first number that it is given.
+// chance is a coordinator's random number generator: SplitMix64 (Steele, Lea, Flood: "Fast Splittable Pseudorandom
+// Number Generators", 2014). It is seeded with the first dot that it is given.
 type chance uint64
 
 // below returns 0..n-1. n must be positive.
@@ -26,7 +26,7 @@ func (x *chance) below(n int, first causal.Dot) int {
 	return int((z ^ z>>31) % uint64(n))
 }
 
-// random is key [count [word]]. show appends what stands behind a name if the client says the word.
+// random implements key [count [word]]. If the client passes the word, show appends the value after each name.
 func (c *Call) random(k causal.Kind, word string, show func(b, value []byte) []byte) {
 	if len(c.Args) == 0 {
 		if e, ok := c.read(k); ok && e.len() > 0 {
@@ -60,15 +60,15 @@ func (c *Call) random(k causal.Kind, word string, show func(b, value []byte) []b
 	}
 }
 
-// answerSome answers count different elements, or, if count is negative, that many which may repeat. It draws twice
-// with the same random numbers: to measure the reply, and to build it.
+// answerSome replies with count distinct elements or, if count is negative, with that many that may repeat. It draws
+// twice with the same random numbers: to measure the reply, and to build it.
 func (c *Call) answerSome(e *elements, count int64, show func(b, value []byte) []byte) {
 	var scratch []byte
 	sizeOf := func(name, value []byte) int {
 		switch {
 		case show == nil:
 			return bulkSize(len(name))
-		case len(value) > scoreBytes: // of a hash, and not worth a copy
+		case len(value) > scoreBytes: // a hash value, which is measured without copying
 			return bulkSize(len(name)) + bulkSize(len(value))
 		}
 		scratch = show(scratch[:0], value)
@@ -110,8 +110,8 @@ func (c *Call) answerSome(e *elements, count int64, show func(b, value []byte) [
 
 const scoreBytes = 8
 
-// tooMany reports whether n elements of average size exceed MaxReply. It leaves the answer to the draw where that looks
-// at fewer elements than the average would.
+// tooMany reports whether n elements of average size exceed MaxReply. If drawing them is cheaper than computing the
+// average, it returns false and leaves the check to the draw.
 func tooMany(e *elements, n int64, sizeOf func(name, value []byte) int) bool {
 	switch {
 	case n > int64(MaxReply/bulkSize(0)):
@@ -146,7 +146,7 @@ func (c *Call) repeating(e *elements, n int) iter.Seq2[[]byte, []byte] {
 // S).
 func (c *Call) some(e *elements, n int, yield func(name, value []byte) bool) {
 	left := e.len()
-	if e.large && n < left/16 { // it would look at all for a few
+	if e.large && n < left/16 { // avoid visiting every element for a few
 		for _, i := range c.places(left, n) {
 			if !yield(e.nth(i)) {
 				return

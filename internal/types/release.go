@@ -1,12 +1,13 @@
 package types
 
-// Release is what a script does that removes a key if GET answers a token, which is the argument. It answers 1 or 0. No
-// client can name it.
+// Release is the built-in equivalent of a script that deletes a key if GET returns a token, which is its argument. It
+// replies 1 or 0. Clients cannot call it directly.
 const Release = 101 | Writes
 
 var releaseCommand = &Command{Name: "release", Code: Release, Arity: 3, Flags: Fast, Keys: oneKey, Run: release}
 
-// release leaves what stands beside the token: that of a claim which ended in doubt may hide the holder's.
+// release keeps the token's siblings: the token of a conditional write with an unknown outcome may be hiding the real
+// holder's.
 func release(c *Call) {
 	v, ok := c.text()
 	switch {
@@ -23,5 +24,5 @@ func release(c *Call) {
 	}
 }
 
-// WrongType reports whether an error says that a key holds another type than the command is for.
+// WrongType reports whether an error text is WRONGTYPE.
 func WrongType(errText string) bool { return errText == errWrongType }

@@ -7,7 +7,7 @@ import (
 	"shoal/ring"
 )
 
-// Commands that take a key's value to another key, of whatever type it is.
+// carryCommands move or copy a value of any type to another key.
 var carryCommands = []*Command{
 	{Name: "rename", Code: 85 | Writes, Arity: 3, Keys: twoKeys, Across: rename, Help: Help{
 		Summary: "Renames a key, overwriting the destination", Since: "1.0.0", Group: groupGeneric,
@@ -46,7 +46,7 @@ func rename(s *Space, args [][]byte) Reply {
 	return Reply{Form: OK}
 }
 
-// renameNew is a claim, as COPY without REPLACE is: of all who want the new name one is told that he got it.
+// renameNew is a conditional write, like COPY without REPLACE: only one concurrent client gets the new name.
 func renameNew(s *Space, args [][]byte) Reply {
 	refusal := s.lacksSource(args)
 	switch {
@@ -118,7 +118,7 @@ func CopyOptions(args [][]byte) (replace bool, db int, errText string) {
 	return replace, db, ""
 }
 
-// lacksSource is the answer where the first of two keys does not exist, or one of the two cannot be had.
+// lacksSource returns an error reply if the first of two keys does not exist, or if either is unavailable.
 func (s *Space) lacksSource(keys [][]byte) (refusal *Reply) {
 	switch {
 	case !s.Has(keys[0], keys[1]):
@@ -129,8 +129,8 @@ func (s *Space) lacksSource(keys [][]byte) (refusal *Reply) {
 	return nil
 }
 
-// putsOff reports whether a key is a large collection, which is not carried in a run that only Searches. A script
-// may go by what it finds afterwards.
+// putsOff reports whether to skip moving a key: it is a large collection, and the run only Searches. Scripts never
+// skip, because their later steps may depend on the result.
 func (s *Space) putsOff(key []byte) (does bool) {
 	s.On(key, func(c *Call) { does = s.Searches && !s.scripted && c.Row.Large() })
 	s.Skipped = s.Skipped || does
@@ -148,8 +148,8 @@ func (s *Space) free(key []byte) (is bool) {
 	return is
 }
 
-// contents is all that is live in the row, in the order in which it was written. What was counted is one string. nil:
-// the key does not exist.
+// contents returns the live versions of the row in write order, or nil if the key does not exist. A counter becomes one
+// string.
 func (c *Call) contents() (values []causal.Version) {
 	shown := c.shown()
 	if shown == nil {
@@ -169,14 +169,14 @@ func (c *Call) contents() (values []causal.Version) {
 	return values
 }
 
-// become writes what contents has answered of another key over all that the coordinator holds.
+// become overwrites the key with the contents of another key.
 func (c *Call) become(values []causal.Version, event string) {
 	c.overwrite(values)
 	c.event(GenericEvents, event)
 }
 
-// overwrite writes values over all that the coordinator holds. An element that has an hlc keeps it, unless what was
-// there said when older ones end, or a string beside it would then be the newer.
+// overwrite replaces all versions that the coordinator holds with values. An element keeps its HLC, if it has one,
+// unless the old row has a TTL version, which applies to older elements, or a sibling string would then be newer.
 func (c *Call) overwrite(values []causal.Version) {
 	keep := newestEnding(c.Row.Versions) == nil &&
 		!slices.ContainsFunc(values, func(v causal.Version) bool { return !v.Kind.Element() })

@@ -6,15 +6,17 @@ import (
 	"shoal/internal/causal"
 )
 
-// Renew is the second attempt of a command that Renews, on a Row that has taken in what a quorum holds. set are the
-// elements that the command writes, all of one kind and at least one; newest is the newest dot of its first attempt.
+// Renew is the second attempt of a command that Renews, on a Row that has been merged with a quorum's state. set holds
+// the elements that the command writes, at least one and all of one kind. newest is the newest dot of the first
+// attempt.
 //
-// An element is written again where its first value stands beside another one, and replaces both. The others stay as
-// they are: somebody may have removed them or counted on them since, which running the command again would undo.
+// An element is rewritten only if the first attempt's value has a sibling, and the new version replaces both. Other
+// elements are left alone: another client may have removed or incremented them since, and rerunning the command would
+// undo that.
 //
-// It reports false, with nothing written, where it cannot end a conflict: the first value was replaced by a write that
-// had not seen the other one either, or stands beside a value of another type, which is shown. There is no reply and
-// no event: those of the first attempt hold.
+// Renew returns false, and writes nothing, if it cannot resolve a conflict: the first value was replaced by a write
+// that had not seen the sibling either, or it is concurrent with a visible value of another type. It produces no reply
+// and no event; those of the first attempt apply.
 func (c *Call) Renew(set []causal.Version, newest causal.Dot) (ok bool) {
 	c.begin()
 	// The first attempt replaced what its coordinator had written of these elements before.

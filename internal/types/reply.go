@@ -5,10 +5,10 @@ import (
 	"strconv"
 )
 
-// Form says what a reply is.
+// Form is the type of a reply.
 type Form uint8
 
-// The forms, in the words of the protocol. The zero Reply is null.
+// The forms, named as in RESP. The zero Reply is null.
 const (
 	Null   Form = iota
 	OK          // +OK
@@ -21,17 +21,17 @@ const (
 	forms
 )
 
-// Reply is what a command answers.
+// Reply is the result of a command.
 type Reply struct {
 	Form  Form
 	Int   int64
-	Value []byte // never changed afterwards
+	Value []byte // immutable
 	Err   string
 
-	Listing *Listing // stands for the Value of a Raw or Tree reply, only where Call.Streams allows it
+	Listing *Listing // replaces the Value of a Raw or Tree reply, only if Call.Streams is set
 }
 
-// Append appends the byte form of a reply.
+// Append appends the binary encoding of a reply.
 func (r *Reply) Append(b []byte) []byte {
 	b = append(b, byte(r.Form))
 	switch r.Form {
@@ -45,7 +45,7 @@ func (r *Reply) Append(b []byte) []byte {
 	return b
 }
 
-// DecodeReply reads a reply from the front of b, which it aliases, and returns what is behind it.
+// DecodeReply decodes a reply from the front of b and returns the remaining bytes. The reply aliases b.
 func DecodeReply(b []byte) (r Reply, rest []byte, ok bool) {
 	if len(b) == 0 || Form(b[0]) >= forms {
 		return r, nil, false
@@ -72,14 +72,14 @@ func DecodeReply(b []byte) (r Reply, rest []byte, ok bool) {
 	return r, b[n:], true
 }
 
-// The bytes of a Raw or Tree reply are put together by these.
+// The following functions build the bytes of a Raw or Tree reply.
 
 func appendArray(b []byte, n int) []byte { return appendLine(b, '*', int64(n)) }
 
 func appendInt(b []byte, n int64) []byte { return appendLine(b, ':', n) }
 
 func appendBulk[T []byte | string](b []byte, x T) []byte {
-	switch n := len(x); { // listings have millions of short ones
+	switch n := len(x); { // fast paths: a listing may have millions of short strings
 	case n < 10:
 		b = append(b, '$', '0'+byte(n), '\r', '\n')
 	case n < 100:

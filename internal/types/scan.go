@@ -7,9 +7,9 @@ import (
 	"shoal/internal/causal"
 )
 
-// HSCAN, SSCAN and ZSCAN go over a collection in the order of a hash of the names (causal.PlaceOf). A cursor is a place
-// in that order, which is the same on every node and never changes, so that an element that is there throughout is
-// returned, whatever comes, goes or fails over meanwhile. Nobody remembers anything of a scan.
+// HSCAN, SSCAN and ZSCAN iterate over a collection in the order of a hash of the names (causal.PlaceOf). A cursor is a
+// position in that order, which is fixed and the same on every node. An element that exists throughout a scan is
+// therefore returned, despite other writes or a failover. Scans keep no state on the server.
 
 const scanUsual = 10 // elements that a call without COUNT returns, more or less
 
@@ -17,8 +17,8 @@ var argsScan = []Argument{argKey, integer("cursor"),
 	{Name: "pattern", Kind: "pattern", Token: "MATCH", Flags: []string{"optional"}},
 	{Name: "count", Kind: "integer", Token: "COUNT", Flags: []string{"optional"}}}
 
-// scan is key cursor [MATCH pattern] [COUNT count]. show appends what stands behind a name, nil: nothing. What is small
-// is returned as a whole, as Redis does.
+// scan implements key cursor [MATCH pattern] [COUNT count]. show, if not nil, appends the value after a name. As in
+// Redis, a small collection is returned in one call.
 func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
 	from, err := strconv.ParseUint(string(c.Args[0][:min(len(c.Args[0]), maxIntLen+1)]), 10, 64)
 	if err != nil {
@@ -59,7 +59,7 @@ func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
 	c.tree(append(appendArray(b, n), found...))
 }
 
-// between yields the elements from one place up to another.
+// between yields the elements whose positions are in [from, to).
 func (e *elements) between(from, to uint64) func(yield func(name, value []byte) bool) {
 	return func(yield func(name, value []byte) bool) {
 		if whole := from == 0 && to == causal.PlaceEnd; e.large && !whole {
@@ -74,7 +74,7 @@ func (e *elements) between(from, to uint64) func(yield func(name, value []byte) 
 	}
 }
 
-// scanEnd is where a call ends that begins at a place: so far that count of n elements lie before, by expectation.
+// scanEnd returns the end of a range that starts at from and is expected to hold count of the n elements.
 func scanEnd(from uint64, count int64, n int) uint64 {
 	if count >= int64(n) || from >= causal.PlaceEnd {
 		return causal.PlaceEnd

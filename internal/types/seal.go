@@ -7,9 +7,9 @@ import (
 	"shoal/internal/causal"
 )
 
-// Seal makes and checks the contexts that clients are given. They are opaque to them: the encoding and a tag over
-// founding, key and encoding, made with a key that only members have. A forged one could name dots that nobody has
-// issued, and would silently delete later writes.
+// Seal creates and verifies the opaque causal contexts that clients receive. A context is its encoding plus an HMAC
+// over the cluster's identity, the key and the encoding, made with a secret that only members have. A forged context
+// could name dots that were not issued yet, and would silently delete later writes.
 type Seal struct {
 	Founding []byte // ring.Map.Founding
 	Secret   []byte
@@ -17,13 +17,13 @@ type Seal struct {
 
 const tagSize = 16
 
-// seal makes the bytes that a client is given.
+// seal encodes and signs a context for a client.
 func (s *Seal) seal(key []byte, ctx causal.Context) []byte {
 	b := ctx.Append(nil)
 	return append(b, s.tag(key, b)...)
 }
 
-// open checks and decodes a client's bytes. Empty ones have seen nothing.
+// open verifies and decodes a client's context. An empty context has seen nothing.
 func (s *Seal) open(key, b []byte) (causal.Context, bool) {
 	if len(b) == 0 {
 		return causal.Context{}, true

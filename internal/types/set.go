@@ -44,7 +44,7 @@ func set(c *Call) {
 	}
 }
 
-// putUntil writes a string that ends at a time, 0: never.
+// putUntil writes a string with an expiry time; 0 means no TTL.
 func (c *Call) putUntil(value []byte, expiry int64) {
 	c.put(value, expiry)
 	c.event(StringEvents, "set")

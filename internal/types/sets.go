@@ -6,8 +6,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// setAdd writes nothing if all members are there, which one owner's row does not tell for sure. Else it writes them
-// all.
+// setAdd writes all the members, unless all exist already. One owner's row cannot prove that, so that case sets Looked.
 func setAdd(c *Call) {
 	e, ok := c.open(causal.KindSet)
 	if !ok {
@@ -53,7 +52,7 @@ func setHasEach(c *Call) {
 	c.tree(b)
 }
 
-// setPop is SPOP key [count]. On both sides of a cut it may return the same member.
+// setPop is SPOP key [count]. During a network partition, both sides may return the same member.
 func setPop(c *Call) {
 	count, one := int64(1), len(c.Args) == 0
 	switch {

@@ -35,7 +35,7 @@ func setMove(s *Space, args [][]byte) Reply {
 	return Reply{Form: Int, Int: 1}
 }
 
-// A join makes a set of several.
+// A join combines several sets into one.
 type join func(sets []*elements) *elements
 
 func intersect(sets []*elements) *elements {
@@ -71,7 +71,7 @@ func (e *elements) where(fits func(member []byte) bool) *elements {
 	return out
 }
 
-// sets reads sets, or answers why that is not possible.
+// sets reads the sets at the keys, or returns an error reply.
 func (s *Space) sets(keys [][]byte) (list []*elements, refusal *Reply) {
 	if !s.Has(keys...) {
 		return nil, &Reply{Form: Error, Err: s.lack()}
@@ -89,14 +89,14 @@ func (s *Space) sets(keys [][]byte) (list []*elements, refusal *Reply) {
 	return list, nil
 }
 
-// apart is a collection that stays as it is when the next one is opened.
+// apart detaches a collection from its Call, so that it stays valid when the next one is opened.
 func (e *elements) apart() *elements {
 	mine := *e
-	*e = elements{} // whose memory is the copy's now
+	*e = elements{} // the copy now owns the buffers
 	return &mine
 }
 
-// joinSets is SINTER and its kin.
+// joinSets implements SINTER, SUNION and SDIFF.
 func joinSets(by join) func(*Space, [][]byte) Reply {
 	return func(s *Space, keys [][]byte) Reply {
 		sets, refusal := s.sets(keys)
@@ -108,7 +108,7 @@ func joinSets(by join) func(*Space, [][]byte) Reply {
 	}
 }
 
-// storeSets is SINTERSTORE and its kin: destination key [key ...].
+// storeSets implements SINTERSTORE, SUNIONSTORE and SDIFFSTORE: destination key [key ...].
 func storeSets(by join, event string) func(*Space, [][]byte) Reply {
 	return func(s *Space, keys [][]byte) Reply {
 		if !s.Has(keys...) {
@@ -149,7 +149,7 @@ func countIntersection(s *Space, args [][]byte) Reply {
 	return Reply{Form: Int, Int: countCommon(sets, limit)}
 }
 
-// countCommon counts the members that all sets have, and stops at a limit, 0: nowhere.
+// countCommon counts the members that all sets have, up to limit (0: no limit).
 func countCommon(sets []*elements, limit int64) (n int64) {
 	least := slices.MinFunc(sets, func(a, b *elements) int { return a.len() - b.len() })
 	for member := range least.all {

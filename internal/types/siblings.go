@@ -63,7 +63,8 @@ func vget(c *Call) {
 	c.answerSiblings(c.Key, c.values())
 }
 
-// answerSiblings answers values with a context that has seen the row. sealed is what the context is good for.
+// answerSiblings replies with the values and a context that covers the row. The context is valid only for the name
+// sealed.
 func (c *Call) answerSiblings(sealed []byte, live []causal.Version) {
 	b := appendBulk(appendArray(nil, 2), c.Rules.Seal.seal(sealed, c.Row.Context()))
 	b = appendArray(b, len(live))
@@ -76,12 +77,12 @@ func (c *Call) answerSiblings(sealed []byte, live []causal.Version) {
 	c.Reply = Reply{Form: Raw, Value: b}
 }
 
-// without is what the row has and the rest of it lacks.
+// without returns the versions of row that are not in left.
 func without(row, left causal.Row) []causal.Version {
 	return slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool { return left.Find(v.Dot) != nil })
 }
 
-// values are the siblings, first the one that a plain GET shows, with what was added to it.
+// values returns the siblings, starting with the one that GET returns, which includes any increments.
 func (c *Call) values() []causal.Version {
 	var out []causal.Version
 	for _, v := range byHLC(c.Row.Versions) {
@@ -99,7 +100,7 @@ func (c *Call) values() []causal.Version {
 	return out
 }
 
-// byHLC is the versions from the one that a plain GET shows last to the one that it shows first.
+// byHLC returns the versions from oldest to newest. GET prefers the newest.
 func byHLC(versions []causal.Version) []causal.Version {
 	if len(versions) < 2 {
 		return versions
@@ -169,7 +170,7 @@ func vdel(c *Call) {
 	c.int(int64(gone))
 }
 
-// discard opens the client's context, the first argument, and takes from the row what it had seen.
+// discard verifies the client's context, the first argument, and returns the row without the versions that it covers.
 func (c *Call) discard() (ctx causal.Context, left causal.Row, ok bool) {
 	c.flat()
 	if ctx, ok = c.Rules.Seal.open(c.Key, c.Args[0]); !ok {
@@ -186,7 +187,7 @@ func (c *Call) discard() (ctx causal.Context, left causal.Row, ok bool) {
 		return v.Kind == causal.KindCount && v.Live(c.Now)
 	}) {
 		c.Looked = true
-		c.fail(errCounted) // a context does not tell how much of it the client had seen
+		c.fail(errCounted) // a context does not say which increments the client had seen
 		return ctx, left, false
 	}
 	left.Vector = left.Vector.Join(ctx.Vector)
@@ -205,9 +206,9 @@ func unresolved(ctx causal.Context, row causal.Row, clock *causal.Clock) bool {
 	return slices.ContainsFunc(ctx.Dots, func(d causal.Dot) bool { return !row.Vector.Covers(d) && !clock.Contains(d) })
 }
 
-// contextAfter is what the writer of dot has now seen. With no sibling left the row's vector covers only that and
-// what was superseded, so it is the context; else the old one plus the new dot. The dots that the old one named
-// beside its vector are superseded by the new dot and need no naming any more.
+// contextAfter returns what the writer of dot has now seen. If no sibling remains, the row's vector covers only that
+// dot and superseded ones, so it is the context. Otherwise it is the old vector plus the new dot. The old context's
+// individual dots are superseded by the new one and can be omitted.
 func contextAfter(ctx causal.Context, after causal.Row, dot causal.Dot) causal.Context {
 	if len(after.Versions) == 1 {
 		return after.Context()
@@ -222,7 +223,7 @@ type Sibling struct {
 	UnixMs int64
 }
 
-// DecodeSiblings reads an answer of VGET, for those who are no Redis client: the simulator, and tests.
+// DecodeSiblings parses a VGET reply, for the simulator and tests.
 func DecodeSiblings(reply []byte) (context []byte, list []Sibling, err error) {
 	r := replyReader{b: reply}
 	r.line('*')

@@ -8,51 +8,51 @@ import (
 	"shoal/ring"
 )
 
-// Space is keys of one slot on which commands run one after the other, each on the outcome of those before it. Nothing
-// is written before the end; then Changes says what is to be stored, all of it or none.
+// Space is a set of keys in one slot on which commands run in sequence, each seeing the results of the previous ones.
+// Nothing is stored until the end; Changes then returns what to store, atomically.
 //
-// What runs may touch any key of the slot, also one that it computes. If the Space was not given that key's row,
-// Missing names the key and what ran is void: Begin again, Give it the row, too, and run the same once more. Whoever
-// has the rows at hand sets Row, and is asked for them instead.
+// A command may touch any key of the slot, including one that it computes. If the Space was not given that key's row,
+// Missing lists the key and the run is void: call Begin again, Give that row as well, and repeat the run. A caller that
+// has the rows at hand sets Row instead, and is asked for them on demand.
 //
-// Keys are stored under other names than their clients know (see ring.InDatabase). Whoever makes a Space has the stored
-// ones. What runs has those of its clients, for the database that it has entered, and so has what it answers.
+// Stored key names differ from those that clients use (see ring.InDatabase). The creator of a Space uses stored names.
+// Commands and their replies use the client's names, in the database that was entered.
 type Space struct {
 	Rules *Rules
 
 	Reply       Reply // see Run
-	Looked      bool  // what was done or answered depends on what others may hold
-	Conditional bool  // only one client may be told that this was done
-	Compares    bool  // it was done because keys were as a client had seen them
+	Looked      bool  // the effect or reply depends on state that other replicas may have
+	Conditional bool  // a conditional write: only one concurrent client may succeed
+	Compares    bool  // the effect depends on watched keys being unchanged
 
-	Events []KeyEvent // what was done to keys, in order; see Call.Events
+	Events []KeyEvent // keyspace events, in order; see Call.Events
 
-	// Row answers the row of a stored key that is touched and was not given, as Replica.View shows it. The key's bytes
-	// stay as they are. false: it is Missing. Nil: all are.
+	// Row returns the row of a stored key that is touched but was not given, as Replica.View shows it. The key's bytes
+	// stay valid. If it returns false, or if Row is nil, the key is Missing.
 	Row func(key []byte) (causal.Row, bool)
 
-	Searches bool // it will run once more: what takes its time may end when it has touched the keys that it knows of
-	Skipped  bool // something did, so that only Missing counts
+	Searches bool // the run will be repeated, so slow work may stop once it has touched the keys it knows
+	Skipped  bool // some work stopped early, so only Missing is meaningful
 
-	scripted bool // a script runs
+	scripted bool // a script is running
 	database int
-	name     []byte // of the key that is looked for, as it is stored
+	name     []byte // stored name of the key being looked up
 
 	slot    ring.Slot
-	last    causal.Dot // the newest dot issued before it all began
+	last    causal.Dot // the newest dot issued before Begin
 	picture Picture    // for the next command; its Row is not used
 	places  []place
-	byKey   map[string]int // of places, when they are many
+	byKey   map[string]int // index into places, once there are many
 	missing [][]byte
-	code    Code // of what runs
+	code    Code // of the running command
 	call    Call
 }
 
 // place is a key and its row.
 type place struct {
 	key      []byte
-	row      causal.Row // as it is now. Dots behind Space.last are provisional: see Changes
-	asked    causal.Row // what Row answered
+	row      causal.Row // current state; dots after Space.last are provisional, see Changes
+	asked    causal.Row // what Row returned
 	missing  bool       // the row was not given
 	was      bool       // the key had a value
 	written  bool
@@ -65,23 +65,23 @@ type KeyEvent struct {
 	Event
 }
 
-// manyPlaces is from how many keys on they are looked up by a hash.
+// manyPlaces is the number of keys from which they are indexed in a map.
 const manyPlaces = 16
 
 // Change is a row that is to be stored.
 type Change struct {
 	Key   []byte
 	After causal.Row
-	Dots  []causal.Dot // of what is new in After, in the order to be issued
+	Dots  []causal.Dot // dots of the new versions in After, in issue order
 }
 
-// What is answered when a command touches a key that it cannot have.
+// Errors for commands that cannot run in this Space.
 const (
 	errNotGiven = "TRYAGAIN the key was not loaded when the command ran"
 	errAlone    = "ERR commands that use dots and causal contexts cannot be combined with other commands"
 )
 
-// Begin makes a Space without rows. The picture is that of the whole partition, and its Row is not used.
+// Begin resets the Space to have no rows. p describes the whole partition; its Row is not used.
 func (s *Space) Begin(slot ring.Slot, p Picture) {
 	clear(s.places)
 	clear(s.missing)
@@ -96,20 +96,21 @@ func (s *Space) Give(key []byte, row causal.Row) {
 	s.add(place{key: key, row: row, was: row.LiveCount(s.picture.Now) > 0})
 }
 
-// Slot is that of all its keys.
+// Slot returns the slot of all the Space's keys.
 func (s *Space) Slot() ring.Slot { return s.slot }
 
-// Enter lets what runs from now on name keys as clients of the database do in which a stored key is. It answers that
-// key's name there.
+// Enter switches to the database of a stored key, so that subsequent commands name keys as its clients do. It returns
+// the key's name in that database.
 func (s *Space) Enter(stored []byte) (key []byte) {
 	s.database, key = ring.DatabaseOf(stored)
 	return key
 }
 
-// Select enters a database until the next operation begins. As its keys are of another slot, they cannot be had.
+// Select switches to a database until the next operation begins. That database's keys are in another slot, so they are
+// not accessible.
 func (s *Space) Select(db int) { s.database = db }
 
-// Database is the one that was entered.
+// Database returns the current database.
 func (s *Space) Database() int { return s.database }
 
 func (s *Space) add(x place) {
@@ -140,9 +141,9 @@ func (s *Space) place(key []byte) *place {
 	return nil
 }
 
-// Do runs a command of the table and answers its reply. args are what stands behind the key; of a command that runs
-// once for each of its keys, such as DEL, that is one key's part. One whose row has Across takes all that stands behind
-// its name, and finds its keys there.
+// Do runs a command of the table and returns its reply. args holds the arguments after the key; for a command that runs
+// once per key, such as DEL, only that key's arguments. A command with Across takes all arguments after its name and
+// finds its keys there.
 func (s *Space) Do(code Code, key []byte, args [][]byte) Reply {
 	cmd := s.Rules.command(code)
 	switch {
@@ -161,8 +162,8 @@ func (s *Space) Do(code Code, key []byte, args [][]byte) Reply {
 	return s.on(key, cmd.Run)
 }
 
-// On lets run do to a key what a command of one key may do to it, and answers the reply that run made. It is for what
-// no command does; run must not use the Space.
+// On calls run on a key as if it were a single-key command, and returns its reply. It is for steps that no command
+// implements. run must not use the Space.
 func (s *Space) On(key []byte, run func(*Call)) Reply {
 	s.call.Code, s.call.Args = s.code, nil
 	return s.on(key, run)
@@ -192,8 +193,8 @@ func (s *Space) on(key []byte, run func(*Call)) Reply {
 	return c.Reply
 }
 
-// Has reports whether the rows of all these keys were given. What takes its time asks before it begins, and ends at
-// once if one is missing.
+// Has reports whether the rows of all these keys are available. A slow command calls it first, and returns at once if
+// one is missing.
 func (s *Space) Has(keys ...[]byte) bool {
 	all := true
 	for _, key := range keys {
@@ -216,7 +217,7 @@ func foreign(key []byte) bool {
 	return db > 0
 }
 
-// find is the place of a key, nil and why when its row is not there.
+// find returns the entry of a key, or nil and an error text if its row is not available.
 func (s *Space) find(key []byte) (x *place, errText string) {
 	if s.database > 0 {
 		s.name = ring.AppendInDatabase(s.name[:0], s.database, key)
@@ -246,7 +247,7 @@ func (s *Space) find(key []byte) (x *place, errText string) {
 	return nil, errNotGiven
 }
 
-// lack says why Has reported false.
+// lack returns the error text for Has having reported false.
 func (s *Space) lack() string {
 	if len(s.missing) > 0 {
 		return errNotGiven
@@ -254,28 +255,28 @@ func (s *Space) lack() string {
 	return ErrCrossSlot
 }
 
-// Keys is how many have been touched or given.
+// Keys returns the number of keys that were touched or given.
 func (s *Space) Keys() int { return len(s.places) }
 
-// Missing is the keys that were touched and whose rows were not given. Unless there are none, nothing that ran counts.
+// Missing returns the keys that were touched but whose rows were not given. If there are any, the run is void.
 func (s *Space) Missing() [][]byte { return s.missing }
 
-// Removes reports whether all that was written is that keys are not there any more.
+// Removes reports whether all writes were deletions.
 func (s *Space) Removes() bool {
 	return !slices.ContainsFunc(s.places, func(x place) bool { return x.written && x.row.LiveCount(s.picture.Now) > 0 })
 }
 
-// Creates reports whether nothing was there where something was written.
+// Creates reports whether none of the written keys existed before.
 func (s *Space) Creates() bool {
 	return !slices.ContainsFunc(s.places, func(x place) bool { return x.written && x.was })
 }
 
-// Stamp is the newest hybrid logical clock value given.
+// Stamp returns the newest hybrid logical clock value assigned.
 func (s *Space) Stamp() uint64 { return s.picture.HLC }
 
-// Changes is what is to be stored, in the order of dots. What was written and replaced within the Space nobody has
-// seen, so that it needs no dot: the versions that are left get the next ones without a gap. The vector of each row
-// names the dots of all of them, so that whoever is told one row alone knows that there is more: see coord/parts.go.
+// Changes returns what to store, in dot order. A version that was written and replaced within the Space was never
+// visible and needs no dot, so the remaining versions are renumbered without gaps. Each row's vector covers the dots of
+// all the rows, so a replica that receives only one of them knows that there are more; see package coord.
 func (s *Space) Changes() (list []Change) {
 	next := s.last
 	for i := range s.places {

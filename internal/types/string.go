@@ -60,7 +60,7 @@ func get(c *Call) {
 	}
 }
 
-// getAny is for MGET: what is no string is null there.
+// getAny implements MGET, which returns null for a key that is not a string.
 func getAny(c *Call) {
 	if v := c.shown(); v != nil && v.Kind == causal.KindString {
 		c.bulk(v.Payload)
@@ -73,7 +73,7 @@ func length(c *Call) {
 	}
 }
 
-// payload is the bytes of a value, none of one that is not there.
+// payload returns the bytes of a value, or nil if v is nil.
 func payload(v *causal.Version) []byte {
 	if v == nil {
 		return nil
@@ -81,7 +81,7 @@ func payload(v *causal.Version) []byte {
 	return v.Payload
 }
 
-// getRange takes negative positions from the end.
+// getRange implements GETRANGE. Negative positions count from the end.
 func getRange(c *Call) {
 	start, ok1 := ParseInt(c.Args[0])
 	end, ok2 := ParseInt(c.Args[1])
@@ -145,10 +145,10 @@ func setRange(c *Call) {
 	}
 }
 
-// maxString is the longest value that grows piece by piece: as long as one may be that a client sends.
+// maxString is the length to which a value may grow. It equals the longest value that a client may send.
 const maxString = 64 << 20
 
-// splice writes the value with other bytes from an offset on, keeps its expiry, and answers its length.
+// splice overwrites a value from an offset, keeps its TTL and replies with the new length.
 func (c *Call) splice(event string, v *causal.Version, offset int64, by []byte) {
 	if offset > maxString-int64(len(by)) {
 		c.fail(errTooLong)

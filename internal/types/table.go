@@ -6,23 +6,24 @@ import (
 	"strings"
 )
 
-// Command is one row of the table.
+// Command is one entry of the command table.
 type Command struct {
-	Name  string // lower case; of a subcommand as in "object|encoding"
-	Code  Code   // for ever: a number is never given to another command
-	Arity int    // Redis's: number of arguments with the name; negative: at least
+	Name  string // lower case; a subcommand is written as "object|encoding"
+	Code  Code   // permanent: a number is never reused for another command
+	Arity int    // as in Redis: number of arguments including the name; negative: at least that many
 	Flags Flags
 	Keys  Keys
 	Join  Join
 	Run   func(*Call)
 	Help  Help
 
-	// Across is set instead of Run for a command on several keys, which must be of one slot: see Space. Its arguments
-	// are all that stand behind the name. It looks before it writes: who answers an error has written nothing.
+	// Across is set instead of Run for a multi-key command, whose keys must be in one slot; see Space. args holds
+	// everything after the command name. It must validate before it writes: if it returns an error, it has written
+	// nothing.
 	Across func(s *Space, args [][]byte) Reply
 
-	// Wait is set for a command that may wait where it finds nothing. It is given what it was run with, which was no
-	// error, and what it has answered, if it has run as a whole.
+	// Wait is set for a command that may block when it finds nothing. It receives the arguments, which ran without
+	// error, and the reply, if the command ran as a whole.
 	Wait func(args [][]byte, nothing []byte) Wait
 
 	// WithSettings is set for a single-key command that depends on Settings. It returns the arguments with the settings
@@ -30,34 +31,35 @@ type Command struct {
 	WithSettings func(s *Settings, args [][]byte) [][]byte
 }
 
-// Flags say what a command is like.
+// Flags describe properties of a command.
 type Flags uint8
 
-// The flags. Whether a command may write is in its Code.
+// The flags. A command's Code says whether it may write.
 const (
 	Fast    Flags = 1 << iota // O(1) or O(log n)
-	Grows                     // it may make the data larger: refused when memory is full
-	Returns                   // its reply may be as large as what the key holds
-	// it deals in dots and contexts, so that what it sees must be stored as it is: no part of a chain
+	Grows                     // may increase memory use, so it is refused when memory is full
+	Returns                   // the reply may be as large as the key's value
+	// uses dots and contexts, so it must see the row exactly as stored and cannot be part of a chain
 	Dots
-	Chance // what it answers is left to chance: each call has its own answer
-	// it writes one key over, and what is written follows from others: these may be of other slots
+	Chance // the reply is random, so calls cannot share one
+	// overwrites one key with a result computed from other keys, which may be in other slots
 	Stores
-	// calls of several clients on one key may run as one chain (coord.Combiner). Never for what may be a claim
+	// calls from several clients on one key may run as one chain (coord.Combiner). Never set it for a command that may
+	// be a conditional write.
 	Combines
-	// it may need little of its largest key: see Visit. If it Stores, its first key is the one that it writes over
+	// may need only a small part of its largest key; see Visit. With Stores, the first key is the destination.
 	Narrows
 )
 
-// Keys says which arguments are keys. What stands between a key and the next one belongs to it.
+// Keys says which arguments are keys. The arguments between one key and the next belong to the first.
 type Keys struct {
 	First, Last, Step int // the name is argument 0, so a First of 0 means: none; a negative Last counts from the end
-	Counted           int // the argument that says how many more keys stand behind it, as in EVAL; 0: none does
+	Counted           int // index of the argument that counts the keys after it, as in EVAL; 0: none
 
-	Streams bool // behind STREAMS stand keys, and behind them as many ids
+	Streams bool // STREAMS is followed by keys and then by as many IDs
 
-	Behind  string // words of options behind which a key may stand, as in SORT ... STORE key. The last one counts
-	Options int    // the argument at which those options begin
+	Behind  string // options that are followed by a key, as in SORT ... STORE key; the last one wins
+	Options int    // index of the argument at which those options begin
 }
 
 var (
@@ -68,8 +70,8 @@ var (
 	keyPairs  = Keys{First: 1, Last: -1, Step: 2}
 )
 
-// Of lists the keys of a call, whose first argument is the command's name. Where they are counted and the number is
-// wrong the command refuses them; then it has none of those.
+// Of returns the keys of a call, whose first argument is the command name. If the key count is invalid, the counted
+// keys are omitted; the command itself reports the error.
 func (k Keys) Of(call [][]byte) (keys [][]byte) {
 	last := k.Last
 	if last < 0 {
@@ -97,7 +99,7 @@ func (k Keys) behind(options [][]byte) (key [][]byte) {
 	for i := 0; i+1 < len(options); i++ {
 		switch is := func(word string) bool { return Is(options[i], word) }; {
 		case is("by"), is("get"):
-			i++ // a pattern of SORT, which may read like an option
+			i++ // skip a SORT pattern, which may look like an option
 		case slices.ContainsFunc(strings.Fields(k.Behind), is):
 			i++
 			key = options[i : i+1 : i+1]
@@ -106,18 +108,18 @@ func (k Keys) behind(options [][]byte) (key [][]byte) {
 	return key
 }
 
-// Join says how the replies of a command that runs once for each of its keys become one.
+// Join says how to combine the replies of a command that runs once per key.
 type Join uint8
 
 // The joins.
 const (
 	Single Join = iota // there is one key
-	List               // an array of them
-	Sum                // of their integers
+	List               // an array of the replies
+	Sum                // the sum of the integer replies
 	AllOK              // OK
 )
 
-// Commands is the table, by name.
+// Commands is the command table, sorted by name.
 var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 	stringCommands,
 	counterCommands,
@@ -144,7 +146,7 @@ var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 	sortCommands,
 )), func(a, b *Command) int { return strings.Compare(a.Name, b.Name) })
 
-// byNumber finds a command by its code without the bit.
+// byNumber indexes the commands by code, without the Writes bit.
 var byNumber []*Command
 
 func init() {
@@ -158,7 +160,7 @@ func init() {
 	}
 }
 
-// Command is the command of a code, nil when this program has none.
+// Command returns the command with this code, or nil if this build has none.
 func (c Code) Command() *Command {
 	if n := int(c &^ Writes); n < len(byNumber) && byNumber[n] != nil && byNumber[n].Code == c {
 		return byNumber[n]
@@ -166,7 +168,7 @@ func (c Code) Command() *Command {
 	return nil
 }
 
-// Named is the code of a command. It panics when there is none: it is for programs that name commands.
+// Named returns the code of a command. It panics if there is none, so use it only with constant names.
 func Named(name string) Code {
 	for _, cmd := range Commands {
 		if cmd.Name == name {

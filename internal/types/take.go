@@ -2,8 +2,7 @@ package types
 
 import "math"
 
-// take is what commands ask for that pop from the first of several keys that has something: numkeys key [key ...] END
-// [COUNT n].
+// take holds the arguments of commands that pop from the first non-empty key: numkeys key [key ...] END [COUNT n].
 type take struct {
 	keys  [][]byte
 	last  bool // END is the second of its two words
@@ -39,7 +38,7 @@ func parseTake(args [][]byte, first, last string) (t take, errText string) {
 	return t, ""
 }
 
-// firstOf runs a function on keys in their order until one has something to answer.
+// firstOf calls run on the keys in order, until one gives a reply other than null.
 func (s *Space) firstOf(keys [][]byte, run func(*Call)) Reply {
 	if !s.Has(keys...) {
 		return failure(s.lack())

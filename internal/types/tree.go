@@ -6,15 +6,15 @@ import (
 	"strconv"
 )
 
-// A Tree is a reply as RESP3 has it, with some kinds of line that no client sees:
+// A Tree is a reply in RESP3, extended with line types that no client sees:
 //
 //	P<n>  n pairs follow: in RESP3 an array of arrays of two, in RESP2 a flat array
 //	M<n>  n pairs follow, T before each: in RESP3 a map, in RESP2 an array of arrays of two
 //	N     the null of an array: in RESP2 "*-1"
 //	I<x>  a note for this program, of which nothing is shown
 //
-// What else RESP2 lacks becomes what Redis makes of it there: maps and sets arrays, doubles and big texts strings,
-// booleans integers.
+// Other types that RESP2 lacks are converted as in Redis: maps and sets to arrays, doubles, big numbers and verbatim
+// strings to bulk strings, and booleans to integers.
 
 func appendMap(b []byte, pairs int) []byte   { return appendLine(b, '%', int64(pairs)) }
 func appendSet(b []byte, n int) []byte       { return appendLine(b, '~', int64(n)) }
@@ -31,7 +31,7 @@ func appendNote(b, text []byte) []byte {
 	return append(append(append(b, 'I'), text...), "\r\n"...)
 }
 
-// notesOf are the notes behind the first line of a Tree.
+// notesOf returns the notes in a Tree.
 func notesOf(tree []byte) (notes [][]byte) {
 	for line := range bytes.Lines(tree) {
 		if line[0] == 'I' {
@@ -66,7 +66,7 @@ func appendFloat(b []byte, x float64) []byte {
 	return trimZeros(b, at)
 }
 
-// trimZeros takes zeros from the end of the fraction that is written from an offset on.
+// trimZeros removes trailing zeros from the fraction of the number that starts at offset from.
 func trimZeros(b []byte, from int) []byte {
 	if bytes.IndexByte(b[from:], '.') < 0 {
 		return b
@@ -80,12 +80,12 @@ func AppendTree(b, tree []byte, proto int) []byte {
 	return b
 }
 
-// AppendTreeUpTo is AppendTree that stops when b has so many bytes, and returns what is left of the tree.
+// AppendTreeUpTo is like AppendTree, but stops once b has enough bytes and returns the rest of the tree.
 func AppendTreeUpTo(b, tree []byte, proto, enough int) (_, rest []byte) {
 	for len(tree) > 0 && len(b) < enough {
 		end := bytes.IndexByte(tree, '\n') + 1
 		if end == 0 {
-			return b, nil // nobody writes this
+			return b, nil // unreachable for a well-formed tree
 		}
 		line := tree[:end]
 		tree = tree[end:]
@@ -134,7 +134,7 @@ func AppendTreeUpTo(b, tree []byte, proto, enough int) (_, rest []byte) {
 	return b, tree
 }
 
-// appendNested writes pairs, whose members are no aggregates, as arrays of two.
+// appendNested writes pairs of non-aggregate values as two-element arrays.
 func appendNested(b, tree []byte, pairs int) (_, rest []byte) {
 	b = appendArray(b, pairs)
 	for range pairs {

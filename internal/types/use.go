@@ -1,7 +1,7 @@
 package types
 
-// Use is what a node remembers of the use of a key, for evictions. It is no data: each node has its own, and may lose
-// it.
+// Use is a node's access statistic for a key, used for eviction. It is not replicated data: each node has its own, and
+// may lose it.
 type Use struct {
 	By UseBy
 	N  int
@@ -10,14 +10,14 @@ type Use struct {
 // UseBy says what N is.
 type UseBy uint8
 
-// What may be remembered.
+// The available statistics.
 const (
 	Unused UseBy = iota // nothing
-	Idle                // the seconds since it was used last
-	Rate                // how often it was used: a counter up to 255, which grows ever more slowly and falls with time
+	Idle                // LRU: seconds since the last access
+	Rate                // LFU: a logarithmic counter up to 255 that decays over time
 )
 
-// AsksUse reports whether a command tells of a key's use. So it is none itself.
+// AsksUse reports whether a command returns a key's access statistic. Such a command does not count as an access.
 func (c Code) AsksUse() bool { return c == codeIdle || c == codeRate }
 
 const (
@@ -26,7 +26,7 @@ const (
 	codeRestore      = 341 | Writes
 )
 
-// UseSaid is the use that a key is to begin with, as RESTORE says it in its arguments behind the key.
+// UseSaid returns the initial access statistic that RESTORE specifies in its arguments after the key.
 func (c Code) UseSaid(args [][]byte) Use {
 	var o restoring
 	if c != codeRestore || len(args) < 2 || o.parse(args[2:]) != "" {
@@ -35,7 +35,7 @@ func (c Code) UseSaid(args [][]byte) Use {
 	return o.use
 }
 
-// idle is OBJECT IDLETIME. Where nothing is remembered a key was used when it was written.
+// idle is OBJECT IDLETIME. If accesses are not tracked, it uses the time of the last write.
 func idle(c *Call) {
 	switch v := c.shown(); {
 	case v == nil:

@@ -6,14 +6,15 @@ import (
 	"shoal/internal/causal"
 )
 
-// A command that Narrows needs little of its largest key. Where its keys are of several slots that key is not copied
-// to whoever gathers them: the copies of the others visit it, and the command runs where it is.
+// A command with the Narrows flag needs only a small part of its largest key. If its keys are in several slots, that
+// key is not copied to the node that gathers them. Instead, copies of the other keys are sent to it, and the command
+// runs there.
 const (
-	Peek  = 124 // as Fetch; but of a collection of many elements it answers their number
+	Peek  = 124 // like Fetch, but returns only the number of elements of a big collection
 	Visit = 125 // see VisitArgs and Visited. It writes nothing
 )
 
-// peekMost is how many elements are copied for less than one more round trip costs.
+// peekMost is the number of elements up to which copying is cheaper than another round trip.
 const peekMost = 256
 
 func (c *Call) peek() {
@@ -24,7 +25,7 @@ func (c *Call) peek() {
 	c.fetch()
 }
 
-// Overwritten stands for the answer of a Fetch where a command only writes over the key, or removes it.
+// Overwritten replaces the reply of a Fetch for a key that a command only overwrites or deletes.
 var Overwritten = func() []byte {
 	var c Call
 	c.Row = c.Row.Add(causal.Version{Dot: causal.Dot{Actor: 1, Seq: 1}, Kind: causal.KindString})
@@ -32,8 +33,8 @@ var Overwritten = func() []byte {
 	return c.Reply.Value
 }()
 
-// VisitArgs are the arguments of a Visit that runs a command, with what stands behind its name. keys are all its other
-// keys, and answers what Fetch has answered of each.
+// VisitArgs returns the arguments of a Visit that runs a command with args, the arguments after its name. keys lists
+// the command's other keys, and answers holds the Fetch reply for each.
 func VisitArgs(code Code, args, keys, answers [][]byte) [][]byte {
 	var copies []byte
 	for i := range keys {
@@ -71,7 +72,7 @@ func (c *Call) visit() {
 	c.bulk(b)
 }
 
-// Visited takes the answer of a Visit apart: the command's reply, and what is to be written before that is given.
+// Visited decodes the reply of a Visit: the command's reply, and the writes to apply before returning it.
 func Visited(b []byte) (r Reply, list []Left, ok bool) {
 	if r, b, ok = DecodeReply(b); !ok {
 		return r, nil, false
@@ -90,7 +91,7 @@ func appendFields(b []byte, fields ...[]byte) []byte {
 	return b
 }
 
-// fieldsOf reads what appendFields wrote, so many at a time.
+// fieldsOf decodes what appendFields wrote. The number of fields must be a multiple of each.
 func fieldsOf(b []byte, each int) (fields [][]byte, ok bool) {
 	for len(b) > 0 {
 		var f []byte

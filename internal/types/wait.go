@@ -9,18 +9,18 @@ import (
 	"shoal/internal/tally"
 )
 
-// Wait is what a command waits for that has found nothing (BLPOP and its kin). To run such a command is to look once:
-// in a transaction or a script it never waits.
+// Wait describes what a blocking command, such as BLPOP, waits for after finding nothing. Running such a command checks
+// only once, so it never blocks in a transaction or script.
 type Wait struct {
-	Kind    causal.Kind // of what the keys are to get
+	Kind    causal.Kind // the type that the keys must receive
 	Keys    [][]byte    // none: it does not wait
 	Timeout int64       // ms, 0: for ever
-	Rivals  []byte      // who waits for a stream under the same name takes from the others; nil: all are given the same
+	Rivals  []byte      // stream waiters with the same name compete for entries; nil: all get the same ones
 
 	again func(key []byte) [][]byte
 }
 
-// Again is the command's arguments, behind the name, for one of the keys alone.
+// Again returns the command's arguments, after the name, for retrying on one of its keys.
 func (w *Wait) Again(key []byte) [][]byte { return w.again(key) }
 
 // Nothing reports whether a reply says that there was nothing to take.
@@ -30,7 +30,7 @@ func Nothing(f Form, value []byte) bool {
 
 var nothing = appendNullArray(nil)
 
-// TimedOut is the reply of all commands that have waited in vain.
+// TimedOut is the reply of a blocking command that timed out.
 var TimedOut = Reply{Form: Tree, Value: nothing}
 
 const (
@@ -46,7 +46,7 @@ func parseTimeout(arg []byte) (ms int64, errText string) {
 	}
 	ms, accuracy := f.Mul(f, big.NewFloat(1000)).Int64()
 	switch {
-	case ms < 0, ms == math.MaxInt64: // there Redis's number has become negative
+	case ms < 0, ms == math.MaxInt64: // Redis's value overflows to negative here
 		return 0, errTimeoutNegative
 	case accuracy == big.Below:
 		ms++
@@ -54,7 +54,7 @@ func parseTimeout(arg []byte) (ms int64, errText string) {
 	return ms, ""
 }
 
-// waitsForKeys is for commands whose last argument is the timeout, and all others are keys.
+// waitsForKeys is for commands whose arguments are keys followed by a timeout.
 func waitsForKeys(k causal.Kind) func(args [][]byte, _ []byte) Wait {
 	return func(args [][]byte, _ []byte) Wait {
 		keys, last := args[:len(args)-1], args[len(args)-1]
@@ -63,7 +63,7 @@ func waitsForKeys(k causal.Kind) func(args [][]byte, _ []byte) Wait {
 	}
 }
 
-// waitsForCounted is for those that begin with the timeout and the number of keys.
+// waitsForCounted is for commands whose arguments begin with the timeout and the number of keys.
 func waitsForCounted(k causal.Kind) func(args [][]byte, _ []byte) Wait {
 	return func(args [][]byte, _ []byte) Wait {
 		ms, _ := parseTimeout(args[0])
@@ -75,7 +75,7 @@ func waitsForCounted(k causal.Kind) func(args [][]byte, _ []byte) Wait {
 	}
 }
 
-// waitsForSource is for commands that take from their first argument and end with the timeout.
+// waitsForSource is for commands whose first argument is the source key and whose last is the timeout.
 func waitsForSource(args [][]byte, _ []byte) Wait {
 	ms, _ := parseTimeout(args[len(args)-1])
 	return Wait{Kind: causal.KindList, Keys: args[:1], Timeout: ms, again: func([]byte) [][]byte { return args }}

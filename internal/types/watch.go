@@ -8,17 +8,16 @@ import (
 	"shoal/internal/causal"
 )
 
-// Watch is the operation of WATCH, also in a group: it answers a mark of the key, for Group.Unless. It counts as a
-// write, although it writes nothing, so that the node answers it that would coordinate one: owners forget tombstones at
-// different moments.
+// Watch is the operation of WATCH, also within a group. It replies with a mark of the key, for Group.Unless. Although
+// it writes nothing, it is routed as a write, so that it runs on the node that would coordinate one: owners collect
+// tombstones at different times.
 const Watch = 120 | Writes
 
-// unless is the head of a condition in a group, which counts as a write for the same reason.
+// unless is the code of a condition in a group. It is routed as a write for the same reason.
 const unless = 121 | Writes
 
-// A mark has a byte for each version of the row, which says whether that was live, and its dot. That of a row of
-// more than markVersions is a hash of the live ones: then an element that was added and removed meanwhile is not
-// noticed.
+// For each version of the row, a mark holds a byte that says whether it was live, and its dot. For a row of more than
+// markVersions, the mark is a hash of the live versions, which misses an element that was added and removed in between.
 const (
 	markSize     = 1 + 8 + 8
 	markVersions = 64
@@ -52,8 +51,8 @@ func (c *Call) mark(b []byte, v *causal.Version) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(append(b, live), uint64(v.Dot.Actor)), v.Dot.Seq)
 }
 
-// unchanged reports whether the key is as it was when it was marked: each version was there and as live as it is, and
-// each that was live is still there. Tombstones may have gone.
+// unchanged reports whether the key is as it was when it was marked: every version existed then and its liveness has
+// not changed, and every version that was live still exists. Tombstones may have been collected.
 func (c *Call) unchanged(mark []byte) bool {
 	c.Looked = true
 	if len(mark) > 0 && len(mark) < markSize {
