@@ -208,7 +208,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a node keeps to itself that it has clients", "internal/node/tick.go",
-		"if n.mu.demand.busy {", "if false {",
+		"if x.demand.busy {", "if false {",
 		"./test/cluster", "TestRepairMindsTheClientsOfAPeer",
 	},
 	{
