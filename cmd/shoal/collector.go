@@ -7,18 +7,18 @@ import (
 	"runtime/metrics"
 )
 
-// garbageRoom is how much garbage, bytes, may gather before Go's collector runs, however little is alive. By its
-// default (GOGC=100) a heap of 20 MB is collected after each 20 MB that are allocated: several times a second under
-// load, which took up to a third of a node's CPU.
-const garbageRoom = 64 << 20
+// minGarbage is how many bytes of garbage may accumulate before Go's collector runs, however small the live heap is.
+// With the default GOGC=100, a 20 MB heap is collected several times a second under load, at up to a third of a node's
+// CPU.
+const minGarbage = 64 << 20
 
 // The profile of the heap has a sample for each 8 MiB. Go's default of 512 KiB takes 1.5 % of the CPU under writes to
 // collections.
 func init() { runtime.MemProfileRate = 8 << 20 }
 
-// leaveGarbageRoom sets the collector's pace after each of its cycles, unless GOGC does. Where more than garbageRoom is
-// alive the default holds, and the limit of the process holds in any case.
-func leaveGarbageRoom() {
+// tuneCollector adjusts GOGC after each collection, unless the variable is set. With more than minGarbage live, Go's
+// default applies. The memory limit applies in any case.
+func tuneCollector() {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
@@ -41,5 +41,5 @@ type collected struct{ _ *byte }
 
 // collectorPercent is GOGC for so many live bytes: a multiple of 25, so that it does not change each time.
 func collectorPercent(live uint64) int {
-	return 25 * int(max(4, min(64, 4*garbageRoom/max(1, live))))
+	return 25 * int(max(4, min(64, 4*minGarbage/max(1, live))))
 }

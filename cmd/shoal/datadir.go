@@ -12,12 +12,12 @@ import (
 	"shoal/internal/node"
 )
 
-// ofRedis are the files that a folder of Redis's may have.
-var ofRedis = []string{"*.rdb", "*.aof", "appendonlydir", "*.acl", "*.conf"}
+// redisFiles are the patterns of Redis's data files.
+var redisFiles = []string{"*.rdb", "*.aof", "appendonlydir", "*.acl", "*.conf"}
 
-// dataFolder is where the node keeps its data. In a folder that holds Redis's own, which a redis.conf names, that is a
-// folder inside. It stays where it is, whatever becomes of Redis's files.
-func dataFolder(dir string) (folder string, inside bool, err error) {
+// dataDirIn returns the node's data directory. If dir holds Redis's files, as the dir of a redis.conf may, the data
+// directory is a subdirectory. It stays there even after Redis's files are removed.
+func dataDirIn(dir string) (path string, inside bool, err error) {
 	dir, err = filepath.Abs(dir)
 	if err != nil {
 		return "", false, err
@@ -30,20 +30,20 @@ func dataFolder(dir string) (folder string, inside bool, err error) {
 		return dir, false, nil
 	}
 	for _, file := range list {
-		inside = inside || file.Name() == folderInside || slices.ContainsFunc(ofRedis, func(pattern string) bool {
-			fits, _ := filepath.Match(pattern, file.Name()) // the patterns are in order
+		inside = inside || file.Name() == subdirectory || slices.ContainsFunc(redisFiles, func(pattern string) bool {
+			fits, _ := filepath.Match(pattern, file.Name()) // the patterns are valid
 			return fits
 		})
 	}
 	if inside {
-		dir = filepath.Join(dir, folderInside)
+		dir = filepath.Join(dir, subdirectory)
 	}
 	return dir, inside, nil
 }
 
-const folderInside = "shoal-data"
+const subdirectory = "shoal-data"
 
-// nameIn is the name of the node whose folder this is, or the host's for a new one.
+// nameIn returns the name of the node that owns a data directory, or the host name for a new one.
 func nameIn(dir string) (string, error) {
 	name, err := node.NameIn(vfs.Default, dir)
 	if name == "" && err == nil {

@@ -98,7 +98,7 @@ func dev(
 			"Type cut to simulate a network partition, and heal to end it. Ctrl-C stops the cluster.\n",
 			port, how, port+nodes-1, how)
 		readInBackground()
-		go c.network.obey(stdin, stdout)
+		go c.network.readCommands(stdin, stdout)
 		err = c.supervise(ctx)
 	}
 	if ctx.Err() != nil || errors.Is(err, resp.ErrShutdown) {

@@ -17,8 +17,8 @@ var listDirectives = map[string]arity{
 	"shutdown-on-sigterm": someWords, "tls-protocols": someWords, "user": someWords,
 }
 
-// refusedDirectives are those of redis.conf that shoal does not have, and without which a node would let in whom it
-// should not, or have other data than its operator believes. Nothing is refused that is switched off.
+// refusedDirectives are the redis.conf directives that shoal lacks and cannot safely ignore: the node would admit the
+// wrong clients, or hold other data than its operator expects. A directive that is switched off is accepted.
 var refusedDirectives = map[string]string{
 	"loadmodule": "shoal does not support modules",
 	"replicaof":  "shoal has no master; nodes join each other: see join",
@@ -41,7 +41,7 @@ var refusedDirectives = map[string]string{
 	"tls-ciphersuites":     "shoal selects secure ciphers automatically",
 }
 
-// harmless reports whether a refused directive says what is so in shoal, too.
+// harmless reports whether the value of a refused directive matches shoal's behaviour anyway.
 func harmless(name, value string) bool {
 	if name == "databases" {
 		n, err := strconv.Atoi(value)
@@ -52,8 +52,8 @@ func harmless(name, value string) bool {
 
 const plainKey = "encrypted keys are not supported: store the key without a password, readable only by this user"
 
-// ignoredDirectives are those of Redis 7 and 8 and of Valkey that have no meaning here: what they are about does not
-// exist in shoal, or is as it is. Who uses one is told so.
+// ignoredDirectives are those of Redis 7 and 8 and of Valkey that configure something that shoal lacks or does not
+// let operators change. The node logs a warning for them.
 const ignoredDirectives = `
 active-defrag-cycle-max active-defrag-cycle-min active-defrag-cycle-us active-defrag-ignore-bytes
 active-defrag-max-scan-fields active-defrag-threshold-lower active-defrag-threshold-upper active-expire-effort activedefrag activerehashing

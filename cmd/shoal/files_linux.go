@@ -3,7 +3,7 @@ package main
 import "syscall"
 
 // openFiles raises the number of files that this process may have open to what is needed, if it may, and returns what
-// it is then. Go has raised it to the hard limit already; who is privileged may go beyond that.
+// it is then. Go has raised it to the hard limit already; a privileged process may go further.
 func openFiles(need int64) int64 {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil {

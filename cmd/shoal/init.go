@@ -13,7 +13,7 @@ import (
 
 const initTimeout = 10 * time.Second
 
-// initCommand tells a waiting node to found a cluster.
+// initCommand tells a waiting node to bootstrap a cluster.
 func initCommand() *cobra.Command {
 	var secret string
 	var secured clientTLS

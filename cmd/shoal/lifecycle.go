@@ -30,7 +30,7 @@ func keepServing(ctx context.Context, s *settings, started func() bool) error {
 		started()
 		return s.afterRemoval(ctx, node.ErrLeft)
 	}
-	copied, err := putBack(o.Dir)
+	copied, err := wasRestored(o.Dir)
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func TestAProcessStaysBelowItsContainersLimit(t *testing.T) {
 	}
 }
 
-// TestSmallHeapsAreLeftAlone: garbage may gather to garbageRoom where little is alive, and to as much as is alive
+// TestSmallHeapsAreLeftAlone: garbage may gather to minGarbage where little is alive, and to as much as is alive
 // elsewhere.
 func TestSmallHeapsAreLeftAlone(t *testing.T) {
 	for live, want := range map[uint64]int{

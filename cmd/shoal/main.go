@@ -19,7 +19,7 @@ import (
 // The exit statuses beside 0.
 const (
 	exitFailed = 1
-	// what was said on the command line, in the environment or in the file is wrong: it will be at the next start, too
+	// the command line, the environment or the file is invalid, so a restart cannot help
 	exitUsage = 2
 	exitDisk  = 3
 	// the node was replaced, forgotten or excluded by RING FORCE: another start cannot change that
@@ -70,7 +70,7 @@ func printVersion(c *cobra.Command, _ []string) error {
 	return err
 }
 
-// usageError is an error of whoever typed the command.
+// usageError is a mistake in the command line.
 type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }

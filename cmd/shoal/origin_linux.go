@@ -9,20 +9,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A folder that was put back from a copy lacks what was acknowledged since the copy was made, and nothing in it says
-// so. So it holds a file whose text names the file itself: a copy is another file, with another number and another time
-// of birth. It is made with the folder, and again once the node knows.
+// A data directory that was restored from a backup lacks the writes acknowledged since, and nothing in the data shows
+// that. So it holds a file that contains its own inode number and creation time, which a copy does not preserve. The
+// file is created with the directory, and again once the node has recorded the restore.
 
 const originFile = "origin"
 
-// putBack reports whether the folder is a copy of the one that the node ran in, and makes it an original.
-func putBack(dir string) (bool, error) {
+// wasRestored reports whether the data directory is a copy of the one in which the node last ran.
+func wasRestored(dir string) (bool, error) {
 	path := filepath.Join(dir, originFile)
 	text, err := os.ReadFile(path)
 	switch {
 	case os.IsNotExist(err):
 		if _, err := os.Stat(filepath.Join(dir, "meta")); err == nil {
-			return false, markOrigin(dir, path) // of a version that made none
+			return false, markOrigin(dir, path) // an older version wrote no origin file
 		}
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return false, err
@@ -41,7 +41,7 @@ func putBack(dir string) (bool, error) {
 	return true, nil
 }
 
-// markOrigin makes the file again.
+// markOrigin recreates the origin file.
 func markOrigin(dir, path string) error {
 	f, err := os.CreateTemp(dir, originFile)
 	if err != nil {
@@ -66,7 +66,7 @@ func markOrigin(dir, path string) error {
 	return err
 }
 
-// birth names a file as no copy of it is named.
+// birth returns an identifier of a file that no copy of it shares.
 func birth(path string) (string, error) {
 	var st unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_INO|unix.STATX_BTIME, &st); err != nil {

@@ -2,8 +2,8 @@
 
 package main
 
-// putBack cannot tell here: see --restored.
-func putBack(string) (bool, error) { return false, nil }
+// wasRestored cannot detect a restore on this system: see --restored.
+func wasRestored(string) (bool, error) { return false, nil }
 
 func markOrigin(string, string) error { return nil }
 

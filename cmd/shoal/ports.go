@@ -18,7 +18,7 @@ const peerPortOffset = 10000
 // the configured port may belong to another server.
 const noAddress = "127.0.0.1:1"
 
-// clusterFlags are Redis Cluster's directives for addresses. --peer, --announce and --announce-peer count before them.
+// clusterFlags are Redis Cluster's directives for addresses. --peer, --announce and --announce-peer override them.
 type clusterFlags struct {
 	ip, hostname                    string
 	port, announcePort, announceBus uint16

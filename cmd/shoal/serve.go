@@ -83,7 +83,7 @@ func serve(c *cobra.Command, s *settings) error {
 	if names := s.ignored(); len(names) > 0 {
 		o.Log.Warn("ignoring Redis settings that do not apply to shoal", "names", strings.Join(names, " "))
 	}
-	if names := strangers(knownVariables(c.Root()), os.Environ()); len(names) > 0 {
+	if names := unknownVariables(knownVariables(c.Root()), os.Environ()); len(names) > 0 {
 		o.Log.Warn("ignoring environment variables that are not shoal settings", "names", strings.Join(names, " "))
 	}
 	started := endsWhileStarting(c.Context(), o.Log)
@@ -91,8 +91,8 @@ func serve(c *cobra.Command, s *settings) error {
 		return wrong(err)
 	}
 	limitMemory(o)
-	leaveGarbageRoom()
-	dir, _, err := dataFolder(o.Dir)
+	tuneCollector()
+	dir, _, err := dataDirIn(o.Dir)
 	if err != nil {
 		return err
 	}

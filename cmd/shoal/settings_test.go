@@ -169,7 +169,7 @@ func TestConfigGetShowsEverySetting(t *testing.T) {
 
 func TestAMisspeltVariableIsNamed(t *testing.T) {
 	root := shoal()
-	got := strangers(knownVariables(root), []string{
+	got := unknownVariables(knownVariables(root), []string{
 		"SHOAL_MAXMEMROY=1", "SHOAL_AT=x", "SHOAL_MAXCLIENTS=1", "HOME=/", "SHOAL_PORT_6379_TCP=tcp://10.0.0.1:6379",
 	})
 	if !slices.Equal(got, []string{"SHOAL_MAXMEMROY"}) {

@@ -18,11 +18,11 @@ import (
 	"shoal/resp"
 )
 
-// source says where a setting comes from. A larger one counts.
+// source says where a setting comes from. A larger source overrides a smaller one.
 type source int
 
 const (
-	_ source = iota // nobody has said it
+	_ source = iota // no source sets it
 	byFile
 	byEnvironment
 	byFlag
@@ -43,7 +43,7 @@ func variable(flag string) string {
 func fromEnvironment(f *pflag.FlagSet) (err error) {
 	f.VisitAll(func(x *pflag.Flag) {
 		value, ok := os.LookupEnv(variable(x.Name))
-		if !ok || x.Changed || ofKubernetes(value) {
+		if !ok || x.Changed || isKubernetesVariable(value) {
 			return
 		}
 		if e := f.Set(x.Name, spelled(x, value)); e != nil && err == nil {
@@ -53,9 +53,9 @@ func fromEnvironment(f *pflag.FlagSet) (err error) {
 	return err
 }
 
-// ofKubernetes reports whether a variable is one that Kubernetes sets for a service: SHOAL_PORT of the service shoal is
-// tcp://10.96.0.7:6379.
-func ofKubernetes(value string) bool { return strings.HasPrefix(value, "tcp://") }
+// isKubernetesVariable reports whether a value is one that Kubernetes sets for a service: SHOAL_PORT of the service
+// shoal is tcp://10.96.0.7:6379.
+func isKubernetesVariable(value string) bool { return strings.HasPrefix(value, "tcp://") }
 
 // cause is an error without pflag's words about flags.
 func cause(err error) error {
@@ -79,11 +79,11 @@ func spelled(f *pflag.Flag, value string) string {
 	return value
 }
 
-// strangers are variables that look like settings of shoal's and are none: perhaps misspelt.
-func strangers(known func(name string) bool, environment []string) (names []string) {
+// unknownVariables lists the environment variables that look like shoal settings but are not, and may be misspelt.
+func unknownVariables(known func(name string) bool, environment []string) (names []string) {
 	for _, e := range environment {
 		name, value, _ := strings.Cut(e, "=")
-		if strings.HasPrefix(name, envPrefix) && !ofKubernetes(value) && !known(name) {
+		if strings.HasPrefix(name, envPrefix) && !isKubernetesVariable(value) && !known(name) {
 			names = append(names, name)
 		}
 	}
@@ -122,7 +122,7 @@ func (s *settings) gather(line commandLine, stdin io.Reader) error {
 func (s *settings) takeEnvironment() (err error) {
 	s.VisitAll(func(f *pflag.Flag) {
 		value, ok := os.LookupEnv(variable(f.Name))
-		if !ok || ofKubernetes(value) || err != nil {
+		if !ok || isKubernetesVariable(value) || err != nil {
 			return
 		}
 		var d conf.Directive
@@ -228,7 +228,7 @@ func (s *settings) arity(name string) arity {
 	return cmp.Or(listDirectives[name], oneWord)
 }
 
-// take sets what a directive says, unless a source that counts more has said it. Users and renamed commands add up
+// take sets what a directive says, unless a higher source has set it. Users and renamed commands add up
 // over all sources, as in Redis.
 func (s *settings) take(d conf.Directive, by source, depth int) error {
 	switch takes := s.arity(d.Name); {

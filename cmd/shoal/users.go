@@ -11,8 +11,8 @@ import (
 	"shoal/resp"
 )
 
-// users collects the users that the settings name. A user that several sources declare comes from the one that
-// counts most.
+// users collects the users that the settings name. A user that several sources declare comes from the highest
+// one.
 func (s *settings) users(commands *resp.Table) error {
 	for _, lines := range s.userLines {
 		s.Users = slices.DeleteFunc(s.Users, func(earlier []string) bool {

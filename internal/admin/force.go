@@ -10,7 +10,7 @@ import (
 )
 
 // force is RING FORCE. When a majority of the members is permanently lost, no ring map can be agreed on. The operator
-// Names the lost members, and the rest continue as a new cluster: see ring.Map.Forced. The output says what that costs.
+// names the lost members, and the rest continue as a new cluster: see ring.Map.Forced. The output says what that costs.
 func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, error) {
 	gone, err := o.lostMembers(m, lost)
 	if err != nil {

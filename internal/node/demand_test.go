@@ -2,7 +2,7 @@ package node
 
 import "testing"
 
-func TestANodeWithoutClientsMindsThoseOfItsPeers(t *testing.T) {
+func TestABusyPeerCountsAsDemand(t *testing.T) {
 	var owner, newcomer demand
 	now, commands := int64(0), int64(0)
 	for _, phase := range []struct {

@@ -122,12 +122,14 @@ func (x *evictor) trackUses() {
 
 // uses gives the coordinator access to the store's record of key uses.
 type uses struct {
-	*engine.Store
-	by types.UseBy // what the store records
+	store *engine.Store
+	by    types.UseBy // what the store records
 }
 
+func (x uses) Overlook(on bool) { x.store.Overlook(on) }
+
 func (x uses) Of(ref wire.Ref) types.Use {
-	n, ok := x.UseOf(ref)
+	n, ok := x.store.UseOf(ref)
 	if !ok && x.by == types.Idle {
 		return types.Use{} // the caller falls back to the time of the last write
 	}
@@ -137,7 +139,7 @@ func (x uses) Of(ref wire.Ref) types.Use {
 // Set applies the IDLETIME or FREQ of a RESTORE. As in Redis, the one that does not match the policy is ignored.
 func (x uses) Set(ref wire.Ref, u types.Use) {
 	if u.By == x.by {
-		x.SetUse(ref, u.N)
+		x.store.SetUse(ref, u.N)
 	}
 }
 

@@ -188,12 +188,8 @@ func (x *executor) peerDown(peer ring.NodeID) {
 // onFrame handles a peer's frame. Frames that arrived together share a tick, which the last of them ends, or peerDown
 // if the connection breaks first.
 func (x *executor) onFrame(from ring.NodeID, incarnation uint64, frame []byte, more bool) {
-	run := x.tick
-	if more {
-		run = x.step
-	}
 	var messages []pubsub.Message
-	run(func(now int64) {
+	handle := func(now int64) {
 		if x.member.Fenced(causal.Actor(incarnation)) {
 			return
 		}
@@ -213,7 +209,12 @@ func (x *executor) onFrame(from ring.NodeID, incarnation uint64, frame []byte, m
 		x.member.Step(now, from, items)
 		messages = x.relay.topics.Arrived()
 		x.relay.applyEventSetting()
-	})
+	}
+	if more {
+		x.step(handle)
+	} else {
+		x.tick(handle)
+	}
 	for _, m := range messages {
 		x.server.Deliver(m)
 	}

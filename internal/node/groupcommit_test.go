@@ -2,8 +2,8 @@ package node
 
 import "testing"
 
-// Who is alone does not wait for others, but looks for them now and then; who had some waits a while longer.
-func TestOthersAreWaitedForWhileThereAreSome(t *testing.T) {
+// A lone client rarely yields. After a tick with several parts, the next few ticks yield.
+func TestTicksYieldOnlyWhileOthersJoin(t *testing.T) {
 	var g groupCommit
 	tick := func(joins int) (waited bool) {
 		g.joins = joins

@@ -220,7 +220,7 @@ func (o *Options) applyDefaults() error {
 	case o.R < 1 || o.W < 1:
 		return errors.New("read and write quorum must be at least 1")
 	case o.Timeout < 10*time.Millisecond:
-		return errors.New("the timeout of an operation must be at least 10ms")
+		return errors.New("--deadline must be at least 10ms")
 	}
 	return nil
 }

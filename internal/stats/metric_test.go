@@ -30,8 +30,8 @@ func aStatus() *Status {
 	}
 }
 
-// Each number has one name and one meaning: no two share a line of INFO, or a metric, and Prometheus's own check has
-// nothing against their names.
+// Each metric has one name: no two share an INFO field or a Prometheus name, and all names pass Prometheus's
+// linter.
 func TestMetricsAreDeclaredOnce(t *testing.T) {
 	names, families := map[string]bool{}, map[string]*dto.MetricFamily{}
 	for i := range table {
@@ -117,7 +117,7 @@ func TestKeyspaceListsDatabasesWithKeys(t *testing.T) {
 	}
 }
 
-// Whoever renames a number finds the expressions that go by it.
+// Renaming a metric must not break the dashboard or the alerts.
 func TestDashboardAndAlertsUseExistingMetrics(t *testing.T) {
 	known := map[string]bool{certificateExpiry.name: true}
 	for i := range table {

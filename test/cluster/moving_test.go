@@ -224,7 +224,7 @@ func TestRingCommandsThatAreRefused(t *testing.T) {
 		for text, args := range map[string][]any{
 			`ERR no node of this cluster is named "n9"`:         {"RING", "LEAVE", "n9"},
 			"ERR n1 is this node, and alive":                    {"RING", "FORGET", "n1"},
-			`ERR the weight "0" is no number from 1`:            {"RING", "WEIGHT", "n1", "0"},
+			`ERR the weight "0" is not a number from`:           {"RING", "WEIGHT", "n1", "0"},
 			"ERR unknown subcommand 'WHAT'":                     {"RING", "WHAT"},
 			"ERR this node is already in a cluster":             {"CLUSTER", "MEET", "127.0.0.1", "7000"},
 			"ERR n2 is alive: to remove it, run RING LEAVE n2":  {"CLUSTER", "FORGET", "n2"},
@@ -354,7 +354,8 @@ func TestTheOthersGoOnWithoutAMajority(t *testing.T) {
 			want(t, n1.client(), "OK", "SET", fmt.Sprint("k", i), i)
 		}
 		time.Sleep(5 * time.Second)
-		wantError(t, n1.client(), "ERR RING FORCE is for lost nodes, but these are alive: n3, n4", "RING", "FORCE", "n3", "n4")
+		wantError(t, n1.client(), "ERR RING FORCE is for lost nodes, but these are alive: n3, n4",
+			"RING", "FORCE", "n3", "n4")
 		n3.kill()
 		n4.kill()
 		time.Sleep(3 * time.Second)

@@ -24,7 +24,7 @@ func TestACutLiesBetweenTheHalves(t *testing.T) {
 		t.Fatal(err)
 	}
 	var said strings.Builder
-	w.obey(strings.NewReader("cut\nwhat\n"), &said)
+	w.readCommands(strings.NewReader("cut\nwhat\n"), &said)
 	want := "cut: network partition separates n1 and n2 from n3 and n4\ntype cut or heal\n"
 	if said.String() != want {
 		t.Errorf("%s", said.String())
@@ -32,7 +32,7 @@ func TestACutLiesBetweenTheHalves(t *testing.T) {
 	if _, err := link.Read(make([]byte, 1)); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("a connection outlives the cut: %v", err)
 	}
-	if _, err := w.world(1).Dial(context.Background(), addr); !errors.Is(err, errCut) {
+	if _, err := w.world(1).Dial(context.Background(), addr); !errors.Is(err, errPartitioned) {
 		t.Errorf("dialled over the cut: %v", err)
 	}
 	near, err := w.world(3).Dial(context.Background(), addr)

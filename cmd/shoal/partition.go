@@ -17,18 +17,18 @@ import (
 	"shoal/ring/gossip"
 )
 
-// network is what the nodes of a cluster in this process hear each other through. It can be cut in two: the first half
-// of the nodes on one side, the others on the other.
+// network connects the nodes of a cluster in this process. It can simulate a network partition between the first half
+// of the nodes and the rest.
 type network struct {
 	first, count int // peer port of the first node, and how many there are
 	sync.Mutex
 	cut   bool
-	links map[*link]bool // the connections over the place of the cut
+	links map[*link]bool // the connections between the two halves
 }
 
-var errCut = errors.New("simulated network partition")
+var errPartitioned = errors.New("simulated network partition")
 
-// apart reports whether a cut would lie between a node and an address.
+// apart reports whether a node and an address are on different sides of the partition.
 func (w *network) apart(node int, addr string) bool {
 	_, port, _ := net.SplitHostPort(addr)
 	n, err := strconv.Atoi(port)
@@ -42,7 +42,7 @@ func (w *network) isCut() bool {
 	return w.cut
 }
 
-// world is the real one, as a node sees it through this network.
+// world returns the real world, with this network between the nodes.
 func (w *network) world(self int) node.World {
 	world := realWorld()
 	dial, listen := world.Dial, world.ListenPacket
@@ -51,7 +51,7 @@ func (w *network) world(self int) node.World {
 			return dial(ctx, addr)
 		}
 		if w.isCut() {
-			return nil, errCut
+			return nil, errPartitioned
 		}
 		conn, err := dial(ctx, addr)
 		if err != nil {
@@ -61,7 +61,7 @@ func (w *network) world(self int) node.World {
 		w.Lock()
 		defer w.Unlock()
 		if w.cut { // meanwhile
-			return nil, errors.Join(errCut, conn.Close())
+			return nil, errors.Join(errPartitioned, conn.Close())
 		}
 		maps.DeleteFunc(w.links, func(old *link, _ bool) bool { return old.loop != nil && old.loop.Closed() })
 		w.links[l] = true
@@ -74,13 +74,13 @@ func (w *network) world(self int) node.World {
 	return world
 }
 
-// set cuts the network, or mends it.
+// set starts or ends the network partition.
 func (w *network) set(cut bool) {
 	w.Lock()
 	defer w.Unlock()
 	w.cut = cut
 	for l := range w.links {
-		switch { // who uses it finds out, and closes it again
+		switch { // its user gets an error, and closes it again
 		case !cut:
 		case l.loop != nil:
 			_ = l.loop.Close()
@@ -90,7 +90,7 @@ func (w *network) set(cut bool) {
 	}
 }
 
-// link is a connection over the place of the cut.
+// link is a connection between the two halves.
 type link struct {
 	*net.TCPConn
 	of   *network
@@ -118,7 +118,7 @@ func (l *link) Close() error {
 	return l.TCPConn.Close()
 }
 
-// packets loses those that would cross a cut.
+// packets drops the packets that would cross a network partition.
 type packets struct {
 	gossip.PacketConn
 	of   *network
@@ -132,8 +132,8 @@ func (p packets) WriteTo(b []byte, addr net.Addr) (int, error) {
 	return p.PacketConn.WriteTo(b, addr)
 }
 
-// obey cuts and mends the network as somebody types it.
-func (w *network) obey(in io.Reader, out io.Writer) {
+// readCommands starts and ends the network partition as the user types cut and heal.
+func (w *network) readCommands(in io.Reader, out io.Writer) {
 	lines := bufio.NewScanner(in)
 	for lines.Scan() {
 		switch strings.TrimSpace(lines.Text()) {

@@ -14,7 +14,7 @@ import (
 func TestAFolderStaysWhereItIs(t *testing.T) {
 	folder := func(dir, want string) {
 		t.Helper()
-		got, _, err := dataFolder(dir)
+		got, _, err := dataDirIn(dir)
 		if err != nil || got != want {
 			t.Fatalf("%s (%v), want %s", got, err, want)
 		}
@@ -53,7 +53,7 @@ func TestDirectoryOfTheFirstReleaseIsFoundNextToRedisFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got, inside, err := dataFolder(dir); got != dir || inside || err != nil {
+	if got, inside, err := dataDirIn(dir); got != dir || inside || err != nil {
 		t.Errorf("got %s, %v, %v, want %s", got, inside, err, dir)
 	}
 }
