@@ -16,7 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// What stands beside a large value can be read without it: it has a block of its own.
+// A large value has its own block, so its neighbors can be read without it.
 func TestALargeValueHasABlockOfItsOwn(t *testing.T) {
 	blocks := func(key, value string) (n uint64) {
 		s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
@@ -44,7 +44,7 @@ func TestALargeValueHasABlockOfItsOwn(t *testing.T) {
 		names = append(names, format.AppendRow(nil, Ref{Slot: slotOf(string(key)), Key: key}))
 	}
 	slices.SortFunc(names, bytes.Compare)
-	middle, _ := format.ParseRow(names[5]) // others stand before it and behind it
+	middle, _ := format.ParseRow(names[5]) // other keys sort before and after it
 	key := string(middle.Key)
 	if few, more := blocks(key, "v"), blocks(key, strings.Repeat("v", 1<<20)); more != few+2 {
 		t.Errorf("%d blocks without a large value, %d with one", few, more)
@@ -61,9 +61,9 @@ func TestADamagedLargeBlockHoldsNothingUp(t *testing.T) {
 	for i := range large {
 		large[i] = byte(rng.Uint32())
 	}
-	key := strings.Repeat("large", 12) // behind the others: the order is that of slots
+	key := strings.Repeat("large", 12) // after the others: rows are ordered by slot
 	set(t, s, 0, key, string(large), 0)
-	for i := range 400 { // so that the replica's clock stands in another block
+	for i := range 400 { // so that the replica's clock is in another block
 		set(t, s, 0, fmt.Sprint("small", i), string(large[i*100:][:100]), 0)
 	}
 	must(t, closeSpilled(s))

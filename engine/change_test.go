@@ -32,7 +32,7 @@ func (c *change) each(t testing.TB) {
 	c.next.write("each", set(t, c.s, 0, "each", "tick is another", 0))
 }
 
-// reap takes a row away.
+// reap garbage-collects a row.
 func (c *change) reap(t testing.TB, key string) {
 	t.Helper()
 	if c.rng.IntN(2) == 0 {
@@ -55,7 +55,7 @@ func (c *change) trim() {
 	c.next.raise(to)
 }
 
-// adopt takes over what another replica knows. It answers whether that includes a flush.
+// adopt merges another replica's state and reports whether it includes a flush.
 func (c *change) adopt() bool {
 	var clock, flushed causal.Clock
 	foreign := causal.Dot{Actor: 7, Seq: 1 + c.rng.Uint64N(1000)}

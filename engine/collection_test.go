@@ -21,7 +21,7 @@ const (
 	editDots     = 4 // of one edit, at most
 )
 
-// collectionOf is the key of a collection beside that of a string.
+// collectionOf returns the collection key that corresponds to a string key.
 func collectionOf(key string) string { return "many " + key }
 
 func isCollection(key []byte) bool { return strings.HasPrefix(string(key), collectionOf("")) }
@@ -160,7 +160,7 @@ func (st *state) forget(key string) {
 	})
 }
 
-// differences is how many puts of a segment are differences.
+// differences counts the puts in a segment that are deltas.
 func differences(t testing.TB, b []byte, num uint32) (n int) {
 	t.Helper()
 	var e format.Entry

@@ -57,8 +57,8 @@ func flipBit(t testing.TB, fs *vfs.MemFS, name string, at int64, rng *rand.Rand)
 	must(t, f.Close())
 }
 
-// One flipped bit in a table: each key reads as it was written or as unreadable, and the process lives. When the bit
-// is in what Open needs, Open says so.
+// With one flipped bit in a table, each key reads correctly or as unreadable, and the process survives. If Open needs
+// the affected data, it reports the corruption.
 func TestFlippedBitsAreNeverData(t *testing.T) {
 	clean := filled(t)
 	rng := rand.New(rand.NewPCG(3, 3))
@@ -172,7 +172,7 @@ func TestAFailedFsyncIsFatal(t *testing.T) {
 	}
 }
 
-// A damaged run file is the worst case, not an error: the tail may be lost, the rows are there.
+// A corrupt run file is treated as the worst case, not as an error: the tail may be lost, but the rows remain.
 func TestADamagedRunFile(t *testing.T) {
 	fs := filled(t)
 	flip(t, fs, "data/run", rand.New(rand.NewPCG(1, 1)))
@@ -264,7 +264,7 @@ func TestInsideBubbles(t *testing.T) {
 
 var _ io.Closer = (*Store)(nil)
 
-// Behind a failed fsync none succeeds, also for who waited for it meanwhile: nothing new is durable.
+// After a failed fsync no other succeeds, including one that was already waiting, so nothing new becomes durable.
 func TestNoFsyncSucceedsBehindAFailedOne(t *testing.T) {
 	var broken atomic.Bool
 	disk := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {

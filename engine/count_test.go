@@ -13,7 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// slowCounts answers by reading every row.
+// slowCounts computes the counts by reading every row.
 func slowCounts(t *testing.T, s *Store, p ring.Partition, now int64) (live, rows, tombstones, siblings int64) {
 	must(t, s.Scan(p, 0, func(r Row) bool {
 		must(t, r.Err)
@@ -152,7 +152,7 @@ func TestExpiredKeysLeaveTheCountByThemselves(t *testing.T) {
 	}
 }
 
-// Each key that ends is counted once, whoever notices: the counters, or who writes it again.
+// Each expired key is counted once, whether the counters or an overwrite notices it first.
 func TestExpiredKeysAreCountedOnce(t *testing.T) {
 	o, clock := testOptions(vfs.NewMem(), 1, EverySec), int64(0)
 	o.Now = func() int64 { return clock }
@@ -263,7 +263,7 @@ func TestAFlushedRowKeepsTheVectorThatGuardsALateDot(t *testing.T) {
 	}
 }
 
-// What was added to a key stands beside its string and is no sibling of it.
+// The increments of a counter are not a sibling of its string.
 func TestACountIsNoSibling(t *testing.T) {
 	row := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 1, Seq: 1}, Kind: causal.KindCount})
 	if n := summarize(row).values; n != 1 {

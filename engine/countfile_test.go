@@ -73,7 +73,7 @@ func TestCountsAreExactAfterStopsAndCrashes(t *testing.T) {
 	}
 }
 
-// Without the file, with a damaged one, or with one of another state, Open counts the rows.
+// Open counts the rows if the file is missing, corrupt or stale.
 func TestCountersThatCannotBeUsedCostAScan(t *testing.T) {
 	fs := vfs.NewMem()
 	o := testOptions(fs, 1, EverySec)

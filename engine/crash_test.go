@@ -11,8 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// randomTick writes a few keys, and now and then reaps, trims, adopts, fills or hints; size makes the log files change
-// now and then. A filling ends the tick.
+// randomTick writes a few keys, and occasionally collects, trims, adopts, toggles a full sync or stores a hint. size
+// makes the log rotate occasionally. Toggling a full sync ends the tick.
 func (m *model) randomTick(t *testing.T, s *Store, rng *rand.Rand, size int) {
 	c := m.change(s, rng)
 	for range 1 + rng.IntN(4) {
@@ -49,8 +49,8 @@ func crashClone(fs *vfs.MemFS, rng *rand.Rand) (*vfs.MemFS, int) {
 	return fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: rng}), percent
 }
 
-// A power cut, again and again: what comes back is a prefix of the ticks with its rows, log and clock in agreement; it
-// lacks nothing that was synced, with Always nothing that was acknowledged; and no actor comes back.
+// After each of many power failures, the store recovers a prefix of the ticks, with consistent rows, log and clock. It
+// loses nothing that was fsynced (with Always, nothing that was acknowledged), and reuses no actor ID.
 func TestPowerCutsLoseASuffixAtMost(t *testing.T) {
 	for _, durability := range []Durability{EverySec, No, One, Always} {
 		for seed := range uint64(12) {
@@ -77,7 +77,7 @@ func powerCuts(t *testing.T, seed uint64, durability Durability) {
 			tiny(&o)
 		}
 		s := mustOpen(t, o)
-		// A replica that was filled is not to be trusted before it has pulled, which nobody here does.
+		// After a full sync a replica is not trusted until an incremental sync, which this test never runs.
 		if lost := s.TailMayBeLost(); lost != (boot > 0 && durability != Always || m.filled) {
 			t.Fatalf("boot %d: tail may be lost: %v", boot, lost)
 		}

@@ -139,7 +139,7 @@ func TestDeadRowsAreThoseOfAReading(t *testing.T) {
 	}
 }
 
-// reapOne reaps the first row that is shown.
+// reapOne collects the first row that Dead reports.
 func reapOne(t *testing.T, s *Store, now int64) {
 	t.Helper()
 	reap := func() {}
@@ -192,7 +192,7 @@ func TestWhatDeadCosts(t *testing.T) {
 		want[fmt.Sprint("key", i)] = 1
 	}
 	s.EndTick()
-	for range 2 { // again, because nothing was reaped
+	for range 2 { // twice, because nothing was collected
 		if keys, calls := deadRound(t, s, 4000, 100); !maps.Equal(keys, want) || calls < 30 {
 			t.Fatalf("%d rows in %d calls", len(keys), calls)
 		}

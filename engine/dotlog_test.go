@@ -9,15 +9,15 @@ import (
 	"shoal/internal/causal"
 )
 
-// TestAWriteOfManyDotsIsReadOnce: who walks the log, as the source of a refill does, reads what wrote many elements
-// once, not once for each of them; also where the dots of two keys alternate, as a script may issue them.
+// Iterating over the log, as the source of a full sync does, reads a write of many elements once rather than once per
+// element. That also holds if the dots of two keys alternate, as a script may issue them.
 func TestAWriteOfManyDotsIsReadOnce(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer s.Close()
 	must(t, s.Create(0))
 	const many = 400
 	keys := []string{"a", "b"}
-	for range 2 { // the second time it is a difference
+	for range 2 { // the second write is a delta
 		var dots [2][]causal.Dot
 		for i := range many {
 			dots[i%2] = append(dots[i%2], s.Replica(0).Next())

@@ -8,8 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// With One, a power cut right after EndTick keeps what was issued here and may lose what others issued, and Open says
-// so.
+// With One, a power failure right after EndTick keeps the dots issued here. It may lose others, and Open reports that.
 func TestOneSyncsWhatWasIssuedHere(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	o := testOptions(fs, 1, One)
@@ -66,7 +65,7 @@ func TestDurabilitiesByName(t *testing.T) {
 	}
 }
 
-// After a change of durability, a power cut either keeps every acknowledged write or is reported by the next Open.
+// After a change of durability, a power failure either keeps every acknowledged write or is reported by the next Open.
 func TestSetDurability(t *testing.T) {
 	for _, c := range []struct {
 		from, to       Durability

@@ -8,7 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// The durable clock is never ahead of what a power cut leaves, only grows, and is the clock when all is fsynced.
+// The durable clock is never ahead of what survives a power failure, only grows, and equals the clock once everything
+// is fsynced.
 func TestTheDurableClockIsWhatAPowerCutLeaves(t *testing.T) {
 	rng := rand.New(rand.NewPCG(4, 4))
 	fs := vfs.NewCrashableMem()
@@ -78,7 +79,7 @@ func TestTheDurableClockInsideATick(t *testing.T) {
 	}
 }
 
-// Who asks between two writes of one tick does not keep the second out of the durable clock.
+// Calling Durable between two writes of one tick does not keep the second out of the durable clock.
 func TestTheDurableClockHasAllOfATickInWhichItWasAskedFor(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, Always))
 	defer func() { must(t, s.Close()) }()

@@ -52,8 +52,8 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// repeats is how often a test repeats what differs by its seed: always times, but with -short, as under the race
-// detector, which needs the store's goroutines beside its caller and no great choice of histories, few.
+// repeats returns how many seeds a test runs: always normally, but few with -short. The race detector uses -short,
+// because it needs the store's goroutines to run concurrently rather than many histories.
 func repeats(always, few int) int {
 	if testing.Short() {
 		return few

@@ -15,8 +15,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
-// Full is asked before the size of a write is known. A tick that does not end holds back all answers of its node, those
-// to reads too: so it takes of what was to stay free.
+// Full is checked before the size of a write is known. A tick that cannot end blocks all replies of its node, even to
+// reads, so it may use the disk reserve.
 func TestALargeWriteThatFullLetInEndsItsTick(t *testing.T) { bubble.Test(t, largeWriteNearlyFull) }
 
 func largeWriteNearlyFull(t *testing.T) {
@@ -41,7 +41,7 @@ func largeWriteNearlyFull(t *testing.T) {
 	must(t, s.Host(causal.LearnerRetired, 0)) // a new ring map does not ask
 }
 
-// Else a boot takes a replica for whole that was filled and has not pulled since.
+// Otherwise a restart would treat a replica as in sync after a full sync, before its incremental sync.
 func TestAFillThatIsTriedAgainLeavesItsDoubtOnTheDisk(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	var full atomic.Bool // and the ballast is used up

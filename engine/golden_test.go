@@ -54,7 +54,7 @@ func fillGolden(t *testing.T, fs vfs.FS) {
 	must(t, s.Close())
 }
 
-// Folders as this version and earlier ones left them: the log, the sorted store, counters, what a start needs.
+// The golden data directories come from this version and earlier ones: log, sorted store, counters and startup files.
 func TestStoresOfAllVersionsAreRead(t *testing.T) {
 	if *goldenStore != "" {
 		fs := vfs.NewMem()

@@ -78,7 +78,7 @@ func (s *lifecycle) Drop(ps ...ring.Partition) (done bool, err error) {
 	if err := s.EndTick(); err != nil {
 		return false, err
 	}
-	if s.dropsWait = true; s.checkpoint != nil { // that tick has filled the log, and rows of theirs may be gathered
+	if s.dropsWait = true; s.checkpoint != nil { // that tick began a checkpoint, which may hold their rows
 		return false, nil
 	}
 	for _, p := range ps {

@@ -33,8 +33,8 @@ func readHint(t *testing.T, s *Store, p ring.Partition, key string) string {
 	return string(row.Versions[0].Payload)
 }
 
-// Hints are kept beside the rows, whether there is a replica or not, through stops, crashes and the sorted store, and
-// are neither rows nor keys nor log entries.
+// Hints survive restarts, crashes and checkpoints, with or without a local replica, and do not count as rows, keys or
+// log entries.
 func TestHintsAreKept(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	o := testOptions(fs, 1, EverySec)
@@ -172,7 +172,7 @@ func TestHintsLeaveMemory(t *testing.T) {
 	}
 }
 
-// A damaged hint is an error for who asks for it, and nothing to the others.
+// A corrupt hint is an error when it is requested, and does not affect other hints.
 func TestADamagedHint(t *testing.T) {
 	fs := vfs.NewMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))

@@ -8,7 +8,7 @@ type hookFS struct {
 	hook func()
 }
 
-// Unwrap shows files.FS.Link that a memory file system lies below: there a Link beside a CrashClone blocks for ever.
+// Unwrap lets files.FS.Link detect the in-memory file system, where Link can deadlock with a concurrent CrashClone.
 func (fs *hookFS) Unwrap() vfs.FS { return fs.FS }
 
 func (fs *hookFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {

@@ -52,7 +52,7 @@ func TestAKilledProcessLosesNothingItAcknowledged(t *testing.T) {
 		_ = cmd.Wait()
 		stop.Stop()
 		s := mustOpen(t, Options{Dir: dir, Durability: EverySec, MachineBoot: "m"})
-		if s.TailMayBeLost() { // the kill tore a write that was not acknowledged; Open cannot tell it from damage
+		if s.TailMayBeLost() { // the kill tore an unacknowledged write; Open cannot tell that from corruption
 			t.Log("an unfinished tail was cut: the store asks to be compared with others")
 			must(t, s.TailRestored())
 		}

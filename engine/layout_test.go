@@ -8,7 +8,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// Checksums stand before the decoders; these must survive any bytes all the same.
+// Checksums protect the decoders, but they must still survive arbitrary bytes.
 func TestDecodersSurviveAnyBytes(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range 50_000 {

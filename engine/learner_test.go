@@ -28,8 +28,7 @@ func dropped(t *testing.T, s *Store, ps ...int) {
 	})
 }
 
-// A dropped replica leaves nothing behind, wherever its rows were, through stops and crashes; one that is made later
-// has nothing of it.
+// A dropped replica leaves no data in any tier, across restarts and crashes, and a later replica inherits none of it.
 func TestADroppedReplicaIsGone(t *testing.T) {
 	for _, crash := range []bool{true, false}[:repeats(2, 1)] {
 		fs := vfs.NewCrashableMem()
@@ -97,7 +96,7 @@ func TestADroppedReplicaIsGone(t *testing.T) {
 	}
 }
 
-// What a guest is outlives a boot, and whoever takes a place begins a new life.
+// A learner's kind survives a restart, and promotion to owner takes a new actor ID.
 func TestGuestsSurviveABoot(t *testing.T) {
 	fs := vfs.NewMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))

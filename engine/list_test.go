@@ -116,7 +116,7 @@ func TestAListCostsWhatItLooksAt(t *testing.T) {
 	must(t, s.Close())
 }
 
-// A damaged row may hold a value: it is for others to say.
+// A corrupt row may hold a value; only other replicas can tell.
 func TestAListNamesDamagedRows(t *testing.T) {
 	o := testOptions(filled(t), 2, EverySec)
 	o.scanAtMost = -1

@@ -9,8 +9,9 @@ import (
 	"shoal/internal/causal"
 )
 
-// While nothing is trimmed the log grows with the keys that changed, not with the writes, and so stays below a cap that
-// the writes would reach, also after a restart. Who asks for it in pieces is told each life's last write of each key.
+// While nothing is trimmed, the log grows with the number of changed keys rather than writes. It therefore stays below
+// a cap that the writes would reach, also after a restart. Reading it in pieces yields each actor's last write of each
+// key.
 func TestTheLogIsCompacted(t *testing.T) {
 	o := testOptions(vfs.NewMem(), 1, EverySec)
 	o.LogBytes, o.MemoryBytes, o.LogKeepBytes = 256<<10, 32<<20, 600<<10

@@ -18,8 +18,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// sound checks that the replica's rows hold what its clock says: every dot of the clock stands in its row, or a later
-// one of the same key does. wrote has all that was written.
+// sound checks that the replica's rows match its clock: every dot of the clock is in its row, or a later dot of the
+// same key is. wrote holds everything that was written.
 func sound(t *testing.T, s *Store, wrote map[causal.Dot]string) {
 	t.Helper()
 	r := s.Replica(0)
@@ -47,8 +47,8 @@ func sound(t *testing.T, s *Store, wrote map[causal.Dot]string) {
 	}))
 }
 
-// Damage anywhere in the log, also while a checkpoint counts on it: Open succeeds, clock, rows and log agree, and again
-// after a crash right then, after writes, and after the next Open.
+// With corruption anywhere in the log, even where a checkpoint depends on it, Open succeeds and the clock, rows and log
+// agree. They still agree after an immediate crash, after writes and after the next Open.
 func TestDamageOfALogThatCheckpointsCountOn(t *testing.T) {
 	emptied, kept := 0, 0
 	for seed := range uint64(repeats(30, 4)) {
@@ -144,7 +144,7 @@ func asideOf(t *testing.T, fs *vfs.MemFS) (names []string, some bool) {
 	return names, len(names) > 0
 }
 
-// A replica whose snapshot is unreadable begins empty, to be filled; the others are whole; it stays so.
+// A replica whose snapshot is unreadable durably starts empty and needs a full sync. The others are unaffected.
 func TestADamagedClock(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
@@ -245,8 +245,8 @@ func TestADamagedClockThatTheLogHas(t *testing.T) {
 	}
 }
 
-// A store that was emptied because of damage is emptied once: what came since is there at the next Open. When the
-// record of the emptying is damaged, it is emptied again.
+// Corruption empties a store only once: later writes survive the next Open. If the record of the emptying is itself
+// corrupt, the store is emptied again.
 func TestAnEmptiedStoreStaysAsItIs(t *testing.T) {
 	rng := rand.New(rand.NewPCG(0, 41))
 	fs := vfs.NewCrashableMem()
@@ -302,8 +302,8 @@ func TestAnEmptiedStoreStaysAsItIs(t *testing.T) {
 	must(t, s.Close())
 }
 
-// A crash anywhere in the Open that finds damage: the next one ends with what it would have ended with. The damage is
-// where only segments that are then put aside prove it, and a checkpoint had begun to keep the dots of those.
+// If the Open that finds corruption crashes at any point, the next Open reaches the same result. Here the only proof of
+// the corruption is in segments that are then set aside, and a checkpoint had begun to preserve their dots.
 func TestCrashesWhileOpenLooksAtDamage(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 43))
 	fs := vfs.NewCrashableMem()
@@ -357,8 +357,8 @@ func TestCrashesWhileOpenLooksAtDamage(t *testing.T) {
 	}
 }
 
-// After a clean stop no record can be torn: one that fails its sum at the very end, with nothing behind it that proves
-// anything, was damaged.
+// After a clean stop no record can be torn, so a last record that fails its checksum is corrupt, even without a later
+// record to prove it.
 func TestDamageOfTheLastRecordAfterACleanStop(t *testing.T) {
 	fs := vfs.NewMem()
 	o := testOptions(fs, 1, Always)
@@ -380,9 +380,9 @@ func TestDamageOfTheLastRecordAfterACleanStop(t *testing.T) {
 	must(t, s.Close())
 }
 
-// After a clean stop every whole record behind a damaged one proves that more was written, whichever of the damaged
-// one's bits flipped: also one of its sequence, and where no record says that it was durable, as none was synced before
-// the stop.
+// After a clean stop, any intact record after a corrupt one proves that more was written. That holds whichever bit
+// flipped, even one of the sequence number, and even if no record says that it was durable because none was fsynced
+// before the stop.
 func TestDamageInTheMiddleAfterACleanStop(t *testing.T) {
 	fs := vfs.NewMem()
 	o := testOptions(fs, 1, No)
@@ -405,7 +405,7 @@ func TestDamageInTheMiddleAfterACleanStop(t *testing.T) {
 	must(t, s.Close())
 }
 
-// A torn tail is cut once: it is no damage for the Open after a clean stop.
+// A torn tail is truncated once; the Open after a clean stop does not treat it as corruption.
 func TestATornTailIsNotFoundAgain(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	o := testOptions(fs, 1, Always)
@@ -431,8 +431,8 @@ func TestATornTailIsNotFoundAgain(t *testing.T) {
 	}
 }
 
-// Damage that nothing proves, because nothing was written behind an fsync of the checkpoint's own: the log is cut, and
-// the dots that the checkpoint had kept by then are no entries any more.
+// If nothing was written after a checkpoint's own fsync, nothing proves the corruption. The log is truncated, and the
+// dots that the checkpoint had already preserved are no longer entries.
 func TestDamageThatOnlyACheckpointKnows(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	o := testOptions(fs, 1, EverySec)

@@ -19,7 +19,7 @@ type model struct {
 	// bits flipped while the store was open: each makes one log entry unreadable at most, with all its dots
 	flips int
 
-	followed []causal.Dot // by another write of their life to their key: a long log may have no entries of them
+	followed []causal.Dot // superseded by the same actor and key; a long log may have compacted them
 }
 
 type state struct {
@@ -98,8 +98,8 @@ func (m *model) find(r *causal.Replica, from, to int) int {
 	return -1
 }
 
-// stored reads rows, log and clock and checks that they agree with each other and with one state of the model, at
-// least as new as from. It answers which.
+// stored reads the rows, log and clock, and checks that they agree with each other and with a state of the model at
+// least as new as from. It returns that state.
 func (m *model) stored(t testing.TB, s *Store, from int) int {
 	t.Helper()
 	r := s.Replica(0)
@@ -130,7 +130,7 @@ func (m *model) agreesOnLog(t testing.TB, s *Store, want *state) {
 	}
 }
 
-// readLog counts the entries, those that are said to be unreadable too: the log ends there, and is read on behind it.
+// readLog counts the entries, including unreadable ones: Log stops at each, and reading resumes after it.
 func (m *model) readLog(t testing.TB, s *Store, want *state) int {
 	t.Helper()
 	logged := map[causal.Dot]bool{}
@@ -161,7 +161,7 @@ func (m *model) readLog(t testing.TB, s *Store, want *state) int {
 	}
 }
 
-// loggedAfter is the first dot of the log behind another, without some.
+// loggedAfter returns the first dot of the log after a given one, skipping some.
 func (st *state) loggedAfter(after causal.Dot, without map[causal.Dot]bool) (first causal.Dot, found bool) {
 	for d := range st.logged {
 		if d.Compare(after) > 0 && !without[d] && (!found || d.Compare(first) < 0) {

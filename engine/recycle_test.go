@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Payloads outlive Recycle; the containers around them do not, and a build with the tag poison shows it.
+// Payloads outlive Recycle. The rows around them do not, which a build with the tag poison shows.
 func TestRecycleTakesContainersBackAndLeavesPayloads(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()

@@ -83,7 +83,7 @@ type ruin struct {
 	durably bool // that tick is durable when it ends, whatever the durability
 
 	mu   sync.Mutex // the disk is used by the store's goroutines too
-	left int        // operations until the power cut; below 0: there is none any more
+	left int        // operations until the power failure; negative: none is scheduled
 	cut  *powerCut  // nil: not yet
 	owes promise
 }
@@ -95,15 +95,15 @@ type promise struct {
 	before   []int // -1: before there was a replica
 	ended    int   // the last tick that ended without an error: Open must say when it lacks that
 	lost     bool  // Open must say so anyway
-	proofs   int   // flipped bits that hit a record behind a damaged one
+	proofs   int   // flipped bits that hit a record after a corrupt one
 }
 
-// mustSay reports whether Open must say that a tail may be lost. What proves that a lost record was durable is a whole
-// one behind it. Where flipped bits may have hit each of the lost ones there may be none, and behind a power cut nobody
-// can tell them from records that it tore. Behind a clean stop Open can, mostly; this test does not ask for it.
+// mustSay reports whether Open must set TailMayBeLost. The proof that a lost record was durable is an intact record
+// after it. If flipped bits may have hit every lost record there may be no proof, and after a power failure they are
+// indistinguishable from torn records. After a clean stop Open can usually tell, but this test does not require it.
 func (p *promise) mustSay(back int) bool { return p.lost || p.ended-back > len(p.before)+p.proofs }
 
-// powerCut is what a power cut left.
+// powerCut is the state that a power failure left.
 type powerCut struct {
 	disk *vfs.MemFS
 	owes promise
@@ -183,10 +183,10 @@ func (x *ruin) operation() {
 	if x.left--; x.left != 0 {
 		return
 	}
-	// All that was not fsynced is lost, or nothing. What lies between is not for Pebble: it makes a new MANIFEST and
-	// the marker that names it durable with one fsync of their folder, and where MemFS keeps a part of the folder's
-	// names, the marker may be there without its file, which no file system with a journal does. Then Open fails. The
-	// store's own files are cut in all ways in TestPowerCutsLoseASuffixAtMost.
+	// Either all unsynced data is lost, or none. Partial loss would break Pebble: it makes a new MANIFEST and the
+	// marker that names it durable with one fsync of their directory. If MemFS keeps only some of the directory's
+	// entries, the marker may exist without its file, which no journaling file system allows, and Open fails.
+	// TestPowerCutsLoseASuffixAtMost covers partial loss for the store's own files.
 	rng := rand.New(rand.NewPCG(x.seed, uint64(x.boot)))
 	clone := x.disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100 * rng.IntN(2), RNG: rng})
 	x.cut = &powerCut{disk: clone, owes: x.owes}
@@ -205,12 +205,12 @@ func (x *ruin) refuse(op errorfs.Op) error {
 	return nil
 }
 
-// open opens the store and takes the model back to where it stands.
+// open opens the store and rolls the model back to the recovered state.
 func (x *ruin) open() {
 	owed := x.owes
 	x.mu.Lock()
 	x.cut, x.left = nil, x.rng.IntN(700)
-	if len(owed.before) > 0 && x.rng.IntN(2) == 0 { // in the Open that looks at damage
+	if len(owed.before) > 0 && x.rng.IntN(2) == 0 { // during the Open that handles the corruption
 		x.left = 1 + x.rng.IntN(60)
 	}
 	x.mu.Unlock()
@@ -237,7 +237,7 @@ func (x *ruin) open() {
 	}
 }
 
-// opened notes what Open found. A power cut in Open changes nothing: the next one finds the same.
+// opened records what Open found. A power failure during Open changes nothing: the next Open finds the same.
 func (x *ruin) opened(now promise) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -256,7 +256,7 @@ func (x *ruin) begin() {
 	x.ended(true)
 }
 
-// back takes the model back to the state that Open found, and answers which that is.
+// back rolls the model back to the state that Open found, and returns that state.
 func (x *ruin) back(owed promise) int {
 	r := x.s.Replica(0)
 	if r == nil {
@@ -323,7 +323,7 @@ func (x *ruin) ended(durably bool) {
 	})
 }
 
-// stop closes the store, and goes on with what the power cut left, if there was one.
+// stop closes the store and continues with what the power failure left, if there was one.
 func (x *ruin) stop() {
 	full := x.full.Load() && x.rng.IntN(3) == 0
 	if !full {

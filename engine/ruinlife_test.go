@@ -109,7 +109,7 @@ func (x *ruin) flush(c *change) {
 	x.durably = true
 }
 
-// endTick answers false when the disk is full: then the tick stays.
+// endTick returns false if the disk is full, in which case the tick stays pending.
 func (x *ruin) endTick() bool {
 	err := x.s.EndTick()
 	if x.syncing && errors.Is(err, ErrFull) {
@@ -189,7 +189,8 @@ func (x *ruin) flip(num uint32, at int64) {
 	flipBit(x.t, x.disk, path, at, x.rng)
 }
 
-// proves reports whether a byte is of a whole record behind a damaged one, by which Open knows that the log was longer.
+// proves reports whether a byte belongs to an intact record after a corrupt one, which tells Open that the log was
+// longer.
 func proves(b []byte, num uint32, at int64) bool {
 	for from := range int(at) + 1 {
 		if rec, ok := wal.RecordAt(b, from, num); ok && int64(rec.End()) > at {
@@ -199,8 +200,8 @@ func proves(b []byte, num uint32, at int64) bool {
 	return false
 }
 
-// recordOver is the sequence of the record that has a byte of a segment, 0 when none does: what lies behind the end
-// of the log is no record, nor is what lies behind a bit that was flipped before.
+// recordOver returns the sequence of the record that contains a byte of a segment, or 0 if none does. Bytes after the
+// end of the log, or after an earlier flipped bit, belong to no record.
 func recordOver(b []byte, num uint32, at int64) uint64 {
 	for from := 0; ; {
 		rec, ok := wal.RecordAt(b, from, num)
@@ -213,7 +214,7 @@ func recordOver(b []byte, num uint32, at int64) uint64 {
 	}
 }
 
-// lastBefore is the last state that stands in the log before a record.
+// lastBefore returns the last state in the log before a record.
 func (x *ruin) lastBefore(seq uint64) int {
 	i := len(x.states) - 1
 	for i >= 0 && x.states[i].seq >= seq {

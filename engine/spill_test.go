@@ -31,7 +31,8 @@ func settle(t *testing.T, s *Store, done func() bool) {
 	t.Fatalf("background work does not come to an end: %+v", s.Stats())
 }
 
-// turned waits for the next segment when this one is full: with no processor for who makes it ready, a segment grows.
+// turned waits for the next segment if the current one is full. A segment keeps growing while the goroutine that
+// prepares the next one gets no CPU.
 func turned(t *testing.T, s *Store) {
 	t.Helper()
 	if s.wal.Full() {
@@ -39,7 +40,7 @@ func turned(t *testing.T, s *Store) {
 	}
 }
 
-// turnedOrRefuses is turned on a full disk: who makes the next segment ready is the one to find that there is no room.
+// turnedOrRefuses is turned for a full disk, which the goroutine that prepares the next segment detects.
 func turnedOrRefuses(t *testing.T, s *Store) {
 	t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); s.wal.Full() && s.Full() == nil; runtime.Gosched() {

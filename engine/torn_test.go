@@ -15,8 +15,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// logged is a store of a few synced ticks and a few that were not, as a power cut leaves it when all of it reached the
-// disk, and the ends of the ticks in the log's only segment.
+// logged is a store with a few fsynced ticks and a few unsynced ones, as a power failure leaves it if all of them
+// reached the disk, along with the end offsets of the ticks in the log's only segment.
 func logged(t *testing.T) (fs *vfs.MemFS, m *model, ends []int64, synced int) {
 	fs = vfs.NewCrashableMem()
 	o := testOptions(fs, 1, EverySec)
@@ -24,7 +24,7 @@ func logged(t *testing.T) (fs *vfs.MemFS, m *model, ends []int64, synced int) {
 	must(t, s.Create(0))
 	m = &model{states: []state{{}}}
 	ends = []int64{s.wal.End()}
-	rng := rand.New(rand.NewPCG(278, 1)) // it reaps, adopts, fills, hints and changes collections
+	rng := rand.New(rand.NewPCG(278, 1)) // includes GC, adoption, full sync, hints and collections
 	for i := range 9 {
 		m.randomTick(t, s, rng, 30)
 		must(t, s.EndTick())
@@ -194,9 +194,8 @@ func TestAFlippedBitInALiveEntry(t *testing.T) {
 	must(t, s.wal.Sync())
 }
 
-// A segment that was damaged while the store is open goes to the sorted store like any other: its rows are in memory,
-// and its log entries are read one by one. One that cannot be read stays, as unreadable; none is missing without a
-// word.
+// A segment that becomes corrupt while the store is open is checkpointed like any other: its rows are in memory, and
+// its log entries are read individually. An unreadable entry is preserved as unreadable; none disappears silently.
 func TestACheckpointOverADamagedSegment(t *testing.T) {
 	for name, hit := range map[string]bool{"in a value": false, "in a name": true} {
 		t.Run(name, func(t *testing.T) {
@@ -253,8 +252,8 @@ func TestACheckpointOverADamagedSegment(t *testing.T) {
 	}
 }
 
-// What is trimmed while a checkpoint asks for the entries of a damaged segment is not kept. When the log then loses the
-// trim, the replica must not come back with a clock and a horizon that owe those entries: a peer would take over the
+// Entries that are trimmed while a checkpoint salvages a corrupt segment are not preserved. If the log then loses the
+// trim, the replica must not recover a clock and a GC watermark that require those entries: a peer would adopt the
 // clock without their rows.
 func TestATrimWhileACheckpointMeetsDamage(t *testing.T) {
 	fs := vfs.NewMem()

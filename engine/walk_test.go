@@ -91,8 +91,8 @@ func TestAWalkOfNothing(t *testing.T) {
 	}
 }
 
-// A row that is damaged in memory alone is what the sorted store has; one damaged there alone is written again from
-// memory by a deep walk; one damaged in both is unreadable, and can be replaced.
+// A row that is corrupt only in memory falls back to the sorted store. One that is corrupt only there is rewritten from
+// memory by a deep walk. One that is corrupt in both is unreadable, and can be replaced.
 func TestAWalkMeetsDamage(t *testing.T) {
 	fs := filled(t)
 	s := mustOpen(t, testOptions(fs, 2, EverySec))

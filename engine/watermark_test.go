@@ -200,8 +200,8 @@ func TestLoggedWithoutItsSnapshot(t *testing.T) {
 	}
 }
 
-// A reaped row leaves the counters, and with it the log entries below the horizon; a late copy of its dots finds the
-// clock and not the row.
+// A garbage-collected row leaves the counters, along with the log entries below the GC watermark. A late copy of its
+// dots is caught by the clock, although the row is gone.
 func TestReaping(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()
@@ -218,7 +218,7 @@ func TestReaping(t *testing.T) {
 	s.Collect(Ref{Slot: 4, Key: []byte("gone")}, causal.Row{}, row.Vector)
 	st := s.Stats()
 	if st.Tombstones != 0 || st.Rows != 1 || st.Collected != 1 || st.LogEntries != 0 || s.Logged(0) != 0 {
-		t.Fatalf("%+v, logged %d", st, s.Logged(0)) // the other entry lies below the same horizon
+		t.Fatalf("%+v, logged %d", st, s.Logged(0)) // the other entry is below the same GC watermark
 	}
 	left, err := s.Row(Ref{Slot: 4, Key: []byte("gone")})
 	if err != nil || !left.Empty() || !s.Replica(0).Clock.Contains(d) {
@@ -263,7 +263,7 @@ func TestAdopting(t *testing.T) {
 	}
 }
 
-// Being filled is durable, each change of it begins a life, and Open keeps it.
+// The full sync flag is durable, each change of it takes a new actor ID, and Open preserves it.
 func TestFilling(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	s := mustOpen(t, testOptions(fs, 1, No))

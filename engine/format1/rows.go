@@ -61,7 +61,7 @@ func seal(name, payload []byte) []byte {
 }
 
 // convertSnapshot removes the set of logged dots from the snapshot of a replica. A snapshot is the actor (8 bytes),
-// two clocks, the horizon, a byte of flags and, if a flag says so, that set.
+// two clocks, the GC watermark, a byte of flags and, if a flag says so, that set.
 func convertSnapshot(old []byte) ([]byte, error) {
 	const actorBytes, flagLogged = 8, 2
 	if len(old) < actorBytes {

@@ -40,8 +40,8 @@ func (b *backlog) Schedule(h pebble.CompactionGrantHandle) bool {
 	return true
 }
 
-// As many run as are allowed, whoever waits is begun when one ends or more are allowed, and nobody is asked for
-// nothing.
+// As many compactions run as are allowed. A waiting one starts when another ends or the limit rises, and the database
+// is not polled needlessly.
 func TestCompactions(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		c, db := &compactions{}, &backlog{allowed: 1}

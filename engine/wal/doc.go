@@ -2,8 +2,8 @@
 //
 //   - The log is a sequence of segments, of which the last is being written (log.go, segment.go). The next segment is
 //     prepared in advance (spares.go).
-//   - Recovery handles clean shutdowns and crashes (recover.go), and disks that lost durable data (damaged.go).
-//   - A full disk is detected before a write fails (room.go).
+//   - Recovery handles clean shutdowns and crashes (recover.go), and disks that lost durable data (setaside.go).
+//   - A full disk is detected before a write fails (space.go).
 //
 // Each record states how much of the log was durable when it was written. If a record is unreadable and no later one
 // says that it was durable, a crash tore it, and the log is truncated there. Otherwise the disk has lost it.

@@ -51,7 +51,7 @@ func TestDamagedPartitionsAreTold(t *testing.T) {
 	must(t, s.Close())
 }
 
-// A damaged block is told too.
+// A corrupt block is reported too.
 func TestDamagedBlocksAreTold(t *testing.T) {
 	clean := filled(t)
 	rng := rand.New(rand.NewPCG(3, 4))
