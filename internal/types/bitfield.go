@@ -7,7 +7,7 @@ import "shoal/internal/tally"
 func bitfield(readOnly bool) func(*Call) {
 	return func(c *Call) {
 		ops, errText := parseFieldOps(c.Args)
-		size := int64(0) // in bytes, that writing takes
+		size := int64(0) // bytes that the writes require
 		for i := range ops {
 			if x := &ops[i]; x.does != fieldGet {
 				size = max(size, (x.offset+int64(x.width)-1)/8+1)
@@ -71,7 +71,7 @@ const (
 	fieldAdd
 )
 
-// overflow says what becomes of a number that does not fit.
+// overflow says how to handle a number that does not fit.
 type overflow uint8
 
 const (
@@ -121,7 +121,7 @@ func parseFieldOps(args [][]byte) (ops []fieldOp, errText string) {
 	return ops, ""
 }
 
-// parseField reads a type, such as u8 or i64, and an offset in bits, or in fields if # stands before it.
+// parseField parses a type, such as u8 or i64, and an offset in bits, or in fields if it is prefixed with #.
 func parseField(kind, offset []byte) (f field, errText string) {
 	f.signed = len(kind) > 0 && kind[0] == 'i'
 	if !f.signed && (len(kind) == 0 || kind[0] != 'u') {
@@ -143,8 +143,8 @@ func parseField(kind, offset []byte) (f field, errText string) {
 	return f, ""
 }
 
-// run answers the field's value, of SET the one that it had; ok is false if nothing was done. wrote says that the bytes
-// differ.
+// run applies the operation and returns the field's value, or its old value for SET. ok is false if it was refused.
+// wrote reports whether the bytes changed.
 func (x *fieldOp) run(b []byte) (n int64, ok, wrote bool) {
 	was := x.get(b)
 	if x.does == fieldGet {
@@ -188,14 +188,14 @@ func (f *field) cut(v uint64) int64 {
 	return int64(v << spare >> spare)
 }
 
-// fit adds two numbers, and says what the field is to hold if the sum is too large or too small for it.
+// fit adds two numbers and applies the overflow rule if the sum does not fit the field.
 func (f *field) fit(n, by int64, how overflow) (fits int64, ok bool) {
 	low, high := int64(0), int64(uint64(1)<<f.width-1)
 	if f.signed {
 		low, high = -1<<(f.width-1), int64(uint64(1)<<(f.width-1)-1)
 	}
 	sum, whole := tally.AddInt(n, by)
-	// a negative number is a large one for Redis here
+	// For an unsigned field, Redis treats a negative number as a large one.
 	above := whole && sum > high || !whole && by > 0 || !f.signed && n < 0
 	below := !above && (!whole || sum < low)
 	switch {

@@ -70,7 +70,7 @@ var (
 	}
 )
 
-// A string is a row of bits, whose first one is the highest of the first byte. Behind its end all are 0.
+// A string is a sequence of bits, starting with the highest bit of the first byte. Bits past its end are 0.
 
 func setBit(c *Call) {
 	offset, ok := parseBitOffset(c.Args[0])
@@ -96,7 +96,7 @@ func setBit(c *Call) {
 	c.int(was)
 }
 
-// parseBitOffset reads the place of a bit that a string can have.
+// parseBitOffset parses a bit offset within the maximum string length.
 func parseBitOffset(b []byte) (offset int64, ok bool) {
 	offset, ok = ParseInt(b)
 	return offset, ok && offset >= 0 && offset/8 < maxString
@@ -109,14 +109,14 @@ func bitAt(b []byte, offset int64) int64 {
 	return int64(b[offset/8] >> (7 - offset%8) & 1)
 }
 
-// grown is a copy with so many bytes, or more if it has them.
+// grown returns a copy of b that is at least size bytes long.
 func grown(b []byte, size int64) []byte {
 	value := make([]byte, max(int64(len(b)), size))
 	copy(value, b)
 	return value
 }
 
-// keep writes a changed value with the expiry that the old one had. v may be nil.
+// keep writes a new value and preserves the TTL of the old value v, which may be nil.
 func (c *Call) keep(v *causal.Version, value []byte) {
 	expiry := int64(0)
 	if v != nil {
@@ -171,7 +171,7 @@ func countBits(c *Call) {
 	c.int(ones(v.Payload, from, to))
 }
 
-// indexUnit is how many bits an index counts.
+// indexUnit returns the number of bits per index.
 func indexUnit(args [][]byte) (unit int64, ok bool) {
 	switch {
 	case len(args) == 0 || Is(args[0], "byte"):
@@ -182,7 +182,7 @@ func indexUnit(args [][]byte) (unit int64, ok bool) {
 	return 0, false
 }
 
-// bitRange turns a range of indexes, of which negative ones count from the end and the last one is part, into one of
+// bitRange converts an inclusive range of indexes, where negative ones count from the end, to a half-open range of
 // bits.
 func bitRange(start, end, size, unit int64) (from, to int64) {
 	n := size / unit
@@ -199,7 +199,7 @@ func bitRange(start, end, size, unit int64) (from, to int64) {
 	return start * unit, (end + 1) * unit
 }
 
-// ones counts the bits that are set from one place to before another.
+// ones counts the set bits in [from, to).
 func ones(b []byte, from, to int64) (n int64) {
 	for ; from < to && from%8 != 0; from++ {
 		n += bitAt(b, from)
@@ -217,7 +217,7 @@ func ones(b []byte, from, to int64) (n int64) {
 	return n
 }
 
-// findBit is BITPOS key bit [start [end [BYTE | BIT]]]. Unless there is an end, a 0 stands behind the last byte.
+// findBit is BITPOS key bit [start [end [BYTE | BIT]]]. Without an end, the string is treated as padded with zeros.
 func findBit(c *Call) {
 	bit, ok := ParseInt(c.Args[0])
 	switch {

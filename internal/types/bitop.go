@@ -1,6 +1,6 @@
 package types
 
-// bitOp is BITOP operation target key [key ...]: strings are as long as the longest of them, with zeros at the end.
+// bitOp is BITOP operation target key [key ...]. Shorter strings are padded with zeros to the length of the longest.
 func bitOp(s *Space, args [][]byte) Reply {
 	does := bitOps(args[0])
 	switch {

@@ -20,7 +20,7 @@ var dumpCommands = []*Command{
 			{Name: "frequency", Kind: "integer", Token: "FREQ", Flags: []string{"optional"}}}}},
 }
 
-// dump answers the value as plain commands show it, without its siblings.
+// dump serializes the visible value, without its siblings.
 func dump(c *Call) {
 	v := c.shown()
 	switch {
@@ -104,7 +104,7 @@ func (o *restoring) parse(args [][]byte) (errText string) {
 }
 
 // restore is RESTORE key ttl value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]. Without REPLACE it is a
-// claim, as SETNX is: of all who restore the key at the same time one is told OK.
+// conditional write, like SETNX: only one concurrent client gets OK.
 func restore(c *Call) {
 	var o restoring
 	if errText := o.parse(c.Args[2:]); errText != "" {
@@ -204,8 +204,8 @@ func (c *Call) listOf(items [][]byte) []causal.Version {
 	return values
 }
 
-// storeList makes the key a list of these items, whatever it held, and answers their number. Without items the key is
-// removed.
+// storeList overwrites the key with a list of these items and replies with their number. With no items, it deletes the
+// key.
 func (c *Call) storeList(items [][]byte, event string) {
 	if c.int(int64(len(items))); len(items) == 0 {
 		if c.shown() != nil {

@@ -9,8 +9,8 @@ import (
 	"shoal/internal/causal"
 )
 
-// geoAdd is GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]. The places are members
-// of a sorted set.
+// geoAdd is GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]. Locations are stored
+// as members of a sorted set.
 func geoAdd(c *Call) {
 	var how adding
 	args := c.Args
@@ -50,7 +50,7 @@ func decimal(x float64, digits int) string {
 	return strings.ToLower(strings.TrimPrefix(strconv.FormatFloat(x, 'f', digits, 64), "+"))
 }
 
-// geoEach answers a list with something of each member that is asked for, null where there is none.
+// geoEach replies with an array that has one item per requested member, or null for a missing member.
 func geoEach(show func(b []byte, p point) []byte, null func(b []byte) []byte) func(*Call) {
 	return func(c *Call) {
 		e, ok := c.read(causal.KindSortedSet)
@@ -110,7 +110,7 @@ func geoDistance(c *Call) {
 	}
 }
 
-// parseUnit is how many m there are in the unit.
+// parseUnit returns the length of a unit in meters.
 func parseUnit(word []byte) (m float64, errText string) {
 	switch string(bytes.ToLower(word[:min(len(word), 3)])) {
 	case "m":

@@ -7,17 +7,17 @@ import (
 	"shoal/internal/causal"
 )
 
-// geoQuery is what GEOSEARCH and its kin are asked for.
+// geoQuery holds the arguments of GEOSEARCH and related commands.
 type geoQuery struct {
 	area
 	unit                          float64 // of distances in the reply, m
 	count                         int64   // at most so many, 0: all
-	any                           bool    // those that are found first, not the nearest
+	any                           bool    // return the first found, not the nearest
 	nearest, farthest             bool    // first
 	withDist, withHash, withCoord bool
 	to                            []byte // the key where the result is to be kept, nil: none
 	distances                     bool   // its scores are distances
-	byMember, byPlace, byRadius   bool   // what was said
+	byMember, byPlace, byRadius   bool   // which options were given
 }
 
 // found is a member within the area.
@@ -28,7 +28,7 @@ type found struct {
 	distance float64
 }
 
-// searchKind says how a search is written.
+// searchKind describes the syntax of a search command.
 type searchKind struct {
 	from   searchFrom
 	stores bool // STORE and STOREDIST are options, of GEOSEARCHSTORE STOREDIST alone
@@ -98,8 +98,8 @@ func geoStore(kind searchKind) func(*Space, [][]byte) Reply {
 	}
 }
 
-// run finds the members, in the order in which they are answered. Members of the same distance, and all if none is
-// asked for, are in the order of the tiles, then of scores.
+// run returns the matching members in reply order. Members at the same distance, or all members if no order was
+// requested, are ordered by tile and then by score.
 func (s *geoQuery) run(e *elements) (list []found) {
 	if e.len() == 0 {
 		return nil
@@ -134,8 +134,8 @@ func (s *geoQuery) run(e *elements) (list []found) {
 	return list
 }
 
-// inTiles yields the members that lie in one of some tiles of one size, each behind the number of the first such tile.
-// Of a large set no others are looked at, and they come in the order of the tiles, then of scores.
+// inTiles yields the members in any of the tiles, which have one size, each with the index of the first such tile. In a
+// large set it examines no other members, and yields them by tile and then by score.
 func (e *elements) inTiles(tiles []tile) func(yield func(int, ranked) bool) {
 	return func(yield func(int, ranked) bool) {
 		if !e.large {
@@ -193,8 +193,8 @@ func (s *geoQuery) reply(list []found) []byte {
 	return b
 }
 
-// parse reads the arguments behind the key. Where the key is missing no member is looked up, and the rest is read all
-// the same.
+// parse reads the arguments after the key. If the key does not exist, it skips the member lookup but still validates
+// the rest.
 func (s *geoQuery) parse(name string, kind searchKind, args [][]byte, e *elements) (errText string) {
 	switch kind.from {
 	case fromPlace:
@@ -267,7 +267,7 @@ func (s *geoQuery) option(kind searchKind, word []byte, args [][]byte) (words in
 	return 0, ""
 }
 
-// shape is option for those that say where to look.
+// shape is like option, for the options that define the search area.
 func (s *geoQuery) shape(kind searchKind, word []byte, args [][]byte, e *elements) (words int, errText string) {
 	switch {
 	case kind.from != fromOption:

@@ -2,14 +2,14 @@ package types
 
 import "math"
 
-// A place on Earth is the score of its member, a geohash of 52 bits as Redis has it: longitude and latitude are halved
-// 26 times each, and their bits take turns. Products are rounded by themselves (float64), so that all processors make
-// the same scores.
+// A location is stored as its member's score, a 52-bit geohash as in Redis: longitude and latitude are bisected 26
+// times each, and their bits are interleaved. Explicit float64 conversions round each product, so that all processors
+// compute the same scores.
 
-// point is a place in degrees.
+// point is a location in degrees.
 type point struct{ lon, lat float64 }
 
-// The poles cannot be told: latitudes are those of web maps (EPSG:3857).
+// The poles cannot be represented: latitudes are limited as in Web Mercator (EPSG:3857).
 const (
 	maxLon    = 180
 	maxLat    = 85.05112878
@@ -17,7 +17,7 @@ const (
 	fineSteps = 26
 )
 
-// tile is a part of the map, which is cut into 2^steps by 2^steps of them. Both numbers count from the south-west.
+// tile is a cell of the map, which is divided into 2^steps by 2^steps cells. Both indexes count from the south-west.
 type tile struct {
 	lon, lat uint32
 	steps    int
@@ -47,7 +47,7 @@ func spread(x uint32) uint64 {
 	return (v | v<<1) & 0x5555555555555555
 }
 
-// gather is the other way round.
+// gather is the inverse of spread.
 func gather(v uint64) uint32 {
 	v &= 0x5555555555555555
 	v = (v | v>>1) & 0x3333333333333333
@@ -114,7 +114,7 @@ func (p point) distance(q point) float64 {
 
 func latDistance(a, b float64) float64 { return earthRadius * math.Abs(radians(b)-radians(a)) }
 
-// area is what is looked for: a circle, or a box whose sides are great circles.
+// area is the search area: a circle, or a box whose sides are great circles.
 type area struct {
 	center        point
 	box           bool
@@ -149,7 +149,7 @@ func (a *area) bounds() (low, high point) {
 	return point{a.center.lon - aside, a.center.lat - up}, point{a.center.lon + aside, a.center.lat + up}
 }
 
-// steps is how fine tiles may be, so that the one of the center and its neighbors hold the area.
+// steps returns the finest tile size at which the center's tile and its neighbors cover the area.
 func (a *area) steps() int {
 	const mercatorMax = 20037726.37
 	reach := a.radius

@@ -4,7 +4,7 @@ package types
 // [abc], [^a] and [a-z] one of a class, \ takes the next byte literally.
 func Match(pattern, name []byte) bool { return glob(pattern, name, same) }
 
-// MatchFold is Match in any case, as Redis matches names of its own.
+// MatchFold is Match ignoring case, as Redis matches its own names.
 func MatchFold(pattern []byte, name string) bool { return glob(pattern, []byte(name), lower) }
 
 // glob works without recursion and in time len(pattern)*len(name), whatever a client sends. Bytes are compared as fold

@@ -6,9 +6,9 @@ import (
 	"math/bits"
 )
 
-// A HyperLogLog estimates how many different elements were added to it, with a standard error of 0.81 %. An element is
-// hashed; lower bits choose one of the registers, which keeps the longest run of zeros (and the one behind it) seen in
-// the others. The value is a string in Redis's own form, so that it may be copied from and to Redis.
+// A HyperLogLog estimates the number of distinct elements added to it, with a standard error of 0.81 %. The lower bits
+// of an element's hash select a register, which keeps the longest run of zeros, plus one, seen in the remaining bits.
+// The value is a string in Redis's format, so it can be copied to and from Redis.
 type hyperLogLog struct {
 	registers [hllRegisters]uint8
 	dense     bool
@@ -27,7 +27,7 @@ const (
 	hllMaxValue  = 32                         // that the sparse form knows
 )
 
-// add takes in an element and reports whether a register changed.
+// add adds an element and reports whether a register changed.
 func (h *hyperLogLog) add(element []byte) bool {
 	hash := murmur64(element, hllSeed)
 	run := uint8(bits.TrailingZeros64(hash>>hllBits|1<<(64-hllBits))) + 1
@@ -39,7 +39,7 @@ func (h *hyperLogLog) add(element []byte) bool {
 	return true
 }
 
-// merge takes in another HyperLogLog, after which both count as one.
+// merge makes h the union of itself and another HyperLogLog.
 func (h *hyperLogLog) merge(other *hyperLogLog) {
 	h.dense = h.dense || other.dense
 	for i, r := range other.registers {

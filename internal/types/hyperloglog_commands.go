@@ -25,8 +25,8 @@ const groupHyperLogLog = "hyperloglog"
 
 var aclHyperLogLog = []string{"hyperloglog"}
 
-// hyperLogLog reads the value of the key into h. What both sides of a cut have added is in siblings, which count as
-// one. v is nil where there is no value; ok is false, and the error answered, where it is something else.
+// hyperLogLog reads the key's value into h, merging the siblings that a network partition may have left. v is nil if
+// there is no value. If the value is not a HyperLogLog, it replies with an error and ok is false.
 func (c *Call) hyperLogLog(h *hyperLogLog) (v *causal.Version, ok bool) {
 	v, ok = c.text()
 	if !ok || v == nil {
@@ -67,7 +67,7 @@ func hyperLogLogAdd(c *Call) {
 	}
 }
 
-// hyperLogLogs joins those of several keys, and answers what is wrong with one of them.
+// hyperLogLogs merges the HyperLogLogs of several keys, or returns an error text.
 func (s *Space) hyperLogLogs(keys [][]byte) (all hyperLogLog, errText string) {
 	if !s.Has(keys...) {
 		return all, s.lack()

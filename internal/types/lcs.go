@@ -42,12 +42,13 @@ func lcs(s *Space, args [][]byte) Reply {
 	return lcsOf(texts[0], texts[1], args[2:])
 }
 
-// maxTable bounds the cells of LCS. Each takes 4 bytes, and some nanoseconds, in which the node does nothing else.
+// maxTable bounds the cells of the LCS table. Each takes 4 bytes and a few nanoseconds, during which the node does
+// nothing else.
 const maxTable = maxString / 4
 
 const errLCSTooLarge = "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len"
 
-// lcsOf is what LCS answers of two strings, with its options.
+// lcsOf returns the reply of LCS for two strings and its options.
 func lcsOf(a, b []byte, options [][]byte) Reply {
 	o, errText := readLCS(options)
 	if errText == "" && (len(a)+1)*(len(b)+1) > maxTable {
@@ -109,8 +110,8 @@ func lengths(a, b []byte) []uint32 {
 	return table
 }
 
-// back goes through the table from its end, and calls match with the places of each common byte, the last first. Where
-// two ways are as good, it takes Redis's.
+// back traces the table backwards and calls match with the positions of each common byte, last first. It breaks ties as
+// Redis does.
 func back(a, b []byte, table []uint32, match func(i, j int)) {
 	width := len(b) + 1
 	for i, j := len(a), len(b); i > 0 && j > 0; {

@@ -34,17 +34,17 @@ type list struct {
 // item is an element of a list.
 type item struct{ name, value []byte }
 
-// list opens the key's list. looks: what is done or answered depends on what is in it.
+// list opens the key's list. Set looks if the reply or effect depends on its contents.
 func (c *Call) list(looks bool) (l list, ok bool) {
 	open := c.open
 	if looks {
 		open = c.read
 	}
 	e, ok := open(causal.KindList)
-	return list{e, int64(max(uint64(c.Now)<<16, c.HLC+1))}, ok // as version does, which gives at least as many times
+	return list{e, int64(max(uint64(c.Now)<<16, c.HLC+1))}, ok // as in version, which advances at least as fast
 }
 
-// end is the item at an end, without a name when there is none.
+// end returns the item at one end. Its name is nil if the list is empty.
 func (l *list) end(s side) (x item) {
 	switch {
 	case l.large && l.len() == 0:
@@ -64,7 +64,8 @@ func (l *list) end(s side) (x item) {
 	return x
 }
 
-// items are all in order. Where one life has pushed to one end, they stand so already, and sorting them takes one look.
+// items returns all items in order. If one actor pushed them all to one end they are already ordered, and sorting takes
+// one pass.
 func (l *list) items() []item {
 	list := make([]item, 0, l.len())
 	for name, value := range l.all {
@@ -101,7 +102,7 @@ func (l *list) walk(backward bool) func(yield func(item) bool) {
 	}
 }
 
-// cut is the items from one index up to another.
+// cut returns the items in the index range [from, to).
 func (l *list) cut(from, to int) []item {
 	if from >= to {
 		return nil
@@ -118,7 +119,7 @@ func (l *list) cut(from, to int) []item {
 	return list
 }
 
-// insert puts a value between two neighbours, without names at the ends of the list, and returns the new item's name.
+// insert puts a value between two neighbors, which are nil at the ends of the list, and returns the new item's name.
 func (l *list) insert(before, after, value []byte) (name []byte) {
 	name = between(before, after, l.call.Last.Actor, l.next)
 	l.next++
@@ -168,7 +169,7 @@ func popEvent(s side) string {
 	return "rpop"
 }
 
-// remove removes items, which are in the list, and tells the event.
+// remove removes items, which must be in the list, and emits the event.
 func (l *list) remove(items []item, event string) {
 	for _, x := range items {
 		l.drop(x.name)
@@ -180,7 +181,7 @@ func (l *list) remove(items []item, event string) {
 	}
 }
 
-// bulks answers the values of items.
+// bulks replies with the values of the items.
 func (c *Call) bulks(items []item) {
 	b := appendArray(nil, len(items))
 	for _, x := range items {

@@ -1,6 +1,6 @@
 package types
 
-// listBlockPop is BLPOP and BRPOP key [key ...] timeout: what it does when it runs. It answers the key and an item.
+// listBlockPop is one attempt of BLPOP or BRPOP key [key ...] timeout. It replies with the key and an item.
 func listBlockPop(from side) func(s *Space, args [][]byte) Reply {
 	return func(s *Space, args [][]byte) Reply {
 		if _, errText := parseTimeout(args[len(args)-1]); errText != "" {

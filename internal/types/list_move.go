@@ -13,7 +13,8 @@ func listMove(s *Space, args [][]byte) Reply {
 // listRotate is RPOPLPUSH source destination.
 func listRotate(s *Space, args [][]byte) Reply { return s.moveItem(args[0], args[1], right, left) }
 
-// moveItem takes an item from an end of one list to an end of another, which may be the same, and answers its value.
+// moveItem moves an item from an end of one list to an end of another, which may be the same list, and returns its
+// value.
 func (s *Space) moveItem(source, destination []byte, from, to side) Reply {
 	if !s.Has(source, destination) {
 		return failure(s.lack())
@@ -59,7 +60,7 @@ func listTake(s *Space, args [][]byte) Reply {
 	return s.firstOf(t.keys, t.fromList)
 }
 
-// fromList pops from one of the keys, and answers the key and a list of items.
+// fromList pops from one of the keys, and replies with the key and a list of items.
 func (t *take) fromList(c *Call) {
 	from := left
 	if t.last {

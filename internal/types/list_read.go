@@ -35,7 +35,7 @@ func within(start, stop int64, n int) (from, to int) {
 	return int(start), int(stop) + 1
 }
 
-// at is the item at an index, which may count from the end; without a name when there is none.
+// at returns the item at an index, which may count from the end. Its name is nil if there is none.
 func (l *list) at(index int64) item {
 	n := int64(l.len())
 	if index < 0 {
@@ -85,7 +85,7 @@ func listRange(c *Call) {
 // search is what LPOS is asked for.
 type search struct {
 	rank   int64 // of the first match to show, from the end when negative
-	count  int64 // of matches, 0: all, -1: one, which is answered as a number and not as a list
+	count  int64 // number of matches; 0: all; -1: one, returned as an integer instead of an array
 	maxLen int64 // comparisons, 0: any number
 }
 

@@ -7,7 +7,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// What a list answers beside what all types do.
+// Error texts specific to lists.
 const (
 	errNoKey    = "ERR no such key"
 	errIndex    = "ERR index out of range"
@@ -17,7 +17,7 @@ const (
 	errNegative    = "ERR COUNT can't be negative"
 )
 
-// listPush is LPUSH and RPUSH. LPUSHX and RPUSHX push to what is there only.
+// listPush is LPUSH and RPUSH. With there set it is LPUSHX and RPUSHX, which require an existing list.
 func listPush(s side, there bool) func(*Call) {
 	return func(c *Call) {
 		l, ok := c.list(there)
@@ -33,7 +33,7 @@ func listPush(s side, there bool) func(*Call) {
 	}
 }
 
-// listPop is LPOP and RPOP key [count]. Without a count one item is answered, and with one a list of them.
+// listPop is LPOP and RPOP key [count]. It replies with one item or, given a count, with an array.
 func listPop(s side) func(*Call) {
 	return func(c *Call) {
 		n, counts := 1, len(c.Args) == 1
@@ -121,8 +121,7 @@ func listInsert(c *Call) {
 	c.int(int64(l.len()))
 }
 
-// around is the names of the items between which one belongs that comes before the first item with a value, or behind
-// that.
+// around returns the names of the neighbors of a new item that goes before, or after, the first item with this value.
 func (l *list) around(value []byte, behind bool) (before, after []byte, found bool) {
 	for x := range l.walk(false) {
 		if found {

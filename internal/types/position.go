@@ -7,21 +7,21 @@ import (
 	"shoal/internal/causal"
 )
 
-// The name of a list's item is its position. The order of the names' bytes is the list's order; no name is given twice;
-// and what one side of a cut pushes at an end stays together when the sides meet.
+// The name of a list item is its position. Names sort bytewise in list order, and no name is issued twice. Items that
+// one side of a network partition pushes at an end stay contiguous when the sides merge.
 //
-// A position is a path of steps. Items at one level stand by block, then by the life that pushed them, then by its
-// time. A push behind an item goes into that item's block if the item's life is the pusher's own, and else into the
-// next one, so that nobody pushes into the midst of what another life pushes at the same time. An item between two
-// others stands one level below the left one if there is no room at its own. This is the tree of the Fugue algorithm
-// (Weidner and Kleppmann, 2023), written as bytes.
+// A position is a path of steps. Items at one level are ordered by block, then by the actor that pushed them, then by
+// time. A push after an item joins that item's block if the same actor pushed both, and otherwise the next block, so
+// concurrent pushes of different actors never interleave. An item inserted between two others goes one level below the
+// left one if there is no gap at that level. This is the tree of the Fugue algorithm (Weidner and Kleppmann, 2023),
+// encoded as bytes.
 type step struct {
 	block int32
 	life  causal.Actor
-	time  int64 // hybrid logical clock; negative when pushed to the left. A life gives each only once
+	time  int64 // hybrid logical clock, negated for a push to the left; unique per actor
 }
 
-// stepBytes is the length of a step, whose parts stand with the upper one first and their signs flipped.
+// stepBytes is the encoded size of a step. Its fields are big endian, with the sign bits flipped.
 const stepBytes = 4 + 8 + 8
 
 func appendStep(b []byte, s step) []byte {
@@ -39,8 +39,8 @@ func firstStep(b []byte) step {
 	}
 }
 
-// behind is a step behind s at its level, before one in front of it. at is the present time, which the life has not
-// given yet.
+// behind returns a step after s at the same level; before returns one in front of it. at is the current time, which the
+// actor must not have used yet.
 func (s step) behind(life causal.Actor, at int64) step {
 	if s.life != life {
 		s.block++
@@ -55,7 +55,7 @@ func (s step) before(life causal.Actor, at int64) step {
 	return step{s.block, life, -at}
 }
 
-// between is the position of a new item between two neighbours, nil: the end of the list.
+// between returns the position of a new item between two neighbors. A nil neighbor is an end of the list.
 func between(left, right []byte, life causal.Actor, at int64) []byte {
 	b := make([]byte, 0, stepBytes)
 	switch {

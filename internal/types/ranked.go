@@ -48,7 +48,7 @@ func (e *elements) byRank(from, to int, down bool) []ranked {
 	return list
 }
 
-// rankOf is how many members stand before one, which is there.
+// rankOf returns the number of members that sort before x, which must be a member.
 func (e *elements) rankOf(x ranked) (rank int) {
 	if e.large {
 		return e.big.Rank(func(member []byte, score float64) bool { return ranked{member, score}.compare(x) >= 0 })
@@ -72,8 +72,8 @@ func (e *elements) ranked(fits func(member []byte, score float64) bool) []ranked
 	return list
 }
 
-// window is what would stand at the places from, from+1, ... to-1 of the list if it was sorted, the greatest first if
-// down is set. Only as much is sorted as that takes. The list is changed.
+// window returns the range [from, to) of the list in sorted order, descending if down is set. It sorts only as much as
+// necessary, and modifies the list.
 func window(list []ranked, from, to int, down bool) []ranked {
 	from, to = max(from, 0), min(to, len(list))
 	if from >= to {

@@ -12,12 +12,12 @@ import (
 
 func scoreOf(value []byte) float64 {
 	if len(value) != 8 {
-		return 0 // nobody writes this
+		return 0 // unreachable for a well-formed element
 	}
 	return math.Float64frombits(binary.BigEndian.Uint64(value))
 }
 
-// encodeScore knows no negative zero, as small sorted sets in Redis.
+// encodeScore encodes a score. It turns negative zero into zero, as Redis does in small sorted sets.
 func encodeScore(x float64) []byte {
 	if x == 0 {
 		x = 0
@@ -25,8 +25,8 @@ func encodeScore(x float64) []byte {
 	return binary.BigEndian.AppendUint64(make([]byte, 0, 8), math.Float64bits(x))
 }
 
-// parseDouble reads a float64 as Redis does from an argument: all that strtod takes, but for spaces in front,
-// not-a-number, and what is too large or too small.
+// parseDouble parses a float64 argument as Redis does: it accepts what strtod does, except leading spaces, NaN,
+// overflow and underflow.
 func parseDouble(b []byte) (x float64, ok bool) {
 	if n, ok := ParseInt(b); ok {
 		return float64(n), true
@@ -49,7 +49,8 @@ func mantissaOf(b []byte) []byte {
 	return b
 }
 
-// strtod is C's, of a whole text; one that is not a number, also "nan", is not ok. What is too large is infinite.
+// strtod parses a whole string as C's strtod does. ok is false for invalid input and for "nan". Overflow yields
+// infinity.
 func strtod(s string) (x float64, ok bool) {
 	if strings.Contains(s, "_") {
 		return 0, false
@@ -80,8 +81,7 @@ type bound struct {
 
 func (s *scoreRange) has(x float64) bool { return s.min.before(x) && s.max.behind(x) }
 
-// before reports whether a score lies behind the lower end of a range, or on it if it is part; behind is that for the
-// upper end.
+// before reports whether a score satisfies b as a lower bound; behind does the same for an upper bound.
 
 func (b *bound) before(x float64) bool { return x > b.score || x == b.score && !b.open }
 
@@ -94,8 +94,8 @@ func parseScoreRange(from, to []byte) (s scoreRange, ok bool) {
 	return s, ok
 }
 
-// parseBound is less strict than parseDouble, as in Redis: nothing is zero, spaces may stand in front, and what is too
-// large is infinite.
+// parseBound is less strict than parseDouble, as in Redis: an empty string is zero, leading spaces are allowed, and
+// overflow yields infinity.
 func parseBound(b []byte) (x bound, ok bool) {
 	if len(b) > 0 && b[0] == '(' {
 		x.open, b = true, b[1:]
@@ -114,7 +114,7 @@ type lexRange struct{ min, max lexBound }
 type lexBound struct {
 	name []byte
 	open bool // the name itself lies outside
-	end  int8 // -1: before all names; 1: behind them
+	end  int8 // -1: before all names; 1: after all names
 }
 
 func (n *lexRange) has(member []byte) bool { return n.min.before(member) && n.max.behind(member) }

@@ -1,17 +1,16 @@
 package types
 
-// Scripts runs scripts on a Space. Package script has them; here they are commands like others.
+// Scripts runs scripts on a Space. Package script implements it; to this package, scripts are ordinary commands.
 type Scripts interface {
-	// Eval runs a script. args are its text, the number of its keys, those, and its arguments.
+	// Eval runs a script. args are its source, the number of keys, the keys and the arguments.
 	Eval(s *Space, args [][]byte, readOnly bool) Reply
 
-	// Call runs a function. args are the text of its library, its name, the number of its keys, those, and its
-	// arguments.
+	// Call runs a function. args are its library's source, its name, the number of keys, the keys and the arguments.
 	Call(s *Space, args [][]byte, readOnly bool) Reply
 }
 
-// scriptCommands are sent to coordinators with the script's text, or the library's: who was asked by a client puts that
-// in the place of a SHA1, or before the function's name.
+// scriptCommands are sent to coordinators with the source of the script or library. The node that the client is
+// connected to substitutes it for the SHA1, or inserts it before the function name.
 var scriptCommands = []*Command{
 	{Name: "eval", Code: 320 | Writes, Arity: -3, Flags: Returns, Keys: scriptKeys,
 		Across: runScript(Scripts.Eval, 2, false), Help: Help{
@@ -72,12 +71,12 @@ func runScript(run func(Scripts, *Space, [][]byte, bool) Reply, least int, readO
 // the sender may run it elsewhere. Nodes compare the text, so it must not change.
 const ErrLongScript = "BUSY the script takes longer than the coordinator of its keys can wait"
 
-// ErrNoScript is what Redis answers where nobody knows the script.
+// ErrNoScript is Redis's error for an unknown script.
 const ErrNoScript = "NOSCRIPT No matching script. Please use EVAL."
 
 func unknownScript(*Space, [][]byte) Reply { return Reply{Form: Error, Err: ErrNoScript} }
 
-// Publish sends a message when what runs has ended and is stored.
+// Publish queues a message, to be sent once the run has ended and its writes are stored.
 func (s *Space) Publish(channel string, message []byte) {
 	s.Events = append(s.Events, KeyEvent{Key: message, Event: Event{Class: Published, Name: channel}})
 }
@@ -85,9 +84,8 @@ func (s *Space) Publish(channel string, message []byte) {
 // Now is the time by the clock of the coordinator, unix ms.
 func (s *Space) Now() int64 { return s.picture.Now }
 
-// Attempt runs something that may do several commands, and forgets what they wrote unless it reports that they are to
-// stay. Where it only created keys, or only removed some, after a look at what was there, only one client may be told
-// so.
+// Attempt calls run, which may execute several commands, and rolls back their writes unless it returns true. If run
+// read existing state and then only created keys or only deleted keys, it becomes a conditional write.
 func (s *Space) Attempt(run func() (stays bool)) {
 	places, events := append([]place(nil), s.places...), len(s.Events)
 	looked, claims, compares := s.Looked, s.Conditional, s.Compares
@@ -98,7 +96,7 @@ func (s *Space) Attempt(run func() (stays bool)) {
 		for i := range s.places {
 			if i < len(places) {
 				s.places[i] = places[i]
-			} else { // if its row was missing nothing counts
+			} else { // a missing row voids the run anyway
 				s.places[i].row, s.places[i].written, s.places[i].replaced = s.places[i].asked, false, false
 			}
 		}

@@ -7,12 +7,12 @@ import (
 	"shoal/internal/causal"
 )
 
-// The commands of siblings.go on one field of a hash, which FIELD name at their end says: VGET key FIELD name. Two
-// values that were written on both sides of a cut stand beside each other until the field is written again. A context
-// is good for its field alone.
+// This file implements the commands of siblings.go for one hash field, selected by a trailing FIELD name, as in VGET
+// key FIELD name. Values written on both sides of a network partition remain siblings until the field is written again.
+// A context is valid only for its field.
 
-// field is the name behind FIELD at the end of the arguments, nil where they end before. ok is false, and the error
-// answered, where anything else stands there.
+// field parses a trailing FIELD name, and returns nil if args is empty. For any other arguments it replies with an
+// error, and ok is false.
 func (c *Call) field(args [][]byte) (name []byte, ok bool) {
 	switch {
 	case len(args) == 0:
@@ -24,12 +24,12 @@ func (c *Call) field(args [][]byte) (name []byte, ok bool) {
 	return nil, false
 }
 
-// ofField is what contexts of a field are sealed with instead of the key.
+// ofField returns the name under which a field's contexts are sealed, in place of the key.
 func ofField(key, name []byte) []byte {
 	return slices.Concat(binary.BigEndian.AppendUint32(nil, uint32(len(key))), key, name)
 }
 
-// twins are the values of a field, the newest first; ok is false, and the error answered, where the key is no hash.
+// twins returns the siblings of a field, newest first. If the key is not a hash, it replies WRONGTYPE and ok is false.
 func (c *Call) twins(name []byte) (list []causal.Version, ok bool) {
 	c.Looked = true
 	if v := c.Row.Shown(c.Now); v != nil && v.Kind != causal.KindHash {
@@ -50,7 +50,7 @@ func (c *Call) twins(name []byte) (list []causal.Version, ok bool) {
 	return list, true
 }
 
-// valueOf is the value of a version that is one of a field.
+// valueOf returns the value of v and reports whether v is a live version of the field.
 func (c *Call) valueOf(v *causal.Version, name []byte) (value []byte, is bool) {
 	if v.Kind != causal.KindHash || !v.Live(c.Now) {
 		return nil, false
@@ -143,8 +143,8 @@ func (c *Call) seenOf(name []byte) (ctx causal.Context, list []causal.Version, o
 	return ctx, list, true
 }
 
-// withoutSeen is the row without the values of a field that a context has seen, and without what is over and tells
-// nothing.
+// withoutSeen returns the row's versions, except the field's values that the context covers and dead versions without
+// counter state.
 func (c *Call) withoutSeen(ctx causal.Context, name []byte) []causal.Version {
 	c.flat()
 	return slices.DeleteFunc(slices.Clone(c.Row.Versions), func(v causal.Version) bool {

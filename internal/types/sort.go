@@ -38,7 +38,7 @@ type sorting struct {
 	alpha, down   bool
 	offset, limit int64 // a negative limit: all
 	get           []pattern
-	to            []byte // the key for the result, nil: it is answered
+	to            []byte // the destination key; nil: reply with the result
 	fixed         bool   // the same elements are to come in the same order
 }
 
@@ -138,8 +138,8 @@ func (o *sorting) window(n int) (from, to int) {
 	return from, n
 }
 
-// needed is the part that must be read of so many elements in their own order. Where they stay as they are that is the
-// window, and LIMIT has nothing left to do.
+// needed returns the range of n elements, in their natural order, that must be read. If they are not sorted, that is
+// the LIMIT window, and the limit is then cleared.
 func (o *sorting) needed(n int) (from, to int) {
 	if !o.asTheyAre {
 		return 0, n
@@ -158,8 +158,7 @@ type sorted struct {
 	number float64
 }
 
-// elements reads what is to be sorted. A list and a sorted set stand in their own order, the last first if the order
-// goes down.
+// elements reads the elements to sort. A list or sorted set is in its natural order, reversed for an unsorted DESC.
 func (o *sorting) elements(c *Call) (list []sorted) {
 	v := c.shown()
 	switch {
@@ -248,7 +247,7 @@ func present(b []byte) int {
 	return 1
 }
 
-// values is what is answered of the elements: themselves, or what each GET finds, nil for nothing.
+// values returns the result for the elements: the elements themselves, or what each GET pattern finds (nil if nothing).
 func (o *sorting) values(s *Space, list []sorted) (values [][]byte, errText string) {
 	if tooLarge(list, o.get...) {
 		return nil, errSortTooLarge
@@ -271,8 +270,8 @@ func (o *sorting) values(s *Space, list []sorted) (values [][]byte, errText stri
 	return values, ""
 }
 
-// pattern says where a value for an element is: in the key that has the element in the place of its star, or in a field
-// of the hash there, or in the element itself.
+// pattern says where to find a value for an element: in the key formed by substituting the element for the star, in a
+// hash field of that key, or in the element itself.
 type pattern struct {
 	before, after, field []byte // the field is nil where a string is looked for
 	self, constant       bool

@@ -9,7 +9,7 @@ import (
 	"shoal/internal/tally"
 )
 
-// adding is how ZADD and its kin add.
+// adding holds the options of ZADD and related commands.
 type adding struct {
 	condition // nx: only what is new; xx: only what is there; gt, lt: only greater and only smaller scores
 	ch        bool
@@ -48,14 +48,14 @@ func (a *adding) take(arg []byte) bool {
 }
 
 func sortedSetIncrement(c *Call) {
-	if new(adding).take(c.Args[0]) { // which Redis would look for the increment behind
+	if new(adding).take(c.Args[0]) { // Redis would parse it as an option
 		c.fail(errSyntax)
 		return
 	}
 	c.addScores(adding{incr: true}, c.Args)
 }
 
-// addScores adds members, given as pairs of score and member. Without a condition it does not look what is there.
+// addScores adds members, given as pairs of score and member. Without a condition or INCR, it does not set Looked.
 func (c *Call) addScores(how adding, pairs [][]byte) {
 	switch {
 	case len(pairs) == 0 || len(pairs)%2 != 0:
@@ -126,7 +126,8 @@ func (c *Call) addScores(how adding, pairs [][]byte) {
 	}
 }
 
-// exactScore is up to where what ZINCRBY adds is added up over a cut. Larger numbers are hardly counts.
+// exactScore is the magnitude up to which concurrent ZINCRBY increments are summed. Larger numbers are unlikely to be
+// counters.
 const exactScore = 1 << 53
 
 func (a *adding) event() string {
@@ -136,7 +137,7 @@ func (a *adding) event() string {
 	return "zadd"
 }
 
-// next is the score that a member gets, if it gets one; have is the one that it has if it is there.
+// next returns a member's new score, and whether to set it. have is its current score, if there is set.
 func (a *adding) next(have float64, there bool, score float64) (next float64, ok bool) {
 	if !there {
 		return score, !a.xx

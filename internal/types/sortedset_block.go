@@ -23,7 +23,7 @@ var blockingSortedSetCommands = []*Command{
 
 var aclBlockingSortedSet = []string{"sortedset", "blocking"}
 
-// sortedSetBlockPop is BZPOPMIN and BZPOPMAX key [key ...] timeout. It answers the key, a member and its score.
+// sortedSetBlockPop is BZPOPMIN and BZPOPMAX key [key ...] timeout. It replies with the key, a member and its score.
 func sortedSetBlockPop(greatest bool) func(s *Space, args [][]byte) Reply {
 	return func(s *Space, args [][]byte) Reply {
 		if _, errText := parseTimeout(args[len(args)-1]); errText != "" {

@@ -8,18 +8,18 @@ import (
 	"shoal/internal/causal"
 )
 
-// joining is how ZUNION, ZINTER, ZDIFF and their kin make one sorted set of several. Plain sets may be among them:
-// their members have score 1.
+// joining describes how ZUNION, ZINTER, ZDIFF and their variants combine sorted sets. Inputs may be plain sets, whose
+// members have score 1.
 type joining struct {
 	does   joinVerb
 	stores bool // in the first key
-	counts bool // and answers nothing else
+	counts bool // reply only with the count
 
 	keys       [][]byte
 	weights    []float64
 	aggregate  func(a, b float64) float64 // of the scores of one member
 	withScores bool
-	limit      int64 // where to stop counting, 0: nowhere
+	limit      int64 // stop counting here; 0: no limit
 }
 
 type joinVerb uint8
@@ -183,8 +183,8 @@ func addScore(a, b float64) float64 {
 	return 0
 }
 
-// join makes one set of several, in no order. Small ones come first, as in Redis: sums of floating point numbers depend
-// on that.
+// join combines the sets, in no particular order. As in Redis it processes smaller sets first, which affects
+// floating-point sums.
 func (j *joining) join(sets []*elements) []ranked {
 	order := make([]int, len(sets))
 	for i := range order {
@@ -233,8 +233,8 @@ func (j *joining) join(sets []*elements) []ranked {
 	return keep
 }
 
-// storeScores makes the key a sorted set of these members, whatever it held, and answers their number. Without members
-// the key is removed.
+// storeScores overwrites the key with a sorted set of these members and replies with their number. With no members, it
+// deletes the key.
 func (c *Call) storeScores(list []ranked, event string) {
 	if c.int(int64(len(list))); len(list) == 0 {
 		if c.shown() != nil {

@@ -32,8 +32,8 @@ func sortedSetPop(greatest bool) func(*Call) {
 	}
 }
 
-// popScores removes up to count members with the greatest or least scores of the key's sorted set and returns them,
-// that one first. Where the key holds something else the error is answered, and ok is false.
+// popScores removes and returns up to count members with the highest or lowest scores, the most extreme first. If the
+// key has another type, it replies WRONGTYPE and ok is false.
 func (c *Call) popScores(greatest bool, count int64) (list []ranked, ok bool) {
 	if c.breaks(causal.KindSortedSet) {
 		return
@@ -70,7 +70,7 @@ func sortedSetTake(s *Space, args [][]byte) Reply {
 	return s.firstOf(t.keys, t.fromSortedSet)
 }
 
-// fromSortedSet pops from one of the keys, and answers the key and a list of pairs, in RESP2, too.
+// fromSortedSet pops from one of the keys, and replies with the key and a list of pairs, even in RESP2.
 func (t *take) fromSortedSet(c *Call) {
 	list, ok := c.popScores(t.last, int64(t.count))
 	if !ok || len(list) == 0 {

@@ -4,7 +4,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// selection is which members ZRANGE and its kin are asked for.
+// selection describes the members that ZRANGE and related commands select.
 type selection struct {
 	by   rangeKind
 	down bool // the greatest first
@@ -89,7 +89,7 @@ func sortedSetRangeStore(s *Space, args [][]byte) Reply {
 	return s.On(args[0], func(c *Call) { c.storeScores(list, "zrangestore") })
 }
 
-// parse reads the range and the options behind it. What is to be stored is always with scores, and nobody says so.
+// parse reads the range and the options after it. With store, scores are implied and WITHSCORES is not allowed.
 func (s *selection) parse(args [][]byte, store bool) (errText string) {
 	s.limit = -1
 	fixed := s.by != byAny
@@ -160,7 +160,7 @@ func (s *selection) of(e *elements) []ranked {
 	return window(e.ranked(s.fits()), from, to, s.down)
 }
 
-// limits is from which up to which of the members within the range are asked for, where the set has so many.
+// limits returns the half-open window to select among the members in range, given the size of the set.
 func (s *selection) limits(members int) (from, to int) {
 	n := int64(members)
 	first, end := s.offset, n
@@ -178,7 +178,7 @@ func (s *selection) limits(members int) (from, to int) {
 	return int(first), int(end)
 }
 
-// ranks is those of the members that are asked for; ok is as that of span.
+// ranks returns the ranks of the selected members. ok is as for span.
 func (s *selection) ranks(e *elements) (from, to int, ok bool) {
 	low, high, ok := s.span(e)
 	from, to = s.limits(e.len())
@@ -188,8 +188,7 @@ func (s *selection) ranks(e *elements) (from, to int, ok bool) {
 	return low + from, low + to, ok
 }
 
-// span is the ranks from low up to high that members within the range have; ok is false where only a look at all of
-// them tells.
+// span returns the ranks [low, high) of the members in range. ok is false if finding them requires a full scan.
 func (s *selection) span(e *elements) (low, high int, ok bool) {
 	if !e.large {
 		return 0, 0, false
@@ -210,7 +209,7 @@ func (s *selection) span(e *elements) (low, high int, ok bool) {
 	return low, max(low, high), true
 }
 
-// places turns a range of ranks, of which negative ones count from the end and the last one is part, into from and to.
+// places converts an inclusive range of ranks, where negative ones count from the end, to [from, to).
 func places(start, stop, n int64) (from, to int64) {
 	if start < 0 {
 		start = max(0, n+start)

@@ -10,14 +10,15 @@ import (
 	"shoal/internal/causal"
 )
 
-// A stream is a collection of elements of several sorts, which the first byte of their names tells apart:
+// A stream is a collection with several kinds of element, distinguished by the first byte of their names:
 //
-//	streamHead   life                    what the stream remembers of what is gone, see past
-//	streamEntry  id, life                an entry
-//	streamGroup  group, part of it ...   see group.go
+//	streamHead   actor                   metadata that outlives deleted entries; see past
+//	streamEntry  id, actor               an entry
+//	streamGroup  group, part of it ...   see stream_group.go
 //
-// life is the coordinator's that wrote the element. So the same id from both sides of a cut makes two entries, and
-// neither side writes over the other's head: the stream has the largest of what all heads say.
+// actor is the actor ID of the coordinator that wrote the element. The same entry ID from both sides of a network
+// partition therefore yields two entries, and neither side overwrites the other's head. The stream's metadata is the
+// maximum over all heads.
 const (
 	streamHead  = 'h'
 	streamEntry = 'e'
@@ -56,7 +57,7 @@ func (id streamID) max(o streamID) streamID {
 	return id
 }
 
-// next is the id behind this one; ok is false for the last.
+// next returns the ID after this one; ok is false for the last possible ID.
 func (id streamID) next() (_ streamID, ok bool) {
 	switch {
 	case id == lastStreamID:
@@ -114,7 +115,7 @@ func parseUint(b []byte) (n uint64, ok bool) {
 type stream struct {
 	*elements
 	past
-	heads [][]byte // names of those that were joined
+	heads [][]byte // names of the heads that were merged
 }
 
 // stream opens the stream of the key.
@@ -154,10 +155,10 @@ func (s *stream) keepHead() {
 	s.put(own, s.append(nil))
 }
 
-// life is that of the coordinator.
+// life returns the coordinator's actor ID.
 func (s *stream) life() uint64 { return uint64(s.call.Last.Actor) }
 
-// entry is one of a stream's.
+// entry is a stream entry.
 type entry struct {
 	id     streamID
 	life   uint64
@@ -189,7 +190,7 @@ func (s *stream) between(from, to streamID, backwards bool) iter.Seq[entry] {
 	}
 }
 
-// find is the entries of one id, of which there are several when both sides of a cut have given it.
+// find returns the entries with an ID. There are several if both sides of a network partition issued it.
 func (s *stream) find(id streamID) (list []entry) {
 	for _, m := range s.lives {
 		name := entryName(id, m.life)
@@ -209,7 +210,7 @@ func (s *stream) edge(last bool) (x entry, ok bool) {
 	return entryOf(name, fields), true
 }
 
-// Fields and values of an entry stand one behind the other, each behind its length.
+// encodeFields concatenates the fields and values of an entry, each with a length prefix.
 
 func encodeFields(fields [][]byte) (b []byte) {
 	for _, f := range fields {
@@ -228,7 +229,7 @@ func (x entry) each(yield func([]byte) bool) {
 	}
 }
 
-// appendEntries appends entries as XRANGE answers them.
+// appendEntries appends entries in the format of XRANGE.
 func appendEntries(b []byte, list []entry) []byte {
 	b = appendArray(b, len(list))
 	for _, x := range list {

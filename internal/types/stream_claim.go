@@ -6,17 +6,17 @@ import "math"
 type claiming struct {
 	g      *group
 	to     []byte // consumer
-	idle   int64  // ms since it was given last, at least
-	at     int64  // when it counts as given, unix ms
-	times  int64  // how often, readUnknown: as often as it was, and once more unless justID is set
+	idle   int64  // minimum ms since the last delivery
+	at     int64  // delivery time to record, unix ms
+	times  int64  // delivery count to set; readUnknown: keep it, adding one unless justID is set
 	justID bool
 
-	known bool // the consumer was heard of
+	known bool // the consumer's seen time was updated
 	reply []byte
 	taken int
 }
 
-// take takes over an entry of which there are these, and reports whether it did. is: it was pending.
+// take claims the entries found for one ID and reports whether it did. is says whether the ID was pending.
 func (t *claiming) take(p pending, is bool, found []entry) bool {
 	if is && t.idle != 0 && t.g.s.call.Now-p.at < t.idle {
 		return false
@@ -155,7 +155,7 @@ func (t *claiming) keep() {
 	t.g.s.close()
 }
 
-// XAUTOCLAIM looks at so many pending entries for each that it may answer.
+// claimTries is how many pending entries XAUTOCLAIM examines for each one that it may return.
 const claimTries = 10
 
 // streamAutoClaim is XAUTOCLAIM key group consumer min-idle start [COUNT n] [JUSTID].

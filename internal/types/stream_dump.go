@@ -7,7 +7,7 @@ import (
 	"shoal/internal/rdb"
 )
 
-// dump is the stream as Redis has it. Of entries with one id all but the first get the next ones.
+// dump converts the stream to Redis's representation. Entries that share an ID are moved to the following IDs.
 func (s *stream) dump() rdb.Value {
 	out := &rdb.Stream{Last: rdbID(s.last), Deleted: rdbID(s.deleted), Added: s.added(), Counts: true}
 	newest := streamID{}
@@ -31,7 +31,7 @@ func (s *stream) dump() rdb.Value {
 		}
 		for p := range g.pending(streamID{}, lastStreamID, nil) {
 			i, ok := at[string(p.consumer)]
-			if !ok { // somebody has removed it on the other side of a cut
+			if !ok { // the consumer was deleted concurrently
 				i, at[string(p.consumer)] = len(to.Consumers), len(to.Consumers)
 				to.Consumers = append(to.Consumers, rdb.Consumer{Name: p.consumer, Seen: p.at})
 			}

@@ -7,29 +7,29 @@ import (
 	"slices"
 )
 
-// A group is given each entry of its stream once. Redis remembers the last id that it was given; what comes over from
-// the other side of a cut has smaller ids, and would be missed. So a group has a mark for each life that wrote entries,
-// and what a life has written behind its mark is new to the group, whatever its id.
+// A consumer group receives each entry of its stream once. Redis tracks only the last delivered ID, which would miss
+// entries with smaller IDs that arrive after a network partition heals. A group therefore keeps a mark for each actor
+// that wrote entries, and an actor's entries after its mark are new to the group, regardless of their IDs.
 //
 // Its elements have names that begin with streamGroup and the group's name, and then
 //
-//	groupCursor   life       how far it has come, as the coordinator with that life knew: see cursor
-//	groupConsumer name       when it was last heard of
-//	groupPending  id         who was given an entry that is not acknowledged: see pending
+//	groupCursor   actor      progress, as known to the coordinator with that actor ID; see cursor
+//	groupConsumer name       when the consumer was last seen
+//	groupPending  id         the consumer of an unacknowledged entry; see pending
 //
-// Who writes anything of a group writes its cursor, too. So XGROUP DESTROY takes all that it had seen, and leaves a
-// whole group where it had not seen something.
+// Every update of a group also writes its cursor. XGROUP DESTROY therefore removes everything that it has seen, and a
+// concurrent update leaves a complete group.
 const (
 	groupCursor   = 'c'
 	groupConsumer = 'm'
 	groupPending  = 'p'
 )
 
-// cursor is how far a group has come.
+// cursor is the progress of a group.
 type cursor struct {
-	begun uint64   // hybrid time of XGROUP CREATE or SETID: the newest counts, and what was read before does not
-	last  streamID // the largest id given
-	read  int64    // entries given, as Redis counts them
+	begun uint64   // HLC of XGROUP CREATE or SETID; the newest wins and discards earlier progress
+	last  streamID // the largest ID delivered
+	read  int64    // entries delivered, as Redis counts them
 	given marks
 }
 
@@ -38,7 +38,7 @@ type group struct {
 	s       *stream
 	name    []byte
 	prefix  []byte   // of the names of its elements
-	cursors [][]byte // names of those that were joined
+	cursors [][]byte // names of the cursors that were merged
 }
 
 func groupPrefix(name []byte) []byte {
@@ -67,7 +67,7 @@ func (s *stream) groups() (list []*group) {
 		if ok {
 			list = append(list, g)
 		}
-		from = g.element(groupPending+1, nil) // behind all that is the group's
+		from = g.element(groupPending+1, nil) // after all of the group's elements
 	}
 	slices.SortFunc(list, func(a, b *group) int { return bytes.Compare(a.name, b.name) })
 	return list
@@ -78,8 +78,7 @@ func (g *group) element(part byte, rest []byte) []byte {
 	return append(append(slices.Clip(g.prefix), part), rest...)
 }
 
-// part yields elements of one sort by what stands behind that in their names: those that are not before from, and
-// before to. nil: all.
+// part yields the group's elements of one kind whose name suffixes are in [from, to). A nil bound is open.
 func (g *group) part(part byte, from, to []byte) iter.Seq2[[]byte, []byte] {
 	end := g.element(part, to)
 	if to == nil {
@@ -104,7 +103,7 @@ func (g *group) join(b []byte) {
 	g.given.join(b[8+streamIDBytes+size:])
 }
 
-// begin sets the group to an id: what the stream's lives have given up to there is none for it.
+// begin resets the group to an ID: entries up to it count as delivered, for every known actor.
 func (g *group) begin(id streamID, read int64) {
 	begun := max(uint64(g.s.call.Now)<<16, g.s.call.Stamp+1, g.begun+1)
 	g.cursor = cursor{begun: begun, last: id, read: read}
@@ -118,7 +117,7 @@ func (g *group) skip(to streamID) {
 	}
 }
 
-// keep writes the cursor. The stream is to be closed.
+// keep writes the cursor. The caller must close the stream.
 func (g *group) keep() {
 	own := g.element(groupCursor, binary.BigEndian.AppendUint64(nil, g.s.life()))
 	for _, name := range g.cursors {
@@ -130,7 +129,7 @@ func (g *group) keep() {
 	g.s.put(own, g.given.append(binary.AppendVarint(b, g.read)))
 }
 
-// fresh are the first entries that the group was not given.
+// fresh returns the first entries, up to most, that were not delivered to the group.
 func (g *group) fresh(most int64) (list []entry) {
 	first, _ := g.s.edge(false)
 	from := lastStreamID
@@ -154,7 +153,7 @@ func (g *group) fresh(most int64) (list []entry) {
 	return list
 }
 
-// give takes in that an entry was given.
+// give records that an entry was delivered.
 func (g *group) give(x entry, e *extent) {
 	g.given.raise(mark{life: x.life, id: x.id})
 	switch late := x.id.compare(g.last) <= 0; {
@@ -166,7 +165,7 @@ func (g *group) give(x entry, e *extent) {
 	g.last = g.last.max(x.id)
 }
 
-// consumer takes in that a consumer was heard of, and makes it if there is none.
+// consumer updates a consumer's seen time, creating the consumer if necessary.
 func (g *group) consumer(name []byte) (created bool) {
 	if created = g.heard(name, g.s.call.Now); created {
 		g.s.call.event(StreamEvents, "xgroup-createconsumer")
@@ -198,11 +197,11 @@ func (g *group) consumers() (list []consumer) {
 	return list
 }
 
-// pending is an entry that a consumer was given and has not acknowledged.
+// pending is an entry that was delivered to a consumer and not acknowledged.
 type pending struct {
 	id       streamID
 	consumer []byte
-	at       int64 // when it was given last, unix ms
+	at       int64 // time of the last delivery, unix ms
 	times    int64
 }
 
@@ -248,5 +247,5 @@ func (g *group) assign(p pending) {
 	g.s.put(g.element(groupPending, p.id.append(nil)), append(value, p.consumer...))
 }
 
-// release reports whether the entry was pending, and is not any more.
+// release removes an entry from the pending list and reports whether it was there.
 func (g *group) release(id streamID) bool { return g.s.drop(g.element(groupPending, id.append(nil))) }

@@ -63,7 +63,7 @@ func streamInfo(c *Call) {
 	c.tree(b)
 }
 
-// existingStream opens the key's stream, and answers an error where there is none.
+// existingStream opens the key's stream, or replies with an error if there is none.
 func (c *Call) existingStream() (s *stream, ok bool) {
 	if s, ok = c.stream(true); ok && !s.exists() {
 		c.fail(errNoKey)

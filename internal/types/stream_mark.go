@@ -8,8 +8,8 @@ import (
 	"shoal/internal/causal"
 )
 
-// StreamMark changes when who waits for a stream may find something: an entry came, a group starts over or is gone, or
-// the key is something else. Reading from the stream does not change it. It is never 0.
+// StreamMark returns a value that changes when a client blocked on a stream may need to wake: an entry was added, a
+// group was reset or destroyed, or the key is no longer a stream. Reading the stream does not change it. It is never 0.
 func StreamMark(row causal.Row, now int64) uint64 {
 	c := Call{Rules: &Rules{}, Picture: Picture{Row: row, Now: now}}
 	if c.lacksStream() {

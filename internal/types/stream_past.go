@@ -7,14 +7,14 @@ import (
 	"slices"
 )
 
-// past is what a stream remembers of entries that may be gone.
+// past is the stream metadata that outlives deleted entries.
 type past struct {
-	last    streamID // the largest id given, which is not given again
+	last    streamID // the largest ID issued, which is never reused
 	deleted streamID // the largest id that XDEL removed
-	lives   marks    // of each life the last id that it gave, and how many
+	lives   marks    // per actor, the last ID that it issued and how many
 }
 
-// added is the number of entries that there ever were.
+// added returns the number of entries ever added.
 func (h *past) added() (n uint64) {
 	for _, m := range h.lives {
 		n += m.n
@@ -22,14 +22,14 @@ func (h *past) added() (n uint64) {
 	return n
 }
 
-// given takes in that a life has given an id.
+// given records that an actor issued an ID.
 func (h *past) given(life uint64, id streamID) {
 	h.last = id
 	m := h.lives.of(life)
 	h.lives.raise(mark{life, id, m.n + 1})
 }
 
-// recount sets the number of entries that there ever were.
+// recount sets the number of entries ever added.
 func (s *stream) recount(n uint64) {
 	for i := range s.lives {
 		s.lives[i].n = 0
@@ -39,18 +39,17 @@ func (s *stream) recount(n uint64) {
 
 func (h *past) append(b []byte) []byte { return h.lives.append(h.deleted.append(h.last.append(b))) }
 
-// join takes in what another coordinator has written.
+// join merges a head that another coordinator wrote.
 func (h *past) join(b []byte) {
 	if len(b) < 2*streamIDBytes {
-		return // nobody writes this
+		return // unreachable for a well-formed element
 	}
 	h.last, h.deleted = h.last.max(readStreamID(b)), h.deleted.max(readStreamID(b[streamIDBytes:]))
 	h.lives.join(b[2*streamIDBytes:])
 }
 
-// marks say how far something has come with the entries of each life, in the order of lives. A life gives ids that
-// grow, so that one id says which of its entries are meant; of different lives, which did not know of each other, no id
-// does.
+// marks tracks progress through the entries of each actor, sorted by actor. One actor's IDs increase, so a single ID
+// identifies a prefix of its entries. No single ID can do that for concurrent actors.
 type marks []mark
 
 type mark struct {
@@ -65,7 +64,7 @@ func (l marks) search(life uint64) (at int, found bool) {
 	return slices.BinarySearchFunc(l, life, func(m mark, life uint64) int { return cmp.Compare(m.life, life) })
 }
 
-// of is the mark of a life, which is zero when there is none.
+// of returns the mark of an actor, which is zero if there is none.
 func (l marks) of(life uint64) mark {
 	if at, found := l.search(life); found {
 		return l[at]
@@ -73,7 +72,7 @@ func (l marks) of(life uint64) mark {
 	return mark{life: life}
 }
 
-// raise makes a life's mark at least m.
+// raise raises an actor's mark to at least m.
 func (l *marks) raise(m mark) {
 	at, found := l.search(m.life)
 	if !found {
@@ -95,14 +94,14 @@ func (l *marks) join(b []byte) {
 	for len(b) >= leastMark {
 		n, size := binary.Uvarint(b[leastMark-1:])
 		if size <= 0 {
-			return // nobody writes this
+			return // unreachable for a well-formed element
 		}
 		l.raise(mark{binary.BigEndian.Uint64(b), readStreamID(b[8:]), n})
 		b = b[leastMark-1+size:]
 	}
 }
 
-// extent is what Redis goes by when it counts how far a group has come.
+// extent holds the values from which Redis computes a group's progress.
 type extent struct {
 	length, added        uint64
 	first, last, deleted streamID
@@ -115,13 +114,13 @@ func (s *stream) extent() extent {
 
 const readUnknown = -1
 
-// broken reports whether an entry was removed from the middle, at or behind an id: then nobody can tell how many there
-// were from there on.
+// broken reports whether an entry at or after an ID was deleted from the middle of the stream, so that the number of
+// entries from there on is unknown.
 func (x *extent) broken(from streamID) bool {
 	return x.length > 0 && x.deleted != (streamID{}) && x.first.compare(x.deleted) <= 0 && from.compare(x.deleted) <= 0
 }
 
-// upTo is how many entries there ever were up to an id, as far as Redis can tell, else readUnknown.
+// upTo returns the number of entries ever added up to an ID, if Redis could compute it, and otherwise readUnknown.
 func (x *extent) upTo(id streamID) int64 {
 	switch atLast, atFirst := id.compare(x.last), id.compare(x.first); {
 	case x.added == 0:
@@ -138,8 +137,8 @@ func (x *extent) upTo(id streamID) int64 {
 	return readUnknown
 }
 
-// lag is how many entries a group has not been given, as far as Redis can tell. It may be negative where somebody has
-// set a number.
+// lag returns how many entries were not delivered to a group, if Redis could compute it. It may be negative if a client
+// set one of the counters.
 func (x *extent) lag(read int64, last streamID) (n int64, known bool) {
 	if x.added == 0 {
 		return 0, true

@@ -8,7 +8,7 @@ func streamLen(c *Call) {
 	}
 }
 
-// streamRange is XRANGE key start end [COUNT n]; XREVRANGE has the end first, and answers the last entry first.
+// streamRange is XRANGE key start end [COUNT n]. XREVRANGE takes the end first, and returns the last entry first.
 func streamRange(backwards bool) func(*Call) {
 	return func(c *Call) {
 		a, b := c.Args[0], c.Args[1]

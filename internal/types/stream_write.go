@@ -35,7 +35,7 @@ type trimming struct {
 	create  bool // XADD's stream: not with NOMKSTREAM
 }
 
-// trimming reads the options in front of XADD's id and of XTRIM, and returns what is behind them.
+// trimming parses the options of XTRIM, or those before XADD's ID, and returns the remaining arguments.
 func (c *Call) trimming(args [][]byte, adds bool) (t trimming, rest [][]byte, ok bool) {
 	t.create, t.run = true, DefaultSettings[StreamNodeEntries]
 	if len(args) > 1 && bytes.Equal(args[0], nodeEntries) {
@@ -210,7 +210,7 @@ func wantedID(arg []byte) (w wanted, ok bool) {
 	return w, ok
 }
 
-// after is the id to give when last was given before.
+// after returns the ID to issue, given the last one issued.
 func (w wanted) after(last streamID, now uint64) (id streamID, errText string) {
 	if last == lastStreamID {
 		return id, errStreamFull

@@ -30,7 +30,7 @@ func (c *Call) failSubcommand() {
 	c.fail("ERR unknown subcommand or wrong number of arguments for '" + sub + "'. Try " + name + " HELP.")
 }
 
-// groupOptions reads [MKSTREAM] [ENTRIESREAD n] behind the id.
+// groupOptions parses [MKSTREAM] [ENTRIESREAD n] after the ID.
 func (c *Call) groupOptions(args [][]byte, creates bool) (makes bool, read int64, ok bool) {
 	for read = readUnknown; len(args) > 0; args = args[1:] {
 		switch {
@@ -284,7 +284,7 @@ func streamPending(c *Call) {
 	c.tree(b)
 }
 
-// neededGroup opens the group that is the first argument, and answers an error where it or the key is missing.
+// neededGroup opens the group named by the first argument, or replies with an error if it or the key is missing.
 func (c *Call) neededGroup() (g *group, ok bool) {
 	s, ok := c.stream(true)
 	if !ok {
@@ -296,7 +296,7 @@ func (c *Call) neededGroup() (g *group, ok bool) {
 	return g, ok
 }
 
-// appendSummary appends what XPENDING answers without a range.
+// appendSummary appends the reply of XPENDING without a range.
 func (g *group) appendSummary(b []byte) []byte {
 	all := g.allPending(nil)
 	if b = appendInt(appendArray(b, 4), int64(len(all))); len(all) == 0 {

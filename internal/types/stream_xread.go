@@ -24,14 +24,14 @@ type reading struct {
 	keys, ids       [][]byte
 
 	from  []streamID
-	fresh []bool // what the group was not given
+	fresh []bool // read entries that were not delivered to the group yet
 }
 
-// awoken is the first argument of a command that has waited and runs again. No client needs to send it, and one that
-// does is answered as if it had waited.
+// awoken is the first argument of a command that runs again after blocking. A client that sends it is treated as if it
+// had blocked.
 var awoken = []byte("\x00awoken")
 
-// blockedMost is how many entries who has waited is given at most when it did not say, as in Redis.
+// blockedMost is the default COUNT for a client that has blocked, as in Redis.
 const blockedMost = 1000
 
 func parseReading(args [][]byte, grouped bool) (r reading, errText string) {
@@ -85,7 +85,7 @@ func parseReading(args [][]byte, grouped bool) (r reading, errText string) {
 	return r, ""
 }
 
-// streamRead is XREAD, and XREADGROUP. It answers streams and their entries, and only those that have any.
+// streamRead is XREAD and XREADGROUP. It replies with the streams that have entries to return.
 func streamRead(grouped bool) func(s *Space, args [][]byte) Reply {
 	return func(s *Space, args [][]byte) Reply {
 		r, errText := parseReading(args, grouped)
@@ -169,11 +169,11 @@ func (r *reading) measure(c *Call, i int) (size int) {
 	return size
 }
 
-// look finds out from where on the i-th stream is to be read, and answers what is wrong with it.
+// look determines where to start reading the i-th stream, or replies with an error.
 func (r *reading) look(c *Call, i int) {
 	id := r.ids[i]
 	if r.woken && !r.grouped && c.lacksStream() {
-		return // who waits without a group waits on
+		return // XREAD keeps waiting
 	}
 	if r.woken && r.grouped && c.lacksStream() {
 		c.fail("UNBLOCKED the stream key no longer exists")
@@ -219,7 +219,7 @@ func (c *Call) lacksStream() bool {
 	return v == nil || v.Kind != causal.KindStream
 }
 
-// show appends the entries behind an id; nil when there are none.
+// show appends the entries after the start ID. It returns nil if there are none.
 func (r *reading) show(c *Call, i int, b []byte) []byte {
 	s, ok := c.stream(true)
 	from, more := r.from[i].next()
@@ -238,8 +238,8 @@ func (r *reading) show(c *Call, i int, b []byte) []byte {
 	return appendEntries(b, list)
 }
 
-// give appends what the consumer is given: what is new to the group, or what the consumer has not acknowledged; nil
-// when nothing is new.
+// give delivers and appends entries for the consumer: those new to the group, or its own pending ones. It returns nil
+// if nothing is new.
 func (r *reading) give(c *Call, i int, b []byte) []byte {
 	s, ok := c.stream(true)
 	if !ok {
@@ -269,8 +269,7 @@ func (r *reading) give(c *Call, i int, b []byte) []byte {
 	return appendEntries(b, list)
 }
 
-// remind appends what the consumer was given behind an id and has not acknowledged. Of entries that are gone only the
-// id is left.
+// remind appends the consumer's pending entries after an ID. For a deleted entry it appends only the ID.
 func (r *reading) remind(g *group, behind streamID, b []byte) []byte {
 	var own []pending
 	if from, ok := behind.next(); ok {
@@ -298,7 +297,8 @@ func (r *reading) remind(g *group, behind streamID, b []byte) []byte {
 	return append(appendArray(b, n), entries...)
 }
 
-// nothing is the reply when there is nothing to read. Behind it stand, for nobody but Wait, the ids that "$" meant.
+// nothing returns the reply for when there is nothing to read. It carries notes, for Wait only, with the IDs that "$"
+// resolved to.
 func (r *reading) nothing() []byte {
 	b := appendNullArray(nil)
 	if r.block >= 0 && !r.grouped {
@@ -352,13 +352,13 @@ func EachStream(args [][]byte) iter.Seq[[][]byte] {
 	}
 }
 
-// Streams puts together what the parts of a call have answered.
+// Streams combines the replies of the parts of a call.
 type Streams struct {
 	n    int
 	tree []byte
 }
 
-// Add takes in the reply of a part.
+// Add adds the reply of one part.
 func (s *Streams) Add(reply []byte) {
 	if !Nothing(Tree, reply) {
 		s.n++
@@ -369,7 +369,7 @@ func (s *Streams) Add(reply []byte) {
 // Full reports whether the parts so far have reached MaxReply.
 func (s *Streams) Full() bool { return len(s.tree) > MaxReply }
 
-// Reply is that of the call.
+// Reply returns the combined reply.
 func (s *Streams) Reply() Reply {
 	if s.n == 0 {
 		return TimedOut
