@@ -468,10 +468,11 @@ check_flags() {
 	refuses "no command given"
 	refuses "unknown command" bake
 	refuses "unknown flag" serve "${ok[@]}" --bogus
-	refuses "no such file" serve "${ok[@]}" none.conf
+	refuses "no such file" serve none.conf "${ok[@]}"
+	refuses "--dir takes one value" serve "${ok[@]}" none.conf
 	refuses "each needs --join" serve "${ok[@]}" --expect 3
 	refuses "lists 4 nodes, but --expect is 3" serve "${ok[@]}" --expect 3 --join a:1,b:1,c:1,d:1
-	refuses "is not a shoal data directory" serve --name f --listen "127.0.0.1:$PORT" --dir "$PWD"
+	refuses "is not a shoal data directory" serve --name f --listen "127.0.0.1:$PORT" --dir "$PWD/docs"
 	refuses "init needs" init
 	refuses "connection refused" init "127.0.0.1:$PORT"
 	refuses "want always, one, everysec or no" serve "${ok[@]}" --appendfsync sometimes
