@@ -30,7 +30,7 @@
 //	sweeper      removes flushed rows                     flush.go
 //	hints        stores hints for unreachable owners      hints.go
 //	checkpoints  ends ticks and writes checkpoints        endtick.go, checkpoint.go, spiller.go, logcap.go
-//	lifecycle    creates, renews and drops replicas       lifecycle.go, guest.go, run.go
+//	lifecycle    creates, renews and drops replicas       lifecycle.go, learner.go, run.go
 //	Store        the public type; Close                   store.go, meta.go, countfile.go
 //	opening      Open and crash recovery                  open.go, load.go, recover.go, replayrow.go, lost.go
 //

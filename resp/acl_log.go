@@ -28,14 +28,14 @@ const (
 )
 
 // logDenial adds a denial to ACL LOG. c is nil for a script.
-func (a *accessControl) logDenial(c *Conn, user, reason, context, object string) {
+func (x *accessControl) logDenial(c *Conn, user, reason, context, object string) {
 	r := denial{
-		reason: reason, context: context, object: strings.Clone(object), user: user, count: 1, at: a.now(),
+		reason: reason, context: context, object: strings.Clone(object), user: user, count: 1, at: x.now(),
 	}
 	if c != nil {
 		r.client = strings.TrimSuffix(clientLine(c.Info(), r.at), "\n")
 	}
-	l, most := &a.log, int(a.settings.ACLLogMost.Load())
+	l, most := &x.log, int(x.settings.ACLLogMost.Load())
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i, x := range l.list[:min(len(l.list), denialsSearched)] {

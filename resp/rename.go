@@ -10,11 +10,11 @@ import (
 type Rename struct{ From, To string }
 
 // These messages are Redis's.
-//
-//lint:ignore ST1005 Redis capitalizes them.
 var (
+	//lint:ignore ST1005 Redis capitalizes it.
 	errRenameUnknown = errors.New("No such command in rename-command")
-	errRenameTaken   = errors.New("Target command name already exists")
+	//lint:ignore ST1005 Redis capitalizes it.
+	errRenameTaken = errors.New("Target command name already exists")
 )
 
 // Renamed returns a table in which clients and scripts call commands by their new names. The directives apply in order.

@@ -12,12 +12,12 @@ const ErrKeyTooLong = "ERR key name is longer than 65536 bytes: use a shorter na
 // KeyTooLong reports whether a call, which begins with the command's name, may create or add to a key whose name is
 // longer than MaxKey. The answer depends on the call alone, so a command that takes from one key and adds to another is
 // refused before it has taken anything.
-func (cmd *Command) KeyTooLong(call [][]byte) bool {
-	if !cmd.Code.Write() || !slices.ContainsFunc(call, func(arg []byte) bool { return len(arg) > MaxKey }) {
+func (c *Command) KeyTooLong(call [][]byte) bool {
+	if !c.Code.Write() || !slices.ContainsFunc(call, func(arg []byte) bool { return len(arg) > MaxKey }) {
 		return false
 	}
-	for i, key := range cmd.Keys.Of(call) {
-		if len(key) > MaxKey && cmd.addsTo(i) {
+	for i, key := range c.Keys.Of(call) {
+		if len(key) > MaxKey && c.addsTo(i) {
 			return true
 		}
 	}
@@ -25,10 +25,10 @@ func (cmd *Command) KeyTooLong(call [][]byte) bool {
 }
 
 // addsTo reports whether the command may create or add to the i-th of its keys.
-func (cmd *Command) addsTo(i int) bool {
-	flags := cmd.Help.KeyFlags
-	switch other := cmd.Help.OtherKeyFlags; {
-	case other == nil && cmd.Flags&Grows == 0:
+func (c *Command) addsTo(i int) bool {
+	flags := c.Help.KeyFlags
+	switch other := c.Help.OtherKeyFlags; {
+	case other == nil && c.Flags&Grows == 0:
 		return false
 	case other != nil && i > 0:
 		flags = other

@@ -89,8 +89,8 @@ const maxMethods = 50
 // broad are the types that have more, promoted ones included, with how many they may have. The numbers only go down.
 var broad = map[string]int{
 	// The engine is a stack of layers, each of which embeds the one below.
-	"engine.reader": 51, "engine.writer": 69, "engine.reaper": 75, "engine.sweeper": 83, "engine.checkpoints": 124,
-	"engine.lives": 142, "engine.Store": 162, "engine.opening": 187, "node.store": 165, "node.uses": 164,
+	"engine.reader": 51, "engine.writer": 69, "engine.collector": 75, "engine.sweeper": 83, "engine.checkpoints": 124,
+	"engine.lifecycle": 142, "engine.Store": 162, "engine.opening": 187, "node.store": 165, "node.uses": 164,
 	"rows.Memory": 57,
 
 	// What commands and Lua libraries can do with their key or interpreter.

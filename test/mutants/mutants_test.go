@@ -197,7 +197,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestARefusedTransactionIsNotForgottenOverAnother",
 	},
 	{
-		"a replica is dropped under a checkpoint", "engine/guest.go",
+		"a replica is dropped under a checkpoint", "engine/learner.go",
 		"true; s.checkpoint != nil", "true; false",
 		"./engine", "TestACheckpointThatBeginsInADropBringsNoRowBack",
 	},
