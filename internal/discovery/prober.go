@@ -102,6 +102,7 @@ type Reply struct {
 // Local is the state of the probing node.
 type Local struct {
 	Map       *ring.Map // when the probe was sent
+	Alone     bool      // its current map lists no other member; one may have joined since the probe was sent
 	Connected bool      // to at least one member
 	Left      bool      // it has left the cluster by request, and waits until the members know that
 }
@@ -189,7 +190,7 @@ func (p *Prober) evaluate(now int64, sent Probe, r *Reply, local Local, f *Findi
 		return decisive
 	case local.Map.Succeeds(r.Map): // the other node has not heard of RING FORCE yet
 		return unclear
-	case sent.Members == 1 && p.joins:
+	case sent.Members == 1 && local.Alone && p.joins:
 		f.Conflict = &Conflict{fmt.Sprintf(
 			"it is the only member of its own cluster, but the --join address %s belongs to another cluster",
 			r.From), Stop}

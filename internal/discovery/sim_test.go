@@ -120,6 +120,18 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	}
 }
 
+// A one-node cluster yields to the cluster at its --join address, but not if it has gained a member during the probe.
+func TestOnlyANodeThatIsStillAloneYields(t *testing.T) {
+	own, other := &ring.Map{Cluster: ring.ClusterID{1}}, &ring.Map{Cluster: ring.ClusterID{2}}
+	for _, alone := range []bool{true, false} {
+		f := NewProber(ring.Member{ID: 1}, 1, true).Finish(0, Probe{Cluster: own.Cluster, Members: 1},
+			[]Reply{{Node: 2, Map: other}}, Local{Map: own, Alone: alone})
+		if (f.Conflict != nil) != alone {
+			t.Errorf("alone is %t: conflict %v", alone, f.Conflict)
+		}
+	}
+}
+
 // The simulation has no RING LEAVE.
 func TestARefusalConfirmsALeave(t *testing.T) {
 	p := NewProber(ring.Member{ID: 1}, 1, false)

@@ -316,7 +316,7 @@ func (w *world) advance(f *flight) bool {
 
 func (w *world) finish(f *flight) {
 	p := f.from
-	local := Local{Map: f.own, Connected: len(p.links) > 0}
+	local := Local{Map: f.own, Alone: len(p.dir.ring.Members) == 1, Connected: len(p.links) > 0}
 	if w.bug.local != nil {
 		w.bug.local(&local)
 	}

@@ -77,6 +77,7 @@ func (p *prober) send(out discovery.Outgoing) discovery.Findings {
 			Duplicate: r.Duplicate,
 		})
 	}
+	local.Alone = len(p.members.Map().Members) == 1
 	local.Left, local.Connected = p.members.hasLeft(), len(p.ask.transport.Links()) > 0
 	p.mu.Lock()
 	defer p.mu.Unlock()
