@@ -90,7 +90,7 @@ const maxMethods = 50
 var broad = map[string]int{
 	// The engine is a stack of layers, each of which embeds the one below.
 	"engine.reader": 51, "engine.writer": 69, "engine.collector": 75, "engine.sweeper": 83, "engine.checkpoints": 124,
-	"engine.lifecycle": 142, "engine.Store": 162, "engine.opening": 187, "node.store": 165, "node.uses": 164,
+	"engine.lifecycle": 142, "engine.Store": 162, "engine.opening": 187, "node.store": 165,
 	"rows.Memory": 57,
 
 	// What commands and Lua libraries can do with their key or interpreter.
