@@ -17,7 +17,7 @@ func ttl() wire.Op { return op("pttl") }
 func (x *cluster) wrong(at int, ms int64) {
 	x.machines[at].Drift(ms)
 	for _, m := range x.machines {
-		m.View.PassOver(x.ids[at], ms != 0)
+		m.View.SetSkewed(x.ids[at], ms != 0)
 		m.View.Heard(x.now, x.ids[at], uint64(x.now+ms)<<16|1)
 	}
 }

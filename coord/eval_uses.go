@@ -13,8 +13,8 @@ type Uses interface {
 	Overlook(bool)
 }
 
-// Remembers sets the usage tracker; nil turns tracking off.
-func (e *Evaluator) Remembers(u Uses) { e.uses = u }
+// TrackUses sets the usage tracker; nil turns tracking off.
+func (e *Evaluator) TrackUses(u Uses) { e.uses = u }
 
 // setUse gives a key the initial usage that its command specifies, as RESTORE can. Reading the row to replicate it
 // counts as a use, so this is repeated when the operation finishes.

@@ -144,7 +144,7 @@ func (g *Grants) withhold(to ring.NodeID, p ring.Partition, it *wire.Item) bool 
 	if !g.Quiet(p, first) {
 		return false
 	}
-	g.Stats.Later++
+	g.Stats.WithheldReplies++
 	x := *it
 	x.Key, x.Rows = bytes.Clone(it.Key), slices.Clone(it.Rows)
 	for i := range x.Rows {
@@ -159,7 +159,7 @@ func (g *Grants) withholdResult(o origin, r *wire.Result) bool {
 	if !g.Quiet(o.partition, o.known) || r.Status != wire.OK && r.Status != wire.Failed {
 		return false
 	}
-	g.Stats.Later++
+	g.Stats.WithheldReplies++
 	x := withheld{partition: o.partition, to: o.from, origin: o, result: *r, known: o.known}
 	x.result.Value = bytes.Clone(r.Value)
 	g.withheld = append(g.withheld, x)
@@ -199,8 +199,8 @@ func (g *Grants) dropWithheld(peer ring.NodeID) {
 	g.withheld = slices.DeleteFunc(g.withheld, func(x withheld) bool { return x.to == peer })
 }
 
-// None reports that this node has just bootstrapped the cluster, so it cannot have granted a lease before.
-func (g *Grants) None() { g.quietAll = 0 }
+// Bootstrapped reports that this node has just bootstrapped the cluster, so it cannot have granted a lease before.
+func (g *Grants) Bootstrapped() { g.quietAll = 0 }
 
 // install adopts a new ring map, which replaces was. A grant still binds after its holder stops being the first owner.
 func (g *Grants) install(was *ring.Map) {

@@ -309,7 +309,7 @@ func TestAWatchedKeyMayBeWrittenBehindAGroup(t *testing.T) {
 	later := plainSet("2")
 	later.Key = []byte("{k}b")
 	x.expect(x.do(a, later), wire.OK)
-	if got := replies(x.done[1001]); got != "OK" || x.machines[a].Stats.Vetoes > 0 {
-		t.Fatalf("%s after %d vetoes", got, x.machines[a].Stats.Vetoes)
+	if got := replies(x.done[1001]); got != "OK" || x.machines[a].Stats.LostVotes > 0 {
+		t.Fatalf("%s after %d lost votes", got, x.machines[a].Stats.LostVotes)
 	}
 }

@@ -193,9 +193,9 @@ func (ls *Leases) Answer(ref wire.Ref) bool {
 	return err == nil && ls.replicated(ref.Partition, ref.Key, &row)
 }
 
-// Promised reports whether the holder relies on a grant from the grantor, and whether that still binds the grantor. The
-// simulator checks that the first implies the second.
-func Promised(grantor, holder *Machine) (relies, binds bool) {
+// LeaseState reports whether the holder relies on a grant from the grantor, and whether that still binds the grantor.
+// The simulator checks that the first implies the second.
+func LeaseState(grantor, holder *Machine) (relies, binds bool) {
 	l, g := holder.Leases.from[grantor.cfg.Self], &grantor.Grants
 	return l != nil && holder.Uptime < l.until, grantor.Uptime < max(g.to[holder.cfg.Self].until, g.quietAll)
 }

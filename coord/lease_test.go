@@ -24,7 +24,7 @@ func newLeasing(t *testing.T) *cluster {
 		m.cfg.Lease, m.cfg.LeaseFrom, m.cfg.LeaseKeys, m.cfg.Others = leaseTime, 1, 8, syncedAll{&x.now}
 		m.Uptime = x.now
 		m.Install(x.now, m.ring)
-		x.stores[i].took = m.Took
+		x.stores[i].took = m.Stored
 	}
 	x.pass(leaseTime)
 	x.do(a, plainSet("v"))
@@ -131,7 +131,7 @@ func TestAWriteWaitsForTheEndOfAGrant(t *testing.T) {
 // After a foreign write an owner is quiet, but it may reveal what the first owner itself has sent.
 func TestWhatTheFirstOwnerSaysIsToldAtOnce(t *testing.T) {
 	x := newLeasing(t)
-	x.machines[b].Took(0, []byte("other"), []causal.Dot{{Actor: 7, Seq: 1}})
+	x.machines[b].Stored(0, []byte("other"), []causal.Dot{{Actor: 7, Seq: 1}})
 	if !x.machines[b].Grants.Quiet(0, false) {
 		t.Fatal("nobody is quiet")
 	}
@@ -147,7 +147,7 @@ func TestWhatAnEarlierBootOfTheFirstOwnerWroteIsForeign(t *testing.T) {
 		if booted {
 			m.Grants.Connected(x.ids[a], 99)
 		}
-		m.Took(0, []byte("k"), []causal.Dot{{Actor: newActor(a), Seq: 9}})
+		m.Stored(0, []byte("k"), []causal.Dot{{Actor: newActor(a), Seq: 9}})
 		if quiet := m.Grants.Quiet(0, false); quiet != booted {
 			t.Errorf("another boot: %v, quiet: %v", booted, quiet)
 		}

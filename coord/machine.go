@@ -69,15 +69,15 @@ type Stats struct {
 	SloppyReads, ReadRepairs, Timeouts uint64
 	SloppyWrites                       uint64 // writes for which a fallback was asked to store a hint
 	SharedReads, Hedges                uint64
-	Again                              uint64 // blind writes that were retried over a value they had not seen
-	Vetoes                             uint64 // lost votes on conditional writes
+	RetriedWrites                      uint64 // blind writes that were retried over a value they had not seen
+	LostVotes                          uint64 // lost votes on conditional writes
 	Conflicts                          uint64 // writes that met a live value that their context did not cover
 	TwoValues                          uint64 // dots with two different values; never expected
 	Unreadable                         uint64 // corrupt rows
 	Late                               uint64 // forwarded requests that arrived after their deadline
 	Hits, Misses                       uint64 // reads coordinated here, by whether the local row had a value
-	Alone                              uint64 // operations that skipped the quorum read because of a lease
-	Later                              uint64 // replies withheld until a lease grant expired
+	LeaseReads                         uint64 // operations that skipped the quorum read because of a lease
+	WithheldReplies                    uint64 // replies withheld until a lease grant expired
 }
 
 // Machine coordinates for one node: it takes each request from its arrival through its quorums to its result. It is
@@ -88,7 +88,7 @@ type Machine struct {
 	Eval      Evaluator
 	Leases    Leases
 	Grants    Grants
-	Parts     Parts
+	Buffer    CausalBuffer
 	responder responder
 	out       sender
 
@@ -123,9 +123,11 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 		local: l, view: view, out: out, to: map[ring.NodeID]grant{}, quiet: map[ring.Partition]quietPeriod{},
 	}
 	m.Leases = Leases{local: l, view: view, out: out, grants: grants, from: map[ring.NodeID]*lease{}}
-	m.Parts = Parts{local: l, view: view, out: out, ops: &m.ops, refused: refused, large: map[ring.NodeID]largeSync{}}
+	m.Buffer = CausalBuffer{
+		local: l, view: view, out: out, ops: &m.ops, refused: refused, large: map[ring.NodeID]largeSync{},
+	}
 	m.responder = responder{
-		local: l, view: view, out: out, grants: grants, parts: &m.Parts, waiters: m, refused: refused,
+		local: l, view: view, out: out, grants: grants, parts: &m.Buffer, waiters: m, refused: refused,
 		deltas: map[string]*deltaQueue{},
 	}
 	m.forwarder = forwarder{local: l, view: view, out: out, eval: eval, grants: grants, responder: &m.responder}
@@ -153,9 +155,9 @@ func SetQuorums(m *Machine, r, w int) {
 	}
 }
 
-// Took must be called for everything that the store is given, from any source, before any of it is revealed. A nil key
-// means a flush.
-func (m *Machine) Took(p ring.Partition, key []byte, dots []causal.Dot) {
+// Stored must be called for everything that the store is given, from any source, before any of it is revealed. A nil
+// key means a flush.
+func (m *Machine) Stored(p ring.Partition, key []byte, dots []causal.Dot) {
 	switch {
 	case m.cfg.Lease == 0 || m.ring == nil || int(p) >= m.ring.Q:
 	case m.ring.OwnersOf(p)[0] == m.cfg.Self:

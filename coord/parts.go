@@ -18,8 +18,8 @@ import (
 // sync with the sender (package antientropy), which brings all that the sender has. The missing dots may also arrive
 // sooner on their own, since each copy of a write travels separately.
 
-// Parts buffers messages for causal delivery: rows that may be part of a transaction, and row summaries.
-type Parts struct {
+// CausalBuffer buffers messages for causal delivery: rows that may be part of a transaction, and row summaries.
+type CausalBuffer struct {
 	// Fetch starts an incremental sync of a partition from a peer, and reports whether it is worth waiting for. The
 	// caller reports its end with Machine.Fetched. If Fetch is nil, nothing is buffered.
 	Fetch func(now int64, p ring.Partition, peer ring.NodeID) bool
@@ -72,7 +72,7 @@ const (
 )
 
 // buffer keeps a message whose rows have predecessors that this node lacks, and reports whether it did.
-func (x *Parts) buffer(from ring.NodeID, it *wire.Item) bool {
+func (x *CausalBuffer) buffer(from ring.NodeID, it *wire.Item) bool {
 	p, reader := it.Partition, (*operation)(nil)
 	switch it.Kind {
 	case wire.ItemRow, wire.ItemRowAll:
@@ -123,7 +123,7 @@ func (x *Parts) buffer(from ring.NodeID, it *wire.Item) bool {
 
 // mayFollow reports whether a write that did not read this node first may be based on a row of a transaction that is
 // not here: this node has refused or buffered one, or it was disconnected and answers reads alone.
-func (x *Parts) mayFollow(p ring.Partition, it *wire.Item) bool {
+func (x *CausalBuffer) mayFollow(p ring.Partition, it *wire.Item) bool {
 	if len(x.refused) > 0 && x.refused.precede(x.replicaOf(p), p, it) {
 		return true
 	}
@@ -131,7 +131,7 @@ func (x *Parts) mayFollow(p ring.Partition, it *wire.Item) bool {
 }
 
 // missing returns a predecessor of a message's rows that the replica has not processed and the message does not bring.
-func (x *Parts) missing(rep *causal.Replica, p ring.Partition, it *wire.Item) (_ causal.Dot, some bool) {
+func (x *CausalBuffer) missing(rep *causal.Replica, p ring.Partition, it *wire.Item) (_ causal.Dot, some bool) {
 	if onlySummaries(it) { // nothing of it is stored, so it tears nothing
 		return x.unresolved(rep, p, it)
 	}
@@ -146,7 +146,7 @@ func (x *Parts) missing(rep *causal.Replica, p ring.Partition, it *wire.Item) (_
 }
 
 // unresolved returns a dot that a summary in the message names, that the local row lacks, and that a sync may bring.
-func (x *Parts) unresolved(rep *causal.Replica, p ring.Partition, it *wire.Item) (_ causal.Dot, some bool) {
+func (x *CausalBuffer) unresolved(rep *causal.Replica, p ring.Partition, it *wire.Item) (_ causal.Dot, some bool) {
 	rows := it.Rows
 	if len(rows) == 0 {
 		rows = []wire.KeyRow{{Slot: it.Slot, Key: it.Key, Row: it.Row}}
@@ -170,13 +170,13 @@ func (x *Parts) unresolved(rep *causal.Replica, p ring.Partition, it *wire.Item)
 	return causal.Dot{}, false
 }
 
-func (x *Parts) add(p part) {
+func (x *CausalBuffer) add(p part) {
 	x.list = append(x.list, p)
 	x.bytes += len(p.frame)
 }
 
 // remove takes the matching messages out of the buffer and returns them.
-func (x *Parts) remove(which func(*part) bool) (removed []part) {
+func (x *CausalBuffer) remove(which func(*part) bool) (removed []part) {
 	kept := x.list[:0]
 	for i := range x.list {
 		if p := &x.list[i]; which(p) {
@@ -191,13 +191,13 @@ func (x *Parts) remove(which func(*part) bool) (removed []part) {
 	return removed
 }
 
-func (x *Parts) disconnected(peer ring.NodeID) {
+func (x *CausalBuffer) disconnected(peer ring.NodeID) {
 	x.remove(func(p *part) bool { return p.from == peer })
 	delete(x.large, peer)
 }
 
 // release delivers the matching messages. One that still lacks a predecessor stays if waits says so.
-func (x *Parts) release(sink partSink, which, waits func(*part) bool) {
+func (x *CausalBuffer) release(sink partSink, which, waits func(*part) bool) {
 	for _, p := range x.remove(which) {
 		_, items, err := wire.DecodeFrame(p.frame)
 		if err != nil || len(items) != 1 {
@@ -218,7 +218,7 @@ func (x *Parts) release(sink partSink, which, waits func(*part) bool) {
 }
 
 // tick delivers what is complete or has waited long enough. Unless Strict, a slow sync must not fail a read.
-func (x *Parts) tick(sink partSink) {
+func (x *CausalBuffer) tick(sink partSink) {
 	cfg, age := &x.cfg, func(p *part) int64 { return x.now - p.arrived }
 	always, never := func(*part) bool { return true }, func(*part) bool { return false }
 	x.release(sink, func(p *part) bool {
@@ -237,7 +237,7 @@ func (x *Parts) tick(sink partSink) {
 
 // fetched delivers what waited for a sync. A message that is still incomplete may be newer than the sync's reply, so it
 // waits for one more; after that, nobody has its predecessors.
-func (x *Parts) fetched(sink partSink, partition ring.Partition, peer ring.NodeID) {
+func (x *CausalBuffer) fetched(sink partSink, partition ring.Partition, peer ring.NodeID) {
 	x.release(sink, func(p *part) bool { return p.from == peer && p.partition == partition }, func(p *part) bool {
 		if p.refetched && !p.summary {
 			return false
@@ -253,7 +253,7 @@ func (x *Parts) fetched(sink partSink, partition ring.Partition, peer ring.NodeI
 
 // handOver passes a client's read that has used half of its time to the owner whose answer is buffered. That owner has
 // all predecessors of its row, while the sync may have large values to transfer.
-func (x *Parts) handOver(sink partSink) {
+func (x *CausalBuffer) handOver(sink partSink) {
 	for i := range x.list {
 		b := &x.list[i]
 		if b.readID == 0 || x.now-b.arrived < x.cfg.Timeout/2 {
@@ -267,7 +267,7 @@ func (x *Parts) handOver(sink partSink) {
 }
 
 // onLargeSync processes a peer's announcement that its reply to a sync is large.
-func (x *Parts) onLargeSync(from ring.NodeID, bytes int) {
+func (x *CausalBuffer) onLargeSync(from ring.NodeID, bytes int) {
 	x.large[from] = largeSync{bytes, x.now + x.cfg.Travel.Time(bytes)}
 	for i := range x.list {
 		if x.list[i].from == from {
@@ -277,7 +277,7 @@ func (x *Parts) onLargeSync(from ring.NodeID, bytes int) {
 }
 
 // extend lets a copy wait for a large sync in transit, as it must with Strict, and tells its coordinator.
-func (x *Parts) extend(p *part) {
+func (x *CausalBuffer) extend(p *part) {
 	if sync := x.large[p.from]; x.cfg.Strict && p.writeID != 0 && x.now < sync.until && p.extensions < maxExtensions {
 		p.extensions++
 		p.extra = max(p.extra, sync.until-p.arrived)

@@ -11,7 +11,7 @@ import (
 // onlyAtA is a cluster in which only A has a transaction, of {k}a and {k}b, and B fetches. It returns whom B asked.
 func onlyAtA(t *testing.T) (x *cluster, asked *[]ring.NodeID) {
 	x, asked = newCluster(t), new([]ring.NodeID)
-	x.machines[b].Parts.Fetch = func(_ int64, _ ring.Partition, peer ring.NodeID) bool {
+	x.machines[b].Buffer.Fetch = func(_ int64, _ ring.Partition, peer ring.NodeID) bool {
 		*asked = append(*asked, peer)
 		return true
 	}
@@ -54,7 +54,7 @@ func TestOneRowOfATransactionWaitsForTheOthers(t *testing.T) {
 	if r := x.done[id]; string(r.Value) != "1" || len(x.torn()) > 0 || len(x.stores[b].rows) != 2 {
 		t.Fatalf("%q is answered, B has %d rows, and %v a part", r.Value, len(x.stores[b].rows), x.torn())
 	}
-	if m := &x.machines[b].Parts; len(m.list) > 0 || m.bytes != 0 {
+	if m := &x.machines[b].Buffer; len(m.list) > 0 || m.bytes != 0 {
 		t.Errorf("%d items of %d bytes are left", len(m.list), m.bytes)
 	}
 }
@@ -103,7 +103,7 @@ func TestWhatIsNowhereIsNotWaitedFor(t *testing.T) {
 func TestBufferedMessagesExpire(t *testing.T) {
 	x, _ := onlyAtA(t)
 	x.begin(a, getA())
-	m := &x.machines[b].Parts
+	m := &x.machines[b].Buffer
 	if len(m.list) != 1 || m.bytes == 0 {
 		t.Fatal("nothing is put off")
 	}
@@ -125,7 +125,7 @@ func TestWhatComesByItselfIsTaken(t *testing.T) {
 	row := x.stores[a].rows["{k}b"]
 	x.stores[b].Put(wire.Ref{Key: []byte("{k}b")}, row, []causal.Dot{row.Versions[0].Dot})
 	x.wait(10)
-	if r, m := x.done[id], &x.machines[b].Parts; string(r.Value) != "1" || len(m.list) > 0 || m.bytes != 0 {
+	if r, m := x.done[id], &x.machines[b].Buffer; string(r.Value) != "1" || len(m.list) > 0 || m.bytes != 0 {
 		t.Fatalf("%q is answered, and %d items of %d bytes are left", r.Value, len(m.list), m.bytes)
 	}
 }
@@ -175,7 +175,7 @@ func TestARefusedTransactionIsNotForgottenOverAnother(t *testing.T) {
 		t.Run(other, func(t *testing.T) {
 			x := newCluster(t)
 			m := x.machines[b]
-			m.Parts.Fetch = func(int64, ring.Partition, ring.NodeID) bool { return true }
+			m.Buffer.Fetch = func(int64, ring.Partition, ring.NodeID) bool { return true }
 			for i, y := range x.machines {
 				y.cfg.R = 1
 				for j := range x.machines {
@@ -200,7 +200,7 @@ func TestARefusedTransactionIsNotForgottenOverAnother(t *testing.T) {
 			} else {
 				refused(a, "{k}a", "{k}b")
 				x.machines[c].Down(x.now, x.ids[a])
-				x.machines[c].View.PassOver(x.ids[b], true)
+				x.machines[c].View.SetSkewed(x.ids[b], true)
 				refused(c, "{k}c", "{k}d")
 			}
 			x.held[[2]int{a, b}], x.held[[2]int{b, a}] = false, false

@@ -15,9 +15,9 @@ type responder struct {
 	view    *View
 	out     *sender
 	grants  *Grants
-	parts   *Parts // for its Fetch
+	parts   *CausalBuffer // for its Fetch
 	waiters deltaWaiters
-	refused refusals // see Parts.mayFollow
+	refused refusals // see CausalBuffer.mayFollow
 
 	deltas      map[string]*deltaQueue // by key; see bufferDelta
 	deltaBytes  int                    // the size of all deltas; at most about maxDeltaBytes

@@ -21,9 +21,9 @@ func (d *decider) retry(p *operation) step {
 		return p.finish(status(wire.Uncertain))
 	}
 	if !p.attempt.conditional {
-		d.Stats.Again++
+		d.Stats.RetriedWrites++
 	} else if p.group == nil || !p.group.won {
-		d.Stats.Vetoes++
+		d.Stats.LostVotes++
 	}
 	p.attempt.retried = true
 	return stepReread

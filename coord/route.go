@@ -77,7 +77,7 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 
 // coordinateRead starts a read, or hands it over if this node's clock or full disk would distort the result.
 func (m *Machine) coordinateRead(op *wire.Op, o origin) {
-	switch preferred, _ := m.View.First(op.Partition); {
+	switch preferred, _ := m.View.Preferred(op.Partition); {
 	case preferred != m.cfg.Self && !o.handedOver && m.View.unfitToRead(op):
 		m.reroute(op, o, stepHandOver, preferred)
 	case op.Code.Spans():

@@ -31,7 +31,7 @@ func (m *Machine) startRead(op *wire.Op, o origin) {
 	case m.View.readsLocally(op):
 		m.deliver(o, m.Eval.evalRead(m.wall(), op, row))
 	case m.Leases.use(op.Partition) && m.Leases.replicated(op.Partition, op.Key, &row):
-		m.Stats.Alone++
+		m.Stats.LeaseReads++
 		m.deliver(o, m.Eval.evalRead(m.wall(), op, row))
 	case m.sharedReads.follow(&m.Eval, op, o, row):
 		m.Stats.SharedReads++
@@ -73,7 +73,7 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 			m.readFirst(op, o, row, c)
 			return
 		}
-		m.Stats.Alone++
+		m.Stats.LeaseReads++
 	}
 	res := wire.Reply(c.Reply)
 	if len(c.Dots) > 0 {

@@ -74,7 +74,7 @@ func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Item) {
 	m.View.at(now)
 	m.prefetchItems(items)
 	for i := range items {
-		if it := &items[i]; !m.Parts.buffer(from, it) {
+		if it := &items[i]; !m.Buffer.buffer(from, it) {
 			m.receive(from, it)
 		}
 	}
@@ -119,7 +119,7 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Item) {
 func (m *Machine) onComing(from ring.NodeID, it *wire.Item) {
 	kind, bytes := it.Announced()
 	if kind == wire.ItemSynced {
-		m.Parts.onLargeSync(from, bytes)
+		m.Buffer.onLargeSync(from, bytes)
 		return
 	}
 	p := m.ops.find(it.ID)
@@ -158,7 +158,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 	m.Leases.connected(peer, false)
 	m.Grants.dropWithheld(peer)
 	m.responder.dropDeltas(func(d *bufferedDelta) bool { return d.from == peer })
-	m.Parts.disconnected(peer)
+	m.Buffer.disconnected(peer)
 	for p := range m.ops.all {
 		if p.origin.from == peer {
 			p.origin.orphan = true
@@ -174,7 +174,7 @@ func (m *Machine) Tick(now int64) {
 	m.View.ticked = now
 	m.Grants.tick(m.sendWithheld)
 	m.responder.dropDeltas(func(d *bufferedDelta) bool { return now-d.arrived >= deltaTTL })
-	m.Parts.tick(m)
+	m.Buffer.tick(m)
 	m.responder.retryDeltas()
 	for p := range m.ops.all {
 		h, t := m.handlers[p.phase], &p.timer
@@ -210,10 +210,10 @@ func (m *Machine) sendWithheld(w *withheld) {
 	}
 }
 
-// Fetched reports that the reply to a Parts.Fetch has been stored, and processes the messages that waited for it.
+// Fetched reports that the reply to a CausalBuffer.Fetch has been stored, and processes what waited for it.
 func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
 	m.View.at(now)
-	m.Parts.fetched(m, p, peer)
+	m.Buffer.fetched(m, p, peer)
 	m.responder.retryDeltas()
 }
 

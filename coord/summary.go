@@ -11,7 +11,7 @@ import (
 // The owners of a large collection under writes usually differ by a few writes in transit. Exchanging full state for
 // that would stall two nodes on every read, after which they would differ by more. So reads and write-backs exchange
 // row summaries (causal.Row.Reference). A node that lacks part of a summary buffers it and runs an incremental sync
-// (see Parts). The operation falls back to full state only if that does not help.
+// (see CausalBuffer). The operation falls back to full state only if that does not help.
 
 // hasSummary reports whether a message has a row summary.
 func hasSummary(it *wire.Item) bool {

@@ -19,7 +19,7 @@ func lag(x *cluster, pulls bool) (_ *cluster, pulled *int) {
 	x.expect(x.do(a, op("rpush", "missed")), wire.OK)
 	x.stores[b].rows["k"], x.stores[b].replica.Clock = row, clock
 	if x.down(c); pulls {
-		x.machines[b].Parts.Fetch = func(int64, ring.Partition, ring.NodeID) bool {
+		x.machines[b].Buffer.Fetch = func(int64, ring.Partition, ring.NodeID) bool {
 			*pulled++
 			return false // the sync has far to go
 		}
@@ -125,7 +125,7 @@ func TestAHeavyCollectionIsNotRequestedDuringASync(t *testing.T) {
 				t.Fatalf("they send %d bytes", x.bytes)
 			}
 			x.expectOpen(id)
-			x.machines[b].Parts.Fetch = func(int64, ring.Partition, ring.NodeID) bool { return true }
+			x.machines[b].Buffer.Fetch = func(int64, ring.Partition, ring.NodeID) bool { return true }
 			for range 2 { // complete syncs have not brought it
 				x.machines[b].Fetched(x.now, 0, x.ids[a])
 				x.settle()
@@ -154,7 +154,7 @@ func TestASummaryWaitsForItsOwnKeyAlone(t *testing.T) {
 	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{
 		Kind: wire.ItemWrite, Flags: wire.FlagPart, Key: []byte("k"), Row: x.stores[a].rows["k"].Grown(1).Reference(),
 	}})
-	if *pulled > 0 || len(x.machines[b].Parts.list) > 0 {
+	if *pulled > 0 || len(x.machines[b].Buffer.list) > 0 {
 		t.Error("it waits for a dot that the row has")
 	}
 }
@@ -211,7 +211,7 @@ func TestAReadDoesNotReturnARowKnownToBeStale(t *testing.T) {
 			x.stores[a].rows, x.stores[b].rows = x.stores[b].rows, x.stores[a].rows
 			x.stores[a].replica.Clock, x.stores[b].replica.Clock = x.stores[b].replica.Clock, x.stores[a].replica.Clock
 			x.machines[b].cfg.HeavyFrom = 1
-			x.machines[a].Parts.Fetch = func(int64, ring.Partition, ring.NodeID) bool { return false }
+			x.machines[a].Buffer.Fetch = func(int64, ring.Partition, ring.NodeID) bool { return false }
 			id := x.begin(a, o)
 			for range 11 {
 				x.wait(x.machines[a].cfg.Timeout / 10)

@@ -51,8 +51,8 @@ func (v *View) connected(peer ring.NodeID, up bool) {
 	delete(v.full, peer)
 }
 
-// PassOver sets whether a node's clock is too skewed for it to coordinate.
-func (v *View) PassOver(node ring.NodeID, skewed bool) {
+// SetSkewed sets whether a node's clock is too skewed for it to coordinate.
+func (v *View) SetSkewed(node ring.NodeID, skewed bool) {
 	if skewed {
 		v.skewed[node] = true
 	} else {
@@ -143,12 +143,14 @@ func (v *View) preferredPeer(p ring.Partition, owners []ring.NodeID) int {
 	return -1
 }
 
-// First returns a partition's preferred coordinator, or false if no owner is live.
-func (v *View) First(p ring.Partition) (ring.NodeID, bool) { return v.preferred(p, v.ring.OwnersOf(p)) }
+// Preferred returns a partition's preferred coordinator, or false if no owner is live.
+func (v *View) Preferred(p ring.Partition) (ring.NodeID, bool) {
+	return v.preferred(p, v.ring.OwnersOf(p))
+}
 
 // Leads reports whether this node is a partition's preferred coordinator.
 func (v *View) Leads(p ring.Partition) bool {
-	n, ok := v.First(p)
+	n, ok := v.Preferred(p)
 	return ok && n == v.cfg.Self
 }
 

@@ -31,7 +31,7 @@ func (m *Member) Heard(now int64, from ring.NodeID, h wire.Header, quick bool) {
 		m.Clock.check(now)
 	}
 	m.Coord.View.Heard(now, from, h.HLC)
-	m.Coord.View.PassOver(from, h.State&wire.StatePassOver != 0)
+	m.Coord.View.SetSkewed(from, h.State&wire.StatePassOver != 0)
 	m.Coord.View.Full(from, h.State&wire.StateFull != 0)
 }
 

@@ -130,7 +130,7 @@ func (c *Clock) check(now int64) {
 // SetOff sets whether the clock is skewed. See ClockConfig.Dictated.
 func (c *Clock) SetOff(now int64, off bool) {
 	c.off = off
-	c.m.Coord.View.PassOver(c.m.cfg.Self, off)
+	c.m.Coord.View.SetSkewed(c.m.cfg.Self, off)
 	c.m.stepAside(now, off)
 }
 

@@ -107,7 +107,7 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	}
 	m.maps.ring, m.maps.encoded = r, r.Append(nil)
 	if m.Coord.Install(now, r); bootstrapped {
-		m.Coord.Grants.None()
+		m.Coord.Grants.Bootstrapped()
 	}
 	m.Comparer.Install(now, r)
 	m.Keeper.Install(now, r)

@@ -142,7 +142,7 @@ func (m *Member) Coordinate(cfg coord.Config, inSync func(ring.Partition) bool) 
 	cfg.Others = m.Syncer
 	m.Coord = coord.New(cfg, m.store, inSync)
 	m.Coord.View.ReadFirstUnless(m.Syncer.Current)
-	m.Coord.Parts.Fetch = m.Syncer.Fetch
+	m.Coord.Buffer.Fetch = m.Syncer.Fetch
 }
 
 // distribute copies the shared settings to each state machine's configuration.

@@ -15,12 +15,12 @@ type notifyingStore struct {
 
 func (s *notifyingStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.Store.Put(ref, row, dots)
-	s.m.Coord.Took(ref.Partition, ref.Key, dots)
+	s.m.Coord.Stored(ref.Partition, ref.Key, dots)
 }
 
 func (s *notifyingStore) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	s.Store.Flush(p, dot, dropped)
-	s.m.Coord.Took(p, nil, []causal.Dot{dot})
+	s.m.Coord.Stored(p, nil, []causal.Dot{dot})
 }
 
 func (s *notifyingStore) Renew(p ring.Partition) error {

@@ -110,13 +110,13 @@ func (x *evictor) trackUses() {
 	switch {
 	case by == resp.LeastUsed:
 		x.store.Remember(engine.UseRate)
-		x.member.Coord.Eval.Remembers(uses{x.store.Store, types.Rate})
+		x.member.Coord.Eval.TrackUses(uses{x.store.Store, types.Rate})
 	case by == resp.LongIdle || x.settings.MaxMemory.Load() > 0:
 		x.store.Remember(engine.LastUse)
-		x.member.Coord.Eval.Remembers(uses{x.store.Store, types.Idle})
+		x.member.Coord.Eval.TrackUses(uses{x.store.Store, types.Idle})
 	default:
 		x.store.Remember(engine.NoUses)
-		x.member.Coord.Eval.Remembers(nil)
+		x.member.Coord.Eval.TrackUses(nil)
 	}
 }
 
@@ -249,7 +249,7 @@ func (x *evictor) evictable() (own candidates) {
 			continue
 		}
 		all.add(p, keys)
-		if first, ok := x.member.Coord.View.First(p); ok && first == x.self.ID {
+		if first, ok := x.member.Coord.View.Preferred(p); ok && first == x.self.ID {
 			own.add(p, keys)
 		}
 	}

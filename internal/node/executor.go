@@ -96,7 +96,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 		topics: pubsub.NewRelay(x.self.ID), barriers: map[uint64]chan struct{}{},
 	}
 	x.blocked = blockedClients{
-		waiters: coord.NewWaiters(x.self.ID, x.store.Look, m.Coord.View.First),
+		waiters: coord.NewWaiters(x.self.ID, x.store.Look, m.Coord.View.Preferred),
 		coord:   m.Coord, batches: &x.batches, clock: x.clock, byID: map[uint64]*blockedClient{},
 	}
 	x.repairs = newRepairLog(x.env, m, x.store)

@@ -47,7 +47,7 @@ func BenchmarkLeases(b *testing.B) {
 				for i := range batches {
 					batches[i] = slices.DeleteFunc(batches[i], func(op wire.Op) bool {
 						p := int(ring.SlotOf(op.Key)) * ownerPartitions / ring.Slots
-						at, _ := first.machine.View.First(ring.Partition(p))
+						at, _ := first.machine.View.Preferred(ring.Partition(p))
 						return at != first.id
 					})
 					batches[i] = batches[i][:min(pipeline, len(batches[i]))]

@@ -44,7 +44,7 @@ type ownerStore struct {
 // Put tells the coordinator, as package member does.
 func (s ownerStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.Store.Put(ref, row, dots)
-	s.of.machine.Took(ref.Partition, ref.Key, dots)
+	s.of.machine.Stored(ref.Partition, ref.Key, dots)
 }
 
 func (ownerStore) Full() bool                       { return false }

@@ -145,7 +145,7 @@ func TestChangingQuorumsUnderLoadKeepsReadsFresh(t *testing.T) {
 			}
 		}
 		load.Wait()
-		if w.all[first].status().Coord.Alone == 0 {
+		if w.all[first].status().Coord.LeaseReads == 0 {
 			t.Error("no operation used a lease")
 		}
 	})

@@ -40,11 +40,11 @@ func (n *node) startFrontend() {
 		inSync = func(ring.Partition) bool { return true }
 	}
 	f.lister = coord.NewLister(list, n.disk, inSync)
-	f.waiters = coord.NewWaiters(n.id, n.disk.Look, n.Coord.View.First)
+	f.waiters = coord.NewWaiters(n.id, n.disk.Look, n.Coord.View.Preferred)
 	n.Join(f.lister)
 	n.Join(f.waiters)
 	if _, ok := n.w.workload.(*commands); ok {
-		n.Coord.Eval.Remembers(accessCounts{})
+		n.Coord.Eval.TrackUses(accessCounts{})
 	}
 	n.front = f
 }

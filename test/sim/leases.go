@@ -65,7 +65,7 @@ func (w *World) checkLeases(n *node) {
 			continue
 		}
 		x.Coord.Uptime = x.uptime()
-		promised, binds := coord.Promised(x.Coord, n.Coord)
+		promised, binds := coord.LeaseState(x.Coord, n.Coord)
 		if promised && !binds {
 			w.fail("broken promise: node %d goes by what node %d has promised, which is over there", n.index, x.index)
 		}

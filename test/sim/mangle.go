@@ -357,10 +357,10 @@ func (n *node) tick(now int64) {
 		n.Tick(now)
 		return
 	}
-	parts := n.Coord.Parts
-	n.Coord.Parts = n.noParts
+	buffer := n.Coord.Buffer
+	n.Coord.Buffer = n.emptyBuffer
 	n.Tick(now)
-	n.Coord.Parts = parts
+	n.Coord.Buffer = buffer
 }
 
 // mangleMoves goes against the rules by which places change hands. Without a planted bug it changes nothing.

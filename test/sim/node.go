@@ -31,25 +31,25 @@ type node struct {
 	frozen   int64 // it stands still until then
 	worked   int64 // its own time of the last tick, for a planted bug
 	*member.Member
-	front     *frontend                    // nil unless the node is up in a world with a workload
-	actor     causal.Actor                 // the incarnation: the life of the first replica, if the boot finds it
-	boots     map[ring.NodeID]causal.Actor // of the peers, as last connected
-	session   []int                        // by peer: the connection that stands in this node's eyes, 0 for none
-	heard     []int64                      // by peer: when its newest frame was sent
-	inbox     []input
-	working   bool                    // the end of the tick is planned
-	waiting   map[uint64][]*operation // by token
-	opAt      map[*byte]*operation    // by the memory of its key: the machine hands that to the store
-	asked     map[question]wire.Ref   // what was sent, for planted bugs
-	standIns  map[uint64][]int        // who was asked to keep a hint, for a planted bug
-	lateMaps  []wire.Out              // held back, for a planted bug
-	postpones bool                    // the release of postponed copies is planned
-	fresh     []causal.Dot            // dots that this tick made
-	early     map[ring.Partition]bool // taken too early, for a planted bug
-	known     []ring.NodeID           // by peer: who was at the other end of the newest connection
-	noParts   coord.Parts             // as they are after a boot, for a planted bug
-	backup    state                   // a copy of what was synced at some time, nil: none
-	traced    []string                // by partition: see traceReplicas
+	front       *frontend                    // nil unless the node is up in a world with a workload
+	actor       causal.Actor                 // the incarnation: the life of the first replica, if the boot finds it
+	boots       map[ring.NodeID]causal.Actor // of the peers, as last connected
+	session     []int                        // by peer: the connection that stands in this node's eyes, 0 for none
+	heard       []int64                      // by peer: when its newest frame was sent
+	inbox       []input
+	working     bool                    // the end of the tick is planned
+	waiting     map[uint64][]*operation // by token
+	opAt        map[*byte]*operation    // by the memory of its key: the machine hands that to the store
+	asked       map[question]wire.Ref   // what was sent, for planted bugs
+	standIns    map[uint64][]int        // who was asked to keep a hint, for a planted bug
+	lateMaps    []wire.Out              // held back, for a planted bug
+	postpones   bool                    // the release of postponed copies is planned
+	fresh       []causal.Dot            // dots that this tick made
+	early       map[ring.Partition]bool // taken too early, for a planted bug
+	known       []ring.NodeID           // by peer: who was at the other end of the newest connection
+	emptyBuffer coord.CausalBuffer      // as it is after a boot, for a planted bug
+	backup      state                   // a copy of what was synced at some time, nil: none
+	traced      []string                // by partition: see traceReplicas
 }
 
 type question struct {
@@ -127,9 +127,9 @@ func (n *node) boot(lost bool) {
 		n.Drive()
 	}
 	if bug(PartTaken) || w.cfg.taken {
-		n.Coord.Parts.Fetch = nil
+		n.Coord.Buffer.Fetch = nil
 	}
-	n.noParts = n.Coord.Parts
+	n.emptyBuffer = n.Coord.Buffer
 	if w.workload != nil {
 		n.startFrontend()
 	}
