@@ -102,11 +102,8 @@ func (m *Machine) advance(p *operation, s step) {
 			m.release(p)
 			return
 		case stepRestart, stepCoordinate, stepYield, stepHandOver:
-			op, followers, to := p.op, p.followers, p.forward.target
+			op, to := p.op, p.forward.target
 			m.reroute(op, m.release(p), s, to)
-			for _, f := range followers {
-				m.reroute(f.op, f.origin, s, to)
-			}
 			return
 		}
 	}
@@ -185,18 +182,13 @@ func (m *Machine) finish(p *operation) {
 	if r.Status == wire.OK {
 		m.Eval.setUse(p.op)
 	}
-	followers := p.followers
 	m.deliver(m.release(p), r)
-	for i := range followers {
-		m.deliver(followers[i].origin, followers[i].resultAfter(&r))
-	}
 }
 
 // release ends an operation without a result, and returns where its result must go.
 func (m *Machine) release(p *operation) origin {
 	o := p.origin
 	m.ops.remove(p)
-	m.sharedReads.leave(p)
 	m.hedger.ended()
 	p.clear()
 	if len(m.free) < maxFree {

@@ -36,9 +36,6 @@ func (d *decider) decide(p *operation) step {
 		return p.finish(d.corruptRead(err))
 	}
 	res := d.eval.evalRead(d.evalTime(p), p.op, rows.one)
-	for i := range p.followers {
-		p.followers[i].result = d.eval.evalRead(d.evalTime(p), p.followers[i].op, rows.one)
-	}
 	return d.confirm(p, res, rows)
 }
 

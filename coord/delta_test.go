@@ -156,19 +156,6 @@ func TestANoOpWriteTransfersNoFullState(t *testing.T) {
 	}
 }
 
-// Reads that share a read round each get their own reply.
-func TestOneCommandsErrorIsNotAnothers(t *testing.T) {
-	x := newCluster(t)
-	x.expect(x.do(a, op("set", "v")), wire.OK)
-	x.machines[a].Exec(x.now, 1001, []wire.Op{op("hget", "field")})
-	x.machines[a].Exec(x.now, 1002, []wire.Op{op("get")})
-	x.settle()
-	x.ends(1001, wire.Failed)
-	if x.ends(1002, wire.OK); string(x.done[1002].Value) != "v" {
-		t.Fatalf("%+v", x.done[1002])
-	}
-}
-
 // EXEC after WATCH sends deltas of large collections, and full state only to an owner that needs it.
 func TestATransactionThatComparesCostsWhatItTouches(t *testing.T) {
 	x := newCluster(t)

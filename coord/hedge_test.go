@@ -141,34 +141,6 @@ func TestForwardedWritesSpendNoHedges(t *testing.T) {
 	x.ends(id, wire.Uncertain)
 }
 
-// An owner that is asked late, about a key that was written meanwhile, need not send what the coordinator has already.
-func TestAHedgedWriteAsksByWhatThereIsNow(t *testing.T) {
-	x := newCluster(t)
-	x.expect(x.do(a, plainSet("1")), wire.OK)
-	x.held[[2]int{b, a}] = true
-	id := x.begin(a, op("append", "x"))
-	x.begin(a, plainSet("2"))
-	x.now += 10
-	x.machines[a].Tick(x.now)
-	asked := 0
-	for _, box := range x.machines[a].Effects().Peers {
-		for _, it := range box.Items {
-			if it.Kind != wire.ItemRead {
-				continue
-			}
-			if asked++; it.Digest != x.stores[a].rows["k"].Digest() {
-				t.Error("asked by what was there when the write began")
-			}
-		}
-	}
-	if x.settle(); asked != 1 {
-		t.Fatalf("%d questions", asked)
-	}
-	if r := x.done[id]; r.Int != 2 {
-		t.Errorf("%+v", r)
-	}
-}
-
 // A write asks for its acknowledgement from the owner that gets a frame anyway, so that the other copy can be delayed.
 func TestAWriteAsksWhoIsSentAFrameAnyway(t *testing.T) {
 	asked := func(prepare func(x *cluster, m *Machine)) (who []int) {

@@ -68,7 +68,7 @@ type Stats struct {
 	Forwarded, HandedOver, ReadFirst   uint64
 	SloppyReads, ReadRepairs, Timeouts uint64
 	SloppyWrites                       uint64 // writes for which a fallback was asked to store a hint
-	SharedReads, Hedges                uint64
+	Hedges                             uint64
 	RetriedWrites                      uint64 // blind writes that were retried over a value they had not seen
 	LostVotes                          uint64 // lost votes on conditional writes
 	Conflicts                          uint64 // writes that met a live value that their context did not cover
@@ -99,11 +99,10 @@ type Machine struct {
 	decider   decider
 	handlers  [phaseCount]handler // by phase
 
-	ops         opTable
-	free        []*operation // ended operations, cleared for reuse
-	refs        []wire.Ref   // scratch space for prefetching
-	hedger      hedger
-	sharedReads sharedReads
+	ops    opTable
+	free   []*operation // ended operations, cleared for reuse
+	refs   []wire.Ref   // scratch space for prefetching
+	hedger hedger
 }
 
 // New makes a machine without a ring map; until Install, every request fails with Loading. inSync reports whether this
@@ -112,9 +111,8 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	// The arena is never reset, because a store may keep rows.
 	rules := &types.Rules{Siblings: cfg.SiblingMax, Arena: new(causal.Arena), Scripts: cfg.Scripts, Lacks: cfg.Lacks}
 	m := &Machine{
-		local:       local{cfg: cfg, store: store, inSync: inSync},
-		hedger:      hedger{budget: maxHedgeBudget},
-		sharedReads: sharedReads{},
+		local:  local{cfg: cfg, store: store, inSync: inSync},
+		hedger: hedger{budget: maxHedgeBudget},
 	}
 	l, view, out, eval, grants, refused := &m.local, &m.View, &m.out, &m.Eval, &m.Grants, refusals{}
 	m.View, m.out = newView(l), sender{local: l}
@@ -178,7 +176,6 @@ func (m *Machine) Effects() *Effects { return &m.out.Effects }
 func (m *Machine) Reset() {
 	m.out.reset()
 	m.retains = false
-	clear(m.sharedReads)
 }
 
 // Retains reports whether an operation has kept a pointer into a message received since the last Reset. If so, the

@@ -474,37 +474,6 @@ func TestASharedWriteNeedsAQuorumOfTwo(t *testing.T) {
 	x.ends(id, wire.Uncertain)
 }
 
-// Reads of one key that begin together share a round. One that begins after the requests have left starts its own.
-func TestReadsThatBeginTogetherShareAQuorumRead(t *testing.T) {
-	x := newCluster(t)
-	x.expect(x.do(a, plainSet("v")), wire.OK)
-	m := x.machines[a]
-	x.sent = 0
-	m.Exec(x.now, 101, []wire.Op{op("get")})
-	m.Exec(x.now, 102, []wire.Op{op("strlen")})
-	x.settle()
-	if string(x.done[101].Value) != "v" || x.done[102].Int != 1 || x.sent != 2 {
-		t.Fatalf("%+v %+v, %d messages", x.done[101], x.done[102], x.sent)
-	}
-	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
-	x.begin(a, op("get"))
-	x.held = map[[2]int]bool{}
-	x.sent = 0
-	if x.do(a, op("get")); x.sent != 2 {
-		t.Fatalf("%d messages: it joined a read whose question had left", x.sent)
-	}
-	x.down(b)
-	x.down(c)
-	for _, m := range x.machines {
-		m.cfg.Strict = true
-	}
-	m.Exec(x.now, 103, []wire.Op{op("get")})
-	m.Exec(x.now, 104, []wire.Op{op("get")})
-	x.settle()
-	x.ends(103, wire.ClusterDown)
-	x.ends(104, wire.ClusterDown)
-}
-
 // If an owner refuses a copy, for example with a full disk, the write goes to another owner.
 func TestARefusedCopyGoesToAnotherOwner(t *testing.T) {
 	x := newCluster(t)

@@ -31,12 +31,11 @@ type operation struct {
 	flush   flushState
 
 	result wire.Result // the reply if the quorum is reached
-	// early means that result, and the followers' results, were evaluated before the read round, and that no answer
-	// has differed from the local row since.
-	early     bool
-	outcome   wire.Result // what stepFinish delivers
-	followers []follower  // reads that share this one's read round
-	leaseTag  uint64      // see Leases.watch; 0: none
+	// early means that result was evaluated before the read round, and that no answer has differed from the local row
+	// since.
+	early    bool
+	outcome  wire.Result // what stepFinish delivers
+	leaseTag uint64      // see Leases.watch; 0: none
 }
 
 // origin is where a request came from and where its result goes.

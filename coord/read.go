@@ -161,13 +161,6 @@ func (r *reader) progress(p *operation) step {
 
 func (r *reader) hedge(p *operation) {
 	r.view.markAllLagging(p.owners, p.read.asked)
-	// A write compares by the current row from now on. With the old digest an owner would send the full state of a row
-	// that was written meanwhile, although none of it is new here.
-	if p.op.Code.Write() && !p.early && !p.attempt.conditional && p.group == nil && p.found.overlay == nil {
-		if row, err := r.store.Look(p.op.Ref()); err == nil {
-			p.read.digest = row.Digest()
-		}
-	}
 	r.askMore(p, 1)
 }
 

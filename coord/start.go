@@ -33,11 +33,8 @@ func (m *Machine) startRead(op *wire.Op, o origin) {
 	case m.Leases.use(op.Partition) && m.Leases.replicated(op.Partition, op.Key, &row):
 		m.Stats.LeaseReads++
 		m.deliver(o, m.Eval.evalRead(m.wall(), op, row))
-	case m.sharedReads.follow(&m.Eval, op, o, row):
-		m.Stats.SharedReads++
 	default:
 		p := m.begin(op, o)
-		m.sharedReads.lead(p)
 		p.leaseTag = m.Leases.watch(op, &row)
 		p.early, p.result = true, m.Eval.evalRead(m.wall(), op, row)
 		m.advance(p, p.readQuorum(row.Digest()))
@@ -56,13 +53,7 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 		m.readFirst(op, o, row, nil)
 		return
 	}
-	m.Eval.call.Trial = replicated && row.Large() && !m.Leases.Hold(op.Partition) // a lease saves the quorum read
 	c := m.Eval.run(m.wall(), op, row)
-	if m.Eval.call.Trial = false; c.Broken {
-		m.Leases.use(op.Partition) // it would have gained from a lease
-		m.readFirst(op, o, row, nil)
-		return
-	}
 	if replicated && c.Mixed { // it could not be evaluated again after a lost vote
 		m.readFirst(op, o, row, c)
 		return

@@ -111,8 +111,9 @@ func legacyDocument(s *Status) map[string]any {
 		"Coord": counters{
 			"Forwarded": s.Coord.Forwarded, "HandedOver": s.Coord.HandedOver, "ReadFirst": s.Coord.ReadFirst,
 			"SloppyReads": s.Coord.SloppyReads, "ReadRepairs": s.Coord.ReadRepairs, "Timeouts": s.Coord.Timeouts,
-			"SloppyWrites": s.Coord.SloppyWrites, "SharedReads": s.Coord.SharedReads, "Hedges": s.Coord.Hedges,
-			"Conflicts": s.Coord.Conflicts, "TwoValues": s.Coord.TwoValues, "Unreadable": s.Coord.Unreadable,
+			"SloppyWrites": s.Coord.SloppyWrites, "Hedges": s.Coord.Hedges,
+			"SharedReads": 0, // every quorum read has a round of its own
+			"Conflicts":   s.Coord.Conflicts, "TwoValues": s.Coord.TwoValues, "Unreadable": s.Coord.Unreadable,
 			"Late": s.Coord.Late,
 		},
 		"Pull": counters{

@@ -46,7 +46,7 @@ type Call struct {
 	Args  [][]byte // the arguments after the key
 	Rules *Rules
 	Picture
-	Trial   bool // a read-modify-write will run again on a quorum's state, so it may stop early; see Broken
+
 	Streams bool // the reply may be a Listing
 
 	Reply Reply
@@ -62,8 +62,6 @@ type Call struct {
 	Conditional bool // a conditional write: only one concurrent client may succeed
 	Mixed       bool // a conditional chain that also overwrites a value, which cannot be undone
 	Concurrent  bool // a live value that the write has not seen stays as a sibling
-	// Broken says that a trial stopped, without effect, before removing anything from a large collection.
-	Broken bool
 
 	tally    tally.Tally    // scratch space for counters
 	value    causal.Version // backs the result of current
@@ -106,7 +104,7 @@ func (c *Call) Run() {
 // begin clears the results of the previous command.
 func (c *Call) begin() {
 	c.Reply, c.After, c.Dots, c.Stamp = Reply{}, causal.Row{}, c.Dots[:0], c.HLC
-	c.Looked, c.Replaces, c.Renews, c.Conditional, c.Concurrent, c.Broken = false, false, false, false, false, false
+	c.Looked, c.Replaces, c.Renews, c.Conditional, c.Concurrent = false, false, false, false, false
 	c.Events = c.Events[:0]
 	c.Row, c.Mixed = c.Row.Steady(c.Now), false
 }

@@ -67,7 +67,7 @@ func (c *Call) runSeveral() {
 		c.After, c.Dots, c.Events = causal.Row{}, c.Dots[:0], c.Events[:0]
 		c.fail(errText)
 	}
-	one.Dots, one.Events, one.Trial, one.Streams = nil, nil, false, false
+	one.Dots, one.Events, one.Streams = nil, nil, false
 	args, writes, overwrites := c.Args, 0, false
 	for i := 0; len(args) > 0; i++ {
 		if e := one.Row.Elements; e != nil && i%causal.TouchMost == 0 {

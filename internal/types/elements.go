@@ -136,15 +136,6 @@ func (c *Call) read(k causal.Kind) (e *elements, ok bool) {
 	return c.open(k)
 }
 
-// breaks stops a trial if the key is a large collection of kind k, and reports whether it did. It is for commands that
-// remove something regardless of the contents.
-func (c *Call) breaks(k causal.Kind) bool {
-	if c.Broken = c.Trial && c.Row.Elements != nil && c.Row.Elements.Kind() == k; c.Broken {
-		c.Looked = true
-	}
-	return c.Broken
-}
-
 // collectionExpiry returns when a collection expires, or 0 for never. That is the latest expiry of its elements, so
 // that a TTL extended on one side of a network partition is not cut short by the other side's TTL.
 func (c *Call) collectionExpiry(k causal.Kind) (expiry int64) {

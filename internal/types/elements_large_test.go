@@ -155,36 +155,3 @@ func streamCommand(r *rand.Rand) string {
 		"xrange - + count 5", "xtrim maxlen 300", "xadd maxlen ~ 400 * f S", "xrange 1700000000100 +",
 		"xrevrange 1700000001000 1700000000100 count 4")
 }
-
-// A write that takes something from whatever is there will run once more, since it looks, and need not be done the
-// first time where that costs anything. Others are: they may write nothing, and their answer then stands.
-func TestTrialsEndBeforeTheyTakeFromLargeCollections(t *testing.T) {
-	s := newStore(t)
-	s.large = true
-	s.do("rpush", "l", "a", "b")
-	s.do("hset", "h", "f", "v")
-	for _, x := range []struct {
-		call   []string
-		broken bool
-	}{
-		{[]string{"rpop", "l"}, true},
-		{[]string{"ltrim", "l", "0", "0"}, false},
-		{[]string{"hdel", "h", "f"}, false},
-		{[]string{"rpop", "h"}, false},
-		{[]string{"hget", "h", "f"}, false},
-		{[]string{"hset", "h", "f", "w"}, false},
-		{[]string{"hsetnx", "h", "g", "v"}, false},
-		{[]string{"rpush", "l", "c"}, false},
-		{[]string{"rpop", "none"}, false},
-	} {
-		c := s.try(x.call[0], x.call[1], x.call[2:]...)
-		if c.Broken {
-			t.Fatalf("%v was no trial", x.call)
-		}
-		c.Trial = true
-		c.Run()
-		if c.Trial = false; c.Broken != x.broken || c.Broken && (!c.Looked || len(c.Dots) > 0) {
-			t.Errorf("%v: broken %v, looked %v, dots %v", x.call, c.Broken, c.Looked, c.Dots)
-		}
-	}
-}

@@ -3,8 +3,6 @@ package types
 import (
 	"bytes"
 	"math"
-
-	"shoal/internal/causal"
 )
 
 // Error texts specific to lists.
@@ -48,9 +46,6 @@ func listPop(s side) func(*Call) {
 				return
 			}
 			n = int(min(x, math.MaxInt32))
-		}
-		if c.breaks(causal.KindList) {
-			return
 		}
 		l, ok := c.list(true)
 		if !ok {

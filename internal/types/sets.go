@@ -67,9 +67,6 @@ func setPop(c *Call) {
 		}
 		count = n
 	}
-	if c.breaks(causal.KindSet) {
-		return
-	}
 	e, ok := c.read(causal.KindSet)
 	if !ok {
 		return

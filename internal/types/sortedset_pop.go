@@ -35,9 +35,6 @@ func sortedSetPop(greatest bool) func(*Call) {
 // popScores removes and returns up to count members with the highest or lowest scores, the most extreme first. If the
 // key has another type, it replies WRONGTYPE and ok is false.
 func (c *Call) popScores(greatest bool, count int64) (list []ranked, ok bool) {
-	if c.breaks(causal.KindSortedSet) {
-		return
-	}
 	e, ok := c.read(causal.KindSortedSet)
 	if !ok {
 		return nil, false
