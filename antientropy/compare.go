@@ -340,20 +340,20 @@ func (m *Comparer) walk(h *hashing, limit int) (left int) {
 }
 
 // Step handles a peer's messages and ignores those meant for other state machines.
-func (m *Comparer) Step(now int64, from ring.NodeID, items []wire.Item) {
-	for i := range items {
-		switch it := &items[i]; it.Kind {
-		case wire.ItemSums, wire.ItemKeys:
-			m.onHashRequest(from, it)
-		case wire.ItemHashed:
-			m.onHashed(now, from, it)
-		case wire.ItemFetch:
-			m.onFetch(now, from, it)
-		case wire.ItemFetched:
-			m.onFetched(now, from, it)
-		case wire.ItemComing:
-			kind, bytes := it.Announced()
-			if x := m.active; kind == wire.ItemFetched && x != nil && x.peer == from && x.id == it.ID {
+func (m *Comparer) Step(now int64, from ring.NodeID, msgs []wire.Message) {
+	for i := range msgs {
+		switch msg := &msgs[i]; msg.Kind {
+		case wire.MsgSums, wire.MsgKeys:
+			m.onHashRequest(from, msg)
+		case wire.MsgHashed:
+			m.onHashed(now, from, msg)
+		case wire.MsgFetch:
+			m.onFetch(now, from, msg)
+		case wire.MsgFetched:
+			m.onFetched(now, from, msg)
+		case wire.MsgLargeAnswer:
+			kind, bytes := msg.Announced()
+			if x := m.active; kind == wire.MsgFetched && x != nil && x.peer == from && x.id == msg.ID {
 				x.deadline = max(x.deadline, now+m.cfg.Timeout+m.cfg.Travel.Time(bytes))
 			}
 		}
@@ -369,7 +369,9 @@ func (m *Comparer) Reset() {
 	m.out = m.out[:0]
 }
 
-func (m *Comparer) send(to ring.NodeID, it wire.Item) { m.out = append(m.out, Out{To: to, Item: it}) }
+func (m *Comparer) send(to ring.NodeID, msg wire.Message) {
+	m.out = append(m.out, Out{To: to, Msg: msg})
+}
 
 func (m *Comparer) hashing(
 	p ring.Partition, sum, deep bool, leaves []wire.Leaf, at int64, watermark causal.Vector,

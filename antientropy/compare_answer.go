@@ -50,24 +50,24 @@ func (m *Comparer) replicaOf(p ring.Partition) *causal.Replica {
 }
 
 // onHashRequest starts the scan that a request needs. A peer has one request open at a time.
-func (m *Comparer) onHashRequest(from ring.NodeID, it *wire.Item) {
-	sum := it.Kind == wire.ItemSums
-	rep := m.replicaOf(it.Partition)
-	if !valid(it.Compare.Leaves, sum) || m.ring == nil || int(it.Partition) >= m.ring.Q {
+func (m *Comparer) onHashRequest(from ring.NodeID, msg *wire.Message) {
+	sum := msg.Kind == wire.MsgSums
+	rep := m.replicaOf(msg.Partition)
+	if !valid(msg.Compare.Leaves, sum) || m.ring == nil || int(msg.Partition) >= m.ring.Q {
 		return
 	}
 	if rep == nil {
-		m.send(from, wire.Item{
-			Kind: wire.ItemHashed, ID: it.ID, Partition: it.Partition, Flags: wire.FlagRefused,
+		m.send(from, wire.Message{
+			Kind: wire.MsgHashed, ID: msg.ID, Partition: msg.Partition, Flags: wire.FlagRefused,
 			Compare: &wire.Compare{},
 		})
 		return
 	}
 	m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return j.from == from })
-	leaves := slices.Clone(it.Compare.Leaves)
+	leaves := slices.Clone(msg.Compare.Leaves)
 	slices.SortFunc(leaves, compareLeaves)
-	h := m.hashing(it.Partition, sum, false, leaves, it.Compare.At, it.Watermark.Join(rep.Watermark))
-	m.jobs = append(m.jobs, job{from: from, id: it.ID, hashing: h})
+	h := m.hashing(msg.Partition, sum, false, leaves, msg.Compare.At, msg.Watermark.Join(rep.Watermark))
+	m.jobs = append(m.jobs, job{from: from, id: msg.ID, hashing: h})
 }
 
 func compareLeaves(a, b wire.Leaf) int {
@@ -81,32 +81,32 @@ func compareLeaves(a, b wire.Leaf) int {
 }
 
 func (m *Comparer) answer(j *job) {
-	it := wire.Item{
-		Kind: wire.ItemHashed, ID: j.id, Partition: j.partition, Watermark: j.watermark,
+	msg := wire.Message{
+		Kind: wire.MsgHashed, ID: j.id, Partition: j.partition, Watermark: j.watermark,
 		Compare: &wire.Compare{Digests: j.digests()},
 	}
 	if !j.overflow {
-		it.Flags = wire.FlagComplete
+		msg.Flags = wire.FlagComplete
 	}
-	m.send(j.from, it)
+	m.send(j.from, msg)
 }
 
 // onFetch answers with as many of the requested rows as fit, and with the clock from before they were read. An
 // unreadable row ends the answer; if it is the first, the request is refused.
-func (m *Comparer) onFetch(now int64, from ring.NodeID, it *wire.Item) {
-	rep := m.replicaOf(it.Partition)
-	if rep == nil && it.Has(wire.FlagLearner) && m.ring != nil && int(it.Partition) < m.ring.Q {
-		rep = m.store.Replica(it.Partition)
+func (m *Comparer) onFetch(now int64, from ring.NodeID, msg *wire.Message) {
+	rep := m.replicaOf(msg.Partition)
+	if rep == nil && msg.Has(wire.FlagLearner) && m.ring != nil && int(msg.Partition) < m.ring.Q {
+		rep = m.store.Replica(msg.Partition)
 	}
 	if rep == nil {
 		return
 	}
 	clock := rep.Clock.Clone() // before the first row is read
-	answer := wire.Item{Kind: wire.ItemFetched, ID: it.ID, Partition: it.Partition, Clock: &clock}
+	answer := wire.Message{Kind: wire.MsgFetched, ID: msg.ID, Partition: msg.Partition, Clock: &clock}
 	var suspect []wire.KeyDigest
-	for i, bytes := 0, 0; i < len(it.Compare.Digests) && (bytes < m.cfg.MaxBytes || i == 0); i++ {
-		d := &it.Compare.Digests[i]
-		row, err := m.store.Row(d.In(it.Partition))
+	for i, bytes := 0, 0; i < len(msg.Compare.Digests) && (bytes < m.cfg.MaxBytes || i == 0); i++ {
+		d := &msg.Compare.Digests[i]
+		row, err := m.store.Row(d.In(msg.Partition))
 		if err != nil && i > 0 {
 			break // the peer requests it again, as the first key
 		}
@@ -116,7 +116,7 @@ func (m *Comparer) onFetch(now int64, from ring.NodeID, it *wire.Item) {
 			answer.Flags, answer.Rows = wire.FlagRefused, []wire.KeyRow{{Slot: d.Slot, Key: key}}
 			// A sole owner starts no comparisons, so this request is its only chance to learn that a retired replica
 			// has no such row.
-			if d.Digest != 0 || len(m.ring.OwnersOf(it.Partition)) == 1 {
+			if d.Digest != 0 || len(m.ring.OwnersOf(msg.Partition)) == 1 {
 				suspect = append(suspect, wire.KeyDigest{Slot: d.Slot, Key: key})
 			}
 			break
@@ -129,7 +129,7 @@ func (m *Comparer) onFetch(now int64, from ring.NodeID, it *wire.Item) {
 		}
 	}
 	m.send(from, answer)
-	if it.Has(wire.FlagShared) && len(suspect) > 0 && len(m.suspicions) < maxSuspicions {
-		m.suspicions = append(m.suspicions, suspicion{partition: it.Partition, peer: from, keys: suspect})
+	if msg.Has(wire.FlagShared) && len(suspect) > 0 && len(m.suspicions) < maxSuspicions {
+		m.suspicions = append(m.suspicions, suspicion{partition: msg.Partition, peer: from, keys: suspect})
 	}
 }

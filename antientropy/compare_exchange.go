@@ -20,11 +20,11 @@ type exchange struct {
 	at        int64
 	watermark causal.Vector
 
-	split  []wire.Leaf // leaves whose children are still to be compared
-	leaves []wire.Leaf // leaves whose keys are still to be compared
-	batch  int         // leaves per request
-	own    *hashing    // local result for the open request; nil while fetching rows
-	theirs *wire.Item  // the peer's answer to it
+	split  []wire.Leaf   // leaves whose children are still to be compared
+	leaves []wire.Leaf   // leaves whose keys are still to be compared
+	batch  int           // leaves per request
+	own    *hashing      // local result for the open request; nil while fetching rows
+	theirs *wire.Message // the peer's answer to it
 
 	fetch      []wire.KeyDigest // keys whose rows are still to be fetched
 	asking     int              // how many of them the open request covers
@@ -92,50 +92,50 @@ func (m *Comparer) ask(now int64) {
 	}
 	m.nextID++
 	x.id, x.deadline, x.own, x.theirs, x.asking = m.nextID, now+m.cfg.Timeout, nil, nil, 0
-	it := wire.Item{ID: x.id, Partition: x.partition, Compare: &wire.Compare{At: x.at}}
+	msg := wire.Message{ID: x.id, Partition: x.partition, Compare: &wire.Compare{At: x.at}}
 	switch {
 	case len(x.fetch) > 0 && (len(x.fetch) >= m.cfg.Batch || len(x.split) == 0 && len(x.leaves) == 0):
 		x.asking = min(m.cfg.Batch, len(x.fetch))
-		it.Kind, it.Compare.Digests = wire.ItemFetch, x.fetch[:x.asking]
+		msg.Kind, msg.Compare.Digests = wire.MsgFetch, x.fetch[:x.asking]
 		if x.of != nil {
-			it.Flags = wire.FlagShared
+			msg.Flags = wire.FlagShared
 		} else if x.learner {
-			it.Flags = wire.FlagLearner
+			msg.Flags = wire.FlagLearner
 		}
-		m.send(x.peer, it)
+		m.send(x.peer, msg)
 		return
 	case len(x.leaves) > 0:
 		n := min(x.batch, len(x.leaves))
-		it.Kind, it.Compare.Leaves = wire.ItemKeys, slices.Clone(x.leaves[:n])
+		msg.Kind, msg.Compare.Leaves = wire.MsgKeys, slices.Clone(x.leaves[:n])
 		x.leaves = x.leaves[n:]
 	case len(x.split) > 0:
-		it.Kind, it.Compare.Leaves = wire.ItemSums, x.split[:1:1]
+		msg.Kind, msg.Compare.Leaves = wire.MsgSums, x.split[:1:1]
 		x.split = x.split[1:]
 	default:
 		m.finish(now)
 		return
 	}
 	x.watermark = x.watermark.Join(rep.Watermark)
-	it.Watermark = x.watermark
-	leaves := slices.Clone(it.Compare.Leaves)
+	msg.Watermark = x.watermark
+	leaves := slices.Clone(msg.Compare.Leaves)
 	slices.SortFunc(leaves, compareLeaves)
-	x.own = m.hashing(x.partition, it.Kind == wire.ItemSums, x.of.deep && leaves[0].Depth == 0,
+	x.own = m.hashing(x.partition, msg.Kind == wire.MsgSums, x.of.deep && leaves[0].Depth == 0,
 		leaves, x.at, x.watermark)
-	m.send(x.peer, it)
+	m.send(x.peer, msg)
 }
 
 // onHashed keeps the peer's answer until the local scan has finished too.
-func (m *Comparer) onHashed(now int64, from ring.NodeID, it *wire.Item) {
+func (m *Comparer) onHashed(now int64, from ring.NodeID, msg *wire.Message) {
 	x := m.active
-	if x == nil || x.peer != from || x.id != it.ID || x.own == nil || x.theirs != nil || x.partition != it.Partition {
+	if x == nil || x.peer != from || x.id != msg.ID || x.own == nil || x.theirs != nil || x.partition != msg.Partition {
 		return
 	}
-	if it.Has(wire.FlagRefused) { // the peer may be about to be promoted
+	if msg.Has(wire.FlagRefused) { // the peer may be about to be promoted
 		m.abandon(now)
 		return
 	}
-	c := *it
-	c.Compare = &wire.Compare{Digests: slices.Clone(it.Compare.Digests)}
+	c := *msg
+	c.Compare = &wire.Compare{Digests: slices.Clone(msg.Compare.Digests)}
 	for i := range c.Compare.Digests {
 		c.Compare.Digests[i].Key = slices.Clone(c.Compare.Digests[i].Key)
 	}
@@ -209,21 +209,21 @@ func (m *Comparer) suspect(x *exchange, d wire.KeyDigest) {
 }
 
 // onFetched merges fetched rows.
-func (m *Comparer) onFetched(now int64, from ring.NodeID, it *wire.Item) {
+func (m *Comparer) onFetched(now int64, from ring.NodeID, msg *wire.Message) {
 	x := m.active
-	if x == nil || x.peer != from || x.id != it.ID || x.asking == 0 || x.partition != it.Partition {
+	if x == nil || x.peer != from || x.id != msg.ID || x.asking == 0 || x.partition != msg.Partition {
 		return
 	}
 	rep := m.replicaOf(x.partition)
-	n := min(len(it.Rows), x.asking)
+	n := min(len(msg.Rows), x.asking)
 	if rep == nil || n == 0 || m.store.Full() && (x.of == nil || !x.of.retired) {
 		m.abandon(now)
 		return
 	}
-	settled := m.settled(x.partition, rep, it.Clock)
-	if it.Has(wire.FlagRefused) {
+	settled := m.settled(x.partition, rep, msg.Clock)
+	if msg.Has(wire.FlagRefused) {
 		if !x.learner {
-			m.onUnreadable(now, rep, x.fetch[0], it.Clock, settled(x.fetch[0].Key))
+			m.onUnreadable(now, rep, x.fetch[0], msg.Clock, settled(x.fetch[0].Key))
 		}
 		x.fetch = x.fetch[1:]
 		m.ask(now)
@@ -231,8 +231,8 @@ func (m *Comparer) onFetched(now int64, from ring.NodeID, it *wire.Item) {
 	}
 	back := false
 	for i := range n {
-		if r := &it.Rows[i]; r.Slot == x.fetch[i].Slot && string(r.Key) == string(x.fetch[i].Key) {
-			back = m.repair(now, rep, r, it.Clock, settled(r.Key)) || back
+		if r := &msg.Rows[i]; r.Slot == x.fetch[i].Slot && string(r.Key) == string(x.fetch[i].Key) {
+			back = m.repair(now, rep, r, msg.Clock, settled(r.Key)) || back
 		}
 	}
 	// A retired replica is deleted once it matches this one, and no clock shows whether a restored row is durable.

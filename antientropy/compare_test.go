@@ -74,7 +74,7 @@ type circle struct {
 	comparers []*Comparer
 	stores    []*kept
 	wire      int // items delivered
-	alter     func(from, to int, it *wire.Item)
+	alter     func(from, to int, msg *wire.Message)
 }
 
 func newCircle(t *testing.T, n int, change func(*CompareConfig)) *circle {
@@ -125,9 +125,9 @@ func (x *circle) pass(ms int64) {
 				x.wire++
 				to := slices.Index(x.ids, o.To)
 				if x.alter != nil {
-					x.alter(i, to, &o.Item)
+					x.alter(i, to, &o.Msg)
 				}
-				x.comparers[to].Step(x.now, x.ids[i], []wire.Item{o.Item})
+				x.comparers[to].Step(x.now, x.ids[i], []wire.Message{o.Msg})
 			}
 		}
 	}
@@ -411,8 +411,8 @@ func TestAnAnswerOlderThanACorruptWrite(t *testing.T) {
 	old := x.stores[1].rows["sa-1"]
 	delete(x.stores[0].rows, "sa-1") // so that it is asked for
 	answers := 0
-	x.alter = func(_, to int, it *wire.Item) {
-		if it.Kind != wire.ItemFetched || to != 0 {
+	x.alter = func(_, to int, msg *wire.Message) {
+		if msg.Kind != wire.MsgFetched || to != 0 {
 			return
 		}
 		if answers++; answers == 1 {
@@ -455,9 +455,9 @@ func TestAnAnswerThatDoesNotCome(t *testing.T) {
 	x := newCircle(t, 3, func(c *CompareConfig) { c.Timeout = 400 })
 	keys := x.fill(40)
 	delete(x.stores[0].rows, keys[0])
-	x.alter = func(from, to int, it *wire.Item) {
+	x.alter = func(from, to int, msg *wire.Message) {
 		if from == 1 || to == 1 {
-			it.Kind = wire.ItemInvalid
+			msg.Kind = wire.MsgInvalid
 		}
 	}
 	x.pass(20_000)
@@ -477,28 +477,28 @@ func TestInvalidMessagesAreIgnored(t *testing.T) {
 	x := newCircle(t, 2, nil)
 	x.fill(10)
 	c, from := x.comparers[0], x.ids[1]
-	for _, it := range []wire.Item{
-		{Kind: wire.ItemSums, Compare: &wire.Compare{}},
-		{Kind: wire.ItemSums, Compare: &wire.Compare{Leaves: []wire.Leaf{{Depth: 9}}}},
-		{Kind: wire.ItemSums, Compare: &wire.Compare{Leaves: []wire.Leaf{{}, {}}}},
-		{Kind: wire.ItemKeys, Compare: &wire.Compare{Leaves: []wire.Leaf{{Depth: maxDepth + 1}}}},
-		{Kind: wire.ItemKeys, Partition: 3, Compare: &wire.Compare{Leaves: []wire.Leaf{{}}}},
-		{Kind: wire.ItemFetch, Partition: 3, Compare: &wire.Compare{}},
-		{Kind: wire.ItemHashed, ID: 1, Compare: &wire.Compare{}},
-		{Kind: wire.ItemFetched, ID: 1, Clock: &causal.Clock{}},
+	for _, msg := range []wire.Message{
+		{Kind: wire.MsgSums, Compare: &wire.Compare{}},
+		{Kind: wire.MsgSums, Compare: &wire.Compare{Leaves: []wire.Leaf{{Depth: 9}}}},
+		{Kind: wire.MsgSums, Compare: &wire.Compare{Leaves: []wire.Leaf{{}, {}}}},
+		{Kind: wire.MsgKeys, Compare: &wire.Compare{Leaves: []wire.Leaf{{Depth: maxDepth + 1}}}},
+		{Kind: wire.MsgKeys, Partition: 3, Compare: &wire.Compare{Leaves: []wire.Leaf{{}}}},
+		{Kind: wire.MsgFetch, Partition: 3, Compare: &wire.Compare{}},
+		{Kind: wire.MsgHashed, ID: 1, Compare: &wire.Compare{}},
+		{Kind: wire.MsgFetched, ID: 1, Clock: &causal.Clock{}},
 	} {
-		c.Step(x.now, from, []wire.Item{it})
+		c.Step(x.now, from, []wire.Message{msg})
 		c.Tick(x.now)
 		if len(c.Outs()) != 0 {
-			t.Errorf("kind %d: answered", it.Kind)
+			t.Errorf("kind %d: answered", msg.Kind)
 		}
 	}
 	// A leaf whose prefix is a full hash is valid.
-	c.Step(x.now, from, []wire.Item{
-		{Kind: wire.ItemKeys, Compare: &wire.Compare{Leaves: []wire.Leaf{{Depth: maxDepth, Slot: 97, Prefix: 5}}}},
+	c.Step(x.now, from, []wire.Message{
+		{Kind: wire.MsgKeys, Compare: &wire.Compare{Leaves: []wire.Leaf{{Depth: maxDepth, Slot: 97, Prefix: 5}}}},
 	})
 	c.Tick(x.now)
-	if len(c.Outs()) != 1 || len(c.Outs()[0].Item.Compare.Digests) != 0 {
+	if len(c.Outs()) != 1 || len(c.Outs()[0].Msg.Compare.Digests) != 0 {
 		t.Error("not answered")
 	}
 }

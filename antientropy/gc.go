@@ -475,10 +475,10 @@ func (m *Collector) hurry(now int64, p ring.Partition) {
 }
 
 // Up, Down, Step and Outs exist to satisfy the state machine interface. The Collector exchanges no messages.
-func (m *Collector) Up(int64, ring.NodeID)                {}
-func (m *Collector) Down(int64, ring.NodeID)              {}
-func (m *Collector) Step(int64, ring.NodeID, []wire.Item) {}
-func (m *Collector) Outs() []Out                          { return nil }
+func (m *Collector) Up(int64, ring.NodeID)                   {}
+func (m *Collector) Down(int64, ring.NodeID)                 {}
+func (m *Collector) Step(int64, ring.NodeID, []wire.Message) {}
+func (m *Collector) Outs() []Out                             { return nil }
 
 // Reset empties Ended.
 func (m *Collector) Reset() {

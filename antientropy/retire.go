@@ -255,8 +255,8 @@ func (m *Retirer) startSurvey(now int64, p ring.Partition, actors []causal.Actor
 	}
 	for _, x := range slices.Clone(m.survey.actors) { // this node's own answers may end the survey
 		for _, id := range members {
-			m.send(id, wire.Item{
-				Kind: wire.ItemActor, ID: x.id, Partition: p, ActorID: x.actor, Digest: m.ring.Epoch,
+			m.send(id, wire.Message{
+				Kind: wire.MsgActor, ID: x.id, Partition: p, ActorID: x.actor, Digest: m.ring.Epoch,
 				Repair: &wire.Repair{Boots: boots},
 			})
 		}
@@ -264,53 +264,53 @@ func (m *Retirer) startSurvey(now int64, p ring.Partition, actors []causal.Actor
 }
 
 // send queues a message, or handles it directly if it is addressed to this node.
-func (m *Retirer) send(to ring.NodeID, it wire.Item) {
+func (m *Retirer) send(to ring.NodeID, msg wire.Message) {
 	if to == m.cfg.Self {
-		m.step(to, &it)
+		m.step(to, &msg)
 		return
 	}
-	m.out = append(m.out, Out{To: to, Item: it})
+	m.out = append(m.out, Out{To: to, Msg: msg})
 }
 
 // Step handles a peer's messages and ignores those meant for other state machines.
-func (m *Retirer) Step(_ int64, from ring.NodeID, items []wire.Item) {
-	for i := range items {
-		m.step(from, &items[i])
+func (m *Retirer) Step(_ int64, from ring.NodeID, msgs []wire.Message) {
+	for i := range msgs {
+		m.step(from, &msgs[i])
 	}
 }
 
-func (m *Retirer) step(from ring.NodeID, it *wire.Item) {
-	switch it.Kind {
-	case wire.ItemActor:
-		m.onActor(from, it)
-	case wire.ItemActorKnown:
-		m.onKnown(from, it)
-	case wire.ItemRetireActor:
-		m.onRetire(it)
+func (m *Retirer) step(from ring.NodeID, msg *wire.Message) {
+	switch msg.Kind {
+	case wire.MsgActor:
+		m.onActor(from, msg)
+	case wire.MsgActorKnown:
+		m.onKnown(from, msg)
+	case wire.MsgRetireActor:
+		m.onRetire(msg)
 	}
 }
 
 // onKnown handles a survey answer. The last answer retires the actor.
-func (m *Retirer) onKnown(from ring.NodeID, it *wire.Item) {
+func (m *Retirer) onKnown(from ring.NodeID, msg *wire.Message) {
 	x := m.survey
-	if x == nil || x.partition != it.Partition {
+	if x == nil || x.partition != msg.Partition {
 		return
 	}
-	i := slices.IndexFunc(x.actors, func(a surveyedActor) bool { return a.id == it.ID && a.actor == it.ActorID })
+	i := slices.IndexFunc(x.actors, func(a surveyedActor) bool { return a.id == msg.ID && a.actor == msg.ActorID })
 	if i < 0 || !slices.Contains(x.actors[i].left, from) {
 		return
 	}
 	a := &x.actors[i]
 	over := true
 	switch {
-	case it.Has(wire.FlagRefused):
+	case msg.Has(wire.FlagRefused):
 		m.Stats.Refused++
-	case it.Has(wire.FlagShared):
+	case msg.Has(wire.FlagShared):
 		m.Stats.Held++
 	default:
 		a.left = slices.DeleteFunc(a.left, func(id ring.NodeID) bool { return id == from })
-		a.dots.Union(it.Clock)
-		a.high = max(a.high, it.Digest, it.Clock.Max(it.ActorID))
+		a.dots.Union(msg.Clock)
+		a.high = max(a.high, msg.Digest, msg.Clock.Max(msg.ActorID))
 		if over = len(a.left) == 0; over {
 			m.Stats.Ended++
 			m.retire(x.partition, a)
@@ -326,23 +326,23 @@ func (m *Retirer) onKnown(from ring.NodeID, it *wire.Item) {
 func (m *Retirer) retire(p ring.Partition, a *surveyedActor) {
 	for _, o := range m.ring.OwnersOf(p) {
 		dots := a.dots.Clone()
-		m.send(o, wire.Item{Kind: wire.ItemRetireActor, Partition: p, ActorID: a.actor, Digest: a.high, Clock: &dots})
+		m.send(o, wire.Message{Kind: wire.MsgRetireActor, Partition: p, ActorID: a.actor, Digest: a.high, Clock: &dots})
 	}
 }
 
 // onRetire voids the dots that exist nowhere, provided that this replica holds all that do exist. Otherwise it never
 // had some of them, or lost them after answering; a later survey retries once it has synced them.
-func (m *Retirer) onRetire(it *wire.Item) {
-	rep := m.replicaOf(it.Partition)
-	if rep == nil || m.store.Full() || rep.Partial() || rep.ActorID == it.ActorID || !rep.Clock.Covers(it.Clock) {
+func (m *Retirer) onRetire(msg *wire.Message) {
+	rep := m.replicaOf(msg.Partition)
+	if rep == nil || m.store.Full() || rep.Partial() || rep.ActorID == msg.ActorID || !rep.Clock.Covers(msg.Clock) {
 		return
 	}
-	m.peers.noteRetired(it.Partition, it.ActorID)
-	if rep.Clock.Base(it.ActorID) >= it.Digest {
+	m.peers.noteRetired(msg.Partition, msg.ActorID)
+	if rep.Clock.Base(msg.ActorID) >= msg.Digest {
 		return
 	}
-	retired := causal.Upto(it.ActorID, it.Digest)
-	m.store.AdoptClock(it.Partition, &retired)
+	retired := causal.Upto(msg.ActorID, msg.Digest)
+	m.store.AdoptClock(msg.Partition, &retired)
 	m.Stats.Closed++
 }
 

@@ -18,28 +18,28 @@ type scanJob struct {
 }
 
 // onActor handles a survey request by queueing a scan for the actor.
-func (m *Retirer) onActor(from ring.NodeID, it *wire.Item) {
-	if m.ring == nil || int(it.Partition) >= m.ring.Q {
+func (m *Retirer) onActor(from ring.NodeID, msg *wire.Message) {
+	if m.ring == nil || int(msg.Partition) >= m.ring.Q {
 		return
 	}
-	answer := wire.Item{Kind: wire.ItemActorKnown, ID: it.ID, Partition: it.Partition, ActorID: it.ActorID}
-	rep := m.replicaOf(it.Partition)
-	if rep != nil && (rep.ActorID == it.ActorID || rep.Partial()) || m.ring.Epoch != it.Digest ||
-		!m.sameBoots(it.Repair.Boots) {
+	answer := wire.Message{Kind: wire.MsgActorKnown, ID: msg.ID, Partition: msg.Partition, ActorID: msg.ActorID}
+	rep := m.replicaOf(msg.Partition)
+	if rep != nil && (rep.ActorID == msg.ActorID || rep.Partial()) || m.ring.Epoch != msg.Digest ||
+		!m.sameBoots(msg.Repair.Boots) {
 		answer.Flags = wire.FlagRefused
 		m.send(from, answer)
 		return
 	}
-	if !slices.ContainsFunc(it.Repair.Boots, func(b wire.Boot) bool { return b.Incarnation == it.ActorID }) {
-		m.fenced = append(m.fenced, it.ActorID)
+	if !slices.ContainsFunc(msg.Repair.Boots, func(b wire.Boot) bool { return b.Incarnation == msg.ActorID }) {
+		m.fenced = append(m.fenced, msg.ActorID)
 	} // otherwise the actor's process is still running and only took a new actor ID, so none of its dots are lost
-	if m.hintsHeld != nil && m.hintsHeld(it.Partition) {
+	if m.hintsHeld != nil && m.hintsHeld(msg.Partition) {
 		answer.Flags, answer.Clock = wire.FlagShared, &causal.Clock{}
 		m.send(from, answer)
 		return
 	}
-	j := m.jobOf(from, it.Partition)
-	j.ids, j.high = append(j.ids, it.ID), append(j.high, causal.Dot{Actor: it.ActorID})
+	j := m.jobOf(from, msg.Partition)
+	j.ids, j.high = append(j.ids, msg.ID), append(j.high, causal.Dot{Actor: msg.ActorID})
 }
 
 // jobOf returns the scan that a peer's request joins: one for the same partition that has not started. A peer runs one
@@ -107,8 +107,8 @@ func (m *Retirer) answer(j *scanJob, rep *causal.Replica) {
 		j.see(rep.Watermark)
 	}
 	for i, h := range j.high {
-		answer := wire.Item{
-			Kind: wire.ItemActorKnown, ID: j.ids[i], Partition: j.partition, ActorID: h.Actor, Clock: &causal.Clock{},
+		answer := wire.Message{
+			Kind: wire.MsgActorKnown, ID: j.ids[i], Partition: j.partition, ActorID: h.Actor, Clock: &causal.Clock{},
 		}
 		if rep != nil {
 			dots := rep.Clock.Only(h.Actor)

@@ -17,7 +17,7 @@ type closing struct {
 	retirers []*Retirer
 	stores   []*kept
 	hints    map[ring.NodeID]bool
-	alter    func(from, to int, it *wire.Item) (lost bool)
+	alter    func(from, to int, msg *wire.Message) (lost bool)
 	fenced   [][]causal.Actor
 }
 
@@ -87,8 +87,8 @@ func (x *closing) pass(ms int64) {
 			c.Reset()
 			for _, o := range out {
 				to := slices.Index(x.ids, o.To)
-				if x.alter == nil || !x.alter(i, to, &o.Item) {
-					x.retirers[to].Step(x.now, x.ids[i], []wire.Item{o.Item})
+				if x.alter == nil || !x.alter(i, to, &o.Msg) {
+					x.retirers[to].Step(x.now, x.ids[i], []wire.Message{o.Msg})
 					x.fenced[to] = append(x.fenced[to], x.retirers[to].Fenced()...)
 					x.retirers[to].fenced = nil
 				}
@@ -192,7 +192,7 @@ func TestEveryMemberMustAnswer(t *testing.T) {
 			return func() { x.connect(0, 2); x.connect(1, 2) }
 		},
 		"silent": func(x *closing) func() {
-			x.alter = func(from, _ int, it *wire.Item) bool { return from == 2 && it.Kind == wire.ItemActorKnown }
+			x.alter = func(from, _ int, msg *wire.Message) bool { return from == 2 && msg.Kind == wire.MsgActorKnown }
 			return func() { x.alter = nil }
 		},
 		"hint": func(x *closing) func() {
@@ -245,17 +245,17 @@ func TestAConnectionToAnEarlierBootPreventsRetirement(t *testing.T) {
 func TestASurveyEndsWithAConnection(t *testing.T) {
 	x := newClosing(t, 3)
 	x.hold(0, 4)
-	x.alter = func(from, _ int, it *wire.Item) bool { return from == 2 }
+	x.alter = func(from, _ int, msg *wire.Message) bool { return from == 2 }
 	x.pass(150)
 	if x.retirers[0].survey == nil || len(x.retirers[0].survey.actors[0].left) != 1 {
 		t.Fatal("nothing is asked")
 	}
-	late := wire.Item{
-		Kind: wire.ItemActorKnown, ID: x.retirers[0].survey.actors[0].id, ActorID: over, Clock: &causal.Clock{},
+	late := wire.Message{
+		Kind: wire.MsgActorKnown, ID: x.retirers[0].survey.actors[0].id, ActorID: over, Clock: &causal.Clock{},
 	}
 	x.retirers[0].Down(x.now, x.ids[2])
 	x.connect(0, 2)
-	x.retirers[0].Step(x.now, x.ids[2], []wire.Item{late})
+	x.retirers[0].Step(x.now, x.ids[2], []wire.Message{late})
 	x.bases(0)
 }
 
@@ -280,19 +280,19 @@ func TestInvalidRetirementMessages(t *testing.T) {
 	x := newClosing(t, 2)
 	dots := causal.Upto(over, 4)
 	x.hold(0, 1, 2, 3, 4, 7)
-	for _, it := range []wire.Item{
+	for _, msg := range []wire.Message{
 		// below the known dots
-		{Kind: wire.ItemRetireActor, ActorID: over, Digest: 3, Clock: &dots},
+		{Kind: wire.MsgRetireActor, ActorID: over, Digest: 3, Clock: &dots},
 		// the current actor
-		{Kind: wire.ItemRetireActor, ActorID: x.stores[0].actor, Digest: 9, Clock: &causal.Clock{}},
+		{Kind: wire.MsgRetireActor, ActorID: x.stores[0].actor, Digest: 9, Clock: &causal.Clock{}},
 		// an unknown partition
-		{Kind: wire.ItemRetireActor, Partition: 9, ActorID: over, Digest: 9, Clock: &causal.Clock{}},
+		{Kind: wire.MsgRetireActor, Partition: 9, ActorID: over, Digest: 9, Clock: &causal.Clock{}},
 		// not asked
-		{Kind: wire.ItemActorKnown, ID: 1, ActorID: over, Clock: &causal.Clock{}},
+		{Kind: wire.MsgActorKnown, ID: 1, ActorID: over, Clock: &causal.Clock{}},
 		// an unknown partition
-		{Kind: wire.ItemActor, Partition: 9, ActorID: over, Digest: 2, Repair: &wire.Repair{}},
+		{Kind: wire.MsgActor, Partition: 9, ActorID: over, Digest: 2, Repair: &wire.Repair{}},
 	} {
-		x.retirers[0].Step(x.now, x.ids[1], []wire.Item{it})
+		x.retirers[0].Step(x.now, x.ids[1], []wire.Message{msg})
 	}
 	x.bases(4)
 	if c := &x.stores[0].replica.Clock; c.Contains(causal.Dot{Actor: x.stores[0].actor, Seq: 1}) ||

@@ -421,21 +421,21 @@ func (m *Syncer) ask(now int64, e *peerSync) {
 	if rep.Learner != causal.NoLearner {
 		flags |= wire.FlagLearner
 	}
-	m.out = append(m.out, Out{To: e.peer, Item: wire.Item{
-		Kind: wire.ItemSync, Flags: flags, ID: e.id, Partition: e.partition, ActorID: rep.ActorID, Clock: &e.asked,
+	m.out = append(m.out, Out{To: e.peer, Msg: wire.Message{
+		Kind: wire.MsgSync, Flags: flags, ID: e.id, Partition: e.partition, ActorID: rep.ActorID, Clock: &e.asked,
 		Repair: m.durable(e.partition), Rows: e.taken.rows(),
 	}})
 }
 
 // onComing handles the announcement of a large answer by postponing the retry. Otherwise every retry would trigger
 // another copy of the answer.
-func (m *Syncer) onComing(now int64, from ring.NodeID, it *wire.Item) {
-	kind, bytes := it.Announced()
-	if kind != wire.ItemSynced {
+func (m *Syncer) onComing(now int64, from ring.NodeID, msg *wire.Message) {
+	kind, bytes := msg.Announced()
+	if kind != wire.MsgSynced {
 		return
 	}
 	m.each(from, func(e *peerSync) {
-		if e.id == it.ID {
+		if e.id == msg.ID {
 			e.due = max(e.due, now+m.cfg.Retry+m.cfg.Travel.Time(bytes))
 		}
 	})
@@ -460,23 +460,23 @@ func (m *Syncer) Reset() {
 }
 
 // Step handles a peer's messages and ignores those meant for other state machines.
-func (m *Syncer) Step(now int64, from ring.NodeID, items []wire.Item) {
-	for i := range items {
-		if it := &items[i]; (it.Kind == wire.ItemSync || it.Kind == wire.ItemSynced) && it.Repair != nil {
-			m.peers.Heard(it.Partition, from, it.ActorID, it.Repair.Durable, it.Has(wire.FlagLearner))
+func (m *Syncer) Step(now int64, from ring.NodeID, msgs []wire.Message) {
+	for i := range msgs {
+		if msg := &msgs[i]; (msg.Kind == wire.MsgSync || msg.Kind == wire.MsgSynced) && msg.Repair != nil {
+			m.peers.Heard(msg.Partition, from, msg.ActorID, msg.Repair.Durable, msg.Has(wire.FlagLearner))
 		}
-		switch items[i].Kind {
-		case wire.ItemSync:
-			m.onSync(from, &items[i])
-		case wire.ItemSynced:
-			m.onSynced(now, from, &items[i])
-			if p := int(items[i].Partition); p < len(m.syncs) {
+		switch msgs[i].Kind {
+		case wire.MsgSync:
+			m.onSync(from, &msgs[i])
+		case wire.MsgSynced:
+			m.onSynced(now, from, &msgs[i])
+			if p := int(msgs[i].Partition); p < len(m.syncs) {
 				m.Eager = m.Eager || slices.ContainsFunc(m.syncs[p], func(e peerSync) bool { return e.due <= now })
 			}
-		case wire.ItemComing:
-			m.onComing(now, from, &items[i])
-		case wire.ItemRetired:
-			m.onRetired(now, from, &items[i])
+		case wire.MsgLargeAnswer:
+			m.onComing(now, from, &msgs[i])
+		case wire.MsgRetired:
+			m.onRetired(now, from, &msgs[i])
 		}
 	}
 	m.promote(now)

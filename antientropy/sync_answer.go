@@ -22,13 +22,13 @@ type sent struct {
 }
 
 // buildAnswer adds log entries and rows to answer, and reports whether it is complete.
-func (m *Syncer) buildAnswer(it, answer *wire.Item) bool {
+func (m *Syncer) buildAnswer(msg, answer *wire.Message) bool {
 	complete, names, rows := true, 0, 0 // names and rows count bytes
 	seen := map[string]*sent{}          // by key
-	for i := range it.Rows {
-		seen[string(it.Rows[i].Key)] = &sent{taken: it.Rows[i].Row.Vector}
+	for i := range msg.Rows {
+		seen[string(msg.Rows[i].Key)] = &sent{taken: msg.Rows[i].Row.Vector}
 	}
-	err := m.store.Log(it.Partition, it.Clock, func(e wire.LogEntry) bool {
+	err := m.store.Log(msg.Partition, msg.Clock, func(e wire.LogEntry) bool {
 		x := seen[string(e.Key)]
 		bytes := names + rows
 		if x != nil && x.has(e.Dot) { // the entry adds only its key
@@ -43,7 +43,7 @@ func (m *Syncer) buildAnswer(it, answer *wire.Item) bool {
 				x = new(sent)
 				seen[string(e.Key)] = x
 			}
-			if row, some := x.more(m.store, it, &e); some {
+			if row, some := x.more(m.store, msg, &e); some {
 				answer.Rows = append(answer.Rows, wire.KeyRow{Slot: e.Slot, Key: e.Key, Row: row})
 				rows += row.Size()
 			}
@@ -67,7 +67,7 @@ func (m *Syncer) buildAnswer(it, answer *wire.Item) bool {
 func (x *sent) has(d causal.Dot) bool { return x.row || x.covered.Covers(d) || x.taken.Covers(d) }
 
 // more returns the row or delta that the answer needs for another log entry of the key, if any.
-func (x *sent) more(store Store, request *wire.Item, e *wire.LogEntry) (_ causal.Row, some bool) {
+func (x *sent) more(store Store, request *wire.Message, e *wire.LogEntry) (_ causal.Row, some bool) {
 	switch {
 	case x.unreadable || x.has(e.Dot):
 		return causal.Row{}, false

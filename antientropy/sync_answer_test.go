@@ -10,8 +10,8 @@ import (
 
 // bytesPulled lets the second of two owners catch up, and is how many bytes of rows it is sent for that.
 func (x *owners) bytesPulled(t *testing.T) (bytes int) {
-	x.heard = func(it *wire.Item) {
-		for _, r := range it.Rows {
+	x.heard = func(msg *wire.Message) {
+		for _, r := range msg.Rows {
 			bytes += r.Row.Size()
 		}
 	}

@@ -21,14 +21,14 @@ const maxLags = 64 // the next sync finds any excess again
 
 // refuse answers the request of a replica that is behind this one. A partial replica stays silent: it cannot judge, and
 // after a long network partition the two sides, each behind the other, need not both run a full sync at once.
-func (m *Syncer) refuse(from ring.NodeID, it *wire.Item, rep *causal.Replica) {
+func (m *Syncer) refuse(from ring.NodeID, msg *wire.Message, rep *causal.Replica) {
 	if rep.Partial() {
 		return
 	}
-	m.out = append(m.out, Out{To: from, Item: wire.Item{
-		Kind: wire.ItemSynced, Flags: wire.FlagRefused, ID: it.ID, Partition: it.Partition, ActorID: rep.ActorID,
+	m.out = append(m.out, Out{To: from, Msg: wire.Message{
+		Kind: wire.MsgSynced, Flags: wire.FlagRefused, ID: msg.ID, Partition: msg.Partition, ActorID: rep.ActorID,
 		Watermark: rep.Watermark,
-		Repair:    m.durable(it.Partition),
+		Repair:    m.durable(msg.Partition),
 	}})
 }
 

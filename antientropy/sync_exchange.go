@@ -7,16 +7,16 @@ import (
 )
 
 // onSync answers a request with what the requester lacks.
-func (m *Syncer) onSync(from ring.NodeID, it *wire.Item) {
-	if m.ring == nil || int(it.Partition) >= m.ring.Q {
+func (m *Syncer) onSync(from ring.NodeID, msg *wire.Message) {
+	if m.ring == nil || int(msg.Partition) >= m.ring.Q {
 		return
 	}
-	rep := m.store.Replica(it.Partition)
+	rep := m.store.Replica(msg.Partition)
 	if rep == nil {
-		if !m.ring.Concerns(it.Partition, m.cfg.Self) { // tell the requester not to wait for this node
+		if !m.ring.Concerns(msg.Partition, m.cfg.Self) { // tell the requester not to wait for this node
 			m.out = append(m.out, Out{
-				To: from, Item: wire.Item{
-					Kind: wire.ItemSynced, Flags: wire.FlagNothing, ID: it.ID, Partition: it.Partition,
+				To: from, Msg: wire.Message{
+					Kind: wire.MsgSynced, Flags: wire.FlagNothing, ID: msg.ID, Partition: msg.Partition,
 					Repair: &wire.Repair{},
 				},
 			})
@@ -24,68 +24,68 @@ func (m *Syncer) onSync(from ring.NodeID, it *wire.Item) {
 		return
 	}
 	m.Stats.Answers++
-	if !it.Clock.CoversVector(rep.Watermark) {
-		m.refuse(from, it, rep)
+	if !msg.Clock.CoversVector(rep.Watermark) {
+		m.refuse(from, msg, rep)
 		return
 	}
 	clock := rep.Clock.Clone() // before the first row is read
-	answer := wire.Item{
-		Kind: wire.ItemSynced, ID: it.ID, Partition: it.Partition, ActorID: rep.ActorID,
-		Repair: m.durable(it.Partition),
+	answer := wire.Message{
+		Kind: wire.MsgSynced, ID: msg.ID, Partition: msg.Partition, ActorID: rep.ActorID,
+		Repair: m.durable(msg.Partition),
 	}
-	complete := m.buildAnswer(it, &answer)
+	complete := m.buildAnswer(msg, &answer)
 	if complete {
 		answer.Flags, answer.Clock, answer.Watermark = wire.FlagComplete, &clock, rep.Watermark
 	}
-	if m.InSync(it.Partition) {
+	if m.InSync(msg.Partition) {
 		answer.Flags |= wire.FlagInSync
 	}
-	if rep.Learner != causal.NoLearner && m.ring.Position(it.Partition, m.cfg.Self) >= 0 {
+	if rep.Learner != causal.NoLearner && m.ring.Position(msg.Partition, m.cfg.Self) >= 0 {
 		answer.Flags |= wire.FlagLearner
 	}
-	m.out = append(m.out, Out{To: from, Item: answer})
+	m.out = append(m.out, Out{To: from, Msg: answer})
 }
 
 // onSynced handles the answer to the request that is open under the current actor ID, and drops any other.
-func (m *Syncer) onSynced(now int64, from ring.NodeID, it *wire.Item) {
-	e := m.open(from, it)
+func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
+	e := m.open(from, msg)
 	if e == nil {
 		return
 	}
 	m.close(e)
-	rep := m.store.Replica(it.Partition)
+	rep := m.store.Replica(msg.Partition)
 	if rep == nil || rep.ActorID != e.actor || rep.Partial() {
 		e.due = now
 		return
 	}
-	if it.Has(wire.FlagNothing) {
+	if msg.Has(wire.FlagNothing) {
 		e.drained, e.noReplica, e.due = true, true, now+m.cfg.Every
-		m.updateInSync(it.Partition)
-		m.checkReady(it.Partition)
+		m.updateInSync(msg.Partition)
+		m.checkReady(msg.Partition)
 		return
 	}
-	if it.Has(wire.FlagRefused) {
-		if e.retired && (rep.Learner == causal.NoLearner || m.ring.PriorOf(it.Partition, m.cfg.Self) != e.peer) {
+	if msg.Has(wire.FlagRefused) {
+		if e.retired && (rep.Learner == causal.NoLearner || m.ring.PriorOf(msg.Partition, m.cfg.Self) != e.peer) {
 			// An owner never takes a full sync from a retired replica, which pushes its rows instead: see
 			// handoff.Leaver.
 			e.due = now + m.cfg.Every
 			return
 		}
-		m.fallBehind(now, e, rep, it.Watermark)
+		m.fallBehind(now, e, rep, msg.Watermark)
 		return
 	}
-	if m.store.Full() && brings(rep, it) {
+	if m.store.Full() && brings(rep, msg) {
 		e.due = now + m.cfg.Every<<maxIdleShift
 		return
 	}
-	left, missing := m.apply(rep, it)
+	left, missing := m.apply(rep, msg)
 	all := len(left) == 0
-	if it.Has(wire.FlagComplete) && all {
+	if msg.Has(wire.FlagComplete) && all {
 		e.taken = nil
 	} else {
-		e.taken.note(it.Rows, left, m.cfg.LargeRow)
+		e.taken.note(msg.Rows, left, m.cfg.LargeRow)
 	}
-	if e.idle = min(e.idle+1, maxIdleShift); len(it.Entries) > 0 || !it.Has(wire.FlagComplete) {
+	if e.idle = min(e.idle+1, maxIdleShift); len(msg.Entries) > 0 || !msg.Has(wire.FlagComplete) {
 		e.idle = 0
 	}
 	e.due = now + m.cfg.Every<<e.idle
@@ -95,53 +95,53 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, it *wire.Item) {
 	}
 	// Learners take no part in comparisons, so a corrupt row is repaired by another full sync.
 	if !all && rep.Learner != causal.NoLearner && len(m.lags) < maxLags {
-		m.lags = append(m.lags, Lag{it.Partition, from})
+		m.lags = append(m.lags, Lag{msg.Partition, from})
 		e.due = now + m.cfg.Retry
 		return
 	}
-	if !it.Has(wire.FlagComplete) {
+	if !msg.Has(wire.FlagComplete) {
 		e.more = true
 	}
-	if !it.Has(wire.FlagComplete) || !all {
-		if all && len(it.Entries) > 0 { // more is to come; otherwise corrupt rows on either side block the sync
+	if !msg.Has(wire.FlagComplete) || !all {
+		if all && len(msg.Entries) > 0 { // more is to come; otherwise corrupt rows on either side block the sync
 			e.due = now
 		}
 		return
 	}
-	if !e.asked.CoversVector(it.Watermark) { // the log was trimmed while the answer was being built
-		m.fallBehind(now, e, rep, it.Watermark)
+	if !e.asked.CoversVector(msg.Watermark) { // the log was trimmed while the answer was being built
+		m.fallBehind(now, e, rep, msg.Watermark)
 		return
 	}
-	if !rep.Clock.Covers(it.Clock) {
-		m.store.AdoptClock(it.Partition, it.Clock)
+	if !rep.Clock.Covers(msg.Clock) {
+		m.store.AdoptClock(msg.Partition, msg.Clock)
 	}
 	e.current, e.drained = true, true
 	e.caughtUp, e.more = !e.more, false
-	if !it.Has(wire.FlagLearner) { // otherwise another node still serves the peer's replica position
+	if !msg.Has(wire.FlagLearner) { // otherwise another node still serves the peer's replica position
 		if e.synced = true; m.tooEarly(e) {
 			e.due = min(e.due, m.booted+m.cfg.Deadline)
-		} else if it.Has(wire.FlagInSync) {
+		} else if msg.Has(wire.FlagInSync) {
 			e.peerInSync = true
 		}
-		if it.Has(wire.FlagInSync) && !e.renewed {
+		if msg.Has(wire.FlagInSync) && !e.renewed {
 			e.complete, e.completeActor = e.sentAt, rep.ActorID
 		}
 	}
-	m.updateInSync(it.Partition)
-	m.checkReady(it.Partition)
+	m.updateInSync(msg.Partition)
+	m.checkReady(msg.Partition)
 }
 
 // brings reports whether applying an answer would write anything.
-func brings(rep *causal.Replica, it *wire.Item) bool {
-	return len(it.Rows)+len(it.Entries) > 0 || it.Clock != nil && !rep.Clock.Covers(it.Clock)
+func brings(rep *causal.Replica, msg *wire.Message) bool {
+	return len(msg.Rows)+len(msg.Entries) > 0 || msg.Clock != nil && !rep.Clock.Covers(msg.Clock)
 }
 
-func (m *Syncer) open(from ring.NodeID, it *wire.Item) *peerSync {
-	if int(it.Partition) >= len(m.syncs) {
+func (m *Syncer) open(from ring.NodeID, msg *wire.Message) *peerSync {
+	if int(msg.Partition) >= len(m.syncs) {
 		return nil
 	}
-	for i := range m.syncs[it.Partition] {
-		if e := &m.syncs[it.Partition][i]; e.peer == from && e.id == it.ID && e.id != 0 {
+	for i := range m.syncs[msg.Partition] {
+		if e := &m.syncs[msg.Partition][i]; e.peer == from && e.id == msg.ID && e.id != 0 {
 			return e
 		}
 	}
@@ -150,10 +150,10 @@ func (m *Syncer) open(from ring.NodeID, it *wire.Item) *peerSync {
 
 // apply merges the rows, then marks the listed dots that no row contained, which were superseded. left holds the keys
 // whose rows could not be merged. missing reports that some of them are deltas whose predecessors are absent.
-func (m *Syncer) apply(rep *causal.Replica, it *wire.Item) (left map[string]bool, missing bool) {
-	p := it.Partition
+func (m *Syncer) apply(rep *causal.Replica, msg *wire.Message) (left map[string]bool, missing bool) {
+	p := msg.Partition
 	left = map[string]bool{} // the dots of these keys must not be marked
-	rows, early := it.Rows, []wire.KeyRow(nil)
+	rows, early := msg.Rows, []wire.KeyRow(nil)
 	for len(rows) > 0 {
 		before := len(rows)
 		for i := range rows {
@@ -185,8 +185,8 @@ func (m *Syncer) apply(rep *causal.Replica, it *wire.Item) (left map[string]bool
 	for i := range rows {
 		left[string(rows[i].Key)], missing = true, true
 	}
-	for i := range it.Entries {
-		e := &it.Entries[i]
+	for i := range msg.Entries {
+		e := &msg.Entries[i]
 		if rep.Clock.Contains(e.Dot) || left[string(e.Key)] {
 			continue
 		}

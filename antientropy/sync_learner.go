@@ -70,9 +70,9 @@ func (m *Syncer) Holds(peer ring.NodeID, p ring.Partition) bool {
 }
 
 // onRetired handles a peer's list of retired replicas, which are synced from like those of owners.
-func (m *Syncer) onRetired(now int64, from ring.NodeID, it *wire.Item) {
+func (m *Syncer) onRetired(now int64, from ring.NodeID, msg *wire.Message) {
 	f := m.retiredAt[from]
-	if f == nil || !f.Take(it) || m.ring == nil {
+	if f == nil || !f.Apply(msg) || m.ring == nil {
 		return
 	}
 	for i := range m.syncs {

@@ -123,10 +123,10 @@ func TestAWatermarkThatRisesDuringASync(t *testing.T) {
 	x.syncers[1].Reset()
 	x.stores[1].replica.Mark([]causal.Dot{d}) // comes by another way, is durable, is trimmed
 	x.stores[0].replica.Watermark = causal.Vector{d}
-	x.syncers[0].Step(x.now, x.ids[1], []wire.Item{question[0].Item})
+	x.syncers[0].Step(x.now, x.ids[1], []wire.Message{question[0].Msg})
 	answer := slices.Clone(x.syncers[0].Outs())
 	x.syncers[0].Reset()
-	x.syncers[1].Step(x.now, x.ids[0], []wire.Item{answer[0].Item})
+	x.syncers[1].Step(x.now, x.ids[0], []wire.Message{answer[0].Msg})
 	if x.syncers[1].Stats.Behind != 1 || x.syncers[1].InSync(0) {
 		t.Fatal("the clock was taken over")
 	}

@@ -106,7 +106,7 @@ type owners struct {
 	ids     []ring.NodeID
 	syncers []*Syncer
 	stores  []*memory
-	heard   func(*wire.Item) // is shown what is delivered; may be nil
+	heard   func(*wire.Message) // is shown what is delivered; may be nil
 }
 
 func newOwners(t *testing.T, n, w int, trusted bool, change func(*Config)) *owners {
@@ -157,9 +157,9 @@ func (x *owners) settle() {
 			p.Reset()
 			for _, o := range out {
 				if quiet = false; x.heard != nil {
-					x.heard(&o.Item)
+					x.heard(&o.Msg)
 				}
-				x.syncers[slices.Index(x.ids, o.To)].Step(x.now, x.ids[i], []wire.Item{o.Item})
+				x.syncers[slices.Index(x.ids, o.To)].Step(x.now, x.ids[i], []wire.Message{o.Msg})
 			}
 		}
 	}
@@ -206,9 +206,9 @@ func TestAnIncompleteAnswerHasNoClock(t *testing.T) {
 	x := newOwners(t, 2, 2, true, func(c *Config) { c.MaxEntries = 1 })
 	x.stores[0].write("k")
 	x.stores[0].write("j")
-	x.syncers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemSync, ID: 5, Clock: new(causal.Clock)}})
-	if it := x.syncers[0].Outs()[0].Item; it.Has(wire.FlagComplete) || it.Clock != nil || len(it.Entries) != 1 {
-		t.Fatalf("%+v", it)
+	x.syncers[0].Step(x.now, x.ids[1], []wire.Message{{Kind: wire.MsgSync, ID: 5, Clock: new(causal.Clock)}})
+	if msg := x.syncers[0].Outs()[0].Msg; msg.Has(wire.FlagComplete) || msg.Clock != nil || len(msg.Entries) != 1 {
+		t.Fatalf("%+v", msg)
 	}
 }
 
@@ -220,21 +220,21 @@ func TestAnAnswerToAnotherRequestIsDropped(t *testing.T) {
 	answer := x.answered(1, 0)
 	x.syncers[1].Up(x.now, x.ids[0])
 	x.syncers[1].Tick(x.now)
-	x.syncers[1].Step(x.now, x.ids[0], []wire.Item{answer})
+	x.syncers[1].Step(x.now, x.ids[0], []wire.Message{answer})
 	if x.stores[1].replica.Clock.Contains(d) || x.syncers[1].Current(0) {
 		t.Fatal("the late answer was taken")
 	}
 }
 
 // answered lets one owner ask another, and gives the answer.
-func (x *owners) answered(from, to int) wire.Item {
+func (x *owners) answered(from, to int) wire.Message {
 	x.syncers[from].Up(x.now, x.ids[to])
 	x.syncers[from].Tick(x.now)
-	it := x.syncers[from].Outs()[0].Item
+	msg := x.syncers[from].Outs()[0].Msg
 	x.syncers[from].Reset()
-	x.syncers[to].Step(x.now, x.ids[from], []wire.Item{it})
+	x.syncers[to].Step(x.now, x.ids[from], []wire.Message{msg})
 	defer x.syncers[to].Reset()
-	return x.syncers[to].Outs()[0].Item
+	return x.syncers[to].Outs()[0].Msg
 }
 
 // An answer that is large or on a slow link is still accepted. Retries repeat the same request, with backoff.
@@ -248,7 +248,7 @@ func TestASlowAnswer(t *testing.T) {
 		again += len(x.syncers[1].Outs())
 		x.syncers[1].Reset()
 	}
-	x.syncers[1].Step(x.now, x.ids[0], []wire.Item{answer, answer})
+	x.syncers[1].Step(x.now, x.ids[0], []wire.Message{answer, answer})
 	if !x.stores[1].replica.Clock.Contains(d) || !x.syncers[1].Current(0) || x.syncers[1].asked != 0 {
 		t.Fatal("the answer was dropped")
 	}
@@ -289,10 +289,10 @@ func TestABrokenLogGivesNoClock(t *testing.T) {
 	x := newOwners(t, 2, 2, false, nil)
 	d := x.stores[0].write("k")
 	x.stores[0].broken = true
-	x.syncers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemSync, ID: 5, Clock: new(causal.Clock)}})
-	it := x.syncers[0].Outs()[0].Item
-	if it.Has(wire.FlagComplete) || it.Clock != nil || len(it.Entries) != 1 || it.Entries[0].Dot != d {
-		t.Fatalf("%+v", it)
+	x.syncers[0].Step(x.now, x.ids[1], []wire.Message{{Kind: wire.MsgSync, ID: 5, Clock: new(causal.Clock)}})
+	msg := x.syncers[0].Outs()[0].Msg
+	if msg.Has(wire.FlagComplete) || msg.Clock != nil || len(msg.Entries) != 1 || msg.Entries[0].Dot != d {
+		t.Fatalf("%+v", msg)
 	}
 }
 
@@ -375,8 +375,8 @@ func TestEveryOwnerHasItsTurn(t *testing.T) {
 		for _, o := range out {
 			asked[o.To]++
 			peer := x.syncers[slices.Index(x.ids, o.To)]
-			peer.Step(x.now, x.ids[0], []wire.Item{o.Item})
-			p.Step(x.now, o.To, []wire.Item{peer.Outs()[0].Item})
+			peer.Step(x.now, x.ids[0], []wire.Message{o.Msg})
+			p.Step(x.now, o.To, []wire.Message{peer.Outs()[0].Msg})
 			peer.Reset()
 		}
 	}

@@ -30,7 +30,7 @@ const (
 // handler reacts to the events of a phase. It updates that phase's state and sends messages, but it neither changes
 // the phase nor ends the operation: it returns the step for Machine.advance to take.
 type handler interface {
-	onReply(p *operation, from ring.NodeID, it *wire.Item) step
+	onReply(p *operation, from ring.NodeID, it *wire.Message) step
 	onDown(p *operation, peer ring.NodeID) step
 	progress(p *operation) step // re-examines the operation, and asks more nodes if it needs them
 	hedge(p *operation)         // asks one more node, because a reply is late
@@ -204,6 +204,6 @@ func (m *Machine) deliver(o origin, r wire.Result) {
 	case o.from == 0:
 		m.out.Done = append(m.out.Done, Done{Token: o.token, Index: o.index, Result: r})
 	default:
-		m.out.answer(o.from, wire.ItemResult, o.reply, &r)
+		m.out.answer(o.from, wire.MsgResult, o.reply, &r)
 	}
 }

@@ -24,17 +24,17 @@ func BenchmarkStep(b *testing.B) {
 						Code: types.Named(code), Key: fmt.Appendf(nil, "key:%d", i), Args: [][]byte{make([]byte, 128)},
 					}
 				}
-				var answers []wire.Item
+				var answers []wire.Message
 				b.ReportAllocs()
 				for b.Loop() {
 					m.Exec(x.now, 1, ops)
 					answers = answers[:0]
 					for _, it := range m.Effects().Peers[0].Items {
-						if it.Kind == wire.ItemWrite && it.ID != 0 {
-							answers = append(answers, wire.Item{Kind: wire.ItemAck, ID: it.ID})
-						} else if it.Kind == wire.ItemRead {
-							answers = append(answers, wire.Item{
-								Kind: wire.ItemRow, ID: it.ID, Flags: wire.FlagSame | wire.FlagInSync,
+						if it.Kind == wire.MsgWrite && it.ID != 0 {
+							answers = append(answers, wire.Message{Kind: wire.MsgAck, ID: it.ID})
+						} else if it.Kind == wire.MsgRead {
+							answers = append(answers, wire.Message{
+								Kind: wire.MsgRow, ID: it.ID, Flags: wire.FlagSame | wire.FlagInSync,
 							})
 						}
 					}

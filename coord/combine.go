@@ -74,7 +74,8 @@ func combines(op *wire.Op) (code types.Code, chained int, ok bool) {
 	}
 	code, chained = types.Repeated(op.Code, op.Args)
 	cmd := code.Command()
-	return code, chained, cmd != nil && cmd.Flags&types.Combines != 0 && op.By == 0 && op.Size() <= maxCombinedBytes
+	return code, chained, cmd != nil && cmd.Flags&types.Combines != 0 && op.ClientID == 0 &&
+		op.Size() <= maxCombinedBytes
 }
 
 // Add takes a client's batch instead of Machine.Exec, if it is one small operation or has one that can be combined, and

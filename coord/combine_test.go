@@ -149,7 +149,7 @@ func TestAllClientsOfACombinedWriteHearThatItWasRefused(t *testing.T) {
 func TestWhatIsNotCombined(t *testing.T) {
 	var c Combiner
 	tracked := op("rpush", "v")
-	tracked.By = 7
+	tracked.ClientID = 7
 	large := op("rpush", strings.Repeat("v", maxCombinedBytes))
 	if c.Add(1, []wire.Op{op("get"), plainSet("v"), op("hsetnx", "f", "v"), tracked, large, {Code: wire.OpFlush}}) {
 		t.Error("a batch was taken of which nothing may be combined")

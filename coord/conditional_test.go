@@ -102,13 +102,13 @@ func TestTheRowThatWasEvaluatedIsVotedOn(t *testing.T) {
 	x2.down(a)
 	x2.expect(x2.do(b, claim("two")), wire.OK)
 	lock := x2.stores[b].rows["k"]
-	m.Step(x.now, x.ids[c], []wire.Item{{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newActor(b), Row: lock}})
+	m.Step(x.now, x.ids[c], []wire.Message{{Kind: wire.MsgWrite, Key: []byte("k"), ActorID: newActor(b), Row: lock}})
 	m.Reset()
 	m.Down(x.now, x.ids[b]) // so that c is asked
 	m.Tick(x.now)
 	for _, o := range m.Effects().Peers {
 		for _, it := range o.Items {
-			if it.Kind == wire.ItemWrite && len(it.Row.Versions) > 0 && it.Row.Vector.CoversAll(lock.Vector) {
+			if it.Kind == wire.MsgWrite && len(it.Row.Versions) > 0 && it.Row.Vector.CoversAll(lock.Vector) {
 				t.Fatalf("the vote is on %+v, the claim had seen %+v", it.Row, sent[0].Row)
 			}
 		}

@@ -225,10 +225,10 @@ func TestLateFullStateIsScannedOnce(t *testing.T) {
 	x.expect(x.do(a, o), wire.OK)
 	row := x.stores[a].rows["k"].Flat()
 	x.expect(x.do(a, op("sadd", "meanwhile")), wire.OK)
-	late := wire.Item{
-		Kind: wire.ItemWrite, Partition: o.Partition, Slot: o.Slot, Key: o.Key, ActorID: row.Vector[0].Actor, Row: row,
+	late := wire.Message{
+		Kind: wire.MsgWrite, Partition: o.Partition, Slot: o.Slot, Key: o.Key, ActorID: row.Vector[0].Actor, Row: row,
 	}
-	x.machines[b].Step(x.now, x.machines[a].cfg.Self, []wire.Item{late})
+	x.machines[b].Step(x.now, x.machines[a].cfg.Self, []wire.Message{late})
 	x.same()
 }
 
@@ -237,9 +237,9 @@ func TestLateFullStateIsScannedOnce(t *testing.T) {
 func TestQueuedRequestsShareOneFlattenedRow(t *testing.T) {
 	x := filled(t, "rpush")
 	m, s := x.machines[b], x.stores[b]
-	questions := make([]wire.Item, 20)
+	questions := make([]wire.Message, 20)
 	for i := range questions {
-		questions[i] = wire.Item{Kind: wire.ItemRead, ID: uint64(i + 1), Key: []byte("k")}
+		questions[i] = wire.Message{Kind: wire.MsgRead, ID: uint64(i + 1), Key: []byte("k")}
 	}
 	s.rows["k"] = s.rows["k"].Grown(1)
 	m.Step(x.now, x.ids[a], questions)

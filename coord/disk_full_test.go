@@ -185,14 +185,14 @@ func TestAReaderWithoutSpaceRemembersFlushes(t *testing.T) {
 	dropped.Add(first)
 	dropped.Add(second)
 	p := &findings{}
-	if row := p.withoutFlushed(holding(first), &wire.Item{}); len(row.Versions) != 1 {
+	if row := p.withoutFlushed(holding(first), &wire.Message{}); len(row.Versions) != 1 {
 		t.Error("nothing was flushed yet")
 	}
 	if row := p.withoutFlushed(holding(first),
-		&wire.Item{Flags: wire.FlagFlushed, Clock: &dropped}); len(row.Versions) != 0 {
+		&wire.Message{Flags: wire.FlagFlushed, Clock: &dropped}); len(row.Versions) != 0 {
 		t.Error("a flushed value is shown")
 	}
-	if row := p.withoutFlushed(holding(second), &wire.Item{}); len(row.Versions) != 0 {
+	if row := p.withoutFlushed(holding(second), &wire.Message{}); len(row.Versions) != 0 {
 		t.Error("a flushed value is shown since another owner has not heard of the flush")
 	}
 }
@@ -200,14 +200,14 @@ func TestAReaderWithoutSpaceRemembersFlushes(t *testing.T) {
 // A reader with a full disk stores nothing, so an actor can be retired without what it has merged. Its write-back must
 // not remove the acknowledged value that the void one had replaced.
 func TestAWriteBackOfAVoidValueIsRefused(t *testing.T) {
-	for _, kind := range []wire.Kind{wire.ItemWrite, wire.ItemWriteAll} {
+	for _, kind := range []wire.Kind{wire.MsgWrite, wire.MsgWriteAll} {
 		x := newCluster(t)
 		x.expect(x.do(a, plainSet("kept")), wire.OK)
 		x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 		x.begin(a, plainSet("void"))
 		key, heard := []byte("k"), x.stores[a].rows["k"]
 		x.stores[b].Replica(0).Clock.Add(heard.Versions[0].Dot) // as retiring an actor does
-		x.machines[b].Step(x.now, x.ids[c], lasting([]wire.Item{{
+		x.machines[b].Step(x.now, x.ids[c], lasting([]wire.Message{{
 			Kind: kind, ID: 1, Flags: wire.FlagPart, ActorID: newActor(c),
 			Key: key, Row: heard, Rows: []wire.KeyRow{{Key: key, Row: heard}},
 		}}))
@@ -225,10 +225,10 @@ func TestAnOwnerThatHasSpaceAgainIsAskedAgain(t *testing.T) {
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 	id := x.begin(a, plainSet("v"))
 	x.fillUp(b, true, true)
-	x.answer(a, b, wire.Item{Kind: wire.ItemAck, Flags: wire.FlagRefused})
+	x.answer(a, b, wire.Message{Kind: wire.MsgAck, Flags: wire.FlagRefused})
 	x.fillUp(b, false, true)
 	x.fillUp(c, true, true)
 	clear(x.held)
-	x.answer(a, c, wire.Item{Kind: wire.ItemAck, Flags: wire.FlagRefused})
+	x.answer(a, c, wire.Message{Kind: wire.MsgAck, Flags: wire.FlagRefused})
 	x.ends(id, wire.OK)
 }

@@ -76,7 +76,7 @@ func (e *Evaluator) commit(op *wire.Op, c *types.Call) {
 	if c.Concurrent {
 		e.Stats.Conflicts++
 	}
-	e.writer = op.By
+	e.writer = op.ClientID
 	e.store.Put(op.Ref(), c.After, c.Dots)
 	e.setUse(op)
 	e.writer = 0
@@ -121,7 +121,7 @@ func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) (_ wire.Re
 	rep := e.store.Replica(op.Partition)
 	written = make([]wire.KeyRow, 0, len(changes))
 	g.dots, g.creates = nil, e.space.Creates()
-	e.writer = op.By
+	e.writer = op.ClientID
 	defer func() { e.writer = 0 }()
 	e.store.Together(func() {
 		for i := range changes {
@@ -129,7 +129,7 @@ func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) (_ wire.Re
 			for range c.Dots {
 				rep.Next()
 			}
-			e.store.Put(op.Ref().Beside(c.Key), c.After, c.Dots)
+			e.store.Put(op.Ref().WithKey(c.Key), c.After, c.Dots)
 			written = append(written, wire.KeyRow{Slot: op.Slot, Key: c.Key, Row: c.After})
 			g.dots = append(g.dots, c.Dots...)
 		}
@@ -178,5 +178,6 @@ func (e *Evaluator) tooLargeTogether(changes []types.Change) (errText string) {
 // vote.
 func (e *Evaluator) Notify(wanted types.Events) { e.call.Rules.Events = wanted }
 
-// Writer is the client, by Op.By, whose write is being stored, or 0 if it is unknown. The Store may call it during Put.
+// Writer is the client, by Op.ClientID, whose write is being stored, or 0 if it is unknown. The Store may call it
+// during Put.
 func (e *Evaluator) Writer() int64 { return e.writer }

@@ -32,9 +32,9 @@ func (f *flusher) start(p *operation) step {
 	return f.progress(p)
 }
 
-func (f *flusher) onReply(p *operation, from ring.NodeID, it *wire.Item) step {
+func (f *flusher) onReply(p *operation, from ring.NodeID, it *wire.Message) step {
 	q, at := &p.read, slices.Index(p.owners, from)
-	if it.Kind != wire.ItemClock || at < 0 || !q.asked.has(at) {
+	if it.Kind != wire.MsgClock || at < 0 || !q.asked.has(at) {
 		return stepWait
 	}
 	if q.asked.drop(at); it.Has(wire.FlagRefused) {
@@ -65,7 +65,7 @@ func (f *flusher) progress(p *operation) step {
 		for i, owner := range p.owners { // including one that has taken over its position meanwhile
 			if i != p.self && q.untried(i) && f.view.reaches(owner, part) {
 				q.ask(i)
-				f.out.send(owner, wire.ItemClockRead, p.id).Partition = part
+				f.out.send(owner, wire.MsgClockRead, p.id).Partition = part
 			}
 		}
 		if q.asked == 0 && !(f.now < p.origin.deadline && f.view.expectsTakeover(p)) {

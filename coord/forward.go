@@ -37,11 +37,11 @@ func (f *forwarder) canServe(p *operation) bool {
 
 // onReply processes the coordinator's result. If a hedged read fails on one of its two nodes, the other may still
 // succeed; but an error from the command itself is final.
-func (f *forwarder) onReply(p *operation, from ring.NodeID, it *wire.Item) step {
+func (f *forwarder) onReply(p *operation, from ring.NodeID, it *wire.Message) step {
 	switch {
-	case it.Kind == wire.ItemWritten && from == p.forward.target:
+	case it.Kind == wire.MsgWritten && from == p.forward.target:
 		return f.onWritten(p, it)
-	case it.Kind != wire.ItemResult || !p.forward.awaits(from):
+	case it.Kind != wire.MsgResult || !p.forward.awaits(from):
 		return stepWait
 	case it.Result.Status != wire.OK && it.Result.Form != types.Error && p.forward.second != 0:
 		p.forward.drop(from)

@@ -29,7 +29,7 @@ func (d *decider) answerWithRow(
 		return false
 	}
 	row, _ = wireForm(row, vote)
-	it := d.out.answer(o.from, wire.ItemWritten, o.reply, res)
+	it := d.out.answer(o.from, wire.MsgWritten, o.reply, res)
 	it.ActorID, it.Row, it.Flags = d.store.Replica(op.Partition).ActorID, row, f
 	if row.Delta == nil && len(row.Versions) == 1 && len(op.Args) > 0 && aliases(row.Versions[0].Payload, op.Args[0]) {
 		it.Flags |= wire.FlagShared // the peer has the value already
@@ -57,7 +57,7 @@ func newestOf(actor causal.Actor, row causal.Row) (d causal.Dot) {
 
 // onWritten stores the row that came with a result. It does so even if the replica has started a full sync meanwhile:
 // the row survives the sync like the rest of the replica, and the client gets a definite reply.
-func (f *forwarder) onWritten(p *operation, it *wire.Item) step {
+func (f *forwarder) onWritten(p *operation, it *wire.Message) step {
 	op, vote := p.op, it.Has(wire.FlagConditional)
 	rep := f.store.Replica(op.Partition)
 	row, err := f.store.Look(op.Ref())
@@ -69,13 +69,13 @@ func (f *forwarder) onWritten(p *operation, it *wire.Item) step {
 	if p.moved || it.Row.Delta != nil { // the result may outlast the frame
 		p.result.Value = bytes.Clone(it.Result.Value)
 	}
-	if !vote && it.Row.Delta != nil && f.responder.bufferDelta(p.forward.target, &wire.Item{
+	if !vote && it.Row.Delta != nil && f.responder.bufferDelta(p.forward.target, &wire.Message{
 		Partition: op.Partition, Slot: op.Slot, Key: op.Key, ActorID: it.ActorID, Row: it.Row, Digest: p.id,
 		Flags: it.Flags & wire.FlagComplete,
 	}, row) {
 		return stepWait // for deltaApplied, which may have run already
 	}
-	f.eval.writer = op.By
+	f.eval.writer = op.ClientID
 	defer func() { f.eval.writer = 0 }()
 	in := it.Row
 	if it.Has(wire.FlagShared) && len(in.Versions) == 1 {
@@ -105,7 +105,7 @@ func (f *forwarder) onWritten(p *operation, it *wire.Item) step {
 // awaitsDelta and deltaApplied implement deltaWaiters.
 func (m *Machine) awaitsDelta(id uint64) bool { return m.ops.find(id) != nil }
 
-func (m *Machine) deltaApplied(id uint64, delta *wire.Item, row *causal.Row) {
+func (m *Machine) deltaApplied(id uint64, delta *wire.Message, row *causal.Row) {
 	switch p := m.ops.find(id); {
 	case row == nil:
 		m.advance(p, p.finish(uncertain(1, 2)))

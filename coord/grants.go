@@ -36,7 +36,7 @@ type Grants struct {
 type grant struct {
 	until   int64
 	backoff int64        // no renewal before then
-	foreign causal.Actor // counts the foreign writes; see wire.ItemLeased
+	foreign causal.Actor // counts the foreign writes; see wire.MsgLeased
 	boot    causal.Actor // the peer's boot ID when it last connected
 }
 
@@ -49,9 +49,9 @@ type quietPeriod struct {
 // withheld is a reply that waits for the end of a quiet period.
 type withheld struct {
 	partition ring.Partition
-	to        ring.NodeID // 0: a local client
-	known     bool        // the partition's first owner has what it reveals
-	item      wire.Item   // an acknowledgement to send, or a read request to answer; zero for a result
+	to        ring.NodeID  // 0: a local client
+	known     bool         // the partition's first owner has what it reveals
+	item      wire.Message // an acknowledgement to send, or a read request to answer; zero for a result
 	origin    origin
 	result    wire.Result
 }
@@ -60,7 +60,7 @@ type withheld struct {
 const backoffPeriods = 20
 
 // onLease answers a peer's request for a lease.
-func (g *Grants) onLease(from ring.NodeID, it *wire.Item) {
+func (g *Grants) onLease(from ring.NodeID, it *wire.Message) {
 	x := g.to[from]
 	if it.ID == 0 { // the peer gives its lease up
 		x.until = 0
@@ -73,7 +73,7 @@ func (g *Grants) onLease(from ring.NodeID, it *wire.Item) {
 	}
 	x.until = g.Uptime + g.cfg.Lease
 	g.to[from] = x
-	yes := g.out.send(from, wire.ItemLeased, it.ID)
+	yes := g.out.send(from, wire.MsgLeased, it.ID)
 	yes.Digest, yes.ActorID = uint64(g.cfg.Lease), x.foreign
 }
 
@@ -139,7 +139,7 @@ func (g *Grants) Quiet(p ring.Partition, known bool) bool {
 }
 
 // withhold keeps an acknowledgement or a read request during a quiet period, and reports whether it did.
-func (g *Grants) withhold(to ring.NodeID, p ring.Partition, it *wire.Item) bool {
+func (g *Grants) withhold(to ring.NodeID, p ring.Partition, it *wire.Message) bool {
 	first := g.ring != nil && int(p) < g.ring.Q && g.ring.OwnersOf(p)[0] == to
 	if !g.Quiet(p, first) {
 		return false

@@ -35,7 +35,7 @@ func (e *Evaluator) rowAt(op *wire.Op, g *group, i int) (causal.Row, error) {
 	if i < len(g.overlay) {
 		return g.overlay[i], nil
 	}
-	return e.store.Look(op.Ref().Beside(g.keys[i].Key))
+	return e.store.Look(op.Ref().WithKey(g.keys[i].Key))
 }
 
 // groupRows is the current rows of all of a group's keys, or only of those that it wrote.
@@ -131,7 +131,7 @@ func (d *decider) voteOnGroupAgain(p *operation) step {
 	proposed, found, unrivaled := p.attempt.rows.list, 0, true
 	merged := make([]wire.KeyRow, 0, len(proposed))
 	for i := range g.keys {
-		row, err := d.store.Row(p.op.Ref().Beside(g.keys[i].Key))
+		row, err := d.store.Row(p.op.Ref().WithKey(g.keys[i].Key))
 		if err != nil {
 			return p.finish(d.corrupt(err))
 		}

@@ -150,7 +150,7 @@ func TestAWriteAsksWhoIsSentAFrameAnyway(t *testing.T) {
 		m.Exec(x.now, 1, []wire.Op{plainSet("v")})
 		for _, o := range m.Effects().Peers {
 			for _, it := range o.Items {
-				if it.Kind == wire.ItemWrite && it.ID != 0 {
+				if it.Kind == wire.MsgWrite && it.ID != 0 {
 					who = append(who, x.index(o.To))
 				}
 			}
@@ -162,10 +162,10 @@ func TestAWriteAsksWhoIsSentAFrameAnyway(t *testing.T) {
 		want    int
 	}{
 		"nobody is sent anything":   {func(*cluster, *Machine) {}, b},
-		"the third is answered":     {func(x *cluster, m *Machine) { m.out.send(x.ids[c], wire.ItemAck, 7) }, c},
-		"what the third gets waits": {func(x *cluster, m *Machine) { m.out.send(x.ids[c], wire.ItemLease, 7) }, b},
+		"the third is answered":     {func(x *cluster, m *Machine) { m.out.send(x.ids[c], wire.MsgAck, 7) }, c},
+		"what the third gets waits": {func(x *cluster, m *Machine) { m.out.send(x.ids[c], wire.MsgLease, 7) }, b},
 		"the third lags": {func(x *cluster, m *Machine) {
-			m.out.send(x.ids[c], wire.ItemAck, 7)
+			m.out.send(x.ids[c], wire.MsgAck, 7)
 			m.View.lagging[x.ids[c]] = x.now + lagPeriod
 		}, b},
 	} {
@@ -207,7 +207,7 @@ func TestAHedgedReadShowsNothingThatOnlyItsOwnerHas(t *testing.T) {
 	question := m.ops.oldest.id
 	x.begin(a, op("rpush", "nobody hears of it"))
 	x.wait(10)
-	m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: question, Flags: wire.FlagSame | wire.FlagInSync}})
+	m.Step(x.now, x.ids[b], []wire.Message{{Kind: wire.MsgRow, ID: question, Flags: wire.FlagSame | wire.FlagInSync}})
 	x.settle()
 	if x.ends(id, wire.OK); x.done[id].Int != 1000 {
 		t.Fatalf("%+v", x.done[id])

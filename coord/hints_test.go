@@ -114,12 +114,12 @@ func TestAPositionCountsOnce(t *testing.T) {
 	if p.write.open() != 1<<2 {
 		t.Fatalf("open places %b: what b may answer brings no other place", p.write.open())
 	}
-	x.machines[a].Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemAck, ID: p.id}})
+	x.machines[a].Step(x.now, x.ids[b], []wire.Message{{Kind: wire.MsgAck, ID: p.id}})
 	x.settle()
 	if _, ok := x.done[id]; ok {
 		t.Fatal("b and the node that stands in for it were counted as two")
 	}
-	x.machines[a].Step(x.now, x.ids[d], []wire.Item{{Kind: wire.ItemAck, ID: p.id}})
+	x.machines[a].Step(x.now, x.ids[d], []wire.Message{{Kind: wire.MsgAck, ID: p.id}})
 	x.settle()
 	x.ends(id, wire.OK)
 }

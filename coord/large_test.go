@@ -25,9 +25,9 @@ func (x *cluster) expectOpen(id uint64) {
 }
 
 // answer delivers a reply to a node's last request.
-func (x *cluster) answer(at, from int, it wire.Item) {
+func (x *cluster) answer(at, from int, it wire.Message) {
 	it.ID = x.machines[at].ops.last
-	x.machines[at].Step(x.now, x.ids[from], []wire.Item{it})
+	x.machines[at].Step(x.now, x.ids[from], []wire.Message{it})
 	x.settle()
 }
 
@@ -47,7 +47,7 @@ func TestALargeWriteIsUncertainOnlyAfterItsTime(t *testing.T) {
 			continue
 		}
 		x.expectOpen(id)
-		x.answer(a, c, wire.Item{Kind: wire.ItemAck}) // everybody was asked, so any will do
+		x.answer(a, c, wire.Message{Kind: wire.MsgAck}) // everybody was asked, so any will do
 		x.ends(id, wire.OK)
 	}
 }
@@ -58,12 +58,12 @@ func TestALargeWriteThatIsForwardedAgainHasItsTimeAgain(t *testing.T) {
 	x.held[[2]int{d, a}], x.held[[2]int{d, b}] = true, true
 	id := x.begin(d, plainSet(strings.Repeat("v", 2000)))
 	x.wait(2500)
-	x.answer(d, a, wire.Item{
-		Kind: wire.ItemResult, Flags: wire.FlagRefused, Result: &wire.Result{Status: wire.TryAgain},
+	x.answer(d, a, wire.Message{
+		Kind: wire.MsgResult, Flags: wire.FlagRefused, Result: &wire.Result{Status: wire.TryAgain},
 	})
 	x.wait(2000)
 	x.expectOpen(id)
-	x.answer(d, b, wire.Item{Kind: wire.ItemResult, Result: &wire.Result{}})
+	x.answer(d, b, wire.Message{Kind: wire.MsgResult, Result: &wire.Result{}})
 	x.ends(id, wire.OK)
 }
 
@@ -73,7 +73,7 @@ func TestAnAnnouncedAnswerIsWaitedFor(t *testing.T) {
 	x.expect(x.do(a, plainSet("v")), wire.OK)
 	x.held[[2]int{a, d}], x.held[[2]int{b, d}], x.held[[2]int{c, d}] = true, true, true
 	id := x.begin(d, op("get"))
-	x.answer(d, a, wire.Coming(wire.ItemResult, 0, 3000))
+	x.answer(d, a, wire.AnnounceLarge(wire.MsgResult, 0, 3000))
 	x.wait(3500)
 	x.expectOpen(id)
 	x.wait(1000)
@@ -87,10 +87,10 @@ func TestTheForwardingNodeHearsThatTheRowIsLarge(t *testing.T) {
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 	expire := op("expire", "1000")
 	id := x.begin(d, expire)
-	x.answer(a, b, wire.Item{Kind: wire.ItemRow, Flags: wire.FlagSame | wire.FlagInSync}) // a read-modify-write
+	x.answer(a, b, wire.Message{Kind: wire.MsgRow, Flags: wire.FlagSame | wire.FlagInSync}) // a read-modify-write
 	x.wait(1500)
 	x.expectOpen(id)
-	x.answer(a, b, wire.Item{Kind: wire.ItemAck})
+	x.answer(a, b, wire.Message{Kind: wire.MsgAck})
 	x.ends(id, wire.OK)
 }
 
@@ -100,8 +100,8 @@ func TestASmallWriteOverALargeRowIsHedged(t *testing.T) {
 	x.expect(x.do(a, plainSet(strings.Repeat("v", 2000))), wire.OK)
 	x.held[[2]int{a, b}] = true
 	id := x.begin(a, op("getset", "v")) // a read-modify-write
-	x.answer(a, b, wire.Coming(wire.ItemRow, 0, 3000))
-	x.answer(a, b, wire.Item{Kind: wire.ItemRow, Flags: wire.FlagSame | wire.FlagInSync})
+	x.answer(a, b, wire.AnnounceLarge(wire.MsgRow, 0, 3000))
+	x.answer(a, b, wire.Message{Kind: wire.MsgRow, Flags: wire.FlagSame | wire.FlagInSync})
 	x.expectOpen(id)
 	x.wait(100)
 	x.ends(id, wire.OK)
@@ -129,7 +129,7 @@ func TestAnswersFromBeforeAPauseAreNotWrittenOn(t *testing.T) {
 	id := x.begin(a, op("expire", "1000"))
 	x.now += 5000
 	x.machines[a].Paused(5000)
-	x.answer(a, b, wire.Item{Kind: wire.ItemRow, Flags: wire.FlagSame | wire.FlagInSync})
+	x.answer(a, b, wire.Message{Kind: wire.MsgRow, Flags: wire.FlagSame | wire.FlagInSync})
 	if r, ok := x.done[id]; !ok || r.Status != wire.NoReplicas || x.stores[a].replica.Seq != before {
 		t.Fatalf("ended: %v, status %d, %d dots", ok, r.Status, x.stores[a].replica.Seq-before)
 	}

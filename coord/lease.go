@@ -48,7 +48,7 @@ type lease struct {
 	peer    ring.NodeID
 	up      bool
 	until   int64        // by Uptime
-	foreign causal.Actor // the grantor's count of foreign writes; see wire.ItemLeased
+	foreign causal.Actor // the grantor's count of foreign writes; see wire.MsgLeased
 	since   int64        // when that count was first seen, by now; 0: not on this connection with this ring map
 }
 
@@ -125,7 +125,7 @@ func (ls *Leases) request(at uint64) {
 	}
 	slices.Sort(peers)
 	for _, id := range peers {
-		ls.out.send(id, wire.ItemLease, at)
+		ls.out.send(id, wire.MsgLease, at)
 	}
 }
 
@@ -136,7 +136,7 @@ func (ls *Leases) Resign() {
 }
 
 // onLeased processes a grant.
-func (ls *Leases) onLeased(from ring.NodeID, it *wire.Item) {
+func (ls *Leases) onLeased(from ring.NodeID, it *wire.Message) {
 	l, requested := ls.from[from], int64(it.ID)
 	until := requested + min(ls.cfg.Lease, int64(it.Digest))*4/5
 	if l == nil || !l.up || requested <= ls.installedAt || until <= max(l.until, ls.Uptime) {

@@ -173,8 +173,8 @@ func (m *Lister) ask(now int64, l *listing, o ring.NodeID) bool {
 		return ok
 	}
 	l.asked = append(l.asked, o)
-	m.out = append(m.out, wire.Out{To: o, Item: wire.Item{
-		Kind: wire.ItemList, ID: l.id, Partition: l.partition, Digest: uint64(l.from),
+	m.out = append(m.out, wire.Out{To: o, Msg: wire.Message{
+		Kind: wire.MsgList, ID: l.id, Partition: l.partition, Digest: uint64(l.from),
 		Compare: &wire.Compare{At: int64(l.limit)},
 	}})
 	return false
@@ -199,9 +199,9 @@ func (m *Lister) look(now int64, p ring.Partition, from ring.Cursor, limit int) 
 	return t, err == nil
 }
 
-func (m *Lister) onList(now int64, from ring.NodeID, it *wire.Item) {
-	answer := wire.Item{
-		Kind: wire.ItemListed, ID: it.ID, Partition: it.Partition, Flags: wire.FlagRefused, Compare: &wire.Compare{},
+func (m *Lister) onList(now int64, from ring.NodeID, it *wire.Message) {
+	answer := wire.Message{
+		Kind: wire.MsgListed, ID: it.ID, Partition: it.Partition, Flags: wire.FlagRefused, Compare: &wire.Compare{},
 	}
 	if t, ok := m.look(now, it.Partition, ring.Cursor(it.Digest), int(max(it.Compare.At, 1))); ok {
 		answer.Flags, answer.Digest = 0, uint64(t.next)
@@ -214,10 +214,10 @@ func (m *Lister) onList(now int64, from ring.NodeID, it *wire.Item) {
 			})
 		}
 	}
-	m.out = append(m.out, wire.Out{To: from, Item: answer})
+	m.out = append(m.out, wire.Out{To: from, Msg: answer})
 }
 
-func (m *Lister) onListed(now int64, from ring.NodeID, it *wire.Item) {
+func (m *Lister) onListed(now int64, from ring.NodeID, it *wire.Message) {
 	i, found := slices.BinarySearchFunc(m.open, it.ID, func(l *listing, id uint64) int { return cmp.Compare(l.id, id) })
 	if !found {
 		return
@@ -306,12 +306,12 @@ func (m *Lister) updateAll(now int64, change func(l *listing)) {
 }
 
 // Step processes a peer's messages, and ignores those meant for other parts.
-func (m *Lister) Step(now int64, from ring.NodeID, items []wire.Item) {
+func (m *Lister) Step(now int64, from ring.NodeID, items []wire.Message) {
 	for i := range items {
 		switch it := &items[i]; it.Kind {
-		case wire.ItemList:
+		case wire.MsgList:
 			m.onList(now, from, it)
-		case wire.ItemListed:
+		case wire.MsgListed:
 			m.onListed(now, from, it)
 		}
 	}

@@ -107,11 +107,11 @@ func (x *books) settle() {
 			outs := slices.Clone(l.Outs())
 			l.Reset()
 			for _, o := range outs {
-				if o.Item.Kind == wire.ItemList {
+				if o.Msg.Kind == wire.MsgList {
 					x.asked++
 				}
 				if moved = true; !x.mute[o.To] {
-					x.listers[slices.Index(x.ids, o.To)].Step(x.now, x.ids[i], []wire.Item{o.Item})
+					x.listers[slices.Index(x.ids, o.To)].Step(x.now, x.ids[i], []wire.Message{o.Msg})
 				}
 			}
 		}

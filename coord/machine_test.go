@@ -75,7 +75,7 @@ func (x *cluster) giveUp() {
 }
 
 // lasting is messages as the receiver decodes them.
-func lasting(items []wire.Item) (out []wire.Item) {
+func lasting(items []wire.Message) (out []wire.Message) {
 	for i := range items {
 		wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, items[i:i+1], 1<<30, 0, func(frame []byte) {
 			_, some, err := wire.DecodeFrame(bytes.Clone(frame))
@@ -129,9 +129,9 @@ func (x *cluster) settle() {
 }
 
 // keep does for hints what package handoff does.
-func (x *cluster) keep(at, from int, items []wire.Item) {
+func (x *cluster) keep(at, from int, items []wire.Message) {
 	for i := range items {
-		if it := &items[i]; it.Kind == wire.ItemHint || it.Kind == wire.ItemHintAll {
+		if it := &items[i]; it.Kind == wire.MsgHint || it.Kind == wire.MsgHintAll {
 			f := wire.FlagRefused
 			if s := x.stores[at]; !s.full {
 				f = 0
@@ -139,12 +139,12 @@ func (x *cluster) keep(at, from int, items []wire.Item) {
 					s.hints[string(r.Key)] = causal.Merge(s.hints[string(r.Key)], r.Row)
 				}
 			}
-			x.acks = append(x.acks, ack{at, from, wire.Item{Kind: wire.ItemAck, ID: it.ID, Flags: f}})
+			x.acks = append(x.acks, ack{at, from, wire.Message{Kind: wire.MsgAck, ID: it.ID, Flags: f}})
 		}
 	}
 	for _, k := range x.acks {
 		if !x.held[[2]int{k.from, k.to}] {
-			x.machines[k.to].Step(x.now, x.ids[k.from], []wire.Item{k.item})
+			x.machines[k.to].Step(x.now, x.ids[k.from], []wire.Message{k.item})
 		}
 	}
 	x.acks = x.acks[:0]
@@ -153,7 +153,7 @@ func (x *cluster) keep(at, from int, items []wire.Item) {
 // ack is an answer to a hint on its way.
 type ack struct {
 	from, to int
-	item     wire.Item
+	item     wire.Message
 }
 
 func (x *cluster) index(id ring.NodeID) int {
@@ -407,8 +407,8 @@ func TestDeadlinesAllowForSkew(t *testing.T) {
 	x := newCluster(t)
 	const ahead = 1500 // a's clock
 	set := plainSet("v")
-	forwarded := func(sent int64) []wire.Item {
-		return []wire.Item{{Kind: wire.ItemOp, ID: 7, Op: &set, Deadline: sent + 1000}}
+	forwarded := func(sent int64) []wire.Message {
+		return []wire.Message{{Kind: wire.MsgOp, ID: 7, Op: &set, Deadline: sent + 1000}}
 	}
 	m := x.machines[a]
 	m.View.Heard(x.now+ahead+2, x.ids[d], uint64(x.now)<<16)
@@ -482,13 +482,13 @@ func TestARefusedCopyGoesToAnotherOwner(t *testing.T) {
 	var id uint64
 	for _, o := range m.Effects().Peers {
 		for _, it := range o.Items {
-			if o.To == x.ids[b] && it.Kind == wire.ItemWrite {
+			if o.To == x.ids[b] && it.Kind == wire.MsgWrite {
 				id = it.ID
 			}
 		}
 	}
 	m.Reset()
-	m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemAck, ID: id, Flags: wire.FlagRefused}})
+	m.Step(x.now, x.ids[b], []wire.Message{{Kind: wire.MsgAck, ID: id, Flags: wire.FlagRefused}})
 	x.settle()
 	x.ends(77, wire.OK)
 }

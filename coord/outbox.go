@@ -12,7 +12,7 @@ import (
 // Outbox is the messages for one peer, in order.
 type Outbox struct {
 	To    ring.NodeID
-	Items []wire.Item
+	Items []wire.Message
 
 	awaited bool // an operation waits for one of the messages, so the frame will not be delayed
 }
@@ -75,14 +75,14 @@ func (s *sender) reset() {
 }
 
 // send appends a message to a peer's outbox and returns it for the caller to fill in.
-func (s *sender) send(to ring.NodeID, kind wire.Kind, id uint64) *wire.Item {
+func (s *sender) send(to ring.NodeID, kind wire.Kind, id uint64) *wire.Message {
 	i := slices.IndexFunc(s.Peers, func(o Outbox) bool { return o.To == to })
 	if i < 0 {
 		i = len(s.Peers)
 		s.Peers = append(s.Peers, Outbox{To: to})
 	}
 	o := &s.Peers[i]
-	o.awaited = o.awaited || id != 0 && kind != wire.ItemLease && kind != wire.ItemLeased
+	o.awaited = o.awaited || id != 0 && kind != wire.MsgLease && kind != wire.MsgLeased
 	o.Items = slices.Grow(o.Items, 1)[:len(o.Items)+1] // the spare capacity is already cleared
 	it := &o.Items[len(o.Items)-1]
 	it.Kind, it.ID = kind, id
@@ -90,7 +90,7 @@ func (s *sender) send(to ring.NodeID, kind wire.Kind, id uint64) *wire.Item {
 }
 
 // answer sends a message with a copy of a result, which is valid until the reset.
-func (s *sender) answer(to ring.NodeID, kind wire.Kind, id uint64, r *wire.Result) *wire.Item {
+func (s *sender) answer(to ring.NodeID, kind wire.Kind, id uint64, r *wire.Result) *wire.Message {
 	s.results = append(s.results, *r)
 	it := s.send(to, kind, id)
 	it.Result = &s.results[len(s.results)-1]
@@ -99,7 +99,7 @@ func (s *sender) answer(to ring.NodeID, kind wire.Kind, id uint64, r *wire.Resul
 
 // announce tells a peer that the reply to its request is waiting for a transfer of that many bytes.
 func (s *sender) announce(to ring.NodeID, reply wire.Kind, id uint64, bytes int) {
-	c := wire.Coming(reply, id, bytes)
+	c := wire.AnnounceLarge(reply, id, bytes)
 	*s.send(to, c.Kind, c.ID) = c
 }
 
@@ -114,7 +114,7 @@ func (s *sender) extend(p *operation, bytes int) bool {
 	if until := s.now + s.cfg.Timeout + more; until > o.deadline {
 		o.deadline = until
 		if o.from != 0 && !o.orphan {
-			s.announce(o.from, wire.ItemResult, o.reply, bytes)
+			s.announce(o.from, wire.MsgResult, o.reply, bytes)
 		}
 	}
 	p.timer.hedged, p.timer.hedgeAt = true, o.deadline
@@ -134,24 +134,24 @@ func (s *sender) dropBox(to ring.NodeID) {
 func (s *sender) refuse(o origin) {
 	if !o.orphan {
 		r := wire.Result{Status: wire.TryAgain, Err: "this owner cannot coordinate the request yet"}
-		s.answer(o.from, wire.ItemResult, o.reply, &r).Flags = wire.FlagRefused
+		s.answer(o.from, wire.MsgResult, o.reply, &r).Flags = wire.FlagRefused
 	}
 }
 
 // sendOp forwards a request. The requests in a frame share a deadline, so it is rounded down to a value that is the
 // same for a whole tick.
-func (s *sender) sendOp(p *operation, target ring.NodeID) *wire.Item {
-	it, deadline := s.send(target, wire.ItemOp, p.id), p.origin.deadline
+func (s *sender) sendOp(p *operation, target ring.NodeID) *wire.Message {
+	it, deadline := s.send(target, wire.MsgOp, p.id), p.origin.deadline
 	it.Op, it.Deadline = p.op, deadline-deadline%max(1, s.cfg.Timeout/16)+s.drift
 	return it
 }
 
 // sendRead asks a node for its rows.
 func (s *sender) sendRead(p *operation, to ring.NodeID) {
-	it := s.send(to, wire.ItemRead, p.id)
+	it := s.send(to, wire.MsgRead, p.id)
 	it.Partition, it.Slot, it.Digest = p.op.Partition, p.op.Slot, p.read.digest
 	if p.group != nil {
-		it.Kind, it.Rows = wire.ItemReadAll, p.group.keys
+		it.Kind, it.Rows = wire.MsgReadAll, p.group.keys
 	} else {
 		it.Key = p.op.Key
 	}
@@ -172,10 +172,10 @@ func (p *operation) mayHandOver(owner ring.NodeID) bool {
 }
 
 // sendRows sends copies of rows. With id 0 the peer does not acknowledge them.
-func (s *sender) sendRows(to ring.NodeID, id uint64, op *wire.Op, rows rowSet) *wire.Item {
-	it := s.send(to, wire.ItemWriteAll, id)
+func (s *sender) sendRows(to ring.NodeID, id uint64, op *wire.Op, rows rowSet) *wire.Message {
+	it := s.send(to, wire.MsgWriteAll, id)
 	if !rows.multi {
-		it.Kind, it.Slot, it.Key = wire.ItemWrite, op.Slot, op.Key
+		it.Kind, it.Slot, it.Key = wire.MsgWrite, op.Slot, op.Key
 	}
 	it.Partition, it.ActorID = op.Partition, s.store.Replica(op.Partition).ActorID
 	s.attach(it, rows)
@@ -183,7 +183,7 @@ func (s *sender) sendRows(to ring.NodeID, id uint64, op *wire.Op, rows rowSet) *
 }
 
 // attach puts rows into a message.
-func (s *sender) attach(it *wire.Item, rows rowSet) {
+func (s *sender) attach(it *wire.Message, rows rowSet) {
 	if it.Row = s.fullState(rows.one); rows.multi {
 		it.Rows = rows.mapLarge(causal.Row.Flat).list
 	}

@@ -37,7 +37,7 @@ type CausalBuffer struct {
 
 // partSink receives what leaves the buffer.
 type partSink interface {
-	receive(from ring.NodeID, it *wire.Item)
+	receive(from ring.NodeID, it *wire.Message)
 	advance(p *operation, s step)
 }
 
@@ -72,19 +72,19 @@ const (
 )
 
 // buffer keeps a message whose rows have predecessors that this node lacks, and reports whether it did.
-func (x *CausalBuffer) buffer(from ring.NodeID, it *wire.Item) bool {
+func (x *CausalBuffer) buffer(from ring.NodeID, it *wire.Message) bool {
 	p, reader := it.Partition, (*operation)(nil)
 	switch it.Kind {
-	case wire.ItemRow, wire.ItemRowAll:
+	case wire.MsgRow, wire.MsgRowAll:
 		if reader = x.ops.find(it.ID); reader == nil || it.Has(wire.FlagSame|wire.FlagRefused) {
 			return false
 		}
 		p = reader.op.Partition
-	case wire.ItemWrite, wire.ItemWriteAll:
+	case wire.MsgWrite, wire.MsgWriteAll:
 		if !it.Has(wire.FlagPart) && !x.mayFollow(p, it) {
 			return false
 		}
-	case wire.ItemWritten:
+	case wire.MsgWritten:
 		writer := x.ops.find(it.ID)
 		if writer == nil || !x.mayFollow(writer.op.Partition, it) {
 			return false
@@ -106,16 +106,16 @@ func (x *CausalBuffer) buffer(from ring.NodeID, it *wire.Item) bool {
 	b := part{from: from, partition: p, arrived: x.now, missing: missing, summary: summary}
 	b.onlySummary, b.heavy = onlySummaries(it), summary && it.Has(wire.FlagHeavy)
 	switch it.Kind {
-	case wire.ItemRow:
+	case wire.MsgRow:
 		b.readID = it.ID
-	case wire.ItemWrite, wire.ItemWriteAll:
+	case wire.MsgWrite, wire.MsgWriteAll:
 		b.writeID = it.ID
 	}
 	if reader != nil && slices.Contains(reader.owners, from) {
 		reader.found.ahead.add(slices.Index(reader.owners, from))
 	}
 	keep := func(frame []byte) { b.frame = slices.Clone(frame) } // the last frame; an announcement may precede it
-	wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, []wire.Item{*it}, math.MaxInt, 0, keep)
+	wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, []wire.Message{*it}, math.MaxInt, 0, keep)
 	x.extend(&b)
 	x.add(b)
 	return true
@@ -123,7 +123,7 @@ func (x *CausalBuffer) buffer(from ring.NodeID, it *wire.Item) bool {
 
 // mayFollow reports whether a write that did not read this node first may be based on a row of a transaction that is
 // not here: this node has refused or buffered one, or it was disconnected and answers reads alone.
-func (x *CausalBuffer) mayFollow(p ring.Partition, it *wire.Item) bool {
+func (x *CausalBuffer) mayFollow(p ring.Partition, it *wire.Message) bool {
 	if len(x.refused) > 0 && x.refused.precede(x.replicaOf(p), p, it) {
 		return true
 	}
@@ -131,7 +131,7 @@ func (x *CausalBuffer) mayFollow(p ring.Partition, it *wire.Item) bool {
 }
 
 // missing returns a predecessor of a message's rows that the replica has not processed and the message does not bring.
-func (x *CausalBuffer) missing(rep *causal.Replica, p ring.Partition, it *wire.Item) (_ causal.Dot, some bool) {
+func (x *CausalBuffer) missing(rep *causal.Replica, p ring.Partition, it *wire.Message) (_ causal.Dot, some bool) {
 	if onlySummaries(it) { // nothing of it is stored, so it tears nothing
 		return x.unresolved(rep, p, it)
 	}
@@ -146,14 +146,14 @@ func (x *CausalBuffer) missing(rep *causal.Replica, p ring.Partition, it *wire.I
 }
 
 // unresolved returns a dot that a summary in the message names, that the local row lacks, and that a sync may bring.
-func (x *CausalBuffer) unresolved(rep *causal.Replica, p ring.Partition, it *wire.Item) (_ causal.Dot, some bool) {
+func (x *CausalBuffer) unresolved(rep *causal.Replica, p ring.Partition, it *wire.Message) (_ causal.Dot, some bool) {
 	rows := it.Rows
 	if len(rows) == 0 {
 		rows = []wire.KeyRow{{Slot: it.Slot, Key: it.Key, Row: it.Row}}
 	}
-	if reader := x.ops.find(it.ID); it.Kind == wire.ItemRow && reader != nil {
+	if reader := x.ops.find(it.ID); it.Kind == wire.MsgRow && reader != nil {
 		rows[0].Slot, rows[0].Key = reader.op.Slot, reader.op.Key
-	} else if it.Kind == wire.ItemRow {
+	} else if it.Kind == wire.MsgRow {
 		return causal.Dot{}, false
 	}
 	for i := range rows {
@@ -281,6 +281,6 @@ func (x *CausalBuffer) extend(p *part) {
 	if sync := x.large[p.from]; x.cfg.Strict && p.writeID != 0 && x.now < sync.until && p.extensions < maxExtensions {
 		p.extensions++
 		p.extra = max(p.extra, sync.until-p.arrived)
-		x.out.announce(p.from, wire.ItemAck, p.writeID, sync.bytes)
+		x.out.announce(p.from, wire.MsgAck, p.writeID, sync.bytes)
 	}
 }

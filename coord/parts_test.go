@@ -142,12 +142,13 @@ func TestAWriteOverOneRowOfATransactionWaitsForTheOthers(t *testing.T) {
 				m, has := x.machines[b], x.stores[a].rows
 				m.cfg.R, x.machines[a].cfg.R = 1, 1
 				rows := []wire.KeyRow{{Key: []byte("{k}a"), Row: has["{k}a"]}, {Key: []byte("{k}b"), Row: has["{k}b"]}}
-				all := wire.Item{Kind: wire.ItemWriteAll, Flags: wire.FlagConditional, ActorID: newActor(a), Rows: rows}
+				all := wire.Message{Kind: wire.MsgWriteAll, Flags: wire.FlagConditional, ActorID: newActor(a),
+					Rows: rows}
 				if why == "away" {
 					m.View.ReadFirstUnless(func(ring.Partition) bool { return false })
 				} else {
 					x.inSync[b] = false
-					m.Step(x.now, x.ids[a], []wire.Item{all})
+					m.Step(x.now, x.ids[a], []wire.Message{all})
 					x.inSync[b] = true
 				}
 				var id uint64
@@ -182,11 +183,11 @@ func TestARefusedTransactionIsNotForgottenOverAnother(t *testing.T) {
 					x.held[[2]int{i, j}] = true
 				}
 			}
-			refused := func(at int, one, two string) []wire.Item {
+			refused := func(at int, one, two string) []wire.Message {
 				x.begin(at, groupOp(nil, "set "+one+" 1", "set "+two+" 1"))
 				has := x.stores[at].rows
 				rows := []wire.KeyRow{{Key: []byte(one), Row: has[one]}, {Key: []byte(two), Row: has[two]}}
-				all := []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagConditional, ActorID: newActor(at),
+				all := []wire.Message{{Kind: wire.MsgWriteAll, Flags: wire.FlagConditional, ActorID: newActor(at),
 					Rows: rows}}
 				x.inSync[b] = false
 				m.Step(x.now, x.ids[at], all)
@@ -222,7 +223,7 @@ func TestACopyThatWaitsForALargeSyncIsWaitedFor(t *testing.T) {
 		}
 		announce := func(when string) {
 			if when == announced {
-				x.machines[b].Step(x.now, x.ids[a], []wire.Item{wire.Coming(wire.ItemSynced, 77, 3000)})
+				x.machines[b].Step(x.now, x.ids[a], []wire.Message{wire.AnnounceLarge(wire.MsgSynced, 77, 3000)})
 				x.settle()
 			}
 		}

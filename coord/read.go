@@ -75,10 +75,10 @@ func (r *reader) askMore(p *operation, n int) {
 	})
 }
 
-func isRows(it *wire.Item) bool { return it.Kind == wire.ItemRow || it.Kind == wire.ItemRowAll }
+func isRows(it *wire.Message) bool { return it.Kind == wire.MsgRow || it.Kind == wire.MsgRowAll }
 
 // onReply merges an answer. A fallback's hints are merged too, but never count toward the quorum.
-func (r *reader) onReply(p *operation, from ring.NodeID, it *wire.Item) step {
+func (r *reader) onReply(p *operation, from ring.NodeID, it *wire.Message) step {
 	q, at := &p.read, slices.Index(p.owners, from)
 	switch {
 	case !isRows(it):
@@ -96,7 +96,7 @@ func (r *reader) onReply(p *operation, from ring.NodeID, it *wire.Item) step {
 }
 
 // onRows processes an owner's answer.
-func (r *reader) onRows(p *operation, at int, it *wire.Item) step {
+func (r *reader) onRows(p *operation, at int, it *wire.Message) step {
 	q := &p.read
 	q.asked.drop(at)
 	switch {

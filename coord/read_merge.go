@@ -15,7 +15,7 @@ const DiskFull = "MISCONF the disks of this key's owners are full: writes are re
 	"reads still work"
 
 // merge merges an answer into the local rows by the late-message rule. It returns stepWait if the round goes on.
-func (r *reader) merge(p *operation, it *wire.Item) step {
+func (r *reader) merge(p *operation, it *wire.Message) step {
 	p.early, p.found.diverged = false, true
 	if p.onlyCompares(r.store) && p.unchangedIn(it.Rows) {
 		return stepWait
@@ -39,7 +39,7 @@ func (r *reader) merge(p *operation, it *wire.Item) step {
 }
 
 // mergeGroup is merge for several keys, which are stored atomically.
-func (r *reader) mergeGroup(rep *causal.Replica, p *operation, it *wire.Item) step {
+func (r *reader) mergeGroup(rep *causal.Replica, p *operation, it *wire.Message) step {
 	if len(it.Rows) != len(p.group.keys) {
 		return p.finish(status(wire.ClusterDown))
 	}
@@ -55,7 +55,7 @@ func (r *reader) mergeGroup(rep *causal.Replica, p *operation, it *wire.Item) st
 	changed := false
 	r.store.Together(func() {
 		for i := range own {
-			changed = r.repair(rep, p.op.Ref().Beside(own[i].Key), own[i].Row, it.Rows[i].Row, it) || changed
+			changed = r.repair(rep, p.op.Ref().WithKey(own[i].Key), own[i].Row, it.Rows[i].Row, it) || changed
 		}
 	})
 	if changed {
@@ -65,7 +65,7 @@ func (r *reader) mergeGroup(rep *causal.Replica, p *operation, it *wire.Item) st
 }
 
 // repair stores the merge of a local row with the row in from an answer, and reports whether that changed it.
-func (r *reader) repair(rep *causal.Replica, ref wire.Ref, own, in causal.Row, answer *wire.Item) bool {
+func (r *reader) repair(rep *causal.Replica, ref wire.Ref, own, in causal.Row, answer *wire.Message) bool {
 	if answer.Has(wire.FlagFlushed) {
 		own = r.responder.applyFlushed(ref, own, answer.Clock)
 	}
@@ -73,7 +73,7 @@ func (r *reader) repair(rep *causal.Replica, ref wire.Ref, own, in causal.Row, a
 }
 
 // overlayRow merges an answer without storing the result, which lasts as long as the operation.
-func (r *reader) overlayRow(rep *causal.Replica, p *operation, own causal.Row, it *wire.Item) {
+func (r *reader) overlayRow(rep *causal.Replica, p *operation, own causal.Row, it *wire.Message) {
 	was := own.Flat()
 	row := p.found.withoutFlushed(was, it)
 	a := rep.Admit(row, it.Row)
@@ -94,10 +94,10 @@ func (r *reader) overlayRow(rep *causal.Replica, p *operation, own causal.Row, i
 }
 
 // overlayRows is overlayRow for several keys. rows are those that the operation has used so far.
-func (r *reader) overlayRows(rep *causal.Replica, p *operation, rows []wire.KeyRow, it *wire.Item) {
+func (r *reader) overlayRows(rep *causal.Replica, p *operation, rows []wire.KeyRow, it *wire.Message) {
 	overlay, before := make([]causal.Row, len(rows)), rowList(rows).digest()
 	for i := range rows {
-		own, err := r.store.Row(p.op.Ref().Beside(rows[i].Key))
+		own, err := r.store.Row(p.op.Ref().WithKey(rows[i].Key))
 		if err != nil {
 			own = causal.Row{}
 		}
@@ -121,7 +121,7 @@ func (r *reader) setOverlay(p *operation, row causal.Row) {
 
 // withoutFlushed is a row without what flushes removed at any owner that has answered. An owner that answers later may
 // not know of those flushes.
-func (f *findings) withoutFlushed(row causal.Row, it *wire.Item) causal.Row {
+func (f *findings) withoutFlushed(row causal.Row, it *wire.Message) causal.Row {
 	if it.Has(wire.FlagFlushed) {
 		f.flushed.Union(it.Clock)
 	}

@@ -19,8 +19,8 @@ type refusal struct {
 }
 
 // note records a message by one of its dots, if it is a transaction.
-func (r refusals) note(p ring.Partition, it *wire.Item) {
-	if it.Kind != wire.ItemWriteAll || len(it.Rows) < 2 {
+func (r refusals) note(p ring.Partition, it *wire.Message) {
+	if it.Kind != wire.MsgWriteAll || len(it.Rows) < 2 {
 		return
 	}
 	d := newestOf(it.ActorID, it.Rows[0].Row)
@@ -39,7 +39,7 @@ func (r refusals) note(p ring.Partition, it *wire.Item) {
 
 // precede reports whether a row in a message may follow a refused transaction. It forgets those that the replica has
 // received since, or all of them if rep is nil.
-func (r refusals) precede(rep *causal.Replica, p ring.Partition, it *wire.Item) bool {
+func (r refusals) precede(rep *causal.Replica, p ring.Partition, it *wire.Message) bool {
 	list := slices.DeleteFunc(r[p], func(x refusal) bool {
 		return rep == nil || rep.Clock.Base(x.first.Actor) >= x.last ||
 			x.first.Seq == x.last && rep.Clock.Contains(x.first)

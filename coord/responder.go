@@ -26,13 +26,13 @@ type responder struct {
 }
 
 // onRead answers a request for one row or several. A non-owner answers from its hints, which never count toward R.
-func (r *responder) onRead(from ring.NodeID, it *wire.Item) {
+func (r *responder) onRead(from ring.NodeID, it *wire.Message) {
 	if r.grants.withhold(from, it.Partition, it) {
 		return
 	}
-	answer, rep := r.out.send(from, wire.ItemRow, it.ID), r.replicaOf(it.Partition)
-	if it.Kind == wire.ItemReadAll {
-		answer.Kind = wire.ItemRowAll
+	answer, rep := r.out.send(from, wire.MsgRow, it.ID), r.replicaOf(it.Partition)
+	if it.Kind == wire.MsgReadAll {
+		answer.Kind = wire.MsgRowAll
 	}
 	if rep == nil && (r.ring == nil || int(it.Partition) >= r.ring.Q || r.owns(it.Partition)) {
 		answer.Flags = wire.FlagRefused
@@ -68,25 +68,25 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Item) {
 }
 
 // lookUp returns the rows that a read request asks for.
-func (r *responder) lookUp(it *wire.Item, hints bool) (_ rowSet, err error) {
+func (r *responder) lookUp(it *wire.Message, hints bool) (_ rowSet, err error) {
 	look := Store.Look
 	if hints {
 		look = Store.Hint
 	}
-	if it.Kind == wire.ItemRead {
+	if it.Kind == wire.MsgRead {
 		row, err := look(r.store, it.Ref())
 		return oneRow(row), err
 	}
 	rows := slices.Clone(it.Rows)
 	for i := 0; i < len(rows) && err == nil; i++ {
-		rows[i].Row, err = look(r.store, it.Ref().Beside(rows[i].Key))
+		rows[i].Row, err = look(r.store, it.Ref().WithKey(rows[i].Key))
 	}
 	return rowList(rows), err
 }
 
 // onClockRead answers with the dots that this node has processed in a partition.
-func (r *responder) onClockRead(from ring.NodeID, it *wire.Item) {
-	answer, rep := r.out.send(from, wire.ItemClock, it.ID), r.replicaOf(it.Partition)
+func (r *responder) onClockRead(from ring.NodeID, it *wire.Message) {
+	answer, rep := r.out.send(from, wire.MsgClock, it.ID), r.replicaOf(it.Partition)
 	if rep == nil {
 		answer.Flags = wire.FlagRefused
 		return

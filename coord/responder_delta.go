@@ -19,7 +19,7 @@ import (
 type deltaWaiters interface {
 	awaitsDelta(id uint64) bool
 	// deltaApplied reports the row after the delta of a waiting write was stored, or nil if it cannot be stored.
-	deltaApplied(id uint64, delta *wire.Item, row *causal.Row)
+	deltaApplied(id uint64, delta *wire.Message, row *causal.Row)
 }
 
 // deltaQueue is the buffered deltas of one key, in order of arrival. Times are in ms.
@@ -33,7 +33,7 @@ type deltaQueue struct {
 type bufferedDelta struct {
 	from    ring.NodeID
 	arrived int64
-	it      wire.Item // does not point into its frame. Digest is the ID for deltaWaiters, or 0
+	it      wire.Message // does not point into its frame. Digest is the ID for deltaWaiters, or 0
 	size    int
 }
 
@@ -44,7 +44,7 @@ const (
 )
 
 // bufferDelta takes over a delta that cannot be applied to row yet, and reports whether it did.
-func (r *responder) bufferDelta(from ring.NodeID, it *wire.Item, row causal.Row) bool {
+func (r *responder) bufferDelta(from ring.NodeID, it *wire.Message, row causal.Row) bool {
 	if it.Row.Delta == nil {
 		return false
 	}
@@ -85,7 +85,7 @@ func (r *responder) askForFullRow(q *deltaQueue) {
 	}
 	d := &q.list[len(q.list)-1]
 	q.askedFull = r.now
-	ask := r.out.send(d.from, wire.ItemLacks, 0)
+	ask := r.out.send(d.from, wire.MsgLacks, 0)
 	ask.Partition, ask.Slot, ask.Key = d.it.Partition, d.it.Slot, d.it.Key
 }
 
@@ -161,7 +161,7 @@ func (r *responder) dropDeltas(which func(*bufferedDelta) bool) {
 }
 
 // onIncomplete handles a write of several keys with a delta or a summary that cannot be applied yet.
-func (r *responder) onIncomplete(from ring.NodeID, it *wire.Item) {
+func (r *responder) onIncomplete(from ring.NodeID, it *wire.Message) {
 	if it.ID != 0 {
 		r.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)
 		return
@@ -171,14 +171,14 @@ func (r *responder) onIncomplete(from ring.NodeID, it *wire.Item) {
 	}
 	for i := range it.Rows { // nobody waits for them to be stored atomically
 		x := &it.Rows[i]
-		r.onWrite(from, &wire.Item{
-			Kind: wire.ItemWrite, Partition: it.Partition, Slot: x.Slot, Key: x.Key, ActorID: it.ActorID, Row: x.Row,
+		r.onWrite(from, &wire.Message{
+			Kind: wire.MsgWrite, Partition: it.Partition, Slot: x.Slot, Key: x.Key, ActorID: it.ActorID, Row: x.Row,
 		})
 	}
 }
 
 // onLacks sends the full row to an owner that has asked for it.
-func (r *responder) onLacks(from ring.NodeID, it *wire.Item) {
+func (r *responder) onLacks(from ring.NodeID, it *wire.Message) {
 	rep := r.replicaOf(it.Partition)
 	if rep == nil {
 		return
@@ -188,6 +188,6 @@ func (r *responder) onLacks(from ring.NodeID, it *wire.Item) {
 		r.Stats.Unreadable++
 		return
 	}
-	full := r.out.send(from, wire.ItemWrite, 0)
+	full := r.out.send(from, wire.MsgWrite, 0)
 	full.Partition, full.Slot, full.Key, full.ActorID, full.Row = it.Partition, it.Slot, it.Key, rep.ActorID, row
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // onWrite processes a row that a peer has written or is writing back.
-func (r *responder) onWrite(from ring.NodeID, it *wire.Item) {
+func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 	rep := r.replicaOf(it.Partition)
 	if rep == nil || r.store.Full() && !(r.clientAwaits(it.Key) && r.useReserve(it.Row.Size())) {
 		r.acknowledge(from, it, wire.FlagRefused)
@@ -38,7 +38,7 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Item) {
 }
 
 // ballot votes on a conditional write and returns the flags of the acknowledgement.
-func (r *responder) ballot(rep *causal.Replica, it *wire.Item, row causal.Row) wire.Flags {
+func (r *responder) ballot(rep *causal.Replica, it *wire.Message, row causal.Row) wire.Flags {
 	switch {
 	case r.vote(rep, it.Ref(), row, it.Row):
 		return 0
@@ -64,7 +64,7 @@ func (r *responder) vote(rep *causal.Replica, ref wire.Ref, row, in causal.Row) 
 }
 
 // storeCopy merges a copy into the row, acknowledges it, and returns the merged row.
-func (r *responder) storeCopy(from ring.NodeID, it *wire.Item, rep *causal.Replica, row causal.Row) causal.Row {
+func (r *responder) storeCopy(from ring.NodeID, it *wire.Message, rep *causal.Replica, row causal.Row) causal.Row {
 	a := r.admit(rep, it.Ref(), row, it.Row)
 	switch {
 	case !r.concurrent(&a, it.ActorID, it.Row):
@@ -78,7 +78,7 @@ func (r *responder) storeCopy(from ring.NodeID, it *wire.Item, rep *causal.Repli
 }
 
 // onWriteAll is onWrite for several rows, which are stored atomically.
-func (r *responder) onWriteAll(from ring.NodeID, it *wire.Item) {
+func (r *responder) onWriteAll(from ring.NodeID, it *wire.Message) {
 	rep := r.replicaOf(it.Partition)
 	if rep == nil || r.store.Full() || it.Has(wire.FlagConditional) && !r.inSync(it.Partition) {
 		r.acknowledge(from, it, wire.FlagRefused)
@@ -120,10 +120,10 @@ func (r *responder) onWriteAll(from ring.NodeID, it *wire.Item) {
 }
 
 // onFlush stores a range tombstone.
-func (r *responder) onFlush(from ring.NodeID, it *wire.Item) {
+func (r *responder) onFlush(from ring.NodeID, it *wire.Message) {
 	rep := r.replicaOf(it.Partition)
 	if rep == nil || r.store.Full() {
-		r.out.send(from, wire.ItemAck, it.ID).Flags = wire.FlagRefused
+		r.out.send(from, wire.MsgAck, it.ID).Flags = wire.FlagRefused
 		return
 	}
 	r.grants.noteActor(from, it.Partition, it.ActorID)
@@ -132,16 +132,16 @@ func (r *responder) onFlush(from ring.NodeID, it *wire.Item) {
 }
 
 // acknowledge answers a copy, unless its ID is 0: then nobody waits.
-func (r *responder) acknowledge(from ring.NodeID, it *wire.Item, f wire.Flags) {
+func (r *responder) acknowledge(from ring.NodeID, it *wire.Message, f wire.Flags) {
 	if f&wire.FlagRefused != 0 && r.replicaOf(it.Partition) != nil {
 		r.refused.note(it.Partition, it)
 	}
 	switch {
 	case it.ID == 0:
 	case f&wire.FlagRefused == 0 && r.grants.Quiet(it.Partition, false) &&
-		r.grants.withhold(from, it.Partition, &wire.Item{Kind: wire.ItemAck, ID: it.ID, Flags: f}):
+		r.grants.withhold(from, it.Partition, &wire.Message{Kind: wire.MsgAck, ID: it.ID, Flags: f}):
 	default:
-		r.out.send(from, wire.ItemAck, it.ID).Flags = f
+		r.out.send(from, wire.MsgAck, it.ID).Flags = f
 	}
 }
 

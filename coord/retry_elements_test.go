@@ -21,8 +21,8 @@ func missedByA(t *testing.T, add string, elements int, v causal.Version) *cluste
 		x.do(a, op(add, fmt.Sprint(i), fmt.Sprint(i)))
 	}
 	for _, link := range [][2]int{{b, c}, {c, b}} {
-		x.machines[link[0]].Step(x.now, x.ids[link[1]], []wire.Item{
-			{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newActor(c), Row: causal.Row{}.Add(v)},
+		x.machines[link[0]].Step(x.now, x.ids[link[1]], []wire.Message{
+			{Kind: wire.MsgWrite, Key: []byte("k"), ActorID: newActor(c), Row: causal.Row{}.Add(v)},
 		})
 	}
 	return x

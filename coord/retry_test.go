@@ -14,9 +14,9 @@ func alone(t *testing.T) (x *cluster, m *Machine, first uint64) {
 	x = newCluster(t)
 	m = x.machines[a]
 	m.Exec(x.now, 1, []wire.Op{plainSet("three")})
-	first = asked(m, x.ids[b], wire.ItemWrite)
+	first = asked(m, x.ids[b], wire.MsgWrite)
 	m.Reset()
-	m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemAck, ID: first, Flags: wire.FlagUncovered}})
+	m.Step(x.now, x.ids[b], []wire.Message{{Kind: wire.MsgAck, ID: first, Flags: wire.FlagUncovered}})
 	if len(m.Effects().Done) != 0 {
 		t.Fatal("answered, and the other value stands beside it")
 	}
@@ -37,19 +37,19 @@ func asked(m *Machine, to ring.NodeID, kind wire.Kind) (id uint64) {
 
 func TestASetThatIsWrittenAgainIsAcknowledgedAnew(t *testing.T) {
 	x, m, first := alone(t)
-	second := asked(m, x.ids[b], wire.ItemRead)
+	second := asked(m, x.ids[b], wire.MsgRead)
 	two := causal.Version{Dot: causal.Dot{Actor: newActor(b), Seq: 1}, HLC: 1 << 62, Payload: []byte("two")}
-	m.Step(x.now, x.ids[b], []wire.Item{
-		{Kind: wire.ItemRow, ID: second, Flags: wire.FlagInSync, Row: causal.Row{}.Add(two)},
+	m.Step(x.now, x.ids[b], []wire.Message{
+		{Kind: wire.MsgRow, ID: second, Flags: wire.FlagInSync, Row: causal.Row{}.Add(two)},
 	})
 	if n := len(x.stores[a].rows["k"].Versions); n != 1 {
 		t.Fatalf("%d versions", n)
 	}
-	m.Step(x.now, x.ids[c], []wire.Item{{Kind: wire.ItemAck, ID: first}})
+	m.Step(x.now, x.ids[c], []wire.Message{{Kind: wire.MsgAck, ID: first}})
 	if len(m.Effects().Done) != 0 {
 		t.Fatal("a late acknowledgement of the first attempt was taken for one of the second")
 	}
-	m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemAck, ID: second}})
+	m.Step(x.now, x.ids[b], []wire.Message{{Kind: wire.MsgAck, ID: second}})
 	if done := m.Effects().Done; len(done) != 1 || done[0].Result.Status != wire.OK {
 		t.Fatalf("%+v", done)
 	}
@@ -60,7 +60,7 @@ func TestASetThatIsWrittenAgainIsAcknowledgedAnew(t *testing.T) {
 func TestASetThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 	for _, stands := range []bool{true, false} {
 		x, m, _ := alone(t)
-		second := asked(m, x.ids[b], wire.ItemRead)
+		second := asked(m, x.ids[b], wire.MsgRead)
 		m.Exec(x.now, 2, []wire.Op{plainSet("four")})
 		m.Reset()
 		met, want := causal.Row{}, wire.OK
@@ -70,7 +70,7 @@ func TestASetThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 			}
 			met, want = met.Add(two), wire.Uncertain
 		}
-		m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: second, Flags: wire.FlagInSync, Row: met}})
+		m.Step(x.now, x.ids[b], []wire.Message{{Kind: wire.MsgRow, ID: second, Flags: wire.FlagInSync, Row: met}})
 		if done := m.Effects().Done; len(done) != 1 || done[0].Token != 1 || done[0].Result.Status != want {
 			t.Errorf("%v: %+v", stands, done)
 		}
@@ -91,16 +91,16 @@ func TestAFieldThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 		for _, x := range []*cluster{newCluster(t), filled(t, "hset")} {
 			m := x.machines[a]
 			m.Exec(x.now, 11, []wire.Op{op("hset", "f", "three")})
-			first := asked(m, x.ids[b], wire.ItemWrite)
-			m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemAck, ID: first, Flags: wire.FlagUncovered}})
-			second := asked(m, x.ids[b], wire.ItemRead)
+			first := asked(m, x.ids[b], wire.MsgWrite)
+			m.Step(x.now, x.ids[b], []wire.Message{{Kind: wire.MsgAck, ID: first, Flags: wire.FlagUncovered}})
+			second := asked(m, x.ids[b], wire.MsgRead)
 			m.Exec(x.now, 12, []wire.Op{op("hset", "f", "four")})
 			m.Reset()
 			met, want := causal.Row{}, wire.OK
 			if stands {
 				met, want = met.Add(field(b, "two")), wire.Uncertain
 			}
-			m.Step(x.now, x.ids[b], []wire.Item{{Kind: wire.ItemRow, ID: second, Flags: wire.FlagInSync, Row: met}})
+			m.Step(x.now, x.ids[b], []wire.Message{{Kind: wire.MsgRow, ID: second, Flags: wire.FlagInSync, Row: met}})
 			if done := m.Effects().Done; len(done) != 1 || done[0].Token != 11 || done[0].Result.Status != want {
 				t.Errorf("%v: %+v", stands, done)
 			}
@@ -114,8 +114,8 @@ func TestAFieldWhoseDeltaWasBufferedIsWrittenAgain(t *testing.T) {
 	x := filled(t, "hset")
 	x.machines[a].Exec(x.now, 11, []wire.Op{op("hset", "g", "nobody hears of it")})
 	x.machines[a].Reset()
-	x.machines[b].Step(x.now, x.ids[c], []wire.Item{
-		{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newActor(c), Row: causal.Row{}.Add(field(c, "two"))},
+	x.machines[b].Step(x.now, x.ids[c], []wire.Message{
+		{Kind: wire.MsgWrite, Key: []byte("k"), ActorID: newActor(c), Row: causal.Row{}.Add(field(c, "two"))},
 	})
 	x.expect(x.do(b, op("hset", "f", "three")), wire.OK)
 	if r := x.do(b, op("hget", "f")); string(r.Value) != "three" {
@@ -133,16 +133,16 @@ func TestASetThatGainedASiblingIsWrittenAgain(t *testing.T) {
 	two := causal.Version{
 		Dot: causal.Dot{Actor: newActor(c), Seq: 1}, Kind: causal.KindString, HLC: 1 << 62, Payload: []byte("two"),
 	}
-	m.Step(x.now, x.ids[c], []wire.Item{
-		{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newActor(c), Row: causal.Row{}.Add(two)},
+	m.Step(x.now, x.ids[c], []wire.Message{
+		{Kind: wire.MsgWrite, Key: []byte("k"), ActorID: newActor(c), Row: causal.Row{}.Add(two)},
 	})
 	m.Reset()
 	m.Tick(x.now + 20) // b is slow: c is asked
-	m.Step(x.now+20, x.ids[c], []wire.Item{{Kind: wire.ItemAck, ID: asked(m, x.ids[c], wire.ItemWrite)}})
+	m.Step(x.now+20, x.ids[c], []wire.Message{{Kind: wire.MsgAck, ID: asked(m, x.ids[c], wire.MsgWrite)}})
 	if done := m.Effects().Done; len(done) != 0 {
 		t.Fatalf("answered, and the other value stands beside it: %+v", done)
 	}
-	if asked(m, x.ids[c], wire.ItemRead)+asked(m, x.ids[b], wire.ItemRead) == 0 {
+	if asked(m, x.ids[c], wire.MsgRead)+asked(m, x.ids[b], wire.MsgRead) == 0 {
 		t.Fatal("no quorum is read")
 	}
 }
@@ -152,12 +152,12 @@ func TestFieldsThatGainedASiblingAreWrittenAgain(t *testing.T) {
 	x := newCluster(t)
 	m := x.machines[a]
 	m.Exec(x.now, 1, []wire.Op{op("hset", "e", "one", "f", "three")})
-	m.Step(x.now, x.ids[c], []wire.Item{
-		{Kind: wire.ItemWrite, Key: []byte("k"), ActorID: newActor(c), Row: causal.Row{}.Add(field(c, "two"))},
+	m.Step(x.now, x.ids[c], []wire.Message{
+		{Kind: wire.MsgWrite, Key: []byte("k"), ActorID: newActor(c), Row: causal.Row{}.Add(field(c, "two"))},
 	})
 	m.Reset()
 	m.Tick(x.now + 20) // b is slow: c is asked
-	m.Step(x.now+20, x.ids[c], []wire.Item{{Kind: wire.ItemAck, ID: asked(m, x.ids[c], wire.ItemWrite)}})
+	m.Step(x.now+20, x.ids[c], []wire.Message{{Kind: wire.MsgAck, ID: asked(m, x.ids[c], wire.MsgWrite)}})
 	if done := m.Effects().Done; len(done) != 0 {
 		t.Fatalf("answered, and the other value stands beside it: %+v", done)
 	}

@@ -30,7 +30,7 @@ func TestACoordinatorThatIsAnOwnerAgainCounts(t *testing.T) {
 	x.owned(b, c, d)
 	x.owned(b, a)
 	x.expectOpen(id)
-	x.answer(a, b, wire.Item{Kind: wire.ItemAck})
+	x.answer(a, b, wire.Message{Kind: wire.MsgAck})
 	if r, ok := x.done[id]; !ok || r.Status != wire.OK {
 		t.Fatalf("ended: %v, status %d", ok, r.Status)
 	}
@@ -88,14 +88,14 @@ func TestATakenOverWriteKeepsItsOwnCopyOfTheResult(t *testing.T) {
 	x.hand(b, a)
 	x.hand(a, b) // the quorum read
 	x.hand(b, a)
-	var frame []wire.Item
+	var frame []wire.Message
 	for _, o := range coordinator.Effects().Peers {
 		if o.To == x.ids[b] {
 			frame = lasting(o.Items)
 		}
 	}
 	coordinator.Reset()
-	if len(frame) != 1 || frame[0].Kind != wire.ItemWritten {
+	if len(frame) != 1 || frame[0].Kind != wire.MsgWritten {
 		t.Fatalf("the coordinator sent %+v", frame)
 	}
 	forwarder.Step(x.now, x.ids[a], frame)

@@ -30,7 +30,7 @@ func (m *Machine) route(op *wire.Op, o origin) {
 }
 
 // onOp processes a request that a peer forwarded. It is never forwarded again, but an owner may hand it over once.
-func (m *Machine) onOp(from ring.NodeID, it *wire.Item) {
+func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 	o := origin{
 		from: from, reply: it.ID, partition: it.Op.Partition, deadline: it.Deadline - m.View.offsets[from].ms,
 		handedOver: it.Has(wire.FlagHandedOver), takesCopy: it.Has(wire.FlagShared),

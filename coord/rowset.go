@@ -22,7 +22,7 @@ func oneRow(row causal.Row) rowSet      { return rowSet{one: row} }
 func rowList(list []wire.KeyRow) rowSet { return rowSet{list: list, multi: true} }
 
 // answerRows is the rows in an answer to a read request.
-func answerRows(it *wire.Item) rowSet { return rowSet{it.Row, it.Rows, it.Kind == wire.ItemRowAll} }
+func answerRows(it *wire.Message) rowSet { return rowSet{it.Row, it.Rows, it.Kind == wire.MsgRowAll} }
 
 func (s rowSet) digest() uint64 {
 	if !s.multi {
@@ -40,7 +40,7 @@ func (s rowSet) size() int {
 	if !s.multi {
 		return s.one.Size()
 	}
-	it := wire.Item{Rows: s.list}
+	it := wire.Message{Rows: s.list}
 	return it.RowSize()
 }
 

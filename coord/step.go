@@ -48,18 +48,18 @@ func (m *Machine) prefetchOps(ops []wire.Op) {
 	m.store.Touch(m.refs)
 }
 
-func (m *Machine) prefetchItems(items []wire.Item) {
+func (m *Machine) prefetchItems(items []wire.Message) {
 	if len(items) < 2 {
 		return
 	}
 	m.refs = m.refs[:0]
 	for i := range items {
 		switch it := &items[i]; it.Kind {
-		case wire.ItemWrite, wire.ItemRead:
+		case wire.MsgWrite, wire.MsgRead:
 			m.refs = append(m.refs, it.Ref())
-		case wire.ItemOp:
+		case wire.MsgOp:
 			m.refs = append(m.refs, it.Op.Ref())
-		case wire.ItemWritten, wire.ItemRow:
+		case wire.MsgWritten, wire.MsgRow:
 			if p := m.ops.find(it.ID); p != nil && !it.Has(wire.FlagSame) {
 				m.refs = append(m.refs, p.op.Ref())
 			}
@@ -70,7 +70,7 @@ func (m *Machine) prefetchItems(items []wire.Item) {
 
 // Step processes a peer's messages in the order they were sent, and ignores those meant for other packages. Their
 // bytes must stay unchanged; see Retains.
-func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Item) {
+func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Message) {
 	m.View.at(now)
 	m.prefetchItems(items)
 	for i := range items {
@@ -81,44 +81,44 @@ func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Item) {
 }
 
 // receive dispatches one message.
-func (m *Machine) receive(from ring.NodeID, it *wire.Item) {
+func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 	switch it.Kind {
-	case wire.ItemOp:
+	case wire.MsgOp:
 		m.onOp(from, it)
-	case wire.ItemWrite:
+	case wire.MsgWrite:
 		m.responder.onWrite(from, it)
-	case wire.ItemWriteAll:
+	case wire.MsgWriteAll:
 		m.responder.onWriteAll(from, it)
-	case wire.ItemLacks:
+	case wire.MsgLacks:
 		m.responder.onLacks(from, it)
-	case wire.ItemFlush:
+	case wire.MsgFlush:
 		m.responder.onFlush(from, it)
-	case wire.ItemRead, wire.ItemReadAll:
+	case wire.MsgRead, wire.MsgReadAll:
 		m.responder.onRead(from, it)
-	case wire.ItemClockRead:
+	case wire.MsgClockRead:
 		m.responder.onClockRead(from, it)
-	case wire.ItemSyncing:
+	case wire.MsgSyncing:
 		if m.View.up[from] {
 			m.View.onSyncing(from, it)
 			m.Grants.forgetActors(from)
 		}
-	case wire.ItemLease:
+	case wire.MsgLease:
 		m.Grants.onLease(from, it)
-	case wire.ItemLeased:
+	case wire.MsgLeased:
 		m.Leases.onLeased(from, it)
-	case wire.ItemResult, wire.ItemWritten, wire.ItemAck, wire.ItemRow, wire.ItemRowAll, wire.ItemClock:
+	case wire.MsgResult, wire.MsgWritten, wire.MsgAck, wire.MsgRow, wire.MsgRowAll, wire.MsgClock:
 		if p := m.ops.find(it.ID); p != nil {
 			m.advance(p, m.handlers[p.phase].onReply(p, from, it))
 		}
-	case wire.ItemComing:
+	case wire.MsgLargeAnswer:
 		m.onComing(from, it)
 	}
 }
 
 // onComing processes the announcement of a large reply, which must not time out while it is in transit.
-func (m *Machine) onComing(from ring.NodeID, it *wire.Item) {
+func (m *Machine) onComing(from ring.NodeID, it *wire.Message) {
 	kind, bytes := it.Announced()
-	if kind == wire.ItemSynced {
+	if kind == wire.MsgSynced {
 		m.Buffer.onLargeSync(from, bytes)
 		return
 	}
@@ -128,15 +128,15 @@ func (m *Machine) onComing(from ring.NodeID, it *wire.Item) {
 	}
 	awaited := false
 	switch at := slices.Index(p.owners, from); kind {
-	case wire.ItemAck:
+	case wire.MsgAck:
 		if p.writing() && at >= 0 && p.write.asked.has(at) {
 			hedgeAt := p.timer.hedgeAt // the copy is small, and another owner may store it at once
 			m.out.extend(p, bytes)
 			p.timer.hedgeAt = hedgeAt
 		}
-	case wire.ItemResult, wire.ItemWritten:
+	case wire.MsgResult, wire.MsgWritten:
 		awaited = p.phase == phaseForward && p.forward.awaits(from)
-	case wire.ItemRow, wire.ItemRowAll:
+	case wire.MsgRow, wire.MsgRowAll:
 		awaited = p.phase == phaseRead && (at >= 0 && p.read.asked.has(at) || at < 0 && p.read.fallback(from) != nil)
 	}
 	if awaited {
@@ -201,9 +201,9 @@ func (m *Machine) Tick(now int64) {
 // sendWithheld sends a reply that a lease grant no longer withholds.
 func (m *Machine) sendWithheld(w *withheld) {
 	switch w.item.Kind {
-	case wire.ItemInvalid:
+	case wire.MsgInvalid:
 		m.deliver(w.origin, w.result)
-	case wire.ItemRead, wire.ItemReadAll:
+	case wire.MsgRead, wire.MsgReadAll:
 		m.responder.onRead(w.to, &w.item)
 	default:
 		m.out.send(w.to, w.item.Kind, w.item.ID).Flags = w.item.Flags

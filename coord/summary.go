@@ -14,19 +14,19 @@ import (
 // (see CausalBuffer). The operation falls back to full state only if that does not help.
 
 // hasSummary reports whether a message has a row summary.
-func hasSummary(it *wire.Item) bool {
+func hasSummary(it *wire.Message) bool {
 	return it.Row.IsReference() || slices.ContainsFunc(it.Rows, func(r wire.KeyRow) bool { return r.Row.IsReference() })
 }
 
 // onlySummaries reports whether a message has summaries and no rows.
-func onlySummaries(it *wire.Item) bool {
+func onlySummaries(it *wire.Message) bool {
 	isRow := func(r wire.KeyRow) bool { return !r.Row.IsReference() && !r.Row.Empty() }
 	return hasSummary(it) && !slices.ContainsFunc(it.Rows, isRow)
 }
 
 // maySummarize reports whether a request may be answered with summaries. It may not for a while after applyFlushed has
 // removed elements, because no vector shows that they are gone.
-func (r *responder) maySummarize(request *wire.Item) bool {
+func (r *responder) maySummarize(request *wire.Message) bool {
 	return request.Has(wire.FlagSummary) && r.now >= r.inFullUntil
 }
 
@@ -44,12 +44,12 @@ func (p *operation) outgoing(rows rowSet) rowSet {
 }
 
 // resolves reports whether the local rows have everything that the summaries in an answer describe.
-func (e *Evaluator) resolves(p *operation, it *wire.Item) bool {
+func (e *Evaluator) resolves(p *operation, it *wire.Message) bool {
 	has := func(key []byte, in causal.Row) bool {
 		if !in.IsReference() {
 			return true
 		}
-		row, err := e.store.Look(p.op.Ref().Beside(key))
+		row, err := e.store.Look(p.op.Ref().WithKey(key))
 		return err == nil && row.Resolves(in)
 	}
 	switch {

@@ -139,9 +139,10 @@ func TestAHeavyCollectionIsNotRequestedDuringASync(t *testing.T) {
 func TestRowsWithAnUnresolvedSummaryAreNotStored(t *testing.T) {
 	x, _ := lagging(t, false)
 	small := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
-	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagPart, Rows: []wire.KeyRow{
-		{Key: []byte("k"), Row: x.stores[a].rows["k"].Grown(1).Reference()}, {Key: []byte("{k}s"), Row: small},
-	}}})
+	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{Kind: wire.MsgWriteAll, Flags: wire.FlagPart,
+		Rows: []wire.KeyRow{
+			{Key: []byte("k"), Row: x.stores[a].rows["k"].Grown(1).Reference()}, {Key: []byte("{k}s"), Row: small},
+		}}})
 	if !x.stores[b].rows["{k}s"].Empty() {
 		t.Error("one row is stored without the other")
 	}
@@ -151,8 +152,8 @@ func TestRowsWithAnUnresolvedSummaryAreNotStored(t *testing.T) {
 func TestASummaryWaitsForItsOwnKeyAlone(t *testing.T) {
 	x, pulled := lagging(t, true)
 	x.stores[b].rows["k"] = x.stores[a].rows["k"]
-	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{
-		Kind: wire.ItemWrite, Flags: wire.FlagPart, Key: []byte("k"), Row: x.stores[a].rows["k"].Grown(1).Reference(),
+	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{
+		Kind: wire.MsgWrite, Flags: wire.FlagPart, Key: []byte("k"), Row: x.stores[a].rows["k"].Grown(1).Reference(),
 	}})
 	if *pulled > 0 || len(x.machines[b].Buffer.list) > 0 {
 		t.Error("it waits for a dot that the row has")
@@ -176,7 +177,7 @@ func TestAnOwnerThatAppliedAFlushEarlyAnswersInFull(t *testing.T) {
 	first := x.stores[a].rows["k"].Flat().Versions[0].Dot
 	dropped, llen := causal.Upto(first.Actor, first.Seq), op("llen")
 	x.expect(x.do(a, op("rpush", "stays")), wire.OK)
-	owner, question := &x.machines[b].responder, &wire.Item{Flags: wire.FlagSummary}
+	owner, question := &x.machines[b].responder, &wire.Message{Flags: wire.FlagSummary}
 	if !owner.maySummarize(question) {
 		t.Fatal("no reference is answered before")
 	}
@@ -195,9 +196,10 @@ func TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows(t *testing.T) {
 	list := x.stores[b].rows["k"].Grown(1).Reference()
 	small := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
 	small.Vector = small.Vector.With(causal.Dot{Actor: 98, Seq: 1})
-	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{Kind: wire.ItemWriteAll, Flags: wire.FlagPart, Rows: []wire.KeyRow{
-		{Key: []byte("k"), Row: list}, {Key: []byte("{k}s"), Row: small},
-	}}})
+	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{Kind: wire.MsgWriteAll, Flags: wire.FlagPart,
+		Rows: []wire.KeyRow{
+			{Key: []byte("k"), Row: list}, {Key: []byte("{k}s"), Row: small},
+		}}})
 	if x.wait(x.machines[b].cfg.Timeout / 2); !x.stores[b].rows["{k}s"].Empty() {
 		t.Error("the row is stored without what it follows")
 	}

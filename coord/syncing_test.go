@@ -21,7 +21,7 @@ func (x *cluster) fill(n int, on, told bool) {
 	}
 	for i, m := range x.machines {
 		if i != n {
-			m.Step(x.now, x.ids[n], []wire.Item{{Kind: wire.ItemSyncing, ID: x.notes, Blob: blob}})
+			m.Step(x.now, x.ids[n], []wire.Message{{Kind: wire.MsgSyncing, ID: x.notes, Blob: blob}})
 		}
 	}
 }
@@ -82,7 +82,7 @@ func TestAPeersReportOfItsFullSyncs(t *testing.T) {
 	x := newCluster(t)
 	x.fill(a, true, true)
 	x.fill(a, false, true)
-	x.machines[b].Step(x.now, x.ids[a], []wire.Item{{Kind: wire.ItemSyncing, ID: 1, Blob: []byte{1}}}) // late
+	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{Kind: wire.MsgSyncing, ID: 1, Blob: []byte{1}}}) // late
 	if !x.machines[b].View.reaches(x.ids[a], 0) {
 		t.Fatal("an older word counts")
 	}

@@ -6,9 +6,9 @@ import (
 )
 
 // onSyncing records which of a peer's replicas are in a full sync.
-func (v *View) onSyncing(from ring.NodeID, it *wire.Item) {
+func (v *View) onSyncing(from ring.NodeID, it *wire.Message) {
 	s := v.syncing[from]
-	s.Take(it)
+	s.Apply(it)
 	v.syncing[from] = s
 }
 

@@ -168,7 +168,7 @@ func (m *Waiters) subscribe(w *waiter, p *subscription, again bool) {
 	case at == m.self:
 		m.enqueue(p, queued{since: w.since, node: m.self, id: w.id, kind: w.kind, rivals: w.rivals})
 	case at != 0:
-		it := m.send(at, wire.ItemAwait, w.id, p)
+		it := m.send(at, wire.MsgAwait, w.id, p)
 		it.Digest, it.Blob = uint64(w.since)<<8|uint64(w.kind), []byte(w.rivals)
 	}
 }
@@ -178,23 +178,23 @@ func (m *Waiters) unsubscribe(w *waiter, p *subscription) {
 	case p.at == m.self:
 		m.dequeue(m.self, w.id, string(p.Key))
 	case p.at != 0:
-		m.send(p.at, wire.ItemLeave, w.id, p)
+		m.send(p.at, wire.MsgLeave, w.id, p)
 	}
 	p.at = 0
 }
 
-func (m *Waiters) send(to ring.NodeID, kind wire.Kind, id uint64, p *subscription) *wire.Item {
+func (m *Waiters) send(to ring.NodeID, kind wire.Kind, id uint64, p *subscription) *wire.Message {
 	m.out = append(m.out, wire.Out{
-		To: to, Item: wire.Item{Kind: kind, ID: id, Partition: p.Partition, Slot: p.Slot, Key: p.Key},
+		To: to, Msg: wire.Message{Kind: kind, ID: id, Partition: p.Partition, Slot: p.Slot, Key: p.Key},
 	})
-	return &m.out[len(m.out)-1].Item
+	return &m.out[len(m.out)-1].Msg
 }
 
 // enqueue adds a client to a queue on this node.
 func (m *Waiters) enqueue(p *subscription, q queued) {
 	l := m.queues[string(p.Key)]
 	if l == nil {
-		l = &waitQueue{Ref: p.Beside(slices.Clone(p.Key))}
+		l = &waitQueue{Ref: p.WithKey(slices.Clone(p.Key))}
 		m.queues[string(l.Key)] = l
 	}
 	l.join(q)
@@ -251,7 +251,7 @@ func (m *Waiters) Settle() {
 				m.turn(q.id, l.Key)
 				continue
 			}
-			m.send(q.node, wire.ItemTurn, q.id, &subscription{Ref: l.Ref})
+			m.send(q.node, wire.MsgTurn, q.id, &subscription{Ref: l.Ref})
 		}
 	}
 	clear(m.changed)
@@ -312,20 +312,20 @@ func (m *Waiters) Down(now int64, peer ring.NodeID) {
 }
 
 // Step processes a peer's messages.
-func (m *Waiters) Step(now int64, from ring.NodeID, items []wire.Item) {
+func (m *Waiters) Step(now int64, from ring.NodeID, items []wire.Message) {
 	m.now = now
 	for i := range items {
 		it := &items[i]
 		switch it.Kind {
-		case wire.ItemAwait:
+		case wire.MsgAwait:
 			p := &subscription{Ref: it.Ref()}
 			m.enqueue(p, queued{
 				since: int64(it.Digest >> 8), node: from, id: it.ID, kind: causal.Kind(it.Digest),
 				rivals: string(it.Blob),
 			})
-		case wire.ItemLeave:
+		case wire.MsgLeave:
 			m.dequeue(from, it.ID, string(it.Key))
-		case wire.ItemTurn:
+		case wire.MsgTurn:
 			m.turn(it.ID, it.Key)
 		}
 	}

@@ -19,7 +19,7 @@ type hall struct {
 	nodes []*Waiters
 	first ring.NodeID // who coordinates
 	up    map[[2]ring.NodeID]bool
-	wires map[[2]ring.NodeID][]wire.Item
+	wires map[[2]ring.NodeID][]wire.Message
 	items map[string]int
 	waits []*client
 	got   []*client // in the order in which they got something
@@ -42,7 +42,7 @@ type run struct {
 func newHall(t *testing.T, seed int64) *hall {
 	h := &hall{
 		t: t, r: rand.New(rand.NewSource(seed)), now: 1_000_000, up: map[[2]ring.NodeID]bool{},
-		wires: map[[2]ring.NodeID][]wire.Item{}, items: map[string]int{},
+		wires: map[[2]ring.NodeID][]wire.Message{}, items: map[string]int{},
 	}
 	m := ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
 	for id := ring.NodeID(2); id <= 3; id++ {
@@ -115,7 +115,7 @@ func (h *hall) settle() {
 		w.Settle()
 		for _, o := range w.Outs() {
 			if x := [2]ring.NodeID{ring.NodeID(i + 1), o.To}; h.up[x] {
-				h.wires[x] = append(h.wires[x], o.Item)
+				h.wires[x] = append(h.wires[x], o.Msg)
 			}
 		}
 		w.Reset()
@@ -286,7 +286,7 @@ func TestAClientThatLeftMayReuseItsBuffer(t *testing.T) {
 	w.Reset()
 	w.Leave(h.now, id)
 	copy(key, "PING")
-	if it := w.Outs()[0].Item; it.Kind != wire.ItemLeave || string(it.Key) != "jobs" {
+	if it := w.Outs()[0].Msg; it.Kind != wire.MsgLeave || string(it.Key) != "jobs" {
 		t.Errorf("it leaves the line of %q", it.Key)
 	}
 }

@@ -29,7 +29,7 @@ func (e *Evaluator) checkWatched(p *operation) wire.Result {
 		return status(wire.Uncertain)
 	}
 	for _, was := range p.group.watched {
-		row, err := e.store.Look(p.op.Ref().Beside(was.Key))
+		row, err := e.store.Look(p.op.Ref().WithKey(was.Key))
 		if err != nil || !unchanged(row, was.Row, p.attempt.dot.Actor) {
 			return status(wire.Uncertain)
 		}

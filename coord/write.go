@@ -117,7 +117,7 @@ func (w *writer) copyTo(p *operation, at int) int {
 		return -1
 	}
 	if p.op.Code == wire.OpFlush {
-		it := w.out.send(p.owners[at], wire.ItemFlush, p.id)
+		it := w.out.send(p.owners[at], wire.MsgFlush, p.id)
 		it.Partition, it.ActorID, it.Dot = p.op.Partition, p.flush.dot.Actor, p.flush.dot
 		it.Clock = new(p.flush.clock.Clone())
 		p.write.asked.add(at)
@@ -135,12 +135,12 @@ func (w *writer) copyTo(p *operation, at int) int {
 	return p.outgoing(rows).size()
 }
 
-func (w *writer) onReply(p *operation, from ring.NodeID, it *wire.Item) step {
+func (w *writer) onReply(p *operation, from ring.NodeID, it *wire.Message) step {
 	q, at := &p.write, slices.Index(p.owners, from)
 	switch {
-	case it.Kind == wire.ItemAck && at >= 0 && q.asked.has(at):
+	case it.Kind == wire.MsgAck && at >= 0 && q.asked.has(at):
 		return w.onAck(p, at, it)
-	case it.Kind == wire.ItemAck && at < 0:
+	case it.Kind == wire.MsgAck && at < 0:
 		state := fallbackHolds
 		if it.Has(wire.FlagRefused) {
 			state = fallbackDone
@@ -162,7 +162,7 @@ func (w *writer) onReply(p *operation, from ring.NodeID, it *wire.Item) step {
 	return stepWait
 }
 
-func (w *writer) onAck(p *operation, at int, it *wire.Item) step {
+func (w *writer) onAck(p *operation, at int, it *wire.Message) step {
 	q := &p.write
 	q.asked.drop(at)
 	if it.Has(wire.FlagLacks) {

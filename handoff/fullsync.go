@@ -119,7 +119,7 @@ type FullSyncer struct {
 	rows          int         // rows that may be merged or scanned per Tick
 	budget        int         // rows left in this Tick
 	nextID        uint64
-	announcements uint64 // sequence number of the last ItemSyncing
+	announcements uint64 // sequence number of the last MsgSyncing
 	change        bool   // the set of syncing replicas has changed
 	repeat        int64
 	out           []wire.Out
@@ -274,18 +274,18 @@ func (m *FullSyncer) Down(now int64, peer ring.NodeID) {
 }
 
 // Step handles a peer's messages and ignores those meant for other state machines.
-func (m *FullSyncer) Step(now int64, from ring.NodeID, items []wire.Item) {
-	for i := range items {
-		switch it := &items[i]; it.Kind {
-		case wire.ItemFullSync:
-			m.onRequest(from, it)
-		case wire.ItemFullSynced:
-			m.onRange(now, from, it)
-		case wire.ItemComing:
-			m.onComing(now, from, it)
-		case wire.ItemSyncing:
+func (m *FullSyncer) Step(now int64, from ring.NodeID, msgs []wire.Message) {
+	for i := range msgs {
+		switch msg := &msgs[i]; msg.Kind {
+		case wire.MsgFullSync:
+			m.onRequest(from, msg)
+		case wire.MsgFullSynced:
+			m.onRange(now, from, msg)
+		case wire.MsgLargeAnswer:
+			m.onComing(now, from, msg)
+		case wire.MsgSyncing:
 			if f := m.syncingAt[from]; f != nil {
-				f.Take(it)
+				f.Apply(msg)
 			}
 		}
 	}
@@ -293,10 +293,10 @@ func (m *FullSyncer) Step(now int64, from ring.NodeID, items []wire.Item) {
 }
 
 // onComing extends the deadline of a range that was announced to contain a large row.
-func (m *FullSyncer) onComing(now int64, from ring.NodeID, it *wire.Item) {
-	kind, bytes := it.Announced()
+func (m *FullSyncer) onComing(now int64, from ring.NodeID, msg *wire.Message) {
+	kind, bytes := msg.Announced()
 	for _, f := range m.syncs {
-		if kind == wire.ItemFullSynced && f.source == from && f.id == it.ID && f.id != 0 {
+		if kind == wire.MsgFullSynced && f.source == from && f.id == msg.ID && f.id != 0 {
 			f.deadline = max(f.deadline, now+m.cfg.Retry+m.cfg.Travel.Time(bytes))
 		}
 	}
@@ -389,7 +389,7 @@ func (m *FullSyncer) announceTo(peer ring.NodeID) {
 	list := m.unavailable()
 	m.announcements++
 	m.announcedTo[peer] = true
-	m.out = append(m.out, wire.Out{To: peer, Item: wire.SyncingItem(m.announcements, list)})
+	m.out = append(m.out, wire.Out{To: peer, Msg: wire.SyncingMessage(m.announcements, list)})
 }
 
 // drop abandons the source. Rows that were already merged stay.
@@ -428,8 +428,8 @@ func (m *FullSyncer) ask(now int64, f *fullSync) {
 	}
 	m.nextID++
 	f.id, f.deadline = m.nextID, now+m.timeout(now, f)
-	m.out = append(m.out, wire.Out{To: f.source, Item: wire.Item{
-		Kind: wire.ItemFullSync, ID: f.id, Digest: f.number, Partition: f.partition,
+	m.out = append(m.out, wire.Out{To: f.source, Msg: wire.Message{
+		Kind: wire.MsgFullSync, ID: f.id, Digest: f.number, Partition: f.partition,
 		Slot: f.after.Slot, Key: f.after.Key,
 	}})
 }

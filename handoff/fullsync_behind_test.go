@@ -19,12 +19,12 @@ func TestIncrementalSyncDuringAFullSync(t *testing.T) {
 	}
 	x.pullers[0].Reset()
 	x.pullers[0].Tick(x.now)
-	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemSync, ID: 5, Clock: new(causal.Clock)}})
+	x.pullers[0].Step(x.now, x.ids[1], []wire.Message{{Kind: wire.MsgSync, ID: 5, Clock: new(causal.Clock)}})
 	if len(x.pullers[0].Outs()) != 0 {
 		t.Fatalf("%+v", x.pullers[0].Outs())
 	}
-	x.pullers[0].Step(x.now, x.ids[1], []wire.Item{{Kind: wire.ItemSync, ID: 6, Clock: &x.stores[0].replica.Clock}})
-	if out := x.pullers[0].Outs(); len(out) != 1 || out[0].Item.Has(wire.FlagInSync) {
+	x.pullers[0].Step(x.now, x.ids[1], []wire.Message{{Kind: wire.MsgSync, ID: 6, Clock: &x.stores[0].replica.Clock}})
+	if out := x.pullers[0].Outs(); len(out) != 1 || out[0].Msg.Has(wire.FlagInSync) {
 		t.Fatalf("%+v", out)
 	}
 }
@@ -34,12 +34,12 @@ func TestAWatermarkAboveTheRequestsClockIsNotAdopted(t *testing.T) {
 	x := newWard(t, 2, nil)
 	p := x.pullers[1]
 	p.Tick(x.now)
-	id := p.Outs()[0].Item.ID
+	id := p.Outs()[0].Msg.ID
 	var clock causal.Clock
 	d := causal.Dot{Actor: 77, Seq: 1}
 	clock.Add(d)
-	p.Step(x.now, x.ids[0], []wire.Item{{
-		Kind: wire.ItemSynced, Flags: wire.FlagComplete | wire.FlagInSync, ID: id, Clock: &clock,
+	p.Step(x.now, x.ids[0], []wire.Message{{
+		Kind: wire.MsgSynced, Flags: wire.FlagComplete | wire.FlagInSync, ID: id, Clock: &clock,
 		Watermark: causal.Vector{d},
 	}})
 	if x.stores[1].replica.Clock.Contains(d) || p.Stats.Behind != 1 {
@@ -56,11 +56,11 @@ func TestARefusalOfAnOldClockStartsNoFullSync(t *testing.T) {
 	x := newWard(t, 2, nil)
 	p := x.pullers[1]
 	p.Tick(x.now)
-	id := p.Outs()[0].Item.ID
+	id := p.Outs()[0].Msg.ID
 	d := causal.Dot{Actor: 77, Seq: 1}
 	x.stores[1].replica.Clock.Add(d)
-	p.Step(x.now, x.ids[0], []wire.Item{
-		{Kind: wire.ItemSynced, Flags: wire.FlagRefused, ID: id, Watermark: causal.Vector{d}},
+	p.Step(x.now, x.ids[0], []wire.Message{
+		{Kind: wire.MsgSynced, Flags: wire.FlagRefused, ID: id, Watermark: causal.Vector{d}},
 	})
 	x.refillers[1].Tick(x.now)
 	if x.stores[1].replica.Syncing {

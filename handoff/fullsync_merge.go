@@ -59,12 +59,12 @@ func (a rowName) compare(b rowName) int {
 }
 
 // onRange merges a range from the source, provided that the source's actor ID has not changed since range 0.
-func (m *FullSyncer) onRange(now int64, from ring.NodeID, it *wire.Item) {
-	f := m.find(it.Partition)
-	if f == nil || f.source != from || f.id == 0 || f.id != it.ID || f.number != it.Digest {
+func (m *FullSyncer) onRange(now int64, from ring.NodeID, msg *wire.Message) {
+	f := m.find(msg.Partition)
+	if f == nil || f.source != from || f.id == 0 || f.id != msg.ID || f.number != msg.Digest {
 		return
 	}
-	rep := m.replicaOf(it.Partition)
+	rep := m.replicaOf(msg.Partition)
 	if rep == nil || !rep.Syncing {
 		return
 	}
@@ -73,53 +73,54 @@ func (m *FullSyncer) onRange(now int64, from ring.NodeID, it *wire.Item) {
 	case m.store.Full():
 		f.drop(now)
 		return
-	case it.Has(wire.FlagNothing) && m.sole(f.partition):
+	case msg.Has(wire.FlagNothing) && m.sole(f.partition):
 		if f.refused = append(f.refused, from); !slices.Contains(f.merged, from) {
 			f.merged = append(f.merged, from)
 		}
 		f.drop(now)
 		return
-	case it.Has(wire.FlagRefused):
+	case msg.Has(wire.FlagRefused):
 		f.refused = append(f.refused, from)
 		f.drop(now)
 		return
-	case len(it.Rows) == 0 && !it.Has(wire.FlagComplete):
+	case len(msg.Rows) == 0 && !msg.Has(wire.FlagComplete):
 		return // the source is still preparing: request the same range again
-	case f.number == 0 && !f.acceptAny && !it.Has(wire.FlagInSync):
+	case f.number == 0 && !f.acceptAny && !msg.Has(wire.FlagInSync):
 		f.notInSync = append(f.notInSync, from) // prefer a source that is in sync: it suffices on its own
 		f.drop(now)
 		return
 	case f.number == 0:
-		f.clock, f.flushed, f.actor, f.sourceInSync = it.Clock, it.Repair.Flushed, it.ActorID, it.Has(wire.FlagInSync)
-		m.takeFlushes(rep, it)
-	case it.ActorID != f.actor:
+		f.clock, f.flushed, f.actor = msg.Clock, msg.Repair.Flushed, msg.ActorID
+		f.sourceInSync = msg.Has(wire.FlagInSync)
+		m.takeFlushes(rep, msg)
+	case msg.ActorID != f.actor:
 		m.Stats.Again++
 		f.begin(from)
 		return
 	}
 	s := &sweep{
-		sourceState: sourceState{clock: it.Clock, flushed: it.Repair.Flushed, watermark: it.Watermark},
-		last:        it.Has(wire.FlagComplete),
-		after:       wire.Ref{Partition: it.Partition, Slot: f.after.Slot, Key: f.after.Key}, started: f.number > 0,
+		sourceState: sourceState{clock: msg.Clock, flushed: msg.Repair.Flushed, watermark: msg.Watermark},
+		last:        msg.Has(wire.FlagComplete),
+		after:       wire.Ref{Partition: msg.Partition, Slot: f.after.Slot, Key: f.after.Key}, started: f.number > 0,
 	}
-	for i := range it.Rows {
-		m.takeRow(rep, f, s, &it.Rows[i])
+	for i := range msg.Rows {
+		m.takeRow(rep, f, s, &msg.Rows[i])
 	}
-	if n := len(it.Rows); n > 0 {
-		last := &it.Rows[n-1]
-		f.after = wire.Ref{Partition: it.Partition, Slot: last.Slot, Key: slices.Clone(last.Key)}
+	if n := len(msg.Rows); n > 0 {
+		last := &msg.Rows[n-1]
+		f.after = wire.Ref{Partition: msg.Partition, Slot: last.Slot, Key: slices.Clone(last.Key)}
 		s.end = s.keys[n-1]
 	}
 	f.number++
 	f.sweep = s
-	m.budget -= len(it.Rows)
+	m.budget -= len(msg.Rows)
 	m.continueSweep(now, f)
 }
 
-func (m *FullSyncer) takeFlushes(rep *causal.Replica, it *wire.Item) {
-	for i := range it.Entries {
-		if e := &it.Entries[i]; e.Dropped != nil && !rep.Clock.Contains(e.Dot) {
-			m.store.Flush(it.Partition, e.Dot, e.Dropped)
+func (m *FullSyncer) takeFlushes(rep *causal.Replica, msg *wire.Message) {
+	for i := range msg.Entries {
+		if e := &msg.Entries[i]; e.Dropped != nil && !rep.Clock.Contains(e.Dot) {
+			m.store.Flush(msg.Partition, e.Dot, e.Dropped)
 		}
 	}
 }

@@ -38,11 +38,11 @@ func TestASilentSourceGivesWay(t *testing.T) {
 	x.pass(2000)
 	x.wipe(2)
 	silent := -1
-	x.alter = func(_, to int, it *wire.Item) bool {
-		if it.Kind == wire.ItemFullSync && silent < 0 {
+	x.alter = func(_, to int, msg *wire.Message) bool {
+		if msg.Kind == wire.MsgFullSync && silent < 0 {
 			silent = to
 		}
-		return it.Kind == wire.ItemFullSync && to == silent
+		return msg.Kind == wire.MsgFullSync && to == silent
 	}
 	x.pass(3000)
 	x.equal()
@@ -60,7 +60,7 @@ func TestASourceIsGivenUpOnlyWhenThatCostsLess(t *testing.T) {
 		for i := 0; x.refillers[2].Stats.Rows < uint64(rows*3/4) && i < 1000; i++ {
 			x.pass(10)
 		}
-		x.alter = func(_, _ int, it *wire.Item) bool { return it.Kind == wire.ItemFullSync }
+		x.alter = func(_, _ int, msg *wire.Message) bool { return msg.Kind == wire.MsgFullSync }
 		x.pass(300) // Retry is 100
 		if kept := x.refillers[2].syncs[0].number > 0; kept != (rows == 200) {
 			t.Errorf("%d rows: kept %v", rows, kept)
@@ -75,13 +75,13 @@ func TestFullSyncsAreAnnounced(t *testing.T) {
 	x.pass(1500)
 	var heard [][]byte
 	last := uint64(0)
-	x.alter = func(_, _ int, it *wire.Item) bool {
-		if it.Kind == wire.ItemSyncing {
-			if it.ID <= last {
-				t.Errorf("word %d after %d", it.ID, last)
+	x.alter = func(_, _ int, msg *wire.Message) bool {
+		if msg.Kind == wire.MsgSyncing {
+			if msg.ID <= last {
+				t.Errorf("word %d after %d", msg.ID, last)
 			}
-			last = it.ID
-			heard = append(heard, it.Blob)
+			last = msg.ID
+			heard = append(heard, msg.Blob)
 		}
 		return false
 	}
@@ -98,18 +98,18 @@ func TestOnlyTheAnswerToTheOpenRequestIsAccepted(t *testing.T) {
 	x.stores[0].write("k")
 	x.pass(2000)
 	x.wipe(2)
-	x.alter = func(_, to int, it *wire.Item) bool {
-		if it.Kind != wire.ItemFullSynced {
+	x.alter = func(_, to int, msg *wire.Message) bool {
+		if msg.Kind != wire.MsgFullSynced {
 			return false
 		}
-		for _, wrong := range []func(*wire.Item){
-			func(it *wire.Item) { it.ID++ },
-			func(it *wire.Item) { it.Digest++ },
+		for _, wrong := range []func(*wire.Message){
+			func(msg *wire.Message) { msg.ID++ },
+			func(msg *wire.Message) { msg.Digest++ },
 		} {
-			c := *it
+			c := *msg
 			wrong(&c)
-			x.refillers[2].Step(x.now, x.ids[0], []wire.Item{c})
-			x.refillers[2].Step(x.now, x.ids[1], []wire.Item{c})
+			x.refillers[2].Step(x.now, x.ids[0], []wire.Message{c})
+			x.refillers[2].Step(x.now, x.ids[1], []wire.Message{c})
 		}
 		return true
 	}

@@ -10,17 +10,17 @@ import (
 
 // onRequest answers with the next range of a replica, whatever its state. The clock, GC watermark and flushes are
 // captured together, before the first row is read.
-func (m *FullSyncer) onRequest(from ring.NodeID, it *wire.Item) {
-	answer := wire.Item{
-		Kind: wire.ItemFullSynced, Flags: wire.FlagRefused, ID: it.ID, Digest: it.Digest, Partition: it.Partition,
+func (m *FullSyncer) onRequest(from ring.NodeID, msg *wire.Message) {
+	answer := wire.Message{
+		Kind: wire.MsgFullSynced, Flags: wire.FlagRefused, ID: msg.ID, Digest: msg.Digest, Partition: msg.Partition,
 		Repair: &wire.Repair{},
 	}
-	if rep := m.replicaOf(it.Partition); rep == nil && m.ring != nil {
+	if rep := m.replicaOf(msg.Partition); rep == nil && m.ring != nil {
 		answer.Flags |= wire.FlagNothing
-	} else if rep != nil && m.buildAnswer(rep, it, &answer) {
+	} else if rep != nil && m.buildAnswer(rep, msg, &answer) {
 		answer.Flags &^= wire.FlagRefused
 	}
-	m.out = append(m.out, wire.Out{To: from, Item: answer})
+	m.out = append(m.out, wire.Out{To: from, Msg: answer})
 }
 
 func (m *FullSyncer) replicaOf(p ring.Partition) *causal.Replica {
@@ -32,12 +32,12 @@ func (m *FullSyncer) replicaOf(p ring.Partition) *causal.Replica {
 
 // buildAnswer adds a range to answer and reports whether all of it was readable. A range with a gap would make the
 // requester drop rows that are still intact there.
-func (m *FullSyncer) buildAnswer(rep *causal.Replica, it, answer *wire.Item) bool {
-	p := it.Partition
+func (m *FullSyncer) buildAnswer(rep *causal.Replica, msg, answer *wire.Message) bool {
+	p := msg.Partition
 	clock, flushed := rep.Clock.Clone(), rep.Flushed.Clone()
 	answer.ActorID, answer.Clock, answer.Repair.Flushed, answer.Watermark = rep.ActorID, &clock, &flushed, rep.Watermark
 	var corrupt []wire.KeyDigest
-	done, err := m.store.Range(p, it.Digest == 0, wire.Ref{Partition: p, Slot: it.Slot, Key: it.Key}, m.cfg.MaxRows,
+	done, err := m.store.Range(p, msg.Digest == 0, wire.Ref{Partition: p, Slot: msg.Slot, Key: msg.Key}, m.cfg.MaxRows,
 		m.cfg.MaxBytes,
 		func(slot ring.Slot, key []byte, row causal.Row, err error) {
 			if err != nil {
@@ -56,7 +56,7 @@ func (m *FullSyncer) buildAnswer(rep *causal.Replica, it, answer *wire.Item) boo
 	if !done && len(answer.Rows) == 0 {
 		return true // the store is still preparing the scan
 	}
-	if it.Digest == 0 && !rep.Flushed.IsZero() {
+	if msg.Digest == 0 && !rep.Flushed.IsZero() {
 		if err := m.flushes(p, answer); err != nil {
 			m.Stats.Unreadable++
 			answer.Rows, answer.Entries = nil, nil
@@ -75,7 +75,7 @@ func (m *FullSyncer) buildAnswer(rep *causal.Replica, it, answer *wire.Item) boo
 
 // flushes adds the log's flush entries to answer. Flushed already holds the dots that they dropped, but other owners
 // must be able to sync the entries from the new replica. There are few, since each is trimmed once all owners have it.
-func (m *FullSyncer) flushes(p ring.Partition, answer *wire.Item) error {
+func (m *FullSyncer) flushes(p ring.Partition, answer *wire.Message) error {
 	return m.store.Log(p, &noDots, func(e wire.LogEntry) bool {
 		if e.Dropped != nil {
 			answer.Entries = append(answer.Entries, e)

@@ -21,7 +21,7 @@ type ward struct {
 	refillers []*FullSyncer
 	stores    []*shelf
 	parted    map[[2]int]bool
-	alter     func(from, to int, it *wire.Item) (lost bool)
+	alter     func(from, to int, msg *wire.Message) (lost bool)
 }
 
 func newWard(t *testing.T, n int, change func(*FullSyncConfig)) *ward {
@@ -106,11 +106,11 @@ func (x *ward) pass(ms int64) {
 func (x *ward) deliver(from int, out []wire.Out) {
 	for _, o := range out {
 		to := slices.Index(x.ids, o.To)
-		if x.parted[[2]int{from, to}] || x.alter != nil && x.alter(from, to, &o.Item) {
+		if x.parted[[2]int{from, to}] || x.alter != nil && x.alter(from, to, &o.Msg) {
 			continue
 		}
 		for _, part := range []wire.Part{x.pullers[to], x.refillers[to]} {
-			part.Step(x.now, x.ids[from], []wire.Item{o.Item})
+			part.Step(x.now, x.ids[from], []wire.Message{o.Msg})
 			answers := slices.Clone(part.Outs())
 			part.Reset()
 			x.deliver(to, answers)
@@ -185,20 +185,20 @@ func TestAFullSyncOverASlowLink(t *testing.T) {
 	type late struct {
 		at   int64
 		from int
-		item wire.Item
+		item wire.Message
 	}
 	var way []late
-	x.alter = func(from, to int, it *wire.Item) bool {
-		if it.Kind == wire.ItemFullSynced {
-			way = append(way, late{x.now + 350, from, *it})
+	x.alter = func(from, to int, msg *wire.Message) bool {
+		if msg.Kind == wire.MsgFullSynced {
+			way = append(way, late{x.now + 350, from, *msg})
 		}
-		return it.Kind == wire.ItemFullSynced
+		return msg.Kind == wire.MsgFullSynced
 	}
 	x.wipe(1)
 	for range 1500 {
 		x.pass(10)
 		for len(way) > 0 && way[0].at <= x.now {
-			x.refillers[1].Step(x.now, x.ids[way[0].from], []wire.Item{way[0].item})
+			x.refillers[1].Step(x.now, x.ids[way[0].from], []wire.Message{way[0].item})
 			way = way[1:]
 		}
 	}
@@ -261,11 +261,11 @@ func TestTheClockIsTheFirstRanges(t *testing.T) {
 	x.pass(1500)
 	x.wipe(1)
 	late := causal.Dot{}
-	x.alter = func(_, to int, it *wire.Item) bool {
-		if to == 0 && it.Kind == wire.ItemFullSync && it.Digest == 1 && late.Seq == 0 {
+	x.alter = func(_, to int, msg *wire.Message) bool {
+		if to == 0 && msg.Kind == wire.MsgFullSync && msg.Digest == 1 && late.Seq == 0 {
 			late = x.stores[0].write(firstRead)
 		}
-		return it.Kind == wire.ItemSynced
+		return msg.Kind == wire.MsgSynced
 	}
 	x.pass(500)
 	if late.Seq == 0 || x.stores[1].replica.Syncing {
@@ -296,8 +296,8 @@ func TestAFullSyncRestarts(t *testing.T) {
 			x.pass(1500)
 			x.wipe(1)
 			happened := false
-			x.alter = func(_, to int, it *wire.Item) bool {
-				if to == 0 && it.Kind == wire.ItemFullSync && it.Digest == 1 && !happened {
+			x.alter = func(_, to int, msg *wire.Message) bool {
+				if to == 0 && msg.Kind == wire.MsgFullSync && msg.Digest == 1 && !happened {
 					happened = true
 					between(x.stores[0])
 				}

@@ -197,17 +197,17 @@ func (m *Keeper) Down(now int64, peer ring.NodeID) {
 }
 
 // Step handles a peer's messages and ignores those meant for other state machines.
-func (m *Keeper) Step(now int64, from ring.NodeID, items []wire.Item) {
-	for i := range items {
-		switch it := &items[i]; it.Kind {
-		case wire.ItemHint, wire.ItemHintAll:
-			m.onHint(now, from, it)
-		case wire.ItemDurable:
-			m.onDurable(from, it)
-		case wire.ItemAdvert:
-			m.onAdvert(now, from, it)
-		case wire.ItemAck:
-			m.onAck(now, from, it)
+func (m *Keeper) Step(now int64, from ring.NodeID, msgs []wire.Message) {
+	for i := range msgs {
+		switch msg := &msgs[i]; msg.Kind {
+		case wire.MsgHint, wire.MsgHintAll:
+			m.onHint(now, from, msg)
+		case wire.MsgDurable:
+			m.onDurable(from, msg)
+		case wire.MsgAdvert:
+			m.onAdvert(now, from, msg)
+		case wire.MsgAck:
+			m.onAck(now, from, msg)
 		}
 	}
 }
@@ -248,8 +248,8 @@ func (m *Keeper) Reset() {
 	m.out = m.out[:0]
 }
 
-func (m *Keeper) send(to ring.NodeID, it wire.Item) {
-	m.out = append(m.out, wire.Out{To: to, Item: it})
+func (m *Keeper) send(to ring.NodeID, msg wire.Message) {
+	m.out = append(m.out, wire.Out{To: to, Msg: msg})
 }
 
 func (m *Keeper) id() uint64 {

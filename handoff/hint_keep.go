@@ -9,24 +9,24 @@ import (
 )
 
 // onHint stores a write for owners that its coordinator could not reach.
-func (m *Keeper) onHint(now int64, from ring.NodeID, it *wire.Item) {
-	answer := wire.Item{Kind: wire.ItemAck, ID: it.ID}
-	if !m.keepAll(now, it) {
+func (m *Keeper) onHint(now int64, from ring.NodeID, msg *wire.Message) {
+	answer := wire.Message{Kind: wire.MsgAck, ID: msg.ID}
+	if !m.keepAll(now, msg) {
 		m.Stats.Refused++
 		answer.Flags = wire.FlagRefused
 	}
-	if it.ID != 0 {
+	if msg.ID != 0 {
 		m.send(from, answer)
 	}
 }
 
 // keepAll stores each row of a message as a separate hint.
-func (m *Keeper) keepAll(now int64, it *wire.Item) bool {
-	if it.Kind == wire.ItemHint {
-		return m.keep(now, it)
+func (m *Keeper) keepAll(now int64, msg *wire.Message) bool {
+	if msg.Kind == wire.MsgHint {
+		return m.keep(now, msg)
 	}
-	for _, x := range it.Rows {
-		if !m.keep(now, &wire.Item{Partition: it.Partition, Slot: x.Slot, Key: x.Key, Row: x.Row}) {
+	for _, x := range msg.Rows {
+		if !m.keep(now, &wire.Message{Partition: msg.Partition, Slot: x.Slot, Key: x.Key, Row: x.Row}) {
 			return false
 		}
 	}
@@ -34,8 +34,8 @@ func (m *Keeper) keepAll(now int64, it *wire.Item) bool {
 }
 
 // keep merges a row into the key's hint, and reports whether it succeeded.
-func (m *Keeper) keep(now int64, it *wire.Item) bool {
-	if m.ring == nil || int(it.Partition) >= m.ring.Q || m.ring.Position(it.Partition, m.cfg.Self) >= 0 ||
+func (m *Keeper) keep(now int64, msg *wire.Message) bool {
+	if m.ring == nil || int(msg.Partition) >= m.ring.Q || m.ring.Position(msg.Partition, m.cfg.Self) >= 0 ||
 		m.store.Full() {
 		return false
 	}
@@ -43,27 +43,27 @@ func (m *Keeper) keep(now int64, it *wire.Item) bool {
 	if x, _ := m.ring.Member(m.cfg.Self); x.State != ring.Staying {
 		return false
 	}
-	if len(it.Row.Versions) == 0 { // a flush has dropped the write in the meantime
+	if len(msg.Row.Versions) == 0 { // a flush has dropped the write in the meantime
 		return true
 	}
-	have, err := m.store.Hint(it.Ref())
+	have, err := m.store.Hint(msg.Ref())
 	if err != nil {
 		m.Stats.Unreadable++
 		return false
 	}
-	row := causal.Merge(have, it.Row)
+	row := causal.Merge(have, msg.Row)
 	if !causal.Same(have, row) {
 		more := row.Size() - have.Size()
 		if have.Empty() {
-			more = row.Size() + len(it.Key)
+			more = row.Size() + len(msg.Key)
 		}
 		if _, bytes := m.store.HintStats(); more > 0 && bytes+int64(more) > m.cfg.MaxBytes {
 			return false
 		}
-		m.store.PutHint(it.Ref(), row)
+		m.store.PutHint(msg.Ref(), row)
 	}
 	m.Stats.Taken++
-	m.schedule(now, it.Partition)
+	m.schedule(now, msg.Partition)
 	return true
 }
 
@@ -84,11 +84,11 @@ func (m *Keeper) find(p ring.Partition) (int, bool) {
 }
 
 // onDurable answers with the durable clock of this node's replica.
-func (m *Keeper) onDurable(from ring.NodeID, it *wire.Item) {
-	answer := wire.Item{Kind: wire.ItemAdvert, ID: it.ID, Partition: it.Partition, Flags: wire.FlagRefused}
-	if clock := m.durable(it.Partition); clock != nil {
+func (m *Keeper) onDurable(from ring.NodeID, msg *wire.Message) {
+	answer := wire.Message{Kind: wire.MsgAdvert, ID: msg.ID, Partition: msg.Partition, Flags: wire.FlagRefused}
+	if clock := m.durable(msg.Partition); clock != nil {
 		c := clock.Clone()
-		answer.ActorID, answer.Flags = m.store.Replica(it.Partition).ActorID, 0
+		answer.ActorID, answer.Flags = m.store.Replica(msg.Partition).ActorID, 0
 		answer.Repair = &wire.Repair{Durable: &c}
 	}
 	m.send(from, answer)

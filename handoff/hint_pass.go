@@ -112,23 +112,23 @@ func (x *part) asked(node ring.NodeID, id uint64) *owner {
 // ask requests an owner's durable clock.
 func (m *Keeper) ask(now int64, x *part, o *owner) {
 	o.id, o.until = m.id(), now+m.cfg.Timeout
-	m.send(o.node, wire.Item{Kind: wire.ItemDurable, ID: o.id, Partition: x.partition})
+	m.send(o.node, wire.Message{Kind: wire.MsgDurable, ID: o.id, Partition: x.partition})
 }
 
-func (m *Keeper) onAdvert(now int64, from ring.NodeID, it *wire.Item) {
-	i, found := m.find(it.Partition)
-	if !found || it.ID == 0 {
+func (m *Keeper) onAdvert(now int64, from ring.NodeID, msg *wire.Message) {
+	i, found := m.find(msg.Partition)
+	if !found || msg.ID == 0 {
 		return
 	}
 	x := m.parts[i]
-	o := x.asked(from, it.ID)
+	o := x.asked(from, msg.ID)
 	if o == nil {
 		return
 	}
 	o.id = 0
-	heard := !it.Has(wire.FlagRefused) && it.Repair != nil && it.Repair.Durable != nil
+	heard := !msg.Has(wire.FlagRefused) && msg.Repair != nil && msg.Repair.Durable != nil
 	if heard {
-		clock := it.Repair.Durable.Clone()
+		clock := msg.Repair.Durable.Clone()
 		o.clock = &clock
 	}
 	switch {
@@ -146,16 +146,16 @@ func (m *Keeper) onAdvert(now int64, from ring.NodeID, it *wire.Item) {
 	m.advance(now, x, m.rows)
 }
 
-func (m *Keeper) onAck(now int64, from ring.NodeID, it *wire.Item) {
-	if it.ID&idBit == 0 { // meant for the coordinator
+func (m *Keeper) onAck(now int64, from ring.NodeID, msg *wire.Message) {
+	if msg.ID&idBit == 0 { // meant for the coordinator
 		return
 	}
-	i := slices.IndexFunc(m.inFlight, func(f flight) bool { return f.id == it.ID && f.peer == from })
+	i := slices.IndexFunc(m.inFlight, func(f flight) bool { return f.id == msg.ID && f.peer == from })
 	if i < 0 {
 		return
 	}
 	x := m.inFlight[i].part
-	m.endFlight(i, !it.Has(wire.FlagRefused))
+	m.endFlight(i, !msg.Has(wire.FlagRefused))
 	if x.pass != nil {
 		m.advance(now, x, m.rows)
 	}
@@ -272,8 +272,8 @@ func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 		m.inFlight = append(m.inFlight, flight{
 			id: id, peer: o.node, part: x, pass: r, until: now + m.cfg.Timeout + m.cfg.Travel.Time(h.row.Size()),
 		})
-		m.send(o.node, wire.Item{
-			Kind: wire.ItemWrite, ID: id, Partition: x.partition, Slot: h.slot, Key: h.key, Row: h.row,
+		m.send(o.node, wire.Message{
+			Kind: wire.MsgWrite, ID: id, Partition: x.partition, Slot: h.slot, Key: h.key, Row: h.row,
 		})
 	}
 	return true

@@ -279,24 +279,24 @@ func TestOwnHintsOfANewOwner(t *testing.T) {
 // Neither a replica in a full sync nor a non-owner reports a durable clock.
 func TestWhichNodesReportADurableClock(t *testing.T) {
 	x := newWorld(t, nil)
-	ask := func(at int, p ring.Partition) wire.Item {
-		x.machines[at].Step(x.now, x.ids[e], []wire.Item{{Kind: wire.ItemDurable, ID: 5, Partition: p}})
-		it := x.machines[at].Outs()[0].Item
+	ask := func(at int, p ring.Partition) wire.Message {
+		x.machines[at].Step(x.now, x.ids[e], []wire.Message{{Kind: wire.MsgDurable, ID: 5, Partition: p}})
+		msg := x.machines[at].Outs()[0].Msg
 		x.machines[at].Reset()
-		return it
+		return msg
 	}
 	x.value("k")
-	if it := ask(a, 0); it.Has(wire.FlagRefused) || it.ID != 5 || it.ActorID != 10 || !it.Repair.Durable.IsZero() {
-		t.Fatalf("not synced: %+v", it)
+	if msg := ask(a, 0); msg.Has(wire.FlagRefused) || msg.ID != 5 || msg.ActorID != 10 || !msg.Repair.Durable.IsZero() {
+		t.Fatalf("not synced: %+v", msg)
 	}
 	x.sync()
-	if it := ask(a, 0); it.Repair.Durable.Max(10) != 1 {
-		t.Fatalf("%+v", it)
+	if msg := ask(a, 0); msg.Repair.Durable.Max(10) != 1 {
+		t.Fatalf("%+v", msg)
 	}
 	x.stores[a].replica.Syncing = true
-	for _, it := range []wire.Item{ask(a, 0), ask(d, 0), ask(b, 1)} {
-		if !it.Has(wire.FlagRefused) {
-			t.Fatalf("%+v", it)
+	for _, msg := range []wire.Message{ask(a, 0), ask(d, 0), ask(b, 1)} {
+		if !msg.Has(wire.FlagRefused) {
+			t.Fatalf("%+v", msg)
 		}
 	}
 }
@@ -339,31 +339,31 @@ func TestUnansweredRequests(t *testing.T) {
 	}
 	asked := map[ring.NodeID]uint64{}
 	for _, o := range m.Outs() {
-		asked[o.To] = o.Item.ID
+		asked[o.To] = o.Msg.ID
 	}
 	m.Reset()
 	clock := x.stores[a].replica.Clock.Clone()
 	for i := range d {
-		m.Step(x.now, x.ids[i], []wire.Item{
-			{Kind: wire.ItemAdvert, ID: asked[x.ids[i]] + 100, Repair: &wire.Repair{Durable: &clock}},
+		m.Step(x.now, x.ids[i], []wire.Message{
+			{Kind: wire.MsgAdvert, ID: asked[x.ids[i]] + 100, Repair: &wire.Repair{Durable: &clock}},
 		})
 	}
 	if !m.Held(0) {
 		t.Fatal("deleted by answers to other questions")
 	}
-	m.Step(x.now, x.ids[b], []wire.Item{
-		{Kind: wire.ItemAdvert, ID: asked[x.ids[b]], Repair: &wire.Repair{Durable: new(causal.Clock)}},
+	m.Step(x.now, x.ids[b], []wire.Message{
+		{Kind: wire.MsgAdvert, ID: asked[x.ids[b]], Repair: &wire.Repair{Durable: new(causal.Clock)}},
 	})
 	if len(m.Outs()) != 0 {
 		t.Fatal("the pass has begun without a and c")
 	}
 	x.now += 60
 	m.Tick(x.now)
-	if len(m.Outs()) != 1 || m.Outs()[0].Item.Kind != wire.ItemWrite || m.Outs()[0].To != x.ids[b] {
+	if len(m.Outs()) != 1 || m.Outs()[0].Msg.Kind != wire.MsgWrite || m.Outs()[0].To != x.ids[b] {
 		t.Fatalf("%+v", m.Outs())
 	}
-	m.Step(x.now, x.ids[c], []wire.Item{
-		{Kind: wire.ItemAdvert, ID: asked[x.ids[c]], Repair: &wire.Repair{Durable: new(causal.Clock)}},
+	m.Step(x.now, x.ids[c], []wire.Message{
+		{Kind: wire.MsgAdvert, ID: asked[x.ids[c]], Repair: &wire.Repair{Durable: new(causal.Clock)}},
 	})
 	if !m.parts[0].again {
 		t.Fatal("who answers late has another pass")
@@ -386,20 +386,20 @@ func TestAnswersThatAlwaysComeLate(t *testing.T) {
 	type due struct {
 		at   int64
 		from ring.NodeID
-		item wire.Item
+		item wire.Message
 	}
 	var way []due
 	had, questions := map[ring.NodeID]bool{}, 0
 	for end := x.now + 10_000; x.now < end && m.Held(0); x.now += 10 {
 		for _, o := range m.Outs() {
-			at := due{x.now + 2*m.cfg.Timeout/clockWaitDivisor, o.To, wire.Item{Kind: wire.ItemAck, ID: o.Item.ID}}
-			if o.Item.Kind == wire.ItemDurable {
+			at := due{x.now + 2*m.cfg.Timeout/clockWaitDivisor, o.To, wire.Message{Kind: wire.MsgAck, ID: o.Msg.ID}}
+			if o.Msg.Kind == wire.MsgDurable {
 				questions++
 				clock := new(causal.Clock)
 				if had[o.To] {
 					*clock = x.stores[a].replica.Clock.Clone()
 				}
-				at.item = wire.Item{Kind: wire.ItemAdvert, ID: o.Item.ID, Repair: &wire.Repair{Durable: clock}}
+				at.item = wire.Message{Kind: wire.MsgAdvert, ID: o.Msg.ID, Repair: &wire.Repair{Durable: clock}}
 			} else {
 				had[o.To] = true
 			}
@@ -407,7 +407,7 @@ func TestAnswersThatAlwaysComeLate(t *testing.T) {
 		}
 		m.Reset()
 		for len(way) > 0 && way[0].at <= x.now {
-			m.Step(x.now, way[0].from, []wire.Item{way[0].item})
+			m.Step(x.now, way[0].from, []wire.Message{way[0].item})
 			way = way[1:]
 		}
 		m.Tick(x.now)
@@ -440,7 +440,7 @@ func TestALateAnswerEndsWithItsConnection(t *testing.T) {
 	m.Up(x.now, x.ids[a])
 	clock := x.stores[a].replica.Clock.Clone()
 	for _, o := range asked {
-		m.Step(x.now, o.To, []wire.Item{{Kind: wire.ItemAdvert, ID: o.Item.ID, Repair: &wire.Repair{Durable: &clock}}})
+		m.Step(x.now, o.To, []wire.Message{{Kind: wire.MsgAdvert, ID: o.Msg.ID, Repair: &wire.Repair{Durable: &clock}}})
 	}
 	for end := x.now + m.cfg.Timeout/2; x.now < end; x.now += 10 {
 		m.Tick(x.now)

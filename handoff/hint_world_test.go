@@ -178,12 +178,12 @@ func (x *world) settle() {
 			for _, o := range out {
 				to := x.index(o.To)
 				if !x.up[[2]int{i, to}] {
-					x.t.Fatalf("an item of kind %d for a node that is not connected", o.Item.Kind)
+					x.t.Fatalf("an item of kind %d for a node that is not connected", o.Msg.Kind)
 				}
 				quiet = false
-				x.machines[to].Step(x.now, x.ids[i], []wire.Item{o.Item})
-				if o.Item.Kind == wire.ItemWrite {
-					x.write(i, to, &o.Item)
+				x.machines[to].Step(x.now, x.ids[i], []wire.Message{o.Msg})
+				if o.Msg.Kind == wire.MsgWrite {
+					x.write(i, to, &o.Msg)
 				}
 			}
 		}
@@ -191,24 +191,24 @@ func (x *world) settle() {
 }
 
 // write does what the coordinator at an owner does with a write.
-func (x *world) write(from, to int, it *wire.Item) {
+func (x *world) write(from, to int, msg *wire.Message) {
 	x.writes[to]++
-	if it.ActorID != 0 || it.ID&idBit == 0 {
-		x.t.Fatalf("life %d id %x", it.ActorID, it.ID)
+	if msg.ActorID != 0 || msg.ID&idBit == 0 {
+		x.t.Fatalf("life %d id %x", msg.ActorID, msg.ID)
 	}
 	if x.silent[to] {
 		return
 	}
-	ack := wire.Item{Kind: wire.ItemAck, ID: it.ID}
+	ack := wire.Message{Kind: wire.MsgAck, ID: msg.ID}
 	if x.refuses[to] {
 		ack.Flags = wire.FlagRefused
 	} else {
 		s := x.stores[to]
-		row, _ := s.Row(wire.Ref{Key: it.Key})
-		out := s.replica.Admit(row, it.Row)
-		s.Put(wire.Ref{Key: it.Key}, out.Row, out.Fresh)
+		row, _ := s.Row(wire.Ref{Key: msg.Key})
+		out := s.replica.Admit(row, msg.Row)
+		s.Put(wire.Ref{Key: msg.Key}, out.Row, out.Fresh)
 	}
-	x.machines[from].Step(x.now, x.ids[to], []wire.Item{ack})
+	x.machines[from].Step(x.now, x.ids[to], []wire.Message{ack})
 }
 
 // wait lets time pass in steps of 20 ms.
@@ -232,19 +232,19 @@ func (x *world) value(key string) causal.Row {
 	return row
 }
 
-func hintItem(key string, row causal.Row) wire.Item {
-	return wire.Item{Kind: wire.ItemHint, ID: 7, Key: []byte(key), Row: row}
+func hintItem(key string, row causal.Row) wire.Message {
+	return wire.Message{Kind: wire.MsgHint, ID: 7, Key: []byte(key), Row: row}
 }
 
 // hint gives a node a hint and reports whether it took it.
-func (x *world) hint(at int, it wire.Item) bool {
-	x.machines[at].Step(x.now, x.ids[a], []wire.Item{it})
+func (x *world) hint(at int, msg wire.Message) bool {
+	x.machines[at].Step(x.now, x.ids[a], []wire.Message{msg})
 	out := slices.Clone(x.machines[at].Outs())
 	x.machines[at].Reset()
-	if len(out) != 1 || out[0].Item.Kind != wire.ItemAck || out[0].Item.ID != it.ID || out[0].To != x.ids[a] {
+	if len(out) != 1 || out[0].Msg.Kind != wire.MsgAck || out[0].Msg.ID != msg.ID || out[0].To != x.ids[a] {
 		x.t.Fatalf("answer %+v", out)
 	}
-	return !out[0].Item.Has(wire.FlagRefused)
+	return !out[0].Msg.Has(wire.FlagRefused)
 }
 
 func (x *world) sync() {

@@ -176,9 +176,9 @@ func (m *Leaver) announce(list []ring.Partition) {
 	m.number++
 	for _, x := range m.ring.Members {
 		if m.up[x.ID] {
-			it := wire.SyncingItem(m.number, list)
-			it.Kind = wire.ItemRetired
-			m.out = append(m.out, wire.Out{To: x.ID, Item: it})
+			msg := wire.SyncingMessage(m.number, list)
+			msg.Kind = wire.MsgRetired
+			m.out = append(m.out, wire.Out{To: x.ID, Msg: msg})
 		}
 	}
 }
@@ -200,8 +200,8 @@ func (m *Leaver) begin(p ring.Partition) *offer {
 			if e.Dropped != nil {
 				o.all = false
 				m.out = append(m.out, wire.Out{
-					To:   id,
-					Item: wire.Item{Kind: wire.ItemFlush, Partition: p, ActorID: actor, Dot: e.Dot, Clock: e.Dropped},
+					To:  id,
+					Msg: wire.Message{Kind: wire.MsgFlush, Partition: p, ActorID: actor, Dot: e.Dot, Clock: e.Dropped},
 				})
 			}
 			return true
@@ -233,8 +233,8 @@ func (m *Leaver) scan(o *offer, limit int) int {
 			}
 			if slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return !l.clock.Contains(v.Dot) }) {
 				o.all = false
-				m.out = append(m.out, wire.Out{To: l.owner, Item: wire.Item{
-					Kind: wire.ItemWrite, Partition: o.partition, Slot: s, Key: slices.Clone(key), ActorID: rep.ActorID,
+				m.out = append(m.out, wire.Out{To: l.owner, Msg: wire.Message{
+					Kind: wire.MsgWrite, Partition: o.partition, Slot: s, Key: slices.Clone(key), ActorID: rep.ActorID,
 					Row: cloneRow(row),
 				}})
 			}
@@ -256,7 +256,7 @@ func (m *Leaver) Down(_ int64, peer ring.NodeID) {
 }
 
 // Step does nothing: the Leaver receives no messages.
-func (m *Leaver) Step(int64, ring.NodeID, []wire.Item) {}
+func (m *Leaver) Step(int64, ring.NodeID, []wire.Message) {}
 
 // Outs returns the messages to send. They are valid until Reset.
 func (m *Leaver) Outs() []wire.Out { return m.out }

@@ -149,7 +149,7 @@ func (c *Conn) storedKey(key []byte) []byte { return ring.InDatabase(c.DB(), key
 func (c *Conn) exec(ops []wire.Op, res []wire.Result) {
 	if t := c.tracker.Load(); t != nil && t.noLoop {
 		for i := range ops {
-			ops[i].By = c.id
+			ops[i].ClientID = c.id
 		}
 	}
 	if task := c.socket.task; !task.Within() {

@@ -53,7 +53,7 @@ func (t *tracker) commandDone(cmd *Command, inTransaction bool) {
 // Change is a write to a stored key.
 type Change struct {
 	Key []byte
-	By  int64 // ID of the writer if it is a client of this node with NOLOOP (wire.Op.By), otherwise 0
+	By  int64 // ID of the writer if it is a client of this node with NOLOOP (wire.Op.ClientID), otherwise 0
 }
 
 // Tracks reports whether any client has tracking on.

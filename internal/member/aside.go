@@ -15,10 +15,10 @@ func (m *Member) Header(now int64) wire.Header {
 		h.Epoch = m.maps.ring.Epoch
 	}
 	if m.Clock.off {
-		h.State |= wire.StatePassOver
+		h.State |= wire.StateNoCoordinate
 	}
 	if m.disk.full {
-		h.State |= wire.StateFull
+		h.State |= wire.StateDiskFull
 	}
 	return h
 }
@@ -31,8 +31,8 @@ func (m *Member) Heard(now int64, from ring.NodeID, h wire.Header, quick bool) {
 		m.Clock.check(now)
 	}
 	m.Coord.View.Heard(now, from, h.HLC)
-	m.Coord.View.SetSkewed(from, h.State&wire.StatePassOver != 0)
-	m.Coord.View.Full(from, h.State&wire.StateFull != 0)
+	m.Coord.View.SetSkewed(from, h.State&wire.StateNoCoordinate != 0)
+	m.Coord.View.Full(from, h.State&wire.StateDiskFull != 0)
 }
 
 // stepAside notifies the peers. When the member resumes, others have coordinated in the meantime, so it reads a quorum
@@ -45,7 +45,7 @@ func (m *Member) stepAside(now int64, aside bool) {
 		if !m.Linked(x.ID) {
 			continue
 		}
-		m.Send(x.ID, wire.Item{Kind: wire.ItemMap})
+		m.Send(x.ID, wire.Message{Kind: wire.MsgMap})
 		if !aside {
 			m.Syncer.Up(now, x.ID)
 		}

@@ -52,7 +52,7 @@ func TestAMemberStepsAsideWhenMostClocksDiffer(t *testing.T) {
 	b := newBench(t).amongThree(t)
 	expect := func(off bool, when string) {
 		t.Helper()
-		if got := b.Header(b.now).State&wire.StatePassOver != 0; got != off {
+		if got := b.Header(b.now).State&wire.StateNoCoordinate != 0; got != off {
 			t.Fatalf("%s: passed over: %v", when, got)
 		}
 	}

@@ -16,8 +16,8 @@ type FramesConfig struct {
 	// are finer than a member's milliseconds: see Frames.Waiting.
 	Postpone bool
 
-	Emit   func(to ring.NodeID, frame []byte)                  // see wire.AppendFrames
-	Filter func(to ring.NodeID, items []wire.Item) []wire.Item // sees messages before they are encoded; may be nil
+	Emit   func(to ring.NodeID, frame []byte)                        // see wire.AppendFrames
+	Filter func(to ring.NodeID, items []wire.Message) []wire.Message // sees messages before encoding; may be nil
 }
 
 // Frames packs a member's messages for each peer into as few frames as possible.
@@ -51,7 +51,7 @@ func (f *Frames) Release() { f.released = true }
 func (m *Member) Transmit(h wire.Header) {
 	f := &m.Frames
 	for _, o := range m.out.ahead {
-		f.emit(h, o.To, wire.Encoded{}, f.filter(o.To, []wire.Item{o.Item}))
+		f.emit(h, o.To, wire.Encoded{}, f.filter(o.To, []wire.Message{o.Msg}))
 	}
 	for _, box := range m.boxes() {
 		items, waiting := f.filter(box.To, box.Items), f.of(box.To)
@@ -70,14 +70,14 @@ func (m *Member) Transmit(h wire.Header) {
 	}
 }
 
-func (f *Frames) filter(to ring.NodeID, items []wire.Item) []wire.Item {
+func (f *Frames) filter(to ring.NodeID, items []wire.Message) []wire.Message {
 	if f.cfg.Filter == nil {
 		return items
 	}
 	return f.cfg.Filter(to, items)
 }
 
-func (f *Frames) emit(h wire.Header, to ring.NodeID, first wire.Encoded, items []wire.Item) {
+func (f *Frames) emit(h wire.Header, to ring.NodeID, first wire.Encoded, items []wire.Message) {
 	f.scratch = wire.AppendFrames(f.scratch, h, first, items, f.cfg.Bytes, f.cfg.Room, func(frame []byte) {
 		f.cfg.Emit(to, frame)
 	})
@@ -106,11 +106,11 @@ type postponed struct {
 }
 
 // mayWait reports whether all the messages can be delayed, because no operation waits for them.
-func mayWait(items []wire.Item) bool {
+func mayWait(items []wire.Message) bool {
 	for i := range items {
 		switch it := &items[i]; it.Kind {
-		case wire.ItemLease, wire.ItemLeased: // leases are renewed long before they expire
-		case wire.ItemWrite, wire.ItemWriteAll:
+		case wire.MsgLease, wire.MsgLeased: // leases are renewed long before they expire
+		case wire.MsgWrite, wire.MsgWriteAll:
 			if it.ID != 0 {
 				return false
 			}
@@ -122,7 +122,7 @@ func mayWait(items []wire.Item) bool {
 }
 
 // add keeps the messages if all of them may wait and they fit, and reports whether it did.
-func (p *postponed) add(items []wire.Item, maxBytes int) bool {
+func (p *postponed) add(items []wire.Message, maxBytes int) bool {
 	if p.n+len(items) > postponedItems || !mayWait(items) {
 		return false
 	}
@@ -143,7 +143,7 @@ func (p *postponed) add(items []wire.Item, maxBytes int) bool {
 
 // take returns and clears the messages. They are valid until the next add.
 func (p *postponed) take() wire.Encoded {
-	e := wire.Encoded{Bytes: p.items, Items: p.n}
+	e := wire.Encoded{Bytes: p.items, Count: p.n}
 	p.items, p.n = p.items[:0], 0
 	if cap(p.items) > 4*postponedBytes {
 		p.items = nil

@@ -7,9 +7,9 @@ import (
 	"shoal/internal/wire"
 )
 
-func aCopy(key string, size int) wire.Item {
+func aCopy(key string, size int) wire.Message {
 	d := causal.Dot{Actor: 1, Seq: 1}
-	return wire.Item{Kind: wire.ItemWrite, Key: []byte(key), Row: causal.Row{
+	return wire.Message{Kind: wire.MsgWrite, Key: []byte(key), Row: causal.Row{
 		Versions: []causal.Version{{Dot: d, Kind: causal.KindString, HLC: 1, Payload: make([]byte, size)}},
 		Vector:   causal.Vector{d},
 	}}
@@ -25,7 +25,7 @@ func TestPostponedCopiesKeepTheirOrderAndDelayNobody(t *testing.T) {
 	if got := b.tell(peer, awaited); got != "abc" {
 		t.Fatalf("with a copy that a client waits for: %q", got)
 	}
-	if got := b.tell(peer, aCopy("d", 1), wire.Item{Kind: wire.ItemAck, ID: 7}); got != "abcd" {
+	if got := b.tell(peer, aCopy("d", 1), wire.Message{Kind: wire.MsgAck, ID: 7}); got != "abcd" {
 		t.Fatalf("with an acknowledgement: %q", got)
 	}
 	if b.tell(other) != "" || !b.Frames.Waiting() {

@@ -157,7 +157,7 @@ func (m *Member) perform(now int64, e ring.AgreeEffects) {
 		x.acceptor = *e.Persist
 	}
 	for _, s := range e.Sends {
-		m.Send(s.To, wire.Item{Kind: wire.ItemAgree, Blob: s.Msg.Append(nil)})
+		m.Send(s.To, wire.Message{Kind: wire.MsgAgree, Blob: s.Msg.Append(nil)})
 	}
 	if e.Decided != nil {
 		m.Adopt(now, e.Decided)
@@ -179,7 +179,8 @@ func (m *Member) Proposing() bool { return m.maps.agree.Proposing() }
 // ShowMap queues this member's ring map for a peer, ahead of all other messages. See Admit.
 func (m *Member) ShowMap(peer ring.NodeID) {
 	if m.maps.ring != nil {
-		m.out.ahead = append(m.out.ahead, wire.Out{To: peer, Item: wire.Item{Kind: wire.ItemMap, Blob: m.maps.encoded}})
+		m.out.ahead = append(m.out.ahead, wire.Out{To: peer,
+			Msg: wire.Message{Kind: wire.MsgMap, Blob: m.maps.encoded}})
 	}
 }
 
@@ -187,10 +188,10 @@ func (m *Member) ShowMap(peer ring.NodeID) {
 // replica position under a newer map must not be heard by nodes with an older map, in which another member holds it, so
 // a map always precedes the messages that depend on it. If a frame's epoch is still ahead, this member failed to store
 // the map, and requests it again.
-func (m *Member) Admit(now int64, from ring.NodeID, epoch uint64, items []wire.Item) bool {
+func (m *Member) Admit(now int64, from ring.NodeID, epoch uint64, items []wire.Message) bool {
 	x := &m.maps
 	for i := range items {
-		if blob := items[i].Blob; items[i].Kind == wire.ItemMap && len(blob) > 0 && x.ring != nil &&
+		if blob := items[i].Blob; items[i].Kind == wire.MsgMap && len(blob) > 0 && x.ring != nil &&
 			!bytes.Equal(blob, x.encoded) {
 			r, err := ring.DecodeMap(blob)
 			if err == nil && r.Cluster != x.ring.Cluster {
@@ -208,7 +209,7 @@ func (m *Member) Admit(now int64, from ring.NodeID, epoch uint64, items []wire.I
 	}
 	if now-x.asked[from] > askAgain {
 		x.asked[from] = now
-		m.Send(from, wire.Item{Kind: wire.ItemMap})
+		m.Send(from, wire.Message{Kind: wire.MsgMap})
 	}
 	return false
 }

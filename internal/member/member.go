@@ -190,7 +190,7 @@ func (m *Member) Down(now int64, peer ring.NodeID) {
 }
 
 // Step handles the messages of a frame that Admit has accepted.
-func (m *Member) Step(now int64, from ring.NodeID, items []wire.Item) {
+func (m *Member) Step(now int64, from ring.NodeID, items []wire.Message) {
 	m.Coord.Step(now, from, items)
 	for _, part := range m.parts {
 		part.Step(now, from, items)
@@ -198,7 +198,7 @@ func (m *Member) Step(now int64, from ring.NodeID, items []wire.Item) {
 	m.fence()
 	answered := false
 	for i := range items {
-		if items[i].Kind == wire.ItemSynced {
+		if items[i].Kind == wire.MsgSynced {
 			answered = true
 			if !m.Syncer.Asks(items[i].Partition, from) {
 				m.Coord.Fetched(now, items[i].Partition, from)
@@ -212,18 +212,18 @@ func (m *Member) Step(now int64, from ring.NodeID, items []wire.Item) {
 }
 
 // onControl handles the messages that carry no data. Admit has already adopted any ring maps.
-func (m *Member) onControl(now int64, from ring.NodeID, it *wire.Item) {
+func (m *Member) onControl(now int64, from ring.NodeID, it *wire.Message) {
 	switch it.Kind {
-	case wire.ItemInvalid:
+	case wire.MsgInvalid:
 		if answer, ok := it.Unsupported(); ok {
 			m.Unsupported++
 			m.Send(from, answer)
 		}
-	case wire.ItemMap:
+	case wire.MsgMap:
 		if len(it.Blob) == 0 {
 			m.ShowMap(from)
 		}
-	case wire.ItemAgree:
+	case wire.MsgAgree:
 		msg, err := ring.DecodeAgreeMsg(it.Blob)
 		if err != nil {
 			m.cfg.Unreadable(from, err)

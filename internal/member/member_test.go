@@ -13,13 +13,13 @@ import (
 type bench struct {
 	*Member
 	now  int64
-	sent map[ring.NodeID][]wire.Item
+	sent map[ring.NodeID][]wire.Message
 }
 
 const self, peer, other ring.NodeID = 1, 2, 3
 
 func newBench(t *testing.T) *bench {
-	b := &bench{now: 1_000_000, sent: map[ring.NodeID][]wire.Item{}}
+	b := &bench{now: 1_000_000, sent: map[ring.NodeID][]wire.Message{}}
 	b.Member = New(Config{
 		Clock: ClockConfig{Changed: func(bool, int, int) {}}, AwayAfter: 5000,
 		Self: self, R: 2, W: 2, Random: func() uint64 { return 1 },
@@ -35,7 +35,7 @@ func newBench(t *testing.T) *bench {
 }
 
 // tell sends items in a tick of their own, and returns the keys of all that the peer has got so far.
-func (b *bench) tell(to ring.NodeID, items ...wire.Item) (keys string) {
+func (b *bench) tell(to ring.NodeID, items ...wire.Message) (keys string) {
 	for _, it := range items {
 		b.Send(to, it)
 	}

@@ -91,7 +91,7 @@ func (x *Moves) MayEnd(now int64, knows func(ring.NodeID) bool) bool {
 	if now >= x.sentAt+x.m.cfg.Moves.Tell {
 		x.sentAt = now
 		for _, to := range x.farewell.Members {
-			x.m.Send(to.ID, wire.Item{Kind: wire.ItemMap, Blob: x.farewell.Append(nil)})
+			x.m.Send(to.ID, wire.Message{Kind: wire.MsgMap, Blob: x.farewell.Append(nil)})
 		}
 	}
 	return false

@@ -20,8 +20,8 @@ type outbox struct {
 const keepItems = 1024
 
 // Send queues a message for a peer.
-func (m *Member) Send(to ring.NodeID, it wire.Item) {
-	m.out.own = append(m.out.own, wire.Out{To: to, Item: it})
+func (m *Member) Send(to ring.NodeID, it wire.Message) {
+	m.out.own = append(m.out.own, wire.Out{To: to, Msg: it})
 }
 
 // boxes groups all outgoing messages by peer. The coordinator's come first, in their own boxes, because clients wait
@@ -59,7 +59,7 @@ func (x *outbox) add(o *wire.Out) {
 		}
 		x.boxes[i].To, x.boxes[i].Items = o.To, x.boxes[i].Items[:0]
 	}
-	x.boxes[i].Items = append(x.boxes[i].Items, o.Item)
+	x.boxes[i].Items = append(x.boxes[i].Items, o.Msg)
 }
 
 // forget drops the messages for a peer that disconnected.

@@ -193,20 +193,20 @@ func (x *executor) onFrame(from ring.NodeID, incarnation uint64, frame []byte, m
 		if x.member.Fenced(causal.Actor(incarnation)) {
 			return
 		}
-		h, items, err := x.inbox.take(frame)
+		h, msgs, err := x.inbox.take(frame)
 		if err != nil {
 			x.log.Error("dropped a malformed frame from a peer", "peer", x.book.nameOf(from), "err", err)
 			return
 		}
 		x.member.Heard(now, from, h, len(frame) <= tcp.FragmentSize)
-		x.evictor.setPeerShort(from, h.State&wire.StateShort != 0)
+		x.evictor.setPeerShort(from, h.State&wire.StateOutOfMemory != 0)
 		if h.State&wire.StateBusy != 0 {
 			x.demand.peerIsBusy(now)
 		}
-		if !x.member.Admit(now, from, h.Epoch, items) {
+		if !x.member.Admit(now, from, h.Epoch, msgs) {
 			return
 		}
-		x.member.Step(now, from, items)
+		x.member.Step(now, from, msgs)
 		messages = x.relay.topics.Arrived()
 		x.relay.applyEventSetting()
 	}

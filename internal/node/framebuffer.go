@@ -20,7 +20,7 @@ const frameChunk = tcp.FragmentSize
 
 // take copies a frame, unless it is large and therefore ours to keep (see tcp.Config), and decodes it. The messages are
 // valid until release.
-func (m *frameBuffer) take(frame []byte) (wire.Header, []wire.Item, error) {
+func (m *frameBuffer) take(frame []byte) (wire.Header, []wire.Message, error) {
 	if len(frame) <= tcp.FragmentSize {
 		if cap(m.chunk)-len(m.chunk) < len(frame) {
 			m.chunk = make([]byte, 0, frameChunk) // what is in the old one stays there
@@ -29,12 +29,12 @@ func (m *frameBuffer) take(frame []byte) (wire.Header, []wire.Item, error) {
 		m.chunk = append(m.chunk, frame...)
 		frame = slices.Clip(m.chunk[at:])
 	}
-	h, items, err := m.decoder.Decode(frame)
-	for i := range items {
-		r := items[i].Result
+	h, msgs, err := m.decoder.Decode(frame)
+	for i := range msgs {
+		r := msgs[i].Result
 		m.lasting = m.lasting || r != nil && r.Value != nil
 	}
-	return h, items, err
+	return h, msgs, err
 }
 
 // release ends the tick. retained says that a state machine still holds the decoded messages. Only the part in use is

@@ -151,13 +151,13 @@ func (x *executor) commit() {
 func (x *executor) header() wire.Header {
 	h := x.member.Header(x.clock.now())
 	if x.evictor.short {
-		h.State |= wire.StateShort
+		h.State |= wire.StateOutOfMemory
 	}
 	if x.demand.busy {
 		h.State |= wire.StateBusy
 	}
 	if x.service.resigned {
-		h.State |= wire.StatePassOver
+		h.State |= wire.StateNoCoordinate
 	}
 	return h
 }
@@ -166,7 +166,7 @@ func (x *executor) header() wire.Header {
 func (x *executor) sendHeader() (sent bool) {
 	for _, peer := range x.members() {
 		if x.member.Linked(peer.ID) {
-			x.member.Send(peer.ID, wire.Item{Kind: wire.ItemMap})
+			x.member.Send(peer.ID, wire.Message{Kind: wire.MsgMap})
 			sent = true
 		}
 	}

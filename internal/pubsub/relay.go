@@ -237,10 +237,10 @@ func (r *Relay) Down(_ int64, id ring.NodeID) {
 }
 
 // Step takes in what a node says.
-func (r *Relay) Step(_ int64, from ring.NodeID, items []wire.Item) {
-	for i := range items {
-		it := &items[i]
-		if it.Kind != wire.ItemStream && it.Kind != wire.ItemTaken || it.ID >= streams {
+func (r *Relay) Step(_ int64, from ring.NodeID, msgs []wire.Message) {
+	for i := range msgs {
+		msg := &msgs[i]
+		if msg.Kind != wire.MsgStream && msg.Kind != wire.MsgStreamAck || msg.ID >= streams {
 			continue
 		}
 		at := slices.IndexFunc(r.peers, func(p *peer) bool { return p.id == from })
@@ -248,12 +248,12 @@ func (r *Relay) Step(_ int64, from ring.NodeID, items []wire.Item) {
 			return
 		}
 		p := r.peers[at]
-		if it.Kind == wire.ItemStream {
-			p.in[it.ID].take(it.Blob, func(b []byte) bool { return r.hear(p, b) })
+		if msg.Kind == wire.MsgStream {
+			p.in[msg.ID].take(msg.Blob, func(b []byte) bool { return r.hear(p, b) })
 			continue
 		}
-		f := &p.out[it.ID]
-		if f.taken = max(f.taken, min(it.Digest, f.pushed-uint64(f.waiting))); it.ID == words {
+		f := &p.out[msg.ID]
+		if f.taken = max(f.taken, min(msg.Digest, f.pushed-uint64(f.waiting))); msg.ID == words {
 			r.settle(0)
 		}
 	}
@@ -313,11 +313,11 @@ func (r *Relay) Outs() []wire.Out {
 			if in := &p.in[s]; in.taken > in.confirmed && (s == words || in.taken-in.confirmed >= confirm) {
 				in.confirmed = in.taken
 				r.outs = append(r.outs, wire.Out{
-					To: p.id, Item: wire.Item{Kind: wire.ItemTaken, ID: s, Digest: in.taken},
+					To: p.id, Msg: wire.Message{Kind: wire.MsgStreamAck, ID: s, Digest: in.taken},
 				})
 			}
 			for b := p.out[s].next(); b != nil; b = p.out[s].next() {
-				r.outs = append(r.outs, wire.Out{To: p.id, Item: wire.Item{Kind: wire.ItemStream, ID: s, Blob: b}})
+				r.outs = append(r.outs, wire.Out{To: p.id, Msg: wire.Message{Kind: wire.MsgStream, ID: s, Blob: b}})
 			}
 		}
 	}

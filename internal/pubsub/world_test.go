@@ -15,12 +15,13 @@ type world struct {
 	t     *testing.T
 	rng   *rand.Rand
 	nodes []*Relay
-	links map[[2]int][]wire.Item // items under way; a link that is cut is not there
-	got   [][]Message            // by node, in the order in which they came
+	links map[[2]int][]wire.Message // items under way; a link that is cut is not there
+	got   [][]Message               // by node, in the order in which they came
 }
 
 func newWorld(t *testing.T, seed uint64, n int) *world {
-	w := &world{t: t, rng: rand.New(rand.NewPCG(seed, 1)), links: map[[2]int][]wire.Item{}, got: make([][]Message, n)}
+	w := &world{t: t, rng: rand.New(rand.NewPCG(seed, 1)), links: map[[2]int][]wire.Message{},
+		got: make([][]Message, n)}
 	for i := range n {
 		w.nodes = append(w.nodes, NewRelay(ring.NodeID(i+1)))
 	}
@@ -53,15 +54,15 @@ func (w *world) endTick(i int) []uint64 {
 		if _, up := w.links[link]; !up {
 			w.t.Fatalf("node %d speaks to %d, which it is not connected with", i, o.To)
 		}
-		frame, items := []byte(nil), []wire.Item{o.Item}
-		wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, items, 1<<30, 0, func(b []byte) {
+		frame, msgs := []byte(nil), []wire.Message{o.Msg}
+		wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, msgs, 1<<30, 0, func(b []byte) {
 			frame = append(frame, b...)
 		})
-		_, items, err := wire.DecodeFrame(frame)
+		_, msgs, err := wire.DecodeFrame(frame)
 		if err != nil {
 			w.t.Fatal(err)
 		}
-		w.links[link] = append(w.links[link], items...)
+		w.links[link] = append(w.links[link], msgs...)
 	}
 	known := append([]uint64(nil), r.Known()...)
 	r.Reset()
@@ -85,7 +86,7 @@ func (w *world) move() bool {
 	item := w.links[link][0]
 	w.links[link] = w.links[link][1:]
 	to := w.nodes[link[1]]
-	to.Step(0, ring.NodeID(link[0]+1), []wire.Item{item})
+	to.Step(0, ring.NodeID(link[0]+1), []wire.Message{item})
 	w.got[link[1]] = append(w.got[link[1]], to.Arrived()...)
 	return true
 }
@@ -295,8 +296,8 @@ func TestNonsense(t *testing.T) {
 	} {
 		for s := range uint64(streams) {
 			r := w.nodes[0]
-			r.Step(0, 2, []wire.Item{
-				{Kind: wire.ItemStream, ID: s, Blob: []byte(b)}, {Kind: wire.ItemStream, ID: s, Blob: []byte("more")},
+			r.Step(0, 2, []wire.Message{
+				{Kind: wire.MsgStream, ID: s, Blob: []byte(b)}, {Kind: wire.MsgStream, ID: s, Blob: []byte("more")},
 			})
 			if !r.peers[0].in[s].broken || len(r.Arrived()) > 0 {
 				t.Errorf("%q is taken", b)
@@ -305,8 +306,8 @@ func TestNonsense(t *testing.T) {
 			r.Up(0, 2)
 		}
 	}
-	w.nodes[0].Step(0, 2, []wire.Item{
-		{Kind: wire.ItemStream, ID: 99, Blob: []byte("x")}, {Kind: wire.ItemTaken, ID: 1, Digest: 1 << 40},
+	w.nodes[0].Step(0, 2, []wire.Message{
+		{Kind: wire.MsgStream, ID: 99, Blob: []byte("x")}, {Kind: wire.MsgStreamAck, ID: 1, Digest: 1 << 40},
 	})
 	if f := &w.nodes[0].peers[0].out[1]; f.taken != 0 {
 		t.Error("more was taken than was sent")

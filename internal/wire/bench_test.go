@@ -8,29 +8,29 @@ import (
 )
 
 // A tick's frame for one peer: copies of 128-byte values.
-func copies(n int) []Item {
-	items := make([]Item, n)
-	for i := range items {
+func copies(n int) []Message {
+	msgs := make([]Message, n)
+	for i := range msgs {
 		d := causal.Dot{Actor: 7, Seq: uint64(i + 1)}
-		items[i] = Item{
-			Kind: ItemWrite, ID: uint64(i), Slot: 5, Key: fmt.Appendf(nil, "key:%012d", i), ActorID: 7,
+		msgs[i] = Message{
+			Kind: MsgWrite, ID: uint64(i), Slot: 5, Key: fmt.Appendf(nil, "key:%012d", i), ActorID: 7,
 			Row: causal.Row{
 				Versions: []causal.Version{{Dot: d, Kind: causal.KindString, HLC: 1 << 50, Payload: make([]byte, 128)}},
 				Vector:   causal.Vector{d},
 			},
 		}
 	}
-	return items
+	return msgs
 }
 
 // The figures are per frame.
 func BenchmarkAppendFrames(b *testing.B) {
 	for _, n := range []int{1, 16, 256} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			items, scratch := copies(n), []byte(nil)
+			msgs, scratch := copies(n), []byte(nil)
 			b.ReportAllocs()
 			for b.Loop() {
-				scratch = AppendFrames(scratch, someHeader, Encoded{}, items, 1<<20, 12, func([]byte) {})
+				scratch = AppendFrames(scratch, someHeader, Encoded{}, msgs, 1<<20, 12, func([]byte) {})
 			}
 		})
 	}

@@ -10,8 +10,8 @@ import (
 func TestFillingIsThePeersNewestWord(t *testing.T) {
 	list := []ring.Partition{0, 9, 300}
 	var f Syncing
-	first, second := SyncingItem(1, list), SyncingItem(2, nil)
-	if !f.Take(&first) || f.Count() != len(list) {
+	first, second := SyncingMessage(1, list), SyncingMessage(2, nil)
+	if !f.Apply(&first) || f.Count() != len(list) {
 		t.Fatal("not taken")
 	}
 	for p := range ring.Partition(ring.Slots) {
@@ -19,7 +19,7 @@ func TestFillingIsThePeersNewestWord(t *testing.T) {
 			t.Fatalf("partition %d: %v", p, f.Has(p))
 		}
 	}
-	if !f.Take(&second) || f.Take(&first) || f.Has(9) {
+	if !f.Apply(&second) || f.Apply(&first) || f.Has(9) {
 		t.Fatal("an older word counts")
 	}
 }

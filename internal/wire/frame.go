@@ -9,7 +9,7 @@ import (
 
 // ProtocolVersion is the newest protocol version that this release supports, and the first byte of every frame.
 // OldestVersion is the oldest. Two nodes use the newest version that both support, and do not connect if there is none.
-// New message kinds, and new fields at the end of a message, need no new version: see Item.Append.
+// New message kinds, and new fields at the end of a message, need no new version: see Msg.Append.
 const (
 	OldestVersion   = 1
 	ProtocolVersion = 1
@@ -18,9 +18,9 @@ const (
 // ErrMalformed is wrapped by every decoding error of this package.
 var ErrMalformed = errors.New("malformed frame")
 
-// Header precedes the messages of a frame. It holds the protocol version, the sender's state bits (StatePassOver and so
-// on), ring epoch and hybrid logical clock, and the deadline of the frame's operations (Unix ms by the sender's clock;
-// 0: none). Fragmentation is handled by the transport, in its own header.
+// Header precedes the messages of a frame. It holds the protocol version, the sender's state bits (StateNoCoordinate
+// and so on), ring epoch and hybrid logical clock, and the deadline of the frame's operations (Unix ms by the sender's
+// clock; 0: none). Fragmentation is handled by the transport, in its own header.
 type Header struct {
 	Version  uint8
 	State    uint32
@@ -31,40 +31,40 @@ type Header struct {
 
 const headerSize = 1 + 4 + 8 + 8 + 8
 
-// StatePassOver means that the sender must not coordinate, because its clock is skewed or it is about to stop.
-const StatePassOver uint32 = 1 << 0
+// StateNoCoordinate means that the sender must not coordinate, because its clock is skewed or it is about to stop.
+const StateNoCoordinate uint32 = 1 << 0
 
-// StateFull means that the sender's disk is full, so it neither accepts nor coordinates writes.
-const StateFull uint32 = 1 << 1
+// StateDiskFull means that the sender's disk is full, so it neither accepts nor coordinates writes.
+const StateDiskFull uint32 = 1 << 1
 
-// StateShort means that the sender is over its memory limit and can evict nothing, so it refuses writes that would grow
-// its data.
-const StateShort uint32 = 1 << 2
+// StateOutOfMemory means that the sender is over its memory limit and can evict nothing, so it refuses writes that
+// would grow its data.
+const StateOutOfMemory uint32 = 1 << 2
 
 // StateBusy means that the sender has clients, so background repair should be throttled.
 const StateBusy uint32 = 1 << 3
 
-// MaxItems bounds the messages in a frame. One takes at least 7 bytes on the wire, but a few hundred in memory.
-const MaxItems = 1 << 14
+// MaxMessages bounds the messages in a frame. One takes at least 7 bytes on the wire, but a few hundred in memory.
+const MaxMessages = 1 << 14
 
 // MaxArgs bounds the arguments of a frame's operations. One takes at least 1 byte on the wire, but 24 in memory.
 const MaxArgs = 1 << 21
 
-// Encoded is a sequence of messages encoded by Item.Append.
+// Encoded is a sequence of messages encoded by Msg.Append.
 type Encoded struct {
 	Bytes []byte
-	Items int
+	Count int
 }
 
-// AppendFrames encodes the messages of first and then items, in order, into as few frames as maxBytes, MaxItems and
+// AppendFrames encodes the messages of first and then items, in order, into as few frames as maxBytes, MaxMessages and
 // their deadlines allow. It passes each frame to emit, preceded by room bytes that emit may use for its own header.
-// first must be smaller than maxBytes, and have at most MaxItems messages, none with a deadline.
+// first must be smaller than maxBytes, and have at most MaxMessages messages, none with a deadline.
 //
 // Only a frame with a single message may exceed maxBytes, not counting room. emit may keep such a frame; any other is
 // valid only during the call. If it is an awaited answer, a frame that announces it is emitted first. AppendFrames
 // returns the scratch buffer for the next call.
 func AppendFrames(
-	scratch []byte, h Header, first Encoded, items []Item, maxBytes, room int, emit func(unit []byte),
+	scratch []byte, h Header, first Encoded, msgs []Message, maxBytes, room int, emit func(unit []byte),
 ) []byte {
 	head := room + headerSize
 	b, n := scratch[:0], 0
@@ -74,13 +74,13 @@ func AppendFrames(
 		emit(b[:end:end])
 		n, h.Deadline = 0, 0
 	}
-	if first.Items > 0 {
+	if first.Count > 0 {
 		b = append(h.append(append(b, make([]byte, room)...)), first.Bytes...)
-		n = first.Items
+		n = first.Count
 	}
-	for i := range items {
-		it := &items[i]
-		if n >= MaxItems || n > 0 && it.Kind == ItemOp && h.Deadline != 0 && it.Deadline != h.Deadline {
+	for i := range msgs {
+		msg := &msgs[i]
+		if n >= MaxMessages || n > 0 && msg.Kind == MsgOp && h.Deadline != 0 && msg.Deadline != h.Deadline {
 			flush(len(b))
 			b = b[:0]
 		}
@@ -88,7 +88,7 @@ func AppendFrames(
 			b = h.append(append(b[:0], make([]byte, room)...))
 		}
 		start := len(b)
-		b = it.Append(b)
+		b = msg.Append(b)
 		large := len(b)-start+headerSize > maxBytes
 		if n > 0 && len(b)-room > maxBytes {
 			flush(start)
@@ -99,12 +99,12 @@ func AppendFrames(
 				b = b[:head+copy(b[head:], b[start:])]
 			}
 		}
-		if n++; it.Kind == ItemOp {
-			h.Deadline = it.Deadline
+		if n++; msg.Kind == MsgOp {
+			h.Deadline = msg.Deadline
 		}
 		if large {
-			if it.answers() {
-				c := Coming(it.Kind, it.ID, len(b)-head)
+			if msg.answers() {
+				c := AnnounceLarge(msg.Kind, msg.ID, len(b)-head)
 				emit(c.Append(h.append(make([]byte, room))))
 			}
 			flush(len(b))
@@ -127,7 +127,7 @@ func (h Header) append(b []byte) []byte {
 
 // Decoder decodes frames into memory that it reuses.
 type Decoder struct {
-	items   []Item
+	items   []Message
 	ops     []Op
 	args    [][]byte
 	results []Result
@@ -136,9 +136,9 @@ type Decoder struct {
 
 // Decode decodes a frame's header and messages. It accepts arbitrary bytes, and allocates at most a small multiple of
 // their number. The messages alias frame. The slice is valid until the next Decode, and what the messages point to
-// until Reset. The error wraps ErrMalformed. An unknown message from a later release is returned as ItemInvalid: see
-// Item.Unsupported.
-func (d *Decoder) Decode(frame []byte) (Header, []Item, error) {
+// until Reset. The error wraps ErrMalformed. An unknown message from a later release is returned as MsgInvalid: see
+// Msg.Unsupported.
+func (d *Decoder) Decode(frame []byte) (Header, []Message, error) {
 	clear(d.items)
 	r := reader{b: frame, memory: d}
 	h := Header{
@@ -147,21 +147,21 @@ func (d *Decoder) Decode(frame []byte) (Header, []Item, error) {
 	if r.err == nil && (h.Version < OldestVersion || h.Version > ProtocolVersion) {
 		r.fail("protocol version %d, this node supports %d to %d", h.Version, OldestVersion, ProtocolVersion)
 	}
-	items := d.items[:0]
+	msgs := d.items[:0]
 	for r.err == nil && len(r.b) > 0 {
-		if len(items) == MaxItems {
-			r.fail("more than %d items", MaxItems)
+		if len(msgs) == MaxMessages {
+			r.fail("more than %d items", MaxMessages)
 			break
 		}
-		items = append(items, Item{})
-		r.item(&items[len(items)-1])
-		items[len(items)-1].Deadline = h.Deadline
+		msgs = append(msgs, Message{})
+		r.item(&msgs[len(msgs)-1])
+		msgs[len(msgs)-1].Deadline = h.Deadline
 	}
-	d.items = items
+	d.items = msgs
 	if r.err != nil {
 		return h, nil, r.err
 	}
-	return h, items, nil
+	return h, msgs, nil
 }
 
 // Reset makes the memory available again. Nothing that earlier messages point to may still be in use.
@@ -188,4 +188,4 @@ func (d *Decoder) Detach() {
 const keepItems = 4096
 
 // DecodeFrame is Decoder.Decode with freshly allocated memory.
-func DecodeFrame(frame []byte) (Header, []Item, error) { return new(Decoder).Decode(frame) }
+func DecodeFrame(frame []byte) (Header, []Message, error) { return new(Decoder).Decode(frame) }

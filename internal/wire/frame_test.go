@@ -14,7 +14,7 @@ import (
 )
 
 // An item of each kind, with every field that its kind carries.
-func oneOfEach() []Item {
+func oneOfEach() []Message {
 	row := causal.Row{
 		Versions: []causal.Version{
 			{Dot: causal.Dot{Actor: 7, Seq: 3}, Kind: causal.KindString, HLC: 9, Expiry: 5, Payload: []byte("v")},
@@ -30,98 +30,98 @@ func oneOfEach() []Item {
 	}
 	reply := Result{Form: types.Bulk, Value: []byte("v")}
 	result := Result{Status: Uncertain, Reached: 1, Wanted: 2, Err: "why"}
-	return []Item{
-		{Kind: ItemOp, ID: 1, Op: &op, Flags: FlagHandedOver},
-		{Kind: ItemResult, ID: 2, Result: &result},
-		{Kind: ItemResult, ID: 2, Result: &reply},
-		{Kind: ItemWrite, ID: 3, Partition: 1, Slot: 2, Key: []byte("k"), ActorID: 7, Row: row},
-		{Kind: ItemFlush, ID: 4, Partition: 1, ActorID: 7, Dot: causal.Dot{Actor: 7, Seq: 4}, Clock: clock},
-		{Kind: ItemAck, ID: 5, Flags: FlagUncovered},
-		{Kind: ItemRead, ID: 6, Partition: 1, Slot: 2, Key: []byte("k"), Digest: 99},
-		{Kind: ItemRow, ID: 7, Flags: FlagInSync, Row: row},
-		{Kind: ItemRow, ID: 8, Flags: FlagSame},
-		{Kind: ItemRow, ID: 8, Flags: FlagFlushed, Row: row, Clock: clock},
-		{Kind: ItemClockRead, ID: 9, Partition: 1},
-		{Kind: ItemClock, ID: 10, Clock: clock, Flags: FlagInSync},
-		{Kind: ItemClock, ID: 11, Flags: FlagRefused},
-		{Kind: ItemSync, ID: 12, Partition: 1, ActorID: 7, Clock: clock, Repair: &Repair{Durable: clock}},
-		{Kind: ItemSynced, ID: 13, Partition: 1, ActorID: 7, Flags: FlagRefused, Watermark: row.Vector,
+	return []Message{
+		{Kind: MsgOp, ID: 1, Op: &op, Flags: FlagHandedOver},
+		{Kind: MsgResult, ID: 2, Result: &result},
+		{Kind: MsgResult, ID: 2, Result: &reply},
+		{Kind: MsgWrite, ID: 3, Partition: 1, Slot: 2, Key: []byte("k"), ActorID: 7, Row: row},
+		{Kind: MsgFlush, ID: 4, Partition: 1, ActorID: 7, Dot: causal.Dot{Actor: 7, Seq: 4}, Clock: clock},
+		{Kind: MsgAck, ID: 5, Flags: FlagUncovered},
+		{Kind: MsgRead, ID: 6, Partition: 1, Slot: 2, Key: []byte("k"), Digest: 99},
+		{Kind: MsgRow, ID: 7, Flags: FlagInSync, Row: row},
+		{Kind: MsgRow, ID: 8, Flags: FlagSame},
+		{Kind: MsgRow, ID: 8, Flags: FlagFlushed, Row: row, Clock: clock},
+		{Kind: MsgClockRead, ID: 9, Partition: 1},
+		{Kind: MsgClock, ID: 10, Clock: clock, Flags: FlagInSync},
+		{Kind: MsgClock, ID: 11, Flags: FlagRefused},
+		{Kind: MsgSync, ID: 12, Partition: 1, ActorID: 7, Clock: clock, Repair: &Repair{Durable: clock}},
+		{Kind: MsgSynced, ID: 13, Partition: 1, ActorID: 7, Flags: FlagRefused, Watermark: row.Vector,
 			Repair: &Repair{Durable: clock}},
-		{Kind: ItemSynced, ID: 13, Partition: 1, ActorID: 7, Repair: &Repair{Durable: clock}, Flags: FlagComplete,
+		{Kind: MsgSynced, ID: 13, Partition: 1, ActorID: 7, Repair: &Repair{Durable: clock}, Flags: FlagComplete,
 			Clock: clock, Watermark: row.Vector,
 			Entries: []LogEntry{
 				{Dot: causal.Dot{Actor: 7, Seq: 3}, Slot: 2, Key: []byte("k")},
 				{Dot: causal.Dot{Actor: 7, Seq: 4}, Dropped: clock},
 			},
 			Rows: []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}}},
-		{Kind: ItemMap, Blob: []byte("map")},
-		{Kind: ItemAgree, Blob: []byte("msg")},
-		{Kind: ItemWritten, ID: 16, ActorID: 7, Row: row, Result: &Result{Form: types.Int, Int: 1}},
-		{Kind: ItemResult, ID: 17, Result: &Result{Status: Failed, Form: types.Error, Err: "WRONGTYPE"}},
-		{Kind: ItemSums, ID: 17, Partition: 1, Watermark: row.Vector, Compare: &Compare{
+		{Kind: MsgMap, Blob: []byte("map")},
+		{Kind: MsgAgree, Blob: []byte("msg")},
+		{Kind: MsgWritten, ID: 16, ActorID: 7, Row: row, Result: &Result{Form: types.Int, Int: 1}},
+		{Kind: MsgResult, ID: 17, Result: &Result{Status: Failed, Form: types.Error, Err: "WRONGTYPE"}},
+		{Kind: MsgSums, ID: 17, Partition: 1, Watermark: row.Vector, Compare: &Compare{
 			At: -4, Leaves: []Leaf{{Depth: 2, Slot: 3, Prefix: 1 << 60}},
 		}},
-		{Kind: ItemKeys, ID: 18, Partition: 1, Watermark: row.Vector, Compare: &Compare{
+		{Kind: MsgKeys, ID: 18, Partition: 1, Watermark: row.Vector, Compare: &Compare{
 			At: 4, Leaves: []Leaf{{Depth: 1, Slot: 3}, {Depth: 1, Slot: 4}},
 		}},
-		{Kind: ItemHashed, ID: 19, Partition: 1, Flags: FlagComplete, Watermark: row.Vector,
+		{Kind: MsgHashed, ID: 19, Partition: 1, Flags: FlagComplete, Watermark: row.Vector,
 			Compare: &Compare{Digests: []KeyDigest{{Slot: 3, Digest: 9}}}},
-		{Kind: ItemFetch, ID: 20, Partition: 1, Flags: FlagShared, Compare: &Compare{
+		{Kind: MsgFetch, ID: 20, Partition: 1, Flags: FlagShared, Compare: &Compare{
 			Digests: []KeyDigest{{Slot: 3, Key: []byte("k"), Digest: 9}},
 		}},
-		{Kind: ItemFetched, ID: 21, Partition: 1, Clock: clock, Rows: []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}}},
-		{Kind: ItemHint, ID: 22, Partition: 1, Slot: 2, Key: []byte("k"), ActorID: 7, Row: row},
-		{Kind: ItemDurable, ID: 23, Partition: 1},
-		{Kind: ItemAdvert, ID: 24, Partition: 1, ActorID: 7, Repair: &Repair{Durable: clock}},
-		{Kind: ItemFullSync, ID: 25, Digest: 3, Partition: 1, Slot: 2, Key: []byte("k")},
-		{Kind: ItemFullSynced, ID: 26, Digest: 3, Partition: 1, ActorID: 7, Clock: clock,
+		{Kind: MsgFetched, ID: 21, Partition: 1, Clock: clock, Rows: []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}}},
+		{Kind: MsgHint, ID: 22, Partition: 1, Slot: 2, Key: []byte("k"), ActorID: 7, Row: row},
+		{Kind: MsgDurable, ID: 23, Partition: 1},
+		{Kind: MsgAdvert, ID: 24, Partition: 1, ActorID: 7, Repair: &Repair{Durable: clock}},
+		{Kind: MsgFullSync, ID: 25, Digest: 3, Partition: 1, Slot: 2, Key: []byte("k")},
+		{Kind: MsgFullSynced, ID: 26, Digest: 3, Partition: 1, ActorID: 7, Clock: clock,
 			Repair:    &Repair{Flushed: clock},
 			Watermark: row.Vector,
 			Entries:   []LogEntry{{Dot: causal.Dot{Actor: 7, Seq: 4}, Dropped: clock}},
 			Rows:      []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}}},
-		{Kind: ItemFullSynced, ID: 27, Digest: 3, Partition: 1, Flags: FlagRefused, Repair: &Repair{}},
-		{Kind: ItemActor, ID: 28, Digest: 3, Partition: 1, ActorID: 7, Repair: &Repair{
+		{Kind: MsgFullSynced, ID: 27, Digest: 3, Partition: 1, Flags: FlagRefused, Repair: &Repair{}},
+		{Kind: MsgActor, ID: 28, Digest: 3, Partition: 1, ActorID: 7, Repair: &Repair{
 			Boots: []Boot{{Node: 5, Incarnation: 6}, {Node: 7, Incarnation: 8}},
 		}},
-		{Kind: ItemActorKnown, ID: 29, Partition: 1, ActorID: 7, Clock: clock, Digest: 4},
-		{Kind: ItemActorKnown, ID: 30, Partition: 1, ActorID: 7, Flags: FlagRefused},
-		{Kind: ItemRetireActor, Partition: 1, ActorID: 7, Clock: clock, Digest: 4},
-		{Kind: ItemSyncing, Blob: []byte{5}},
-		{Kind: ItemRetired, Blob: []byte{5}},
-		{Kind: ItemStream, ID: 1, Blob: []byte("message")},
-		{Kind: ItemTaken, ID: 1, Digest: 7},
-		Coming(ItemRow, 31, 1<<20),
-		{Kind: ItemReadAll, ID: 34, Partition: 1, Slot: 2, Digest: 9, Rows: []KeyRow{
+		{Kind: MsgActorKnown, ID: 29, Partition: 1, ActorID: 7, Clock: clock, Digest: 4},
+		{Kind: MsgActorKnown, ID: 30, Partition: 1, ActorID: 7, Flags: FlagRefused},
+		{Kind: MsgRetireActor, Partition: 1, ActorID: 7, Clock: clock, Digest: 4},
+		{Kind: MsgSyncing, Blob: []byte{5}},
+		{Kind: MsgRetired, Blob: []byte{5}},
+		{Kind: MsgStream, ID: 1, Blob: []byte("message")},
+		{Kind: MsgStreamAck, ID: 1, Digest: 7},
+		AnnounceLarge(MsgRow, 31, 1<<20),
+		{Kind: MsgReadAll, ID: 34, Partition: 1, Slot: 2, Digest: 9, Rows: []KeyRow{
 			{Slot: 2, Key: []byte("k")}, {Slot: 2, Key: []byte("l")},
 		}},
-		{Kind: ItemRowAll, ID: 35, Flags: FlagFlushed, Rows: []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}},
+		{Kind: MsgRowAll, ID: 35, Flags: FlagFlushed, Rows: []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}},
 			Clock: clock},
-		{Kind: ItemRowAll, ID: 35, Flags: FlagSame},
-		{Kind: ItemWriteAll, ID: 36, Partition: 1, ActorID: 7, Rows: []KeyRow{
+		{Kind: MsgRowAll, ID: 35, Flags: FlagSame},
+		{Kind: MsgWriteAll, ID: 36, Partition: 1, ActorID: 7, Rows: []KeyRow{
 			{Slot: 2, Key: []byte("k"), Row: row}, {Slot: 2, Key: []byte("l"), Row: row},
 		}},
-		{Kind: ItemHintAll, ID: 37, Partition: 1, ActorID: 7, Rows: []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}}},
-		{Kind: ItemAwait, ID: 34, Partition: 1, Slot: 2, Key: []byte("k"), Digest: 5<<8 | 7},
-		{Kind: ItemTurn, ID: 34, Partition: 1, Slot: 2, Key: []byte("k")},
-		{Kind: ItemLeave, ID: 34, Partition: 1, Slot: 2, Key: []byte("k")},
-		{Kind: ItemLacks, Partition: 1, Slot: 2, Key: []byte("k")},
-		{Kind: ItemLease, ID: 1 << 40},
-		{Kind: ItemLeased, ID: 1 << 40, Digest: 150, ActorID: 7},
-		{Kind: ItemList, ID: 32, Partition: 1, Digest: 5, Compare: &Compare{At: 100}},
-		{Kind: ItemListed, ID: 33, Partition: 1, Digest: 6, Compare: &Compare{
+		{Kind: MsgHintAll, ID: 37, Partition: 1, ActorID: 7, Rows: []KeyRow{{Slot: 2, Key: []byte("k"), Row: row}}},
+		{Kind: MsgAwait, ID: 34, Partition: 1, Slot: 2, Key: []byte("k"), Digest: 5<<8 | 7},
+		{Kind: MsgTurn, ID: 34, Partition: 1, Slot: 2, Key: []byte("k")},
+		{Kind: MsgLeave, ID: 34, Partition: 1, Slot: 2, Key: []byte("k")},
+		{Kind: MsgLacks, Partition: 1, Slot: 2, Key: []byte("k")},
+		{Kind: MsgLease, ID: 1 << 40},
+		{Kind: MsgLeased, ID: 1 << 40, Digest: 150, ActorID: 7},
+		{Kind: MsgList, ID: 32, Partition: 1, Digest: 5, Compare: &Compare{At: 100}},
+		{Kind: MsgListed, ID: 33, Partition: 1, Digest: 6, Compare: &Compare{
 			Digests: []KeyDigest{{Slot: 3, Key: []byte("k"), Digest: 1}},
 		}},
-		{Kind: ItemSync, Flags: FlagTaken, ID: 34, Partition: 1, ActorID: 7, Clock: clock,
+		{Kind: MsgSync, Flags: FlagTaken, ID: 34, Partition: 1, ActorID: 7, Clock: clock,
 			Repair: &Repair{Durable: clock},
 			Rows:   []KeyRow{{Slot: 3, Key: []byte("k"), Row: causal.Row{Vector: row.Vector}}}},
 	}
 }
 
-var someHeader = Header{Version: ProtocolVersion, State: StatePassOver, Epoch: 3, HLC: 1 << 40}
+var someHeader = Header{Version: ProtocolVersion, State: StateNoCoordinate, Epoch: 3, HLC: 1 << 40}
 
-func encode(h Header, items []Item, maxBytes int) (frames [][]byte) {
+func encode(h Header, msgs []Message, maxBytes int) (frames [][]byte) {
 	const room = 12
-	AppendFrames(nil, h, Encoded{}, items, maxBytes, room, func(unit []byte) {
+	AppendFrames(nil, h, Encoded{}, msgs, maxBytes, room, func(unit []byte) {
 		if len(unit)-room > maxBytes { // it is kept as it is
 			frames = append(frames, unit[room:])
 			clear(unit[:room])
@@ -134,11 +134,11 @@ func encode(h Header, items []Item, maxBytes int) (frames [][]byte) {
 }
 
 func TestEveryItemComesBackAsItWasSent(t *testing.T) {
-	items := oneOfEach()
-	for i := range items {
-		items[i].Deadline = 1234 // of the frame, so of all its items
+	msgs := oneOfEach()
+	for i := range msgs {
+		msgs[i].Deadline = 1234 // of the frame, so of all its items
 	}
-	frames := encode(someHeader, items, 1<<20)
+	frames := encode(someHeader, msgs, 1<<20)
 	if len(frames) != 1 {
 		t.Fatalf("%d frames", len(frames))
 	}
@@ -148,20 +148,20 @@ func TestEveryItemComesBackAsItWasSent(t *testing.T) {
 	if err != nil || h != want {
 		t.Fatalf("header %+v, %v", h, err)
 	}
-	for i := range items {
-		if !reflect.DeepEqual(got[i], items[i]) {
-			t.Errorf("item %d: got %+v, want %+v", i, got[i], items[i])
+	for i := range msgs {
+		if !reflect.DeepEqual(got[i], msgs[i]) {
+			t.Errorf("item %d: got %+v, want %+v", i, got[i], msgs[i])
 		}
 	}
 }
 
 func TestEveryKindIsCovered(t *testing.T) {
 	seen := map[Kind]bool{}
-	for _, it := range oneOfEach() {
-		seen[it.Kind] = true
+	for _, msg := range oneOfEach() {
+		seen[msg.Kind] = true
 	}
-	for k := ItemInvalid + 1; k < itemKinds; k++ {
-		if !seen[k] && k != ItemUnsupported { // which comes as another: see TestWhatIsNotKnownIsRefused
+	for k := MsgInvalid + 1; k < itemKinds; k++ {
+		if !seen[k] && k != MsgUnsupported { // which comes as another: see TestWhatIsNotKnownIsRefused
 			t.Errorf("kind %d has no example", k)
 		}
 	}
@@ -171,19 +171,19 @@ func TestEveryKindIsCovered(t *testing.T) {
 func TestFramesAreSplitByDeadlineAndSize(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		maxBytes := rapid.IntRange(1, 400).Draw(t, "maxBytes")
-		var items []Item
+		var msgs []Message
 		for i := range rapid.IntRange(0, 30).Draw(t, "items") {
-			it := Item{Kind: ItemMap, ID: uint64(i), Blob: make([]byte, rapid.IntRange(0, 120).Draw(t, "size"))}
+			msg := Message{Kind: MsgMap, ID: uint64(i), Blob: make([]byte, rapid.IntRange(0, 120).Draw(t, "size"))}
 			if rapid.Bool().Draw(t, "op") {
-				it = Item{
-					Kind: ItemOp, ID: uint64(i), Op: &Op{Code: types.Named("get"), Key: []byte("k")},
+				msg = Message{
+					Kind: MsgOp, ID: uint64(i), Op: &Op{Code: types.Named("get"), Key: []byte("k")},
 					Deadline: rapid.Int64Range(1, 3).Draw(t, "deadline"),
 				}
 			}
-			items = append(items, it)
+			msgs = append(msgs, msg)
 		}
 		next := 0
-		for _, f := range encode(someHeader, items, maxBytes) {
+		for _, f := range encode(someHeader, msgs, maxBytes) {
 			_, got, err := DecodeFrame(f)
 			if err != nil || len(got) == 0 {
 				t.Fatalf("frame of %d items: %v", len(got), err)
@@ -191,26 +191,26 @@ func TestFramesAreSplitByDeadlineAndSize(t *testing.T) {
 			if len(f) > maxBytes && len(got) > 1 {
 				t.Fatalf("a frame of %d items and %d bytes, more than %d", len(got), len(f), maxBytes)
 			}
-			for _, it := range got {
-				want := items[next]
-				if it.ID != want.ID || it.Kind != want.Kind || it.Kind == ItemOp && it.Deadline != want.Deadline {
-					t.Fatalf("item %d: got %+v, want %+v", next, it, want)
+			for _, msg := range got {
+				want := msgs[next]
+				if msg.ID != want.ID || msg.Kind != want.Kind || msg.Kind == MsgOp && msg.Deadline != want.Deadline {
+					t.Fatalf("item %d: got %+v, want %+v", next, msg, want)
 				}
 				next++
 			}
 		}
-		if next != len(items) {
-			t.Fatalf("%d of %d items arrived", next, len(items))
+		if next != len(msgs) {
+			t.Fatalf("%d of %d items arrived", next, len(msgs))
 		}
 	})
 }
 
 func TestAFrameHasABoundedNumberOfItems(t *testing.T) {
-	items := make([]Item, MaxItems+5)
-	for i := range items {
-		items[i] = Item{Kind: ItemAck, ID: uint64(i)}
+	msgs := make([]Message, MaxMessages+5)
+	for i := range msgs {
+		msgs[i] = Message{Kind: MsgAck, ID: uint64(i)}
 	}
-	frames := encode(someHeader, items, 1<<30)
+	frames := encode(someHeader, msgs, 1<<30)
 	if len(frames) != 2 {
 		t.Fatalf("%d frames", len(frames))
 	}
@@ -228,14 +228,14 @@ func TestAFrameHasABoundedNumberOfItems(t *testing.T) {
 func TestLengthsAreNotBelieved(t *testing.T) {
 	head := someHeader.append(nil)
 	for name, body := range map[string][]byte{
-		"an item of 4 GiB": {byte(ItemMap), 0, 0xff, 0xff, 0xff, 0xff, 1},
-		"a key of 2^60 bytes": {byte(ItemRead), 0, 0, 0, 0, 14, 1, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
+		"an item of 4 GiB": {byte(MsgMap), 0, 0xff, 0xff, 0xff, 0xff, 1},
+		"a key of 2^60 bytes": {byte(MsgRead), 0, 0, 0, 0, 14, 1, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
 			0xff, 0xff, 0x0f},
-		"a row of 4 GiB": {byte(ItemRow), 0, 0, 0, 0, 5, 1, 0xff, 0xff, 0xff, 0xff},
-		"2^35 log entries": {byte(ItemSynced), 0, 0, 0, 0, 16, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0xff, 0xff, 0xff,
+		"a row of 4 GiB": {byte(MsgRow), 0, 0, 0, 0, 5, 1, 0xff, 0xff, 0xff, 0xff},
+		"2^35 log entries": {byte(MsgSynced), 0, 0, 0, 0, 16, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0xff, 0xff, 0xff,
 			0xff, 0x7f},
-		"a slot beyond the last":  {byte(ItemRead), 0, 0, 0, 0, 6, 1, 0, 0, 0x40, 0, 0},
-		"an operation cut short":  {byte(ItemOp), 0, 0, 0, 0, 6, 1, 0, 0, 0, 0, 0},
+		"a slot beyond the last":  {byte(MsgRead), 0, 0, 0, 0, 6, 1, 0, 0, 0x40, 0, 0},
+		"an operation cut short":  {byte(MsgOp), 0, 0, 0, 0, 6, 1, 0, 0, 0, 0, 0},
 		"a kind without a length": {byte(itemKinds), 0, 0, 0},
 	} {
 		frame := append(bytes.Clone(head), body...)
@@ -252,33 +252,33 @@ func TestLengthsAreNotBelieved(t *testing.T) {
 
 // Any bytes are decoded without a panic, and what decodes is encoded to something that decodes to the same.
 func FuzzDecodeFrame(f *testing.F) {
-	for _, it := range oneOfEach() {
-		f.Add(encode(someHeader, []Item{it}, 1<<20)[0])
+	for _, msg := range oneOfEach() {
+		f.Add(encode(someHeader, []Message{msg}, 1<<20)[0])
 	}
 	f.Add(encode(someHeader, oneOfEach(), 1<<20)[0])
 	f.Fuzz(func(t *testing.T, frame []byte) {
-		h, items, err := DecodeFrame(frame)
+		h, msgs, err := DecodeFrame(frame)
 		if err != nil {
-			if !errors.Is(err, ErrMalformed) || len(items) != 0 {
-				t.Fatalf("%d items, %v", len(items), err)
+			if !errors.Is(err, ErrMalformed) || len(msgs) != 0 {
+				t.Fatalf("%d items, %v", len(msgs), err)
 			}
 			return
 		}
-		items = slices.DeleteFunc(items, func(it Item) bool {
-			return it.Kind == ItemInvalid || it.Flags == FlagRefused
+		msgs = slices.DeleteFunc(msgs, func(msg Message) bool {
+			return msg.Kind == MsgInvalid || msg.Flags == FlagRefused
 		})
-		again := encode(h, items, 1<<30)
-		if len(items) == 0 {
+		again := encode(h, msgs, 1<<30)
+		if len(msgs) == 0 {
 			return
 		}
 		_, second, err := DecodeFrame(again[0])
-		if err != nil || len(second) != len(items) {
-			t.Fatalf("%d items came back as %d, %v", len(items), len(second), err)
+		if err != nil || len(second) != len(msgs) {
+			t.Fatalf("%d items came back as %d, %v", len(msgs), len(second), err)
 		}
-		for i := range items {
-			items[i].Deadline, second[i].Deadline = 0, 0 // without an operation inside, a frame has no deadline
-			if !reflect.DeepEqual(items[i], second[i]) {
-				t.Fatalf("item %d: %+v came back as %+v", i, items[i], second[i])
+		for i := range msgs {
+			msgs[i].Deadline, second[i].Deadline = 0, 0 // without an operation inside, a frame has no deadline
+			if !reflect.DeepEqual(msgs[i], second[i]) {
+				t.Fatalf("item %d: %+v came back as %+v", i, msgs[i], second[i])
 			}
 		}
 	})
@@ -292,18 +292,18 @@ func TestEncodedItemsComeFirst(t *testing.T) {
 		for i := range k {
 			first.Bytes = all[i].Append(first.Bytes)
 		}
-		first.Items = k
-		for _, rest := range [][]Item{all[k:], nil} {
-			var got []Item
+		first.Count = k
+		for _, rest := range [][]Message{all[k:], nil} {
+			var got []Message
 			AppendFrames(nil, someHeader, first, rest, len(first.Bytes)+headerSize+40, 3, func(unit []byte) {
-				_, items, err := DecodeFrame(bytes.Clone(unit[3:]))
+				_, msgs, err := DecodeFrame(bytes.Clone(unit[3:]))
 				if err != nil {
 					t.Fatal(err)
 				}
-				if len(items) == 1 && items[0].Kind == ItemComing && all[len(got)].Kind != ItemComing {
+				if len(msgs) == 1 && msgs[0].Kind == MsgLargeAnswer && all[len(got)].Kind != MsgLargeAnswer {
 					return // what follows is larger than the usual frame here
 				}
-				got = append(got, items...)
+				got = append(got, msgs...)
 			})
 			if len(got) != k+len(rest) {
 				t.Fatalf("%d of %d items", len(got), k+len(rest))

@@ -13,16 +13,16 @@ import (
 func TestFramesOfAllVersionsAreRead(t *testing.T) {
 	c := golden.Open(t, "testdata/frames")
 	number := map[Kind]int{}
-	for _, it := range oneOfEach() {
-		number[it.Kind]++
-		name := fmt.Sprintf("item %d, example %d", it.Kind, number[it.Kind])
-		for _, frame := range c.Forms(name, encode(someHeader, []Item{it}, 1<<20)[0]) {
+	for _, msg := range oneOfEach() {
+		number[msg.Kind]++
+		name := fmt.Sprintf("item %d, example %d", msg.Kind, number[msg.Kind])
+		for _, frame := range c.Forms(name, encode(someHeader, []Message{msg}, 1<<20)[0]) {
 			h, got, err := DecodeFrame(frame)
 			if err != nil || len(got) != 1 || h.Epoch != someHeader.Epoch || h.HLC != someHeader.HLC ||
 				h.State != someHeader.State {
 				t.Errorf("%s: header %+v, %d items, %v", name, h, len(got), err)
-			} else if !reflect.DeepEqual(got[0], it) {
-				t.Errorf("%s: got %+v, want %+v", name, got[0], it)
+			} else if !reflect.DeepEqual(got[0], msg) {
+				t.Errorf("%s: got %+v, want %+v", name, got[0], msg)
 			}
 		}
 	}

@@ -26,7 +26,7 @@ type Op struct {
 	Slot      ring.Slot
 	Key       []byte
 	Args      [][]byte // the arguments after the key
-	By        int64    // the requesting client, if it wants no notice of its own writes; not encoded
+	ClientID  int64    // the requesting client, if it wants no notice of its own writes; not encoded
 }
 
 // Size returns the size of the operation's key and arguments in bytes.

@@ -16,14 +16,14 @@ func RefOf(m *ring.Map, key []byte) Ref {
 	return Ref{m.PartitionOfSlot(slot), slot, key}
 }
 
-// Beside returns the Ref of another key in the same slot.
-func (r Ref) Beside(key []byte) Ref { return Ref{r.Partition, r.Slot, key} }
+// WithKey returns the Ref of another key in the same slot.
+func (r Ref) WithKey(key []byte) Ref { return Ref{r.Partition, r.Slot, key} }
 
 // Ref returns the Ref of the operation's key.
 func (op *Op) Ref() Ref { return Ref{op.Partition, op.Slot, op.Key} }
 
 // Ref returns the Ref of the message's key.
-func (it *Item) Ref() Ref { return Ref{it.Partition, it.Slot, it.Key} }
+func (msg *Message) Ref() Ref { return Ref{msg.Partition, msg.Slot, msg.Key} }
 
 // In returns the row's Ref, given its partition.
 func (r *KeyRow) In(p ring.Partition) Ref { return Ref{p, r.Slot, r.Key} }

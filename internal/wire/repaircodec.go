@@ -8,78 +8,78 @@ import (
 )
 
 // Repair messages are encoded as the partition, then the fields of the kind.
-func (it *Item) appendRepair(b []byte) []byte {
-	b = binary.BigEndian.AppendUint16(b, uint16(it.Partition))
-	switch it.Kind {
-	case ItemAdvert:
-		b = binary.BigEndian.AppendUint64(b, uint64(it.ActorID))
-		b = appendSized(b, it.Repair.durable().Append)
-	case ItemFullSync:
-		b = binary.AppendUvarint(b, it.Digest)
-		b = binary.BigEndian.AppendUint16(b, uint16(it.Slot))
-		b = appendBytes(b, it.Key)
-	case ItemFullSynced:
-		b = binary.AppendUvarint(b, it.Digest)
-		if it.Has(FlagRefused) {
+func (msg *Message) appendRepair(b []byte) []byte {
+	b = binary.BigEndian.AppendUint16(b, uint16(msg.Partition))
+	switch msg.Kind {
+	case MsgAdvert:
+		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
+		b = appendSized(b, msg.Repair.durable().Append)
+	case MsgFullSync:
+		b = binary.AppendUvarint(b, msg.Digest)
+		b = binary.BigEndian.AppendUint16(b, uint16(msg.Slot))
+		b = appendBytes(b, msg.Key)
+	case MsgFullSynced:
+		b = binary.AppendUvarint(b, msg.Digest)
+		if msg.Has(FlagRefused) {
 			return b
 		}
-		b = binary.BigEndian.AppendUint64(b, uint64(it.ActorID))
-		b = appendSized(b, it.Clock.Append)
-		b = appendSized(b, it.Repair.flushed().Append)
-		b = it.Watermark.Append(b)
-		b = it.appendEntries(b)
-		b = it.appendRows(b)
-	case ItemActor:
-		b = binary.AppendUvarint(b, it.Digest)
-		b = binary.BigEndian.AppendUint64(b, uint64(it.ActorID))
-		b = binary.AppendUvarint(b, uint64(len(it.Repair.Boots)))
-		for _, x := range it.Repair.Boots {
+		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
+		b = appendSized(b, msg.Clock.Append)
+		b = appendSized(b, msg.Repair.flushed().Append)
+		b = msg.Watermark.Append(b)
+		b = msg.appendEntries(b)
+		b = msg.appendRows(b)
+	case MsgActor:
+		b = binary.AppendUvarint(b, msg.Digest)
+		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
+		b = binary.AppendUvarint(b, uint64(len(msg.Repair.Boots)))
+		for _, x := range msg.Repair.Boots {
 			b = binary.BigEndian.AppendUint64(b, uint64(x.Node))
 			b = binary.BigEndian.AppendUint64(b, uint64(x.Incarnation))
 		}
-	case ItemActorKnown, ItemRetireActor:
-		b = binary.BigEndian.AppendUint64(b, uint64(it.ActorID))
-		if it.Has(FlagRefused) {
+	case MsgActorKnown, MsgRetireActor:
+		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
+		if msg.Has(FlagRefused) {
 			return b
 		}
-		b = appendSized(b, it.Clock.Append)
-		b = binary.AppendUvarint(b, it.Digest)
+		b = appendSized(b, msg.Clock.Append)
+		b = binary.AppendUvarint(b, msg.Digest)
 	}
 	return b
 }
 
-func (r *reader) repair(it *Item) {
-	it.Partition = r.partition()
-	switch it.Kind {
-	case ItemAdvert:
-		it.ActorID = causal.Actor(r.uint64())
-		it.Repair = &Repair{Durable: r.clock()}
-	case ItemFullSync:
-		it.Digest, it.Slot = r.uvarint(), r.slot()
-		it.Key = r.bytes()
-	case ItemFullSynced:
-		it.Digest, it.Repair = r.uvarint(), &Repair{}
-		if it.Has(FlagRefused) {
+func (r *reader) repair(msg *Message) {
+	msg.Partition = r.partition()
+	switch msg.Kind {
+	case MsgAdvert:
+		msg.ActorID = causal.Actor(r.uint64())
+		msg.Repair = &Repair{Durable: r.clock()}
+	case MsgFullSync:
+		msg.Digest, msg.Slot = r.uvarint(), r.slot()
+		msg.Key = r.bytes()
+	case MsgFullSynced:
+		msg.Digest, msg.Repair = r.uvarint(), &Repair{}
+		if msg.Has(FlagRefused) {
 			return
 		}
-		it.ActorID = causal.Actor(r.uint64())
-		it.Clock = r.clock()
-		it.Repair.Flushed = r.clock()
-		it.Watermark = r.vector()
-		r.entries(it)
-		r.rows(it)
-	case ItemActor:
-		it.Digest, it.ActorID, it.Repair = r.uvarint(), causal.Actor(r.uint64()), &Repair{}
+		msg.ActorID = causal.Actor(r.uint64())
+		msg.Clock = r.clock()
+		msg.Repair.Flushed = r.clock()
+		msg.Watermark = r.vector()
+		r.entries(msg)
+		r.rows(msg)
+	case MsgActor:
+		msg.Digest, msg.ActorID, msg.Repair = r.uvarint(), causal.Actor(r.uint64()), &Repair{}
 		for range r.count(16) {
-			it.Repair.Boots = append(it.Repair.Boots, Boot{ring.NodeID(r.uint64()), causal.Actor(r.uint64())})
+			msg.Repair.Boots = append(msg.Repair.Boots, Boot{ring.NodeID(r.uint64()), causal.Actor(r.uint64())})
 		}
-	case ItemActorKnown, ItemRetireActor:
-		it.ActorID = causal.Actor(r.uint64())
-		if it.Has(FlagRefused) {
+	case MsgActorKnown, MsgRetireActor:
+		msg.ActorID = causal.Actor(r.uint64())
+		if msg.Has(FlagRefused) {
 			return
 		}
-		it.Clock = r.clock()
-		it.Digest = r.uvarint()
+		msg.Clock = r.clock()
+		msg.Digest = r.uvarint()
 	}
 }
 

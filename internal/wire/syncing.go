@@ -7,15 +7,15 @@ import (
 	"shoal/ring"
 )
 
-// Syncing is the set of partitions in a peer's latest ItemSyncing or ItemRetired on a connection. The zero value is
+// Syncing is the set of partitions in a peer's latest MsgSyncing or MsgRetired on a connection. The zero value is
 // empty.
 type Syncing struct {
 	number uint64
 	bits   []byte
 }
 
-// SyncingItem returns the announcement with the given sequence number. The partitions may be in any order.
-func SyncingItem(number uint64, partitions []ring.Partition) Item {
+// SyncingMessage returns the announcement with the given sequence number. The partitions may be in any order.
+func SyncingMessage(number uint64, partitions []ring.Partition) Message {
 	var b []byte
 	for _, p := range partitions {
 		for len(b) <= int(p)/8 {
@@ -23,15 +23,15 @@ func SyncingItem(number uint64, partitions []ring.Partition) Item {
 		}
 		b[p/8] |= 1 << (p % 8)
 	}
-	return Item{Kind: ItemSyncing, ID: number, Blob: b}
+	return Message{Kind: MsgSyncing, ID: number, Blob: b}
 }
 
 // Take applies an announcement if it is newer, and reports whether it was.
-func (f *Syncing) Take(it *Item) bool {
-	if it.ID <= f.number {
+func (f *Syncing) Apply(msg *Message) bool {
+	if msg.ID <= f.number {
 		return false
 	}
-	f.number, f.bits = it.ID, slices.Clone(it.Blob)
+	f.number, f.bits = msg.ID, slices.Clone(msg.Blob)
 	return true
 }
 

@@ -27,18 +27,20 @@ func (t Travel) Time(bytes int) int64 {
 }
 
 // answers reports whether the message is an answer that may be large and has a deadline.
-func (it *Item) answers() bool {
-	switch it.Kind {
-	case ItemResult, ItemWritten, ItemRow, ItemRowAll, ItemSynced, ItemFetched, ItemFullSynced:
+func (msg *Message) answers() bool {
+	switch msg.Kind {
+	case MsgResult, MsgWritten, MsgRow, MsgRowAll, MsgSynced, MsgFetched, MsgFullSynced:
 		return true
 	}
 	return false
 }
 
-// Coming returns the message that announces a large answer to request id, and its size. It overtakes the answer.
-func Coming(answer Kind, id uint64, bytes int) Item {
-	return Item{Kind: ItemComing, ID: id, Digest: uint64(bytes)<<8 | uint64(answer)}
+// AnnounceLarge returns the message that announces a large answer to request id, and its size. It overtakes the answer.
+func AnnounceLarge(answer Kind, id uint64, bytes int) Message {
+	return Message{Kind: MsgLargeAnswer, ID: id, Digest: uint64(bytes)<<8 | uint64(answer)}
 }
 
-// Announced returns the kind and size of the answer that an ItemComing announces.
-func (it *Item) Announced() (answer Kind, bytes int) { return Kind(it.Digest), int(it.Digest >> 8) }
+// Announced returns the kind and size of the answer that a MsgLargeAnswer announces.
+func (msg *Message) Announced() (answer Kind, bytes int) {
+	return Kind(msg.Digest), int(msg.Digest >> 8)
+}

@@ -9,13 +9,13 @@ import (
 func TestLargeAnswersAreAnnounced(t *testing.T) {
 	const maxBytes = 1000
 	large, small := make([]byte, 5000), make([]byte, 10)
-	items := []Item{
-		{Kind: ItemResult, ID: 1, Result: &Result{Form: types.Bulk, Value: small}},
-		{Kind: ItemResult, ID: 2, Result: &Result{Form: types.Bulk, Value: large}},
-		{Kind: ItemMap, ID: 3, Blob: large}, // nobody waits for it
+	msgs := []Message{
+		{Kind: MsgResult, ID: 1, Result: &Result{Form: types.Bulk, Value: small}},
+		{Kind: MsgResult, ID: 2, Result: &Result{Form: types.Bulk, Value: large}},
+		{Kind: MsgMap, ID: 3, Blob: large}, // nobody waits for it
 	}
-	var frames [][]Item
-	for _, f := range encode(someHeader, items, maxBytes) {
+	var frames [][]Message
+	for _, f := range encode(someHeader, msgs, maxBytes) {
 		_, got, err := DecodeFrame(f)
 		if err != nil {
 			t.Fatal(err)
@@ -26,9 +26,9 @@ func TestLargeAnswersAreAnnounced(t *testing.T) {
 		t.Fatalf("%d frames", len(frames))
 	}
 	kind, bytes := frames[1][0].Announced()
-	if it := &frames[1][0]; len(frames[1]) != 1 || it.Kind != ItemComing || it.ID != 2 || kind != ItemResult ||
+	if msg := &frames[1][0]; len(frames[1]) != 1 || msg.Kind != MsgLargeAnswer || msg.ID != 2 || kind != MsgResult ||
 		bytes < len(large) || bytes > len(large)+100 {
-		t.Errorf("announced %+v: %d bytes of %d", it, bytes, kind)
+		t.Errorf("announced %+v: %d bytes of %d", msg, bytes, kind)
 	}
 }
 

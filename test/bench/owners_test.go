@@ -151,11 +151,11 @@ func (x *owners) run(o *owner, batches [][]wire.Op) {
 			box := o.inbox
 			o.inbox = nil
 			for _, f := range box {
-				_, items, err := o.decoder.Decode(f.bytes)
+				_, msgs, err := o.decoder.Decode(f.bytes)
 				if err != nil {
 					x.b.Fatal(err)
 				}
-				o.machine.Step(x.now, f.from, items)
+				o.machine.Step(x.now, f.from, msgs)
 			}
 			x.end(o)
 		}

@@ -168,7 +168,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"an only owner asks only who has the damaged row", "antientropy/compare_answer.go",
-		" || len(m.ring.OwnersOf(it.Partition)) == 1", "",
+		" || len(m.ring.OwnersOf(msg.Partition)) == 1", "",
 		"./test/sim", "TestWhoStaysAloneMendsADamagedRowByNothing",
 	},
 	{
@@ -289,7 +289,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a coordinator is not told that its copy waits", "coord/parts.go",
-		"x.out.announce(p.from, wire.ItemAck, p.writeID, sync.bytes)", "",
+		"x.out.announce(p.from, wire.MsgAck, p.writeID, sync.bytes)", "",
 		"./coord", "TestACopyThatWaitsForALargeSyncIsWaitedFor",
 	},
 	{

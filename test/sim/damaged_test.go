@@ -54,7 +54,7 @@ func TestThreeDamagedRowsDoNotWaitForEachOther(t *testing.T) {
 	h.advance(h.now + 400)
 	h.syncAll()
 	for i, at := range []int{a, b, c} {
-		h.lost(at, wire.ItemFetched)
+		h.lost(at, wire.MsgFetched)
 		h.damageAt(at, h.keys[i])
 	}
 	h.crash(a, false)
@@ -89,7 +89,7 @@ func TestWhoStaysAloneMendsADamagedRowByTheLastCopy(t *testing.T) {
 	b, x := h.owner(0), h.owner(1)
 	h.do(b, opSet)
 	h.advance(h.now + 500)
-	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.ItemHashed) }
+	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.MsgHashed) }
 	h.nodes[b].disk.do(change{kind: changeDamage, key: h.keys[0]})
 	h.syncAll()
 	h.leaving(b, x)
@@ -113,7 +113,7 @@ func TestWhoStaysAloneMendsADamagedRowByTheLastCopy(t *testing.T) {
 func TestWhoStaysAloneMendsADamagedRowByNothing(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
-	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.ItemHashed) }
+	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.MsgHashed) }
 	h.nodes[b].disk.do(change{kind: changeDamage, key: h.keys[0]})
 	h.nodes[b].disk.sync()
 	h.leaving(b, x)
@@ -131,7 +131,7 @@ func TestWhoStaysAloneMendsADamagedRowByWhoLeftLast(t *testing.T) {
 		b, last, first := h.owner(0), h.owner(1), h.owner(2)
 		h.do(b, opSet)
 		h.advance(h.now + 500)
-		h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.ItemHashed) }
+		h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.MsgHashed) }
 		h.leaving(b, first)
 		h.until("two are left", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 2 })
 		h.advance(h.now + 200)
@@ -144,7 +144,7 @@ func TestWhoStaysAloneMendsADamagedRowByWhoLeftLast(t *testing.T) {
 		}
 		h.syncAll()
 		h.advance(h.now + 2000)
-		h.lose = func(_, to int, frame []byte) bool { return to == last && h.carries(frame, wire.ItemHashed) }
+		h.lose = func(_, to int, frame []byte) bool { return to == last && h.carries(frame, wire.MsgHashed) }
 		h.advance(h.now + 4000)
 		h.lose = nil
 		h.until("both have left", func() bool { return h.gone(first) && h.gone(last) })
@@ -180,12 +180,12 @@ func TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace(t *testing.T) {
 	b, x := h.owner(0), h.owner(1)
 	written := h.do(b, opSet)
 	h.advance(h.now + 500)
-	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.ItemHashed) }
+	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.MsgHashed) }
 	h.leaving(b, x)
 	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
 	h.damageAt(b, h.keys[0])
 	h.lose = func(from, _ int, frame []byte) bool {
-		return h.carries(frame, wire.ItemHashed) || from == x && h.carries(frame, wire.ItemFetched)
+		return h.carries(frame, wire.MsgHashed) || from == x && h.carries(frame, wire.MsgFetched)
 	}
 	h.becomes(b, x, ring.Staying)
 	h.until("it is called back", func() bool { return h.nodes[x].disk.ring.Concerns(0, h.nodes[x].id) })
@@ -226,7 +226,7 @@ func TestAnOnlyOwnerAsksAllGuestsBeforeItGivesAKeyUp(t *testing.T) {
 	h.joins(0, 1)
 	h.advance(h.now + 1000)
 	h.damageAt(0, h.keys[0])
-	h.lose = func(from, _ int, frame []byte) bool { return from == 1 && h.carries(frame, wire.ItemFetched) }
+	h.lose = func(from, _ int, frame []byte) bool { return from == 1 && h.carries(frame, wire.MsgFetched) }
 	h.joins(0, 2)
 	h.advance(h.now + 5000)
 	h.lose = nil

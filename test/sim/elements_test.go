@@ -39,7 +39,7 @@ func newHalfAdded(t testing.TB, there, then string) (h *history, added *operatio
 	}
 	h.finish(a, put(h.keys[0], there))
 	h.part(a, b, 4000)
-	h.lost(c, wire.ItemWrite)
+	h.lost(c, wire.MsgWrite)
 	added = put(h.keys[0], then)
 	h.start(b, added)
 	h.advance(h.now + 20)

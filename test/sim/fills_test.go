@@ -58,8 +58,8 @@ func TestACapTrimOfAnUnconfirmedWrite(t *testing.T) {
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
 	h.advance(h.now + 500)
-	h.lost(b, wire.ItemWrite, wire.ItemSynced)
-	h.lost(c, wire.ItemWrite, wire.ItemSynced)
+	h.lost(b, wire.MsgWrite, wire.MsgSynced)
+	h.lost(c, wire.MsgWrite, wire.MsgSynced)
 	h.begin(a, opSet)
 	h.advance(h.now + 1100)
 	h.trimAt(h.nodes[a], 0, everyActor)
@@ -81,12 +81,12 @@ func TestACapTrimInsideAPull(t *testing.T) {
 	}
 	trimmed := false
 	h.lose = func(from, to int, frame []byte) bool {
-		_, items, err := wire.DecodeFrame(frame)
+		_, msgs, err := wire.DecodeFrame(frame)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemSynced && from == a && to == c && len(it.Entries) > 0 && !trimmed {
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgSynced && from == a && to == c && len(msg.Entries) > 0 && !trimmed {
 				trimmed = true
 				h.trimAt(h.nodes[a], 0, everyActor)
 			}
@@ -126,9 +126,9 @@ func TestTheSourceGoesOnBetweenTwoRanges(t *testing.T) {
 	first := h.inOrder(0)[0]
 	var late *operation
 	h.lose = func(from, to int, frame []byte) bool {
-		_, items, _ := wire.DecodeFrame(frame)
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemFullSync && it.Digest == 1 && late == nil {
+		_, msgs, _ := wire.DecodeFrame(frame)
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgFullSync && msg.Digest == 1 && late == nil {
 				late = h.newOp(opSet, first)
 				late.node, late.begun = a, h.now
 				h.nodes[a].take(input{kind: evClient, ops: []*operation{late}})
@@ -164,15 +164,15 @@ func TestTheSourceIsRebornBetweenTwoRanges(t *testing.T) {
 		n.disk.sync()
 	}
 	last := h.inOrder(0)[2]
-	h.lost(c, wire.ItemWrite)
+	h.lost(c, wire.MsgWrite)
 	write := h.doKey(a, opSet, last) // on a, not synced, and on b
 	h.nodes[b].disk.sync()
 	h.lose = nil
 	crashed := false
 	h.lose = func(from, to int, frame []byte) bool {
-		_, items, _ := wire.DecodeFrame(frame)
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemFullSynced && it.Digest == 0 && from == a && !crashed {
+		_, msgs, _ := wire.DecodeFrame(frame)
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgFullSynced && msg.Digest == 0 && from == a && !crashed {
 				crashed = true
 				h.push(event{at: h.now + 3, kind: evClient, node: -1})
 			}
@@ -210,7 +210,7 @@ func (h *history) advanceTo(at int, due *bool) {
 func TestALostDiskIsReplaced(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges, c.keys = 400, 2, 3 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(c, wire.ItemWrite, wire.ItemSynced)
+	h.lost(c, wire.MsgWrite, wire.MsgSynced)
 	for _, key := range h.keys {
 		h.doKey(a, opSet, key) // on a and b
 	}
@@ -247,7 +247,7 @@ func TestARestoredBackupShowsNoDeletedValue(t *testing.T) {
 		n.disk.sync()
 	}
 	h.reapAll()
-	h.lost(a, wire.ItemSynced) // it does not learn yet how far it went back
+	h.lost(a, wire.MsgSynced) // it does not learn yet how far it went back
 	h.oracle.loses(h.nodes[a], old)
 	h.stop(h.nodes[a], old)
 	h.nodes[a].lostTail = true
@@ -277,13 +277,13 @@ func TestARestoredBackupShowsNoDeletedValue(t *testing.T) {
 func readWhileFilling(t *testing.T) (*operation, *Failure) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges = 400, 1 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(c, wire.ItemWrite, wire.ItemSynced)
+	h.lost(c, wire.MsgWrite, wire.MsgSynced)
 	h.do(a, opSet) // on a and b
 	h.advance(h.now + 50)
 	for _, n := range h.nodes {
 		n.disk.sync()
 	}
-	h.lost(b, wire.ItemFullSynced)
+	h.lost(b, wire.MsgFullSynced)
 	h.losesDisk(b)
 	h.advance(h.now + 2500)
 	if r := h.nodes[b].disk.live[0]; r == nil || !r.Syncing {
@@ -309,7 +309,7 @@ func TestAFillingReplicaAnswersNoRead(t *testing.T) {
 func TestAFilledReplicaPullsBeforeItCounts(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges = 400, 1 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(c, wire.ItemWrite, wire.ItemSynced)
+	h.lost(c, wire.MsgWrite, wire.MsgSynced)
 	h.do(a, opSet) // on a and b
 	h.advance(h.now + 50)
 	h.losesDisk(b)

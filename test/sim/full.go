@@ -75,12 +75,12 @@ func (w *World) setFull(n *node, full bool) {
 }
 
 // refuseFull is what a full node once did: it refused clients' writes, and others' that were forwarded to it, for good.
-func (n *node) refuseFull(it *wire.Item, from int) {
-	if !bug(FullRefuses) || !n.disk.full || it.Kind != wire.ItemOp || !it.Op.Code.Write() {
+func (n *node) refuseFull(msg *wire.Message, from int) {
+	if !bug(FullRefuses) || !n.disk.full || msg.Kind != wire.MsgOp || !msg.Op.Code.Write() {
 		return
 	}
-	n.Send(n.known[from], wire.Item{
-		Kind: wire.ItemResult, ID: it.ID, Result: &wire.Result{Status: wire.Failed, Err: "MISCONF"},
+	n.Send(n.known[from], wire.Message{
+		Kind: wire.MsgResult, ID: msg.ID, Result: &wire.Result{Status: wire.Failed, Err: "MISCONF"},
 	})
-	*it = wire.Item{}
+	*msg = wire.Message{}
 }

@@ -83,11 +83,11 @@ func (h *history) put(at, key int, wait bool) *operation {
 func (h *history) losing(lost func(from, to int, kind wire.Kind) bool, run func()) {
 	before := h.lose
 	h.lose = func(from, to int, frame []byte) bool {
-		_, items, err := wire.DecodeFrame(frame)
+		_, msgs, err := wire.DecodeFrame(frame)
 		if err != nil {
 			h.t.Fatal(err)
 		}
-		return slices.ContainsFunc(items, func(it wire.Item) bool { return lost(from, to, it.Kind) })
+		return slices.ContainsFunc(msgs, func(msg wire.Message) bool { return lost(from, to, msg.Kind) })
 	}
 	run()
 	h.lose = before
@@ -111,9 +111,9 @@ func (h *history) settles() {
 func heldElsewhere(t testing.TB) {
 	h := grave(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.losing(func(_, to int, k wire.Kind) bool { return to == c && k == wire.ItemWrite }, func() { h.put(a, 0, true) })
-	pulled := func(to int, k wire.Kind) bool { return to != b && k == wire.ItemSynced }
-	h.losing(func(_, to int, k wire.Kind) bool { return pulled(to, k) || to == b && k == wire.ItemWrite },
+	h.losing(func(_, to int, k wire.Kind) bool { return to == c && k == wire.MsgWrite }, func() { h.put(a, 0, true) })
+	pulled := func(to int, k wire.Kind) bool { return to != b && k == wire.MsgSynced }
+	h.losing(func(_, to int, k wire.Kind) bool { return pulled(to, k) || to == b && k == wire.MsgWrite },
 		func() { h.put(a, 1, true) })
 	h.losing(func(_, to int, k wire.Kind) bool { return pulled(to, k) }, func() {
 		h.crash(a, true)
@@ -129,11 +129,11 @@ func closedBehind(t testing.TB) {
 	h := grave(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.losing(func(_, to int, k wire.Kind) bool {
-		return to == c && (k == wire.ItemWrite || k == wire.ItemSynced)
+		return to == c && (k == wire.MsgWrite || k == wire.MsgSynced)
 	}, func() {
 		h.put(a, 0, true)
 		h.losing(func(_, to int, k wire.Kind) bool {
-			return k == wire.ItemWrite || to == c && k == wire.ItemSynced || to == b && k == wire.ItemSynced
+			return k == wire.MsgWrite || to == c && k == wire.MsgSynced || to == b && k == wire.MsgSynced
 		}, func() { h.put(a, 1, false) }) // nobody takes the second one
 		h.put(a, 1, true)
 		h.crash(a, true)
@@ -152,7 +152,7 @@ func lateFrame(t testing.TB) {
 	h.put(a, 0, true)
 	h.advance(h.now + 100)
 	h.slow(a, c, 4000)
-	h.losing(func(_, to int, k wire.Kind) bool { return to == b && k == wire.ItemWrite }, func() { h.put(a, 0, false) })
+	h.losing(func(_, to int, k wire.Kind) bool { return to == b && k == wire.MsgWrite }, func() { h.put(a, 0, false) })
 	h.put(a, 1, true) // b has this one
 	h.slow(a, c, 0)
 	l, _ := h.link(a, c)
@@ -190,7 +190,7 @@ func lateGreeting(t testing.TB) {
 	late.at = h.now + 5000
 	h.push(late)
 	h.advance(h.now + 20)
-	h.losing(func(_, to int, k wire.Kind) bool { return to == b && k == wire.ItemWrite }, func() { h.put(a, 0, false) })
+	h.losing(func(_, to int, k wire.Kind) bool { return to == b && k == wire.MsgWrite }, func() { h.put(a, 0, false) })
 	h.put(a, 1, true) // b has this one
 	l, _ := h.link(a, c)
 	l.planned = true // they do not connect again meanwhile
@@ -236,10 +236,10 @@ func toldAndLost(t testing.TB) {
 	h := grave(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.advance(h.now + 100)
-	h.losing(func(_, to int, k wire.Kind) bool { return to == b && (k == wire.ItemWrite || k == wire.ItemSynced) },
+	h.losing(func(_, to int, k wire.Kind) bool { return to == b && (k == wire.MsgWrite || k == wire.MsgSynced) },
 		func() { h.put(a, 0, true) })
 	h.losing(func(_, to int, k wire.Kind) bool {
-		return to == c && k == wire.ItemWrite || to == b && k == wire.ItemSynced
+		return to == c && k == wire.MsgWrite || to == b && k == wire.MsgSynced
 	}, func() { h.put(a, 1, true) })
 	h.slow(c, b, 4000)
 	h.writeBack(c, b)
@@ -256,7 +256,7 @@ func toldAndLost(t testing.TB) {
 	h.bootAgain(h.nodes[c])
 	h.bootAgain(h.nodes[a])
 	h.losing(func(_, to int, k wire.Kind) bool {
-		return to == b && (k == wire.ItemRetireActor || k == wire.ItemSynced)
+		return to == b && (k == wire.MsgRetireActor || k == wire.MsgSynced)
 	},
 		func() { h.advance(h.now + 4500) })
 	l.planned = false
@@ -268,15 +268,15 @@ func toldAndLost(t testing.TB) {
 // writeBack sends a copy of the first key's row, as a read does that has met an owner without it.
 func (h *history) writeBack(from, to int) {
 	n, key := h.nodes[from], []byte(h.keys[0])
-	it := wire.Item{
-		Kind: wire.ItemWrite, ID: 1 << 40, Slot: ring.SlotOf(key), Key: key, ActorID: n.disk.live[0].ActorID,
+	msg := wire.Message{
+		Kind: wire.MsgWrite, ID: 1 << 40, Slot: ring.SlotOf(key), Key: key, ActorID: n.disk.live[0].ActorID,
 		Row: n.disk.live[0].rows[h.keys[0]],
 	}
-	if it.Row.Empty() {
+	if msg.Row.Empty() {
 		h.t.Fatal("there is no row")
 	}
 	wire.AppendFrames(nil, wire.Header{HLC: uint64(n.now()) << 16, Epoch: n.disk.ring.Epoch}, wire.Encoded{},
-		[]wire.Item{it}, 1<<14, 0, func(frame []byte) {
+		[]wire.Message{msg}, 1<<14, 0, func(frame []byte) {
 			h.transmit(n, to, slices.Clone(frame))
 		})
 }
@@ -285,13 +285,13 @@ func (h *history) writeBack(from, to int) {
 func onlyNamed(t testing.TB) {
 	h := grave(t, func(c *Config) { c.wild, c.taken = false, true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.losing(func(_, to int, k wire.Kind) bool { return to == b && k == wire.ItemWrite }, func() { h.put(a, 0, true) })
+	h.losing(func(_, to int, k wire.Kind) bool { return to == b && k == wire.MsgWrite }, func() { h.put(a, 0, true) })
 	h.crash(a, true)
 	h.heap.drop(evBoot)
 	h.advance(h.now + 1100)
 	h.do(b, opDel)
 	h.advance(h.now + 20)
-	h.losing(func(_, to int, k wire.Kind) bool { return to == a && k == wire.ItemSynced }, func() {
+	h.losing(func(_, to int, k wire.Kind) bool { return to == a && k == wire.MsgSynced }, func() {
 		h.bootAgain(h.nodes[a])
 		h.advance(h.now + 300)
 		h.do(a, opGet) // brings the tombstone, not the dot of the value
@@ -311,18 +311,18 @@ func lateComparison(t testing.TB) {
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	held := false
 	h.lose = func(from, to int, frame []byte) bool {
-		_, items, _ := wire.DecodeFrame(frame)
+		_, msgs, _ := wire.DecodeFrame(frame)
 		kind := func(k wire.Kind) bool {
-			return slices.ContainsFunc(items, func(it wire.Item) bool { return it.Kind == k })
+			return slices.ContainsFunc(msgs, func(msg wire.Message) bool { return msg.Kind == k })
 		}
 		if from == a && to == c {
 			h.slow(a, c, 0)
 		}
-		if from == a && to == c && kind(wire.ItemFetched) && !held {
+		if from == a && to == c && kind(wire.MsgFetched) && !held {
 			held = true
 			h.slow(a, c, ripe+400)
 		}
-		return !held && to == c && (kind(wire.ItemWrite) || kind(wire.ItemSynced))
+		return !held && to == c && (kind(wire.MsgWrite) || kind(wire.MsgSynced))
 	}
 	h.put(a, 0, true)
 	for limit := h.now + 3000; !held && h.now < limit; {
@@ -344,7 +344,7 @@ func lateVersion(t testing.TB) {
 	h.slow(a, b, 3000)
 	h.put(a, 0, true) // at a and c; on its way to b
 	h.slow(a, b, 0)
-	h.losing(func(from, to int, k wire.Kind) bool { return to == b && k == wire.ItemSynced }, func() {
+	h.losing(func(from, to int, k wire.Kind) bool { return to == b && k == wire.MsgSynced }, func() {
 		h.do(a, opDel)
 		for range 10 {
 			h.syncAll()
@@ -371,7 +371,7 @@ func lateCount(t testing.TB) {
 	h.finish(a, add())
 	h.advance(h.now + 50)
 	h.losing(func(from, _ int, k wire.Kind) bool {
-		return from == b && (k == wire.ItemWrite || k == wire.ItemRow || k == wire.ItemSynced)
+		return from == b && (k == wire.MsgWrite || k == wire.MsgRow || k == wire.MsgSynced)
 	}, func() {
 		h.part(a, b, 100)
 		h.start(b, add()) // on top of the first, and nobody is told
@@ -404,7 +404,7 @@ func endedCounts(t testing.TB) {
 	h.finish(a, expire)
 	h.advance(h.now + 50)
 	h.losing(func(from, _ int, k wire.Kind) bool {
-		return from == b && (k == wire.ItemWrite || k == wire.ItemRow || k == wire.ItemSynced)
+		return from == b && (k == wire.MsgWrite || k == wire.MsgRow || k == wire.MsgSynced)
 	}, func() {
 		h.part(a, b, 100)
 		h.start(b, add())
@@ -450,12 +450,12 @@ func holeyFlush(t testing.TB) {
 	h := grave(t, func(c *Config) { c.flushes = true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.losing(func(from, _ int, k wire.Kind) bool {
-		return from == a && (k == wire.ItemWrite || k == wire.ItemSynced)
+		return from == a && (k == wire.MsgWrite || k == wire.MsgSynced)
 	}, func() {
 		h.put(a, 0, false)
 		h.advance(h.now + 1100) // it is given up
 	})
-	h.losing(func(from, _ int, k wire.Kind) bool { return from == a && k == wire.ItemSynced }, func() {
+	h.losing(func(from, _ int, k wire.Kind) bool { return from == a && k == wire.MsgSynced }, func() {
 		h.put(a, 1, true)
 		h.advance(h.now + 20)
 		h.part(a, b, 1500)

@@ -11,15 +11,15 @@ import (
 )
 
 // closed notes what a closing says of dots: those that it does not list exist nowhere.
-func (o *oracle) closed(it *wire.Item) {
+func (o *oracle) closed(msg *wire.Message) {
 	for _, f := range o.facts {
-		if f.dot.Actor == it.ActorID && f.dot.Seq <= it.Digest && !it.Clock.Contains(f.dot) &&
-			f.op.partition == it.Partition && !f.void {
+		if f.dot.Actor == msg.ActorID && f.dot.Seq <= msg.Digest && !msg.Clock.Contains(f.dot) &&
+			f.op.partition == msg.Partition && !f.void {
 			f.void = true
 			o.w.trace("  VOID %s of key %s (%s)", o.name(f.dot), f.key, f.value)
 		}
 	}
-	o.w.trace("  CLOSE %s", o.name(causal.Dot{Actor: it.ActorID, Seq: it.Digest}))
+	o.w.trace("  CLOSE %s", o.name(causal.Dot{Actor: msg.ActorID, Seq: msg.Digest}))
 }
 
 // heldBack says what still waits to be forgotten although nothing is wrong any more; "" when nothing does: no

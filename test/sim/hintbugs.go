@@ -13,64 +13,64 @@ import (
 const replayed = 1 << 63 // ids of hints that are handed over
 
 // mangleHintsOut changes what a node sends. Without a planted bug it changes nothing.
-func (n *node) mangleHintsOut(peer int, items []wire.Item) []wire.Item {
+func (n *node) mangleHintsOut(peer int, msgs []wire.Message) []wire.Message {
 	switch {
 	case bug(HintGoneByAck):
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemWrite && it.ID&replayed != 0 {
-				n.asked[question{peer, it.ID}] = it.Ref()
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgWrite && msg.ID&replayed != 0 {
+				n.asked[question{peer, msg.ID}] = msg.Ref()
 			}
 		}
 	case bug(HintCountedTwice):
-		return slices.DeleteFunc(items, func(it wire.Item) bool {
-			if it.Kind != wire.ItemHint {
+		return slices.DeleteFunc(msgs, func(msg wire.Message) bool {
+			if msg.Kind != wire.MsgHint {
 				return false
 			}
-			first := len(n.standIns[it.ID]) == 0
-			n.standIns[it.ID] = append(n.standIns[it.ID], peer)
+			first := len(n.standIns[msg.ID]) == 0
+			n.standIns[msg.ID] = append(n.standIns[msg.ID], peer)
 			return !first
 		})
 	case bug(HintsAlone):
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemHint {
-				row := n.disk.live[it.Partition].rows[string(it.Key)]
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgHint {
+				row := n.disk.live[msg.Partition].rows[string(msg.Key)]
 				row.Versions = slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool {
 					return slices.Contains(n.fresh, v.Dot)
 				})
-				n.disk.do(change{kind: changePut, partition: it.Partition, key: string(it.Key), row: row})
+				n.disk.do(change{kind: changePut, partition: msg.Partition, key: string(msg.Key), row: row})
 			}
 		}
 	}
-	return items
+	return msgs
 }
 
 // mangleHintsIn changes what a node hears. Without a planted bug it changes nothing.
-func (n *node) mangleHintsIn(peer int, it *wire.Item) {
+func (n *node) mangleHintsIn(peer int, msg *wire.Message) {
 	switch {
-	case bug(HintGoneByAck) && it.Kind == wire.ItemAck && !it.Has(wire.FlagRefused):
-		if x, ok := n.asked[question{peer, it.ID}]; ok && it.ID&replayed != 0 {
+	case bug(HintGoneByAck) && msg.Kind == wire.MsgAck && !msg.Has(wire.FlagRefused):
+		if x, ok := n.asked[question{peer, msg.ID}]; ok && msg.ID&replayed != 0 {
 			n.disk.PutHint(x, causal.Row{})
 		}
-	case bug(HintGoneByOne) && it.Kind == wire.ItemAdvert && it.Repair != nil && !it.Has(wire.FlagRefused):
-		for _, ref := range n.disk.hinted(it.Partition) {
+	case bug(HintGoneByOne) && msg.Kind == wire.MsgAdvert && msg.Repair != nil && !msg.Has(wire.FlagRefused):
+		for _, ref := range n.disk.hinted(msg.Partition) {
 			row := n.disk.live.hints()[string(ref.Key)]
 			lacks := slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
-				return !it.Repair.Durable.Contains(v.Dot)
+				return !msg.Repair.Durable.Contains(v.Dot)
 			})
 			if !lacks {
 				n.disk.PutHint(ref, causal.Row{})
 			}
 		}
-	case bug(HintCountedTwice) && it.Kind == wire.ItemAck:
-		if list := n.standIns[it.ID]; slices.Contains(list, peer) {
+	case bug(HintCountedTwice) && msg.Kind == wire.MsgAck:
+		if list := n.standIns[msg.ID]; slices.Contains(list, peer) {
 			for _, other := range list {
 				if other != peer {
-					n.Coord.Step(n.now(), n.w.nodes[other].id, []wire.Item{*it})
+					n.Coord.Step(n.now(), n.w.nodes[other].id, []wire.Message{*msg})
 				}
 			}
 		}
-	case bug(HintMergedRaw) && it.Kind == wire.ItemWrite && it.ID&replayed != 0:
-		n.mergeRaw(it.Ref(), it.Row)
+	case bug(HintMergedRaw) && msg.Kind == wire.MsgWrite && msg.ID&replayed != 0:
+		n.mergeRaw(msg.Ref(), msg.Row)
 	}
 }
 

@@ -96,11 +96,11 @@ func TestAHintMayComeAfterReaping(t *testing.T) {
 	a := h.owner(0)
 	late := 0
 	h.lose = func(from, to int, frame []byte) bool {
-		_, items, err := wire.DecodeFrame(frame)
+		_, msgs, err := wire.DecodeFrame(frame)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if from != f || !slices.ContainsFunc(items, func(it wire.Item) bool { return it.Kind == wire.ItemWrite }) {
+		if from != f || !slices.ContainsFunc(msgs, func(msg wire.Message) bool { return msg.Kind == wire.MsgWrite }) {
 			return false
 		}
 		late++

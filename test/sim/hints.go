@@ -137,9 +137,9 @@ func (w *World) strand() {
 
 // handsOver reports whether a frame has a hint for its owner.
 func (w *World) handsOver(frame []byte) bool {
-	_, items, err := w.glances.decode(frame)
-	return err == nil && slices.ContainsFunc(items, func(it wire.Item) bool {
-		return it.Kind == wire.ItemWrite && it.ID&replayed != 0
+	_, msgs, err := w.glances.decode(frame)
+	return err == nil && slices.ContainsFunc(msgs, func(msg wire.Message) bool {
+		return msg.Kind == wire.MsgWrite && msg.ID&replayed != 0
 	})
 }
 

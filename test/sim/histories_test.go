@@ -116,11 +116,11 @@ func (h *history) lost(to int, kinds ...wire.Kind) {
 
 // carries reports whether a frame has an item of these kinds.
 func (h *history) carries(frame []byte, kinds ...wire.Kind) bool {
-	_, items, err := wire.DecodeFrame(frame)
+	_, msgs, err := wire.DecodeFrame(frame)
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	return slices.ContainsFunc(items, func(it wire.Item) bool { return slices.Contains(kinds, it.Kind) })
+	return slices.ContainsFunc(msgs, func(msg wire.Message) bool { return slices.Contains(kinds, msg.Kind) })
 }
 
 // A flush drops everywhere what it had seen, also where its coordinator never had a row for the key: no vector can say
@@ -128,13 +128,13 @@ func (h *history) carries(frame []byte, kinds ...wire.Kind) bool {
 func TestReaderIsToldOfAFlush(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.taken = true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(a, wire.ItemSynced)
-	h.lost(c, wire.ItemSynced)
+	h.lost(a, wire.MsgSynced)
+	h.lost(c, wire.MsgSynced)
 	h.part(a, b, 300)
 	h.part(a, c, 300)
 	h.do(b, opSet)
 	h.advance(h.now + 900) // b and c have the value; a, connected again, has no row
-	h.lost(c, wire.ItemFlush)
+	h.lost(c, wire.MsgFlush)
 	h.do(a, wire.OpFlush)
 	h.do(c, opGet)
 }
@@ -144,15 +144,15 @@ func TestReaderIsToldOfAFlush(t *testing.T) {
 func TestAnswersToAnEarlierIncarnationAreNotSent(t *testing.T) {
 	h := newHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(b, wire.ItemWrite) // the first write waits at a for its second copy
-	h.lost(c, wire.ItemWrite)
+	h.lost(b, wire.MsgWrite) // the first write waits at a for its second copy
+	h.lost(c, wire.MsgWrite)
 	old := h.begin(b, opSet)
 	old.client = h.clients0()
 	h.advance(h.now + 20)
 	h.crash(b, false)
 	h.advance(h.now + 1)
 	h.bootAgain(h.nodes[b])
-	h.lost(a, wire.ItemOp) // the new incarnation's first question does not arrive
+	h.lost(a, wire.MsgOp) // the new incarnation's first question does not arrive
 	for h.nodes[b].session[a] == 0 {
 		h.advance(h.now + 1)
 	}
@@ -203,7 +203,7 @@ func lostWord(t testing.TB) {
 	write := h.begin(a, opSet)
 	h.advance(h.now + 20)
 	h.nodes[a].Coord.Paused(2400) // more time than the deadline that the owner waits after its boot
-	h.losing(func(from, to int, k wire.Kind) bool { return from == a && to == b && k == wire.ItemSynced }, func() {
+	h.losing(func(from, to int, k wire.Kind) bool { return from == a && to == b && k == wire.MsgSynced }, func() {
 		h.crash(b, true)
 		h.bootAgain(h.nodes[b])
 		h.heap.drop(evBoot)
@@ -247,8 +247,8 @@ func TestAReadAnswerMayComeAfterReaping(t *testing.T) {
 	// later frames overtake the answer
 	h := newHistory(t, func(c *Config) { c.wild, c.timeout, c.hedge = true, 4*ripe, 50 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(c, wire.ItemWrite)
-	h.lost(b, wire.ItemRead) // a is the only one that answers
+	h.lost(c, wire.MsgWrite)
+	h.lost(b, wire.MsgRead) // a is the only one that answers
 	h.do(a, opSet)
 	h.advance(h.now + 50)
 	h.slow(a, c, 2*ripe+700)
@@ -336,8 +336,8 @@ func (h *history) rows() (n int) {
 func TestAValueOfOneOwnerIsNotShown(t *testing.T) {
 	h := newHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(b, wire.ItemWrite)
-	h.lost(c, wire.ItemWrite)
+	h.lost(b, wire.MsgWrite)
+	h.lost(c, wire.MsgWrite)
 	h.begin(a, opSet)
 	h.advance(h.now + 10)
 	read := h.begin(a, opVGet)
@@ -359,8 +359,8 @@ func TestAFlushSurvivesThePowerCutOfItsCoordinator(t *testing.T) {
 		n.disk.sync()
 	}
 	for _, to := range []int{b, c} {
-		h.lost(to, wire.ItemFlush)
-		h.lost(to, wire.ItemSynced)
+		h.lost(to, wire.MsgFlush)
+		h.lost(to, wire.MsgSynced)
 	}
 	h.begin(a, wire.OpFlush)
 	h.advance(h.now + 20)
@@ -378,7 +378,7 @@ func TestAFlushSurvivesThePowerCutOfItsCoordinator(t *testing.T) {
 func TestAWriteBackIsHedged(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.n, c.r, c.w, c.members, c.hedge = 5, 3, 3, 5, 50 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(c, wire.ItemWrite)
+	h.lost(c, wire.MsgWrite)
 	written, begun := h.do(a, opSet), h.now
 	if read := h.do(b, opGet); string(read.result.Value) != written.value || h.now-begun > 200 {
 		t.Fatalf("%q is read after %d ms where %q was written", read.result.Value, h.now-begun, written.value)
@@ -390,9 +390,9 @@ func TestAWriteBackIsHedged(t *testing.T) {
 func TestASlowAnswerConfirms(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.hedge = 50 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(c, wire.ItemWrite)
+	h.lost(c, wire.MsgWrite)
 	written := h.do(a, opSet)
-	h.lost(a, wire.ItemWrite)
+	h.lost(a, wire.MsgWrite)
 	h.slow(a, b, 60)
 	if read := h.do(b, opGet); string(read.result.Value) != written.value {
 		t.Fatalf("%q is read where %q was written", read.result.Value, written.value)

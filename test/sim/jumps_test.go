@@ -17,7 +17,7 @@ func TestWhoIsRightAgainWritesOverWhatItMissed(t *testing.T) {
 	if !h.nodes[a].Clock.Off() {
 		t.Fatal("the node has not found out")
 	}
-	h.lost(a, wire.ItemWrite)
+	h.lost(a, wire.MsgWrite)
 	h.do(c, opSet)
 	h.lose = nil
 	if at := h.lives[h.facts(1).dot.Actor].node; at != b {

@@ -13,7 +13,7 @@ func TestAForgottenLockIsNotGivenAway(t *testing.T) { forgottenLock(t) }
 func forgottenLock(t testing.TB) {
 	h := newHistory(t, func(c *Config) { c.strict = false })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(c, wire.ItemWrite)
+	h.lost(c, wire.MsgWrite)
 	if op := h.finish(a, h.lock()); !op.won() {
 		t.Fatal("nobody has it, and it is refused")
 	}

@@ -12,82 +12,82 @@ import (
 // The planted bugs that live in what nodes say to each other.
 
 // mangleOut changes what a node sends. Without a planted bug it changes nothing.
-func (n *node) mangleOut(peer int, items []wire.Item) []wire.Item {
+func (n *node) mangleOut(peer int, msgs []wire.Message) []wire.Message {
 	switch {
 	case bug(ContextExtended):
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemWrite && it.ID != 0 {
-				n.asked[question{peer, it.ID}] = it.Ref()
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgWrite && msg.ID != 0 {
+				n.asked[question{peer, msg.ID}] = msg.Ref()
 			}
 		}
 	case bug(WriteReadsNobody):
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemRead && n.opOf(it.Key).code.Write() {
-				n.asked[question{peer, it.ID}] = it.Ref()
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgRead && n.opOf(msg.Key).code.Write() {
+				n.asked[question{peer, msg.ID}] = msg.Ref()
 			}
 		}
 	case bug(WatchedKeysNotRechecked):
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemReadAll && len(n.opOf(it.Rows[0].Key).facts) > 0 {
-				n.asked[question{peer, it.ID}] = it.Ref()
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgReadAll && len(n.opOf(msg.Rows[0].Key).facts) > 0 {
+				n.asked[question{peer, msg.ID}] = msg.Ref()
 			}
 		}
 	case bug(ClaimMerged):
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemWrite && it.Has(wire.FlagConditional) {
-				it.Row, _ = n.disk.Row(it.Ref())
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgWrite && msg.Has(wire.FlagConditional) {
+				msg.Row, _ = n.disk.Row(msg.Ref())
 			}
 		}
 	case bug(StrangeUntold):
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemLeased {
-				it.ActorID = 0
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgLeased {
+				msg.ActorID = 0
 			}
 		}
 	case bug(PromiseEndsWithMap), bug(PromiseNotKept): // see forgets
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemLease {
-				it.ID = min(it.ID, uint64(n.uptime()))
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgLease {
+				msg.ID = min(msg.ID, uint64(n.uptime()))
 			}
 		}
 	case bug(LoneVersion):
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemWrite {
-				it.Row = n.lone(it.Row)
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgWrite {
+				msg.Row = n.lone(msg.Row)
 			}
 		}
 	case bug(IncompleteTakenOver):
-		for i := range items {
-			it := &items[i]
-			if r := n.disk.live[it.Partition]; it.Kind == wire.ItemSynced && !it.Has(wire.FlagComplete) && r != nil {
+		for i := range msgs {
+			msg := &msgs[i]
+			if r := n.disk.live[msg.Partition]; msg.Kind == wire.MsgSynced && !msg.Has(wire.FlagComplete) && r != nil {
 				clock := r.Clock.Clone()
-				it.Clock, it.Flags = &clock, it.Flags|wire.FlagComplete
+				msg.Clock, msg.Flags = &clock, msg.Flags|wire.FlagComplete
 			}
 		}
 	case bug(WholeByNotWhole):
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemSynced {
-				it.Flags |= wire.FlagInSync
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgSynced {
+				msg.Flags |= wire.FlagInSync
 			}
 		}
 	case bug(ClosedUnasked):
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemActorKnown && n.disk.ring.Position(it.Partition, n.id) == 1 {
-				it.Flags, it.Clock, it.Digest = 0, &causal.Clock{}, 0
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgActorKnown && n.disk.ring.Position(msg.Partition, n.id) == 1 {
+				msg.Flags, msg.Clock, msg.Digest = 0, &causal.Clock{}, 0
 			}
 		}
 	case bug(FillingReads), bug(FillingCounts):
-		for i := range items {
-			n.admitFilling(peer, &items[i])
+		for i := range msgs {
+			n.admitFilling(peer, &msgs[i])
 		}
 	case bug(FlushByVector):
-		for i := range items {
-			if it := &items[i]; it.Kind == wire.ItemFlush {
-				it.Clock = withoutHoles(it.Clock)
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgFlush {
+				msg.Clock = withoutHoles(msg.Clock)
 			}
 		}
 	}
-	return n.mangleHintsOut(peer, items)
+	return n.mangleHintsOut(peer, msgs)
 }
 
 // lone is the newest version of this life alone.
@@ -106,16 +106,16 @@ func (n *node) acknowledgeUnsent() {
 	var acks []antientropy.Out
 	for _, o := range n.Coord.Effects().Peers {
 		for i := range o.Items {
-			it := &o.Items[i]
-			own := slices.ContainsFunc(it.Row.Versions, func(v causal.Version) bool { return n.writing(v.Dot) })
-			if it.Kind == wire.ItemWrite && it.ID != 0 && !own {
-				acks = append(acks, antientropy.Out{To: o.To, Item: wire.Item{Kind: wire.ItemAck, ID: it.ID}})
-				it.ID = 0
+			msg := &o.Items[i]
+			own := slices.ContainsFunc(msg.Row.Versions, func(v causal.Version) bool { return n.writing(v.Dot) })
+			if msg.Kind == wire.MsgWrite && msg.ID != 0 && !own {
+				acks = append(acks, antientropy.Out{To: o.To, Msg: wire.Message{Kind: wire.MsgAck, ID: msg.ID}})
+				msg.ID = 0
 			}
 		}
 	}
 	for _, a := range acks {
-		n.Coord.Step(n.now(), a.To, []wire.Item{a.Item})
+		n.Coord.Step(n.now(), a.To, []wire.Message{a.Msg})
 	}
 }
 
@@ -136,138 +136,138 @@ func withoutHoles(c *causal.Clock) *causal.Clock {
 }
 
 // mangleIn changes what a node hears. Without a planted bug it changes nothing.
-func (n *node) mangleIn(peer int, it *wire.Item) {
-	n.mangleHintsIn(peer, it)
+func (n *node) mangleIn(peer int, msg *wire.Message) {
+	n.mangleHintsIn(peer, msg)
 	switch {
-	case bug(LeaseFromAnswer) && it.Kind == wire.ItemLeased:
-		it.ID = uint64(n.uptime())
-	case bug(ReapOneMissing) && (it.Kind == wire.ItemSync || it.Kind == wire.ItemSynced):
-		if owners := n.disk.ring.OwnersOf(it.Partition); owners[len(owners)-1] == n.w.nodes[peer].id {
-			if s := n.disk.synced[it.Partition]; s != nil {
+	case bug(LeaseFromAnswer) && msg.Kind == wire.MsgLeased:
+		msg.ID = uint64(n.uptime())
+	case bug(ReapOneMissing) && (msg.Kind == wire.MsgSync || msg.Kind == wire.MsgSynced):
+		if owners := n.disk.ring.OwnersOf(msg.Partition); owners[len(owners)-1] == n.w.nodes[peer].id {
+			if s := n.disk.synced[msg.Partition]; s != nil {
 				c := s.Clock.Clone()
-				it.Repair.Durable = &c
+				msg.Repair.Durable = &c
 			}
 		}
-	case (bug(ClosedWithoutFence) || bug(ClosedByActorAlone)) && it.Kind == wire.ItemActor:
-		for i := range it.Repair.Boots {
-			b := &it.Repair.Boots[i]
-			if of := n.w.nodes[n.w.lives[it.ActorID].node]; bug(ClosedByActorAlone) && b.Node == of.id {
+	case (bug(ClosedWithoutFence) || bug(ClosedByActorAlone)) && msg.Kind == wire.MsgActor:
+		for i := range msg.Repair.Boots {
+			b := &msg.Repair.Boots[i]
+			if of := n.w.nodes[n.w.lives[msg.ActorID].node]; bug(ClosedByActorAlone) && b.Node == of.id {
 				continue
 			}
 			if n.boots[b.Node] != 0 {
 				b.Incarnation = n.boots[b.Node]
 			}
 		}
-	case bug(TakenFromLostTail) && it.Kind == wire.ItemSynced && n.disk.live[it.Partition] != nil &&
-		n.disk.live[it.Partition].Learner != causal.NoLearner:
-		it.Flags |= wire.FlagInSync
-	case bug(GuestTakenForOwner) && (it.Kind == wire.ItemSync || it.Kind == wire.ItemSynced):
-		it.Flags &^= wire.FlagLearner
-	case bug(GuestTakenForOwner) && it.Kind == wire.ItemSyncing:
-		it.Blob = make([]byte, len(it.Blob))
-	case bug(DifferenceUnchecked) && it.Row.Delta != nil:
-		d := *it.Row.Delta
-		d.From, it.Row.Delta = nil, &d
-	case bug(ClosedUnchecked) && it.Kind == wire.ItemRetireActor:
-		it.Clock = &causal.Clock{}
-	case bug(ClaimByNotWhole) && it.Kind == wire.ItemWrite && it.Has(wire.FlagConditional):
-		if r := n.disk.live[it.Partition]; r != nil && !n.Syncer.InSync(it.Partition) &&
-			it.Row.Vector.CoversAll(r.rows[string(it.Key)].Vector) {
-			it.Flags &^= wire.FlagConditional
+	case bug(TakenFromLostTail) && msg.Kind == wire.MsgSynced && n.disk.live[msg.Partition] != nil &&
+		n.disk.live[msg.Partition].Learner != causal.NoLearner:
+		msg.Flags |= wire.FlagInSync
+	case bug(GuestTakenForOwner) && (msg.Kind == wire.MsgSync || msg.Kind == wire.MsgSynced):
+		msg.Flags &^= wire.FlagLearner
+	case bug(GuestTakenForOwner) && msg.Kind == wire.MsgSyncing:
+		msg.Blob = make([]byte, len(msg.Blob))
+	case bug(DifferenceUnchecked) && msg.Row.Delta != nil:
+		d := *msg.Row.Delta
+		d.From, msg.Row.Delta = nil, &d
+	case bug(ClosedUnchecked) && msg.Kind == wire.MsgRetireActor:
+		msg.Clock = &causal.Clock{}
+	case bug(ClaimByNotWhole) && msg.Kind == wire.MsgWrite && msg.Has(wire.FlagConditional):
+		if r := n.disk.live[msg.Partition]; r != nil && !n.Syncer.InSync(msg.Partition) &&
+			msg.Row.Vector.CoversAll(r.rows[string(msg.Key)].Vector) {
+			msg.Flags &^= wire.FlagConditional
 		}
-	case bug(RestoreReaped) && it.Kind == wire.ItemFetched:
-		for _, d := range n.disk.live[it.Partition].Watermark {
+	case bug(RestoreReaped) && msg.Kind == wire.MsgFetched:
+		for _, d := range n.disk.live[msg.Partition].Watermark {
 			c := causal.Upto(d.Actor, d.Seq)
-			it.Clock.Union(&c)
+			msg.Clock.Union(&c)
 		}
-	case bug(FillByLastClock) && it.Kind == wire.ItemFullSynced && !it.Has(wire.FlagRefused):
-		n.disk.lastClock[it.Partition] = it.Clock
-	case bug(FillReplaces) && it.Kind == wire.ItemFullSynced && !it.Has(wire.FlagRefused):
-		n.replaceRange(it)
-	case (bug(FillingReads) || bug(FillingCounts)) && (it.Kind == wire.ItemRead || it.Kind == wire.ItemWrite):
-		if r := n.disk.live[it.Partition]; r != nil && r.Syncing {
-			n.asked[question{peer, it.ID}] = it.Ref()
+	case bug(FillByLastClock) && msg.Kind == wire.MsgFullSynced && !msg.Has(wire.FlagRefused):
+		n.disk.lastClock[msg.Partition] = msg.Clock
+	case bug(FillReplaces) && msg.Kind == wire.MsgFullSynced && !msg.Has(wire.FlagRefused):
+		n.replaceRange(msg)
+	case (bug(FillingReads) || bug(FillingCounts)) && (msg.Kind == wire.MsgRead || msg.Kind == wire.MsgWrite):
+		if r := n.disk.live[msg.Partition]; r != nil && r.Syncing {
+			n.asked[question{peer, msg.ID}] = msg.Ref()
 		}
-	case bug(LostOwnerCounts) && it.Kind == wire.ItemAck && !it.Has(wire.FlagRefused):
-		n.asked[question{peer, it.ID}] = wire.Ref{}
-	case bug(ConflictIgnored) && it.Kind == wire.ItemAck:
-		it.Flags &^= wire.FlagUncovered
-	case bug(ConflictIgnored) && it.Kind == wire.ItemWritten:
-		it.Flags |= wire.FlagComplete
-	case bug(WriteReadsNobody) && it.Kind == wire.ItemRow && !it.Has(wire.FlagRefused):
-		if _, ok := n.asked[question{peer, it.ID}]; ok {
-			it.Flags, it.Row = it.Flags|wire.FlagSame, causal.Row{}
+	case bug(LostOwnerCounts) && msg.Kind == wire.MsgAck && !msg.Has(wire.FlagRefused):
+		n.asked[question{peer, msg.ID}] = wire.Ref{}
+	case bug(ConflictIgnored) && msg.Kind == wire.MsgAck:
+		msg.Flags &^= wire.FlagUncovered
+	case bug(ConflictIgnored) && msg.Kind == wire.MsgWritten:
+		msg.Flags |= wire.FlagComplete
+	case bug(WriteReadsNobody) && msg.Kind == wire.MsgRow && !msg.Has(wire.FlagRefused):
+		if _, ok := n.asked[question{peer, msg.ID}]; ok {
+			msg.Flags, msg.Row = msg.Flags|wire.FlagSame, causal.Row{}
 		}
-	case bug(WatchedKeysNotRechecked) && it.Kind == wire.ItemRowAll && !it.Has(wire.FlagRefused):
-		if _, ok := n.asked[question{peer, it.ID}]; ok {
-			it.Flags, it.Rows = it.Flags|wire.FlagSame, nil
+	case bug(WatchedKeysNotRechecked) && msg.Kind == wire.MsgRowAll && !msg.Has(wire.FlagRefused):
+		if _, ok := n.asked[question{peer, msg.ID}]; ok {
+			msg.Flags, msg.Rows = msg.Flags|wire.FlagSame, nil
 		}
-	case bug(WaitersOrderedByArrival) && it.Kind == wire.ItemAwait:
-		it.Digest = uint64(n.wall())<<8 | it.Digest&0xff
-	case bug(NotMerged) && it.Kind == wire.ItemRow && !it.Has(wire.FlagRefused):
-		it.Flags, it.Row = it.Flags|wire.FlagSame, causal.Row{}
-	case bug(ContextExtended) && it.Kind == wire.ItemAck && it.Has(wire.FlagUncovered):
-		if x, ok := n.asked[question{peer, it.ID}]; ok {
+	case bug(WaitersOrderedByArrival) && msg.Kind == wire.MsgAwait:
+		msg.Digest = uint64(n.wall())<<8 | msg.Digest&0xff
+	case bug(NotMerged) && msg.Kind == wire.MsgRow && !msg.Has(wire.FlagRefused):
+		msg.Flags, msg.Row = msg.Flags|wire.FlagSame, causal.Row{}
+	case bug(ContextExtended) && msg.Kind == wire.MsgAck && msg.Has(wire.FlagUncovered):
+		if x, ok := n.asked[question{peer, msg.ID}]; ok {
 			n.extend(peer, x)
 		}
-	case bug(RestoreSuperseded) && it.Kind == wire.ItemFetched:
-		for _, r := range it.Rows {
-			n.putBack(it.Partition, r)
+	case bug(RestoreSuperseded) && msg.Kind == wire.MsgFetched:
+		for _, r := range msg.Rows {
+			n.putBack(msg.Partition, r)
 		}
-	case bug(RestoreLone) && it.Kind == wire.ItemFetched:
-		for i := range it.Rows {
-			row := &it.Rows[i].Row
+	case bug(RestoreLone) && msg.Kind == wire.MsgFetched:
+		for i := range msg.Rows {
+			row := &msg.Rows[i].Row
 			row.Vector = ownVector(*row)
 		}
-	case bug(OlderLoses) && it.Kind == wire.ItemWrite:
-		n.dropOlder(it)
-	case bug(LateMessagesTaken) && it.Kind == wire.ItemWrite:
-		n.mergeRaw(it.Ref(), it.Row)
-	case bug(LateMessagesTaken) && it.Kind == wire.ItemSynced:
-		for _, r := range it.Rows {
-			n.mergeRaw(r.In(it.Partition), r.Row)
+	case bug(OlderLoses) && msg.Kind == wire.MsgWrite:
+		n.dropOlder(msg)
+	case bug(LateMessagesTaken) && msg.Kind == wire.MsgWrite:
+		n.mergeRaw(msg.Ref(), msg.Row)
+	case bug(LateMessagesTaken) && msg.Kind == wire.MsgSynced:
+		for _, r := range msg.Rows {
+			n.mergeRaw(r.In(msg.Partition), r.Row)
 		}
 	}
 }
 
 // admitFilling turns the refusals of a replica that is being filled into answers, and lets nobody know of it.
-func (n *node) admitFilling(peer int, it *wire.Item) {
-	if it.Kind == wire.ItemSyncing {
-		it.Blob = nil
+func (n *node) admitFilling(peer int, msg *wire.Message) {
+	if msg.Kind == wire.MsgSyncing {
+		msg.Blob = nil
 	}
-	x, ok := n.asked[question{peer, it.ID}]
+	x, ok := n.asked[question{peer, msg.ID}]
 	switch {
-	case !ok || !it.Has(wire.FlagRefused):
-	case bug(FillingCounts) && it.Kind == wire.ItemAck:
-		it.Flags = 0
-	case bug(FillingReads) && it.Kind == wire.ItemRow:
+	case !ok || !msg.Has(wire.FlagRefused):
+	case bug(FillingCounts) && msg.Kind == wire.MsgAck:
+		msg.Flags = 0
+	case bug(FillingReads) && msg.Kind == wire.MsgRow:
 		r := n.disk.live[x.Partition]
-		it.Flags, it.Row = wire.FlagInSync, r.View(r.rows[string(x.Key)])
+		msg.Flags, msg.Row = wire.FlagInSync, r.View(r.rows[string(x.Key)])
 	}
 }
 
 // dropOlder takes from a copy what is older, by hlc, than a version that stands here. The vector says that it was seen.
-func (n *node) dropOlder(it *wire.Item) {
+func (n *node) dropOlder(msg *wire.Message) {
 	newest := uint64(0)
-	if r := n.disk.live[it.Partition]; r != nil {
-		for _, v := range r.rows[string(it.Key)].Versions {
+	if r := n.disk.live[msg.Partition]; r != nil {
+		for _, v := range r.rows[string(msg.Key)].Versions {
 			newest = max(newest, v.HLC)
 		}
 	}
-	it.Row.Versions = slices.DeleteFunc(slices.Clone(it.Row.Versions),
+	msg.Row.Versions = slices.DeleteFunc(slices.Clone(msg.Row.Versions),
 		func(v causal.Version) bool { return v.HLC < newest })
 }
 
 // replaceRange drops every version that the range lacks.
-func (n *node) replaceRange(it *wire.Item) {
-	r := n.disk.live[it.Partition]
+func (n *node) replaceRange(msg *wire.Message) {
+	r := n.disk.live[msg.Partition]
 	if r == nil || !r.Syncing {
 		return
 	}
-	for _, key := range n.w.inOrder(it.Partition) {
+	for _, key := range n.w.inOrder(msg.Partition) {
 		row, theirs := r.rows[key], causal.Row{}
-		found := it.Has(wire.FlagComplete) && it.Digest == 0
-		for _, x := range it.Rows {
+		found := msg.Has(wire.FlagComplete) && msg.Digest == 0
+		for _, x := range msg.Rows {
 			if string(x.Key) == key {
 				found, theirs = true, x.Row
 			}
@@ -278,7 +278,7 @@ func (n *node) replaceRange(it *wire.Item) {
 		row.Versions = slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool {
 			return theirs.Find(v.Dot) == nil
 		})
-		n.disk.do(change{kind: changePut, partition: it.Partition, key: key, row: row})
+		n.disk.do(change{kind: changePut, partition: msg.Partition, key: key, row: row})
 	}
 }
 

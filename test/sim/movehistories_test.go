@@ -69,7 +69,7 @@ func endsByItsOldOwners(t testing.TB) {
 	h.nodes[y].Mover.Rest(0)
 	h.until("the place is taken", func() bool { return h.acts(y) })
 	h.lose = func(from, to int, frame []byte) bool {
-		return (to == a || to == y) && h.carries(frame, wire.ItemWrite, wire.ItemSynced)
+		return (to == a || to == y) && h.carries(frame, wire.MsgWrite, wire.MsgSynced)
 	}
 	h.begin(x, opSet)
 	h.advance(h.now + 700) // it has the map and the word of b
@@ -93,7 +93,7 @@ func TestWhoStaysAloneAsksWhoLeft(t *testing.T) {
 	h.nodes[x].Mover.Rest(1 << 60)
 	h.leaving(b, x)
 	h.do(b, opSet)
-	h.lost(b, wire.ItemSynced)
+	h.lost(b, wire.MsgSynced)
 	h.crash(b, true)
 	h.heap.drop(evBoot)
 	h.bootAgain(h.nodes[b])
@@ -125,7 +125,7 @@ func TestAQuorumOfTheWrongList(t *testing.T) {
 	h.nodes[y].Mover.Rest(1 << 60)
 	h.until("the newcomer is near", func() bool { return h.nodes[y].Syncer.Near(0, 0) })
 	h.lose = func(from, to int, frame []byte) bool {
-		return from == b && to == y && h.carries(frame, wire.ItemSynced, wire.ItemWrite)
+		return from == b && to == y && h.carries(frame, wire.MsgSynced, wire.MsgWrite)
 	}
 	h.do(b, opSet)
 	h.nodes[y].Mover.Rest(0)
@@ -149,7 +149,7 @@ func TestTwoNewcomersWaitForEachOther(t *testing.T) {
 	h.joins(a, y)
 	h.leaves(a, x, y)
 	h.syncAll()
-	h.lost(y, wire.ItemSynced)
+	h.lost(y, wire.MsgSynced)
 	h.nodes[y].Mover.Rest(0)
 	h.until("the first place is taken", func() bool { return h.newest().Position(0, h.nodes[y].id) >= 0 })
 	h.crash(y, false)
@@ -159,7 +159,7 @@ func TestTwoNewcomersWaitForEachOther(t *testing.T) {
 	h.becomes(a, d, ring.Leaving)
 	h.until("it has a guest again", func() bool { return h.nodes[x].disk.live[0].Learner != causal.NoLearner })
 	h.advance(h.now + 500)
-	h.lost(x, wire.ItemSynced)
+	h.lost(x, wire.MsgSynced)
 	all := func(ring.Partition, ring.NodeID) bool { return true }
 	// it would wait for the other one, had it heard of it
 	h.nodes[x].adopt(h.nodes[x].disk.ring.Taken(h.nodes[x].id, all))
@@ -189,7 +189,7 @@ func hintAtWhoLeaves(t testing.TB) {
 	h.until("it is a member", func() bool { return h.nodes[y].disk.ring != nil && h.nodes[a].session[y] != 0 })
 	h.advance(h.now + 100)
 	h.lose = func(from, to int, frame []byte) bool {
-		return to == a && h.carries(frame, wire.ItemMap, wire.ItemAgree)
+		return to == a && h.carries(frame, wire.MsgMap, wire.MsgAgree)
 	}
 	h.becomes(b, y, ring.Leaving)
 	h.nodes[y].Mover.Rest(1 << 60)
@@ -216,14 +216,14 @@ func onlyOneWhoKnows(t testing.TB) {
 	h.until("it holds nothing", func() bool { return h.nodes[b].disk.live[0] == nil })
 	lost := 0
 	h.lose = func(from, to int, frame []byte) bool {
-		_, items, _ := wire.DecodeFrame(frame)
-		for i := range items {
+		_, msgs, _ := wire.DecodeFrame(frame)
+		for i := range msgs {
 			decided := false
-			if items[i].Kind == wire.ItemAgree {
-				msg, err := ring.DecodeAgreeMsg(items[i].Blob)
+			if msgs[i].Kind == wire.MsgAgree {
+				msg, err := ring.DecodeAgreeMsg(msgs[i].Blob)
 				decided = err == nil && msg.Kind == ring.AgreeDecided
 			}
-			if to == e && (decided || items[i].Kind == wire.ItemMap && len(items[i].Blob) > 0) {
+			if to == e && (decided || msgs[i].Kind == wire.MsgMap && len(msgs[i].Blob) > 0) {
 				lost++
 				return true
 			}
@@ -310,14 +310,14 @@ func TestAFormerOwnerPutsNobodyOutOfService(t *testing.T) {
 	h.joins(a, y)
 	h.leaves(a, x, y)
 	h.lose = func(from, to int, frame []byte) bool {
-		return from == x && h.carries(frame, wire.ItemWrite, wire.ItemSynced)
+		return from == x && h.carries(frame, wire.MsgWrite, wire.MsgSynced)
 	}
 	h.begin(x, opSet)
 	h.advance(h.now + 20)
 	h.nodes[y].Mover.Rest(0)
 	h.until("the place is taken", func() bool { return h.newest().Position(0, h.nodes[y].id) >= 0 })
 	h.trimAt(h.nodes[x], 0, func(causal.Actor) bool { return true })
-	h.lose = func(from, to int, frame []byte) bool { return from == x && h.carries(frame, wire.ItemWrite) }
+	h.lose = func(from, to int, frame []byte) bool { return from == x && h.carries(frame, wire.MsgWrite) }
 	for i := range 300 {
 		h.advance(h.now + 10)
 		for _, n := range []int{a, b} {
@@ -340,7 +340,7 @@ func TestSupersededDotsHoldNobody(t *testing.T) {
 	x, a := h.owner(0), h.owner(1)
 	h.do(a, opSet)
 	h.lose = func(from, _ int, frame []byte) bool {
-		return from == x && h.carries(frame, wire.ItemWrite, wire.ItemSynced, wire.ItemFullSynced)
+		return from == x && h.carries(frame, wire.MsgWrite, wire.MsgSynced, wire.MsgFullSynced)
 	}
 	h.begin(x, opSet)
 	h.advance(h.now + 1100)
@@ -348,7 +348,7 @@ func TestSupersededDotsHoldNobody(t *testing.T) {
 	h.advance(h.now + 20)
 	h.joins(a, 3)
 	h.trimAt(h.nodes[x], 0, func(causal.Actor) bool { return true }) // its log would tell them
-	h.lose = func(from, _ int, frame []byte) bool { return from == x && h.carries(frame, wire.ItemFullSynced) }
+	h.lose = func(from, _ int, frame []byte) bool { return from == x && h.carries(frame, wire.MsgFullSynced) }
 	h.leaving(a, x)
 	h.until("it has left", func() bool { return h.gone(x) })
 	h.until("all rests", func() bool { return h.moving() == "" })
@@ -363,7 +363,7 @@ func TestAnAnswerFindsNoReplica(t *testing.T) {
 	h.joins(a, y)
 	h.leaves(a, x, y)
 	h.lose = func(from, _ int, frame []byte) bool {
-		return from == a && h.carries(frame, wire.ItemWritten, wire.ItemResult)
+		return from == a && h.carries(frame, wire.MsgWritten, wire.MsgResult)
 	}
 	op := h.begin(x, opSet)
 	h.advance(h.now + 20)
@@ -387,7 +387,7 @@ func TestWritesWaitForWhoTakesAPlace(t *testing.T) {
 	h.joins(0, 1)
 	h.nodes[1].Mover.Rest(1 << 60)
 	h.until("the newcomer is near", func() bool { return h.nodes[1].Syncer.Near(0, 0) })
-	h.lost(1, wire.ItemSynced)
+	h.lost(1, wire.MsgSynced)
 	h.nodes[1].Mover.Rest(0)
 	h.until("the place is taken", func() bool { return len(h.nodes[0].disk.ring.OwnersOf(0)) == 2 })
 	op := h.begin(0, opSet)
@@ -410,7 +410,7 @@ func TestBegunAgainAtTheOnlyOwner(t *testing.T) {
 	h.nodes[x].Mover.Rest(1 << 60)
 	h.leaving(a, x)
 	h.advance(h.now + 500)
-	h.lost(x, wire.ItemRead)
+	h.lost(x, wire.MsgRead)
 	op := h.begin(x, opDel) // the other one looks at both replicas first
 	h.advance(h.now + 20)
 	h.nodes[x].Mover.Rest(0)
@@ -459,7 +459,7 @@ func lastGoodCopy(t testing.TB) {
 	h.syncAll()
 	h.nodes[b].disk.do(change{kind: changeReap, key: h.keys[0]})
 	h.nodes[b].disk.sync()
-	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.ItemHashed) }
+	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.MsgHashed) }
 	h.leaving(b, x)
 	h.advance(h.now + 4000)
 	h.lose = nil
@@ -481,7 +481,7 @@ func givenUpTooEarly(t testing.TB) {
 	h.nodes[1].Mover.Rest(1 << 60)
 	h.leaving(0, 0)
 	h.until("the newcomer is near", func() bool { return h.nodes[1].Syncer.Near(0, 0) })
-	h.lost(1, wire.ItemSynced)
+	h.lost(1, wire.MsgSynced)
 	h.nodes[1].Mover.Rest(0)
 	h.until("the place is taken", func() bool { return h.newest().Position(0, h.nodes[1].id) >= 0 })
 	h.advance(h.now + 2000)
@@ -572,7 +572,7 @@ func promisedByTheOldMap(t testing.TB) {
 		return h.nodes[x].Coord.Leases.Hold(0)
 	}
 	h.until("it answers alone", alone)
-	h.lose = func(_, to int, frame []byte) bool { return to == x && h.carries(frame, wire.ItemMap, wire.ItemAgree) }
+	h.lose = func(_, to int, frame []byte) bool { return to == x && h.carries(frame, wire.MsgMap, wire.MsgAgree) }
 	h.nodes[y].Mover.Rest(0)
 	h.until("the place is taken", func() bool { return alone() && h.nodes[a].disk.ring.Position(0, h.nodes[x].id) < 0 })
 	h.advance(h.now + 200)

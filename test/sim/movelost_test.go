@@ -37,7 +37,7 @@ func TestNobodyWaitsForTheLostToTakeTheirPlace(t *testing.T) {
 	h.joins(a, y)
 	h.leaves(a, x, y)
 	h.nodes[y].Mover.Rest(0)
-	h.lose = func(from, to int, frame []byte) bool { return to == y && h.carries(frame, wire.ItemSynced) }
+	h.lose = func(from, to int, frame []byte) bool { return to == y && h.carries(frame, wire.MsgSynced) }
 	h.until("it has the place", func() bool { return h.nodes[a].disk.ring.Position(0, h.nodes[y].id) >= 0 })
 	h.advance(h.now + 300)
 	h.lose = nil

@@ -313,13 +313,13 @@ func (o *oracle) checkDropping(d *disk, p ring.Partition) {
 }
 
 // admits reports whether the rest of a frame may be taken in after its maps.
-func (n *node) admits(now int64, in *input, from ring.NodeID, epoch uint64, items []wire.Item) bool {
+func (n *node) admits(now int64, in *input, from ring.NodeID, epoch uint64, msgs []wire.Message) bool {
 	if bug(EndsByOldOwners) && n.Coord.Pending() > 0 {
 		coordinator := n.Coord
 		n.Coordinate(n.coordinator(), n.Syncer.InSync) // which hears of the map in its place
 		defer func() { n.Coord = coordinator }()
 	}
-	if bug(MapLater) || n.Admit(now, from, epoch, items) {
+	if bug(MapLater) || n.Admit(now, from, epoch, msgs) {
 		return true
 	}
 	// there the frame with the map only comes later

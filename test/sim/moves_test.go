@@ -71,10 +71,10 @@ func oldHolderCutOff(t testing.TB) {
 		if to != a && to != x {
 			return false
 		}
-		hd, items, _ := wire.DecodeFrame(frame)
-		for i := range items {
-			if items[i].Kind == wire.ItemMap && len(items[i].Blob) > 0 ||
-				items[i].Kind == wire.ItemAgree && hd.Epoch > h.nodes[to].disk.ring.Epoch {
+		hd, msgs, _ := wire.DecodeFrame(frame)
+		for i := range msgs {
+			if msgs[i].Kind == wire.MsgMap && len(msgs[i].Blob) > 0 ||
+				msgs[i].Kind == wire.MsgAgree && hd.Epoch > h.nodes[to].disk.ring.Epoch {
 				return true
 			}
 		}
@@ -108,8 +108,8 @@ func taking(t testing.TB, before func(h *history, a, x int)) (h *history, a, b i
 	h.leaves(a, x, y)
 	h.lose = func(from, to int, frame []byte) bool {
 		return from != b &&
-			(to == b && h.carries(frame, wire.ItemWrite, wire.ItemSynced) ||
-				to == y && h.carries(frame, wire.ItemSynced))
+			(to == b && h.carries(frame, wire.MsgWrite, wire.MsgSynced) ||
+				to == y && h.carries(frame, wire.MsgSynced))
 	}
 	h.do(a, opSet)
 	if before != nil {
@@ -149,7 +149,7 @@ func takenFromWhoLostItsTail(t testing.TB) {
 		h.nodes[a].disk.sync()
 		before := h.lose
 		h.lose = func(from, to int, frame []byte) bool {
-			return before(from, to, frame) || from == a && to == x && h.carries(frame, wire.ItemSynced)
+			return before(from, to, frame) || from == a && to == x && h.carries(frame, wire.MsgSynced)
 		}
 		h.crash(x, true)
 		h.heap.drop(evBoot)
@@ -158,7 +158,7 @@ func takenFromWhoLostItsTail(t testing.TB) {
 		h.advance(h.now + 300)
 	})
 	h.lose = func(from, to int, frame []byte) bool {
-		return from == a && h.carries(frame, wire.ItemSynced, wire.ItemWrite)
+		return from == a && h.carries(frame, wire.MsgSynced, wire.MsgWrite)
 	}
 	h.advance(h.now + 500)
 	h.readWithout(a, b)
@@ -192,7 +192,7 @@ func forcedWithoutHearing(t testing.TB) {
 	h.syncAll()
 	h.joins(a, y)
 	h.leaves(a, x, y)
-	h.lost(a, wire.ItemWrite, wire.ItemSynced)
+	h.lost(a, wire.MsgWrite, wire.MsgSynced)
 	h.do(b, opSet)
 	h.nodes[y].Mover.Rest(0)
 	for limit := h.now + 3000; h.newest().Position(0, h.nodes[y].id) < 0 ||
@@ -223,7 +223,7 @@ func TestWhoIsLeftAloneHasEverything(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.start, c.moves, c.every, c.syncs, c.ranges = 3, 1<<40, 200, 200, 2 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
-	h.lost(c, wire.ItemWrite, wire.ItemSynced)
+	h.lost(c, wire.MsgWrite, wire.MsgSynced)
 	two := h.do(a, opSet)
 	for _, x := range []int{a, b} {
 		h.commands(c, "LEAVE", func(m *ring.Map) (*ring.Map, error) {

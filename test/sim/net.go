@@ -12,7 +12,7 @@ import (
 // frame.
 type decoder struct{ wire.Decoder }
 
-func (d *decoder) decode(frame []byte) (wire.Header, []wire.Item, error) { return d.Decode(frame) }
+func (d *decoder) decode(frame []byte) (wire.Header, []wire.Message, error) { return d.Decode(frame) }
 
 // slab is memory for many frames, allocated at once and never used again.
 type slab []byte
@@ -222,8 +222,8 @@ func (w *World) losesWrite(frame []byte) bool {
 	if !w.rand.percent(w.cfg.lostWrites) {
 		return false
 	}
-	_, items, err := w.glances.decode(frame)
-	return err == nil && slices.ContainsFunc(items, func(it wire.Item) bool { return it.Kind == wire.ItemWrite })
+	_, msgs, err := w.glances.decode(frame)
+	return err == nil && slices.ContainsFunc(msgs, func(msg wire.Message) bool { return msg.Kind == wire.MsgWrite })
 }
 
 func (w *World) onFrame(n *node, e *event) {

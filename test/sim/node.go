@@ -400,7 +400,7 @@ func (n *node) frame(now int64, in *input) {
 	if n.w.cfg.reuses {
 		decode = n.lent.decode
 	}
-	h, items, err := decode(in.frame)
+	h, msgs, err := decode(in.frame)
 	if err != nil {
 		n.w.fail("frame: node %d cannot decode a frame of node %d: %v", n.index, in.peer, err)
 		return
@@ -415,32 +415,32 @@ func (n *node) frame(now int64, in *input) {
 	} else { // TCP keeps the order: what a frame that was overtaken says of its sender is over
 		n.Coord.View.Heard(now, from, h.HLC)
 	}
-	if !n.admits(now, in, from, h.Epoch, items) {
+	if !n.admits(now, in, from, h.Epoch, msgs) {
 		return
 	}
-	for i := range items {
-		it := &items[i]
-		if it.Kind == wire.ItemOp {
+	for i := range msgs {
+		msg := &msgs[i]
+		if msg.Kind == wire.MsgOp {
 			if in.twice { // a second evaluation would be a second write; TCP does not do that
-				*it = wire.Item{}
+				*msg = wire.Message{}
 				continue
 			}
-			if it.Op.Code.Keyed() {
-				n.note(it.Op, n.w.forwarded[forward{in.actor, it.ID}])
+			if msg.Op.Code.Keyed() {
+				n.note(msg.Op, n.w.forwarded[forward{in.actor, msg.ID}])
 			}
 		}
-		n.refuseFull(it, in.peer)
-		n.mangleIn(in.peer, it)
+		n.refuseFull(msg, in.peer)
+		n.mangleIn(in.peer, msg)
 	}
-	n.traceItems(in.peer, items)
-	n.Step(now, from, items)
+	n.traceItems(in.peer, msgs)
+	n.Step(now, from, msgs)
 	if bug(MapLater) {
-		n.Admit(now, from, 0, items)
+		n.Admit(now, from, 0, msgs)
 	}
 	if bug(LateAnswerCounts) {
-		for i := range items {
-			if items[i].Kind == wire.ItemSynced {
-				n.Coord.Fetched(now, items[i].Partition, from)
+		for i := range msgs {
+			if msgs[i].Kind == wire.MsgSynced {
+				n.Coord.Fetched(now, msgs[i].Partition, from)
 			}
 		}
 	}
@@ -451,7 +451,7 @@ func (n *node) send() {
 	h := n.Header(n.now())
 	n.Transmit(h)
 	for _, o := range n.lateMaps {
-		wire.AppendFrames(nil, h, wire.Encoded{}, []wire.Item{o.Item}, n.w.cfg.frameBytes(), 0, func(frame []byte) {
+		wire.AppendFrames(nil, h, wire.Encoded{}, []wire.Message{o.Msg}, n.w.cfg.frameBytes(), 0, func(frame []byte) {
 			n.emit(o.To, frame)
 		})
 	}
@@ -463,23 +463,23 @@ func (n *node) send() {
 }
 
 // outgoing shows the oracle and the planted bugs what is about to be sent.
-func (n *node) outgoing(to ring.NodeID, items []wire.Item) []wire.Item {
-	for i := range items {
-		switch it := &items[i]; {
-		case it.Kind == wire.ItemRetireActor:
-			n.w.oracle.closed(it)
-		case it.Kind == wire.ItemOp && it.Op.Code.Keyed():
-			n.w.forwarded[forward{n.actor, it.ID}] = n.opOf(it.Op.Key)
-		case it.Kind != wire.ItemMap || len(it.Blob) == 0 || len(items) > 1:
+func (n *node) outgoing(to ring.NodeID, msgs []wire.Message) []wire.Message {
+	for i := range msgs {
+		switch msg := &msgs[i]; {
+		case msg.Kind == wire.MsgRetireActor:
+			n.w.oracle.closed(msg)
+		case msg.Kind == wire.MsgOp && msg.Op.Code.Keyed():
+			n.w.forwarded[forward{n.actor, msg.ID}] = n.opOf(msg.Op.Key)
+		case msg.Kind != wire.MsgMap || len(msg.Blob) == 0 || len(msgs) > 1:
 		case bug(MapLater):
-			n.lateMaps = append(n.lateMaps, wire.Out{To: to, Item: *it})
+			n.lateMaps = append(n.lateMaps, wire.Out{To: to, Msg: *msg})
 			return nil
 		case bug(GoneUntold) && !n.disk.ring.Knows(to):
 			return nil
 		}
 	}
 	if peer, ok := n.connected(to); ok {
-		return n.mangleOut(peer, items)
+		return n.mangleOut(peer, msgs)
 	}
 	return nil
 }

@@ -80,7 +80,7 @@ func (h *history) both(code types.Code) *operation {
 // standsAlone writes both keys, and only the coordinator has that.
 func (h *history) standsAlone(at int) *operation {
 	op := h.both(opSet)
-	h.losing(func(_, _ int, k wire.Kind) bool { return k == wire.ItemWriteAll }, func() {
+	h.losing(func(_, _ int, k wire.Kind) bool { return k == wire.MsgWriteAll }, func() {
 		h.start(at, op)
 		h.advance(h.now + 1100)
 	})
@@ -99,7 +99,7 @@ func lateAnswers(t testing.TB) {
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	var late []byte
 	h.lose = func(from, to int, frame []byte) bool {
-		if from == a && to == b && h.carries(frame, wire.ItemSynced) {
+		if from == a && to == b && h.carries(frame, wire.MsgSynced) {
 			late = frame
 		}
 		return false
@@ -107,8 +107,8 @@ func lateAnswers(t testing.TB) {
 	h.pullAll()
 	written := h.standsAlone(a)
 	h.lose = nil
-	h.lost(b, wire.ItemSynced)
-	h.lost(c, wire.ItemSynced) // which is asked next
+	h.lost(b, wire.MsgSynced)
+	h.lost(c, wire.MsgSynced) // which is asked next
 	read := h.newOp(opGet, pairA)
 	h.start(a, read)
 	for i := range int64(3) {
@@ -133,7 +133,7 @@ func TestWhatComesByItselfEndsTheWait(t *testing.T) { comesByItself(t) }
 func comesByItself(t testing.TB) {
 	h := newHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	h.lost(c, wire.ItemSynced)
+	h.lost(c, wire.MsgSynced)
 	h.slow(a, c, 500)
 	h.do(a, opSet)
 	written := h.do(a, opSet)

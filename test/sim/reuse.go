@@ -26,14 +26,14 @@ func (l *lender) row(row causal.Row) causal.Row {
 }
 
 // decode is the items of a frame, which last for this tick.
-func (l *lender) decode(frame []byte) (wire.Header, []wire.Item, error) {
+func (l *lender) decode(frame []byte) (wire.Header, []wire.Message, error) {
 	frame = bytes.Clone(frame)
 	l.frames = append(l.frames, frame)
-	h, items, err := l.decoder.Decode(frame)
-	for i := range items {
-		l.lasting = l.lasting || items[i].Result != nil && items[i].Result.Value != nil
+	h, msgs, err := l.decoder.Decode(frame)
+	for i := range msgs {
+		l.lasting = l.lasting || msgs[i].Result != nil && msgs[i].Result.Value != nil
 	}
-	return h, items, err
+	return h, msgs, err
 }
 
 // release ends the tick; retained is coord.Machine.Retains.

@@ -21,7 +21,7 @@ func newCutLink(t testing.TB, apart int64) (h *history, two *operation) {
 	h.do(a, opSet)
 	h.advance(h.now + 50)
 	h.part(a, b, 2000)
-	h.lost(a, wire.ItemSynced) // it would find "two" by itself soon
+	h.lost(a, wire.MsgSynced) // it would find "two" by itself soon
 	return h, h.do(b, opSet)
 }
 
@@ -153,7 +153,7 @@ func TestAnElementReplacesWhatAnotherOwnerWrote(t *testing.T) {
 				put(a)
 				h.advance(h.now + 50)
 				h.part(a, b, 2000)
-				h.lost(a, wire.ItemSynced)
+				h.lost(a, wire.MsgSynced)
 				put(b)
 				three := put(h.owner(at))
 				h.showsElement(key, three)
@@ -210,9 +210,9 @@ func metOnItsOwnRow(t *testing.T, grown bool) {
 	h.finish(a, put())
 	h.advance(h.now + 50)
 	h.part(a, b, 5000)
-	h.lost(a, wire.ItemSynced, wire.ItemWrite)
+	h.lost(a, wire.MsgSynced, wire.MsgWrite)
 	h.finish(b, put())
-	h.lost(c, wire.ItemWrite)
+	h.lost(c, wire.MsgWrite)
 	three := put()
 	h.start(a, three)
 	h.advance(h.now + 20)

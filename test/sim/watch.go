@@ -15,18 +15,19 @@ import (
 var watching bool
 
 // traceItems shows the items of a frame. Kinds and flags are the numbers of package wire.
-func (n *node) traceItems(from int, items []wire.Item) {
+func (n *node) traceItems(from int, msgs []wire.Message) {
 	if !watching || n.w.verbose == nil {
 		return
 	}
-	for i := range items {
-		it := &items[i]
-		text := fmt.Sprintf("    %d>%d kind %d id %d flags %#x partition %d", from, n.index, it.Kind, it.ID, it.Flags,
-			it.Partition)
-		if len(it.Key) > 0 || !it.Row.Empty() {
-			text += fmt.Sprintf(" %s %s", it.Key, n.w.oracle.names(it.Row.Flat()))
+	for i := range msgs {
+		msg := &msgs[i]
+		text := fmt.Sprintf("    %d>%d kind %d id %d flags %#x partition %d", from, n.index, msg.Kind, msg.ID,
+			msg.Flags,
+			msg.Partition)
+		if len(msg.Key) > 0 || !msg.Row.Empty() {
+			text += fmt.Sprintf(" %s %s", msg.Key, n.w.oracle.names(msg.Row.Flat()))
 		}
-		for _, r := range it.Rows {
+		for _, r := range msg.Rows {
 			text += fmt.Sprintf(" %s %s", r.Key, n.w.oracle.names(r.Row.Flat()))
 		}
 		n.w.trace("%s", text)

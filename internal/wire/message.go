@@ -1,0 +1,243 @@
+package wire
+
+import (
+	"shoal/internal/causal"
+	"shoal/ring"
+)
+
+// Kind is the type of a message.
+type Kind uint8
+
+// The message kinds, each with the fields that it uses. The values are part of the peer protocol: append new ones, and
+// never renumber.
+const (
+	MsgInvalid Kind = iota // never sent; a message that this release does not know: ID, Digest (its kind)
+	MsgOp                  // an operation forwarded to a coordinator: ID, Hop, Deadline, Op
+	MsgResult              // its answer: ID, Result; FlagRefused: another owner may run it
+	MsgWrite               // a row to merge: ID, Partition, Slot, Key, ActorID, Row
+	MsgFlush               // a range tombstone to apply: ID, Partition, ActorID, Dot, Clock
+	MsgAck                 // answer to MsgWrite and MsgFlush: ID, FlagRefused, FlagUncovered
+	MsgRead                // requests a row: ID, Partition, Slot, Key, Digest (of the reader's row)
+	// MsgRow answers MsgRead: ID, FlagSame or Row, FlagInSync, FlagRefused; with FlagFlushed, Clock.
+	MsgRow
+	MsgClockRead // requests a replica's clock: ID, Partition
+	MsgClock     // its answer: ID, Clock, FlagInSync, FlagRefused
+	MsgSync      // incremental sync: ID, Partition, ActorID, Clock, Repair.Durable; with FlagTaken, Rows
+	// MsgSynced answers MsgSync: ID, Partition, ActorID, Repair.Durable, Entries, Rows; with FlagComplete, Clock and
+	// Watermark. FlagRefused: the request's clock does not cover Watermark.
+	MsgSynced
+	MsgMap     // a ring map: Blob; if empty, a request for the receiver's map
+	MsgAgree   // a ring.AgreeMsg: Blob
+	MsgWritten // answers a MsgOp with FlagShared: ID, ActorID, Row (to merge), Result, FlagShared
+	// MsgSums requests the hash sum of each child of a leaf: ID, Partition, At, Watermark, Leaves (exactly one).
+	MsgSums
+	MsgKeys // requests the keys and hashes under leaves: ID, Partition, At, Watermark, Leaves
+	// MsgHashed answers both: ID, Partition, Watermark, Digests (of children or of keys). FlagComplete: none was
+	// omitted. FlagRefused: the sender has no replica to compare.
+	MsgHashed
+	// MsgFetch requests rows: ID, Partition, Digests (the keys, with the requester's hashes). FlagShared: the receiver
+	// should check whether it has lost its own rows.
+	MsgFetch
+	// MsgFetched answers MsgFetch: ID, Partition, Clock (from before the rows were read), Rows (for a prefix of the
+	// keys, in order). FlagRefused: the first key's row is unreadable.
+	MsgFetched
+	// MsgHint is a row to keep for unreachable owners: ID, Partition, Slot, Key, ActorID, Row. MsgAck answers it.
+	MsgHint
+	MsgDurable // requests a replica's durable clock: ID, Partition
+	MsgAdvert  // its answer: ID, Partition, ActorID, Repair.Durable, FlagRefused
+	// MsgFullSync requests the next range of rows: ID, Digest (the range's number, from 0), Partition; after range 0,
+	// Slot and Key (the last row received).
+	MsgFullSync
+	// MsgFullSynced answers it: ID, Digest, Partition, ActorID, Clock (from before the rows were read),
+	// Repair.Flushed, Watermark, Entries (in range 0, the flushes), Rows, FlagInSync, FlagRefused. FlagComplete: no
+	// rows follow.
+	MsgFullSynced
+	// MsgActor surveys an actor that is to be retired, and fences it: ID, Digest (the ring epoch), Partition, ActorID
+	// (the surveyed actor), Repair.Boots.
+	MsgActor
+	// MsgActorKnown answers it: ID, Partition, ActorID (the surveyed actor), Clock (its dots), Digest (its highest
+	// known seq). FlagShared: the sender holds a hint. FlagRefused: the actor is still in use, the replica is in a full
+	// sync, or Boots does not match the sender's connections.
+	MsgActorKnown
+	// MsgRetireActor declares void an actor's dots that are not in Clock: Partition, ActorID (the retired actor),
+	// Digest (its highest seq), Clock.
+	MsgRetireActor
+	// MsgSyncing lists the sender's replicas that are in a full sync: ID (increases on a connection), Blob (one bit
+	// per partition, starting with the lowest bit of the first byte).
+	MsgSyncing
+	MsgLargeAnswer // announces a large, and therefore slow, answer: see AnnounceLarge
+	// MsgList requests the keys that have a value: ID, Partition, Digest (the ring.Cursor to start at), Compare.At
+	// (the number of rows to scan).
+	MsgList
+	// MsgListed answers it: ID, Partition, Digest (the ring.Cursor to resume at), Compare.Digests (the keys, each with
+	// its causal.Kind), FlagRefused. FlagComplete: no keys follow.
+	MsgListed
+	// MsgReadAll is MsgRead for several keys of a slot: ID, Partition, Slot, Digest (of all their rows), Rows (keys
+	// only).
+	MsgReadAll
+	MsgRowAll    // its answer, like MsgRow, with Rows (one per key) instead of Row
+	MsgWriteAll  // rows of a slot to merge together, like MsgWrite: ID, Partition, ActorID, Rows
+	MsgHintAll   // rows of a slot to keep, like MsgHint: ID, Partition, ActorID, Rows
+	MsgStream    // the next bytes of a pub/sub stream: ID (the stream), Blob
+	MsgStreamAck // acknowledges a stream's bytes: ID (the stream), Digest (their number)
+	MsgRetired   // lists the sender's retired replicas, like MsgSyncing
+	// MsgAwait registers or renews a blocked client of the sender: ID (the client), Partition, Slot, Key, Digest (the
+	// start of the wait in Unix ms << 8 | the awaited causal.Kind), Blob (its rivals, see types.Wait).
+	MsgAwait
+	MsgTurn  // the key has data, and this client is next: ID, Partition, Slot, Key
+	MsgLeave // the client is no longer blocked: ID, Partition, Slot, Key
+	// MsgLacks requests a row's full state, as an unacknowledged MsgWrite, because the sender lacks a predecessor of
+	// a delta: Partition, Slot, Key.
+	MsgLacks
+	// MsgUnsupported answers a message that the sender does not know: ID, Digest (its kind). It is decoded as a
+	// refusal: see refuse.
+	MsgUnsupported
+	// MsgLease requests a read lease for the partitions of which the sender is the preferred coordinator: ID (the
+	// sender's time; 0 releases the lease).
+	MsgLease
+	// MsgLeased grants the lease: ID, Digest (its duration in ms), ActorID (changes whenever the sender has received a
+	// write that the holder may lack).
+	MsgLeased
+	itemKinds
+)
+
+// Flags are the flags of a message.
+type Flags uint8
+
+// The flag bits. Their meaning depends on the message kind, and some have further names below.
+const (
+	FlagSame      Flags = 1 << iota // the sender's row matches Digest
+	FlagInSync                      // the sender's replica is in sync, so its answer counts toward R
+	FlagRefused                     // nothing was done: the sender is not an owner, has an older map, or cannot
+	FlagUncovered                   // the row held a live dot that the write had not seen
+	// FlagComplete means that the answer omits nothing that the requester lacked. On MsgWritten, it means that a
+	// quorum was read before the write, or did not need to be.
+	FlagComplete
+	FlagHandedOver // an owner passes the operation to the preferred coordinator, to run or refuse
+	FlagFlushed    // Clock holds the dots that flushes dropped at the sender
+	// FlagShared on MsgOp means that the sender is an owner and merges the outcome itself. On MsgWritten, the value
+	// of Row's only version is omitted, because it is the operation's first argument. See also MsgFetch.
+	FlagShared
+)
+
+// FlagConditional on MsgWrite, MsgWriteAll and MsgWritten marks a conditional write. The receiver takes the row
+// exactly as it is if the row has seen everything that it holds, and otherwise refuses. It takes all rows or none.
+const FlagConditional = FlagHandedOver
+
+// FlagPart on MsgWrite and MsgWriteAll means that the rows may depend on writes that the receiver lacks, because they
+// were merged from owners that differed.
+const FlagPart = FlagComplete
+
+// FlagSummary on MsgRead and MsgReadAll means that a summary (causal.Row.Reference) suffices for a large collection.
+const FlagSummary = FlagShared
+
+// FlagHeavy on MsgRow, MsgRowAll, MsgWrite and MsgWriteAll means that a summarized row is so large that its full
+// state should not be requested while an incremental sync is running.
+const FlagHeavy = FlagUncovered
+
+// FlagLacks on MsgAck means that nothing was done, because the sender lacks a predecessor of a summary, or of a delta
+// in a MsgWriteAll or a conditional write.
+const FlagLacks = FlagShared
+
+// Flags of MsgSync and MsgSynced.
+const (
+	FlagLearner = FlagHandedOver // the sender's replica is a learner
+	FlagRows    = FlagSame       // MsgSync: answer with full rows, not deltas
+	FlagTaken   = FlagComplete   // MsgSync: Rows lists the keys and vectors of rows already merged
+	FlagNothing = FlagShared     // MsgSynced: the sender has no replica, and is not assigned one
+)
+
+// LogEntry is an entry of the replication log: a dot and its key. With Dropped, it is a range tombstone and has no key.
+type LogEntry struct {
+	Dot     causal.Dot
+	Slot    ring.Slot
+	Key     []byte
+	Dropped *causal.Clock
+	Change  causal.Row // the delta written with the dot, if the log has it; not encoded
+}
+
+// KeyRow is a row with its key.
+type KeyRow struct {
+	Slot ring.Slot
+	Key  []byte
+	Row  causal.Row
+}
+
+// Leaf selects rows of a partition: all at depth 0, and those of Slot at depth 1. Each further level fixes 14 more
+// leading bits of the key's hash, which are the upper bits of Prefix.
+type Leaf struct {
+	Depth  uint8
+	Slot   ring.Slot
+	Prefix uint64
+}
+
+// KeyDigest is the hash of a key's row, or of a leaf's child. For a child, Key is empty and Slot holds the child's slot
+// or hash bits.
+type KeyDigest struct {
+	Slot   ring.Slot
+	Key    []byte
+	Digest uint64
+}
+
+// Compare holds the fields of comparison messages. It is separate to keep Msg small for writes.
+type Compare struct {
+	At      int64 // the time that decides expiry, Unix ms
+	Leaves  []Leaf
+	Digests []KeyDigest
+}
+
+// Repair holds the fields of repair messages. It is separate to keep Msg small for writes.
+type Repair struct {
+	Durable *causal.Clock // the sender's clock as of its last fsync
+	Flushed *causal.Clock // what flushes have dropped at the sender
+	Boots   []Boot        // the members' incarnations, as seen on the sender's connections
+}
+
+// Boot is an incarnation of a node.
+type Boot struct {
+	Node        ring.NodeID
+	Incarnation causal.Actor
+}
+
+// Out is a message for a peer.
+type Out struct {
+	To  ring.NodeID
+	Msg Message
+}
+
+// Message is one message of a frame. Kind determines which fields are used. A decoded Message aliases the frame's
+// bytes.
+type Message struct {
+	Kind      Kind
+	Flags     Flags
+	Partition ring.Partition
+	Slot      ring.Slot
+	ID        uint64 // of the request; answers repeat it
+	Deadline  int64  // MsgOp: Unix ms after which it must not start; sent in the frame's header
+	ActorID   causal.Actor
+	Digest    uint64
+	Dot       causal.Dot
+	Key       []byte
+	Op        *Op     // MsgOp: never nil
+	Result    *Result // MsgResult, MsgWritten: never nil
+	Row       causal.Row
+	Clock     *causal.Clock
+	Watermark causal.Vector
+	Entries   []LogEntry
+	Rows      []KeyRow
+	Blob      []byte
+	Compare   *Compare // MsgSums, MsgKeys, MsgHashed, MsgFetch, MsgList, MsgListed: never nil
+	Repair    *Repair  // MsgSync, MsgSynced, MsgAdvert, MsgFullSynced, MsgActor: never nil when decoded
+}
+
+// RowSize returns the approximate size of the message's rows in bytes.
+func (msg *Message) RowSize() int {
+	n := msg.Row.Size()
+	for i := range msg.Rows {
+		n += len(msg.Rows[i].Key) + msg.Rows[i].Row.Size()
+	}
+	return n
+}
+
+// Has reports whether the flag is set.
+func (msg *Message) Has(f Flags) bool { return msg.Flags&f != 0 }
