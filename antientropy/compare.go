@@ -60,7 +60,7 @@ type CompareStats struct {
 	Unreadable uint64 // corrupt rows found
 	TwoValues  uint64
 
-	LastResorts uint64 // rows repaired as a last resort: see Comparer.TakeResorted
+	LastResorts uint64 // rows repaired as a last resort: see Comparer.TakeLastResorts
 }
 
 // pair is the comparison state for one partition and one other owner.
@@ -138,8 +138,8 @@ func NewComparer(cfg CompareConfig, store Rows) *Comparer {
 	}
 }
 
-// Pace limits each Tick to the fraction share/of of its full work.
-func (m *Comparer) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
+// SetRate limits each Tick to the fraction share/of of its full work.
+func (m *Comparer) SetRate(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
 
 // Drift sets how many milliseconds the wall clock, which decides expiry, is ahead of the time passed to Step and Tick.
 func (m *Comparer) Drift(ms int64) { m.drift = ms }

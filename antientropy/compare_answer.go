@@ -20,7 +20,7 @@ type suspicion struct {
 	partition ring.Partition
 	peer      ring.NodeID
 	keys      []wire.KeyDigest
-	learner   bool // the peer is a learner: see Holes
+	learner   bool // the peer is a learner: see OnCorruptRows
 }
 
 const maxSuspicions = 16 // in messages; this node's own comparisons find any excess
@@ -28,7 +28,7 @@ const maxSuspicions = 16 // in messages; this node's own comparisons find any ex
 // isRetired reports whether this node holds a complete replica of a partition that it is no longer assigned.
 func (m *Comparer) isRetired(p ring.Partition) bool {
 	rep := m.store.Replica(p)
-	return rep != nil && rep.Learner >= causal.LearnerReady && !m.ring.Concerns(p, m.cfg.Self)
+	return rep != nil && rep.Learner >= causal.LearnerReady && !m.ring.Assigned(p, m.cfg.Self)
 }
 
 // replicaOf returns the replica of a partition that this node owns or used to own. It returns nil if there is none or

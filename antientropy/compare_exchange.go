@@ -14,7 +14,7 @@ type exchange struct {
 	partition ring.Partition
 	peer      ring.NodeID
 	of        *pair // nil if the exchange only fetches the keys of a suspicion
-	learner   bool  // the suspicion's peer is a learner, which may be partial: see Holes
+	learner   bool  // the suspicion's peer is a learner, which may be partial: see OnCorruptRows
 	id        uint64
 	deadline  int64
 	at        int64
@@ -367,9 +367,9 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 	return out.Lost > 0 || err != nil
 }
 
-// TakeResorted returns and clears the keys whose corrupt rows this node, as their sole owner, replaced with a
+// TakeLastResorts returns and clears the keys whose corrupt rows this node, as their sole owner, replaced with a
 // non-owner's copy. That copy may be older, or empty.
-func (m *Comparer) TakeResorted() []string {
+func (m *Comparer) TakeLastResorts() []string {
 	keys := m.resorted
 	m.resorted = nil
 	return keys

@@ -12,8 +12,9 @@ import (
 // copy. If none has the row, the row is lost. Giving it up makes the key usable again, and lets the partition gain more
 // owners.
 
-// Holes records that a learner's full sync from this node is blocked, because the rows of these keys are corrupt.
-func (m *Comparer) Holes(p ring.Partition, keys []wire.KeyDigest) {
+// OnCorruptRows records that a learner's full sync from this node is blocked, because the rows of these keys are
+// corrupt.
+func (m *Comparer) OnCorruptRows(p ring.Partition, keys []wire.KeyDigest) {
 	if m.replicaOf(p) == nil {
 		return
 	}
@@ -45,7 +46,7 @@ func (h absences) nobodyHas(m *ring.Map, ref wire.Ref, learner ring.NodeID) bool
 		h[key] = append(h[key], learner)
 	}
 	if slices.ContainsFunc(m.NextOf(ref.Partition), func(id ring.NodeID) bool {
-		return m.Coming(ref.Partition, id) && !m.Lost(id) && !slices.Contains(h[key], id)
+		return m.IsLearner(ref.Partition, id) && !m.Lost(id) && !slices.Contains(h[key], id)
 	}) {
 		return false
 	}

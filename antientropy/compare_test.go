@@ -79,7 +79,7 @@ type circle struct {
 
 func newCircle(t *testing.T, n int, change func(*CompareConfig)) *circle {
 	x := &circle{t: t, now: 1_000_000}
-	m := ring.Found(ring.ClusterID{1}, [32]byte{}, n, 1, member(1))
+	m := ring.NewMap(ring.ClusterID{1}, [32]byte{}, n, 1, member(1))
 	for id := ring.NodeID(2); int(id) <= n; id++ {
 		next, err := m.WithMember(member(id))
 		if err != nil {

@@ -19,10 +19,11 @@ type GCStore interface {
 	Trim(p ring.Partition, to causal.Vector)
 	// Logged returns the number of log entries of a partition.
 	Logged(p ring.Partition) int
-	// Dead calls fn with rows that contain garbage (causal.Row.Due) at the time expired (Unix ms). A row is passed when
-	// it first qualifies, after each later write, when stable covers the dot that fn returned for it, and when expired
-	// reaches the time that fn returned. If fn returns neither, the caller collects the row. Dead examines up to limit
-	// rows, and more reports whether others remain. fn must not write, and the row is valid only during the call.
+	// Dead calls fn with rows that contain garbage (causal.Row.GarbageAt) at the time expired (Unix ms). A row is
+	// passed when it first qualifies, after each later write, when stable covers the dot that fn returned for it, and
+	// when expired reaches the time that fn returned. If fn returns neither, the caller collects the row. Dead examines
+	// up to limit rows, and more reports whether others remain. fn must not write, and the row is valid only during the
+	// call.
 	Dead(p ring.Partition, expired int64, stable causal.Vector, limit int, fn DeadRow) (more bool)
 	// Waiting returns the approximate number of rows that wait for a dot.
 	Waiting(p ring.Partition) int
@@ -71,8 +72,8 @@ type Collector struct {
 	clockOff      bool  // this node's clock is skewed, or has not been checked yet
 	drift         int64 // see Drift
 	found         []found
-	reportExpired bool       // see Tell
-	expiredKeys   []wire.Ref // see Ended
+	reportExpired bool       // see ReportExpired
+	expiredKeys   []wire.Ref // see ExpiredKeys
 	behind        bool       // see Busy
 	Stats         GCStats
 }
@@ -104,8 +105,8 @@ func NewCollector(cfg GCConfig, store GCStore, syncer *Syncer) *Collector {
 	return &Collector{cfg: cfg, store: store, syncer: syncer, rows: cfg.Rows, clockOff: true}
 }
 
-// Pace limits each Tick to the fraction share/of of its full work.
-func (m *Collector) Pace(share, of int) { m.rows = max(1, m.cfg.Rows*share/of) }
+// SetRate limits each Tick to the fraction share/of of its full work.
+func (m *Collector) SetRate(share, of int) { m.rows = max(1, m.cfg.Rows*share/of) }
 
 // ClockOff sets whether this node's clock is too skewed to decide expiry or the age of a tombstone. While it is, rows
 // that wait for a time are kept.
@@ -125,8 +126,8 @@ func (m *Collector) Drift(ms int64) {
 	}
 }
 
-// Tell turns the reporting of expired keys on or off. See Ended.
-func (m *Collector) Tell(now int64, on bool) {
+// ReportExpired turns the reporting of expired keys on or off. See ExpiredKeys.
+func (m *Collector) ReportExpired(now int64, on bool) {
 	if on && !m.reportExpired {
 		for i := range m.partitions {
 			m.partitions[i].reported = now + m.drift - skewMargin
@@ -135,9 +136,9 @@ func (m *Collector) Tell(now int64, on bool) {
 	m.reportExpired = on
 }
 
-// Ended returns the keys whose last value expired since the last Reset. Each is reported a second or two after it
+// ExpiredKeys returns the keys whose last value expired since the last Reset. Each is reported a second or two after it
 // expires, normally once, but possibly twice when very many expire together.
-func (m *Collector) Ended() []wire.Ref { return m.expiredKeys }
+func (m *Collector) ExpiredKeys() []wire.Ref { return m.expiredKeys }
 
 // Install switches to the ring map r, which the Syncer must already have. It keeps the blocking dots: the store will
 // not present those rows again until the dots arrive, and the Retirer needs to know about them.
@@ -345,7 +346,7 @@ func (m *Collector) waits(
 	if dot == (causal.Dot{}) {
 		return dot, recentTombstone(row, expired), row.Vector
 	}
-	switch until = rep.EndsAt(row); {
+	switch until = rep.RemovableAt(row); {
 	case until != 0 && until <= expired:
 		return causal.Dot{}, 0, nil // the GC watermark need not rise
 	case !m.syncer.peers.ownerDown(p): // all owners will soon confirm the dot
@@ -396,7 +397,7 @@ func remembersCounts(row causal.Row, expired int64) bool {
 func countsUntil(row causal.Row, expired int64) int64 {
 	counts := func(v causal.Version) bool { return v.Kind == causal.KindCount }
 	if left := living(row, expired); slices.ContainsFunc(row.Versions, counts) && !left.Empty() {
-		return left.Due()
+		return left.GarbageAt()
 	}
 	return 0
 }
@@ -451,7 +452,7 @@ func living(row causal.Row, expired int64) causal.Row {
 		return v.Kind.Element() && !dead(&v, expired)
 	})
 	for i := range row.Versions {
-		if v := &row.Versions[i]; !dead(v, expired) || elements && v.Ending() {
+		if v := &row.Versions[i]; !dead(v, expired) || elements && v.IsTTL() {
 			out.Versions = append(out.Versions, *v)
 		}
 	}
@@ -480,7 +481,7 @@ func (m *Collector) Down(int64, ring.NodeID)                 {}
 func (m *Collector) Step(int64, ring.NodeID, []wire.Message) {}
 func (m *Collector) Outs() []Out                             { return nil }
 
-// Reset empties Ended.
+// Reset empties ExpiredKeys.
 func (m *Collector) Reset() {
 	clear(m.expiredKeys)
 	m.expiredKeys = m.expiredKeys[:0]

@@ -50,7 +50,7 @@ func (s *grave) Dead(p ring.Partition, expired int64, stable causal.Vector, limi
 	for key, row := range s.rows {
 		x, waits := s.waits[key]
 		over := x.dot.Seq > 0 && stable.Covers(x.dot) || x.until > 0 && x.until <= expired
-		if row.Due() <= expired && (over || !waits) {
+		if row.GarbageAt() <= expired && (over || !waits) {
 			keys = append(keys, key)
 		}
 	}
@@ -268,7 +268,7 @@ func TestCollectionKeepsUpWithDeletes(t *testing.T) {
 		}
 		for k, r := range x.collectors {
 			x.graves[k].dying += 50
-			r.Pace(1, 64)
+			r.SetRate(1, 64)
 		}
 		x.sync()
 		x.pass(1)
@@ -343,7 +343,7 @@ func TestExpiredKeysAreReportedOnce(t *testing.T) {
 		return causal.Version{Kind: causal.KindString, Expiry: x.now + after}
 	}
 	x.put("old", ends(-skewMargin-1))
-	x.collectors[0].Tell(x.now, true)
+	x.collectors[0].ReportExpired(x.now, true)
 	x.put("a", ends(500))
 	x.put("b", ends(700))
 	x.put("goes on", ends(700))
@@ -353,7 +353,7 @@ func TestExpiredKeysAreReportedOnce(t *testing.T) {
 	for range 60 {
 		x.pass(1)
 		for i, r := range x.collectors {
-			for _, e := range r.Ended() {
+			for _, e := range r.ExpiredKeys() {
 				told += fmt.Sprint(i, ":", string(e.Key), " ")
 			}
 			r.Reset()

@@ -29,7 +29,7 @@ func (s *cemetery) Trim(p ring.Partition, to causal.Vector) {
 
 // onlyOwner returns the Collector of the sole owner of the given number of partitions. It visits one per tick.
 func onlyOwner(partitions int) (*cemetery, *Collector) {
-	m := ring.Found(ring.ClusterID{1}, [32]byte{}, 1, partitions, member(1))
+	m := ring.NewMap(ring.ClusterID{1}, [32]byte{}, 1, partitions, member(1))
 	s := &cemetery{grave: &grave{memory: &memory{rows: map[string]causal.Row{}, corrupt: map[string]bool{}}}}
 	s.replica.ActorID = 10
 	syncer := New(Config{Self: 1, Every: 1000, Retry: 100, W: 1}, s)

@@ -26,7 +26,7 @@ const over causal.Actor = 5 // the actor to retire
 // newClosing makes n members, of which the first two own the only partition.
 func newClosing(t *testing.T, n int) *closing {
 	x := &closing{t: t, now: 1000, hints: map[ring.NodeID]bool{}}
-	m := ring.Found(ring.ClusterID{1}, [32]byte{}, 2, 1, member(1))
+	m := ring.NewMap(ring.ClusterID{1}, [32]byte{}, 2, 1, member(1))
 	for id := ring.NodeID(2); int(id) <= n; id++ {
 		next, err := m.WithMember(member(id))
 		if err != nil {

@@ -20,8 +20,8 @@ type Store interface {
 	Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock)
 	// AdoptClock marks every dot of c as processed.
 	AdoptClock(p ring.Partition, c *causal.Clock)
-	// Host durably sets the learner state of replicas. NoLearner promotes them, and gives each a new actor ID.
-	Host(g causal.Learner, ps ...ring.Partition) error
+	// SetLearner durably sets the learner state of replicas. NoLearner promotes them, and gives each a new actor ID.
+	SetLearner(g causal.Learner, ps ...ring.Partition) error
 	// Log calls fn for each log entry whose dot is not in lacks, ordered by (actor, seq), until fn returns false. After
 	// an error, entries may have been skipped.
 	Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error
@@ -32,16 +32,16 @@ type Config struct {
 	Self ring.NodeID
 	// Every is the interval between syncs with each other owner of each partition. It grows while syncs bring nothing:
 	// see maxIdleShift.
-	Every      int64
-	Retry      int64 // delay before an unanswered request is repeated
-	W          int   // write quorum; a replica is in sync after syncing from N-W+1 in-sync others
-	R          int   // read quorum
-	Deadline   int64 // of a write: see tooEarly
-	MaxEntries int   // log entries per answer
-	MaxBytes   int   // approximate bytes of rows per answer; a single row may exceed it
-	LargeRow   int   // a row of this many bytes is not resent in follow-up answers: see taken
-	MaxAsked   int   // concurrent sync requests
-	Travel     wire.Travel
+	Every       int64
+	Retry       int64 // delay before an unanswered request is repeated
+	W           int   // write quorum; a replica is in sync after syncing from N-W+1 in-sync others
+	R           int   // read quorum
+	Deadline    int64 // of a write: see tooEarly
+	MaxEntries  int   // log entries per answer
+	MaxBytes    int   // approximate bytes of rows per answer; a single row may exceed it
+	LargeRow    int   // a row of this many bytes is not resent in follow-up answers: see taken
+	MaxInFlight int   // concurrent sync requests
+	Travel      wire.Travel
 }
 
 // Stats holds the Syncer's cumulative counters.
@@ -59,7 +59,7 @@ type peerSync struct {
 	peer      ring.NodeID
 	due       int64  // when to send the next request
 	id        uint64 // of the open request; 0: none
-	parked    bool   // the request no longer counts toward MaxAsked, but its answer is still accepted
+	parked    bool   // the request no longer counts toward MaxInFlight, but its answer is still accepted
 	tries     uint   // how often the request was sent
 	actor     causal.Actor
 	asked     causal.Clock
@@ -123,15 +123,15 @@ type Out = wire.Out
 // New returns a Syncer without a ring map.
 func New(cfg Config, store Store) *Syncer {
 	m := &Syncer{
-		cfg: cfg, store: store, maxOpen: cfg.MaxAsked, peers: newPeerClocks(cfg.Self, store),
+		cfg: cfg, store: store, maxOpen: cfg.MaxInFlight, peers: newPeerClocks(cfg.Self, store),
 		up: map[ring.NodeID]bool{}, retiredAt: map[ring.NodeID]*wire.Syncing{},
 	}
 	m.peers.up = m.up
 	return m
 }
 
-// Pace limits concurrent requests to the fraction share/of of MaxAsked.
-func (m *Syncer) Pace(share, of int) { m.maxOpen = max(1, m.cfg.MaxAsked*share/of) }
+// SetRate limits concurrent requests to the fraction share/of of MaxInFlight.
+func (m *Syncer) SetRate(share, of int) { m.maxOpen = max(1, m.cfg.MaxInFlight*share/of) }
 
 // PeerClocks returns what syncs have revealed about the other owners. Other state machines read it and may add to it.
 func (m *Syncer) PeerClocks() *PeerClocks { return m.peers }
@@ -185,7 +185,7 @@ func (m *Syncer) Install(now int64, r *ring.Map, trusted func(ring.Partition) bo
 	m.peers.install(r)
 	for i := range m.syncs {
 		p := ring.Partition(i)
-		if before != nil && before.SameOwners(r, p) && before.Coming(p, m.cfg.Self) == r.Coming(p, m.cfg.Self) {
+		if before != nil && before.SameOwners(r, p) && before.IsLearner(p, m.cfg.Self) == r.IsLearner(p, m.cfg.Self) {
 			m.syncs[i], m.inSync[i] = old[i], was[i] && !m.inFullSync(p) || m.isRetired(p)
 		} else {
 			var kept []peerSync
@@ -319,9 +319,9 @@ func (m *Syncer) Fetch(now int64, p ring.Partition, peer ring.NodeID) bool {
 	return false
 }
 
-// Asks reports whether a request to a peer about a partition is still unanswered. A repeated request may be answered
-// twice; only the first answer is used.
-func (m *Syncer) Asks(p ring.Partition, peer ring.NodeID) bool {
+// RequestPending reports whether a request to a peer about a partition is still unanswered. A repeated request may be
+// answered twice; only the first answer is used.
+func (m *Syncer) RequestPending(p ring.Partition, peer ring.NodeID) bool {
 	return int(p) < len(m.syncs) && slices.ContainsFunc(m.syncs[p], func(e peerSync) bool {
 		return e.peer == peer && e.id != 0
 	})
@@ -350,8 +350,8 @@ func (m *Syncer) park(e *peerSync) {
 	}
 }
 
-// Tick sends the due requests, round-robin by partition, with at most MaxAsked open at once. A request that times out
-// is parked, because peers without a ring map or a replica do not answer.
+// Tick sends the due requests, round-robin by partition, with at most MaxInFlight open at once. A request that times
+// out is parked, because peers without a ring map or a replica do not answer.
 func (m *Syncer) Tick(now int64) {
 	defer func() { m.Eager = m.asked >= m.maxOpen }()
 	if m.asked >= m.maxOpen {

@@ -13,7 +13,7 @@ func (m *Syncer) onSync(from ring.NodeID, msg *wire.Message) {
 	}
 	rep := m.store.Replica(msg.Partition)
 	if rep == nil {
-		if !m.ring.Concerns(msg.Partition, m.cfg.Self) { // tell the requester not to wait for this node
+		if !m.ring.Assigned(msg.Partition, m.cfg.Self) { // tell the requester not to wait for this node
 			m.out = append(m.out, Out{
 				To: from, Msg: wire.Message{
 					Kind: wire.MsgSynced, Flags: wire.FlagNothing, ID: msg.ID, Partition: msg.Partition,

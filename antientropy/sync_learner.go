@@ -29,7 +29,7 @@ func (m *Syncer) isRetired(p ring.Partition) bool { return m.learnerState(p) == 
 // peersOf lists the peers to sync a partition from: its owners and former owners. It keeps the state in was for peers
 // that remain owners.
 func (m *Syncer) peersOf(now int64, p ring.Partition, was []peerSync) (list []peerSync) {
-	if !m.ring.Concerns(p, m.cfg.Self) {
+	if !m.ring.Assigned(p, m.cfg.Self) {
 		return nil
 	}
 	for _, o := range m.ring.OwnersOf(p) {
@@ -46,7 +46,8 @@ func (m *Syncer) peersOf(now int64, p ring.Partition, was []peerSync) (list []pe
 		return list
 	}
 	for _, x := range m.ring.Members {
-		if x.ID != m.cfg.Self && m.ring.Position(p, x.ID) < 0 && (m.Holds(x.ID, p) || m.ring.Gave(p, x.ID)) {
+		if x.ID != m.cfg.Self && m.ring.Position(p, x.ID) < 0 &&
+			(m.PeerHasRetired(x.ID, p) || m.ring.WasOwner(p, x.ID)) {
 			list = append(list, peerSync{partition: p, peer: x.ID, due: now, retired: true})
 		}
 	}
@@ -63,8 +64,8 @@ func takeOver(now int64, syncs []peerSync) {
 	}
 }
 
-// Holds reports whether a peer has announced a retired replica of p.
-func (m *Syncer) Holds(peer ring.NodeID, p ring.Partition) bool {
+// PeerHasRetired reports whether a peer has announced a retired replica of p.
+func (m *Syncer) PeerHasRetired(peer ring.NodeID, p ring.Partition) bool {
 	f := m.retiredAt[peer]
 	return f != nil && f.Has(p)
 }
@@ -91,7 +92,7 @@ func (m *Syncer) onRetired(now int64, from ring.NodeID, msg *wire.Message) {
 // given again.
 func (m *Syncer) shouldAsk(e *peerSync) bool {
 	p := e.partition
-	return !e.retired || m.Holds(e.peer, p) || !e.noReplica && (!m.inSync[p] || m.isRetired(p))
+	return !e.retired || m.PeerHasRetired(e.peer, p) || !e.noReplica && (!m.inSync[p] || m.isRetired(p))
 }
 
 // checkReady queues a learner for promotion to the position that the ring map gives it. Under this map or a later one,
@@ -117,12 +118,12 @@ func (m *Syncer) checkReady(p ring.Partition) {
 	}
 }
 
-// promote promotes all ready learners together, because each call to Host costs an fsync.
+// promote promotes all ready learners together, because each call to SetLearner costs an fsync.
 func (m *Syncer) promote(now int64) {
 	if len(m.ready) == 0 {
 		return
 	}
-	if err := m.store.Host(causal.NoLearner, m.ready...); err != nil {
+	if err := m.store.SetLearner(causal.NoLearner, m.ready...); err != nil {
 		m.ready = m.ready[:0] // the next syncs queue them again
 		return
 	}
@@ -166,15 +167,15 @@ func (m *Syncer) coversQuorums(p ring.Partition, n, w int, prior ring.NodeID) bo
 // declared lost.
 func (m *Syncer) allDrained(p ring.Partition) bool {
 	return !slices.ContainsFunc(m.syncs[p], func(e peerSync) bool {
-		return !e.drained && (!e.retired || m.ring.Gave(p, e.peer)) && !m.ring.Lost(e.peer)
+		return !e.drained && (!e.retired || m.ring.WasOwner(p, e.peer)) && !m.ring.Lost(e.peer)
 	})
 }
 
-// Near reports whether a learner has nearly caught up: on the current connections, its last sync completed with the
-// first answer, either from the owner that it replaces or from enough other owners. It reports false while another
-// owner is still syncing or awaiting promotion.
-func (m *Syncer) Near(p ring.Partition, from ring.NodeID) bool {
-	if m.learnerState(p) < causal.LearnerReady || !m.ring.Coming(p, m.cfg.Self) {
+// NearlyCaughtUp reports whether a learner has nearly caught up: on the current connections, its last sync completed
+// with the first answer, either from the owner that it replaces or from enough other owners. It reports false while
+// another owner is still syncing or awaiting promotion.
+func (m *Syncer) NearlyCaughtUp(p ring.Partition, from ring.NodeID) bool {
+	if m.learnerState(p) < causal.LearnerReady || !m.ring.IsLearner(p, m.cfg.Self) {
 		return false
 	}
 	current, handing := 0, false

@@ -51,7 +51,7 @@ func (m *PeerClocks) install(r *ring.Map) {
 	for i := range known {
 		if i < len(m.known) {
 			known[i] = slices.DeleteFunc(m.known[i], func(x peerClock) bool {
-				return !r.Concerns(ring.Partition(i), x.peer)
+				return !r.Assigned(ring.Partition(i), x.peer)
 			})
 		}
 	}
@@ -64,7 +64,7 @@ func (m *PeerClocks) install(r *ring.Map) {
 func (m *PeerClocks) Heard(
 	p ring.Partition, peer ring.NodeID, actor causal.Actor, durable *causal.Clock, learner bool,
 ) {
-	if m.ring == nil || int(p) >= len(m.known) || peer == m.self || !m.ring.Concerns(p, peer) || actor == 0 ||
+	if m.ring == nil || int(p) >= len(m.known) || peer == m.self || !m.ring.Assigned(p, peer) || actor == 0 ||
 		durable == nil {
 		return
 	}
@@ -173,7 +173,7 @@ func (m *PeerClocks) Stable(p ring.Partition) (v causal.Vector, known bool) {
 		}
 	}
 	for _, x := range m.ring.NextOf(p) { // a connected learner must not be left behind
-		if m.ring.Coming(p, x) && m.up[x] && (m.of(p, x) == nil || m.inFullSync != nil && m.inFullSync(p, x)) {
+		if m.ring.IsLearner(p, x) && m.up[x] && (m.of(p, x) == nil || m.inFullSync != nil && m.inFullSync(p, x)) {
 			return nil, false
 		}
 	}

@@ -28,7 +28,7 @@ func TestWhoGetsAPlaceBackAsksThoseWhoLeft(t *testing.T) {
 
 func TestALearnerWhoseOwnersAreAllLostIsNear(t *testing.T) {
 	here := func(ring.NodeID) bool { return false }
-	r, err := ring.Found(ring.ClusterID{1}, [32]byte{}, 3, 1, member(1)).Staged(member(2))
+	r, err := ring.NewMap(ring.ClusterID{1}, [32]byte{}, 3, 1, member(1)).Staged(member(2))
 	if err == nil {
 		r, err = r.PlanState(2, here, ring.Staying)
 	}
@@ -41,7 +41,7 @@ func TestALearnerWhoseOwnersAreAllLostIsNear(t *testing.T) {
 	s := &oneReplica{replica: causal.Replica{Learner: causal.LearnerReady, Syncing: true}}
 	m := New(Config{Self: 2, R: 2, W: 2}, s)
 	m.Install(1, r, func(ring.Partition) bool { return false })
-	if !r.Coming(0, 2) || !m.Near(0, 0) {
+	if !r.IsLearner(0, 2) || !m.NearlyCaughtUp(0, 0) {
 		t.Errorf("owners %v, wanted %v: nobody takes a place", r.OwnersOf(0), r.NextOf(0))
 	}
 }

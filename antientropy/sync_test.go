@@ -50,7 +50,7 @@ func (s *memory) Row(ref wire.Ref) (causal.Row, error) {
 
 func (s *memory) Look(ref wire.Ref) (causal.Row, error) {
 	row, err := s.Row(ref)
-	return row.Grown(1), err
+	return row.ToLarge(1), err
 }
 
 func (s *memory) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
@@ -71,7 +71,7 @@ func (s *memory) Flush(_ ring.Partition, dot causal.Dot, dropped *causal.Clock) 
 	s.log = append(s.log, wire.LogEntry{Dot: dot, Dropped: dropped})
 }
 
-func (s *memory) Host(g causal.Learner, _ ...ring.Partition) error {
+func (s *memory) SetLearner(g causal.Learner, _ ...ring.Partition) error {
 	s.replica.Learner, s.replica.Syncing = g, g != causal.NoLearner
 	return nil
 }
@@ -111,7 +111,7 @@ type owners struct {
 
 func newOwners(t *testing.T, n, w int, trusted bool, change func(*Config)) *owners {
 	x := &owners{now: 1000}
-	m := ring.Found(ring.ClusterID{1}, [32]byte{}, n, 1, member(1))
+	m := ring.NewMap(ring.ClusterID{1}, [32]byte{}, n, 1, member(1))
 	for id := ring.NodeID(2); int(id) <= n; id++ {
 		next, err := m.WithMember(member(id))
 		if err != nil {
@@ -123,7 +123,7 @@ func newOwners(t *testing.T, n, w int, trusted bool, change func(*Config)) *owne
 	for i, id := range x.ids {
 		s := &memory{rows: map[string]causal.Row{}, corrupt: map[string]bool{}}
 		s.replica.ActorID = causal.Actor(10 + i)
-		cfg := Config{Self: id, Every: 1000, Retry: 100, W: w, MaxEntries: 100, MaxBytes: 1 << 20, MaxAsked: 10}
+		cfg := Config{Self: id, Every: 1000, Retry: 100, W: w, MaxEntries: 100, MaxBytes: 1 << 20, MaxInFlight: 10}
 		if change != nil {
 			change(&cfg)
 		}
@@ -239,7 +239,7 @@ func (x *owners) answered(from, to int) wire.Message {
 
 // An answer that is large or on a slow link is still accepted. Retries repeat the same request, with backoff.
 func TestASlowAnswer(t *testing.T) {
-	x := newOwners(t, 2, 2, true, func(c *Config) { c.MaxAsked = 1 })
+	x := newOwners(t, 2, 2, true, func(c *Config) { c.MaxInFlight = 1 })
 	d := x.stores[0].write("k")
 	answer, again := x.answered(1, 0), 0
 	for range 300 {
@@ -363,7 +363,7 @@ func TestANewPreferredCoordinatorSyncsFromTheOthers(t *testing.T) {
 
 // Every owner is asked, even if only one request fits at a time and each is due again before all have had a turn.
 func TestEveryOwnerHasItsTurn(t *testing.T) {
-	x := newOwners(t, 3, 2, false, func(c *Config) { c.MaxAsked = 1 })
+	x := newOwners(t, 3, 2, false, func(c *Config) { c.MaxInFlight = 1 })
 	x.connect(0, 1)
 	x.connect(0, 2)
 	p, asked := x.syncers[0], map[ring.NodeID]int{}
@@ -387,7 +387,7 @@ func TestEveryOwnerHasItsTurn(t *testing.T) {
 
 // Peers without a map or a replica do not answer. Requests to them must not exhaust the concurrency limit.
 func TestUnansweredRequestsAreParked(t *testing.T) {
-	x := newOwners(t, 3, 2, false, func(c *Config) { c.MaxAsked = 1 })
+	x := newOwners(t, 3, 2, false, func(c *Config) { c.MaxInFlight = 1 })
 	p := x.syncers[0]
 	p.Up(x.now, x.ids[1])
 	p.Tick(x.now) // never answered

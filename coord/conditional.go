@@ -88,7 +88,7 @@ func overtaken(written *causal.Version, unseen causal.Row) bool {
 }
 
 func isCollection(row causal.Row, at int64) bool {
-	v := row.Shown(at)
+	v := row.Visible(at)
 	return v != nil && v.Kind.Element()
 }
 
@@ -98,7 +98,7 @@ func sameReply(a, b *wire.Result) bool {
 
 // withdraw deletes the version of a conditional write that lost, and nothing else. c was run on the row without it.
 func (d *decider) withdraw(p *operation, c *types.Call) {
-	c.Bury()
+	c.AddTombstone()
 	d.eval.commit(p.op, c)
 	d.sendWithdrawal(p, oneRow(c.After))
 }

@@ -241,7 +241,7 @@ func TestQueuedRequestsShareOneFlattenedRow(t *testing.T) {
 	for i := range questions {
 		questions[i] = wire.Message{Kind: wire.MsgRead, ID: uint64(i + 1), Key: []byte("k")}
 	}
-	s.rows["k"] = s.rows["k"].Grown(1)
+	s.rows["k"] = s.rows["k"].ToLarge(1)
 	m.Step(x.now, x.ids[a], questions)
 	s.rows["k"] = s.rows["k"].Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindTombstone})
 	m.Step(x.now, x.ids[a], questions)

@@ -26,13 +26,13 @@ type Evaluator struct {
 func (e *Evaluator) run(now int64, op *wire.Op, row causal.Row) *types.Call {
 	c := &e.call
 	c.Code, c.Key, c.Args, c.Streams = op.Code, op.Key, op.Args, op.Streams
-	c.Picture = e.snapshot(now, op)
+	c.Snapshot = e.snapshot(now, op)
 	c.Row = row
-	if e.uses != nil && op.Code.AsksUse() {
+	if e.uses != nil && op.Code.ReadsUse() {
 		c.Used = e.uses.Of(op.Ref())
 	}
 	e.contain(op, c.Run, func(errText string) {
-		*c = types.Call{Rules: c.Rules, Picture: c.Picture, Reply: types.Reply{Form: types.Error, Err: errText}}
+		*c = types.Call{Rules: c.Rules, Snapshot: c.Snapshot, Reply: types.Reply{Form: types.Error, Err: errText}}
 	})
 	if text := e.tooLarge(c); text != "" {
 		c.Reply, c.Dots = types.Reply{Form: types.Error, Err: text}, c.Dots[:0]
@@ -41,9 +41,9 @@ func (e *Evaluator) run(now int64, op *wire.Op, row causal.Row) *types.Call {
 }
 
 // snapshot is the state of an operation's replica, without a row, at the wall-clock time now.
-func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Picture {
+func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Snapshot {
 	rep := e.store.Replica(op.Partition)
-	return types.Picture{Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock}
+	return types.Snapshot{Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock}
 }
 
 // contain runs a command and abandons it if it panics. A command changes only its own snapshot, so the node can go on.
@@ -94,7 +94,7 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 		if err != nil {
 			return err
 		}
-		e.space.Give(g.keys[i].Key, row)
+		e.space.AddRow(g.keys[i].Key, row)
 	}
 	e.space.Row = func(key []byte) (causal.Row, bool) {
 		g.keys = append(g.keys, wire.KeyRow{Slot: op.Slot, Key: key})
@@ -102,7 +102,7 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 		err = cmp.Or(err, failed)
 		return row, failed == nil
 	}
-	e.space.Searches = g.discovering
+	e.space.Discovering = g.discovering
 	e.contain(op, func() { e.space.Run(op.Code, op.Key, op.Args) }, e.space.Abandon)
 	return err
 }

@@ -22,7 +22,7 @@ func (e *Evaluator) setUse(op *wire.Op) {
 	if e.uses == nil {
 		return
 	}
-	if u := op.Code.UseSaid(op.Args); u.By != types.Unused {
+	if u := op.Code.RestoredUse(op.Args); u.By != types.Unused {
 		e.uses.Set(op.Ref(), u)
 	}
 }

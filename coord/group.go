@@ -174,8 +174,8 @@ func (d *decider) withdrawGroup(p *operation, rest []causal.Row) bool {
 	s.Begin(p.op.Slot, d.eval.snapshot(d.wall(), p.op))
 	for i, k := range p.group.keys {
 		if p.group.wrote[i] {
-			s.Give(k.Key, rest[i])
-			s.On(k.Key, (*types.Call).Bury)
+			s.AddRow(k.Key, rest[i])
+			s.On(k.Key, (*types.Call).AddTombstone)
 		}
 	}
 	_, written := d.eval.commitAll(p.op, p.group, wire.Result{})

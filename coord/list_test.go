@@ -68,7 +68,7 @@ func placeOf(key string) ring.Cursor { return ring.CursorOf(ring.SlotOf([]byte(k
 
 func newBooks(t *testing.T) *books {
 	x := &books{t: t, now: 1_000_000, mute: map[ring.NodeID]bool{}, inSync: []bool{true, true, true, true}}
-	m := ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
+	m := ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
 	for id := ring.NodeID(2); id <= 4; id++ {
 		var err error
 		if m, err = m.WithMember(member(id)); err != nil {

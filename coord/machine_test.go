@@ -39,7 +39,7 @@ func newClusterOf(t *testing.T, members int) *cluster {
 		t: t, now: 1_000_000, held: map[[2]int]bool{}, done: map[uint64]wire.Result{},
 		inSync: slices.Repeat([]bool{true}, members),
 	}
-	m := ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
+	m := ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
 	for id := ring.NodeID(2); int(id) <= members; id++ {
 		next, err := m.WithMember(member(id))
 		if err != nil {

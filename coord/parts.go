@@ -157,7 +157,7 @@ func (x *CausalBuffer) unresolved(rep *causal.Replica, p ring.Partition, it *wir
 		return causal.Dot{}, false
 	}
 	for i := range rows {
-		if !rows[i].Row.IsReference() {
+		if !rows[i].Row.IsSummary() {
 			continue
 		}
 		own, err := x.store.Look(rows[i].In(p))

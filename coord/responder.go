@@ -59,7 +59,7 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Message) {
 		if rows.some(r.cfg.isHeavy) {
 			answer.Flags |= wire.FlagHeavy
 		}
-		rows = rows.mapLarge(causal.Row.Reference)
+		rows = rows.mapLarge(causal.Row.Summary)
 	}
 	r.out.attach(answer, rows)
 	if rep != nil && !rep.Flushed.IsZero() { // an absent row has no vector to show that values were flushed

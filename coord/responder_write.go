@@ -25,9 +25,9 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 	}
 	r.grants.noteActor(from, it.Partition, it.ActorID)
 	switch {
-	case it.Row.IsReference() && row.Resolves(it.Row):
+	case it.Row.IsSummary() && row.Resolves(it.Row):
 		r.acknowledge(from, it, 0)
-	case it.Row.IsReference():
+	case it.Row.IsSummary():
 		r.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)
 	case it.Has(wire.FlagConditional):
 		r.acknowledge(from, it, r.ballot(rep, it, row))
@@ -147,7 +147,7 @@ func (r *responder) acknowledge(from ring.NodeID, it *wire.Message, f wire.Flags
 
 // admit merges an incoming row into the local one by the late-message rule, and stores the result.
 func (r *responder) admit(rep *causal.Replica, ref wire.Ref, row, in causal.Row) causal.Admitted {
-	if in.IsReference() { // the caller has checked that row resolves it
+	if in.IsSummary() { // the caller has checked that row resolves it
 		return causal.Admitted{Row: row}
 	}
 	a := rep.Admit(row, in)

@@ -98,7 +98,7 @@ func builtOn(row causal.Row, first, last causal.Dot) bool {
 	attempt := row.Find(first)
 	return attempt != nil && slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
 		own := v.Dot.Actor == last.Actor && v.Dot.Seq <= last.Seq
-		return (v.Kind == causal.KindCount || v.Ending()) && !own && v.HLC > attempt.HLC
+		return (v.Kind == causal.KindCount || v.IsTTL()) && !own && v.HLC > attempt.HLC
 	})
 }
 
@@ -123,7 +123,7 @@ func contested(row, written causal.Row, from causal.Dot, at int64) bool {
 			set = append(set, v)
 		}
 	}
-	return len(set) > 0 && row.Contested(set, at)
+	return len(set) > 0 && row.HasConflict(set, at)
 }
 
 // gainedSibling reports whether a row has merged another live value since a blind write replaced the key or some of its

@@ -18,7 +18,7 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 	m.ring, m.View.fallbacks = r, nil
 	m.Leases.install()
 	m.Grants.install(was)
-	m.Eval.call.Rules.Seal = types.Seal{Founding: r.Founding[:], Secret: r.ContextKey[:]}
+	m.Eval.call.Rules.Signer = types.ContextSigner{OriginID: r.OriginID[:], Secret: r.ContextKey[:]}
 	m.View.at(now)
 	m.View.installedAt = now
 	for p := range m.ops.all {

@@ -17,7 +17,7 @@ func (m *Machine) route(op *wire.Op, o origin) {
 	owners := m.ring.OwnersOf(op.Partition)
 	target, ok := m.View.preferred(op.Partition, owners)
 	// Any owner coordinates a read of a key, unless it asks about usage: only the preferred coordinator sees all uses.
-	anyOwner := !op.Code.Write() && op.Code.Keyed() && !op.Code.AsksUse()
+	anyOwner := !op.Code.Write() && op.Code.Keyed() && !op.Code.ReadsUse()
 	switch {
 	case !ok || op.Code.Write() && !m.View.hasSpace(target):
 		m.park(op, o, owners)

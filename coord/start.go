@@ -13,7 +13,7 @@ import (
 
 // startRead starts a read of one key.
 func (m *Machine) startRead(op *wire.Op, o origin) {
-	if m.Eval.uses != nil && op.Code.AsksUse() { // asking about usage is not a use
+	if m.Eval.uses != nil && op.Code.ReadsUse() { // asking about usage is not a use
 		m.Eval.uses.Overlook(true)
 		defer m.Eval.uses.Overlook(false)
 	}
@@ -22,7 +22,7 @@ func (m *Machine) startRead(op *wire.Op, o origin) {
 		m.rerouteCorrupt(op, o, err)
 		return
 	}
-	if row.Shown(m.wall()) != nil {
+	if row.Visible(m.wall()) != nil {
 		m.Stats.Hits++
 	} else {
 		m.Stats.Misses++
@@ -59,7 +59,7 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 		return
 	}
 	vote := replicated && c.Conditional && m.View.canVote(op.Partition, owners)
-	if replicated && c.Looked && !vote { // a vote reveals what a quorum read would
+	if replicated && c.ReadsState && !vote { // a vote reveals what a quorum read would
 		if !m.Leases.use(op.Partition) || len(c.Dots) == 0 && !m.Leases.replicated(op.Partition, op.Key, &row) {
 			m.readFirst(op, o, row, c)
 			return
@@ -77,7 +77,7 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 	row, dot, f := c.After, causal.Dot{}, wire.FlagComplete
 	if vote {
 		dot, f = c.Dots[0], wire.FlagConditional
-	} else if (c.Replaces || c.Renews) && !c.Looked {
+	} else if (c.Replaces || c.Renews) && !c.ReadsState {
 		dot, f = c.Dots[0], 0
 	}
 	if !(vote && len(c.Dots) > 1) && m.decider.answerWithRow(op, o, owners, &res, row, f) {

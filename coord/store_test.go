@@ -45,7 +45,7 @@ func (s *memory) Row(ref wire.Ref) (causal.Row, error) {
 
 func (s *memory) Look(ref wire.Ref) (causal.Row, error) {
 	row, err := s.Row(ref)
-	return row.Grown(s.largeFrom), err
+	return row.ToLarge(s.largeFrom), err
 }
 
 func (s *memory) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {

@@ -10,17 +10,17 @@ import (
 
 // The owners of a large collection under writes usually differ by a few writes in transit. Exchanging full state for
 // that would stall two nodes on every read, after which they would differ by more. So reads and write-backs exchange
-// row summaries (causal.Row.Reference). A node that lacks part of a summary buffers it and runs an incremental sync
+// row summaries (causal.Row.Summary). A node that lacks part of a summary buffers it and runs an incremental sync
 // (see CausalBuffer). The operation falls back to full state only if that does not help.
 
 // hasSummary reports whether a message has a row summary.
 func hasSummary(it *wire.Message) bool {
-	return it.Row.IsReference() || slices.ContainsFunc(it.Rows, func(r wire.KeyRow) bool { return r.Row.IsReference() })
+	return it.Row.IsSummary() || slices.ContainsFunc(it.Rows, func(r wire.KeyRow) bool { return r.Row.IsSummary() })
 }
 
 // onlySummaries reports whether a message has summaries and no rows.
 func onlySummaries(it *wire.Message) bool {
-	isRow := func(r wire.KeyRow) bool { return !r.Row.IsReference() && !r.Row.Empty() }
+	isRow := func(r wire.KeyRow) bool { return !r.Row.IsSummary() && !r.Row.Empty() }
 	return hasSummary(it) && !slices.ContainsFunc(it.Rows, isRow)
 }
 
@@ -38,7 +38,7 @@ func (p *operation) summarizes() bool {
 // outgoing is rows as the operation sends them in its current phase.
 func (p *operation) outgoing(rows rowSet) rowSet {
 	if p.summarizes() {
-		return rows.mapLarge(causal.Row.Reference)
+		return rows.mapLarge(causal.Row.Summary)
 	}
 	return rows
 }
@@ -46,7 +46,7 @@ func (p *operation) outgoing(rows rowSet) rowSet {
 // resolves reports whether the local rows have everything that the summaries in an answer describe.
 func (e *Evaluator) resolves(p *operation, it *wire.Message) bool {
 	has := func(key []byte, in causal.Row) bool {
-		if !in.IsReference() {
+		if !in.IsSummary() {
 			return true
 		}
 		row, err := e.store.Look(p.op.Ref().WithKey(key))

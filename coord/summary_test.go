@@ -141,7 +141,7 @@ func TestRowsWithAnUnresolvedSummaryAreNotStored(t *testing.T) {
 	small := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
 	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{Kind: wire.MsgWriteAll, Flags: wire.FlagPart,
 		Rows: []wire.KeyRow{
-			{Key: []byte("k"), Row: x.stores[a].rows["k"].Grown(1).Reference()}, {Key: []byte("{k}s"), Row: small},
+			{Key: []byte("k"), Row: x.stores[a].rows["k"].ToLarge(1).Summary()}, {Key: []byte("{k}s"), Row: small},
 		}}})
 	if !x.stores[b].rows["{k}s"].Empty() {
 		t.Error("one row is stored without the other")
@@ -153,7 +153,7 @@ func TestASummaryWaitsForItsOwnKeyAlone(t *testing.T) {
 	x, pulled := lagging(t, true)
 	x.stores[b].rows["k"] = x.stores[a].rows["k"]
 	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{
-		Kind: wire.MsgWrite, Flags: wire.FlagPart, Key: []byte("k"), Row: x.stores[a].rows["k"].Grown(1).Reference(),
+		Kind: wire.MsgWrite, Flags: wire.FlagPart, Key: []byte("k"), Row: x.stores[a].rows["k"].ToLarge(1).Summary(),
 	}})
 	if *pulled > 0 || len(x.machines[b].Buffer.list) > 0 {
 		t.Error("it waits for a dot that the row has")
@@ -181,7 +181,7 @@ func TestAnOwnerThatAppliedAFlushEarlyAnswersInFull(t *testing.T) {
 	if !owner.maySummarize(question) {
 		t.Fatal("no reference is answered before")
 	}
-	if owner.applyFlushed(llen.Ref(), x.stores[b].rows["k"].Grown(1), &dropped); owner.maySummarize(question) {
+	if owner.applyFlushed(llen.Ref(), x.stores[b].rows["k"].ToLarge(1), &dropped); owner.maySummarize(question) {
 		t.Error("a reference stands for elements that are gone")
 	}
 	if x.wait(deltaTTL + 10); !owner.maySummarize(question) {
@@ -193,7 +193,7 @@ func TestAnOwnerThatAppliedAFlushEarlyAnswersInFull(t *testing.T) {
 func TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows(t *testing.T) {
 	x, _ := lagging(t, true)
 	x.machines[b].cfg.Strict = true
-	list := x.stores[b].rows["k"].Grown(1).Reference()
+	list := x.stores[b].rows["k"].ToLarge(1).Summary()
 	small := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
 	small.Vector = small.Vector.With(causal.Dot{Actor: 98, Seq: 1})
 	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{Kind: wire.MsgWriteAll, Flags: wire.FlagPart,

@@ -17,7 +17,7 @@ func TestOwnersThatKeptDifferentTombstonesConfirmEachOther(t *testing.T) {
 	x.expect(x.do(a, op("hset", "old", "1")), wire.OK)
 	x.expect(x.do(a, op("expire", "1000")), wire.OK)
 	before := x.stores[a].rows["k"]
-	ending := before.Versions[slices.IndexFunc(before.Versions, func(v causal.Version) bool { return v.Ending() })]
+	ending := before.Versions[slices.IndexFunc(before.Versions, func(v causal.Version) bool { return v.IsTTL() })]
 	for _, s := range x.stores {
 		clear(s.rows)
 	}
@@ -32,7 +32,7 @@ func TestOwnersThatKeptDifferentTombstonesConfirmEachOther(t *testing.T) {
 	}
 	row := causal.Merge(causal.Row{Versions: []causal.Version{ending}, Vector: before.Vector}, theirs)
 	row.Versions = slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool {
-		return v.Kind == causal.KindTombstone && !v.Ending()
+		return v.Kind == causal.KindTombstone && !v.IsTTL()
 	})
 	x.stores[a].rows["k"] = row
 	for _, n := range []int{b, c} {

@@ -242,7 +242,7 @@ func (m *Waiters) Settle() {
 		if err != nil {
 			continue // another owner has the row, and will coordinate
 		}
-		turns, called := l.serve(m.now+m.drift, row.Steady(m.now+m.drift))
+		turns, called := l.serve(m.now+m.drift, row.ReadableAt(m.now+m.drift))
 		if called && m.stale == 0 {
 			m.stale = m.now + turnTime
 		}

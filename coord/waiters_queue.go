@@ -102,7 +102,7 @@ func (l *waitQueue) leave(gone func(queued) bool) { l.list = slices.DeleteFunc(l
 // a turn may be outstanding, and may expire unused.
 func (l *waitQueue) serve(now int64, row causal.Row) (turns []queued, called bool) {
 	turns, called = l.serveReaders(now, row)
-	shown := row.Shown(now)
+	shown := row.Visible(now)
 	if shown == nil || shown.Kind == causal.KindStream {
 		return turns, called
 	}

@@ -24,7 +24,7 @@ func (r *readers) write(command string) {
 	for _, w := range words[1:] {
 		c.Args = append(c.Args, []byte(w))
 	}
-	c.Picture = types.Picture{Row: r.row, Now: r.now, Last: causal.Dot{Actor: 1, Seq: r.seq}}
+	c.Snapshot = types.Snapshot{Row: r.row, Now: r.now, Last: causal.Dot{Actor: 1, Seq: r.seq}}
 	if c.Run(); len(c.Dots) == 0 {
 		r.t.Fatalf("%s: %+v", command, c.Reply)
 	}

@@ -44,7 +44,7 @@ func newHall(t *testing.T, seed int64) *hall {
 		t: t, r: rand.New(rand.NewSource(seed)), now: 1_000_000, up: map[[2]ring.NodeID]bool{},
 		wires: map[[2]ring.NodeID][]wire.Message{}, items: map[string]int{},
 	}
-	m := ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
+	m := ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
 	for id := ring.NodeID(2); id <= 3; id++ {
 		m, _ = m.WithMember(member(id))
 	}

@@ -75,7 +75,7 @@ func (s *checkpoints) beginCheckpoint() {
 	s.dropsWait = false
 	if through, ok := s.endFor(through); ok {
 		s.checkpoint = s.newCheckpoint(through)
-		s.wal.AwaitRoom()
+		s.wal.ExpectRecycle()
 	}
 }
 
@@ -213,7 +213,7 @@ func (s *checkpoints) salvage(r *checkpoint) {
 			continue
 		}
 		seg.salvaged = true
-		s.sorted.Damage.Count()
+		s.sorted.Corruption.Count()
 		lost := 0
 		for p, rep := range s.replicas.all() {
 			for _, e := range rep.dots {

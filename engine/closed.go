@@ -31,7 +31,7 @@ func SetAside(o Options) error {
 	o.defaults()
 	for _, name := range []string{"rows", "log"} {
 		from := o.FS.PathJoin(o.Dir, name)
-		to := from + wal.DamagedSuffix
+		to := from + wal.CorruptSuffix
 		if err := o.FS.RemoveAll(to); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -47,7 +47,7 @@ func SetAside(o Options) error {
 func Erase(o Options) error {
 	o.defaults()
 	for _, name := range []string{
-		"rows", "rows" + wal.DamagedSuffix, "log", "log" + wal.DamagedSuffix, "spill", countsFile, runFile, "meta",
+		"rows", "rows" + wal.CorruptSuffix, "log", "log" + wal.CorruptSuffix, "spill", countsFile, runFile, "meta",
 	} {
 		if err := o.FS.RemoveAll(o.FS.PathJoin(o.Dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

@@ -83,7 +83,7 @@ func TestFlippedBitsAreNeverData(t *testing.T) {
 			row, err := s.Row(refOf(0, key))
 			if errors.Is(err, ErrUnreadable) {
 				damaged++
-			} else if must(t, err); row.Shown(0) == nil || string(row.Shown(0).Payload) != valueOf(i) {
+			} else if must(t, err); row.Visible(0) == nil || string(row.Visible(0).Payload) != valueOf(i) {
 				t.Fatalf("%s reads %+v", key, row)
 			}
 		}

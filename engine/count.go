@@ -201,7 +201,7 @@ func (s *reader) CountSlot(p ring.Partition, slot ring.Slot, now int64) (n int64
 		return 0, err
 	}
 	count := func(value []byte) {
-		if c, err := s.rows.ScratchDecode(value); err == nil && r.View(c).Shown(now) != nil {
+		if c, err := s.rows.ScratchDecode(value); err == nil && r.View(c).Visible(now) != nil {
 			n++
 		}
 	}

@@ -18,10 +18,10 @@ func slowCounts(t *testing.T, s *Store, p ring.Partition, now int64) (live, rows
 	must(t, s.Scan(p, 0, func(r Row) bool {
 		must(t, r.Err)
 		rows++
-		if r.Container.Shown(now) != nil {
+		if r.State.Visible(now) != nil {
 			live++
 		}
-		sum := summarize(r.Container)
+		sum := summarize(r.State)
 		if sum.values > 1 {
 			siblings++
 		}
@@ -38,11 +38,11 @@ func checkCounts(t *testing.T, s *Store, p ring.Partition, now int64) {
 	live, rows, tombstones, siblings := slowCounts(t, s, p, now)
 	data, databases := int64(0), map[int]int64{}
 	must(t, s.Scan(p, 0, func(row Row) bool {
-		if db, _ := ring.DatabaseOf(row.Key); row.Container.Shown(now) != nil {
+		if db, _ := ring.DatabaseOf(row.Key); row.State.Visible(now) != nil {
 			databases[db]++
 		}
-		if summarize(row.Container).values > 0 {
-			data += int64(format.KeyAt + len(row.Key) + format.KeyEnd + len(row.Container.Append(nil)))
+		if summarize(row.State).values > 0 {
+			data += int64(format.KeyAt + len(row.Key) + format.KeyEnd + len(row.State.Append(nil)))
 		}
 		return true
 	}))
@@ -293,8 +293,8 @@ func TestAPlainRowIsOneValue(t *testing.T) {
 				}
 				plain++
 				if got := summarize(row); got.values != 1 || got.tombstones != 0 || got.until != forever ||
-					row.Due() != forever {
-					t.Errorf("kinds %d and %d: %+v, due %d", a, b, got, row.Due())
+					row.GarbageAt() != forever {
+					t.Errorf("kinds %d and %d: %+v, due %d", a, b, got, row.GarbageAt())
 				}
 			}
 		}

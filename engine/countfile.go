@@ -46,7 +46,7 @@ func (s *Store) saveCounts() error {
 	if err := s.fs.Remove(s.fs.PathJoin(s.opt.Dir, countsFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if s.sorted.Damage.Total() > 0 {
+	if s.sorted.Corruption.Total() > 0 {
 		return nil
 	}
 	b := make([]byte, format.SealSize, 4096)

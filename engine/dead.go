@@ -25,9 +25,9 @@ const maxSkippedWalks = 1024
 // showRow receives a dead row and returns what the row must wait for; see Dead.
 type showRow = func(slot ring.Slot, key []byte, row causal.Row) (waitsFor causal.Dot, until int64)
 
-// Dead calls fn with rows that have something to garbage-collect (causal.Row.Due) at time expired (unix ms). A row is
-// passed when it first becomes due, after it is rewritten, when stable covers the dot that fn returned for it, and when
-// expired reaches the time that fn returned. If fn returns neither, the caller must collect the row.
+// Dead calls fn with rows that have something to garbage-collect (causal.Row.GarbageAt) at time expired (unix ms). A
+// row is passed when it first becomes due, after it is rewritten, when stable covers the dot that fn returned for it,
+// and when expired reaches the time that fn returned. If fn returns neither, the caller must collect the row.
 //
 // Dead examines up to limit rows and reports whether more remain. fn must not write. The row excludes flushed data and
 // is valid until Recycle; its key is valid during the call. The cost is proportional to the number of dead rows, but
@@ -90,7 +90,7 @@ func (s *collector) showDead(r *replica, name []byte, expired int64, fn showRow)
 		return
 	}
 	row = r.View(row)
-	if at := row.Due(); at > expired {
+	if at := row.GarbageAt(); at > expired {
 		s.noteDead(r, name, at)
 		return
 	}
@@ -124,7 +124,7 @@ func (s *collector) walkDead(p ring.Partition, r *replica, expired int64, limit 
 	w.skipped = 0
 	if len(w.found) == 0 {
 		w.over = w.walk.Next(walkedPerLook*limit, func(row Row) { // as it was when the walk began
-			if row.Err == nil && row.Container.Due() < forever {
+			if row.Err == nil && row.State.GarbageAt() < forever {
 				w.found = append(w.found, format.AppendRow(nil, Ref{Partition: p, Slot: row.Slot, Key: row.Key}))
 			}
 		})

@@ -32,7 +32,7 @@ func deadRound(t *testing.T, s *Store, expired int64, limit int) (keys map[strin
 				shown++
 				keys[string(key)]++
 				now, err := s.Row(Ref{Slot: slot, Key: key})
-				if err != nil || !causal.Same(now, row) || row.Due() > expired {
+				if err != nil || !causal.Same(now, row) || row.GarbageAt() > expired {
 					t.Fatalf("%q is shown as %+v and is %+v (%v)", key, row, now, err)
 				}
 				return roundDot(round), 0
@@ -54,7 +54,7 @@ func checkDead(t *testing.T, s *Store, expired int64, limit int) {
 	sweeping := len(s.sweeps) > 0
 	want := map[string]bool{}
 	must(t, s.Scan(0, 0, func(row Row) bool {
-		if row.Container.Due() <= expired {
+		if row.State.GarbageAt() <= expired {
 			want[string(row.Key)] = true
 		}
 		return true

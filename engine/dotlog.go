@@ -136,7 +136,7 @@ func (s *dotLog) liveEntry(d causal.Dot, at dotAt) (LogEntry, error) {
 		}
 	}
 	if err != nil {
-		s.sorted.Damage.Count()
+		s.sorted.Corruption.Count()
 		return LogEntry{}, fmt.Errorf("engine: %w: segment %d at %d: %w", ErrUnreadable, at.segment, at.off, err)
 	}
 	if e.Kind == format.EntryFlush {

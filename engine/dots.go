@@ -75,7 +75,7 @@ func (s *journal) indexDots() {
 // countIndexed accounts for dots added to or removed from the indexes, which share the memory budget of the rows.
 func (s *journal) countIndexed(by int) {
 	s.indexed += by
-	s.rows.Beside(int64(s.indexed) * dotAtSize)
+	s.rows.SetExternalBytes(int64(s.indexed) * dotAtSize)
 }
 
 // dotIndex locates, by actor and seq, the entries in live segments that another owner may still request. While all

@@ -83,7 +83,7 @@ func get(t testing.TB, s *Store, p ring.Partition, key string, now int64) string
 	t.Helper()
 	row, err := s.Row(refOf(p, key))
 	must(t, err)
-	if v := row.Shown(now); v != nil {
+	if v := row.Visible(now); v != nil {
 		return string(v.Payload)
 	}
 	return ""
@@ -320,7 +320,7 @@ func TestGetAnswersAVector(t *testing.T) {
 	s.Get([]Ref{
 		{Slot: 1, Key: []byte("k")}, {Slot: 1, Key: []byte("missing")}, {Partition: 9, Slot: 1, Key: []byte("k")},
 	}, out)
-	if len(out[0].Container.Versions) != 1 || !out[1].Container.Empty() || !out[2].Container.Empty() {
+	if len(out[0].State.Versions) != 1 || !out[1].State.Empty() || !out[2].State.Empty() {
 		t.Fatalf("%+v", out)
 	}
 	if st := s.Stats(); st.Rows != 1 || st.SiblingsKeys != 0 {

@@ -46,7 +46,7 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 		r.counts.add(r.summarize(format.AppendRow(nil, Ref{Partition: p, Key: key}), c, size), &s.stats)
 	}
 	scan := func() error {
-		return s.scan(p, 0, func(row Row) bool { count(row.Key, row.Container); return true })
+		return s.scan(p, 0, func(row Row) bool { count(row.Key, row.State); return true })
 	}
 	var err error
 	complete := len(r.Watermark) == 0 && r.logged.n < compactFrom

@@ -31,14 +31,14 @@ func largeWriteNearlyFull(t *testing.T) {
 	disk.left.Store(uint64(o.ReserveBytes) + 100)
 	for _, key := range []string{"first", "second"} {
 		must(t, s.Full())
-		set(t, s, 0, key, strings.Repeat("v", int(s.wal.Room())), 0)
+		set(t, s, 0, key, strings.Repeat("v", int(s.wal.SegmentSpace())), 0)
 		must(t, s.EndTick())
 		synctest.Wait()
 	}
 	if !errors.Is(s.Full(), ErrFull) {
 		t.Error("more writes would be taken")
 	}
-	must(t, s.Host(causal.LearnerRetired, 0)) // a new ring map does not ask
+	must(t, s.SetLearner(causal.LearnerRetired, 0)) // a new ring map does not ask
 }
 
 // Otherwise a restart would treat a replica as in sync after a full sync, before its incremental sync.

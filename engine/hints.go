@@ -270,7 +270,7 @@ func (x *hints) loadHints() error {
 	for from := []byte{format.SpaceHint}; ; {
 		p, ok, err := x.nextHints(from)
 		if sorted.IsCorrupt(err) {
-			x.j.sorted.Damage.Count()
+			x.j.sorted.Corruption.Count()
 			x.j.log.Error("hints (writes kept for other nodes) are corrupt", "error", err)
 			return nil
 		}

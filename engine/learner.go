@@ -10,9 +10,9 @@ import (
 	"shoal/ring"
 )
 
-// Host makes the replicas learners of kind g, creating those that do not exist. With NoLearner it promotes them to
-// owners, and each takes a new actor ID. It ends the current tick and is durable on return.
-func (s *lifecycle) Host(g causal.Learner, ps ...ring.Partition) error {
+// SetLearner makes the replicas learners of kind g, creating those that do not exist. With NoLearner it promotes them
+// to owners, and each takes a new actor ID. It ends the current tick and is durable on return.
+func (s *lifecycle) SetLearner(g causal.Learner, ps ...ring.Partition) error {
 	actorID := causal.Actor(0)
 	for _, p := range ps {
 		r := s.replicas.of(p)

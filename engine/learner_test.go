@@ -79,7 +79,7 @@ func TestADroppedReplicaIsGone(t *testing.T) {
 			}
 			reopen(uint64(step))
 		}
-		must(t, s.Host(causal.LearnerPartial, 0))
+		must(t, s.SetLearner(causal.LearnerPartial, 0))
 		if n := shown(0); n != 0 || s.Logged(0) != 0 || !s.Replica(0).Clock.IsZero() {
 			t.Fatalf("crash %v: the new replica has %d rows, %d log entries and %v",
 				crash, n, s.Logged(0), s.Replica(0).Clock)
@@ -101,7 +101,7 @@ func TestGuestsSurviveABoot(t *testing.T) {
 	fs := vfs.NewMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
 	for g := causal.LearnerPartial; g <= causal.LearnerRetired; g++ {
-		must(t, s.Host(g, ring.Partition(g)))
+		must(t, s.SetLearner(g, ring.Partition(g)))
 	}
 	must(t, s.Close())
 	s = mustOpen(t, testOptions(fs, 2, EverySec))
@@ -111,7 +111,7 @@ func TestGuestsSurviveABoot(t *testing.T) {
 		}
 	}
 	was := s.Replica(2).ActorID
-	must(t, s.Host(causal.NoLearner, 2))
+	must(t, s.SetLearner(causal.NoLearner, 2))
 	if r := s.Replica(2); r.Syncing || r.Learner != causal.NoLearner || r.ActorID == was {
 		t.Errorf("%+v", r)
 	}
@@ -149,7 +149,7 @@ func checkpointInADrop(t *testing.T) {
 		dropped(t, s, 0)
 	}
 	settle(t, s, func() bool { return s.checkpoint == nil })
-	must(t, s.Host(causal.LearnerPartial, 0))
+	must(t, s.SetLearner(causal.LearnerPartial, 0))
 	spills := s.Stats().Spills
 	write(1, func() bool { return s.Stats().Spills >= spills+4 })
 	must(t, s.Close())
@@ -188,7 +188,7 @@ func TestAStoreThatOnceDroppedAReplicaOpensOnAFullDisk(t *testing.T) {
 	}
 }
 
-// To erase takes a few bytes, and may take them of what is to stay free. A node ends when Host fails.
+// To erase takes a few bytes, and may take them of what is to stay free. A node ends when SetLearner fails.
 func TestAReplicaThatWasDroppedOnAFullDiskIsMadeAgain(t *testing.T) {
 	disk := &littleLeft{FS: vfs.NewMem()}
 	disk.left.Store(1 << 30)
@@ -196,7 +196,7 @@ func TestAReplicaThatWasDroppedOnAFullDiskIsMadeAgain(t *testing.T) {
 	defer func() { must(t, s.Close()) }()
 	disk.left.Store(uint64(s.opt.ReserveBytes) + 1<<20)
 	dropped(t, s, 0)
-	must(t, s.Host(causal.LearnerPartial, 0))
+	must(t, s.SetLearner(causal.LearnerPartial, 0))
 	s.rows.SetComplete(false)
 	if get(t, s, 0, "k", 0) != "" {
 		t.Error("the new replica has a row of the dropped one")
@@ -231,7 +231,7 @@ func TestAPowerCutInALateEraseLeavesTheOtherReplicas(t *testing.T) {
 	disk.full.Store(false)
 	set(t, s, 1, "not fsynced", "v", 0)
 	must(t, s.EndTick())
-	_, err := s.addReplica(0, causal.Replica{}) // so far Host has come
+	_, err := s.addReplica(0, causal.Replica{}) // so far SetLearner has come
 	must(t, err)
 	crashed := fs.CrashClone(vfs.CrashCloneCfg{})
 	must(t, s.Close())
@@ -242,7 +242,7 @@ func TestAPowerCutInALateEraseLeavesTheOtherReplicas(t *testing.T) {
 	}
 }
 
-// A node ends when Host fails, so it waits for a checkpoint that keeps it from erasing what Drop could not.
+// A node ends when SetLearner fails, so it waits for a checkpoint that keeps it from erasing what Drop could not.
 func TestALateEraseWaitsForACheckpoint(t *testing.T) {
 	disk := &brimful{FS: vfs.NewMem()}
 	o := testOptions(disk, 1, EverySec)
@@ -261,7 +261,7 @@ func TestALateEraseWaitsForACheckpoint(t *testing.T) {
 	if !s.replicas.of(0).drops {
 		t.Fatal("the rows are erased already: the test shows nothing")
 	}
-	must(t, s.Host(causal.LearnerPartial, 0))
+	must(t, s.SetLearner(causal.LearnerPartial, 0))
 	s.rows.SetComplete(false)
 	if get(t, s, 0, "k", 0) != "" || get(t, s, 1, "k", 0) != "kept" {
 		t.Error("the new replica has a row of the dropped one, or another has lost its own")

@@ -33,7 +33,7 @@ func (s *reader) List(p ring.Partition, from ring.Cursor, limit, maxBytes int, n
 	at, end := format.AppendCursor(nil, p, from), endOf(p)
 	looked, size, last, full := 0, 0, from, false
 	for {
-		to, _, err := order.Show(at, end, limit+1, func(name, value []byte, err error) bool {
+		to, _, err := order.Scan(at, end, limit+1, func(name, value []byte, err error) bool {
 			place := format.CursorOf(name)
 			if full = place != last && (looked >= limit || size >= maxBytes); full {
 				next = place
@@ -72,7 +72,7 @@ func (s *reader) kindShown(r *replica, value []byte, now int64, err error) (caus
 	if err != nil {
 		return causal.KindTombstone, true
 	}
-	if v := r.View(c).Shown(now); v != nil {
+	if v := r.View(c).Visible(now); v != nil {
 		return v.Kind, true
 	}
 	return 0, false

@@ -50,7 +50,7 @@ func (s *opening) loadReplica(it *pebble.Iterator) error {
 		r, err = decodeReplica(payload)
 	}
 	if err != nil {
-		s.sorted.Damage.Count()
+		s.sorted.Corruption.Count()
 		s.log.Error("replica metadata is corrupt", "partition", format.PartitionOf(name), "error", err)
 		r = newReplica(causal.Replica{Syncing: true})
 		r.lost = true // unless the log has all of it
@@ -85,7 +85,7 @@ func (s *opening) loadPartition(p ring.Partition, r *replica) error {
 		size := rows.StoredSize(c, value)
 		r.counts.rows++
 		r.counts.add(r.summarize(name, c, size), &s.stats)
-		s.noteDead(r, name, c.Due())
+		s.noteDead(r, name, c.GarbageAt())
 		r.counts.bytes += int64(len(name) + size)
 		s.stats.rows.Add(1)
 		s.stats.bytes.Add(int64(len(name) + size))

@@ -30,7 +30,7 @@ func (s *opening) setAside(r *wal.Recovery) error {
 	s.log.Error("the write-ahead log is corrupt: this node lost the writes after the last intact record, "+
 		"and keeps the corrupt segments for inspection",
 		"last", r.Next-1, "needed", r.Needs, "segments", r.Aside)
-	s.sorted.Damage.Count()
+	s.sorted.Corruption.Count()
 	s.run.tailLost = true
 	if err := writeRun(s.fs, s.opt.Dir, s.run); err != nil {
 		return err
@@ -91,7 +91,7 @@ func (s *opening) dropLost() error {
 // be recycled when the log lost them. A peer that received such a dot would treat it as processed without having its
 // row. Unreadable entries are an error only if the log is proven corrupt.
 func (s *opening) dropUnprocessed(proven bool) error {
-	t := s.sorted.NewTables(s.wal.RoomFor, nil)
+	t := s.sorted.NewTables(s.wal.CheckSpace, nil)
 	it, err := s.sorted.Iter([]byte{format.SpaceLog}, []byte{format.SpaceLog + 1})
 	if err != nil {
 		return err
@@ -107,7 +107,7 @@ func (s *opening) dropUnprocessed(proven bool) error {
 		}
 	}
 	if err := errors.Join(it.Error(), it.Close()); sorted.IsCorrupt(err) && !proven {
-		s.sorted.Damage.Count()
+		s.sorted.Corruption.Count()
 		s.log.Error("stored replication log entries are corrupt", "error", err)
 	} else if err != nil {
 		t.End()

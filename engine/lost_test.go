@@ -26,8 +26,8 @@ func sound(t *testing.T, s *Store, wrote map[causal.Dot]string) {
 	rows := map[string]causal.Row{}
 	must(t, s.Scan(0, 0, func(row Row) bool {
 		must(t, row.Err)
-		rows[string(row.Key)] = row.Container
-		for _, v := range row.Container.Versions {
+		rows[string(row.Key)] = row.State
+		for _, v := range row.State.Versions {
 			if !r.Clock.Contains(v.Dot) {
 				t.Fatalf("%q has %v, which the clock does not", row.Key, v.Dot)
 			}
@@ -139,7 +139,7 @@ func asideOf(t *testing.T, fs *vfs.MemFS) (names []string, some bool) {
 	t.Helper()
 	names, err := fs.List("data/log")
 	must(t, err)
-	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, wal.DamagedSuffix) })
+	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, wal.CorruptSuffix) })
 	slices.Sort(names)
 	return names, len(names) > 0
 }

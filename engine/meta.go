@@ -95,7 +95,7 @@ func (s *Store) Meta(key string) ([]byte, error) {
 	v, err := s.meta.values[key], s.meta.damage[key]
 	s.meta.mu.Unlock()
 	if err != nil {
-		s.sorted.Damage.Count()
+		s.sorted.Corruption.Count()
 		return nil, fmt.Errorf("meta %q: %w", key, err)
 	}
 	return v, nil

@@ -203,10 +203,10 @@ func (m *model) agreesOnRows(t testing.TB, s *Store, want *state) {
 			return false
 		}
 		stored++
-		if n := len(row.Container.Versions); n > 1 && !isCollection(row.Key) || n == 0 && !m.flushes {
-			t.Fatalf("%q holds %v", row.Key, row.Container.Versions)
+		if n := len(row.State.Versions); n > 1 && !isCollection(row.Key) || n == 0 && !m.flushes {
+			t.Fatalf("%q holds %v", row.Key, row.State.Versions)
 		}
-		show(t, rows, row.Key, row.Container)
+		show(t, rows, row.Key, row.State)
 		return true
 	}))
 	want.shows(t, "scan", rows)
@@ -222,7 +222,7 @@ func (st *state) agreesWhenWalked(t testing.TB, s *Store) {
 	for done := false; !done; {
 		done = w.Next(7, func(row Row) {
 			must(t, row.Err)
-			show(t, rows, row.Key, row.Container)
+			show(t, rows, row.Key, row.State)
 		})
 	}
 	st.shows(t, "walk", rows)

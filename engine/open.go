@@ -170,7 +170,7 @@ func (s *opening) findLogged(p ring.Partition, r *replica) error {
 		err = cerr
 	}
 	if sorted.IsCorrupt(err) {
-		s.sorted.Damage.Count()
+		s.sorted.Corruption.Count()
 		s.log.Error("stored replication log entries are corrupt", "partition", p, "error", err)
 		return nil
 	}

@@ -41,7 +41,7 @@ func (o *Options) defaults() {
 		o.scanAtMost = scanAtMost
 	}
 	if o.largeLeast == 0 {
-		o.largeLeast = rows.LargeLeast
+		o.largeLeast = rows.MinLarge
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)

@@ -48,7 +48,7 @@ func (s *reader) Range(p ring.Partition, first bool, after Ref, limit, maxBytes 
 	}
 	for {
 		going := true
-		to, whole, err := order.Show(from, end, limit+1, func(name, value []byte, err error) bool {
+		to, whole, err := order.Scan(from, end, limit+1, func(name, value []byte, err error) bool {
 			if !going { // one more row exists, so the range is not done
 				return false
 			}

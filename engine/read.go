@@ -24,7 +24,7 @@ func (s *reader) Row(ref Ref) (c causal.Row, err error) {
 func (s *reader) Look(ref Ref) (c causal.Row, err error) {
 	err = s.row(&c, ref)
 	if err == nil && s.rows.MayBeLarge(&c) { // a partly flushed large row is a flat list
-		c = c.Grown(s.opt.largeLeast)
+		c = c.ToLarge(s.opt.largeLeast)
 	}
 	return c, err
 }
@@ -46,7 +46,7 @@ func (s *reader) row(c *causal.Row, ref Ref) error {
 			return nil
 		}
 		err = fmt.Errorf("engine: %w: %w", ErrUnreadable, err)
-		s.sorted.Damage.Note(name)
+		s.sorted.Corruption.Note(name)
 	}
 	if err != nil {
 		return fmt.Errorf("partition %d slot %d key %.64q: %w", ref.Partition, ref.Slot, ref.Key, err)
@@ -61,7 +61,7 @@ func (s *reader) Get(refs []Ref, out []Row) {
 	}
 	for i := range refs {
 		c, err := s.Row(refs[i])
-		out[i] = Row{Slot: refs[i].Slot, Key: refs[i].Key, Container: c, Err: err}
+		out[i] = Row{Slot: refs[i].Slot, Key: refs[i].Key, State: c, Err: err}
 	}
 }
 
@@ -82,7 +82,7 @@ func (s *reader) Recycle() {
 // summaryOf summarizes a record that holds a row.
 func (s *reader) summaryOf(r *replica, rec rows.Record) summary {
 	if rec.Plain() && r.Flushed.IsZero() {
-		return plain(rec.Name(), len(rec.Container()))
+		return plain(rec.Name(), len(rec.EncodedRow()))
 	}
 	c, err := s.rows.ScratchDecode(rec.Value())
 	if err != nil { // it was written or verified by this process
@@ -90,6 +90,6 @@ func (s *reader) summaryOf(r *replica, rec rows.Record) summary {
 	}
 	out := r.summarize(rec.Name(), c, rows.StoredSize(c, rec.Value()))
 	// Flushed data that has not been swept counted when the candidate was recorded, but not when it was checked.
-	out.due = max(c.Due(), r.View(c).Due())
+	out.due = max(c.GarbageAt(), r.View(c).GarbageAt())
 	return out
 }

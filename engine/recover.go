@@ -87,7 +87,7 @@ func (s *opening) replayEntry(r *replica, e *format.Entry) error {
 	r.changed = true
 	r.Replica.Mark(e.Dots)
 	switch e.Kind {
-	case format.EntryPut, format.EntryReap:
+	case format.EntryPut, format.EntryCollect:
 		r.Watermark = r.Watermark.Join(e.Over)
 		return s.replayRow(r, e)
 	case format.EntryFlush, format.EntryAdopt:

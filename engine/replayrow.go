@@ -50,7 +50,7 @@ func (s *opening) replayRow(r *replica, e *format.Entry) error {
 	if rec.Present() {
 		segment = s.rows.FirstWrite(rec)
 	}
-	after = s.rows.Formed(after)
+	after = s.rows.StoredForm(after)
 	var value []byte
 	if after.Elements == nil {
 		value = format.Sealed(e.Name, after)
@@ -73,13 +73,13 @@ func (s *opening) spoilLacking() error {
 	if len(s.lacking) == 0 {
 		return nil
 	}
-	t := s.sorted.NewTables(s.wal.RoomFor, nil)
+	t := s.sorted.NewTables(s.wal.CheckSpace, nil)
 	for _, name := range slices.Sorted(maps.Keys(s.lacking)) {
 		r := s.replicas.of(format.PartitionOf([]byte(name)))
 		s.log.Error("a row is corrupt; it will be repaired from other replicas",
 			"partition", format.PartitionOf([]byte(name)), "error", s.lacking[name])
-		s.sorted.Damage.Count()
-		s.sorted.Damage.Note([]byte(name))
+		s.sorted.Corruption.Count()
+		s.sorted.Corruption.Note([]byte(name))
 		s.rows.Forget(r.rows, []byte(name))
 		t.Set([]byte(name), []byte{0}) // no seal
 	}

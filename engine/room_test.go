@@ -111,7 +111,7 @@ func TestRestartsTakeNoDisk(t *testing.T) {
 		}
 		set(t, s, 0, fmt.Sprint("key", i), "v", 0)
 		must(t, s.EndTick())
-		if most := 2*s.wal.Room() + int64(i)*4096; fs.total() > most {
+		if most := 2*s.wal.SegmentSpace() + int64(i)*4096; fs.total() > most {
 			t.Fatalf("%d bytes after %d starts", fs.total(), i)
 		}
 		if i%2 == 0 {

@@ -12,13 +12,14 @@ type Sampled struct {
 	Slot  ring.Slot
 	Key   []byte
 	Until int64 // when its last value expires, unix ms; 0: never
-	// Idle ranks the row by the statistic chosen with Remember: higher means less used. Rows that are not in memory
-	// rank highest.
+	// Idle ranks the row by the statistic chosen with SetAccessStat: higher means less used. Rows that are not in
+	// memory rank highest.
 	Idle int64
 }
 
-// Lasts reports whether a row has a value that never expires, in which case Sample does not treat it as expiring.
-func Lasts(row causal.Row) bool { return summarize(row).until == forever }
+// NeverExpires reports whether a row has a value that never expires, in which case Sample does not treat it as
+// expiring.
+func NeverExpires(row causal.Row) bool { return summarize(row).until == forever }
 
 // outOfMemory exceeds the Idle of every row in memory.
 const outOfMemory = 1 << 24

@@ -27,7 +27,7 @@ func TestSamplesKnowTheLastUse(t *testing.T) {
 	o.Now = func() int64 { return now }
 	s := mustOpen(t, o)
 	must(t, s.Create(0))
-	s.Remember(rows.LastUse)
+	s.SetAccessStat(rows.LastUse)
 	for i := range 50 {
 		set(t, s, 0, fmt.Sprint("key", i), "v", int64(i%2)*(now+1_000_000))
 	}
@@ -53,7 +53,7 @@ func TestSamplesOfRowsOutOfMemory(t *testing.T) {
 	o := testOptions(vfs.NewMem(), 1, EverySec)
 	s := mustOpen(t, o)
 	must(t, s.Create(0))
-	s.Remember(rows.UseRate)
+	s.SetAccessStat(rows.UseRate)
 	for i := range 50 {
 		set(t, s, 0, fmt.Sprint("key", i), "v", 0)
 	}
@@ -61,7 +61,7 @@ func TestSamplesOfRowsOutOfMemory(t *testing.T) {
 	tiny(&o)
 	o.MemoryBytes, o.scanAtMost = 1, -1
 	s = mustOpen(t, o)
-	s.Remember(rows.UseRate)
+	s.SetAccessStat(rows.UseRate)
 	if s.rows.Complete() {
 		t.Fatal("all rows are in memory")
 	}
@@ -80,7 +80,7 @@ func TestUsesAreCountedOnALogarithmicScale(t *testing.T) {
 	o.Now = func() int64 { return now }
 	s := mustOpen(t, o)
 	must(t, s.Create(0))
-	s.Remember(rows.UseRate)
+	s.SetAccessStat(rows.UseRate)
 	set(t, s, 0, "k", "v", 0)
 	rate := func() int {
 		r, _ := s.UseOf(refOf(0, "k"))
@@ -117,10 +117,10 @@ func TestUsesAreAskedForAndSet(t *testing.T) {
 		t.Error("a use is known that was not remembered")
 	}
 	for _, c := range []struct {
-		kept            rows.Uses
+		kept            rows.AccessStat
 		first, set, was int
 	}{{rows.LastUse, 120, 1000, 1120}, {rows.UseRate, rows.RateFirst - 2, 200, 198}} {
-		s.Remember(c.kept)
+		s.SetAccessStat(c.kept)
 		set(t, s, 0, "new"+fmt.Sprint(c.kept), "v", 0)
 		key := "new" + fmt.Sprint(c.kept)
 		use := func() int {

@@ -121,7 +121,7 @@ func (w *spiller) spill(r *checkpoint) error {
 	}
 	states := append(slices.Clone(r.states), markRow(wal.Mark{Through: r.through, Seq: r.mark, Needs: r.needs}))
 	slices.SortFunc(states, func(a, b pair) int { return bytes.Compare(a.name, b.name) })
-	t := w.sorted.NewTables(w.wal.RoomFor, w.stop)
+	t := w.sorted.NewTables(w.wal.CheckSpace, w.stop)
 	for _, st := range states {
 		t.Set(st.name, st.value)
 	}
@@ -129,7 +129,7 @@ func (w *spiller) spill(r *checkpoint) error {
 		t.Erase(x.from, x.to)
 	}
 	n := 0
-	r.rows.Show(func(name, value []byte) {
+	r.rows.Each(func(name, value []byte) {
 		t.Set(name, value)
 		if n++; n%64 == 0 {
 			w.pause()
@@ -145,7 +145,7 @@ func (w *spiller) spill(r *checkpoint) error {
 // spillSalvaged writes the dots that salvage recovered. spillDots then overwrites those that it can read after all.
 func (w *spiller) spillSalvaged(r *checkpoint) error {
 	slices.SortFunc(r.salvaged, func(a, b pair) int { return bytes.Compare(a.name, b.name) })
-	t := w.sorted.NewTables(w.wal.RoomFor, w.stop)
+	t := w.sorted.NewTables(w.wal.CheckSpace, w.stop)
 	for i, d := range r.salvaged {
 		if i == 0 || !bytes.Equal(d.name, r.salvaged[i-1].name) {
 			t.Set(d.name, d.value)
@@ -182,7 +182,7 @@ func (w *spiller) spillDots(r *checkpoint, seg *fullSegment) error {
 		seg.corrupt, seg.from, seg.salvaged = true, upTo, false
 	}
 	slices.SortFunc(dots, func(a, b pair) int { return bytes.Compare(a.name, b.name) })
-	t := w.sorted.NewTables(w.wal.RoomFor, w.stop)
+	t := w.sorted.NewTables(w.wal.CheckSpace, w.stop)
 	for i, d := range dots {
 		if i+1 < len(dots) && bytes.Equal(d.name, dots[i+1].name) { // logged again
 			continue

@@ -30,7 +30,7 @@ func (s *base) Stats() Stats {
 	c := &s.stats
 	out := Stats{
 		Rows: c.rows.Load(), Tombstones: c.tombstones.Load(), Bytes: c.bytes.Load(),
-		Unreadable: s.sorted.Damage.Total(),
+		Unreadable: s.sorted.Corruption.Total(),
 		Ticks:      c.ticks.Load(), TickRows: c.tickRows.Load(), TickDots: c.tickDots.Load(),
 		Syncs: s.wal.Fsyncs(), DiskBytes: c.diskBytes.Load() + s.wal.OnDisk(), LogBytes: s.wal.Bytes(),
 		MemoryBytes: c.memory.Load(), Spills: c.spills.Load(), SpilledRows: c.spilledRows.Load(),
@@ -49,4 +49,4 @@ func (s *base) Stats() Stats {
 
 // TakeCorrupt returns, in order, the partitions in which an unreadable row or block was found since the last call. The
 // first call includes what Open found.
-func (s *base) TakeCorrupt() []ring.Partition { return s.sorted.Damage.Take() }
+func (s *base) TakeCorrupt() []ring.Partition { return s.sorted.Corruption.Take() }

@@ -151,7 +151,7 @@ func TestEveryFlippedBitOfTheLog(t *testing.T) {
 			} else if got := m.stored(t, s, 0); got != tick-1 {
 				t.Fatalf("bit %d of byte %d in tick %d of which %d were synced: %d ticks", bit, at, tick, synced, got)
 			}
-			_, gone := flipped.Stat(onlySegment + wal.DamagedSuffix)
+			_, gone := flipped.Stat(onlySegment + wal.CorruptSuffix)
 			if aside := gone == nil; aside != (tick <= synced) || aside && !s.TailMayBeLost() {
 				t.Fatalf("bit %d of byte %d in tick %d of which %d were synced: kept aside: %v, tail lost: %v",
 					bit, at, tick, synced, aside, s.TailMayBeLost())

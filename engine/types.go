@@ -57,26 +57,26 @@ type Options struct {
 	OnFatal func(error) // a failed fsync or log write: the process must stop; nil: log, then panic
 }
 
-// Uses selects the access statistic that is kept for each row; see rows.Usage.
-type Uses = rows.Uses
+// AccessStat selects the access statistic that is kept for each row; see rows.Usage.
+type AccessStat = rows.AccessStat
 
 // The available access statistics.
 const (
-	NoUses  = rows.NoUses
-	LastUse = rows.LastUse
-	UseRate = rows.UseRate
+	NoAccessStat = rows.NoAccessStat
+	LastUse      = rows.LastUse
+	UseRate      = rows.UseRate
 )
 
 // Ref names a row.
 type Ref = wire.Ref
 
 // Row is a row without its flushed data (causal.Replica.View). If its bytes fail their checksum, Err wraps
-// ErrUnreadable and Container is zero. Its memory is immutable; Recycle reclaims that of rows returned by Get.
+// ErrUnreadable and State is zero. Its memory is immutable; Recycle reclaims that of rows returned by Get.
 type Row struct {
-	Slot      ring.Slot
-	Key       []byte
-	Container causal.Row
-	Err       error
+	Slot  ring.Slot
+	Key   []byte
+	State causal.Row
+	Err   error
 }
 
 // LogEntry says that a replica processed a dot.

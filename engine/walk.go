@@ -19,8 +19,8 @@ type Walk struct {
 	s     *writer
 	p     ring.Partition
 	deep  bool
-	still *rows.Still // snapshot of memory at the start
-	from  []byte      // next name in the sorted store; nil: not started
+	still *rows.Snapshot // snapshot of memory at the start
+	from  []byte         // next name in the sorted store; nil: not started
 	done  bool
 	key   []byte       // scratch
 	arena causal.Arena // scratch
@@ -40,12 +40,12 @@ func (s *writer) Walk(p ring.Partition, deep bool) *Walk {
 		w.done = true
 		return w
 	}
-	w.still = s.rows.Still(r.rows)
+	w.still = s.rows.Snapshot(r.rows)
 	return w
 }
 
 // Next calls fn for up to limit rows and reports whether the walk is complete. A row and its key are valid only during
-// the call. An unreadable row has its Err and an empty Container. Rows in unreadable blocks of the sorted store are
+// the call. An unreadable row has its Err and an empty State. Rows in unreadable blocks of the sorted store are
 // skipped.
 func (w *Walk) Next(limit int, fn func(Row)) (done bool) {
 	if w.done || w.s.writable() != nil || w.s.replicas.of(w.p) == nil {
@@ -126,8 +126,8 @@ func (w *Walk) show(r *replica, name, value []byte, err error, fn func(Row)) {
 		var c causal.Row
 		w.arena.Reset()
 		if c, row.Err = w.still.Decode(&w.arena, value); row.Err == nil {
-			if row.Container = r.View(c); !w.asKept {
-				row.Container = row.Container.Flat()
+			if row.State = r.View(c); !w.asKept {
+				row.State = row.State.Flat()
 			}
 		}
 	}
@@ -137,8 +137,8 @@ func (w *Walk) show(r *replica, name, value []byte, err error, fn func(Row)) {
 // dropCorrupt evicts a row whose bytes in memory are corrupt, if it is still there. The sorted store's copy, which may
 // be the same, older or absent, becomes the row.
 func (s *writer) dropCorrupt(r *replica, c rows.Cell, rec rows.Record) {
-	s.sorted.Damage.Count()
-	s.sorted.Damage.Note(rec.Name())
+	s.sorted.Corruption.Count()
+	s.sorted.Corruption.Note(rec.Name())
 	there := s.rows.Discard(r.rows, c, rec)
 	s.log.Error("a row in memory is corrupt", "partition", format.PartitionOf(rec.Name()),
 		"slot", format.SlotOfRow(rec.Name()), "current", there)
@@ -150,7 +150,7 @@ func (s *writer) dropCorrupt(r *replica, c rows.Cell, rec rows.Record) {
 		return
 	}
 	if bad, err := s.rows.ScratchDecode(rec.Value()); err == nil {
-		r.counts.remove(r.summarize(rec.Name(), bad, len(rec.Container())), &s.stats)
+		r.counts.remove(r.summarize(rec.Name(), bad, len(rec.EncodedRow())), &s.stats)
 	}
 	was, now := len(rec.Value()), 0
 	if older, err := s.sorted.Load(rec.Name()); err == nil && older != nil {

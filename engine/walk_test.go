@@ -24,8 +24,8 @@ func walked(t *testing.T, w *Walk, step int, between func()) (keys map[string]in
 					t.Errorf("key %s: %v", r.Key, r.Err)
 				}
 				bad[string(r.Key)] = true
-			} else if len(r.Container.Versions) != 1 || r.Slot != slotOf(string(r.Key)) {
-				t.Errorf("key %s in slot %d has %+v", r.Key, r.Slot, r.Container)
+			} else if len(r.State.Versions) != 1 || r.Slot != slotOf(string(r.Key)) {
+				t.Errorf("key %s in slot %d has %+v", r.Key, r.Slot, r.State)
 			}
 		})
 		if shown > step {

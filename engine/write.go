@@ -23,12 +23,12 @@ func (s *writer) Put(ref Ref, row causal.Row, dots []causal.Dot) {
 func (s *writer) put(r *replica, p ring.Partition, name []byte, row causal.Row, dots []causal.Dot) {
 	was, wasDue := s.forgetRow(r, p, name)
 	// If the old row was already examined, its candidate may wait for a dot that is now irrelevant or never arrives.
-	if at := row.Due(); at < wasDue || wasDue <= r.dead.upto {
+	if at := row.GarbageAt(); at < wasDue || wasDue <= r.dead.upto {
 		s.noteDead(r, name, at)
 	}
 	logged, segment := row, s.rows.Segment()
 	if s.rows.MayBeLarge(&row) {
-		row = s.rows.Formed(row)
+		row = s.rows.StoredForm(row)
 		logged, segment = s.rows.Follow(r.rows, name, row)
 	}
 	value := s.logPut(r, p, name, logged, dots)
@@ -148,20 +148,20 @@ func (s *writer) Collect(ref Ref, left causal.Row, over causal.Vector) {
 	r, name := s.replicas.of(ref.Partition), s.scratch.name
 	s.raise(r, over)
 	was, _ := s.forgetRow(r, ref.Partition, name)
-	if b := format.AppendReaped(s.tick.b, name, over); left.Empty() {
+	if b := format.AppendCollected(s.tick.b, name, over); left.Empty() {
 		s.tick.b = append(b, 0)
 		s.resize(r, len(name), was, 0)
 		s.rows.Remove(r.rows, name)
 	} else {
 		logged, segment := left, s.rows.Segment()
 		if s.rows.MayBeLarge(&left) {
-			left = s.rows.Formed(left)
+			left = s.rows.StoredForm(left)
 			logged, segment = s.rows.Follow(r.rows, name, left)
 		}
 		var value []byte
 		s.tick.b, value = format.AppendRowValue(b, name, logged,
 			format.UvarintSize(uint64(logged.Size()+format.SealSize)))
-		s.noteDead(r, name, left.Due()) // its previous candidate was consumed
+		s.noteDead(r, name, left.GarbageAt()) // its previous candidate was consumed
 		s.keep(r, ref.Partition, name, left, value, was, segment)
 	}
 	if was > 0 {

@@ -38,7 +38,7 @@ type FullSyncConfig struct {
 	MaxSyncs int   // concurrent full syncs; others wait, and lagging replicas start no new ones
 	MaxRows  int   // rows per answer
 	MaxBytes int   // approximate bytes of rows per answer; a single row may exceed it
-	TickRows int   // rows merged or scanned per Tick: see Pace
+	TickRows int   // rows merged or scanned per Tick: see SetRate
 	Travel   wire.Travel
 }
 
@@ -126,9 +126,9 @@ type FullSyncer struct {
 	lost          []ring.Partition // see TakeLost
 	Stats         FullSyncStats
 
-	// Holes, if not nil, is called with the rows that could not be read for a peer's full sync. See
-	// antientropy.Comparer.Holes.
-	Holes func(p ring.Partition, keys []wire.KeyDigest)
+	// OnCorruptRows, if not nil, is called with the rows that could not be read for a peer's full sync. See
+	// antientropy.Comparer.OnCorruptRows.
+	OnCorruptRows func(p ring.Partition, keys []wire.KeyDigest)
 }
 
 // NewFullSyncer returns a FullSyncer without a ring map. It takes lagging replicas from syncer, and restarts syncer for
@@ -148,8 +148,8 @@ func (m *FullSyncer) PeerSyncing(p ring.Partition, peer ring.NodeID) bool {
 	return f != nil && f.Has(p)
 }
 
-// Pace limits each Tick to the fraction share/of of its full work.
-func (m *FullSyncer) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
+// SetRate limits each Tick to the fraction share/of of its full work.
+func (m *FullSyncer) SetRate(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
 
 // Install switches to the ring map r. The Syncer must already have r, and every replica that r requires must exist.
 func (m *FullSyncer) Install(now int64, r *ring.Map) {
@@ -157,7 +157,7 @@ func (m *FullSyncer) Install(now int64, r *ring.Map) {
 	m.ring, m.syncs, m.change = r, nil, true
 	for i := range r.Q {
 		p := ring.Partition(i)
-		if rep := m.store.Replica(p); !r.Concerns(p, m.cfg.Self) || rep == nil || !rep.Partial() {
+		if rep := m.store.Replica(p); !r.Assigned(p, m.cfg.Self) || rep == nil || !rep.Partial() {
 			continue
 		}
 		f := &fullSync{partition: p, due: now}
@@ -182,12 +182,12 @@ func NeedsFullSync(m *ring.Map, replaces bool) bool { return replaces && m.Epoch
 
 // Behind starts a full sync of a replica that has fallen behind peer, which is tried first (0: any owner).
 func (m *FullSyncer) Behind(now int64, p ring.Partition, peer ring.NodeID) {
-	if m.ring == nil || !m.ring.Concerns(p, m.cfg.Self) || m.find(p) != nil || m.store.Replica(p) == nil {
+	if m.ring == nil || !m.ring.Assigned(p, m.cfg.Self) || m.find(p) != nil || m.store.Replica(p) == nil {
 		return
 	}
 	again := func() error { return m.store.FullSync(p, true) }
 	if m.store.Replica(p).Learner != causal.NoLearner {
-		again = func() error { return m.store.Host(causal.LearnerPartial, p) }
+		again = func() error { return m.store.SetLearner(causal.LearnerPartial, p) }
 	}
 	if err := again(); err != nil {
 		m.Stats.Failed++
@@ -378,7 +378,7 @@ func (m *FullSyncer) unavailable() (list []ring.Partition) {
 	for i := range m.ring.Q {
 		p := ring.Partition(i)
 		if rep := m.store.Replica(p); rep != nil &&
-			(m.ring.Position(p, m.cfg.Self) >= 0 && rep.Syncing || m.ring.Coming(p, m.cfg.Self) && rep.Partial()) {
+			(m.ring.Position(p, m.cfg.Self) >= 0 && rep.Syncing || m.ring.IsLearner(p, m.cfg.Self) && rep.Partial()) {
 			list = append(list, p)
 		}
 	}
@@ -438,7 +438,7 @@ func (m *FullSyncer) ask(now int64, f *fullSync) {
 // count, because they wait for this replica.
 func (m *FullSyncer) alone(p ring.Partition) bool {
 	return !slices.ContainsFunc(m.ring.Members, func(x ring.Member) bool {
-		had := (m.ring.Gave(p, x.ID) || m.syncer.Holds(x.ID, p)) && !m.ring.Coming(p, x.ID)
+		had := (m.ring.WasOwner(p, x.ID) || m.syncer.PeerHasRetired(x.ID, p)) && !m.ring.IsLearner(p, x.ID)
 		return x.ID != m.cfg.Self && (m.ring.Position(p, x.ID) >= 0 || had)
 	})
 }
@@ -469,7 +469,7 @@ func (m *FullSyncer) sources(p ring.Partition) (list []ring.NodeID) {
 		return slices.Clone(m.ring.OwnersOf(p))
 	}
 	for _, x := range m.ring.Members {
-		if m.ring.Gave(p, x.ID) || m.syncer.Holds(x.ID, p) {
+		if m.ring.WasOwner(p, x.ID) || m.syncer.PeerHasRetired(x.ID, p) {
 			list = append(list, x.ID)
 		}
 	}
@@ -551,7 +551,7 @@ func (m *FullSyncer) remainingSources(f *fullSync) (n int) {
 // end finishes a full sync once the replica has all rows.
 func (m *FullSyncer) end(now int64, f *fullSync) {
 	if m.store.Replica(f.partition).Learner != causal.NoLearner {
-		if err := m.store.Host(causal.LearnerReady, f.partition); err != nil {
+		if err := m.store.SetLearner(causal.LearnerReady, f.partition); err != nil {
 			m.Stats.Failed++
 			return
 		}

@@ -12,7 +12,7 @@ import (
 // Rows are merged no faster than the rate limit allows.
 func TestAFullSyncKeepsItsRateLimit(t *testing.T) {
 	x := newWard(t, 2, func(c *FullSyncConfig) { c.MaxRows, c.TickRows = 2, 100 })
-	x.refillers[1].Pace(1, 100)
+	x.refillers[1].SetRate(1, 100)
 	for i := range 20 {
 		x.stores[0].write(fmt.Sprintf("k%02d", i))
 	}
@@ -22,7 +22,7 @@ func TestAFullSyncKeepsItsRateLimit(t *testing.T) {
 	if p := x.refillers[1].Progress(); p.Syncing != 1 || p.Rows == 0 || p.Rows > 12 || p.Bytes == 0 {
 		t.Fatalf("%+v after 10 ticks", p)
 	}
-	x.refillers[1].Pace(1, 1)
+	x.refillers[1].SetRate(1, 1)
 	x.pass(200)
 	if x.refillers[1].Syncing(0) {
 		t.Fatalf("%+v", x.refillers[1].Progress())
@@ -123,7 +123,7 @@ func TestOnlyTheAnswerToTheOpenRequestIsAccepted(t *testing.T) {
 }
 
 func TestWhichReplicasNeedAFullSync(t *testing.T) {
-	m := ring.Found(ring.ClusterID{1}, [32]byte{}, 3, 4, member(1))
+	m := ring.NewMap(ring.ClusterID{1}, [32]byte{}, 3, 4, member(1))
 	next, err := m.WithMember(member(2))
 	if err != nil {
 		t.Fatal(err)

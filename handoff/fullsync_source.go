@@ -45,8 +45,8 @@ func (m *FullSyncer) buildAnswer(rep *causal.Replica, msg, answer *wire.Message)
 			}
 			answer.Rows = append(answer.Rows, wire.KeyRow{Slot: slot, Key: slices.Clone(key), Row: cloneRow(row)})
 		})
-	if len(corrupt) > 0 && m.Holes != nil {
-		m.Holes(p, corrupt)
+	if len(corrupt) > 0 && m.OnCorruptRows != nil {
+		m.OnCorruptRows(p, corrupt)
 	}
 	if err != nil || len(corrupt) > 0 {
 		m.Stats.Unreadable++

@@ -90,7 +90,7 @@ func (s *shelf) Flush(_ ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	s.log = append(s.log, wire.LogEntry{Dot: dot, Dropped: dropped})
 }
 
-func (s *shelf) Host(g causal.Learner, _ ...ring.Partition) error {
+func (s *shelf) SetLearner(g causal.Learner, _ ...ring.Partition) error {
 	s.replica.Learner, s.replica.Syncing = g, g != causal.NoLearner
 	return nil
 }

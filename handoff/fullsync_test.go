@@ -26,7 +26,7 @@ type ward struct {
 
 func newWard(t *testing.T, n int, change func(*FullSyncConfig)) *ward {
 	x := &ward{t: t, now: 1000, parted: map[[2]int]bool{}}
-	m := ring.Found(ring.ClusterID{1}, [32]byte{}, n, 1, member(1))
+	m := ring.NewMap(ring.ClusterID{1}, [32]byte{}, n, 1, member(1))
 	for id := ring.NodeID(2); int(id) <= n; id++ {
 		next, err := m.WithMember(member(id))
 		if err != nil {
@@ -38,7 +38,7 @@ func newWard(t *testing.T, n int, change func(*FullSyncConfig)) *ward {
 	for i, id := range x.ids {
 		s := newShelf(causal.Actor(100 * (i + 1)))
 		p := antientropy.New(antientropy.Config{
-			Self: id, Every: 1000, Retry: 100, W: n/2 + 1, MaxEntries: 100, MaxBytes: 1 << 20, MaxAsked: 10,
+			Self: id, Every: 1000, Retry: 100, W: n/2 + 1, MaxEntries: 100, MaxBytes: 1 << 20, MaxInFlight: 10,
 		}, s)
 		cfg := FullSyncConfig{
 			Self: id, Retry: 100, Repeat: 1000, MaxSyncs: 2, MaxRows: 2, MaxBytes: 1 << 20, TickRows: 100,

@@ -131,8 +131,8 @@ func NewKeeper(cfg HintConfig, store HintStore) *Keeper {
 	}
 }
 
-// Pace limits each Tick and Step to the fraction share/of of its full work.
-func (m *Keeper) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
+// SetRate limits each Tick and Step to the fraction share/of of its full work.
+func (m *Keeper) SetRate(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
 
 // Install switches to the ring map r, and schedules all hints for delivery to the owners that r names.
 func (m *Keeper) Install(now int64, r *ring.Map) {

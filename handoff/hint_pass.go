@@ -166,7 +166,7 @@ func (m *Keeper) endFlight(i int, taken bool) {
 	f := m.inFlight[i]
 	m.inFlight = slices.Delete(m.inFlight, i, i+1)
 	t := m.targetOf(f.peer)
-	t.UnderWay--
+	t.InFlight--
 	if f.pass != f.part.pass {
 		return
 	}
@@ -250,7 +250,7 @@ func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 		return true
 	}
 	for _, o := range m.lack {
-		if n := m.targetOf(o.node).UnderWay; o.node != m.cfg.Self &&
+		if n := m.targetOf(o.node).InFlight; o.node != m.cfg.Self &&
 			(n >= m.cfg.Window || n > 0 && m.cfg.Travel.Time(h.row.Size()) > 0) {
 			return false // large hints go one at a time, so that they do not clog the connection
 		}
@@ -268,7 +268,7 @@ func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 		}
 		id := m.id()
 		r.open++
-		m.targetOf(o.node).UnderWay++
+		m.targetOf(o.node).InFlight++
 		m.inFlight = append(m.inFlight, flight{
 			id: id, peer: o.node, part: x, pass: r, until: now + m.cfg.Timeout + m.cfg.Travel.Time(h.row.Size()),
 		})

@@ -10,7 +10,7 @@ import (
 type Target struct {
 	Node     ring.NodeID
 	Waiting  int    // hints that it lacks, or has not been asked about
-	UnderWay int    // sent and not yet answered
+	InFlight int    // sent and not yet answered
 	Replayed uint64 // acknowledged
 	Rejected uint64 // refused, or not answered in time
 }

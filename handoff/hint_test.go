@@ -166,7 +166,7 @@ func TestTheWindow(t *testing.T) {
 	x.silent[b] = true
 	x.connect(d, b)
 	if x.writes[b] != 2 ||
-		x.machines[d].Targets()[0].UnderWay+x.machines[d].Targets()[1].UnderWay+x.machines[d].Targets()[2].UnderWay !=
+		x.machines[d].Targets()[0].InFlight+x.machines[d].Targets()[1].InFlight+x.machines[d].Targets()[2].InFlight !=
 			2 {
 		t.Fatalf("%d under way", x.writes[b])
 	}
@@ -369,7 +369,7 @@ func TestUnansweredRequests(t *testing.T) {
 		t.Fatal("who answers late has another pass")
 	}
 	m.Down(x.now, x.ids[b])
-	if len(m.Outs()) != 0 || m.targetOf(x.ids[b]).UnderWay != 0 {
+	if len(m.Outs()) != 0 || m.targetOf(x.ids[b]).InFlight != 0 {
 		t.Fatal("something of the connection is left")
 	}
 }

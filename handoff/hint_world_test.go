@@ -123,7 +123,7 @@ func newWorld(t *testing.T, change func(*HintConfig)) *world {
 		t: t, now: 1_000_000, up: map[[2]int]bool{}, refuses: map[int]bool{}, silent: map[int]bool{},
 		writes: make([]int, 5),
 	}
-	x.ring = ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
+	x.ring = ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
 	for id := ring.NodeID(2); id <= 5; id++ {
 		next, err := x.ring.WithMember(member(id))
 		if err != nil {

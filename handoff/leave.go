@@ -74,8 +74,8 @@ func NewLeaver(
 	}
 }
 
-// Pace limits each Tick to the fraction share/of of its full work.
-func (m *Leaver) Pace(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
+// SetRate limits each Tick to the fraction share/of of its full work.
+func (m *Leaver) SetRate(share, of int) { m.rows = max(1, m.cfg.TickRows*share/of) }
 
 // Install switches to the ring map r. Offers whose owners are unchanged continue, because during rebalancing new maps
 // arrive faster than scans finish.
@@ -83,25 +83,25 @@ func (m *Leaver) Install(now int64, r *ring.Map) {
 	before := m.ring
 	m.ring, m.due = r, now
 	m.offers = slices.DeleteFunc(m.offers, func(o *offer) bool {
-		return r.Concerns(o.partition, m.cfg.Self) ||
+		return r.Assigned(o.partition, m.cfg.Self) ||
 			!slices.Equal(r.OwnersOf(o.partition), before.OwnersOf(o.partition))
 	})
 	was := m.since
 	m.since = map[ring.Partition]int64{}
-	for _, p := range m.Holding() {
+	for _, p := range m.RetiredReplicas() {
 		if m.since[p] = now; was[p] != 0 {
 			m.since[p] = was[p]
 		}
 	}
 }
 
-// Holding lists this node's retired replicas.
-func (m *Leaver) Holding() (list []ring.Partition) {
+// RetiredReplicas lists this node's retired replicas.
+func (m *Leaver) RetiredReplicas() (list []ring.Partition) {
 	if m.ring == nil {
 		return nil
 	}
 	for i := range m.ring.Q {
-		if p := ring.Partition(i); !m.ring.Concerns(p, m.cfg.Self) && m.store.Replica(p) != nil {
+		if p := ring.Partition(i); !m.ring.Assigned(p, m.cfg.Self) && m.store.Replica(p) != nil {
 			list = append(list, p)
 		}
 	}
@@ -125,7 +125,7 @@ func (m *Leaver) Tick(now int64) {
 	m.due = now + m.cfg.Every
 	m.offers = slices.DeleteFunc(m.offers, func(o *offer) bool { return !m.delivered(o) })
 	m.drop()
-	list := m.Holding()
+	list := m.RetiredReplicas()
 	for _, p := range list {
 		if now >= m.since[p]+m.cfg.Grace &&
 			!slices.ContainsFunc(m.offers, func(o *offer) bool { return o.partition == p }) {

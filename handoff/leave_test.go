@@ -42,7 +42,7 @@ func (w *walk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)) (d
 
 func newFormer(t *testing.T, rows int) *former {
 	const owner, self = 1, 2
-	r, err := ring.Found(ring.ClusterID{1}, [32]byte{}, 1, 1, member(owner)).Staged(member(self))
+	r, err := ring.NewMap(ring.ClusterID{1}, [32]byte{}, 1, 1, member(owner)).Staged(member(self))
 	if err != nil {
 		t.Fatal(err)
 	}

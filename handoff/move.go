@@ -11,8 +11,8 @@ import (
 // RoleStore reads replicas and changes their learner state.
 type RoleStore interface {
 	Replica(p ring.Partition) *causal.Replica
-	// Host is the same as antientropy.Store.Host. It creates missing replicas.
-	Host(g causal.Learner, ps ...ring.Partition) error
+	// SetLearner is the same as antientropy.Store.SetLearner. It creates missing replicas.
+	SetLearner(g causal.Learner, ps ...ring.Partition) error
 }
 
 // AssignRoles creates the learners that a ring map requires, and retires the replicas whose positions it gives to other
@@ -25,7 +25,7 @@ func AssignRoles(m *ring.Map, self ring.NodeID, store RoleStore, inSync func(rin
 		rep, kind := store.Replica(p), causal.NoLearner
 		switch {
 		case m.Position(p, self) >= 0:
-		case rep == nil && m.Coming(p, self), rep != nil && rep.Learner == causal.NoLearner && rep.Syncing:
+		case rep == nil && m.IsLearner(p, self), rep != nil && rep.Learner == causal.NoLearner && rep.Syncing:
 			kind = causal.LearnerPartial
 		case rep == nil || rep.Learner != causal.NoLearner:
 		case inSync(p):
@@ -39,16 +39,16 @@ func AssignRoles(m *ring.Map, self ring.NodeID, store RoleStore, inSync func(rin
 		if len(learners[kind]) == 0 {
 			continue
 		}
-		if err := store.Host(kind, learners[kind]...); err != nil {
+		if err := store.SetLearner(kind, learners[kind]...); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// DoubtLearners downgrades retired replicas to LearnerReady after a restart that may have lost recent writes. They may
-// now lack writes that they acknowledged, and no sync will restore those.
-func DoubtLearners(q int, store RoleStore) error {
+// DowngradeRetired downgrades retired replicas to LearnerReady after a restart that may have lost recent writes. They
+// may now lack writes that they acknowledged, and no sync will restore those.
+func DowngradeRetired(q int, store RoleStore) error {
 	var list []ring.Partition
 	for i := range q {
 		if rep := store.Replica(ring.Partition(i)); rep != nil && rep.Learner == causal.LearnerRetired {
@@ -58,7 +58,7 @@ func DoubtLearners(q int, store RoleStore) error {
 	if len(list) == 0 {
 		return nil
 	}
-	return store.Host(causal.LearnerReady, list...)
+	return store.SetLearner(causal.LearnerReady, list...)
 }
 
 // Step names a step of a partition move.
@@ -66,10 +66,10 @@ type Step string
 
 // The steps that a node proposes on its own.
 const (
-	Take Step = "take replica positions"    // its learners have caught up with the holders
-	Give Step = "give up replica positions" // the partitions are to have fewer owners
-	Go   Step = "leave the cluster"         // it holds no more data
-	Bury Step = "remove a lost member"      // it removes a member that was declared lost
+	TakePositions    Step = "take replica positions"    // its learners have caught up with the holders
+	ReleasePositions Step = "give up replica positions" // the partitions are to have fewer owners
+	LeaveCluster     Step = "leave the cluster"         // it holds no more data
+	RemoveLost       Step = "remove a lost member"      // it removes a member that was declared lost
 )
 
 // Mover proposes the ring maps that transfer replica positions. It is not safe for concurrent use.
@@ -118,8 +118,8 @@ func shrinks(r *ring.Map, p ring.Partition) bool {
 	return want != nil && len(want) < len(r.OwnersOf(p))
 }
 
-// Rest suppresses proposals until the given time, so that those of several nodes do not keep colliding.
-func (m *Mover) Rest(until int64) { m.due = until }
+// PauseUntil suppresses proposals until the given time, so that those of several nodes do not keep colliding.
+func (m *Mover) PauseUntil(until int64) { m.due = until }
 
 // Next returns the ring map that this node wants to propose, or nil. busy reports whether the node still has clients or
 // hints.
@@ -129,28 +129,28 @@ func (m *Mover) Next(now int64, busy func() bool) (*ring.Map, Step) {
 		r.Next == nil && !slices.ContainsFunc(r.Members, func(x ring.Member) bool { return x.State != ring.Staying }) {
 		return nil, ""
 	}
-	if next := r.Taken(m.self, func(p ring.Partition, from ring.NodeID) bool {
-		return (m.connected(p) || now >= m.since+m.grace) && m.syncer.Near(p, from)
+	if next := r.WithPositionsTaken(m.self, func(p ring.Partition, from ring.NodeID) bool {
+		return (m.connected(p) || now >= m.since+m.grace) && m.syncer.NearlyCaughtUp(p, from)
 	}); next != nil {
-		return next, Take
+		return next, TakePositions
 	}
-	if next := r.GivenUp(m.self, m.served); next != nil {
-		return next, Give
+	if next := r.WithPositionsReleased(m.self, m.served); next != nil {
+		return next, ReleasePositions
 	}
 	for _, x := range r.Members {
 		if x.State != ring.Lost || x.ID == m.self {
 			continue
 		}
-		if next := r.GivenUp(x.ID, m.served); next != nil {
-			return next, Bury
+		if next := r.WithPositionsReleased(x.ID, m.served); next != nil {
+			return next, RemoveLost
 		}
 		if next := r.Without(x.ID); next != nil {
-			return next, Bury
+			return next, RemoveLost
 		}
 	}
-	if x, _ := r.Member(m.self); x.State == ring.Leaving && len(m.leaver.Holding()) == 0 && !busy() {
+	if x, _ := r.Member(m.self); x.State == ring.Leaving && len(m.leaver.RetiredReplicas()) == 0 && !busy() {
 		if next := r.Without(m.self); next != nil && m.Majority(next, m.up) {
-			return next, Go
+			return next, LeaveCluster
 		}
 	}
 	return nil, ""

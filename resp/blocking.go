@@ -73,7 +73,7 @@ func runBlocking(s *Server, c *Conn, args [][]byte, w *Writer) {
 
 // waitForKeys blocks until the command finds something or is interrupted, and stores the reply in r.
 func waitForKeys(s *Server, c *Conn, waiter Waiter, cmd *types.Command, name []byte, what types.Wait, r *wire.Result) {
-	again := func(key int) [][]byte { return append([][]byte{name}, what.Again(what.Keys[key])...) }
+	again := func(key int) [][]byte { return append([][]byte{name}, what.RetryArgs(what.Keys[key])...) }
 	ops, stored := make([]wire.Op, len(what.Keys)), what
 	stored.Keys = make([][]byte, len(what.Keys))
 	for i, key := range what.Keys {

@@ -18,7 +18,7 @@ func threeNodes(t *testing.T) *ring.Map {
 			Peer: fmt.Sprintf("10.0.0.%d:16380", id), Weight: 1,
 		}
 	}
-	m := ring.Found(ring.ClusterID{1}, [32]byte{}, 2, 4, member(1))
+	m := ring.NewMap(ring.ClusterID{1}, [32]byte{}, 2, 4, member(1))
 	for _, id := range []ring.NodeID{2, 3} {
 		next, err := m.WithMember(member(id))
 		if err != nil {

@@ -46,7 +46,8 @@ func dataCommand(t *types.Command) *Command {
 			c.Flags |= FlagNoscript
 		}
 	}
-	if t.Keys.Counted != 0 || t.Keys.Behind != "" || t.Keys.Streams || t.Name == "sort_ro" { // its patterns name keys
+	// The patterns of SORT_RO name keys.
+	if t.Keys.Counted != 0 || t.Keys.AfterOptions != "" || t.Keys.Streams || t.Name == "sort_ro" {
 		c.Flags |= FlagMovableKeys
 	}
 	if t.Flags&types.Grows != 0 {

@@ -28,7 +28,7 @@ type rows struct {
 }
 
 func newRows() rows {
-	rules := &types.Rules{Siblings: 10, Seal: types.Seal{Founding: []byte("c"), Secret: []byte("s")}}
+	rules := &types.Rules{Siblings: 10, Signer: types.ContextSigner{OriginID: []byte("c"), Secret: []byte("s")}}
 	return rows{
 		list: map[string]causal.Row{}, replica: causal.Replica{ActorID: 0xabc}, call: types.Call{Rules: rules},
 		space: types.Space{Rules: rules},
@@ -42,10 +42,10 @@ func (s *rows) run(now time.Time, op *wire.Op) wire.Result {
 	for _, arg := range op.Args {
 		c.Args = append(c.Args, bytes.Clone(arg))
 	}
-	c.Picture = types.Picture{Row: s.list[string(op.Key)].Grown(100), Now: now.UnixMilli(), Clock: &s.replica.Clock,
+	c.Snapshot = types.Snapshot{Row: s.list[string(op.Key)].ToLarge(100), Now: now.UnixMilli(), Clock: &s.replica.Clock,
 		Last: causal.Dot{Actor: s.replica.ActorID, Seq: s.replica.Seq}}
 	if op.Code.Spans() {
-		return s.runTogether(op, c.Picture, c.Args)
+		return s.runTogether(op, c.Snapshot, c.Args)
 	}
 	if c.Run(); len(c.Dots) > 0 {
 		s.replica.Seq += uint64(len(c.Dots))
@@ -55,12 +55,12 @@ func (s *rows) run(now time.Time, op *wire.Op) wire.Result {
 	return wire.Reply(c.Reply)
 }
 
-func (s *rows) runTogether(op *wire.Op, p types.Picture, args [][]byte) wire.Result {
+func (s *rows) runTogether(op *wire.Op, p types.Snapshot, args [][]byte) wire.Result {
 	var keys [][]byte
 	for {
 		s.space.Begin(ring.SlotOf(op.Key), p)
 		for _, key := range keys {
-			s.space.Give(key, s.list[string(key)])
+			s.space.AddRow(key, s.list[string(key)])
 		}
 		s.space.Run(op.Code, op.Key, args)
 		if len(s.space.Missing()) == 0 {
@@ -109,7 +109,7 @@ func newCmdBackend() *cmdBackend {
 	return &cmdBackend{
 		rows: newRows(), fails: map[string]wire.Result{}, dead: map[ring.NodeID]bool{},
 		info: map[string][]InfoField{}, self: 1, now: func() time.Time { return cmdNow },
-		ring: ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, 4, first),
+		ring: ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, 4, first),
 	}
 }
 

@@ -96,7 +96,7 @@ func (r *longRun) name() (name string, function bool) {
 func (r *longRun) onCopies() (result wire.Result, done bool) {
 	now := r.now().UnixMilli()
 	space := &types.Space{Rules: &types.Rules{Siblings: 100, Scripts: r.scripts}}
-	space.Begin(ring.SlotOf(r.ops[0].Key), types.Picture{
+	space.Begin(ring.SlotOf(r.ops[0].Key), types.Snapshot{
 		Now: now, HLC: uint64(now) << 16, Last: causal.Dot{Actor: 2}, Clock: new(causal.Clock),
 	})
 	space.Row = r.copied
@@ -121,7 +121,7 @@ func (r *longRun) onCopies() (result wire.Result, done bool) {
 		writes.Unless(k.key, k.version)
 	}
 	if space.Conditional && len(r.wrote) > 0 {
-		writes.Claim(r.keys[0].key)
+		writes.MakeConditional(r.keys[0].key)
 	}
 	for _, op := range r.wrote {
 		writes.Add(op.Code, op.Key, op.Args)
@@ -165,7 +165,7 @@ func (r *longRun) run(space *types.Space) wire.Result {
 			r.running = append(r.running, *op)
 		}
 		for _, w := range r.running {
-			r.random = r.random || w.Code.Command().Flags&types.Chance != 0
+			r.random = r.random || w.Code.Command().Flags&types.Random != 0
 		}
 		r.wrote = append(r.wrote, r.running...)
 		if !r.joined {

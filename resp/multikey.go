@@ -38,7 +38,7 @@ func execMultiKey(c *Conn, cmd *types.Command, args [][]byte) (r wire.Result) {
 	}
 	what := cmd.Wait(args[1:], nil)
 	for _, key := range what.Keys {
-		if r = c.execOnKey(cmd.Code, key, what.Again(key)...); !r.Missed() {
+		if r = c.execOnKey(cmd.Code, key, what.RetryArgs(key)...); !r.Missed() {
 			break
 		}
 	}

@@ -64,7 +64,7 @@ func execOnCopies(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
 			return unreadableCopy
 		}
 		if s.Run(cmd.Code, nil, args[1:]); len(s.Missing()) == 0 {
-			return storeResults(c, s.Left(), s.Reply)
+			return storeResults(c, s.Outputs(), s.Reply)
 		}
 		wanted = s.Missing()
 	}
@@ -116,7 +116,7 @@ func (x *keyCopies) visit(c *Conn, key []byte, cmd *types.Command, args [][]byte
 }
 
 // storeResults writes the keys that a command has changed in its copies, and then returns its reply.
-func storeResults(c *Conn, list []types.Left, reply types.Reply) (r wire.Result) {
+func storeResults(c *Conn, list []types.Output, reply types.Reply) (r wire.Result) {
 	for _, left := range list {
 		if len(left.Contents) == 0 {
 			r = c.execOnKey(types.Named("del"), left.Key)

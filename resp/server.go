@@ -186,11 +186,11 @@ func (s *Server) ResetStats() {
 	}
 }
 
-// Holdings is a snapshot of what the RESP server holds.
-type Holdings struct {
-	Clients, Blocked, Listening                        int
+// Usage is a snapshot of what the RESP server holds.
+type Usage struct {
+	Clients, Blocked, Subscribers                      int
 	Tracking, TrackedKeys, TrackedItems, TrackedPrefix int
-	LargestQuery, LargestFeed                          int64 // bytes, of one connection
+	LargestQuery, LargestOutbox                        int64 // bytes, of one connection
 	// of requests and replies under way, as maxmemory-clients counts them
 	Bytes                         int64
 	Scripts, Libraries, Functions int
@@ -198,9 +198,9 @@ type Holdings struct {
 	BlockedWithTimeout            int
 }
 
-// Holdings examines every connection.
-func (s *Server) Holdings() Holdings {
-	h := Holdings{Blocked: int(s.blocked.Load()), Bytes: s.budgets.used() + s.sockets.outboxBytes.Load(),
+// Usage examines every connection.
+func (s *Server) Usage() Usage {
+	h := Usage{Blocked: int(s.blocked.Load()), Bytes: s.budgets.used() + s.sockets.outboxBytes.Load(),
 		Scripts: s.opts.Scripts.count(), SlowCalls: len(s.timer.slowLog.last(-1))}
 	h.BlockedWithTimeout = int(s.blockedWithTimeout.Load())
 	h.TrackedKeys, h.TrackedItems, h.TrackedPrefix, h.Tracking = s.tracking.counts()
@@ -212,8 +212,8 @@ func (s *Server) Holdings() Holdings {
 		h.Clients++
 		h.LargestQuery = max(h.LargestQuery, c.queryLen.Load())
 		if o := c.socket.outbox.Load(); o != nil {
-			h.Listening++
-			h.LargestFeed = max(h.LargestFeed, int64(o.size()))
+			h.Subscribers++
+			h.LargestOutbox = max(h.LargestOutbox, int64(o.size()))
 		}
 	}
 	return h
@@ -232,8 +232,8 @@ func (s *Server) Conns() (infos []ConnInfo) {
 	return infos
 }
 
-// Room returns how many more clients maxclients allows.
-func (s *Server) Room() int { return int(s.opts.Settings.MaxClients.Load()) - s.ConnCount() }
+// FreeClientSlots returns how many more clients maxclients allows.
+func (s *Server) FreeClientSlots() int { return int(s.opts.Settings.MaxClients.Load()) - s.ConnCount() }
 
 // Serve accepts clients until Close, and then returns nil. It may be called for several listeners. If one of them is
 // closed, the server shuts down.

@@ -25,7 +25,7 @@ func cmdSealed(t *testing.T, s *Server) (address string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	go s.Serve(certs.Listen(ln, s.Room))
+	go s.Serve(certs.Listen(ln, s.FreeClientSlots))
 	return ln.Addr().String()
 }
 

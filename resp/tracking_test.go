@@ -43,7 +43,7 @@ func TestTracking(t *testing.T) {
 	a.dialogue([]cmdCase{{"PING", "+PONG"}, {"MULTI", "+OK"}, {"GET x", "+QUEUED"}, {"EXEC", "[nil]"}})
 	s.Changed(written(0, "x"))
 	a.pushed(`>["invalidate" ["x"]]`)
-	if h := s.Holdings(); h.TrackedKeys != 1 || h.TrackedItems != 1 || h.Tracking != 1 {
+	if h := s.Usage(); h.TrackedKeys != 1 || h.TrackedItems != 1 || h.Tracking != 1 {
 		t.Errorf("%+v", h)
 	}
 	s.ChangedAll()

@@ -9,12 +9,12 @@ import (
 // Bootstrap is one node's part in creating the first ring map. A node creates a cluster for others only if all of them
 // support it at the same moment.
 //
-// A node queries all its join addresses in rounds (Ask, Heard, End), and answers the queries of others (Answer). Among
-// the nodes that want to bootstrap, each node follows one: that with the lowest ID. A node creates the map when the
-// same set of peers reports following it in two consecutive rounds, while it follows no other node. Two nodes cannot
-// both succeed, because one would have had to follow the other during its own rounds, or after creating its map. If a
-// node created a map earlier and lost it with its data directory, no node has that map: one that took it between the
-// rounds would have said so in the second, and later it is no longer accepted (see Take).
+// A node queries all its join addresses in rounds (StartRound, RecordAnswer, EndRound), and answers the queries of
+// others (Answer). Among the nodes that want to bootstrap, each node follows one: that with the lowest ID. A node
+// creates the map when the same set of peers reports following it in two consecutive rounds, while it follows no other
+// node. Two nodes cannot both succeed, because one would have had to follow the other during its own rounds, or after
+// creating its map. If a node created a map earlier and lost it with its data directory, no node has that map: one that
+// took it between the rounds would have said so in the second, and later it is no longer accepted (see AcceptMap).
 //
 // Only the map itself is stored, so a crash or a lost data directory at any point just restarts the protocol.
 //
@@ -57,8 +57,8 @@ func NewBootstrap(self Member, expect, n int) *Bootstrap {
 	return f
 }
 
-// Tell records an operator's request to bootstrap with whichever nodes are reachable.
-func (f *Bootstrap) Tell() {
+// RequestInit records an operator's request to bootstrap with whichever nodes are reachable.
+func (f *Bootstrap) RequestInit() {
 	if !f.requested {
 		f.requested, f.listed = true, true
 		f.follow(f.self.ID, true)
@@ -93,10 +93,10 @@ func (f *Bootstrap) message() BootstrapMessage {
 // Promised returns how often this node has told another that it follows it.
 func (f *Bootstrap) Promised() uint64 { return f.promised }
 
-// Take reports whether a map received from another node may be used, and if so ends the bootstrap. promised is the
+// AcceptMap reports whether a map received from another node may be used, and if so ends the bootstrap. promised is the
 // value of Promised when the map was requested. The map is rejected if this node has promised to follow a node since
 // then: that node may have created its own map, and the answer may come from a data directory that has since been lost.
-func (f *Bootstrap) Take(promised uint64) bool {
+func (f *Bootstrap) AcceptMap(promised uint64) bool {
 	f.chosen = f.chosen || f.promised == promised
 	return f.chosen
 }
@@ -141,16 +141,16 @@ func (f *Bootstrap) expire(now int64) {
 	}
 }
 
-// Ask starts a round, and returns the query to send to every join address.
-func (f *Bootstrap) Ask(now int64) BootstrapMessage {
+// StartRound starts a round, and returns the query to send to every join address.
+func (f *Bootstrap) StartRound(now int64) BootstrapMessage {
 	f.expire(now)
 	f.last, f.round = f.round, nil
 	f.steady++
 	return f.message()
 }
 
-// Heard records an answer in this round. An answer from the node itself shows that it is on the join list.
-func (f *Bootstrap) Heard(w BootstrapMessage) {
+// RecordAnswer records an answer in this round. An answer from the node itself shows that it is on the join list.
+func (f *Bootstrap) RecordAnswer(w BootstrapMessage) {
 	switch {
 	case w.Member.ID == f.self.ID:
 		f.listed = true
@@ -162,9 +162,9 @@ func (f *Bootstrap) Heard(w BootstrapMessage) {
 // Round returns the answers of this round.
 func (f *Bootstrap) Round() []BootstrapMessage { return f.round }
 
-// End finishes a round. If all nodes support this one, it returns the initial members, including itself; the caller
-// must make the map durable and answer with it from then on. Otherwise it returns what the node is waiting for.
-func (f *Bootstrap) End() (founders []Member, waits string) {
+// EndRound finishes a round. If all nodes support this one, it returns the initial members, including itself; the
+// caller must make the map durable and answer with it from then on. Otherwise it returns what the node is waiting for.
+func (f *Bootstrap) EndRound() (founders []Member, waits string) {
 	if why := f.conflict(); why != "" {
 		return nil, why
 	}

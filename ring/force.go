@@ -16,8 +16,8 @@ import (
 // generation is the number of epochs reserved for each forced map, more than any cluster ever decides.
 const generation = 1_000_000_000
 
-// ErrNobodyLeft is returned by Forced if all members are lost.
-var ErrNobodyLeft = errors.New("ring: no member would be left")
+// ErrNoSurvivors is returned by Forced if all members are lost.
+var ErrNoSurvivors = errors.New("ring: no member would be left")
 
 // Forced returns the map of the members that survive the loss of the given ones, with a new cluster ID. The ID depends
 // only on m and lost, so that two operators who run the same command on two nodes do not split the survivors.
@@ -25,14 +25,14 @@ var ErrNobodyLeft = errors.New("ring: no member would be left")
 // A partition without a surviving owner goes to nodes that may still hold some of its data, or starts empty. Data that
 // was only on lost nodes is gone. An earlier quorum may have included no survivor, so no replica is in sync until it
 // has synced from all survivors: each must restart as a node that may have lost recent writes. The only error is
-// ErrNobodyLeft.
+// ErrNoSurvivors.
 func (m *Map) Forced(lost []NodeID) (*Map, error) {
 	next := m.successor()
 	next.Epoch = (m.Epoch/generation+1)*generation + m.Epoch%generation + 1
 	binary.BigEndian.PutUint64(next.Cluster[8:], m.hashWithout(lost))
 	next.Members = slices.DeleteFunc(next.Members, func(x Member) bool { return slices.Contains(lost, x.ID) })
 	if len(next.Members) == 0 {
-		return nil, ErrNobodyLeft
+		return nil, ErrNoSurvivors
 	}
 	// Cancel the departures if no member would remain to take the data.
 	if !slices.ContainsFunc(next.Members, func(x Member) bool { return x.State == Staying }) {

@@ -59,7 +59,7 @@ func TestForcedMap(t *testing.T) {
 	}
 	if _, err := m.Forced([]NodeID{
 		m.Members[0].ID, m.Members[1].ID, m.Members[2].ID, m.Members[3].ID, m.Members[4].ID,
-	}); !errors.Is(err, ErrNobodyLeft) {
+	}); !errors.Is(err, ErrNoSurvivors) {
 		t.Errorf("without anybody: %v", err)
 	}
 }
@@ -72,7 +72,7 @@ func TestOnlyLeavingMembersSurvive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m = m.GivenUp(leaves, func(Partition) bool { return true })
+	m = m.WithPositionsReleased(leaves, func(Partition) bool { return true })
 	next, err := m.Forced([]NodeID{stays})
 	if err != nil {
 		t.Fatal(err)

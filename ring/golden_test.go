@@ -12,12 +12,12 @@ func goldenMaps() map[string]*Map {
 	a := Member{ID: 3, Name: "a", Client: "a:6379", Peer: "a:16379", Zone: "z", Weight: 1}
 	b := Member{ID: 5, Name: "b", Client: "b:6379", Peer: "b:16379", Weight: 7}
 	still := &Map{
-		Cluster: ClusterID{1, 2}, Founding: ClusterID{1, 2}, Epoch: 9, N: 3, Q: 2, ContextKey: [32]byte{4},
+		Cluster: ClusterID{1, 2}, OriginID: ClusterID{1, 2}, Epoch: 9, N: 3, Q: 2, ContextKey: [32]byte{4},
 		Members: []Member{a, b},
 		Owners:  [][]NodeID{{3, 5}, {5, 3}},
 	}
 	later := *still
-	later.Founding, later.Site, later.Members = ClusterID{8}, 2, []Member{a, b}
+	later.OriginID, later.Site, later.Members = ClusterID{8}, 2, []Member{a, b}
 	later.Members[1].More, later.Sections = "more", []Section{{1, "one"}, {7, ""}}
 	moving := *still
 	leaving := b

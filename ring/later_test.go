@@ -25,7 +25,7 @@ func TestAMapKeepsWhatThisVersionDoesNotKnow(t *testing.T) {
 		}
 		x, _ := next.Member(later.Members[1].ID)
 		if !reflect.DeepEqual(next.Sections, later.Sections) || x.More != "another address" ||
-			next.Founding != later.Founding {
+			next.OriginID != later.OriginID {
 			t.Errorf("%s: %+v, %+v", step, next.Sections, x)
 		}
 	}
@@ -43,7 +43,7 @@ func TestAMapKeepsWhatThisVersionDoesNotKnow(t *testing.T) {
 		t.Errorf("a section alone: %v", err)
 	}
 	other := m.successor().tidy()
-	other.Founding[0]++
+	other.OriginID[0]++
 	if m.checkNext(other) == nil {
 		t.Error("a map of another founding follows")
 	}

@@ -18,11 +18,11 @@ var (
 )
 
 // Map is the ring map: the members and partition owners as of one epoch. It is immutable, so any number of goroutines
-// may read it; its fields are exported for reading only. Create one with Found, WithMember or DecodeMap.
+// may read it; its fields are exported for reading only. Create one with NewMap, WithMember or DecodeMap.
 type Map struct {
 	Cluster ClusterID
-	// Founding is the cluster's ID at bootstrap. Forced maps and linked clusters keep it.
-	Founding   ClusterID
+	// OriginID is the cluster's ID at bootstrap. Forced maps and linked clusters keep it.
+	OriginID   ClusterID
 	Site       uint8  // the cluster's number among linked clusters; currently 0
 	Epoch      uint64 // 1 at bootstrap; the map of epoch e+1 is decided by the members of epoch e
 	N          int    // replicas per partition, fixed at bootstrap, 1..MaxN
@@ -45,11 +45,11 @@ type Section struct {
 	Body string
 }
 
-// Found returns the first map of a cluster, with epoch 1. contextKey authenticates the causal contexts that clients
-// hold. Found panics if an argument is out of range or two members share an ID or a name, so the caller must check
+// NewMap returns the first map of a cluster, with epoch 1. contextKey authenticates the causal contexts that clients
+// hold. NewMap panics if an argument is out of range or two members share an ID or a name, so the caller must check
 // external input with Member.Validate and ValidateShape.
-func Found(cluster ClusterID, contextKey [32]byte, n, q int, members ...Member) *Map {
-	m := &Map{Cluster: cluster, Founding: cluster, Epoch: 1, N: n, Q: q, ContextKey: contextKey}
+func NewMap(cluster ClusterID, contextKey [32]byte, n, q int, members ...Member) *Map {
+	m := &Map{Cluster: cluster, OriginID: cluster, Epoch: 1, N: n, Q: q, ContextKey: contextKey}
 	for _, x := range members {
 		m.Members = append(m.Members, x.normal())
 	}

@@ -14,7 +14,7 @@ var testCluster = ClusterID{1, 2, 3}
 // grown returns a map of size members, n replicas and q partitions.
 func grown(t testing.TB, n, q, size int) *Map {
 	t.Helper()
-	m := Found(testCluster, [32]byte{9}, n, q, member(NodeID(mix(1)), "", 1))
+	m := NewMap(testCluster, [32]byte{9}, n, q, member(NodeID(mix(1)), "", 1))
 	for i := 2; i <= size; i++ {
 		next, err := m.WithMember(member(NodeID(mix(uint64(i))), "", 1))
 		if err != nil {
@@ -27,7 +27,7 @@ func grown(t testing.TB, n, q, size int) *Map {
 
 func TestASingleNodeClusterOwnsEverything(t *testing.T) {
 	first := member(7, "", 0)
-	m := Found(testCluster, [32]byte{9}, 3, 256, first)
+	m := NewMap(testCluster, [32]byte{9}, 3, 256, first)
 	if m.Epoch != 1 || len(m.Owners) != 256 {
 		t.Fatalf("epoch %d, %d partitions", m.Epoch, len(m.Owners))
 	}
@@ -147,7 +147,7 @@ func TestDecodeMapValidates(t *testing.T) {
 		"weight 0":       func(m *Map) { m.Members[0].Weight = 0 },
 		"owner twice":    func(m *Map) { m.Owners[5][0] = m.Owners[5][1] },
 		"no owner":       func(m *Map) { m.Owners[5] = nil },
-		"no founding id": func(m *Map) { m.Founding = ClusterID{} },
+		"no founding id": func(m *Map) { m.OriginID = ClusterID{} },
 		"section twice":  func(m *Map) { m.Sections = []Section{{3, "a"}, {3, "b"}} },
 		"long sections":  func(m *Map) { m.Sections = []Section{{3, strings.Repeat("a", MaxSections)}} },
 		"long more":      func(m *Map) { m.Members[0].More = strings.Repeat("a", MaxMore+1) },
@@ -162,7 +162,7 @@ func TestDecodeMapValidates(t *testing.T) {
 
 func TestTheBiggestMapFits(t *testing.T) {
 	pad := func(s string, n int) string { return s + strings.Repeat("a", n-len(s)) }
-	m := &Map{Cluster: testCluster, Founding: testCluster, Epoch: 1, N: MaxN, Q: Slots}
+	m := &Map{Cluster: testCluster, OriginID: testCluster, Epoch: 1, N: MaxN, Q: Slots}
 	m.Sections = []Section{{1, strings.Repeat("s", MaxSections-6)}}
 	for i := range MaxMembers {
 		x := member(NodeID(i+1), pad("z", MaxName), 1)

@@ -29,7 +29,7 @@ func (m *Map) Append(b []byte) []byte {
 	}
 	b = append(b, format)
 	b = append(b, m.Cluster[:]...)
-	b = append(append(b, m.Founding[:]...), m.Site)
+	b = append(append(b, m.OriginID[:]...), m.Site)
 	b = binary.BigEndian.AppendUint64(b, m.Epoch)
 	b = append(b, m.ContextKey[:]...)
 	b = append(b, uint8(m.N))
@@ -95,7 +95,7 @@ func DecodeMap(b []byte) (*Map, error) {
 	}
 	m := &Map{}
 	copy(m.Cluster[:], r.take(len(m.Cluster)))
-	copy(m.Founding[:], r.take(len(m.Founding)))
+	copy(m.OriginID[:], r.take(len(m.OriginID)))
 	m.Site = r.u8()
 	m.Epoch = r.u64()
 	copy(m.ContextKey[:], r.take(len(m.ContextKey)))
@@ -208,7 +208,7 @@ func validateHead(m *Map) error {
 		return err
 	}
 	switch {
-	case m.Cluster == ClusterID{} || m.Founding == ClusterID{}:
+	case m.Cluster == ClusterID{} || m.OriginID == ClusterID{}:
 		return errors.New("ring: the cluster id is zero")
 	case m.Epoch == 0 || m.Epoch+1 == 0:
 		return fmt.Errorf("ring: epoch %d", m.Epoch)

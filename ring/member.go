@@ -26,7 +26,7 @@ type Member struct {
 	Client string      `json:"Client"` // host:port advertised to clients
 	Peer   string      `json:"Peer"`   // host:port that other nodes dial
 	Zone   string      `json:"Zone"`   // failure domain; members without one share the zone ""
-	Weight uint32      `json:"Weight"` // relative load, 1..MaxWeight; Found and WithMember treat 0 as 1
+	Weight uint32      `json:"Weight"` // relative load, 1..MaxWeight; NewMap and WithMember treat 0 as 1
 	State  MemberState `json:"State"`
 	// TLS is the port for TLS clients on the host of Client, or 0. If it equals the port of Client, the node accepts
 	// only TLS clients. It is not stored in the map.

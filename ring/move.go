@@ -29,13 +29,15 @@ func of(lists [][]NodeID, p int) []NodeID {
 // NextOf returns a partition's target owners, or nil if it is not moving.
 func (m *Map) NextOf(p Partition) []NodeID { return of(m.Next, int(p)) }
 
-// Coming reports whether a node is a target owner of a partition but not yet an owner.
-func (m *Map) Coming(p Partition, id NodeID) bool {
+// IsLearner reports whether a node is a target owner of a partition but not yet an owner.
+func (m *Map) IsLearner(p Partition, id NodeID) bool {
 	return slices.Contains(m.NextOf(p), id) && m.Position(p, id) < 0
 }
 
-// Concerns reports whether a node is a current or target owner of a partition.
-func (m *Map) Concerns(p Partition, id NodeID) bool { return m.Position(p, id) >= 0 || m.Coming(p, id) }
+// Assigned reports whether a node is a current or target owner of a partition.
+func (m *Map) Assigned(p Partition, id NodeID) bool {
+	return m.Position(p, id) >= 0 || m.IsLearner(p, id)
+}
 
 // PriorOf returns an owner's predecessor in its replica position: the owner itself if the position was new, and 0 if it
 // is unknown.
@@ -49,8 +51,9 @@ func (m *Map) PriorOf(p Partition, id NodeID) NodeID {
 // LeftBy reports whether a node gave up a position of the partition without a successor.
 func (m *Map) LeftBy(p Partition, id NodeID) bool { return slices.Contains(of(m.Left, int(p)), id) }
 
-// Gave reports whether a non-owner is the predecessor of a current owner, or gave up a position without a successor.
-func (m *Map) Gave(p Partition, id NodeID) bool {
+// WasOwner reports whether a non-owner is the predecessor of a current owner, or gave up a position without a
+// successor.
+func (m *Map) WasOwner(p Partition, id NodeID) bool {
 	return m.Position(p, id) < 0 && (slices.Contains(of(m.Prior, int(p)), id) || m.LeftBy(p, id))
 }
 
@@ -248,16 +251,17 @@ func (m *Map) Cancelled() *Map {
 	return next.tidy()
 }
 
-// Taken returns the next map, in which by takes a position in each partition where it is a target owner and may returns
-// true. may receives the previous holder, or 0 if the position is new. Taken returns nil if nothing changes.
-func (m *Map) Taken(by NodeID, may func(p Partition, from NodeID) bool) *Map {
+// WithPositionsTaken returns the next map, in which by takes a position in each partition where it is a target owner
+// and may returns true. may receives the previous holder, or 0 if the position is new. WithPositionsTaken returns nil
+// if nothing changes.
+func (m *Map) WithPositionsTaken(by NodeID, may func(p Partition, from NodeID) bool) *Map {
 	var next *Map
 	for i := range m.Q {
 		p := Partition(i)
-		if !m.Coming(p, by) {
+		if !m.IsLearner(p, by) {
 			continue
 		}
-		from := m.Gives(p, by)
+		from := m.DonorFor(p, by)
 		if from == 0 && len(m.Owners[p]) >= m.N || !may(p, from) {
 			continue
 		}
@@ -282,9 +286,9 @@ func (m *Map) Taken(by NodeID, may func(p Partition, from NodeID) bool) *Map {
 	return next.tidy()
 }
 
-// Gives returns the owner whose position a target owner will take. It returns 0 while the partition has fewer than N
+// DonorFor returns the owner whose position a target owner will take. It returns 0 while the partition has fewer than N
 // owners, because the node then takes a new position; no position is ever vacant.
-func (m *Map) Gives(p Partition, to NodeID) NodeID {
+func (m *Map) DonorFor(p Partition, to NodeID) NodeID {
 	have, want := m.Owners[p], m.NextOf(p)
 	if len(have) < m.N {
 		return 0
@@ -307,10 +311,10 @@ func (m *Map) Gives(p Partition, to NodeID) NodeID {
 	return 0
 }
 
-// GivenUp returns the next map, in which by is removed from each owner list that is to shrink and for which may returns
-// true. It returns nil if nothing changes. Each list keeps an owner that is not lost, because no node could take over a
-// partition from lost owners alone.
-func (m *Map) GivenUp(by NodeID, may func(p Partition) bool) *Map {
+// WithPositionsReleased returns the next map, in which by is removed from each owner list that is to shrink and for
+// which may returns true. It returns nil if nothing changes. Each list keeps an owner that is not lost, because no node
+// could take over a partition from lost owners alone.
+func (m *Map) WithPositionsReleased(by NodeID, may func(p Partition) bool) *Map {
 	var next *Map
 	for i := range m.Q {
 		p := Partition(i)

@@ -15,8 +15,8 @@ func proceed(t rapid.TB, m *Map) *Map {
 	for range 10_000 {
 		next := (*Map)(nil)
 		for _, x := range m.Members {
-			if next = m.Taken(x.ID, func(Partition, NodeID) bool { return true }); next == nil {
-				next = m.GivenUp(x.ID, func(Partition) bool { return true })
+			if next = m.WithPositionsTaken(x.ID, func(Partition, NodeID) bool { return true }); next == nil {
+				next = m.WithPositionsReleased(x.ID, func(Partition) bool { return true })
 			}
 			if next == nil && x.State != Staying {
 				next = m.Without(x.ID)
@@ -63,7 +63,7 @@ func follows(t rapid.TB, m, next *Map) {
 func TestCommandsEndWithTheOwnersWanted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n, q := rapid.IntRange(1, 4).Draw(t, "N"), 1<<rapid.IntRange(0, 5).Draw(t, "log2 Q")
-		m := Found(testCluster, [32]byte{9}, n, q, member(1, "", 1))
+		m := NewMap(testCluster, [32]byte{9}, n, q, member(1, "", 1))
 		for i := range rapid.IntRange(1, 12).Draw(t, "commands") {
 			var next *Map
 			var err error
@@ -89,7 +89,10 @@ func TestCommandsEndWithTheOwnersWanted(t *testing.T) {
 			follows(t, m, next)
 			if m = next; rapid.Bool().Draw(t, "settled") {
 				m = proceed(t, m)
-			} else if part := m.Taken(at, func(p Partition, _ NodeID) bool { return p%2 == 0 }); part != nil {
+			} else if part := m.WithPositionsTaken(at, func(p Partition,
+				_ NodeID) bool {
+				return p%2 == 0
+			}); part != nil {
 				m = part
 			}
 		}
@@ -120,7 +123,7 @@ func TestAJoinMovesWhatTheNewcomerNeeds(t *testing.T) {
 	}
 	took := 0
 	for p := range next.Owners {
-		if next.Coming(Partition(p), 99) {
+		if next.IsLearner(Partition(p), 99) {
 			took++
 		}
 	}
@@ -139,7 +142,7 @@ func TestAStagedNodeReplacesAnother(t *testing.T) {
 		zones := rapid.SampledFrom([]int{1, 3, 20}).Draw(t, "zones")
 		zone := func(i int) string { return string(rune('a' + i%zones)) }
 		nodes := rapid.IntRange(2, 8).Draw(t, "nodes")
-		m := Found(testCluster, [32]byte{9}, rapid.IntRange(1, 4).Draw(t, "N"), 64, member(1, zone(1), 1))
+		m := NewMap(testCluster, [32]byte{9}, rapid.IntRange(1, 4).Draw(t, "N"), 64, member(1, zone(1), 1))
 		for i := 2; i <= nodes; i++ {
 			next, err := m.PlanJoin(member(NodeID(i), zone(i), 1), nil)
 			if err != nil {
@@ -206,7 +209,7 @@ func TestAnUnreachableMemberGetsNothingNew(t *testing.T) {
 		t.Fatal(err)
 	}
 	for p := range next.Owners {
-		if next.Coming(Partition(p), gone) {
+		if next.IsLearner(Partition(p), gone) {
 			t.Fatalf("partition %d is to go to a node that is away", p)
 		}
 		if want := next.NextOf(Partition(p)); want != nil && slices.Contains(want, leaves) {

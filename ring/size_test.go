@@ -17,7 +17,7 @@ func BenchmarkMapSize(b *testing.B) {
 					Weight: 1,
 				})
 			}
-			raw := Found(ClusterID{1}, [32]byte{1}, 3, size.q, all...).Append(nil)
+			raw := NewMap(ClusterID{1}, [32]byte{1}, 3, size.q, all...).Append(nil)
 			for b.Loop() {
 				if _, err := DecodeMap(raw); err != nil {
 					b.Fatal(err)

@@ -17,7 +17,7 @@ func (m *Map) checkNext(next *Map) error {
 	if err := validate(next); err != nil {
 		return fmt.Errorf("%w: %w", ErrBadSuccessor, err)
 	}
-	if next.Cluster != m.Cluster || next.Founding != m.Founding || next.Site != m.Site ||
+	if next.Cluster != m.Cluster || next.OriginID != m.OriginID || next.Site != m.Site ||
 		next.ContextKey != m.ContextKey || next.N != m.N || next.Q != m.Q {
 		return fmt.Errorf("%w: different cluster ID, key, N or Q", ErrBadSuccessor)
 	}

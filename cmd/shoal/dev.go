@@ -141,7 +141,7 @@ func (c *devCluster) start(ctx context.Context, count int) error {
 		o.Log, o.LogLevel = newLog(c.stderr, c.level)
 		if c.certificates != nil {
 			o.Listen = address(0)
-			o.TLS = node.TLS{Certificates: c.certificates, Port: c.port + i, Cluster: tcp.Sealed}
+			o.TLS = node.TLS{Certificates: c.certificates, Port: c.port + i, Cluster: tcp.Required}
 		}
 		world := c.network.world(i)
 		world.OpenFiles = func(need int64) int64 { return openFiles(need*int64(count)) / int64(count) }

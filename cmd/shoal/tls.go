@@ -88,7 +88,7 @@ func (c *clientTLS) member() (o node.TLS, err error) {
 	if c.files.CA == "" || c.files.Cert == "" || c.files.Key == "" {
 		return o, errors.New("TLS between nodes needs a certificate: set --cacert, --cert and --key")
 	}
-	o.Cluster = tcp.Sealed
+	o.Cluster = tcp.Required
 	o.Certificates, err = secure.Open(c.files, secure.Clients{}, nil)
 	return o, err
 }

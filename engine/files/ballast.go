@@ -72,7 +72,7 @@ func (x *ballast) drop() bool {
 // retry runs f. While f fails for lack of space, it deletes a ballast file and runs f again.
 func (x *ballast) retry(f func() error) error {
 	err := f()
-	for NoRoom(err) && x != nil && x.drop() {
+	for IsDiskFull(err) && x != nil && x.drop() {
 		err = f()
 	}
 	return err
@@ -89,5 +89,7 @@ func mayDrop(path string) bool {
 	return !strings.HasSuffix(path, tableSuffix) && !strings.HasSuffix(path, SegmentSuffix)
 }
 
-// NoRoom reports whether an error means that the disk is full.
-func NoRoom(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
+// IsDiskFull reports whether an error means that the disk is full.
+func IsDiskFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}

@@ -150,7 +150,7 @@ func SyncDir(fs vfs.FS, dir string) error {
 func Replace(fs vfs.FS, dir, name string, b []byte) error {
 	path := fs.PathJoin(dir, name)
 	f, err := fs.Create(path+".new", vfs.WriteCategoryUnspecified)
-	if NoRoom(err) {
+	if IsDiskFull(err) {
 		return fmt.Errorf("%w: %w", ErrFull, err)
 	}
 	if err != nil {
@@ -170,7 +170,7 @@ func Replace(fs vfs.FS, dir, name string, b []byte) error {
 		return SyncDir(fs, dir)
 	}
 	_ = fs.Remove(path + ".new") // free its space; a retry recreates it
-	if NoRoom(err) {
+	if IsDiskFull(err) {
 		err = fmt.Errorf("%w: %w", ErrFull, err)
 	}
 	return err

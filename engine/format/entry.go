@@ -33,7 +33,7 @@ const (
 	EntryFlush   = 3
 	EntryAdopt   = 4
 	EntryReplica = 5
-	EntryReap    = 6
+	EntryCollect = 6
 	EntryTrim    = 7
 	EntryJoin    = 8
 	EntryHint    = 9
@@ -88,10 +88,10 @@ func AppendNamed(b []byte, kind byte, name []byte, dots []causal.Dot) []byte {
 	return b
 }
 
-// AppendReaped appends a garbage-collection (reap) entry, up to its value.
-func AppendReaped(b, name []byte, over causal.Vector) []byte {
+// AppendCollected appends a garbage-collection (reap) entry, up to its value.
+func AppendCollected(b, name []byte, over causal.Vector) []byte {
 	at := len(b)
-	b = BeginEntry(b, EntryReap)
+	b = BeginEntry(b, EntryCollect)
 	b = AppendBlock(b, name)
 	b = over.Append(b)
 	EndEntry(b, at)
@@ -121,13 +121,13 @@ func (e *Entry) Decode(b []byte, whole bool) (rest []byte, err error) {
 	e.Kind, e.Name, e.Block, e.Dots, e.Over, e.Partition = b[0], nil, nil, e.Dots[:0], nil, 0
 	b = b[EntryHeader:]
 	switch e.Kind {
-	case EntryPut, EntryMark, EntryReap, EntryHint:
+	case EntryPut, EntryMark, EntryCollect, EntryHint:
 		if e.Name, b, err = TakeBlock(b); err != nil || len(e.Name) < 3 {
 			return nil, ErrEntry
 		}
 		e.Partition = ring.Partition(binary.BigEndian.Uint16(e.Name[1:]))
 		switch e.Kind {
-		case EntryReap:
+		case EntryCollect:
 			e.Over, b, err = causal.DecodeVector(b)
 		case EntryPut, EntryMark:
 			b, err = e.takeDots(b)
@@ -152,7 +152,7 @@ func (e *Entry) Decode(b []byte, whole bool) (rest []byte, err error) {
 	if entrySum(e.Kind, start[EntryHeader:len(start)-len(b)]) != binary.LittleEndian.Uint32(start[1:]) {
 		return nil, ErrEntry
 	}
-	if whole && (e.Kind == EntryPut || e.Kind == EntryReap || e.Kind == EntryHint) {
+	if whole && (e.Kind == EntryPut || e.Kind == EntryCollect || e.Kind == EntryHint) {
 		if e.Block, b, err = TakeBlock(b); err != nil {
 			return nil, ErrEntry
 		}

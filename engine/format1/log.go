@@ -42,8 +42,8 @@ func appendRowEntry(b []byte, e *format.Entry) []byte {
 		return format.AppendNamed(b, e.Kind, e.Name, e.Dots)
 	case format.EntryPut:
 		b = format.AppendNamed(b, e.Kind, e.Name, e.Dots)
-	case format.EntryReap:
-		b = format.AppendReaped(b, e.Name, e.Over)
+	case format.EntryCollect:
+		b = format.AppendCollected(b, e.Name, e.Over)
 	case format.EntryHint:
 		start := len(b)
 		b = format.AppendBlock(format.BeginEntry(b, e.Kind), e.Name)

@@ -73,7 +73,7 @@ func (m *migration) explain(err error) error {
 	case errors.Is(err, ErrCorrupt):
 		remedy = "Nothing was changed; restore it from a backup, or start the node with an empty directory and " +
 			"--join to sync from the other members"
-	case files.NoRoom(err):
+	case files.IsDiskFull(err):
 		err = fmt.Errorf("%w: %w", files.ErrFull, err)
 		fallthrough
 	case errors.Is(err, files.ErrFull):

@@ -31,10 +31,10 @@ type largeRow struct {
 	taken  bool          // a checkpoint has gathered it, and it was not written since
 }
 
-// LargeLeast is the number of elements from which a collection is stored as a large one. It reverts below half that
+// MinLarge is the number of elements from which a collection is stored as a large one. It reverts below half that
 // number. A write to a smaller collection sends and logs all of it, which from about 15 elements costs more than
 // updating a tree.
-const LargeLeast = 24
+const MinLarge = 24
 
 // placeholderTag is the first byte of a placeholder for a large collection, where other values have their seal format.
 // It never reaches the disk.
@@ -104,18 +104,18 @@ func StoredSize(row causal.Row, value []byte) int {
 // form decides the stored form of rows: a collection of at least largeLeast elements is stored as a large one.
 type form struct{ largeLeast int }
 
-// Formed converts a row to its stored form.
-func (m form) Formed(row causal.Row) causal.Row {
-	return row.Grown(m.largeLeast).Shrunk(m.largeLeast)
+// StoredForm converts a row to its stored form.
+func (m form) StoredForm(row causal.Row) causal.Row {
+	return row.ToLarge(m.largeLeast).ToSmall(m.largeLeast)
 }
 
-// MayBeLarge is a cheap check that is false for almost all rows that Formed would leave unchanged.
+// MayBeLarge is a cheap check that is false for almost all rows that StoredForm would leave unchanged.
 func (m form) MayBeLarge(row *causal.Row) bool {
 	return row.Elements != nil || len(row.Versions) >= m.largeLeast
 }
 
-// Follow returns what to log for a Formed row that is about to be written (a delta or the full state), and the segment
-// from which the log then has everything that Pebble lacks of the row.
+// Follow returns what to log for a StoredForm row that is about to be written (a delta or the full state), and the
+// segment from which the log then has everything that Pebble lacks of the row.
 func (m *Memory) Follow(r *Part, name []byte, row causal.Row) (logged causal.Row, segment uint32) {
 	rec, err := m.Find(r, name)
 	if err != nil || !rec.Present() {

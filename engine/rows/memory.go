@@ -81,8 +81,8 @@ func (m *Memory) Complete() bool { return m.complete }
 // SetComplete says whether every row is in memory.
 func (m *Memory) SetComplete(yes bool) { m.complete = yes }
 
-// Beside sets how many bytes of the budget others use.
-func (m *Memory) Beside(bytes int64) { m.external = bytes }
+// SetExternalBytes sets how many bytes of the budget others use.
+func (m *Memory) SetExternalBytes(bytes int64) { m.external = bytes }
 
 // Evicted returns the number of evicted rows. It is safe for concurrent use.
 func (m *Memory) Evicted() int64 { return m.evicted.Load() }
@@ -190,7 +190,7 @@ func (m *Memory) Find(r *Part, name []byte) (Record, error) {
 	}
 	c, err := m.Unpack(value)
 	if err != nil {
-		m.sorted.Damage.Note(name)
+		m.sorted.Corruption.Note(name)
 		return nil, fmt.Errorf("engine: %w: %w", format.ErrUnreadable, err)
 	}
 	m.reclaim(reclaimPerRead)
@@ -210,7 +210,7 @@ func (m *Memory) Unpack(value []byte) (causal.Row, error) {
 		return causal.DecodeRow(bytes.Clone(value[format.SealSize:]))
 	}
 	c, err := m.ScratchDecode(value)
-	return c.Grown(m.largeLeast), err
+	return c.ToLarge(m.largeLeast), err
 }
 
 // Decode decodes the value of a record. Without an arena, the caller may keep the row.
@@ -277,7 +277,7 @@ func (m *Memory) Remove(r *Part, name []byte) { m.write(r, name, nil, 0, m.segme
 func (m *Memory) write(r *Part, name, value []byte, flags byte, seg uint32) {
 	hash, i := m.look(r, name)
 	use := m.uses.first()
-	if i >= 0 && m.uses.kept != NoUses {
+	if i >= 0 && m.uses.kept != NoAccessStat {
 		c := r.cells[i]
 		use = m.slabs.at(c.slab, c.off).uses()
 	}

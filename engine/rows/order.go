@@ -107,10 +107,10 @@ func (o *Order) between(from, to []byte, limit int) (out []Record, upTo []byte) 
 	return out, append(bytes.Clone(out[limit-1].Name()), 0)
 }
 
-// Show calls fn, in order, with the rows in memory and in the sorted store whose names are in [from, to), until fn
-// returns false. whole reports that it never did. Show examines at most limit rows in memory and returns how far it
+// Scan calls fn, in order, with the rows in memory and in the sorted store whose names are in [from, to), until fn
+// returns false. whole reports that it never did. Scan examines at most limit rows in memory and returns how far it
 // got.
-func (o *Order) Show(
+func (o *Order) Scan(
 	from, to []byte, limit int, fn func(name, value []byte, err error) bool,
 ) (upTo []byte, whole bool, err error) {
 	memory, upTo := o.between(from, to, limit)

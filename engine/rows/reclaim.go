@@ -21,7 +21,7 @@ const (
 	reclaimFloor   = 4 << 20 // bytes below which garbage does not matter
 )
 
-// Used returns the bytes of the budget in use, including those reported by Beside.
+// Used returns the bytes of the budget in use, including those reported by SetExternalBytes.
 func (m *Memory) Used() int64 {
 	return m.slabs.held + m.slabs.large.memory + m.cellBytes + m.Orders.bytes() + m.external
 }

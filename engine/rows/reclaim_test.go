@@ -13,7 +13,7 @@ import (
 // Overwriting at random, the slabs stay within what reclaim.go says, with much memory free and with little.
 func TestGarbageIsBounded(t *testing.T) {
 	for _, budget := range []int64{256 << 20, 40 << 20, 16 << 20} {
-		m := New(nil, func() int64 { return 0 }, budget, LargeLeast)
+		m := New(nil, func() int64 { return 0 }, budget, MinLarge)
 		m.SetComplete(true)
 		m.BeginSegment(1)
 		r, rng := m.Part(0), rand.New(rand.NewPCG(1, 1))

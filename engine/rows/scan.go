@@ -21,7 +21,7 @@ func (m *Memory) Scan(r *Part, from, to []byte, fn func(name []byte, row causal.
 			if row, err = large.decode(nil, value); err != nil {
 				err = fmt.Errorf("engine: %w: %w", format.ErrUnreadable, err)
 			}
-			row = row.Grown(m.largeLeast)
+			row = row.ToLarge(m.largeLeast)
 		}
 		return fn(name, row, err)
 	}

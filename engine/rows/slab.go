@@ -47,8 +47,8 @@ func (r Record) Value() []byte {
 	return v[:len(v):len(v)]
 }
 
-// Container returns the encoded row, without its seal.
-func (r Record) Container() []byte { return r.Value()[format.SealSize:] }
+// EncodedRow returns the encoded row, without its seal.
+func (r Record) EncodedRow() []byte { return r.Value()[format.SealSize:] }
 
 // Plain reports whether the row holds one value that does not expire.
 func (r Record) Plain() bool { return r.has(flagPlain) }

@@ -124,8 +124,8 @@ func (m *Memory) gatherRow(x *Spill, segment uint32, id rowID) {
 // Len is how many rows were gathered.
 func (x *Spill) Len() int { return len(x.rows) }
 
-// Show calls fn with the names and sealed values of what was gathered, in order. A value of no bytes is a deletion.
-func (x *Spill) Show(fn func(name, value []byte)) {
+// Each calls fn with the names and sealed values of what was gathered, in order. A value of no bytes is a deletion.
+func (x *Spill) Each(fn func(name, value []byte)) {
 	slices.SortFunc(x.rows, func(a, b Record) int { return bytes.Compare(a.Name(), b.Name()) })
 	var last []byte
 	for _, rec := range x.rows {

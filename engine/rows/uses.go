@@ -6,14 +6,14 @@ import (
 	"shoal/internal/wire"
 )
 
-// Uses selects the access statistic that is kept per row, to choose rows for eviction. As in Redis, it takes 24 bits
-// per row. They are in the record's header, so a row that has left memory counts as long unused.
-type Uses uint8
+// AccessStat selects the access statistic that is kept per row, to choose rows for eviction. As in Redis, it takes 24
+// bits per row. They are in the record's header, so a row that has left memory counts as long unused.
+type AccessStat uint8
 
-// The available statistics. NoUses costs nothing.
+// The available statistics. NoAccessStat costs nothing.
 const (
-	NoUses  Uses = iota
-	LastUse      // LRU: time of the last use in seconds, modulo 2^24
+	NoAccessStat AccessStat = iota
+	LastUse                 // LRU: time of the last use in seconds, modulo 2^24
 	// LFU: 16 bits for the minute of the last use, and 8 for a logarithmic counter that decays by one per minute
 	UseRate
 )
@@ -27,7 +27,7 @@ func (r Record) setUses(u uses) { r[13], r[14], r[15] = byte(u), byte(u>>8), byt
 
 // Usage maintains the access statistics.
 type Usage struct {
-	kept   Uses
+	kept   AccessStat
 	now    int64 // unix ms, as of the last Maintain
 	random uint64
 
@@ -94,7 +94,7 @@ func (x *Usage) idle(u uses) int64 {
 
 // Use notes that a record was read.
 func (m *Memory) Use(rec Record) {
-	if m.uses.kept != NoUses {
+	if m.uses.kept != NoAccessStat {
 		m.uses.note(rec)
 	}
 }
@@ -105,8 +105,9 @@ func (m *Memory) Idle(rec Record) int64 { return m.uses.idle(rec.uses()) }
 // Usage returns the access statistics.
 func (m *Memory) Usage() *Usage { return &m.uses }
 
-// Remember switches to another statistic. Existing values are not converted; they become accurate as rows are used.
-func (x *Usage) Remember(u Uses) { x.kept, x.now = u, x.m.now() }
+// SetAccessStat switches to another statistic. Existing values are not converted; they become accurate as rows are
+// used.
+func (x *Usage) SetAccessStat(u AccessStat) { x.kept, x.now = u, x.m.now() }
 
 // Overlook sets whether subsequent reads are excluded from the statistics.
 func (x *Usage) Overlook(yes bool) { x.overlooks = yes }
@@ -139,7 +140,7 @@ func (x *Usage) SetUse(ref wire.Ref, n int) {
 // record returns the record of a key, or nil if it is not in memory or no statistic is kept.
 func (x *Usage) record(ref wire.Ref) Record {
 	r := x.m.part(ref.Partition)
-	if r == nil || x.kept == NoUses {
+	if r == nil || x.kept == NoAccessStat {
 		return nil
 	}
 	_, i := x.m.look(r, x.m.names.of(ref))

@@ -6,7 +6,7 @@
 // is counted, and the affected partitions are recorded (corruption.go). Compactions use no CPU while there is
 // nothing to do (compactions.go).
 //
-// A Store is not safe for concurrent use, except for one goroutine that builds tables, and the counter of Damage. It
-// does not interpret rows, or know which checkpoint it holds: the writer of the tables records that in one of their
+// A Store is not safe for concurrent use, except for one goroutine that builds tables, and the counter of Corruption.
+// It does not interpret rows, or know which checkpoint it holds: the writer of the tables records that in one of their
 // rows.
 package sorted

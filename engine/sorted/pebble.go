@@ -31,7 +31,7 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 			BackgroundError: func(err error) { x.log.Error("background flush or compaction failed", "error", err) },
 			// Without this handler, Pebble exits the process. With it, the read returns ErrUnreadable.
 			DataCorruption: func(info pebble.DataCorruptionInfo) {
-				x.Damage.Count()
+				x.Corruption.Count()
 				if _, due := x.corruptLog.Due(time.Minute); due {
 					x.log.Error("a stored block is corrupt", "path", info.Path, "error", info.Details)
 				}

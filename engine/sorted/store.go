@@ -20,12 +20,12 @@ import (
 
 // Store is the sorted store: rows by name, in Pebble.
 type Store struct {
-	fs     *files.FS
-	dir    string
-	spill  string // directory for tables being built
-	log    *slog.Logger
-	fatal  func(error)
-	Damage corruption
+	fs         *files.FS
+	dir        string
+	spill      string // directory for tables being built
+	log        *slog.Logger
+	fatal      func(error)
+	Corruption corruption
 
 	lock       *pebble.Lock
 	DB         *pebble.DB // nil: closed
@@ -139,7 +139,7 @@ func (x *Store) Load(name []byte) ([]byte, error) {
 	}
 	if err != nil {
 		if IsCorrupt(err) {
-			x.Damage.Note(name)
+			x.Corruption.Note(name)
 		}
 		return nil, Unreadable(err)
 	}
@@ -148,8 +148,8 @@ func (x *Store) Load(name []byte) ([]byte, error) {
 		return nil, err
 	}
 	if _, err := format.Unseal(name, x.value); err != nil {
-		x.Damage.Count()
-		x.Damage.Note(name)
+		x.Corruption.Count()
+		x.Corruption.Note(name)
 		return nil, err
 	}
 	return x.value, nil
@@ -187,7 +187,7 @@ func (x *Store) scanUntilCorrupt(
 	last = append(make([]byte, 0, 64), from...)
 	it, err := x.Iter(from, to)
 	if err != nil {
-		x.Damage.Note(last)
+		x.Corruption.Note(last)
 		return last, false, err
 	}
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
@@ -198,8 +198,8 @@ func (x *Store) scanUntilCorrupt(
 		}
 		_, bad := format.Unseal(last, value)
 		if bad != nil {
-			x.Damage.Count()
-			x.Damage.Note(last)
+			x.Corruption.Count()
+			x.Corruption.Note(last)
 		}
 		if !fn(last, value, bad) {
 			break
@@ -213,7 +213,7 @@ func (x *Store) scanUntilCorrupt(
 	}
 	if err != nil {
 		if IsCorrupt(err) {
-			x.Damage.Note(last)
+			x.Corruption.Note(last)
 		}
 		err = Unreadable(err)
 	}

@@ -66,21 +66,21 @@ const (
 	leastSegment  = 64 << 10
 )
 
-// Room returns the disk space allocated for a segment's file.
-func (l *Log) Room() int64 { return l.size + l.size/4 }
+// SegmentSpace returns the disk space allocated for a segment's file.
+func (l *Log) SegmentSpace() int64 { return l.size + l.size/4 }
 
 // OnDisk estimates the size of the log's files, including preallocated space.
 func (l *Log) OnDisk() (n int64) {
 	l.mu.Lock()
 	for _, s := range l.live {
 		if n += s.at; s.write != nil && !s.scant {
-			n += max(0, l.Room()-s.at)
+			n += max(0, l.SegmentSpace()-s.at)
 		}
 	}
 	l.mu.Unlock()
 	l.spares.mu.Lock()
 	defer l.spares.mu.Unlock()
-	return n + int64(len(l.spares.pool)+1)*l.Room() // and the next
+	return n + int64(len(l.spares.pool)+1)*l.SegmentSpace() // and the next
 }
 
 // weight returns what a full segment counts for against the limit. A short one, from a run that ended early, counts for
@@ -136,7 +136,7 @@ func (l *Log) Append(b []byte) (at int64, err error) {
 	}
 	sealTick(b, s.num, l.last+1, l.synced.Load())
 	if _, err = s.write.WriteAt(b, s.at); err != nil {
-		if files.NoRoom(err) {
+		if files.IsDiskFull(err) {
 			return 0, fmt.Errorf("%w: %w", files.ErrFull, err)
 		}
 		err = fmt.Errorf("engine: write to the log failed: %w", err)
@@ -206,9 +206,9 @@ func (l *Log) Used(eighths int64) bool { return l.sealed() >= l.limit*eighths/8 
 // AtLimit reports whether one more full segment would exceed the limit.
 func (l *Log) AtLimit() bool { return l.sealed()+l.size > l.limit }
 
-// AwaitRoom announces that segments are about to be recycled. Until then, no new one is created while the log is at its
-// limit.
-func (l *Log) AwaitRoom() { l.spilling.Store(true) }
+// ExpectRecycle announces that segments are about to be recycled. Until then, no new one is created while the log is at
+// its limit.
+func (l *Log) ExpectRecycle() { l.spilling.Store(true) }
 
 // Recycle releases the segments up to through for reuse.
 func (l *Log) Recycle(through uint32) {

@@ -244,7 +244,7 @@ func (l *Log) shrinkLast(r *Recovery) error {
 		return nil
 	}
 	seg := r.found[len(r.found)-1]
-	if seg.at > l.size/2 || l.RoomFor(seg.at) != nil {
+	if seg.at > l.size/2 || l.CheckSpace(seg.at) != nil {
 		return nil
 	}
 	b := make([]byte, seg.at)

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	DamagedSuffix = ".damaged" // suffix of corrupt files that are set aside
+	CorruptSuffix = ".damaged" // suffix of corrupt files that are set aside
 	maxSetAside   = 16         // files; older ones are deleted
 )
 
@@ -26,7 +26,7 @@ func (l *Log) SetAside(r *Recovery) error {
 			}
 			continue
 		}
-		if err := l.fs.Rename(l.Path(num), l.Path(num)+DamagedSuffix); err != nil {
+		if err := l.fs.Rename(l.Path(num), l.Path(num)+CorruptSuffix); err != nil {
 			return err
 		}
 		r.stray = slices.DeleteFunc(r.stray, func(n uint32) bool { return n == num })
@@ -42,7 +42,7 @@ func (l *Log) copyAside(seg *segment) error {
 	}
 	err = in.Close()
 	if err == nil {
-		err = files.Replace(l.fs, l.dir, Name(seg.num)+DamagedSuffix, b)
+		err = files.Replace(l.fs, l.dir, Name(seg.num)+CorruptSuffix, b)
 	}
 	if err != nil {
 		return err
@@ -75,7 +75,7 @@ func (l *Log) boundAside() error {
 	if err != nil {
 		return err
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, DamagedSuffix) })
+	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, CorruptSuffix) })
 	slices.Sort(names)
 	for ; len(names) > maxSetAside; names = names[1:] {
 		if err := l.fs.Remove(l.fs.PathJoin(l.dir, names[0])); err != nil && !errors.Is(err, fs.ErrNotExist) {

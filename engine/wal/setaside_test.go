@@ -16,7 +16,7 @@ func TestWhatIsKeptAside(t *testing.T) {
 	}
 	l := New(files.New(disk, "ballast", func(err error) { t.Error(err) }), "log", 1<<20, 0, nil)
 	for i := range 40 {
-		f, err := disk.Create(l.Path(uint32(i+1000))+DamagedSuffix, vfs.WriteCategoryUnspecified)
+		f, err := disk.Create(l.Path(uint32(i+1000))+CorruptSuffix, vfs.WriteCategoryUnspecified)
 		if err == nil {
 			err = f.Close()
 		}
@@ -31,7 +31,7 @@ func TestWhatIsKeptAside(t *testing.T) {
 	if err != nil || len(names) != maxSetAside {
 		t.Fatalf("%v, %v", names, err)
 	}
-	if _, err := disk.Stat(l.Path(1024) + DamagedSuffix); err != nil {
+	if _, err := disk.Stat(l.Path(1024) + CorruptSuffix); err != nil {
 		t.Error(err)
 	}
 }

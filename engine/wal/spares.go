@@ -114,7 +114,7 @@ func (l *Log) prepare(next uint32) {
 func (l *Log) offer(s *segment) bool {
 	p := &l.spares
 	for {
-		if err := l.RoomFor(0); err != nil {
+		if err := l.CheckSpace(0); err != nil {
 			p.tight.Store(&err)
 		} else {
 			p.tight.Store(nil)
@@ -161,7 +161,7 @@ func (l *Log) openSpare(num, old uint32) (f vfs.File, scant bool, err error) {
 			f, err = l.fs.OpenReadWrite(l.Path(num), vfs.WriteCategoryUnspecified)
 		}
 	} else {
-		err = l.RoomFor(l.size)
+		err = l.CheckSpace(l.size)
 		if scant = err != nil && !l.spares.made; err == nil || scant {
 			f, err = l.fs.Create(l.Path(num), vfs.WriteCategoryUnspecified)
 		}
@@ -170,7 +170,7 @@ func (l *Log) openSpare(num, old uint32) (f vfs.File, scant bool, err error) {
 		return nil, false, err
 	}
 	if !scant {
-		if err = f.Preallocate(0, l.Room()); files.NoRoom(err) && !l.spares.made {
+		if err = f.Preallocate(0, l.SegmentSpace()); files.IsDiskFull(err) && !l.spares.made {
 			scant, err = true, nil // start without preallocation
 		}
 	}
@@ -187,8 +187,8 @@ func (l *Log) openSpare(num, old uint32) (f vfs.File, scant bool, err error) {
 	return f, scant, nil
 }
 
-// RoomFor fails if writing n bytes would leave less than the reserve free.
-func (l *Log) RoomFor(n int64) error {
+// CheckSpace fails if writing n bytes would leave less than the reserve free.
+func (l *Log) CheckSpace(n int64) error {
 	usage, err := l.fs.GetDiskUsage(l.dir)
 	if err != nil { // unknown here; the write will report a full disk
 		return nil

@@ -28,8 +28,8 @@ type Membership interface {
 
 // Peers sends an operator's requests to other nodes.
 type Peers interface {
-	// Holdings collects the reports of the members that answer, including this node.
-	Holdings(m *ring.Map) map[ring.NodeID]*Holdings
+	// Reports collects the reports of the members that answer, including this node.
+	Reports(m *ring.Map) map[ring.NodeID]*Report
 	// SendForced sends a forced map to its other members, and fails if one refuses it.
 	SendForced(next *ring.Map) error
 	// CheckJoinable fails unless a member of some cluster answers at a peer address.

@@ -34,18 +34,18 @@ const holdingsOfRelease020 = `{"Keys":[5,6],"Bytes":2,"Held":11,"Taken":4,"Filli
 	`"Waits":[{"Partition":1,"Why":3,"For":77}]}`
 
 func TestRingStatusWithAnOlderAndASilentNode(t *testing.T) {
-	var old Holdings
+	var old Report
 	if err := json.Unmarshal([]byte(holdingsOfRelease020), &old); err != nil {
 		t.Fatal(err)
 	}
-	if want := (Holdings{
+	if want := (Report{
 		Keys: []int64{5, 6}, Bytes: 2, Held: 11, Taken: 4, Syncing: 5, Lacking: 6, Epoch: 7, Rate: 8,
 		Waits: []handoff.Wait{{Partition: 1, Why: handoff.Lagging, For: 77}},
 	}); !reflect.DeepEqual(old, want) {
 		t.Fatalf("%+v, want %+v", old, want)
 	}
 	disk := int64(999_900)
-	s := &survey{ring: threeMembers(), keys: []int64{5, 6}, of: map[ring.NodeID]*Holdings{
+	s := &survey{ring: threeMembers(), keys: []int64{5, 6}, of: map[ring.NodeID]*Report{
 		1: {Version: "0.3.0", DiskBytes: &disk, Settings: stats.SharedSettings{"r": "2"}}, 2: {},
 	}}
 	st := s.status(func(id ring.NodeID) bool { return id != 3 })
@@ -58,7 +58,7 @@ epoch 1: 1 node does not answer
 	if got := st.text(); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
-	s.of[1].Lost, s.of[3] = []ring.Partition{1}, &Holdings{Lost: []ring.Partition{0, 1}}
+	s.of[1].Lost, s.of[3] = []ring.Partition{1}, &Report{Lost: []ring.Partition{0, 1}}
 	st = s.status(func(ring.NodeID) bool { return true })
 	if got := st.text(); !strings.Contains(got, "settled, but data was lost\nDATA LOSS: every copy of 2 of 2 ") {
 		t.Errorf("after a loss:\n%s", got)

@@ -9,8 +9,8 @@ import (
 	"shoal/ring"
 )
 
-// Holdings is what a member reports about its replicas and itself.
-type Holdings struct {
+// Report is what a member reports about its replicas and itself.
+type Report struct {
 	Keys    []int64        `json:"Keys"`    // live keys by partition; -1: it has no complete replica to count
 	Bytes   int64          `json:"Bytes"`   // of data, for all keys that it holds
 	Held    int64          `json:"Held"`    // the number of those keys
@@ -32,14 +32,14 @@ type Holdings struct {
 // survey holds the reports of all members that answered.
 type survey struct {
 	ring *ring.Map
-	of   map[ring.NodeID]*Holdings
+	of   map[ring.NodeID]*Report
 	keys []int64 // by partition
 	size float64 // bytes of a key with its value, on average
 }
 
 // survey collects the members' reports: no member knows alone what a change would move, or how far it has come.
 func (o *Operator) survey(m *ring.Map) *survey {
-	s := &survey{ring: m, of: o.Peers.Holdings(m), keys: make([]int64, m.Q)}
+	s := &survey{ring: m, of: o.Peers.Reports(m), keys: make([]int64, m.Q)}
 	held, bytes := int64(0), int64(0)
 	for _, h := range s.of {
 		held, bytes = held+h.Held, bytes+h.Bytes
@@ -88,7 +88,7 @@ func (s *survey) progress() progress {
 			switch w.Why {
 			case handoff.Offered:
 				x.retired++
-			case handoff.Queued, handoff.Filled, handoff.Sourceless:
+			case handoff.Queued, handoff.Copying, handoff.NoSource:
 				learners++
 				x.keys += s.keys[w.Partition]
 			}
@@ -130,7 +130,7 @@ func (x progress) secondsLeft() int64 {
 func (s *survey) reasons() []string {
 	type reason struct {
 		who, whom ring.NodeID
-		why       handoff.Why
+		why       handoff.WaitReason
 	}
 	count := map[reason]int{}
 	for id, h := range s.of {
@@ -168,7 +168,7 @@ func (s *survey) nameOf(id ring.NodeID) string {
 // incoming counts the partitions that are moving to a member.
 func (s *survey) incoming(id ring.NodeID) (n int) {
 	for p := range s.ring.Q {
-		if s.ring.Coming(ring.Partition(p), id) {
+		if s.ring.IsLearner(ring.Partition(p), id) {
 			n++
 		}
 	}
@@ -176,13 +176,13 @@ func (s *survey) incoming(id ring.NodeID) (n int) {
 }
 
 // describeWait words the reason why partitions wait.
-func describeWait(why handoff.Why, somebody bool, whom string) string {
+func describeWait(why handoff.WaitReason, somebody bool, whom string) string {
 	switch why {
 	case handoff.Queued:
 		return "wait for their turn to be copied"
-	case handoff.Sourceless:
+	case handoff.NoSource:
 		return "have no reachable owner to copy from, such as " + whom
-	case handoff.Filled:
+	case handoff.Copying:
 		return "are being copied from " + whom
 	case handoff.Lagging, handoff.Handover:
 		if somebody {
@@ -193,7 +193,7 @@ func describeWait(why handoff.Why, somebody bool, whom string) string {
 			return "are kept until they have been compared with " + whom
 		}
 		return "are about to be deleted here"
-	case handoff.Crowded:
+	case handoff.OtherMove:
 		return "wait until another of their replicas has moved"
 	}
 	return "are about to be taken over"

@@ -30,7 +30,7 @@ func TestADraftChangesNoOtherTree(t *testing.T) {
 			}
 		}
 		m.tree = m.tree.Final()
-		m.tree.Touch(heads[:TouchMost])
+		m.tree.Prefetch(heads[:MaxPrefetch])
 		all = append(all, m)
 	}
 	for _, m := range all {

@@ -11,7 +11,7 @@ type Arena struct {
 	versions chunks[Version]
 	dots     chunks[Dot]
 	deltas   chunks[Delta]
-	gone     chunks[Touched]
+	gone     chunks[ElementRef]
 	reuse    bool // Reset has been called
 
 	lent, spare [][]Version // for large rows
@@ -73,7 +73,7 @@ func (a *Arena) Poison() {
 	a.versions.poison(poisonVersion)
 	a.dots.poison(poisonDot)
 	a.deltas.poison(Delta{Kind: poisonVersion.Kind, From: Vector{poisonDot}})
-	a.gone.poison(Touched{Dot: poisonDot})
+	a.gone.poison(ElementRef{Dot: poisonDot})
 }
 
 var (
@@ -165,9 +165,9 @@ func (a *Arena) takeDelta() *Delta {
 	return &a.deltas.take(1, a.reuse)[:1][0]
 }
 
-func (a *Arena) takeGone(n int) []Touched {
+func (a *Arena) takeGone(n int) []ElementRef {
 	if a == nil || n == 0 || n > arenaChunk/4 {
-		return make([]Touched, 0, n)
+		return make([]ElementRef, 0, n)
 	}
 	return a.gone.take(n, a.reuse)
 }

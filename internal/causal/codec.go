@@ -22,8 +22,8 @@ var ErrMalformed = errors.New("malformed causal encoding")
 // ErrUnreadable is wrapped by a store's errors about corrupt data. Its other errors may be transient.
 var ErrUnreadable = errors.New("unreadable")
 
-// ErrLater is wrapped, along with ErrMalformed, for an encoding that only a later version of shoal may know.
-var ErrLater = errors.New("unknown encoding, probably from a newer version of shoal")
+// ErrNewerFormat is wrapped, along with ErrMalformed, for an encoding that only a later version of shoal may know.
+var ErrNewerFormat = errors.New("unknown encoding, probably from a newer version of shoal")
 
 // All encodings are canonical: one value has one encoding, and a decoder refuses any other, so bytes can be compared
 // and hashed. Integers are minimal unsigned varints, actors 8 bytes big endian.
@@ -326,10 +326,10 @@ func (d *decoder) fail(format string, args ...any) {
 	}
 }
 
-// later fails with ErrLater: the input is unknown rather than corrupt.
+// later fails with ErrNewerFormat: the input is unknown rather than corrupt.
 func (d *decoder) later(format string, args ...any) {
 	if d.err == nil {
-		d.err = fmt.Errorf("%w: %s: %w", ErrMalformed, fmt.Sprintf(format, args...), ErrLater)
+		d.err = fmt.Errorf("%w: %s: %w", ErrMalformed, fmt.Sprintf(format, args...), ErrNewerFormat)
 		d.b = nil
 	}
 }

@@ -45,9 +45,9 @@ func baseOf(added []byte) Dot {
 	return Dot{Actor(binary.BigEndian.Uint64(added)), binary.BigEndian.Uint64(added[8:])}
 }
 
-// Together merges the live versions of one element. It returns the visible value, its "added" record, and the dot to
-// pass to Count.
-func Together(versions []Version) (value, added []byte, last Dot) {
+// MergeElement merges the live versions of one element. It returns the visible value, its "added" record, and the dot
+// to pass to Count.
+func MergeElement(versions []Version) (value, added []byte, last Dot) {
 	list := make([]element, len(versions))
 	newest := 0
 	for i := range versions {

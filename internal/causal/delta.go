@@ -5,20 +5,20 @@ import (
 	"slices"
 )
 
-// Delta turns a Row into a delta. The row then represents everything that a row with the vector From held, minus Gone,
-// plus its own Versions. Versions that are not elements are always listed in full.
+// Delta turns a Row into a delta. The row then represents everything that a row with the vector From held, minus
+// Removed, plus its own Versions. Versions that are not elements are always listed in full.
 //
 // A replica that has seen all of From can merge the delta, whatever else it holds, with the same result as merging the
 // full state. This is the causal delta-merging condition of Almeida, Shoker, Baquero, "Delta state replicated data
 // types", 2018. A replica that lacks part of From must not merge it, or its vector would claim more than it has seen.
 type Delta struct {
-	Kind Kind // of the elements
-	From Vector
-	Gone []Touched
+	Kind    Kind // of the elements
+	From    Vector
+	Removed []ElementRef
 
-	// Whole is the Digest of the full row after the delta, for a receiver that must end up with exactly that row. It is
-	// 0 if not given.
-	Whole uint64
+	// FullDigest is the Digest of the full row after the delta, for a receiver that must end up with exactly that row.
+	// It is 0 if not given.
+	FullDigest uint64
 }
 
 // ToDeltaOrNothing is ToDelta for a receiver that must either end up with an identical row or reject the delta. See
@@ -29,9 +29,9 @@ func (c Row) ToDeltaOrNothing() (_ Row, ok bool) {
 		return out, false
 	}
 	d := *out.Delta // copied, because the original is shared
-	d.Whole = c.Digest()
+	d.FullDigest = c.Digest()
 	out.Delta = &d
-	return out, d.Whole != 0
+	return out, d.FullDigest != 0
 }
 
 // FastForward admits in only if it has seen everything in row and the result equals in; otherwise ok is false. If in is
@@ -41,7 +41,7 @@ func (r *Replica) FastForward(row, in Row) (a Admitted, ok bool) {
 		return a, false
 	}
 	if a = r.Admit(row, in); in.Delta != nil {
-		return a, !a.Lacks && in.Delta.Whole != 0 && a.Row.Digest() == in.Delta.Whole
+		return a, !a.Lacks && in.Delta.FullDigest != 0 && a.Row.Digest() == in.Delta.FullDigest
 	}
 	return a, Same(a.Row, in)
 }
@@ -84,11 +84,11 @@ func (r *Replica) admitDelta(row, in Row) Admitted {
 	}
 	out, e, others := Admitted{}, row.Edit(), []Version(nil)
 	for i := range in.Versions {
-		if v := &in.Versions[i]; v.Ending() && !r.Flushed.Contains(v.Dot) {
-			e.End(*v)
+		if v := &in.Versions[i]; v.IsTTL() && !r.Flushed.Contains(v.Dot) {
+			e.ApplyTTL(*v)
 		}
 	}
-	left, came := len(d.Gone), false
+	left, came := len(d.Removed), false
 	for i := range in.Versions {
 		v := &in.Versions[i]
 		if v.Kind != d.Kind {
@@ -105,8 +105,8 @@ func (r *Replica) admitDelta(row, in Row) Admitted {
 		}
 		came = true
 	}
-	for i := 0; i < len(d.Gone) && left > 0; i++ {
-		e.remove(d.Gone[i].Name, d.Gone[i].Dot)
+	for i := 0; i < len(d.Removed) && left > 0; i++ {
+		e.remove(d.Removed[i].Name, d.Removed[i].Dot)
 	}
 	out.Uncovered = out.Uncovered || came && e.siblings.Len() > 0 // conservative: see Row.Sibling
 	for i := range row.Versions {
@@ -129,7 +129,7 @@ func (r *Replica) admitDelta(row, in Row) Admitted {
 // not apply.
 func (r *Replica) admitUsual(row, in Row) (out Admitted, ok bool) {
 	d, was := in.Delta, row.Elements
-	if d.Whole != 0 || was.siblings.Len() > 0 || row.since != nil || !slices.Equal(d.From, row.Vector) ||
+	if d.FullDigest != 0 || was.siblings.Len() > 0 || row.since != nil || !slices.Equal(d.From, row.Vector) ||
 		!in.Vector.CoversAll(row.Vector) {
 		return out, false
 	}
@@ -143,7 +143,7 @@ func (r *Replica) admitUsual(row, in Row) (out Admitted, ok bool) {
 		switch seen := r.Clock.Contains(v.Dot); {
 		case r.Flushed.Contains(v.Dot) || v.Kind != d.Kind && v.Kind != KindTombstone:
 			return Admitted{}, false
-		case v.Ending(): // every delta of a collection with a TTL lists this version
+		case v.IsTTL(): // every delta of a collection with a TTL lists this version
 			if !seen || v.HLC > was.ttl.hlc || !row.holds(v) {
 				return Admitted{}, false
 			}
@@ -170,10 +170,10 @@ func (r *Replica) admitUsual(row, in Row) (out Admitted, ok bool) {
 // If not, the elements must be discarded.
 func (e *Elements) repeat(versions []Version, d *Delta) bool {
 	var mem scratch
-	left := len(d.Gone)
+	left := len(d.Removed)
 	e.named, e.ranked = e.named.Draft(), e.ranked.Draft()
 	for i := range versions {
-		if i%TouchMost == 0 {
+		if i%MaxPrefetch == 0 {
 			touchVersions(e, versions[i:])
 		}
 		v := &versions[i]
@@ -182,15 +182,15 @@ func (e *Elements) repeat(versions []Version, d *Delta) bool {
 		}
 		name, x := v.element()
 		old, had := e.swap(e.key(&mem, name), name, &x)
-		if x.expiry != v.Expiry || had && !d.lists(Touched{old.dot, name}) {
+		if x.expiry != v.Expiry || had && !d.lists(ElementRef{old.dot, name}) {
 			return false
 		}
 		if had {
 			left--
 		}
 	}
-	replaced := left < len(d.Gone)
-	for _, t := range d.Gone {
+	replaced := left < len(d.Removed)
+	for _, t := range d.Removed {
 		if left == 0 || replaced && !e.has(t.Name, t.Dot) {
 			continue
 		}
@@ -208,7 +208,7 @@ func (e *Elements) repeat(versions []Version, d *Delta) bool {
 func (e *Elements) joinOver(name []byte, x *element, d *Delta) bool {
 	var mem scratch
 	key := e.key(&mem, name)
-	if b, ok := e.named.Get(key); ok && e.siblings.Len() == 0 && d.lists(Touched{e.read(b).dot, name}) {
+	if b, ok := e.named.Get(key); ok && e.siblings.Len() == 0 && d.lists(ElementRef{e.read(b).dot, name}) {
 		e.put(key, name, x)
 		return true
 	}
@@ -250,13 +250,13 @@ func (r *Replica) admitDeltaFlat(row, in Row) Admitted {
 }
 
 // lists reports whether the delta lists a version as gone.
-func (d *Delta) lists(x Touched) bool {
-	_, found := slices.BinarySearchFunc(d.Gone, x, Touched.compare)
+func (d *Delta) lists(x ElementRef) bool {
+	_, found := slices.BinarySearchFunc(d.Removed, x, ElementRef.compare)
 	return found
 }
 
 func (d *Delta) drops(x Dot) bool {
-	_, found := slices.BinarySearchFunc(d.Gone, x, func(t Touched, x Dot) int { return t.Dot.Compare(x) })
+	_, found := slices.BinarySearchFunc(d.Removed, x, func(t ElementRef, x Dot) int { return t.Dot.Compare(x) })
 	return found
 }
 
@@ -290,19 +290,19 @@ func (c Row) holds(v *Version) bool {
 	return Row{Versions: c.Versions}.Find(v.Dot) != nil
 }
 
-// hasDigest is the bit in a delta's kind byte that means that Delta.Whole follows.
+// hasDigest is the bit in a delta's kind byte that means that Delta.FullDigest follows.
 const hasDigest = 0x80
 
-// appendDelta encodes a delta: format, kind, optionally Whole, From, Gone, and the rest as a flat row.
+// appendDelta encodes a delta: format, kind, optionally FullDigest, From, Removed, and the rest as a flat row.
 func (c Row) appendDelta(b []byte) []byte {
 	d := c.Delta
-	if b = append(b, formatDelta, byte(d.Kind)); d.Whole != 0 {
+	if b = append(b, formatDelta, byte(d.Kind)); d.FullDigest != 0 {
 		b[len(b)-1] |= hasDigest
-		b = binary.BigEndian.AppendUint64(b, d.Whole)
+		b = binary.BigEndian.AppendUint64(b, d.FullDigest)
 	}
 	b = d.From.Append(b)
-	b = binary.AppendUvarint(b, uint64(len(d.Gone)))
-	for _, t := range d.Gone {
+	b = binary.AppendUvarint(b, uint64(len(d.Removed)))
+	for _, t := range d.Removed {
 		b = binary.BigEndian.AppendUint64(b, uint64(t.Dot.Actor))
 		b = binary.AppendUvarint(b, t.Dot.Seq)
 		b = append(binary.AppendUvarint(b, uint64(len(t.Name))), t.Name...)
@@ -312,8 +312,8 @@ func (c Row) appendDelta(b []byte) []byte {
 
 func (d *Delta) size() int {
 	n := 2 + 8 + binary.MaxVarintLen64 + len(d.From)*(8+binary.MaxVarintLen64) + binary.MaxVarintLen64
-	for i := range d.Gone {
-		n += 8 + 2*binary.MaxVarintLen64 + len(d.Gone[i].Name)
+	for i := range d.Removed {
+		n += 8 + 2*binary.MaxVarintLen64 + len(d.Removed[i].Name)
 	}
 	return n
 }
@@ -324,7 +324,7 @@ func (d *decoder) delta() Row {
 	out.Kind = Kind(d.byte())
 	if out.Kind&hasDigest != 0 {
 		out.Kind &^= hasDigest
-		if out.Whole = d.uint64(); out.Whole == 0 {
+		if out.FullDigest = d.uint64(); out.FullDigest == 0 {
 			d.fail("no digest")
 		}
 	}
@@ -333,16 +333,16 @@ func (d *decoder) delta() Row {
 	}
 	out.From = d.vector()
 	gone := d.count(10)
-	out.Gone = d.arena.takeGone(gone)
+	out.Removed = d.arena.takeGone(gone)
 	for i := range gone {
-		t := Touched{Dot: Dot{Actor(d.uint64()), d.uvarint()}}
+		t := ElementRef{Dot: Dot{Actor(d.uint64()), d.uvarint()}}
 		n := d.uvarint()
-		if n > uint64(len(d.b)) || i > 0 && out.Gone[i-1].Dot.Compare(t.Dot) >= 0 {
+		if n > uint64(len(d.b)) || i > 0 && out.Removed[i-1].Dot.Compare(t.Dot) >= 0 {
 			d.fail("malformed delta")
 			break
 		}
 		t.Name, d.b = d.b[:n:n], d.b[n:]
-		out.Gone = append(out.Gone, t)
+		out.Removed = append(out.Removed, t)
 	}
 	d.format()
 	c := d.flat()

@@ -2,10 +2,10 @@ package causal
 
 import "math"
 
-// Due returns when the row first contains garbage, in Unix milliseconds: 0 for now, and math.MaxInt64 for never. A
-// large collection is collected only as a whole; its other dead versions go with the next write. A version that holds a
-// collection's TTL stays as long as any element does.
-func (c Row) Due() int64 {
+// GarbageAt returns when the row first contains garbage, in Unix milliseconds: 0 for now, and math.MaxInt64 for never.
+// A large collection is collected only as a whole; its other dead versions go with the next write. A version that holds
+// a collection's TTL stays as long as any element does.
+func (c Row) GarbageAt() int64 {
 	first, hasTTL, elements := int64(math.MaxInt64), false, false
 	if c.Elements != nil {
 		if at := c.Elements.Expiry(); at != 0 {
@@ -18,7 +18,7 @@ func (c Row) Due() int64 {
 	}
 	for i := range c.Versions {
 		v := &c.Versions[i]
-		if v.Ending() {
+		if v.IsTTL() {
 			hasTTL = true
 			continue
 		}

@@ -13,7 +13,7 @@ type since struct {
 	digest uint64 // of the elements at that time
 	before *since // the changes of earlier commands in the batch, or nil
 	put    []written
-	gone   []Touched
+	gone   []ElementRef
 	netted bool      // put and gone are the result of net
 	delta  Row       // the cached delta, if any
 	others []Version // the row's non-element versions for which delta is valid
@@ -32,7 +32,7 @@ func (s *since) cachedFor(c *Row) bool {
 type sinceOne struct {
 	since
 	put  [1]written
-	gone [1]Touched
+	gone [1]ElementRef
 }
 
 // written is a version of an element with its name.
@@ -41,7 +41,7 @@ type written struct {
 	element
 }
 
-func (w *written) touched() Touched { return Touched{w.dot, w.name} }
+func (w *written) touched() ElementRef { return ElementRef{w.dot, w.name} }
 
 // Edit returns a modifiable copy of the elements. See Edited.
 func (c Row) Edit() *Elements {
@@ -98,7 +98,7 @@ func (c Row) ToDelta() (_ Row, ok bool) {
 			Dot: w.dot, Kind: e.kind, HLC: w.hlc, Expiry: e.ttl.of(w.hlc, w.expiry), Payload: slices.Clip(payload),
 		})
 	}
-	one.delta = Delta{Kind: e.kind, From: s.from, Gone: gone}
+	one.delta = Delta{Kind: e.kind, From: s.from, Removed: gone}
 	out := Row{Versions: versions, Vector: c.Vector, Delta: &one.delta}
 	slices.SortFunc(versions, func(a, b Version) int { return a.Dot.Compare(b.Dot) })
 	s.cache(c.Versions, out)
@@ -107,7 +107,7 @@ func (c Row) ToDelta() (_ Row, ok bool) {
 
 // compare orders by dot, then name. Before a batch becomes visible, a dot that was removed from one element may be
 // reused for another.
-func (t Touched) compare(u Touched) int {
+func (t ElementRef) compare(u ElementRef) int {
 	if t.Dot != u.Dot {
 		return t.Dot.Compare(u.Dot)
 	}
@@ -123,13 +123,13 @@ func (s *since) count() (put, gone int) {
 
 // net returns the changes without the versions that were both put and removed. Afterwards, s and the returned lists
 // must not be modified.
-func (s *since) net() (put []written, gone []Touched) {
+func (s *since) net() (put []written, gone []ElementRef) {
 	puts, gones := s.count()
 	if s.netted ||
 		s.before == nil && (puts+gones == 1 || puts == 1 && gones == 1 && s.gone[0].Dot != s.put[0].dot) {
 		return s.put, s.gone
 	}
-	put, gone = make([]written, puts), make([]Touched, gones)
+	put, gone = make([]written, puts), make([]ElementRef, gones)
 	for x := s; x != nil; x = x.before {
 		puts, gones = puts-len(x.put), gones-len(x.gone)
 		copy(put[puts:], x.put)
@@ -141,7 +141,7 @@ func (s *since) net() (put []written, gone []Touched) {
 			break
 		}
 	}
-	slices.SortFunc(gone, Touched.compare)
+	slices.SortFunc(gone, ElementRef.compare)
 	x, y := put[:0], gone[:0]
 	for i, j := 0, 0; i < len(put) || j < len(gone); {
 		switch c := compareEnds(put, gone, i, j); {
@@ -159,7 +159,7 @@ func (s *since) net() (put []written, gone []Touched) {
 	return x, y
 }
 
-func compareEnds(put []written, gone []Touched, i, j int) int {
+func compareEnds(put []written, gone []ElementRef, i, j int) int {
 	switch {
 	case i == len(put):
 		return 1

@@ -105,9 +105,9 @@ type elementName struct {
 	name string
 }
 
-// Contested reports whether the row holds several live values, at the time at (Unix ms), for any element named in of.
+// HasConflict reports whether the row holds several live values, at the time at (Unix ms), for any element named in of.
 // The versions in of need not be in the row.
-func (c Row) Contested(of []Version, at int64) bool {
+func (c Row) HasConflict(of []Version, at int64) bool {
 	return slices.ContainsFunc(c.LiveDots(of, at), func(dots []Dot) bool { return len(dots) > 1 })
 }
 
@@ -176,11 +176,11 @@ func appendElement(b, name, added, value []byte) []byte {
 const (
 	positionBits  = 53
 	positionBytes = 3 // leading bytes of the position in a tree key; few elements of one key share them
-	PlaceEnd      = uint64(1) << positionBits
+	PositionEnd   = uint64(1) << positionBits
 )
 
-// PlaceOf returns the position of a name.
-func PlaceOf(name []byte) uint64 {
+// PositionOf returns the position of a name.
+func PositionOf(name []byte) uint64 {
 	const a, b = 0x656c656d656e7473, 0x6f66206120686173 // arbitrary, but part of the stored format
 	return siphash.Hash(a, b, name) >> (64 - positionBits)
 }

@@ -12,7 +12,7 @@ import (
 
 // Elements holds the elements of a large collection in trees, so that the cost of a change depends on the elements it
 // touches, not on the size of the collection. It is equivalent to a list of versions of one kind: Row.Flat converts to
-// that list, and Row.Grown converts from it.
+// that list, and Row.ToLarge converts from it.
 //
 // Elements is a persistent data structure. It is copied by assignment, and modifying a copy affects only that copy. Of
 // two copies of a modified value, only one may be modified further.
@@ -42,8 +42,8 @@ type expiryCount struct {
 	n  int
 }
 
-// Touched identifies a version of an element.
-type Touched struct {
+// ElementRef identifies a version of an element.
+type ElementRef struct {
 	Dot  Dot
 	Name []byte
 }
@@ -75,7 +75,7 @@ func (e *Elements) key(r *scratch, name []byte) []byte {
 	if !e.kind.hashed() {
 		return name
 	}
-	putPosition(r[:positionBytes], PlaceOf(name))
+	putPosition(r[:positionBytes], PositionOf(name))
 	return append(r[:positionBytes], name...)
 }
 
@@ -320,7 +320,7 @@ func (e *Elements) remember(name []byte, x *element) {
 func (e *Elements) forget(name []byte, x *element) {
 	e.count(x, -1, -len(name)-len(x.added)-len(x.value))
 	if e.since != nil {
-		e.since.gone = append(e.since.gone, Touched{x.dot, name})
+		e.since.gone = append(e.since.gone, ElementRef{x.dot, name})
 	}
 }
 
@@ -428,14 +428,14 @@ func (e *Elements) Before(name []byte) int { return e.named.Rank(name) }
 // Between yields the elements of a hash, set or sorted set whose positions are in [from, to).
 func (e *Elements) Between(from, to uint64) func(yield func(name, value []byte) bool) {
 	return func(yield func(name, value []byte) bool) {
-		if from >= PlaceEnd {
+		if from >= PositionEnd {
 			return
 		}
 		const rest = positionBits - 8*positionBytes // low bits of a position, which the tree does not order by
 		var key [positionBytes]byte
 		putPosition(key[:], from)
 		for name, value := range e.From(e.named.Rank(key[:])) {
-			if at := PlaceOf(name); at>>rest > to>>rest || at >= from && at < to && !yield(name, value) {
+			if at := PositionOf(name); at>>rest > to>>rest || at >= from && at < to && !yield(name, value) {
 				return
 			}
 		}
@@ -511,7 +511,7 @@ func (e *Elements) Versions() int { return e.named.Len() + e.siblings.Len() }
 
 // LiveDigest returns a hash of the live versions that is the same for the flat and the large form of a row.
 func (c Row) LiveDigest(now int64) (sum uint64) {
-	if c = c.Steady(now); c.Elements != nil && !c.Over(now) {
+	if c = c.ReadableAt(now); c.Elements != nil && !c.AllExpired(now) {
 		return c.Elements.digest
 	}
 	for i := range c.Versions {

@@ -31,7 +31,7 @@ func benchmarkElements(b *testing.B, kind Kind, n int) {
 			Dot: Dot{life, uint64(i + 1)}, Kind: kind, HLC: uint64(i), Payload: ElementPayload(name(i), value(i)),
 		})
 	}
-	row = row.Grown(1)
+	row = row.ToLarge(1)
 	other, replica := row, new(Replica)
 	seq := uint64(n)
 	var change Row

@@ -51,7 +51,7 @@ func TestDifferencesAreAsGoodAsTheWhole(t *testing.T) {
 						lacks++
 						a = s.large.Admit(s.grown, x.whole)
 					}
-					s.grown = a.Row.Settled().Grown(1)
+					s.grown = a.Row.Settled().ToLarge(1)
 					s.large.Mark(a.Fresh)
 				}
 				if r.IntN(3) > 0 {
@@ -119,7 +119,7 @@ func (s *side) write(r *rand.Rand, at int, kind Kind, now uint64) pair {
 			v.Kind, v.Payload = kind, ElementPayload(name(r), value(r, kind))
 		}
 		s.row = s.row.Discard(s.row.Context()).Add(v)
-		s.grown = s.row.Grown(1)
+		s.grown = s.row.ToLarge(1)
 		s.flat.Mark([]Dot{v.Dot})
 		s.large.Mark([]Dot{v.Dot})
 		return pair{at, s.row, s.row}
@@ -262,7 +262,7 @@ func TestADotTakenBackMayGoToAnother(t *testing.T) {
 	row := Row{
 		Versions: []Version{{Dot: Dot{1, 1}, Kind: KindHash, Payload: ElementPayload([]byte("z"), nil)}},
 		Vector:   Vector{{1, 1}},
-	}.Grown(1)
+	}.ToLarge(1)
 	e, seq := row.Edit(), uint64(1)
 	for i := range 100 { // each name twice
 		seq++
@@ -274,7 +274,7 @@ func TestADotTakenBackMayGoToAnother(t *testing.T) {
 		t.Fatalf("dots %v", dots)
 	}
 	d, ok := after.ToDelta()
-	if !ok || len(d.Versions) != 50 || len(d.Delta.Gone) != 0 {
+	if !ok || len(d.Versions) != 50 || len(d.Delta.Removed) != 0 {
 		t.Fatalf("%v", d)
 	}
 	for i := range d.Versions {
@@ -293,11 +293,11 @@ func TestWhatALargeRowHasIsNoChange(t *testing.T) {
 	}
 	r := &Replica{ActorID: 2}
 	r.Mark([]Dot{{1, 1}})
-	if a := r.Admit(row.Grown(1), row); a.Changed || len(a.Fresh) > 0 || !Same(a.Row, row) {
+	if a := r.Admit(row.ToLarge(1), row); a.Changed || len(a.Fresh) > 0 || !Same(a.Row, row) {
 		t.Errorf("%+v", a)
 	}
 	gone := Row{Versions: []Version{{Dot: Dot{1, 2}, Kind: KindTombstone}}, Vector: Vector{{1, 2}}}
-	if a := r.Admit(row.Grown(1), gone); !a.Changed || len(a.Fresh) != 1 || !Same(a.Row, gone) {
+	if a := r.Admit(row.ToLarge(1), gone); !a.Changed || len(a.Fresh) != 1 || !Same(a.Row, gone) {
 		t.Errorf("%+v", a)
 	}
 }

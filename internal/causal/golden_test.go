@@ -27,7 +27,7 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 			{Dot: Dot{7, 300}, Kind: KindHash, HLC: 9, Payload: ElementPayload([]byte("field"), []byte("value"))},
 		},
 		Delta: &Delta{
-			Kind: KindHash, From: Vector{{7, 299}}, Gone: []Touched{{Dot: Dot{7, 4}, Name: []byte("field")}},
+			Kind: KindHash, From: Vector{{7, 299}}, Removed: []ElementRef{{Dot: Dot{7, 4}, Name: []byte("field")}},
 		},
 	}
 	for name, want := range map[string]Row{"row": row, "difference": delta} {
@@ -71,8 +71,8 @@ func TestLargeCollectionsOfAllVersionsAreRead(t *testing.T) {
 			v.Payload = CountedPayload(name, added, value(r, kind))
 			want = want.Add(v)
 		}
-		grown := want.Grown(1)
-		grown.Elements.End(Version{HLC: (then + 5) << 16, Expiry: 3 * then})
+		grown := want.ToLarge(1)
+		grown.Elements.ApplyTTL(Version{HLC: (then + 5) << 16, Expiry: 3 * then})
 		want = grown.Flat()
 		for _, form := range c.Forms(fmt.Sprint("kind ", kind), grown.Append(nil)) {
 			got, err := DecodeRow(form)

@@ -12,9 +12,9 @@ import (
 // Large reports whether the row keeps its elements in Elements.
 func (c Row) Large() bool { return c.Elements != nil }
 
-// Grown converts the row to the large form, if it has at least least elements of one kind and nothing else that is
+// ToLarge converts the row to the large form, if it has at least least elements of one kind and nothing else that is
 // live. The converted row shares no memory with c.
-func (c Row) Grown(least int) Row {
+func (c Row) ToLarge(least int) Row {
 	if c.Elements != nil || c.Delta != nil || len(c.Versions) < least || len(c.Vector) > maxActors {
 		return c
 	}
@@ -145,8 +145,8 @@ func (e *Elements) VersionsOf(name []byte) (list []Version) {
 	return list
 }
 
-// Shrunk converts the row to the flat form if its collection has become small or empty.
-func (c Row) Shrunk(least int) Row {
+// ToSmall converts the row to the flat form if its collection has become small or empty.
+func (c Row) ToSmall(least int) Row {
 	if c.Elements != nil && c.Elements.Versions() < max(1, least/2) {
 		return c.Flat()
 	}
@@ -308,17 +308,17 @@ func (d *decoder) element(e *Elements, name int, b []byte) {
 	e.count(&x, 1, name+len(x.added)+len(x.value))
 }
 
-// Steady returns the row in a form that commands may read at now. A large collection in which some elements have
-// expired is flattened. One in which all have expired is unchanged, and its elements must be ignored: see Over.
-func (c Row) Steady(now int64) Row {
-	if e := c.Elements; e != nil && !e.live(now) && !c.Over(now) {
+// ReadableAt returns the row in a form that commands may read at now. A large collection in which some elements have
+// expired is flattened. One in which all have expired is unchanged, and its elements must be ignored: see AllExpired.
+func (c Row) ReadableAt(now int64) Row {
+	if e := c.Elements; e != nil && !e.live(now) && !c.AllExpired(now) {
 		return c.Flat()
 	}
 	return c
 }
 
-// Over reports whether the row is a large collection whose elements have all expired at now.
-func (c Row) Over(now int64) bool {
+// AllExpired reports whether the row is a large collection whose elements have all expired at now.
+func (c Row) AllExpired(now int64) bool {
 	return c.Elements != nil && c.Elements.Expiry() != 0 && now >= c.Elements.Expiry()
 }
 

@@ -199,7 +199,7 @@ func TestShown(t *testing.T) {
 	} {
 		container := Row{Versions: c.versions}
 		got := Dot{}
-		if v := container.Shown(1000); v != nil {
+		if v := container.Visible(1000); v != nil {
 			got = v.Dot
 		}
 		if got != c.want || container.LiveCount(1000) != c.live {

@@ -34,8 +34,9 @@ func (c Row) ReplacedBy(v *Version, gone []Version) {
 	v.Mortal, v.Expiry = true, until
 }
 
-// EndsAt returns when the row can be removed without consulting other owners, in Unix milliseconds, or 0 for never.
-func (r *Replica) EndsAt(row Row) (at int64) {
+// RemovableAt returns when the row can be removed without consulting other owners, in Unix milliseconds, or 0 for
+// never.
+func (r *Replica) RemovableAt(row Row) (at int64) {
 	if row.Large() || !r.Flushed.IsZero() && !row.accounted() {
 		return 0
 	}

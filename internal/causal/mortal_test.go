@@ -29,11 +29,11 @@ func TestWhatIsMortal(t *testing.T) {
 			row = row.Discard(row.Context()).Add(v)
 		}
 		back, err := DecodeRow(row.Append(nil))
-		if at := r.EndsAt(row); at != x.at || err != nil || r.EndsAt(back) != at {
+		if at := r.RemovableAt(row); at != x.at || err != nil || r.RemovableAt(back) != at {
 			t.Errorf("%s can be forgotten at %d, want %d; %d when it was stored (%v)",
-				x.what, at, x.at, r.EndsAt(back), err)
+				x.what, at, x.at, r.RemovableAt(back), err)
 		}
-		if row.Versions[0].Ending() {
+		if row.Versions[0].IsTTL() {
 			t.Errorf("%s is taken for the end of a collection", x.what)
 		}
 	}
@@ -44,11 +44,11 @@ func TestAFlushedRowIsNoMortalOne(t *testing.T) {
 	r := Replica{ActorID: 7}
 	row := Row{}.Add(Version{Dot: Dot{7, 1}, Kind: KindString, Expiry: 100, Mortal: true})
 	row.Vector = row.Vector.With(Dot{9, 4})
-	if r.EndsAt(row) != 100 {
+	if r.RemovableAt(row) != 100 {
 		t.Fatal("without a flush it is mortal")
 	}
 	flushed := Upto(9, 4)
-	if r.Flush(&flushed); r.EndsAt(row) != 0 {
+	if r.Flush(&flushed); r.RemovableAt(row) != 0 {
 		t.Fatal("it would be forgotten")
 	}
 	left, v := Row{Vector: Vector{{9, 4}}}, Version{Kind: KindString, Expiry: 100}

@@ -88,7 +88,7 @@ func (r *Replica) Missing(rows ...Row) (d Dot, some bool) {
 	}
 	with := r.Clock.Clone()
 	for _, c := range rows {
-		if c.IsReference() { // a summary contains no elements
+		if c.IsSummary() { // a summary contains no elements
 			continue
 		}
 		for _, v := range c.Flat().Versions {

@@ -67,7 +67,7 @@ func (r *Replica) Restore(row, in Row, theirs *Clock) Restored {
 // laterExpiries gives each element that the other owner also has the later of the two expiries. Owners can disagree if
 // some had garbage-collected the TTL version before the element arrived.
 func laterExpiries(versions, theirs []Version) (out []Version, changed bool) {
-	if slices.ContainsFunc(versions, func(v Version) bool { return v.Ending() }) {
+	if slices.ContainsFunc(versions, func(v Version) bool { return v.IsTTL() }) {
 		return versions, false
 	}
 	out = versions

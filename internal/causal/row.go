@@ -165,15 +165,15 @@ func (c Row) Add(v Version) Row {
 // Context returns the causal context that a client gets by reading the row.
 func (c Row) Context() Context { return Context{Vector: c.Vector} }
 
-// Shown returns the version that a plain read returns at now: the live one with the largest (hlc, actor, seq), or nil
+// Visible returns the version that a plain read returns at now: the live one with the largest (hlc, actor, seq), or nil
 // if none is live. A value beats a concurrent tombstone. For a large collection it returns a placeholder with only the
 // kind, HLC and expiry.
-func (c Row) Shown(now int64) *Version {
+func (c Row) Visible(now int64) *Version {
 	if e := c.Elements; e != nil {
 		if e.live(now) {
 			return &Version{Kind: e.kind, HLC: e.hlc, Expiry: e.Expiry()}
 		}
-		c = c.Steady(now)
+		c = c.ReadableAt(now)
 	}
 	var best *Version
 	for i := range c.Versions {
@@ -191,7 +191,7 @@ func (c Row) LiveCount(now int64) int {
 		if c.Elements.live(now) {
 			return c.Elements.Versions()
 		}
-		c = c.Steady(now)
+		c = c.ReadableAt(now)
 	}
 	n := 0
 	for i := range c.Versions {
@@ -213,10 +213,10 @@ func Same(a, b Row) bool {
 }
 
 // Digest returns a hash that distinguishes rows. The dots and the vector suffice, because a dot always names the same
-// value. A Reference has the digest of the row that it summarizes.
+// value. A Summary has the digest of the row that it summarizes.
 func (c Row) Digest() (sum uint64) {
-	if c.Delta != nil && c.IsReference() {
-		return c.Delta.Whole
+	if c.Delta != nil && c.IsSummary() {
+		return c.Delta.FullDigest
 	}
 	for _, d := range c.Vector {
 		sum += mix(d) * 0x9e3779b97f4a7c15

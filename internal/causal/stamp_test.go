@@ -37,14 +37,14 @@ func TestStampsKeepAllOfAVersion(t *testing.T) {
 // Elements whose positions share a prefix are ordered by name. A cursor between their positions still separates them.
 func TestCursorsPartElementsThatAreKeptTogether(t *testing.T) {
 	e, seen := newElements(KindSet), map[uint64][]byte{}
-	places := []uint64{0, PlaceEnd}
+	places := []uint64{0, PositionEnd}
 	for i := uint64(1); e.Len() < 20; i++ {
 		name := fmt.Append(nil, i)
-		kept := PlaceOf(name) >> (positionBits - 8*positionBytes)
+		kept := PositionOf(name) >> (positionBits - 8*positionBytes)
 		if other := seen[kept]; other != nil {
 			e.Put(name, Version{Dot: Dot{1, i}}, nil)
 			e.Put(other, Version{Dot: Dot{2, i}}, nil)
-			places = append(places, PlaceOf(name), PlaceOf(other))
+			places = append(places, PositionOf(name), PositionOf(other))
 		}
 		seen[kept] = name
 	}
@@ -52,7 +52,7 @@ func TestCursorsPartElementsThatAreKeptTogether(t *testing.T) {
 	for i := 1; i < len(places)-1; i++ {
 		var got []uint64
 		for name := range e.Between(places[i], places[i+1]) {
-			got = append(got, PlaceOf(name))
+			got = append(got, PositionOf(name))
 		}
 		if !slices.Equal(got, places[i:i+1]) {
 			t.Errorf("from %x up to %x: %x", places[i], places[i+1], got)

@@ -259,7 +259,7 @@ func TestStoryNewExpiryReplacesOnlyItsOwnVersion(t *testing.T) {
 	b.set("w")
 	a.take(b.row)
 	expect(t, "a", a.values(), "v until 9", "w")
-	if shown := a.row.Shown(9); shown == nil || string(shown.Payload) != "w" {
+	if shown := a.row.Visible(9); shown == nil || string(shown.Payload) != "w" {
 		t.Fatalf("at its expiry the version is absent, shown is %v", shown)
 	}
 }

@@ -11,8 +11,8 @@ import "slices"
 // Never is the Expiry of a TTL version that removes the TTL.
 const Never = 1
 
-// Ending reports whether v is a TTL version, one that sets the expiry of older elements.
-func (v *Version) Ending() bool { return v.Kind == KindTombstone && v.Expiry != 0 && !v.Mortal }
+// IsTTL reports whether v is a TTL version, one that sets the expiry of older elements.
+func (v *Version) IsTTL() bool { return v.Kind == KindTombstone && v.Expiry != 0 && !v.Mortal }
 
 // ttl is the newest known TTL version of a collection.
 type ttl struct {
@@ -22,7 +22,7 @@ type ttl struct {
 
 func newestTTL(versions []Version) (x ttl) {
 	for i := range versions {
-		if v := &versions[i]; v.Ending() {
+		if v := &versions[i]; v.IsTTL() {
 			x.take(v)
 		}
 	}
@@ -83,8 +83,8 @@ func applyTTL(versions []Version) []Version {
 	return versions
 }
 
-// End applies the TTL version v to all older elements. It takes constant time, unless some elements are newer.
-func (e *Elements) End(v Version) {
+// ApplyTTL applies the TTL version v to all older elements. It takes constant time, unless some elements are newer.
+func (e *Elements) ApplyTTL(v Version) {
 	if !e.ttl.take(&v) {
 		return
 	}

@@ -113,7 +113,7 @@ func (w *world) bootstrap(founders ...ring.Member) *ring.Map {
 	for i := range id {
 		id[i] = byte(w.rand.Uint32())
 	}
-	m := ring.Found(id, [32]byte{1}, 3, 4, founders...)
+	m := ring.NewMap(id, [32]byte{1}, 3, 4, founders...)
 	w.latest[lineage(m)] = m
 	return m
 }

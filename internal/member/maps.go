@@ -81,7 +81,7 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	if was == nil {
 		inSync = func(ring.Partition) bool { return !m.store.TailMayBeLost() }
 		if m.store.TailMayBeLost() {
-			if err := handoff.DoubtLearners(r.Q, m.store); err != nil {
+			if err := handoff.DowngradeRetired(r.Q, m.store); err != nil {
 				return err
 			}
 		}

@@ -111,7 +111,7 @@ func New(cfg Config, store Store) *Member {
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
 	m.Keeper = handoff.NewKeeper(cfg.Handoff, store)
 	m.FullSyncer = handoff.NewFullSyncer(cfg.FullSync, store, m.Syncer)
-	m.FullSyncer.Holes = m.holes
+	m.FullSyncer.OnCorruptRows = m.holes
 	m.Collector = antientropy.NewCollector(cfg.GC, store, m.Syncer)
 	m.Retirer = antientropy.NewRetirer(cfg.Close, store, m.Syncer.PeerClocks(), m.Collector.Blocking, m.Keeper.Held)
 	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Syncer.PeerClocks(), m.Comparer.Compared)
@@ -125,9 +125,9 @@ func New(cfg Config, store Store) *Member {
 func (m *Member) holes(p ring.Partition, keys []wire.KeyDigest) {
 	r := m.maps.ring
 	if !slices.ContainsFunc(r.Members, func(x ring.Member) bool {
-		return !r.Concerns(p, x.ID) && m.Syncer.Holds(x.ID, p)
+		return !r.Assigned(p, x.ID) && m.Syncer.PeerHasRetired(x.ID, p)
 	}) {
-		m.Comparer.Holes(p, keys)
+		m.Comparer.OnCorruptRows(p, keys)
 	}
 }
 
@@ -200,7 +200,7 @@ func (m *Member) Step(now int64, from ring.NodeID, items []wire.Message) {
 	for i := range items {
 		if items[i].Kind == wire.MsgSynced {
 			answered = true
-			if !m.Syncer.Asks(items[i].Partition, from) {
+			if !m.Syncer.RequestPending(items[i].Partition, from) {
 				m.Coord.Fetched(now, items[i].Partition, from)
 			}
 		}

@@ -54,7 +54,7 @@ func named(id ring.NodeID) ring.Member {
 
 // amongThree gives the member, but not its machines, a ring map of self, peer and other.
 func (b *bench) amongThree(t *testing.T) *bench {
-	m := ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, 4, named(self))
+	m := ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, 4, named(self))
 	for _, id := range []ring.NodeID{peer, other} {
 		var err error
 		if m, err = m.WithMember(named(id)); err != nil {

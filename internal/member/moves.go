@@ -43,10 +43,10 @@ func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, handoff.Step) {
 		x.empty = 0
 		return nil, ""
 	}
-	if step == handoff.Take && x.peerRestarting(now) {
+	if step == handoff.TakePositions && x.peerRestarting(now) {
 		return nil, ""
 	}
-	if step == handoff.Go {
+	if step == handoff.LeaveCluster {
 		if x.empty == 0 {
 			x.empty, x.drained = now, true
 		}
@@ -55,7 +55,7 @@ func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, handoff.Step) {
 		}
 	}
 	x.proposed = now
-	m.Mover.Rest(now + cfg.Every + int64(m.cfg.Random()%uint64(cfg.Every)))
+	m.Mover.PauseUntil(now + cfg.Every + int64(m.cfg.Random()%uint64(cfg.Every)))
 	return next, step
 }
 

@@ -33,18 +33,18 @@ func (m *Member) Pace(now, late int64, served bool) {
 	}
 	share := p.adjust(late, p99, p.alone(now))
 	for _, part := range m.parts {
-		if x, ok := part.(interface{ Pace(share, of int) }); ok {
-			x.Pace(share, fullPace)
+		if x, ok := part.(interface{ SetRate(share, of int) }); ok {
+			x.SetRate(share, fullPace)
 		}
 	}
 	if now < m.Moves.proposed+m.cfg.Settle { // a newly taken position cannot serve until it has synced
-		m.Syncer.Pace(max(share, fullPace), fullPace)
+		m.Syncer.SetRate(max(share, fullPace), fullPace)
 	}
 	if !p.alone(now) { // these scan whole partitions, so they always use their entire budget
-		m.FullSyncer.Pace(min(share, bulkPace), fullPace)
+		m.FullSyncer.SetRate(min(share, bulkPace), fullPace)
 		walks := max(share/2, bulkPace) // scanning a row is cheap, and a leaving member waits for it
-		m.Comparer.Pace(walks, fullPace)
-		m.Leaver.Pace(walks, fullPace)
+		m.Comparer.SetRate(walks, fullPace)
+		m.Leaver.SetRate(walks, fullPace)
 	}
 }
 

@@ -112,7 +112,7 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 	addrs := b.ask.allAddresses(ctx, b.id.Seeds)
 	b.mu.Lock()
 	b.alone = false
-	message, promised := b.protocol.Ask(b.clock.now()), b.protocol.Promised()
+	message, promised := b.protocol.StartRound(b.clock.now()), b.protocol.Promised()
 	b.mu.Unlock()
 	var silent []string
 	for _, r := range b.ask.sendAll(ctx, addrs, request{Bootstrap: &message}) {
@@ -131,7 +131,7 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 		}
 		if r.Bootstrap != nil && r.Bootstrap.Member.Validate() == nil {
 			b.mu.Lock()
-			b.protocol.Heard(*r.Bootstrap)
+			b.protocol.RecordAnswer(*r.Bootstrap)
 			b.mu.Unlock()
 		}
 	}
@@ -140,7 +140,7 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 			strings.Join(seekers, ", "), nil
 	}
 	b.mu.Lock()
-	founders, why := b.protocol.End()
+	founders, why := b.protocol.EndRound()
 	b.mu.Unlock()
 	if founders != nil {
 		return b.firstMap(founders), "", nil
@@ -172,7 +172,7 @@ func (b *bootstrapper) join(r response, promised uint64) (m *ring.Map, why strin
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !b.protocol.Take(promised) {
+	if !b.protocol.AcceptMap(promised) {
 		return nil, "asking again for the ring map", nil
 	}
 	b.id.Replaces = replaces
@@ -214,7 +214,7 @@ func (b *bootstrapper) firstMap(founders []ring.Member) *ring.Map {
 		}
 	}
 	b.log.Info("bootstrapping a new cluster", "members", admin.Names(founders), "n", b.opts.initialN())
-	return ring.Found(id, key, b.opts.initialN(), b.opts.partitions(), founders...)
+	return ring.NewMap(id, key, b.opts.initialN(), b.opts.partitions(), founders...)
 }
 
 // answer replies to a node without a ring map.
@@ -253,7 +253,7 @@ func (b *bootstrapper) bootstrapNow() reply {
 		return reply{Refused: "this node is a member of a cluster already"}
 	}
 	b.mu.Lock()
-	b.protocol.Tell()
+	b.protocol.RequestInit()
 	b.mu.Unlock()
 	for end := time.Now().Add(initTimeout); time.Now().Before(end) && !b.tasks.stopping(); b.tasks.sleep(tickEvery) {
 		if m := b.members.Map(); m != nil {

@@ -19,7 +19,7 @@ type cluster struct {
 	members *membership
 	book    *addressBook
 	ask     requester
-	own     func() *admin.Holdings
+	own     func() *admin.Report
 }
 
 var (
@@ -80,8 +80,8 @@ func (c *cluster) broadcast(q catalog.Request) (replies [][]byte) {
 	return replies
 }
 
-func (c *cluster) Holdings(m *ring.Map) map[ring.NodeID]*admin.Holdings {
-	all := map[ring.NodeID]*admin.Holdings{c.self.ID: c.own()}
+func (c *cluster) Reports(m *ring.Map) map[ring.NodeID]*admin.Report {
+	all := map[ring.NodeID]*admin.Report{c.self.ID: c.own()}
 	for _, r := range c.sendTo(c.connected(m), c.opts.Timeout, request{Holdings: true}) {
 		if r.Holdings != nil && m.Knows(r.Node) {
 			all[r.Node] = r.Holdings

@@ -13,7 +13,7 @@ import (
 func TestSettingsAndHoldingsKeepTheirJSON(t *testing.T) {
 	c := golden.Open(t, "testdata/config.golden")
 	disk, settings := int64(9), stats.SharedSettings{"r": "2", "strict": "no"}
-	pinJSON(t, c, "holdings", admin.Holdings{
+	pinJSON(t, c, "holdings", admin.Report{
 		Keys: []int64{1, -1}, Bytes: 2, Held: 3, Taken: 4, Syncing: 5, Lacking: 6, Epoch: 7, Rate: 8,
 		Waits:   []handoff.Wait{{Partition: 1, Why: handoff.Lagging, For: 77}},
 		Version: "0.3.0", DiskBytes: &disk, Settings: settings,

@@ -109,13 +109,13 @@ func (x *evictor) trackUses() {
 	by := x.settings.MemoryPolicy.Load().By
 	switch {
 	case by == resp.LeastUsed:
-		x.store.Remember(engine.UseRate)
+		x.store.SetAccessStat(engine.UseRate)
 		x.member.Coord.Eval.TrackUses(uses{x.store.Store, types.Rate})
 	case by == resp.LongIdle || x.settings.MaxMemory.Load() > 0:
-		x.store.Remember(engine.LastUse)
+		x.store.SetAccessStat(engine.LastUse)
 		x.member.Coord.Eval.TrackUses(uses{x.store.Store, types.Idle})
 	default:
-		x.store.Remember(engine.NoUses)
+		x.store.SetAccessStat(engine.NoAccessStat)
 		x.member.Coord.Eval.TrackUses(nil)
 	}
 }
@@ -177,7 +177,7 @@ func (x *evictor) chooseVictims() (ops []wire.Op) {
 			continue
 		}
 		row, err := x.store.Look(v.Ref)
-		if err != nil || x.settings.MemoryPolicy.Load().Expiring && engine.Lasts(row) {
+		if err != nil || x.settings.MemoryPolicy.Load().Expiring && engine.NeverExpires(row) {
 			continue // the key may have changed since it entered the pool
 		}
 		chosen[string(v.Key)] = true
@@ -188,7 +188,7 @@ func (x *evictor) chooseVictims() (ops []wire.Op) {
 
 // versionOf returns the value by which the coordinator checks that a row has not changed.
 func versionOf(row causal.Row, now int64) []byte {
-	c := types.Call{Code: types.Watch, Rules: &types.Rules{}, Picture: types.Picture{Row: row, Now: now}}
+	c := types.Call{Code: types.Watch, Rules: &types.Rules{}, Snapshot: types.Snapshot{Row: row, Now: now}}
 	c.Run()
 	return c.Reply.Value
 }

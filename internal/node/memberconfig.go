@@ -68,7 +68,7 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 		},
 		Sync: antientropy.Config{
 			Every: syncEvery.Milliseconds(), Retry: syncRetry.Milliseconds(), MaxEntries: 128, MaxBytes: 256 << 10,
-			MaxAsked: 16, LargeRow: 16 << 10,
+			MaxInFlight: 16, LargeRow: 16 << 10,
 		},
 		Compare: antientropy.CompareConfig{
 			// The first comparison comes early, so that a node which is restarted often still compares.

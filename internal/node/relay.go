@@ -32,13 +32,13 @@ func (r *relay) applyEventSetting() {
 		r.events = e
 		r.member.Coord.Eval.Notify(e)
 	}
-	r.member.Collector.Tell(r.clock.now(), r.events&types.ExpiredEvents != 0 || r.server.Tracks())
+	r.member.Collector.ReportExpired(r.clock.now(), r.events&types.ExpiredEvents != 0 || r.server.Tracks())
 }
 
 // publishEvents publishes the keyspace events of this tick, and the messages of its scripts.
 func (r *relay) publishEvents() {
 	events := r.member.Coord.Effects().Events
-	for _, ref := range r.member.Collector.Ended() {
+	for _, ref := range r.member.Collector.ExpiredKeys() {
 		// Every owner sees the key expire, but only one publishes the event.
 		if r.events&types.ExpiredEvents != 0 && r.member.Coord.View.Leads(ref.Partition) {
 			events = append(events, types.KeyEvent{

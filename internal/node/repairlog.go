@@ -58,7 +58,7 @@ func (s *fullSyncSeries) observe(now int64, syncing int, counters handoff.FullSy
 func (l *repairLog) report(now int64) {
 	l.reportSiblings(now)
 	l.losses.record(now, l.clock.wall(), l.takeLost)
-	for _, key := range l.member.Comparer.TakeResorted() {
+	for _, key := range l.member.Comparer.TakeLastResorts() {
 		l.log.Error("a key was corrupt on its only owner, and now has an older value or none; write it again",
 			"key", key[:min(len(key), keyShown)])
 	}

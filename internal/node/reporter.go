@@ -120,7 +120,7 @@ func (r *reporter) status() stats.Status {
 		Name: r.self.Name, ID: r.self.ID.Hex(), Incarnation: r.boot,
 		SettingsDiffer: r.config.peers.differences(), SettingsIgnored: r.config.ignoredSettings(),
 		Server: server.Stats(), MaxClients: settings.MaxClients.Load(), MaxMemory: settings.MaxMemory.Load(),
-		Clients: sync.OnceValue(server.Holdings), Process: sync.OnceValue(stats.MeasureProcess),
+		Clients: sync.OnceValue(server.Usage), Process: sync.OnceValue(stats.MeasureProcess),
 	}
 	st.R, st.W = r.config.tunables.quorums()
 	st.Rates, st.PeakMemory = r.exec.meter.read()
@@ -129,14 +129,14 @@ func (r *reporter) status() stats.Status {
 }
 
 // holdings returns this node's report for RING commands.
-func (r *reporter) holdings() *admin.Holdings {
+func (r *reporter) holdings() *admin.Report {
 	rates, _ := r.exec.meter.read()
-	h := &admin.Holdings{
+	h := &admin.Report{
 		Version: resp.ShoalVersion, Rate: int64(rates.Synced),
 		Settings: r.config.peers.own(), Ignored: r.config.ignoredSettings(),
 	}
 	if !r.exec.fillHoldings(h, r.notReady() == "") {
-		return &admin.Holdings{}
+		return &admin.Report{}
 	}
 	return h
 }

@@ -38,7 +38,7 @@ type reply struct {
 	Retry     string                 `json:"Retry,omitempty"`    // a temporary failure
 	Refused   string                 `json:"Refused,omitempty"`  // a permanent failure
 	Node      ring.NodeID            `json:"Node,omitempty"`     // the node that answers
-	Holdings  *admin.Holdings        `json:"Holdings,omitempty"`
+	Holdings  *admin.Report          `json:"Holdings,omitempty"`
 	Catalog   []byte                 `json:"Script,omitempty"`
 	Config    *configReply           `json:"Config,omitempty"`
 	Duplicate *discovery.Address     `json:"Running,omitempty"` // a connected process has the prober's ID

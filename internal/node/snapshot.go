@@ -36,7 +36,7 @@ func (x *executor) fillStatus(st *stats.Status) {
 	syncs := m.FullSyncer.Progress()
 	st.FullSync = stats.FullSyncStatus{FullSyncStats: m.FullSyncer.Stats, Syncing: syncs.Syncing, Taken: syncs.Rows}
 	st.PendingTransfers = syncs.Syncing + m.Coord.View.PeersSyncing()
-	st.PartitionsLost, st.Retired = len(x.repairs.losses.recent(x.clock.wall())), len(m.Leaver.Holding())
+	st.PartitionsLost, st.Retired = len(x.repairs.losses.recent(x.clock.wall())), len(m.Leaver.RetiredReplicas())
 	if !x.service.closed && current != nil {
 		x.fillKeyCounts(st)
 		x.fillRingStatus(st, current)
@@ -93,7 +93,7 @@ func (x *executor) fillKeyCounts(st *stats.Status) {
 }
 
 // fillHoldings adds the state of the replicas to a report. It returns false if the node has no ring map.
-func (x *executor) fillHoldings(h *admin.Holdings, ready bool) bool {
+func (x *executor) fillHoldings(h *admin.Report, ready bool) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	m, now := x.member.Map(), x.clock.wall()

@@ -106,7 +106,7 @@ func (s *store) Walk(p ring.Partition, deep bool) antientropy.Walk {
 type walk struct{ *engine.Walk }
 
 func (w walk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)) bool {
-	return w.Walk.Next(limit, func(r engine.Row) { fn(r.Slot, r.Key, r.Container, r.Err) })
+	return w.Walk.Next(limit, func(r engine.Row) { fn(r.Slot, r.Key, r.State, r.Err) })
 }
 
 // Range returns rows in order, for a full sync.

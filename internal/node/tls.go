@@ -72,7 +72,7 @@ func (n *Node) listenForClients() (err error) {
 	if err != nil {
 		return fmt.Errorf("TLS client address %s: %w", addr, err)
 	}
-	n.tlsClients = n.opts.TLS.Certificates.Listen(ln, n.server.Room)
+	n.tlsClients = n.opts.TLS.Certificates.Listen(ln, n.server.FreeClientSlots)
 	return nil
 }
 

@@ -40,7 +40,7 @@ func (s *store) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 func (r *relay) sendInvalidations() {
 	c := &r.store.changes
 	if r.server.Tracks() {
-		for _, ref := range r.member.Collector.Ended() {
+		for _, ref := range r.member.Collector.ExpiredKeys() {
 			c.list = append(c.list, resp.Change{Key: ref.Key})
 		}
 		if c.all {

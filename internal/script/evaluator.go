@@ -28,7 +28,7 @@ type Evaluator struct {
 
 	libraries    map[string]*Library // by their text
 	libraryBytes int                 // memory of those
-	// SHA1s of programs and libraries of which a search (types.Space.Searches) tells more than their keys
+	// SHA1s of programs and libraries of which a search (types.Space.Discovering) tells more than their keys
 	pays     map[string]bool
 	runs     int64 // so that each has other random numbers
 	commands Commands
@@ -123,7 +123,7 @@ func (e *Evaluator) run(
 	if !s.Has(r.Keys...) {
 		return refuse(types.ErrCrossSlot) // or their rows are missing, and nothing of this counts
 	}
-	if s.Searches && !e.pays[r.sha()] {
+	if s.Discovering && !e.pays[r.sha()] {
 		s.Skipped = true
 		return reply
 	}

@@ -100,11 +100,11 @@ func eval(m *Machine, text string) string {
 
 func emptySpace(keys ...[]byte) *types.Space {
 	s := &types.Space{Rules: &types.Rules{Siblings: 100}}
-	s.Begin(ring.SlotOf(keys[0]), types.Picture{
+	s.Begin(ring.SlotOf(keys[0]), types.Snapshot{
 		Now: 1e12, HLC: 1, Last: causal.Dot{Actor: 1}, Clock: new(causal.Clock),
 	})
 	for _, key := range keys {
-		s.Give(key, causal.Row{})
+		s.AddRow(key, causal.Row{})
 	}
 	return s
 }

@@ -21,7 +21,7 @@ import (
 func aStatus() *Status {
 	return &Status{
 		Server: &resp.Stats{}, Rates: Throughput{Commands: 7, Input: 2048},
-		Clients:      func() resp.Holdings { return resp.Holdings{Clients: 3} },
+		Clients:      func() resp.Usage { return resp.Usage{Clients: 3} },
 		Process:      func() Process { return Process{Used: 3 << 20, Allocated: 100, Spans: 125} },
 		Databases:    [ring.Databases]DatabaseStatus{0: {Keys: 9, Expiring: 4, AverageTTL: 1500}, 7: {Keys: 2}},
 		CompareAgeMs: 2500, PacePercent: 40, DiskFull: true, Evicted: 12,

@@ -74,7 +74,7 @@ type Status struct {
 	Server                *resp.Stats // live counters of the RESP server
 
 	// Clients and Process are expensive, so they are computed on demand.
-	Clients    func() resp.Holdings
+	Clients    func() resp.Usage
 	Process    func() Process
 	Rates      Throughput
 	PeakMemory int64 // bytes

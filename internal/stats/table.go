@@ -14,7 +14,7 @@ var table = []metric{
 	{"clients", "client_recent_max_input_buffer", size, "Largest request on an open connection.",
 		func(s *Status) any { return s.Clients().LargestQuery }},
 	{"clients", "client_recent_max_output_buffer", size, "Largest output buffer of a pub/sub client.",
-		func(s *Status) any { return s.Clients().LargestFeed }},
+		func(s *Status) any { return s.Clients().LargestOutbox }},
 	{"clients", "blocked_clients", gauge, "Clients in a blocking command such as BLPOP.",
 		func(s *Status) any { return s.Clients().Blocked }},
 	{"clients", "clients_in_timeout_table", gauge, "Blocked clients that have a timeout.",
@@ -22,7 +22,7 @@ var table = []metric{
 	{"clients", "tracking_clients", gauge, "Clients with CLIENT TRACKING.",
 		func(s *Status) any { return s.Clients().Tracking }},
 	{"clients", "pubsub_clients", gauge, "Clients that are or were subscribed to a channel.",
-		func(s *Status) any { return s.Clients().Listening }},
+		func(s *Status) any { return s.Clients().Subscribers }},
 
 	{"memory", "used_memory", size, "Live heap after the last Go garbage collection.",
 		func(s *Status) any { return s.Process().Used }},

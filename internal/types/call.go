@@ -7,21 +7,21 @@ import (
 	"shoal/internal/tally"
 )
 
-// Picture is a snapshot of a key at its coordinator, with everything needed to write to the key. It does not change
+// Snapshot is a snapshot of a key at its coordinator, with everything needed to write to the key. It does not change
 // while a command runs.
-type Picture struct {
+type Snapshot struct {
 	Row   causal.Row    // as returned by Replica.View
 	Now   int64         // unix ms, by the coordinator's wall clock
 	HLC   uint64        // the newest hybrid logical clock value that the coordinator has issued
 	Last  causal.Dot    // the newest dot that it has issued in the partition; new versions continue from it
 	Clock *causal.Clock // the dots that its replica has processed
-	Used  Use           // access statistics, for commands that need them; see Code.AsksUse
+	Used  Use           // access statistics, for commands that need them; see Code.ReadsUse
 }
 
 // Rules is the configuration shared by all commands of a coordinator.
 type Rules struct {
 	Siblings int           // VSET is refused when it would leave more live values than this
-	Seal     Seal          // seals the contexts that clients receive
+	Signer   ContextSigner // seals the contexts that clients receive
 	Arena    *causal.Arena // allocates the rows that commands build; may be nil. Do not reset it while one is in use
 	Events   Events        // the event classes to report
 	// Lacks reports commands to treat as unknown, to imitate an earlier version. It may be nil.
@@ -45,7 +45,7 @@ type Call struct {
 	Key   []byte
 	Args  [][]byte // the arguments after the key
 	Rules *Rules
-	Picture
+	Snapshot
 
 	Streams bool // the reply may be a Listing
 
@@ -56,7 +56,7 @@ type Call struct {
 
 	Events []Event // keyspace events of the classes in Rules, in order; valid until the next Run
 
-	Looked      bool // the outcome depends on state that other replicas may have: a value, or a context's dot
+	ReadsState  bool // the outcome depends on state that other replicas may have: a value, or a context's dot
 	Replaces    bool // the write replaces all versions that the coordinator holds
 	Renews      bool // elements were written regardless of the previous state; see Renew
 	Conditional bool // a conditional write: only one concurrent client may succeed
@@ -104,14 +104,14 @@ func (c *Call) Run() {
 // begin clears the results of the previous command.
 func (c *Call) begin() {
 	c.Reply, c.After, c.Dots, c.Stamp = Reply{}, causal.Row{}, c.Dots[:0], c.HLC
-	c.Looked, c.Replaces, c.Renews, c.Conditional, c.Concurrent = false, false, false, false, false
+	c.ReadsState, c.Replaces, c.Renews, c.Conditional, c.Concurrent = false, false, false, false, false
 	c.Events = c.Events[:0]
-	c.Row, c.Mixed = c.Row.Steady(c.Now), false
+	c.Row, c.Mixed = c.Row.ReadableAt(c.Now), false
 }
 
-// shown returns the value that a plain read sees, or nil if there is none. It sets Looked.
+// shown returns the value that a plain read sees, or nil if there is none. It sets ReadsState.
 func (c *Call) shown() *causal.Version {
-	c.Looked = true
+	c.ReadsState = true
 	return c.current()
 }
 
@@ -140,8 +140,9 @@ func (c *Call) Removes() bool {
 	return !c.After.Large() && len(c.After.Versions) > 0 && !slices.ContainsFunc(c.After.Versions, dead)
 }
 
-// Bury adds a tombstone as a sibling of the row's versions, for a version that was removed from the row earlier.
-func (c *Call) Bury() {
+// AddTombstone adds a tombstone as a sibling of the row's versions, for a version that was removed from the row
+// earlier.
+func (c *Call) AddTombstone() {
 	c.Dots = c.Dots[:0]
 	c.After = c.Row.Add(c.version(causal.KindTombstone))
 }

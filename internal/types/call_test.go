@@ -30,8 +30,8 @@ func TestCommandsRunOnTheOutcomeOfOthers(t *testing.T) {
 	c := s.try("set", "k", "new")
 	for range 3 {
 		dots = append(dots, c.Dots...)
-		picture := Picture{Row: c.After, Now: s.now, HLC: c.Stamp, Last: dots[len(dots)-1], Clock: &s.r.Clock}
-		c.Code, c.Args, c.Picture = Named("getset"), [][]byte{[]byte("newer")}, picture
+		picture := Snapshot{Row: c.After, Now: s.now, HLC: c.Stamp, Last: dots[len(dots)-1], Clock: &s.r.Clock}
+		c.Code, c.Args, c.Snapshot = Named("getset"), [][]byte{[]byte("newer")}, picture
 		c.Run()
 	}
 	c.Dots = append(dots, c.Dots...)
@@ -62,8 +62,8 @@ func TestAWriteThatLooksSaysSo(t *testing.T) {
 		{[]string{"vset", "", "v"}, false, false},
 		{[]string{"vdel", ""}, true, false},
 	} {
-		if c := s.try(x.call[0], "k", x.call[1:]...); c.Looked != x.looked || c.Replaces != x.replaces {
-			t.Errorf("%v: looked %v, replaces %v", x.call, c.Looked, c.Replaces)
+		if c := s.try(x.call[0], "k", x.call[1:]...); c.ReadsState != x.looked || c.Replaces != x.replaces {
+			t.Errorf("%v: looked %v, replaces %v", x.call, c.ReadsState, c.Replaces)
 		}
 	}
 }

@@ -89,7 +89,7 @@ func (c *Call) leave() {
 		c.fail("ERR the causal context of the key cannot be decoded")
 		return
 	}
-	c.Looked = true
+	c.ReadsState = true
 	c.flat()
 	left := c.Row.Discard(ctx)
 	gone := without(c.Row, left)
@@ -120,14 +120,14 @@ func (c *Call) leave() {
 const anySlot ring.Slot = 1<<16 - 1
 
 // Gather returns a Space of copies of keys from any slots, given the Fetch reply for each. The caller applies the
-// resulting writes itself, one key at a time; see Left.
+// resulting writes itself, one key at a time; see Outputs.
 func Gather(keys, answers [][]byte) (s *Space, ok bool) {
 	return gatherAt(0, keys, answers) // at time 0, every fetched version is live
 }
 
 func gatherAt(now int64, keys, answers [][]byte) (s *Space, ok bool) {
 	s = &Space{Rules: &Rules{Events: AllEvents}}
-	s.Begin(anySlot, Picture{Now: now})
+	s.Begin(anySlot, Snapshot{Now: now})
 	for i, key := range keys {
 		var row causal.Row
 		if contents, _, found := Fetched(answers[i]); found {
@@ -136,26 +136,26 @@ func gatherAt(now int64, keys, answers [][]byte) (s *Space, ok bool) {
 				return nil, false
 			}
 		}
-		s.Give(key, row)
+		s.AddRow(key, row)
 	}
 	return s, true
 }
 
-// Left is the result that a command wrote to one key of a Space of copies.
-type Left struct {
+// Output is the result that a command wrote to one key of a Space of copies.
+type Output struct {
 	Key      []byte
 	Contents []byte // for Place, empty: the key is to be removed
 	Event    []byte // for Place
 }
 
-// Left lists the keys that were written.
-func (s *Space) Left() (list []Left) {
+// Outputs lists the keys that were written.
+func (s *Space) Outputs() (list []Output) {
 	for i := range s.places {
 		x := &s.places[i]
 		if !x.written {
 			continue
 		}
-		left := Left{Key: x.key}
+		left := Output{Key: x.key}
 		if row := live(x.row); len(row.Versions) > 0 {
 			left.Contents = row.Append(nil)
 		}

@@ -70,7 +70,7 @@ func (c *Call) runSeveral() {
 	one.Dots, one.Events, one.Streams = nil, nil, false
 	args, writes, overwrites := c.Args, 0, false
 	for i := 0; len(args) > 0; i++ {
-		if e := one.Row.Elements; e != nil && i%causal.TouchMost == 0 {
+		if e := one.Row.Elements; e != nil && i%causal.MaxPrefetch == 0 {
 			touch(e, args, c.Code.Write())
 		}
 		code, n, ok := head(args[0])
@@ -92,7 +92,7 @@ func (c *Call) runSeveral() {
 		}
 		replies = one.Reply.Append(replies)
 		c.Events = append(c.Events, one.Events...)
-		c.Looked = c.Looked || one.Looked && !c.Replaces
+		c.ReadsState = c.ReadsState || one.ReadsState && !c.Replaces
 		c.Conditional = c.Conditional || one.Conditional && !c.Replaces
 		if len(one.Dots) == 0 {
 			continue
@@ -104,7 +104,7 @@ func (c *Call) runSeveral() {
 		one.Row, one.HLC = one.After, one.Stamp
 		one.Last.Seq += uint64(len(one.Dots))
 	}
-	c.Mixed = c.Conditional && writes > 1 && overwrites && c.Row.Shown(c.Now) != nil
+	c.Mixed = c.Conditional && writes > 1 && overwrites && c.Row.Visible(c.Now) != nil
 	c.Reply = Reply{Form: Raw, Value: replies}
 	if len(c.Dots) > 0 {
 		next := c.Last
@@ -115,7 +115,7 @@ func (c *Call) runSeveral() {
 // touch prefetches the elements that the next commands of a chain probably name: the last argument for a sorted set,
 // otherwise the first. A wrong guess only costs a little time.
 func touch(e *causal.Elements, args [][]byte, writes bool) {
-	names := make([][]byte, 0, causal.TouchMost)
+	names := make([][]byte, 0, causal.MaxPrefetch)
 	for len(args) > 0 && len(names) < cap(names) {
 		_, n, ok := head(args[0])
 		if !ok || n >= len(args) {
@@ -128,7 +128,7 @@ func touch(e *causal.Elements, args [][]byte, writes bool) {
 		}
 		args = args[1+n:]
 	}
-	e.Touch(names, writes)
+	e.Prefetch(names, writes)
 }
 
 func head(b []byte) (code Code, args int, ok bool) {

@@ -63,8 +63,8 @@ func TestAChainLooksOnlyAtWhatItDidNotWrite(t *testing.T) {
 		{[]string{"expire 10", "ttl"}, true, false},
 		{[]string{"get", "ttl"}, true, false},
 	} {
-		if c, _ := s.chain(x.commands...); c.Looked != x.looked || c.Replaces != x.replaces {
-			t.Errorf("%v: looked %v, replaces %v", x.commands, c.Looked, c.Replaces)
+		if c, _ := s.chain(x.commands...); c.ReadsState != x.looked || c.Replaces != x.replaces {
+			t.Errorf("%v: looked %v, replaces %v", x.commands, c.ReadsState, c.Replaces)
 		}
 	}
 }

@@ -96,7 +96,7 @@ func fence(c *Call) {
 func delIfEqual(c *Call) {
 	c.flat()
 	c.int(0)
-	c.Looked = true
+	c.ReadsState = true
 	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Kind == causal.KindCount }) {
 		if v := c.current(); v != nil && string(v.Payload) == string(c.Args[0]) {
 			c.remove()

@@ -61,7 +61,7 @@ func decrement(c *Call) {
 }
 
 // increment adds to the coordinator's row without reading other replicas; their increments count regardless. An error
-// sets Looked, because one replica's row cannot prove that the value is not a number.
+// sets ReadsState, because one replica's row cannot prove that the value is not a number.
 func (c *Call) increment(by int64) {
 	v, ok := c.addTo()
 	if !ok {
@@ -71,7 +71,7 @@ func (c *Call) increment(by int64) {
 	if v != nil {
 		n, ok := ParseInt(v.Payload)
 		if !ok {
-			c.Looked = true
+			c.ReadsState = true
 			c.fail(errNotInteger)
 			return
 		}
@@ -79,7 +79,7 @@ func (c *Call) increment(by int64) {
 	}
 	sum, ok := tally.AddInt(have, by)
 	if !ok && by != 0 {
-		c.Looked = true
+		c.ReadsState = true
 		c.fail(errOverflow)
 		return
 	}
@@ -91,7 +91,7 @@ func (c *Call) increment(by int64) {
 // addTo returns the value to increment, or nil if there is none. ok is false if the key has another type.
 func (c *Call) addTo() (v *causal.Version, ok bool) {
 	if v = c.current(); v != nil && v.Kind != causal.KindString {
-		c.Looked = true
+		c.ReadsState = true
 		c.fail(errWrongType)
 		return nil, false
 	}
@@ -109,7 +109,7 @@ func incrementFloat(c *Call) {
 	}
 	by, ok2 := tally.ParseFloat(c.Args[0])
 	if !ok || !ok2 {
-		c.Looked = !ok
+		c.ReadsState = !ok
 		c.fail(errNotFloat)
 		return
 	}
@@ -185,7 +185,7 @@ func (c *Call) counts(versions []causal.Version) *tally.Tally {
 // current returns the key's value as plain commands see it, or nil if there is none. A counter appears as a string. A
 // key exists while any of its versions is live, and then all increments count, including those in expired versions.
 func (c *Call) current() *causal.Version {
-	v := c.Row.Shown(c.Now)
+	v := c.Row.Visible(c.Now)
 	switch {
 	case v == nil || v.Kind == causal.KindString && len(c.Row.Versions) == 1:
 		return v
@@ -262,7 +262,7 @@ func (c *Call) over(v *causal.Version, gone []causal.Version) {
 // all elements of a collection count as one.
 func (c *Call) siblings(row causal.Row) (n int) {
 	counts, elements := 0, 0
-	if row.Large() && !row.Over(c.Now) {
+	if row.Large() && !row.AllExpired(c.Now) {
 		elements = 1
 	}
 	for i := range row.Versions {

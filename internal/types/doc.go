@@ -3,12 +3,12 @@
 // simulator's clients all follow from it, so a new command is a function, a table row and tests in this package.
 // Command.Plan splits a call into steps, for pipelines, transactions and scripts alike.
 //
-// A command runs on a snapshot of its key (Picture) and returns a reply, the new row, and the dots of what is new in
+// A command runs on a snapshot of its key (Snapshot) and returns a reply, the new row, and the dots of what is new in
 // it. Running it has no side effects and reads no clock. So a coordinator can discard the outcome, run the command
 // again on a newer snapshot, or run several commands in sequence and store them as one write.
 //
 // What a command reads determines how it is coordinated, and no table row has to declare it: a read-modify-write
-// (Call.Looked) cannot rely on a single replica.
+// (Call.ReadsState) cannot rely on a single replica.
 //
 // A multi-key command, such as SMOVE, runs on a Space, which holds keys of one slot and stores their writes atomically.
 // Its table row sets Across to a function that calls Space.Do for single-key commands (SREM, SADD) and Space.On for

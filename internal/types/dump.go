@@ -6,7 +6,7 @@ import (
 )
 
 var dumpCommands = []*Command{
-	{Name: "dump", Code: 340, Arity: 2, Flags: Returns, Keys: oneKey, Run: dump, Help: Help{
+	{Name: "dump", Code: 340, Arity: 2, Flags: LargeReply, Keys: oneKey, Run: dump, Help: Help{
 		Summary: "Serializes a value in Redis's format, for RESTORE", Since: "2.6.0", Group: groupGeneric,
 		Complexity: perByte,
 		ACL:        aclKeyspace, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey}}},

@@ -64,20 +64,20 @@ const (
 const fewElements = 12
 
 // open opens the key as a collection of kind k, which is empty if the key does not exist. If the key has another type,
-// it replies WRONGTYPE and ok is false. On success it does not set Looked, so a command that only adds elements is
+// it replies WRONGTYPE and ok is false. On success it does not set ReadsState, so a command that only adds elements is
 // written at once. A command whose reply or effect depends on the contents must use read instead.
 func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 	e = &c.elements
 	*e = elements{call: c, kind: k, list: e.list[:0], table: e.table[:0]}
-	if big := c.Row.Elements; big != nil && big.Kind() == k && !c.Row.Over(c.Now) {
+	if big := c.Row.Elements; big != nil && big.Kind() == k && !c.Row.AllExpired(c.Now) {
 		e.large, e.expiry = true, big.Expiry()
 		e.big = bigElements{Elements: big, stamp: c.Stamp}
 		return e, true
 	}
-	if v := c.Row.Shown(c.Now); v == nil {
+	if v := c.Row.Visible(c.Now); v == nil {
 		return e, true
 	} else if v.Kind != k {
-		c.Looked = true
+		c.ReadsState = true
 		c.fail(errWrongType)
 		return nil, false
 	}
@@ -112,7 +112,7 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 	}
 	for i := range e.list {
 		if x := &e.list[i]; x.twin {
-			x.value, _, _ = causal.Together(twins[i])
+			x.value, _, _ = causal.MergeElement(twins[i])
 		}
 	}
 	return e, true
@@ -130,9 +130,9 @@ func (c *Call) versionsOf(k causal.Kind, name []byte) (list []causal.Version) {
 	return list
 }
 
-// read is open for commands whose reply or effect depends on the contents. It sets Looked.
+// read is open for commands whose reply or effect depends on the contents. It sets ReadsState.
 func (c *Call) read(k causal.Kind) (e *elements, ok bool) {
-	c.Looked = true
+	c.ReadsState = true
 	return c.open(k)
 }
 
@@ -277,7 +277,7 @@ func (e *elements) putSum(name, value []byte, by tally.Amount) {
 	}
 	a := addition{by: by}
 	if versions := e.call.versionsOf(e.kind, name); len(versions) > 0 {
-		_, a.had, a.last = causal.Together(versions)
+		_, a.had, a.last = causal.MergeElement(versions)
 	}
 	e.put(name, value)
 	a.at = e.at(name) + 1
@@ -308,7 +308,7 @@ func (e *elements) close() {
 		return
 	}
 	if e.len() == 0 {
-		if e.call.Row.Shown(e.call.Now) != nil {
+		if e.call.Row.Visible(e.call.Now) != nil {
 			e.call.remove()
 		}
 		return
@@ -350,7 +350,7 @@ func (c *Call) rewrite(e *elements) {
 			if e.list[at].state == elementKept {
 				kept = append(kept, *v)
 			}
-		case v.Live(c.Now) || v.Ending():
+		case v.Live(c.Now) || v.IsTTL():
 			kept = append(kept, *v) // a concurrent write of another type, or a version that holds the TTL
 		case v.Counts():
 			memory = append(memory, *v)

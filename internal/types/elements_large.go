@@ -64,7 +64,7 @@ func (c *Call) rewriteLarge(e *elements) {
 	for i := range c.Row.Versions {
 		if v := &c.Row.Versions[i]; v.Counts() {
 			memory = append(memory, *v)
-		} else if v.Ending() {
+		} else if v.IsTTL() {
 			kept = append(kept, *v)
 		}
 	}

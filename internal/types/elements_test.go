@@ -24,7 +24,7 @@ func meet(key string, a, b *store) {
 			got := s.r.Admit(s.rows[key], in.Flat())
 			s.rows[key] = got.Row
 			if s.large {
-				s.rows[key] = got.Row.Settled().Grown(1)
+				s.rows[key] = got.Row.Settled().ToLarge(1)
 			}
 			s.r.Mark(got.Fresh)
 		}

@@ -93,7 +93,7 @@ func (c *Call) eventsBefore() {
 	if c.Rules.Events&(NewEvents|ExpiredEvents) == 0 || len(c.Dots) == 0 {
 		return
 	}
-	if c.Row.Shown(c.Now) != nil || c.After.Shown(c.Now) == nil {
+	if c.Row.Visible(c.Now) != nil || c.After.Visible(c.Now) == nil {
 		return
 	}
 	var before []Event

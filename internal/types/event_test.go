@@ -93,7 +93,7 @@ func TestEventsOfAChain(t *testing.T) {
 	b.Add(Named("set"), [][]byte{[]byte("w")})
 	c := &s.call
 	c.Code, c.Key, c.Args = b.Code, []byte("k"), b.Args
-	c.Picture = Picture{Now: s.now, Last: causal.Dot{Actor: s.r.ActorID}, Clock: &s.r.Clock}
+	c.Snapshot = Snapshot{Now: s.now, Last: causal.Dot{Actor: s.r.ActorID}, Clock: &s.r.Clock}
 	c.Run()
 	got := ""
 	for _, e := range c.Events {

@@ -9,7 +9,7 @@ func TestEvict(t *testing.T) {
 	evict := func(mark []byte) int64 {
 		c := s.try("get", "k")
 		c.Code, c.Args = Evict, [][]byte{mark}
-		if c.Run(); !c.Looked || len(c.Dots) != int(c.Reply.Int) || len(c.Events) != int(c.Reply.Int) {
+		if c.Run(); !c.ReadsState || len(c.Dots) != int(c.Reply.Int) || len(c.Events) != int(c.Reply.Int) {
 			t.Errorf("%+v, %d dots, %v", c.Reply, len(c.Dots), c.Events)
 		}
 		s.keep(c)

@@ -152,7 +152,7 @@ func (c *Call) renew(expiry int64) {
 			v.Payload, v.Expiry = x.Payload, expiry
 			c.Row.ReplacedBy(&v, []causal.Version{x})
 			renewed = append(renewed, v)
-		case !live && !counted && !x.Ending() && !x.Kind.Element(): // the new TTL would revive an element
+		case !live && !counted && !x.IsTTL() && !x.Kind.Element(): // the new TTL would revive an element
 			kept = append(kept, x)
 		}
 	}
@@ -162,7 +162,7 @@ func (c *Call) renew(expiry int64) {
 		v.Payload, v.Expiry = t.Encode(), expiry
 		renewed = append(renewed, v)
 	}
-	if shown := c.Row.Shown(c.Now); elements && shown.Kind.Element() {
+	if shown := c.Row.Visible(c.Now); elements && shown.Kind.Element() {
 		had := uint64(0)
 		for _, x := range c.Row.Versions {
 			if x.Live(c.Now) && !x.Kind.Element() {
@@ -207,7 +207,7 @@ func (c *Call) keepEnding() {
 
 func newestEnding(versions []causal.Version) (x *causal.Version) {
 	for i := range versions {
-		if v := &versions[i]; v.Ending() && (x == nil || v.Overrules(x)) {
+		if v := &versions[i]; v.IsTTL() && (x == nil || v.Overrules(x)) {
 			x = v
 		}
 	}
@@ -216,8 +216,8 @@ func newestEnding(versions []causal.Version) (x *causal.Version) {
 
 func (c *Call) renewLarge(expiry int64) {
 	v, e := c.endOfElements(expiry), c.Row.Edit()
-	e.End(v)
-	left := slices.DeleteFunc(slices.Clone(c.Row.Versions), func(x causal.Version) bool { return x.Ending() })
+	e.ApplyTTL(v)
+	left := slices.DeleteFunc(slices.Clone(c.Row.Versions), func(x causal.Version) bool { return x.IsTTL() })
 	c.compose(left, []causal.Version{v})
 	c.After.Edited(e)
 }

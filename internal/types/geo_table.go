@@ -11,12 +11,12 @@ var geoCommands = []*Command{
 			optional(Token("change", "CH")),
 			{Name: "longitude_latitude_member", Kind: "block", Flags: []string{"multiple"},
 				Args: []Argument{double("longitude"), double("latitude"), argMember}}}}},
-	{Name: "geopos", Code: 281, Arity: -2, Flags: Returns, Keys: oneKey, Run: geoEach(appendPoint, appendNullArray),
+	{Name: "geopos", Code: 281, Arity: -2, Flags: LargeReply, Keys: oneKey, Run: geoEach(appendPoint, appendNullArray),
 		Help: Help{
 			Summary: "Returns the longitudes and latitudes of members", Since: "3.2.0", Group: groupGeo,
 			Complexity: perElement,
 			ACL:        aclGeo, KeyFlags: keyRead, Args: []Argument{argKey, argMembers}}},
-	{Name: "geohash", Code: 282, Arity: -2, Flags: Returns, Keys: oneKey, Run: geoEach(appendGeohash, appendNull),
+	{Name: "geohash", Code: 282, Arity: -2, Flags: LargeReply, Keys: oneKey, Run: geoEach(appendGeohash, appendNull),
 		Help: Help{
 			Summary: "Returns the positions of members as geohashes", Since: "3.2.0", Group: groupGeo,
 			Complexity: perElement,
@@ -24,17 +24,17 @@ var geoCommands = []*Command{
 	{Name: "geodist", Code: 283, Arity: -4, Keys: oneKey, Run: geoDistance, Help: Help{
 		Summary: "Returns the distance between two members", Since: "3.2.0", Group: groupGeo, Complexity: perElement,
 		ACL: aclGeo, KeyFlags: keyRead, Args: []Argument{argKey, text("member1"), text("member2"), optional(argUnit)}}},
-	{Name: "geosearch", Code: 284, Arity: -7, Flags: Returns, Keys: oneKey, Run: geoSearch(searchKind{}), Help: Help{
+	{Name: "geosearch", Code: 284, Arity: -7, Flags: LargeReply, Keys: oneKey, Run: geoSearch(searchKind{}), Help: Help{
 		Summary: "Returns the members within a circle or a box", Since: "6.2.0", Group: groupGeo, Complexity: perRange,
 		ACL: aclGeo, KeyFlags: keyRead, Args: append(append([]Argument{argKey}, argsArea...), argsFound...)}},
-	{Name: "georadius_ro", Code: 285, Arity: -6, Flags: Returns, Keys: oneKey,
+	{Name: "georadius_ro", Code: 285, Arity: -6, Flags: LargeReply, Keys: oneKey,
 		Run: geoSearch(searchKind{from: fromPlace}), Help: Help{
 			Summary: "Returns the members within a radius of a coordinate", Since: "3.2.10", Group: groupGeo,
 			Complexity: perRange,
 			ACL:        aclGeo, KeyFlags: keyRead,
 			Args: append([]Argument{argKey, double("longitude"), double("latitude"), double("radius"), argUnit},
 				argsFound...)}},
-	{Name: "georadiusbymember_ro", Code: 286, Arity: -5, Flags: Returns, Keys: oneKey,
+	{Name: "georadiusbymember_ro", Code: 286, Arity: -5, Flags: LargeReply, Keys: oneKey,
 		Run: geoSearch(searchKind{from: fromMember}), Help: Help{
 			Summary: "Returns the members within a radius of a member", Since: "3.2.10", Group: groupGeo,
 			Complexity: perRange,
@@ -48,14 +48,14 @@ var geoCommands = []*Command{
 			Args: slices.Concat([]Argument{{Name: "destination", Kind: "key"}, {Name: "source", Kind: "key"}},
 				argsArea, argsOrder,
 				[]Argument{optional(Token("storedist", "STOREDIST"))})}},
-	{Name: "georadius", Code: 288 | Writes, Arity: -6, Flags: Stores | Grows | Returns, Keys: keyAndStore(6),
+	{Name: "georadius", Code: 288 | Writes, Arity: -6, Flags: Stores | Grows | LargeReply, Keys: keyAndStore(6),
 		Across: geoStore(searchKind{from: fromPlace, stores: true}), Help: Help{
 			Summary: "Returns or stores the members within a radius of a coordinate", Since: "3.2.0", Group: groupGeo,
 			Complexity: perRange,
 			ACL:        aclGeo, KeyFlags: keyRead, OtherKeyFlags: keyOverwrite,
 			Args: slices.Concat([]Argument{argKey, double("longitude"), double("latitude"), double("radius"), argUnit},
 				argsFound, argsStore)}},
-	{Name: "georadiusbymember", Code: 289 | Writes, Arity: -5, Flags: Stores | Grows | Returns, Keys: keyAndStore(5),
+	{Name: "georadiusbymember", Code: 289 | Writes, Arity: -5, Flags: Stores | Grows | LargeReply, Keys: keyAndStore(5),
 		Across: geoStore(searchKind{from: fromMember, stores: true}), Help: Help{
 			Summary: "Returns or stores the members within a radius of a member", Since: "3.2.0", Group: groupGeo,
 			Complexity: perRange,
@@ -66,7 +66,7 @@ var geoCommands = []*Command{
 const groupGeo = "geo"
 
 func keyAndStore(options int) Keys {
-	return Keys{First: 1, Last: 1, Step: 1, Behind: "store storedist", Options: options}
+	return Keys{First: 1, Last: 1, Step: 1, AfterOptions: "store storedist", Options: options}
 }
 
 var (

@@ -63,7 +63,7 @@ func TestValuesOfAllVersionsAreRead(t *testing.T) {
 // one.
 func TestContextsOfAllVersionsAreRead(t *testing.T) {
 	c := golden.Open(t, "testdata/contexts")
-	seal := Seal{Founding: []byte("founding"), Secret: []byte("secret")}
+	seal := ContextSigner{OriginID: []byte("founding"), Secret: []byte("secret")}
 	want := causal.Context{Vector: causal.Vector{{Actor: 3, Seq: 9}}, Dots: []causal.Dot{{Actor: 5, Seq: 2}}}
 	for _, form := range c.Forms("context", seal.seal([]byte("k"), want)) {
 		if got, ok := seal.open([]byte("k"), form); !ok || fmt.Sprint(got) != fmt.Sprint(want) {

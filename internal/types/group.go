@@ -22,9 +22,9 @@ func (g *Group) Add(code Code, key []byte, args [][]byte) {
 // precede all commands.
 func (g *Group) Unless(key, changed []byte) { g.Add(unless, key, [][]byte{changed}) }
 
-// Claim makes the group a conditional write regardless of its commands, which replay the writes of a script that was
-// one. It must follow any Unless, and key must be one of the group's keys.
-func (g *Group) Claim(key []byte) { g.Add(unless, key, nil) }
+// MakeConditional makes the group a conditional write regardless of its commands, which replay the writes of a script
+// that was one. It must follow any Unless, and key must be one of the group's keys.
+func (g *Group) MakeConditional(key []byte) { g.Add(unless, key, nil) }
 
 // Spans reports whether the operation runs on a Space, because it may touch keys other than its own.
 func (c Code) Spans() bool {

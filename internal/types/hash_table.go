@@ -6,10 +6,10 @@ var hashCommands = []*Command{
 			Summary: "Sets fields of a hash and returns how many are new", Since: "2.0.0", Group: groupHash,
 			Complexity: perElement,
 			ACL:        aclHash, KeyFlags: keyUpdate, Args: []Argument{argKey, argFieldValues}}},
-	{Name: "hget", Code: 129, Arity: 3, Flags: Fast | Returns, Keys: oneKey, Run: hashGet, Help: Help{
+	{Name: "hget", Code: 129, Arity: 3, Flags: Fast | LargeReply, Keys: oneKey, Run: hashGet, Help: Help{
 		Summary: "Returns the value of a hash's field", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, KeyFlags: keyRead, Args: []Argument{argKey, argField}}},
-	{Name: "hgetall", Code: 130, Arity: 2, Flags: Returns, Keys: oneKey, Run: hashGetAll, Help: Help{
+	{Name: "hgetall", Code: 130, Arity: 2, Flags: LargeReply, Keys: oneKey, Run: hashGetAll, Help: Help{
 		Summary: "Returns all fields and values of a hash", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, Tips: tipsOrder, KeyFlags: keyRead, Args: []Argument{argKey}}},
 	{Name: "hdel", Code: 131 | Writes, Arity: -3, Flags: Fast | Combines, Keys: oneKey, Run: hashDel, Help: Help{
@@ -19,7 +19,7 @@ var hashCommands = []*Command{
 	{Name: "hlen", Code: 132, Arity: 2, Flags: Fast, Keys: oneKey, Run: hashLen, Help: Help{
 		Summary: "Returns the number of a hash's fields", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, KeyFlags: keyLook, Args: []Argument{argKey}}},
-	{Name: "hmget", Code: 133, Arity: -3, Flags: Fast | Returns, Keys: oneKey, Run: hashGetSome, Help: Help{
+	{Name: "hmget", Code: 133, Arity: -3, Flags: Fast | LargeReply, Keys: oneKey, Run: hashGetSome, Help: Help{
 		Summary: "Returns the values of some of a hash's fields", Since: "2.0.0", Group: groupHash,
 		Complexity: perElement,
 		ACL:        aclHash, KeyFlags: keyRead, Args: []Argument{argKey, argFields}}},
@@ -37,10 +37,10 @@ var hashCommands = []*Command{
 		Summary: "Returns the length of the value of a hash's field in bytes", Since: "3.2.0", Group: groupHash,
 		Complexity: perElement,
 		ACL:        aclHash, KeyFlags: keyLook, Args: []Argument{argKey, argField}}},
-	{Name: "hkeys", Code: 138, Arity: 2, Flags: Returns, Keys: oneKey, Run: hashFields, Help: Help{
+	{Name: "hkeys", Code: 138, Arity: 2, Flags: LargeReply, Keys: oneKey, Run: hashFields, Help: Help{
 		Summary: "Returns all fields of a hash", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, Tips: tipsOrder, KeyFlags: keyRead, Args: []Argument{argKey}}},
-	{Name: "hvals", Code: 139, Arity: 2, Flags: Returns, Keys: oneKey, Run: hashValues, Help: Help{
+	{Name: "hvals", Code: 139, Arity: 2, Flags: LargeReply, Keys: oneKey, Run: hashValues, Help: Help{
 		Summary: "Returns all values of a hash", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, Tips: tipsOrder, KeyFlags: keyRead, Args: []Argument{argKey}}},
 	{Name: "hincrby", Code: 140 | Writes, Arity: 4, Flags: Fast | Grows | Combines, Keys: oneKey, Run: hashIncrement,
@@ -55,13 +55,13 @@ var hashCommands = []*Command{
 			Group: groupHash, Complexity: perElement,
 			ACL: aclHash, KeyFlags: keyExchange,
 			Args: []Argument{argKey, argField, {Name: "increment", Kind: "double"}}}},
-	{Name: "hrandfield", Code: 142, Arity: -2, Flags: Returns | Chance, Keys: oneKey, Run: hashRandom, Help: Help{
+	{Name: "hrandfield", Code: 142, Arity: -2, Flags: LargeReply | Random, Keys: oneKey, Run: hashRandom, Help: Help{
 		Summary: "Returns random fields of a hash", Since: "6.2.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey,
 			{Name: "options", Kind: "block", Flags: []string{"optional"}, Args: []Argument{
 				integer("count"), optional(Token("withvalues", "WITHVALUES")),
 			}}}}},
-	{Name: "hscan", Code: 143, Arity: -3, Flags: Returns, Keys: oneKey, Run: hashScan, Help: Help{
+	{Name: "hscan", Code: 143, Arity: -3, Flags: LargeReply, Keys: oneKey, Run: hashScan, Help: Help{
 		Summary: "Iterates over the fields and values of a hash", Since: "2.8.0", Group: groupHash,
 		Complexity: perElement,
 		ACL:        aclHash, Tips: tipsVaries, KeyFlags: keyRead, Args: argsScan}},

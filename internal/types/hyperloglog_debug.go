@@ -8,7 +8,8 @@ import (
 )
 
 var hyperLogLogDebugCommands = []*Command{
-	{Name: "pfdebug", Code: 307 | Writes, Arity: 3, Flags: Grows | Returns, Keys: secondKey, Across: hyperLogLogDebug,
+	{Name: "pfdebug", Code: 307 | Writes, Arity: 3, Flags: Grows | LargeReply, Keys: secondKey,
+		Across: hyperLogLogDebug,
 		Help: Help{
 			Summary: "Inspects the encoding of a HyperLogLog: GETREG, DECODE, ENCODING, TODENSE", Since: "2.8.9",
 			Group: groupHyperLogLog, Complexity: constant,

@@ -27,7 +27,7 @@ const testNow = 1_700_000_000_000
 
 func newStore(t testing.TB) *store {
 	s := &store{t: t, now: testNow, rows: map[string]causal.Row{}, r: causal.Replica{ActorID: 0xa}}
-	s.call.Rules = &Rules{Siblings: 3, Seal: Seal{Founding: []byte("c"), Secret: []byte("s")}}
+	s.call.Rules = &Rules{Siblings: 3, Signer: ContextSigner{OriginID: []byte("c"), Secret: []byte("s")}}
 	return s
 }
 
@@ -43,7 +43,7 @@ func (s *store) try(name, key string, args ...string) *Call {
 	for _, a := range args {
 		c.Args = append(c.Args, []byte(a))
 	}
-	c.Picture = Picture{
+	c.Snapshot = Snapshot{
 		Row: s.rows[key], Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.ActorID, Seq: s.r.Seq}, Clock: &s.r.Clock,
 	}
 	c.Run()
@@ -73,7 +73,7 @@ func (s *store) keep(c *Call) {
 	s.r.Mark(c.Dots)
 	row := c.After
 	if s.large {
-		row = row.Settled().Grown(1)
+		row = row.Settled().ToLarge(1)
 	}
 	s.rows[string(c.Key)], s.hlc = row, c.Stamp
 }

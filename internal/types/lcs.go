@@ -7,7 +7,7 @@ import (
 )
 
 var lcsCommand = []*Command{
-	{Name: "lcs", Code: 29, Arity: -3, Flags: Returns, Keys: twoKeys, Across: lcs, Help: Help{
+	{Name: "lcs", Code: 29, Arity: -3, Flags: LargeReply, Keys: twoKeys, Across: lcs, Help: Help{
 		Summary: "Finds the longest common subsequence of two strings", Since: "7.0.0", Group: groupString,
 		Complexity: "O(N*M) where N and M are the lengths of the strings",
 		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{

@@ -24,12 +24,13 @@ var listCommands = []*Command{
 			Summary: "Appends elements to a list if it exists", Since: "2.2.0", Group: groupList,
 			Complexity: perElement,
 			ACL:        aclList, KeyFlags: keyInsert, Args: []Argument{argKey, argItems}}},
-	{Name: "lpop", Code: 244 | Writes, Arity: -2, Flags: Fast | Returns | Combines, Keys: oneKey, Run: listPop(left),
+	{Name: "lpop", Code: 244 | Writes, Arity: -2, Flags: Fast | LargeReply | Combines, Keys: oneKey, Run: listPop(left),
 		Help: Help{
 			Summary: "Removes and returns the first elements of a list", Since: "1.0.0", Group: groupList,
 			Complexity: perElement,
 			ACL:        aclList, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
-	{Name: "rpop", Code: 245 | Writes, Arity: -2, Flags: Fast | Returns | Combines, Keys: oneKey, Run: listPop(right),
+	{Name: "rpop", Code: 245 | Writes, Arity: -2, Flags: Fast | LargeReply | Combines, Keys: oneKey,
+		Run: listPop(right),
 		Help: Help{
 			Summary: "Removes and returns the last elements of a list", Since: "1.0.0", Group: groupList,
 			Complexity: perElement,
@@ -37,10 +38,10 @@ var listCommands = []*Command{
 	{Name: "llen", Code: 246, Arity: 2, Flags: Fast, Keys: oneKey, Run: listLen, Help: Help{
 		Summary: "Returns the length of a list", Since: "1.0.0", Group: groupList, Complexity: perElement,
 		ACL: aclList, KeyFlags: keyLook, Args: []Argument{argKey}}},
-	{Name: "lindex", Code: 247, Arity: 3, Flags: Returns, Keys: oneKey, Run: listIndex, Help: Help{
+	{Name: "lindex", Code: 247, Arity: 3, Flags: LargeReply, Keys: oneKey, Run: listIndex, Help: Help{
 		Summary: "Returns the element at an index of a list", Since: "1.0.0", Group: groupList, Complexity: perElement,
 		ACL: aclList, KeyFlags: keyRead, Args: []Argument{argKey, integer("index")}}},
-	{Name: "lrange", Code: 248, Arity: 4, Flags: Returns, Keys: oneKey, Run: listRange, Help: Help{
+	{Name: "lrange", Code: 248, Arity: 4, Flags: LargeReply, Keys: oneKey, Run: listRange, Help: Help{
 		Summary: "Returns the elements of a list in an index range", Since: "1.0.0", Group: groupList,
 		Complexity: perElement,
 		ACL:        aclList, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("stop")}}},
@@ -78,10 +79,11 @@ var listCommands = []*Command{
 		Group: groupList, Complexity: perElement,
 		ACL: aclList, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
 		Args: []Argument{argSource, argDestination}}},
-	{Name: "lmpop", Code: 256 | Writes, Arity: -4, Flags: Returns, Keys: Keys{Counted: 1}, Across: listTake, Help: Help{
-		Summary: "Pops elements from the first non-empty list", Since: "7.0.0",
-		Group: groupList, Complexity: perElement,
-		ACL: aclList, KeyFlags: keyPop, Args: []Argument{argNumKeys, argKeys, argEnd, argCount}}},
+	{Name: "lmpop", Code: 256 | Writes, Arity: -4, Flags: LargeReply, Keys: Keys{Counted: 1}, Across: listTake,
+		Help: Help{
+			Summary: "Pops elements from the first non-empty list", Since: "7.0.0",
+			Group: groupList, Complexity: perElement,
+			ACL: aclList, KeyFlags: keyPop, Args: []Argument{argNumKeys, argKeys, argEnd, argCount}}},
 	{Name: "blpop", Code: 257 | Writes, Arity: -3, Keys: keysThenTimeout, Across: listBlockPop(left),
 		Wait: waitsForKeys(causal.KindList), Help: Help{
 			Summary: "Pops the first element of the first non-empty list; blocks if all are empty",
@@ -92,7 +94,7 @@ var listCommands = []*Command{
 			Summary: "Pops the last element of the first non-empty list; blocks if all are empty",
 			Since:   "2.0.0", Group: groupList, Complexity: perElement,
 			ACL: aclBlockingList, KeyFlags: keyPop, Args: []Argument{argKeys, argTimeout}}},
-	{Name: "blmpop", Code: 259 | Writes, Arity: -5, Flags: Returns, Keys: Keys{Counted: 2}, Across: listBlockTake,
+	{Name: "blmpop", Code: 259 | Writes, Arity: -5, Flags: LargeReply, Keys: Keys{Counted: 2}, Across: listBlockTake,
 		Wait: waitsForCounted(causal.KindList), Help: Help{
 			Summary: "Pops elements from the first non-empty list; blocks if all are empty",
 			Since:   "7.0.0", Group: groupList, Complexity: perElement,

@@ -44,7 +44,7 @@ func TestLists(t *testing.T) {
 // A push is written at once. What is popped depends on what others may hold.
 func TestPushesNeedNotLook(t *testing.T) {
 	s := newStore(t)
-	if s.try("rpush", "l", "a").Looked || !s.try("lpop", "l").Looked || !s.try("rpushx", "l", "a").Looked {
+	if s.try("rpush", "l", "a").ReadsState || !s.try("lpop", "l").ReadsState || !s.try("rpushx", "l", "a").ReadsState {
 		t.Fatal("who looks?")
 	}
 }

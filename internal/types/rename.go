@@ -129,10 +129,10 @@ func (s *Space) lacksSource(keys [][]byte) (refusal *Reply) {
 	return nil
 }
 
-// putsOff reports whether to skip moving a key: it is a large collection, and the run only Searches. Scripts never
-// skip, because their later steps may depend on the result.
+// putsOff reports whether to skip moving a key: it is a large collection, and the run is only Discovering. Scripts
+// never skip, because their later steps may depend on the result.
 func (s *Space) putsOff(key []byte) (does bool) {
-	s.On(key, func(c *Call) { does = s.Searches && !s.scripted && c.Row.Large() })
+	s.On(key, func(c *Call) { does = s.Discovering && !s.scripted && c.Row.Large() })
 	s.Skipped = s.Skipped || does
 	return does
 }

@@ -7,8 +7,8 @@ import (
 	"shoal/internal/causal"
 )
 
-// HSCAN, SSCAN and ZSCAN iterate over a collection in the order of a hash of the names (causal.PlaceOf). A cursor is a
-// position in that order, which is fixed and the same on every node. An element that exists throughout a scan is
+// HSCAN, SSCAN and ZSCAN iterate over a collection in the order of a hash of the names (causal.PositionOf). A cursor is
+// a position in that order, which is fixed and the same on every node. An element that exists throughout a scan is
 // therefore returned, despite other writes or a failover. Scans keep no state on the server.
 
 const scanUsual = 10 // elements that a call without COUNT returns, more or less
@@ -37,7 +37,7 @@ func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
 	if !ok {
 		return
 	}
-	to := causal.PlaceEnd
+	to := causal.PositionEnd
 	if !e.compact(&DefaultSettings) {
 		to = scanEnd(from, count, e.len())
 	} else {
@@ -55,19 +55,19 @@ func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
 			n++
 		}
 	}
-	b := appendBulk(appendArray(nil, 2), strconv.FormatUint(to%causal.PlaceEnd, 10))
+	b := appendBulk(appendArray(nil, 2), strconv.FormatUint(to%causal.PositionEnd, 10))
 	c.tree(append(appendArray(b, n), found...))
 }
 
 // between yields the elements whose positions are in [from, to).
 func (e *elements) between(from, to uint64) func(yield func(name, value []byte) bool) {
 	return func(yield func(name, value []byte) bool) {
-		if whole := from == 0 && to == causal.PlaceEnd; e.large && !whole {
+		if whole := from == 0 && to == causal.PositionEnd; e.large && !whole {
 			e.big.Between(from, to)(yield)
 			return
 		}
 		for name, value := range e.all {
-			if at := causal.PlaceOf(name); at >= from && at < to && !yield(name, value) {
+			if at := causal.PositionOf(name); at >= from && at < to && !yield(name, value) {
 				return
 			}
 		}
@@ -76,12 +76,12 @@ func (e *elements) between(from, to uint64) func(yield func(name, value []byte) 
 
 // scanEnd returns the end of a range that starts at from and is expected to hold count of the n elements.
 func scanEnd(from uint64, count int64, n int) uint64 {
-	if count >= int64(n) || from >= causal.PlaceEnd {
-		return causal.PlaceEnd
+	if count >= int64(n) || from >= causal.PositionEnd {
+		return causal.PositionEnd
 	}
-	hi, lo := bits.Mul64(causal.PlaceEnd, uint64(count))
+	hi, lo := bits.Mul64(causal.PositionEnd, uint64(count))
 	step, _ := bits.Div64(hi, lo, uint64(n))
-	return min(causal.PlaceEnd, from+max(1, step))
+	return min(causal.PositionEnd, from+max(1, step))
 }
 
 func (c *Call) scanOptions(args [][]byte) (pattern []byte, count int64, ok bool) {

@@ -12,28 +12,30 @@ type Scripts interface {
 // scriptCommands are sent to coordinators with the source of the script or library. The node that the client is
 // connected to substitutes it for the SHA1, or inserts it before the function name.
 var scriptCommands = []*Command{
-	{Name: "eval", Code: 320 | Writes, Arity: -3, Flags: Returns, Keys: scriptKeys,
+	{Name: "eval", Code: 320 | Writes, Arity: -3, Flags: LargeReply, Keys: scriptKeys,
 		Across: runScript(Scripts.Eval, 2, false), Help: Help{
 			Summary: "Runs a script", Since: "2.6.0", Group: groupScripting, Complexity: perScript,
 			ACL: aclScripting, KeyFlags: keyScript, Args: argsScript("script")}},
-	{Name: "eval_ro", Code: 321, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: runScript(Scripts.Eval, 2, true),
+	{Name: "eval_ro", Code: 321, Arity: -3, Flags: LargeReply, Keys: scriptKeys,
+		Across: runScript(Scripts.Eval, 2, true),
 		Help: Help{
 			Summary: "Runs a read-only script", Since: "7.0.0", Group: groupScripting, Complexity: perScript,
 			ACL: aclScripting, KeyFlags: keyScriptRead, Args: argsScript("script")}},
-	{Name: "evalsha", Code: 322 | Writes, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: unknownScript,
+	{Name: "evalsha", Code: 322 | Writes, Arity: -3, Flags: LargeReply, Keys: scriptKeys, Across: unknownScript,
 		Help: Help{
 			Summary: "Runs a script by its SHA1", Since: "2.6.0", Group: groupScripting, Complexity: perScript,
 			ACL: aclScripting, KeyFlags: keyScript, Args: argsScript("sha1")}},
-	{Name: "evalsha_ro", Code: 323, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: unknownScript, Help: Help{
+	{Name: "evalsha_ro", Code: 323, Arity: -3, Flags: LargeReply, Keys: scriptKeys, Across: unknownScript, Help: Help{
 		Summary: "Runs a read-only script by its SHA1", Since: "7.0.0", Group: groupScripting,
 		Complexity: perScript,
 		ACL:        aclScripting, KeyFlags: keyScriptRead, Args: argsScript("sha1")}},
-	{Name: "fcall", Code: 324 | Writes, Arity: -3, Flags: Returns, Keys: scriptKeys,
+	{Name: "fcall", Code: 324 | Writes, Arity: -3, Flags: LargeReply, Keys: scriptKeys,
 		Across: runScript(Scripts.Call, 3, false), Help: Help{
 			Summary: "Calls a function", Since: "7.0.0", Group: groupScripting,
 			Complexity: "Depends on the function that is executed.",
 			ACL:        aclScripting, KeyFlags: keyScript, Args: argsScript("function")}},
-	{Name: "fcall_ro", Code: 325, Arity: -3, Flags: Returns, Keys: scriptKeys, Across: runScript(Scripts.Call, 3, true),
+	{Name: "fcall_ro", Code: 325, Arity: -3, Flags: LargeReply, Keys: scriptKeys,
+		Across: runScript(Scripts.Call, 3, true),
 		Help: Help{
 			Summary: "Calls a read-only function", Since: "7.0.0", Group: groupScripting,
 			Complexity: "Depends on the function that is executed.",
@@ -88,7 +90,7 @@ func (s *Space) Now() int64 { return s.picture.Now }
 // read existing state and then only created keys or only deleted keys, it becomes a conditional write.
 func (s *Space) Attempt(run func() (stays bool)) {
 	places, events := append([]place(nil), s.places...), len(s.Events)
-	looked, claims, compares := s.Looked, s.Conditional, s.Compares
+	looked, claims, compares := s.ReadsState, s.Conditional, s.Compares
 	s.scripted = true
 	stays := run()
 	s.scripted = false
@@ -100,10 +102,10 @@ func (s *Space) Attempt(run func() (stays bool)) {
 				s.places[i].row, s.places[i].written, s.places[i].replaced = s.places[i].asked, false, false
 			}
 		}
-		s.Events, s.Looked, s.Conditional, s.Compares = s.Events[:events], looked, claims, compares
+		s.Events, s.ReadsState, s.Conditional, s.Compares = s.Events[:events], looked, claims, compares
 		return
 	}
-	if s.Looked && s.writes() && (s.Creates() || s.Removes()) {
+	if s.ReadsState && s.writes() && (s.Creates() || s.Removes()) {
 		s.Conditional = true
 	}
 }

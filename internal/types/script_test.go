@@ -30,10 +30,10 @@ func TestAttempt(t *testing.T) {
 		{"only looked", func(s *Space) { s.Do(get, key, nil) }, true, 0, false},
 	} {
 		s := &Space{Rules: &Rules{}}
-		s.Begin(ring.SlotOf(key), Picture{Now: 1, Last: causal.Dot{Actor: 1, Seq: 5}, Clock: new(causal.Clock)})
-		s.Give(key, causal.Row{})
+		s.Begin(ring.SlotOf(key), Snapshot{Now: 1, Last: causal.Dot{Actor: 1, Seq: 5}, Clock: new(causal.Clock)})
+		s.AddRow(key, causal.Row{})
 		there := causal.Dot{Actor: 2, Seq: 1}
-		s.Give(other, causal.Row{
+		s.AddRow(other, causal.Row{
 			Versions: []causal.Version{{Dot: there, Kind: causal.KindString}}, Vector: causal.Vector{there},
 		})
 		s.Attempt(func() bool { c.run(s); return c.stays })

@@ -6,14 +6,15 @@ import (
 	"shoal/internal/causal"
 )
 
-// setAdd writes all the members, unless all exist already. One owner's row cannot prove that, so that case sets Looked.
+// setAdd writes all the members, unless all exist already. One owner's row cannot prove that, so that case sets
+// ReadsState.
 func setAdd(c *Call) {
 	e, ok := c.open(causal.KindSet)
 	if !ok {
 		return
 	}
 	if !slices.ContainsFunc(c.Args, func(member []byte) bool { return !e.has(member) }) {
-		c.Looked = true
+		c.ReadsState = true
 		c.int(0)
 		return
 	}

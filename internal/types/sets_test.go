@@ -93,14 +93,14 @@ func TestAMemberMovesToAnotherSet(t *testing.T) {
 // A member that is there is not written again. That it is there one owner cannot say.
 func TestToAddWhatIsThereWritesNothing(t *testing.T) {
 	s := newStore(t)
-	if c := s.try("sadd", "s", "a"); c.Looked {
+	if c := s.try("sadd", "s", "a"); c.ReadsState {
 		t.Error("a new member waits for other owners")
 	}
 	s.do("sadd", "s", "a")
-	if c := s.try("sadd", "s", "a"); len(c.Dots) > 0 || !c.Looked {
-		t.Errorf("%d dots, looked %v", len(c.Dots), c.Looked)
+	if c := s.try("sadd", "s", "a"); len(c.Dots) > 0 || !c.ReadsState {
+		t.Errorf("%d dots, looked %v", len(c.Dots), c.ReadsState)
 	}
-	if c := s.try("sadd", "s", "a", "b"); len(c.Dots) != 2 || c.Looked {
-		t.Errorf("%d dots, looked %v", len(c.Dots), c.Looked)
+	if c := s.try("sadd", "s", "a", "b"); len(c.Dots) != 2 || c.ReadsState {
+		t.Errorf("%d dots, looked %v", len(c.Dots), c.ReadsState)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // siblingCommands are shoal's own: the paper's get(key) -> values and context, put(key, context, value).
 var siblingCommands = []*Command{
-	{Name: "vget", Code: 112, Arity: -2, Flags: Fast | Returns | Dots, Keys: oneKey, Run: vget, Help: Help{
+	{Name: "vget", Code: 112, Arity: -2, Flags: Fast | LargeReply | Dots, Keys: oneKey, Run: vget, Help: Help{
 		Summary: "Returns every sibling of a key with its dot and timestamp, and their causal context",
 		Since:   "0.1.0", Group: groupSiblings,
 		Complexity: perSibling, ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey, argOfField}}},
@@ -66,7 +66,7 @@ func vget(c *Call) {
 // answerSiblings replies with the values and a context that covers the row. The context is valid only for the name
 // sealed.
 func (c *Call) answerSiblings(sealed []byte, live []causal.Version) {
-	b := appendBulk(appendArray(nil, 2), c.Rules.Seal.seal(sealed, c.Row.Context()))
+	b := appendBulk(appendArray(nil, 2), c.Rules.Signer.seal(sealed, c.Row.Context()))
 	b = appendArray(b, len(live))
 	for i := range live {
 		v := &live[i]
@@ -144,7 +144,7 @@ func vset(c *Call) {
 	if expiry != 0 {
 		c.event(GenericEvents, "expire")
 	}
-	c.bulk(c.Rules.Seal.seal(c.Key, contextAfter(ctx, c.After, v.Dot)))
+	c.bulk(c.Rules.Signer.seal(c.Key, contextAfter(ctx, c.After, v.Dot)))
 }
 
 func vdel(c *Call) {
@@ -159,7 +159,7 @@ func vdel(c *Call) {
 	if !ok {
 		return
 	}
-	c.Looked = true
+	c.ReadsState = true
 	gone := c.siblings(c.Row) - c.siblings(left)
 	if gone > 0 {
 		v := c.version(causal.KindTombstone)
@@ -173,11 +173,11 @@ func vdel(c *Call) {
 // discard verifies the client's context, the first argument, and returns the row without the versions that it covers.
 func (c *Call) discard() (ctx causal.Context, left causal.Row, ok bool) {
 	c.flat()
-	if ctx, ok = c.Rules.Seal.open(c.Key, c.Args[0]); !ok {
+	if ctx, ok = c.Rules.Signer.open(c.Key, c.Args[0]); !ok {
 		c.fail(errContext)
 		return ctx, left, false
 	}
-	c.Looked = ahead(ctx, c.Clock)
+	c.ReadsState = ahead(ctx, c.Clock)
 	if unresolved(ctx, c.Row, c.Clock) {
 		c.fail(errContextNews)
 		return ctx, left, false
@@ -186,7 +186,7 @@ func (c *Call) discard() (ctx causal.Context, left causal.Row, ok bool) {
 	if slices.ContainsFunc(left.Versions, func(v causal.Version) bool {
 		return v.Kind == causal.KindCount && v.Live(c.Now)
 	}) {
-		c.Looked = true
+		c.ReadsState = true
 		c.fail(errCounted) // a context does not say which increments the client had seen
 		return ctx, left, false
 	}

@@ -31,8 +31,8 @@ func ofField(key, name []byte) []byte {
 
 // twins returns the siblings of a field, newest first. If the key is not a hash, it replies WRONGTYPE and ok is false.
 func (c *Call) twins(name []byte) (list []causal.Version, ok bool) {
-	c.Looked = true
-	if v := c.Row.Shown(c.Now); v != nil && v.Kind != causal.KindHash {
+	c.ReadsState = true
+	if v := c.Row.Visible(c.Now); v != nil && v.Kind != causal.KindHash {
 		c.fail(errWrongType)
 		return nil, false
 	}
@@ -95,7 +95,7 @@ func (c *Call) vsetField(name []byte) {
 		c.compose(kept, []causal.Version{v})
 	}
 	c.event(HashEvents, "hset")
-	c.bulk(c.Rules.Seal.seal(ofField(c.Key, name), causal.Context{Vector: ctx.Vector}.With(c.Dots[0])))
+	c.bulk(c.Rules.Signer.seal(ofField(c.Key, name), causal.Context{Vector: ctx.Vector}.With(c.Dots[0])))
 }
 
 // vdelField is VDEL key context FIELD name.
@@ -129,7 +129,7 @@ func (c *Call) vdelField(name []byte) {
 
 // seenOf opens the client's context of a field, the first argument, and reads the field.
 func (c *Call) seenOf(name []byte) (ctx causal.Context, list []causal.Version, ok bool) {
-	if ctx, ok = c.Rules.Seal.open(ofField(c.Key, name), c.Args[0]); !ok {
+	if ctx, ok = c.Rules.Signer.open(ofField(c.Key, name), c.Args[0]); !ok {
 		c.fail(errContext)
 		return ctx, nil, false
 	}

@@ -126,7 +126,7 @@ func TestAContextAheadLooksForMore(t *testing.T) {
 	ahead := newStore(t)
 	ahead.do("set", "k", "v")
 	behind := newStore(t)
-	if c := behind.try("vset", "k", ahead.context(), "w"); !c.Looked {
+	if c := behind.try("vset", "k", ahead.context(), "w"); !c.ReadsState {
 		t.Fatal("sure of what it cannot know")
 	}
 }

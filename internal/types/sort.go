@@ -9,15 +9,16 @@ import (
 )
 
 var sortCommands = []*Command{
-	{Name: "sort", Code: 342 | Writes, Arity: -2, Flags: Stores | Grows | Returns,
-		Keys: Keys{First: 1, Last: 1, Step: 1, Behind: "store", Options: 2}, Across: sortElements(false), Help: Help{
+	{Name: "sort", Code: 342 | Writes, Arity: -2, Flags: Stores | Grows | LargeReply,
+		Keys: Keys{First: 1, Last: 1, Step: 1, AfterOptions: "store",
+			Options: 2}, Across: sortElements(false), Help: Help{
 			Summary: "Returns or stores the elements of a list, a set or a sorted set in order", Since: "1.0.0",
 			Group: groupGeneric, Complexity: perRange,
 			ACL: aclSort, KeyFlags: keyRead, OtherKeyFlags: keyOverwrite,
 			Args: append(argsSort[:len(argsSort):len(argsSort)], Argument{
 				Name: "destination", Kind: "key", Token: "STORE", Flags: []string{"optional"},
 			})}},
-	{Name: "sort_ro", Code: 343, Arity: -2, Flags: Returns, Keys: oneKey, Across: sortElements(true), Help: Help{
+	{Name: "sort_ro", Code: 343, Arity: -2, Flags: LargeReply, Keys: oneKey, Across: sortElements(true), Help: Help{
 		Summary: "Returns the elements of a list, a set or a sorted set in order", Since: "7.0.0", Group: groupGeneric,
 		Complexity: perRange,
 		ACL:        aclSort, KeyFlags: keyRead, Args: argsSort}},

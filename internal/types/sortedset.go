@@ -55,7 +55,7 @@ func sortedSetIncrement(c *Call) {
 	c.addScores(adding{incr: true}, c.Args)
 }
 
-// addScores adds members, given as pairs of score and member. Without a condition or INCR, it does not set Looked.
+// addScores adds members, given as pairs of score and member. Without a condition or INCR, it does not set ReadsState.
 func (c *Call) addScores(how adding, pairs [][]byte) {
 	switch {
 	case len(pairs) == 0 || len(pairs)%2 != 0:
@@ -80,7 +80,7 @@ func (c *Call) addScores(how adding, pairs [][]byte) {
 		}
 		scores[i] = score
 	}
-	c.Looked = how.incr || how.condition != condition{}
+	c.ReadsState = how.incr || how.condition != condition{}
 	e, ok := c.open(causal.KindSortedSet)
 	if !ok {
 		return
@@ -98,7 +98,7 @@ func (c *Call) addScores(how adding, pairs [][]byte) {
 			c.double(next)
 		}
 		switch {
-		case !ok || there && next == scoreOf(have) && c.Looked:
+		case !ok || there && next == scoreOf(have) && c.ReadsState:
 			continue
 		case !there:
 			added++
@@ -113,10 +113,10 @@ func (c *Call) addScores(how adding, pairs [][]byte) {
 	}
 	if added+changed > 0 {
 		e.close()
-		c.Renews = !c.Looked
+		c.Renews = !c.ReadsState
 		c.event(SortedSetEvents, how.event())
 	} else {
-		c.Looked = true // that nothing is to be written one owner's row does not tell for sure
+		c.ReadsState = true // that nothing is to be written one owner's row does not tell for sure
 	}
 	if how.ch {
 		added += changed

@@ -13,8 +13,9 @@ var blockingSortedSetCommands = []*Command{
 			Summary: "Pops the highest-scoring member of the first non-empty sorted set; blocks if all are empty",
 			Since:   "5.0.0", Group: groupSortedSet, Complexity: perRange,
 			ACL: aclBlockingSortedSet, KeyFlags: keyPop, Args: []Argument{argKeys, argTimeout}}},
-	{Name: "bzmpop", Code: 238 | Writes, Arity: -5, Flags: Returns, Keys: Keys{Counted: 2}, Across: sortedSetBlockTake,
-		Wait: waitsForCounted(causal.KindSortedSet), Help: Help{
+	{Name: "bzmpop", Code: 238 | Writes, Arity: -5, Flags: LargeReply, Keys: Keys{Counted: 2},
+		Across: sortedSetBlockTake,
+		Wait:   waitsForCounted(causal.KindSortedSet), Help: Help{
 			Summary: "Pops members from the first non-empty sorted set; blocks if all are empty", Since: "7.0.0",
 			Group: groupSortedSet, Complexity: perRange,
 			ACL: aclBlockingSortedSet, KeyFlags: keyPop, Args: []Argument{argTimeout, argNumKeys, argKeys,

@@ -23,7 +23,7 @@ var sortedSetCommands = []*Command{
 		Summary: "Returns the score of a sorted set's member", Since: "1.2.0", Group: groupSortedSet,
 		Complexity: perElement,
 		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMember}}},
-	{Name: "zmscore", Code: 195, Arity: -3, Flags: Fast | Returns, Keys: oneKey, Run: sortedSetScores, Help: Help{
+	{Name: "zmscore", Code: 195, Arity: -3, Flags: Fast | LargeReply, Keys: oneKey, Run: sortedSetScores, Help: Help{
 		Summary: "Returns the scores of several members of a sorted set", Since: "6.2.0", Group: groupSortedSet,
 		Complexity: perElement,
 		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMembers}}},
@@ -45,40 +45,40 @@ var sortedSetCommands = []*Command{
 		Group:      groupSortedSet,
 		Complexity: perElement,
 		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMember}}},
-	{Name: "zrange", Code: 200, Arity: -4, Flags: Returns, Keys: oneKey, Run: sortedSetRange(anyRange), Help: Help{
+	{Name: "zrange", Code: 200, Arity: -4, Flags: LargeReply, Keys: oneKey, Run: sortedSetRange(anyRange), Help: Help{
 		Summary: "Returns members of a sorted set by rank, score or lexicographic range", Since: "1.2.0",
 		Group:      groupSortedSet,
 		Complexity: perRange,
 		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{
 			argKey, text("start"), text("stop"), argSortBy, optional(Token("rev", "REV")), argLimit, argWithScores,
 		}}},
-	{Name: "zrevrange", Code: 201, Arity: -4, Flags: Returns, Keys: oneKey,
+	{Name: "zrevrange", Code: 201, Arity: -4, Flags: LargeReply, Keys: oneKey,
 		Run: sortedSetRange(selection{by: byRank, down: true}), Help: Help{
 			Summary: "Returns members of a sorted set by rank, in descending order", Since: "1.2.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead,
 			Args: []Argument{argKey, integer("start"), integer("stop"), argWithScores}}},
-	{Name: "zrangebyscore", Code: 202, Arity: -4, Flags: Returns, Keys: oneKey,
+	{Name: "zrangebyscore", Code: 202, Arity: -4, Flags: LargeReply, Keys: oneKey,
 		Run: sortedSetRange(selection{by: byScore}), Help: Help{
 			Summary: "Returns members of a sorted set whose scores are in a range", Since: "1.0.5",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead,
 			Args: []Argument{argKey, double("min"), double("max"), argWithScores, argLimit}}},
-	{Name: "zrevrangebyscore", Code: 203, Arity: -4, Flags: Returns, Keys: oneKey,
+	{Name: "zrevrangebyscore", Code: 203, Arity: -4, Flags: LargeReply, Keys: oneKey,
 		Run: sortedSetRange(selection{by: byScore, down: true}), Help: Help{
 			Summary: "Returns members of a sorted set whose scores are in a range, in descending order", Since: "2.2.0",
 			Group: groupSortedSet, Complexity: perRange,
 			ACL: aclSortedSet, KeyFlags: keyRead,
 			Args: []Argument{argKey, double("max"), double("min"), argWithScores, argLimit}}},
-	{Name: "zrangebylex", Code: 204, Arity: -4, Flags: Returns, Keys: oneKey,
+	{Name: "zrangebylex", Code: 204, Arity: -4, Flags: LargeReply, Keys: oneKey,
 		Run: sortedSetRange(selection{by: byName}), Help: Help{
 			Summary: "Returns members of a sorted set in a lexicographic range", Since: "2.8.9",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("min"), text("max"), argLimit}}},
-	{Name: "zrevrangebylex", Code: 205, Arity: -4, Flags: Returns, Keys: oneKey,
+	{Name: "zrevrangebylex", Code: 205, Arity: -4, Flags: LargeReply, Keys: oneKey,
 		Run: sortedSetRange(selection{by: byName, down: true}), Help: Help{
 			Summary: "Returns members of a sorted set in a lexicographic range, in descending order", Since: "2.8.9",
 			Group: groupSortedSet, Complexity: perRange,
@@ -115,14 +115,15 @@ var sortedSetCommands = []*Command{
 		Summary: "Counts the members of a sorted set in a lexicographic range", Since: "2.8.9", Group: groupSortedSet,
 		Complexity: perElement,
 		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, text("min"), text("max")}}},
-	{Name: "zrandmember", Code: 213, Arity: -2, Flags: Returns | Chance, Keys: oneKey, Run: sortedSetRandom, Help: Help{
-		Summary: "Returns random members of a sorted set", Since: "6.2.0", Group: groupSortedSet,
-		Complexity: perElement,
-		ACL:        aclSortedSet, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey,
-			{Name: "options", Kind: "block", Flags: []string{"optional"}, Args: []Argument{
-				integer("count"), argWithScores,
-			}}}}},
-	{Name: "zscan", Code: 214, Arity: -3, Flags: Returns, Keys: oneKey, Run: sortedSetScan, Help: Help{
+	{Name: "zrandmember", Code: 213, Arity: -2, Flags: LargeReply | Random, Keys: oneKey, Run: sortedSetRandom,
+		Help: Help{
+			Summary: "Returns random members of a sorted set", Since: "6.2.0", Group: groupSortedSet,
+			Complexity: perElement,
+			ACL:        aclSortedSet, Tips: tipsVaries, KeyFlags: keyRead, Args: []Argument{argKey,
+				{Name: "options", Kind: "block", Flags: []string{"optional"}, Args: []Argument{
+					integer("count"), argWithScores,
+				}}}}},
+	{Name: "zscan", Code: 214, Arity: -3, Flags: LargeReply, Keys: oneKey, Run: sortedSetScan, Help: Help{
 		Summary: "Iterates over the members of a sorted set", Since: "2.8.0", Group: groupSortedSet,
 		Complexity: perElement,
 		ACL:        aclSortedSet, Tips: tipsVaries, KeyFlags: keyRead, Args: argsScan}},
@@ -133,20 +134,20 @@ var sortedSetCommands = []*Command{
 			ACL:        aclSortedSet, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: []Argument{{Name: "dst", Kind: "key"}, {Name: "src", Kind: "key"}, text("min"), text("max"),
 				argSortBy, optional(Token("rev", "REV")), argLimit}}},
-	{Name: "zunion", Code: 216, Arity: -3, Flags: Returns, Keys: countedKeys,
+	{Name: "zunion", Code: 216, Arity: -3, Flags: LargeReply, Keys: countedKeys,
 		Across: sortedSetJoin(joining{does: joinUnion}), Help: Help{
 			Summary: "Returns the union of sorted sets", Since: "6.2.0", Group: groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead,
 			Args: slices.Concat(argsCounted, argsWeights, []Argument{argWithScores})}},
-	{Name: "zinter", Code: 217, Arity: -3, Flags: Returns | Narrows, Keys: countedKeys,
+	{Name: "zinter", Code: 217, Arity: -3, Flags: LargeReply | Narrows, Keys: countedKeys,
 		Across: sortedSetJoin(joining{does: joinInter}), Help: Help{
 			Summary: "Returns the intersection of sorted sets", Since: "6.2.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead,
 			Args: slices.Concat(argsCounted, argsWeights, []Argument{argWithScores})}},
-	{Name: "zdiff", Code: 218, Arity: -3, Flags: Returns | Narrows, Keys: countedKeys,
+	{Name: "zdiff", Code: 218, Arity: -3, Flags: LargeReply | Narrows, Keys: countedKeys,
 		Across: sortedSetJoin(joining{does: joinDiff}), Help: Help{
 			Summary: "Returns the members of the first sorted set that are in none of the others", Since: "6.2.0",
 			Group:      groupSortedSet,
@@ -181,14 +182,15 @@ var sortedSetCommands = []*Command{
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: slices.Concat(argsTarget, argsCounted)}},
-	{Name: "zmpop", Code: 223 | Writes, Arity: -4, Flags: Returns, Keys: countedKeys, Across: sortedSetTake, Help: Help{
-		Summary: "Pops members from the first non-empty sorted set", Since: "7.0.0",
-		Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyPop,
-		Args: append(argsCounted[:2:2], Argument{
-			Name: "where", Kind: "oneof", Args: []Argument{Token("min", "MIN"), Token("max", "MAX")},
-		},
-			Argument{Name: "count", Kind: "integer", Token: "COUNT", Flags: []string{"optional"}})}},
+	{Name: "zmpop", Code: 223 | Writes, Arity: -4, Flags: LargeReply, Keys: countedKeys, Across: sortedSetTake,
+		Help: Help{
+			Summary: "Pops members from the first non-empty sorted set", Since: "7.0.0",
+			Group: groupSortedSet, Complexity: perRange,
+			ACL: aclSortedSet, KeyFlags: keyPop,
+			Args: append(argsCounted[:2:2], Argument{
+				Name: "where", Kind: "oneof", Args: []Argument{Token("min", "MIN"), Token("max", "MAX")},
+			},
+				Argument{Name: "count", Kind: "integer", Token: "COUNT", Flags: []string{"optional"}})}},
 }
 
 const (

@@ -12,7 +12,7 @@ import (
 // Nothing is stored until the end; Changes then returns what to store, atomically.
 //
 // A command may touch any key of the slot, including one that it computes. If the Space was not given that key's row,
-// Missing lists the key and the run is void: call Begin again, Give that row as well, and repeat the run. A caller that
+// Missing lists the key and the run is void: call Begin again, add that row too, and repeat the run. A caller that
 // has the rows at hand sets Row instead, and is asked for them on demand.
 //
 // Stored key names differ from those that clients use (see ring.InDatabase). The creator of a Space uses stored names.
@@ -21,7 +21,7 @@ type Space struct {
 	Rules *Rules
 
 	Reply       Reply // see Run
-	Looked      bool  // the effect or reply depends on state that other replicas may have
+	ReadsState  bool  // the effect or reply depends on state that other replicas may have
 	Conditional bool  // a conditional write: only one concurrent client may succeed
 	Compares    bool  // the effect depends on watched keys being unchanged
 
@@ -31,8 +31,8 @@ type Space struct {
 	// stay valid. If it returns false, or if Row is nil, the key is Missing.
 	Row func(key []byte) (causal.Row, bool)
 
-	Searches bool // the run will be repeated, so slow work may stop once it has touched the keys it knows
-	Skipped  bool // some work stopped early, so only Missing is meaningful
+	Discovering bool // the run will be repeated, so slow work may stop once it has touched the keys it knows
+	Skipped     bool // some work stopped early, so only Missing is meaningful
 
 	scripted bool // a script is running
 	database int
@@ -40,7 +40,7 @@ type Space struct {
 
 	slot    ring.Slot
 	last    causal.Dot // the newest dot issued before Begin
-	picture Picture    // for the next command; its Row is not used
+	picture Snapshot   // for the next command; its Row is not used
 	places  []place
 	byKey   map[string]int // index into places, once there are many
 	missing [][]byte
@@ -82,7 +82,7 @@ const (
 )
 
 // Begin resets the Space to have no rows. p describes the whole partition; its Row is not used.
-func (s *Space) Begin(slot ring.Slot, p Picture) {
+func (s *Space) Begin(slot ring.Slot, p Snapshot) {
 	clear(s.places)
 	clear(s.missing)
 	*s = Space{
@@ -91,8 +91,8 @@ func (s *Space) Begin(slot ring.Slot, p Picture) {
 	}
 }
 
-// Give adds a key with its row as Replica.View shows it. The key's bytes must not change while the Space is used.
-func (s *Space) Give(key []byte, row causal.Row) {
+// AddRow adds a key with its row as Replica.View shows it. The key's bytes must not change while the Space is used.
+func (s *Space) AddRow(key []byte, row causal.Row) {
 	s.add(place{key: key, row: row, was: row.LiveCount(s.picture.Now) > 0})
 }
 
@@ -175,7 +175,7 @@ func (s *Space) on(key []byte, run func(*Call)) Reply {
 		return Reply{Form: Error, Err: errText}
 	}
 	c := &s.call
-	c.Key, c.Rules, c.Picture = key, s.Rules, s.picture
+	c.Key, c.Rules, c.Snapshot = key, s.Rules, s.picture
 	c.Row = x.row
 	c.begin()
 	run(c)
@@ -183,7 +183,7 @@ func (s *Space) on(key []byte, run func(*Call)) Reply {
 	for _, e := range c.Events {
 		s.Events = append(s.Events, KeyEvent{x.key, e})
 	}
-	s.Looked = s.Looked || c.Looked && !x.replaced
+	s.ReadsState = s.ReadsState || c.ReadsState && !x.replaced
 	s.Conditional = s.Conditional || c.Conditional && !x.replaced
 	if len(c.Dots) > 0 {
 		c.keepEnding()

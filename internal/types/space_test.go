@@ -16,11 +16,11 @@ func (s *store) together(f func(*Space)) *Space {
 	space := &Space{Rules: s.call.Rules}
 	var keys [][]byte
 	for range 10 {
-		space.Begin(ring.SlotOf([]byte("{k}")), Picture{
+		space.Begin(ring.SlotOf([]byte("{k}")), Snapshot{
 			Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.ActorID, Seq: s.r.Seq}, Clock: &s.r.Clock,
 		})
 		for _, key := range keys {
-			space.Give(key, s.rows[string(key)])
+			space.AddRow(key, s.rows[string(key)])
 		}
 		f(space)
 		if len(space.Missing()) == 0 {
@@ -43,7 +43,7 @@ func (s *store) store(space *Space) {
 		s.r.Mark(change.Dots)
 		row := change.After
 		if s.large {
-			row = row.Settled().Grown(1)
+			row = row.Settled().ToLarge(1)
 		}
 		s.rows[string(change.Key)] = row
 	}
@@ -76,8 +76,9 @@ func TestCommandsOnKeysOfOneSlot(t *testing.T) {
 	if want := `"1" OK OK 4 2 "2x" 0 1 OK "5"`; strings.Join(got, " ") != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	if !space.Looked || space.Conditional || s.r.Seq != 3 || len(space.Changes()) != 2 {
-		t.Errorf("looked %v, claims %v, %d dots, changes %v", space.Looked, space.Conditional, s.r.Seq, space.Changes())
+	if !space.ReadsState || space.Conditional || s.r.Seq != 3 || len(space.Changes()) != 2 {
+		t.Errorf("looked %v, claims %v, %d dots, changes %v", space.ReadsState, space.Conditional, s.r.Seq,
+			space.Changes())
 	}
 	for key, want := range map[string]string{"{k}a": `"5"`, "{k}b": `"2x"`, "{k}c": "(nil)"} {
 		if got := s.do("get", key); got != want {
@@ -199,10 +200,10 @@ func (s *store) group(unless map[string][]byte, lines ...string) (space *Space, 
 func TestAGroupOfCommands(t *testing.T) {
 	s := newStore(t)
 	space, got := s.group(nil, "set {k}a 1", "set {k}b 2", "incr {k}a", "get {k}b", "expire {k}b x")
-	if got != `OK OK 2 "2" `+errNotInteger || space.Looked || !space.Creates() || space.Removes() {
-		t.Errorf("%s, looked %v, creates %v, removes %v", got, space.Looked, space.Creates(), space.Removes())
+	if got != `OK OK 2 "2" `+errNotInteger || space.ReadsState || !space.Creates() || space.Removes() {
+		t.Errorf("%s, looked %v, creates %v, removes %v", got, space.ReadsState, space.Creates(), space.Removes())
 	}
-	if space, got = s.group(nil, "get {k}a", "get {k}c"); got != `"2" (nil)` || !space.Looked ||
+	if space, got = s.group(nil, "get {k}a", "get {k}c"); got != `"2" (nil)` || !space.ReadsState ||
 		len(space.Changes()) > 0 {
 		t.Errorf("%s", got)
 	}
@@ -226,8 +227,8 @@ func TestAGroupThatComparesKeys(t *testing.T) {
 	}
 	marks := map[string][]byte{"{k}a": mark("{k}a"), "{k}b": mark("{k}b")}
 	space, got := s.group(marks, "incr {k}c")
-	if got != "1" || !space.Compares || !space.Looked {
-		t.Errorf("%s, compares %v, looked %v", got, space.Compares, space.Looked)
+	if got != "1" || !space.Compares || !space.ReadsState {
+		t.Errorf("%s, compares %v, looked %v", got, space.Compares, space.ReadsState)
 	}
 	s.do("set", "{k}b", "new")
 	if space, got = s.group(marks, "incr {k}c"); got != "(nil)" || len(space.Changes()) > 0 {

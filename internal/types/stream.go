@@ -120,7 +120,7 @@ type stream struct {
 
 // stream opens the stream of the key.
 func (c *Call) stream(look bool) (s *stream, ok bool) {
-	c.Looked = c.Looked || look
+	c.ReadsState = c.ReadsState || look
 	e, ok := c.open(causal.KindStream)
 	if !ok {
 		return nil, false

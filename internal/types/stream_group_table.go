@@ -17,12 +17,12 @@ var (
 )
 
 var streamGroupCommands = []*Command{
-	{Name: "xread", Code: 370, Arity: -4, Flags: Returns, Keys: streamKeys, Across: streamRead(false),
+	{Name: "xread", Code: 370, Arity: -4, Flags: LargeReply, Keys: streamKeys, Across: streamRead(false),
 		Wait: waitsForStreams(false), Help: Help{
 			Summary: "Returns stream entries after the given IDs; can block until there are some", Since: "5.0.0",
 			Group: groupStream, Complexity: perElement,
 			ACL: aclBlockingStream, KeyFlags: keyRead, Args: []Argument{argCount, argBlock, argStreams}}},
-	{Name: "xreadgroup", Code: 371 | Writes, Arity: -7, Flags: Returns, Keys: streamKeys, Across: streamRead(true),
+	{Name: "xreadgroup", Code: 371 | Writes, Arity: -7, Flags: LargeReply, Keys: streamKeys, Across: streamRead(true),
 		Wait: waitsForStreams(true), Help: Help{
 			Summary: "Returns new entries for a consumer group, or a consumer's pending ones; can block",
 			Since:   "5.0.0", Group: groupStream, Complexity: perElement,
@@ -54,7 +54,7 @@ var streamGroupCommands = []*Command{
 		Summary: "Acknowledges entries and returns how many were pending", Since: "5.0.0", Group: groupStream,
 		Complexity: perElement,
 		ACL:        aclStream, KeyFlags: keyUpdate, Args: []Argument{argKey, text("group"), argIDs}}},
-	{Name: "xpending", Code: 378, Arity: -3, Flags: Returns, Keys: oneKey, Run: streamPending, Help: Help{
+	{Name: "xpending", Code: 378, Arity: -3, Flags: LargeReply, Keys: oneKey, Run: streamPending, Help: Help{
 		Summary: "Returns the entries that were delivered but not acknowledged", Since: "5.0.0",
 		Group: groupStream, Complexity: perElement,
 		ACL: aclStream, Tips: tipsVaries, KeyFlags: keyRead,

@@ -11,7 +11,7 @@ import (
 // StreamMark returns a value that changes when a client blocked on a stream may need to wake: an entry was added, a
 // group was reset or destroyed, or the key is no longer a stream. Reading the stream does not change it. It is never 0.
 func StreamMark(row causal.Row, now int64) uint64 {
-	c := Call{Rules: &Rules{}, Picture: Picture{Row: row, Now: now}}
+	c := Call{Rules: &Rules{}, Snapshot: Snapshot{Row: row, Now: now}}
 	if c.lacksStream() {
 		return 1
 	}

@@ -26,12 +26,12 @@ var streamCommands = []*Command{
 	{Name: "xlen", Code: 361, Arity: 2, Flags: Fast, Keys: oneKey, Run: streamLen, Help: Help{
 		Summary: "Returns the number of a stream's entries", Since: "5.0.0", Group: groupStream, Complexity: perElement,
 		ACL: aclStream, KeyFlags: keyLook, Args: []Argument{argKey}}},
-	{Name: "xrange", Code: 362, Arity: -4, Flags: Returns, Keys: oneKey, Run: streamRange(false), Help: Help{
+	{Name: "xrange", Code: 362, Arity: -4, Flags: LargeReply, Keys: oneKey, Run: streamRange(false), Help: Help{
 		Summary: "Returns the entries of a stream between two IDs", Since: "5.0.0", Group: groupStream,
 		Complexity: perElement,
 		ACL:        aclStream, KeyFlags: keyRead,
 		Args: []Argument{argKey, {Name: "start", Kind: "string"}, {Name: "end", Kind: "string"}, argCount}}},
-	{Name: "xrevrange", Code: 363, Arity: -4, Flags: Returns, Keys: oneKey, Run: streamRange(true), Help: Help{
+	{Name: "xrevrange", Code: 363, Arity: -4, Flags: LargeReply, Keys: oneKey, Run: streamRange(true), Help: Help{
 		Summary: "Returns the entries of a stream between two IDs, in reverse order", Since: "5.0.0",
 		Group: groupStream, Complexity: perElement,
 		ACL: aclStream, KeyFlags: keyRead,

@@ -175,7 +175,7 @@ func streamAdd(c *Call) {
 	}
 	id, errText := want.after(s.last, uint64(c.Now))
 	if errText != "" {
-		c.Looked = true
+		c.ReadsState = true
 		c.fail(errText)
 		return
 	}

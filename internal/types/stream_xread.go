@@ -360,7 +360,7 @@ type Streams struct {
 
 // Add adds the reply of one part.
 func (s *Streams) Add(reply []byte) {
-	if !Nothing(Tree, reply) {
+	if !IsEmptyReply(Tree, reply) {
 		s.n++
 		s.tree = append(s.tree, reply[bytes.IndexByte(reply, '\n')+1:]...)
 	}

@@ -3,7 +3,7 @@ package types
 import "shoal/internal/causal"
 
 var stringCommands = []*Command{
-	{Name: "get", Code: 17, Arity: 2, Flags: Fast | Returns, Keys: oneKey, Run: get, Help: Help{
+	{Name: "get", Code: 17, Arity: 2, Flags: Fast | LargeReply, Keys: oneKey, Run: get, Help: Help{
 		Summary: "Returns the value of a key, or the newest of its siblings", Since: "1.0.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey}}},
@@ -22,7 +22,7 @@ var stringCommands = []*Command{
 		Summary: "Sets a key to a value that expires after milliseconds", Since: "2.6.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyOverwrite, Args: []Argument{argKey, argMillis, argValue}}},
-	{Name: "mget", Code: 21, Arity: -2, Flags: Fast | Returns, Keys: allKeys, Join: List, Run: getAny, Help: Help{
+	{Name: "mget", Code: 21, Arity: -2, Flags: Fast | LargeReply, Keys: allKeys, Join: List, Run: getAny, Help: Help{
 		Summary: "Returns the values of several keys", Since: "1.0.0", Group: groupString, Complexity: perKey,
 		ACL: aclString, Tips: tipsGather, KeyFlags: keyRead, Args: []Argument{argKeys}}},
 	{Name: "mset", Code: 22 | Writes, Arity: -3, Flags: Grows, Keys: keyPairs, Join: AllOK, Run: set, Help: Help{
@@ -33,10 +33,10 @@ var stringCommands = []*Command{
 	{Name: "strlen", Code: 23, Arity: 2, Flags: Fast, Keys: oneKey, Run: length, Help: Help{
 		Summary: "Returns the length of a value in bytes", Since: "2.2.0", Group: groupString, Complexity: constant,
 		ACL: aclString, KeyFlags: keyLook, Args: []Argument{argKey}}},
-	{Name: "getrange", Code: 24, Arity: 4, Flags: Returns, Keys: oneKey, Run: getRange, Help: Help{
+	{Name: "getrange", Code: 24, Arity: 4, Flags: LargeReply, Keys: oneKey, Run: getRange, Help: Help{
 		Summary: "Returns a substring of a value", Since: "2.4.0", Group: groupString, Complexity: perByte,
 		ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("end")}}},
-	{Name: "substr", Code: 25, Arity: 4, Flags: Returns, Keys: oneKey, Run: getRange, Help: Help{
+	{Name: "substr", Code: 25, Arity: 4, Flags: LargeReply, Keys: oneKey, Run: getRange, Help: Help{
 		Summary: "Returns a substring of a value, the same as GETRANGE", Since: "1.0.0", Group: groupString,
 		Complexity: perByte,
 		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("end")}}},

@@ -36,12 +36,12 @@ type Flags uint8
 
 // The flags. A command's Code says whether it may write.
 const (
-	Fast    Flags = 1 << iota // O(1) or O(log n)
-	Grows                     // may increase memory use, so it is refused when memory is full
-	Returns                   // the reply may be as large as the key's value
+	Fast       Flags = 1 << iota // O(1) or O(log n)
+	Grows                        // may increase memory use, so it is refused when memory is full
+	LargeReply                   // the reply may be as large as the key's value
 	// uses dots and contexts, so it must see the row exactly as stored and cannot be part of a chain
 	Dots
-	Chance // the reply is random, so calls cannot share one
+	Random // the reply is random, so calls cannot share one
 	// overwrites one key with a result computed from other keys, which may be in other slots
 	Stores
 	// calls from several clients on one key may run as one chain (coord.Combiner). Never set it for a command that may
@@ -58,8 +58,8 @@ type Keys struct {
 
 	Streams bool // STREAMS is followed by keys and then by as many IDs
 
-	Behind  string // options that are followed by a key, as in SORT ... STORE key; the last one wins
-	Options int    // index of the argument at which those options begin
+	AfterOptions string // options that are followed by a key, as in SORT ... STORE key; the last one wins
+	Options      int    // index of the argument at which those options begin
 }
 
 var (
@@ -89,7 +89,7 @@ func (k Keys) Of(call [][]byte) (keys [][]byte) {
 		r, _ := parseReading(call[1:], true)
 		keys = r.keys
 	}
-	if k.Behind != "" {
+	if k.AfterOptions != "" {
 		keys = append(keys, k.behind(call[min(k.Options, len(call)):])...)
 	}
 	return keys
@@ -100,7 +100,7 @@ func (k Keys) behind(options [][]byte) (key [][]byte) {
 		switch is := func(word string) bool { return Is(options[i], word) }; {
 		case is("by"), is("get"):
 			i++ // skip a SORT pattern, which may look like an option
-		case slices.ContainsFunc(strings.Fields(k.Behind), is):
+		case slices.ContainsFunc(strings.Fields(k.AfterOptions), is):
 			i++
 			key = options[i : i+1 : i+1]
 		}

@@ -17,8 +17,8 @@ const (
 	Rate                // LFU: a logarithmic counter up to 255 that decays over time
 )
 
-// AsksUse reports whether a command returns a key's access statistic. Such a command does not count as an access.
-func (c Code) AsksUse() bool { return c == codeIdle || c == codeRate }
+// ReadsUse reports whether a command returns a key's access statistic. Such a command does not count as an access.
+func (c Code) ReadsUse() bool { return c == codeIdle || c == codeRate }
 
 const (
 	codeIdle    Code = 90
@@ -26,8 +26,8 @@ const (
 	codeRestore      = 341 | Writes
 )
 
-// UseSaid returns the initial access statistic that RESTORE specifies in its arguments after the key.
-func (c Code) UseSaid(args [][]byte) Use {
+// RestoredUse returns the initial access statistic that RESTORE specifies in its arguments after the key.
+func (c Code) RestoredUse(args [][]byte) Use {
 	var o restoring
 	if c != codeRestore || len(args) < 2 || o.parse(args[2:]) != "" {
 		return Use{}

@@ -62,24 +62,24 @@ func (c *Call) visit() {
 		c.fail(ErrContents)
 		return
 	}
-	c.Looked = true
-	s.Give(c.Key, c.Row)
+	c.ReadsState = true
+	s.AddRow(c.Key, c.Row)
 	s.Run(cmd.Code, nil, c.Args[2:])
 	b := s.Reply.Append(nil)
-	for _, left := range s.Left() {
+	for _, left := range s.Outputs() {
 		b = appendFields(b, left.Key, left.Contents, left.Event)
 	}
 	c.bulk(b)
 }
 
 // Visited decodes the reply of a Visit: the command's reply, and the writes to apply before returning it.
-func Visited(b []byte) (r Reply, list []Left, ok bool) {
+func Visited(b []byte) (r Reply, list []Output, ok bool) {
 	if r, b, ok = DecodeReply(b); !ok {
 		return r, nil, false
 	}
 	fields, ok := fieldsOf(b, 3)
 	for i := 0; i < len(fields); i += 3 {
-		list = append(list, Left{Key: fields[i], Contents: fields[i+1], Event: fields[i+2]})
+		list = append(list, Output{Key: fields[i], Contents: fields[i+1], Event: fields[i+2]})
 	}
 	return r, list, ok
 }

@@ -20,11 +20,11 @@ type Wait struct {
 	again func(key []byte) [][]byte
 }
 
-// Again returns the command's arguments, after the name, for retrying on one of its keys.
-func (w *Wait) Again(key []byte) [][]byte { return w.again(key) }
+// RetryArgs returns the command's arguments, after the name, for retrying on one of its keys.
+func (w *Wait) RetryArgs(key []byte) [][]byte { return w.again(key) }
 
-// Nothing reports whether a reply says that there was nothing to take.
-func Nothing(f Form, value []byte) bool {
+// IsEmptyReply reports whether a reply says that there was nothing to take.
+func IsEmptyReply(f Form, value []byte) bool {
 	return f == Null || f == Tree && bytes.HasPrefix(value, nothing)
 }
 

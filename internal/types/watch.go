@@ -24,7 +24,7 @@ const (
 )
 
 func (c *Call) watch() {
-	c.Looked = true
+	c.ReadsState = true
 	if c.Row.Large() && c.Row.Elements.Versions() <= markVersions {
 		c.flat()
 	}
@@ -54,7 +54,7 @@ func (c *Call) mark(b []byte, v *causal.Version) []byte {
 // unchanged reports whether the key is as it was when it was marked: every version existed then and its liveness has
 // not changed, and every version that was live still exists. Tombstones may have been collected.
 func (c *Call) unchanged(mark []byte) bool {
-	c.Looked = true
+	c.ReadsState = true
 	if len(mark) > 0 && len(mark) < markSize {
 		return bytes.Equal(mark, c.liveHash())
 	}

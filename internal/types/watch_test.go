@@ -9,8 +9,8 @@ import (
 func (s *store) mark() []byte {
 	c := s.try("get", "k")
 	c.Code, c.Args = Watch, nil
-	if c.Run(); !c.Looked || len(c.Dots) > 0 {
-		s.t.Errorf("looked %v, %d dots", c.Looked, len(c.Dots))
+	if c.Run(); !c.ReadsState || len(c.Dots) > 0 {
+		s.t.Errorf("looked %v, %d dots", c.ReadsState, len(c.Dots))
 	}
 	return c.Reply.Value
 }
@@ -18,8 +18,8 @@ func (s *store) mark() []byte {
 // unless runs GET and SET new as one if k is as it was at the mark, and answers whether it was.
 func (s *store) unless(mark []byte) bool {
 	space, _ := s.group(map[string][]byte{"k": mark}, "get k", "set k new")
-	if !space.Looked || (space.Reply.Form == Raw) != (len(space.Changes()) == 1) {
-		s.t.Errorf("looked %v, changes %v, %+v", space.Looked, space.Changes(), space.Reply)
+	if !space.ReadsState || (space.Reply.Form == Raw) != (len(space.Changes()) == 1) {
+		s.t.Errorf("looked %v, changes %v, %+v", space.ReadsState, space.Changes(), space.Reply)
 	}
 	return space.Reply.Form == Raw
 }

@@ -128,7 +128,7 @@ const FlagConditional = FlagHandedOver
 // were merged from owners that differed.
 const FlagPart = FlagComplete
 
-// FlagSummary on MsgRead and MsgReadAll means that a summary (causal.Row.Reference) suffices for a large collection.
+// FlagSummary on MsgRead and MsgReadAll means that a summary (causal.Row.Summary) suffices for a large collection.
 const FlagSummary = FlagShared
 
 // FlagHeavy on MsgRow, MsgRowAll, MsgWrite and MsgWriteAll means that a summarized row is so large that its full

@@ -189,7 +189,7 @@ func (r *reader) item(msg *Message) {
 	rest := r.b
 	r.b = body
 	r.body(msg)
-	if errors.Is(r.err, causal.ErrLater) {
+	if errors.Is(r.err, causal.ErrNewerFormat) {
 		*msg, r.err = Message{ID: msg.ID, Digest: uint64(msg.Kind)}, nil
 	}
 	if r.err == nil {
@@ -279,7 +279,7 @@ func (r *reader) body(msg *Message) {
 		r.repair(msg)
 	default:
 		if r.err == nil {
-			r.err = causal.ErrLater // item skips the message, so the error needs no detail
+			r.err = causal.ErrNewerFormat // item skips the message, so the error needs no detail
 		}
 	}
 }

@@ -102,7 +102,7 @@ func (x *Result) CutChain(commands int) Result {
 }
 
 // Missed reports whether a command that pops something found nothing.
-func (x Result) Missed() bool { return x.Status == OK && types.Nothing(x.Form, x.Value) }
+func (x Result) Missed() bool { return x.Status == OK && types.IsEmptyReply(x.Form, x.Value) }
 
 // Refused reports whether nothing was done, so that the operation may be retried.
 func (x Result) Refused() bool {

@@ -9,14 +9,14 @@ import (
 )
 
 // ReturnsValue reports whether the result of an operation can be as large as its key's value.
-func ReturnsValue(op *wire.Op) bool { return op.Code.Command().Flags&types.Returns != 0 }
+func ReturnsValue(op *wire.Op) bool { return op.Code.Command().Flags&types.LargeReply != 0 }
 
 // MustRunAlone reports whether an operation cannot be combined with others.
 func MustRunAlone(op *wire.Op) bool { return op.Code.Command().Flags&types.Dots != 0 }
 
 // SameRead reports whether one result answers both operations, which are on one key.
 func SameRead(a, b *wire.Op) bool {
-	return a.Code == b.Code && !a.Code.Write() && a.Code.Command().Flags&types.Chance == 0 &&
+	return a.Code == b.Code && !a.Code.Write() && a.Code.Command().Flags&types.Random == 0 &&
 		slices.EqualFunc(a.Args, b.Args, bytes.Equal)
 }
 

@@ -69,7 +69,7 @@ func newOwners(b *testing.B, d dataset, change ...func(*coord.Config)) *owners {
 			Weight: 1,
 		}
 	}
-	m := ring.Found(ring.ClusterID{1}, [32]byte{2}, 3, ownerPartitions, member(1), member(2), member(3))
+	m := ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, ownerPartitions, member(1), member(2), member(3))
 	for i := range x.list {
 		s, err := engine.Open(engine.Options{
 			Dir: b.TempDir(), MemoryBytes: 1 << 30, LogBytes: 1 << 30, Durability: engine.No,

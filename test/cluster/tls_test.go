@@ -57,7 +57,7 @@ func TestAClusterThatSpeaksTLSAlone(t *testing.T) {
 		n1, n2, n3 := w.three(func(o *node.Options) {
 			host, _, _ := net.SplitHostPort(o.Listen)
 			o.Listen = host + ":0"
-			o.TLS = node.TLS{Certificates: certs, Port: 6379, Cluster: tcp.Sealed}
+			o.TLS = node.TLS{Certificates: certs, Port: 6379, Cluster: tcp.Required}
 		})
 		dial := w.sealed(certs)
 		w.eventually(5*time.Second, "each node knows the ports of the others", func() string {
@@ -94,7 +94,7 @@ func TestNodesAreMovedToTLSOneByOne(t *testing.T) {
 		all := []*machine{n1, n2, n3}
 		do(t, n1.client(), "SET", "k", "v0")
 		round := 0
-		for _, mode := range []tcp.Security{tcp.Optional, tcp.Sealed, tcp.Optional, tcp.Plain} {
+		for _, mode := range []tcp.Security{tcp.Optional, tcp.Required, tcp.Optional, tcp.Plain} {
 			for i, m := range all {
 				round++
 				other := all[(i+1)%3].client()

@@ -36,7 +36,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"an only owner does not ask a guest for a damaged row", "internal/member/member.go",
-		"m.FullSyncer.Holes = m.holes", "",
+		"m.FullSyncer.OnCorruptRows = m.holes", "",
 		"./test/sim", "TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace",
 	},
 	{ // where disks fill up the oracle takes a context to have seen more than elsewhere
@@ -65,7 +65,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows",
 	},
 	{
-		"a reference is taken for what it stands for", "internal/causal/reference.go",
+		"a reference is taken for what it stands for", "internal/causal/summary.go",
 		"c.Vector.CoversAll(in.Vector) && (c.Digest()", "true || (c.Digest()",
 		"./test/sim", "TestSeeds",
 	},
@@ -92,8 +92,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a cursor is a rank", "internal/types/scan.go",
-		"e.big.Between(from, to)(yield)", `const each = causal.PlaceEnd / 2000
-		for i := int(from / each); i < e.len() && (i < int(to/each) || to == causal.PlaceEnd) && yield(e.big.At(i)); i++ {}`,
+		"e.big.Between(from, to)(yield)", `const each = causal.PositionEnd / 2000
+		for i := int(from / each); i < e.len() && (i < int(to/each) || to == causal.PositionEnd) && yield(e.big.At(i)); i++ {}`,
 		"./internal/types", "TestAScanMissesNothingWhileItsKeyShrinks",
 	},
 	{

@@ -41,7 +41,7 @@ func (w *World) anyCommand() *types.Command {
 		stale := w.cfg.fulls && w.model != nil && counting(cmd.Code) // see model.counts
 		// several keys; OBJECT and MEMORY: some answer errors by design
 		odd := cmd.Run == nil || strings.Contains(cmd.Name, "|")
-		if cmd.Flags&(types.Dots|types.Chance) == 0 && cmd.Join == types.Single && !stale && !odd {
+		if cmd.Flags&(types.Dots|types.Random) == 0 && cmd.Join == types.Single && !stale && !odd {
 			return cmd
 		}
 	}
@@ -99,7 +99,7 @@ func (m *model) refer(op *operation) {
 	ask := op.wire(m.w.now+epochMs, false)
 	c := &r.call
 	c.Code, c.Key, c.Args = ask.Code, ask.Key, ask.Args
-	c.Picture = types.Picture{
+	c.Snapshot = types.Snapshot{
 		Row: r.rows[op.key], Now: m.w.now + epochMs, HLC: c.Stamp, Last: causal.Dot{Actor: 1, Seq: r.replica.Seq},
 		Clock: &r.replica.Clock,
 	}

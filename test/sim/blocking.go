@@ -283,7 +283,7 @@ func (n *node) takeTurns(now int64) bool {
 		}
 		x := n.front.blocked[i]
 		op := n.w.newOp(x.code, string(x.what.Keys[t.Key]))
-		op.any, op.turn, op.args = true, true, x.what.Again(x.what.Keys[t.Key])
+		op.any, op.turn, op.args = true, true, x.what.RetryArgs(x.what.Keys[t.Key])
 		op.node, op.begun, op.client = n.index, n.w.now, x.client
 		op.then = func() { n.turnEnded(x, op) }
 		x.running = true

@@ -58,8 +58,8 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 		}
 		for j := range after.Versions[:i] {
 			g := o.byDot[after.Versions[j].Dot]
-			if g != nil && g.dot.Actor == f.dot.Actor && f.op.plain() && !after.Versions[i].Ending() &&
-				!after.Versions[j].Ending() {
+			if g != nil && g.dot.Actor == f.dot.Actor && f.op.plain() && !after.Versions[i].IsTTL() &&
+				!after.Versions[j].IsTTL() {
 				o.w.fail("two siblings of one life: node %d stores plain write %s beside %s: %s",
 					d.node, o.name(f.dot), o.name(g.dot), o.names(after))
 			}
@@ -77,8 +77,8 @@ func (o *oracle) behind(d *disk, key string) bool {
 
 // outdated reports whether a version says when elements end, and a row has a newer one that does.
 func outdated(v *causal.Version, row causal.Row) bool {
-	return v.Ending() && slices.ContainsFunc(row.Versions, func(x causal.Version) bool {
-		return x.Ending() && x.HLC > v.HLC
+	return v.IsTTL() && slices.ContainsFunc(row.Versions, func(x causal.Version) bool {
+		return x.IsTTL() && x.HLC > v.HLC
 	})
 }
 

@@ -119,7 +119,7 @@ func (s *commands) ended(op *operation) {
 		s.w.fail("error without a fault: op %d %s was answered with status %d", op.id, cmd.Name, op.status)
 		return
 	}
-	if cmd.Flags&types.Dots != 0 || op.code.AsksUse() { // only a coordinator can run these
+	if cmd.Flags&types.Dots != 0 || op.code.ReadsUse() { // only a coordinator can run these
 		s.stale = op.key
 		return
 	}
@@ -131,10 +131,10 @@ func (s *commands) ended(op *operation) {
 		s.stale = ""
 		return
 	}
-	if cmd.Flags&types.Chance != 0 && op.code.Write() {
+	if cmd.Flags&types.Random != 0 && op.code.Write() {
 		s.stale = op.key
 	}
-	varies := cmd.Flags&types.Chance != 0 || slices.Contains(variableReplies, cmd.Name)
+	varies := cmd.Flags&types.Random != 0 || slices.Contains(variableReplies, cmd.Name)
 	if varies && got.Form == want.Form && got.Err == want.Err {
 		return
 	}
@@ -167,7 +167,7 @@ type singleCopy struct {
 
 func (c *singleCopy) run(op *operation, now int64) types.Reply {
 	x, s := op.wire(now, false), &c.space
-	s.Begin(ring.SlotOf(x.Key), types.Picture{
+	s.Begin(ring.SlotOf(x.Key), types.Snapshot{
 		Now: now, HLC: s.Stamp(), Last: causal.Dot{Actor: 1, Seq: c.replica.Seq}, Clock: &c.replica.Clock,
 	})
 	s.Row = func(key []byte) (causal.Row, bool) { return c.rows[string(key)], true }

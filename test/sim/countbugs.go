@@ -21,7 +21,7 @@ func init() {
 			}
 		}
 	}
-	plant(opIncrement, CountReadAndWritten, func(c *types.Call, _ func(*types.Call)) {
+	plant(opIncrement, IncrementAsSet, func(c *types.Call, _ func(*types.Call)) {
 		by, _ := types.ParseInt(c.Args[0])
 		code := c.Code
 		c.Code = opGet
@@ -29,7 +29,7 @@ func init() {
 		have, _ := types.ParseInt(c.Reply.Value)
 		c.Code, c.Args = opSet, [][]byte{strconv.AppendInt(nil, have+by, 10)}
 		c.Run()
-		c.Code, c.Replaces, c.Looked, c.Reply = code, false, false, types.Reply{Form: types.Int, Int: have + by}
+		c.Code, c.Replaces, c.ReadsState, c.Reply = code, false, false, types.Reply{Form: types.Int, Int: have + by}
 	})
 	plant(opDel, CountForgottenByDel, func(c *types.Call, right func(*types.Call)) {
 		right(c)

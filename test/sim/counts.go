@@ -55,7 +55,7 @@ func (op *operation) number() string { return strconv.Itoa(op.id * 1_000_000) }
 
 // counted is what a plain read of the row answers.
 func counted(row causal.Row) (string, bool) {
-	c := types.Call{Code: opGet, Rules: &types.Rules{}, Picture: types.Picture{Row: row}}
+	c := types.Call{Code: opGet, Rules: &types.Rules{}, Snapshot: types.Snapshot{Row: row}}
 	c.Run()
 	return string(c.Reply.Value), c.Reply.Form != types.Null
 }

@@ -188,7 +188,7 @@ func TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace(t *testing.T) {
 		return h.carries(frame, wire.MsgHashed) || from == x && h.carries(frame, wire.MsgFetched)
 	}
 	h.becomes(b, x, ring.Staying)
-	h.until("it is called back", func() bool { return h.nodes[x].disk.ring.Concerns(0, h.nodes[x].id) })
+	h.until("it is called back", func() bool { return h.nodes[x].disk.ring.Assigned(0, h.nodes[x].id) })
 	h.nodes[x].FullSyncer.Behind(h.nodes[x].now(), 0, 0)
 	h.joins(b, 2)
 	h.advance(h.now + 2000)
@@ -209,7 +209,7 @@ func TestAClusterOfOneWithADamagedRowGrows(t *testing.T) {
 	h.damageAt(0, h.keys[0])
 	h.joins(0, 1)
 	h.until("the newcomer acts", func() bool { return h.acts(1) })
-	if keys := h.nodes[0].Comparer.TakeResorted(); len(keys) != 1 || keys[0] != h.keys[0] {
+	if keys := h.nodes[0].Comparer.TakeLastResorts(); len(keys) != 1 || keys[0] != h.keys[0] {
 		t.Errorf("the operator is told of %q", keys)
 	}
 	if r := h.doKey(1, opGet, h.keys[1]); string(r.result.Value) != sound.value {
@@ -222,7 +222,7 @@ func TestAClusterOfOneWithADamagedRowGrows(t *testing.T) {
 func TestAnOnlyOwnerAsksAllGuestsBeforeItGivesAKeyUp(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 3, 1 })
 	written := h.do(0, opSet)
-	h.nodes[1].Mover.Rest(1 << 60)
+	h.nodes[1].Mover.PauseUntil(1 << 60)
 	h.joins(0, 1)
 	h.advance(h.now + 1000)
 	h.damageAt(0, h.keys[0])

@@ -22,14 +22,14 @@ func init() {
 	}
 	for _, as := range collections {
 		after(as.add, CreatedBlank, func(c *types.Call) {
-			if c.Row.Shown(c.Now) == nil {
+			if c.Row.Visible(c.Now) == nil {
 				c.After.Versions = slices.DeleteFunc(slices.Clone(c.After.Versions), func(v causal.Version) bool {
-					return !slices.Contains(c.Dots, v.Dot) && !v.Ending()
+					return !slices.Contains(c.Dots, v.Dot) && !v.IsTTL()
 				})
 				c.After.Vector = ownVector(c.After)
 			}
 		})
-		after(as.remove, LivesDropped, func(c *types.Call) {
+		after(as.remove, ActorsDropped, func(c *types.Call) {
 			c.After = c.After.Flat()
 			c.After.Vector = slices.DeleteFunc(slices.Clone(c.After.Vector), func(d causal.Dot) bool {
 				return !slices.ContainsFunc(c.After.Versions, func(v causal.Version) bool {

@@ -269,10 +269,10 @@ func (o *oracle) checkElements() {
 			r := n.disk.live[o.w.partition(key)]
 			row := r.View(r.rows[key])
 			c := types.Call{
-				Code: as.count, Rules: &types.Rules{}, Picture: types.Picture{Row: row, Now: o.w.now + epochMs},
+				Code: as.count, Rules: &types.Rules{}, Snapshot: types.Snapshot{Row: row, Now: o.w.now + epochMs},
 			}
 			if o.w.cfg.grown {
-				c.Row = row.Grown(1)
+				c.Row = row.ToLarge(1)
 			}
 			c.Run()
 			count := c.Reply.Int
@@ -338,7 +338,7 @@ func (o *oracle) endElements(f *fact, v *causal.Version) {
 			}
 		}
 	}
-	if !v.Ending() {
+	if !v.IsTTL() {
 		if by := o.endings[f.key]; by != nil {
 			end(f, by)
 		}

@@ -7,7 +7,7 @@ import "testing"
 // The history proves the check also where random search takes long.
 func TestAReadOfAFillingReplicaIsFound(t *testing.T) {
 	defer func() { Planted = NoBug }()
-	Planted = FillingReads
+	Planted = SyncingReplicaReads
 	if _, broken := readWhileFilling(t); broken == nil {
 		t.Fatal("not found")
 	} else {

@@ -63,7 +63,7 @@ func before(slotA ring.Slot, a string, slotB ring.Slot, b string) bool {
 
 // Adopt joins clock, flushes and horizon.
 func (d *disk) Adopt(p ring.Partition, clock, flushed *causal.Clock, horizon causal.Vector) {
-	if last := d.lastClock[p]; bug(FillByLastClock) && last != nil {
+	if last := d.lastClock[p]; bug(FullSyncByLastClock) && last != nil {
 		clock = last
 	}
 	c, f := clock.Clone(), causal.Clock{}
@@ -103,8 +103,8 @@ func (d *disk) CreateSyncing(ps ...ring.Partition) error {
 	return nil
 }
 
-// Host makes replicas guests, or lets guests take their places.
-func (d *disk) Host(g causal.Learner, ps ...ring.Partition) error {
+// SetLearner makes replicas guests, or lets guests take their places.
+func (d *disk) SetLearner(g causal.Learner, ps ...ring.Partition) error {
 	for _, p := range ps {
 		if r := d.live[p]; bug(NotRetired) && r != nil && r.Learner == causal.NoLearner {
 			continue

@@ -119,7 +119,7 @@ func (w *World) bringOver() bool {
 			}
 			w.trace("node %d goes on by the forced map", n.index)
 			w.stats.forced++
-			n.disk.ring, n.lostTail = w.bad.forced, !bug(ForcedWhole)
+			n.disk.ring, n.lostTail = w.bad.forced, !bug(InSyncByForcedMap)
 			return true
 		}
 	}
@@ -139,7 +139,7 @@ func (o *oracle) forfeit(lost []*node) {
 	for _, f := range o.facts {
 		if !slices.ContainsFunc(left, func(n *node) bool {
 			p := f.op.partition
-			known := m.Concerns(p, n.id) || m.Gave(p, n.id)
+			known := m.Assigned(p, n.id) || m.WasOwner(p, n.id)
 			return known && o.reflects(n.disk.live, f) || f.reaped && n.disk.live[p] != nil && m.Position(p, n.id) >= 0
 		}) {
 			f.acked, f.shown = false, false

@@ -14,7 +14,7 @@ import (
 
 func (d *disk) Durable(p ring.Partition) *causal.Clock {
 	r := d.synced[p]
-	if bug(ReapVolatile) {
+	if bug(GCByVolatileClock) {
 		r = d.live[p]
 	}
 	if r == nil {
@@ -31,7 +31,7 @@ func (d *disk) Collect(ref wire.Ref, left causal.Row, over causal.Vector) {
 }
 
 func (d *disk) Trim(p ring.Partition, to causal.Vector) {
-	if bug(TrimAboveHoles) {
+	if bug(TrimAboveGaps) {
 		to = causal.Vector{}
 		for _, e := range d.live[p].Clock.Entries() {
 			to = to.With(causal.Dot{Actor: e.Actor, Seq: d.synced[p].Clock.Max(e.Actor)})
@@ -67,26 +67,26 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 			continue
 		}
 		row = r.View(row)
-		if bug(ReapByDots) {
+		if bug(GCByDots) {
 			row.Vector = ownVector(row)
 		}
-		if bug(CountForgottenByReaping) {
+		if bug(CountForgottenByGC) {
 			row = forgetful(row)
 		}
-		if bug(EndedCounts) {
+		if bug(ExpiredRowDropped) {
 			row = endsAlone(row)
 		}
 		if d.w.cfg.grown {
-			row = row.Grown(1)
+			row = row.ToLarge(1)
 		}
-		if row.Due() > expired {
-			if bug(EndingForgotten) {
+		if row.GarbageAt() > expired {
+			if bug(TTLVersionCollected) {
 				endings = append(endings, key)
 			}
 			continue
 		}
 		dot, until := fn(ring.SlotOf([]byte(key)), []byte(key), row.Outline())
-		if until != 0 && bug(LooksNoMore) {
+		if until != 0 && bug(DeadRowNotRevisited) {
 			until = math.MaxInt64
 		}
 		r.shown[key] = shown{dot, until}
@@ -94,7 +94,7 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 	for _, key := range endings {
 		left := r.View(r.rows[key])
 		left.Versions = slices.DeleteFunc(slices.Clone(left.Versions),
-			func(v causal.Version) bool { return v.Ending() })
+			func(v causal.Version) bool { return v.IsTTL() })
 		if stable.CoversAll(left.Vector) && len(left.Versions) < len(r.View(r.rows[key]).Versions) {
 			d.Collect(refOf(p, key), left, left.Vector)
 		}

@@ -205,7 +205,7 @@ func (w *foundings) tell(m *foundingMachine) bool {
 		return m.disk != nil
 	}
 	w.say("an operator tells n%d to found", m.index)
-	m.f.Tell()
+	m.f.RequestInit()
 	return true
 }
 
@@ -265,7 +265,7 @@ func (w *foundings) ask(m *foundingMachine) {
 	}
 	m.round.number++
 	m.round.open, m.round.maps, m.round.promised = w.listed, nil, m.f.Promised()
-	word := m.f.Ask(w.now)
+	word := m.f.StartRound(w.now)
 	for i := range w.listed {
 		w.send(foundingEvent{
 			kind: foundQuestion, from: m.index, to: i, round: m.round.number, word: word, promised: uint64(m.life),
@@ -284,7 +284,7 @@ func (w *foundings) hear(m *foundingMachine, e foundingEvent) {
 	case e.m != nil:
 		m.round.maps = append(m.round.maps, foundedAt{e.from, e.m})
 	case e.id != 0:
-		m.f.Heard(e.word)
+		m.f.RecordAnswer(e.word)
 	}
 	if m.round.open--; m.round.open == 0 {
 		w.end(m)
@@ -303,7 +303,7 @@ func (w *foundings) end(m *foundingMachine) {
 		return
 	}
 	founders := endRound(m.f)
-	if bug(FoundedAlone) && len(m.f.Round()) == 0 {
+	if bug(BootstrapAlone) && len(m.f.Round()) == 0 {
 		founders = []ring.Member{w.member(m)}
 	}
 	if founders == nil {
@@ -325,14 +325,14 @@ func (w *foundings) end(m *foundingMachine) {
 
 // endRound ends a round of a node. The planted bug: it is enough that all have followed it in one.
 func endRound(f *ring.Bootstrap) []ring.Member {
-	if bug(FoundedByOneRound) {
+	if bug(BootstrapInOneRound) {
 		heard := f.Round()
-		f.Ask(0)
+		f.StartRound(0)
 		for _, x := range heard {
-			f.Heard(x)
+			f.RecordAnswer(x)
 		}
 	}
-	founders, _ := f.End()
+	founders, _ := f.EndRound()
 	return founders
 }
 
@@ -341,7 +341,7 @@ func (w *foundings) install(m *foundingMachine, made *foundedMap, promised uint6
 	if m.f == nil || !made.has(m.index, m.id) {
 		return
 	}
-	if !m.f.Take(promised) && !bug(LateMapTaken) {
+	if !m.f.AcceptMap(promised) && !bug(LateMapAccepted) {
 		return
 	}
 	w.say("n%d takes the map of cluster %d, epoch %d", m.index, made.cluster, made.epoch)

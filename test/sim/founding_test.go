@@ -33,12 +33,12 @@ func foundedMeanwhile(t testing.TB) {
 			3, 0)
 	}
 	asks, follows, emptied := node(1), node(2), node(3)
-	emptied.Answer(0, follows.Ask(0)) // so that all know that they are listed
-	asks.Answer(0, follows.Ask(0))
-	word := asks.Ask(0)
-	asks.Heard(follows.Answer(0, word))
+	emptied.Answer(0, follows.StartRound(0)) // so that all know that they are listed
+	asks.Answer(0, follows.StartRound(0))
+	word := asks.StartRound(0)
+	asks.RecordAnswer(follows.Answer(0, word))
 	// follows takes the map of n0 here, which counts: it has promised nothing since it asked for it.
-	asks.Heard(emptied.Answer(0, word))
+	asks.RecordAnswer(emptied.Answer(0, word))
 	if founders := endRound(asks); founders != nil {
 		t.Fatalf("a second cluster is founded, of %d nodes", len(founders))
 	}

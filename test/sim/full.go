@@ -22,7 +22,7 @@ func (d *disk) room(kind changeKind) {
 }
 
 // Full is what the member is told.
-func (d *disk) Full() bool { return d.full && !bug(FullTakesMore) }
+func (d *disk) Full() bool { return d.full && !bug(FullDiskIgnored) }
 
 // planFull plans when the next disk fills up. Where no client may notice one is full at a time, and nothing
 // else is wrong.
@@ -76,7 +76,7 @@ func (w *World) setFull(n *node, full bool) {
 
 // refuseFull is what a full node once did: it refused clients' writes, and others' that were forwarded to it, for good.
 func (n *node) refuseFull(msg *wire.Message, from int) {
-	if !bug(FullRefuses) || !n.disk.full || msg.Kind != wire.MsgOp || !msg.Op.Code.Write() {
+	if !bug(FullDiskNoHandover) || !n.disk.full || msg.Kind != wire.MsgOp || !msg.Op.Code.Write() {
 		return
 	}
 	n.Send(n.known[from], wire.Message{

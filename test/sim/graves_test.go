@@ -210,7 +210,7 @@ func lateGreeting(t testing.TB) {
 func untoldThatItLeft(t testing.TB) {
 	h := mover(t, nil)
 	a, y := h.owner(0), 3
-	h.nodes[y].Mover.Rest(1 << 60) // it takes nothing, and does not leave by itself
+	h.nodes[y].Mover.PauseUntil(1 << 60) // it takes nothing, and does not leave by itself
 	h.joins(a, y)
 	h.commands(a, "LEAVE", func(m *ring.Map) (*ring.Map, error) {
 		return m.PlanState(h.nodes[y].id, nil, ring.Leaving)

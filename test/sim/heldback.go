@@ -44,7 +44,7 @@ func (o *oracle) heldBack(soon int64) string {
 				if ok && len(row.Versions) == 0 {
 					return fmt.Sprintf("%s has a row without a version, key %s: %s", at, key, o.names(row))
 				}
-				if n.w.cfg.grown && row.Grown(1).Large() && (row.Shown(soon) != nil || n.skewed()) {
+				if n.w.cfg.grown && row.ToLarge(1).Large() && (row.Visible(soon) != nil || n.skewed()) {
 					continue // what is over beside the elements of a large collection goes with the next write
 				}
 				// it is left alone until a time that does not come by this clock
@@ -85,7 +85,7 @@ func (n *node) overdue(row causal.Row, soon int64) *causal.Version {
 		return nil
 	}
 	for i := range row.Versions {
-		if v := &row.Versions[i]; over(*v) && !(elements && v.Ending()) {
+		if v := &row.Versions[i]; over(*v) && !(elements && v.IsTTL()) {
 			return v
 		}
 	}

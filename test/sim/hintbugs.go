@@ -15,7 +15,7 @@ const replayed = 1 << 63 // ids of hints that are handed over
 // mangleHintsOut changes what a node sends. Without a planted bug it changes nothing.
 func (n *node) mangleHintsOut(peer int, msgs []wire.Message) []wire.Message {
 	switch {
-	case bug(HintGoneByAck):
+	case bug(HintDeletedOnAck):
 		for i := range msgs {
 			if msg := &msgs[i]; msg.Kind == wire.MsgWrite && msg.ID&replayed != 0 {
 				n.asked[question{peer, msg.ID}] = msg.Ref()
@@ -47,11 +47,11 @@ func (n *node) mangleHintsOut(peer int, msgs []wire.Message) []wire.Message {
 // mangleHintsIn changes what a node hears. Without a planted bug it changes nothing.
 func (n *node) mangleHintsIn(peer int, msg *wire.Message) {
 	switch {
-	case bug(HintGoneByAck) && msg.Kind == wire.MsgAck && !msg.Has(wire.FlagRefused):
+	case bug(HintDeletedOnAck) && msg.Kind == wire.MsgAck && !msg.Has(wire.FlagRefused):
 		if x, ok := n.asked[question{peer, msg.ID}]; ok && msg.ID&replayed != 0 {
 			n.disk.PutHint(x, causal.Row{})
 		}
-	case bug(HintGoneByOne) && msg.Kind == wire.MsgAdvert && msg.Repair != nil && !msg.Has(wire.FlagRefused):
+	case bug(HintDeletedAfterOne) && msg.Kind == wire.MsgAdvert && msg.Repair != nil && !msg.Has(wire.FlagRefused):
 		for _, ref := range n.disk.hinted(msg.Partition) {
 			row := n.disk.live.hints()[string(ref.Key)]
 			lacks := slices.ContainsFunc(row.Versions, func(v causal.Version) bool {

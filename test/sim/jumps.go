@@ -91,7 +91,7 @@ func (n *node) drifted() {
 }
 
 // judgeReaping says whether the node may decide what has expired.
-func (n *node) judgeReaping() { n.Clock.SetUnsure(n.skewed() && !bug(ReapedByWrongClock)) }
+func (n *node) judgeReaping() { n.Clock.SetUnsure(n.skewed() && !bug(GCBySkewedClock)) }
 
 // bootClock is a new life's knowledge of its clock.
 func (n *node) bootClock() {

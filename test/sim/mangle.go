@@ -20,7 +20,7 @@ func (n *node) mangleOut(peer int, msgs []wire.Message) []wire.Message {
 				n.asked[question{peer, msg.ID}] = msg.Ref()
 			}
 		}
-	case bug(WriteReadsNobody):
+	case bug(WriteSkipsQuorumRead):
 		for i := range msgs {
 			if msg := &msgs[i]; msg.Kind == wire.MsgRead && n.opOf(msg.Key).code.Write() {
 				n.asked[question{peer, msg.ID}] = msg.Ref()
@@ -32,19 +32,19 @@ func (n *node) mangleOut(peer int, msgs []wire.Message) []wire.Message {
 				n.asked[question{peer, msg.ID}] = msg.Ref()
 			}
 		}
-	case bug(ClaimMerged):
+	case bug(VoteOnMergedRow):
 		for i := range msgs {
 			if msg := &msgs[i]; msg.Kind == wire.MsgWrite && msg.Has(wire.FlagConditional) {
 				msg.Row, _ = n.disk.Row(msg.Ref())
 			}
 		}
-	case bug(StrangeUntold):
+	case bug(LeaseHolderNotTold):
 		for i := range msgs {
 			if msg := &msgs[i]; msg.Kind == wire.MsgLeased {
 				msg.ActorID = 0
 			}
 		}
-	case bug(PromiseEndsWithMap), bug(PromiseNotKept): // see forgets
+	case bug(LeaseEndsWithMap), bug(LeaseNotHonored): // see forgets
 		for i := range msgs {
 			if msg := &msgs[i]; msg.Kind == wire.MsgLease {
 				msg.ID = min(msg.ID, uint64(n.uptime()))
@@ -56,7 +56,7 @@ func (n *node) mangleOut(peer int, msgs []wire.Message) []wire.Message {
 				msg.Row = n.lone(msg.Row)
 			}
 		}
-	case bug(IncompleteTakenOver):
+	case bug(IncompleteClockAdopted):
 		for i := range msgs {
 			msg := &msgs[i]
 			if r := n.disk.live[msg.Partition]; msg.Kind == wire.MsgSynced && !msg.Has(wire.FlagComplete) && r != nil {
@@ -64,19 +64,19 @@ func (n *node) mangleOut(peer int, msgs []wire.Message) []wire.Message {
 				msg.Clock, msg.Flags = &clock, msg.Flags|wire.FlagComplete
 			}
 		}
-	case bug(WholeByNotWhole):
+	case bug(InSyncFromStale):
 		for i := range msgs {
 			if msg := &msgs[i]; msg.Kind == wire.MsgSynced {
 				msg.Flags |= wire.FlagInSync
 			}
 		}
-	case bug(ClosedUnasked):
+	case bug(RetireSkipsOwner):
 		for i := range msgs {
 			if msg := &msgs[i]; msg.Kind == wire.MsgActorKnown && n.disk.ring.Position(msg.Partition, n.id) == 1 {
 				msg.Flags, msg.Clock, msg.Digest = 0, &causal.Clock{}, 0
 			}
 		}
-	case bug(FillingReads), bug(FillingCounts):
+	case bug(SyncingReplicaReads), bug(SyncingReplicaCounts):
 		for i := range msgs {
 			n.admitFilling(peer, &msgs[i])
 		}
@@ -141,50 +141,51 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 	switch {
 	case bug(LeaseFromAnswer) && msg.Kind == wire.MsgLeased:
 		msg.ID = uint64(n.uptime())
-	case bug(ReapOneMissing) && (msg.Kind == wire.MsgSync || msg.Kind == wire.MsgSynced):
+	case bug(GCOneOwnerMissing) && (msg.Kind == wire.MsgSync || msg.Kind == wire.MsgSynced):
 		if owners := n.disk.ring.OwnersOf(msg.Partition); owners[len(owners)-1] == n.w.nodes[peer].id {
 			if s := n.disk.synced[msg.Partition]; s != nil {
 				c := s.Clock.Clone()
 				msg.Repair.Durable = &c
 			}
 		}
-	case (bug(ClosedWithoutFence) || bug(ClosedByActorAlone)) && msg.Kind == wire.MsgActor:
+	case (bug(RetireWithoutFence) || bug(RetireFencesOneNode)) && msg.Kind == wire.MsgActor:
 		for i := range msg.Repair.Boots {
 			b := &msg.Repair.Boots[i]
-			if of := n.w.nodes[n.w.lives[msg.ActorID].node]; bug(ClosedByActorAlone) && b.Node == of.id {
+			if of := n.w.nodes[n.w.lives[msg.ActorID].node]; bug(RetireFencesOneNode) && b.Node == of.id {
 				continue
 			}
 			if n.boots[b.Node] != 0 {
 				b.Incarnation = n.boots[b.Node]
 			}
 		}
-	case bug(TakenFromLostTail) && msg.Kind == wire.MsgSynced && n.disk.live[msg.Partition] != nil &&
+	case bug(PromotedFromLostTail) && msg.Kind == wire.MsgSynced && n.disk.live[msg.Partition] != nil &&
 		n.disk.live[msg.Partition].Learner != causal.NoLearner:
 		msg.Flags |= wire.FlagInSync
-	case bug(GuestTakenForOwner) && (msg.Kind == wire.MsgSync || msg.Kind == wire.MsgSynced):
+	case bug(LearnerTakenForOwner) && (msg.Kind == wire.MsgSync || msg.Kind == wire.MsgSynced):
 		msg.Flags &^= wire.FlagLearner
-	case bug(GuestTakenForOwner) && msg.Kind == wire.MsgSyncing:
+	case bug(LearnerTakenForOwner) && msg.Kind == wire.MsgSyncing:
 		msg.Blob = make([]byte, len(msg.Blob))
-	case bug(DifferenceUnchecked) && msg.Row.Delta != nil:
+	case bug(DeltaUnchecked) && msg.Row.Delta != nil:
 		d := *msg.Row.Delta
 		d.From, msg.Row.Delta = nil, &d
-	case bug(ClosedUnchecked) && msg.Kind == wire.MsgRetireActor:
+	case bug(RetireUnchecked) && msg.Kind == wire.MsgRetireActor:
 		msg.Clock = &causal.Clock{}
-	case bug(ClaimByNotWhole) && msg.Kind == wire.MsgWrite && msg.Has(wire.FlagConditional):
+	case bug(StaleReplicaVotes) && msg.Kind == wire.MsgWrite && msg.Has(wire.FlagConditional):
 		if r := n.disk.live[msg.Partition]; r != nil && !n.Syncer.InSync(msg.Partition) &&
 			msg.Row.Vector.CoversAll(r.rows[string(msg.Key)].Vector) {
 			msg.Flags &^= wire.FlagConditional
 		}
-	case bug(RestoreReaped) && msg.Kind == wire.MsgFetched:
+	case bug(RestoreCollected) && msg.Kind == wire.MsgFetched:
 		for _, d := range n.disk.live[msg.Partition].Watermark {
 			c := causal.Upto(d.Actor, d.Seq)
 			msg.Clock.Union(&c)
 		}
-	case bug(FillByLastClock) && msg.Kind == wire.MsgFullSynced && !msg.Has(wire.FlagRefused):
+	case bug(FullSyncByLastClock) && msg.Kind == wire.MsgFullSynced && !msg.Has(wire.FlagRefused):
 		n.disk.lastClock[msg.Partition] = msg.Clock
-	case bug(FillReplaces) && msg.Kind == wire.MsgFullSynced && !msg.Has(wire.FlagRefused):
+	case bug(FullSyncReplaces) && msg.Kind == wire.MsgFullSynced && !msg.Has(wire.FlagRefused):
 		n.replaceRange(msg)
-	case (bug(FillingReads) || bug(FillingCounts)) && (msg.Kind == wire.MsgRead || msg.Kind == wire.MsgWrite):
+	case (bug(SyncingReplicaReads) || bug(SyncingReplicaCounts)) &&
+		(msg.Kind == wire.MsgRead || msg.Kind == wire.MsgWrite):
 		if r := n.disk.live[msg.Partition]; r != nil && r.Syncing {
 			n.asked[question{peer, msg.ID}] = msg.Ref()
 		}
@@ -194,7 +195,7 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 		msg.Flags &^= wire.FlagUncovered
 	case bug(ConflictIgnored) && msg.Kind == wire.MsgWritten:
 		msg.Flags |= wire.FlagComplete
-	case bug(WriteReadsNobody) && msg.Kind == wire.MsgRow && !msg.Has(wire.FlagRefused):
+	case bug(WriteSkipsQuorumRead) && msg.Kind == wire.MsgRow && !msg.Has(wire.FlagRefused):
 		if _, ok := n.asked[question{peer, msg.ID}]; ok {
 			msg.Flags, msg.Row = msg.Flags|wire.FlagSame, causal.Row{}
 		}
@@ -204,7 +205,7 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 		}
 	case bug(WaitersOrderedByArrival) && msg.Kind == wire.MsgAwait:
 		msg.Digest = uint64(n.wall())<<8 | msg.Digest&0xff
-	case bug(NotMerged) && msg.Kind == wire.MsgRow && !msg.Has(wire.FlagRefused):
+	case bug(ReadNotMerged) && msg.Kind == wire.MsgRow && !msg.Has(wire.FlagRefused):
 		msg.Flags, msg.Row = msg.Flags|wire.FlagSame, causal.Row{}
 	case bug(ContextExtended) && msg.Kind == wire.MsgAck && msg.Has(wire.FlagUncovered):
 		if x, ok := n.asked[question{peer, msg.ID}]; ok {
@@ -214,16 +215,16 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 		for _, r := range msg.Rows {
 			n.putBack(msg.Partition, r)
 		}
-	case bug(RestoreLone) && msg.Kind == wire.MsgFetched:
+	case bug(RestoreWithoutVector) && msg.Kind == wire.MsgFetched:
 		for i := range msg.Rows {
 			row := &msg.Rows[i].Row
 			row.Vector = ownVector(*row)
 		}
-	case bug(OlderLoses) && msg.Kind == wire.MsgWrite:
+	case bug(LastWriterWins) && msg.Kind == wire.MsgWrite:
 		n.dropOlder(msg)
-	case bug(LateMessagesTaken) && msg.Kind == wire.MsgWrite:
+	case bug(LateWritesMerged) && msg.Kind == wire.MsgWrite:
 		n.mergeRaw(msg.Ref(), msg.Row)
-	case bug(LateMessagesTaken) && msg.Kind == wire.MsgSynced:
+	case bug(LateWritesMerged) && msg.Kind == wire.MsgSynced:
 		for _, r := range msg.Rows {
 			n.mergeRaw(r.In(msg.Partition), r.Row)
 		}
@@ -238,9 +239,9 @@ func (n *node) admitFilling(peer int, msg *wire.Message) {
 	x, ok := n.asked[question{peer, msg.ID}]
 	switch {
 	case !ok || !msg.Has(wire.FlagRefused):
-	case bug(FillingCounts) && msg.Kind == wire.MsgAck:
+	case bug(SyncingReplicaCounts) && msg.Kind == wire.MsgAck:
 		msg.Flags = 0
-	case bug(FillingReads) && msg.Kind == wire.MsgRow:
+	case bug(SyncingReplicaReads) && msg.Kind == wire.MsgRow:
 		r := n.disk.live[x.Partition]
 		msg.Flags, msg.Row = wire.FlagInSync, r.View(r.rows[string(x.Key)])
 	}
@@ -320,7 +321,7 @@ func ownVector(row causal.Row) (v causal.Vector) {
 
 // neverStill lets the coordinator believe that its timers went on while the node stood still.
 func (n *node) neverStill(now int64) {
-	for t := n.worked; bug(GoneAtOnce) && t != 0 && t < now; t += n.w.cfg.timeout / 2 {
+	for t := n.worked; bug(NoGracePeriod) && t != 0 && t < now; t += n.w.cfg.timeout / 2 {
 		n.Coord.Tick(t)
 	}
 	n.worked = now
@@ -329,11 +330,11 @@ func (n *node) neverStill(now int64) {
 // gone says that the connection with a peer is gone.
 func (n *node) gone(now int64, peer int) {
 	id := n.known[peer]
-	if !bug(GoneAtOnce) && !n.keepsWord(peer) {
+	if !bug(NoGracePeriod) && !n.keepsWord(peer) {
 		n.Down(now, id)
 		return
 	}
-	if bug(GoneAtOnce) {
+	if bug(NoGracePeriod) {
 		n.Coord.Down(now-n.w.cfg.timeout, id) // as if it had been gone for long
 	}
 	for _, part := range []wire.Part{n.Syncer, n.Comparer, n.Keeper, n.FullSyncer, n.Collector, n.Retirer, n.Leaver} {
@@ -353,7 +354,7 @@ func (n *node) keepsWord(peer int) bool {
 
 // tick lets the member's time pass.
 func (n *node) tick(now int64) {
-	if !bug(PartWaitsForPull) {
+	if !bug(BufferedWaitsForSync) {
 		n.Tick(now)
 		return
 	}
@@ -366,7 +367,7 @@ func (n *node) tick(now int64) {
 // mangleMoves goes against the rules by which places change hands. Without a planted bug it changes nothing.
 func (n *node) mangleMoves() {
 	m := n.disk.ring
-	if bug(EndsByOldOwners) && m != nil && n.Coord.Pending() == 0 {
+	if bug(QuorumOfOldOwners) && m != nil && n.Coord.Pending() == 0 {
 		n.Coord.Install(n.now(), m)
 	}
 	for i := 0; m != nil && i < m.Q; i++ {
@@ -374,10 +375,10 @@ func (n *node) mangleMoves() {
 		rep := n.disk.live[p]
 		switch {
 		case rep == nil || rep.Learner < causal.LearnerReady:
-		case bug(TakenAtOnce) && m.Position(p, n.id) >= 0:
+		case bug(PromotedAtOnce) && m.Position(p, n.id) >= 0:
 			n.early[p] = true
-			_ = n.disk.Host(causal.NoLearner, p)
-		case bug(FormerDroppedAtOnce) && !m.Concerns(p, n.id):
+			_ = n.disk.SetLearner(causal.NoLearner, p)
+		case bug(RetiredDroppedAtOnce) && !m.Assigned(p, n.id):
 			_, _ = n.disk.Drop(p)
 		}
 	}

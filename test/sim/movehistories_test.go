@@ -66,7 +66,7 @@ func endsByItsOldOwners(t testing.TB) {
 	for _, n := range []int{a, b, y} {
 		h.slow(n, x, 600)
 	}
-	h.nodes[y].Mover.Rest(0)
+	h.nodes[y].Mover.PauseUntil(0)
 	h.until("the place is taken", func() bool { return h.acts(y) })
 	h.lose = func(from, to int, frame []byte) bool {
 		return (to == a || to == y) && h.carries(frame, wire.MsgWrite, wire.MsgSynced)
@@ -90,7 +90,7 @@ func TestWhoStaysAloneAsksWhoLeft(t *testing.T) {
 	b, x := h.owner(0), h.owner(1)
 	h.do(b, opSet)
 	h.syncAll()
-	h.nodes[x].Mover.Rest(1 << 60)
+	h.nodes[x].Mover.PauseUntil(1 << 60)
 	h.leaving(b, x)
 	h.do(b, opSet)
 	h.lost(b, wire.MsgSynced)
@@ -98,7 +98,8 @@ func TestWhoStaysAloneAsksWhoLeft(t *testing.T) {
 	h.heap.drop(evBoot)
 	h.bootAgain(h.nodes[b])
 	h.until("they are connected", func() bool { return h.nodes[b].session[x] != 0 && h.nodes[x].session[b] != 0 })
-	h.nodes[x].adopt(h.nodes[x].disk.ring.GivenUp(h.nodes[x].id, func(ring.Partition) bool { return true }))
+	h.nodes[x].adopt(h.nodes[x].disk.ring.WithPositionsReleased(h.nodes[x].id,
+		func(ring.Partition) bool { return true }))
 	h.nodes[x].take(input{kind: evWork})
 	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
 	h.advance(h.now + 1000)
@@ -120,15 +121,15 @@ func TestAQuorumOfTheWrongList(t *testing.T) {
 	h.do(b, opSet)
 	h.leaving(b, a)
 	h.until("one is alone", func() bool { return len(h.newest().OwnersOf(0)) == 1 && h.acts(b) })
-	h.nodes[y].Mover.Rest(1 << 60)
+	h.nodes[y].Mover.PauseUntil(1 << 60)
 	h.joins(b, y)
-	h.nodes[y].Mover.Rest(1 << 60)
-	h.until("the newcomer is near", func() bool { return h.nodes[y].Syncer.Near(0, 0) })
+	h.nodes[y].Mover.PauseUntil(1 << 60)
+	h.until("the newcomer is near", func() bool { return h.nodes[y].Syncer.NearlyCaughtUp(0, 0) })
 	h.lose = func(from, to int, frame []byte) bool {
 		return from == b && to == y && h.carries(frame, wire.MsgSynced, wire.MsgWrite)
 	}
 	h.do(b, opSet)
-	h.nodes[y].Mover.Rest(0)
+	h.nodes[y].Mover.PauseUntil(0)
 	h.until("the place is taken", func() bool { return h.newest().Position(0, h.nodes[y].id) >= 0 })
 	h.advance(h.now + 1500)
 	if h.acts(y) {
@@ -150,19 +151,19 @@ func TestTwoNewcomersWaitForEachOther(t *testing.T) {
 	h.leaves(a, x, y)
 	h.syncAll()
 	h.lost(y, wire.MsgSynced)
-	h.nodes[y].Mover.Rest(0)
+	h.nodes[y].Mover.PauseUntil(0)
 	h.until("the first place is taken", func() bool { return h.newest().Position(0, h.nodes[y].id) >= 0 })
 	h.crash(y, false)
 	h.heap.drop(evBoot)
 	h.becomes(a, x, ring.Staying)
-	h.nodes[x].Mover.Rest(1 << 60)
+	h.nodes[x].Mover.PauseUntil(1 << 60)
 	h.becomes(a, d, ring.Leaving)
 	h.until("it has a guest again", func() bool { return h.nodes[x].disk.live[0].Learner != causal.NoLearner })
 	h.advance(h.now + 500)
 	h.lost(x, wire.MsgSynced)
 	all := func(ring.Partition, ring.NodeID) bool { return true }
 	// it would wait for the other one, had it heard of it
-	h.nodes[x].adopt(h.nodes[x].disk.ring.Taken(h.nodes[x].id, all))
+	h.nodes[x].adopt(h.nodes[x].disk.ring.WithPositionsTaken(h.nodes[x].id, all))
 	h.nodes[x].take(input{kind: evWork})
 	h.until("the second place is taken", func() bool { return h.newest().Position(0, h.nodes[x].id) >= 0 })
 	h.syncAll()
@@ -192,7 +193,7 @@ func hintAtWhoLeaves(t testing.TB) {
 		return to == a && h.carries(frame, wire.MsgMap, wire.MsgAgree)
 	}
 	h.becomes(b, y, ring.Leaving)
-	h.nodes[y].Mover.Rest(1 << 60)
+	h.nodes[y].Mover.PauseUntil(1 << 60)
 	h.part(a, b, 3000)
 	h.part(a, x, 3000)
 	h.begin(a, opSet)
@@ -254,11 +255,11 @@ func TestNobodyTakesTheMajorityAlong(t *testing.T) {
 	if h.gone(a) {
 		t.Fatal("gone already")
 	}
-	h.nodes[a].Mover.Rest(1 << 60)
+	h.nodes[a].Mover.PauseUntil(1 << 60)
 	h.crash(c, false)
 	h.heap.drop(evBoot)
 	h.until("it knows that one is away", func() bool { return h.nodes[a].session[c] == 0 })
-	h.nodes[a].Mover.Rest(0)
+	h.nodes[a].Mover.PauseUntil(0)
 	h.advance(h.now + 5000)
 	if h.newest().Knows(h.nodes[a].id) == false {
 		t.Fatal("it has left, and one of two is not a majority")
@@ -314,7 +315,7 @@ func TestAFormerOwnerPutsNobodyOutOfService(t *testing.T) {
 	}
 	h.begin(x, opSet)
 	h.advance(h.now + 20)
-	h.nodes[y].Mover.Rest(0)
+	h.nodes[y].Mover.PauseUntil(0)
 	h.until("the place is taken", func() bool { return h.newest().Position(0, h.nodes[y].id) >= 0 })
 	h.trimAt(h.nodes[x], 0, func(causal.Actor) bool { return true })
 	h.lose = func(from, to int, frame []byte) bool { return from == x && h.carries(frame, wire.MsgWrite) }
@@ -367,7 +368,7 @@ func TestAnAnswerFindsNoReplica(t *testing.T) {
 	}
 	op := h.begin(x, opSet)
 	h.advance(h.now + 20)
-	h.nodes[y].Mover.Rest(0)
+	h.nodes[y].Mover.PauseUntil(0)
 	for h.advance(h.now + 1); !op.done; h.advance(h.now + 1) {
 		if h.holds(); h.nodes[x].disk.live[0] == nil {
 			t.Fatal("deleted while an operation is under way that began before")
@@ -383,12 +384,12 @@ func TestAnAnswerFindsNoReplica(t *testing.T) {
 func TestWritesWaitForWhoTakesAPlace(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 1 })
 	h.do(0, opSet)
-	h.nodes[1].Mover.Rest(1 << 60)
+	h.nodes[1].Mover.PauseUntil(1 << 60)
 	h.joins(0, 1)
-	h.nodes[1].Mover.Rest(1 << 60)
-	h.until("the newcomer is near", func() bool { return h.nodes[1].Syncer.Near(0, 0) })
+	h.nodes[1].Mover.PauseUntil(1 << 60)
+	h.until("the newcomer is near", func() bool { return h.nodes[1].Syncer.NearlyCaughtUp(0, 0) })
 	h.lost(1, wire.MsgSynced)
-	h.nodes[1].Mover.Rest(0)
+	h.nodes[1].Mover.PauseUntil(0)
 	h.until("the place is taken", func() bool { return len(h.nodes[0].disk.ring.OwnersOf(0)) == 2 })
 	op := h.begin(0, opSet)
 	h.advance(h.now + 400)
@@ -407,13 +408,13 @@ func TestBegunAgainAtTheOnlyOwner(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 2 })
 	a, x := h.owner(0), h.owner(1)
 	h.do(a, opSet)
-	h.nodes[x].Mover.Rest(1 << 60)
+	h.nodes[x].Mover.PauseUntil(1 << 60)
 	h.leaving(a, x)
 	h.advance(h.now + 500)
 	h.lost(x, wire.MsgRead)
 	op := h.begin(x, opDel) // the other one looks at both replicas first
 	h.advance(h.now + 20)
-	h.nodes[x].Mover.Rest(0)
+	h.nodes[x].Mover.PauseUntil(0)
 	h.until("one is alone", func() bool { return len(h.newest().OwnersOf(0)) == 1 })
 	if h.until("it is answered", func() bool { return op.done }); op.status != wire.OK {
 		t.Fatalf("status %d %s", op.status, op.result.Err)
@@ -476,13 +477,13 @@ func TestTheLastGoodCopy(t *testing.T) { lastGoodCopy(t) }
 func givenUpTooEarly(t testing.TB) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 1 })
 	h.do(0, opSet)
-	h.nodes[1].Mover.Rest(1 << 60)
+	h.nodes[1].Mover.PauseUntil(1 << 60)
 	h.joins(0, 1)
-	h.nodes[1].Mover.Rest(1 << 60)
+	h.nodes[1].Mover.PauseUntil(1 << 60)
 	h.leaving(0, 0)
-	h.until("the newcomer is near", func() bool { return h.nodes[1].Syncer.Near(0, 0) })
+	h.until("the newcomer is near", func() bool { return h.nodes[1].Syncer.NearlyCaughtUp(0, 0) })
 	h.lost(1, wire.MsgSynced)
-	h.nodes[1].Mover.Rest(0)
+	h.nodes[1].Mover.PauseUntil(0)
 	h.until("the place is taken", func() bool { return h.newest().Position(0, h.nodes[1].id) >= 0 })
 	h.advance(h.now + 2000)
 	if len(h.newest().OwnersOf(0)) != 2 {
@@ -506,7 +507,7 @@ func TestAGuestWithADamagedRow(t *testing.T) {
 	h.nodes[y].disk.do(change{kind: changeDamage, key: h.keys[0]})
 	h.nodes[y].disk.sync()
 	h.do(a, opSet)
-	h.nodes[y].Mover.Rest(0)
+	h.nodes[y].Mover.PauseUntil(0)
 	h.until("it acts", func() bool { return h.acts(y) })
 	if h.nodes[y].disk.live[0].damaged[h.keys[0]] {
 		t.Fatal("it has taken the place with a row that it cannot read")
@@ -524,7 +525,7 @@ func TestWhoHasSomethingGoesOnByAForcedMap(t *testing.T) {
 	h.syncAll()
 	h.joins(a, y)
 	h.leaves(a, x, y)
-	h.nodes[y].Mover.Rest(0)
+	h.nodes[y].Mover.PauseUntil(0)
 	h.until("the place is taken", func() bool { return h.acts(y) })
 	h.joins(a, z)
 	h.takeDisks([]*node{h.nodes[a], h.nodes[b], h.nodes[y]})
@@ -573,7 +574,7 @@ func promisedByTheOldMap(t testing.TB) {
 	}
 	h.until("it answers alone", alone)
 	h.lose = func(_, to int, frame []byte) bool { return to == x && h.carries(frame, wire.MsgMap, wire.MsgAgree) }
-	h.nodes[y].Mover.Rest(0)
+	h.nodes[y].Mover.PauseUntil(0)
 	h.until("the place is taken", func() bool { return alone() && h.nodes[a].disk.ring.Position(0, h.nodes[x].id) < 0 })
 	h.advance(h.now + 200)
 	h.holds()

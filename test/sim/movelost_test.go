@@ -16,14 +16,14 @@ func TestNobodyLeavesItsPlaceToTheLost(t *testing.T) {
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
 	h.joins(a, 3)
-	h.nodes[3].Mover.Rest(1 << 60)
+	h.nodes[3].Mover.PauseUntil(1 << 60)
 	h.leaving(a, b)
 	h.leaving(a, a)
 	h.crash(c, false)
 	h.heap.drop(evBoot)
 	h.becomes(a, c, ring.Lost)
 	h.advance(h.now + 3000)
-	h.nodes[3].Mover.Rest(0)
+	h.nodes[3].Mover.PauseUntil(0)
 	h.until("one owner is left", func() bool { return h.newest().Moving() == 0 && h.acts(3) })
 	h.do(3, opGet)
 }
@@ -36,7 +36,7 @@ func TestNobodyWaitsForTheLostToTakeTheirPlace(t *testing.T) {
 	h.do(a, opSet)
 	h.joins(a, y)
 	h.leaves(a, x, y)
-	h.nodes[y].Mover.Rest(0)
+	h.nodes[y].Mover.PauseUntil(0)
 	h.lose = func(from, to int, frame []byte) bool { return to == y && h.carries(frame, wire.MsgSynced) }
 	h.until("it has the place", func() bool { return h.nodes[a].disk.ring.Position(0, h.nodes[y].id) >= 0 })
 	h.advance(h.now + 300)
@@ -60,7 +60,7 @@ func TestNoPlaceIsTakenWhileAnOwnerRestarts(t *testing.T) {
 	h.leaves(a, x, y)
 	h.advance(h.now + 2000) // the newcomer has stopped looking for the others
 	h.part(y, b, 10_000)
-	h.nodes[y].Mover.Rest(0)
+	h.nodes[y].Mover.PauseUntil(0)
 	if h.advance(h.now + 200); h.newest().Position(0, h.nodes[y].id) >= 0 {
 		t.Fatal("the place was taken at once")
 	}
@@ -101,11 +101,11 @@ func TestWhoIsNotWholeHandsOverTheLastGoodCopy(t *testing.T) {
 	h.do(b, opSet)
 	h.advance(h.now + 500)
 	h.syncAll()
-	h.nodes[x].Mover.Rest(1 << 60)
+	h.nodes[x].Mover.PauseUntil(1 << 60)
 	h.leaving(b, x)
 	h.until("both know", func() bool { return h.nodes[x].disk.ring.Epoch == h.nodes[b].disk.ring.Epoch })
 	h.nodes[b].disk.do(change{kind: changeDamage, key: h.keys[0]})
-	given := h.nodes[x].disk.ring.GivenUp(h.nodes[x].id, func(ring.Partition) bool { return true })
+	given := h.nodes[x].disk.ring.WithPositionsReleased(h.nodes[x].id, func(ring.Partition) bool { return true })
 	h.crash(x, true)
 	h.heap.drop(evBoot)
 	h.nodes[b].adopt(given)

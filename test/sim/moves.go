@@ -196,7 +196,7 @@ func (w *World) farewell(n *node) {
 	if n.Moves.MayEnd(n.now(), func(id ring.NodeID) bool {
 		i := w.byID(id)
 		return i >= 0 && w.nodes[i].disk.ring != nil && w.nodes[i].disk.ring.Epoch >= m.Epoch
-	}) || bug(GoneUnheard) {
+	}) || bug(LeftUnannounced) {
 		w.endFormerMember(n)
 		return
 	}
@@ -249,8 +249,8 @@ func (w *World) moving() string {
 		case !member:
 		case !n.up || n.disk.ring == nil || n.disk.ring.Epoch != m.Epoch:
 			return fmt.Sprintf("node %d has another map", n.index)
-		case len(n.Leaver.Holding()) > 0:
-			return fmt.Sprintf("node %d holds partitions %v without a place", n.index, n.Leaver.Holding())
+		case len(n.Leaver.RetiredReplicas()) > 0:
+			return fmt.Sprintf("node %d holds partitions %v without a place", n.index, n.Leaver.RetiredReplicas())
 		case x.State == ring.Leaving && m.Without(n.id) != nil:
 			return fmt.Sprintf("node %d is to leave", n.index)
 		}
@@ -314,12 +314,12 @@ func (o *oracle) checkDropping(d *disk, p ring.Partition) {
 
 // admits reports whether the rest of a frame may be taken in after its maps.
 func (n *node) admits(now int64, in *input, from ring.NodeID, epoch uint64, msgs []wire.Message) bool {
-	if bug(EndsByOldOwners) && n.Coord.Pending() > 0 {
+	if bug(QuorumOfOldOwners) && n.Coord.Pending() > 0 {
 		coordinator := n.Coord
 		n.Coordinate(n.coordinator(), n.Syncer.InSync) // which hears of the map in its place
 		defer func() { n.Coord = coordinator }()
 	}
-	if bug(MapLater) || n.Admit(now, from, epoch, msgs) {
+	if bug(NewerEpochAccepted) || n.Admit(now, from, epoch, msgs) {
 		return true
 	}
 	// there the frame with the map only comes later

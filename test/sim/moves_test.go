@@ -48,11 +48,11 @@ func (h *history) joins(at, n int) {
 // leaves plans a member's removal, and nobody takes its place before near says so.
 func (h *history) leaves(at, x, y int) {
 	h.t.Helper()
-	h.nodes[y].Mover.Rest(1 << 60)
+	h.nodes[y].Mover.PauseUntil(1 << 60)
 	h.commands(at, "LEAVE", func(m *ring.Map) (*ring.Map, error) {
 		return m.PlanState(h.nodes[x].id, nil, ring.Leaving)
 	})
-	for limit := h.now + 3000; !h.nodes[y].Syncer.Near(0, h.nodes[x].id); h.advance(h.now + 10) {
+	for limit := h.now + 3000; !h.nodes[y].Syncer.NearlyCaughtUp(0, h.nodes[x].id); h.advance(h.now + 10) {
 		if h.now > limit {
 			h.t.Fatal("the newcomer does not come near")
 		}
@@ -80,7 +80,8 @@ func oldHolderCutOff(t testing.TB) {
 		}
 		return false
 	}
-	taken := h.nodes[y].disk.ring.Taken(h.nodes[y].id, func(ring.Partition, ring.NodeID) bool { return true })
+	taken := h.nodes[y].disk.ring.WithPositionsTaken(h.nodes[y].id,
+		func(ring.Partition, ring.NodeID) bool { return true })
 	h.nodes[y].adopt(taken) // as if decided: a and x have accepted, and miss the outcome
 	h.nodes[y].take(input{kind: evWork})
 	h.advance(h.now + 1500)
@@ -115,7 +116,7 @@ func taking(t testing.TB, before func(h *history, a, x int)) (h *history, a, b i
 	if before != nil {
 		before(h, a, x)
 	}
-	h.nodes[y].Mover.Rest(0)
+	h.nodes[y].Mover.PauseUntil(0)
 	h.advance(h.now + 500)
 	if h.newest().Position(0, h.nodes[y].id) < 0 {
 		t.Fatal("the place is not given")
@@ -194,7 +195,7 @@ func forcedWithoutHearing(t testing.TB) {
 	h.leaves(a, x, y)
 	h.lost(a, wire.MsgWrite, wire.MsgSynced)
 	h.do(b, opSet)
-	h.nodes[y].Mover.Rest(0)
+	h.nodes[y].Mover.PauseUntil(0)
 	for limit := h.now + 3000; h.newest().Position(0, h.nodes[y].id) < 0 ||
 		h.nodes[y].disk.live[0].Syncing; h.advance(h.now + 10) {
 		if h.now > limit {

@@ -78,7 +78,7 @@ type input struct {
 
 // now is the node's own time, which never jumps; wall is what its clock shows.
 func (n *node) now() int64 {
-	if bug(TimersByClock) {
+	if bug(TimersByWallClock) {
 		return n.wall()
 	}
 	return n.w.now + epochMs + n.offset
@@ -106,7 +106,7 @@ func (n *node) boot(lost bool) {
 			clear(r.shown) // who opens a store finds all that is dead
 		}
 	}
-	if bug(WholeByBoot) {
+	if bug(InSyncAfterRestart) {
 		d.suspect = lost
 	}
 	if bug(AcceptorForgets) {
@@ -114,11 +114,11 @@ func (n *node) boot(lost bool) {
 	}
 	n.Member = member.New(n.settings(), d)
 	switch {
-	case bug(NotWholeCounts):
+	case bug(StaleReplicaCounts):
 		n.Coordinate(n.coordinator(), func(ring.Partition) bool { return true })
-	case bug(TakenAtOnce):
+	case bug(PromotedAtOnce):
 		n.Coordinate(n.coordinator(), func(p ring.Partition) bool { return n.Syncer.InSync(p) || n.early[p] })
-	case bug(FormerNotCompared):
+	case bug(RetiredNotCompared):
 		cfg := n.settings().Leave
 		cfg.Self = n.id
 		n.Leaver = handoff.NewLeaver(cfg, d, n.Syncer.PeerClocks(),
@@ -126,7 +126,7 @@ func (n *node) boot(lost bool) {
 		n.Mover = handoff.NewMover(n.id, n.settings().Settle, d, n.Syncer, n.Leaver)
 		n.Drive()
 	}
-	if bug(PartTaken) || w.cfg.taken {
+	if bug(PartialGroupMerged) || w.cfg.taken {
 		n.Coord.Buffer.Fetch = nil
 	}
 	n.emptyBuffer = n.Coord.Buffer
@@ -144,7 +144,7 @@ func (n *node) boot(lost bool) {
 			}
 		}
 	}
-	if n.Coord.Uptime = n.uptime(); bug(PromiseForgotten) { // as if the boot had taken longer
+	if n.Coord.Uptime = n.uptime(); bug(LeaseLostOnRestart) { // as if the boot had taken longer
 		n.Coord.Uptime = n.uptime() - w.cfg.lease
 	}
 	if d.ring != nil {
@@ -162,7 +162,7 @@ func (n *node) settings() member.Config {
 		Self: n.id, R: w.cfg.r, W: w.cfg.w, Travel: w.cfg.travel(), Settle: 2000,
 		Coord: n.coordinator(),
 		Sync: antientropy.Config{
-			Every: w.cfg.every, Retry: 300, MaxEntries: w.cfg.entries, MaxBytes: 1 << 16, MaxAsked: w.cfg.asked,
+			Every: w.cfg.every, Retry: 300, MaxEntries: w.cfg.entries, MaxBytes: 1 << 16, MaxInFlight: w.cfg.asked,
 		},
 		Compare: antientropy.CompareConfig{
 			Every: w.cfg.compares, First: w.cfg.compares, Retry: w.cfg.compares/2 + 50,
@@ -231,7 +231,7 @@ func (n *node) adopt(m *ring.Map) {
 
 // installed is told of each map that the machines have.
 func (n *node) installed(was, now *ring.Map) {
-	if bug(HintAtWhoLeaves) {
+	if bug(HintOnLeavingNode) {
 		n.Keeper.Install(n.now(), hostsHints(now))
 	}
 	if n.front != nil {
@@ -296,7 +296,7 @@ func (n *node) work(timer bool) {
 		return
 	}
 	n.endStoreTick()
-	if bug(NotWrittenBack) {
+	if bug(NoReadRepair) {
 		n.acknowledgeUnsent()
 	}
 	n.send()
@@ -406,7 +406,7 @@ func (n *node) frame(now int64, in *input) {
 		return
 	}
 	from := n.known[in.peer]
-	if n.Fenced(in.actor) && !bug(ClosedWithoutFence) && !bug(FenceForgotten) {
+	if n.Fenced(in.actor) && !bug(RetireWithoutFence) && !bug(FenceForgotten) {
 		return
 	}
 	if in.sent >= n.heard[in.peer] {
@@ -434,7 +434,7 @@ func (n *node) frame(now int64, in *input) {
 	}
 	n.traceItems(in.peer, msgs)
 	n.Step(now, from, msgs)
-	if bug(MapLater) {
+	if bug(NewerEpochAccepted) {
 		n.Admit(now, from, 0, msgs)
 	}
 	if bug(LateAnswerCounts) {
@@ -471,10 +471,10 @@ func (n *node) outgoing(to ring.NodeID, msgs []wire.Message) []wire.Message {
 		case msg.Kind == wire.MsgOp && msg.Op.Code.Keyed():
 			n.w.forwarded[forward{n.actor, msg.ID}] = n.opOf(msg.Op.Key)
 		case msg.Kind != wire.MsgMap || len(msg.Blob) == 0 || len(msgs) > 1:
-		case bug(MapLater):
+		case bug(NewerEpochAccepted):
 			n.lateMaps = append(n.lateMaps, wire.Out{To: to, Msg: *msg})
 			return nil
-		case bug(GoneUntold) && !n.disk.ring.Knows(to):
+		case bug(RemovedNodeNotTold) && !n.disk.ring.Knows(to):
 			return nil
 		}
 	}

@@ -218,7 +218,7 @@ func (o *oracle) create(
 	o.checkNotYetDropped(f, op.partition)
 	beside := 0
 	for i := range after.Versions {
-		if x := &after.Versions[i]; x.Dot != dot && !x.Ending() { // which stays whatever is written
+		if x := &after.Versions[i]; x.Dot != dot && !x.IsTTL() { // which stays whatever is written
 			beside++
 		}
 	}
@@ -263,8 +263,8 @@ func (o *oracle) seeSame(f *fact, before, after causal.Row, v *causal.Version) {
 		if after.Find(b.Dot) != nil {
 			continue
 		}
-		outdated := b.Ending() &&
-			slices.ContainsFunc(after.Versions, func(x causal.Version) bool { return x.Ending() && x.HLC >= b.HLC })
+		outdated := b.IsTTL() &&
+			slices.ContainsFunc(after.Versions, func(x causal.Version) bool { return x.IsTTL() && x.HLC >= b.HLC })
 		over := b.Kind.Element() && !b.Live(o.w.latestClock())
 		same := string(b.Payload) == string(v.Payload) && b.Kind == v.Kind
 		if outdated || over || same || v.Kind == causal.KindTombstone {

@@ -6,101 +6,100 @@ type Bug int
 
 // The planted bugs.
 const (
-	NoBug                   Bug = iota
-	ActorReused                 // a boot goes on with the actor and seq that the disk has
-	ContextExtended             // told of values it had not seen, a coordinator lets its existing dot cover them
-	LoneVersion                 // a write sends its own version and dot instead of the whole container
-	LateMessagesTaken           // rows are merged without asking the clock
-	AnsweredBeforeW             // a write is acknowledged when the coordinator holds it
-	NotWrittenBack              // a read answers before R owners hold what it shows
-	NotMerged                   // a read does not look at what other owners answer
-	IncompleteTakenOver         // an answer that left something out carries the clock all the same
-	NotWholeCounts              // a replica that may have lost acknowledged writes counts towards R
-	AcceptorForgets             // the acceptor's promise is not on disk before it is given
-	WholeByNotWhole             // a replica becomes whole by pulling from replicas that are not
-	WholeByBoot                 // a kill -9 after a lost tail makes the replica whole
-	FlushByVector               // a flush drops everything up to the highest dots it knows of
-	OldSessions                 // frames of a connection that has ended are taken
-	RestoreSuperseded           // a comparison puts back what the row's vector covers
-	RestoreLone                 // a comparison puts back versions without their vector
-	VectorNotHashed             // the hash of a row leaves its vector out
-	ReapVolatile                // nodes tell their clocks of memory as durable ones
-	ReapOneMissing              // a tombstone is reaped when all owners but one hold it durably
-	ReapByDots                  // a row is reaped when its dots are stable, whatever its vector names
-	HorizonNotRaised            // reaping leaves the horizon where it is
-	TrimAboveHoles              // the log is trimmed up to the highest dot of a clock
-	ClosedWithoutVectors        // a closing looks at clocks, not at rows' vectors
-	ClosedUnasked               // a closing does not ask one of the owners
-	ClosedWithoutFence          // frames of earlier boots are taken after a closing has asked
-	FenceForgotten              // a closing's fence does not hold for connections that come to stand later
-	GoneUntold                  // a new map is shown to those alone that it lists
-	HintGoneByAck               // a hint is deleted when an owner has acknowledged it
-	HintGoneByOne               // a hint is deleted when one owner has it durably
-	HintCountedTwice            // one hint counts for two places
-	HintsAlone                  // hints are counted although the coordinator has not kept the write
-	HintMergedRaw               // hints are taken in without asking the clock
-	HintDroppedAtCap            // an old hint makes room for a new one
-	FillByLastClock             // a refill takes over the clock of the source's last range
-	FillReplaces                // a refill drops what the source lacks, whether it knew it or not
-	FillingReads                // a replica that is being filled answers reads
-	FillingCounts               // a replica that is being filled acknowledges writes
-	HorizonNotKept              // nobody is found to be behind: neither by a pull nor at its end
-	ClosedUnchecked             // an owner closes an actor although it lacks dots that exist
-	RestoreReaped               // a comparison does not ask whether the other owner knows what was reaped
-	ClosedByActorAlone          // earlier boots of the closed actor's node are fenced, those of others are not
-	TimersByClock               // what waits goes by the clock, which jumps
-	ReapedByWrongClock          // a node reaps what has expired by a clock that is off
-	OlderLoses                  // of two values the one with the larger hlc wins
-	ConflictIgnored             // a SET that met what it had not seen is not written again
-	WriteReadsNobody            // a write that looks at the row does so on its coordinator's alone
-	GoneAtOnce                  // a node that stood still takes the others for gone
-	SizeIgnored                 // large values have no more time than small ones
-	FullTakesMore               // a full node does not notice that it is full
-	FullRefuses                 // a full node refuses writes for good instead of handing them over
-	FoundedAlone                // a node that nobody answers founds a cluster by itself
-	FoundedByOneRound           // a node founds a cluster when each other has followed it at some moment
-	LateMapTaken                // a node takes a map although it has followed another since it asked
-	ClaimByHints                // hints vote on a claim, and owners that had something unseen
-	ClaimByNotWhole             // a replica votes that may have forgotten what forbids the claim
-	ClaimMerged                 // an owner is asked to vote on the row as it is by then, not as it was evaluated
-	CountReadAndWritten         // an increment is a read and a SET
-	CountForgottenBySet         // a SET does not remember what it had seen of counts
-	CountForgottenByReaping     // a DEL that does is reaped like any other
-	// an owner that acknowledged a write counts, though it is lost before the write is answered
-	LostOwnerCounts
-	MapLater              // what a node with a newer map says is taken in by one with an older
-	TakenAtOnce           // a guest acts for its place as soon as the map gives it
-	TakenFromLostTail     // ... when it has pulled from who held the place, though that one has lost its tail
-	FormerDroppedAtOnce   // a replica without a place is deleted at once
-	NotRetired            // who loses a place and gets it back acts for it at once
-	PatchInTicks          // rows that were written together are stored one by one
-	RemovedUnseen         // to remove an element covers all up to the highest dots that the coordinator knows
-	ExpiryMakesNewer      // EXPIRE gives the elements that it writes again the time of its own
-	CreatedBlank          // who adds to a collection that was deleted begins a row that has seen nothing
-	CountForgottenByDel   // a DEL spares all of a count that has grown elsewhere
-	LivesDropped          // a collection's vector forgets each life as soon as that has no version in it
-	ElementsWithoutVector // a collection has seen no more than the dots that it holds
-	TombstonesCounted     // HLEN and its kin count what says that an element is gone
-	PushedInFront         // RPUSH puts its item before those that it has seen
-	DifferenceUnchecked   // a difference is merged by an owner that lacks something of what it follows
-	EndedCounts           // a row is forgotten when its versions have ended, whatever they had replaced
-	ForcedWhole           // who goes on by a forced map answers before it has heard the others that are left
-	EndsByOldOwners       // an operation ends by the owners with which it began
-	HintAtWhoLeaves       // a node that leaves keeps hints
-	GuestTakenForOwner    // a guest does not say that it does not act for its place yet
-	FormerNotCompared     // a former replica is deleted when the clocks of the owners cover it
-	GoneUnheard           // a node that has left ends before anybody else knows it
-	EndingForgotten       // what says when elements end is reaped like other tombstones, while they live
-	PartTaken             // an owner takes one row of a transaction without the others
-	PromiseNotKept        // an owner tells of others' writes while the first one answers alone
-	PromiseForgotten      // ... after a boot
-	PromiseEndsWithMap    // ... after a map that makes another owner the first
-	LeaseFromAnswer       // a lease is counted from when the promise has come
-	LeaseSleeps           // ... by a clock that stands while the machine is suspended
-	StrangeUntold         // an owner does not say that something came to it which the first one lacks
-	LateAnswerCounts      // one row of a transaction is taken after any two answers, to whatever was asked
-	LooksNoMore           // a dead row that waits for a time is never looked at again
-	PartWaitsForPull      // one that was put off waits for a pull, though all that it follows has come by itself
+	NoBug                  Bug = iota
+	ActorReused                // a restarted node continues with the actor ID and sequence number on its disk
+	ContextExtended            // a coordinator that learns of unseen values lets its existing dot cover them
+	LoneVersion                // a write sends only its own version and dot, not the full row
+	LateWritesMerged           // rows are merged without checking the replica clock
+	AnsweredBeforeW            // a write is acknowledged as soon as the coordinator has it
+	NoReadRepair               // a read replies before R owners hold its result
+	ReadNotMerged              // a read ignores the other owners' answers
+	IncompleteClockAdopted     // an incomplete sync answer still carries the clock
+	StaleReplicaCounts         // a replica that may have lost acknowledged writes counts toward R
+	AcceptorForgets            // a Paxos acceptor sends its promise before it is on disk
+	InSyncFromStale            // a replica becomes in sync by syncing from replicas that are not
+	InSyncAfterRestart         // a kill -9 after a lost log tail marks the replica as in sync
+	FlushByVector              // a flush drops everything up to the highest known dots
+	OldSessions                // frames of a closed connection are accepted
+	RestoreSuperseded          // anti-entropy restores versions that the row's vector covers
+	RestoreWithoutVector       // anti-entropy restores versions without their vector
+	VectorNotHashed            // a row's hash omits its vector
+	GCByVolatileClock          // nodes report their in-memory clocks as durable
+	GCOneOwnerMissing          // a tombstone is collected when all owners but one hold it durably
+	GCByDots                   // a row is collected when its dots are stable, regardless of its vector
+	WatermarkNotRaised         // garbage collection does not raise the GC watermark
+	TrimAboveGaps              // the log is trimmed up to the highest dot of a clock
+	RetireIgnoresVectors       // retiring an actor checks clocks, but not the rows' vectors
+	RetireSkipsOwner           // the survey for retiring an actor skips one owner
+	RetireWithoutFence         // frames of earlier incarnations are accepted after a survey
+	FenceForgotten             // a survey's fence does not apply to later connections
+	RemovedNodeNotTold         // a new map is sent only to the members that it lists
+	HintDeletedOnAck           // a hint is deleted when an owner has acknowledged it
+	HintDeletedAfterOne        // a hint is deleted when one owner has it durably
+	HintCountedTwice           // one hint counts for two replica positions
+	HintsAlone                 // hints count although the coordinator has not stored the write
+	HintMergedRaw              // hints are merged without checking the replica clock
+	HintDroppedAtCap           // an old hint is evicted for a new one
+	FullSyncByLastClock        // a full sync adopts the clock of the source's last range
+	FullSyncReplaces           // a full sync drops what the source lacks, even if it never saw it
+	SyncingReplicaReads        // a replica in a full sync answers reads
+	SyncingReplicaCounts       // a replica in a full sync acknowledges writes
+	WatermarkIgnored           // incremental sync never finds a replica behind the GC watermark
+	RetireUnchecked            // an owner retires an actor although it lacks some of its dots
+	RestoreCollected           // anti-entropy does not check that the peer knows what was collected
+	RetireFencesOneNode        // earlier incarnations are fenced only for the retired actor's node
+	TimersByWallClock          // timers follow the wall clock, which can jump
+	GCBySkewedClock            // a node collects versions that have expired by its skewed clock
+	LastWriterWins             // of two concurrent values, only the one with the larger HLC is kept
+	ConflictIgnored            // a SET that meets an unseen value is not written again
+	WriteSkipsQuorumRead       // a read-modify-write reads only the coordinator's row
+	NoGracePeriod              // a node that was paused treats the others as down at once
+	SizeIgnored                // large values get no more time than small ones
+	FullDiskIgnored            // a node does not notice that its disk is full
+	FullDiskNoHandover         // a node with a full disk fails writes instead of handing them over
+	BootstrapAlone             // a node that gets no answers bootstraps a cluster by itself
+	BootstrapInOneRound        // a node bootstraps once each peer has followed it at some time
+	LateMapAccepted            // a node accepts a map although it has followed another since it asked
+	HintsVote                  // hints, and owners with unseen versions, vote on a conditional write
+	StaleReplicaVotes          // a replica votes although it may have lost a conflicting write
+	VoteOnMergedRow            // an owner votes on the current row, not on the one that was evaluated
+	IncrementAsSet             // an increment is a read followed by a SET
+	CountForgottenBySet        // a SET does not record the counts that it had seen
+	CountForgottenByGC         // a tombstone that records counts is collected like any other
+	LostOwnerCounts            // an owner's acknowledgement counts although it is lost before the reply
+	NewerEpochAccepted         // a node handles messages from a node with a newer map
+	PromotedAtOnce             // a learner serves its position as soon as the map assigns it
+	PromotedFromLostTail       // a learner is promoted after syncing from a predecessor with a lost tail
+	RetiredDroppedAtOnce       // a retired replica is deleted at once
+	NotRetired                 // a node that loses a position and regains it serves it at once
+	GroupStoredInTwoTicks      // rows that were written together are stored one by one
+	RemovedUnseen              // removing an element covers all dots up to the highest known ones
+	ExpiryMakesNewer           // EXPIRE gives its own timestamp to the elements that it rewrites
+	CreatedBlank               // adding to a deleted collection starts a row with an empty vector
+	CountForgottenByDel        // a DEL removes nothing of a count that has grown elsewhere
+	ActorsDropped              // a collection's vector drops each actor that has no version in it
+	ElementsWithoutVector      // a collection's vector covers only the dots that it holds
+	TombstonesCounted          // HLEN and similar commands count tombstones
+	PushedInFront              // RPUSH puts its item before those that it has seen
+	DeltaUnchecked             // an owner merges a delta although it lacks a predecessor
+	ExpiredRowDropped          // a row is dropped when its versions expire, whatever they replaced
+	InSyncByForcedMap          // a node with a forced map answers before syncing from the survivors
+	QuorumOfOldOwners          // an operation completes with the owners that it started with
+	HintOnLeavingNode          // a leaving node accepts hints
+	LearnerTakenForOwner       // a learner does not report that it is not serving its position yet
+	RetiredNotCompared         // a retired replica is deleted once the owners' clocks cover it
+	LeftUnannounced            // a node that has left exits before any other node knows
+	TTLVersionCollected        // a TTL version is collected like a tombstone while its elements live
+	PartialGroupMerged         // an owner merges one row of a transaction without the others
+	LeaseNotHonored            // an owner reveals other nodes' writes during a lease that it granted
+	LeaseLostOnRestart         // an owner forgets the leases that it granted when it restarts
+	LeaseEndsWithMap           // an owner forgets a lease when the preferred coordinator changes
+	LeaseFromAnswer            // a lease is counted from the arrival of its grant
+	LeaseIgnoresSuspend        // a lease is timed by a clock that stops while the machine is suspended
+	LeaseHolderNotTold         // an owner does not report a write that the lease holder lacks
+	LateAnswerCounts           // one row of a transaction is merged after any two sync answers
+	DeadRowNotRevisited        // a dead row that waits for a time is never examined again
+	BufferedWaitsForSync       // a buffered write waits for a sync although its predecessors arrived
 
 	// The following bugs are found by workloads.
 
@@ -117,99 +116,99 @@ const (
 
 var bugNames = [bugs]string{
 	"none",
-	"actor reused after a lost tail",
+	"actor ID reused after losing the log's tail",
 	"context of an existing dot extended",
-	"lone version sent instead of the container",
-	"late-message rule off",
+	"single version sent instead of the row",
+	"late-message rule disabled",
 	"write answered before W",
-	"read answers before write-back",
+	"read answered before read repair",
 	"read does not merge other owners",
-	"clock taken over from an incomplete answer",
-	"not whole replica counts towards R",
+	"clock adopted from an incomplete answer",
+	"stale replica counts toward R",
 	"acceptor state not persisted",
-	"whole by pulling from not whole replicas",
-	"whole by kill -9 after a lost tail",
+	"in sync after syncing from stale replicas",
+	"in sync after kill -9 despite a lost tail",
 	"flush drops up to the highest dots",
-	"frames of old sessions taken",
-	"restored although superseded",
-	"restored without the vector",
+	"frames of closed connections accepted",
+	"superseded version restored",
+	"version restored without its vector",
 	"vector not in the hash",
-	"reaped by the clock in memory",
-	"reaped when all owners but one cover",
-	"reaped by dots, not by the vector",
-	"horizon not raised by reaping",
-	"log trimmed above holes",
-	"closed without looking at vectors",
-	"closed without asking an owner",
-	"closed without a fence",
+	"collected by the clock in memory",
+	"collected although one owner lacks it",
+	"collected by dots, not by the vector",
+	"GC watermark not raised",
+	"log trimmed above gaps",
+	"actor retired without checking vectors",
+	"actor retired without asking an owner",
+	"actor retired without a fence",
 	"fence forgotten by the next connection",
-	"members not told that they are none",
-	"hint deleted by an acknowledgement",
+	"removed member not told",
+	"hint deleted on an acknowledgement",
 	"hint deleted when one owner has it",
-	"one hint counted for two places",
+	"one hint counted for two owners",
 	"hints counted without an owner",
-	"hint taken in without the late-message rule",
-	"old hint dropped at the cap",
-	"refill takes the clock of the last range",
-	"refill replaces instead of merging",
-	"filling replica answers reads",
-	"filling replica counts towards W",
-	"nobody is found to be behind",
-	"closed by an owner that lacks dots",
-	"restored although reaped",
-	"closed while another's earlier boot is heard",
-	"timers by a clock that jumps",
-	"reaped by a clock that is off",
-	"the larger hlc wins",
-	"an uncovered acknowledgement ignored",
-	"a write does not look at other owners",
-	"who was just lost is taken for gone",
-	"deadlines do not follow the size",
-	"a full node goes on writing",
-	"a full node refuses writes for good",
-	"founded by a node alone",
-	"founded without a common moment",
-	"a map taken after following another",
-	"a claim goes the way of any write",
-	"a replica votes that is not whole",
-	"votes on what was merged since",
-	"an increment is a read and a write",
-	"a SET forgets what it had seen of counts",
-	"a DEL that had seen counts is reaped like others",
-	"the word of a lost owner counts",
-	"items of a newer map taken by an older",
-	"place taken at once",
-	"place taken from who had lost its tail",
-	"former replica deleted at once",
-	"former owner not retired",
-	"a patch of two keys is stored in two ticks",
-	"a removal takes elements that it had not seen",
+	"hint merged without the late-message rule",
+	"old hint dropped at the limit",
+	"full sync adopts the clock of the last range",
+	"full sync replaces instead of merging",
+	"replica in a full sync answers reads",
+	"replica in a full sync counts toward W",
+	"GC watermark ignored by syncs",
+	"actor retired by an owner that lacks dots",
+	"collected version restored",
+	"only the actor's own node is fenced",
+	"timers follow the wall clock",
+	"collected by a skewed clock",
+	"last writer wins",
+	"uncovered acknowledgement ignored",
+	"write skips the quorum read",
+	"no grace period after a disconnection",
+	"deadlines ignore the size",
+	"node with a full disk keeps writing",
+	"node with a full disk fails writes",
+	"bootstrap by a single node",
+	"bootstrap without simultaneous support",
+	"map accepted after following another node",
+	"conditional write treated as a plain one",
+	"stale replica votes",
+	"vote on a row merged since",
+	"increment is a read and a write",
+	"SET forgets the counts it had seen",
+	"tombstone with counts collected early",
+	"acknowledgement of a lost owner counts",
+	"messages of a newer epoch accepted",
+	"learner promoted at once",
+	"learner promoted by a stale predecessor",
+	"retired replica deleted at once",
+	"previous owner's replica not retired",
+	"write of two keys stored in two ticks",
+	"removal takes unseen elements",
 	"EXPIRE makes old elements newer",
-	"a deleted collection starts over, and has seen nothing",
-	"a DEL forgets what it had seen of counts",
-	"lives dropped from a vector one by one",
+	"recreated collection loses its vector",
+	"DEL forgets the counts it had seen",
+	"actors dropped from a vector",
 	"elements without a vector",
 	"tombstones counted as elements",
-	"an item pushed to the wrong place",
-	"a difference merged by who lacks what it follows",
-	"forgotten at its end, whatever it had replaced",
-	"whole by a forced map before the others that are left were heard",
-	"an operation ends by its old owners",
-	"hint kept by a node that leaves",
-	"a guest is taken for an owner that acts",
-	"former replica deleted without a comparison",
-	"gone before anybody knows",
-	"the end of elements forgotten while they live",
-	"one row of a transaction taken alone",
-	"an owner does not keep what it has promised",
-	"a boot forgets what was promised",
-	"a map ends what was promised",
-	"a lease counts from the answer",
-	"a lease stands still with its machine",
-	"an owner hides that something strange came",
-	"a late answer counts as what was waited for",
-	"a dead row that waits for a time is forgotten",
-	"what follows what is here waits for a pull",
+	"item pushed to the wrong end",
+	"delta merged without its predecessors",
+	"expired row dropped regardless of what it replaced",
+	"in sync by a forced map without syncing",
+	"operation completed by its old owners",
+	"hint stored by a leaving node",
+	"learner mistaken for an owner",
+	"retired replica deleted without a comparison",
+	"node exits before others know it left",
+	"TTL version collected while its elements live",
+	"one row of a transaction merged alone",
+	"owner ignores a lease that it granted",
+	"restart forgets a granted lease",
+	"new map ends a granted lease",
+	"lease counted from the answer",
+	"lease pauses with its machine",
+	"lease holder not told of a write",
+	"late answer counted for a newer request",
+	"dead row never revisited",
+	"buffered write waits for a needless sync",
 	"a script that takes a lock is not voted on",
 	"an aborted script keeps its writes",
 	"writes do not wake blocked clients",

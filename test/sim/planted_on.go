@@ -15,7 +15,7 @@ func init() {
 		if run := cmd.Run; run != nil && cmd.Code.Write() {
 			cmd.Run = func(c *types.Call) {
 				run(c)
-				c.Conditional = c.Conditional && !bug(ClaimByHints)
+				c.Conditional = c.Conditional && !bug(HintsVote)
 			}
 		}
 	}

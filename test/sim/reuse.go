@@ -69,9 +69,9 @@ func owned(row causal.Row) causal.Row {
 	}
 	if row.Delta != nil {
 		d := *row.Delta
-		d.From, d.Gone = slices.Clone(d.From), slices.Clone(d.Gone)
-		for i := range d.Gone {
-			d.Gone[i].Name = bytes.Clone(d.Gone[i].Name)
+		d.From, d.Removed = slices.Clone(d.From), slices.Clone(d.Removed)
+		for i := range d.Removed {
+			d.Removed[i].Name = bytes.Clone(d.Removed[i].Name)
 		}
 		row.Delta = &d
 	}

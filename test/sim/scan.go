@@ -213,7 +213,7 @@ func (d *disk) List(
 		}
 		if r.damaged[key] {
 			fn(cursor(key), []byte(key), causal.KindTombstone)
-		} else if v := r.View(r.rows[key]).Shown(now); v != nil {
+		} else if v := r.View(r.rows[key]).Visible(now); v != nil {
 			fn(cursor(key), []byte(key), v.Kind)
 		}
 	}

@@ -309,7 +309,7 @@ func (w *World) freeze(n *node, ms int64) {
 	}
 	w.trace("FREEZE node %d for %d ms", n.index, ms)
 	n.frozen = w.now + ms
-	if bug(LeaseSleeps) {
+	if bug(LeaseIgnoresSuspend) {
 		n.slept += ms
 	}
 	for _, peer := range w.nodes {

@@ -169,7 +169,7 @@ func (r *replica) rise(to causal.Vector) {
 		return
 	}
 	r.log = slices.DeleteFunc(r.log, func(e wire.LogEntry) bool { return to.Covers(e.Dot) })
-	if !bug(HorizonNotKept) && !bug(HorizonNotRaised) {
+	if !bug(WatermarkIgnored) && !bug(WatermarkNotRaised) {
 		r.Watermark = r.Watermark.Join(to)
 	}
 }
@@ -281,7 +281,7 @@ func (d *disk) TailMayBeLost() bool { return d.suspect }
 
 // KeepMap keeps a ring map.
 func (d *disk) KeepMap(r *ring.Map) bool {
-	d.w.nodes[d.node].forgets(PromiseEndsWithMap)
+	d.w.nodes[d.node].forgets(LeaseEndsWithMap)
 	d.ring = r
 	return true
 }
@@ -317,7 +317,7 @@ func (d *disk) Row(ref wire.Ref) (causal.Row, error) {
 func (d *disk) Look(ref wire.Ref) (causal.Row, error) {
 	row, err := d.Row(ref)
 	if d.w.cfg.grown {
-		row = row.Grown(1)
+		row = row.ToLarge(1)
 	}
 	return row, err
 }
@@ -328,7 +328,7 @@ func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 		laterFlags(row, r.ActorID, dots)
 	}
 	before := r.View(r.rows[string(ref.Key)])
-	wrote, differs := row.DeltaTo(r.rows[string(ref.Key)].Grown(1))
+	wrote, differs := row.DeltaTo(r.rows[string(ref.Key)].ToLarge(1))
 	if !differs {
 		wrote = causal.Row{}
 	}
@@ -338,7 +338,7 @@ func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 		dots: slices.Clone(dots),
 	})
 	d.w.oracle.put(d, ref.Partition, ref.Key, before, r.View(row), dots)
-	d.w.nodes[d.node].forgets(PromiseNotKept)
+	d.w.nodes[d.node].forgets(LeaseNotHonored)
 	if f := d.w.nodes[d.node].front; f != nil && !bug(WaitersNotToldOfWrites) {
 		f.waiters.Changed(ref.Key)
 	}
@@ -347,7 +347,7 @@ func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 
 // Together is all that a tick is: see afterLoss.
 func (d *disk) Together(f func()) {
-	d.apart = bug(PatchInTicks)
+	d.apart = bug(GroupStoredInTwoTicks)
 	f()
 	d.apart = false
 }
@@ -363,7 +363,7 @@ func (d *disk) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	d.flushed = true
 	d.do(change{kind: changeFlush, partition: p, dots: []causal.Dot{dot}, clock: &c})
 	d.w.oracle.flush(d, p, dot, &c)
-	d.w.nodes[d.node].forgets(PromiseNotKept)
+	d.w.nodes[d.node].forgets(LeaseNotHonored)
 }
 
 func (d *disk) AdoptClock(p ring.Partition, c *causal.Clock) {
@@ -428,7 +428,7 @@ func (w *walk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)) bo
 		key := []byte(w.keys[0])
 		row, ok := w.r.rows[w.keys[0]]
 		row = w.r.View(row)
-		if bug(VectorNotHashed) || bug(ClosedWithoutVectors) {
+		if bug(VectorNotHashed) || bug(RetireIgnoresVectors) {
 			row = causal.Row{Versions: row.Versions}
 		}
 		if w.r.damaged[w.keys[0]] {

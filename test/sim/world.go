@@ -177,7 +177,7 @@ func (w *World) newDisk(node int) *disk {
 // found makes the map: whole, or for one node that the others will join.
 func (w *World) found() {
 	cluster := ring.ClusterID{1}
-	m := ring.Found(cluster, [32]byte{2}, w.cfg.n, w.cfg.q, w.nodes[0].member)
+	m := ring.NewMap(cluster, [32]byte{2}, w.cfg.n, w.cfg.q, w.nodes[0].member)
 	if !w.cfg.joins {
 		for _, n := range w.nodes[1:w.cfg.start] {
 			next, err := m.WithMember(n.member)

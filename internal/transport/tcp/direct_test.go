@@ -70,7 +70,7 @@ func TestSendDoesNotWaitForAPeerThatDoesNotRead(t *testing.T) {
 		name   string
 		frames uint32 // more bytes than the buffers of both ends hold
 		change func(*Config)
-	}{{"usual buffers", 1500, func(*Config) {}}, {"small buffers", 400, narrow}, {"TLS", 1500, underTLS(t, Sealed)}} {
+	}{{"usual buffers", 1500, func(*Config) {}}, {"small buffers", 400, narrow}, {"TLS", 1500, underTLS(t, Required)}} {
 		t.Run(c.name, func(t *testing.T) {
 			read := make(chan struct{})
 			got := &ledger{t: t, next: map[uint32]uint32{}}
@@ -123,7 +123,7 @@ func TestSendDoesNotWaitForAPeerThatDoesNotRead(t *testing.T) {
 
 func TestManySendersAtOnce(t *testing.T) {
 	for name, change := range map[string]func(*Config){
-		"usual buffers": func(*Config) {}, "small buffers": narrow, "TLS": underTLS(t, Sealed),
+		"usual buffers": func(*Config) {}, "small buffers": narrow, "TLS": underTLS(t, Required),
 	} {
 		t.Run(name, func(t *testing.T) {
 			const senders, each = 4, 500

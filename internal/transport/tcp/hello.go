@@ -132,7 +132,7 @@ func compatible(a, b Identity, kind byte) error {
 			ErrVersion, a.Oldest, a.Version, b.Oldest, b.Version)
 	}
 	if kind == preamblePeer && a.Incarnation == b.Incarnation && a.Node != b.Node {
-		return ErrTwin
+		return ErrSameIncarnation
 	}
 	if kind != preambleRequest && (a.Cluster != b.Cluster || a.Cluster == ring.ClusterID{}) {
 		return ErrCluster

@@ -192,7 +192,7 @@ func TestRefusedPeers(t *testing.T) {
 		{"wrong cluster", identity(func(i *Identity) { i.Cluster = ring.ClusterID{9} }), ErrCluster},
 		{"no cluster", identity(func(i *Identity) { i.Cluster = ring.ClusterID{} }), ErrCluster},
 		{"no version in common", identity(func(i *Identity) { i.Oldest, i.Version = 2, 3 }), ErrVersion},
-		{"the same incarnation", identity(func(i *Identity) { i.Incarnation = 7 }), ErrTwin},
+		{"the same incarnation", identity(func(i *Identity) { i.Incarnation = 7 }), ErrSameIncarnation},
 		{"another id than expected", identity(func(i *Identity) { i.Node = 3 }), ErrIdentity},
 	} {
 		t.Run(c.name, func(t *testing.T) {

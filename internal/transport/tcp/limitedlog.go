@@ -40,7 +40,8 @@ func (l *limitedLog) write(level slog.Level, kind, msg string, args []any) {
 // kindOf classifies an error by the error of this package that it wraps.
 func kindOf(err error) string {
 	for _, known := range []error{
-		ErrVersion, ErrCluster, ErrSecret, ErrUnknownPeer, ErrSelf, ErrIdentity, ErrTwin, ErrNoAddress, ErrDirection,
+		ErrVersion, ErrCluster, ErrSecret, ErrUnknownPeer, ErrSelf, ErrIdentity, ErrSameIncarnation,
+		ErrNoAddress, ErrDirection,
 		ErrStale, ErrBusy, ErrNotLoopback, ErrTLS, ErrPlain,
 		ErrProtocol, ErrFrameSize, ErrSilent,
 	} {

@@ -15,11 +15,11 @@ type Security uint8
 
 const (
 	Plain    Security = iota // none
-	Optional                 // those to nodes that support it; used to migrate between Plain and Sealed
-	Sealed                   // all
+	Optional                 // those to nodes that support it; used to migrate between Plain and Required
+	Required                 // all
 )
 
-var securities = [...]string{Plain: "no", Optional: "optional", Sealed: "yes"}
+var securities = [...]string{Plain: "no", Optional: "optional", Required: "yes"}
 
 // ParseSecurity parses tls-cluster: yes, no or optional.
 func ParseSecurity(s string) (Security, error) {
@@ -49,7 +49,7 @@ func (t *Transport) dialTLS(ctx context.Context, conn net.Conn, redial func() (n
 	switch {
 	case err == nil:
 		return t.replace(conn, sealed)
-	case t.cfg.Security == Sealed || ctx.Err() != nil:
+	case t.cfg.Security == Required || ctx.Err() != nil:
 		t.drop(conn)
 		return nil, fmt.Errorf("%w: %w", ErrTLS, silent(err))
 	}
@@ -61,7 +61,7 @@ func (t *Transport) dialTLS(ctx context.Context, conn net.Conn, redial func() (n
 // acceptTLS completes TLS on an accepted connection that uses it, and returns the inner connection and its preamble.
 func (t *Transport) acceptTLS(conn net.Conn, first byte) (net.Conn, byte, error) {
 	switch {
-	case first != preambleTLS && t.cfg.Security == Sealed:
+	case first != preambleTLS && t.cfg.Security == Required:
 		return conn, 0, ErrPlain
 	case first != preambleTLS || t.cfg.Security == Plain:
 		return conn, first, nil

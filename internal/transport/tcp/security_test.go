@@ -43,8 +43,8 @@ func with(s Security, certs *secure.Certificates) func(*Config) {
 // A cluster is moved from plain to TLS node by node, by way of optional: at no moment do two nodes not meet.
 func TestNodesMeetUnlessOneWantsTLSAndTheOtherHasNone(t *testing.T) {
 	certs := certificates(t)
-	for _, dials := range []Security{Plain, Optional, Sealed} {
-		for _, answers := range []Security{Plain, Optional, Sealed} {
+	for _, dials := range []Security{Plain, Optional, Required} {
+		for _, answers := range []Security{Plain, Optional, Required} {
 			t.Run(fmt.Sprintf("%v to %v", dials, answers), func(t *testing.T) {
 				a, b := realNode(t, 1, with(dials, certs)), realNode(t, 2, with(answers, certs))
 				id, err := a.Probe(t.Context(), b.addr)
@@ -67,7 +67,7 @@ func TestNodesMeetUnlessOneWantsTLSAndTheOtherHasNone(t *testing.T) {
 }
 
 func TestNodesOfAnotherAuthorityAreRefused(t *testing.T) {
-	a, b := realNode(t, 1, underTLS(t, Sealed)), realNode(t, 2, underTLS(t, Sealed))
+	a, b := realNode(t, 1, underTLS(t, Required)), realNode(t, 2, underTLS(t, Required))
 	if _, err := a.Probe(t.Context(), b.addr); !errors.Is(err, ErrTLS) ||
 		!strings.Contains(err.Error(), "unknown authority") {
 		t.Error(err)
@@ -78,7 +78,7 @@ func TestNodesOfAnotherAuthorityAreRefused(t *testing.T) {
 // proofs that he passes on are good for no other connection.
 func TestNobodyCanStandBetweenNodes(t *testing.T) {
 	certs := certificates(t)
-	a, b := realNode(t, 1, with(Sealed, certs)), realNode(t, 2, with(Sealed, certs))
+	a, b := realNode(t, 1, with(Required, certs)), realNode(t, 2, with(Required, certs))
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

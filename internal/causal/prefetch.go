@@ -2,21 +2,21 @@ package causal
 
 import "shoal/internal/btree"
 
-// TouchMost is the maximum number of names for Touch.
-const TouchMost = btree.TouchMost
+// MaxPrefetch is the maximum number of names for Prefetch.
+const MaxPrefetch = btree.MaxPrefetch
 
-// Touch prefetches elements that are about to be read or written, so that their cache misses overlap. It is optional
+// Prefetch prefetches elements that are about to be read or written, so that their cache misses overlap. It is optional
 // and changes nothing. moving means that members of a sorted set are about to change rank.
-func (e *Elements) Touch(names [][]byte, moving bool) {
+func (e *Elements) Prefetch(names [][]byte, moving bool) {
 	if len(names) < 2 || !e.kind.hashed() { // lists and streams are accessed at their ends
 		return
 	}
 	var r scratch
-	heads := make([]uint64, 0, TouchMost)
+	heads := make([]uint64, 0, MaxPrefetch)
 	for _, name := range names {
 		heads = append(heads, btree.Head(e.key(&r, name)))
 	}
-	if e.named.Touch(heads); e.kind != KindSortedSet || !moving {
+	if e.named.Prefetch(heads); e.kind != KindSortedSet || !moving {
 		return
 	}
 	heads = heads[:0]
@@ -25,22 +25,22 @@ func (e *Elements) Touch(names [][]byte, moving bool) {
 			heads = append(heads, btree.Head(rankKey(&r, nil, score)))
 		}
 	}
-	e.ranked.Touch(heads)
+	e.ranked.Prefetch(heads)
 }
 
-// touchVersions calls Touch for the first TouchMost of the versions that are about to be put.
+// touchVersions calls Prefetch for the first MaxPrefetch of the versions that are about to be put.
 func touchVersions(e *Elements, versions []Version) {
 	if len(versions) < 2 || !e.kind.hashed() {
 		return
 	}
 	var r scratch
-	names, ranks := make([][]byte, 0, TouchMost), make([]uint64, 0, TouchMost)
-	for i := range min(len(versions), TouchMost) {
+	names, ranks := make([][]byte, 0, MaxPrefetch), make([]uint64, 0, MaxPrefetch)
+	for i := range min(len(versions), MaxPrefetch) {
 		if v := &versions[i]; v.Kind == e.kind {
 			name, value := v.Element()
 			names, ranks = append(names, name), append(ranks, btree.Head(rankKey(&r, nil, value)))
 		}
 	}
-	e.Touch(names, true)
-	e.ranked.Touch(ranks)
+	e.Prefetch(names, true)
+	e.ranked.Prefetch(ranks)
 }

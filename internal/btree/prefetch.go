@@ -3,16 +3,16 @@ package btree
 // Most of a search's time is spent waiting for memory, one piece after the other. What is here reads ahead, so that the
 // waits overlap. It changes nothing and may be left out.
 
-// TouchMost is how many keys Touch takes.
-const TouchMost = 32
+// MaxPrefetch is how many keys Prefetch takes.
+const MaxPrefetch = 32
 
-// Touch brings the paths to some keys, given by their Head, towards the processor: all of one level at once.
-func (t Tree) Touch(heads []uint64) {
+// Prefetch brings the paths to some keys, given by their Head, towards the processor: all of one level at once.
+func (t Tree) Prefetch(heads []uint64) {
 	if t.root == nil || len(heads) < 2 {
 		return
 	}
-	var nodes [TouchMost]*node
-	var pages [TouchMost]page
+	var nodes [MaxPrefetch]*node
+	var pages [MaxPrefetch]page
 	level, sum := nodes[:len(heads)], 0
 	for i := range level {
 		level[i] = t.root

@@ -9,14 +9,14 @@ import (
 func TestASummaryResolvesOnceItsVectorIsCovered(t *testing.T) {
 	member := func(c Row, actor Actor, seq uint64) Row {
 		payload := ElementPayload(fmt.Append(nil, actor, ":", seq), nil)
-		return c.Flat().Add(Version{Dot: Dot{actor, seq}, Kind: KindSet, Payload: payload}).Grown(1)
+		return c.Flat().Add(Version{Dot: Dot{actor, seq}, Kind: KindSet, Payload: payload}).ToLarge(1)
 	}
 	older := member(member(Row{}, 1, 1), 1, 2)
 	row := member(older, 1, 3)
 	flushed := row.Flat()
 	flushed.Versions = slices.Clone(flushed.Versions[1:])
-	reference, err := DecodeRow(row.Reference().Append(nil))
-	if err != nil || !reference.IsReference() || len(reference.Versions) > 0 || reference.Digest() != row.Digest() {
+	reference, err := DecodeRow(row.Summary().Append(nil))
+	if err != nil || !reference.IsSummary() || len(reference.Versions) > 0 || reference.Digest() != row.Digest() {
 		t.Fatalf("%+v, %v", reference, err)
 	}
 	for _, x := range []struct {

@@ -2,24 +2,24 @@ package rows
 
 import "shoal/internal/causal"
 
-// Still is a snapshot of a partition's rows in memory. Records are immutable, so it does not copy them. It pins their
-// memory while it is referenced.
-type Still struct {
+// Snapshot is a snapshot of a partition's rows in memory. Records are immutable, so it does not copy them. It pins
+// their memory while it is referenced.
+type Snapshot struct {
 	m     *Memory
 	frame slabs
 	table table
 	at    int
 }
 
-// Still takes a snapshot of a partition.
-func (m *Memory) Still(r *Part) *Still {
-	x := &Still{m: m, table: table{cells: append([]Cell(nil), r.cells...), n: r.n, shift: r.shift}}
+// Snapshot takes a snapshot of a partition.
+func (m *Memory) Snapshot(r *Part) *Snapshot {
+	x := &Snapshot{m: m, table: table{cells: append([]Cell(nil), r.cells...), n: r.n, shift: r.shift}}
 	x.frame.all, x.frame.large = append(x.frame.all, m.slabs.all...), m.slabs.large.still()
 	return x
 }
 
 // Next returns the next record and its location, or a nil record at the end.
-func (x *Still) Next() (rec Record, at Cell) {
+func (x *Snapshot) Next() (rec Record, at Cell) {
 	for ; x.at < len(x.table.cells); x.at++ {
 		if x.at%walkAhead == 0 {
 			x.touch()
@@ -37,7 +37,7 @@ func (x *Still) Next() (rec Record, at Cell) {
 }
 
 // touch prefetches the next rows, so that their cache misses overlap.
-func (x *Still) touch() {
+func (x *Snapshot) touch() {
 	sink := x.m.slabs.sink
 	for _, c := range x.table.cells[x.at:min(len(x.table.cells), x.at+walkAhead)] {
 		if b := x.frame.all[c.slab].buf; c.slab != 0 {
@@ -49,16 +49,16 @@ func (x *Still) touch() {
 }
 
 // Has reports whether the snapshot has a row or its deletion.
-func (x *Still) Has(name []byte) bool { return x.table.find(&x.frame, hashOf(name), name) >= 0 }
+func (x *Snapshot) Has(name []byte) bool { return x.table.find(&x.frame, hashOf(name), name) >= 0 }
 
 // Size is Memory.Size for a value from the snapshot.
-func (x *Still) Size(value []byte) int { return x.frame.large.size(value) }
+func (x *Snapshot) Size(value []byte) int { return x.frame.large.size(value) }
 
 // IsLarge reports whether a value is a placeholder for a large collection, which has no seal.
-func (x *Still) IsLarge(value []byte) bool { return x.frame.large.of(value) != nil }
+func (x *Snapshot) IsLarge(value []byte) bool { return x.frame.large.of(value) != nil }
 
 // Decode is Memory.Decode for a value from the snapshot or the sorted store.
-func (x *Still) Decode(a *causal.Arena, value []byte) (causal.Row, error) {
+func (x *Snapshot) Decode(a *causal.Arena, value []byte) (causal.Row, error) {
 	return x.frame.large.decode(a, value)
 }
 
