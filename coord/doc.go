@@ -16,7 +16,8 @@
 //   - An owner with a full disk serves reads, stores nothing and hands writes over.
 //   - A read merges the answers into the local row, writes what is missing back to R owners, and only then replies. A
 //     write that changes nothing replies like a read.
-//   - A row of a transaction that arrives alone is buffered until the transaction's other rows are here.
+//   - A row of a transaction that arrives alone is buffered until the transaction's other rows are here, and a delta
+//     until its predecessors are; see CausalBuffer.
 //   - An owner that has just disconnected gets a grace period if a quorum needs it.
 //   - If fewer than R owners answer, and unless Strict, fallbacks' hints are merged too. They count toward no quorum.
 //   - NoReplicas, ClusterDown and TryAgain mean that nothing was written anywhere. Once a copy is stored, the only

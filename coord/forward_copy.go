@@ -70,9 +70,9 @@ func (f *forwarder) onWritten(p *operation, it *wire.Message) step {
 		p.result.Value = bytes.Clone(it.Result.Value)
 	}
 	if !vote && it.Row.Delta != nil && f.responder.bufferDelta(p.forward.target, &wire.Message{
-		Partition: op.Partition, Slot: op.Slot, Key: op.Key, ActorID: it.ActorID, Row: it.Row, Digest: p.id,
+		Kind: wire.MsgWrite, Partition: op.Partition, Slot: op.Slot, Key: op.Key, ActorID: it.ActorID, Row: it.Row,
 		Flags: it.Flags & wire.FlagComplete,
-	}, row) {
+	}, row, p.id) {
 		return stepWait // for deltaApplied, which may have run already
 	}
 	f.eval.writer = op.ClientID

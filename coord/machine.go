@@ -114,20 +114,15 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 		local:  local{cfg: cfg, store: store, inSync: inSync},
 		hedger: hedger{budget: maxHedgeBudget},
 	}
-	l, view, out, eval, grants, refused := &m.local, &m.View, &m.out, &m.Eval, &m.Grants, refusals{}
+	l, view, out, eval, grants := &m.local, &m.View, &m.out, &m.Eval, &m.Grants
 	m.View, m.out = newView(l), sender{local: l}
 	m.Eval = Evaluator{local: l, events: &out.Events, call: types.Call{Rules: rules}, space: types.Space{Rules: rules}}
 	m.Grants = Grants{
 		local: l, view: view, out: out, to: map[ring.NodeID]grant{}, quiet: map[ring.Partition]quietPeriod{},
 	}
 	m.Leases = Leases{local: l, view: view, out: out, grants: grants, from: map[ring.NodeID]*lease{}}
-	m.Buffer = CausalBuffer{
-		local: l, view: view, out: out, ops: &m.ops, refused: refused, large: map[ring.NodeID]largeSync{},
-	}
-	m.responder = responder{
-		local: l, view: view, out: out, grants: grants, parts: &m.Buffer, waiters: m, refused: refused,
-		deltas: map[string]*deltaQueue{},
-	}
+	m.Buffer = newCausalBuffer(l, view, out, &m.ops)
+	m.responder = responder{local: l, view: view, out: out, grants: grants, buffer: &m.Buffer, waiters: m}
 	m.forwarder = forwarder{local: l, view: view, out: out, eval: eval, grants: grants, responder: &m.responder}
 	m.reader = reader{local: l, view: view, out: out, eval: eval, responder: &m.responder}
 	m.flusher = flusher{local: l, view: view, out: out}

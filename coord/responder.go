@@ -15,14 +15,11 @@ type responder struct {
 	view    *View
 	out     *sender
 	grants  *Grants
-	parts   *CausalBuffer // for its Fetch
+	buffer  *CausalBuffer
 	waiters deltaWaiters
-	refused refusals // see CausalBuffer.mayFollow
 
-	deltas      map[string]*deltaQueue // by key; see bufferDelta
-	deltaBytes  int                    // the size of all deltas; at most about maxDeltaBytes
-	inFullUntil int64                  // see maySummarize
-	reserveUsed int                    // see useReserve
+	inFullUntil int64 // see maySummarize
+	reserveUsed int   // see useReserve
 }
 
 // onRead answers a request for one row or several. A non-owner answers from its hints, which never count toward R.

@@ -11,7 +11,7 @@ import (
 // onWrite processes a row that a peer has written or is writing back.
 func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 	rep := r.replicaOf(it.Partition)
-	if rep == nil || r.store.Full() && !(r.clientAwaits(it.Key) && r.useReserve(it.Row.Size())) {
+	if rep == nil || r.store.Full() && !(r.buffer.clientAwaits(it) && r.useReserve(it.Row.Size())) {
 		r.acknowledge(from, it, wire.FlagRefused)
 		return
 	}
@@ -31,9 +31,9 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 		r.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)
 	case it.Has(wire.FlagConditional):
 		r.acknowledge(from, it, r.ballot(rep, it, row))
-	case !r.bufferDelta(from, it, row):
+	case !r.bufferDelta(from, it, row, 0):
 		r.storeCopy(from, it, rep, row)
-		r.applyDeltas(it.Key)
+		r.buffer.releaseDeltas(r, it.Key)
 	}
 }
 
@@ -134,7 +134,7 @@ func (r *responder) onFlush(from ring.NodeID, it *wire.Message) {
 // acknowledge answers a copy, unless its ID is 0: then nobody waits.
 func (r *responder) acknowledge(from ring.NodeID, it *wire.Message, f wire.Flags) {
 	if f&wire.FlagRefused != 0 && r.replicaOf(it.Partition) != nil {
-		r.refused.note(it.Partition, it)
+		r.buffer.refused.note(it.Partition, it)
 	}
 	switch {
 	case it.ID == 0:

@@ -74,7 +74,7 @@ func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Message) {
 	m.View.at(now)
 	m.prefetchItems(items)
 	for i := range items {
-		if it := &items[i]; !m.Buffer.buffer(from, it) {
+		if it := &items[i]; !m.Buffer.holdRows(from, it) {
 			m.receive(from, it)
 		}
 	}
@@ -114,6 +114,9 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 		m.onComing(from, it)
 	}
 }
+
+// applyDelta implements bufferSink.
+func (m *Machine) applyDelta(b *buffered) bool { return m.responder.applyDelta(b) }
 
 // onComing processes the announcement of a large reply, which must not time out while it is in transit.
 func (m *Machine) onComing(from ring.NodeID, it *wire.Message) {
@@ -157,7 +160,6 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 	m.View.connected(peer, false)
 	m.Leases.connected(peer, false)
 	m.Grants.dropWithheld(peer)
-	m.responder.dropDeltas(func(d *bufferedDelta) bool { return d.from == peer })
 	m.Buffer.disconnected(peer)
 	for p := range m.ops.all {
 		if p.origin.from == peer {
@@ -173,9 +175,7 @@ func (m *Machine) Tick(now int64) {
 	m.View.at(now)
 	m.View.ticked = now
 	m.Grants.tick(m.sendWithheld)
-	m.responder.dropDeltas(func(d *bufferedDelta) bool { return now-d.arrived >= deltaTTL })
 	m.Buffer.tick(m)
-	m.responder.retryDeltas()
 	for p := range m.ops.all {
 		h, t := m.handlers[p.phase], &p.timer
 		switch {
@@ -214,7 +214,6 @@ func (m *Machine) sendWithheld(w *withheld) {
 func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
 	m.View.at(now)
 	m.Buffer.fetched(m, p, peer)
-	m.responder.retryDeltas()
 }
 
 // Paused reports that this node was stalled for ms. Replies may have arrived meanwhile and still be unread, so the

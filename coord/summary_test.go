@@ -155,7 +155,7 @@ func TestASummaryWaitsForItsOwnKeyAlone(t *testing.T) {
 	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{
 		Kind: wire.MsgWrite, Flags: wire.FlagPart, Key: []byte("k"), Row: x.stores[a].rows["k"].ToLarge(1).Summary(),
 	}})
-	if *pulled > 0 || len(x.machines[b].Buffer.list) > 0 {
+	if *pulled > 0 || len(x.machines[b].Buffer.rows) > 0 {
 		t.Error("it waits for a dot that the row has")
 	}
 }

@@ -50,8 +50,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestSeeds -with=damages -seeds=100000",
 	},
 	{
-		"a buffered delta starts only one sync", "coord/responder_delta.go",
-		"case r.now-q.synced >= r.cfg.syncWait()/4:", "case false:",
+		"a buffered delta starts only one sync", "coord/causal_buffer_deltas.go",
+		"case x.now-q.synced >= x.cfg.syncWait()/4:", "case false:",
 		"./coord", "TestABufferedDeltaSyncsAgain",
 	},
 	{
@@ -60,8 +60,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAnOwnerThatAppliedAFlushEarlyAnswersInFull",
 	},
 	{
-		"small rows wait no longer than a summary in their message", "coord/parts.go",
-		"p.onlySummary && !p.heavy", "p.summary && !p.heavy",
+		"small rows wait no longer than a summary in their message", "coord/causal_buffer_rows.go",
+		"b.onlySummary && !b.heavy", "b.summary && !b.heavy",
 		"./coord", "TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows",
 	},
 	{
@@ -75,8 +75,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestWhatNoSyncBringsIsWrittenBackInFull",
 	},
 	{
-		"a summary stops waiting when a sync comes in pieces", "coord/parts.go",
-		"return p.summary\n", "return false\n",
+		"a summary stops waiting when a sync comes in pieces", "coord/causal_buffer_rows.go",
+		"return b.summary\n", "return false\n",
 		"./coord", "TestAReadWaitsForAnOwnerThatSyncsWhatItLacks",
 	},
 	{
@@ -142,17 +142,17 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestWhatAnEarlierBootOfTheFirstOwnerWroteIsForeign",
 	},
 	{
-		"the copy of a write never waits for a transaction", "coord/parts.go",
+		"the copy of a write never waits for a transaction", "coord/causal_buffer_rows.go",
 		" && !x.mayFollow(p, it)", "",
 		"./coord", "TestAWriteOverOneRowOfATransactionWaitsForTheOthers",
 	},
 	{
-		"the copy that comes with an answer never waits for a transaction", "coord/parts.go",
+		"the copy that comes with an answer never waits for a transaction", "coord/causal_buffer_rows.go",
 		"!x.mayFollow(writer.op.Partition, it)", "true",
 		"./coord", "TestAWriteOverOneRowOfATransactionWaitsForTheOthers",
 	},
 	{
-		"a transaction never waits for one that was refused", "coord/refusals.go",
+		"a transaction never waits for one that was refused", "coord/causal_buffer_refusals.go",
 		"slices.ContainsFunc(it.Rows, follows)", "follows == nil",
 		"./coord", "TestAWriteOverOneRowOfATransactionWaitsForTheOthers",
 	},
@@ -187,12 +187,12 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestADamagedRowDoesNotHoldUpTheFillOfAnOnlyOwner",
 	},
 	{
-		"refused transactions end with the first", "coord/refusals.go",
+		"refused transactions end with the first", "coord/causal_buffer_refusals.go",
 		"max(x.last, d.Seq)", "x.last",
 		"./coord", "TestARefusedTransactionIsNotForgottenOverAnother",
 	},
 	{
-		"refused transactions are kept for one actor only", "coord/refusals.go",
+		"refused transactions are kept for one actor only", "coord/causal_buffer_refusals.go",
 		"len(list)+1-MaxOwners", "len(list)",
 		"./coord", "TestARefusedTransactionIsNotForgottenOverAnother",
 	},
@@ -273,7 +273,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestFieldsThatGainedASiblingAreWrittenAgain",
 	},
 	{
-		"a strict read waits for a sync until it times out", "coord/parts.go",
+		"a strict read waits for a sync until it times out", "coord/causal_buffer_rows.go",
 		"x.handOver(sink)", "",
 		"./coord", "TestAReadThatWaitsForLongIsHandedOver",
 	},
@@ -288,8 +288,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAnOwnerThatHasSpaceAgainIsAskedAgain",
 	},
 	{
-		"a coordinator is not told that its copy waits", "coord/parts.go",
-		"x.out.announce(p.from, wire.MsgAck, p.writeID, sync.bytes)", "",
+		"a coordinator is not told that its copy waits", "coord/causal_buffer_rows.go",
+		"x.out.announce(b.from, wire.MsgAck, b.it.ID, sync.bytes)", "",
 		"./coord", "TestACopyThatWaitsForALargeSyncIsWaitedFor",
 	},
 	{

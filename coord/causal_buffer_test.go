@@ -54,8 +54,8 @@ func TestOneRowOfATransactionWaitsForTheOthers(t *testing.T) {
 	if r := x.done[id]; string(r.Value) != "1" || len(x.torn()) > 0 || len(x.stores[b].rows) != 2 {
 		t.Fatalf("%q is answered, B has %d rows, and %v a part", r.Value, len(x.stores[b].rows), x.torn())
 	}
-	if m := &x.machines[b].Buffer; len(m.list) > 0 || m.bytes != 0 {
-		t.Errorf("%d items of %d bytes are left", len(m.list), m.bytes)
+	if m := &x.machines[b].Buffer; len(m.rows) > 0 || m.bytes[onClock] != 0 {
+		t.Errorf("%d items of %d bytes are left", len(m.rows), m.bytes[onClock])
 	}
 }
 
@@ -104,16 +104,16 @@ func TestBufferedMessagesExpire(t *testing.T) {
 	x, _ := onlyAtA(t)
 	x.begin(a, getA())
 	m := &x.machines[b].Buffer
-	if len(m.list) != 1 || m.bytes == 0 {
-		t.Fatal("nothing is put off")
+	if len(m.rows) != 1 || m.bytes[onClock] == 0 {
+		t.Fatal("nothing is buffered")
 	}
 	x.wait(1001)
-	if len(m.list) > 0 || m.bytes != 0 {
-		t.Errorf("%d items of %d bytes are left", len(m.list), m.bytes)
+	if len(m.rows) > 0 || m.bytes[onClock] != 0 {
+		t.Errorf("%d items of %d bytes are left", len(m.rows), m.bytes[onClock])
 	}
 	x.begin(a, getA())
-	if x.down(a); len(m.list) > 0 || m.bytes != 0 {
-		t.Errorf("%d items of %d bytes are left of a connection", len(m.list), m.bytes)
+	if x.down(a); len(m.rows) > 0 || m.bytes[onClock] != 0 {
+		t.Errorf("%d items of %d bytes are left of a connection", len(m.rows), m.bytes[onClock])
 	}
 }
 
@@ -125,8 +125,8 @@ func TestWhatComesByItselfIsTaken(t *testing.T) {
 	row := x.stores[a].rows["{k}b"]
 	x.stores[b].Put(wire.Ref{Key: []byte("{k}b")}, row, []causal.Dot{row.Versions[0].Dot})
 	x.wait(10)
-	if r, m := x.done[id], &x.machines[b].Buffer; string(r.Value) != "1" || len(m.list) > 0 || m.bytes != 0 {
-		t.Fatalf("%q is answered, and %d items of %d bytes are left", r.Value, len(m.list), m.bytes)
+	if r, m := x.done[id], &x.machines[b].Buffer; string(r.Value) != "1" || len(m.rows) > 0 || m.bytes[onClock] != 0 {
+		t.Fatalf("%q is answered, and %d items of %d bytes are left", r.Value, len(m.rows), m.bytes[onClock])
 	}
 }
 
