@@ -2,7 +2,6 @@ package coord
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 
 	"shoal/internal/causal"
@@ -34,22 +33,77 @@ func (d *decider) propose(p *operation, c *types.Call) step {
 	return p.replicate(res, oneRow(c.After))
 }
 
-// voteAgain continues after a lost vote, on the row that a quorum has reported since. The written version may have been
-// read, so it is never written again under another dot: that would be a second value to whoever consumed the first.
-func (d *decider) voteAgain(p *operation, row causal.Row) step {
-	a := &p.attempt
-	mine := row.Find(a.dot)
-	if mine == nil || !d.view.canVote(p.op.Partition, p.owners) { // overwritten, or no majority can decide
+// voteAgain continues after a lost vote, on the rows that a quorum has reported since. The written versions may have
+// been read, so they are never written again under other dots: that would be a second value to whoever consumed the
+// first. If nobody else wrote to the keys, the same versions are proposed again, merged with what was read.
+func (d *decider) voteAgain(p *operation) step {
+	rows, err := d.eval.rowsOf(p)
+	if err != nil {
+		return p.finish(d.corrupt(err))
+	}
+	a, rest, own := &p.attempt, rows.clone(), causal.Context{Dots: p.proposedDots()}
+	a.useFullState()
+	found := 0
+	for i := range rows.len() {
+		row := detached(rows.at(i).Flat())
+		*rows.at(i), *rest.at(i) = row, row.Discard(own)
+		found += len(row.Versions) - len(rest.at(i).Versions)
+	}
+	overwritten := found < len(own.Dots)
+	if p.group == nil { // evaluating it again accounts for its other dots
+		overwritten = rows.one.Find(a.dot) == nil
+	}
+	if overwritten || !d.view.canVote(p.op.Partition, p.owners) {
 		return p.finish(status(wire.Uncertain))
 	}
-	if a.mixed { // removing its versions does not restore the row that it found
-		if unchanged(row, cmp.Or(a.full, &a.rows).one, a.dot.Actor) {
-			return p.replicate(p.result, oneRow(row))
+	if p.group == nil && !a.mixed {
+		return d.reevaluate(p, rows.one, rest.one)
+	}
+	switch written := p.writtenOf(rows); {
+	case unrivaled(written, a.rows, a.dot.Actor):
+		return p.replicate(p.result, written)
+	case p.group != nil:
+		return d.concedeGroup(p, rest.list)
+	}
+	return p.finish(status(wire.Uncertain)) // removing a mixed write's versions does not restore the row that it found
+}
+
+// proposedDots is the dots of all versions of a conditional write.
+func (p *operation) proposedDots() []causal.Dot {
+	if p.group != nil {
+		return p.group.dots
+	}
+	return append([]causal.Dot{p.attempt.dot}, p.attempt.moreDots...)
+}
+
+// writtenOf selects the rows that the operation wrote from the rows of all of its keys.
+func (p *operation) writtenOf(rows rowSet) rowSet {
+	all := rows.list
+	rows.list = nil
+	for i := range all {
+		if p.group.wrote[i] {
+			rows.list = append(rows.list, all[i])
 		}
-		return p.finish(status(wire.Uncertain))
 	}
+	return rows
+}
+
+// unrivaled reports whether no other actor has written to the rows since they were proposed. The rows of a transaction
+// must not have gained or lost a version by its own actor either.
+func unrivaled(rows, proposed rowSet, actor causal.Actor) bool {
+	for i := range rows.len() {
+		row, was := rows.at(i), proposed.at(i)
+		if !unchanged(*row, *was, actor) || rows.multi && len(row.Versions) != len(was.Versions) {
+			return false
+		}
+	}
+	return true
+}
+
+// reevaluate decides a lost vote on a single command by running it on rest, which is row without the write's versions.
+func (d *decider) reevaluate(p *operation, row, rest causal.Row) step {
+	mine := row.Find(p.attempt.dot)
 	removal := mine.Kind == causal.KindTombstone
-	rest := row.Discard(causal.Context{Dots: append([]causal.Dot{a.dot}, a.moreDots...)})
 	c := d.eval.run(d.evalTime(p), p.op, rest)
 	res := wire.Reply(c.Reply)
 	switch {

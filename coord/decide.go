@@ -52,6 +52,8 @@ func (d *decider) write(p *operation) step {
 		return p.yield()
 	case !d.view.canWrite(p.op, p.owners):
 		return p.finish(d.view.unavailable(p.op, p.owners))
+	case p.attempt.conditional && (p.group == nil || !p.group.won):
+		return d.voteAgain(p)
 	case p.group != nil:
 		return d.decideGroup(p)
 	}
@@ -59,8 +61,6 @@ func (d *decider) write(p *operation) step {
 	switch {
 	case err != nil:
 		return p.finish(d.corrupt(err))
-	case p.attempt.conditional:
-		return d.voteAgain(p, detached(row.Flat()))
 	case p.wrote():
 		return d.writeAgain(p, row)
 	}

@@ -14,7 +14,7 @@ import (
 //   - A transaction with WATCH is a conditional write whenever a majority is reachable.
 type group struct {
 	keys        []wire.KeyRow // the keys it touches, without rows; only grows between rounds
-	overlay     []causal.Row  // by key: rows to use instead of the stored ones; see findings.overlay
+	overlay     []wire.KeyRow // by key: rows to use instead of the stored ones; see findings.overlay
 	discovering bool          // this run only finds the keys, and another will follow
 	rounds      int           // read rounds so far
 
@@ -33,7 +33,7 @@ const errKeys = "the transaction or script accessed new keys on every attempt"
 // rowAt is the row that a group uses for its i-th key.
 func (e *Evaluator) rowAt(op *wire.Op, g *group, i int) (causal.Row, error) {
 	if i < len(g.overlay) {
-		return g.overlay[i], nil
+		return g.overlay[i].Row, nil
 	}
 	return e.store.Look(op.Ref().WithKey(g.keys[i].Key))
 }
@@ -75,9 +75,6 @@ func (d *decider) decideGroup(p *operation) step {
 	g, s := p.group, &d.eval.space
 	if g.won {
 		return p.finish(d.eval.checkWatched(p))
-	}
-	if p.attempt.conditional {
-		return d.voteOnGroupAgain(p)
 	}
 	read := len(g.keys)
 	if err := d.eval.evaluate(d.evalTime(p), p.op, g); err != nil {
@@ -121,36 +118,10 @@ func (d *decider) commitGroup(p *operation, res wire.Result, vote bool) step {
 	return p.replicate(res, rowList(written))
 }
 
-// voteOnGroupAgain is voteAgain for several keys. If nobody else wrote to any of them, the same versions are proposed
-// again, merged with what was read. A group that only created keys is withdrawn if its condition now fails. Any other
-// outcome is uncertain.
-func (d *decider) voteOnGroupAgain(p *operation) step {
+// concedeGroup ends a group that has lost its vote to a rival. rest is its rows without its own versions. A group that
+// only created keys is withdrawn if its condition now fails. Any other outcome is uncertain.
+func (d *decider) concedeGroup(p *operation, rest []wire.KeyRow) step {
 	g := p.group
-	p.attempt.useFullState()
-	rest := make([]causal.Row, len(g.keys))
-	proposed, found, unrivaled := p.attempt.rows.list, 0, true
-	merged := make([]wire.KeyRow, 0, len(proposed))
-	for i := range g.keys {
-		row, err := d.store.Row(p.op.Ref().WithKey(g.keys[i].Key))
-		if err != nil {
-			return p.finish(d.corrupt(err))
-		}
-		rest[i] = row.Discard(causal.Context{Dots: g.dots})
-		found += len(row.Versions) - len(rest[i].Versions)
-		if g.wrote[i] {
-			x := proposed[len(merged)]
-			unrivaled = unrivaled && len(row.Versions) == len(x.Row.Versions) &&
-				unchanged(row, x.Row, p.attempt.dot.Actor)
-			x.Row = detached(row)
-			merged = append(merged, x)
-		}
-	}
-	if found < len(g.dots) || !d.view.canVote(p.op.Partition, p.owners) { // overwritten, or no majority can decide
-		return p.finish(status(wire.Uncertain))
-	}
-	if unrivaled {
-		return p.replicate(p.result, rowList(merged))
-	}
 	g.overlay = rest
 	err := d.eval.evaluate(d.evalTime(p), p.op, g)
 	g.overlay = nil
@@ -169,12 +140,12 @@ func (d *decider) voteOnGroupAgain(p *operation) step {
 
 // withdrawGroup is withdraw for several keys. rest is their rows without the group's versions. It reports false
 // if the rows are too large to be written.
-func (d *decider) withdrawGroup(p *operation, rest []causal.Row) bool {
+func (d *decider) withdrawGroup(p *operation, rest []wire.KeyRow) bool {
 	s := &d.eval.space
 	s.Begin(p.op.Slot, d.eval.snapshot(d.wall(), p.op))
 	for i, k := range p.group.keys {
 		if p.group.wrote[i] {
-			s.AddRow(k.Key, rest[i])
+			s.AddRow(k.Key, rest[i].Row)
 			s.On(k.Key, (*types.Call).AddTombstone)
 		}
 	}

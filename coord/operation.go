@@ -134,7 +134,8 @@ type findings struct {
 	diverged bool     // an owner held other rows, so it may lack what this write overwrites
 	needFull bool     // a row summary was not enough, so full state is exchanged from now on
 	ahead    ownerSet // owners whose answer this node could not merge yet
-	// overlay is the merged row when the disk had no space for it; nil: the store has the merged row.
+	// overlay is the merged row when the disk had no space for it; nil: the store has the merged row. A group has its
+	// rows in group.overlay.
 	overlay *causal.Row
 	flushed causal.Clock // with overlay: what flushes removed at the owners that answered
 }

@@ -111,7 +111,7 @@ func (r *reader) onRows(p *operation, at int, it *wire.Message) step {
 		r.ask(p, at)
 		return stepWait
 	case !it.Has(wire.FlagSame):
-		q.digests[at] = answerRows(it).digest()
+		q.digests[at] = rowsIn(it).digest()
 		if s := r.merge(p, it); s != stepWait {
 			return s
 		}

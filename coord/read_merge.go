@@ -24,97 +24,60 @@ func (r *reader) merge(p *operation, it *wire.Message) step {
 	if rep == nil {
 		return p.yield()
 	}
-	if p.group != nil {
-		return r.mergeGroup(rep, p, it)
-	}
-	switch own, err := r.store.Look(p.op.Ref()); {
-	case err != nil:
+	in := rowsIn(it)
+	own, err := r.eval.rowsOf(p)
+	switch {
+	case err != nil || own.len() != in.len():
 		return p.finish(status(wire.ClusterDown))
 	case p.found.overlay != nil || r.store.Full():
-		r.overlayRow(rep, p, own, it)
-	case r.repair(rep, p.op.Ref(), own, it.Row, it):
-		r.Stats.ReadRepairs++
-	}
-	return stepWait
-}
-
-// mergeGroup is merge for several keys, which are stored atomically.
-func (r *reader) mergeGroup(rep *causal.Replica, p *operation, it *wire.Message) step {
-	if len(it.Rows) != len(p.group.keys) {
-		return p.finish(status(wire.ClusterDown))
-	}
-	rows, err := r.eval.rowsOf(p)
-	if err != nil {
-		return p.finish(status(wire.ClusterDown))
-	}
-	own := rows.list
-	if p.found.overlay != nil || r.store.Full() {
-		r.overlayRows(rep, p, own, it)
-		return stepWait
+		return r.overlay(rep, p, own, it)
 	}
 	changed := false
-	r.store.Together(func() {
-		for i := range own {
-			changed = r.repair(rep, p.op.Ref().WithKey(own[i].Key), own[i].Row, it.Rows[i].Row, it) || changed
+	for i := range own.len() {
+		ref, row := own.ref(p.op.Ref(), i), *own.at(i)
+		if it.Has(wire.FlagFlushed) {
+			row = r.responder.stageFlushed(ref, row, it.Clock)
 		}
-	})
-	if changed {
+		changed = r.responder.stageMerge(rep, ref, row, *in.at(i)).Changed || changed
+	}
+	if r.responder.commit(); changed {
 		r.Stats.ReadRepairs++
 	}
 	return stepWait
 }
 
-// repair stores the merge of a local row with the row in from an answer, and reports whether that changed it.
-func (r *reader) repair(rep *causal.Replica, ref wire.Ref, own, in causal.Row, answer *wire.Message) bool {
-	if answer.Has(wire.FlagFlushed) {
-		own = r.responder.applyFlushed(ref, own, answer.Clock)
-	}
-	return r.responder.admit(rep, ref, own, in).Changed
-}
-
-// overlayRow merges an answer without storing the result, which lasts as long as the operation.
-func (r *reader) overlayRow(rep *causal.Replica, p *operation, own causal.Row, it *wire.Message) {
-	was := own.Flat()
-	row := p.found.withoutFlushed(was, it)
-	a := rep.Admit(row, it.Row)
-	if a.TwoValues {
-		r.Stats.TwoValues++
-	}
-	if a.Changed {
-		row = a.Row
-	}
-	if p.found.overlay != nil {
-		was = *p.found.overlay
-		row = p.found.withoutFlushed(causal.Merge(was, row), it)
-	}
-	if !causal.Same(was, row) {
-		p.read.digest = row.Digest()
-		r.setOverlay(p, detached(row))
-	}
-}
-
-// overlayRows is overlayRow for several keys. rows are those that the operation has used so far.
-func (r *reader) overlayRows(rep *causal.Replica, p *operation, rows []wire.KeyRow, it *wire.Message) {
-	overlay, before := make([]causal.Row, len(rows)), rowList(rows).digest()
-	for i := range rows {
-		own, err := r.store.Row(p.op.Ref().WithKey(rows[i].Key))
+// overlay merges an answer without storing the result, which lasts as long as the operation. rows are those that the
+// operation has used so far.
+func (r *reader) overlay(rep *causal.Replica, p *operation, rows rowSet, it *wire.Message) step {
+	in, changed := rowsIn(it), false
+	for i := range rows.len() {
+		stored, err := r.store.Row(rows.ref(p.op.Ref(), i))
 		if err != nil {
-			own = causal.Row{}
+			return p.finish(status(wire.ClusterDown))
 		}
-		overlay[i] = detached(p.found.withoutFlushed(causal.Merge(rows[i].Row, rep.Admit(own, it.Rows[i].Row).Row), it))
-		rows[i].Row = overlay[i]
+		a := rep.Admit(stored, *in.at(i))
+		if a.TwoValues {
+			r.Stats.TwoValues++
+		}
+		was := rows.at(i).Flat()
+		row := p.found.withoutFlushed(causal.Merge(was, a.Row), it)
+		changed = changed || !causal.Same(was, row)
+		*rows.at(i) = detached(row)
 	}
-	if p.read.digest = rowList(rows).digest(); p.read.digest != before {
-		p.group.overlay = overlay
-		r.setOverlay(p, causal.Row{})
+	if changed {
+		r.setOverlay(p, rows)
 	}
+	return stepWait
 }
 
-// setOverlay makes the operation use an unstored row. The stored row is no longer the one that will be returned, so
+// setOverlay makes the operation use unstored rows. The stored rows are no longer the ones that will be returned, so
 // this node stops counting toward the quorum.
-func (r *reader) setOverlay(p *operation, row causal.Row) {
+func (r *reader) setOverlay(p *operation, rows rowSet) {
 	r.retains = true // the overlay points into the frame
-	p.found.overlay = &row
+	p.found.overlay, p.read.digest = &rows.one, rows.digest()
+	if p.group != nil {
+		p.group.overlay = rows.list
+	}
 	p.read.answered.drop(p.self)
 	p.read.inSync.drop(p.self)
 }

@@ -18,8 +18,9 @@ type responder struct {
 	buffer  *CausalBuffer
 	waiters deltaWaiters
 
-	inFullUntil int64 // see maySummarize
-	reserveUsed int   // see useReserve
+	staged      []stagedRow // see stage; empty between messages
+	inFullUntil int64       // see maySummarize
+	reserveUsed int         // see useReserve
 }
 
 // onRead answers a request for one row or several. A non-owner answers from its hints, which never count toward R.

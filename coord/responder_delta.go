@@ -38,14 +38,16 @@ func (r *responder) applyDelta(b *buffered) bool {
 		if err != nil || !row.Vector.CoversAll(b.it.Row.Delta.From) {
 			return false
 		}
-		if row = r.storeCopy(b.from, &b.it, rep, row); awaited {
+		var result copyResult
+		row = r.stageCopy(&result, rep, b.it.Ref(), b.it.ActorID, row, b.it.Row)
+		if r.settle(b.from, &b.it, result); awaited {
 			r.waiters.deltaApplied(b.waiter, &b.it, &row)
 		}
 	}
 	return true
 }
 
-// onIncomplete handles a write of several keys with a delta or a summary that cannot be applied yet.
+// onIncomplete handles a copy with a delta or a summary that can neither be applied nor buffered.
 func (r *responder) onIncomplete(from ring.NodeID, it *wire.Message) {
 	if it.ID != 0 {
 		r.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)

@@ -8,115 +8,84 @@ import (
 	"shoal/ring"
 )
 
-// onWrite processes a row that a peer has written or is writing back.
+// onWrite processes the rows that a peer has written or is writing back. It stores all of them atomically, or none.
 func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
-	rep := r.replicaOf(it.Partition)
+	rep, vote := r.replicaOf(it.Partition), it.Has(wire.FlagConditional)
 	if rep == nil || r.store.Full() && !(r.buffer.clientAwaits(it) && r.useReserve(it.Row.Size())) {
 		r.acknowledge(from, it, wire.FlagRefused)
 		return
 	}
-	row, err := r.store.Look(it.Ref())
-	if err != nil {
-		r.Stats.Unreadable++
-	}
-	if err != nil || it.Has(wire.FlagPart) && rep.Voids(row, it.Row) {
+	r.grants.noteActor(from, it.Partition, it.ActorID)
+	if vote && !r.inSync(it.Partition) { // see vote
 		r.acknowledge(from, it, wire.FlagRefused)
 		return
 	}
-	r.grants.noteActor(from, it.Partition, it.ActorID)
-	switch {
-	case it.Row.IsSummary() && row.Resolves(it.Row):
-		r.acknowledge(from, it, 0)
-	case it.Row.IsSummary():
-		r.acknowledge(from, it, wire.FlagRefused|wire.FlagLacks)
-	case it.Has(wire.FlagConditional):
-		r.acknowledge(from, it, r.ballot(rep, it, row))
-	case !r.bufferDelta(from, it, row, 0):
-		r.storeCopy(from, it, rep, row)
+	rows, result := rowsIn(it), copyResult{}
+	for i := 0; i < rows.len() && result.refusal == 0; i++ {
+		ref, in := rows.ref(it.Ref(), i), rows.at(i)
+		switch own, err := r.store.Look(ref); {
+		case err != nil:
+			r.Stats.Unreadable++
+			result.refusal = wire.FlagRefused
+		case it.Has(wire.FlagPart) && rep.Voids(own, *in):
+			result.refusal = wire.FlagRefused
+		case !vote && r.bufferDelta(from, it, own, 0):
+			return
+		case in.Delta != nil && !own.Vector.CoversAll(in.Delta.From) || !own.Resolves(*in):
+			result.refusal = wire.FlagRefused | wire.FlagLacks
+		case !vote:
+			r.stageCopy(&result, rep, ref, it.ActorID, own, *in)
+		case !r.stageVote(rep, ref, own, *in):
+			result.refusal = wire.FlagRefused | wire.FlagUncovered
+		}
+	}
+	r.settle(from, it, result)
+	if result.refusal == 0 && !vote && !rows.multi && !it.Row.IsSummary() {
 		r.buffer.releaseDeltas(r, it.Key)
 	}
 }
 
-// ballot votes on a conditional write and returns the flags of the acknowledgement.
-func (r *responder) ballot(rep *causal.Replica, it *wire.Message, row causal.Row) wire.Flags {
-	switch {
-	case r.vote(rep, it.Ref(), row, it.Row):
-		return 0
-	case !r.inSync(it.Partition):
-		return wire.FlagRefused
-	case it.Row.Delta != nil && !row.Vector.CoversAll(it.Row.Delta.From):
-		return wire.FlagRefused | wire.FlagLacks
+// copyResult is what became of the rows in a copy.
+type copyResult struct {
+	refusal    wire.Flags // why nothing is stored; 0: all rows are
+	concurrent bool       // a row has a sibling that the write had not seen
+	fresh      bool       // such a row brought a new dot
+}
+
+// stageCopy stages the merge of an actor's row into the local one, adds to result, and returns the merged row.
+func (r *responder) stageCopy(
+	result *copyResult, rep *causal.Replica, ref wire.Ref, actor causal.Actor, own, in causal.Row,
+) causal.Row {
+	a := r.stageMerge(rep, ref, own, in)
+	if r.concurrent(&a, actor, in) {
+		result.concurrent, result.fresh = true, result.fresh || len(a.Fresh) > 0
 	}
-	return wire.FlagRefused | wire.FlagUncovered
+	return a.Row
+}
+
+// settle stores or drops the staged rows of a copy, and answers it.
+func (r *responder) settle(from ring.NodeID, it *wire.Message, result copyResult) {
+	if result.refusal != 0 {
+		r.unstage()
+	}
+	switch r.commit(); {
+	case result.refusal&wire.FlagLacks != 0:
+		r.onIncomplete(from, it)
+	case result.refusal != 0 || !result.concurrent:
+		r.acknowledge(from, it, result.refusal)
+	case it.ID == 0 && result.fresh:
+		r.Stats.Conflicts++ // the coordinator will not hear of it
+	default:
+		r.acknowledge(from, it, wire.FlagUncovered)
+	}
 }
 
 // vote stores a conditional write exactly as it came or not at all, and reports which. A replica that is not in sync
 // may have lost the value that would fail the condition, so it never accepts.
 func (r *responder) vote(rep *causal.Replica, ref wire.Ref, row, in causal.Row) bool {
-	if !r.inSync(ref.Partition) {
-		return false
-	}
-	a, ok := rep.FastForward(row, in)
-	if ok && (a.Changed || len(a.Fresh) > 0) {
-		r.store.Put(ref, a.Row, a.Fresh)
-	}
+	ok := r.inSync(ref.Partition) && r.stageVote(rep, ref, row, in)
+	r.commit()
 	return ok
-}
-
-// storeCopy merges a copy into the row, acknowledges it, and returns the merged row.
-func (r *responder) storeCopy(from ring.NodeID, it *wire.Message, rep *causal.Replica, row causal.Row) causal.Row {
-	a := r.admit(rep, it.Ref(), row, it.Row)
-	switch {
-	case !r.concurrent(&a, it.ActorID, it.Row):
-		r.acknowledge(from, it, 0)
-	case it.ID == 0 && len(a.Fresh) > 0:
-		r.Stats.Conflicts++ // the coordinator will not hear of it
-	default:
-		r.acknowledge(from, it, wire.FlagUncovered)
-	}
-	return a.Row
-}
-
-// onWriteAll is onWrite for several rows, which are stored atomically.
-func (r *responder) onWriteAll(from ring.NodeID, it *wire.Message) {
-	rep := r.replicaOf(it.Partition)
-	if rep == nil || r.store.Full() || it.Has(wire.FlagConditional) && !r.inSync(it.Partition) {
-		r.acknowledge(from, it, wire.FlagRefused)
-		return
-	}
-	r.grants.noteActor(from, it.Partition, it.ActorID)
-	own := make([]causal.Row, len(it.Rows))
-	for i := range it.Rows {
-		in := it.Rows[i].Row
-		row, err := r.store.Look(it.Rows[i].In(it.Partition))
-		switch own[i] = row; {
-		case err != nil:
-			r.Stats.Unreadable++
-			r.acknowledge(from, it, wire.FlagRefused)
-			return
-		case in.Delta != nil && !row.Vector.CoversAll(in.Delta.From) || !row.Resolves(in):
-			r.onIncomplete(from, it)
-			return
-		case it.Has(wire.FlagPart) && rep.Voids(row, in):
-			r.acknowledge(from, it, wire.FlagRefused)
-			return
-		case it.Has(wire.FlagConditional):
-			if _, ok := rep.FastForward(row, in); !ok {
-				r.acknowledge(from, it, wire.FlagRefused|wire.FlagUncovered)
-				return
-			}
-		}
-	}
-	f := wire.Flags(0)
-	r.store.Together(func() {
-		for i := range it.Rows {
-			x := &it.Rows[i]
-			if a := r.admit(rep, x.In(it.Partition), own[i], x.Row); r.concurrent(&a, it.ActorID, x.Row) {
-				f = wire.FlagUncovered
-			}
-		}
-	})
-	r.acknowledge(from, it, f)
 }
 
 // onFlush stores a range tombstone.
@@ -145,36 +114,11 @@ func (r *responder) acknowledge(from ring.NodeID, it *wire.Message, f wire.Flags
 	}
 }
 
-// admit merges an incoming row into the local one by the late-message rule, and stores the result.
+// admit merges an incoming row into the local one and stores the result.
 func (r *responder) admit(rep *causal.Replica, ref wire.Ref, row, in causal.Row) causal.Admitted {
-	if in.IsSummary() { // the caller has checked that row resolves it
-		return causal.Admitted{Row: row}
-	}
-	a := rep.Admit(row, in)
-	if a.TwoValues {
-		r.Stats.TwoValues++
-	}
-	if a.Changed || len(a.Fresh) > 0 {
-		r.store.Put(ref, a.Row, a.Fresh)
-	}
+	a := r.stageMerge(rep, ref, row, in)
+	r.commit()
 	return a
-}
-
-// applyFlushed removes from a local row what flushes removed on another owner. The flushes themselves arrive by sync.
-func (r *responder) applyFlushed(ref wire.Ref, row causal.Row, flushed *causal.Clock) causal.Row {
-	large := row.Large()
-	if large && r.store.Replica(ref.Partition).Flushed.Covers(flushed) {
-		return row
-	}
-	row = row.Flat()
-	left := without(row, flushed)
-	if len(left.Versions) < len(row.Versions) {
-		if large && len(left.Versions) > 0 {
-			r.inFullUntil = r.now + deltaTTL
-		}
-		r.store.Put(ref, left, nil)
-	}
-	return left
 }
 
 // concurrent reports whether the merge of an actor's row left it with a sibling that it had not seen. These do not

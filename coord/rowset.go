@@ -21,8 +21,39 @@ type rowSet struct {
 func oneRow(row causal.Row) rowSet      { return rowSet{one: row} }
 func rowList(list []wire.KeyRow) rowSet { return rowSet{list: list, multi: true} }
 
-// answerRows is the rows in an answer to a read request.
-func answerRows(it *wire.Message) rowSet { return rowSet{it.Row, it.Rows, it.Kind == wire.MsgRowAll} }
+// rowsIn is the rows in a copy or in an answer to a read request.
+func rowsIn(it *wire.Message) rowSet {
+	return rowSet{it.Row, it.Rows, it.Kind == wire.MsgRowAll || it.Kind == wire.MsgWriteAll}
+}
+
+func (s *rowSet) len() int {
+	if !s.multi {
+		return 1
+	}
+	return len(s.list)
+}
+
+// at is the i-th row.
+func (s *rowSet) at(i int) *causal.Row {
+	if !s.multi {
+		return &s.one
+	}
+	return &s.list[i].Row
+}
+
+// ref names the i-th row, given the Ref of the operation or the message.
+func (s *rowSet) ref(base wire.Ref, i int) wire.Ref {
+	if !s.multi {
+		return base
+	}
+	return s.list[i].In(base.Partition)
+}
+
+// clone returns a set whose rows can be replaced through at.
+func (s rowSet) clone() rowSet {
+	s.list = slices.Clone(s.list)
+	return s
+}
 
 func (s rowSet) digest() uint64 {
 	if !s.multi {
@@ -54,16 +85,13 @@ func (s rowSet) some(f func(causal.Row) bool) bool {
 
 // mapLarge converts the large rows.
 func (s rowSet) mapLarge(convert func(causal.Row) causal.Row) rowSet {
-	switch {
-	case !s.some(causal.Row.Large):
-	case !s.multi:
-		s.one = convert(s.one)
-	default:
-		s.list = slices.Clone(s.list)
-		for i := range s.list {
-			if row := &s.list[i].Row; row.Large() {
-				*row = convert(*row)
-			}
+	if !s.some(causal.Row.Large) {
+		return s
+	}
+	s = s.clone()
+	for i := range s.len() {
+		if row := s.at(i); row.Large() {
+			*row = convert(*row)
 		}
 	}
 	return s
@@ -85,7 +113,7 @@ func wireForm(row causal.Row, vote bool) (_ causal.Row, delta bool) {
 	return row.Flat(), false
 }
 
-// rowsOf is the current rows of all of an operation's keys.
+// rowsOf is the current rows of all of an operation's keys. The caller may replace them through at.
 func (e *Evaluator) rowsOf(p *operation) (rowSet, error) {
 	switch {
 	case p.group != nil:

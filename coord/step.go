@@ -85,10 +85,8 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 	switch it.Kind {
 	case wire.MsgOp:
 		m.onOp(from, it)
-	case wire.MsgWrite:
+	case wire.MsgWrite, wire.MsgWriteAll:
 		m.responder.onWrite(from, it)
-	case wire.MsgWriteAll:
-		m.responder.onWriteAll(from, it)
 	case wire.MsgLacks:
 		m.responder.onLacks(from, it)
 	case wire.MsgFlush:

@@ -24,7 +24,7 @@ func onlySummaries(it *wire.Message) bool {
 	return hasSummary(it) && !slices.ContainsFunc(it.Rows, isRow)
 }
 
-// maySummarize reports whether a request may be answered with summaries. It may not for a while after applyFlushed has
+// maySummarize reports whether a request may be answered with summaries. It may not for a while after stageFlushed has
 // removed elements, because no vector shows that they are gone.
 func (r *responder) maySummarize(request *wire.Message) bool {
 	return request.Has(wire.FlagSummary) && r.now >= r.inFullUntil

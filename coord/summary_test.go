@@ -181,9 +181,10 @@ func TestAnOwnerThatAppliedAFlushEarlyAnswersInFull(t *testing.T) {
 	if !owner.maySummarize(question) {
 		t.Fatal("no reference is answered before")
 	}
-	if owner.applyFlushed(llen.Ref(), x.stores[b].rows["k"].ToLarge(1), &dropped); owner.maySummarize(question) {
+	if owner.stageFlushed(llen.Ref(), x.stores[b].rows["k"].ToLarge(1), &dropped); owner.maySummarize(question) {
 		t.Error("a reference stands for elements that are gone")
 	}
+	owner.commit()
 	if x.wait(deltaTTL + 10); !owner.maySummarize(question) {
 		t.Error("no reference is answered when the flush must have come")
 	}

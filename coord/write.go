@@ -152,7 +152,7 @@ func (w *writer) onReply(p *operation, from ring.NodeID, it *wire.Message) step 
 		// A late answer to the read round counts if that owner holds exactly what is being written back.
 		holds := p.read.digests[at]
 		if !it.Has(wire.FlagSame) {
-			holds = answerRows(it).digest()
+			holds = rowsIn(it).digest()
 		}
 		if !it.Has(wire.FlagRefused) && holds == q.digest {
 			q.acked.add(at)

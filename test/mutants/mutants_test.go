@@ -71,7 +71,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"an owner acknowledges a summary that it cannot resolve", "coord/responder_write.go",
-		" && row.Resolves(it.Row):", ":",
+		"in.Delta != nil && !own.Vector.CoversAll(in.Delta.From) || !own.Resolves(*in):",
+		"in.Delta != nil && !in.IsSummary() && !own.Vector.CoversAll(in.Delta.From):",
 		"./coord", "TestWhatNoSyncBringsIsWrittenBackInFull",
 	},
 	{
@@ -212,8 +213,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/cluster", "TestRepairMindsTheClientsOfAPeer",
 	},
 	{
-		"a conditional write keeps the store's memory", "coord/decide.go",
-		"detached(row.Flat())", "row.Flat()",
+		"a conditional write keeps the store's memory", "coord/conditional.go",
+		"detached(rows.at(i).Flat())", "rows.at(i).Flat()",
 		"./test/sim", "TestReusedMemoryChangesNoHistory",
 	},
 	{
@@ -228,12 +229,12 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a chain with a condition and an overwrite is evaluated again", "coord/conditional.go",
-		"if a.mixed {", "if false {",
+		" && !a.mixed {", " {",
 		"./coord", "TestAMixedChainIsNotEvaluatedAgain",
 	},
 	{
-		"a transaction detects rivals by the number of versions", "coord/group.go",
-		"unchanged(row, x.Row, p.attempt.dot.Actor)", "true",
+		"a transaction detects rivals by the number of versions", "coord/conditional.go",
+		"unchanged(*row, *was, actor)", "true",
 		"./coord", "TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone",
 	},
 	{
@@ -258,7 +259,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a void value is written back", "coord/responder_write.go",
-		"rep.Voids(row, it.Row)", "false",
+		"rep.Voids(own, *in)", "false",
 		"./coord", "TestAWriteBackOfAVoidValueIsRefused",
 	},
 	{

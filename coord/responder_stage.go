@@ -1,0 +1,90 @@
+package coord
+
+import (
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+)
+
+// The rows of a message are stored atomically, and one of them may be a reason to refuse all. So each row is merged and
+// staged first, and the message ends with commit or unstage.
+
+// stagedRow is the arguments of a Store.Put.
+type stagedRow struct {
+	ref   wire.Ref
+	row   causal.Row
+	fresh []causal.Dot
+}
+
+// stage keeps the result of a merge for commit, unless the store has it already.
+func (r *responder) stage(ref wire.Ref, a *causal.Admitted) {
+	if a.Changed || len(a.Fresh) > 0 {
+		r.staged = append(r.staged, stagedRow{ref, a.Row, a.Fresh})
+	}
+}
+
+// commit stores the staged rows atomically.
+func (r *responder) commit() {
+	if len(r.staged) > 1 {
+		r.store.Together(r.putStaged) // this allocates
+	} else {
+		r.putStaged()
+	}
+	r.unstage()
+}
+
+func (r *responder) putStaged() {
+	for i := range r.staged {
+		s := &r.staged[i]
+		r.store.Put(s.ref, s.row, s.fresh)
+	}
+}
+
+// maxStaged bounds the capacity that is kept after a large transaction.
+const maxStaged = 64
+
+// unstage drops the staged rows.
+func (r *responder) unstage() {
+	clear(r.staged)
+	if r.staged = r.staged[:0]; cap(r.staged) > maxStaged {
+		r.staged = nil
+	}
+}
+
+// stageMerge merges an incoming row into the local one by the late-message rule.
+func (r *responder) stageMerge(rep *causal.Replica, ref wire.Ref, row, in causal.Row) causal.Admitted {
+	if in.IsSummary() { // the caller has checked that row resolves it
+		return causal.Admitted{Row: row}
+	}
+	a := rep.Admit(row, in)
+	if a.TwoValues {
+		r.Stats.TwoValues++
+	}
+	r.stage(ref, &a)
+	return a
+}
+
+// stageVote accepts a row of a conditional write if it is a fast-forward of the local one, and reports whether it is.
+func (r *responder) stageVote(rep *causal.Replica, ref wire.Ref, row, in causal.Row) bool {
+	a, ok := rep.FastForward(row, in)
+	if ok {
+		r.stage(ref, &a)
+	}
+	return ok
+}
+
+// stageFlushed removes from a local row what flushes removed on another owner. The flushes themselves arrive by sync.
+func (r *responder) stageFlushed(ref wire.Ref, row causal.Row, flushed *causal.Clock) causal.Row {
+	large := row.Large()
+	if large && r.store.Replica(ref.Partition).Flushed.Covers(flushed) {
+		return row
+	}
+	row = row.Flat()
+	left := without(row, flushed)
+	if len(left.Versions) < len(row.Versions) {
+		if large && len(left.Versions) > 0 {
+			r.inFullUntil = r.now + deltaTTL
+		}
+		r.staged = append(r.staged, stagedRow{ref: ref, row: left})
+	}
+	return left
+}
