@@ -11,7 +11,7 @@ import (
 )
 
 // A node in Redis's folder has one inside, and finds it again whatever becomes of Redis's files.
-func TestAFolderStaysWhereItIs(t *testing.T) {
+func TestDataDirectoryLocationIsStable(t *testing.T) {
 	folder := func(dir, want string) {
 		t.Helper()
 		got, _, err := dataDirIn(dir)

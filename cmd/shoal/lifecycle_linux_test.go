@@ -134,7 +134,7 @@ func TestNodesThatAreNoLongerMembersAreNotRestartedForEver(t *testing.T) {
 	launch(t, dir, command("c")).awaitReady(1) // the remedy that the log names
 }
 
-func TestDevGoesOnWithoutANodeThatLeftAndCleansUpAfterAHangup(t *testing.T) {
+func TestDevContinuesAfterNodeLeavesAndCleansUpOnSIGHUP(t *testing.T) {
 	port, tmp := freePort(t), t.TempDir()
 	for next := freePort(t); next != port+1; next = freePort(t) { // the nodes' ports are consecutive
 		port = next

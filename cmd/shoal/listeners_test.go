@@ -58,9 +58,8 @@ func TestAProcessStaysBelowItsContainersLimit(t *testing.T) {
 	}
 }
 
-// TestSmallHeapsAreLeftAlone: garbage may gather to minGarbage where little is alive, and to as much as is alive
-// elsewhere.
-func TestSmallHeapsAreLeftAlone(t *testing.T) {
+// With a small live heap, garbage may grow to minGarbage. With a larger one, it may grow to the size of the live heap.
+func TestSmallHeapsAreCollectedLessOften(t *testing.T) {
 	for live, want := range map[uint64]int{
 		0: 1600, 1 << 20: 1600, 16 << 20: 400, 40 << 20: 150, 64 << 20: 100, 10 << 30: 100,
 	} {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestACopyOfAFolderIsKnown(t *testing.T) {
+func TestCopiedDataDirectoryIsDetected(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	for range 3 { // made, and started again
 		if copied, err := wasRestored(dir); err != nil || copied {

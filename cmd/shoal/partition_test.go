@@ -11,7 +11,7 @@ import (
 	"shoal/internal/transport/loop"
 )
 
-func TestACutLiesBetweenTheHalves(t *testing.T) {
+func TestNetworkPartitionSeparatesTheHalves(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0") // the third of four nodes
 	if err != nil {
 		t.Fatal(err)
@@ -51,7 +51,7 @@ func TestACutLiesBetweenTheHalves(t *testing.T) {
 }
 
 // A loop that takes a socket over closes it when the network is cut, and it is forgotten then.
-func TestACutReachesWhatALoopHas(t *testing.T) {
+func TestNetworkPartitionClosesAdoptedSockets(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

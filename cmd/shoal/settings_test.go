@@ -38,7 +38,7 @@ func gathered(t *testing.T, file string, environment map[string]string, args ...
 	return s, err
 }
 
-func TestFlagsCountBeforeTheEnvironmentAndThatBeforeTheFile(t *testing.T) {
+func TestFlagsOverrideEnvironmentWhichOverridesFile(t *testing.T) {
 	s, err := gathered(t,
 		"r 1\nw 1\nzone file\nstrict yes\nmaxmemory 1gb\nslowlog-max-len 5\njoin a:1\njoin b:1\nmaxclients 7\n",
 		map[string]string{
@@ -78,7 +78,7 @@ func TestARedisConfStartsANode(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongIsSaidInOneSentence(t *testing.T) {
+func TestInvalidSettingsGiveOneSentenceErrors(t *testing.T) {
 	for _, c := range []struct{ file, want string }{
 		{"port 1\nmaxmemroy 1gb", "line 2: maxmemroy: unknown directive: is it maxmemory?"},
 		{"port", "line 1: port: it needs a value"},
@@ -110,7 +110,7 @@ func TestWhatIsWrongIsSaidInOneSentence(t *testing.T) {
 	}
 }
 
-func TestWhereANodeListensAndWhatOthersAreTold(t *testing.T) {
+func TestListenAndAnnouncedAddresses(t *testing.T) {
 	password, secret := filepath.Join(t.TempDir(), "password"), filepath.Join(t.TempDir(), "secret")
 	for _, name := range []string{password, secret} {
 		if err := os.WriteFile(name, []byte("x\n"), 0o600); err != nil {
@@ -192,7 +192,7 @@ func TestConfigRewriteKeepsTheFileAndItsMode(t *testing.T) {
 	}
 }
 
-func TestWrongUsageIsToldFromFailure(t *testing.T) {
+func TestUsageErrorsAreDistinguishedFromFailures(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"", "no command given: try shoal help"}, {"bake", `unknown command "bake"`},
 		{"serv", `unknown command "serv": is it serve?`},

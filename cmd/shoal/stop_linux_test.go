@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 }
 
 // A start may take long. Here it waits for its password for ever.
-func TestAStartEndsWhenAsked(t *testing.T) {
+func TestStartupCanBeInterrupted(t *testing.T) {
 	dir := t.TempDir()
 	pipe := filepath.Join(dir, "password")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {

@@ -60,8 +60,8 @@ func TestSummary(t *testing.T) {
 	}
 }
 
-// TestPingCountsTheWait: PINGs that a slow answer kept from being sent count, and so does one without an answer.
-func TestPingCountsTheWait(t *testing.T) {
+// PINGs that a slow reply delayed count toward the latency, and so does a PING that gets no reply.
+func TestPingLatencyIncludesDelayedPings(t *testing.T) {
 	p := &pinger{}
 	p.note(3 * pingEvery)
 	if got := p.take(); got.Count != 3 || got.P50 != 2*pingEvery || got.Worst != 3*pingEvery {

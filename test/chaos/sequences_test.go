@@ -6,7 +6,7 @@ import (
 )
 
 // Each answer to a client that is alone with its key follows from the answers before.
-func TestEachAnswerOfASequenceIsKnown(t *testing.T) {
+func TestSequenceRepliesArePredictable(t *testing.T) {
 	s := sequence{key: "k"}
 	for i, step := range []struct {
 		q    request
@@ -31,7 +31,7 @@ func TestEachAnswerOfASequenceIsKnown(t *testing.T) {
 	}
 }
 
-func TestFieldsAreAskedLikeKeys(t *testing.T) {
+func TestFieldsAreCheckedLikeKeys(t *testing.T) {
 	for _, c := range []struct {
 		q, want request
 	}{

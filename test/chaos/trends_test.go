@@ -6,7 +6,7 @@ import (
 )
 
 // A leak is told from noise, from warming up, and from what grows by nothing that matters.
-func TestWhatGoesOnRising(t *testing.T) {
+func TestLeakDetection(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for name, c := range map[string]struct {
 		at   func(i int) float64

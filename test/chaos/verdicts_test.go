@@ -85,8 +85,8 @@ func TestWrongSet(t *testing.T) {
 	}
 }
 
-// TestShownStays: an element or key that was read once may not go, whatever its write answered.
-func TestShownStays(t *testing.T) {
+// TestObservedElementMustNotDisappear: an element or key that was read once may not go, whatever its write answered.
+func TestObservedElementMustNotDisappear(t *testing.T) {
 	g := &growSets{
 		sets: []*growSet{{elements: map[string]outcome{"u": unknown, "v": unknown}, shown: []string{"u", "stranger"}}},
 	}

@@ -62,7 +62,7 @@ func (l *load) agree(nodes []*redis.Client) {
 	}
 }
 
-func TestANodeSaysThatItsClockIsOff(t *testing.T) {
+func TestNodeReportsClockSkew(t *testing.T) {
 	eachJump(t, func(t *testing.T, w *world, ahead time.Duration) {
 		n1, n2, _ := w.three()
 		w.offClock(nil)
@@ -116,7 +116,7 @@ func TestANodeStartsWithAWrongClock(t *testing.T) {
 	})
 }
 
-func TestUnderLoadAClockJumpsAndNothingFails(t *testing.T) {
+func TestClockJumpUnderLoadCausesNoErrors(t *testing.T) {
 	for _, how := range [][]time.Duration{
 		{wrong, 0}, {-wrong, 0}, {wrong, -wrong, 0, -wrong, wrong, 0},
 		{450 * time.Millisecond, -450 * time.Millisecond, 0},
@@ -149,7 +149,7 @@ func TestUnderLoadAClockJumpsAndNothingFails(t *testing.T) {
 }
 
 // Repair goes on: what a node missed while it was away comes, whatever its clock has shown meanwhile.
-func TestRepairGoesOnAfterAClockHasJumped(t *testing.T) {
+func TestRepairContinuesAfterClockJump(t *testing.T) {
 	for _, how := range [][]time.Duration{{wrong}, {-wrong}, {wrong, 0}, {-wrong, 0}} {
 		t.Run(fmt.Sprint(how), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) {
@@ -236,7 +236,7 @@ func lives(t *testing.T, nodes []*redis.Client, from int) {
 	}
 }
 
-func TestKeysEndInTimeWhileAClockIsOff(t *testing.T) {
+func TestKeysExpireOnTimeDespiteClockSkew(t *testing.T) {
 	eachJump(t, func(t *testing.T, w *world, ahead time.Duration) {
 		n1, n2, n3 := w.three()
 		nodes := clients(n1, n2, n3)
@@ -256,7 +256,7 @@ func TestKeysEndInTimeWhileAClockIsOff(t *testing.T) {
 }
 
 // A value must not be reaped by a clock that is ahead, nor outlive its end by one that is behind.
-func TestKeysWithAnEndSurviveJumps(t *testing.T) {
+func TestKeysWithTTLSurviveClockJumps(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		nodes := clients(n1, n2, n3)
@@ -288,7 +288,7 @@ func TestKeysWithAnEndSurviveJumps(t *testing.T) {
 
 // A node that is alone has nobody who agrees with its clock. What it took for expired it must not have forgotten: the
 // others would be told that it was deleted.
-func TestANodeThatIsAloneReapsNothingByItsClock(t *testing.T) {
+func TestIsolatedNodeDoesNotGarbageCollectExpiredKeys(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		nodes := clients(n1, n2, n3)

@@ -17,7 +17,7 @@ import (
 
 // A shopping cart: a hash of amounts and a set of vouchers. Both sides of a cut go on with it, and nothing that anybody
 // put in is lost.
-func TestBothSidesOfACutFillACart(t *testing.T) {
+func TestCartMergesAfterNetworkPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.W, o.R = 1, 3 })
 		here, there := n1.client(), n2.client()
@@ -51,7 +51,7 @@ func TestBothSidesOfACutFillACart(t *testing.T) {
 
 // A leaderboard and a queue of thousands, large enough for their differences to travel alone: both sides of a cut go on
 // with them, one node dies and comes back, and in the end every node has all that was written.
-func TestLargeCollectionsThroughACutAndACrash(t *testing.T) {
+func TestLargeCollectionsSurviveNetworkPartitionAndCrash(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.W, o.R = 1, 3 })
 		here, there := n1.client(), n2.client()
@@ -106,7 +106,7 @@ func TestLargeCollectionsThroughACutAndACrash(t *testing.T) {
 
 // DEL, EXPIRE and the like do as little for a collection of tens of thousands as for a small one, at every owner. What
 // the nodes allocate shows it: to list the elements would take megabytes.
-func TestToDeleteCostsNothing(t *testing.T) {
+func TestDeleteCostIsIndependentOfSize(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, _, _ := w.three()
 		c := n1.client()
@@ -136,7 +136,7 @@ func TestToDeleteCostsNothing(t *testing.T) {
 
 // A client takes its time over a long reply. No node makes a copy of the hash for it, others delete the key meanwhile,
 // and the reply is all that the hash was.
-func TestALongReplyIsWrittenAsItIsTaken(t *testing.T) {
+func TestLongReplyIsWrittenIncrementally(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, _, _ := w.three()
 		c := n1.client()
@@ -182,7 +182,7 @@ func TestALongReplyIsWrittenAsItIsTaken(t *testing.T) {
 }
 
 // A client that waits for the next entry of a long stream costs no more than one that waits at a short one.
-func TestToWaitAtALongStreamCostsNothing(t *testing.T) {
+func TestBlockingCostIsIndependentOfStreamLength(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, _ := w.three()
 		c, reader := n1.client(), n2.client()

@@ -46,7 +46,7 @@ func (m *machine) restartsEmpty() *machine {
 	return m.up()
 }
 
-func TestWhoeverLostItsFolderNeverFoundsASecondCluster(t *testing.T) {
+func TestWipedNodeNeverBootstrapsSecondCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		do(t, n1.client(), "SET", "k", "v")
@@ -72,7 +72,7 @@ func TestWhoeverLostItsFolderNeverFoundsASecondCluster(t *testing.T) {
 	})
 }
 
-func TestTwoOfThreeFoundNothing(t *testing.T) {
+func TestTwoOfThreeNodesDoNotBootstrap(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		all := founding("n1", "n2", "n3")
 		n1, n2, n3 := w.machine("n1", all), w.machine("n2", all), w.machine("n3", all)
@@ -88,7 +88,7 @@ func TestTwoOfThreeFoundNothing(t *testing.T) {
 }
 
 // The machines go down when the map is on their disks, and their replicas may not be.
-func TestAPowerCutAtTheFoundingCostsNothing(t *testing.T) {
+func TestClusterSurvivesPowerLossDuringBootstrap(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		all := founding("n1", "n2", "n3")
 		machines := []*machine{w.machine("n1", all), w.machine("n2", all), w.machine("n3", all)}
@@ -113,7 +113,7 @@ func TestAPowerCutAtTheFoundingCostsNothing(t *testing.T) {
 }
 
 // A cluster that was begun by a node of its own has lost that node's folder. Its command line names nobody.
-func TestAClusterOfOneThatIsRememberedJoins(t *testing.T) {
+func TestWipedSeedNodeRejoinsItsCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()
 		n2, n3 := w.machine("n2", joining("n1")).up(), w.machine("n3", joining("n1")).up()
@@ -160,7 +160,7 @@ func TestAClusterOfOneThatIsRememberedJoins(t *testing.T) {
 }
 
 // It has heard that it is remembered, but not all are there to take it in. After that it knows, also when it is alone.
-func TestWhoIsRememberedNeverFoundsAgain(t *testing.T) {
+func TestKnownMemberNeverBootstrapsAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()
 		n2, n3 := w.machine("n2", joining("n1")).up(), w.machine("n3", joining("n1")).up()
@@ -184,7 +184,7 @@ func TestWhoIsRememberedNeverFoundsAgain(t *testing.T) {
 	})
 }
 
-func TestAFolderWithAClusterOfItsOwnIsToldToJoinAnother(t *testing.T) {
+func TestJoinWithDataDirectoryOfAnotherCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()
 		n2 := w.machine("n2").up()
@@ -216,7 +216,7 @@ func TestAFolderWithAClusterOfItsOwnIsToldToJoinAnother(t *testing.T) {
 	})
 }
 
-func TestAnOperatorFoundsTheCluster(t *testing.T) {
+func TestOperatorBootstrapsCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		all := joining("n1", "n2", "n3")
 		n1, n2, n3 := w.machine("n1", all), w.machine("n2", all), w.machine("n3", all)
@@ -283,7 +283,7 @@ func TestAMemberAtANewAddressIsConnectedAtOnce(t *testing.T) {
 
 // Two members have moved at the same time, and the only place where both look is that of the third, which has lost its
 // folder.
-func TestMembersThatMovedMeetThroughAnEmptyNode(t *testing.T) {
+func TestMovedMembersReconnectThroughEmptyNode(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		do(t, n1.client(), "SET", "k", "v")
@@ -305,7 +305,7 @@ func TestMembersThatMovedMeetThroughAnEmptyNode(t *testing.T) {
 }
 
 // As in a StatefulSet: one name for all, one for each, and other addresses after each start.
-func TestNamesAreLookedUpAgain(t *testing.T) {
+func TestHostNamesAreResolvedAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		var all []*machine
 		publish := func(generation int) {
@@ -345,7 +345,7 @@ func TestNamesAreLookedUpAgain(t *testing.T) {
 	})
 }
 
-func TestAFolderWithSomethingElseIsNotTouched(t *testing.T) {
+func TestDirectoryWithUnrelatedFilesIsNotModified(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1")
 		for _, path := range []string{"/data/log/of/somebody", "/data/lost+found"} {

@@ -53,7 +53,7 @@ func (w *world) undisturbed(stranger *machine, members ...*machine) {
 	}
 }
 
-func TestACopyDoesNotStartBesideTheOriginal(t *testing.T) {
+func TestCopyDoesNotStartWhileOriginalRuns(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		clone := n2.cloneTo("n9")
@@ -63,7 +63,7 @@ func TestACopyDoesNotStartBesideTheOriginal(t *testing.T) {
 }
 
 // Each member is copied once, since the lower node ID dials the higher.
-func TestPeersTurnAwayACopyThatCannotReachTheOriginal(t *testing.T) {
+func TestPeersRejectCopyThatCannotReachOriginal(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		for i, original := range []*machine{n1, n2, n3} {

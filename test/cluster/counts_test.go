@@ -7,7 +7,7 @@ import (
 
 // A counter names each life that has added to it. A survey costs every owner a walk over the partition, and another to
 // find the rows that waited for it: so one survey is to close them all.
-func TestTheLivesOfADeletedCounterAreClosedTogether(t *testing.T) {
+func TestActorIDsOfDeletedCounterAreRetiredTogether(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		const boots = 6
 		all := w.five()

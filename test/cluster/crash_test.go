@@ -132,7 +132,7 @@ func TestKillingAllNodesLosesNothing(t *testing.T) {
 }
 
 // Power fails everywhere at once. With always nothing that was acknowledged is lost.
-func TestAPowerCutLosesNothingWithAlways(t *testing.T) {
+func TestPowerLossLosesNothingWithFsyncAlways(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(durability(engine.Always))
 		for round, percentLeft := range []int{0, 50} {
@@ -147,7 +147,7 @@ func TestAPowerCutLosesNothingWithAlways(t *testing.T) {
 }
 
 // With everysec a power cut everywhere loses the last second at most, and what comes back is the same on each node.
-func TestAPowerCutLosesASecondAtMostWithEverysec(t *testing.T) {
+func TestPowerLossLosesAtMostOneSecondWithFsyncEverysec(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		for round, percentLeft := range []int{0, 50, 95} {
@@ -176,7 +176,7 @@ func TestAPowerCutLosesASecondAtMostWithEverysec(t *testing.T) {
 }
 
 // One machine loses its tail; the two others have what was acknowledged, and it takes that back by itself.
-func TestOneLostTailIsMadeGoodByTheOthers(t *testing.T) {
+func TestLostLogTailIsRepairedFromPeers(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		for round, victim := range []*machine{n1, n2, n3, n1} {
@@ -194,7 +194,7 @@ func TestOneLostTailIsMadeGoodByTheOthers(t *testing.T) {
 }
 
 // A replica that lost its tail knows that it may be missing something: it must not answer "not found" alone.
-func TestANodeThatMayHaveLostItsTailDoesNotAnswerAlone(t *testing.T) {
+func TestNodeThatMayHaveLostLogTailDoesNotAnswerAlone(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		do(t, n1.client(), "SET", "k", "v")

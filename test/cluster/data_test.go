@@ -15,7 +15,7 @@ import (
 	"shoal/ring"
 )
 
-func TestWhatOneNodeIsGivenEveryNodeAnswers(t *testing.T) {
+func TestWriteIsReadableOnEveryNode(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := clients(w.three())
 		for i := range 60 {
@@ -30,7 +30,7 @@ func TestWhatOneNodeIsGivenEveryNodeAnswers(t *testing.T) {
 	})
 }
 
-func TestTheLaterOfTwoPlainWritesWinsWhereverTheyWent(t *testing.T) {
+func TestLastPlainWriteWinsAcrossNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := clients(w.three())
 		for i := range 90 {
@@ -142,7 +142,7 @@ func answerOf(c redis.Cmder) string {
 	return c.String()
 }
 
-func TestLargeValuesTravel(t *testing.T) {
+func TestLargeValuesAreReplicated(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := clients(w.three())
 		value := strings.Repeat("0123456789abcdef", 5<<16/slowdown) // 5 MiB: many fragments
@@ -216,7 +216,7 @@ func TestAClusterClientFindsEveryKeysOwner(t *testing.T) {
 	})
 }
 
-func TestEveryNodeTellsTheSameSlots(t *testing.T) {
+func TestAllNodesReportSameSlots(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := clients(w.three())
 		first := fmt.Sprint(do(t, nodes[0], "CLUSTER", "SLOTS"))

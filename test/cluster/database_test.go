@@ -16,7 +16,7 @@ func database(n int) func(*redis.Options) { return func(o *redis.Options) { o.DB
 
 // Applications that use the same names in databases of their own know nothing of each other, at whichever nodes they
 // are.
-func TestDatabasesAreApart(t *testing.T) {
+func TestDatabasesAreIsolated(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		zero, one, two := n1.client(), n2.client(database(1)), n3.client(database(2))
@@ -69,7 +69,7 @@ func TestDatabasesAreApart(t *testing.T) {
 }
 
 // Keys of databases lie in slots among those of database 0: a SCAN passes them over and nothing else.
-func TestAScanPassesOverOtherDatabasesAlone(t *testing.T) {
+func TestScanSkipsOnlyOtherDatabases(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		fill(t, n1.client(), 3000, "key:%d", "v")
@@ -85,7 +85,7 @@ func TestAScanPassesOverOtherDatabasesAlone(t *testing.T) {
 }
 
 // Whoever listens to a database hears of its keys by their own names.
-func TestEventsOfADatabase(t *testing.T) {
+func TestKeyspaceEventsPerDatabase(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		want(t, n1.client(), "OK", "CONFIG", "SET", "notify-keyspace-events", "KA")

@@ -7,7 +7,7 @@ import (
 
 // One node coordinates all writes, and its peers only take copies, as a newcomer does. That there are clients they are
 // told in the headers of those frames.
-func TestRepairMindsTheClientsOfAPeer(t *testing.T) {
+func TestRepairIsThrottledWhilePeerHasClients(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		w.three()
 		c := w.clusterClient(w.all...)

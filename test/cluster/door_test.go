@@ -18,7 +18,7 @@ func (m *machine) outsider(changes ...func(*redis.Options)) *redis.Client {
 	return m.client(append(changes, func(o *redis.Options) { o.Dialer = m.w.dialer(outside) })...)
 }
 
-func TestWithoutAPasswordOnlyThisMachineIsServed(t *testing.T) {
+func TestOnlyLocalClientsAreServedWithoutPassword(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()
 		want(t, n1.client(), "PONG", "PING")
@@ -34,7 +34,7 @@ func TestWithoutAPasswordOnlyThisMachineIsServed(t *testing.T) {
 	})
 }
 
-func TestWithAPasswordWhoKnowsItIsServed(t *testing.T) {
+func TestClientsWithPasswordAreServed(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1", func(o *node.Options) { o.Password = "secret" }).up()
 		wantError(t, n1.client(), "NOAUTH ", "GET", "k")
@@ -48,7 +48,7 @@ func TestWithAPasswordWhoKnowsItIsServed(t *testing.T) {
 }
 
 // Without a secret nothing tells a member from anybody else: a node that comes from elsewhere is no peer.
-func TestWithoutASecretOnlyThisMachinesNodesAreSpokenTo(t *testing.T) {
+func TestOnlyLocalPeersAreAcceptedWithoutSecret(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		open := func(o *node.Options) { o.Secret = nil }
 		n1 := w.machine("n1", open).up()
@@ -62,7 +62,7 @@ func TestWithoutASecretOnlyThisMachinesNodesAreSpokenTo(t *testing.T) {
 }
 
 // Clients get what the disk and the peers leave of the files that the process may have open, and the operator is told.
-func TestClientsLeaveFilesForTheNode(t *testing.T) {
+func TestClientLimitReservesFileDescriptors(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1")
 		n1.files = 256
@@ -86,7 +86,7 @@ func TestClientsLeaveFilesForTheNode(t *testing.T) {
 	})
 }
 
-func TestAStoppingNodeAnswersWhatItHasBegun(t *testing.T) {
+func TestShutdownAnswersCommandsInFlight(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		c := n3.client()
@@ -131,7 +131,7 @@ func toInt(v any) (n int) {
 	return n
 }
 
-func TestAClientThatStaysDoesNotHoldUpAStop(t *testing.T) {
+func TestConnectedClientDoesNotDelayShutdown(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()
 		c := n1.client()

@@ -125,7 +125,7 @@ func TestOnlyExpiringKeysAreEvicted(t *testing.T) {
 }
 
 // What RESTORE says of a key's use is remembered, and who asks for it does not use the key.
-func TestUsesAreRestored(t *testing.T) {
+func TestRestoreSetsAccessStatistics(t *testing.T) {
 	for _, c := range []struct{ policy, option, object, other string }{
 		{"allkeys-lru", "IDLETIME", "IDLETIME", "FREQ"}, {"allkeys-lfu", "FREQ", "FREQ", "IDLETIME"},
 	} {
@@ -151,7 +151,7 @@ func TestUsesAreRestored(t *testing.T) {
 }
 
 // Keys that were seen as candidates, and have lost their end since, are no candidates any more.
-func TestAKeyThatExpiresNoMoreIsNotEvicted(t *testing.T) {
+func TestKeyWhoseTTLWasRemovedIsNotEvicted(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		c := clients(w.three(limited("volatile-lru")))[0]
 		value := strings.Repeat("x", 900)

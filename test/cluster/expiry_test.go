@@ -16,7 +16,7 @@ func everywhere(t *testing.T, nodes []*redis.Client, answer any, args ...any) {
 	}
 }
 
-func TestAKeyExpiresOnEveryNodeAtItsTime(t *testing.T) {
+func TestKeyExpiresOnTimeOnEveryNode(t *testing.T) {
 	for _, how := range [][]any{
 		{"SET", "k", "v", "EX", "10"},
 		{"SET", "k", "v", "PX", "10000"},
@@ -42,7 +42,7 @@ func TestAKeyExpiresOnEveryNodeAtItsTime(t *testing.T) {
 	}
 }
 
-func TestAnAbsoluteTimeOfExpiry(t *testing.T) {
+func TestAbsoluteExpiryTime(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := clients(w.three())
 		at := time.Now().Add(2 * time.Minute)
@@ -62,7 +62,7 @@ func TestAnAbsoluteTimeOfExpiry(t *testing.T) {
 	})
 }
 
-func TestExpiryIsSetAndTakenBackOnAnyNode(t *testing.T) {
+func TestTTLIsSetAndRemovedOnAnyNode(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := clients(w.three())
 		do(t, nodes[0], "SET", "k", "v")
@@ -85,7 +85,7 @@ func TestExpiryIsSetAndTakenBackOnAnyNode(t *testing.T) {
 	})
 }
 
-func TestExpiryOutlivesARestart(t *testing.T) {
+func TestTTLSurvivesRestart(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		do(t, n1.client(), "SET", "k", "v", "EX", "60")
@@ -107,7 +107,7 @@ func TestExpiryOutlivesARestart(t *testing.T) {
 // Sessions and locks leave nothing behind, also while an owner is away: what ended is gone from the disks of the
 // others, whether it was renewed, logged out or released. Only what had replaced a lasting value waits for who may have
 // that still.
-func TestSessionsLeaveNothingBehindWhileAnOwnerIsAway(t *testing.T) {
+func TestSessionsAreGarbageCollectedWhileOwnerIsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		c := clients(n1, n2, n3)[0]

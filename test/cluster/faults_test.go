@@ -93,7 +93,7 @@ func (l *load) end() {
 	}
 }
 
-func TestWithOneNodeKilledTheOthersGoOn(t *testing.T) {
+func TestClusterServesWithOneNodeKilled(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		all := []*machine{}
 		n1, n2, n3 := w.three()
@@ -118,7 +118,7 @@ func TestWithOneNodeKilledTheOthersGoOn(t *testing.T) {
 }
 
 // frozen: the machine does not answer, and does not refuse either.
-func TestWithOneNodeFrozenTheOthersGoOn(t *testing.T) {
+func TestClusterServesWithOneNodeFrozen(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		l := loadOn(t, n1.client(), n3.client())
@@ -235,7 +235,7 @@ func TestANodeThatWasDownCatchesUpByItself(t *testing.T) {
 }
 
 // How long a cut lasts must not matter: memberlist forgets the dead after half a minute.
-func TestACutHealsWithinFifteenSeconds(t *testing.T) {
+func TestNetworkPartitionHealsWithinFifteenSeconds(t *testing.T) {
 	for _, length := range []time.Duration{2 * time.Second, 40 * time.Second, 10 * time.Minute} {
 		t.Run(length.String(), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) {
@@ -256,7 +256,7 @@ func TestACutHealsWithinFifteenSeconds(t *testing.T) {
 	}
 }
 
-func TestBothSidesOfACutAnswerForWhatTheyHave(t *testing.T) {
+func TestBothSidesOfNetworkPartitionServeTheirKeys(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		few, many := n1.client(func(o *redis.Options) { o.Dialer = w.dialer(n1.ip) }), n2.client()
@@ -277,7 +277,7 @@ func TestBothSidesOfACutAnswerForWhatTheyHave(t *testing.T) {
 }
 
 // One direction of one link: the most confusing cut there is.
-func TestAOneWayCutIsTakenForAFullOne(t *testing.T) {
+func TestOneWayNetworkPartitionIsTreatedAsTwoWay(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		w.net.Cut(n1.ip, n2.ip)
@@ -291,7 +291,7 @@ func TestAOneWayCutIsTakenForAFullOne(t *testing.T) {
 	})
 }
 
-func TestStatusNamesWhoIsDown(t *testing.T) {
+func TestStatusListsDownNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		id := do(t, n2.client(), "CLUSTER", "MYID").(string)

@@ -9,7 +9,7 @@ import (
 	"shoal/internal/node"
 )
 
-func TestANodeAloneFoundsAClusterAndServes(t *testing.T) {
+func TestSingleNodeBootstrapsAndServes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		c := w.machine("n1").up().client()
 		want(t, c, "OK", "SET", "k", "v")
@@ -102,7 +102,7 @@ func (m *machine) refused(words ...string) {
 	}
 }
 
-func TestAFolderKeepsItsName(t *testing.T) {
+func TestDataDirectoryKeepsItsNodeName(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		_, n2, _ := w.three()
 		n2.stop()
@@ -111,7 +111,7 @@ func TestAFolderKeepsItsName(t *testing.T) {
 	})
 }
 
-func TestNIsFixedAtFounding(t *testing.T) {
+func TestNIsFixedAtBootstrap(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, _, _ := w.three()
 		five := func(o *node.Options) { o.N = 5 }
@@ -156,7 +156,7 @@ func (m *machine) neverJoins() {
 	}
 }
 
-func TestAWrongSecretLetsNobodyIn(t *testing.T) {
+func TestWrongSecretIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()
 		w.machine("n2", joining("n1"), func(o *node.Options) { o.Secret = []byte("a guess") }).neverJoins()
@@ -187,7 +187,7 @@ func TestARestartNeedsNoJoinAddress(t *testing.T) {
 }
 
 // A folder that holds data, and not whose or of which cluster, is not taken for an empty one.
-func TestAFolderThatLostItsIdentityOrMapIsRefused(t *testing.T) {
+func TestDataDirectoryWithoutIdentityOrMapIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()
 		do(t, n1.client(), "SET", "k", "v")

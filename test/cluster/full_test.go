@@ -49,7 +49,7 @@ func (w *world) fillUp(m *machine) {
 
 // With one full disk of three no client notices: whatever node it speaks to, its writes are made by the others, and its
 // reads show them, for as long as it lasts. When there is room again the node has all of it by itself.
-func TestWithOneDiskFullNothingIsMissed(t *testing.T) {
+func TestOneFullDiskIsInvisibleToClients(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(smallLog, strict)
 		all := []*machine{n1, n2, n3}
@@ -88,7 +88,7 @@ func TestWithOneDiskFullNothingIsMissed(t *testing.T) {
 }
 
 // Who adds a node because a disk is full gets room by it: the full node deletes the replicas that it has handed over.
-func TestAFullNodeDeletesWhatANewcomerTook(t *testing.T) {
+func TestFullNodeDeletesReplicasMovedToNewNode(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(smallLog)
 		load := startWriters(t, 1, n1, n2)

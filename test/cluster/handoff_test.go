@@ -50,7 +50,7 @@ func anyOwns(machines []*machine, slots []redis.ClusterSlot, key string) bool {
 
 // The cluster is cut in two; both sides go on writing the keys of which they have an owner, with hinted copies where
 // they have only one. Afterwards every acknowledged value is there, on every node, and no hint is left.
-func TestBothSidesOfACutTakeWrites(t *testing.T) {
+func TestBothSidesOfNetworkPartitionAcceptWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		m := w.five()
 		left, right := m[:2], m[2:]
@@ -98,7 +98,7 @@ func TestBothSidesOfACutTakeWrites(t *testing.T) {
 }
 
 // With --strict the same side refuses what it has too few owners for, and nothing was written.
-func TestStrictRefusesWhatNeedsAHint(t *testing.T) {
+func TestStrictRefusesWritesThatNeedHints(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		m := w.five(strict)
 		for _, x := range m[1:] {
@@ -156,7 +156,7 @@ func TestHintsAreReplayedWithoutTraffic(t *testing.T) {
 }
 
 // Deleted keys, overwritten ones and keys that expire leave nothing behind.
-func TestNothingIsLeftOfWhatWasDeleted(t *testing.T) {
+func TestDeletedDataIsGarbageCollected(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		nodes := clients(n1, n2, n3)
@@ -190,7 +190,7 @@ func TestNothingIsLeftOfWhatWasDeleted(t *testing.T) {
 }
 
 // An owner that was away for longer than the log reaches back is filled again, by itself.
-func TestAnOwnerThatIsTooFarBehindIsFilled(t *testing.T) {
+func TestOwnerTooFarBehindGetsFullSync(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.LogKeepBytes = 1 })
 		nodes := clients(n1, n2, n3)

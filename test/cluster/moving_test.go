@@ -156,7 +156,7 @@ func TestAClusterGrowsAndShrinksWithItsData(t *testing.T) {
 }
 
 // In its last seconds a node sends away who asks it only for keys that it led, and serves who asks it for all keys.
-func TestWhoLeavesRedirectsClusterClients(t *testing.T) {
+func TestLeavingNodeRedirectsClusterClients(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, _ := w.three()
 		//lint:ignore SA1019 it is what these clients go by
@@ -246,7 +246,7 @@ func TestRingCommandsThatAreRefused(t *testing.T) {
 
 // A node that was staged holds nothing until it is told to take another's place. Then it has exactly that, and the
 // other one ends.
-func TestAStagedNodeTakesAnothersPlace(t *testing.T) {
+func TestStagedNodeReplacesMember(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		load := startWriters(t, 2, n1, n3)
@@ -276,7 +276,7 @@ func TestAStagedNodeTakesAnothersPlace(t *testing.T) {
 
 // Redis's way to join: CLUSTER MEET, typed at an empty node that is a cluster of its own. One that holds keys keeps
 // them.
-func TestAnEmptyNodeMeetsACluster(t *testing.T) {
+func TestEmptyNodeJoinsByClusterMeet(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		n4 := w.machine("n4").up()
@@ -298,7 +298,7 @@ func TestAnEmptyNodeMeetsACluster(t *testing.T) {
 }
 
 // A node that was staged gets its share by RING COMMIT. Status says what partitions wait for.
-func TestWhatWaitsIsSaid(t *testing.T) {
+func TestStatusReportsWhyMovesWait(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		for i := range 100 {
@@ -327,7 +327,7 @@ func TestWhatWaitsIsSaid(t *testing.T) {
 }
 
 // Who restarts one node after the other waits for "settled" before the next: it must not be said while one is missing.
-func TestNotSettledWhileANodeIsAway(t *testing.T) {
+func TestNotSettledWhileNodeIsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		says := func(what string) {
@@ -345,7 +345,7 @@ func TestNotSettledWhileANodeIsAway(t *testing.T) {
 
 // A majority is lost for good. Those who are left go on by an operator's word, with everything that they had, and grow
 // again. Who was given up and comes back is told so, and holds up nobody.
-func TestTheOthersGoOnWithoutAMajority(t *testing.T) {
+func TestRingForceRecoversFromLostMajority(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		n4 := w.machine("n4", joining("n1")).up()

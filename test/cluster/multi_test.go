@@ -37,7 +37,7 @@ func TestATransactionOverManyKeys(t *testing.T) {
 
 // Each transaction appends a letter twice. Nobody's command ever stands between the two, whichever nodes they come
 // from.
-func TestTransactionsOnOneKeyDoNotMix(t *testing.T) {
+func TestTransactionsOnOneKeyDoNotInterleave(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		var all sync.WaitGroup
 		const each = 20
@@ -109,7 +109,7 @@ func TestWatchLosesNoUpdate(t *testing.T) {
 
 // Two accounts of one slot. Everybody moves money by WATCH and MULTI while nodes are killed: whoever reads both at once
 // sees all of it, at any moment and through any node.
-func TestMoneyIsNeitherMadeNorLost(t *testing.T) {
+func TestTransfersPreserveTotalBalance(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		all := []*machine{n1, n2, n3}

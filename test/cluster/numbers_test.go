@@ -9,7 +9,7 @@ import (
 
 // Whoever adds up the numbers of all nodes, as dashboards do, gets those of the cluster: every key, read and expiry is
 // one node's.
-func TestNumbersOfAllNodesAddUp(t *testing.T) {
+func TestNodeStatisticsSumToClusterTotals(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		nodes := clients(n1, n2, n3)

@@ -72,7 +72,7 @@ func (o *operator) comeAgain() {
 
 // Twenty commands in a row, some while a node is killed, end with all nodes there, whole, and with everything that was
 // acknowledged.
-func TestTwentyCommandsInARow(t *testing.T) {
+func TestTwentyConsecutiveRingCommands(t *testing.T) {
 	for seed := range uint64(2) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) { twentyCommands(w, seed) })
@@ -127,7 +127,7 @@ func (o *operator) unsettled() string {
 }
 
 // A map changes one member. Who is left as leaving without a plan stays so, until any later plan sends it away.
-func TestCancelLetsAllStayWhoWereToLeave(t *testing.T) {
+func TestCancelKeepsAllLeavingMembers(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		c := w.five()[0].client()
 		want(t, c, "OK", "RING", "LEAVE", "n4")

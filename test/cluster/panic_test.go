@@ -11,7 +11,7 @@ import (
 )
 
 // A defect in one command must not end its coordinator: the client's next try would end the next owner.
-func TestACommandThatPanicsWritesNothingAndEndsNoNode(t *testing.T) {
+func TestPanickingCommandWritesNothingAndCrashesNoNode(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := clients(w.three(func(o *node.Options) {
 			o.Lacks = func(c types.Code) bool {

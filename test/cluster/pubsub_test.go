@@ -37,7 +37,7 @@ func subscribed(t *testing.T, s *redis.PubSub, names ...string) *redis.PubSub {
 
 // Whoever has been told that he subscribed gets what is published on any node from then on, in the order of each
 // publisher. The publisher is told how many have it.
-func TestMessagesBetweenNodes(t *testing.T) {
+func TestPubSubAcrossNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		all := clients(w.three())
 		for round := range 20 {
@@ -67,7 +67,7 @@ func TestMessagesBetweenNodes(t *testing.T) {
 	})
 }
 
-func TestWhoListensIsKnownEverywhere(t *testing.T) {
+func TestSubscriptionsAreVisibleOnAllNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		a, b, c := n1.client(), n2.client(), n3.client()
@@ -104,7 +104,7 @@ func TestWhoListensIsKnownEverywhere(t *testing.T) {
 }
 
 // Each side of a cut has its own messages; afterwards there is one again.
-func TestMessagesInACut(t *testing.T) {
+func TestPubSubDuringNetworkPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		here := subscribed(t, n1.client().Subscribe(background, "x"), "x")

@@ -145,7 +145,7 @@ func TestAQueueWhileNodesDie(t *testing.T) {
 }
 
 // A thousand clients wait at all nodes, and whoever has waited longest is served first.
-func TestAThousandClientsWait(t *testing.T) {
+func TestThousandBlockedClientsAreServedInOrder(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		w.three()
 		var mu sync.Mutex

@@ -67,7 +67,7 @@ func TestARolloutWithEmptyDirectoriesLosesNoKey(t *testing.T) {
 	})
 }
 
-func TestARestartedNodeIsReadyOnceItHasWhatItMissed(t *testing.T) {
+func TestRestartedNodeIsReadyAfterCatchingUp(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, _ := w.three()
 		n2.stop()
@@ -102,7 +102,7 @@ func TestAnEmptyNodeIsNotReadyWhileAnOwnerIsUnreachable(t *testing.T) {
 	})
 }
 
-func TestAClusterBecomesReadyAfterAPowerCut(t *testing.T) {
+func TestClusterBecomesReadyAfterPowerLoss(t *testing.T) {
 	for _, returning := range []int{3, 2} {
 		t.Run(fmt.Sprint(returning, " of 3 nodes return"), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) {

@@ -48,7 +48,7 @@ func field(t *testing.T, c *redis.Client, section, name string) string {
 
 // Rows vanish on one node and are damaged on another, behind their backs. A repair brings them back, from either side
 // of the difference, and nothing that was deleted.
-func TestRepairBringsRowsBack(t *testing.T) {
+func TestRepairRestoresMissingAndCorruptRows(t *testing.T) {
 	for _, at := range []int{0, 1} { // asked of a sound node, and of the damaged one
 		t.Run(fmt.Sprint("asked of node ", at), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) {
@@ -120,7 +120,7 @@ func fillAndDelete(t *testing.T, nodes []*redis.Client, keep, gone int) (keys []
 }
 
 // The schedule compares by itself; rows that were written after a repair keep their place.
-func TestReplicasAreComparedBySchedule(t *testing.T) {
+func TestAntiEntropyRunsOnSchedule(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.CompareEvery = time.Minute })
 		nodes := clients(n1, n2, n3)
@@ -145,7 +145,7 @@ func TestReplicasAreComparedBySchedule(t *testing.T) {
 }
 
 // While nobody asks, the default schedule does nothing for an hour.
-func TestAnIdleClusterComparesNothing(t *testing.T) {
+func TestIdleClusterSkipsAntiEntropy(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := clients(w.three())
 		fillAndDelete(t, nodes, 100, 1)

@@ -33,7 +33,7 @@ func (w *world) filled(within time.Duration, machines ...*machine) {
 
 // A disk is lost: the node comes back under its name with an empty folder, takes the place of what it was, and is
 // filled. Then the others are killed, and it alone answers every key right.
-func TestALostDiskIsReplacedAndFilled(t *testing.T) {
+func TestNodeWithLostDiskIsReplacedAndSynced(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		const keys = 300
@@ -77,7 +77,7 @@ func TestALostDiskIsReplacedAndFilled(t *testing.T) {
 }
 
 // While the member that has the name is alive, nobody takes its place.
-func TestTheNameOfALivingMemberIsRefused(t *testing.T) {
+func TestNameOfLiveMemberIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		_, n2, _ := w.three()
 		thief := w.machine("n4", joining("n1"))
@@ -90,7 +90,7 @@ func TestTheNameOfALivingMemberIsRefused(t *testing.T) {
 }
 
 // A member that is only cut off keeps its place: its address does not refuse. Once it does, the place is free.
-func TestAMemberThatIsCutOffIsNotReplaced(t *testing.T) {
+func TestUnreachableMemberIsNotReplaced(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		for _, m := range []*machine{n1, n3} {
@@ -117,7 +117,7 @@ func TestAMemberThatIsCutOffIsNotReplaced(t *testing.T) {
 }
 
 // Who was replaced while it was away is told so, and ends: it must not answer from its old rows.
-func TestWhoWasReplacedEnds(t *testing.T) {
+func TestReplacedNodeShutsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		n2.kill()
@@ -144,7 +144,7 @@ func TestWhoWasReplacedEnds(t *testing.T) {
 
 // A folder that was put back from a copy knows an old map. Who took a member's place since is not told by it that he is
 // none.
-func TestAnOldCopyExpelsNobody(t *testing.T) {
+func TestStaleCopyDoesNotExpelMembers(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		n3.kill()
@@ -174,7 +174,7 @@ func TestAnOldCopyExpelsNobody(t *testing.T) {
 }
 
 // A store that cannot be read at all is put aside, and the node, which keeps its identity, is filled from the others.
-func TestAStoreBeyondReadingIsFilledAnew(t *testing.T) {
+func TestCorruptStoreIsRebuiltByFullSync(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		for i := range 100 {

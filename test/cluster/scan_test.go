@@ -63,7 +63,7 @@ func fill(t *testing.T, c *redis.Client, n int, format, value string) (keys []st
 
 // A scan goes from node to node with one cursor, and shows every key although nodes restart meanwhile, others write and
 // delete, and most rows are on disk only. What was deleted before it began never comes.
-func TestAScanShowsEveryKeyThroughRestarts(t *testing.T) {
+func TestScanReturnsEveryKeyAcrossRestarts(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.MemoryBytes = 256 << 10 })
 		all := clients(n1, n2, n3)
@@ -117,7 +117,7 @@ func TestAScanShowsEveryKeyThroughRestarts(t *testing.T) {
 }
 
 // A write is known to W owners when it is answered, and a scan on the third one's node shows it at once.
-func TestAScanShowsWhatWasWrittenJustBefore(t *testing.T) {
+func TestScanReturnsRecentWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		all := clients(n1, n2, n3)
@@ -136,7 +136,7 @@ func TestAScanShowsWhatWasWrittenJustBefore(t *testing.T) {
 }
 
 // A counter is a string, whatever it is made of.
-func TestAScanForStringsShowsCounters(t *testing.T) {
+func TestScanForStringsReturnsCounters(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n := clients(w.three())
 		do(t, n[0], "INCR", "counter")
@@ -176,7 +176,7 @@ func TestClusterClientsScanEachNode(t *testing.T) {
 }
 
 // Every key has its turn, also those of one slot that has nearly all.
-func TestRandomKeysAreVarious(t *testing.T) {
+func TestRandomKeyCoversAllKeys(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		all := clients(n1, n2, n3)

@@ -58,7 +58,7 @@ func wantRun(t *testing.T, c *redis.Client, answer any, s *redis.Script, keys []
 	}
 }
 
-func TestScriptsOfApplications(t *testing.T) {
+func TestApplicationScripts(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n := clients(w.three())
 		wantRun(t, n[0], "OK", add, []string{"lock"}, "mine", 10)
@@ -191,7 +191,7 @@ func TestLocksByScriptHaveOneHolder(t *testing.T) {
 
 // A script that is too long for its coordinator is a claim all the same: the smaller side of a cut gives no lock,
 // though it takes writes.
-func TestLongScriptsClaimToo(t *testing.T) {
+func TestLongScriptsUseConditionalWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, _, _ := w.three(func(o *node.Options) { o.R, o.W = 1, 1 })
 		c := n1.client(func(o *redis.Options) { o.Dialer, o.MaxRetries = w.dialer(n1.ip), -1 })
@@ -206,7 +206,7 @@ func TestLongScriptsClaimToo(t *testing.T) {
 }
 
 // A claim that ended in doubt may stand beside the holder's, and be shown. Whoever cleans up after it leaves the lock.
-func TestAReleaseLeavesTheSibling(t *testing.T) {
+func TestLockReleaseKeepsSibling(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n := clients(w.three())
 		each := redis.NewScript(`for _, k in ipairs(KEYS) do if redis.call('get', k) == ARGV[1] then ` +

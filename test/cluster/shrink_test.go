@@ -9,7 +9,7 @@ import (
 )
 
 // With R=1 one of four nodes may leave. Two commands that come together both see four.
-func TestTwoLeavesAtOnceDoNotShrinkWhatMustNot(t *testing.T) {
+func TestConcurrentLeavesRespectMinimumClusterSize(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		readOne := func(o *node.Options) { o.R, o.W = 1, 3 }
 		n1, n2, n3 := w.three(readOne)

@@ -10,7 +10,7 @@ import (
 	"shoal/internal/node"
 )
 
-func TestAReaderOfVersionsGetsAValueAndAContext(t *testing.T) {
+func TestVGetReturnsValueAndContext(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := clients(w.three())
 		do(t, nodes[0], "SET", "k", "v")
@@ -29,7 +29,7 @@ func TestAReaderOfVersionsGetsAValueAndAContext(t *testing.T) {
 	})
 }
 
-func TestTwoWritesWithTheSameContextAreSiblingsUntilOneKnowsBoth(t *testing.T) {
+func TestWritesWithSameContextAreSiblingsUntilResolved(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := clients(w.three())
 		do(t, nodes[0], "SET", "k", "v0")
@@ -134,7 +134,7 @@ func TestAContextBelongsToItsKeyAndCluster(t *testing.T) {
 	})
 }
 
-func TestManySiblingsAreTold(t *testing.T) {
+func TestManySiblingsAreReported(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1", func(o *node.Options) { o.SiblingWarn = 5 }).up()
 		c := n1.client()
@@ -155,7 +155,7 @@ func TestManySiblingsAreTold(t *testing.T) {
 
 // Each side of a cut has written a large value: together they are more than either could have been sent at once, and
 // both are on both nodes afterwards.
-func TestLargeSiblingsBecomeEqual(t *testing.T) {
+func TestLargeSiblingsConverge(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		one := func(o *node.Options) { o.R, o.W = 1, 1 }
 		all := founding("n1", "n2")

@@ -9,7 +9,7 @@ import (
 )
 
 // A write that is on its way to a coordinator when that closes its connections could only end -UNCERTAIN.
-func TestClientsOfOthersDoNotNoticeANodeThatStopsInOrder(t *testing.T) {
+func TestGracefulShutdownIsInvisibleToClientsOfOtherNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, _ := w.three()
 		w.net.SetLatency(func(string, string) time.Duration { return 5 * time.Millisecond })

@@ -88,7 +88,7 @@ func TestAStreamOfJobs(t *testing.T) {
 
 // Both sides of a cut write to a stream and read it as one group. Afterwards the group is given what it lacks, whatever
 // its id, and what was acknowledged on either side is not given again.
-func TestAGroupMissesNothingOverACut(t *testing.T) {
+func TestConsumerGroupMissesNothingAcrossNetworkPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.W, o.R = 1, 3 })
 		here, there := n1.client(), n2.client()

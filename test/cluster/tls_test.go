@@ -51,7 +51,7 @@ func (w *world) sealed(certs *secure.Certificates) func(context.Context, string,
 
 // A cluster without a plain port, and whose nodes speak TLS with each other, is a cluster as any other. Plain and
 // cluster clients find every node.
-func TestAClusterThatSpeaksTLSAlone(t *testing.T) {
+func TestTLSOnlyCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		certs := w.certificates()
 		n1, n2, n3 := w.three(func(o *node.Options) {

@@ -103,7 +103,7 @@ func (c *cacher) read() (reply any, push bool) {
 }
 
 // What clients keep is what is there, a moment after each write, whichever nodes they and the writers use.
-func TestClientsThatKeepValues(t *testing.T) {
+func TestClientSideCaching(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		writers := clients(n1, n2, n3)
@@ -140,7 +140,7 @@ func TestClientsThatKeepValues(t *testing.T) {
 }
 
 // Who cannot reach an owner any more lets nobody keep anything: that owner may be writing. Afterwards all is as before.
-func TestClientsThatKeepValuesInACut(t *testing.T) {
+func TestClientSideCachingDuringNetworkPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
 		do(t, n1.client(), "SET", "k", "old")
@@ -178,7 +178,7 @@ func TestClientsThatKeepValuesInACut(t *testing.T) {
 }
 
 // A node that does not own a key hears nothing of it, so that what it reads is no sooner there than changed.
-func TestValuesOfOtherNodesAreNotKept(t *testing.T) {
+func TestKeysOwnedByOtherNodesAreNotCached(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		small := func(o *node.Options) { o.N, o.R, o.W = 1, 1, 1 }
 		n1, n2, n3 := w.three(small)

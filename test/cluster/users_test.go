@@ -85,7 +85,7 @@ func TestANewNodeHasTheUsersBeforeItServes(t *testing.T) {
 }
 
 // Each node has a file that names users. What an operator has changed since it was written stays.
-func TestUsersOfAFileAreChangedWhenTheFileIs(t *testing.T) {
+func TestUsersFromFileChangeOnlyWhenFileChanges(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		written := time.Now().UnixMilli()
 		file := func(at int64, password string) change {

@@ -33,7 +33,7 @@ func (m *machine) gone(within time.Duration) {
 // A cluster grows from one node to three and to five, shrinks to four, loses a disk and has it replaced, and shrinks to
 // three, under load. In each move somebody who takes or gives is killed. Nothing that was acknowledged is lost; with
 // three nodes and more nobody fails twice.
-func TestTheWholeLifeOfACluster(t *testing.T) {
+func TestClusterLifecycle(t *testing.T) {
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { inBubble(t, func(t *testing.T, w *world) { wholeLife(w, seed) }) })
 	}

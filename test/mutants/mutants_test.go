@@ -210,7 +210,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a node keeps to itself that it has clients", "internal/node/tick.go",
 		"if x.demand.busy {", "if false {",
-		"./test/cluster", "TestRepairMindsTheClientsOfAPeer",
+		"./test/cluster", "TestRepairIsThrottledWhilePeerHasClients",
 	},
 	{
 		"a conditional write keeps the store's memory", "coord/conditional.go",
