@@ -5,29 +5,29 @@ import (
 	"strings"
 )
 
-// Entry is a command as rules name it.
+// Entry describes a command by the names that ACL rules use.
 type Entry struct {
-	Name       string // "get"; of a subcommand its own part
+	Name       string // "get"; for a subcommand, only the part after the |
 	Categories []string
 	Sub        []Entry
 }
 
-// Catalog numbers the commands, so that what a user may run is a set of bits.
+// Catalog numbers the commands, so that a user's allowed commands can be stored as a bit set.
 type Catalog struct {
 	categories []string // in Redis's order
-	list       []listed
+	list       []commandInfo
 	byName     map[string]int // "config|get"
 	open       bool           // see Open
 }
 
-type listed struct {
+type commandInfo struct {
 	name       string
 	parent     int // -1: none
 	sub        []int
-	categories uint64 // bits by Catalog.categories
+	categories uint64 // bit i stands for Catalog.categories[i]
 }
 
-// NewCatalog lists commands in the order in which rules are to name them.
+// NewCatalog returns a catalog of commands. Generated rules list the commands in the given order.
 func NewCatalog(categories []string, commands []Entry) *Catalog {
 	c := &Catalog{categories: categories, byName: map[string]int{}}
 	for _, e := range commands {
@@ -42,7 +42,7 @@ func NewCatalog(categories []string, commands []Entry) *Catalog {
 
 func (c *Catalog) add(name string, parent int, categories []string) int {
 	n := len(c.list)
-	x := listed{name: name, parent: parent}
+	x := commandInfo{name: name, parent: parent}
 	for _, category := range categories {
 		x.categories |= 1 << max(0, slices.Index(c.categories, category))
 	}
@@ -50,15 +50,15 @@ func (c *Catalog) add(name string, parent int, categories []string) int {
 	return n
 }
 
-// Open is the catalog for rules under Redis's setting acl-pubsub-default: whether new users, selectors and those that
-// are reset may use all channels.
+// Open returns a copy of the catalog with Redis's acl-pubsub-default applied: channels says whether new or reset users
+// and selectors may use all channels.
 func (c *Catalog) Open(channels bool) *Catalog {
 	x := *c
 	x.open = channels
 	return &x
 }
 
-// Number is that of a command, by its full name in any case, and -1 for an unknown one.
+// Number returns the number of a command by its case-insensitive full name, or -1 if the command is unknown.
 func (c *Catalog) Number(name string) int {
 	if n, ok := c.byName[strings.ToLower(name)]; ok {
 		return n
@@ -66,7 +66,7 @@ func (c *Catalog) Number(name string) int {
 	return -1
 }
 
-// category is the bit of a category, by its name in any case, 0 for an unknown one.
+// category returns the bit of a category by its case-insensitive name, or 0 if the category is unknown.
 func (c *Catalog) category(name string) uint64 {
 	if i := slices.IndexFunc(c.categories, func(x string) bool { return strings.EqualFold(x, name) }); i >= 0 {
 		return 1 << i
@@ -74,7 +74,7 @@ func (c *Catalog) category(name string) uint64 {
 	return 0
 }
 
-// set is commands, by their numbers.
+// set is a bit set of command numbers.
 type set []uint64
 
 func (c *Catalog) none() set { return make(set, (len(c.list)+63)/64) }

@@ -7,7 +7,7 @@ import (
 	"shoal/internal/types"
 )
 
-// Denial says why something is not allowed. The larger one is told when selectors differ.
+// Denial says why a call is not allowed. If selectors give different reasons, the largest is reported.
 type Denial int
 
 // The reasons, in Redis's order.
@@ -18,28 +18,28 @@ const (
 	NoChannel
 )
 
-// Call is a command that somebody wants to run.
+// Call is a command invocation to be checked.
 type Call struct {
-	Command  int  // its number
-	Open     bool // everybody may call it: AUTH and the like
+	Command  int  // the command's number in the Catalog
+	Open     bool // every user may run it, as with AUTH
 	Args     [][]byte
 	Keys     []Use
 	Channels []Channel
 }
 
-// Use is a key that a call is on.
+// Use is a key that a call accesses.
 type Use struct {
 	Key    []byte
 	Access Access
 }
 
-// Channel is one that a call publishes to or listens to.
+// Channel is a channel or pattern that a call publishes or subscribes to.
 type Channel struct {
 	Name    []byte
 	Pattern bool
 }
 
-// Check asks all selectors. object is the key or channel that is not allowed.
+// Check tests a call against all of the user's selectors. object is the key or channel that was denied.
 func (u *User) Check(call *Call) (why Denial, object []byte) {
 	why, last := NoCommand, -1
 	for _, s := range u.selectors {
@@ -60,7 +60,7 @@ func (u *User) Check(call *Call) (why Denial, object []byte) {
 	return why, object
 }
 
-// ReadsAll reports whether the call is allowed by rules that let all keys be read, too.
+// ReadsAll reports whether the call is allowed by a selector that also grants read access to all keys.
 func (u *User) ReadsAll(call *Call) bool {
 	return slices.ContainsFunc(u.selectors, func(s *selector) bool {
 		no, _ := s.check(call)
@@ -72,7 +72,7 @@ func (u *User) ReadsAll(call *Call) bool {
 }
 
 func (s *selector) check(call *Call) (why Denial, at int) {
-	if !s.all && !call.Open && !s.commands.has(call.Command) && !s.begins(call) {
+	if !s.all && !call.Open && !s.commands.has(call.Command) && !s.allowsFirstArg(call) {
 		return NoCommand, -1
 	}
 	for i, k := range call.Keys {
@@ -88,8 +88,8 @@ func (s *selector) check(call *Call) (why Denial, at int) {
 	return Allowed, 0
 }
 
-// begins reports whether the call's first argument is one with which the command is allowed.
-func (s *selector) begins(call *Call) bool {
+// allowsFirstArg reports whether a +command|argument rule allows the call.
+func (s *selector) allowsFirstArg(call *Call) bool {
 	return len(call.Args) > 1 && slices.ContainsFunc(s.first[call.Command], func(x string) bool {
 		return strings.EqualFold(x, string(call.Args[1]))
 	})
@@ -101,14 +101,14 @@ func (s *selector) hasKey(k Use) bool {
 	})
 }
 
-// hasChannel compares a pattern that somebody listens to with patterns as it is written.
+// hasChannel reports whether patterns allow ch. A subscription pattern must equal one of them literally.
 func hasChannel(patterns []string, ch Channel) bool {
 	return slices.ContainsFunc(patterns, func(p string) bool {
 		return ch.Pattern && p == string(ch.Name) || !ch.Pattern && types.Match([]byte(p), ch.Name)
 	})
 }
 
-// Hears reports whether the user may listen to a channel.
+// Hears reports whether the user may subscribe to a channel.
 func (u *User) Hears(ch Channel) bool {
 	patterns, all := u.Channels()
 	return all || hasChannel(patterns, ch)

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Flags are those that Redis shows of a user.
+// Flags returns the user's flags as Redis shows them.
 func (u *User) Flags() []string {
 	flags := []string{"off"}
 	if u.On {
@@ -20,10 +20,10 @@ func (u *User) Flags() []string {
 	return flags
 }
 
-// Rules are those of a selector as ACL GETUSER shows them.
+// Rules holds a selector's rules as ACL GETUSER shows them.
 type Rules struct{ Commands, Keys, Channels string }
 
-// Selectors are all rules, the user's own first.
+// Selectors returns the rules of every selector, starting with the root selector.
 func (u *User) Selectors(c *Catalog) (list []Rules) {
 	for _, s := range u.selectors {
 		r := Rules{Commands: s.commandRules(c), Keys: "~*", Channels: "&*"}
@@ -38,7 +38,7 @@ func (u *User) Selectors(c *Catalog) (list []Rules) {
 	return list
 }
 
-// Text is all rules in one line, as ACL LIST shows them. Parse reads it.
+// Text returns all rules on one line, as ACL LIST shows them. Parse reads this format.
 func (u *User) Text(c *Catalog) string {
 	words := u.Flags()
 	for _, p := range u.Passwords {
@@ -80,31 +80,31 @@ func (s *selector) channelRules() string {
 	return strings.Join(words, " ")
 }
 
-// commandRules finds rules that lead to the same commands. It goes Redis's way: from +@all or -@all on it takes the
-// category that fits best, as long as one has more right than wrong, and then names single commands. Each rule is
-// applied to a selector as it is found.
+// commandRules returns rules that produce the selector's set of commands. Like Redis, it starts from +@all or -@all,
+// adds the best-fitting category while one has more matches than mismatches, and then lists individual commands. Each
+// rule is applied to a scratch selector as it is chosen.
 func (s *selector) commandRules(c *Catalog) string {
-	made, left, sign, back := &selector{commands: c.none()}, s.clone(), "+", "-"
+	built, remaining, sign, inverse := &selector{commands: c.none()}, s.clone(), "+", "-"
 	rules := []string{"-@all"}
-	if s.later {
-		rules[0], sign, back = "+@all", "-", "+"
+	if s.futureCommands {
+		rules[0], sign, inverse = "+@all", "-", "+"
 	}
-	_ = made.set(c, rules[0])
+	_ = built.set(c, rules[0])
 	for applied := uint64(0); ; {
-		best := left.best(c, applied, s.later)
+		best := remaining.best(c, applied, s.futureCommands)
 		if best < 0 {
 			break
 		}
 		applied |= 1 << best
-		_ = made.set(c, sign+"@"+c.categories[best])
-		_ = left.set(c, back+"@"+c.categories[best])
+		_ = built.set(c, sign+"@"+c.categories[best])
+		_ = remaining.set(c, inverse+"@"+c.categories[best])
 		rules = append(rules, sign+"@"+c.categories[best])
 	}
 	for n := range c.list {
 		allowed := s.commands.has(n)
-		if allowed != made.commands.has(n) {
+		if allowed != built.commands.has(n) {
 			rules = append(rules, map[bool]string{true: "+", false: "-"}[allowed]+c.list[n].name)
-			made.put(c, n, allowed)
+			built.put(c, n, allowed)
 		}
 		if !allowed {
 			for _, first := range s.first[n] {
@@ -115,32 +115,32 @@ func (s *selector) commandRules(c *Catalog) string {
 	return strings.Join(rules, " ")
 }
 
-// best is the category that has the fewest commands wrong and the most right, of those that have more right; -1: none
-// has.
-func (s *selector) best(c *Catalog, applied uint64, taken bool) (best int) {
+// best returns the category with the fewest mismatched commands and, on a tie, the most matching ones. Only categories
+// with more matches than mismatches qualify. It returns -1 if there is none.
+func (s *selector) best(c *Catalog, applied uint64, removing bool) (best int) {
 	best, fewest, most := -1, len(c.list)+1, 0
 	for i := range c.categories {
 		if applied&(1<<i) != 0 {
 			continue
 		}
-		wrong, right := 0, 0
+		mismatches, matches := 0, 0
 		for n := range c.list {
 			switch {
 			case c.list[n].categories&(1<<i) == 0:
-			case s.commands.has(n) == taken:
-				wrong++
+			case s.commands.has(n) == removing:
+				mismatches++
 			default:
-				right++
+				matches++
 			}
 		}
-		if right > wrong && (wrong < fewest || wrong == fewest && right > most) {
-			best, fewest, most = i, wrong, right
+		if matches > mismatches && (mismatches < fewest || mismatches == fewest && matches > most) {
+			best, fewest, most = i, mismatches, matches
 		}
 	}
 	return best
 }
 
-// Channels are the patterns of all selectors. all: there is no need for any.
+// Channels returns the channel patterns of all selectors. all reports that every channel is allowed.
 func (u *User) Channels() (patterns []string, all bool) {
 	for _, s := range u.selectors {
 		patterns, all = append(patterns, s.channels...), all || s.allChannels

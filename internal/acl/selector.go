@@ -9,18 +9,19 @@ import (
 // Access is what a command does to a key.
 type Access uint8
 
-// A command may do both.
+// A command may both read and write a key.
 const (
 	Read Access = 1 << iota
 	Write
 )
 
-// selector is rules that hold together: commands, keys and channels. A user may do what one of his selectors allows.
+// selector is a group of command, key and channel rules that apply together. A user may run a call if any one of the
+// user's selectors allows it.
 type selector struct {
-	commands set
-	all      bool             // +@all, and nothing was taken away since
-	later    bool             // it began with +@all: commands that later versions bring are allowed, too
-	first    map[int][]string // commands that are allowed with these first arguments alone
+	commands       set
+	all            bool             // +@all, with nothing removed since
+	futureCommands bool             // the rules began with +@all, which also allows commands of later versions
+	first          map[int][]string // commands that are allowed only with these first arguments
 
 	keys    []keyPattern
 	allKeys bool
@@ -47,7 +48,7 @@ func (s *selector) clone() *selector {
 	return &x
 }
 
-// set is ACLSetSelector: one rule.
+// set applies one rule, like Redis's ACLSetSelector.
 func (s *selector) set(c *Catalog, rule string) error {
 	switch strings.ToLower(rule) {
 	case "allkeys", "~*":
@@ -63,10 +64,10 @@ func (s *selector) set(c *Catalog, rule string) error {
 		s.channels, s.allChannels = nil, false
 		return nil
 	case "allcommands", "+@all":
-		s.commands, s.all, s.later, s.first = c.all(), true, true, nil
+		s.commands, s.all, s.futureCommands, s.first = c.all(), true, true, nil
 		return nil
 	case "nocommands", "-@all":
-		s.commands, s.all, s.later, s.first = c.none(), false, false, nil
+		s.commands, s.all, s.futureCommands, s.first = c.none(), false, false, nil
 		return nil
 	}
 	switch {
@@ -101,7 +102,7 @@ func (s *selector) addKeys(rule string) error {
 			return errSyntax
 		}
 	}
-	if !plain(p.pattern) {
+	if !isOneWord(p.pattern) {
 		return errSyntax
 	}
 	if i := slices.IndexFunc(s.keys, func(x keyPattern) bool { return x.pattern == p.pattern }); i >= 0 {
@@ -116,7 +117,7 @@ func (s *selector) addChannels(pattern string) error {
 	switch {
 	case s.allChannels:
 		return errAllChannels
-	case !plain(pattern):
+	case !isOneWord(pattern):
 		return errSyntax
 	case !slices.Contains(s.channels, pattern):
 		s.channels = append(s.channels, pattern)
@@ -173,5 +174,5 @@ func (s *selector) put(c *Catalog, n int, allowed bool) {
 	s.all = s.all && allowed
 }
 
-// plain reports whether a name or a pattern has no blank and no zero byte, so that rules can be written in one line.
-func plain(s string) bool { return !strings.ContainsAny(s, " \t\n\v\f\r\x00") }
+// isOneWord reports whether a name or pattern is free of white space and zero bytes, so that rules fit on one line.
+func isOneWord(s string) bool { return !strings.ContainsAny(s, " \t\n\v\f\r\x00") }

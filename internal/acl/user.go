@@ -10,12 +10,12 @@ import (
 	"strings"
 )
 
-// Reason is what is wrong with a rule, in Redis's words.
+// Reason is Redis's error text for an invalid rule.
 type Reason string
 
 func (r Reason) Error() string { return string(r) }
 
-// What may be wrong with a rule.
+// The reasons why a rule can be invalid.
 const (
 	ErrUnknown Reason = "Unknown command or category name in ACL"
 	errSyntax  Reason = "Syntax error"
@@ -31,26 +31,26 @@ const (
 	errSubcommand Reason = "Allowing first-arg of a subcommand is not supported"
 )
 
-// Default is the user of connections that have not said another.
+// Default is the user of connections that have not authenticated as another user.
 const Default = "default"
 
-// User is what somebody may do. It does not change: see With.
+// User holds a user's credentials and permissions. It is immutable: see With.
 type User struct {
 	On, NoPass bool
-	Passwords  []string // their SHA256, in hexadecimal digits
-	payload    string   // a flag that Redis shows, and that means nothing here
+	Passwords  []string // SHA-256 hashes in hexadecimal
+	payload    string   // the sanitize-payload flag, which Redis shows and which has no effect here
 	selectors  []*selector
-	free       bool // he may do everything
+	free       bool // the user is unrestricted
 }
 
-// New is a user as Redis creates one: switched off, and allowed nothing.
+// New returns a user as Redis creates one: disabled and without permissions.
 func New(c *Catalog) *User { return &User{selectors: []*selector{c.selector()}} }
 
-// Everything is the default user before somebody changes him. An empty password is none.
+// Everything returns the initial default user, which is unrestricted. An empty password means no password.
 func Everything(c *Catalog, password string) *User {
 	u := &User{
 		free: true, On: true, NoPass: password == "",
-		selectors: []*selector{{commands: c.all(), all: true, later: true, allKeys: true, allChannels: true}},
+		selectors: []*selector{{commands: c.all(), all: true, futureCommands: true, allKeys: true, allChannels: true}},
 	}
 	if password != "" {
 		u.Passwords = []string{Hash(password)}
@@ -61,7 +61,7 @@ func Everything(c *Catalog, password string) *User {
 // Free reports whether the user may do everything.
 func (u *User) Free() bool { return u.free }
 
-func (u *User) mayAll() bool {
+func (u *User) allowsEverything() bool {
 	return slices.ContainsFunc(u.selectors, func(s *selector) bool { return s.all && s.allKeys && s.allChannels })
 }
 
@@ -80,13 +80,13 @@ func (u *User) AcceptsHash(passwordHash string) bool {
 	return right == 1
 }
 
-// Hash is how rules name a password.
+// Hash returns a password's hash in the form that rules use.
 func Hash(password string) string {
 	sum := sha256.Sum256([]byte(password))
 	return hex.EncodeToString(sum[:])
 }
 
-// RuleError is a rule that cannot be applied, with Redis's words for why.
+// RuleError reports a rule that cannot be applied, with Redis's error text.
 type RuleError struct {
 	Rule  string
 	Cause error
@@ -96,10 +96,10 @@ func (e *RuleError) Error() string {
 	return "Error in ACL SETUSER modifier '" + e.Rule + "': " + e.Cause.Error()
 }
 
-// Unwrap is the cause.
+// Unwrap returns the cause.
 func (e *RuleError) Unwrap() error { return e.Cause }
 
-// With is the user after some rules. The error has Redis's words.
+// With returns a copy of the user with the rules applied. Errors use Redis's text.
 func (u *User) With(c *Catalog, rules []string) (*User, error) {
 	rules, open := Joined(rules)
 	if open != "" {
@@ -111,7 +111,7 @@ func (u *User) With(c *Catalog, rules []string) (*User, error) {
 			return nil, &RuleError{rule, err}
 		}
 	}
-	x.free = x.mayAll()
+	x.free = x.allowsEverything()
 	return x, nil
 }
 
@@ -124,7 +124,7 @@ func Parse(c *Catalog, text string) (*User, error) {
 			return nil, fmt.Errorf("%s: %w", rule, err)
 		}
 	}
-	u.free = u.mayAll()
+	u.free = u.allowsEverything()
 	return u, nil
 }
 
@@ -137,18 +137,18 @@ func (u *User) clone() *User {
 	return &x
 }
 
-// Joined makes one rule of those of a selector, which may have come as several arguments. open is the first of one that
-// does not end.
+// Joined merges a selector that was split over several arguments into one rule. open is the first argument of an
+// unterminated selector.
 func Joined(rules []string) (out []string, open string) {
-	begun := ""
+	partial := ""
 	for _, rule := range rules {
 		switch {
-		case begun != "":
-			if begun += " " + rule; strings.HasSuffix(rule, ")") {
-				out, begun, open = append(out, begun), "", ""
+		case partial != "":
+			if partial += " " + rule; strings.HasSuffix(rule, ")") {
+				out, partial, open = append(out, partial), "", ""
 			}
 		case strings.HasPrefix(rule, "(") && !strings.HasSuffix(rule, ")"):
-			begun, open = rule, rule
+			partial, open = rule, rule
 		default:
 			out = append(out, rule)
 		}
@@ -194,7 +194,7 @@ func (u *User) set(c *Catalog, rule string) error {
 	return u.selectors[0].set(c, rule)
 }
 
-// setPassword is >password or #hash, which add one, and <password or !hash, which remove it.
+// setPassword applies >password or #hash, which add a password, or <password or !hash, which remove one.
 func (u *User) setPassword(rule string) error {
 	hash := rule[1:]
 	if rule[0] == '>' || rule[0] == '<' {

@@ -6,37 +6,37 @@ import (
 	"shoal/internal/types"
 )
 
-// Kind says what a name is that somebody listens to. Values are part of the peer protocol.
+// Kind is the type of a subscription. Its values are part of the peer protocol.
 type Kind uint8
 
-// The kinds.
+// The kinds of subscription.
 const (
 	Channel Kind = iota
-	Pattern      // of channels
+	Pattern      // a pattern of channel names
 	Shard        // a sharded channel: SSUBSCRIBE
 	Kinds
 )
 
-// Index says who listens to what. S is whoever listens.
+// Index maps channels and patterns to their subscribers. S identifies a subscriber.
 type Index[S comparable] struct {
 	topics   [Kinds]map[string]*topic[S]
-	patterns []*topic[S] // those of kind Pattern, in no order
+	patterns []*topic[S] // the topics of kind Pattern, unordered
 }
 
-// topic is a name that somebody listens to.
+// topic is a channel or pattern that has subscribers.
 type topic[S comparable] struct {
 	name string
-	at   int // among the patterns
+	at   int // index in Index.patterns
 	who  []Listener[S]
 }
 
-// Listener is one that listens, N times over: a node counts for so many clients.
+// Listener is a subscriber with N subscriptions to a topic. For a node, N is the number of its subscribed clients.
 type Listener[S comparable] struct {
 	Who S
 	N   int
 }
 
-// Add lets one listen by times more, or less, and returns how often that is now.
+// Add changes a subscriber's subscription count by a positive or negative amount, and returns the new count.
 func (x *Index[S]) Add(k Kind, name string, who S, by int) int {
 	t := x.topics[k][name]
 	if t == nil {
@@ -77,7 +77,7 @@ func (x *Index[S]) Add(k Kind, name string, who S, by int) int {
 	return 0
 }
 
-// Exactly is who listens to the name itself. The slice is valid until the next Add.
+// Exactly returns the subscribers of exactly this name. The slice is valid until the next Add.
 func (x *Index[S]) Exactly(k Kind, name []byte) []Listener[S] {
 	if t := x.topics[k][string(name)]; t != nil {
 		return t.who
@@ -85,7 +85,7 @@ func (x *Index[S]) Exactly(k Kind, name []byte) []Listener[S] {
 	return nil
 }
 
-// Matching calls fn with each pattern that the channel fits, and who listens to it.
+// Matching calls fn with each pattern that matches the channel, and with that pattern's subscribers.
 func (x *Index[S]) Matching(channel []byte, fn func(pattern string, who []Listener[S])) {
 	for _, t := range x.patterns {
 		if types.Match([]byte(t.name), channel) {
@@ -94,10 +94,10 @@ func (x *Index[S]) Matching(channel []byte, fn func(pattern string, who []Listen
 	}
 }
 
-// Count is how many names of a kind anybody listens to.
+// Count returns the number of names of a kind that have subscribers.
 func (x *Index[S]) Count(k Kind) int { return len(x.topics[k]) }
 
-// Names are those that fit a pattern, in order; nil: all.
+// Names returns the subscribed names that match a pattern, sorted. A nil pattern matches all names.
 func (x *Index[S]) Names(k Kind, pattern []byte) (names []string) {
 	for name := range x.topics[k] { // order-free: sorted below
 		if pattern == nil || types.Match(pattern, []byte(name)) {
@@ -108,7 +108,7 @@ func (x *Index[S]) Names(k Kind, pattern []byte) (names []string) {
 	return names
 }
 
-// Of lists what one listens to, in order, and how often.
+// Of calls fn with each subscription of a subscriber and its count, in sorted order.
 func (x *Index[S]) Of(who S, fn func(k Kind, name string, n int)) {
 	for k := range Kinds {
 		for _, name := range x.Names(k, nil) {
@@ -121,15 +121,15 @@ func (x *Index[S]) Of(who S, fn func(k Kind, name string, n int)) {
 	}
 }
 
-// Drop lets one listen to nothing any more.
+// Drop removes all subscriptions of a subscriber.
 func (x *Index[S]) Drop(who S) {
-	type heard struct {
+	type subscription struct {
 		kind Kind
 		name string
 		n    int
 	}
-	var all []heard
-	x.Of(who, func(k Kind, name string, n int) { all = append(all, heard{k, name, n}) })
+	var all []subscription
+	x.Of(who, func(k Kind, name string, n int) { all = append(all, subscription{k, name, n}) })
 	for _, h := range all {
 		x.Add(h.kind, h.name, who, -h.n)
 	}

@@ -7,26 +7,26 @@ import (
 	"shoal/ring"
 )
 
-// Message is what is published. Kind is Channel or Shard.
+// Message is a published message. Kind is Channel or Shard.
 type Message struct {
 	Kind    Kind
 	Channel []byte
 	Body    []byte
 }
 
-// The records of the streams: their length, then one of these bytes, then what the comment says.
+// A stream record consists of its length, one of these type bytes, and the payload described next to the type.
 const (
-	sayListens    = iota // kind, times, name: so many of the sender's clients listen to that
-	sayReset             // forget what was said before
-	sayEverything        // the clients listen to more than is worth telling: send everything
-	sayMessage           // kind, length of the channel, channel, body
-	sayEvents            // a setting, see Setting: 8 bytes At, 8 bytes By, 2 bytes Events
+	recordSubscription = iota // kind, count, name: the number of the sender's clients subscribed to the name
+	recordReset               // no payload: discard the sender's earlier subscriptions
+	recordSendAll             // no payload: too many subscriptions to announce, so send every message
+	recordMessage             // kind, length of the channel, channel, body
+	recordEvents              // a Setting: 8 bytes At, 8 bytes By, 2 bytes Events
 )
 
-// Setting is notify-keyspace-events of the whole cluster. The newest holds.
+// Setting is the cluster-wide value of notify-keyspace-events. The newest one wins.
 type Setting struct {
 	Events types.Events
-	At     int64 // unix ms at which it was set, by the clock of who set it
+	At     int64 // when it was set, in Unix milliseconds by the clock of node By
 	By     ring.NodeID
 }
 
@@ -35,7 +35,7 @@ func (s Setting) newer(than Setting) bool {
 }
 
 func (s Setting) record() []byte {
-	return record(sayEvents, 18, func(b []byte) []byte {
+	return record(recordEvents, 18, func(b []byte) []byte {
 		b = binary.BigEndian.AppendUint64(b, uint64(s.At))
 		b = binary.BigEndian.AppendUint64(b, uint64(s.By))
 		return binary.BigEndian.AppendUint16(b, uint16(s.Events))
@@ -51,20 +51,20 @@ func readSetting(b []byte) (s Setting, ok bool) {
 	return s, s.At >= 0
 }
 
-func record(what byte, size int, fill func(b []byte) []byte) []byte {
+func record(recordType byte, size int, fill func(b []byte) []byte) []byte {
 	b := binary.AppendUvarint(make([]byte, 0, size+16), uint64(size+1))
 	at := len(b)
-	b = fill(append(b, what))
+	b = fill(append(b, recordType))
 	if len(b)-at != size+1 {
 		panic("pubsub: a record's length does not match its header")
 	}
 	return b
 }
 
-func listens(k Kind, name string, times int) []byte {
+func subscriptionRecord(k Kind, name string, subscribers int) []byte {
 	var n [binary.MaxVarintLen64]byte
-	count := binary.PutUvarint(n[:], uint64(times))
-	return record(sayListens, 1+count+len(name), func(b []byte) []byte {
+	count := binary.PutUvarint(n[:], uint64(subscribers))
+	return record(recordSubscription, 1+count+len(name), func(b []byte) []byte {
 		return append(append(append(b, byte(k)), n[:count]...), name...)
 	})
 }
@@ -72,13 +72,13 @@ func listens(k Kind, name string, times int) []byte {
 func (m *Message) record() []byte {
 	var n [binary.MaxVarintLen64]byte
 	count := binary.PutUvarint(n[:], uint64(len(m.Channel)))
-	return record(sayMessage, 1+count+len(m.Channel)+len(m.Body), func(b []byte) []byte {
+	return record(recordMessage, 1+count+len(m.Channel)+len(m.Body), func(b []byte) []byte {
 		b = append(append(append(b, byte(m.Kind)), n[:count]...), m.Channel...)
 		return append(b, m.Body...)
 	})
 }
 
-// readNumber reads a kind and a number, and returns what is behind them.
+// readNumber reads a kind and a number, and returns the remaining bytes.
 func readNumber(b []byte) (k Kind, n int, rest []byte, ok bool) {
 	if len(b) < 2 || Kind(b[0]) >= Kinds {
 		return 0, 0, nil, false

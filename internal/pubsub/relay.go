@@ -8,107 +8,108 @@ import (
 	"shoal/ring"
 )
 
-// tellMost is what a node tells the others of its clients at most, as bytes of names. Beyond that it asks for every
-// message, until it is down to half of it: no node may fill another one's memory.
+// maxAnnouncedBytes limits the size of the subscription names that a node announces to its peers. Above the limit, the
+// node asks for every message until it is back below half of it, so that no node can exhaust another's memory.
 const (
-	tellMost = 4 << 20
-	nameCost = 64 // beside the name itself
+	maxAnnouncedBytes = 4 << 20
+	nameCost          = 64 // overhead per name, in addition to its length
 )
 
-// Relay knows what the clients of all nodes listen to, and passes messages on. It is a wire.Part, and not safe for
-// concurrent use.
+// Relay tracks the subscriptions of all nodes' clients and forwards messages to them. It is a wire.Part, and is not
+// safe for concurrent use.
 type Relay struct {
-	index   Index[*peer]
-	self    *peer
-	peers   []*peer // that are connected, in the order in which they came
-	told    int     // cost of what the own clients listen to
-	wide    bool    // it was too much to be told
-	setting Setting
-	waits   []wait // in the order in which they began, which is that in which they end, but for the time
-	known   []uint64
-	arrived []Message
-	outs    []wire.Out
-	Stats   Stats
+	index          Index[*peer]
+	self           *peer
+	peers          []*peer // connected peers, in order of connection
+	announcedBytes int     // size of the local clients' subscriptions
+	overLimit      bool    // the subscriptions exceeded maxAnnouncedBytes
+	setting        Setting
+	waits          []wait // oldest first, which is also the order of completion, apart from timeouts
+	known          []uint64
+	arrived        []Message
+	outs           []wire.Out
+	Stats          Stats
 }
 
-// Stats counts since the Relay was made.
+// Stats holds counters since the Relay was created.
 type Stats struct {
-	Sent    uint64 // messages to other nodes, once for each of them
-	Dropped uint64 // messages that did not go to a node since it was too slow, once for each such node
-	Arrived uint64 // messages of other nodes
+	Sent    uint64 // messages sent, counted once per destination node
+	Dropped uint64 // messages dropped because a node was too slow, counted once per such node
+	Arrived uint64 // messages received from other nodes
 }
 
-// peer is a node as this one knows it.
+// peer is this node's view of one node.
 type peer struct {
 	id         ring.NodeID
-	everything bool // it wants every message
+	everything bool // the node asked for every message
 	out        [streams]outflow
 	in         [streams]inflow
-	receivers  int // of the message that is being published, as told
+	receivers  int // announced subscribers of the message that is being published
 }
 
-// wait is somebody who waits until others know what he told.
+// wait is a caller that waits for peers to acknowledge its announcements.
 type wait struct {
 	token uint64
 	until int64
 	marks []mark
 }
 
-// mark is a place in the stream of words to a node.
+// mark is an offset in the control stream to a peer.
 type mark struct {
 	peer *peer
 	at   uint64
 }
 
-// NewRelay makes the Relay of a node that is alone.
+// NewRelay returns a Relay without peers.
 func NewRelay(self ring.NodeID) *Relay { return &Relay{self: &peer{id: self}} }
 
-// Listen says that so many more of the own clients listen to a name, or fewer.
+// Listen changes the number of local clients that subscribe to a name by a positive or negative amount.
 func (r *Relay) Listen(k Kind, name string, by int) {
 	n := r.index.Add(k, name, r.self, by)
 	switch {
 	case by > 0 && n == by:
-		r.told += len(name) + nameCost
+		r.announcedBytes += len(name) + nameCost
 	case by < 0 && n == 0:
-		r.told -= len(name) + nameCost
+		r.announcedBytes -= len(name) + nameCost
 	}
-	if r.wide && r.told < tellMost/2 || !r.wide && r.told > tellMost {
-		r.wide = !r.wide
+	if r.overLimit && r.announcedBytes < maxAnnouncedBytes/2 || !r.overLimit && r.announcedBytes > maxAnnouncedBytes {
+		r.overLimit = !r.overLimit
 		for _, p := range r.peers {
-			r.tellFromScratch(p)
+			r.announceAll(p)
 		}
-	} else if !r.wide && len(r.peers) > 0 {
-		b := listens(k, name, n)
+	} else if !r.overLimit && len(r.peers) > 0 {
+		b := subscriptionRecord(k, name, n)
 		for _, p := range r.peers {
-			r.tell(p, b)
+			r.announce(p, b)
 		}
 	}
 }
 
-// Setting is the newest notify-keyspace-events that this node has heard of. It is forgotten when all nodes are down at
-// once.
+// Setting returns the newest notify-keyspace-events value that this node has seen. The value is lost if all nodes are
+// down at once.
 func (r *Relay) Setting() Setting { return r.setting }
 
-// Set changes which events are told, for all nodes.
+// Set changes which keyspace events are published, on all nodes.
 func (r *Relay) Set(now int64, e types.Events) {
 	r.setting = Setting{Events: e, At: max(now, r.setting.At+1), By: r.self.id}
 	for _, p := range r.peers {
-		r.tell(p, r.setting.record())
+		r.announce(p, r.setting.record())
 	}
 }
 
-// Deaf reports whether nobody listens to any channel, on any node.
+// Deaf reports whether no client on any node subscribes to a channel or pattern.
 func (r *Relay) Deaf() bool {
 	return r.index.Count(Channel)+r.index.Count(Pattern) == 0 &&
 		!slices.ContainsFunc(r.peers, func(p *peer) bool { return p.everything })
 }
 
-// tell says something to a node. One that does not take it for long is told all again instead, which is bounded.
-func (r *Relay) tell(p *peer, b []byte) {
-	f := &p.out[words]
-	if f.push(b); f.waiting > 3*tellMost {
+// announce queues a control record for a peer. If the peer falls far behind, its backlog is replaced by the full
+// current state, which is bounded.
+func (r *Relay) announce(p *peer, b []byte) {
+	f := &p.out[control]
+	if f.push(b); f.waiting > 3*maxAnnouncedBytes {
 		f.forget()
-		r.tellFromScratch(p)
+		r.announceAll(p)
 		for i := range r.waits {
 			for j := range r.waits[i].marks {
 				if m := &r.waits[i].marks[j]; m.peer == p {
@@ -119,23 +120,23 @@ func (r *Relay) tell(p *peer, b []byte) {
 	}
 }
 
-func (r *Relay) tellFromScratch(p *peer) {
-	f := &p.out[words]
-	f.push(record(sayReset, 0, nothing))
+func (r *Relay) announceAll(p *peer) {
+	f := &p.out[control]
+	f.push(record(recordReset, 0, emptyPayload))
 	f.push(r.setting.record())
-	if r.wide {
-		f.push(record(sayEverything, 0, nothing))
+	if r.overLimit {
+		f.push(record(recordSendAll, 0, emptyPayload))
 		return
 	}
-	r.index.Of(r.self, func(k Kind, name string, n int) { f.push(listens(k, name, n)) })
+	r.index.Of(r.self, func(k Kind, name string, n int) { f.push(subscriptionRecord(k, name, n)) })
 }
 
-// Tell reports whether all nodes that are connected know what was said so far. If not, the token is among Known as soon
-// as they do, are gone, or the time is over.
+// Tell reports whether all connected peers have acknowledged the announcements so far. If not, the token appears in
+// Known once they have all acknowledged or disconnected, or the deadline has passed.
 func (r *Relay) Tell(token uint64, until int64) bool {
 	w := wait{token: token, until: until}
 	for _, p := range r.peers {
-		if f := &p.out[words]; f.taken < f.pushed {
+		if f := &p.out[control]; f.taken < f.pushed {
 			w.marks = append(w.marks, mark{p, f.pushed})
 		}
 	}
@@ -146,9 +147,9 @@ func (r *Relay) Tell(token uint64, until int64) bool {
 	return false
 }
 
-// settle ends waits. now is 0 where no time has passed.
+// settle completes the waits that are finished. now is 0 if no time has passed.
 func (r *Relay) settle(now int64) {
-	open := func(m mark) bool { return m.peer.out[words].taken < m.at && slices.Contains(r.peers, m.peer) }
+	open := func(m mark) bool { return m.peer.out[control].taken < m.at && slices.Contains(r.peers, m.peer) }
 	n := 0
 	for n < len(r.waits) && (now >= r.waits[n].until || !slices.ContainsFunc(r.waits[n].marks, open)) {
 		r.known = append(r.known, r.waits[n].token)
@@ -157,11 +158,11 @@ func (r *Relay) settle(now int64) {
 	r.waits = slices.Delete(r.waits, 0, n)
 }
 
-// Known are the tokens of waits that have ended, valid until Reset.
+// Known returns the tokens of completed waits. The slice is valid until Reset.
 func (r *Relay) Known() []uint64 { return r.known }
 
-// Publish sends a message to the nodes whose clients listen to it, and returns how many clients those are, as far as
-// told. The message's bytes are copied.
+// Publish sends a message to the peers that have subscribers for it, and returns the number of those subscribers as
+// announced. It copies the message's bytes.
 func (r *Relay) Publish(m Message) (receivers int) {
 	if len(r.peers) == 0 {
 		return 0
@@ -184,7 +185,7 @@ func (r *Relay) Publish(m Message) (receivers int) {
 		if b == nil {
 			b = m.record()
 		}
-		if f := &p.out[messages]; f.waiting+len(b) > waitMost {
+		if f := &p.out[messages]; f.waiting+len(b) > maxQueuedBytes {
 			r.Stats.Dropped++
 			continue
 		}
@@ -196,7 +197,7 @@ func (r *Relay) Publish(m Message) (receivers int) {
 	return receivers
 }
 
-// Listeners is how many clients of all nodes listen to the name itself, as far as told.
+// Listeners returns the announced number of clients on all nodes that subscribe to exactly this name.
 func (r *Relay) Listeners(k Kind, name []byte) (n int) {
 	for _, l := range r.index.Exactly(k, name) {
 		n += l.N
@@ -204,27 +205,27 @@ func (r *Relay) Listeners(k Kind, name []byte) (n int) {
 	return n
 }
 
-// Names are those that clients of any node listen to and that fit a pattern, in order; nil: all.
+// Names returns the names subscribed to on any node that match a pattern, sorted. A nil pattern matches all names.
 func (r *Relay) Names(k Kind, pattern []byte) []string { return r.index.Names(k, pattern) }
 
-// Count is how many names of a kind clients of any node listen to.
+// Count returns the number of names of a kind that have subscribers on any node.
 func (r *Relay) Count(k Kind) int { return r.index.Count(k) }
 
-// Arrived gives out the messages of other nodes, each once.
+// Arrived returns the messages received from peers since the last call.
 func (r *Relay) Arrived() []Message {
 	all := r.arrived
 	r.arrived = nil
 	return all
 }
 
-// Up begins to speak with a node.
+// Up adds a newly connected peer and announces the local subscriptions to it.
 func (r *Relay) Up(_ int64, id ring.NodeID) {
 	p := &peer{id: id}
 	r.peers = append(r.peers, p)
-	r.tellFromScratch(p)
+	r.announceAll(p)
 }
 
-// Down forgets what a node's clients listen to, and what was on the way to it.
+// Down discards a peer's subscriptions and everything that was queued for it.
 func (r *Relay) Down(_ int64, id ring.NodeID) {
 	i := slices.IndexFunc(r.peers, func(p *peer) bool { return p.id == id })
 	if i < 0 {
@@ -236,7 +237,7 @@ func (r *Relay) Down(_ int64, id ring.NodeID) {
 	r.settle(0)
 }
 
-// Step takes in what a node says.
+// Step processes the wire messages received from a peer.
 func (r *Relay) Step(_ int64, from ring.NodeID, msgs []wire.Message) {
 	for i := range msgs {
 		msg := &msgs[i]
@@ -249,23 +250,23 @@ func (r *Relay) Step(_ int64, from ring.NodeID, msgs []wire.Message) {
 		}
 		p := r.peers[at]
 		if msg.Kind == wire.MsgStream {
-			p.in[msg.ID].take(msg.Blob, func(b []byte) bool { return r.hear(p, b) })
+			p.in[msg.ID].take(msg.Blob, func(b []byte) bool { return r.applyRecord(p, b) })
 			continue
 		}
 		f := &p.out[msg.ID]
-		if f.taken = max(f.taken, min(msg.Digest, f.pushed-uint64(f.waiting))); msg.ID == words {
+		if f.taken = max(f.taken, min(msg.Digest, f.pushed-uint64(f.waiting))); msg.ID == control {
 			r.settle(0)
 		}
 	}
 }
 
-// hear takes in a record, and reports false when it cannot be read.
-func (r *Relay) hear(p *peer, b []byte) (ok bool) {
+// applyRecord applies a record from a peer, and returns false if the record is malformed.
+func (r *Relay) applyRecord(p *peer, b []byte) (ok bool) {
 	if len(b) == 0 {
 		return false
 	}
 	switch what, b := b[0], b[1:]; what {
-	case sayListens:
+	case recordSubscription:
 		k, n, name, ok := readNumber(b)
 		if !ok {
 			return false
@@ -277,12 +278,12 @@ func (r *Relay) hear(p *peer, b []byte) (ok bool) {
 			}
 		}
 		r.index.Add(k, string(name), p, n-before)
-	case sayReset:
+	case recordReset:
 		r.index.Drop(p)
 		p.everything = false
-	case sayEverything:
+	case recordSendAll:
 		p.everything = true
-	case sayEvents:
+	case recordEvents:
 		s, ok := readSetting(b)
 		if !ok {
 			return false
@@ -290,7 +291,7 @@ func (r *Relay) hear(p *peer, b []byte) (ok bool) {
 		if s.newer(r.setting) {
 			r.setting = s
 		}
-	case sayMessage:
+	case recordMessage:
 		m, ok := readMessage(b)
 		if !ok {
 			return false
@@ -303,14 +304,14 @@ func (r *Relay) hear(p *peer, b []byte) (ok bool) {
 	return true
 }
 
-// Tick lets time pass.
+// Tick completes the waits whose deadline has passed.
 func (r *Relay) Tick(now int64) { r.settle(now) }
 
-// Outs is what is to be sent.
+// Outs returns the wire messages to send.
 func (r *Relay) Outs() []wire.Out {
 	for _, p := range r.peers {
 		for s := range uint64(streams) {
-			if in := &p.in[s]; in.taken > in.confirmed && (s == words || in.taken-in.confirmed >= confirm) {
+			if in := &p.in[s]; in.taken > in.confirmed && (s == control || in.taken-in.confirmed >= ackInterval) {
 				in.confirmed = in.taken
 				r.outs = append(r.outs, wire.Out{
 					To: p.id, Msg: wire.Message{Kind: wire.MsgStreamAck, ID: s, Digest: in.taken},
@@ -330,4 +331,4 @@ func (r *Relay) Reset() {
 	r.outs, r.known = r.outs[:0], r.known[:0]
 }
 
-func nothing(b []byte) []byte { return b }
+func emptyPayload(b []byte) []byte { return b }

@@ -2,32 +2,32 @@ package pubsub
 
 import "encoding/binary"
 
-// What a node says to another one leaves in two streams of records, of which only so much is under way as the other one
-// has confirmed that it takes: messages must not fill the connection that data needs. The first stream says what the
-// node's clients listen to and never waits for messages.
+// A node sends two streams of records to each peer. Both limit their unacknowledged bytes, so that pub/sub cannot
+// saturate the connection that replication needs. The control stream carries subscriptions and never waits for
+// messages.
 const (
-	words = iota
+	control = iota
 	messages
 	streams
 )
 
-// Bounds of a stream, bytes.
+// Stream limits, in bytes.
 const (
-	window    = 1 << 20  // under way and not confirmed
-	pieceMost = 64 << 10 // of an item
-	confirm   = 128 << 10
-	// of messages that wait for one node, as of messages that wait for a client (see client-output-buffer-limit)
-	waitMost   = 32 << 20
-	recordMost = waitMost + 100 // a larger one cannot be
+	window        = 1 << 20  // sent but not acknowledged
+	maxChunkBytes = 64 << 10 // per wire message
+	ackInterval   = 128 << 10
+	// messages queued for one peer; the same limit as for a client (see client-output-buffer-limit)
+	maxQueuedBytes = 32 << 20
+	maxRecordBytes = maxQueuedBytes + 100 // no valid record is larger
 )
 
 // outflow is the sending end of a stream.
 type outflow struct {
-	pieces  [][]byte // what has not left yet. They never change, and may wait for several nodes
-	at      int      // what has left of the first
+	pieces  [][]byte // unsent records; immutable, because the queues of several peers may share them
+	at      int      // bytes of the first record that were sent
 	waiting int      // bytes
 	pushed  uint64   // bytes, since the connection began
-	taken   uint64   // as the other node has confirmed
+	taken   uint64   // bytes that the peer has acknowledged
 }
 
 func (f *outflow) push(record []byte) {
@@ -36,7 +36,7 @@ func (f *outflow) push(record []byte) {
 	f.pushed += uint64(len(record))
 }
 
-// forget drops what waits, but for a record of which some has left.
+// forget drops the queued records, except one that is partly sent.
 func (f *outflow) forget() {
 	kept := 0
 	if f.at > 0 {
@@ -50,10 +50,10 @@ func (f *outflow) forget() {
 	f.waiting = kept
 }
 
-// next is what is to leave now, nil when there is nothing or too much is under way.
+// next returns the next chunk to send, or nil if the queue is empty or the window is full.
 func (f *outflow) next() []byte {
-	underWay := int(f.pushed-f.taken) - f.waiting
-	n := min(f.waiting, pieceMost, window-underWay)
+	inFlight := int(f.pushed-f.taken) - f.waiting
+	n := min(f.waiting, maxChunkBytes, window-inFlight)
 	if n <= 0 {
 		return nil
 	}
@@ -81,38 +81,38 @@ func (f *outflow) advance(n int) {
 	}
 }
 
-// inflow is the receiving end.
+// inflow is the receiving end of a stream.
 type inflow struct {
-	rest      []byte // of a record that has not come as a whole
+	rest      []byte // the start of an incomplete record
 	taken     uint64 // bytes, since the connection began
 	confirmed uint64
 	broken    bool
 }
 
-// take calls fn with each record that is whole now. What fn gets is its own.
+// take appends received bytes and calls fn with each record that is now complete. fn may keep the record.
 func (f *inflow) take(b []byte, fn func(record []byte) bool) {
 	f.taken += uint64(len(b))
 	if f.broken {
 		return
 	}
-	f.rest = append(f.rest, b...) // of which nobody has a part: see below
-	whole := f.rest
+	f.rest = append(f.rest, b...) // no caller shares this buffer: see the copy below
+	unparsed := f.rest
 	for {
-		size, n := binary.Uvarint(whole)
-		if n < 0 || n > 0 && size > recordMost {
+		size, n := binary.Uvarint(unparsed)
+		if n < 0 || n > 0 && size > maxRecordBytes {
 			f.broken, f.rest = true, nil
 			return
 		}
-		if n == 0 || uint64(len(whole)-n) < size {
+		if n == 0 || uint64(len(unparsed)-n) < size {
 			break
 		}
-		if !fn(whole[n : n+int(size) : n+int(size)]) {
+		if !fn(unparsed[n : n+int(size) : n+int(size)]) {
 			f.broken, f.rest = true, nil
 			return
 		}
-		whole = whole[n+int(size):]
+		unparsed = unparsed[n+int(size):]
 	}
-	if len(whole) < len(f.rest) {
-		f.rest = append([]byte(nil), whole...)
+	if len(unparsed) < len(f.rest) {
+		f.rest = append([]byte(nil), unparsed...)
 	}
 }

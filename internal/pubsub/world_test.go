@@ -232,7 +232,7 @@ func TestConnectionsComeAndGo(t *testing.T) {
 // Who listens to very much is not told in detail: it is sent everything.
 func TestALotOfChannels(t *testing.T) {
 	w := newWorld(t, 1, 2)
-	const many = tellMost/(nameCost+6) + 1000
+	const many = maxAnnouncedBytes/(nameCost+6) + 1000
 	for i := range many {
 		w.nodes[0].Listen(Channel, fmt.Sprintf("%06d", i), 1)
 	}
@@ -274,7 +274,8 @@ func TestASlowNode(t *testing.T) {
 		}
 	}
 	f := &w.nodes[0].peers[1].out[messages]
-	if f.waiting > waitMost || w.nodes[0].Stats.Dropped == 0 || len(w.links[[2]int{0, 2}]) > window/pieceMost {
+	if f.waiting > maxQueuedBytes || w.nodes[0].Stats.Dropped == 0 ||
+		len(w.links[[2]int{0, 2}]) > window/maxChunkBytes {
 		t.Errorf("%d bytes wait, %d messages dropped, %d items under way",
 			f.waiting, w.nodes[0].Stats.Dropped, len(w.links[[2]int{0, 2}]))
 	}
