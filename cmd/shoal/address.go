@@ -32,12 +32,12 @@ func machineHas(a bindAddress) bool {
 	return err == nil
 }
 
-// ownAddress is this machine's address of a family, as the nodes to join see it, or else as other machines do. It
+// ownAddress returns this machine's address in a family, as the join targets see it, or else as other machines do. It
 // sends nothing but DNS queries.
 func ownAddress(join []string, f family) string {
 	near := 0
 	for _, a := range join {
-		if ip := towards(a, f); ip != "" && !isLoopback(ip) {
+		if ip := sourceAddress(a, f); ip != "" && !isLoopback(ip) {
 			return ip
 		} else if ip != "" {
 			near++
@@ -46,8 +46,8 @@ func ownAddress(join []string, f family) string {
 	if near > 0 && near == len(join) {
 		return f.loopback()
 	}
-	for _, far := range []string{"192.0.2.1:9", "[2001:db8::1]:9"} { // addresses for examples: nobody has them
-		if ip := towards(far, f); ip != "" {
+	for _, far := range []string{"192.0.2.1:9", "[2001:db8::1]:9"} { // reserved for documentation, so no host has them
+		if ip := sourceAddress(far, f); ip != "" {
 			return ip
 		}
 	}
@@ -60,8 +60,8 @@ func ownAddress(join []string, f family) string {
 	return f.loopback()
 }
 
-// towards is the address from which this machine would send to another one, "" when it cannot.
-func towards(addr string, f family) string {
+// sourceAddress returns the local address that this machine would use to reach another one, or "" if it has no route.
+func sourceAddress(addr string, f family) string {
 	conn, err := net.DialTimeout("udp"+string(f), addr, 2*time.Second)
 	if err != nil {
 		return ""

@@ -53,7 +53,7 @@ func TestReleasedCommandLinesKeepTheirMeaning(t *testing.T) {
 			"name=n peer=127.0.0.1:7001 dir=d announce=h:1 weight=2 w=3 appendfsync=one deadline=500ms http=:1"},
 	} {
 		args, _ := conf.Words(c.args)
-		s, err := gathered(t, "", nil, args...)
+		s, err := configure(t, "", nil, args...)
 		if err != nil {
 			t.Errorf("%s: %v", c.args, err)
 			continue
@@ -88,7 +88,7 @@ func TestATimeoutWithAUnitIsTheDeadline(t *testing.T) {
 			if c.variable != "" {
 				t.Setenv("SHOAL_TIMEOUT", c.variable)
 			}
-			s, err := gathered(t, c.file, nil, strings.Fields(c.args)...)
+			s, err := configure(t, c.file, nil, strings.Fields(c.args)...)
 			if idle := s.Lookup("timeout").Value.String(); err != nil || s.Timeout != c.deadline || idle != c.idle {
 				t.Errorf("deadline %v, idle timeout %s, %v", s.Timeout, idle, err)
 			}
@@ -101,25 +101,25 @@ func TestConfigRewriteKeepsADeadlineThatIsWrittenAsTimeout(t *testing.T) {
 	if err := rewrite(path, []resp.InfoField{{Name: "timeout", Value: "6"}}); err != nil {
 		t.Fatal(err)
 	}
-	s, err := gathered(t, "", nil, path)
+	s, err := configure(t, "", nil, path)
 	if err != nil || s.Timeout != 500*time.Millisecond || s.Lookup("timeout").Value.String() != "6" {
 		t.Errorf("%v, %v, %v", s.Timeout, s.Config, err)
 	}
 }
 
 func TestUsersAddUpAndTheCommandLineWinsForTheSameName(t *testing.T) {
-	s, err := gathered(t, "user a off\nuser b off", map[string]string{"SHOAL_USER": "c on"}, "--user", "a on")
+	s, err := configure(t, "user a off\nuser b off", map[string]string{"SHOAL_USER": "c on"}, "--user", "a on")
 	if got := fmt.Sprint(s.Users); err != nil || got != "[[b off] [c on] [a on]]" {
 		t.Errorf("%s, %v", got, err)
 	}
 }
 
 func TestANodeWithoutTCPNeedsAPeerAddressToJoin(t *testing.T) {
-	if _, err := gathered(t, "port 0\nunixsocket s\njoin a:1", nil); err == nil ||
+	if _, err := configure(t, "port 0\nunixsocket s\njoin a:1", nil); err == nil ||
 		!strings.Contains(err.Error(), "set --peer") {
 		t.Error(err)
 	}
-	s, err := gathered(t, "port 0\nunixsocket s\njoin a\npeer 127.0.0.1:7", nil)
+	s, err := configure(t, "port 0\nunixsocket s\njoin a\npeer 127.0.0.1:7", nil)
 	if err != nil || len(s.endpoints.peers) != 1 || s.AnnouncePeer != "127.0.0.1:7" || s.Join[0] != "a:7" {
 		t.Errorf("%+v, %v", s.Options, err)
 	}

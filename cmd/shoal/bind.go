@@ -82,8 +82,8 @@ func withoutOverlap(list []bindAddress) (kept []bindAddress) {
 	return kept
 }
 
-// primaryFirst moves to the front the address that the node announces and gossips on: the one that peers are told, if
-// that is set, else the first required address that other machines can reach.
+// primaryFirst moves the address that the node announces and gossips on to the front: the one announced to peers, if
+// that is set, or else the first required address that other machines can reach.
 func primaryFirst(list []bindAddress, announced string) []bindAddress {
 	for _, fits := range []func(bindAddress) bool{
 		func(a bindAddress) bool { return net.ParseIP(announced) != nil && a.covers(announced) },

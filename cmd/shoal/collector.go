@@ -12,7 +12,7 @@ import (
 // CPU.
 const minGarbage = 64 << 20
 
-// The profile of the heap has a sample for each 8 MiB. Go's default of 512 KiB takes 1.5 % of the CPU under writes to
+// The heap profile takes one sample per 8 MiB. Go's default of 512 KiB costs 1.5 % of the CPU under writes to
 // collections.
 func init() { runtime.MemProfileRate = 8 << 20 }
 
@@ -23,23 +23,23 @@ func tuneCollector() {
 		return
 	}
 	set, live := 100, []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	var afterCycle func(*collected)
-	afterCycle = func(x *collected) {
+	var afterCycle func(*gcSentinel)
+	afterCycle = func(x *gcSentinel) {
 		metrics.Read(live)
-		// setting it stops the program for a moment
+		// setting it briefly stops the program
 		if percent := collectorPercent(live[0].Value.Uint64()); percent != set {
 			set = percent
 			debug.SetGCPercent(percent)
 		}
 		runtime.SetFinalizer(x, afterCycle)
 	}
-	runtime.SetFinalizer(&collected{new(byte)}, afterCycle)
+	runtime.SetFinalizer(&gcSentinel{new(byte)}, afterCycle)
 }
 
-// collected is found to be garbage in every cycle of the collector.
-type collected struct{ _ *byte }
+// gcSentinel is an object that becomes unreachable in every garbage collection cycle.
+type gcSentinel struct{ _ *byte }
 
-// collectorPercent is GOGC for so many live bytes: a multiple of 25, so that it does not change each time.
+// collectorPercent returns GOGC for a live heap size. It is a multiple of 25, so that it does not change every cycle.
 func collectorPercent(live uint64) int {
 	return 25 * int(max(4, min(64, 4*minGarbage/max(1, live))))
 }

@@ -14,7 +14,7 @@ import (
 
 const configUsage = "config needs one of: get PATTERN ..., set NAME VALUE ..., rewrite"
 
-// configCommand has any member run RING CONFIG.
+// configCommand runs RING CONFIG on any member.
 func configCommand() *cobra.Command {
 	c := checked(&cobra.Command{
 		Use:   "config get PATTERN ... | set NAME VALUE ... | rewrite",
@@ -28,7 +28,7 @@ func configCommand() *cobra.Command {
 			"  shoal config rewrite",
 		ValidArgs: []string{"get", "set", "rewrite"},
 	}, 1, math.MaxInt, configUsage)
-	ask := asks(c)
+	ask := addClientFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		verb, rest := strings.ToLower(args[0]), len(args)-1
 		if !(verb == "get" && rest > 0 || verb == "set" && rest > 0 && rest%2 == 0 || verb == "rewrite" && rest == 0) {

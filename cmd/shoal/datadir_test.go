@@ -10,7 +10,7 @@ import (
 	"shoal/internal/node"
 )
 
-// A node in Redis's folder has one inside, and finds it again whatever becomes of Redis's files.
+// A node that is given Redis's directory uses a subdirectory, and finds it again whatever happens to Redis's files.
 func TestDataDirectoryLocationIsStable(t *testing.T) {
 	folder := func(dir, want string) {
 		t.Helper()

@@ -39,7 +39,7 @@ func devCommand() *cobra.Command {
 				return wrong(err)
 			}
 			ctx := c.Context()
-			if !signal.Ignored(syscall.SIGHUP) { // a closed terminal stops the cluster in order, unless under nohup
+			if !signal.Ignored(syscall.SIGHUP) { // a closed terminal stops the cluster cleanly, except under nohup
 				var stop func()
 				ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
 				defer stop()
@@ -144,7 +144,7 @@ func (c *devCluster) start(ctx context.Context, count int) error {
 			o.TLS = node.TLS{Certificates: c.certificates, Port: c.port + i, Cluster: tcp.Required}
 		}
 		world := c.network.world(i)
-		world.OpenFiles = func(need int64) int64 { return openFiles(need*int64(count)) / int64(count) }
+		world.OpenFiles = func(need int64) int64 { return raiseFileLimit(need*int64(count)) / int64(count) }
 		n, err := node.Start(o, world)
 		if err != nil {
 			return err
@@ -172,8 +172,8 @@ func (c *devCluster) await(ctx context.Context, n *node.Node) error {
 	}
 }
 
-// settle waits until the node sees all others and its replicas may answer, so that what is tried at once works. A kept
-// cluster may have had more nodes than are started now: that must not hold it up for ever.
+// settle waits until the node sees all others and its replicas are in sync, so that the first commands succeed. The
+// wait is bounded, because a reused cluster may have had more nodes than are started now.
 func (c *devCluster) settle(ctx context.Context, n *node.Node) {
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
@@ -206,9 +206,9 @@ func (c *devCluster) supervise(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// devNode is one node of a devCluster, with what it takes to start it again.
+// devNode is one node of a devCluster, with the state needed to restart it.
 type devNode struct {
-	*node.Node // nil: it has ended
+	*node.Node // nil once the node has stopped
 	options    node.Options
 	world      node.World
 }

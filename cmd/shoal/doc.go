@@ -1,3 +1,3 @@
-// Command shoal runs nodes: `shoal dev` a whole cluster in one process, `shoal serve` one node of a real one. It holds
-// flags, the real disk and network, and signals; no logic.
+// Command shoal runs nodes: `shoal dev` runs a whole cluster in one process, and `shoal serve` runs one node of a real
+// cluster. It contains flags, the real disk and network, and signal handling, but no database logic.
 package main

@@ -19,7 +19,7 @@ type endpoints struct {
 	socketMode  os.FileMode
 }
 
-// world is the real world, in which the node's ports are opened on these endpoints. peer is Options.Peer.
+// world returns the real environment, which opens the node's ports on these endpoints. peer is Options.Peer.
 func (e *endpoints) world(peer string) node.World {
 	w := realWorld()
 	w.ListenClients, w.ListenPacket = e.listenClients, e.listenGossip
@@ -31,7 +31,7 @@ func (e *endpoints) world(peer string) node.World {
 		if err != nil {
 			return nil, err
 		}
-		return together(all), nil
+		return mergeListeners(all), nil
 	}
 	return w
 }
@@ -55,7 +55,7 @@ func (e *endpoints) listenClients(addr string, secure bool) (_ net.Listener, err
 		}
 		all = append(all, ln)
 	}
-	return together(all), nil
+	return mergeListeners(all), nil
 }
 
 // listenGossip opens the UDP port on the announced address, the only one to which other nodes send.

@@ -2,9 +2,9 @@ package main
 
 import "syscall"
 
-// openFiles raises the number of files that this process may have open to what is needed, if it may, and returns what
-// it is then. Go has raised it to the hard limit already; a privileged process may go further.
-func openFiles(need int64) int64 {
+// raiseFileLimit raises the process's open file limit to the needed value, if permitted, and returns the resulting
+// limit. Go has already raised it to the hard limit; a privileged process may go further.
+func raiseFileLimit(need int64) int64 {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil {
 		return need

@@ -2,5 +2,5 @@
 
 package main
 
-// openFiles does not know here how many there may be. Go has raised the limit as far as it may.
-func openFiles(need int64) int64 { return need }
+// raiseFileLimit cannot determine the open file limit on this system. Go has already raised it as far as permitted.
+func raiseFileLimit(need int64) int64 { return need }

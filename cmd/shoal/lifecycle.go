@@ -16,10 +16,10 @@ import (
 	"shoal/resp"
 )
 
-// drainTime bounds what SIGTERM waits for: running batches end within their timeout.
+// drainTime bounds the wait after SIGTERM. Running batches finish within their own timeout.
 const drainTime = 8 * time.Second
 
-// keepServing runs the node until the process is to end. It calls started once the node can be stopped in order.
+// keepServing runs the node until the process should exit. It calls started once a graceful shutdown is possible.
 func keepServing(ctx context.Context, s *settings, started func() bool) error {
 	o := &s.Options
 	o.OnFatal = die
@@ -51,7 +51,7 @@ func keepServing(ctx context.Context, s *settings, started func() bool) error {
 			notify(daemon.SdNotifyStopping)
 			return nil
 		}
-		o.Restored, started = false, endsWhileStarting(ctx, o.Log)
+		o.Restored, started = false, exitOnCancelDuringStartup(ctx, o.Log)
 	}
 }
 
@@ -109,16 +109,17 @@ func runNode(ctx context.Context, s *settings, started func() bool) (cause, err 
 	return cause, n.Close(drain)
 }
 
-// endsWhileStarting ends the process when it is asked to, until started is called. Reading a large data directory
-// takes time, nothing needs an orderly stop yet, and the directory survives an interruption at any moment.
-func endsWhileStarting(ctx context.Context, log *slog.Logger) (started func() bool) {
+// exitOnCancelDuringStartup exits the process on a stop request, until started is called. Reading a large data
+// directory takes time, nothing needs a graceful shutdown yet, and the directory survives an interruption at any
+// moment.
+func exitOnCancelDuringStartup(ctx context.Context, log *slog.Logger) (started func() bool) {
 	return context.AfterFunc(ctx, func() {
 		log.Info("stopped during start-up")
 		os.Exit(0)
 	})
 }
 
-// die ends the process at once: after a failed fsync nothing that is still in memory may be acknowledged.
+// die exits immediately: after a failed fsync, nothing that is still in memory may be acknowledged.
 func die(err error) {
 	fmt.Fprintln(os.Stderr, "shoal: the disk failed:", err)
 	os.Exit(exitDisk)

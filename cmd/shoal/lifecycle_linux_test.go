@@ -15,7 +15,7 @@ import (
 	"testing"
 )
 
-// unitRestarts reports whether the systemd unit starts a process again that ended so.
+// unitRestarts reports whether the systemd unit restarts a process that exited in this way.
 func unitRestarts(t *testing.T, status syscall.WaitStatus) bool {
 	unit := readFile(t, "../../deploy/systemd/shoal.service")
 	prevented := regexp.MustCompile(`(?m)^RestartPreventExitStatus=(.*)$`).FindStringSubmatch(unit)
@@ -64,12 +64,12 @@ func TestANodeSurvivesSIGHUPAndSIGPIPE(t *testing.T) {
 		t.Error(reply)
 	}
 	p.signal(syscall.SIGTERM)
-	if status := p.exit(); status != 0 || p.told("STOPPING=1") != 1 {
+	if status := p.exit(); status != 0 || p.notifyCount("STOPPING=1") != 1 {
 		t.Errorf("%v, %v: %s", p.cmd.ProcessState, p.notified, p.output())
 	}
 }
 
-// Node c leaves. Then b is lost, a goes on without it by RING FORCE, and b comes back.
+// Node c leaves. Then b is lost, a continues without it through RING FORCE, and b comes back.
 func TestNodesThatAreNoLongerMembersAreNotRestartedForEver(t *testing.T) {
 	dir, web := t.TempDir(), address(freePort(t))
 	ports := map[string]int{"a": freePort(t), "b": freePort(t), "c": freePort(t)}
@@ -97,7 +97,7 @@ func TestNodesThatAreNoLongerMembersAreNotRestartedForEver(t *testing.T) {
 			return strings.Contains(p.output(), "waits to be stopped") && httpStatus(web, "/healthz") == http.StatusOK
 		})
 		if httpStatus(web, "/readyz") != http.StatusServiceUnavailable || accepts("tcp", address(ports[name])) ||
-			p.told("STOPPING=1") != 0 {
+			p.notifyCount("STOPPING=1") != 0 {
 			t.Errorf("%s is ready, serves clients, or says that it stops: %s", name, p.output())
 		}
 		p.signal(syscall.SIGTERM)
@@ -108,7 +108,8 @@ func TestNodesThatAreNoLongerMembersAreNotRestartedForEver(t *testing.T) {
 
 	a.await("it let c leave", func() bool { return do("RING", "LEAVE", "c") == "OK" })
 	for range 2 { // when it leaves, and after a reboot
-		if status := c.exit(); status != 0 || c.told("READY=1") == 0 || !strings.Contains(c.output(), "has left") {
+		if status := c.exit(); status != 0 || c.notifyCount("READY=1") == 0 ||
+			!strings.Contains(c.output(), "has left") {
 			t.Fatalf("%v, %v: %s", c.cmd.ProcessState, c.notified, c.output())
 		}
 		c = launch(t, dir, command("c"))
@@ -119,7 +120,7 @@ func TestNodesThatAreNoLongerMembersAreNotRestartedForEver(t *testing.T) {
 	b.kill()
 	a.await("it gave up b", func() bool { return strings.Contains(fmt.Sprint(do("RING", "FORCE", "b")), "nodes: a") })
 	a.awaitReady(2)
-	if a.told("STOPPING=1") != 0 {
+	if a.notifyCount("STOPPING=1") != 0 {
 		t.Errorf("RING FORCE told systemd that the node stops: %v", a.notified)
 	}
 	b = launch(t, dir, command("b"))
@@ -159,9 +160,9 @@ func TestDevContinuesAfterNodeLeavesAndCleansUpOnSIGHUP(t *testing.T) {
 	}
 }
 
-// httpStatus is the status of a GET, 0 without an answer.
+// httpStatus returns the status of a GET, or 0 if there is no response.
 func httpStatus(addr, path string) int {
-	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: patience}
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: processTimeout}
 	r, err := client.Get("http://" + addr + path)
 	if err != nil {
 		return 0

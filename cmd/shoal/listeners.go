@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// listeners accepts at several addresses as if they were one.
+// listeners accepts connections on several addresses as one net.Listener.
 type listeners struct {
 	all    []net.Listener
 	next   chan accepted
@@ -20,8 +20,8 @@ type accepted struct {
 	err  error
 }
 
-// together accepts what any of some listeners does. With none it waits until it is closed.
-func together(all []net.Listener) net.Listener {
+// mergeListeners combines several listeners into one. With none, Accept blocks until the result is closed.
+func mergeListeners(all []net.Listener) net.Listener {
 	if len(all) == 1 {
 		return all[0]
 	}

@@ -24,7 +24,7 @@ func TestClientsAreAcceptedAtEveryAddress(t *testing.T) {
 	if info, _ := os.Stat(path); err != nil || info.Mode().Perm() != 0o700 {
 		t.Fatalf("%v, %v", info, err)
 	}
-	l := together(append(all, near))
+	l := mergeListeners(append(all, near))
 	_, port, _ := net.SplitHostPort(l.Addr().String())
 	for _, at := range [][2]string{{"tcp", "127.0.0.1:" + port}, {"unix", path}} {
 		client, err := net.Dial(at[0], at[1])

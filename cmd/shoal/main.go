@@ -16,7 +16,7 @@ import (
 	"shoal/resp"
 )
 
-// The exit statuses beside 0.
+// The nonzero exit statuses.
 const (
 	exitFailed = 1
 	// the command line, the environment or the file is invalid, so a restart cannot help
@@ -82,7 +82,7 @@ func wrong(err error) error {
 	return usageError{err}
 }
 
-// shoal is the whole command line. Help, completion, man pages and the reference are made from it.
+// shoal returns the root command. Help, completion, man pages and the reference are generated from it.
 func shoal() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "shoal",
@@ -101,7 +101,7 @@ func shoal() *cobra.Command {
 			if len(args) == 0 {
 				return nil
 			}
-			return wrong(fmt.Errorf("unknown command %q%s", args[0], orRather(c.SuggestionsFor(args[0]))))
+			return wrong(fmt.Errorf("unknown command %q%s", args[0], suggestion(c.SuggestionsFor(args[0]))))
 		},
 		RunE: func(*cobra.Command, []string) error {
 			return wrong(errors.New("no command given: try shoal help"))
@@ -127,7 +127,7 @@ func shoal() *cobra.Command {
 	return root
 }
 
-// checked makes a command's wrong arguments an error of usage, in one sentence.
+// checked turns a command's invalid arguments into a one-sentence usage error.
 func checked(c *cobra.Command, least, most int, want string) *cobra.Command {
 	c.Args = func(_ *cobra.Command, args []string) error {
 		if len(args) > most && most == 0 {

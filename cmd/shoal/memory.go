@@ -9,9 +9,9 @@ import (
 	"shoal/internal/node"
 )
 
-// available is how much memory the process may have, in bytes: the container's, by either version of cgroups, or else
-// the machine's. 0: unknown.
-func available() (bytes int64, container bool) {
+// availableMemory returns the bytes that the process may use: the container's limit under cgroups v1 or v2, or else the
+// machine's memory. It returns 0 if that is unknown.
+func availableMemory() (bytes int64, container bool) {
 	machine, err := memlimit.FromSystem()
 	if err != nil {
 		machine = 0
@@ -22,12 +22,12 @@ func available() (bytes int64, container bool) {
 	return int64(machine), false
 }
 
-// limitMemory gives rows a quarter of what there is, unless the node is told how much, and bounds the process, unless
-// GOMEMLIMIT does.
+// limitMemory gives rows a quarter of the available memory, unless a budget is configured, and sets the process's
+// memory limit, unless GOMEMLIMIT does.
 func limitMemory(o *node.Options) {
-	bytes, container := available()
+	bytes, container := availableMemory()
 	if o.MemoryBytes == 0 {
-		o.MemoryBytes = bytes / 4 // 0, the engine's default, where nothing is known
+		o.MemoryBytes = bytes / 4 // 0 if unknown, which selects the engine's default
 	}
 	if !container {
 		bytes = 0
@@ -37,11 +37,11 @@ func limitMemory(o *node.Options) {
 	}
 }
 
-// processLimit bounds the heap. Rows are most of it, and with the collector's default (GOGC=100) a full budget of them
-// could grow to twice its size before the next collection. The rest is for what is under way, the index of the log and
-// the sorted store's cache. Collections stay rare: the room above the rows is at least half a gigabyte, and rows hold
-// hardly any pointers. A container whose limit is passed is ended, so that there it stays a tenth below; 0: no
-// container.
+// processLimit returns the heap limit. Rows make up most of the heap, and with the default GOGC=100 a full budget of
+// rows could double before the next collection. The remainder is for requests in flight, the log index and the sorted
+// store's cache. Collections stay rare: the headroom above the rows is at least half a gigabyte, and rows contain few
+// pointers. A container that exceeds its limit is killed, so the result stays a tenth below that limit. A container
+// limit of 0 means that there is no container.
 func processLimit(rows, container int64) int64 {
 	limit := rows + rows/4 + 768<<20
 	if container > 0 {

@@ -31,7 +31,7 @@ func wasRestored(dir string) (bool, error) {
 	case err != nil:
 		return false, err
 	}
-	self, err := birth(path)
+	self, err := fileIdentity(path)
 	if err != nil {
 		return false, err
 	}
@@ -47,7 +47,7 @@ func markOrigin(dir, path string) error {
 	if err != nil {
 		return err
 	}
-	self, err := birth(f.Name())
+	self, err := fileIdentity(f.Name())
 	if err == nil {
 		_, err = fmt.Fprintln(f, self)
 	}
@@ -67,7 +67,7 @@ func markOrigin(dir, path string) error {
 }
 
 // birth returns an identifier of a file that no copy of it shares.
-func birth(path string) (string, error) {
+func fileIdentity(path string) (string, error) {
 	var st unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_INO|unix.STATX_BTIME, &st); err != nil {
 		return "", &os.PathError{Op: "statx", Path: path, Err: err}

@@ -9,7 +9,7 @@ import (
 
 func TestCopiedDataDirectoryIsDetected(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
-	for range 3 { // made, and started again
+	for range 3 { // the first start and two restarts
 		if copied, err := wasRestored(dir); err != nil || copied {
 			t.Fatalf("copied: %v, %v", copied, err)
 		}

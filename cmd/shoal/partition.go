@@ -20,7 +20,7 @@ import (
 // network connects the nodes of a cluster in this process. It can simulate a network partition between the first half
 // of the nodes and the rest.
 type network struct {
-	first, count int // peer port of the first node, and how many there are
+	first, count int // the first node's peer port, and the number of nodes
 	sync.Mutex
 	cut   bool
 	links map[*link]bool // the connections between the two halves
@@ -29,14 +29,14 @@ type network struct {
 var errPartitioned = errors.New("simulated network partition")
 
 // apart reports whether a node and an address are on different sides of the partition.
-func (w *network) apart(node int, addr string) bool {
+func (w *network) separated(node int, addr string) bool {
 	_, port, _ := net.SplitHostPort(addr)
 	n, err := strconv.Atoi(port)
 	other := n - w.first
 	return err == nil && other >= 0 && other < w.count && (node < w.count/2) != (other < w.count/2)
 }
 
-func (w *network) isCut() bool {
+func (w *network) isPartitioned() bool {
 	w.Lock()
 	defer w.Unlock()
 	return w.cut
@@ -47,10 +47,10 @@ func (w *network) world(self int) node.World {
 	world := realWorld()
 	dial, listen := world.Dial, world.ListenPacket
 	world.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
-		if !w.apart(self, addr) {
+		if !w.separated(self, addr) {
 			return dial(ctx, addr)
 		}
-		if w.isCut() {
+		if w.isPartitioned() {
 			return nil, errPartitioned
 		}
 		conn, err := dial(ctx, addr)
@@ -60,7 +60,7 @@ func (w *network) world(self int) node.World {
 		l := &link{TCPConn: conn.(*net.TCPConn), of: w}
 		w.Lock()
 		defer w.Unlock()
-		if w.cut { // meanwhile
+		if w.cut { // the partition began during the dial
 			return nil, errors.Join(errPartitioned, conn.Close())
 		}
 		maps.DeleteFunc(w.links, func(old *link, _ bool) bool { return old.loop != nil && old.loop.Closed() })
@@ -80,7 +80,7 @@ func (w *network) set(cut bool) {
 	defer w.Unlock()
 	w.cut = cut
 	for l := range w.links {
-		switch { // its user gets an error, and closes it again
+		switch { // the connection's user gets an error and closes it again
 		case !cut:
 		case l.loop != nil:
 			_ = l.loop.Close()
@@ -94,11 +94,11 @@ func (w *network) set(cut bool) {
 type link struct {
 	*net.TCPConn
 	of   *network
-	loop *loop.Conn // what has the socket now; nil: nothing else
+	loop *loop.Conn // the event loop's connection that owns the socket, or nil
 }
 
-// Socket and Adopted let a node's loop have the socket: without them the nodes of this process would be slower than
-// others.
+// Socket and Adopted let a node's event loop take over the socket. Without them, nodes in this process would be slower
+// than standalone nodes.
 func (l *link) Socket() net.Conn { return l.TCPConn }
 
 func (l *link) Adopted(by *loop.Conn) {
@@ -126,7 +126,7 @@ type packets struct {
 }
 
 func (p packets) WriteTo(b []byte, addr net.Addr) (int, error) {
-	if p.of.isCut() && p.of.apart(p.node, addr.String()) {
+	if p.of.isPartitioned() && p.of.separated(p.node, addr.String()) {
 		return len(b), nil
 	}
 	return p.PacketConn.WriteTo(b, addr)

@@ -50,7 +50,7 @@ func TestNetworkPartitionSeparatesTheHalves(t *testing.T) {
 	}
 }
 
-// A loop that takes a socket over closes it when the network is cut, and it is forgotten then.
+// An event loop that has adopted a socket closes it when a network partition starts, and the link is then removed.
 func TestNetworkPartitionClosesAdoptedSockets(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

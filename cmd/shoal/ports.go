@@ -32,7 +32,7 @@ func (c *clusterFlags) add(f *pflag.FlagSet) {
 	f.Uint16Var(&c.announceBus, "cluster-announce-bus-port", 0, "`port` of --announce-peer, if that is not set")
 }
 
-// portOr is a port as text, or another one if it is 0.
+// portOr returns a port as text, or the fallback if the port is 0.
 func portOr(port uint16, otherwise string) string {
 	if port == 0 {
 		return otherwise
@@ -157,8 +157,8 @@ func (s *settings) warnOfMissingIPv6() {
 	}
 }
 
-// reachedAt is the host under which a listener is reached. For a wildcard that is this machine's address, or the
-// loopback address if only this machine is let in.
+// reachedAt returns the host at which a listener can be reached. For a wildcard, that is this machine's address, or the
+// loopback address if only local connections are accepted.
 func reachedAt(a bindAddress, localOnly bool, join []string) string {
 	switch {
 	case !isAny(a.host):

@@ -20,8 +20,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// patience bounds every wait for a process. Only a failing test takes that long.
-const patience = 90 * time.Second
+// processTimeout bounds every wait for a process. Only a failing test takes that long.
+const processTimeout = 90 * time.Second
 
 // panicOnSignal lets a test cause a real panic in the program that TestMain runs.
 func panicOnSignal() {
@@ -130,8 +130,8 @@ func (p *process) output() string {
 	return string(text)
 }
 
-// told counts how often the process has sent a state to its notify socket.
-func (p *process) told(state string) int {
+// notifyCount counts how often the process has sent a state to its notify socket.
+func (p *process) notifyCount(state string) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(slices.DeleteFunc(slices.Clone(p.notified), func(s string) bool { return s != state }))
@@ -140,7 +140,7 @@ func (p *process) told(state string) int {
 // await waits for a condition while the process runs.
 func (p *process) await(what string, holds func() bool) {
 	p.t.Helper()
-	for deadline := time.After(patience); !holds(); {
+	for deadline := time.After(processTimeout); !holds(); {
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-p.done:
@@ -153,7 +153,7 @@ func (p *process) await(what string, holds func() bool) {
 
 func (p *process) awaitReady(times int) {
 	p.t.Helper()
-	p.await("it was ready", func() bool { return p.told("READY=1") >= times })
+	p.await("it was ready", func() bool { return p.notifyCount("READY=1") >= times })
 }
 
 // exit waits until the process ends.
@@ -161,7 +161,7 @@ func (p *process) exit() syscall.WaitStatus {
 	p.t.Helper()
 	select {
 	case <-p.done:
-	case <-time.After(patience):
+	case <-time.After(processTimeout):
 		p.t.Fatalf("the process does not end\n%s", p.output())
 	}
 	return p.cmd.ProcessState.Sys().(syscall.WaitStatus)
@@ -177,7 +177,7 @@ func (p *process) connect(addr string) func(words ...string) (reply any) {
 	}
 	p.await("it listened at "+addr, func() bool { return accepts(network, addr) })
 	client := redis.NewClient(&redis.Options{
-		Network: network, Addr: addr, Protocol: 2, PoolSize: 1, DisableIdentity: true, ReadTimeout: patience,
+		Network: network, Addr: addr, Protocol: 2, PoolSize: 1, DisableIdentity: true, ReadTimeout: processTimeout,
 	})
 	p.t.Cleanup(func() { _ = client.Close() })
 	return func(words ...string) any {

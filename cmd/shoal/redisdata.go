@@ -8,7 +8,7 @@ import (
 
 // redisData lists the snapshots and append-only files of Redis in a directory. more are their configured names.
 func redisData(dir string, more ...string) (names []string) {
-	list, _ := os.ReadDir(dir) // what cannot be listed cannot be warned of
+	list, _ := os.ReadDir(dir) // an unreadable directory produces no warning
 	for _, file := range list {
 		name := file.Name()
 		if ext := filepath.Ext(name); ext == ".rdb" || ext == ".aof" || name == "appendonlydir" ||

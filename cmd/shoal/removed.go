@@ -39,7 +39,7 @@ func (s *settings) waitsWhenRemoved() bool {
 	return s.whenRemoved == "wait" || s.whenRemoved == "auto" && inContainer
 }
 
-// afterRemoval is the end of a node that is no longer a member, and that another start cannot make one again.
+// afterRemoval handles a node that is no longer a member and that a restart cannot make a member again.
 func (s *settings) afterRemoval(ctx context.Context, cause error) error {
 	const remedy = "to join as a new node, start with an empty data directory"
 	// systemd counts an exit before READY=1 as a failure, and would restart the service.

@@ -10,7 +10,7 @@ import (
 	"shoal/resp"
 )
 
-// rewrite changes parameters in the file, which is replaced as a whole.
+// rewrite changes parameters in the configuration file by replacing the whole file.
 func rewrite(path string, changed []resp.InfoField) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -42,7 +42,7 @@ func keepDeadline(text string, changed []conf.Setting) []conf.Setting {
 	return changed
 }
 
-// replaceFile replaces a file as a whole. It keeps its mode.
+// replaceFile replaces a whole file and preserves its mode.
 func replaceFile(path, text string) error {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -52,7 +52,7 @@ func replaceFile(path, text string) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(f.Name()) // once it is renamed there is none
+	defer os.Remove(f.Name()) // does nothing after a successful rename
 	_, err = f.WriteString(text)
 	if err = errors.Join(err, f.Chmod(info.Mode().Perm()), f.Sync(), f.Close()); err != nil {
 		return err

@@ -18,7 +18,7 @@ import (
 
 const askTimeout = 10 * time.Second
 
-// ringCommand has any member run RING: what an operator types here is what redis-cli takes.
+// ringCommand runs RING on any member. It takes the same arguments as RING does in redis-cli.
 func ringCommand() *cobra.Command {
 	commands := []string{"status", "plan", "commit", "cancel", "leave", "replace", "forget", "weight", "zone", "force"}
 	c := checked(&cobra.Command{
@@ -35,7 +35,7 @@ func ringCommand() *cobra.Command {
 	var r ringRun
 	f := c.Flags()
 	f.BoolVar(&r.wait, "wait", false, "show progress until the ring has settled")
-	r.ask = asks(c)
+	r.ask = addClientFlags(c)
 	f.BoolVar(&r.json, "json", false, "print the status as JSON; with --wait, once the ring has settled")
 	f.IntVar(&r.nodes, "nodes", 0, "with --wait: also wait until the ring has at least this `number` of nodes "+
 		"(command line only)")
@@ -47,7 +47,7 @@ func ringCommand() *cobra.Command {
 
 // ringRun holds the flags of shoal ring.
 type ringRun struct {
-	ask        *asker
+	ask        *nodeClient
 	wait, json bool
 	nodes      int
 	timeout    time.Duration
@@ -81,7 +81,7 @@ func (r *ringRun) run(c *cobra.Command, args []string) error {
 		ctx, cancel = context.WithTimeout(ctx, r.timeout)
 		defer cancel()
 	}
-	w := waiting{out: c.OutOrStdout(), ask: r.ask, want: r.nodes, timeout: r.timeout}
+	w := ringWaiter{out: c.OutOrStdout(), ask: r.ask, want: r.nodes, timeout: r.timeout}
 	if r.json {
 		w.out = c.ErrOrStderr()
 	}
@@ -111,7 +111,7 @@ func (r *ringRun) print(ctx context.Context, out io.Writer, words []any) error {
 	return err
 }
 
-// command builds a command for an asker.
+// command builds a subcommand that uses a nodeClient.
 func command(name string, args ...string) []any {
 	words := []any{name}
 	for _, a := range args {
@@ -126,7 +126,7 @@ func pingCommand() *cobra.Command {
 		Use:   "ping",
 		Short: "Check whether a node serves clients: exit status 0 if it does",
 	}, 0, 0, "")
-	ask := asks(c)
+	ask := addClientFlags(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		text, err := ask.do(c.Context(), "PING")
 		if err == nil {
@@ -137,18 +137,18 @@ func pingCommand() *cobra.Command {
 	return c
 }
 
-// asker asks one node.
-type asker struct {
-	flags *pflag.FlagSet // those that the environment may set
+// nodeClient sends commands to one node.
+type nodeClient struct {
+	flags *pflag.FlagSet // the flags that the environment may set
 
 	at, user, password, keyfile string
 	secured                     clientTLS
 }
 
-// asks gives a command the flags of a client. Flags that are added later are not read from the environment, where
-// SHOAL_TIMEOUT and SHOAL_NODES belong to other commands.
-func asks(c *cobra.Command) *asker {
-	a, f := &asker{flags: pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)}, c.Flags()
+// addClientFlags adds the connection flags to a command. Flags that are added later are not read from the environment,
+// where SHOAL_TIMEOUT and SHOAL_NODES belong to other commands.
+func addClientFlags(c *cobra.Command) *nodeClient {
+	a, f := &nodeClient{flags: pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)}, c.Flags()
 	f.StringVar(&a.at, "at", "127.0.0.1:6379", "client address of any node, `host:port`")
 	f.StringVar(&a.user, "as", "", "`user` to connect as (default: the default user)")
 	f.StringVar(&a.password, "requirepass", "", "client `password`")
@@ -158,8 +158,8 @@ func asks(c *cobra.Command) *asker {
 	return a
 }
 
-// do has the node run a command whose reply is text.
-func (a *asker) do(ctx context.Context, words ...any) (string, error) {
+// do runs a command on the node and returns its text reply.
+func (a *nodeClient) do(ctx context.Context, words ...any) (string, error) {
 	reply, err := a.call(ctx, words...)
 	if err != nil {
 		return "", err
@@ -167,8 +167,8 @@ func (a *asker) do(ctx context.Context, words ...any) (string, error) {
 	return reply.Text()
 }
 
-// call has the node run a command.
-func (a *asker) call(ctx context.Context, words ...any) (*redis.Cmd, error) {
+// call runs a command on the node.
+func (a *nodeClient) call(ctx context.Context, words ...any) (*redis.Cmd, error) {
 	if err := fromEnvironment(a.flags); err != nil {
 		return nil, wrong(err)
 	}
@@ -204,7 +204,7 @@ func (a *asker) call(ctx context.Context, words ...any) (*redis.Cmd, error) {
 
 // passwords returns the passwords to try. Nodes before 0.3.0 take a byte order mark or trailing white space in the file
 // as part of the password.
-func (a *asker) passwords() ([]string, error) {
+func (a *nodeClient) passwords() ([]string, error) {
 	if a.password != "" {
 		return []string{a.password}, nil
 	}

@@ -15,29 +15,29 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 )
 
-// waiting shows how far partitions have moved: a bar on a terminal, else a line now and then.
-type waiting struct {
+// ringWaiter waits for partition moves and shows their progress: as a bar on a terminal, or else as periodic lines.
+type ringWaiter struct {
 	out     io.Writer
-	ask     *asker
+	ask     *nodeClient
 	want    int           // nodes that the ring must have
 	timeout time.Duration // of the context, for the error message
 
 	nodes   []string // client addresses of the others, because the node that is asked may be the one that leaves
 	members int      // as of the last refresh
 	most    int64    // the highest number of keys to copy so far
-	last    string   // what the wait was last held up by
+	last    string   // what last blocked the wait
 }
 
 const (
 	progressEvery = time.Second
-	progressLines = 5 // of those without a terminal
-	progressEarly = 2 // turns in which the rate is partly that of the time before the command
+	progressLines = 5 // polls between lines when there is no terminal
+	progressEarly = 2 // initial polls, whose rate partly reflects the time before the command
 	progressTries = 30
 	progressWidth = 30
 )
 
 // begin finds the members. With --nodes or --timeout it also waits for a node that is still starting.
-func (w *waiting) begin(ctx context.Context) error {
+func (w *ringWaiter) begin(ctx context.Context) error {
 	redis.SetLogger(&logging.VoidLogger{}) // a node that is down is no failure here
 	for tries := 0; ; tries++ {
 		err := w.refresh(ctx)
@@ -50,8 +50,8 @@ func (w *waiting) begin(ctx context.Context) error {
 	}
 }
 
-// worthRetrying reports whether an error may pass: the node has no ring map yet, or is down.
-func (w *waiting) worthRetrying(err error, tries int) bool {
+// worthRetrying reports whether an error may be temporary: the node has no ring map yet, or is down.
+func (w *ringWaiter) worthRetrying(err error, tries int) bool {
 	var refusal redis.Error
 	if errors.As(err, &refusal) {
 		return redis.HasErrorPrefix(refusal, "LOADING")
@@ -60,7 +60,7 @@ func (w *waiting) worthRetrying(err error, tries int) bool {
 }
 
 // refresh reads the list of members.
-func (w *waiting) refresh(ctx context.Context) error {
+func (w *ringWaiter) refresh(ctx context.Context) error {
 	text, err := w.ask.do(ctx, "CLUSTER", "NODES")
 	if err != nil {
 		return err
@@ -78,7 +78,7 @@ func (w *waiting) refresh(ctx context.Context) error {
 }
 
 // progress asks how far the moves are. It counts the members first, so that the answer covers all that were counted.
-func (w *waiting) progress(ctx context.Context) (map[string]int64, error) {
+func (w *ringWaiter) progress(ctx context.Context) (map[string]int64, error) {
 	if w.want > 0 {
 		if err := w.refresh(ctx); err != nil {
 			return nil, err
@@ -89,7 +89,7 @@ func (w *waiting) progress(ctx context.Context) (map[string]int64, error) {
 }
 
 // settled returns when the ring has enough nodes, no partition moves, and no retired replica is left.
-func (w *waiting) settled(ctx context.Context) error {
+func (w *ringWaiter) settled(ctx context.Context) error {
 	began, tries := time.Now(), 0
 	for turn := 0; ; turn++ {
 		var state string
@@ -116,8 +116,8 @@ func (w *waiting) settled(ctx context.Context) error {
 	}
 }
 
-// pause waits for the next turn. state says what the wait is held up by.
-func (w *waiting) pause(ctx context.Context, state string) error {
+// pause waits for the next poll. state says what the wait is blocked on.
+func (w *ringWaiter) pause(ctx context.Context, state string) error {
 	if end, ok := ctx.Deadline(); !ok || time.Now().Before(end) || w.last == "" { // else the timeout cut the turn short
 		w.last = state
 	}
@@ -130,15 +130,15 @@ func (w *waiting) pause(ctx context.Context, state string) error {
 }
 
 // explain replaces an error that --timeout has caused by one that says so.
-func (w *waiting) explain(ctx context.Context, err error) error {
+func (w *ringWaiter) explain(ctx context.Context, err error) error {
 	if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return err
 	}
 	return fmt.Errorf("timed out after %v: %s", w.timeout, cmp.Or(w.last, "the node did not answer"))
 }
 
-// show writes a line over the last one where that is possible, else when it is due.
-func (w *waiting) show(due bool, line string) {
+// show overwrites the previous line on a terminal. Otherwise it prints a line when one is due.
+func (w *ringWaiter) show(due bool, line string) {
 	f, ok := w.out.(*os.File)
 	if ok {
 		at, err := f.Stat()
@@ -154,7 +154,7 @@ func (w *waiting) show(due bool, line string) {
 	}
 }
 
-func (w *waiting) line(now map[string]int64, early bool) string {
+func (w *ringWaiter) line(now map[string]int64, early bool) string {
 	keys := now["keys"]
 	w.most = max(w.most, keys)
 	switch {

@@ -42,7 +42,7 @@ func TestInvisibleCharactersLeaveAPasswordButStayInAClusterSecret(t *testing.T) 
 func TestAPasswordFileWithoutAUsablePasswordIsRefused(t *testing.T) {
 	for text, want := range map[string]string{"\n": "is empty", "\ufeff \n": "white space", "\xff\xfex\x00": "UTF-16"} {
 		path := writeFile(t, filepath.Join(t.TempDir(), "file"), text)
-		if _, err := gathered(t, "", nil, "--requirepass-file", path); err == nil ||
+		if _, err := configure(t, "", nil, "--requirepass-file", path); err == nil ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
 		}
@@ -53,7 +53,7 @@ func TestAPasswordFileWithoutAUsablePasswordIsRefused(t *testing.T) {
 func TestAMissingOptionalPasswordFileLeavesThePasswordOfTheConfiguration(t *testing.T) {
 	path := writeFile(t, filepath.Join(t.TempDir(), "file"), "sesame\n")
 	for _, file := range []string{"requirepass sesame", "requirepass-file '" + path + "'"} {
-		s, err := gathered(t, file, map[string]string{"SHOAL_REQUIREPASS_FILE": "-" + path + ".none"})
+		s, err := configure(t, file, map[string]string{"SHOAL_REQUIREPASS_FILE": "-" + path + ".none"})
 		if err != nil || s.Password != "sesame" || s.PasswordAt == 0 {
 			t.Errorf("%s: %q from %d, %v", file, s.Password, s.PasswordAt, err)
 		}
@@ -65,19 +65,19 @@ func TestErrorsAndShownSettingsHoldNoSecrets(t *testing.T) {
 		"tls-key-file-pass sesame", "loadmodule x.so password sesame", "masterauth open sesame", ">sesame on",
 		"requirepass 'sesame", "requirepass:sesame", "rename-command CONFIG open sesame", "user a on sesame",
 	} {
-		if _, err := gathered(t, file, nil); err == nil || strings.Contains(err.Error(), "sesame") {
+		if _, err := configure(t, file, nil); err == nil || strings.Contains(err.Error(), "sesame") {
 			t.Errorf("%s: %v", file, err)
 		}
 	}
 	for _, arg := range []string{
 		"--user=a on '>sesame", "--requirepass:sesame", "-asesame", "--tls-key-file-pass=sesame",
 	} {
-		if _, err := gathered(t, "", nil, arg); err == nil || strings.Contains(err.Error(), "sesame") {
+		if _, err := configure(t, "", nil, arg); err == nil || strings.Contains(err.Error(), "sesame") {
 			t.Errorf("%s: %v", arg, err)
 		}
 	}
 	hash := strings.Repeat("ab", 32)
-	s, err := gathered(t, "requirepass sesame\nmasterauth sesame\nrename-command CONFIG sesame\nuser b #"+hash, nil,
+	s, err := configure(t, "requirepass sesame\nmasterauth sesame\nrename-command CONFIG sesame\nuser b #"+hash, nil,
 		"--user", "a on '>open sesame' ~x")
 	if shown := fmt.Sprint(s.shown()); err != nil || strings.Contains(shown, "sesame") ||
 		strings.Contains(shown, hash) || !strings.Contains(shown, "{user b,a on ~x}") {

@@ -57,7 +57,7 @@ func isFile(path string) bool {
 	return err == nil && !info.IsDir()
 }
 
-// complete tells shells which values there are.
+// complete registers the values of flags for shell completion.
 func complete(c *cobra.Command) {
 	for name, values := range map[string][]string{
 		"appendfsync": {"always", "one", "everysec", "no"}, "loglevel": logLevels,
@@ -86,7 +86,7 @@ func serve(c *cobra.Command, s *settings) error {
 	if names := unknownVariables(knownVariables(c.Root()), os.Environ()); len(names) > 0 {
 		o.Log.Warn("ignoring environment variables that are not shoal settings", "names", strings.Join(names, " "))
 	}
-	started := endsWhileStarting(c.Context(), o.Log)
+	started := exitOnCancelDuringStartup(c.Context(), o.Log)
 	if err := s.finish(); err != nil {
 		return wrong(err)
 	}

@@ -19,9 +19,9 @@ import (
 	"shoal/resp"
 )
 
-// settings are all that a node can be told. One list makes everything: a flag that is added in newSettings is a
-// directive of the configuration file, a variable SHOAL_..., a parameter of CONFIG GET, and a line of the reference and
-// of the man page. Where Redis has a name for it, it is Redis's.
+// settings holds a node's whole configuration. There is a single list: a flag that is added in newSettings is also a
+// directive in the configuration file, a SHOAL_... variable, a CONFIG GET parameter, and a line in the reference and
+// the man page. A setting that Redis also has uses Redis's name.
 type settings struct {
 	*pflag.FlagSet
 	node.Options
@@ -43,15 +43,15 @@ type settings struct {
 	from              map[string]source
 	userLines         [byFlag + 1][][]string    // by source
 	renames           [byFlag + 1][]resp.Rename // by source
-	otherBufferLimits bool                      // client-output-buffer-limit names a class that has none here
+	otherBufferLimits bool                      // client-output-buffer-limit sets a limit that has no effect here
 	endpoints         endpoints
 }
 
-// The kinds of flags beside the usual ones.
+// The special kinds of flags.
 const (
 	kindRedis   = "redis"   // a parameter of CONFIG SET that has no field of its own here
-	kindIgnored = "ignored" // a directive of Redis's that has no meaning here
-	kindRefused = "refused" // ... that would be dangerous to ignore
+	kindIgnored = "ignored" // a Redis directive that has no effect here
+	kindRefused = "refused" // a Redis directive that would be dangerous to ignore
 )
 
 func newSettings() *settings {
@@ -159,19 +159,19 @@ func (s *settings) hidden(name, value, kind, usage string, set func(string) erro
 	if s.Lookup(name) != nil {
 		return
 	}
-	f := s.VarPF(&told{value: value, kind: kind, set: set}, name, "", usage)
+	f := s.VarPF(&callbackValue{value: value, kind: kind, set: set}, name, "", usage)
 	f.Hidden = true
 }
 
-// told is a value that is handed on when it is set.
-type told struct {
+// callbackValue is a flag value that calls a function when it is set.
+type callbackValue struct {
 	value, kind string
 	set         func(string) error
 }
 
-func (t *told) String() string { return t.value }
-func (t *told) Type() string   { return t.kind }
-func (t *told) Set(value string) error {
+func (t *callbackValue) String() string { return t.value }
+func (t *callbackValue) Type() string   { return t.kind }
+func (t *callbackValue) Set(value string) error {
 	t.value = value
 	return t.set(value)
 }
@@ -194,7 +194,7 @@ func (s *size) Set(value string) error {
 	return nil
 }
 
-// finish checks the settings and makes the node's options of them.
+// finish validates the settings and builds the node's options from them.
 func (s *settings) finish() (err error) {
 	o := &s.Options
 	for name, v := range map[string]int{"expect": o.Expect, "n": o.N, "r": o.R, "w": o.W, "weight": int(o.Weight)} {
@@ -249,7 +249,7 @@ func (s *settings) finish() (err error) {
 	return o.Check()
 }
 
-// logLevels are Redis's words for how much is logged, from the most on.
+// logLevels are Redis's log levels, most verbose first.
 var logLevels = []string{"debug", "verbose", "notice", "warning", "nothing"}
 
 // levelNothing is above the level of every message.
@@ -263,7 +263,7 @@ func (s *settings) logLevel() (slog.Level, error) {
 	return []slog.Level{slog.LevelDebug, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, levelNothing}[i], nil
 }
 
-// shown are the settings as CONFIG GET shows them, without secrets. The parameters of CONFIG SET show themselves.
+// shown returns the settings for CONFIG GET, without secrets. The parameters of CONFIG SET report their own values.
 func (s *settings) shown() (list []resp.InfoField) {
 	s.VisitAll(func(f *pflag.Flag) {
 		switch f.Name {
@@ -274,7 +274,7 @@ func (s *settings) shown() (list []resp.InfoField) {
 			return
 		}
 		switch v := f.Value.(type) {
-		case *told:
+		case *callbackValue:
 		case pflag.SliceValue:
 			list = append(list, resp.InfoField{Name: f.Name, Value: strings.Join(v.GetSlice(), ",")})
 		default:

@@ -13,8 +13,8 @@ import (
 	"shoal/resp"
 )
 
-// gathered is what a node would be told by a command line, an environment and a file.
-func gathered(t *testing.T, file string, environment map[string]string, args ...string) (*settings, error) {
+// configure returns the settings that result from a command line, an environment and a file.
+func configure(t *testing.T, file string, environment map[string]string, args ...string) (*settings, error) {
 	t.Helper()
 	for name, value := range environment {
 		t.Setenv(name, value)
@@ -39,7 +39,7 @@ func gathered(t *testing.T, file string, environment map[string]string, args ...
 }
 
 func TestFlagsOverrideEnvironmentWhichOverridesFile(t *testing.T) {
-	s, err := gathered(t,
+	s, err := configure(t,
 		"r 1\nw 1\nzone file\nstrict yes\nmaxmemory 1gb\nslowlog-max-len 5\njoin a:1\njoin b:1\nmaxclients 7\n",
 		map[string]string{
 			"SHOAL_ZONE": "env", "SHOAL_W": "3", "SHOAL_PORT": "tcp://10.0.0.1:6379", "SHOAL_MAXCLIENTS": "8",
@@ -58,13 +58,13 @@ func TestFlagsOverrideEnvironmentWhichOverridesFile(t *testing.T) {
 	}
 }
 
-// testdata/redis.conf is what Debian's says, without its comments.
+// testdata/redis.conf has the directives of Debian's file, without its comments.
 func TestARedisConfStartsANode(t *testing.T) {
 	text, err := os.ReadFile("testdata/redis.conf")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := gathered(t, string(text), nil)
+	s, err := configure(t, string(text), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,16 +95,17 @@ func TestInvalidSettingsGiveOneSentenceErrors(t *testing.T) {
 		{"listen nowhere", `--listen "nowhere": want host:port`},
 		{"port 60000", "client port 60000 + 10000 is not a valid port"},
 	} {
-		if _, err := gathered(t, c.file, nil); err == nil || !strings.Contains(err.Error(), c.want) ||
+		if _, err := configure(t, c.file, nil); err == nil || !strings.Contains(err.Error(), c.want) ||
 			strings.Contains(err.Error(), "\n") {
 			t.Errorf("%q: %v", c.file, err)
 		}
 	}
-	if _, err := gathered(t, "replicaof \"\"\ntls-port 0\nrename-command \"\"\ndatabases 16\ntls-auth-clients-user off",
+	if _, err := configure(t,
+		"replicaof \"\"\ntls-port 0\nrename-command \"\"\ndatabases 16\ntls-auth-clients-user off",
 		nil); err != nil {
 		t.Errorf("what is off is refused: %v", err)
 	}
-	if _, err := gathered(t, "", map[string]string{"SHOAL_R": "x"}); err == nil ||
+	if _, err := configure(t, "", map[string]string{"SHOAL_R": "x"}); err == nil ||
 		err.Error() != `SHOAL_R: "x": must be an integer` {
 		t.Errorf("%v", err)
 	}
@@ -119,7 +120,7 @@ func TestListenAndAnnouncedAddresses(t *testing.T) {
 	}
 	own := ownAddress(nil, anyFamily)
 	for _, c := range []struct{ args, listen, peer, announce, announcePeer string }{
-		{"", ":6379", ":16379", "127.0.0.1:6379", "127.0.0.1:16379"}, // nobody else is let in
+		{"", ":6379", ":16379", "127.0.0.1:6379", "127.0.0.1:16379"}, // only local connections are accepted
 		{"--requirepass-file=" + password, ":6379", ":16379", own + ":6379", "127.0.0.1:16379"},
 		{"--protected-mode=NO --cluster-secret-file=" + secret, ":6379", ":16379", own + ":6379", own + ":16379"},
 		{"--listen=127.0.0.1:7000 --port=1", "127.0.0.1:7000", "127.0.0.1:17000", "127.0.0.1:7000", "127.0.0.1:17000"},
@@ -135,7 +136,7 @@ func TestListenAndAnnouncedAddresses(t *testing.T) {
 		{"--bind * --cluster-announce-hostname h --cluster-announce-bus-port 9", ":6379", ":16379",
 			"h:6379", "127.0.0.1:9"},
 	} {
-		s, err := gathered(t, "", nil, strings.Fields(c.args)...)
+		s, err := configure(t, "", nil, strings.Fields(c.args)...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -146,14 +147,14 @@ func TestListenAndAnnouncedAddresses(t *testing.T) {
 			t.Errorf("%s: %s %s %s %s", c.args, s.Listen, s.Peer, s.Announce, s.AnnouncePeer)
 		}
 	}
-	s, err := gathered(t, "", nil, "--join=a,[::1],b:1", "--port=7000")
+	s, err := configure(t, "", nil, "--join=a,[::1],b:1", "--port=7000")
 	if want := []string{"a:17000", "[::1]:17000", "b:1"}; err != nil || !slices.Equal(s.Join, want) {
 		t.Errorf("%v, %v", s.Join, err)
 	}
 }
 
 func TestConfigGetShowsEverySetting(t *testing.T) {
-	s, err := gathered(t, "strict yes\njoin a:1\nmaxmemory 1kb\nrequirepass x\nlisten 127.0.0.1:7000", nil)
+	s, err := configure(t, "strict yes\njoin a:1\nmaxmemory 1kb\nrequirepass x\nlisten 127.0.0.1:7000", nil)
 	if err != nil {
 		t.Fatal(err)
 	}

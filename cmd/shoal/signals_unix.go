@@ -13,7 +13,7 @@ import (
 // abortOnPanic makes a panic or a fatal error of the runtime end the process with SIGABRT. Go's default is exit status
 // 2, which stands for a usage error here, and which service managers are told not to restart.
 func abortOnPanic() {
-	if os.Getenv("GOTRACEBACK") == "crash" { // the operator has asked for it, and decides about core files
+	if os.Getenv("GOTRACEBACK") == "crash" { // the operator chose this mode and controls core files
 		return
 	}
 	debug.SetTraceback("crash")

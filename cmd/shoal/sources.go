@@ -39,14 +39,14 @@ func variable(flag string) string {
 	return envPrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// fromEnvironment sets the flags that the command line has not from variables such as SHOAL_MAXMEMORY_POLICY.
+// fromEnvironment sets flags from variables such as SHOAL_MAXMEMORY_POLICY, unless the command line has set them.
 func fromEnvironment(f *pflag.FlagSet) (err error) {
 	f.VisitAll(func(x *pflag.Flag) {
 		value, ok := os.LookupEnv(variable(x.Name))
 		if !ok || x.Changed || isKubernetesVariable(value) {
 			return
 		}
-		if e := f.Set(x.Name, spelled(x, value)); e != nil && err == nil {
+		if e := f.Set(x.Name, flagSpelling(x, value)); e != nil && err == nil {
 			err = fmt.Errorf("%s: %w", variable(x.Name), cause(e))
 		}
 	})
@@ -57,7 +57,7 @@ func fromEnvironment(f *pflag.FlagSet) (err error) {
 // shoal is tcp://10.96.0.7:6379.
 func isKubernetesVariable(value string) bool { return strings.HasPrefix(value, "tcp://") }
 
-// cause is an error without pflag's words about flags.
+// cause strips pflag's prefix about the flag from an error.
 func cause(err error) error {
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) {
@@ -66,8 +66,8 @@ func cause(err error) error {
 	return err
 }
 
-// spelled is a value as the flag reads it: redis.conf says yes and no.
-func spelled(f *pflag.Flag, value string) string {
+// flagSpelling converts a value to the form that the flag parses: redis.conf uses yes and no for booleans.
+func flagSpelling(f *pflag.Flag, value string) string {
 	if f.Value.Type() == "bool" {
 		switch strings.ToLower(value) {
 		case "yes", "true":
@@ -118,7 +118,7 @@ func (s *settings) gather(line commandLine, stdin io.Reader) error {
 	return s.read("standard input", stdin, byFile, 0)
 }
 
-// takeEnvironment sets what variables such as SHOAL_MAXMEMORY_POLICY say.
+// takeEnvironment applies variables such as SHOAL_MAXMEMORY_POLICY.
 func (s *settings) takeEnvironment() (err error) {
 	s.VisitAll(func(f *pflag.Flag) {
 		value, ok := os.LookupEnv(variable(f.Name))
@@ -152,7 +152,7 @@ func (s *settings) include(path string, by source, depth int) error {
 	return s.read(path, f, by, depth)
 }
 
-// read takes the directives of a text. Errors call it name.
+// read applies the directives in a text. name identifies the text in errors.
 func (s *settings) read(name string, r io.Reader, by source, depth int) error {
 	text, err := io.ReadAll(io.LimitReader(r, maxFileBytes+1))
 	if err != nil {
@@ -187,7 +187,7 @@ func (s *settings) unknown(d conf.Directive) error {
 	return fmt.Errorf("%s: unknown directive%s", name, guess)
 }
 
-// includeAll reads files, and those that fit a pattern such as /etc/shoal/*.conf: none is no error then, as in Redis.
+// includeAll reads files and glob patterns such as /etc/shoal/*.conf. As in Redis, a pattern may match no file.
 func (s *settings) includeAll(patterns []string, by source, depth int) error {
 	for _, pattern := range patterns {
 		paths := []string{pattern}
@@ -228,8 +228,8 @@ func (s *settings) arity(name string) arity {
 	return cmp.Or(listDirectives[name], oneWord)
 }
 
-// take sets what a directive says, unless a higher source has set it. Users and renamed commands add up
-// over all sources, as in Redis.
+// take applies a directive, unless a higher source has set it. Users and renamed commands accumulate over all sources,
+// as in Redis.
 func (s *settings) take(d conf.Directive, by source, depth int) error {
 	switch takes := s.arity(d.Name); {
 	case len(d.Args) == 0 && takes != anyWords:
@@ -277,7 +277,7 @@ func (s *settings) take(d conf.Directive, by source, depth int) error {
 // set sets a flag. The value of a refused directive stays out of the error: several of them hold passwords.
 func (s *settings) set(name, value string) error {
 	f := s.Lookup(name)
-	err := s.Set(name, spelled(f, value))
+	err := s.Set(name, flagSpelling(f, value))
 	if err != nil && f.Value.Type() == kindRefused {
 		return errors.New(f.Usage)
 	}
@@ -312,7 +312,7 @@ func pubsubLimits(words []string) (limits []string, others bool) {
 	return limits, others
 }
 
-// guess names the directives that a misspelt one may have meant.
+// guess suggests the directives that a misspelt one may have meant.
 func (s *settings) guess(name string) string {
 	if name == "" {
 		return ""
@@ -323,10 +323,10 @@ func (s *settings) guess(name string) string {
 			names.AddCommand(&cobra.Command{Use: f.Name, Run: func(*cobra.Command, []string) {}})
 		}
 	})
-	return orRather(names.SuggestionsFor(name))
+	return suggestion(names.SuggestionsFor(name))
 }
 
-func orRather(names []string) string {
+func suggestion(names []string) string {
 	if len(names) == 0 {
 		return ""
 	}

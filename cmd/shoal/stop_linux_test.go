@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// TestMain lets a test run this program itself: as what it is when the environment says so.
+// TestMain lets a test run this program: the test binary acts as shoal when an environment variable says so.
 func TestMain(m *testing.M) {
 	if os.Getenv("SHOAL_TEST_RUNS_MAIN") != "" {
 		go panicOnSignal()
@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// A start may take long. Here it waits for its password for ever.
+// Startup can take long. Here it blocks forever while reading the password.
 func TestStartupCanBeInterrupted(t *testing.T) {
 	dir := t.TempDir()
 	pipe := filepath.Join(dir, "password")

@@ -7,6 +7,6 @@ import (
 	"syscall"
 )
 
-// readInBackground lets a process that a shell runs in the background go on when it reads from the terminal: it reads
-// nothing then.
+// readInBackground keeps a background process from being stopped when it reads from the terminal. The read returns no
+// data instead.
 func readInBackground() { signal.Ignore(syscall.SIGTTIN) }

@@ -14,7 +14,7 @@ import (
 	"shoal/internal/transport/tcp"
 )
 
-// tlsFlags are those of redis.conf.
+// tlsFlags are the TLS directives of redis.conf.
 type tlsFlags struct {
 	port, announce int
 	files          secure.Files
@@ -58,7 +58,7 @@ func (t *tlsFlags) options(log *slog.Logger) (o node.TLS, err error) {
 	return o, err
 }
 
-// clientTLS are the flags of commands that talk with a node, named as those of redis-cli.
+// clientTLS holds the TLS flags of commands that connect to a node. They have the same names as in redis-cli.
 type clientTLS struct {
 	on    bool
 	files secure.Files
@@ -72,7 +72,7 @@ func (c *clientTLS) add(f *pflag.FlagSet) {
 	f.StringVar(&c.files.Key, "key", "", "`file` with the certificate's key (PEM)")
 }
 
-// client is for the ports of clients. Nil: no TLS.
+// client returns the configuration for client ports, or nil without TLS.
 func (c *clientTLS) client() (*tls.Config, error) {
 	if !c.on {
 		return nil, nil
@@ -80,7 +80,7 @@ func (c *clientTLS) client() (*tls.Config, error) {
 	return secure.Client(c.files)
 }
 
-// member is for the ports of nodes, which want a certificate.
+// member returns the configuration for peer ports, which require a certificate.
 func (c *clientTLS) member() (o node.TLS, err error) {
 	if !c.on {
 		return o, nil
@@ -93,7 +93,7 @@ func (c *clientTLS) member() (o node.TLS, err error) {
 	return o, err
 }
 
-// devTLS makes certificates in a directory, unless it has them. Clients need not show any.
+// devTLS creates certificates in a directory, unless they exist. Clients need not present a certificate.
 func devTLS(dir string) (*secure.Certificates, error) {
 	files := secure.FilesIn(dir)
 	if _, err := os.Stat(files.CA); err != nil {

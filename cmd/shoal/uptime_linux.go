@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// uptime is what a clock shows that goes on while the machine is suspended; Go's monotonic clock does not.
+// uptime reads a clock that keeps running while the machine is suspended, unlike Go's monotonic clock.
 func uptime() time.Duration {
 	var t unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t) // never fails: Linux has it since 2.6.39

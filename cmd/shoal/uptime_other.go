@@ -6,5 +6,5 @@ import "time"
 
 var started = time.Now()
 
-// uptime counts as Go's monotonic clock does: on some systems not while the machine is suspended.
+// uptime reads Go's monotonic clock, which on some systems stops while the machine is suspended.
 func uptime() time.Duration { return time.Since(started) }

@@ -52,7 +52,7 @@ func (s *settings) findACLFile() error {
 	return nil
 }
 
-// aclFile is where ACL SAVE and ACL LOAD go.
+// aclFile is the file that ACL SAVE writes and ACL LOAD reads.
 type aclFile string
 
 func (f aclFile) Name() string { return string(f) }

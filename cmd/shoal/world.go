@@ -15,7 +15,7 @@ import (
 	"shoal/ring/gossip"
 )
 
-// realWorld is the machine this process runs on.
+// realWorld returns the environment of the machine that this process runs on.
 func realWorld() node.World {
 	return node.World{
 		FS:     vfs.Default,
@@ -32,7 +32,7 @@ func realWorld() node.World {
 		Uptime:      uptime,
 		Random:      random,
 		MachineBoot: machineBoot(),
-		OpenFiles:   openFiles,
+		OpenFiles:   raiseFileLimit,
 	}
 }
 
@@ -42,7 +42,8 @@ func random() uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// machineBoot changes when the machine restarts: what a killed process wrote is still with the same boot's kernel.
+// machineBoot returns an ID that changes when the machine reboots. Within one boot, the kernel still holds the writes
+// of a killed process.
 func machineBoot() string {
 	b, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
