@@ -106,7 +106,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 	}
 }
 
-// What one node writes the others read: the same commands, whichever way the rules came to be.
+// Rules that one node writes parse to the same commands on other nodes, however the rules were built.
 func TestRulesSurviveBeingWritten(t *testing.T) {
 	c := aCatalog()
 	rule := rapid.SampledFrom(strings.Fields("+@all -@all +@read -@read +@write -@admin +@fast -@fast +get -get " +

@@ -10,13 +10,13 @@ import (
 	"shoal/ring"
 )
 
-// world is some nodes whose items travel in order between two of them, and otherwise as chance has it.
+// world simulates several nodes. Wire messages arrive in order on each link, and in random order across links.
 type world struct {
 	t     *testing.T
 	rng   *rand.Rand
 	nodes []*Relay
-	links map[[2]int][]wire.Message // items under way; a link that is cut is not there
-	got   [][]Message               // by node, in the order in which they came
+	links map[[2]int][]wire.Message // wire messages in flight; a disconnected link is absent
+	got   [][]Message               // by node, in order of arrival
 }
 
 func newWorld(t *testing.T, seed uint64, n int) *world {
@@ -46,7 +46,7 @@ func (w *world) cut(i, j int) {
 	w.nodes[j].Down(0, ring.NodeID(i+1))
 }
 
-// endTick sends what a node has to say and returns the tokens that are known.
+// endTick sends a node's outgoing wire messages and returns the tokens of its completed waits.
 func (w *world) endTick(i int) []uint64 {
 	r := w.nodes[i]
 	for _, o := range r.Outs() {
@@ -69,7 +69,7 @@ func (w *world) endTick(i int) []uint64 {
 	return known
 }
 
-// move lets a link's first item arrive, and reports false when none is under way anywhere.
+// move delivers the first item of a link, and returns false if no wire message is in flight anywhere.
 func (w *world) move() bool {
 	var busy [][2]int
 	for i := range w.nodes {
@@ -91,7 +91,7 @@ func (w *world) move() bool {
 	return true
 }
 
-// settle lets everything arrive.
+// settle delivers all wire messages.
 func (w *world) settle() {
 	for {
 		for i := range w.nodes {
@@ -107,14 +107,14 @@ func text(k Kind, channel, body string) Message {
 	return Message{Kind: k, Channel: []byte(channel), Body: []byte(body)}
 }
 
-// Who has been told that he subscribed gets all that is published from then on, wherever, in each publisher's order,
-// once.
+// After its subscription is confirmed, a client receives every message published on any node exactly once, in each
+// publisher's order.
 func TestNothingIsMissedAfterSubscribing(t *testing.T) {
 	for seed := range uint64(300) {
 		w := newWorld(t, seed, 4)
 		listener, since := w.rng.IntN(4), -1
 		published := make([]int, 4)
-		first := make([]int, 4) // of each publisher, that must come
+		first := make([]int, 4) // per publisher, the first message that must arrive
 		for step := range 400 {
 			if step == 50 {
 				w.nodes[listener].Listen([]Kind{Channel, Pattern}[w.rng.IntN(2)], "news", 1)
@@ -202,7 +202,7 @@ func TestWhoIsSentWhat(t *testing.T) {
 	}
 }
 
-// A node that went says nothing any more, and is told everything when it comes back.
+// A disconnected node's subscriptions are dropped, and it receives all announcements again when it reconnects.
 func TestConnectionsComeAndGo(t *testing.T) {
 	w := newWorld(t, 1, 2)
 	w.nodes[0].Listen(Channel, "a", 1)
@@ -229,7 +229,7 @@ func TestConnectionsComeAndGo(t *testing.T) {
 	}
 }
 
-// Who listens to very much is not told in detail: it is sent everything.
+// A node with too many subscriptions does not announce them individually, and is sent every message.
 func TestALotOfChannels(t *testing.T) {
 	w := newWorld(t, 1, 2)
 	const many = maxAnnouncedBytes/(nameCost+6) + 1000
@@ -250,7 +250,7 @@ func TestALotOfChannels(t *testing.T) {
 	}
 }
 
-// A node that takes nothing costs a bounded amount of memory, and others nothing. Large messages keep their place.
+// A node that acknowledges nothing costs bounded memory and does not affect others. Large messages stay in order.
 func TestASlowNode(t *testing.T) {
 	w := newWorld(t, 1, 3)
 	w.nodes[1].Listen(Channel, "a", 1)
@@ -288,7 +288,7 @@ func TestASlowNode(t *testing.T) {
 	}
 }
 
-// What cannot be read ends the stream, not the node.
+// A malformed record breaks the stream but does not crash the node.
 func TestNonsense(t *testing.T) {
 	w := newWorld(t, 1, 2)
 	for _, b := range []string{

@@ -2,8 +2,8 @@ package types
 
 import "shoal/internal/tally"
 
-// bitfield is BITFIELD key [GET type offset | OVERFLOW how | SET type offset value | INCRBY type offset increment ...],
-// and with readOnly BITFIELD_RO, which knows GET alone.
+// bitfield is BITFIELD key [GET type offset | OVERFLOW how | SET type offset value | INCRBY type offset increment ...].
+// With readOnly it is BITFIELD_RO, which accepts only GET.
 func bitfield(readOnly bool) func(*Call) {
 	return func(c *Call) {
 		ops, errText := parseFieldOps(c.Args)
@@ -55,7 +55,7 @@ type field struct {
 	signed bool
 }
 
-// fieldOp is what to do to a field.
+// fieldOp is one operation on a field.
 type fieldOp struct {
 	field
 	does     fieldVerb
@@ -75,9 +75,9 @@ const (
 type overflow uint8
 
 const (
-	wrap     overflow = iota // its upper bits are lost
-	saturate                 // the nearest that fits
-	refuse                   // nothing is done
+	wrap     overflow = iota // discard the upper bits
+	saturate                 // use the nearest value that fits
+	refuse                   // leave the field unchanged
 )
 
 func parseFieldOps(args [][]byte) (ops []fieldOp, errText string) {
@@ -179,7 +179,7 @@ func (f *field) set(b []byte, n int64) {
 	}
 }
 
-// cut is the number that the lower bits are.
+// cut truncates a number to the field's width.
 func (f *field) cut(v uint64) int64 {
 	spare := 64 - f.width
 	if f.signed {

@@ -264,9 +264,9 @@ func findBit(c *Call) {
 	c.int(at)
 }
 
-// indexBit is the first place of a bit from one place to before another, -1 if there is none.
+// indexBit returns the first position in [from, to) that holds the bit, or -1 if there is none.
 func indexBit(b []byte, bit, from, to int64) int64 {
-	others := uint64(bit) - 1 // 64 bits that are not it
+	others := uint64(bit) - 1 // a word in which no bit matches
 	for ; from < to; from++ {
 		if from%8 == 0 {
 			for to-from >= 64 && binary.LittleEndian.Uint64(b[from/8:]) == others {

@@ -44,7 +44,7 @@ func bitOp(s *Space, args [][]byte) Reply {
 	})
 }
 
-// bitOps is what an operation does to bytes, given others which may be fewer.
+// bitOps maps each operation to a function that combines bytes with an operand, which may be shorter.
 func bitOps(word []byte) func(b, other []byte) {
 	switch {
 	case Is(word, "and"):

@@ -28,7 +28,7 @@ type Rules struct {
 	Lacks   func(Code) bool
 	Scripts Scripts // nil if scripts cannot run here
 
-	chance chance
+	randomSource randomSource
 }
 
 // command returns the command with this code, or nil if it is unknown here.
@@ -81,8 +81,8 @@ func (c *Call) Run() {
 		c.evict()
 	case c.Code == Drop:
 		c.drop()
-	case c.Code&^Writes == several:
-		c.runSeveral()
+	case c.Code&^Writes == chainCode:
+		c.runChain()
 	case c.Code == Fetch:
 		c.fetch()
 	case c.Code == Peek:
@@ -97,7 +97,7 @@ func (c *Call) Run() {
 		c.fail(errNotHere)
 	}
 	if len(c.Dots) > 0 {
-		c.keepEnding()
+		c.keepTTLVersion()
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// A coordinator may run a command, drop the outcome, and run it again on what it has learned.
+// A coordinator may run a command, discard the outcome, and run it again on newer state.
 func TestRunningACommandChangesNothing(t *testing.T) {
 	s := newStore(t)
 	s.do("set", "k", "v")
@@ -22,7 +22,7 @@ func TestRunningACommandChangesNothing(t *testing.T) {
 	}
 }
 
-// What a script is to be: each command runs on the outcome of the one before, and all are stored as one.
+// As in a script, each command runs on the outcome of the previous one, and all are stored as one write.
 func TestCommandsRunOnTheOutcomeOfOthers(t *testing.T) {
 	s := newStore(t)
 	s.do("set", "k", "old")
@@ -41,8 +41,7 @@ func TestCommandsRunOnTheOutcomeOfOthers(t *testing.T) {
 	}
 }
 
-// A write that looks at the key cannot go by one owner's row. Nobody has to say so of a command: it follows from what
-// the command did.
+// A read-modify-write cannot rely on one owner's row. No command declares this: it follows from what the command did.
 func TestAWriteThatLooksSaysSo(t *testing.T) {
 	s := newStore(t)
 	s.do("set", "k", "v")

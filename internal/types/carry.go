@@ -144,7 +144,7 @@ func gatherAt(now int64, keys, answers [][]byte) (s *Space, ok bool) {
 // Output is the result that a command wrote to one key of a Space of copies.
 type Output struct {
 	Key      []byte
-	Contents []byte // for Place, empty: the key is to be removed
+	Contents []byte // for Place; empty if the key is to be removed
 	Event    []byte // for Place
 }
 

@@ -6,9 +6,9 @@ import (
 	"shoal/internal/causal"
 )
 
-// several is the operation of a Chain: commands on one key that run in sequence, each on the result of the previous
+// chainCode is the operation of a Chain: commands on one key that run in sequence, each on the result of the previous
 // ones, and are stored as one write. Routing, coordination and storage treat it like any other command.
-const several Code = 16
+const chainCode Code = 16
 
 // maxReplies bounds the total size of a chain's replies in bytes, because a short request can read a large value many
 // times.
@@ -24,20 +24,20 @@ type Chain struct {
 
 // Add appends a command, which must have no Dots flag, or all of another chain. The arguments are not copied.
 func (b *Chain) Add(code Code, args [][]byte) {
-	if code&^Writes == several {
+	if code&^Writes == chainCode {
 		b.Args, b.Code = append(b.Args, args...), b.Code|code
 		return
 	}
 	at := len(b.heads)
 	b.heads = binary.AppendUvarint(binary.BigEndian.AppendUint16(b.heads, uint16(code)), uint64(len(args)))
 	b.Args = append(append(b.Args, b.heads[at:len(b.heads):len(b.heads)]), args...)
-	b.Code |= several | code&Writes
+	b.Code |= chainCode | code&Writes
 }
 
 // Repeated returns the command and the count of a chain that repeats a single command. For any other operation it
 // returns that operation's code and 0.
 func Repeated(code Code, args [][]byte) (_ Code, n int) {
-	if code&^Writes != several {
+	if code&^Writes != chainCode {
 		return code, 0
 	}
 	first := code
@@ -57,11 +57,11 @@ func (b *Chain) Reset() {
 	b.Args, b.Code, b.heads = b.Args[:0], 0, b.heads[:0]
 }
 
-// runSeveral runs a chain and replies with the concatenated replies of its commands; see DecodeReply.
+// runChain runs a chain and replies with the concatenated replies of its commands; see DecodeReply.
 //
 // A version that is written and replaced within a chain is never visible and needs no dot, so the remaining versions
 // are renumbered with the next dots.
-func (c *Call) runSeveral() {
+func (c *Call) runChain() {
 	one, replies := *c, make([]byte, 0, min(4*len(c.Args), 256))
 	refuse := func(errText string) {
 		c.After, c.Dots, c.Events = causal.Row{}, c.Dots[:0], c.Events[:0]

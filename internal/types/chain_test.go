@@ -8,7 +8,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// chain runs commands on key k as one, keeps what they wrote, and shows their replies.
+// chain runs commands on key k as one operation, stores their writes, and formats their replies.
 func (s *store) chain(commands ...string) (c *Call, replies string) {
 	var b Chain
 	for _, text := range commands {
@@ -51,7 +51,7 @@ func TestAChainRunsInOrderAndIsWrittenOnce(t *testing.T) {
 	}
 }
 
-// A chain that begins with a plain SET need not know what was there, whatever else is in it.
+// A chain that begins with a plain SET does not depend on the previous value, whatever else it contains.
 func TestAChainLooksOnlyAtWhatItDidNotWrite(t *testing.T) {
 	s := newStore(t)
 	for _, x := range []struct {
@@ -69,7 +69,7 @@ func TestAChainLooksOnlyAtWhatItDidNotWrite(t *testing.T) {
 	}
 }
 
-// Siblings stay siblings, under as many dots as are left of them.
+// Siblings stay siblings, with one dot for each that remains.
 func TestAChainOnSiblings(t *testing.T) {
 	s := newStore(t)
 	s.vset("", "1")
@@ -97,7 +97,7 @@ func TestWhatIsNoChainIsRefused(t *testing.T) {
 		"too few arguments": good.Args[:1], "no head": {nil}, "half a head": {{0, 17}}, "contexts": contexts.Args,
 	} {
 		c := s.try("get", "k")
-		c.Code, c.Args = several|Writes, args
+		c.Code, c.Args = chainCode|Writes, args
 		if c.Run(); c.Reply.Form != Error || len(c.Dots) != 0 {
 			t.Errorf("%s: %+v", name, c.Reply)
 		}
@@ -125,7 +125,7 @@ func TestWhatAChainAnswersIsBounded(t *testing.T) {
 	}
 }
 
-// A command that a later version of the program has brought answers an error, and the others of its chain run.
+// A command from a later version returns an error, and the other commands of its chain still run.
 func TestAChainWithACommandOfALaterVersion(t *testing.T) {
 	s := newStore(t)
 	b := Chain{}

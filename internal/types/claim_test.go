@@ -27,8 +27,7 @@ func TestClaims(t *testing.T) {
 	`)
 }
 
-// Each holder of a lock is told a larger number than the one before, whether that one has released it or its time was
-// over.
+// Each lock holder gets a larger fencing token than the previous one, whether that lock was released or expired.
 func TestFencesGrow(t *testing.T) {
 	script(t, `
 		fence k => (nil)

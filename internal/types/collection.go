@@ -45,13 +45,13 @@ func (c *Call) dropElements(k causal.Kind, class Events, event string) {
 		}
 	}
 	if gone > 0 {
-		e.closeSmaller(class, event)
+		e.closeAfterRemoval(class, event)
 	}
 	c.int(gone)
 }
 
-// closeSmaller closes a collection after removals and emits the event, followed by "del" if it is now empty.
-func (e *elements) closeSmaller(class Events, event string) {
+// closeAfterRemoval closes a collection after removals and emits the event, followed by "del" if it is now empty.
+func (e *elements) closeAfterRemoval(class Events, event string) {
 	e.close()
 	e.call.event(class, event)
 	if e.len() == 0 {

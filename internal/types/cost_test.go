@@ -9,7 +9,7 @@ import (
 
 const gridMembers = 50_000
 
-// grid is a store in which {k}z is a sorted set of 250 by 200 places, and {k}s a set of their names.
+// grid returns a store in which {k}z is a sorted set of 250 by 200 locations, and {k}s is a set of their names.
 func grid(t testing.TB) *store {
 	s := newStore(t)
 	s.large = true
@@ -23,7 +23,7 @@ func grid(t testing.TB) *store {
 	return s
 }
 
-// cheap fails unless each line is answered as it says, and allocates less than a byte for each member of a grid.
+// cheap fails unless each line gets its expected reply and allocates less than one byte per member of the grid.
 func (s *store) cheap(lines ...string) {
 	s.t.Helper()
 	for _, line := range lines {
@@ -42,7 +42,7 @@ func (s *store) allocatesLittle(what string, f func()) {
 	}
 }
 
-// BenchmarkNear is commands that concern few members of a large collection, beside one that looks at all.
+// BenchmarkNear compares commands that touch few members of a large collection with one that reads them all.
 func BenchmarkNear(b *testing.B) {
 	s := grid(b)
 	for _, line := range []string{
@@ -92,7 +92,7 @@ func TestAPageThatIsNotSortedCostsThatPage(t *testing.T) {
 		`sort {k}z by nosort limit 0 1 => [m0]`)
 }
 
-// TestWhatHasExpiredCostsNothing: it stays in its row for some seconds, or as long as an owner is away.
+// An expired value stays in its row for some seconds, or while an owner is down, and must not slow commands down.
 func TestWhatHasExpiredCostsNothing(t *testing.T) {
 	s := grid(t)
 	s.do("pexpire", "{k}z", "10")

@@ -127,7 +127,7 @@ func incrementFloat(c *Call) {
 // add writes an increment of the value v. If v is nil, the counter restarts and earlier increments are discarded.
 func (c *Call) add(by tally.Amount, v *causal.Version) {
 	t, expiry := c.counts(c.Row.Versions), int64(0)
-	if expiry, t.Until = c.ending(); v == nil {
+	if expiry, t.Until = c.newestExpiry(); v == nil {
 		t.End()
 	}
 	left := causal.Row{Vector: c.Row.Vector}
@@ -148,8 +148,8 @@ func (c *Call) add(by tally.Amount, v *causal.Version) {
 	}
 }
 
-// ending returns the key's expiry according to the newest write that set it, and the HLC of that write.
-func (c *Call) ending() (expiry int64, until uint64) {
+// newestExpiry returns the key's expiry according to the newest write that set it, and the HLC of that write.
+func (c *Call) newestExpiry() (expiry int64, until uint64) {
 	for i := range c.Row.Versions {
 		v := &c.Row.Versions[i]
 		if !v.Live(c.Now) || v.Kind.Element() {
@@ -215,7 +215,7 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	c.value = *v
 	v = &c.value
 	v.Kind = causal.KindString
-	v.Expiry, _ = c.ending()
+	v.Expiry, _ = c.newestExpiry()
 	if text != nil {
 		v.Payload = plain(text)
 	}

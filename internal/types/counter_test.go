@@ -136,7 +136,7 @@ func TestACountKeepsItsEnd(t *testing.T) {
 	`)
 }
 
-// A chain leaves what its commands would leave one by one, whatever they do with counts.
+// A chain has the same effect on counters as its commands run one by one.
 func TestAChainCountsAsItsCommandsDo(t *testing.T) {
 	commands := []string{
 		"incr", "incrby 5", "decr", "incrbyfloat 0.5", "incrbyfloat 1.5", "set 7", "set 8 keepttl", "set text",

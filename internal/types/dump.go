@@ -68,13 +68,13 @@ func (e *elements) dump() (out rdb.Value) {
 	return out
 }
 
-// restoring is the options of RESTORE.
-type restoring struct {
+// restoreOptions holds the options of RESTORE.
+type restoreOptions struct {
 	replace, absolute bool
 	use               Use
 }
 
-func (o *restoring) parse(args [][]byte) (errText string) {
+func (o *restoreOptions) parse(args [][]byte) (errText string) {
 	for len(args) > 0 {
 		take := 1
 		switch more := len(args) > 1; {
@@ -106,7 +106,7 @@ func (o *restoring) parse(args [][]byte) (errText string) {
 // restore is RESTORE key ttl value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]. Without REPLACE it is a
 // conditional write, like SETNX: only one concurrent client gets OK.
 func restore(c *Call) {
-	var o restoring
+	var o restoreOptions
 	if errText := o.parse(c.Args[2:]); errText != "" {
 		c.fail(errText)
 		return
@@ -154,7 +154,7 @@ func restore(c *Call) {
 	c.event(GenericEvents, "restore")
 }
 
-// restored makes versions of a value; ok is false where an element comes twice.
+// restored converts a dumped value to versions. ok is false if an element occurs twice.
 func (c *Call) restored(v *rdb.Value) (values []causal.Version, ok bool) {
 	switch v.Kind {
 	case rdb.String:
@@ -194,7 +194,7 @@ func (c *Call) restored(v *rdb.Value) (values []causal.Version, ok bool) {
 	return values, true
 }
 
-// listOf makes a new list's versions of its items.
+// listOf returns the versions of a new list with these items.
 func (c *Call) listOf(items [][]byte) []causal.Version {
 	values, at := make([]causal.Version, len(items)), []byte(nil)
 	for i, item := range items {

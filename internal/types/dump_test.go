@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// What redis-server 7.0.15 has dumped is restored, dumped here, and restored again.
+// A dump from redis-server 7.0.15 is restored, dumped by shoal, and restored again.
 func TestDumpAndRestore(t *testing.T) {
 	for _, x := range []struct{ dump, read, want string }{
 		{"000568656c6c6f0a006372df766534200a", "get k", `"hello"`},

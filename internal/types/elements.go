@@ -19,13 +19,13 @@ import (
 // A command opens a collection with open or read, changes it with put and drop, and calls close, which builds the new
 // row. All names and values alias the row.
 type elements struct {
-	call    *Call
-	kind    causal.Kind
-	list    []element // dropped elements keep their position
-	count   int       // number of elements that were not dropped
-	expiry  int64     // of the key, unix ms, 0: none
-	twins   bool      // the row has several versions of some name
-	changed bool
+	call        *Call
+	kind        causal.Kind
+	list        []element // dropped elements keep their position
+	count       int       // number of elements that were not dropped
+	expiry      int64     // the key's expiry in unix ms; 0: none
+	anySiblings bool      // the row has several versions of some name
+	changed     bool
 
 	// table indexes list by name. An entry is the upper half of the name's hash and the position in list plus one. It
 	// is empty for small collections.
@@ -33,7 +33,7 @@ type elements struct {
 
 	addition addition
 
-	large bool // the elements are in big, and list, count, twins and table are not used
+	large bool // the elements are in big, and list, count, anySiblings and table are not used
 	big   bigElements
 }
 
@@ -41,7 +41,7 @@ type element struct {
 	name, value []byte
 	version     int32 // index in the row's versions; -1: none
 	state       elementState
-	twin        bool // it has several versions
+	hasSiblings bool // the element has several versions
 }
 
 // addition is the increment that a command applies to a numeric element; see causal.Count.
@@ -60,8 +60,8 @@ const (
 	elementGone
 )
 
-// fewElements is the size up to which a collection is searched linearly.
-const fewElements = 12
+// maxLinearSearch is the size up to which a collection is searched linearly.
+const maxLinearSearch = 12
 
 // open opens the key as a collection of kind k, which is empty if the key does not exist. If the key has another type,
 // it replies WRONGTYPE and ok is false. On success it does not set ReadsState, so a command that only adds elements is
@@ -83,10 +83,10 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 	}
 	e.expiry = c.collectionExpiry(k)
 	e.list = slices.Grow(e.list, len(c.Row.Versions)+1)
-	if len(c.Row.Versions) > fewElements {
+	if len(c.Row.Versions) > maxLinearSearch {
 		e.makeTable(len(c.Row.Versions))
 	}
-	var twins [][]causal.Version // by position in list
+	var siblingVersions [][]causal.Version // by position in list
 	for i := range c.Row.Versions {
 		v := &c.Row.Versions[i]
 		if v.Kind != k || !v.Live(c.Now) {
@@ -97,22 +97,22 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 		if at, hash, free := e.find(name); at < 0 {
 			e.add(x, hash, free)
 		} else {
-			if !e.twins {
-				e.twins, twins = true, make([][]causal.Version, len(c.Row.Versions))
+			if !e.anySiblings {
+				e.anySiblings, siblingVersions = true, make([][]causal.Version, len(c.Row.Versions))
 			}
 			x := &e.list[at]
-			if !x.twin {
-				twins[at] = append(twins[at], c.Row.Versions[x.version])
+			if !x.hasSiblings {
+				siblingVersions[at] = append(siblingVersions[at], c.Row.Versions[x.version])
 			}
-			twins[at] = append(twins[at], *v)
-			if x.twin = true; newer(v, &c.Row.Versions[x.version]) {
+			siblingVersions[at] = append(siblingVersions[at], *v)
+			if x.hasSiblings = true; newer(v, &c.Row.Versions[x.version]) {
 				x.value, x.version = value, int32(i)
 			}
 		}
 	}
 	for i := range e.list {
-		if x := &e.list[i]; x.twin {
-			x.value, _, _ = causal.MergeElement(twins[i])
+		if x := &e.list[i]; x.hasSiblings {
+			x.value, _, _ = causal.MergeElement(siblingVersions[i])
 		}
 	}
 	return e, true
@@ -207,7 +207,7 @@ func (e *elements) add(x element, hash uint64, free int) {
 	switch {
 	case len(e.table) >= 2*len(e.list):
 		e.table[free] = hash>>32<<32 | uint64(len(e.list))
-	case len(e.list) > fewElements:
+	case len(e.list) > maxLinearSearch:
 		e.makeTable(len(e.list))
 		for i := range e.list {
 			_, hash, free := e.find(e.list[i].name)
@@ -343,7 +343,7 @@ func (c *Call) rewrite(e *elements) {
 		switch {
 		case v.Kind == e.kind && v.Live(c.Now):
 			at := next
-			if next++; e.twins {
+			if next++; e.anySiblings {
 				name, _ := v.Element()
 				at = e.at(name)
 			}

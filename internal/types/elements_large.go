@@ -15,11 +15,12 @@ type bigElements struct {
 	dropped bool   // an element was removed, perhaps a new one
 }
 
-// inPiece is the number of fields up to which Redis stores a hash as a listpack, and so returns them in write order.
-const inPiece = 512
+// maxListpackFields is the number of fields up to which Redis stores a hash as a listpack, and so returns them in write
+// order.
+const maxListpackFields = 512
 
 func (b *bigElements) inTurn(yield func(name, value []byte) bool) {
-	if b.Kind() == causal.KindHash && b.Len() <= inPiece {
+	if b.Kind() == causal.KindHash && b.Len() <= maxListpackFields {
 		b.AsWritten(yield)
 		return
 	}

@@ -9,8 +9,8 @@ import (
 	"shoal/internal/causal"
 )
 
-// TestLargeCollectionsAnswerAsSmallOnes: whatever commands come, a collection that is kept as a large one answers what
-// one answers that is kept in one piece, and holds the same afterwards.
+// For any commands, a collection in the large representation gives the same replies as in the small one, and has the
+// same contents afterwards.
 func TestLargeCollectionsAnswerAsSmallOnes(t *testing.T) {
 	for seed := range uint64(10) {
 		r := rand.New(rand.NewPCG(seed, 5))
@@ -37,7 +37,7 @@ func TestLargeCollectionsAnswerAsSmallOnes(t *testing.T) {
 	}
 }
 
-// TestLargeCollectionsExpireAsSmallOnes: whichever command is the first to find that, with the same events.
+// Large collections expire like small ones, with the same events, whichever command first sees the expiry.
 func TestLargeCollectionsExpireAsSmallOnes(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 5))
 	others := func(r *rand.Rand) string {
@@ -68,7 +68,7 @@ func TestLargeCollectionsExpireAsSmallOnes(t *testing.T) {
 	}
 }
 
-// TestLargeCollectionsAreSearchedAsSmallOnes: also where tiles are so large that one is its own neighbor.
+// Geospatial searches agree in both representations, even if tiles are so large that one is its own neighbor.
 func TestLargeCollectionsAreSearchedAsSmallOnes(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 5))
 	small, large := newStore(t), newStore(t)

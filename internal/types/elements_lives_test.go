@@ -7,7 +7,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// Each boot of a coordinator is a life, and a collection that is large stays so however many write to it.
+// A coordinator takes a new actor ID at each start. A large collection stays large however many actors write to it.
 func TestALargeCollectionOfManyLivesIsReadAgain(t *testing.T) {
 	s := newStore(t)
 	s.large = true

@@ -9,14 +9,14 @@ import (
 	"shoal/internal/causal"
 )
 
-// sides are two coordinators of one key that do not see each other for a while.
+// sides are two coordinators of one key, separated by a network partition.
 func sides(t testing.TB) (a, b *store) {
 	a, b = newStore(t), newStore(t)
 	b.r.ActorID = 0xb
 	return a, b
 }
 
-// meet lets both take in the other's row.
+// meet merges each side's row into the other's.
 func meet(key string, a, b *store) {
 	x, y := a.rows[key], b.rows[key]
 	for _, s := range []*store{a, b} {
@@ -31,7 +31,7 @@ func meet(key string, a, b *store) {
 	}
 }
 
-// fields are the names and values of a hash, sorted.
+// fields returns the names and values of a hash, sorted.
 func fields(s *store, key string) string {
 	c := s.try("hgetall", key)
 	words := strings.Split(strings.ReplaceAll(string(AppendTree(nil, c.Reply.Value, 2)), "\r\n", " "), " ")
@@ -43,7 +43,7 @@ func fields(s *store, key string) string {
 	return strings.Join(list, " ")
 }
 
-// What one side of a cut adds, changes and removes is joined with what the other does; a removal takes what it had
+// Additions, changes and removals from both sides of a network partition are merged. A removal affects only what it had
 // seen.
 func TestBothSidesOfACutWriteAHash(t *testing.T) {
 	for _, x := range []struct{ before, left, right, want string }{
@@ -53,7 +53,7 @@ func TestBothSidesOfACutWriteAHash(t *testing.T) {
 		{"hset a 1 b 1", "del", "hset b 2", "b=2"},
 		{"hset a 1 b 1", "hdel a", "hdel b", ""},
 		{"hset a 1 b 1", "expire 100", "hset b 2", "a=1 b=2"},
-		{"hset a 1", "hset a 2", "hset a 3", "a=3"}, // the other stays beside it until the next HSET
+		{"hset a 1", "hset a 2", "hset a 3", "a=3"}, // the other value stays a sibling until the next HSET
 		{"set v", "hset a 1", "hset a 1", ""},       // refused on both sides
 	} {
 		a, b := sides(t)
@@ -75,8 +75,8 @@ func TestBothSidesOfACutWriteAHash(t *testing.T) {
 	}
 }
 
-// A third owner has taken in what one side wrote together with the EXPIRE of the other, before that side deleted the
-// key, perhaps in a transaction. The others hear of the field after that: it ends for them at the same time.
+// A third owner has merged one side's write with the other side's EXPIRE, before that side deleted the key, perhaps in
+// a transaction. The other owners receive the field afterwards, and it expires for them at the same time.
 func TestADeletedHashStillSaysWhenOldFieldsEnd(t *testing.T) {
 	for _, del := range []func(*store){func(s *store) { s.do("del", "k") }, func(s *store) { s.say("del k") }} {
 		a, b := sides(t)
@@ -99,14 +99,14 @@ func TestADeletedHashStillSaysWhenOldFieldsEnd(t *testing.T) {
 			meet("k", b, c)
 			meet("k", a, c)
 		}
-		all := func(s *store) string { return fmt.Sprintf("%+v", s.rows["k"].Flat().Versions) } // with when they end
+		all := func(s *store) string { return fmt.Sprintf("%+v", s.rows["k"].Flat().Versions) } // with expiry times
 		if x, y, z := all(a), all(b), all(c); x != y || y != z {
 			t.Errorf("three owners have\n%s\n%s\n%s", x, y, z)
 		}
 	}
 }
 
-// A hash takes the place of another one that was to end: it does not, at any owner, although its fields are older.
+// A hash that replaces one with a TTL does not expire on any owner, although its fields are older.
 func TestAHashThatIsRenamedDoesNotEndWithAnother(t *testing.T) {
 	for _, within := range []bool{true, false} {
 		a, b := sides(t)

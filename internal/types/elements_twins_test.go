@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A collection of any size is one list while a part of it has ended, or a value of another type stands beside it.
+// A collection of any size is stored as one list while part of it has expired, or it has a sibling of another type.
 func BenchmarkOpenManyTwins(t *testing.B) {
 	a, b := sides(t)
 	members := make([]string, 20_000)

@@ -9,8 +9,8 @@ import (
 // This file computes the encoding that Redis would use for a value. OBJECT ENCODING reports it, and HSCAN, SSCAN and
 // ZSCAN return a collection with a compact encoding in one call.
 
-// shortText is the length of the longest string that Redis encodes as embstr.
-const shortText = 44
+// maxEmbstrLen is the length of the longest string that Redis encodes as embstr.
+const maxEmbstrLen = 44
 
 // withEncodingLimits is Command.WithSettings of OBJECT ENCODING, which has no arguments of its own.
 func withEncodingLimits(s *Settings, _ [][]byte) (args [][]byte) {
@@ -44,7 +44,7 @@ func encoding(c *Call) {
 		}
 	case isInt(v.Payload):
 		c.bulk([]byte("int"))
-	case len(v.Payload) <= shortText:
+	case len(v.Payload) <= maxEmbstrLen:
 		c.bulk([]byte("embstr"))
 	default:
 		c.bulk([]byte("raw"))

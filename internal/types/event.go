@@ -22,7 +22,7 @@ type Events uint16
 
 // The classes. Their letters are Redis's: see eventLetters.
 const (
-	GenericEvents Events = 1 << iota // of all types: del, expire, rename_from
+	GenericEvents Events = 1 << iota // for all types: del, expire, rename_from
 	StringEvents
 	ListEvents
 	SetEvents
@@ -84,9 +84,9 @@ func (c *Call) event(class Events, name string) {
 	}
 }
 
-// expiryTold is how long after a key expires the garbage collector emits its "expired" event, in ms. It equals the
-// margin that repair allows for clock skew.
-const expiryTold = 1000
+// expiredEventDelay is how long after a key expires the garbage collector emits its "expired" event, in ms. It equals
+// the margin that repair allows for clock skew.
+const expiredEventDelay = 1000
 
 // eventsBefore prepends "expired", which nobody could emit after this write, and "new", if the write created the key.
 func (c *Call) eventsBefore() {
@@ -98,7 +98,7 @@ func (c *Call) eventsBefore() {
 	}
 	var before []Event
 	ended := func(v causal.Version) bool {
-		return v.Expiry > c.Now-expiryTold && !(v.Mortal && v.Kind == causal.KindTombstone)
+		return v.Expiry > c.Now-expiredEventDelay && !(v.Mortal && v.Kind == causal.KindTombstone)
 	}
 	if c.Rules.Events&ExpiredEvents != 0 && slices.ContainsFunc(c.Row.Outline().Versions, ended) {
 		before = append(before, Event{ExpiredEvents, "expired"})

@@ -66,14 +66,14 @@ func TestOnlyWantedEventsAreKept(t *testing.T) {
 	}
 }
 
-// A key that nobody has told to have expired is told when the next value takes its place.
+// If no "expired" event was emitted for a key yet, it is emitted when the next value replaces the key.
 func TestTheEndOfAKeyIsToldOnce(t *testing.T) {
 	s := newStore(t)
 	s.call.Rules.Events = ExpiredEvents
 	for _, x := range []struct {
 		after int64
 		tells int
-	}{{99, 0}, {101, 1}, {101 + expiryTold, 0}} {
+	}{{99, 0}, {101, 1}, {101 + expiredEventDelay, 0}} {
 		s.do("set", "k", "v", "px", "100")
 		s.now += x.after
 		if s.do("set", "k", "w"); len(s.call.Events) != x.tells {
@@ -82,7 +82,7 @@ func TestTheEndOfAKeyIsToldOnce(t *testing.T) {
 	}
 }
 
-// What commands of a chain do to a key is told as if they had run one by one.
+// A chain emits the same events as its commands run one by one.
 func TestEventsOfAChain(t *testing.T) {
 	s := newStore(t)
 	s.call.Rules.Events = AllEvents | NewEvents

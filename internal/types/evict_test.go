@@ -2,7 +2,7 @@ package types
 
 import "testing"
 
-// A key is evicted only if it is as it was when it was chosen.
+// A key is evicted only if it has not changed since it was chosen.
 func TestEvict(t *testing.T) {
 	s := newStore(t)
 	s.call.Rules.Events = AllEvents

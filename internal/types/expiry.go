@@ -174,14 +174,14 @@ func (c *Call) renew(expiry int64) {
 		}
 	}
 	if elements {
-		renewed = append(renewed, c.endOfElements(expiry))
+		renewed = append(renewed, c.collectionTTLVersion(expiry))
 	}
 	slices.SortFunc(kept, func(a, b causal.Version) int { return a.Dot.Compare(b.Dot) })
 	c.compose(kept, renewed)
 }
 
-// endOfElements returns a TTL version for a collection; an expiry of 0 means never.
-func (c *Call) endOfElements(expiry int64) causal.Version {
+// collectionTTLVersion returns a TTL version for a collection; an expiry of 0 means never.
+func (c *Call) collectionTTLVersion(expiry int64) causal.Version {
 	v := c.version(causal.KindTombstone)
 	if v.Expiry = expiry; expiry == 0 {
 		v.Expiry = causal.Never
@@ -189,10 +189,10 @@ func (c *Call) endOfElements(expiry int64) causal.Version {
 	return v
 }
 
-// keepEnding carries the newest TTL version over into After, unless After has one that is at least as new. This applies
-// even to DEL, which has not seen the elements written on the other side of a network partition. Those survive, and
-// would expire on an owner that merged them with the TTL version but not on one that never received it.
-func (c *Call) keepEnding() {
+// keepTTLVersion carries the newest TTL version over into After, unless After has one that is at least as new. This
+// applies even to DEL, which has not seen the elements written on the other side of a network partition. Those survive,
+// and would expire on an owner that merged them with the TTL version but not on one that never received it.
+func (c *Call) keepTTLVersion() {
 	x := newestEnding(c.Row.Versions)
 	if x == nil {
 		return
@@ -215,7 +215,7 @@ func newestEnding(versions []causal.Version) (x *causal.Version) {
 }
 
 func (c *Call) renewLarge(expiry int64) {
-	v, e := c.endOfElements(expiry), c.Row.Edit()
+	v, e := c.collectionTTLVersion(expiry), c.Row.Edit()
 	e.ApplyTTL(v)
 	left := slices.DeleteFunc(slices.Clone(c.Row.Versions), func(x causal.Version) bool { return x.IsTTL() })
 	c.compose(left, []causal.Version{v})

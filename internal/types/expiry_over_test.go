@@ -2,7 +2,7 @@ package types
 
 import "testing"
 
-// Of a collection that was written on two sides of a cut one part may end before the other.
+// If a collection was written on both sides of a network partition, one part may expire before the other.
 func TestANewEndBringsNoElementBack(t *testing.T) {
 	for _, large := range []bool{false, true} {
 		a, b := sides(t)

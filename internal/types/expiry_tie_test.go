@@ -6,7 +6,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// Two coordinators give an end in one millisecond, and each is sent the other's difference.
+// Two coordinators set a TTL in the same millisecond, and each receives the other's delta.
 func TestEndingsOfOneMomentEndAlikeEverywhere(t *testing.T) {
 	for _, seconds := range [][2]string{{"10", "1000"}, {"1000", "10"}} {
 		a, b := sides(t)

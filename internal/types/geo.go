@@ -12,7 +12,7 @@ import (
 // geoAdd is GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]. Locations are stored
 // as members of a sorted set.
 func geoAdd(c *Call) {
-	var how adding
+	var how zaddOptions
 	args := c.Args
 	for len(args) > 0 && !Is(args[0], "gt") && !Is(args[0], "lt") && !Is(args[0], "incr") && how.take(args[0]) {
 		args = args[1:]
@@ -69,7 +69,7 @@ func geoEach(show func(b []byte, p point) []byte, null func(b []byte) []byte) fu
 	}
 }
 
-// appendPoint appends the longitude and the latitude with as many decimals as there are, up to 17.
+// appendPoint appends the longitude and the latitude, each with up to 17 decimals.
 func appendPoint(b []byte, p point) []byte {
 	b = appendArray(b, 2)
 	for _, x := range [...]float64{p.lon, p.lat} {
@@ -125,7 +125,7 @@ func parseUnit(word []byte) (m float64, errText string) {
 	return 0, errUnit
 }
 
-// formatDistance writes four decimals.
+// formatDistance formats a distance with four decimals.
 func formatDistance(x float64) []byte {
 	parts := int64(math.RoundToEven(x * 10_000))
 	text := strconv.AppendInt(nil, parts/10_000, 10)

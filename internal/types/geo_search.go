@@ -10,36 +10,36 @@ import (
 // geoQuery holds the arguments of GEOSEARCH and related commands.
 type geoQuery struct {
 	area
-	unit                          float64 // of distances in the reply, m
-	count                         int64   // at most so many, 0: all
-	any                           bool    // return the first found, not the nearest
-	nearest, farthest             bool    // first
-	withDist, withHash, withCoord bool
-	to                            []byte // the key where the result is to be kept, nil: none
-	distances                     bool   // its scores are distances
-	byMember, byPlace, byRadius   bool   // which options were given
+	unit                              float64 // meters per unit of distance in the reply
+	count                             int64   // maximum number of results; 0: no limit
+	any                               bool    // return the first found, not the nearest
+	nearest, farthest                 bool    // sort order: ASC or DESC
+	withDist, withHash, withCoord     bool
+	to                                []byte // the destination key; nil: none
+	distances                         bool   // store distances as the scores
+	byMember, byCoordinates, byRadius bool   // which options were given
 }
 
 // found is a member within the area.
 type found struct {
 	ranked
 	point
-	tile     int // its number among those of the area
+	tile     int // index among the area's tiles
 	distance float64
 }
 
 // searchKind describes the syntax of a search command.
 type searchKind struct {
 	from   searchFrom
-	stores bool // STORE and STOREDIST are options, of GEOSEARCHSTORE STOREDIST alone
+	stores bool // STORE and STOREDIST are options; GEOSEARCHSTORE has only STOREDIST
 }
 
 type searchFrom uint8
 
 const (
-	fromOption searchFrom = iota // FROMMEMBER or FROMLONLAT
-	fromPlace                    // longitude and latitude come first, then the radius
-	fromMember                   // a member comes first, then the radius
+	fromOption      searchFrom = iota // FROMMEMBER or FROMLONLAT
+	fromCoordinates                   // longitude and latitude come first, then the radius
+	fromMember                        // a member comes first, then the radius
 )
 
 func geoSearch(kind searchKind) func(*Call) {
@@ -57,7 +57,7 @@ func geoSearch(kind searchKind) func(*Call) {
 	}
 }
 
-// geoStore is GEOSEARCHSTORE target source ..., and GEORADIUS and GEORADIUSBYMEMBER, which may store, too.
+// geoStore implements GEOSEARCHSTORE target source ..., and GEORADIUS and GEORADIUSBYMEMBER, which can also store.
 func geoStore(kind searchKind) func(*Space, [][]byte) Reply {
 	return func(s *Space, args [][]byte) Reply {
 		var q geoQuery
@@ -165,7 +165,7 @@ func (e *elements) inTiles(tiles []tile) func(yield func(int, ranked) bool) {
 	}
 }
 
-// reply lists the members, each with what else is asked for.
+// reply lists the members, each with the requested details.
 func (s *geoQuery) reply(list []found) []byte {
 	parts := 1
 	for _, with := range [...]bool{s.withDist, s.withHash, s.withCoord} {
@@ -197,7 +197,7 @@ func (s *geoQuery) reply(list []found) []byte {
 // the rest.
 func (s *geoQuery) parse(name string, kind searchKind, args [][]byte, e *elements) (errText string) {
 	switch kind.from {
-	case fromPlace:
+	case fromCoordinates:
 		if s.center, errText = parsePoint(args[0], args[1]); errText == "" {
 			errText = s.parseRadius(args[2:])
 		}
@@ -221,13 +221,13 @@ func (s *geoQuery) parse(name string, kind searchKind, args [][]byte, e *element
 		args = args[take:]
 	}
 	if errText == "" {
-		errText = s.lacks(name, kind)
+		errText = s.validate(name, kind)
 	}
 	return errText
 }
 
-// lacks says what does not fit together.
-func (s *geoQuery) lacks(name string, kind searchKind) (errText string) {
+// validate returns the error for missing or conflicting options.
+func (s *geoQuery) validate(name string, kind searchKind) (errText string) {
 	option := kind.from == fromOption
 	switch {
 	case s.to != nil && (s.withDist || s.withHash || s.withCoord):
@@ -235,7 +235,7 @@ func (s *geoQuery) lacks(name string, kind searchKind) (errText string) {
 			return "ERR GEOSEARCHSTORE is not compatible with WITHDIST, WITHHASH and WITHCOORD options"
 		}
 		return "ERR STORE option in GEORADIUS is not compatible with WITHDIST, WITHHASH and WITHCOORD options"
-	case option && !s.byMember && !s.byPlace:
+	case option && !s.byMember && !s.byCoordinates:
 		return "ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for " + name
 	case option && !s.byRadius && !s.box:
 		return "ERR exactly one of BYRADIUS and BYBOX can be specified for " + name
@@ -245,7 +245,7 @@ func (s *geoQuery) lacks(name string, kind searchKind) (errText string) {
 	return ""
 }
 
-// option reads an option with its arguments, and says how many words that were; 0: it is none of these.
+// option parses an option with its arguments and returns the number of words consumed, or 0 if it does not know it.
 func (s *geoQuery) option(kind searchKind, word []byte, args [][]byte) (words int, errText string) {
 	option := kind.from == fromOption
 	switch {
@@ -272,11 +272,11 @@ func (s *geoQuery) shape(kind searchKind, word []byte, args [][]byte, e *element
 	switch {
 	case kind.from != fromOption:
 		return 0, ""
-	case Is(word, "frommember") && len(args) > 0 && !s.byPlace:
+	case Is(word, "frommember") && len(args) > 0 && !s.byCoordinates:
 		s.byMember = true
 		return 2, s.locate(e, args[0])
 	case Is(word, "fromlonlat") && len(args) > 1 && !s.byMember:
-		s.byPlace = true
+		s.byCoordinates = true
 		s.center, errText = parsePoint(args[0], args[1])
 		return 3, errText
 	case Is(word, "byradius") && len(args) > 1 && !s.box:

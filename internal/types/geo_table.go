@@ -28,7 +28,7 @@ var geoCommands = []*Command{
 		Summary: "Returns the members within a circle or a box", Since: "6.2.0", Group: groupGeo, Complexity: perRange,
 		ACL: aclGeo, KeyFlags: keyRead, Args: append(append([]Argument{argKey}, argsArea...), argsFound...)}},
 	{Name: "georadius_ro", Code: 285, Arity: -6, Flags: LargeReply, Keys: oneKey,
-		Run: geoSearch(searchKind{from: fromPlace}), Help: Help{
+		Run: geoSearch(searchKind{from: fromCoordinates}), Help: Help{
 			Summary: "Returns the members within a radius of a coordinate", Since: "3.2.10", Group: groupGeo,
 			Complexity: perRange,
 			ACL:        aclGeo, KeyFlags: keyRead,
@@ -49,7 +49,7 @@ var geoCommands = []*Command{
 				argsArea, argsOrder,
 				[]Argument{optional(Token("storedist", "STOREDIST"))})}},
 	{Name: "georadius", Code: 288 | Writes, Arity: -6, Flags: Stores | Grows | LargeReply, Keys: keyAndStore(6),
-		Across: geoStore(searchKind{from: fromPlace, stores: true}), Help: Help{
+		Across: geoStore(searchKind{from: fromCoordinates, stores: true}), Help: Help{
 			Summary: "Returns or stores the members within a radius of a coordinate", Since: "3.2.0", Group: groupGeo,
 			Complexity: perRange,
 			ACL:        aclGeo, KeyFlags: keyRead, OtherKeyFlags: keyOverwrite,

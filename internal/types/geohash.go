@@ -25,16 +25,16 @@ type tile struct {
 
 func (p point) valid() bool { return math.Abs(p.lon) <= maxLon && math.Abs(p.lat) <= maxLat }
 
-// tile is where a point lies on a map that reaches from -top to top.
+// tile returns the tile that contains a point, on a map whose latitudes range from -top to top.
 func (p point) tile(steps int, top float64) tile {
 	size := float64(uint64(1) << steps)
 	return tile{uint32((p.lon + maxLon) / (2 * maxLon) * size), uint32((p.lat + top) / (2 * top) * size), steps}
 }
 
-// score is the geohash of the finest tile of a point.
+// score returns the geohash of the smallest tile that contains a point.
 func (p point) score() float64 { return float64(p.tile(fineSteps, maxLat).bits()) }
 
-// bits is the number of the tile among those of its size.
+// bits returns the tile's number among the tiles of its size.
 func (c tile) bits() uint64 { return spread(c.lat) | spread(c.lon)<<1 }
 
 // spread puts a zero before each bit.
@@ -57,7 +57,7 @@ func gather(v uint64) uint32 {
 	return uint32(v | v>>16)
 }
 
-// corner is the south-western corner of a tile; north and east of it lies the next one's.
+// corner returns the south-west corner of a tile. The tile extends north and east to the next tile's corner.
 func (c tile) corner() point {
 	size := float64(uint64(1) << c.steps)
 	return point{
@@ -66,10 +66,10 @@ func (c tile) corner() point {
 	}
 }
 
-// opposite is the north-eastern corner.
+// opposite returns the north-east corner.
 func (c tile) opposite() point { return tile{c.lon + 1, c.lat + 1, c.steps}.corner() }
 
-// pointOf is the middle of the finest tile of a score.
+// pointOf returns the center of the smallest tile for a score.
 func pointOf(score float64) point {
 	var v uint64
 	if score >= 0 && score < 1<<63 {
@@ -83,7 +83,8 @@ func pointOf(score float64) point {
 	}
 }
 
-// geohash is the standard text of a point. Its last character is always 0, since 52 bits are not enough for it.
+// geohash returns the standard geohash string of a point. Its last character is always 0, because 52 bits do not reach
+// that far.
 func (p point) geohash() []byte {
 	const alphabet = "0123456789bcdefghjkmnpqrstuvwxyz"
 	v := p.tile(fineSteps, poleLat).bits()
@@ -101,7 +102,7 @@ const degree = float64(math.Pi) / 180 // in radians
 
 func radians(degrees float64) float64 { return degrees * degree }
 
-// distance in m, by the haversine formula.
+// distance returns the distance in meters, by the haversine formula.
 func (p point) distance(q point) float64 {
 	v := math.Sin((radians(q.lon) - radians(p.lon)) / 2)
 	if v == 0 {
@@ -122,7 +123,7 @@ type area struct {
 	width, height float64 // m
 }
 
-// distance of a point from the center in m, if the point is within the area.
+// distance returns a point's distance from the center in meters, if the point is within the area.
 func (a *area) distance(p point) (m float64, within bool) {
 	if !a.box {
 		m = a.center.distance(p)
@@ -134,7 +135,7 @@ func (a *area) distance(p point) (m float64, within bool) {
 	return a.center.distance(p), true
 }
 
-// bounds are the corners of a box in degrees that holds the area.
+// bounds returns the corners, in degrees, of a box that contains the area.
 func (a *area) bounds() (low, high point) {
 	width, height := a.radius, a.radius
 	if a.box {
@@ -172,7 +173,7 @@ func (a *area) steps() int {
 	return max(1, min(fineSteps, steps))
 }
 
-// tiles are those that may hold a part of the area, in Redis's order: the one of the center, and its neighbors to the
+// tiles returns the tiles that may overlap the area, in Redis's order: the center's tile, then its neighbors to the
 // north, south, east, west, north-east, north-west, south-east and south-west.
 func (a *area) tiles() []tile {
 	low, high := a.bounds()
@@ -196,7 +197,7 @@ func (a *area) tiles() []tile {
 	return list
 }
 
-// moved is a neighbor. The map has no edges.
+// moved returns a neighboring tile. The map wraps around at its edges.
 func (c tile) moved(east, north int) tile {
 	mask := uint32(1)<<c.steps - 1
 	if east != 0 {
@@ -208,7 +209,7 @@ func (c tile) moved(east, north int) tile {
 	return c
 }
 
-// scores is the range of the scores of what lies in the tile.
+// scores returns the range of scores of the points in the tile.
 func (c tile) scores() (from, to float64) {
 	shift := 2 * (fineSteps - c.steps)
 	return float64(c.bits() << shift), float64((c.bits() + 1) << shift)

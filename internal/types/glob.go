@@ -1,17 +1,17 @@
 package types
 
-// Match reports whether a key, a channel or an element fits a pattern as Redis matches them: * any run, ? one byte,
-// [abc], [^a] and [a-z] one of a class, \ takes the next byte literally.
+// Match reports whether a key, channel or element matches a Redis glob pattern: * matches any bytes, ? one byte, [abc],
+// [^a] and [a-z] one byte of a class, and \ escapes the next byte.
 func Match(pattern, name []byte) bool { return glob(pattern, name, same) }
 
 // MatchFold is Match ignoring case, as Redis matches its own names.
 func MatchFold(pattern []byte, name string) bool { return glob(pattern, []byte(name), lower) }
 
-// glob works without recursion and in time len(pattern)*len(name), whatever a client sends. Bytes are compared as fold
-// makes them.
+// glob matches without recursion, in O(len(pattern)*len(name)) for any input. It applies fold to bytes before it
+// compares them.
 func glob(pattern, name []byte, fold func(byte) byte) bool {
 	p, n := 0, 0
-	star, mark := -1, 0 // where to go on when the text after the last * fails to fit
+	star, mark := -1, 0 // where to resume if the text after the last * does not match
 	for n < len(name) {
 		if p < len(pattern) && pattern[p] == '*' {
 			star, mark = p, n
@@ -52,7 +52,7 @@ func globByte(pattern []byte, ch byte, fold func(byte) byte) (width int, ok bool
 	return 1, fold(pattern[0]) == ch
 }
 
-// globClass matches a [class]; one that is never closed reaches to the end of the pattern.
+// globClass matches a [class]. An unclosed class extends to the end of the pattern.
 func globClass(pattern []byte, ch byte, fold func(byte) byte) (width int, ok bool) {
 	i := 1
 	negated := i < len(pattern) && pattern[i] == '^'
@@ -67,7 +67,7 @@ func globClass(pattern []byte, ch byte, fold func(byte) byte) (width int, ok boo
 		case first == '\\' && i+1 < len(pattern):
 			i++
 			first, last = pattern[i], pattern[i]
-		case i+2 < len(pattern) && pattern[i+1] == '-': // also up to ']', as Redis has it
+		case i+2 < len(pattern) && pattern[i+1] == '-': // a range may end with ']', as in Redis
 			last = pattern[i+2]
 			i += 2
 		}

@@ -9,8 +9,8 @@ import (
 	"shoal/test/golden"
 )
 
-// goldenValues are values of every type, made by the commands before the bar and read by those behind it. They never
-// change: a type that gets more to say gets one more example.
+// goldenValues are values of every type, created by the commands before the bar and read by those after it. They never
+// change: when a type's format is extended, add an example.
 var goldenValues = map[string]string{
 	"string":             `set k v | get k => "v"`,
 	"string that ends":   `set k v px 5000 | pttl k => 5000`,
@@ -59,8 +59,7 @@ func TestValuesOfAllVersionsAreRead(t *testing.T) {
 	}
 }
 
-// A context that a client was given is good for ever, also in a cluster that was made of what was left of the first
-// one.
+// A client's context stays valid forever, even in a cluster that was rebuilt from the remains of the original one.
 func TestContextsOfAllVersionsAreRead(t *testing.T) {
 	c := golden.Open(t, "testdata/contexts")
 	seal := ContextSigner{OriginID: []byte("founding"), Secret: []byte("secret")}

@@ -2,8 +2,8 @@ package types
 
 import "encoding/binary"
 
-// together is the operation of a Group.
-const together Code = 122
+// groupCode is the operation of a Group.
+const groupCode Code = 122
 
 // Group combines commands on keys of one slot into one operation, as Chain does for one key. It runs on a Space. Its
 // Args are, for each command, a header, a stored key and the arguments for Space.Do. The operation's own key is any one
@@ -15,7 +15,7 @@ func (g *Group) Add(code Code, key []byte, args [][]byte) {
 	at := len(g.heads)
 	g.heads = binary.AppendUvarint(binary.BigEndian.AppendUint16(g.heads, uint16(code)), uint64(len(args)+1))
 	g.Args = append(append(g.Args, g.heads[at:len(g.heads):len(g.heads)], key), args...)
-	g.Code |= together | code&Writes
+	g.Code |= groupCode | code&Writes
 }
 
 // Unless makes the whole group do nothing and reply null if the key has changed since Watch returned the mark. It must
@@ -28,7 +28,7 @@ func (g *Group) MakeConditional(key []byte) { g.Add(unless, key, nil) }
 
 // Spans reports whether the operation runs on a Space, because it may touch keys other than its own.
 func (c Code) Spans() bool {
-	if c&^Writes == together {
+	if c&^Writes == groupCode {
 		return true
 	}
 	cmd := c.Command()
@@ -38,7 +38,7 @@ func (c Code) Spans() bool {
 // Run runs an operation whose code Spans and leaves the reply in s.Reply. For a Group, that is the concatenated replies
 // of its commands; see DecodeReply.
 func (s *Space) Run(code Code, key []byte, args [][]byte) {
-	if code&^Writes == together {
+	if code&^Writes == groupCode {
 		s.runGroup(args)
 		return
 	}

@@ -15,16 +15,16 @@ type hyperLogLog struct {
 }
 
 const (
-	hllBits      = 14 // of the hash that choose a register
+	hllBits      = 14 // hash bits that select a register
 	hllRegisters = 1 << hllBits
 	hllSeed      = 0xadc83b19
 
-	hllHead      = 16                         // "HYLL", form, three bytes of nothing, the last estimate
-	hllDenseSize = hllHead + hllRegisters/4*3 // six bits for each register
-	hllSparse    = 1                          // the form; 0 is dense
-	hllMaxSparse = 3000                       // bytes. What is longer becomes dense
-	hllStale     = 1 << 7                     // in the last byte of the head: the estimate is out of date
-	hllMaxValue  = 32                         // that the sparse form knows
+	hllHeaderSize = 16                               // "HYLL", encoding, three unused bytes, cached estimate
+	hllDenseSize  = hllHeaderSize + hllRegisters/4*3 // six bits for each register
+	hllSparse     = 1                                // the encoding byte; 0 is dense
+	hllMaxSparse  = 3000                             // bytes; a longer value becomes dense
+	hllStale      = 1 << 7                           // in the header's last byte: the cached estimate is stale
+	hllMaxValue   = 32                               // the largest register value in the sparse encoding
 )
 
 // add adds an element and reports whether a register changed.
@@ -47,18 +47,19 @@ func (h *hyperLogLog) merge(other *hyperLogLog) {
 	}
 }
 
-// isHyperLogLog reports whether a string has the form of one.
+// isHyperLogLog reports whether a string has the format of a HyperLogLog.
 func isHyperLogLog(b []byte) bool {
-	return len(b) >= hllHead && string(b[:4]) == "HYLL" && (b[4] == hllSparse || b[4] == 0 && len(b) == hllDenseSize)
+	return len(b) >= hllHeaderSize && string(b[:4]) == "HYLL" &&
+		(b[4] == hllSparse || b[4] == 0 && len(b) == hllDenseSize)
 }
 
-// decode reads the form of a string that isHyperLogLog. It reports false if registers are missing or too many.
+// decode reads a string for which isHyperLogLog is true. It returns false if there are too few or too many registers.
 //
-// The sparse form is made of 00nnnnnn: n+1 zeros; 01nnnnnn nnnnnnnn: n+1 zeros; and 1vvvvvnn: n+1 registers of value
-// v+1.
+// The sparse encoding consists of 00nnnnnn: n+1 zeros; 01nnnnnn nnnnnnnn: n+1 zeros; and 1vvvvvnn: n+1 registers of
+// value v+1.
 func (h *hyperLogLog) decode(b []byte) bool {
 	*h = hyperLogLog{dense: b[4] == 0}
-	if b = b[hllHead:]; h.dense {
+	if b = b[hllHeaderSize:]; h.dense {
 		for i := 0; i < hllRegisters; i, b = i+4, b[3:] {
 			x := uint32(b[0]) | uint32(b[1])<<8 | uint32(b[2])<<16
 			for j := range 4 {
@@ -97,9 +98,9 @@ func (h *hyperLogLog) encode() []byte {
 			return b
 		}
 	}
-	b := make([]byte, hllHead, hllDenseSize)
+	b := make([]byte, hllHeaderSize, hllDenseSize)
 	copy(b, "HYLL")
-	b[hllHead-1] = hllStale
+	b[hllHeaderSize-1] = hllStale
 	for i := 0; i < hllRegisters; i += 4 {
 		r := h.registers[i : i+4]
 		x := uint32(r[0]) | uint32(r[1])<<6 | uint32(r[2])<<12 | uint32(r[3])<<18
@@ -108,11 +109,11 @@ func (h *hyperLogLog) encode() []byte {
 	return b
 }
 
-// encodeSparse is nil where the sparse form is no good.
+// encodeSparse returns nil if the sparse encoding cannot be used.
 func (h *hyperLogLog) encodeSparse() []byte {
-	b := make([]byte, hllHead, 64)
+	b := make([]byte, hllHeaderSize, 64)
 	copy(b, "HYLL")
-	b[4], b[hllHead-1] = hllSparse, hllStale
+	b[4], b[hllHeaderSize-1] = hllSparse, hllStale
 	for i := 0; i < hllRegisters; {
 		value, run := h.registers[i], 1
 		for i+run < hllRegisters && h.registers[i+run] == value && (value == 0 || run < 4) {
@@ -133,8 +134,8 @@ func (h *hyperLogLog) encodeSparse() []byte {
 	return b
 }
 
-// count is the estimate, by Otmar Ertl: "New cardinality estimation algorithms for HyperLogLog sketches",
-// arXiv:1702.01284.
+// count returns the estimate, computed as in Otmar Ertl: "New cardinality estimation algorithms for HyperLogLog
+// sketches", arXiv:1702.01284.
 func (h *hyperLogLog) count() int64 {
 	const m, longest = float64(hllRegisters), 64 - hllBits + 1
 	var histogram [64]int

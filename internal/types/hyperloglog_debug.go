@@ -46,14 +46,14 @@ func hyperLogLogDebug(s *Space, args [][]byte) Reply {
 		case Is(args[0], "decode") && h.dense:
 			c.fail("ERR HLL encoding is not sparse")
 		case Is(args[0], "decode"):
-			c.bulk([]byte(sparseRuns(v.Payload[hllHead:])))
+			c.bulk([]byte(sparseRuns(v.Payload[hllHeaderSize:])))
 		default:
 			c.fail(fmt.Sprintf("ERR Unknown PFDEBUG subcommand '%.32s'", args[0]))
 		}
 	})
 }
 
-// sparseRuns lists the runs of the sparse form, which is whole: z and Z of zeros, v of a value.
+// sparseRuns lists the runs of a valid sparse encoding: z and Z for zeros, v for a value.
 func sparseRuns(b []byte) string {
 	var runs []string
 	for ; len(b) > 0; b = b[1:] {
@@ -70,9 +70,10 @@ func sparseRuns(b []byte) string {
 	return strings.Join(runs, " ")
 }
 
-// CheckHyperLogLog adds elements to a HyperLogLog and says what is wrong with its estimates, as PFSELFTEST does, or "".
+// CheckHyperLogLog adds elements to a HyperLogLog and checks its estimates, as PFSELFTEST does. It returns a
+// description of the failure, or "".
 func CheckHyperLogLog(seed uint64) (failure string) {
-	const most, errorRate = 100_000, 1.04 / 128 // of 2^14 registers
+	const most, errorRate = 100_000, 1.04 / 128 // the standard error for 2^14 registers
 	var h, again hyperLogLog
 	for n := uint64(1); n <= most; n++ {
 		h.add(binary.LittleEndian.AppendUint64(nil, n^seed))

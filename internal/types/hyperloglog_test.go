@@ -61,7 +61,7 @@ func TestEstimates(t *testing.T) {
 	}
 }
 
-// What both sides of a cut add is counted, before and after the next PFADD.
+// Elements added on both sides of a network partition are counted, before and after the next PFADD.
 func TestBothSidesOfACutAddToAHyperLogLog(t *testing.T) {
 	a, b := sides(t)
 	a.do("pfadd", "k", "1", "2")

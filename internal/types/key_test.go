@@ -11,7 +11,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// store is one replica with one coordinator: it keeps what commands answer to be kept.
+// store is one replica with one coordinator. It stores the rows that commands return.
 type store struct {
 	t    testing.TB
 	now  int64
@@ -20,7 +20,7 @@ type store struct {
 	hlc  uint64
 	call Call
 
-	large bool // every collection is kept as a large one
+	large bool // store every collection in the large representation
 }
 
 const testNow = 1_700_000_000_000
@@ -31,7 +31,7 @@ func newStore(t testing.TB) *store {
 	return s
 }
 
-// try runs a command on one key and keeps nothing.
+// try runs a command on one key and stores nothing.
 func (s *store) try(name, key string, args ...string) *Call {
 	s.t.Helper()
 	cmd := Named(name).Command()
@@ -50,7 +50,7 @@ func (s *store) try(name, key string, args ...string) *Call {
 	return c
 }
 
-// do runs a command and keeps what it wrote.
+// do runs a command and stores its write.
 func (s *store) do(name, key string, args ...string) string {
 	s.t.Helper()
 	c := s.try(name, key, args...)
@@ -98,7 +98,7 @@ func show(r Reply) string {
 	return r.Err
 }
 
-// showTree writes the first value of a Tree, texts as they are, lists in brackets, pairs as a:b.
+// showTree formats the first value of a Tree: strings verbatim, lists in brackets, and pairs as a:b.
 func showTree(b []byte) (text string, rest []byte) {
 	end := bytes.IndexByte(b, '\n') + 1
 	kind, line, rest := b[0], string(b[1:end-2]), b[end:]

@@ -7,9 +7,8 @@ import (
 	"shoal/internal/causal"
 )
 
-// A value of a type that a later version of the program has brought is no string and no collection of ours. Commands
-// that care for the key and not for what it holds work; all others say that it is of the wrong type, and leave it as it
-// is.
+// A value of a type from a later version is neither a string nor a known collection. Commands that ignore the value's
+// type work. All others reply WRONGTYPE and leave the value unchanged.
 func TestAValueOfALaterVersion(t *testing.T) {
 	careless := []string{
 		"del", "exists", "expire", "expireat", "expiretime", "object|encoding", "object|idletime", "object|refcount",

@@ -17,7 +17,7 @@ var lcsCommand = []*Command{
 			optional(Token("withmatchlen", "WITHMATCHLEN"))}}},
 }
 
-// lcsOptions are those of LCS key1 key2 [LEN] [IDX] [MINMATCHLEN n] [WITHMATCHLEN].
+// lcsOptions holds the options of LCS key1 key2 [LEN] [IDX] [MINMATCHLEN n] [WITHMATCHLEN].
 type lcsOptions struct {
 	length, places, lengths bool
 	least                   int64
@@ -93,7 +93,7 @@ func readLCS(args [][]byte) (o lcsOptions, errText string) {
 	return o, ""
 }
 
-// lengths has for each i and j the length of the longest common subsequence of a[:i] and b[:j].
+// lengths holds, for each i and j, the length of the longest common subsequence of a[:i] and b[:j].
 func lengths(a, b []byte) []uint32 {
 	width := len(b) + 1
 	table := make([]uint32, (len(a)+1)*width)

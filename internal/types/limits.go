@@ -49,7 +49,7 @@ func BulkList(values [][]byte) Reply {
 	if size > MaxReply {
 		return failure(ErrReplyTooLarge)
 	}
-	b := appendArray(make([]byte, 0, maxHead+size), len(values))
+	b := appendArray(make([]byte, 0, maxArrayHeader+size), len(values))
 	for _, value := range values {
 		if value == nil {
 			b = appendNull(b)
@@ -76,13 +76,13 @@ func bulkSize(n int) int {
 	return size
 }
 
-// maxHead is the longest first line of an array.
-const maxHead = len("*9223372036854775807\r\n")
+// maxArrayHeader is the longest first line of an array.
+const maxArrayHeader = len("*9223372036854775807\r\n")
 
 // entriesSize is how many bytes appendEntry appends for these stream entries, at most.
 func entriesSize(list ...entry) (size int) {
 	for _, x := range list {
-		size += 2*maxHead + bulkSize(len("18446744073709551615-18446744073709551615"))
+		size += 2*maxArrayHeader + bulkSize(len("18446744073709551615-18446744073709551615"))
 		for field := range x.each {
 			size += bulkSize(len(field))
 		}

@@ -76,7 +76,7 @@ func TestRandomRepliesAreMeasuredExactly(t *testing.T) {
 			for _, count := range []int{-500, -5, 2, 30, 500} {
 				words := strings.Fields(fmt.Sprintf(line, count))
 				b := s.try(words[0], words[1], words[2:]...).Reply.Value
-				if spare := cap(b) - len(b); spare > maxHead || len(b) == 0 {
+				if spare := cap(b) - len(b); spare > maxArrayHeader || len(b) == 0 {
 					t.Errorf("%q: a reply of %d bytes has %d to spare", words, len(b), spare)
 				}
 			}

@@ -82,11 +82,11 @@ func listRange(c *Call) {
 	}
 }
 
-// search is what LPOS is asked for.
+// search holds the options of LPOS.
 type search struct {
-	rank   int64 // of the first match to show, from the end when negative
+	rank   int64 // the first match to return; negative: counted from the end
 	count  int64 // number of matches; 0: all; -1: one, returned as an integer instead of an array
-	maxLen int64 // comparisons, 0: any number
+	maxLen int64 // maximum number of comparisons; 0: no limit
 }
 
 func (c *Call) search() (s search, ok bool) {

@@ -41,7 +41,7 @@ func TestLists(t *testing.T) {
 	`)
 }
 
-// A push is written at once. What is popped depends on what others may hold.
+// A push is written at once. The result of a pop depends on what other replicas may hold.
 func TestPushesNeedNotLook(t *testing.T) {
 	s := newStore(t)
 	if s.try("rpush", "l", "a").ReadsState || !s.try("lpop", "l").ReadsState || !s.try("rpushx", "l", "a").ReadsState {

@@ -130,7 +130,8 @@ func (l *list) around(value []byte, behind bool) (before, after []byte, found bo
 	return before, nil, found
 }
 
-// listRemove is LREM key count element: the first ones, with a negative count the last ones, with 0 all.
+// listRemove is LREM key count element. It removes the first count matches, the last ones if count is negative, or all
+// if it is 0.
 func listRemove(c *Call) {
 	n, ok := ParseInt(c.Args[0])
 	if !ok {

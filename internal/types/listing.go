@@ -7,8 +7,8 @@ import "shoal/internal/causal"
 // while other commands run, even on the same key.
 type Listing struct {
 	of            *causal.Elements
-	names, values bool // what is shown of an element
-	from, to      int  // indexes of a list, ranks of a sorted set; else all
+	names, values bool // which parts of an element to return
+	from, to      int  // list indexes or sorted set ranks; other types return everything
 	down          bool // the greatest rank comes first
 }
 
@@ -45,7 +45,7 @@ func (c *Call) listAll(k causal.Kind, names, values bool) {
 		return
 	}
 	bytes := 0
-	if e.len() > 0 { // else the row may hold any amount that has expired
+	if e.len() > 0 { // otherwise the row may hold any amount of expired data
 		bytes = c.Row.Bytes()
 	}
 	b := l.appendHead(make([]byte, 0, replySize(e.len(), bytes)), k, asTree)

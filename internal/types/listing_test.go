@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A listing writes, in short pieces, what the command answers at once, whatever is done to its key between two pieces.
+// A listing streams the same reply as the command returns at once, even if its key changes between two pieces.
 func TestAListingShowsItsMoment(t *testing.T) {
 	s := newStore(t)
 	s.large = true

@@ -8,13 +8,13 @@ import (
 	"shoal/internal/causal"
 )
 
-// merges is what docs/merging.md says of two sides of a cut, by the rows of its table. Both sides have seen what is
-// before; the right one writes a moment later.
+// merges has the cases of the table in docs/merging.md, by row. Both sides of the network partition have seen the
+// initial commands, and the right side writes slightly later.
 var merges = map[string]struct {
 	before, left, right string
 	look, want          string
-	given               string // to each side
-	later               int64  // ms, before anybody looks
+	given               string // commands for each side
+	later               int64  // ms to wait before reading
 }{
 	"any key: DEL and a write": {
 		before: "hset k a 1 b 1", left: "del k", right: "hset k c 2",
@@ -123,7 +123,7 @@ var merges = map[string]struct {
 	},
 }
 
-// rowsOfTheTable are the first columns of docs/merging.md's table of merge rules.
+// rowsOfTheTable returns the first column of the table of merge rules in docs/merging.md.
 func rowsOfTheTable(t *testing.T) (rows []string) {
 	text, err := os.ReadFile("../../docs/merging.md")
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"shoal/internal/causal"
 )
 
-// The table of docs/merging.md that says what merges how. Both sides have seen what is before the cut; the right one
-// writes a moment later.
+// These cases follow the table of merge rules in docs/merging.md. Both sides have seen the commands before the network
+// partition, and the right side writes slightly later.
 func TestWhatMergesHow(t *testing.T) {
 	for _, x := range []struct{ before, left, right, look, want string }{
 		{"set 1", "del", "set 2", "get", `"2"`},
@@ -36,7 +36,7 @@ func TestWhatMergesHow(t *testing.T) {
 		{"zadd 1 a 2 b", "zincrby 2 a", "zincrby 3 a", "zrange 0 -1 withscores", "[b:2 a:6]"},
 		{"hset a 1 b 1", "hset a 2", "hdel a", "hget a", `"2"`},
 		{"sadd b", "sadd a", "srem a", "smembers", "[b a]"},
-		{"sadd a b", "srem a", "sadd a", "smembers", "[b]"}, // it was there: nothing was added
+		{"sadd a b", "srem a", "sadd a", "smembers", "[b]"}, // the member existed, so nothing was added
 		{"sadd a b", "spop 1", "spop 2", "exists", "0"},
 		{"zadd 1 a", "zadd 2 a", "zadd 3 a", "zscore a", "3"},
 		{"zadd 1 a 1 b", "zadd 2 a", "zrem a", "zscore a", "2"},

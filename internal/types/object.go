@@ -47,8 +47,8 @@ func references(c *Call) {
 	}
 }
 
-// versionHead is the overhead of a version: dot, timestamp, kind, expiry and vector entry.
-const versionHead = 48
+// versionOverhead is the overhead of a version: dot, timestamp, kind, expiry and vector entry.
+const versionOverhead = 48
 
 // usage is MEMORY USAGE key [SAMPLES count].
 func usage(c *Call) {
@@ -71,11 +71,11 @@ func usage(c *Call) {
 	n := len(c.Key)
 	for _, v := range c.Row.Versions {
 		if v.Kind != causal.KindTombstone {
-			n += versionHead + len(v.Payload)
+			n += versionOverhead + len(v.Payload)
 		}
 	}
 	if e := c.Row.Elements; e != nil {
-		n += versionHead*e.Versions() + e.Bytes()
+		n += versionOverhead*e.Versions() + e.Bytes()
 	}
 	c.int(int64(n))
 }

@@ -15,9 +15,9 @@ const (
 
 // options holds the options of SET and similar commands.
 type options struct {
-	words    []string // those given that take no argument
+	words    []string // the given options that take no argument
 	when     []byte   // the argument of EX, PX, EXAT or PXAT
-	unit     unit     // of when; 0: there is none
+	unit     unit     // the unit of when; 0: no time was given
 	absolute bool
 }
 

@@ -16,9 +16,9 @@ import (
 // left one if there is no gap at that level. This is the tree of the Fugue algorithm (Weidner and Kleppmann, 2023),
 // encoded as bytes.
 type step struct {
-	block int32
-	life  causal.Actor
-	time  int64 // hybrid logical clock, negated for a push to the left; unique per actor
+	block   int32
+	actorID causal.Actor
+	time    int64 // hybrid logical clock, negated for a push to the left; unique per actor
 }
 
 // stepBytes is the encoded size of a step. Its fields are big endian, with the sign bits flipped.
@@ -26,52 +26,52 @@ const stepBytes = 4 + 8 + 8
 
 func appendStep(b []byte, s step) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(s.block)^1<<31)
-	b = binary.BigEndian.AppendUint64(b, uint64(s.life))
+	b = binary.BigEndian.AppendUint64(b, uint64(s.actorID))
 	return binary.BigEndian.AppendUint64(b, uint64(s.time)^1<<63)
 }
 
 // firstStep reads the first step of a path, which is not empty.
 func firstStep(b []byte) step {
 	return step{
-		block: int32(binary.BigEndian.Uint32(b) ^ 1<<31),
-		life:  causal.Actor(binary.BigEndian.Uint64(b[4:])),
-		time:  int64(binary.BigEndian.Uint64(b[12:]) ^ 1<<63),
+		block:   int32(binary.BigEndian.Uint32(b) ^ 1<<31),
+		actorID: causal.Actor(binary.BigEndian.Uint64(b[4:])),
+		time:    int64(binary.BigEndian.Uint64(b[12:]) ^ 1<<63),
 	}
 }
 
 // behind returns a step after s at the same level; before returns one in front of it. at is the current time, which the
 // actor must not have used yet.
-func (s step) behind(life causal.Actor, at int64) step {
-	if s.life != life {
+func (s step) behind(actorID causal.Actor, at int64) step {
+	if s.actorID != actorID {
 		s.block++
 	}
-	return step{s.block, life, at}
+	return step{s.block, actorID, at}
 }
 
-func (s step) before(life causal.Actor, at int64) step {
-	if s.life != life {
+func (s step) before(actorID causal.Actor, at int64) step {
+	if s.actorID != actorID {
 		s.block--
 	}
-	return step{s.block, life, -at}
+	return step{s.block, actorID, -at}
 }
 
 // between returns the position of a new item between two neighbors. A nil neighbor is an end of the list.
-func between(left, right []byte, life causal.Actor, at int64) []byte {
+func between(left, right []byte, actorID causal.Actor, at int64) []byte {
 	b := make([]byte, 0, stepBytes)
 	switch {
 	case len(left) < stepBytes && len(right) < stepBytes:
-		return appendStep(b, step{0, life, at})
+		return appendStep(b, step{0, actorID, at})
 	case len(right) < stepBytes:
-		return appendStep(b, firstStep(left).behind(life, at))
+		return appendStep(b, firstStep(left).behind(actorID, at))
 	case len(left) < stepBytes:
-		return appendStep(b, firstStep(right).before(life, at))
-	case bytes.HasPrefix(right, left): // before the first of those below the left one
-		return appendStep(append(b, left...), firstStep(right[len(left):]).before(life, at))
+		return appendStep(b, firstStep(right).before(actorID, at))
+	case bytes.HasPrefix(right, left): // insert before the left neighbor's first descendant
+		return appendStep(append(b, left...), firstStep(right[len(left):]).before(actorID, at))
 	}
 	level := len(left) - stepBytes
-	b = appendStep(append(b, left[:level]...), firstStep(left[level:]).behind(life, at))
+	b = appendStep(append(b, left[:level]...), firstStep(left[level:]).behind(actorID, at))
 	if bytes.Compare(b, right) < 0 {
 		return b
 	}
-	return appendStep(append(b[:0], left...), step{0, life, at})
+	return appendStep(append(b[:0], left...), step{0, actorID, at})
 }

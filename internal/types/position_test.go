@@ -11,7 +11,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// listOf is the values of a list in order.
+// listOf returns the values of a list in order.
 func listOf(s *store, key string) []string {
 	c := s.try("lrange", key, "0", "-1")
 	lines := strings.Split(string(c.Reply.Value), "\r\n")
@@ -22,9 +22,9 @@ func listOf(s *store, key string) []string {
 	return values
 }
 
-// Three sides of many cuts push, insert, trim and pop, some of it in chains. On each side the list is what it would be
-// in Redis; when they meet again all have the same one, in which what one side pushed at an end stands together, and no
-// position was given twice.
+// Three sides of repeated network partitions push, insert, trim and pop, partly in chains. On each side the list
+// matches Redis's. After merging, all sides have the same list, the items that one side pushed at an end are
+// contiguous, and no position was issued twice.
 func TestListsOfThreeSides(t *testing.T) {
 	runs := 0
 	for seed := range int64(40) {
@@ -35,7 +35,7 @@ func TestListsOfThreeSides(t *testing.T) {
 			sides[i].r.ActorID = causal.Actor(10 + i)
 		}
 		given, next := map[string]string{}, 0
-		for range 12 { // cuts
+		for range 12 { // network partitions
 			var pushed [3][]string
 			for i, s := range sides {
 				at := r.Intn(2)
@@ -54,7 +54,7 @@ func TestListsOfThreeSides(t *testing.T) {
 					}
 				}
 			}
-			for range 2 { // so that all hear of all
+			for range 2 { // so that every side receives every write
 				meet("k", sides[0], sides[1])
 				meet("k", sides[1], sides[2])
 				meet("k", sides[0], sides[2])
@@ -77,7 +77,7 @@ func TestListsOfThreeSides(t *testing.T) {
 	}
 }
 
-// torn reports whether one of the others stands between the first and the last of mine.
+// torn reports whether another side's item lies between the first and the last item of mine.
 func torn(list, mine, others []string) bool {
 	is := func(of []string) func(string) bool { return func(x string) bool { return slices.Contains(of, x) } }
 	first := slices.IndexFunc(list, is(mine))
@@ -93,7 +93,7 @@ func torn(list, mine, others []string) bool {
 	return slices.ContainsFunc(list[first:last], is(others))
 }
 
-// change does one thing to a side's list, compares the outcome, and answers what was pushed at the end that was chosen.
+// change applies one operation to a side's list, checks the outcome, and returns what it pushed at the chosen end.
 func change(t *testing.T, r *rand.Rand, s *store, at int, next *int) (pushed []string) {
 	list := listOf(s, "k")
 	value := func() string { *next++; return strconv.Itoa(*next) }
@@ -110,7 +110,7 @@ func change(t *testing.T, r *rand.Rand, s *store, at int, next *int) (pushed []s
 	case x == 2 && len(list) > 0:
 		s.do("rpop", "k", "2")
 		want = list[:max(0, len(list)-2)]
-	case x == 3: // nobody has seen the first one, whose dot goes to another
+	case x == 3: // the first version was never visible, so its dot is reused
 		a, b := value(), value()
 		s.chain("rpush "+a, "rpop", "rpush "+b)
 		want = append(list, b)

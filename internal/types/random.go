@@ -10,14 +10,14 @@ import (
 
 // HRANDFIELD, SRANDMEMBER, ZRANDMEMBER and SPOP choose elements at random.
 
-// chance is a coordinator's random number generator: SplitMix64 (Steele, Lea, Flood: "Fast Splittable Pseudorandom
-// Number Generators", 2014). It is seeded with the first dot that it is given.
-type chance uint64
+// randomSource is a coordinator's random number generator: SplitMix64 (Steele, Lea, Flood: "Fast Splittable
+// Pseudorandom Number Generators", 2014). It is seeded with the first dot that it is given.
+type randomSource uint64
 
 // below returns 0..n-1. n must be positive.
-func (x *chance) below(n int, first causal.Dot) int {
+func (x *randomSource) below(n int, first causal.Dot) int {
 	if *x == 0 {
-		*x = chance(first.Actor) ^ chance(first.Seq)<<32
+		*x = randomSource(first.Actor) ^ randomSource(first.Seq)<<32
 	}
 	*x += 0x9e3779b97f4a7c15
 	z := uint64(*x)
@@ -56,13 +56,13 @@ func (c *Call) random(k causal.Kind, word string, show func(b, value []byte) []b
 		return
 	}
 	if e, ok := c.read(k); ok {
-		c.answerSome(e, count, show)
+		c.replyRandom(e, count, show)
 	}
 }
 
-// answerSome replies with count distinct elements or, if count is negative, with that many that may repeat. It draws
+// replyRandom replies with count distinct elements or, if count is negative, with that many that may repeat. It draws
 // twice with the same random numbers: to measure the reply, and to build it.
-func (c *Call) answerSome(e *elements, count int64, show func(b, value []byte) []byte) {
+func (c *Call) replyRandom(e *elements, count int64, show func(b, value []byte) []byte) {
 	var scratch []byte
 	sizeOf := func(name, value []byte) int {
 		switch {
@@ -86,15 +86,15 @@ func (c *Call) answerSome(e *elements, count int64, show func(b, value []byte) [
 		n = int(-count)
 		draw = c.repeating(e, n)
 	}
-	size, before := 0, c.Rules.chance
+	size, before := 0, c.Rules.randomSource
 	for name, value := range draw {
 		if size += sizeOf(name, value); size > MaxReply {
 			c.fail(ErrReplyTooLarge)
 			return
 		}
 	}
-	c.Rules.chance = before
-	b := make([]byte, 0, maxHead+size)
+	c.Rules.randomSource = before
+	b := make([]byte, 0, maxArrayHeader+size)
 	if show != nil {
 		b = appendPairs(b, n)
 	} else {
@@ -142,8 +142,8 @@ func (c *Call) repeating(e *elements, n int) iter.Seq2[[]byte, []byte] {
 	}
 }
 
-// some yields n different elements, in their order: Knuth's selection sampling (The Art of Computer Programming, 3.4.2,
-// S).
+// some yields n distinct elements in collection order, by Knuth's selection sampling (The Art of Computer Programming,
+// 3.4.2, S).
 func (c *Call) some(e *elements, n int, yield func(name, value []byte) bool) {
 	left := e.len()
 	if e.large && n < left/16 { // avoid visiting every element for a few
@@ -179,4 +179,4 @@ func (c *Call) places(most, n int) []int {
 	return list
 }
 
-func (c *Call) below(n int) int { return c.Rules.chance.below(n, c.Last) }
+func (c *Call) below(n int) int { return c.Rules.randomSource.below(n, c.Last) }

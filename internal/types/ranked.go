@@ -20,10 +20,10 @@ func (a ranked) compare(b ranked) int {
 	return bytes.Compare(a.member, b.member)
 }
 
-// descending is the order from the greatest to the least.
+// descending orders members from the greatest to the least.
 func descending(a, b ranked) int { return b.compare(a) }
 
-// byRank is the members at the ranks from from up to to, the greatest first if down is set.
+// byRank returns the members with ranks in [from, to), the greatest first if down is set.
 func (e *elements) byRank(from, to int, down bool) []ranked {
 	if from, to = max(from, 0), min(to, e.len()); from >= to {
 		return nil
@@ -61,7 +61,7 @@ func (e *elements) rankOf(x ranked) (rank int) {
 	return rank
 }
 
-// ranked lists the members that fit, nil: all, in no order.
+// ranked returns the members that pass the filter, unordered. A nil filter passes all.
 func (e *elements) ranked(fits func(member []byte, score float64) bool) []ranked {
 	list := make([]ranked, 0, e.len())
 	for member, value := range e.all {
@@ -91,8 +91,8 @@ func window(list []ranked, from, to int, down bool) []ranked {
 	return first(list, to, near)[from:]
 }
 
-// first is the n least of a list by an order, sorted. They are gathered in a heap whose top is the greatest of them,
-// which takes O(len + n log n) steps as a rule and O(len log n) at most.
+// first returns the n smallest items of a list, sorted. It collects them in a max-heap, which takes O(len + n log n)
+// steps typically and O(len log n) at worst.
 func first(list []ranked, n int, order func(a, b ranked) int) []ranked {
 	if n < len(list) {
 		heap := list[:n]
@@ -110,7 +110,7 @@ func first(list []ranked, n int, order func(a, b ranked) int) []ranked {
 	return list[:n]
 }
 
-// sink moves an entry of the heap down to where none below it is greater.
+// sink moves a heap entry down until none of its children is greater.
 func sink(heap []ranked, i int, order func(a, b ranked) int) {
 	for {
 		child := 2*i + 1

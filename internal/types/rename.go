@@ -38,10 +38,10 @@ func rename(s *Space, args [][]byte) Reply {
 	switch {
 	case refusal != nil:
 		return *refusal
-	case string(args[0]) != string(args[1]) && !s.putsOff(args[0]):
+	case string(args[0]) != string(args[1]) && !s.skipsMove(args[0]):
 		values := s.contents(args[0])
 		s.On(args[0], leave)
-		s.On(args[1], func(c *Call) { c.become(values, "rename_to") })
+		s.On(args[1], func(c *Call) { c.overwriteWith(values, "rename_to") })
 	}
 	return Reply{Form: OK}
 }
@@ -54,7 +54,7 @@ func renameNew(s *Space, args [][]byte) Reply {
 		return *refusal
 	case !s.free(args[1]):
 		return Reply{Form: Int}
-	case s.putsOff(args[0]):
+	case s.skipsMove(args[0]):
 		return Reply{Form: Int, Int: 1}
 	}
 	values := s.contents(args[0])
@@ -80,13 +80,13 @@ func copyKey(s *Space, args [][]byte) Reply {
 		return Reply{Form: Int}
 	case refusal != nil:
 		return *refusal
-	case s.putsOff(args[0]):
+	case s.skipsMove(args[0]):
 		return Reply{Form: Int, Int: 1}
 	}
 	values := s.contents(args[0])
 	s.On(args[1], func(c *Call) {
 		if replace {
-			c.become(values, "copy_to")
+			c.overwriteWith(values, "copy_to")
 		} else {
 			c.claimAs(values, "copy_to")
 		}
@@ -94,8 +94,8 @@ func copyKey(s *Space, args [][]byte) Reply {
 	return Reply{Form: Int, Int: 1}
 }
 
-// CopyOptions reads the options of COPY source destination [DB n] [REPLACE], and says what is wrong with them. db is -1
-// where none is named.
+// CopyOptions parses the options of COPY source destination [DB n] [REPLACE], or returns an error text. db is -1 if no
+// database is given.
 func CopyOptions(args [][]byte) (replace bool, db int, errText string) {
 	db = -1
 	for rest := args[2:]; len(rest) > 0; rest = rest[1:] {
@@ -129,9 +129,9 @@ func (s *Space) lacksSource(keys [][]byte) (refusal *Reply) {
 	return nil
 }
 
-// putsOff reports whether to skip moving a key: it is a large collection, and the run is only Discovering. Scripts
+// skipsMove reports whether to skip moving a key: it is a large collection, and the run is only Discovering. Scripts
 // never skip, because their later steps may depend on the result.
-func (s *Space) putsOff(key []byte) (does bool) {
+func (s *Space) skipsMove(key []byte) (does bool) {
 	s.On(key, func(c *Call) { does = s.Discovering && !s.scripted && c.Row.Large() })
 	s.Skipped = s.Skipped || does
 	return does
@@ -169,8 +169,8 @@ func (c *Call) contents() (values []causal.Version) {
 	return values
 }
 
-// become overwrites the key with the contents of another key.
-func (c *Call) become(values []causal.Version, event string) {
+// overwriteWith overwrites the key with the contents of another key.
+func (c *Call) overwriteWith(values []causal.Version, event string) {
 	c.overwrite(values)
 	c.event(GenericEvents, event)
 }
@@ -198,7 +198,7 @@ func (c *Call) overwrite(values []causal.Version) {
 }
 
 func (c *Call) claimAs(values []causal.Version, event string) {
-	c.become(values, event)
+	c.overwriteWith(values, event)
 	c.Conditional = true
 }
 

@@ -80,7 +80,7 @@ func TestCopy(t *testing.T) {
 	`)
 }
 
-// Whatever a key holds goes along: siblings, what was counted, collections with all their elements.
+// RENAME moves everything that a key holds: siblings, increments, and collections with all their elements.
 func TestEveryTypeIsCarried(t *testing.T) {
 	s := newStore(t)
 	s.vset("", "1")
@@ -106,8 +106,7 @@ func TestEveryTypeIsCarried(t *testing.T) {
 	`)
 }
 
-// An addition that comes late to a key that was renamed is one to the key of that name, and not to the value that has
-// left.
+// An increment that arrives after a rename applies to the old key name, not to the value that was moved.
 func TestWhatWasCountedStaysOver(t *testing.T) {
 	s := newStore(t)
 	s.dialogue(`
@@ -163,7 +162,7 @@ func TestLongestCommonSubsequence(t *testing.T) {
 	}
 }
 
-// TestACounterThatIsCarriedAwayIsCountedOnce: what is added between Fetch and Leave stays under the old name, alone.
+// An increment between Fetch and Leave stays under the old name, and nothing else does.
 func TestACounterThatIsCarriedAwayIsCountedOnce(t *testing.T) {
 	for _, x := range []struct{ before, between, left string }{
 		{"incrby k 10", "incr k", `"1"`},

@@ -32,7 +32,7 @@ func (c *Call) Renew(set []causal.Version, newest causal.Dot) (ok bool) {
 	}
 	if shown && e.changed {
 		e.close()
-		c.keepEnding()
+		c.keepTTLVersion()
 	}
 	return true
 }

@@ -11,7 +11,7 @@ import (
 // a position in that order, which is fixed and the same on every node. An element that exists throughout a scan is
 // therefore returned, despite other writes or a failover. Scans keep no state on the server.
 
-const scanUsual = 10 // elements that a call without COUNT returns, more or less
+const defaultScanCount = 10 // approximate number of elements that a call without COUNT returns
 
 var argsScan = []Argument{argKey, integer("cursor"),
 	{Name: "pattern", Kind: "pattern", Token: "MATCH", Flags: []string{"optional"}},
@@ -85,7 +85,7 @@ func scanEnd(from uint64, count int64, n int) uint64 {
 }
 
 func (c *Call) scanOptions(args [][]byte) (pattern []byte, count int64, ok bool) {
-	count = scanUsual
+	count = defaultScanCount
 	for ; len(args) > 0; args = args[2:] {
 		switch {
 		case len(args) > 1 && Is(args[0], "match"):

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// scanned goes on with a scan and returns the names, and the next cursor.
+// scanned continues a scan and returns the names and the next cursor.
 func scanned(s *store, name, cursor string, args ...string) (next string, names []string) {
 	s.t.Helper()
 	next, list, _ := strings.Cut(strings.Trim(show(s.try(name, "k", append([]string{cursor}, args...)...).Reply), "[]"),
@@ -20,7 +20,7 @@ func scanned(s *store, name, cursor string, args ...string) (next string, names 
 	return strings.TrimSpace(next), names
 }
 
-// What is there throughout is returned, while everything else comes and goes.
+// Elements that exist throughout a scan are returned, while others are added and removed.
 func TestAScanMissesNothing(t *testing.T) {
 	s := newStore(t)
 	var stays []string
@@ -54,12 +54,12 @@ func TestAScanMissesNothing(t *testing.T) {
 	}
 }
 
-// A client that removes what it is shown moves all that is left to the front.
+// A client that removes the returned elements shifts all remaining ones to the front.
 func TestAScanMissesNothingWhileItsKeyShrinks(t *testing.T) {
 	s := newStore(t)
 	s.large = true
 	for i := range 2000 {
-		s.do("hset", "k", fmt.Sprint(i), strings.Repeat("v", 65)) // too long for one go, however few are left
+		s.do("hset", "k", fmt.Sprint(i), strings.Repeat("v", 65)) // never returned in one call, however few remain
 	}
 	for cursor, calls := "0", 0; calls == 0 || cursor != "0" && calls < 2000; calls++ {
 		var names []string

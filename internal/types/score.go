@@ -37,7 +37,7 @@ func parseDouble(b []byte) (x float64, ok bool) {
 	return x, x != 0 || !bytes.ContainsAny(mantissaOf(b), "123456789abcdefABCDEF")
 }
 
-// mantissaOf is the digits of a number without its exponent.
+// mantissaOf returns the digits of a number without its exponent.
 func mantissaOf(b []byte) []byte {
 	exponent := "eE"
 	if hexadecimal(string(b)) {
@@ -76,7 +76,7 @@ type scoreRange struct{ min, max bound }
 // bound is an end of a range of scores.
 type bound struct {
 	score float64
-	open  bool // the score itself lies outside
+	open  bool // exclusive: the score itself is outside the range
 }
 
 func (s *scoreRange) has(x float64) bool { return s.min.before(x) && s.max.behind(x) }
@@ -113,7 +113,7 @@ type lexRange struct{ min, max lexBound }
 // lexBound is an end of a range of members.
 type lexBound struct {
 	name []byte
-	open bool // the name itself lies outside
+	open bool // exclusive: the name itself is outside the range
 	end  int8 // -1: before all names; 1: after all names
 }
 
@@ -129,7 +129,7 @@ func (b *lexBound) behind(member []byte) bool {
 	return at < 0 || at == 0 && !b.open
 }
 
-// compare says where a member lies, seen from the bound.
+// compare returns a member's position relative to the bound.
 func (b *lexBound) compare(member []byte) int {
 	if b.end != 0 {
 		return -int(b.end)

@@ -7,8 +7,8 @@ import (
 	"shoal/ring"
 )
 
-// What an attempt wrote is there afterwards, or nothing of it; and one that looked and then only created or removed is
-// a claim.
+// An attempt's writes are kept entirely or not at all. An attempt that read and then only created or only removed keys
+// is a conditional write.
 func TestAttempt(t *testing.T) {
 	key, other := []byte("{k}a"), []byte("{k}b")
 	get, set, del := Named("get"), Named("set"), Named("del")

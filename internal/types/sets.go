@@ -81,7 +81,7 @@ func setPop(c *Call) {
 		e.drop(member)
 	}
 	if len(popped) > 0 {
-		e.closeSmaller(SetEvents, "spop")
+		e.closeAfterRemoval(SetEvents, "spop")
 	}
 	if !one {
 		b := appendSet(nil, len(popped))

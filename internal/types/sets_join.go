@@ -79,7 +79,7 @@ func (s *Space) sets(keys [][]byte) (list []*elements, refusal *Reply) {
 	for _, key := range keys {
 		r := s.On(key, func(c *Call) {
 			if e, ok := c.read(causal.KindSet); ok {
-				list = append(list, e.apart())
+				list = append(list, e.detach())
 			}
 		})
 		if r.Form == Error {
@@ -89,8 +89,8 @@ func (s *Space) sets(keys [][]byte) (list []*elements, refusal *Reply) {
 	return list, nil
 }
 
-// apart detaches a collection from its Call, so that it stays valid when the next one is opened.
-func (e *elements) apart() *elements {
+// detach detaches a collection from its Call, so that it stays valid when the next one is opened.
+func (e *elements) detach() *elements {
 	mine := *e
 	*e = elements{} // the copy now owns the buffers
 	return &mine

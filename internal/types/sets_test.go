@@ -90,7 +90,7 @@ func TestAMemberMovesToAnotherSet(t *testing.T) {
 	`)
 }
 
-// A member that is there is not written again. That it is there one owner cannot say.
+// An existing member is not written again, but one owner's row cannot prove that it exists.
 func TestToAddWhatIsThereWritesNothing(t *testing.T) {
 	s := newStore(t)
 	if c := s.try("sadd", "s", "a"); c.ReadsState {

@@ -9,7 +9,8 @@ import (
 	"shoal/internal/causal"
 )
 
-// siblingCommands are shoal's own: the paper's get(key) -> values and context, put(key, context, value).
+// siblingCommands are specific to shoal: the Dynamo paper's get(key) -> values and context, and put(key, context,
+// value).
 var siblingCommands = []*Command{
 	{Name: "vget", Code: 112, Arity: -2, Flags: Fast | LargeReply | Dots, Keys: oneKey, Run: vget, Help: Help{
 		Summary: "Returns every sibling of a key with its dot and timestamp, and their causal context",
@@ -45,8 +46,8 @@ func countSiblings(c *Call) {
 	}
 }
 
-// vget answers [context, [[value, dot, unix-ms], ...]], the value that a plain GET shows first. A dot is the actor in
-// 16 hexadecimal digits, a colon, and the sequence number.
+// vget replies [context, [[value, dot, unix-ms], ...]], starting with the value that GET returns. A dot is the actor ID
+// in 16 hexadecimal digits, a colon, and the sequence number.
 func vget(c *Call) {
 	field, ok := c.field(c.Args)
 	switch {
@@ -60,12 +61,12 @@ func vget(c *Call) {
 		c.fail(errWrongType)
 		return
 	}
-	c.answerSiblings(c.Key, c.values())
+	c.replySiblings(c.Key, c.values())
 }
 
-// answerSiblings replies with the values and a context that covers the row. The context is valid only for the name
+// replySiblings replies with the values and a context that covers the row. The context is valid only for the name
 // sealed.
-func (c *Call) answerSiblings(sealed []byte, live []causal.Version) {
+func (c *Call) replySiblings(sealed []byte, live []causal.Version) {
 	b := appendBulk(appendArray(nil, 2), c.Rules.Signer.seal(sealed, c.Row.Context()))
 	b = appendArray(b, len(live))
 	for i := range live {
@@ -112,8 +113,8 @@ func byHLC(versions []causal.Version) []causal.Version {
 	return versions
 }
 
-// vset is VSET key context value [EX s | PX ms | EXAT s | PXAT ms]. KEEPTTL has no meaning here: the value that is
-// written replaces those its context has seen, which need not be the one that is shown.
+// vset is VSET key context value [EX s | PX ms | EXAT s | PXAT ms]. KEEPTTL has no meaning here: the new value replaces
+// the values that its context has seen, which need not include the visible one.
 func vset(c *Call) {
 	if len(c.Args) == 4 && Is(c.Args[2], "field") {
 		c.vsetField(c.Args[3])

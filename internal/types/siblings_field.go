@@ -29,8 +29,9 @@ func ofField(key, name []byte) []byte {
 	return slices.Concat(binary.BigEndian.AppendUint32(nil, uint32(len(key))), key, name)
 }
 
-// twins returns the siblings of a field, newest first. If the key is not a hash, it replies WRONGTYPE and ok is false.
-func (c *Call) twins(name []byte) (list []causal.Version, ok bool) {
+// fieldSiblings returns the siblings of a field, newest first. If the key is not a hash, it replies WRONGTYPE and ok is
+// false.
+func (c *Call) fieldSiblings(name []byte) (list []causal.Version, ok bool) {
 	c.ReadsState = true
 	if v := c.Row.Visible(c.Now); v != nil && v.Kind != causal.KindHash {
 		c.fail(errWrongType)
@@ -60,13 +61,13 @@ func (c *Call) valueOf(v *causal.Version, name []byte) (value []byte, is bool) {
 }
 
 func (c *Call) vgetField(name []byte) {
-	if list, ok := c.twins(name); ok {
-		c.answerSiblings(ofField(c.Key, name), list)
+	if list, ok := c.fieldSiblings(name); ok {
+		c.replySiblings(ofField(c.Key, name), list)
 	}
 }
 
 func (c *Call) countTwins(name []byte) {
-	if list, ok := c.twins(name); ok {
+	if list, ok := c.fieldSiblings(name); ok {
 		c.int(int64(len(list)))
 	}
 }
@@ -84,7 +85,7 @@ func (c *Call) vsetField(name []byte) {
 	} else if len(left) > 0 {
 		c.Concurrent = true
 	}
-	if c.Row.Large() && !c.Concurrent { // all values of the field go, as by HSET
+	if c.Row.Large() && !c.Concurrent { // replaces all values of the field, like HSET
 		e, _ := c.open(causal.KindHash)
 		e.put(name, c.Args[1])
 		e.close()
@@ -109,7 +110,7 @@ func (c *Call) vdelField(name []byte) {
 	if c.int(int64(all - len(left))); all == len(left) {
 		return
 	}
-	if c.Row.Large() && len(left) == 0 && c.Row.Elements.Len() > 1 { // all values of the field go, as by HDEL
+	if c.Row.Large() && len(left) == 0 && c.Row.Elements.Len() > 1 { // removes all values of the field, like HDEL
 		e, _ := c.open(causal.KindHash)
 		e.drop(name)
 		e.close()
@@ -133,7 +134,7 @@ func (c *Call) seenOf(name []byte) (ctx causal.Context, list []causal.Version, o
 		c.fail(errContext)
 		return ctx, nil, false
 	}
-	if list, ok = c.twins(name); !ok {
+	if list, ok = c.fieldSiblings(name); !ok {
 		return ctx, nil, false
 	}
 	if unresolved(ctx, c.Row, c.Clock) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// ofField is what VGET answers of a field: the context, and the values from the newest.
+// ofField returns VGET's reply for a field: the context, and the values, newest first.
 func (s *store) ofField(name string) (context, values string) {
 	s.t.Helper()
 	ctx, list, err := DecodeSiblings(s.try("vget", "k", "field", name).Reply.Value)
@@ -19,8 +19,8 @@ func (s *store) ofField(name string) (context, values string) {
 	return string(ctx), strings.Join(words, " ")
 }
 
-// Two values that were written on both sides of a cut are kept. The newest is shown, and a client may put one in place
-// of both.
+// Values written on both sides of a network partition are both kept. The newest is visible, and a client may replace
+// both with one value.
 func TestAFieldWithTwoValues(t *testing.T) {
 	t.Run("small", func(t *testing.T) { fieldWithTwoValues(t, false) })
 	t.Run("large", func(t *testing.T) { fieldWithTwoValues(t, true) })
@@ -40,7 +40,7 @@ func fieldWithTwoValues(t *testing.T, large bool) {
 		a.do("siblings", "k", "field", "g"); values != "2 1" || got != `"2"21` {
 		t.Fatalf("%s, and %s", values, got)
 	}
-	b.do("hset", "k", "f", "3") // over both, before the others know
+	b.do("hset", "k", "f", "3") // replaces both, before the others have it
 	a.do("vset", "k", context, "1+2", "field", "f")
 	meet("k", a, b)
 	if _, values := a.ofField("f"); values != "3 1+2" && values != "1+2 3" {

@@ -88,7 +88,7 @@ func TestAnExpiryIsForEachSibling(t *testing.T) {
 	}
 }
 
-// PERSIST answers by the value that GET and TTL show, whatever stands beside it.
+// PERSIST replies according to the value that GET and TTL show, regardless of its siblings.
 func TestPersistAnswersForWhatIsShown(t *testing.T) {
 	s := newStore(t)
 	s.vset("", "1")
@@ -121,7 +121,7 @@ func TestAContextBelongsToItsKeyAndCannotBeMadeUp(t *testing.T) {
 	}
 }
 
-// A context that names what this replica has not processed is of somebody who knows more.
+// A context that names dots which this replica has not processed comes from a client that has seen newer state.
 func TestAContextAheadLooksForMore(t *testing.T) {
 	ahead := newStore(t)
 	ahead.do("set", "k", "v")

@@ -32,21 +32,21 @@ var (
 		Choice("order", Token("asc", "ASC"), Token("desc", "DESC")), optional(Token("sorting", "ALPHA"))}
 )
 
-// sorting is what SORT is asked for.
-type sorting struct {
+// sortOptions holds the options of SORT.
+type sortOptions struct {
 	by            *pattern // nil: the elements themselves
-	asTheyAre     bool     // in their own order
+	unsorted      bool     // keep the elements' natural order
 	alpha, down   bool
 	offset, limit int64 // a negative limit: all
 	get           []pattern
 	to            []byte // the destination key; nil: reply with the result
-	fixed         bool   // the same elements are to come in the same order
+	fixed         bool   // the same elements must always give the same order
 }
 
 // sortElements is SORT key [BY pattern] [LIMIT offset count] [GET pattern ...] [ASC | DESC] [ALPHA] [STORE target].
 func sortElements(readOnly bool) func(*Space, [][]byte) Reply {
 	return func(s *Space, args [][]byte) Reply {
-		var o sorting
+		var o sortOptions
 		if errText := o.parse(args[1:], readOnly); errText != "" {
 			return Reply{Form: Error, Err: errText}
 		}
@@ -99,7 +99,7 @@ func tooLarge(list []sorted, patterns ...pattern) bool {
 	return false
 }
 
-func (o *sorting) parse(args [][]byte, readOnly bool) (errText string) {
+func (o *sortOptions) parse(args [][]byte, readOnly bool) (errText string) {
 	o.limit = -1
 	for len(args) > 0 {
 		take := 2
@@ -119,7 +119,7 @@ func (o *sorting) parse(args [][]byte, readOnly bool) (errText string) {
 			o.to = args[1]
 		case Is(args[0], "by") && more >= 1:
 			p := parsePattern(args[1])
-			o.by, o.asTheyAre = &p, o.asTheyAre || p.constant
+			o.by, o.unsorted = &p, o.unsorted || p.constant
 		case Is(args[0], "get") && more >= 1:
 			o.get = append(o.get, parsePattern(args[1]))
 		default:
@@ -130,8 +130,8 @@ func (o *sorting) parse(args [][]byte, readOnly bool) (errText string) {
 	return ""
 }
 
-// window is the part that LIMIT takes of so many elements.
-func (o *sorting) window(n int) (from, to int) {
+// window returns the range that LIMIT selects from a number of elements.
+func (o *sortOptions) window(n int) (from, to int) {
 	from = int(max(0, min(o.offset, int64(n))))
 	if o.limit >= 0 && o.limit < int64(n-from) {
 		return from, from + int(o.limit)
@@ -141,8 +141,8 @@ func (o *sorting) window(n int) (from, to int) {
 
 // needed returns the range of n elements, in their natural order, that must be read. If they are not sorted, that is
 // the LIMIT window, and the limit is then cleared.
-func (o *sorting) needed(n int) (from, to int) {
-	if !o.asTheyAre {
+func (o *sortOptions) needed(n int) (from, to int) {
+	if !o.unsorted {
 		return 0, n
 	}
 	from, to = o.window(n)
@@ -152,7 +152,7 @@ func (o *sorting) needed(n int) (from, to int) {
 	return from, to
 }
 
-// sorted is an element and what it is sorted by.
+// sorted is an element with its sort key.
 type sorted struct {
 	value  []byte
 	weight []byte // nil: none
@@ -160,7 +160,7 @@ type sorted struct {
 }
 
 // elements reads the elements to sort. A list or sorted set is in its natural order, reversed for an unsorted DESC.
-func (o *sorting) elements(c *Call) (list []sorted) {
+func (o *sortOptions) elements(c *Call) (list []sorted) {
 	v := c.shown()
 	switch {
 	case v == nil:
@@ -183,20 +183,20 @@ func (o *sorting) elements(c *Call) (list []sorted) {
 				list = append(list, sorted{value: notNil(member)})
 			}
 		}
-		if o.asTheyAre && o.fixed { // a set has no order, and what is stored has one
-			o.asTheyAre, o.alpha, o.by = false, true, nil
+		if o.unsorted && o.fixed { // a set has no order, but the stored list does
+			o.unsorted, o.alpha, o.by = false, true, nil
 		}
 	default:
 		c.fail(errWrongType)
 	}
-	if o.asTheyAre && o.down && v != nil && v.Kind != causal.KindSet {
+	if o.unsorted && o.down && v != nil && v.Kind != causal.KindSet {
 		slices.Reverse(list)
 	}
 	return list
 }
 
-func (o *sorting) sort(s *Space, list []sorted) (errText string) {
-	if o.asTheyAre {
+func (o *sortOptions) sort(s *Space, list []sorted) (errText string) {
+	if o.unsorted {
 		return ""
 	}
 	if o.by != nil && tooLarge(list, *o.by) {
@@ -233,7 +233,7 @@ func (o *sorting) sort(s *Space, list []sorted) (errText string) {
 	return ""
 }
 
-// notNil is for texts among which nil says that there is none.
+// notNil turns nil into an empty string, for results in which nil means that there is no value.
 func notNil(b []byte) []byte {
 	if b == nil {
 		return []byte{}
@@ -249,7 +249,7 @@ func present(b []byte) int {
 }
 
 // values returns the result for the elements: the elements themselves, or what each GET pattern finds (nil if nothing).
-func (o *sorting) values(s *Space, list []sorted) (values [][]byte, errText string) {
+func (o *sortOptions) values(s *Space, list []sorted) (values [][]byte, errText string) {
 	if tooLarge(list, o.get...) {
 		return nil, errSortTooLarge
 	}
@@ -274,7 +274,7 @@ func (o *sorting) values(s *Space, list []sorted) (values [][]byte, errText stri
 // pattern says where to find a value for an element: in the key formed by substituting the element for the star, in a
 // hash field of that key, or in the element itself.
 type pattern struct {
-	before, after, field []byte // the field is nil where a string is looked for
+	before, after, field []byte // field is nil if the pattern refers to a string
 	self, constant       bool
 }
 
@@ -304,7 +304,7 @@ func (p *pattern) prepare(s *Space, list []sorted) bool {
 	return s.Has(keys...)
 }
 
-// look is the value for an element, nil if there is none.
+// look returns the value for an element, or nil if there is none.
 func (p *pattern) look(s *Space, element []byte) (value []byte) {
 	switch {
 	case p.self:

@@ -9,16 +9,16 @@ import (
 	"shoal/internal/tally"
 )
 
-// adding holds the options of ZADD and related commands.
-type adding struct {
-	condition // nx: only what is new; xx: only what is there; gt, lt: only greater and only smaller scores
+// zaddOptions holds the options of ZADD and related commands.
+type zaddOptions struct {
+	condition // nx: only new members; xx: only existing ones; gt, lt: only greater or only smaller scores
 	ch        bool
 	incr      bool
 }
 
 // sortedSetAdd is ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...].
 func sortedSetAdd(c *Call) {
-	var how adding
+	var how zaddOptions
 	args := c.Args
 	for len(args) > 0 && how.take(args[0]) {
 		args = args[1:]
@@ -27,7 +27,7 @@ func sortedSetAdd(c *Call) {
 }
 
 // take reads an option and reports whether the argument is one.
-func (a *adding) take(arg []byte) bool {
+func (a *zaddOptions) take(arg []byte) bool {
 	switch {
 	case Is(arg, "nx"):
 		a.nx = true
@@ -48,15 +48,15 @@ func (a *adding) take(arg []byte) bool {
 }
 
 func sortedSetIncrement(c *Call) {
-	if new(adding).take(c.Args[0]) { // Redis would parse it as an option
+	if new(zaddOptions).take(c.Args[0]) { // Redis would parse it as an option
 		c.fail(errSyntax)
 		return
 	}
-	c.addScores(adding{incr: true}, c.Args)
+	c.addScores(zaddOptions{incr: true}, c.Args)
 }
 
 // addScores adds members, given as pairs of score and member. Without a condition or INCR, it does not set ReadsState.
-func (c *Call) addScores(how adding, pairs [][]byte) {
+func (c *Call) addScores(how zaddOptions, pairs [][]byte) {
 	switch {
 	case len(pairs) == 0 || len(pairs)%2 != 0:
 		c.fail(errSyntax)
@@ -116,7 +116,7 @@ func (c *Call) addScores(how adding, pairs [][]byte) {
 		c.Renews = !c.ReadsState
 		c.event(SortedSetEvents, how.event())
 	} else {
-		c.ReadsState = true // that nothing is to be written one owner's row does not tell for sure
+		c.ReadsState = true // one owner's row cannot prove that there is nothing to write
 	}
 	if how.ch {
 		added += changed
@@ -130,7 +130,7 @@ func (c *Call) addScores(how adding, pairs [][]byte) {
 // counters.
 const exactScore = 1 << 53
 
-func (a *adding) event() string {
+func (a *zaddOptions) event() string {
 	if a.incr {
 		return "zincr"
 	}
@@ -138,7 +138,7 @@ func (a *adding) event() string {
 }
 
 // next returns a member's new score, and whether to set it. have is its current score, if there is set.
-func (a *adding) next(have float64, there bool, score float64) (next float64, ok bool) {
+func (a *zaddOptions) next(have float64, there bool, score float64) (next float64, ok bool) {
 	if !there {
 		return score, !a.xx
 	}

@@ -8,16 +8,16 @@ import (
 	"shoal/internal/causal"
 )
 
-// joining describes how ZUNION, ZINTER, ZDIFF and their variants combine sorted sets. Inputs may be plain sets, whose
-// members have score 1.
-type joining struct {
+// joinOptions describes how ZUNION, ZINTER, ZDIFF and their variants combine sorted sets. Inputs may be plain sets,
+// whose members have score 1.
+type joinOptions struct {
 	does   joinVerb
-	stores bool // in the first key
+	stores bool // the first key is the destination
 	counts bool // reply only with the count
 
 	keys       [][]byte
 	weights    []float64
-	aggregate  func(a, b float64) float64 // of the scores of one member
+	aggregate  func(a, b float64) float64 // combines the scores of one member
 	withScores bool
 	limit      int64 // stop counting here; 0: no limit
 }
@@ -32,7 +32,7 @@ const (
 
 func (v joinVerb) event() string { return [...]string{"zunionstore", "zinterstore", "zdiffstore"}[v] }
 
-func sortedSetJoin(how joining) func(*Space, [][]byte) Reply {
+func sortedSetJoin(how joinOptions) func(*Space, [][]byte) Reply {
 	return func(s *Space, args [][]byte) Reply {
 		j, target := how, []byte(nil)
 		if j.stores {
@@ -72,7 +72,7 @@ func (s *Space) scores(keys [][]byte) (sets []*elements, refusal *Reply) {
 				kind = v.Kind
 			}
 			if e, ok := c.open(kind); ok {
-				sets = append(sets, e.apart())
+				sets = append(sets, e.detach())
 			}
 		})
 		if r.Form == Error {
@@ -82,7 +82,7 @@ func (s *Space) scores(keys [][]byte) (sets []*elements, refusal *Reply) {
 	return sets, nil
 }
 
-// scored lists the members of a sorted set or a set. Those that are not among some may be left out.
+// scored lists the members of a sorted set or a set. It may omit members that are not in some.
 func (e *elements) scored(some *elements) []ranked {
 	if e.len() <= some.len() {
 		some = e
@@ -103,7 +103,7 @@ func (e *elements) scored(some *elements) []ranked {
 }
 
 // parseKeys reads the number of keys and the keys.
-func (j *joining) parseKeys(name string, args [][]byte) (errText string) {
+func (j *joinOptions) parseKeys(name string, args [][]byte) (errText string) {
 	n, ok := ParseInt(args[0])
 	switch {
 	case !ok:
@@ -117,9 +117,9 @@ func (j *joining) parseKeys(name string, args [][]byte) (errText string) {
 	return ""
 }
 
-// parseOptions reads [WEIGHTS weight ...] [AGGREGATE SUM | MIN | MAX] [WITHSCORES] [LIMIT limit], as far as the command
-// has them.
-func (j *joining) parseOptions(args [][]byte) (errText string) {
+// parseOptions parses those of [WEIGHTS weight ...] [AGGREGATE SUM | MIN | MAX] [WITHSCORES] [LIMIT limit] that the
+// command supports.
+func (j *joinOptions) parseOptions(args [][]byte) (errText string) {
 	j.aggregate = addScore
 	for len(args) > 0 {
 		scored := j.does != joinDiff && !j.counts
@@ -175,7 +175,7 @@ func aggregates(word []byte) func(a, b float64) float64 {
 	return nil
 }
 
-// addScore says that infinity less infinity is 0.
+// addScore adds two scores, and treats infinity minus infinity as 0.
 func addScore(a, b float64) float64 {
 	if sum := a + b; !math.IsNaN(sum) {
 		return sum
@@ -185,7 +185,7 @@ func addScore(a, b float64) float64 {
 
 // join combines the sets, in no particular order. As in Redis it processes smaller sets first, which affects
 // floating-point sums.
-func (j *joining) join(sets []*elements) []ranked {
+func (j *joinOptions) join(sets []*elements) []ranked {
 	order := make([]int, len(sets))
 	for i := range order {
 		order[i] = i
@@ -193,9 +193,9 @@ func (j *joining) join(sets []*elements) []ranked {
 	if j.does != joinDiff {
 		slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(sets[a].len(), sets[b].len()) })
 	}
-	var all elements // finds members
+	var all elements // indexes the members by name
 	var list []ranked
-	var in []int32 // of how many sets a member of the list is
+	var in []int32 // for each member of the list, the number of sets that contain it
 	for nth, i := range order {
 		weight := 1.0
 		if j.weights != nil {

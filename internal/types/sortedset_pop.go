@@ -2,7 +2,7 @@ package types
 
 import "shoal/internal/causal"
 
-// sortedSetPop is ZPOPMIN and ZPOPMAX key [count]. With a count RESP3 has pairs.
+// sortedSetPop is ZPOPMIN and ZPOPMAX key [count]. With a count, the RESP3 reply consists of pairs.
 func sortedSetPop(greatest bool) func(*Call) {
 	return func(c *Call) {
 		count, pairs := int64(1), len(c.Args) > 0
@@ -51,9 +51,9 @@ func (c *Call) popScores(greatest bool, count int64) (list []ranked, ok bool) {
 	switch {
 	case len(list) == 0:
 	case greatest:
-		e.closeSmaller(SortedSetEvents, "zpopmax")
+		e.closeAfterRemoval(SortedSetEvents, "zpopmax")
 	default:
-		e.closeSmaller(SortedSetEvents, "zpopmin")
+		e.closeAfterRemoval(SortedSetEvents, "zpopmin")
 	}
 	return list, true
 }

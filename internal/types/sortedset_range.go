@@ -12,14 +12,14 @@ type selection struct {
 	start, stop   int64 // by rank; negative: from the end
 	scores        scoreRange
 	names         lexRange
-	offset, limit int64 // of those that fit; a negative limit: all
+	offset, limit int64 // among the members in range; a negative limit: all
 	withScores    bool
 }
 
 type rangeKind uint8
 
 const (
-	byAny rangeKind = iota // as the options say
+	byAny rangeKind = iota // determined by the options
 	byRank
 	byScore
 	byName
@@ -48,7 +48,7 @@ func sortedSetRange(s selection) func(*Call) {
 	}
 }
 
-// members is the reply that lists members, with their scores as pairs.
+// members returns the reply that lists members, optionally paired with their scores.
 func members(list []ranked, withScores bool) Reply {
 	size := 0
 	for i := range list {
@@ -127,7 +127,7 @@ func (s *selection) parse(args [][]byte, store bool) (errText string) {
 	return s.parseEnds(args[0], args[1])
 }
 
-// parseEnds reads the two ends of the range. Of one that goes down the greater end comes first, but for ranks.
+// parseEnds parses the two ends of the range. In a descending range the greater end comes first, except for ranks.
 func (s *selection) parseEnds(from, to []byte) (errText string) {
 	if s.down && s.by != byRank {
 		from, to = to, from
@@ -151,7 +151,7 @@ func (s *selection) parseEnds(from, to []byte) (errText string) {
 	return ""
 }
 
-// of is the members that are asked for, in order.
+// of returns the selected members in order.
 func (s *selection) of(e *elements) []ranked {
 	if from, to, ok := s.ranks(e); ok {
 		return e.byRank(from, to, s.down)
@@ -197,7 +197,7 @@ func (s *selection) span(e *elements) (low, high int, ok bool) {
 	case byScore:
 		low = e.big.Rank(func(_ []byte, score float64) bool { return s.scores.min.before(score) })
 		high = e.big.Rank(func(_ []byte, score float64) bool { return !s.scores.max.behind(score) })
-	case byName: // Redis says that this is for members of one score
+	case byName: // Redis defines this only for members with equal scores
 		if first, last := e.byRank(0, 1, false), e.byRank(e.len()-1, e.len(), false); first[0].score != last[0].score {
 			return 0, 0, false
 		}
@@ -220,7 +220,7 @@ func places(start, stop, n int64) (from, to int64) {
 	return start, min(stop, n-1) + 1
 }
 
-// fits says which members are within the range, nil: all.
+// fits returns a filter for the members within the range, or nil if all are.
 func (s *selection) fits() func(member []byte, score float64) bool {
 	switch s.by {
 	case byScore:
@@ -274,7 +274,7 @@ func sortedSetRemoveRange(by rangeKind, event string) func(*Call) {
 			e.drop(gone[i].member)
 		}
 		if len(gone) > 0 {
-			e.closeSmaller(SortedSetEvents, event)
+			e.closeAfterRemoval(SortedSetEvents, event)
 		}
 		c.int(int64(len(gone)))
 	}

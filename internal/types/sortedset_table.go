@@ -135,26 +135,26 @@ var sortedSetCommands = []*Command{
 			Args: []Argument{{Name: "dst", Kind: "key"}, {Name: "src", Kind: "key"}, text("min"), text("max"),
 				argSortBy, optional(Token("rev", "REV")), argLimit}}},
 	{Name: "zunion", Code: 216, Arity: -3, Flags: LargeReply, Keys: countedKeys,
-		Across: sortedSetJoin(joining{does: joinUnion}), Help: Help{
+		Across: sortedSetJoin(joinOptions{does: joinUnion}), Help: Help{
 			Summary: "Returns the union of sorted sets", Since: "6.2.0", Group: groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead,
 			Args: slices.Concat(argsCounted, argsWeights, []Argument{argWithScores})}},
 	{Name: "zinter", Code: 217, Arity: -3, Flags: LargeReply | Narrows, Keys: countedKeys,
-		Across: sortedSetJoin(joining{does: joinInter}), Help: Help{
+		Across: sortedSetJoin(joinOptions{does: joinInter}), Help: Help{
 			Summary: "Returns the intersection of sorted sets", Since: "6.2.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead,
 			Args: slices.Concat(argsCounted, argsWeights, []Argument{argWithScores})}},
 	{Name: "zdiff", Code: 218, Arity: -3, Flags: LargeReply | Narrows, Keys: countedKeys,
-		Across: sortedSetJoin(joining{does: joinDiff}), Help: Help{
+		Across: sortedSetJoin(joinOptions{does: joinDiff}), Help: Help{
 			Summary: "Returns the members of the first sorted set that are in none of the others", Since: "6.2.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyRead, Args: append(argsCounted[:2:2], argWithScores)}},
 	{Name: "zintercard", Code: 219, Arity: -3, Flags: Narrows, Keys: countedKeys,
-		Across: sortedSetJoin(joining{does: joinInter, counts: true}), Help: Help{
+		Across: sortedSetJoin(joinOptions{does: joinInter, counts: true}), Help: Help{
 			Summary: "Returns the size of the intersection of sorted sets", Since: "7.0.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
@@ -163,20 +163,20 @@ var sortedSetCommands = []*Command{
 				Name: "limit", Kind: "integer", Token: "LIMIT", Flags: []string{"optional"},
 			})}},
 	{Name: "zunionstore", Code: 220 | Writes, Arity: -4, Flags: Stores | Grows, Keys: targetAndCounted,
-		Across: sortedSetJoin(joining{does: joinUnion, stores: true}), Help: Help{
+		Across: sortedSetJoin(joinOptions{does: joinUnion, stores: true}), Help: Help{
 			Summary: "Stores the union of sorted sets", Since: "2.0.0", Group: groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: slices.Concat(argsTarget, argsCounted, argsWeights)}},
 	{Name: "zinterstore", Code: 221 | Writes, Arity: -4, Flags: Stores | Grows | Narrows, Keys: targetAndCounted,
-		Across: sortedSetJoin(joining{does: joinInter, stores: true}), Help: Help{
+		Across: sortedSetJoin(joinOptions{does: joinInter, stores: true}), Help: Help{
 			Summary: "Stores the intersection of sorted sets", Since: "2.0.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: slices.Concat(argsTarget, argsCounted, argsWeights)}},
 	{Name: "zdiffstore", Code: 222 | Writes, Arity: -4, Flags: Stores | Grows | Narrows, Keys: targetAndCounted,
-		Across: sortedSetJoin(joining{does: joinDiff, stores: true}), Help: Help{
+		Across: sortedSetJoin(joinOptions{does: joinDiff, stores: true}), Help: Help{
 			Summary: "Stores the difference of sorted sets", Since: "6.2.0",
 			Group:      groupSortedSet,
 			Complexity: perRange,

@@ -195,7 +195,8 @@ func TestScoresAreReadAsRedisDoes(t *testing.T) {
 	}
 }
 
-// Scores that two sides of a cut give to one member: the newest counts on both. What the other side had not seen stays.
+// If both sides of a network partition score one member, the newest score wins on both. What the other side had not
+// seen stays.
 func TestBothSidesOfACutWriteASortedSet(t *testing.T) {
 	for _, x := range []struct{ before, left, right, want string }{
 		{"zadd 1 a", "zadd 2 b", "zadd 3 c", "[a:1 b:2 c:3]"},

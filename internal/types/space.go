@@ -65,8 +65,8 @@ type KeyEvent struct {
 	Event
 }
 
-// manyPlaces is the number of keys from which they are indexed in a map.
-const manyPlaces = 16
+// minIndexedKeys is the number of keys from which they are indexed in a map.
+const minIndexedKeys = 16
 
 // Change is a row that is to be stored.
 type Change struct {
@@ -116,9 +116,9 @@ func (s *Space) Database() int { return s.database }
 func (s *Space) add(x place) {
 	s.places = append(s.places, x)
 	switch n := len(s.places); {
-	case n > manyPlaces:
+	case n > minIndexedKeys:
 		s.byKey[string(x.key)] = n - 1
-	case n == manyPlaces:
+	case n == minIndexedKeys:
 		s.byKey = make(map[string]int, 4*n)
 		for i := range s.places {
 			s.byKey[string(s.places[i].key)] = i
@@ -186,7 +186,7 @@ func (s *Space) on(key []byte, run func(*Call)) Reply {
 	s.ReadsState = s.ReadsState || c.ReadsState && !x.replaced
 	s.Conditional = s.Conditional || c.Conditional && !x.replaced
 	if len(c.Dots) > 0 {
-		c.keepEnding()
+		c.keepTTLVersion()
 		x.row, x.written, x.replaced = c.After, true, x.replaced || c.Replaces
 		s.picture.Last, s.picture.HLC = c.Dots[len(c.Dots)-1], c.Stamp
 	}

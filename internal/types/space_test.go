@@ -10,7 +10,7 @@ import (
 	"shoal/ring"
 )
 
-// together runs what f does on a Space, again with what it lacked, and keeps what it wrote.
+// together runs f on a Space, repeats it with the missing rows, and stores its writes.
 func (s *store) together(f func(*Space)) *Space {
 	s.t.Helper()
 	space := &Space{Rules: s.call.Rules}
@@ -118,7 +118,7 @@ func TestWhatIsLeftGetsTheNextDots(t *testing.T) {
 	}
 }
 
-// What runs may go from one key to another. It runs again until it has them all, and changes nothing before.
+// A run may compute one key from another. It is repeated until it has all keys, and changes nothing before that.
 func TestKeysThatAreComputed(t *testing.T) {
 	s := newStore(t)
 	s.do("set", "{k}1", "{k}2")
@@ -154,13 +154,13 @@ func TestWhatASpaceRefuses(t *testing.T) {
 func TestManyKeysAreFound(t *testing.T) {
 	s := newStore(t)
 	all := func(space *Space) {
-		for i := range 3 * manyPlaces {
+		for i := range 3 * minIndexedKeys {
 			if got := run(space, fmt.Sprintf("incr {k}%d", i)); got != "1" && got != errNotGiven {
 				t.Fatalf("%d: %s", i, got)
 			}
 		}
 	}
-	if space := s.together(all); len(space.Changes()) != 3*manyPlaces {
+	if space := s.together(all); len(space.Changes()) != 3*minIndexedKeys {
 		t.Errorf("%d changes", len(space.Changes()))
 	}
 }
@@ -236,7 +236,7 @@ func TestAGroupThatComparesKeys(t *testing.T) {
 	}
 }
 
-// Whoever has one row of what was written together can tell that there is more.
+// A replica that has one of the rows of an atomic write can tell that there are more.
 func TestRowsNameWhatWasWrittenWithThem(t *testing.T) {
 	s := newStore(t)
 	s.together(func(x *Space) { run(x, "set {k}a 1"); run(x, "hset {k}b f 1 g 2"); run(x, "sadd {k}c m") })

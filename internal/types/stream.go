@@ -25,7 +25,7 @@ const (
 	streamGroup = 'g'
 )
 
-// streamID is milliseconds and a number.
+// streamID is a time in milliseconds and a sequence number.
 type streamID struct{ ms, seq uint64 }
 
 var lastStreamID = streamID{math.MaxUint64, math.MaxUint64}
@@ -68,7 +68,7 @@ func (id streamID) next() (_ streamID, ok bool) {
 	return streamID{id.ms, id.seq + 1}, true
 }
 
-// previous is the id before this one; ok is false for 0-0.
+// previous returns the ID before this one; ok is false for 0-0.
 func (id streamID) previous() (_ streamID, ok bool) {
 	switch {
 	case id == streamID{}:
@@ -79,13 +79,13 @@ func (id streamID) previous() (_ streamID, ok bool) {
 	return streamID{id.ms, id.seq - 1}, true
 }
 
-// text is "ms-seq".
+// text formats the ID as "ms-seq".
 func (id streamID) text() []byte {
 	b := strconv.AppendUint(nil, id.ms, 10)
 	return strconv.AppendUint(append(b, '-'), id.seq, 10)
 }
 
-// parseStreamID reads "ms-seq", or "ms" with the given number.
+// parseStreamID parses "ms-seq", or "ms" with the given default sequence number.
 func parseStreamID(b []byte, seq uint64) (id streamID, ok bool) {
 	ms, rest, both := bytes.Cut(b, []byte("-"))
 	if id.ms, ok = parseUint(ms); !ok {
@@ -136,7 +136,7 @@ func (c *Call) stream(look bool) (s *stream, ok bool) {
 // exists reports whether there is a stream, which may be empty.
 func (s *stream) exists() bool { return s.elements.len() > 0 }
 
-// length is the number of entries.
+// length returns the number of entries.
 func (s *stream) length() int { return s.count([]byte{streamEntry}, []byte{streamEntry + 1}) }
 
 // keep writes the head and closes the stream.
@@ -146,7 +146,7 @@ func (s *stream) keep() {
 }
 
 func (s *stream) keepHead() {
-	own := binary.BigEndian.AppendUint64([]byte{streamHead}, s.life())
+	own := binary.BigEndian.AppendUint64([]byte{streamHead}, s.actorID())
 	for _, name := range s.heads {
 		if !bytes.Equal(name, own) {
 			s.drop(name)
@@ -155,19 +155,19 @@ func (s *stream) keepHead() {
 	s.put(own, s.append(nil))
 }
 
-// life returns the coordinator's actor ID.
-func (s *stream) life() uint64 { return uint64(s.call.Last.Actor) }
+// actorID returns the coordinator's actor ID.
+func (s *stream) actorID() uint64 { return uint64(s.call.Last.Actor) }
 
 // entry is a stream entry.
 type entry struct {
-	id     streamID
-	life   uint64
-	name   []byte
-	fields []byte // encoded
+	id      streamID
+	actorID uint64
+	name    []byte
+	fields  []byte // encoded
 }
 
-func entryName(id streamID, life uint64) []byte {
-	return binary.BigEndian.AppendUint64(id.append([]byte{streamEntry}), life)
+func entryName(id streamID, actorID uint64) []byte {
+	return binary.BigEndian.AppendUint64(id.append([]byte{streamEntry}), actorID)
 }
 
 func entryOf(name, fields []byte) entry {
@@ -192,8 +192,8 @@ func (s *stream) between(from, to streamID, backwards bool) iter.Seq[entry] {
 
 // find returns the entries with an ID. There are several if both sides of a network partition issued it.
 func (s *stream) find(id streamID) (list []entry) {
-	for _, m := range s.lives {
-		name := entryName(id, m.life)
+	for _, m := range s.actors {
+		name := entryName(id, m.actorID)
 		if fields, ok := s.get(name); ok {
 			list = append(list, entryOf(name, fields))
 		}
@@ -201,9 +201,9 @@ func (s *stream) find(id streamID) (list []entry) {
 	return list
 }
 
-// edge is the first entry, or the last; ok is false when there is none.
+// edge returns the first or the last entry; ok is false if there is none.
 func (s *stream) edge(last bool) (x entry, ok bool) {
-	name, fields, ok := s.outermost([]byte{streamEntry}, []byte{streamEntry + 1}, last)
+	name, fields, ok := s.firstOrdered([]byte{streamEntry}, []byte{streamEntry + 1}, last)
 	if !ok {
 		return entry{}, false
 	}

@@ -2,8 +2,8 @@ package types
 
 import "math"
 
-// claiming is what XCLAIM and XAUTOCLAIM do with each entry that they take over.
-type claiming struct {
+// claimOptions holds the options that XCLAIM and XAUTOCLAIM apply to each entry that they claim.
+type claimOptions struct {
 	g      *group
 	to     []byte // consumer
 	idle   int64  // minimum ms since the last delivery
@@ -17,7 +17,7 @@ type claiming struct {
 }
 
 // take claims the entries found for one ID and reports whether it did. is says whether the ID was pending.
-func (t *claiming) take(p pending, is bool, found []entry) bool {
+func (t *claimOptions) take(p pending, is bool, found []entry) bool {
 	if is && t.idle != 0 && t.g.s.call.Now-p.at < t.idle {
 		return false
 	}
@@ -45,7 +45,7 @@ func (t *claiming) take(p pending, is bool, found []entry) bool {
 	return true
 }
 
-func (t *claiming) answer(b []byte) []byte { return append(appendArray(b, t.taken), t.reply...) }
+func (t *claimOptions) answer(b []byte) []byte { return append(appendArray(b, t.taken), t.reply...) }
 
 // streamClaim is XCLAIM key group consumer min-idle id ... [IDLE ms | TIME unix-ms] [RETRYCOUNT n] [FORCE] [JUSTID]
 // [LASTID id].
@@ -54,7 +54,7 @@ func streamClaim(c *Call) {
 	if !ok {
 		return
 	}
-	t := claiming{g: g, to: c.Args[1], at: -1, times: readUnknown}
+	t := claimOptions{g: g, to: c.Args[1], at: -1, times: readUnknown}
 	if t.idle, ok = ParseInt(c.Args[2]); !ok {
 		c.fail("ERR Invalid min-idle-time argument for XCLAIM")
 		return
@@ -147,8 +147,8 @@ func claimTooLarge(s *stream, ids []streamID) bool {
 	return false
 }
 
-// keep writes what was taken over.
-func (t *claiming) keep() {
+// keep writes the claimed entries.
+func (t *claimOptions) keep() {
 	if t.known {
 		t.g.keep()
 	}
@@ -160,7 +160,7 @@ const claimTries = 10
 
 // streamAutoClaim is XAUTOCLAIM key group consumer min-idle start [COUNT n] [JUSTID].
 func streamAutoClaim(c *Call) {
-	t := claiming{to: c.Args[1], at: c.Now, times: readUnknown}
+	t := claimOptions{to: c.Args[1], at: c.Now, times: readUnknown}
 	var ok bool
 	if t.idle, ok = ParseInt(c.Args[2]); !ok {
 		c.fail("ERR Invalid min-idle-time argument for XAUTOCLAIM")

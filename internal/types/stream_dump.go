@@ -45,14 +45,14 @@ func (s *stream) dump() rdb.Value {
 func rdbID(id streamID) rdb.ID { return rdb.ID{Ms: id.ms, Seq: id.seq} }
 func idOf(id rdb.ID) streamID  { return streamID{id.Ms, id.Seq} }
 
-// streamOf makes a new stream's versions of what Redis has dumped.
+// streamOf returns the versions of a new stream, built from Redis's dump format.
 func (c *Call) streamOf(in *rdb.Stream) (values []causal.Version) {
 	fresh := Call{Rules: &Rules{}, Snapshot: Snapshot{Now: c.Now, HLC: c.HLC, Last: c.Last}}
 	s, _ := fresh.stream(false)
 	for _, e := range in.Entries {
 		id := idOf(e.ID)
-		s.given(s.life(), id)
-		s.put(entryName(id, s.life()), encodeFields(e.Fields))
+		s.given(s.actorID(), id)
+		s.put(entryName(id, s.actorID()), encodeFields(e.Fields))
 	}
 	s.last, s.deleted = s.last.max(idOf(in.Last)), idOf(in.Deleted)
 	s.recount(in.Added)

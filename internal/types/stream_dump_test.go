@@ -2,8 +2,8 @@ package types
 
 import "testing"
 
-// What DUMP has returned of a stream makes the same one elsewhere, with its groups. What both sides of a cut wrote
-// under one id gets two.
+// The DUMP of a stream restores the same stream elsewhere, with its groups. Entries that both sides of a network
+// partition wrote under one ID get two IDs.
 func TestAStreamIsDumpedAndRestored(t *testing.T) {
 	a, b := sides(t)
 	a.say("xgroup|create k g 0 mkstream")

@@ -37,7 +37,7 @@ type group struct {
 	cursor
 	s       *stream
 	name    []byte
-	prefix  []byte   // of the names of its elements
+	prefix  []byte   // the prefix of its elements' names
 	cursors [][]byte // names of the cursors that were merged
 }
 
@@ -55,10 +55,10 @@ func (s *stream) group(name []byte) (g *group, ok bool) {
 	return g, len(g.cursors) > 0
 }
 
-// groups are all groups of the stream, by name.
+// groups returns all groups of the stream, sorted by name.
 func (s *stream) groups() (list []*group) {
 	for from := []byte{streamGroup}; ; {
-		name, _, ok := s.outermost(from, []byte{streamGroup + 1}, false)
+		name, _, ok := s.firstOrdered(from, []byte{streamGroup + 1}, false)
 		if !ok {
 			break
 		}
@@ -73,7 +73,7 @@ func (s *stream) groups() (list []*group) {
 	return list
 }
 
-// element is the name of an element of the group.
+// element returns the name of one of the group's elements.
 func (g *group) element(part byte, rest []byte) []byte {
 	return append(append(slices.Clip(g.prefix), part), rest...)
 }
@@ -111,15 +111,15 @@ func (g *group) begin(id streamID, read int64) {
 }
 
 func (g *group) skip(to streamID) {
-	g.given.raise(mark{life: g.s.life(), id: to})
-	for _, m := range g.s.lives {
-		g.given.raise(mark{life: m.life, id: to})
+	g.given.raise(mark{actorID: g.s.actorID(), id: to})
+	for _, m := range g.s.actors {
+		g.given.raise(mark{actorID: m.actorID, id: to})
 	}
 }
 
 // keep writes the cursor. The caller must close the stream.
 func (g *group) keep() {
-	own := g.element(groupCursor, binary.BigEndian.AppendUint64(nil, g.s.life()))
+	own := g.element(groupCursor, binary.BigEndian.AppendUint64(nil, g.s.actorID()))
 	for _, name := range g.cursors {
 		if !bytes.Equal(name, own) {
 			g.s.drop(name)
@@ -133,8 +133,8 @@ func (g *group) keep() {
 func (g *group) fresh(most int64) (list []entry) {
 	first, _ := g.s.edge(false)
 	from := lastStreamID
-	for _, m := range g.s.lives {
-		if given := g.given.of(m.life).id; m.id.compare(given) > 0 && m.id.compare(first.id) >= 0 &&
+	for _, m := range g.s.actors {
+		if given := g.given.of(m.actorID).id; m.id.compare(given) > 0 && m.id.compare(first.id) >= 0 &&
 			given.compare(from) < 0 {
 			from = given
 		}
@@ -144,7 +144,7 @@ func (g *group) fresh(most int64) (list []entry) {
 		return nil
 	}
 	for x := range g.s.between(from, lastStreamID, false) {
-		if x.id.compare(g.given.of(x.life).id) > 0 {
+		if x.id.compare(g.given.of(x.actorID).id) > 0 {
 			if list = append(list, x); int64(len(list)) == most {
 				break
 			}
@@ -155,7 +155,7 @@ func (g *group) fresh(most int64) (list []entry) {
 
 // give records that an entry was delivered.
 func (g *group) give(x entry, e *extent) {
-	g.given.raise(mark{life: x.life, id: x.id})
+	g.given.raise(mark{actorID: x.actorID, id: x.id})
 	switch late := x.id.compare(g.last) <= 0; {
 	case g.read != readUnknown && (late || !e.broken(x.id)):
 		g.read++
@@ -182,13 +182,13 @@ func (g *group) hasConsumer(name []byte) bool {
 	return g.s.elements.has(g.element(groupConsumer, name))
 }
 
-// consumer is one of a group.
+// consumer is a member of a consumer group.
 type consumer struct {
 	name []byte
 	seen int64 // unix ms
 }
 
-// consumers are all of the group, by name.
+// consumers returns the group's consumers, sorted by name.
 func (g *group) consumers() (list []consumer) {
 	for name, value := range g.part(groupConsumer, nil, nil) {
 		seen, _ := binary.Varint(value)
@@ -205,8 +205,8 @@ type pending struct {
 	times    int64
 }
 
-// pending yields those from the first id to the last, of one consumer unless its name is nil. The stream must not be
-// changed meanwhile.
+// pending yields the pending entries from the first ID to the last, for one consumer or, if its name is nil, for all.
+// The stream must not be modified during the iteration.
 func (g *group) pending(from, to streamID, of []byte) iter.Seq[pending] {
 	return func(yield func(pending) bool) {
 		var end []byte
@@ -222,7 +222,7 @@ func (g *group) pending(from, to streamID, of []byte) iter.Seq[pending] {
 	}
 }
 
-// allPending are all of the group, or of one consumer, by id.
+// allPending returns the pending entries of the group or of one consumer, sorted by ID.
 func (g *group) allPending(of []byte) []pending {
 	return slices.Collect(g.pending(streamID{}, lastStreamID, of))
 }
@@ -233,7 +233,7 @@ func pendingOf(id streamID, value []byte) pending {
 	return pending{id, value[n+m:], at, times}
 }
 
-// find is the pending entry of an id.
+// find returns the pending entry with an ID.
 func (g *group) find(id streamID) (p pending, ok bool) {
 	value, ok := g.s.get(g.element(groupPending, id.append(nil)))
 	if !ok {

@@ -12,8 +12,8 @@ import (
 
 const readNew = "xreadgroup group g x streams k >"
 
-// What both sides of a cut do to one stream and its group, and what is so afterwards on each of them. Times are left
-// out: all happens at once.
+// Each case lists what both sides of a network partition do to one stream and its group, and the resulting state on
+// each. Times are omitted, because everything happens at the same instant.
 func TestGroupsOverACut(t *testing.T) {
 	const before = "xadd k 1-1 f a; xadd k 2-1 f b; xgroup|create k g 0"
 	for _, x := range []struct{ what, before, left, right, look, want string }{
@@ -68,7 +68,7 @@ func TestGroupsOverACut(t *testing.T) {
 	}
 }
 
-// say runs commands as clients write them and answers the last reply.
+// say runs commands as clients write them and returns the last reply.
 func (s *store) say(commands string) (got string) {
 	for command := range strings.SplitSeq(commands, "; ") {
 		var args [][]byte
@@ -89,8 +89,8 @@ func (s *store) say(commands string) (got string) {
 	return got
 }
 
-// However often two coordinators lose sight of each other and begin new lives, each entry is given to the group, by
-// each of them once at most.
+// However often two coordinators are partitioned and take new actor IDs, every entry is delivered to the group, and at
+// most once by each coordinator.
 func TestNoEntryIsMissedOverCuts(t *testing.T) {
 	for seed := range int64(100) {
 		r := rand.New(rand.NewSource(seed))
@@ -118,7 +118,7 @@ func TestNoEntryIsMissedOverCuts(t *testing.T) {
 			case 4:
 				meet("k", a, b)
 			case 5:
-				s.r.ActorID += 0x10 // it starts again
+				s.r.ActorID += 0x10 // a restart
 				s.r.Seq = 0
 			}
 		}
@@ -143,13 +143,13 @@ func TestErrorsOfGroupsNameTheKey(t *testing.T) {
 	}
 }
 
-// An empty argument comes over the wire as nil, and a group may be called so.
+// An empty argument arrives over the wire as nil, and is a valid group name.
 func TestAGroupMayHaveNoName(t *testing.T) {
 	args := [][]byte{[]byte("group"), nil, []byte("c"), []byte("streams"), []byte("k"), []byte(">")}
-	if r, errText := parseReading(args, true); errText != "" || len(r.keys) != 1 {
+	if r, errText := parseXreadOptions(args, true); errText != "" || len(r.keys) != 1 {
 		t.Errorf("%q", errText)
 	}
-	if _, errText := parseReading(args[3:], true); errText != "ERR Missing GROUP option for XREADGROUP" {
+	if _, errText := parseXreadOptions(args[3:], true); errText != "ERR Missing GROUP option for XREADGROUP" {
 		t.Errorf("%q", errText)
 	}
 }

@@ -79,7 +79,7 @@ func (s *stream) appendEdge(b []byte, last bool) []byte {
 	return appendNull(b)
 }
 
-// appendProgress appends how far the group has come, as four members of a map.
+// appendProgress appends the group's progress as four members of a map.
 func (g *group) appendProgress(b []byte, e *extent) []byte {
 	b = appendBulk(appendBulk(b, "last-delivered-id"), g.last.text())
 	b = appendKnown(appendBulk(b, "entries-read"), g.read, g.read != readUnknown)
@@ -94,7 +94,7 @@ func appendKnown(b []byte, n int64, known bool) []byte {
 	return appendInt(b, n)
 }
 
-// appendFull appends what XINFO STREAM FULL tells of a group, with so many pending entries at most.
+// appendFull appends a group's part of XINFO STREAM FULL, with a limit on the number of pending entries.
 func (g *group) appendFull(b []byte, e *extent, most int64) []byte {
 	b = appendBulk(appendBulk(appendMap(b, 7), "name"), g.name)
 	b = g.appendProgress(b, e)

@@ -16,7 +16,7 @@ func StreamMark(row causal.Row, now int64) uint64 {
 		return 1
 	}
 	s, _ := c.stream(false)
-	b := s.lives.append(nil)
+	b := s.actors.append(nil)
 	for _, g := range s.groups() {
 		b = append(binary.BigEndian.AppendUint64(b, g.begun), g.name...)
 	}

@@ -6,10 +6,11 @@ import (
 	"slices"
 )
 
-// Streams need the order of names, which a small collection does not keep. All that depends on it is here.
+// Streams need their elements ordered by name, which a small collection does not provide. This file holds all the code
+// that depends on that order.
 
-// ordered yields the elements whose names are not before from, and before to, in the order of names or backwards. The
-// stream must not be changed meanwhile.
+// ordered yields the elements whose names are in [from, to), in ascending or descending order. The stream must not be
+// modified during the iteration.
 func (s *stream) ordered(from, to []byte, backwards bool) iter.Seq2[[]byte, []byte] {
 	if s.large {
 		return s.walk(from, to, backwards)
@@ -37,7 +38,7 @@ func (s *stream) ordered(from, to []byte, backwards bool) iter.Seq2[[]byte, []by
 	}
 }
 
-// count is how many elements ordered yields.
+// count returns the number of elements that ordered yields.
 func (s *stream) count(from, to []byte) (n int) {
 	if s.large {
 		return s.big.Before(to) - s.big.Before(from)
@@ -50,8 +51,8 @@ func (s *stream) count(from, to []byte) (n int) {
 	return n
 }
 
-// outermost is the first element that ordered yields, and that alone.
-func (s *stream) outermost(from, to []byte, backwards bool) (name, value []byte, ok bool) {
+// firstOrdered is like ordered, but only for the first element.
+func (s *stream) firstOrdered(from, to []byte, backwards bool) (name, value []byte, ok bool) {
 	if s.large {
 		for name, value = range s.walk(from, to, backwards) {
 			return name, value, true
@@ -66,7 +67,7 @@ func (s *stream) outermost(from, to []byte, backwards bool) (name, value []byte,
 	return name, value, ok
 }
 
-// walk is ordered for a large stream, which is kept in that order.
+// walk implements ordered for a large stream, which is stored in name order.
 func (s *stream) walk(from, to []byte, backwards bool) iter.Seq2[[]byte, []byte] {
 	return func(yield func(name, value []byte) bool) {
 		walk := s.big.From(s.big.Before(from))

@@ -11,33 +11,33 @@ import (
 type past struct {
 	last    streamID // the largest ID issued, which is never reused
 	deleted streamID // the largest id that XDEL removed
-	lives   marks    // per actor, the last ID that it issued and how many
+	actors  marks    // per actor, the last ID that it issued and how many
 }
 
 // added returns the number of entries ever added.
 func (h *past) added() (n uint64) {
-	for _, m := range h.lives {
+	for _, m := range h.actors {
 		n += m.n
 	}
 	return n
 }
 
 // given records that an actor issued an ID.
-func (h *past) given(life uint64, id streamID) {
+func (h *past) given(actorID uint64, id streamID) {
 	h.last = id
-	m := h.lives.of(life)
-	h.lives.raise(mark{life, id, m.n + 1})
+	m := h.actors.of(actorID)
+	h.actors.raise(mark{actorID, id, m.n + 1})
 }
 
 // recount sets the number of entries ever added.
 func (s *stream) recount(n uint64) {
-	for i := range s.lives {
-		s.lives[i].n = 0
+	for i := range s.actors {
+		s.actors[i].n = 0
 	}
-	s.lives.raise(mark{life: s.life(), n: n})
+	s.actors.raise(mark{actorID: s.actorID(), n: n})
 }
 
-func (h *past) append(b []byte) []byte { return h.lives.append(h.deleted.append(h.last.append(b))) }
+func (h *past) append(b []byte) []byte { return h.actors.append(h.deleted.append(h.last.append(b))) }
 
 // join merges a head that another coordinator wrote.
 func (h *past) join(b []byte) {
@@ -45,7 +45,7 @@ func (h *past) join(b []byte) {
 		return // unreachable for a well-formed element
 	}
 	h.last, h.deleted = h.last.max(readStreamID(b)), h.deleted.max(readStreamID(b[streamIDBytes:]))
-	h.lives.join(b[2*streamIDBytes:])
+	h.actors.join(b[2*streamIDBytes:])
 }
 
 // marks tracks progress through the entries of each actor, sorted by actor. One actor's IDs increase, so a single ID
@@ -53,28 +53,28 @@ func (h *past) join(b []byte) {
 type marks []mark
 
 type mark struct {
-	life uint64
-	id   streamID
-	n    uint64
+	actorID uint64
+	id      streamID
+	n       uint64
 }
 
 const leastMark = 8 + streamIDBytes + 1
 
-func (l marks) search(life uint64) (at int, found bool) {
-	return slices.BinarySearchFunc(l, life, func(m mark, life uint64) int { return cmp.Compare(m.life, life) })
+func (l marks) search(actorID uint64) (at int, found bool) {
+	return slices.BinarySearchFunc(l, actorID, func(m mark, id uint64) int { return cmp.Compare(m.actorID, id) })
 }
 
 // of returns the mark of an actor, which is zero if there is none.
-func (l marks) of(life uint64) mark {
-	if at, found := l.search(life); found {
+func (l marks) of(actorID uint64) mark {
+	if at, found := l.search(actorID); found {
 		return l[at]
 	}
-	return mark{life: life}
+	return mark{actorID: actorID}
 }
 
 // raise raises an actor's mark to at least m.
 func (l *marks) raise(m mark) {
-	at, found := l.search(m.life)
+	at, found := l.search(m.actorID)
 	if !found {
 		*l = slices.Insert(*l, at, m)
 		return
@@ -85,7 +85,7 @@ func (l *marks) raise(m mark) {
 
 func (l marks) append(b []byte) []byte {
 	for _, m := range l {
-		b = binary.AppendUvarint(m.id.append(binary.BigEndian.AppendUint64(b, m.life)), m.n)
+		b = binary.AppendUvarint(m.id.append(binary.BigEndian.AppendUint64(b, m.actorID)), m.n)
 	}
 	return b
 }

@@ -61,8 +61,7 @@ func streamBounds(a, b []byte) (from, to streamID, errText string) {
 	return from, to, errText
 }
 
-// streamBound reads an end of a range: "-", "+", an id, of which the number may be left out, or "(" and an id that is
-// not part of it.
+// streamBound parses an end of a range: "-", "+", an ID whose sequence number is optional, or "(" and an exclusive ID.
 func streamBound(arg []byte, seq uint64) (id streamID, errText string) {
 	start := seq == 0
 	switch {

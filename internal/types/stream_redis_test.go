@@ -20,12 +20,12 @@ var redisAt = flag.String("redis", "", "compare streams with the redis-server 7.
 
 const (
 	streamAnswers = "testdata/streams"
-	streamSeeds   = 4 // whose answers are kept
+	streamSeeds   = 4 // seeds whose replies are recorded
 	streamSteps   = 200
 )
 
-// Random commands on two streams get the replies of redis-server 7.0.15, in both protocols. Those of some seeds are
-// kept; with -redis a real server is asked, about many more.
+// Random commands on two streams get the replies of redis-server 7.0.15, in both protocols. The replies for a few seeds
+// are recorded. With -redis, the test checks many more seeds against a real server.
 func TestStreamsAnswerAsRedisDoes(t *testing.T) {
 	if *redisAt == "" {
 		text, err := os.ReadFile(streamAnswers)
@@ -92,7 +92,7 @@ func compareStreams(t *testing.T, seed int64, large bool, redis func(protocol in
 	}
 }
 
-// anyStreamCommand makes a command, with few names and ids so that they meet.
+// anyStreamCommand generates a command. It uses few names and IDs, so that commands collide.
 func anyStreamCommand(r *rand.Rand) string {
 	one := func(words string) string {
 		list := strings.Split(words, ",")
@@ -197,7 +197,7 @@ var (
 	pendings  = regexp.MustCompile(`(\*4 \$\d+ \d+-\d+ \$\d \w+ :)(\d+)`)
 )
 
-// timeless leaves out of a reply what depends on how long things took, and on how Redis keeps streams.
+// timeless removes the parts of a reply that depend on timing or on how Redis stores streams.
 func timeless(name, reply string) string {
 	reply = treeSizes.ReplaceAllString(reply, "")
 	reply = unixTimes.ReplaceAllString(reply, ":time")
@@ -214,7 +214,7 @@ func timeless(name, reply string) string {
 	return reply
 }
 
-// dialRedis returns what asks a redis-server.
+// dialRedis returns a function that sends commands to a redis-server.
 func dialRedis(t *testing.T) func(command string, protocol int) string {
 	conn, err := net.Dial("tcp", *redisAt)
 	if err != nil {

@@ -79,7 +79,7 @@ func TestRangesOfStreams(t *testing.T) {
 	}
 }
 
-// The same id from both sides of a cut makes two entries, and the next one comes behind both.
+// The same ID from both sides of a network partition yields two entries, and the next entry follows both.
 func TestBothSidesOfACutAddToAStream(t *testing.T) {
 	a, b := sides(t)
 	a.do("xadd", "s", "1-1", "f", "before")

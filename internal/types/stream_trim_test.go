@@ -2,7 +2,7 @@ package types
 
 import "testing"
 
-// What a stream says of how many entries there ever were may be less than it has, or more than an int64.
+// A stream's count of entries ever added may be less than its length, or exceed an int64.
 func TestTrimmingInRunsWhateverWasCounted(t *testing.T) {
 	t.Run("a client has set the number", func(t *testing.T) {
 		s := newStore(t)

@@ -21,28 +21,28 @@ const (
 	errStreamSetID   = "ERR The ID specified in XSETID is smaller than the target stream top item"
 )
 
-// trimming is what XADD and XTRIM are told to remove: all but the newest, or what is older than an id. With "~" that is
-// done in runs of so many entries as Redis keeps in one node, and up to a hundred such runs at once.
-type trimming struct {
+// trimOptions describes what XADD and XTRIM remove: all but the newest entries, or those older than an ID. With "~",
+// they remove whole runs of as many entries as Redis keeps in one node, and up to 100 runs at once.
+type trimOptions struct {
 	does  bool
-	most  int64 // entries, if older is not set
+	most  int64 // entries to keep, if older is not set
 	older *streamID
 	about bool
-	run   int64 // entries that go together, with "~"
+	run   int64 // entries that are removed together, with "~"
 	limit int64 // entries removed at most, with "~"; 0: all
 
 	limited bool // a limit was given
-	create  bool // XADD's stream: not with NOMKSTREAM
+	create  bool // XADD creates a missing stream; false with NOMKSTREAM
 }
 
-// trimming parses the options of XTRIM, or those before XADD's ID, and returns the remaining arguments.
-func (c *Call) trimming(args [][]byte, adds bool) (t trimming, rest [][]byte, ok bool) {
+// parseTrim parses the options of XTRIM, or those before XADD's ID, and returns the remaining arguments.
+func (c *Call) parseTrim(args [][]byte, adds bool) (t trimOptions, rest [][]byte, ok bool) {
 	t.create, t.run = true, DefaultSettings[StreamNodeEntries]
 	if len(args) > 1 && bytes.Equal(args[0], nodeEntries) {
 		t.run, _ = ParseInt(args[1])
 		t.run, args = max(1, t.run), args[2:]
 	}
-	fail := func(text string) (trimming, [][]byte, bool) {
+	fail := func(text string) (trimOptions, [][]byte, bool) {
 		c.fail(text)
 		return t, nil, false
 	}
@@ -118,7 +118,7 @@ func withNodeEntries(s *Settings, args [][]byte) [][]byte {
 }
 
 // trim removes entries and returns how many.
-func (s *stream) trim(t *trimming) (gone int64) {
+func (s *stream) trim(t *trimOptions) (gone int64) {
 	if !t.does || t.older == nil && int64(s.length()) <= t.most {
 		return 0
 	}
@@ -137,8 +137,8 @@ func (s *stream) trim(t *trimming) (gone int64) {
 		old = append(old, x.name)
 	}
 	if length := int64(s.length()); t.about && int64(len(old)) < length {
-		before := s.added() - min(s.added(), uint64(length)) // have gone, if the number is right
-		begun := (before + uint64(len(old))) % uint64(t.run) // of a run that stays
+		before := s.added() - min(s.added(), uint64(length)) // entries removed earlier, if the counter is accurate
+		begun := (before + uint64(len(old))) % uint64(t.run) // entries of an incomplete run, which stays
 		old = old[:max(0, int64(len(old))-int64(begun))]
 	}
 	for _, name := range old {
@@ -149,7 +149,7 @@ func (s *stream) trim(t *trimming) (gone int64) {
 
 // streamAdd is XADD key [NOMKSTREAM] [MAXLEN | MINID ...] id field value ...
 func streamAdd(c *Call) {
-	t, args, ok := c.trimming(c.Args, true)
+	t, args, ok := c.parseTrim(c.Args, true)
 	if !ok {
 		return
 	}
@@ -179,8 +179,8 @@ func streamAdd(c *Call) {
 		c.fail(errText)
 		return
 	}
-	s.given(s.life(), id)
-	s.put(entryName(id, s.life()), encodeFields(args[1:]))
+	s.given(s.actorID(), id)
+	s.put(entryName(id, s.actorID()), encodeFields(args[1:]))
 	gone := s.trim(&t)
 	s.keep()
 	c.event(StreamEvents, "xadd")
@@ -190,7 +190,7 @@ func streamAdd(c *Call) {
 	c.bulk(id.text())
 }
 
-// wanted is the id that XADD asks for: "*", "ms-*", or a given one.
+// wanted is the ID that XADD requests: "*", "ms-*", or an explicit one.
 type wanted struct {
 	id            streamID
 	anyMs, anySeq bool
@@ -234,7 +234,7 @@ func (w wanted) after(last streamID, now uint64) (id streamID, errText string) {
 
 // streamTrim is XTRIM key MAXLEN | MINID [= | ~] threshold [LIMIT count].
 func streamTrim(c *Call) {
-	t, _, ok := c.trimming(c.Args, false)
+	t, _, ok := c.parseTrim(c.Args, false)
 	if !ok {
 		return
 	}

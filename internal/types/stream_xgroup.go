@@ -14,17 +14,17 @@ import (
 const errGroupNeedsKey = "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to " +
 	"use the MKSTREAM option to create an empty stream automatically."
 
-// failNoGroup is for commands that need a group of a stream which is there.
+// failNoGroup replies that an existing stream lacks the group.
 func (c *Call) failNoGroup(group []byte) {
 	c.fail("NOGROUP No such consumer group '" + string(group) + "' for key name '" + c.named() + "'")
 }
 
-// failNeither is for commands that do not tell a missing key from a missing group.
-func (c *Call) failNeither(group []byte) {
+// failNoKeyOrGroup replies for commands that do not distinguish a missing key from a missing group.
+func (c *Call) failNoKeyOrGroup(group []byte) {
 	c.fail("NOGROUP No such key '" + c.named() + "' or consumer group '" + string(group) + "'")
 }
 
-// failSubcommand is for subcommands with options that do not belong to them.
+// failSubcommand replies that a subcommand was given an option that it does not support.
 func (c *Call) failSubcommand() {
 	name, sub, _ := strings.Cut(strings.ToUpper(c.Code.Command().Name), "|")
 	c.fail("ERR unknown subcommand or wrong number of arguments for '" + sub + "'. Try " + name + " HELP.")
@@ -291,7 +291,7 @@ func (c *Call) neededGroup() (g *group, ok bool) {
 		return nil, false
 	}
 	if g, ok = s.group(c.Args[0]); !ok {
-		c.failNeither(g.name)
+		c.failNoKeyOrGroup(g.name)
 	}
 	return g, ok
 }
@@ -314,7 +314,7 @@ func (g *group) appendSummary(b []byte) []byte {
 	return b
 }
 
-// named is the key as its client names it.
+// named returns the key's name as the client knows it.
 func (c *Call) named() string {
 	_, key := ring.DatabaseOf(c.Key)
 	return string(key)

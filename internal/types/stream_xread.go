@@ -10,34 +10,34 @@ import (
 	"shoal/internal/causal"
 )
 
-// reading is what XREAD and XREADGROUP ask for:
+// xreadOptions is what XREAD and XREADGROUP ask for:
 //
 //	[GROUP group consumer] [COUNT n] [BLOCK ms] [NOACK] STREAMS key ... id ...
-type reading struct {
+type xreadOptions struct {
 	grouped         bool // XREADGROUP
 	group, consumer []byte
-	named           bool // the group, whose name may be empty
+	named           bool // a group was given; its name may be empty
 	most            int64
-	block           int64 // ms, 0: for ever, -1: it does not wait
+	block           int64 // ms; 0: forever; -1: do not block
 	noAck           bool
-	woken           bool // it has waited: see Wait
+	woken           bool // the command has blocked before: see Wait
 	keys, ids       [][]byte
 
 	from  []streamID
 	fresh []bool // read entries that were not delivered to the group yet
 }
 
-// awoken is the first argument of a command that runs again after blocking. A client that sends it is treated as if it
-// had blocked.
-var awoken = []byte("\x00awoken")
+// resumedMarker is the first argument of a command that runs again after blocking. A client that sends it is treated as
+// if it had blocked.
+var resumedMarker = []byte("\x00awoken")
 
-// blockedMost is the default COUNT for a client that has blocked, as in Redis.
-const blockedMost = 1000
+// defaultBlockedCount is the default COUNT for a client that has blocked, as in Redis.
+const defaultBlockedCount = 1000
 
-func parseReading(args [][]byte, grouped bool) (r reading, errText string) {
+func parseXreadOptions(args [][]byte, grouped bool) (r xreadOptions, errText string) {
 	r.grouped, r.most, r.block = grouped, math.MaxInt64, -1
 	ok := false
-	if len(args) > 0 && bytes.Equal(args[0], awoken) {
+	if len(args) > 0 && bytes.Equal(args[0], resumedMarker) {
 		r.woken, args = true, args[1:]
 	}
 	for ; len(args) > 0 && r.keys == nil; args = args[1:] {
@@ -88,7 +88,7 @@ func parseReading(args [][]byte, grouped bool) (r reading, errText string) {
 // streamRead is XREAD and XREADGROUP. It replies with the streams that have entries to return.
 func streamRead(grouped bool) func(s *Space, args [][]byte) Reply {
 	return func(s *Space, args [][]byte) Reply {
-		r, errText := parseReading(args, grouped)
+		r, errText := parseXreadOptions(args, grouped)
 		if errText != "" {
 			return failure(errText)
 		}
@@ -128,7 +128,7 @@ func streamRead(grouped bool) func(s *Space, args [][]byte) Reply {
 
 // tooLarge reports whether the streams that the call names more than once would exceed MaxReply. Any other reply is no
 // larger than its streams, and new entries are delivered to a group only once.
-func (r *reading) tooLarge(s *Space) bool {
+func (r *xreadOptions) tooLarge(s *Space) bool {
 	if len(r.keys) == 1 {
 		return false
 	}
@@ -144,8 +144,8 @@ func (r *reading) tooLarge(s *Space) bool {
 	return false
 }
 
-// measure is the size of what show or remind appends for the i-th stream.
-func (r *reading) measure(c *Call, i int) (size int) {
+// measure returns the size of what show or appendHistory appends for the i-th stream.
+func (r *xreadOptions) measure(c *Call, i int) (size int) {
 	s, ok := c.stream(true)
 	from, more := r.from[i].next()
 	if !ok || !more {
@@ -153,7 +153,7 @@ func (r *reading) measure(c *Call, i int) (size int) {
 	}
 	n := int64(0)
 	add := func(found ...entry) bool {
-		n, size = n+1, size+max(entriesSize(found...), maxHead)
+		n, size = n+1, size+max(entriesSize(found...), maxArrayHeader)
 		return n != r.most
 	}
 	if !r.grouped {
@@ -170,7 +170,7 @@ func (r *reading) measure(c *Call, i int) (size int) {
 }
 
 // look determines where to start reading the i-th stream, or replies with an error.
-func (r *reading) look(c *Call, i int) {
+func (r *xreadOptions) look(c *Call, i int) {
 	id := r.ids[i]
 	if r.woken && !r.grouped && c.lacksStream() {
 		return // XREAD keeps waiting
@@ -185,7 +185,7 @@ func (r *reading) look(c *Call, i int) {
 	}
 	if r.grouped {
 		if _, ok := s.group(r.group); !ok {
-			if c.failNeither(r.group); r.woken {
+			if c.failNoKeyOrGroup(r.group); r.woken {
 				c.fail("NOGROUP the consumer group this client was blocked on no longer exists")
 			} else {
 				c.Reply.Err += " in XREADGROUP with GROUP option"
@@ -220,7 +220,7 @@ func (c *Call) lacksStream() bool {
 }
 
 // show appends the entries after the start ID. It returns nil if there are none.
-func (r *reading) show(c *Call, i int, b []byte) []byte {
+func (r *xreadOptions) show(c *Call, i int, b []byte) []byte {
 	s, ok := c.stream(true)
 	from, more := r.from[i].next()
 	if !ok || !more {
@@ -240,7 +240,7 @@ func (r *reading) show(c *Call, i int, b []byte) []byte {
 
 // give delivers and appends entries for the consumer: those new to the group, or its own pending ones. It returns nil
 // if nothing is new.
-func (r *reading) give(c *Call, i int, b []byte) []byte {
+func (r *xreadOptions) give(c *Call, i int, b []byte) []byte {
 	s, ok := c.stream(true)
 	if !ok {
 		return nil
@@ -248,7 +248,7 @@ func (r *reading) give(c *Call, i int, b []byte) []byte {
 	g, _ := s.group(r.group)
 	if !r.fresh[i] {
 		g.consumer(r.consumer)
-		b = r.remind(g, r.from[i], b)
+		b = r.appendHistory(g, r.from[i], b)
 		g.keep()
 		s.close()
 		return b
@@ -269,8 +269,8 @@ func (r *reading) give(c *Call, i int, b []byte) []byte {
 	return appendEntries(b, list)
 }
 
-// remind appends the consumer's pending entries after an ID. For a deleted entry it appends only the ID.
-func (r *reading) remind(g *group, behind streamID, b []byte) []byte {
+// appendHistory appends the consumer's pending entries after an ID. For a deleted entry it appends only the ID.
+func (r *xreadOptions) appendHistory(g *group, behind streamID, b []byte) []byte {
 	var own []pending
 	if from, ok := behind.next(); ok {
 		for p := range g.pending(from, lastStreamID, r.consumer) {
@@ -299,7 +299,7 @@ func (r *reading) remind(g *group, behind streamID, b []byte) []byte {
 
 // nothing returns the reply for when there is nothing to read. It carries notes, for Wait only, with the IDs that "$"
 // resolved to.
-func (r *reading) nothing() []byte {
+func (r *xreadOptions) nothing() []byte {
 	b := appendNullArray(nil)
 	if r.block >= 0 && !r.grouped {
 		for _, id := range r.from {
@@ -312,7 +312,7 @@ func (r *reading) nothing() []byte {
 // waitsForStreams is for XREAD and XREADGROUP with BLOCK.
 func waitsForStreams(grouped bool) func(args [][]byte, nothing []byte) Wait {
 	return func(args [][]byte, nothing []byte) Wait {
-		r, _ := parseReading(args, grouped)
+		r, _ := parseXreadOptions(args, grouped)
 		if r.block < 0 {
 			return Wait{}
 		}
@@ -321,9 +321,9 @@ func waitsForStreams(grouped bool) func(args [][]byte, nothing []byte) Wait {
 			ids = notes
 		}
 		if r.most == math.MaxInt64 {
-			r.most = blockedMost
+			r.most = defaultBlockedCount
 		}
-		again := [][]byte{awoken}
+		again := [][]byte{resumedMarker}
 		if grouped {
 			again = append(again, []byte("group"), r.group, r.consumer)
 		}
@@ -339,10 +339,10 @@ func waitsForStreams(grouped bool) func(args [][]byte, nothing []byte) Wait {
 	}
 }
 
-// EachStream takes a call of XREADGROUP, without its name, apart into one for each of its streams.
+// EachStream splits an XREADGROUP call, without the command name, into one call per stream.
 func EachStream(args [][]byte) iter.Seq[[][]byte] {
 	return func(yield func([][]byte) bool) {
-		r, _ := parseReading(args, true)
+		r, _ := parseXreadOptions(args, true)
 		options := args[:len(args)-2*len(r.keys)]
 		for i, key := range r.keys {
 			if !yield(append(slices.Clip(options), key, r.ids[i])) {

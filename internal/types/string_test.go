@@ -69,7 +69,7 @@ func TestValuesThatGrow(t *testing.T) {
 	`)
 }
 
-// What was read before stays what it was.
+// A value that was read earlier is not modified.
 func TestAnAppendMakesNewBytes(t *testing.T) {
 	s := newStore(t)
 	s.do("append", "k", "abc")
@@ -123,7 +123,7 @@ func TestSetWithOptions(t *testing.T) {
 	`)
 }
 
-// A value of a type that a command is not for is answered, and stays.
+// A command on a value of the wrong type returns an error and leaves the value unchanged.
 func TestWrongType(t *testing.T) {
 	s := newStore(t)
 	other := causal.Version{Dot: s.r.Next(), Kind: causal.KindHash, HLC: 1}

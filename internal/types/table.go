@@ -86,7 +86,7 @@ func (k Keys) Of(call [][]byte) (keys [][]byte) {
 		}
 	}
 	if k.Streams && len(call) > 1 {
-		r, _ := parseReading(call[1:], true)
+		r, _ := parseXreadOptions(call[1:], true)
 		keys = r.keys
 	}
 	if k.AfterOptions != "" {

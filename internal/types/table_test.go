@@ -24,7 +24,7 @@ func numbers() (out string) {
 	return out
 }
 
-// A number belongs to its command for ever: nodes of two versions speak with each other.
+// A command's number never changes, because nodes of different versions communicate.
 func TestNumbersStay(t *testing.T) {
 	const path = "testdata/numbers"
 	was, err := os.ReadFile(path)

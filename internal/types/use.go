@@ -7,12 +7,12 @@ type Use struct {
 	N  int
 }
 
-// UseBy says what N is.
+// UseBy says which statistic N holds.
 type UseBy uint8
 
 // The available statistics.
 const (
-	Unused UseBy = iota // nothing
+	Unused UseBy = iota // no statistic
 	Idle                // LRU: seconds since the last access
 	Rate                // LFU: a logarithmic counter up to 255 that decays over time
 )
@@ -28,7 +28,7 @@ const (
 
 // RestoredUse returns the initial access statistic that RESTORE specifies in its arguments after the key.
 func (c Code) RestoredUse(args [][]byte) Use {
-	var o restoring
+	var o restoreOptions
 	if c != codeRestore || len(args) < 2 || o.parse(args[2:]) != "" {
 		return Use{}
 	}

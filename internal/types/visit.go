@@ -14,11 +14,11 @@ const (
 	Visit = 125 // see VisitArgs and Visited. It writes nothing
 )
 
-// peekMost is the number of elements up to which copying is cheaper than another round trip.
-const peekMost = 256
+// maxPeekElements is the number of elements up to which copying is cheaper than another round trip.
+const maxPeekElements = 256
 
 func (c *Call) peek() {
-	if e := c.Row.Elements; e != nil && e.Versions() > peekMost && c.shown() != nil {
+	if e := c.Row.Elements; e != nil && e.Versions() > maxPeekElements && c.shown() != nil {
 		c.int(int64(e.Versions()))
 		return
 	}

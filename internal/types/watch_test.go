@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// mark is what Watch answers for key k.
+// mark returns Watch's reply for key k.
 func (s *store) mark() []byte {
 	c := s.try("get", "k")
 	c.Code, c.Args = Watch, nil
@@ -15,7 +15,7 @@ func (s *store) mark() []byte {
 	return c.Reply.Value
 }
 
-// unless runs GET and SET new as one if k is as it was at the mark, and answers whether it was.
+// unless runs GET and SET new atomically if k is unchanged since the mark, and reports whether it was.
 func (s *store) unless(mark []byte) bool {
 	space, _ := s.group(map[string][]byte{"k": mark}, "get k", "set k new")
 	if !space.ReadsState || (space.Reply.Form == Raw) != (len(space.Changes()) == 1) {
