@@ -28,7 +28,7 @@ func (m *Member) Header(now int64) wire.Header {
 // its own header.
 func (m *Member) Heard(now int64, from ring.NodeID, h wire.Header, quick bool) {
 	if quick && m.Clock.heard(now, from, h.HLC) {
-		m.Clock.check(now)
+		m.checkClock(now)
 	}
 	m.Coord.View.Heard(now, from, h.HLC)
 	m.Coord.View.SetSkewed(from, h.State&wire.StateNoCoordinate != 0)

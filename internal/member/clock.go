@@ -7,8 +7,8 @@ import (
 
 // ClockConfig configures the detection of clock skew.
 type ClockConfig struct {
-	// Dictated leaves the decision to the driver, which calls SetOff and SetUnsure. A simulator uses it to run a member
-	// with a wrong clock for longer than the member itself would.
+	// Dictated leaves the decision to the driver, which calls Member.SetClockSkewed and Member.SetClockUnsure. A
+	// simulator uses it to run a member with a wrong clock for longer than the member itself would.
 	Dictated bool
 	Changed  func(off bool, far, live int) // called when Off changes; far of live members exceed the skew bound
 }
@@ -17,13 +17,12 @@ type ClockConfig struct {
 // order of siblings do. A node is skipped as coordinator while its clock differs by more than causal.SkewBound from
 // more than half of the live members, counting itself.
 type Clock struct {
-	m        *Member
 	drift    int64 // ms by which the wall clock is ahead of the node's monotonic time
 	lastJump int64 // drift when the last jump was counted
 	jumps    uint16
 	peers    map[ring.NodeID]lead
 	off      bool  // this node's clock is the skewed one
-	checked  int64 // when check last ran, Unix ms
+	checked  int64 // when the skew was last checked, Unix ms
 }
 
 // lead is how many milliseconds a live peer's clock is ahead of the node's time. It uses the fastest frame of the last
@@ -83,59 +82,76 @@ func (c *Clock) far(peer ring.NodeID) bool { return beyond(c.Lead(peer), causal.
 
 func beyond(ms, bound int64) bool { return ms > bound || ms < -bound }
 
-// Drift sets how many milliseconds the wall clock, which decides expiry, is ahead of the monotonic time in now. A jump
-// is checked at once, so that no command runs with a clock that is known to be wrong.
-func (c *Clock) Drift(now, ms int64) {
-	jumped := c.drifted(ms)
-	c.m.Coord.Drift(ms)
-	for _, part := range c.m.parts {
-		if x, ok := part.(interface{ Drift(ms int64) }); ok {
-			x.Drift(ms)
-		}
-	}
-	if jumped {
-		c.check(now)
-	}
-}
-
-// Ahead returns the last value passed to Drift.
+// Ahead returns the last value passed to Member.Drift.
 func (c *Clock) Ahead() int64 { return c.drift }
 
 // Off reports whether the member is skipped as coordinator because of clock skew.
 func (c *Clock) Off() bool { return c.off }
 
-// check compares the member's clock with its peers'. It runs once a second, and when a clock jumps, a peer disconnects
-// or the membership changes.
-func (c *Clock) check(now int64) {
-	c.checked = now
-	if c.m.cfg.Clock.Dictated {
-		return
-	}
-	far, live, r := 0, 1+len(c.peers), c.m.Map()
+// forget drops the samples of a peer that disconnected.
+func (c *Clock) forget(peer ring.NodeID) { delete(c.peers, peer) }
+
+// verdict is the result of comparing this node's clock with its peers'.
+type verdict struct {
+	disagreeing, live int  // live members whose clocks exceed the skew bound, and all live members
+	skewed            bool // this node's clock is the wrong one
+	unsure            bool // the clock must not decide which keys are garbage-collected
+}
+
+// compare judges this node's clock. r is the ring map, or nil before there is one.
+func (c *Clock) compare(r *ring.Map) verdict {
+	v := verdict{live: 1 + len(c.peers)}
 	for peer := range c.peers { // order-free: a count
 		if c.far(peer) {
-			far++
+			v.disagreeing++
 		}
 	}
-	off := far*2 > live
+	v.skewed = v.disagreeing*2 > v.live
 	// Garbage collection cannot be undone, so it needs a majority of all members to agree on the time. A member that is
 	// isolated or has just started may coordinate with its clock, but not collect expired keys.
-	c.SetUnsure(off || r == nil || (live-far)*2 <= len(r.Members))
-	if off != c.off {
-		c.SetOff(now, off)
-		c.m.cfg.Clock.Changed(off, far, live)
+	v.unsure = v.skewed || r == nil || (v.live-v.disagreeing)*2 <= len(r.Members)
+	return v
+}
+
+// Drift sets how many milliseconds the wall clock, which decides expiry, is ahead of the monotonic time in now. A jump
+// is checked at once, so that no command runs with a clock that is known to be wrong.
+func (m *Member) Drift(now, ms int64) {
+	jumped := m.Clock.drifted(ms)
+	m.Coord.Drift(ms)
+	for _, part := range m.parts {
+		if x, ok := part.(interface{ Drift(ms int64) }); ok {
+			x.Drift(ms)
+		}
+	}
+	if jumped {
+		m.checkClock(now)
 	}
 }
 
-// SetOff sets whether the clock is skewed. See ClockConfig.Dictated.
-func (c *Clock) SetOff(now int64, off bool) {
-	c.off = off
-	c.m.Coord.View.SetSkewed(c.m.cfg.Self, off)
-	c.m.stepAside(now, off)
+// checkClock applies the Clock's verdict to the state machines. It runs once a second, and when a clock jumps, a peer
+// disconnects or the membership changes.
+func (m *Member) checkClock(now int64) {
+	m.Clock.checked = now
+	if m.cfg.Clock.Dictated {
+		return
+	}
+	v := m.Clock.compare(m.maps.ring)
+	m.SetClockUnsure(v.unsure)
+	if v.skewed != m.Clock.off {
+		m.SetClockSkewed(now, v.skewed)
+		m.cfg.Clock.Changed(v.skewed, v.disagreeing, v.live)
+	}
 }
 
-// SetUnsure sets whether the clock may be too skewed to decide expiry.
-func (c *Clock) SetUnsure(unsure bool) {
-	c.m.Collector.ClockOff(unsure)
-	c.m.Comparer.ClockOff(unsure)
+// SetClockSkewed sets whether the clock is skewed. See ClockConfig.Dictated.
+func (m *Member) SetClockSkewed(now int64, skewed bool) {
+	m.Clock.off = skewed
+	m.Coord.View.SetSkewed(m.cfg.Self, skewed)
+	m.stepAside(now, skewed)
+}
+
+// SetClockUnsure sets whether the clock may be too skewed to decide expiry.
+func (m *Member) SetClockUnsure(unsure bool) {
+	m.Collector.ClockOff(unsure)
+	m.Comparer.ClockOff(unsure)
 }

@@ -62,9 +62,9 @@ func TestAMemberStepsAsideWhenMostClocksDiffer(t *testing.T) {
 		b.Heard(b.now, id, wire.Header{HLC: uint64(b.now+2000) << 16}, true)
 	}
 	expect(true, "two against one")
-	b.Clock.Drift(b.now, 1900)
+	b.Drift(b.now, 1900)
 	expect(false, "set right")
-	b.Clock.Drift(b.now, 0)
+	b.Drift(b.now, 0)
 	expect(true, "set back")
 	b.Down(b.now, other)
 	expect(false, "one against one")

@@ -49,7 +49,9 @@ func (m *Member) Adopt(now int64, r *ring.Map) {
 		return
 	}
 	if !r.Knows(m.cfg.Self) {
-		m.Moves.onRemoved(r)
+		if m.Moves.onRemoved(r) {
+			m.cfg.Expelled(r)
+		}
 		return
 	}
 	if !m.store.KeepMap(r) {
@@ -118,7 +120,7 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	m.Leaver.Install(now, r)
 	m.Mover.Install(now, r)
 	m.Roster.install(now, was, r)
-	m.Clock.check(now)
+	m.checkClock(now)
 	m.cfg.Installed(was, r)
 	m.perform(now, m.maps.agree.Install(r))
 	return nil

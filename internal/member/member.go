@@ -84,14 +84,14 @@ type Member struct {
 	Unsupported uint64 // messages from peers that this version does not know
 
 	cfg      Config
-	store    Store
+	store    *notifyingStore
 	parts    []wire.Part // all state machines except the coordinator, in calling order
 	joined   int         // index of the first part added by Join
 	repaired int64       // when the background state machines last ticked
 	past     Past
 	disk     diskSpace
 	rate     rateLimit
-	peers    peers
+	fenced   []causal.Actor // boots that the Retirer has fenced, newest last
 	maps     maps
 	out      outbox
 }
@@ -99,15 +99,19 @@ type Member struct {
 // New returns a Member without a ring map.
 func New(cfg Config, store Store) *Member {
 	cfg.distribute()
-	m := &Member{cfg: cfg, Frames: Frames{cfg: cfg.Frames}}
-	m.store = &notifyingStore{store, m}
+	m := &Member{
+		Frames: Frames{cfg: cfg.Frames},
+		Clock:  Clock{peers: map[ring.NodeID]lead{}},
+		Roster: newRoster(cfg.Self, cfg.AwayAfter),
+		Moves:  Moves{cfg: cfg.Moves, random: cfg.Random},
+		cfg:    cfg,
+		disk:   diskSpace{after: cfg.SpaceAfter},
+	}
+	m.store = &notifyingStore{Store: store, disk: &m.disk}
 	store = m.store
-	m.peers.up = map[ring.NodeID]bool{}
-	m.Clock = Clock{m: m, peers: map[ring.NodeID]lead{}}
-	m.Roster = Roster{m: m, missing: map[ring.NodeID]int64{}, replaced: map[ring.NodeID]bool{}}
-	m.Moves.m, m.disk.after = m, cfg.SpaceAfter
 	m.maps.make(&cfg)
 	m.Syncer = antientropy.New(cfg.Sync, store)
+	m.store.renewals = m.Syncer
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
 	m.Keeper = handoff.NewKeeper(cfg.Handoff, store)
 	m.FullSyncer = handoff.NewFullSyncer(cfg.FullSync, store, m.Syncer)
@@ -140,10 +144,13 @@ func (m *Member) Drive() {
 // Coordinate creates the coordinator. For inSync, see coord.New.
 func (m *Member) Coordinate(cfg coord.Config, inSync func(ring.Partition) bool) {
 	cfg.Others = m.Syncer
-	m.Coord = coord.New(cfg, m.store, inSync)
+	m.SetCoordinator(coord.New(cfg, m.store, inSync))
 	m.Coord.View.ReadFirstUnless(m.Syncer.Current)
 	m.Coord.Buffer.Fetch = m.Syncer.Fetch
 }
+
+// SetCoordinator makes c the coordinator, which the store then notifies of writes.
+func (m *Member) SetCoordinator(c *coord.Machine) { m.Coord, m.store.writes = c, c }
 
 // distribute copies the shared settings to each state machine's configuration.
 func (c *Config) distribute() {
@@ -164,8 +171,7 @@ func (m *Member) Join(part wire.Part) { m.parts = append(m.parts, part) }
 
 // Up records a connection to a boot of a peer. The first message to the peer is this member's ring map.
 func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor) {
-	m.peers.up[peer] = true
-	delete(m.Roster.missing, peer)
+	m.Roster.up(peer)
 	m.Retirer.Connected(peer, boot)
 	m.Coord.Grants.Connected(peer, boot)
 	m.Coord.Up(peer)
@@ -177,14 +183,13 @@ func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor) {
 
 // Down records that a peer disconnected. No state of this connection may carry over to the next.
 func (m *Member) Down(now int64, peer ring.NodeID) {
-	m.Roster.missing[peer] = now
-	delete(m.Clock.peers, peer)
-	m.Clock.check(now)
+	m.Clock.forget(peer)
+	m.checkClock(now)
 	m.Coord.Down(now, peer)
 	for _, part := range m.parts {
 		part.Down(now, peer)
 	}
-	delete(m.peers.up, peer)
+	m.Roster.down(now, peer)
 	m.out.forget(peer)
 	m.Frames.forget(peer)
 }
@@ -252,7 +257,7 @@ func (m *Member) Tick(now int64) {
 	m.fence()
 	m.perform(now, m.maps.agree.Tick(now))
 	if now-m.Clock.checked >= checkEvery {
-		m.Clock.check(now)
+		m.checkClock(now)
 	}
 }
 

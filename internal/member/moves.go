@@ -1,8 +1,6 @@
 package member
 
 import (
-	"slices"
-
 	"shoal/handoff"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -17,7 +15,9 @@ type MovesConfig struct {
 
 // Moves decides when a member proposes the next step of a partition move, and when a removed member may exit.
 type Moves struct {
-	m        *Member
+	cfg    MovesConfig
+	random func() uint64
+
 	proposed int64     // when the member last proposed a step
 	empty    int64     // since when the member has held no data; 0: it holds some
 	drained  bool      // it has been empty at some time since startup
@@ -29,73 +29,91 @@ type Moves struct {
 // each new map stalls all members for several fsyncs.
 const rarerMoves = 10
 
-// Next returns the map to propose now, or nil. busy reports whether the member still holds hints for others.
-func (x *Moves) Next(now int64, busy func() bool) (*ring.Map, handoff.Step) {
-	m, cfg := x.m, &x.m.cfg.Moves
-	if m.Map() == nil || x.farewell != nil || m.Proposing() || m.Full() {
+// planner chooses the steps of partition moves. See handoff.Mover.
+type planner interface {
+	Next(now int64, busy func() bool) (*ring.Map, handoff.Step)
+	Rest(until int64)
+}
+
+// moveConditions are the facts about a member that can delay a step.
+type moveConditions struct {
+	syncingUnderLoad bool // clients are active and a full sync is running
+	peerRestarting   bool // transferring a position now would leave the partition two owners short
+	operations       bool // client operations are in progress
+}
+
+// next returns the planner's next step, or nil if there is none or it must wait.
+func (x *Moves) next(now int64, p planner, c moveConditions, busy func() bool) (*ring.Map, handoff.Step) {
+	cfg := &x.cfg
+	if x.farewell != nil || c.syncingUnderLoad && now < x.proposed+rarerMoves*cfg.Every {
 		return nil, ""
 	}
-	if now < x.proposed+rarerMoves*cfg.Every && !m.rate.alone(now) && m.FullSyncer.Progress().Asking > 0 {
-		return nil, ""
-	}
-	next, step := m.Mover.Next(now, busy)
+	next, step := p.Next(now, busy)
 	if next == nil {
 		x.empty = 0
 		return nil, ""
 	}
-	if step == handoff.TakePositions && x.peerRestarting(now) {
+	if step == handoff.TakePositions && c.peerRestarting {
 		return nil, ""
 	}
 	if step == handoff.LeaveCluster {
 		if x.empty == 0 {
 			x.empty, x.drained = now, true
 		}
-		if now < x.empty+cfg.Drain || m.Coord.Pending() > 0 && now < x.empty+2*cfg.Drain {
+		if now < x.empty+cfg.Drain || c.operations && now < x.empty+2*cfg.Drain {
 			return nil, ""
 		}
 	}
 	x.proposed = now
-	m.Mover.PauseUntil(now + cfg.Every + int64(m.cfg.Random()%uint64(cfg.Every)))
+	p.PauseUntil(now + cfg.Every + int64(x.random()%uint64(cfg.Every)))
 	return next, step
-}
-
-// peerRestarting reports whether a member is disconnected but may be back in a moment. Transferring a position now
-// would leave the partition two owners short.
-func (x *Moves) peerRestarting(now int64) bool {
-	m := x.m
-	return slices.ContainsFunc(m.Map().Members, func(o ring.Member) bool {
-		return o.ID != m.cfg.Self && o.State != ring.Lost && !m.Linked(o.ID) && !m.Roster.Away(now, o.ID)
-	})
 }
 
 // Farewell returns the map that removed this member, or nil while it is still a member.
 func (x *Moves) Farewell() *ring.Map { return x.farewell }
 
-// onRemoved handles a map that does not list the member.
-func (x *Moves) onRemoved(r *ring.Map) {
-	first := x.farewell == nil
+// Draining reports whether the member is empty and about to leave, or has left.
+func (x *Moves) Draining() bool { return x.drained || x.farewell != nil }
+
+// onRemoved records a map that does not list the member, and reports whether it is the first.
+func (x *Moves) onRemoved(r *ring.Map) (first bool) {
+	first = x.farewell == nil
 	if first || r.Epoch > x.farewell.Epoch {
 		x.farewell = r
 	}
-	if first {
-		x.m.cfg.Expelled(r)
-	}
+	return first
 }
 
-// MayEnd reports whether a majority of the remaining members has the Farewell map. Until then it resends the map,
-// because the removed member may be the only node that knows the decision.
-func (x *Moves) MayEnd(now int64, knows func(ring.NodeID) bool) bool {
-	if x.m.Mover.Majority(x.farewell, knows) {
+// announce returns the messages that resend the Farewell map to the remaining members, or nil if it is too early.
+func (x *Moves) announce(now int64) (outs []wire.Out) {
+	if now < x.sentAt+x.cfg.Tell {
+		return nil
+	}
+	x.sentAt = now
+	for _, to := range x.farewell.Members {
+		outs = append(outs, wire.Out{To: to.ID, Msg: wire.Message{Kind: wire.MsgMap, Blob: x.farewell.Append(nil)}})
+	}
+	return outs
+}
+
+// NextMove returns the map to propose now, or nil. busy reports whether the member still holds hints for others.
+func (m *Member) NextMove(now int64, busy func() bool) (*ring.Map, handoff.Step) {
+	if m.maps.ring == nil || m.Proposing() || m.Full() {
+		return nil, ""
+	}
+	return m.Moves.next(now, m.Mover, moveConditions{
+		syncingUnderLoad: !m.rate.alone(now) && m.FullSyncer.Progress().Asking > 0,
+		peerRestarting:   m.Roster.anyRestarting(now, m.maps.ring),
+		operations:       m.Coord.Pending() > 0,
+	}, busy)
+}
+
+// MayExit reports whether a majority of the remaining members has the map that removed this member. Until then it
+// resends the map, because the removed member may be the only node that knows the decision.
+func (m *Member) MayExit(now int64, knows func(ring.NodeID) bool) bool {
+	if m.Mover.Majority(m.Moves.Farewell(), knows) {
 		return true
 	}
-	if now >= x.sentAt+x.m.cfg.Moves.Tell {
-		x.sentAt = now
-		for _, to := range x.farewell.Members {
-			x.m.Send(to.ID, wire.Message{Kind: wire.MsgMap, Blob: x.farewell.Append(nil)})
-		}
-	}
+	m.out.own = append(m.out.own, m.Moves.announce(now)...)
 	return false
 }
-
-// Draining reports whether the member is empty and about to leave, or has left.
-func (x *Moves) Draining() bool { return x.drained || x.farewell != nil }

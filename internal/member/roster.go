@@ -7,15 +7,38 @@ import (
 	"shoal/ring"
 )
 
-// Roster decides which nodes may join the cluster, and which member they replace.
+// Roster tracks which members are connected. It decides which nodes may join the cluster, and which member they
+// replace.
 //
 // A node that lost its data directory returns with the same name but a new ID, and asks to join. It replaces the old
 // member once that is known to be gone: it has no connection, and at its address either nothing listens or a different
 // node answers. An address that does not respond at all may be behind a network partition, so the new node waits.
 type Roster struct {
-	m        *Member
-	missing  map[ring.NodeID]int64 // disconnected members, and since when
-	replaced map[ring.NodeID]bool  // members seen to replace another since startup
+	self      ring.NodeID
+	awayAfter int64 // Config.AwayAfter
+
+	connected map[ring.NodeID]bool
+	missing   map[ring.NodeID]int64 // disconnected members, and since when
+	replaced  map[ring.NodeID]bool  // members seen to replace another since startup
+}
+
+func newRoster(self ring.NodeID, awayAfter int64) Roster {
+	return Roster{
+		self: self, awayAfter: awayAfter,
+		connected: map[ring.NodeID]bool{}, missing: map[ring.NodeID]int64{}, replaced: map[ring.NodeID]bool{},
+	}
+}
+
+// up records that a peer connected.
+func (r *Roster) up(peer ring.NodeID) {
+	r.connected[peer] = true
+	delete(r.missing, peer)
+}
+
+// down records that a peer disconnected.
+func (r *Roster) down(now int64, peer ring.NodeID) {
+	delete(r.connected, peer)
+	r.missing[peer] = now
 }
 
 // JoinRequest is what a node without a ring map sends to a member.
@@ -48,10 +71,9 @@ func Namesake(m *ring.Map, newcomer ring.Member) (ring.Member, bool) {
 	return m.Members[i], true
 }
 
-// Successor returns the map that a join request asks for. It adds a member, or replaces the newcomer's Namesake, whose
-// address the driver has probed.
-func (r *Roster) Successor(now int64, req JoinRequest, namesake Probe) (*ring.Map, error) {
-	m := r.m.Map()
+// Successor returns the map after m that a join request asks for. It adds a member, or replaces the newcomer's
+// Namesake, whose address the driver has probed.
+func (r *Roster) Successor(now int64, m *ring.Map, req JoinRequest, namesake Probe) (*ring.Map, error) {
 	if req.N != 0 && req.N != m.N {
 		return nil, Refusal(fmt.Sprintf(
 			"the cluster was created with N=%d, which cannot be changed; this node asks for N=%d", m.N, req.N))
@@ -78,7 +100,7 @@ func (r *Roster) Gone(old ring.Member, found Probe) error {
 		return fmt.Errorf("the member %q with this name does not answer at %s "+
 			"(%v): it may be behind a network partition, and is replaced only once it has stopped",
 			old.Name, found.Addr, found.Err)
-	case r.m.Linked(old.ID):
+	case r.connected[old.ID]:
 		return fmt.Errorf("the member %q with this name disconnected only a moment ago", old.Name)
 	}
 	return nil
@@ -91,14 +113,21 @@ func (r *Roster) Replaces(id ring.NodeID) bool { return r.replaced[id] }
 // Away reports whether a member has been unreachable for so long that it should be assigned no new partitions.
 func (r *Roster) Away(now int64, id ring.NodeID) bool {
 	since, missing := r.missing[id]
-	return missing && now > since+r.m.cfg.AwayAfter
+	return missing && now > since+r.awayAfter
+}
+
+// anyRestarting reports whether a member of m is disconnected but may be back in a moment.
+func (r *Roster) anyRestarting(now int64, m *ring.Map) bool {
+	return slices.ContainsFunc(m.Members, func(x ring.Member) bool {
+		return x.ID != r.self && x.State != ring.Lost && !r.connected[x.ID] && !r.Away(now, x.ID)
+	})
 }
 
 // install records which members of a new map are disconnected, and which of them replaced others.
 func (r *Roster) install(now int64, was, next *ring.Map) {
 	went := was != nil && slices.ContainsFunc(was.Members, func(x ring.Member) bool { return !next.Knows(x.ID) })
 	for _, x := range next.Members {
-		if _, noted := r.missing[x.ID]; !noted && x.ID != r.m.cfg.Self && !r.m.Linked(x.ID) {
+		if _, noted := r.missing[x.ID]; !noted && x.ID != r.self && !r.connected[x.ID] {
 			r.missing[x.ID] = now
 		}
 		if went && !was.Knows(x.ID) {

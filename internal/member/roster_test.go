@@ -25,7 +25,7 @@ func TestOnlyAStoppedMemberIsReplaced(t *testing.T) {
 		if c.linked {
 			b.Up(b.now, peer, 5)
 		}
-		next, err := b.Roster.Successor(b.now, JoinRequest{Member: newcomer, N: c.n}, c.found)
+		next, err := b.Roster.Successor(b.now, b.Map(), JoinRequest{Member: newcomer, N: c.n}, c.found)
 		if (err == nil) != c.granted || errors.As(err, new(Refusal)) != c.refused {
 			t.Fatalf("%s: %v", c.name, err)
 		}

@@ -10,25 +10,29 @@ import (
 // machine makes them.
 type notifyingStore struct {
 	Store
-	m *Member
+	writes interface {
+		Stored(p ring.Partition, key []byte, dots []causal.Dot)
+	}
+	renewals interface{ Renewed(p ring.Partition) }
+	disk     *diskSpace
 }
 
 func (s *notifyingStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.Store.Put(ref, row, dots)
-	s.m.Coord.Stored(ref.Partition, ref.Key, dots)
+	s.writes.Stored(ref.Partition, ref.Key, dots)
 }
 
 func (s *notifyingStore) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	s.Store.Flush(p, dot, dropped)
-	s.m.Coord.Stored(p, nil, []causal.Dot{dot})
+	s.writes.Stored(p, nil, []causal.Dot{dot})
 }
 
 func (s *notifyingStore) Renew(p ring.Partition) error {
 	err := s.Store.Renew(p)
 	if err == nil {
-		s.m.Syncer.Renewed(p)
+		s.renewals.Renewed(p)
 	}
 	return err
 }
 
-func (s *notifyingStore) Full() bool { return s.m.disk.full }
+func (s *notifyingStore) Full() bool { return s.disk.full }

@@ -107,7 +107,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	x.store.changes.tracked, x.store.changes.writer = server.Tracks, func() int64 { return m.Coord.Eval.Writer() }
 	x.evictor.trackUses()
 	x.readUptime(x.clock.now())
-	m.Clock.Drift(x.clock.now(), x.clock.wall()-x.clock.now())
+	m.Drift(x.clock.now(), x.clock.wall()-x.clock.now())
 }
 
 // locked runs f under the lock, outside any tick. f must not produce frames or results, because nothing would send

@@ -99,8 +99,8 @@ func (s *membership) admit(req member.JoinRequest) reply {
 	if replaces {
 		found = s.checkAddress(old)
 	}
-	if err := s.Propose(m, func(*ring.Map, func(ring.NodeID) bool) (*ring.Map, error) {
-		return s.exec.member.Roster.Successor(s.clock.now(), req, found)
+	if err := s.Propose(m, func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {
+		return s.exec.member.Roster.Successor(s.clock.now(), m, req, found)
 	}); err != nil {
 		return declined(err)
 	}

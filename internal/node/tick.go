@@ -76,7 +76,7 @@ func (x *executor) readClocks() int64 {
 	}
 	x.member.Coord.Uptime = now + x.timers.suspended
 	if drift != x.member.Clock.Ahead() {
-		x.member.Clock.Drift(now, drift)
+		x.member.Drift(now, drift)
 	}
 	return now
 }

@@ -115,12 +115,12 @@ func (x *executor) maintain() (more bool) {
 
 // proposeMove proposes the next step of moving partitions, if member.Moves has one, and stops a node that has left.
 func (x *executor) proposeMove(now int64) {
-	moves, knownBy := &x.member.Moves, x.service.leftKnownBy
-	x.server.Follow(x.member.Map(), moves.Draining())
-	if knownBy != nil && moves.MayEnd(now, func(id ring.NodeID) bool { return knownBy[id] }) {
+	knownBy := x.service.leftKnownBy
+	x.server.Follow(x.member.Map(), x.member.Moves.Draining())
+	if knownBy != nil && x.member.MayExit(now, func(id ring.NodeID) bool { return knownBy[id] }) {
 		x.tasks.fail(ErrLeft)
 	}
-	next, step := moves.Next(now, func() bool { // a leaving node stays while it holds writes for others
+	next, step := x.member.NextMove(now, func() bool { // a leaving node stays while it holds writes for others
 		hints, _ := x.store.HintStats()
 		return hints > 0
 	})

@@ -67,7 +67,7 @@ func (c *Config) shapeJudging(r *random) {
 }
 
 func (n *node) clockJudged(off bool, far, live int) {
-	n.w.trace("  node %d finds %d of %d clocks far: its own is off: %v", n.index, far, live, off)
+	n.w.trace(" node %d finds %d of %d clocks far: its own is off: %v", n.index, far, live, off)
 }
 
 func (w *World) setClock(n *node, drift int64) {
@@ -87,11 +87,11 @@ func (w *World) setClock(n *node, drift int64) {
 
 // drifted tells the machines, as package node does.
 func (n *node) drifted() {
-	n.Clock.Drift(n.now(), n.wall()-n.now())
+	n.Drift(n.now(), n.wall()-n.now())
 }
 
 // judgeReaping says whether the node may decide what has expired.
-func (n *node) judgeReaping() { n.Clock.SetUnsure(n.skewed() && !bug(GCBySkewedClock)) }
+func (n *node) judgeReaping() { n.SetClockUnsure(n.skewed() && !bug(GCBySkewedClock)) }
 
 // bootClock is a new life's knowledge of its clock.
 func (n *node) bootClock() {
@@ -99,7 +99,7 @@ func (n *node) bootClock() {
 	if n.w.cfg.judges {
 		return
 	}
-	n.Clock.SetOff(n.now(), n.wrongBy(0))
+	n.SetClockSkewed(n.now(), n.wrongBy(0))
 	switch {
 	case n.Clock.Off() != n.skewed():
 		n.w.push(event{at: n.w.now + int64(n.w.rand.between(0, noticed)), kind: evJudge, node: n.index, life: n.life})
@@ -116,8 +116,8 @@ func (n *node) judgeClock(now int64) {
 	if n.Clock.Off() == n.skewed() {
 		return
 	}
-	n.w.trace("  node %d knows: its clock is off: %v", n.index, n.skewed())
-	n.Clock.SetOff(now, n.skewed())
+	n.w.trace(" node %d knows: its clock is off: %v", n.index, n.skewed())
+	n.SetClockSkewed(now, n.skewed())
 }
 
 // outwait waits while a version of the key is about to end: nodes whose clocks differ may then answer differently.

@@ -98,7 +98,7 @@ func (w *World) change() {
 		if x.up && x.disk.ring == nil && !w.newest().Knows(x.id) {
 			w.push(event{at: w.now + int64(w.rand.between(10, 150)), kind: evJoin, node: x.index, life: x.life})
 			w.command(at, "JOIN", func(func(ring.NodeID) bool) (*ring.Map, error) {
-				return at.Roster.Successor(at.now(), member.JoinRequest{Member: x.member, Staged: k < 25},
+				return at.Roster.Successor(at.now(), at.Map(), member.JoinRequest{Member: x.member, Staged: k < 25},
 					member.Probe{})
 			})
 		}
@@ -173,7 +173,7 @@ func (w *World) lists(m *ring.Map) (s string) {
 
 // move proposes what this node wants next.
 func (n *node) move(now int64) {
-	if next, what := n.Moves.Next(now, n.busy); next != nil {
+	if next, what := n.NextMove(now, n.busy); next != nil {
 		n.w.propose(n, next, string(what))
 	}
 }
@@ -193,7 +193,7 @@ func (n *node) goes(*ring.Map) {
 // may be the only one that knows what was decided.
 func (w *World) farewell(n *node) {
 	m := n.Moves.Farewell()
-	if n.Moves.MayEnd(n.now(), func(id ring.NodeID) bool {
+	if n.MayExit(n.now(), func(id ring.NodeID) bool {
 		i := w.byID(id)
 		return i >= 0 && w.nodes[i].disk.ring != nil && w.nodes[i].disk.ring.Epoch >= m.Epoch
 	}) || bug(LeftUnannounced) {
@@ -315,9 +315,8 @@ func (o *oracle) checkDropping(d *disk, p ring.Partition) {
 // admits reports whether the rest of a frame may be taken in after its maps.
 func (n *node) admits(now int64, in *input, from ring.NodeID, epoch uint64, msgs []wire.Message) bool {
 	if bug(QuorumOfOldOwners) && n.Coord.Pending() > 0 {
-		coordinator := n.Coord
+		defer n.SetCoordinator(n.Coord)
 		n.Coordinate(n.coordinator(), n.Syncer.InSync) // which hears of the map in its place
-		defer func() { n.Coord = coordinator }()
 	}
 	if bug(NewerEpochAccepted) || n.Admit(now, from, epoch, msgs) {
 		return true

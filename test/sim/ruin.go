@@ -90,7 +90,7 @@ func (w *World) mapWith(at, n *node) (*ring.Map, error) {
 	if !ok || at.Roster.Gone(old, found) != nil {
 		return nil, nil
 	}
-	return at.Roster.Successor(at.now(), member.JoinRequest{Member: n.member}, found)
+	return at.Roster.Successor(at.now(), at.Map(), member.JoinRequest{Member: n.member}, found)
 }
 
 // copyDisk takes a backup of some disk.
