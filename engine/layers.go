@@ -89,8 +89,8 @@ type lifecycle struct {
 // Store keeps rows in one directory. The package comment says which methods may be called concurrently.
 type Store struct {
 	lifecycle
-	*rows.Usage // access statistics of rows
-	meta        *metaFiles
+	rows.Usage // access statistics of rows
+	meta       *metaFiles
 }
 
 // opening is a store during Open, while it recovers the state of the previous run.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"shoal/engine/format"
+	"shoal/engine/rows"
 	"shoal/internal/causal"
 	"shoal/ring"
 )
@@ -25,8 +26,8 @@ func (s *reader) List(p ring.Partition, from ring.Cursor, limit, maxBytes int, n
 	if err := s.writable(); err != nil {
 		return from, false, err
 	}
-	order := s.rows.Orders.Of(r.rows)
-	if order == nil {
+	order, ok := rows.OpenRange(s.rows, r.rows)
+	if !ok {
 		return from, false, nil
 	}
 	limit = max(limit, 1)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"shoal/engine/format"
+	"shoal/engine/rows"
 	"shoal/internal/causal"
 	"shoal/ring"
 )
@@ -42,8 +43,8 @@ func (s *reader) Range(p ring.Partition, first bool, after Ref, limit, maxBytes 
 	if r.rows.Len() == 0 && s.rows.Complete() {
 		return true, nil
 	}
-	order := s.rows.Orders.Of(r.rows)
-	if order == nil {
+	order, ok := rows.OpenRange(s.rows, r.rows)
+	if !ok {
 		return false, nil
 	}
 	for {

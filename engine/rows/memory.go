@@ -33,7 +33,7 @@ type Memory struct {
 
 	Orders  Orders
 	names   rowNames
-	uses    Usage
+	uses    useCounter
 	last    lastFound
 	touches []touch
 	arena   causal.Arena // for temporary rows
@@ -50,7 +50,7 @@ type Part struct {
 // large ones.
 func New(sorted *sorted.Store, now func() int64, most int64, largeLeast int) *Memory {
 	m := &Memory{sorted: sorted, now: now, most: most, form: form{largeLeast}}
-	m.uses.m, m.Orders.m, m.Orders.sorting = m, m, orderPerTurn
+	m.Orders.sorting = orderPerTurn
 	return m
 }
 

@@ -11,12 +11,11 @@ import (
 // only while ranges are being read. It is built incrementally, in table order, so that no request stalls the node, and
 // it tracks every change to the table from the start.
 type Order struct {
-	m    *Memory
-	part *Part
-	tree *btree.BTreeG[place]
-	from []byte // search key, represented by the zero place
-	next uint64 // rows whose hash is below it are in the tree
-	used int64  // by the clock of Options.Now, ms
+	slabs *slabs // where the records are
+	tree  *btree.BTreeG[place]
+	from  []byte // search key, represented by the zero place
+	next  uint64 // rows whose hash is below it are in the tree
+	used  int64  // by the clock of Options.Now, ms
 }
 
 // place is the location of a record.
@@ -32,28 +31,39 @@ const (
 
 // Orders is the set of existing orders.
 type Orders struct {
-	m       *Memory
-	all     []*Order
-	sorting int // rows that may be sorted now
-	ranged  int // rows that were looked at to show them
+	all     []*Part // the partitions that have an order
+	sorting int     // rows that may be sorted now
+	ranged  int     // rows that were looked at to show them
 }
 
-// Of returns the order of a partition, or nil while it is still being built.
-func (x *Orders) Of(r *Part) *Order {
-	m := x.m
+// Range reads the rows of one partition in order, from memory and from the sorted store. It is a view for one
+// request, and must not be kept.
+type Range struct {
+	m     *Memory
+	order *Order
+}
+
+// OpenRange returns a Range over a partition. ok is false while the partition's order is still being built.
+func OpenRange(m *Memory, r *Part) (_ Range, ok bool) {
+	o := m.Orders.of(r, &m.slabs, m.now())
+	return Range{m, o}, o != nil
+}
+
+// of returns the order of a partition, or nil while it is still being built.
+func (x *Orders) of(r *Part, records *slabs, now int64) *Order {
 	o := r.order
 	if o == nil {
-		o = &Order{m: m, part: r}
+		o = &Order{slabs: records}
 		o.tree = btree.NewG(orderDegree, func(a, b place) bool { return bytes.Compare(o.nameAt(a), o.nameAt(b)) < 0 })
 		r.order = o
-		x.all = append(x.all, o)
+		x.all = append(x.all, r)
 	}
-	o.used = m.now()
+	o.used = now
 	for o.next < allHashes && x.sorting > 0 {
 		var some []Cell
 		some, o.next = r.slice(o.next, min(x.sorting, walkAhead))
 		x.sorting -= max(1, len(some))
-		m.slabs.touch(some)
+		records.touch(some)
 		for _, c := range some {
 			o.put(c)
 		}
@@ -68,7 +78,7 @@ func (o *Order) nameAt(at place) []byte {
 	if at.slab == 0 {
 		return o.from
 	}
-	return o.m.slabs.at(at.slab, at.off).Name()
+	return o.slabs.at(at.slab, at.off).Name()
 }
 
 // put adds a row or updates the location of its record. The old record must still exist. A nil order is ignored.
@@ -87,8 +97,8 @@ func (o *Order) remove(c Cell) {
 
 // between returns, in order, the first limit records with a name in [from, to), and the name up to which that list is
 // complete.
-func (o *Order) between(from, to []byte, limit int) (out []Record, upTo []byte) {
-	m := o.m
+func (x Range) between(from, to []byte, limit int) (out []Record, upTo []byte) {
+	m, o := x.m, x.order
 	o.from = from
 	o.tree.AscendGreaterOrEqual(place{}, func(at place) bool {
 		m.Orders.ranged++
@@ -110,17 +120,17 @@ func (o *Order) between(from, to []byte, limit int) (out []Record, upTo []byte) 
 // Scan calls fn, in order, with the rows in memory and in the sorted store whose names are in [from, to), until fn
 // returns false. whole reports that it never did. Scan examines at most limit rows in memory and returns how far it
 // got.
-func (o *Order) Scan(
+func (x Range) Scan(
 	from, to []byte, limit int, fn func(name, value []byte, err error) bool,
 ) (upTo []byte, whole bool, err error) {
-	memory, upTo := o.between(from, to, limit)
+	memory, upTo := x.between(from, to, limit)
 	whole = true
 	show := func(name, value []byte, err error) bool {
 		whole = fn(name, value, err)
 		return whole
 	}
-	if !o.m.complete {
-		err = o.m.merge(memory, from, upTo, show)
+	if !x.m.complete {
+		err = x.m.merge(memory, from, upTo, show)
 		return upTo, whole, err
 	}
 	for _, rec := range memory {
@@ -133,11 +143,11 @@ func (o *Order) Scan(
 
 // End records that a reader has reached the end, so that the order is dropped sooner. Every write pays for it, and
 // readers usually move on to another partition.
-func (o *Order) End() { o.used = o.m.now() - orderKept + orderLeft }
+func (x Range) End() { x.order.used = x.m.now() - orderKept + orderLeft }
 
 // Drop forgets the order of a partition; the next range makes it again.
 func (x *Orders) Drop(r *Part) {
-	x.all = slices.DeleteFunc(x.all, func(o *Order) bool { return o == r.order })
+	x.all = slices.DeleteFunc(x.all, func(p *Part) bool { return p == r })
 	r.order = nil
 }
 
@@ -157,16 +167,16 @@ func (x *Orders) SortNow(rows int) { x.sorting = rows }
 func (x *Orders) tend(now int64) {
 	x.sorting = orderPerTurn
 	for i := len(x.all) - 1; i >= 0; i-- {
-		if o := x.all[i]; now-o.used > orderKept || now < o.used {
-			x.Drop(o.part)
+		if r := x.all[i]; now-r.order.used > orderKept || now < r.order.used {
+			x.Drop(r)
 		}
 	}
 }
 
 // bytes is what the orders take in memory.
 func (x *Orders) bytes() (n int64) {
-	for _, o := range x.all {
-		n += int64(o.tree.Len()) * orderSize
+	for _, r := range x.all {
+		n += int64(r.order.tree.Len()) * orderSize
 	}
 	return n
 }

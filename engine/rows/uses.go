@@ -25,15 +25,13 @@ func (r Record) uses() uses { return uses(binary.LittleEndian.Uint32(r[12:]) >> 
 
 func (r Record) setUses(u uses) { r[13], r[14], r[15] = byte(u), byte(u>>8), byte(u>>16) }
 
-// Usage maintains the access statistics.
-type Usage struct {
+// useCounter computes the access statistics of records.
+type useCounter struct {
 	kept   AccessStat
 	now    int64 // unix ms, as of the last Maintain
 	random uint64
 
-	overlooks bool // see Overlook
-
-	m *Memory
+	overlooks bool // see Usage.Overlook
 }
 
 // Redis's parameters: lfu-log-factor, and the initial and maximum counter. lfu-decay-time is one minute.
@@ -43,11 +41,11 @@ const (
 	rateMost  = 255
 )
 
-func (x *Usage) seconds() uses { return uses(x.now/1000) & 0xffffff }
-func (x *Usage) minutes() uses { return uses(x.now/60_000) & 0xffff }
+func (x *useCounter) seconds() uses { return uses(x.now/1000) & 0xffffff }
+func (x *useCounter) minutes() uses { return uses(x.now/60_000) & 0xffff }
 
 // first returns the initial statistic of a new row.
-func (x *Usage) first() uses {
+func (x *useCounter) first() uses {
 	switch x.kept {
 	case LastUse:
 		return x.seconds()
@@ -58,7 +56,7 @@ func (x *Usage) first() uses {
 }
 
 // note records a use. It writes only if the value changes, so that reads do not keep dirtying cache lines.
-func (x *Usage) note(r Record) {
+func (x *useCounter) note(r Record) {
 	if x.overlooks {
 		return
 	}
@@ -77,12 +75,12 @@ func (x *Usage) note(r Record) {
 }
 
 // rate returns the counter after decay.
-func (x *Usage) rate(u uses) int {
+func (x *useCounter) rate(u uses) int {
 	return max(0, int(u&0xff)-int((x.minutes()-u>>8)&0xffff))
 }
 
 // idle ranks a row for eviction: higher means less used.
-func (x *Usage) idle(u uses) int64 {
+func (x *useCounter) idle(u uses) int64 {
 	switch x.kept {
 	case LastUse:
 		return int64((x.seconds() - u) & 0xffffff)
@@ -102,45 +100,51 @@ func (m *Memory) Use(rec Record) {
 // Idle ranks a record for eviction: higher means less used.
 func (m *Memory) Idle(rec Record) int64 { return m.uses.idle(rec.uses()) }
 
+// Usage is a view of a Memory that reads and sets access statistics by key.
+type Usage struct {
+	counter *useCounter
+	m       *Memory
+}
+
 // Usage returns the access statistics.
-func (m *Memory) Usage() *Usage { return &m.uses }
+func (m *Memory) Usage() Usage { return Usage{&m.uses, m} }
 
 // SetAccessStat switches to another statistic. Existing values are not converted; they become accurate as rows are
 // used.
-func (x *Usage) SetAccessStat(u AccessStat) { x.kept, x.now = u, x.m.now() }
+func (x Usage) SetAccessStat(u AccessStat) { x.counter.kept, x.counter.now = u, x.m.now() }
 
 // Overlook sets whether subsequent reads are excluded from the statistics.
-func (x *Usage) Overlook(yes bool) { x.overlooks = yes }
+func (x Usage) Overlook(yes bool) { x.counter.overlooks = yes }
 
 // UseOf returns a key's statistic: the seconds since its last use or, with UseRate, its 8-bit frequency counter. ok is
 // false if the key is not in memory or no statistic is kept.
-func (x *Usage) UseOf(ref wire.Ref) (n int, ok bool) {
+func (x Usage) UseOf(ref wire.Ref) (n int, ok bool) {
 	rec := x.record(ref)
 	switch {
 	case rec == nil:
 		return 0, false
-	case x.kept == UseRate:
-		return x.rate(rec.uses()), true
+	case x.counter.kept == UseRate:
+		return x.counter.rate(rec.uses()), true
 	}
-	return int((x.seconds() - rec.uses()) & 0xffffff), true
+	return int((x.counter.seconds() - rec.uses()) & 0xffffff), true
 }
 
 // SetUse sets the value that UseOf returns, if a statistic is kept.
-func (x *Usage) SetUse(ref wire.Ref, n int) {
+func (x Usage) SetUse(ref wire.Ref, n int) {
 	rec := x.record(ref)
 	switch {
 	case rec == nil:
-	case x.kept == UseRate:
-		rec.setUses(x.minutes()<<8 | uses(min(max(0, n), rateMost)))
+	case x.counter.kept == UseRate:
+		rec.setUses(x.counter.minutes()<<8 | uses(min(max(0, n), rateMost)))
 	default:
-		rec.setUses((x.seconds() - uses(min(max(0, n), 0xffffff))) & 0xffffff)
+		rec.setUses((x.counter.seconds() - uses(min(max(0, n), 0xffffff))) & 0xffffff)
 	}
 }
 
 // record returns the record of a key, or nil if it is not in memory or no statistic is kept.
-func (x *Usage) record(ref wire.Ref) Record {
+func (x Usage) record(ref wire.Ref) Record {
 	r := x.m.part(ref.Partition)
-	if r == nil || x.kept == NoAccessStat {
+	if r == nil || x.counter.kept == NoAccessStat {
 		return nil
 	}
 	_, i := x.m.look(r, x.m.names.of(ref))

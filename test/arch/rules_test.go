@@ -107,16 +107,15 @@ var (
 	plainData    = []string{"coord.Config", "coord.Stats", "node.Options", "stats.Status"}
 )
 
-// backPointers are the parts that still point to their owner. A part should get values or a small interface instead,
-// so this list only shrinks.
+// backPointers are the accepted pointers from a type to one that holds it, each with its reason. A part should get
+// values or a small interface instead, so this list only shrinks.
 var backPointers = []string{
+	// These types form a cycle, but no value points to its owner: a change log caches its delta, which is another Row.
 	"causal.Elements -> causal.since",
 	"causal.Row -> causal.Elements",
 	"causal.Row -> causal.since",
-	"rows.Order -> rows.Part",
-	"rows.Orders -> rows.Memory",
-	"rows.Part -> rows.Order",
-	"rows.Usage -> rows.Memory",
+
+	// elements is a command's view of the row in its Call, which holds it only to reuse its memory.
 	"types.elements -> types.Call",
 }
 
