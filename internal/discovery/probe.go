@@ -72,7 +72,7 @@ func Respond(self ring.Member, m *ring.Map, p Probe, duplicate bool) Answer {
 	case !listed && p.Epoch >= m.Epoch: // this node's map is the outdated one
 		return Answer{Response: Identify}
 	case !listed:
-		return Answer{Response: Refuse, Refusal: member.Expulsion(m, p.Member).Error()}
+		return Answer{Response: Refuse, Refusal: member.RemovalError(m, p.Member).Error()}
 	case p.Member.ID == self.ID: // a copy of this node, which the other members turn away
 		return Answer{Response: Identify}
 	case duplicate:

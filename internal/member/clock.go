@@ -7,10 +7,11 @@ import (
 
 // ClockConfig configures the detection of clock skew.
 type ClockConfig struct {
-	// Dictated leaves the decision to the driver, which calls Member.SetClockSkewed and Member.SetClockUnsure. A
+	// Manual leaves the decision to the driver, which calls Member.SetClockSkewed and Member.SetClockUnsure. A
 	// simulator uses it to run a member with a wrong clock for longer than the member itself would.
-	Dictated bool
-	Changed  func(off bool, far, live int) // called when Off changes; far of live members exceed the skew bound
+	Manual bool
+	// Changed is called when Clock.Skewed changes, with how many of the live members exceed the skew bound.
+	Changed func(skewed bool, disagreeing, live int)
 }
 
 // Clock tracks the skew between this node's clock and its peers'. Causality never uses wall time, but expiry and the
@@ -20,14 +21,14 @@ type Clock struct {
 	drift    int64 // ms by which the wall clock is ahead of the node's monotonic time
 	lastJump int64 // drift when the last jump was counted
 	jumps    uint16
-	peers    map[ring.NodeID]lead
-	off      bool  // this node's clock is the skewed one
+	peers    map[ring.NodeID]offset
+	skewed   bool  // this node's clock is the skewed one
 	checked  int64 // when the skew was last checked, Unix ms
 }
 
-// lead is how many milliseconds a live peer's clock is ahead of the node's time. It uses the fastest frame of the last
-// few seconds, so that a brief network delay or pause does not look like skew.
-type lead struct {
+// offset is how many milliseconds a live peer's clock is ahead of the node's time. It uses the fastest frame of the
+// last few seconds, so that a brief network delay or pause does not look like skew.
+type offset struct {
 	last, now int64 // the maximum in the previous window and in this one
 	since     int64 // start of this window
 	jumps     uint16
@@ -39,8 +40,8 @@ const (
 	leadWindow = 5000 // ms
 )
 
-// drifted records the drift and reports whether the clock has jumped.
-func (c *Clock) drifted(drift int64) bool {
+// setDrift records the drift and reports whether the clock has jumped.
+func (c *Clock) setDrift(drift int64) bool {
 	c.drift = drift
 	if !beyond(drift-c.lastJump, jumpMs) {
 		return false
@@ -53,40 +54,40 @@ func (c *Clock) drifted(drift int64) bool {
 // hlc returns the clock value for frame headers. The low 16 bits count the clock's jumps.
 func (c *Clock) hlc(now int64) uint64 { return uint64(now+c.drift)<<16 | uint64(c.jumps) }
 
-// heard records the clock in a frame's header, and reports whether the peer is new or crossed the skew bound.
-func (c *Clock) heard(now int64, peer ring.NodeID, hlc uint64) bool {
+// observe records the clock in a frame's header, and reports whether the peer is new or crossed the skew bound.
+func (c *Clock) observe(now int64, peer ring.NodeID, hlc uint64) bool {
 	sample, jumps := int64(hlc>>16)-now, uint16(hlc)
 	x, known := c.peers[peer]
-	was := known && c.far(peer)
+	was := known && c.exceedsBound(peer)
 	switch {
 	case !known || x.jumps != jumps:
-		x = lead{sample, sample, now, jumps}
+		x = offset{sample, sample, now, jumps}
 	case now-x.since > leadWindow:
 		x.last, x.now, x.since = x.now, sample, now
 	default:
 		x.now = max(x.now, sample)
 	}
 	c.peers[peer] = x
-	return !known || was != c.far(peer)
+	return !known || was != c.exceedsBound(peer)
 }
 
-// Lead returns how many milliseconds a peer's clock is ahead of the local wall clock, or 0 if unknown.
-func (c *Clock) Lead(peer ring.NodeID) int64 {
+// Offset returns how many milliseconds a peer's clock is ahead of the local wall clock, or 0 if unknown.
+func (c *Clock) Offset(peer ring.NodeID) int64 {
 	if x, ok := c.peers[peer]; ok {
 		return max(x.last, x.now) - c.drift
 	}
 	return 0
 }
 
-func (c *Clock) far(peer ring.NodeID) bool { return beyond(c.Lead(peer), causal.SkewBound) }
+func (c *Clock) exceedsBound(peer ring.NodeID) bool { return beyond(c.Offset(peer), causal.SkewBound) }
 
 func beyond(ms, bound int64) bool { return ms > bound || ms < -bound }
 
 // Ahead returns the last value passed to Member.Drift.
 func (c *Clock) Ahead() int64 { return c.drift }
 
-// Off reports whether the member is skipped as coordinator because of clock skew.
-func (c *Clock) Off() bool { return c.off }
+// Skewed reports whether the member is skipped as coordinator because of clock skew.
+func (c *Clock) Skewed() bool { return c.skewed }
 
 // forget drops the samples of a peer that disconnected.
 func (c *Clock) forget(peer ring.NodeID) { delete(c.peers, peer) }
@@ -102,7 +103,7 @@ type verdict struct {
 func (c *Clock) compare(r *ring.Map) verdict {
 	v := verdict{live: 1 + len(c.peers)}
 	for peer := range c.peers { // order-free: a count
-		if c.far(peer) {
+		if c.exceedsBound(peer) {
 			v.disagreeing++
 		}
 	}
@@ -116,7 +117,7 @@ func (c *Clock) compare(r *ring.Map) verdict {
 // Drift sets how many milliseconds the wall clock, which decides expiry, is ahead of the monotonic time in now. A jump
 // is checked at once, so that no command runs with a clock that is known to be wrong.
 func (m *Member) Drift(now, ms int64) {
-	jumped := m.Clock.drifted(ms)
+	jumped := m.Clock.setDrift(ms)
 	m.Coord.Drift(ms)
 	for _, part := range m.parts {
 		if x, ok := part.(interface{ Drift(ms int64) }); ok {
@@ -132,22 +133,22 @@ func (m *Member) Drift(now, ms int64) {
 // disconnects or the membership changes.
 func (m *Member) checkClock(now int64) {
 	m.Clock.checked = now
-	if m.cfg.Clock.Dictated {
+	if m.cfg.Clock.Manual {
 		return
 	}
 	v := m.Clock.compare(m.maps.ring)
 	m.SetClockUnsure(v.unsure)
-	if v.skewed != m.Clock.off {
+	if v.skewed != m.Clock.skewed {
 		m.SetClockSkewed(now, v.skewed)
 		m.cfg.Clock.Changed(v.skewed, v.disagreeing, v.live)
 	}
 }
 
-// SetClockSkewed sets whether the clock is skewed. See ClockConfig.Dictated.
+// SetClockSkewed sets whether the clock is skewed. See ClockConfig.Manual.
 func (m *Member) SetClockSkewed(now int64, skewed bool) {
-	m.Clock.off = skewed
+	m.Clock.skewed = skewed
 	m.Coord.View.SetSkewed(m.cfg.Self, skewed)
-	m.stepAside(now, skewed)
+	m.announceState(now, skewed)
 }
 
 // SetClockUnsure sets whether the clock may be too skewed to decide expiry.

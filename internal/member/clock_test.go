@@ -8,15 +8,15 @@ import (
 )
 
 func TestAPeersClockIsJudgedByItsFastestFrames(t *testing.T) {
-	s := &newBench(t).Clock
-	s.drifted(40)
+	s := &newFixture(t).Clock
+	s.setDrift(40)
 	now := int64(1_000_000)
 	say := func(ahead, late int64, jumps uint64) bool {
-		return s.heard(now, peer, uint64(now+ahead-late)<<16|jumps)
+		return s.observe(now, peer, uint64(now+ahead-late)<<16|jumps)
 	}
 	expect := func(ms int64) {
 		t.Helper()
-		if got := s.Lead(peer); got != ms-s.drift {
+		if got := s.Offset(peer); got != ms-s.drift {
 			t.Fatalf("%d ms ahead, want %d", got, ms-s.drift)
 		}
 	}
@@ -37,10 +37,10 @@ func TestAPeersClockIsJudgedByItsFastestFrames(t *testing.T) {
 		say(-9500, 3, 1)
 	}
 	expect(-9503)
-	if s.drifted(90) || s.jumps != 0 || !s.drifted(-9500) || s.jumps != 1 {
+	if s.setDrift(90) || s.jumps != 0 || !s.setDrift(-9500) || s.jumps != 1 {
 		t.Fatal("jumps of the own clock")
 	}
-	if s.far(peer) { // now both are
+	if s.exceedsBound(peer) { // now both are
 		t.Fatal("the own clock's jump does not count at once")
 	}
 	if uint16(s.hlc(now)) != 1 || int64(s.hlc(now)>>16) != now-9500 {
@@ -48,8 +48,8 @@ func TestAPeersClockIsJudgedByItsFastestFrames(t *testing.T) {
 	}
 }
 
-func TestAMemberStepsAsideWhenMostClocksDiffer(t *testing.T) {
-	b := newBench(t).amongThree(t)
+func TestAMemberStopsCoordinatingWhenMostClocksDiffer(t *testing.T) {
+	b := newFixture(t).withThreeMembers(t)
 	expect := func(off bool, when string) {
 		t.Helper()
 		if got := b.Header(b.now).State&wire.StateNoCoordinate != 0; got != off {
@@ -59,7 +59,7 @@ func TestAMemberStepsAsideWhenMostClocksDiffer(t *testing.T) {
 	for _, id := range []ring.NodeID{peer, other} {
 		expect(false, "without a majority against it")
 		b.Up(b.now, id, 5)
-		b.Heard(b.now, id, wire.Header{HLC: uint64(b.now+2000) << 16}, true)
+		b.OnHeader(b.now, id, wire.Header{HLC: uint64(b.now+2000) << 16}, true)
 	}
 	expect(true, "two against one")
 	b.Drift(b.now, 1900)

@@ -33,7 +33,7 @@ func (x *diskSpace) update(now int64, full bool) bool {
 // the peers and returns true.
 func (m *Member) CheckDiskSpace(now int64, refuses bool) (changed bool) {
 	if changed = m.disk.update(now, refuses); changed {
-		m.stepAside(now, m.disk.full)
+		m.announceState(now, m.disk.full)
 	}
 	return changed
 }

@@ -6,7 +6,7 @@
 // Package node drives a Member with goroutines, a lock, a clock, a disk and sockets. test/sim drives the same Member in
 // virtual time. Neither does its own wiring, so the simulator tests what runs in production. State machines that serve
 // client connections and store nothing (SCAN, blocked clients, pub/sub) belong to the driver, which adds them with
-// Member.Join.
+// Member.AddPart.
 //
 // The package is pure, and knows nothing of commands, clients or sockets. Time is passed in as now, in Unix
 // milliseconds, and outgoing frames are handed to the driver.

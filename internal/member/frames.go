@@ -9,8 +9,8 @@ import (
 
 // FramesConfig configures how messages are packed into frames.
 type FramesConfig struct {
-	Bytes int // maximum size of a frame, unless it holds a single message
-	Room  int // bytes reserved before each frame for the transport's header
+	Bytes    int // maximum size of a frame, unless it holds a single message
+	Headroom int // bytes reserved before each frame for the transport's header
 
 	// Postpone allows delaying the writes that no client waits for. The driver chooses the delay, because its timers
 	// are finer than a member's milliseconds: see Frames.Waiting.
@@ -78,7 +78,7 @@ func (f *Frames) filter(to ring.NodeID, items []wire.Message) []wire.Message {
 }
 
 func (f *Frames) emit(h wire.Header, to ring.NodeID, first wire.Encoded, items []wire.Message) {
-	f.scratch = wire.AppendFrames(f.scratch, h, first, items, f.cfg.Bytes, f.cfg.Room, func(frame []byte) {
+	f.scratch = wire.AppendFrames(f.scratch, h, first, items, f.cfg.Bytes, f.cfg.Headroom, func(frame []byte) {
 		f.cfg.Emit(to, frame)
 	})
 }

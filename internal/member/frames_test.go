@@ -7,7 +7,7 @@ import (
 	"shoal/internal/wire"
 )
 
-func aCopy(key string, size int) wire.Message {
+func replicaWrite(key string, size int) wire.Message {
 	d := causal.Dot{Actor: 1, Seq: 1}
 	return wire.Message{Kind: wire.MsgWrite, Key: []byte(key), Row: causal.Row{
 		Versions: []causal.Version{{Dot: d, Kind: causal.KindString, HLC: 1, Payload: make([]byte, size)}},
@@ -15,43 +15,44 @@ func aCopy(key string, size int) wire.Message {
 	}}
 }
 
-func TestPostponedCopiesKeepTheirOrderAndDelayNobody(t *testing.T) {
-	b := newBench(t)
-	if got := b.tell(peer, aCopy("a", 1)) + b.tell(peer, aCopy("b", 1)) + b.tell(other, aCopy("x", 1)); got != "" {
-		t.Fatalf("copies that nobody waits for were sent at once: %q", got)
+func TestPostponedWritesKeepTheirOrderAndDelayNobody(t *testing.T) {
+	b := newFixture(t)
+	got := b.send(peer, replicaWrite("a", 1)) + b.send(peer, replicaWrite("b", 1))
+	if got += b.send(other, replicaWrite("x", 1)); got != "" {
+		t.Fatalf("writes that nobody waits for were sent at once: %q", got)
 	}
-	awaited := aCopy("c", 1)
+	awaited := replicaWrite("c", 1)
 	awaited.ID = 9
-	if got := b.tell(peer, awaited); got != "abc" {
-		t.Fatalf("with a copy that a client waits for: %q", got)
+	if got := b.send(peer, awaited); got != "abc" {
+		t.Fatalf("with a write that a client waits for: %q", got)
 	}
-	if got := b.tell(peer, aCopy("d", 1), wire.Message{Kind: wire.MsgAck, ID: 7}); got != "abcd" {
+	if got := b.send(peer, replicaWrite("d", 1), wire.Message{Kind: wire.MsgAck, ID: 7}); got != "abcd" {
 		t.Fatalf("with an acknowledgement: %q", got)
 	}
-	if b.tell(other) != "" || !b.Frames.Waiting() {
-		t.Fatal("another peer's copy does not wait any more")
+	if b.send(other) != "" || !b.Frames.Waiting() {
+		t.Fatal("another peer's write does not wait any more")
 	}
-	if b.Frames.Release(); b.tell(other) != "x" || b.Frames.Waiting() {
-		t.Fatal("a released copy still waits")
+	if b.Frames.Release(); b.send(other) != "x" || b.Frames.Waiting() {
+		t.Fatal("a released write still waits")
 	}
 }
 
-func TestPostponedCopiesEndWithTheirConnection(t *testing.T) {
-	b := newBench(t)
-	b.tell(peer, aCopy("a", 1))
+func TestPostponedWritesEndWithTheirConnection(t *testing.T) {
+	b := newFixture(t)
+	b.send(peer, replicaWrite("a", 1))
 	b.Down(b.now, peer)
 	b.Up(b.now, peer, 5)
-	if b.Frames.Release(); b.tell(peer) != "" {
-		t.Fatal("the next connection has got the copy")
+	if b.Frames.Release(); b.send(peer) != "" {
+		t.Fatal("the next connection has got the write")
 	}
 }
 
-func TestPostponedCopiesAreBounded(t *testing.T) {
+func TestPostponedWritesAreBounded(t *testing.T) {
 	for _, size := range []int{1, 1000, postponedBytes} {
-		b := newBench(t)
-		for n := 1; b.tell(peer, aCopy("k", size)) == ""; n++ {
+		b := newFixture(t)
+		for n := 1; b.send(peer, replicaWrite("k", size)) == ""; n++ {
 			if n > postponedItems || n*size >= postponedBytes {
-				t.Fatalf("%d copies of %d bytes wait", n, size)
+				t.Fatalf("%d writes of %d bytes wait", n, size)
 			}
 		}
 	}

@@ -24,21 +24,21 @@ func (x *maps) make(cfg *Config) {
 	x.agree = ring.NewAgreement(cfg.Self, nil, cfg.Acceptor, cfg.Random())
 }
 
-// askAgain is the minimum interval, in milliseconds, between requests for a peer's map.
-const askAgain = 100
+// mapRequestEvery is the minimum interval, in milliseconds, between requests for a peer's map.
+const mapRequestEvery = 100
 
 // Map returns the ring map, or nil before there is one.
 func (m *Member) Map() *ring.Map { return m.maps.ring }
 
-// Past describes how a member came to have its first ring map.
-type Past struct {
-	Kept     bool // the map was on its disk: it was a member before this start
-	Replaces bool // it was created to replace a lost member
+// Origin describes how a member came to have its first ring map.
+type Origin struct {
+	WasMember bool // the map was on its disk: it was a member before this start
+	Replaces  bool // it was created to replace a lost member
 }
 
-// Begin gives the member its first ring map, which must already be on disk.
-func (m *Member) Begin(now int64, r *ring.Map, past Past) error {
-	m.past = past
+// Start gives the member its first ring map, which must already be on disk.
+func (m *Member) Start(now int64, r *ring.Map, origin Origin) error {
+	m.origin = origin
 	return m.install(now, r)
 }
 
@@ -50,7 +50,7 @@ func (m *Member) Adopt(now int64, r *ring.Map) {
 	}
 	if !r.Knows(m.cfg.Self) {
 		if m.Moves.onRemoved(r) {
-			m.cfg.Expelled(r)
+			m.cfg.Removed(r)
 		}
 		return
 	}
@@ -63,8 +63,8 @@ func (m *Member) Adopt(now int64, r *ring.Map) {
 	}
 	// Use the old member list, so that removed members learn of their removal.
 	for _, x := range was.Members {
-		if m.Linked(x.ID) {
-			m.ShowMap(x.ID)
+		if m.Connected(x.ID) {
+			m.SendMap(x.ID)
 		}
 	}
 }
@@ -93,7 +93,7 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	}
 	// An initial member starts in sync. But if it is one of several, and has the map on disk without its replicas, it
 	// has lost them.
-	bootstrapped := was == nil && r.Epoch == 1 && (!m.past.Kept || len(r.Members) == 1)
+	bootstrapped := was == nil && r.Epoch == 1 && (!m.origin.WasMember || len(r.Members) == 1)
 	made, err := m.createReplicas(r, bootstrapped)
 	if err != nil {
 		return err
@@ -140,7 +140,7 @@ func (m *Member) createReplicas(r *ring.Map, bootstrapped bool) (made map[ring.P
 	switch {
 	case len(list) == 0:
 		return nil, nil
-	case !bootstrapped && (m.past.Kept || handoff.NeedsFullSync(r, m.past.Replaces)):
+	case !bootstrapped && (m.origin.WasMember || handoff.NeedsFullSync(r, m.origin.Replaces)):
 		return made, m.store.CreateSyncing(list...)
 	}
 	return made, m.store.Create(list...)
@@ -178,8 +178,8 @@ func (m *Member) Propose(now int64, next *ring.Map) error {
 // Proposing reports whether this member has a proposal in progress.
 func (m *Member) Proposing() bool { return m.maps.agree.Proposing() }
 
-// ShowMap queues this member's ring map for a peer, ahead of all other messages. See Admit.
-func (m *Member) ShowMap(peer ring.NodeID) {
+// SendMap queues this member's ring map for a peer, ahead of all other messages. See Admit.
+func (m *Member) SendMap(peer ring.NodeID) {
 	if m.maps.ring != nil {
 		m.out.ahead = append(m.out.ahead, wire.Out{To: peer,
 			Msg: wire.Message{Kind: wire.MsgMap, Blob: m.maps.encoded}})
@@ -200,7 +200,7 @@ func (m *Member) Admit(now int64, from ring.NodeID, epoch uint64, items []wire.M
 				err = errors.New("it belongs to another cluster")
 			}
 			if err != nil {
-				m.cfg.Unreadable(from, err)
+				m.cfg.Malformed(from, err)
 				continue
 			}
 			m.Adopt(now, r)
@@ -209,7 +209,7 @@ func (m *Member) Admit(now int64, from ring.NodeID, epoch uint64, items []wire.M
 	if x.ring == nil || epoch <= x.ring.Epoch {
 		return x.ring == nil || x.ring.Knows(from)
 	}
-	if now-x.asked[from] > askAgain {
+	if now-x.asked[from] > mapRequestEvery {
 		x.asked[from] = now
 		m.Send(from, wire.Message{Kind: wire.MsgMap})
 	}

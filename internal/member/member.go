@@ -43,7 +43,7 @@ type Config struct {
 	Handoff  handoff.HintConfig
 	FullSync handoff.FullSyncConfig
 	GC       antientropy.GCConfig
-	Close    antientropy.RetireConfig
+	Retire   antientropy.RetireConfig
 	Leave    handoff.LeaveConfig
 	Frames   FramesConfig
 	Clock    ClockConfig
@@ -57,10 +57,10 @@ type Config struct {
 	Acceptor ring.AcceptorState // as last stored
 	Random   func() uint64      // source of jitter for proposals
 
-	Installed  func(was, now *ring.Map)        // a new ring map was installed; was is nil at startup
-	Expelled   func(now *ring.Map)             // a newer map does not list this member; called once
-	Unreadable func(from ring.NodeID, e error) // a peer's ring map or agreement message is invalid
-	Failed     func(error)                     // the member cannot install the decided map
+	Installed func(was, now *ring.Map)        // a new ring map was installed; was is nil at startup
+	Removed   func(now *ring.Map)             // a newer map does not list this member; called once
+	Malformed func(from ring.NodeID, e error) // a peer's ring map or agreement message is invalid
+	Failed    func(error)                     // the member cannot install the decided map
 }
 
 // Member combines the state machines of one node. The driver may query them directly, and pass them what only it knows,
@@ -83,17 +83,17 @@ type Member struct {
 
 	Unsupported uint64 // messages from peers that this version does not know
 
-	cfg      Config
-	store    *notifyingStore
-	parts    []wire.Part // all state machines except the coordinator, in calling order
-	joined   int         // index of the first part added by Join
-	repaired int64       // when the background state machines last ticked
-	past     Past
-	disk     diskSpace
-	rate     rateLimit
-	fenced   []causal.Actor // boots that the Retirer has fenced, newest last
-	maps     maps
-	out      outbox
+	cfg         Config
+	store       *notifyingStore
+	parts       []wire.Part // all state machines except the coordinator, in calling order
+	driverParts int         // index of the first part added by AddPart
+	tickedAt    int64       // when the background state machines last ticked
+	origin      Origin
+	disk        diskSpace
+	rate        rateLimit
+	fenced      []causal.Actor // boots that the Retirer has fenced, newest last
+	maps        maps
+	out         outbox
 }
 
 // New returns a Member without a ring map.
@@ -101,7 +101,7 @@ func New(cfg Config, store Store) *Member {
 	cfg.distribute()
 	m := &Member{
 		Frames: Frames{cfg: cfg.Frames},
-		Clock:  Clock{peers: map[ring.NodeID]lead{}},
+		Clock:  Clock{peers: map[ring.NodeID]offset{}},
 		Roster: newRoster(cfg.Self, cfg.AwayAfter),
 		Moves:  Moves{cfg: cfg.Moves, random: cfg.Random},
 		cfg:    cfg,
@@ -115,18 +115,18 @@ func New(cfg Config, store Store) *Member {
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
 	m.Keeper = handoff.NewKeeper(cfg.Handoff, store)
 	m.FullSyncer = handoff.NewFullSyncer(cfg.FullSync, store, m.Syncer)
-	m.FullSyncer.OnCorruptRows = m.holes
+	m.FullSyncer.OnCorruptRows = m.fetchCorruptRows
 	m.Collector = antientropy.NewCollector(cfg.GC, store, m.Syncer)
-	m.Retirer = antientropy.NewRetirer(cfg.Close, store, m.Syncer.PeerClocks(), m.Collector.Blocking, m.Keeper.Held)
+	m.Retirer = antientropy.NewRetirer(cfg.Retire, store, m.Syncer.PeerClocks(), m.Collector.Blocking, m.Keeper.Held)
 	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Syncer.PeerClocks(), m.Comparer.Compared)
 	m.Mover = handoff.NewMover(cfg.Self, cfg.Settle, store, m.Syncer, m.Leaver)
-	m.Drive()
-	m.Coordinate(cfg.Coord, m.Syncer.InSync)
+	m.ListParts()
+	m.NewCoordinator(cfg.Coord, m.Syncer.InSync)
 	return m
 }
 
-// holes requests corrupt rows from learners, unless a retired replica is still to be compared.
-func (m *Member) holes(p ring.Partition, keys []wire.KeyDigest) {
+// fetchCorruptRows requests corrupt rows from learners, unless a retired replica is still to be compared.
+func (m *Member) fetchCorruptRows(p ring.Partition, keys []wire.KeyDigest) {
 	r := m.maps.ring
 	if !slices.ContainsFunc(r.Members, func(x ring.Member) bool {
 		return !r.Assigned(p, x.ID) && m.Syncer.PeerHasRetired(x.ID, p)
@@ -135,14 +135,14 @@ func (m *Member) holes(p ring.Partition, keys []wire.KeyDigest) {
 	}
 }
 
-// Drive sets the list of state machines, in calling order, from the Member's current fields.
-func (m *Member) Drive() {
+// ListParts sets the list of state machines, in calling order, from the Member's current fields.
+func (m *Member) ListParts() {
 	m.parts = []wire.Part{m.Syncer, m.Comparer, m.Keeper, m.FullSyncer, m.Collector, m.Retirer, m.Leaver}
-	m.joined = len(m.parts)
+	m.driverParts = len(m.parts)
 }
 
-// Coordinate creates the coordinator. For inSync, see coord.New.
-func (m *Member) Coordinate(cfg coord.Config, inSync func(ring.Partition) bool) {
+// NewCoordinator creates the coordinator. For inSync, see coord.New.
+func (m *Member) NewCoordinator(cfg coord.Config, inSync func(ring.Partition) bool) {
 	cfg.Others = m.Syncer
 	m.SetCoordinator(coord.New(cfg, m.store, inSync))
 	m.Coord.View.ReadFirstUnless(m.Syncer.Current)
@@ -156,7 +156,7 @@ func (m *Member) SetCoordinator(c *coord.Machine) { m.Coord, m.store.writes = c,
 func (c *Config) distribute() {
 	c.Sync.Deadline = c.Coord.Timeout
 	c.Coord.Self, c.Sync.Self, c.Compare.Self, c.Handoff.Self, c.FullSync.Self = c.Self, c.Self, c.Self, c.Self, c.Self
-	c.GC.Self, c.Close.Self, c.Leave.Self = c.Self, c.Self, c.Self
+	c.GC.Self, c.Retire.Self, c.Leave.Self = c.Self, c.Self, c.Self
 	c.Coord.R, c.Coord.W = cmp.Or(c.Coord.R, c.R), cmp.Or(c.Coord.W, c.W)
 	c.Sync.R, c.Sync.W = cmp.Or(c.Sync.R, c.R), cmp.Or(c.Sync.W, c.W)
 	for _, t := range []*wire.Travel{
@@ -166,8 +166,8 @@ func (c *Config) distribute() {
 	}
 }
 
-// Join adds a state machine of the driver's own, which is called after the others. It receives no ring maps.
-func (m *Member) Join(part wire.Part) { m.parts = append(m.parts, part) }
+// AddPart adds a state machine of the driver's own, which is called after the others. It receives no ring maps.
+func (m *Member) AddPart(part wire.Part) { m.parts = append(m.parts, part) }
 
 // Up records a connection to a boot of a peer. The first message to the peer is this member's ring map.
 func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor) {
@@ -178,7 +178,7 @@ func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor) {
 	for _, part := range m.parts {
 		part.Up(now, peer)
 	}
-	m.ShowMap(peer)
+	m.SendMap(peer)
 }
 
 // Down records that a peer disconnected. No state of this connection may carry over to the next.
@@ -193,6 +193,9 @@ func (m *Member) Down(now int64, peer ring.NodeID) {
 	m.out.forget(peer)
 	m.Frames.forget(peer)
 }
+
+// Connected reports whether a peer is connected.
+func (m *Member) Connected(peer ring.NodeID) bool { return m.Roster.connected[peer] }
 
 // Step handles the messages of a frame that Admit has accepted.
 func (m *Member) Step(now int64, from ring.NodeID, items []wire.Message) {
@@ -226,12 +229,12 @@ func (m *Member) onControl(now int64, from ring.NodeID, it *wire.Message) {
 		}
 	case wire.MsgMap:
 		if len(it.Blob) == 0 {
-			m.ShowMap(from)
+			m.SendMap(from)
 		}
 	case wire.MsgAgree:
 		msg, err := ring.DecodeAgreeMsg(it.Blob)
 		if err != nil {
-			m.cfg.Unreadable(from, err)
+			m.cfg.Malformed(from, err)
 			return
 		}
 		m.perform(now, m.maps.agree.Step(now, from, msg))
@@ -245,12 +248,12 @@ const repairEvery = 10
 // Tick advances the time of the state machines.
 func (m *Member) Tick(now int64) {
 	m.Coord.Tick(now)
-	idle := now-m.repaired < repairEvery && now >= m.repaired && !m.Busy(now)
+	idle := now-m.tickedAt < repairEvery && now >= m.tickedAt && !m.Busy(now)
 	if !idle {
-		m.repaired = now
+		m.tickedAt = now
 	}
 	for i, part := range m.parts {
-		if i >= m.joined || !idle {
+		if i >= m.driverParts || !idle {
 			part.Tick(now)
 		}
 	}

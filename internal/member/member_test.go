@@ -9,8 +9,8 @@ import (
 	"shoal/ring"
 )
 
-// bench is a member without replicas, and what it has sent. Members that hold data are tried in test/sim.
-type bench struct {
+// fixture is a member without replicas, and what it has sent. Members that hold data are tested in test/sim.
+type fixture struct {
 	*Member
 	now  int64
 	sent map[ring.NodeID][]wire.Message
@@ -18,8 +18,8 @@ type bench struct {
 
 const self, peer, other ring.NodeID = 1, 2, 3
 
-func newBench(t *testing.T) *bench {
-	b := &bench{now: 1_000_000, sent: map[ring.NodeID][]wire.Message{}}
+func newFixture(t *testing.T) *fixture {
+	b := &fixture{now: 1_000_000, sent: map[ring.NodeID][]wire.Message{}}
 	b.Member = New(Config{
 		Clock: ClockConfig{Changed: func(bool, int, int) {}}, AwayAfter: 5000,
 		Self: self, R: 2, W: 2, Random: func() uint64 { return 1 },
@@ -34,8 +34,8 @@ func newBench(t *testing.T) *bench {
 	return b
 }
 
-// tell sends items in a tick of their own, and returns the keys of all that the peer has got so far.
-func (b *bench) tell(to ring.NodeID, items ...wire.Message) (keys string) {
+// send sends items in a tick of their own, and returns the keys of all that the peer has got so far.
+func (b *fixture) send(to ring.NodeID, items ...wire.Message) (keys string) {
 	for _, it := range items {
 		b.Send(to, it)
 	}
@@ -52,8 +52,8 @@ func named(id ring.NodeID) ring.Member {
 	return ring.Member{ID: id, Name: name, Client: name + ":1", Peer: name + ":2", Weight: 1}
 }
 
-// amongThree gives the member, but not its machines, a ring map of self, peer and other.
-func (b *bench) amongThree(t *testing.T) *bench {
+// withThreeMembers gives the member, but not its machines, a ring map of self, peer and other.
+func (b *fixture) withThreeMembers(t *testing.T) *fixture {
 	m := ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, 4, named(self))
 	for _, id := range []ring.NodeID{peer, other} {
 		var err error

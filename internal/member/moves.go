@@ -8,9 +8,9 @@ import (
 
 // MovesConfig configures Moves. Times are in milliseconds.
 type MovesConfig struct {
-	Every int64 // minimum interval between proposals; jitter adds up to as much again
-	Drain int64 // how long an empty member stays, so that clients notice; doubled while operations run
-	Tell  int64 // interval at which a removed member resends the new map to the remaining ones
+	Every    int64 // minimum interval between proposals; jitter adds up to as much again
+	Drain    int64 // how long an empty member stays, so that clients notice; doubled while operations run
+	Announce int64 // interval at which a removed member resends the new map to the remaining ones
 }
 
 // Moves decides when a member proposes the next step of a partition move, and when a removed member may exit.
@@ -21,18 +21,18 @@ type Moves struct {
 	proposed int64     // when the member last proposed a step
 	empty    int64     // since when the member has held no data; 0: it holds some
 	drained  bool      // it has been empty at some time since startup
-	farewell *ring.Map // the newest map that does not list the member
+	removal  *ring.Map // the newest map that does not list the member
 	sentAt   int64     // when that map was last sent to the remaining members
 }
 
-// rarerMoves multiplies the interval between proposals while the member has clients and full syncs are running, because
-// each new map stalls all members for several fsyncs.
-const rarerMoves = 10
+// loadedInterval multiplies the interval between proposals while the member has clients and full syncs are running,
+// because each new map stalls all members for several fsyncs.
+const loadedInterval = 10
 
 // planner chooses the steps of partition moves. See handoff.Mover.
 type planner interface {
 	Next(now int64, busy func() bool) (*ring.Map, handoff.Step)
-	Rest(until int64)
+	PauseUntil(until int64)
 }
 
 // moveConditions are the facts about a member that can delay a step.
@@ -45,7 +45,7 @@ type moveConditions struct {
 // next returns the planner's next step, or nil if there is none or it must wait.
 func (x *Moves) next(now int64, p planner, c moveConditions, busy func() bool) (*ring.Map, handoff.Step) {
 	cfg := &x.cfg
-	if x.farewell != nil || c.syncingUnderLoad && now < x.proposed+rarerMoves*cfg.Every {
+	if x.removal != nil || c.syncingUnderLoad && now < x.proposed+loadedInterval*cfg.Every {
 		return nil, ""
 	}
 	next, step := p.Next(now, busy)
@@ -69,29 +69,29 @@ func (x *Moves) next(now int64, p planner, c moveConditions, busy func() bool) (
 	return next, step
 }
 
-// Farewell returns the map that removed this member, or nil while it is still a member.
-func (x *Moves) Farewell() *ring.Map { return x.farewell }
+// Removal returns the map that removed this member, or nil while it is still a member.
+func (x *Moves) Removal() *ring.Map { return x.removal }
 
 // Draining reports whether the member is empty and about to leave, or has left.
-func (x *Moves) Draining() bool { return x.drained || x.farewell != nil }
+func (x *Moves) Draining() bool { return x.drained || x.removal != nil }
 
 // onRemoved records a map that does not list the member, and reports whether it is the first.
 func (x *Moves) onRemoved(r *ring.Map) (first bool) {
-	first = x.farewell == nil
-	if first || r.Epoch > x.farewell.Epoch {
-		x.farewell = r
+	first = x.removal == nil
+	if first || r.Epoch > x.removal.Epoch {
+		x.removal = r
 	}
 	return first
 }
 
-// announce returns the messages that resend the Farewell map to the remaining members, or nil if it is too early.
+// announce returns the messages that resend the Removal map to the remaining members, or nil if it is too early.
 func (x *Moves) announce(now int64) (outs []wire.Out) {
-	if now < x.sentAt+x.cfg.Tell {
+	if now < x.sentAt+x.cfg.Announce {
 		return nil
 	}
 	x.sentAt = now
-	for _, to := range x.farewell.Members {
-		outs = append(outs, wire.Out{To: to.ID, Msg: wire.Message{Kind: wire.MsgMap, Blob: x.farewell.Append(nil)}})
+	for _, to := range x.removal.Members {
+		outs = append(outs, wire.Out{To: to.ID, Msg: wire.Message{Kind: wire.MsgMap, Blob: x.removal.Append(nil)}})
 	}
 	return outs
 }
@@ -102,7 +102,7 @@ func (m *Member) NextMove(now int64, busy func() bool) (*ring.Map, handoff.Step)
 		return nil, ""
 	}
 	return m.Moves.next(now, m.Mover, moveConditions{
-		syncingUnderLoad: !m.rate.alone(now) && m.FullSyncer.Progress().Asking > 0,
+		syncingUnderLoad: !m.rate.idle(now) && m.FullSyncer.Progress().Asking > 0,
 		peerRestarting:   m.Roster.anyRestarting(now, m.maps.ring),
 		operations:       m.Coord.Pending() > 0,
 	}, busy)
@@ -111,7 +111,7 @@ func (m *Member) NextMove(now int64, busy func() bool) (*ring.Map, handoff.Step)
 // MayExit reports whether a majority of the remaining members has the map that removed this member. Until then it
 // resends the map, because the removed member may be the only node that knows the decision.
 func (m *Member) MayExit(now int64, knows func(ring.NodeID) bool) bool {
-	if m.Mover.Majority(m.Moves.Farewell(), knows) {
+	if m.Mover.Majority(m.Moves.Removal(), knows) {
 		return true
 	}
 	m.out.own = append(m.out.own, m.Moves.announce(now)...)

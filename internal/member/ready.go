@@ -16,7 +16,7 @@ type Backlog struct {
 // cut: otherwise one machine that stays down would keep all the others from ever becoming ready.
 func (m *Member) Backlog(now int64) (b Backlog) {
 	r := m.maps.ring
-	keptData := m.past.Kept && m.FullSyncer.Stats.Ended == 0
+	keptData := m.origin.WasMember && m.FullSyncer.Stats.Ended == 0
 	for i := range r.Q {
 		p := ring.Partition(i)
 		if r.Position(p, m.cfg.Self) < 0 {
@@ -26,7 +26,7 @@ func (m *Member) Backlog(now int64) (b Backlog) {
 		var unreachable ring.NodeID
 		connecting := false
 		for _, owner := range r.OwnersOf(p) {
-			if owner != m.cfg.Self && !m.Linked(owner) && !r.Lost(owner) {
+			if owner != m.cfg.Self && !m.Connected(owner) && !r.Lost(owner) {
 				unreachable = owner
 				connecting = connecting || !m.Roster.Away(now, owner)
 			}

@@ -79,7 +79,7 @@ func (r *Roster) Successor(now int64, m *ring.Map, req JoinRequest, namesake Pro
 			"the cluster was created with N=%d, which cannot be changed; this node asks for N=%d", m.N, req.N))
 	}
 	if old, ok := Namesake(m, req.Member); ok {
-		if err := r.Gone(old, namesake); err != nil {
+		if err := r.CheckGone(old, namesake); err != nil {
 			return nil, err
 		}
 		return m.WithReplacement(old.ID, req.Member)
@@ -90,8 +90,8 @@ func (r *Roster) Successor(now int64, m *ring.Map, req JoinRequest, namesake Pro
 	return m.PlanJoin(req.Member, func(id ring.NodeID) bool { return r.Away(now, id) })
 }
 
-// Gone returns nil if a member can be considered permanently gone, and otherwise the reason why not.
-func (r *Roster) Gone(old ring.Member, found Probe) error {
+// CheckGone returns nil if a member can be considered permanently gone, and otherwise the reason why not.
+func (r *Roster) CheckGone(old ring.Member, found Probe) error {
 	switch {
 	case found.Alive:
 		return Refusal(fmt.Sprintf("the name %q belongs to a member that is alive and has a different node ID: "+
@@ -125,19 +125,19 @@ func (r *Roster) anyRestarting(now int64, m *ring.Map) bool {
 
 // install records which members of a new map are disconnected, and which of them replaced others.
 func (r *Roster) install(now int64, was, next *ring.Map) {
-	went := was != nil && slices.ContainsFunc(was.Members, func(x ring.Member) bool { return !next.Knows(x.ID) })
+	anyRemoved := was != nil && slices.ContainsFunc(was.Members, func(x ring.Member) bool { return !next.Knows(x.ID) })
 	for _, x := range next.Members {
 		if _, noted := r.missing[x.ID]; !noted && x.ID != r.self && !r.connected[x.ID] {
 			r.missing[x.ID] = now
 		}
-		if went && !was.Knows(x.ID) {
+		if anyRemoved && !was.Knows(x.ID) {
 			r.replaced[x.ID] = true
 		}
 	}
 }
 
-// Expulsion returns the error for a former member that the map no longer lists.
-func Expulsion(m *ring.Map, was ring.Member) Refusal {
+// RemovalError returns the error for a former member that the map no longer lists.
+func RemovalError(m *ring.Map, was ring.Member) Refusal {
 	if _, ok := Namesake(m, was); ok {
 		return Refusal(fmt.Sprintf("this node is no longer a member: while it was down, another node took the "+
 			"place of %q (ring map of epoch %d). Its data was not transferred, and the cluster can no longer use "+

@@ -21,7 +21,7 @@ func TestOnlyAStoppedMemberIsReplaced(t *testing.T) {
 		{name: "another N", n: 5, found: Probe{Vacant: true}, refused: true},
 		{name: "gone", n: 3, found: Probe{Vacant: true}, granted: true},
 	} {
-		b := newBench(t).amongThree(t)
+		b := newFixture(t).withThreeMembers(t)
 		if c.linked {
 			b.Up(b.now, peer, 5)
 		}
@@ -39,7 +39,7 @@ func TestOnlyAStoppedMemberIsReplaced(t *testing.T) {
 }
 
 func TestAMemberIsAwayAfterAWhileWithoutAConnection(t *testing.T) {
-	b := newBench(t).amongThree(t)
+	b := newFixture(t).withThreeMembers(t)
 	b.Up(b.now, peer, 5)
 	later := b.now + b.cfg.AwayAfter + 1
 	if b.Roster.Away(later, self) || b.Roster.Away(later, peer) || !b.Roster.Away(later, other) {

@@ -79,7 +79,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	x.meter.server, x.meter.clock = server, x.clock
 
 	cfg := memberConfig(x.env, x.store.Incarnation(), x.book.nameOf)
-	cfg.Acceptor, cfg.Installed, cfg.Expelled = acceptor, x.onInstalled, x.onExpelled
+	cfg.Acceptor, cfg.Installed, cfg.Removed = acceptor, x.onInstalled, x.onRemoved
 	cfg.Coord.Scripts = newEvaluator(x.env, server, scripts, x.evictor.refusesScriptWrite)
 	cfg.Coord.Panicked = panicLogger(x.log, server.Stats())
 	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
@@ -101,7 +101,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	}
 	x.repairs = newRepairLog(x.env, m, x.store)
 	for _, part := range []wire.Part{x.scans.lister, x.relay.topics, x.blocked.waiters} {
-		m.Join(part)
+		m.AddPart(part)
 	}
 	x.store.written, x.store.ringMap = x.blocked.waiters.Changed, m.Map
 	x.store.changes.tracked, x.store.changes.writer = server.Tracks, func() int64 { return m.Coord.Eval.Writer() }
@@ -129,7 +129,7 @@ func (x *executor) ringMap() *ring.Map {
 func (x *executor) live(id ring.NodeID) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return id == x.self.ID || x.member.Linked(id)
+	return id == x.self.ID || x.member.Connected(id)
 }
 
 // members returns the members of the ring map, if there is one. The lock is held.
@@ -141,10 +141,10 @@ func (x *executor) members() []ring.Member {
 }
 
 // install gives the member its first ring map of this boot.
-func (x *executor) install(m *ring.Map, past member.Past) error {
+func (x *executor) install(m *ring.Map, origin member.Origin) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.member.Begin(x.clock.now(), m, past)
+	return x.member.Start(x.clock.now(), m, origin)
 }
 
 // onInstalled passes on a ring map that the member has installed. The lock is held.
@@ -158,10 +158,10 @@ func (x *executor) onInstalled(was, m *ring.Map) {
 	}
 }
 
-// onExpelled handles a ring map that no longer lists this node. The lock is held.
-func (x *executor) onExpelled(m *ring.Map) {
+// onRemoved handles a ring map that no longer lists this node. The lock is held.
+func (x *executor) onRemoved(m *ring.Map) {
 	if self, _ := x.member.Map().Member(x.self.ID); self.State != ring.Leaving {
-		x.tasks.fail(member.Expulsion(m, self))
+		x.tasks.fail(member.RemovalError(m, self))
 		return
 	}
 	x.service.refusal, x.service.leftKnownBy = "this node has left the cluster", map[ring.NodeID]bool{}
@@ -198,7 +198,7 @@ func (x *executor) onFrame(from ring.NodeID, incarnation uint64, frame []byte, m
 			x.log.Error("dropped a malformed frame from a peer", "peer", x.book.nameOf(from), "err", err)
 			return
 		}
-		x.member.Heard(now, from, h, len(frame) <= tcp.FragmentSize)
+		x.member.OnHeader(now, from, h, len(frame) <= tcp.FragmentSize)
 		x.evictor.setPeerShort(from, h.State&wire.StateOutOfMemory != 0)
 		if h.State&wire.StateBusy != 0 {
 			x.demand.peerIsBusy(now)

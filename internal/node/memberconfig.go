@@ -84,16 +84,16 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 			MaxBytes: fullSyncBytes, TickRows: fullSyncTickRows,
 		},
 		GC: antientropy.GCConfig{Every: gcEvery, Partitions: gcPartitions, Rows: gcRows},
-		Close: antientropy.RetireConfig{
+		Retire: antientropy.RetireConfig{
 			Incarnation: incarnation, Every: retireEvery, After: retireAfter, Timeout: retireTimeout,
 			Rows: retireRows, Partitions: retirePartitions, Actors: retireActors,
 		},
-		Frames:     member.FramesConfig{Bytes: frameBytes, Room: tcp.HeaderSize, Postpone: o.Postpone > 0},
+		Frames:     member.FramesConfig{Bytes: frameBytes, Headroom: tcp.HeaderSize, Postpone: o.Postpone > 0},
 		Leave:      handoff.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
 		Clock:      member.ClockConfig{Changed: clockLogger(e.log)},
-		Moves:      member.MovesConfig{Every: moveEvery, Drain: drainFor, Tell: announceLeave},
+		Moves:      member.MovesConfig{Every: moveEvery, Drain: drainFor, Announce: announceLeave},
 		SpaceAfter: diskSpaceAfter, AwayAfter: awayAfter, Random: e.world.Random,
-		Unreadable: func(from ring.NodeID, err error) {
+		Malformed: func(from ring.NodeID, err error) {
 			e.log.Error("a peer sent a malformed message about the ring map", "peer", nameOf(from), "err", err)
 		},
 		Failed: func(err error) {

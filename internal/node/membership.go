@@ -38,7 +38,7 @@ func (s *membership) Away(id ring.NodeID) (away bool) {
 
 func (s *membership) Gone(x ring.Member) (err error) {
 	found := s.checkAddress(x)
-	s.exec.locked(func() { err = s.exec.member.Roster.Gone(x, found) })
+	s.exec.locked(func() { err = s.exec.member.Roster.CheckGone(x, found) })
 	return err
 }
 

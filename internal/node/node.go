@@ -148,7 +148,7 @@ func (n *Node) enterCluster() {
 // begin starts the node's work as a member of a map that is already on disk. wasMember says that it was a member before
 // this boot.
 func (n *Node) begin(m *ring.Map, wasMember bool) error {
-	if err := n.exec.install(m, member.Past{Kept: wasMember, Replaces: n.id.Replaces}); err != nil {
+	if err := n.exec.install(m, member.Origin{WasMember: wasMember, Replaces: n.id.Replaces}); err != nil {
 		return err
 	}
 	n.book.redial()

@@ -13,7 +13,7 @@ func TestRemovedRecognisesWhatPeersSendAsText(t *testing.T) {
 	forgotten := &ring.Map{Members: []ring.Member{{ID: 2, Name: "b"}}}
 	replaced := &ring.Map{Members: []ring.Member{{ID: 2, Name: "a"}}}
 	for _, m := range []*ring.Map{forgotten, replaced} {
-		if cause := errors.New(member.Expulsion(m, was).Error()); !Removed(cause) {
+		if cause := errors.New(member.RemovalError(m, was).Error()); !Removed(cause) {
 			t.Errorf("not recognised: %v", cause)
 		}
 	}

@@ -70,7 +70,7 @@ func (r *reporter) notReady() string {
 		if why == "" && !wasReady {
 			_, w := r.config.tunables.quorums()
 			why = cmp.Or(describeBacklog(x.member.Backlog(r.clock.now()), x.book.nameOf),
-				describeMissingQuorum(x.member.Map(), r.self.ID, w, x.member.Linked))
+				describeMissingQuorum(x.member.Map(), r.self.ID, w, x.member.Connected))
 		}
 	})
 	if why != "" || wasReady {

@@ -16,9 +16,9 @@ func (x *executor) fillStatus(st *stats.Status) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	m, now := x.member, x.clock.now()
-	st.Ready, st.Displaced, st.ClockOff, st.DiskFull = current != nil, x.service.refusal, m.Clock.Off(), m.Full()
+	st.Ready, st.Displaced, st.ClockOff, st.DiskFull = current != nil, x.service.refusal, m.Clock.Skewed(), m.Full()
 	st.Unsupported, st.FramesSent, st.Combined = m.Unsupported, x.framesSent, x.batches.combiner.Saved
-	st.Pending, st.PacePercent, st.MindsClients = m.Coord.Pending(), m.PacePercent(), m.MindsClients(now)
+	st.Pending, st.PacePercent, st.MindsClients = m.Coord.Pending(), m.RatePercent(), m.Throttled(now)
 	st.Coord, st.Sync, st.Compare = m.Coord.Stats, m.Syncer.Stats, m.Comparer.Stats
 	st.Handoff, st.GC, st.Close = m.Keeper.Stats, m.Collector.Stats, m.Retirer.Stats
 	st.CompareAgeMs, st.CompareDue = m.Comparer.Age(now), m.Comparer.Due(now)
@@ -58,12 +58,12 @@ func (x *executor) fillRingStatus(st *stats.Status, current *ring.Map) {
 		if peer.ID == x.self.ID {
 			continue
 		}
-		if m.Linked(peer.ID) {
+		if m.Connected(peer.ID) {
 			st.Live++
 		}
 		st.Peers = append(st.Peers, stats.PeerStatus{
 			Name: peer.Name, ID: peer.ID.Hex(), Client: peer.Client, Peer: peer.Peer, Zone: peer.Zone,
-			Up: m.Linked(peer.ID), ClockOffsetMs: m.Clock.Lead(peer.ID),
+			Up: m.Connected(peer.ID), ClockOffsetMs: m.Clock.Offset(peer.ID),
 		})
 	}
 }

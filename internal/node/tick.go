@@ -165,7 +165,7 @@ func (x *executor) header() wire.Header {
 // sendHeader sends each connected peer a frame for the sake of its header, and reports whether there is such a peer.
 func (x *executor) sendHeader() (sent bool) {
 	for _, peer := range x.members() {
-		if x.member.Linked(peer.ID) {
+		if x.member.Connected(peer.ID) {
 			x.member.Send(peer.ID, wire.Message{Kind: wire.MsgMap})
 			sent = true
 		}

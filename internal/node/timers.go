@@ -59,7 +59,7 @@ func (x *executor) endIdle() {
 func (x *executor) fireTimers(now int64) (next time.Duration) {
 	t, m := &x.timers, x.member
 	late := time.Since(t.due)
-	m.Pace(now, late.Milliseconds(), x.demand.observe(now, x.server.Stats().Commands.Load()))
+	m.UpdateRateLimit(now, late.Milliseconds(), x.demand.observe(now, x.server.Stats().Commands.Load()))
 	if late > pausedAfter {
 		m.Coord.Paused(late.Milliseconds())
 	}

@@ -61,7 +61,9 @@ func (r *relay) seesAllWrites(p ring.Partition) bool {
 		!m.Syncer.InSync(p) || !m.Syncer.Current(p) {
 		return false
 	}
-	return !slices.ContainsFunc(m.Map().OwnersOf(p), func(o ring.NodeID) bool { return o != r.self.ID && !m.Linked(o) })
+	return !slices.ContainsFunc(m.Map().OwnersOf(p), func(o ring.NodeID) bool {
+		return o != r.self.ID && !m.Connected(o)
+	})
 }
 
 // checkCoverage invalidates all keys if this node has begun to miss writes to some partition.

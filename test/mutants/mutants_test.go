@@ -36,7 +36,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"an only owner does not ask a guest for a damaged row", "internal/member/member.go",
-		"m.FullSyncer.OnCorruptRows = m.holes", "",
+		"m.FullSyncer.OnCorruptRows = m.fetchCorruptRows", "",
 		"./test/sim", "TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace",
 	},
 	{ // where disks fill up the oracle takes a context to have seen more than elsewhere
@@ -299,7 +299,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestWhoIsNotWholeHandsOverTheLastGoodCopy",
 	},
 	{
-		"a large frame's deadlines go by an earlier frame's clock", "internal/member/aside.go",
+		"a large frame's deadlines go by an earlier frame's clock", "internal/member/header.go",
 		"m.Coord.View.Heard(now, from, h.HLC)", "if quick { m.Coord.View.Heard(now, from, h.HLC) }",
 		"./test/sim", "TestALargeWriteIsForwardedRightAfterAJump",
 	},

@@ -41,8 +41,8 @@ func (n *node) startFrontend() {
 	}
 	f.lister = coord.NewLister(list, n.disk, inSync)
 	f.waiters = coord.NewWaiters(n.id, n.disk.Look, n.Coord.View.Preferred)
-	n.Join(f.lister)
-	n.Join(f.waiters)
+	n.AddPart(f.lister)
+	n.AddPart(f.waiters)
 	if _, ok := n.w.workload.(*commands); ok {
 		n.Coord.Eval.TrackUses(accessCounts{})
 	}

@@ -225,7 +225,7 @@ func untoldThatItLeft(t testing.TB) {
 		h.nodes[n].take(input{kind: evWork})
 	}
 	h.advance(h.now + 1000)
-	if h.holds(); h.nodes[y].disk.ring != nil && h.nodes[y].Moves.Farewell() == nil {
+	if h.holds(); h.nodes[y].disk.ring != nil && h.nodes[y].Moves.Removal() == nil {
 		t.Fatal("it takes itself for a member")
 	}
 }

@@ -101,7 +101,7 @@ func (n *node) bootClock() {
 	}
 	n.SetClockSkewed(n.now(), n.wrongBy(0))
 	switch {
-	case n.Clock.Off() != n.skewed():
+	case n.Clock.Skewed() != n.skewed():
 		n.w.push(event{at: n.w.now + int64(n.w.rand.between(0, noticed)), kind: evJudge, node: n.index, life: n.life})
 	case n.w.cfg.jumps > 0: // its clock is right, but it cannot know
 		n.w.push(event{at: n.w.now + noticed/2, kind: evJudge, node: n.index, life: n.life})
@@ -113,7 +113,7 @@ func (n *node) bootClock() {
 // judgeClock ends the time in which a node does not know. Who is right again has missed what others coordinated.
 func (n *node) judgeClock(now int64) {
 	n.judgeReaping()
-	if n.Clock.Off() == n.skewed() {
+	if n.Clock.Skewed() == n.skewed() {
 		return
 	}
 	n.w.trace(" node %d knows: its clock is off: %v", n.index, n.skewed())

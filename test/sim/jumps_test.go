@@ -14,7 +14,7 @@ func TestWhoIsRightAgainWritesOverWhatItMissed(t *testing.T) {
 	h.do(a, opSet)
 	h.setClock(h.nodes[a], hour)
 	h.advance(h.now + noticed + 50)
-	if !h.nodes[a].Clock.Off() {
+	if !h.nodes[a].Clock.Skewed() {
 		t.Fatal("the node has not found out")
 	}
 	h.lost(a, wire.MsgWrite)
@@ -108,11 +108,11 @@ func TestWhoIsAloneDoesNotReapByItsClock(t *testing.T) {
 	h.advance(h.now + 1500)
 	h.setClock(h.nodes[c], hour)
 	h.advance(h.now + 3000)
-	if h.holds(); h.nodes[c].Clock.Off() || h.rows() != 3 {
-		t.Fatalf("alone: off: %v, %d rows", h.nodes[c].Clock.Off(), h.rows())
+	if h.holds(); h.nodes[c].Clock.Skewed() || h.rows() != 3 {
+		t.Fatalf("alone: off: %v, %d rows", h.nodes[c].Clock.Skewed(), h.rows())
 	}
 	h.advance(h.now + 2000)
-	if h.holds(); !h.nodes[c].Clock.Off() || h.nodes[a].Clock.Off() {
+	if h.holds(); !h.nodes[c].Clock.Skewed() || h.nodes[a].Clock.Skewed() {
 		t.Fatal("the members have not found out whose clock is off")
 	}
 }

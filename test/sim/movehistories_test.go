@@ -231,7 +231,7 @@ func onlyOneWhoKnows(t testing.TB) {
 		}
 		return false
 	}
-	h.until("it is decided", func() bool { return h.nodes[b].Moves.Farewell() != nil })
+	h.until("it is decided", func() bool { return h.nodes[b].Moves.Removal() != nil })
 	h.advance(h.now + 3000)
 	if h.gone(b) || lost == 0 {
 		t.Fatalf("the only one who knows has ended (%d maps lost)", lost)

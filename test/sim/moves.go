@@ -192,7 +192,7 @@ func (n *node) goes(*ring.Map) {
 // farewell lets a node that is no member any more end, once a majority of those who stay has the map that says so: it
 // may be the only one that knows what was decided.
 func (w *World) farewell(n *node) {
-	m := n.Moves.Farewell()
+	m := n.Moves.Removal()
 	if n.MayExit(n.now(), func(id ring.NodeID) bool {
 		i := w.byID(id)
 		return i >= 0 && w.nodes[i].disk.ring != nil && w.nodes[i].disk.ring.Epoch >= m.Epoch
@@ -316,13 +316,13 @@ func (o *oracle) checkDropping(d *disk, p ring.Partition) {
 func (n *node) admits(now int64, in *input, from ring.NodeID, epoch uint64, msgs []wire.Message) bool {
 	if bug(QuorumOfOldOwners) && n.Coord.Pending() > 0 {
 		defer n.SetCoordinator(n.Coord)
-		n.Coordinate(n.coordinator(), n.Syncer.InSync) // which hears of the map in its place
+		n.NewCoordinator(n.coordinator(), n.Syncer.InSync) // which hears of the map in its place
 	}
 	if bug(NewerEpochAccepted) || n.Admit(now, from, epoch, msgs) {
 		return true
 	}
 	// there the frame with the map only comes later
-	if !n.w.cfg.faults && epoch > n.disk.ring.Epoch && n.Moves.Farewell() == nil {
+	if !n.w.cfg.faults && epoch > n.disk.ring.Epoch && n.Moves.Removal() == nil {
 		n.w.push(event{
 			at: n.w.now + 3, kind: evFrame, node: n.index, peer: in.peer, session: n.session[in.peer],
 			frame: in.frame, sent: in.sent, doubled: in.twice, actor: in.actor,

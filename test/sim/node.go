@@ -115,16 +115,16 @@ func (n *node) boot(lost bool) {
 	n.Member = member.New(n.settings(), d)
 	switch {
 	case bug(StaleReplicaCounts):
-		n.Coordinate(n.coordinator(), func(ring.Partition) bool { return true })
+		n.NewCoordinator(n.coordinator(), func(ring.Partition) bool { return true })
 	case bug(PromotedAtOnce):
-		n.Coordinate(n.coordinator(), func(p ring.Partition) bool { return n.Syncer.InSync(p) || n.early[p] })
+		n.NewCoordinator(n.coordinator(), func(p ring.Partition) bool { return n.Syncer.InSync(p) || n.early[p] })
 	case bug(RetiredNotCompared):
 		cfg := n.settings().Leave
 		cfg.Self = n.id
 		n.Leaver = handoff.NewLeaver(cfg, d, n.Syncer.PeerClocks(),
 			func(ring.Partition, ring.NodeID) bool { return true })
 		n.Mover = handoff.NewMover(n.id, n.settings().Settle, d, n.Syncer, n.Leaver)
-		n.Drive()
+		n.ListParts()
 	}
 	if bug(PartialGroupMerged) || w.cfg.taken {
 		n.Coord.Buffer.Fetch = nil
@@ -148,7 +148,7 @@ func (n *node) boot(lost bool) {
 		n.Coord.Uptime = n.uptime() - w.cfg.lease
 	}
 	if d.ring != nil {
-		n.begin(member.Past{Kept: true, Replaces: d.replaces})
+		n.begin(member.Origin{WasMember: true, Replaces: d.replaces})
 	}
 	n.Coord.Uptime = n.uptime()
 	w.push(event{at: w.now + int64(w.rand.between(1, timerEvery)), kind: evTimer, node: n.index, life: n.life})
@@ -174,7 +174,7 @@ func (n *node) settings() member.Config {
 			Retry: 300, Repeat: 1000, MaxSyncs: 2, MaxRows: w.cfg.ranges, MaxBytes: 1 << 12, TickRows: 3,
 		},
 		GC: antientropy.GCConfig{Every: w.cfg.reapEvery, Partitions: 2, Rows: 10},
-		Close: antientropy.RetireConfig{
+		Retire: antientropy.RetireConfig{
 			Incarnation: n.actor, Every: w.cfg.closeAfter / 4, After: w.cfg.closeAfter, Timeout: 1000, Rows: 2,
 			Partitions: 2, Actors: 3,
 		},
@@ -182,12 +182,12 @@ func (n *node) settings() member.Config {
 			Bytes: w.cfg.frameBytes(), Postpone: w.cfg.postpone > 0, Emit: n.emit, Filter: n.outgoing,
 		},
 		Leave:      handoff.LeaveConfig{Every: int64(w.cfg.every/4 + 20), Grace: w.cfg.timeout, TickRows: 3},
-		Clock:      member.ClockConfig{Dictated: !w.cfg.judges, Changed: n.clockJudged},
-		Moves:      member.MovesConfig{Every: 100, Drain: timerEvery, Tell: 50},
+		Clock:      member.ClockConfig{Manual: !w.cfg.judges, Changed: n.clockJudged},
+		Moves:      member.MovesConfig{Every: 100, Drain: timerEvery, Announce: 50},
 		SpaceAfter: w.cfg.roomAfter, AwayAfter: 300,
 		Acceptor: n.disk.acceptor, Random: w.rand.uint64,
-		Installed: n.installed, Expelled: n.goes, Failed: func(err error) { panic(err) },
-		Unreadable: func(from ring.NodeID, err error) {
+		Installed: n.installed, Removed: n.goes, Failed: func(err error) { panic(err) },
+		Malformed: func(from ring.NodeID, err error) {
 			w.fail("frame: node %d cannot read what node %d says of ring maps: %v", n.index, w.byID(from), err)
 		},
 	}
@@ -211,8 +211,8 @@ func (n *node) coordinator() coord.Config {
 const timerEvery = 20
 
 // begin gives the node the ring map that is on its disk.
-func (n *node) begin(past member.Past) {
-	if err := n.Begin(n.now(), n.disk.ring, past); err != nil {
+func (n *node) begin(origin member.Origin) {
+	if err := n.Start(n.now(), n.disk.ring, origin); err != nil {
 		panic(err)
 	}
 }
@@ -225,7 +225,7 @@ func (n *node) adopt(m *ring.Map) {
 	}
 	if m.Knows(n.id) {
 		n.disk.ring = m
-		n.begin(member.Past{Replaces: n.disk.replaces && !n.disk.untold})
+		n.begin(member.Origin{Replaces: n.disk.replaces && !n.disk.untold})
 	}
 }
 
@@ -239,7 +239,7 @@ func (n *node) installed(was, now *ring.Map) {
 	}
 	n.w.oracle.decided(now.Epoch, n.w.maps.encode(now), n.index)
 	if was != nil {
-		n.w.trace("  node %d has map %d", n.index, now.Epoch)
+		n.w.trace(" node %d has map %d", n.index, now.Epoch)
 	}
 	for _, x := range n.w.nodes {
 		n.w.mayConnect(n, x)
@@ -285,7 +285,7 @@ func (n *node) work(timer bool) {
 		if (n.w.cfg.wild || n.w.cfg.judges) && n.w.rand.percent(2) {
 			for peer, s := range n.session {
 				if s != 0 {
-					n.ShowMap(n.known[peer])
+					n.SendMap(n.known[peer])
 				}
 			}
 		}
@@ -335,7 +335,7 @@ func (n *node) pace(now int64) {
 	if !n.w.healing && n.w.rand.percent(n.w.cfg.busy) {
 		late = n.w.rand.between(1, 50)
 	}
-	n.Pace(now, int64(late), false)
+	n.UpdateRateLimit(now, int64(late), false)
 }
 
 func (n *node) input(now int64, in *input) {
@@ -411,7 +411,7 @@ func (n *node) frame(now int64, in *input) {
 	}
 	if in.sent >= n.heard[in.peer] {
 		n.heard[in.peer] = in.sent
-		n.Heard(now, from, h, !n.w.cfg.large(in.frame))
+		n.OnHeader(now, from, h, !n.w.cfg.large(in.frame))
 	} else { // TCP keeps the order: what a frame that was overtaken says of its sender is over
 		n.Coord.View.Heard(now, from, h.HLC)
 	}

@@ -87,7 +87,7 @@ func (w *World) mapWith(at, n *node) (*ring.Map, error) {
 	}
 	old, ok := member.Namesake(at.disk.ring, n.member)
 	found := member.Probe{Vacant: true} // the newcomer answers at that address
-	if !ok || at.Roster.Gone(old, found) != nil {
+	if !ok || at.Roster.CheckGone(old, found) != nil {
 		return nil, nil
 	}
 	return at.Roster.Successor(at.now(), at.Map(), member.JoinRequest{Member: n.member}, found)

@@ -4,14 +4,10 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
-	"shoal/ring"
 )
 
 // maxFenced bounds the remembered fenced boots. Any handshake that one of them started ends within seconds.
 const maxFenced = 1024
-
-// Linked reports whether a peer is connected.
-func (m *Member) Linked(peer ring.NodeID) bool { return m.Roster.connected[peer] }
 
 // Fenced reports whether all frames of a boot must be dropped, because a retirement survey has asked about it. That
 // includes connections that are established later.
