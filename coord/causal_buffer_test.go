@@ -238,3 +238,44 @@ func TestACopyThatWaitsForALargeSyncIsWaitedFor(t *testing.T) {
 		x.ends(id, wire.OK)
 	}
 }
+
+// orphanDelta is a copy whose predecessor never arrives.
+func orphanDelta(id uint64, payload []byte) wire.Message {
+	base, dot := causal.Dot{Actor: 99, Seq: id}, causal.Dot{Actor: 99, Seq: id + 1}
+	row := causal.Row{}.Add(causal.Version{Dot: dot, Kind: causal.KindHash, Payload: payload})
+	row.Delta = &causal.Delta{From: causal.Vector{base}, Kind: causal.KindHash}
+	return wire.Message{Kind: wire.MsgWrite, ID: id, ActorID: 99, Key: []byte("h"), Row: row}
+}
+
+func TestBufferedDeltasAreDiscarded(t *testing.T) {
+	for name, end := range map[string]func(*cluster){
+		"expiry":     func(x *cluster) { x.wait(deltaTTL + 10) },
+		"disconnect": func(x *cluster) { x.down(a) },
+	} {
+		x := newCluster(t)
+		buffer := &x.machines[b].Buffer
+		x.machines[b].Step(x.now, x.ids[a], []wire.Message{orphanDelta(1, []byte("\x01fv"))})
+		if x.wait(deltaTTL / 2); len(buffer.deltas) != 1 || buffer.bytes[onKey] == 0 {
+			t.Fatalf("%s: the delta is not buffered", name)
+		}
+		if end(x); len(buffer.deltas) > 0 || buffer.bytes[onKey] != 0 {
+			t.Errorf("%s: %d keys and %d bytes are left", name, len(buffer.deltas), buffer.bytes[onKey])
+		}
+	}
+}
+
+func TestABacklogOfDeltasIsBoundedAndTearsNoTransaction(t *testing.T) {
+	x, _ := onlyAtA(t)
+	m, payload := x.machines[b], make([]byte, 1<<20)
+	for id := range uint64(20) {
+		m.Step(x.now, x.ids[c], []wire.Message{orphanDelta(id+1, payload)})
+	}
+	if n := len(m.Buffer.deltas["h"].list); n != 15 || m.Buffer.bytes[onKey] > maxBufferBytes {
+		t.Fatalf("%d deltas of %d bytes are buffered", n, m.Buffer.bytes[onKey])
+	}
+	m.Reset()
+	m.Buffer.bytes[onKey] = maxBufferBytes
+	if x.begin(a, getA()); len(m.Buffer.rows) != 1 || len(x.stores[b].rows) > 0 {
+		t.Errorf("%d messages are buffered, and %d rows are stored", len(m.Buffer.rows), len(x.stores[b].rows))
+	}
+}
