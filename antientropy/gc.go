@@ -29,8 +29,9 @@ type GCStore interface {
 	Waiting(p ring.Partition) int
 	// Recheck makes Dead pass all dead rows of a partition again, whatever they wait for.
 	Recheck(p ring.Partition)
-	// Dying returns the cumulative number of rows, in all partitions, that were found to be dead or to have a TTL.
-	Dying() uint64
+	// DeadOrExpiring returns the cumulative number of rows, in all partitions, that were found to be dead or to have a
+	// TTL.
+	DeadOrExpiring() uint64
 }
 
 // DeadRow returns the dot and the time that a dead row must wait for. See GCStore.Dead.
@@ -64,7 +65,7 @@ type Collector struct {
 	syncer        *Syncer
 	ring          *ring.Map
 	rows          int           // rows to examine per Tick
-	dying         uint64        // GCStore.Dying as of the last Tick
+	dying         uint64        // GCStore.DeadOrExpiring as of the last Tick
 	owed          int           // rows that must be examined regardless of the rate limit: see Tick
 	partitions    []partitionGC // by partition
 	next          int
@@ -144,7 +145,7 @@ func (m *Collector) ExpiredKeys() []wire.Ref { return m.expiredKeys }
 // not present those rows again until the dots arrive, and the Retirer needs to know about them.
 func (m *Collector) Install(now int64, r *ring.Map) {
 	was := m.partitions
-	m.ring, m.partitions, m.next, m.trims, m.dying = r, make([]partitionGC, r.Q), 0, 0, m.store.Dying()
+	m.ring, m.partitions, m.next, m.trims, m.dying = r, make([]partitionGC, r.Q), 0, 0, m.store.DeadOrExpiring()
 	for i := range m.partitions {
 		if len(was) == len(m.partitions) {
 			m.partitions[i].blocked, m.partitions[i].since = was[i].blocked, was[i].since
@@ -175,7 +176,7 @@ func (m *Collector) Tick(now int64) {
 	}
 	forgotten := m.Stats.Trimmed + m.Stats.Collected
 	full := m.trim(now)
-	dying := m.store.Dying()
+	dying := m.store.DeadOrExpiring()
 	m.owed += 2 * int(dying-m.dying)
 	m.dying = dying
 	rows := max(m.rows, min(m.owed, maxOwed*m.cfg.Rows))

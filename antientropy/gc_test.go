@@ -40,7 +40,7 @@ func (s *grave) Trim(_ ring.Partition, to causal.Vector) {
 
 func (s *grave) Logged(ring.Partition) int { return len(s.log) }
 
-func (s *grave) Dying() uint64              { return s.dying }
+func (s *grave) DeadOrExpiring() uint64     { return s.dying }
 func (s *grave) Waiting(ring.Partition) int { return len(s.waits) }
 func (s *grave) Recheck(ring.Partition)     { clear(s.waits) }
 

@@ -30,11 +30,11 @@ type RetireConfig struct {
 
 // RetireStats holds the Retirer's cumulative counters.
 type RetireStats struct {
-	Surveys uint64 // surveys started
-	Ended   uint64 // actors for which every member answered
-	Refused uint64 // answers that aborted a survey: too early, or a full sync is running
-	Held    uint64 // answers that reported a pending hint
-	Closed  uint64 // actors retired at this node's replicas
+	Surveys   uint64 // surveys started
+	Completed uint64 // actors for which every member answered
+	Refused   uint64 // answers that aborted a survey: too early, or a full sync is running
+	Held      uint64 // answers that reported a pending hint
+	Retired   uint64 // actors retired at this node's replicas
 }
 
 // Retirer permanently retires actors that are no longer in use. A dot that was lost together with its actor leaves a
@@ -312,7 +312,7 @@ func (m *Retirer) onKnown(from ring.NodeID, msg *wire.Message) {
 		a.dots.Union(msg.Clock)
 		a.high = max(a.high, msg.Digest, msg.Clock.Max(msg.ActorID))
 		if over = len(a.left) == 0; over {
-			m.Stats.Ended++
+			m.Stats.Completed++
 			m.retire(x.partition, a)
 		}
 	}
@@ -343,7 +343,7 @@ func (m *Retirer) onRetire(msg *wire.Message) {
 	}
 	retired := causal.Upto(msg.ActorID, msg.Digest)
 	m.store.AdoptClock(msg.Partition, &retired)
-	m.Stats.Closed++
+	m.Stats.Retired++
 }
 
 // replicaOf returns this node's replica of a partition, even if the node no longer owns it.

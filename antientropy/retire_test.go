@@ -120,7 +120,7 @@ func TestAnActorWithAPermanentGapIsRetired(t *testing.T) {
 	x.bases(1, 1) // the gap may still be filled
 	x.pass(200)
 	x.bases(4, 4)
-	if s := x.retirers[0].Stats; s.Surveys != 1 || s.Ended != 1 || s.Closed != 1 {
+	if s := x.retirers[0].Stats; s.Surveys != 1 || s.Completed != 1 || s.Retired != 1 {
 		t.Errorf("%+v", s)
 	}
 	for i := range x.ids {

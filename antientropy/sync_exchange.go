@@ -16,7 +16,7 @@ func (m *Syncer) onSync(from ring.NodeID, msg *wire.Message) {
 		if !m.ring.Assigned(msg.Partition, m.cfg.Self) { // tell the requester not to wait for this node
 			m.out = append(m.out, Out{
 				To: from, Msg: wire.Message{
-					Kind: wire.MsgSynced, Flags: wire.FlagNothing, ID: msg.ID, Partition: msg.Partition,
+					Kind: wire.MsgSynced, Flags: wire.FlagNoReplica, ID: msg.ID, Partition: msg.Partition,
 					Repair: &wire.Repair{},
 				},
 			})
@@ -58,7 +58,7 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 		e.due = now
 		return
 	}
-	if msg.Has(wire.FlagNothing) {
+	if msg.Has(wire.FlagNoReplica) {
 		e.drained, e.noReplica, e.due = true, true, now+m.cfg.Every
 		m.updateInSync(msg.Partition)
 		m.checkReady(msg.Partition)

@@ -48,7 +48,7 @@ func (x *CausalBuffer) holdRows(from ring.NodeID, it *wire.Message) bool {
 		}
 		p = reader.op.Partition
 	case wire.MsgWrite, wire.MsgWriteAll:
-		if !it.Has(wire.FlagPart) && !x.mayFollow(p, it) {
+		if !it.Has(wire.FlagMayDepend) && !x.mayFollow(p, it) {
 			return false
 		}
 	case wire.MsgWritten:

@@ -208,7 +208,7 @@ func TestAWriteBackOfAVoidValueIsRefused(t *testing.T) {
 		key, heard := []byte("k"), x.stores[a].rows["k"]
 		x.stores[b].Replica(0).Clock.Add(heard.Versions[0].Dot) // as retiring an actor does
 		x.machines[b].Step(x.now, x.ids[c], lasting([]wire.Message{{
-			Kind: kind, ID: 1, Flags: wire.FlagPart, ActorID: newActor(c),
+			Kind: kind, ID: 1, Flags: wire.FlagMayDepend, ActorID: newActor(c),
 			Key: key, Row: heard, Rows: []wire.KeyRow{{Key: key, Row: heard}},
 		}}))
 		if row := x.stores[b].rows["k"]; len(row.Versions) != 1 || string(row.Versions[0].Payload) != "kept" {

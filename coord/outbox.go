@@ -193,7 +193,7 @@ func (s *sender) attach(it *wire.Message, rows rowSet) {
 func (s *sender) sendRepairs(p *operation, owners ownerSet, id uint64, rows rowSet) {
 	for i, owner := range p.owners {
 		if owners.has(i) {
-			s.sendRows(owner, id, p.op, p.outgoing(rows)).Flags = wire.FlagPart | p.heavyFlag(&s.cfg, rows)
+			s.sendRows(owner, id, p.op, p.outgoing(rows)).Flags = wire.FlagMayDepend | p.heavyFlag(&s.cfg, rows)
 		}
 	}
 }
@@ -204,7 +204,7 @@ func (p *operation) copyFlags() (f wire.Flags) {
 		f = wire.FlagConditional
 	}
 	if p.phase == phaseWriteBack || p.found.diverged {
-		f |= wire.FlagPart
+		f |= wire.FlagMayDepend
 	}
 	return f
 }

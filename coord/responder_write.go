@@ -27,7 +27,7 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 		case err != nil:
 			r.Stats.Unreadable++
 			result.refusal = wire.FlagRefused
-		case it.Has(wire.FlagPart) && rep.Voids(own, *in):
+		case it.Has(wire.FlagMayDepend) && rep.Voids(own, *in):
 			result.refusal = wire.FlagRefused
 		case !vote && r.bufferDelta(from, it, own, 0):
 			return

@@ -139,7 +139,7 @@ func TestAHeavyCollectionIsNotRequestedDuringASync(t *testing.T) {
 func TestRowsWithAnUnresolvedSummaryAreNotStored(t *testing.T) {
 	x, _ := lagging(t, false)
 	small := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
-	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{Kind: wire.MsgWriteAll, Flags: wire.FlagPart,
+	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{Kind: wire.MsgWriteAll, Flags: wire.FlagMayDepend,
 		Rows: []wire.KeyRow{
 			{Key: []byte("k"), Row: x.stores[a].rows["k"].ToLarge(1).Summary()}, {Key: []byte("{k}s"), Row: small},
 		}}})
@@ -153,7 +153,8 @@ func TestASummaryWaitsForItsOwnKeyAlone(t *testing.T) {
 	x, pulled := lagging(t, true)
 	x.stores[b].rows["k"] = x.stores[a].rows["k"]
 	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{
-		Kind: wire.MsgWrite, Flags: wire.FlagPart, Key: []byte("k"), Row: x.stores[a].rows["k"].ToLarge(1).Summary(),
+		Kind: wire.MsgWrite, Flags: wire.FlagMayDepend, Key: []byte("k"),
+		Row: x.stores[a].rows["k"].ToLarge(1).Summary(),
 	}})
 	if *pulled > 0 || len(x.machines[b].Buffer.rows) > 0 {
 		t.Error("it waits for a dot that the row has")
@@ -197,7 +198,7 @@ func TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows(t *testing.T) {
 	list := x.stores[b].rows["k"].ToLarge(1).Summary()
 	small := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
 	small.Vector = small.Vector.With(causal.Dot{Actor: 98, Seq: 1})
-	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{Kind: wire.MsgWriteAll, Flags: wire.FlagPart,
+	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{Kind: wire.MsgWriteAll, Flags: wire.FlagMayDepend,
 		Rows: []wire.KeyRow{
 			{Key: []byte("k"), Row: list}, {Key: []byte("{k}s"), Row: small},
 		}}})

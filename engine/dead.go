@@ -72,8 +72,8 @@ func (s *collector) Recheck(p ring.Partition) {
 	}
 }
 
-// Dying returns how many dead or expiring rows have been recorded as candidates since Open.
-func (s *collector) Dying() uint64 { return s.dying }
+// DeadOrExpiring returns how many dead or expiring rows have been recorded as candidates since Open.
+func (s *collector) DeadOrExpiring() uint64 { return s.dying }
 
 // showDead passes a row to fn if it is dead, and otherwise records when it will be.
 func (s *collector) showDead(r *replica, name []byte, expired int64, fn showRow) {

@@ -19,7 +19,7 @@ func (x *dotSet) add(d causal.Dot) bool {
 
 // cut removes the dots of an actor up to a seq and returns how many there were.
 func (x *dotSet) cut(a causal.Actor, seq uint64) int {
-	gone := int(x.set.Cut(a, seq))
+	gone := int(x.set.RemoveUpTo(a, seq))
 	x.n -= gone
 	return gone
 }

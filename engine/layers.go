@@ -50,7 +50,7 @@ type reader struct{ dotLog }
 // writer modifies rows and records candidates for garbage collection.
 type writer struct {
 	reader
-	dying     uint64 // see Dying
+	dying     uint64 // see DeadOrExpiring
 	trimmedIn uint32 // the segment that has the newest Trim, 0: none
 }
 

@@ -221,7 +221,8 @@ func TestAStoreOpensOnAFullDiskAfterADropThatErasedNothing(t *testing.T) {
 	}
 }
 
-// Host erases what Drop could not, and the sorted store then counts on the log: on no more of it than is on the disk.
+// SetLearner erases what Drop could not, and the sorted store then counts on the log: on no more of it than is on the
+// disk.
 func TestAPowerCutInALateEraseLeavesTheOtherReplicas(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	disk := &brimful{FS: fs}

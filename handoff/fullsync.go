@@ -44,15 +44,15 @@ type FullSyncConfig struct {
 
 // FullSyncStats holds the FullSyncer's cumulative counters.
 type FullSyncStats struct {
-	Begun, Ended uint64 // full syncs
-	Merges       uint64 // sources merged completely
-	Again        uint64 // sources restarted because their actor ID, GC watermark or flushes changed
-	Rows, Bytes  uint64 // received
-	Dropped      uint64 // versions that a source knew to be superseded or deleted
-	Served       uint64 // rows sent to other nodes
-	TwoValues    uint64
-	Unreadable   uint64
-	Failed       uint64 // failures to store a replica's state
+	Started, Finished uint64 // full syncs
+	Merges            uint64 // sources merged completely
+	Restarts          uint64 // sources restarted because their actor ID, GC watermark or flushes changed
+	Rows, Bytes       uint64 // received
+	Dropped           uint64 // versions that a source knew to be superseded or deleted
+	Served            uint64 // rows sent to other nodes
+	TwoValues         uint64
+	Unreadable        uint64
+	Failed            uint64 // failures to store a replica's state
 }
 
 // FullSyncProgress summarizes the running full syncs.
@@ -195,7 +195,7 @@ func (m *FullSyncer) Behind(now int64, p ring.Partition, peer ring.NodeID) {
 			return
 		}
 	}
-	m.Stats.Begun++
+	m.Stats.Started++
 	m.syncer.Restart(now, p)
 	m.syncs = append(m.syncs, &fullSync{
 		partition: p, wanted: peer, due: now, intact: m.store.Replica(p).Learner == causal.NoLearner,
@@ -515,7 +515,7 @@ func (m *FullSyncer) choose(f *fullSync) bool {
 // that were read later may then lack versions that this clock claims.
 func (m *FullSyncer) finish(now int64, f *fullSync, watermark causal.Vector, flushed *causal.Clock) {
 	if !f.clock.CoversVector(watermark) || !f.flushed.Covers(flushed) {
-		m.Stats.Again++
+		m.Stats.Restarts++
 		f.begin(f.source)
 		return
 	}
@@ -560,7 +560,7 @@ func (m *FullSyncer) end(now int64, f *fullSync) {
 		f.merged, f.due = nil, now+m.cfg.Retry
 		return
 	}
-	m.Stats.Ended++
+	m.Stats.Finished++
 	m.noteLoss(f)
 	m.syncs = slices.DeleteFunc(m.syncs, func(x *fullSync) bool { return x == f })
 	m.change = true

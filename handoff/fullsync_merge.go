@@ -73,7 +73,7 @@ func (m *FullSyncer) onRange(now int64, from ring.NodeID, msg *wire.Message) {
 	case m.store.Full():
 		f.drop(now)
 		return
-	case msg.Has(wire.FlagNothing) && m.sole(f.partition):
+	case msg.Has(wire.FlagNoReplica) && m.sole(f.partition):
 		if f.refused = append(f.refused, from); !slices.Contains(f.merged, from) {
 			f.merged = append(f.merged, from)
 		}
@@ -94,7 +94,7 @@ func (m *FullSyncer) onRange(now int64, from ring.NodeID, msg *wire.Message) {
 		f.sourceInSync = msg.Has(wire.FlagInSync)
 		m.takeFlushes(rep, msg)
 	case msg.ActorID != f.actor:
-		m.Stats.Again++
+		m.Stats.Restarts++
 		f.begin(from)
 		return
 	}

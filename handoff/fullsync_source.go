@@ -16,7 +16,7 @@ func (m *FullSyncer) onRequest(from ring.NodeID, msg *wire.Message) {
 		Repair: &wire.Repair{},
 	}
 	if rep := m.replicaOf(msg.Partition); rep == nil && m.ring != nil {
-		answer.Flags |= wire.FlagNothing
+		answer.Flags |= wire.FlagNoReplica
 	} else if rep != nil && m.buildAnswer(rep, msg, &answer) {
 		answer.Flags &^= wire.FlagRefused
 	}

@@ -304,7 +304,7 @@ func TestAFullSyncRestarts(t *testing.T) {
 				return false
 			}
 			x.pass(2000)
-			if x.refillers[1].Stats.Again != 1 || x.refillers[1].Stats.Ended != 1 {
+			if x.refillers[1].Stats.Restarts != 1 || x.refillers[1].Stats.Finished != 1 {
 				t.Fatalf("%+v", x.refillers[1].Stats)
 			}
 			x.equal()

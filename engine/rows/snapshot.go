@@ -2,7 +2,7 @@ package rows
 
 import "shoal/internal/causal"
 
-// Snapshot is a snapshot of a partition's rows in memory. Records are immutable, so it does not copy them. It pins
+// Snapshot is a fixed view of a partition's rows in memory. Records are immutable, so it does not copy them. It pins
 // their memory while it is referenced.
 type Snapshot struct {
 	m     *Memory

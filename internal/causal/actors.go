@@ -31,9 +31,9 @@ func (c *Clock) Len() (n uint64) {
 	return n
 }
 
-// Cut removes an actor's dots up to seq and returns how many it removed. It is for callers that use a Clock as a plain
-// set of dots.
-func (c *Clock) Cut(a Actor, seq uint64) (gone uint64) {
+// RemoveUpTo removes an actor's dots up to seq and returns how many it removed. It is for callers that use a Clock as a
+// plain set of dots.
+func (c *Clock) RemoveUpTo(a Actor, seq uint64) (gone uint64) {
 	c.settle()
 	i, ok := c.find(a)
 	if !ok {

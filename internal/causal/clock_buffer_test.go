@@ -68,7 +68,7 @@ func TestCuts(t *testing.T) {
 					gone++
 				}
 			}
-			if got := c.Cut(d.Actor, d.Seq); got != gone || c.Len() != uint64(len(want)) {
+			if got := c.RemoveUpTo(d.Actor, d.Seq); got != gone || c.Len() != uint64(len(want)) {
 				t.Fatalf("cut %d, want %d; %d left of %d", got, gone, c.Len(), len(want))
 			}
 		}

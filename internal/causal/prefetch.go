@@ -5,8 +5,8 @@ import "shoal/internal/btree"
 // MaxPrefetch is the maximum number of names for Prefetch.
 const MaxPrefetch = btree.MaxPrefetch
 
-// Prefetch prefetches elements that are about to be read or written, so that their cache misses overlap. It is optional
-// and changes nothing. moving means that members of a sorted set are about to change rank.
+// Prefetch loads elements into the CPU cache when they are about to be read or written, so that their cache misses
+// overlap. It is optional and changes nothing. moving means that members of a sorted set are about to change rank.
 func (e *Elements) Prefetch(names [][]byte, moving bool) {
 	if len(names) < 2 || !e.kind.hashed() { // lists and streams are accessed at their ends
 		return

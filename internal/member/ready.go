@@ -16,7 +16,7 @@ type Backlog struct {
 // cut: otherwise one machine that stays down would keep all the others from ever becoming ready.
 func (m *Member) Backlog(now int64) (b Backlog) {
 	r := m.maps.ring
-	keptData := m.origin.WasMember && m.FullSyncer.Stats.Ended == 0
+	keptData := m.origin.WasMember && m.FullSyncer.Stats.Finished == 0
 	for i := range r.Q {
 		p := ring.Partition(i)
 		if r.Position(p, m.cfg.Self) < 0 {

@@ -70,7 +70,7 @@ func (l *repairLog) report(now int64) {
 			"syncing", syncing, "replicas", len(l.store.Partitions()))
 	case over:
 		from := l.fullSyncs.start
-		l.log.Info("full sync finished", "replicas", counters.Ended-from.Ended, "rows", counters.Rows-from.Rows)
+		l.log.Info("full sync finished", "replicas", counters.Finished-from.Finished, "rows", counters.Rows-from.Rows)
 	}
 }
 

@@ -15,13 +15,13 @@ func TestASeriesOfFullSyncsIsLoggedOnce(t *testing.T) {
 		if now < 20_000 && now/10%2 == 0 {
 			syncing = 3
 		}
-		b, o := x.observe(now, syncing, handoff.FullSyncStats{Ended: uint64(now)})
+		b, o := x.observe(now, syncing, handoff.FullSyncStats{Finished: uint64(now)})
 		if b {
 			begun++
 		}
 		if o {
 			over++
-			if now < 20_000+fullSyncOverAfter-20 || now > 20_000+fullSyncOverAfter || x.start.Ended != 1000 {
+			if now < 20_000+fullSyncOverAfter-20 || now > 20_000+fullSyncOverAfter || x.start.Finished != 1000 {
 				t.Errorf("over at %d, begun with %+v", now, x.start)
 			}
 		}

@@ -137,12 +137,12 @@ func legacyDocument(s *Status) map[string]any {
 			"Waiting": uint64(s.GCWaiting),
 		},
 		"Close": counters{
-			"Surveys": s.Close.Surveys, "Ended": s.Close.Ended, "Refused": s.Close.Refused, "Held": s.Close.Held,
-			"Closed": s.Close.Closed,
+			"Surveys": s.Close.Surveys, "Ended": s.Close.Completed, "Refused": s.Close.Refused, "Held": s.Close.Held,
+			"Closed": s.Close.Retired,
 		},
 		"Refill": counters{
-			"Begun": s.FullSync.Begun, "Ended": s.FullSync.Ended, "Merges": s.FullSync.Merges,
-			"Again": s.FullSync.Again, "Rows": s.FullSync.Rows, "Bytes": s.FullSync.Bytes,
+			"Begun": s.FullSync.Started, "Ended": s.FullSync.Finished, "Merges": s.FullSync.Merges,
+			"Again": s.FullSync.Restarts, "Rows": s.FullSync.Rows, "Bytes": s.FullSync.Bytes,
 			"Dropped": s.FullSync.Dropped, "Served": s.FullSync.Served,
 			"TwoValues": s.FullSync.TwoValues, "Unreadable": s.FullSync.Unreadable, "Failed": s.FullSync.Failed,
 			"Filling": uint64(s.FullSync.Syncing), "Taken": uint64(s.FullSync.Taken),

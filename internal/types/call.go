@@ -7,7 +7,7 @@ import (
 	"shoal/internal/tally"
 )
 
-// Snapshot is a snapshot of a key at its coordinator, with everything needed to write to the key. It does not change
+// Snapshot is the state of a key at its coordinator, with everything needed to write to the key. It does not change
 // while a command runs.
 type Snapshot struct {
 	Row   causal.Row    // as returned by Replica.View

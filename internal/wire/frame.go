@@ -9,7 +9,7 @@ import (
 
 // ProtocolVersion is the newest protocol version that this release supports, and the first byte of every frame.
 // OldestVersion is the oldest. Two nodes use the newest version that both support, and do not connect if there is none.
-// New message kinds, and new fields at the end of a message, need no new version: see Msg.Append.
+// New message kinds, and new fields at the end of a message, need no new version: see Message.Append.
 const (
 	OldestVersion   = 1
 	ProtocolVersion = 1
@@ -50,7 +50,7 @@ const MaxMessages = 1 << 14
 // MaxArgs bounds the arguments of a frame's operations. One takes at least 1 byte on the wire, but 24 in memory.
 const MaxArgs = 1 << 21
 
-// Encoded is a sequence of messages encoded by Msg.Append.
+// Encoded is a sequence of messages encoded by Message.Append.
 type Encoded struct {
 	Bytes []byte
 	Count int
@@ -137,7 +137,7 @@ type Decoder struct {
 // Decode decodes a frame's header and messages. It accepts arbitrary bytes, and allocates at most a small multiple of
 // their number. The messages alias frame. The slice is valid until the next Decode, and what the messages point to
 // until Reset. The error wraps ErrMalformed. An unknown message from a later release is returned as MsgInvalid: see
-// Msg.Unsupported.
+// Message.Unsupported.
 func (d *Decoder) Decode(frame []byte) (Header, []Message, error) {
 	clear(d.items)
 	r := reader{b: frame, memory: d}

@@ -124,9 +124,9 @@ const (
 // exactly as it is if the row has seen everything that it holds, and otherwise refuses. It takes all rows or none.
 const FlagConditional = FlagHandedOver
 
-// FlagPart on MsgWrite and MsgWriteAll means that the rows may depend on writes that the receiver lacks, because they
-// were merged from owners that differed.
-const FlagPart = FlagComplete
+// FlagMayDepend on MsgWrite and MsgWriteAll means that the rows may depend on writes that the receiver lacks, because
+// they were merged from owners that differed.
+const FlagMayDepend = FlagComplete
 
 // FlagSummary on MsgRead and MsgReadAll means that a summary (causal.Row.Summary) suffices for a large collection.
 const FlagSummary = FlagShared
@@ -141,10 +141,10 @@ const FlagLacks = FlagShared
 
 // Flags of MsgSync and MsgSynced.
 const (
-	FlagLearner = FlagHandedOver // the sender's replica is a learner
-	FlagRows    = FlagSame       // MsgSync: answer with full rows, not deltas
-	FlagTaken   = FlagComplete   // MsgSync: Rows lists the keys and vectors of rows already merged
-	FlagNothing = FlagShared     // MsgSynced: the sender has no replica, and is not assigned one
+	FlagLearner   = FlagHandedOver // the sender's replica is a learner
+	FlagRows      = FlagSame       // MsgSync: answer with full rows, not deltas
+	FlagTaken     = FlagComplete   // MsgSync: Rows lists the keys and vectors of rows already merged
+	FlagNoReplica = FlagShared     // MsgSynced: the sender has no replica, and is not assigned one
 )
 
 // LogEntry is an entry of the replication log: a dot and its key. With Dropped, it is a range tombstone and has no key.
@@ -179,14 +179,14 @@ type KeyDigest struct {
 	Digest uint64
 }
 
-// Compare holds the fields of comparison messages. It is separate to keep Msg small for writes.
+// Compare holds the fields of comparison messages. It is separate to keep Message small for writes.
 type Compare struct {
 	At      int64 // the time that decides expiry, Unix ms
 	Leaves  []Leaf
 	Digests []KeyDigest
 }
 
-// Repair holds the fields of repair messages. It is separate to keep Msg small for writes.
+// Repair holds the fields of repair messages. It is separate to keep Message small for writes.
 type Repair struct {
 	Durable *causal.Clock // the sender's clock as of its last fsync
 	Flushed *causal.Clock // what flushes have dropped at the sender

@@ -210,7 +210,7 @@ func TestOwnerTooFarBehindGetsFullSync(t *testing.T) {
 		w.together(15*time.Second, n1, n2, n3)
 		w.digests(clients(n1, n2, n3), 50, 60*time.Second) // a partition is whole until a pull finds it to be behind
 		w.filled(60*time.Second, n1, n2, n3)
-		if n3.status().FullSync.Ended == 0 {
+		if n3.status().FullSync.Finished == 0 {
 			t.Fatal("no replica was filled: the test shows nothing")
 		}
 		n1.kill()

@@ -199,8 +199,8 @@ func TestCorruptStoreIsRebuiltByFullSync(t *testing.T) {
 		n2.up()
 		w.together(5*time.Second, n1, n2, n3)
 		w.filled(20*time.Second, n1, n2, n3)
-		if st := n2.status(); st.ID != id || st.FullSync.Ended == 0 {
-			t.Fatalf("identity %s, was %s; %d replicas filled", st.ID, id, st.FullSync.Ended)
+		if st := n2.status(); st.ID != id || st.FullSync.Finished == 0 {
+			t.Fatalf("identity %s, was %s; %d replicas filled", st.ID, id, st.FullSync.Finished)
 		}
 		n1.kill()
 		n3.kill()

@@ -123,7 +123,7 @@ func (d *disk) Waiting(p ring.Partition) (n int) {
 
 func (d *disk) Recheck(p ring.Partition) { clear(d.live[p].shown) }
 
-func (d *disk) Dying() uint64 { return 0 }
+func (d *disk) DeadOrExpiring() uint64 { return 0 }
 
 // reaped proves that nothing but tombstones and what has expired by every clock is reaped.
 func (o *oracle) reaped(d *disk, p ring.Partition, key string, left causal.Row, over causal.Vector) {

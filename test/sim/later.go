@@ -12,7 +12,7 @@ import (
 
 func (c *Config) shapeLater(r *random) { c.later = r.percent(20) }
 
-// Of the byte form of frames and items: see wire.Header and wire.Msg.Append.
+// Of the byte form of frames and items: see wire.Header and wire.Message.Append.
 const (
 	frameHead = 29
 	itemHead  = 6

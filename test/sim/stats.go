@@ -86,7 +86,7 @@ func (w *World) finalStats() Stats {
 		s.exchanges += int(n.Comparer.Stats.Exchanges)
 		s.putBack += int(n.Comparer.Stats.Repaired)
 		s.surveys += int(n.Retirer.Stats.Surveys)
-		s.closed += int(n.Retirer.Stats.Closed)
+		s.closed += int(n.Retirer.Stats.Retired)
 		s.filledRows += int(n.FullSyncer.Stats.Rows)
 	}
 	return s

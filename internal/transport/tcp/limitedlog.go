@@ -41,8 +41,7 @@ func (l *limitedLog) write(level slog.Level, kind, msg string, args []any) {
 func kindOf(err error) string {
 	for _, known := range []error{
 		ErrVersion, ErrCluster, ErrSecret, ErrUnknownPeer, ErrSelf, ErrIdentity, ErrSameIncarnation,
-		ErrNoAddress, ErrDirection,
-		ErrStale, ErrBusy, ErrNotLoopback, ErrTLS, ErrPlain,
+		ErrNoAddress, ErrDirection, ErrStale, ErrBusy, ErrNotLoopback, ErrTLS, ErrPlain,
 		ErrProtocol, ErrFrameSize, ErrSilent,
 	} {
 		if errors.Is(err, known) {
