@@ -51,10 +51,14 @@ type batcher struct {
 	took       time.Duration // by the last batch
 
 	// The open batch: the operations of ops[done:] that take has accepted.
-	keys   keySet
-	merger plan.Merger
-	reads  int // operations that return values
-	bytes  int // of keys and arguments
+	keys    keySet
+	merger  plan.Merger
+	reads   int  // operations that return values
+	bytes   int  // of keys and arguments
+	stores  bool // an operation has the effect plan.Stores
+	ordered bool // a later one has plan.Announces, so the batch may need several rounds
+
+	round plan.Merger // of the round that is executing
 }
 
 // pending is a command whose reply is not written yet.
@@ -148,6 +152,9 @@ func (v *batcher) take(i int) bool {
 	if plan.ReturnsValue(op) {
 		v.reads++
 	}
+	effect := plan.EffectOf(op.Code)
+	v.ordered = v.ordered || v.stores && effect&plan.Announces != 0
+	v.stores = v.stores || effect&plan.Stores != 0
 	return true
 }
 
@@ -180,7 +187,7 @@ func (v *batcher) run(to int) int {
 // resetOpenBatch starts an empty open batch.
 func (v *batcher) resetOpenBatch() {
 	v.keys.clear()
-	v.reads, v.bytes = 0, 0
+	v.reads, v.bytes, v.stores, v.ordered = 0, 0, false, false
 }
 
 // growResults makes res as long as ops.
@@ -212,25 +219,54 @@ func (v *batcher) follow(i int, key *keySlot) bool {
 
 // exec executes the open batch.
 func (v *batcher) exec(ops []wire.Op, res []wire.Result) {
-	if v.merger.Empty() {
-		v.client.exec(ops, res)
-		v.account(res)
+	var rounds []plan.Round
+	if v.ordered {
+		rounds = v.merger.Rounds(ops)
+	}
+	if rounds == nil {
+		v.account(v.execMerged(&v.merger, ops, res))
 		return
 	}
-	merged, results := v.merger.Merge(ops)
+	size, largest := 0, 0
+	for round := plan.FirstRound; round <= plan.LastRound; round++ {
+		indexes := v.merger.Part(rounds, round, &v.round)
+		if len(indexes) == 0 {
+			continue
+		}
+		part, results := make([]wire.Op, len(indexes)), make([]wire.Result, len(indexes))
+		for i, at := range indexes {
+			part[i] = ops[at]
+		}
+		sum, most := v.execMerged(&v.round, part, results)
+		size, largest = size+sum, max(largest, most)
+		for i, at := range indexes {
+			res[at] = results[i]
+		}
+	}
+	v.merger.Reset()
+	v.account(size, largest)
+}
+
+// execMerged executes operations concurrently, merged as m says, and resets m. It returns their resultBytes.
+func (v *batcher) execMerged(m *plan.Merger, ops []wire.Op, res []wire.Result) (size, largest int) {
+	if m.Empty() {
+		v.client.exec(ops, res)
+		return resultBytes(res)
+	}
+	merged, results := m.Merge(ops)
 	v.client.exec(merged, results)
-	v.account(results)
-	v.merger.Split(res)
-	if hits, misses := v.merger.SharedReads(res); hits+misses > 0 {
+	size, largest = resultBytes(results)
+	m.Split(res)
+	if hits, misses := m.SharedReads(res); hits+misses > 0 {
 		v.stats.SharedHits.Add(hits)
 		v.stats.SharedMisses.Add(misses)
 	}
-	v.merger.Reset()
+	m.Reset()
+	return size, largest
 }
 
 // account charges returned values to the connection, and adapts its read window to their size.
-func (v *batcher) account(res []wire.Result) {
-	size, largest := resultBytes(res)
+func (v *batcher) account(size, largest int) {
 	v.replyBytes += size
 	v.window.largest.observe(largest)
 	v.memory.batch = len(v.ops)*opOverhead + v.replyBytes
@@ -380,7 +416,7 @@ func (v *batcher) release() {
 	if !v.merger.Empty() {
 		v.merger.Reset()
 	}
-	v.batchEnv, v.done, v.reads, v.bytes, v.replyBytes = batchEnv{}, 0, 0, 0, 0
-	v.keys.clear()
+	v.batchEnv, v.done, v.replyBytes = batchEnv{}, 0, 0
+	v.resetOpenBatch()
 	batchers.Put(v)
 }

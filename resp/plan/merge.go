@@ -55,6 +55,51 @@ func (m *Merger) Share(at, first, as int) {
 // Empty reports whether there is nothing to merge.
 func (m *Merger) Empty() bool { return len(m.followers) == 0 }
 
+// Rounds returns the round of each operation, or nil if all can be sent at once.
+func (m *Merger) Rounds(ops []wire.Op) []Round {
+	first := make([]int, len(ops))
+	for i := range first {
+		first[i] = i
+	}
+	for _, f := range m.followers {
+		first[f.at] = int(f.first)
+	}
+	rounds := Rounds(len(ops), func(i int) (*wire.Op, int) { return &ops[i], first[i] })
+	for _, f := range m.followers {
+		if rounds != nil && f.as >= 0 {
+			rounds[f.at] = rounds[f.as]
+		}
+	}
+	return rounds
+}
+
+// Part returns the indexes of the operations of one round. It tells part, which must be empty, how to merge them.
+func (m *Merger) Part(rounds []Round, round Round, part *Merger) (indexes []int) {
+	inPart := make([]int, len(rounds))      // the index in the part, by operation
+	firstInPart := make([]int, len(rounds)) // that index plus one, by the first operation on the key
+	followers := m.followers
+	for i := range rounds {
+		f := follower{first: int32(i), as: -1}
+		if len(followers) > 0 && followers[0].at == int32(i) {
+			f, followers = followers[0], followers[1:]
+		}
+		if rounds[i] != round {
+			continue
+		}
+		at := len(indexes)
+		indexes, inPart[i] = append(indexes, i), at
+		switch first := firstInPart[f.first] - 1; {
+		case first < 0:
+			firstInPart[f.first] = at + 1
+		case f.as >= 0:
+			part.Share(at, first, inPart[f.as])
+		default:
+			part.Chain(at, first)
+		}
+	}
+	return indexes
+}
+
 // Merge returns the operations to execute, which use distinct keys, and the space for their results.
 func (m *Merger) Merge(ops []wire.Op) ([]wire.Op, []wire.Result) {
 	followers := m.followers
