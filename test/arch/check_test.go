@@ -59,6 +59,9 @@ func checkPureImports(h *house) (broken []string) {
 	for _, p := range h.pure() {
 		for _, f := range p.code() {
 			for _, spec := range f.syntax.Imports {
+				if p.dir+"/"+f.name == unsafeFile && importPath(spec) == "unsafe" {
+					continue
+				}
 				if why := impure(importPath(spec)); why != "" {
 					broken = append(broken, h.at(spec, "%s imports %s: %s", p.dir, importPath(spec), why))
 				}

@@ -16,7 +16,7 @@ const module = "shoal"
 // The top floor is cmd/* and test/*. Nothing under test is imported, with two exceptions: packages under test import
 // each other, and the binary may carry the simulator (topFloor).
 var floors = [][]string{
-	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm"},
+	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua", "internal/lua/libm"},
 	{"internal/causal", "ring", "internal/rdb", "internal/conf"},
 	{"internal/types"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure"},
@@ -38,7 +38,7 @@ var topFloor = []struct{ importer, imported string }{
 // pure packages are values in, values out. Time comes in as a number, chance as a seed; effects go out as values.
 // That makes a whole cluster replayable from one seed. They import pure packages only.
 var pure = []string{
-	"internal/discovery", "resp/plan", "internal/lua/libm",
+	"internal/discovery", "resp/plan", "internal/lua", "internal/lua/libm",
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
 	"antientropy", "internal/member",
@@ -59,6 +59,9 @@ var impureImports = []struct{ path, why string }{
 	{"time", "time comes in as now int64, unix ms"},
 	{"unsafe", "bytes decoded from peers must not reach it"},
 }
+
+// unsafeFile is the one file of a pure package that may import unsafe. It packs a Lua value into two words.
+const unsafeFile = "internal/lua/value.go"
 
 // pureThirdParty are the packages of others that pure code may import: they are pure themselves, as far as it uses
 // them. Of the Lua interpreter's libraries, which know files, clocks and processes, package script opens none but that

@@ -1,0 +1,46 @@
+package lua
+
+// GoFunction is a function that scripts can call. Its arguments are on the stack at the indexes 1 to s.Top(). It
+// returns how many values at the top of the stack are its results.
+type GoFunction func(s *State) int
+
+// Function is a Lua closure or a Go function. It belongs to one State.
+type Function struct {
+	proto    *Proto // nil for a Go function
+	native   GoFunction
+	env      *Table
+	upvalues []*upvalue
+	mark     uint32 // see census
+	iterator iteratorKind
+}
+
+// upvalue is a local variable that closures share. It is open while the variable is on the stack of a thread.
+type upvalue struct {
+	value  *Value // a stack slot while open, and then &closed
+	closed Value  // while open, the thread, whose stack the upvalue keeps alive
+	index  int32  // of the stack slot
+	mark   uint32 // see census
+}
+
+// NewFunction wraps a Go function. List the Lua values that it captures in keep, so that they count as live memory.
+func NewFunction(f GoFunction, keep ...Value) *Function {
+	function := &Function{native: f}
+	for _, v := range keep {
+		u := &upvalue{closed: v}
+		u.value = &u.closed
+		function.upvalues = append(function.upvalues, u)
+	}
+	return function
+}
+
+// NewClosure makes the function of a compiled chunk, whose global variables are the fields of env.
+func NewClosure(p *Proto, env *Table) *Function { return &Function{proto: p, env: env} }
+
+// IsGo reports whether the function is written in Go.
+func (f *Function) IsGo() bool { return f.proto == nil }
+
+// Env returns the table of the function's global variables. It is nil for a Go function, unless SetEnv was called.
+func (f *Function) Env() *Table { return f.env }
+
+// SetEnv replaces the table of the function's global variables. It must not be nil.
+func (f *Function) SetEnv(env *Table) { f.env = env }
