@@ -62,7 +62,7 @@ func runLong(s *Server, r *longRun, command [][]byte) wire.Result {
 	r.backend, r.now, r.publish = s.opts.Backend, s.opts.Now, s.Publish
 	r.scripts = &script.Evaluator{
 		Compile: known.Compile, Machine: m, Limits: longLimits, Full: s.fullAt,
-		Stop:    func() func() error { return running.stop },
+		Stop:    func(*script.Run) func() error { return running.stop },
 		Forbids: s.ForbidsScript, BuiltinName: s.Commands().BuiltinName,
 		Wrote: func(code types.Code, key []byte, args [][]byte) {
 			r.running = append(r.running, wire.Op{

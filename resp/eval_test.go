@@ -17,7 +17,7 @@ func lua(text string) string { return strings.ReplaceAll(strconv.Quote(text), " 
 func scripted() *cmdBackend {
 	b := newCmdBackend()
 	b.rows.call.Rules.Scripts = &script.Evaluator{
-		Compile: NewScripts().Compile, Limits: script.Limits{Steps: 20_000, Bytes: 1 << 20},
+		Compile: NewScripts().Compile, Limits: script.Limits{Steps: 20_000, Bytes: 1 << 20}, Hurried: true,
 	}
 	return b
 }

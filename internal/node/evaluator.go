@@ -30,7 +30,7 @@ func newEvaluator(e env, server *resp.Server, scripts *resp.Scripts, full func(r
 		Compile: scripts.Compile,
 		Limits:  script.Limits{Steps: scriptSteps, Bytes: scriptBytes},
 		Hurried: true,
-		Stop: func() func() error {
+		Stop: func(*script.Run) func() error {
 			watch := resp.NewStopwatch(time.Now())
 			return func() error {
 				if watch.Ran(time.Now()) > scriptTime {

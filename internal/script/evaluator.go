@@ -11,10 +11,12 @@ import (
 type Evaluator struct {
 	Compile func(text []byte) (*Program, error) // which remembers programs
 	Limits  Limits
-	Hurried bool                // others wait: a script that needs more memory is too long, and may be run elsewhere
-	Stop    func() func() error // begins a run and answers its Run.Stop; nil: nobody stops runs
-	Log     func(level int, text string)
-	Full    func(slot ring.Slot) bool // reports whether there is no room for more data in a slot; nil: there always is
+	// Hurried says that other clients wait for the script. If it exceeds Limits, it ends with ErrTooLong.
+	Hurried bool
+	// Stop is called when a run begins, and returns the run's Run.Stop. It may be nil.
+	Stop func(r *Run) func() error
+	Log  func(level int, text string)
+	Full func(slot ring.Slot) bool // reports whether there is no room for more data in a slot; nil: there always is
 
 	// says why a script that a user with rules calls may not run a command
 	Forbids func(user string, command [][]byte, asks bool) string
@@ -28,10 +30,9 @@ type Evaluator struct {
 
 	libraries    map[string]*Library // by their text
 	libraryBytes int                 // memory of those
-	// SHA1s of programs and libraries of which a search (types.Space.Discovering) tells more than their keys
-	pays     map[string]bool
-	runs     int64 // so that each has other random numbers
-	commands Commands
+	runs         int64               // so that each has other random numbers
+	commands     Commands
+	guard        guard
 }
 
 // ErrTooLong ends a script that takes longer than a coordinator lets it.
@@ -100,14 +101,6 @@ func (e *Evaluator) ready() {
 	}
 }
 
-// sha is the SHA1 of the text that runs.
-func (r *Run) sha() string {
-	if r.Library != nil {
-		return r.Library.sha
-	}
-	return r.Program.SHA
-}
-
 // run runs a script on the keys and arguments that it was called with.
 func (e *Evaluator) run(
 	s *types.Space, r *Run, args [][]byte, flags Flags, readOnly bool, source Source,
@@ -123,10 +116,6 @@ func (e *Evaluator) run(
 	if !s.Has(r.Keys...) {
 		return refuse(types.ErrCrossSlot) // or their rows are missing, and nothing of this counts
 	}
-	if s.Discovering && !e.pays[r.sha()] {
-		s.Skipped = true
-		return reply
-	}
 	e.ready()
 	e.runs++
 	e.commands = Commands{
@@ -136,24 +125,27 @@ func (e *Evaluator) run(
 	if user := source.User; user != "" && e.Forbids != nil {
 		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }
 	}
-	r.Space, r.Seed, r.Limits, r.Log = &e.commands, int32(s.Now()*31+e.runs), e.Limits, e.Log
+	e.guard = guard{Commands: &e.commands, space: s, maxBytes: e.Limits.Bytes}
+	r.Space, r.Seed, r.Limits, r.Log = &e.guard, int32(s.Now()*31+e.runs), e.Limits, e.Log
 	if e.Stop != nil {
-		r.Stop = e.Stop()
+		e.guard.stop = e.Stop(r)
 	}
-	known := s.Keys()
+	r.Stop = e.guard.check
+	var cause error
 	s.Attempt(func() bool {
-		reply, e.Ended = e.Machine.Run(r)
+		if reply, e.Ended = e.Machine.Run(r); e.Ended {
+			cause = e.Machine.ended
+		}
+		if e.guard.err != nil { // the script may have caught the command's error and returned
+			reply, e.Ended, cause = refuse(errText(e.guard.err)), true, e.guard.err
+		}
 		return !e.Ended
 	})
-	// it uses keys that it was not called with, or takes or releases a lock, which may be voted on at once
-	if s.Keys() > known || s.Conditional {
-		if len(e.pays) >= maxPrograms || e.pays == nil {
-			e.pays = map[string]bool{}
-		}
-		e.pays[r.sha()] = true
-	}
-	if why := e.Machine.ended; e.Ended && (why == errSteps || why == errBytes && e.Hurried) {
+	switch {
+	case e.Hurried && (cause == errSteps || cause == errBytes):
 		reply.Err = string(ErrTooLong)
+	case !e.Ended && reply.Err == string(ErrTooLong): // the script's own error must not make it run again
+		reply.Err += "."
 	}
 	return reply
 }

@@ -80,6 +80,7 @@ func unknownScript(*Space, [][]byte) Reply { return Reply{Form: Error, Err: ErrN
 
 // Publish queues a message, to be sent once the run has ended and its writes are stored.
 func (s *Space) Publish(channel string, message []byte) {
+	s.grown += len(channel) + len(message) + eventMemory
 	s.Events = append(s.Events, KeyEvent{Key: message, Event: Event{Class: Published, Name: channel}})
 }
 

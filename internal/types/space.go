@@ -44,6 +44,7 @@ type Space struct {
 	places  []place
 	byKey   map[string]int // index into places, once there are many
 	missing [][]byte
+	grown   int  // bytes that writes and published messages have added; see Memory
 	code    Code // of the running command
 	call    Call
 }
@@ -187,6 +188,7 @@ func (s *Space) on(key []byte, run func(*Call)) Reply {
 	s.Conditional = s.Conditional || c.Conditional && !x.replaced
 	if len(c.Dots) > 0 {
 		c.keepTTLVersion()
+		s.grown += c.After.Bytes() - x.row.Bytes()
 		x.row, x.written, x.replaced = c.After, true, x.replaced || c.Replaces
 		s.picture.Last, s.picture.HLC = c.Dots[len(c.Dots)-1], c.Stamp
 	}

@@ -1,0 +1,30 @@
+package types
+
+import "shoal/internal/causal"
+
+// This file supports a Space that runs for a long time, while its replica goes on.
+
+// Approximate sizes in bytes.
+const (
+	keyMemory   = 512 // a key of a Space, with its rows but without their values
+	eventMemory = 64  // a published message, without its channel and text
+)
+
+// Memory estimates the bytes that the Space holds beyond the values that it was given.
+func (s *Space) Memory() int64 { return int64(s.grown) + int64(len(s.places))*keyMemory }
+
+// Rebase renumbers the Space's writes so that they follow last, the replica's newest dot. The replica may have issued
+// dots since Begin, but under the same actor ID, and for none of the Space's keys.
+func (s *Space) Rebase(last causal.Dot) {
+	if last == s.last {
+		return
+	}
+	next := last
+	var dots []causal.Dot
+	for i := range s.places {
+		if x := &s.places[i]; x.written {
+			dots = x.row.Renumber(s.last, &next, dots[:0])
+		}
+	}
+	s.last, s.picture.Last = last, next
+}
