@@ -32,11 +32,13 @@ func Build(ctx context.Context, dir string) (program string, err error) {
 	return program, nil
 }
 
+var errNoRedis = errors.New("redis-server is missing: install it (Debian: apt-get install redis-server)")
+
 // Redis starts a redis-server that keeps nothing. It has to be installed.
 func Redis(ctx context.Context, dir string, port int) (*Server, error) {
 	program, err := exec.LookPath("redis-server")
 	if err != nil {
-		return nil, errors.New("redis-server is missing: install it (Debian: apt-get install redis-server)")
+		return nil, errNoRedis
 	}
 	return start(ctx, dir, []int{port}, program, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--save", "",
 		"--dir", dir)
