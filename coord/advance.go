@@ -9,9 +9,10 @@ import (
 
 // phase says what an operation waits for. These transitions exist; every phase can also finish the operation.
 //
-//	new     -> forward, parked, read, clocks, write
+//	new     -> forward, parked, read, barrier, clocks, write
 //	forward -> forward (the next owner), parked, read (the returned row conflicts), write (the owners changed)
-//	read    -> read (more keys, or other owners), write, write-back
+//	read    -> read (more keys, or other owners), barrier (ever more keys), write, write-back
+//	barrier -> read (the barrier cannot be passed, or a result needs confirming), write
 //	clocks  -> write
 //	write   -> read (a conflict, or watched keys to check)
 type phase uint8
@@ -21,6 +22,7 @@ const (
 	phaseForward                // the result from the node that coordinates
 	phaseParked                 // an owner that can coordinate
 	phaseRead                   // the rows of R owners, to evaluate the command on
+	phaseBarrier                // the clocks of R owners, and then everything in them; see barrier.go
 	phaseClocks                 // the clocks of R owners, for a flush
 	phaseWrite                  // W acknowledgements of a write, or a majority of votes
 	phaseWriteBack              // R owners holding what a read is about to return
@@ -46,8 +48,9 @@ const (
 	stepForward   // see forwardTo
 	stepPark      // wait until an owner can coordinate
 	stepRead      // see readQuorum
+	stepBarrier   // start the read barrier of a group
 	stepClocks    // start a flush
-	stepDecide    // the read round is over: evaluate the command
+	stepDecide    // the read round or the barrier is over: evaluate the command
 	stepReplicate // see replicate
 	stepTakeOver  // replicate a stored write to the new owners
 	stepWriteBack // see decider.confirm
@@ -76,6 +79,9 @@ func (m *Machine) advance(p *operation, s step) {
 		case stepRead:
 			p.phase = phaseRead
 			s = m.reader.start(p)
+		case stepBarrier:
+			p.phase = phaseBarrier
+			s = m.barrier.start(p)
 		case stepClocks:
 			p.phase = phaseClocks
 			s = m.flusher.start(p)

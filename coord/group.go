@@ -9,14 +9,19 @@ import (
 // group is the extra state of an operation on several keys of a slot (types.Space). It has the same phases as one on a
 // single key. An owner answers for all keys at one moment, and the written rows are sent in one message and stored
 // atomically. The differences:
-//   - Its keys are known only after it has run, and may depend on what it reads. New keys need another read round.
-//   - A write reads a quorum first, unless it is conditional on all of its keys. It never uses answerWithRow.
+//   - Its keys are known only after it has run, and may depend on what it reads. So it passes the read barrier first
+//     (see barrier.go). Where that cannot work, it reads a quorum of its keys, and again whenever it finds new ones.
+//   - It never uses answerWithRow.
 //   - A transaction with WATCH is a conditional write whenever a majority is reachable.
 type group struct {
-	keys        []wire.KeyRow // the keys it touches, without rows; only grows between rounds
-	overlay     []wire.KeyRow // by key: rows to use instead of the stored ones; see findings.overlay
-	discovering bool          // this run only finds the keys, and another will follow
-	rounds      int           // read rounds so far
+	keys    []wire.KeyRow // the keys it touches, without rows; only grows between rounds
+	overlay []wire.KeyRow // by key: rows to use instead of the stored ones; see findings.overlay
+	rounds  int           // read rounds so far
+
+	barrier barrierState
+	current bool             // the replica has every write that was acknowledged before the operation began
+	settled bool             // it wrote nothing, and its result stands once R owners hold its rows
+	events  []types.KeyEvent // of a settled group
 
 	wrote   []bool        // by key; attempt.rows has the rows of these keys, in the same order
 	dots    []causal.Dot  // all that it wrote
@@ -25,10 +30,14 @@ type group struct {
 	won     bool          // it won its vote, and the watched keys are being read again
 }
 
-// maxKeyRounds bounds the read rounds that an operation needs because it finds new keys.
+// maxKeyRounds bounds the read rounds that an operation needs because it finds new keys. After half of them it waits at
+// the barrier, if that can work.
 const maxKeyRounds = 16
 
-const errKeys = "the transaction or script accessed new keys on every attempt"
+const (
+	errKeys       = "the transaction or script accessed new keys on every attempt"
+	errNotCurrent = "the script lists keys, which needs a quorum of owners that are in sync and have free disk space"
+)
 
 // rowAt is the row that a group uses for its i-th key.
 func (e *Evaluator) rowAt(op *wire.Op, g *group, i int) (causal.Row, error) {
@@ -53,52 +62,114 @@ func (e *Evaluator) groupRows(p *operation, all bool) (_ rowSet, err error) {
 	return rowList(list), nil
 }
 
-// startGroup chooses the first round of a group that has just run on the local rows, with the reply res.
-//
-// A conditional write needs no read round if the owners vote on all of its keys, because a vote reveals anything that
-// it had not seen. It must not overwrite, which could not be undone after a lost vote.
-func (d *decider) startGroup(p *operation, res wire.Result) step {
-	switch s := &d.eval.space; {
-	case !p.op.Code.Write():
-		p.early, p.result = true, res
-	case s.Conditional && !s.Skipped && (s.Creates() || s.Removes()) && len(s.Changes()) == len(p.group.keys) &&
-		!d.view.mayBeStale(p.op.Partition, p.owners) && d.view.canVote(p.op.Partition, p.owners):
-		return d.commitGroup(p, res, true)
-	default:
+// startGroup chooses the first step of a group. A lease shows what the barrier would.
+func (d *decider) startGroup(p *operation) step {
+	part := p.op.Partition
+	if !d.view.mayBeStale(part, p.owners) && d.leases.use(part) {
+		d.Stats.LeaseReads++
+		p.group.current = true
+		return stepDecide
+	}
+	if p.op.Code.Write() {
 		d.Stats.ReadFirst++
 	}
-	return d.readStored(p)
+	if d.view.barrierWorks(part, p.owners) {
+		return stepBarrier
+	}
+	return stepDecide
 }
 
-// decideGroup evaluates a group after a read round.
+// decideGroup evaluates a group after the barrier or a read round.
 func (d *decider) decideGroup(p *operation) step {
 	g, s := p.group, &d.eval.space
 	if g.won {
 		return p.finish(d.eval.checkWatched(p))
 	}
+	if g.current {
+		g.keys = nil // earlier rounds may have found keys that it no longer touches
+	}
 	read := len(g.keys)
 	if err := d.eval.evaluate(d.evalTime(p), p.op, g); err != nil {
-		return p.finish(d.corrupt(err))
-	}
-	if len(g.keys) > read {
-		return stepReread
+		return d.corruptGroup(p, err)
 	}
 	res := wire.Reply(s.Reply)
+	if !g.current && (len(g.keys) > read || s.WantsCurrent) {
+		return d.readMoreKeys(p, res)
+	}
 	if p.op.Code.Write() {
 		canVote := d.view.canVote(p.op.Partition, p.owners)
 		if s.Conditional && !canVote && (d.cfg.Strict || !s.Removes()) {
 			return p.finish(d.view.unavailable(p.op, p.owners))
 		}
-		if len(s.Changes()) > 0 {
+		if s.Writes() {
 			return d.commitGroup(p, res, canVote && (s.Conditional || s.Compares))
 		}
-		d.out.Events = append(d.out.Events, s.Events...) // a script that only read may have published
+		g.events = s.Events // a script that only read may have published
+	}
+	return d.settleGroup(p, res)
+}
+
+// corruptGroup ends a group that has met a corrupt row. A local client's read goes to another owner.
+func (d *decider) corruptGroup(p *operation, err error) step {
+	if p.op.Code.Write() {
+		return p.finish(d.corrupt(err))
+	}
+	res := d.corruptRead(err)
+	if to, ok := d.view.alternative(p.op, p.owners, 0); ok && p.mayHandOver(to) {
+		return p.handOver(to)
+	}
+	return p.finish(res)
+}
+
+// readMoreKeys continues a group whose run, with the reply res, used rows that no quorum was asked for.
+func (d *decider) readMoreKeys(p *operation, res wire.Result) step {
+	g, wants := p.group, d.eval.space.WantsCurrent
+	switch {
+	case (wants || g.rounds >= maxKeyRounds/2) && !g.barrier.patient && p.found.overlay == nil &&
+		d.view.barrierWorks(p.op.Partition, p.owners):
+		g.barrier.patient = true
+		return stepBarrier
+	case wants:
+		return p.finish(wire.Result{Status: wire.TryAgain, Err: errNotCurrent})
+	case !p.op.Code.Write():
+		p.early, p.result = true, res
+	}
+	return stepReread
+}
+
+// settleGroup fixes the result of a group that wrote nothing. It is returned once R owners hold the rows that it is
+// based on, or later states of them, so the group never runs again.
+func (d *decider) settleGroup(p *operation, res wire.Result) step {
+	g := p.group
+	g.settled, p.result = true, res
+	if !g.current && len(g.keys) > 0 { // the last round has read these rows
+		return d.confirmGroup(p)
 	}
 	rows, err := d.eval.rowsOf(p)
 	if err != nil {
 		return p.finish(d.corrupt(err))
 	}
-	return d.confirm(p, res, rows)
+	holders := g.barrier.holders(rows.list)
+	if holders.count()+1 < quorum(d.cfg.R, p.owners) && !d.leases.allReplicated(p.op.Partition, rows.list) {
+		p.early = true
+		return stepReread
+	}
+	p.origin.known = holders.has(0)
+	d.out.Events = append(d.out.Events, g.events...)
+	return p.finish(res)
+}
+
+// confirmGroup continues a settled group after a read round.
+func (d *decider) confirmGroup(p *operation) step {
+	d.out.Events = append(d.out.Events, p.group.events...)
+	if p.early {
+		return p.finish(p.result)
+	}
+	rows, err := d.eval.rowsOf(p)
+	if err != nil {
+		return p.finish(d.corrupt(err))
+	}
+	return d.confirm(p, p.result, rows)
 }
 
 // commitGroup stores what the group wrote and replicates it, by a vote if vote is set.

@@ -171,31 +171,6 @@ func TestOfTwoGroupsThatCompareOneIsDone(t *testing.T) {
 	}
 }
 
-// A write that is conditional on all its keys takes one round, like SET NX. A key that it only reads needs a quorum
-// read.
-func TestAConditionalGroupIsVotedOnAtOnce(t *testing.T) {
-	for _, c := range []struct {
-		want  string
-		read  int
-		lines []string
-	}{
-		{"1 1", 0, []string{"setnx {k}a one", "setnx {k}b one"}},
-		{"v v", 0, []string{"getdel {k}a", "getdel {k}b"}},
-		{"nil 1", 1, []string{"get {k}c", "setnx {k}a one"}},
-		{"0 OK", 1, []string{"setnx {k}a two", "set {k}a three"}},
-	} {
-		x := newCluster(t)
-		if c.want == "v v" || c.want == "0 OK" {
-			x.group(a, "OK OK", "set {k}a v", "set {k}b v")
-		}
-		before := x.machines[a].Stats.ReadFirst
-		x.group(a, c.want, c.lines...)
-		if read := int(x.machines[a].Stats.ReadFirst - before); read != c.read {
-			t.Errorf("%v: %d quorums were read first, not %d", c.lines, read, c.read)
-		}
-	}
-}
-
 // Of two transactions that create the same keys, one is refused and withdraws what it wrote.
 func TestOfTwoGroupsThatCreateOneDoes(t *testing.T) {
 	x := newCluster(t)

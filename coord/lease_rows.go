@@ -76,6 +76,16 @@ func (ls *Leases) replicated(p ring.Partition, key []byte, row *causal.Row) bool
 	return slot != nil && *slot == tag|1
 }
 
+// allReplicated reports whether R owners are known to hold all the rows.
+func (ls *Leases) allReplicated(p ring.Partition, rows []wire.KeyRow) bool {
+	for i := range rows {
+		if !ls.replicated(p, rows[i].Key, &rows[i].Row) {
+			return false
+		}
+	}
+	return true
+}
+
 // maxClockLookups bounds the versions of a row that durableAtR looks up.
 const maxClockLookups = 8
 

@@ -94,6 +94,7 @@ type Machine struct {
 
 	forwarder forwarder
 	reader    reader
+	barrier   barrier
 	flusher   flusher
 	writer    writer
 	decider   decider
@@ -125,12 +126,13 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.responder = responder{local: l, view: view, out: out, grants: grants, buffer: &m.Buffer, waiters: m}
 	m.forwarder = forwarder{local: l, view: view, out: out, eval: eval, grants: grants, responder: &m.responder}
 	m.reader = reader{local: l, view: view, out: out, eval: eval, responder: &m.responder}
+	m.barrier = barrier{local: l, view: view, buffer: &m.Buffer, requests: newClockRequests(out, &m.ops)}
 	m.flusher = flusher{local: l, view: view, out: out}
 	m.writer = writer{local: l, view: view, out: out, eval: eval, leases: &m.Leases, hedger: &m.hedger}
 	m.decider = decider{local: l, view: view, out: out, eval: eval, leases: &m.Leases, grants: grants}
 	m.handlers = [phaseCount]handler{
 		phaseForward: &m.forwarder, phaseParked: &m.forwarder, phaseRead: &m.reader, phaseClocks: &m.flusher,
-		phaseWrite: &m.writer, phaseWriteBack: &m.writer,
+		phaseBarrier: &m.barrier, phaseWrite: &m.writer, phaseWriteBack: &m.writer,
 	}
 	return m
 }
@@ -170,6 +172,7 @@ func (m *Machine) Effects() *Effects { return &m.out.Effects }
 // Reset empties the effects for the next tick.
 func (m *Machine) Reset() {
 	m.out.reset()
+	m.barrier.requests.sent()
 	m.retains = false
 }
 

@@ -23,7 +23,7 @@ type operation struct {
 	moved  bool          // the owners changed after the operation began
 
 	forward forwarding // phaseForward and phaseParked
-	read    readRound  // phaseRead and phaseClocks
+	read    readRound  // phaseRead, phaseBarrier and phaseClocks
 	write   writeRound // phaseWrite and phaseWriteBack
 	attempt attempt
 	found   findings
@@ -159,6 +159,8 @@ func (p *operation) refused() *ownerSet {
 // stuck reports whether the operation can only proceed if an owner reconnects or takes over a replica position.
 func (p *operation) stuck() bool {
 	switch p.phase {
+	case phaseBarrier: // the missing writes may arrive by any route
+		return p.read.reached()
 	case phaseRead, phaseClocks:
 		return p.read.asked == 0 && !p.read.awaitsHints()
 	case phaseWrite, phaseWriteBack:
@@ -173,6 +175,8 @@ func (p *operation) hedgeable() bool {
 	switch p.phase {
 	case phaseRead:
 		return true
+	case phaseBarrier:
+		return !p.read.reached()
 	case phaseWrite, phaseWriteBack:
 		return p.op.Code.Keyed()
 	case phaseForward:

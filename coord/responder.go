@@ -92,4 +92,7 @@ func (r *responder) onClockRead(from ring.NodeID, it *wire.Message) {
 	if answer.Clock = new(rep.Clock.Clone()); r.inSync(it.Partition) {
 		answer.Flags = wire.FlagInSync
 	}
+	if !r.grants.Quiet(it.Partition, r.ring.OwnersOf(it.Partition)[0] == from) {
+		answer.Flags |= wire.FlagRevealable
+	}
 }

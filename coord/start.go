@@ -107,22 +107,23 @@ func (m *Machine) readFirst(op *wire.Op, o origin, row causal.Row, c *types.Call
 // startGroup starts an operation on several keys.
 func (m *Machine) startGroup(op *wire.Op, o origin) {
 	owners, writes := m.ring.OwnersOf(op.Partition), op.Code.Write()
-	g := &group{discovering: writes && len(owners) > 1}
+	if writes && len(owners) > 1 || !writes && !m.View.readsLocally(op) {
+		p := m.begin(op, o)
+		p.group = new(group)
+		m.advance(p, m.decider.startGroup(p))
+		return
+	}
+	g := &group{current: true}
 	err := m.Eval.evaluate(m.wall(), op, g)
-	g.discovering = false
 	switch res := wire.Reply(m.Eval.space.Reply); {
 	case err != nil && !writes:
 		m.rerouteCorrupt(op, o, err)
 	case err != nil:
 		m.deliver(o, m.corrupt(err))
-	case writes && len(owners) == 1:
+	case writes:
 		res, _ = m.Eval.commitAll(op, g, res)
 		m.deliver(o, res)
-	case !writes && m.View.readsLocally(op):
-		m.deliver(o, res)
 	default:
-		p := m.begin(op, o)
-		p.group = g
-		m.advance(p, m.decider.startGroup(p, res))
+		m.deliver(o, res)
 	}
 }

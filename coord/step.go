@@ -104,12 +104,35 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 		m.Grants.onLease(from, it)
 	case wire.MsgLeased:
 		m.Leases.onLeased(from, it)
-	case wire.MsgResult, wire.MsgWritten, wire.MsgAck, wire.MsgRow, wire.MsgRowAll, wire.MsgClock:
-		if p := m.ops.find(it.ID); p != nil {
-			m.advance(p, m.handlers[p.phase].onReply(p, from, it))
-		}
+	case wire.MsgResult, wire.MsgWritten, wire.MsgAck, wire.MsgRow, wire.MsgRowAll:
+		m.onReply(it.ID, from, it)
+	case wire.MsgClock:
+		m.onClock(from, it)
 	case wire.MsgLargeAnswer:
 		m.onComing(from, it)
+	}
+}
+
+// onReply passes a reply to an operation, unless that has ended.
+func (m *Machine) onReply(id uint64, from ring.NodeID, it *wire.Message) {
+	if p := m.ops.find(id); p != nil {
+		m.advance(p, m.handlers[p.phase].onReply(p, from, it))
+	}
+}
+
+// onClock passes an owner's clock to the operations that share the request, or to a flush.
+func (m *Machine) onClock(from ring.NodeID, it *wire.Message) {
+	waiters := m.barrier.requests.answered(from, it.ID)
+	if waiters == nil {
+		m.onReply(it.ID, from, it)
+		return
+	}
+	kept := *it
+	if it.Clock != nil {
+		kept.Clock = new(it.Clock.Clone())
+	}
+	for _, id := range waiters {
+		m.onReply(id, from, &kept)
 	}
 }
 
@@ -165,6 +188,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 		}
 		m.advance(p, m.handlers[p.phase].onDown(p, peer))
 	}
+	m.barrier.requests.disconnected(peer)
 	m.out.dropBox(peer)
 }
 
@@ -174,6 +198,7 @@ func (m *Machine) Tick(now int64) {
 	m.View.ticked = now
 	m.Grants.tick(m.sendWithheld)
 	m.Buffer.tick(m)
+	m.barrier.requests.tick()
 	for p := range m.ops.all {
 		h, t := m.handlers[p.phase], &p.timer
 		switch {
@@ -212,6 +237,11 @@ func (m *Machine) sendWithheld(w *withheld) {
 func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
 	m.View.at(now)
 	m.Buffer.fetched(m, p, peer)
+	for op := range m.ops.all {
+		if op.phase == phaseBarrier && op.op.Partition == p {
+			m.advance(op, m.barrier.onSynced(op, peer))
+		}
+	}
 }
 
 // Paused reports that this node was stalled for ms. Replies may have arrived meanwhile and still be unread, so the

@@ -31,6 +31,12 @@ func (t *opTable) add(p *operation) {
 	t.n++
 }
 
+// reserve returns an ID that no operation has or will get.
+func (t *opTable) reserve() uint64 {
+	t.last++
+	return t.last
+}
+
 // renew gives an operation a new ID, so that replies to the old one are ignored.
 func (t *opTable) renew(p *operation) {
 	t.remove(p)

@@ -31,6 +31,9 @@ type Space struct {
 	// stay valid. If it returns false, or if Row is nil, the key is Missing.
 	Row func(key []byte) (causal.Row, bool)
 
+	Current      bool // set by the caller: the replica has every acknowledged write of the partition
+	WantsCurrent bool // the run is void, because it needs Current; see NeedCurrent
+
 	Discovering bool // the run will be repeated, so slow work may stop once it has touched the keys it knows
 	Skipped     bool // some work stopped early, so only Missing is meaningful
 
@@ -95,6 +98,13 @@ func (s *Space) Begin(slot ring.Slot, p Snapshot) {
 // AddRow adds a key with its row as Replica.View shows it. The key's bytes must not change while the Space is used.
 func (s *Space) AddRow(key []byte, row causal.Row) {
 	s.add(place{key: key, row: row, was: row.LiveCount(s.picture.Now) > 0})
+}
+
+// NeedCurrent reports whether the replica has every acknowledged write of the partition, as a command that lists keys
+// requires. If not, the run is void.
+func (s *Space) NeedCurrent() bool {
+	s.WantsCurrent = !s.Current
+	return s.Current
 }
 
 // Slot returns the slot of all the Space's keys.
@@ -262,6 +272,9 @@ func (s *Space) Keys() int { return len(s.places) }
 
 // Missing returns the keys that were touched but whose rows were not given. If there are any, the run is void.
 func (s *Space) Missing() [][]byte { return s.missing }
+
+// Writes reports whether any key was written.
+func (s *Space) Writes() bool { return s.writes() }
 
 // Removes reports whether all writes were deletions.
 func (s *Space) Removes() bool {

@@ -21,7 +21,7 @@ const (
 	// MsgRow answers MsgRead: ID, FlagSame or Row, FlagInSync, FlagRefused; with FlagFlushed, Clock.
 	MsgRow
 	MsgClockRead // requests a replica's clock: ID, Partition
-	MsgClock     // its answer: ID, Clock, FlagInSync, FlagRefused
+	MsgClock     // its answer: ID, Clock, FlagInSync, FlagRevealable, FlagRefused
 	MsgSync      // incremental sync: ID, Partition, ActorID, Clock, Repair.Durable; with FlagTaken, Rows
 	// MsgSynced answers MsgSync: ID, Partition, ActorID, Repair.Durable, Entries, Rows; with FlagComplete, Clock and
 	// Watermark. FlagRefused: the request's clock does not cover Watermark.
@@ -138,6 +138,9 @@ const FlagHeavy = FlagUncovered
 // FlagLacks on MsgAck means that nothing was done, because the sender lacks a predecessor of a summary, or of a delta
 // in a MsgWriteAll or a conditional write.
 const FlagLacks = FlagShared
+
+// FlagRevealable on MsgClock means that no read lease makes the sender withhold the writes in its clock.
+const FlagRevealable = FlagShared
 
 // Flags of MsgSync and MsgSynced.
 const (
