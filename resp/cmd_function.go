@@ -142,24 +142,25 @@ func writeLibrary(w *Writer, lib *script.Library, code bool) {
 	}
 }
 
-func runFunctionStats(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+func runFunctionStats(s *Server, c *Conn, _ [][]byte, w *Writer) {
+	r, running := oldestScript(s, c)
 	libs, functions := s.opts.Libraries.list(), 0
 	for _, lib := range libs {
 		functions += len(lib.Functions)
 	}
 	w.Map(2)
 	w.BulkString("running_script")
-	if r := s.opts.Scripts.oldest(); r == nil {
+	if !running {
 		w.Null()
 	} else {
 		w.Map(3)
-		writeText(w, "name", r.name)
+		writeText(w, "name", r.Name)
 		w.BulkString("command")
-		w.Array(len(r.command))
-		for _, arg := range r.command {
+		w.Array(len(r.Command))
+		for _, arg := range r.Command {
 			w.Bulk(arg)
 		}
-		writeNumber(w, "duration_ms", int(r.age().Milliseconds()))
+		writeNumber(w, "duration_ms", int(r.Millis))
 	}
 	w.BulkString("engines")
 	w.Map(1)

@@ -49,8 +49,6 @@ func (r *runningScript) stop() error {
 	return nil
 }
 
-func (r *runningScript) age() time.Duration { return time.Since(r.began) }
-
 func (s *Scripts) begin(name string, function bool, command [][]byte, set *Settings) *runningScript {
 	now := time.Now()
 	r := &runningScript{
@@ -74,43 +72,4 @@ func (s *Scripts) end(r *runningScript) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.running, r)
-}
-
-// oldest returns the script that has been running longest, or nil.
-func (s *Scripts) oldest() (oldest *runningScript) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for r := range s.running {
-		if oldest == nil || r.began.Before(oldest.began) {
-			oldest = r
-		}
-	}
-	return oldest
-}
-
-// killer returns the handler of SCRIPT KILL or FUNCTION KILL, whichever the BUSY error names.
-func killer(busy string) Handler {
-	return func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
-		if errText := s.opts.Scripts.kill(busy); errText != "" {
-			w.Error(errText)
-			return
-		}
-		w.OK()
-	}
-}
-
-// kill stops all long-running scripts, or all long-running functions. It returns an error if there are none.
-func (s *Scripts) kill(busy string) (errText string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	errText = errNotBusy
-	for r := range s.running {
-		if r.busy == busy {
-			r.killed.Store(true)
-			errText = ""
-		} else if errText != "" {
-			errText = r.busy
-		}
-	}
-	return errText
 }

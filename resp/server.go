@@ -31,6 +31,8 @@ type Options struct {
 	Users       *Users      // nil: this server has its own
 	ACLFile     ACLFile     // nil: there is none
 
+	ScriptControl ScriptControl // nil: there are no other nodes
+
 	Relay    Relay        // to the clients of other nodes; nil: there are none
 	Shutdown func()       // asks the program to end this node; nil: it cannot
 	Sync     func() error // writes all acknowledged data to disk; nil: there is no disk
@@ -69,6 +71,9 @@ func (o *Options) fill() {
 	}
 	if o.ScriptPeers == nil {
 		o.ScriptPeers = noPeers{}
+	}
+	if o.ScriptControl == nil {
+		o.ScriptControl = noScriptControl{}
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)

@@ -20,6 +20,10 @@ type Request struct {
 	Text   []byte `json:"Text,omitempty"`   // load this script
 	Forget bool   `json:"Forget,omitempty"` // flush all scripts
 
+	KillScripts   bool `json:"KillScripts,omitempty"`   // run SCRIPT KILL; the reply is one byte, a resp.KillResult
+	KillFunctions bool `json:"KillFunctions,omitempty"` // the same for FUNCTION KILL
+	OldestScript  bool `json:"OldestScript,omitempty"`  // return a resp.ScriptStatus, if a script is running
+
 	Libraries      bool   `json:"Libraries,omitempty"` // return all library entries
 	LibraryEntries []byte `json:"News,omitempty"`      // merge these library entries; the reply is empty or a Reply
 
@@ -143,6 +147,10 @@ func (c *Catalog) Answer(q Request) []byte {
 		return Reply{Users: c.Users.Digest(), Libraries: c.Functions.Digest()}.encode()
 	case q.SyncFrom != 0:
 		return c.confirm(c.sync.pullFrom(c.ctx, q.SyncFrom))
+	case q.KillScripts, q.KillFunctions:
+		return []byte{byte(c.ScriptCache.Kill(q.KillFunctions))}
+	case q.OldestScript:
+		return c.answerOldest()
 	case q.Forget:
 		c.ScriptCache.Forget()
 	case q.Text != nil:

@@ -126,6 +126,8 @@ func (n *Node) serverOptions(b *backend, commands *resp.Table) resp.Options {
 		IsLoopback:  n.world.IsLoopback,
 		ConfigFile:  n.opts.ConfigFile,
 		Rewrite:     n.opts.Rewrite,
+
+		ScriptControl: n.catalog,
 	}
 }
 

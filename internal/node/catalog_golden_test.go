@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"shoal/internal/catalog"
+	"shoal/resp"
 	"shoal/test/golden"
 )
 
@@ -13,8 +14,11 @@ func TestCatalogRequestsKeepTheirJSON(t *testing.T) {
 		"SHA": {SHA: "abc"}, "Text": {Text: []byte("return 1")}, "Forget": {Forget: true},
 		"Libraries": {Libraries: true}, "News": {LibraryEntries: []byte("[]")}, "Users": {Users: true},
 		"UserNews": {UserEntries: []byte("[]")}, "Digests": {Digests: true}, "PullFrom": {SyncFrom: 1<<63 + 1},
+		"KillScripts": {KillScripts: true}, "KillFunctions": {KillFunctions: true},
+		"OldestScript": {OldestScript: true},
 	} {
 		pinJSON(t, corpus, name, request{Catalog: &q})
 	}
 	pinJSON(t, corpus, "reply", catalog.Reply{Users: "a", Libraries: "b", Error: "c"})
+	pinJSON(t, corpus, "script", resp.ScriptStatus{Name: "f", Command: [][]byte{[]byte("fcall")}, Millis: 7})
 }
