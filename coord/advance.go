@@ -9,10 +9,11 @@ import (
 
 // phase says what an operation waits for. These transitions exist; every phase can also finish the operation.
 //
-//	new     -> forward, parked, read, barrier, clocks, write
+//	new     -> forward, parked, locked, read, barrier, clocks, write
 //	forward -> forward (the next owner), parked, read (the returned row conflicts), write (the owners changed)
 //	read    -> read (more keys, or other owners), barrier (ever more keys), write, write-back
 //	barrier -> read (the barrier cannot be passed, or a result needs confirming), write
+//	read, barrier -> locked (a lock was granted meanwhile); after locked, the request begins again as a new operation
 //	clocks  -> write
 //	write   -> read (a conflict, or watched keys to check)
 type phase uint8
@@ -21,6 +22,7 @@ const (
 	phaseNew       phase = iota // nothing yet; it lasts only until the first advance
 	phaseForward                // the result from the node that coordinates
 	phaseParked                 // an owner that can coordinate
+	phaseLocked                 // the end of the locks that stop it; see lock_gate.go
 	phaseRead                   // the rows of R owners, to evaluate the command on
 	phaseBarrier                // the clocks of R owners, and then everything in them; see barrier.go
 	phaseClocks                 // the clocks of R owners, for a flush
@@ -47,6 +49,8 @@ const (
 
 	stepForward   // see forwardTo
 	stepPark      // wait until an owner can coordinate
+	stepLock      // wait for locks; see lockSlot
+	stepAdmit     // the wait for locks is over
 	stepRead      // see readQuorum
 	stepBarrier   // start the read barrier of a group
 	stepClocks    // start a flush
@@ -76,6 +80,13 @@ func (m *Machine) advance(p *operation, s step) {
 			s = m.forwarder.start(p)
 		case stepPark:
 			p.phase, s = phaseParked, stepWait
+		case stepLock:
+			m.gate.dropClaim(p)
+			p.phase = phaseLocked
+			s = m.gate.start(p)
+		case stepAdmit:
+			m.gate.admit(p)
+			return
 		case stepRead:
 			p.phase = phaseRead
 			s = m.reader.start(p)
@@ -86,8 +97,13 @@ func (m *Machine) advance(p *operation, s step) {
 			p.phase = phaseClocks
 			s = m.flusher.start(p)
 		case stepDecide:
-			s = m.decider.decide(p)
+			if m.locks.active() && m.gate.overtaken(p) {
+				s = stepLock
+			} else {
+				s = m.decider.decide(p)
+			}
 		case stepReplicate:
+			m.gate.dropClaim(p)
 			p.phase = phaseWrite
 			s = m.writer.start(p)
 		case stepTakeOver:
@@ -169,6 +185,7 @@ func (m *Machine) begin(op *wire.Op, o origin) *operation {
 	p.timer = timer{begun: m.now, drift: m.drift, hedgeAt: m.now + m.hedger.delay(m.cfg.Hedge)}
 	p.owners = m.ring.OwnersOf(op.Partition)
 	p.self = slices.Index(p.owners, m.cfg.Self)
+	m.locks.enter(o.claim)
 	m.ops.add(p)
 	return p
 }
@@ -193,6 +210,7 @@ func (m *Machine) finish(p *operation) {
 
 // release ends an operation without a result, and returns where its result must go.
 func (m *Machine) release(p *operation) origin {
+	m.gate.dropClaim(p)
 	o := p.origin
 	m.ops.remove(p)
 	m.hedger.ended()

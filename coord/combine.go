@@ -74,7 +74,7 @@ func combines(op *wire.Op) (code types.Code, chained int, ok bool) {
 	}
 	code, chained = types.Repeated(op.Code, op.Args)
 	cmd := code.Command()
-	return code, chained, cmd != nil && cmd.Flags&types.Combines != 0 && op.ClientID == 0 &&
+	return code, chained, cmd != nil && cmd.Flags&types.Combines != 0 && op.ClientID == 0 && op.Lock == 0 &&
 		op.Size() <= maxCombinedBytes
 }
 

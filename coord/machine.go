@@ -78,6 +78,8 @@ type Stats struct {
 	Hits, Misses                       uint64 // reads coordinated here, by whether the local row had a value
 	LeaseReads                         uint64 // operations that skipped the quorum read because of a lease
 	WithheldReplies                    uint64 // replies withheld until a lease grant expired
+	LockedTransactions                 uint64 // this node's clients' requests for locks
+	UnlockedTransactions               uint64 // those that ran without some of their locks
 }
 
 // Machine coordinates for one node: it takes each request from its arrival through its quorums to its result. It is
@@ -99,6 +101,12 @@ type Machine struct {
 	writer    writer
 	decider   decider
 	handlers  [phaseCount]handler // by phase
+
+	locks    lockTable
+	gate     lockGate
+	keeper   lockKeeper
+	acquirer lockAcquirer
+	lockMail lockMail
 
 	ops    opTable
 	free   []*operation // ended operations, cleared for reuse
@@ -124,15 +132,23 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.Leases = Leases{local: l, view: view, out: out, grants: grants, from: map[ring.NodeID]*lease{}}
 	m.Buffer = newCausalBuffer(l, view, out, &m.ops)
 	m.responder = responder{local: l, view: view, out: out, grants: grants, buffer: &m.Buffer, waiters: m}
+	m.responder.locks = &m.locks
 	m.forwarder = forwarder{local: l, view: view, out: out, eval: eval, grants: grants, responder: &m.responder}
 	m.reader = reader{local: l, view: view, out: out, eval: eval, responder: &m.responder}
 	m.barrier = barrier{local: l, view: view, buffer: &m.Buffer, requests: newClockRequests(out, &m.ops)}
 	m.flusher = flusher{local: l, view: view, out: out}
 	m.writer = writer{local: l, view: view, out: out, eval: eval, leases: &m.Leases, hedger: &m.hedger}
 	m.decider = decider{local: l, view: view, out: out, eval: eval, leases: &m.Leases, grants: grants}
+	m.lockMail = lockMail{out: out}
+	m.keeper = lockKeeper{local: l, view: view, mail: &m.lockMail, locks: &m.locks, holders: map[uint64]*lockHolder{}}
+	m.gate = lockGate{local: l, host: m, out: out, ops: &m.ops, locks: &m.locks, keeper: &m.keeper, mail: &m.lockMail}
+	m.acquirer = lockAcquirer{
+		local: l, view: view, out: out, mail: &m.lockMail, ops: &m.ops,
+		sessions: map[uint64]*lockSession{}, earlier: map[ring.NodeID]bool{},
+	}
 	m.handlers = [phaseCount]handler{
 		phaseForward: &m.forwarder, phaseParked: &m.forwarder, phaseRead: &m.reader, phaseClocks: &m.flusher,
-		phaseBarrier: &m.barrier, phaseWrite: &m.writer, phaseWriteBack: &m.writer,
+		phaseBarrier: &m.barrier, phaseWrite: &m.writer, phaseWriteBack: &m.writer, phaseLocked: &m.gate,
 	}
 	return m
 }
@@ -180,8 +196,10 @@ func (m *Machine) Reset() {
 // bytes of those messages must never be reused. Otherwise they are free after the Reset.
 func (m *Machine) Retains() bool { return m.retains }
 
-// Pending is the number of operations and withheld replies that are waiting.
-func (m *Machine) Pending() int { return m.ops.n + len(m.Grants.withheld) }
+// Pending is the number of operations and withheld replies that are waiting, and of transactions with locks.
+func (m *Machine) Pending() int {
+	return m.ops.n + len(m.Grants.withheld) + len(m.keeper.holders) + len(m.acquirer.sessions)
+}
 
 // Ended counts the operations that waited for other nodes and have ended.
 func (m *Machine) Ended() uint64 { return m.hedger.operations }

@@ -25,6 +25,7 @@ type operation struct {
 	forward forwarding // phaseForward and phaseParked
 	read    readRound  // phaseRead, phaseBarrier and phaseClocks
 	write   writeRound // phaseWrite and phaseWriteBack
+	lock    lockWait   // phaseLocked
 	attempt attempt
 	found   findings
 	group   *group // nil unless the operation has several keys
@@ -49,6 +50,7 @@ type origin struct {
 	handedOver bool        // an owner chose this node, so the request is not handed over again
 	orphan     bool        // the peer disconnected, so the result is dropped
 
+	claim     *slotClaim // under which the request waits for locks, or passes them; nil: none
 	partition ring.Partition
 	deadline  int64
 	known     bool // the partition's first owner has what the result reveals, so no lease grant withholds it
@@ -166,7 +168,7 @@ func (p *operation) stuck() bool {
 	case phaseWrite, phaseWriteBack:
 		return (p.write.held() | p.write.open()).count() < p.write.need
 	}
-	return p.phase == phaseParked
+	return p.phase == phaseParked || p.phase == phaseLocked
 }
 
 // hedgeable reports whether another owner may be asked to do the same. A forwarded write is never sent twice, and must
@@ -180,7 +182,7 @@ func (p *operation) hedgeable() bool {
 	case phaseWrite, phaseWriteBack:
 		return p.op.Code.Keyed()
 	case phaseForward:
-		return !p.op.Code.Write() && p.op.Code.Keyed() && p.forward.second == 0
+		return !p.op.Code.Write() && p.op.Code.Keyed() && p.forward.second == 0 && p.op.Lock == 0
 	}
 	return false
 }

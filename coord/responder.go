@@ -17,6 +17,7 @@ type responder struct {
 	grants  *Grants
 	buffer  *CausalBuffer
 	waiters deltaWaiters
+	locks   *lockTable
 
 	staged      []stagedRow // see stage; empty between messages
 	inFullUntil int64       // see maySummarize
@@ -34,6 +35,11 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Message) {
 	}
 	if rep == nil && (r.ring == nil || int(it.Partition) >= r.ring.Q || r.owns(it.Partition)) {
 		answer.Flags = wire.FlagRefused
+		return
+	}
+	// The reader forwards the read instead, and it waits here. For MsgReadAll the key is nil, which means any key.
+	if r.locks.active() && it.Has(wire.FlagHandedOver) && r.locks.stops(plainRead, it.Slot, it.Key, true) {
+		answer.Flags = wire.FlagRefused | wire.FlagHandedOver
 		return
 	}
 	rows, err := r.lookUp(it, rep == nil)

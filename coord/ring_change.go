@@ -21,6 +21,8 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 	m.Eval.call.Rules.Signer = types.ContextSigner{OriginID: r.OriginID[:], Secret: r.ContextKey[:]}
 	m.View.at(now)
 	m.View.installedAt = now
+	m.keeper.install(was)
+	defer m.gate.serve()
 	for p := range m.ops.all {
 		was, owners := p.owners, r.OwnersOf(p.op.Partition)
 		if slices.Equal(was, owners) {

@@ -10,14 +10,25 @@ const errOverloaded = "too many operations in flight"
 
 // route sends a local client's request to the node that evaluates it.
 func (m *Machine) route(op *wire.Op, o origin) {
-	if m.Pending() >= m.cfg.MaxPending {
+	switch {
+	case op.Code == wire.OpUnlock:
+		m.acquirer.unlock(op, o)
+		return
+	case m.Pending() >= m.cfg.MaxPending:
 		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: errOverloaded})
+		return
+	case op.Code == wire.OpLock:
+		m.acquirer.lock(op, o)
 		return
 	}
 	owners := m.ring.OwnersOf(op.Partition)
 	target, ok := m.View.preferred(op.Partition, owners)
 	// Any owner coordinates a read of a key, unless it asks about usage: only the preferred coordinator sees all uses.
 	anyOwner := !op.Code.Write() && op.Code.Keyed() && !op.Code.ReadsUse()
+	if op.Lock != 0 { // its locks are at the preferred coordinator
+		m.acquirer.use(op, target)
+		anyOwner = false
+	}
 	switch {
 	case !ok || op.Code.Write() && !m.View.hasSpace(target):
 		m.park(op, o, owners)
@@ -68,6 +79,7 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 			Status: wire.Failed,
 			Err:    "ERR the coordinating node runs a version of shoal that does not support this operation",
 		})
+	case m.locks.active() && o.claim == nil && m.gate.meet(op, o):
 	case op.Code.Write():
 		m.coordinateWrite(op, o)
 	default:

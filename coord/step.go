@@ -34,6 +34,7 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 			deadline: now + m.cfg.Timeout + m.cfg.Travel.Time(ops[i].Size()),
 		})
 	}
+	m.gate.serve()
 }
 
 // prefetchOps and prefetchItems let the store fetch all rows of a batch at once, so that the cache misses overlap.
@@ -78,6 +79,7 @@ func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Message) {
 			m.receive(from, it)
 		}
 	}
+	m.gate.serve()
 }
 
 // receive dispatches one message.
@@ -100,6 +102,12 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 			m.View.onSyncing(from, it)
 			m.Grants.forgetActors(from)
 		}
+	case wire.MsgLock:
+		m.keeper.onLock(from, it)
+	case wire.MsgUnlock:
+		m.keeper.onUnlock(it)
+	case wire.MsgLocked:
+		m.acquirer.onLocked(from, it)
 	case wire.MsgLease:
 		m.Grants.onLease(from, it)
 	case wire.MsgLeased:
@@ -189,6 +197,9 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 		m.advance(p, m.handlers[p.phase].onDown(p, peer))
 	}
 	m.barrier.requests.disconnected(peer)
+	m.keeper.disconnected(peer)
+	m.acquirer.disconnected(peer)
+	m.gate.serve()
 	m.out.dropBox(peer)
 }
 
@@ -219,6 +230,9 @@ func (m *Machine) Tick(now int64) {
 			m.advance(p, h.progress(p))
 		}
 	}
+	m.keeper.tick()
+	m.acquirer.tick()
+	m.gate.serve()
 }
 
 // sendWithheld sends a reply that a lease grant no longer withholds.
@@ -235,6 +249,7 @@ func (m *Machine) sendWithheld(w *withheld) {
 
 // Fetched reports that the reply to a CausalBuffer.Fetch has been stored, and processes what waited for it.
 func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
+	defer m.gate.serve()
 	m.View.at(now)
 	m.Buffer.fetched(m, p, peer)
 	for op := range m.ops.all {
@@ -247,6 +262,8 @@ func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
 // Paused reports that this node was stalled for ms. Replies may have arrived meanwhile and still be unread, so the
 // operations get that time back.
 func (m *Machine) Paused(ms int64) {
+	m.keeper.paused(ms)
+	m.acquirer.paused(ms)
 	for p := m.ops.oldest; p != nil; p = p.newer {
 		p.origin.deadline += ms
 		p.timer.hedgeAt += ms

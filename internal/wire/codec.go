@@ -6,10 +6,22 @@ import (
 	"shoal/internal/types"
 )
 
+// The bits of an encoded operation's flags.
+const (
+	opReadOne = 1 << iota
+	opLocked  // Lock follows the arguments
+	opUnlock
+)
+
 func (op *Op) append(b []byte) []byte {
 	flags := byte(0)
 	if op.ReadOne {
-		flags = 1
+		flags = opReadOne
+	}
+	if op.Lock != 0 {
+		if flags |= opLocked; op.Unlock {
+			flags |= opUnlock
+		}
 	}
 	b = append(binary.BigEndian.AppendUint16(b, uint16(op.Code)), flags)
 	b = binary.BigEndian.AppendUint16(b, uint16(op.Partition))
@@ -19,12 +31,17 @@ func (op *Op) append(b []byte) []byte {
 	for _, arg := range op.Args {
 		b = appendBytes(b, arg)
 	}
+	if op.Lock != 0 {
+		b = binary.BigEndian.AppendUint64(b, op.Lock)
+	}
 	return b
 }
 
 // op reads an operation. An unknown code is not a decoding error; the coordinator rejects it.
 func (r *reader) op(op *Op) {
-	op.Code, op.ReadOne = types.Code(r.uint16()), r.byte()&1 != 0
+	op.Code = types.Code(r.uint16())
+	flags := r.byte()
+	op.ReadOne = flags&opReadOne != 0
 	op.Partition, op.Slot = r.partition(), r.slot()
 	op.Key = r.bytes()
 	n := r.count(1)
@@ -32,7 +49,10 @@ func (r *reader) op(op *Op) {
 	for i := range args {
 		args[i] = r.bytes()
 	}
-	op.Args = args
+	if op.Args = args; flags&opLocked != 0 {
+		op.Lock = r.uint64()
+		op.Unlock = op.Lock != 0 && flags&opUnlock != 0
+	}
 }
 
 // append encodes a command's reply, even an error reply, as a reply, and any other failure as its status.

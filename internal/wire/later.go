@@ -25,5 +25,7 @@ func (msg *Message) refuse(request Kind) {
 		msg.Kind = MsgRowAll
 	case MsgClockRead:
 		msg.Kind = MsgClock
+	case MsgLock:
+		msg.Kind = MsgLocked
 	}
 }

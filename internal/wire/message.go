@@ -98,6 +98,11 @@ const (
 	// MsgLeased grants the lease: ID, Digest (its duration in ms), ActorID (changes whenever the sender has received a
 	// write that the holder may lack).
 	MsgLeased
+	// MsgLock requests a transaction's locks: ID (its token), Digest (the attempt), Blob (LockSet.Encode). With an
+	// empty Blob it renews that attempt.
+	MsgLock
+	MsgLocked // answers it, and again when a queued request is granted: see LockAnswer
+	MsgUnlock // releases or withdraws the locks: ID (the token), Digest (the attempt)
 	itemKinds
 )
 

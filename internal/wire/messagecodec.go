@@ -58,8 +58,10 @@ func (msg *Message) appendBody(b []byte) []byte {
 		if msg.Has(FlagFlushed) {
 			b = appendSized(b, msg.Clock.Append)
 		}
-	case MsgLargeAnswer, MsgStreamAck, MsgUnsupported:
+	case MsgLargeAnswer, MsgStreamAck, MsgUnsupported, MsgLocked, MsgUnlock:
 		b = binary.AppendUvarint(b, msg.Digest)
+	case MsgLock:
+		b = appendBytes(binary.AppendUvarint(b, msg.Digest), msg.Blob)
 	case MsgLeased:
 		b = binary.AppendUvarint(b, msg.Digest)
 		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
@@ -241,8 +243,10 @@ func (r *reader) body(msg *Message) {
 		if msg.Has(FlagFlushed) {
 			msg.Clock = r.clock()
 		}
-	case MsgLargeAnswer, MsgStreamAck:
+	case MsgLargeAnswer, MsgStreamAck, MsgLocked, MsgUnlock:
 		msg.Digest = r.uvarint()
+	case MsgLock:
+		msg.Digest, msg.Blob = r.uvarint(), r.bytes()
 	case MsgLeased:
 		msg.Digest, msg.ActorID = r.uvarint(), causal.Actor(r.uint64())
 	case MsgUnsupported:

@@ -22,11 +22,13 @@ type Op struct {
 	Code      types.Code
 	ReadOne   bool // an owner may answer a read from its own rows (R=1, READONLY)
 	Streams   bool // the caller can write a Result.Listing; not encoded
+	Unlock    bool // with Lock: the transaction's locks on the slot end when this operation has been evaluated
 	Partition ring.Partition
 	Slot      ring.Slot
 	Key       []byte
 	Args      [][]byte // the arguments after the key
 	ClientID  int64    // the requesting client, if it wants no notice of its own writes; not encoded
+	Lock      uint64   // the token of the transaction whose locks the operation may pass; 0: none. See OpLock
 }
 
 // Size returns the size of the operation's key and arguments in bytes.

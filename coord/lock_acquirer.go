@@ -1,0 +1,287 @@
+package coord
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// lockAcquirer takes the locks of this node's clients (wire.OpLock) from the preferred coordinators of their keys.
+//
+// It asks all of them at once. When one queues the request, it withdraws the requests to nodes with higher IDs, and
+// repeats them after the grant. A transaction thus never waits for a node while it keeps locks on a higher one, which
+// excludes deadlock.
+//
+// Locks only add isolation, so a coordinator that is silent, disconnected or of an earlier release is skipped, and the
+// transaction is counted in Stats.UnlockedTransactions.
+type lockAcquirer struct {
+	*local
+	view *View
+	out  *sender
+	mail *lockMail
+	ops  *opTable
+
+	sessions map[uint64]*lockSession // by token
+	earlier  map[ring.NodeID]bool    // peers that do not know the protocol, on their current connection
+	issued   uint64                  // tokens so far
+	sweepAt  int64                   // when tick next looks at the sessions
+}
+
+// lockSession is one transaction, from OpLock to OpUnlock.
+type lockSession struct {
+	token    uint64
+	client   origin       // of the OpLock
+	targets  []lockTarget // in ascending order of node ID
+	attempts uint64       // requests so far; an answer counts only for its own request
+	acquired bool         // the client has the token
+	lacking  bool         // some locks were never granted, or have ended
+	renewAt  int64
+	usedAt   int64 // when an operation with the token was last seen
+}
+
+// lockTarget is the locks that a transaction needs from one node.
+type lockTarget struct {
+	node    ring.NodeID
+	locks   wire.LockSet // in ascending order of slot
+	state   targetState
+	attempt uint64
+	heard   int64 // when the request was sent or last answered
+}
+
+type targetState uint8
+
+const (
+	targetIdle targetState = iota // not requested, or withdrawn
+	targetAsked
+	targetQueued
+	targetGranted
+	targetSkipped
+)
+
+// open reports whether the node may have the request in its table.
+func (t *lockTarget) open() bool { return t.state != targetIdle && t.state != targetSkipped }
+
+// tokenSpread keeps the tokens of different nodes far apart, whatever their IDs.
+const tokenSpread = 0x9e3779b97f4a7c15
+
+// lock executes an OpLock.
+func (a *lockAcquirer) lock(op *wire.Op, o origin) {
+	locks, ok := wire.DecodeLocks(op.Args[0])
+	if !ok {
+		a.reply(o, wire.Result{Status: wire.Failed, Err: "ERR the list of locks cannot be decoded"})
+		return
+	}
+	a.issued++
+	s := &lockSession{token: uint64(a.cfg.Self)*tokenSpread + a.issued, client: o, renewAt: a.now + a.cfg.Timeout/4}
+	var target *lockTarget
+	current := -1
+	for _, l := range locks {
+		if p := a.ring.PartitionOfSlot(l.Slot); int(p) != current {
+			node, _ := a.view.Preferred(p)
+			current, target = int(p), s.targetFor(node)
+		}
+		target.locks = append(target.locks, l)
+	}
+	a.Stats.LockedTransactions++
+	a.sessions[s.token] = s
+	a.progress(s)
+}
+
+// targetFor returns the target for a node, and adds it if it is new. The pointer is valid until the next call.
+func (s *lockSession) targetFor(node ring.NodeID) *lockTarget {
+	i, found := s.find(node)
+	if !found {
+		s.targets = slices.Insert(s.targets, i, lockTarget{node: node})
+	}
+	return &s.targets[i]
+}
+
+func (s *lockSession) find(node ring.NodeID) (i int, found bool) {
+	return slices.BinarySearchFunc(s.targets, node, func(t lockTarget, n ring.NodeID) int {
+		return cmp.Compare(t.node, n)
+	})
+}
+
+// progress sends and withdraws requests, and gives the client its token when no answer is outstanding.
+func (a *lockAcquirer) progress(s *lockSession) {
+	if s.acquired {
+		return
+	}
+	queued, complete := false, true
+	for i := range s.targets {
+		t := &s.targets[i]
+		if queued && t.open() {
+			a.withdraw(s, t, targetIdle)
+		} else if !queued && t.state == targetIdle {
+			a.ask(s, t)
+		}
+		if t.state == targetAsked && t.node == a.cfg.Self {
+			return // the answer comes within this step, and may make the other requests pointless
+		}
+		queued = queued || t.state == targetQueued
+		complete = complete && (t.state == targetGranted || t.state == targetSkipped)
+	}
+	if complete {
+		s.acquired, s.usedAt = true, a.now
+		a.reply(s.client, wire.Result{Form: types.Int, Int: int64(s.token)})
+	}
+}
+
+func (a *lockAcquirer) ask(s *lockSession, t *lockTarget) {
+	if t.node != a.cfg.Self && (!a.view.up[t.node] || a.earlier[t.node]) {
+		t.state, s.lacking = targetSkipped, true
+		return
+	}
+	s.attempts++
+	t.state, t.attempt, t.heard = targetAsked, s.attempts, a.now
+	a.mail.send(t.node, wire.Message{Kind: wire.MsgLock, ID: s.token, Digest: t.attempt, Blob: t.locks.Encode()})
+}
+
+func (a *lockAcquirer) withdraw(s *lockSession, t *lockTarget, next targetState) {
+	a.mail.send(t.node, wire.Message{Kind: wire.MsgUnlock, ID: s.token, Digest: t.attempt})
+	t.state = next
+}
+
+// skip goes on without the locks of a node that does not have them.
+func (a *lockAcquirer) skip(s *lockSession, t *lockTarget) {
+	t.state, s.lacking = targetSkipped, true
+	a.progress(s)
+}
+
+func (a *lockAcquirer) reply(o origin, r wire.Result) {
+	a.out.Done = append(a.out.Done, Done{Token: o.token, Index: o.index, Result: r})
+}
+
+// onLocked processes a coordinator's answer.
+func (a *lockAcquirer) onLocked(from ring.NodeID, it *wire.Message) {
+	s := a.sessions[it.ID]
+	if s == nil {
+		return
+	}
+	i, found := s.find(from)
+	if !found || !s.targets[i].open() {
+		return
+	}
+	t := &s.targets[i]
+	switch attempt, state := it.LockAnswered(); {
+	case it.Has(wire.FlagRefused):
+		a.earlier[from] = true
+		a.skip(s, t)
+	case attempt != t.attempt:
+	case state == wire.LockGranted:
+		t.state, t.heard = targetGranted, a.now
+		a.progress(s)
+	case t.state == targetGranted && state != wire.LockUnknown: // overtaken by the grant
+	case state == wire.LockQueued:
+		t.state, t.heard = targetQueued, a.now
+		a.progress(s)
+	case state == wire.LockBusy:
+		a.end(s)
+		a.reply(s.client, wire.Result{Status: wire.TryAgain, Err: errLocked})
+	default:
+		a.skip(s, t)
+	}
+}
+
+// use records that an operation with a token is being sent to a coordinator.
+func (a *lockAcquirer) use(op *wire.Op, coordinator ring.NodeID) {
+	s := a.sessions[op.Lock]
+	if s == nil {
+		return
+	}
+	s.usedAt = a.now
+	i, locked := s.find(coordinator)
+	if locked {
+		_, locked = slices.BinarySearchFunc(s.targets[i].locks, op.Slot, func(l wire.Lock, slot ring.Slot) int {
+			return cmp.Compare(l.Slot, slot)
+		})
+	}
+	s.lacking = s.lacking || !locked
+}
+
+// unlock executes an OpUnlock.
+func (a *lockAcquirer) unlock(op *wire.Op, o origin) {
+	if s := a.sessions[op.Lock]; s != nil && s.acquired {
+		a.end(s)
+	}
+	a.reply(o, wire.Result{Form: types.OK})
+}
+
+func (a *lockAcquirer) end(s *lockSession) {
+	for i := range s.targets {
+		if t := &s.targets[i]; t.open() {
+			a.withdraw(s, t, targetIdle)
+		}
+	}
+	if s.acquired && s.lacking {
+		a.Stats.UnlockedTransactions++
+	}
+	delete(a.sessions, s.token)
+}
+
+// each calls f with every session, in a deterministic order. f may end its session.
+func (a *lockAcquirer) each(f func(s *lockSession)) {
+	for _, token := range slices.Sorted(maps.Keys(a.sessions)) {
+		f(a.sessions[token])
+	}
+}
+
+func (a *lockAcquirer) tick() {
+	if len(a.sessions) == 0 || a.now < a.sweepAt {
+		return
+	}
+	a.sweepAt = a.now + a.cfg.Timeout/16
+	for p := a.ops.oldest; p != nil; p = p.newer {
+		// An operation without its lock may be waiting for a transaction that waits for this one.
+		if s := a.sessions[p.op.Lock]; s != nil && !s.lacking {
+			s.usedAt = a.now
+		}
+	}
+	a.each(func(s *lockSession) {
+		switch {
+		case s.acquired && a.now >= s.usedAt+a.cfg.Timeout: // for example, the client does not read its replies
+			s.lacking = true
+			a.end(s)
+		case a.now >= s.renewAt:
+			a.renew(s)
+		}
+	})
+}
+
+// renew keeps a transaction's requests alive, and gives up on nodes that have not answered for a Timeout.
+func (a *lockAcquirer) renew(s *lockSession) {
+	s.renewAt = a.now + a.cfg.Timeout/4
+	for i := range s.targets {
+		switch t := &s.targets[i]; {
+		case !t.open():
+		case a.now >= t.heard+a.cfg.Timeout:
+			a.withdraw(s, t, targetSkipped)
+			a.skip(s, t)
+		case t.state != targetAsked: // a renewal could overtake a large request
+			a.mail.send(t.node, wire.Message{Kind: wire.MsgLock, ID: s.token, Digest: t.attempt})
+		}
+	}
+}
+
+// paused gives back the time for which this node could not read answers or run its clients.
+func (a *lockAcquirer) paused(ms int64) {
+	a.each(func(s *lockSession) {
+		s.usedAt += ms
+		for i := range s.targets {
+			s.targets[i].heard += ms
+		}
+	})
+}
+
+func (a *lockAcquirer) disconnected(peer ring.NodeID) {
+	delete(a.earlier, peer)
+	a.each(func(s *lockSession) {
+		if i, found := s.find(peer); found && s.targets[i].open() {
+			a.skip(s, &s.targets[i])
+		}
+	})
+}
