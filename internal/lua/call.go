@@ -14,6 +14,9 @@ func (s *State) Call(args, results int) {
 		s.fail("C stack overflow")
 	}
 	t := s.thread
+	if s.depth == 1 {
+		s.held = 0 // what the host has prepared is now reachable, or garbage
+	}
 	slot := t.top - args - 1
 	t.reserve(s, slot+results)
 	if beginCall(s, slot, args, results, noRegister) {
@@ -42,13 +45,7 @@ func callWith(s *State, function Value, args ...Value) Value {
 // beginCall calls the value in a stack slot with the arguments above it. For a Lua function, it only pushes the frame,
 // and returns true. The register is used to name the value in an error.
 func beginCall(s *State, slot, args, want, register int) bool {
-	t := s.thread
-	t.top = slot + 1 + args
-	f := t.stack[slot].Function()
-	if f == nil {
-		f = insertCallHandler(s, slot, register)
-		args++
-	}
+	f, args := callee(s, slot, args, register)
 	if f.proto == nil {
 		callGo(s, f, slot, args, want)
 		return false
@@ -57,9 +54,14 @@ func beginCall(s *State, slot, args, want, register int) bool {
 	return true
 }
 
-// insertCallHandler makes the value in a slot the first argument of its __call metamethod, and returns that.
-func insertCallHandler(s *State, slot, register int) *Function {
+// callee returns the function in a slot and the number of its arguments. Any other value becomes the first argument of
+// its __call metamethod.
+func callee(s *State, slot, args, register int) (*Function, int) {
 	t := s.thread
+	if f := t.stack[slot].Function(); f != nil {
+		return f, args
+	}
+	t.top = slot + 1 + args
 	f := metamethod(s, t.stack[slot], eventCall).Function()
 	if f == nil {
 		failOperand(s, "call", t.stack[slot], register)
@@ -67,8 +69,7 @@ func insertCallHandler(s *State, slot, register int) *Function {
 	t.reserve(s, t.top+1)
 	copy(t.stack[slot+1:], t.stack[slot:t.top])
 	t.stack[slot] = f.Value()
-	t.top++
-	return f
+	return f, args + 1
 }
 
 // callGo runs a Go function. If that yields, its frame stays until the coroutine is resumed.
@@ -76,7 +77,7 @@ func callGo(s *State, f *Function, slot, args, want int) {
 	t, held := s.thread, s.held
 	t.top = slot + 1 + args
 	s.Spend(goCallSteps)
-	t.pushFrame(s, frame{function: f, base: slot + 1, result: slot, want: int32(want)})
+	t.pushFrame(s, f, slot, slot+1, want)
 	n := f.native(s)
 	s.held = held
 	if !t.yielding {
@@ -94,22 +95,24 @@ func enterLua(s *State, f *Function, slot, args, want int) {
 		base, extra = t.top, max(args-p.params, 0)
 	}
 	t.reserve(s, base+window)
-	var arg *Table
+	t.pushFrame(s, f, slot, base, want)
+	given := min(args, p.params)
+	for i := p.params - 1; i >= given; i-- {
+		t.stack[base+i] = Value{}
+	}
+	if !p.vararg {
+		return
+	}
+	// The extra arguments stay where they are, and the frame starts above them.
+	t.frame().varargs = int32(extra)
+	copy(t.stack[base:base+given], t.stack[slot+1:])
+	t.stack[base+p.params] = Value{}
 	if p.needsArg {
-		arg = s.NewTable(extra, 1)
+		arg := s.NewTable(extra, 1)
 		copy(arg.array, t.stack[base-extra:base])
 		arg.appendNode(keyN, Int(extra))
+		t.stack[base+p.params] = arg.Value()
 	}
-	t.pushFrame(s, frame{function: f, base: base, result: slot, want: int32(want), varargs: int32(extra)})
-	given := min(args, p.params)
-	if p.vararg {
-		copy(t.stack[base:base+given], t.stack[slot+1:])
-		t.stack[base+p.params] = Value{}
-		if arg != nil {
-			t.stack[base+p.params] = arg.Value()
-		}
-	}
-	clear(t.stack[base+given : base+p.params])
 }
 
 var keyN = String("n").withHash()
@@ -132,9 +135,14 @@ func (t *Thread) finishCall(first, n int) {
 	t.top = to + want
 }
 
-// tailCall replaces the running Lua function with the one in a stack slot.
-func tailCall(s *State, f *Function, slot, args int) {
+// tailCall is beginCall for "return f(...)". A Lua function takes over the frame of the running one.
+func tailCall(s *State, slot, args, register int) {
 	t := s.thread
+	f, args := callee(s, slot, args, register)
+	if f.proto == nil {
+		callGo(s, f, slot, args, MultipleResults)
+		return
+	}
 	old := *t.frame()
 	t.closeUpvalues(old.base)
 	copy(t.stack[old.result:], t.stack[slot:slot+1+args])

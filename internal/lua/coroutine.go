@@ -21,9 +21,8 @@ const resumeSteps = 16
 
 // NewThread makes a suspended coroutine that will run f, which must be a Lua function.
 func (s *State) NewThread(f *Function) *Thread {
-	const slots = window + window/8
-	s.Alloc(sizeThread + slots*sizeValue + initialFrames*sizeFrame)
-	t := newThread(s.thread.globals, slots)
+	s.Alloc(sizeThread + coroutineSlots*sizeValue + coroutineFrames*sizeFrame)
+	t := newThread(s.thread.globals, coroutineSlots, coroutineFrames)
 	t.stack[0], t.top = f.Value(), 1
 	return t
 }

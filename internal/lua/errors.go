@@ -43,6 +43,8 @@ type Frame struct {
 	Function *Function // nil if a tail call has replaced the call
 	Source   string    // the chunk name; empty unless Function is a Lua function
 	Line     int       // the current line; 0 unless Function is a Lua function
+
+	ChunkName string // as given to CompileChunk, or "@" and the name given to Compile
 }
 
 // Frame describes a call of the running thread. Level 0 is the running function, and 1 its caller. For an error
@@ -53,7 +55,7 @@ func (s *State) Frame(level int) (Frame, bool) {
 		f := &frames[i]
 		if level == 0 {
 			if p := f.function.proto; p != nil {
-				return Frame{f.function, p.source, int(p.lines[max(f.pc-1, 0)])}, true
+				return Frame{f.function, p.chunk.shown, int(p.lines[max(f.pc-1, 0)]), p.chunk.given}, true
 			}
 			return Frame{Function: f.function}, true
 		}

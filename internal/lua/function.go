@@ -44,3 +44,16 @@ func (f *Function) Env() *Table { return f.env }
 
 // SetEnv replaces the table of the function's global variables. It must not be nil.
 func (f *Function) SetEnv(env *Table) { f.env = env }
+
+// allocateFunction makes a function with room for its upvalues, in one allocation if they are few.
+func allocateFunction(upvalues int) *Function {
+	if upvalues == 0 || upvalues > 3 {
+		return &Function{upvalues: make([]*upvalue, upvalues)}
+	}
+	both := &struct {
+		function Function
+		upvalues [3]*upvalue
+	}{}
+	both.function.upvalues = both.upvalues[:upvalues]
+	return &both.function
+}

@@ -1,6 +1,10 @@
 package lua
 
-import "strings"
+import (
+	"strings"
+
+	"shoal/internal/lua/libm"
+)
 
 // The keys of the metamethods.
 var (
@@ -93,6 +97,25 @@ func index(s *State, object, key Value, register int) Value {
 	return Value{}
 }
 
+// indexField is index for a constant string. It is faster for fields and methods that need no call.
+func indexField(s *State, object, key Value, register int) Value {
+	t := object.Table()
+	if t != nil && len(key.text()) <= bytesPerStep {
+		if slot := t.field(key); slot != nil && !slot.IsNil() {
+			return *slot
+		}
+		if t.meta == nil {
+			return Value{}
+		}
+	}
+	if class := metamethod(s, object, eventIndex).Table(); class != nil && len(key.text()) <= bytesPerStep {
+		if slot := class.field(key); slot != nil && !slot.IsNil() {
+			return *slot
+		}
+	}
+	return index(s, object, key, register)
+}
+
 // SetIndex assigns to object[key], with metamethods.
 func (s *State) SetIndex(object, key, value Value) { setIndex(s, object, key, value, noRegister) }
 
@@ -131,7 +154,7 @@ func (op operator) apply(x, y float64) float64 {
 	case remainder:
 		return modulo(x, y)
 	case power:
-		return Pow(x, y)
+		return libm.Pow(x, y)
 	}
 	return -x
 }

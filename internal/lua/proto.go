@@ -19,9 +19,15 @@ type Proto struct {
 
 	textBytes int // of the strings and names that first occur in this function
 
-	source string
-	lines  []int32       // of each instruction
-	names  []operandName // ordered by pc
+	chunk *chunkNames
+	lines []int32       // of each instruction
+	names []operandName // ordered by pc
+}
+
+// chunkNames are the names of the chunk that a function belongs to.
+type chunkNames struct {
+	given string // as loadstring takes it
+	shown string // in messages
 }
 
 // capture says where a new closure finds one of its upvalues.

@@ -19,7 +19,7 @@ type State struct {
 
 // NewState makes an interpreter with an empty table of globals. It has no limits until Reset sets them.
 func NewState() *State {
-	s := &State{main: newThread(NewTable(0, 0), initialStack)}
+	s := &State{main: newThread(NewTable(0, 0), mainSlots, mainFrames)}
 	s.Reset(Limits{Steps: math.MaxInt64, Bytes: math.MaxInt64})
 	return s
 }
@@ -35,6 +35,9 @@ func (s *State) SetStringMetatable(meta *Table) { s.stringMeta = meta }
 
 // Top returns the number of values on the stack.
 func (s *State) Top() int { return s.thread.top - s.thread.frame().base }
+
+// ResultsDiscarded reports whether the caller of the running Go function ignores its results, as a call statement does.
+func (s *State) ResultsDiscarded() bool { return s.thread.frame().want == 0 }
 
 // SetTop drops values or adds nils until the stack has n values.
 func (s *State) SetTop(n int) {

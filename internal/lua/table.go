@@ -74,6 +74,10 @@ func (t *Table) SetInt(i int, value Value) { t.set(nil, Int(i), value) }
 // SetString stores a value under a string key.
 func (t *Table) SetString(key string, value Value) { t.set(nil, String(key), value) }
 
+// Array returns the array part: the values of the keys from 1 on, which may include nils. The caller may change them.
+// The slice is valid until a key is added or Lua code runs.
+func (t *Table) Array() []Value { return t.array }
+
 // normalized returns the form in which the hash part stores a key: strings have their hash, and -0 is 0.
 func normalized(key Value) Value {
 	if key.isString() {
@@ -133,6 +137,18 @@ func (t *Table) field(key Value) *Value {
 			return &n.value
 		}
 		link = n.next
+	}
+	return nil
+}
+
+// identicalField finds a string that has its hash, provided that the table's key shares its bytes.
+func (t *Table) identicalField(key Value) *node {
+	if nodes := t.nodes; len(nodes) > 0 {
+		for link := nodes[int(key.stringHash())&(len(nodes)-1)].head; link != 0; link = nodes[link-1].next {
+			if n := &nodes[link-1]; n.key.identical(key) {
+				return n
+			}
+		}
 	}
 	return nil
 }

@@ -5,9 +5,9 @@ const (
 	// base of a Lua frame, so the interpreter needs no bounds checks for registers.
 	window = 256
 
-	initialStack  = 2 * window // slots of the main thread
-	initialFrames = 8
-	keptFrames    = 256 // the capacity that the main thread may keep between runs
+	// The initial sizes of the stacks.
+	mainSlots, mainFrames           = 2 * window, 32
+	coroutineSlots, coroutineFrames = window + window/8, 8
 
 	maxFrames     = 20000
 	handlerFrames = 200 // additional frames for an error handler, which must be able to run after a stack overflow
@@ -46,8 +46,8 @@ type frame struct {
 // host stands for the Go code that is outside all calls. It is never changed or counted.
 var host = &Function{}
 
-func newThread(globals *Table, slots int) *Thread {
-	t := &Thread{stack: make([]Value, slots), frames: make([]frame, 1, initialFrames), globals: globals}
+func newThread(globals *Table, slots, frames int) *Thread {
+	t := &Thread{stack: make([]Value, slots), frames: make([]frame, 1, frames), globals: globals}
 	t.frames[0].function = host
 	return t
 }
@@ -55,13 +55,13 @@ func newThread(globals *Table, slots int) *Thread {
 // reset empties the main thread and drops its references to the values of the last run.
 func (t *Thread) reset() {
 	t.closeUpvalues(0)
-	if len(t.stack) > initialStack {
-		t.stack = make([]Value, initialStack)
+	if len(t.stack) > mainSlots {
+		t.stack = make([]Value, mainSlots)
 	} else {
 		clear(t.stack)
 	}
-	if cap(t.frames) > keptFrames {
-		t.frames = make([]frame, 1, initialFrames)
+	if cap(t.frames) > mainFrames {
+		t.frames = make([]frame, 1, mainFrames)
 	} else {
 		clear(t.frames[:cap(t.frames)])
 	}
@@ -99,11 +99,18 @@ func (t *Thread) growStack(s *State, size int) {
 }
 
 // pushFrame adds a call.
-func (t *Thread) pushFrame(s *State, f frame) {
+func (t *Thread) pushFrame(s *State, f *Function, result, base, want int) {
 	if len(t.frames) == cap(t.frames) || len(t.frames) >= maxFrames {
 		t.growFrames(s)
 	}
-	t.frames = append(t.frames, f)
+	t.frames = t.frames[:len(t.frames)+1]
+	t.frame().start(f, result, base, want)
+}
+
+// start initializes a frame field by field, which is faster than copying a literal.
+func (f *frame) start(function *Function, result, base, want int) {
+	f.function, f.base, f.result, f.pc = function, base, result, 0
+	f.want, f.varargs, f.tails, f.entry = int32(want), 0, 0, false
 }
 
 func (t *Thread) growFrames(s *State) {
@@ -133,6 +140,11 @@ func (t *Thread) capture(index int) *upvalue {
 		t.open[i] = u
 	}
 	return u
+}
+
+// hasOpenUpvalues reports whether a variable at or above a slot is captured.
+func (t *Thread) hasOpenUpvalues(from int) bool {
+	return len(t.open) > 0 && int(t.open[len(t.open)-1].index) >= from
 }
 
 // closeUpvalues moves the captured variables at and above a slot off the stack.

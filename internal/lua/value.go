@@ -142,6 +142,9 @@ func (v Value) number() float64 { return math.Float64frombits(v.bits) }
 func (v Value) text() string    { return unsafe.String((*byte)(v.pointer), uint32(v.bits)) }
 func (v Value) table() *Table   { return (*Table)(v.pointer) }
 
+// replaceNumber overwrites a value that is a number.
+func (v *Value) replaceNumber(f float64) { v.bits = math.Float64bits(f) }
+
 // AsNumber returns the number if the value is one. ToNumber also converts strings.
 func (v Value) AsNumber() (float64, bool) {
 	if v.isNumber() {
@@ -199,6 +202,18 @@ func RawEqual(a, b Value) bool {
 		return b.isString() && a.text() == b.text()
 	}
 	return a.identical(b)
+}
+
+// quickEqual is the == operator for the cases that need neither a metamethod nor a comparison of bytes.
+func quickEqual(a, b Value) (equal, ok bool) {
+	if a.isNumber() || b.isNumber() {
+		return a.pointer == b.pointer && a.number() == b.number(), true
+	}
+	// Without the hash, the bits are the type and the length.
+	if (a.bits^b.bits)&^(hashMask<<hashShift) != 0 {
+		return false, true
+	}
+	return a.pointer == b.pointer, a.pointer == b.pointer
 }
 
 // identical reports whether two values have the same representation. Equal strings need not have it.

@@ -16,8 +16,8 @@ const module = "shoal"
 // The top floor is cmd/* and test/*. Nothing under test is imported, with two exceptions: packages under test import
 // each other, and the binary may carry the simulator (topFloor).
 var floors = [][]string{
-	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua", "internal/lua/libm"},
-	{"internal/causal", "ring", "internal/rdb", "internal/conf"},
+	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm"},
+	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua"},
 	{"internal/types"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure"},
 	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format", "resp/plan", "resp/proto"},
