@@ -38,6 +38,7 @@ type Conn struct {
 	lookups      lookupCache
 	calls        callCounter
 	routing      routing
+	scripts      scriptReferences
 
 	tx            transaction
 	subscriptions subscriptions
@@ -147,6 +148,15 @@ func (c *Conn) storedKey(key []byte) []byte { return ring.InDatabase(c.DB(), key
 
 // exec executes operations on distinct keys and waits for their results, without blocking the event loop.
 func (c *Conn) exec(ops []wire.Op, res []wire.Result) {
+	if len(c.scripts.list) > 0 {
+		c.scripts.exec(ops, res, c.send)
+	} else {
+		c.send(ops, res)
+	}
+}
+
+// send passes operations to the backend as they are.
+func (c *Conn) send(ops []wire.Op, res []wire.Result) {
 	if t := c.tracker.Load(); t != nil && t.noLoop {
 		for i := range ops {
 			ops[i].ClientID = c.id

@@ -62,6 +62,7 @@ func (s *Server) servePipeline(c *Conn) {
 		c.closing, c.socket.lingers = true, true
 	}
 	c.calls.flush()
+	c.scripts.clear()
 	s.flush(c)
 	v.release() // not deferred: after a panic it must not return to the pool
 	s.stats.Commands.Add(int64(ran))

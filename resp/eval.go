@@ -8,8 +8,8 @@ import (
 	"shoal/internal/wire"
 )
 
-// A script runs as one operation on the coordinator of its keys (see types.Scripts), which gets its source with each
-// call. A script that runs too long for that runs on this node; see eval_long.go.
+// A script runs as one operation on the coordinator of its keys (see types.Scripts), which gets its SHA1 or its
+// source (see eval_sha.go). A script that runs too long for that runs on this node; see eval_long.go.
 
 // evaluation is a call of a script or function.
 type evaluation struct {
@@ -21,6 +21,7 @@ type evaluation struct {
 // resolveScript finds the script or function of a call of EVAL, FCALL or their variants, and validates the call.
 func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e evaluation, errText string) {
 	var flags script.Flags
+	isNew := false // so the coordinator probably lacks it too
 	if cmd.Name == "fcall" || cmd.Name == "fcall_ro" {
 		lib, f, ok := findFunction(s, c, args[1])
 		if !ok {
@@ -28,8 +29,8 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 		}
 		e.run, e.text, flags = script.Run{Library: lib, Function: f.Name}, [][]byte{lib.Code, args[1]}, f.Flags
 	} else {
-		p, err := findProgram(s, c, cmd, args[1])
-		switch {
+		p, compiled, err := findProgram(s, c, cmd, args[1])
+		switch isNew = compiled; {
 		case err == errNoScript:
 			return e, types.ErrNoScript
 		case err != nil:
@@ -53,7 +54,12 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 	if s.access.restrictedUser(c) != nil {
 		source.User = cmp.Or(c.userName(), emptyNameInScripts)
 	}
-	e.text[0] = source.Encode()
+	reference := source.Reference(&e.run)
+	if e.text[0] = c.scripts.sourceOf(reference); e.text[0] == nil {
+		if e.text[0] = source.Encode(); !isNew {
+			c.scripts.add(s.opts.Scripts, e.text[0], reference)
+		}
+	}
 	e.readOnly = !cmd.Code.Write() || flags&script.NoWrites != 0
 	return e, ""
 }

@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"shoal/internal/script"
 	"shoal/internal/types"
@@ -20,6 +21,8 @@ type Scripts struct {
 	turns    chan struct{}           // semaphore; see turn
 
 	busy atomic.Pointer[runningScript] // the script for which clients are answered BUSY; nil: none
+
+	sourcesUntil atomic.Pointer[time.Time] // see sourcePeriod; nil: scripts are sent by SHA1
 }
 
 // Memory limits of the script cache, in bytes. A client that calls an evicted script gets NOSCRIPT and sends it again.
@@ -142,13 +145,18 @@ func (noPeers) LearnScript([]byte)   {}
 func (noPeers) ForgetScripts()       {}
 func (noPeers) Libraries() [][]byte  { return nil }
 
-// findProgram returns the script that the first argument of EVAL or EVALSHA names.
-func findProgram(s *Server, c *Conn, cmd *types.Command, arg []byte) (*script.Program, error) {
+// findProgram returns the script that the first argument of EVAL or EVALSHA names, and whether it is new here.
+func findProgram(s *Server, c *Conn, cmd *types.Command, arg []byte) (p *script.Program, compiled bool, err error) {
 	known := s.opts.Scripts
-	if cmd.Name == "eval" || cmd.Name == "eval_ro" {
-		return known.Compile(arg)
+	if cmd.Name != "eval" && cmd.Name != "eval_ro" {
+		p, err = findScript(s, c, arg)
+		return p, false, err
 	}
-	return findScript(s, c, arg)
+	if p = known.withText(arg); p != nil {
+		return p, false, nil
+	}
+	p, err = known.Compile(arg)
+	return p, true, err
 }
 
 var errNoScript error = script.Refusal(types.ErrNoScript)

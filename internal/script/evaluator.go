@@ -10,7 +10,9 @@ import (
 // Evaluator runs the scripts of a coordinator, one at a time: it is the types.Scripts of a node.
 type Evaluator struct {
 	Compile func(text []byte) (*Program, error) // which remembers programs
-	Limits  Limits
+	// Named returns the program with a SHA1 if Compile remembers it, and otherwise nil. It may be nil itself.
+	Named  func(sha []byte) *Program
+	Limits Limits
 	// Hurried says that other clients wait for the script. If it exceeds Limits, it ends with ErrTooLong.
 	Hurried bool
 	// Stop is called when a run begins, and returns the run's Run.Stop. It may be nil.
@@ -28,7 +30,7 @@ type Evaluator struct {
 	// by Stop or its limits was the last run, so that nothing that it wrote stays
 	Ended bool
 
-	libraries    map[string]*Library // by their text
+	libraries    map[string]*Library // by their SHA1
 	libraryBytes int                 // memory of those
 	runs         int64               // so that each has other random numbers
 	commands     Commands
@@ -55,9 +57,9 @@ func Counted(args [][]byte) (keys, rest [][]byte, errText string) {
 // Eval is types.Scripts.
 func (e *Evaluator) Eval(s *types.Space, args [][]byte, readOnly bool) types.Reply {
 	source := DecodeSource(args[0])
-	p, err := e.Compile(source.Code)
+	p, err := e.program(source)
 	if err != nil {
-		return refuse("ERR " + err.Error())
+		return refuseSource(err)
 	}
 	return e.run(s, &Run{Program: p}, args[1:], p.Flags, readOnly, source)
 }
@@ -65,9 +67,9 @@ func (e *Evaluator) Eval(s *types.Space, args [][]byte, readOnly bool) types.Rep
 // Call is types.Scripts, too.
 func (e *Evaluator) Call(s *types.Space, args [][]byte, readOnly bool) types.Reply {
 	source := DecodeSource(args[0])
-	lib, err := e.library(source.Code)
+	lib, err := e.library(source)
 	if err != nil {
-		return refuse("ERR " + err.Error())
+		return refuseSource(err)
 	}
 	for _, f := range lib.Functions {
 		if strings.EqualFold(f.Name, string(args[1])) {
@@ -77,10 +79,39 @@ func (e *Evaluator) Call(s *types.Space, args [][]byte, readOnly bool) types.Rep
 	return refuse("ERR Function not found")
 }
 
-// library is that of a text, which is loaded once.
-func (e *Evaluator) library(code []byte) (*Library, error) {
-	if lib := e.libraries[string(code)]; lib != nil {
+const errNotSent Refusal = types.ErrScriptNotSent
+
+func refuseSource(err error) types.Reply {
+	if err == errNotSent {
+		return refuse(err.Error())
+	}
+	return refuse("ERR " + err.Error())
+}
+
+// program returns the program of a source.
+func (e *Evaluator) program(source Source) (*Program, error) {
+	if source.SHA == nil {
+		return e.Compile(source.Code)
+	}
+	if e.Named != nil {
+		if p := e.Named(source.SHA); p != nil {
+			return p, nil
+		}
+	}
+	return nil, errNotSent
+}
+
+// library returns the library of a source, which is loaded once.
+func (e *Evaluator) library(source Source) (*Library, error) {
+	code, sha := source.Code, source.SHA
+	if sha == nil {
+		sha = []byte(SHA(code))
+	}
+	if lib := e.libraries[string(sha)]; lib != nil {
 		return lib, nil
+	}
+	if source.SHA != nil {
+		return nil, errNotSent
 	}
 	e.ready()
 	lib, err := e.Machine.Library(append([]byte(nil), code...))
@@ -91,7 +122,7 @@ func (e *Evaluator) library(code []byte) (*Library, error) {
 		e.libraries, e.libraryBytes = map[string]*Library{}, 0
 	}
 	e.libraryBytes += lib.size + allocated(len(lib.Code))
-	e.libraries[string(lib.Code)] = lib
+	e.libraries[lib.sha] = lib
 	return lib, nil
 }
 
@@ -145,6 +176,8 @@ func (e *Evaluator) run(
 	case e.Hurried && (cause == errSteps || cause == errBytes):
 		reply.Err = string(ErrTooLong)
 	case !e.Ended && reply.Err == string(ErrTooLong): // the script's own error must not make it run again
+		reply.Err += "."
+	case reply.Err == types.ErrScriptNotSent, source.SHA != nil && reply.Err == types.ErrNoScript: // nor must these
 		reply.Err += "."
 	}
 	return reply

@@ -2,6 +2,7 @@ package script
 
 import (
 	"bytes"
+	"encoding/binary"
 	"slices"
 	"strconv"
 
@@ -12,6 +13,7 @@ import (
 // it must know about the caller.
 type Source struct {
 	Code     []byte
+	SHA      []byte          // of the code, in lower-case hexadecimal; set instead of Code in a decoded reference
 	User     string          // ACL user whose rules apply to the script's commands; "" if there are no restrictions
 	Settings *types.Settings // of the node that the client is connected to; nil for the defaults
 }
@@ -20,7 +22,8 @@ type Source struct {
 // not know it runs the script with the default settings.
 const settingsComment = "\n--shoal-settings"
 
-// Encode returns the source as an argument. It does not copy the code if there is no user and no changed setting.
+// Encode returns the source with its code, in the form that all releases know. It does not copy the code if there is
+// no user and no changed setting.
 func (s Source) Encode() []byte {
 	b := slices.Clip(s.Code)
 	if s.User != "" { // no program begins with a zero byte, and no user name contains one
@@ -35,8 +38,58 @@ func (s Source) Encode() []byte {
 	return b
 }
 
-// DecodeSource is the inverse of Source.Encode. The code points into b.
+// A reference is referenceMark, the SHA1 in shaDigits digits, the length and name of the user, and the settings unless
+// they are the defaults. All numbers are varints.
+const (
+	referenceMark = 1 // no program begins with this byte
+	shaDigits     = 40
+)
+
+// Reference returns what stands for the source of a run where the receiver has the code already; see types.BySHA.
+func (s Source) Reference(r *Run) []byte {
+	b := append(make([]byte, 0, 2+shaDigits+len(s.User)), referenceMark)
+	if r.Library != nil {
+		b = append(b, r.Library.sha...)
+	} else {
+		b = append(b, r.Program.SHA...)
+	}
+	b = append(binary.AppendUvarint(b, uint64(len(s.User))), s.User...)
+	if !s.Settings.IsDefault() {
+		for _, n := range s.Settings {
+			b = binary.AppendVarint(b, n)
+		}
+	}
+	return b
+}
+
+// decodeReference is the inverse of Source.Reference. It ignores the additional settings of a later release.
+func decodeReference(b []byte) (s Source, ok bool) {
+	if len(b) <= 1+shaDigits || b[0] != referenceMark {
+		return s, false
+	}
+	s.SHA, b = b[1:1+shaDigits], b[1+shaDigits:]
+	length, n := binary.Uvarint(b)
+	if n <= 0 || length > uint64(len(b)-n) {
+		return s, false
+	}
+	s.User, b = string(b[n:n+int(length)]), b[n+int(length):]
+	if len(b) == 0 {
+		return s, true
+	}
+	s.Settings = new(types.DefaultSettings)
+	for i := 0; i < len(s.Settings) && len(b) > 0; i, b = i+1, b[n:] {
+		if s.Settings[i], n = binary.Varint(b); n <= 0 {
+			return s, false
+		}
+	}
+	return s, true
+}
+
+// DecodeSource is the inverse of Source.Encode and Source.Reference. The code or SHA1 points into b.
 func DecodeSource(b []byte) (s Source) {
+	if reference, ok := decodeReference(b); ok {
+		return reference
+	}
 	if len(b) > 0 && b[0] == 0 {
 		var user []byte
 		user, b, _ = bytes.Cut(b[1:], []byte{0})

@@ -30,3 +30,28 @@ func TestSourceEncoding(t *testing.T) {
 		t.Errorf("a release that does not remove the settings cannot compile the script: %v", err)
 	}
 }
+
+func TestReferenceEncoding(t *testing.T) {
+	changed := types.DefaultSettings
+	changed[types.StreamNodeEntries] = 2
+	sha := SHA("return 1")
+	const settings = "\x04\x80\x08\x80\x01\x80\x08\x80\x02\x80\x01"
+	for encoded, source := range map[string]Source{
+		"\x01" + sha + "\x00":               {},
+		"\x01" + sha + "\x03ann":            {User: "ann"},
+		"\x01" + sha + "\x03ann" + settings: {User: "ann", Settings: &changed},
+	} {
+		if got := string(source.Reference(&Run{Program: &Program{SHA: sha}})); got != encoded {
+			t.Errorf("encoded as %q, want %q", got, encoded)
+		}
+		source.SHA = []byte(sha)
+		if got := DecodeSource([]byte(encoded)); !reflect.DeepEqual(got, source) {
+			t.Errorf("%q decoded as %+v", encoded, got)
+		}
+	}
+	for _, corrupt := range []string{"\x01" + sha, "\x01" + sha + "\x04ann", "\x01" + sha + "\x00\x80"} {
+		if got := DecodeSource([]byte(corrupt)); got.SHA != nil {
+			t.Errorf("%q decoded as %+v", corrupt, got)
+		}
+	}
+}

@@ -38,7 +38,7 @@ func (c Code) Spans() bool {
 // Run runs an operation whose code Spans and leaves the reply in s.Reply. For a Group, that is the concatenated replies
 // of its commands; see DecodeReply.
 func (s *Space) Run(code Code, key []byte, args [][]byte) {
-	if code&^Writes == groupCode {
+	if code, args = unwrap(code, args); code&^Writes == groupCode {
 		s.runGroup(args)
 		return
 	}
@@ -76,7 +76,7 @@ func (s *Space) runGroup(args [][]byte) {
 			continue
 		}
 		r := s.Do(code, key, own)
-		if r.Err == ErrLongScript {
+		if r.Err == ErrLongScript || r.Err == ErrScriptNotSent {
 			s.Abandon(r.Err)
 			return
 		}

@@ -1,0 +1,107 @@
+package resp
+
+import (
+	"time"
+
+	"shoal/internal/types"
+	"shoal/internal/wire"
+)
+
+// Operations are built with the sources of their scripts, but sent with references in their place (see types.BySHA).
+// Only an operation whose coordinator lacks a script, or runs an earlier release, is sent once more with the sources.
+
+const (
+	// maxReferences bounds the different scripts of a pipeline that are sent by SHA1.
+	maxReferences = 64
+	// sourcePeriod is for how long a node sends sources after it has met a coordinator of an earlier release. Otherwise
+	// every script would be sent twice during a rolling upgrade.
+	sourcePeriod = 5 * time.Second
+)
+
+// scriptReferences holds the references to the scripts that a connection's current pipeline has called.
+type scriptReferences struct {
+	scripts *Scripts
+	list    []scriptReference
+}
+
+type scriptReference struct{ source, reference []byte }
+
+// add notes the reference that stands for an encoded source.
+func (r *scriptReferences) add(scripts *Scripts, source, reference []byte) {
+	if len(source) > len(reference) && len(r.list) < maxReferences {
+		r.scripts, r.list = scripts, append(r.list, scriptReference{source, reference})
+	}
+}
+
+// sourceOf returns the source that was added with an equal reference, or nil.
+func (r *scriptReferences) sourceOf(reference []byte) []byte {
+	for _, x := range r.list {
+		if string(x.reference) == string(reference) {
+			return x.source
+		}
+	}
+	return nil
+}
+
+// of returns the reference for an argument, or nil. It recognizes a source by its address, so it never reads the text.
+func (r *scriptReferences) of(arg []byte) []byte {
+	for _, x := range r.list {
+		if len(arg) == len(x.source) && &arg[0] == &x.source[0] {
+			return x.reference
+		}
+	}
+	return nil
+}
+
+func (r *scriptReferences) clear() {
+	clear(r.list)
+	r.list = r.list[:0]
+}
+
+// exec executes operations through send, by SHA1 where it can.
+func (r *scriptReferences) exec(ops []wire.Op, res []wire.Result, send func([]wire.Op, []wire.Result)) {
+	if r.scripts.sendsSources() {
+		send(ops, res)
+		return
+	}
+	brief := append([]wire.Op(nil), ops...)
+	for i := range brief {
+		// A refusal would end the locks of a transaction before its commands have run.
+		if op := &brief[i]; op.Code.Spans() && op.Lock == 0 {
+			if code, args, ok := types.BySHA(op.Code, op.Args, r.of); ok {
+				op.Code, op.Args = code, args
+			}
+		}
+	}
+	send(brief, res)
+	var again []wire.Op
+	var indexes []int
+	for i := range brief {
+		switch err := res[i].Err; {
+		case brief[i].Code == ops[i].Code:
+		case err == types.ErrNoScript:
+			r.scripts.sourcesUntil.Store(new(time.Now().Add(sourcePeriod)))
+			fallthrough
+		case err == types.ErrScriptNotSent:
+			again, indexes = append(again, ops[i]), append(indexes, i)
+		}
+	}
+	if again == nil {
+		return
+	}
+	results := make([]wire.Result, len(again))
+	send(again, results)
+	for i, at := range indexes {
+		res[at] = results[i]
+	}
+}
+
+// sendsSources reports whether a coordinator of an earlier release has answered recently.
+func (s *Scripts) sendsSources() bool {
+	until := s.sourcesUntil.Load()
+	if until != nil && time.Now().After(*until) {
+		s.sourcesUntil.CompareAndSwap(until, nil)
+		return false
+	}
+	return until != nil
+}
