@@ -29,13 +29,18 @@ const (
 	errInvalidCommand   = "ERR Invalid command specified"
 	errOutOfMemory      = "OOM command not allowed when used memory > 'maxmemory'."
 	errClientMemory     = "OOM command not allowed when used memory > 'maxmemory-clients'."
-	errCrossSlot        = types.ErrCrossSlot
 	errDBIndex          = "ERR DB index is out of range"
 	errSameObject       = "ERR source and destination objects are the same"
 	errNoSuchKey        = "ERR no such key"
 	errNoKeys           = "ERR The command has no key arguments"
 	errKeysArity        = "ERR Invalid number of arguments specified for command"
 )
+
+// errCrossSlot is Redis's error, followed by the remedies. Clients get it in place of types.ErrCrossSlot, whose text
+// nodes compare.
+const errCrossSlot = "CROSSSLOT Keys in request don't hash to the same slot. Give all keys the same hash tag, as in " +
+	"{app}:a and {app}:b, or use one of databases 1 to 15, where all keys share a slot: SELECT 1, or /1 at the end " +
+	"of the URL"
 
 // maxErrorArg is how much of an unknown command and of its arguments an error repeats, in bytes.
 const maxErrorArg = 128
@@ -102,6 +107,9 @@ func errOfResult(r *wire.Result) string {
 	case wire.Loading:
 		return withDetail("LOADING The node has no ring map yet", r.Err)
 	case wire.Uncertain:
+		if strings.HasPrefix(r.Err, "UNCERTAIN ") { // a command of several steps says which may have been applied
+			return r.Err
+		}
 		if r.Wanted == 0 { // it is no matter of counting copies
 			return "UNCERTAIN the outcome of the write is not known; it may or may not be applied"
 		}
@@ -129,6 +137,8 @@ func failure(text string) string {
 	switch {
 	case text == "":
 		return "ERR internal error"
+	case strings.HasPrefix(text, types.ErrCrossSlot): // a script's error continues with the script's position
+		return errCrossSlot + text[len(types.ErrCrossSlot):]
 	case hasPrefix(text):
 		return text
 	default:

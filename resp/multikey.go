@@ -24,7 +24,7 @@ func execMultiKey(c *Conn, cmd *types.Command, args [][]byte) (r wire.Result) {
 	if c.session().OneSlot(cmd, args) {
 		r = execInSlot(c, cmd, args)
 		// On CROSSSLOT it has computed a key in another slot, and has written nothing.
-		if r.Status != wire.Failed || r.Err != errCrossSlot {
+		if r.Status != wire.Failed || r.Err != types.ErrCrossSlot {
 			return r
 		}
 	}

@@ -150,7 +150,7 @@ var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 var byNumber []*Command
 
 func init() {
-	for _, cmd := range append([]*Command{releaseCommand}, Commands...) {
+	for _, cmd := range slices.Concat([]*Command{releaseCommand}, moveCommands, Commands) {
 		n := int(cmd.Code &^ Writes)
 		byNumber = append(byNumber, make([]*Command, max(0, n+1-len(byNumber)))...)
 		if was := byNumber[n]; was != nil || !cmd.Code.Keyed() {

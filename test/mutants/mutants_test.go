@@ -303,6 +303,16 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"m.Coord.View.Heard(now, from, h.HLC)", "if quick { m.Coord.View.Heard(now, from, h.HLC) }",
 		"./test/sim", "TestALargeWriteIsForwardedRightAfterAJump",
 	},
+	{
+		"SMOVE between slots writes nothing if the destination has the member", "internal/types/move.go",
+		"added := e.put(c.Args[0], nil)", "added := !e.has(c.Args[0]) && e.put(c.Args[0], nil)",
+		"./test/sim", "TestSeedsOfWorkloads -workload=crossslot -seeds=200",
+	},
+	{
+		"a move between slots removes an element whose copy is uncertain", "resp/plan/crossslot.go",
+		"m.step != moveRemoving && r.Status != wire.OK:", "m.step != moveRemoving && r.Refused():",
+		"./test/sim", "TestSeedsOfWorkloads -workload=crossslot -seeds=200",
+	},
 }
 
 func TestMutantsAreFound(t *testing.T) {

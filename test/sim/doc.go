@@ -45,6 +45,7 @@
 //	scan       SCAN returns every key that exists throughout, and none that was deleted before
 //	combining  each client of a combined write gets its own reply, and its command takes effect once
 //	watch      transactions that use WATCH have no write skew
+//	crossslot  LMOVE and SMOVE between slots lose no element, even without their locks
 //
 // Cluster bootstrap has a separate simulation, in which nodes with empty data directories form a cluster while they
 // crash, lose their data and are partitioned (founding.go).

@@ -37,6 +37,7 @@ var workloadKinds = []workloadKind{
 	{"scan", shapeScan, startScan},
 	{"combining", shapeCombining, startCombining},
 	{"watch", shapeWatch, startWatch},
+	{"crossslot", shapeCrossSlot, startCrossSlot},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has

@@ -25,6 +25,7 @@ func TestSeedsOfWorkloads(t *testing.T) {
 		"scan":      func(s *Stats) int { return s.scans },
 		"combining": func(s *Stats) int { return s.combined },
 		"watch":     func(s *Stats) int { return s.commits },
+		"crossslot": func(s *Stats) int { return s.moved },
 	}
 	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
 		t.Fatalf("-workload %s: no such workload", *onlyWorkload)

@@ -67,6 +67,7 @@ type Stats struct {
 	jumps, again, fulls, locks, vetoes, pairs                  int
 	changes, taken, dropped, gone, shown, forced               int
 	scripts, blocked, scans, combined, commits                 int
+	moved                                                      int // elements, between slots
 	leased, beside, alone, later                               int
 }
 
