@@ -118,7 +118,12 @@ func (b *cmdBackend) Exec(ops []wire.Op, out []wire.Result) {
 	defer b.mu.Unlock()
 	for i := range ops {
 		op := &ops[i]
-		b.seen = append(b.seen, wire.Op{Code: op.Code, Key: bytes.Clone(op.Key), ReadOne: op.ReadOne})
+		if op.Code == wire.OpLock || op.Code == wire.OpUnlock {
+			out[i] = b.fails["lock"]
+			out[i].Int = 1
+			continue
+		}
+		b.seen = append(b.seen, wire.Op{Code: op.Code, Key: bytes.Clone(op.Key), ReadOne: op.ReadOne, Lock: op.Lock})
 		if r, ok := b.fails[string(op.Key)]; ok {
 			out[i] = r
 			continue

@@ -41,6 +41,7 @@ type Conn struct {
 	scripts      scriptReferences
 
 	tx            transaction
+	locks         heldLocks
 	subscriptions subscriptions
 	tracker       atomic.Pointer[tracker]            // nil while CLIENT TRACKING is off
 	blocked       atomic.Pointer[chan unblockReason] // interrupts the blocked command; nil if there is none
@@ -161,6 +162,9 @@ func (c *Conn) send(ops []wire.Op, res []wire.Result) {
 		for i := range ops {
 			ops[i].ClientID = c.id
 		}
+	}
+	if c.locks.token != 0 {
+		c.locks.mark(ops)
 	}
 	if task := c.socket.task; !task.Within() {
 		c.backend.Exec(ops, res)

@@ -13,8 +13,10 @@ import (
 // stopped reading.
 //
 // The commands run in segments, which end before and after each barrier. Within a segment the commands of one slot are
-// one atomic operation (see plan.Transaction). The replies are in order, but different slots execute concurrently.
+// one atomic operation (see plan.Transaction). The replies are in order, but different slots execute concurrently, in
+// the rounds of plan.Rounds. A transaction over several slots first locks the keys of all its segments.
 func runTransaction(s *Server, c *Conn) {
+	defer c.unlock()
 	var e execution
 	e.plan.Watch(c.tx.watched)
 	for cmd, args := range c.tx.commands {
@@ -43,12 +45,14 @@ func isBarrier(session plan.Session, cmd *Command, args [][]byte) bool {
 type execution struct {
 	started bool // the array header of the reply is written
 	wrote   bool // something was, or may have been, written
+	added   int  // commands of this and earlier segments
 
 	// The current segment.
 	calls      []queuedCall
 	plan       plan.Transaction
 	took       []time.Duration // by unit
 	replyBytes int             // of the values returned so far
+	failed     *plan.Unit      // the first writing unit that did not reach its quorum
 	retryable  string          // the last retryable error of a unit, or ""
 }
 
@@ -64,9 +68,14 @@ type queuedCall struct {
 // add adds a command to the segment.
 func (e *execution) add(s *Server, c *Conn, cmd *Command, args [][]byte, barrier bool) {
 	s.tracking.recordReads(c, cmd, args)
+	e.added++
 	call := queuedCall{cmd: cmd, args: args, handler: cmd.Data == nil || barrier}
 	switch call.err = s.access.checkQueued(c, cmd, args); {
-	case call.err != "", call.handler:
+	case call.err != "":
+	case cmd.FullName() == "script|load":
+		// Its handler runs after the segment, which may call the script. The handler also reports any error.
+		_, _ = s.opts.Scripts.Load(args[2])
+	case call.handler:
 	case cmd.Data.Help.Group == groupScripting:
 		var op wire.Op
 		if op, call.err = scriptOp(s, c, cmd.Data, args); call.err == "" {
@@ -91,14 +100,21 @@ func (e *execution) finishSegment(s *Server, c *Conn) bool {
 	if !e.started {
 		// The reply to this segment is due before it is known what the later ones do.
 		e.started, e.wrote = true, len(e.calls) < len(c.tx.queue) && c.tx.hasSideEffects()
+		if writeFailure(&c.w, e.lock(c)) {
+			return false
+		}
 		unchanged := false
 		if next, unchanged = e.checkWatched(s, c); !unchanged {
 			return false
 		}
 		c.w.Array(len(c.tx.queue))
 	}
+	e.plan.Order(next)
 	for next < len(e.plan.Units) {
 		next = e.runBatch(s, c, next)
+	}
+	if e.isLast(c) && len(e.plan.Units) > 0 { // a barrier has no units, and runs when its reply is due
+		c.unlock() // writing the replies may have to wait for the client
 	}
 	for i := range e.plan.Units {
 		u := &e.plan.Units[i]
@@ -114,15 +130,34 @@ func (e *execution) finishSegment(s *Server, c *Conn) bool {
 		first = e.calls[i].end
 	}
 	c.tx.mayHaveWritten = false
-	*e = execution{started: true, wrote: e.wrote}
+	*e = execution{started: true, wrote: e.wrote, added: e.added}
 	return true
+}
+
+// isLast reports whether no segment follows the current one.
+func (e *execution) isLast(c *Conn) bool { return e.added == len(c.tx.queue) }
+
+// lock takes the transaction's locks, when its first segment is planned. A transaction in one slot needs none, unless
+// a barrier separates its writes from the check of its watched keys.
+func (e *execution) lock(c *Conn) wire.Result {
+	if e.isLast(c) && !e.plan.SpansSlots() {
+		return wire.Result{}
+	}
+	locks := e.plan.Locks()
+	if !e.isLast(c) {
+		c.tx.addLocks(&locks, c.session(), e.added)
+	}
+	if !locks.SpansSlots() && len(c.tx.watched) == 0 {
+		return wire.Result{}
+	}
+	return c.lock(locks)
 }
 
 // checkWatched compares the watched keys with their versions. If one has changed or cannot be read, it writes the reply
 // to EXEC and returns false. It also returns the number of units that it has executed.
 //
 // If the watched keys and all writes are in one slot, the check and the writes are one atomic operation. Otherwise all
-// keys are checked before anything is written, and another client's write can come in between.
+// keys are checked before anything is written, and only the locks keep other clients from writing in between.
 func (e *execution) checkWatched(s *Server, c *Conn) (executed int, unchanged bool) {
 	units, n := e.plan.Units, 0
 	for n < len(units) && units[n].Watched != nil {
@@ -160,6 +195,13 @@ func (e *execution) runBatch(s *Server, c *Conn, from int) (next int) {
 	switch u := &e.plan.Units[from]; {
 	case len(u.Ops) == 0: // it only had watched keys
 		return from + 1
+	case e.failed != nil && u.Round > e.failed.Round: // it might announce data that is not stored
+		if u.Writes {
+			u.Joined, u.Result = true, notAnnounced(&e.failed.Result)
+		} else {
+			e.exec(s, c, from, from+1)
+		}
+		return from + 1
 	case e.replyBytes > maxReplyBytes && !u.Writes:
 		u.Joined, u.Result = true, wire.Result{
 			Status: wire.Failed,
@@ -172,6 +214,14 @@ func (e *execution) runBatch(s *Server, c *Conn, from int) (next int) {
 	return next
 }
 
+// notAnnounced is the result of a unit that is left out because a unit of an earlier round has failed with cause.
+func notAnnounced(cause *wire.Result) wire.Result {
+	if cause.Refused() {
+		return *cause
+	}
+	return wire.Result{Status: wire.TryAgain, Err: "an earlier write of the transaction was not confirmed"}
+}
+
 // execCommand is how FUNCTION STATS shows a transaction that contains a long-running script.
 var execCommand = [][]byte{[]byte("exec")}
 
@@ -182,6 +232,7 @@ func (e *execution) exec(s *Server, c *Conn, from, to int) {
 	for i := range units {
 		ops[i] = units[i].Op()
 		ops[i].ReadOne = c.ReadOnly() && !ops[i].Code.Write()
+		ops[i].Unlock = units[i].Last && len(units[i].Ops) > 0 && e.isLast(c)
 	}
 	began := time.Now()
 	c.exec(ops, res)
@@ -199,7 +250,11 @@ func (e *execution) exec(s *Server, c *Conn, from, to int) {
 	c.memory.batch = len(e.plan.Steps)*opOverhead + e.replyBytes
 	c.memory.settle()
 	for i := range res {
-		units[i].Result, e.took[from+i] = res[i], took
+		u := &units[i]
+		u.Result, e.took[from+i] = res[i], took
+		if e.failed == nil && u.Writes && (u.Result.Refused() || u.Result.Status == wire.Uncertain) {
+			e.failed = u
+		}
 	}
 }
 

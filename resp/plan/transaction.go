@@ -13,7 +13,8 @@ import (
 type WatchedKey struct{ Key, Version []byte }
 
 // Transaction groups the operations of a MULTI block into units. The operations of one slot form one unit, so they are
-// isolated from other clients and written together or not at all. Units of different slots are independent.
+// isolated from other clients and written together or not at all. Units of different slots are separate
+// operations; Locks isolates them, and Order makes them visible in a safe order.
 //
 // The caller executes each unit's Op, stores its Result, and then reads the results of the steps in order.
 type Transaction struct {
@@ -31,6 +32,10 @@ type Unit struct {
 	Result  wire.Result
 	Joined  bool // Result holds one reply per element of Ops, or an error that applies to all of them
 
+	Round Round // see Order
+	Last  bool  // no later unit is in its slot
+
+	slot  ring.Slot
 	after int32 // the unit of the same slot that must finish first, or -1
 	alone bool  // its only operation cannot be combined with others
 	reads int   // operations that return values
@@ -83,9 +88,65 @@ func (t *Transaction) addUnit(slot ring.Slot, u Unit) int32 {
 	if t.lastInSlot == nil {
 		t.lastInSlot = map[ring.Slot]int32{}
 	}
+	if u.slot, u.Last = slot, true; u.after >= 0 {
+		t.Units[u.after].Last = false
+	}
 	t.lastInSlot[slot] = int32(len(t.Units))
 	t.Units = append(t.Units, u)
 	return int32(len(t.Units) - 1)
+}
+
+// SpansSlots reports whether the operations and watched keys are in more than one slot.
+func (t *Transaction) SpansSlots() bool { return len(t.lastInSlot) > 1 }
+
+// Locks returns the locks that isolate the transaction. An operation on several keys may compute further ones, so it
+// locks its whole slot.
+func (t *Transaction) Locks() wire.LockSet {
+	locks := make(wire.LockSet, 0, len(t.Steps))
+	for i := range t.Units {
+		u := &t.Units[i]
+		for _, k := range u.Watched {
+			locks = append(locks, wire.Lock{Key: wire.LockKey(k.Key), Slot: u.slot, Mode: wire.LockShared})
+		}
+		for j := range u.Ops {
+			op, lock := &u.Ops[j], wire.Lock{Slot: u.slot, Mode: wire.LockShared}
+			if op.Code.Write() {
+				lock.Mode = wire.LockExclusive
+			}
+			if !op.Code.Spans() {
+				lock.Key = wire.LockKey(op.Key)
+			}
+			locks = append(locks, lock)
+		}
+	}
+	return locks
+}
+
+// Order sorts the units from index from on by their Round, so that data is stored before it is announced. Call it
+// after the last Add.
+func (t *Transaction) Order(from int) {
+	rounds := t.Rounds()
+	if rounds == nil {
+		return
+	}
+	sorted, moved := slices.Clone(t.Units[:from]), make([]int32, len(t.Units))
+	for i := range from {
+		moved[i] = int32(i)
+	}
+	for round := FirstRound; round <= LastRound; round++ {
+		for i := from; i < len(t.Units); i++ {
+			if u := t.Units[i]; rounds[i] == round {
+				if u.Round = round; u.after >= 0 {
+					u.after = moved[u.after]
+				}
+				moved[i], sorted = int32(len(sorted)), append(sorted, u)
+			}
+		}
+	}
+	t.Units = sorted
+	for i := range t.Steps {
+		t.Steps[i].Unit = moved[t.Steps[i].Unit]
+	}
 }
 
 // BatchEnd returns the end of the longest run of units, beginning at from, that can execute concurrently within the
@@ -95,7 +156,8 @@ func (t *Transaction) BatchEnd(from, maxUnits, maxBytes, maxReads int) (to int) 
 	for to = from; to < len(t.Units) && to-from < maxUnits; to++ {
 		u := &t.Units[to]
 		bytes, reads = bytes+u.bytes, reads+u.reads
-		if to > from && (len(u.Ops) == 0 || u.after >= int32(from) || bytes > maxBytes || reads > maxReads) {
+		waits := u.after >= int32(from) || u.Round != t.Units[from].Round
+		if to > from && (len(u.Ops) == 0 || waits || bytes > maxBytes || reads > maxReads) {
 			break
 		}
 	}

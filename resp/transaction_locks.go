@@ -1,0 +1,101 @@
+package resp
+
+import (
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/resp/plan"
+	"shoal/ring"
+)
+
+// heldLocks is the locks of a connection's running command.
+type heldLocks struct {
+	token    uint64 // see wire.OpLock; 0: none
+	borrowed bool   // a command uses the locks of its transaction, and must not release them
+}
+
+// mark lets operations pass the locks.
+func (h *heldLocks) mark(ops []wire.Op) {
+	for i := range ops {
+		ops[i].Lock, ops[i].Unlock = h.token, ops[i].Unlock && !h.borrowed
+	}
+}
+
+// withLocks calls run while the connection holds the locks, which its operations then pass. If they are not granted in
+// time, it returns the refusal instead. run must be safe without them: see coord.lockAcquirer. Within a transaction
+// that holds its locks already, it only calls run.
+func (c *Conn) withLocks(locks *wire.LockSet, run func() wire.Result) wire.Result {
+	if c.locks.token != 0 {
+		defer func(was bool) { c.locks.borrowed = was }(c.locks.borrowed)
+		c.locks.borrowed = true
+		return run()
+	}
+	if r := c.lock(*locks); r.Status != wire.OK {
+		return r
+	}
+	r := run()
+	c.unlock()
+	return r
+}
+
+// lock waits for the locks. Conn.exec adds their token to every operation until unlock.
+func (c *Conn) lock(locks wire.LockSet) wire.Result {
+	r := c.execOne(locks.Op())
+	if r.Status == wire.OK {
+		c.locks.token = uint64(r.Int)
+	}
+	return r
+}
+
+// unlock releases the connection's locks, if it has any.
+func (c *Conn) unlock() {
+	if c.locks.token != 0 {
+		c.execOne(wire.Op{Code: wire.OpUnlock})
+		c.locks.token = 0
+	}
+}
+
+// addLocks adds the locks for the queued commands from index first on, which have not been planned yet.
+func (t *transaction) addLocks(locks *wire.LockSet, session plan.Session, first int) {
+	i := 0
+	for cmd, args := range t.commands {
+		if i++; i <= first {
+			continue
+		}
+		mode := wire.LockShared
+		if cmd.mayWrite() {
+			mode = wire.LockExclusive
+		}
+		if cmd.Name == "select" {
+			if db, errText := parseDB(args[1]); errText == "" {
+				session.DB = db
+			}
+		} else if cmd.Data != nil || cmd.Flags&(FlagWrite|FlagReadonly) != 0 {
+			addCommandLocks(locks, session, cmd, args, mode)
+		}
+	}
+}
+
+func addCommandLocks(locks *wire.LockSet, session plan.Session, cmd *Command, args [][]byte, mode wire.LockMode) {
+	script := cmd.Data != nil && cmd.Data.Help.Group == groupScripting
+	if script && session.DB > 0 {
+		locks.Slot(ring.SlotOfDatabase(session.DB), mode)
+		return
+	}
+	for _, key := range cmd.keysOf(args) {
+		if script { // it may compute other keys of the slot
+			locks.Slot(ring.SlotOf(key), mode)
+		} else {
+			locks.Key(session.Key(key), mode)
+		}
+	}
+	switch cmd.Name {
+	case "move":
+		if db, errText := parseDB(args[2]); errText == "" {
+			locks.Key(ring.InDatabase(db, args[1]), mode)
+		}
+	case "copy":
+		if _, db, errText := types.CopyOptions(args[1:]); errText == "" && db >= 0 {
+			locks.Key(ring.InDatabase(db, args[2]), mode)
+		}
+	}
+}
