@@ -32,6 +32,7 @@ func (s *State) LiveBytes() int64 {
 	if s.stringMeta != nil {
 		roots = append(roots, s.stringMeta.Value())
 	}
+	s.concatBuffer = nil // it may be garbage
 	c := s.takeCensus(roots)
 	s.Spend(c.visits / slotsPerStep)
 	return c.bytes
@@ -109,15 +110,17 @@ func (c *census) scanTable(t *Table) {
 }
 
 func (c *census) scanFunction(f *Function) {
-	c.bytes += int64(sizeFunction + len(f.upvalues)*sizePointer)
+	c.bytes += int64(sizeFunction + cap(f.upvalues)*sizeValue)
 	if f.env != nil {
 		c.add(f.env.Value())
 	}
 	if f.proto != nil {
 		c.addProto(f.proto)
 	}
-	for _, u := range f.upvalues {
-		if u.mark != c.mark {
+	for _, v := range f.upvalues {
+		if v.Type() != typeUpvalue {
+			c.add(v)
+		} else if u := v.upvalue(); u.mark != c.mark {
 			u.mark = c.mark
 			c.bytes += sizeUpvalue
 			c.add(u.closed)

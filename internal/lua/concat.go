@@ -41,6 +41,9 @@ func join(s *State, parts []Value) Value {
 		short = appendPart(short, part)
 	}
 	s.Alloc(len(short) + sizeValue)
+	if len(short) <= bytesPerStep { // likely to be a key
+		return String(string(short)).withHash()
+	}
 	return String(string(short))
 }
 

@@ -13,7 +13,7 @@ func execute(s *State) {
 //
 // The function is one long switch that calls nothing but inlined helpers, because any real call would make the Go
 // compiler keep the loop's variables in memory instead of in registers.
-func executeFast(s *State, t *Thread) instruction {
+func executeFast(s *State, t *Thread) *instruction {
 enter:
 	f := t.frame()
 	p := f.function.proto
@@ -38,32 +38,48 @@ enter:
 			r[in.a] = Bool(in.b != 0)
 			pc += int(in.x)
 			continue
+		case opGetCopy:
+			r[in.a] = f.function.upvalues[in.b]
+			continue
 		case opGetUpvalue:
-			r[in.a] = *f.function.upvalues[in.b].value
+			r[in.a] = *f.function.upvalues[in.b].upvalue().value
 			continue
 		case opSetUpvalue:
-			*f.function.upvalues[in.b].value = r[in.a]
+			*f.function.upvalues[in.b].upvalue().value = r[in.a]
 			continue
 		case opGetGlobal:
-			if n := f.function.env.identicalField(p.constants[in.x]); n != nil && !n.value.IsNil() {
+			key := p.constants[in.x]
+			if n := f.function.env.candidate(key); n != nil && n.holds(key) {
 				r[in.a] = n.value
 				continue
 			}
 
 		case opGetTable:
-			if object, key := r[in.b], r[in.c]; object.isTable() && key.isNumber() {
-				table := object.table()
+			object, key := r[in.b], r[in.c]
+			if !object.isTable() {
+				break
+			}
+			table := object.table()
+			if key.isNumber() {
 				if i := int(key.number()); float64(i) == key.number() && uint(i-1) < uint(len(table.array)) {
 					if v := table.array[i-1]; table.meta == nil || !v.IsNil() {
 						r[in.a] = v
 						continue
 					}
 				}
+			} else if key.stringHash() != 0 {
+				if n := table.candidate(key); n != nil && n.holds(key) {
+					r[in.a] = n.value
+					continue
+				}
 			}
 		case opGetField:
-			if object := r[in.b]; object.isTable() {
-				if n := object.table().identicalField(p.constants[in.x]); n != nil && !n.value.IsNil() {
+			if object, key := r[in.b], p.constants[in.x]; object.isTable() {
+				if n := object.table().candidate(key); n != nil && n.holds(key) {
 					r[in.a] = n.value
+					continue
+				} else if n == nil && object.table().meta == nil {
+					r[in.a] = Value{}
 					continue
 				}
 			}
@@ -75,20 +91,32 @@ enter:
 				}
 			}
 		case opSetTable:
-			if object, key := r[in.b], r[in.c]; object.isTable() && key.isNumber() {
-				table := object.table()
+			object, key := r[in.b], r[in.c]
+			if !object.isTable() {
+				break
+			}
+			table := object.table()
+			if key.isNumber() {
 				if i := int(key.number()); float64(i) == key.number() && uint(i-1) < uint(len(table.array)) {
 					if slot := &table.array[i-1]; table.overwrites(slot) {
 						*slot = r[in.a]
 						continue
 					}
 				}
+			} else if key.stringHash() != 0 {
+				if n := table.candidate(key); n != nil && n.holds(key) && !table.readonly {
+					n.value = r[in.a]
+					continue
+				}
 			}
 		case opSetField:
-			if object := r[in.b]; object.isTable() {
+			if object, key := r[in.b], p.constants[in.x]; object.isTable() && !object.table().readonly {
 				table := object.table()
-				if n := table.identicalField(p.constants[in.x]); n != nil && table.overwrites(&n.value) {
+				if n := table.candidate(key); n != nil && n.holds(key) {
 					n.value = r[in.a]
+					continue
+				} else if n == nil && table.meta == nil && int(table.used) < len(table.nodes) && r[in.a].Truthy() {
+					table.link(key, r[in.a], key.stringHash())
 					continue
 				}
 			}
@@ -228,6 +256,14 @@ enter:
 				continue
 			}
 
+		case opVararg:
+			// The values lie below the registers.
+			if n := int(in.b) - 1; n >= 0 && n <= int(f.varargs) {
+				for i := range n {
+					r[in.a+uint8(i)] = t.stack[f.base-int(f.varargs)+i]
+				}
+				continue
+			}
 		case opCall:
 			callee := r[in.a].Function()
 			if callee == nil || callee.proto == nil || in.b == 0 {
@@ -260,7 +296,7 @@ enter:
 			goto enter
 		}
 		f.pc = pc
-		return *in
+		return in
 	}
 }
 
@@ -271,6 +307,9 @@ func (in *instruction) jumpIf(result bool) int {
 	}
 	return 0
 }
+
+// holds reports whether the node has a value, under a key that is identical to the given one.
+func (n *node) holds(key Value) bool { return n.key.identical(key) && !n.value.IsNil() }
 
 // overwrites reports whether an assignment may simply store into a slot of the table.
 func (t *Table) overwrites(slot *Value) bool { return !t.readonly && (t.meta == nil || !slot.IsNil()) }

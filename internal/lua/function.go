@@ -1,5 +1,7 @@
 package lua
 
+import "slices"
+
 // GoFunction is a function that scripts can call. Its arguments are on the stack at the indexes 1 to s.Top(). It
 // returns how many values at the top of the stack are its results.
 type GoFunction func(s *State) int
@@ -9,8 +11,8 @@ type Function struct {
 	proto    *Proto // nil for a Go function
 	native   GoFunction
 	env      *Table
-	upvalues []*upvalue
-	mark     uint32 // see census
+	upvalues []Value // copies of variables that never change, and references to the others
+	mark     uint32  // see census
 	iterator iteratorKind
 }
 
@@ -24,13 +26,7 @@ type upvalue struct {
 
 // NewFunction wraps a Go function. List the Lua values that it captures in keep, so that they count as live memory.
 func NewFunction(f GoFunction, keep ...Value) *Function {
-	function := &Function{native: f}
-	for _, v := range keep {
-		u := &upvalue{closed: v}
-		u.value = &u.closed
-		function.upvalues = append(function.upvalues, u)
-	}
-	return function
+	return &Function{native: f, upvalues: slices.Clone(keep)}
 }
 
 // NewClosure makes the function of a compiled chunk, whose global variables are the fields of env.
@@ -47,12 +43,20 @@ func (f *Function) SetEnv(env *Table) { f.env = env }
 
 // allocateFunction makes a function with room for its upvalues, in one allocation if they are few.
 func allocateFunction(upvalues int) *Function {
-	if upvalues == 0 || upvalues > 3 {
-		return &Function{upvalues: make([]*upvalue, upvalues)}
+	switch {
+	case upvalues == 0 || upvalues > 4:
+		return &Function{upvalues: make([]Value, upvalues)}
+	case upvalues <= 2:
+		both := &struct {
+			function Function
+			upvalues [2]Value
+		}{}
+		both.function.upvalues = both.upvalues[:upvalues]
+		return &both.function
 	}
 	both := &struct {
 		function Function
-		upvalues [3]*upvalue
+		upvalues [4]Value
 	}{}
 	both.function.upvalues = both.upvalues[:upvalues]
 	return &both.function

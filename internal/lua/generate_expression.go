@@ -108,8 +108,10 @@ func (g *generator) load(e *expr, to int) {
 		g.emit(opVararg, to, 2, 0, 0)
 	case e.kind == exprLocal:
 		g.emit(opMove, to, e.variable.register, 0, 0)
-	case e.kind == exprUpvalue:
+	case e.kind == exprUpvalue && e.variable.isShared():
 		g.emit(opGetUpvalue, to, slices.Index(g.node.upvalues, e.variable), 0, 0)
+	case e.kind == exprUpvalue:
+		g.emit(opGetCopy, to, slices.Index(g.node.upvalues, e.variable), 0, 0)
 	case e.kind == exprGlobal:
 		g.emit(opGetGlobal, to, 0, 0, g.constant(e.value))
 	default:
@@ -237,9 +239,11 @@ func (g *generator) closure(e *expr, to int) {
 	child := generateFunction(g.unit, e.function)
 	for _, v := range e.function.upvalues {
 		if i := slices.Index(g.node.upvalues, v); i >= 0 {
-			child.captures = append(child.captures, capture{false, uint8(i)})
+			child.captures = append(child.captures, capture{inheritUpvalue, uint8(i)})
+		} else if v.isShared() {
+			child.captures = append(child.captures, capture{shareLocal, uint8(v.register)})
 		} else {
-			child.captures = append(child.captures, capture{true, uint8(v.register)})
+			child.captures = append(child.captures, capture{copyLocal, uint8(v.register)})
 		}
 	}
 	g.at = e.position

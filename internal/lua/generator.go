@@ -133,7 +133,7 @@ func (g *generator) bind(variables ...*variable) {
 
 // closeLocals closes the upvalues of the locals from a register on, if there can be any.
 func (g *generator) closeLocals(from int) {
-	if slices.ContainsFunc(g.locals[from:], func(v *variable) bool { return v != nil && v.captured }) {
+	if slices.ContainsFunc(g.locals[from:], func(v *variable) bool { return v != nil && v.isShared() }) {
 		g.emit(opClose, from, 0, 0, 0)
 	}
 }

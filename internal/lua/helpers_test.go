@@ -9,25 +9,28 @@ import (
 // testLimits are ample for every test that is not about limits.
 var testLimits = Limits{Steps: 200_000_000, Bytes: 64 << 20}
 
-// testFunctions are as much of the standard library as the tests need. They do not check their arguments.
+// testFunctions are as much of the standard library as the tests need. They barely check their arguments.
 var testFunctions = map[string]GoFunction{
 	"type":     func(s *State) int { return push(s, String(s.Get(1).Type().String())) },
 	"tostring": func(s *State) int { return push(s, String(show(s.Get(1)))) },
-	"rawget":   func(s *State) int { return push(s, s.Get(1).Table().Get(s.Get(2))) },
-	"rawset":   func(s *State) int { s.RawSet(s.Get(1).Table(), s.Get(2), s.Get(3)); return 0 },
+	"rawget":   func(s *State) int { return push(s, tableArgument(s).Get(s.Get(2))) },
+	"rawset":   func(s *State) int { s.RawSet(tableArgument(s), s.Get(2), s.Get(3)); return 0 },
 	"setmetatable": func(s *State) int {
-		s.Get(1).Table().SetMetatable(s.Get(2).Table())
+		require(s, !tableArgument(s).ReadOnly())
+		tableArgument(s).SetMetatable(s.Get(2).Table())
 		return push(s, s.Get(1))
 	},
 	"select": func(s *State) int {
 		if n, ok := s.Get(1).AsNumber(); ok {
+			require(s, n >= 1 && n < 1e9)
 			return max(s.Top()-int(n), 0)
 		}
 		return push(s, Int(s.Top()-1))
 	},
 	"unpack": func(s *State) int {
-		t := s.Get(1).Table()
+		t := tableArgument(s)
 		n := t.Len()
+		require(s, n < 8000)
 		for i := range n {
 			s.Push(t.GetInt(i + 1))
 		}
@@ -44,8 +47,14 @@ var testFunctions = map[string]GoFunction{
 		s.Raise(s.Get(1))
 		return 0
 	},
-	"pcall":  func(s *State) int { return outcome(s, s.PCall(s.Top()-1, MultipleResults, Nil)) },
-	"xpcall": func(s *State) int { return outcome(s, s.PCall(0, MultipleResults, s.Pop())) },
+	"pcall": func(s *State) int {
+		require(s, s.Top() > 0)
+		return outcome(s, s.PCall(s.Top()-1, MultipleResults, Nil))
+	},
+	"xpcall": func(s *State) int {
+		s.SetTop(2)
+		return outcome(s, s.PCall(0, MultipleResults, s.Pop()))
+	},
 	"loadstring": func(s *State) int {
 		source, _ := s.Get(1).AsString()
 		s.Alloc(len(source) * CompileBytes)
@@ -56,11 +65,15 @@ var testFunctions = map[string]GoFunction{
 		return push(s, NewClosure(p, s.Globals()).Value())
 	},
 
-	"coroutine.create": func(s *State) int { return push(s, s.NewThread(s.Get(1).Function()).Value()) },
-	"coroutine.status": func(s *State) int { return push(s, String(s.Get(1).Thread().Status().String())) },
+	"coroutine.create": func(s *State) int {
+		f := s.Get(1).Function()
+		require(s, f != nil && !f.IsGo())
+		return push(s, s.NewThread(f).Value())
+	},
+	"coroutine.status": func(s *State) int { return push(s, String(threadArgument(s).Status().String())) },
 	"coroutine.yield":  (*State).Yield,
 	"coroutine.resume": func(s *State) int {
-		n, err := s.Resume(s.Get(1).Thread(), s.Top()-1)
+		n, err := s.Resume(threadArgument(s), s.Top()-1)
 		if err != nil {
 			return push(s, False, err.Value)
 		}
@@ -71,9 +84,26 @@ var testFunctions = map[string]GoFunction{
 	"string.rep": func(s *State) int {
 		text := show(s.Get(1))
 		n, _ := s.Get(2).AsNumber()
-		s.Alloc(len(text) * int(n))
+		require(s, n >= 0 && n <= 1e15)
+		s.Alloc(len(text) * int(min(n, 1<<32)))
 		return push(s, String(strings.Repeat(text, int(n))))
 	},
+}
+
+func require(s *State, valid bool) {
+	if !valid {
+		s.Errorf("bad argument")
+	}
+}
+
+func tableArgument(s *State) *Table {
+	require(s, s.Get(1).Table() != nil)
+	return s.Get(1).Table()
+}
+
+func threadArgument(s *State) *Thread {
+	require(s, s.Get(1).Thread() != nil)
+	return s.Get(1).Thread()
 }
 
 func push(s *State, values ...Value) int {
@@ -128,7 +158,9 @@ func newTestState() *State {
 	meta := NewTable(0, 1)
 	meta.SetString("__index", globals.GetString("string"))
 	s.SetStringMetatable(meta)
-	globals.SetReadOnly(true)
+	for _, t := range []*Table{globals, globals.GetString("coroutine").Table(), globals.GetString("string").Table()} {
+		t.SetReadOnly(true)
+	}
 	return s
 }
 

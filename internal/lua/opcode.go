@@ -17,7 +17,8 @@ const (
 	opConstant                 // R[a] = K[x]
 	opNil                      // R[a] to R[b] = nil
 	opBool                     // R[a] = b != 0; jump
-	opGetUpvalue               // R[a] = U[b]
+	opGetCopy                  // R[a] = U[b], which is a copy of a variable
+	opGetUpvalue               // R[a] = U[b], which is shared
 	opSetUpvalue               // U[b] = R[a]
 	opGetGlobal                // R[a] = environment[K[x]]
 	opSetGlobal                // environment[K[x]] = R[a]

@@ -120,6 +120,10 @@ func indexField(s *State, object, key Value, register int) Value {
 func (s *State) SetIndex(object, key, value Value) { setIndex(s, object, key, value, noRegister) }
 
 func setIndex(s *State, object, key, value Value, register int) {
+	if t := object.Table(); t != nil && t.meta == nil {
+		s.RawSet(t, key, value)
+		return
+	}
 	for range maxMetaChain {
 		handler := metamethod(s, object, eventNewIndex)
 		if t := object.Table(); t != nil {

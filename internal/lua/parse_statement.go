@@ -83,7 +83,7 @@ func (p *parser) assignment(target *expr, shape exprShape) statement {
 		if shape != shapeVariable {
 			p.reject("syntax error")
 		}
-		if a.targets = append(a.targets, target); !p.accept(",") {
+		if a.targets = append(a.targets, assigned(target)); !p.accept(",") {
 			break
 		}
 		target, shape = p.suffixed()
@@ -95,6 +95,14 @@ func (p *parser) assignment(target *expr, shape exprShape) statement {
 	a.values = p.expressions()
 	a.line = p.lastLine
 	return a
+}
+
+// assigned notes that an expression is the target of an assignment, and returns it.
+func assigned(target *expr) *expr {
+	if target.variable != nil {
+		target.variable.assigned = true
+	}
+	return target
 }
 
 func (p *parser) localStatement() statement {
@@ -123,7 +131,7 @@ func (p *parser) functionStatement(line int) statement {
 	if method {
 		target = p.field(target)
 	}
-	return &assignment{[]*expr{target}, []*expr{p.functionBody(method, line)}, line}
+	return &assignment{[]*expr{assigned(target)}, []*expr{p.functionBody(method, line)}, line}
 }
 
 // functionBody parses the parameters and the statements of a function.

@@ -44,3 +44,28 @@ func TestPrograms(t *testing.T) {
 		})
 	}
 }
+
+// A census clears the unused part of each stack. It must be harmless wherever a program allocates.
+func TestProgramsSurviveFrequentCensuses(t *testing.T) {
+	s := newTestState()
+	for _, path := range programFiles(t) {
+		for _, p := range readPrograms(t, path) {
+			censuses := s.censuses
+			// Poll leaves no fuel, so it runs at every step, and it schedules a census for the next allocation.
+			limits := testLimits
+			limits.Steps, limits.Poll = 0, func() error {
+				s.limits.Steps = s.Steps()
+				if s.censuses-censuses < 100 {
+					s.censusAt = 0
+				} else {
+					s.Extend(testLimits.Steps)
+				}
+				return nil
+			}
+			expect(t, s, p.source, limits, p.want)
+		}
+	}
+	if s.censuses < 500 {
+		t.Errorf("only %d censuses", s.censuses)
+	}
+}

@@ -32,9 +32,17 @@ type chunkNames struct {
 
 // capture says where a new closure finds one of its upvalues.
 type capture struct {
-	local bool // in a register of the enclosing function, rather than among its upvalues
-	index uint8
+	kind  captureKind
+	index uint8 // of a register or an upvalue of the enclosing function
 }
+
+type captureKind uint8
+
+const (
+	copyLocal captureKind = iota
+	shareLocal
+	inheritUpvalue
+)
 
 // operandName records which variable or field an instruction's operand came from, for error messages.
 type operandName struct {

@@ -2,7 +2,7 @@ package lua
 
 // step executes any instruction that executeFast can return, and reports whether execution continues. Anything that
 // calls or allocates can move the stack and the frames, so results are stored through t.stack afterwards.
-func step(s *State, t *Thread, in instruction) bool {
+func step(s *State, t *Thread, in *instruction) bool {
 	f := t.frame()
 	a, b, c := int(in.a), int(in.b), int(in.c)
 	slot, r, k := f.base+a, (*[window]Value)(t.stack[f.base:]), f.function.proto.constants
@@ -32,9 +32,10 @@ func step(s *State, t *Thread, in instruction) bool {
 		result = length(s, r[b], b)
 	case opConcat:
 		result = concat(s, b, c)
-	case opClosure:
-		result = newClosure(s, f.function.proto.children[in.x]).Value()
 
+	case opClosure:
+		newClosure(s, f.function.proto.children[in.x], slot)
+		return true
 	case opSetGlobal:
 		setIndex(s, f.function.env.Value(), k[in.x], r[a], noRegister)
 		return true
@@ -79,7 +80,11 @@ func step(s *State, t *Thread, in instruction) bool {
 		return true
 
 	case opCall:
-		beginCall(s, slot, t.count(b, slot+1), c-1, a)
+		if callee := r[a].Function(); callee != nil && callee.proto == nil {
+			callGo(s, callee, slot, t.count(b, slot+1), c-1)
+		} else {
+			beginCall(s, slot, t.count(b, slot+1), c-1, a)
+		}
 		return !t.yielding
 	case opTailCall:
 		tailCall(s, slot, t.count(b, slot+1), a)
@@ -164,19 +169,22 @@ func prepareFor(s *State, values []Value) {
 	values[0] = Number(values[0].number() - values[2].number())
 }
 
-// newClosure instantiates a function that is nested in the running one.
-func newClosure(s *State, p *Proto) *Function {
-	s.Alloc(sizeFunction + len(p.captures)*(sizePointer+sizeUpvalue))
+// newClosure instantiates a function that is nested in the running one, and stores it in a stack slot.
+func newClosure(s *State, p *Proto, slot int) {
+	s.Alloc(sizeFunction + len(p.captures)*(sizeValue+sizeUpvalue))
 	t := s.thread
 	outer := t.frame()
 	f := allocateFunction(len(p.captures))
 	f.proto, f.env = p, outer.function.env
+	t.stack[slot] = f.Value() // first, because a local function may capture itself
 	for i, c := range p.captures {
-		if c.local {
-			f.upvalues[i] = t.capture(outer.base + int(c.index))
-		} else {
+		switch c.kind {
+		case copyLocal:
+			f.upvalues[i] = t.stack[outer.base+int(c.index)]
+		case shareLocal:
+			f.upvalues[i] = t.capture(outer.base + int(c.index)).reference()
+		case inheritUpvalue:
 			f.upvalues[i] = outer.function.upvalues[c.index]
 		}
 	}
-	return f
 }

@@ -14,8 +14,12 @@ type variable struct {
 	name     string
 	used     bool
 	captured bool // by a nested function
+	assigned bool // anywhere after its declaration
 	register int  // set by the generator
 }
+
+// isShared reports whether closures must share the variable. They just copy one that never changes.
+func (v *variable) isShared() bool { return v.captured && v.assigned }
 
 // funcNode is the definition of a function, or the whole chunk.
 type funcNode struct {

@@ -22,16 +22,39 @@ type node struct {
 	next, head int32
 }
 
+// embedded is the size of the largest part that is allocated together with its table.
+const embedded = 4
+
 // NewTable makes a table with room for the keys 1 to array and for hash others. State.NewTable also meters it.
 func NewTable(array, hash int) *Table {
-	t := &Table{}
-	if array > 0 {
-		t.array = make([]Value, array)
+	hash = powerOfTwo(hash)
+	// Most tables are small lists or records, which need only one allocation.
+	switch {
+	case array+hash == 0:
+		return &Table{}
+	case hash == 0 && array <= embedded:
+		both := &struct {
+			table Table
+			array [embedded]Value
+		}{}
+		both.table.array = both.array[:array]
+		return &both.table
+	case array == 0 && hash <= embedded/2:
+		both := &struct {
+			table Table
+			nodes [embedded / 2]node
+		}{}
+		both.table.nodes = both.nodes[:hash]
+		return &both.table
+	case array == 0 && hash == embedded:
+		both := &struct {
+			table Table
+			nodes [embedded]node
+		}{}
+		both.table.nodes = both.nodes[:]
+		return &both.table
 	}
-	if hash > 0 {
-		t.nodes = make([]node, powerOfTwo(hash))
-	}
-	return t
+	return &Table{array: make([]Value, array), nodes: make([]node, hash)}
 }
 
 // Metatable returns the metatable, or nil.
@@ -125,29 +148,34 @@ func (t *Table) find(key Value) int {
 	return int(link - 1)
 }
 
-// field is slot for a string that has its hash.
+// field is slot for a constant string, which has its hash. It replaces an equal key with the constant, so that the next
+// access finds them identical without comparing bytes.
 func (t *Table) field(key Value) *Value {
-	nodes := t.nodes
-	if len(nodes) == 0 {
+	n := t.candidate(key)
+	if n == nil {
 		return nil
 	}
-	for link := nodes[int(key.stringHash())&(len(nodes)-1)].head; link != 0; {
-		n := &nodes[link-1]
-		if n.key.sameKey(key) {
-			return &n.value
+	if !n.key.identical(key) {
+		i := t.find(key)
+		if i < 0 {
+			return nil
 		}
-		link = n.next
+		n = &t.nodes[i]
+		n.key = key
 	}
-	return nil
+	return &n.value
 }
 
-// identicalField finds a string that has its hash, provided that the table's key shares its bytes.
-func (t *Table) identicalField(key Value) *node {
+// candidate returns the first node whose key has the hash and the length of a string, which must have its hash. If
+// there is none, the table does not have the string.
+func (t *Table) candidate(key Value) *node {
 	if nodes := t.nodes; len(nodes) > 0 {
-		for link := nodes[int(key.stringHash())&(len(nodes)-1)].head; link != 0; link = nodes[link-1].next {
-			if n := &nodes[link-1]; n.key.identical(key) {
+		for link := nodes[int(key.stringHash())&(len(nodes)-1)].head; link != 0; {
+			n := &nodes[link-1]
+			if n.key.bits == key.bits {
 				return n
 			}
+			link = n.next
 		}
 	}
 	return nil
@@ -172,7 +200,7 @@ func (t *Table) insert(s *State, key, value Value) {
 	if int(t.used) == len(t.nodes) {
 		// Assigning nil to a missing number resizes a table in Redis, which shows in the length of one with holes. It
 		// must not drop deleted entries, though, because a traversal may stand on one.
-		if value.IsNil() && (!key.isNumber() || t.liveNodes(s) < len(t.nodes)) {
+		if value.IsNil() && (!key.isNumber() || len(t.nodes) > smallPart || t.liveNodes(s) < len(t.nodes)) {
 			return
 		}
 		t.makeRoom(s, key)
@@ -185,8 +213,10 @@ func (t *Table) insert(s *State, key, value Value) {
 }
 
 // appendNode adds a normalized key to a hash part that has room for it.
-func (t *Table) appendNode(key, value Value) {
-	n, bucket := &t.nodes[t.used], &t.nodes[int(key.hash())&(len(t.nodes)-1)]
+func (t *Table) appendNode(key, value Value) { t.link(key, value, key.hash()) }
+
+func (t *Table) link(key, value Value, hash uint32) {
+	n, bucket := &t.nodes[t.used], &t.nodes[int(hash)&(len(t.nodes)-1)]
 	t.used++
 	n.key, n.value, n.next = key, value, bucket.head
 	bucket.head = t.used
@@ -215,11 +245,15 @@ func (t *Table) Len() int {
 func (t *Table) lenBeyondArray() int {
 	present, absent := len(t.array), len(t.array)+1
 	for !t.GetInt(absent).IsNil() {
-		if absent >= 1<<30 { // only a table built for the purpose gets here
-			for present = 0; !t.GetInt(present + 1).IsNil(); {
-				present++
+		if absent >= 1<<30 { // the keys double; like Redis, prefer the first gap, but look for it only briefly
+			for i := len(t.array) + 1; i <= len(t.array)+smallPart; i++ {
+				if t.GetInt(i + 1).IsNil() {
+					return i
+				}
 			}
-			return present
+		}
+		if absent >= 1<<52 { // soon a number and its successor are the same key
+			return absent
 		}
 		present, absent = absent, 2*absent
 	}

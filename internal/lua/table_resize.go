@@ -32,6 +32,11 @@ func (t *Table) liveNodes(s *State) (live int) {
 // makeRoom resizes a table whose hash part is full, so that it can take a new key. The array part becomes the largest
 // power of two of which more than half is in use.
 func (t *Table) makeRoom(s *State, key Value) {
+	if len(t.array) == 0 && len(t.nodes) == 0 { // the most frequent case needs no counting
+		array := flag(arrayIndex(key) == 0)
+		t.resize(s, array, 1-array)
+		return
+	}
 	live := t.liveNodes(s)
 	deleted := len(t.nodes) - live
 	if live == 0 && deleted > 0 {
@@ -120,5 +125,12 @@ func (t *Table) resize(s *State, array, hash int) {
 		} else {
 			t.appendNode(n.key, n.value)
 		}
+	}
+	// An embedded part lives as long as its table, and must not keep values alive.
+	if !reuse && len(oldArray) <= embedded {
+		clear(oldArray)
+	}
+	if len(oldNodes) <= embedded {
+		clear(oldNodes)
 	}
 }

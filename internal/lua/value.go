@@ -20,6 +20,8 @@ const (
 	TypeFunction
 	TypeUserdata
 	TypeThread
+
+	typeUpvalue // only in Function.upvalues
 )
 
 var typeNames = [...]string{"nil", "boolean", "number", "string", "table", "function", "userdata", "thread"}
@@ -56,6 +58,7 @@ const (
 	functionBits = uint64(TypeFunction) << typeShift
 	userdataBits = uint64(TypeUserdata) << typeShift
 	threadBits   = uint64(TypeThread) << typeShift
+	upvalueBits  = uint64(typeUpvalue) << typeShift
 
 	// MaxString is the length of the longest string.
 	MaxString = 1<<31 - 1
@@ -119,6 +122,8 @@ func (u *Userdata) Value() Value { return Value{pointer: unsafe.Pointer(u), bits
 // Value returns the coroutine, which must not be nil, as a Lua value.
 func (t *Thread) Value() Value { return Value{pointer: unsafe.Pointer(t), bits: threadBits} }
 
+func (u *upvalue) reference() Value { return Value{pointer: unsafe.Pointer(u), bits: upvalueBits} }
+
 // Type returns the type of the value.
 func (v Value) Type() Type {
 	if v.isNumber() {
@@ -137,10 +142,11 @@ func (v Value) isNumber() bool { return v.pointer == unsafe.Pointer(&markers[0])
 func (v Value) isString() bool { return v.bits>>typeShift == uint64(TypeString) && !v.isNumber() }
 func (v Value) isTable() bool  { return v.bits == tableBits && !v.isNumber() }
 
-// number, text and table convert a value whose type the caller has checked.
-func (v Value) number() float64 { return math.Float64frombits(v.bits) }
-func (v Value) text() string    { return unsafe.String((*byte)(v.pointer), uint32(v.bits)) }
-func (v Value) table() *Table   { return (*Table)(v.pointer) }
+// number, text, table and upvalue convert a value whose type the caller knows.
+func (v Value) number() float64   { return math.Float64frombits(v.bits) }
+func (v Value) text() string      { return unsafe.String((*byte)(v.pointer), uint32(v.bits)) }
+func (v Value) table() *Table     { return (*Table)(v.pointer) }
+func (v Value) upvalue() *upvalue { return (*upvalue)(v.pointer) }
 
 // replaceNumber overwrites a value that is a number.
 func (v *Value) replaceNumber(f float64) { v.bits = math.Float64bits(f) }
@@ -235,7 +241,7 @@ func (v Value) withHash() Value {
 	return v
 }
 
-// stringHash returns the hash that withHash has stored in a string.
+// stringHash returns the hash that withHash has stored in a string. It is 0 for every other value but a number.
 func (v Value) stringHash() uint32 { return uint32(v.bits>>hashShift) & hashMask }
 
 // hash returns the hash of a normalized table key.
