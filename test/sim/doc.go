@@ -46,6 +46,7 @@
 //	combining  each client of a combined write gets its own reply, and its command takes effect once
 //	watch      transactions that use WATCH have no write skew
 //	crossslot  LMOVE and SMOVE between slots lose no element, even without their locks
+//	jobs       scripts that compute their keys lose no update, and without faults never fail
 //
 // Cluster bootstrap has a separate simulation, in which nodes with empty data directories form a cluster while they
 // crash, lose their data and are partitioned (founding.go).

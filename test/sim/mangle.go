@@ -168,6 +168,8 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 	case bug(DeltaUnchecked) && msg.Row.Delta != nil:
 		d := *msg.Row.Delta
 		d.From, msg.Row.Delta = nil, &d
+	case (bug(BarrierSkipsClocks) || bug(BarrierResultNotHeld)) && msg.Kind == wire.MsgClock && msg.Clock != nil:
+		n.falsifyClock(msg)
 	case bug(RetireUnchecked) && msg.Kind == wire.MsgRetireActor:
 		msg.Clock = &causal.Clock{}
 	case bug(StaleReplicaVotes) && msg.Kind == wire.MsgWrite && msg.Has(wire.FlagConditional):

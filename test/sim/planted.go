@@ -111,6 +111,8 @@ const (
 	ScanTrustsStaleReplica  // a replica that may have lost acknowledged writes counts toward the quorum of SCAN
 	CombinedRepliesRotated  // the clients of a combined operation get each other's replies
 	WatchedKeysNotRechecked // a transaction does not read its watched keys again after its vote
+	BarrierSkipsClocks      // the read barrier does not compare the owners' clocks with the local one
+	BarrierResultNotHeld    // a script that wrote nothing is answered before R owners hold its rows
 	bugs
 )
 
@@ -217,6 +219,8 @@ var bugNames = [bugs]string{
 	"SCAN trusts a replica that is not in sync",
 	"combined replies go to the wrong clients",
 	"watched keys are not read again",
+	"read barrier does not compare clocks",
+	"result of a script held by one owner",
 }
 
 func (b Bug) String() string { return bugNames[b] }

@@ -65,6 +65,8 @@ var foundBy = map[Bug]string{
 	ScanTrustsStaleReplica:  "scan",
 	CombinedRepliesRotated:  "combining",
 	WatchedKeysNotRechecked: "watch",
+	BarrierSkipsClocks:      "jobs",
+	BarrierResultNotHeld:    "jobs",
 }
 
 // manyFoundings is what planted bugs are to be found by.

@@ -38,6 +38,7 @@ var workloadKinds = []workloadKind{
 	{"combining", shapeCombining, startCombining},
 	{"watch", shapeWatch, startWatch},
 	{"crossslot", shapeCrossSlot, startCrossSlot},
+	{"jobs", shapeJobs, startJobs},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has

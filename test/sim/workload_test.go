@@ -26,6 +26,7 @@ func TestSeedsOfWorkloads(t *testing.T) {
 		"combining": func(s *Stats) int { return s.combined },
 		"watch":     func(s *Stats) int { return s.commits },
 		"crossslot": func(s *Stats) int { return s.moved },
+		"jobs":      func(s *Stats) int { return s.scripts },
 	}
 	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
 		t.Fatalf("-workload %s: no such workload", *onlyWorkload)
