@@ -33,7 +33,7 @@ type largeRow struct {
 
 // MinLarge is the number of elements from which a collection is stored as a large one. It reverts below half that
 // number. A write to a smaller collection sends and logs all of it, which from about 15 elements costs more than
-// updating a tree.
+// updating a tree. See also causal.LargeBytes.
 const MinLarge = 24
 
 // placeholderTag is the first byte of a placeholder for a large collection, where other values have their seal format.
@@ -101,7 +101,7 @@ func StoredSize(row causal.Row, value []byte) int {
 	return len(value) - format.SealSize
 }
 
-// form decides the stored form of rows: a collection of at least largeLeast elements is stored as a large one.
+// form decides the stored form of rows: a collection of largeLeast elements or causal.LargeBytes is large.
 type form struct{ largeLeast int }
 
 // StoredForm converts a row to its stored form.
@@ -111,7 +111,7 @@ func (m form) StoredForm(row causal.Row) causal.Row {
 
 // MayBeLarge is a cheap check that is false for almost all rows that StoredForm would leave unchanged.
 func (m form) MayBeLarge(row *causal.Row) bool {
-	return row.Elements != nil || len(row.Versions) >= m.largeLeast
+	return row.Elements != nil || row.MayBeLarge(m.largeLeast)
 }
 
 // Follow returns what to log for a StoredForm row that is about to be written (a delta or the full state), and the

@@ -12,10 +12,29 @@ import (
 // Large reports whether the row keeps its elements in Elements.
 func (c Row) Large() bool { return c.Elements != nil }
 
-// ToLarge converts the row to the large form, if it has at least least elements of one kind and nothing else that is
-// live. The converted row shares no memory with c.
+// LargeBytes is the size of its elements from which a collection is large, however few they are. Otherwise each write
+// to a short queue of big jobs would send and log all of them.
+const LargeBytes = 4 << 10
+
+// MayBeLarge is a cheap check that is false for almost all flat rows that ToLarge would leave unchanged.
+func (c *Row) MayBeLarge(least int) bool {
+	return len(c.Versions) >= least || c.elementBytes() >= LargeBytes
+}
+
+// elementBytes returns the size of the elements of a flat row.
+func (c *Row) elementBytes() (n int) {
+	for i := range c.Versions {
+		if v := &c.Versions[i]; v.Kind.Element() {
+			n += len(v.Payload)
+		}
+	}
+	return n
+}
+
+// ToLarge converts the row to the large form, if it has least elements or LargeBytes of one kind, and nothing else that
+// is live. The converted row shares no memory with c.
 func (c Row) ToLarge(least int) Row {
-	if c.Elements != nil || c.Delta != nil || len(c.Versions) < least || len(c.Vector) > maxActors {
+	if c.Elements != nil || c.Delta != nil || !c.MayBeLarge(least) || len(c.Vector) > maxActors {
 		return c
 	}
 	kind, others := Kind(0), []Version(nil)
@@ -34,7 +53,7 @@ func (c Row) ToLarge(least int) Row {
 			others = append(others, x)
 		}
 	}
-	if len(c.Versions)-len(others) < least {
+	if len(c.Versions)-len(others) < least && c.elementBytes() < LargeBytes {
 		return c
 	}
 	e := newElements(kind)
@@ -145,9 +164,9 @@ func (e *Elements) VersionsOf(name []byte) (list []Version) {
 	return list
 }
 
-// ToSmall converts the row to the flat form if its collection has become small or empty.
+// ToSmall converts the row to the flat form if its collection is empty, or below half of both limits of ToLarge.
 func (c Row) ToSmall(least int) Row {
-	if c.Elements != nil && c.Elements.Versions() < max(1, least/2) {
+	if e := c.Elements; e != nil && e.Versions() < max(1, least/2) && e.bytes < LargeBytes/2 {
 		return c.Flat()
 	}
 	return c
