@@ -16,13 +16,17 @@ import (
 // owner that receives a row whose vector names dots it has not processed buffers the message, and runs an incremental
 // sync with the sender (package antientropy), which brings all that the sender has. The missing dots may also arrive
 // sooner on their own, since each copy of a write travels separately.
+//
+// A transaction's deltas wait here too, because they must be stored together. They are early whenever they have
+// overtaken a large write on the same connection, and refusing them would make the coordinator send the full state of
+// the collection for each: more large messages, which more deltas would overtake.
 
 // rowWait is the state of a message that waits for dots in the replica's clock.
 type rowWait struct {
 	missing   causal.Dot // one of its predecessors that is not here
 	refetched bool       // a second sync was started for it
 
-	summary     bool // it has a summary; any sync is faster than the collection's full state
+	partial     bool // it has a summary or an early delta; any sync is faster than the collection's full state
 	onlySummary bool // it has nothing but summaries
 	heavy       bool // full state is not requested while the sync runs, even if the operation times out
 
@@ -48,7 +52,7 @@ func (x *CausalBuffer) holdRows(from ring.NodeID, it *wire.Message) bool {
 		}
 		p = reader.op.Partition
 	case wire.MsgWrite, wire.MsgWriteAll:
-		if !it.Has(wire.FlagMayDepend) && !x.mayFollow(p, it) {
+		if !it.Has(wire.FlagMayDepend) && !x.mayFollow(p, it) && !x.hasEarlyDelta(p, it, anyRow) {
 			return false
 		}
 	case wire.MsgWritten:
@@ -65,14 +69,14 @@ func (x *CausalBuffer) holdRows(from ring.NodeID, it *wire.Message) bool {
 		return false
 	}
 	missing, some := x.missing(rep, p, it)
-	summary := hasSummary(it)
-	if !some || !x.hasSpace(onClock, it) || !x.Fetch(x.now, p, from) && !summary {
+	partial := hasSummary(it) || x.hasEarlyDelta(p, it, anyRow)
+	if !some || !x.hasSpace(onClock, it) || !x.Fetch(x.now, p, from) && !partial {
 		return false
 	}
 	x.refused.note(p, it) // a write over one of its rows must not overtake it
 	b := x.take(onClock, from, p, it)
-	b.missing, b.summary = missing, summary
-	b.onlySummary, b.heavy = onlySummaries(it), summary && it.Has(wire.FlagHeavy)
+	b.missing, b.partial, b.onlySummary = missing, partial, onlySummaries(it)
+	b.heavy = hasSummary(it) && it.Has(wire.FlagHeavy) || x.hasEarlyDelta(p, it, x.cfg.isHeavy)
 	if it.Kind == wire.MsgRow {
 		b.waiter = it.ID
 	}
@@ -92,6 +96,28 @@ func (x *CausalBuffer) mayFollow(p ring.Partition, it *wire.Message) bool {
 	}
 	return x.cfg.R == 1 && x.view.current != nil && !x.view.current(p)
 }
+
+// hasEarlyDelta reports whether a transaction has a delta that follows a write still to come, for a key whose local row
+// matches.
+func (x *CausalBuffer) hasEarlyDelta(p ring.Partition, it *wire.Message, match func(causal.Row) bool) bool {
+	for i := range it.Rows {
+		in := &it.Rows[i]
+		if in.Row.Delta == nil || in.Row.IsSummary() {
+			continue
+		}
+		rep := x.replicaOf(p)
+		toCome := func(d causal.Dot) bool { return !rep.Clock.Contains(d) }
+		if rep == nil || !slices.ContainsFunc(in.Row.Delta.From, toCome) {
+			continue
+		}
+		if own, err := x.store.Look(in.In(p)); err == nil && !own.Vector.CoversAll(in.Row.Delta.From) && match(own) {
+			return true
+		}
+	}
+	return false
+}
+
+func anyRow(causal.Row) bool { return true }
 
 // missing returns a predecessor of a message's rows that the replica has not processed and the message does not bring.
 func (x *CausalBuffer) missing(rep *causal.Replica, p ring.Partition, it *wire.Message) (_ causal.Dot, some bool) {
@@ -147,6 +173,7 @@ func (x *CausalBuffer) release(sink bufferSink, which, waits func(*buffered) boo
 		if rep := x.replicaOf(b.partition); rep != nil {
 			if b.heavy {
 				_, b.heavy = x.unresolved(rep, b.partition, &b.it)
+				b.heavy = b.heavy || x.hasEarlyDelta(b.partition, &b.it, x.cfg.isHeavy)
 			}
 			if d, some := x.missing(rep, b.partition, &b.it); some && waits(b) {
 				b.missing = d
@@ -180,11 +207,11 @@ func (x *CausalBuffer) releaseDue(sink bufferSink) {
 // so it waits for one more; after that, nobody has its predecessors.
 func (x *CausalBuffer) releaseSynced(sink bufferSink, p ring.Partition, peer ring.NodeID) {
 	x.release(sink, func(b *buffered) bool { return b.from == peer && b.partition == p }, func(b *buffered) bool {
-		if b.refetched && !b.summary {
+		if b.refetched && !b.partial {
 			return false
 		}
 		if !x.Fetch(x.now, p, peer) { // the sync has far to go
-			return b.summary
+			return b.partial
 		}
 		first := !b.refetched
 		b.refetched = true

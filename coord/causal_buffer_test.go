@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"fmt"
 	"testing"
 
 	"shoal/internal/causal"
@@ -277,5 +278,52 @@ func TestABacklogOfDeltasIsBoundedAndTearsNoTransaction(t *testing.T) {
 	m.Buffer.bytes[onKey] = maxBufferBytes
 	if x.begin(a, getA()); len(m.Buffer.rows) != 1 || len(x.stores[b].rows) > 0 {
 		t.Errorf("%d messages are buffered, and %d rows are stored", len(m.Buffer.rows), len(x.stores[b].rows))
+	}
+}
+
+// Small frames overtake a large one. Transactions and single writes that follow it wait, in any mixture, and the
+// collection is not sent in full.
+func TestDeltasThatOvertakeALargeWriteWaitForIt(t *testing.T) {
+	x := newCluster(t)
+	fill := "hset {k}a"
+	for i := range 1000 {
+		fill += fmt.Sprintf(" field:%d value", i)
+	}
+	x.group(a, "1000", fill)
+	x.machines[b].Buffer.Fetch = func(int64, ring.Partition, ring.NodeID) bool { return true }
+	x.held[[2]int{a, c}] = true
+	hset := func(field string) wire.Op {
+		o := op("hset", field, "1")
+		o.Key = []byte("{k}a")
+		return o
+	}
+	x.machines[a].Exec(x.now, 1000, []wire.Op{hset("large")})
+	var overtaken []wire.Message
+	for _, box := range x.machines[a].Effects().Peers {
+		if box.To == x.ids[b] {
+			overtaken = lasting(box.Items)
+		}
+	}
+	x.machines[a].Reset()
+
+	before := x.bytes
+	later := []uint64{
+		x.begin(a, groupOp(nil, "hset {k}a first 1", "set {k}b 1")),
+		x.begin(a, hset("second")),
+		x.begin(a, groupOp(nil, "hset {k}a third 1", "set {k}c 1")),
+	}
+	if len(x.stores[b].rows) != 1 {
+		t.Fatalf("B has %d rows: it stored a part of a transaction", len(x.stores[b].rows))
+	}
+	x.machines[b].Step(x.now, x.ids[a], overtaken)
+	x.wait(20)
+	for _, id := range later {
+		x.ends(id, wire.OK)
+	}
+	if !causal.Same(x.stores[a].rows["{k}a"], x.stores[b].rows["{k}a"]) || len(x.stores[b].rows) != 3 {
+		t.Error("B differs from A")
+	}
+	if n := x.bytes - before; n > 2000 {
+		t.Errorf("%d bytes were sent", n)
 	}
 }

@@ -40,8 +40,8 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 		}
 	}
 	r.settle(from, it, result)
-	if result.refusal == 0 && !vote && !rows.multi && !it.Row.IsSummary() {
-		r.buffer.releaseDeltas(r, it.Key)
+	for i := 0; i < rows.len() && result.refusal == 0 && len(r.buffer.deltas) > 0; i++ {
+		r.buffer.releaseDeltas(r, rows.ref(it.Ref(), i).Key)
 	}
 }
 

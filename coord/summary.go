@@ -71,12 +71,16 @@ func (e *Evaluator) resolves(p *operation, it *wire.Message) bool {
 // syncWait is how many ms to wait for an incremental sync before asking for the full state of a large collection.
 func (c *Config) syncWait() int64 { return c.Timeout / 4 }
 
-// defaultHeavyFrom is the size, in elements, from which sending a collection in full stalls both nodes for
-// milliseconds. If every operation that waits for a slow sync asked for that, they would stall as long as clients come.
-const defaultHeavyFrom = 4096
+// The size, in elements or in bytes, from which sending a collection in full stalls both nodes for milliseconds. If
+// every operation that waits for a slow sync asked for that, they would stall as long as clients come.
+const (
+	defaultHeavyFrom = 4096
+	heavyBytes       = 512 << 10
+)
 
 func (c *Config) isHeavy(row causal.Row) bool {
-	return row.Large() && row.Elements.Versions() >= cmp.Or(c.HeavyFrom, defaultHeavyFrom)
+	e := row.Elements
+	return e != nil && (e.Versions() >= cmp.Or(c.HeavyFrom, defaultHeavyFrom) || e.Bytes() >= heavyBytes)
 }
 
 // heavyFlag is FlagHeavy if the operation sends a summary of a heavy collection.

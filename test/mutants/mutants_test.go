@@ -61,7 +61,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"small rows wait no longer than a summary in their message", "coord/causal_buffer_rows.go",
-		"b.onlySummary && !b.heavy", "b.summary && !b.heavy",
+		"b.onlySummary && !b.heavy", "b.partial && !b.heavy",
 		"./coord", "TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows",
 	},
 	{
@@ -77,7 +77,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a summary stops waiting when a sync comes in pieces", "coord/causal_buffer_rows.go",
-		"return b.summary\n", "return false\n",
+		"return b.partial\n", "return false\n",
 		"./coord", "TestAReadWaitsForAnOwnerThatSyncsWhatItLacks",
 	},
 	{
