@@ -149,6 +149,9 @@ func (c *Conn) storedKey(key []byte) []byte { return ring.InDatabase(c.DB(), key
 
 // exec executes operations on distinct keys and waits for their results, without blocking the event loop.
 func (c *Conn) exec(ops []wire.Op, res []wire.Result) {
+	if c.locks.token != 0 {
+		c.locks.mark(ops)
+	}
 	if len(c.scripts.list) > 0 {
 		c.scripts.exec(ops, res, c.send)
 	} else {
@@ -162,9 +165,6 @@ func (c *Conn) send(ops []wire.Op, res []wire.Result) {
 		for i := range ops {
 			ops[i].ClientID = c.id
 		}
-	}
-	if c.locks.token != 0 {
-		c.locks.mark(ops)
 	}
 	if task := c.socket.task; !task.Within() {
 		c.backend.Exec(ops, res)
