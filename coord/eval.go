@@ -102,7 +102,7 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 		err = cmp.Or(err, failed)
 		return row, failed == nil
 	}
-	e.space.Current = g.current
+	e.space.Current, e.space.Keyspace = g.current, e.keyspace(now, op.Partition)
 	e.contain(op, func() { e.space.Run(op.Code, op.Key, op.Args) }, e.space.Abandon)
 	return err
 }

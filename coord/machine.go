@@ -53,6 +53,7 @@ type Config struct {
 	MaxRow     int                   // bytes that a key's siblings may total; 0: no limit. See Evaluator.tooLarge
 	HeavyFrom  int                   // elements that make a collection heavy; 0: defaultHeavyFrom
 	Scripts    types.Scripts         // nil: scripts do not run
+	Keys       ListStore             // nil: scripts cannot list keys
 	Lacks      func(types.Code) bool // see types.Rules
 	Lease      int64                 // the length of a read lease; 0: no leases
 	LeaseFrom  int                   // a lease is requested from this many operations per Lease/3

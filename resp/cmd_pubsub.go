@@ -23,13 +23,11 @@ func pubsubCommands() []*Command {
 		{Name: "spublish", Arity: 3, Flags: publishing, FirstKey: 1, LastKey: 1, KeyStep: 1,
 			Run: publish(pubsub.Shard)},
 		{Name: "pubsub", Arity: -2, Subcommands: []*Command{
-			{Name: "channels", Arity: -2, Flags: inspecting, Run: topicNames(pubsub.Channel)},
-			{Name: "numpat", Arity: 2, Flags: inspecting, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
-				w.Int(int64(s.opts.Relay.Topics(pubsub.Pattern)))
-			}},
-			{Name: "numsub", Arity: -2, Flags: inspecting, Run: topicListeners(pubsub.Channel)},
-			{Name: "shardchannels", Arity: -2, Flags: inspecting, Run: topicNames(pubsub.Shard)},
-			{Name: "shardnumsub", Arity: -2, Flags: inspecting, Run: topicListeners(pubsub.Shard)},
+			{Name: "channels", Arity: -2, Flags: inspecting, Run: runPubsub},
+			{Name: "numpat", Arity: 2, Flags: inspecting, Run: runPubsub},
+			{Name: "numsub", Arity: -2, Flags: inspecting, Run: runPubsub},
+			{Name: "shardchannels", Arity: -2, Flags: inspecting, Run: runPubsub},
+			{Name: "shardnumsub", Arity: -2, Flags: inspecting, Run: runPubsub},
 		}},
 	}
 }
@@ -119,30 +117,44 @@ func publish(k pubsub.Kind) Handler {
 	}
 }
 
-func topicNames(k pubsub.Kind) Handler {
-	return func(s *Server, _ *Conn, args [][]byte, w *Writer) {
-		if len(args) > 3 {
-			w.Error(errSubcommandArity("pubsub", args[1]))
-			return
-		}
-		var pattern []byte
-		if len(args) == 3 {
-			pattern = args[2]
-		}
-		names := s.opts.Relay.Names(k, pattern)
-		w.Array(len(names))
-		for _, name := range names {
-			w.BulkString(name)
-		}
+func runPubsub(s *Server, _ *Conn, args [][]byte, w *Writer) { describeTopics(s.opts.Relay, args, w) }
+
+// describeTopics replies to a subcommand of PUBSUB other than HELP.
+func describeTopics(t Topics, args [][]byte, w *Writer) {
+	switch folded(args[1]) {
+	case "channels":
+		writeTopicNames(t, pubsub.Channel, args, w)
+	case "shardchannels":
+		writeTopicNames(t, pubsub.Shard, args, w)
+	case "numsub":
+		writeListeners(t, pubsub.Channel, args[2:], w)
+	case "shardnumsub":
+		writeListeners(t, pubsub.Shard, args[2:], w)
+	case "numpat":
+		w.Int(int64(t.Count(pubsub.Pattern)))
 	}
 }
 
-func topicListeners(k pubsub.Kind) Handler {
-	return func(s *Server, _ *Conn, args [][]byte, w *Writer) {
-		w.Array(2 * len(args[2:]))
-		for _, name := range args[2:] {
-			w.Bulk(name)
-			w.Int(int64(s.opts.Relay.Listeners(k, name)))
-		}
+func writeTopicNames(t Topics, k pubsub.Kind, args [][]byte, w *Writer) {
+	if len(args) > 3 {
+		w.Error(errSubcommandArity("pubsub", args[1]))
+		return
+	}
+	var pattern []byte
+	if len(args) == 3 {
+		pattern = args[2]
+	}
+	names := t.Names(k, pattern)
+	w.Array(len(names))
+	for _, name := range names {
+		w.BulkString(name)
+	}
+}
+
+func writeListeners(t Topics, k pubsub.Kind, names [][]byte, w *Writer) {
+	w.Array(2 * len(names))
+	for _, name := range names {
+		w.Bulk(name)
+		w.Int(int64(t.Listeners(k, name)))
 	}
 }

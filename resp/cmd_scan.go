@@ -1,7 +1,6 @@
 package resp
 
 import (
-	"bytes"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -22,27 +21,14 @@ func scanCommands() []*Command {
 }
 
 const (
-	defaultScanCount = 10     // keys that SCAN examines without COUNT
-	maxScanCount     = 10_000 // upper bound of COUNT
-	randomTries      = 10     // sampled keys may be removed before they are checked
+	maxScanCount = types.MaxScanCount
+	randomTries  = 10 // sampled keys may be removed before they are checked
 )
 
-// scanFilter holds the MATCH and TYPE options of SCAN.
-type scanFilter struct {
-	pattern []byte // nil: any
-	kind    []byte // in TYPE's words; nil: any
-}
-
-// rangeOf returns the range of cursors in which matching keys of a database can be.
-func (s *scanFilter) rangeOf(db int) (from, to ring.Cursor) {
-	if db > 0 {
-		slot := ring.SlotOfDatabase(db)
+// scanRange returns the range of cursors in which matching keys of a database can be.
+func scanRange(s *types.KeyScan, db int) (from, to ring.Cursor) {
+	if slot, ok := s.Slot(db); ok {
 		return ring.CursorAt(slot), ring.CursorAt(slot + 1)
-	}
-	if s.pattern != nil {
-		if slot, ok := slotOfPattern(s.pattern); ok {
-			return ring.CursorAt(slot), ring.CursorAt(slot + 1)
-		}
 	}
 	return 0, ring.CursorEnd
 }
@@ -50,29 +36,25 @@ func (s *scanFilter) rangeOf(db int) (from, to ring.Cursor) {
 // runScan replies with a cursor and keys. The cursor is a position in the order of all keys. It is valid on every node,
 // so no node keeps state for a scan.
 func runScan(_ *Server, c *Conn, args [][]byte, w *Writer) {
-	cursor, ok := parseCursor(args[1])
-	if !ok {
-		w.Error(errCursor)
-		return
-	}
-	s, count, errText := scanOptions(args[2:])
+	s, errText := types.ParseKeyScan(args[1:])
 	if errText != "" {
 		w.Error(errText)
 		return
 	}
-	from, to := s.rangeOf(c.DB())
+	from, to := scanRange(&s, c.DB())
 	next := ring.Cursor(0)
 	var names [][]byte
-	if from = max(from, cursor); from < to {
-		page, res := listKeys(c, from, to, count)
+	if from = max(from, s.From); from < to {
+		page, res := listKeys(c, from, to, s.Limit())
 		if writeFailure(w, res) {
 			return
 		}
+		if page.Next < to {
+			page = roundPage(page, from)
+			next = max(page.Next, 1) // 0 would end the scan, and no key is at 0
+		}
 		if names, res = filterKeys(c, &s, page.Keys); writeFailure(w, res) {
 			return
-		}
-		if page.Next < to {
-			next = max(page.Next, 1) // 0 would end the scan, and no key is at 0
 		}
 	}
 	w.Array(2)
@@ -83,36 +65,19 @@ func runScan(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-// parseCursor reads a cursor as Redis does, as far as there are such cursors.
-func parseCursor(b []byte) (ring.Cursor, bool) {
-	n, err := strconv.ParseUint(string(clip(b, 20)), 10, 64)
-	return ring.Cursor(n), err == nil && n < uint64(ring.CursorEnd)
-}
-
-func scanOptions(args [][]byte) (s scanFilter, count int, errText string) {
-	count = defaultScanCount
-	for ; len(args) > 0; args = args[2:] {
-		switch {
-		case len(args) == 1:
-			return s, 0, errSyntax
-		case types.Is(args[0], "match"):
-			s.pattern = args[1]
-		case types.Is(args[0], "type"):
-			s.kind = args[1]
-		case types.Is(args[0], "count"):
-			n, ok := types.ParseInt(args[1])
-			if !ok {
-				return s, 0, errNotInteger
-			}
-			if n < 1 {
-				return s, 0, errSyntax
-			}
-			count = int(min(n, maxScanCount))
-		default:
-			return s, 0, errSyntax
+// roundPage shortens a page that began at from, so that it ends at a multiple of types.CursorStep. It leaves the page
+// alone if the scan would then make no progress.
+func roundPage(page Page, from ring.Cursor) Page {
+	end := types.RoundCursor(page.Next)
+	if end <= from {
+		return page
+	}
+	for page.Next = end; len(page.Keys) > 0; page.Keys = page.Keys[:len(page.Keys)-1] {
+		if last := page.Keys[len(page.Keys)-1].Name; ring.CursorOf(ring.SlotOf(last), last) < end {
+			break
 		}
 	}
-	return s, count, ""
+	return page
 }
 
 // listKeys is Backend.List restricted to the selected database. It skips up to maxScanCount keys of other databases
@@ -142,16 +107,16 @@ func listKeys(c *Conn, from, to ring.Cursor, count int) (page Page, res wire.Res
 
 // filterKeys returns the names of the matching keys, without the database prefix. It reads the keys on which the
 // replicas disagreed.
-func filterKeys(c *Conn, s *scanFilter, keys []Key) (names [][]byte, failed wire.Result) {
+func filterKeys(c *Conn, s *types.KeyScan, keys []Key) (names [][]byte, failed wire.Result) {
 	var unsure []wire.Op
 	for i := range keys {
 		k := &keys[i]
 		_, name := ring.DatabaseOf(k.Name)
 		switch {
-		case s.pattern != nil && !types.Match(s.pattern, name):
+		case !s.MatchesName(name):
 		case !k.Sure:
 			unsure = append(unsure, wire.Op{Code: typeCode, Key: k.Name})
-		case s.kind == nil || types.Is(s.kind, k.Type):
+		case s.MatchesType(k.Type):
 			names = append(names, name)
 		}
 	}
@@ -163,7 +128,7 @@ func filterKeys(c *Conn, s *scanFilter, keys []Key) (names [][]byte, failed wire
 			if res[i].Status != wire.OK {
 				return nil, res[i]
 			}
-			if kind := string(res[i].Value); kind != "none" && (s.kind == nil || types.Is(s.kind, kind)) {
+			if kind := string(res[i].Value); kind != "none" && s.MatchesType(kind) {
 				_, name := ring.DatabaseOf(some[i].Key)
 				names = append(names, name)
 			}
@@ -177,11 +142,11 @@ var typeCode = types.Named("type")
 
 // runKeys collects all matching keys before it replies, because the reply begins with their number.
 func runKeys(_ *Server, c *Conn, args [][]byte, w *Writer) {
-	s := scanFilter{pattern: args[1]}
+	s := types.KeyScan{Pattern: args[1]}
 	var names [][]byte
 	before := c.memory.batch
 	defer func() { c.memory.batch = before; c.memory.settle() }()
-	for from, to := s.rangeOf(c.DB()); from < to; {
+	for from, to := scanRange(&s, c.DB()); from < to; {
 		page, res := listKeys(c, from, to, maxScanCount)
 		if writeFailure(w, res) {
 			return
@@ -215,11 +180,12 @@ const sliceBytes = 24 // of a slice's header
 
 // runRandomKey replies with a key of the selected database, or null if it is empty.
 func runRandomKey(_ *Server, c *Conn, _ [][]byte, w *Writer) {
+	var all types.KeyScan
 	answered := func(page Page, res wire.Result) bool {
 		var names [][]byte
 		if res.Status == wire.OK {
 			others := func(k Key) bool { db, _ := ring.DatabaseOf(k.Name); return db != c.DB() }
-			names, res = filterKeys(c, &scanFilter{}, slices.DeleteFunc(page.Keys, others))
+			names, res = filterKeys(c, &all, slices.DeleteFunc(page.Keys, others))
 		}
 		if !writeFailure(w, res) && len(names) > 0 {
 			w.Bulk(names[rand.IntN(len(names))])
@@ -236,22 +202,12 @@ func runRandomKey(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 			return
 		}
 	}
-	for from, to := (&scanFilter{}).rangeOf(c.DB()); from < to; { // few keys among many of other databases
-		page, res := listKeys(c, from, to, defaultScanCount)
+	for from, to := scanRange(&all, c.DB()); from < to; { // few keys among many of other databases
+		page, res := listKeys(c, from, to, all.Limit())
 		from = page.Next
 		if answered(page, res) {
 			return
 		}
 	}
 	w.Null()
-}
-
-// slotOfPattern returns the slot of all keys that match a pattern, if there is only one: the pattern has no wildcard,
-// or a complete hash tag before the first.
-func slotOfPattern(pattern []byte) (slot ring.Slot, ok bool) {
-	i := bytes.IndexAny(pattern, `*?[\`)
-	if i < 0 {
-		return ring.SlotOf(pattern), true
-	}
-	return ring.SlotOfAll(pattern[:i])
 }

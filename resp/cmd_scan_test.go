@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -121,7 +122,7 @@ func TestThePatternsThatKnowTheirSlot(t *testing.T) {
 	for pattern, key := range map[string]string{
 		"foo": "foo", "{a}*": "{a}", "x{a}?[b]": "{a}", "{a*": "", "*{a}": "", "{}*": "", "f*": "", `{a\}b`: "",
 	} {
-		slot, ok := slotOfPattern([]byte(pattern))
+		slot, ok := (&types.KeyScan{Pattern: []byte(pattern)}).Slot(0)
 		if ok != (key != "") || ok && slot != ring.SlotOf([]byte(key)) {
 			t.Errorf("%s: slot %d, %v", pattern, slot, ok)
 		}

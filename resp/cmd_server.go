@@ -13,6 +13,7 @@ func serverCommands() []*Command {
 		{Name: "config", Arity: -2, Subcommands: configCommands()},
 		{Name: "info", Arity: -1, Flags: FlagLoading | FlagStale, Run: runInfo},
 		{Name: "time", Arity: 1, Flags: FlagLoading | FlagStale | FlagFast, Run: runTime},
+		{Name: "lastsave", Arity: 1, Flags: FlagLoading | FlagStale | FlagFast, Run: runLastSave},
 		{Name: "dbsize", Arity: 1, Flags: FlagReadonly | FlagFast, Run: runDBSize, mayBlock: true},
 		{Name: "role", Arity: 1, Flags: FlagNoscript | FlagLoading | FlagStale | FlagFast, Run: runRole},
 		{Name: "module", Arity: -2, Subcommands: []*Command{
@@ -58,6 +59,9 @@ func runSave(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 		w.OK()
 	}
 }
+
+// runLastSave replies with the current time, like rdb_last_save_time in INFO: acknowledged writes are in the log.
+func runLastSave(s *Server, _ *Conn, _ [][]byte, w *Writer) { w.Int(s.Now().Unix()) }
 
 func runDBSize(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 	n, res := c.backend.DBSize(c.DB())

@@ -265,6 +265,8 @@ var docs = map[string]types.Help{
 	"wait": {Summary: "Returns how many replicas besides the first have this connection's writes", Since: "3.0.0",
 		Group: groupGeneric, Complexity: constant, ACL: aclConnection,
 		Args: []types.Argument{{Name: "numreplicas", Kind: "integer"}, {Name: "timeout", Kind: "integer"}}},
+	"lastsave": {Summary: "Returns the current time, because writes are saved continuously", Since: "1.0.0",
+		Group: groupServer, Complexity: constant, ACL: []string{"admin", "dangerous"}},
 	"save": {Summary: "Waits until all of this node's data is on disk", Since: "1.0.0", Group: groupServer,
 		Complexity: constant},
 	"shutdown": {Summary: "Shuts down this node", Since: "1.0.0", Group: groupServer, Complexity: constant,

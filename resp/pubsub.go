@@ -31,9 +31,15 @@ type Relay interface {
 	// Unheard returns those of the keys for which this node may not see every write.
 	Unheard(keys [][]byte) [][]byte
 
-	Listeners(k pubsub.Kind, name []byte) int     // subscribers to the name in the cluster
-	Names(k pubsub.Kind, pattern []byte) []string // names with a subscriber in the cluster; a nil pattern matches all
-	Topics(k pubsub.Kind) int                     // the number of such names
+	Topics
+}
+
+// Topics describes the subscriptions of the whole cluster.
+type Topics interface {
+	Receivers(k pubsub.Kind, channel []byte) int  // subscribers that a message would reach, also by patterns
+	Listeners(k pubsub.Kind, name []byte) int     // subscribers to exactly this name
+	Names(k pubsub.Kind, pattern []byte) []string // names with a subscriber; a nil pattern matches all
+	Count(k pubsub.Kind) int                      // the number of such names
 }
 
 // subscriptions are the channels, patterns and shard channels of one client. Other goroutines may read the counts.
@@ -216,6 +222,12 @@ func (a *noRelay) Listen(k pubsub.Kind, names []string, by int) {
 	}
 }
 
+func (a *noRelay) Receivers(k pubsub.Kind, channel []byte) int {
+	a.Lock()
+	defer a.Unlock()
+	return a.relay.Receivers(k, channel)
+}
+
 func (a *noRelay) Listeners(k pubsub.Kind, name []byte) int {
 	a.Lock()
 	defer a.Unlock()
@@ -228,7 +240,7 @@ func (a *noRelay) Names(k pubsub.Kind, pattern []byte) []string {
 	return a.relay.Names(k, pattern)
 }
 
-func (a *noRelay) Topics(k pubsub.Kind) int {
+func (a *noRelay) Count(k pubsub.Kind) int {
 	a.Lock()
 	defer a.Unlock()
 	return a.relay.Count(k)

@@ -42,7 +42,6 @@ var unsupportedCommands = []unsupportedCommand{
 	{"cluster|slaves", aclAdmin, noReplicaRole},
 	{"command|getkeysandflags", []string{"slow", "connection"}, "It is not implemented: use COMMAND GETKEYS."},
 	{"failover", aclAdmin, "The cluster has no primary, so there is nothing to fail over."},
-	{"lastsave", []string{"admin", "fast", "dangerous"}, "Data is always on disk, and there are no snapshots."},
 	{"migrate", aclKeyspaceWrite, "Use DUMP and RESTORE to copy keys to another server."},
 	{"module|load", aclAdmin, noModules},
 	{"module|loadex", aclAdmin, noModules},

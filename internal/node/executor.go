@@ -80,7 +80,10 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 
 	cfg := memberConfig(x.env, x.store.Incarnation(), x.book.nameOf)
 	cfg.Acceptor, cfg.Installed, cfg.Removed = acceptor, x.onInstalled, x.onRemoved
-	cfg.Coord.Scripts = newEvaluator(x.env, server, scripts, x.evictor.refusesScriptWrite)
+	topics := pubsub.NewRelay(x.self.ID)
+	evaluator := newEvaluator(x.env, server, scripts, x.evictor.refusesScriptWrite)
+	evaluator.Server = server.ForHurriedScripts(topics)
+	cfg.Coord.Scripts, cfg.Coord.Keys = evaluator, x.store
 	cfg.Coord.Panicked = panicLogger(x.log, server.Stats())
 	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
 	cfg.Frames.Emit = func(to ring.NodeID, frame []byte) {
@@ -93,7 +96,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	x.scans = newScans(x.env, x.store, m.Syncer.InSync)
 	x.relay = relay{
 		env: x.env, member: m, store: x.store, server: server,
-		topics: pubsub.NewRelay(x.self.ID), barriers: map[uint64]chan struct{}{},
+		topics: topics, barriers: map[uint64]chan struct{}{},
 	}
 	x.blocked = blockedClients{
 		waiters: coord.NewWaiters(x.self.ID, x.store.Look, m.Coord.View.Preferred),

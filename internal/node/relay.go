@@ -49,14 +49,14 @@ func (r *relay) publishEvents() {
 	if len(events) == 0 || r.topics.Deaf() {
 		return
 	}
-	publish := func(channel string, body []byte) {
-		m := pubsub.Message{Channel: []byte(channel), Body: body}
+	send := func(m pubsub.Message) {
 		r.topics.Publish(m)
 		r.server.Deliver(m)
 	}
+	publish := func(channel string, body []byte) { send(pubsub.Message{Channel: []byte(channel), Body: body}) }
 	for _, e := range events {
-		if e.Class == types.Published {
-			publish(e.Name, e.Key)
+		if m, ok := pubsub.ScriptMessage(e); ok {
+			send(m)
 			continue
 		}
 		db, key := ring.DatabaseOf(e.Key)
@@ -141,6 +141,11 @@ func (s pubsubService) Publish(m pubsub.Message) (receivers int) {
 	return receivers
 }
 
+func (s pubsubService) Receivers(k pubsub.Kind, channel []byte) (n int) {
+	s.exec.locked(func() { n = s.relay.topics.Receivers(k, channel) })
+	return n
+}
+
 func (s pubsubService) Listeners(k pubsub.Kind, name []byte) (n int) {
 	s.exec.locked(func() { n = s.relay.topics.Listeners(k, name) })
 	return n
@@ -151,7 +156,7 @@ func (s pubsubService) Names(k pubsub.Kind, pattern []byte) (names []string) {
 	return names
 }
 
-func (s pubsubService) Topics(k pubsub.Kind) (n int) {
+func (s pubsubService) Count(k pubsub.Kind) (n int) {
 	s.exec.locked(func() { n = s.relay.topics.Count(k) })
 	return n
 }

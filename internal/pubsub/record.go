@@ -97,3 +97,14 @@ func readMessage(b []byte) (m Message, ok bool) {
 	}
 	return Message{Kind: k, Channel: rest[:n:n], Body: rest[n:]}, true
 }
+
+// ScriptMessage returns the message that a script has published, if the event is one.
+func ScriptMessage(e types.KeyEvent) (m Message, ok bool) {
+	switch e.Class {
+	case types.Published:
+		return Message{Kind: Channel, Channel: []byte(e.Name), Body: e.Key}, true
+	case types.PublishedToShard:
+		return Message{Kind: Shard, Channel: []byte(e.Name), Body: e.Key}, true
+	}
+	return m, false
+}

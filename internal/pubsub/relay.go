@@ -97,9 +97,9 @@ func (r *Relay) Set(now int64, e types.Events) {
 	}
 }
 
-// Deaf reports whether no client on any node subscribes to a channel or pattern.
+// Deaf reports whether no client on any node has a subscription.
 func (r *Relay) Deaf() bool {
-	return r.index.Count(Channel)+r.index.Count(Pattern) == 0 &&
+	return r.index.Count(Channel)+r.index.Count(Pattern)+r.index.Count(Shard) == 0 &&
 		!slices.ContainsFunc(r.peers, func(p *peer) bool { return p.everything })
 }
 
@@ -195,6 +195,19 @@ func (r *Relay) Publish(m Message) (receivers int) {
 	}
 	r.self.receivers = 0
 	return receivers
+}
+
+// Receivers returns the announced number of clients on all nodes, including this one, that a message would reach.
+func (r *Relay) Receivers(k Kind, channel []byte) int {
+	n := r.Listeners(k, channel)
+	if k == Channel {
+		r.index.Matching(channel, func(_ string, who []Listener[*peer]) {
+			for _, l := range who {
+				n += l.N
+			}
+		})
+	}
+	return n
 }
 
 // Listeners returns the announced number of clients on all nodes that subscribe to exactly this name.

@@ -2,36 +2,56 @@ package script
 
 import (
 	"bytes"
-	"strconv"
 	"strings"
 
 	"shoal/internal/types"
-	"shoal/ring"
 )
 
-// Commands is the Space of a script that runs on a types.Space: the commands of package types, and those on no key that
-// scripts use.
+// Commands executes the commands of one run of a script. It checks each call, and runs it on a types.Space, on the
+// Server or on the Cluster.
 type Commands struct {
 	Keys     *types.Space
+	Server   Server          // nil: commands about the server are unknown, and nobody subscribes to anything
+	Cluster  Cluster         // if not nil, it replaces Keys; see commands_cluster.go
 	Settings *types.Settings // of the node that the client is connected to; nil for the defaults
 
-	Now      int64 // unix ms
-	ReadOnly bool  // it was called by a command that may not write, or says so itself
-	Full     bool  // there is no room: what may need more is refused, unless the script has written before
+	Now      int64    // Unix ms
+	Seed     uint64   // of RANDOMKEY
+	Args     [][]byte // the script's ARGV
+	ReadOnly bool     // the script may not write, because of its flags or the command that called it
+	Full     bool     // memory is full: commands that add data are refused, unless the script has already written
 
-	Wrote func(code types.Code, key []byte, args [][]byte) // is told of each write that was not refused; nil: nobody is
-	wrote bool
+	// Stop returns an error if the run must end; see Check. It may be nil.
+	Stop func() error
 
-	Args  [][]byte // of the script
-	lock  []byte   // the last key of which GET has answered one of them
-	token [][]byte // that one; nil: there is none, or the key may have changed since
-
-	// says why the caller may not run a command; nil: he may run all. Who asks does not run it
-	Forbids func(command [][]byte, asks bool) string
+	// Forbids returns why the caller's ACL rules deny a command, or "". A dry run is not logged. If Forbids is nil,
+	// everything is allowed.
+	Forbids func(command [][]byte, dryRun bool) string
 
 	// BuiltinName translates a command name for rename-command, and returns nil for a name that was taken away.
 	// If it is nil, no command is renamed.
 	BuiltinName func(name []byte) []byte
+
+	// Wrote is called for each successful write. It may be nil.
+	Wrote func(code types.Code, key []byte, args [][]byte)
+
+	wrote    bool
+	mustWait bool     // see Check
+	lock     []byte   // the last key for which GET returned one of Args
+	token    [][]byte // that value; nil if there is none, or the key may have changed since
+	cluster  clusterRun
+}
+
+// Check returns why the run must end, or nil. It returns ErrTooLong once a command would have had to wait: the run must
+// then be discarded, and repeated where waiting is allowed.
+func (c *Commands) Check() error {
+	switch {
+	case c.mustWait:
+		return ErrTooLong
+	case c.Stop != nil:
+		return c.Stop()
+	}
+	return nil
 }
 
 // builtin returns the command under its built-in name, or nil if rename-command has taken its name away.
@@ -49,7 +69,7 @@ func (c *Commands) builtin(command [][]byte) [][]byte {
 	}
 }
 
-// Redis's words for what it does not run for a script.
+// Redis's errors for commands that a script may not run.
 const (
 	errUnknown   = "ERR Unknown Redis command called from script"
 	errArity     = "ERR Wrong number of args calling Redis command from script"
@@ -58,49 +78,13 @@ const (
 	errFull      = "OOM command not allowed when used memory > 'maxmemory'."
 )
 
-// keyless are the commands on no key, by name.
-var keyless = map[string]struct {
-	arity int
-	run   func(c *Commands, args [][]byte) types.Reply
-}{
-	"echo": {2, func(_ *Commands, args [][]byte) types.Reply { return types.Reply{Form: types.Bulk, Value: args[1]} }},
-	"ping": {-1, func(_ *Commands, args [][]byte) types.Reply {
-		if len(args) > 1 {
-			return types.Reply{Form: types.Bulk, Value: args[1]}
-		}
-		return types.Reply{Form: types.Simple, Value: []byte("PONG")}
-	}},
-	"publish": {3, func(c *Commands, args [][]byte) types.Reply {
-		if c.ReadOnly {
-			return refuse(errReadOnly)
-		}
-		c.Keys.Publish(string(args[1]), args[2])
-		return types.Reply{Form: types.Int} // nobody has it yet
-	}},
-	"select": {2, func(c *Commands, args [][]byte) types.Reply {
-		db, ok := types.ParseInt(args[1])
-		if !ok || db < 0 || db >= ring.Databases {
-			return refuse("ERR DB index is out of range")
-		}
-		c.Keys.Select(int(db))
-		return types.Reply{Form: types.OK}
-	}},
-	"time": {1, func(c *Commands, _ [][]byte) types.Reply {
-		seconds, micros := strconv.FormatInt(c.Now/1000, 10), strconv.FormatInt(c.Now%1000*1000, 10)
-		return types.Reply{Form: types.Raw,
-			Value: []byte("*2\r\n$" + strconv.Itoa(len(seconds)) + "\r\n" + seconds + "\r\n$" +
-				strconv.Itoa(len(micros)) + "\r\n" + micros + "\r\n")}
-	}},
-}
-
-// forbidden are commands that exist, and that scripts may not call: Redis's, and those on all keys, which no
-// coordinator has.
-var forbidden = func() map[string]bool {
+// noScript holds the commands, without subcommands, that Redis does not allow in scripts.
+var noScript = func() map[string]bool {
 	m := map[string]bool{}
-	for _, name := range strings.Fields(`acl asking auth bgrewriteaof bgsave blmove blpop brpop brpoplpush bzpopmax bzpopmin client cluster config
-		dbsize debug discard eval eval_ro evalsha evalsha_ro exec failover fcall fcall_ro flushall flushdb function hello info keys latency
-		migrate module monitor move multi psubscribe psync punsubscribe quit randomkey replconf replicaof reset role save scan script shutdown
-		slaveof ssubscribe subscribe sunsubscribe sync unsubscribe unwatch wait watch`) {
+	for _, name := range strings.Fields(`auth bgrewriteaof bgsave blmove blpop brpop brpoplpush bzpopmax bzpopmin debug
+		discard eval eval_ro evalsha evalsha_ro exec failover fcall fcall_ro hello monitor multi psubscribe psync
+		punsubscribe quit replconf replicaof reset role save shutdown slaveof ssubscribe subscribe sunsubscribe sync
+		unsubscribe unwatch wait watch`) {
 		m[name] = true
 	}
 	return m
@@ -115,48 +99,54 @@ func (c *Commands) Call(command [][]byte) types.Reply {
 	if command = c.builtin(command); command == nil {
 		return refuse(errUnknown)
 	}
-	var few [32]byte
-	name := lower(few[:0], command[0])
-	if k, ok := keyless[string(name)]; ok {
-		if !rightArity(k.arity, len(command)) {
-			return refuse(errArity)
+	var buf [32]byte
+	name := lower(buf[:0], command[0])
+	if cmd := commandNamed(name, command); cmd != nil {
+		if errText := c.checkData(cmd, command); errText != "" {
+			return refuse(errText)
 		}
-		if why := c.forbids(command, false); why != "" {
-			return refuse("ERR " + why)
-		}
-		return k.run(c, command)
+		return c.run(cmd, command)
 	}
-	if forbidden[string(name)] {
-		return refuse(errForbidden)
-	}
-	cmd := commandNamed(name, command)
-	switch {
-	case cmd == nil:
-		return refuse(errUnknown)
-	case !rightArity(cmd.Arity, len(command)):
-		return refuse(errArity)
-	case cmd.Flags&types.Dots != 0 && cmd.Name != "delifeq":
-		return refuse(errForbidden)
-	}
-	why := c.forbids(command, false)
-	switch {
-	case why != "":
-		return refuse("ERR " + why)
-	case c.ReadOnly && cmd.Code.Write():
-		return refuse(errReadOnly)
-	case cmd.KeyTooLong(command):
-		return refuse(types.ErrKeyTooLong)
-	case c.Full && !c.wrote && cmd.Flags&types.Grows != 0:
-		return refuse(errFull)
-	}
-	return c.run(cmd, command)
+	reply := c.callKeyless(name, command)
+	c.mustWait = c.mustWait || reply.Err == types.ErrLongScript
+	return reply
 }
 
-func (c *Commands) forbids(command [][]byte, asks bool) string {
+// checkData returns why the script may not make this call of a data command, or "".
+func (c *Commands) checkData(cmd *types.Command, command [][]byte) (errText string) {
+	switch {
+	case !rightArity(cmd.Arity, len(command)):
+		return errArity
+	case noScript[cmd.Name], cmd.Flags&types.Dots != 0 && cmd.Name != "delifeq":
+		return errForbidden
+	}
+	switch errText = c.checkAccess(command, cmd.Code.Write()); {
+	case errText != "":
+		return errText
+	case cmd.KeyTooLong(command):
+		return types.ErrKeyTooLong
+	case c.Full && !c.wrote && cmd.Flags&types.Grows != 0:
+		return errFull
+	}
+	return ""
+}
+
+// checkAccess applies the caller's ACL rules and the script's read-only mode.
+func (c *Commands) checkAccess(command [][]byte, writes bool) (errText string) {
+	if why := c.forbids(command, false); why != "" {
+		return "ERR " + why
+	}
+	if writes && c.ReadOnly {
+		return errReadOnly
+	}
+	return ""
+}
+
+func (c *Commands) forbids(command [][]byte, dryRun bool) string {
 	if c.Forbids == nil {
 		return ""
 	}
-	return c.Forbids(command, asks)
+	return c.Forbids(command, dryRun)
 }
 
 // Allows reports whether the caller may run a command.
@@ -165,14 +155,16 @@ func (c *Commands) Allows(command [][]byte) bool {
 	return command != nil && c.forbids(command, true) == ""
 }
 
-// Knows reports whether there is such a command.
+// Knows reports whether a command exists, even if scripts may not call it.
 func (c *Commands) Knows(command [][]byte) bool {
 	if command = c.builtin(command); command == nil {
 		return false
 	}
 	name := lower(nil, command[0])
-	_, simple := keyless[string(name)]
-	return simple || forbidden[string(name)] || commandNamed(name, command) != nil
+	if _, ok := keyless[string(name)]; ok || noScript[string(name)] || commandNamed(name, command) != nil {
+		return true
+	}
+	return c.Server != nil && c.Server.Describe(command).Known
 }
 
 func lower(b, name []byte) []byte {
@@ -185,7 +177,7 @@ func lower(b, name []byte) []byte {
 	return b
 }
 
-// byName finds commands, and those of a container by "container|name".
+// byName indexes the data commands. A subcommand's name is "container|name".
 var byName = func() map[string]*types.Command {
 	m := map[string]*types.Command{}
 	for _, cmd := range types.Commands {
@@ -210,9 +202,17 @@ func (c *Commands) run(cmd *types.Command, command [][]byte) types.Reply {
 	if errText != "" {
 		return refuse(errText)
 	}
+	if c.Cluster != nil {
+		if reply, handled := c.admitOnCluster(cmd, command); handled {
+			return reply
+		}
+	}
 	sum, list := int64(0), [][]byte(nil)
 	for i := range plan.Len() {
 		key, args := plan.Step(i)
+		if c.Cluster != nil && cmd.Across != nil {
+			key = firstKey(cmd, command) // to route it
+		}
 		r := c.do(cmd, key, args)
 		switch {
 		case r.Form == types.Error, cmd.Join == types.Single, cmd.Across != nil:
@@ -236,7 +236,11 @@ func (c *Commands) run(cmd *types.Command, command [][]byte) types.Reply {
 	return types.Reply{Form: types.OK}
 }
 
+// do executes one step of a command.
 func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply {
+	if c.Cluster != nil {
+		return c.Cluster.Do(cmd.Code, key, args)
+	}
 	code := cmd.Code
 	if c.token != nil && (code == delCode || code == unlinkCode) && bytes.Equal(key, c.lock) {
 		code, args = types.Release, c.token
@@ -256,16 +260,20 @@ func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply
 	return r
 }
 
-// KeyOf is the first key that a command is on, nil when there is none or the command is not taken.
+// KeyOf returns the first key of a command, or nil if it has none or scripts may not call it.
 func (c *Commands) KeyOf(command [][]byte) []byte {
 	if command = c.builtin(command); command == nil {
 		return nil
 	}
 	name := lower(nil, command[0])
 	cmd := commandNamed(name, command)
-	if cmd == nil || forbidden[string(name)] || !rightArity(cmd.Arity, len(command)) {
+	if cmd == nil || noScript[string(name)] || !rightArity(cmd.Arity, len(command)) {
 		return nil
 	}
+	return firstKey(cmd, command)
+}
+
+func firstKey(cmd *types.Command, command [][]byte) []byte {
 	if keys := cmd.Keys.Of(command); len(keys) > 0 {
 		return keys[0]
 	}

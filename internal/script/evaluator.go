@@ -24,6 +24,7 @@ type Evaluator struct {
 	Forbids func(user string, command [][]byte, asks bool) string
 
 	BuiltinName func(name []byte) []byte // see Commands
+	Server      Server                   // see Commands
 
 	Machine *Machine                                         // nil: the first run makes one
 	Wrote   func(code types.Code, key []byte, args [][]byte) // see Commands
@@ -159,9 +160,10 @@ func (e *Evaluator) run(
 	e.guard = guard{Commands: &e.commands, space: s, maxBytes: e.Limits.Bytes}
 	r.Space, r.Seed, r.Limits, r.Log = &e.guard, int32(s.Now()*31+e.runs), e.Limits, e.Log
 	if e.Stop != nil {
-		e.guard.stop = e.Stop(r)
+		e.commands.Stop = e.Stop(r)
 	}
-	r.Stop = e.guard.check
+	e.commands.Server, e.commands.Seed = e.Server, uint64(r.Seed)
+	e.guard.stop, r.Stop = e.commands.Check, e.guard.check
 	var cause error
 	s.Attempt(func() bool {
 		if reply, e.Ended = e.Machine.Run(r); e.Ended {

@@ -39,6 +39,7 @@ const (
 
 	// not a key event but a message that a script published: the name is the channel, and the key holds the message
 	Published
+	PublishedToShard // the same for SPUBLISH
 
 	AllEvents = NewEvents - 1
 )

@@ -20,9 +20,9 @@ var argsScan = []Argument{argKey, integer("cursor"),
 // scan implements key cursor [MATCH pattern] [COUNT count]. show, if not nil, appends the value after a name. As in
 // Redis, a small collection is returned in one call.
 func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
-	from, err := strconv.ParseUint(string(c.Args[0][:min(len(c.Args[0]), maxIntLen+1)]), 10, 64)
-	if err != nil {
-		c.fail("ERR invalid cursor")
+	from, ok := ParseCursor(c.Args[0])
+	if !ok {
+		c.fail(ErrCursor)
 		return
 	}
 	e, ok := c.read(k)
@@ -81,7 +81,7 @@ func scanEnd(from uint64, count int64, n int) uint64 {
 	}
 	hi, lo := bits.Mul64(causal.PositionEnd, uint64(count))
 	step, _ := bits.Div64(hi, lo, uint64(n))
-	return min(causal.PositionEnd, from+max(1, step))
+	return min(causal.PositionEnd, (from+step)/CursorStep*CursorStep+CursorStep)
 }
 
 func (c *Call) scanOptions(args [][]byte) (pattern []byte, count int64, ok bool) {

@@ -78,10 +78,11 @@ const ErrNoScript = "NOSCRIPT No matching script. Please use EVAL."
 
 func unknownScript(*Space, [][]byte) Reply { return Reply{Form: Error, Err: ErrNoScript} }
 
-// Publish queues a message, to be sent once the run has ended and its writes are stored.
-func (s *Space) Publish(channel string, message []byte) {
+// Publish queues a message, to be sent once the run has ended and its writes are stored. class is Published or
+// PublishedToShard.
+func (s *Space) Publish(class Events, channel string, message []byte) {
 	s.grown += len(channel) + len(message) + eventMemory
-	s.Events = append(s.Events, KeyEvent{Key: message, Event: Event{Class: Published, Name: channel}})
+	s.Events = append(s.Events, KeyEvent{Key: message, Event: Event{Class: class, Name: channel}})
 }
 
 // Now is the time by the clock of the coordinator, unix ms.
@@ -96,6 +97,7 @@ func (s *Space) Attempt(run func() (stays bool)) {
 	stays := run()
 	s.scripted = false
 	if !stays {
+		s.overlay = nil
 		for i := range s.places {
 			if i < len(places) {
 				s.places[i] = places[i]

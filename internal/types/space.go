@@ -31,6 +31,8 @@ type Space struct {
 	// stay valid. If it returns false, or if Row is nil, the key is Missing.
 	Row func(key []byte) (causal.Row, bool)
 
+	Keyspace Keyspace // nil: keys cannot be listed
+
 	Current      bool // set by the caller: the replica has every acknowledged write of the partition
 	WantsCurrent bool // the run is void, because it needs Current; see NeedCurrent
 
@@ -46,6 +48,7 @@ type Space struct {
 	picture Snapshot   // for the next command; its Row is not used
 	places  []place
 	byKey   map[string]int // index into places, once there are many
+	overlay *keyOverlay    // nil until keys are listed
 	missing [][]byte
 	grown   int  // bytes that writes and published messages have added; see Memory
 	code    Code // of the running command
@@ -200,6 +203,7 @@ func (s *Space) on(key []byte, run func(*Call)) Reply {
 		c.keepTTLVersion()
 		s.grown += c.After.Bytes() - x.row.Bytes()
 		x.row, x.written, x.replaced = c.After, true, x.replaced || c.Replaces
+		s.overlay.noteWrite(x.key)
 		s.picture.Last, s.picture.HLC = c.Dots[len(c.Dots)-1], c.Stamp
 	}
 	return c.Reply

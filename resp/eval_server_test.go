@@ -1,0 +1,109 @@
+package resp
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"shoal/internal/script"
+)
+
+// serveServerScripts connects to a server whose scripts can call its commands.
+func serveServerScripts(t *testing.T) *cmdClient {
+	b := scripted()
+	s, address := cmdServe(t, b)
+	e := b.rows.space.Rules.Scripts.(*script.Evaluator)
+	e.Forbids, e.Server = s.ForbidsScript, s.ForHurriedScripts(s.opts.Relay)
+	return cmdDial(t, address)
+}
+
+// A script may call exactly the commands that lack Redis's noscript flag, apart from a few that explain why not.
+func TestScriptsMayCallWhatRedisAllows(t *testing.T) {
+	text, err := os.ReadFile("testdata/redis-7.0.15-flags")
+	if err != nil {
+		t.Fatal(err)
+	}
+	explained := []string{
+		"move", "cluster|addslots", "cluster|delslots", "cluster|forget", "cluster|meet", "cluster|setslot",
+	}
+	s, _ := cmdServe(t, scripted())
+	have := ours()
+	for line := range strings.Lines(string(text)) {
+		fields := strings.Fields(line)
+		name, noScript := fields[0], strings.Contains(fields[1], "noscript")
+		var command [][]byte
+		for word := range strings.SplitSeq(name, "|") {
+			command = append(command, []byte(word))
+		}
+		cmd := have[name]
+		if cmd != nil && cmd.Run == nil && cmd.Data == nil {
+			continue // only its subcommands can be called
+		}
+		for cmd != nil && len(command) < max(cmd.Arity, -cmd.Arity) {
+			command = append(command, []byte("1"))
+		}
+		// The ACL check comes after all others, so its error shows that the command would have run.
+		commands := script.Commands{Server: s.ForScripts(), Forbids: func([][]byte, bool) string { return "allowed" }}
+		var ok bool
+		got := commands.Call(command).Err
+		switch {
+		case noScript:
+			ok = strings.Contains(got, "not allowed from script") ||
+				cmd == nil && strings.Contains(got, "not supported")
+		case cmd == nil:
+			ok = strings.Contains(got, unsupportedReason(name))
+		case slices.Contains(explained, name):
+			ok = strings.HasSuffix(got, "outside the script")
+		default:
+			ok = got == "ERR allowed"
+		}
+		if !ok || !commands.Knows(command) {
+			t.Errorf("%s (flags %s) in a script: %s", name, fields[1], got)
+		}
+	}
+}
+
+// The handlers get a connection without a socket, which none of them may use.
+func TestEveryServerCommandRunsInAScript(t *testing.T) {
+	s, _ := cmdServe(t, scripted())
+	server := s.ForScripts()
+	for name, cmd := range ours() {
+		var command [][]byte
+		for word := range strings.SplitSeq(name, "|") {
+			command = append(command, []byte(word))
+		}
+		for len(command) < max(cmd.Arity, -cmd.Arity) {
+			command = append(command, []byte("1"))
+		}
+		d := server.Describe(command)
+		lists, _, _ := new(script.Commands).Listing(command)
+		if cmd.Data != nil || cmd.Run == nil || d.NoScript || d.Refusal != "" || lists || name == "pfselftest" ||
+			slices.Contains([]string{"ping", "select", "publish", "spublish"}, name) {
+			continue
+		}
+		if r := server.Run(command); r.Err != "" && name != "command|getkeys" {
+			t.Errorf("%s: %s", name, r.Err)
+		}
+	}
+}
+
+func TestServerCommandsInScripts(t *testing.T) {
+	eval := func(text string) string { return "EVAL " + lua(text) + " 1 k" }
+	serveServerScripts(t).wantPrefixes([]cmdCase{
+		{eval(`return redis.call('info', 'server'):match('redis_version:([%d.]+)')`), `"7.0.15"`},
+		{eval(`redis.setresp(3) return redis.call('info', 'server').verbatim_string.format`), `"txt"`},
+		{eval(`return redis.call('command', 'getkeys', 'mset', 'a', 1, 'b', 2)`), `["a" "b"]`},
+		{eval(`return redis.call('cluster', 'keyslot', 'foo')`), ":12182"},
+		{eval(`return redis.call('lastsave') > 0`), ":1"},
+		{eval(`return redis.call('pubsub', 'numsub', 'a')`), `["a" :0]`},
+		{eval(`return redis.call('pubsub', 'channels', 'a', 'b')`), "-ERR unknown subcommand or wrong number"},
+		{eval(`return redis.call('pubsub', 'nothing')`), "-ERR Unknown Redis command called from script"},
+		{eval(`return redis.call('pubsub')`), "-ERR Wrong number of args"},
+		{eval(`return redis.call('blmpop', 0, 1, KEYS[1], 'left')`), "nil"},
+		{eval(`return redis.call('swapdb', 1, 2)`), "-ERR Unknown Redis command called from script (SWAPDB is not"},
+		{"ACL SETUSER u on nopass +@all -info ~*", "+OK"}, {"AUTH u x", "+OK"},
+		{eval(`return redis.call('info', 'server')`), "-ERR The user executing the script can't run this command"},
+		{eval(`return redis.acl_check_cmd('pubsub', 'numpat')`), ":1"},
+	})
+}
