@@ -35,7 +35,7 @@ func TestScripts(t *testing.T) {
 		{"EVALSHA " + sha + " 1 k", "-NOSCRIPT No matching script. Please use EVAL."},
 		{"SCRIPT LOAD " + get, `"` + sha + `"`}, {"EVALSHA " + sha + " 1 k", `"v"`},
 		{"SCRIPT SHOW " + sha, `"return redis.call('get', KEYS[1])"`},
-		{"SCRIPT LOAD x", "-ERR Error compiling script (new function): user_script:1: unexpected symbol near '<eof>'"},
+		{"SCRIPT LOAD x", "-ERR Error compiling script (new function): user_script:1: '=' expected near '<eof>'"},
 		{"SCRIPT KILL", "-NOTBUSY No scripts in execution right now."},
 		{"SCRIPT FLUSH x", "-ERR SCRIPT FLUSH only support SYNC|ASYNC option"},
 		{"SCRIPT DEBUG NO", "+OK"}, {"SCRIPT DEBUG YES", "-ERR there is no debugger for scripts"},

@@ -2,6 +2,7 @@ package script
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -29,8 +30,8 @@ func TestHostileScriptsEnd(t *testing.T) {
 		`local t = {} while true do t[#t + 1] = {[65000] = 1} end`,
 		`local t = {} while true do t[#t + 1] = {} t[#t][65000] = 1 end`,
 		`local f = function() end while true do local g = f f = function() return g end end`,
-		`string.rep('x', 1e18)`,
-		`return string.rep('x', 2^31) .. string.rep('x', 2^31)`,
+		`string.rep('xyz', 2^31 - 1)`,
+		`return string.rep('x', 2^30) .. string.rep('x', 2^30)`,
 		`while true do local s = string.rep('x', 1e6) end`,
 		`return ('a'):rep(100000):find(('a*'):rep(30) .. 'b')`,
 		`return ('a'):rep(30000):find('.-.-.-.-b')`,
@@ -85,7 +86,7 @@ func TestHostileScriptsEnd(t *testing.T) {
 func TestHostileTexts(t *testing.T) {
 	numbers := strings.Builder{}
 	for i := range 1 << 16 {
-		numbers.WriteString("x=" + formatNumber(float64(i), 14) + " ")
+		numbers.WriteString("x=" + strconv.Itoa(i) + " ")
 	}
 	for _, text := range []string{
 		strings.Repeat("(", MaxText-1), strings.Repeat("{", MaxText-1), "return " + strings.Repeat("- ", 1e5) + "1",
@@ -94,7 +95,7 @@ func TestHostileTexts(t *testing.T) {
 		strings.Repeat("do ", 1e5), strings.Repeat("x=function() ", 3e4),
 		strings.Repeat("if a then elseif b then ", 2e4), "return a" + strings.Repeat(".b", 1e5),
 		"return a" + strings.Repeat("()", 1e5), numbers.String(),
-		"return {" + strings.Repeat("[1]=1,", 5e4), "--[" + strings.Repeat("=", 1e5),
+		"return {" + strings.Repeat("[1]=1,", 5e4), "--[" + strings.Repeat("=", 1e5) + "[",
 		"return [" + strings.Repeat("=", 1e5), strings.Repeat("x", MaxText+1),
 	} {
 		if _, err := Compile([]byte(text)); err == nil {

@@ -3,10 +3,12 @@ package script
 import (
 	"strings"
 
-	lua "github.com/yuin/gopher-lua"
+	"shoal/internal/lua"
+	"shoal/internal/lua/stdlib"
+	"shoal/internal/types"
 )
 
-// Version is the Redis whose scripts these are.
+// Version is the version of Redis that scripts see.
 const Version = "7.0.15"
 
 const versionNumber = 7<<16 | 15
@@ -19,190 +21,229 @@ const (
 	LogWarning
 )
 
-func (m *Machine) redis() *lua.LTable {
-	t := m.library(map[string]function{
-		"acl_check_cmd": redisACLCheckCmd, "breakpoint": redisBreakpoint, "call": redisCall, "debug": redisDebug,
-		"error_reply": redisErrorReply,
-		"log":         redisLog, "pcall": redisPcall, "replicate_commands": redisReplicateCommands,
-		"set_repl": redisSetRepl,
-		"setresp":  redisSetResp,
-		"sha1hex":  redisSHA1Hex, "status_reply": redisStatusReply,
+// commandSteps is the cost of a command, apart from its arguments and its reply.
+const commandSteps = 20
+
+// redisTable returns the table redis of scripts and functions.
+func (m *Machine) redisTable() *lua.Table {
+	t := stdlib.NewTable(stdlib.Functions{
+		"acl_check_cmd":      m.redisACLCheckCmd,
+		"breakpoint":         returns(lua.False), // there is no debugger
+		"call":               func(s *lua.State) int { return m.redisCall(s, true) },
+		"debug":              func(*lua.State) int { return 0 },
+		"error_reply":        redisErrorReply,
+		"log":                m.redisLog,
+		"pcall":              func(s *lua.State) int { return m.redisCall(s, false) },
+		"replicate_commands": returns(lua.True),
+		"set_repl":           redisSetRepl,
+		"setresp":            m.redisSetResp,
+		"sha1hex":            redisSHA1Hex,
+		"status_reply":       redisStatusReply,
 	})
 	for i, name := range []string{"REPL_NONE", "REPL_AOF", "REPL_SLAVE", "REPL_ALL"} {
-		t.RawSetString(name, lua.LNumber(i))
+		t.SetString(name, lua.Int(i))
 	}
-	t.RawSetString("REPL_REPLICA", lua.LNumber(2))
-	described(t)
+	t.SetString("REPL_REPLICA", t.GetString("REPL_SLAVE"))
+	return addConstants(t)
+}
+
+// redisTableForLoading returns the table redis that the code of a library sees.
+func (m *Machine) redisTableForLoading() *lua.Table {
+	return addConstants(stdlib.NewTable(stdlib.Functions{"log": m.redisLog, "register_function": m.registerFunction}))
+}
+
+func addConstants(t *lua.Table) *lua.Table {
+	for i, name := range []string{"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"} {
+		t.SetString(name, lua.Int(i))
+	}
+	t.SetString("REDIS_VERSION", lua.String(Version))
+	t.SetString("REDIS_VERSION_NUM", lua.Int(versionNumber))
 	return t
 }
 
-// described adds what also a library's text finds while it is loaded.
-func described(t *lua.LTable) {
-	for i, name := range []string{"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"} {
-		t.RawSetString(name, lua.LNumber(i))
-	}
-	t.RawSetString("REDIS_VERSION", lua.LString(Version))
-	t.RawSetString("REDIS_VERSION_NUM", lua.LNumber(versionNumber))
-}
+func returns(v lua.Value) lua.GoFunction { return func(s *lua.State) int { return push(s, v) } }
 
-// raise raises an error with a code, as Redis's own functions do: a table, without a place.
-func (a args) raise(text string) { a.Error(a.errorTable(text), 0) }
-
-func (a args) running(name string) {
-	if a.m.run == nil || a.m.run.Space == nil {
-		a.raise("ERR " + name + " can only be called inside a script invocation")
-	}
-}
-
-func redisCall(a args) int {
-	v, failed := a.command()
-	if failed {
-		a.Error(v, 0)
-	}
-	a.Push(v)
+// push pushes the only result of a function.
+func push(s *lua.State, v lua.Value) int {
+	s.Push(v)
 	return 1
 }
 
-func redisPcall(a args) int {
-	v, _ := a.command()
-	a.Push(v)
-	return 1
-}
+// raise raises an error as the functions of the table redis do: in a table, with a prefix and without a position.
+func raise(s *lua.State, text string) { s.Raise(newError(s, text)) }
 
-// command runs a command. Numbers go with 17 digits.
-func (a args) command() (v lua.LValue, failed bool) {
-	a.running("redis.call/pcall")
-	words, refusal := a.words()
-	if refusal != "" {
-		return a.errorTable(refusal), true
+// space returns the Space of the run. The name is that of the function that needs it.
+func (m *Machine) space(name string) Space {
+	if m.run == nil || m.run.Space == nil {
+		raise(m.state, "ERR "+name+" can only be called inside a script invocation")
 	}
-	reply := a.m.run.Space.Call(words)
-	a.m.meter.poll = a.m.meter.steps // a command may take long, or be the last
-	a.spend(20)
-	return a.fromReply(reply)
+	return m.run.Space
 }
 
-func (a args) words() (words [][]byte, refusal string) {
-	if a.GetTop() == 0 {
+// batchingSpace is a Space that can run some commands faster if the script does not look at their replies.
+type batchingSpace interface {
+	CallIgnoringReply(command [][]byte) types.Reply
+}
+
+// redisCall is redis.call if raises is set, and otherwise redis.pcall, which returns an error instead.
+func (m *Machine) redisCall(s *lua.State, raises bool) int {
+	space, discarded := m.space("redis.call/pcall"), s.ResultsDiscarded()
+	var reply types.Reply
+	if command, refusal := commandArguments(s); refusal != "" {
+		reply = refuse(refusal)
+	} else if batching, ok := space.(batchingSpace); ok && raises && discarded {
+		reply = batching.CallIgnoringReply(command)
+	} else {
+		reply = space.Call(command)
+	}
+	if stop := m.run.Stop; stop != nil { // steps do not measure the time of a command
+		if err := stop(); err != nil {
+			s.Abort(err)
+		}
+	}
+	s.Spend(commandSteps)
+	if raises && reply.Form == types.Error {
+		raise(s, reply.Err)
+	}
+	if discarded {
+		return 0
+	}
+	return push(s, m.toLua(reply))
+}
+
+// commandArguments converts the arguments of the running function into a command. The result is new memory, because a
+// Space may keep keys and values. Short arguments share one allocation.
+func commandArguments(s *lua.State) (command [][]byte, refusal string) {
+	const maxNumberText, maxShort = 24, 256
+	n, shortBytes, longBytes := s.Top(), 0, 0
+	if n == 0 {
 		return nil, "ERR Please specify at least one argument for this redis lib call"
 	}
-	words = make([][]byte, a.GetTop())
-	for i := range words {
-		switch v := a.Get(i + 1).(type) {
-		case lua.LString:
-			words[i] = []byte(v)
-		case lua.LNumber:
-			words[i] = appendNumber(nil, float64(v), 17)
+	for i := 1; i <= n; i++ {
+		switch text, isString := s.Get(i).AsString(); {
+		case len(text) > maxShort:
+			longBytes += len(text)
+		case isString:
+			shortBytes += len(text)
+		case s.Get(i).Type() == lua.TypeNumber:
+			shortBytes += maxNumberText
 		default:
 			return nil, "ERR Lua redis lib command arguments must be strings or integers"
 		}
 	}
-	return words, ""
+	s.Alloc(n*sizeSlice + shortBytes + longBytes)
+	command = make([][]byte, n)
+	short := make([]byte, 0, shortBytes)
+	for i := range command {
+		v, start := s.Get(i+1), len(short)
+		if f, isNumber := v.AsNumber(); isNumber {
+			short = lua.AppendNumber(short, f, 17)
+		} else if text, _ := v.AsString(); len(text) <= maxShort {
+			short = append(short, text...)
+		} else {
+			command[i] = []byte(text)
+			continue
+		}
+		command[i] = short[start:len(short):len(short)]
+	}
+	return command, ""
 }
 
-func redisErrorReply(a args) int {
-	text, ok := a.Get(1).(lua.LString)
-	if !ok || a.GetTop() != 1 {
-		a.Push(a.errorTable("ERR wrong number or type of arguments"))
-		return 1
+const errReplyArguments = "ERR wrong number or type of arguments"
+
+func redisErrorReply(s *lua.State) int {
+	text, ok := s.Get(1).AsString()
+	if !ok || s.Top() != 1 {
+		return push(s, newError(s, errReplyArguments))
 	}
-	code, rest, more := strings.Cut(strings.TrimPrefix(string(text), "-"), " ")
-	if !more {
-		code, rest = "ERR", code
+	prefix, message, found := strings.Cut(strings.TrimPrefix(stdlib.BeforeZero(text), "-"), " ")
+	if !found {
+		prefix, message = "ERR", prefix
 	}
-	a.Push(a.errorTable(code + " " + strings.Trim(rest, "\r\n")))
-	return 1
+	return push(s, newError(s, prefix+" "+strings.Trim(message, "\r\n")))
 }
 
-func redisStatusReply(a args) int {
-	text, ok := a.Get(1).(lua.LString)
-	if !ok || a.GetTop() != 1 {
-		a.Push(a.errorTable("ERR wrong number or type of arguments"))
-		return 1
+func redisStatusReply(s *lua.State) int {
+	if s.Get(1).Type() != lua.TypeString || s.Top() != 1 {
+		return push(s, newError(s, errReplyArguments))
 	}
-	a.Push(a.field("ok", text))
-	return 1
+	return push(s, newField(s, "ok", s.Get(1)))
 }
 
-func redisSHA1Hex(a args) int {
-	if a.GetTop() != 1 {
-		a.raise("ERR wrong number of arguments")
+func redisSHA1Hex(s *lua.State) int {
+	if s.Top() != 1 {
+		raise(s, "ERR wrong number of arguments")
 	}
-	s, _ := toString(a.Get(1))
-	a.spend(len(s) >> 3)
-	return a.pushString(SHA(s))
+	text, _ := s.Get(1).ToString()
+	s.Spend(40 + len(text)/4)
+	s.Alloc(40 + len(text))
+	return push(s, lua.String(SHA(text)))
 }
 
-func redisLog(a args) int {
-	n := a.GetTop()
-	if n < 2 {
-		a.raise("ERR redis.log() requires two arguments or more.")
+// logSteps is the cost of writing a line to the log.
+const logSteps = 500
+
+func (m *Machine) redisLog(s *lua.State) int {
+	if s.Top() < 2 {
+		raise(s, "ERR redis.log() requires two arguments or more.")
 	}
-	level, ok := toNumber(a.Get(1))
+	level, ok := stdlib.ToNumber(s, s.Get(1))
 	if !ok {
-		a.raise("ERR First argument must be a number (log level).")
+		raise(s, "ERR First argument must be a number (log level).")
 	}
-	if level < LogDebug || level > LogWarning {
-		a.raise("ERR Invalid debug level.")
+	severity := stdlib.ToInt64(level)
+	if severity < LogDebug || severity > LogWarning {
+		raise(s, "ERR Invalid debug level.")
 	}
-	if a.m.run == nil || a.m.run.Log == nil {
+	if m.run == nil || m.run.Log == nil {
 		return 0
 	}
+	s.Spend(logSteps)
 	var parts []string
-	for i := 2; i <= n; i++ {
-		if s, ok := toString(a.Get(i)); ok {
-			a.take(len(s))
-			parts = append(parts, s)
+	for i := 2; i <= s.Top(); i++ {
+		if text, ok := s.Get(i).ToString(); ok {
+			s.Alloc(len(text))
+			parts = append(parts, text)
 		}
 	}
-	a.m.run.Log(int(level), strings.Join(parts, " "))
+	m.run.Log(int(severity), strings.Join(parts, " "))
 	return 0
 }
 
-func redisSetResp(a args) int {
-	a.running("redis.setresp")
-	if a.GetTop() != 1 {
-		a.raise("ERR redis.setresp() requires one argument.")
+func (m *Machine) redisSetResp(s *lua.State) int {
+	if s.Top() != 1 {
+		raise(s, "ERR redis.setresp() requires one argument.")
 	}
-	version, _ := toNumber(a.Get(1))
+	version, _ := stdlib.ToNumber(s, s.Get(1))
 	if version != 2 && version != 3 {
-		a.raise("ERR RESP version must be 2 or 3.")
+		raise(s, "ERR RESP version must be 2 or 3.")
 	}
-	a.m.resp = int(version)
+	m.protocol = int(version)
 	return 0
 }
 
-// redisSetRepl checks its argument. What a script does is always replicated.
-func redisSetRepl(a args) int {
-	a.running("redis.set_repl")
-	if a.GetTop() != 1 {
-		a.raise("ERR redis.set_repl() requires two arguments.")
+// redisSetRepl only checks its argument. The writes of a script are always replicated.
+func redisSetRepl(s *lua.State) int {
+	if s.Top() != 1 {
+		raise(s, "ERR redis.set_repl() requires two arguments.")
 	}
-	flags, _ := toNumber(a.Get(1))
-	if int(flags)&^3 != 0 {
-		a.raise("ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.")
+	if flags, _ := stdlib.ToNumber(s, s.Get(1)); stdlib.ToInt64(flags)&^3 != 0 {
+		raise(s, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.")
 	}
 	return 0
 }
 
-func redisReplicateCommands(a args) int { return a.pushBool(true) }
-
-// There is no debugger.
-func redisBreakpoint(a args) int { return a.pushBool(false) }
-func redisDebug(args) int        { return 0 }
-
-// redisACLCheckCmd tells whether the caller may run a command.
-func redisACLCheckCmd(a args) int {
-	a.running("redis.acl_check_cmd")
-	words, refusal := a.words()
+// redisACLCheckCmd reports whether the user may run a command.
+func (m *Machine) redisACLCheckCmd(s *lua.State) int {
+	space := m.space("redis.acl_check_cmd")
+	command, refusal := commandArguments(s)
 	if refusal != "" {
-		a.raise(refusal)
+		raise(s, refusal)
 	}
-	if known, ok := a.m.run.Space.(interface{ Knows([][]byte) bool }); ok && !known.Knows(words) {
-		a.raise("ERR Invalid command passed to redis.acl_check_cmd()")
+	s.Spend(commandSteps)
+	if table, ok := space.(interface{ Knows([][]byte) bool }); ok && !table.Knows(command) {
+		raise(s, "ERR Invalid command passed to redis.acl_check_cmd()")
 	}
-	if rules, ok := a.m.run.Space.(interface{ Allows([][]byte) bool }); ok {
-		return a.pushBool(rules.Allows(words))
-	}
-	return a.pushBool(true)
+	rules, ok := space.(interface{ Allows([][]byte) bool })
+	return push(s, lua.Bool(!ok || rules.Allows(command)))
 }

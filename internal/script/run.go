@@ -5,69 +5,109 @@ import (
 	"fmt"
 	"strings"
 
-	lua "github.com/yuin/gopher-lua"
-
+	"shoal/internal/lua"
+	"shoal/internal/lua/stdlib"
 	"shoal/internal/types"
 )
 
-// Run calls the program and answers its reply. Over says that it was ended by its limits or by
-// Stop: nothing that it did may be kept then. After other errors what was done before them stays, as in Redis.
-func (m *Machine) Run(r *Run) (reply types.Reply, over bool) {
+// Space is the data that a script's commands read and change.
+type Space interface {
+	// Call runs a command, given as its name and arguments. It returns an error for one that scripts may not call.
+	Call(command [][]byte) types.Reply
+}
+
+// Run is one call of a program, or of a function of a library.
+type Run struct {
+	Program  *Program
+	Library  *Library // if nil, Program is called
+	Function string
+	Keys     [][]byte
+	Args     [][]byte
+	Space    Space
+	Seed     int32 // of math.random
+	Limits   Limits
+
+	// Stop is called regularly while Lua code runs, and after every command. An error aborts the run. It may be nil.
+	Stop func() error
+
+	Log func(level int, text string) // receives the messages of redis.log; may be nil
+}
+
+// Limits bound one run.
+type Limits struct {
+	Steps int64 // instructions; a library function counts in proportion to its work
+	Bytes int64 // memory that the script can reach; garbage does not count
+}
+
+var (
+	errSteps = errors.New("the script exceeded its instruction limit, and its writes were discarded")
+	errBytes = errors.New("the script exceeded its memory limit, and its writes were discarded")
+)
+
+// Run calls a program or a function, and returns its reply. If the run was aborted by its limits or by Stop, none of
+// its writes may be kept. After any other error, the earlier writes stay, as in Redis.
+func (m *Machine) Run(r *Run) (reply types.Reply, aborted bool) {
+	var function *lua.Function
+	id := r.Function
+	if r.Library == nil {
+		function, id = lua.NewClosure(r.Program.proto, m.sandbox.globals), r.Program.SHA
+	} else if function, reply = m.callback(r.Library, r.Function); function == nil {
+		return reply, false
+	}
+
+	s := m.state
+	s.Reset(lua.Limits{Steps: r.Limits.Steps, Bytes: r.Limits.Bytes, Poll: r.Stop})
+	m.stdlib.Reset(r.Seed)
+	m.run, m.protocol = r, 2
+	defer m.cleanUp()
+	err := s.Protect(func() { reply = m.call(function, id) })
 	if r.Library != nil {
-		m.shed()
-		f, err := m.functionOf(r.Library, r.Function)
-		if err != nil {
-			return refuse("ERR " + err.Error()), false
+		m.retained += s.Allocated() // any of it may be in a variable of the library
+		if err != nil || m.retained > maxRetained {
+			m.unloadLibraries() // after an abort, the variables may be half updated
 		}
-		m.begin(r)
-		m.real.RawSetString("KEYS", lua.LNil)
-		m.real.RawSetString("ARGV", lua.LNil)
-		return m.end(f, r.Function, m.list(r.Keys), m.list(r.Args))
 	}
-	f := m.ready(r.Program.proto, r.Program.size)
-	m.begin(r)
-	m.real.RawSetString("KEYS", m.list(r.Keys))
-	m.real.RawSetString("ARGV", m.list(r.Args))
-	return m.end(f, r.Program.SHA)
+	if err != nil {
+		m.ended = abortCause(err)
+		return refuse(errText(m.ended)), true
+	}
+	return reply, false
 }
 
-func (m *Machine) begin(r *Run) {
-	m.run, m.resp, m.removed, m.depth, m.failed = r, 2, 0, 0, failure{}
-	m.json = defaultJSON()
-	m.rand.seed(r.Seed)
-	m.meter.reset(r.Limits, r.Stop)
-	m.state.SetContext(&m.meter)
-	m.state.SetTop(0)
-}
-
-// end calls the function and makes the reply of what it answers or fails with. id names the script in errors.
-func (m *Machine) end(f *lua.LFunction, id string, arguments ...lua.LValue) (reply types.Reply, over bool) {
-	m.state.Push(f)
-	for _, v := range arguments {
-		m.state.Push(v)
-	}
-	err := m.state.PCall(len(arguments), 1, m.handler)
-	if err == nil {
-		reply = m.reply(m.state.Get(-1))
+// call calls a function with the keys and arguments of the run, and converts its result or its error. The id names the
+// script in errors.
+func (m *Machine) call(function *lua.Function, id string) types.Reply {
+	s := m.state
+	keys, args := newStringList(s, m.run.Keys), newStringList(s, m.run.Args)
+	s.Push(function.Value())
+	if m.run.Library == nil {
+		m.sandbox.setArguments(keys, args)
 	} else {
-		reply = m.failed.reply(err, id)
+		s.Push(keys)
+		s.Push(args)
 	}
-	if m.meter.err != nil {
-		reply, over = types.Reply{Form: types.Error, Err: errText(m.meter.err)}, true
+	err := s.PCall(s.Top()-1, 1, m.handler)
+	if err == nil {
+		return m.toReply(s.Get(-1))
 	}
-	if m.run.Library != nil { // whatever a function allocates may stay in a variable of its library
-		m.retained += m.run.Limits.Bytes - m.meter.bytes
+	text := errorMessage(err)
+	if at := m.failedAt; at.line > 0 {
+		text = fmt.Sprintf("%s script: %s, on %s:%d.", text, id, at.chunk, at.line)
 	}
-	m.run = nil
-	if over || crashed(err) {
-		why := m.meter.err
-		m.open() // whatever state it is in
-		m.ended = why
-	}
-	return reply, over
+	return refuse(oneLine(text))
 }
 
-// errText is the reply of an error that may have a prefix of its own.
+func abortCause(err error) error {
+	switch {
+	case errors.Is(err, lua.ErrSteps):
+		return errSteps
+	case errors.Is(err, lua.ErrMemory):
+		return errBytes
+	}
+	return err
+}
+
+// errText returns the text of an error reply. It adds the prefix ERR unless the error has one of its own.
 func errText(err error) string {
 	if first, _, _ := strings.Cut(err.Error(), " "); first != "" && first == strings.ToUpper(first) {
 		return err.Error()
@@ -75,158 +115,42 @@ func errText(err error) string {
 	return "ERR " + err.Error()
 }
 
-// crashed reports whether the interpreter itself failed, and not the script.
-func crashed(err error) bool {
-	var api *lua.ApiError
-	return errors.As(err, &api) && api.Type == lua.ApiErrorPanic
+// position is a line of a script.
+type position struct {
+	chunk string
+	line  int
 }
 
-// failure is what a script failed with, and where.
-type failure struct {
-	value  lua.LValue
-	source string
-	line   int
-}
-
-// handle sees an error while the functions that it ends are still there.
-func (m *Machine) handle(a args) int {
-	m.failed = failure{value: a.Get(1)}
-	if m.failed.source, m.failed.line = frame(a.LState, 1); m.failed.line <= 0 {
-		m.failed.source, m.failed.line = frame(a.LState, 2)
+// recordPosition is the error handler of a run. It finds the Lua function that raised the error, or that called the
+// library function that did.
+func (m *Machine) recordPosition(s *lua.State) int {
+	frame, _ := s.Frame(1)
+	if frame.Line == 0 {
+		frame, _ = s.Frame(2)
 	}
-	a.Push(a.Get(1))
+	m.failedAt = position{frame.ChunkName, frame.Line}
 	return 1
 }
 
-// text is the error in words, which begin with a code.
-func (f *failure) text(err error) string {
-	value := f.value
-	if value == nil {
-		value = failedWith(err)
-	}
-	if t, ok := value.(*lua.LTable); ok {
-		text, _ := toString(t.RawGetString("err"))
-		return text
-	}
-	return "ERR " + show(luaWords(value))
-}
-
-func (f *failure) reply(err error, id string) types.Reply {
-	text := f.text(err)
-	if f.line > 0 {
-		text = fmt.Sprintf("%s script: %s, on @%s:%d.", text, id, f.source, f.line)
-	}
-	return types.Reply{Form: types.Error, Err: oneLine(text)}
-}
-
-func oneLine(s string) string {
-	return strings.TrimRight(strings.NewReplacer("\r", " ", "\n", " ").Replace(s), " ")
-}
-
-// failedWith is the value that pcall answers for an error.
-func failedWith(err error) lua.LValue {
-	var api *lua.ApiError
-	if errors.As(err, &api) && api.Object != nil {
-		return luaWords(api.Object)
-	}
-	return lua.LString(err.Error())
-}
-
-// valueMetatables makes values that are no tables answer as in Lua: strings have methods and are numbers where they
-// look like some, and what cannot be done with a value is said in Lua's words.
-func (m *Machine) valueMetatables(strs *lua.LTable) {
-	refuse := func(what string) function {
-		return func(a args) int { a.fail(what, a.Get(1).Type()); return 0 }
-	}
-	for _, v := range []lua.LValue{lua.LNil, lua.LTrue, lua.LNumber(0), lua.LString(""), m.next} {
-		mt := m.state.CreateTable(0, 9)
-		for _, event := range arithmetic {
-			mt.RawSetString(event.name, m.function(event.name, event.call))
-		}
-		mt.RawSetString("__index", m.function("index", refuse("attempt to index a %s value")))
-		if v.Type() != lua.LTFunction {
-			mt.RawSetString("__call", m.function("call", refuseCall))
-		}
-		if v.Type() == lua.LTString {
-			mt.RawSetString("__index", strs)
-			shown := m.state.CreateTable(0, 1)
-			shown.RawSetString("__index", strs)
-			m.stringMeta = m.guard(shown, false)
-		}
-		m.state.SetMetatable(v, mt)
-	}
-}
-
-// refuseCall says what was called by the name under which the caller knows it.
-func refuseCall(a args) int {
-	what := fmt.Sprintf("a %s value", a.Get(1).Type())
-	if dbg, ok := a.GetStack(0); ok && where(a.LState, 1) != "" {
-		if _, err := a.GetInfo("n", dbg, nil); err == nil && dbg.Name != "" && !strings.ContainsAny(dbg.Name, "?(<") {
-			what = fmt.Sprintf("%s '%s' (%s)", a.kindOf(dbg.Name), dbg.Name, what)
-		}
-	}
-	a.fail("attempt to call %s", what)
-	return 0
-}
-
-// kindOf says what a name is to the function that called.
-func (a args) kindOf(name string) string {
-	caller, ok := a.GetStack(1)
+// errorMessage returns the text, with a prefix, of an error that a script did not catch.
+func errorMessage(err error) string {
+	raised, ok := errors.AsType[*lua.Error](err)
 	if !ok {
-		return "field"
+		return errText(err)
 	}
-	for i := 1; ; i++ {
-		known, _ := a.GetLocal(caller, i)
-		if known == name {
-			return "local"
-		}
-		if known == "" || known[0] == '(' {
-			break
-		}
+	t := raised.Value.Table()
+	if t == nil {
+		return "ERR " + stdlib.BeforeZero(stdlib.Describe(raised.Value))
 	}
-	f, err := a.GetInfo("f", caller, nil)
-	if fn, ok := f.(*lua.LFunction); ok && err == nil {
-		for i := 1; ; i++ {
-			known, _ := a.GetUpvalue(fn, i)
-			if known == name {
-				return "upvalue"
-			}
-			if known == "" {
-				break
-			}
-		}
+	if text, ok := t.GetString("err").ToString(); ok {
+		return stdlib.BeforeZero(text)
 	}
-	return "field"
+	return "ERR unknown error"
 }
 
-// arithmetic is what the interpreter asks where an operand is no number.
-var arithmetic = []struct {
-	name string
-	call function
-}{
-	{"__add", arith(func(x, y float64) float64 { return x + y })},
-	{"__sub", arith(func(x, y float64) float64 { return x - y })},
-	{"__mul", arith(func(x, y float64) float64 { return x * y })},
-	{"__div", arith(func(x, y float64) float64 { return x / y })},
-	{"__mod", arith(modulo)},
-	{"__pow", arith(power)},
-	{"__unm", arith(func(x, _ float64) float64 { return -x })},
-}
+var lineBreaks = strings.NewReplacer("\r", " ", "\n", " ")
 
-func arith(f func(x, y float64) float64) function {
-	return func(a args) int {
-		y := a.Get(1) // __unm has one operand
-		if a.GetTop() > 1 {
-			y = a.Get(2)
-		}
-		n, ok1 := toNumber(a.Get(1))
-		k, ok2 := toNumber(y)
-		if !ok1 || !ok2 {
-			if ok1 {
-				a.fail("attempt to perform arithmetic on a %s value", y.Type())
-			}
-			a.fail("attempt to perform arithmetic on a %s value", a.Get(1).Type())
-		}
-		return a.push(f(n, k))
-	}
+// oneLine makes a text fit into a line of the protocol.
+func oneLine(text string) string {
+	return strings.TrimRight(lineBreaks.Replace(stdlib.BeforeZero(text)), " ")
 }

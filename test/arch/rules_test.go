@@ -18,7 +18,7 @@ const module = "shoal"
 var floors = [][]string{
 	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm"},
 	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua"},
-	{"internal/types"},
+	{"internal/types", "internal/lua/stdlib"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure"},
 	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format", "resp/plan", "resp/proto"},
 	{"engine/wal", "engine/sorted", "resp", "internal/console", "ring/gossip"},
@@ -38,7 +38,7 @@ var topFloor = []struct{ importer, imported string }{
 // pure packages are values in, values out. Time comes in as a number, chance as a seed; effects go out as values.
 // That makes a whole cluster replayable from one seed. They import pure packages only.
 var pure = []string{
-	"internal/discovery", "resp/plan", "internal/lua", "internal/lua/libm",
+	"internal/discovery", "resp/plan", "internal/lua", "internal/lua/libm", "internal/lua/stdlib",
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
 	"antientropy", "internal/member",
@@ -64,11 +64,9 @@ var impureImports = []struct{ path, why string }{
 const unsafeFile = "internal/lua/value.go"
 
 // pureThirdParty are the packages of others that pure code may import: they are pure themselves, as far as it uses
-// them. Of the Lua interpreter's libraries, which know files, clocks and processes, package script opens none but that
-// of coroutines.
+// them.
 var pureThirdParty = []string{
 	"github.com/cespare/xxhash/v2", "github.com/dchest/siphash",
-	"github.com/yuin/gopher-lua", "github.com/yuin/gopher-lua/ast", "github.com/yuin/gopher-lua/parse",
 }
 
 // signature is the comment that allows a channel in the signature of a function, on its line. After it stands the
@@ -96,9 +94,8 @@ var broad = map[string]int{
 	"engine.lifecycle": 142, "engine.Store": 162, "engine.opening": 187, "node.store": 165,
 	"rows.Memory": 57,
 
-	// What commands and Lua libraries can do with their key or interpreter.
+	// What commands can do with their key.
 	"types.Call": 119, "types.bigElements": 58, "causal.Elements": 56,
-	"script.jsonDecoder": 58, "script.jsonEncoder": 52, "script.layout": 51, "script.unpacker": 51,
 }
 
 // maxFields is how many fields a struct in the packages of smallStructs may have, so that a reader can keep its state
