@@ -3,6 +3,7 @@ package resp
 import (
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/resp/plan"
 	"shoal/ring"
 )
 
@@ -28,11 +29,18 @@ func execMultiKey(c *Conn, cmd *types.Command, args [][]byte) (r wire.Result) {
 			return r
 		}
 	}
+	steps, errText := plan.NewCrossSlot(cmd, args)
 	switch cross := crossSlotCommands[cmd.Name]; {
+	case errText != "":
+		return wire.Result{Status: wire.Failed, Err: errText}
+	case steps != nil:
+		return execSteps(c, steps, cmd.Keys.Of(args))
 	case cross != nil:
 		return cross(c, cmd, args)
-	case !cmd.Code.Write() || cmd.Flags&types.Stores != 0:
+	case !cmd.Code.Write():
 		return execOnCopies(c, cmd, args)
+	case cmd.Flags&types.Stores != 0:
+		return execStoring(c, cmd, args)
 	case cmd.Wait == nil:
 		return wire.Result{Status: wire.Failed, Err: errCrossSlot}
 	}
@@ -45,9 +53,9 @@ func execMultiKey(c *Conn, cmd *types.Command, args [][]byte) (r wire.Result) {
 	return r
 }
 
-// crossSlotCommands are the writes that have their own implementation for keys in different slots. They are not atomic
-// there: a value is read, written, and then removed as far as it was read. A node failure in between can leave it under
-// both names, but cannot lose it.
+// crossSlotCommands are the writes that have their own implementation for keys in different slots. A value is read,
+// written, and then removed as far as it was read. A node failure in between can leave it under both names, but cannot
+// lose it.
 var crossSlotCommands = map[string]func(c *Conn, cmd *types.Command, args [][]byte) wire.Result{
 	"rename": func(c *Conn, _ *types.Command, args [][]byte) wire.Result {
 		r := transferValue(c, transfer{
@@ -116,6 +124,16 @@ type transfer struct {
 
 // transferValue returns 1, or 0 if the destination exists and must not be overwritten.
 func transferValue(c *Conn, x transfer) wire.Result {
+	var locks wire.LockSet
+	if locks.Key(x.to, wire.LockExclusive); x.removeEvent == "" {
+		locks.Key(x.from, wire.LockShared)
+	} else {
+		locks.Key(x.from, wire.LockExclusive)
+	}
+	return c.withLocks(&locks, func() wire.Result { return transferLocked(c, x) })
+}
+
+func transferLocked(c *Conn, x transfer) wire.Result {
 	r := c.execOnKey(types.Fetch, x.from, types.WithCounts)
 	if r.Status != wire.OK {
 		return r
@@ -134,15 +152,15 @@ func transferValue(c *Conn, x transfer) wire.Result {
 	}
 	if left := c.execOnKey(types.Leave, x.from, context, []byte(x.removeEvent), counts); left.Status != wire.OK {
 		return wire.Result{
-			Status: wire.Failed,
+			Status: wire.Uncertain,
 			Err: "UNCERTAIN the destination key was written, but the source key may still exist: " +
-				"" + errOfResult(&left),
+				errOfResult(&left),
 		}
 	}
 	return r
 }
 
-// runInSlot executes a multi-key command whose keys are in one slot.
+// execInSlot executes a multi-key command whose keys are in one slot.
 func execInSlot(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
 	session := c.session()
 	p, errText := session.Plan(cmd, args)

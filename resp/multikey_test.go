@@ -1,8 +1,11 @@
 package resp
 
 import (
+	"fmt"
 	"io"
+	"strings"
 	"testing"
+	"time"
 
 	"shoal/internal/wire"
 )
@@ -52,12 +55,58 @@ func TestCommandsOnSeveralKeys(t *testing.T) {
 	}
 	c := cmdConnect(t, newCmdBackend())
 	c.dialogue([]cmdCase{
-		{"MSETNX {k}a 1 {k}b 2", ":1"}, {"MSETNX {k}c 1 {k}b 2", ":0"}, {"MSETNX a 1 b 2", "-" + errCrossSlot},
+		{"MSETNX {k}a 1 {k}b 2", ":1"}, {"MSETNX {k}c 1 {k}b 2", ":0"}, {"PFMERGE a b", "-" + errCrossSlot},
 		{"MSETNX a 1 b", "-ERR wrong number of arguments for 'msetnx' command"},
 		{"COMMAND GETKEYS MSETNX a 1 b 2", `["a" "b"]`}, {"COMMAND GETKEYS RENAME a b", `["a" "b"]`},
 		{"COMMAND GETKEYS SORT a STORE x BY y STORE b", `["a" "b"]`}, {"COMMAND GETKEYS SORT a", `["a"]`},
 		{"COMMAND GETKEYS GEORADIUS a 1 1 1 m STOREDIST b", `["a" "b"]`},
 		{"COMMAND GETKEYS ZUNIONSTORE a 2 b c", `["a" "b" "c"]`},
+	})
+}
+
+// The replies are those of Redis 7.0.15.
+func TestMovesAndMSetNX(t *testing.T) {
+	const wrongType = "-WRONGTYPE Operation against a key holding the wrong kind of value"
+	for _, tag := range []string{"{k}", ""} {
+		cases := []cmdCase{
+			{"LMOVE @a @b LEFT LEFT", "nil"}, {"LMOVE @a @b UP LEFT", "-ERR syntax error"},
+			{"BLMOVE @a @b LEFT UP x", "-ERR syntax error"}, {"BRPOPLPUSH @a @b -1", "-ERR timeout is negative"},
+			{"SET @s v", "+OK"}, {"RPOPLPUSH @a @s", "nil"}, {"RPOPLPUSH @s @a", wrongType},
+			{"RPUSH @a 1 2 3 4 5", ":5"}, {"EXPIRE @a 100", ":1"}, {"RPOPLPUSH @a @s", wrongType},
+			{"LMOVE @a @b LEFT RIGHT", `"1"`}, {"RPOPLPUSH @a @b", `"5"`}, {"BLMOVE @a @b RIGHT RIGHT 0", `"4"`},
+			{"BRPOPLPUSH @a @b 0", `"3"`}, {"TTL @a", ":100"}, {"TTL @b", ":-1"},
+			{"MULTI", "+OK"}, {"LMOVE @a @b LEFT LEFT", "+QUEUED"}, {"BLMOVE @a @b LEFT LEFT 0", "+QUEUED"},
+			{"EXISTS @a", "+QUEUED"}, {"LRANGE @b 0 -1", "+QUEUED"}, {"EXEC", `["2" nil :0 ["2" "3" "5" "1" "4"]]`},
+
+			{"SMOVE @x @s m", ":0"}, {"SMOVE @s @x m", wrongType}, {"SADD @x m n", ":2"},
+			{"SMOVE @x @s m", wrongType}, {"SMOVE @x @s absent", wrongType}, {"SMOVE @x @y absent", ":0"},
+			{"SADD @y n", ":1"}, {"SMOVE @x @y n", ":1"}, {"SMEMBERS @x", `["m"]`}, {"SMOVE @x @y m", ":1"},
+			{"EXISTS @x", ":0"}, {"SMISMEMBER @y m n", "[:1 :1]"}, {"SCARD @y", ":2"},
+
+			{"MSETNX @k 1 @y 2", ":0"}, {"EXISTS @k", ":0"}, {"MSETNX @k 1 @l 2 @k 3", ":1"},
+			{"MGET @k @l", `["3" "2"]`}, {"MSETNX @m 1 @n 2 @o", "-ERR wrong number of arguments for 'msetnx' command"},
+		}
+		b, now := newCmdBackend(), cmdNow
+		b.now = func() time.Time { // it has no hybrid clock, and the positions of list items need distinct times
+			now = now.Add(time.Millisecond)
+			return now
+		}
+		c := cmdConnect(t, b)
+		for _, x := range cases {
+			c.dialogue([]cmdCase{{strings.ReplaceAll(x.ask, "@", tag), x.want}})
+		}
+	}
+}
+
+func TestMSetNXWithMoreSlotsThanABatchHolds(t *testing.T) {
+	var pairs, keys strings.Builder
+	for i := range 3 * batchOps {
+		fmt.Fprintf(&pairs, " k%d v", i)
+		fmt.Fprintf(&keys, " k%d", i)
+	}
+	cmdConnect(t, newCmdBackend()).dialogue([]cmdCase{
+		{"SET last v", "+OK"}, {"MSETNX" + pairs.String() + " last w", ":0"}, {"EXISTS" + keys.String(), ":0"},
+		{"MSETNX" + pairs.String(), ":1"}, {"EXISTS" + keys.String(), fmt.Sprint(":", 3*batchOps)},
 	})
 }
 

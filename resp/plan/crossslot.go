@@ -37,6 +37,11 @@ func oneOp(code types.Code, key []byte, args ...[]byte) ([]wire.Op, wire.Result)
 	return []wire.Op{{Code: code, Key: key, Args: args}}, wire.Result{}
 }
 
+// lastOp is oneOp for the last operation in a slot. It releases the slot's lock without waiting for its quorum.
+func lastOp(code types.Code, key []byte, args ...[]byte) ([]wire.Op, wire.Result) {
+	return []wire.Op{{Code: code, Key: key, Args: args, Unlock: true}}, wire.Result{}
+}
+
 func uncertain(errText string) wire.Result { return wire.Result{Status: wire.Uncertain, Err: errText} }
 
 // moveStep is the operation that a move is waiting for.
@@ -84,7 +89,7 @@ func (m *move) Next(results []wire.Result) ([]wire.Op, wire.Result) {
 	}
 	m.step = moveRemoving
 	m.removals++
-	return oneOp(types.MoveRemove, m.Source, m.Origin, m.mark)
+	return lastOp(types.MoveRemove, m.Source, m.Origin, m.mark)
 }
 
 func (m *move) onRead(r wire.Result) ([]wire.Op, wire.Result) {
@@ -106,7 +111,7 @@ func (m *move) onRead(r wire.Result) ([]wire.Op, wire.Result) {
 		return nil, wire.Result{Status: wire.Failed, Err: types.ErrContents}
 	}
 	m.step = moveAdding
-	return oneOp(m.Add, m.Destination, m.value)
+	return lastOp(m.Add, m.Destination, m.value)
 }
 
 const errPartlySet = "UNCERTAIN some of the keys may have been set, and others not"
@@ -159,7 +164,7 @@ func (s *setAllNew) writes() (ops []wire.Op) {
 		at, found := bySlot[slot]
 		if !found {
 			at, bySlot[slot] = len(ops), len(ops)
-			ops = append(ops, wire.Op{Code: codeSetAllNew, Key: s.pairs[i]})
+			ops = append(ops, wire.Op{Code: codeSetAllNew, Key: s.pairs[i], Unlock: true})
 		}
 		ops[at].Args = append(ops[at].Args, s.pairs[i], s.pairs[i+1])
 	}

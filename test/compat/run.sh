@@ -89,7 +89,7 @@ siblings() {
 # databases: the URL says which, and in 1 to 15 any keys go together.
 databases() {
 	local a=$1 b=$2 c=$3
-	has "$(cli "$a" MSETNX x 1 y 2)" CROSSSLOT
+	has "$(cli "$a" PFMERGE x y)" CROSSSLOT
 	is 1 "$a" -n 1 MSETNX x 1 y 2
 	is $'1\n2' "$b" -u "redis://127.0.0.1:$b/1" MGET x y
 	is 3 "$c" -n 1 RPUSH jobs a b c

@@ -1,0 +1,58 @@
+package resp
+
+import (
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/resp/plan"
+)
+
+// execSteps executes the steps of a write across slots while it holds the locks of the command's keys.
+func execSteps(c *Conn, steps plan.CrossSlot, keys [][]byte) wire.Result {
+	var locks wire.LockSet
+	for _, key := range keys {
+		locks.Key(key, wire.LockExclusive)
+	}
+	return c.withLocks(&locks, func() wire.Result {
+		ops, reply := steps.Next(nil)
+		for len(ops) > 0 {
+			ops, reply = steps.Next(execInBatches(c, ops))
+		}
+		return reply
+	})
+}
+
+// execInBatches executes any number of operations on distinct keys.
+func execInBatches(c *Conn, ops []wire.Op) []wire.Result {
+	res := make([]wire.Result, len(ops))
+	for from, to := 0, 0; from < len(ops); from = to {
+		for size := 0; to < len(ops) && to-from < batchOps; to++ {
+			if size += ops[to].Size(); size > batchArgBytes && to > from {
+				break
+			}
+		}
+		c.exec(ops[from:to:to], res[from:to:to])
+	}
+	return res
+}
+
+// execStoring is execOnCopies for a command with the flag types.Stores. It locks the keys that the command names, so
+// that the result is that of one moment.
+func execStoring(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
+	// SORT also reads keys whose names it computes. Waiting for those while it holds locks could deadlock.
+	if cmd.Name == "sort" {
+		return execOnCopies(c, cmd, args)
+	}
+	keys, destination := cmd.Keys.Of(args), 0
+	if cmd.Keys.AfterOptions != "" {
+		destination = len(keys) - 1
+	}
+	var locks wire.LockSet
+	for i, key := range keys {
+		if i == destination {
+			locks.Key(key, wire.LockExclusive)
+		} else {
+			locks.Key(key, wire.LockShared)
+		}
+	}
+	return c.withLocks(&locks, func() wire.Result { return execOnCopies(c, cmd, args) })
+}
