@@ -51,9 +51,12 @@ var metadataCommands = map[string]bool{
 	"object|idletime": true, "object|freq": true, "object|encoding": true, "memory|usage": true,
 }
 
-// CallIgnoringReply is Call for a redis.call whose result the script discards. On a Cluster, such deletions are sent in
-// batches, so that a flush does not take a round trip for each key.
-func (c *Commands) CallIgnoringReply(command [][]byte) types.Reply {
+// OnCluster is the Space of a script whose Commands have a Cluster.
+type OnCluster struct{ *Commands }
+
+// CallIgnoringReply is Call for a redis.call whose result the script discards. Such deletions are sent in batches, so
+// that a flush does not take a round trip for each key.
+func (c OnCluster) CallIgnoringReply(command [][]byte) types.Reply {
 	c.cluster.ignored = true
 	defer func() { c.cluster.ignored = false }()
 	return c.Call(command)
@@ -65,10 +68,10 @@ func (c *Commands) Deletes(command [][]byte) bool {
 	return command != nil && (types.Is(command[0], "del") || types.Is(command[0], "unlink"))
 }
 
-// FinishOnCluster sends the deletions that are still queued. It reports whether the script may have deleted keys, and
+// Finish sends the deletions that are still queued. It reports whether the script may have deleted keys, and
 // the error of a queued deletion. That error fails the script even if it was caught, because it belongs to an earlier
 // command.
-func (c *Commands) FinishOnCluster() (deleted bool, errText string) {
+func (c OnCluster) Finish() (deleted bool, errText string) {
 	return c.cluster.deleted, c.sendDeletions()
 }
 
