@@ -19,6 +19,9 @@ var bulkTravel = wire.Travel{Free: bulkFree, PerMs: 1}
 func (c *Config) shapeBulk(r *random) { c.bulk = r.percent(12) }
 
 func (c *Config) travel() wire.Travel {
+	if c.waits {
+		return wire.UsualTravel
+	}
 	if !c.bulk || bug(SizeIgnored) {
 		return wire.Travel{}
 	}

@@ -31,6 +31,8 @@ type operation struct {
 	turn       bool   // it repeats the command of a blocked client
 	then       func() // runs when the reply has come; may be nil
 	args       [][]byte
+	lock       uint64 // see wire.Op
+	unlock     bool
 	collection *collection // its type, where it is about elements
 	by         int64
 	client     *client
@@ -69,7 +71,7 @@ var (
 // wire is the operation in memory of its own. relative leaves it to the coordinator's clock when the operation's time
 // ends.
 func (op *operation) wire(now int64, relative bool) wire.Op {
-	x := wire.Op{Code: op.code, Partition: op.partition}
+	x := wire.Op{Code: op.code, Partition: op.partition, Lock: op.lock, Unlock: op.unlock}
 	if op.key != "" {
 		x.Key = []byte(op.key)
 	}
@@ -382,6 +384,10 @@ func codeName(c types.Code) string {
 		return strings.ToUpper(cmd.Name)
 	} else if c.Keyed() {
 		return "CHAIN"
+	} else if c == wire.OpLock {
+		return "LOCK"
+	} else if c == wire.OpUnlock {
+		return "UNLOCK"
 	}
 	return "FLUSH"
 }

@@ -79,6 +79,7 @@ type Config struct {
 	roomAfter  int64 // a disk counts as full for so long after it was
 	rivals     bool  // the first two owners of a key are often partitioned from each other
 	burst      int64 // clients send at multiples of this time; 0: at any time
+	waits      bool  // operations wait for locks, which extends their deadlines
 	later      bool  // a node runs a later version of the program: see laterFrame
 }
 

@@ -113,6 +113,9 @@ const (
 	WatchedKeysNotRechecked // a transaction does not read its watched keys again after its vote
 	BarrierSkipsClocks      // the read barrier does not compare the owners' clocks with the local one
 	BarrierResultNotHeld    // a script that wrote nothing is answered before R owners hold its rows
+	WriteIgnoresLock        // a plain write passes the lock of a transaction
+	ReadIgnoresLock         // a plain read passes the lock of a transaction
+	AuditIgnoresLocks       // a reading transaction releases its locks before it reads
 	bugs
 )
 
@@ -221,6 +224,9 @@ var bugNames = [bugs]string{
 	"watched keys are not read again",
 	"read barrier does not compare clocks",
 	"result of a script held by one owner",
+	"a write ignores a lock",
+	"a read ignores a lock",
+	"a reading transaction holds no locks",
 }
 
 func (b Bug) String() string { return bugNames[b] }

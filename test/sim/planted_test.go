@@ -67,6 +67,9 @@ var foundBy = map[Bug]string{
 	WatchedKeysNotRechecked: "watch",
 	BarrierSkipsClocks:      "jobs",
 	BarrierResultNotHeld:    "jobs",
+	WriteIgnoresLock:        "transfers",
+	ReadIgnoresLock:         "transfers",
+	AuditIgnoresLocks:       "transfers",
 }
 
 // manyFoundings is what planted bugs are to be found by.

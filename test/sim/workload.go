@@ -39,6 +39,7 @@ var workloadKinds = []workloadKind{
 	{"watch", shapeWatch, startWatch},
 	{"crossslot", shapeCrossSlot, startCrossSlot},
 	{"jobs", shapeJobs, startJobs},
+	{"transfers", shapeTransfers, startTransfers},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has

@@ -27,6 +27,7 @@ func TestSeedsOfWorkloads(t *testing.T) {
 		"watch":     func(s *Stats) int { return s.commits },
 		"crossslot": func(s *Stats) int { return s.moved },
 		"jobs":      func(s *Stats) int { return s.scripts },
+		"transfers": func(s *Stats) int { return s.commits },
 	}
 	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
 		t.Fatalf("-workload %s: no such workload", *onlyWorkload)
