@@ -53,7 +53,10 @@ func (c Row) DeltaTo(row Row) (_ Row, ok bool) {
 		!slices.Equal(c.since.from, row.Vector) || !c.Vector.CoversAll(row.Vector) {
 		return c, false
 	}
-	out, _ := c.ToDelta()
+	out, ok := c.ToDelta()
+	if !ok {
+		return c, false
+	}
 	for i := range out.Versions { // a superseded version that was restored needs the full state
 		if v := &out.Versions[i]; row.Vector.Covers(v.Dot) && !row.holds(v) {
 			return c, false

@@ -14,6 +14,7 @@ type since struct {
 	before *since // the changes of earlier commands in the batch, or nil
 	put    []written
 	gone   []ElementRef
+	whole  bool      // the changes are not recorded, and only the full state will do: see ToEditable
 	netted bool      // put and gone are the result of net
 	delta  Row       // the cached delta, if any
 	others []Version // the row's non-element versions for which delta is valid
@@ -48,11 +49,28 @@ func (c Row) Edit() *Elements {
 	e, s := new(Elements), new(sinceOne)
 	*e = *c.Elements
 	s.from, s.digest, s.since.put, s.since.gone = c.Vector, e.digest, s.put[:0], s.gone[:0]
-	if was := c.since; was != nil { // was must stay intact, because this edit may be discarded
+	if was := c.since; was != nil && was.whole {
+		s.whole = true
+	} else if was != nil { // was must stay intact, because this edit may be discarded
 		s.from, s.digest, s.before = was.from, was.digest, was
 	}
 	e.since = &s.since
 	return e
+}
+
+// minEditable is the number of versions from which copying a flat row for each write costs more than converting it.
+const minEditable = 32
+
+// ToEditable converts a flat collection that has grown during a sequence of commands to the large form, so that the
+// next commands do not copy it. The row has no delta, and Renumber makes it flat again at the end of the sequence.
+func (c Row) ToEditable() Row {
+	if c.Elements != nil || len(c.Versions) < minEditable {
+		return c
+	}
+	if c = c.ToLarge(minEditable); c.Elements != nil {
+		c.since = &since{whole: true}
+	}
+	return c
 }
 
 // Edited installs elements that came from Edit, and records their changes for ToDelta. e must not be modified
@@ -70,7 +88,7 @@ func (c Row) Settled() Row {
 // ToDelta returns the changes since the row was settled. ok is false if only the full state will do.
 func (c Row) ToDelta() (_ Row, ok bool) {
 	e, s := c.Elements, c.since
-	if e == nil || s == nil {
+	if e == nil || s == nil || s.whole {
 		return c, false
 	}
 	if s.cachedFor(&c) {

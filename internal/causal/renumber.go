@@ -1,8 +1,13 @@
 package causal
 
 // Renumber gives the row's new versions, those of last.Actor after last, consecutive sequence numbers after next, and
-// appends their dots to dots. The row must not have been shared yet.
+// appends their dots to dots. The row must not have been shared yet. A row that came from ToEditable becomes flat.
+//
+// It takes time in proportion to all changes since the row was settled, so a sequence of commands calls it only once.
 func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
+	if c.since != nil && c.since.whole {
+		*c = c.Flat()
+	}
 	isNew := func(d Dot) bool { return d.Actor == last.Actor && d.Seq > last.Seq }
 	var put []written
 	if c.Elements != nil && c.since != nil {
@@ -14,21 +19,35 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 			put = put[:len(put)-1]
 		}
 	}
+	var e *Elements // an edit, from the first element whose dot changes
+	renumberElement := func(w *written) {
+		if next.Seq++; w.dot.Seq != next.Seq {
+			if e == nil {
+				e = c.Edit()
+				e.named = e.named.Draft()
+			}
+			e.setDot(w, *next)
+		}
+		dots = append(dots, *next)
+	}
 	for i := range c.Versions {
 		d := &c.Versions[i].Dot
 		if !isNew(*d) {
 			continue
 		}
-		for len(put) > 0 && put[0].dot.Seq < d.Seq {
-			dots = append(dots, c.renumber(&put[0], next))
-			put = put[1:]
+		for ; len(put) > 0 && put[0].dot.Seq < d.Seq; put = put[1:] {
+			renumberElement(&put[0])
 		}
 		next.Seq++
 		d.Seq = next.Seq
 		dots = append(dots, *d)
 	}
 	for i := range put {
-		dots = append(dots, c.renumber(&put[i], next))
+		renumberElement(&put[i])
+	}
+	if e != nil {
+		e.named = e.named.Final()
+		c.Edited(e)
 	}
 	for i := range c.Vector {
 		if d := &c.Vector[i]; d.Actor == last.Actor {
@@ -38,16 +57,29 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 	return dots
 }
 
-// renumber gives one element the next number.
-func (c *Row) renumber(w *written, next *Dot) Dot {
-	next.Seq++
-	if w.dot.Seq != next.Seq {
-		e := c.Edit()
-		e.remove(w.name, w.dot)
-		x := w.element
-		x.dot = *next
-		e.join(e.key(new(scratch), w.name), w.name, &x)
-		c.Edited(e)
+// CloseGaps gives the versions that the current edit has put and not removed consecutive sequence numbers after last,
+// and appends their dots to dots. Unlike Renumber, it does not look at earlier edits.
+func (e *Elements) CloseGaps(last Dot, dots []Dot) []Dot {
+	own := since{put: e.since.put, gone: e.since.gone}
+	put, _ := own.net()
+	for i := range put {
+		if last.Seq++; put[i].dot != last {
+			e.setDot(&put[i], last)
+		}
+		dots = append(dots, last)
 	}
-	return *next
+	return dots
+}
+
+// setDot gives a version of an element another dot.
+func (e *Elements) setDot(w *written, d Dot) {
+	var r scratch
+	name, x := w.name, w.element
+	x.dot = d
+	if e.siblings.Len() == 0 {
+		e.swap(e.key(&r, name), name, &x)
+		return
+	}
+	e.remove(name, w.dot)
+	e.join(e.key(&r, name), name, &x)
 }

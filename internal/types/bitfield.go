@@ -7,10 +7,10 @@ import "shoal/internal/tally"
 func bitfield(readOnly bool) func(*Call) {
 	return func(c *Call) {
 		ops, errText := parseFieldOps(c.Args)
-		size := int64(0) // bytes that the writes require
+		first, size := int64(maxString), int64(0) // the range of bytes that are written
 		for i := range ops {
 			if x := &ops[i]; x.does != fieldGet {
-				size = max(size, (x.offset+int64(x.width)-1)/8+1)
+				first, size = min(first, x.offset/8), max(size, (x.offset+int64(x.width)-1)/8+1)
 			}
 		}
 		if errText == "" && size > 0 && readOnly {
@@ -26,7 +26,7 @@ func bitfield(readOnly bool) func(*Call) {
 		}
 		value, grew, changed := payload(v), int64(len(payload(v))) < size, false
 		if size > 0 {
-			value = grown(value, size)
+			value = c.draft.edit(value, int(first), int(size))
 		}
 		b := appendArray(nil, len(ops))
 		for i := range ops {

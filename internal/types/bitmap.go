@@ -88,7 +88,7 @@ func setBit(c *Call) {
 	}
 	was := bitAt(payload(v), offset)
 	if bit := int64(c.Args[1][0] - '0'); bit != was || offset/8 >= int64(len(payload(v))) {
-		value := grown(payload(v), offset/8+1)
+		value := c.draft.edit(payload(v), int(offset/8), int(offset/8)+1)
 		value[offset/8] ^= byte(was^bit) << (7 - offset%8)
 		c.keep(v, value)
 		c.event(StringEvents, "setbit")
@@ -107,13 +107,6 @@ func bitAt(b []byte, offset int64) int64 {
 		return 0
 	}
 	return int64(b[offset/8] >> (7 - offset%8) & 1)
-}
-
-// grown returns a copy of b that is at least size bytes long.
-func grown(b []byte, size int64) []byte {
-	value := make([]byte, max(int64(len(b)), size))
-	copy(value, b)
-	return value
 }
 
 // keep writes a new value and preserves the TTL of the old value v, which may be nil.

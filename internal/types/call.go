@@ -66,10 +66,17 @@ type Call struct {
 	tally    tally.Tally    // scratch space for counters
 	value    causal.Version // backs the result of current
 	elements elements       // the open collection
+	draft    stringDraft    // passed on between the commands of one operation on a key
 }
 
 // Run executes the command. An unknown command gets an error reply.
 func (c *Call) Run() {
+	c.run()
+	c.draft = stringDraft{}
+}
+
+// run is Run for a command that may be followed by others of the same operation.
+func (c *Call) run() {
 	c.begin()
 	switch cmd := c.Rules.command(c.Code); {
 	case cmd != nil:

@@ -85,7 +85,10 @@ func (c *Call) runChain() {
 			continue
 		}
 		one.Code, one.Args, args = code, args[1:1+n], args[1+n:]
-		one.Run()
+		if writes > 0 {
+			one.Row = one.Row.ToEditable()
+		}
+		one.run()
 		if len(replies)+len(one.Reply.Value) > maxReplies {
 			refuse("ERR the replies to commands on one key are larger than 256 MiB: send fewer of them at once")
 			return

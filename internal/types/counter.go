@@ -252,7 +252,7 @@ func (c *Call) over(v *causal.Version, gone []causal.Version) {
 	t := c.counts(gone)
 	t.End()
 	t.Until = 0
-	v.Payload = append(t.Encode(), v.Payload...)
+	v.Payload = c.draft.prefixed(t.Encode(), v.Payload)
 	if v.Kind == causal.KindString {
 		v.Kind = causal.KindOverCounts
 	}

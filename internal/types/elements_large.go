@@ -52,14 +52,13 @@ func (e *elements) nextVersion() causal.Version {
 // rewriteLarge builds the row of a changed large collection. The cost is proportional to the change.
 func (c *Call) rewriteLarge(e *elements) {
 	b := &e.big
-	c.After = causal.Row{Vector: c.Rules.Arena.Vector(c.Row.Vector)}
-	c.After.Edited(b.Elements)
 	if b.issued == 1 && !b.dropped {
 		c.Dots = append(c.Dots, causal.Dot{Actor: c.Last.Actor, Seq: c.Last.Seq + 1})
 	} else if b.issued > 0 { // elements that were put and then replaced leave gaps in the dots
-		next := c.Last
-		c.Dots = c.After.Renumber(c.Last, &next, c.Dots)
+		c.Dots = b.CloseGaps(c.Last, c.Dots)
 	}
+	c.After = causal.Row{Vector: c.Rules.Arena.Vector(c.Row.Vector)}
+	c.After.Edited(b.Elements)
 	c.Stamp = max(c.Stamp, b.stamp)
 	var memory, kept []causal.Version
 	for i := range c.Row.Versions {

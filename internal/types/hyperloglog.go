@@ -29,14 +29,35 @@ const (
 
 // add adds an element and reports whether a register changed.
 func (h *hyperLogLog) add(element []byte) bool {
-	hash := murmur64(element, hllSeed)
-	run := uint8(bits.TrailingZeros64(hash>>hllBits|1<<(64-hllBits))) + 1
-	r := &h.registers[hash%hllRegisters]
+	register, run := hllObserve(element)
+	r := &h.registers[register]
 	if run <= *r {
 		return false
 	}
 	*r = run
 	return true
+}
+
+// hllObserve returns the register of an element, and the least value that the register has once it is added.
+func hllObserve(element []byte) (register int64, run uint8) {
+	hash := murmur64(element, hllSeed)
+	return int64(hash % hllRegisters), uint8(bits.TrailingZeros64(hash>>hllBits|1<<(64-hllBits))) + 1
+}
+
+// denseRegister reads a register of the dense encoding.
+func denseRegister(b []byte, register int64) uint8 {
+	b = b[hllHeaderSize+register/4*3:]
+	return uint8((uint32(b[0]) | uint32(b[1])<<8 | uint32(b[2])<<16) >> (6 * (register % 4)) & 63)
+}
+
+// setDenseRegister changes a register of the dense encoding, and marks the cached estimate as stale.
+func setDenseRegister(b []byte, register int64, value uint8) {
+	clear(b[len("HYLL"):hllHeaderSize])
+	b[hllHeaderSize-1] = hllStale
+	flip := uint32(denseRegister(b, register)^value) << (6 * (register % 4))
+	for i := range int64(3) {
+		b[hllHeaderSize+register/4*3+i] ^= byte(flip >> (8 * i))
+	}
 }
 
 // merge makes h the union of itself and another HyperLogLog.

@@ -51,20 +51,51 @@ func (c *Call) hyperLogLog(h *hyperLogLog) (v *causal.Version, ok bool) {
 }
 
 func hyperLogLogAdd(c *Call) {
-	var h hyperLogLog
-	v, ok := c.hyperLogLog(&h)
+	v, ok := c.text()
 	if !ok {
 		return
 	}
-	changed := v == nil
-	for _, element := range c.Args {
-		changed = h.add(element) || changed
+	var changed []byte
+	if b := payload(v); isHyperLogLog(b) && b[4] != hllSparse && c.Row.LiveCount(c.Now) == 1 {
+		changed = c.addToDense(b)
+	} else if changed, ok = c.addToDecoded(); !ok {
+		return
 	}
-	if c.int(0); changed {
-		c.keep(v, h.encode())
+	if c.int(0); changed != nil {
+		c.keep(v, changed)
 		c.event(StringEvents, "pfadd")
 		c.int(1)
 	}
+}
+
+// addToDense adds the arguments to a dense HyperLogLog without decoding it. It returns nil if no register changes.
+func (c *Call) addToDense(b []byte) (changed []byte) {
+	for _, element := range c.Args {
+		if register, run := hllObserve(element); run > denseRegister(b, register) {
+			changed = c.draft.edit(b, 0, len(b))
+			setDenseRegister(changed, register, run)
+			b = changed
+		}
+	}
+	return changed
+}
+
+// addToDecoded is addToDense for a key that is missing, is sparse or has siblings. If the value is not a HyperLogLog,
+// it replies with an error and ok is false.
+func (c *Call) addToDecoded() (changed []byte, ok bool) {
+	var h hyperLogLog
+	v, ok := c.hyperLogLog(&h)
+	if !ok {
+		return nil, false
+	}
+	differs := v == nil
+	for _, element := range c.Args {
+		differs = h.add(element) || differs
+	}
+	if !differs {
+		return nil, true
+	}
+	return h.encode(), true
 }
 
 // hyperLogLogs merges the HyperLogLogs of several keys, or returns an error text.

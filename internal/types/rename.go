@@ -38,7 +38,7 @@ func rename(s *Space, args [][]byte) Reply {
 	switch {
 	case refusal != nil:
 		return *refusal
-	case string(args[0]) != string(args[1]) && !s.skipsMove(args[0]):
+	case string(args[0]) != string(args[1]):
 		values := s.contents(args[0])
 		s.On(args[0], leave)
 		s.On(args[1], func(c *Call) { c.overwriteWith(values, "rename_to") })
@@ -54,8 +54,6 @@ func renameNew(s *Space, args [][]byte) Reply {
 		return *refusal
 	case !s.free(args[1]):
 		return Reply{Form: Int}
-	case s.skipsMove(args[0]):
-		return Reply{Form: Int, Int: 1}
 	}
 	values := s.contents(args[0])
 	s.On(args[0], leave)
@@ -80,8 +78,6 @@ func copyKey(s *Space, args [][]byte) Reply {
 		return Reply{Form: Int}
 	case refusal != nil:
 		return *refusal
-	case s.skipsMove(args[0]):
-		return Reply{Form: Int, Int: 1}
 	}
 	values := s.contents(args[0])
 	s.On(args[1], func(c *Call) {
@@ -127,14 +123,6 @@ func (s *Space) lacksSource(keys [][]byte) (refusal *Reply) {
 		return &Reply{Form: Error, Err: errNoSuchKey}
 	}
 	return nil
-}
-
-// skipsMove reports whether to skip moving a key: it is a large collection, and the run is only Discovering. Scripts
-// never skip, because their later steps may depend on the result.
-func (s *Space) skipsMove(key []byte) (does bool) {
-	s.On(key, func(c *Call) { does = s.Discovering && !s.scripted && c.Row.Large() })
-	s.Skipped = s.Skipped || does
-	return does
 }
 
 func (s *Space) contents(key []byte) (values []causal.Version) {

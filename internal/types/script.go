@@ -87,37 +87,3 @@ func (s *Space) Publish(class Events, channel string, message []byte) {
 
 // Now is the time by the clock of the coordinator, unix ms.
 func (s *Space) Now() int64 { return s.picture.Now }
-
-// Attempt calls run, which may execute several commands, and rolls back their writes unless it returns true. If run
-// read existing state and then only created keys or only deleted keys, it becomes a conditional write.
-func (s *Space) Attempt(run func() (stays bool)) {
-	places, events := append([]place(nil), s.places...), len(s.Events)
-	looked, claims, compares := s.ReadsState, s.Conditional, s.Compares
-	s.scripted = true
-	stays := run()
-	s.scripted = false
-	if !stays {
-		s.overlay = nil
-		for i := range s.places {
-			if i < len(places) {
-				s.places[i] = places[i]
-			} else { // a missing row voids the run anyway
-				s.places[i].row, s.places[i].written, s.places[i].replaced = s.places[i].asked, false, false
-			}
-		}
-		s.Events, s.ReadsState, s.Conditional, s.Compares = s.Events[:events], looked, claims, compares
-		return
-	}
-	if s.ReadsState && s.writes() && (s.Creates() || s.Removes()) {
-		s.Conditional = true
-	}
-}
-
-func (s *Space) writes() bool {
-	for i := range s.places {
-		if s.places[i].written {
-			return true
-		}
-	}
-	return false
-}

@@ -36,10 +36,10 @@ type Space struct {
 	Current      bool // set by the caller: the replica has every acknowledged write of the partition
 	WantsCurrent bool // the run is void, because it needs Current; see NeedCurrent
 
-	Discovering bool // the run will be repeated, so slow work may stop once it has touched the keys it knows
-	Skipped     bool // some work stopped early, so only Missing is meaningful
+	scripted bool         // a script is running
+	attempts int          // calls of Attempt so far
+	saved    []savedPlace // for rolling back the running attempt
 
-	scripted bool // a script is running
 	database int
 	name     []byte // stored name of the key being looked up
 
@@ -59,9 +59,11 @@ type Space struct {
 type place struct {
 	key      []byte
 	row      causal.Row // current state; dots after Space.last are provisional, see Changes
-	asked    causal.Row // what Row returned
-	missing  bool       // the row was not given
-	was      bool       // the key had a value
+	draft    stringDraft
+	index    int  // in Space.places
+	savedIn  int  // the last attempt that saved it
+	missing  bool // the row was not given
+	was      bool // the key had a value
 	written  bool
 	replaced bool // nothing of the row that was given is left
 }
@@ -94,7 +96,7 @@ func (s *Space) Begin(slot ring.Slot, p Snapshot) {
 	clear(s.missing)
 	*s = Space{
 		Rules: s.Rules, name: s.name[:0], slot: slot, last: p.Last, picture: p, places: s.places[:0],
-		missing: s.missing[:0], call: s.call,
+		missing: s.missing[:0], saved: s.saved[:0], call: s.call,
 	}
 }
 
@@ -128,6 +130,7 @@ func (s *Space) Select(db int) { s.database = db }
 func (s *Space) Database() int { return s.database }
 
 func (s *Space) add(x place) {
+	x.index = len(s.places)
 	s.places = append(s.places, x)
 	switch n := len(s.places); {
 	case n > minIndexedKeys:
@@ -180,7 +183,10 @@ func (s *Space) Do(code Code, key []byte, args [][]byte) Reply {
 // implements. run must not use the Space.
 func (s *Space) On(key []byte, run func(*Call)) Reply {
 	s.call.Code, s.call.Args = s.code, nil
-	return s.on(key, run)
+	return s.on(key, func(c *Call) {
+		run(c)
+		c.draft.share() // run may have kept the value
+	})
 }
 
 func (s *Space) on(key []byte, run func(*Call)) Reply {
@@ -190,9 +196,15 @@ func (s *Space) on(key []byte, run func(*Call)) Reply {
 	}
 	c := &s.call
 	c.Key, c.Rules, c.Snapshot = key, s.Rules, s.picture
+	if x.written {
+		x.row = x.row.ToEditable()
+	}
 	c.Row = x.row
+	s.protect(x)
+	c.draft = x.draft
 	c.begin()
 	run(c)
+	c.detachReply()
 	c.eventsBefore()
 	for _, e := range c.Events {
 		s.Events = append(s.Events, KeyEvent{x.key, e})
@@ -202,10 +214,12 @@ func (s *Space) on(key []byte, run func(*Call)) Reply {
 	if len(c.Dots) > 0 {
 		c.keepTTLVersion()
 		s.grown += c.After.Bytes() - x.row.Bytes()
+		s.save(x)
 		x.row, x.written, x.replaced = c.After, true, x.replaced || c.Replaces
 		s.overlay.noteWrite(x.key)
 		s.picture.Last, s.picture.HLC = c.Dots[len(c.Dots)-1], c.Stamp
 	}
+	x.draft, c.draft = c.draft, stringDraft{}
 	return c.Reply
 }
 
@@ -253,7 +267,7 @@ func (s *Space) find(key []byte) (x *place, errText string) {
 		}
 		if s.Row != nil {
 			if row, ok := s.Row(key); ok {
-				s.add(place{key: key, row: row, asked: row, was: row.LiveCount(s.picture.Now) > 0})
+				s.add(place{key: key, row: row, was: row.LiveCount(s.picture.Now) > 0})
 				return &s.places[len(s.places)-1], ""
 			}
 		}
@@ -278,7 +292,9 @@ func (s *Space) Keys() int { return len(s.places) }
 func (s *Space) Missing() [][]byte { return s.missing }
 
 // Writes reports whether any key was written.
-func (s *Space) Writes() bool { return s.writes() }
+func (s *Space) Writes() bool {
+	return slices.ContainsFunc(s.places, func(x place) bool { return x.written })
+}
 
 // Removes reports whether all writes were deletions.
 func (s *Space) Removes() bool {

@@ -158,8 +158,7 @@ func (c *Call) splice(event string, v *causal.Version, offset int64, by []byte) 
 	if v != nil {
 		expiry = v.Expiry
 	}
-	value := make([]byte, max(len(was), int(offset)+len(by)))
-	copy(value, was)
+	value := c.draft.edit(was, int(offset), int(offset)+len(by))
 	copy(value[offset:], by)
 	c.put(value, expiry)
 	c.event(StringEvents, event)

@@ -1,0 +1,48 @@
+package types
+
+import "slices"
+
+// savedPlace is a key of a Space as it was before the running attempt first wrote to it.
+type savedPlace struct {
+	index int // in Space.places
+	place
+}
+
+// Attempt calls run, which may execute several commands, and rolls back their writes unless it returns true. If run
+// read existing state and then only created keys or only deleted keys, it becomes a conditional write. The cost depends
+// on the keys that run touches, not on those of the whole Space.
+func (s *Space) Attempt(run func() (stays bool)) {
+	events, readState, conditional, compares := len(s.Events), s.ReadsState, s.Conditional, s.Compares
+	s.scripted, s.ReadsState = true, false
+	s.attempts++
+	if run() {
+		exists := func(x *place) bool { return x.row.LiveCount(s.picture.Now) > 0 }
+		creates := !slices.ContainsFunc(s.saved, func(x savedPlace) bool { return exists(&x.place) })
+		removes := !slices.ContainsFunc(s.saved, func(x savedPlace) bool { return exists(&s.places[x.index]) })
+		s.Conditional = s.Conditional || s.ReadsState && len(s.saved) > 0 && (creates || removes)
+		s.ReadsState = s.ReadsState || readState
+	} else {
+		s.overlay = nil
+		for _, x := range s.saved {
+			s.places[x.index] = x.place
+		}
+		s.Events, s.ReadsState, s.Conditional, s.Compares = s.Events[:events], readState, conditional, compares
+	}
+	clear(s.saved)
+	s.scripted, s.saved = false, s.saved[:0]
+}
+
+// protect keeps the running attempt, if any, from changing in place what a rollback would restore.
+func (s *Space) protect(x *place) {
+	if s.scripted && x.savedIn != s.attempts {
+		x.draft.share()
+	}
+}
+
+// save records a key's state before a write, if that is the running attempt's first write to it.
+func (s *Space) save(x *place) {
+	if s.scripted && x.savedIn != s.attempts {
+		s.saved = append(s.saved, savedPlace{x.index, *x})
+		x.savedIn = s.attempts
+	}
+}
