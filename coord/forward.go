@@ -67,7 +67,7 @@ func (f *forwarder) onRefused(p *operation, from ring.NodeID) step {
 		return stepYield
 	case inTime && ok:
 		if p.forward.tries <= len(p.owners) {
-			f.out.extend(p, p.op.Size()) // the request is sent once more
+			f.out.extend(p, f.cfg.Travel.Weight(p.op)) // the request is sent once more
 		}
 		return p.forwardTo(target, true)
 	case inTime && f.view.expectsTakeover(p):

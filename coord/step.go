@@ -31,7 +31,7 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 	for i := range ops {
 		m.route(&ops[i], origin{
 			token: token, index: i, partition: ops[i].Partition,
-			deadline: now + m.cfg.Timeout + m.cfg.Travel.Time(ops[i].Size()),
+			deadline: now + m.cfg.Timeout + m.cfg.Travel.Time(m.cfg.Travel.Weight(&ops[i])),
 		})
 	}
 	m.gate.serve()

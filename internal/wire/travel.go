@@ -5,6 +5,10 @@ package wire
 type Travel struct {
 	Free  int // messages up to this size get no extra time
 	PerMs int // bytes per millisecond that a slow network or a busy node still manages
+
+	// PerArg is how many bytes each argument of an operation counts for. Thousands of commands in one operation take
+	// longer to evaluate than to transfer.
+	PerArg int
 }
 
 // MaxRow is the maximum total size of a key's values in bytes, which is what owners can send each other. Both sides of
@@ -15,8 +19,9 @@ const MaxRow = 512 << 20
 // MaxFrame is the maximum frame size in bytes: a row of MaxRow plus overhead.
 const MaxFrame = MaxRow + 16<<20
 
-// UsualTravel allows one second per 4 MB, a third of the speed of a 100 Mbit/s network.
-var UsualTravel = Travel{Free: 256 << 10, PerMs: 4 << 10}
+// UsualTravel allows one second per 4 MB, a third of the speed of a 100 Mbit/s network, and one second per 32,000
+// arguments.
+var UsualTravel = Travel{Free: 256 << 10, PerMs: 4 << 10, PerArg: 128}
 
 // Time returns the extra milliseconds allowed for a message of the given size. The zero Travel allows none.
 func (t Travel) Time(bytes int) int64 {
@@ -25,6 +30,9 @@ func (t Travel) Time(bytes int) int64 {
 	}
 	return int64(bytes / t.PerMs)
 }
+
+// Weight returns the size by which an operation's Time is computed.
+func (t Travel) Weight(op *Op) int { return op.Size() + t.PerArg*len(op.Args) }
 
 // answers reports whether the message is an answer that may be large and has a deadline.
 func (msg *Message) answers() bool {
