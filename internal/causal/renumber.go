@@ -26,7 +26,7 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 				e = c.Edit()
 				e.named = e.named.Draft()
 			}
-			e.setDot(w, *next)
+			w.setDot(e, *next)
 		}
 		dots = append(dots, *next)
 	}
@@ -57,22 +57,22 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 	return dots
 }
 
-// CloseGaps gives the versions that the current edit has put and not removed consecutive sequence numbers after last,
+// CloseGaps gives the versions that the edit e has put and not removed consecutive sequence numbers after last,
 // and appends their dots to dots. Unlike Renumber, it does not look at earlier edits.
-func (e *Elements) CloseGaps(last Dot, dots []Dot) []Dot {
+func CloseGaps(e *Elements, last Dot, dots []Dot) []Dot {
 	own := since{put: e.since.put, gone: e.since.gone}
 	put, _ := own.net()
 	for i := range put {
 		if last.Seq++; put[i].dot != last {
-			e.setDot(&put[i], last)
+			put[i].setDot(e, last)
 		}
 		dots = append(dots, last)
 	}
 	return dots
 }
 
-// setDot gives a version of an element another dot.
-func (e *Elements) setDot(w *written, d Dot) {
+// setDot gives a version in e another dot.
+func (w *written) setDot(e *Elements, d Dot) {
 	var r scratch
 	name, x := w.name, w.element
 	x.dot = d

@@ -56,9 +56,9 @@ func (d *stringDraft) prefixed(prefix, value []byte) []byte {
 	return d.whole[:size:size]
 }
 
-// detachReply copies a reply that may refer to the draft, because later commands must not change it.
-func (c *Call) detachReply() {
-	if c.draft.bytes != nil && c.Reply.Form == Bulk {
-		c.Reply.Value = bytes.Clone(c.Reply.Value)
+// detach copies a reply that may refer to the draft, because later commands must not change it.
+func (d *stringDraft) detach(r *Reply) {
+	if d.bytes != nil && r.Form == Bulk {
+		r.Value = bytes.Clone(r.Value)
 	}
 }

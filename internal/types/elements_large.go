@@ -55,7 +55,7 @@ func (c *Call) rewriteLarge(e *elements) {
 	if b.issued == 1 && !b.dropped {
 		c.Dots = append(c.Dots, causal.Dot{Actor: c.Last.Actor, Seq: c.Last.Seq + 1})
 	} else if b.issued > 0 { // elements that were put and then replaced leave gaps in the dots
-		c.Dots = b.CloseGaps(c.Last, c.Dots)
+		c.Dots = causal.CloseGaps(b.Elements, c.Last, c.Dots)
 	}
 	c.After = causal.Row{Vector: c.Rules.Arena.Vector(c.Row.Vector)}
 	c.After.Edited(b.Elements)

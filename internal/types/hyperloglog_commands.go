@@ -57,8 +57,8 @@ func hyperLogLogAdd(c *Call) {
 	}
 	var changed []byte
 	if b := payload(v); isHyperLogLog(b) && b[4] != hllSparse && c.Row.LiveCount(c.Now) == 1 {
-		changed = c.addToDense(b)
-	} else if changed, ok = c.addToDecoded(); !ok {
+		changed = addToDense(c, b)
+	} else if changed, ok = addToDecoded(c); !ok {
 		return
 	}
 	if c.int(0); changed != nil {
@@ -69,7 +69,7 @@ func hyperLogLogAdd(c *Call) {
 }
 
 // addToDense adds the arguments to a dense HyperLogLog without decoding it. It returns nil if no register changes.
-func (c *Call) addToDense(b []byte) (changed []byte) {
+func addToDense(c *Call, b []byte) (changed []byte) {
 	for _, element := range c.Args {
 		if register, run := hllObserve(element); run > denseRegister(b, register) {
 			changed = c.draft.edit(b, 0, len(b))
@@ -82,7 +82,7 @@ func (c *Call) addToDense(b []byte) (changed []byte) {
 
 // addToDecoded is addToDense for a key that is missing, is sparse or has siblings. If the value is not a HyperLogLog,
 // it replies with an error and ok is false.
-func (c *Call) addToDecoded() (changed []byte, ok bool) {
+func addToDecoded(c *Call) (changed []byte, ok bool) {
 	var h hyperLogLog
 	v, ok := c.hyperLogLog(&h)
 	if !ok {

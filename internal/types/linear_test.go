@@ -117,7 +117,8 @@ var manyWrites = []struct {
 	{fill: "xadd k * f v", each: "xadd k maxlen 100 * f v"},
 	{fill: "xadd k #-1 f v", each: "xdel k #-1"},
 	{first: "xgroup|create k g 0 mkstream", each: "xadd k #-1 f v;xreadgroup group g c streams k >", spans: true},
-	{first: "xgroup|create k g 0 mkstream", fill: "xadd k #-1 f v;xreadgroup group g c streams k >", each: "xack k g #-1"},
+	{first: "xgroup|create k g 0 mkstream", fill: "xadd k #-1 f v;xreadgroup group g c streams k >",
+		each: "xack k g #-1"},
 	{each: "set {k}# v;hset {k}h# f v", spans: true},
 	{fill: "rpush k #", each: "lmove k {k}to left right;sadd {k}s #", spans: true},
 }
@@ -170,7 +171,8 @@ func TestManyScriptsInOneOperationCostLinearMemory(t *testing.T) {
 // Commands in one operation reply and write what they would one by one, and a replica ends up with the same row.
 func TestAnOperationEqualsItsCommandsOneByOne(t *testing.T) {
 	for _, w := range []struct{ commands, dump string }{
-		{"rpush k # #;lpush k #;rpush k # a;lpop k;lset k 3 #;linsert k after a #;lrem k 1 a;lindex k #", "lrange k 0 -1"},
+		{"rpush k # #;lpush k #;rpush k # a;lpop k;lset k 3 #;linsert k after a #;lrem k 1 a;lindex k #",
+			"lrange k 0 -1"},
 		{"hset k g# a;hset k x # y #;hset k f# # f# b;hdel k f#;hincrby k n# 2;hget k f#;hlen k", "hgetall k"},
 		{"zadd k # a# 1 b#;zincrby k 2 a#;zpopmin k;zrem k b#;zrank k a#", "zrange k 0 -1 withscores"},
 		{"xadd k * f #;xadd k * g #;xadd k maxlen 45 * f #;xlen k", "xrange k - +"},

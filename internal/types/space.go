@@ -204,7 +204,7 @@ func (s *Space) on(key []byte, run func(*Call)) Reply {
 	c.draft = x.draft
 	c.begin()
 	run(c)
-	c.detachReply()
+	c.draft.detach(&c.Reply)
 	c.eventsBefore()
 	for _, e := range c.Events {
 		s.Events = append(s.Events, KeyEvent{x.key, e})
