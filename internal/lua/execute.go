@@ -1,5 +1,7 @@
 package lua
 
+import "math"
+
 // execute runs the innermost Lua function of the running thread, until the function that Go code called returns or the
 // thread yields.
 func execute(s *State) {
@@ -129,7 +131,7 @@ enter:
 			}
 
 		case opAdd:
-			if x, y := &r[in.b], &r[in.c]; x.isNumber() && y.isNumber() {
+			if x, y := &r[in.b], &r[in.c]; x.isNumber() && y.isNumber() && !math.IsNaN(x.number()) {
 				r[in.a] = Number(x.number() + y.number())
 				continue
 			}
@@ -139,7 +141,7 @@ enter:
 				continue
 			}
 		case opMultiply:
-			if x, y := &r[in.b], &r[in.c]; x.isNumber() && y.isNumber() {
+			if x, y := &r[in.b], &r[in.c]; x.isNumber() && y.isNumber() && !math.IsNaN(x.number()) {
 				r[in.a] = Number(x.number() * y.number())
 				continue
 			}

@@ -1,6 +1,7 @@
 package lua
 
 import (
+	"math"
 	"strings"
 
 	"shoal/internal/lua/libm"
@@ -146,6 +147,10 @@ func setIndex(s *State, object, key, value Value, register int) {
 }
 
 func (op operator) apply(x, y float64) float64 {
+	// Of two NaNs, Redis keeps the sign of the first. The Go compiler may swap the operands of + and *.
+	if math.IsNaN(x) && (op == add || op == multiply) {
+		return x
+	}
 	switch op {
 	case add:
 		return x + y

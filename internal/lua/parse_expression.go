@@ -229,7 +229,7 @@ func (p *parser) tableConstructor() *expr {
 			key = p.expression()
 			p.expect("]")
 			p.expect("=")
-		} else if ahead := p.lexer; p.token.kind == tokenName && ahead.scan().kind == "=" {
+		} else if p.token.kind == tokenName && p.lookAhead() == "=" {
 			key = p.nameConstant()
 			p.advance()
 		}

@@ -42,6 +42,15 @@ func parse(source, name string) *funcNode {
 
 func (p *parser) advance() { p.lastLine, p.token = p.token.line, p.lexer.scan() }
 
+// lookAhead returns the kind of the token after the next. As in Lua, the next token then counts as being on that
+// token's line, which permits a line break between f and its arguments in {f (x)}.
+func (p *parser) lookAhead() string {
+	ahead := p.lexer
+	t := ahead.scan()
+	p.token.line = t.line
+	return t.kind
+}
+
 func (p *parser) here() position { return position{p.lastLine, p.token.start} }
 
 func (p *parser) reject(message string) { p.lexer.failAt(message, p.token) }
