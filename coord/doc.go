@@ -28,6 +28,9 @@
 // command between rounds. They use the View to choose nodes and the Evaluator to run commands. The responder is the
 // other side: it answers the requests of other coordinators. Leases and Grants are the two sides of read leases.
 //
+// Locks isolate transactions over several slots and long scripts. The lockTable queues them, the lockGate makes
+// operations wait, and lockAcquirer and lockKeeper are the two sides of the protocol.
+//
 // Three parts are independent of the Machine: Waiters (blocking commands), Lister (SCAN) and Combiner (batching of
 // writes to a hot key).
 //

@@ -49,12 +49,6 @@ func (p *operation) lockSlot(hold int64) step {
 	return stepLock
 }
 
-// lockSlot is operation.lockSlot for a request that has no operation.
-func (g *lockGate) lockSlot(op *wire.Op, o origin, hold int64) {
-	p := g.host.begin(op, o)
-	g.host.advance(p, p.lockSlot(hold))
-}
-
 // holdsSlot reports whether a lock of the request stops all other writes to its slot.
 func (o *origin) holdsSlot() bool {
 	return o.claim.held() && o.claim.ticket.access == locking && o.claim.whole != 0
