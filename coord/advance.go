@@ -14,6 +14,7 @@ import (
 //	read    -> read (more keys, or other owners), barrier (ever more keys), write, write-back
 //	barrier -> read (the barrier cannot be passed, or a result needs confirming), write
 //	read, barrier -> locked (a lock was granted meanwhile); after locked, the request begins again as a new operation
+//	read, barrier -> long (a script exceeded its limits); long -> read, barrier, write; see long.go
 //	clocks  -> write
 //	write   -> read (a conflict, or watched keys to check)
 type phase uint8
@@ -25,6 +26,7 @@ const (
 	phaseLocked                 // the end of the locks that stop it; see lock_gate.go
 	phaseRead                   // the rows of R owners, to evaluate the command on
 	phaseBarrier                // the clocks of R owners, and then everything in them; see barrier.go
+	phaseLong                   // the end of a long-running script
 	phaseClocks                 // the clocks of R owners, for a flush
 	phaseWrite                  // W acknowledgements of a write, or a majority of votes
 	phaseWriteBack              // R owners holding what a read is about to return
@@ -53,6 +55,8 @@ const (
 	stepAdmit     // the wait for locks is over
 	stepRead      // see readQuorum
 	stepBarrier   // start the read barrier of a group
+	stepLong      // run a long-running script
+	stepRan       // it has ended
 	stepClocks    // start a flush
 	stepDecide    // the read round or the barrier is over: evaluate the command
 	stepReplicate // see replicate
@@ -93,6 +97,12 @@ func (m *Machine) advance(p *operation, s step) {
 		case stepBarrier:
 			p.phase = phaseBarrier
 			s = m.barrier.start(p)
+		case stepLong:
+			p.phase = phaseLong
+			s = m.Long.start(p)
+		case stepRan:
+			m.Long.resume(p)
+			s = m.decider.startGroup(p)
 		case stepClocks:
 			p.phase = phaseClocks
 			s = m.flusher.start(p)

@@ -13,6 +13,7 @@ type decider struct {
 	eval   *Evaluator
 	leases *Leases
 	grants *Grants
+	long   *LongRunner
 }
 
 // decide continues after a read round. Usually no owner differed, and the early result stands: R owners held that row

@@ -46,6 +46,9 @@ func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Snapshot {
 	return types.Snapshot{Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock}
 }
 
+const errPanicked = "ERR the command met a defect in shoal and wrote nothing: please report it, with the log of the " +
+	"key's coordinator"
+
 // contain runs a command and abandons it if it panics. A command changes only its own snapshot, so the node can go on.
 // If the node crashed instead, a retrying client would crash the next owner too.
 func (e *Evaluator) contain(op *wire.Op, run func(), abandon func(errText string)) {
@@ -53,8 +56,7 @@ func (e *Evaluator) contain(op *wire.Op, run func(), abandon func(errText string
 		defer func() {
 			if cause := recover(); cause != nil {
 				e.cfg.Panicked(op.Code, cause)
-				abandon("ERR the command met a defect in shoal and wrote nothing: please report it, with the log " +
-					"of the key's coordinator")
+				abandon(errPanicked)
 			}
 		}()
 	}

@@ -43,9 +43,14 @@ func (f *forwarder) onReply(p *operation, from ring.NodeID, it *wire.Message) st
 		return f.onWritten(p, it)
 	case it.Kind != wire.MsgResult || !p.forward.awaits(from):
 		return stepWait
-	case it.Result.Status != wire.OK && it.Result.Form != types.Error && p.forward.second != 0:
+	case it.Result.Status != wire.OK && (it.Result.Form != types.Error || isLong(it.Result.Err)) &&
+		p.forward.second != 0:
 		p.forward.drop(from)
 		return stepWait
+	case isLong(it.Result.Err): // an earlier release cannot run it, and has written nothing
+		p.origin.long.known = true
+		f.out.extend(p, f.out.slowBytes())
+		return f.onRefused(p, from)
 	case it.Has(wire.FlagRefused):
 		return f.onRefused(p, from)
 	}
@@ -73,6 +78,8 @@ func (f *forwarder) onRefused(p *operation, from ring.NodeID) step {
 	case inTime && f.view.expectsTakeover(p):
 		p.forward.target, p.forward.second = 0, 0
 		return stepPark
+	case p.origin.long.known:
+		return p.finish(wire.Result{Status: wire.TryAgain, Err: errLongUnserved})
 	}
 	return p.finish(f.view.unavailable(p.op, p.owners))
 }

@@ -89,8 +89,8 @@ func (d *decider) decideGroup(p *operation) step {
 		g.keys = nil // earlier rounds may have found keys that it no longer touches
 	}
 	read := len(g.keys)
-	if err := d.eval.evaluate(d.evalTime(p), p.op, g); err != nil {
-		return d.corruptGroup(p, err)
+	if next := d.evaluateGroup(p); next != stepDecide {
+		return next
 	}
 	res := wire.Reply(s.Reply)
 	if !g.current && (len(g.keys) > read || s.WantsCurrent) {
@@ -107,6 +107,24 @@ func (d *decider) decideGroup(p *operation) step {
 		g.events = s.Events // a script that only read may have published
 	}
 	return d.settleGroup(p, res)
+}
+
+// evaluateGroup returns stepDecide if the group's outcome is in the Evaluator's Space, and otherwise what must happen
+// first.
+func (d *decider) evaluateGroup(p *operation) step {
+	switch {
+	case p.origin.long.known:
+		return d.long.evaluate(p)
+	case d.long.goesFirst(p.op):
+		return stepLock
+	}
+	if err := d.eval.evaluate(d.evalTime(p), p.op, p.group); err != nil {
+		return d.corruptGroup(p, err)
+	}
+	if isLong(d.eval.space.Reply.Err) {
+		return d.long.detected(p)
+	}
+	return stepDecide
 }
 
 // corruptGroup ends a group that has met a corrupt row. A local client's read goes to another owner.

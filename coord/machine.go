@@ -58,6 +58,7 @@ type Config struct {
 	Lease      int64                 // the length of a read lease; 0: no leases
 	LeaseFrom  int                   // a lease is requested from this many operations per Lease/3
 	LeaseKeys  int                   // the size of the cache of rows that R owners hold; a power of two
+	LongRuns   int                   // how many long-running scripts may run at once; 0: one
 	Others     Others                // required with leases
 	// Panicked is called on the panicking stack when a command panics; the command then returns an error. If it is
 	// nil, the panic propagates.
@@ -79,6 +80,7 @@ type Stats struct {
 	Hits, Misses                       uint64 // reads coordinated here, by whether the local row had a value
 	LeaseReads                         uint64 // operations that skipped the quorum read because of a lease
 	WithheldReplies                    uint64 // replies withheld until a lease grant expired
+	LongScripts                        uint64 // operations whose scripts exceeded the limits of a short run
 	LockedTransactions                 uint64 // this node's clients' requests for locks
 	UnlockedTransactions               uint64 // those that ran without some of their locks
 }
@@ -92,6 +94,7 @@ type Machine struct {
 	Leases    Leases
 	Grants    Grants
 	Buffer    CausalBuffer
+	Long      LongRunner
 	responder responder
 	out       sender
 
@@ -139,7 +142,11 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.barrier = barrier{local: l, view: view, buffer: &m.Buffer, requests: newClockRequests(out, &m.ops)}
 	m.flusher = flusher{local: l, view: view, out: out}
 	m.writer = writer{local: l, view: view, out: out, eval: eval, leases: &m.Leases, hedger: &m.hedger}
-	m.decider = decider{local: l, view: view, out: out, eval: eval, leases: &m.Leases, grants: grants}
+	m.Long = LongRunner{
+		local: l, host: m, view: view, out: out, eval: eval, ops: &m.ops, gate: &m.gate, hedger: &m.hedger,
+		locking: map[ring.Slot]uint64{},
+	}
+	m.decider = decider{local: l, view: view, out: out, eval: eval, leases: &m.Leases, grants: grants, long: &m.Long}
 	m.lockMail = lockMail{out: out}
 	m.keeper = lockKeeper{local: l, view: view, mail: &m.lockMail, locks: &m.locks, holders: map[uint64]*lockHolder{}}
 	m.gate = lockGate{local: l, host: m, out: out, ops: &m.ops, locks: &m.locks, keeper: &m.keeper, mail: &m.lockMail}
@@ -150,6 +157,7 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.handlers = [phaseCount]handler{
 		phaseForward: &m.forwarder, phaseParked: &m.forwarder, phaseRead: &m.reader, phaseClocks: &m.flusher,
 		phaseBarrier: &m.barrier, phaseWrite: &m.writer, phaseWriteBack: &m.writer, phaseLocked: &m.gate,
+		phaseLong: &m.Long,
 	}
 	return m
 }

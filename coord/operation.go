@@ -26,6 +26,7 @@ type operation struct {
 	read    readRound  // phaseRead, phaseBarrier and phaseClocks
 	write   writeRound // phaseWrite and phaseWriteBack
 	lock    lockWait   // phaseLocked
+	run     *LongRun   // from phaseLong until it is evaluated
 	attempt attempt
 	found   findings
 	group   *group // nil unless the operation has several keys
@@ -51,6 +52,7 @@ type origin struct {
 	orphan     bool        // the peer disconnected, so the result is dropped
 
 	claim     *slotClaim // under which the request waits for locks, or passes them; nil: none
+	long      longState
 	partition ring.Partition
 	deadline  int64
 	known     bool // the partition's first owner has what the result reveals, so no lease grant withholds it
@@ -168,7 +170,7 @@ func (p *operation) stuck() bool {
 	case phaseWrite, phaseWriteBack:
 		return (p.write.held() | p.write.open()).count() < p.write.need
 	}
-	return p.phase == phaseParked || p.phase == phaseLocked
+	return p.phase == phaseParked || p.phase == phaseLocked || p.phase == phaseLong
 }
 
 // hedgeable reports whether another owner may be asked to do the same. A forwarded write is never sent twice, and must
@@ -182,7 +184,8 @@ func (p *operation) hedgeable() bool {
 	case phaseWrite, phaseWriteBack:
 		return p.op.Code.Keyed()
 	case phaseForward:
-		return !p.op.Code.Write() && p.op.Code.Keyed() && p.forward.second == 0 && p.op.Lock == 0
+		return !p.op.Code.Write() && p.op.Code.Keyed() && p.forward.second == 0 && p.op.Lock == 0 &&
+			!p.origin.long.known
 	}
 	return false
 }

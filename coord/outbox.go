@@ -34,6 +34,8 @@ type Effects struct {
 	Peers  []Outbox
 	Done   []Done
 	Events []types.KeyEvent // of the writes that this node coordinated, in order; see Evaluator.Notify
+
+	LongRuns []*LongRun // to execute
 }
 
 // awaitedBy reports whether this tick has a message for a peer that cannot be delayed.
@@ -70,6 +72,7 @@ func (s *sender) reset() {
 	clear(s.Done)
 	clear(s.Events)
 	clear(s.results)
+	s.LongRuns = nil
 	s.large, s.flattened = causal.Row{}, causal.Row{}
 	s.Done, s.Events, s.results = s.Done[:0], s.Events[:0], s.results[:0]
 }

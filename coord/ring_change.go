@@ -32,6 +32,8 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 		switch {
 		case p.phase == phaseForward || p.phase == phaseParked:
 			p.forward.refused = 0
+		case p.phase == phaseLong:
+			m.advance(p, p.abort(stepRestart))
 		case p.phase == phaseWrite:
 			p.write.remap(was, owners)
 			m.advance(p, m.writer.resume(p))

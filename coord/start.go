@@ -107,7 +107,7 @@ func (m *Machine) readFirst(op *wire.Op, o origin, row causal.Row, c *types.Call
 // startGroup starts an operation on several keys.
 func (m *Machine) startGroup(op *wire.Op, o origin) {
 	owners, writes := m.ring.OwnersOf(op.Partition), op.Code.Write()
-	if writes && len(owners) > 1 || !writes && !m.View.readsLocally(op) {
+	if writes && len(owners) > 1 || !writes && !m.View.readsLocally(op) || o.long.known || m.Long.goesFirst(op) {
 		p := m.begin(op, o)
 		p.group = new(group)
 		m.advance(p, m.decider.startGroup(p))
@@ -120,6 +120,10 @@ func (m *Machine) startGroup(op *wire.Op, o origin) {
 		m.rerouteCorrupt(op, o, err)
 	case err != nil:
 		m.deliver(o, m.corrupt(err))
+	case isLong(res.Err):
+		p := m.begin(op, o)
+		p.group = g
+		m.advance(p, m.Long.detected(p))
 	case writes:
 		res, _ = m.Eval.commitAll(op, g, res)
 		m.deliver(o, res)

@@ -9,7 +9,7 @@ import (
 )
 
 // A script runs as one operation on the coordinator of its keys (see types.Scripts), which gets its SHA1 or its
-// source (see eval_sha.go). A script that runs too long for that runs on this node; see eval_long.go.
+// source (see eval_sha.go).
 
 // evaluation is a call of a script or function.
 type evaluation struct {
@@ -187,8 +187,5 @@ func runEval(s *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 	res := make([]wire.Result, 1)
 	c.exec([]wire.Op{op}, res)
-	if isTooLong(&res[0]) {
-		c.outsideLoop(func() { res[0] = runLong(s, &longRun{ops: []wire.Op{op}}, args) })
-	}
 	writeResult(w, &res[0])
 }

@@ -8,7 +8,7 @@ import (
 	"shoal/internal/script"
 )
 
-// A long-running script (see eval_long.go) blocks no other client, and is stopped after script-time-limit.
+// A long-running script blocks only writes to its slot, and is stopped after script-time-limit.
 // lua-time-limit keeps its Redis meaning: no script is stopped sooner, and while one runs longer, the node's clients
 // get BUSY. The two defaults are equal, so by default no client gets BUSY.
 
@@ -30,18 +30,19 @@ type runningScript struct {
 	busy      string                         // errBusyScript or errBusyFunction
 	command   [][]byte
 	began     time.Time
-	watch     Stopwatch
 	limit     time.Duration
 	busyAfter time.Duration // 0: never
 	killed    atomic.Bool
 }
 
 // stop is called periodically by the script's goroutine. An error ends the script.
-func (r *runningScript) stop() error {
-	switch now := time.Now(); {
+func (r *runningScript) stop() error { return r.stopAt(time.Now()) }
+
+func (r *runningScript) stopAt(now time.Time) error {
+	switch {
 	case r.killed.Load():
 		return errScriptKill
-	case r.watch.Ran(now) > r.limit:
+	case now.Sub(r.began) > r.limit:
 		return errScriptTime
 	case r.busyAfter > 0 && now.Sub(r.began) > r.busyAfter:
 		r.busySlot.CompareAndSwap(nil, r)
@@ -52,7 +53,7 @@ func (r *runningScript) stop() error {
 func (s *Scripts) begin(name string, function bool, command [][]byte, set *Settings) *runningScript {
 	now := time.Now()
 	r := &runningScript{
-		busySlot: &s.busy, name: name, busy: errBusyScript, command: command, began: now, watch: NewStopwatch(now),
+		busySlot: &s.busy, name: name, busy: errBusyScript, command: command, began: now,
 	}
 	if function {
 		r.busy = errBusyFunction

@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"shoal/internal/script"
 )
@@ -13,11 +12,11 @@ import (
 // lua is a script as one word of a command line.
 func lua(text string) string { return strings.ReplaceAll(strconv.Quote(text), " ", `\x20`) }
 
-// scripted is a backend whose one replica runs scripts that take few steps.
+// scripted is a backend whose one replica runs scripts.
 func scripted() *cmdBackend {
 	b := newCmdBackend()
 	b.rows.call.Rules.Scripts = &script.Evaluator{
-		Compile: NewScripts().Compile, Limits: script.Limits{Steps: 20_000, Bytes: 1 << 20}, Hurried: true,
+		Compile: NewScripts().Compile, Limits: script.Limits{Steps: 1 << 20, Bytes: 1 << 20},
 	}
 	return b
 }
@@ -75,7 +74,7 @@ func TestScriptsThatMayNotWrite(t *testing.T) {
 	})
 }
 
-// Redis keeps what a script wrote before its error. Of one that is ended by its limits nothing is kept.
+// Redis keeps what a script wrote before its error. The search for a script's first key has a time limit.
 func TestWhatScriptsLeaveBehind(t *testing.T) {
 	c := cmdConnect(t, scripted())
 	c.dialogue([]cmdCase{
@@ -83,51 +82,9 @@ func TestWhatScriptsLeaveBehind(t *testing.T) {
 			"-WRONGTYPE Operation against a key holding the wrong kind of value"},
 		{"GET k", `"1"`}, {"CONFIG SET lua-time-limit 30 script-time-limit 30", "+OK"},
 	})
-	if got := c.ask("EVAL " + lua(`redis.call('set', KEYS[1], 2) while true do end`) + " 1 k"); got != "-ERR "+
-		errScriptTime.Error() {
+	if got := c.ask("EVAL " + lua(`while true do end`) + " 0"); got != "-ERR "+errScriptTime.Error() {
 		t.Errorf("got %s", got)
 	}
-	c.dialogue([]cmdCase{{"GET k", `"1"`}})
-}
-
-// A script that takes long runs beside everything else, and what it wrote is one operation.
-func TestLongScripts(t *testing.T) {
-	b := scripted()
-	c := cmdConnect(t, b)
-	long := `for i = 1, 30000 do end redis.call('append', KEYS[1], 'x') redis.call('rpush', '{k}list', ` +
-		`redis.call('get', KEYS[1])) `
-	c.dialogue([]cmdCase{
-		{"EVAL " + lua(long+`return redis.call('lrange', '{k}list', 0, -1)`) + " 1 k", `["x"]`},
-		{"EVAL " + lua(long+`return 'again'`) + " 1 k", `"again"`}, {"GET k", `"xx"`},
-		{"LRANGE {k}list 0 -1", `["x" "xx"]`},
-		{"EVAL " + lua(long+`error('late')`) + " 1 k",
-			"-ERR user_script:1: late script: " + script.SHA(long+`error('late')`) + ", on @user_script:1."},
-		{"GET k", `"xxx"`},
-	})
-}
-
-// A transaction with a long script is one operation all the same, and compares what the client watches.
-func TestLongScriptsInTransactions(t *testing.T) {
-	b := scripted()
-	_, address := cmdServe(t, b)
-	c, other := cmdDial(t, address), cmdDial(t, address)
-	long := lua(`for i = 1, 30000 do end return redis.call('incr', KEYS[1])`)
-	transaction := []cmdCase{
-		{"MULTI", "+OK"}, {"SET {k}a 1", "+QUEUED"}, {"EVAL " + long + " 1 {k}a", "+QUEUED"}, {"GET {k}a", "+QUEUED"},
-		{"INCR {k}b", "+QUEUED"},
-	}
-	c.dialogue(append(transaction, cmdCase{"EXEC", `[+OK :2 "2" :1]`}))
-	c.dialogue([]cmdCase{{"WATCH {k}b", "+OK"}})
-	c.dialogue(append(transaction, cmdCase{"EXEC", `[+OK :2 "2" :2]`}))
-	c.dialogue([]cmdCase{{"WATCH {k}b", "+OK"}})
-	other.dialogue([]cmdCase{{"SET {k}b 7", "+OK"}})
-	c.dialogue(append(transaction, cmdCase{"EXEC", "nil"}))
-	other.dialogue([]cmdCase{{"GET {k}b", `"7"`}})
-	c.dialogue([]cmdCase{{"SADD {k}set m", ":1"}, {"MULTI", "+OK"}, {"EVAL " + long + " 1 {k}a", "+QUEUED"},
-		{"SPOP {k}set", "+QUEUED"},
-		{"EXEC", "[-ERR a long-running script cannot use random writes such as SPOP " +
-			"-ERR a long-running script cannot use random writes such as SPOP]"},
-		{"SCARD {k}set", ":1"}})
 }
 
 // The usual scripts that release a lock run without the interpreter, and answer what it answers, which an argument more
@@ -173,7 +130,7 @@ func TestBusyIsAnsweredBelowTheBudget(t *testing.T) {
 			`"l"`}})
 	for _, x := range []struct{ call, busy, wrong, right string }{
 		{"EVAL " + lua(`while true do end`) + " 0", errBusyScript, "FUNCTION KILL", "SCRIPT KILL"},
-		{"FCALL f 1 k", errBusyFunction, "SCRIPT KILL", "FUNCTION KILL"},
+		{"FCALL f 0", errBusyFunction, "SCRIPT KILL", "FUNCTION KILL"},
 	} {
 		done := make(chan string, 1)
 		go func() { done <- c.ask(x.call) }()
@@ -190,31 +147,7 @@ func TestBusyIsAnsweredBelowTheBudget(t *testing.T) {
 	}
 }
 
-func TestLongScriptsAreKilled(t *testing.T) {
-	b := scripted()
-	_, address := cmdServe(t, b)
-	c, other := cmdDial(t, address), cmdDial(t, address)
-	done := make(chan string)
-	go func() {
-		done <- c.ask("EVAL " + lua(`redis.call('set', KEYS[1], 1) while true do pcall(error) end`) + " 1 k")
-	}()
-	for other.ask("SCRIPT KILL") != "+OK" {
-		if got := other.ask("PING"); got != "+PONG" {
-			t.Fatal(got)
-		}
-	}
-	select {
-	case got := <-done:
-		if got != "-ERR "+errScriptKill.Error() {
-			t.Errorf("got %s", got)
-		}
-	case <-time.After(10 * time.Second):
-		t.Fatal("the script goes on")
-	}
-	other.dialogue([]cmdCase{{"GET k", "nil"}})
-}
-
-// However many scripts run for long, half of the processors are left to everybody else.
+// However many scripts run for long before they use a key, half of the processors are left to everybody else.
 func TestLongScriptsTakeTurns(t *testing.T) {
 	s, address := cmdServe(t, scripted())
 	known, other := s.opts.Scripts, cmdDial(t, address)
@@ -222,7 +155,7 @@ func TestLongScriptsTakeTurns(t *testing.T) {
 	ended := make(chan string, scripts)
 	for range scripts {
 		c := cmdDial(t, address)
-		go func() { ended <- c.ask("EVAL " + lua(`while true do end`) + " 1 k") }()
+		go func() { ended <- c.ask("EVAL " + lua(`while true do end`) + " 0") }()
 	}
 	for left := scripts; left > 0; {
 		if n := len(known.turns); n > cap(known.turns) || known.runs() > cap(known.turns) {

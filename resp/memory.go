@@ -81,11 +81,6 @@ func notifyNode(set setter) setter {
 	}
 }
 
-// fullAt reports whether an owner of a slot is out of memory.
-func (s *Server) fullAt(slot ring.Slot) bool {
-	return s.opts.Settings.MemoryShort.Load() && s.opts.Settings.OutOfMemory(slot)
-}
-
 // outOfMemory reports whether a command, or one that EXEC would run, can add data on an owner that is out of memory.
 func (s *Server) outOfMemory(c *Conn, cmd *Command, args [][]byte) bool {
 	set := s.opts.Settings

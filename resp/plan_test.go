@@ -31,9 +31,6 @@ var callers = map[string]func(c *cmdClient, line string) string{
 	"EVAL": func(c *cmdClient, line string) string {
 		return c.ask("EVAL " + lua("return redis.pcall(unpack(ARGV))") + " 1 {k} " + line)
 	},
-	"long EVAL": func(c *cmdClient, line string) string { // too long for the coordinator: runs on copies of the keys
-		return c.ask("EVAL " + lua("for i = 1, 30000 do end return redis.pcall(unpack(ARGV))") + " 1 {k} " + line)
-	},
 	"FCALL": func(c *cmdClient, line string) string {
 		const library = "#!lua name=l\nredis.register_function('f', function(_, a) return redis.pcall(unpack(a)) end)"
 		c.ask("FUNCTION LOAD REPLACE " + lua(library))

@@ -222,9 +222,6 @@ func notAnnounced(cause *wire.Result) wire.Result {
 	return wire.Result{Status: wire.TryAgain, Err: "an earlier write of the transaction was not confirmed"}
 }
 
-// execCommand is how FUNCTION STATS shows a transaction that contains a long-running script.
-var execCommand = [][]byte{[]byte("exec")}
-
 // exec executes the units from from up to to, and stores their results.
 func (e *execution) exec(s *Server, c *Conn, from, to int) {
 	units := e.plan.Units[from:to]
@@ -236,13 +233,6 @@ func (e *execution) exec(s *Server, c *Conn, from, to int) {
 	}
 	began := time.Now()
 	c.exec(ops, res)
-	for i := range res {
-		if u := &units[i]; isTooLong(&res[i]) {
-			c.outsideLoop(func() {
-				res[i] = runLong(s, &longRun{ops: u.Ops, joined: u.Joined, watched: u.Watched}, execCommand)
-			})
-		}
-	}
 	took := time.Since(began)
 	size, largest := resultBytes(res)
 	c.reads.largest.observe(largest)

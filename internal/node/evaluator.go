@@ -9,9 +9,9 @@ import (
 	"shoal/ring"
 )
 
-// Limits of a script on its coordinator, where it blocks the whole node. The steps take about 10 ms, the time limit
-// catches expensive commands, and the bytes take about as long to fill. They are not lower because a script that
-// exceeds them runs elsewhere, which costs far more and must be retried whenever its keys change meanwhile.
+// Limits of a script in the coordinator's tick, where it blocks the whole node. The steps take about 10 ms, the time
+// limit catches expensive commands, and the bytes take about as long to fill. A script that exceeds them begins again
+// as a long-running one; see longScripts.
 const (
 	scriptSteps = 500_000
 	scriptTime  = 20 * time.Millisecond
@@ -28,6 +28,7 @@ var scriptLevels = []slog.Level{
 func newEvaluator(e env, server *resp.Server, scripts *resp.Scripts, full func(ring.Slot) bool) *script.Evaluator {
 	return &script.Evaluator{
 		Compile: scripts.Compile,
+		Named:   scripts.Named,
 		Limits:  script.Limits{Steps: scriptSteps, Bytes: scriptBytes},
 		Hurried: true,
 		Stop: func(*script.Run) func() error {

@@ -26,6 +26,7 @@ type executor struct {
 	book      *addressBook
 	progress  *progressKeeper
 	meter     meter
+	long      longScripts
 
 	// mu guards the fields below. Its holder never waits for anything but the disk.
 	mu      sync.Mutex
@@ -84,6 +85,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	evaluator := newEvaluator(x.env, server, scripts, x.evictor.refusesScriptWrite)
 	evaluator.Server = server.ForHurriedScripts(topics)
 	cfg.Coord.Scripts, cfg.Coord.Keys = evaluator, x.store
+	cfg.Coord.LongRuns, x.long.evaluator = maxLongRuns(), evaluator
 	cfg.Coord.Panicked = panicLogger(x.log, server.Stats())
 	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
 	cfg.Frames.Emit = func(to ring.NodeID, frame []byte) {
@@ -239,6 +241,7 @@ func (x *executor) resign(ctx context.Context) {
 		sent = x.sendHeader()
 	})
 	if sent {
+		x.handOverLongRuns(ctx)
 		select {
 		case <-ctx.Done():
 		case <-time.After(x.opts.Timeout / 10):

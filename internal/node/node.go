@@ -227,6 +227,7 @@ func (n *Node) Close(ctx context.Context) error {
 	if n.server != nil {
 		errs = append(errs, n.gossiper.close())
 		n.transport.Close()
+		n.exec.awaitLongRuns()
 		n.exec.abandon()
 		n.tasks.wg.Wait()
 		n.exec.loop.Close()

@@ -135,6 +135,7 @@ func (x *executor) commit() {
 	}
 	x.batches.done(x.member.Coord.Effects().Done)
 	x.blocked.settle()
+	x.startLongRuns()
 	x.member.Transmit(x.header())
 	x.schedulePostponed()
 	x.blocked.wake()

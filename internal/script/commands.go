@@ -33,7 +33,6 @@ type Commands struct {
 	BuiltinName func(name []byte) []byte
 
 	// Wrote is called for each successful write. It may be nil.
-	Wrote func(code types.Code, key []byte, args [][]byte)
 
 	wrote    bool
 	mustWait bool     // see Check
@@ -253,9 +252,6 @@ func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply
 	}
 	if cmd.Code.Write() && r.Form != types.Error {
 		c.wrote = true
-		if c.Wrote != nil {
-			c.Wrote(code, key, args)
-		}
 	}
 	return r
 }

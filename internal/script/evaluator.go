@@ -1,6 +1,7 @@
 package script
 
 import (
+	"maps"
 	"strings"
 
 	"shoal/internal/types"
@@ -15,7 +16,8 @@ type Evaluator struct {
 	Limits Limits
 	// Hurried says that other clients wait for the script. If it exceeds Limits, it ends with ErrTooLong.
 	Hurried bool
-	// Stop is called when a run begins, and returns the run's Run.Stop. It may be nil.
+	// Stop is called when a run begins, and returns the run's Run.Stop. It may be nil. If Hurried is set, the
+	// scripts of one operation share the result of the first call.
 	Stop func(r *Run) func() error
 	Log  func(level int, text string)
 	Full func(slot ring.Slot) bool // reports whether there is no room for more data in a slot; nil: there always is
@@ -26,9 +28,8 @@ type Evaluator struct {
 	BuiltinName func(name []byte) []byte // see Commands
 	Server      Server                   // see Commands
 
-	Machine *Machine                                         // nil: the first run makes one
-	Wrote   func(code types.Code, key []byte, args [][]byte) // see Commands
-	// by Stop or its limits was the last run, so that nothing that it wrote stays
+	Machine *Machine // nil: the first run makes one
+	// Ended says that Stop or a limit ended the last run, so that its writes were discarded.
 	Ended bool
 
 	libraries    map[string]*Library // by their SHA1
@@ -36,6 +37,7 @@ type Evaluator struct {
 	runs         int64               // so that each has other random numbers
 	commands     Commands
 	guard        guard
+	stop         func() error // the last result of Stop
 }
 
 // ErrTooLong ends a script that takes longer than a coordinator lets it.
@@ -127,6 +129,14 @@ func (e *Evaluator) library(source Source) (*Library, error) {
 	return lib, nil
 }
 
+// Fork returns an evaluator for another goroutine, with the same settings and libraries but no Machine.
+func (e *Evaluator) Fork() *Evaluator {
+	fork := *e
+	fork.Machine, fork.Ended, fork.libraries = nil, false, maps.Clone(e.libraries)
+	fork.commands, fork.guard, fork.stop = Commands{}, guard{}, nil
+	return &fork
+}
+
 func (e *Evaluator) ready() {
 	if e.Machine == nil {
 		e.Machine = NewMachine()
@@ -152,18 +162,22 @@ func (e *Evaluator) run(
 	e.runs++
 	e.commands = Commands{
 		Keys: s, Now: s.Now(), ReadOnly: readOnly || flags&NoWrites != 0, Full: full && flags&AllowOOM == 0,
-		Wrote: e.Wrote, Args: r.Args, BuiltinName: e.BuiltinName, Settings: source.Settings,
+		Args: r.Args, BuiltinName: e.BuiltinName, Settings: source.Settings,
 	}
 	if user := source.User; user != "" && e.Forbids != nil {
 		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }
 	}
-	e.guard = guard{Commands: &e.commands, space: s, maxBytes: e.Limits.Bytes}
+	e.guard = guard{Commands: &e.commands, space: s, maxMemory: s.Memory() + e.Limits.Bytes}
 	r.Space, r.Seed, r.Limits, r.Log = &e.guard, int32(s.Now()*31+e.runs), e.Limits, e.Log
-	if e.Stop != nil {
-		e.commands.Stop = e.Stop(r)
+	shared := e.Hurried && s.Attempts() > 0
+	if e.Stop != nil && !shared {
+		e.stop = e.Stop(r)
 	}
-	e.commands.Server, e.commands.Seed = e.Server, uint64(r.Seed)
+	e.commands.Server, e.commands.Seed, e.commands.Stop = e.Server, uint64(r.Seed), e.stop
 	e.guard.stop, r.Stop = e.commands.Check, e.guard.check
+	if shared {
+		_ = e.guard.check() // a script without commands might never ask; the guard keeps the error
+	}
 	var cause error
 	s.Attempt(func() bool {
 		if reply, e.Ended = e.Machine.Run(r); e.Ended {

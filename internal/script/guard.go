@@ -6,10 +6,10 @@ import "shoal/internal/types"
 // however long it takes, and does not see the memory of what the script has written.
 type guard struct {
 	*Commands
-	space    *types.Space
-	maxBytes int64
-	stop     func() error // may be nil
-	err      error        // why the run must end
+	space     *types.Space
+	maxMemory int64        // of space
+	stop      func() error // may be nil
+	err       error        // why the run must end
 }
 
 // Call runs a command, unless the run must end.
@@ -26,7 +26,7 @@ func (g *guard) Call(command [][]byte) types.Reply {
 func (g *guard) check() error {
 	switch {
 	case g.err != nil:
-	case g.space.Memory() > g.maxBytes:
+	case g.space.Memory() > g.maxMemory:
 		g.err = errBytes
 	case g.stop != nil:
 		g.err = g.stop()

@@ -22,10 +22,6 @@ func (g *Group) Add(code Code, key []byte, args [][]byte) {
 // precede all commands.
 func (g *Group) Unless(key, changed []byte) { g.Add(unless, key, [][]byte{changed}) }
 
-// MakeConditional makes the group a conditional write regardless of its commands, which replay the writes of a script
-// that was one. It must follow any Unless, and key must be one of the group's keys.
-func (g *Group) MakeConditional(key []byte) { g.Add(unless, key, nil) }
-
 // Spans reports whether the operation runs on a Space, because it may touch keys other than its own.
 func (c Code) Spans() bool {
 	if c&^Writes == groupCode {
@@ -65,7 +61,7 @@ func (s *Space) runGroup(args [][]byte) {
 		code, n, _ := head(args[0])
 		key, own := s.Enter(args[1]), args[2:1+n]
 		args = args[1+n:]
-		if code == unless && len(own) == 0 {
+		if code == unless && len(own) == 0 { // earlier releases send this with the writes of a long-running script
 			s.Conditional = true
 			continue
 		}

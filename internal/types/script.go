@@ -69,8 +69,8 @@ func runScript(run func(Scripts, *Space, [][]byte, bool) Reply, least int, readO
 	}
 }
 
-// ErrLongScript is the reply to a script that runs too long for a coordinator. The operation has written nothing, and
-// the sender may run it elsewhere. Nodes compare the text, so it must not change.
+// ErrLongScript is the reply of a run that has exceeded the limits of the coordinator's tick, and has written nothing.
+// Coordinators of earlier releases send it to the forwarding node. Nodes compare the text, so it must not change.
 const ErrLongScript = "BUSY the script takes longer than the coordinator of its keys can wait"
 
 // ErrNoScript is Redis's error for an unknown script.

@@ -1,6 +1,10 @@
 package types
 
-import "shoal/internal/causal"
+import (
+	"math"
+
+	"shoal/internal/causal"
+)
 
 // This file supports a Space that runs for a long time, while its replica goes on.
 
@@ -13,9 +17,14 @@ const (
 // Memory estimates the bytes that the Space holds beyond the values that it was given.
 func (s *Space) Memory() int64 { return int64(s.grown) + int64(len(s.places))*keyMemory }
 
+// Attempts returns the number of scripts that have run since Begin.
+func (s *Space) Attempts() int { return s.attempts }
+
 // Rebase renumbers the Space's writes so that they follow last, the replica's newest dot. The replica may have issued
-// dots since Begin, but under the same actor ID, and for none of the Space's keys.
-func (s *Space) Rebase(last causal.Dot) {
+// dots since Begin, but under the same actor ID, and for none of the Space's keys. hlc is the newest hybrid
+// logical clock value that the coordinator has issued.
+func (s *Space) Rebase(last causal.Dot, hlc uint64) {
+	s.picture.HLC = max(s.picture.HLC, hlc)
 	if last == s.last {
 		return
 	}
@@ -27,4 +36,12 @@ func (s *Space) Rebase(last causal.Dot) {
 		}
 	}
 	s.last, s.picture.Last = last, next
+}
+
+// Fork returns a copy of the rules for another goroutine, with its own arena and random numbers. last is the replica's
+// newest dot.
+func (r *Rules) Fork(last causal.Dot) Rules {
+	fork := *r
+	fork.Arena, fork.randomSource = new(causal.Arena), randomSource(r.randomSource.below(math.MaxInt, last))
+	return fork
 }

@@ -149,7 +149,9 @@ func (m *machine) start() error {
 	host := m.w.net.Host(m.ip)
 	l := &life{}
 	opts := m.opts
-	opts.Log = m.w.logs.of(m.name)
+	if opts.Log == nil {
+		opts.Log = m.w.logs.of(m.name)
+	}
 	opts.OnFatal = func(err error) {
 		if !l.dead.Load() {
 			m.w.t.Errorf("%s: the disk failed: %v", m.name, err)

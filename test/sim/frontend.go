@@ -19,6 +19,7 @@ type frontend struct {
 	chains  map[batchIndex]*operation // stand for combined operations in the oracle
 	pages   map[uint64]func(coord.Page)
 	blocked []*blockedClient // in the order of arrival
+	runs    []*longRun
 }
 
 type batchIndex struct {
@@ -57,6 +58,7 @@ func (f *frontend) install(m *ring.Map) {
 // endFrontendTick ends a tick. The commands of blocked clients whose turn has come run in ticks of their own.
 func (n *node) endFrontendTick(now int64) {
 	f := n.front
+	n.continueLongRuns(now)
 	for more := true; more && n.w.broken == nil; more = n.takeTurns(now) {
 		n.execCombined(now)
 		n.endStoreTick()
@@ -67,6 +69,7 @@ func (n *node) endFrontendTick(now int64) {
 			f.pages[page.Token](page)
 			delete(f.pages, page.Token)
 		}
+		n.takeLongRuns(now)
 		f.combiner.Reset()
 		n.reset()
 	}

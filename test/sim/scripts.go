@@ -84,7 +84,7 @@ func (s *scripts) ended(op *operation) {
 	switch text := string(op.args[0]); {
 	case text == endless && (op.status == wire.OK || len(op.facts) > 0):
 		w.fail("aborted script has written: op %d ended with status %d", op.id, op.status)
-	case op.status == wire.Failed && r.Err != types.ErrLongScript:
+	case op.status == wire.Failed && text != endless:
 		w.fail("script failed: op %d is answered %s", op.id, r.Err)
 	case text == acquireLock && op.status == wire.Uncertain:
 		s.tokens[c.index] = op.token
@@ -166,7 +166,7 @@ func (x nodeScripts) run(
 	}
 	reply := run(s, args, readOnly)
 	s.Conditional = s.Conditional && !bug(ScriptNotVotedOn)
-	if bug(AbortedScriptWrites) && reply.Err == types.ErrLongScript {
+	if bug(AbortedScriptWrites) && x.evaluator.Ended && !x.evaluator.Hurried {
 		for _, key := range []string{pairA, pairB} {
 			s.Do(opSet, []byte(key), args[len(args)-1:])
 		}

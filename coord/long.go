@@ -1,0 +1,232 @@
+package coord
+
+import (
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// A script first runs inside the coordinator's step, within small limits. If it exceeds them (types.ErrLongScript), its
+// operation takes these steps instead:
+//
+//  1. It locks its slot, which stops other writes, and passes the read barrier.
+//  2. In phaseLong the driver executes a LongRun, while the Machine goes on.
+//  3. It passes the read barrier again, because the first answers are old by now.
+//  4. If the rows that the run has touched are unchanged, it continues like any group that has been evaluated.
+//     Otherwise it runs again: repair, flushes and other coordinators ignore the lock.
+
+const (
+	maxLongRuns = 4         // of one request
+	longHold    = 3_600_000 // ms for which a slot may be locked; the driver ends a script much sooner
+)
+
+const (
+	errLongChanged  = "the script's keys were changed through other nodes each time that it ran, and it wrote nothing"
+	errLongUnserved = "no owner of the keys can run a long-running script now, and it wrote nothing: finish " +
+		"upgrading or restarting the nodes"
+	errLongDeadline = "the coordinator stalled while the script ran, and the script wrote nothing"
+)
+
+// longState is the part of a request's origin that concerns long-running scripts.
+type longState struct {
+	known bool  // the request has exceeded the limits of a short run
+	runs  uint8 // long runs so far
+}
+
+func isLong(errText string) bool { return errText == types.ErrLongScript }
+
+// LongRunner handles phaseLong, and receives the driver's reports.
+type LongRunner struct {
+	*local
+	host   interface{ advance(p *operation, s step) }
+	gate   *lockGate
+	view   *View
+	out    *sender
+	eval   *Evaluator
+	ops    *opTable
+	hedger *hedger
+
+	running  int                  // runs that the driver has not reported yet
+	stopping bool                 // see Stop
+	locking  map[ring.Slot]uint64 // by slot: the last operation that asked for its lock; it may have ended
+}
+
+// detected continues an operation whose short run has exceeded its limits. Only the lock of the preferred coordinator
+// stops writes, so a read that another owner coordinates moves there.
+func (l *LongRunner) detected(p *operation) step {
+	l.Stats.LongScripts++
+	p.origin.long.known = true
+	preferred, _ := l.view.preferred(p.op.Partition, p.owners)
+	switch {
+	case p.op.Code.Write() || preferred == l.cfg.Self || p.origin.handedOver || p.op.Lock != 0:
+		return l.rerun(p)
+	case p.origin.from == 0:
+		return p.handOver(preferred)
+	}
+	return stepYield
+}
+
+// rerun starts a long run, under the slot's lock. A transaction that has locks never waits for more.
+func (l *LongRunner) rerun(p *operation) step {
+	switch {
+	case p.origin.long.runs >= maxLongRuns:
+		return p.finish(wire.Result{Status: wire.TryAgain, Err: errLongChanged})
+	case p.origin.holdsSlot() || p.op.Lock != 0:
+		return stepLong
+	}
+	l.out.extend(p, l.out.slowBytes())
+	l.locking[p.op.Slot] = p.id
+	return p.lockSlot(longHold)
+}
+
+// goesFirst reports whether a long-running script is waiting for the lock of a group's slot, and the group must let it
+// pass. Many clients often send the same script, and all their short runs would be wasted in one step.
+func (l *LongRunner) goesFirst(op *wire.Op) bool {
+	id, ok := l.locking[op.Slot]
+	if !ok {
+		return false
+	}
+	if first := l.ops.find(id); first == nil || first.phase != phaseLocked {
+		delete(l.locking, op.Slot)
+		return false
+	}
+	return op.Code.Write() && op.Lock == 0
+}
+
+// start enters phaseLong. The forwarding node is told at once, so that it does not hedge.
+func (l *LongRunner) start(p *operation) step {
+	p.run = nil
+	l.out.extend(p, l.out.slowBytes())
+	return l.progress(p)
+}
+
+// progress keeps the operation alive, and starts its run as soon as there is room for one more.
+func (l *LongRunner) progress(p *operation) step {
+	l.out.prolong(p)
+	switch {
+	case p.run != nil && p.run.ended:
+		return stepRan
+	case l.stopping || l.replicaOf(p.op.Partition) == nil:
+		return p.abort(stepYield)
+	case p.run == nil && l.running < max(1, l.cfg.LongRuns):
+		l.running++
+		p.origin.long.runs++
+		p.run = l.eval.newLongRun(l.now+p.timer.drift, p)
+		l.out.LongRuns = append(l.out.LongRuns, p.run)
+	}
+	return stepWait
+}
+
+// abort leaves phaseLong with the given step. A run reads the operation's bytes, so the step waits for it to end.
+func (p *operation) abort(exit step) step {
+	if p.run == nil || p.run.ended {
+		return exit
+	}
+	if p.run.exit == stepWait {
+		p.run.exit = exit
+	}
+	return stepWait
+}
+
+func (l *LongRunner) onReply(*operation, ring.NodeID, *wire.Message) step { return stepWait }
+
+func (l *LongRunner) hedge(*operation) {}
+
+// onDown aborts a script that nobody waits for.
+func (l *LongRunner) onDown(p *operation, _ ring.NodeID) step {
+	if p.origin.orphan {
+		return l.expire(p)
+	}
+	return stepWait
+}
+
+func (l *LongRunner) expire(p *operation) step {
+	return p.abort(p.finish(wire.Result{Status: wire.TryAgain, Err: errLongDeadline}))
+}
+
+// ended continues an operation whose run the driver has reported.
+func (l *LongRunner) ended(p *operation, stopped bool) step {
+	r := p.run
+	r.ended = true
+	switch {
+	case r.exit != stepWait:
+		return r.exit
+	case r.err != nil:
+		return p.finish(l.corrupt(r.err))
+	case r.stale:
+		return l.rerun(p)
+	case stopped && r.space.Reply.Form == types.Error:
+		return p.finish(wire.Reply(r.space.Reply))
+	case stopped: // the other commands of a transaction remain, but the script must not begin again
+		p.origin.long.runs = maxLongRuns
+	}
+	if l.out.extend(p, int(r.space.Memory())) {
+		return stepWait // until the next tick, so that the forwarding node hears of the large commit before it begins
+	}
+	return stepRan
+}
+
+// resume makes an operation whose run has ended ready for another barrier.
+func (l *LongRunner) resume(p *operation) {
+	l.ops.renew(p)
+	p.timer = timer{begun: l.now, drift: p.timer.drift, hedgeAt: l.now + l.hedger.delay(l.cfg.Hedge), hedged: true}
+	p.group, p.found, p.early = &group{rounds: p.group.rounds}, findings{}, false
+}
+
+// evaluate takes the place of Evaluator.evaluate for a long-running script. It returns stepDecide if the outcome is in
+// the Evaluator's Space.
+func (l *LongRunner) evaluate(p *operation) step {
+	g, r := p.group, p.run
+	if r == nil || r.space.WantsCurrent && g.current {
+		return l.rerun(p)
+	}
+	if len(g.keys) < len(r.rows) {
+		if g.keys = r.keys(); !g.current {
+			return stepReread
+		}
+	}
+	p.run = nil
+	switch ok, err := l.eval.adopt(r, g); {
+	case err != nil:
+		return p.finish(l.corrupt(err))
+	case !ok && g.overlay != nil: // a run cannot see rows that the full disk has no space for
+		return p.yield()
+	case !ok:
+		return l.rerun(p)
+	}
+	// The slot's writes may go to another coordinator, as during an upgrade. The script then commits like a
+	// transaction that watches all its keys.
+	if l.view.preferredPeer(p.op.Partition, p.owners) >= 0 {
+		l.eval.space.Compares = true
+	}
+	return stepDecide
+}
+
+// vetoes reports whether an owner's acknowledgement ends a long-running script. The preferred coordinator holds a write
+// that the script has not seen, so the script was not isolated even if a majority votes for it.
+func (p *operation) vetoes(at int, ack *wire.Message) bool {
+	return p.origin.long.known && p.attempt.conditional && p.write.required.has(at) &&
+		ack.Has(wire.FlagRefused) && ack.Has(wire.FlagUncovered)
+}
+
+// Ran reports that a run's Execute has returned. stopped says that a script was killed or has exceeded its limits.
+func (l *LongRunner) Ran(now int64, r *LongRun, stopped bool) {
+	l.view.at(now)
+	l.running--
+	p := l.ops.find(r.id)
+	next := l.ended(p, stopped)
+	for waiting := range l.ops.all { // they go before a second run of p
+		if waiting.phase == phaseLong && waiting.run == nil {
+			l.host.advance(waiting, l.progress(waiting))
+		}
+	}
+	l.host.advance(p, next)
+	l.gate.serve()
+}
+
+// Stop leaves long-running scripts to other owners from now on, because this node is shutting down. It returns how many
+// runs have yet to be reported.
+func (l *LongRunner) Stop() (running int) {
+	l.stopping = true
+	return l.running
+}

@@ -1,0 +1,98 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"sync"
+	"time"
+
+	"shoal/coord"
+	"shoal/internal/script"
+	"shoal/internal/types"
+	"shoal/ring"
+)
+
+// maxLongRuns returns how many long-running scripts may run at once. They get half of the CPUs, because each one delays
+// a runnable goroutine by up to 10 ms. With only one, an endless script would hold up those of all other slots.
+func maxLongRuns() int { return max(2, runtime.GOMAXPROCS(0)/2) }
+
+// voidCheckEvery is how often a long-running script takes the lock to see whether its result is still wanted.
+const voidCheckEvery = 10 * time.Millisecond
+
+var errVoidRun = errors.New("the script's result is no longer wanted")
+
+// longScripts runs the coordinator's long-running scripts, each on its own goroutine.
+type longScripts struct {
+	evaluator *script.Evaluator // the coordinator's; each run gets a fork
+	running   sync.WaitGroup
+}
+
+// longRunHost is the coord.LongRunHost of one run.
+type longRunHost struct {
+	locked func(func())
+	check  func() error // returns an error if the script must end
+}
+
+func (h longRunHost) Exclusive(f func()) { h.locked(f) }
+
+func (h longRunHost) Pause() error {
+	time.Sleep(time.Millisecond)
+	return h.check()
+}
+
+// startLongRuns starts the runs that the coordinator has emitted in this tick. The lock is held.
+func (x *executor) startLongRuns() {
+	for _, run := range x.member.Coord.Effects().LongRuns {
+		if !x.tasks.stopping() {
+			evaluator := x.long.evaluator.Fork()
+			x.long.running.Go(func() { x.runLong(run, evaluator) })
+		}
+	}
+}
+
+// runLong executes a run and reports it to the coordinator.
+func (x *executor) runLong(run *coord.LongRun, evaluator *script.Evaluator) {
+	checked := time.Now()
+	evaluator.Full = func(slot ring.Slot) (full bool) {
+		x.locked(func() { full = x.evictor.refusesScriptWrite(slot) })
+		return full
+	}
+	void := func(now time.Time) (err error) {
+		if now.Sub(checked) >= voidCheckEvery {
+			checked = now
+			x.locked(func() {
+				if run.Void() || x.tasks.stopping() {
+					err = errVoidRun
+				}
+			})
+		}
+		return err
+	}
+	stopped := x.server.RunLongScript(evaluator, void, func(scripts types.Scripts, check func() error) {
+		run.Execute(scripts, longRunHost{locked: x.locked, check: check})
+	})
+	x.tick(func(now int64) {
+		if !x.tasks.stopping() {
+			x.member.Coord.Long.Ran(now, run, stopped)
+		}
+	})
+}
+
+// handOverLongRuns stops the long-running scripts, so that the nodes that forwarded them can turn to other owners. It
+// waits for at most one Timeout, in case a script is inside a slow command.
+func (x *executor) handOverLongRuns(ctx context.Context) {
+	for until := time.Now().Add(x.opts.Timeout); ctx.Err() == nil && time.Now().Before(until); {
+		running := 0
+		if x.locked(func() { running = x.member.Coord.Long.Stop() }); running == 0 {
+			return
+		}
+		x.tasks.sleep(voidCheckEvery)
+	}
+}
+
+// awaitLongRuns returns when no script reads a client's buffers or the store any more. The node is stopping.
+func (x *executor) awaitLongRuns() {
+	x.locked(func() {}) // a tick that began before the node was stopping has started its runs by now
+	x.long.running.Wait()
+}
