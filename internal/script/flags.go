@@ -4,10 +4,10 @@ import (
 	"strings"
 )
 
-// Flags are what a script says of itself in its first line, or a function where it is registered.
+// Flags are the properties that a script declares in its first line, or a function in its registration.
 type Flags uint8
 
-// The flags. A script without a first line of its own is Compat, and none of the others.
+// The flags. A script without a "#!" line has Compat and no other flag.
 const (
 	NoWrites Flags = 1 << iota
 	AllowOOM
@@ -17,7 +17,7 @@ const (
 	Compat
 )
 
-// MayRun answers why a script cannot run where there is no room, unless it says that it can.
+// MayRun returns an error text if the flags forbid running when memory is full, and otherwise "".
 func (f Flags) MayRun(full bool) (errText string) {
 	if full && f&(AllowOOM|NoWrites|Compat) == 0 {
 		return "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'"
@@ -37,7 +37,7 @@ func flagNamed(name string) (Flags, bool) {
 	return 0, false
 }
 
-// shebang reads a first line such as "#!lua flags=no-writes,allow-oom". It stays in the body as an empty line.
+// shebang reads a first line such as "#!lua flags=no-writes,allow-oom". The body keeps the line break.
 func shebang(text string) (f Flags, body string, err error) {
 	if !strings.HasPrefix(text, "#!") {
 		return Compat, text, nil

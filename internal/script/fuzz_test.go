@@ -2,7 +2,7 @@ package script
 
 import "testing"
 
-// FuzzDecoders gives scripts' libraries what anybody may have written: they answer or refuse, and the machine goes on.
+// FuzzDecoders passes arbitrary input to the libraries. They must return or raise an error, and never panic.
 func FuzzDecoders(f *testing.F) {
 	for _, seed := range []string{
 		`{"a":[1,2.5e3,"\u00e9\ud83d\ude00",null,true]}`, `[[[[`, `"\`, "\x93\x01\xa1a\xc0", "\xdf\xff\xff\xff\xff",
@@ -23,9 +23,9 @@ func FuzzDecoders(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		reply, over := m.Run(&Run{Program: p, Args: [][]byte{[]byte(s)}, Limits: Limits{Steps: 1e6, Bytes: 1 << 24}})
-		if !over && string(reply.Value) != "on" {
-			t.Errorf("answers %q %s", reply.Value, reply.Err)
+		reply, aborted := m.Run(&Run{Program: p, Args: bytesOf(s), Limits: Limits{Steps: 1e6, Bytes: 1 << 24}})
+		if string(reply.Value) != "on" && !(aborted && (m.ended == errSteps || m.ended == errBytes)) {
+			t.Errorf("got %q %s", reply.Value, reply.Err)
 		}
 	})
 }

@@ -6,11 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/internal/lua"
 	"shoal/internal/types"
 )
 
-// TestHostileScriptsEnd runs what would take for ever, or all memory, within small limits: an error comes, and the
-// machine goes on.
+// TestHostileScriptsEnd runs scripts that would take forever or use all memory. Each must fail within small limits,
+// and leave the machine usable.
 func TestHostileScriptsEnd(t *testing.T) {
 	m := NewMachine()
 	for _, text := range []string{
@@ -59,6 +60,11 @@ func TestHostileScriptsEnd(t *testing.T) {
 		`while true do cjson.decode('[' .. ('1,'):rep(1e5) .. '1]') end`,
 		`while true do cmsgpack.unpack(('\145'):rep(50000)) end`,
 		`while true do loadstring('return 1') end`,
+		`return load(function() return ' ' end)()`,
+		`while true do collectgarbage('count') end`,
+		`table.insert({}, -2^31, 1)`,
+		`cjson.encode_sparse_array(false, 0) return cjson.encode({[2^40] = 1})`,
+		`return cmsgpack.unpack('\221\255\255\255\255')`,
 		`return loadstring(('('):rep(1e5) .. '1')()`,
 		`while true do redis.call('set', KEYS[1], ('x'):rep(1000)) end`,
 		`while true do redis.sha1hex(('x'):rep(1e6)) end`,
@@ -73,16 +79,16 @@ func TestHostileScriptsEnd(t *testing.T) {
 			Program: p, Space: &Commands{Keys: emptySpace(keysGiven...)}, Keys: keysGiven,
 			Limits: Limits{Steps: 5e5, Bytes: 1 << 23},
 		})
-		if reply.Form != types.Error {
-			t.Errorf("%s: answers %q", text, resp2(reply)[:min(50, len(resp2(reply)))])
+		if reply.Form != types.Error || strings.Contains(reply.Err, lua.ErrInternal.Error()) {
+			t.Errorf("%s: returns %q", text, resp2(reply)[:min(50, len(resp2(reply)))])
 		}
 		if got := eval(m, "return 1"); got != ":1\r\n" {
-			t.Fatalf("after %s the machine answers %q", text, got)
+			t.Fatalf("after %s the machine returns %q", text, got)
 		}
 	}
 }
 
-// TestHostileTexts end where they are compiled.
+// TestHostileTexts checks that the compiler refuses texts that are too long or nested too deeply.
 func TestHostileTexts(t *testing.T) {
 	numbers := strings.Builder{}
 	for i := range 1 << 16 {
@@ -104,21 +110,21 @@ func TestHostileTexts(t *testing.T) {
 	}
 }
 
-// TestStopIsAsked shows that a run ends when whoever started it wants that, and keeps nothing.
-func TestStopIsAsked(t *testing.T) {
-	m, asked := NewMachine(), 0
+// TestStopAbortsARun checks that pcall cannot catch the error of Run.Stop.
+func TestStopAbortsARun(t *testing.T) {
+	m, calls := NewMachine(), 0
 	p, err := Compile([]byte("while true do pcall(function() while true do end end) end"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	stop := func() error {
-		if asked++; asked == 3 {
+		if calls++; calls == 3 {
 			return errors.New("TRYAGAIN enough")
 		}
 		return nil
 	}
-	reply, over := m.Run(&Run{Program: p, Limits: Limits{Steps: 1e9, Bytes: 1e9}, Stop: stop})
-	if !over || reply.Err != "TRYAGAIN enough" {
-		t.Errorf("got %q, over %v", reply.Err, over)
+	reply, aborted := m.Run(&Run{Program: p, Limits: Limits{Steps: 1e9, Bytes: 1e9}, Stop: stop})
+	if !aborted || reply.Err != "TRYAGAIN enough" {
+		t.Errorf("got %q, aborted: %v", reply.Err, aborted)
 	}
 }

@@ -20,16 +20,16 @@ var (
 	redisAt = flag.String("redis", "",
 		"compare with the redis-server 7.0.15 that listens there, whose keys are deleted")
 	update = flag.Bool("update", false,
-		"with -redis: write down what it answers, and where this package answers something else")
+		"with -redis: record its replies, and those of this package that differ")
 )
 
-// repliesFile is scripts, each with what redis-server 7.0.15 answered, in RESP2 and quoted:
+// repliesFile has scripts, each with the reply of redis-server 7.0.15 as quoted RESP2:
 //
 //	### what it shows
 //	return 1
 //	=> ":1\r\n"
 //
-// Where this package answers something else, another line says what: "=> here ...".
+// If the reply of this package differs, it follows on a line "=> here ...".
 const repliesFile = "testdata/replies"
 
 type example struct{ name, text, reply, here string }
@@ -61,7 +61,7 @@ func unquoted(t *testing.T, s string) string {
 	return u
 }
 
-// What every example is called with.
+// The keys and arguments of every example.
 var (
 	keysGiven = [][]byte{[]byte("{t}key1"), []byte("{t}key2")}
 	argsGiven = [][]byte{[]byte("one"), []byte("2"), []byte("\x00\xff")}
@@ -109,7 +109,7 @@ func emptySpace(keys ...[]byte) *types.Space {
 	return s
 }
 
-// resp2 is what a client gets.
+// resp2 encodes a reply as a client receives it.
 func resp2(r types.Reply) []byte {
 	switch r.Form {
 	case types.OK:
@@ -130,7 +130,7 @@ func resp2(r types.Reply) []byte {
 	return []byte("$-1\r\n")
 }
 
-// askRedis compares the file with a real server, or writes it again.
+// askRedis compares the file with a real server, or rewrites it.
 func askRedis(t *testing.T, m *Machine, list []example) {
 	conn, err := net.Dial("tcp", *redisAt)
 	if err != nil {
@@ -156,7 +156,7 @@ func askRedis(t *testing.T, m *Machine, list []example) {
 		reply := ask("EVAL", e.text, "2", string(keysGiven[0]), string(keysGiven[1]), string(argsGiven[0]),
 			string(argsGiven[1]), string(argsGiven[2]))
 		if reply != e.reply && !*update {
-			t.Errorf("%s\n%s\nredis-server answers %q\n the file says %q", e.name, e.text, reply, e.reply)
+			t.Errorf("%s\n%s\nredis-server returns %q\n the file says %q", e.name, e.text, reply, e.reply)
 		}
 		if !*update {
 			continue

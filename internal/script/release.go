@@ -10,10 +10,10 @@ import (
 	"shoal/internal/types"
 )
 
-// Lock libraries release a lock by a script that deletes a key if it holds the caller's token. That DEL is a
-// types.Release in every script. The usual ones do nothing else, and so need no interpreter.
+// Lock libraries release a lock with a script that deletes a key if it holds the caller's token. In any script, such a
+// DEL becomes a types.Release. The common scripts do nothing else, so they need no interpreter.
 
-// releases are the usual scripts, word by word.
+// releases are the common scripts, as tokens.
 var releases = [][]string{
 	wordsOf(`if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end`),
 	wordsOf(`if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0`),
@@ -21,11 +21,11 @@ var releases = [][]string{
 		`redis.call('del', KEYS[1]) return 1`),
 }
 
-const releaseMost = 1 << 10 // bytes of such a text
+const maxReleaseText = 1 << 10 // bytes
 
 var luaWord = regexp.MustCompile(`"\w+"|'\w+'|\w+|\S`)
 
-// wordsOf leaves out of a text its blanks, and how names of commands are spelled.
+// wordsOf splits a script into tokens, and normalizes the case and the quotes of command names.
 func wordsOf(text string) []string {
 	words := luaWord.FindAllString(text, -1)
 	for i, w := range words {
@@ -36,13 +36,13 @@ func wordsOf(text string) []string {
 	return words
 }
 
-// releaseLine is the line of the GET in one of the usual scripts, 0 in any other text that compiles.
+// releaseLine returns the line of the GET in one of the common scripts, and 0 for any other valid script.
 func releaseLine(text string) int {
-	if len(text) > releaseMost || strings.Contains(text, "\r") {
+	if len(text) > maxReleaseText || strings.Contains(text, "\r") {
 		return 0
 	}
 	words := wordsOf(text)
-	if !slices.ContainsFunc(releases, func(usual []string) bool { return slices.Equal(usual, words) }) {
+	if !slices.ContainsFunc(releases, func(known []string) bool { return slices.Equal(known, words) }) {
 		return 0
 	}
 	before, rest, _ := strings.Cut(text, "redis")
@@ -52,10 +52,10 @@ func releaseLine(text string) int {
 	return 1 + strings.Count(before, "\n")
 }
 
-// Releases reports whether all that the program does is a types.Release of its first key by its first argument.
+// Releases reports whether the program is only a types.Release of its first key, with its first argument as the token.
 func (p *Program) Releases() bool { return p.releaseLine > 0 }
 
-// ReleaseError is what such a program answers where the Release answers an error.
+// ReleaseError returns the error of such a program, given the error of its Release.
 func (p *Program) ReleaseError(errText string) string {
 	if !types.WrongType(errText) {
 		return errText
@@ -63,12 +63,12 @@ func (p *Program) ReleaseError(errText string) string {
 	return fmt.Sprintf("%s script: %s, on @user_script:%d.", errText, p.SHA, p.releaseLine)
 }
 
-// tokensMost is among how many arguments of a script a token is looked for.
-const tokensMost = 8
+// maxTokenArguments is how many of a script's arguments are searched for a token.
+const maxTokenArguments = 8
 
-// noteToken remembers that a GET has answered one of the script's arguments.
+// noteToken remembers that a GET has returned one of the script's arguments.
 func (c *Commands) noteToken(key, value []byte) {
-	if slices.ContainsFunc(c.Args[:min(len(c.Args), tokensMost)], func(arg []byte) bool {
+	if slices.ContainsFunc(c.Args[:min(len(c.Args), maxTokenArguments)], func(arg []byte) bool {
 		return bytes.Equal(arg, value)
 	}) {
 		c.lock, c.token = key, [][]byte{value}

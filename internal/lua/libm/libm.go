@@ -79,16 +79,21 @@ func Log(x float64) float64 {
 		return log(x).hi
 	case x < 0:
 		return Invalid()
+	case x == 0:
+		return math.Inf(-1)
 	}
-	return math.Log(x)
+	return x
 }
 
 // Log10 returns the decimal logarithm of x.
 func Log10(x float64) float64 {
-	if positiveFinite(x) {
+	switch {
+	case positiveFinite(x):
 		return log(x).mul(log10e).hi
+	case x < 0:
+		return math.NaN() // unlike that of Log, it is positive in C
 	}
-	return math.Log(x)
+	return Log(x)
 }
 
 // Exp returns e to the power of x.

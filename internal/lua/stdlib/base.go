@@ -102,19 +102,23 @@ const caughtErrorSteps = 200
 // basePCall returns the field err in place of an error table that has one. Redis does that for scripts from before
 // version 7.0, in which redis.call raised strings.
 func basePCall(s *lua.State) int {
-	checkAny(s, 1)
+	if s.Top() == 0 {
+		s.Push(lua.True) // Redis then fails to call its own first result
+	}
 	raised := protectedCall(s, s.Top()-1, lua.Nil)
 	if raised == nil {
 		s.Insert(1, lua.True)
 		return s.Top()
 	}
-	v := raised.Value
-	if t := v.Table(); t != nil {
-		if text := t.GetString("err"); text.Type() == lua.TypeString || text.Type() == lua.TypeNumber {
-			v = text
-		}
+	pushFailure(s, lua.False, raised.Value)
+	if raised.Value.Table() == nil {
+		return 2
 	}
-	return pushFailure(s, lua.False, v)
+	field := s.Index(raised.Value, lua.String("err"))
+	if field.Type() == lua.TypeString || field.Type() == lua.TypeNumber {
+		return pushFailure(s, lua.False, field)
+	}
+	return 2 + push(s, field) // Redis returns this third value too
 }
 
 func baseXPCall(s *lua.State) int {

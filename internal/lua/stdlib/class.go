@@ -71,7 +71,9 @@ func matchesSet(c byte, set string) bool {
 	}
 	for ; i < len(set); i++ {
 		switch {
-		case set[i] == '%' && i+1 < len(set):
+		case set[i] == '%' && i+1 == len(set): // a range has taken its partner, so it escapes the closing bracket
+			return (c == ']') == member
+		case set[i] == '%':
 			if i++; matchesEscape(c, set[i]) {
 				return member
 			}

@@ -100,8 +100,11 @@ func (d *directive) write(b *buffer, argument int) {
 	b.reserve(maxDirectiveText)
 	switch d.verb {
 	case 'c':
-		start := len(b.b)
-		b.b = d.appendPadded(b.b, "", []byte{byte(checkInt(s, argument))}, false)
+		start, code := len(b.b), ToInt64(checkNumber(s, argument))
+		if code != int64(int32(code)) {
+			code = 0
+		}
+		b.b = d.appendPadded(b.b, "", []byte{byte(code)}, false)
 		if zero := bytes.IndexByte(b.b[start:], 0); zero >= 0 {
 			b.b = b.b[:start+zero]
 		}

@@ -16,7 +16,7 @@ func (l *Libraries) mathLibrary() *lua.Table {
 		"atan2":      binary(math.Atan2),
 		"ceil":       unary(math.Ceil),
 		"cos":        unary(signedNaN(math.Cos)),
-		"cosh":       unary(math.Cosh),
+		"cosh":       unary(signedNaN(math.Cosh)),
 		"deg":        unary(func(x float64) float64 { return x / (math.Pi / 180) }),
 		"exp":        unary(libm.Exp),
 		"floor":      func(s *lua.State) int { return push(s, lua.Number(math.Floor(checkNumber(s, 1)))) },
@@ -48,8 +48,12 @@ func unary(f func(x float64) float64) lua.GoFunction {
 	return func(s *lua.State) int { return push(s, lua.Number(f(checkNumber(s, 1)))) }
 }
 
+// binary checks the second argument first, as Redis does.
 func binary(f func(x, y float64) float64) lua.GoFunction {
-	return func(s *lua.State) int { return push(s, lua.Number(f(checkNumber(s, 1), checkNumber(s, 2)))) }
+	return func(s *lua.State) int {
+		y := checkNumber(s, 2)
+		return push(s, lua.Number(f(checkNumber(s, 1), y)))
+	}
 }
 
 // signedNaN makes f pass a NaN through, and return C's NaN for an argument outside its domain.
@@ -85,7 +89,10 @@ func mathFrexp(s *lua.State) int {
 	return 2
 }
 
-func mathLdexp(s *lua.State) int { return push(s, lua.Number(math.Ldexp(checkNumber(s, 1), checkInt(s, 2)))) }
+func mathLdexp(s *lua.State) int {
+	exponent := checkInt(s, 2)
+	return push(s, lua.Number(math.Ldexp(checkNumber(s, 1), exponent)))
+}
 
 func mathModf(s *lua.State) int {
 	x := checkNumber(s, 1)

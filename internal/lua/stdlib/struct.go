@@ -22,6 +22,7 @@ type layout struct {
 	format    string // what has not been read
 	bigEndian bool
 	alignment int
+	ignored   class // unknown options that are not an error
 
 	// The current field.
 	option byte
@@ -75,7 +76,9 @@ func (f *layout) applyControl() {
 			f.s.Errorf("alignment %d is not a power of 2", f.alignment)
 		}
 	default:
-		badArgument(f.s, 1, "invalid format option '"+singleBytes[f.option:][:1]+"'")
+		if classes[f.option]&f.ignored == 0 {
+			badArgument(f.s, 1, "invalid format option '"+singleBytes[f.option:][:1]+"'")
+		}
 	}
 }
 
@@ -146,6 +149,9 @@ func structUnpack(s *lua.State) int {
 		}
 		return data[offset:][:f.size]
 	}
+	if f.format != "" {
+		field() // checks the offset
+	}
 	arguments := s.Top()
 	for ; f.next(); offset += f.size {
 		if s.Top() >= maxValues-1 {
@@ -200,6 +206,7 @@ func (f *layout) decodeNumber(raw string) float64 {
 
 func structSize(s *lua.State) int {
 	f, size := newLayout(s), 0
+	f.ignored = letters | digits
 	for f.next() {
 		if f.option == 's' {
 			badArgument(s, 1, "option 's' has no fixed size")
