@@ -130,7 +130,7 @@ enter:
 				}
 			}
 
-		case opAdd:
+		case opAdd: // NaN needs operator.apply, as for opMultiply
 			if x, y := &r[in.b], &r[in.c]; x.isNumber() && y.isNumber() && !math.IsNaN(x.number()) {
 				r[in.a] = Number(x.number() + y.number())
 				continue

@@ -10,8 +10,8 @@ type instruction struct {
 type opcode uint8
 
 // In the comments, R is the registers, K the constants and U the upvalues. A jump adds x to the position of the next
-// instruction. A count of values is stored plus one; zero means all values up to Thread.top. Only the three loop
-// instructions jump backwards, and each of them costs b steps.
+// instruction. A count of values is stored plus one; zero means all values up to Thread.top. Only opLoop,
+// opForLoop and opIterate jump backwards, and each of them costs b steps.
 const (
 	opMove       opcode = iota // R[a] = R[b]
 	opConstant                 // R[a] = K[x]
