@@ -14,7 +14,7 @@ var claimCommands = []*Command{
 		Group: groupString, Complexity: constant,
 		ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, argValue}}},
 	{Name: "msetnx", Code: 99 | Writes, Arity: -3, Flags: Grows, Keys: keyPairs, Across: setAllNew, Help: Help{
-		Summary: "Sets keys of one slot if none exists; only one concurrent client succeeds", Since: "1.0.1",
+		Summary: "Sets keys if none of them exists; only one concurrent client succeeds", Since: "1.0.1",
 		Group: groupString, Complexity: perKey,
 		ACL: aclString, KeyFlags: keyInsert, Args: []Argument{
 			{Name: "data", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argKey, argValue}},
