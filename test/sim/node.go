@@ -200,7 +200,7 @@ func (n *node) coordinator() coord.Config {
 		HeavyFrom: n.w.cfg.heavy, Silence: 700,
 	}
 	if n.w.workload != nil {
-		cfg.Scripts = n.w.newScripts(n)
+		cfg.Scripts, cfg.Keys = n.w.newScripts(n), n.disk
 	}
 	if bug(AnsweredBeforeW) {
 		cfg.W = 1

@@ -10,7 +10,8 @@ import (
 // scripts is the workload of Lua scripts. It checks that:
 //   - a script is atomic, also on a key that it computes: no replica and no reader has half of its writes;
 //   - a script that exceeds its limits writes nothing;
-//   - a lock that a script takes by creating keys has one holder at a time.
+//   - a lock that a script takes by creating keys has one holder at a time;
+//   - all that also holds for scripts that find their keys with KEYS or SCAN.
 type scripts struct {
 	w      *World
 	locks  int      // percent of the operations that are about the lock
@@ -26,10 +27,15 @@ const (
 	swapPair  = secondKey + `local old = {redis.call('get', KEYS[1]) or 'none', redis.call('get', b) or 'none'} ` +
 		writePair + `return old`
 	deletePair = secondKey + `return redis.call('del', KEYS[1], b)`
-	endless    = writePair + `while true do end`
+	flushPair  = `local cursor, n = 0, 0 ` +
+		`repeat local page = redis.call('scan', cursor, 'match', '{pair}*', 'count', 1) ` +
+		`cursor = tonumber(page[1]) for _, key in ipairs(page[2]) do n = n + redis.call('del', key) end ` +
+		`until cursor == 0 return n`
+	endless = writePair + `while true do end`
 
-	acquireLock = `if redis.call('exists', KEYS[1], KEYS[2]) > 0 then return 0 end ` +
-		`redis.call('set', KEYS[1], ARGV[1]) redis.call('set', KEYS[2], ARGV[1]) return 1`
+	createLock  = `redis.call('set', KEYS[1], ARGV[1]) redis.call('set', KEYS[2], ARGV[1]) return 1`
+	acquireLock = `if redis.call('exists', KEYS[1], KEYS[2]) > 0 then return 0 end ` + createLock
+	listAndLock = `if #redis.call('keys', '{lock}*') > 0 then return 0 end ` + createLock
 	releaseLock = `for _, key in ipairs(KEYS) do ` +
 		`if redis.call('get', key) == ARGV[1] then redis.call('del', key) end end return 1`
 
@@ -59,6 +65,8 @@ func (s *scripts) draw(c *client) []*operation {
 		name = "eval_ro"
 	} else if w.rand.percent(4) {
 		text = endless
+	} else if text == deletePair && w.rand.percent(50) {
+		text = flushPair
 	}
 	return []*operation{w.newCommand(name, text, "1", pairA, w.nextValue())}
 }
@@ -67,6 +75,9 @@ func (s *scripts) drawLock(c *client) *operation {
 	text, token := releaseLock, s.tokens[c.index]
 	if token == "" {
 		text, token = acquireLock, s.w.nextValue()
+		if s.w.rand.percent(25) {
+			text = listAndLock
+		}
 	} else if s.holder == c {
 		s.holder = nil
 	}
@@ -81,15 +92,17 @@ func (s *scripts) ended(op *operation) {
 		return
 	}
 	w.stats.scripts++
-	switch text := string(op.args[0]); {
+	text := string(op.args[0])
+	acquires := text == acquireLock || text == listAndLock
+	switch {
 	case text == endless && (op.status == wire.OK || len(op.facts) > 0):
 		w.fail("aborted script has written: op %d ended with status %d", op.id, op.status)
 	case op.status == wire.Failed && text != endless:
 		w.fail("script failed: op %d is answered %s", op.id, r.Err)
-	case text == acquireLock && op.status == wire.Uncertain:
+	case acquires && op.status == wire.Uncertain:
 		s.tokens[c.index] = op.token
 	case op.status != wire.OK:
-	case text == acquireLock && r.Int == 1:
+	case acquires && r.Int == 1:
 		if s.holder != nil {
 			w.fail("two holders: op %d of client %d gets the lock of client %d", op.id, c.index, s.holder.index)
 		}
@@ -97,7 +110,7 @@ func (s *scripts) ended(op *operation) {
 		w.stats.locks++
 	case text == releaseLock:
 		s.tokens[c.index] = ""
-	case text == deletePair && r.Int == 1:
+	case (text == deletePair || text == flushPair) && r.Int == 1:
 		w.fail("half of a write: op %d deletes one key of the pair", op.id)
 	case text == readPair, text == swapPair:
 		if values := linesOf(r); len(values) != 2 || values[0] != values[1] {
