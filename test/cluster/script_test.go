@@ -233,9 +233,9 @@ func TestScriptsPublish(t *testing.T) {
 		for i, script := range []string{
 			`redis.call('set', KEYS[1], 'v') return redis.call('publish', 'news', 'wrote')`,
 			`return redis.call('publish', 'news', 'only told')`,
-			`for i = 1, 1000000 do end redis.call('publish', 'news', 'late') return 0`,
+			`for i = 1, 1000000 do end return redis.call('publish', 'news', 'late')`,
 		} {
-			want(t, n[i], 0, "EVAL", script, 1, "k")
+			want(t, n[i], 1, "EVAL", script, 1, "k")
 			m, err := s.ReceiveMessage(background)
 			if err != nil || m.Payload != []string{"wrote", "only told", "late"}[i] {
 				t.Errorf("%v %v", m, err)
