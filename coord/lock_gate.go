@@ -113,7 +113,9 @@ func (g *lockGate) admit(p *operation) {
 	if p.lock.hold > 0 {
 		g.keeper.limit(c.ticket, g.now+p.lock.hold)
 	}
-	g.out.prolong(p)
+	if !g.out.extend(p, g.cfg.Travel.Weight(op)) { // the wait has used the extra time of a large request
+		g.out.prolong(p)
+	}
 	g.locks.enter(c)
 	o := g.host.release(p)
 	o.claim = c

@@ -163,7 +163,8 @@ func TestCommandsOverSeveralSlotsRunUnderTheLocksOfTheirTransaction(t *testing.T
 func TestAScriptIsLoadedAndCalledInOneTransaction(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		const script = "return redis.call('incrby', KEYS[1], 3)"
-		const library = "#!lua name=lib\nredis.register_function('add', function(k) return redis.call('incr', k[1]) end)"
+		const library = "#!lua name=lib\n" +
+			"redis.register_function('add', function(k) return redis.call('incr', k[1]) end)"
 		sha := redis.NewScript(script).Hash()
 		replies, _ := threeClients(w)[1].TxPipelined(background, func(p redis.Pipeliner) error {
 			p.Do(background, "EVALSHA", sha, 1, "n")
