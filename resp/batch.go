@@ -52,6 +52,7 @@ type batcher struct {
 
 	// The open batch: the operations of ops[done:] that take has accepted.
 	keys    keySet
+	slots   slotUses
 	merger  plan.Merger
 	reads   int  // operations that return values
 	bytes   int  // of keys and arguments
@@ -67,6 +68,7 @@ type pending struct {
 	err         string          // the reply, unless ""
 	first, last int             // its operations are ops[first:last]
 	release     *script.Program // set if the command is a lock release; see lockRelease
+	args        [][]byte        // of a script, as the client sent them
 }
 
 var batchers = sync.Pool{New: func() any { return new(batcher) }}
@@ -102,21 +104,22 @@ func (v *batcher) addCommand(session plan.Session, cmd *Command, args [][]byte) 
 		for i := range p.Len() {
 			v.add(session.Op(&p, i), cmd.Data.Join)
 		}
-		v.enqueue(cmd, nil, first)
+		v.enqueue(pending{cmd: cmd}, first)
 	}
 }
 
 // enqueue queues a command whose operations are ops[first:]. It executes the open batch whenever that is full.
-func (v *batcher) enqueue(cmd *Command, release *script.Program, first int) {
+func (v *batcher) enqueue(p pending, first int) {
 	if v.expectedMemory() > freeMemory {
 		admitted := false
 		if first, admitted = v.admit(first); !admitted {
 			v.truncate(first)
-			v.fail(cmd, errClientMemory)
+			v.fail(p.cmd, errClientMemory)
 			return
 		}
 	}
-	v.pending = append(v.pending, pending{cmd: cmd, first: first, last: len(v.ops), release: release})
+	p.first, p.last = first, len(v.ops)
+	v.pending = append(v.pending, p)
 	for i := first; i < len(v.ops); i++ {
 		if !v.take(i) {
 			i -= v.run(i) + 1 // retry the operation, unless its command was abandoned
@@ -132,21 +135,8 @@ func (v *batcher) fail(cmd *Command, errText string) {
 // take adds ops[i] to the open batch. It returns false if that batch must be executed first.
 func (v *batcher) take(i int) bool {
 	op := &v.ops[i]
-	if i > v.done {
-		if i == v.done+1 { // a batch of one operation needs no key set
-			v.keys.put(v.done, hashKey(v.ops[v.done].Key))
-		}
-		h := hashKey(op.Key)
-		switch s := v.keys.find(v.ops, op.Key, h); {
-		case s != nil:
-			if !v.follow(i, s) {
-				return false
-			}
-		case !v.fits(i):
-			return false
-		default:
-			v.keys.put(i, h)
-		}
+	if script := op.Code.Spans(); script && !v.takeScript(i) || !script && !v.takePlain(i) {
+		return false
 	}
 	v.bytes += op.Size()
 	if plan.ReturnsValue(op) {
@@ -155,6 +145,29 @@ func (v *batcher) take(i int) bool {
 	effect := plan.EffectOf(op.Code)
 	v.ordered = v.ordered || v.stores && effect&plan.Announces != 0
 	v.stores = v.stores || effect&plan.Stores != 0
+	return true
+}
+
+// takePlain is take for an operation on one key.
+func (v *batcher) takePlain(i int) bool {
+	if i == v.done {
+		return true
+	}
+	if v.followsScript(i) {
+		return false
+	}
+	if v.keys.n == 0 { // a batch of one operation needs no key set
+		v.keys.put(v.done, hashKey(v.ops[v.done].Key))
+	}
+	key := v.ops[i].Key
+	h := hashKey(key)
+	if s := v.keys.find(v.ops, key, h); s != nil {
+		return v.follow(i, s)
+	}
+	if !v.fits(i) {
+		return false
+	}
+	v.keys.put(i, h)
 	return true
 }
 
@@ -187,6 +200,7 @@ func (v *batcher) run(to int) int {
 // resetOpenBatch starts an empty open batch.
 func (v *batcher) resetOpenBatch() {
 	v.keys.clear()
+	v.slots.clear()
 	v.reads, v.bytes, v.stores, v.ordered = 0, 0, false, false
 }
 
@@ -338,6 +352,9 @@ func (v *batcher) recordDurations(n int) {
 
 // argsOf reconstructs the arguments of a command for the slow log.
 func (v *batcher) argsOf(p *pending) (args [][]byte) {
+	if p.args != nil {
+		return p.args
+	}
 	for name := range strings.SplitSeq(p.cmd.FullName(), "|") {
 		args = append(args, []byte(name))
 	}
@@ -360,6 +377,8 @@ func (v *batcher) writeReply(p *pending, t *joinedReply) {
 		w.Error(p.err)
 	case t != nil:
 		t.write(w)
+	case p.args != nil:
+		writeResult(w, &v.res[p.first])
 	case p.release != nil && v.res[p.first].Status == wire.Failed:
 		w.Error(p.release.ReleaseError(errOfResult(&v.res[p.first])))
 	default:

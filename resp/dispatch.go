@@ -138,6 +138,10 @@ func (s *Server) run(c *Conn, v *batcher, cmd *Command, args [][]byte) {
 		v.addLockRelease(c.session(), cmd, p, args)
 		return
 	}
+	if batchableScript(c, cmd, args) {
+		v.addScript(s, c, cmd, args)
+		return
+	}
 	if v.drain(); c.w.Err() != nil {
 		return
 	}

@@ -31,7 +31,7 @@ func lockRelease(s *Server, c *Conn, cmd *Command, args [][]byte) (p *script.Pro
 func (v *batcher) addLockRelease(session plan.Session, cmd *Command, p *script.Program, args [][]byte) {
 	first := len(v.ops)
 	v.add(session.KeyOp(types.Release, args[3], args[4:]), types.Single)
-	v.enqueue(cmd, p, first)
+	v.enqueue(pending{cmd: cmd, release: p}, first)
 }
 
 // releaseArgs returns the arguments of a lock release that precede its key.

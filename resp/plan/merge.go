@@ -24,6 +24,8 @@ func SameRead(a, b *wire.Op) bool {
 // round. A read that repeats the previous operation on its key is not executed: the commands of a pipeline are
 // concurrent, so both reads may take effect at the same moment.
 //
+// The scripts of one slot are combined into one types.Group in the same way.
+//
 // Indexes count from the first operation of the batch. A Merger reuses its memory after Reset.
 type Merger struct {
 	followers []follower // in ascending order of at
@@ -40,11 +42,20 @@ type follower struct {
 }
 
 type chain struct {
-	types.Chain
+	types.Group
 	result wire.Result // holds the replies that are not distributed yet
 }
 
-// Chain declares that operation at uses the key that operation first was the first to use.
+// add appends an operation: a script to the group, and a command on one key to the chain that it embeds.
+func (c *chain) add(op *wire.Op) {
+	if op.Code.Spans() {
+		c.Group.Add(op.Code, op.Key, op.Args)
+	} else {
+		c.Chain.Add(op.Code, op.Args)
+	}
+}
+
+// Chain declares that operation at uses the key, or for scripts the slot, that operation first was the first to use.
 func (m *Merger) Chain(at, first int) { m.Share(at, first, -1) }
 
 // Share is like Chain, but operation at gets the result of operation as and is not executed.
@@ -115,9 +126,9 @@ func (m *Merger) Merge(ops []wire.Op) ([]wire.Op, []wire.Result) {
 			n = len(m.chains)
 			m.byFirst[f.first] = n
 			m.chains = slices.Grow(m.chains, 1)[:n+1]
-			m.chains[n].Add(ops[f.first].Code, ops[f.first].Args)
+			m.chains[n].add(&ops[f.first])
 		}
-		m.chains[n].Add(ops[f.at].Code, ops[f.at].Args)
+		m.chains[n].add(&ops[f.at])
 	}
 	for i := range ops {
 		if len(followers) > 0 && followers[0].at == int32(i) {
