@@ -45,49 +45,55 @@ var classes = func() (table [256]class) {
 	return table
 }()
 
-// namedClasses has the class that each letter stands for after a percent sign. An upper-case letter negates it.
-var namedClasses = func() [256]class {
-	table := [256]class{
-		'a': letters, 'c': controls, 'd': digits, 'l': lowerCase, 'p': punctuation, 's': spaces, 'u': upperCase,
-		'w': letters | digits, 'x': hexDigits, 'z': zeroByte,
-	}
-	copy(table['A':'Z'+1], table['a':])
-	return table
-}()
-
-// matchesEscape reports whether a byte matches the pattern that consists of a percent sign and name.
-func matchesEscape(c, name byte) bool {
-	if named := namedClasses[name]; named != 0 {
-		return (classes[c]&named != 0) == (name >= 'a')
-	}
-	return c == name
-}
-
-// matchesSet reports whether a byte is in a set, which is given without its brackets.
-func matchesSet(c byte, set string) bool {
-	i, member := 0, true
-	if set[0] == '^' {
-		i, member = 1, false
-	}
-	for ; i < len(set); i++ {
-		switch {
-		case set[i] == '%' && i+1 == len(set): // a range has taken its partner, so it escapes the closing bracket
-			return (c == ']') == member
-		case set[i] == '%':
-			if i++; matchesEscape(c, set[i]) {
-				return member
-			}
-		case i+2 < len(set) && set[i+1] == '-':
-			if set[i] <= c && c <= set[i+2] {
-				return member
-			}
-			i += 2
-		case set[i] == c:
-			return member
-		}
-	}
-	return !member
-}
-
 func isDigit(c byte) bool    { return c-'0' <= 9 }
 func isHexDigit(c byte) bool { return classes[c]&hexDigits != 0 }
+
+// byteSet is a set of bytes.
+type byteSet [4]uint64
+
+var allBytes = byteSet{}.complement()
+
+func (set *byteSet) has(c byte) bool { return set[c>>6]>>(c&63)&1 != 0 }
+
+func (set *byteSet) addRange(first, last byte) {
+	for c := int(first); c <= int(last); c++ {
+		set[c>>6] |= 1 << (c & 63)
+	}
+}
+
+func (set *byteSet) addAll(other *byteSet) {
+	for i := range set {
+		set[i] |= other[i]
+	}
+}
+
+func (set byteSet) complement() byteSet { return byteSet{^set[0], ^set[1], ^set[2], ^set[3]} }
+
+// literalSets has the set that consists of each byte.
+var literalSets = func() (sets [256]byteSet) {
+	for c := range sets {
+		sets[c].addRange(byte(c), byte(c))
+	}
+	return sets
+}()
+
+// escapeSets has the set that each byte stands for after a percent sign. An upper-case letter negates its class.
+var escapeSets = func() [256]byteSet {
+	sets := literalSets
+	for name, members := range [...]class{
+		'a': letters, 'c': controls, 'd': digits, 'l': lowerCase, 'p': punctuation, 's': spaces, 'u': upperCase,
+		'w': letters | digits, 'x': hexDigits, 'z': zeroByte,
+	} {
+		if members == 0 {
+			continue
+		}
+		var set byteSet
+		for c := range classes {
+			if classes[c]&members != 0 {
+				set.addAll(&literalSets[c])
+			}
+		}
+		sets[name], sets[name-'a'+'A'] = set, set.complement()
+	}
+	return sets
+}()

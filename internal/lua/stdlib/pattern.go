@@ -1,303 +1,218 @@
 package stdlib
 
 import (
+	"slices"
 	"strings"
 
 	"shoal/internal/lua"
 )
 
-// matcher matches a Lua pattern by backtracking. It counts every step, because the time can grow with any power of the
-// subject's length. Its methods take an offset in the subject (at) and one in the pattern (p).
-type matcher struct {
-	s                *lua.State
-	subject, pattern string
-	anchored         bool
-
-	start, end int // of the last match
-	count      int // captures that have been opened
-	depth      int
-	captures   [maxCaptures]capture
+// pattern is a compiled Lua pattern. Patterns have no alternatives, so it is a plain sequence of items.
+type pattern struct {
+	text         string
+	anchored     bool
+	items        []item
+	captureCount int
+	first        *byteSet // the bytes with which a match can begin; nil if it can be empty or that is not known
+	problem      string   // the error of the last item, if that is an itemInvalid
 }
 
-type capture struct{ start, length int32 }
+type item struct {
+	kind             itemKind
+	capture          uint8    // the index, for the kinds that refer to a capture
+	opening, closing byte     // of an itemBalanced
+	set              *byteSet // for the kinds up to itemFrontier
+	next             *byteSet // like pattern.first, for the following items
+}
+
+type itemKind uint8
 
 const (
-	maxCaptures   = 32
-	maxMatchDepth = 5000 // choices that can be undone
-
-	// The lengths of special captures.
-	unfinished   = -1
-	positionOnly = -2
-
-	noMatch = -1
+	itemOne      itemKind = iota // x
+	itemOptional                 // x?
+	itemAny                      // x*
+	itemSome                     // x+
+	itemLazy                     // x-
+	itemFrontier                 // %f[set]
+	itemBalanced                 // %bxy
+	itemOpen                     // (
+	itemClose                    // )
+	itemPosition                 // ()
+	itemRepeat                   // %1
+	itemEnd                      // $
+	itemInvalid                  // malformed; as in Redis, that is an error only if a match gets this far
 )
 
-// init prepares a search. As in Lua 5.1, a zero byte ends the pattern.
-func (m *matcher) init(s *lua.State, subject, pattern string, allowAnchor bool) {
-	s.Spend(len(pattern) / copiedPerStep)
-	m.s, m.subject, m.pattern = s, subject, BeforeZero(pattern)
-	if allowAnchor {
-		m.pattern, m.anchored = strings.CutPrefix(m.pattern, "^")
+// quantifiers are the suffixes of itemOptional to itemLazy.
+const quantifiers = "?*+-"
+
+const (
+	maxCaptures      = 32
+	maxCachedPattern = 128 // bytes of text
+	itemBytes        = 64  // the most memory that a byte of a pattern compiles to
+)
+
+// patternCache has recently used patterns. Scripts cannot observe it: a hit counts the same steps as a miss.
+type patternCache [64]*pattern
+
+// get returns the compiled form of a pattern.
+func (cache *patternCache) get(s *lua.State, text string) *pattern {
+	s.Spend(len(text))
+	if len(text) > maxCachedPattern {
+		s.Alloc(len(text) * itemBytes)
+		return compilePattern(text)
 	}
+	hash := uint(0)
+	for i := range len(text) {
+		hash = hash*31 + uint(text[i])
+	}
+	slot := &cache[hash%uint(len(cache))]
+	if *slot == nil || (*slot).text != text {
+		*slot = compilePattern(strings.Clone(text))
+	}
+	return *slot
 }
 
-// search looks for the first match at or after an offset.
-func (m *matcher) search(at int) bool {
-	for ; at <= len(m.subject); at++ {
-		m.count = 0
-		if end := m.match(at, 0); end != noMatch {
-			m.start, m.end = at, end
-			return true
-		}
-		if m.anchored {
-			break
-		}
-	}
-	return false
+// patternParser reads a pattern item by item.
+type patternParser struct {
+	*pattern
+	rest string
+	open []uint8 // the captures that have not been closed
 }
 
-func (m *matcher) matched() string { return m.subject[m.start:m.end] }
-
-// resumeAt returns the offset at which the search for the next match starts.
-func (m *matcher) resumeAt() int { return max(m.end, m.start+1) }
-
-// try is match for a choice that may be undone.
-func (m *matcher) try(at, p int) int {
-	if p == len(m.pattern) {
-		return at
+// compilePattern translates a pattern. As in Lua 5.1, a zero byte ends it.
+func compilePattern(text string) *pattern {
+	p := patternParser{pattern: &pattern{text: text}}
+	p.rest, p.anchored = strings.CutPrefix(BeforeZero(text), "^")
+	p.items = make([]item, 0, len(p.rest))
+	for p.rest != "" {
+		p.items = append(p.items, p.item())
 	}
-	if m.depth++; m.depth > maxMatchDepth {
-		m.s.Errorf("pattern too complex")
-	}
-	end := m.match(at, p)
-	m.depth--
-	return end
-}
-
-// match matches the rest of the pattern, and returns the end of the match or noMatch.
-func (m *matcher) match(at, p int) int {
-	pattern := m.pattern
-	for at != noMatch {
-		m.s.Spend(1)
-		if p == len(pattern) {
-			break
-		}
-		var following byte
-		if p+1 < len(pattern) {
-			following = pattern[p+1]
-		}
-		switch c := pattern[p]; {
-		case c == '(' && following == ')':
-			return m.openCapture(at, p+2, positionOnly)
-		case c == '(':
-			return m.openCapture(at, p+1, unfinished)
-		case c == ')':
-			return m.closeCapture(at, p+1)
-		case c == '$' && p+1 == len(pattern):
-			if at < len(m.subject) {
-				return noMatch
-			}
-			return at
-		case c == '%' && following == 'b':
-			at, p = m.balanced(at, p+2), p+4
-			continue
-		case c == '%' && following == 'f':
-			at, p = m.frontier(at, p+2)
-			continue
-		case c == '%' && isDigit(following):
-			at, p = m.backReference(at, int(following)-'1'), p+2
-			continue
-		}
-
-		item := m.item(p)
-		p += len(item)
-		var quantifier byte
-		if p < len(pattern) {
-			quantifier = pattern[p]
-		}
-		switch quantifier {
-		case '?':
-			if p++; m.matchesItem(at, item) {
-				if end := m.try(at+1, p); end != noMatch {
-					return end
-				}
-			}
-		case '*':
-			return m.longest(at, item, 0, p+1)
-		case '+':
-			return m.longest(at, item, 1, p+1)
-		case '-':
-			return m.shortest(at, item, p+1)
+	for i := len(p.items) - 1; i >= 0; i-- {
+		it := &p.items[i]
+		it.next = p.first
+		switch it.kind {
+		case itemOne, itemSome:
+			p.first = it.set
+		case itemOpen, itemClose, itemPosition:
 		default:
-			if !m.matchesItem(at, item) {
-				return noMatch
-			}
-			at++
+			p.first = nil
 		}
 	}
-	return at
+	return p.pattern
 }
 
-// item returns the part of the pattern at p that matches a single byte.
-func (m *matcher) item(p int) string {
-	rest := m.pattern[p:]
-	switch rest[0] {
-	case '%':
-		if len(rest) == 1 {
-			m.s.Errorf("malformed pattern (ends with '%%')")
+func (p *patternParser) skip(prefix string) (found bool) {
+	p.rest, found = strings.CutPrefix(p.rest, prefix)
+	return found
+}
+
+func (p *patternParser) take() byte {
+	c := p.rest[0]
+	p.rest = p.rest[1:]
+	return c
+}
+
+// invalid ends the pattern with an error.
+func (p *patternParser) invalid(problem string) item {
+	p.rest, p.problem = "", problem
+	return item{kind: itemInvalid}
+}
+
+func (p *patternParser) item() item {
+	switch {
+	case p.skip("()"):
+		return p.newCapture(itemPosition)
+	case p.skip("("):
+		p.open = append(p.open, uint8(p.captureCount))
+		return p.newCapture(itemOpen)
+	case p.skip(")"):
+		if len(p.open) == 0 {
+			return p.invalid("invalid pattern capture")
 		}
-		return rest[:2]
-	case '[':
-		return m.set(rest)
+		innermost := p.open[len(p.open)-1]
+		p.open = p.open[:len(p.open)-1]
+		return item{kind: itemClose, capture: innermost}
+	case p.rest == "$":
+		p.rest = ""
+		return item{kind: itemEnd}
+	case p.skip("%b"):
+		if len(p.rest) < 2 {
+			return p.invalid("unbalanced pattern")
+		}
+		return item{kind: itemBalanced, opening: p.take(), closing: p.take()}
+	case p.skip("%f"):
+		if !p.skip("[") {
+			return p.invalid("missing '[' after '%f' in pattern")
+		}
+		return p.bracketed(itemFrontier)
+	case len(p.rest) > 1 && p.rest[0] == '%' && isDigit(p.rest[1]):
+		p.take()
+		index := p.take() - '1'
+		if int(index) >= p.captureCount || slices.Contains(p.open, index) {
+			return p.invalid("invalid capture index")
+		}
+		return item{kind: itemRepeat, capture: index}
 	}
-	return rest[:1]
+	it := p.single()
+	if p.rest != "" {
+		if i := strings.IndexByte(quantifiers, p.rest[0]); i >= 0 {
+			it.kind, p.rest = itemOptional+itemKind(i), p.rest[1:]
+		}
+	}
+	return it
 }
 
-// set returns the bracketed set with which a pattern begins.
-func (m *matcher) set(pattern string) string {
-	i := 1
-	if strings.HasPrefix(pattern, "[^") {
-		i++
+func (p *patternParser) newCapture(kind itemKind) item {
+	if p.captureCount == maxCaptures {
+		return p.invalid("too many captures")
 	}
-	for first := i; i < len(pattern); i++ {
-		if pattern[i] == '%' {
+	p.captureCount++
+	return item{kind: kind, capture: uint8(p.captureCount - 1)}
+}
+
+// single reads an item that matches one byte.
+func (p *patternParser) single() item {
+	switch c := p.take(); {
+	case c == '.':
+		return item{set: &allBytes}
+	case c == '[':
+		return p.bracketed(itemOne)
+	case c != '%':
+		return item{set: &literalSets[c]}
+	case p.rest == "":
+		return p.invalid("malformed pattern (ends with '%')")
+	}
+	return item{set: &escapeSets[p.take()]}
+}
+
+// bracketed reads what follows the "[" of a set. A "]" in the first place is a member.
+func (p *patternParser) bracketed(kind itemKind) item {
+	negated, text, end := p.skip("^"), p.rest, 0
+	for ; end < len(text) && (end == 0 || text[end] != ']'); end++ {
+		if text[end] == '%' {
+			end++
+		}
+	}
+	if end >= len(text) {
+		return p.invalid("malformed pattern (missing ']')")
+	}
+	p.rest = text[end+1:]
+	var set byteSet
+	for i := 0; i < end; i++ {
+		switch {
+		case text[i] == '%':
 			i++
-		} else if pattern[i] == ']' && i > first {
-			m.s.Spend(i / scannedPerStep)
-			return pattern[:i+1]
+			set.addAll(&escapeSets[text[i]])
+		case i+2 < end && text[i+1] == '-':
+			set.addRange(text[i], text[i+2])
+			i += 2
+		default:
+			set.addAll(&literalSets[text[i]])
 		}
 	}
-	m.s.Errorf("malformed pattern (missing ']')")
-	return ""
-}
-
-func (m *matcher) matchesItem(at int, item string) bool {
-	if at >= len(m.subject) {
-		return false
+	if negated {
+		set = set.complement()
 	}
-	c := m.subject[at]
-	switch item[0] {
-	case '.':
-		return true
-	case '%':
-		return matchesEscape(c, item[1])
-	case '[':
-		m.s.Spend(len(item) / scannedPerStep)
-		return matchesSet(c, item[1:len(item)-1])
-	}
-	return c == item[0]
-}
-
-// longest matches as many repetitions of an item as the rest of the pattern allows, and at least minimum.
-func (m *matcher) longest(at int, item string, minimum, p int) int {
-	last := at
-	if item == "." {
-		last = len(m.subject)
-	} else {
-		for m.matchesItem(last, item) {
-			last++
-		}
-		m.s.Spend((last - at) / 2)
-	}
-	for ; last >= at+minimum; last-- {
-		if end := m.try(last, p); end != noMatch {
-			return end
-		}
-	}
-	return noMatch
-}
-
-// shortest matches as few repetitions of an item as the rest of the pattern allows.
-func (m *matcher) shortest(at int, item string, p int) int {
-	for ; ; at++ {
-		if end := m.try(at, p); end != noMatch || !m.matchesItem(at, item) {
-			return end
-		}
-	}
-}
-
-func (m *matcher) openCapture(at, p int, length int32) int {
-	if m.count == maxCaptures {
-		m.s.Errorf("too many captures")
-	}
-	m.captures[m.count] = capture{int32(at), length}
-	m.count++
-	end := m.try(at, p)
-	if end == noMatch {
-		m.count--
-	}
-	return end
-}
-
-func (m *matcher) closeCapture(at, p int) int {
-	for i := m.count - 1; i >= 0; i-- {
-		if c := &m.captures[i]; c.length == unfinished {
-			c.length = int32(at) - c.start
-			end := m.try(at, p)
-			if end == noMatch {
-				c.length = unfinished
-			}
-			return end
-		}
-	}
-	m.s.Errorf("invalid pattern capture")
-	return noMatch
-}
-
-// balanced matches %bxy, whose x is at p.
-func (m *matcher) balanced(at, p int) int {
-	if p+1 >= len(m.pattern) {
-		m.s.Errorf("unbalanced pattern")
-	}
-	opening, closing := m.pattern[p], m.pattern[p+1]
-	if at >= len(m.subject) || m.subject[at] != opening {
-		return noMatch
-	}
-	for depth, i := 1, at+1; i < len(m.subject); i++ {
-		m.s.Spend(1)
-		switch m.subject[i] {
-		case closing:
-			if depth--; depth == 0 {
-				return i + 1
-			}
-		case opening:
-			depth++
-		}
-	}
-	return noMatch
-}
-
-// frontier matches %f[set], whose set is at p. It also returns the offset after the set.
-func (m *matcher) frontier(at, p int) (end, next int) {
-	if !strings.HasPrefix(m.pattern[p:], "[") {
-		m.s.Errorf("missing '[' after '%%f' in pattern")
-	}
-	item := m.set(m.pattern[p:])
-	var before, after byte
-	if at > 0 {
-		before = m.subject[at-1]
-	}
-	if at < len(m.subject) {
-		after = m.subject[at]
-	}
-	if set := item[1 : len(item)-1]; matchesSet(before, set) || !matchesSet(after, set) {
-		at = noMatch
-	}
-	return at, p + len(item)
-}
-
-// backReference matches the text of the i-th capture again.
-func (m *matcher) backReference(at, i int) int {
-	if i < 0 || i >= m.count || m.captures[i].length == unfinished {
-		m.s.Errorf("invalid capture index")
-	}
-	c := m.captures[i]
-	if c.length == positionOnly {
-		return noMatch
-	}
-	m.s.Spend(int(c.length) / copiedPerStep)
-	if !strings.HasPrefix(m.subject[at:], m.subject[c.start:][:c.length]) {
-		return noMatch
-	}
-	return at + int(c.length)
+	return item{kind: kind, set: &set}
 }

@@ -22,7 +22,7 @@ func isPlain(pattern string) bool {
 	return true
 }
 
-func stringFind(s *lua.State) int {
+func (l *Libraries) find(s *lua.State) int {
 	subject, pattern, start := searchArguments(s)
 	s.Spend(len(pattern) / scannedPerStep)
 	if s.Get(4).Truthy() || isPlain(pattern) {
@@ -34,14 +34,13 @@ func stringFind(s *lua.State) int {
 		s.Push(lua.Int(start + offset + len(pattern)))
 		return 2
 	}
-	var m matcher
-	m.init(s, subject, pattern, true)
+	m := matcher{s: s, subject: subject, pattern: l.patterns.get(s, pattern)}
 	if !m.search(start) {
 		return push(s, lua.Nil)
 	}
 	s.Push(lua.Int(m.start + 1))
 	s.Push(lua.Int(m.end))
-	if m.count == 0 {
+	if m.captureCount == 0 {
 		return 2
 	}
 	return 2 + m.pushCaptures()
@@ -57,21 +56,23 @@ func indexPlain(s *lua.State, subject, text string) int {
 	return offset
 }
 
-func stringMatch(s *lua.State) int {
+func (l *Libraries) match(s *lua.State) int {
 	subject, pattern, start := searchArguments(s)
-	var m matcher
-	m.init(s, subject, pattern, true)
+	m := matcher{s: s, subject: subject, pattern: l.patterns.get(s, pattern)}
 	if !m.search(start) {
 		return push(s, lua.Nil)
 	}
 	return m.pushCaptures()
 }
 
-func stringGMatch(s *lua.State) int {
-	subject, pattern, offset := checkString(s, 1), checkString(s, 2), 0
+func (l *Libraries) gmatch(s *lua.State) int {
+	subject, text, offset := checkString(s, 1), checkString(s, 2), 0
+	if strings.HasPrefix(text, "^") { // not an anchor here
+		s.Alloc(len(text))
+		text = "%" + text
+	}
 	next := func(s *lua.State) int {
-		var m matcher
-		m.init(s, subject, pattern, false)
+		m := matcher{s: s, subject: subject, pattern: l.patterns.get(s, text)}
 		if !m.search(offset) {
 			return 0
 		}
@@ -79,7 +80,7 @@ func stringGMatch(s *lua.State) int {
 		return m.pushCaptures()
 	}
 	s.Alloc(closureBytes)
-	return push(s, lua.NewFunction(next, lua.String(subject), lua.String(pattern)).Value())
+	return push(s, lua.NewFunction(next, lua.String(subject), lua.String(text)).Value())
 }
 
 func (l *Libraries) gsub(s *lua.State) int {
@@ -89,8 +90,7 @@ func (l *Libraries) gsub(s *lua.State) int {
 	if !isTemplate && replacement.Table() == nil && replacement.Function() == nil {
 		badArgument(s, 3, "string/function/table expected")
 	}
-	var m matcher
-	m.init(s, subject, pattern, true)
+	m := matcher{s: s, subject: subject, pattern: l.patterns.get(s, pattern)}
 	b := l.newBuffer(s)
 	count, copied := 0, 0
 	for offset := 0; count < limit && m.search(offset); offset = m.resumeAt() {
@@ -154,7 +154,7 @@ func (m *matcher) substitute(b *buffer, source lua.Value) {
 // captured returns the i-th capture for immediate use: a string points into the subject. If the pattern has no
 // captures, the whole match is the first.
 func (m *matcher) captured(i int) lua.Value {
-	if i >= m.count {
+	if i >= m.captureCount {
 		if i > 0 {
 			m.s.Errorf("invalid capture index")
 		}
@@ -180,7 +180,7 @@ func (m *matcher) capturedValue(i int) lua.Value {
 }
 
 func (m *matcher) pushCaptures() int {
-	n := max(m.count, 1)
+	n := max(m.captureCount, 1)
 	for i := range n {
 		m.s.Push(m.capturedValue(i))
 	}

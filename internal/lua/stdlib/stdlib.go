@@ -16,6 +16,7 @@ type Libraries struct {
 	// Memory that is reused between calls.
 	spareBytes   []byte
 	spareEntries []entry
+	patterns     patternCache
 }
 
 // Open adds the libraries to the interpreter's globals, and gives strings their methods.
