@@ -71,7 +71,8 @@ func (c *Call) runChain() {
 	args, writes, overwrites := c.Args, 0, false
 	for i := 0; len(args) > 0; i++ {
 		if e := one.Row.Elements; e != nil && i%causal.MaxPrefetch == 0 {
-			touch(e, args, c.Code.Write())
+			var names [causal.MaxPrefetch][]byte
+			e.Prefetch(appendLikelyNames(names[:0], e.Kind(), args), c.Code.Write())
 		}
 		code, n, ok := head(args[0])
 		cmd := c.Rules.command(code)
@@ -115,23 +116,22 @@ func (c *Call) runChain() {
 	}
 }
 
-// touch prefetches the elements that the next commands of a chain probably name: the last argument for a sorted set,
-// otherwise the first. A wrong guess only costs a little time.
-func touch(e *causal.Elements, args [][]byte, writes bool) {
-	names := make([][]byte, 0, causal.MaxPrefetch)
-	for len(args) > 0 && len(names) < cap(names) {
+// appendLikelyNames appends the elements that the next MaxPrefetch commands of a chain probably name: the last argument
+// for a sorted set, otherwise the first. A wrong guess only costs a little time.
+func appendLikelyNames(names [][]byte, kind causal.Kind, args [][]byte) [][]byte {
+	for i := 0; i < causal.MaxPrefetch && len(args) > 0; i++ {
 		_, n, ok := head(args[0])
 		if !ok || n >= len(args) {
-			return
+			break
 		}
-		if n > 0 && e.Kind() == causal.KindSortedSet {
+		if n > 0 && kind == causal.KindSortedSet {
 			names = append(names, args[n])
 		} else if n > 0 {
 			names = append(names, args[1])
 		}
 		args = args[1+n:]
 	}
-	e.Prefetch(names, writes)
+	return names
 }
 
 func head(b []byte) (code Code, args int, ok bool) {

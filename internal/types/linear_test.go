@@ -271,3 +271,16 @@ func TestAnAttemptIsJudgedByItsOwnWrites(t *testing.T) {
 		}
 	})
 }
+
+// Searching past commands without arguments, such as RPOP, would read the rest of the chain again and again.
+func TestPrefetchingLooksAtABoundedNumberOfCommands(t *testing.T) {
+	var chain Chain
+	chain.Add(Named("srem"), [][]byte{[]byte("near")})
+	for range causal.MaxPrefetch {
+		chain.Add(Named("spop"), nil)
+	}
+	chain.Add(Named("srem"), [][]byte{[]byte("far")})
+	if names := appendLikelyNames(nil, causal.KindSet, chain.Args); fmt.Sprintf("%s", names) != "[near]" {
+		t.Errorf("got %s", names)
+	}
+}
