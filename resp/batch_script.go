@@ -24,6 +24,13 @@ func batchableScript(c *Conn, cmd *Command, args [][]byte) bool {
 // addScript queues a call of a script or function.
 func (v *batcher) addScript(s *Server, c *Conn, cmd *Command, args [][]byte) {
 	op, errText := scriptOp(s, c, cmd.Data, args)
+	if errText == errListsCluster { // it runs by itself, between the commands before and after it
+		if v.drain(); c.w.Err() == nil {
+			c.openWriter()
+			s.runHandler(c, cmd, args)
+		}
+		return
+	}
 	if errText == "" && !c.session().OneSlot(cmd.Data, args) {
 		errText = errCrossSlot
 	}

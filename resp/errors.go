@@ -12,7 +12,6 @@ import (
 // client sent is repeated as it came: Writer.Error turns line ends into spaces.
 const (
 	errSyntax     = "ERR syntax error"
-	errCursor     = "ERR invalid cursor"
 	errNotInteger = "ERR value is not an integer or out of range"
 	errWrongPass  = "WRONGPASS invalid username-password pair or user is disabled."
 	errNoPassword = "ERR AUTH <password> called without any password configured for the default user. Are you " +

@@ -100,47 +100,17 @@ func scriptOp(s *Server, c *Conn, cmd *types.Command, args [][]byte) (op wire.Op
 	}
 	if len(e.run.Keys) > 0 {
 		op.Key = c.storedKey(e.run.Keys[0])
-	} else if c.DB() == 0 {
-		key, errText := findFirstKey(s, c, &e, args)
-		switch {
-		case errText != "":
+	}
+	if e.needsDryRun(c.DB()) {
+		key, errText := routeScript(s, c, &e, args)
+		if errText != "" {
 			return op, errText
-		case isReservedKey(key):
-			return op, types.ErrForeignKey
-		case key != nil:
+		}
+		if key != nil {
 			op.Key = key
 		}
 	}
 	return op, ""
-}
-
-// searchLimits bound the search for a script's first key while it runs in the event loop.
-var searchLimits = script.Limits{Steps: 50_000, Bytes: 4 << 20}
-
-// findFirstKey runs a script up to its first command on a key, and returns that key, or nil if there is none. It
-// returns an error if the script exceeds its limits or is killed first.
-func findFirstKey(s *Server, c *Conn, e *evaluation, command [][]byte) (key []byte, errText string) {
-	known, space := s.opts.Scripts, &types.Space{}
-	m := known.machine()
-	defer known.giveBack(m)
-	find := &finder{Commands: script.Commands{
-		Keys: space, Now: s.opts.Now().UnixMilli(), BuiltinName: s.Commands().BuiltinName,
-	}}
-	run := e.run
-	run.Space, run.Limits, run.Stop = find, searchLimits, find.stop
-	if _, over := m.Run(&run); over && find.key == nil {
-		run.Limits = longLimits
-		c.outsideLoop(func() {
-			defer known.turn(s.clients.stop)()
-			running := known.begin(e.name(), e.run.Library != nil, command, c.settings)
-			defer known.end(running)
-			run.Stop = func() error { return cmp.Or(find.stop(), running.stop()) }
-			if reply, ended := m.Run(&run); ended && find.key == nil {
-				errText = reply.Err
-			}
-		})
-	}
-	return find.key, errText
 }
 
 // name returns the function's name or the script's SHA1.
@@ -151,33 +121,13 @@ func (e *evaluation) name() string {
 	return e.run.Program.SHA
 }
 
-// finder is a script.Space that stops a script at its first command on a key.
-type finder struct {
-	script.Commands
-	key []byte
-}
-
-func (f *finder) Call(command [][]byte) types.Reply {
-	if f.key == nil {
-		f.key = f.KeyOf(command)
-	}
-	if f.key != nil {
-		return types.Reply{}
-	}
-	return f.Commands.Call(command)
-}
-
-func (f *finder) stop() error {
-	if f.key != nil {
-		return errNoScript // any error will do: it is discarded
-	}
-	return nil
-}
-
 func runEval(s *Server, c *Conn, args [][]byte, w *Writer) {
 	cmd := s.Commands().Lookup(args[0]).Data
 	op, errText := scriptOp(s, c, cmd, args)
 	switch {
+	case errText == errListsCluster:
+		runOnCluster(s, c, cmd, args, w)
+		return
 	case errText != "":
 		w.Error(errText)
 		return

@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -36,12 +37,11 @@ const (
 
 // lookup finds the command of a call that uses built-in names, or returns nil.
 func (x *scriptServer) lookup(command [][]byte) *Command {
-	table := x.server.Commands()
-	if table.builtin != nil {
-		table = table.builtin
-	}
-	return table.called(command)
+	return x.server.Commands().beforeRenames().called(command)
 }
+
+// beforeRenames returns the table in which commands have their built-in names.
+func (t *Table) beforeRenames() *Table { return cmp.Or(t.builtin, t) }
 
 func (x *scriptServer) Describe(command [][]byte) script.ServerCommand {
 	cmd := x.lookup(command)

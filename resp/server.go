@@ -131,6 +131,8 @@ type Server struct {
 	topologies   [2]atomic.Pointer[topology] // cached, for clients without TLS and with it
 	changed      changed
 
+	clusterScripts chan struct{} // semaphore; see maxClusterScripts
+
 	stats              Stats
 	timer              commandTimer
 	errorCounts        errorCounts
@@ -145,6 +147,7 @@ type Server struct {
 func NewServer(opts Options) *Server {
 	opts.fill()
 	s := &Server{opts: opts, started: opts.Now(), clients: newClientRegistry()}
+	s.clusterScripts = make(chan struct{}, maxClusterScripts)
 	s.sockets = socketConfig{
 		settings: opts.Settings, stats: &s.stats, epoch: time.Now(), stop: s.clients.stop,
 		readTimeout: opts.ReadTimeout, writeTimeout: opts.WriteTimeout, authTimeout: opts.AuthTimeout,

@@ -20,8 +20,12 @@ type Program struct {
 	proto *lua.Proto
 	size  int // see Size
 
-	releaseLine int // see Releases
+	releaseLine int  // see Releases
+	mayList     bool // see MayList
 }
+
+// MayList reports whether the script's text names a command on a whole database, such as KEYS.
+func (p *Program) MayList() bool { return p.mayList }
 
 // SHA returns the name by which clients call a script.
 func SHA[T []byte | string](text T) string {
@@ -42,7 +46,7 @@ func Compile(text []byte) (*Program, error) {
 	}
 	return &Program{
 		SHA: SHA(text), Text: text, Flags: flags, proto: proto, size: sizeHeader + cap(text) + proto.Size(),
-		releaseLine: releaseLine(source),
+		releaseLine: releaseLine(source), mayList: mentionsListing(text),
 	}, nil
 }
 

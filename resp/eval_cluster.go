@@ -1,0 +1,146 @@
+package resp
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"shoal/internal/script"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+)
+
+// A script that lists the keys of database 0 runs on the client's node, and each of its commands is an ordinary one;
+// see script.Cluster. It holds no lock and mostly waits for other nodes, so it does not take one of Scripts.turns.
+
+// maxClusterScripts bounds how many of them run at once on a node, and so their memory. The others wait.
+const maxClusterScripts = 8
+
+// runOnCluster runs a call for which routeScript has returned errListsCluster.
+func runOnCluster(s *Server, c *Conn, cmd *types.Command, args [][]byte, w *Writer) {
+	e, errText := resolveScript(s, c, cmd, args)
+	if errText != "" {
+		w.Error(errText)
+		return
+	}
+	var reply types.Reply
+	c.outsideLoop(func() {
+		s.clusterScripts <- struct{}{}
+		defer func() { <-s.clusterScripts }()
+		reply = evalOnCluster(s, c, &e, args)
+	})
+	w.Uncertain = w.Uncertain || strings.HasPrefix(reply.Err, "UNCERTAIN")
+	writeResult(w, new(wire.Reply(reply)))
+}
+
+func evalOnCluster(s *Server, c *Conn, e *evaluation, args [][]byte) types.Reply {
+	known := s.opts.Scripts
+	running := known.begin(e.name(), e.run.Library != nil, args, c.settings)
+	defer known.end(running)
+	m := known.machine()
+	defer known.giveBack(m)
+	commands := localCommands(s, c, e)
+	commands.Server, commands.Cluster = s.ForScripts(), scriptCluster{s, c}
+	space, run := script.OnCluster{Commands: &commands}, e.run
+	run.Space, run.Limits, run.Stop, run.Seed = space, longLimits, running.stop, rand.Int32()
+	run.Log = s.logFromScript
+	reply, aborted := m.Run(&run)
+	deleted, errText := space.Finish()
+	if errText != "" {
+		reply = types.Reply{Form: types.Error, Err: errText}
+	}
+	if deleted && reply.Form == types.Error {
+		reply.Err = errorAfterDeletions(reply.Err, aborted)
+	}
+	return reply
+}
+
+// logFromScript implements redis.log.
+func (s *Server) logFromScript(level int, text string) {
+	switch level {
+	case script.LogWarning:
+		s.opts.Log.Warn(text)
+	case script.LogNotice:
+		s.opts.Log.Info(text)
+	default:
+		s.opts.Log.Debug(text)
+	}
+}
+
+// localCommands returns the settings and permissions of a script that runs on its client's node.
+func localCommands(s *Server, c *Conn, e *evaluation) script.Commands {
+	commands := script.Commands{
+		Settings: c.session().Settings, Now: s.opts.Now().UnixMilli(), ReadOnly: e.readOnly,
+		BuiltinName: s.Commands().BuiltinName,
+	}
+	if s.access.restrictedUser(c) != nil {
+		user := cmp.Or(c.userName(), emptyNameInScripts)
+		commands.Forbids = func(command [][]byte, dryRun bool) string { return s.ForbidsScript(user, command, dryRun) }
+	}
+	return commands
+}
+
+// discardNotices removes the claim that an aborted script has written nothing.
+var discardNotices = strings.NewReplacer(", and its writes were discarded", "", " Its writes were discarded.", "")
+
+// errorAfterDeletions corrects the error of a script that may have deleted keys. Its prefix is never one that clients
+// retry, because those promise that nothing was written.
+func errorAfterDeletions(errText string, aborted bool) string {
+	const notice = "the keys that the script has deleted stay deleted"
+	switch {
+	case isRetryable(errText):
+		return "ERR " + notice + ", but then it failed: " + errText
+	case aborted:
+		return discardNotices.Replace(errText) + " (" + notice + ")"
+	}
+	return errText
+}
+
+// scriptCluster implements script.Cluster with a client's connection.
+type scriptCluster struct {
+	server *Server
+	conn   *Conn
+}
+
+func (x scriptCluster) Do(code types.Code, key []byte, args [][]byte) types.Reply {
+	if isReservedKey(key) {
+		return types.Reply{Form: types.Error, Err: types.ErrForeignKey}
+	}
+	r := x.conn.execOne(wire.Op{Code: code, Key: key, Args: args, ReadOne: x.conn.ReadOnly()})
+	if r.Status != wire.OK {
+		return types.Reply{Form: types.Error, Err: errOfResult(&r)}
+	}
+	return types.Reply{Form: r.Form, Int: r.Int, Value: r.Value}
+}
+
+var deleteCode = types.Named("del")
+
+func (x scriptCluster) Delete(keys [][]byte) types.Reply {
+	ops, seen := make([]wire.Op, 0, len(keys)), make(map[string]bool, len(keys))
+	for _, key := range keys {
+		if isReservedKey(key) {
+			return types.Reply{Form: types.Error, Err: types.ErrForeignKey}
+		}
+		if !seen[string(key)] {
+			seen[string(key)], ops = true, append(ops, wire.Op{Code: deleteCode, Key: key})
+		}
+	}
+	total := joinedReply{join: types.Sum}
+	for some := range slices.Chunk(ops, batchOps) {
+		res := make([]wire.Result, len(some))
+		x.conn.exec(some, res)
+		for i := range res {
+			total.add(&res[i])
+		}
+		if total.failed.Status != wire.OK {
+			return types.Reply{Form: types.Error, Err: errOfResult(&total.failed)}
+		}
+	}
+	return types.Reply{Form: types.Int, Int: total.sum}
+}
+
+func (x scriptCluster) Call(command [][]byte) types.Reply {
+	cmd := x.server.Commands().beforeRenames().called(command)
+	return captureReply(func(w *Writer) { cmd.Run(x.server, x.conn, command, w) })
+}

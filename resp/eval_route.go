@@ -1,0 +1,114 @@
+package resp
+
+import (
+	"errors"
+
+	"shoal/internal/script"
+	"shoal/internal/types"
+	"shoal/ring"
+)
+
+// In database 0, the declared keys do not always tell where a script must run: it may declare none, or list the keys of
+// all slots. Such a script first makes a dry run on the client's node, up to the first command that decides.
+
+// errListsCluster is the error for a script that runOnCluster must run, where that is not possible.
+const errListsCluster = "ERR a script that lists the keys of database 0 is not atomic, so it cannot be part of a " +
+	"transaction: send it outside MULTI, or use one of databases 1 to 15"
+
+// dryRunLimits bound a dry run while it is in the event loop.
+var dryRunLimits = script.Limits{Steps: 50_000, Bytes: 4 << 20}
+
+// needsDryRun reports whether a script must be routed by routeScript.
+func (e *evaluation) needsDryRun(db int) bool {
+	return db == 0 && (len(e.run.Keys) == 0 || e.mayList())
+}
+
+func (e *evaluation) mayList() bool { return e.run.Program != nil && e.run.Program.MayList() }
+
+// routeScript returns the key in whose slot a script of database 0 must run, or nil if it uses none. The error is
+// errListsCluster if the script lists keys before it has used any, other than to delete them.
+func routeScript(s *Server, c *Conn, e *evaluation, command [][]byte) (key []byte, errText string) {
+	known := s.opts.Scripts
+	m := known.machine()
+	defer known.giveBack(m)
+	d := newDryRun(s, c, e, s.ForHurriedScripts(s.opts.Relay))
+	if _, over := d.run(m, e.run, dryRunLimits); over && !d.decided {
+		c.outsideLoop(func() {
+			defer known.turn(s.clients.stop)()
+			running := known.begin(e.name(), e.run.Library != nil, command, c.settings)
+			defer known.end(running)
+			d = newDryRun(s, c, e, s.ForScripts())
+			d.commands.Stop = running.stop
+			if reply, over := d.run(m, e.run, longLimits); over && !d.decided {
+				errText = reply.Err
+			}
+		})
+	}
+	switch {
+	case d.listsCluster:
+		return nil, errListsCluster
+	case isReservedKey(d.key):
+		return nil, types.ErrForeignKey
+	}
+	return d.key, errText
+}
+
+// dryRun is a script.Space that stops a script as soon as it is known where it must run. It stores and sends nothing.
+type dryRun struct {
+	commands script.Commands
+	mayList  bool
+
+	key          []byte // the first one that the script has declared or used
+	listsCluster bool
+	decided      bool
+}
+
+func newDryRun(s *Server, c *Conn, e *evaluation, server script.Server) *dryRun {
+	d := &dryRun{mayList: e.mayList(), commands: localCommands(s, c, e)}
+	d.commands.Keys, d.commands.Server = &types.Space{Rules: new(types.Rules)}, server
+	if forbids := d.commands.Forbids; forbids != nil { // the real run logs what is denied
+		d.commands.Forbids = func(command [][]byte, _ bool) string { return forbids(command, true) }
+	}
+	if len(e.run.Keys) > 0 {
+		d.key = e.run.Keys[0]
+	}
+	return d
+}
+
+var errDecided = errors.New("the dry run is over")
+
+func (d *dryRun) run(m *script.Machine, run script.Run, limits script.Limits) (reply types.Reply, over bool) {
+	run.Space, run.Limits = d, limits
+	run.Stop = func() error {
+		if d.decided {
+			return errDecided
+		}
+		return d.commands.Check()
+	}
+	reply, over = m.Run(&run)
+	return reply, over || !d.decided && d.commands.Check() != nil
+}
+
+// Allows and Knows serve redis.acl_check_cmd.
+func (d *dryRun) Allows(command [][]byte) bool { return d.commands.Allows(command) }
+func (d *dryRun) Knows(command [][]byte) bool  { return d.commands.Knows(command) }
+
+func (d *dryRun) Call(command [][]byte) types.Reply {
+	if d.decided {
+		return types.Reply{}
+	}
+	if lists, slot, oneSlot := d.commands.Listing(command); lists {
+		d.decided = true
+		d.listsCluster = d.commands.Keys.Database() == 0 && !(oneSlot && d.key != nil && slot == ring.SlotOf(d.key))
+		return types.Reply{}
+	}
+	key := d.commands.KeyOf(command)
+	if key == nil {
+		return d.commands.Call(command)
+	}
+	if d.key == nil {
+		d.key = append([]byte{}, key...)
+	}
+	d.decided = !d.mayList || !d.commands.Deletes(command)
+	return types.Reply{Form: types.Int}
+}

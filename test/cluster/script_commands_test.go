@@ -1,0 +1,158 @@
+package cluster
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// Two ways to flush a cache by pattern.
+const (
+	scanAndDelete = `local cursor, n = 0, 0
+		repeat
+			local page = redis.call('scan', tostring(cursor), 'match', ARGV[1])
+			cursor = tonumber(page[1])
+			for _, key in ipairs(page[2]) do redis.call('del', key) n = n + 1 end
+		until cursor == 0
+		return n`
+	listAndDelete = `local n = 0
+		for _, key in ipairs(redis.call('keys', KEYS[1] or ARGV[1])) do n = n + redis.call('unlink', key) end
+		return n`
+)
+
+func inDB(db int) func(*redis.Options) { return func(o *redis.Options) { o.DB = db } }
+
+// fillPages writes the keys page:0 to page:n-1.
+func fillPages(t *testing.T, c *redis.Client, n int) {
+	t.Helper()
+	p := c.Pipeline()
+	for i := range n {
+		p.Set(background, fmt.Sprint("page:", i), "v", 0)
+	}
+	if _, err := p.Exec(background); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestScriptsFlushByPattern(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		for db := range 2 {
+			a, b, c := n1.client(inDB(db)), n2.client(inDB(db)), n3.client(inDB(db))
+			do(t, a, "SET", "other", "v")
+			fillPages(t, a, 1500)
+			want(t, b, 1501, "EVAL", `return redis.call('dbsize')`, 0)
+			want(t, b, 1500, "EVAL", scanAndDelete, 0, "page:*")
+			want(t, c, "[other]", "KEYS", "*")
+			fillPages(t, b, 20)
+			want(t, c, 11, "EVAL", listAndDelete, 0, "page:1*")
+			want(t, a, 9, "EVAL", listAndDelete, 1, "page:*")
+			want(t, a, "other", "EVAL_RO", `return redis.call('randomkey')`, 0)
+			want(t, b, 0, "EVAL", `redis.call('del', 'other') return #redis.call('keys', '*')`, 0)
+
+			p := c.Pipeline()
+			p.Set(background, "page:before", 1, 0)
+			p.Eval(background, listAndDelete, []string{"page:*"})
+			p.Set(background, "page:after", 1, 0)
+			if _, err := p.Exec(background); err != nil {
+				t.Fatal(err)
+			}
+			want(t, a, "[page:after]", "KEYS", "*")
+			want(t, a, 0, "EVAL", `redis.call('flushdb') return redis.call('dbsize')`, 0)
+		}
+	})
+}
+
+// The engine sorts a large database over several ticks, so the script has to wait outside the event loop.
+func TestAScriptListsALargeDatabase(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, _ := w.three()
+		a, b := n1.client(inDB(1)), n2.client(inDB(1))
+		fillPages(t, a, 9000)
+		want(t, b, 9000, "EVAL_RO", `return #redis.call('keys', '*')`, 0)
+		want(t, b, 9000, "EVAL", scanAndDelete, 0, "page:*")
+		want(t, a, 0, "DBSIZE")
+	})
+}
+
+func TestAScriptListsKeysThatItsCoordinatorMissed(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		all := []*machine{n1, n2, n3}
+		for i, away := range all {
+			other := all[(i+1)%3].client(inDB(1))
+			away.stop()
+			do(t, other, "SET", fmt.Sprint("k", i), "v")
+			want(t, other, i+1, "EVAL", `return #redis.call('keys', '*')`, 0)
+			want(t, away.up().client(inDB(1)), i+1, "EVAL", `return #redis.call('keys', '*')`, 0)
+		}
+	})
+}
+
+func TestWhatAScriptThatListsDatabase0MayDo(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, _, _ := w.three()
+		c := n1.client()
+		fillPages(t, c, 3)
+		const list, notAtomic = `local keys = redis.call('keys', 'page:*') table.sort(keys) `,
+			"ERR a script that lists the keys of database 0 is not atomic"
+		want(t, c, "[v v v]", "EVAL", list+`return redis.call('mget', unpack(keys))`, 0)
+		wantError(t, c, notAtomic, "EVAL", list+`redis.call('set', 'n', #keys)`, 0)
+		wantError(t, c, notAtomic, "EVAL", list+`if redis.call('get', keys[1]) then redis.call('del', keys[1]) end`, 0)
+		wantError(t, c, "ERR Write commands are not allowed", "EVAL_RO", list+`redis.call('del', keys[1])`, 0)
+		wantError(t, c, "ERR the keys of database 0 are on many nodes", "EVAL", `redis.call('get', 'a') `+list, 0)
+		if _, err := c.TxPipelined(background, func(p redis.Pipeliner) error {
+			return p.Eval(background, listAndDelete, nil, "page:*").Err()
+		}); err == nil || !strings.HasPrefix(err.Error(), notAtomic) {
+			t.Errorf("in a transaction: %v", err)
+		}
+		do(t, c, "ACL", "SETUSER", "site", "on", ">secret", "+@all", "~page:0")
+		site := n1.client(func(o *redis.Options) { o.Username, o.Password = "site", "secret" })
+		wantError(t, site, "ERR The user executing the script can't access", "EVAL",
+			list+`redis.call('del', keys[1]) redis.call('del', keys[2])`, 0)
+		want(t, c, 2, "DBSIZE")
+
+		wantError(t, c, "ERR the keys that the script has deleted stay deleted", "EVAL",
+			list+`redis.call('del', keys[1]) return redis.error_reply('TRYAGAIN later')`, 0)
+		want(t, c, 1, "EVAL", list+`if redis.call('ttl', keys[1]) == -1 then return redis.call('del', keys[1]) end`, 0)
+
+		// With the script's hash tag in the pattern, it is atomic and may write.
+		do(t, c, "MSET", "{u}:a", 1, "{u}:b", 1)
+		want(t, c, 2, "EVAL", `return redis.call('incrby', KEYS[1], #redis.call('keys', '{u}:*'))`, 1, "{u}:n")
+	})
+}
+
+func TestScriptsSeeSubscribersAndTheServer(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		subscriptions := []*redis.PubSub{
+			n1.client().Subscribe(background, "wake"), n2.client().PSubscribe(background, "wa*"),
+			n3.client().SSubscribe(background, "wake"),
+		}
+		for _, s := range subscriptions {
+			defer s.Close()
+			if _, err := s.Receive(background); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for db, m := range []*machine{n1, n2, n3} {
+			c := m.client(inDB(db))
+			want(t, c, "[2 1 [wake 1] [wake]]", "EVAL", `return {redis.call('publish', 'wake', ARGV[1]),
+				redis.call('spublish', 'wake', ARGV[1]), redis.call('pubsub', 'numsub', 'wake'),
+				redis.call('pubsub', 'shardchannels')}`, 0, db)
+			want(t, c, "7.0.15", "EVAL", `return redis.call('info', 'server'):match('redis_version:([%d.]+)')`, 0)
+			want(t, c, 1, "EVAL", `assert(redis.call('info'):find('used_memory:'))
+				assert(redis.call('cluster', 'info'):find('cluster_state:ok'))
+				return redis.call('incr', 'once')`, 0)
+			for _, s := range subscriptions {
+				got, err := s.ReceiveTimeout(background, time.Second)
+				if m, ok := got.(*redis.Message); !ok || m.Payload != fmt.Sprint(db) {
+					t.Errorf("%v received %v (%v), want the message %d", s, got, err, db)
+				}
+			}
+		}
+	})
+}
