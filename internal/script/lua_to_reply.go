@@ -124,10 +124,10 @@ func (e *replyEncoder) table(t *lua.Table, depth int) {
 
 // tagged writes a table whose field names a type of reply, such as {ok = "OK"}, and reports whether it is one.
 func (e *replyEncoder) tagged(t *lua.Table, depth int) bool {
-	if text, ok := t.GetString("err").AsString(); ok && depth == 0 && oneLine(text) != "" {
-		e.err = oneLine(text)
+	if text, ok := t.GetString("err").AsString(); ok && depth == 0 && errorLine(text) != "" {
+		e.err = errorLine(text)
 	} else if ok {
-		e.line('-', oneLine(text))
+		e.line('-', errorLine(text))
 	} else if text, ok := t.GetString("ok").AsString(); ok {
 		e.line('+', oneLine(text))
 	} else if f, ok := t.GetString("double").AsNumber(); ok {

@@ -94,7 +94,7 @@ func (m *Machine) call(function *lua.Function, id string) types.Reply {
 	if at := m.failedAt; at.line > 0 {
 		text = fmt.Sprintf("%s script: %s, on %s:%d.", text, id, at.chunk, at.line)
 	}
-	return refuse(oneLine(text))
+	return refuse(errorLine(text))
 }
 
 func abortCause(err error) error {
@@ -152,5 +152,8 @@ var lineBreaks = strings.NewReplacer("\r", " ", "\n", " ")
 
 // oneLine makes a text fit into a line of the protocol.
 func oneLine(text string) string {
-	return strings.TrimRight(lineBreaks.Replace(stdlib.BeforeZero(text)), " ")
+	return lineBreaks.Replace(stdlib.BeforeZero(text))
 }
+
+// errorLine is oneLine for an error, which loses its trailing line breaks.
+func errorLine(text string) string { return oneLine(strings.TrimRight(text, "\r\n")) }
