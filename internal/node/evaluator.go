@@ -13,7 +13,7 @@ import (
 // limit catches expensive commands, and the bytes take about as long to fill. A script that exceeds them begins again
 // as a long-running one; see longScripts.
 const (
-	scriptSteps = 500_000
+	scriptSteps = 3_000_000
 	scriptTime  = 20 * time.Millisecond
 	scriptBytes = 8 << 20
 )

@@ -167,8 +167,8 @@ func (e *Evaluator) run(
 	if user := source.User; user != "" && e.Forbids != nil {
 		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }
 	}
-	e.guard = guard{Commands: &e.commands, space: s, maxMemory: s.Memory() + e.Limits.Bytes}
-	r.Space, r.Seed, r.Limits, r.Log = &e.guard, int32(s.Now()*31+e.runs), e.Limits, e.Log
+	e.guard = guard{space: s, maxMemory: s.Memory() + e.Limits.Bytes}
+	r.Space, r.Seed, r.Limits, r.Log = &e.commands, int32(s.Now()*31+e.runs), e.Limits, e.Log
 	shared := e.Hurried && s.Attempts() > 0
 	if e.Stop != nil && !shared {
 		e.stop = e.Stop(r)
@@ -183,7 +183,7 @@ func (e *Evaluator) run(
 		if reply, e.Ended = e.Machine.Run(r); e.Ended {
 			cause = e.Machine.ended
 		}
-		if e.guard.err != nil { // the script may have caught the command's error and returned
+		if e.guard.err != nil { // even if the script has returned without asking
 			reply, e.Ended, cause = refuse(errText(e.guard.err)), true, e.guard.err
 		}
 		return !e.Ended

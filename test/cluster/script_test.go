@@ -189,14 +189,13 @@ func TestLocksByScriptHaveOneHolder(t *testing.T) {
 	})
 }
 
-// A script that is too long for its coordinator is a claim all the same: the smaller side of a cut gives no lock,
-// though it takes writes.
+// A long-running script can be a conditional write too: the minority of a network partition grants no lock, although it
+// accepts plain writes.
 func TestLongScriptsUseConditionalWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, _, _ := w.three(func(o *node.Options) { o.R, o.W = 1, 1 })
 		c := n1.client(func(o *redis.Options) { o.Dialer, o.MaxRetries = w.dialer(n1.ip), -1 })
-		const long = `for i = 1, 600000 do end return redis.call('exists', KEYS[1]) < 1 and redis.call('set', ` +
-			`KEYS[1], 1)`
+		const long = goLong + `return redis.call('exists', KEYS[1]) < 1 and redis.call('set', KEYS[1], 1)`
 		want(t, c, "OK", "EVAL", long, 1, "before")
 		w.net.Isolate(n1.ip)
 		time.Sleep(5 * time.Second)
@@ -233,7 +232,7 @@ func TestScriptsPublish(t *testing.T) {
 		for i, script := range []string{
 			`redis.call('set', KEYS[1], 'v') return redis.call('publish', 'news', 'wrote')`,
 			`return redis.call('publish', 'news', 'only told')`,
-			`for i = 1, 1000000 do end return redis.call('publish', 'news', 'late')`,
+			goLong + `return redis.call('publish', 'news', 'late')`,
 		} {
 			want(t, n[i], 1, "EVAL", script, 1, "k")
 			m, err := s.ReceiveMessage(background)
