@@ -214,7 +214,7 @@ func (d *decider) concedeGroup(p *operation, rest []wire.KeyRow) step {
 	g.overlay = rest
 	err := d.eval.evaluate(d.evalTime(p), p.op, g)
 	g.overlay = nil
-	if err != nil || !g.creates || len(d.eval.space.Changes()) > 0 {
+	if err != nil || isLong(d.eval.space.Reply.Err) || !g.creates || len(d.eval.space.Changes()) > 0 {
 		return p.finish(status(wire.Uncertain))
 	}
 	res := wire.Reply(d.eval.space.Reply)

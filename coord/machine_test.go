@@ -28,6 +28,7 @@ type cluster struct {
 	bytes    int // of rows in them
 	acks     []ack
 	notes    uint64
+	runs     []*LongRun // emitted and not executed yet
 }
 
 const a, b, c, d = 0, 1, 2, 3
@@ -113,6 +114,7 @@ func (x *cluster) settle() {
 					}
 				}
 			}
+			x.runs = append(x.runs, m.Effects().LongRuns...)
 			m.Reset()
 			for _, o := range out {
 				moved = true

@@ -129,6 +129,8 @@ var table = []metric{
 		func(s *Status) any { return s.Coord.LockedTransactions }},
 	{"stats", "transactions_without_locks", counter, "Of those, the ones that ran without some of their locks.",
 		func(s *Status) any { return s.Coord.UnlockedTransactions }},
+	{"stats", "scripts_long", counter, "Scripts and transactions that became long-running on this node.",
+		func(s *Status) any { return s.Coord.LongScripts }},
 	{"stats", "operations_combined", counter, "Writes that shared their quorum with another client's to the same key.",
 		func(s *Status) any { return s.Combined }},
 	{"stats", "answers_postponed", counter, "Replies withheld until another owner's read lease expired.",

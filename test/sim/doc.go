@@ -48,6 +48,7 @@
 //	crossslot  LMOVE and SMOVE between slots lose no element, even without their locks
 //	jobs       scripts that compute their keys lose no update, and without faults never fail
 //	transfers  without faults, transactions over several slots are isolated; with faults, no lock is left behind
+//	longscripts  long-running scripts lose no write beside other writers, and without faults are isolated
 //
 // Cluster bootstrap has a separate simulation, in which nodes with empty data directories form a cluster while they
 // crash, lose their data and are partitioned (founding.go).

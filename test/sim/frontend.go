@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/coord"
+	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -20,6 +21,7 @@ type frontend struct {
 	pages   map[uint64]func(coord.Page)
 	blocked []*blockedClient // in the order of arrival
 	runs    []*longRun
+	loaded  map[string]causal.Row // the rows as the last long run found them, for a planted bug
 }
 
 type batchIndex struct {

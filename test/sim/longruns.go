@@ -2,10 +2,14 @@ package sim
 
 import (
 	"errors"
+	"runtime/debug"
 	"slices"
+	"strings"
 
 	"shoal/coord"
+	"shoal/internal/causal"
 	"shoal/internal/script"
+	"shoal/internal/wire"
 )
 
 // longRun is a long-running script on a simulated node. It reads all its rows at one moment, and takes virtual time
@@ -24,7 +28,7 @@ var longLimits = script.Limits{Steps: 10_000, Bytes: 1 << 20}
 func (n *node) takeLongRuns(now int64) {
 	for _, run := range n.Coord.Effects().LongRuns {
 		takes := n.w.rand.between(0, 60)
-		if n.w.cfg.bulk && n.w.rand.percent(5) { // only these worlds can extend a deadline
+		if n.w.cfg.waits && n.w.rand.percent(5) { // only these worlds can extend a deadline
 			takes += 3 * int(n.w.cfg.timeout) / 2
 		}
 		n.w.trace("  node %d runs op %d for %d ms", n.index, n.opOf(run.Op.Key).id, takes)
@@ -52,7 +56,24 @@ func (n *node) execute(r *longRun) {
 	scripts := nodeScripts{n, n.w.lua, n.w.lua.evaluator()}
 	scripts.evaluator.Limits, scripts.evaluator.Hurried = longLimits, false
 	r.run.Execute(scripts, longRunHost{})
+	if bug(LongRunNotValidated) && !r.run.Void() {
+		n.front.loaded = map[string]causal.Row{}
+		for _, key := range []string{logKey, logIndexKey} {
+			row, _ := n.disk.Look(r.run.Op.Ref().WithKey([]byte(key)))
+			n.front.loaded[key] = owned(row)
+		}
+	}
 	r.executed, r.stopped = true, scripts.evaluator.Ended
+}
+
+// unvalidatedRow plants LongRunNotValidated: when the coordinator compares a run's rows with the stored ones, it is
+// shown what the run has loaded.
+func (n *node) unvalidatedRow(ref wire.Ref) (row causal.Row, ok bool) {
+	if !bug(LongRunNotValidated) || n.front == nil || !strings.Contains(string(debug.Stack()), ".adopt(") {
+		return row, false
+	}
+	row, ok = n.front.loaded[string(ref.Key)]
+	return row, ok
 }
 
 // longRunHost is a coord.LongRunHost for a run that has its node to itself.

@@ -116,6 +116,7 @@ const (
 	WriteIgnoresLock        // a plain write passes the lock of a transaction
 	ReadIgnoresLock         // a plain read passes the lock of a transaction
 	AuditIgnoresLocks       // a reading transaction releases its locks before it reads
+	LongRunNotValidated     // a long-running script commits without checking whether its rows have changed
 	bugs
 )
 
@@ -227,6 +228,7 @@ var bugNames = [bugs]string{
 	"a write ignores a lock",
 	"a read ignores a lock",
 	"a reading transaction holds no locks",
+	"a long script commits over changed rows",
 }
 
 func (b Bug) String() string { return bugNames[b] }

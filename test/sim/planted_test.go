@@ -70,6 +70,7 @@ var foundBy = map[Bug]string{
 	WriteIgnoresLock:        "transfers",
 	ReadIgnoresLock:         "transfers",
 	AuditIgnoresLocks:       "transfers",
+	LongRunNotValidated:     "longscripts",
 }
 
 // manyFoundings is what planted bugs are to be found by.

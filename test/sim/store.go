@@ -315,6 +315,9 @@ func (d *disk) Row(ref wire.Ref) (causal.Row, error) {
 
 // Look shows a collection as a large one in worlds where all of them are.
 func (d *disk) Look(ref wire.Ref) (causal.Row, error) {
+	if row, ok := d.w.nodes[d.node].unvalidatedRow(ref); ok {
+		return row, nil
+	}
 	row, err := d.Row(ref)
 	if d.w.cfg.grown {
 		row = row.ToLarge(1)

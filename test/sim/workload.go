@@ -40,6 +40,7 @@ var workloadKinds = []workloadKind{
 	{"crossslot", shapeCrossSlot, startCrossSlot},
 	{"jobs", shapeJobs, startJobs},
 	{"transfers", shapeTransfers, startTransfers},
+	{"longscripts", shapeLongScripts, startLongScripts},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has

@@ -19,15 +19,16 @@ func TestSeedsOfWorkloads(t *testing.T) {
 	}
 	// Each workload must exercise its feature.
 	exercised := map[string]func(*Stats) int{
-		"commands":  func(s *Stats) int { return s.acked },
-		"scripts":   func(s *Stats) int { return min(s.scripts, s.locks) },
-		"blocking":  func(s *Stats) int { return s.blocked },
-		"scan":      func(s *Stats) int { return s.scans },
-		"combining": func(s *Stats) int { return s.combined },
-		"watch":     func(s *Stats) int { return s.commits },
-		"crossslot": func(s *Stats) int { return s.moved },
-		"jobs":      func(s *Stats) int { return s.scripts },
-		"transfers": func(s *Stats) int { return s.commits },
+		"commands":    func(s *Stats) int { return s.acked },
+		"scripts":     func(s *Stats) int { return min(s.scripts, s.locks) },
+		"blocking":    func(s *Stats) int { return s.blocked },
+		"scan":        func(s *Stats) int { return s.scans },
+		"combining":   func(s *Stats) int { return s.combined },
+		"watch":       func(s *Stats) int { return s.commits },
+		"crossslot":   func(s *Stats) int { return s.moved },
+		"jobs":        func(s *Stats) int { return s.scripts },
+		"transfers":   func(s *Stats) int { return s.commits },
+		"longscripts": func(s *Stats) int { return s.scripts },
 	}
 	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
 		t.Fatalf("-workload %s: no such workload", *onlyWorkload)

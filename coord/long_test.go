@@ -1,0 +1,203 @@
+package coord
+
+import (
+	"strconv"
+	"testing"
+
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// appender is a types.Scripts whose only script appends "+" to the key {k}a. A hurried one finds that too long.
+type appender struct {
+	hurried bool
+	calls   *int
+}
+
+func (x appender) Eval(s *types.Space, _ [][]byte, _ bool) types.Reply {
+	if *x.calls++; x.hurried {
+		return types.Reply{Form: types.Error, Err: types.ErrLongScript}
+	}
+	return s.Do(types.Named("append"), []byte("{k}a"), [][]byte{[]byte("+")})
+}
+
+func (x appender) Call(s *types.Space, args [][]byte, readOnly bool) types.Reply {
+	return x.Eval(s, args, readOnly)
+}
+
+type directHost struct{}
+
+func (directHost) Exclusive(f func()) { f() }
+func (directHost) Pause() error       { return nil }
+
+// longCluster is a cluster in which every script is long-running.
+type longCluster struct {
+	*cluster
+	shortRuns int
+}
+
+func newLongCluster(t *testing.T) *longCluster {
+	x := &longCluster{cluster: newCluster(t)}
+	for _, m := range x.machines {
+		m.cfg.Travel, m.Eval.space.Rules.Scripts = wire.UsualTravel, appender{true, &x.shortRuns}
+	}
+	x.group(a, "OK", "set {k}a v")
+	return x
+}
+
+func scriptOn(key string) wire.Op {
+	args := [][]byte{[]byte("script"), []byte("1"), []byte(key)}
+	return wire.Op{Code: types.Named("eval"), Key: args[2], Args: args}
+}
+
+// execute executes the only run that has been emitted.
+func (x *longCluster) execute() *LongRun {
+	x.t.Helper()
+	if len(x.runs) != 1 {
+		x.t.Fatalf("%d runs have been emitted", len(x.runs))
+	}
+	r := x.runs[0]
+	x.runs = nil
+	r.Execute(appender{calls: new(int)}, directHost{})
+	return r
+}
+
+func (x *longCluster) ran(at int, r *LongRun) {
+	x.machines[at].Long.Ran(x.now, r, false)
+	x.settle()
+}
+
+// pass delivers one node's messages for another, and drops the rest of its output.
+func (x *longCluster) pass(from, to int) {
+	for _, o := range x.machines[from].Effects().Peers {
+		if o.To == x.ids[to] {
+			x.machines[to].Step(x.now, x.ids[from], lasting(o.Items))
+		}
+	}
+	x.machines[from].Reset()
+}
+
+// writeBeside sets {k}a at a coordinator that ignores the lock of the preferred one.
+func (x *longCluster) writeBeside(at int, value string) {
+	set := wire.Op{Code: types.Named("set"), Key: []byte("{k}a"), Args: [][]byte{[]byte(value)}}
+	set.Slot = ring.SlotOf(set.Key)
+	x.machines[at].coordinate(&set, origin{token: 1 << 40, handedOver: true, deadline: x.now + 1000})
+	x.settle()
+}
+
+// declineAsEarlierRelease answers the request that a node has forwarded as an earlier release would.
+func (x *longCluster) declineAsEarlierRelease(at int) {
+	m := x.machines[at]
+	p := m.ops.oldest
+	m.Step(x.now, p.forward.target, []wire.Message{{
+		Kind: wire.MsgResult, ID: p.id,
+		Result: &wire.Result{Status: wire.Failed, Form: types.Error, Err: types.ErrLongScript},
+	}})
+	x.settle()
+}
+
+func TestALongScriptOutlastsDeadlinesAndIsRenumbered(t *testing.T) {
+	x := newLongCluster(t)
+	script := x.begin(d, scriptOn("{k}a"))
+	r := x.execute()
+	write := x.begin(b, groupOp(nil, "append {k}a w"))
+	for range 50 {
+		x.wait(100)
+	}
+	x.expect(x.do(b, groupOp(nil, "set {other}a 1")), wire.OK)
+	x.group(c, "v", "get {k}a")
+	x.ran(a, r)
+	x.ends(script, wire.OK)
+	x.ends(write, wire.OK)
+	x.group(c, "v+w", "get {k}a")
+	if rep := x.stores[b].replica; rep.Clock.Base(x.stores[a].replica.ActorID) != 4 {
+		t.Errorf("four writes have left the clock %v", rep.Clock)
+	}
+}
+
+func TestALongScriptRunsAgainIfItsRowsChange(t *testing.T) {
+	for changes, want := range map[int]wire.Status{1: wire.OK, maxLongRuns: wire.TryAgain} {
+		x := newLongCluster(t)
+		script := x.begin(a, scriptOn("{k}a"))
+		for i := range changes {
+			r := x.execute()
+			x.writeBeside(b, strconv.Itoa(i))
+			x.ran(a, r)
+		}
+		value := strconv.Itoa(changes - 1)
+		if want == wire.OK {
+			x.ran(a, x.execute())
+			value += "+"
+		}
+		x.ends(script, want)
+		x.group(c, value, "get {k}a")
+	}
+}
+
+func TestLongScriptsOfDifferentSlotsTakeTurns(t *testing.T) {
+	x := newLongCluster(t)
+	first, second := x.begin(a, scriptOn("{k}a")), x.begin(a, scriptOn("{other}a"))
+	x.ran(a, x.execute())
+	x.ends(first, wire.OK)
+	x.ran(a, x.execute())
+	if got := x.done[second].Err; got != types.ErrCrossSlot {
+		t.Errorf("the second script returns %q", got)
+	}
+}
+
+// When a lock ends, the scripts that waited for it are admitted together. Only one of them may waste a short run.
+func TestScriptsLetALongOnePass(t *testing.T) {
+	x := newLongCluster(t)
+	for range 5 {
+		x.begin(a, scriptOn("{k}a"))
+	}
+	for i := 1; i <= 5; i++ {
+		if x.shortRuns != i {
+			t.Fatalf("%d short runs before long run %d", x.shortRuns, i)
+		}
+		x.ran(a, x.execute())
+	}
+	x.group(b, "v+++++", "get {k}a")
+}
+
+func TestAnotherOwnerRunsWhatAnEarlierReleaseCannot(t *testing.T) {
+	x := newLongCluster(t)
+	forward := func() (script uint64) {
+		x.held[[2]int{b, a}] = true
+		script = x.begin(b, scriptOn("{k}a"))
+		clear(x.held)
+		x.declineAsEarlierRelease(b)
+		return script
+	}
+	script := forward()
+	x.ran(b, x.execute())
+	x.ends(script, wire.OK)
+	x.group(c, "v+", "get {k}a")
+
+	// The preferred coordinator accepts a write that only it has when the vote arrives.
+	script = forward()
+	r := x.execute()
+	x.machines[b].Long.Ran(x.now, r, false)
+	x.pass(b, a) // the barrier's request
+	x.pass(a, b)
+	set := wire.Op{Code: types.Named("set"), Key: []byte("{k}a"), Args: [][]byte{[]byte("w")}}
+	x.machines[a].Exec(x.now, 1<<40, []wire.Op{set})
+	x.machines[a].Reset()
+	x.settle()
+	x.ends(script, wire.Uncertain)
+}
+
+func TestALongScriptFailsClearlyIfAllOwnersAreOfAnEarlierRelease(t *testing.T) {
+	x := newLongCluster(t)
+	for _, owner := range []int{a, b, c} {
+		x.held[[2]int{d, owner}] = true
+	}
+	script := x.begin(d, scriptOn("{k}a"))
+	for range 3 {
+		x.declineAsEarlierRelease(d)
+	}
+	if r := x.done[script]; r.Status != wire.TryAgain || r.Err != errLongUnserved {
+		t.Errorf("got %+v", r)
+	}
+}
