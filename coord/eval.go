@@ -87,9 +87,13 @@ func (e *Evaluator) commit(op *wire.Op, c *types.Call) {
 	}
 }
 
+// maxUsualKeys bounds the keys for which a group reserves memory in advance.
+const maxUsualKeys = 32
+
 // evaluate runs a multi-key operation on the current rows of its keys, and adds any other keys that it touches to the
 // group. The outcome is in e.space.
 func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
+	usual := min(e.space.Keys(), maxUsualKeys)
 	e.space.Begin(op.Slot, e.snapshot(now, op))
 	for i := range g.keys {
 		row, err := e.rowAt(op, g, i)
@@ -99,6 +103,9 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 		e.space.AddRow(g.keys[i].Key, row)
 	}
 	e.space.Row = func(key []byte) (causal.Row, bool) {
+		if g.keys == nil { // one operation tends to touch as many keys as the one before
+			g.keys = make([]wire.KeyRow, 0, usual)
+		}
 		g.keys = append(g.keys, wire.KeyRow{Slot: op.Slot, Key: key})
 		row, failed := e.rowAt(op, g, len(g.keys)-1)
 		err = cmp.Or(err, failed)

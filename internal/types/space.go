@@ -313,7 +313,13 @@ func (s *Space) Stamp() uint64 { return s.picture.HLC }
 // visible and needs no dot, so the remaining versions are renumbered without gaps. Each row's vector covers the dots of
 // all the rows, so a replica that receives only one of them knows that there are more; see package coord.
 func (s *Space) Changes() (list []Change) {
-	next := s.last
+	next, written := s.last, 0
+	for i := range s.places {
+		if s.places[i].written {
+			written++
+		}
+	}
+	list = slices.Grow(list, written)
 	for i := range s.places {
 		if x := &s.places[i]; x.written {
 			c := Change{Key: x.key, After: x.row}
