@@ -114,9 +114,11 @@ func errOfResult(r *wire.Result) string {
 		}
 		return fmt.Sprintf("UNCERTAIN write reached %d of %d replicas; it may or may not be applied",
 			r.Reached, r.Wanted)
-	default:
-		return failure(r.Err)
 	}
+	if r.Form == types.Error && r.Err != "" && !hasPrefix(r.Err) { // a script may return any text
+		return r.Err
+	}
+	return failure(r.Err)
 }
 
 // withDetail replaces the text after the prefix with the node's detail, if there is one.

@@ -35,6 +35,8 @@ func TestScripts(t *testing.T) {
 		{"SCRIPT LOAD " + get, `"` + sha + `"`}, {"EVALSHA " + sha + " 1 k", `"v"`},
 		{"SCRIPT SHOW " + sha, `"return redis.call('get', KEYS[1])"`},
 		{"SCRIPT LOAD x", "-ERR Error compiling script (new function): user_script:1: '=' expected near '<eof>'"},
+		{"EVAL " + lua(`return {err = 'over the limit'}`) + " 1 k", "-over the limit"},
+		{"EVAL " + lua(`return redis.error_reply('E x')`) + " 0", "-E x"},
 		{"SCRIPT KILL", "-NOTBUSY No scripts in execution right now."},
 		{"SCRIPT FLUSH x", "-ERR SCRIPT FLUSH only support SYNC|ASYNC option"},
 		{"SCRIPT DEBUG NO", "+OK"}, {"SCRIPT DEBUG YES", "-ERR there is no debugger for scripts"},
