@@ -142,7 +142,7 @@ func TestASpaceMayKeepAndExtendArguments(t *testing.T) {
 func TestEncodersSortKeys(t *testing.T) {
 	for text, want := range map[string]string{
 		"return cjson.encode({b = 1, [10] = 2, a = {y = 3, x = 4}, [9] = 5})": `{"9":5,"10":2,"a":{"x":4,"y":3},"b":1}`,
-		"return cmsgpack.pack({b = 1, [10] = 2, a = 3})":                      "\x83\x0a\x02\xa1a\x03\xa1b\x01",
+		"return cmsgpack.pack({b = 1, [10] = 2, a = 3})":                      "\x83\x0a\x02\xa1b\x01\xa1a\x03",
 	} {
 		reply, _ := NewMachine().Run(&Run{Program: mustCompile(t, "%s", text), Limits: smallMemory})
 		if string(reply.Value) != want {

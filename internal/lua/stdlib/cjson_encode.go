@@ -90,7 +90,7 @@ func (e *jsonEncoder) array(t *lua.Table, length, depth int) {
 
 func (e *jsonEncoder) object(t *lua.Table, depth int) {
 	e.writeByte('{')
-	first := e.entries.push(e.s, t)
+	first := e.entries.push(e.s, t, ascending)
 	for i := first; i < len(e.entries); i++ {
 		if i > first {
 			e.writeByte(',')

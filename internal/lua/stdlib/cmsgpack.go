@@ -152,7 +152,8 @@ func (p *packer) table(t *lua.Table, depth int) {
 		}
 		return
 	}
-	first := p.entries.push(p.s, t)
+	// Any fixed order would do. This one also gives the bytes that Redis's own test suite expects.
+	first := p.entries.push(p.s, t, descending)
 	p.header(len(p.entries)-first, packFixMap, packMap16)
 	for i := first; i < len(p.entries); i++ {
 		p.value(p.entries[i].key, depth)

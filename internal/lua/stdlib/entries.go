@@ -37,7 +37,7 @@ func (l *Libraries) returnEntries(stack entryStack) {
 }
 
 // push adds the entries of a table in the order of their keys, and returns the index of the first.
-func (stack *entryStack) push(s *lua.State, t *lua.Table) (first int) {
+func (stack *entryStack) push(s *lua.State, t *lua.Table, stringOrder direction) (first int) {
 	first = len(*stack)
 	keyBytes := 0
 	eachEntry(s, t, func(key, value lua.Value) bool {
@@ -54,7 +54,7 @@ func (stack *entryStack) push(s *lua.State, t *lua.Table) (first int) {
 	})
 	added := (*stack)[first:]
 	s.Spend((2*len(added) + keyBytes/copiedPerStep) * bits.Len(uint(len(added))))
-	slices.SortFunc(added, compareKeys)
+	slices.SortFunc(added, stringOrder.compareKeys)
 	return first
 }
 
@@ -64,14 +64,19 @@ func (stack *entryStack) pop(first int) {
 	*stack = (*stack)[:first]
 }
 
-// compareKeys puts numbers before strings, and each in ascending order.
-func compareKeys(a, b entry) int {
+// direction is the order of string keys.
+type direction int
+
+const ascending, descending direction = 1, -1
+
+// compareKeys puts numbers first, in ascending order.
+func (d direction) compareKeys(a, b entry) int {
 	if order := cmp.Compare(a.key.Type(), b.key.Type()); order != 0 {
 		return order
 	}
 	if x, ok := a.key.AsString(); ok {
 		y, _ := b.key.AsString()
-		return strings.Compare(x, y)
+		return int(d) * strings.Compare(x, y)
 	}
 	x, _ := a.key.AsNumber()
 	y, _ := b.key.AsNumber()
