@@ -2,6 +2,7 @@ package coord
 
 import (
 	"bytes"
+	"errors"
 
 	"shoal/internal/causal"
 	"shoal/internal/types"
@@ -35,10 +36,13 @@ func (r replicaKeys) List(from ring.Cursor, limit int) (page types.KeyPage, err 
 		func(at ring.Cursor, key []byte, kind causal.Kind) {
 			page.Keys = append(page.Keys, types.ListedKey{At: at, Name: bytes.Clone(key), Kind: kind})
 		})
+	if err != nil {
+		return page, errors.Join(types.ErrCorruptKeys, err)
+	}
 	if page.Next = next; done {
 		page.Next = ring.CursorEnd
 	}
-	return page, err
+	return page, nil
 }
 
 func (r replicaKeys) Count(db int) int64 {

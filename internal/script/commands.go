@@ -44,11 +44,13 @@ type Commands struct {
 // Check returns why the run must end, or nil. It returns ErrTooLong once a command would have had to wait: the run must
 // then be discarded, and repeated where waiting is allowed.
 func (c *Commands) Check() error {
-	switch {
-	case c.mustWait:
+	if c.Stop != nil {
+		if err := c.Stop(); err != nil {
+			return err
+		}
+	}
+	if c.mustWait {
 		return ErrTooLong
-	case c.Stop != nil:
-		return c.Stop()
 	}
 	return nil
 }

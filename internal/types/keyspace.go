@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"errors"
 	"slices"
 
 	"shoal/internal/btree"
@@ -14,12 +15,16 @@ import (
 // Keyspace lists and counts the stored keys of the replica that a Space runs on, without the Space's own writes.
 type Keyspace interface {
 	// List returns the keys that have a value, under their stored names, out of about limit rows from a cursor on. It
-	// may return keys of later slots. If Next is from, the replica is still sorting its keys.
+	// may return keys of later slots. If Next is from, the replica is still sorting its keys. Any error but
+	// ErrCorruptKeys means that it has given up waiting for that.
 	List(from ring.Cursor, limit int) (KeyPage, error)
 
 	// Count returns the number of keys in one of the databases 1 to 15.
 	Count(db int) int64
 }
+
+// ErrCorruptKeys reports that a listing may lack keys, because some rows cannot be read.
+var ErrCorruptKeys = errors.New("the replica has corrupt rows")
 
 // KeyPage is a range of keys in cursor order. The keys at one cursor are never split between pages.
 type KeyPage struct {
@@ -127,9 +132,9 @@ func (s *Space) ListKeys(from ring.Cursor, limit int) (page KeyPage, errText str
 	}
 	page, err := s.Keyspace.List(from, limit)
 	switch {
-	case err != nil:
+	case errors.Is(err, ErrCorruptKeys):
 		return page, errUnlistable
-	case page.Next == from:
+	case err != nil, page.Next == from:
 		return page, ErrLongScript
 	}
 	stored := len(page.Keys)
