@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"errors"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -80,4 +79,4 @@ func (n *node) unvalidatedRow(ref wire.Ref) (row causal.Row, ok bool) {
 type longRunHost struct{}
 
 func (longRunHost) Exclusive(f func()) { f() }
-func (longRunHost) Pause() error       { return errors.New("a simulated run cannot wait") }
+func (longRunHost) Pause() error       { return nil } // disk.List is ready after a few tries
