@@ -84,7 +84,7 @@ func (f *forwarder) onWritten(p *operation, it *wire.Message) step {
 		in.Versions = append(f.eval.call.Rules.Arena.Versions(1), v)
 	}
 	if vote {
-		if !p.moved && f.responder.vote(rep, op.Ref(), row, in) {
+		if !p.moved && f.responder.vote(rep, op.Ref(), it.ActorID, row, in) {
 			return p.finish(p.result)
 		}
 		f.retains = true // the result points into the frame

@@ -3,6 +3,7 @@ package coord
 import (
 	"shoal/internal/causal"
 	"shoal/internal/wire"
+	"slices"
 )
 
 // The rows of a message are stored atomically, and one of them may be a reason to refuse all. So each row is merged and
@@ -63,13 +64,25 @@ func (r *responder) stageMerge(rep *causal.Replica, ref wire.Ref, row, in causal
 	return a
 }
 
-// stageVote accepts a row of a conditional write if it is a fast-forward of the local one, and reports whether it is.
-func (r *responder) stageVote(rep *causal.Replica, ref wire.Ref, row, in causal.Row) bool {
+// stageVote accepts a row of an actor's conditional write if nothing in the local row is concurrent with it, and
+// reports whether it did.
+func (r *responder) stageVote(rep *causal.Replica, ref wire.Ref, actor causal.Actor, row, in causal.Row) bool {
+	if continues(row.Vector, in.Vector, actor) {
+		r.stageMerge(rep, ref, row, in)
+		return true
+	}
 	a, ok := rep.FastForward(row, in)
 	if ok {
 		r.stage(ref, &a)
 	}
 	return ok
+}
+
+// continues reports whether a row descends from a proposed one by later writes of the proposing actor alone. Those
+// writes have overtaken the proposal on the connection, and are no rivals: the actor made them on top of it.
+func continues(row, proposed causal.Vector, actor causal.Actor) bool {
+	rival := func(d causal.Dot) bool { return d.Actor != actor && !proposed.Covers(d) }
+	return row.Of(actor) > proposed.Of(actor) && row.CoversAll(proposed) && !slices.ContainsFunc(row, rival)
 }
 
 // stageFlushed removes from a local row what flushes removed on another owner. The flushes themselves arrive by sync.

@@ -35,7 +35,7 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 			result.refusal = wire.FlagRefused | wire.FlagLacks
 		case !vote:
 			r.stageCopy(&result, rep, ref, it.ActorID, own, *in)
-		case !r.stageVote(rep, ref, own, *in):
+		case !r.stageVote(rep, ref, it.ActorID, own, *in):
 			result.refusal = wire.FlagRefused | wire.FlagUncovered
 		}
 	}
@@ -80,10 +80,10 @@ func (r *responder) settle(from ring.NodeID, it *wire.Message, result copyResult
 	}
 }
 
-// vote stores a conditional write exactly as it came or not at all, and reports which. A replica that is not in sync
-// may have lost the value that would fail the condition, so it never accepts.
-func (r *responder) vote(rep *causal.Replica, ref wire.Ref, row, in causal.Row) bool {
-	ok := r.inSync(ref.Partition) && r.stageVote(rep, ref, row, in)
+// vote stores a conditional write or refuses it, and reports which; see stageVote. A replica that is not in sync may
+// have lost the value that would fail the condition, so it never accepts.
+func (r *responder) vote(rep *causal.Replica, ref wire.Ref, actor causal.Actor, row, in causal.Row) bool {
+	ok := r.inSync(ref.Partition) && r.stageVote(rep, ref, actor, row, in)
 	r.commit()
 	return ok
 }
