@@ -160,10 +160,17 @@ func (l *LongRunner) ended(p *operation, stopped bool) step {
 	case stopped: // the other commands of a transaction remain, but the script must not begin again
 		p.origin.long.runs = maxLongRuns
 	}
-	if l.out.extend(p, int(r.space.Memory())) {
-		return stepWait // until the next tick, so that the forwarding node hears of the large commit before it begins
+	size := int(r.space.Memory())
+	if !l.out.extend(p, size) {
+		return stepRan
 	}
-	return stepRan
+	// A large commit stalls all owners, so the writes that follow it need the same time.
+	for waiting := l.ops.oldest; waiting != nil; waiting = waiting.newer {
+		if waiting.phase == phaseLocked && waiting.op.Slot == p.op.Slot {
+			l.out.extend(waiting, size)
+		}
+	}
+	return stepWait // until the next tick, so that the forwarding nodes hear of it first
 }
 
 // resume makes an operation whose run has ended ready for another barrier.

@@ -13,11 +13,15 @@ import (
 type appender struct {
 	hurried bool
 	calls   *int
+	reads   int // other keys that it touches first
 }
 
 func (x appender) Eval(s *types.Space, _ [][]byte, _ bool) types.Reply {
 	if *x.calls++; x.hurried {
 		return types.Reply{Form: types.Error, Err: types.ErrLongScript}
+	}
+	for i := range x.reads {
+		s.Has([]byte("{k}" + strconv.Itoa(i)))
 	}
 	return s.Do(types.Named("append"), []byte("{k}a"), [][]byte{[]byte("+")})
 }
@@ -40,7 +44,7 @@ type longCluster struct {
 func newLongCluster(t *testing.T) *longCluster {
 	x := &longCluster{cluster: newCluster(t)}
 	for _, m := range x.machines {
-		m.cfg.Travel, m.Eval.space.Rules.Scripts = wire.UsualTravel, appender{true, &x.shortRuns}
+		m.cfg.Travel, m.Eval.space.Rules.Scripts = wire.UsualTravel, appender{hurried: true, calls: &x.shortRuns}
 	}
 	x.group(a, "OK", "set {k}a v")
 	return x
@@ -114,6 +118,19 @@ func TestALongScriptOutlastsDeadlinesAndIsRenumbered(t *testing.T) {
 	if rep := x.stores[b].replica; rep.Clock.Base(x.stores[a].replica.ActorID) != 4 {
 		t.Errorf("four writes have left the clock %v", rep.Clock)
 	}
+}
+
+func TestALargeCommitExtendsTheDeadlinesOfWaitingWrites(t *testing.T) {
+	x := newLongCluster(t)
+	script, write := x.begin(d, scriptOn("{k}a")), x.begin(d, groupOp(nil, "append {k}a w"))
+	r := x.runs[0]
+	r.Execute(appender{calls: new(int), reads: 20_000}, directHost{})
+	x.ran(a, r)
+	x.now += 2500 // the commit stalls the coordinator
+	x.machines[d].Tick(x.now)
+	x.wait(0)
+	x.ends(script, wire.OK)
+	x.ends(write, wire.OK)
 }
 
 func TestALongScriptRunsAgainIfItsRowsChange(t *testing.T) {
