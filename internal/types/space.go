@@ -77,6 +77,9 @@ type KeyEvent struct {
 // minIndexedKeys is the number of keys from which they are indexed in a map.
 const minIndexedKeys = 16
 
+// maxKeptPlaces bounds the memory that a Space keeps for its next run.
+const maxKeptPlaces = 1 << 14
+
 // Change is a row that is to be stored.
 type Change struct {
 	Key   []byte
@@ -92,6 +95,9 @@ const (
 
 // Begin resets the Space to have no rows. p describes the whole partition; its Row is not used.
 func (s *Space) Begin(slot ring.Slot, p Snapshot) {
+	if cap(s.places) > maxKeptPlaces {
+		s.places, s.saved = nil, nil
+	}
 	clear(s.places)
 	clear(s.missing)
 	*s = Space{
