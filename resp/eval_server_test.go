@@ -4,7 +4,9 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"shoal/internal/script"
 )
@@ -12,7 +14,10 @@ import (
 // serveServerScripts connects to a server whose scripts can call its commands.
 func serveServerScripts(t *testing.T) *cmdClient {
 	b := scripted()
-	s, address := cmdServe(t, b)
+	var ticks atomic.Int64 // the clock advances whenever it is read
+	s, address := cmdServe(t, b, func(o *Options) {
+		o.Now = func() time.Time { return time.UnixMicro(1e15 + ticks.Add(1)) }
+	})
 	e := b.rows.space.Rules.Scripts.(*script.Evaluator)
 	e.Forbids, e.Server = s.ForbidsScript, s.ForHurriedScripts(s.opts.Relay)
 	return cmdDial(t, address)
@@ -95,6 +100,8 @@ func TestServerCommandsInScripts(t *testing.T) {
 		{eval(`redis.setresp(3) return redis.call('info', 'server').verbatim_string.format`), `"txt"`},
 		{eval(`return redis.call('command', 'getkeys', 'mset', 'a', 1, 'b', 2)`), `["a" "b"]`},
 		{eval(`return redis.call('cluster', 'keyslot', 'foo')`), ":12182"},
+		{eval(`local t = redis.call('time')[2] repeat until redis.call('time')[2] ~= t return 1`), ":1"},
+		{eval(`redis.call('select', 2) return redis.call('get', 'a')`), "-ERR a script cannot use the keys of"},
 		{eval(`return redis.call('lastsave') > 0`), ":1"},
 		{eval(`return redis.call('pubsub', 'numsub', 'a')`), `["a" :0]`},
 		{eval(`return redis.call('pubsub', 'channels', 'a', 'b')`), "-ERR unknown subcommand or wrong number"},

@@ -247,6 +247,9 @@ func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply
 		code, args = types.Release, c.token
 	}
 	r := c.Keys.Do(code, key, args)
+	if r.Err == types.ErrCrossSlot && c.Keys.Database() > 0 { // only SELECT leads there
+		r.Err = errOtherDatabase
+	}
 	if code == getCode && r.Form == types.Bulk {
 		c.noteToken(key, r.Value)
 	} else if code.Write() && (key == nil || bytes.Equal(key, c.lock)) {

@@ -134,7 +134,11 @@ func (c *Commands) selectDatabase(command [][]byte) types.Reply {
 	return types.Reply{Form: types.OK}
 }
 
-func (c *Commands) time([][]byte) types.Reply {
+// time advances during a run, as in Redis, although keys expire by the time at which the run began.
+func (c *Commands) time(command [][]byte) types.Reply {
+	if c.Server != nil {
+		return c.Server.Run(command)
+	}
 	return types.BulkList([][]byte{strconv.AppendInt(nil, c.Now/1000, 10), strconv.AppendInt(nil, c.Now%1000*1000, 10)})
 }
 
