@@ -47,15 +47,24 @@ func (f *forwarder) onReply(p *operation, from ring.NodeID, it *wire.Message) st
 		p.forward.second != 0:
 		p.forward.drop(from)
 		return stepWait
-	case isLong(it.Result.Err): // an earlier release cannot run it, and has written nothing
-		p.origin.long.known = true
-		f.out.extend(p, f.out.slowBytes())
-		return f.onRefused(p, from)
+	case isLong(it.Result.Err):
+		return f.onTooLong(p)
 	case it.Has(wire.FlagRefused):
 		return f.onRefused(p, from)
 	}
 	p.forward.target = from // for knownToFirst
 	return p.finish(*it.Result)
+}
+
+// onTooLong continues after a coordinator of an earlier release has given up on a long-running script. No other owner
+// may run one that writes: its lock would not stop the writes that the coordinator accepts.
+func (f *forwarder) onTooLong(p *operation) step {
+	if p.op.Code.Write() || !f.canServe(p) {
+		return p.finish(wire.Result{Status: wire.TryAgain, Err: errLongEarlier})
+	}
+	p.origin.long.known, p.origin.handedOver = true, true
+	f.out.prolong(p)
+	return stepCoordinate
 }
 
 // onRefused tries this node if it can serve, or else the next owner that has not refused.
@@ -78,8 +87,6 @@ func (f *forwarder) onRefused(p *operation, from ring.NodeID) step {
 	case inTime && f.view.expectsTakeover(p):
 		p.forward.target, p.forward.second = 0, 0
 		return stepPark
-	case p.origin.long.known:
-		return p.finish(wire.Result{Status: wire.TryAgain, Err: errLongUnserved})
 	}
 	return p.finish(f.view.unavailable(p.op, p.owners))
 }

@@ -21,9 +21,9 @@ const (
 )
 
 const (
-	errLongChanged  = "the script's keys were changed through other nodes each time that it ran, and it wrote nothing"
-	errLongUnserved = "no owner of the keys can run a long-running script now, and it wrote nothing: finish " +
-		"upgrading or restarting the nodes"
+	errLongChanged = "the script's keys were changed through other nodes each time that it ran, and it wrote nothing"
+	errLongEarlier = "the script runs too long for the earlier version of shoal that coordinates its keys, and wrote " +
+		"nothing: finish the upgrade, or send the script to a node of that version"
 	errLongDeadline = "the coordinator stalled while the script ran, and the script wrote nothing"
 )
 
@@ -201,19 +201,7 @@ func (l *LongRunner) evaluate(p *operation) step {
 	case !ok:
 		return l.rerun(p)
 	}
-	// The slot's writes may go to another coordinator, as during an upgrade. The script then commits like a
-	// transaction that watches all its keys.
-	if l.view.preferredPeer(p.op.Partition, p.owners) >= 0 {
-		l.eval.space.Compares = true
-	}
 	return stepDecide
-}
-
-// vetoes reports whether an owner's acknowledgement ends a long-running script. The preferred coordinator holds a write
-// that the script has not seen, so the script was not isolated even if a majority votes for it.
-func (p *operation) vetoes(at int, ack *wire.Message) bool {
-	return p.origin.long.known && p.attempt.conditional && p.write.required.has(at) &&
-		ack.Has(wire.FlagRefused) && ack.Has(wire.FlagUncovered)
 }
 
 // Ran reports that a run's Execute has returned. stopped says that a script was killed or has exceeded its limits.

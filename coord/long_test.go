@@ -72,16 +72,6 @@ func (x *longCluster) ran(at int, r *LongRun) {
 	x.settle()
 }
 
-// pass delivers one node's messages for another, and drops the rest of its output.
-func (x *longCluster) pass(from, to int) {
-	for _, o := range x.machines[from].Effects().Peers {
-		if o.To == x.ids[to] {
-			x.machines[to].Step(x.now, x.ids[from], lasting(o.Items))
-		}
-	}
-	x.machines[from].Reset()
-}
-
 // writeBeside sets {k}a at a coordinator that ignores the lock of the preferred one.
 func (x *longCluster) writeBeside(at int, value string) {
 	set := wire.Op{Code: types.Named("set"), Key: []byte("{k}a"), Args: [][]byte{[]byte(value)}}
@@ -178,43 +168,15 @@ func TestScriptsLetALongOnePass(t *testing.T) {
 	x.group(b, "v+++++", "get {k}a")
 }
 
-func TestAnotherOwnerRunsWhatAnEarlierReleaseCannot(t *testing.T) {
-	x := newLongCluster(t)
-	forward := func() (script uint64) {
-		x.held[[2]int{b, a}] = true
-		script = x.begin(b, scriptOn("{k}a"))
-		clear(x.held)
-		x.declineAsEarlierRelease(b)
-		return script
-	}
-	script := forward()
-	x.ran(b, x.execute())
-	x.ends(script, wire.OK)
-	x.group(c, "v+", "get {k}a")
-
-	// The preferred coordinator accepts a write that only it has when the vote arrives.
-	script = forward()
-	r := x.execute()
-	x.machines[b].Long.Ran(x.now, r, false)
-	x.pass(b, a) // the barrier's request
-	x.pass(a, b)
-	set := wire.Op{Code: types.Named("set"), Key: []byte("{k}a"), Args: [][]byte{[]byte("w")}}
-	x.machines[a].Exec(x.now, 1<<40, []wire.Op{set})
-	x.machines[a].Reset()
-	x.settle()
-	x.ends(script, wire.Uncertain)
-}
-
-func TestALongScriptFailsClearlyIfAllOwnersAreOfAnEarlierRelease(t *testing.T) {
-	x := newLongCluster(t)
-	for _, owner := range []int{a, b, c} {
-		x.held[[2]int{d, owner}] = true
-	}
-	script := x.begin(d, scriptOn("{k}a"))
-	for range 3 {
-		x.declineAsEarlierRelease(d)
-	}
-	if r := x.done[script]; r.Status != wire.TryAgain || r.Err != errLongUnserved {
-		t.Errorf("got %+v", r)
+// A second coordinator would not isolate the script from the writes that the first one accepts.
+func TestALongWriteIsRefusedIfItsCoordinatorIsOfAnEarlierRelease(t *testing.T) {
+	for _, at := range []int{b, d} {
+		x := newLongCluster(t)
+		x.held[[2]int{at, a}] = true
+		script := x.begin(at, scriptOn("{k}a"))
+		x.declineAsEarlierRelease(at)
+		if r := x.done[script]; r.Status != wire.TryAgain || r.Err != errLongEarlier || len(x.runs) > 0 {
+			t.Errorf("node %d returns %+v after %d runs", at, r, len(x.runs))
+		}
 	}
 }

@@ -165,9 +165,6 @@ func (w *writer) onReply(p *operation, from ring.NodeID, it *wire.Message) step 
 func (w *writer) onAck(p *operation, at int, it *wire.Message) step {
 	q := &p.write
 	q.asked.drop(at)
-	if p.vetoes(at, it) {
-		return w.expire(p)
-	}
 	if it.Has(wire.FlagLacks) {
 		w.view.markLagging(p.owners[at]) // ask others first until it has caught up
 		if w.resendInFull(p, at) {
