@@ -27,7 +27,8 @@ func TestGarbageDoesNotCountAsMemory(t *testing.T) {
 	reply := types.Reply{Form: types.Bulk, Value: make([]byte, 100_000)}
 	space, m := spaceFunc(func([][]byte) types.Reply { return reply }), NewMachine()
 	for _, expression := range []string{
-		"big .. i", "big:upper()", "big:rep(2):sub(1e5)", "big:gsub('^.', 'y')", "('%s!'):format(big)", "table.concat({big, i})",
+		"big .. i", "big:upper()", "big:rep(2):sub(1e5)", "big:gsub('^.', 'y')",
+		"('%s!'):format(big)", "table.concat({big, i})",
 		"cjson.decode(cjson.encode({big}))", "cmsgpack.unpack(cmsgpack.pack(big))", "struct.pack('s', big)",
 		"redis.call('get', big)",
 	} {
