@@ -69,9 +69,8 @@ func describeUnsupported(command [][]byte) script.ServerCommand {
 	if unsupportedReason(name) == "" {
 		return script.ServerCommand{}
 	}
-	return script.ServerCommand{
-		Known: true, Arity: -1, Refusal: explainUnsupported("ERR Unknown Redis command called from script", name),
-	}
+	refusal := explainUnsupported("ERR This Redis command is not allowed from script", name)
+	return script.ServerCommand{Known: true, Arity: -1, Refusal: refusal}
 }
 
 // quickInScripts are the commands, besides PUBSUB and HELP, that are fast and never take the node's lock.

@@ -108,7 +108,7 @@ func TestServerCommandsInScripts(t *testing.T) {
 		{eval(`return redis.call('pubsub', 'nothing')`), "-ERR Unknown Redis command called from script"},
 		{eval(`return redis.call('pubsub')`), "-ERR Wrong number of args"},
 		{eval(`return redis.call('blmpop', 0, 1, KEYS[1], 'left')`), "nil"},
-		{eval(`return redis.call('swapdb', 1, 2)`), "-ERR Unknown Redis command called from script (SWAPDB is not"},
+		{eval(`return redis.call('swapdb', 1, 2)`), "-ERR This Redis command is not allowed from script (SWAPDB"},
 		{"ACL SETUSER u on nopass +@all -info ~*", "+OK"}, {"AUTH u x", "+OK"},
 		{eval(`return redis.call('info', 'server')`), "-ERR The user executing the script can't run this command"},
 		{eval(`return redis.acl_check_cmd('pubsub', 'numpat')`), ":1"},
