@@ -10,6 +10,9 @@ import (
 
 // In database 0, the declared keys do not always tell where a script must run: it may declare none, or list the keys of
 // all slots. Such a script first makes a dry run on the client's node, up to the first command that decides.
+//
+// A command that lists all slots fails in the dry run, as it would in an atomic script. A script that catches that
+// error and goes on to use a key, other than to delete it, does not depend on the list and stays atomic.
 
 // errListsCluster is the error for a script that runOnCluster must run, where that is not possible.
 const errListsCluster = "ERR a script that lists the keys of database 0 is not atomic, so it cannot be part of a " +
@@ -26,31 +29,36 @@ func (e *evaluation) needsDryRun(db int) bool {
 func (e *evaluation) mayList() bool { return e.run.Program != nil && e.run.Program.MayList() }
 
 // routeScript returns the key in whose slot a script of database 0 must run, or nil if it uses none. The error is
-// errListsCluster if the script lists keys before it has used any, other than to delete them.
+// errListsCluster if the script must run on the cluster.
 func routeScript(s *Server, c *Conn, e *evaluation, command [][]byte) (key []byte, errText string) {
 	known := s.opts.Scripts
 	m := known.machine()
 	defer known.giveBack(m)
 	d := newDryRun(s, c, e, s.ForHurriedScripts(s.opts.Relay))
-	if _, over := d.run(m, e.run, dryRunLimits); over && !d.decided {
+	reply, over := d.run(m, e.run, dryRunLimits)
+	if over && !d.decided && !d.listsCluster {
 		c.outsideLoop(func() {
 			defer known.turn(s.clients.stop)()
 			running := known.begin(e.name(), e.run.Library != nil, command, c.settings)
 			defer known.end(running)
 			d = newDryRun(s, c, e, s.ForScripts())
 			d.commands.Stop = running.stop
-			if reply, over := d.run(m, e.run, longLimits); over && !d.decided {
+			if reply, over = d.run(m, e.run, longLimits); over && !d.decided {
 				errText = reply.Err
 			}
 		})
 	}
+	// A transaction cannot run a script on the cluster, so there it is enough that the script survives the error.
+	survives := c.tx.state == executing && !over && reply.Form != types.Error
 	switch {
-	case d.listsCluster:
+	case errText != "":
+		return nil, errText
+	case d.listsCluster && !survives:
 		return nil, errListsCluster
 	case isReservedKey(d.key):
 		return nil, types.ErrForeignKey
 	}
-	return d.key, errText
+	return d.key, ""
 }
 
 // dryRun is a script.Space that stops a script as soon as it is known where it must run. It stores and sends nothing.
@@ -60,6 +68,7 @@ type dryRun struct {
 
 	key          []byte // the first one that the script has declared or used
 	listsCluster bool
+	refusals     int // of commands that list all slots
 	decided      bool
 }
 
@@ -74,6 +83,9 @@ func newDryRun(s *Server, c *Conn, e *evaluation, server script.Server) *dryRun 
 	}
 	return d
 }
+
+// maxDryRefusals ends the dry run of a script that repeats a listing command until it succeeds.
+const maxDryRefusals = 16
 
 var errDecided = errors.New("the dry run is over")
 
@@ -98,9 +110,13 @@ func (d *dryRun) Call(command [][]byte) types.Reply {
 		return types.Reply{}
 	}
 	if lists, slot, oneSlot := d.commands.Listing(command); lists {
-		d.decided = true
-		d.listsCluster = d.commands.Keys.Database() == 0 && !(oneSlot && d.key != nil && slot == ring.SlotOf(d.key))
-		return types.Reply{}
+		if d.commands.Keys.Database() != 0 || oneSlot && d.key != nil && slot == ring.SlotOf(d.key) {
+			d.decided = true
+			return types.Reply{}
+		}
+		d.refusals++
+		d.listsCluster, d.decided = true, d.refusals == maxDryRefusals
+		return types.Reply{Form: types.Error, Err: errListsCluster}
 	}
 	key := d.commands.KeyOf(command)
 	if key == nil {
@@ -109,6 +125,8 @@ func (d *dryRun) Call(command [][]byte) types.Reply {
 	if d.key == nil {
 		d.key = append([]byte{}, key...)
 	}
-	d.decided = !d.mayList || !d.commands.Deletes(command)
+	deletes := d.commands.Deletes(command)
+	d.listsCluster = d.listsCluster && deletes
+	d.decided = !deletes || !d.mayList && !d.listsCluster
 	return types.Reply{Form: types.Int}
 }
