@@ -31,9 +31,22 @@ func runScriptLoad(s *Server, c *Conn, args [][]byte, w *Writer) {
 }
 
 func runScriptExists(s *Server, c *Conn, args [][]byte, w *Writer) {
-	w.Array(len(args) - 2)
-	for _, sha := range args[2:] {
-		if _, err := findScript(s, c, sha); err == nil {
+	exists := make([]bool, len(args)-2)
+	for i, sha := range args[2:] {
+		exists[i] = scriptExists(s, c, sha)
+	}
+	writeScriptsExist(w, exists)
+}
+
+func scriptExists(s *Server, c *Conn, sha []byte) bool {
+	_, err := findScript(s, c, sha)
+	return err == nil
+}
+
+func writeScriptsExist(w *Writer, exists []bool) {
+	w.Array(len(exists))
+	for _, found := range exists {
+		if found {
 			w.Int(1)
 		} else {
 			w.Int(0)
@@ -41,8 +54,12 @@ func runScriptExists(s *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
+func validScriptFlush(args [][]byte) bool {
+	return len(args) == 2 || len(args) == 3 && (types.Is(args[2], "sync") || types.Is(args[2], "async"))
+}
+
 func runScriptFlush(s *Server, c *Conn, args [][]byte, w *Writer) {
-	if len(args) > 3 || len(args) == 3 && !types.Is(args[2], "sync") && !types.Is(args[2], "async") {
+	if !validScriptFlush(args) {
 		w.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
 		return
 	}

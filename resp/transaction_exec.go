@@ -50,6 +50,7 @@ type execution struct {
 	// The current segment.
 	calls      []queuedCall
 	plan       plan.Transaction
+	scripts    segmentScripts
 	took       []time.Duration // by unit
 	replyBytes int             // of the values returned so far
 	failed     *plan.Unit      // the first writing unit that did not reach its quorum
@@ -63,6 +64,9 @@ type queuedCall struct {
 	err     string // the reply, if the command must not run
 	handler bool   // it has no steps: its handler runs when its reply is due
 	end     int
+
+	exists      []bool // the reply, if it is SCRIPT EXISTS
+	cachesAgain bool   // it is an EVAL whose script must outlive an earlier SCRIPT FLUSH
 }
 
 // add adds a command to the segment.
@@ -72,13 +76,13 @@ func (e *execution) add(s *Server, c *Conn, cmd *Command, args [][]byte, barrier
 	call := queuedCall{cmd: cmd, args: args, handler: cmd.Data == nil || barrier}
 	switch call.err = s.access.checkQueued(c, cmd, args); {
 	case call.err != "":
-	case cmd.FullName() == "script|load":
-		// Its handler runs after the segment, which may call the script. The handler also reports any error.
-		_, _ = s.opts.Scripts.Load(args[2])
 	case call.handler:
+		e.scripts.planHandler(s, c, &call)
 	case cmd.Data.Help.Group == groupScripting:
 		var op wire.Op
-		if op, call.err = scriptOp(s, c, cmd.Data, args); call.err == "" {
+		if !e.scripts.planCall(s, &call) {
+			call.err = types.ErrNoScript
+		} else if op, call.err = scriptOp(s, c, cmd.Data, args); call.err == "" {
 			e.plan.Add(op)
 		}
 	default:
@@ -253,11 +257,17 @@ func (e *execution) reply(s *Server, c *Conn, call *queuedCall, steps []plan.Ste
 	c.calls.count(call.cmd)
 	w := &c.w
 	before := w.Errors()
+	if call.cachesAgain {
+		_, _ = s.opts.Scripts.Compile(call.args[1]) // it has compiled before
+	}
 	switch {
 	case call.err != "":
 		w.Error(call.err)
 	case publishes(call.cmd) && e.retryable != "" && !e.wrote:
 		w.Error(e.retryable) // the message would announce a write that failed, and the retry would repeat it
+	case call.exists != nil:
+		writeScriptsExist(w, call.exists)
+		s.timer.record(c, call.cmd, call.args, 0)
 	case call.handler:
 		s.runHandler(c, call.cmd, call.args)
 	case call.cmd.Data.Join == types.Single:

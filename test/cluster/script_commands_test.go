@@ -156,3 +156,37 @@ func TestScriptsSeeSubscribersAndTheServer(t *testing.T) {
 		}
 	})
 }
+
+// The messages of a transaction's scripts may overtake its PUBLISH commands, but each kind keeps its order.
+func TestTheOrderOfATransactionsMessages(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, _ := w.three()
+		s := n2.client().Subscribe(background, "ch")
+		defer s.Close()
+		if _, err := s.Receive(background); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n1.client(inDB(1)).TxPipelined(background, func(p redis.Pipeliner) error {
+			for i := range 2 {
+				p.Publish(background, "ch", fmt.Sprint("command", i))
+				p.Eval(background, `return redis.call('publish', 'ch', ARGV[1])`, nil, fmt.Sprint("script", i))
+			}
+			return nil
+		}); err != nil {
+			t.Fatal(err)
+		}
+		next := map[string]int{}
+		for range 4 {
+			got, err := s.ReceiveTimeout(background, time.Second)
+			m, ok := got.(*redis.Message)
+			if !ok {
+				t.Fatalf("received %v (%v)", got, err)
+			}
+			kind := strings.TrimRight(m.Payload, "01")
+			if want := fmt.Sprint(kind, next[kind]); m.Payload != want {
+				t.Errorf("received %s, want %s", m.Payload, want)
+			}
+			next[kind]++
+		}
+	})
+}
