@@ -141,6 +141,15 @@ func (m *Collector) ReportExpired(now int64, on bool) {
 // expires, normally once, but possibly twice when very many expire together.
 func (m *Collector) ExpiredKeys() []wire.Ref { return m.expiredKeys }
 
+// ExpiryReported returns the time (Unix ms) up to which a partition's expired keys have been reported. A write that
+// replaces a value that expired later must report it, because the Collector will not find it.
+func (m *Collector) ExpiryReported(p ring.Partition) int64 {
+	if int(p) >= len(m.partitions) {
+		return 0
+	}
+	return m.partitions[p].reported
+}
+
 // Install switches to the ring map r, which the Syncer must already have. It keeps the blocking dots: the store will
 // not present those rows again until the dots arrive, and the Retirer needs to know about them.
 func (m *Collector) Install(now int64, r *ring.Map) {
@@ -296,6 +305,8 @@ func (m *Collector) collect(
 			}
 			if waitsFor == (causal.Dot{}) && until == 0 {
 				m.found = append(m.found, found{slot, slices.Clone(key), slices.Clone(over)})
+			} else if at := row.ExpiresAt(); m.reportExpired && at > expired && (until == 0 || at < until) {
+				until = at // the row may still be waiting when its last value expires
 			}
 			return waitsFor, until
 		})
@@ -371,17 +382,8 @@ func recentTombstone(row causal.Row, expired int64) (at int64) {
 
 // expiredSince reports whether the last value of a row expired after since and no later than by.
 func expiredSince(row causal.Row, since, by int64) bool {
-	last := int64(0)
-	for i := range row.Versions {
-		v := &row.Versions[i]
-		if v.Live(by) {
-			return false
-		}
-		if !v.Mortal || v.Kind != causal.KindTombstone {
-			last = max(last, v.Expiry)
-		}
-	}
-	return last > since
+	at := row.ExpiresAt()
+	return at != 0 && since < at && at <= by
 }
 
 // remembersCounts reports whether the row has a dead version that records which counter increments it had seen.

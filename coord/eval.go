@@ -7,6 +7,7 @@ import (
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 // Evaluator runs commands on this node's rows, assigns dots to what they write, and stores it. It knows nothing of
@@ -19,6 +20,8 @@ type Evaluator struct {
 	call   types.Call  // see run
 	space  types.Space // see evaluate
 	writer int64       // see Writer
+
+	expiryReported func(ring.Partition) int64 // see Notify; nil until then
 }
 
 // run runs an operation's command on a row at the wall-clock time now. It stores nothing; commit does. The call is
@@ -43,7 +46,11 @@ func (e *Evaluator) run(now int64, op *wire.Op, row causal.Row) *types.Call {
 // snapshot is the state of an operation's replica, without a row, at the wall-clock time now.
 func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Snapshot {
 	rep := e.store.Replica(op.Partition)
-	return types.Snapshot{Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock}
+	s := types.Snapshot{Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock}
+	if e.expiryReported != nil {
+		s.ExpiryReported = e.expiryReported(op.Partition)
+	}
+	return s
 }
 
 const errPanicked = "ERR the command met a defect in shoal and wrote nothing: please report it, with the log of the " +
@@ -184,8 +191,10 @@ func (e *Evaluator) tooLargeTogether(changes []types.Change) (errText string) {
 
 // Notify sets which keyspace events are wanted. An event is published when the coordinator has stored its write,
 // because every later read asks the coordinator too. It is published even for a conditional write that then loses its
-// vote.
-func (e *Evaluator) Notify(wanted types.Events) { e.call.Rules.Events = wanted }
+// vote. expiryReported supplies types.Snapshot.ExpiryReported.
+func (e *Evaluator) Notify(wanted types.Events, expiryReported func(ring.Partition) int64) {
+	e.call.Rules.Events, e.expiryReported = wanted, expiryReported
+}
 
 // Writer is the client, by Op.ClientID, whose write is being stored, or 0 if it is unknown. The Store may call it
 // during Put.

@@ -35,6 +35,27 @@ func (c Row) GarbageAt() int64 {
 	return first
 }
 
+// ExpiresAt returns when the row's last value expires, in Unix milliseconds. It returns 0 if the row has no value, or
+// one without a TTL. Tombstones are not values: the time in a TTL version or a mortal tombstone outlives a deletion.
+func (c Row) ExpiresAt() (last int64) {
+	if c.Elements != nil {
+		if last = c.Elements.Expiry(); last == 0 {
+			return 0
+		}
+	}
+	for i := range c.Versions {
+		v := &c.Versions[i]
+		if v.Kind == KindTombstone {
+			continue
+		}
+		if v.Expiry == 0 {
+			return 0
+		}
+		last = max(last, v.Expiry)
+	}
+	return last
+}
+
 // SkewBound is the maximum difference, in milliseconds, between the wall clock of a node that coordinates or collects
 // garbage and the clocks of most others. Twice this long after its expiry, a version has expired on every such node.
 const SkewBound = 500

@@ -30,7 +30,7 @@ type relay struct {
 func (r *relay) applyEventSetting() {
 	if e := r.topics.Setting().Events; e != r.events {
 		r.events = e
-		r.member.Coord.Eval.Notify(e)
+		r.member.Coord.Eval.Notify(e, r.member.Collector.ExpiryReported)
 	}
 	r.member.Collector.ReportExpired(r.clock.now(), r.events&types.ExpiredEvents != 0 || r.server.Tracks())
 }

@@ -16,6 +16,8 @@ type Snapshot struct {
 	Last  causal.Dot    // the newest dot that it has issued in the partition; new versions continue from it
 	Clock *causal.Clock // the dots that its replica has processed
 	Used  Use           // access statistics, for commands that need them; see Code.ReadsUse
+
+	ExpiryReported int64 // unix ms; the garbage collector has reported the partition's keys that expired by then
 }
 
 // Rules is the configuration shared by all commands of a coordinator.

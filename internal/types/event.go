@@ -3,8 +3,6 @@ package types
 import (
 	"slices"
 	"strings"
-
-	"shoal/internal/causal"
 )
 
 // Event is a keyspace notification (notify-keyspace-events), such as "set", "del" or "expire".
@@ -85,26 +83,18 @@ func (c *Call) event(class Events, name string) {
 	}
 }
 
-// expiredEventDelay is how long after a key expires the garbage collector emits its "expired" event, in ms. It equals
-// the margin that repair allows for clock skew.
-const expiredEventDelay = 1000
-
-// eventsBefore prepends "expired", which nobody could emit after this write, and "new", if the write created the key.
+// eventsBefore prepends "expired", if the write replaces an expired value that the garbage collector has not reported,
+// and "new", if the write created the key.
 func (c *Call) eventsBefore() {
-	if c.Rules.Events&(NewEvents|ExpiredEvents) == 0 || len(c.Dots) == 0 {
-		return
-	}
-	if c.Row.Visible(c.Now) != nil || c.After.Visible(c.Now) == nil {
+	if c.Rules.Events&(NewEvents|ExpiredEvents) == 0 || len(c.Dots) == 0 || c.Row.Visible(c.Now) != nil {
 		return
 	}
 	var before []Event
-	ended := func(v causal.Version) bool {
-		return v.Expiry > c.Now-expiredEventDelay && !(v.Mortal && v.Kind == causal.KindTombstone)
-	}
-	if c.Rules.Events&ExpiredEvents != 0 && slices.ContainsFunc(c.Row.Outline().Versions, ended) {
+	at := c.Row.ExpiresAt()
+	if c.Rules.Events&ExpiredEvents != 0 && at > c.ExpiryReported && c.After.ExpiresAt() != at {
 		before = append(before, Event{ExpiredEvents, "expired"})
 	}
-	if c.Rules.Events&NewEvents != 0 {
+	if c.Rules.Events&NewEvents != 0 && c.After.Visible(c.Now) != nil {
 		before = append(before, Event{NewEvents, "new"})
 	}
 	c.Events = slices.Insert(c.Events, 0, before...)

@@ -71,13 +71,14 @@ func TestTheEndOfAKeyIsToldOnce(t *testing.T) {
 	s := newStore(t)
 	s.call.Rules.Events = ExpiredEvents
 	for _, x := range []struct {
-		after int64
-		tells int
-	}{{99, 0}, {101, 1}, {101 + expiredEventDelay, 0}} {
+		after, reported int64
+		tells           int
+	}{{99, 0, 0}, {101, 0, 1}, {5000, 99, 1}, {5000, 100, 0}} {
 		s.do("set", "k", "v", "px", "100")
-		s.now += x.after
-		if s.do("set", "k", "w"); len(s.call.Events) != x.tells {
-			t.Errorf("%d ms later: %v", x.after, s.call.Events)
+		c := s.try("set", "k", "w")
+		c.Now, c.ExpiryReported = s.now+x.after, s.now+x.reported
+		if c.Run(); len(c.Events) != x.tells {
+			t.Errorf("%d ms later, reported up to %d ms: %v", x.after, x.reported, c.Events)
 		}
 	}
 }
