@@ -182,7 +182,7 @@ func TestNoMovedJobIsLostWhileNodesDie(t *testing.T) {
 			}
 		})
 		w.concurrently(workers, func(i int, c *redis.Client) {
-			for c.RPopLPush(background, "jobs", fmt.Sprint("worker", i)).Err() != redis.Nil {
+			for c.Do(background, "rpoplpush", "jobs", fmt.Sprint("worker", i)).Err() != redis.Nil {
 				time.Sleep(60 * time.Millisecond)
 			}
 		})
@@ -212,7 +212,7 @@ func TestAMoveAcrossSlotsWithOlderNodes(t *testing.T) {
 		for i := range pairs {
 			from, to := fmt.Sprint("from", i), fmt.Sprint("to", i)
 			do(t, c, "RPUSH", from, "job")
-			if err := c.RPopLPush(background, from, to).Err(); err == nil {
+			if err := c.Do(background, "rpoplpush", from, to).Err(); err == nil {
 				from, to, moved = to, from, moved+1
 			} else if !strings.Contains(err.Error(), "runs a version of shoal that does not know") {
 				t.Fatal(err)

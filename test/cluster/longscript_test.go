@@ -44,6 +44,7 @@ func sleepyCluster(t *testing.T, w *world) []*machine {
 	all := []*machine{n1, n2, n3}
 	c := n1.client()
 	slot := int(c.ClusterKeySlot(background, "{k}").Val())
+	//lint:ignore SA1019 SHARDS lists each range with one node only
 	for _, r := range c.ClusterSlots(background).Val() {
 		for i, m := range all {
 			if r.Start <= slot && slot <= r.End && r.Nodes[0].Addr == clientAddr(m.name) {

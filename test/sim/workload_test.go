@@ -57,7 +57,7 @@ func TestEveryCommandSucceeds(t *testing.T) {
 			missing[cmd.Help.Group] = append(missing[cmd.Help.Group], cmd.Name)
 		}
 	}
-	for i := range uint64(100 * len(dataTypes)) {
+	for i := range uint64(400 * len(dataTypes)) {
 		seed := seedBase("commands") + i
 		group := dataTypes[seed%uint64(len(dataTypes))].group
 		if len(missing[group]) == 0 {
