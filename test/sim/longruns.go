@@ -62,7 +62,7 @@ func (n *node) execute(r *longRun) {
 			n.front.loaded[key] = owned(row)
 		}
 	}
-	r.executed, r.stopped = true, scripts.evaluator.Ended
+	r.executed, r.stopped = true, scripts.evaluator.Ended && !bug(AbortedScriptWrites)
 }
 
 // unvalidatedRow plants LongRunNotValidated: when the coordinator compares a run's rows with the stored ones, it is
