@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"shoal/internal/causal"
 	"shoal/internal/member"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -173,7 +174,8 @@ func (w *World) lists(m *ring.Map) (s string) {
 
 // move proposes what this node wants next.
 func (n *node) move(now int64) {
-	if next, what := n.NextMove(now, n.busy); next != nil {
+	busy := func() bool { return n.busy() && !bug(LeavesWithHints) }
+	if next, what := n.NextMove(now, busy); next != nil {
 		n.w.propose(n, next, string(what))
 	}
 }
@@ -212,8 +214,11 @@ func (w *World) endFormerMember(n *node) {
 			w.fail("gone with data: node %d is no member any more and holds a replica of partition %d", n.index, p)
 		}
 	}
-	if len(n.disk.live.hints()) > 0 {
-		w.fail("gone with data: node %d is no member any more and holds hints", n.index)
+	for key, hint := range n.disk.live.hints() {
+		if !causal.Same(hint, n.delivered[key]) {
+			w.fail("gone with data: node %d is no member any more and holds hints", n.index)
+			break
+		}
 	}
 	w.stats.gone++
 	w.stop(n, newState(w.cfg.q))

@@ -49,6 +49,7 @@ type node struct {
 	known       []ring.NodeID           // by peer: who was at the other end of the newest connection
 	emptyBuffer coord.CausalBuffer      // as it is after a boot, for a planted bug
 	backup      state                   // a copy of what was synced at some time, nil: none
+	delivered   map[string]causal.Row   // by key: hints that it had passed on, and that a backup has brought back
 	traced      []string                // by partition: see traceReplicas
 }
 

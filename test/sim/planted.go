@@ -117,6 +117,7 @@ const (
 	ReadIgnoresLock         // a plain read passes the lock of a transaction
 	AuditIgnoresLocks       // a reading transaction releases its locks before it reads
 	LongRunNotValidated     // a long-running script commits without checking whether its rows have changed
+	LeavesWithHints         // a node leaves the cluster before it has passed on its hints
 	bugs
 )
 
@@ -229,6 +230,7 @@ var bugNames = [bugs]string{
 	"a read ignores a lock",
 	"a reading transaction holds no locks",
 	"a long script commits over changed rows",
+	"a node leaves with its hints",
 }
 
 func (b Bug) String() string { return bugNames[b] }

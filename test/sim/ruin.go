@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"shoal/internal/causal"
@@ -46,7 +47,7 @@ func (w *World) loseDisk(n *node) bool {
 func (w *World) renewIdentity(n *node) {
 	n.id = ring.NodeID(w.rand.uint64() | 1)
 	n.member.ID = n.id
-	n.disk, n.backup = w.newDisk(n.index), nil
+	n.disk, n.backup, n.delivered = w.newDisk(n.index), nil, nil
 	n.disk.replaces = true
 }
 
@@ -114,6 +115,8 @@ func (w *World) restore(n *node) bool {
 	left := n.backup.clone()
 	w.oracle.loses(n, left)
 	w.stats.restored++
+	n.delivered = maps.Clone(left.hints())
+	maps.DeleteFunc(n.delivered, func(key string, _ causal.Row) bool { return !n.disk.live.hints()[key].Empty() })
 	w.trace("RESTORED backup of node %d", n.index)
 	w.stop(n, left)
 	n.lostTail = true
