@@ -6,19 +6,50 @@ import (
 	"shoal/internal/causal"
 )
 
-// maxFenced bounds the remembered fenced boots. Any handshake that one of them started ends within seconds.
-const maxFenced = 1024
+// fences are the boots whose frames are dropped, because a retirement survey has asked about them.
+//
+// A fence only has to outlast the handshakes that an ended boot had begun, which take seconds. It must not last
+// forever: a surveyor that has missed a peer's restart can ask about a boot that is running. That survey fails, but the
+// fence would cut the peer off.
+type fences struct {
+	list   []fence // newest last
+	ticked int64
+}
 
-// Fenced reports whether all frames of a boot must be dropped, because a retirement survey has asked about it. That
-// includes connections that are established later.
-func (m *Member) Fenced(boot causal.Actor) bool { return slices.Contains(m.fenced, boot) }
+type fence struct {
+	boot causal.Actor
+	left int64 // ms
+}
 
-// fence records the boots that the Retirer has fenced.
-func (m *Member) fence() {
-	for _, boot := range m.Retirer.Fenced() {
-		if !slices.Contains(m.fenced, boot) {
-			m.fenced = append(m.fenced, boot)
-		}
+const (
+	maxFenced   = 1024
+	fencePeriod = 30_000 // ms
+	// maxFenceTick is the most that one tick counts, in ms: no handshake makes progress while the node is paused.
+	maxFenceTick = 1000
+)
+
+// Fenced reports whether all frames of a boot must be dropped, also on a connection that was established later.
+func (m *Member) Fenced(boot causal.Actor) bool { return m.fences.has(boot) }
+
+func (f *fences) has(boot causal.Actor) bool {
+	return slices.ContainsFunc(f.list, func(x fence) bool { return x.boot == boot })
+}
+
+// add fences boots for a full period.
+func (f *fences) add(boots []causal.Actor) {
+	for _, boot := range boots {
+		f.list = slices.DeleteFunc(f.list, func(x fence) bool { return x.boot == boot })
+		f.list = append(f.list, fence{boot, fencePeriod})
 	}
-	m.fenced = slices.Delete(m.fenced, 0, max(0, len(m.fenced)-maxFenced))
+	f.list = slices.Delete(f.list, 0, max(0, len(f.list)-maxFenced))
+}
+
+// tick lifts the fences whose period is over.
+func (f *fences) tick(now int64) {
+	passed := min(now-f.ticked, maxFenceTick)
+	f.ticked = now
+	for i := range f.list {
+		f.list[i].left -= passed
+	}
+	f.list = slices.DeleteFunc(f.list, func(x fence) bool { return x.left <= 0 })
 }

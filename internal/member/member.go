@@ -91,7 +91,7 @@ type Member struct {
 	origin      Origin
 	disk        diskSpace
 	rate        rateLimit
-	fenced      []causal.Actor // boots that the Retirer has fenced, newest last
+	fences      fences
 	maps        maps
 	out         outbox
 }
@@ -203,7 +203,7 @@ func (m *Member) Step(now int64, from ring.NodeID, items []wire.Message) {
 	for _, part := range m.parts {
 		part.Step(now, from, items)
 	}
-	m.fence()
+	m.fences.add(m.Retirer.Fenced())
 	answered := false
 	for i := range items {
 		if items[i].Kind == wire.MsgSynced {
@@ -257,7 +257,8 @@ func (m *Member) Tick(now int64) {
 			part.Tick(now)
 		}
 	}
-	m.fence()
+	m.fences.tick(now)
+	m.fences.add(m.Retirer.Fenced())
 	m.perform(now, m.maps.agree.Tick(now))
 	if now-m.Clock.checked >= checkEvery {
 		m.checkClock(now)
