@@ -12,6 +12,7 @@ type local struct {
 	// it after the input for the next step has arrived.
 	Uptime int64
 	Stats  Stats
+	Levels PeerLevels
 
 	cfg     Config
 	store   Store

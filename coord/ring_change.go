@@ -19,6 +19,7 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 	m.Leases.install()
 	m.Grants.install(was)
 	m.Eval.call.Rules.Signer = types.ContextSigner{OriginID: r.OriginID[:], Secret: r.ContextKey[:]}
+	m.Eval.call.Rules.Level = ring.LevelOf(r)
 	m.View.at(now)
 	m.View.installedAt = now
 	m.keeper.install(was)

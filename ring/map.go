@@ -36,10 +36,10 @@ type Map struct {
 	Prior    [][]NodeID
 	Left     [][]NodeID // per partition, the nodes that gave up a position without a successor
 	Step     uint8      // reserved, 0
-	Sections []Section  // extensions written by later versions, sorted by Tag
+	Sections []Section  // the feature level, and extensions written by later versions; sorted by Tag
 }
 
-// Section is a part of a map that this version does not understand. It is preserved byte for byte.
+// Section is an optional part of a map. A version that does not know its tag preserves it byte for byte.
 type Section struct {
 	Tag  uint16
 	Body string

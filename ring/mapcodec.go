@@ -265,6 +265,9 @@ func validateSections(m *Map) error {
 		if i > 0 && m.Sections[i-1].Tag >= s.Tag {
 			return errors.New("ring: sections out of order")
 		}
+		if err := validateLevel(s); err != nil {
+			return err
+		}
 		size += 6 + len(s.Body)
 	}
 	if size > MaxSections {

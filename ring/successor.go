@@ -24,6 +24,9 @@ func (m *Map) checkNext(next *Map) error {
 	if next.Epoch != m.Epoch+1 {
 		return fmt.Errorf("%w: epoch %d after %d", ErrBadSuccessor, next.Epoch, m.Epoch)
 	}
+	if LevelOf(next) < LevelOf(m) {
+		return fmt.Errorf("%w: feature level %d after %d", ErrBadSuccessor, LevelOf(next), LevelOf(m))
+	}
 	gone, changed := 0, 0
 	for _, x := range m.Members {
 		now, ok := next.Member(x.ID)

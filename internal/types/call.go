@@ -5,6 +5,7 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/internal/tally"
+	"shoal/ring"
 )
 
 // Snapshot is the state of a key at its coordinator, with everything needed to write to the key. It does not change
@@ -26,6 +27,7 @@ type Rules struct {
 	Signer   ContextSigner // seals the contexts that clients receive
 	Arena    *causal.Arena // allocates the rows that commands build; may be nil. Do not reset it while one is in use
 	Events   Events        // the event classes to report
+	Level    ring.Level    // of the ring map; commands write no stored form of a higher level
 	// Lacks reports commands to treat as unknown, to imitate an earlier version. It may be nil.
 	Lacks   func(Code) bool
 	Scripts Scripts // nil if scripts cannot run here
