@@ -10,6 +10,7 @@ import (
 
 	"shoal/engine/files"
 	"shoal/internal/causal"
+	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -17,6 +18,7 @@ import (
 // run is the state that one run of the store leaves for the next. It has its own file because it must be known before
 // the sorted store is opened.
 type run struct {
+	format      ring.Level // of the whole data directory; see RaiseFormat
 	incarnation causal.Actor
 	clean       bool   // stopped by Close
 	deferred    bool   // some of its writes may not have been fsynced
@@ -26,8 +28,8 @@ type run struct {
 
 const (
 	runFile   = "run"
-	runFormat = 2   // of the whole data directory. Package format1 migrates a directory of the first release
-	runMax    = 512 // bytes; longer boot ids are cut
+	runFormat = ring.Level2 // of a new data directory. Package format1 migrates a directory of the first release
+	runMax    = 512         // bytes; longer boot ids are cut
 )
 
 const (
@@ -43,6 +45,7 @@ func (r run) next(boot string, deferred bool) run {
 	sameBoot := boot != "" && boot == r.boot
 	lost := r.tailLost || !r.clean && r.deferred && !sameBoot
 	return run{
+		format:   r.format,
 		tailLost: lost,
 		boot:     boot,
 		// Until what the last run left unsynced is in a synced table, this run inherits the risk.
@@ -57,7 +60,7 @@ func (r run) append(b []byte) []byte {
 			flags |= 1 << i
 		}
 	}
-	b = append(b, runFormat, flags)
+	b = append(b, byte(max(r.format, runFormat)), flags)
 	b = binary.BigEndian.AppendUint64(b, uint64(r.incarnation))
 	b = append(b, r.boot[:min(len(r.boot), runMax-16)]...)
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, runSums))
@@ -67,10 +70,13 @@ func decodeRun(b []byte) (run, error) {
 	if len(b) < 14 || crc32.Checksum(b[:len(b)-4], runSums) != binary.BigEndian.Uint32(b[len(b)-4:]) {
 		return run{}, fmt.Errorf("engine: file %q is %w", runFile, ErrUnreadable)
 	}
-	if b[0] == 0 || b[0] > runFormat {
-		return run{}, fmt.Errorf("engine: file %q has format %d, but this version reads %d", runFile, b[0], runFormat)
+	format := ring.Level(b[0])
+	if format == 0 || format > ring.LatestLevel {
+		return run{}, fmt.Errorf("engine: file %q has format %d, but this version reads %d",
+			runFile, format, ring.LatestLevel)
 	}
 	return run{
+		format:      format,
 		clean:       b[1]&runClean != 0,
 		deferred:    b[1]&runDeferred != 0,
 		tailLost:    b[1]&runTailLost != 0,
@@ -105,4 +111,19 @@ func readRun(fsys vfs.FS, dir string) (r run, found bool, err error) {
 // writeRun replaces the file and fsyncs it.
 func writeRun(fsys vfs.FS, dir string, r run) error {
 	return files.Replace(fsys, dir, runFile, r.append(nil))
+}
+
+// RaiseFormat durably marks the data directory as one that may hold the stored forms of a feature level. Releases below
+// that level then refuse to open it. The format is never lowered.
+func RaiseFormat(s *Store, level ring.Level) error {
+	if level <= max(s.run.format, runFormat) {
+		return nil
+	}
+	raised := s.run
+	raised.format = level
+	if err := writeRun(s.fs, s.opt.Dir, raised); err != nil {
+		return err
+	}
+	s.run = raised
+	return nil
 }

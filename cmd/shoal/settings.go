@@ -17,6 +17,7 @@ import (
 	"shoal/engine"
 	"shoal/internal/node"
 	"shoal/resp"
+	"shoal/ring"
 )
 
 // settings holds a node's whole configuration. There is a single list: a flag that is added in newSettings is also a
@@ -101,6 +102,8 @@ func newSettings() *settings {
 		"the data directory was restored from a copy (detected automatically on Linux)")
 	s.BoolVar(&o.Isolated, "isolated", false,
 		"open a copy of a data directory as a cluster of its own that never contacts the original's members")
+	s.Uint8Var((*uint8)(&o.FeatureLevel), "feature-level", uint8(ring.LatestLevel), "highest feature `level` that "+
+		"the cluster may reach; 2 keeps the way back to older releases open after an upgrade")
 	s.BoolVar(&o.NoLoop, "no-loop", false, "use a goroutine per connection instead of one event loop: "+
 		"more CPU per operation, but it can use several cores")
 	s.DurationVar(&o.Timeout, "deadline", node.DefaultTimeout,

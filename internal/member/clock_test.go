@@ -58,7 +58,7 @@ func TestAMemberStopsCoordinatingWhenMostClocksDiffer(t *testing.T) {
 	}
 	for _, id := range []ring.NodeID{peer, other} {
 		expect(false, "without a majority against it")
-		b.Up(b.now, id, 5)
+		b.Up(b.now, id, 5, ring.LatestLevel)
 		b.OnHeader(b.now, id, wire.Header{HLC: uint64(b.now+2000) << 16}, true)
 	}
 	expect(true, "two against one")

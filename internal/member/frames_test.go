@@ -5,6 +5,7 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 func replicaWrite(key string, size int) wire.Message {
@@ -41,7 +42,7 @@ func TestPostponedWritesEndWithTheirConnection(t *testing.T) {
 	b := newFixture(t)
 	b.send(peer, replicaWrite("a", 1))
 	b.Down(b.now, peer)
-	b.Up(b.now, peer, 5)
+	b.Up(b.now, peer, 5, ring.LatestLevel)
 	if b.Frames.Release(); b.send(peer) != "" {
 		t.Fatal("the next connection has got the write")
 	}

@@ -17,6 +17,7 @@ type maps struct {
 	agree    *ring.Agreement
 	acceptor ring.AcceptorState // as stored on disk
 	asked    map[ring.NodeID]int64
+	raiseAt  int64 // when to propose the next feature level; 0: not planned
 }
 
 func (x *maps) make(cfg *Config) {
@@ -78,6 +79,9 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	}
 	if !r.Knows(self) {
 		return fmt.Errorf("the ring map of epoch %d does not list this node", r.Epoch)
+	}
+	if err := CheckLevel(r, ring.LatestLevel); err != nil {
+		return err
 	}
 	inSync := m.Syncer.InSync
 	if was == nil {

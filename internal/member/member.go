@@ -35,6 +35,7 @@ type Store interface {
 type Config struct {
 	Self   ring.NodeID
 	R, W   int
+	Level  ring.Level // the highest feature level that the member proposes
 	Travel wire.Travel
 
 	Coord    coord.Config
@@ -169,9 +170,11 @@ func (c *Config) distribute() {
 // AddPart adds a state machine of the driver's own, which is called after the others. It receives no ring maps.
 func (m *Member) AddPart(part wire.Part) { m.parts = append(m.parts, part) }
 
-// Up records a connection to a boot of a peer. The first message to the peer is this member's ring map.
-func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor) {
+// Up records a connection to a boot of a peer, which has announced a feature level. The first message to the peer is
+// this member's ring map.
+func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor, level ring.Level) {
 	m.Roster.up(peer)
+	m.Coord.Levels.Set(peer, level)
 	m.Retirer.Connected(peer, boot)
 	m.Coord.Grants.Connected(peer, boot)
 	m.Coord.Up(peer)
@@ -190,6 +193,7 @@ func (m *Member) Down(now int64, peer ring.NodeID) {
 		part.Down(now, peer)
 	}
 	m.Roster.down(now, peer)
+	m.Coord.Levels.Forget(peer)
 	m.out.forget(peer)
 	m.Frames.forget(peer)
 }

@@ -3,6 +3,8 @@ package member
 import (
 	"errors"
 	"testing"
+
+	"shoal/ring"
 )
 
 func TestOnlyAStoppedMemberIsReplaced(t *testing.T) {
@@ -23,7 +25,7 @@ func TestOnlyAStoppedMemberIsReplaced(t *testing.T) {
 	} {
 		b := newFixture(t).withThreeMembers(t)
 		if c.linked {
-			b.Up(b.now, peer, 5)
+			b.Up(b.now, peer, 5, ring.LatestLevel)
 		}
 		next, err := b.Roster.Successor(b.now, b.Map(), JoinRequest{Member: newcomer, N: c.n}, c.found)
 		if (err == nil) != c.granted || errors.As(err, new(Refusal)) != c.refused {
@@ -40,7 +42,7 @@ func TestOnlyAStoppedMemberIsReplaced(t *testing.T) {
 
 func TestAMemberIsAwayAfterAWhileWithoutAConnection(t *testing.T) {
 	b := newFixture(t).withThreeMembers(t)
-	b.Up(b.now, peer, 5)
+	b.Up(b.now, peer, 5, ring.LatestLevel)
 	later := b.now + b.cfg.AwayAfter + 1
 	if b.Roster.Away(later, self) || b.Roster.Away(later, peer) || !b.Roster.Away(later, other) {
 		t.Fatal("the member that was never met is not the only one that is away")

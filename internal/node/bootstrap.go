@@ -107,7 +107,7 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 		}
 	}
 	if len(b.id.Seeds) == 0 {
-		return b.firstMap([]ring.Member{b.self}), "", nil
+		return b.firstMap([]ring.Member{b.self}, b.opts.FeatureLevel), "", nil
 	}
 	addrs := b.ask.allAddresses(ctx, b.id.Seeds)
 	b.mu.Lock()
@@ -115,10 +115,11 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 	message, promised := b.protocol.StartRound(b.clock.now()), b.protocol.Promised()
 	b.mu.Unlock()
 	var silent []string
+	level := b.opts.FeatureLevel // the founders are among the nodes that answer in this round
 	for _, r := range b.ask.sendAll(ctx, addrs, request{Bootstrap: &message}) {
 		switch {
 		case errors.Is(r.err, tcp.ErrSelf):
-			r.Bootstrap = &message
+			r.Bootstrap, r.Level = &message, b.opts.FeatureLevel
 		case r.err != nil:
 			silent = append(silent, fmt.Sprintf("%s: %v", r.addr, r.err))
 			continue
@@ -130,6 +131,7 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 			return b.join(r, promised)
 		}
 		if r.Bootstrap != nil && r.Bootstrap.Member.Validate() == nil {
+			level = min(level, r.Level)
 			b.mu.Lock()
 			b.protocol.RecordAnswer(*r.Bootstrap)
 			b.mu.Unlock()
@@ -143,7 +145,7 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 	founders, why := b.protocol.EndRound()
 	b.mu.Unlock()
 	if founders != nil {
-		return b.firstMap(founders), "", nil
+		return b.firstMap(founders, level), "", nil
 	}
 	if len(silent) > 0 {
 		why += "; no answer from " + strings.Join(silent, ", ")
@@ -205,7 +207,7 @@ func (b *bootstrapper) requestAdmission(addr string) (*ring.Map, reply, string, 
 }
 
 // firstMap creates the first ring map of a new cluster.
-func (b *bootstrapper) firstMap(founders []ring.Member) *ring.Map {
+func (b *bootstrapper) firstMap(founders []ring.Member, level ring.Level) *ring.Map {
 	var id ring.ClusterID
 	var key [32]byte
 	for _, random := range [][]byte{id[:], key[:]} {
@@ -214,7 +216,7 @@ func (b *bootstrapper) firstMap(founders []ring.Member) *ring.Map {
 		}
 	}
 	b.log.Info("bootstrapping a new cluster", "members", admin.Names(founders), "n", b.opts.initialN())
-	return ring.NewMap(id, key, b.opts.initialN(), b.opts.partitions(), founders...)
+	return ring.AtLevel(ring.NewMap(id, key, b.opts.initialN(), b.opts.partitions(), founders...), level)
 }
 
 // answer replies to a node without a ring map.
@@ -231,7 +233,7 @@ func (b *bootstrapper) answer(asks ring.BootstrapMessage) reply {
 		return reply{Retry: "it was started without --join, and is about to bootstrap a cluster of its own"}
 	}
 	message := b.protocol.Answer(b.clock.now(), asks)
-	return reply{Bootstrap: &message}
+	return reply{Bootstrap: &message, Level: b.opts.FeatureLevel}
 }
 
 // remember records a member that looks for a node of this name, and returns the addresses of the others that did.

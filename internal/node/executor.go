@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"shoal/coord"
+	"shoal/engine"
 	"shoal/internal/causal"
 	"shoal/internal/member"
 	"shoal/internal/pubsub"
@@ -149,17 +150,25 @@ func (x *executor) members() []ring.Member {
 func (x *executor) install(m *ring.Map, origin member.Origin) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	if err := engine.RaiseFormat(x.store.Store, ring.LevelOf(m)); err != nil {
+		return err
+	}
 	return x.member.Start(x.clock.now(), m, origin)
 }
 
 // onInstalled passes on a ring map that the member has installed. The lock is held.
 func (x *executor) onInstalled(was, m *ring.Map) {
+	x.transport.RequireLevel(ring.LevelOf(m))
 	x.scans.lister.Install(m)
 	x.blocked.waiters.Install(m)
 	x.book.install(m)
 	x.timers.stirred = true
 	if was != nil {
 		x.log.Info("ring map changed", "epoch", m.Epoch, "members", len(m.Members), "moving", m.Moving())
+	}
+	if was != nil && ring.LevelOf(m) > ring.LevelOf(was) {
+		x.log.Info("all members support a higher feature level; older releases can no longer run in this cluster",
+			"level", ring.LevelOf(m))
 	}
 }
 
@@ -173,10 +182,10 @@ func (x *executor) onRemoved(m *ring.Map) {
 	x.log.Info("the ring map no longer lists this node", "epoch", m.Epoch)
 }
 
-func (x *executor) peerUp(peer ring.NodeID, incarnation uint64) {
+func (x *executor) peerUp(peer tcp.Identity) {
 	x.tick(func(now int64) {
 		x.timers.stirred = true
-		x.member.Up(now, peer, causal.Actor(incarnation))
+		x.member.Up(now, peer.Node, causal.Actor(peer.Incarnation), peer.Level())
 	})
 }
 

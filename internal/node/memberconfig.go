@@ -59,7 +59,7 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 	o := e.opts
 	timeout, compareEvery := o.Timeout.Milliseconds(), max(0, o.CompareEvery.Milliseconds())
 	return member.Config{
-		Self: e.self.ID, R: o.R, W: o.W, Travel: wire.UsualTravel, Settle: moveStartDelay,
+		Self: e.self.ID, R: o.R, W: o.W, Travel: wire.UsualTravel, Settle: moveStartDelay, Level: o.FeatureLevel,
 		Coord: coord.Config{
 			Strict: o.Strict, Timeout: timeout, Hedge: max(1, timeout/10),
 			Silence: assumedDownAfter.Milliseconds(),

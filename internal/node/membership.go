@@ -84,11 +84,14 @@ func (s *membership) welcome(m *ring.Map, id ring.NodeID) reply {
 	return r
 }
 
-// admit checks a join request, proposes the next map and waits for agreement on it.
-func (s *membership) admit(req member.JoinRequest) reply {
+// admit checks the join request of a node at a feature level, proposes the next map and waits for agreement on it.
+func (s *membership) admit(req member.JoinRequest, level ring.Level) reply {
 	m, id := s.Map(), req.Member.ID
 	if m == nil {
 		return reply{Retry: "that node has no ring map yet"}
+	}
+	if err := member.CheckLevel(m, level); err != nil {
+		return declined(err)
 	}
 	if _, ok := m.Member(id); ok {
 		return s.welcome(m, id)

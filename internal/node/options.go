@@ -17,6 +17,7 @@ import (
 	"shoal/internal/transport/tcp"
 	"shoal/internal/types"
 	"shoal/resp"
+	"shoal/ring"
 	"shoal/ring/gossip"
 )
 
@@ -92,6 +93,9 @@ type Options struct {
 	AcceptSecret []byte
 
 	NoPprof bool // the HTTP port does not serve /debug/pprof
+
+	// FeatureLevel is the highest level that the node lets the cluster reach; 0: ring.LatestLevel.
+	FeatureLevel ring.Level
 
 	Ahead uint16 // for tests of upgrades: protocol versions that this node pretends to be ahead
 
@@ -187,6 +191,7 @@ func (o *Options) applyDefaults() error {
 	orElse(&o.SiblingMax, 100)
 	o.ReadLease = min(o.ReadLease, o.Timeout/4)
 	orElse(&o.Weight, 1)
+	orElse(&o.FeatureLevel, ring.LatestLevel)
 	orElse(&o.CacheBytes, 64<<20)
 	orElse(&o.MemoryPolicy, "noeviction")
 	if resp.PolicyNamed(o.MemoryPolicy) == nil {
@@ -217,6 +222,8 @@ func (o *Options) applyDefaults() error {
 		return fmt.Errorf(
 			"--join lists %d nodes, but --expect is %d: all listed nodes bootstrap the cluster together",
 			len(o.Join), o.Expect)
+	case o.FeatureLevel < ring.Level2 || o.FeatureLevel > ring.LatestLevel:
+		return fmt.Errorf("--feature-level must be between %d and %d", ring.Level2, ring.LatestLevel)
 	case o.R < 1 || o.W < 1:
 		return errors.New("read and write quorum must be at least 1")
 	case o.Timeout < 10*time.Millisecond:

@@ -5,6 +5,7 @@ import (
 	"net"
 
 	"shoal/internal/catalog"
+	"shoal/internal/member"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -30,15 +31,18 @@ func (h *peerHandler) identity() tcp.Identity {
 	id := tcp.Identity{
 		Node: h.self.ID, Incarnation: h.boot, Oldest: wire.OldestVersion, Version: wire.ProtocolVersion + h.opts.Ahead,
 	}
-	if m := h.book.current.Load(); m != nil {
+	m := h.book.current.Load()
+	if m != nil {
 		id.Cluster = m.Cluster
 	}
+	id.Capabilities = tcp.CapLevel(member.Level(h.opts.FeatureLevel, m))
 	return id
 }
 
-func (h *peerHandler) onUp(peer ring.NodeID, incarnation uint64) {
+func (h *peerHandler) onUp(id tcp.Identity) {
+	peer := id.Node
 	h.log.Info("peer up", "peer", h.book.nameOf(peer))
-	h.exec.peerUp(peer, incarnation)
+	h.exec.peerUp(id)
 	h.prober.reconnected(peer)
 	if !h.tasks.stopping() {
 		h.tasks.spawn(func() { h.catalog.Compare(peer) })
@@ -72,7 +76,7 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 	case q.Bootstrap != nil && q.Bootstrap.Member.ID == from.Node:
 		return h.bootstrapper.answer(*q.Bootstrap)
 	case q.Join != nil && q.Join.Member.ID == from.Node:
-		return h.members.admit(*q.Join)
+		return h.members.admit(*q.Join, from.Level())
 	case q.Probe != nil && q.Probe.Member.ID == from.Node:
 		return h.prober.answer(from, *q.Probe)
 	case q.Catalog != nil:

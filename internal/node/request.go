@@ -33,6 +33,7 @@ type request struct {
 // reply has the fields that the request asks for. Its JSON is a wire format.
 type reply struct {
 	Bootstrap *ring.BootstrapMessage `json:"Founding,omitempty"`
+	Level     ring.Level             `json:"Level,omitempty"`    // with Bootstrap: that node's feature level
 	Map       []byte                 `json:"Map,omitempty"`      // the encoded ring map of the node that answers
 	Replaces  bool                   `json:"Replaces,omitempty"` // the joining node replaces a lost member
 	Retry     string                 `json:"Retry,omitempty"`    // a temporary failure

@@ -62,14 +62,18 @@ func (s *store) syncPeriodically(ctx context.Context, appendfsync func() engine.
 	}
 }
 
-// KeepMap stores a ring map durably.
-func (s *store) KeepMap(r *ring.Map) bool { return s.keep(metaMap, r.Append(nil)) }
+// KeepMap stores a ring map durably. The format comes first, so that no older release opens what the map allows.
+func (s *store) KeepMap(r *ring.Map) bool {
+	return s.kept(engine.RaiseFormat(s.Store, ring.LevelOf(r))) && s.kept(s.SetMeta(metaMap, r.Append(nil)))
+}
 
 // KeepAcceptor durably stores what the node has promised and accepted in the agreement on ring maps.
-func (s *store) KeepAcceptor(x *ring.AcceptorState) bool { return s.keep(metaAcceptor, x.Append(nil)) }
+func (s *store) KeepAcceptor(x *ring.AcceptorState) bool {
+	return s.kept(s.SetMeta(metaAcceptor, x.Append(nil)))
+}
 
-func (s *store) keep(name string, raw []byte) bool {
-	err := s.SetMeta(name, raw)
+// kept reports whether a write succeeded. Any error but a full disk is fatal.
+func (s *store) kept(err error) bool {
 	if err != nil && !errors.Is(err, engine.ErrFull) {
 		s.fatal(err)
 	}

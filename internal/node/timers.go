@@ -113,12 +113,16 @@ func (x *executor) maintain() (more bool) {
 	return more
 }
 
-// proposeMove proposes the next step of moving partitions, if member.Moves has one, and stops a node that has left.
+// proposeMove proposes a higher feature level or the next step of moving partitions, if the member has one, and stops
+// a node that has left.
 func (x *executor) proposeMove(now int64) {
 	knownBy := x.service.leftKnownBy
 	x.server.Follow(x.member.Map(), x.member.Moves.Draining())
 	if knownBy != nil && x.member.MayExit(now, func(id ring.NodeID) bool { return knownBy[id] }) {
 		x.tasks.fail(ErrLeft)
+	}
+	if next := x.member.NextLevel(now); next != nil && x.member.Propose(now, next) == nil {
+		return
 	}
 	next, step := x.member.NextMove(now, func() bool { // a leaving node stays while it holds writes for others
 		hints, _ := x.store.HintStats()

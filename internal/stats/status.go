@@ -16,12 +16,15 @@ type Status struct {
 	Cluster     string
 	Incarnation uint64
 	Epoch       uint64
-	N, R, W     int
-	Partitions  int
-	Members     int
-	Live        int // members that answer this node, itself included
-	ClockOff    bool
-	Displaced   string // why this node refuses operations
+	// FeatureLevel is the level of the ring map, and NodeFeatureLevel the one that this node announces.
+	FeatureLevel, NodeFeatureLevel int
+
+	N, R, W    int
+	Partitions int
+	Members    int
+	Live       int // members that answer this node, itself included
+	ClockOff   bool
+	Displaced  string // why this node refuses operations
 
 	PartitionsLost int // partitions that lost every replica in the last 24 hours
 

@@ -167,6 +167,10 @@ var table = []metric{
 		func(s *Status) any { return eachDatabase(s, func(d *DatabaseStatus) any { return d.AverageTTL }) }},
 
 	{"ring", "ring_epoch", gauge, "Epoch of the ring map.", func(s *Status) any { return s.Epoch }},
+	{"ring", "feature_level", gauge, "Feature level that all members support, and that the cluster uses.",
+		func(s *Status) any { return s.FeatureLevel }},
+	{"ring", "node_feature_level", gauge, "Feature level that this node announces.",
+		func(s *Status) any { return s.NodeFeatureLevel }},
 	{"ring", "ring_members", gauge, "Members of the ring map.", func(s *Status) any { return s.Members }},
 	{"ring", "ring_live", gauge, "Members that this node can reach, including itself.",
 		func(s *Status) any { return s.Live }},

@@ -80,7 +80,8 @@ type Config struct {
 	rivals     bool  // the first two owners of a key are often partitioned from each other
 	burst      int64 // clients send at multiples of this time; 0: at any time
 	waits      bool  // operations wait for locks, which extends their deadlines
-	later      bool  // a node runs a later version of the program: see laterFrame
+	level      levelPlan
+	later      bool // a node runs a later version of the program: see laterFrame
 }
 
 // quorumReads reports whether every answered read had R owners.

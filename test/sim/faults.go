@@ -21,6 +21,9 @@ func (w *World) fault() {
 		w.dayFault(n)
 		return
 	}
+	if w.upgradeOne() {
+		return
+	}
 	if w.cfg.rivals && w.rand.percent(80) {
 		w.separateRivals()
 		return

@@ -18,10 +18,11 @@ type node struct {
 	index  int
 	id     ring.NodeID
 	member ring.Member
-	offset int64 // of its clock, ms, always
-	rate   int64 // of the clock that leases go by, in thousandths
-	slept  int64 // that clock missed so much, ms, for a planted bug
-	drift  int64 // ... by which it has jumped, at the moment
+	offset int64      // of its clock, ms, always
+	rate   int64      // of the clock that leases go by, in thousandths
+	slept  int64      // that clock missed so much, ms, for a planted bug
+	drift  int64      // ... by which it has jumped, at the moment
+	level  ring.Level // that its program supports
 	disk   *disk
 	lent   lender
 
@@ -75,6 +76,7 @@ type input struct {
 	ops   []*operation
 	call  func(now int64) // evCall
 	id    ring.NodeID     // evUp: the peer's
+	level ring.Level      // evUp: the peer's
 }
 
 // now is the node's own time, which never jumps; wall is what its clock shows.
@@ -160,7 +162,7 @@ func (n *node) boot(lost bool) {
 func (n *node) settings() member.Config {
 	w := n.w
 	return member.Config{
-		Self: n.id, R: w.cfg.r, W: w.cfg.w, Travel: w.cfg.travel(), Settle: 2000,
+		Self: n.id, R: w.cfg.r, W: w.cfg.w, Travel: w.cfg.travel(), Settle: 2000, Level: n.level,
 		Coord: n.coordinator(),
 		Sync: antientropy.Config{
 			Every: w.cfg.every, Retry: 300, MaxEntries: w.cfg.entries, MaxBytes: 1 << 16, MaxInFlight: w.cfg.asked,
@@ -238,6 +240,7 @@ func (n *node) installed(was, now *ring.Map) {
 	if n.front != nil {
 		n.front.install(now)
 	}
+	n.w.checkLevel(now)
 	n.w.oracle.decided(now.Epoch, n.w.maps.encode(now), n.index)
 	if was != nil {
 		n.w.trace(" node %d has map %d", n.index, now.Epoch)
@@ -277,6 +280,7 @@ func (n *node) work(timer bool) {
 		n.tick(now)
 		n.checkLosses()
 		n.mangleMoves()
+		n.raiseLevel(now)
 		n.move(now)
 		if n.w.cfg.flushes && n.w.rand.percent(5) {
 			n.disk.bury()
@@ -344,7 +348,7 @@ func (n *node) input(now int64, in *input) {
 	case evUp:
 		n.known[in.peer] = in.id
 		n.boots[in.id] = in.actor
-		n.Up(now, in.id, in.actor)
+		n.Up(now, in.id, in.actor, in.level)
 	case evDown:
 		n.gone(now, in.peer)
 	case evRelease:

@@ -96,10 +96,13 @@ func newWorld(seed uint64, verbose func(string)) *World {
 }
 
 func configureSeed(seed uint64, r *random) Config {
+	shape := configure
 	if k := workloadOf(seed); k != nil {
-		return k.configure(r)
+		shape = k.configure
 	}
-	return configure(r)
+	c := shape(r)
+	c.shapeLevel(r.apart(98))
+	return c
 }
 
 func build(seed uint64, r *random, cfg Config, verbose func(string)) *World {
@@ -164,7 +167,7 @@ func (w *World) addNode(i int) {
 	if w.cfg.faults && w.rand.percent(8) && !w.cfg.judges {
 		n.offset += int64(w.rand.between(-500, 500))
 	}
-	n.disk = w.newDisk(i)
+	n.disk, n.level = w.newDisk(i), w.cfg.firstLevel(i)
 	w.nodes = append(w.nodes, n)
 }
 
@@ -178,7 +181,7 @@ func (w *World) newDisk(node int) *disk {
 // found makes the map: whole, or for one node that the others will join.
 func (w *World) found() {
 	cluster := ring.ClusterID{1}
-	m := ring.NewMap(cluster, [32]byte{2}, w.cfg.n, w.cfg.q, w.nodes[0].member)
+	m := ring.AtLevel(ring.NewMap(cluster, [32]byte{2}, w.cfg.n, w.cfg.q, w.nodes[0].member), w.nodes[0].level)
 	if !w.cfg.joins {
 		for _, n := range w.nodes[1:w.cfg.start] {
 			next, err := m.WithMember(n.member)

@@ -20,6 +20,7 @@ type process struct {
 	address
 	dir    string
 	args   []string
+	extra  []string // further arguments for the next start
 	client *redis.Client
 	cmd    *exec.Cmd // nil while it is stopped
 }
@@ -30,7 +31,7 @@ func (p *process) start(program string) error {
 		return err
 	}
 	defer log.Close()
-	cmd := exec.Command(program, p.args...)
+	cmd := exec.Command(program, append(p.args, p.extra...)...)
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		return err

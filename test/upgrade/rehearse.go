@@ -1,9 +1,14 @@
 package main
 
 import (
+	"bytes"
+	"context"
 	"errors"
 	"fmt"
+	"os/exec"
 	"path/filepath"
+	"strings"
+	"time"
 )
 
 // upgradeStopped fills a cluster with a release, stops all nodes, and starts the new program on their directories.
@@ -26,8 +31,8 @@ func upgradeStopped(c cluster, s scenario, data *dataset, old, next string) erro
 // rollingScenario is the cluster that is upgraded one node at a time.
 var rollingScenario = scenario{name: "three-rolling", nodes: 3, copies: 3}
 
-// upgradeRolling fills a cluster with a release, and under load upgrades it, rolls it back and upgrades it again, one
-// node at a time.
+// upgradeRolling fills a cluster with a release. Under load and one node at a time, it upgrades the cluster with the
+// feature level held back, rolls it back, and upgrades it for good.
 func upgradeRolling(c cluster, data *dataset, old, next string) error {
 	if err := c.bootstrap(old, rollingScenario, data); err != nil {
 		return err
@@ -36,6 +41,11 @@ func upgradeRolling(c cluster, data *dataset, old, next string) error {
 		return err
 	}
 	for pass, program := range []string{next, old, next} {
+		for _, p := range c {
+			if p.extra = nil; pass == 0 {
+				p.extra = []string{"--feature-level", "2"}
+			}
+		}
 		l := startLoad(c, pass)
 		err := roll(c, l, program, program == old, pass, data)
 		written, loadErr := l.stop()
@@ -49,7 +59,31 @@ func upgradeRolling(c cluster, data *dataset, old, next string) error {
 		fmt.Printf("    to %s: %d acknowledged writes, %d reconnects\n",
 			filepath.Base(program), len(written), l.retries.Load())
 	}
-	return verifyWrites(c[0].client)
+	return errors.Join(verifyWrites(c[0].client), verifyNoWayBack(c[0], old))
+}
+
+// verifyNoWayBack waits until the cluster has raised its feature level, and checks that a release then refuses the
+// node's data directory.
+func verifyNoWayBack(p *process, old string) error {
+	if err := eventually("the feature level is raised", func() error {
+		info, err := p.client.Info(context.Background(), "ring").Result()
+		if err == nil && !strings.Contains(info, "\nfeature_level:3") {
+			err = errors.New("INFO does not show level 3")
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	if err := p.stop(false); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+	out, _ := exec.CommandContext(ctx, old, p.args...).CombinedOutput()
+	if !bytes.Contains(out, []byte("has format 3")) {
+		return fmt.Errorf("the release does not refuse a directory of format 3: %s", out)
+	}
+	return nil
 }
 
 // roll replaces the program of one node after the other. While versions are mixed, it adds a user and a function

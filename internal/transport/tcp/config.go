@@ -40,7 +40,7 @@ type Identity struct {
 	Cluster      ring.ClusterID // zero while the node belongs to none
 	Oldest       uint16         // with Version, the supported protocol versions; the ranges must overlap
 	Version      uint16
-	Capabilities uint64 // optional features: CapProgress, and bits whose meaning the caller owns
+	Capabilities uint64 // optional features: CapProgress and CapLevel
 
 	Recorded wire.Progress // what the sender has recorded about the receiver; only with CapProgress
 }
@@ -91,7 +91,7 @@ type Config struct {
 	// the callee may keep it. more guarantees that the next call of OnFrame or OnDown, or the end of the loop's cycle,
 	// comes without waiting for the network. Without more, the next call may still be immediate.
 	OnFrame func(from ring.NodeID, incarnation uint64, frame []byte, more bool)
-	OnUp    func(peer ring.NodeID, incarnation uint64)
+	OnUp    func(peer Identity)
 	OnDown  func(peer ring.NodeID, incarnation uint64, cause error)
 
 	// OnRequest answers a one-shot request from a node that has the cluster secret, but need not be in the ring map or
@@ -130,7 +130,7 @@ func (c Config) withDefaults() Config {
 		c.Resolve = func(_ context.Context, addr string) []string { return []string{addr} }
 	}
 	if c.OnUp == nil {
-		c.OnUp = func(ring.NodeID, uint64) {}
+		c.OnUp = func(Identity) {}
 	}
 	if c.OnDown == nil {
 		c.OnDown = func(ring.NodeID, uint64, error) {}

@@ -6,6 +6,7 @@ import "errors"
 var (
 	ErrClosed          = errors.New("transport closed")
 	ErrVersion         = errors.New("no protocol version in common")
+	ErrLevel           = errors.New("the peer's feature level is too low")
 	ErrCluster         = errors.New("the nodes belong to different clusters, or one has not joined yet")
 	ErrSecret          = errors.New("the cluster secrets differ")
 	ErrUnknownPeer     = errors.New("the connecting node is not in the ring map")

@@ -49,6 +49,9 @@ func (t *Transport) greet(conn net.Conn, kind byte, want ring.NodeID) (Identity,
 	if err := compatible(self.Identity, other.Identity, kind); err != nil {
 		return Identity{}, err
 	}
+	if err := t.checkLevel(other.Identity, kind); err != nil {
+		return Identity{}, err
+	}
 	// A request may go to another process with this node's ID: that is how a copy finds the original.
 	if other.Node == self.Node && (other.Incarnation == self.Incarnation || kind != preambleRequest) {
 		return Identity{}, ErrSelf
@@ -97,6 +100,9 @@ func (t *Transport) answer(conn net.Conn, kind byte, judge func(Identity) byte) 
 		return Identity{}, err
 	}
 	if err := compatible(self.Identity, other.Identity, kind); err != nil {
+		return other.Identity, err
+	}
+	if err := t.checkLevel(other.Identity, kind); err != nil {
 		return other.Identity, err
 	}
 	var shown [proofSize]byte

@@ -78,6 +78,9 @@ func (t *Transport) serve(p *peer, l *link) {
 	if p.ctx.Err() != nil {
 		l.close(ErrRemoved)
 	}
+	if err := t.checkLevel(l.remote, preamblePeer); err != nil { // it was raised since the handshake
+		l.close(err)
+	}
 	defer func() {
 		l.close(ErrClosed)
 		p.latest.CompareAndSwap(l, nil)
@@ -107,7 +110,7 @@ func (t *Transport) exchange(p *peer, l *link) {
 		l.close(err)
 	}
 	p.link.Store(l)
-	t.cfg.OnUp(p.id, l.remote.Incarnation)
+	t.cfg.OnUp(l.remote)
 	l.close(t.runReader(p.id, l))
 	p.link.Store(nil)
 	<-writerDone

@@ -26,6 +26,7 @@ type Transport struct {
 	wg     sync.WaitGroup
 
 	table      atomic.Pointer[map[ring.NodeID]*peer] // immutable; replaced by SetPeers
+	minLevel   atomic.Uint32                         // see RequireLevel
 	handshakes chan struct{}                         // semaphore for accepted connections in their handshake
 	requests   chan struct{}                         // semaphore for one-shot requests
 

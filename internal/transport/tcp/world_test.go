@@ -68,7 +68,8 @@ func (n *testNode) config() Config {
 			n.mu.Unlock()
 			n.stir()
 		},
-		OnUp: func(p ring.NodeID, inc uint64) {
+		OnUp: func(peer Identity) {
+			p, inc := peer.Node, peer.Incarnation
 			n.mu.Lock()
 			n.events = append(n.events, fmt.Sprintf("up %d/%d", uint64(p), inc))
 			n.mu.Unlock()

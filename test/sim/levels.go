@@ -1,0 +1,66 @@
+package sim
+
+import "shoal/ring"
+
+// levelPlan says which feature level a world has.
+type levelPlan uint8
+
+const (
+	levelOn     levelPlan = iota // founded at the latest level
+	levelOff                     // node 0 is never upgraded, so the cluster stays at level 2
+	levelRaised                  // founded at level 2; nodes are upgraded while clients run, and then raise it
+)
+
+// shapeLevel draws the plan. An upgrade is a restart, so it needs a world in which nodes may be killed at any time.
+func (c *Config) shapeLevel(r *random) {
+	switch x := r.below(100); {
+	case x < 15:
+		c.level = levelOff
+	case x < 45 && c.faults && c.kills && !c.sequence:
+		c.level = levelRaised
+	}
+}
+
+// firstLevel returns the level that a node supports at first. In an older cluster, every third node is not upgraded.
+func (c *Config) firstLevel(node int) ring.Level {
+	if c.level != levelOn && node%3 == 0 {
+		return ring.Level2
+	}
+	return ring.LatestLevel
+}
+
+// upgradeOne restarts a node with the latest level, if the plan asks for it, and reports whether it did.
+func (w *World) upgradeOne() bool {
+	if w.cfg.level != levelRaised || w.loadEnds == 0 {
+		return false
+	}
+	for _, n := range w.nodes {
+		if n.up && n.level < ring.LatestLevel && w.rand.percent(50) {
+			w.upgrade(n)
+			return true
+		}
+	}
+	return false
+}
+
+func (w *World) upgrade(n *node) {
+	w.trace("UPGRADE node %d", n.index)
+	w.stop(n, nil)
+	n.level = ring.LatestLevel
+}
+
+// raiseLevel proposes the next feature level when the member asks for it.
+func (n *node) raiseLevel(now int64) {
+	if next := n.NextLevel(now); next != nil {
+		n.w.propose(n, next, "raise the feature level")
+	}
+}
+
+// checkLevel proves that a map has no level that one of its members lacks.
+func (w *World) checkLevel(m *ring.Map) {
+	for _, n := range w.nodes {
+		if x, ok := m.Member(n.id); ok && x.State != ring.Lost && n.level < ring.LevelOf(m) {
+			w.fail("level: map %d has level %d, which node %d does not support", m.Epoch, ring.LevelOf(m), n.index)
+		}
+	}
+}
