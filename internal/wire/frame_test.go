@@ -109,6 +109,8 @@ func oneOfEach() []Message {
 		{Kind: MsgLock, ID: 1 << 63, Digest: 2, Blob: LockSet{{Key: 5, Slot: 9, Mode: LockShared}}.Encode()},
 		LockAnswer(1<<63, 2, LockQueued),
 		{Kind: MsgUnlock, ID: 1 << 63, Digest: 2},
+		{Kind: MsgUnlock, ID: 1 << 63, Digest: 2, Flags: FlagRelayTo, ActorID: 9},
+		{Kind: MsgBallot, ID: 3, Digest: 2, Blob: Ballot{7, 0, 7}.Encode()},
 		{Kind: MsgLease, ID: 1 << 40},
 		{Kind: MsgLeased, ID: 1 << 40, Digest: 150, ActorID: 7},
 		{Kind: MsgList, ID: 32, Partition: 1, Digest: 5, Compare: &Compare{At: 100}},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/ring"
 )
@@ -114,4 +115,23 @@ func LockAnswer(token, attempt uint64, state LockState) Message {
 // LockAnswered returns the attempt that a MsgLocked answers, and the answer.
 func (msg *Message) LockAnswered() (attempt uint64, state LockState) {
 	return msg.Digest >> 8, LockState(msg.Digest)
+}
+
+func (msg *Message) appendLock(b []byte) []byte {
+	if b = binary.AppendUvarint(b, msg.Digest); msg.Kind == MsgLock {
+		b = appendBytes(b, msg.Blob)
+	}
+	if msg.Has(FlagRelayTo | FlagRelayFrom) {
+		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
+	}
+	return b
+}
+
+func (r *reader) lock(msg *Message) {
+	if msg.Digest = r.uvarint(); msg.Kind == MsgLock {
+		msg.Blob = r.bytes()
+	}
+	if msg.Has(FlagRelayTo | FlagRelayFrom) {
+		msg.ActorID = causal.Actor(r.uint64())
+	}
 }

@@ -103,6 +103,10 @@ const (
 	MsgLock
 	MsgLocked // answers it, and again when a queued request is granted: see LockAnswer
 	MsgUnlock // releases or withdraws the locks: ID (the token), Digest (the attempt)
+	// MsgBallot holds the sender's votes for coordinators: ID (its version, which increases on a connection), Digest
+	// (the newest version that the sender has of the receiver's ballot), Blob (Ballot.Encode). FlagRepeated: the
+	// receiver must answer even if it knows this version.
+	MsgBallot
 	itemKinds
 )
 
@@ -146,6 +150,15 @@ const FlagLacks = FlagShared
 
 // FlagRevealable on MsgClock means that no read lease makes the sender withhold the writes in its clock.
 const FlagRevealable = FlagShared
+
+// FlagRepeated on MsgBallot means that no answer to this version has arrived.
+const FlagRepeated = FlagSame
+
+// Flags of MsgLock, MsgLocked and MsgUnlock between two nodes that are connected only through a third.
+const (
+	FlagRelayTo   = FlagHandedOver // the receiver passes the message to the node in ActorID
+	FlagRelayFrom = FlagShared     // the message comes from the node in ActorID
+)
 
 // Flags of MsgSync and MsgSynced.
 const (

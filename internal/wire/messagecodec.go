@@ -58,9 +58,11 @@ func (msg *Message) appendBody(b []byte) []byte {
 		if msg.Has(FlagFlushed) {
 			b = appendSized(b, msg.Clock.Append)
 		}
-	case MsgLargeAnswer, MsgStreamAck, MsgUnsupported, MsgLocked, MsgUnlock:
+	case MsgLargeAnswer, MsgStreamAck, MsgUnsupported:
 		b = binary.AppendUvarint(b, msg.Digest)
-	case MsgLock:
+	case MsgLock, MsgLocked, MsgUnlock:
+		b = msg.appendLock(b)
+	case MsgBallot:
 		b = appendBytes(binary.AppendUvarint(b, msg.Digest), msg.Blob)
 	case MsgLeased:
 		b = binary.AppendUvarint(b, msg.Digest)
@@ -243,9 +245,11 @@ func (r *reader) body(msg *Message) {
 		if msg.Has(FlagFlushed) {
 			msg.Clock = r.clock()
 		}
-	case MsgLargeAnswer, MsgStreamAck, MsgLocked, MsgUnlock:
+	case MsgLargeAnswer, MsgStreamAck:
 		msg.Digest = r.uvarint()
-	case MsgLock:
+	case MsgLock, MsgLocked, MsgUnlock:
+		r.lock(msg)
+	case MsgBallot:
 		msg.Digest, msg.Blob = r.uvarint(), r.bytes()
 	case MsgLeased:
 		msg.Digest, msg.ActorID = r.uvarint(), causal.Actor(r.uint64())
