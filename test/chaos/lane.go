@@ -26,10 +26,11 @@ type lane struct {
 	delay time.Duration // added on the way
 	loss  float64       // share of what is sent that does not arrive at the first try
 	open  chan struct{} // closed while nothing cuts it
+	reset chan struct{} // closed while it rejects connections
 }
 
 func newLane() *lane {
-	l := &lane{open: make(chan struct{})}
+	l := &lane{open: make(chan struct{}), reset: make(chan struct{})}
 	close(l.open)
 	return l
 }
@@ -51,6 +52,37 @@ func (l *lane) mend() {
 	l.cuts--
 	if l.cuts == 0 {
 		close(l.open)
+	}
+}
+
+// reject makes the lane act like a firewall that rejects: it drops packets and resets the connections that use it,
+// which are those of both directions. Rejections do not add up.
+func (l *lane) reject() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	close(l.reset)
+}
+
+// admit ends the rejection.
+func (l *lane) admit() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.reset = make(chan struct{})
+}
+
+// rejection returns a channel that is closed if the lane rejects, or as soon as it does.
+func (l *lane) rejection() <-chan struct{} {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.reset
+}
+
+func (l *lane) rejects() bool {
+	select {
+	case <-l.rejection():
+		return true
+	default:
+		return false
 	}
 }
 
@@ -91,7 +123,7 @@ func (l *lane) state() (open chan struct{}, cut bool, delay time.Duration) {
 // packet sends one packet by the lane, now or later or never.
 func (l *lane) packet(size int, send func()) {
 	_, cut, delay := l.state()
-	if cut || l.lost() > 0 {
+	if cut || l.rejects() || l.lost() > 0 {
 		return
 	}
 	l.bytes.Add(int64(size))

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"shoal/test/chaos/apps"
 )
 
 const usage = `usage:
@@ -23,6 +25,8 @@ const usage = `usage:
                  [--strict] [--limit 5m]
   chaos reads    --shoal BIN [--port N] [--dir DIR] [--nodes 3|5] [--for 60s] [--stretch 20s] [--seed N] [--limit 5m]
   chaos ring     --shoal BIN [--port N] [--dir DIR] [--for 60s] [--stretch 20s] [--seed N] [--strict] [--pause 6ms]
+  chaos apps     --shoal BIN [--port N] [--dir DIR] [--fault link|restart|kill|isolate|split] [--count 20] [--hold 3s]
+                 [--apps LIST] [--rate 100] [--only TEXT] [--limit 20m]
   chaos accept NAME --shoal BIN [--port N] [--dir DIR] [--keys N] [--away 60s] [--from BIN] [--pause 6ms] [--limit 20m]
                  NAME: %[1]s`
 
@@ -48,6 +52,11 @@ type options struct {
 	strict    bool          // nodes run with --strict
 	keys      int           // of an acceptance scenario; 0: as many as it is meant for
 	away      time.Duration // that a node of it is down, or a cut lasts
+
+	appList    string // applications, separated by commas
+	appFault   string // the kind of fault that they run under
+	faultCount int
+	rate       int // jobs or transfers a second, in each application
 }
 
 func main() {
@@ -68,7 +77,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	}
 	var o options
 	limit := 5 * time.Minute
-	if args[0] == "accept" {
+	if args[0] == "accept" || args[0] == "apps" {
 		limit = 20 * time.Minute
 	}
 	flags := flag.NewFlagSet("chaos "+args[0], flag.ContinueOnError)
@@ -79,9 +88,9 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	flags.IntVar(&o.port, "port", 7601, "first client port; everything else listens up to 400 higher")
 	flags.StringVar(&o.dir, "dir", "", "folder for data and logs; default: a temporary one, removed after success")
 	flags.DurationVar(&o.round, "round", 3*time.Second, "length of one attack")
-	flags.StringVar(&o.only, "only", "", "run this attack only")
+	flags.StringVar(&o.only, "only", "", "run only this attack, or the faults of apps with this text in their name")
 	flags.DurationVar(&o.hold, "hold", 3*time.Second,
-		"how long each state of the cluster is watched, after its 3 s of grace")
+		"how long each state of the cluster is watched, after its 3 s of grace; how long a fault of apps lasts")
 	flags.IntVar(&o.turns, "cycles", 1, "how often all faults are run through")
 	flags.DurationVar(&o.limit, "limit", 0, "give up after this long; default: "+limit.String()+" more than --for")
 	flags.IntVar(&o.count, "nodes", 3, "nodes of repair, 3 or 5")
@@ -96,9 +105,13 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 		"no sloppy quorums, so that the registers of five nodes are judged strictly")
 	flags.IntVar(&o.keys, "keys", 0, "keys of an acceptance scenario; default: what it is meant for")
 	flags.DurationVar(&o.away, "away", time.Minute, "how long a node of it is down, or a cut lasts")
+	flags.StringVar(&o.appList, "apps", strings.Join(apps.Names, ","), "applications that apps runs")
+	flags.StringVar(&o.appFault, "fault", "link", "kind of fault that apps injects")
+	flags.IntVar(&o.faultCount, "count", 20, "number of faults that apps injects")
+	flags.IntVar(&o.rate, "rate", 100, "jobs or transfers a second, in each application")
 	commands := map[string]func(context.Context, *house) error{"hostile": hostile, "failover": failover,
 		"repair": repair,
-		"reads":  reads, "ring": ringUnderLoad}
+		"reads":  reads, "ring": ringUnderLoad, "apps": appsUnderFaults}
 	command, rest := commands[args[0]], args[1:]
 	if args[0] == "accept" && len(rest) > 0 {
 		command, rest = scenarios[rest[0]], rest[1:]

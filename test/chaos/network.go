@@ -154,6 +154,11 @@ func (f *front) serve(conn net.Conn) {
 		reset(conn)
 		return
 	}
+	inbound, outbound := f.of.lanes[from][f.i], f.of.lanes[f.i][from]
+	if inbound.rejects() || outbound.rejects() {
+		reset(conn)
+		return
+	}
 	back, err := net.DialTimeout("tcp4", f.node.String(), time.Second)
 	if err != nil {
 		reset(conn)
@@ -163,12 +168,20 @@ func (f *front) serve(conn net.Conn) {
 	ctx, stop := context.WithCancel(f.of.ctx)
 	defer stop()
 	go func() { // what blocks below ends with the network
-		<-ctx.Done()
+		select {
+		case <-ctx.Done():
+		case <-inbound.rejection():
+		case <-outbound.rejection():
+		}
+		if ctx.Err() == nil {
+			reset(conn)
+			reset(back)
+		}
 		_, _ = conn.Close(), back.Close()
 	}()
 	var both sync.WaitGroup
-	both.Go(func() { f.of.lanes[from][f.i].stream(ctx, back, conn) })
-	both.Go(func() { f.of.lanes[f.i][from].stream(ctx, conn, back) })
+	both.Go(func() { inbound.stream(ctx, back, conn) })
+	both.Go(func() { outbound.stream(ctx, conn, back) })
 	both.Wait()
 }
 
@@ -198,6 +211,12 @@ func (w *network) cut(from, to int) { w.lanes[from][to].cut() }
 
 // mend takes one such cut back.
 func (w *network) mend(from, to int) { w.lanes[from][to].mend() }
+
+// reject resets the connections between two nodes, now and until admit, and drops the packets of this direction.
+func (w *network) reject(from, to int) { w.lanes[from][to].reject() }
+
+// admit ends such a rejection.
+func (w *network) admit(from, to int) { w.lanes[from][to].admit() }
 
 // received is how many bytes have reached the node from the others.
 func (w *network) received(i int) (n int64) {

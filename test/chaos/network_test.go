@@ -113,6 +113,32 @@ func TestLanes(t *testing.T) {
 	}
 }
 
+// TestRejectionResetsConnections: in either direction it ends open connections and new ones, until it is lifted.
+func TestRejectionResetsConnections(t *testing.T) {
+	w, _ := pair(t)
+	for _, lane := range [][2]int{{0, 1}, {1, 0}} {
+		conn, err := net.Dial("tcp4", w.fronts[1].addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		say(t, conn, "one")
+		hear(t, conn, "one")
+		w.reject(lane[0], lane[1])
+		_, errOpen := conn.Read(make([]byte, 1)) // hear has set a deadline
+		later, errNew := net.Dial("tcp4", w.fronts[1].addr)
+		if errNew == nil { // the reset may arrive before or after Dial returns
+			_ = later.SetReadDeadline(time.Now().Add(soon))
+			_, errNew = later.Read(make([]byte, 1))
+			_ = later.Close()
+		}
+		if !errors.Is(errOpen, syscall.ECONNRESET) || !errors.Is(errNew, syscall.ECONNRESET) {
+			t.Errorf("lane %v: the open connection got %v and a new one %v, want resets", lane, errOpen, errNew)
+		}
+		w.admit(lane[0], lane[1])
+	}
+}
+
 // TestSlow: what a slow lane carries comes later, in order.
 func TestSlow(t *testing.T) {
 	w, _ := pair(t)

@@ -1,11 +1,6 @@
 package main
 
-import (
-	"errors"
-	"net"
-
-	"shoal/test/refusal"
-)
+import "shoal/test/refusal"
 
 // outcome is what is known of a write.
 type outcome byte
@@ -26,10 +21,7 @@ func outcomeOf(err error) outcome {
 	if err == nil {
 		return acknowledged
 	}
-	if refusal.Is(err) {
-		return refused
-	}
-	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
+	if refusal.Is(err) || refusal.Unsent(err) {
 		return refused
 	}
 	return unknown

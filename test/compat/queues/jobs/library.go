@@ -25,7 +25,7 @@ type Library struct {
 // The libraries that have a driver. Debian's RQ is installed for the system's Python, which need not be first in PATH.
 var (
 	BullMQ = &Library{
-		Name: "bullmq", prepare: installBullMQ,
+		Name: "bullmq", prepare: InstallBullMQ,
 		produce: []string{"node", "bullmq-driver.js", "produce"}, work: []string{"node", "bullmq-driver.js", "work"},
 	}
 	RQ = &Library{
@@ -52,8 +52,9 @@ func requires(debianPackage string, probe ...string) func(context.Context) ([]st
 
 const bullMQVersion, ioredisVersion = "6.7.12", "6.2.0"
 
-// installBullMQ installs BullMQ into the user's cache directory, unless an earlier run has done so.
-func installBullMQ(ctx context.Context) ([]string, error) {
+// InstallBullMQ installs BullMQ into the user's cache directory, unless an earlier run has done so. It returns
+// the environment in which Node.js finds it.
+func InstallBullMQ(ctx context.Context) ([]string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return nil, err

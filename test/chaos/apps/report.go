@@ -1,0 +1,139 @@
+//go:build unix
+
+package apps
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+)
+
+// Limits of what Explain prints.
+const (
+	findingsPerFault = 2 // of each application
+	callsPerFinding  = 8
+)
+
+// Fault is one fault that was injected while the applications ran.
+type Fault struct {
+	Name      string
+	From      time.Time
+	To        time.Time // when the link was restored or the node was started again
+	Recovered time.Time // when all nodes saw each other and were in sync
+	Out       []int     // nodes that were stopped or isolated, and so could not serve their clients
+}
+
+// Report is the result of a run.
+type Report struct {
+	nodes  []Node
+	faults []Fault
+	rows   []row
+}
+
+type row struct {
+	app     string
+	verdict verdict
+	calls   []call
+}
+
+// Anomalies returns the number of results that no error excuses.
+func (r *Report) Anomalies() (n int) {
+	for _, row := range r.rows {
+		n += len(row.verdict.findings)
+	}
+	return n
+}
+
+// Table prints a line for each application.
+func (r *Report) Table(out io.Writer) error {
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "application\tacknowledged\tlost\trun twice\tnumber twice\twrong totals\t"+
+		"excused: held\texcused: rerun\tlongest gap\terrors")
+	for _, row := range r.rows {
+		v := row.verdict
+		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d ms\t%s\n", row.app, v.acknowledged,
+			v.count(lost), v.count(duplicated), v.count(sameNumber), v.count(wrongTotal), v.held, v.repeated,
+			longestGap(row.calls, r.faults).Milliseconds(), errorCounts(row.calls))
+	}
+	return w.Flush()
+}
+
+// longestGap returns the longest time between two acknowledged additions or transfers through one node, from the first
+// fault on. It leaves out the time in which a fault took that node out.
+func longestGap(calls []call, faults []Fault) (longest time.Duration) {
+	last := map[int]time.Time{}
+	for _, c := range calls {
+		if c.err != nil || c.op != opAdd && c.op != opTransfer {
+			continue
+		}
+		since, ok := last[c.node]
+		last[c.node] = c.to
+		if ok && len(faults) > 0 && c.to.After(faults[0].From) && !slices.ContainsFunc(faults, func(f Fault) bool {
+			return slices.Contains(f.Out, c.node) && since.Before(f.Recovered) && c.to.After(f.From)
+		}) {
+			longest = max(longest, c.to.Sub(since))
+		}
+	}
+	return longest
+}
+
+func errorCounts(calls []call) string {
+	counts := map[string]int{}
+	for _, c := range calls {
+		if c.err != nil {
+			counts[errorPrefix(c.err)]++
+		}
+	}
+	var parts []string
+	for _, prefix := range slices.Sorted(maps.Keys(counts)) {
+		parts = append(parts, fmt.Sprint(counts[prefix], " ", prefix))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Explain prints, for each fault and application, the number of anomalies and the calls of the first ones.
+func (r *Report) Explain(out io.Writer) {
+	for _, row := range r.rows {
+		byFault := map[int][]finding{}
+		for _, f := range row.verdict.findings {
+			i := r.faultBefore(f.calls[len(f.calls)-1].to)
+			byFault[i] = append(byFault[i], f)
+		}
+		for _, i := range slices.Sorted(maps.Keys(byFault)) {
+			findings := byFault[i]
+			fmt.Fprintf(out, "%s: %d anomalies at fault %d (%s)\n", row.app, len(findings), i+1, r.faults[i].Name)
+			for _, f := range findings[:min(len(findings), findingsPerFault)] {
+				fmt.Fprintf(out, "  %s\n", f.text)
+				for _, c := range f.calls[:min(len(f.calls), callsPerFinding)] {
+					fmt.Fprintf(out, "    %s\n", r.describe(c))
+				}
+			}
+		}
+	}
+}
+
+// faultBefore returns the index of the last fault that began before t, or else of the first.
+func (r *Report) faultBefore(t time.Time) int {
+	next, _ := slices.BinarySearchFunc(r.faults, t, func(f Fault, t time.Time) int { return f.From.Compare(t) })
+	return max(next-1, 0)
+}
+
+func (r *Report) describe(c call) string {
+	i := r.faultBefore(c.to)
+	result := "ok"
+	switch {
+	case c.err != nil:
+		result = c.err.Error()
+	case c.op == opAudit:
+		result = fmt.Sprint(c.balances)
+	case c.number != "":
+		result = "number " + c.number
+	}
+	return fmt.Sprintf("%s %-6s through %s, %+.3f s from the start of fault %d, %+.3f s from its end, took %d ms: %s",
+		c.to.Format("15:04:05.000"), c.op, r.nodes[c.node].Name, c.to.Sub(r.faults[i].From).Seconds(), i+1,
+		c.to.Sub(r.faults[i].To).Seconds(), c.to.Sub(c.from).Milliseconds(), result)
+}
