@@ -112,6 +112,8 @@ type Syncer struct {
 	out       []Out
 	Stats     Stats
 
+	Succession Succession
+
 	// Eager means that a Tick would send a request right now, because the last Tick hit the concurrency limit or an
 	// answer made a sync due. Otherwise an early Tick would scan all partitions in vain.
 	Eager bool
@@ -183,6 +185,7 @@ func (m *Syncer) Install(now int64, r *ring.Map, trusted func(ring.Partition) bo
 	}
 	m.ring, m.syncs, m.inSync, m.asked = r, make([][]peerSync, r.Q), make([]bool, r.Q), 0
 	m.peers.install(r)
+	m.Succession.install(r, m.cfg.Self)
 	for i := range m.syncs {
 		p := ring.Partition(i)
 		if before != nil && before.SameOwners(r, p) && before.IsLearner(p, m.cfg.Self) == r.IsLearner(p, m.cfg.Self) {

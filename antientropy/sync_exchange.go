@@ -60,6 +60,7 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 	}
 	if msg.Has(wire.FlagNoReplica) {
 		e.drained, e.noReplica, e.due = true, true, now+m.cfg.Every
+		m.Succession.ruleOut(msg.Partition, from)
 		m.updateInSync(msg.Partition)
 		m.checkReady(msg.Partition)
 		return
@@ -116,6 +117,7 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 		m.store.AdoptClock(msg.Partition, msg.Clock)
 	}
 	e.current, e.drained = true, true
+	m.Succession.ruleOut(msg.Partition, from)
 	e.caughtUp, e.more = !e.more, false
 	if !msg.Has(wire.FlagLearner) { // otherwise another node still serves the peer's replica position
 		if e.synced = true; m.tooEarly(e) {

@@ -87,12 +87,13 @@ func (m *Syncer) onRetired(now int64, from ring.NodeID, msg *wire.Message) {
 	}
 }
 
-// shouldAsk reports whether to sync from a peer. A non-owner is asked if it holds a retired replica, or if it might and
-// this replica is not in sync. A retired local replica is in sync only for its former position, not for one that it is
-// given again.
+// shouldAsk reports whether to sync from a peer. A non-owner is asked if it holds a retired replica, if it may still
+// act as the first owner, or if it might hold a replica and this one is not in sync. A retired local replica is in sync
+// only for its former position, not for one that it is given again.
 func (m *Syncer) shouldAsk(e *peerSync) bool {
 	p := e.partition
-	return !e.retired || m.PeerHasRetired(e.peer, p) || !e.noReplica && (!m.inSync[p] || m.isRetired(p))
+	return !e.retired || m.PeerHasRetired(e.peer, p) || m.Succession.isRival(p, e.peer) ||
+		!e.noReplica && (!m.inSync[p] || m.isRetired(p))
 }
 
 // checkReady queues a learner for promotion to the position that the ring map gives it. Under this map or a later one,

@@ -22,6 +22,7 @@ type Evaluator struct {
 	writer int64       // see Writer
 
 	expiryReported func(ring.Partition) int64 // see Notify; nil until then
+	soleFirst      func(ring.Partition) bool  // see FirstLaneIf; nil until then
 }
 
 // run runs an operation's command on a row at the wall-clock time now. It stores nothing; commit does. The call is
@@ -47,6 +48,7 @@ func (e *Evaluator) run(now int64, op *wire.Op, row causal.Row) *types.Call {
 func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Snapshot {
 	rep := e.store.Replica(op.Partition)
 	s := types.Snapshot{Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock}
+	s.Lane = e.lane(op.Partition)
 	if e.expiryReported != nil {
 		s.ExpiryReported = e.expiryReported(op.Partition)
 	}

@@ -147,6 +147,7 @@ func (m *Member) NewCoordinator(cfg coord.Config, inSync func(ring.Partition) bo
 	cfg.Others = m.Syncer
 	m.SetCoordinator(coord.New(cfg, m.store, inSync))
 	m.Coord.View.ReadFirstUnless(m.Syncer.Current)
+	m.Coord.Eval.FirstLaneIf(m.Syncer.Succession.SoleFirst)
 	m.Coord.Buffer.Fetch = m.Syncer.Fetch
 }
 

@@ -16,6 +16,7 @@ type Snapshot struct {
 	HLC   uint64        // the newest hybrid logical clock value that the coordinator has issued
 	Last  causal.Dot    // the newest dot that it has issued in the partition; new versions continue from it
 	Clock *causal.Clock // the dots that its replica has processed
+	Lane  Lane          // the stream IDs that it may generate
 	Used  Use           // access statistics, for commands that need them; see Code.ReadsUse
 
 	ExpiryReported int64 // unix ms; the garbage collector has reported the partition's keys that expired by then

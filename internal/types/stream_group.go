@@ -103,17 +103,22 @@ func (g *group) join(b []byte) {
 	g.given.join(b[8+streamIDBytes+size:])
 }
 
-// begin resets the group to an ID: entries up to it count as delivered, for every known actor.
+// begin resets the group to an ID: entries up to it count as delivered.
 func (g *group) begin(id streamID, read int64) {
 	begun := max(uint64(g.s.call.Now)<<16, g.s.call.Stamp+1, g.begun+1)
 	g.cursor = cursor{begun: begun, last: id, read: read}
 	g.skip(id)
 }
 
+// skip marks the entries up to an ID as delivered. If the stream has reached that ID, then another actor's entries
+// below it that arrive later were written concurrently, and the group must still get them.
 func (g *group) skip(to streamID) {
 	g.given.raise(mark{actorID: g.s.actorID(), id: to})
 	for _, m := range g.s.actors {
-		g.given.raise(mark{actorID: m.actorID, id: to})
+		if to.compare(m.id) < 0 || to.compare(g.s.last) > 0 {
+			m.id = to
+		}
+		g.given.raise(mark{actorID: m.actorID, id: m.id})
 	}
 }
 

@@ -169,7 +169,8 @@ func streamAdd(c *Call) {
 		c.fail(errStreamZero)
 		return
 	}
-	s, ok := c.stream(!t.create)
+	// Only "*" is valid whatever the last ID is, and only "~" may leave entries that this replica lacks.
+	s, ok := c.stream(!t.create || !want.anyMs || t.does && !t.about)
 	if !ok || !t.create && !s.exists() {
 		return
 	}
@@ -178,6 +179,9 @@ func streamAdd(c *Call) {
 		c.ReadsState = true
 		c.fail(errText)
 		return
+	}
+	if want.anyMs || want.anySeq {
+		id.seq = c.Lane.atLeast(id.seq)
 	}
 	s.given(s.actorID(), id)
 	s.put(entryName(id, s.actorID()), encodeFields(args[1:]))
@@ -210,7 +214,7 @@ func wantedID(arg []byte) (w wanted, ok bool) {
 	return w, ok
 }
 
-// after returns the ID to issue, given the last one issued.
+// after returns the ID that Redis would issue, given the last one issued.
 func (w wanted) after(last streamID, now uint64) (id streamID, errText string) {
 	if last == lastStreamID {
 		return id, errStreamFull

@@ -30,6 +30,11 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestSeeds",
 	},
 	{
+		"a new consumer group skips concurrent entries", "internal/types/stream_group.go",
+		"to.compare(m.id) < 0 || to.compare(g.s.last) > 0", "true",
+		"./test/sim", "TestAGroupGetsEntriesConcurrentWithItsCreation",
+	},
+	{
 		"a read returns a row that it knows is stale", "coord/read.go",
 		"if p.read.asked&p.found.ahead != 0 &&", "if false &&",
 		"./coord", "TestAReadDoesNotReturnARowKnownToBeStale",

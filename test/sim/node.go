@@ -132,6 +132,9 @@ func (n *node) boot(lost bool) {
 	if bug(PartialGroupMerged) || w.cfg.taken {
 		n.Coord.Buffer.Fetch = nil
 	}
+	if bug(FirstLaneAtOnce) {
+		n.Coord.Eval.FirstLaneIf(nil)
+	}
 	n.emptyBuffer = n.Coord.Buffer
 	if w.workload != nil {
 		n.startFrontend()

@@ -100,6 +100,9 @@ const (
 	LateAnswerCounts           // one row of a transaction is merged after any two sync answers
 	DeadRowNotRevisited        // a dead row that waits for a time is never examined again
 	BufferedWaitsForSync       // a buffered write waits for a sync although its predecessors arrived
+	StreamLaneShared           // every coordinator generates stream IDs as the first owner does
+	FirstLaneAtOnce            // a new first owner generates the stream IDs of Redis before its predecessor has stopped
+	XAddSkipsQuorumRead        // XADD trims exactly, or checks an explicit ID, on the coordinator's row alone
 
 	// The following bugs are found by workloads.
 
@@ -216,6 +219,9 @@ var bugNames = [bugs]string{
 	"late answer counted for a newer request",
 	"dead row never revisited",
 	"buffered write waits for a needless sync",
+	"coordinators generate the same stream IDs",
+	"two first owners generate the same stream IDs",
+	"XADD skips the quorum read",
 	"a script that takes a lock is not voted on",
 	"an aborted script keeps its writes",
 	"writes do not wake blocked clients",

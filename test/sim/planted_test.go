@@ -52,6 +52,9 @@ var directed = map[Bug]func(testing.TB){
 	LateAnswerCounts:      lateAnswers,
 	TTLVersionCollected:   hintBesidePersist,
 	DeadRowNotRevisited:   endedCounts,
+	StreamLaneShared:      twinStreamIDs,
+	FirstLaneAtOnce:       twoFirstOwners,
+	XAddSkipsQuorumRead:   trimmedOverAMissedEntry,
 	BufferedWaitsForSync:  comesByItself,
 }
 

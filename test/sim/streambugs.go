@@ -1,0 +1,20 @@
+//go:build planted
+
+package sim
+
+import "shoal/internal/types"
+
+// Some planted bugs of streams lie in XADD.
+func init() {
+	cmd := types.Named("xadd").Command()
+	right := cmd.Run
+	cmd.Run = func(c *types.Call) {
+		if bug(StreamLaneShared) {
+			c.Lane = 0
+		}
+		right(c)
+		if bug(XAddSkipsQuorumRead) && len(c.Dots) > 0 {
+			c.ReadsState = false
+		}
+	}
+}
