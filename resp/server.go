@@ -58,7 +58,7 @@ func (o *Options) fill() {
 		o.Loop = nil
 	}
 	if o.Relay == nil {
-		o.Relay = &noRelay{relay: pubsub.NewRelay(0)}
+		o.Relay = &noRelay{relay: pubsub.NewRelay(0, 0)}
 	}
 	if o.Scripts == nil {
 		o.Scripts = NewScripts()

@@ -82,7 +82,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 
 	cfg := memberConfig(x.env, x.store.Incarnation(), x.book.nameOf)
 	cfg.Acceptor, cfg.Installed, cfg.Removed = acceptor, x.onInstalled, x.onRemoved
-	topics := pubsub.NewRelay(x.self.ID)
+	topics := pubsub.NewRelay(x.self.ID, x.boot)
 	evaluator := newEvaluator(x.env, server, scripts, x.evictor.refusesScriptWrite)
 	evaluator.Server = server.ForHurriedScripts(topics)
 	cfg.Coord.Scripts, cfg.Coord.Keys = evaluator, x.store
@@ -138,6 +138,13 @@ func (x *executor) live(id ring.NodeID) bool {
 	return id == x.self.ID || x.member.Connected(id)
 }
 
+// via returns the connected peer through which another node is reached, which may be that node; 0 if there is none.
+func (x *executor) via(id ring.NodeID) ring.NodeID {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.relay.topics.Via(id)
+}
+
 // members returns the members of the ring map, if there is one. The lock is held.
 func (x *executor) members() []ring.Member {
 	if m := x.member.Map(); m != nil {
@@ -185,6 +192,7 @@ func (x *executor) onRemoved(m *ring.Map) {
 func (x *executor) peerUp(peer tcp.Identity) {
 	x.tick(func(now int64) {
 		x.timers.stirred = true
+		x.relay.topics.Connected(peer.Node, peer.Incarnation)
 		x.member.Up(now, peer.Node, causal.Actor(peer.Incarnation), peer.Level())
 	})
 }
@@ -202,7 +210,7 @@ func (x *executor) peerDown(peer ring.NodeID) {
 // onFrame handles a peer's frame. Frames that arrived together share a tick, which the last of them ends, or peerDown
 // if the connection breaks first.
 func (x *executor) onFrame(from ring.NodeID, incarnation uint64, frame []byte, more bool) {
-	var messages []pubsub.Message
+	arrived := false
 	handle := func(now int64) {
 		if x.member.Fenced(causal.Actor(incarnation)) {
 			return
@@ -217,11 +225,13 @@ func (x *executor) onFrame(from ring.NodeID, incarnation uint64, frame []byte, m
 		if h.State&wire.StateBusy != 0 {
 			x.demand.peerIsBusy(now)
 		}
-		if !x.member.Admit(now, from, h.Epoch, msgs) {
-			return
+		before := x.relay.topics.Stats.Arrived
+		if x.member.Admit(now, from, h.Epoch, msgs) {
+			x.member.Step(now, from, msgs)
+		} else { // pub/sub does not depend on the ring map, and its streams must have no gaps
+			x.relay.topics.Step(now, from, msgs)
 		}
-		x.member.Step(now, from, msgs)
-		messages = x.relay.topics.Arrived()
+		arrived = x.relay.topics.Stats.Arrived != before
 		x.relay.applyEventSetting()
 	}
 	if more {
@@ -229,6 +239,17 @@ func (x *executor) onFrame(from ring.NodeID, incarnation uint64, frame []byte, m
 	} else {
 		x.tick(handle)
 	}
+	if arrived {
+		x.deliverMessages()
+	}
+}
+
+// deliverMessages passes other nodes' pub/sub messages to the local subscribers, outside the executor's lock.
+func (x *executor) deliverMessages() {
+	x.relay.delivering.Lock()
+	defer x.relay.delivering.Unlock()
+	var messages []pubsub.Message
+	x.locked(func() { messages = x.relay.topics.Arrived() })
 	for _, m := range messages {
 		x.server.Deliver(m)
 	}

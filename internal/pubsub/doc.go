@@ -6,8 +6,9 @@
 //
 // As in Redis, delivery is at most once, and the messages of one publisher arrive in order. A client whose subscription
 // was confirmed receives everything published afterwards on any node, because the other nodes have acknowledged the
-// subscription by then (Relay.Tell). This holds while the nodes stay connected. A node that cannot keep up loses
-// messages, and publishers never wait for it.
+// subscription by then (Relay.Tell). This holds while there is a route between the nodes: their own connection, or a
+// third node that is connected to both (see router.go). A change of route loses nothing (see session.go). A node that
+// cannot keep up loses messages, and publishers never wait for it.
 //
 // To publish from elsewhere than the PUBLISH command, such as from a script, call resp.Server.Publish in order and
 // after the write is acknowledged.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"shoal/internal/types"
-	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -20,14 +19,15 @@ const (
 type Relay struct {
 	index          Index[*peer]
 	self           *peer
-	peers          []*peer // connected peers, in order of connection
-	announcedBytes int     // size of the local clients' subscriptions
-	overLimit      bool    // the subscriptions exceeded maxAnnouncedBytes
+	peers          []*peer // the nodes to which there is a route
+	router         router
+	lastSession    uint64 // the highest session number used
+	announcedBytes int    // size of the local clients' subscriptions
+	overLimit      bool   // the subscriptions exceeded maxAnnouncedBytes
 	setting        Setting
 	waits          []wait // oldest first, which is also the order of completion, apart from timeouts
 	known          []uint64
 	arrived        []Message
-	outs           []wire.Out
 	Stats          Stats
 }
 
@@ -36,15 +36,6 @@ type Stats struct {
 	Sent    uint64 // messages sent, counted once per destination node
 	Dropped uint64 // messages dropped because a node was too slow, counted once per such node
 	Arrived uint64 // messages received from other nodes
-}
-
-// peer is this node's view of one node.
-type peer struct {
-	id         ring.NodeID
-	everything bool // the node asked for every message
-	out        [streams]outflow
-	in         [streams]inflow
-	receivers  int // announced subscribers of the message that is being published
 }
 
 // wait is a caller that waits for peers to acknowledge its announcements.
@@ -60,8 +51,11 @@ type mark struct {
 	at   uint64
 }
 
-// NewRelay returns a Relay without peers.
-func NewRelay(self ring.NodeID) *Relay { return &Relay{self: &peer{id: self}} }
+// NewRelay returns a Relay without peers for one boot of a node.
+func NewRelay(id ring.NodeID, boot uint64) *Relay {
+	self := process{id, boot}
+	return &Relay{self: &peer{process: self}, router: router{self: self}}
+}
 
 // Listen changes the number of local clients that subscribe to a name by a positive or negative amount.
 func (r *Relay) Listen(k Kind, name string, by int) {
@@ -109,12 +103,17 @@ func (r *Relay) announce(p *peer, b []byte) {
 	f := &p.out[control]
 	if f.push(b); f.waiting > 3*maxAnnouncedBytes {
 		f.forget()
-		r.announceAll(p)
-		for i := range r.waits {
-			for j := range r.waits[i].marks {
-				if m := &r.waits[i].marks[j]; m.peer == p {
-					m.at = f.pushed
-				}
+		r.announceAgain(p)
+	}
+}
+
+// announceAgain replaces announcements that were discarded, and makes their waits last until the new ones have arrived.
+func (r *Relay) announceAgain(p *peer) {
+	r.announceAll(p)
+	for i := range r.waits {
+		for j := range r.waits[i].marks {
+			if m := &r.waits[i].marks[j]; m.peer == p {
+				m.at = p.out[control].pushed
 			}
 		}
 	}
@@ -131,8 +130,8 @@ func (r *Relay) announceAll(p *peer) {
 	r.index.Of(r.self, func(k Kind, name string, n int) { f.push(subscriptionRecord(k, name, n)) })
 }
 
-// Tell reports whether all connected peers have acknowledged the announcements so far. If not, the token appears in
-// Known once they have all acknowledged or disconnected, or the deadline has passed.
+// Tell reports whether all reachable nodes have acknowledged the announcements so far. If not, the token appears in
+// Known once they have all acknowledged or become unreachable, or the deadline has passed.
 func (r *Relay) Tell(token uint64, until int64) bool {
 	w := wait{token: token, until: until}
 	for _, p := range r.peers {
@@ -231,48 +230,6 @@ func (r *Relay) Arrived() []Message {
 	return all
 }
 
-// Up adds a newly connected peer and announces the local subscriptions to it.
-func (r *Relay) Up(_ int64, id ring.NodeID) {
-	p := &peer{id: id}
-	r.peers = append(r.peers, p)
-	r.announceAll(p)
-}
-
-// Down discards a peer's subscriptions and everything that was queued for it.
-func (r *Relay) Down(_ int64, id ring.NodeID) {
-	i := slices.IndexFunc(r.peers, func(p *peer) bool { return p.id == id })
-	if i < 0 {
-		return
-	}
-	r.index.Drop(r.peers[i])
-	r.peers = slices.Delete(r.peers, i, i+1)
-	r.outs = slices.DeleteFunc(r.outs, func(o wire.Out) bool { return o.To == id })
-	r.settle(0)
-}
-
-// Step processes the wire messages received from a peer.
-func (r *Relay) Step(_ int64, from ring.NodeID, msgs []wire.Message) {
-	for i := range msgs {
-		msg := &msgs[i]
-		if msg.Kind != wire.MsgStream && msg.Kind != wire.MsgStreamAck || msg.ID >= streams {
-			continue
-		}
-		at := slices.IndexFunc(r.peers, func(p *peer) bool { return p.id == from })
-		if at < 0 {
-			return
-		}
-		p := r.peers[at]
-		if msg.Kind == wire.MsgStream {
-			p.in[msg.ID].take(msg.Blob, func(b []byte) bool { return r.applyRecord(p, b) })
-			continue
-		}
-		f := &p.out[msg.ID]
-		if f.taken = max(f.taken, min(msg.Digest, f.pushed-uint64(f.waiting))); msg.ID == control {
-			r.settle(0)
-		}
-	}
-}
-
 // applyRecord applies a record from a peer, and returns false if the record is malformed.
 func (r *Relay) applyRecord(p *peer, b []byte) (ok bool) {
 	if len(b) == 0 {
@@ -320,28 +277,10 @@ func (r *Relay) applyRecord(p *peer, b []byte) (ok bool) {
 // Tick completes the waits whose deadline has passed.
 func (r *Relay) Tick(now int64) { r.settle(now) }
 
-// Outs returns the wire messages to send.
-func (r *Relay) Outs() []wire.Out {
-	for _, p := range r.peers {
-		for s := range uint64(streams) {
-			if in := &p.in[s]; in.taken > in.confirmed && (s == control || in.taken-in.confirmed >= ackInterval) {
-				in.confirmed = in.taken
-				r.outs = append(r.outs, wire.Out{
-					To: p.id, Msg: wire.Message{Kind: wire.MsgStreamAck, ID: s, Digest: in.taken},
-				})
-			}
-			for b := p.out[s].next(); b != nil; b = p.out[s].next() {
-				r.outs = append(r.outs, wire.Out{To: p.id, Msg: wire.Message{Kind: wire.MsgStream, ID: s, Blob: b}})
-			}
-		}
-	}
-	return r.outs
-}
-
 // Reset empties Outs and Known.
 func (r *Relay) Reset() {
-	clear(r.outs)
-	r.outs, r.known = r.outs[:0], r.known[:0]
+	clear(r.router.outs)
+	r.router.outs, r.known = r.router.outs[:0], r.known[:0]
 }
 
 func emptyPayload(b []byte) []byte { return b }

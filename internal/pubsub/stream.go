@@ -1,6 +1,9 @@
 package pubsub
 
-import "encoding/binary"
+import (
+	"bytes"
+	"encoding/binary"
+)
 
 // A node sends two streams of records to each peer. Both limit their unacknowledged bytes, so that pub/sub cannot
 // saturate the connection that replication needs. The control stream carries subscriptions and never waits for
@@ -26,8 +29,17 @@ type outflow struct {
 	pieces  [][]byte // unsent records; immutable, because the queues of several peers may share them
 	at      int      // bytes of the first record that were sent
 	waiting int      // bytes
-	pushed  uint64   // bytes, since the connection began
+	pushed  uint64   // bytes, since the session began
 	taken   uint64   // bytes that the peer has acknowledged
+
+	unacknowledged []chunk // kept for a change of route; at most a window
+	onRoute        int     // how many of them were sent on the current route
+}
+
+// chunk is a part of a stream. It is repeated unchanged, so the receiver has either all of it or nothing.
+type chunk struct {
+	offset uint64
+	bytes  []byte
 }
 
 func (f *outflow) push(record []byte) {
@@ -50,8 +62,35 @@ func (f *outflow) forget() {
 	f.waiting = kept
 }
 
-// next returns the next chunk to send, or nil if the queue is empty or the window is full.
-func (f *outflow) next() []byte {
+// acknowledge records that the peer has the first n bytes.
+func (f *outflow) acknowledge(n uint64) {
+	f.taken = max(f.taken, min(n, f.pushed-uint64(f.waiting)))
+	done := 0
+	for done < len(f.unacknowledged) && f.unacknowledged[done].offset < f.taken {
+		done++
+	}
+	clear(f.unacknowledged[:done])
+	f.unacknowledged, f.onRoute = f.unacknowledged[done:], max(0, f.onRoute-done)
+}
+
+// rewind makes next return the unacknowledged chunks again.
+func (f *outflow) rewind() { f.onRoute = 0 }
+
+// next returns the next chunk to send, unless the queue is empty or the window is full.
+func (f *outflow) next() (c chunk, ok bool) {
+	if f.onRoute == len(f.unacknowledged) {
+		c.offset = f.pushed - uint64(f.waiting)
+		if c.bytes = f.dequeue(); c.bytes == nil {
+			return c, false
+		}
+		f.unacknowledged = append(f.unacknowledged, c)
+	}
+	f.onRoute++
+	return f.unacknowledged[f.onRoute-1], true
+}
+
+// dequeue takes as many bytes from the queue as a chunk and the window allow. It returns nil for none.
+func (f *outflow) dequeue() []byte {
 	inFlight := int(f.pushed-f.taken) - f.waiting
 	n := min(f.waiting, maxChunkBytes, window-inFlight)
 	if n <= 0 {
@@ -59,8 +98,11 @@ func (f *outflow) next() []byte {
 	}
 	f.waiting -= n
 	if first := f.pieces[0][f.at:]; len(first) >= n {
-		f.advance(n)
-		return first[:n:n]
+		whole := f.at == 0 && len(first) == n
+		if f.advance(n); whole {
+			return first
+		}
+		return bytes.Clone(first[:n]) // a chunk that is kept must not pin a large record
 	}
 	b := make([]byte, 0, n)
 	for len(b) < n {
@@ -84,7 +126,7 @@ func (f *outflow) advance(n int) {
 // inflow is the receiving end of a stream.
 type inflow struct {
 	rest      []byte // the start of an incomplete record
-	taken     uint64 // bytes, since the connection began
+	taken     uint64 // bytes, since the session began
 	confirmed uint64
 	broken    bool
 }

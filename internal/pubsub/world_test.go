@@ -1,8 +1,10 @@
 package pubsub
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"strconv"
 	"testing"
 
@@ -23,7 +25,7 @@ func newWorld(t *testing.T, seed uint64, n int) *world {
 	w := &world{t: t, rng: rand.New(rand.NewPCG(seed, 1)), links: map[[2]int][]wire.Message{},
 		got: make([][]Message, n)}
 	for i := range n {
-		w.nodes = append(w.nodes, NewRelay(ring.NodeID(i+1)))
+		w.nodes = append(w.nodes, NewRelay(ring.NodeID(i+1), 1))
 	}
 	for i := range n {
 		for j := range i {
@@ -35,8 +37,8 @@ func newWorld(t *testing.T, seed uint64, n int) *world {
 
 func (w *world) connect(i, j int) {
 	w.links[[2]int{i, j}], w.links[[2]int{j, i}] = nil, nil
-	w.nodes[i].Up(0, ring.NodeID(j+1))
-	w.nodes[j].Up(0, ring.NodeID(i+1))
+	w.nodes[i].Connected(ring.NodeID(j+1), 1)
+	w.nodes[j].Connected(ring.NodeID(i+1), 1)
 }
 
 func (w *world) cut(i, j int) {
@@ -304,7 +306,7 @@ func TestNonsense(t *testing.T) {
 				t.Errorf("%q is taken", b)
 			}
 			r.Down(0, 2)
-			r.Up(0, 2)
+			r.Connected(2, 1)
 		}
 	}
 	w.nodes[0].Step(0, 2, []wire.Message{
@@ -312,5 +314,67 @@ func TestNonsense(t *testing.T) {
 	})
 	if f := &w.nodes[0].peers[0].out[1]; f.taken != 0 {
 		t.Error("more was taken than was sent")
+	}
+}
+
+// Without faults, a message is one wire message that holds its record and nothing else, and no third node sees it.
+func TestRoutingAddsNoTrafficWithoutFaults(t *testing.T) {
+	w := newWorld(t, 1, 3)
+	w.nodes[1].Listen(Channel, "a", 1)
+	w.settle()
+	for range 100 {
+		m := text(Channel, "a", "body")
+		w.nodes[0].Publish(m)
+		if outs := w.nodes[0].Outs(); len(outs) != 1 || outs[0].To != 2 || !bytes.Equal(outs[0].Msg.Blob, m.record()) {
+			t.Fatalf("the publisher sends %+v", outs)
+		}
+		w.endTick(0)
+		if w.move(); len(w.nodes[1].Outs())+len(w.nodes[2].Outs()) > 0 {
+			t.Fatal("another node sends something")
+		}
+	}
+}
+
+// An earlier release sends no notes and ignores those that it gets. It is served directly, and never through others.
+func TestAPeerThatCannotForward(t *testing.T) {
+	r := NewRelay(1, 1)
+	r.Connected(2, 1)
+	r.Connected(3, 1)
+	r.Step(0, 3, []wire.Message{{Kind: wire.MsgStream, ID: notes, Blob: note{kind: noteHello}.encode()}})
+	m := text(Channel, "a", "body")
+	r.Step(0, 2, []wire.Message{
+		{Kind: wire.MsgStream, ID: control, Blob: subscriptionRecord(Channel, "a", 2)},
+		{Kind: wire.MsgStream, ID: messages, Blob: m.record()},
+		{Kind: wire.MsgStream, ID: messages, Blob: m.record()},
+	})
+	if n, got := r.Publish(m), len(r.Arrived()); n != 2 || got != 2 {
+		t.Errorf("%d receivers, %d messages", n, got)
+	}
+	for _, o := range r.Outs() {
+		if n, _ := decodeNote(o.Msg.Blob); o.Msg.ID == notes && n.kind == noteLinked {
+			t.Errorf("node %d is offered a route to node %d", o.To, n.node.id)
+		}
+	}
+}
+
+func TestNotesKeepTheirEncoding(t *testing.T) {
+	a, b := process{1, 2}, process{3, 300}
+	for encoded, n := range map[string]note{
+		"\x00":             {kind: noteHello},
+		"\x01\x01\x02":     {kind: noteLinked, node: a},
+		"\x02\x01\x02":     {kind: noteUnlinked, node: a},
+		"\x03\x05\x06\x07": {kind: noteCursor, cursor: cursor{5, [streams]uint64{6, 7}}},
+		"\x04\x01\x02\x03\xac\x02\x05\x01\x07x": {
+			kind: noteSegment, node: a, to: b, segment: segment{5, messages, 7, []byte("x")},
+		},
+	} {
+		if got, ok := decodeNote([]byte(encoded)); !ok || !reflect.DeepEqual(got, n) || string(n.encode()) != encoded {
+			t.Errorf("%q decodes to %+v, and %+v encodes to %q", encoded, got, n, n.encode())
+		}
+		for size := range len(encoded) - len(n.segment.chunk) {
+			if _, ok := decodeNote([]byte(encoded[:size])); ok {
+				t.Errorf("the truncated note %q is accepted", encoded[:size])
+			}
+		}
 	}
 }

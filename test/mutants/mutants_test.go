@@ -318,6 +318,26 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"m.step != moveRemoving && r.Status != wire.OK:", "m.step != moveRemoving && r.Refused():",
 		"./test/sim", "TestSeedsOfWorkloads -workload=crossslot -seeds=200",
 	},
+	{
+		"pub/sub does not repeat what a broken link lost", "internal/pubsub/session.go",
+		"p.out[s].rewind()", "",
+		"./internal/pubsub", "TestABrokenLinkLosesNothing",
+	},
+	{
+		"pub/sub delivers a repeated chunk again", "internal/pubsub/session.go",
+		"s.offset == in.taken", "s.offset <= in.taken",
+		"./internal/pubsub", "TestABrokenLinkLosesNothing",
+	},
+	{
+		"pub/sub accepts chunks of an earlier session", "internal/pubsub/session.go",
+		"s.session != p.session && s.session != 0", "false",
+		"./internal/pubsub", "TestFaultsNeverRepeatOrReorderMessages",
+	},
+	{
+		"a node that forwards does not report a lost connection", "internal/pubsub/router.go",
+		"l.forwards && other.forwards", "false",
+		"./internal/pubsub", "TestFaultsNeverRepeatOrReorderMessages",
+	},
 }
 
 func TestMutantsAreFound(t *testing.T) {
