@@ -180,6 +180,8 @@ func (w *ringWaiter) line(now map[string]int64, early bool) string {
 		return fmt.Sprintf("%d retired replicas await comparison and deletion", now["former"])
 	case now["silent"] > 0:
 		return "not all nodes answer: see shoal ring status"
+	case now["broken_links"] > 0:
+		return "a link between nodes is broken: see shoal ring status"
 	case now["behind"] > 0:
 		return "nodes are catching up"
 	}

@@ -22,6 +22,7 @@ type ringStatus struct {
 	Nodes       []memberStatus            `json:"nodes"`
 	Waiting     []string                  `json:"waiting"` // what holds up the moves
 	Differences []stats.SettingDifference `json:"settings_differ"`
+	BrokenLinks [][2]string               `json:"broken_links,omitempty"` // pairs of node names
 
 	zoned bool // the members are in several zones
 }
@@ -54,12 +55,12 @@ func (s *survey) status(reachable func(ring.NodeID) bool) *ringStatus {
 	now := s.progress()
 	st := &ringStatus{
 		Epoch: s.ring.Epoch, Settled: now.done(), Summary: now.String(), Waiting: []string{}, zoned: zones(s.ring) > 1,
-		Partitions: s.ring.Q, Lost: s.lost(),
+		Partitions: s.ring.Q, Lost: s.lost(), BrokenLinks: s.brokenLinks(),
 	}
 	settings := map[string]stats.SharedSettings{}
 	for _, x := range byName(s.ring.Members) {
 		m := s.member(x)
-		m.Reachable, settings[x.Name] = reachable(x.ID), m.Settings
+		m.Reachable, settings[x.Name] = reachable(x.ID) || s.of[x.ID] != nil, m.Settings
 		st.Nodes = append(st.Nodes, m)
 	}
 	st.Differences = stats.Differences(settings)
@@ -124,6 +125,10 @@ func (st *ringStatus) text() string {
 	}
 	for _, line := range st.Waiting {
 		fmt.Fprintln(&b, line)
+	}
+	for _, pair := range st.BrokenLinks {
+		fmt.Fprintf(&b, "warning: the link between %s and %s is broken; they reach each other through another node\n",
+			pair[0], pair[1])
 	}
 	for _, d := range st.Differences {
 		fmt.Fprintf(&b, "warning: %s differs between nodes: %s\n", d.Setting, d.ByNode())

@@ -27,6 +27,8 @@ type Report struct {
 	Settings  stats.SharedSettings   `json:"Settings,omitempty"`
 	Ignored   []stats.IgnoredSetting `json:"Ignored"`
 	Lost      []ring.Partition       `json:"Lost,omitempty"` // every copy of these was lost in the last 24 hours
+
+	BrokenLinks []ring.NodeID `json:"BrokenLinks,omitempty"` // members that it reaches only through another member
 }
 
 // survey holds the reports of all members that answered.
@@ -64,10 +66,11 @@ type progress struct {
 	silent     int   // members that do not answer, so their state is unknown
 	behind     int   // members that are catching up after a restart or a new map
 	lost       int   // partitions that lost every replica in the last 24 hours; they need no more work
+	links      int   // pairs of members that reach each other only through a third
 }
 
 func (s *survey) progress() progress {
-	x := progress{partitions: s.ring.Moving(), lost: len(s.lost())}
+	x := progress{partitions: s.ring.Moving(), lost: len(s.lost()), links: len(s.brokenLinks())}
 	for _, m := range s.ring.Members {
 		if m.State != ring.Staying {
 			x.leaving++
@@ -110,9 +113,25 @@ func (s *survey) lost() []ring.Partition {
 	return slices.Compact(all)
 }
 
+// brokenLinks names the pairs of members that reach each other only through a third, in sorted order.
+func (s *survey) brokenLinks() (pairs [][2]string) {
+	members := byName(s.ring.Members)
+	reports := func(from, to ring.Member) bool {
+		return s.of[from.ID] != nil && slices.Contains(s.of[from.ID].BrokenLinks, to.ID)
+	}
+	for i, a := range members {
+		for _, b := range members[i+1:] {
+			if reports(a, b) || reports(b, a) {
+				pairs = append(pairs, [2]string{a.Name, b.Name})
+			}
+		}
+	}
+	return pairs
+}
+
 // done reports whether the cluster has settled. A rolling restart waits for that between nodes.
 func (x progress) done() bool {
-	return x.partitions+x.fullSyncs+x.retired+x.leaving+x.silent+x.behind == 0
+	return x.partitions+x.fullSyncs+x.retired+x.leaving+x.silent+x.behind+x.links == 0
 }
 
 // secondsLeft estimates the remaining time for copying; -1: unknown.

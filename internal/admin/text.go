@@ -135,6 +135,7 @@ func (x progress) String() string {
 	say(int64(x.retired), "1 retired replica awaits deletion", "%d retired replicas await deletion")
 	say(int64(x.leaving), "1 node awaits removal", "%d nodes await removal")
 	say(int64(x.silent), "1 node does not answer", "%d nodes do not answer")
+	say(int64(x.links), "1 link is broken", "%d links are broken")
 	say(int64(x.behind), "1 node is catching up", "%d nodes are catching up")
 	if words == nil && x.lost > 0 {
 		return "settled, but data was lost"
@@ -148,9 +149,9 @@ func (x progress) String() string {
 // lines is the output of RING PROGRESS, which `shoal ring --wait` parses.
 func (x progress) lines() string {
 	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\n"+
-		"leaving:%d\nsilent:%d\nbehind:%d\nlost:%d\n",
+		"leaving:%d\nsilent:%d\nbehind:%d\nlost:%d\nbroken_links:%d\n",
 		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fullSyncs, x.retired,
-		x.leaving, x.silent, x.behind, x.lost)
+		x.leaving, x.silent, x.behind, x.lost, x.links)
 }
 
 func formatBytes(n float64) string {

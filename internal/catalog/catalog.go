@@ -55,7 +55,7 @@ const (
 
 // Peers is the catalog's access to the other members.
 type Peers interface {
-	// Reachable lists the other members to which this node is connected.
+	// Reachable lists the other members that this node reaches, directly or through a third.
 	Reachable() []ring.Member
 	// Request sends a request to one member and returns its reply.
 	Request(ctx context.Context, peer ring.Member, q Request) ([]byte, error)

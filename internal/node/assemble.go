@@ -39,8 +39,9 @@ func (n *Node) assemble() (requester, error) {
 	n.transport = tcp.New(n.transportConfig(handler))
 	n.book.transport = n.transport
 	ask := requester{n.transport, n.world.Resolve}
+	post := courier{ask: ask, ring: n.book.current.Load, via: n.exec.via}
 	n.limiter = memoryLimiter{n.exec, &n.exec.evictor}
-	n.config = newConfiguration(n.env, n.exec, n.book, ask, n.settings)
+	n.config = newConfiguration(n.env, n.exec, n.book, post, n.settings)
 	n.settings.OutOfMemory, n.settings.NodeParameters = n.limiter.outOfMemory, n.config.tunables.parameters()
 	n.server = resp.NewServer(n.serverOptions(back, commands))
 	n.config.peers.server = n.server
@@ -56,10 +57,11 @@ func (n *Node) assemble() (requester, error) {
 		remember: n.bootstrapper.remember, state: discovery.NewProber(n.self, n.boot, len(n.opts.Join) > 0),
 	}
 	n.reporter = &reporter{env: n.env, exec: n.exec, config: n.config, waitsFor: n.bootstrapper.waitingFor}
-	*peers = cluster{env: n.env, members: members, book: n.book, ask: ask, own: n.reporter.holdings}
+	*peers = cluster{env: n.env, courier: post, book: n.book, own: n.reporter.holdings}
 	*handler = peerHandler{
 		env: n.env, exec: n.exec, book: n.book, members: members, bootstrapper: n.bootstrapper, prober: n.prober,
 		restart: restart, gossiper: n.gossiper, catalog: n.catalog, config: n.config, reporter: n.reporter,
+		courier: post,
 	}
 	*back = backend{
 		env: n.env, exec: n.exec, book: n.book, transport: n.transport, config: n.config, reporter: n.reporter,

@@ -40,10 +40,12 @@ func (b *backend) Start(ops []wire.Op, out []wire.Result, task *loop.Conn) (late
 	return b.exec.start(ops, out, task)
 }
 
-func (b *backend) Ready() string            { return b.reporter.loading() }
-func (b *backend) Ring() *ring.Map          { return b.book.current.Load() }
-func (b *backend) Self() ring.NodeID        { return b.self.ID }
-func (b *backend) Live(id ring.NodeID) bool { return b.exec.live(id) }
+func (b *backend) Ready() string     { return b.reporter.loading() }
+func (b *backend) Ring() *ring.Map   { return b.book.current.Load() }
+func (b *backend) Self() ring.NodeID { return b.self.ID }
+
+// Live counts a member behind a broken link as live, so that all nodes show cluster clients the same slot owners.
+func (b *backend) Live(id ring.NodeID) bool { return id == b.self.ID || b.exec.via(id) != 0 }
 
 func (b *backend) RingCommand(args []string) (string, error) {
 	return b.operator.Run(b.tasks.ctx, b.Ring(), args)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"shoal/internal/admin"
@@ -16,9 +17,8 @@ import (
 // cluster sends the requests of packages admin and catalog to other nodes.
 type cluster struct {
 	env
-	members *membership
+	courier courier
 	book    *addressBook
-	ask     requester
 	own     func() *admin.Report
 }
 
@@ -27,13 +27,13 @@ var (
 	_ catalog.Peers = (*cluster)(nil)
 )
 
-// connected lists the other members of a map to which this node is connected.
-func (c *cluster) connected(m *ring.Map) (peers []ring.Member) {
+// reachable lists the other members of a map to which this node has a route.
+func (c *cluster) reachable(m *ring.Map) (peers []ring.Member) {
 	if m == nil {
 		return nil
 	}
 	for _, x := range m.Members {
-		if x.ID != c.self.ID && c.members.Live(x.ID) {
+		if c.courier.via(x.ID) != 0 {
 			peers = append(peers, x)
 		}
 	}
@@ -42,22 +42,24 @@ func (c *cluster) connected(m *ring.Map) (peers []ring.Member) {
 
 // sendTo sends a request to some members, except this node, and returns the replies that arrive in time.
 func (c *cluster) sendTo(members []ring.Member, timeout time.Duration, q request) []response {
-	var addrs []string
-	for _, x := range members {
-		if x.ID != c.self.ID {
-			addrs = append(addrs, x.Peer)
-		}
-	}
 	ctx, cancel := context.WithTimeout(c.tasks.ctx, timeout)
 	defer cancel()
-	return slices.DeleteFunc(c.ask.sendAll(ctx, addrs, q), func(r response) bool { return r.err != nil })
+	responses := make([][]response, len(members))
+	var all sync.WaitGroup
+	for i, x := range members {
+		if x.ID != c.self.ID {
+			all.Go(func() { responses[i] = c.courier.send(ctx, x, q) })
+		}
+	}
+	all.Wait()
+	return slices.DeleteFunc(slices.Concat(responses...), func(r response) bool { return r.err != nil })
 }
 
-func (c *cluster) Reachable() []ring.Member { return c.connected(c.book.current.Load()) }
+func (c *cluster) Reachable() []ring.Member { return c.reachable(c.book.current.Load()) }
 
 func (c *cluster) Request(ctx context.Context, peer ring.Member, q catalog.Request) ([]byte, error) {
 	err := errUnresolved
-	for _, r := range c.ask.sendAll(ctx, []string{peer.Peer}, request{Catalog: &q}) {
+	for _, r := range c.courier.send(ctx, peer, request{Catalog: &q}) {
 		switch {
 		case r.err != nil:
 			err = r.err
@@ -82,7 +84,7 @@ func (c *cluster) broadcast(q catalog.Request) (replies [][]byte) {
 
 func (c *cluster) Reports(m *ring.Map) map[ring.NodeID]*admin.Report {
 	all := map[ring.NodeID]*admin.Report{c.self.ID: c.own()}
-	for _, r := range c.sendTo(c.connected(m), c.opts.Timeout, request{Holdings: true}) {
+	for _, r := range c.sendTo(c.reachable(m), c.opts.Timeout, request{Holdings: true}) {
 		if r.Holdings != nil && m.Knows(r.Node) {
 			all[r.Node] = r.Holdings
 		}
@@ -103,9 +105,9 @@ func (c *cluster) CheckJoinable(addr string) error {
 	ctx, cancel := context.WithTimeout(c.tasks.ctx, probeTimeout)
 	defer cancel()
 	err := errUnresolved
-	for _, resolved := range c.ask.addresses(ctx, addr) {
+	for _, resolved := range c.courier.ask.addresses(ctx, addr) {
 		var id tcp.Identity
-		if id, err = c.ask.transport.Probe(ctx, resolved); err == nil && id.Cluster == (ring.ClusterID{}) {
+		if id, err = c.courier.ask.transport.Probe(ctx, resolved); err == nil && id.Cluster == (ring.ClusterID{}) {
 			return fmt.Errorf("the node at %s has no cluster yet", addr)
 		}
 	}

@@ -25,7 +25,7 @@ type configuration struct {
 }
 
 // newConfiguration connects the settings to the parts that use them. The caller sets peers.server.
-func newConfiguration(e env, x *executor, book *addressBook, ask requester, settings *resp.Settings) *configuration {
+func newConfiguration(e env, x *executor, book *addressBook, post courier, settings *resp.Settings) *configuration {
 	c := &configuration{settings: settings}
 	t := &c.tunables
 	t.r.Store(int64(e.opts.R))
@@ -59,7 +59,7 @@ func newConfiguration(e env, x *executor, book *addressBook, ask requester, sett
 	}
 
 	p := &c.peers
-	p.self, p.log, p.ring, p.ask = e.self.ID, e.log, book.current.Load, ask
+	p.self, p.log, p.ring, p.courier = e.self.ID, e.log, book.current.Load, post
 	p.heard = map[ring.NodeID]announcement{}
 	p.own = func() stats.SharedSettings {
 		r, w := t.quorums()

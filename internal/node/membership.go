@@ -38,6 +38,7 @@ func (s *membership) Away(id ring.NodeID) (away bool) {
 
 func (s *membership) Gone(x ring.Member) (err error) {
 	found := s.checkAddress(x)
+	found.Alive = found.Alive || errors.Is(found.Err, errBehindBrokenLink)
 	s.exec.locked(func() { err = s.exec.member.Roster.CheckGone(x, found) })
 	return err
 }
@@ -125,13 +126,19 @@ func (s *membership) admit(req member.JoinRequest, level ring.Level) reply {
 	return reply{Retry: "a majority of the members has not agreed to the next ring map yet"}
 }
 
-// checkAddress finds out which node, if any, answers at a member's last known address.
+var errBehindBrokenLink = errors.New("another member is still connected to it")
+
+// checkAddress finds out which node, if any, answers at a member's last known address. A firewall between two members
+// may refuse connections, so a refusal does not count while a third member reaches the node.
 func (s *membership) checkAddress(old ring.Member) member.Probe {
 	addr := old.Peer
 	if m := s.book.current.Load(); m != nil {
 		if x, ok := m.Member(old.ID); ok {
 			addr = x.Peer
 		}
+	}
+	if via := s.exec.via(old.ID); via != 0 && via != old.ID {
+		return member.Probe{Addr: addr, Err: errBehindBrokenLink}
 	}
 	ctx, cancel := context.WithTimeout(s.tasks.ctx, probeTimeout)
 	defer cancel()

@@ -44,6 +44,8 @@ func TestPeerRequestsAndMetaFilesKeepTheirJSON(t *testing.T) {
 		Catalog: []byte("return 1"), Addresses: addresses{7: at}, Users: []byte("users"),
 	})
 	pinJSON(t, corpus, "answer to a duplicate", reply{Node: 7, Duplicate: &at})
+	pinJSON(t, corpus, "forwarded request", request{Holdings: true, Forward: &forwarding{To: 7, TimeoutMs: 500}})
+	pinJSON(t, corpus, "forwarded reply", reply{Forwarded: &reply{Node: 7}})
 	progress := wire.Progress{Boot: 9, Position: 100}
 	pinJSON(t, corpus, metaAddresses, addresses{7: at})
 	pinJSON(t, corpus, metaPeerProgress, map[ring.NodeID]wire.Progress{7: progress})

@@ -49,12 +49,12 @@ var (
 // peerConfig exchanges settings with the other members. It runs CONFIG commands on them, and it announces this node's
 // shared settings once per connection and once per change, so that every node can report differences without asking.
 type peerConfig struct {
-	self   ring.NodeID
-	log    *slog.Logger
-	ring   func() *ring.Map // with current addresses; nil before the node has one
-	ask    requester
-	server *resp.Server
-	own    func() stats.SharedSettings
+	self    ring.NodeID
+	log     *slog.Logger
+	ring    func() *ring.Map // with current addresses; nil before the node has one
+	courier courier
+	server  *resp.Server
+	own     func() stats.SharedSettings
 
 	mu    sync.Mutex
 	heard map[ring.NodeID]announcement
@@ -91,9 +91,9 @@ func (c *peerConfig) answer(from ring.NodeID, r configRequest) *configReply {
 func (c *peerConfig) request(ctx context.Context, to ring.Member, r configRequest) (*configReply, error) {
 	r.To = to.ID
 	failure := errPeerDown
-	for _, addr := range c.ask.addresses(ctx, to.Peer) {
-		switch a, err := c.ask.send(ctx, addr, request{Config: &r}); {
-		case err != nil:
+	for _, a := range c.courier.send(ctx, to, request{Config: &r}) {
+		switch {
+		case a.err != nil:
 			failure = errPeerSilent
 		case a.Config == nil:
 			return nil, errPeerOld
@@ -125,7 +125,7 @@ func forEach(ctx context.Context, members []ring.Member, f func(ctx context.Cont
 // connected returns when each open peer connection was made.
 func (c *peerConfig) connected() map[ring.NodeID]time.Time {
 	since := map[ring.NodeID]time.Time{}
-	for _, l := range c.ask.transport.Links() {
+	for _, l := range c.courier.ask.transport.Links() {
 		since[l.Peer] = l.Since
 	}
 	return since
@@ -136,11 +136,11 @@ func (c *peerConfig) runOnPeers(ctx context.Context, args []string) []resp.Confi
 	peers := slices.DeleteFunc(slices.Clone(c.ring().Members), func(x ring.Member) bool {
 		return x.ID == c.self || x.State == ring.Lost
 	})
-	up, results := c.connected(), make([]resp.ConfigResult, len(peers))
+	results := make([]resp.ConfigResult, len(peers))
 	forEach(ctx, peers, func(ctx context.Context, i int) {
 		result := &results[i]
 		result.Node, result.Err = peers[i].Name, errPeerDown
-		if _, ok := up[peers[i].ID]; !ok {
+		if c.courier.via(peers[i].ID) == 0 {
 			return
 		}
 		var reply *configReply

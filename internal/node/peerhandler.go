@@ -24,6 +24,7 @@ type peerHandler struct {
 	catalog      *catalog.Catalog
 	config       *configuration
 	reporter     *reporter
+	courier      courier
 }
 
 // identity returns what this node sends in a handshake.
@@ -73,6 +74,8 @@ func (h *peerHandler) onRequest(from tcp.Identity, frame []byte) []byte {
 
 func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 	switch {
+	case q.Forward != nil:
+		return h.courier.forward(h.tasks.ctx, q)
 	case q.Bootstrap != nil && q.Bootstrap.Member.ID == from.Node:
 		return h.bootstrapper.answer(*q.Bootstrap)
 	case q.Join != nil && q.Join.Member.ID == from.Node:

@@ -1,7 +1,9 @@
 package node
 
 import (
+	"slices"
 	"strconv"
+	"sync"
 
 	"shoal/internal/member"
 	"shoal/internal/pubsub"
@@ -17,6 +19,10 @@ type relay struct {
 	member *member.Member
 	store  *store
 	server *resp.Server
+
+	// delivering keeps a publisher's messages in order when they arrive on two connections. It is taken before the
+	// executor's lock.
+	delivering sync.Mutex
 
 	topics *pubsub.Relay
 	events types.Events // the keyspace events that the coordinator reports
@@ -40,7 +46,7 @@ func (r *relay) publishEvents() {
 	events := r.member.Coord.Effects().Events
 	for _, ref := range r.member.Collector.ExpiredKeys() {
 		// Every owner sees the key expire, but only one publishes the event.
-		if r.events&types.ExpiredEvents != 0 && r.member.Coord.View.Leads(ref.Partition) {
+		if r.events&types.ExpiredEvents != 0 && r.announcesExpiry(ref.Partition) {
 			events = append(events, types.KeyEvent{
 				Key: ref.Key, Event: types.Event{Class: types.ExpiredEvents, Name: "expired"},
 			})
@@ -67,6 +73,21 @@ func (r *relay) publishEvents() {
 			publish("__keyevent@"+strconv.Itoa(db)+"__:"+e.Name, key)
 		}
 	}
+}
+
+// announcesExpiry reports whether this node is the owner that publishes the "expired" events of a partition.
+func (r *relay) announcesExpiry(p ring.Partition) bool {
+	if !r.member.Coord.View.Leads(p) {
+		return false
+	}
+	owners := r.member.Map().OwnersOf(p)
+	return !slices.ContainsFunc(owners[:max(0, slices.Index(owners, r.self.ID))], r.behindBrokenLink)
+}
+
+// behindBrokenLink reports whether a node is reached only through another one.
+func (r *relay) behindBrokenLink(id ring.NodeID) bool {
+	via := r.topics.Via(id)
+	return via != 0 && via != id
 }
 
 // releaseConfirmed closes the barriers that all peers have confirmed.

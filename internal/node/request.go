@@ -18,7 +18,7 @@ import (
 )
 
 // request is what nodes send each other outside their peer connection, one at a time (tcp.Transport.Request). Exactly
-// one field is set. Its JSON is a wire format.
+// one field is set, apart from Forward. Its JSON is a wire format.
 type request struct {
 	Bootstrap *ring.BootstrapMessage `json:"Founding,omitempty"` // a node without a map looks for one
 	Join      *member.JoinRequest    `json:"Join,omitempty"`     // a node without a map asks to be admitted
@@ -28,6 +28,8 @@ type request struct {
 	Holdings  bool                   `json:"Holdings,omitempty"` // a member collects reports for a RING command
 	Forced    []byte                 `json:"Forced,omitempty"`   // restart with this map of RING FORCE
 	Init      bool                   `json:"Found,omitempty"`    // shoal init: bootstrap with the reachable nodes
+
+	Forward *forwarding `json:"Forward,omitempty"` // the request is meant for another member
 }
 
 // reply has the fields that the request asks for. Its JSON is a wire format.
@@ -44,7 +46,8 @@ type reply struct {
 	Config    *configReply           `json:"Config,omitempty"`
 	Duplicate *discovery.Address     `json:"Running,omitempty"` // a connected process has the prober's ID
 	Addresses addresses              `json:"Places"`
-	Users     []byte                 `json:"Users,omitempty"` // for a joining node, before it accepts clients
+	Users     []byte                 `json:"Users,omitempty"`     // for a joining node, before it accepts clients
+	Forwarded *reply                 `json:"Forwarded,omitempty"` // the reply to a forwarded request
 }
 
 // declined returns the reply to a request that failed.

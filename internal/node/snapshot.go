@@ -66,6 +66,7 @@ func (x *executor) fillRingStatus(st *stats.Status, current *ring.Map) {
 		st.Peers = append(st.Peers, stats.PeerStatus{
 			Name: peer.Name, ID: peer.ID.Hex(), Client: peer.Client, Peer: peer.Peer, Zone: peer.Zone,
 			Up: m.Connected(peer.ID), ClockOffsetMs: m.Clock.Offset(peer.ID),
+			LinkBroken: x.relay.behindBrokenLink(peer.ID),
 		})
 	}
 }
@@ -115,6 +116,11 @@ func (x *executor) fillHoldings(h *admin.Report, ready bool) bool {
 	h.Lacking, h.Epoch, h.Lost = all-inSync, m.Epoch, x.repairs.losses.recent(now)
 	if !ready && x.service.refusal == "" { // the cluster is not "settled" before every node is ready
 		h.Lacking = max(h.Lacking, 1)
+	}
+	for _, peer := range m.Members {
+		if x.relay.behindBrokenLink(peer.ID) {
+			h.BrokenLinks = append(h.BrokenLinks, peer.ID)
+		}
 	}
 	h.Syncing = x.member.FullSyncer.Progress().Syncing
 	x.member.FullSyncer.Taken(func(_ ring.Partition, rows int64) { h.Taken += rows })

@@ -80,7 +80,7 @@ func TestInfoMetricsAndStatusAgree(t *testing.T) {
 		{"stats", "instantaneous_input_kbps:2.00", "instantaneous_input_kbps", 2.0,
 			"shoal_instantaneous_input_bytes_per_second", 2048},
 		{"keyspace", "db0:keys=9,expires=4,avg_ttl=1500", "db*.avg_ttl", lasts, "shoal_keys_average_ttl_seconds", 1.5},
-		{"ring", "ring_peer_b:up=1,clock_offset_ms=-3", "ring_peer_*.clock_offset_ms",
+		{"ring", "ring_peer_b:up=1,clock_offset_ms=-3,link_broken=0", "ring_peer_*.clock_offset_ms",
 			map[string]float64{"b": -3, "c": 0}, "shoal_ring_peer_clock_offset_seconds", -0.003},
 		{"repair", "repair_hints_for_c:waiting=5,replayed=6,refused=0", "repair_hints_for_*.waiting",
 			map[string]float64{"c": 5}, "shoal_repair_hints_for_waiting", 5},

@@ -118,6 +118,7 @@ type PeerStatus struct {
 	Zone          string `json:"zone,omitempty"`
 	Up            bool   `json:"up"`
 	ClockOffsetMs int64  `json:"clock_offset_ms"`
+	LinkBroken    bool   `json:"link_broken,omitempty"` // it is reached only through another member
 }
 
 // DatabaseStatus counts the keys of a database that this node coordinates. The counts of all nodes add up to the

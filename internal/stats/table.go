@@ -172,7 +172,7 @@ var table = []metric{
 	{"ring", "node_feature_level", gauge, "Feature level that this node announces.",
 		func(s *Status) any { return s.NodeFeatureLevel }},
 	{"ring", "ring_members", gauge, "Members of the ring map.", func(s *Status) any { return s.Members }},
-	{"ring", "ring_live", gauge, "Members that this node can reach, including itself.",
+	{"ring", "ring_live", gauge, "Members to which this node is connected, including itself.",
 		func(s *Status) any { return s.Live }},
 	{"ring", "ring_partitions", gauge, "Partitions of the cluster.", func(s *Status) any { return s.Partitions }},
 	{"ring", "ring_partitions_lost", gauge,
@@ -203,6 +203,8 @@ var table = []metric{
 		func(s *Status) any { return eachPeer(s, func(p *PeerStatus) any { return p.Up }) }},
 	{"ring", "ring_peer_*.clock_offset_ms", millis, "How far the member's clock is ahead of this node's.",
 		func(s *Status) any { return eachPeer(s, func(p *PeerStatus) any { return p.ClockOffsetMs }) }},
+	{"ring", "ring_peer_*.link_broken", boolean, "1 if this node reaches the member only through another member.",
+		func(s *Status) any { return eachPeer(s, func(p *PeerStatus) any { return p.LinkBroken }) }},
 
 	{"siblings", "siblings_keys", gauge, "Keys with more than one value (siblings).",
 		func(s *Status) any { return s.SiblingsKeys }},
