@@ -230,7 +230,7 @@ func (n *node) adopt(m *ring.Map) {
 		return
 	}
 	if m.Knows(n.id) {
-		n.disk.ring = m
+		n.disk.ring, n.level = m, max(n.level, ring.LevelOf(m)) // an older release is refused, and is upgraded
 		n.begin(member.Origin{Replaces: n.disk.replaces && !n.disk.untold})
 	}
 }
