@@ -54,6 +54,7 @@ func (v *View) barrierWorks(p ring.Partition, owners []ring.NodeID) bool {
 func (b *barrier) start(p *operation) step {
 	p.read = readRound{round: round{need: quorum(b.cfg.R, p.owners), fallbacks: p.read.fallbacks[:0]}}
 	p.read.answer(p.self, true)
+	p.group.keys, p.group.gaps = nil, gapState{} // no quorum was asked for the last keys that earlier rounds found
 	state := &p.group.barrier
 	*state = barrierState{since: b.now, patient: state.patient}
 	if at := b.view.preferredPeer(p.op.Partition, p.owners); at >= 0 && !p.read.reached() {

@@ -105,7 +105,7 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 	usual := min(e.space.Keys(), maxUsualKeys)
 	e.space.Begin(op.Slot, e.snapshot(now, op))
 	for i := range g.keys {
-		row, err := e.rowAt(op, g, i)
+		row, err := e.loadRow(op, g, i)
 		if err != nil {
 			return err
 		}
@@ -116,7 +116,7 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 			g.keys = make([]wire.KeyRow, 0, usual)
 		}
 		g.keys = append(g.keys, wire.KeyRow{Slot: op.Slot, Key: key})
-		row, failed := e.rowAt(op, g, len(g.keys)-1)
+		row, failed := e.loadRow(op, g, len(g.keys)-1)
 		err = cmp.Or(err, failed)
 		return row, failed == nil
 	}

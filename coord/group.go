@@ -19,6 +19,7 @@ type group struct {
 	rounds  int           // read rounds so far
 
 	barrier barrierState
+	gaps    gapState
 	current bool             // the replica has every write that was acknowledged before the operation began
 	settled bool             // it wrote nothing, and its result stands once R owners hold its rows
 	events  []types.KeyEvent // of a settled group
@@ -85,9 +86,6 @@ func (d *decider) decideGroup(p *operation) step {
 	if g.won {
 		return p.finish(d.eval.checkWatched(p))
 	}
-	if g.current {
-		g.keys = nil // earlier rounds may have found keys that it no longer touches
-	}
 	read := len(g.keys)
 	if next := d.evaluateGroup(p); next != stepDecide {
 		return next
@@ -95,6 +93,11 @@ func (d *decider) decideGroup(p *operation) step {
 	res := wire.Reply(s.Reply)
 	if !g.current && (len(g.keys) > read || s.WantsCurrent) {
 		return d.readMoreKeys(p, res)
+	}
+	if g.gaps.possible {
+		if next := d.fillGaps(p, read); next != stepDecide {
+			return next
+		}
 	}
 	if p.op.Code.Write() {
 		canVote := d.view.canVote(p.op.Partition, p.owners)
@@ -114,7 +117,7 @@ func (d *decider) decideGroup(p *operation) step {
 func (d *decider) evaluateGroup(p *operation) step {
 	switch {
 	case p.origin.long.known:
-		return d.long.evaluate(p)
+		return d.evaluateLong(p)
 	case d.long.goesFirst(p.op):
 		return stepLock
 	}
@@ -149,7 +152,7 @@ func (d *decider) readMoreKeys(p *operation, res wire.Result) step {
 		return stepBarrier
 	case wants:
 		return p.finish(wire.Result{Status: wire.TryAgain, Err: errNotCurrent})
-	case !p.op.Code.Write():
+	case !p.op.Code.Write() && !g.gaps.possible:
 		p.early, p.result = true, res
 	}
 	return stepReread

@@ -177,29 +177,32 @@ func (l *LongRunner) ended(p *operation, stopped bool) step {
 func (l *LongRunner) resume(p *operation) {
 	l.ops.renew(p)
 	p.timer = timer{begun: l.now, drift: p.timer.drift, hedgeAt: l.now + l.hedger.delay(l.cfg.Hedge), hedged: true}
-	p.group, p.found, p.early = &group{rounds: p.group.rounds}, findings{}, false
+	p.group, p.found, p.early, p.read.clocks = &group{rounds: p.group.rounds}, findings{}, false, nil
 }
 
-// evaluate takes the place of Evaluator.evaluate for a long-running script. It returns stepDecide if the outcome is in
-// the Evaluator's Space.
-func (l *LongRunner) evaluate(p *operation) step {
+// evaluateLong takes the place of Evaluator.evaluate for a long-running script. It returns stepDecide if the outcome is
+// in the Evaluator's Space.
+func (d *decider) evaluateLong(p *operation) step {
 	g, r := p.group, p.run
-	if r == nil || r.space.WantsCurrent && g.current {
-		return l.rerun(p)
+	if r == nil || r.space.WantsCurrent && g.current || !r.sameActor() {
+		return d.long.rerun(p)
 	}
 	if len(g.keys) < len(r.rows) {
 		if g.keys = r.keys(); !g.current {
 			return stepReread
 		}
 	}
+	if next := d.fillGaps(p, len(g.keys)); next != stepDecide { // a run can be adopted only once
+		return next
+	}
 	p.run = nil
-	switch ok, err := l.eval.adopt(r, g); {
+	switch ok, err := d.eval.adopt(r, g); {
 	case err != nil:
-		return p.finish(l.corrupt(err))
+		return p.finish(d.corrupt(err))
 	case !ok && g.overlay != nil: // a run cannot see rows that the full disk has no space for
 		return p.yield()
 	case !ok:
-		return l.rerun(p)
+		return d.long.rerun(p)
 	}
 	return stepDecide
 }

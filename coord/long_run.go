@@ -146,11 +146,8 @@ func (r *LongRun) keys() []wire.KeyRow {
 }
 
 // adopt makes an ended run the outcome in e.space, as evaluate would, and reports whether it could. The run must have
-// seen the rows as they are now. g.keys must be the run's keys.
+// seen the rows as they are now. g.keys must be the run's keys, and the replica must still have the run's actor ID.
 func (e *Evaluator) adopt(r *LongRun, g *group) (ok bool, err error) {
-	if !r.sameActor() {
-		return false, nil
-	}
 	for i := range r.rows {
 		row, err := e.rowAt(r.Op, g, i)
 		if err != nil || !stillValid(r.rows[i].Row, row, r.space.Now()) {

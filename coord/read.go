@@ -44,6 +44,9 @@ func (r *reader) start(p *operation) step {
 
 func (r *reader) ask(p *operation, at int) {
 	p.read.ask(at)
+	if p.needsClocks() {
+		r.out.send(p.owners[at], wire.MsgClockRead, p.id).Partition = p.op.Partition
+	}
 	r.out.sendRead(p, p.owners[at])
 }
 
@@ -81,6 +84,9 @@ func isRows(it *wire.Message) bool { return it.Kind == wire.MsgRow || it.Kind ==
 func (r *reader) onReply(p *operation, from ring.NodeID, it *wire.Message) step {
 	q, at := &p.read, slices.Index(p.owners, from)
 	switch {
+	case it.Kind == wire.MsgClock && at >= 0 && q.asked.has(at) && !it.Has(wire.FlagRefused):
+		q.clocks = append(q.clocks, ownerClock{at: at, clock: new(it.Clock.Clone())})
+		return stepWait
 	case !isRows(it):
 		return stepWait
 	case at >= 0 && q.asked.has(at):
@@ -137,6 +143,9 @@ func (r *reader) progress(p *operation) step {
 		return p.yield()
 	}
 	if q.reached() {
+		if inTime && r.seeksGap(p) {
+			return stepWait
+		}
 		return stepDecide
 	}
 	if inTime {

@@ -78,6 +78,7 @@ type readRound struct {
 	digest   uint64   // of the local rows; an owner with the same digest answers without rows
 	// digests holds, by position, the digest sent to an asked owner, then the digest of what it answered.
 	digests [MaxOwners]uint64
+	clocks  []ownerClock // that owners reported before their rows; see needsClocks
 }
 
 func (r *readRound) ask(at int) {

@@ -124,6 +124,10 @@ func (m *Machine) startGroup(op *wire.Op, o origin) {
 		p := m.begin(op, o)
 		p.group = g
 		m.advance(p, m.Long.detected(p))
+	case g.gaps.possible && len(owners) > 1:
+		p := m.begin(op, o)
+		p.group = g
+		m.advance(p, stepDecide)
 	case writes:
 		res, _ = m.Eval.commitAll(op, g, res)
 		m.deliver(o, res)

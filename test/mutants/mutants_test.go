@@ -35,6 +35,11 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestAGroupGetsEntriesConcurrentWithItsCreation",
 	},
 	{
+		"a transaction runs on rows that are ahead of the clock", "coord/gaps.go",
+		"g.gaps.possible = g.gaps.possible ||", "_ =",
+		"./test/sim", "TestAnIncompleteSyncShowsNoPartOfATransaction",
+	},
+	{
 		"a read returns a row that it knows is stale", "coord/read.go",
 		"if p.read.asked&p.found.ahead != 0 &&", "if false &&",
 		"./coord", "TestAReadDoesNotReturnARowKnownToBeStale",

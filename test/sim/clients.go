@@ -33,6 +33,7 @@ type operation struct {
 	args       [][]byte
 	lock       uint64 // see wire.Op
 	unlock     bool
+	readOne    bool
 	collection *collection // its type, where it is about elements
 	by         int64
 	client     *client
@@ -71,7 +72,7 @@ var (
 // wire is the operation in memory of its own. relative leaves it to the coordinator's clock when the operation's time
 // ends.
 func (op *operation) wire(now int64, relative bool) wire.Op {
-	x := wire.Op{Code: op.code, Partition: op.partition, Lock: op.lock, Unlock: op.unlock}
+	x := wire.Op{Code: op.code, Partition: op.partition, Lock: op.lock, Unlock: op.unlock, ReadOne: op.readOne}
 	if op.key != "" {
 		x.Key = []byte(op.key)
 	}

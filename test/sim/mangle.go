@@ -32,6 +32,12 @@ func (n *node) mangleOut(peer int, msgs []wire.Message) []wire.Message {
 				n.asked[question{peer, msg.ID}] = msg.Ref()
 			}
 		}
+	case bug(GapsIgnored):
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgReadAll {
+				n.asked[question{peer, msg.ID}] = msg.Ref()
+			}
+		}
 	case bug(VoteOnMergedRow):
 		for i := range msgs {
 			if msg := &msgs[i]; msg.Kind == wire.MsgWrite && msg.Has(wire.FlagConditional) {
@@ -170,6 +176,8 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 		d.From, msg.Row.Delta = nil, &d
 	case (bug(BarrierSkipsClocks) || bug(BarrierResultNotHeld)) && msg.Kind == wire.MsgClock && msg.Clock != nil:
 		n.falsifyClock(msg)
+	case bug(GapsIgnored) && msg.Kind == wire.MsgClock && msg.Clock != nil:
+		n.hideGaps(peer, msg)
 	case bug(RetireUnchecked) && msg.Kind == wire.MsgRetireActor:
 		msg.Clock = &causal.Clock{}
 	case bug(StaleReplicaVotes) && msg.Kind == wire.MsgWrite && msg.Has(wire.FlagConditional):

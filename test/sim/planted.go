@@ -121,6 +121,7 @@ const (
 	AuditIgnoresLocks       // a reading transaction releases its locks before it reads
 	LongRunNotValidated     // a long-running script commits without checking whether its rows have changed
 	LeavesWithHints         // a node leaves the cluster before it has passed on its hints
+	GapsIgnored             // a transaction runs on rows that are ahead of every clock that it knows
 	bugs
 )
 
@@ -237,6 +238,7 @@ var bugNames = [bugs]string{
 	"a reading transaction holds no locks",
 	"a long script commits over changed rows",
 	"a node leaves with its hints",
+	"a transaction ignores gaps in its rows",
 }
 
 func (b Bug) String() string { return bugNames[b] }

@@ -74,6 +74,7 @@ var foundBy = map[Bug]string{
 	ReadIgnoresLock:         "transfers",
 	AuditIgnoresLocks:       "transfers",
 	LongRunNotValidated:     "longscripts",
+	GapsIgnored:             "ledger",
 }
 
 // manyFoundings is what planted bugs are to be found by.

@@ -41,6 +41,7 @@ var workloadKinds = []workloadKind{
 	{"jobs", shapeJobs, startJobs},
 	{"transfers", shapeTransfers, startTransfers},
 	{"longscripts", shapeLongScripts, startLongScripts},
+	{"ledger", shapeLedger, startLedger},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has

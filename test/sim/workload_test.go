@@ -29,6 +29,7 @@ func TestSeedsOfWorkloads(t *testing.T) {
 		"jobs":        func(s *Stats) int { return s.scripts },
 		"transfers":   func(s *Stats) int { return s.commits },
 		"longscripts": func(s *Stats) int { return s.scripts },
+		"ledger":      func(s *Stats) int { return s.scripts },
 	}
 	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
 		t.Fatalf("-workload %s: no such workload", *onlyWorkload)

@@ -1,0 +1,153 @@
+package sim
+
+import (
+	"math"
+	"strconv"
+	"strings"
+
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+)
+
+// ledger is the workload of transactions within one slot, on replicas that lag. Clients move amounts between counters,
+// and sum all counters in transactions and scripts on any node. Concurrent increments add up, so every sum is zero
+// whichever nodes coordinated, unless it has seen a part of a transfer.
+type ledger struct {
+	w        *World
+	accounts []string
+}
+
+const (
+	receipt = "{ledger}receipt"
+
+	sumAccounts = `local sum = 0 for _, key in ipairs(KEYS) do sum = sum + (redis.call('get', key) or 0) end `
+	auditScript = sumAccounts + `return sum`
+	// transferScript returns the sum that it found before it wrote.
+	transferScript = sumAccounts + `redis.call('decrby', KEYS[ARGV[1] + 1], ARGV[3]) ` +
+		`redis.call('incrby', KEYS[ARGV[2] + 1], ARGV[3]) return sum`
+)
+
+// shapeLedger cuts only the link between the first two owners, so every write is within reach of every node. Sync
+// answers are so short that most of them are incomplete.
+func shapeLedger(c *Config, r *random) bool {
+	c.keys, c.clients, c.load = r.between(3, 8), r.between(3, 8), min(c.load, 3000)
+	c.entries, c.latency = r.between(1, 6), min(c.latency, 8)
+	c.compares, c.damages, c.disks, c.backups, c.caps = 0, 0, false, false, false
+	c.rivals, c.wild, c.kills, c.losses, c.cuts, c.joins = true, false, false, false, false, false
+	if c.bulk = r.percent(30); c.bulk {
+		c.jumps = 0 // see draw
+	}
+	return c.faults && c.members >= 3 && c.n >= 3 && !c.hints && !c.fulls && !c.force && c.moves == 0
+}
+
+func startLedger(w *World) workload { return newLedger(w) }
+
+func newLedger(w *World) *ledger {
+	l := &ledger{w: w}
+	for i := range w.cfg.keys {
+		l.accounts = append(l.accounts, "{ledger}"+strconv.Itoa(i))
+	}
+	w.keys = append([]string{receipt}, l.accounts...)
+	return l
+}
+
+// draw leaves all writes to the first owner if some are large. A second coordinator could not fetch one that is still
+// in transit to the other owners.
+func (l *ledger) draw(c *client) []*operation {
+	r, n := l.w.rand, len(l.accounts)
+	from := r.below(n)
+	to, amount := (from+r.between(1, n-1))%n, r.between(1, 1000)
+	var op *operation
+	mayWrite := !l.w.cfg.bulk || l.w.ownersOf(receipt)[0].index == c.node
+	switch x := r.below(100); {
+	case x < 30 && mayWrite:
+		op = l.transfer(from, to, amount, l.w.cfg.bulk && r.percent(30))
+	case x < 55 && mayWrite:
+		op = l.script("eval", transferScript, strconv.Itoa(from), strconv.Itoa(to), strconv.Itoa(amount))
+	case x < 75:
+		op = l.audit()
+	case x < 90:
+		op = l.script("eval_ro", auditScript)
+	default: // read repair of a single key
+		op = l.w.newCommand("get", l.accounts[from])
+	}
+	op.readOne = !op.code.Write() && r.percent(15)
+	return []*operation{op}
+}
+
+// script calls a script with all accounts as its keys.
+func (l *ledger) script(command, text string, args ...string) *operation {
+	words := append([]string{text, strconv.Itoa(len(l.accounts))}, l.accounts...)
+	return l.w.newCommand(command, append(words, args...)...)
+}
+
+// transfer is a MULTI that moves an amount between the accounts with two indexes. A large one also writes a receipt,
+// and later transfers overtake it.
+func (l *ledger) transfer(from, to, amount int, large bool) *operation {
+	var g types.Group
+	args := [][]byte{[]byte(strconv.Itoa(amount))}
+	g.Add(types.Named("decrby"), []byte(l.accounts[from]), args)
+	g.Add(types.Named("incrby"), []byte(l.accounts[to]), args)
+	if large {
+		g.Add(opSet, []byte(receipt), [][]byte{[]byte(l.w.nextValue() + strings.Repeat(" ", bulkValue))})
+	}
+	return l.multi(g)
+}
+
+// audit is a MULTI that reads all accounts.
+func (l *ledger) audit() *operation {
+	var g types.Group
+	for _, key := range l.accounts {
+		g.Add(opGet, []byte(key), nil)
+	}
+	return l.multi(g)
+}
+
+func (l *ledger) multi(g types.Group) *operation {
+	op := l.w.newOp(g.Code, l.accounts[0])
+	op.any, op.args = true, g.Args
+	return op
+}
+
+func (l *ledger) ended(op *operation) {
+	r, sum := &op.result, op.result.Int
+	switch {
+	case !op.any || op.code == opGet:
+		return
+	case op.status == wire.Failed:
+		l.w.fail("transaction failed: op %d is answered %s", op.id, r.Err)
+	case op.status != wire.OK || r.Form == types.Raw && op.code.Write():
+		return
+	case r.Form == types.Raw:
+		sum = sumOfReplies(r.Value)
+	default:
+		l.w.stats.scripts++
+	}
+	if sum != 0 {
+		l.w.fail("part of a transfer: op %d on node %d sums the accounts to %d", op.id, op.node, sum)
+	}
+}
+
+func sumOfReplies(replies []byte) (sum int64) {
+	for len(replies) > 0 {
+		var r types.Reply
+		r, replies, _ = types.DecodeReply(replies)
+		n, _ := strconv.ParseInt(string(r.Value), 10, 64)
+		sum += n
+	}
+	return sum
+}
+
+func (l *ledger) settled() { l.w.askAny(l.audit()) }
+
+// hideGaps makes the clock that an owner reports with its rows cover every dot, for a planted bug.
+func (n *node) hideGaps(peer int, msg *wire.Message) {
+	if _, withRows := n.asked[question{peer, msg.ID}]; !withRows {
+		return
+	}
+	for _, e := range msg.Clock.Entries() {
+		all := causal.Upto(e.Actor, math.MaxInt32)
+		msg.Clock.Union(&all)
+	}
+}

@@ -1,0 +1,102 @@
+package sim
+
+import (
+	"testing"
+
+	"shoal/internal/wire"
+)
+
+// ledgerHistory is a history with the accounts of the ledger workload, and sync answers of one transfer each.
+type ledgerHistory struct {
+	*history
+	*ledger
+	a, b, c int // the owners, in order
+}
+
+func newLedgerHistory(t testing.TB) ledgerHistory {
+	h := newHistory(t, func(c *Config) { c.keys, c.entries, c.strict = 4, 2, false })
+	l := newLedger(h.World)
+	return ledgerHistory{h, l, h.owner(0), h.owner(1), h.owner(2)}
+}
+
+// balances requires an audit to end with the sum zero.
+func (h ledgerHistory) balances(audit *operation) {
+	h.t.Helper()
+	for limit := h.now + 1000; !audit.done && h.now < limit; {
+		h.advance(h.now + 1)
+	}
+	if h.holds(); !audit.done || audit.status != wire.OK {
+		h.t.Fatalf("the audit has not succeeded: done %t, status %d %s", audit.done, audit.status, audit.result.Err)
+	}
+	if sum := sumOfReplies(audit.result.Value); sum != 0 {
+		h.t.Fatalf("part of a transfer: the accounts sum to %d", sum)
+	}
+}
+
+// loseTransfer makes a transfer that no other owner gets, neither as a copy nor by a sync.
+func (h ledgerHistory) loseTransfer(from, to int) {
+	h.lose = func(sender, _ int, frame []byte) bool { return sender == h.a && h.carries(frame, wire.MsgSynced) }
+	h.losing(func(_, _ int, k wire.Kind) bool { return k == wire.MsgWriteAll }, func() {
+		h.start(h.a, h.transfer(from, to, 100, false))
+		h.advance(h.now + 1100)
+	})
+}
+
+// B catches up with C's clock by a sync answer that is cut off after the first transfer. One of its rows has the second
+// transfer too, which C stored after it had reported its clock.
+func TestAnIncompleteSyncShowsNoPartOfATransaction(t *testing.T) {
+	h := newLedgerHistory(t)
+	h.part(h.a, h.b, 10_000)
+	h.advance(h.now + 1000)
+	h.finish(h.a, h.transfer(0, 1, 100, false))
+	h.slow(h.c, h.b, 50)
+	audit := h.audit()
+	h.start(h.b, audit)
+	h.advance(h.now + 10)
+	h.finish(h.a, h.transfer(1, 2, 7, false))
+	h.balances(audit)
+}
+
+// B reconnects and gets the copy of a new transfer before it has synced the one that it missed.
+func TestReadOnlyShowsNoPartOfATransaction(t *testing.T) {
+	h := newLedgerHistory(t)
+	h.lost(h.b, wire.MsgSynced)
+	h.part(h.a, h.b, 100)
+	h.finish(h.a, h.transfer(0, 1, 100, false))
+	h.advance(h.now + 1000)
+	h.finish(h.a, h.transfer(1, 2, 7, false))
+	h.advance(h.now + 50)
+	audit := h.audit()
+	audit.readOne = true
+	h.start(h.b, audit)
+	h.balances(audit)
+}
+
+// B and C have a transfer without the one before it. Only C reaches the coordinator, which has both.
+func TestAReadMovesToTheOwnerThatCanFillAGap(t *testing.T) {
+	h := newLedgerHistory(t)
+	h.loseTransfer(0, 1)
+	h.finish(h.a, h.transfer(1, 2, 7, false))
+	h.advance(h.now + 50)
+	h.part(h.a, h.b, 10_000)
+	h.advance(h.now + 1000)
+	audit := h.audit()
+	h.start(h.b, audit)
+	h.balances(audit)
+}
+
+// A coordinator dies with a write that nobody else has. The keys that it wrote later must not wait for that write.
+func TestAGapThatNobodyCanFillStopsNoTransaction(t *testing.T) {
+	h := newLedgerHistory(t)
+	h.loseTransfer(0, 1)
+	h.finish(h.a, h.transfer(2, 3, 7, false))
+	h.crash(h.a, false)
+	h.heap.drop(evBoot)
+	h.advance(h.now + 2000)
+	for _, at := range []int{h.b, h.c} {
+		h.finish(at, h.transfer(2, 3, 1, false))
+		audit := h.audit()
+		h.start(at, audit)
+		h.balances(audit)
+	}
+}
