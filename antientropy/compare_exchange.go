@@ -404,7 +404,8 @@ func lacks(owner, retired causal.Row) bool {
 // were garbage-collected, or could have been.
 func unexpired(rep *causal.Replica, row, in causal.Row, then int64) causal.Row {
 	gone := func(v *causal.Version) bool {
-		return v.Kind != causal.KindTombstone && !v.Live(then) && rep.Clock.Contains(v.Dot) && row.Find(v.Dot) == nil
+		return v.Kind != causal.KindTombstone && !in.Live(v, then) && rep.Clock.Contains(v.Dot) &&
+			row.Find(v.Dot) == nil
 	}
 	var kept []causal.Version
 	for i := range in.Versions {

@@ -22,7 +22,7 @@ func Fingerprint(rep *causal.Replica, key []byte, row causal.Row, at int64, wate
 	b := buf[:0]
 	for i := range row.Versions {
 		v := &row.Versions[i]
-		if !v.Live(at - skewMargin) {
+		if !row.Live(v, at-skewMargin) {
 			continue
 		}
 		b = appendDot(b, v.Dot)

@@ -316,7 +316,7 @@ func (m *Collector) collect(
 		if err != nil {
 			continue // the Comparer repairs it
 		}
-		kept := living(row.Outline(), expired)
+		kept := causal.Uncollectable(row.Outline(), expired)
 		// A large collection is only removed as a whole.
 		if len(kept.Versions) == 0 || !row.Large() && len(kept.Versions) < len(row.Versions) {
 			m.store.Collect(wire.Ref{Partition: p, Slot: f.slot, Key: f.key}, kept, f.over)
@@ -344,7 +344,7 @@ func (m *Collector) waits(
 			t.block(now, d)
 		}
 	}
-	if dot == (causal.Dot{}) && remembersCounts(row, expired) {
+	if dot == (causal.Dot{}) && affectsUnseen(row, expired) {
 		if until = countsUntil(row, expired); until != 0 {
 			return dot, until, nil
 		}
@@ -386,9 +386,13 @@ func expiredSince(row causal.Row, since, by int64) bool {
 	return at != 0 && since < at && at <= by
 }
 
-// remembersCounts reports whether the row has a dead version that records which counter increments it had seen.
-func remembersCounts(row causal.Row, expired int64) bool {
-	return slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return v.Counts() && dead(&v, expired) })
+// affectsUnseen reports whether the row has a dead version that changes the meaning of a concurrent write: it records
+// which counter increments it had seen, or it is a TTL version whose deadline has passed.
+func affectsUnseen(row causal.Row, expired int64) bool {
+	return slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
+		ended := v.IsTTL() && v.Reach() == causal.ReachOpen && v.Expiry != causal.Never && v.Expiry <= expired
+		return ended || v.Counts() && !row.Live(&v, expired)
+	})
 }
 
 // A dead version that records the increments it had seen is needed while a live key contains a count: that count may
@@ -399,7 +403,7 @@ func remembersCounts(row causal.Row, expired int64) bool {
 // the row has no count or no live version.
 func countsUntil(row causal.Row, expired int64) int64 {
 	counts := func(v causal.Version) bool { return v.Kind == causal.KindCount }
-	if left := living(row, expired); slices.ContainsFunc(row.Versions, counts) && !left.Empty() {
+	if left := causal.Uncollectable(row, expired); slices.ContainsFunc(row.Versions, counts) && !left.Empty() {
 		return left.GarbageAt()
 	}
 	return 0
@@ -439,30 +443,6 @@ func (m *Collector) unreceived(p ring.Partition, rep *causal.Replica) causal.Dot
 		}
 	}
 	return causal.Dot{}
-}
-
-func dead(v *causal.Version, expired int64) bool {
-	return v.Kind == causal.KindTombstone || v.Expiry != 0 && v.Expiry <= expired
-}
-
-// living returns the row without tombstones and versions that had expired by then, or the zero Row if nothing remains.
-// The result keeps the vector, which still records what the removed versions had seen. Versions that hold a
-// collection's TTL stay while any element is live: an older element may still arrive from a hint or a retired replica,
-// and must expire with the others, at the same time on all owners.
-func living(row causal.Row, expired int64) causal.Row {
-	var out causal.Row
-	elements := slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
-		return v.Kind.Element() && !dead(&v, expired)
-	})
-	for i := range row.Versions {
-		if v := &row.Versions[i]; !dead(v, expired) || elements && v.IsTTL() {
-			out.Versions = append(out.Versions, *v)
-		}
-	}
-	if len(out.Versions) > 0 {
-		out.Vector = row.Vector
-	}
-	return out
 }
 
 // hurry requests the durable clocks of the owners that, as far as known, lack something that is durable here.

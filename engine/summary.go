@@ -45,10 +45,11 @@ func summarize(view causal.Row) summary {
 		default:
 			s.values++
 		}
-		if v.Expiry == 0 {
-			s.until = forever
+		at := view.ExpiryOf(v)
+		if at == 0 {
+			at = forever
 		}
-		s.until = max(s.until, v.Expiry)
+		s.until = max(s.until, at)
 	}
 	s.values = max(s.values, counts) + elements
 	return s

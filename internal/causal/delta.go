@@ -78,8 +78,8 @@ func (r *Replica) admitDelta(row, in Row) Admitted {
 	switch {
 	case !row.Vector.CoversAll(d.From):
 		return Admitted{Row: row, Lacks: true}
-	case row.Elements == nil || row.Elements.kind != d.Kind ||
-		slices.ContainsFunc(in.Versions, func(v Version) bool { return v.Flags != 0 }):
+	case row.Elements == nil || row.Elements.kind != d.Kind || losesTTL(row, in) ||
+		slices.ContainsFunc(in.Versions, func(v Version) bool { return v.Flags != 0 && v.Kind.Element() }):
 		return r.admitDeltaFlat(row.Flat(), in)
 	}
 	if out, ok := r.admitUsual(row, in); ok {

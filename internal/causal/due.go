@@ -1,10 +1,13 @@
 package causal
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // GarbageAt returns when the row first contains garbage, in Unix milliseconds: 0 for now, and math.MaxInt64 for never.
 // A large collection is collected only as a whole; its other dead versions go with the next write. A version that holds
-// a collection's TTL stays as long as any element does.
+// a collection's TTL stays as long as any element does, and while it would cover a new one.
 func (c Row) GarbageAt() int64 {
 	first, hasTTL, elements := int64(math.MaxInt64), false, false
 	if c.Elements != nil {
@@ -25,14 +28,34 @@ func (c Row) GarbageAt() int64 {
 		if v.Kind == KindTombstone {
 			return 0
 		}
-		if elements = elements || v.Kind.Element(); v.Expiry != 0 {
-			first = min(first, v.Expiry)
+		elements = elements || v.Kind.Element()
+		if at := c.ExpiryOf(v); at != 0 {
+			first = min(first, at)
 		}
 	}
 	if hasTTL && !elements {
-		return 0
+		return min(first, newestTTL(c.Versions).openUntil())
 	}
 	return first
+}
+
+// Uncollectable returns the row without tombstones and versions that had expired by then (Unix ms), or the zero Row if
+// nothing remains. The result keeps the vector, which still records what the removed versions had seen.
+//
+// TTL versions stay while any element is live: another may still arrive from a hint or a retired replica, and must
+// expire at the same time on all owners. For the same reason they stay while the newest would cover a new element.
+func Uncollectable(c Row, then int64) (out Row) {
+	keepTTL := newestTTL(c.Versions).openUntil() > then ||
+		slices.ContainsFunc(c.Versions, func(v Version) bool { return v.Kind.Element() && v.Live(then) })
+	for i := range c.Versions {
+		if v := &c.Versions[i]; c.Live(v, then) || keepTTL && v.IsTTL() {
+			out.Versions = append(out.Versions, *v)
+		}
+	}
+	if len(out.Versions) > 0 {
+		out.Vector = c.Vector
+	}
+	return out
 }
 
 // ExpiresAt returns when the row's last value expires, in Unix milliseconds. It returns 0 if the row has no value, or
@@ -48,10 +71,11 @@ func (c Row) ExpiresAt() (last int64) {
 		if v.Kind == KindTombstone {
 			continue
 		}
-		if v.Expiry == 0 {
+		at := c.ExpiryOf(v)
+		if at == 0 {
 			return 0
 		}
-		last = max(last, v.Expiry)
+		last = max(last, at)
 	}
 	return last
 }

@@ -515,7 +515,7 @@ func (c Row) LiveDigest(now int64) (sum uint64) {
 		return c.Elements.digest
 	}
 	for i := range c.Versions {
-		if v := &c.Versions[i]; v.Live(now) {
+		if v := &c.Versions[i]; c.Live(v, now) {
 			sum += mix(v.Dot)
 		}
 	}

@@ -41,7 +41,7 @@ func (c Row) ToLarge(least int) Row {
 	for i := range c.Versions {
 		v := &c.Versions[i]
 		switch {
-		case v.Flags != 0: // Elements cannot store flags
+		case v.Flags != 0 && v.Kind.Element(): // Elements cannot store flags
 			return c
 		case v.Kind.large() && (kind == 0 || kind == v.Kind):
 			kind = v.Kind
@@ -247,6 +247,11 @@ func (d *decoder) large(wide bool) Row {
 	if wide {
 		d.narrow(&e)
 	}
+	d.format()
+	c := d.flat()
+	if x := newestTTL(c.Versions); x.hlc == e.ttl.hlc {
+		e.ttl.reach = x.reach
+	}
 	for x := range e.named.From(0) {
 		n := x.KeyLen()
 		if e.kind.hashed() {
@@ -271,10 +276,7 @@ func (d *decoder) large(wide bool) Row {
 	if d.err != nil {
 		return Row{}
 	}
-	e.hlc = hlc
-	d.format()
-	c := d.flat()
-	c.Elements = &e
+	e.hlc, c.Elements = hlc, &e
 	return c
 }
 

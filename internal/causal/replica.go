@@ -46,6 +46,10 @@ func (r *Replica) View(row Row) Row {
 }
 
 func (r *Replica) look(row Row) Row {
+	if r.flushedTTL(row) {
+		row = row.Flat()
+		row.Versions = withoutTTL(row.Versions)
+	}
 	if row.Elements != nil {
 		if row.Elements.allAfter(&r.Flushed) {
 			return row
@@ -67,7 +71,7 @@ func (r *Replica) unflushed(row Row) Row {
 			kept = append(kept, row.Versions[i])
 		}
 	}
-	return Row{Versions: kept, Vector: row.Vector}
+	return Row{Versions: applyTTL(kept), Vector: row.Vector}
 }
 
 // Admitted is the result of merging an incoming row.
@@ -115,6 +119,7 @@ func (r *Replica) Admit(row, in Row) Admitted {
 	if fresh := r.replacesWithSingle(&row, &in); fresh != nil {
 		return Admitted{Row: in, Changed: true, Fresh: fresh}
 	}
+	in = r.incoming(in)
 	switch {
 	case in.Delta != nil:
 		return r.admitDelta(row, in)
@@ -122,6 +127,15 @@ func (r *Replica) Admit(row, in Row) Admitted {
 		return r.admitOver(row, in)
 	}
 	return r.admit(row.Flat(), in.Flat(), nil)
+}
+
+// incoming returns a row or delta of another replica without the effects of a TTL version that was flushed here.
+func (r *Replica) incoming(in Row) Row {
+	if !r.Flushed.IsZero() && r.flushedTTL(in) {
+		in = in.Flat()
+		in.Versions = withoutTTL(in.Versions)
+	}
+	return in
 }
 
 // admit is Admit, but accepts the versions for which lost returns true even if they are late. lost may be nil.

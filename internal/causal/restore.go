@@ -41,7 +41,7 @@ type Restored struct {
 // another dot. Dots of the current actor may be among those lost, and the next vector would cover them without having
 // seen them.
 func (r *Replica) Restore(row, in Row, theirs *Clock) Restored {
-	row, in = row.Flat(), in.Flat()
+	row, in = row.Flat(), r.incoming(in).Flat()
 	out := Restored{Admitted: Admitted{Row: row}}
 	decidable := theirs.CoversVector(r.Watermark)
 	for i := range in.Versions {

@@ -178,7 +178,7 @@ func (c Row) Visible(now int64) *Version {
 	var best *Version
 	for i := range c.Versions {
 		v := &c.Versions[i]
-		if v.Live(now) && (best == nil || v.HLC > best.HLC || v.HLC == best.HLC && v.Dot.Compare(best.Dot) > 0) {
+		if c.Live(v, now) && (best == nil || v.HLC > best.HLC || v.HLC == best.HLC && v.Dot.Compare(best.Dot) > 0) {
 			best = v
 		}
 	}
@@ -195,7 +195,7 @@ func (c Row) LiveCount(now int64) int {
 	}
 	n := 0
 	for i := range c.Versions {
-		if c.Versions[i].Live(now) {
+		if c.Live(&c.Versions[i], now) {
 			n++
 		}
 	}

@@ -36,13 +36,14 @@ type Version struct {
 	Dot     Dot
 	Kind    Kind
 	Mortal  bool   // everything that it replaced expires no later than it does: see ReplacedBy
-	Flags   uint8  // two bits reserved for later releases; stored and replicated unchanged
+	Flags   uint8  // two bits whose meaning depends on the kind; stored and replicated unchanged
 	HLC     uint64 // Unix ms << 16 | counter; for display and tie-breaking, never for causality
 	Expiry  int64  // Unix ms; 0: none
 	Payload []byte // for a tombstone: the counts that it had seen, if any
 }
 
-// Live reports whether the version shows a value at now (unix ms): neither a tombstone nor expired.
+// Live reports whether the version shows a value at now (unix ms): neither a tombstone nor expired. A count
+// can expire earlier than it says itself: see Row.Live.
 func (v *Version) Live(now int64) bool {
 	return v.Kind != KindTombstone && (v.Expiry == 0 || now < v.Expiry)
 }

@@ -1,6 +1,9 @@
 package tally
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"slices"
+)
 
 // Tally is what has been added to a key: a cell for each life that has, and how much of that a write or a DEL has done
 // away with. Every version of a key that has been counted on carries one, with all that its writer had seen, so that
@@ -144,6 +147,23 @@ func (r *tallyReader) cell() (x cell) {
 
 // Reset makes an empty tally.
 func (t *Tally) Reset() { t.cells, t.Until = t.cells[:0], 0 }
+
+// Begun returns the timestamp of the oldest addition in an encoded tally, and the bytes after the tally.
+func Begun(b []byte) (hlc uint64, rest []byte) {
+	r := tallyReader{b: b}
+	r.uvarint()
+	for n := r.uvarint(); n > 0 && !r.bad; n-- {
+		if x := r.cell(); hlc == 0 || x.begun < hlc {
+			hlc = x.begun
+		}
+	}
+	return hlc, r.b
+}
+
+// Cancelled reports whether End has cancelled any addition.
+func (t *Tally) Cancelled() bool {
+	return slices.ContainsFunc(t.cells, func(x cell) bool { return x.past != 0 })
+}
 
 // Len is how many cells there are.
 func (t *Tally) Len() int { return len(t.cells) }

@@ -93,8 +93,8 @@ func (c *Call) leave() {
 	c.flat()
 	left := c.Row.Discard(ctx)
 	gone := without(c.Row, left)
-	removes := slices.ContainsFunc(gone, func(v causal.Version) bool { return v.Live(c.Now) })
-	counted := func(v causal.Version) bool { return v.Kind == causal.KindCount && v.Live(c.Now) }
+	removes := slices.ContainsFunc(gone, func(v causal.Version) bool { return c.Row.Live(&v, c.Now) })
+	counted := func(v causal.Version) bool { return v.Kind == causal.KindCount && c.Row.Live(&v, c.Now) }
 	// EXPIRE rewrites the counter's base string. Without its increments, that string would be a stale value.
 	based := func(v causal.Version) bool { return isString(&v) && v.Live(c.Now) }
 	if len(c.Args) > 2 && len(c.Args[2]) > 0 && slices.ContainsFunc(left.Versions, counted) &&

@@ -1,7 +1,6 @@
 package types
 
 import (
-	"encoding/binary"
 	"math"
 	"math/big"
 	"slices"
@@ -130,6 +129,9 @@ func (c *Call) add(by tally.Amount, v *causal.Version) {
 	if expiry, t.Until = c.newestExpiry(); v == nil {
 		t.End()
 	}
+	if v == nil && c.Rules.hasTTLRegisters() {
+		t.Until = deletedAt(c.Row.Versions)
+	}
 	left := causal.Row{Vector: c.Row.Vector}
 	for i := range c.Row.Versions {
 		x := c.Row.Versions[i]
@@ -140,7 +142,9 @@ func (c *Call) add(by tally.Amount, v *causal.Version) {
 	n := c.version(causal.KindCount)
 	n.Expiry = expiry
 	t.Add(by, uint64(n.Dot.Actor), n.HLC)
-	n.Payload = t.Encode()
+	if n.Payload = t.Encode(); c.Rules.hasTTLRegisters() {
+		n.Follow(restartedAt(c, t, n.HLC))
+	}
 	if len(left.Versions) == 0 {
 		c.After = c.Rules.Arena.Overwrite(c.Row, n)
 	} else {
@@ -148,18 +152,38 @@ func (c *Call) add(by tally.Amount, v *causal.Version) {
 	}
 }
 
+// deletedAt returns the HLC of a row's newest tombstone, or 0. A deletion clears the TTL, so a counter that is
+// created after it must not take the TTL from a concurrent increment of the old one.
+func deletedAt(versions []causal.Version) (hlc uint64) {
+	for i := range versions {
+		if v := &versions[i]; v.Kind == causal.KindTombstone {
+			hlc = max(hlc, v.HLC)
+		}
+	}
+	return hlc
+}
+
+// restartedAt returns the argument of causal.Version.Follow for an increment at hlc that was added to t.
+func restartedAt(c *Call, t *tally.Tally, hlc uint64) uint64 {
+	if !t.Cancelled() {
+		return 0
+	}
+	for i := range c.Row.Versions {
+		if v := &c.Row.Versions[i]; v.Kind == causal.KindCount && c.Row.Live(v, c.Now) {
+			hlc = min(hlc, v.Began())
+		}
+	}
+	return hlc
+}
+
 // newestExpiry returns the key's expiry according to the newest write that set it, and the HLC of that write.
 func (c *Call) newestExpiry() (expiry int64, until uint64) {
 	for i := range c.Row.Versions {
 		v := &c.Row.Versions[i]
-		if !v.Live(c.Now) || v.Kind.Element() {
+		if !c.Row.Live(v, c.Now) || v.Kind.Element() {
 			continue
 		}
-		at := v.HLC
-		if v.Kind == causal.KindCount {
-			at, _ = binary.Uvarint(v.Payload)
-		}
-		if at >= until {
+		if at := v.TTLSetAt(); at >= until {
 			expiry, until = v.Expiry, at
 		}
 	}
@@ -214,7 +238,7 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	}
 	c.value = *v
 	v = &c.value
-	v.Kind = causal.KindString
+	v.Kind, v.Flags = causal.KindString, 0
 	v.Expiry, _ = c.newestExpiry()
 	if text != nil {
 		v.Payload = plain(text)
@@ -267,7 +291,7 @@ func (c *Call) siblings(row causal.Row) (n int) {
 	}
 	for i := range row.Versions {
 		switch v := &row.Versions[i]; {
-		case !v.Live(c.Now):
+		case !row.Live(v, c.Now):
 		case isString(v):
 			n++
 		case v.Kind.Element():

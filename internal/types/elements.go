@@ -350,7 +350,7 @@ func (c *Call) rewrite(e *elements) {
 			if e.list[at].state == elementKept {
 				kept = append(kept, *v)
 			}
-		case v.Live(c.Now) || v.IsTTL():
+		case c.Row.Live(v, c.Now) || v.IsTTL():
 			kept = append(kept, *v) // a concurrent write of another type, or a version that holds the TTL
 		case v.Counts():
 			memory = append(memory, *v)

@@ -143,7 +143,7 @@ func (c *Call) renew(expiry int64) {
 	})
 	var kept, renewed []causal.Version
 	for _, x := range byHLC(c.Row.Versions) {
-		switch live := x.Live(c.Now); {
+		switch live := c.Row.Live(&x, c.Now); {
 		case live && x.Kind.Element():
 			x.Expiry = expiry
 			kept = append(kept, x)
@@ -160,12 +160,15 @@ func (c *Call) renew(expiry int64) {
 		v, t := c.version(causal.KindCount), c.counts(c.Row.Versions)
 		t.Until = v.HLC
 		v.Payload, v.Expiry = t.Encode(), expiry
+		if c.Rules.hasTTLRegisters() {
+			v.Follow(0)
+		}
 		renewed = append(renewed, v)
 	}
 	if shown := c.Row.Visible(c.Now); elements && shown.Kind.Element() {
 		had := uint64(0)
 		for _, x := range c.Row.Versions {
-			if x.Live(c.Now) && !x.Kind.Element() {
+			if c.Row.Live(&x, c.Now) && !x.Kind.Element() {
 				had = max(had, x.HLC)
 			}
 		}
@@ -178,48 +181,6 @@ func (c *Call) renew(expiry int64) {
 	}
 	slices.SortFunc(kept, func(a, b causal.Version) int { return a.Dot.Compare(b.Dot) })
 	c.compose(kept, renewed)
-}
-
-// collectionTTLVersion returns a TTL version for a collection; an expiry of 0 means never.
-func (c *Call) collectionTTLVersion(expiry int64) causal.Version {
-	v := c.version(causal.KindTombstone)
-	if v.Expiry = expiry; expiry == 0 {
-		v.Expiry = causal.Never
-	}
-	return v
-}
-
-// keepTTLVersion carries the newest TTL version over into After, unless After has one that is at least as new. This
-// applies even to DEL, which has not seen the elements written on the other side of a network partition. Those survive,
-// and would expire on an owner that merged them with the TTL version but not on one that never received it.
-func (c *Call) keepTTLVersion() {
-	x := newestEnding(c.Row.Versions)
-	if x == nil {
-		return
-	}
-	if has := newestEnding(c.After.Versions); has != nil && !x.Overrules(has) {
-		return
-	}
-	i, _ := slices.BinarySearchFunc(c.After.Versions, x.Dot,
-		func(v causal.Version, d causal.Dot) int { return v.Dot.Compare(d) })
-	c.After.Versions = slices.Insert(slices.Clone(c.After.Versions), i, *x)
-}
-
-func newestEnding(versions []causal.Version) (x *causal.Version) {
-	for i := range versions {
-		if v := &versions[i]; v.IsTTL() && (x == nil || v.Overrules(x)) {
-			x = v
-		}
-	}
-	return x
-}
-
-func (c *Call) renewLarge(expiry int64) {
-	v, e := c.collectionTTLVersion(expiry), c.Row.Edit()
-	e.ApplyTTL(v)
-	left := slices.DeleteFunc(slices.Clone(c.Row.Versions), func(x causal.Version) bool { return x.IsTTL() })
-	c.compose(left, []causal.Version{v})
-	c.After.Edited(e)
 }
 
 // persist removes the TTL and replies whether the key had one. As for TTL, that refers to the visible value.

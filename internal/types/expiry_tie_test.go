@@ -28,7 +28,7 @@ func TestEndingsOfOneMomentEndAlikeEverywhere(t *testing.T) {
 			t.Errorf("%s and %s; the rows count as the same: %v", x, y, causal.Same(a.rows["k"], b.rows["k"]))
 		}
 		a.say("del k")
-		if x := newestEnding(a.rows["k"].Versions); x.Expiry != a.now+1_000_000 {
+		if x := causal.NewestTTL(a.rows["k"].Versions); x.Expiry != a.now+1_000_000 {
 			t.Errorf("DEL keeps the end in %d ms", x.Expiry-a.now)
 		}
 	}

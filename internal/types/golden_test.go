@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"shoal/internal/causal"
+	"shoal/ring"
 	"shoal/test/golden"
 )
 
@@ -20,6 +21,8 @@ var goldenValues = map[string]string{
 	"string over counts": `incr k / set k v | get k => "v"`,
 	"hash":               `hset k a 1 b 2 / hincrby k a 4 / hdel k b | hgetall k => [a:5]`,
 	"hash that ends":     `hset k a 1 / pexpire k 5000 | pttl k => 5000`,
+	"hash made again":    `hset k a 1 / pexpire k 5000 / del k / hset k b 2 | pttl k => -1`,
+	"count made again":   `incr k / pexpire k 5000 / del k / incr k | pttl k => -1`,
 	"set":                `sadd k a b | scard k => 2`,
 	"sorted set":         `zadd k 1.5 a -2 b / zincrby k 1 a | zscore k a => 2.5`,
 	"list":               `rpush k a b / lpush k c | lindex k 0 => "c"`,
@@ -33,9 +36,9 @@ func TestValuesOfAllVersionsAreRead(t *testing.T) {
 	c := golden.Open(t, "testdata/values")
 	for name, what := range goldenValues {
 		made, read, _ := strings.Cut(what, " | ")
-		for _, large := range []bool{false, true} {
-			s := newStore(t)
-			s.large = large
+		for variant := range 4 { // small and large, at feature levels 2 and 3
+			s, large := newStore(t), variant&1 != 0
+			s.large, s.call.Rules.Level = large, ring.Level2+ring.Level(variant/2)
 			for line := range strings.SplitSeq(made, " / ") {
 				words := strings.Fields(line)
 				s.do(words[0], words[1], words[2:]...)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"shoal/internal/causal"
+	"shoal/ring"
 )
 
 // store is one replica with one coordinator. It stores the rows that commands return.
@@ -28,6 +29,7 @@ const testNow = 1_700_000_000_000
 func newStore(t testing.TB) *store {
 	s := &store{t: t, now: testNow, rows: map[string]causal.Row{}, r: causal.Replica{ActorID: 0xa}}
 	s.call.Rules = &Rules{Siblings: 3, Signer: ContextSigner{OriginID: []byte("c"), Secret: []byte("s")}}
+	s.call.Rules.Level = ring.LatestLevel
 	return s
 }
 

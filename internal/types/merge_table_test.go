@@ -26,7 +26,7 @@ var merges = map[string]struct {
 	},
 	"any key: EXPIRE and a write": {
 		before: "hset k a 1", left: "expire k 100", right: "hset k b 2",
-		look: "hgetall k", want: "[b:2]", later: 200_000,
+		look: "hgetall k", want: "[]", later: 200_000,
 	},
 	"any key: values of two types": {
 		left: "set k v", right: "hset k a 1",

@@ -150,7 +150,7 @@ func (c *Call) contents() (values []causal.Version) {
 	}
 	values = make([]causal.Version, 0, len(c.Row.Versions))
 	for _, v := range byHLC(c.Row.Versions) {
-		if v.Live(c.Now) {
+		if c.Row.Live(&v, c.Now) {
 			values = append(values, v)
 		}
 	}
@@ -166,7 +166,7 @@ func (c *Call) overwriteWith(values []causal.Version, event string) {
 // overwrite replaces all versions that the coordinator holds with values. An element keeps its HLC, if it has one,
 // unless the old row has a TTL version, which applies to older elements, or a sibling string would then be newer.
 func (c *Call) overwrite(values []causal.Version) {
-	keep := newestEnding(c.Row.Versions) == nil &&
+	keep := causal.NewestTTL(c.Row.Versions) == nil &&
 		!slices.ContainsFunc(values, func(v causal.Version) bool { return !v.Kind.Element() })
 	fresh := make([]causal.Version, 0, len(values)+1)
 	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Counts() }) {
@@ -181,7 +181,16 @@ func (c *Call) overwrite(values []causal.Version) {
 		}
 		fresh = append(fresh, v)
 	}
-	c.compose(nil, fresh)
+	expiry := carriedTTL(values)
+	if expiry == 0 || !c.Rules.hasTTLRegisters() {
+		c.compose(nil, fresh)
+	} else {
+		for i := range fresh { // the timestamps of another key may be ahead
+			c.Stamp = max(c.Stamp, fresh[i].HLC)
+		}
+		c.compose(nil, append(fresh, c.collectionTTLVersion(expiry)))
+		causal.ApplyNewestTTL(&c.After)
+	}
 	c.Replaces = true
 }
 

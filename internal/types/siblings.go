@@ -185,7 +185,7 @@ func (c *Call) discard() (ctx causal.Context, left causal.Row, ok bool) {
 	}
 	left = c.Row.Discard(ctx)
 	if slices.ContainsFunc(left.Versions, func(v causal.Version) bool {
-		return v.Kind == causal.KindCount && v.Live(c.Now)
+		return v.Kind == causal.KindCount && c.Row.Live(&v, c.Now)
 	}) {
 		c.ReadsState = true
 		c.fail(errCounted) // a context does not say which increments the client had seen

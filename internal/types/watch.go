@@ -45,7 +45,7 @@ func (c *Call) liveHash() []byte {
 
 func (c *Call) mark(b []byte, v *causal.Version) []byte {
 	live := byte(0)
-	if v.Live(c.Now) {
+	if c.Row.Live(v, c.Now) {
 		live = 1
 	}
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(append(b, live), uint64(v.Dot.Actor)), v.Dot.Seq)

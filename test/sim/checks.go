@@ -363,8 +363,8 @@ func (o *oracle) live(n *node, key string) (out []living) {
 	}
 	row := r.View(r.rows[key])
 	for i := range row.Versions {
-		if v := &row.Versions[i]; v.Kind != causal.KindTombstone && v.Live(o.w.now+epochMs-2*skewBound) {
-			out = append(out, living{v.Dot, v.Expiry})
+		if v := &row.Versions[i]; row.Live(v, o.w.now+epochMs-2*skewBound) {
+			out = append(out, living{v.Dot, row.ExpiryOf(v)})
 		}
 	}
 	return out

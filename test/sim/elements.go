@@ -325,34 +325,3 @@ func (o *oracle) elements(key string, as *collection) (list []string) {
 	}
 	return list
 }
-
-// endElements takes in that a version says when older elements end, or that a new element is older than the last such
-// version.
-func (o *oracle) endElements(f *fact, v *causal.Version) {
-	end := func(x *fact, by *fact) {
-		if x.kind.Element() && x.key == by.key && x.hlc < by.hlc {
-			// else nobody lives to see it
-			soon := by.expiry != 0 && (o.w.cfg.jumps > 0 || by.expiry < o.w.now+epochMs+500_000)
-			if x.expires, x.expiry = x.expires || soon, by.expiry; x.expires {
-				x.seen.each(func(i int) { o.facts[i].killed = true })
-			}
-		}
-	}
-	if !v.IsTTL() {
-		if by := o.endings[f.key]; by != nil {
-			end(f, by)
-		}
-		return
-	}
-	if f.expiry == causal.Never {
-		f.expiry = 0
-	}
-	if by := o.endings[f.key]; by != nil &&
-		(by.hlc > f.hlc || by.hlc == f.hlc && f.expiry != 0 && (by.expiry == 0 || by.expiry > f.expiry)) {
-		return
-	}
-	o.endings[f.key] = f
-	for _, x := range o.facts {
-		end(x, f)
-	}
-}

@@ -143,7 +143,7 @@ func (o *oracle) reaped(d *disk, p ring.Partition, key string, left causal.Row, 
 		if left.Find(v.Dot) != nil {
 			continue
 		}
-		if v.Live(o.w.now + epochMs - skewBound) {
+		if row.Live(v, o.w.now+epochMs-skewBound) {
 			o.w.fail("reaped alive: node %d reaps %s of key %s (%s)", d.node, o.name(v.Dot), key, v.Payload)
 		}
 		if f := o.byDot[v.Dot]; f != nil {

@@ -32,10 +32,10 @@ func laterFrame(frame []byte) []byte {
 	return out
 }
 
-// laterFlags marks versions that the node has just made.
+// laterFlags marks versions that the node has just made. The flags of TTL versions are all in use.
 func laterFlags(row causal.Row, life causal.Actor, dots []causal.Dot) {
 	for i := range row.Versions {
-		if v := &row.Versions[i]; v.Dot.Actor == life && slices.Contains(dots, v.Dot) {
+		if v := &row.Versions[i]; v.Dot.Actor == life && slices.Contains(dots, v.Dot) && !v.IsTTL() {
 			v.Flags = 3
 		}
 	}

@@ -75,7 +75,8 @@ func (m *model) ended(op *operation) {
 			}
 		}
 	case opSet:
-		m.live[op.key] = op.facts[len(op.facts)-1:]
+		values := op.values()
+		m.live[op.key] = values[len(values)-1:]
 	case opDel:
 		m.count(op, min(1, len(was)))
 		m.live[op.key] = nil

@@ -53,6 +53,8 @@ type fact struct {
 	flush     bool
 	expires   bool
 	expiry    int64 // unix ms, 0: none
+	isTTL     bool  // it is a TTL version
+	reach     causal.Reach
 	value     string
 	hlc       uint64
 	at        int64  // when it was written
@@ -83,7 +85,9 @@ type oracle struct {
 	w          *World
 	facts      []*fact
 	allFlushes []*fact
-	endings    map[string]*fact // by key: the newest version that says when elements end
+	endings    map[string]*fact   // by key: the newest version that says when elements end
+	expires    map[string][]*fact // by key: the versions that EXPIRE wrote for a counter or a collection
+	ttlCleared map[string]uint64  // by key: the HLC of the newest write that leaves it without a TTL in Redis
 	byDot      map[causal.Dot]*fact
 	byValue    map[string][]*fact
 	// contexts: what stood in rows beside the listed siblings when a context of this text was made
@@ -98,6 +102,7 @@ func newOracle(w *World) *oracle {
 	return &oracle{
 		w: w, byDot: map[causal.Dot]*fact{}, endings: map[string]*fact{}, byValue: map[string][]*fact{},
 		beside: map[string]set{}, hiding: map[string][]causal.Vector{},
+		expires: map[string][]*fact{}, ttlCleared: map[string]uint64{},
 		maps: map[uint64][]byte{}, numbers: map[string]bool{},
 	}
 }
@@ -190,6 +195,7 @@ func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal
 	}
 	o.checkVersions(d, string(key), after)
 	o.checkRow(d, r, string(key), before, after)
+	o.checkTTL(d, string(key), after)
 }
 
 // create learns of a new version from the coordinator's own store.
@@ -212,6 +218,7 @@ func (o *oracle) create(
 		expires: v.Expiry != 0, expiry: v.Expiry, at: o.w.now,
 	}
 	o.endElements(f, v)
+	o.noteTTL(f, before, after)
 	for _, x := range o.flushes(r) {
 		o.closure(x, &f.seen)
 	}
@@ -240,7 +247,7 @@ func (o *oracle) create(
 		}
 	}
 	// it was refused in the end
-	if x := op.newest(key); x != nil && f.gone() && (beside > 0 || op.token != "") && !x.gone() {
+	if x := op.newest(key); x != nil && f.gone() && !f.isTTL && (beside > 0 || op.token != "") && !x.gone() {
 		f.withdrawn, x.withdrawn = true, true
 	}
 	o.add(f)
@@ -249,8 +256,12 @@ func (o *oracle) create(
 		o.checkRenewed(f, before)
 		return
 	}
-	again := op.code == opSet && len(op.facts) == 2 && f.seen.has(op.facts[0].n) // over what the first had not seen
-	if len(op.facts) > 1 && op.code != opExpire && op.code != opPersist && !again && !op.any && !op.claims() {
+	if f.isTTL { // any write may have to close or replace the TTL version of a collection
+		return
+	}
+	wrote := op.values()
+	again := op.code == opSet && len(wrote) == 2 && f.seen.has(wrote[0].n) // over what the first had not seen
+	if len(wrote) > 1 && op.code != opExpire && op.code != opPersist && !again && !op.any && !op.claims() {
 		o.w.fail("one operation, two dots: op %d made %d", op.id, len(op.facts))
 	}
 }

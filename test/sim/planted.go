@@ -90,6 +90,8 @@ const (
 	RetiredNotCompared         // a retired replica is deleted once the owners' clocks cover it
 	LeftUnannounced            // a node that has left exits before any other node knows
 	TTLVersionCollected        // a TTL version is collected like a tombstone while its elements live
+	TTLMissesNewerElements     // a TTL version leaves concurrent, newer elements without a TTL
+	CountMissesTTL             // an increment outlives a TTL that it had not seen
 	PartialGroupMerged         // an owner merges one row of a transaction without the others
 	LeaseNotHonored            // an owner reveals other nodes' writes during a lease that it granted
 	LeaseLostOnRestart         // an owner forgets the leases that it granted when it restarts
@@ -210,6 +212,8 @@ var bugNames = [bugs]string{
 	"retired replica deleted without a comparison",
 	"node exits before others know it left",
 	"TTL version collected while its elements live",
+	"TTL misses concurrent elements",
+	"TTL misses concurrent increments",
 	"one row of a transaction merged alone",
 	"owner ignores a lease that it granted",
 	"restart forgets a granted lease",

@@ -51,6 +51,7 @@ var directed = map[Bug]func(testing.TB){
 	FlushByVector:         holeyFlush,
 	LateAnswerCounts:      lateAnswers,
 	TTLVersionCollected:   hintBesidePersist,
+	CountMissesTTL:        countBesideExpire,
 	DeadRowNotRevisited:   endedCounts,
 	StreamLaneShared:      twinStreamIDs,
 	FirstLaneAtOnce:       twoFirstOwners,

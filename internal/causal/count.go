@@ -1,0 +1,76 @@
+package causal
+
+import (
+	"encoding/binary"
+
+	"shoal/internal/tally"
+)
+
+// The TTL of a counter is a last-writer-wins register too, but needs no version of its own. A string sets it at its own
+// timestamp, and a count repeats the newest setting that its writer had seen, with that setting's timestamp. A count
+// that missed a newer setting expires at that setting's deadline, if the counter had begun by then. This is derived
+// when the row is read: the stored count never changes.
+
+// countFollows is the flag of a count that obeys a TTL that it missed. Counts of feature level 2 do not.
+const countFollows = 1
+
+// Follow makes the new count v obey a TTL that its writer had not seen. restarted is the timestamp at which the counter
+// began again after it had expired or was deleted, or 0 if it began with the oldest cell of its tally. It is stored
+// after the tally.
+func (v *Version) Follow(restarted uint64) {
+	if v.Flags |= countFollows; restarted != 0 && restarted > v.Began() {
+		v.Payload = binary.BigEndian.AppendUint64(v.Payload, restarted)
+	}
+}
+
+// Began returns the timestamp at which the counter of the count v began.
+func (v *Version) Began() uint64 {
+	begun, rest := tally.Begun(v.Payload)
+	if len(rest) >= 8 {
+		return binary.BigEndian.Uint64(rest)
+	}
+	return begun
+}
+
+// TTLSetAt returns the timestamp of the write that decided the Expiry of a string or a count, or 0 if none did.
+func (v *Version) TTLSetAt() uint64 {
+	if v.Kind != KindCount {
+		return v.HLC
+	}
+	hlc, _ := binary.Uvarint(v.Payload)
+	return hlc
+}
+
+// ExpiryOf returns when the row's version v expires, in Unix milliseconds, or 0 for never.
+func (c *Row) ExpiryOf(v *Version) int64 {
+	if v.Kind != KindCount || len(c.Versions) == 1 {
+		return v.Expiry
+	}
+	return countExpiry(v, c.Versions)
+}
+
+// Live reports whether the row's version v shows a value at now. Unlike Version.Live, it is exact for counts.
+func (c *Row) Live(v *Version, now int64) bool {
+	at := c.ExpiryOf(v)
+	return v.Kind != KindTombstone && (at == 0 || now < at)
+}
+
+// countExpiry is ExpiryOf for a count. It never extends the count's own expiry: the increments of an expired count stay
+// part of the value while the version with the later deadline lives.
+func countExpiry(v *Version, versions []Version) int64 {
+	if v.Flags&countFollows == 0 {
+		return v.Expiry
+	}
+	newest := ttl{at: v.Expiry, hlc: v.TTLSetAt()}
+	for i := range versions {
+		if x := &versions[i]; x.Kind != KindTombstone && !x.Kind.Element() {
+			if setting := (ttl{at: x.Expiry, hlc: x.TTLSetAt()}); setting.over(newest) {
+				newest = setting
+			}
+		}
+	}
+	if newest.at != 0 && (v.Expiry == 0 || newest.at < v.Expiry) && int64(v.Began()>>16) < newest.at {
+		return newest.at
+	}
+	return v.Expiry
+}

@@ -1,0 +1,107 @@
+package types
+
+import (
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/ring"
+)
+
+// hasTTLRegisters reports whether all members understand TTLs that cover concurrent writes.
+func (r *Rules) hasTTLRegisters() bool { return r.Level >= ring.Level3 }
+
+// collectionTTLVersion returns a TTL version for a collection; an expiry of 0 means never.
+func (c *Call) collectionTTLVersion(expiry int64) causal.Version {
+	v, reach := c.version(causal.KindTombstone), causal.ReachOlder
+	if c.Rules.hasTTLRegisters() {
+		reach = causal.ReachOpen
+	}
+	v.AsTTL(expiry, reach)
+	return v
+}
+
+func (c *Call) renewLarge(expiry int64) {
+	v, e := c.collectionTTLVersion(expiry), c.Row.Edit()
+	e.ApplyTTL(v)
+	c.compose(withoutTTLVersions(c.Row.Versions), []causal.Version{v})
+	c.After.Edited(e)
+}
+
+func withoutTTLVersions(versions []causal.Version) []causal.Version {
+	return slices.DeleteFunc(slices.Clone(versions), func(v causal.Version) bool { return v.IsTTL() })
+}
+
+// keepTTLVersion runs after every write. It carries the newest TTL version over into After, unless the write has set a
+// newer one. This applies even to DEL, which has not seen the elements written on the other side of a network
+// partition. Those survive, and must expire at the same time on all owners.
+func (c *Call) keepTTLVersion() {
+	old := causal.NewestTTL(c.Row.Versions)
+	if old == nil {
+		return
+	}
+	kept := causal.NewestTTL(c.After.Versions)
+	if kept != nil && kept.Overrules(old) {
+		return
+	}
+	if kept == nil || old.Overrules(kept) {
+		c.After.Versions = withVersion(c.After.Versions, *old)
+	}
+	if old.Reach() != causal.ReachOlder && old.Expiry > c.Now {
+		adjustTTLVersion(c, old)
+		causal.ApplyNewestTTL(&c.After)
+	}
+}
+
+// adjustTTLVersion replaces a TTL version whose deadline lies ahead, if it would give the wrong expiry to the elements
+// of this write or of later ones.
+func adjustTTLVersion(c *Call, old *causal.Version) {
+	switch {
+	case !hasElements(c.After, c.Now):
+		if old.Reach() == causal.ReachOpen { // a key that is created again must not inherit the TTL
+			replaceTTLVersion(c, old, old.Expiry, causal.ReachClosed)
+		}
+	case c.Replaces || !hasElements(c.Row, c.Now):
+		if old.Covers(c.Stamp) { // a new collection replaces one that was not deleted first
+			replaceTTLVersion(c, old, 0, causal.ReachOpen)
+		}
+	case !old.Covers(c.Stamp) && c.Row.ExpiresAt() != 0:
+		// The key has outlived a concurrent DEL, or a node with a fast clock has pushed timestamps past the deadline.
+		replaceTTLVersion(c, old, old.Expiry, causal.ReachOpen)
+	}
+}
+
+func replaceTTLVersion(c *Call, old *causal.Version, expiry int64, reach causal.Reach) {
+	c.Stamp = max(c.Stamp, old.HLC)
+	v := c.version(causal.KindTombstone)
+	v.AsTTL(expiry, reach)
+	c.After.Versions = withVersion(withoutTTLVersions(c.After.Versions), v)
+	c.After.Vector = slices.Clone(c.After.Vector).With(v.Dot)
+}
+
+// withVersion returns a copy of versions with v inserted in dot order.
+func withVersion(versions []causal.Version, v causal.Version) []causal.Version {
+	i, _ := slices.BinarySearchFunc(versions, v.Dot,
+		func(x causal.Version, d causal.Dot) int { return x.Dot.Compare(d) })
+	return slices.Insert(slices.Clip(versions), i, v)
+}
+
+// hasElements reports whether a row has a live element.
+func hasElements(row causal.Row, now int64) bool {
+	if row.Large() {
+		return !row.AllExpired(now)
+	}
+	return slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return v.Kind.Element() && v.Live(now) })
+}
+
+// carriedTTL returns the expiry of the collection that values form, or 0 if it has none or they hold no element.
+func carriedTTL(values []causal.Version) (expiry int64) {
+	for i := range values {
+		if v := &values[i]; v.Kind.Element() {
+			if v.Expiry == 0 {
+				return 0
+			}
+			expiry = max(expiry, v.Expiry)
+		}
+	}
+	return expiry
+}
