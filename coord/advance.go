@@ -15,6 +15,7 @@ import (
 //	barrier -> read (the barrier cannot be passed, or a result needs confirming), write
 //	read, barrier -> locked (a lock was granted meanwhile); after locked, the request begins again as a new operation
 //	read, barrier -> long (a script exceeded its limits); long -> read, barrier, write; see long.go
+//	read, barrier -> held (a key is being voted on); held continues like the phase before it
 //	clocks  -> write
 //	write   -> read (a conflict, or watched keys to check)
 type phase uint8
@@ -27,6 +28,7 @@ const (
 	phaseRead                   // the rows of R owners, to evaluate the command on
 	phaseBarrier                // the clocks of R owners, and then everything in them; see barrier.go
 	phaseLong                   // the end of a long-running script
+	phaseHeld                   // the end of a vote on one of its keys; see proposal.go
 	phaseClocks                 // the clocks of R owners, for a flush
 	phaseWrite                  // W acknowledgements of a write, or a majority of votes
 	phaseWriteBack              // R owners holding what a read is about to return
@@ -60,6 +62,8 @@ const (
 	stepClocks    // start a flush
 	stepDecide    // the read round or the barrier is over: evaluate the command
 	stepReplicate // see replicate
+	stepHeld      // wait for the proposal that holds one of its keys
+	stepResolve   // the vote on its proposal is over
 	stepTakeOver  // replicate a stored write to the new owners
 	stepWriteBack // see decider.confirm
 	stepRetry     // a stored write needs another read round
@@ -116,6 +120,11 @@ func (m *Machine) advance(p *operation, s step) {
 			m.gate.dropClaim(p)
 			p.phase = phaseWrite
 			s = m.writer.start(p)
+		case stepHeld:
+			p.phase = phaseHeld
+			s = heldWait{&m.local}.start(p)
+		case stepResolve:
+			s = resolveProposal(m, p)
 		case stepTakeOver:
 			p.phase = phaseWrite
 			s = m.writer.takeOver(p)

@@ -133,7 +133,7 @@ func (b *barrier) catchUp(p *operation, rep *causal.Replica) step {
 	covered := true
 	soon := state.syncs < maxBarrierSyncs*len(state.clocks) && (state.patient || b.now < state.since+b.cfg.syncWait())
 	for _, c := range state.clocks {
-		if !rep.Clock.Covers(c.clock) {
+		if !b.proposals.covers(p.op.Partition, &rep.Clock, c.clock) { // a group waits for a proposal on its keys
 			covered = false
 			soon = soon && b.buffer.Fetch != nil && b.buffer.Fetch(b.now, p.op.Partition, p.owners[c.at])
 		}

@@ -10,10 +10,8 @@ import (
 // A large proposal is overtaken by the coordinator's next write to one of its keys. That is not a lost vote.
 func TestAVoteOvertakenByItsCoordinatorsNextWriteIsWon(t *testing.T) {
 	x := newCluster(t)
-	x.group(a, "OK", "set {k}a 0")
 	x.held[[2]int{a, c}] = true
-	watch := map[string][]byte{"{k}a": x.mark("{k}a")}
-	x.machines[a].Exec(x.now, 1000, []wire.Op{groupOp(watch, "set {k}a 1", "set {k}b large")})
+	x.machines[a].Exec(x.now, 1000, []wire.Op{groupOp(nil, "setnx {k}a 1", "set {k}b large")})
 	var proposal []wire.Message
 	for proposal == nil { // the read barrier comes first
 		for _, from := range []int{a, b} {

@@ -14,6 +14,8 @@ type decider struct {
 	leases *Leases
 	grants *Grants
 	long   *LongRunner
+
+	proposer proposer
 }
 
 // decide continues after a read round. Usually no owner differed, and the early result stands: R owners held that row
@@ -55,7 +57,11 @@ func (d *decider) write(p *operation) step {
 		return p.yield()
 	case !d.view.canWrite(p.op, p.owners):
 		return p.finish(d.view.unavailable(p.op, p.owners))
-	case p.attempt.conditional && (p.group == nil || !p.group.won):
+	case p.group != nil && p.group.won:
+		return p.finish(d.eval.checkWatched(p))
+	case d.proposals.blocker(p) != nil:
+		return stepHeld
+	case p.attempt.conditional:
 		return d.voteAgain(p)
 	case p.group != nil:
 		return d.decideGroup(p)

@@ -128,6 +128,37 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 // commitAll atomically stores what ran in e.space. It returns res and the written rows, or an error if they are too
 // large.
 func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) (_ wire.Result, written []wire.KeyRow) {
+	res, changes := e.issueAll(op, g, res)
+	if len(changes) == 0 {
+		return res, nil
+	}
+	return res, e.storeAll(op, changes)
+}
+
+// storeAll atomically stores the changes from issueAll, and returns their rows.
+func (e *Evaluator) storeAll(op *wire.Op, changes []types.Change) []wire.KeyRow {
+	e.writer = op.ClientID
+	defer func() { e.writer = 0 }()
+	e.store.Together(func() {
+		for i := range changes {
+			e.store.Put(op.Ref().WithKey(changes[i].Key), changes[i].After, changes[i].Dots)
+		}
+	})
+	*e.events = append(*e.events, e.space.Events...)
+	return changedRows(op, changes)
+}
+
+func changedRows(op *wire.Op, changes []types.Change) []wire.KeyRow {
+	rows := make([]wire.KeyRow, len(changes))
+	for i := range changes {
+		rows[i] = wire.KeyRow{Slot: op.Slot, Key: changes[i].Key, Row: changes[i].After}
+	}
+	return rows
+}
+
+// issueAll issues the dots of what ran in e.space, and stores nothing. It returns res and the changes, or an error if
+// they are too large.
+func (e *Evaluator) issueAll(op *wire.Op, g *group, res wire.Result) (wire.Result, []types.Change) {
 	changes := e.space.Changes()
 	if len(changes) == 0 {
 		*e.events = append(*e.events, e.space.Events...)
@@ -137,30 +168,21 @@ func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) (_ wire.Re
 		return wire.Result{Status: wire.Failed, Err: text}, nil
 	}
 	rep := e.store.Replica(op.Partition)
-	written = make([]wire.KeyRow, 0, len(changes))
 	g.dots, g.creates = nil, e.space.Creates()
-	e.writer = op.ClientID
-	defer func() { e.writer = 0 }()
-	e.store.Together(func() {
-		for i := range changes {
-			c := &changes[i]
-			for range c.Dots {
-				rep.Next()
-			}
-			e.store.Put(op.Ref().WithKey(c.Key), c.After, c.Dots)
-			written = append(written, wire.KeyRow{Slot: op.Slot, Key: c.Key, Row: c.After})
-			g.dots = append(g.dots, c.Dots...)
+	for i := range changes {
+		for range changes[i].Dots {
+			rep.Next()
 		}
-	})
+		g.dots = append(g.dots, changes[i].Dots...)
+	}
 	g.wrote = make([]bool, len(g.keys))
-	for i, next := 0, 0; i < len(g.keys) && next < len(written); i++ { // both lists are in the same order
-		if g.wrote[i] = string(written[next].Key) == string(g.keys[i].Key); g.wrote[i] {
+	for i, next := 0, 0; i < len(g.keys) && next < len(changes); i++ { // both lists are in the same order
+		if g.wrote[i] = string(changes[next].Key) == string(g.keys[i].Key); g.wrote[i] {
 			next++
 		}
 	}
 	e.hlc = e.space.Stamp()
-	*e.events = append(*e.events, e.space.Events...)
-	return res, written
+	return res, changes
 }
 
 // tooLarge returns an error if a write would make a key's values exceed one owner's share of MaxRow. In a network
@@ -192,8 +214,8 @@ func (e *Evaluator) tooLargeTogether(changes []types.Change) (errText string) {
 }
 
 // Notify sets which keyspace events are wanted. An event is published when the coordinator has stored its write,
-// because every later read asks the coordinator too. It is published even for a conditional write that then loses its
-// vote. expiryReported supplies types.Snapshot.ExpiryReported.
+// because every later read asks the coordinator too. It is published even if a stored write then loses its vote.
+// expiryReported supplies types.Snapshot.ExpiryReported.
 func (e *Evaluator) Notify(wanted types.Events, expiryReported func(ring.Partition) int64) {
 	e.call.Rules.Events, e.expiryReported = wanted, expiryReported
 }

@@ -25,7 +25,7 @@ type flusher struct {
 
 func (f *flusher) start(p *operation) step {
 	p.read.need = quorum(f.cfg.R, p.owners)
-	p.flush.clock = f.store.Replica(p.op.Partition).Clock.Clone()
+	p.flush.clock = f.proposals.withProposed(p.op.Partition, &f.store.Replica(p.op.Partition).Clock)
 	if f.inSync(p.op.Partition) {
 		p.read.answer(p.self, true)
 	}

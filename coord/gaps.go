@@ -34,7 +34,7 @@ func (e *Evaluator) firstGap(p *operation, merged []*causal.Clock) (causal.Dot, 
 	if err != nil {
 		return causal.Dot{}, err
 	}
-	processed := e.store.Replica(p.op.Partition).Clock.Clone()
+	processed := e.proposals.withProposed(p.op.Partition, &e.store.Replica(p.op.Partition).Clock)
 	for _, c := range merged {
 		processed.Union(c)
 	}

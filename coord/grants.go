@@ -145,12 +145,7 @@ func (g *Grants) withhold(to ring.NodeID, p ring.Partition, it *wire.Message) bo
 		return false
 	}
 	g.Stats.WithheldReplies++
-	x := *it
-	x.Key, x.Rows = bytes.Clone(it.Key), slices.Clone(it.Rows)
-	for i := range x.Rows {
-		x.Rows[i].Key = bytes.Clone(x.Rows[i].Key)
-	}
-	g.withheld = append(g.withheld, withheld{partition: p, to: to, item: x, known: first})
+	g.withheld = append(g.withheld, withheld{partition: p, to: to, item: keptRequest(it), known: first})
 	return true
 }
 

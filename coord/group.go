@@ -12,7 +12,8 @@ import (
 //   - Its keys are known only after it has run, and may depend on what it reads. So it passes the read barrier first
 //     (see barrier.go). Where that cannot work, it reads a quorum of its keys, and again whenever it finds new ones.
 //   - It never uses answerWithRow.
-//   - A transaction with WATCH is a conditional write whenever a majority is reachable.
+//   - A transaction with WATCH is a conditional write whenever a majority is reachable. It is stored after its vote;
+//     see proposal.go.
 type group struct {
 	keys    []wire.KeyRow // the keys it touches, without rows; only grows between rounds
 	overlay []wire.KeyRow // by key: rows to use instead of the stored ones; see findings.overlay
@@ -22,13 +23,18 @@ type group struct {
 	gaps    gapState
 	current bool             // the replica has every write that was acknowledged before the operation began
 	settled bool             // it wrote nothing, and its result stands once R owners hold its rows
-	events  []types.KeyEvent // of a settled group
+	events  []types.KeyEvent // of a settled group or a proposal
 
 	wrote   []bool        // by key; attempt.rows has the rows of these keys, in the same order
 	dots    []causal.Dot  // all that it wrote
 	creates bool          // it overwrote nothing, so it can be withdrawn
 	watched []wire.KeyRow // see noteWatched
 	won     bool          // it won its vote, and the watched keys are being read again
+
+	queued bool // it has waited for a proposal that was then stored
+	// collected is the vectors of rows that other owners still hold and this node has garbage-collected. A proposal
+	// must cover them to be accepted.
+	collected causal.Vector
 }
 
 // maxKeyRounds bounds the read rounds that an operation needs because it finds new keys. After half of them it waits at
@@ -83,9 +89,6 @@ func (d *decider) startGroup(p *operation) step {
 // decideGroup evaluates a group after the barrier or a read round.
 func (d *decider) decideGroup(p *operation) step {
 	g, s := p.group, &d.eval.space
-	if g.won {
-		return p.finish(d.eval.checkWatched(p))
-	}
 	read := len(g.keys)
 	if next := d.evaluateGroup(p); next != stepDecide {
 		return next
@@ -98,6 +101,9 @@ func (d *decider) decideGroup(p *operation) step {
 		if next := d.fillGaps(p, read); next != stepDecide {
 			return next
 		}
+	}
+	if d.proposals.blocker(p) != nil {
+		return stepHeld
 	}
 	if p.op.Code.Write() {
 		canVote := d.view.canVote(p.op.Partition, p.owners)
@@ -193,21 +199,22 @@ func (d *decider) confirmGroup(p *operation) step {
 	return d.confirm(p, p.result, rows)
 }
 
-// commitGroup stores what the group wrote and replicates it, by a vote if vote is set.
+// commitGroup replicates what the group wrote, by a vote if vote is set.
 func (d *decider) commitGroup(p *operation, res wire.Result, vote bool) step {
-	res, written := d.eval.commitAll(p.op, p.group, res)
-	if len(written) == 0 {
+	res, changes := d.eval.issueAll(p.op, p.group, res)
+	if len(changes) == 0 {
 		return p.finish(res)
 	}
 	if vote {
 		p.attempt.conditional, p.attempt.dot = true, p.group.dots[0]
 	}
 	if vote && d.eval.space.Compares {
-		if err := d.eval.noteWatched(p); err != nil {
-			return p.finish(d.corrupt(err))
-		}
+		d.eval.noteWatched(p)
 	}
-	return p.replicate(res, rowList(written))
+	if vote && d.proposer.defers(p, changes) {
+		return p.replicate(res, rowList(d.proposer.hold(p, changes)))
+	}
+	return p.replicate(res, rowList(d.eval.storeAll(p.op, changes)))
 }
 
 // concedeGroup ends a group that has lost its vote to a rival. rest is its rows without its own versions. A group that

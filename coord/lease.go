@@ -31,6 +31,7 @@ type Leases struct {
 	windowStart int64      // when a renewal was last considered, by Uptime
 	demand      int        // operations since then that gain from a lease
 	rows        replicatedRows
+	doubted     map[ring.Partition]int64 // since when; see doubt
 }
 
 // Others is what incremental syncs have shown about the other owners of this node's partitions.
@@ -64,7 +65,7 @@ func (ls *Leases) of(p ring.Partition) []*lease {
 func (ls *Leases) Hold(p ring.Partition) bool {
 	others, n := ls.of(p), 0
 	if others == nil || len(ls.view.full) > 0 || ls.store.Full() || ls.view.skewed[ls.cfg.Self] || !ls.inSync(p) ||
-		ls.grants.Quiet(p, false) {
+		ls.grants.Quiet(p, false) || len(ls.doubted) > 0 && ls.inDoubt(p) {
 		return false
 	}
 	for _, l := range others {
@@ -76,6 +77,26 @@ func (ls *Leases) Hold(p ring.Partition) bool {
 		}
 	}
 	return n >= ls.grantsNeeded(len(others)+1)
+}
+
+// doubt suspends the lease of a partition until this node has synced from all other owners. One of them may have a
+// write of this node that this node lacks, and grantors would reveal that.
+func (ls *Leases) doubt(p ring.Partition) {
+	if ls.doubted == nil {
+		ls.doubted = map[ring.Partition]int64{}
+	}
+	ls.doubted[p] = ls.now
+}
+
+// inDoubt reports whether the lease of a partition is still suspended.
+func (ls *Leases) inDoubt(p ring.Partition) bool {
+	since, doubted := ls.doubted[p]
+	unsynced := func(l *lease) bool { return ls.cfg.Others.Complete(p, l.peer) <= since }
+	if doubted && slices.ContainsFunc(ls.of(p), unsynced) {
+		return true
+	}
+	delete(ls.doubted, p)
+	return false
 }
 
 // synced reports whether this node has everything that a grantor has.

@@ -67,8 +67,19 @@ func (ls *Leases) confirm(key []byte, tag uint64) {
 	}
 }
 
+// noteReplicated records that R owners hold a row.
+func (ls *Leases) noteReplicated(p ring.Partition, key []byte, row *causal.Row) {
+	if slot, tag := ls.find(p, key, row); slot != nil {
+		*slot = tag | 1
+	}
+}
+
 // replicated reports whether R owners are known to hold a row: from their durable clocks, or from a quorum's replies.
+// During a vote on the key they may hold a newer one.
 func (ls *Leases) replicated(p ring.Partition, key []byte, row *causal.Row) bool {
+	if ls.proposals.holds(key) {
+		return false
+	}
 	if ls.durableAtR(p, row) { // first, because the clocks are in the CPU cache and the key's tag is not
 		return true
 	}

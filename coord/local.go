@@ -21,6 +21,8 @@ type local struct {
 	now     int64                     // of the current step
 	drift   int64                     // see Machine.Drift
 	retains bool                      // see Machine.Retains
+
+	proposals proposalTable
 }
 
 // wall is the wall-clock time of the current step.

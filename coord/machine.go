@@ -21,6 +21,10 @@ type Store interface {
 	Touch(refs []wire.Ref)
 	// Put stores a row and its log entries, and adds the dots to the clock, in one step.
 	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
+	// Mark adds dots that left no version to the clock and to the log, under the given key.
+	Mark(ref wire.Ref, dots []causal.Dot)
+	// Renew durably gives a replica a new actor ID.
+	Renew(p ring.Partition) error
 	// Together makes the Puts in f atomic across a crash. f calls nothing else.
 	Together(f func())
 	// Flush stores a range tombstone and adds its dot to the clock. It is fsynced before the tick ends, whatever the
@@ -63,6 +67,8 @@ type Config struct {
 	// Panicked is called on the panicking stack when a command panics; the command then returns an error. If it is
 	// nil, the panic propagates.
 	Panicked func(code types.Code, cause any)
+	// Proposed, if set, is told of each row that is sent to a vote before it is stored, with its new dots.
+	Proposed func(ref wire.Ref, row causal.Row, dots []causal.Dot)
 }
 
 // Stats counts events since the machine was created.
@@ -147,6 +153,9 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 		locking: map[ring.Slot]uint64{},
 	}
 	m.decider = decider{local: l, view: view, out: out, eval: eval, leases: &m.Leases, grants: grants, long: &m.Long}
+	m.decider.proposer = proposer{
+		local: l, view: view, eval: eval, leases: &m.Leases, writer: &m.writer, responder: &m.responder,
+	}
 	m.lockMail = lockMail{out: out}
 	m.keeper = lockKeeper{local: l, view: view, mail: &m.lockMail, locks: &m.locks, holders: map[uint64]*lockHolder{}}
 	m.gate = lockGate{local: l, host: m, out: out, ops: &m.ops, locks: &m.locks, keeper: &m.keeper, mail: &m.lockMail}
@@ -157,7 +166,7 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.handlers = [phaseCount]handler{
 		phaseForward: &m.forwarder, phaseParked: &m.forwarder, phaseRead: &m.reader, phaseClocks: &m.flusher,
 		phaseBarrier: &m.barrier, phaseWrite: &m.writer, phaseWriteBack: &m.writer, phaseLocked: &m.gate,
-		phaseLong: &m.Long,
+		phaseLong: &m.Long, phaseHeld: heldWait{l},
 	}
 	return m
 }

@@ -102,6 +102,7 @@ type attempt struct {
 	mixed       bool         // conditional write: see types.Call.Mixed
 	retried     bool         // a blind write is retried only once
 	votes       int          // votes lost so far; see maxVotes
+	proposal    *proposal    // conditional write: it is not stored on this node yet; nil: it is
 
 	// rows is what the round sends first. It is valid after the tick only if conditional or delta is set, and is then
 	// what every node gets: a conditional write had not seen what was merged since. Other rounds send the current rows.

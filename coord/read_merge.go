@@ -38,7 +38,11 @@ func (r *reader) merge(p *operation, it *wire.Message) step {
 		if it.Has(wire.FlagFlushed) {
 			row = r.responder.stageFlushed(ref, row, it.Clock)
 		}
-		changed = r.responder.stageMerge(rep, ref, row, *in.at(i)).Changed || changed
+		merged := r.responder.stageMerge(rep, ref, row, *in.at(i))
+		changed = changed || merged.Changed
+		if g := p.group; g != nil && merged.Row.Empty() && rep.Clock.CoversVector(in.at(i).Vector) {
+			g.collected = g.collected.Join(slices.Clone(in.at(i).Vector))
+		}
 	}
 	if r.responder.commit(); changed {
 		r.Stats.ReadRepairs++

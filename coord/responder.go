@@ -26,7 +26,7 @@ type responder struct {
 
 // onRead answers a request for one row or several. A non-owner answers from its hints, which never count toward R.
 func (r *responder) onRead(from ring.NodeID, it *wire.Message) {
-	if r.grants.withhold(from, it.Partition, it) {
+	if r.grants.withhold(from, it.Partition, it) || r.proposals.delayRead(from, it, r.cfg.MaxPending) {
 		return
 	}
 	answer, rep := r.out.send(from, wire.MsgRow, it.ID), r.replicaOf(it.Partition)

@@ -1,9 +1,10 @@
 package coord
 
 import (
+	"slices"
+
 	"shoal/internal/causal"
 	"shoal/internal/wire"
-	"slices"
 )
 
 // The rows of a message are stored atomically, and one of them may be a reason to refuse all. So each row is merged and
@@ -65,8 +66,11 @@ func (r *responder) stageMerge(rep *causal.Replica, ref wire.Ref, row, in causal
 }
 
 // stageVote accepts a row of an actor's conditional write if nothing in the local row is concurrent with it, and
-// reports whether it did.
+// reports whether it did. This node's own proposal for the key is concurrent with it.
 func (r *responder) stageVote(rep *causal.Replica, ref wire.Ref, actor causal.Actor, row, in causal.Row) bool {
+	if r.proposals.holds(ref.Key) {
+		return false
+	}
 	if continues(row.Vector, in.Vector, actor) {
 		r.stageMerge(rep, ref, row, in)
 		return true

@@ -57,7 +57,7 @@ func (r *responder) stageCopy(
 	result *copyResult, rep *causal.Replica, ref wire.Ref, actor causal.Actor, own, in causal.Row,
 ) causal.Row {
 	a := r.stageMerge(rep, ref, own, in)
-	if r.concurrent(&a, actor, in) {
+	if r.concurrent(&a, actor, in) || r.proposals.holds(ref.Key) {
 		result.concurrent, result.fresh = true, result.fresh || len(a.Fresh) > 0
 	}
 	return a.Row

@@ -49,7 +49,7 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 		return
 	}
 	replicated := len(owners) > 1
-	if replicated && m.View.mayBeStale(op.Partition, owners) {
+	if replicated && m.View.mayBeStale(op.Partition, owners) || m.proposals.holds(op.Key) {
 		m.readFirst(op, o, row, nil)
 		return
 	}

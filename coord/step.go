@@ -189,6 +189,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 	m.View.connected(peer, false)
 	m.Leases.connected(peer, false)
 	m.Grants.dropWithheld(peer)
+	m.proposals.dropReads(peer)
 	m.Buffer.disconnected(peer)
 	for p := range m.ops.all {
 		if p.origin.from == peer {

@@ -56,6 +56,13 @@ func (s *memory) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	}
 }
 
+func (s *memory) Mark(_ wire.Ref, dots []causal.Dot) { s.replica.Mark(dots) }
+
+func (s *memory) Renew(ring.Partition) error {
+	s.replica.ActorID, s.replica.Seq = s.replica.ActorID+100, 0
+	return nil
+}
+
 func (s *memory) Together(f func()) { f() }
 
 func (s *memory) Hint(ref wire.Ref) (causal.Row, error) {

@@ -7,20 +7,17 @@ import "shoal/internal/wire"
 // Isolation Levels", 1995). So a winner reads a majority again for the keys that it did not write. Each reads after a
 // majority has its own rows, so at least one finds the other's, and replies Uncertain.
 
-// noteWatched records the rows that a transaction has just read and not written.
-func (e *Evaluator) noteWatched(p *operation) error {
+// noteWatched records the rows that a transaction has just read and not written. A row that has become unreadable is
+// recorded as absent, so checkWatched will not find it unchanged.
+func (e *Evaluator) noteWatched(p *operation) {
 	g := p.group
 	for i, wrote := range g.wrote {
 		if wrote {
 			continue
 		}
-		row, err := e.rowAt(p.op, g, i)
-		if err != nil {
-			return err
-		}
+		row, _ := e.rowAt(p.op, g, i)
 		g.watched = append(g.watched, wire.KeyRow{Key: g.keys[i].Key, Row: detached(row)})
 	}
-	return nil
 }
 
 // checkWatched is the result of a transaction that has won its vote and read its keys again.

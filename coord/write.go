@@ -52,11 +52,12 @@ func (w *writer) setQuorum(p *operation) {
 }
 
 // broadcast sends the first copies. Only as many owners as the quorum needs are asked to acknowledge; another is asked
-// if one fails or is slow. For a large row all are asked, so that it is never sent twice.
+// if one fails or is slow. For a large row all are asked, so that it is never sent twice, and for a proposal, whose
+// fate depends on every copy.
 func (w *writer) broadcast(p *operation) {
 	q, rows := &p.write, p.attempt.rows
 	want, chosen := q.need-q.acked.count()-q.required.count(), q.required
-	if w.out.extend(p, rows.size()) {
+	if w.out.extend(p, rows.size()) || p.attempt.proposal != nil {
 		want = len(p.owners)
 	}
 	for i, owner := range p.owners { // prefer owners that get a frame in this tick anyway
@@ -77,7 +78,7 @@ func (w *writer) broadcast(p *operation) {
 		id := uint64(0)
 		if chosen.has(i) {
 			id = p.id
-			q.asked.add(i)
+			p.askToStore(i)
 		}
 		w.out.sendRows(p.owners[i], id, p.op, rows).Flags = p.copyFlags()
 		return true
@@ -131,8 +132,15 @@ func (w *writer) copyTo(p *operation, at int) int {
 		p.write.conflict = true // the receiver cannot tell that the write had not seen all of this row
 	}
 	w.out.sendRows(p.owners[at], p.id, p.op, p.outgoing(rows)).Flags = p.copyFlags() | p.heavyFlag(&w.cfg, rows)
-	p.write.asked.add(at)
+	p.askToStore(at)
 	return p.outgoing(rows).size()
+}
+
+// askToStore records that an owner was sent a copy that it must answer.
+func (p *operation) askToStore(at int) {
+	if p.write.asked.add(at); p.attempt.proposal != nil {
+		p.attempt.proposal.copies++
+	}
 }
 
 func (w *writer) onReply(p *operation, from ring.NodeID, it *wire.Message) step {
@@ -165,6 +173,11 @@ func (w *writer) onReply(p *operation, from ring.NodeID, it *wire.Message) step 
 func (w *writer) onAck(p *operation, at int, it *wire.Message) step {
 	q := &p.write
 	q.asked.drop(at)
+	if vote := p.attempt.proposal; vote != nil && it.Has(wire.FlagRefused) {
+		vote.refusals++
+	} else if vote != nil {
+		vote.accepted = true
+	}
 	if it.Has(wire.FlagLacks) {
 		w.view.markLagging(p.owners[at]) // ask others first until it has caught up
 		if w.resendInFull(p, at) {
@@ -225,19 +238,37 @@ func (w *writer) progress(p *operation) step {
 	switch state := p.write.state(); {
 	case state == roundWaiting:
 		return stepWait
+	case p.attempt.proposal != nil:
+		if state != roundReached && (p.write.asked != 0 || state == roundFailed && w.expectsOwner(p)) {
+			return stepWait
+		}
+		return stepResolve
 	case state == roundReached:
 		return w.onQuorum(p)
 	case state == roundConflict && p.attempt.conditional && p.forward.tries+p.attempt.votes < maxVotes:
 		p.attempt.votes++
 		return stepRetry
-	case w.now < p.origin.deadline &&
-		(p.phase == phaseWrite && w.view.inGracePeriod(p.owners) || w.view.expectsTakeover(p)):
+	case w.expectsOwner(p):
 		return stepWait
 	case p.phase == phaseWriteBack && !w.cfg.Strict:
 		w.Stats.SloppyReads++
 		return p.finish(p.result)
 	}
 	return w.expire(p)
+}
+
+// expectsOwner reports whether a round that lacks a quorum should wait for an owner to reconnect or take over.
+func (w *writer) expectsOwner(p *operation) bool {
+	return w.now < p.origin.deadline &&
+		(p.phase == phaseWrite && w.view.inGracePeriod(p.owners) || w.view.expectsTakeover(p))
+}
+
+// conclude continues a round whose proposal has ended, either by its votes or at its deadline.
+func (w *writer) conclude(p *operation) step {
+	if w.now >= p.origin.deadline && p.write.state() != roundReached {
+		return w.expire(p)
+	}
+	return w.progress(p)
 }
 
 // recruit asks more nodes if the open requests cannot complete the quorum: first owners, then fallbacks.
@@ -298,6 +329,9 @@ const errUnconfirmed = "the value could not be confirmed by enough owners in tim
 
 // expire fails the round. A read does not return a value that fewer than R owners hold: a later read could miss it.
 func (w *writer) expire(p *operation) step {
+	if p.attempt.proposal != nil {
+		return stepResolve
+	}
 	if p.phase == phaseWriteBack {
 		return p.finish(wire.Result{Status: wire.ClusterDown, Err: errUnconfirmed})
 	}

@@ -43,7 +43,7 @@ func (s set) each(f func(int)) {
 	}
 }
 
-// fact is one version that was written: known from the moment its coordinator stores it.
+// fact is one version that was written: known from the moment its coordinator stores or proposes it.
 type fact struct {
 	n         int
 	dot       causal.Dot
@@ -74,6 +74,11 @@ type fact struct {
 	dropped   *causal.Clock // by a flush
 	dead      bool          // looked for in the end and not found
 	want      int           // copies that were promised
+
+	proposed bool // it was sent to a vote before it was stored
+	stored   bool // by any node
+	accepted bool // another owner stored it before its coordinator did
+	voided   bool // a proposal that its coordinator has given up, because every owner refused it
 }
 
 // gone reports whether the fact itself is the absence of a value.
@@ -189,10 +194,11 @@ func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal
 	r := d.live[p]
 	for _, dot := range dots {
 		op := o.w.nodes[d.node].opOf(key)
-		if dot.Actor == r.ActorID && (o.byDot[dot] == nil || op != nil && o.byDot[dot].op != op) {
+		if f := o.byDot[dot]; dot.Actor == r.ActorID && (f == nil || !f.proposed && op != nil && f.op != op) {
 			o.create(d, r, op, string(key), dot, before, after)
 		}
 	}
+	o.noteStored(d, after)
 	o.checkVersions(d, string(key), after)
 	o.checkRow(d, r, string(key), before, after)
 	o.checkTTL(d, string(key), after)

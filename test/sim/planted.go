@@ -124,6 +124,7 @@ const (
 	LongRunNotValidated     // a long-running script commits without checking whether its rows have changed
 	LeavesWithHints         // a node leaves the cluster before it has passed on its hints
 	GapsIgnored             // a transaction runs on rows that are ahead of every clock that it knows
+	StoredBeforeVote        // the coordinator stores a transaction with WATCH before its vote
 	bugs
 )
 
@@ -243,6 +244,7 @@ var bugNames = [bugs]string{
 	"a long script commits over changed rows",
 	"a node leaves with its hints",
 	"a transaction ignores gaps in its rows",
+	"a transaction is stored before its vote",
 }
 
 func (b Bug) String() string { return bugNames[b] }

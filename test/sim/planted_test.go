@@ -75,6 +75,7 @@ var foundBy = map[Bug]string{
 	ReadIgnoresLock:         "transfers",
 	AuditIgnoresLocks:       "transfers",
 	LongRunNotValidated:     "longscripts",
+	StoredBeforeVote:        "watch",
 	GapsIgnored:             "ledger",
 }
 

@@ -36,10 +36,14 @@ const (
 	createLock  = `redis.call('set', KEYS[1], ARGV[1]) redis.call('set', KEYS[2], ARGV[1]) return 1`
 	acquireLock = `if redis.call('exists', KEYS[1], KEYS[2]) > 0 then return 0 end ` + createLock
 	listAndLock = `if #redis.call('keys', '{lock}*') > 0 then return 0 end ` + createLock
+	// recordLock also overwrites a key, so it could not be withdrawn after a lost vote.
+	recordLock = `if redis.call('exists', KEYS[2]) > 0 then return 0 end ` +
+		`if not redis.call('set', KEYS[1], ARGV[1], 'nx') then return 0 end ` +
+		`redis.call('set', '` + lastHolder + `', ARGV[1]) ` + createLock
 	releaseLock = `for _, key in ipairs(KEYS) do ` +
 		`if redis.call('get', key) == ARGV[1] then redis.call('del', key) end end return 1`
 
-	lockA, lockB = "{lock}a", "{lock}b"
+	lockA, lockB, lastHolder = "{lock}a", "{lock}b", "last{lock}"
 )
 
 // shapeScripts leaves out what repairs rows one at a time, as shapePairs does.
@@ -51,7 +55,7 @@ func shapeScripts(c *Config, r *random) bool {
 }
 
 func startScripts(w *World) workload {
-	w.keys = []string{pairA, pairB, lockA, lockB}
+	w.keys = []string{pairA, pairB, lockA, lockB, lastHolder}
 	return &scripts{w: w, locks: w.rand.between(30, 95), tokens: make([]string, w.cfg.clients)}
 }
 
@@ -75,8 +79,10 @@ func (s *scripts) drawLock(c *client) *operation {
 	text, token := releaseLock, s.tokens[c.index]
 	if token == "" {
 		text, token = acquireLock, s.w.nextValue()
-		if s.w.rand.percent(25) {
+		if x := s.w.rand.below(100); x < 25 {
 			text = listAndLock
+		} else if x < 50 {
+			text = recordLock
 		}
 	} else if s.holder == c {
 		s.holder = nil
@@ -93,7 +99,7 @@ func (s *scripts) ended(op *operation) {
 	}
 	w.stats.scripts++
 	text := string(op.args[0])
-	acquires := text == acquireLock || text == listAndLock
+	acquires := text == acquireLock || text == listAndLock || text == recordLock
 	switch {
 	case text == endless && (op.status == wire.OK || len(op.facts) > 0):
 		w.fail("aborted script has written: op %d ended with status %d", op.id, op.status)

@@ -356,6 +356,7 @@ func (d *disk) Together(f func()) {
 }
 
 func (d *disk) Mark(ref wire.Ref, dots []causal.Dot) {
+	d.w.oracle.marked(d, dots)
 	d.do(change{
 		kind: changeMark, partition: ref.Partition, slot: ref.Slot, key: string(ref.Key), dots: slices.Clone(dots),
 	})

@@ -9,8 +9,11 @@ import (
 	"shoal/internal/wire"
 )
 
-// transactions is the workload of WATCH. Each client watches two keys and then writes one of them. It checks that there
-// is no write skew: of any two transactions that commit, one has seen the write of the other.
+// transactions is the workload of WATCH. Each client watches two keys and then writes one of them. Plain reads and
+// writes come in between. It checks that:
+//   - there is no write skew: of any two transactions that commit, one has seen the write of the other;
+//   - a transaction whose EXEC returned null has written nothing, or has withdrawn it;
+//   - a rival of a committed transaction is stored nowhere, unless another owner accepted it in its vote.
 type transactions struct {
 	w         *World
 	hashes    bool        // the keys are hashes, which may be replicated by deltas, instead of strings
@@ -18,6 +21,7 @@ type transactions struct {
 	watching  []bool      // by client
 	seen      map[*operation]set
 	committed []*operation
+	uncertain []*operation
 }
 
 var watchedKeys = [2]string{"{watch}a", "{watch}b"}
@@ -39,6 +43,9 @@ func startWatch(w *World) workload {
 }
 
 func (t *transactions) draw(c *client) []*operation {
+	if r := t.w.rand; !t.hashes && r.percent(25) {
+		return []*operation{t.w.newOp([]types.Code{opGet, opGet, opGet, opSet}[r.below(4)], watchedKeys[r.below(2)])}
+	}
 	var g types.Group
 	op := t.w.newOp(0, watchedKeys[0])
 	op.any, op.watches = true, !t.watching[c.index]
@@ -74,7 +81,14 @@ func (t *transactions) seenBy(marks [2][]byte) (seen set) {
 }
 
 func (t *transactions) ended(op *operation) {
-	if op.client == nil || op.status != wire.OK || op.result.Form != types.Raw { // EXEC returns null if a key changed
+	_, exec := t.seen[op]
+	switch {
+	case exec && op.status == wire.Uncertain:
+		t.uncertain = append(t.uncertain, op)
+	case exec && op.result.Form != types.Raw && len(op.facts) > 0 && !op.facts[0].withdrawn:
+		t.w.fail("refused and written: transaction op %d wrote %s", op.id, t.w.oracle.name(op.facts[0].dot))
+	}
+	if op.client == nil || !op.any || op.status != wire.OK || op.result.Form != types.Raw { // null: a key changed
 		return
 	}
 	if op.watches {
@@ -97,4 +111,16 @@ func (t *transactions) ended(op *operation) {
 	t.w.stats.commits++
 }
 
-func (t *transactions) settled() {}
+func (t *transactions) settled() {
+	for _, loser := range t.uncertain {
+		if len(loser.facts) == 0 || !loser.facts[0].stored || loser.facts[0].accepted {
+			continue
+		}
+		for _, winner := range t.committed {
+			lost, won := loser.facts[0], winner.facts[0]
+			if lost.key == won.key && !t.seen[loser].has(won.n) && !t.seen[winner].has(lost.n) {
+				t.w.fail("loser stored: no other owner accepted op %d, a rival of op %d", loser.id, winner.id)
+			}
+		}
+	}
+}
