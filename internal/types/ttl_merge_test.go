@@ -9,6 +9,7 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/ring"
+	"shoal/test/golden"
 )
 
 // keepsTTL has, for each type, a write that leaves the TTL alone in Redis. %d makes each call add something new.
@@ -250,6 +251,17 @@ func TestTTLsOfWholeKeyWrites(t *testing.T) {
 	}
 }
 
+func TestRestoreSetsATTLThatCoversConcurrentWrites(t *testing.T) {
+	a, b := sides(t)
+	a.do("hset", "x", "f", "1")
+	a.do("restore", "k", "100", string(a.try("dump", "x").Reply.Value))
+	b.now++
+	b.say("hset k g 1")
+	if meet("k", a, b); a.say("pttl k") != "100" {
+		t.Errorf("PTTL is %s", a.say("pttl k"))
+	}
+}
+
 // Concurrent removals leave an empty collection whose TTL nobody has closed. One owner may collect it before another.
 func TestACollectionEmptiedByAMergeKeepsNoTTL(t *testing.T) {
 	a, b := sides(t)
@@ -312,6 +324,7 @@ func (s *store) collect() {
 
 // Until all members are upgraded, rows keep the form and the meaning that earlier releases gave them.
 func TestFeatureLevel2KeepsTheOldRule(t *testing.T) {
+	corpus := golden.Open(t, "testdata/merged-ttls")
 	forEachType(t, func(newOwners func() *owners) {
 		o := newOwners()
 		for _, s := range o.stores {
@@ -326,8 +339,16 @@ func TestFeatureLevel2KeepsTheOldRule(t *testing.T) {
 		for _, s := range o.stores {
 			s.call.Rules.Level = ring.Level3
 		}
-		if o.wait(200); o.deadline() != neverExpires {
-			o.t.Fatalf("the deadline is %d", o.deadline())
+		o.wait(200)
+		name := fmt.Sprint(o.write[:4], ", large ", o.stores[0].large)
+		for _, form := range corpus.Forms(name, o.stores[0].rows["k"].Append(nil)) {
+			row, err := causal.DecodeRow(form)
+			for _, s := range o.stores {
+				s.rows["k"] = row
+			}
+			if err != nil || o.deadline() != neverExpires {
+				o.t.Fatalf("the deadline is %d (%v)", o.deadline(), err)
+			}
 		}
 	})
 }

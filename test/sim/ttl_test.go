@@ -140,3 +140,35 @@ func TestARecreatedKeyHasNoTTL(t *testing.T) {
 		})
 	}
 }
+
+// An element exists only in a hint, which arrives long after the deadline. The owners must still know the TTL then.
+func TestAnExpiredTTLWaitsForHints(t *testing.T) {
+	s := newSplit(t, false)
+	a, b, c := s.owner(0), s.owner(1), s.owner(2)
+	s.run(a, "sadd", "old")
+	s.wait(3000)
+	s.part(a, b, 600)
+	s.part(a, c, 600)
+	apart := func(from ...int) {
+		for i, n := range s.nodes {
+			for _, owner := range from {
+				if !slices.Contains(s.ownersOf(s.keys[0]), n) {
+					s.part(i, owner, 12_000)
+				}
+			}
+		}
+	}
+	apart(b, c)
+	s.run(a, "sadd", "new")
+	apart(a)
+	s.crash(a, true)
+	s.heap.drop(evBoot)
+	s.advance(s.now + 600)
+	s.bootAgain(s.nodes[a])
+	s.wait(1000)
+	s.run(b, "pexpire", "500")
+	s.wait(25_000)
+	if ttl := s.run(b, "pttl"); ttl != -2 {
+		t.Fatalf("PTTL is %d", ttl)
+	}
+}
