@@ -85,13 +85,34 @@ type pair struct {
 const retiredExchanges = 3
 
 // Compared reports whether an owner has had the chance to fetch what only this node's retired replica has. A partial
-// replica cannot be compared, and counts as done.
+// replica cannot be compared, and counts as done. So does one that the owner has outrun.
 func (m *Comparer) Compared(p ring.Partition, owner ring.NodeID) bool {
-	if rep := m.store.Replica(p); rep != nil && rep.Partial() {
+	if rep := m.store.Replica(p); rep != nil && (rep.Partial() || m.outrun(p, owner)) {
 		return true
 	}
 	i := slices.IndexFunc(m.pairs, func(x pair) bool { return x.partition == p && x.peer == owner && x.retired })
 	return i >= 0 && m.pairs[i].enough()
+}
+
+// outrunAfter is the number of writes by which an owner outruns a retired replica.
+const outrunAfter = 16 * maxMissing
+
+// outrun reports whether an owner has so many writes that this node's retired replica lacks that it would restore
+// nothing from that replica: see settled. A comparison would scan the partition again and again for keys that were
+// merely written since. A sole owner is never ahead in this sense, because it may take a last copy: see lastCopyAt.
+func (m *Comparer) outrun(p ring.Partition, owner ring.NodeID) bool {
+	if m.DurableAt == nil || len(m.ring.OwnersOf(p)) == 1 {
+		return false
+	}
+	rep, theirs := m.store.Replica(p), m.DurableAt(p, owner)
+	if rep == nil || theirs == nil {
+		return false
+	}
+	ahead := uint64(0)
+	for _, e := range theirs.Entries() {
+		ahead += e.Base - min(e.Base, rep.Clock.Max(e.Actor))
+	}
+	return ahead > outrunAfter
 }
 
 func (x *pair) enough() bool {
@@ -129,6 +150,9 @@ type Comparer struct {
 	nextID     uint64
 	out        []Out
 	Stats      CompareStats
+
+	// DurableAt, if not nil, is Syncer.DurableAt.
+	DurableAt func(p ring.Partition, peer ring.NodeID) *causal.Clock
 }
 
 // NewComparer returns a Comparer without a ring map. It treats nothing as expired until ClockOff(false) is called.
@@ -307,7 +331,7 @@ func (m *Comparer) Age(now int64) int64 {
 // Tick scans at most TickRows rows. It costs nothing when no comparison is due.
 func (m *Comparer) Tick(now int64) {
 	left := m.rows
-	if m.active != nil && now >= m.active.deadline {
+	if x := m.active; x != nil && (now >= x.deadline || x.of != nil && x.of.retired && m.outrun(x.partition, x.peer)) {
 		m.abandon(now)
 	}
 	if m.active == nil && (len(m.suspicions) > 0 && !m.store.Full() || now >= m.wake) {

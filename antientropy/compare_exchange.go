@@ -65,7 +65,7 @@ func (m *Comparer) begin(now int64) {
 		case !m.up[x.peer]:
 		case x.due > now:
 			m.wake = min(m.wake, x.due)
-		case m.replicaOf(x.partition) == nil, full && !x.retired:
+		case m.replicaOf(x.partition) == nil, full && !x.retired, x.retired && m.outrun(x.partition, x.peer):
 			m.wake = min(m.wake, now+max(1, m.cfg.Retry))
 		default:
 			m.wake, x.unreadable = now, nil

@@ -43,7 +43,7 @@ func (s *Succession) install(r *ring.Map, self ring.NodeID) {
 }
 
 func (s *Succession) isRival(p ring.Partition, peer ring.NodeID) bool {
-	return slices.Contains(s.rivals[p], peer)
+	return int(p) < len(s.rivals) && slices.Contains(s.rivals[p], peer)
 }
 
 func (s *Succession) ruleOut(p ring.Partition, peer ring.NodeID) {

@@ -37,7 +37,7 @@ type Config struct {
 	W           int   // write quorum; a replica is in sync after syncing from N-W+1 in-sync others
 	R           int   // read quorum
 	Deadline    int64 // of a write: see tooEarly
-	MaxEntries  int   // log entries per answer
+	MaxEntries  int   // log entries per answer; a learner may get more: see Inflow
 	MaxBytes    int   // approximate bytes of rows per answer; a single row may exceed it
 	LargeRow    int   // a row of this many bytes is not resent in follow-up answers: see taken
 	MaxInFlight int   // concurrent sync requests
@@ -60,6 +60,7 @@ type peerSync struct {
 	due       int64  // when to send the next request
 	id        uint64 // of the open request; 0: none
 	parked    bool   // the request no longer counts toward MaxInFlight, but its answer is still accepted
+	followUp  uint64 // id of the last request that Syncer.followUp sent
 	tries     uint   // how often the request was sent
 	actor     causal.Actor
 	asked     causal.Clock
@@ -106,6 +107,7 @@ type Syncer struct {
 	asked     int
 	nextID    uint64
 	lags      []Lag
+	inflow    Inflow
 	retiredAt map[ring.NodeID]*wire.Syncing // the retired replicas that each peer holds
 	ready     []ring.Partition              // learners that can be promoted: see promote
 	promoted  bool                          // a learner was promoted: see TakePromoted
@@ -252,6 +254,7 @@ func (m *Syncer) Up(now int64, peer ring.NodeID) {
 // coordinator. No state of this connection may carry over to the next: a restarted peer reuses request IDs.
 func (m *Syncer) Down(now int64, peer ring.NodeID) {
 	m.up[peer] = false
+	m.inflow.Forget(peer)
 	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
 	m.each(peer, func(e *peerSync) {
 		m.close(e)
@@ -373,7 +376,7 @@ func (m *Syncer) Tick(now int64) {
 		}
 		for i := range m.syncs[m.next] {
 			if e := &m.syncs[m.next][i]; now >= e.due && m.up[e.peer] && m.shouldAsk(e) &&
-				(e.id != 0 && !e.parked || m.asked < m.maxOpen) {
+				(e.id != 0 && !e.parked || m.asked < m.maxOpen) && (e.id != 0 || !followingUp(m.syncs[m.next])) {
 				m.ask(now, e)
 			}
 		}

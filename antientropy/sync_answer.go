@@ -21,8 +21,8 @@ type sent struct {
 	taken      causal.Vector // vector of the row that the requester got from an earlier answer
 }
 
-// buildAnswer adds log entries and rows to answer, and reports whether it is complete.
-func (m *Syncer) buildAnswer(msg, answer *wire.Message) bool {
+// buildAnswer adds log entries and rows to answer, and reports whether it is complete. For room, see Inflow.Room.
+func (m *Syncer) buildAnswer(msg, answer *wire.Message, room int) bool {
 	complete, names, rows := true, 0, 0 // names and rows count bytes
 	seen := map[string]*sent{}          // by key
 	for i := range msg.Rows {
@@ -34,7 +34,8 @@ func (m *Syncer) buildAnswer(msg, answer *wire.Message) bool {
 		if x != nil && x.has(e.Dot) { // the entry adds only its key
 			bytes = names
 		}
-		if len(answer.Entries) >= m.cfg.MaxEntries || bytes >= m.cfg.MaxBytes {
+		n := len(answer.Entries)
+		if (n >= m.cfg.MaxEntries || bytes >= m.cfg.MaxBytes) && (n >= room || bytes >= MaxInflowBytes) {
 			complete = false
 			return false
 		}

@@ -1,6 +1,8 @@
 package antientropy
 
 import (
+	"slices"
+
 	"shoal/internal/causal"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -33,7 +35,11 @@ func (m *Syncer) onSync(from ring.NodeID, msg *wire.Message) {
 		Kind: wire.MsgSynced, ID: msg.ID, Partition: msg.Partition, ActorID: rep.ActorID,
 		Repair: m.durable(msg.Partition),
 	}
-	complete := m.buildAnswer(msg, &answer)
+	room := 0
+	if msg.Has(wire.FlagLearner) {
+		room = m.inflow.Room(from, msg.Partition, &clock)
+	}
+	complete := m.buildAnswer(msg, &answer, room)
 	if complete {
 		answer.Flags, answer.Clock, answer.Watermark = wire.FlagComplete, &clock, rep.Watermark
 	}
@@ -48,7 +54,7 @@ func (m *Syncer) onSync(from ring.NodeID, msg *wire.Message) {
 
 // onSynced handles the answer to the request that is open under the current actor ID, and drops any other.
 func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
-	e := m.open(from, msg)
+	e := openRequest(m.syncs, from, msg)
 	if e == nil {
 		return
 	}
@@ -100,12 +106,16 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 		e.due = now + m.cfg.Retry
 		return
 	}
+	began, enlarged := !e.more, len(msg.Entries) > m.cfg.MaxEntries
 	if !msg.Has(wire.FlagComplete) {
 		e.more = true
 	}
 	if !msg.Has(wire.FlagComplete) || !all {
 		if all && len(msg.Entries) > 0 { // more is to come; otherwise corrupt rows on either side block the sync
 			e.due = now
+			if rep.Learner != causal.NoLearner && (began || enlarged) { // the first answer is never enlarged
+				m.followUp(now, e)
+			}
 		}
 		return
 	}
@@ -119,6 +129,10 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 	e.current, e.drained = true, true
 	m.Succession.ruleOut(msg.Partition, from)
 	e.caughtUp, e.more = !e.more, false
+	if !e.caughtUp && m.ring.IsLearner(msg.Partition, m.cfg.Self) {
+		e.due = now // after a pause, the writes of that pause would again need several answers
+		m.followUp(now, e)
+	}
 	if !msg.Has(wire.FlagLearner) { // otherwise another node still serves the peer's replica position
 		if e.synced = true; m.tooEarly(e) {
 			e.due = min(e.due, m.booted+m.cfg.Deadline)
@@ -138,12 +152,29 @@ func brings(rep *causal.Replica, msg *wire.Message) bool {
 	return len(msg.Rows)+len(msg.Entries) > 0 || msg.Clock != nil && !rep.Clock.Covers(msg.Clock)
 }
 
-func (m *Syncer) open(from ring.NodeID, msg *wire.Message) *peerSync {
-	if int(msg.Partition) >= len(m.syncs) {
+// followUp sends a learner's next request at once, and outside the concurrency limit. Behind the requests of the other
+// partitions, the learner of a busy one would fall back by more than an answer holds: see Inflow. The other sources
+// would send the same writes, so they are not asked until this request is answered or repeated.
+func (m *Syncer) followUp(now int64, e *peerSync) {
+	if !followingUp(m.syncs[e.partition]) {
+		m.ask(now, e)
+		m.park(e)
+		e.followUp = e.id
+	}
+}
+
+// followingUp reports whether a request that Syncer.followUp has sent is open, and has not been repeated.
+func followingUp(syncs []peerSync) bool {
+	return slices.ContainsFunc(syncs, func(e peerSync) bool { return e.id != 0 && e.id == e.followUp && e.tries == 1 })
+}
+
+// openRequest returns the sync that an answer belongs to, or nil if its request is not open.
+func openRequest(syncs [][]peerSync, from ring.NodeID, msg *wire.Message) *peerSync {
+	if int(msg.Partition) >= len(syncs) {
 		return nil
 	}
-	for i := range m.syncs[msg.Partition] {
-		if e := &m.syncs[msg.Partition][i]; e.peer == from && e.id == msg.ID && e.id != 0 {
+	for i := range syncs[msg.Partition] {
+		if e := &syncs[msg.Partition][i]; e.peer == from && e.id == msg.ID && e.id != 0 {
 			return e
 		}
 	}

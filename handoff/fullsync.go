@@ -36,7 +36,7 @@ type FullSyncConfig struct {
 	Retry    int64
 	Repeat   int64 // interval at which peers are reminded which replicas are in a full sync
 	MaxSyncs int   // concurrent full syncs; others wait, and lagging replicas start no new ones
-	MaxRows  int   // rows per answer
+	MaxRows  int   // rows per answer; a busy partition's may have more: see antientropy.Inflow
 	MaxBytes int   // approximate bytes of rows per answer; a single row may exceed it
 	TickRows int   // rows merged or scanned per Tick: see SetRate
 	Travel   wire.Travel
@@ -122,6 +122,7 @@ type FullSyncer struct {
 	announcements uint64 // sequence number of the last MsgSyncing
 	change        bool   // the set of syncing replicas has changed
 	repeat        int64
+	inflow        antientropy.Inflow
 	out           []wire.Out
 	lost          []ring.Partition // see TakeLost
 	Stats         FullSyncStats
@@ -265,6 +266,7 @@ func (m *FullSyncer) Up(now int64, peer ring.NodeID) {
 func (m *FullSyncer) Down(now int64, peer ring.NodeID) {
 	m.up[peer] = false
 	delete(m.syncingAt, peer)
+	m.inflow.Forget(peer)
 	m.out = slices.DeleteFunc(m.out, func(o wire.Out) bool { return o.To == peer })
 	for _, f := range m.syncs {
 		if f.source == peer {

@@ -113,7 +113,11 @@ func (m *FullSyncer) onRange(now int64, from ring.NodeID, msg *wire.Message) {
 	}
 	f.number++
 	f.sweep = s
-	m.budget -= len(msg.Rows)
+	if n := len(msg.Rows); n <= m.cfg.MaxRows {
+		m.budget -= n
+	} else { // the source enlarged the range to outrun the writes, so neither it nor its sweep is rate-limited
+		m.budget += n
+	}
 	m.continueSweep(now, f)
 }
 

@@ -3,6 +3,7 @@ package handoff
 import (
 	"slices"
 
+	"shoal/antientropy"
 	"shoal/internal/causal"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -17,7 +18,7 @@ func (m *FullSyncer) onRequest(from ring.NodeID, msg *wire.Message) {
 	}
 	if rep := m.replicaOf(msg.Partition); rep == nil && m.ring != nil {
 		answer.Flags |= wire.FlagNoReplica
-	} else if rep != nil && m.buildAnswer(rep, msg, &answer) {
+	} else if rep != nil && m.buildAnswer(rep, msg, &answer, m.inflow.Room(from, msg.Partition, &rep.Clock)) {
 		answer.Flags &^= wire.FlagRefused
 	}
 	m.out = append(m.out, wire.Out{To: from, Msg: answer})
@@ -31,20 +32,23 @@ func (m *FullSyncer) replicaOf(p ring.Partition) *causal.Replica {
 }
 
 // buildAnswer adds a range to answer and reports whether all of it was readable. A range with a gap would make the
-// requester drop rows that are still intact there.
-func (m *FullSyncer) buildAnswer(rep *causal.Replica, msg, answer *wire.Message) bool {
+// requester drop rows that are still intact there. For room, see antientropy.Inflow.Room.
+func (m *FullSyncer) buildAnswer(rep *causal.Replica, msg, answer *wire.Message, room int) bool {
 	p := msg.Partition
 	clock, flushed := rep.Clock.Clone(), rep.Flushed.Clone()
 	answer.ActorID, answer.Clock, answer.Repair.Flushed, answer.Watermark = rep.ActorID, &clock, &flushed, rep.Watermark
 	var corrupt []wire.KeyDigest
-	done, err := m.store.Range(p, msg.Digest == 0, wire.Ref{Partition: p, Slot: msg.Slot, Key: msg.Key}, m.cfg.MaxRows,
-		m.cfg.MaxBytes,
-		func(slot ring.Slot, key []byte, row causal.Row, err error) {
-			if err != nil {
-				corrupt = append(corrupt, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
-			}
-			answer.Rows = append(answer.Rows, wire.KeyRow{Slot: slot, Key: slices.Clone(key), Row: cloneRow(row)})
-		})
+	add := func(slot ring.Slot, key []byte, row causal.Row, err error) {
+		if err != nil {
+			corrupt = append(corrupt, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
+		}
+		answer.Rows = append(answer.Rows, wire.KeyRow{Slot: slot, Key: slices.Clone(key), Row: cloneRow(row)})
+	}
+	after := wire.Ref{Partition: p, Slot: msg.Slot, Key: msg.Key}
+	done, err := m.store.Range(p, msg.Digest == 0, after, m.cfg.MaxRows, m.cfg.MaxBytes, add)
+	if n := len(answer.Rows); err == nil && !done && 0 < n && n < room {
+		done, err = m.store.Range(p, false, answer.Rows[n-1].In(p), room-n, antientropy.MaxInflowBytes, add)
+	}
 	if len(corrupt) > 0 && m.OnCorruptRows != nil {
 		m.OnCorruptRows(p, corrupt)
 	}

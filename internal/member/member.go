@@ -114,6 +114,7 @@ func New(cfg Config, store Store) *Member {
 	m.Syncer = antientropy.New(cfg.Sync, store)
 	m.store.renewals = m.Syncer
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
+	m.Comparer.DurableAt = m.Syncer.DurableAt
 	m.Keeper = handoff.NewKeeper(cfg.Handoff, store)
 	m.FullSyncer = handoff.NewFullSyncer(cfg.FullSync, store, m.Syncer)
 	m.FullSyncer.OnCorruptRows = m.fetchCorruptRows
