@@ -101,7 +101,7 @@ func (f *findings) withoutFlushed(row causal.Row, it *wire.Message) causal.Row {
 // without is a row without the versions whose dots are in a clock.
 func without(row causal.Row, dots *causal.Clock) causal.Row {
 	row = row.Flat()
-	kept := slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool { return dots.Contains(v.Dot) })
+	kept := slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool { return v.FlushedBy(dots) })
 	if len(kept) < len(row.Versions) {
 		row.Versions = kept
 	}

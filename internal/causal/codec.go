@@ -39,7 +39,7 @@ func (v Vector) Append(b []byte) []byte {
 }
 
 // Append encodes the row: format, vector, count, then per version the index of its actor in the vector, seq, kind and
-// flags in one byte, hlc, expiry, payload length, payload.
+// flags in one byte, hlc, expiry, payload length, payload. An origin precedes the kind: originMark, actor, seq, hlc.
 func (c Row) Append(b []byte) []byte {
 	switch {
 	case c.Elements != nil:
@@ -61,6 +61,10 @@ func (c Row) Append(b []byte) []byte {
 		}
 		b = binary.AppendUvarint(b, uint64(at))
 		b = binary.AppendUvarint(b, v.Dot.Seq)
+		if o := v.Origin; o != nil {
+			b = binary.BigEndian.AppendUint64(append(b, byte(originMark)), uint64(o.Dot.Actor))
+			b = appendHLC(binary.AppendUvarint(b, o.Dot.Seq), o.HLC)
+		}
 		kind := byte(v.Kind) | v.Flags<<kindBits
 		if v.Mortal {
 			kind |= mortalFlag
@@ -91,6 +95,9 @@ func (c Row) Size() int {
 	n := c.largeSize() + 1 + binary.MaxVarintLen64 + len(c.Vector)*(8+binary.MaxVarintLen64) + binary.MaxVarintLen64
 	for i := range c.Versions {
 		n += 5*binary.MaxVarintLen64 + 1 + len(c.Versions[i].Payload)
+		if c.Versions[i].Origin != nil {
+			n += 1 + 8 + 2*binary.MaxVarintLen64
+		}
 	}
 	return n
 }
@@ -155,6 +162,9 @@ func (d *decoder) version(v *Version) (actor uint64) {
 	if actor, b, ok = cutUvarint(b); ok {
 		v.Dot.Seq, b, ok = cutUvarint(b)
 	}
+	if ok && len(b) > 0 && b[0] == byte(originMark) {
+		v.Origin, b, ok = cutOrigin(b[1:])
+	}
 	if !ok || len(b) == 0 {
 		d.fail("bad varint")
 		return 0
@@ -175,6 +185,22 @@ func (d *decoder) version(v *Version) (actor uint64) {
 	}
 	d.b = b[size:]
 	return actor
+}
+
+// cutOrigin reads an origin from the front of b. Only a string or a tombstone may follow it.
+func cutOrigin(b []byte) (o *Origin, rest []byte, ok bool) {
+	if len(b) < 8 {
+		return nil, nil, false
+	}
+	o = &Origin{Dot: Dot{Actor: Actor(binary.BigEndian.Uint64(b))}}
+	if o.Dot.Seq, b, ok = cutUvarint(b[8:]); ok {
+		o.HLC, b, ok = cutUvarint(b)
+	}
+	if !ok || len(b) == 0 || o.Dot.Seq == 0 {
+		return nil, nil, false
+	}
+	kind := Kind(b[0] & (1<<kindBits - 1))
+	return o, b, kind == KindString || kind == KindOverCounts || kind == KindTombstone
 }
 
 // cutUvarint reads a minimal varint from the front of b. Collections contain thousands, so it reads up to nine bytes at

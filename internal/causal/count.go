@@ -2,6 +2,7 @@ package causal
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"shoal/internal/tally"
 )
@@ -61,6 +62,9 @@ func countExpiry(v *Version, versions []Version) int64 {
 	if v.Flags&countFollows == 0 {
 		return v.Expiry
 	}
+	if allCancelled(versions) {
+		return longAgo
+	}
 	newest := ttl{at: v.Expiry, hlc: v.TTLSetAt()}
 	for i := range versions {
 		if x := &versions[i]; x.Kind != KindTombstone && !x.Kind.Element() {
@@ -73,4 +77,22 @@ func countExpiry(v *Version, versions []Version) int64 {
 		return newest.at
 	}
 	return v.Expiry
+}
+
+// longAgo is the expiry of a count that adds nothing.
+const longAgo = 1
+
+// allCancelled reports whether deletions and strings have cancelled every increment in the versions. A TTL change
+// rewrites a count without adding to it, and that count must not keep the key alive after a concurrent removal.
+func allCancelled(versions []Version) bool {
+	if !slices.ContainsFunc(versions, func(v Version) bool { return v.Kind != KindCount && v.Counts() }) {
+		return false
+	}
+	var t tally.Tally
+	for i := range versions {
+		if v := &versions[i]; v.Counts() {
+			t.Join(v.Payload, 0)
+		}
+	}
+	return t.AllCancelled()
 }

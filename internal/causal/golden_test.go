@@ -30,7 +30,18 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 			Kind: KindHash, From: Vector{{7, 299}}, Removed: []ElementRef{{Dot: Dot{7, 4}, Name: []byte("field")}},
 		},
 	}
-	for name, want := range map[string]Row{"row": row, "difference": delta} {
+	origin := &Origin{Dot{5, 200}, 1 << 57}
+	copies := Row{
+		Vector: Vector{{5, 200}, {7, 300}},
+		Versions: []Version{
+			{
+				Dot: Dot{7, 299}, Kind: KindString, Mortal: true, Flags: FlagReplaces, HLC: 1 << 58, Expiry: 128,
+				Payload: []byte("ab"), Origin: origin,
+			},
+			{Dot: Dot{7, 300}, Kind: KindTombstone, HLC: 127, Origin: origin},
+		},
+	}
+	for name, want := range map[string]Row{"row": row, "difference": delta, "row with origins": copies} {
 		for _, form := range c.Forms(name, want.Append(nil)) {
 			got, err := DecodeRow(form)
 			if err != nil || !Same(got, want) || (got.Delta == nil) != (want.Delta == nil) {

@@ -11,7 +11,8 @@ import "slices"
 const mortalFlag = 0x80
 
 // ReplacedBy marks the new version v as mortal if it qualifies, given that it replaces the row's versions gone. A
-// tombstone that removes mortal values expires when the last of them would have.
+// tombstone that removes mortal values expires when the last of them would have if its TTL had just been restarted. It
+// thereby outlasts the copy that a sliding expiry may have left on an unreachable owner.
 func (c Row) ReplacedBy(v *Version, gone []Version) {
 	switch {
 	case c.Large(), len(c.Versions) == 0 && len(c.Vector) > 0:
@@ -29,7 +30,9 @@ func (c Row) ReplacedBy(v *Version, gone []Version) {
 		if !x.Mortal || v.Kind == KindString && x.Expiry > until {
 			return
 		}
-		until = max(until, x.Expiry)
+		if until = max(until, x.Expiry); v.Kind == KindTombstone && x.Kind == KindString && v.HLC > x.HLC {
+			until = max(until, x.Expiry+int64((v.HLC-x.HLC)>>16)) // an overflow is negative
+		}
 	}
 	v.Mortal, v.Expiry = true, until
 }

@@ -38,6 +38,9 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 		for ; len(put) > 0 && put[0].dot.Seq < d.Seq; put = put[1:] {
 			renumberElement(&put[0])
 		}
+		if o := c.Versions[i].Origin; o != nil && isNew(o.Dot) { // the origin was never stored
+			c.Versions[i].Origin = nil
+		}
 		next.Seq++
 		d.Seq = next.Seq
 		dots = append(dots, *d)

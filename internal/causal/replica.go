@@ -57,7 +57,7 @@ func (r *Replica) look(row Row) Row {
 		row = row.Flat()
 	}
 	for i := range row.Versions {
-		if r.Flushed.Contains(row.Versions[i].Dot) {
+		if row.Versions[i].FlushedBy(&r.Flushed) {
 			return r.unflushed(row)
 		}
 	}
@@ -67,7 +67,7 @@ func (r *Replica) look(row Row) Row {
 func (r *Replica) unflushed(row Row) Row {
 	kept := make([]Version, 0, len(row.Versions))
 	for i := range row.Versions {
-		if !r.Flushed.Contains(row.Versions[i].Dot) {
+		if !row.Versions[i].FlushedBy(&r.Flushed) {
 			kept = append(kept, row.Versions[i])
 		}
 	}
@@ -158,7 +158,7 @@ func (r *Replica) admit(row, in Row, lost func(Dot) bool) Admitted {
 			out.TwoValues = true
 		}
 		follows = follows && !out.TwoValues && (has || !row.Vector.Covers(v.Dot))
-		late := !has && (seen || r.Flushed.Contains(v.Dot))
+		late := !has && (seen || v.FlushedBy(&r.Flushed))
 		if late && lost != nil && lost(v.Dot) {
 			late, back = false, true
 		}
@@ -183,7 +183,8 @@ func (r *Replica) admit(row, in Row, lost func(Dot) bool) Admitted {
 	if row.Empty() && !back && r.Clock.CoversVector(in.Vector) { // every dot of in was late
 		return out
 	}
-	out.Row = Merge(row, Row{Versions: kept, Vector: in.Vector})
+	// A late copy still shows that the sender has not removed its value.
+	out.Row = withoutRemovedCopies(join(row, Row{Versions: kept, Vector: in.Vector}), row, in)
 	out.Changed = !Same(row, out.Row)
 	return out
 }
@@ -211,7 +212,7 @@ func (r *Replica) Voids(row, in Row) bool {
 // sameValue compares what was written. It ignores an element's expiry, which a later TTL version may have changed.
 func sameValue(a, b *Version) bool {
 	return a.Kind == b.Kind && a.Flags == b.Flags && a.HLC == b.HLC && (a.Expiry == b.Expiry || a.Kind.Element()) &&
-		string(a.Payload) == string(b.Payload)
+		a.Source() == b.Source() && string(a.Payload) == string(b.Payload)
 }
 
 // Mark records processed dots in the clock.

@@ -16,7 +16,8 @@ type Row struct {
 	Elements *Elements // nil except for large collections
 	Delta    *Delta    // nil unless the row is a delta
 
-	since *since // pending changes to Elements: see Edit. nil: unknown
+	since   *since  // pending changes to Elements: see Edit. nil: unknown
+	dropped *Origin // of a copy that the merge dropped: see DroppedCopy
 }
 
 // Empty reports whether the row carries no information.
@@ -42,10 +43,15 @@ func (c Row) Find(d Dot) *Version {
 }
 
 // Merge returns the CRDT join of two rows. A version is kept if both rows hold it, or if one holds it and the other's
-// vector does not cover its dot. Merge is commutative, associative and idempotent. If one dot names two values, which
-// violates an invariant, the value in a wins.
+// vector does not cover its dot, unless it is a copy of a value that the other has removed: see Origin. Merge is
+// commutative, associative and idempotent. If one dot names two values, which violates an invariant, a's value wins.
 func Merge(a, b Row) Row {
 	a, b = a.Flat(), b.Flat()
+	return withoutRemovedCopies(join(a, b), a, b)
+}
+
+// join merges two flat rows by their dots alone.
+func join(a, b Row) Row {
 	if a.Empty() {
 		return b
 	}
@@ -165,7 +171,7 @@ func (c Row) Add(v Version) Row {
 // Context returns the causal context that a client gets by reading the row.
 func (c Row) Context() Context { return Context{Vector: c.Vector} }
 
-// Visible returns the version that a plain read returns at now: the live one with the largest (hlc, actor, seq), or nil
+// Visible returns the version that a plain read returns at now: the newest live one by Version.Compare, or nil
 // if none is live. A value beats a concurrent tombstone. For a large collection it returns a placeholder with only the
 // kind, HLC and expiry.
 func (c Row) Visible(now int64) *Version {
@@ -178,7 +184,7 @@ func (c Row) Visible(now int64) *Version {
 	var best *Version
 	for i := range c.Versions {
 		v := &c.Versions[i]
-		if c.Live(v, now) && (best == nil || v.HLC > best.HLC || v.HLC == best.HLC && v.Dot.Compare(best.Dot) > 0) {
+		if c.Live(v, now) && (best == nil || v.Compare(best) > 0) {
 			best = v
 		}
 	}

@@ -45,7 +45,8 @@ func (r *Replica) replacesWithSingle(row, in *Row) []Dot {
 		return nil
 	}
 	d := in.Versions[0].Dot
-	if row.Vector.Covers(d) || !in.Vector.CoversAll(row.Vector) || r.Clock.Contains(d) || r.Flushed.Contains(d) {
+	if row.Vector.Covers(d) || !in.Vector.CoversAll(row.Vector) || r.Clock.Contains(d) ||
+		in.Versions[0].FlushedBy(&r.Flushed) {
 		return nil
 	}
 	for i := range in.Vector {

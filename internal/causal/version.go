@@ -17,6 +17,7 @@ const (
 	KindList       Kind = 7 // an element of a list
 	KindStream     Kind = 8 // an entry of a stream, or its header
 
+	originMark   Kind = 15 // no kind: in a stored version, the origin and then the kind follow
 	firstElement Kind = 16
 )
 
@@ -40,6 +41,8 @@ type Version struct {
 	HLC     uint64 // Unix ms << 16 | counter; for display and tie-breaking, never for causality
 	Expiry  int64  // Unix ms; 0: none
 	Payload []byte // for a tombstone: the counts that it had seen, if any
+
+	Origin *Origin // of a string that a TTL change copied, or of the copy that a tombstone buries; otherwise nil
 }
 
 // Live reports whether the version shows a value at now (unix ms): neither a tombstone nor expired. A count

@@ -7,7 +7,7 @@ import (
 )
 
 // notifyingStore wraps the member's Store. It notifies the coordinator and the Syncer of writes, whichever state
-// machine makes them.
+// machine makes them, and buries the copies that their merges dropped.
 type notifyingStore struct {
 	Store
 	writes interface {
@@ -18,6 +18,9 @@ type notifyingStore struct {
 }
 
 func (s *notifyingStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
+	if causal.DroppedCopy(row) {
+		row, dots = s.Replica(ref.Partition).Bury(row, dots)
+	}
 	s.Store.Put(ref, row, dots)
 	s.writes.Stored(ref.Partition, ref.Key, dots)
 }

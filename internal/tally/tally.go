@@ -165,5 +165,10 @@ func (t *Tally) Cancelled() bool {
 	return slices.ContainsFunc(t.cells, func(x cell) bool { return x.past != 0 })
 }
 
+// AllCancelled reports whether End has cancelled every addition.
+func (t *Tally) AllCancelled() bool {
+	return !slices.ContainsFunc(t.cells, func(x cell) bool { return x.steps > x.past })
+}
+
 // Len is how many cells there are.
 func (t *Tally) Len() int { return len(t.cells) }

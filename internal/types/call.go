@@ -109,6 +109,7 @@ func (c *Call) run() {
 		c.fail(errNotHere)
 	}
 	if len(c.Dots) > 0 {
+		flagReplacements(c)
 		c.keepTTLVersion()
 	}
 }

@@ -231,8 +231,7 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	for i := range c.Row.Versions {
 		x := &c.Row.Versions[i]
 		adds = adds || x.Kind == causal.KindCount
-		if isString(x) && x.Live(c.Now) &&
-			(text == nil || x.HLC > text.HLC || x.HLC == text.HLC && x.Dot.Compare(text.Dot) > 0) {
+		if isString(x) && x.Live(c.Now) && (text == nil || x.Compare(text) > 0) {
 			text = x
 		}
 	}

@@ -148,10 +148,7 @@ func (c *Call) renew(expiry int64) {
 			x.Expiry = expiry
 			kept = append(kept, x)
 		case live && x.Kind != causal.KindCount:
-			v := c.version(x.Kind)
-			v.Payload, v.Expiry = x.Payload, expiry
-			c.Row.ReplacedBy(&v, []causal.Version{x})
-			renewed = append(renewed, v)
+			renewed = append(renewed, copyOf(c, &x, expiry))
 		case !live && !counted && !x.IsTTL() && !x.Kind.Element(): // the new TTL would revive an element
 			kept = append(kept, x)
 		}

@@ -15,6 +15,8 @@ import (
 var goldenValues = map[string]string{
 	"string":             `set k v | get k => "v"`,
 	"string that ends":   `set k v px 5000 | pttl k => 5000`,
+	"string extended":    `set k v px 9 / pexpire k 5000 | pttl k => 5000`,
+	"string replaced":    `set k v / set k w | get k => "w"`,
 	"deleted":            `set k v / del k | exists k => 0`,
 	"count":              `incr k / incrby k 4 | get k => "5"`,
 	"count over a text":  `set k 7 / incrbyfloat k 0.5 | get k => "7.5"`,

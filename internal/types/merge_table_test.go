@@ -21,7 +21,7 @@ var merges = map[string]struct {
 		look: "hgetall k", want: "[c:2]",
 	},
 	"any key: EXPIRE and a removal": {
-		before: "hset k a 1", left: "expire k 100", right: "del k",
+		before: "set k v", left: "expire k 100", right: "del k",
 		look: "exists k", want: "0",
 	},
 	"any key: EXPIRE and a write": {

@@ -15,7 +15,7 @@ func TestWhatMergesHow(t *testing.T) {
 		{"hset a 1 b 1", "del", "hset c 2", "hgetall", "[c:2]"},
 		{"hset a 1 b 1", "expire 100", "hdel a", "hgetall", "[b:1]"},
 		{"hset a 1", "expire 100", "del", "exists", "0"},
-		{"set 1", "expire 100", "del", "ttl", "100"},
+		{"set 1", "expire 100", "del", "ttl", "-2"},
 		{"hset a 1", "expire 100", "hset b 2", "ttl", "100"},
 		{"", "hset a 1", "set v", "type", "string"},
 		{"", "set v", "hset a 1", "type", "hash"},

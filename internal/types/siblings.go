@@ -2,7 +2,6 @@ package types
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -107,9 +106,7 @@ func byHLC(versions []causal.Version) []causal.Version {
 		return versions
 	}
 	versions = slices.Clone(versions)
-	slices.SortFunc(versions, func(a, b causal.Version) int {
-		return cmp.Or(cmp.Compare(a.HLC, b.HLC), a.Dot.Compare(b.Dot))
-	})
+	slices.SortFunc(versions, func(a, b causal.Version) int { return a.Compare(&b) })
 	return versions
 }
 

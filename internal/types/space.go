@@ -218,6 +218,7 @@ func (s *Space) on(key []byte, run func(*Call)) Reply {
 	s.ReadsState = s.ReadsState || c.ReadsState && !x.replaced
 	s.Conditional = s.Conditional || c.Conditional && !x.replaced
 	if len(c.Dots) > 0 {
+		flagReplacements(c)
 		c.keepTTLVersion()
 		s.grown += c.After.Bytes() - x.row.Bytes()
 		s.save(x)

@@ -37,7 +37,7 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 		if end := before.Versions[i].Expiry; o.w.cfg.damages > 0 && end != 0 && end <= o.w.now+epochMs-2*skewBound {
 			continue
 		}
-		if !o.seenByOneOf(f, after) && !o.flushed(f) {
+		if !o.seenByOneOf(f, after) && !o.flushed(f) && !o.overruled(f) {
 			o.w.fail("dropped unseen: node %d had %s of key %s (%s, op %d) and stores %s, where nothing had seen it",
 				d.node, o.name(dot), key, f.value, f.op.id, o.names(after))
 		}
@@ -56,6 +56,7 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 			o.w.fail("revived: node %d stores %s of key %s (%s) beside a version that had seen it: %s",
 				d.node, o.name(f.dot), key, f.value, o.names(after))
 		}
+		o.checkCopies(d, f, after)
 		for j := range after.Versions[:i] {
 			g := o.byDot[after.Versions[j].Dot]
 			if g != nil && g.dot.Actor == f.dot.Actor && f.op.plain() && !after.Versions[i].IsTTL() &&
@@ -205,7 +206,7 @@ func (o *oracle) read(op *operation) {
 				}
 			}
 		}
-		missing := !f.gone() && !f.expires && !f.killed && !closure.has(f.n)
+		missing := !f.gone() && !f.expires && !f.killed && !closure.has(f.n) && !o.overruled(f)
 		if missing && (op.code == opVGet || len(shown) == 0) {
 			what := "missed"
 			if !f.acked || f.ackedAt >= op.begun {
@@ -252,7 +253,8 @@ func (o *oracle) reflects(s state, f *fact) bool {
 // holds reports whether the fact, or something that had seen it, is in a row.
 func (o *oracle) holds(row causal.Row, f *fact) bool {
 	for i := range row.Versions {
-		if x := o.byDot[row.Versions[i].Dot]; x == f || x != nil && x.seen.has(f.n) {
+		if x := o.byDot[row.Versions[i].Dot]; x == f || x != nil && x.seen.has(f.n) ||
+			x != nil && row.Vector.Covers(f.dot) && overrules(x, f) {
 			return true
 		}
 	}
@@ -385,7 +387,7 @@ func (o *oracle) settled() {
 		}
 		if f.flush {
 			for _, x := range o.facts {
-				if f.seen.has(x.n) {
+				if f.seen.has(x.n) || x.origin != nil && f.dropped.Contains(x.origin.dot) {
 					o.checkDead(x, f)
 				}
 			}
@@ -394,7 +396,7 @@ func (o *oracle) settled() {
 		// All owners have the same values by now, but one may still lack both a value and the tombstone over it.
 		owners := o.w.ownersOf(f.key)
 		n, kept := owners[0], slices.ContainsFunc(owners, func(x *node) bool { return o.reflects(x.disk.live, f) })
-		if !f.gone() && !f.reaped && !f.forgotten && !o.over(f) && !kept && !o.flushed(f) {
+		if !f.gone() && !f.reaped && !f.forgotten && !o.over(f) && !kept && !o.flushed(f) && !o.overruled(f) {
 			o.w.fail("LOST: %s of key %s (%s, op %d) was acknowledged; the owners hold %s",
 				o.name(f.dot), f.key, f.value, f.op.id, o.names(n.disk.live[f.op.partition].rows[f.key]))
 		}

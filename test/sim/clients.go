@@ -209,6 +209,9 @@ func (w *World) drawOne(c *client, key string) *operation {
 	if w.locks != nil && key == lockKey {
 		return w.locks.draw(c)
 	}
+	if op := w.drawSession(key); op != nil {
+		return op
+	}
 	if w.cfg.counts {
 		return w.drawCounting(key)
 	}

@@ -22,6 +22,7 @@ type Config struct {
 	anything   bool // clients use every command
 	ages       bool // versions expire while the world runs
 	caches     int  // percent of the SETs that say when their value ends
+	sessions   bool // many operations change a TTL
 	contexts   bool // VGET, VSET, VDEL
 	owned      bool // each key has one client, which waits for each answer
 	sequence   bool // ... and each answer is judged: see sequence
@@ -130,7 +131,7 @@ func configure(r *random) Config {
 		c.shapeBulk,
 		c.shapeFull, c.shapeLocks, c.shapeCounts, c.shapeMoves, c.shapePairs, c.shapeElements, c.shapePace,
 		c.shapeSizes, c.shapeCaches, c.shapeLater,
-		c.shapeLeases, c.shapePostponing, c.shapeJudging,
+		c.shapeLeases, c.shapePostponing, c.shapeJudging, c.shapeSessions,
 	} {
 		shape(r.apart(uint64(i + 1))) // each draws for itself: the other worlds are what they would be without it
 	}

@@ -83,7 +83,7 @@ func (o *oracle) count(key string) string {
 		o.closure(o.byDot[row.Versions[i].Dot], &there)
 	}
 	for _, f := range o.facts {
-		if f.key == key && f.op.plain() && (f.acked || f.reaped || there.has(f.n)) {
+		if f.key == key && (f.op.plain() || f.buries) && (f.acked || f.reaped || there.has(f.n)) {
 			over.join(f.seen)
 		}
 	}
@@ -91,11 +91,12 @@ func (o *oracle) count(key string) string {
 	there.each(func(i int) {
 		switch f := o.facts[i]; {
 		case over.has(i) || f.gone():
-		case f.op.code == opExpire && f.kind == causal.KindCount: // adds nothing, but what it was told of the key lives
-			found = true
+		case f.op.code == opExpire && f.kind == causal.KindCount: // at level 2 it keeps the key alive
+			v := row.Find(f.dot)
+			found = found || v != nil && v.Flags&1 == 0
 		case f.op.code == opIncrement:
 			sum, found = sum+f.op.by, true
-		case base == nil || f.hlc > base.hlc || f.hlc == base.hlc && f.dot.Compare(base.dot) > 0:
+		case base == nil || f.newerValue(base):
 			base = f
 		}
 	})

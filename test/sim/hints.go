@@ -175,6 +175,9 @@ func (o *oracle) putHint(d *disk, key string, before, after causal.Row) {
 		if f == nil || after.Find(dot) != nil || f.reaped || f.forgotten || o.seenByOneOf(f, after) || o.flushed(f) {
 			continue
 		}
+		if o.holds(after, f) { // a copy, and the hint has the removal of its value
+			continue
+		}
 		if !after.Empty() {
 			o.w.fail(
 				"hint dropped unseen: node %d kept %s of key %s (%s, op %d) and keeps %s, where nothing had seen it",
@@ -199,7 +202,7 @@ func (o *oracle) putHint(d *disk, key string, before, after causal.Row) {
 // checkPlaces proves, when a client is told that a write is made, that W places have it, or had it until a crash that
 // counts: owners, and for each owner that has not at most one hint. An owner is among them.
 func (o *oracle) checkPlaces(f *fact) {
-	if f.reaped || f.forgotten || f.flush || o.flushed(f) {
+	if f.reaped || f.forgotten || f.flush || o.flushed(f.source()) || o.flushed(f) {
 		return
 	}
 	var owners, hints int

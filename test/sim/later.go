@@ -36,7 +36,10 @@ func laterFrame(frame []byte) []byte {
 func laterFlags(row causal.Row, life causal.Actor, dots []causal.Dot) {
 	for i := range row.Versions {
 		if v := &row.Versions[i]; v.Dot.Actor == life && slices.Contains(dots, v.Dot) && !v.IsTTL() {
-			v.Flags = 3
+			v.Flags |= 1
+			if !isString(v.Kind) && v.Kind != causal.KindCount { // those use the other bit
+				v.Flags |= 2
+			}
 		}
 	}
 }

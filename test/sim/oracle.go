@@ -79,6 +79,8 @@ type fact struct {
 	stored   bool // by any node
 	accepted bool // another owner stored it before its coordinator did
 	voided   bool // a proposal that its coordinator has given up, because every owner refused it
+
+	lineage
 }
 
 // gone reports whether the fact itself is the absence of a value.
@@ -194,7 +196,10 @@ func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal
 	r := d.live[p]
 	for _, dot := range dots {
 		op := o.w.nodes[d.node].opOf(key)
-		if f := o.byDot[dot]; dot.Actor == r.ActorID && (f == nil || !f.proposed && op != nil && f.op != op) {
+		f := o.byDot[dot]
+		if v := after.Find(dot); f == nil && v != nil && v.Kind == causal.KindTombstone && v.Origin != nil {
+			o.bury(d, p, string(key), v, after)
+		} else if dot.Actor == r.ActorID && (f == nil || !f.proposed && op != nil && f.op != op) {
 			o.create(d, r, op, string(key), dot, before, after)
 		}
 	}
@@ -252,6 +257,7 @@ func (o *oracle) create(
 			}
 		}
 	}
+	o.noteLineage(d, f, v, before, after)
 	// it was refused in the end
 	if x := op.newest(key); x != nil && f.gone() && !f.isTTL && (beside > 0 || op.token != "") && !x.gone() {
 		f.withdrawn, x.withdrawn = true, true

@@ -106,6 +106,10 @@ const (
 	FirstLaneAtOnce            // a new first owner generates the stream IDs of Redis before its predecessor has stopped
 	XAddSkipsQuorumRead        // XADD trims exactly, or checks an explicit ID, on the coordinator's row alone
 
+	CopyWithoutOrigin     // a TTL change writes a string as if it were a new value
+	ExpiryTakenForRemoval // a string that is written over an expired one drops the copy that extended it
+	CopyNotBuried         // a replica drops a copy without writing a tombstone
+
 	// The following bugs are found by workloads.
 
 	ScriptNotVotedOn        // a script that creates keys after reading them is not a conditional write
@@ -228,6 +232,9 @@ var bugNames = [bugs]string{
 	"coordinators generate the same stream IDs",
 	"two first owners generate the same stream IDs",
 	"XADD skips the quorum read",
+	"TTL change writes a new value",
+	"expiry taken for a removal",
+	"dropped copy not buried",
 	"a script that takes a lock is not voted on",
 	"an aborted script keeps its writes",
 	"writes do not wake blocked clients",

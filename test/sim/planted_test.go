@@ -45,6 +45,8 @@ var directed = map[Bug]func(testing.TB){
 	RetiredNotCompared:    lastGoodCopy,
 	LeaseEndsWithMap:      promisedByTheOldMap,
 	LeftUnannounced:       onlyOneWhoKnows,
+	CopyNotBuried:         copyAfterOneCollection,
+	ExpiryTakenForRemoval: writeAfterAMissedExtension,
 	CountForgottenByGC:    lateCount,
 	LostOwnerCounts:       lostWord,
 	GCBySkewedClock:       wrongClock,

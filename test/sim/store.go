@@ -330,6 +330,7 @@ func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	if d.w.cfg.later && d.node == 0 {
 		laterFlags(row, r.ActorID, dots)
 	}
+	row, dots = mangleCopies(&r.Replica, row, dots)
 	before := r.View(r.rows[string(ref.Key)])
 	wrote, differs := row.DeltaTo(r.rows[string(ref.Key)].ToLarge(1))
 	if !differs {

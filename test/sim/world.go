@@ -68,6 +68,7 @@ type Stats struct {
 	changes, taken, dropped, gone, shown, forced               int
 	scripts, blocked, scans, combined, commits                 int
 	moved                                                      int // elements, between slots
+	buried                                                     int // copies of removed values
 	leased, beside, alone, later                               int
 }
 

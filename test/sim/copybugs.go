@@ -1,0 +1,26 @@
+package sim
+
+import (
+	"slices"
+
+	"shoal/internal/causal"
+)
+
+// mangleCopies plants the bugs of the rule for copies in a row that a replica is about to store.
+func mangleCopies(r *causal.Replica, row causal.Row, dots []causal.Dot) (causal.Row, []causal.Dot) {
+	if !bug(CopyWithoutOrigin) && !bug(ExpiryTakenForRemoval) && !bug(CopyNotBuried) {
+		return row, dots
+	}
+	for i := range row.Versions {
+		switch v := &row.Versions[i]; {
+		case v.Dot.Actor != r.ActorID || !slices.Contains(dots, v.Dot):
+		case bug(CopyWithoutOrigin):
+			v.Origin = nil
+		case bug(ExpiryTakenForRemoval) && isString(v.Kind):
+			v.Flags |= causal.FlagReplaces
+		case bug(CopyNotBuried) && v.Kind == causal.KindTombstone && v.Origin != nil:
+			return row.Discard(causal.Context{Dots: []causal.Dot{v.Dot}}), dots[:len(dots)-1]
+		}
+	}
+	return row, dots
+}
