@@ -12,6 +12,7 @@ import (
 type forwarder struct {
 	*local
 	view      *View
+	election  *Election
 	out       *sender
 	eval      *Evaluator
 	grants    *Grants
@@ -67,8 +68,16 @@ func (f *forwarder) onTooLong(p *operation) step {
 	return stepCoordinate
 }
 
-// onRefused tries this node if it can serve, or else the next owner that has not refused.
+// onRefused routes the request again if there is an elected coordinator, since the refusal means that it is changing.
+// Otherwise it tries this node if it can serve, or else the next owner that has not refused.
 func (f *forwarder) onRefused(p *operation, from ring.NodeID) step {
+	if needsCoordinator(p.op) && f.election.routeOf(p.op.Partition).kind != routeNone {
+		if p.origin.from != 0 {
+			return stepYield
+		}
+		p.forward.target, p.forward.second = 0, 0
+		return stepPark
+	}
 	if at := slices.Index(p.owners, from); at >= 0 {
 		p.forward.refused.add(at)
 	}

@@ -27,7 +27,7 @@ type Leases struct {
 
 	from        map[ring.NodeID]*lease
 	byPartition [][]*lease // of the other owners; nil if this node needs no lease for the partition
-	installedAt int64      // when the ring map came, by Uptime; an earlier grant may be for other partitions
+	droppedAt   int64      // by Uptime; see drop. A grant from before a new ring map may be for other partitions
 	windowStart int64      // when a renewal was last considered, by Uptime
 	demand      int        // operations since then that gain from a lease
 	rows        replicatedRows
@@ -153,14 +153,22 @@ func (ls *Leases) request(at uint64) {
 // Resign gives up all leases before this node stops, so that no peer has to wait for them to expire.
 func (ls *Leases) Resign() {
 	ls.request(0)
-	ls.byPartition = nil
+	ls.drop()
+}
+
+// drop stops relying on all grants, including those that are still on their way.
+func (ls *Leases) drop() {
+	for id, l := range ls.from { // order-free: the entries are independent
+		ls.connected(id, l.up)
+	}
+	ls.droppedAt, ls.byPartition = ls.Uptime, nil
 }
 
 // onLeased processes a grant.
 func (ls *Leases) onLeased(from ring.NodeID, it *wire.Message) {
 	l, requested := ls.from[from], int64(it.ID)
 	until := requested + min(ls.cfg.Lease, int64(it.Digest))*4/5
-	if l == nil || !l.up || requested <= ls.installedAt || until <= max(l.until, ls.Uptime) {
+	if l == nil || !l.up || requested <= ls.droppedAt || until <= max(l.until, ls.Uptime) {
 		return
 	}
 	if l.since == 0 || l.foreign != it.ActorID {
@@ -190,10 +198,8 @@ func (ls *Leases) install() {
 	if ls.cfg.Lease == 0 {
 		return
 	}
-	for id, l := range ls.from { // order-free: the entries are independent
-		ls.connected(id, l.up)
-	}
-	ls.installedAt, ls.byPartition = ls.Uptime, make([][]*lease, ls.ring.Q)
+	ls.drop()
+	ls.byPartition = make([][]*lease, ls.ring.Q)
 	for p := range ls.byPartition {
 		owners := ls.ring.OwnersOf(ring.Partition(p))
 		if owners[0] != ls.cfg.Self || quorum(ls.cfg.R, owners) == 1 { // with R = 1 reads are local anyway

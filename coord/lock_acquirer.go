@@ -10,32 +10,37 @@ import (
 	"shoal/ring"
 )
 
-// lockAcquirer takes the locks of this node's clients (wire.OpLock) from the preferred coordinators of their keys.
+// lockAcquirer takes the locks of this node's clients (wire.OpLock) from the coordinators of their keys.
 //
 // It asks all of them at once. When one queues the request, it withdraws the requests to nodes with higher IDs, and
 // repeats them after the grant. A transaction thus never waits for a node while it keeps locks on a higher one, which
 // excludes deadlock.
 //
-// Locks only add isolation, so a coordinator that is silent, disconnected or of an earlier release is skipped, and the
-// transaction is counted in Stats.UnlockedTransactions.
+// If a coordinator hands over, disconnects or falls silent before the transaction has all its locks, the transaction
+// releases them and starts again. But locks only add isolation. So after electionPatience, and where the election has
+// no result, such a coordinator is skipped, and the transaction is counted in Stats.UnlockedTransactions.
 type lockAcquirer struct {
 	*local
-	view *View
-	out  *sender
-	mail *lockMail
-	ops  *opTable
+	view     *View
+	election *Election
+	out      *sender
+	mail     *lockMail
+	ops      *opTable
 
 	sessions map[uint64]*lockSession // by token
 	earlier  map[ring.NodeID]bool    // peers that do not know the protocol, on their current connection
 	issued   uint64                  // tokens so far
+	stalled  []uint64                // tokens of the sessions that start again on the next tick
 	sweepAt  int64                   // when tick next looks at the sessions
 }
 
 // lockSession is one transaction, from OpLock to OpUnlock.
 type lockSession struct {
 	token    uint64
-	client   origin       // of the OpLock
-	targets  []lockTarget // in ascending order of node ID
+	client   origin // of the OpLock
+	locks    wire.LockSet
+	targets  []lockTarget // in ascending order of node ID; nil while the session is stalled
+	giveUp   int64        // when it stops starting again; 0: it has not done so yet
 	attempts uint64       // requests so far; an answer counts only for its own request
 	acquired bool         // the client has the token
 	lacking  bool         // some locks were never granted, or have ended
@@ -45,7 +50,8 @@ type lockSession struct {
 
 // lockTarget is the locks that a transaction needs from one node.
 type lockTarget struct {
-	node    ring.NodeID
+	path
+	elected bool         // the node was found by the election
 	locks   wire.LockSet // in ascending order of slot
 	state   targetState
 	attempt uint64
@@ -76,26 +82,50 @@ func (a *lockAcquirer) lock(op *wire.Op, o origin) {
 		return
 	}
 	a.issued++
-	s := &lockSession{token: uint64(a.cfg.Self)*tokenSpread + a.issued, client: o, renewAt: a.now + a.cfg.Timeout/4}
+	s := &lockSession{token: uint64(a.cfg.Self)*tokenSpread + a.issued, client: o, locks: locks}
+	a.Stats.LockedTransactions++
+	a.sessions[s.token] = s
+	a.start(s)
+}
+
+// start finds the coordinators of a session's locks and asks them.
+func (a *lockAcquirer) start(s *lockSession) {
+	s.renewAt, s.lacking = a.now+a.cfg.Timeout/4, false
 	var target *lockTarget
 	current := -1
-	for _, l := range locks {
+	for _, l := range s.locks {
 		if p := a.ring.PartitionOfSlot(l.Slot); int(p) != current {
-			node, _ := a.view.Preferred(p)
-			current, target = int(p), s.targetFor(node)
+			r := a.election.routeOf(p)
+			if r.kind == routeWait && a.stall(s) {
+				return
+			}
+			elected := r.to.node != 0
+			if !elected {
+				r.to.node, _ = a.view.Preferred(p)
+			}
+			current, target = int(p), s.targetFor(r.to)
+			target.elected = target.elected || elected
 		}
 		target.locks = append(target.locks, l)
 	}
-	a.Stats.LockedTransactions++
-	a.sessions[s.token] = s
 	a.progress(s)
 }
 
+// stall releases a session's locks so that it starts again on the next tick, and reports whether it did.
+func (a *lockAcquirer) stall(s *lockSession) bool {
+	if s.giveUp = cmp.Or(s.giveUp, a.now+electionPatience*a.cfg.Timeout); s.acquired || a.now >= s.giveUp {
+		return false
+	}
+	a.withdrawAll(s)
+	s.targets, a.stalled = nil, append(a.stalled, s.token)
+	return true
+}
+
 // targetFor returns the target for a node, and adds it if it is new. The pointer is valid until the next call.
-func (s *lockSession) targetFor(node ring.NodeID) *lockTarget {
-	i, found := s.find(node)
+func (s *lockSession) targetFor(to path) *lockTarget {
+	i, found := s.find(to.node)
 	if !found {
-		s.targets = slices.Insert(s.targets, i, lockTarget{node: node})
+		s.targets = slices.Insert(s.targets, i, lockTarget{path: to})
 	}
 	return &s.targets[i]
 }
@@ -132,24 +162,26 @@ func (a *lockAcquirer) progress(s *lockSession) {
 }
 
 func (a *lockAcquirer) ask(s *lockSession, t *lockTarget) {
-	if t.node != a.cfg.Self && (!a.view.up[t.node] || a.earlier[t.node]) {
+	if t.node != a.cfg.Self && (!a.view.up[t.hop()] || a.earlier[t.node]) {
 		t.state, s.lacking = targetSkipped, true
 		return
 	}
 	s.attempts++
 	t.state, t.attempt, t.heard = targetAsked, s.attempts, a.now
-	a.mail.send(t.node, wire.Message{Kind: wire.MsgLock, ID: s.token, Digest: t.attempt, Blob: t.locks.Encode()})
+	a.mail.send(t.path, wire.Message{Kind: wire.MsgLock, ID: s.token, Digest: t.attempt, Blob: t.locks.Encode()})
 }
 
 func (a *lockAcquirer) withdraw(s *lockSession, t *lockTarget, next targetState) {
-	a.mail.send(t.node, wire.Message{Kind: wire.MsgUnlock, ID: s.token, Digest: t.attempt})
+	a.mail.send(t.path, wire.Message{Kind: wire.MsgUnlock, ID: s.token, Digest: t.attempt})
 	t.state = next
 }
 
-// skip goes on without the locks of a node that does not have them.
-func (a *lockAcquirer) skip(s *lockSession, t *lockTarget) {
-	t.state, s.lacking = targetSkipped, true
-	a.progress(s)
+// lost continues after a node has ended a request, or can no longer be heard.
+func (a *lockAcquirer) lost(s *lockSession, t *lockTarget) {
+	if t.state = targetSkipped; !t.elected || !a.stall(s) {
+		s.lacking = true
+		a.progress(s)
+	}
 }
 
 func (a *lockAcquirer) reply(o origin, r wire.Result) {
@@ -157,20 +189,22 @@ func (a *lockAcquirer) reply(o origin, r wire.Result) {
 }
 
 // onLocked processes a coordinator's answer.
-func (a *lockAcquirer) onLocked(from ring.NodeID, it *wire.Message) {
+func (a *lockAcquirer) onLocked(from path, it *wire.Message) {
 	s := a.sessions[it.ID]
 	if s == nil {
 		return
 	}
-	i, found := s.find(from)
+	i, found := s.find(from.node)
 	if !found || !s.targets[i].open() {
 		return
 	}
 	t := &s.targets[i]
 	switch attempt, state := it.LockAnswered(); {
 	case it.Has(wire.FlagRefused):
-		a.earlier[from] = true
-		a.skip(s, t)
+		if t.elected = false; from.via == 0 {
+			a.earlier[from.node] = true
+		}
+		a.lost(s, t)
 	case attempt != t.attempt:
 	case state == wire.LockGranted:
 		t.state, t.heard = targetGranted, a.now
@@ -183,24 +217,37 @@ func (a *lockAcquirer) onLocked(from ring.NodeID, it *wire.Message) {
 		a.end(s)
 		a.reply(s.client, wire.Result{Status: wire.TryAgain, Err: errLocked})
 	default:
-		a.skip(s, t)
+		a.lost(s, t)
 	}
 }
 
-// use records that an operation with a token is being sent to a coordinator.
-func (a *lockAcquirer) use(op *wire.Op, coordinator ring.NodeID) {
+// use records that an operation with a token is being sent, and returns the next hop to the elected coordinator that
+// holds its lock. If there is none, the operation is routed like any other.
+func (a *lockAcquirer) use(op *wire.Op) (hop ring.NodeID, ok bool) {
+	if op.Lock == 0 {
+		return 0, false
+	}
 	s := a.sessions[op.Lock]
 	if s == nil {
-		return
+		return 0, false
 	}
 	s.usedAt = a.now
-	i, locked := s.find(coordinator)
-	if locked {
-		_, locked = slices.BinarySearchFunc(s.targets[i].locks, op.Slot, func(l wire.Lock, slot ring.Slot) int {
+	for i := range s.targets {
+		t := &s.targets[i]
+		_, locked := slices.BinarySearchFunc(t.locks, op.Slot, func(l wire.Lock, slot ring.Slot) int {
 			return cmp.Compare(l.Slot, slot)
 		})
+		if locked && t.state == targetGranted && t.elected {
+			return t.hop(), true
+		}
+		if locked {
+			preferred, _ := a.view.Preferred(op.Partition)
+			s.lacking = s.lacking || t.node != preferred
+			return 0, false
+		}
 	}
-	s.lacking = s.lacking || !locked
+	s.lacking = true
+	return 0, false
 }
 
 // unlock executes an OpUnlock.
@@ -211,12 +258,16 @@ func (a *lockAcquirer) unlock(op *wire.Op, o origin) {
 	a.reply(o, wire.Result{Form: types.OK})
 }
 
-func (a *lockAcquirer) end(s *lockSession) {
+func (a *lockAcquirer) withdrawAll(s *lockSession) {
 	for i := range s.targets {
 		if t := &s.targets[i]; t.open() {
 			a.withdraw(s, t, targetIdle)
 		}
 	}
+}
+
+func (a *lockAcquirer) end(s *lockSession) {
+	a.withdrawAll(s)
 	if s.acquired && s.lacking {
 		a.Stats.UnlockedTransactions++
 	}
@@ -231,6 +282,11 @@ func (a *lockAcquirer) each(f func(s *lockSession)) {
 }
 
 func (a *lockAcquirer) tick() {
+	stalled := a.stalled
+	a.stalled = nil
+	for _, token := range stalled {
+		a.start(a.sessions[token])
+	}
 	if len(a.sessions) == 0 || a.now < a.sweepAt {
 		return
 	}
@@ -255,14 +311,14 @@ func (a *lockAcquirer) tick() {
 // renew keeps a transaction's requests alive, and gives up on nodes that have not answered for a Timeout.
 func (a *lockAcquirer) renew(s *lockSession) {
 	s.renewAt = a.now + a.cfg.Timeout/4
-	for i := range s.targets {
+	for i := 0; i < len(s.targets); i++ { // lost may remove the targets
 		switch t := &s.targets[i]; {
 		case !t.open():
 		case a.now >= t.heard+a.cfg.Timeout:
 			a.withdraw(s, t, targetSkipped)
-			a.skip(s, t)
+			a.lost(s, t)
 		case t.state != targetAsked: // a renewal could overtake a large request
-			a.mail.send(t.node, wire.Message{Kind: wire.MsgLock, ID: s.token, Digest: t.attempt})
+			a.mail.send(t.path, wire.Message{Kind: wire.MsgLock, ID: s.token, Digest: t.attempt})
 		}
 	}
 }
@@ -280,8 +336,10 @@ func (a *lockAcquirer) paused(ms int64) {
 func (a *lockAcquirer) disconnected(peer ring.NodeID) {
 	delete(a.earlier, peer)
 	a.each(func(s *lockSession) {
-		if i, found := s.find(peer); found && s.targets[i].open() {
-			a.skip(s, &s.targets[i])
+		for i := 0; i < len(s.targets); i++ { // lost may remove the targets
+			if t := &s.targets[i]; t.hop() == peer && t.open() {
+				a.lost(s, t)
+			}
 		}
 	})
 }

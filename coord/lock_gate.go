@@ -1,6 +1,8 @@
 package coord
 
 import (
+	"slices"
+
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -86,6 +88,11 @@ func (g *lockGate) meet(op *wire.Op, o origin) bool {
 	return true
 }
 
+// admitted reports whether a request has a lock here, or has waited for one.
+func (g *lockGate) admitted(op *wire.Op, o origin) bool {
+	return o.claim != nil || g.keeper.claimOf(op.Lock, op.Slot) != nil
+}
+
 // coordinateUnderClaim coordinates a request that may pass the locks. If that begins an operation, the operation keeps
 // the claim.
 func (g *lockGate) coordinateUnderClaim(op *wire.Op, o origin) {
@@ -121,6 +128,22 @@ func (g *lockGate) admit(p *operation) {
 	o.claim = c
 	g.coordinateUnderClaim(op, o)
 	g.locks.leave(c)
+}
+
+// unfinished returns the partitions with writes or locks that this node coordinates.
+func (g *lockGate) unfinished() map[ring.Partition]bool {
+	set := map[ring.Partition]bool{}
+	for p := g.ops.oldest; p != nil; p = p.newer {
+		if needsCoordinator(p.op) && p.phase != phaseForward && p.phase != phaseParked {
+			set[p.op.Partition] = true
+		}
+	}
+	for slot, q := range g.locks.slots { // order-free: a set
+		if slices.ContainsFunc(q.locks, func(c *slotClaim) bool { return c.queue != nil }) {
+			set[g.ring.PartitionOfSlot(slot)] = true
+		}
+	}
+	return set
 }
 
 // serve lets everything proceed that no longer waits for a lock. Each entry point of the Machine ends with it.

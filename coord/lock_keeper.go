@@ -12,9 +12,9 @@ import (
 // answers them, and ends locks whose time is up. See lockAcquirer for the other side.
 type lockKeeper struct {
 	*local
-	view  *View
-	mail  *lockMail
-	locks *lockTable
+	election *Election
+	mail     *lockMail
+	locks    *lockTable
 
 	holders map[uint64]*lockHolder // by token
 	size    int                    // of all holders, in locks
@@ -25,7 +25,7 @@ type lockKeeper struct {
 // lockHolder is a transaction that holds or awaits locks on this node.
 type lockHolder struct {
 	ticket  *ticket
-	from    ring.NodeID
+	from    path
 	attempt uint64
 	size    int
 	expires int64 // unless it is renewed
@@ -41,20 +41,6 @@ type slotLimit struct {
 // maxLocks bounds the key and slot locks of all transactions on one coordinator.
 const maxLocks = 4 << 20
 
-// lockMail sends the messages of the lock protocol, which a node also sends to itself.
-type lockMail struct {
-	out   *sender
-	local []wire.Message // for lockGate.serve
-}
-
-func (l *lockMail) send(to ring.NodeID, it wire.Message) {
-	if to == l.out.cfg.Self {
-		l.local = append(l.local, it)
-	} else {
-		*l.out.send(to, it.Kind, it.ID) = it
-	}
-}
-
 // claimOf returns the claim that a token holds on a slot, or nil.
 func (k *lockKeeper) claimOf(token uint64, slot ring.Slot) *slotClaim {
 	if h := k.holders[token]; h != nil {
@@ -64,7 +50,7 @@ func (k *lockKeeper) claimOf(token uint64, slot ring.Slot) *slotClaim {
 }
 
 // onLock answers a request for locks, or its renewal.
-func (k *lockKeeper) onLock(from ring.NodeID, it *wire.Message) {
+func (k *lockKeeper) onLock(from path, it *wire.Message) {
 	h, state := k.holders[it.ID], wire.LockUnknown
 	switch {
 	case h != nil && h.attempt == it.Digest:
@@ -83,7 +69,7 @@ func (h *lockHolder) state() wire.LockState {
 	return wire.LockQueued
 }
 
-func (k *lockKeeper) enqueue(from ring.NodeID, it *wire.Message) wire.LockState {
+func (k *lockKeeper) enqueue(from path, it *wire.Message) wire.LockState {
 	locks, ok := wire.DecodeLocks(it.Blob)
 	switch {
 	case !ok || k.ring == nil || !k.coordinates(locks):
@@ -107,7 +93,7 @@ func (k *lockKeeper) coordinates(locks wire.LockSet) bool {
 	checked := -1
 	for _, l := range locks {
 		if p := k.ring.PartitionOfSlot(l.Slot); int(p) != checked {
-			if checked = int(p); !k.view.Leads(p) || !k.inSync(p) {
+			if checked = int(p); !k.election.Leads(p) || k.election.drains(p) || !k.inSync(p) {
 				return false
 			}
 		}
@@ -189,7 +175,7 @@ func (k *lockKeeper) paused(ms int64) {
 }
 
 func (k *lockKeeper) disconnected(peer ring.NodeID) {
-	k.endIf(func(h *lockHolder) bool { return h.from == peer })
+	k.endIf(func(h *lockHolder) bool { return h.from.hop() == peer })
 }
 
 // install ends the locks that include a partition whose owners differ from those in the previous ring map.

@@ -48,6 +48,7 @@ type Config struct {
 	Self       ring.NodeID
 	R, W       int   // each is capped at the number of owners
 	Strict     bool  // no sloppy quorums: refuse reads without R owners and writes without W owners
+	NoElection bool  // act like a release without the Election; the simulator uses it to get two coordinators
 	Timeout    int64 // from an operation's arrival to its deadline; Travel adds time for large values
 	Silence    int64 // after this gap between ticks, peers may consider this node down; 0: they never do
 	Hedge      int64 // the longest hedge delay; it is shorter when replies are fast
@@ -96,6 +97,7 @@ type Stats struct {
 type Machine struct {
 	local
 	View      View
+	Election  Election
 	Eval      Evaluator
 	Leases    Leases
 	Grants    Grants
@@ -116,12 +118,11 @@ type Machine struct {
 	gate     lockGate
 	keeper   lockKeeper
 	acquirer lockAcquirer
-	lockMail lockMail
 
-	ops    opTable
-	free   []*operation // ended operations, cleared for reuse
-	refs   []wire.Ref   // scratch space for prefetching
-	hedger hedger
+	ops      opTable
+	free     []*operation // ended operations, cleared for reuse
+	prefetch prefetcher
+	hedger   hedger
 }
 
 // New makes a machine without a ring map; until Install, every request fails with Loading. inSync reports whether this
@@ -135,6 +136,9 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	}
 	l, view, out, eval, grants := &m.local, &m.View, &m.out, &m.Eval, &m.Grants
 	m.View, m.out = newView(l), sender{local: l}
+	m.prefetch = prefetcher{store: store, ops: &m.ops}
+	m.Election = Election{local: l, view: view, out: out, work: &m.gate}
+	election, mail := &m.Election, &lockMail{view: view, out: out}
 	m.Eval = Evaluator{local: l, events: &out.Events, call: types.Call{Rules: rules}, space: types.Space{Rules: rules}}
 	m.Grants = Grants{
 		local: l, view: view, out: out, to: map[ring.NodeID]grant{}, quiet: map[ring.Partition]quietPeriod{},
@@ -142,8 +146,10 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.Leases = Leases{local: l, view: view, out: out, grants: grants, from: map[ring.NodeID]*lease{}}
 	m.Buffer = newCausalBuffer(l, view, out, &m.ops)
 	m.responder = responder{local: l, view: view, out: out, grants: grants, buffer: &m.Buffer, waiters: m}
-	m.responder.locks = &m.locks
-	m.forwarder = forwarder{local: l, view: view, out: out, eval: eval, grants: grants, responder: &m.responder}
+	m.responder.locks, m.responder.election = &m.locks, election
+	m.forwarder = forwarder{
+		local: l, view: view, election: election, out: out, eval: eval, grants: grants, responder: &m.responder,
+	}
 	m.reader = reader{local: l, view: view, out: out, eval: eval, responder: &m.responder}
 	m.barrier = barrier{local: l, view: view, buffer: &m.Buffer, requests: newClockRequests(out, &m.ops)}
 	m.flusher = flusher{local: l, view: view, out: out}
@@ -156,11 +162,10 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.decider.proposer = proposer{
 		local: l, view: view, eval: eval, leases: &m.Leases, writer: &m.writer, responder: &m.responder,
 	}
-	m.lockMail = lockMail{out: out}
-	m.keeper = lockKeeper{local: l, view: view, mail: &m.lockMail, locks: &m.locks, holders: map[uint64]*lockHolder{}}
-	m.gate = lockGate{local: l, host: m, out: out, ops: &m.ops, locks: &m.locks, keeper: &m.keeper, mail: &m.lockMail}
+	m.keeper = lockKeeper{local: l, election: election, mail: mail, locks: &m.locks, holders: map[uint64]*lockHolder{}}
+	m.gate = lockGate{local: l, host: m, out: out, ops: &m.ops, locks: &m.locks, keeper: &m.keeper, mail: mail}
 	m.acquirer = lockAcquirer{
-		local: l, view: view, out: out, mail: &m.lockMail, ops: &m.ops,
+		local: l, view: view, election: election, out: out, mail: mail, ops: &m.ops,
 		sessions: map[uint64]*lockSession{}, earlier: map[ring.NodeID]bool{},
 	}
 	m.handlers = [phaseCount]handler{

@@ -12,12 +12,13 @@ import (
 // conditional writes. It counts no quorum, runs no command and sees no operation.
 type responder struct {
 	*local
-	view    *View
-	out     *sender
-	grants  *Grants
-	buffer  *CausalBuffer
-	waiters deltaWaiters
-	locks   *lockTable
+	election *Election
+	view     *View
+	out      *sender
+	grants   *Grants
+	buffer   *CausalBuffer
+	waiters  deltaWaiters
+	locks    *lockTable
 
 	staged      []stagedRow // see stage; empty between messages
 	inFullUntil int64       // see maySummarize
@@ -55,7 +56,7 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Message) {
 		answer.Flags |= wire.FlagSame
 		return
 	}
-	if rows.some(causal.Row.Large) && it.Has(wire.FlagHandedOver) && r.view.Leads(it.Partition) {
+	if rows.some(causal.Row.Large) && it.Has(wire.FlagHandedOver) && r.election.Leads(it.Partition) {
 		answer.Flags = wire.FlagRefused | wire.FlagHandedOver // see mayHandOver
 		return
 	}

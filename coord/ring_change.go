@@ -23,6 +23,7 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 	m.View.at(now)
 	m.View.installedAt = now
 	m.keeper.install(was)
+	m.Election.review()
 	defer m.gate.serve()
 	for p := range m.ops.all {
 		was, owners := p.owners, r.OwnersOf(p.op.Partition)

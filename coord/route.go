@@ -21,18 +21,21 @@ func (m *Machine) route(op *wire.Op, o origin) {
 		m.acquirer.lock(op, o)
 		return
 	}
+	if hop, locked := m.acquirer.use(op); locked && hop != m.cfg.Self {
+		m.Stats.Forwarded++
+		m.forward(op, o, hop, false)
+		return
+	}
+	if needsCoordinator(op) && m.Election.routeOf(op.Partition).kind != routeNone {
+		m.coordinate(op, o) // which follows the route
+		return
+	}
 	owners := m.ring.OwnersOf(op.Partition)
 	target, ok := m.View.preferred(op.Partition, owners)
-	// Any owner coordinates a read of a key, unless it asks about usage: only the preferred coordinator sees all uses.
-	anyOwner := !op.Code.Write() && op.Code.Keyed() && !op.Code.ReadsUse()
-	if op.Lock != 0 { // its locks are at the preferred coordinator
-		m.acquirer.use(op, target)
-		anyOwner = false
-	}
 	switch {
 	case !ok || op.Code.Write() && !m.View.hasSpace(target):
 		m.park(op, o, owners)
-	case target == m.cfg.Self || anyOwner && m.owns(op.Partition) && !m.View.selfSyncing(op.Partition):
+	case target == m.cfg.Self || !needsCoordinator(op) && m.owns(op.Partition) && !m.View.selfSyncing(op.Partition):
 		m.coordinate(op, o)
 	default:
 		m.Stats.Forwarded++
@@ -40,7 +43,7 @@ func (m *Machine) route(op *wire.Op, o origin) {
 	}
 }
 
-// onOp processes a request that a peer forwarded. It is never forwarded again, but an owner may hand it over once.
+// onOp processes a request that a peer forwarded. An owner may pass it on, until it has been handed over.
 func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 	o := origin{
 		from: from, reply: it.ID, partition: it.Op.Partition, deadline: it.Deadline - m.View.offsets[from].ms,
@@ -61,9 +64,15 @@ func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 	}
 }
 
-// coordinate evaluates a request on this node, which is an owner.
+// coordinate evaluates a request on this node, unless the election sends it elsewhere.
 func (m *Machine) coordinate(op *wire.Op, o origin) {
+	var r route
+	if needsCoordinator(op) {
+		r = m.Election.routeOf(op.Partition)
+	}
 	switch now := m.wall(); {
+	case r.kind == routeThere, r.kind == routeWait && !(m.Election.drains(op.Partition) && m.gate.admitted(op, o)):
+		m.follow(op, o, r)
 	case m.store.Replica(op.Partition) == nil:
 		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "this owner has no replica of the partition yet"})
 	case !m.View.serves(op, o):
@@ -81,9 +90,30 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 		})
 	case m.locks.active() && o.claim == nil && m.gate.meet(op, o):
 	case op.Code.Write():
-		m.coordinateWrite(op, o)
+		m.coordinateWrite(op, o, r.kind != routeNone)
 	default:
 		m.coordinateRead(op, o)
+	}
+}
+
+// follow sends a request toward the elected coordinator, or keeps it until there is one. A peer's request counts as
+// handed over on its last hop, so it cannot circle while the owners disagree. A stopping node passes nothing on,
+// because it may be gone before the result comes.
+func (m *Machine) follow(op *wire.Op, o origin, r route) {
+	switch {
+	case o.orphan:
+	case r.kind == routeWait:
+		p := m.begin(op, o)
+		m.out.prolong(p)
+		m.advance(p, stepPark)
+	case o.from == 0:
+		m.Stats.Forwarded++
+		m.forward(op, o, r.to.hop(), false)
+	case o.handedOver || m.Election.resigned: // the peer routes it again
+		m.out.refuse(o)
+	default:
+		m.Stats.HandedOver++
+		m.forward(op, o, r.to.hop(), r.to.via == 0)
 	}
 }
 
@@ -99,8 +129,8 @@ func (m *Machine) coordinateRead(op *wire.Op, o origin) {
 	}
 }
 
-// coordinateWrite starts a write, or hands it over to the preferred coordinator.
-func (m *Machine) coordinateWrite(op *wire.Op, o origin) {
+// coordinateWrite starts a write. A node that was not elected hands it over to the preferred coordinator.
+func (m *Machine) coordinateWrite(op *wire.Op, o origin, elected bool) {
 	owners := m.ring.OwnersOf(op.Partition)
 	writable := m.View.canWrite(op, owners)
 	switch preferred, _ := m.View.preferred(op.Partition, owners); {
@@ -108,7 +138,7 @@ func (m *Machine) coordinateWrite(op *wire.Op, o origin) {
 		m.park(op, o, owners)
 	case !writable:
 		m.deliver(o, m.View.unavailable(op, owners))
-	case preferred != m.cfg.Self && !o.handedOver:
+	case !elected && preferred != m.cfg.Self && !o.handedOver:
 		m.reroute(op, o, stepHandOver, preferred)
 	case op.Code == wire.OpFlush:
 		m.advance(m.begin(op, o), stepClocks)

@@ -27,7 +27,7 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 			op.Partition = m.ring.PartitionOfSlot(op.Slot)
 		}
 	}
-	m.prefetchOps(ops)
+	m.prefetch.operations(ops)
 	for i := range ops {
 		m.route(&ops[i], origin{
 			token: token, index: i, partition: ops[i].Partition,
@@ -37,43 +37,11 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 	m.gate.serve()
 }
 
-// prefetchOps and prefetchItems let the store fetch all rows of a batch at once, so that the cache misses overlap.
-func (m *Machine) prefetchOps(ops []wire.Op) {
-	if len(ops) < 2 {
-		return
-	}
-	m.refs = m.refs[:0]
-	for i := range ops {
-		m.refs = append(m.refs, ops[i].Ref())
-	}
-	m.store.Touch(m.refs)
-}
-
-func (m *Machine) prefetchItems(items []wire.Message) {
-	if len(items) < 2 {
-		return
-	}
-	m.refs = m.refs[:0]
-	for i := range items {
-		switch it := &items[i]; it.Kind {
-		case wire.MsgWrite, wire.MsgRead:
-			m.refs = append(m.refs, it.Ref())
-		case wire.MsgOp:
-			m.refs = append(m.refs, it.Op.Ref())
-		case wire.MsgWritten, wire.MsgRow:
-			if p := m.ops.find(it.ID); p != nil && !it.Has(wire.FlagSame) {
-				m.refs = append(m.refs, p.op.Ref())
-			}
-		}
-	}
-	m.store.Touch(m.refs)
-}
-
 // Step processes a peer's messages in the order they were sent, and ignores those meant for other packages. Their
 // bytes must stay unchanged; see Retains.
 func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Message) {
 	m.View.at(now)
-	m.prefetchItems(items)
+	m.prefetch.messages(items)
 	for i := range items {
 		if it := &items[i]; !m.Buffer.holdRows(from, it) {
 			m.receive(from, it)
@@ -102,12 +70,18 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 			m.View.onSyncing(from, it)
 			m.Grants.forgetActors(from)
 		}
-	case wire.MsgLock:
-		m.keeper.onLock(from, it)
-	case wire.MsgUnlock:
-		m.keeper.onUnlock(it)
-	case wire.MsgLocked:
-		m.acquirer.onLocked(from, it)
+	case wire.MsgLock, wire.MsgUnlock, wire.MsgLocked:
+		switch sender, forSelf := m.gate.mail.open(from, it); {
+		case !forSelf:
+		case it.Kind == wire.MsgLock:
+			m.keeper.onLock(sender, it)
+		case it.Kind == wire.MsgUnlock:
+			m.keeper.onUnlock(it)
+		default:
+			m.acquirer.onLocked(sender, it)
+		}
+	case wire.MsgBallot:
+		m.Election.onBallot(from, it)
 	case wire.MsgLease:
 		m.Grants.onLease(from, it)
 	case wire.MsgLeased:
@@ -180,6 +154,7 @@ func (m *Machine) onComing(from ring.NodeID, it *wire.Message) {
 func (m *Machine) Up(peer ring.NodeID) {
 	m.View.connected(peer, true)
 	m.Leases.connected(peer, true)
+	m.Election.connected(peer, true)
 }
 
 // Down reports that a peer has disconnected: it will neither answer nor wait for answers. Nothing from this connection
@@ -188,6 +163,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 	m.View.at(now)
 	m.View.connected(peer, false)
 	m.Leases.connected(peer, false)
+	m.Election.connected(peer, false)
 	m.Grants.dropWithheld(peer)
 	m.proposals.dropReads(peer)
 	m.Buffer.disconnected(peer)
@@ -211,6 +187,7 @@ func (m *Machine) Tick(now int64) {
 	m.Grants.tick(m.sendWithheld)
 	m.Buffer.tick(m)
 	m.barrier.requests.tick()
+	m.Election.tick()
 	for p := range m.ops.all {
 		h, t := m.handlers[p.phase], &p.timer
 		switch {

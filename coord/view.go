@@ -123,7 +123,8 @@ func (v *View) penalty(n ring.NodeID) (x int) {
 	return x
 }
 
-// preferred is the preferred coordinator: the first live owner among those with the lowest penalty.
+// preferred is the preferred coordinator: the first live owner among those with the lowest penalty. It is a part of
+// every quorum, and coordinates where the Election has no result.
 func (v *View) preferred(p ring.Partition, owners []ring.NodeID) (ring.NodeID, bool) {
 	for x := range maxPenalty + 1 {
 		for _, o := range owners {
@@ -146,12 +147,6 @@ func (v *View) preferredPeer(p ring.Partition, owners []ring.NodeID) int {
 // Preferred returns a partition's preferred coordinator, or false if no owner is live.
 func (v *View) Preferred(p ring.Partition) (ring.NodeID, bool) {
 	return v.preferred(p, v.ring.OwnersOf(p))
-}
-
-// Leads reports whether this node is a partition's preferred coordinator.
-func (v *View) Leads(p ring.Partition) bool {
-	n, ok := v.Preferred(p)
-	return ok && n == v.cfg.Self
 }
 
 // alternative is the best other owner to coordinate a request, apart from those in skip.

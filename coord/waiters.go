@@ -74,8 +74,8 @@ const (
 	maxMisses        = 8
 )
 
-// NewWaiters makes a Waiters without a ring map. row returns a key's local row, and first a partition's preferred
-// coordinator.
+// NewWaiters makes a Waiters without a ring map. row returns a key's local row, and first the node that keeps the
+// queues of a partition: see Election.Nearest.
 func NewWaiters(
 	self ring.NodeID, row func(wire.Ref) (causal.Row, error),
 	first func(ring.Partition) (ring.NodeID, bool),

@@ -5,8 +5,8 @@ import (
 	"shoal/ring"
 )
 
-// A member does not coordinate while its clock is skewed or its disk is full; other members do so for it. It announces
-// this in its frame headers, and sends every peer a frame as soon as the state changes.
+// A member does not coordinate while its clock is skewed, its disk is full or it is stopping; other members do so for
+// it. It announces this in its frame headers, and sends every peer a frame as soon as the state changes.
 
 // Header returns the header for the member's outgoing frames.
 func (m *Member) Header(now int64) wire.Header {
@@ -14,7 +14,7 @@ func (m *Member) Header(now int64) wire.Header {
 	if m.maps.ring != nil {
 		h.Epoch = m.maps.ring.Epoch
 	}
-	if m.Clock.skewed {
+	if m.Clock.skewed || m.Coord.Election.Resigned() {
 		h.State |= wire.StateNoCoordinate
 	}
 	if m.disk.full {
@@ -33,6 +33,13 @@ func (m *Member) OnHeader(now int64, from ring.NodeID, h wire.Header, quick bool
 	m.Coord.View.Heard(now, from, h.HLC)
 	m.Coord.View.SetSkewed(from, h.State&wire.StateNoCoordinate != 0)
 	m.Coord.View.Full(from, h.State&wire.StateDiskFull != 0)
+}
+
+// Resign makes a member that is about to stop give up its leases and partitions: see coord.Election.HandedOver.
+func (m *Member) Resign(now int64) {
+	m.Coord.Leases.Resign()
+	m.Coord.Election.Resign(now)
+	m.announceState(now, true)
 }
 
 // announceState notifies the peers. When the member resumes, others have coordinated in the meantime, so it reads a

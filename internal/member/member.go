@@ -176,7 +176,7 @@ func (m *Member) AddPart(part wire.Part) { m.parts = append(m.parts, part) }
 // this member's ring map.
 func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor, level ring.Level) {
 	m.Roster.up(peer)
-	m.Coord.Levels.Set(peer, level)
+	m.Coord.Levels.Set(peer, min(level, Level(m.cfg.Level, m.maps.ring))) // both ends must agree on what they use
 	m.Retirer.Connected(peer, boot)
 	m.Coord.Grants.Connected(peer, boot)
 	m.Coord.Up(peer)

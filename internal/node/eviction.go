@@ -249,7 +249,7 @@ func (x *evictor) evictable() (own candidates) {
 			continue
 		}
 		all.add(p, keys)
-		if first, ok := x.member.Coord.View.Preferred(p); ok && first == x.self.ID {
+		if x.member.Coord.Election.Leads(p) {
 			own.add(p, keys)
 		}
 	}

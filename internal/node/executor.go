@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -54,9 +55,8 @@ type executor struct {
 
 // service says whether the node takes operations.
 type service struct {
-	refusal  string // why it refuses them; "" if it does not
-	resigned bool   // it is shutting down, and peers are told to use other coordinators
-	closed   bool   // no more ticks will end
+	refusal string // why it refuses them; "" if it does not
+	closed  bool   // no more ticks will end
 	// leftKnownBy holds the members that know that this node has left the cluster; nil until it has.
 	leftKnownBy map[ring.NodeID]bool
 }
@@ -102,7 +102,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 		topics: topics, barriers: map[uint64]chan struct{}{},
 	}
 	x.blocked = blockedClients{
-		waiters: coord.NewWaiters(x.self.ID, x.store.Look, m.Coord.View.Preferred),
+		waiters: coord.NewWaiters(x.self.ID, x.store.Look, m.Coord.Election.Nearest),
 		coord:   m.Coord, batches: &x.batches, clock: x.clock, byID: map[uint64]*blockedClient{},
 	}
 	x.repairs = newRepairLog(x.env, m, x.store)
@@ -261,21 +261,36 @@ func (x *executor) refuseAndStop(err error) {
 	x.tasks.fail(err)
 }
 
-// resign tells the peers to use other coordinators, and briefly keeps answering what they have already forwarded: a
-// write whose reply is lost can only end in -UNCERTAIN.
+// resign hands this node's partitions to other coordinators. It then briefly keeps answering what peers have already
+// forwarded, because a write whose reply is lost can only end in -UNCERTAIN.
 func (x *executor) resign(ctx context.Context) {
-	sent := false
-	x.tick(func(int64) {
-		x.member.Coord.Leases.Resign()
-		x.service.resigned = true
-		sent = x.sendHeader()
+	alone := false
+	x.tick(func(now int64) {
+		x.member.Resign(now)
+		alone = !slices.ContainsFunc(x.members(), func(peer ring.Member) bool { return x.member.Connected(peer.ID) })
 	})
-	if sent {
-		x.handOverLongRuns(ctx)
+	if !alone {
+		x.awaitHandover(ctx)
 		select {
 		case <-ctx.Done():
 		case <-time.After(x.opts.Timeout / 10):
 		}
+	}
+}
+
+// handoverTimeouts bounds, in Timeouts, how long a stopping node waits for its work to end and its peers to notice.
+const handoverTimeouts = 3
+
+// awaitHandover waits until the peers have taken over. It stops the long-running scripts, so that the nodes that
+// forwarded them can turn to other owners.
+func (x *executor) awaitHandover(ctx context.Context) {
+	for until := time.Now().Add(handoverTimeouts * x.opts.Timeout); ctx.Err() == nil && time.Now().Before(until); {
+		done := false
+		x.locked(func() { done = x.member.Coord.Long.Stop() == 0 && x.member.Coord.Election.HandedOver() })
+		if done {
+			return
+		}
+		x.tasks.sleep(voidCheckEvery)
 	}
 }
 

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"context"
 	"errors"
 	"runtime"
 	"sync"
@@ -77,18 +76,6 @@ func (x *executor) runLong(run *coord.LongRun, evaluator *script.Evaluator) {
 			x.member.Coord.Long.Ran(now, run, stopped)
 		}
 	})
-}
-
-// handOverLongRuns stops the long-running scripts, so that the nodes that forwarded them can turn to other owners. It
-// waits for at most one Timeout, in case a script is inside a slow command.
-func (x *executor) handOverLongRuns(ctx context.Context) {
-	for until := time.Now().Add(x.opts.Timeout); ctx.Err() == nil && time.Now().Before(until); {
-		running := 0
-		if x.locked(func() { running = x.member.Coord.Long.Stop() }); running == 0 {
-			return
-		}
-		x.tasks.sleep(voidCheckEvery)
-	}
 }
 
 // awaitLongRuns returns when no script reads a client's buffers or the store any more. The node is stopping.

@@ -211,13 +211,13 @@ func (n *Node) ClientAddr() net.Addr {
 	return n.clients.Addr()
 }
 
-// Close stops accepting clients, lets running batches finish, and closes the connections and the data directory. ctx
-// bounds the wait for the batches. Close also cleans up after a start that failed halfway.
+// Close hands over the node's partitions, stops accepting clients, lets running batches finish, and closes the
+// connections and the data directory. ctx bounds the waits. Close also cleans up after a start that failed halfway.
 func (n *Node) Close(ctx context.Context) error {
 	var errs []error
 	if n.server != nil {
+		n.exec.resign(ctx) // first, because a slow client may use up ctx
 		errs = append(errs, n.server.Close(ctx))
-		n.exec.resign(ctx)
 		n.exec.sendPostponed()
 	}
 	n.tasks.cancel()

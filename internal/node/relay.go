@@ -1,7 +1,6 @@
 package node
 
 import (
-	"slices"
 	"strconv"
 	"sync"
 
@@ -46,7 +45,7 @@ func (r *relay) publishEvents() {
 	events := r.member.Coord.Effects().Events
 	for _, ref := range r.member.Collector.ExpiredKeys() {
 		// Every owner sees the key expire, but only one publishes the event.
-		if r.events&types.ExpiredEvents != 0 && r.announcesExpiry(ref.Partition) {
+		if r.events&types.ExpiredEvents != 0 && r.member.Coord.Election.Leads(ref.Partition) {
 			events = append(events, types.KeyEvent{
 				Key: ref.Key, Event: types.Event{Class: types.ExpiredEvents, Name: "expired"},
 			})
@@ -73,15 +72,6 @@ func (r *relay) publishEvents() {
 			publish("__keyevent@"+strconv.Itoa(db)+"__:"+e.Name, key)
 		}
 	}
-}
-
-// announcesExpiry reports whether this node is the owner that publishes the "expired" events of a partition.
-func (r *relay) announcesExpiry(p ring.Partition) bool {
-	if !r.member.Coord.View.Leads(p) {
-		return false
-	}
-	owners := r.member.Map().OwnersOf(p)
-	return !slices.ContainsFunc(owners[:max(0, slices.Index(owners, r.self.ID))], r.behindBrokenLink)
 }
 
 // behindBrokenLink reports whether a node is reached only through another one.

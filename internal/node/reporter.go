@@ -64,7 +64,7 @@ func (r *reporter) notReady() string {
 	}
 	x.locked(func() {
 		why = x.service.refusal
-		if x.service.closed || x.service.resigned {
+		if x.service.closed || x.member.Coord.Election.Resigned() {
 			why = "the node is stopping"
 		}
 		if why == "" && !wasReady {

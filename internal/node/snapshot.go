@@ -78,7 +78,7 @@ func (x *executor) fillKeyCounts(st *stats.Status) {
 		st.OwnKeys += x.store.Count(p, now)
 		st.GCWaiting += x.store.Waiting(p)
 		expired := x.store.Expired(p, now)
-		if !x.member.Coord.View.Leads(p) {
+		if !x.member.Coord.Election.Leads(p) {
 			continue
 		}
 		x.expired += expired

@@ -157,19 +157,14 @@ func (x *executor) header() wire.Header {
 	if x.demand.busy {
 		h.State |= wire.StateBusy
 	}
-	if x.service.resigned {
-		h.State |= wire.StateNoCoordinate
-	}
 	return h
 }
 
-// sendHeader sends each connected peer a frame for the sake of its header, and reports whether there is such a peer.
-func (x *executor) sendHeader() (sent bool) {
+// sendHeader sends each connected peer a frame for the sake of its header.
+func (x *executor) sendHeader() {
 	for _, peer := range x.members() {
 		if x.member.Connected(peer.ID) {
 			x.member.Send(peer.ID, wire.Message{Kind: wire.MsgMap})
-			sent = true
 		}
 	}
-	return sent
 }

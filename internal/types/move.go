@@ -18,7 +18,7 @@ const (
 	// opposite direction has not read and so cannot remove.
 	MoveAdd = 109 | Writes
 	// MoveRemove takes Move.Origin and the mark of ReadElement, and removes the element unless it has been written
-	// since. Repeating it is harmless.
+	// since. It replies 1 if it did, and otherwise 0. Repeating it is harmless.
 	MoveRemove = 110 | Writes
 )
 
@@ -132,7 +132,7 @@ func moveRemove(c *Call) {
 	e, end, ok := openSource(c)
 	if !ok {
 		if WrongType(c.Reply.Err) { // the key has been replaced, and the element with it
-			c.Reply = Reply{Form: OK}
+			c.Reply = Reply{Form: Int}
 		}
 		return
 	}
@@ -141,7 +141,7 @@ func moveRemove(c *Call) {
 		c.fail(errMoveArgs)
 		return
 	}
-	c.Reply = Reply{Form: OK}
+	c.int(0)
 	unread := func(d causal.Dot) bool {
 		encoded := appendDot(nil, d)
 		for read := range slices.Chunk(dots, len(encoded)) {
@@ -154,6 +154,7 @@ func moveRemove(c *Call) {
 	if !e.has(name) || slices.ContainsFunc(liveDots(c, e.kind, name), unread) {
 		return
 	}
+	c.int(1)
 	if e.drop(name); end == 0 {
 		e.closeAfterRemoval(SetEvents, "srem")
 	} else {

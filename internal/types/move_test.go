@@ -56,7 +56,8 @@ func TestAMoveRemovesOnlyWhatItHasRead(t *testing.T) {
 			}
 			run(x.between)
 			for _, want := range []string{x.events, ""} { // the second removal does nothing
-				if r, events := s.moveStep(MoveRemove, "k", []byte(x.origin), mark); r.Form != OK || events != want {
+				r, events := s.moveStep(MoveRemove, "k", []byte(x.origin), mark)
+				if r.Form != Int || (r.Int == 1) != (want != "") || events != want {
 					t.Errorf("%+v: the removal replies %s and emits %q, want %q", x, show(r), events, want)
 				}
 			}

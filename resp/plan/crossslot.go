@@ -58,9 +58,13 @@ const (
 // maxRemovals is how often a move tries to remove its element. A later attempt may reach another coordinator.
 const maxRemovals = 3
 
-const errDuplicated = "UNCERTAIN the element was added to the destination, but may still be in the source"
+const (
+	errDuplicated = "UNCERTAIN the element was added to the destination, but may still be in the source"
+	errTaken      = "UNCERTAIN the element was added to the destination, but another client may have taken it too"
+)
 
 // move reads an element, adds it to the destination, and removes it from the source only after a quorum has the copy.
+// It succeeds only if its own removal takes the element, so no two moves return the same one, even without locks.
 type move struct {
 	types.Move
 	step        moveStep
@@ -76,6 +80,8 @@ func (m *move) Next(results []wire.Result) ([]wire.Op, wire.Result) {
 	switch r := results[0]; {
 	case m.step == moveReading:
 		return m.onRead(r)
+	case m.step == moveRemoving && r.Status == wire.OK && r.Int == 0:
+		return nil, uncertain(errTaken)
 	case m.step == moveRemoving && r.Status == wire.OK && m.Add == types.MoveAdd:
 		return nil, wire.Result{Form: types.Int, Int: 1}
 	case m.step == moveRemoving && r.Status == wire.OK:

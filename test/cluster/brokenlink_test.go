@@ -156,6 +156,7 @@ func TestClusterWideCommandsAcrossABrokenLink(t *testing.T) {
 			for k := range keys {
 				do(t, c, "SET", fmt.Sprint(name, k), "v")
 			}
+			onAll(keys, "DBSIZE")
 			want(t, c, 1, "WAIT", 1, 100)
 			for _, other := range all {
 				listed, _, err := other.Scan(background, 0, "", 10*keys).Result()
@@ -163,11 +164,10 @@ func TestClusterWideCommandsAcrossABrokenLink(t *testing.T) {
 					t.Fatalf("after writes on n%d, KEYS finds %d and SCAN %d, %v", i+1, n, len(listed), err)
 				}
 			}
-			onAll(keys, "DBSIZE")
 			do(t, c, "FLUSHALL")
+			onAll(0, "DBSIZE")
 			onAll("[]", "KEYS", "*")
 			onAll(nil, "GET", name+"0")
-			onAll(0, "DBSIZE")
 
 			want(t, c, slots, "CLUSTER", "SLOTS")
 			if nodes := do(t, c, "CLUSTER", "NODES").(string); strings.Contains(nodes, "fail") {

@@ -110,12 +110,18 @@ func TestManyUsersReachAllNodesBeforeTheReply(t *testing.T) {
 	})
 }
 
-// n1 cannot reach n3, and n2 stays connected to both, so only the periodic comparison can deliver the changes.
+// The nodes form the chain n1, n2, n4, n3. A change travels through at most one node, so only the periodic comparison
+// can deliver it to n3.
 func TestMissedChangesAreRepairedPeriodically(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		n1, _, n3 := w.three()
+		n1, n2, n3 := w.three()
+		n4 := w.machine("n4", joining("n1"))
+		n4.up()
+		time.Sleep(10 * time.Second)
 		c := n1.client()
 		w.net.CutBoth(n1.ip, n3.ip)
+		w.net.CutBoth(n1.ip, n4.ip)
+		w.net.CutBoth(n2.ip, n3.ip)
 		wantError(t, c, "UNCERTAIN the change is in force on this node, but node n3 did not confirm it",
 			"ACL", "SETUSER", "app", "on", ">secret", "+ping")
 		time.Sleep(5 * time.Second)

@@ -17,6 +17,10 @@ func (w *World) fault() {
 	}
 	w.push(event{at: w.now + int64(w.rand.between(pause/20, pause)), kind: evFault})
 	n := w.nodes[w.rand.below(len(w.nodes))]
+	if q, ok := w.workload.(*queue); ok {
+		q.fault()
+		return
+	}
 	if w.cfg.sequence {
 		w.dayFault(n)
 		return

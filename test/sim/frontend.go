@@ -43,7 +43,7 @@ func (n *node) startFrontend() {
 		inSync = func(ring.Partition) bool { return true }
 	}
 	f.lister = coord.NewLister(list, n.disk, inSync)
-	f.waiters = coord.NewWaiters(n.id, n.disk.Look, n.Coord.View.Preferred)
+	f.waiters = coord.NewWaiters(n.id, n.disk.Look, n.Coord.Election.Nearest)
 	n.AddPart(f.lister)
 	n.AddPart(f.waiters)
 	if _, ok := n.w.workload.(*commands); ok {

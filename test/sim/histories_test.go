@@ -32,6 +32,9 @@ func newHistory(t testing.TB, change func(*Config)) *history {
 	return h
 }
 
+// twoCoordinators lets both ends of a broken link coordinate, as nodes of an earlier release do.
+func twoCoordinators(c *Config) { c.noElection = true }
+
 // first, second and third are the nodes in the order of the only partition's owners.
 func (h *history) owner(i int) int { return h.ownersOf(h.keys[0])[i].index }
 

@@ -145,6 +145,8 @@ func withoutHoles(c *causal.Clock) *causal.Clock {
 func (n *node) mangleIn(peer int, msg *wire.Message) {
 	n.mangleHintsIn(peer, msg)
 	switch {
+	case (bug(RemoteCandidateIgnored) || bug(IncumbentNotAwaited)) && msg.Kind == wire.MsgBallot:
+		n.falsifyBallot(peer, msg)
 	case bug(LeaseFromAnswer) && msg.Kind == wire.MsgLeased:
 		msg.ID = uint64(n.uptime())
 	case bug(GCOneOwnerMissing) && (msg.Kind == wire.MsgSync || msg.Kind == wire.MsgSynced):

@@ -126,6 +126,8 @@ const (
 	ReadIgnoresLock         // a plain read passes the lock of a transaction
 	AuditIgnoresLocks       // a reading transaction releases its locks before it reads
 	LongRunNotValidated     // a long-running script commits without checking whether its rows have changed
+	RemoteCandidateIgnored  // an owner ignores votes for a node that it is not connected to
+	IncumbentNotAwaited     // a first owner that returns coordinates before its substitute has withdrawn
 	LeavesWithHints         // a node leaves the cluster before it has passed on its hints
 	GapsIgnored             // a transaction runs on rows that are ahead of every clock that it knows
 	StoredBeforeVote        // the coordinator stores a transaction with WATCH before its vote
@@ -249,6 +251,8 @@ var bugNames = [bugs]string{
 	"a read ignores a lock",
 	"a reading transaction holds no locks",
 	"a long script commits over changed rows",
+	"votes for an unreachable node are ignored",
+	"a returning node does not await the handover",
 	"a node leaves with its hints",
 	"a transaction ignores gaps in its rows",
 	"a transaction is stored before its vote",

@@ -76,6 +76,8 @@ var foundBy = map[Bug]string{
 	WriteIgnoresLock:        "transfers",
 	ReadIgnoresLock:         "transfers",
 	AuditIgnoresLocks:       "transfers",
+	RemoteCandidateIgnored:  "queue",
+	IncumbentNotAwaited:     "queue",
 	LongRunNotValidated:     "longscripts",
 	StoredBeforeVote:        "watch",
 	GapsIgnored:             "ledger",

@@ -42,6 +42,7 @@ var workloadKinds = []workloadKind{
 	{"transfers", shapeTransfers, startTransfers},
 	{"longscripts", shapeLongScripts, startLongScripts},
 	{"ledger", shapeLedger, startLedger},
+	{"queue", shapeQueue, startQueue},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has
@@ -130,7 +131,7 @@ func resp2(r *wire.Result) []byte {
 // send at the same moments. Conditional writes then compete, which random faults rarely achieve.
 func (c *Config) focusOnRivals(r *random) {
 	if c.faults && c.members >= 3 && c.n >= 3 && r.percent(40) {
-		c.rivals, c.wild, c.burst = true, false, int64(r.between(30, 80))
+		c.rivals, c.noElection, c.wild, c.burst = true, true, false, int64(r.between(30, 80))
 		c.pause, c.latency = calm, min(c.latency, 8)
 	}
 }

@@ -28,6 +28,7 @@ func TestSeedsOfWorkloads(t *testing.T) {
 		"crossslot":   func(s *Stats) int { return s.moved },
 		"jobs":        func(s *Stats) int { return s.scripts },
 		"transfers":   func(s *Stats) int { return s.commits },
+		"queue":       func(s *Stats) int { return s.moved },
 		"longscripts": func(s *Stats) int { return s.scripts },
 		"ledger":      func(s *Stats) int { return s.scripts },
 	}

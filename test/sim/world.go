@@ -102,7 +102,9 @@ func configureSeed(seed uint64, r *random) Config {
 		shape = k.configure
 	}
 	c := shape(r)
-	c.shapeLevel(r.apart(98))
+	if !c.latest {
+		c.shapeLevel(r.apart(98))
+	}
 	return c
 }
 
@@ -317,6 +319,9 @@ func (w *World) dispatch(e *event) {
 	case evTimer:
 		n.work(true)
 		w.push(event{at: w.now + timerEvery, kind: evTimer, node: e.node, life: n.life})
+		if q, ok := w.workload.(*queue); ok {
+			q.ticked(n)
+		}
 	case evWork:
 		if n.working {
 			n.work(false)

@@ -1,0 +1,246 @@
+package coord
+
+import (
+	"cmp"
+	"slices"
+
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// Election keeps the owners of a partition on one coordinator for as long as they are connected, directly or through
+// another owner. It needs no majority: each side of a network partition elects its own.
+//
+// Every node sends its peers a ballot with one vote per partition. An owner that votes for itself is a candidate.
+//   - An owner that is fit to coordinate runs, unless it knows of a candidate that comes earlier among the owners.
+//   - Any other owner votes for a connected candidate, and keeps that vote until the candidate withdraws or
+//     disconnects. So a third owner stops the two ends of a broken link from both being elected.
+//   - A candidate is elected when every connected owner has seen that it runs, and none votes for another node.
+//   - A candidate withdraws only after its writes and locks have ended. Its successor's quorum reads then see all of
+//     them.
+//
+// The election only avoids conflicts; no acknowledged write depends on it. Where it has no result, requests go to
+// View.preferred: with a connected owner of an earlier release, without a fit owner, or after electionPatience.
+type Election struct {
+	*local
+	view *View
+	out  *sender
+	work interface {
+		// unfinished returns the partitions with writes or locks that this node coordinates.
+		unfinished() map[ring.Partition]bool
+	}
+
+	seats    []seat      // by partition
+	votes    wire.Ballot // this node's
+	version  uint64      // of votes
+	encoded  []byte      // votes, as they are sent
+	voters   []voter     // the connected peers that take part, in ascending order of ID
+	draining bool        // some seat is draining
+	resigned bool
+	reviewAt int64 // when tick next reviews all seats
+}
+
+// seat is this node's state in the election of one partition.
+type seat struct {
+	route   route
+	fit     bool   // as of the last review
+	runsIn  uint64 // the version of the first ballot of this candidacy; 0: this node is no candidate
+	elected bool
+	drainBy int64 // when this candidate withdraws even with unfinished work; 0: it is not about to withdraw
+}
+
+// voter is a peer's part in the election, on its current connection.
+type voter struct {
+	id      ring.NodeID
+	votes   wire.Ballot
+	version uint64 // of votes
+	seen    uint64 // the newest version of this node's ballot that the peer has confirmed
+
+	sentVersion uint64 // what the peer was last sent
+	sentAt      int64
+	owed        bool // the peer waits for a confirmation of its ballot
+}
+
+const (
+	reviewEvery = 100 // ms; a review notices a change in this node's fitness even if no request does
+
+	// In Timeouts: how long a candidate waits for its work before it withdraws, and a request for a coordinator.
+	drainPatience, electionPatience = 2, 3
+)
+
+// fit reports whether this node should coordinate a partition. A node with a skewed clock, or one that is stopping, is
+// fit only if no better owner is connected.
+func (e *Election) fit(p ring.Partition) bool {
+	if !e.inSync(p) || e.replicaOf(p) == nil || e.store.Full() {
+		return false
+	}
+	if !e.resigned && !e.view.skewed[e.cfg.Self] {
+		return true
+	}
+	return !slices.ContainsFunc(e.ring.OwnersOf(p), func(o ring.NodeID) bool {
+		return e.view.acceptsCopy(o, p) && (e.resigned || !e.view.skewed[o])
+	})
+}
+
+// review brings all seats up to date, and sends the ballot to the peers that need it.
+func (e *Election) review() {
+	if e.ring == nil {
+		return
+	}
+	if len(e.seats) != e.ring.Q {
+		e.seats, e.votes = make([]seat, e.ring.Q), make(wire.Ballot, e.ring.Q)
+	}
+	changed := e.encoded == nil
+	var unfinished map[ring.Partition]bool
+	e.draining, e.reviewAt = false, e.now+reviewEvery
+	for i := range e.seats {
+		p, s := ring.Partition(i), &e.seats[i]
+		s.fit = e.fit(p)
+		c := e.contestOf(p)
+		vote := c.choose(e.votes[p], s.fit)
+		if vote != e.cfg.Self && s.runsIn != 0 {
+			if unfinished == nil {
+				unfinished = e.work.unfinished()
+			}
+			if s.drainBy = cmp.Or(s.drainBy, e.now+drainPatience*e.cfg.Timeout); unfinished[p] && e.now < s.drainBy {
+				s.elected, e.draining = false, true
+				s.route.set(c.whileDraining(), e.now)
+				continue
+			}
+		}
+		if s.drainBy = 0; vote != e.cfg.Self {
+			s.runsIn = 0
+		} else if s.runsIn == 0 {
+			s.runsIn = e.version + 1
+		}
+		changed, e.votes[p] = changed || vote != e.votes[p], vote
+		s.elected = s.runsIn != 0 && c.elects(s.runsIn, s.elected)
+		s.route.set(c.route(vote, s.elected, e.resigned), e.now)
+	}
+	if changed {
+		e.version, e.encoded = e.version+1, e.votes.Encode()
+	}
+	e.sendBallots()
+}
+
+// contestOf collects what this node knows about the election of a partition.
+func (e *Election) contestOf(p ring.Partition) contest {
+	c := contest{self: e.cfg.Self, partition: p, owners: e.ring.OwnersOf(p), voters: e.voters}
+	c.reconnecting = e.view.reconnecting(c.owners)
+	for _, o := range c.owners {
+		if c.voter(o) == nil && e.view.up[o] {
+			c.suspended = true
+			c.preferred, _ = e.view.preferred(p, c.owners)
+		}
+	}
+	return c
+}
+
+// sendBallots sends the ballot to each peer that lacks it or waits for a confirmation, and repeats unconfirmed ones.
+func (e *Election) sendBallots() {
+	for i := range e.voters {
+		v := &e.voters[i]
+		repeat := v.seen < v.sentVersion && e.now >= v.sentAt+e.cfg.Timeout/4
+		if !repeat && !v.owed && v.sentVersion == e.version {
+			continue
+		}
+		it := e.out.send(v.id, wire.MsgBallot, e.version)
+		if it.Digest, it.Blob = v.version, e.encoded; repeat {
+			it.Flags = wire.FlagRepeated
+		}
+		v.sentVersion, v.sentAt, v.owed = e.version, e.now, false
+	}
+}
+
+// onBallot processes a peer's ballot.
+func (e *Election) onBallot(from ring.NodeID, it *wire.Message) {
+	i, found := findVoter(e.voters, from)
+	if !found {
+		return
+	}
+	v := &e.voters[i]
+	if it.ID > v.version {
+		votes, ok := wire.DecodeBallot(it.Blob)
+		if !ok {
+			return
+		}
+		v.votes, v.version, v.owed = votes, it.ID, true
+	}
+	v.seen, v.owed = max(v.seen, it.Digest), v.owed || it.Has(wire.FlagRepeated)
+	e.review()
+}
+
+func findVoter(voters []voter, id ring.NodeID) (i int, found bool) {
+	return slices.BinarySearchFunc(voters, id, func(v voter, id ring.NodeID) int { return cmp.Compare(v.id, id) })
+}
+
+// connected records that a peer has connected or disconnected.
+func (e *Election) connected(peer ring.NodeID, up bool) {
+	i, found := findVoter(e.voters, peer)
+	if found {
+		e.voters = slices.Delete(e.voters, i, i+1)
+	}
+	if up && !e.cfg.NoElection && e.Levels.Supports(peer, ring.Level3) {
+		e.voters = slices.Insert(e.voters, i, voter{id: peer})
+	}
+	e.review()
+}
+
+func (e *Election) tick() {
+	if e.draining || e.now >= e.reviewAt {
+		e.review()
+	}
+}
+
+// routeOf returns the current route of a partition.
+func (e *Election) routeOf(p ring.Partition) route {
+	if e.fit(p) != e.seats[p].fit {
+		e.review()
+	}
+	r := e.seats[p].route
+	if r.kind == routeWait && e.now >= r.since+electionPatience*e.cfg.Timeout {
+		return route{}
+	}
+	return r
+}
+
+// drains reports whether this node accepts no new work for a partition, but finishes what it has accepted.
+func (e *Election) drains(p ring.Partition) bool { return e.seats[p].drainBy != 0 }
+
+// Leads reports whether this node coordinates a partition.
+func (e *Election) Leads(p ring.Partition) bool {
+	if e.ring == nil {
+		return false
+	}
+	if r := e.seats[p].route; r.kind != routeNone {
+		return r.kind == routeHere || e.drains(p)
+	}
+	preferred, _ := e.view.Preferred(p)
+	return preferred == e.cfg.Self
+}
+
+// Nearest returns the coordinator of a partition or, if the link to it is broken, the owner through which it is
+// reached. Either gets every write at once. ok is false if no owner is live.
+func (e *Election) Nearest(p ring.Partition) (_ ring.NodeID, ok bool) {
+	if r := e.seats[p].route; r.kind == routeHere || r.kind == routeThere {
+		return r.to.hop(), true
+	}
+	return e.view.Preferred(p)
+}
+
+// Resign makes this node hand over its partitions, because it is about to stop.
+func (e *Election) Resign(now int64) {
+	e.view.at(now)
+	e.resigned = true
+	e.review()
+}
+
+// Resigned reports whether Resign has been called.
+func (e *Election) Resigned() bool { return e.resigned }
+
+// HandedOver reports whether a node that has resigned can stop: its work has ended, and every peer knows that it no
+// longer coordinates.
+func (e *Election) HandedOver() bool {
+	unaware := slices.ContainsFunc(e.voters, func(v voter) bool { return v.seen < e.version })
+	return !e.draining && !unaware
+}
