@@ -70,6 +70,22 @@ func (n *node) mangleOut(peer int, msgs []wire.Message) []wire.Message {
 				msg.Clock, msg.Flags = &clock, msg.Flags|wire.FlagComplete
 			}
 		}
+	case bug(SyncAnswersFixed):
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgSynced && len(msg.Entries) > n.w.cfg.entries {
+				msg.Entries, msg.Clock, msg.Flags = msg.Entries[:n.w.cfg.entries], nil, msg.Flags&^wire.FlagComplete
+				msg.Rows = slices.DeleteFunc(msg.Rows, func(r wire.KeyRow) bool {
+					named := func(e wire.LogEntry) bool { return slices.Equal(e.Key, r.Key) }
+					return !slices.ContainsFunc(msg.Entries, named)
+				})
+			}
+		}
+	case bug(FullSyncRangesFixed):
+		for i := range msgs {
+			if msg := &msgs[i]; msg.Kind == wire.MsgFullSynced && len(msg.Rows) > n.w.cfg.ranges {
+				msg.Rows, msg.Flags = msg.Rows[:n.w.cfg.ranges], msg.Flags&^wire.FlagComplete
+			}
+		}
 	case bug(InSyncFromStale):
 		for i := range msgs {
 			if msg := &msgs[i]; msg.Kind == wire.MsgSynced {

@@ -105,6 +105,8 @@ const (
 	StreamLaneShared           // every coordinator generates stream IDs as the first owner does
 	FirstLaneAtOnce            // a new first owner generates the stream IDs of Redis before its predecessor has stopped
 	XAddSkipsQuorumRead        // XADD trims exactly, or checks an explicit ID, on the coordinator's row alone
+	SyncAnswersFixed           // a learner's sync answers do not grow with the writes to the partition
+	FullSyncRangesFixed        // the ranges of a full sync do not grow with the writes to the partition
 
 	CopyWithoutOrigin     // a TTL change writes a string as if it were a new value
 	ExpiryTakenForRemoval // a string that is written over an expired one drops the copy that extended it
@@ -234,6 +236,8 @@ var bugNames = [bugs]string{
 	"coordinators generate the same stream IDs",
 	"two first owners generate the same stream IDs",
 	"XADD skips the quorum read",
+	"learner's answers have a fixed size",
+	"full sync ranges have a fixed size",
 	"TTL change writes a new value",
 	"expiry taken for a removal",
 	"dropped copy not buried",

@@ -55,6 +55,8 @@ var directed = map[Bug]func(testing.TB){
 	TTLVersionCollected:   hintBesidePersist,
 	CountMissesTTL:        countBesideExpire,
 	DeadRowNotRevisited:   endedCounts,
+	SyncAnswersFixed:      learnerBesideBusyKeys,
+	FullSyncRangesFixed:   fullSyncBesideNewKeys,
 	StreamLaneShared:      twinStreamIDs,
 	FirstLaneAtOnce:       twoFirstOwners,
 	XAddSkipsQuorumRead:   trimmedOverAMissedEntry,
