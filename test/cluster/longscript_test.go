@@ -41,9 +41,13 @@ func (s sleeper) Handle(ctx context.Context, r slog.Record) error {
 // sleepyCluster starts three nodes whose scripts can sleep. The first coordinates the keys with the hash tag {k}.
 func sleepyCluster(t *testing.T, w *world) []*machine {
 	n1, n2, n3 := w.three(func(o *node.Options) { o.Log = slog.New(sleeper{w.logs.of(o.Name).Handler()}) })
-	all := []*machine{n1, n2, n3}
-	c := n1.client()
-	slot := int(c.ClusterKeySlot(background, "{k}").Val())
+	return coordinatorFirst(t, "{k}", n1, n2, n3)
+}
+
+// coordinatorFirst reorders machines so that the first is the preferred coordinator of a key.
+func coordinatorFirst(t *testing.T, key string, all ...*machine) []*machine {
+	c := all[0].client()
+	slot := int(c.ClusterKeySlot(background, key).Val())
 	//lint:ignore SA1019 SHARDS lists each range with one node only
 	for _, r := range c.ClusterSlots(background).Val() {
 		for i, m := range all {
