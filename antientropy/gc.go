@@ -400,9 +400,13 @@ func affectsUnseen(row causal.Row, expired int64) bool {
 // still be in flight to this node.
 
 // countsUntil returns the earliest expiry (Unix ms) among the live versions of a row that has a count. It returns 0 if
-// the row has no count or no live version.
+// the row has no count, no live version, or no dead version that records increments.
 func countsUntil(row causal.Row, expired int64) int64 {
 	counts := func(v causal.Version) bool { return v.Kind == causal.KindCount }
+	records := func(v causal.Version) bool { return v.Counts() && !row.Live(&v, expired) }
+	if !slices.ContainsFunc(row.Versions, records) {
+		return 0
+	}
 	if left := causal.Uncollectable(row, expired); slices.ContainsFunc(row.Versions, counts) && !left.Empty() {
 		return left.GarbageAt()
 	}
