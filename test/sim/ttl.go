@@ -19,7 +19,9 @@ func (op *operation) values() []*fact {
 func (o *oracle) noteTTL(f *fact, before, after causal.Row) {
 	now := o.w.now + epochMs
 	created, deleted := before.Visible(now) == nil, after.Visible(now) == nil
-	if deleted || f.op.code == opSet || f.op.code == opPersist || created && causal.NewestTTL(before.Versions) != nil {
+	// A removal wins over a concurrent EXPIRE, even a newer one, so a write that finds both begins without a TTL.
+	overTTL := created && slices.ContainsFunc(before.Versions, func(v causal.Version) bool { return v.Expiry != 0 })
+	if deleted || f.op.code == opSet || f.op.code == opPersist || overTTL {
 		o.ttlCleared[f.key] = max(o.ttlCleared[f.key], f.hlc)
 	}
 	if f.op.code == opExpire && (f.kind == causal.KindCount || f.isTTL) {
