@@ -14,22 +14,27 @@ import (
 // write or a removal, the increments have no common base, and only the newest version is shown.
 //
 // The record, called "added" in this package, is the dot of that plain write (zero if the element did not exist)
-// followed by a tally.
+// followed by a tally.Rolling.
 
-// maxTallyActors bounds the actors in one tally. Beyond it, the sum becomes a plain value.
-const maxTallyActors = 16
+// Increment is what one command adds to an element.
+type Increment struct {
+	By tally.Amount
+	// Folds allows forgetting old cells. It needs feature level 3, because earlier releases would count them again.
+	Folds bool
+}
 
-// Count returns an element's "added" record after the increment by, which is written as version v. last is the dot of
-// the previous version, or zero if there was none, and had is that version's record, or nil if it was a plain write. A
-// nil result means that the sum must be written as a plain value.
-func Count(had []byte, last Dot, by tally.Amount, v Version) []byte {
-	var t tally.Tally
+// Count returns an element's "added" record after an increment, which is written as version v. last is the dot of the
+// previous version, or zero if there was none, and had is that version's record, or nil if it was a plain write. A nil
+// result means that the sum must be written as a plain value.
+func Count(had []byte, last Dot, inc Increment, v Version) []byte {
+	var t tally.Rolling
 	if len(had) >= baseBytes {
-		t.Join(had[baseBytes:], uint64(last.Actor))
-		last = baseOf(had)
+		t, last = tally.DecodeRolling(had[baseBytes:]), baseOf(had)
 	}
-	t.Add(by, uint64(v.Dot.Actor), v.HLC)
-	if t.Len() > maxTallyActors {
+	t.Add(inc.By, uint64(v.Dot.Actor), v.HLC)
+	if inc.Folds {
+		t.Fold(v.HLC)
+	} else if t.Overfull() {
 		return nil
 	}
 	b := binary.BigEndian.AppendUint64(make([]byte, 0, 64), uint64(last.Actor))
@@ -60,22 +65,31 @@ func MergeElement(versions []Version) (value, added []byte, last Dot) {
 	return x.value, x.added, x.dot
 }
 
-// together returns the newest version x plus the increments of the others. The result has no dot: no single version
-// proves that an actor's part of the tally is complete, so each actor starts a new part.
+// together returns the newest version x with the increments of the others that have the same base. The sum starts from
+// the version that has folded most, because only its value accounts for those cells, and on a tie from the newest.
 func together(k Kind, x element, others []element) element {
 	if len(x.added) < baseBytes || len(others) == 0 {
 		return x
 	}
-	var t tally.Tally
-	t.Join(x.added[baseBytes:], 0)
-	own := t.Total()
+	start, sum := &x, tally.DecodeRolling(x.added[baseBytes:])
+	rest := make([]tally.Rolling, 0, len(others))
 	for i := range others {
-		if o := &others[i]; len(o.added) >= baseBytes && baseOf(o.added) == baseOf(x.added) {
-			t.Join(o.added[baseBytes:], 0)
+		o := &others[i]
+		if len(o.added) < baseBytes || baseOf(o.added) != baseOf(x.added) {
+			continue
 		}
+		t := tally.DecodeRolling(o.added[baseBytes:])
+		if t.Horizon() > sum.Horizon() || t.Horizon() == sum.Horizon() && o.newer(start) {
+			start, sum, t = o, t, sum
+		}
+		rest = append(rest, t)
 	}
-	x.value, x.dot = plus(k, x.value, t.Total().Minus(own)), Dot{}
-	x.added = append(append([]byte{}, x.added[:baseBytes]...), t.Encode()...)
+	var gain tally.Amount
+	for i := range rest {
+		gain = gain.Plus(sum.Merge(&rest[i]))
+	}
+	x.value = plus(k, start.value, gain)
+	x.added = append(x.added[:baseBytes:baseBytes], sum.Encode()...)
 	return x
 }
 

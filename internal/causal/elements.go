@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"shoal/internal/btree"
-	"shoal/internal/tally"
 )
 
 // Elements holds the elements of a large collection in trees, so that the cost of a change depends on the elements it
@@ -162,13 +161,13 @@ func (e *Elements) swap(key, name []byte, x *element) (old element, had bool) {
 }
 
 // PutSum is Put for the result of an increment.
-func (e *Elements) PutSum(name []byte, v Version, value []byte, by tally.Amount) {
+func (e *Elements) PutSum(name []byte, v Version, value []byte, inc Increment) {
 	var r scratch
 	key, had := e.key(&r, name), element{}
 	if b, ok := e.named.Get(key); ok {
 		had = e.show(name, b)
 	}
-	e.put(key, name, &element{v.Dot, v.HLC, v.Expiry, Count(had.added, had.dot, by, v), value})
+	e.put(key, name, &element{v.Dot, v.HLC, v.Expiry, Count(had.added, had.dot, inc, v), value})
 }
 
 // Drop removes all versions of a name and reports whether there were any.

@@ -76,17 +76,21 @@ func (t *Tally) End() {
 // Add adds for a life, at an hlc that it has not used. The newest cell of the life goes on if a version of its own
 // shows that it is complete: what others tell of it may be old. Else a cell begins.
 func (t *Tally) Add(by Amount, life uint64, hlc uint64) {
-	var own *cell
-	for i := range t.cells {
-		if x := &t.cells[i]; x.life == life && (own == nil || x.begun > own.begun) {
-			own = x
-		}
-	}
-	if own != nil && own.known == own.steps {
+	if own := t.newestOf(life); own != nil && own.known == own.steps {
 		own.steps, own.sum = own.steps+1, own.sum.Plus(by)
 		return
 	}
 	t.cells = append(t.cells, cell{life: life, begun: hlc, steps: 1, sum: by})
+}
+
+// newestOf returns the cell that an actor began last, or nil if it has none.
+func (t *Tally) newestOf(actor uint64) (own *cell) {
+	for i := range t.cells {
+		if x := &t.cells[i]; x.life == actor && (own == nil || x.begun > own.begun) {
+			own = x
+		}
+	}
+	return own
 }
 
 func (t *Tally) Total() (sum Amount) {
@@ -169,6 +173,3 @@ func (t *Tally) Cancelled() bool {
 func (t *Tally) AllCancelled() bool {
 	return !slices.ContainsFunc(t.cells, func(x cell) bool { return x.steps > x.past })
 }
-
-// Len is how many cells there are.
-func (t *Tally) Len() int { return len(t.cells) }

@@ -7,6 +7,7 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/internal/tally"
+	"shoal/ring"
 )
 
 // elements is a collection as commands see it: one element per name, in the order in which they were last written at
@@ -47,7 +48,7 @@ type element struct {
 // addition is the increment that a command applies to a numeric element; see causal.Count.
 type addition struct {
 	at   int // position in list, plus one; 0: no increment
-	by   tally.Amount
+	inc  causal.Increment
 	had  []byte
 	last causal.Dot
 }
@@ -270,12 +271,13 @@ func (e *elements) put(name, value []byte) (added bool) {
 // putSum is put for the result of an increment. It records the amount, so that concurrent increments, such as those on
 // the other side of a network partition, all count. A command may call it at most once.
 func (e *elements) putSum(name, value []byte, by tally.Amount) {
+	inc := causal.Increment{By: by, Folds: e.call.Rules.Level >= ring.Level3}
 	if e.large {
 		e.changed = true
-		e.big.edit(e.call).PutSum(name, e.nextVersion(), value, by)
+		e.big.edit(e.call).PutSum(name, e.nextVersion(), value, inc)
 		return
 	}
-	a := addition{by: by}
+	a := addition{inc: inc}
 	if versions := e.call.versionsOf(e.kind, name); len(versions) > 0 {
 		_, a.had, a.last = causal.MergeElement(versions)
 	}
@@ -329,7 +331,7 @@ func (c *Call) rewrite(e *elements) {
 		if x := &e.list[i]; x.state == elementPut {
 			v, added := c.version(e.kind), []byte(nil)
 			if a := &e.addition; a.at == i+1 {
-				added = causal.Count(a.had, a.last, a.by, v)
+				added = causal.Count(a.had, a.last, a.inc, v)
 			}
 			v.Payload, v.Expiry = causal.CountedPayload(x.name, added, x.value), e.expiry
 			fresh = append(fresh, v)

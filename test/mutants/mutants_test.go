@@ -40,6 +40,36 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestAnIncompleteSyncShowsNoPartOfATransaction",
 	},
 	{
+		"each increment of a field starts a cell", "internal/tally/rolling.go",
+		"own != nil && r.isOpen(own)", "false",
+		"./internal/types", "TestCoordinatorsThatKeepMergingLoseNoIncrement",
+	},
+	{
+		"an actor adds to a cell that another may fold", "internal/tally/rolling.go",
+		" && r.isOpen(own)", "",
+		"./internal/types", "TestAnIdleCoordinatorDoesNotAddToAFoldedCell",
+	},
+	{
+		"an outdated copy of a cell outranks its actor's next increment", "internal/tally/rolling.go",
+		"max(own.last()+1, hlc)-own.begun+1", "own.steps+1",
+		"./internal/types", "TestAnIncrementCountsAfterItsCellWasSetBack",
+	},
+	{
+		"a folded cell is counted again", "internal/tally/rolling.go",
+		"x.begun > r.horizon ||", "true ||",
+		"./internal/types", "TestIncrementsAddUpAcrossRestarts",
+	},
+	{
+		"a cell is folded as soon as it is closed", "internal/tally/rolling.go",
+		"now-min(now, foldAfter)", "now",
+		"./internal/types", "TestIncrementsOutlastRestartsOnTheOtherSide",
+	},
+	{
+		"a sum starts from a version that has folded less", "internal/causal/counted.go",
+		"t.Horizon() > sum.Horizon() ||", "",
+		"./internal/types", "TestAStaleOwnerHidesNoFoldedIncrements",
+	},
+	{
 		"a read returns a row that it knows is stale", "coord/read.go",
 		"if p.read.asked&p.found.ahead != 0 &&", "if false &&",
 		"./coord", "TestAReadDoesNotReturnARowKnownToBeStale",

@@ -16,6 +16,7 @@ import (
 type ledger struct {
 	w        *World
 	accounts []string
+	hashes   bool // each account is a field of its own hash, not a string
 }
 
 const (
@@ -24,9 +25,13 @@ const (
 	sumAccounts = `local sum = 0 for _, key in ipairs(KEYS) do sum = sum + (redis.call('get', key) or 0) end `
 	auditScript = sumAccounts + `return sum`
 	// transferScript returns the sum that it found before it wrote.
-	transferScript = sumAccounts + `redis.call('decrby', KEYS[ARGV[1] + 1], ARGV[3]) ` +
+	transferScript = sumAccounts + `redis.call('incrby', KEYS[ARGV[1] + 1], '-' .. ARGV[3]) ` +
 		`redis.call('incrby', KEYS[ARGV[2] + 1], ARGV[3]) return sum`
 )
+
+// onHashes adapts the scripts to accounts that are hashes.
+var onHashes = strings.NewReplacer(`'get', key`, `'hget', key, 'balance'`, `'incrby'`, `'hincrby'`,
+	`+ 1],`, `+ 1], 'balance',`)
 
 // shapeLedger cuts only the link between the first two owners, so every write is within reach of every node. Sync
 // answers are so short that most of them are incomplete.
@@ -35,13 +40,18 @@ func shapeLedger(c *Config, r *random) bool {
 	c.entries, c.latency = r.between(1, 6), min(c.latency, 8)
 	c.compares, c.damages, c.disks, c.backups, c.caps = 0, 0, false, false, false
 	c.rivals, c.wild, c.kills, c.losses, c.cuts, c.joins = true, false, false, false, false, false
+	c.noElection = r.percent(50)
 	if c.bulk = r.percent(30); c.bulk {
 		c.jumps = 0 // see draw
 	}
 	return c.faults && c.members >= 3 && c.n >= 3 && !c.hints && !c.fulls && !c.force && c.moves == 0
 }
 
-func startLedger(w *World) workload { return newLedger(w) }
+func startLedger(w *World) workload {
+	l := newLedger(w)
+	l.hashes = w.rand.percent(50)
+	return l
+}
 
 func newLedger(w *World) *ledger {
 	l := &ledger{w: w}
@@ -70,14 +80,36 @@ func (l *ledger) draw(c *client) []*operation {
 	case x < 90:
 		op = l.script("eval_ro", auditScript)
 	default: // read repair of a single key
-		op = l.w.newCommand("get", l.accounts[from])
+		code, args := l.call("get")
+		op = l.w.newOp(code, l.accounts[from])
+		op.any, op.args = true, args
 	}
 	op.readOne = !op.code.Write() && r.percent(15)
 	return []*operation{op}
 }
 
+// call returns a string command on an account, or its equivalent for hashes.
+func (l *ledger) call(command string, words ...string) (code types.Code, args [][]byte) {
+	if l.hashes {
+		command, args = "h"+command, [][]byte{[]byte("balance")}
+	}
+	for _, word := range words {
+		args = append(args, []byte(word))
+	}
+	return types.Named(command), args
+}
+
+// add appends a call on the account with an index to a MULTI.
+func (l *ledger) add(g *types.Group, account int, command string, words ...string) {
+	code, args := l.call(command, words...)
+	g.Add(code, []byte(l.accounts[account]), args)
+}
+
 // script calls a script with all accounts as its keys.
 func (l *ledger) script(command, text string, args ...string) *operation {
+	if l.hashes {
+		text = onHashes.Replace(text)
+	}
 	words := append([]string{text, strconv.Itoa(len(l.accounts))}, l.accounts...)
 	return l.w.newCommand(command, append(words, args...)...)
 }
@@ -86,9 +118,8 @@ func (l *ledger) script(command, text string, args ...string) *operation {
 // and later transfers overtake it.
 func (l *ledger) transfer(from, to, amount int, large bool) *operation {
 	var g types.Group
-	args := [][]byte{[]byte(strconv.Itoa(amount))}
-	g.Add(types.Named("decrby"), []byte(l.accounts[from]), args)
-	g.Add(types.Named("incrby"), []byte(l.accounts[to]), args)
+	l.add(&g, from, "incrby", strconv.Itoa(-amount))
+	l.add(&g, to, "incrby", strconv.Itoa(amount))
 	if large {
 		g.Add(opSet, []byte(receipt), [][]byte{[]byte(l.w.nextValue() + strings.Repeat(" ", bulkValue))})
 	}
@@ -98,8 +129,8 @@ func (l *ledger) transfer(from, to, amount int, large bool) *operation {
 // audit is a MULTI that reads all accounts.
 func (l *ledger) audit() *operation {
 	var g types.Group
-	for _, key := range l.accounts {
-		g.Add(opGet, []byte(key), nil)
+	for i := range l.accounts {
+		l.add(&g, i, "get")
 	}
 	return l.multi(g)
 }
@@ -113,7 +144,7 @@ func (l *ledger) multi(g types.Group) *operation {
 func (l *ledger) ended(op *operation) {
 	r, sum := &op.result, op.result.Int
 	switch {
-	case !op.any || op.code == opGet:
+	case !op.any || op.code == opGet || op.code == types.Named("hget"):
 		return
 	case op.status == wire.Failed:
 		l.w.fail("transaction failed: op %d is answered %s", op.id, r.Err)
