@@ -79,11 +79,11 @@ type Config struct {
 	busy       int   // percent of the timers that come late, which slows repair
 	roomAfter  int64 // a disk counts as full for so long after it was
 	rivals     bool  // the first two owners of a key are often partitioned from each other
-	noElection bool  // ... and nodes hold no election, so that both coordinate
 	burst      int64 // clients send at multiples of this time; 0: at any time
 	waits      bool  // operations wait for locks, which extends their deadlines
 	level      levelPlan
-	latest     bool // the workload's guarantee needs levelOn
+	noElection bool // nodes hold no election, so both ends of a broken link coordinate
+	latest     bool // the workload's guarantee needs levelOn and the election
 	later      bool // a node runs a later version of the program: see laterFrame
 }
 

@@ -111,8 +111,9 @@ func (r *numberRace) returnFirstOwner(late ...int) {
 
 // The election must not stop either side of a network partition from writing.
 func TestBothSidesElectACoordinator(t *testing.T) {
-	h, fallback := fiveNodes(t)
+	h := newNumberRace(t, 5, true)
 	a, b := h.owner(0), h.owner(1)
+	fallback := h.byID(h.newest().Fallbacks(0)[0])
 	h.separate(5000, a, fallback)
 	h.advance(h.now + 600)
 	for _, at := range []int{a, fallback, b, h.owner(2)} {
@@ -128,7 +129,7 @@ func TestBothSidesElectACoordinator(t *testing.T) {
 
 // If ballots never arrive, a write waits for a bounded time and then goes to the first reachable owner.
 func TestAStuckElectionDoesNotStopWrites(t *testing.T) {
-	h := newHistory(t, func(c *Config) { c.hedge, c.waits = 20, true })
+	h := newHistory(t, func(c *Config) { c.hedge, c.waits, c.noElection = 20, true, false })
 	a, b := h.owner(0), h.owner(1)
 	h.lost(h.owner(2), wire.MsgBallot)
 	h.crash(a, false)

@@ -361,7 +361,7 @@ func lateVersion(t testing.TB) {
 // A count that was deleted comes once more, as part of one that was made elsewhere before the deletion was known there.
 // Only the tombstone knows how much of it is over, so the tombstone waits for whatever any owner had before.
 func lateCount(t testing.TB) {
-	h := grave(t, func(c *Config) { c.keys, c.counts, c.hedge, c.noElection = 1, true, 20, true })
+	h := grave(t, func(c *Config) { c.keys, c.counts, c.hedge = 1, true, 20 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	add := func() *operation {
 		op := h.newOp(opIncrement, h.keys[0])
@@ -391,7 +391,7 @@ func lateCount(t testing.TB) {
 // A count that was deleted stands beside one that was made meanwhile and has an end: the deletion must be remembered as
 // long as that. When it has ended nobody writes to the key any more, nor is anything else written.
 func endedCounts(t testing.TB) {
-	h := grave(t, func(c *Config) { c.keys, c.counts, c.hedge, c.noElection = 1, true, 20, true })
+	h := grave(t, func(c *Config) { c.keys, c.counts, c.hedge = 1, true, 20 })
 	a, b := h.owner(0), h.owner(1)
 	add := func() *operation {
 		op := h.newOp(opIncrement, h.keys[0])

@@ -16,12 +16,13 @@ type history struct {
 	t testing.TB
 }
 
+// newHistory makes a world without the election, so that cutting one link is enough to get two coordinators.
 func newHistory(t testing.TB, change func(*Config)) *history {
 	cfg := Config{
 		n: 3, r: 2, w: 2, q: 1, members: 3, keys: 1, strict: true, faults: true, contexts: true, latency: 1,
 		entries: 1000,
 		every:   1 << 40, reapEvery: 1 << 40, closeAfter: 1 << 40, hedge: 1 << 40, syncs: 1 << 30, timeout: 1000,
-		pause: 1, storm: calm, asked: 64,
+		pause: 1, storm: calm, asked: 64, noElection: true,
 	}
 	if change != nil {
 		change(&cfg)
@@ -31,9 +32,6 @@ func newHistory(t testing.TB, change func(*Config)) *history {
 	h.advance(400) // connected, and pulled once
 	return h
 }
-
-// twoCoordinators lets both ends of a broken link coordinate, as nodes of an earlier release do.
-func twoCoordinators(c *Config) { c.noElection = true }
 
 // first, second and third are the nodes in the order of the only partition's owners.
 func (h *history) owner(i int) int { return h.ownersOf(h.keys[0])[i].index }

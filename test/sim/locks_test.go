@@ -36,7 +36,7 @@ func forgottenLock(t testing.TB) {
 func TestAClaimIsVotedOnAsItWasEvaluated(t *testing.T) { claimBesideAnother(t) }
 
 func claimBesideAnother(t testing.TB) {
-	h := newHistory(t, twoCoordinators)
+	h := newHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.part(a, b, 3000)
 	h.slow(c, b, 50) // what c answers comes at once, and so within one tick

@@ -20,7 +20,7 @@ type watchRace struct {
 func newWatchRace(t testing.TB, loser int) *watchRace {
 	h := newHistory(t, func(c *Config) {
 		c.members, c.strict, c.contexts, c.hintMax, c.hintLate = 5, false, false, 1<<20, 500
-		c.noElection = loser > 0 // otherwise A would leave its writes to B while the partition heals
+		c.noElection = loser > 0 // with it, A would leave its writes to B while the partition heals
 	})
 	r := &watchRace{history: h, a: h.owner(0), b: h.owner(1), c: h.owner(2)}
 	others := slices.DeleteFunc([]int{0, 1, 2, 3, 4}, func(n int) bool { return n == r.a || n == r.b || n == r.c })

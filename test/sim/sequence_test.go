@@ -15,7 +15,7 @@ import (
 // newCutLink is a world in which "one" is known everywhere, and "two" was written by the second owner after the cut.
 // The client was answered both times. The clocks of the first two owners are so many ms apart.
 func newCutLink(t testing.TB, apart int64) (h *history, two *operation) {
-	h = newHistory(t, func(c *Config) { c.keys, c.sequence, c.taken, c.noElection = 1, true, true, true })
+	h = newHistory(t, func(c *Config) { c.keys, c.sequence, c.taken = 1, true, true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.nodes[a].offset, h.nodes[b].offset, h.nodes[c].offset = -apart/2, apart/2, 0
 	h.do(a, opSet)

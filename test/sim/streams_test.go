@@ -76,7 +76,7 @@ func TestBothSidesGenerateDifferentStreamIDs(t *testing.T) { twinStreamIDs(t) }
 
 // The first owner has not heard of the map that replaced it, so two nodes consider themselves the first owner.
 func twoFirstOwners(t testing.TB) {
-	h := mover(t, func(c *Config) { c.contexts, c.noElection = false, true })
+	h := mover(t, func(c *Config) { c.contexts = false })
 	x, a, b, y := h.owner(0), h.owner(1), h.owner(2), 3
 	h.onStream(a, "xadd KEY "+futureMs+"-0 job old")
 	h.joins(a, y)

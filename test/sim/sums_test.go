@@ -7,7 +7,7 @@ import (
 
 // The first two owners both coordinate, and get each other's increments through the third.
 func TestTwoCoordinatorsLoseNoIncrementOfAField(t *testing.T) {
-	h := newHistory(t, func(c *Config) { c.strict, c.noElection = false, true })
+	h := newHistory(t, func(c *Config) { c.strict = false })
 	a, b, key := h.owner(0), h.owner(1), h.keys[0]
 	h.part(a, b, 20_000)
 	h.advance(h.now + 1000)

@@ -104,6 +104,7 @@ func configureSeed(seed uint64, r *random) Config {
 	c := shape(r)
 	if !c.latest {
 		c.shapeLevel(r.apart(98))
+		c.noElection = c.noElection || r.apart(97).percent(35)
 	}
 	return c
 }
