@@ -50,6 +50,7 @@
 //	transfers  without faults, transactions over several slots are isolated; with faults, no lock is left behind
 //	longscripts  long-running scripts lose no write beside other writers, and without faults are isolated
 //	ledger     no transaction sees a part of another, on any replica, while the first two owners are partitioned
+//	queue      one broken link or a clean restart repeats no job and no number
 //
 // Cluster bootstrap has a separate simulation, in which nodes with empty data directories form a cluster while they
 // crash, lose their data and are partitioned (founding.go).
