@@ -182,13 +182,8 @@ func TestTwoNewcomersWaitForEachOther(t *testing.T) {
 // Who leaves takes no hint: it would be one of W copies, and end with it. Its coordinator has not heard yet that it
 // leaves.
 func hintAtWhoLeaves(t testing.TB) {
-	h := mover(t, func(c *Config) { c.strict, c.hintMax, c.hintLate = false, 1<<20, 500 })
-	a, b, x, y := h.owner(0), h.owner(1), h.owner(2), 3
-	h.do(a, opSet)
-	h.commands(a, "JOIN", func(m *ring.Map) (*ring.Map, error) { return m.Staged(h.nodes[y].member) })
-	h.push(event{at: h.now + 10, kind: evJoin, node: y, life: h.nodes[y].life})
-	h.until("it is a member", func() bool { return h.nodes[y].disk.ring != nil && h.nodes[a].session[y] != 0 })
-	h.advance(h.now + 100)
+	h, y := withFallback(t)
+	a, b, x := h.owner(0), h.owner(1), h.owner(2)
 	h.lose = func(from, to int, frame []byte) bool {
 		return to == a && h.carries(frame, wire.MsgMap, wire.MsgAgree)
 	}

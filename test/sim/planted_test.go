@@ -44,6 +44,7 @@ var directed = map[Bug]func(testing.TB){
 	LearnerTakenForOwner:  givenUpTooEarly,
 	RetiredNotCompared:    lastGoodCopy,
 	LeaseEndsWithMap:      promisedByTheOldMap,
+	LeavesWithHints:       leavingWithAHint,
 	LeftUnannounced:       onlyOneWhoKnows,
 	CopyNotBuried:         copyAfterOneCollection,
 	ExpiryTakenForRemoval: writeAfterAMissedExtension,

@@ -1,0 +1,42 @@
+package sim
+
+import (
+	"testing"
+
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// withFallback is three owners and a member y that owns nothing.
+func withFallback(t testing.TB) (h *history, y int) {
+	h = mover(t, func(c *Config) { c.strict, c.hintMax, c.hintLate = false, 1<<20, 500 })
+	a, y := h.owner(0), 3
+	h.do(a, opSet)
+	h.commands(a, "JOIN", func(m *ring.Map) (*ring.Map, error) { return m.Staged(h.nodes[y].member) })
+	h.push(event{at: h.now + 10, kind: evJoin, node: y, life: h.nodes[y].life})
+	h.until("it is a member", func() bool { return h.nodes[y].disk.ring != nil && h.nodes[a].session[y] != 0 })
+	h.advance(h.now + 100)
+	return h, y
+}
+
+// A fallback that is told to leave stays until it has delivered its hints.
+func leavingWithAHint(t testing.TB) {
+	h, y := withFallback(t)
+	a, b, x := h.owner(0), h.owner(1), h.owner(2)
+	h.lose = func(from, _ int, frame []byte) bool {
+		return from == y && h.carries(frame, wire.MsgWrite, wire.MsgDurable)
+	}
+	h.part(a, b, 1000)
+	h.part(a, x, 1000)
+	h.do(a, opSet)
+	h.advance(h.now + 1500)
+	h.becomes(b, y, ring.Leaving)
+	h.advance(h.now + 3000)
+	if h.holds(); !h.holdsHint(y) {
+		t.Fatal("the fallback holds no hint")
+	}
+	h.lose = nil
+	h.until("the fallback has left", func() bool { return !h.newest().Knows(h.nodes[y].id) })
+}
+
+func TestALeavingNodeDeliversItsHintsFirst(t *testing.T) { leavingWithAHint(t) }
