@@ -75,6 +75,10 @@ func (f *forwarder) onRefused(p *operation, from ring.NodeID) step {
 		if p.origin.from != 0 {
 			return stepYield
 		}
+		if int(p.origin.resent) < len(p.owners) {
+			p.origin.resent++
+			f.out.extend(p, f.cfg.Travel.Weight(p.op)) // the request is sent once more
+		}
 		p.forward.target, p.forward.second = 0, 0
 		return stepPark
 	}

@@ -49,6 +49,7 @@ type origin struct {
 	reply      uint64      // the peer's ID for the request
 	takesCopy  bool        // the peer is an owner and can store the row that comes with the result
 	handedOver bool        // an owner chose this node, so the request is not handed over again
+	resent     uint8       // how often the deadline was extended because the elected coordinator changed
 	orphan     bool        // the peer disconnected, so the result is dropped
 
 	claim     *slotClaim // under which the request waits for locks, or passes them; nil: none
