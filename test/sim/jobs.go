@@ -13,10 +13,22 @@ import (
 //   - without faults, every script succeeds, no two jobs get the same ID, and the newest job is never missing.
 type jobs struct {
 	w     *World
-	polls int                  // percent of the operations
-	shown int64                // the highest counter in any reply
-	floor map[*operation]int64 // shown, when the operation began
-	ids   map[int64]bool       // of the jobs that were acknowledged
+	polls int // percent of the operations
+	seen  floors
+	floor map[*operation]floors // when the operation began
+	ids   map[int64]bool        // of the jobs that were acknowledged
+}
+
+// floors is the highest counter in any reply, and in the reply to a write.
+type floors struct{ shown, added int64 }
+
+// least is the value below which the counter must not fall. The adversary spares the copies of acknowledged writes, but
+// a write that only a read has shown is lost if the R owners that held it lose power.
+func (j *jobs) least(f floors) int64 {
+	if j.w.stats.losses >= min(j.w.cfg.r, j.w.cfg.members) {
+		return f.added
+	}
+	return f.shown
 }
 
 const (
@@ -42,7 +54,7 @@ func startJobs(w *World) workload {
 		w.keys = append(w.keys, jobCounter+strconv.Itoa(i))
 	}
 	w.keys = append(w.keys, jobCounter)
-	return &jobs{w: w, polls: w.rand.between(10, 70), floor: map[*operation]int64{}, ids: map[int64]bool{}}
+	return &jobs{w: w, polls: w.rand.between(10, 70), floor: map[*operation]floors{}, ids: map[int64]bool{}}
 }
 
 func (j *jobs) draw(*client) []*operation {
@@ -51,13 +63,13 @@ func (j *jobs) draw(*client) []*operation {
 		name, text = []string{"eval", "eval_ro"}[j.w.rand.below(2)], pollJob
 	}
 	op := j.w.newCommand(name, text, "1", jobCounter, j.w.nextValue())
-	j.floor[op] = j.shown
+	j.floor[op] = j.seen
 	return []*operation{op}
 }
 
 func (j *jobs) ended(op *operation) {
 	w, calm := j.w, !j.w.cfg.faults && j.w.cfg.moves == 0
-	floor, drawn := j.floor[op]
+	before, drawn := j.floor[op]
 	if !drawn {
 		return
 	}
@@ -69,22 +81,25 @@ func (j *jobs) ended(op *operation) {
 	}
 	w.stats.scripts++
 	id, adds := max(op.result.Int, -op.result.Int), string(op.args[0]) == addJob
-	switch {
+	switch floor := j.least(before); {
 	case id < floor || adds && id == floor:
 		w.fail("lost update: op %d is answered %d, after an earlier reply showed %d", op.id, id, floor)
 	case calm && (op.result.Int < 0 || adds && j.ids[id]):
 		w.fail("not isolated: op %d is answered %d", op.id, op.result.Int)
 	}
 	if j.ids[id] = j.ids[id] || adds; adds || 2*w.cfg.r > w.cfg.n { // otherwise two reads need not share an owner
-		j.shown = max(j.shown, id)
+		j.seen.shown = max(j.seen.shown, id)
+	}
+	if adds {
+		j.seen.added = max(j.seen.added, id)
 	}
 }
 
 func (j *jobs) settled() {
 	w := j.w
 	last, _ := strconv.ParseInt(string(w.askAny(w.newCommand("get", jobCounter)).result.Value), 10, 64)
-	if last < j.shown {
-		w.fail("lost update: the counter ends at %d, after a reply showed %d", last, j.shown)
+	if floor := j.least(j.seen); last < floor {
+		w.fail("lost update: the counter ends at %d, after a reply showed %d", last, floor)
 	}
 }
 
