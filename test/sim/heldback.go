@@ -84,12 +84,20 @@ func (n *node) overdue(row causal.Row, soon int64) *causal.Version {
 	if lives && counts && remembers { // the next write to the key joins them all
 		return nil
 	}
+	keepsTTL := elements || n.awaitsDeadline(causal.NewestTTL(row.Versions), soon)
 	for i := range row.Versions {
-		if v := &row.Versions[i]; over(*v) && !(elements && v.IsTTL()) {
+		if v := &row.Versions[i]; over(*v) && !(keepsTTL && v.IsTTL()) {
 			return v
 		}
 	}
 	return nil
+}
+
+// awaitsDeadline reports whether a row's newest TTL version, if any, would still cover a new element at the time soon.
+// The row's TTL versions then stay without any element. A node with a skewed clock cannot tell that a deadline passed.
+func (n *node) awaitsDeadline(ttl *causal.Version, soon int64) bool {
+	return ttl != nil && ttl.Reach() == causal.ReachOpen && ttl.Expiry != causal.Never &&
+		(ttl.Expiry >= soon || n.skewed())
 }
 
 // forget proves that what deletes, writes and ended lives leave behind is forgotten within bounded time after the last
