@@ -140,3 +140,20 @@ func writeAfterAMissedExtension(t testing.TB) {
 }
 
 func TestAWriteOverAnExpiredValueKeepsItsExtension(t *testing.T) { writeAfterAMissedExtension(t) }
+
+func TestAnUnansweredTTLChangeRevivesNoCounter(t *testing.T) {
+	h := newHistory(t, func(c *Config) { c.level, c.counts = levelOn, true })
+	op := h.newOp(opIncrement, h.keys[0])
+	op.by, op.value = 5, ""
+	h.finish(h.owner(0), op)
+	h.advance(h.now + 100)
+	h.syncAll()
+	h.diesWith(h.expireIn(1_000_000), 2000)
+	h.do(h.owner(1), opDel)
+	h.advance(h.now + 3000)
+	h.rest()
+	h.oracle.checkCounts()
+	if h.do(h.owner(0), opGet).result.Found() {
+		t.Error("the counter is back")
+	}
+}

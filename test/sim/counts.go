@@ -53,9 +53,10 @@ func (w *World) drawCounting(key string) *operation {
 // number is a value that no other operation writes, nor comes by adding.
 func (op *operation) number() string { return strconv.Itoa(op.id * 1_000_000) }
 
-// counted is what a plain read of the row answers.
+// counted is what a plain read of the row answers before any TTL has ended. It reads at the start of the simulation,
+// because a count whose increments were all removed counts as expired since just after time 0.
 func counted(row causal.Row) (string, bool) {
-	c := types.Call{Code: opGet, Rules: &types.Rules{}, Snapshot: types.Snapshot{Row: row}}
+	c := types.Call{Code: opGet, Rules: &types.Rules{}, Snapshot: types.Snapshot{Row: row, Now: epochMs}}
 	c.Run()
 	return string(c.Reply.Value), c.Reply.Form != types.Null
 }
