@@ -21,6 +21,8 @@ type Rows interface {
 	EndDurably() error
 	// Log is the same as Store.Log.
 	Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error
+	// Trim is the same as GCStore.Trim.
+	Trim(p ring.Partition, to causal.Vector)
 	// Walk starts a scan of a partition. A deep scan also verifies redundant stored copies of the rows.
 	Walk(p ring.Partition, deep bool) Walk
 }

@@ -128,6 +128,12 @@ func (m *Comparer) onFetch(now int64, from ring.NodeID, msg *wire.Message) {
 			suspect = append(suspect, wire.KeyDigest{Slot: d.Slot, Key: key, Digest: mine})
 		}
 	}
+	if len(rep.Watermark) > 0 { // MsgFetched has no room for it: see adoptWatermark
+		m.send(from, wire.Message{
+			Kind: wire.MsgHashed, ID: msg.ID, Partition: msg.Partition, Watermark: rep.Watermark,
+			Compare: &wire.Compare{},
+		})
+	}
 	m.send(from, answer)
 	if msg.Has(wire.FlagShared) && len(suspect) > 0 && len(m.suspicions) < maxSuspicions {
 		m.suspicions = append(m.suspicions, suspicion{partition: msg.Partition, peer: from, keys: suspect})

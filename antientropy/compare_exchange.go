@@ -124,10 +124,15 @@ func (m *Comparer) ask(now int64) {
 	m.send(x.peer, msg)
 }
 
-// onHashed keeps the peer's answer until the local scan has finished too.
+// onHashed keeps the peer's answer until the local scan has finished too. Ahead of fetched rows, the message
+// carries only the peer's GC watermark.
 func (m *Comparer) onHashed(now int64, from ring.NodeID, msg *wire.Message) {
 	x := m.active
-	if x == nil || x.peer != from || x.id != msg.ID || x.own == nil || x.theirs != nil || x.partition != msg.Partition {
+	if x == nil || x.peer != from || x.id != msg.ID || x.theirs != nil || x.partition != msg.Partition {
+		return
+	}
+	if x.own == nil {
+		x.watermark = x.watermark.Join(msg.Watermark)
 		return
 	}
 	if msg.Has(wire.FlagRefused) { // the peer may be about to be promoted
@@ -352,6 +357,9 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 		m.active.incomplete = true
 		return false
 	}
+	if err != nil {
+		m.adoptWatermark(rep)
+	}
 	m.store.Put(r.In(p), out.Row, out.Fresh)
 	m.Stats.Repaired++
 	if last {
@@ -365,6 +373,21 @@ func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs
 		m.Stats.Lost++
 	}
 	return out.Lost > 0 || err != nil
+}
+
+// adoptWatermark raises the GC watermark to the peer's, as far as the local clock reaches, before the peer's row
+// replaces a corrupt one. The corrupt row may have held a tombstone that the peer has collected. The watermark is then
+// the only evidence of the deletion, and without it a full sync from this replica would leave the deleted value alive.
+func (m *Comparer) adoptWatermark(rep *causal.Replica) {
+	var to causal.Vector
+	for _, d := range m.active.watermark {
+		if d.Seq = min(d.Seq, rep.Clock.Base(d.Actor)); !rep.Watermark.Covers(d) {
+			to = to.With(d)
+		}
+	}
+	if len(to) > 0 {
+		m.store.Trim(m.active.partition, to)
+	}
 }
 
 // TakeLastResorts returns and clears the keys whose corrupt rows this node, as their sole owner, replaced with a

@@ -34,6 +34,10 @@ func (s *kept) Renew(ring.Partition) error {
 
 func (s *kept) EndDurably() error { return nil }
 
+func (s *kept) Trim(_ ring.Partition, to causal.Vector) {
+	s.replica.Watermark = s.replica.Watermark.Join(to)
+}
+
 func (s *kept) Walk(_ ring.Partition, deep bool) Walk {
 	if deep {
 		s.deep++

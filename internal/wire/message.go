@@ -33,7 +33,8 @@ const (
 	MsgSums
 	MsgKeys // requests the keys and hashes under leaves: ID, Partition, At, Watermark, Leaves
 	// MsgHashed answers both: ID, Partition, Watermark, Digests (of children or of keys). FlagComplete: none was
-	// omitted. FlagRefused: the sender has no replica to compare.
+	// omitted. FlagRefused: the sender has no replica to compare. Without Digests it also precedes MsgFetched, under
+	// the same ID, to carry Watermark; earlier releases ignore that.
 	MsgHashed
 	// MsgFetch requests rows: ID, Partition, Digests (the keys, with the requester's hashes). FlagShared: the receiver
 	// should check whether it has lost its own rows.
