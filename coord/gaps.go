@@ -1,6 +1,8 @@
 package coord
 
 import (
+	"slices"
+
 	"shoal/internal/causal"
 	"shoal/internal/wire"
 )
@@ -97,9 +99,16 @@ func (d *decider) fillGaps(p *operation, read int) step {
 	}
 	// No reachable owner has the write, but another owner may reach its coordinator. Failing that, the operation goes
 	// on: the write may be lost for good, and most likely concerns other keys.
-	if _, ok := d.view.alternative(p.op, p.owners, 0); ok && !p.op.Code.Write() && !p.origin.handedOver &&
-		p.op.Lock == 0 {
+	if _, ok := d.view.alternative(p.op, p.owners, 0); ok && !p.op.Code.Write() && p.op.Lock == 0 &&
+		(!p.origin.handedOver || p.mayHandBack()) {
 		return stepYield
 	}
 	return stepDecide
+}
+
+// mayHandBack reports whether the node that handed a read over would coordinate it after a refusal, as an in-sync owner
+// does. It may have handed the read over only because the rows are large, without looking for the gap.
+func (p *operation) mayHandBack() bool {
+	at := slices.Index(p.owners, p.origin.from)
+	return at >= 0 && p.read.inSync.has(at) && !needsCoordinator(p.op)
 }

@@ -13,8 +13,13 @@ type ledgerHistory struct {
 	a, b, c int // the owners, in order
 }
 
-func newLedgerHistory(t testing.TB) ledgerHistory {
-	h := newHistory(t, func(c *Config) { c.keys, c.entries, c.strict = 4, 2, false })
+func newLedgerHistory(t testing.TB, changes ...func(*Config)) ledgerHistory {
+	h := newHistory(t, func(c *Config) {
+		c.keys, c.entries, c.strict = 4, 2, false
+		for _, change := range changes {
+			change(c)
+		}
+	})
 	l := newLedger(h.World)
 	return ledgerHistory{h, l, h.owner(0), h.owner(1), h.owner(2)}
 }
@@ -82,6 +87,25 @@ func TestAReadMovesToTheOwnerThatCanFillAGap(t *testing.T) {
 	h.advance(h.now + 1000)
 	audit := h.audit()
 	h.start(h.b, audit)
+	h.balances(audit)
+}
+
+// As above, but C has the read, and hands it over to B because the rows are large and A is slow to answer.
+func TestAReadReturnsToTheOwnerThatCanFillAGap(t *testing.T) {
+	h := newLedgerHistory(t, func(c *Config) { c.hedge, c.grown = 5, true })
+	h.hashes = true
+	h.loseTransfer(0, 1)
+	code, args := h.ledger.call("get")
+	repair := h.newOp(code, h.accounts[1]) // copies one of the transfer's rows
+	repair.any, repair.args = true, args
+	h.finish(h.a, repair)
+	h.advance(h.now + 50)
+	h.part(h.a, h.b, 10_000)
+	h.advance(h.now + 1000)
+	h.finish(h.a, h.transfer(2, 3, 1, false)) // B's rows now differ from C's
+	h.slow(h.a, h.c, 300)
+	audit := h.audit()
+	h.start(h.c, audit)
 	h.balances(audit)
 }
 
