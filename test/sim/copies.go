@@ -119,6 +119,13 @@ func (o *oracle) overruled(f *fact) bool {
 		(o.flushed(f.origin) || slices.ContainsFunc(o.facts, func(g *fact) bool { return overrules(g, f) }))
 }
 
+// removedWithoutTrace reports whether a fact is a copy whose value was removed by something that rows need not show: a
+// flush, or a write that has been garbage-collected.
+func (o *oracle) removedWithoutTrace(f *fact) bool {
+	collected := func(g *fact) bool { return (g.reaped || g.forgotten) && overrules(g, f) }
+	return f.origin != nil && (o.flushed(f.origin) || slices.ContainsFunc(o.facts, collected))
+}
+
 // checkCopies proves that no copy stands beside a write that has removed its value.
 func (o *oracle) checkCopies(d *disk, f *fact, row causal.Row) {
 	if f.origin == nil {

@@ -175,7 +175,7 @@ func (o *oracle) putHint(d *disk, key string, before, after causal.Row) {
 		if f == nil || after.Find(dot) != nil || f.reaped || f.forgotten || o.seenByOneOf(f, after) || o.flushed(f) {
 			continue
 		}
-		if o.holds(after, f) { // a copy, and the hint has the removal of its value
+		if o.holds(after, f) || o.removedWithoutTrace(f) { // a copy whose value was removed
 			continue
 		}
 		if !after.Empty() {
