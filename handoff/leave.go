@@ -59,7 +59,7 @@ type offer struct {
 
 type lacking struct {
 	owner ring.NodeID
-	clock *causal.Clock   // the owner's durable clock when the scan started
+	clock *causal.Clock   // the dots that the owner is known to have durably
 	keys  map[string]bool // keys with dots that the owner lacks
 }
 
@@ -224,6 +224,13 @@ func (m *Leaver) scan(o *offer, limit int) int {
 		o.walk, o.all = nil, false
 		return limit
 	}
+	if m.covered(o) {
+		o.walk, o.all = nil, true
+		for i := range o.owners {
+			o.owners[i].clock = &o.had
+		}
+		return limit
+	}
 	done := o.walk.Next(limit, func(s ring.Slot, key []byte, row causal.Row, err error) {
 		limit--
 		for _, l := range o.owners {
@@ -244,6 +251,15 @@ func (m *Leaver) scan(o *offer, limit int) int {
 		o.walk = nil
 	}
 	return limit
+}
+
+// covered reports whether every owner durably has all dots of the replica. Its clock contains every dot of its rows, so
+// a scan, which takes minutes for a large partition beside clients, would find nothing to send.
+func (m *Leaver) covered(o *offer) bool {
+	return !slices.ContainsFunc(o.owners, func(l lacking) bool {
+		clock := m.peers.Durable(o.partition, l.owner)
+		return clock == nil || !clock.Covers(&o.had)
+	})
 }
 
 // Up records that a peer is connected.

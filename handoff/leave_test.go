@@ -11,11 +11,15 @@ import (
 	"shoal/ring"
 )
 
+const soleOwner = 1
+
 // former is a retired replica whose sole owner has all its data.
 type former struct {
 	*shelf
 	leaver  *Leaver
+	peers   *antientropy.PeerClocks
 	ring    *ring.Map
+	boots   causal.Actor // of the owner
 	dropped bool
 }
 
@@ -41,7 +45,7 @@ func (w *walk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)) (d
 }
 
 func newFormer(t *testing.T, rows int) *former {
-	const owner, self = 1, 2
+	const owner, self = soleOwner, 2
 	r, err := ring.NewMap(ring.ClusterID{1}, [32]byte{}, 1, 1, member(owner)).Staged(member(self))
 	if err != nil {
 		t.Fatal(err)
@@ -52,16 +56,42 @@ func newFormer(t *testing.T, rows int) *former {
 	}
 	syncer := antientropy.New(antientropy.Config{Self: self}, s)
 	syncer.Install(1, r, func(ring.Partition) bool { return true })
-	peers := syncer.PeerClocks()
-	peers.Heard(0, owner, causal.Actor(7), &s.replica.Clock, false)
-	s.leaver = NewLeaver(LeaveConfig{Self: self, Every: 100, TickRows: 2}, s, peers,
+	s.peers = syncer.PeerClocks()
+	s.ownerHas(&s.replica.Clock)
+	s.leaver = NewLeaver(LeaveConfig{Self: self, Every: 100, TickRows: 2}, s, s.peers,
 		func(ring.Partition, ring.NodeID) bool { return true })
 	s.leaver.Install(1, r)
 	return s
 }
 
+// ownerHas has the owner report a durable clock under a new actor ID, so that it may also be a smaller one.
+func (s *former) ownerHas(c *causal.Clock) {
+	s.boots++
+	s.peers.Heard(0, soleOwner, 100+s.boots, c, false)
+}
+
+func TestAScanEndsWhenTheOwnersHaveEveryDot(t *testing.T) {
+	for _, rolledBack := range []bool{false, true} {
+		s := newFormer(t, 1000)
+		older := s.replica.Clock.Clone()
+		s.write("last")
+		for now := int64(1); now < 200; now++ { // too few ticks for the scan
+			switch s.leaver.Tick(now); {
+			case now == 10:
+				s.ownerHas(&s.replica.Clock)
+			case now == 20 && rolledBack:
+				s.ownerHas(&older)
+			}
+		}
+		if s.dropped == rolledBack {
+			t.Errorf("owner rolled back: %v, replica deleted: %v", rolledBack, s.dropped)
+		}
+	}
+}
+
 func TestUnrelatedMapsDoNotDelayDeletingARetiredReplica(t *testing.T) {
 	s := newFormer(t, 10)
+	s.replica.Clock.Add(s.replica.Next()) // a superseded write that the owner never saw, so the scan is needed
 	for now := int64(1); now < 20 && !s.dropped; now++ {
 		s.leaver.Install(now, s.ring)
 		s.leaver.Tick(now)

@@ -1,6 +1,11 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"shoal/handoff"
+	"shoal/ring"
+)
 
 // busyPartition returns a history in which a round trip takes long enough for several writes, while a sync answer and a
 // range of a full sync have room for two.
@@ -44,3 +49,23 @@ func TestAMoveFinishesBesideABusySlot(t *testing.T) { learnerBesideBusyKeys(t) }
 func fullSyncBesideNewKeys(t testing.TB) { busyPartition(t, 2000).replacedUnderLoad() }
 
 func TestAFullSyncFinishesBesideAGrowingSlot(t *testing.T) { fullSyncBesideNewKeys(t) }
+
+// Scanning the retired replica would take longer than writesUntil allows. Its comparison is skipped, as it is when the
+// owners are thousands of writes ahead.
+func TestALargeRetiredReplicaIsDeletedWithoutAScan(t *testing.T) {
+	h := busyPartition(t, 5000)
+	a, x := h.owner(0), h.nodes[h.owner(2)]
+	cfg := x.settings().Leave
+	cfg.Self = x.id
+	x.Leaver = handoff.NewLeaver(cfg, x.disk, x.Syncer.PeerClocks(),
+		func(ring.Partition, ring.NodeID) bool { return true })
+	x.Mover = handoff.NewMover(x.id, x.settings().Settle, x.disk, x.Syncer, x.Leaver)
+	x.ListParts()
+	for _, n := range h.nodes {
+		if n != x {
+			x.Leaver.Up(h.now, n.id)
+		}
+	}
+	h.replacedUnderLoad()
+	h.writesUntil(a, "the retired replica is deleted", func() bool { return x.disk.live[0] == nil })
+}
