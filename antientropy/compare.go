@@ -344,11 +344,13 @@ func (m *Comparer) Tick(now int64) {
 		m.progress(now)
 	}
 	for left > 0 && len(m.jobs) > 0 {
-		if left = m.walk(m.jobs[0].hashing, left); !m.jobs[0].done {
+		j := m.jobs[0]
+		m.jobs = slices.Delete(m.jobs, 0, 1)
+		if left = m.walk(j.hashing, left); !j.done {
+			m.jobs = append(m.jobs, j) // peers take turns, because the scan of a large partition can last minutes
 			return
 		}
-		m.answer(&m.jobs[0])
-		m.jobs = slices.Delete(m.jobs, 0, 1)
+		m.answer(&j)
 	}
 }
 
