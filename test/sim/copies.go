@@ -80,7 +80,7 @@ func (o *oracle) noteLineage(d *disk, f *fact, v *causal.Version, before, after 
 	deleted := len(gone) > 0 && !slices.ContainsFunc(before.Versions, func(x causal.Version) bool {
 		return x.Kind != causal.KindTombstone
 	})
-	f.removal = f.gone() || deleted
+	f.removal = f.gone() || deleted || f.op.code == opVSet // its context may cover values that its coordinator lacks
 	evaluated := o.w.nodes[d.node].wall()
 	if o.w.cfg.jumps > 0 || o.w.workload != nil { // the command may have run at another time
 		evaluated = 0
