@@ -16,6 +16,7 @@ type placement [][]int
 func readPlacement(ctx context.Context, nodes []Node) (placement, error) {
 	c := connect(nodes[0], 0)
 	defer c.Close()
+	//lint:ignore SA1019 SHARDS lists each range with one node only
 	ranges, err := c.ClusterSlots(ctx).Result()
 	if err != nil {
 		return nil, fmt.Errorf("CLUSTER SLOTS: %w", err)
