@@ -132,7 +132,9 @@ func (q *queue) ticked(n *node) {
 	}
 	q.stopping, q.calmAt = nil, q.w.now+noticeAll
 	q.w.stats.kills++
-	q.w.stop(n, nil)
+	if q.w.stop(n, nil); q.w.healing {
+		q.w.bootAgain(n)
+	}
 }
 
 // falsifyBallot changes a ballot that a node has received from a peer, for the planted bugs.
