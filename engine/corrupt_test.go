@@ -211,6 +211,7 @@ func TestRunsFollowEachOther(t *testing.T) {
 		if got := c.last.next(c.boot, c.deferred); got.tailLost != c.lost {
 			t.Errorf("%+v on boot %q: %+v", c.last, c.boot, got)
 		}
+		c.last.format = runFormat
 		back, err := decodeRun(c.last.append(nil))
 		if must(t, err); back != c.last {
 			t.Errorf("%+v decoded as %+v", c.last, back)

@@ -165,7 +165,11 @@ func TestKeyWhoseTTLWasRemovedIsNotEvicted(t *testing.T) {
 				exists = append(exists, key)
 			}
 		}
-		do(t, c, "SET", "large", strings.Repeat(value, 100))
+		// PERSIST makes a row a little larger, so the data may exceed the limit even without this value.
+		if err := c.Set(background, "large", strings.Repeat(value, 100), 0).Err(); err != nil &&
+			!strings.HasPrefix(err.Error(), "OOM ") {
+			t.Fatal(err)
+		}
 		time.Sleep(5 * time.Second)
 		if left := do(t, c, exists...); left != int64(len(exists)-1) {
 			t.Fatalf("%d keys without an end are left of %d", left, len(exists)-1)
