@@ -356,7 +356,7 @@ func (m *Collector) waits(
 		}
 	}
 	if dot == (causal.Dot{}) {
-		return dot, recentTombstone(row, expired), row.Vector
+		return dot, max(recentTombstone(row, expired), m.extensionsUnknown(now, p, row, expired)), row.Vector
 	}
 	switch until = rep.RemovableAt(row); {
 	case until != 0 && until <= expired:

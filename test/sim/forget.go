@@ -85,7 +85,10 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 			}
 			continue
 		}
-		dot, until := fn(ring.SlotOf([]byte(key)), []byte(key), row.Outline())
+		if row = row.Outline(); bug(ExtensionNotAwaited) {
+			row = elementsAsStrings(row)
+		}
+		dot, until := fn(ring.SlotOf([]byte(key)), []byte(key), row)
 		if until != 0 && bug(DeadRowNotRevisited) {
 			until = math.MaxInt64
 		}
@@ -108,6 +111,17 @@ func endsAlone(row causal.Row) causal.Row {
 	for i := range row.Versions {
 		v := &row.Versions[i]
 		v.Mortal = v.Mortal || v.Kind == causal.KindString && v.Expiry != 0
+	}
+	return row
+}
+
+// elementsAsStrings hides from the collector that a row is a collection.
+func elementsAsStrings(row causal.Row) causal.Row {
+	row.Versions = slices.Clone(row.Versions)
+	for i := range row.Versions {
+		if v := &row.Versions[i]; v.Kind.Element() {
+			v.Kind = causal.KindString
+		}
 	}
 	return row
 }

@@ -133,6 +133,7 @@ const (
 	LeavesWithHints         // a node leaves the cluster before it has passed on its hints
 	GapsIgnored             // a transaction runs on rows that are ahead of every clock that it knows
 	StoredBeforeVote        // the coordinator stores a transaction with WATCH before its vote
+	ExtensionNotAwaited     // a replica collects expired elements without having synced since their deadline
 	bugs
 )
 
@@ -260,6 +261,7 @@ var bugNames = [bugs]string{
 	"a node leaves with its hints",
 	"a transaction ignores gaps in its rows",
 	"a transaction is stored before its vote",
+	"elements collected despite a missed extension",
 }
 
 func (b Bug) String() string { return bugNames[b] }

@@ -54,6 +54,7 @@ var directed = map[Bug]func(testing.TB){
 	FlushByVector:         holeyFlush,
 	LateAnswerCounts:      lateAnswers,
 	TTLVersionCollected:   hintBesidePersist,
+	ExtensionNotAwaited:   hashWithAMissedExtension,
 	CountMissesTTL:        countBesideExpire,
 	DeadRowNotRevisited:   endedCounts,
 	SyncAnswersFixed:      learnerBesideBusyKeys,

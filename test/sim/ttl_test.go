@@ -172,3 +172,30 @@ func TestAnExpiredTTLWaitsForHints(t *testing.T) {
 		t.Fatalf("PTTL is %d", ttl)
 	}
 }
+
+// An owner that is cut off while the others extend a TTL must not collect the key at its old deadline. It could never
+// take those dots again, and its vector would then delete them on the other owners.
+func TestAnOwnerThatMissedAnExtensionKeepsTheKey(t *testing.T) { forEachTTLWrite(t, missExtension) }
+
+func hashWithAMissedExtension(t testing.TB) {
+	s := newSplit(t, false)
+	missExtension(s, func(at int) { s.run(at, "hset", "field", "value") })
+}
+
+func missExtension(s *split, write func(at int)) {
+	write(s.left)
+	s.run(s.left, "pexpire", "4000")
+	s.wait(2000)
+	s.cut(6000)
+	s.run(s.right, "pexpire", "600000")
+	s.wait(10_000)
+	for _, n := range s.ownersOf(s.keys[0]) {
+		if ttl := s.run(n.index, "pttl"); ttl < 0 {
+			s.fail("lost: node %d answers PTTL with %d before the extended deadline", n.index, ttl)
+		}
+	}
+	if !s.oracle.equal() {
+		s.fail("not equal: the owners differ after the network partition")
+	}
+	s.holds()
+}

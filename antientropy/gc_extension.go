@@ -1,0 +1,43 @@
+package antientropy
+
+import (
+	"shoal/internal/causal"
+	"shoal/ring"
+)
+
+// A TTL change does not write the elements of a collection again. A replica that missed the change and collected them
+// at their old deadline could never take their dots again, and its vector would then delete them on the other owners.
+// So expired elements stay until this replica has synced from every other owner after their deadline.
+
+// extensionsUnknown returns when to examine a row again (Unix ms) if another owner may have extended the TTL of its
+// expired elements, and otherwise 0. The delay grows with the time since the deadline, because an owner may be down for
+// long.
+func (m *Collector) extensionsUnknown(now int64, p ring.Partition, row causal.Row, expired int64) (until int64) {
+	deadline := lastExpiredElement(row, expired)
+	if deadline == 0 {
+		return 0
+	}
+	for _, peer := range m.ring.OwnersOf(p) {
+		if peer == m.cfg.Self {
+			continue
+		}
+		if synced := m.syncer.Complete(p, peer); synced == 0 || synced+m.drift-skewMargin < deadline {
+			m.syncer.Hurry(now, p, peer)
+			until = expired + min(max((expired-deadline)/2, m.cfg.Every), maxExtensionDelay*m.cfg.Every)
+		}
+	}
+	return until
+}
+
+// maxExtensionDelay bounds the delay of extensionsUnknown, in units of Every.
+const maxExtensionDelay = 10
+
+// lastExpiredElement returns the latest deadline among the elements that had expired by then, or 0 if there is none.
+func lastExpiredElement(row causal.Row, then int64) (deadline int64) {
+	for i := range row.Versions {
+		if v := &row.Versions[i]; v.Kind.Element() && !v.Live(then) {
+			deadline = max(deadline, v.Expiry)
+		}
+	}
+	return deadline
+}
