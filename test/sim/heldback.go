@@ -72,7 +72,8 @@ func (o *oracle) heldBack(soon int64) string {
 // does not know what has expired, nor which elements: what says when they end stays with them.
 func (n *node) overdue(row causal.Row, soon int64) *causal.Version {
 	over := func(v causal.Version) bool {
-		return v.Kind == causal.KindTombstone || v.Expiry != 0 && v.Expiry < soon && !n.skewed()
+		at := row.ExpiryOf(&v)
+		return v.Kind == causal.KindTombstone || at != 0 && at < soon && !n.skewed()
 	}
 	lives, counts, remembers, elements := false, false, false, false
 	for _, v := range row.Versions {

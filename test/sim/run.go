@@ -81,7 +81,7 @@ func (w *World) joined() bool {
 	return true
 }
 
-// ready reports whether all nodes are connected with each other and whole.
+// ready reports whether all nodes are connected with each other and in sync, and every partition has a coordinator.
 func (w *World) ready() bool {
 	for _, n := range w.nodes[:w.cfg.start] {
 		for peer, s := range n.session[:w.cfg.start] {
@@ -90,6 +90,11 @@ func (w *World) ready() bool {
 			}
 		}
 		if !n.CaughtUp() {
+			return false
+		}
+	}
+	for p := range ring.Partition(w.cfg.q) {
+		if !slices.ContainsFunc(w.ownersOfPartition(p), func(n *node) bool { return n.Coord.Election.Leads(p) }) {
 			return false
 		}
 	}

@@ -291,11 +291,22 @@ func (t *transfers) mayBypass(n *node, key string) bool {
 	return t.w.ownersOf(key)[0] != n && (t.w.cfg.r == 1 || n.Coord.Stats.Hedges > 0)
 }
 
+// awaitClients lets the actions finish whose later steps outlast the load. It fails if no step ends for two timeouts.
+func (t *transfers) awaitClients() {
+	w := t.w
+	open := func(op *operation) bool { return op.client != nil && !op.done }
+	for w.broken == nil && slices.ContainsFunc(w.ops, open) {
+		steps := len(w.ops)
+		w.advance(w.now + 2*w.cfg.timeout)
+		if i := slices.IndexFunc(w.ops, open); i >= 0 && len(w.ops) == steps {
+			w.fail("never answered: op %d", i)
+		}
+	}
+}
+
 func (t *transfers) settled() {
 	w := t.w
-	if i := slices.IndexFunc(w.ops, func(op *operation) bool { return op.client != nil && !op.done }); i >= 0 {
-		w.fail("never answered: op %d", i)
-	}
+	t.awaitClients()
 	var values []wire.Result
 	for _, key := range w.keys {
 		op := w.newOp(opGet, key)
