@@ -28,6 +28,9 @@ func (d *decider) answerWithRow(
 		d.view.preferredPeer(op.Partition, owners) >= 0 { // the preferred coordinator must be among the W
 		return false
 	}
+	if vote && d.cfg.Travel.Time(len(res.Value)) > 0 {
+		return false // the write's tombstone could be collected before a large result arrives, and the vote with it
+	}
 	row, _ = wireForm(row, vote)
 	it := d.out.answer(o.from, wire.MsgWritten, o.reply, res)
 	it.ActorID, it.Row, it.Flags = d.store.Replica(op.Partition).ActorID, row, f

@@ -205,3 +205,19 @@ func TestAResumedNodeQueuesWritesWhileItReconnects(t *testing.T) {
 	x.wait(50)
 	x.ends(id, wire.OK)
 }
+
+// The coordinator collects the vote on a write with a large result, instead of sending the row along with that result.
+func TestAVoteDoesNotTravelWithALargeResult(t *testing.T) {
+	messages := func(size int) int {
+		x := newSlowCluster(t)
+		x.do(a, plainSet(strings.Repeat("v", size)))
+		before := x.sent
+		if r := x.do(b, op("getdel")); len(r.Value) != size {
+			t.Fatalf("GETDEL returns %+v", r)
+		}
+		return x.sent - before
+	}
+	if small, large := messages(50), messages(2000); large <= small {
+		t.Fatalf("GETDEL takes %d messages for a small value and %d for a large one, so no vote came back", small, large)
+	}
+}
