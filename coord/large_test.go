@@ -218,6 +218,6 @@ func TestAVoteDoesNotTravelWithALargeResult(t *testing.T) {
 		return x.sent - before
 	}
 	if small, large := messages(50), messages(2000); large <= small {
-		t.Fatalf("GETDEL takes %d messages for a small value and %d for a large one, so no vote came back", small, large)
+		t.Fatalf("no vote came back: GETDEL takes %d messages for a small value and %d for a large one", small, large)
 	}
 }
