@@ -92,6 +92,7 @@ func (o *oracle) count(key string) string {
 	there.each(func(i int) {
 		switch f := o.facts[i]; {
 		case over.has(i) || f.gone():
+		case o.overruled(f) && row.Find(f.dot) == nil: // a merge has dropped the copy
 		case f.op.code == opExpire && f.kind == causal.KindCount: // at level 2 it keeps the key alive
 			v := row.Find(f.dot)
 			found = found || v != nil && v.Flags&1 == 0
