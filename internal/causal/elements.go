@@ -20,7 +20,7 @@ type Elements struct {
 	kind       Kind
 	named      btree.Tree    // by position or name: the newest version of each name
 	siblings   btree.Tree    // by name and dot: the other, concurrent versions of a name
-	ranked     btree.Tree    // for sorted sets: the members by score
+	ranked     btree.Tree    // the index of a sorted set or stream: see index.go
 	persistent int           // number of versions without a TTL
 	expiries   []expiryCount // the other versions, by expiry time
 	hlc        uint64        // the newest that any element has had
@@ -56,6 +56,9 @@ func newElements(k Kind) Elements {
 	e := Elements{kind: k, named: btree.Tree{Share: shareNames}, ranked: btree.Tree{Share: scoreBytes}}
 	if k.hashed() {
 		e.named.Share = positionBytes
+	}
+	if k == KindStream {
+		e.ranked.Share = shareNames
 	}
 	return e
 }
@@ -151,11 +154,8 @@ func (e *Elements) swap(key, name []byte, x *element) (old element, had bool) {
 		old = e.read(b)
 		e.forget(name, &old)
 	}
-	if e.kind == KindSortedSet && (!had || string(old.value) != string(x.value)) {
-		if had {
-			e.ranked, _ = e.ranked.Delete(rankKey(&r, name, old.value))
-		}
-		e.ranked = e.ranked.Set(rankKey(&r, name, x.value), nil)
+	if e.kind.indexed() {
+		e.rerank(name, old.value, x.value, had)
 	}
 	return old, had
 }
@@ -217,24 +217,6 @@ func (e *Elements) join(key, name []byte, x *element) {
 	}
 	e.named = e.named.Set(key, newest)
 	e.rank(name, newest)
-}
-
-// rank and unrank add a member of a sorted set to the score index, and remove it. b is its newest version.
-
-func (e *Elements) rank(name, b []byte) {
-	if e.kind == KindSortedSet {
-		var r scratch
-		x := e.show(name, b)
-		e.ranked = e.ranked.Set(rankKey(&r, name, x.value), nil)
-	}
-}
-
-func (e *Elements) unrank(name, b []byte) {
-	if e.kind == KindSortedSet {
-		var r scratch
-		x := e.show(name, b)
-		e.ranked, _ = e.ranked.Delete(rankKey(&r, name, x.value))
-	}
 }
 
 // remove removes one version of a name, and reports whether it existed.

@@ -2,7 +2,6 @@ package causal
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -103,18 +102,8 @@ func (e *Elements) build(versions []Version) {
 		values, last = e.append(values, &x), key
 		shown.Add(key, values[at:])
 	}
-	if e.named = shown.Tree(); e.kind != KindSortedSet {
-		return
-	}
-	ranks := btree.Gather(e.Len(), size)
-	for member, score := range e.All {
-		ranks.Add(rankKey(&r, member, score), 0)
-	}
-	ranked := btree.Build(e.ranked.Share)
-	for key := range ranks.Sorted(cmp.Compare) {
-		ranked.Add(key, nil)
-	}
-	e.ranked = ranked.Tree()
+	e.named = shown.Tree()
+	e.buildIndex()
 }
 
 // Flat returns the row with all versions in one list, the form in which full state is merged and sent.
@@ -202,7 +191,7 @@ func (c Row) appendLarge(b []byte) []byte {
 	for _, l := range e.writers {
 		b = binary.BigEndian.AppendUint64(b, uint64(l.actor))
 	}
-	b = e.siblings.Append(e.ranked.Append(e.named.Append(b)))
+	b = e.siblings.Append(e.encodedIndex().Append(e.named.Append(b)))
 	return Row{Versions: c.Versions, Vector: c.Vector}.Append(b)
 }
 
@@ -218,7 +207,7 @@ func (c Row) largeSize() int {
 }
 
 func (e *Elements) size() int {
-	return 52 + 10*len(e.writers) + e.named.AppendSize() + e.ranked.AppendSize() + e.siblings.AppendSize()
+	return 52 + 10*len(e.writers) + e.named.AppendSize() + e.encodedIndex().AppendSize() + e.siblings.AppendSize()
 }
 
 // large decodes the output of appendLarge, after the format byte. The trees alias the input.
@@ -275,6 +264,9 @@ func (d *decoder) large(wide bool) Row {
 	}
 	if d.err != nil {
 		return Row{}
+	}
+	if e.kind == KindStream {
+		e.buildIndex()
 	}
 	e.hlc, c.Elements = hlc, &e
 	return c

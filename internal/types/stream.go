@@ -22,7 +22,7 @@ import (
 const (
 	streamHead  = 'h'
 	streamEntry = 'e'
-	streamGroup = 'g'
+	streamGroup = causal.StreamGroup
 )
 
 // streamID is a time in milliseconds and a sequence number.
@@ -30,7 +30,7 @@ type streamID struct{ ms, seq uint64 }
 
 var lastStreamID = streamID{math.MaxUint64, math.MaxUint64}
 
-const streamIDBytes = 16
+const streamIDBytes = causal.StreamIDBytes
 
 func (id streamID) append(b []byte) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, id.ms), id.seq)

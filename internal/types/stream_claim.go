@@ -193,7 +193,7 @@ func streamAutoClaim(c *Call) {
 	}
 	var list []pending
 	tries, next := count*claimTries, streamID{}
-	for p := range t.g.pending(from, lastStreamID, nil) {
+	for p := range t.g.pending(from, lastStreamID) {
 		if int64(len(list)) == tries {
 			next = p.id
 			break

@@ -29,7 +29,7 @@ func (s *stream) dump() rdb.Value {
 		for i, x := range g.consumers() {
 			to.Consumers, at[string(x.name)] = append(to.Consumers, rdb.Consumer{Name: x.name, Seen: x.seen}), i
 		}
-		for p := range g.pending(streamID{}, lastStreamID, nil) {
+		for p := range g.pending(streamID{}, lastStreamID) {
 			i, ok := at[string(p.consumer)]
 			if !ok { // the consumer was deleted concurrently
 				i, at[string(p.consumer)] = len(to.Consumers), len(to.Consumers)

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"iter"
 	"slices"
+
+	"shoal/internal/causal"
 )
 
 // A consumer group receives each entry of its stream once. Redis tracks only the last delivered ID, which would miss
@@ -22,7 +24,7 @@ import (
 const (
 	groupCursor   = 'c'
 	groupConsumer = 'm'
-	groupPending  = 'p'
+	groupPending  = causal.GroupPending
 )
 
 // cursor is the progress of a group.
@@ -86,6 +88,9 @@ func (g *group) part(part byte, from, to []byte) iter.Seq2[[]byte, []byte] {
 	}
 	return g.s.ordered(g.element(part, from), end, false)
 }
+
+// count returns the number of the group's elements of one kind.
+func (g *group) count(part byte) int { return g.s.count(g.element(part, nil), g.element(part+1, nil)) }
 
 func (g *group) join(b []byte) {
 	begun := binary.BigEndian.Uint64(b)
@@ -201,56 +206,3 @@ func (g *group) consumers() (list []consumer) {
 	}
 	return list
 }
-
-// pending is an entry that was delivered to a consumer and not acknowledged.
-type pending struct {
-	id       streamID
-	consumer []byte
-	at       int64 // time of the last delivery, unix ms
-	times    int64
-}
-
-// pending yields the pending entries from the first ID to the last, for one consumer or, if its name is nil, for all.
-// The stream must not be modified during the iteration.
-func (g *group) pending(from, to streamID, of []byte) iter.Seq[pending] {
-	return func(yield func(pending) bool) {
-		var end []byte
-		if next, ok := to.next(); ok {
-			end = next.append(nil)
-		}
-		for name, value := range g.part(groupPending, from.append(nil), end) {
-			p := pendingOf(readStreamID(name[len(g.prefix)+1:]), value)
-			if (of == nil || bytes.Equal(p.consumer, of)) && !yield(p) {
-				return
-			}
-		}
-	}
-}
-
-// allPending returns the pending entries of the group or of one consumer, sorted by ID.
-func (g *group) allPending(of []byte) []pending {
-	return slices.Collect(g.pending(streamID{}, lastStreamID, of))
-}
-
-func pendingOf(id streamID, value []byte) pending {
-	at, n := binary.Varint(value)
-	times, m := binary.Varint(value[n:])
-	return pending{id, value[n+m:], at, times}
-}
-
-// find returns the pending entry with an ID.
-func (g *group) find(id streamID) (p pending, ok bool) {
-	value, ok := g.s.get(g.element(groupPending, id.append(nil)))
-	if !ok {
-		return p, false
-	}
-	return pendingOf(id, value), true
-}
-
-func (g *group) assign(p pending) {
-	value := binary.AppendVarint(binary.AppendVarint(nil, p.at), p.times)
-	g.s.put(g.element(groupPending, p.id.append(nil)), append(value, p.consumer...))
-}
-
-// release removes an entry from the pending list and reports whether it was there.
-func (g *group) release(id streamID) bool { return g.s.drop(g.element(groupPending, id.append(nil))) }

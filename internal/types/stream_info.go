@@ -98,22 +98,20 @@ func appendKnown(b []byte, n int64, known bool) []byte {
 func (g *group) appendFull(b []byte, e *extent, most int64) []byte {
 	b = appendBulk(appendBulk(appendMap(b, 7), "name"), g.name)
 	b = g.appendProgress(b, e)
-	all := g.allPending(nil)
-	b = appendInt(appendBulk(b, "pel-count"), int64(len(all)))
-	shown := all[:min(most, int64(len(all)))]
+	b = appendInt(appendBulk(b, "pel-count"), g.pendingCount())
+	shown := firstPending(g.pending(streamID{}, lastStreamID), most)
 	b = appendArray(appendBulk(b, "pending"), len(shown))
 	for _, p := range shown {
 		b = appendBulk(appendBulk(appendArray(b, 4), p.id.text()), p.consumer)
 		b = appendInt(appendInt(b, p.at), p.times)
 	}
-	consumers := g.consumers()
+	consumers, counts := g.consumers(), g.pendingCounts()
 	b = appendArray(appendBulk(b, "consumers"), len(consumers))
 	for _, x := range consumers {
-		own := g.allPending(x.name)
 		b = appendBulk(appendBulk(appendMap(b, 4), "name"), x.name)
 		b = appendInt(appendBulk(b, "seen-time"), x.seen)
-		b = appendInt(appendBulk(b, "pel-count"), int64(len(own)))
-		own = own[:min(most, int64(len(own)))]
+		b = appendInt(appendBulk(b, "pel-count"), counts[string(x.name)])
+		own := firstPending(g.pendingOf(x.name, streamID{}, lastStreamID), most)
 		b = appendArray(appendBulk(b, "pending"), len(own))
 		for _, p := range own {
 			b = appendInt(appendInt(appendBulk(appendArray(b, 3), p.id.text()), p.at), p.times)
@@ -132,8 +130,8 @@ func streamGroups(c *Call) {
 	b := appendArray(nil, len(groups))
 	for _, g := range groups {
 		b = appendBulk(appendBulk(appendMap(b, 6), "name"), g.name)
-		b = appendInt(appendBulk(b, "consumers"), int64(len(g.consumers())))
-		b = appendInt(appendBulk(b, "pending"), int64(len(g.allPending(nil))))
+		b = appendInt(appendBulk(b, "consumers"), int64(g.count(groupConsumer)))
+		b = appendInt(appendBulk(b, "pending"), g.pendingCount())
 		b = g.appendProgress(b, &e)
 	}
 	c.tree(b)
@@ -150,11 +148,11 @@ func streamConsumers(c *Call) {
 		c.failNoGroup(g.name)
 		return
 	}
-	consumers := g.consumers()
+	consumers, counts := g.consumers(), g.pendingCounts()
 	b := appendArray(nil, len(consumers))
 	for _, x := range consumers {
 		b = appendBulk(appendBulk(appendMap(b, 3), "name"), x.name)
-		b = appendInt(appendBulk(b, "pending"), int64(len(g.allPending(x.name))))
+		b = appendInt(appendBulk(b, "pending"), counts[string(x.name)])
 		b = appendInt(appendBulk(b, "idle"), max(0, c.Now-x.seen))
 	}
 	c.tree(b)

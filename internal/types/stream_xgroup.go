@@ -186,7 +186,7 @@ func groupDropConsumer(c *Call) {
 	if c.int(0); !g.hasConsumer(c.Args[1]) {
 		return
 	}
-	own := g.allPending(c.Args[1])
+	own := slices.Collect(g.pendingOf(c.Args[1], streamID{}, lastStreamID))
 	for _, p := range own {
 		g.release(p.id)
 	}
@@ -261,13 +261,13 @@ func streamPending(c *Call) {
 	if !ok {
 		return
 	}
-	var of []byte
+	candidates := g.pending(from, to)
 	if len(args) > 3 {
-		of = append([]byte{}, args[3]...)
+		candidates = g.pendingOf(args[3], from, to)
 	}
 	var list []pending
 	if count > 0 {
-		for p := range g.pending(from, to, of) {
+		for p := range candidates {
 			if idle != 0 && c.Now-p.at < idle {
 				continue
 			}
@@ -298,15 +298,12 @@ func (c *Call) neededGroup() (g *group, ok bool) {
 
 // appendSummary appends the reply of XPENDING without a range.
 func (g *group) appendSummary(b []byte) []byte {
-	all := g.allPending(nil)
-	if b = appendInt(appendArray(b, 4), int64(len(all))); len(all) == 0 {
+	n := g.pendingCount()
+	if b = appendInt(appendArray(b, 4), n); n == 0 {
 		return appendNullArray(appendNull(appendNull(b)))
 	}
-	b = appendBulk(appendBulk(b, all[0].id.text()), all[len(all)-1].id.text())
-	counts := map[string]int64{}
-	for _, p := range all {
-		counts[string(p.consumer)]++
-	}
+	b = appendBulk(appendBulk(b, g.pendingEdge(false).text()), g.pendingEdge(true).text())
+	counts := g.pendingCounts()
 	b = appendArray(b, len(counts))
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		b = appendBulk(appendBulk(appendArray(b, 2), name), strconv.AppendInt(nil, counts[name], 10))

@@ -161,7 +161,7 @@ func (r *xreadOptions) measure(c *Call, i int) (size int) {
 		return size
 	}
 	g, _ := s.group(r.group)
-	for p := range g.pending(from, lastStreamID, r.consumer) {
+	for p := range g.pendingOf(r.consumer, from, lastStreamID) {
 		if !add(s.find(p.id)...) {
 			break
 		}
@@ -273,11 +273,7 @@ func (r *xreadOptions) give(c *Call, i int, b []byte) []byte {
 func (r *xreadOptions) appendHistory(g *group, behind streamID, b []byte) []byte {
 	var own []pending
 	if from, ok := behind.next(); ok {
-		for p := range g.pending(from, lastStreamID, r.consumer) {
-			if own = append(own, p); int64(len(own)) == r.most {
-				break
-			}
-		}
+		own = firstPending(g.pendingOf(r.consumer, from, lastStreamID), r.most)
 	}
 	n, entries := 0, []byte(nil)
 	for _, p := range own {

@@ -1,0 +1,169 @@
+package causal
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"iter"
+
+	"shoal/internal/btree"
+)
+
+// A large collection can have a second order, its index (Elements.ranked): the members of a sorted set by score, and
+// the pending entries of a stream by consumer. Each replica derives the index from the visible elements. It is never
+// merged, so it is right after any merge, whichever release wrote the elements.
+
+// A pending entry of a stream is an element with this name and value:
+//
+//	StreamGroup, the group's length-prefixed name, GroupPending, the entry's ID
+//	varint delivery time, varint delivery count, the consumer's name
+//
+// Its index key is the name with the length-prefixed consumer inserted before the ID.
+const (
+	StreamGroup   = 'g'
+	GroupPending  = 'p'
+	StreamIDBytes = 16
+)
+
+// indexed reports whether collections of this kind have an index.
+func (k Kind) indexed() bool { return k == KindSortedSet || k == KindStream }
+
+// indexKey returns the key of an element in the index, or nil if it has none. The key may alias r.
+func (k Kind) indexKey(r *scratch, name, value []byte) []byte {
+	switch k {
+	case KindSortedSet:
+		return rankKey(r, name, value)
+	case KindStream:
+		return pendingKey(r, name, value)
+	}
+	return nil
+}
+
+func pendingKey(r *scratch, name, value []byte) []byte {
+	if len(name) == 0 || name[0] != StreamGroup {
+		return nil
+	}
+	group, rest, ok := cutUvarint(name[1:])
+	if !ok || group > uint64(len(rest)) || len(rest[group:]) != 1+StreamIDBytes || rest[group] != GroupPending {
+		return nil
+	}
+	for range 2 {
+		if _, value, ok = cutUvarint(value); !ok {
+			return nil
+		}
+	}
+	id := len(name) - StreamIDBytes
+	return append(appendConsumer(append(r[:0], name[:id]...), value), name[id:]...)
+}
+
+func appendConsumer(b, consumer []byte) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(consumer))), consumer...)
+}
+
+// rank and unrank add an element to the index, and remove it. b is its newest version.
+
+func (e *Elements) rank(name, b []byte) {
+	if e.kind.indexed() {
+		var r scratch
+		e.reindex(nil, e.kind.indexKey(&r, name, e.value(name, b)))
+	}
+}
+
+func (e *Elements) unrank(name, b []byte) {
+	if e.kind.indexed() {
+		var r scratch
+		e.reindex(e.kind.indexKey(&r, name, e.value(name, b)), nil)
+	}
+}
+
+// rerank updates the index for an element's new value. had says whether it had the value old before.
+func (e *Elements) rerank(name, old, value []byte, had bool) {
+	var r, s scratch
+	var was []byte
+	if had {
+		was = e.kind.indexKey(&r, name, old)
+	}
+	e.reindex(was, e.kind.indexKey(&s, name, value))
+}
+
+// reindex replaces a key of the index with another. Either may be nil.
+func (e *Elements) reindex(old, key []byte) {
+	if bytes.Equal(old, key) {
+		return
+	}
+	if old != nil {
+		e.ranked, _ = e.ranked.Delete(old)
+	}
+	if key != nil {
+		e.ranked = e.ranked.Set(key, nil)
+	}
+}
+
+// buildIndex derives the whole index from the elements.
+func (e *Elements) buildIndex() {
+	var r scratch
+	var keys *btree.Keys
+	elements := e.All
+	switch e.kind {
+	case KindSortedSet:
+		keys = btree.Gather(e.Len(), e.bytes)
+	case KindStream:
+		keys, elements = btree.Gather(0, 0), e.From(e.Before([]byte{StreamGroup}))
+	default:
+		return
+	}
+	for name, value := range elements {
+		if key := e.kind.indexKey(&r, name, value); key != nil {
+			keys.Add(key, 0)
+		}
+	}
+	index := btree.Build(e.ranked.Share)
+	for key := range keys.Sorted(cmp.Compare) {
+		index.Add(key, nil)
+	}
+	e.ranked = index.Tree()
+}
+
+// encodedIndex returns the index as formatLarge holds it. That format has none for streams.
+func (e *Elements) encodedIndex() btree.Tree {
+	if e.kind == KindStream {
+		return btree.Tree{}
+	}
+	return e.ranked
+}
+
+// PendingOf yields the IDs of a consumer's pending entries in order, starting at the ID from. prefix is what precedes
+// the ID in the names of the group's pending entries.
+func (e *Elements) PendingOf(prefix, consumer, from []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		own := appendConsumer(bytes.Clone(prefix), consumer)
+		for x := range e.ranked.From(e.ranked.Rank(append(own, from...))) {
+			if id, ok := bytes.CutPrefix(x.Key(), own); !ok || !yield(id) {
+				return
+			}
+		}
+	}
+}
+
+// afterIDs sorts after every stream ID.
+const afterIDs = "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff"
+
+// PendingCounts yields each consumer that has pending entries in a group, and their number. See PendingOf for prefix.
+func (e *Elements) PendingCounts(prefix []byte) iter.Seq2[[]byte, int] {
+	return func(yield func([]byte, int) bool) {
+		for at := e.ranked.Rank(prefix); at < e.ranked.Len(); {
+			x := e.ranked.At(at)
+			key := x.Key()
+			if !bytes.HasPrefix(key, prefix) {
+				return
+			}
+			own := key[:len(key)-StreamIDBytes]
+			_, consumer, _ := cutUvarint(own[len(prefix):])
+			end := e.ranked.Rank(append(bytes.Clone(own), afterIDs...))
+			if !yield(consumer, end-at) {
+				return
+			}
+			at = end
+		}
+	}
+}
