@@ -106,16 +106,16 @@ func (m *Memory) Touch(refs []wire.Ref) {
 			continue
 		}
 		hash := hashOf(m.names.add(refs[i]))
-		list = append(list, touch{cells: r.cells, at: int(hash >> r.shift), hash: hash})
+		list = append(list, touch{table: &r.table, at: r.home(hash), hash: hash})
 	}
 	var sink uint32
 	for i := range list {
-		sink += list[i].cells[list[i].at].slab
+		sink += list[i].table.cells[list[i].at].slab
 	}
 	for i := range list {
 		t := &list[i]
-		for j := range touchCells {
-			c := t.cells[(t.at+j)&(len(t.cells)-1)]
+		for range touchCells {
+			c := t.table.cells[t.at]
 			if c.slab == 0 {
 				break
 			}
@@ -123,6 +123,7 @@ func (m *Memory) Touch(refs []wire.Ref) {
 				t.record = m.slabs.all[c.slab].buf[c.off:]
 				break
 			}
+			t.at = t.table.next(t.at)
 		}
 	}
 	for i := range list {
@@ -137,7 +138,7 @@ func (m *Memory) Touch(refs []wire.Ref) {
 
 // touch is where a row's cell may be.
 type touch struct {
-	cells  []Cell
+	table  *table
 	at     int
 	hash   uint32
 	record []byte // and what follows it in its slab; nil: not found
@@ -250,6 +251,17 @@ func (m *Memory) insert(r *Part, c Cell) {
 	m.cellBytes += int64(len(r.cells)-before) * cellSize
 }
 
+// remove takes the row in cell i out of memory. Its record must still exist, and is not released.
+func (m *Memory) remove(r *Part, i int) {
+	m.last.known = false
+	r.order.remove(r.cells[i])
+	if r.remove(i); r.sparse() {
+		before := len(r.cells)
+		r.resize()
+		m.cellBytes += int64(len(r.cells)-before) * cellSize
+	}
+}
+
 // Offer puts a row from the sorted store into memory if the budget allows. c is the result of Unpack.
 func (m *Memory) Offer(r *Part, name, value []byte, c causal.Row) {
 	if m.overBudget() {
@@ -313,8 +325,9 @@ func (m *Memory) Drop(r *Part) {
 // Forget removes a row from memory, so that the sorted store's copy becomes the row.
 func (m *Memory) Forget(r *Part, name []byte) {
 	if i := r.find(&m.slabs, hashOf(name), name); i >= 0 {
-		m.slabs.release(r.cells[i].slab, r.cells[i].off)
-		r.remove(i)
+		c := r.cells[i]
+		m.remove(r, i)
+		m.slabs.release(c.slab, c.off)
 	}
 	m.last.known = false
 }

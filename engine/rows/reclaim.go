@@ -48,12 +48,11 @@ func (m *Memory) reclaim(limit int) {
 }
 
 // wasteful reports whether the slabs hold too much garbage.
-func (m *Memory) wasteful() bool {
-	x := &m.slabs
+func (x *slabs) wasteful(roomy bool) bool {
 	if x.held < reclaimFloor {
 		return false
 	}
-	if m.Used() < m.most/2 {
+	if roomy {
 		return x.live <= x.held/4
 	}
 	return x.live <= x.held/2
@@ -80,7 +79,7 @@ func (m *Memory) pickSlab() bool {
 		}
 		return false
 	}
-	if !m.wasteful() {
+	if !x.wasteful(m.Used() < m.most/2) {
 		return false
 	}
 	best, most := uint32(0), slabBytes/4
@@ -134,9 +133,7 @@ func (m *Memory) moveRecord(rec Record, id, off uint32) {
 			m.barren = 0
 		}
 		m.slabs.large.drop(rec.Value())
-		r.order.remove(r.cells[i])
-		r.remove(i)
-		m.last.known = false
+		m.remove(r, i)
 		m.slabs.unlive(id, len(rec))
 		return
 	}

@@ -104,8 +104,8 @@ func (m *Memory) From(r *Part, random uint64, looks int, fn func(rec Record) boo
 	if r.n == 0 {
 		return
 	}
-	mask := len(r.cells) - 1
-	for i, looks := int(random)&mask, min(looks, len(r.cells)); looks > 0; i, looks = (i+1)&mask, looks-1 {
+	first := int(random % uint64(len(r.cells)))
+	for i, looks := first, min(looks, len(r.cells)); looks > 0; i, looks = r.next(i), looks-1 {
 		if c := r.cells[i]; c.slab != 0 && !fn(m.slabs.at(c.slab, c.off)) {
 			return
 		}

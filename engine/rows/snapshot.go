@@ -13,7 +13,7 @@ type Snapshot struct {
 
 // Snapshot takes a snapshot of a partition.
 func (m *Memory) Snapshot(r *Part) *Snapshot {
-	x := &Snapshot{m: m, table: table{cells: append([]Cell(nil), r.cells...), n: r.n, shift: r.shift}}
+	x := &Snapshot{m: m, table: table{cells: append([]Cell(nil), r.cells...), n: r.n}}
 	x.frame.all, x.frame.large = append(x.frame.all, m.slabs.all...), m.slabs.large.still()
 	return x
 }

@@ -95,7 +95,7 @@ func (m *Memory) touchHomes(ids []rowID) {
 	var sink uint32
 	for _, id := range ids {
 		if t := &m.parts[id.p].table; t.n > 0 {
-			sink += t.cells[id.hash>>t.shift].slab
+			sink += t.cells[t.home(id.hash)].slab
 		}
 	}
 	m.slabs.sink = sink
@@ -106,8 +106,7 @@ func (m *Memory) gatherRow(x *Spill, segment uint32, id rowID) {
 	if t.n == 0 {
 		return
 	}
-	mask := len(t.cells) - 1
-	for i := int(id.hash >> t.shift); t.cells[i].slab != 0; i = (i + 1) & mask {
+	for i := t.home(id.hash); t.cells[i].slab != 0; i = t.next(i) {
 		// Most rows were rewritten since. The slab reveals that without a cache miss on the record.
 		if c := t.cells[i]; c.hash == id.hash && m.slabs.all[c.slab].oldest <= segment {
 			if rec := m.slabs.at(c.slab, c.off); rec.segment() == segment {

@@ -4,25 +4,26 @@ import (
 	"bytes"
 	"encoding/binary"
 	"hash/maphash"
+	"slices"
 
 	"shoal/engine/format"
 )
 
-// table is a hash table of one partition's rows in memory, with open addressing and linear probing. The upper bits of
-// the hash give the home cell. Hashes are stored, so growing reads no rows. One table per partition keeps resizes short
-// and lets a scan visit only its own partition.
+// table is a hash table of one partition's rows in memory, with open addressing and linear probing. It may have any
+// size, and home cells are in the order of the hashes. Hashes are stored, so resizing reads no rows. One table per
+// partition keeps resizes short and lets a scan visit only its own partition.
 type table struct {
 	cells []Cell
 	n     int
-	shift uint8 // 32 - log2(len(cells))
 }
 
 // Cell locates a record: its slab, its offset and the hash of its name.
 type Cell struct{ hash, slab, off uint32 } // slab 0: empty
 
 const (
-	leastCells = 8
-	cellSize   = 12 // bytes
+	leastCells  = 8
+	shrinkAbove = 64 // cells
+	cellSize    = 12 // bytes
 )
 
 // hashSeed is an odd random number per process, so that clients cannot choose keys that collide.
@@ -34,13 +35,31 @@ func hashOf(name []byte) uint32 {
 	return uint32(binary.BigEndian.Uint64(name[format.KeyAt-8:]) * hashSeed >> 32)
 }
 
+// home returns the index of the cell at which the search for a hash starts.
+func (t *table) home(hash uint32) int { return int(uint64(hash) * uint64(len(t.cells)) >> 32) }
+
+// next returns the index of the cell that is probed after cell i.
+func (t *table) next(i int) int {
+	if i++; i == len(t.cells) {
+		return 0
+	}
+	return i
+}
+
+// distance returns the number of probes from one cell to another.
+func (t *table) distance(from, to int) int {
+	if to < from {
+		to += len(t.cells)
+	}
+	return to - from
+}
+
 // find returns the index of the row's cell, -1 when the table does not have it.
 func (t *table) find(m *slabs, hash uint32, name []byte) int {
 	if t.n == 0 {
 		return -1
 	}
-	mask := len(t.cells) - 1
-	for i := int(hash >> t.shift); ; i = (i + 1) & mask {
+	for i := t.home(hash); ; i = t.next(i) {
 		c := &t.cells[i]
 		if c.slab == 0 {
 			return -1
@@ -56,8 +75,7 @@ func (t *table) findAt(hash, slab, off uint32) int {
 	if t.n == 0 {
 		return -1
 	}
-	mask := len(t.cells) - 1
-	for i := int(hash >> t.shift); ; i = (i + 1) & mask {
+	for i := t.home(hash); ; i = t.next(i) {
 		c := &t.cells[i]
 		if c.slab == 0 {
 			return -1
@@ -71,29 +89,29 @@ func (t *table) findAt(hash, slab, off uint32) int {
 // insert adds a row that the table does not have.
 func (t *table) insert(c Cell) {
 	if (t.n+1)*5 > len(t.cells)*4 {
-		t.grow()
+		t.resize()
 	}
 	t.place(c)
 	t.n++
 }
 
 func (t *table) place(c Cell) {
-	mask := len(t.cells) - 1
-	i := int(c.hash >> t.shift)
+	i := t.home(c.hash)
 	for t.cells[i].slab != 0 {
-		i = (i + 1) & mask
+		i = t.next(i)
 	}
 	t.cells[i] = c
 }
 
-func (t *table) grow() {
+// sparse reports whether the table should shrink.
+func (t *table) sparse() bool { return len(t.cells) > shrinkAbove && t.n < len(t.cells)/4 }
+
+// resize moves the rows into a table that they fill to three fifths, and so to at most four fifths until it grows
+// again. A row then takes 15 to 20 bytes of it; doubling would make that up to 30.
+func (t *table) resize() {
 	old := t.cells
-	size := max(leastCells, 2*len(old))
-	t.cells = make([]Cell, size)
-	t.shift = 32
-	for ; size > 1; size >>= 1 {
-		t.shift--
-	}
+	t.cells = slices.Grow([]Cell(nil), max(leastCells, (t.n+1)*5/3))
+	t.cells = t.cells[:cap(t.cells)] // the allocator has rounded up
 	for _, c := range old {
 		if c.slab != 0 {
 			t.place(c)
@@ -105,29 +123,27 @@ func (t *table) grow() {
 const allHashes = 1 << 32
 
 // slice returns about n cells, starting at hash from, and the hash at which the next slice starts. The table may change
-// between calls: a row that exists throughout is in one of the slices.
+// between calls: a row that exists throughout is in exactly one of the slices.
 func (t *table) slice(from uint64, n int) (out []Cell, next uint64) {
-	if t.n == 0 {
+	if t.n == 0 || from >= allHashes {
 		return nil, allHashes
 	}
-	mask, first := len(t.cells)-1, int(from>>t.shift)
-	last := min(first+n, len(t.cells)) // homes in [first, last)
-	for i := first; i < last || i <= first+mask && t.cells[i&mask].slab != 0; i++ {
-		c := t.cells[i&mask]
-		if home := int(c.hash >> t.shift); c.slab != 0 && home >= first && home < last {
+	size, first := len(t.cells), t.home(uint32(from))
+	last := min(first+n, size) // homes in [first, last)
+	next = (uint64(last)<<32 + uint64(size) - 1) / uint64(size)
+	for i, seen := first, 0; seen < last-first || seen < size && t.cells[i].slab != 0; i, seen = t.next(i), seen+1 {
+		if c := t.cells[i]; c.slab != 0 && uint64(c.hash) >= from && uint64(c.hash) < next {
 			out = append(out, c)
 		}
 	}
-	return out, uint64(last) << t.shift
+	return out, next
 }
 
 // remove empties a cell and shifts back the cells that it had displaced.
 func (t *table) remove(i int) {
 	t.n--
-	mask := len(t.cells) - 1
-	for j := (i + 1) & mask; t.cells[j].slab != 0; j = (j + 1) & mask {
-		home := int(t.cells[j].hash >> t.shift)
-		if (j-home)&mask >= (j-i)&mask {
+	for j := t.next(i); t.cells[j].slab != 0; j = t.next(j) {
+		if t.distance(t.home(t.cells[j].hash), j) >= t.distance(i, j) {
 			t.cells[i] = t.cells[j]
 			i = j
 		}
