@@ -155,7 +155,7 @@ func (e *Elements) swap(key, name []byte, x *element) (old element, had bool) {
 		e.forget(name, &old)
 	}
 	if e.kind.indexed() {
-		e.rerank(name, old.value, x.value, had)
+		rerank(e, name, old.value, x.value, had)
 	}
 	return old, had
 }

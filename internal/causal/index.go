@@ -65,29 +65,29 @@ func appendConsumer(b, consumer []byte) []byte {
 func (e *Elements) rank(name, b []byte) {
 	if e.kind.indexed() {
 		var r scratch
-		e.reindex(nil, e.kind.indexKey(&r, name, e.value(name, b)))
+		reindex(e, nil, e.kind.indexKey(&r, name, e.value(name, b)))
 	}
 }
 
 func (e *Elements) unrank(name, b []byte) {
 	if e.kind.indexed() {
 		var r scratch
-		e.reindex(e.kind.indexKey(&r, name, e.value(name, b)), nil)
+		reindex(e, e.kind.indexKey(&r, name, e.value(name, b)), nil)
 	}
 }
 
 // rerank updates the index for an element's new value. had says whether it had the value old before.
-func (e *Elements) rerank(name, old, value []byte, had bool) {
+func rerank(e *Elements, name, old, value []byte, had bool) {
 	var r, s scratch
 	var was []byte
 	if had {
 		was = e.kind.indexKey(&r, name, old)
 	}
-	e.reindex(was, e.kind.indexKey(&s, name, value))
+	reindex(e, was, e.kind.indexKey(&s, name, value))
 }
 
 // reindex replaces a key of the index with another. Either may be nil.
-func (e *Elements) reindex(old, key []byte) {
+func reindex(e *Elements, old, key []byte) {
 	if bytes.Equal(old, key) {
 		return
 	}
@@ -100,7 +100,7 @@ func (e *Elements) reindex(old, key []byte) {
 }
 
 // buildIndex derives the whole index from the elements.
-func (e *Elements) buildIndex() {
+func buildIndex(e *Elements) {
 	var r scratch
 	var keys *btree.Keys
 	elements := e.All
@@ -125,19 +125,27 @@ func (e *Elements) buildIndex() {
 }
 
 // encodedIndex returns the index as formatLarge holds it. That format has none for streams.
-func (e *Elements) encodedIndex() btree.Tree {
+func encodedIndex(e *Elements) btree.Tree {
 	if e.kind == KindStream {
 		return btree.Tree{}
 	}
 	return e.ranked
 }
 
-// PendingOf yields the IDs of a consumer's pending entries in order, starting at the ID from. prefix is what precedes
-// the ID in the names of the group's pending entries.
-func (e *Elements) PendingOf(prefix, consumer, from []byte) iter.Seq[[]byte] {
+// Pending is the part of a stream's index that belongs to one consumer group.
+type Pending struct {
+	index  btree.Tree
+	prefix []byte
+}
+
+// PendingIn returns the pending entries whose names are prefix and an ID.
+func PendingIn(stream *Elements, prefix []byte) Pending { return Pending{stream.ranked, prefix} }
+
+// Of yields the IDs of a consumer's pending entries in order, starting at the ID from.
+func (p Pending) Of(consumer, from []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		own := appendConsumer(bytes.Clone(prefix), consumer)
-		for x := range e.ranked.From(e.ranked.Rank(append(own, from...))) {
+		own := appendConsumer(bytes.Clone(p.prefix), consumer)
+		for x := range p.index.From(p.index.Rank(append(own, from...))) {
 			if id, ok := bytes.CutPrefix(x.Key(), own); !ok || !yield(id) {
 				return
 			}
@@ -148,18 +156,18 @@ func (e *Elements) PendingOf(prefix, consumer, from []byte) iter.Seq[[]byte] {
 // afterIDs sorts after every stream ID.
 const afterIDs = "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff"
 
-// PendingCounts yields each consumer that has pending entries in a group, and their number. See PendingOf for prefix.
-func (e *Elements) PendingCounts(prefix []byte) iter.Seq2[[]byte, int] {
+// Counts yields each consumer that has pending entries, and their number.
+func (p Pending) Counts() iter.Seq2[[]byte, int] {
 	return func(yield func([]byte, int) bool) {
-		for at := e.ranked.Rank(prefix); at < e.ranked.Len(); {
-			x := e.ranked.At(at)
+		for at := p.index.Rank(p.prefix); at < p.index.Len(); {
+			x := p.index.At(at)
 			key := x.Key()
-			if !bytes.HasPrefix(key, prefix) {
+			if !bytes.HasPrefix(key, p.prefix) {
 				return
 			}
 			own := key[:len(key)-StreamIDBytes]
-			_, consumer, _ := cutUvarint(own[len(prefix):])
-			end := e.ranked.Rank(append(bytes.Clone(own), afterIDs...))
+			_, consumer, _ := cutUvarint(own[len(p.prefix):])
+			end := p.index.Rank(append(bytes.Clone(own), afterIDs...))
 			if !yield(consumer, end-at) {
 				return
 			}

@@ -103,7 +103,7 @@ func (e *Elements) build(versions []Version) {
 		shown.Add(key, values[at:])
 	}
 	e.named = shown.Tree()
-	e.buildIndex()
+	buildIndex(e)
 }
 
 // Flat returns the row with all versions in one list, the form in which full state is merged and sent.
@@ -191,7 +191,7 @@ func (c Row) appendLarge(b []byte) []byte {
 	for _, l := range e.writers {
 		b = binary.BigEndian.AppendUint64(b, uint64(l.actor))
 	}
-	b = e.siblings.Append(e.encodedIndex().Append(e.named.Append(b)))
+	b = e.siblings.Append(encodedIndex(e).Append(e.named.Append(b)))
 	return Row{Versions: c.Versions, Vector: c.Vector}.Append(b)
 }
 
@@ -207,7 +207,7 @@ func (c Row) largeSize() int {
 }
 
 func (e *Elements) size() int {
-	return 52 + 10*len(e.writers) + e.named.AppendSize() + e.encodedIndex().AppendSize() + e.siblings.AppendSize()
+	return 52 + 10*len(e.writers) + e.named.AppendSize() + encodedIndex(e).AppendSize() + e.siblings.AppendSize()
 }
 
 // large decodes the output of appendLarge, after the format byte. The trees alias the input.
@@ -266,7 +266,7 @@ func (d *decoder) large(wide bool) Row {
 		return Row{}
 	}
 	if e.kind == KindStream {
-		e.buildIndex()
+		buildIndex(&e)
 	}
 	e.hlc, c.Elements = hlc, &e
 	return c

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"iter"
+
+	"shoal/internal/causal"
 )
 
 // pending is an entry that was delivered to a consumer and not acknowledged. Package causal knows the layout of its
@@ -42,6 +44,11 @@ func (g *group) pending(from, to streamID) iter.Seq[pending] {
 	}
 }
 
+// index returns the group's pending entries by consumer. Only a large stream has it.
+func (g *group) index() causal.Pending {
+	return causal.PendingIn(g.s.big.Elements, g.element(groupPending, nil))
+}
+
 // pendingOf is like pending, but only for one consumer.
 func (g *group) pendingOf(consumer []byte, from, to streamID) iter.Seq[pending] {
 	return func(yield func(pending) bool) {
@@ -49,7 +56,7 @@ func (g *group) pendingOf(consumer []byte, from, to streamID) iter.Seq[pending] 
 			g.pending(from, to)(func(p pending) bool { return !bytes.Equal(p.consumer, consumer) || yield(p) })
 			return
 		}
-		for id := range g.s.big.PendingOf(g.element(groupPending, nil), consumer, from.append(nil)) {
+		for id := range g.index().Of(consumer, from.append(nil)) {
 			if p, _ := g.find(readStreamID(id)); p.id.compare(to) > 0 || !yield(p) {
 				return
 			}
@@ -75,7 +82,7 @@ func (g *group) pendingCount() int64 { return int64(g.count(groupPending)) }
 func (g *group) pendingCounts() map[string]int64 {
 	counts := map[string]int64{}
 	if g.s.large {
-		for consumer, n := range g.s.big.PendingCounts(g.element(groupPending, nil)) {
+		for consumer, n := range g.index().Counts() {
 			counts[string(consumer)] = int64(n)
 		}
 		return counts

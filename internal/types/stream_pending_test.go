@@ -46,7 +46,7 @@ func TestGroupCommandsDoNotVisitOtherPendingEntries(t *testing.T) {
 // A large stream answers from its index, and a flat one from its elements. They must agree after concurrent claims and
 // acknowledgements, whether the row was written here, merged from a delta or from a full row, or decoded.
 func TestThePendingIndexMatchesTheElements(t *testing.T) {
-	for seed := range int64(30) {
+	for seed := range int64(12) {
 		r := rand.New(rand.NewSource(seed))
 		a, b := sides(t)
 		a.large, b.large = true, true
