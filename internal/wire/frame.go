@@ -44,6 +44,12 @@ const StateOutOfMemory uint32 = 1 << 2
 // StateBusy means that the sender has clients, so background repair should be throttled.
 const StateBusy uint32 = 1 << 3
 
+// StateEvicts means that the sender has keys to evict, and obeys a Quota.
+const StateEvicts uint32 = 1 << 4
+
+// StateOverfull means that eviction has fallen behind at the sender, so writes that add data should wait.
+const StateOverfull uint32 = 1 << 5
+
 // MaxMessages bounds the messages in a frame. One takes at least 7 bytes on the wire, but a few hundred in memory.
 const MaxMessages = 1 << 14
 

@@ -9,6 +9,7 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/internal/types"
+	"shoal/ring"
 
 	"pgregory.net/rapid"
 )
@@ -111,6 +112,7 @@ func oneOfEach() []Message {
 		{Kind: MsgUnlock, ID: 1 << 63, Digest: 2},
 		{Kind: MsgUnlock, ID: 1 << 63, Digest: 2, Flags: FlagRelayTo, ActorID: 9},
 		{Kind: MsgBallot, ID: 3, Digest: 2, Blob: Ballot{7, 0, 7}.Encode()},
+		{Kind: MsgQuota, Blob: Quota{Bytes: 1 << 30, Window: 1 << 20, Partitions: []ring.Partition{0, 9}}.Encode()},
 		{Kind: MsgLease, ID: 1 << 40},
 		{Kind: MsgLeased, ID: 1 << 40, Digest: 150, ActorID: 7},
 		{Kind: MsgList, ID: 32, Partition: 1, Digest: 5, Compare: &Compare{At: 100}},

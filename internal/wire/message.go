@@ -108,6 +108,7 @@ const (
 	// (the newest version that the sender has of the receiver's ballot), Blob (Ballot.Encode). FlagRepeated: the
 	// receiver must answer even if it knows this version.
 	MsgBallot
+	MsgQuota // how much the receiver may keep of the sender's partitions: Blob (Quota.Encode)
 	itemKinds
 )
 
