@@ -43,14 +43,19 @@ func describe(ctx context.Context, redis, dir string) machine {
 	if unix.Uname(&u) == nil {
 		m.Kernel = unix.ByteSliceToString(u.Release[:])
 	}
-	if out, err := exec.CommandContext(ctx, redis, "--version").Output(); err == nil {
-		for word := range strings.FieldsSeq(string(out)) {
-			if version, ok := strings.CutPrefix(word, "v="); ok {
-				m.Redis = version
-			}
+	m.Redis = serverVersion(ctx, redis)
+	return m
+}
+
+// serverVersion returns the version of a redis-server or valkey-server, or "" if it does not say.
+func serverVersion(ctx context.Context, program string) string {
+	out, _ := exec.CommandContext(ctx, program, "--version").Output() // a failure prints no version
+	for word := range strings.FieldsSeq(string(out)) {
+		if version, ok := strings.CutPrefix(word, "v="); ok {
+			return version
 		}
 	}
-	return m
+	return ""
 }
 
 func (m machine) String() string {

@@ -41,19 +41,24 @@ func main() {
 
 // options are what flags say.
 type options struct {
-	suites []suite
-	out    string
-	pages  []string
-	port   int
-	shoal  string
-	before string
-	bench  bench
+	suites      []suite
+	comparisons []comparison
+	valkey      string
+	out         string
+	pages       []string
+	port        int
+	shoal       string
+	before      string
+	bench       bench
 }
 
 func parse(args []string, stderr io.Writer) (options, error) {
 	var names []string
 	for _, s := range suites {
 		names = append(names, s.name)
+	}
+	for _, c := range comparisons {
+		names = append(names, c.name)
 	}
 	var o options
 	f := flag.NewFlagSet("bench", flag.ContinueOnError)
@@ -80,6 +85,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	f.IntVar(&o.port, "port", 17000, "first port to try; peers listen 10000 higher")
 	f.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
 	f.StringVar(&o.before, "before", "", "an earlier shoal, built, for the suites before and types")
+	f.StringVar(&o.valkey, "valkey", "valkey-server", "the `program` for the suites valkey and cliffs")
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}
@@ -93,19 +99,25 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		i := slices.Index(names, name)
 		switch {
 		case name == "all":
-			o.suites = suites
+			o.suites, o.comparisons = suites, comparisons
 		case i < 0:
 			return o, fmt.Errorf("no suite is called %s: want %s or all", name, strings.Join(names, ", "))
+		case i >= len(suites):
+			o.comparisons = append(o.comparisons, comparisons[i-len(suites)])
 		default:
 			o.suites = append(o.suites, suites[i])
 		}
 	}
 	o.pages = list(*pages)
-	if len(o.pages) > 0 && len(o.suites) != 1 {
+	if len(o.pages) > 0 && len(o.suites)+len(o.comparisons) != 1 {
 		return o, errors.New("-pages needs exactly one suite")
 	}
 	for _, page := range o.pages {
-		if err := checkPage(page); err != nil {
+		check := checkPage
+		if len(o.comparisons) > 0 {
+			check = o.comparisons[0].checkPage
+		}
+		if err := check(page); err != nil {
 			return o, err
 		}
 	}
@@ -140,6 +152,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 	if err != nil {
 		return errors.New("redis-server is missing: install it (Debian: apt-get install redis-server), ratios need it")
 	}
+	if _, err := exec.LookPath(o.valkey); err != nil && len(o.comparisons) > 0 {
+		return errors.New("valkey-server is missing: install Valkey 9, or name the program with -valkey")
+	}
 	dir, err := os.MkdirTemp("", "shoal-bench-")
 	if err != nil {
 		return err
@@ -150,7 +165,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 			return err
 		}
 	}
-	o.bench.launcher = &launcher{dir: dir, redis: server, shoal: o.shoal, before: o.before,
+	o.bench.launcher = &launcher{dir: dir, redis: server, valkey: o.valkey, shoal: o.shoal, before: o.before,
 		ports: ports{next: o.port}, http: o.bench.profiles != ""}
 	o.bench.machine = describe(ctx, server, dir)
 	o.bench.progress = stderr
@@ -166,6 +181,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 			if err := r.updatePage(page); err != nil {
 				return err
 			}
+		}
+	}
+	for _, c := range o.comparisons {
+		if err := c.publish(ctx, &o.bench, stdout, o.out, o.pages); err != nil {
+			return err
 		}
 	}
 	return nil

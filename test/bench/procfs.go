@@ -84,6 +84,11 @@ func parsePeak(status []byte) (int64, error) {
 	return 0, errors.New("/proc/PID/status: no VmHWM")
 }
 
+// bytesWritten is how many bytes a process has written to files and sockets.
+func bytesWritten(pid int) (int64, error) {
+	return strconv.ParseInt(valueOf(fmt.Sprintf("/proc/%d/io", pid), "wchar"), 10, 64)
+}
+
 // resetPeak makes peakRSS start again from what is resident now.
 func resetPeak(pid int) error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)

@@ -105,15 +105,16 @@ const (
 
 // svg draws the groups.
 func (r *results) svg() ([]byte, error) {
-	d := drawing{
-		Width: svgWidth, LabelX: labelX, ValueX: barsWidth + 10,
-		Title: fmt.Sprintf("shoal, suite %s: %s", r.Suite, r.About), About: r.Machine.String(),
-		Legend: fmt.Sprintf(
-			"Bars: median of %d rounds; thin line: smallest to largest; red line: must be at most; orange: missed.",
-			r.Rounds),
-	}
+	return chart(r.groups(), fmt.Sprintf("shoal, suite %s: %s", r.Suite, r.About), r.Machine.String(), fmt.Sprintf(
+		"Bars: median of %d rounds; thin line: smallest to largest; red line: must be at most; orange: missed.",
+		r.Rounds))
+}
+
+// chart draws groups of bars as SVG.
+func chart(groups []group, title, about, legend string) ([]byte, error) {
+	d := drawing{Width: svgWidth, LabelX: labelX, ValueX: barsWidth + 10, Title: title, About: about, Legend: legend}
 	y := 90
-	for _, g := range r.groups() {
+	for _, g := range groups {
 		drawn := drawnGroup{Y: y + 16, Title: g.title}
 		y += 28
 		top := 0.0

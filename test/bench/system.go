@@ -32,6 +32,9 @@ const reference = "redis"
 // replicated is a redis-server with two replicas, for which no write waits: what three copies cost without a quorum.
 const replicated = "redis-replicas"
 
+// valkeyReplicas is the same with valkey-server.
+const valkeyReplicas = "valkey-replicas"
+
 // earlier is three nodes of the program that -before names.
 const earlier = "shoal-before"
 
@@ -55,6 +58,7 @@ var systems = []system{
 type launcher struct {
 	dir    string // new directories go here
 	redis  string // program
+	valkey string // program
 	shoal  string // program
 	before string // program
 	ports  ports
@@ -67,6 +71,7 @@ type cluster struct {
 	dir      string
 	procs    []*process
 	addrs    []string   // of the nodes that clients talk to; the first of procs
+	seed     string     // peer address of the first shoal node
 	route    *slotTable // nil when it is no cluster
 	profiled bool       // its processes serve profiles
 }
@@ -155,7 +160,11 @@ func startReplicated(ctx context.Context, l *launcher, s system, c *cluster) err
 
 // addRedis starts a redis-server that appends to a log and makes no snapshots.
 func (c *cluster) addRedis(ctx context.Context, l *launcher, s system, more ...string) error {
-	return c.add(ctx, l, l.redis, func(_, dir string, port int) []string {
+	program := l.redis
+	if s.name == valkeyReplicas {
+		program = l.valkey
+	}
+	return c.add(ctx, l, program, func(_, dir string, port int) []string {
 		return append([]string{"--bind", host, "--port", strconv.Itoa(port), "--dir", dir,
 			"--save", "", "--appendonly", "yes", "--appendfsync", s.fsync}, more...)
 	})
@@ -221,36 +230,45 @@ func startRedisCluster(ctx context.Context, l *launcher, s system, c *cluster, r
 
 // startShoal starts nodes that join one after the other.
 func startShoal(ctx context.Context, l *launcher, s system, c *cluster) error {
-	first, program := 0, l.shoal
+	for range s.nodes {
+		if err := c.addShoal(ctx, l, s); err != nil {
+			return err
+		}
+	}
+	return c.awaitRing(ctx)
+}
+
+// addShoal starts a node, which joins the first one if there is one.
+func (c *cluster) addShoal(ctx context.Context, l *launcher, s system) error {
+	program, profiles := l.shoal, ""
 	if s.name == earlier {
 		program = l.before
 	}
-	for range s.nodes {
-		profiles := ""
-		err := c.add(ctx, l, program, func(name, dir string, port int) []string {
-			args := append([]string{"serve", "--name", name, "--listen", address(port), "--peer",
-				address(port + peerOffset),
-				"--dir", dir, "--appendfsync", s.fsync}, s.more...)
-			if l.http {
-				profiles = address(port + httpOffset)
-				args = append(args, "--http", profiles)
-			}
-			if first != 0 {
-				return append(args, "--join", address(first+peerOffset))
-			}
-			first = port
-			return args
-		})
-		if err != nil {
-			return err
-		}
+	err := c.add(ctx, l, program, func(name, dir string, port int) []string {
+		peer := address(port + peerOffset)
+		args := append([]string{"serve", "--name", name, "--listen", address(port), "--peer", peer,
+			"--dir", dir, "--appendfsync", s.fsync}, s.more...)
 		if l.http {
-			c.profiled, c.procs[len(c.procs)-1].profiles = true, profiles
+			profiles = address(port + httpOffset)
+			args = append(args, "--http", profiles)
 		}
+		if c.seed != "" {
+			return append(args, "--join", c.seed)
+		}
+		c.seed = peer
+		return args
+	})
+	if err == nil && l.http {
+		c.profiled, c.procs[len(c.procs)-1].profiles = true, profiles
 	}
+	return err
+}
+
+// awaitRing waits until all processes are members and no partition moves.
+func (c *cluster) awaitRing(ctx context.Context) error {
 	c.addrs = addrsOf(c.procs)
 	for _, p := range c.procs {
-		if err := p.untilSays(ctx, fmt.Sprintf("ring_live:%d", s.nodes), "INFO", "ring"); err != nil {
+		if err := p.untilSays(ctx, fmt.Sprintf("ring_live:%d", len(c.procs)), "INFO", "ring"); err != nil {
 			return err
 		}
 	}
@@ -259,7 +277,7 @@ func startShoal(ctx context.Context, l *launcher, s system, c *cluster) error {
 			return err
 		}
 	}
-	return c.clustered(ctx, s.nodes)
+	return c.clustered(ctx, len(c.procs))
 }
 
 // settled fails while partitions move: clients would go on asking nodes that own their keys no more.

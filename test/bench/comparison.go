@@ -1,0 +1,96 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// comparison is a suite that measures three shoal nodes beside Valkey with two asynchronous replicas, which also keeps
+// three copies. Its result is one table.
+type comparison struct {
+	name    string
+	measure func(context.Context, *bench) (findings, error)
+}
+
+var comparisons = []comparison{{"valkey", measureCommands}, {"cliffs", measureCliffs}}
+
+var (
+	threeNodes = system{"shoal", 3, "everysec", startShoal, nil}
+	valkeyPeer = system{valkeyReplicas, 1, "everysec", startReplicated, nil}
+)
+
+// findings is the result of a comparison.
+type findings struct {
+	table table
+	chart []byte // SVG; nil: none
+}
+
+// publish measures, prints the table, and saves it in the directory out and in the pages. A chart is saved beside each.
+func (c comparison) publish(ctx context.Context, b *bench, stdout io.Writer, out string, pages []string) error {
+	f, err := c.measure(ctx, b)
+	if err != nil {
+		return err
+	}
+	m := b.machine
+	text := fmt.Sprintf("\n%s\nMedians of %d rounds.\nMeasured on %s, commit %s: %d processors (%s), Valkey %s.\n\n",
+		f.table.markdown(), b.rounds, m.Date, m.Commit, m.Processors, m.CPU, serverVersion(ctx, b.launcher.valkey))
+	if _, err := io.WriteString(stdout, text); err != nil {
+		return err
+	}
+	files := map[string][]byte{}
+	if out != "" {
+		if err := os.MkdirAll(out, 0o755); err != nil {
+			return err
+		}
+		files[filepath.Join(out, c.name+".md")] = []byte(text)
+	}
+	for _, page := range pages {
+		before, after, err := c.around(page)
+		if err != nil {
+			return err
+		}
+		files[page] = []byte(before + text + after)
+	}
+	for path, content := range files {
+		if err := os.WriteFile(path, content, 0o644); err != nil {
+			return err
+		}
+		if f.chart == nil {
+			continue
+		}
+		if err := os.WriteFile(filepath.Join(filepath.Dir(path), c.name+".svg"), f.chart, 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkPage returns an error unless the page has a place for the comparison's table.
+func (c comparison) checkPage(path string) error {
+	_, _, err := c.around(path)
+	return err
+}
+
+// around returns the text of a page before and after the comparison's table.
+func (c comparison) around(path string) (before, after string, err error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return "", "", err
+	}
+	begin, end := "<!-- begin "+c.name+" -->", "<!-- end "+c.name+" -->"
+	before, rest, _ := strings.Cut(string(text), begin)
+	_, after, found := strings.Cut(rest, end)
+	if !found {
+		return "", "", fmt.Errorf("%s has no lines %s and %s", path, begin, end)
+	}
+	return before + begin + "\n", end + after, nil
+}
+
+// selects reports whether -only allows a measurement.
+func (b *bench) selects(label string) bool { return b.only == nil || b.only.MatchString(label) }
