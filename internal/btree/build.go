@@ -9,20 +9,20 @@ import (
 
 // Builder makes a tree of entries that come in the order of their keys, in one go.
 type Builder struct {
-	share uint8
-	list  []Entry
-	size  int // of list, bytes
-	pages []kid
-	last  Entry // of them
-	n     int
-	bytes int
+	share  uint8
+	list   []Entry
+	size   int // of list, bytes
+	leaves []kid
+	last   Entry // of them
+	n      int
+	bytes  int
 }
 
 // Build begins a tree. See Tree.Share.
 func Build(share uint8) *Builder { return &Builder{share: share} }
 
-// fill is how full a built page is, bytes: there is room for some changes.
-const fill = pageMost * 3 / 4
+// fill is how full a built leaf is, bytes: there is room for some changes.
+const fill = leafMost * 3 / 4
 
 // Add takes the next entry, whose bytes must not change before Tree.
 func (b *Builder) Add(key, value []byte) {
@@ -37,16 +37,16 @@ func (b *Builder) end() {
 	if len(b.list) == 0 {
 		return
 	}
-	b.add(makePage(b.list, int(b.share)), b.list)
+	b.add(makeLeaf(b.list, int(b.share)), b.list)
 	b.list, b.size = b.list[:0], 0
 }
 
-func (b *Builder) add(p page, list []Entry) {
+func (b *Builder) add(p leaf, list []Entry) {
 	var from bound
 	if b.n > 0 {
 		from = between(&b.last, &list[0])
 	}
-	b.pages = append(b.pages, kid{page: p, n: len(list), from: from})
+	b.leaves = append(b.leaves, kid{leaf: p, n: len(list), from: from})
 	b.n += len(list)
 	b.bytes += len(p)
 	b.last = list[len(list)-1]
@@ -56,7 +56,7 @@ func (b *Builder) add(p page, list []Entry) {
 func (b *Builder) Tree() Tree {
 	b.end()
 	t := Tree{n: b.n, size: b.bytes, Share: b.share}
-	level := b.pages
+	level := b.leaves
 	for len(level) > 1 || len(level) == 1 && level[0].node == nil {
 		const each = kidsMost * 3 / 4
 		next := make([]kid, 0, len(level)/each+1)
@@ -71,20 +71,21 @@ func (b *Builder) Tree() Tree {
 	return t
 }
 
-// Append writes the tree's pages, each behind its length, in order.
+// Append writes the tree's leaves, each behind its length, in order.
 func (t Tree) Append(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(t.n))
 	if t.root != nil {
-		b = t.root.append(b)
+		b = t.root.append(t.source, b)
 	}
 	return b
 }
 
-func (n *node) append(b []byte) []byte {
+func (n *node) append(src Source, b []byte) []byte {
+	n = n.open(src)
 	for _, below := range n.nodes {
-		b = below.append(b)
+		b = below.append(src, b)
 	}
-	for _, p := range n.pages {
+	for _, p := range n.leaves {
 		b = append(binary.AppendUvarint(b, uint64(len(p))), p...)
 	}
 	return b
@@ -93,9 +94,9 @@ func (n *node) append(b []byte) []byte {
 // AppendSize is how many bytes Append writes at most.
 func (t Tree) AppendSize() int { return t.size + 3*t.n + binary.MaxVarintLen64 }
 
-var errMalformed = errors.New("btree: malformed pages")
+var errMalformed = errors.New("btree: malformed leaves")
 
-// Decode reads what Append wrote at the front of b, and returns the rest. The tree's pages alias b. Every entry is
+// Decode reads what Append wrote at the front of b, and returns the rest. The tree's leaves alias b. Every entry is
 // looked at: what was changed on its way is an error and nothing worse.
 func Decode(b []byte, share uint8) (Tree, []byte, error) {
 	n, size := binary.Uvarint(b)
@@ -110,7 +111,7 @@ func Decode(b []byte, share uint8) (Tree, []byte, error) {
 		if size <= 0 || length > uint64(len(b)-size) {
 			return Tree{}, nil, errMalformed
 		}
-		p := page(b[size : size+int(length) : size+int(length)])
+		p := leaf(b[size : size+int(length) : size+int(length)])
 		b = b[size+int(length):]
 		if !p.check(int(share), last) {
 			return Tree{}, nil, errMalformed
@@ -125,9 +126,9 @@ func Decode(b []byte, share uint8) (Tree, []byte, error) {
 	return out.Tree(), b, nil
 }
 
-// check reports whether a page from elsewhere is one that this package would have written, and its keys are in order
+// check reports whether a leaf from elsewhere is one that this package would have written, and its keys are in order
 // behind the last one before it. nil: there is none.
-func (p page) check(share int, last []byte) bool {
+func (p leaf) check(share int, last []byte) bool {
 	if len(p) < 3 || int(p[0]) > share || len(p) < 1+int(p[0]) {
 		return false
 	}

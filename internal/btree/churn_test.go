@@ -26,18 +26,18 @@ func TestChurnLeavesNoCrumbs(t *testing.T) {
 		keys[i] = key(i)
 		tree = tree.Set(keys[i], nil)
 	}
-	pages, height := 0, 1
-	tree.walk(func(page) { pages++ })
+	leaves, height := 0, 1
+	tree.walk(func(leaf) { leaves++ })
 	for n := tree.root; n.nodes != nil; n = n.nodes[0] {
 		height++
 	}
-	if least := tree.Size() / pageMost; pages > 4*least || height > 3 {
-		t.Errorf("%d entries take %d pages, %d bytes, under %d levels", tree.Len(), pages, tree.Size(), height)
+	if least := tree.Size() / leafMost; leaves > 4*least || height > 3 {
+		t.Errorf("%d entries take %d leaves, %d bytes, under %d levels", tree.Len(), leaves, tree.Size(), height)
 	}
 }
 
 // Keys of few different bytes, zeros among them, begin with each other and have equal heads. Values so large that few
-// fit into a page make the tree high, so that nodes are split and joined on all levels while it grows and is emptied.
+// fit into a leaf make the tree high, so that nodes are split and joined on all levels while it grows and is emptied.
 func TestHighTreesOfKeysThatAreHardToTellApart(t *testing.T) {
 	for seed := range uint64(4) {
 		r := rand.New(rand.NewPCG(seed, 3))

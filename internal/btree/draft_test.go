@@ -46,6 +46,6 @@ func TestADraftCopiesANodeOnce(t *testing.T) {
 	tree = tree.Draft()
 	key, value := []byte("7"), make([]byte, 50)
 	if n := testing.AllocsPerRun(10, func() { tree = tree.Set(key, value) }); n != 1 {
-		t.Errorf("%v allocations, and only the page is to be copied", n)
+		t.Errorf("%v allocations, and only the leaf is to be copied", n)
 	}
 }

@@ -9,6 +9,8 @@ type edit struct {
 	draft   uint64 // its generation, 0: the tree is none
 	head    uint64 // of the key
 	n, size int    // entries and bytes more than before
+	source  Source
+	opened  int // bytes of the leaves that are no longer below a stub
 	old     []byte
 	pair    [2]kid
 }
@@ -18,13 +20,23 @@ func (e *edit) one(k kid) []kid {
 	return e.pair[:1]
 }
 
+// open loads a node that the change replaces.
+func (e *edit) open(n *node) *node {
+	if n.isStub() {
+		n = n.load(e.source)
+		e.opened += n.leafBytes()
+	}
+	return n
+}
+
 func (e *edit) set(n *node, count int, key, value []byte) (by []kid) {
+	n = e.open(n)
 	keep(n.fetch())
 	at := n.toward(e.head, key)
 	if n.nodes != nil {
 		by = e.set(n.nodes[at], int(n.counts[at]), key, value)
 	} else {
-		by = e.setInPage(n.pages[at], int(n.counts[at]), key, value)
+		by = e.setInLeaf(n.leaves[at], int(n.counts[at]), key, value)
 	}
 	if len(by) == 1 {
 		return e.one(kid{node: n.with(at, &by[0], e.draft), n: count + e.n})
@@ -32,7 +44,7 @@ func (e *edit) set(n *node, count int, key, value []byte) (by []kid) {
 	return e.replace(n, at, at+1, by)
 }
 
-func (e *edit) setInPage(p page, count int, key, value []byte) []kid {
+func (e *edit) setInLeaf(p leaf, count int, key, value []byte) []kid {
 	at, end, index, found := p.find(key)
 	if found {
 		_, e.old, _ = cut(p.entries()[at:])
@@ -42,16 +54,16 @@ func (e *edit) setInPage(p page, count int, key, value []byte) []kid {
 	}
 	if shared := p.shared(); len(key) >= len(shared) && string(key[:len(shared)]) == string(shared) {
 		entry := Entry{nil, key[len(shared):], value}
-		if more := entrySize(len(entry.rest), len(value)) - (end - at); len(p)+more <= pageMost || count == 1 {
+		if more := entrySize(len(entry.rest), len(value)) - (end - at); len(p)+more <= leafMost || count == 1 {
 			e.size += more
-			return e.one(kid{page: p.splice(at, end, &entry), n: count})
+			return e.one(kid{leaf: p.splice(at, end, &entry), n: count})
 		}
 	}
 	return e.rewrite(p, index, found, key, value)
 }
 
-// rewrite is for an entry that a page has no room for, or whose key begins unlike the others.
-func (e *edit) rewrite(p page, index int, found bool, key, value []byte) []kid {
+// rewrite is for an entry that a leaf has no room for, or whose key begins unlike the others.
+func (e *edit) rewrite(p leaf, index int, found bool, key, value []byte) []kid {
 	list := p.list()
 	// copies, so that callers may have theirs on the stack
 	if entry := (Entry{nil, slices.Clone(key), slices.Clone(value)}); found {
@@ -59,27 +71,27 @@ func (e *edit) rewrite(p page, index int, found bool, key, value []byte) []kid {
 	} else {
 		list = slices.Insert(list, index, entry)
 	}
-	return e.pages(p, list, index)
+	return e.leaves(p, list, index)
 }
 
-// pages makes one or two pages of the entries of one, of which the one at index is new.
-func (e *edit) pages(old page, list []Entry, index int) []kid {
-	made := makePage(list, e.share)
-	if len(made) <= pageMost || len(list) == 1 {
+// leaves makes one or two leaves of the entries of one, of which the one at index is new.
+func (e *edit) leaves(old leaf, list []Entry, index int) []kid {
+	made := makeLeaf(list, e.share)
+	if len(made) <= leafMost || len(list) == 1 {
 		e.size += len(made) - len(old)
-		return e.one(kid{page: made, n: len(list)})
+		return e.one(kid{leaf: made, n: len(list)})
 	}
 	split := middle(list)
-	switch index { // what comes in order leaves full pages behind
+	switch index { // what comes in order leaves full leaves behind
 	case len(list) - 1:
 		split = index
 	case 0:
 		split = 1
 	}
-	left, right := makePage(list[:split], e.share), makePage(list[split:], e.share)
+	left, right := makeLeaf(list[:split], e.share), makeLeaf(list[split:], e.share)
 	e.size += len(left) + len(right) - len(old)
-	e.pair[0] = kid{page: left, n: split}
-	e.pair[1] = kid{page: right, n: len(list) - split, from: between(&list[split-1], &list[split])}
+	e.pair[0] = kid{leaf: left, n: split}
+	e.pair[1] = kid{leaf: right, n: len(list) - split, from: between(&list[split-1], &list[split])}
 	return e.pair[:2]
 }
 
@@ -115,7 +127,7 @@ func (e *edit) replace(n *node, at, end int, by []kid) []kid {
 		return e.one(above(kids))
 	}
 	split := len(kids) / 2
-	switch at { // as in pages
+	switch at { // as in leaves
 	case n.len() - 1:
 		split = len(kids) - 1
 	case 0:
@@ -126,12 +138,13 @@ func (e *edit) replace(n *node, at, end int, by []kid) []kid {
 }
 
 func (e *edit) delete(n *node, count int, key []byte) (by []kid, found bool) {
+	n = e.open(n)
 	keep(n.fetch())
 	at := n.toward(e.head, key)
 	if n.nodes != nil {
 		by, found = e.delete(n.nodes[at], int(n.counts[at]), key)
 	} else {
-		by, found = e.deleteInPage(n.pages[at], int(n.counts[at]), key)
+		by, found = e.deleteInLeaf(n.leaves[at], int(n.counts[at]), key)
 	}
 	switch {
 	case !found:
@@ -150,7 +163,7 @@ func (e *edit) delete(n *node, count int, key []byte) (by []kid, found bool) {
 	return e.one(kid{node: n.with(at, &by[0], e.draft), n: count - 1}), true
 }
 
-func (e *edit) deleteInPage(p page, count int, key []byte) (by []kid, found bool) {
+func (e *edit) deleteInLeaf(p leaf, count int, key []byte) (by []kid, found bool) {
 	at, end, _, found := p.find(key)
 	if !found {
 		return nil, false
@@ -162,29 +175,32 @@ func (e *edit) deleteInPage(p page, count int, key []byte) (by []kid, found bool
 		return nil, true
 	}
 	e.size -= end - at
-	return e.one(kid{page: p.splice(at, end, nil), n: count - 1}), true
+	return e.one(kid{leaf: p.splice(at, end, nil), n: count - 1}), true
 }
 
 // small says that a kid is worth joining with one beside it.
 func (k *kid) small() bool {
-	return k.node == nil && len(k.page) < pageMost/4 || k.node != nil && k.node.len() < kidsMost/4
+	return k.node == nil && len(k.leaf) < leafMost/4 || k.node != nil && k.node.len() < kidsMost/4
 }
 
 // join makes one kid of two neighbours, nil if it would soon have to be split again.
 func (e *edit) join(a, b *kid) []kid {
 	if a.node != nil {
-		if a.node.len()+b.node.len() > kidsMost*3/4 {
+		opened := e.opened
+		left, right := e.open(a.node), e.open(b.node)
+		if left.len()+right.len() > kidsMost*3/4 {
+			e.opened = opened
 			return nil
 		}
 		var room [kidsMost]kid
-		kids := b.node.appendKids(a.node.appendKids(room[:0], 0, a.node.len()), 0, b.node.len())
-		kids[a.node.len()].from = b.from
+		kids := right.appendKids(left.appendKids(room[:0], 0, left.len()), 0, right.len())
+		kids[left.len()].from = b.from
 		return e.one(above(kids))
 	}
-	if len(a.page)+len(b.page) > pageMost*3/4 {
+	if len(a.leaf)+len(b.leaf) > leafMost*3/4 {
 		return nil
 	}
-	made := makePage(b.page.appendEntries(a.page.list()), e.share)
-	e.size += len(made) - len(a.page) - len(b.page)
-	return e.one(kid{page: made, n: a.n + b.n})
+	made := makeLeaf(b.leaf.appendEntries(a.leaf.list()), e.share)
+	e.size += len(made) - len(a.leaf) - len(b.leaf)
+	return e.one(kid{leaf: made, n: a.n + b.n})
 }

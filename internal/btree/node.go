@@ -2,18 +2,19 @@ package btree
 
 import "encoding/binary"
 
-// node stands above pages or above other nodes, never both: its kids, each of which has entries. A change copies one
-// node of each level, so all that most changes leave alone stands apart from it, in bounds.
+// node stands above leaves or above other nodes, never both: its kids, each of which has entries. A change copies one
+// node of each level, so all that most changes leave alone stands apart from it, in bounds. A node without bounds
+// is a stub: see page.go.
 type node struct {
 	nodes  []*node
-	pages  []page
+	leaves []leaf
 	bounds *bounds
 	counts [kidsMost]uint32 // entries of each kid
 
 	generation uint64 // of the draft that has made it, 0: none has. See Tree.Draft
 }
 
-const kidsMost = 16 // copying the path to a page costs least with few
+const kidsMost = 16 // copying the path to a leaf costs least with few
 
 // bound parts a kid from those before it: no key in it is less, and all before it are. That of a first kid does not
 // count.
@@ -35,6 +36,17 @@ func boundOf(key []byte) bound {
 	return bound{head: Head(key)}
 }
 
+// append appends the key that the bound was made of.
+func (b bound) append(key []byte) []byte {
+	if b.long != "" {
+		return append(key, b.long...)
+	}
+	for head := b.head; head != 0; head <<= 8 {
+		key = append(key, byte(head>>56))
+	}
+	return key
+}
+
 // Head is the first 8 bytes of a key as a number, which has the order of the bytes.
 func Head(key []byte) uint64 {
 	if len(key) >= 8 {
@@ -45,15 +57,15 @@ func Head(key []byte) uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// kid is a node or a page while it is on its way from one node to another.
+// kid is a node or a leaf while it is on its way from one node to another.
 type kid struct {
 	node *node
-	page page
+	leaf leaf
 	n    int // entries
 	from bound
 }
 
-func (n *node) len() int { return len(n.nodes) + len(n.pages) }
+func (n *node) len() int { return len(n.nodes) + len(n.leaves) }
 
 func (n *node) kid(i int) kid {
 	k := kid{n: int(n.counts[i]), from: bound{head: n.bounds.heads[i]}}
@@ -63,7 +75,7 @@ func (n *node) kid(i int) kid {
 	if n.nodes != nil {
 		k.node = n.nodes[i]
 	} else {
-		k.page = n.pages[i]
+		k.leaf = n.leaves[i]
 	}
 	return k
 }
@@ -115,7 +127,7 @@ func above(kids []kid) kid {
 	if kids[0].node != nil {
 		n = newAboveNodes(len(kids))
 	} else {
-		n = newAbovePages(len(kids))
+		n = newAboveLeaves(len(kids))
 	}
 	b := new(bounds)
 	for i := range kids {
@@ -139,15 +151,22 @@ func (n *node) with(at int, k *kid, draft uint64) (made *node) {
 		n.put(at, k)
 		return n
 	}
+	made = n.clone()
+	made.generation = draft
+	made.put(at, k)
+	return made
+}
+
+// clone is a copy of the node that no draft has made.
+func (n *node) clone() (made *node) {
 	if n.nodes != nil {
 		made = newAboveNodes(len(n.nodes))
 		copy(made.nodes, n.nodes)
 	} else {
-		made = newAbovePages(len(n.pages))
-		copy(made.pages, n.pages)
+		made = newAboveLeaves(len(n.leaves))
+		copy(made.leaves, n.leaves)
 	}
-	made.bounds, made.counts, made.generation = n.bounds, n.counts, draft
-	made.put(at, k)
+	made.bounds, made.counts = n.bounds, n.counts
 	return made
 }
 
@@ -156,7 +175,7 @@ func (n *node) put(at int, k *kid) {
 	if n.counts[at] = uint32(k.n); k.node != nil {
 		n.nodes[at] = k.node
 	} else {
-		n.pages[at] = k.page
+		n.leaves[at] = k.leaf
 	}
 }
 
@@ -177,22 +196,22 @@ func newAboveNodes(kids int) *node {
 	return &x.node
 }
 
-func newAbovePages(kids int) *node {
+func newAboveLeaves(kids int) *node {
 	switch {
 	case kids <= 5:
-		x := new(roomy[[5]page])
-		x.pages = x.room[:kids]
+		x := new(roomy[[5]leaf])
+		x.leaves = x.room[:kids]
 		return &x.node
 	case kids <= 9:
-		x := new(roomy[[9]page])
-		x.pages = x.room[:kids]
+		x := new(roomy[[9]leaf])
+		x.leaves = x.room[:kids]
 		return &x.node
 	case kids <= 12:
-		x := new(roomy[[12]page])
-		x.pages = x.room[:kids]
+		x := new(roomy[[12]leaf])
+		x.leaves = x.room[:kids]
 		return &x.node
 	}
-	x := new(roomy[[kidsMost]page])
-	x.pages = x.room[:kids]
+	x := new(roomy[[kidsMost]leaf])
+	x.leaves = x.room[:kids]
 	return &x.node
 }

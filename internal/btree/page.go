@@ -4,217 +4,182 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
-	"slices"
 )
 
-// page is a few entries in the order of their keys: one byte, how long the beginning is that all keys share; that
-// beginning; and for each entry the length of the rest of its key, that of its value, and both. Lengths are unsigned
-// varints.
-type page []byte
+// A page is a stored node. A page of height 0 holds up to 16 leaves, and any other holds the IDs of up to 16 pages
+// below it. Pages are immutable, so a changed node gets a new ID, as do all nodes above it.
+//
+// In a tree, a stub stands for a page and everything below it. It has no bounds, and keeps its Ref in other fields so
+// that nodes need no more room.
 
-const pageMost = 1024 // bytes of a page that holds more than one entry
-
-func (p page) shared() []byte { return p[1 : 1+int(p[0])] }
-
-func (p page) entries() []byte { return p[1+int(p[0]):] }
-
-// cut reads the entry at the front of a page's entries. They were written or verified by this package.
-func cut(b []byte) (rest, value, more []byte) {
-	n, i := uint64(b[0]), 1
-	if n >= 0x80 {
-		n, i = binary.Uvarint(b)
-	}
-	m, j := uint64(b[i]), 1
-	if m >= 0x80 {
-		m, j = binary.Uvarint(b[i:])
-	}
-	at := i + j
-	end := at + int(n)
-	last := end + int(m)
-	return b[at:end:end], b[end:last:last], b[last:]
+// Ref identifies a page, and says what the page must hold.
+type Ref struct {
+	ID      uint64
+	Height  int
+	Entries int // in and below it; 0: the Ref is that of an empty tree
 }
 
-func entrySize(rest, value int) int { return uvarintSize(rest) + uvarintSize(value) + rest + value }
+// maxHeight exceeds the height of any tree whose entries can be counted.
+const maxHeight = 64
 
-func uvarintSize(x int) int {
-	n := 1
-	for ; x >= 0x80; x >>= 7 {
-		n++
+// Page is a decoded page. It is immutable.
+type Page struct{ node *node }
+
+// Source supplies the pages of a stored tree, to any goroutine that reads the tree. Sources are compared with ==.
+type Source interface {
+	Load(Ref) (Page, error)
+}
+
+// Fault is what any method of a Tree panics with if its Source fails. The tree is unchanged, except for a draft, which
+// must be discarded.
+type Fault struct{ Err error }
+
+func (f Fault) Error() string { return f.Err.Error() }
+
+// Try runs f, and returns the error of a Fault that ends it.
+func Try(f func()) (err error) {
+	defer func() {
+		switch cause := recover().(type) {
+		case nil:
+		case Fault:
+			err = cause.Err
+		default:
+			panic(cause)
+		}
+	}()
+	f()
+	return nil
+}
+
+func stubOf(r Ref) node {
+	return node{generation: r.ID, counts: [kidsMost]uint32{uint32(r.Entries), uint32(r.Height)}}
+}
+
+func (n *node) isStub() bool { return n.bounds == nil }
+
+// ref is the Ref of a stub.
+func (n *node) ref() Ref {
+	return Ref{ID: n.generation, Entries: int(n.counts[0]), Height: int(n.counts[1])}
+}
+
+// open returns the node itself, or the node that a stub stands for.
+func (n *node) open(src Source) *node {
+	if n.bounds == nil {
+		return n.load(src)
 	}
 	return n
 }
 
-// find looks for a key. at is the offset in entries at which it stands or belongs, end that behind it if it is there,
-// index the number of entries before it. A key that does not begin as all others lies before or behind all of them.
-func (p page) find(key []byte) (at, end, index int, found bool) {
-	keep(p.fetch())
-	shared, b := p.shared(), p.entries()
-	head := key[:min(len(key), len(shared))]
-	order := bytes.Compare(head, shared[:len(head)])
-	switch {
-	case order < 0 || order == 0 && len(head) < len(shared):
-		return 0, 0, 0, false
-	case order > 0:
-		return len(b), len(b), p.count(), false
+func (n *node) load(src Source) *node {
+	p, err := src.Load(n.ref())
+	if err != nil {
+		panic(Fault{err})
 	}
-	key = key[len(shared):]
-	first := Head(key)
-	for next := 0; at < len(b); at, index = next, index+1 {
-		n, m, from := int(b[at]), int(b[at+1]), at+2
-		if n|m >= 0x80 {
-			rest, value, more := cut(b[at:])
-			n, m = len(rest), len(value)
-			from = len(b) - len(more) - n - m
-		}
-		next = from + n + m
-		if from+8 <= len(b) { // nearly always the heads tell
-			if x := binary.BigEndian.Uint64(b[from:]) &^ (math.MaxUint64 >> (8 * uint(n))); x < first {
-				continue
-			} else if x > first {
-				return at, at, index, false
-			}
-		}
-		if order := bytes.Compare(b[from:from+n], key); order == 0 {
-			return at, next, index, true
-		} else if order > 0 {
-			return at, at, index, false
-		}
-	}
-	return at, at, index, false
+	return p.node
 }
 
-func (p page) count() (n int) {
-	for b := p.entries(); len(b) > 0; n++ {
-		_, _, b = cut(b)
+// leafBytes is the size of the leaves directly below the node.
+func (n *node) leafBytes() (sum int) {
+	for _, p := range n.leaves {
+		sum += len(p)
 	}
-	return n
+	return sum
 }
 
-// splice puts an entry in the place of what stands from one offset to another in entries. nil: nothing comes in its
-// place.
-func (p page) splice(at, end int, entry *Entry) page {
-	head := 1 + int(p[0])
-	if entry == nil && head+end == len(p) && len(p) <= pageMost { // a large value must not stay in memory
-		return p[: head+at : head+at]
-	}
-	if entry == nil {
-		return bytes.Join([][]byte{p[:head+at], p[head+end:]}, nil) // unlike make, Join clears no memory first
-	}
-	var room [2 * binary.MaxVarintLen64]byte
-	lengths := binary.AppendUvarint(binary.AppendUvarint(room[:0], uint64(len(entry.rest))), uint64(len(entry.Value)))
-	return bytes.Join([][]byte{p[:head+at], lengths, entry.rest, entry.Value, p[head+end:]}, nil)
+// Memory estimates the bytes that the page occupies.
+func (p Page) Memory() int {
+	const fixed, stub = 800, 128
+	leaves := p.node.leafBytes()
+	return fixed + stub*len(p.node.nodes) + leaves + leaves/16
 }
 
-// makePage makes a page of entries in order. Of what all their keys begin with, most bytes at most are kept once.
-func makePage(list []Entry, most int) page {
-	shared := 0
-	if len(list) > 1 { // all between the first and the last begin as these two
-		shared = min(common(&list[0], &list[len(list)-1]), most)
-	}
-	first := list[0].Key()
-	size := 1 + shared
-	for i := range list {
-		size += entrySize(list[i].KeyLen()-shared, len(list[i].Value))
-	}
-	b := append(append(make([]byte, 0, size), byte(shared)), first[:shared]...)
-	for i := range list {
-		x := &list[i]
-		b = binary.AppendUvarint(b, uint64(x.KeyLen()-shared))
-		b = binary.AppendUvarint(b, uint64(len(x.Value)))
-		if n := len(x.shared); n > shared {
-			b = append(append(b, x.shared[shared:]...), x.rest...)
-		} else {
-			b = append(b, x.rest[shared-n:]...)
-		}
-		b = append(b, x.Value...)
-	}
-	return b
-}
-
-// common is how many bytes two keys begin with alike.
-func common(a, b *Entry) (n int) {
-	for most := min(a.KeyLen(), b.KeyLen()); n < most && a.at(n) == b.at(n); n++ {
-	}
-	return n
-}
-
-func (p page) at(index int) Entry {
-	b := p.entries()
-	for range index {
-		_, _, b = cut(b)
-	}
-	rest, value, _ := cut(b)
-	return Entry{p.shared(), rest, value}
-}
-
-func (p page) ascend(skip int, yield func(Entry) bool) bool {
-	for shared, b := p.shared(), p.entries(); len(b) > 0; skip-- {
-		rest, value, more := cut(b)
-		if skip <= 0 && !yield(Entry{shared, rest, value}) {
-			return false
-		}
-		b = more
-	}
-	return true
-}
-
-func (p page) descend(skip int, yield func(Entry) bool) bool {
-	list := p.list()
-	for i := len(list) - 1 - skip; i >= 0; i-- {
-		if !yield(list[i]) {
-			return false
-		}
-	}
-	return true
-}
-
-// list is short, so that it is inlined and the entries of most pages stay on the stack.
-func (p page) list() []Entry { return p.appendEntries(make([]Entry, 0, 48)) }
-
-func (p page) appendEntries(list []Entry) []Entry {
-	for shared, b := p.shared(), p.entries(); len(b) > 0; {
-		rest, value, more := cut(b)
-		list = append(list, Entry{shared, rest, value})
-		b = more
+// AppendBelow appends the pages directly below this one.
+func (p Page) AppendBelow(list []Ref) []Ref {
+	for _, stub := range p.node.nodes {
+		list = append(list, stub.ref())
 	}
 	return list
 }
 
-// Entry is a key with its value. All of it aliases the tree's memory.
-type Entry struct {
-	shared, rest []byte // of the key
-	Value        []byte
+// appendPage encodes a node that is above leaves or stubs: its height, the number of kids, and for each kid its number
+// of entries, its bound unless it is the first, and its leaf or ID. Bounds and leaves follow their length.
+func (n *node) appendPage(b []byte, height int) []byte {
+	b = append(b, byte(height), byte(n.len()))
+	for i := range n.len() {
+		k := n.kid(i)
+		b = binary.AppendUvarint(b, uint64(k.n))
+		if i > 0 {
+			b = appendCounted(b, k.from.append(nil))
+		}
+		if k.node != nil {
+			b = binary.AppendUvarint(b, k.node.ref().ID)
+		} else {
+			b = appendCounted(b, k.leaf)
+		}
+	}
+	return b
 }
 
-// Key is the whole key; it is put together unless all of it lies in one place.
-func (x *Entry) Key() []byte {
-	if len(x.shared) == 0 {
-		return x.rest
+func appendCounted(b, x []byte) []byte { return append(binary.AppendUvarint(b, uint64(len(x))), x...) }
+
+// DecodePage decodes and verifies the page that r refers to. The result shares no memory with b.
+func DecodePage(b []byte, r Ref) (Page, error) {
+	if len(b) < 2 || int(b[0]) != r.Height || b[1] == 0 || b[1] > kidsMost {
+		return Page{}, errMalformed
 	}
-	return slices.Concat(x.shared, x.rest)
+	var room [kidsMost]kid
+	var stubs []node
+	var last []byte // key
+	kids, in, entries := room[:b[1]], reader{b: b[2:]}, 0
+	if r.Height > 0 {
+		stubs = make([]node, len(kids))
+	}
+	for i := range kids {
+		k := &kids[i]
+		if k.n = int(in.number(math.MaxInt32)); i > 0 {
+			k.from = boundOf(in.counted())
+		}
+		if entries += k.n; r.Height > 0 {
+			stubs[i] = stubOf(Ref{in.number(math.MaxUint64), r.Height - 1, k.n})
+			k.node = &stubs[i]
+		} else if k.leaf = bytes.Clone(in.counted()); k.leaf.check(math.MaxUint8, last) && k.leaf.count() == k.n {
+			x := k.leaf.at(k.n - 1)
+			last = x.Key()
+		} else {
+			in.bad = true
+		}
+		if in.bad || k.n == 0 {
+			return Page{}, errMalformed
+		}
+	}
+	if len(in.b) > 0 || entries != r.Entries {
+		return Page{}, errMalformed
+	}
+	return Page{above(kids).node}, nil
 }
 
-// Tail is the key without its first n bytes. Where n is at least what the tree lets keys share, nothing is copied.
-func (x *Entry) Tail(n int) []byte {
-	if n >= len(x.shared) {
-		return x.rest[n-len(x.shared):]
-	}
-	return x.Key()[n:]
+// reader reads from the front of b. After an error it returns zero values.
+type reader struct {
+	b   []byte
+	bad bool
 }
 
-// Head copies the beginning of the key into b.
-func (x *Entry) Head(b []byte) {
-	if n := copy(b, x.shared); n < len(b) {
-		copy(b[n:], x.rest)
+func (r *reader) number(most uint64) uint64 {
+	x, size := binary.Uvarint(r.b)
+	if size <= 0 || x > most {
+		r.b, r.bad = nil, true
+		return 0
 	}
+	r.b = r.b[size:]
+	return x
 }
 
-// KeyLen is the length of the key.
-func (x *Entry) KeyLen() int { return len(x.shared) + len(x.rest) }
-
-func (x *Entry) at(i int) byte {
-	if i < len(x.shared) {
-		return x.shared[i]
+func (r *reader) counted() (x []byte) {
+	n := r.number(math.MaxInt32)
+	if n > uint64(len(r.b)) {
+		r.b, r.bad = nil, true
+		return nil
 	}
-	return x.rest[i-len(x.shared)]
+	x, r.b = r.b[:n], r.b[n:]
+	return x
 }

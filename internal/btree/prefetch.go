@@ -7,31 +7,39 @@ package btree
 const MaxPrefetch = 32
 
 // Prefetch brings the paths to some keys, given by their Head, towards the processor: all of one level at once.
+// It loads no page.
 func (t Tree) Prefetch(heads []uint64) {
-	if t.root == nil || len(heads) < 2 {
+	if t.root == nil || t.root.isStub() || len(heads) < 2 {
 		return
 	}
 	var nodes [MaxPrefetch]*node
-	var pages [MaxPrefetch]page
-	level, sum := nodes[:len(heads)], 0
+	var toward [MaxPrefetch]uint64
+	var leaves [MaxPrefetch]leaf
+	level, sum := nodes[:copy(toward[:], heads)], 0
 	for i := range level {
 		level[i] = t.root
 	}
-	for level[0].nodes != nil {
+	for len(level) > 0 && level[0].nodes != nil {
 		for i, n := range level {
-			level[i] = n.nodes[n.toward(heads[i], nil)]
+			level[i] = n.nodes[n.toward(toward[i], nil)]
 		}
 		for _, n := range level {
 			sum += n.len() + int(n.generation)
 		}
-		for _, n := range level {
-			sum += n.fetch()
+		left := 0
+		for i, n := range level {
+			if !n.isStub() {
+				level[left], toward[left] = n, toward[i]
+				sum += n.fetch()
+				left++
+			}
 		}
+		level = level[:left]
 	}
 	for i, n := range level {
-		pages[i] = n.pages[n.toward(heads[i], nil)]
+		leaves[i] = n.leaves[n.toward(toward[i], nil)]
 	}
-	for _, p := range pages[:len(heads)] {
+	for _, p := range leaves[:len(level)] {
 		sum += p.fetch()
 	}
 	keep(sum)
@@ -40,9 +48,9 @@ func (t Tree) Prefetch(heads []uint64) {
 // fetch reads something of each line of the cache that a change below the node needs.
 func (n *node) fetch() (sum int) {
 	sum = int(n.bounds.heads[0] + n.bounds.heads[kidsMost/2] + n.bounds.heads[kidsMost-1] + n.generation)
-	if last := len(n.pages) - 1; last >= 0 {
+	if last := len(n.leaves) - 1; last >= 0 {
 		for i := 0; i < kidsMost; i += 2 {
-			sum += len(n.pages[min(i, last)])
+			sum += len(n.leaves[min(i, last)])
 		}
 	} else if n.nodes[0] == n.nodes[len(n.nodes)-1] {
 		sum++
@@ -50,10 +58,10 @@ func (n *node) fetch() (sum int) {
 	return sum
 }
 
-// fetch reads a byte of each line of the cache, of a page with a large entry those at its beginning. The steps are as
-// many for any page, since a branch that is guessed wrong would end the overlapping.
-func (p page) fetch() (sum int) {
-	for i, last := 0, len(p)-1; i < pageMost; i += 64 {
+// fetch reads a byte of each line of the cache, of a leaf with a large entry those at its beginning. The steps are as
+// many for any leaf, since a branch that is guessed wrong would end the overlapping.
+func (p leaf) fetch() (sum int) {
+	for i, last := 0, len(p)-1; i < leafMost; i += 64 {
 		over := last - i
 		sum += int(p[i+over&(over>>63)]) // min, without a branch
 	}

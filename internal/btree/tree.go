@@ -6,19 +6,22 @@ import "sort"
 type Tree struct {
 	root *node
 	n    int
-	size int // bytes of pages
+	size int // bytes of leaves
+
+	source Source // of the nodes that are stubs
+	stored int    // bytes of the leaves below stubs
 
 	generation uint64 // no node of it has a greater one
 	draft      bool
 
-	// Share is how many bytes of what the keys of a page begin with may stand there once: see Entry.Tail. It is set
+	// Share is how many bytes of what the keys of a leaf begin with may stand there once: see Entry.Tail. It is set
 	// before anything is put, and never changed.
 	Share uint8
 }
 
 // Draft is the tree for who makes several changes and wants only the last outcome: a node is copied for the first
 // change below it, and not again for the others. So each change of a draft spoils the draft that it was made of. The
-// tree itself stays as it is, and so do all pages. (The transients of Clojure's collections.)
+// tree itself stays as it is, and so do all leaves. (The transients of Clojure's collections.)
 func (t Tree) Draft() Tree {
 	t.generation++
 	t.draft = true
@@ -32,7 +35,7 @@ func (t Tree) Final() Tree {
 }
 
 func (t Tree) begin(e *edit, key []byte) {
-	if e.share, e.head = int(t.Share), Head(key); t.draft {
+	if e.share, e.head, e.source = int(t.Share), Head(key), t.source; t.draft {
 		e.draft = t.generation
 	}
 }
@@ -40,7 +43,7 @@ func (t Tree) begin(e *edit, key []byte) {
 // Len is the number of entries.
 func (t Tree) Len() int { return t.n }
 
-// Size is how many bytes the pages have.
+// Size is how many bytes the leaves have.
 func (t Tree) Size() int { return t.size }
 
 // Get is the value of a key. It aliases the tree's memory.
@@ -50,10 +53,10 @@ func (t Tree) Get(key []byte) (value []byte, ok bool) {
 		return nil, false
 	}
 	head := Head(key)
-	for n.nodes != nil {
-		n = n.nodes[n.toward(head, key)]
+	for n = n.open(t.source); n.nodes != nil; {
+		n = n.nodes[n.toward(head, key)].open(t.source)
 	}
-	p := n.pages[n.toward(head, key)]
+	p := n.leaves[n.toward(head, key)]
 	at, _, _, found := p.find(key)
 	if !found {
 		return nil, false
@@ -62,12 +65,13 @@ func (t Tree) Get(key []byte) (value []byte, ok bool) {
 	return value, true
 }
 
-// seek goes down to a page by the kids that are chosen, and answers how many entries lie before it.
-func (n *node) seek(choose func(*node) int) (p page, rank int) {
+// seek goes down to a leaf by the kids that are chosen, and answers how many entries lie before it.
+func (n *node) seek(src Source, choose func(*node) int) (p leaf, rank int) {
 	for {
+		n = n.open(src)
 		at := choose(n)
 		if rank += n.before(at); n.nodes == nil {
-			return n.pages[at], rank
+			return n.leaves[at], rank
 		}
 		n = n.nodes[at]
 	}
@@ -79,21 +83,22 @@ func (t Tree) Rank(key []byte) int {
 		return 0
 	}
 	head := Head(key)
-	p, rank := t.root.seek(func(n *node) int { return n.toward(head, key) })
+	p, rank := t.root.seek(t.source, func(n *node) int { return n.toward(head, key) })
 	_, _, index, _ := p.find(key)
 	return rank + index
 }
 
 // Search is the number of entries in front of the first one for which is answers true; from there on it must be true
-// for all.
+// for all. So that only one path is read, is also gets keys that lie between two entries. Such a key has no value, and
+// is a prefix of a former or present key.
 func (t Tree) Search(is func(*Entry) bool) int {
 	if t.root == nil {
 		return 0
 	}
 	x := new(Entry)
-	p, rank := t.root.seek(func(n *node) int {
+	p, rank := t.root.seek(t.source, func(n *node) int {
 		return sort.Search(n.len()-1, func(i int) bool {
-			*x = n.first(i + 1)
+			x.rest = n.kid(i + 1).from.append(x.rest[:0])
 			return is(x)
 		})
 	})
@@ -106,20 +111,12 @@ func (t Tree) Search(is func(*Entry) bool) int {
 	return rank
 }
 
-// first is the first entry of a kid.
-func (n *node) first(at int) Entry {
-	for ; n.nodes != nil; at = 0 {
-		n = n.nodes[at]
-	}
-	return n.pages[at].at(0)
-}
-
 // At is the entry at an index, which must be there.
 func (t Tree) At(i int) Entry {
 	if i < 0 || i >= t.n {
 		panic("btree: index out of range")
 	}
-	p, _ := t.root.seek(func(n *node) (at int) {
+	p, _ := t.root.seek(t.source, func(n *node) (at int) {
 		for ; i >= int(n.counts[at]); at++ {
 			i -= int(n.counts[at])
 		}
@@ -132,18 +129,20 @@ func (t Tree) At(i int) Entry {
 func (t Tree) From(i int) func(yield func(Entry) bool) {
 	return func(yield func(Entry) bool) {
 		if t.root != nil && i < t.n {
-			t.root.ascend(max(i, 0), yield)
+			t.root.ascend(t.source, max(i, 0), yield)
 		}
 	}
 }
 
-func (n *node) ascend(skip int, yield func(Entry) bool) bool {
+func (n *node) ascend(src Source, skip int, yield func(Entry) bool) bool {
+	n = n.open(src)
 	for i := range n.len() {
 		if count := int(n.counts[i]); skip >= count {
 			skip -= count
 			continue
 		}
-		if n.nodes != nil && !n.nodes[i].ascend(skip, yield) || n.nodes == nil && !n.pages[i].ascend(skip, yield) {
+		if n.nodes != nil && !n.nodes[i].ascend(src, skip, yield) ||
+			n.nodes == nil && !n.leaves[i].ascend(skip, yield) {
 			return false
 		}
 		skip = 0
@@ -155,19 +154,21 @@ func (n *node) ascend(skip int, yield func(Entry) bool) bool {
 func (t Tree) Down(i int) func(yield func(Entry) bool) {
 	return func(yield func(Entry) bool) {
 		if t.root != nil && i > 0 {
-			t.root.descend(max(t.n-i, 0), yield)
+			t.root.descend(t.source, max(t.n-i, 0), yield)
 		}
 	}
 }
 
 // descend leaves out skip entries at the end.
-func (n *node) descend(skip int, yield func(Entry) bool) bool {
+func (n *node) descend(src Source, skip int, yield func(Entry) bool) bool {
+	n = n.open(src)
 	for i := n.len() - 1; i >= 0; i-- {
 		if count := int(n.counts[i]); skip >= count {
 			skip -= count
 			continue
 		}
-		if n.nodes != nil && !n.nodes[i].descend(skip, yield) || n.nodes == nil && !n.pages[i].descend(skip, yield) {
+		if n.nodes != nil && !n.nodes[i].descend(src, skip, yield) ||
+			n.nodes == nil && !n.leaves[i].descend(skip, yield) {
 			return false
 		}
 		skip = 0
@@ -184,8 +185,8 @@ func (t Tree) Set(key, value []byte) Tree {
 // Swap is Set, and answers the value that the key had, if it was there.
 func (t Tree) Swap(key, value []byte) (_ Tree, old []byte, had bool) {
 	if t.root == nil {
-		p := makePage([]Entry{{nil, key, value}}, int(t.Share))
-		t.root, t.n, t.size = above([]kid{{page: p, n: 1}}).node, 1, len(p)
+		p := makeLeaf([]Entry{{nil, key, value}}, int(t.Share))
+		t.root, t.n, t.size = above([]kid{{leaf: p, n: 1}}).node, 1, len(p)
 		return t, nil, false
 	}
 	var e edit
@@ -216,7 +217,10 @@ func (t Tree) Cut(key []byte) (_ Tree, old []byte, found bool) {
 
 // grown makes the tree whose topmost nodes these are.
 func (t Tree) grown(e *edit, top []kid) Tree {
-	t.n, t.size = t.n+e.n, t.size+e.size
+	t.n, t.size, t.stored = t.n+e.n, t.size+e.size, t.stored-e.opened
+	if t.stored == 0 {
+		t.source = nil
+	}
 	switch len(top) {
 	case 0:
 		t.root = nil

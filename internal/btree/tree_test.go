@@ -37,16 +37,17 @@ func (m *model) check() {
 			m.t.Fatalf("downwards entry %d is %q, must be %q", i, x.Key(), keys[i])
 		}
 	}
-	m.tree.walk(func(p page) { size += len(p) })
+	m.tree.walk(func(p leaf) { size += len(p) })
 	if size != m.tree.Size() {
-		m.t.Fatalf("pages have %d bytes, Size says %d", size, m.tree.Size())
+		m.t.Fatalf("leaves have %d bytes, Size says %d", size, m.tree.Size())
 	}
 }
 
-func (t Tree) walk(fn func(page)) {
+func (t Tree) walk(fn func(leaf)) {
 	var visit func(*node)
 	visit = func(n *node) {
-		for _, p := range n.pages {
+		n = n.open(t.source)
+		for _, p := range n.leaves {
 			fn(p)
 		}
 		for _, below := range n.nodes {
@@ -137,9 +138,9 @@ func (m *model) ranks(r *rand.Rand) {
 	}
 }
 
-// TestQueuesFillTheirPages: what is pushed at one end and taken from the other, or pushed in order, leaves no
-// half-empty pages.
-func TestQueuesFillTheirPages(t *testing.T) {
+// TestQueuesFillTheirLeaves: what is pushed at one end and taken from the other, or pushed in order, leaves no
+// half-empty leaves.
+func TestQueuesFillTheirLeaves(t *testing.T) {
 	for name, key := range map[string]func(i int) string{
 		"upwards":   func(i int) string { return fmt.Sprintf("%010d", i) },
 		"downwards": func(i int) string { return fmt.Sprintf("%010d", 1_000_000-i) },
@@ -151,10 +152,10 @@ func TestQueuesFillTheirPages(t *testing.T) {
 				tree, _ = tree.Delete([]byte(key(i - 10_000)))
 			}
 		}
-		pages := 0
-		tree.walk(func(page) { pages++ })
-		if full := tree.Size() / pages; full < pageMost*8/10 {
-			t.Errorf("%s: pages have %d bytes on average", name, full)
+		leaves := 0
+		tree.walk(func(leaf) { leaves++ })
+		if full := tree.Size() / leaves; full < leafMost*8/10 {
+			t.Errorf("%s: leaves have %d bytes on average", name, full)
 		}
 	}
 }

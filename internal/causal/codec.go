@@ -14,6 +14,7 @@ const (
 	formatWide  = 2 // a row with Elements as earlier versions wrote it: see decoder.narrow
 	formatDelta = 3 // a delta
 	formatLarge = 4 // a row with Elements
+	formatHead  = 9 // the head of a paged row, which only DecodeHead reads
 )
 
 // ErrMalformed is wrapped by every decoding error.

@@ -343,11 +343,11 @@ const elementExtra = 24
 // a caller can subtract exactly what it added earlier.
 func (e *Elements) Size() int { return e.bytes + elementExtra*e.Versions() }
 
-// Memory returns the approximate size of the elements in memory: the pages, an eighth more for inner nodes, and a fixed
-// minimum.
+// Memory returns the approximate bytes that the elements keep in memory: the leaves that are in no stored page, an
+// eighth more for inner nodes, and a fixed minimum.
 func (e *Elements) Memory() int {
-	pages := e.named.Size() + e.ranked.Size() + e.siblings.Size()
-	return pages + pages/8 + 640
+	leaves := e.named.Resident() + e.ranked.Resident() + e.siblings.Resident()
+	return leaves + leaves/8 + 640
 }
 
 // live reports whether all versions are live at now.
@@ -442,7 +442,9 @@ func (e *Elements) ByScore(rank int, down bool) func(yield func(member []byte, s
 // Rank returns the number of members of a sorted set before the first for which is returns true. is must also return
 // true for all later members.
 func (e *Elements) Rank(is func(member []byte, score float64) bool) int {
-	return e.ranked.Search(func(x *btree.Entry) bool { return is(x.Tail(scoreBytes), scoreOfRank(x)) })
+	return e.ranked.Search(func(x *btree.Entry) bool { // x may be the prefix of a key
+		return is(x.Tail(min(scoreBytes, x.KeyLen())), scoreOfRank(x))
+	})
 }
 
 // mix hashes a dot, so that sums of hashes distinguish sets of dots.

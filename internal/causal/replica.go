@@ -46,6 +46,9 @@ func (r *Replica) View(row Row) Row {
 }
 
 func (r *Replica) look(row Row) Row {
+	if row.Elements != nil && r.Flushed.CoversVector(row.Vector) { // decided without reading the elements
+		return Row{Vector: row.Vector}
+	}
 	if r.flushedTTL(row) {
 		row = row.Flat()
 		row.Versions = withoutTTL(row.Versions)

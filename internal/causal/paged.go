@@ -1,0 +1,123 @@
+package causal
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"shoal/internal/btree"
+)
+
+// A store may keep the trees of a large row as pages, and the rest as a small head. A row that was decoded from its
+// head loads pages on demand. Its vector, versions, counts, expiry and digest need none.
+
+// Try runs f, which may read paged rows, and returns the error of a page that could not be loaded. That ends f at once,
+// so f must change nothing that outlives it before its last read. Without Try, the failure is a panic with a PageFault.
+func Try(f func()) error { return btree.Try(f) }
+
+// PageFault is the cause of the panic with which a read of a paged row fails.
+type PageFault = btree.Fault
+
+// Trees returns the trees of a row that can be paged, and otherwise nil.
+func (c Row) Trees() []btree.Tree {
+	if e := c.Elements; e != nil {
+		return []btree.Tree{e.named, e.ranked, e.siblings}
+	}
+	return nil
+}
+
+// WithTrees returns the row with other trees in the place of Trees. They must have the same entries.
+func (c Row) WithTrees(trees []btree.Tree) Row {
+	e := *c.Elements
+	e.named, e.ranked, e.siblings = trees[0], trees[1], trees[2]
+	c.Elements = &e
+	return c
+}
+
+// Source returns where the row's pages come from, or nil if all of the row is in memory.
+func (c Row) Source() btree.Source {
+	if e := c.Elements; e != nil {
+		for _, t := range [...]*btree.Tree{&e.named, &e.ranked, &e.siblings} {
+			if src := t.Source(); src != nil {
+				return src
+			}
+		}
+	}
+	return nil
+}
+
+// Paged reports whether reading the row may load pages.
+func (c Row) Paged() bool { return c.Source() != nil }
+
+// AppendHead encodes the head of a row whose Trees are stored: format, kind, newest HLC, digest, bytes, TTL, actors,
+// expiries, the roots of the trees, and the rest as a flat row.
+func (c Row) AppendHead(b []byte) []byte {
+	e := c.Elements
+	b = append(b, formatHead, byte(e.kind))
+	b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, e.hlc), e.digest)
+	b = binary.AppendUvarint(b, uint64(e.bytes))
+	b = append(binary.AppendUvarint(binary.AppendUvarint(b, uint64(e.ttl.at)), e.ttl.hlc), byte(e.ttl.reach))
+	b = binary.AppendUvarint(b, uint64(len(e.writers)))
+	for _, w := range e.writers {
+		b = binary.AppendUvarint(binary.BigEndian.AppendUint64(b, uint64(w.actor)), w.least)
+	}
+	b = binary.AppendUvarint(b, uint64(len(e.expiries)))
+	for _, x := range e.expiries {
+		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(x.at)), uint64(x.n))
+	}
+	for _, t := range c.Trees() {
+		b = t.AppendRoot(b)
+	}
+	return Row{Versions: c.Versions, Vector: c.Vector}.Append(b)
+}
+
+// IsHead reports whether b begins with the head of a paged row.
+func IsHead(b []byte) bool { return len(b) > 0 && b[0] == formatHead }
+
+// DecodeHead decodes the output of AppendHead into a row that loads its pages from src. It loads none, and the row
+// shares no memory with b.
+func DecodeHead(b []byte, src btree.Source) (Row, error) {
+	d := decoder{b: slices.Clone(b)}
+	if f := d.byte(); f != formatHead {
+		d.later("format %d", f)
+	}
+	e := d.elementsHead(src)
+	d.format()
+	c := d.flat()
+	if err := d.end(); err != nil {
+		return Row{}, err
+	}
+	c.Elements = e
+	return c, nil
+}
+
+func (d *decoder) elementsHead(src btree.Source) *Elements {
+	e := &Elements{kind: Kind(d.byte()), hlc: d.uint64(), digest: d.uint64(), bytes: int(d.uvarint())}
+	if !e.kind.large() {
+		d.later("a large collection of kind %d", e.kind)
+	}
+	e.ttl = ttl{int64(d.uvarint()), d.uvarint(), Reach(d.byte())}
+	for range d.count(9) {
+		e.writers = append(e.writers, writer{Actor(d.uint64()), d.uvarint()})
+	}
+	last := int64(0)
+	for range d.count(2) {
+		x := expiryCount{int64(d.uvarint()), int(d.uvarint())}
+		if x.at <= last || x.n <= 0 || int(int32(x.n)) != x.n {
+			d.fail("malformed expiries")
+		}
+		e.expiries, e.persistent, last = append(e.expiries, x), e.persistent-x.n, x.at
+	}
+	e.named, e.ranked, e.siblings = d.root(src), d.root(src), d.root(src)
+	if e.persistent += e.Versions(); e.persistent < 0 || e.bytes < 0 || e.ttl.at < 0 {
+		d.fail("malformed counts")
+	}
+	return e
+}
+
+func (d *decoder) root(src btree.Source) btree.Tree {
+	t, rest, err := btree.DecodeRoot(d.b, src)
+	if d.b = rest; err != nil {
+		d.fail("%v", err)
+	}
+	return t
+}
