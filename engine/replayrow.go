@@ -65,6 +65,7 @@ var errLacking = errors.New("the write-ahead log has changes to a version of the
 func (s *opening) replayed(r *replica, e *format.Entry, row causal.Row, value []byte, segment uint32) {
 	delete(s.lacking, string(e.Name))
 	s.rows.Put(r.rows, e.Name, row, value, segment)
+	s.rows.Reclaim(2) // a row and a dot, as in the tick that wrote it
 }
 
 // spoilLacking marks as unreadable the rows that have deltas in the log but no base state, so that they are repaired

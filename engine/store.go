@@ -76,10 +76,10 @@ func (s *Store) release() error {
 }
 
 // Maintain does a slice of background work in the current tick. It examines up to limit rows of flushed partitions,
-// removes their flushed data, and advances a checkpoint. It reports whether sweeping work remains. Checkpoints also
-// advance without it, as long as there are ticks.
+// removes their flushed data, and advances a checkpoint. It reports whether rows remain to be swept or compacted.
+// Checkpoints also advance without it, as long as there are ticks.
 func (s *Store) Maintain(limit int) (more bool, err error) {
-	s.rows.Tend()
+	tidying := s.rows.Tend()
 	if err := s.writable(); err != nil {
 		return len(s.sweeps) > 0, err
 	}
@@ -88,7 +88,7 @@ func (s *Store) Maintain(limit int) (more bool, err error) {
 	}
 	s.stats.memory.Store(s.rows.Used())
 	if len(s.sweeps) == 0 || limit <= 0 || s.Full() != nil {
-		return len(s.sweeps) > 0, s.failure()
+		return len(s.sweeps) > 0 || tidying, s.failure()
 	}
 	w := &s.sweeps[0]
 	done, err := s.sweepSome(w, s.replicas.of(w.partition), limit)

@@ -28,8 +28,9 @@ type Memory struct {
 	cellBytes int64        // of all tables
 	external  int64        // bytes of the budget that others use
 	complete  bool         // every row is in memory
-	barren    int          // slabs emptied since a row left memory or became clean
+	barren    int          // slabs visited since a row left memory or a clean one appeared
 	evicted   atomic.Int64 // rows that left memory
+	activity  activity
 
 	Orders  Orders
 	names   rowNames
@@ -235,8 +236,9 @@ func (m *Memory) Peek(r *Part, name []byte) Record {
 func (m *Memory) admit(r *Part, hash uint32, name, value []byte, c causal.Row) Record {
 	flags := plainFlag(c)
 	if c.Elements != nil {
-		value, m.barren = m.slabs.large.add(c), 0 // one such row may take more memory than many slabs
+		value = m.slabs.large.add(c)
 	}
+	m.barren = 0
 	id, off := m.slabs.add(name, value, 0, flags|flagUsed, m.uses.first())
 	m.insert(r, Cell{hash, id, off})
 	return m.slabs.at(id, off)
@@ -288,10 +290,22 @@ func (m *Memory) Remove(r *Part, name []byte) { m.write(r, name, nil, 0, m.segme
 // the row. It is the current segment or that of the old record.
 func (m *Memory) write(r *Part, name, value []byte, flags byte, seg uint32) {
 	hash, i := m.look(r, name)
-	use := m.uses.first()
-	if i >= 0 && m.uses.kept != NoAccessStat {
+	use, isNew := m.uses.first(), m.complete
+	if i >= 0 {
 		c := r.cells[i]
-		use = m.slabs.at(c.slab, c.off).uses()
+		old := m.slabs.at(c.slab, c.off)
+		isNew = old.has(flagNew) && old.segment() > m.spilling
+		if isNew && len(value) == 0 { // the sorted store has nothing to delete
+			m.remove(r, i)
+			m.slabs.release(c.slab, c.off)
+			return
+		}
+		if m.uses.kept != NoAccessStat {
+			use = old.uses()
+		}
+	}
+	if isNew && len(value) > 0 && m.slabs.large.of(value) == nil {
+		flags |= flagNew
 	}
 	id, off := m.slabs.add(name, value, seg, flags|flagUsed, use)
 	if i < 0 {

@@ -2,34 +2,49 @@ package rows
 
 import "shoal/engine/format"
 
-// Reclamation copies the live records of one slab at a time to the current slab and frees the old one. It runs when the
-// slabs hold too much garbage, or when memory is over budget. In the second case, it evicts instead of copying any row
-// that is unchanged in Pebble and was not used since the previous pass.
+// Reclamation copies the live records of one slab at a time to a current slab and frees the old one. It chooses, in
+// this order:
 //
-// The tolerated garbage depends on memory pressure. While half of the budget is free, the slabs may hold four times the
-// live data: a slab then has few or no live rows left when its turn comes, so copying is almost free. Beyond that they
-// may hold twice the live data. So the slabs hold at most
+//   - A slab with many deletions that a checkpoint has made unnecessary.
+//   - The slab with the most garbage, if there is more than tolerated.
+//   - The next slab in CLOCK order, if memory is over budget. It then evicts instead of copying any row that is
+//     unchanged in Pebble and was not used since the previous pass.
 //
-//	max(reclaimFloor, min(4 * live, half of the budget), 2 * live)
-//
-// plus what one tick adds, because reclamation keeps pace with writes. Rows that are never rewritten produce no
-// garbage.
+// Under load, a quarter of the live bytes may be garbage. Random overwrites then cost fewer than two copies each. A
+// small data set may have more, up to garbageFloor, so that its slabs are almost dead when their turn comes. While
+// hardly anything is written, Tend reduces the garbage to a thirty-second.
 
 const (
 	reclaimPerWork = 3 // records looked at per row written
 	reclaimPerRead = 6
-	reclaimFloor   = 4 << 20 // bytes below which garbage does not matter
+	copyPerRecord  = 1024     // bytes whose copying counts as looking at one more record
+	garbageFloor   = 32 << 20 // bytes, and at most an eighth of the budget
+
+	// Rows that are larger than those they displace outrun that pace. So each call looks at one more record per
+	// behindPerRecord bytes by which reclamation is more than behindSlack behind, up to behindRecords.
+	behindSlack     = 2 * slabBytes
+	behindPerRecord = 32
+	behindRecords   = 16 << 10
+
+	quietFor    = 500       // ms
+	quietBytes  = 128 << 10 // written in that time
+	tidyRecords = 8 << 10   // per call: less than a millisecond
+	tidyShare   = 32        // live bytes per byte of garbage that remains
+
+	moveAhead = 16 // records whose cells are prefetched together; see Touch
 )
 
 // Used returns the bytes of the budget in use, including those reported by SetExternalBytes.
 func (m *Memory) Used() int64 {
-	return m.slabs.held + m.slabs.large.memory + m.cellBytes + m.Orders.bytes() + m.external
+	return m.slabs.held + m.slabs.large.memory + m.cellBytes + m.Orders.bytes() + m.unspilled.bytes() + m.external
 }
 
-// Tend must be called periodically. It reads the clock, and lets orders be built and expire.
-func (m *Memory) Tend() {
+// Tend must be called periodically. It reads the clock, lets orders be built and expire, and compacts the slabs a
+// little if hardly anything is being written. It reports whether more compaction remains.
+func (m *Memory) Tend() (more bool) {
 	m.uses.now = m.now()
 	m.Orders.tend(m.uses.now)
+	return reclaimer{m}.tidy(m.activity.quiet(m.uses.now, m.slabs.added))
 }
 
 // Reclaim reclaims memory in proportion to work, the number of rows and dots written.
@@ -37,112 +52,152 @@ func (m *Memory) Reclaim(work int) { m.reclaim(reclaimPerWork * work) }
 
 func (m *Memory) overBudget() bool { return m.Used() > m.most }
 
-// reclaim examines up to limit records, if memory needs reclaiming.
+// reclaim examines about limit records, if memory needs reclaiming.
 func (m *Memory) reclaim(limit int) {
-	for limit > 0 {
-		if m.slabs.emptying == 0 && !m.pickSlab() {
-			return
-		}
-		limit = m.emptySlab(limit)
+	x := reclaimer{m}
+	m.slabs.noteSpilled(m.spilled)
+	if behind := max(m.Used()-m.most, m.slabs.garbage-x.tolerated()) - behindSlack; behind > 0 {
+		limit += int(min(behind/behindPerRecord, behindRecords))
+	}
+	for limit > 0 && (m.slabs.emptying != 0 || m.slabs.begin(x.pick())) {
+		limit = x.empty(limit)
 	}
 }
 
-// wasteful reports whether the slabs hold too much garbage.
-func (x *slabs) wasteful(roomy bool) bool {
-	if x.held < reclaimFloor {
+// activity tells whether writes have paused.
+type activity struct {
+	since  int64 // unix ms
+	added  int64 // slabs.added at that time
+	paused bool
+}
+
+// quiet reports whether less than quietBytes was added per quietFor, for at least that long.
+func (a *activity) quiet(now, added int64) bool {
+	switch {
+	case added-a.added > quietBytes || now < a.since || a.since == 0:
+		a.since, a.added, a.paused = now, added, false
+	case now-a.since >= quietFor:
+		a.since, a.added, a.paused = now, added, true
+	}
+	return a.paused
+}
+
+// reclaimer is a view of a Memory for one step of reclamation.
+type reclaimer struct{ m *Memory }
+
+// tolerated returns the bytes of garbage that may remain under load.
+func (x reclaimer) tolerated() int64 {
+	return max(x.m.slabs.live/4, min(garbageFloor, x.m.most/8), 4*slabBytes)
+}
+
+// tidy compacts a few slabs if writes have paused, and reports whether it should be called again soon.
+func (x reclaimer) tidy(quiet bool) (more bool) {
+	s := &x.m.slabs
+	if !quiet {
 		return false
 	}
-	if roomy {
-		return x.live <= x.held/4
+	for limit := tidyRecords; limit > 0; limit = x.empty(limit) {
+		if s.emptying == 0 && (s.garbage <= max(s.live/tidyShare, 4*slabBytes) || !s.begin(s.mostWasteful(), false)) {
+			return false
+		}
 	}
-	return x.live <= x.held/2
+	return true
 }
 
-// pickSlab chooses the next slab to empty: when over budget, the next in CLOCK order, otherwise the one with the most
-// garbage.
-func (m *Memory) pickSlab() bool {
-	x := &m.slabs
-	if over := m.overBudget(); over && m.barren < len(x.all) {
-		// Large collections dominate memory, and their placeholders may all be in the current slab.
-		if x.large.memory > x.held {
-			x.head = 0
+// pick returns the slab to empty next, or 0 if there is no need, and whether rows are to be evicted from it.
+func (x reclaimer) pick() (id uint32, evicting bool) {
+	m, s := x.m, &x.m.slabs
+	if id := s.nextObsolete(); id != 0 {
+		return id, false
+	}
+	if s.garbage > x.tolerated() {
+		if id := s.mostWasteful(); id != 0 {
+			return id, false
 		}
-		for range x.all {
-			if x.hand++; int(x.hand) >= len(x.all) {
-				x.hand = 1
+	}
+	if !m.overBudget() {
+		return 0, false
+	}
+	// The first pass may only clear the flags of used rows.
+	for m.barren < 2*len(s.all) {
+		m.barren++
+		if s.hand++; int(s.hand) >= len(s.all) {
+			s.hand = 1
+		}
+		// Large collections may dominate memory, and their placeholders may all be in the current slabs.
+		b := &s.all[s.hand]
+		if b.buf != nil && b.oldest <= m.spilled && (!s.filling(s.hand) || s.large.memory > s.held) {
+			return s.hand, true
+		}
+	}
+	return 0, false
+}
+
+// empty continues emptying the chosen slab and returns what is left of limit.
+func (x reclaimer) empty(limit int) int {
+	s := &x.m.slabs
+	for limit > 0 && s.emptied < len(s.all[s.emptying].buf) {
+		var moves [moveAhead]move
+		n := 0
+		for ; n < moveAhead && limit > 0 && s.emptied < len(s.all[s.emptying].buf); limit-- {
+			rec := s.at(s.emptying, uint32(s.emptied))
+			if !rec.has(flagGarbage) {
+				name := rec.Name()
+				moves[n] = move{x.m.part(format.PartitionOf(name)), Cell{hashOf(name), s.emptying, uint32(s.emptied)}}
+				n, limit = n+1, limit-len(rec)/copyPerRecord
 			}
-			if x.hand != x.head && int(x.hand) < len(x.all) && x.all[x.hand].buf != nil {
-				x.emptying, x.emptied = x.hand, 0
-				m.barren++
-				return true
+			s.emptied += len(rec)
+		}
+		for _, v := range moves[:n] {
+			if v.part != nil && v.part.n > 0 {
+				s.sink += v.part.cells[v.part.home(v.from.hash)].slab
 			}
 		}
-		return false
-	}
-	if !x.wasteful(m.Used() < m.most/2) {
-		return false
-	}
-	best, most := uint32(0), slabBytes/4
-	for id := range x.all {
-		b := &x.all[id]
-		if garbage := len(b.buf) - b.live; garbage > most && uint32(id) != x.head {
-			best, most = uint32(id), garbage
+		evicts := s.evicting && x.m.overBudget()
+		for _, v := range moves[:n] {
+			x.move(v, evicts)
 		}
 	}
-	x.emptying, x.emptied = best, 0
-	return best != 0
-}
-
-// emptySlab continues emptying the chosen slab and returns what is left of limit.
-func (m *Memory) emptySlab(limit int) int {
-	x := &m.slabs
-	for ; limit > 0; limit-- {
-		if x.emptied >= len(x.all[x.emptying].buf) {
-			x.drop(x.emptying)
-			x.emptying = 0
-			return limit
-		}
-		id, off := x.emptying, uint32(x.emptied)
-		rec := x.at(id, off)
-		x.emptied += len(rec)
-		m.moveRecord(rec, id, off)
+	if s.emptied >= len(s.all[s.emptying].buf) {
+		s.drop(s.emptying)
+		s.emptying = 0
 	}
 	return limit
 }
 
-func (m *Memory) moveRecord(rec Record, id, off uint32) {
-	if rec.has(flagGarbage) { // avoids a table lookup, which would be a cache miss
-		return
-	}
-	name := rec.Name()
-	hash := hashOf(name)
-	r := m.part(format.PartitionOf(name))
+// move is a live record of the slab that is being emptied.
+type move struct {
+	part *Part // nil if its name is corrupt
+	from Cell
+}
+
+// move copies a record to a current slab, unless the row may leave memory.
+func (x reclaimer) move(v move, evicts bool) {
+	m, r := x.m, v.part
 	if r == nil {
 		return
 	}
-	i := r.findAt(hash, id, off)
+	i := r.findAt(v.from.hash, v.from.slab, v.from.off)
 	if i < 0 {
-		return // garbage
+		return
 	}
-	clean := rec.segment() <= m.spilled
-	gone := clean && !rec.Present() // its deletion is in Pebble
-	if gone || clean && m.overBudget() && !rec.has(flagUsed) {
+	rec := m.slabs.at(v.from.slab, v.from.off)
+	m.slabs.unlive(v.from.slab, len(rec))
+	gone := !rec.Present() // once its deletion is in Pebble
+	if m.Clean(rec) && (gone || evicts && !rec.has(flagUsed)) {
 		if !gone {
 			m.complete = false
 			m.evicted.Add(1)
-			m.barren = 0
 		}
+		m.barren = 0
 		m.slabs.large.drop(rec.Value())
 		m.remove(r, i)
-		m.slabs.unlive(id, len(rec))
 		return
 	}
-	flags := rec[12] &^ flagUsed
-	if !m.overBudget() {
-		flags = rec[12]
+	flags := rec[12]
+	if evicts {
+		flags &^= flagUsed
 	}
-	newID, newOff := m.slabs.add(name, rec.Value(), rec.segment(), flags, rec.uses())
-	r.cells[i] = Cell{hash, newID, newOff}
+	r.cells[i].slab, r.cells[i].off = m.slabs.copy(rec, flags)
 	r.order.put(r.cells[i])
-	m.slabs.unlive(id, len(rec))
 }

@@ -27,6 +27,7 @@ const (
 	flagUsed    = 1 << iota // read or written since the clock hand passed
 	flagPlain               // one value that does not expire: counted without decoding
 	flagGarbage             // no table points to it
+	flagNew                 // the sorted store never had the row, unless a checkpoint has begun on its segment
 )
 
 // Record is a row in memory: see the comment above.
@@ -68,23 +69,35 @@ type slab struct {
 	live int    // bytes of records that a table points to
 
 	oldest uint32 // lower bound on the segments of its records
+
+	deletions int    // bytes of the deletions that were added to it
+	deletedIn uint32 // the newest of their segments
 }
 
 // slabs are all slabs. Number 0 is never used: it marks an empty cell of a table.
 type slabs struct {
 	all   []slab
 	free  []uint32
-	head  uint32 // the one being filled, 0: none
 	large largeRows
+
+	// The slabs being filled, 0: none. Rows that the sorted store lacks cannot be evicted, and a checkpoint holds on to
+	// their slabs. They are kept apart, so that eviction need not copy them.
+	dirtyHead, cleanHead uint32
+	spilled              uint32 // records of segments up to it are clean
 
 	sink uint32 // keeps the compiler from eliminating prefetch reads
 
-	held int64 // bytes allocated
-	live int64 // bytes of live records
+	held    int64 // bytes allocated
+	live    int64 // bytes of live records
+	garbage int64 // bytes of the other records
+	added   int64 // bytes of all records ever added, without copies
 
-	hand     uint32 // CLOCK hand: where eviction continues
-	emptying uint32 // the slab being emptied, 0: none
-	emptied  int    // bytes of that slab already processed
+	hand     uint32   // CLOCK hand: where eviction continues
+	emptying uint32   // the slab being emptied, 0: none
+	emptied  int      // bytes of that slab already processed
+	evicting bool     // the CLOCK hand chose that slab
+	search   uint32   // where the search for garbage continues
+	obsolete []uint32 // slabs with many deletions that the sorted store has
 }
 
 // at returns the record at an offset.
@@ -97,28 +110,51 @@ func (m *slabs) at(id, off uint32) Record {
 // add appends a record.
 func (m *slabs) add(name, value []byte, segment uint32, flags byte, use uses) (id, off uint32) {
 	size := recordHeader + len(name) + len(value)
-	id, at := m.room(size)
-	s := &m.all[id]
-	s.buf = s.buf[:at+size]
-	b := s.buf[at:]
+	id, off, b := m.room(size, segment, len(value) == 0)
 	binary.LittleEndian.PutUint64(b, uint64(len(name))|uint64(len(value))<<32)
 	binary.LittleEndian.PutUint64(b[8:], uint64(segment)|uint64(flags)<<32|uint64(use)<<40)
 	copy(b[recordHeader:], name)
 	causal.CopyBytes(b[recordHeader+len(name):], value)
-	s.live, s.oldest = s.live+size, min(s.oldest, segment)
-	m.live += int64(size)
-	return id, uint32(at)
+	m.added += int64(size)
+	return id, off
 }
 
-func (m *slabs) room(size int) (id uint32, at int) {
-	if size > largeRecord {
-		return m.make(size), 0
-	}
-	if m.head == 0 || cap(m.all[m.head].buf)-len(m.all[m.head].buf) < size {
-		m.head = m.make(slabBytes)
-	}
-	return m.head, len(m.all[m.head].buf)
+// copy appends a copy of a record, with other flags.
+func (m *slabs) copy(rec Record, flags byte) (id, off uint32) {
+	id, off, b := m.room(len(rec), rec.segment(), !rec.Present())
+	causal.CopyBytes(b, rec)
+	b[12] = flags
+	return id, off
 }
+
+// room makes room for a record of a segment and returns its bytes.
+func (m *slabs) room(size int, segment uint32, deletion bool) (id, off uint32, b []byte) {
+	head := &m.dirtyHead
+	if segment <= m.spilled {
+		head = &m.cleanHead
+	}
+	switch {
+	case size > largeRecord:
+		id = m.make(size)
+	case *head == 0 || cap(m.all[*head].buf)-len(m.all[*head].buf) < size:
+		*head = m.make(slabBytes)
+		fallthrough
+	default:
+		id = *head
+	}
+	s := &m.all[id]
+	at := len(s.buf)
+	s.buf = s.buf[:at+size]
+	s.live, s.oldest = s.live+size, min(s.oldest, segment)
+	if deletion {
+		s.deletions, s.deletedIn = s.deletions+size, max(s.deletedIn, segment)
+	}
+	m.live += int64(size)
+	return id, uint32(at), s.buf[at:]
+}
+
+// filling reports whether records are being added to a slab.
+func (m *slabs) filling(id uint32) bool { return id == m.dirtyHead || id == m.cleanHead }
 
 func (m *slabs) make(size int) uint32 {
 	m.held += int64(size)
@@ -142,7 +178,7 @@ func (m *slabs) release(id, off uint32) {
 	rec[12] |= flagGarbage
 	m.large.drop(rec.Value())
 	m.unlive(id, len(rec))
-	if m.all[id].live == 0 && id != m.head && id != m.emptying {
+	if m.all[id].live == 0 && !m.filling(id) && id != m.emptying {
 		m.drop(id)
 	}
 }
@@ -151,13 +187,78 @@ func (m *slabs) release(id, off uint32) {
 func (m *slabs) unlive(id uint32, size int) {
 	m.all[id].live -= size
 	m.live -= int64(size)
+	m.garbage += int64(size)
 }
 
 // drop frees a slab. Only data returned by earlier reads may still point into it.
 func (m *slabs) drop(id uint32) {
 	m.held -= int64(cap(m.all[id].buf))
+	m.garbage -= int64(len(m.all[id].buf) - m.all[id].live)
+	m.live -= int64(m.all[id].live) // records with corrupt names
 	m.all[id] = slab{}
 	m.free = append(m.free, id)
+}
+
+// begin starts emptying a slab. It returns false for slab 0.
+func (m *slabs) begin(id uint32, evicting bool) bool {
+	switch id {
+	case 0:
+		return false
+	case m.dirtyHead:
+		m.dirtyHead = 0
+	case m.cleanHead:
+		m.cleanHead = 0
+	}
+	m.emptying, m.emptied, m.evicting = id, 0, evicting
+	return true
+}
+
+// searchSlabs is how many slabs are compared to find a wasteful one, so that the search does not grow with memory.
+const searchSlabs = 1024
+
+// mostWasteful returns the slab with the largest share of garbage among the next few, or 0 if no full slab has any.
+func (m *slabs) mostWasteful() (best uint32) {
+	garbage, of := 0, 1
+	for seen := 1; seen < len(m.all) && (seen <= searchSlabs || garbage*tidyShare < of); seen++ {
+		if m.search++; int(m.search) >= len(m.all) {
+			m.search = 1
+		}
+		b := &m.all[m.search]
+		if (len(b.buf)-b.live)*of > garbage*len(b.buf) && !m.filling(m.search) {
+			best, garbage, of = m.search, len(b.buf)-b.live, len(b.buf)
+		}
+	}
+	return best
+}
+
+// noteSpilled records how far the sorted store has advanced, and lists the slabs that this makes obsolete.
+func (m *slabs) noteSpilled(through uint32) {
+	if through == m.spilled {
+		return
+	}
+	m.spilled, m.obsolete = through, m.obsolete[:0]
+	for id := range uint32(len(m.all)) {
+		if m.isObsolete(id) {
+			m.obsolete = append(m.obsolete, id)
+		}
+	}
+}
+
+// isObsolete reports whether more than an eighth of a slab is deletions that the sorted store has.
+func (m *slabs) isObsolete(id uint32) bool {
+	b := &m.all[id]
+	return b.deletions > slabBytes/8 && b.deletedIn <= m.spilled
+}
+
+// nextObsolete takes a slab from the list of obsolete ones. It returns 0 if there is none.
+func (m *slabs) nextObsolete() uint32 {
+	for len(m.obsolete) > 0 {
+		id := m.obsolete[0]
+		if m.obsolete = m.obsolete[1:]; m.isObsolete(id) { // its number may have been reused
+			return id
+		}
+	}
+	return 0
 }
 
 // IsPlain reports whether a row is of the common kind; see Record.Plain.

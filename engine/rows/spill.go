@@ -22,11 +22,15 @@ type rowID struct {
 	p    ring.Partition
 }
 
+const rowIDSize = 8 // bytes
+
 // unspilled tracks the rows that are in the log but not yet in the sorted store.
 type unspilled struct {
 	segment uint32      // current log segment
 	dirty   []dirtyRows // per live segment
 	spilled uint32      // segments up to it are in the sorted store
+
+	spilling uint32 // a checkpoint has begun on the segments up to it
 }
 
 // Segment returns the current log segment.
@@ -43,6 +47,14 @@ func (x *unspilled) SpilledTo() uint32 { return x.spilled }
 
 // Clean reports whether the sorted store has the record's current value.
 func (x *unspilled) Clean(rec Record) bool { return rec.segment() <= x.spilled }
+
+// bytes returns the memory that the lists take.
+func (x *unspilled) bytes() (n int64) {
+	for i := range x.dirty {
+		n += int64(cap(x.dirty[i].rows)) * rowIDSize
+	}
+	return n
+}
 
 // note records a row's first write in the current segment.
 func (x *unspilled) note(id rowID) {
@@ -61,6 +73,7 @@ type Spill struct {
 
 // Spill starts a Spill of the segments up to through.
 func (x *unspilled) Spill(through uint32) Spill {
+	x.spilling = max(x.spilling, through)
 	out := Spill{large: map[string]causal.Row{}}
 	for _, d := range x.dirty {
 		if d.segment <= through {
@@ -145,6 +158,6 @@ func (x *Spill) Each(fn func(name, value []byte)) {
 func (m *Memory) Spilled(through uint32) {
 	m.spilled, m.barren = through, 0
 	for len(m.dirty) > 0 && m.dirty[0].segment <= through {
-		m.dirty = m.dirty[1:]
+		m.dirty = slices.Delete(m.dirty, 0, 1)
 	}
 }
