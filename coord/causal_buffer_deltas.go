@@ -13,6 +13,9 @@ import (
 // incremental sync, and asks the coordinator for the full row if they do not come soon. Until then it buffers that
 // delta and all later ones for the key: a large row takes time to transfer, and would never catch up with the writes
 // made meanwhile. Each write is acknowledged when it is stored.
+//
+// A patch of a large string is such a delta too. If a concurrent write has replaced its base here, no predecessor can
+// help, and the owner asks for the full row at once.
 
 // deltaQueue is the buffered deltas of one key, in order of arrival. Times are in ms.
 type deltaQueue struct {
@@ -30,7 +33,7 @@ const (
 // mustWait reports whether a message is a delta of a single key that cannot be applied to row yet.
 func (x *CausalBuffer) mustWait(it *wire.Message, row causal.Row) bool {
 	return it.Row.Delta != nil && !it.Row.IsSummary() &&
-		(x.deltas[string(it.Key)] != nil || !row.Vector.CoversAll(it.Row.Delta.From))
+		(x.deltas[string(it.Key)] != nil || x.replicaOf(it.Partition).Lacks(row, it.Row))
 }
 
 // holdDelta keeps a delta for which mustWait is true, and reports false if the buffer is full.
@@ -44,7 +47,7 @@ func (x *CausalBuffer) holdDelta(
 	if q == nil {
 		q = &deltaQueue{askedFull: x.now - askFullEvery}
 		x.deltas[string(it.Key)] = q
-		if x.Fetch != nil && !x.store.Full() {
+		if x.Fetch != nil && !x.store.Full() && !row.Vector.CoversAll(it.Row.Delta.From) {
 			x.Fetch(x.now, it.Partition, from)
 			if q.synced, q.syncUntil = x.now, x.now+x.cfg.syncWait(); x.cfg.isHeavy(row) {
 				q.syncUntil = x.now + deltaTTL/2
@@ -66,6 +69,9 @@ func (x *CausalBuffer) askForFullRow(q *deltaQueue) {
 		return
 	}
 	b := q.list[len(q.list)-1]
+	if q.list[0].it.Row.IsPatch() { // the row of another sender may lack it
+		b = q.list[0]
+	}
 	q.askedFull = x.now
 	ask := x.out.send(b.from, wire.MsgLacks, 0)
 	ask.Partition, ask.Slot, ask.Key = b.partition, b.it.Slot, b.it.Key
@@ -96,9 +102,13 @@ func (x *CausalBuffer) releaseDeltas(sink deltaSink, key []byte) {
 	if q == nil {
 		return
 	}
-	for len(q.list) > 0 {
+	for delivered := 0; len(q.list) > 0; delivered++ {
 		b := q.list[0]
 		if !sink.applyDelta(b) {
+			if delivered > 0 && q.syncUntil == 0 && b.it.Row.IsPatch() { // its base was replaced too
+				q.askedFull = x.now - askFullEvery
+				x.askForFullRow(q)
+			}
 			return
 		}
 		x.bytes[onKey] -= b.size

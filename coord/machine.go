@@ -57,6 +57,7 @@ type Config struct {
 	Travel     wire.Travel
 	MaxRow     int                   // bytes that a key's siblings may total; 0: no limit. See Evaluator.tooLarge
 	HeavyFrom  int                   // elements that make a collection heavy; 0: defaultHeavyFrom
+	PatchFrom  int                   // bytes from which a string is changed in place; 0: causal.LargeString
 	Scripts    types.Scripts         // nil: scripts do not run
 	Keys       ListStore             // nil: scripts cannot list keys
 	Lacks      func(types.Code) bool // see types.Rules
@@ -130,6 +131,7 @@ type Machine struct {
 func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	// The arena is never reset, because a store may keep rows.
 	rules := &types.Rules{Siblings: cfg.SiblingMax, Arena: new(causal.Arena), Scripts: cfg.Scripts, Lacks: cfg.Lacks}
+	rules.LargeString = cfg.PatchFrom
 	m := &Machine{
 		local:  local{cfg: cfg, store: store, inSync: inSync},
 		hedger: hedger{budget: maxHedgeBudget},

@@ -114,7 +114,7 @@ type attempt struct {
 
 // encode converts the rows with wireForm.
 func (a *attempt) encode() {
-	if a.delta, a.full = false, nil; !a.rows.some(causal.Row.Large) {
+	if a.delta, a.full = false, nil; !a.rows.some(causal.Row.HasTrees) {
 		return
 	}
 	evaluated := a.rows

@@ -49,16 +49,16 @@ type sender struct {
 	Effects
 	results []wire.Result // that the messages in Peers point to
 
-	large, flattened causal.Row // the last large collection that this tick sent in full, and its Flat form
+	large, flattened causal.Row // the last row with trees that this tick sent in full, and its Flat form
 }
 
 // fullState is a row's full state as it is sent. After a pause an owner finds many requests for one large collection,
 // and flattens it once for all of them.
 func (s *sender) fullState(row causal.Row) causal.Row {
-	if !row.Large() {
+	if !row.HasTrees() {
 		return row
 	}
-	if row.Elements != s.large.Elements || !causal.Same(row, s.large) {
+	if row.Elements != s.large.Elements || row.Text != s.large.Text || !causal.Same(row, s.large) {
 		s.large, s.flattened = row, row.Flat()
 	}
 	return s.flattened

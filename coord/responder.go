@@ -56,7 +56,7 @@ func (r *responder) onRead(from ring.NodeID, it *wire.Message) {
 		answer.Flags |= wire.FlagSame
 		return
 	}
-	if rows.some(causal.Row.Large) && it.Has(wire.FlagHandedOver) && r.election.Leads(it.Partition) {
+	if rows.some(causal.Row.HasTrees) && it.Has(wire.FlagHandedOver) && r.election.Leads(it.Partition) {
 		answer.Flags = wire.FlagRefused | wire.FlagHandedOver // see mayHandOver
 		return
 	}

@@ -35,7 +35,7 @@ func (r *responder) applyDelta(b *buffered) bool {
 		r.acknowledge(b.from, &b.it, wire.FlagRefused)
 	default:
 		row, err := r.store.Look(b.it.Ref())
-		if err != nil || !row.Vector.CoversAll(b.it.Row.Delta.From) {
+		if err != nil || rep.Lacks(row, b.it.Row) {
 			return false
 		}
 		var result copyResult

@@ -91,7 +91,7 @@ func continues(row, proposed causal.Vector, actor causal.Actor) bool {
 
 // stageFlushed removes from a local row what flushes removed on another owner. The flushes themselves arrive by sync.
 func (r *responder) stageFlushed(ref wire.Ref, row causal.Row, flushed *causal.Clock) causal.Row {
-	large := row.Large()
+	large := row.HasTrees()
 	if large && r.store.Replica(ref.Partition).Flushed.Covers(flushed) {
 		return row
 	}

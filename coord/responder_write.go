@@ -31,7 +31,7 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 			result.refusal = wire.FlagRefused
 		case !vote && r.bufferDelta(from, it, own, 0):
 			return
-		case in.Delta != nil && !own.Vector.CoversAll(in.Delta.From) || !own.Resolves(*in):
+		case rep.Lacks(own, *in) || !own.Resolves(*in):
 			result.refusal = wire.FlagRefused | wire.FlagLacks
 		case !vote:
 			r.stageCopy(&result, rep, ref, it.ActorID, own, *in)
@@ -134,7 +134,7 @@ func (r *responder) concurrent(a *causal.Admitted, actor causal.Actor, in causal
 	if a.Row.AnySibling(in.Versions, actor, in.Vector, at) {
 		return true
 	}
-	elements := in.Delta != nil ||
+	elements := in.Delta != nil && in.Delta.Kind.Element() ||
 		slices.ContainsFunc(in.Versions, func(v causal.Version) bool { return v.Kind.Element() })
 	unseen := func(v causal.Version) bool {
 		return v.Dot.Actor != actor && v.Live(at) && !in.Vector.Covers(v.Dot) && !(elements && v.Kind.Element())

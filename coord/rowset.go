@@ -83,14 +83,14 @@ func (s rowSet) some(f func(causal.Row) bool) bool {
 	return slices.ContainsFunc(s.list, func(r wire.KeyRow) bool { return f(r.Row) })
 }
 
-// mapLarge converts the large rows.
+// mapLarge converts the large collections and strings.
 func (s rowSet) mapLarge(convert func(causal.Row) causal.Row) rowSet {
-	if !s.some(causal.Row.Large) {
+	if !s.some(causal.Row.HasTrees) {
 		return s
 	}
 	s = s.clone()
 	for i := range s.len() {
-		if row := s.at(i); row.Large() {
+		if row := s.at(i); row.HasTrees() {
 			*row = convert(*row)
 		}
 	}
@@ -100,7 +100,7 @@ func (s rowSet) mapLarge(convert func(causal.Row) causal.Row) rowSet {
 // wireForm is a row as it is sent to other owners: a delta where possible. For a vote the delta must determine the
 // whole resulting row.
 func wireForm(row causal.Row, vote bool) (_ causal.Row, delta bool) {
-	if !row.Large() {
+	if !row.HasTrees() {
 		return row, false
 	}
 	toDelta := row.ToDelta

@@ -79,8 +79,8 @@ const (
 )
 
 func (c *Config) isHeavy(row causal.Row) bool {
-	e := row.Elements
-	return e != nil && (e.Versions() >= cmp.Or(c.HeavyFrom, defaultHeavyFrom) || e.Bytes() >= heavyBytes)
+	e, least := row.Elements, cmp.Or(c.HeavyFrom, defaultHeavyFrom)
+	return e != nil && e.Versions() >= least || row.HasTrees() && row.Bytes() >= heavyBytes
 }
 
 // heavyFlag is FlagHeavy if the operation sends a summary of a heavy collection.

@@ -45,6 +45,8 @@ func (c Row) Append(b []byte) []byte {
 	switch {
 	case c.Elements != nil:
 		return c.appendLarge(b)
+	case c.Text != nil:
+		return c.appendText(b)
 	case c.Delta != nil:
 		return c.appendDelta(b)
 	}

@@ -71,11 +71,11 @@ func hasRemoved(c Row, o Origin, seen Vector) (removed bool) {
 
 // withoutRemovedCopies returns the join c of the rows a and b without the copies of values that either has removed.
 func withoutRemovedCopies(c, a, b Row) Row {
-	c.dropped = cmp.Or(a.dropped, b.dropped)
+	c.since = cmp.Or(a.since, b.since)
 	removed := func(v Version) bool {
 		gone := v.isCopy() && (hasRemoved(a, *v.Origin, b.Vector) || hasRemoved(b, *v.Origin, a.Vector))
 		if gone {
-			c.dropped = v.Origin
+			c.since = &since{dropped: v.Origin}
 		}
 		return gone
 	}
@@ -86,7 +86,7 @@ func withoutRemovedCopies(c, a, b Row) Row {
 }
 
 // DroppedCopy reports whether a row comes from a merge that dropped a copy. It must go through Bury to be stored.
-func DroppedCopy(c Row) bool { return c.dropped != nil }
+func DroppedCopy(c Row) bool { return c.since != nil && c.since.dropped != nil }
 
 // Bury adds a tombstone with the replica's next dot to a row that has dropped a copy, and appends that dot to dots. The
 // tombstone names the copy's origin.
@@ -94,8 +94,8 @@ func DroppedCopy(c Row) bool { return c.dropped != nil }
 // Two kinds of replica leave this to the other owners. One in a full sync issues no dots. One with dots that it has
 // issued but not stored may have proposed a write to this key, which a later dot would claim to have seen.
 func (r *Replica) Bury(row Row, dots []Dot) (Row, []Dot) {
-	v := Version{Kind: KindTombstone, Origin: row.dropped}
-	if row.dropped = nil; r.Syncing || r.Clock.Base(r.ActorID) < r.Seq {
+	v := Version{Kind: KindTombstone, Origin: row.since.dropped}
+	if row.since = nil; r.Syncing || r.Clock.Base(r.ActorID) < r.Seq {
 		return row, dots
 	}
 	for i := range row.Versions {

@@ -11,8 +11,10 @@ import (
 // A replica that has seen all of From can merge the delta, whatever else it holds, with the same result as merging the
 // full state. This is the causal delta-merging condition of Almeida, Shoker, Baquero, "Delta state replicated data
 // types", 2018. A replica that lacks part of From must not merge it, or its vector would claim more than it has seen.
+//
+// The delta of a large string is a patch, which follows other rules: see IsPatch and Replica.Lacks.
 type Delta struct {
-	Kind    Kind // of the elements
+	Kind    Kind // of the elements, or KindString
 	From    Vector
 	Removed []ElementRef
 
@@ -48,6 +50,9 @@ func (r *Replica) FastForward(row, in Row) (a Admitted, ok bool) {
 
 // DeltaTo returns the delta that Replay turns row into c with. ok is false if only the full state will do.
 func (c Row) DeltaTo(row Row) (_ Row, ok bool) {
+	if c.Text != nil {
+		return c.patchTo(row)
+	}
 	e, old := c.Elements, row.Elements
 	if e == nil || old == nil || c.since == nil || e.kind != old.kind || c.since.digest != old.digest ||
 		!slices.Equal(c.since.from, row.Vector) || !c.Vector.CoversAll(row.Vector) {
@@ -76,8 +81,12 @@ func Replay(row, delta Row) (_ Row, ok bool) {
 func (r *Replica) admitDelta(row, in Row) Admitted {
 	d := in.Delta
 	switch {
-	case !row.Vector.CoversAll(d.From):
+	case in.IsPatch():
+		return r.admitPatch(row, in)
+	case r.Lacks(row, in):
 		return Admitted{Row: row, Lacks: true}
+	case d.Kind == KindString: // a summary
+		return Admitted{Row: row}
 	case row.Elements == nil || row.Elements.kind != d.Kind || losesTTL(row, in) ||
 		slices.ContainsFunc(in.Versions, func(v Version) bool { return v.Flags != 0 && v.Kind.Element() }):
 		return r.admitDeltaFlat(row.Flat(), in)
@@ -331,7 +340,7 @@ func (d *decoder) delta() Row {
 			d.fail("no digest")
 		}
 	}
-	if !out.Kind.large() {
+	if !out.Kind.large() && out.Kind != KindString {
 		d.later("a delta of kind %d", out.Kind)
 	}
 	out.From = d.vector()
@@ -349,6 +358,8 @@ func (d *decoder) delta() Row {
 	}
 	d.format()
 	c := d.flat()
-	c.Delta = out
+	if c.Delta = out; out.Kind == KindString && d.err == nil && !c.validString() {
+		d.fail("malformed patch")
+	}
 	return c
 }

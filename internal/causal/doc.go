@@ -11,8 +11,8 @@
 // superseded. A row is sent in one of three forms:
 //
 //   - as full state, which any replica can merge;
-//   - for a large collection, as a Delta, which a replica merges only if it has seen the delta's base;
-//   - for a large collection, as a summary (Row.Summary), for a replica that has the elements or can sync them.
+//   - for a large collection or string, as a Delta, which a replica merges only if it has the delta's base;
+//   - for the same rows, as a summary (Row.Summary), for a replica that has the data or can sync it.
 //
 // The package stores nothing and knows nothing of nodes or quorums. It reads no clock: callers pass now in Unix
 // milliseconds.

@@ -18,6 +18,8 @@ type since struct {
 	netted bool      // put and gone are the result of net
 	delta  Row       // the cached delta, if any
 	others []Version // the row's non-element versions for which delta is valid
+
+	dropped *Origin // of a copy that a merge dropped; only for a flat row, and then nothing else is set
 }
 
 // cache stores the delta of the row whose non-element versions are others.
@@ -81,12 +83,17 @@ func (c *Row) Edited(e *Elements) {
 
 // Settled returns the row without its pending changes, for storing once its delta has been taken or is not needed.
 func (c Row) Settled() Row {
-	c.since = nil
+	if c.since = nil; c.Text != nil {
+		c.Text = c.Text.settled()
+	}
 	return c
 }
 
 // ToDelta returns the changes since the row was settled. ok is false if only the full state will do.
 func (c Row) ToDelta() (_ Row, ok bool) {
+	if c.Text != nil {
+		return c.toPatch()
+	}
 	e, s := c.Elements, c.since
 	if e == nil || s == nil || s.whole {
 		return c, false

@@ -108,13 +108,16 @@ func (e *Elements) build(versions []Version) {
 
 // Flat returns the row with all versions in one list, the form in which full state is merged and sent.
 func (c Row) Flat() Row {
-	if c.Elements == nil {
+	if c.Elements == nil && c.Text == nil {
 		return c
 	}
 	return c.flatten()
 }
 
 func (c *Row) flatten() Row {
+	if c.Text != nil {
+		return c.flatText()
+	}
 	e := c.Elements
 	versions := append(make([]Version, 0, e.Versions()+len(c.Versions)), c.Versions...)
 	payloads := make([]byte, 0, e.bytes+e.Versions()*6)
@@ -195,11 +198,13 @@ func (c Row) appendLarge(b []byte) []byte {
 	return Row{Versions: c.Versions, Vector: c.Vector}.Append(b)
 }
 
-// largeSize returns what Elements or Delta add to Size.
+// largeSize returns what Elements, Text or Delta add to Size.
 func (c Row) largeSize() int {
 	switch {
 	case c.Elements != nil:
 		return c.Elements.size()
+	case c.Text != nil:
+		return c.Text.size
 	case c.Delta != nil:
 		return c.Delta.size()
 	}
@@ -342,6 +347,9 @@ func (c Row) Bytes() (n int) {
 	}
 	if c.Elements != nil {
 		n += c.Elements.Bytes()
+	}
+	if c.Text != nil {
+		n += c.Text.size
 	}
 	return n
 }

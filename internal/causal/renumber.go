@@ -1,14 +1,15 @@
 package causal
 
 // Renumber gives the row's new versions, those of last.Actor after last, consecutive sequence numbers after next, and
-// appends their dots to dots. The row must not have been shared yet. A row that came from ToEditable becomes flat.
+// appends their dots to dots. The row must not have been shared yet. A row that came from ToEditable becomes flat,
+// and so does a Text whose base was never stored.
 //
 // It takes time in proportion to all changes since the row was settled, so a sequence of commands calls it only once.
 func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
-	if c.since != nil && c.since.whole {
+	isNew := func(d Dot) bool { return d.Actor == last.Actor && d.Seq > last.Seq }
+	if c.since != nil && c.since.whole || c.Text != nil && isNew(c.Text.base) {
 		*c = c.Flat()
 	}
-	isNew := func(d Dot) bool { return d.Actor == last.Actor && d.Seq > last.Seq }
 	var put []written
 	if c.Elements != nil && c.since != nil {
 		put, _ = c.since.net() // sorted by dot, so the new ones are contiguous

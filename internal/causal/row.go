@@ -8,16 +8,17 @@ import "slices"
 // A Row is immutable once it has been passed on: operations create new slices and share payloads.
 //
 // A large collection keeps its elements in Elements instead of Versions. That form is for code that reads or writes
-// elements. Other code calls Flat, and only flat rows and deltas are sent to other nodes.
+// elements. Likewise, a row whose only version is a large string may keep its bytes in Text instead of the payload.
+// Other code calls Flat, and only flat rows and deltas are sent to other nodes.
 type Row struct {
 	Versions []Version
 	Vector   Vector
 
 	Elements *Elements // nil except for large collections
+	Text     *Text     // nil except for large strings that were changed in place
 	Delta    *Delta    // nil unless the row is a delta
 
-	since   *since  // pending changes to Elements: see Edit. nil: unknown
-	dropped *Origin // of a copy that the merge dropped: see DroppedCopy
+	since *since // what has happened to the row since it was stored: see Edit and DroppedCopy. nil: unknown
 }
 
 // Empty reports whether the row carries no information.
@@ -161,6 +162,9 @@ func (c Row) discardMany(ctx Context) Row {
 
 // Add returns the row with one more version, whose dot must be new to the row.
 func (c Row) Add(v Version) Row {
+	if c.Text != nil {
+		c = c.flatText()
+	}
 	i, _ := slices.BinarySearchFunc(c.Versions, v.Dot, func(e Version, d Dot) int { return e.Dot.Compare(d) })
 	versions := append(make([]Version, 0, len(c.Versions)+1), c.Versions[:i]...)
 	versions = append(append(versions, v), c.Versions[i:]...)

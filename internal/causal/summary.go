@@ -2,11 +2,14 @@ package causal
 
 import "slices"
 
-// Summary returns a summary of a large collection, for replicas that already have it or can sync it through deltas.
+// Summary returns a summary of a row that HasTrees, for replicas that already have it or can sync it through deltas.
 // The summary is the empty delta from the row to itself. A replica that has seen its whole vector would gain nothing
 // from the full state. Any other row is its own summary.
 func (c Row) Summary() Row {
-	if c.Elements == nil {
+	switch {
+	case c.Text != nil:
+		return Row{Vector: c.Vector, Delta: &Delta{Kind: KindString, From: c.Vector, FullDigest: c.Digest()}}
+	case c.Elements == nil:
 		return c
 	}
 	return Row{
@@ -15,7 +18,7 @@ func (c Row) Summary() Row {
 	}
 }
 
-// IsSummary reports whether the row is a summary of a large collection. See Summary.
+// IsSummary reports whether the row is a summary. See Summary.
 func (c Row) IsSummary() bool {
 	return c.Delta != nil && c.Delta.FullDigest != 0 && slices.Equal(c.Delta.From, c.Vector)
 }
