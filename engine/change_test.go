@@ -19,10 +19,16 @@ func (m *model) change(s *Store, rng *rand.Rand) *change {
 	return &change{s: s, rng: rng, next: m.next()}
 }
 
-// write gives a key a value of up to size bytes.
+// write gives a key a value of up to size bytes, or writes that many bytes into its value.
 func (c *change) write(t testing.TB, key string, size int) {
 	t.Helper()
 	value := randomBytes(c.rng, size)
+	if len(value)%3 > 0 {
+		if d, ok := patch(t, c.s, key, len(value)%11, value); ok {
+			c.next.write(key, d)
+			return
+		}
+	}
 	c.next.write(key, set(t, c.s, 0, key, string(value), 0))
 }
 

@@ -251,6 +251,7 @@ func show(t testing.TB, rows map[string]causal.Dot, key []byte, row causal.Row) 
 	if isCollection(key) {
 		showElements(t, rows, key, row)
 	} else if len(row.Versions) > 0 {
+		checkPatched(t, key, &row.Versions[0])
 		rows[string(key)] = row.Versions[0].Dot
 	}
 }

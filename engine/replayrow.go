@@ -26,6 +26,9 @@ func (s *opening) replayRow(r *replica, e *format.Entry) error {
 		return fmt.Errorf("%w: row too short", ErrUnreadable)
 	}
 	c, err := s.rows.Unpack(e.Block)
+	if err == nil && c.Delta != nil { // Find may call Unpack, which reuses the memory of c
+		c, err = causal.DecodeRow(e.Block[format.SealSize:])
+	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
@@ -46,13 +49,16 @@ func (s *opening) replayRow(r *replica, e *format.Entry) error {
 		s.lacking[string(e.Name)] = cmp.Or(err, errLacking)
 		return nil
 	}
+	if c.IsPatch() && causal.Same(row, after) { // Pebble's copy is newer
+		return nil
+	}
 	segment := s.rows.Segment()
 	if rec.Present() {
 		segment = s.rows.FirstWrite(rec)
 	}
 	after = s.rows.StoredForm(after)
 	var value []byte
-	if after.Elements == nil {
+	if !after.HasTrees() {
 		value = format.Sealed(e.Name, after)
 	}
 	s.replayed(r, e, after, value, segment)

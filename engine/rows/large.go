@@ -17,6 +17,8 @@ import (
 // from there on the log has every delta, but perhaps no full state. A checkpoint therefore writes the row's current
 // state, which is newer than its mark. Replaying a delta that the row already includes changes nothing.
 //
+// A large string that was changed in place (causal.Text) is held in the same way. Pebble has it as a flat row.
+//
 // Indexes are reused but objects never are, so a copy of the list is a snapshot.
 type largeRows struct {
 	list   []*largeRow
@@ -51,10 +53,18 @@ func (x *largeRows) add(row causal.Row) []byte {
 	l := &largeRow{row: row}
 	l.row.Vector = slices.Clip(append(l.vector[:0], row.Vector...))
 	x.list[n] = l
-	x.memory += int64(row.Elements.Memory())
+	x.memory += treeMemory(row)
 	x.stand[0] = placeholderTag
 	binary.BigEndian.PutUint32(x.stand[1:], n)
 	return x.stand[:]
+}
+
+// treeMemory returns the bytes of memory that a large collection or string takes.
+func treeMemory(row causal.Row) int64 {
+	if row.Text != nil {
+		return int64(row.Text.Memory())
+	}
+	return int64(row.Elements.Memory())
 }
 
 // of returns the large collection that a placeholder refers to, or nil for any other value.
@@ -69,7 +79,7 @@ func (x *largeRows) of(value []byte) *largeRow {
 func (x *largeRows) drop(value []byte) {
 	if l := x.of(value); l != nil {
 		n := binary.BigEndian.Uint32(value[1:])
-		x.memory -= int64(l.row.Elements.Memory())
+		x.memory -= treeMemory(l.row)
 		x.list[n], x.free = nil, append(x.free, n)
 	}
 }
@@ -95,8 +105,11 @@ func (x *largeRows) size(value []byte) int {
 
 // StoredSize returns the bytes that a row counts for, given its sealed value.
 func StoredSize(row causal.Row, value []byte) int {
-	if row.Elements != nil {
+	switch {
+	case row.Elements != nil:
 		return row.Elements.Size()
+	case row.Text != nil: // it is loaded as a flat row, which must count for the same
+		return row.TextRowSize()
 	}
 	return len(value) - format.SealSize
 }
@@ -111,7 +124,7 @@ func (m form) StoredForm(row causal.Row) causal.Row {
 
 // MayBeLarge is a cheap check that is false for almost all rows that StoredForm would leave unchanged.
 func (m form) MayBeLarge(row *causal.Row) bool {
-	return row.Elements != nil || row.MayBeLarge(m.largeLeast)
+	return row.Elements != nil || row.Text != nil || row.MayBeLarge(m.largeLeast)
 }
 
 // Follow returns what to log for a StoredForm row that is about to be written (a delta or the full state), and the
@@ -121,11 +134,15 @@ func (m *Memory) Follow(r *Part, name []byte, row causal.Row) (logged causal.Row
 	if err != nil || !rec.Present() {
 		return row, m.segment
 	}
-	old := m.slabs.large.of(rec.Value())
-	if old == nil {
+	// A checkpoint may have gathered a dirty record of a flat row, and nothing shows whether it has.
+	if m.slabs.large.of(rec.Value()) == nil && (row.Text == nil || !m.Clean(rec)) {
 		return row, m.segment
 	}
-	difference, ok := row.DeltaTo(old.row)
+	old, err := m.Decode(nil, rec.Value())
+	if err != nil {
+		return row, m.segment
+	}
+	difference, ok := row.DeltaTo(old)
 	if !ok {
 		return row, m.segment
 	}
@@ -133,10 +150,10 @@ func (m *Memory) Follow(r *Part, name []byte, row causal.Row) (logged causal.Row
 }
 
 // FirstWrite returns the segment of the row's oldest write that the sorted store lacks, assuming that a delta is
-// written now. For a row that is not a large collection, that is the current segment.
+// written now. If the record is that of a flat row, it must be clean, or no checkpoint may be in progress.
 func (m *Memory) FirstWrite(rec Record) uint32 {
 	old, segment := m.slabs.large.of(rec.Value()), rec.segment()
-	if old != nil && !old.taken && segment > m.spilled {
+	if (old == nil || !old.taken) && segment > m.spilled {
 		return segment
 	}
 	return m.segment

@@ -277,7 +277,7 @@ func (m *Memory) Offer(r *Part, name, value []byte, c causal.Row) {
 // the log has everything that the sorted store lacks of the row; see Follow.
 func (m *Memory) Put(r *Part, name []byte, row causal.Row, value []byte, segment uint32) {
 	flags := plainFlag(row)
-	if row.Elements != nil {
+	if row.HasTrees() {
 		value = m.slabs.large.add(detached(row))
 	}
 	m.write(r, name, value, flags, segment)

@@ -271,7 +271,7 @@ func plainFlag(c causal.Row) byte {
 			return 0
 		}
 	}
-	if len(c.Versions) == 0 || len(c.Versions) > 1 && !c.Versions[0].Kind.Element() {
+	if c.Text != nil || len(c.Versions) == 0 || len(c.Versions) > 1 && !c.Versions[0].Kind.Element() {
 		return 0
 	}
 	return flagPlain
