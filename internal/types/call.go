@@ -72,6 +72,7 @@ type Call struct {
 	value    causal.Version // backs the result of current
 	elements elements       // the open collection
 	draft    stringDraft    // passed on between the commands of one operation on a key
+	chain    chainState     // empty unless the command is part of a chain
 }
 
 // Run executes the command. An unknown command gets an error reply.

@@ -57,19 +57,45 @@ func (b *Chain) Reset() {
 	b.Args, b.Code, b.heads = b.Args[:0], 0, b.heads[:0]
 }
 
+// chainState is the progress of a running chain.
+type chainState struct {
+	rest    [][]byte // the commands that have not begun
+	replies []byte   // of those that have ended
+}
+
+// nextInChain reports whether a command is followed in its chain by another call of itself. If so, it ends the reply of
+// this call and loads the arguments of that one. A command can thus open and close its key once for many calls, which
+// count as one write.
+func nextInChain(c *Call) bool {
+	rest := c.chain.rest
+	if len(rest) == 0 {
+		return false
+	}
+	code, n, ok := head(rest[0])
+	if !ok || code != c.Code || n >= len(rest) {
+		return false
+	}
+	c.chain = chainState{rest: rest[1+n:], replies: c.Reply.Append(c.chain.replies)}
+	c.Args, c.Reply = rest[1:1+n], Reply{}
+	return true
+}
+
 // runChain runs a chain and replies with the concatenated replies of its commands; see DecodeReply.
 //
 // A version that is written and replaced within a chain is never visible and needs no dot, so the remaining versions
 // are renumbered with the next dots.
 func (c *Call) runChain() {
-	one, replies := *c, make([]byte, 0, min(4*len(c.Args), 256))
+	one := *c
+	one.chain = chainState{rest: c.Args, replies: make([]byte, 0, min(4*len(c.Args), 256))}
+	chain := &one.chain
 	refuse := func(errText string) {
 		c.After, c.Dots, c.Events = causal.Row{}, c.Dots[:0], c.Events[:0]
 		c.fail(errText)
 	}
 	one.Dots, one.Events, one.Streams = nil, nil, false
-	args, writes, overwrites := c.Args, 0, false
-	for i := 0; len(args) > 0; i++ {
+	writes, overwrites := 0, false
+	for i := 0; len(chain.rest) > 0; i++ {
+		args := chain.rest
 		if e := one.Row.Elements; e != nil && i%causal.MaxPrefetch == 0 {
 			var names [causal.MaxPrefetch][]byte
 			e.Prefetch(appendLikelyNames(names[:0], e.Kind(), args), c.Code.Write())
@@ -82,19 +108,19 @@ func (c *Call) runChain() {
 		}
 		if cmd == nil { // a command of a later version; the others still run
 			unknown := Reply{Form: Error, Err: errNotHere}
-			replies, args = unknown.Append(replies), args[1+n:]
+			chain.replies, chain.rest = unknown.Append(chain.replies), args[1+n:]
 			continue
 		}
-		one.Code, one.Args, args = code, args[1:1+n], args[1+n:]
+		one.Code, one.Args, chain.rest = code, args[1:1+n], args[1+n:]
 		if writes > 0 {
 			one.Row = one.Row.ToEditable()
 		}
 		one.run()
-		if len(replies)+len(one.Reply.Value) > maxReplies {
+		if len(chain.replies)+len(one.Reply.Value) > maxReplies {
 			refuse("ERR the replies to commands on one key are larger than 256 MiB: send fewer of them at once")
 			return
 		}
-		replies = one.Reply.Append(replies)
+		chain.replies = one.Reply.Append(chain.replies)
 		c.Events = append(c.Events, one.Events...)
 		c.ReadsState = c.ReadsState || one.ReadsState && !c.Replaces
 		c.Conditional = c.Conditional || one.Conditional && !c.Replaces
@@ -109,7 +135,7 @@ func (c *Call) runChain() {
 		one.Last.Seq += uint64(len(one.Dots))
 	}
 	c.Mixed = c.Conditional && writes > 1 && overwrites && c.Row.Visible(c.Now) != nil
-	c.Reply = Reply{Form: Raw, Value: replies}
+	c.Reply = Reply{Form: Raw, Value: chain.replies}
 	if len(c.Dots) > 0 {
 		next := c.Last
 		c.Dots = c.After.Renumber(c.Last, &next, c.Dots[:0])

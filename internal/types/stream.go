@@ -81,7 +81,7 @@ func (id streamID) previous() (_ streamID, ok bool) {
 
 // text formats the ID as "ms-seq".
 func (id streamID) text() []byte {
-	b := strconv.AppendUint(nil, id.ms, 10)
+	b := strconv.AppendUint(make([]byte, 0, 24), id.ms, 10)
 	return strconv.AppendUint(append(b, '-'), id.seq, 10)
 }
 
@@ -116,6 +116,9 @@ type stream struct {
 	*elements
 	past
 	heads [][]byte // names of the heads that were merged
+
+	entries int // the number of entries, if counted is set
+	counted bool
 }
 
 // stream opens the stream of the key.
@@ -137,7 +140,26 @@ func (c *Call) stream(look bool) (s *stream, ok bool) {
 func (s *stream) exists() bool { return s.elements.len() > 0 }
 
 // length returns the number of entries.
-func (s *stream) length() int { return s.count([]byte{streamEntry}, []byte{streamEntry + 1}) }
+func (s *stream) length() int {
+	if !s.counted {
+		s.entries, s.counted = s.count([]byte{streamEntry}, []byte{streamEntry + 1}), true
+	}
+	return s.entries
+}
+
+// putEntry and dropEntry are put and drop for entries, and keep length right.
+
+func (s *stream) putEntry(name, fields []byte) {
+	if s.put(name, fields) {
+		s.entries++
+	}
+}
+
+func (s *stream) dropEntry(name []byte) {
+	if s.drop(name) {
+		s.entries--
+	}
+}
 
 // keep writes the head and closes the stream.
 func (s *stream) keep() {
@@ -167,7 +189,8 @@ type entry struct {
 }
 
 func entryName(id streamID, actorID uint64) []byte {
-	return binary.BigEndian.AppendUint64(id.append([]byte{streamEntry}), actorID)
+	name := append(make([]byte, 0, 1+streamIDBytes+8), streamEntry)
+	return binary.BigEndian.AppendUint64(id.append(name), actorID)
 }
 
 func entryOf(name, fields []byte) entry {
@@ -211,8 +234,12 @@ func (s *stream) edge(last bool) (x entry, ok bool) {
 }
 
 // encodeFields concatenates the fields and values of an entry, each with a length prefix.
-
-func encodeFields(fields [][]byte) (b []byte) {
+func encodeFields(fields [][]byte) []byte {
+	size := 0
+	for _, f := range fields {
+		size += binary.MaxVarintLen32 + len(f)
+	}
+	b := make([]byte, 0, size)
 	for _, f := range fields {
 		b = append(binary.AppendUvarint(b, uint64(len(f))), f...)
 	}

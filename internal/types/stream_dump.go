@@ -52,7 +52,7 @@ func (c *Call) streamOf(in *rdb.Stream) (values []causal.Version) {
 	for _, e := range in.Entries {
 		id := idOf(e.ID)
 		s.given(s.actorID(), id)
-		s.put(entryName(id, s.actorID()), encodeFields(e.Fields))
+		s.putEntry(entryName(id, s.actorID()), encodeFields(e.Fields))
 	}
 	s.last, s.deleted = s.last.max(idOf(in.Last)), idOf(in.Deleted)
 	s.recount(in.Added)

@@ -37,7 +37,10 @@ func (s *stream) recount(n uint64) {
 	s.actors.raise(mark{actorID: s.actorID(), n: n})
 }
 
-func (h *past) append(b []byte) []byte { return h.actors.append(h.deleted.append(h.last.append(b))) }
+func (h *past) append(b []byte) []byte {
+	b = slices.Grow(b, 2*streamIDBytes+len(h.actors)*(leastMark-1+binary.MaxVarintLen64))
+	return h.actors.append(h.deleted.append(h.last.append(b)))
+}
 
 // join merges a head that another coordinator wrote.
 func (h *past) join(b []byte) {

@@ -117,78 +117,109 @@ func withNodeEntries(s *Settings, args [][]byte) [][]byte {
 	return append([][]byte{nodeEntries, strconv.AppendInt(nil, s[StreamNodeEntries], 10)}, args...)
 }
 
-// trim removes entries and returns how many.
-func (s *stream) trim(t *trimOptions) (gone int64) {
-	if !t.does || t.older == nil && int64(s.length()) <= t.most {
-		return 0
-	}
-	most := int64(s.length()) - t.most
+// excess returns how many entries to remove from a stream.
+func (t *trimOptions) excess(s *stream) int64 {
+	length := int64(s.length())
+	n := max(0, length-t.most)
 	if t.older != nil {
-		most = math.MaxInt64
+		n = int64(s.count([]byte{streamEntry}, entryName(*t.older, 0)))
 	}
 	if t.limit > 0 {
-		most = min(most, t.limit)
+		n = min(n, t.limit)
 	}
-	var old [][]byte
+	if t.about && n < length {
+		before := s.added() - min(s.added(), uint64(length)) // entries removed earlier, if the counter is accurate
+		begun := (before + uint64(n)) % uint64(t.run)        // entries of an incomplete run, which stays
+		n = max(0, n-int64(begun))
+	}
+	return n
+}
+
+// trim removes entries and returns how many.
+func (s *stream) trim(t *trimOptions) (gone int64) {
+	if !t.does {
+		return 0
+	}
+	if gone = t.excess(s); gone == 0 {
+		return 0
+	}
+	old := make([][]byte, 0, gone)
 	for x := range s.between(streamID{}, lastStreamID, false) {
-		if int64(len(old)) == most || t.older != nil && x.id.compare(*t.older) >= 0 {
+		if old = append(old, x.name); len(old) == cap(old) {
 			break
 		}
-		old = append(old, x.name)
-	}
-	if length := int64(s.length()); t.about && int64(len(old)) < length {
-		before := s.added() - min(s.added(), uint64(length)) // entries removed earlier, if the counter is accurate
-		begun := (before + uint64(len(old))) % uint64(t.run) // entries of an incomplete run, which stays
-		old = old[:max(0, int64(len(old))-int64(begun))]
 	}
 	for _, name := range old {
-		s.drop(name)
+		s.dropEntry(name)
 	}
-	return int64(len(old))
+	return gone
+}
+
+// addOptions holds the arguments of XADD.
+type addOptions struct {
+	trimOptions
+	want   wanted
+	fields [][]byte
+}
+
+func parseAdd(c *Call) (a addOptions, ok bool) {
+	var args [][]byte
+	if a.trimOptions, args, ok = c.parseTrim(c.Args, true); !ok {
+		return a, false
+	}
+	if len(args) < 3 || len(args)%2 == 0 {
+		c.failArity()
+		return a, false
+	}
+	a.want, _ = wantedID(args[0]) // parseTrim has checked it
+	if a.fields = args[1:]; a.want == (wanted{}) {
+		c.fail(errStreamZero)
+		return a, false
+	}
+	// Only "*" is valid whatever the last ID is, and only "~" may leave entries that this replica lacks.
+	c.ReadsState = c.ReadsState || !a.create || !a.want.anyMs || a.does && !a.about
+	return a, true
 }
 
 // streamAdd is XADD key [NOMKSTREAM] [MAXLEN | MINID ...] id field value ...
+//
+// On a large stream it also runs the XADDs that follow in its chain, so that the head is written once for all of them.
 func streamAdd(c *Call) {
-	t, args, ok := c.parseTrim(c.Args, true)
+	a, ok := parseAdd(c)
 	if !ok {
 		return
 	}
-	if len(args) == 0 {
-		c.failArity()
+	s, ok := c.stream(false)
+	if !ok || !a.create && !s.exists() {
 		return
 	}
-	want, ok := wantedID(args[0])
-	switch {
-	case !ok:
-		c.fail(errStreamID)
-		return
-	case len(args) < 3 || len(args)%2 == 0:
-		c.failArity()
-		return
-	case want == (wanted{}):
-		c.fail(errStreamZero)
-		return
+	s.addEntry(&a)
+	for s.large && nextInChain(c) {
+		if a, ok = parseAdd(c); ok {
+			s.addEntry(&a)
+		}
 	}
-	// Only "*" is valid whatever the last ID is, and only "~" may leave entries that this replica lacks.
-	s, ok := c.stream(!t.create || !want.anyMs || t.does && !t.about)
-	if !ok || !t.create && !s.exists() {
-		return
+	if s.changed {
+		s.keep()
 	}
-	id, errText := want.after(s.last, uint64(c.Now))
+}
+
+// addEntry adds the entry of one XADD, trims the stream and replies.
+func (s *stream) addEntry(a *addOptions) {
+	c := s.call
+	id, errText := a.want.after(s.last, uint64(c.Now))
 	if errText != "" {
 		c.ReadsState = true
 		c.fail(errText)
 		return
 	}
-	if want.anyMs || want.anySeq {
+	if a.want.anyMs || a.want.anySeq {
 		id.seq = c.Lane.atLeast(id.seq)
 	}
 	s.given(s.actorID(), id)
-	s.put(entryName(id, s.actorID()), encodeFields(args[1:]))
-	gone := s.trim(&t)
-	s.keep()
+	s.putEntry(entryName(id, s.actorID()), encodeFields(a.fields))
 	c.event(StreamEvents, "xadd")
-	if gone > 0 {
+	if s.trim(&a.trimOptions) > 0 {
 		c.event(StreamEvents, "xtrim")
 	}
 	c.bulk(id.text())
@@ -274,7 +305,7 @@ func streamDelete(c *Call) {
 	for _, id := range ids {
 		found := s.find(id)
 		for _, x := range found {
-			s.drop(x.name)
+			s.dropEntry(x.name)
 		}
 		if len(found) > 0 {
 			gone++
