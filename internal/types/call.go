@@ -29,6 +29,8 @@ type Rules struct {
 	Arena    *causal.Arena // allocates the rows that commands build; may be nil. Do not reset it while one is in use
 	Events   Events        // the event classes to report
 	Level    ring.Level    // of the ring map; commands write no stored form of a higher level
+	// LargeString is the length from which strings are changed in place; 0: causal.LargeString.
+	LargeString int
 	// Lacks reports commands to treat as unknown, to imitate an earlier version. It may be nil.
 	Lacks   func(Code) bool
 	Scripts Scripts // nil if scripts cannot run here
