@@ -31,7 +31,8 @@ type showRow = func(slot ring.Slot, key []byte, row causal.Row) (waitsFor causal
 //
 // Dead examines up to limit rows and reports whether more remain. fn must not write. The row excludes flushed data and
 // is valid until Recycle; its key is valid during the call. The cost is proportional to the number of dead rows, but
-// after Open, or when very many rows are dead or expiring, Dead may walk the whole partition.
+// after Open, or when very many rows are dead or expiring, Dead may walk the whole partition. With a Loader, rows that
+// are not in memory are passed by a later call, in addition to its limit.
 func (s *collector) Dead(p ring.Partition, expired int64, stable causal.Vector, limit int, fn showRow) (more bool) {
 	r := s.replicas.of(p)
 	if r == nil || s.writable() != nil {
@@ -39,6 +40,15 @@ func (s *collector) Dead(p ring.Partition, expired int64, stable causal.Vector, 
 	}
 	d := &r.dead
 	d.upto = max(d.upto, expired)
+	cold := &r.coldDead
+	if len(cold.names) > 0 && cold.wait.Pending() {
+		return true
+	}
+	for _, name := range cold.names {
+		s.showDead(r, name, expired, fn)
+	}
+	cold.names = nil
+	defer s.loader.prefetchDue(r, expired+deadAhead, limit) // so that a steady stream of expiries lets a call finish
 	goesOn := s.deadWalk.walk != nil && s.deadWalk.p == p
 	if (goesOn || d.needsWalk(expired, stable)) && s.walkDead(p, r, expired, limit, fn) {
 		return true
@@ -46,12 +56,14 @@ func (s *collector) Dead(p ring.Partition, expired int64, stable causal.Vector, 
 	for ; limit > 0; limit-- {
 		name, ok := d.next(expired, stable)
 		if !ok {
-			return false
+			break
 		}
-		s.showDead(r, []byte(name), expired, fn)
+		if name := []byte(name); !s.loader.postpone(r, name) {
+			s.showDead(r, name, expired, fn)
+		}
 	}
 	h, _ := d.ready(expired, stable)
-	return h != nil
+	return h != nil || len(cold.names) > 0
 }
 
 // Waiting returns how many tracked rows of the partition are waiting for garbage collection.
@@ -130,7 +142,9 @@ func (s *collector) walkDead(p ring.Partition, r *replica, expired int64, limit 
 		})
 	}
 	for ; limit > 0 && len(w.found) > 0; limit-- {
-		s.showDead(r, w.found[0], expired, fn)
+		if !s.loader.postpone(r, w.found[0]) {
+			s.showDead(r, w.found[0], expired, fn)
+		}
 		w.found = w.found[1:]
 	}
 	if w.over && len(w.found) == 0 {

@@ -71,6 +71,8 @@
 // store has two goroutines, one that prepares the next segment and one that writes to Pebble. Close ends both. EndTick
 // waits for the second only when the log is at its size limit. No method sleeps, and no mutex is held across a wait.
 //
+// A Loader adds a bounded pool of goroutines that read the sorted store ahead of the caller (loader.go, prefetch.go).
+//
 // The engine makes no decisions about causality (package causal does), issues no dots and contacts no other node. It
 // reports unreadable rows to the caller, which repairs them (Walk verifies all rows). The caller also decides what to
 // collect, trim and adopt; the store applies that atomically with the GC watermark (watermark.go).

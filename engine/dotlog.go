@@ -44,6 +44,7 @@ func (s *dotLog) Log(p ring.Partition, lacks *causal.Clock, limit int, fn func(L
 	if err == nil && old.it.Error() != nil {
 		err = sorted.Unreadable(old.it.Error())
 	}
+	s.sorted.CountBlocking(old.it)
 	if cerr := old.it.Close(); err == nil && cerr != nil {
 		err = sorted.Unreadable(cerr)
 	}

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"bytes"
+
 	"shoal/engine/format"
 	"shoal/engine/rows"
 	"shoal/internal/causal"
@@ -82,6 +84,7 @@ type sweep struct {
 	partition ring.Partition
 	next      uint64 // hash of the next row in memory
 	from      []byte
+	ahead     readAhead
 }
 
 func (s *sweeper) sweep(p ring.Partition) {
@@ -116,12 +119,17 @@ func (s *sweeper) sweepSome(w *sweep, r *replica, limit int) (done bool, err err
 	if s.rows.Complete() {
 		return true, nil
 	}
-	done = true
+	from, end := w.from, endOf(w.partition)
+	to := s.loader.readableTo(&w.ahead, from, end)
+	if to == nil {
+		return false, nil
+	}
+	w.from = to
 	var names [][]byte
-	err = s.sorted.Scan(w.from, format.After(format.AppendSpace(nil, format.SpaceData, w.partition)),
+	err = s.sorted.Scan(from, to,
 		func(name, _ []byte, err error) bool {
 			if len(names) == limit {
-				w.from, done = append([]byte{}, name...), false
+				w.from = append([]byte{}, name...)
 				return false
 			}
 			if err == nil {
@@ -132,7 +140,7 @@ func (s *sweeper) sweepSome(w *sweep, r *replica, limit int) (done bool, err err
 	for _, name := range names {
 		s.strip(r, w.partition, name)
 	}
-	return done || err != nil, err
+	return bytes.Equal(w.from, end) || err != nil, err
 }
 
 // strip rewrites a row without its flushed data, or deletes it.

@@ -24,6 +24,7 @@ type base struct {
 	wal    *wal.Log
 	sorted *sorted.Store
 	rows   *rows.Memory
+	loader *Loader               // nil: all reads are synchronous
 	failed atomic.Pointer[error] // set once; nothing is written afterwards
 
 	replicas replicas

@@ -156,6 +156,8 @@ func (s *lifecycle) eraseDropped() error {
 func (s *lifecycle) dropRows(r *replica, seq uint64) {
 	s.indexDots()
 	s.rows.Drop(r.rows)
+	s.loader.rowsDropped()
+	r.coldDead.names = nil
 	s.countIndexed(-r.dots.size())
 	r.dots, r.logged, r.loggedKnown = nil, dotSet{}, true
 	r.lost, r.drops, r.droppedAt, r.changed = false, true, seq, true

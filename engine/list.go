@@ -34,7 +34,11 @@ func (s *reader) List(p ring.Partition, from ring.Cursor, limit, maxBytes int, n
 	at, end := format.AppendCursor(nil, p, from), endOf(p)
 	looked, size, last, full := 0, 0, from, false
 	for {
-		to, _, err := order.Scan(at, end, limit+1, func(name, value []byte, err error) bool {
+		upTo := end
+		if buffered := s.sorted.BufferedTo(at); buffered != nil { // a short page is better than a wait for the disk
+			upTo = buffered
+		}
+		to, _, err := order.Scan(at, upTo, limit+1, func(name, value []byte, err error) bool {
 			place := format.CursorOf(name)
 			if full = place != last && (looked >= limit || size >= maxBytes); full {
 				next = place

@@ -98,6 +98,7 @@ type replica struct {
 	dead    deadRows
 
 	compacted compacted
+	coldDead  coldCandidates
 
 	loggedKnown bool   // the snapshot that Open read included the set logged
 	lost        bool   // during Open: its clock is unreadable or claims too much

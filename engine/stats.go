@@ -34,7 +34,7 @@ func (s *base) Stats() Stats {
 		Ticks:      c.ticks.Load(), TickRows: c.tickRows.Load(), TickDots: c.tickDots.Load(),
 		Syncs: s.wal.Fsyncs(), DiskBytes: c.diskBytes.Load() + s.wal.OnDisk(), LogBytes: s.wal.Bytes(),
 		MemoryBytes: c.memory.Load(), Spills: c.spills.Load(), SpilledRows: c.spilledRows.Load(),
-		Evicted: s.rows.Evicted(), Stalls: c.stalls.Load(),
+		Evicted: s.rows.Evicted(), Stalls: c.stalls.Load(), BlockingReads: s.sorted.BlockingReads(),
 		LogEntries: c.logEntries.Load(), LogTrimmed: c.logTrimmed.Load(), Collected: c.collected.Load(),
 		Hints: c.hints.Load(), HintBytes: c.hintBytes.Load(),
 	}

@@ -47,6 +47,7 @@ func (s *Store) Close() error {
 	if s.sorted.Closed() {
 		return nil
 	}
+	s.loader.Close()
 	err := s.EndTick()
 	s.spiller.close()
 	err = errors.Join(err, s.Sync())
@@ -80,6 +81,7 @@ func (s *Store) release() error {
 // Checkpoints also advance without it, as long as there are ticks.
 func (s *Store) Maintain(limit int) (more bool, err error) {
 	tidying := s.rows.Tend()
+	s.sorted.Tend()
 	if err := s.writable(); err != nil {
 		return len(s.sweeps) > 0, err
 	}

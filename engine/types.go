@@ -84,26 +84,27 @@ type LogEntry = wire.LogEntry
 
 // Stats are counters of the whole store.
 type Stats struct {
-	Rows         int64 // rows kept, also those that hold only tombstones or only a vector
-	Tombstones   int64 // rows whose versions are all tombstones
-	SiblingsKeys int64 // rows with two or more values, expired ones included until they are replaced
-	SiblingsMax  int64 // most values of one row; more than 128 show as 128
-	Bytes        int64 // keys and encoded rows
-	Unreadable   int64 // rows and blocks found unreadable since Open
-	Ticks        int64 // ticks that wrote something since Open
-	TickRows     int64 // rows written since Open
-	TickDots     int64 // log entries written since Open
-	Syncs        int64 // deferred fsyncs performed since Open
-	DiskBytes    int64 // files of the store
-	LogBytes     int64 // of the log in use
-	MemoryBytes  int64 // rows in memory, garbage included
-	Spills       int64 // checkpoints since Open
-	SpilledRows  int64 // rows written to the sorted store since Open
-	Evicted      int64 // rows evicted from memory since Open
-	Stalls       int64 // ticks that waited because the log was at its limit
-	LogEntries   int64 // dots that the log has entries of, all partitions
-	LogTrimmed   int64 // log entries trimmed since Open because they took too much of the disk
-	Collected    int64 // rows garbage-collected since Open
-	Hints        int64 // hints kept, all partitions
-	HintBytes    int64 // of their names and values
+	Rows          int64 // rows kept, also those that hold only tombstones or only a vector
+	Tombstones    int64 // rows whose versions are all tombstones
+	SiblingsKeys  int64 // rows with two or more values, expired ones included until they are replaced
+	SiblingsMax   int64 // most values of one row; more than 128 show as 128
+	Bytes         int64 // keys and encoded rows
+	Unreadable    int64 // rows and blocks found unreadable since Open
+	Ticks         int64 // ticks that wrote something since Open
+	TickRows      int64 // rows written since Open
+	TickDots      int64 // log entries written since Open
+	Syncs         int64 // deferred fsyncs performed since Open
+	DiskBytes     int64 // files of the store
+	LogBytes      int64 // of the log in use
+	MemoryBytes   int64 // rows in memory, garbage included
+	Spills        int64 // checkpoints since Open
+	SpilledRows   int64 // rows written to the sorted store since Open
+	Evicted       int64 // rows evicted from memory since Open
+	Stalls        int64 // ticks that waited because the log was at its limit
+	BlockingReads int64 // lookups and uncached scans of the sorted store that the store's caller waited for
+	LogEntries    int64 // dots that the log has entries of, all partitions
+	LogTrimmed    int64 // log entries trimmed since Open because they took too much of the disk
+	Collected     int64 // rows garbage-collected since Open
+	Hints         int64 // hints kept, all partitions
+	HintBytes     int64 // of their names and values
 }

@@ -21,6 +21,7 @@ type Walk struct {
 	deep  bool
 	still *rows.Snapshot // snapshot of memory at the start
 	from  []byte         // next name in the sorted store; nil: not started
+	ahead readAhead
 	done  bool
 	key   []byte       // scratch
 	arena causal.Arena // scratch
@@ -46,7 +47,7 @@ func (s *writer) Walk(p ring.Partition, deep bool) *Walk {
 
 // Next calls fn for up to limit rows and reports whether the walk is complete. A row and its key are valid only during
 // the call. An unreadable row has its Err and an empty State. Rows in unreadable blocks of the sorted store are
-// skipped.
+// skipped. With a Loader, a call may pass nothing, because it waits for the disk in the background.
 func (w *Walk) Next(limit int, fn func(Row)) (done bool) {
 	if w.done || w.s.writable() != nil || w.s.replicas.of(w.p) == nil {
 		w.done = true
@@ -86,13 +87,18 @@ func (w *Walk) sorted(r *replica, limit int, fn func(Row)) (done bool) {
 	if w.from == nil {
 		w.from = format.AppendSlot(nil, format.SpaceData, w.p, 0)
 	}
-	done = true
-	size := 0
+	end := endOf(w.p)
+	to := w.s.loader.readableTo(&w.ahead, w.from, end)
+	if to == nil {
+		return false
+	}
+	from, size := w.from, 0
+	w.from = to
 	var rewrite [][]byte
-	err := w.s.sorted.Scan(w.from, format.After(format.AppendSpace(nil, format.SpaceData, w.p)),
+	err := w.s.sorted.Scan(from, to,
 		func(name, value []byte, err error) bool {
 			if limit <= 0 || size >= walkBytes {
-				w.from, done = bytes.Clone(name), false
+				w.from = bytes.Clone(name)
 				return false
 			}
 			limit--
@@ -112,7 +118,7 @@ func (w *Walk) sorted(r *replica, limit int, fn func(Row)) (done bool) {
 	for _, name := range rewrite {
 		w.s.rewrite(r, w.p, name)
 	}
-	return done
+	return bytes.Equal(w.from, end)
 }
 
 func (w *Walk) show(r *replica, name, value []byte, err error, fn func(Row)) {
@@ -145,6 +151,7 @@ func (s *writer) dropCorrupt(r *replica, c rows.Cell, rec rows.Record) {
 	if !there {
 		return
 	}
+	s.loader.rowsDropped()
 	r.dead.forget()
 	if s.rows.Clean(rec) {
 		return

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"sync/atomic"
 
 	"shoal/engine/files"
 	"shoal/engine/format"
@@ -33,6 +34,9 @@ type Store struct {
 	made       int    // tables, since it was opened
 	value      []byte // scratch
 	corruptLog loglimit.Limit
+	blocking   atomic.Int64 // see BlockingReads
+	ingests    atomic.Int64 // counts the changes, each before Ingest returns
+	chunks     []*Chunk     // oldest first
 }
 
 // New returns an unopened sorted store in dir, which builds its tables in spill. fatal is called with any error after
@@ -133,6 +137,13 @@ func (x *Store) Load(name []byte) ([]byte, error) {
 	if x.Closed() {
 		return nil, ErrClosed
 	}
+	if c, rows := x.chunkAt(name); c != nil {
+		if len(rows) == 0 || !bytes.Equal(rows[0].name, name) {
+			return nil, nil
+		}
+		return rows[0].value, nil
+	}
+	x.blocking.Add(1)
 	v, closer, err := x.DB.Get(name)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, nil
@@ -159,6 +170,9 @@ func (x *Store) Load(name []byte) ([]byte, error) {
 // and valid only during the call. After an unreadable block it continues with the next slot, doubling the step while it
 // finds nothing readable, so a corrupt index costs a few attempts instead of one per slot.
 func (x *Store) Scan(from, to []byte, fn func(name, value []byte, err error) bool) error {
+	if from = x.scanChunks(from, to, fn); from == nil {
+		return nil
+	}
 	var skipped error
 	for step := 1; ; step *= 2 {
 		last, progress, err := x.scanUntilCorrupt(from, to, fn)
@@ -208,6 +222,7 @@ func (x *Store) scanUntilCorrupt(
 	if err == nil {
 		err = it.Error()
 	}
+	x.CountBlocking(it)
 	if cerr := it.Close(); err == nil {
 		err = cerr
 	}

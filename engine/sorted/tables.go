@@ -100,6 +100,7 @@ func (t *tables) Ingest() error {
 	t.End()
 	if t.err == nil && len(t.paths) > 0 {
 		t.err = t.x.DB.Ingest(context.Background(), t.paths)
+		t.x.ingests.Add(1)
 	}
 	if t.err != nil {
 		for _, p := range t.paths {

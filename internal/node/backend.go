@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"shoal/antientropy"
 	"shoal/internal/admin"
@@ -167,6 +168,7 @@ func (b *backend) Digests() []resp.PartitionDigest {
 func (b *backend) digest(p ring.Partition) resp.PartitionDigest {
 	var sum *antientropy.Sum
 	for done := false; !done && !b.tasks.stopping(); {
+		reading := 0
 		b.exec.locked(func() {
 			switch {
 			case b.exec.service.closed:
@@ -175,8 +177,12 @@ func (b *backend) digest(p ring.Partition) resp.PartitionDigest {
 				sum = antientropy.NewSum(b.exec.store, p, b.clock.wall())
 			default:
 				done = sum.Next(compareRows)
+				reading, _ = b.exec.disk.loader.Reads()
 			}
 		})
+		if reading > 0 { // the sum may be waiting for the disk
+			b.tasks.sleep(time.Millisecond)
+		}
 	}
 	if sum == nil {
 		return resp.PartitionDigest{Partition: p}

@@ -172,8 +172,6 @@ func (x *executor) accept(now int64, v *batch, ops []wire.Op) (later bool) {
 		}
 		return false
 	}
-	if token := x.batches.add(v); !x.batches.combiner.Add(token, ops) {
-		x.member.Coord.Exec(now, token, ops)
-	}
+	x.disk.execute(now, x.batches.add(v), ops)
 	return true
 }

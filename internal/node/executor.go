@@ -37,6 +37,7 @@ type executor struct {
 	service service
 	batches batches
 	inbox   frameBuffer
+	disk    diskWaits
 
 	ticks     tickState
 	timers    timers
@@ -49,8 +50,7 @@ type executor struct {
 	evictor evictor
 	repairs repairLog
 
-	framesSent uint64
-	expired    int64 // keys that expired while this node coordinated them
+	expired int64 // keys that expired while this node coordinated them
 }
 
 // service says whether the node takes operations.
@@ -90,12 +90,23 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	cfg.Coord.Panicked = panicLogger(x.log, server.Stats())
 	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
 	cfg.Frames.Emit = func(to ring.NodeID, frame []byte) {
-		x.framesSent++
+		x.ticks.framesSent++
 		t.Send(to, frame)
 	}
 	m := member.New(cfg, x.store)
 	x.member, x.evictor.member = m, m
 
+	x.disk = diskWaits{
+		member: m, batches: &x.batches, service: &x.service, maxWait: diskWaitTimeouts * x.opts.Timeout.Milliseconds(),
+		spare: new(engine.Wait), peers: map[ring.NodeID]*peerBacklog{},
+	}
+	x.disk.loader = engine.StartLoader(x.store.Store, func() {
+		if x.loop.Running() { // it resumes them in endCycle, and need not compete for the lock
+			x.loop.Kick()
+		} else {
+			x.tick(x.disk.resume)
+		}
+	})
 	x.scans = newScans(x.env, x.store, m.Syncer.InSync)
 	x.relay = relay{
 		env: x.env, member: m, store: x.store, server: server,
@@ -202,6 +213,7 @@ func (x *executor) peerDown(peer ring.NodeID) {
 		x.timers.stirred = true
 		wake(x.book.recheck)
 		x.evictor.setPeerShort(peer, false)
+		x.disk.disconnected(peer)
 		x.member.Down(now, peer)
 		x.relay.checkCoverage()
 	})
@@ -227,7 +239,8 @@ func (x *executor) onFrame(from ring.NodeID, incarnation uint64, frame []byte, m
 		}
 		before := x.relay.topics.Stats.Arrived
 		if x.member.Admit(now, from, h.Epoch, msgs) {
-			x.member.Step(now, from, msgs)
+			f := peerFrame{from: from, boot: causal.Actor(incarnation), epoch: h.Epoch, bytes: frame}
+			x.member.Step(now, from, x.disk.setAside(f, msgs))
 		} else { // pub/sub does not depend on the ring map, and its streams must have no gaps
 			x.relay.topics.Step(now, from, msgs)
 		}
@@ -297,6 +310,7 @@ func (x *executor) awaitHandover(ctx context.Context) {
 // abandon fails all operations in progress. No tick could finish them any more, and a connection closes only once it
 // has its replies.
 func (x *executor) abandon() {
+	defer x.disk.loader.Close() // after the lock is released
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.service.closed = true

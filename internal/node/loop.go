@@ -12,6 +12,10 @@ func (x *executor) endCycle() (rest time.Duration) {
 		x.fireTimers(x.beginPart())
 		x.ticks.open = true
 	}
+	if x.disk.loader.Ready() {
+		x.disk.resume(x.beginPart())
+		x.ticks.open = true
+	}
 	if x.postponed.waiting && !time.Now().Before(x.postponed.until) {
 		x.ticks.open, x.postponed.waiting = true, false
 		x.member.Frames.Release()

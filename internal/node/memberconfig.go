@@ -22,6 +22,8 @@ import (
 
 // Settings of the state machines. Times are in ms. Row counts are per timer tick, when repair is not rate-limited.
 const (
+	syncEntries = 128 // log entries in one answer of an incremental sync
+
 	gcEvery, gcPartitions, gcRows = 500, 8, 256
 
 	retireEvery, retireAfter, retireTimeout = 1000, 2000, 5000
@@ -67,7 +69,8 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 			SiblingMax: o.SiblingMax, MaxPending: maxPending, MaxRow: wire.MaxRow, Lacks: o.Lacks,
 		},
 		Sync: antientropy.Config{
-			Every: syncEvery.Milliseconds(), Retry: syncRetry.Milliseconds(), MaxEntries: 128, MaxBytes: 256 << 10,
+			Every: syncEvery.Milliseconds(), Retry: syncRetry.Milliseconds(),
+			MaxEntries: syncEntries, MaxBytes: 256 << 10,
 			MaxInFlight: 16, LargeRow: 16 << 10,
 		},
 		Compare: antientropy.CompareConfig{

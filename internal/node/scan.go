@@ -1,7 +1,10 @@
 package node
 
 import (
+	"time"
+
 	"shoal/coord"
+	"shoal/engine"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp"
@@ -13,6 +16,7 @@ const (
 	listRows     = 512       // per request to one partition, which blocks the node that answers
 	listBytes    = 256 << 10 // per request, roughly: key names, and values that are read from disk
 	listWidth    = 64        // partitions asked at once
+	coldWidth    = 8         // the same, if this node reads ahead for each of them
 	listMaxBytes = 1 << 20   // of key names, after which no further request is sent
 	sampleKeys   = 16        // that Sample returns
 )
@@ -69,6 +73,7 @@ func (s *scans) deliver() {
 // listPages returns one page from each of consecutive partitions, starting at a cursor.
 func (b *backend) listPages(from ring.Cursor, m *ring.Map, partitions, limit int) []coord.Page {
 	l := &listing{pages: make([]coord.Page, partitions), left: partitions, done: make(chan struct{})}
+	b.prefetchPages(from, m, partitions, limit)
 	var token uint64
 	b.exec.tick(func(now int64) {
 		if b.exec.service.refusal == "" {
@@ -86,6 +91,28 @@ func (b *backend) listPages(from ring.Cursor, m *ring.Map, partitions, limit int
 	return []coord.Page{{Status: wire.ClusterDown}}
 }
 
+// prefetchPages waits, for at most the timeout, until this node can list its own rows of some pages without reading
+// the disk under the lock.
+func (b *backend) prefetchPages(from ring.Cursor, m *ring.Map, partitions, limit int) {
+	done, pending := make(chan struct{}), false
+	w := &engine.Wait{Done: func() { close(done) }}
+	b.exec.locked(func() {
+		first := m.PartitionOfSlot(from.Slot())
+		for p := first; p < first+ring.Partition(partitions); p++ {
+			b.exec.disk.loader.PrefetchList(w, p, from, limit, listBytes)
+			from = partitionEnd(m, p)
+		}
+		pending = w.Pending()
+	})
+	if pending {
+		select {
+		case <-done:
+		case <-b.tasks.ctx.Done():
+		case <-time.After(b.opts.Timeout):
+		}
+	}
+}
+
 func partitionEnd(m *ring.Map, p ring.Partition) ring.Cursor {
 	_, last := m.SlotRange(p)
 	return ring.CursorAt(last + 1)
@@ -100,8 +127,13 @@ func (b *backend) List(from, to ring.Cursor, count int) (resp.Page, wire.Result)
 	}
 	by := b.clock.now() + b.opts.Timeout.Milliseconds()
 	last := int(m.PartitionOfSlot((to - 1).Slot()))
-	looked, size := 0, 0
-	for width := 1; looked < count && size < listMaxBytes && out.Next < to; width = max(1, min(2*width, listWidth)) {
+	looked, size, widest := 0, 0, listWidth
+	b.exec.locked(func() {
+		if !b.exec.disk.loader.InMemory() {
+			widest = coldWidth
+		}
+	})
+	for width := 1; looked < count && size < listMaxBytes && out.Next < to; width = max(1, min(2*width, widest)) {
 		first, limit := m.PartitionOfSlot(out.Next.Slot()), min(count-looked, listRows)
 		for i, page := range b.listPages(out.Next, m, min(width, last-int(first)+1), limit) {
 			if page.Status != wire.OK {

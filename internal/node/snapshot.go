@@ -18,7 +18,7 @@ func (x *executor) fillStatus(st *stats.Status) {
 	defer x.mu.Unlock()
 	m, now := x.member, x.clock.now()
 	st.Ready, st.Displaced, st.ClockOff, st.DiskFull = current != nil, x.service.refusal, m.Clock.Skewed(), m.Full()
-	st.Unsupported, st.FramesSent, st.Combined = m.Unsupported, x.framesSent, x.batches.combiner.Saved
+	st.Unsupported, st.FramesSent, st.Combined = m.Unsupported, x.ticks.framesSent, x.batches.combiner.Saved
 	st.Pending, st.PacePercent, st.MindsClients = m.Coord.Pending(), m.RatePercent(), m.Throttled(now)
 	st.Coord, st.Sync, st.Compare = m.Coord.Stats, m.Syncer.Stats, m.Comparer.Stats
 	st.Handoff, st.GC, st.Close = m.Keeper.Stats, m.Collector.Stats, m.Retirer.Stats
@@ -32,6 +32,8 @@ func (x *executor) fillStatus(st *stats.Status) {
 	st.RowBytes, st.LogBytes, st.DiskBytes, st.DataBytes = es.MemoryBytes, es.LogBytes, es.DiskBytes, x.store.Data()
 	st.Rows, st.Tombstones, st.SiblingsKeys, st.SiblingsMax = es.Rows, es.Tombstones, es.SiblingsKeys, es.SiblingsMax
 	st.Hints, st.HintBytes, st.LogEntries, st.LogTrimmed = int(es.Hints), es.HintBytes, es.LogEntries, es.LogTrimmed
+	st.BlockingReads = es.BlockingReads
+	st.ReadsPending, st.BackgroundReads = x.disk.loader.Reads()
 	st.Unreadable, st.Evicted = es.Unreadable, x.evictor.evicted
 
 	syncs := m.FullSyncer.Progress()

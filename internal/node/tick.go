@@ -15,6 +15,8 @@ type tickState struct {
 	open    bool // a step has run since the last tick ended
 	group   groupCommit
 	resumed []*batch // a spare list that only the event loop uses, without the lock
+
+	framesSent uint64 // by all ticks
 }
 
 // tick runs f as part of a tick, and ends the tick unless another goroutine will. The frames and results of f leave

@@ -67,7 +67,7 @@ func (x *executor) fireTimers(now int64) (next time.Duration) {
 	switch more := x.maintain(); {
 	case m.Coord.Pending() > 0 || x.scans.lister.Busy(now):
 		next, t.lastBusy = hurriedEvery, now
-	case more || t.stirred || m.Busy(now):
+	case more || t.stirred || m.Busy(now) || x.disk.active():
 		t.lastBusy, t.stirred = now, false
 	case now-t.lastBusy <= idleAfter.Milliseconds():
 	case x.settled(): // last, because it visits every partition
@@ -76,6 +76,7 @@ func (x *executor) fireTimers(now int64) (next time.Duration) {
 		t.lastBusy = now
 	}
 	m.Tick(now)
+	x.disk.expire(now)
 	x.relay.applyEventSetting()
 	x.relay.checkCoverage()
 	x.repairs.report(now)

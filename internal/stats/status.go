@@ -51,6 +51,10 @@ type Status struct {
 	Combined     uint64 // see coord.Combiner
 	Unsupported  uint64 // peer messages that this version does not know
 
+	BlockingReads   int64 // of the sorted store, under the node's lock
+	BackgroundReads int64 // of the sorted store, while other requests ran
+	ReadsPending    int   // background reads that have not finished
+
 	Coord coord.Stats
 	Sync  antientropy.Stats
 

@@ -57,6 +57,8 @@ type machine struct {
 	opts  node.Options
 	life  *life        // nil while no node runs
 	off   atomic.Int64 // ns by which its clock is ahead of virtual time
+
+	wrapDisk func(vfs.FS) vfs.FS // nil: the node uses the disk as it is
 }
 
 // life is one run of a node.
@@ -157,8 +159,12 @@ func (m *machine) start() error {
 			m.w.t.Errorf("%s: the disk failed: %v", m.name, err)
 		}
 	}
+	var disk vfs.FS = m.disk
+	if m.wrapDisk != nil {
+		disk = m.wrapDisk(disk)
+	}
 	n, err := node.Start(opts, node.World{
-		FS:     fullDisk{m.disk, &m.full},
+		FS:     fullDisk{disk, &m.full},
 		Listen: host.Listen,
 		ListenPacket: func(addr string) (gossip.PacketConn, error) {
 			return host.ListenPacket(addr)

@@ -1,0 +1,156 @@
+package engine
+
+import (
+	"bytes"
+
+	"shoal/engine/format"
+	"shoal/engine/rows"
+	"shoal/engine/sorted"
+	"shoal/internal/causal"
+	"shoal/ring"
+)
+
+// The Prefetch methods start the background reads that let a later call return without waiting for the disk, and add
+// them to a Wait. They do nothing if no read is needed.
+
+// InMemory reports whether all rows are in memory, so that only PrefetchLog can have anything to do.
+func (l *Loader) InMemory() bool { return l.rows.Complete() }
+
+// Prefetch prepares Row, Look and Put of a key. The key is not retained.
+func (l *Loader) Prefetch(w *Wait, ref Ref) {
+	if r := l.replicas.of(ref.Partition); r != nil {
+		l.prefetch(w, r, l.rows.Name(ref))
+	}
+}
+
+// prefetch reports whether w now waits for the row.
+func (l *Loader) prefetch(w *Wait, r *replica, name []byte) bool {
+	if !l.accepts() || !rows.Lacks(l.rows, r.rows, name) {
+		return false
+	}
+	if read := l.byName[string(name)]; read != nil {
+		w.join(read)
+		return true
+	}
+	var row struct {
+		value []byte
+		err   error
+	}
+	own, since, drops := bytes.Clone(name), l.rows.Segment(), l.drops
+	allFilters := sorted.FiltersFit(l.rowCount.Load(), l.cacheBytes)
+	read := &diskRead{
+		run: func() int {
+			row.value, row.err = l.sorted.Lookup(own, allFilters)
+			return len(row.value)
+		},
+		finish: func() bool {
+			delete(l.byName, string(own))
+			return row.err == nil && (l.drops != drops || rows.Install(l.rows, r.rows, own, row.value, since) == nil)
+		},
+	}
+	l.byName[string(own)] = read
+	l.start(w, read)
+	return true
+}
+
+// PrefetchList prepares List.
+func (l *Loader) PrefetchList(w *Wait, p ring.Partition, from ring.Cursor, limit, maxBytes int) {
+	l.prefetchRows(w, p, format.AppendCursor(nil, p, from), limit, maxBytes)
+}
+
+// PrefetchRange prepares Range.
+func (l *Loader) PrefetchRange(w *Wait, p ring.Partition, first bool, after Ref, limit, maxBytes int) {
+	from := format.AppendSlot(nil, format.SpaceData, p, 0)
+	if !first {
+		from = append(format.AppendRow(nil, Ref{Partition: p, Slot: after.Slot, Key: after.Key}), 0)
+	}
+	l.prefetchRows(w, p, from, limit, maxBytes)
+}
+
+func (l *Loader) prefetchRows(w *Wait, p ring.Partition, from []byte, limit, maxBytes int) {
+	if l.accepts() && !l.InMemory() && l.replicas.of(p) != nil {
+		l.readChunk(w, from, endOf(p), limit, maxBytes)
+	}
+}
+
+// PrefetchLog prepares Log for its first limit entries, and Row for their keys. Only the entries in the sorted store
+// need that, because the rows of newer ones are in memory.
+func (l *Loader) PrefetchLog(w *Wait, p ring.Partition, lacks *causal.Clock, limit int) {
+	r := l.replicas.of(p)
+	if !l.accepts() || r == nil || lacks.Covers(&r.Clock) {
+		return
+	}
+	if l.indexDots(); int(r.logged.n) <= r.dots.size() {
+		return
+	}
+	old := oldDots{p: p, lacks: new(lacks.Clone()), watermark: r.Watermark}
+	var refs []Ref
+	l.start(w, &diskRead{
+		run: func() int {
+			refs = old.firstKeys(l.sorted, limit)
+			return 0
+		},
+		finish: func() bool {
+			for _, ref := range refs {
+				l.Prefetch(w, ref)
+			}
+			return true
+		},
+	})
+}
+
+// firstKeys returns the keys of the first limit entries, as far as they are readable.
+func (o *oldDots) firstKeys(from *sorted.Store, limit int) (refs []Ref) {
+	prefix := format.AppendSpace(nil, format.SpaceLog, o.p)
+	it, err := from.Iter(prefix, format.After(prefix))
+	if err != nil {
+		return nil
+	}
+	defer it.Close()
+	o.it = it
+	for d, ok, _ := o.first(); ok && limit > 0; d, ok, _ = o.next() {
+		if e, err := o.entry(d); err == nil && e.Dropped == nil {
+			refs = append(refs, e.In(o.p))
+		}
+		limit--
+	}
+	return refs
+}
+
+// coldCandidates are the candidates for garbage collection that were taken from deadRows and wait for their rows.
+type coldCandidates struct {
+	wait  Wait
+	names [][]byte
+}
+
+// deadAhead is how many ms before its due time the row of a candidate is loaded.
+const deadAhead = 1000
+
+// prefetchDue loads the rows of up to limit candidates that are due by a time.
+func (l *Loader) prefetchDue(r *replica, by int64, limit int) {
+	h := r.dead.rows
+	var visit func(i int)
+	visit = func(i int) {
+		if i < len(h) && h[i].at <= by && limit > 0 {
+			limit--
+			if l.byName[h[i].name] == nil {
+				l.prefetch(&r.coldDead.wait, r, []byte(h[i].name))
+			}
+			visit(2*i + 1)
+			visit(2*i + 2)
+		}
+	}
+	if l.accepts() && !l.InMemory() {
+		visit(0)
+	}
+}
+
+// postpone keeps a candidate for a later call of Dead if its row must be loaded, and reports whether it did.
+func (l *Loader) postpone(r *replica, name []byte) bool {
+	c := &r.coldDead
+	if !l.prefetch(&c.wait, r, name) {
+		return false
+	}
+	c.names = append(c.names, name)
+	return true
+}

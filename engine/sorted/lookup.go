@@ -1,0 +1,50 @@
+package sorted
+
+import (
+	"bytes"
+	"errors"
+
+	"shoal/engine/format"
+
+	"github.com/cockroachdb/pebble/v2"
+)
+
+// filterBits is the size of the Bloom filters, per name.
+const filterBits = 10
+
+// FiltersFit reports whether the Bloom filters of that many rows take at most half of a block cache. Beyond that, a
+// lookup would often read a filter, which is far larger than the block that it saves.
+func FiltersFit(rows, cacheBytes int64) bool { return rows*filterBits/8 <= cacheBytes/2 }
+
+// Lookup returns a verified copy of a sealed value, or nil if there is none. Any goroutine may call it. It does not
+// record a corrupt row: after an error, the store's caller repeats the read with Load, which does.
+//
+// Pebble's Get ignores the Bloom filters of the bottom level, which holds most rows, so it reads a block even for an
+// absent name. With allFilters, Lookup uses them.
+func (x *Store) Lookup(name []byte, allFilters bool) (value []byte, err error) {
+	it, err := x.DB.NewIter(&pebble.IterOptions{UseL6Filters: allFilters})
+	if err != nil {
+		return nil, err
+	}
+	if it.SeekPrefixGE(name) { // a name is its own prefix
+		if value, err = it.ValueAndErr(); err == nil {
+			value = bytes.Clone(value)
+			_, err = format.Unseal(name, value)
+		}
+	}
+	if err = errors.Join(err, it.Close()); err != nil {
+		return nil, err
+	}
+	return value, nil
+}
+
+// BlockingReads returns how often the store's caller has waited for Pebble: each Load that no chunk answered, and
+// each scan that missed the block cache.
+func (x *Store) BlockingReads() int64 { return x.blocking.Load() }
+
+// CountBlocking counts an iterator of the store's caller among the BlockingReads, if it has missed the block cache.
+func (x *Store) CountBlocking(it *pebble.Iterator) {
+	if read := it.Stats().InternalStats; read.BlockBytes > read.BlockBytesInCache {
+		x.blocking.Add(1)
+	}
+}

@@ -1,0 +1,292 @@
+package cluster
+
+import (
+	"bytes"
+	"fmt"
+	"runtime/debug"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/node"
+)
+
+// slowReads delays the background reads of a machine's sorted tables by a millisecond, and can hold them. A read under
+// the node's lock is only counted, because waiting there would stop virtual time.
+type slowReads struct {
+	underLock atomic.Int64
+	held      atomic.Pointer[chan struct{}]
+}
+
+func (s *slowReads) wrap(disk vfs.FS) vfs.FS {
+	return errorfs.Wrap(disk, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind != errorfs.OpFileReadAt || !strings.HasSuffix(op.Path, ".sst") {
+			return nil
+		}
+		switch stack := debug.Stack(); {
+		case bytes.Contains(stack, []byte("node.(*executor)")):
+			s.underLock.Add(1)
+		case bytes.Contains(stack, []byte("engine.(*readPool)")):
+			if held := s.held.Load(); held != nil {
+				<-*held
+			}
+			time.Sleep(time.Millisecond)
+		}
+		return nil
+	}))
+}
+
+// hold blocks the background reads until release is called.
+func (s *slowReads) hold(t *testing.T) (release func()) {
+	held := make(chan struct{})
+	s.held.Store(&held)
+	release = sync.OnceFunc(func() { close(held) })
+	t.Cleanup(release)
+	return release
+}
+
+// coldNodes is a cluster whose keys coldKey(0) to coldKey(coldKeys-1) are on disk only, each in a block of its own.
+type coldNodes struct {
+	t        *testing.T
+	machines []*machine
+	disks    []*slowReads
+	blocking []int64 // each node's count when the keys had become cold
+	used     int
+	deleted  int
+}
+
+const coldKeys = 120
+
+func coldKey(i int) string { return fmt.Sprint("{cold}", i) }
+
+func coldValue(key string) string { return key + strings.Repeat(".", 4<<10) }
+
+func newColdNodes(w *world, nodes int) *coldNodes {
+	x := &coldNodes{t: w.t}
+	names := []string{"n1", "n2", "n3"}[:nodes]
+	for _, name := range names {
+		m := w.machine(name, func(o *node.Options) { o.MemoryBytes = 4 << 20 })
+		if nodes > 1 {
+			founding(names...)(&m.opts)
+		}
+		disk := &slowReads{}
+		m.wrapDisk = disk.wrap
+		x.machines, x.disks = append(x.machines, m), append(x.disks, disk)
+		if err := m.start(); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+	for _, m := range x.machines {
+		m.ready(20 * time.Second)
+	}
+	w.together(5*time.Second, x.machines...)
+	c := x.machines[0].client()
+	for i := range coldKeys {
+		do(w.t, c, "SET", coldKey(i), coldValue(coldKey(i)))
+	}
+	// Fill the log until a checkpoint has the keys, displace them from memory, and then make room again.
+	filler := strings.Repeat("f", 32<<10)
+	for range 450 {
+		do(w.t, c, "SET", "filler0", filler)
+	}
+	for _, value := range []string{filler, filler, "small"} {
+		for i := range 160 {
+			do(w.t, c, "SET", fmt.Sprint("filler", i), value)
+		}
+	}
+	do(w.t, c, "SET", "{cold}hot", 0)
+	time.Sleep(5 * time.Second)
+	for i, m := range x.machines {
+		x.disks[i].underLock.Store(0)
+		x.blocking = append(x.blocking, m.status().BlockingReads)
+	}
+	return x
+}
+
+// key returns a key that is still cold.
+func (x *coldNodes) key() string {
+	x.used++
+	return coldKey(x.used - 1)
+}
+
+// checkNothingBlocked fails if a node has read a table under its lock.
+func (x *coldNodes) checkNothingBlocked(what string) {
+	x.t.Helper()
+	for i, m := range x.machines {
+		if seen, counted := x.disks[i].underLock.Load(), m.status().BlockingReads-x.blocking[i]; seen+counted > 0 {
+			x.t.Fatalf("%s: %s read %d blocks under its lock, and counts %d reads", what, m.name, seen, counted)
+		}
+	}
+}
+
+// whileHeld runs a request with all disks held. It must wait, while a hot key of the same slot is read and written
+// through every node.
+func (x *coldNodes) whileHeld(what string, request func() (got any, err error), answer any) {
+	x.t.Helper()
+	var releases []func()
+	for _, disk := range x.disks {
+		releases = append(releases, disk.hold(x.t))
+	}
+	done := make(chan string, 1)
+	go func() { done <- fmt.Sprint(request()) }()
+	time.Sleep(5 * time.Millisecond)
+	for _, c := range clients(x.machines...) {
+		want(x.t, c, "OK", "SET", "{cold}hot", what)
+		want(x.t, c, what, "GET", "{cold}hot")
+	}
+	if len(done) > 0 {
+		x.t.Fatalf("%s did not wait for the disk: %.80s", what, <-done)
+	}
+	for _, release := range releases {
+		release()
+	}
+	if got := <-done; got != fmt.Sprint(answer, nil) {
+		x.t.Fatalf("%s answers %.80s", what, got)
+	}
+	time.Sleep(50 * time.Millisecond) // the last replica stores it
+	x.checkNothingBlocked(what)
+}
+
+func (x *coldNodes) command(c *redis.Client, answer any, args ...any) {
+	x.t.Helper()
+	x.whileHeld(fmt.Sprintf("%v", args), func() (any, error) { return c.Do(background, args...).Result() }, answer)
+}
+
+func (x *coldNodes) checkCommands(c *redis.Client) {
+	key := x.key()
+	x.command(c, coldValue(key), "GET", key)
+	x.command(c, "OK", "SET", x.key(), "blind")
+	a, b := x.key(), x.key()
+	x.command(c, []any{coldValue(a), nil, coldValue(b)}, "MGET", a, a+"absent", b)
+	a, b = x.key(), x.key()
+	x.command(c, len(coldValue(a)+coldValue(b)), "EVAL",
+		"return redis.call('STRLEN', KEYS[1]) + redis.call('STRLEN', KEYS[2])", 2, a, b)
+	for _, pipeline := range []redis.Pipeliner{c.TxPipeline(), c.Pipeline()} {
+		a, b = x.key(), x.key()
+		x.deleted++
+		x.whileHeld("several commands", func() (any, error) {
+			pipeline.Set(background, a, "first", 0)
+			pipeline.Del(background, b)
+			pipeline.Append(background, a, " second")
+			got := pipeline.Get(background, a)
+			_, err := pipeline.Exec(background)
+			return got.Val(), err
+		}, "first second")
+	}
+	want(x.t, c, "OK", "SET", key+"absent", "created")
+	want(x.t, c, "created", "GET", key+"absent")
+	time.Sleep(50 * time.Millisecond)
+	x.checkNothingBlocked("a SET of an absent key")
+}
+
+func (x *coldNodes) checkOverlap(c *redis.Client) {
+	args := []any{"MGET"}
+	for range 64 {
+		args = append(args, x.key())
+	}
+	began := time.Now()
+	do(x.t, c, args...)
+	if took := time.Since(began); took > 20*time.Millisecond {
+		x.t.Errorf("64 reads of 1 ms took %v of virtual time", took)
+	}
+}
+
+func (x *coldNodes) checkListing(c *redis.Client) {
+	x.whileHeld("KEYS", func() (any, error) {
+		keys, err := c.Keys(background, "{cold}*[0-9]").Result()
+		return len(keys), err
+	}, coldKeys-x.deleted)
+}
+
+func TestColdKeysDoNotStopOneNode(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		x := newColdNodes(w, 1)
+		n1, disk := x.machines[0], x.disks[0]
+		c := n1.client(func(o *redis.Options) { o.ReadTimeout = time.Minute })
+		x.checkCommands(c)
+		x.checkOverlap(c)
+
+		key, release := x.key(), disk.hold(t)
+		wantError(t, c, "TRYAGAIN the node's disk is too slow", "SET", key, "late")
+		release()
+		want(t, c, coldValue(key), "GET", key)
+
+		x.checkListing(c)
+
+		// A key that a script computes is read under the lock.
+		key = x.key()
+		want(t, c, coldValue(key), "EVAL", "return redis.call('GET', ARGV[1])", 1, "{cold}hot", key)
+		if got := infoField(t, c, "stats", "disk_reads_blocking"); got != fmt.Sprint(x.blocking[0]+1) {
+			t.Errorf("disk_reads_blocking went from %d to %s", x.blocking[0], got)
+		}
+
+		// A node that stops finishes the batches that wait for the disk.
+		time.AfterFunc(100*time.Millisecond, disk.hold(t))
+		done := make(chan error)
+		go func() { done <- c.Set(background, x.key(), "last", 0).Err() }()
+		time.Sleep(5 * time.Millisecond)
+		n1.stop()
+		if err := <-done; err != nil {
+			t.Errorf("a SET during the stop: %v", err)
+		}
+	})
+}
+
+func TestColdKeysDoNotStopThreeNodes(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		x := newColdNodes(w, 3)
+		for _, c := range clients(x.machines...) {
+			x.checkCommands(c)
+		}
+		x.checkOverlap(x.machines[0].client())
+		for i := range x.machines {
+			x.checkSlowReplica(i)
+		}
+		x.checkListing(x.machines[0].client())
+	})
+}
+
+// checkSlowReplica holds one disk. Unless that node coordinates, it must keep the copies of cold keys in order, serve
+// other keys meanwhile, and have the last values when its disk answers.
+func (x *coldNodes) checkSlowReplica(slow int) {
+	t, m := x.t, x.machines[slow]
+	c, local := x.machines[(slow+1)%3].client(), m.client()
+	slots, err := c.ClusterSlots(background).Result()
+	if err != nil {
+		t.Fatal(err)
+	}
+	slot := int(c.ClusterKeySlot(background, "{cold}").Val())
+	for _, s := range slots {
+		if s.Start <= slot && slot <= s.End && s.Nodes[0].Addr == clientAddr(m.name) {
+			return
+		}
+	}
+	conn := local.Conn()
+	defer conn.Close()
+	if err := conn.ReadOnly(background).Err(); err != nil {
+		t.Fatal(err)
+	}
+	cold, warm := x.key(), x.key()
+	want(t, c, "OK", "SET", warm, "before")
+	time.Sleep(50 * time.Millisecond)
+
+	release := x.disks[slow].hold(t)
+	want(t, c, "OK", "EVAL",
+		"redis.call('SET', KEYS[1], 'one'); return redis.call('SET', KEYS[2], 'one')", 2, cold, warm)
+	want(t, c, 6, "APPEND", warm, "two")
+	want(t, c, "OK", "SET", "{cold}hot", "passes")
+	time.Sleep(20 * time.Millisecond)
+	want(t, conn, "passes", "GET", "{cold}hot")
+	want(t, conn, "before", "GET", warm) // no part of the transaction shows
+	release()
+	time.Sleep(20 * time.Millisecond)
+	want(t, conn, "one", "GET", cold)
+	want(t, conn, "onetwo", "GET", warm)
+	x.checkNothingBlocked("a slow replica")
+}
