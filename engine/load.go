@@ -63,6 +63,7 @@ func (s *opening) loadReplica(it *pebble.Iterator) error {
 // loadRows counts every row during Open if there are no usable saved counters. It also verifies every checksum, loads
 // as many rows into memory as the budget allows, and finds flushed rows that still need sweeping.
 func (s *opening) loadRows() error {
+	defer s.sorted.LimitCache()()
 	s.rows.SetComplete(true)
 	for _, p := range s.Partitions() {
 		err := s.loadPartition(p, s.replicas.of(p))

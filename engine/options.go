@@ -35,7 +35,7 @@ func (o *Options) defaults() {
 		o.ReserveBytes = 64 << 20
 	}
 	if o.CacheBytes <= 0 {
-		o.CacheBytes = 32 << 20
+		o.CacheBytes = min(64<<20, max(o.MemoryBytes/10, 8<<20))
 	}
 	if o.scanAtMost == 0 {
 		o.scanAtMost = scanAtMost

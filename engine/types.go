@@ -44,7 +44,7 @@ type Options struct {
 	MemoryBytes int64         // memory for rows, bytes; 0: 256 MiB
 	// disk for the log's files, bytes; 0: three quarters of MemoryBytes, at least 13, at most 384 MiB
 	LogBytes     int64
-	CacheBytes   int64 // block cache of the sorted store, bytes; 0: 32 MiB
+	CacheBytes   int64 // block cache of the sorted store, bytes; 0: a tenth of MemoryBytes, from 8 to 64 MiB
 	OpenTables   int   // files of the sorted store that are open at once; 0: 1000
 	ReserveBytes int64 // left free on the disk, bytes; 0: 64 MiB
 	// disk for replication log entries in the sorted store, bytes; 0: a tenth of the disk, at least 64 MiB

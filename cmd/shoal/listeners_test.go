@@ -47,24 +47,3 @@ func TestClientsAreAcceptedAtEveryAddress(t *testing.T) {
 		t.Error("an address that is missing is passed over")
 	}
 }
-
-func TestAProcessStaysBelowItsContainersLimit(t *testing.T) {
-	for _, c := range []struct{ rows, container, want int64 }{
-		{1 << 30, 0, 2048 << 20}, {128 << 20, 512 << 20, 512 << 20 / 10 * 9}, {1 << 30, 8 << 30, 2048 << 20},
-	} {
-		if got := processLimit(c.rows, c.container); got != c.want {
-			t.Errorf("rows %d in %d: %d, want %d", c.rows, c.container, got, c.want)
-		}
-	}
-}
-
-// With a small live heap, garbage may grow to minGarbage. With a larger one, it may grow to the size of the live heap.
-func TestSmallHeapsAreCollectedLessOften(t *testing.T) {
-	for live, want := range map[uint64]int{
-		0: 1600, 1 << 20: 1600, 16 << 20: 400, 40 << 20: 150, 64 << 20: 100, 10 << 30: 100,
-	} {
-		if got := collectorPercent(live); got != want {
-			t.Errorf("GOGC is %d with %d MiB alive, must be %d", got, live>>20, want)
-		}
-	}
-}

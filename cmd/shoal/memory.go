@@ -1,9 +1,6 @@
 package main
 
 import (
-	"os"
-	"runtime/debug"
-
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
 	"shoal/internal/node"
@@ -22,8 +19,8 @@ func availableMemory() (bytes int64, container bool) {
 	return int64(machine), false
 }
 
-// limitMemory gives rows a quarter of the available memory, unless a budget is configured, and sets the process's
-// memory limit, unless GOMEMLIMIT does.
+// limitMemory gives rows a quarter of the available memory, unless a budget is configured, and keeps the garbage
+// collector to what that budget allows.
 func limitMemory(o *node.Options) {
 	bytes, container := availableMemory()
 	if o.MemoryBytes == 0 {
@@ -32,20 +29,24 @@ func limitMemory(o *node.Options) {
 	if !container {
 		bytes = 0
 	}
-	if os.Getenv("GOMEMLIMIT") == "" && o.MemoryBytes > 0 {
-		debug.SetMemoryLimit(processLimit(o.MemoryBytes, bytes))
-	}
+	tuneCollector(limitsFor(o.MemoryBytes, bytes))
 }
 
-// processLimit returns the heap limit. Rows make up most of the heap, and with the default GOGC=100 a full budget of
-// rows could double before the next collection. The remainder is for requests in flight, the log index and the sorted
-// store's cache. Collections stay rare: the headroom above the rows is at least half a gigabyte, and rows contain few
-// pointers. A container that exceeds its limit is killed, so the result stays a tenth below that limit. A container
-// limit of 0 means that there is no container.
-func processLimit(rows, container int64) int64 {
-	limit := rows + rows/4 + 768<<20
-	if container > 0 {
-		limit = min(limit, container/10*9)
+// limits bound the memory of the Go runtime, in bytes; 0: none.
+type limits struct {
+	target  int64 // exceeded only if the live heap requires it
+	ceiling int64
+}
+
+// limitsFor returns the limits for a budget of rows and a container's limit, which is 0 if there is no container.
+//
+// The process is to stay within 1.3 times the budget plus 100 MB. A tenth of the budget and 8 MiB may go to the sorted
+// store's cache, which is outside the Go heap in a build with cgo, and about 40 MiB to the program's code. A container
+// that exceeds its limit is killed, so the ceiling is a tenth below that.
+func limitsFor(rows, container int64) limits {
+	l := limits{ceiling: container / 10 * 9}
+	if rows > 0 {
+		l.target = rows + rows/5 + 44<<20
 	}
-	return limit
+	return l
 }

@@ -91,7 +91,6 @@ func serve(c *cobra.Command, s *settings) error {
 		return wrong(err)
 	}
 	limitMemory(o)
-	tuneCollector()
 	dir, _, err := dataDirIn(o.Dir)
 	if err != nil {
 		return err

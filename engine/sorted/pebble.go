@@ -48,6 +48,15 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 	return o
 }
 
+// scanCacheBytes is enough of the block cache for the indexes of the tables that a scan is in.
+const scanCacheBytes = 4 << 20
+
+// LimitCache keeps the block cache small until the returned function is called. A scan of everything would otherwise
+// fill it with blocks that nobody reads again.
+func (x *Store) LimitCache() (restore func()) {
+	return x.cache.Reserve(int(max(0, x.cache.MaxSize()-scanCacheBytes)))
+}
+
 // pebbleLog stops the store on Pebble's fatal errors, logs its other errors and discards the rest.
 type pebbleLog struct{ x *Store }
 

@@ -30,6 +30,7 @@ type Store struct {
 
 	lock       *pebble.Lock
 	DB         *pebble.DB // nil: closed
+	cache      *pebble.Cache
 	tables     sstable.WriterOptions
 	made       int    // tables, since it was opened
 	value      []byte // scratch
@@ -79,6 +80,9 @@ func (x *Store) OpenReadOnly(cacheBytes int64, openTables int) error {
 
 func (x *Store) open(o *pebble.Options) error {
 	o.EnsureDefaults()
+	x.cache = pebble.NewCache(o.CacheSize)
+	defer x.cache.Unref() // the database has its own reference
+	o.Cache = x.cache
 	db, err := pebble.Open(x.dir, o)
 	if err != nil {
 		return fmt.Errorf("open %s: %w", x.dir, Unreadable(err))

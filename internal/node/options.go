@@ -75,7 +75,7 @@ type Options struct {
 	MemoryBytes int64 // for rows; 0: the engine's default
 	// CompareEvery is how often each partition is compared with its other owners; 0: the default, 24h; negative: never.
 	CompareEvery time.Duration
-	CacheBytes   int64  // for blocks of the sorted store; default 64 MiB
+	CacheBytes   int64  // for blocks of the sorted store; 0: the engine's default
 	LogKeepBytes int64  // for log entries that some owner still lacks; 0: a tenth of the disk
 	HintBytes    int64  // for hints; 0: a tenth of the disk
 	MaxMemory    int64  // of data on this node, in memory or on disk; 0: no limit. See MemoryPolicy
@@ -192,7 +192,6 @@ func (o *Options) applyDefaults() error {
 	o.ReadLease = min(o.ReadLease, o.Timeout/4)
 	orElse(&o.Weight, 1)
 	orElse(&o.FeatureLevel, ring.LatestLevel)
-	orElse(&o.CacheBytes, 64<<20)
 	orElse(&o.MemoryPolicy, "noeviction")
 	if resp.PolicyNamed(o.MemoryPolicy) == nil {
 		return fmt.Errorf("unknown maxmemory policy %q", o.MemoryPolicy)
