@@ -44,7 +44,7 @@ func apply(b *testing.B, s *Store, rng *rand.Rand, value []byte, n int) {
 	s.Recycle()
 }
 
-func applyOne(b *testing.B, s *Store, ref Ref, value []byte) {
+func applyOne(b testing.TB, s *Store, ref Ref, value []byte) {
 	row, err := s.Row(ref)
 	must(b, err)
 	d := s.Replica(ref.Partition).Next()

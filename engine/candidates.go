@@ -181,3 +181,11 @@ func (s *writer) noteDead(r *replica, name []byte, at int64) {
 func (s *writer) deadShare() int {
 	return max(deadLeast, int(s.opt.MemoryBytes/16)/max(1, len(s.replicas)))
 }
+
+// candidateBytes returns the memory that the candidates of all partitions take.
+func candidateBytes(all replicas) (n int64) {
+	for _, r := range all.all() {
+		n += int64(r.dead.bytes + r.dead.waitBytes)
+	}
+	return n
+}

@@ -72,10 +72,11 @@ func (s *journal) indexDots() {
 	s.countIndexed(added)
 }
 
-// countIndexed accounts for dots added to or removed from the indexes, which share the memory budget of the rows.
+// countIndexed accounts for dots added to or removed from the indexes. They share the memory budget of the rows, as do
+// the candidates for garbage collection.
 func (s *journal) countIndexed(by int) {
 	s.indexed += by
-	s.rows.SetExternalBytes(int64(s.indexed) * dotAtSize)
+	s.rows.SetExternalBytes(int64(s.indexed)*dotAtSize + s.candidateBytes)
 }
 
 // dotIndex locates, by actor and seq, the entries in live segments that another owner may still request. While all

@@ -42,7 +42,7 @@ func (s *checkpoints) EndDurably() error {
 
 // turn rotates to the next segment if the current one is full, and starts a checkpoint if much of the log is used.
 func (s *checkpoints) turn() {
-	if !s.wal.Full() {
+	if s.wal.Charge(s.rows.TakeDirtied()); !s.wal.Full() {
 		return
 	}
 	if !s.wal.Rotate() {

@@ -36,10 +36,11 @@ type base struct {
 // journal builds a tick, appends it to the log as a record, and tracks the log position of each dot.
 type journal struct {
 	base
-	tick    tick
-	logged  loggedDots
-	indexed int      // dots in the indexes of all replicas
-	spiller *spiller // writes checkpoints, which free log segments
+	tick           tick
+	logged         loggedDots
+	indexed        int      // dots in the indexes of all replicas
+	candidateBytes int64    // of all replicas, as of the last Maintain
+	spiller        *spiller // writes checkpoints, which free log segments
 }
 
 // dotLog is the replication log: the dots that a replica has processed, above its GC watermark.

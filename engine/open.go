@@ -63,6 +63,7 @@ func (s *opening) recover() error {
 	if err != nil {
 		return err
 	}
+	s.scratch.entry = format.Entry{} // it points into the last segment's bytes
 	if r.Cut && !r.Corrupt {
 		s.log.Warn("discarded an incomplete record at the end of the write-ahead log", "last", r.Next-1)
 		if err := s.wal.EndTail(r); err != nil { // or an Open after a clean stop would see corruption

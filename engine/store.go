@@ -80,6 +80,9 @@ func (s *Store) release() error {
 // removes their flushed data, and advances a checkpoint. It reports whether rows remain to be swept or compacted.
 // Checkpoints also advance without it, as long as there are ticks.
 func (s *Store) Maintain(limit int) (more bool, err error) {
+	// Every partition may have a minimum of candidates, which must not displace all rows of a small budget.
+	s.candidateBytes = min(candidateBytes(s.replicas), s.opt.MemoryBytes/4)
+	s.countIndexed(0)
 	tidying := s.rows.Tend()
 	s.sorted.Tend()
 	if err := s.writable(); err != nil {

@@ -46,7 +46,7 @@ type limits struct {
 func limitsFor(rows, container int64) limits {
 	l := limits{ceiling: container / 10 * 9}
 	if rows > 0 {
-		l.target = rows + rows/5 + 44<<20
+		l.target = rows + rows/5 + 36<<20
 	}
 	return l
 }

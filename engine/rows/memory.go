@@ -30,6 +30,7 @@ type Memory struct {
 	complete  bool         // every row is in memory
 	barren    int          // slabs visited since a row left memory or a clean one appeared
 	evicted   atomic.Int64 // rows that left memory
+	dirtied   int64        // bytes; see TakeDirtied
 	activity  activity
 
 	Orders  Orders
@@ -290,7 +291,7 @@ func (m *Memory) Remove(r *Part, name []byte) { m.write(r, name, nil, 0, m.segme
 // the row. It is the current segment or that of the old record.
 func (m *Memory) write(r *Part, name, value []byte, flags byte, seg uint32) {
 	hash, i := m.look(r, name)
-	use, isNew := m.uses.first(), m.complete
+	use, isNew, dirtied := m.uses.first(), m.complete, m.slabs.large.memoryOf(value)
 	if i >= 0 {
 		c := r.cells[i]
 		old := m.slabs.at(c.slab, c.off)
@@ -303,7 +304,12 @@ func (m *Memory) write(r *Part, name, value []byte, flags byte, seg uint32) {
 		if m.uses.kept != NoAccessStat {
 			use = old.uses()
 		}
+		if old.segment() == seg {
+			dirtied -= m.slabs.large.memoryOf(old.Value())
+		}
 	}
+	// One row alone never causes a checkpoint, or a hot row larger than the budget would cause one per write.
+	m.dirtied += min(dirtied, dirtyAllowed(m.most)/2)
 	if isNew && len(value) > 0 && m.slabs.large.of(value) == nil {
 		flags |= flagNew
 	}

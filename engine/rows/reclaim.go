@@ -18,6 +18,7 @@ const (
 	reclaimPerWork = 3 // records looked at per row written
 	reclaimPerRead = 6
 	copyPerRecord  = 1024     // bytes whose copying counts as looking at one more record
+	wasteShare     = 6        // under load, a slab is compacted only if more than one byte in so many is garbage
 	garbageFloor   = 32 << 20 // bytes, and at most an eighth of the budget
 
 	// Rows that are larger than those they displace outrun that pace. So each call looks at one more record per
@@ -46,6 +47,28 @@ func (m *Memory) Tend() (more bool) {
 	m.Orders.tend(m.uses.now)
 	return reclaimer{m}.tidy(m.activity.quiet(m.uses.now, m.slabs.added))
 }
+
+// TakeDirtied returns the share of the allowed dirty memory that writes to large rows have taken since it last returned
+// any. The size of the log bounds other dirty rows, but a small delta keeps a whole large row from being evicted. That
+// matters only when memory is short, so until then the result is 0.
+func (m *Memory) TakeDirtied() (share float64) {
+	if m.dirtied = max(0, min(m.dirtied, m.slabs.large.memory)); m.dirtied == 0 || m.Used() < m.most-m.most/8 {
+		return 0
+	}
+	share, m.dirtied = float64(m.dirtied)/float64(dirtyAllowed(m.most)), 0
+	return share
+}
+
+// memoryOf returns the memory of the large row that a value refers to, or 0 for any other value.
+func (x *largeRows) memoryOf(value []byte) int64 {
+	if l := x.of(value); l != nil {
+		return int64(l.row.Elements.Memory())
+	}
+	return 0
+}
+
+// dirtyAllowed returns how many bytes of large rows may be dirty under a budget.
+func dirtyAllowed(budget int64) int64 { return max(budget/2, 4<<20) }
 
 // Reclaim reclaims memory in proportion to work, the number of rows and dots written.
 func (m *Memory) Reclaim(work int) { m.reclaim(reclaimPerWork * work) }
@@ -97,7 +120,10 @@ func (x reclaimer) tidy(quiet bool) (more bool) {
 		return false
 	}
 	for limit := tidyRecords; limit > 0; limit = x.empty(limit) {
-		if s.emptying == 0 && (s.garbage <= max(s.live/tidyShare, 4*slabBytes) || !s.begin(s.mostWasteful(), false)) {
+		if s.emptying != 0 {
+			continue
+		}
+		if s.garbage <= max(s.live/tidyShare, 4*slabBytes) || !s.begin(s.mostWasteful(tidyShare, x.m.spilling), false) {
 			return false
 		}
 	}
@@ -110,10 +136,11 @@ func (x reclaimer) pick() (id uint32, evicting bool) {
 	if id := s.nextObsolete(); id != 0 {
 		return id, false
 	}
-	if s.garbage > x.tolerated() {
-		if id := s.mostWasteful(); id != 0 {
+	if s.garbage > max(x.tolerated(), s.fruitless) {
+		if id := s.mostWasteful(wasteShare, m.spilling); id != 0 {
 			return id, false
 		}
+		s.fruitless = s.garbage + slabBytes
 	}
 	if !m.overBudget() {
 		return 0, false

@@ -68,10 +68,8 @@ type slab struct {
 	buf  []byte // length: what is filled
 	live int    // bytes of records that a table points to
 
-	oldest uint32 // lower bound on the segments of its records
-
-	deletions int    // bytes of the deletions that were added to it
-	deletedIn uint32 // the newest of their segments
+	oldest, newest uint32 // bounds on the segments of its records
+	deletions      int    // bytes of the deletions that were added to it
 }
 
 // slabs are all slabs. Number 0 is never used: it marks an empty cell of a table.
@@ -92,12 +90,13 @@ type slabs struct {
 	garbage int64 // bytes of the other records
 	added   int64 // bytes of all records ever added, without copies
 
-	hand     uint32   // CLOCK hand: where eviction continues
-	emptying uint32   // the slab being emptied, 0: none
-	emptied  int      // bytes of that slab already processed
-	evicting bool     // the CLOCK hand chose that slab
-	search   uint32   // where the search for garbage continues
-	obsolete []uint32 // slabs with many deletions that the sorted store has
+	hand      uint32   // CLOCK hand: where eviction continues
+	emptying  uint32   // the slab being emptied, 0: none
+	emptied   int      // bytes of that slab already processed
+	evicting  bool     // the CLOCK hand chose that slab
+	search    uint32   // where the search for garbage continues
+	fruitless int64    // no search is worthwhile until there is more garbage than this
+	obsolete  []uint32 // slabs with many deletions that the sorted store has
 }
 
 // at returns the record at an offset.
@@ -145,9 +144,9 @@ func (m *slabs) room(size int, segment uint32, deletion bool) (id, off uint32, b
 	s := &m.all[id]
 	at := len(s.buf)
 	s.buf = s.buf[:at+size]
-	s.live, s.oldest = s.live+size, min(s.oldest, segment)
+	s.live, s.oldest, s.newest = s.live+size, min(s.oldest, segment), max(s.newest, segment)
 	if deletion {
-		s.deletions, s.deletedIn = s.deletions+size, max(s.deletedIn, segment)
+		s.deletions += size
 	}
 	m.live += int64(size)
 	return id, uint32(at), s.buf[at:]
@@ -216,15 +215,18 @@ func (m *slabs) begin(id uint32, evicting bool) bool {
 // searchSlabs is how many slabs are compared to find a wasteful one, so that the search does not grow with memory.
 const searchSlabs = 1024
 
-// mostWasteful returns the slab with the largest share of garbage among the next few, or 0 if no full slab has any.
-func (m *slabs) mostWasteful() (best uint32) {
-	garbage, of := 0, 1
-	for seen := 1; seen < len(m.all) && (seen <= searchSlabs || garbage*tidyShare < of); seen++ {
+// mostWasteful returns the slab with the largest share of garbage among the next few, or 0 if none has more than one
+// byte in share. Slabs that a checkpoint of the segments up to spilling may hold are left alone: emptying them would
+// free nothing.
+func (m *slabs) mostWasteful(share int, spilling uint32) (best uint32) {
+	garbage, of := 1, share
+	for seen := 1; seen < len(m.all) && (seen <= searchSlabs || best == 0); seen++ {
 		if m.search++; int(m.search) >= len(m.all) {
 			m.search = 1
 		}
 		b := &m.all[m.search]
-		if (len(b.buf)-b.live)*of > garbage*len(b.buf) && !m.filling(m.search) {
+		pinned := max(b.oldest, m.spilled+1) <= min(b.newest, spilling)
+		if int64(len(b.buf)-b.live)*int64(of) > int64(garbage)*int64(len(b.buf)) && !pinned && !m.filling(m.search) {
 			best, garbage, of = m.search, len(b.buf)-b.live, len(b.buf)
 		}
 	}
@@ -236,7 +238,7 @@ func (m *slabs) noteSpilled(through uint32) {
 	if through == m.spilled {
 		return
 	}
-	m.spilled, m.obsolete = through, m.obsolete[:0]
+	m.spilled, m.obsolete, m.fruitless = through, m.obsolete[:0], 0
 	for id := range uint32(len(m.all)) {
 		if m.isObsolete(id) {
 			m.obsolete = append(m.obsolete, id)
@@ -247,7 +249,7 @@ func (m *slabs) noteSpilled(through uint32) {
 // isObsolete reports whether more than an eighth of a slab is deletions that the sorted store has.
 func (m *slabs) isObsolete(id uint32) bool {
 	b := &m.all[id]
-	return b.deletions > slabBytes/8 && b.deletedIn <= m.spilled
+	return b.deletions > slabBytes/8 && b.newest <= m.spilled
 }
 
 // nextObsolete takes a slab from the list of obsolete ones. It returns 0 if there is none.

@@ -16,6 +16,7 @@ type segment struct {
 	write vfs.File // nil for one that an earlier run wrote
 	read  vfs.File // opened when first needed
 	at    int64    // bytes used
+	extra int64    // under Log.mu: what it counts for beyond its bytes; see Charge
 	last  uint64   // sequence of its last record
 	dirty bool     // under Log.mu: has bytes that were not fsynced
 	scant bool     // created from the disk reserve, without preallocation; see openSpare
@@ -85,7 +86,17 @@ func (l *Log) OnDisk() (n int64) {
 
 // weight returns what a full segment counts for against the limit. A short one, from a run that ended early, counts for
 // more than its size, so that many short segments also trigger a checkpoint.
-func (l *Log) weight(s *segment) int64 { return max(s.at, l.size/8) }
+func (l *Log) weight(s *segment) int64 { return max(s.at+s.extra, l.size/8) }
+
+// Charge makes the current segment count for a further share of the log's limit. It is for memory that only a
+// checkpoint of the segment frees: the log then rotates, calls for checkpoints and reaches its limit that much sooner.
+func (l *Log) Charge(share float64) {
+	if share > 0 {
+		l.mu.Lock()
+		l.current().extra += int64(share * float64(l.limit))
+		l.mu.Unlock()
+	}
+}
 
 func (l *Log) current() *segment { return l.live[len(l.live)-1] }
 
@@ -198,7 +209,7 @@ func (l *Log) Rotate() bool {
 }
 
 // Full reports whether the current segment is full, so that the log should rotate.
-func (l *Log) Full() bool { return l.current().at >= l.size }
+func (l *Log) Full() bool { return l.current().at+l.current().extra >= l.size }
 
 // Used reports whether the full segments take at least this many eighths of their limit.
 func (l *Log) Used(eighths int64) bool { return l.sealed() >= l.limit*eighths/8 }
