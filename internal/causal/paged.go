@@ -22,11 +22,19 @@ func (c Row) Trees() []btree.Tree {
 	if e := c.Elements; e != nil {
 		return []btree.Tree{e.named, e.ranked, e.siblings}
 	}
+	if t := c.Text; t != nil && t.whole == nil {
+		return []btree.Tree{t.chunks}
+	}
 	return nil
 }
 
 // WithTrees returns the row with other trees in the place of Trees. They must have the same entries.
 func (c Row) WithTrees(trees []btree.Tree) Row {
+	if c.Text != nil {
+		t := *c.Text
+		t.chunks, c.Text = trees[0], &t
+		return c
+	}
 	e := *c.Elements
 	e.named, e.ranked, e.siblings = trees[0], trees[1], trees[2]
 	c.Elements = &e
@@ -35,6 +43,9 @@ func (c Row) WithTrees(trees []btree.Tree) Row {
 
 // Source returns where the row's pages come from, or nil if all of the row is in memory.
 func (c Row) Source() btree.Source {
+	if c.Text != nil {
+		return c.Text.chunks.Source()
+	}
 	if e := c.Elements; e != nil {
 		for _, t := range [...]*btree.Tree{&e.named, &e.ranked, &e.siblings} {
 			if src := t.Source(); src != nil {
@@ -49,8 +60,12 @@ func (c Row) Source() btree.Source {
 func (c Row) Paged() bool { return c.Source() != nil }
 
 // AppendHead encodes the head of a row whose Trees are stored: format, kind, newest HLC, digest, bytes, TTL, actors,
-// expiries, the roots of the trees, and the rest as a flat row.
+// expiries, the roots of the trees, and the rest as a flat row. A string has its length and its root after the kind.
 func (c Row) AppendHead(b []byte) []byte {
+	if t := c.Text; t != nil {
+		b = binary.AppendUvarint(append(b, formatHead, byte(KindString)), uint64(t.size))
+		return Row{Versions: c.Versions, Vector: c.Vector}.Append(t.chunks.AppendRoot(b))
+	}
 	e := c.Elements
 	b = append(b, formatHead, byte(e.kind))
 	b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, e.hlc), e.digest)
@@ -80,18 +95,27 @@ func DecodeHead(b []byte, src btree.Source) (Row, error) {
 	if f := d.byte(); f != formatHead {
 		d.later("format %d", f)
 	}
-	e := d.elementsHead(src)
+	var e *Elements
+	var t *Text
+	if kind := Kind(d.byte()); kind == KindString {
+		t = &Text{size: int(min(d.uvarint(), maxText+1)), chunks: d.root(src)}
+	} else {
+		e = d.elementsHead(kind, src)
+	}
 	d.format()
 	c := d.flat()
+	if t != nil && (t.size > maxText || len(c.Versions) != 1 || !c.Versions[0].isString()) {
+		d.fail("malformed head of a string")
+	}
 	if err := d.end(); err != nil {
 		return Row{}, err
 	}
-	c.Elements = e
+	c.Elements, c.Text = e, t
 	return c, nil
 }
 
-func (d *decoder) elementsHead(src btree.Source) *Elements {
-	e := &Elements{kind: Kind(d.byte()), hlc: d.uint64(), digest: d.uint64(), bytes: int(d.uvarint())}
+func (d *decoder) elementsHead(kind Kind, src btree.Source) *Elements {
+	e := &Elements{kind: kind, hlc: d.uint64(), digest: d.uint64(), bytes: int(d.uvarint())}
 	if !e.kind.large() {
 		d.later("a large collection of kind %d", e.kind)
 	}

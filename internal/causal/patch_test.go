@@ -3,8 +3,10 @@ package causal
 import (
 	"bytes"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
+	"shoal/internal/btree"
 	"shoal/internal/tally"
 	"shoal/test/golden"
 )
@@ -144,7 +146,8 @@ func TestAPatchMergesLikeItsFullRowOrNotAtAll(t *testing.T) {
 			want = Admitted{Row: c.row}
 		}
 		if got.Lacks != c.lacks || c.replica.Lacks(c.row, patch) != c.lacks || got.Changed != want.Changed ||
-			got.TwoValues || len(got.Fresh) != len(want.Fresh) || !bytes.Equal(got.Row.Append(nil), want.Row.Append(nil)) {
+			got.TwoValues || len(got.Fresh) != len(want.Fresh) ||
+			!bytes.Equal(got.Row.Append(nil), want.Row.Append(nil)) {
 			t.Errorf("a replica that holds %s: %+v, want %+v", c.name, got, want)
 		}
 	}
@@ -177,6 +180,35 @@ func TestPatchesOfAllVersionsAreRead(t *testing.T) {
 	for _, form := range c.Forms("summary", row.Summary().Append(nil)) {
 		if got, err := DecodeRow(form); err != nil || !got.IsSummary() || !row.Resolves(got) || base.Resolves(got) {
 			t.Errorf("%+v, %v", got, err)
+		}
+	}
+}
+
+// textPages stores pages under their index.
+type textPages []btree.Page
+
+func (l *textPages) Add(_ []byte, page btree.Page, _ bool) uint64 {
+	*l = append(*l, page)
+	return uint64(len(*l) - 1)
+}
+
+func (l *textPages) Load(r btree.Ref) (btree.Page, error) { return (*l)[r.ID], nil }
+
+func TestAStringIsRebuiltFromItsHeadAndPages(t *testing.T) {
+	var pages textPages
+	row := edited(stringRow(Dot{1, 1}, strings.Repeat("v", 40*chunkSize)), Dot{1, 2}, writing(50*chunkSize, "end"))
+	stored := row.Trees()[0].Replace(btree.Tree{}).Write(&pages, &pages)
+	head := row.WithTrees([]btree.Tree{stored}).AppendHead(nil)
+	for _, form := range golden.Open(t, "testdata/string-heads").Forms("head", head) {
+		got, err := DecodeHead(form, &pages)
+		if err != nil || !got.Paged() || got.Text.Memory() > chunkSize ||
+			!bytes.Equal(got.Append(nil), row.Append(nil)) {
+			t.Fatalf("%+v, %v", got, err)
+		}
+	}
+	for n := range head {
+		if _, err := DecodeHead(head[:n], &pages); err == nil {
+			t.Errorf("the first %d bytes are accepted", n)
 		}
 	}
 }

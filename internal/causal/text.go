@@ -25,7 +25,7 @@ type Text struct {
 // LargeString is the length from which a string is changed by patches instead of being written again.
 const LargeString = 4 << 10
 
-// chunkSize makes a chunk and its key fill one page of a tree.
+// chunkSize makes a chunk and its key fill one leaf of a tree.
 const chunkSize = 1016
 
 var zeroChunk [chunkSize]byte // never modified
@@ -36,10 +36,10 @@ func TextOf(b []byte) Text { return Text{whole: b, size: len(b)} }
 // Len returns the number of bytes.
 func (t *Text) Len() int { return t.size }
 
-// Memory returns the approximate size of the Text in memory.
+// Memory returns the approximate bytes that the Text keeps in memory, as Elements.Memory does.
 func (t *Text) Memory() int {
-	pages := t.chunks.Size()
-	return len(t.whole) + pages + pages/8 + 256
+	leaves := t.chunks.Resident()
+	return len(t.whole) + leaves + leaves/8 + 256
 }
 
 func chunkKey(offset int) (key [4]byte) {
