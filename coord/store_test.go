@@ -40,16 +40,22 @@ func (s *memory) Row(ref wire.Ref) (causal.Row, error) {
 	if s.damaged[string(ref.Key)] {
 		return causal.Row{}, errors.New("checksum")
 	}
-	return s.replica.View(s.rows[string(ref.Key)]), nil
+	return s.replica.View(s.rows[string(ref.Key)]).Flat(), nil
 }
 
 func (s *memory) Look(ref wire.Ref) (causal.Row, error) {
 	row, err := s.Row(ref)
+	if stored := s.replica.View(s.rows[string(ref.Key)]); err == nil && stored.Text != nil {
+		return stored, nil
+	}
 	return row.ToLarge(s.largeFrom), err
 }
 
 func (s *memory) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
-	s.rows[string(ref.Key)] = row.Flat()
+	if row = row.Settled(); row.Text == nil {
+		row = row.Flat()
+	}
+	s.rows[string(ref.Key)] = row
 	s.replica.Mark(dots)
 	if s.took != nil {
 		s.took(ref.Partition, ref.Key, dots)

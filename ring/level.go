@@ -15,7 +15,8 @@ type Level uint8
 const (
 	// Level2 is the level of the releases that announce none, and of the maps that they create.
 	Level2 Level = 2 + iota
-	// Level3 adds the row forms with which TTL changes merge, and the messages that cross a broken link.
+	// Level3 adds the row forms with which TTL changes merge, patches of large strings, and the messages that cross a
+	// broken link.
 	Level3
 
 	LatestLevel = Level3 // the highest that this release supports

@@ -7,10 +7,10 @@ import "shoal/internal/tally"
 func bitfield(readOnly bool) func(*Call) {
 	return func(c *Call) {
 		ops, errText := parseFieldOps(c.Args)
-		first, size := int64(maxString), int64(0) // the range of bytes that are written
+		size := int64(0) // the end of the bytes that are written
 		for i := range ops {
 			if x := &ops[i]; x.does != fieldGet {
-				first, size = min(first, x.offset/8), max(size, (x.offset+int64(x.width)-1)/8+1)
+				size = max(size, x.offset/8+x.bytes())
 			}
 		}
 		if errText == "" && size > 0 && readOnly {
@@ -20,17 +20,17 @@ func bitfield(readOnly bool) func(*Call) {
 			c.fail(errText)
 			return
 		}
-		v, ok := c.text()
+		s, ok := c.openString()
 		if !ok {
 			return
 		}
-		value, grew, changed := payload(v), int64(len(payload(v))) < size, false
-		if size > 0 {
-			value = c.draft.edit(value, int(first), int(size))
+		grew, changed := s.size() < size, false
+		if grew {
+			s.write(size, nil)
 		}
 		b := appendArray(nil, len(ops))
 		for i := range ops {
-			n, ok, wrote := ops[i].run(value)
+			n, ok, wrote := ops[i].run(&s)
 			changed = changed || wrote || ok && grew && ops[i].does != fieldGet
 			if ok {
 				b = appendInt(b, n)
@@ -39,7 +39,7 @@ func bitfield(readOnly bool) func(*Call) {
 			}
 		}
 		if grew || changed {
-			c.keep(v, value)
+			s.close()
 		}
 		if changed {
 			c.event(StringEvents, "setbit")
@@ -145,7 +145,10 @@ func parseField(kind, offset []byte) (f field, errText string) {
 
 // run applies the operation and returns the field's value, or its old value for SET. ok is false if it was refused.
 // wrote reports whether the bytes changed.
-func (x *fieldOp) run(b []byte) (n int64, ok, wrote bool) {
+func (x *fieldOp) run(s *stringValue) (n int64, ok, wrote bool) {
+	var buffer [9]byte
+	b := buffer[:x.bytes()]
+	s.read(b, x.offset/8)
 	was := x.get(b)
 	if x.does == fieldGet {
 		return was, true, false
@@ -157,24 +160,32 @@ func (x *fieldOp) run(b []byte) (n int64, ok, wrote bool) {
 	if next, ok = x.fit(next, by, x.overflow); !ok {
 		return 0, false, false
 	}
-	x.set(b, next)
+	if next != was {
+		x.set(b, next)
+		s.write(x.offset/8, b)
+	}
 	if x.does == fieldSet {
 		return was, true, next != was
 	}
 	return next, true, next != was
 }
 
+// bytes returns the number of bytes that hold bits of the field.
+func (f *field) bytes() int64 { return (f.offset%8 + int64(f.width) + 7) / 8 }
+
+// get and set take the bytes that hold the field.
+
 func (f *field) get(b []byte) int64 {
 	v := uint64(0)
 	for i := range int64(f.width) {
-		v = v<<1 | uint64(bitAt(b, f.offset+i))
+		v = v<<1 | uint64(bitAt(b, f.offset%8+i))
 	}
 	return f.cut(v)
 }
 
 func (f *field) set(b []byte, n int64) {
 	for i := range int64(f.width) {
-		at, bit := f.offset+i, byte(n>>(int64(f.width)-1-i)&1)
+		at, bit := f.offset%8+i, byte(n>>(int64(f.width)-1-i)&1)
 		b[at/8] = b[at/8]&^(0x80>>(at%8)) | bit<<(7-at%8)
 	}
 }

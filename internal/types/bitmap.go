@@ -8,19 +8,21 @@ import (
 )
 
 var bitmapCommands = []*Command{
-	{Name: "setbit", Code: 296 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setBit, Help: Help{
-		Summary: "Sets or clears a bit of a string and returns its old value", Since: "2.2.0", Group: groupBitmap,
-		Complexity: perByte,
-		ACL:        aclBitmap, KeyFlags: keyExchange, Args: []Argument{argKey, integer("offset"), integer("value")}}},
-	{Name: "getbit", Code: 297, Arity: 3, Flags: Fast, Keys: oneKey, Run: getBit, Help: Help{
+	{Name: "setbit", Code: 296 | Writes, Arity: 4, Flags: Grows | Combines | InPlace, Keys: oneKey, Run: setBit,
+		Help: Help{
+			Summary: "Sets or clears a bit of a string and returns its old value", Since: "2.2.0", Group: groupBitmap,
+			Complexity: perByte,
+			ACL:        aclBitmap, KeyFlags: keyExchange,
+			Args: []Argument{argKey, integer("offset"), integer("value")}}},
+	{Name: "getbit", Code: 297, Arity: 3, Flags: Fast | InPlace, Keys: oneKey, Run: getBit, Help: Help{
 		Summary: "Returns a bit of a string", Since: "2.2.0", Group: groupBitmap, Complexity: constant,
 		ACL: aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, integer("offset")}}},
-	{Name: "bitcount", Code: 298, Arity: -2, Keys: oneKey, Run: countBits, Help: Help{
+	{Name: "bitcount", Code: 298, Arity: -2, Flags: InPlace, Keys: oneKey, Run: countBits, Help: Help{
 		Summary: "Counts the bits that are set in a string", Since: "2.6.0", Group: groupBitmap, Complexity: perByte,
 		ACL: aclBitmap, KeyFlags: keyRead,
 		Args: []Argument{argKey, {Name: "index", Kind: "block", Flags: []string{"optional"},
 			Args: []Argument{integer("start"), integer("end"), argIndexUnit}}}}},
-	{Name: "bitpos", Code: 299, Arity: -3, Keys: oneKey, Run: findBit, Help: Help{
+	{Name: "bitpos", Code: 299, Arity: -3, Flags: InPlace, Keys: oneKey, Run: findBit, Help: Help{
 		Summary: "Finds the first set or clear bit in a string", Since: "2.8.7", Group: groupBitmap,
 		Complexity: perByte,
 		ACL:        aclBitmap, KeyFlags: keyRead,
@@ -30,13 +32,14 @@ var bitmapCommands = []*Command{
 				{Name: "end_index", Kind: "block", Flags: []string{"optional"},
 					Args: []Argument{integer("end"), argIndexUnit}},
 			}}}}},
-	{Name: "bitfield", Code: 300 | Writes, Arity: -2, Flags: Grows, Keys: oneKey, Run: bitfield(false), Help: Help{
-		Summary: "Reads and changes integers of any width within a string", Since: "3.2.0", Group: groupBitmap,
-		Complexity: perByte,
-		ACL:        aclBitmap, KeyFlags: keyExchange,
-		Args: []Argument{argKey, {Name: "operation", Kind: "oneof", Flags: []string{"optional", "multiple"},
-			Args: []Argument{argFieldGet, {Name: "write", Kind: "block", Args: argsFieldWrite}}}}}},
-	{Name: "bitfield_ro", Code: 301, Arity: -2, Flags: Fast, Keys: oneKey, Run: bitfield(true), Help: Help{
+	{Name: "bitfield", Code: 300 | Writes, Arity: -2, Flags: Grows | InPlace, Keys: oneKey, Run: bitfield(false),
+		Help: Help{
+			Summary: "Reads and changes integers of any width within a string", Since: "3.2.0", Group: groupBitmap,
+			Complexity: perByte,
+			ACL:        aclBitmap, KeyFlags: keyExchange,
+			Args: []Argument{argKey, {Name: "operation", Kind: "oneof", Flags: []string{"optional", "multiple"},
+				Args: []Argument{argFieldGet, {Name: "write", Kind: "block", Args: argsFieldWrite}}}}}},
+	{Name: "bitfield_ro", Code: 301, Arity: -2, Flags: Fast | InPlace, Keys: oneKey, Run: bitfield(true), Help: Help{
 		Summary: "Reads integers of any width within a string", Since: "6.0.0", Group: groupBitmap,
 		Complexity: constant,
 		ACL:        aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, argFieldGet}}},
@@ -82,15 +85,17 @@ func setBit(c *Call) {
 		c.fail(errBit)
 		return
 	}
-	v, ok := c.text()
+	s, ok := c.openString()
 	if !ok {
 		return
 	}
-	was := bitAt(payload(v), offset)
-	if bit := int64(c.Args[1][0] - '0'); bit != was || offset/8 >= int64(len(payload(v))) {
-		value := c.draft.edit(payload(v), int(offset/8), int(offset/8)+1)
-		value[offset/8] ^= byte(was^bit) << (7 - offset%8)
-		c.keep(v, value)
+	var b [1]byte
+	s.read(b[:], offset/8)
+	was := bitAt(b[:], offset%8)
+	if bit := int64(c.Args[1][0] - '0'); bit != was || offset/8 >= s.size() {
+		b[0] ^= byte(was^bit) << (7 - offset%8)
+		s.write(offset/8, b[:])
+		s.close()
 		c.event(StringEvents, "setbit")
 	}
 	c.int(was)
@@ -102,12 +107,7 @@ func parseBitOffset(b []byte) (offset int64, ok bool) {
 	return offset, ok && offset >= 0 && offset/8 < maxString
 }
 
-func bitAt(b []byte, offset int64) int64 {
-	if offset/8 >= int64(len(b)) {
-		return 0
-	}
-	return int64(b[offset/8] >> (7 - offset%8) & 1)
-}
+func bitAt(b []byte, offset int64) int64 { return int64(b[offset/8] >> (7 - offset%8) & 1) }
 
 // keep writes a new value and preserves the TTL of the old value v, which may be nil.
 func (c *Call) keep(v *causal.Version, value []byte) {
@@ -124,25 +124,27 @@ func getBit(c *Call) {
 		c.fail(errBitOffset)
 		return
 	}
-	if v, ok := c.text(); ok {
-		c.int(bitAt(payload(v), offset))
+	if s, ok := c.openString(); ok {
+		var b [1]byte
+		s.read(b[:], offset/8)
+		c.int(bitAt(b[:], offset%8))
 	}
 }
 
 // countBits is BITCOUNT key [start end [BYTE | BIT]].
 func countBits(c *Call) {
-	v, ok := c.text()
+	s, ok := c.openString()
 	switch {
 	case !ok:
 		return
-	case v == nil:
+	case !s.exists:
 		c.int(0)
 		return
 	case len(c.Args) == 1 || len(c.Args) > 3:
 		c.fail(errSyntax)
 		return
 	}
-	from, to := int64(0), int64(len(v.Payload))*8
+	from, to := int64(0), s.size()*8
 	if len(c.Args) > 1 {
 		start, ok1 := ParseInt(c.Args[0])
 		end, ok2 := ParseInt(c.Args[1])
@@ -161,7 +163,22 @@ func countBits(c *Call) {
 		}
 		from, to = bitRange(start, end, to, unit)
 	}
-	c.int(ones(v.Payload, from, to))
+	n := int64(0)
+	s.bitPieces(from, to, func(b []byte, _, from, to int64) bool {
+		n += ones(b, from, to)
+		return true
+	})
+	c.int(n)
+}
+
+// bitPieces calls f with the pieces of the string that hold the bits in [from, to), until f returns false. first is the
+// position of a piece's first bit, and the range that f gets is relative to it.
+func (s *stringValue) bitPieces(from, to int64, f func(b []byte, first, from, to int64) bool) {
+	for at, b := range s.Pieces(int(from/8), int((to+7)/8)) {
+		if first := int64(at) * 8; !f(b, first, max(from-first, 0), min(to-first, int64(len(b))*8)) {
+			return
+		}
+	}
 }
 
 // indexUnit returns the number of bits per index.
@@ -221,11 +238,11 @@ func findBit(c *Call) {
 		c.fail("ERR The bit argument must be 1 or 0.")
 		return
 	}
-	v, ok := c.text()
+	s, ok := c.openString()
 	switch {
 	case !ok:
 		return
-	case v == nil:
+	case !s.exists:
 		c.int(-bit)
 		return
 	case len(c.Args) > 4:
@@ -249,8 +266,14 @@ func findBit(c *Call) {
 		c.fail(errNotInteger)
 		return
 	}
-	from, to := bitRange(start, end, int64(len(v.Payload))*8, unit)
-	at := indexBit(v.Payload, bit, from, to)
+	from, to := bitRange(start, end, s.size()*8, unit)
+	at := int64(-1)
+	s.bitPieces(from, to, func(b []byte, first, from, to int64) bool {
+		if i := indexBit(b, bit, from, to); i >= 0 {
+			at = first + i
+		}
+		return at < 0
+	})
 	if at < 0 && bit == 0 && from < to && len(c.Args) < 3 {
 		at = to
 	}

@@ -85,8 +85,9 @@ func (c *Call) Run() {
 
 // run is Run for a command that may be followed by others of the same operation.
 func (c *Call) run() {
-	c.begin()
-	switch cmd := c.Rules.command(c.Code); {
+	cmd := c.Rules.command(c.Code)
+	c.begin(c.Row.Text != nil && inPlace(c.Code, cmd))
+	switch {
 	case cmd != nil:
 		cmd.Run(c)
 		c.eventsBefore()
@@ -117,8 +118,19 @@ func (c *Call) run() {
 	}
 }
 
-// begin clears the results of the previous command.
-func (c *Call) begin() {
+// inPlace reports whether an operation has the InPlace property. cmd is its command, or nil if it is not in the table.
+func inPlace(code Code, cmd *Command) bool {
+	if cmd != nil {
+		return cmd.Flags&InPlace != 0
+	}
+	return code == Watch || code == Evict || code == Drop || code&^Writes == chainCode
+}
+
+// begin clears the results of the previous command. Unless inPlace is set, it flattens a large string.
+func (c *Call) begin(inPlace bool) {
+	if c.Row.Text != nil && !inPlace {
+		c.flat()
+	}
 	c.Reply, c.After, c.Dots, c.Stamp = Reply{}, causal.Row{}, c.Dots[:0], c.HLC
 	c.ReadsState, c.Replaces, c.Renews, c.Conditional, c.Concurrent = false, false, false, false, false
 	c.Events = c.Events[:0]
@@ -131,13 +143,23 @@ func (c *Call) shown() *causal.Version {
 	return c.current()
 }
 
-// text is shown for string commands. If the key has another type, it replies WRONGTYPE and ok is false.
-func (c *Call) text() (v *causal.Version, ok bool) {
+// shownString is shown for string commands. If the key has another type, it replies WRONGTYPE and ok is false.
+func shownString(c *Call) (v *causal.Version, ok bool) {
 	if v = c.shown(); v != nil && v.Kind != causal.KindString {
 		c.fail(errWrongType)
 		return nil, false
 	}
 	return v, true
+}
+
+// text is shownString for a command that reads the whole string from the version's payload.
+func (c *Call) text() (v *causal.Version, ok bool) {
+	if v, ok = shownString(c); v != nil && c.Row.Text != nil {
+		c.value = *v
+		c.value.Payload = c.Row.Text.Slice(0, c.Row.Text.Len())
+		return &c.value, true
+	}
+	return v, ok
 }
 
 // put writes a string that replaces all versions that the coordinator holds. expiry is in unix ms; 0 means no TTL.

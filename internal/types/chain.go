@@ -115,6 +115,7 @@ func (c *Call) runChain() {
 		if writes > 0 {
 			one.Row = one.Row.ToEditable()
 		}
+		before := one.Row
 		one.run()
 		if len(chain.replies)+len(one.Reply.Value) > maxReplies {
 			refuse("ERR the replies to commands on one key are larger than 256 MiB: send fewer of them at once")
@@ -125,6 +126,9 @@ func (c *Call) runChain() {
 		c.ReadsState = c.ReadsState || one.ReadsState && !c.Replaces
 		c.Conditional = c.Conditional || one.Conditional && !c.Replaces
 		if len(one.Dots) == 0 {
+			if before.Text != nil { // the command may have flattened it
+				one.Row = before
+			}
 			continue
 		}
 		writes, overwrites = writes+1, overwrites || one.Replaces || !one.Conditional

@@ -9,7 +9,7 @@ import (
 
 // claimCommands are conditional writes: among concurrent clients, only one succeeds. SET NX is one too.
 var claimCommands = []*Command{
-	{Name: "setnx", Code: 96 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: setNew, Help: Help{
+	{Name: "setnx", Code: 96 | Writes, Arity: 3, Flags: Fast | Grows | InPlace, Keys: oneKey, Run: setNew, Help: Help{
 		Summary: "Sets a key if it does not exist; only one concurrent client succeeds", Since: "1.0.0",
 		Group: groupString, Complexity: constant,
 		ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, argValue}}},

@@ -96,6 +96,6 @@ func (s *Space) Abandon(errText string) {
 
 func (s *Space) unchanged(key, mark []byte) (is bool) {
 	s.Compares = true
-	s.On(key, func(c *Call) { is = c.unchanged(mark) })
+	s.on(key, true, func(c *Call) { is = c.unchanged(mark) })
 	return is
 }

@@ -44,21 +44,22 @@ func hllObserve(element []byte) (register int64, run uint8) {
 	return int64(hash % hllRegisters), uint8(bits.TrailingZeros64(hash>>hllBits|1<<(64-hllBits))) + 1
 }
 
-// denseRegister reads a register of the dense encoding.
-func denseRegister(b []byte, register int64) uint8 {
-	b = b[hllHeaderSize+register/4*3:]
-	return uint8((uint32(b[0]) | uint32(b[1])<<8 | uint32(b[2])<<16) >> (6 * (register % 4)) & 63)
+// raiseDense gives a register of the dense encoding at least a value, and reports whether that changed it.
+func raiseDense(s *stringValue, register int64, value uint8) bool {
+	var b [4]byte // three bytes hold four registers
+	offset, shift := hllHeaderSize+register/4*3, 6*(register%4)
+	s.read(b[:3], offset)
+	x := binary.LittleEndian.Uint32(b[:])
+	if uint8(x>>shift&63) >= value {
+		return false
+	}
+	binary.LittleEndian.PutUint32(b[:], x&^(63<<shift)|uint32(value)<<shift)
+	s.write(offset, b[:3])
+	return true
 }
 
-// setDenseRegister changes a register of the dense encoding, and marks the cached estimate as stale.
-func setDenseRegister(b []byte, register int64, value uint8) {
-	clear(b[len("HYLL"):hllHeaderSize])
-	b[hllHeaderSize-1] = hllStale
-	flip := uint32(denseRegister(b, register)^value) << (6 * (register % 4))
-	for i := range int64(3) {
-		b[hllHeaderSize+register/4*3+i] ^= byte(flip >> (8 * i))
-	}
-}
+// hllDenseHeader is the header of the dense encoding, with a stale cached estimate.
+const hllDenseHeader = "HYLL\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80"
 
 // merge makes h the union of itself and another HyperLogLog.
 func (h *hyperLogLog) merge(other *hyperLogLog) {
@@ -119,9 +120,7 @@ func (h *hyperLogLog) encode() []byte {
 			return b
 		}
 	}
-	b := make([]byte, hllHeaderSize, hllDenseSize)
-	copy(b, "HYLL")
-	b[hllHeaderSize-1] = hllStale
+	b := append(make([]byte, 0, hllDenseSize), hllDenseHeader...)
 	for i := 0; i < hllRegisters; i += 4 {
 		r := h.registers[i : i+4]
 		x := uint32(r[0]) | uint32(r[1])<<6 | uint32(r[2])<<12 | uint32(r[3])<<18

@@ -3,11 +3,13 @@ package types
 import "shoal/internal/causal"
 
 var hyperLogLogCommands = []*Command{
-	{Name: "pfadd", Code: 304 | Writes, Arity: -2, Flags: Fast | Grows, Keys: oneKey, Run: hyperLogLogAdd, Help: Help{
-		Summary: "Adds elements to a HyperLogLog, and returns whether its estimate may have changed", Since: "2.8.9",
-		Group: groupHyperLogLog, Complexity: constant,
-		ACL: aclHyperLogLog, KeyFlags: keyInsert,
-		Args: []Argument{argKey, {Name: "element", Kind: "string", Flags: []string{"optional", "multiple"}}}}},
+	{Name: "pfadd", Code: 304 | Writes, Arity: -2, Flags: Fast | Grows | Combines | InPlace, Keys: oneKey,
+		Run: hyperLogLogAdd, Help: Help{
+			Summary: "Adds elements to a HyperLogLog, and returns whether its estimate may have changed",
+			Since:   "2.8.9",
+			Group:   groupHyperLogLog, Complexity: constant,
+			ACL: aclHyperLogLog, KeyFlags: keyInsert,
+			Args: []Argument{argKey, {Name: "element", Kind: "string", Flags: []string{"optional", "multiple"}}}}},
 	{Name: "pfcount", Code: 305, Arity: -2, Keys: allKeys, Across: hyperLogLogCount, Help: Help{
 		Summary: "Estimates the number of distinct elements in HyperLogLogs", Since: "2.8.9",
 		Group: groupHyperLogLog, Complexity: perKey,
@@ -51,51 +53,55 @@ func (c *Call) hyperLogLog(h *hyperLogLog) (v *causal.Version, ok bool) {
 }
 
 func hyperLogLogAdd(c *Call) {
-	v, ok := c.text()
+	s, ok := c.openString()
 	if !ok {
 		return
 	}
-	var changed []byte
-	if b := payload(v); isHyperLogLog(b) && b[4] != hllSparse && c.Row.LiveCount(c.Now) == 1 {
-		changed = addToDense(c, b)
-	} else if changed, ok = addToDecoded(c); !ok {
-		return
+	var header [hllHeaderSize]byte
+	s.read(header[:], 0)
+	if s.Len() == hllDenseSize && string(header[:5]) == hllDenseHeader[:5] && c.Row.LiveCount(c.Now) == 1 {
+		addToDense(c, &s, string(header[:]) == hllDenseHeader)
+	} else {
+		addToDecoded(c)
 	}
-	if c.int(0); changed != nil {
-		c.keep(v, changed)
+	if len(c.Dots) > 0 {
 		c.event(StringEvents, "pfadd")
 		c.int(1)
 	}
 }
 
-// addToDense adds the arguments to a dense HyperLogLog without decoding it. It returns nil if no register changes.
-func addToDense(c *Call, b []byte) (changed []byte) {
+// addToDense adds the arguments to a dense HyperLogLog without decoding it, and writes it if a register changes. stale
+// says that its header needs no change then.
+func addToDense(c *Call, s *stringValue, stale bool) {
+	changed := false
 	for _, element := range c.Args {
-		if register, run := hllObserve(element); run > denseRegister(b, register) {
-			changed = c.draft.edit(b, 0, len(b))
-			setDenseRegister(changed, register, run)
-			b = changed
-		}
+		register, run := hllObserve(element)
+		changed = raiseDense(s, register, run) || changed
 	}
-	return changed
+	if c.int(0); !changed {
+		return
+	}
+	if !stale {
+		s.write(0, []byte(hllDenseHeader))
+	}
+	s.close()
 }
 
 // addToDecoded is addToDense for a key that is missing, is sparse or has siblings. If the value is not a HyperLogLog,
-// it replies with an error and ok is false.
-func addToDecoded(c *Call) (changed []byte, ok bool) {
+// it replies with an error.
+func addToDecoded(c *Call) {
 	var h hyperLogLog
 	v, ok := c.hyperLogLog(&h)
 	if !ok {
-		return nil, false
+		return
 	}
-	differs := v == nil
+	changed := v == nil
 	for _, element := range c.Args {
-		differs = h.add(element) || differs
+		changed = h.add(element) || changed
 	}
-	if !differs {
-		return nil, true
+	if c.int(0); changed {
+		c.keep(v, h.encode())
 	}
-	return h.encode(), true
 }
 
 // hyperLogLogs merges the HyperLogLogs of several keys, or returns an error text.

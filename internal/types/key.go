@@ -3,21 +3,22 @@ package types
 import "shoal/internal/causal"
 
 var keyCommands = []*Command{
-	{Name: "del", Code: 80 | Writes, Arity: -2, Keys: allKeys, Join: Sum, Run: del, Help: Help{
+	{Name: "del", Code: 80 | Writes, Arity: -2, Flags: InPlace, Keys: allKeys, Join: Sum, Run: del, Help: Help{
 		Summary: "Removes keys and returns how many existed", Since: "1.0.0", Group: groupGeneric,
 		Complexity: perKey,
 		ACL:        aclKeyspace, Tips: tipsSum, KeyFlags: keyRemove, Args: []Argument{argKeys}}},
-	{Name: "unlink", Code: 81 | Writes, Arity: -2, Flags: Fast, Keys: allKeys, Join: Sum, Run: del, Help: Help{
-		Summary: "Removes keys, the same as DEL", Since: "4.0.0", Group: groupGeneric, Complexity: perKey,
-		ACL: aclKeyspace, Tips: tipsSum, KeyFlags: keyRemove, Args: []Argument{argKeys}}},
-	{Name: "exists", Code: 82, Arity: -2, Flags: Fast, Keys: allKeys, Join: Sum, Run: exists, Help: Help{
+	{Name: "unlink", Code: 81 | Writes, Arity: -2, Flags: Fast | InPlace, Keys: allKeys, Join: Sum, Run: del,
+		Help: Help{
+			Summary: "Removes keys, the same as DEL", Since: "4.0.0", Group: groupGeneric, Complexity: perKey,
+			ACL: aclKeyspace, Tips: tipsSum, KeyFlags: keyRemove, Args: []Argument{argKeys}}},
+	{Name: "exists", Code: 82, Arity: -2, Flags: Fast | InPlace, Keys: allKeys, Join: Sum, Run: exists, Help: Help{
 		Summary: "Counts the keys that exist", Since: "1.0.0", Group: groupGeneric, Complexity: perKey,
 		ACL: aclKeyspace, Tips: tipsSum, KeyFlags: keyLook, Args: []Argument{argKeys}}},
-	{Name: "touch", Code: 83, Arity: -2, Flags: Fast, Keys: allKeys, Join: Sum, Run: exists, Help: Help{
+	{Name: "touch", Code: 83, Arity: -2, Flags: Fast | InPlace, Keys: allKeys, Join: Sum, Run: exists, Help: Help{
 		Summary: "Counts the keys that exist, the same as EXISTS", Since: "3.2.1", Group: groupGeneric,
 		Complexity: perKey,
 		ACL:        aclKeyspace, Tips: tipsSum, KeyFlags: keyLook, Args: []Argument{argKeys}}},
-	{Name: "type", Code: 84, Arity: 2, Flags: Fast, Keys: oneKey, Run: typeOf, Help: Help{
+	{Name: "type", Code: 84, Arity: 2, Flags: Fast | InPlace, Keys: oneKey, Run: typeOf, Help: Help{
 		Summary: "Returns the type of a key's value", Since: "1.0.0", Group: groupGeneric, Complexity: constant,
 		ACL: aclKeyspace, KeyFlags: keyLook, Args: []Argument{argKey}}},
 }

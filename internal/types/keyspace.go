@@ -188,5 +188,5 @@ func (s *Space) visibleKeys(keys []ListedKey, end ring.Cursor) (visible []Listed
 // Drop deletes a key without a keyspace event, as FLUSHDB does.
 func (s *Space) Drop(key []byte) Reply {
 	s.call.Code, s.call.Args = Drop, nil
-	return s.on(key, (*Call).drop)
+	return s.on(key, true, (*Call).drop)
 }

@@ -18,7 +18,7 @@ import (
 // that had not seen the sibling either, or it is concurrent with a visible value of another type. It produces no reply
 // and no event; those of the first attempt apply.
 func (c *Call) Renew(set []causal.Version, newest causal.Dot) (ok bool) {
-	c.begin()
+	c.begin(false)
 	// The first attempt replaced what its coordinator had written of these elements before.
 	first := func(d causal.Dot) bool { return d.Actor == newest.Actor && d.Seq <= newest.Seq }
 	e, shown := c.open(set[0].Kind)

@@ -171,7 +171,7 @@ func (s *Space) Do(code Code, key []byte, args [][]byte) Reply {
 	cmd := s.Rules.command(code)
 	switch {
 	case code == Watch:
-		return s.on(key, (*Call).watch)
+		return s.on(key, true, (*Call).watch)
 	case cmd == nil:
 		return Reply{Form: Error, Err: errNotHere}
 	case cmd.Flags&Dots != 0:
@@ -182,20 +182,20 @@ func (s *Space) Do(code Code, key []byte, args [][]byte) Reply {
 		return cmd.Across(s, args)
 	}
 	s.call.Code, s.call.Args = code, args
-	return s.on(key, cmd.Run)
+	return s.on(key, inPlace(code, cmd), cmd.Run)
 }
 
 // On calls run on a key as if it were a single-key command, and returns its reply. It is for steps that no command
 // implements. run must not use the Space.
 func (s *Space) On(key []byte, run func(*Call)) Reply {
 	s.call.Code, s.call.Args = s.code, nil
-	return s.on(key, func(c *Call) {
+	return s.on(key, false, func(c *Call) {
 		run(c)
 		c.draft.share() // run may have kept the value
 	})
 }
 
-func (s *Space) on(key []byte, run func(*Call)) Reply {
+func (s *Space) on(key []byte, inPlace bool, run func(*Call)) Reply {
 	x, errText := s.find(key)
 	if x == nil {
 		return Reply{Form: Error, Err: errText}
@@ -208,7 +208,7 @@ func (s *Space) on(key []byte, run func(*Call)) Reply {
 	c.Row = x.row
 	s.protect(x)
 	c.draft = x.draft
-	c.begin()
+	c.begin(inPlace)
 	run(c)
 	c.draft.detach(&c.Reply)
 	c.eventsBefore()

@@ -7,36 +7,39 @@ var stringCommands = []*Command{
 		Summary: "Returns the value of a key, or the newest of its siblings", Since: "1.0.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey}}},
-	{Name: "set", Code: 18 | Writes, Arity: -3, Flags: Grows, Keys: oneKey, Run: set, Help: Help{
+	{Name: "set", Code: 18 | Writes, Arity: -3, Flags: Grows | InPlace, Keys: oneKey, Run: set, Help: Help{
 		Summary: "Sets a key to a value, replacing every version the coordinator holds", Since: "1.0.0",
 		Group: groupString, Complexity: constant,
 		ACL: aclString, KeyFlags: keyExchange,
 		Args: []Argument{argKey, argValue, Choice("condition", Token("nx", "NX"), Token("xx", "XX")),
 			optional(Token("get", "GET")),
 			Choice("expiration", append(timeChoices[:4:4], Token("keepttl", "KEEPTTL"))...)}}},
-	{Name: "setex", Code: 19 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setExpiring(seconds), Help: Help{
-		Summary: "Sets a key to a value that expires after seconds", Since: "2.0.0", Group: groupString,
-		Complexity: constant,
-		ACL:        aclString, KeyFlags: keyOverwrite, Args: []Argument{argKey, argSeconds, argValue}}},
-	{Name: "psetex", Code: 20 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setExpiring(millis), Help: Help{
-		Summary: "Sets a key to a value that expires after milliseconds", Since: "2.6.0", Group: groupString,
-		Complexity: constant,
-		ACL:        aclString, KeyFlags: keyOverwrite, Args: []Argument{argKey, argMillis, argValue}}},
+	{Name: "setex", Code: 19 | Writes, Arity: 4, Flags: Grows | InPlace, Keys: oneKey, Run: setExpiring(seconds),
+		Help: Help{
+			Summary: "Sets a key to a value that expires after seconds", Since: "2.0.0", Group: groupString,
+			Complexity: constant,
+			ACL:        aclString, KeyFlags: keyOverwrite, Args: []Argument{argKey, argSeconds, argValue}}},
+	{Name: "psetex", Code: 20 | Writes, Arity: 4, Flags: Grows | InPlace, Keys: oneKey, Run: setExpiring(millis),
+		Help: Help{
+			Summary: "Sets a key to a value that expires after milliseconds", Since: "2.6.0", Group: groupString,
+			Complexity: constant,
+			ACL:        aclString, KeyFlags: keyOverwrite, Args: []Argument{argKey, argMillis, argValue}}},
 	{Name: "mget", Code: 21, Arity: -2, Flags: Fast | LargeReply, Keys: allKeys, Join: List, Run: getAny, Help: Help{
 		Summary: "Returns the values of several keys", Since: "1.0.0", Group: groupString, Complexity: perKey,
 		ACL: aclString, Tips: tipsGather, KeyFlags: keyRead, Args: []Argument{argKeys}}},
-	{Name: "mset", Code: 22 | Writes, Arity: -3, Flags: Grows, Keys: keyPairs, Join: AllOK, Run: set, Help: Help{
-		Summary: "Sets several keys; not atomic in database 0", Since: "1.0.1", Group: groupString,
-		Complexity: perKey,
-		ACL:        aclString, Tips: tipsAllOK, KeyFlags: keyOverwrite, Args: []Argument{
-			{Name: "key_value", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argKey, argValue}}}}},
-	{Name: "strlen", Code: 23, Arity: 2, Flags: Fast, Keys: oneKey, Run: length, Help: Help{
+	{Name: "mset", Code: 22 | Writes, Arity: -3, Flags: Grows | InPlace, Keys: keyPairs, Join: AllOK, Run: set,
+		Help: Help{
+			Summary: "Sets several keys; not atomic in database 0", Since: "1.0.1", Group: groupString,
+			Complexity: perKey,
+			ACL:        aclString, Tips: tipsAllOK, KeyFlags: keyOverwrite, Args: []Argument{
+				{Name: "key_value", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argKey, argValue}}}}},
+	{Name: "strlen", Code: 23, Arity: 2, Flags: Fast | InPlace, Keys: oneKey, Run: length, Help: Help{
 		Summary: "Returns the length of a value in bytes", Since: "2.2.0", Group: groupString, Complexity: constant,
 		ACL: aclString, KeyFlags: keyLook, Args: []Argument{argKey}}},
-	{Name: "getrange", Code: 24, Arity: 4, Flags: LargeReply, Keys: oneKey, Run: getRange, Help: Help{
+	{Name: "getrange", Code: 24, Arity: 4, Flags: LargeReply | InPlace, Keys: oneKey, Run: getRange, Help: Help{
 		Summary: "Returns a substring of a value", Since: "2.4.0", Group: groupString, Complexity: perByte,
 		ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("end")}}},
-	{Name: "substr", Code: 25, Arity: 4, Flags: LargeReply, Keys: oneKey, Run: getRange, Help: Help{
+	{Name: "substr", Code: 25, Arity: 4, Flags: LargeReply | InPlace, Keys: oneKey, Run: getRange, Help: Help{
 		Summary: "Returns a substring of a value, the same as GETRANGE", Since: "1.0.0", Group: groupString,
 		Complexity: perByte,
 		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("end")}}},
@@ -44,11 +47,12 @@ var stringCommands = []*Command{
 		Summary: "Sets a key and returns its old value", Since: "1.0.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, argValue}}},
-	{Name: "append", Code: 27 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: appendTo, Help: Help{
-		Summary: "Appends to a value, creating the key if necessary, and returns the new length", Since: "2.0.0",
-		Group: groupString, Complexity: perByte,
-		ACL: aclString, KeyFlags: keyInsert, Args: []Argument{argKey, argValue}}},
-	{Name: "setrange", Code: 28 | Writes, Arity: 4, Flags: Grows, Keys: oneKey, Run: setRange, Help: Help{
+	{Name: "append", Code: 27 | Writes, Arity: 3, Flags: Fast | Grows | InPlace, Keys: oneKey, Run: appendTo,
+		Help: Help{
+			Summary: "Appends to a value, creating the key if necessary, and returns the new length", Since: "2.0.0",
+			Group: groupString, Complexity: perByte,
+			ACL: aclString, KeyFlags: keyInsert, Args: []Argument{argKey, argValue}}},
+	{Name: "setrange", Code: 28 | Writes, Arity: 4, Flags: Grows | InPlace, Keys: oneKey, Run: setRange, Help: Help{
 		Summary: "Overwrites part of a value, extending it if necessary, and returns the new length",
 		Since:   "2.2.0", Group: groupString, Complexity: perByte,
 		ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, integer("offset"), argValue}}},
@@ -68,8 +72,8 @@ func getAny(c *Call) {
 }
 
 func length(c *Call) {
-	if v, ok := c.text(); ok {
-		c.int(int64(len(payload(v))))
+	if s, ok := c.openString(); ok {
+		c.int(s.size())
 	}
 }
 
@@ -89,12 +93,11 @@ func getRange(c *Call) {
 		c.fail(errNotInteger)
 		return
 	}
-	v, ok := c.text()
+	s, ok := c.openString()
 	if !ok {
 		return
 	}
-	value := payload(v)
-	n := int64(len(value))
+	n := s.size()
 	backwards := start < 0 && end < 0 && start > end
 	if start < 0 {
 		start = max(0, n+start)
@@ -106,7 +109,7 @@ func getRange(c *Call) {
 		c.bulk([]byte{})
 		return
 	}
-	c.bulk(value[start : end+1])
+	c.bulk(s.Slice(int(start), int(end)+1))
 }
 
 func getSet(c *Call) {
@@ -120,8 +123,8 @@ func getSet(c *Call) {
 }
 
 func appendTo(c *Call) {
-	if v, ok := c.text(); ok {
-		c.splice("append", v, int64(len(payload(v))), c.Args[0])
+	if s, ok := c.openString(); ok {
+		s.splice("append", s.size(), c.Args[0])
 	}
 }
 
@@ -135,13 +138,13 @@ func setRange(c *Call) {
 		c.fail(errOffset)
 		return
 	}
-	v, ok := c.text()
+	s, ok := c.openString()
 	switch {
 	case !ok:
 	case len(c.Args[1]) == 0:
-		c.int(int64(len(payload(v))))
+		c.int(s.size())
 	default:
-		c.splice("setrange", v, offset, c.Args[1])
+		s.splice("setrange", offset, c.Args[1])
 	}
 }
 
@@ -149,18 +152,14 @@ func setRange(c *Call) {
 const maxString = 64 << 20
 
 // splice overwrites a value from an offset, keeps its TTL and replies with the new length.
-func (c *Call) splice(event string, v *causal.Version, offset int64, by []byte) {
+func (s *stringValue) splice(event string, offset int64, by []byte) {
+	c := s.call
 	if offset > maxString-int64(len(by)) {
 		c.fail(errTooLong)
 		return
 	}
-	was, expiry := payload(v), int64(0)
-	if v != nil {
-		expiry = v.Expiry
-	}
-	value := c.draft.edit(was, int(offset), int(offset)+len(by))
-	copy(value[offset:], by)
-	c.put(value, expiry)
+	s.write(offset, by)
+	s.close()
 	c.event(StringEvents, event)
-	c.int(int64(len(value)))
+	c.int(s.size())
 }

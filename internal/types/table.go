@@ -32,7 +32,7 @@ type Command struct {
 }
 
 // Flags describe properties of a command.
-type Flags uint8
+type Flags uint16
 
 // The flags. A command's Code says whether it may write.
 const (
@@ -49,6 +49,9 @@ const (
 	Combines
 	// may need only a small part of its largest key; see Visit. With Stores, the first key is the destination.
 	Narrows
+	// gets a large string as it is stored, so it may read its bytes only through Call.openString or Call.text. Other
+	// commands get a flat copy.
+	InPlace
 )
 
 // Keys says which arguments are keys. The arguments between one key and the next belong to the first.

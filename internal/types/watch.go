@@ -58,7 +58,9 @@ func (c *Call) unchanged(mark []byte) bool {
 	if len(mark) > 0 && len(mark) < markSize {
 		return bytes.Equal(mark, c.liveHash())
 	}
-	c.flat()
+	if c.Row.Large() {
+		c.flat()
+	}
 	live := 0
 	for was := range slices.Chunk(mark, markSize) {
 		live += int(was[0])

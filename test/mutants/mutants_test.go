@@ -111,8 +111,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"an owner acknowledges a summary that it cannot resolve", "coord/responder_write.go",
-		"in.Delta != nil && !own.Vector.CoversAll(in.Delta.From) || !own.Resolves(*in):",
-		"in.Delta != nil && !in.IsSummary() && !own.Vector.CoversAll(in.Delta.From):",
+		"rep.Lacks(own, *in) || !own.Resolves(*in):", "!in.IsSummary() && rep.Lacks(own, *in):",
 		"./coord", "TestWhatNoSyncBringsIsWrittenBackInFull",
 	},
 	{

@@ -1,0 +1,87 @@
+package cluster
+
+import (
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/node"
+)
+
+// What the nodes allocate shows whether any of them copies the string, logs it or sends it.
+func TestLargeStringCostIsIndependentOfSize(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		const size, script = 2_000_000, "redis.call('append', KEYS[1], 'a') return redis.call('getbit', KEYS[1], 9)"
+		commands := [][]any{
+			{"SETBIT", "s", 8*size - 2, 1}, {"BITFIELD", "s", "INCRBY", "u16", 8120, 1}, {"APPEND", "s", "tail"},
+			{"SETRANGE", "s", size / 2, "new"}, {"EXPIRE", "s", 100}, {"PERSIST", "s"}, {"GETBIT", "s", 77},
+			{"GETRANGE", "s", 5, 99}, {"STRLEN", "s"}, {"TTL", "s"}, {"EXISTS", "s"}, {"EVAL", script, 1, "s"},
+		}
+		all := clients(n1, n2, n3)
+		do(t, all[0], "SET", "s", strings.Repeat("v", size))
+		for _, c := range all {
+			do(t, c, "EVAL", script, 1, "s")
+		}
+		time.Sleep(3 * time.Second)
+		for _, c := range all {
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			for _, pipe := range []redis.Pipeliner{c.Pipeline(), c.TxPipeline()} {
+				for _, command := range commands {
+					do(t, c, command...)
+					pipe.Do(t.Context(), command...)
+				}
+				if _, err := pipe.Exec(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > size*3/4 {
+				t.Errorf("the commands allocate %d bytes", after.TotalAlloc-before.TotalAlloc)
+			}
+		}
+	})
+}
+
+// Both sides of a network partition patch one string, and end with two whole values. A node that crashes and misses
+// patches catches up.
+func TestLargeStringsSurviveNetworkPartitionAndCrash(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three(func(o *node.Options) { o.W, o.R = 1, 3 })
+		there, base := n2.client(), strings.Repeat("v", 20_000)
+		do(t, there, "SET", "s", base)
+		do(t, there, "APPEND", "s", "both")
+		time.Sleep(3 * time.Second)
+		w.net.Isolate(n1.ip)
+		time.Sleep(3 * time.Second)
+		do(t, n1.client(func(o *redis.Options) { o.Dialer = w.dialer(n1.ip) }), "APPEND", "s", " few")
+		time.Sleep(time.Second)
+		do(t, there, "APPEND", "s", " many")
+		w.net.HealAll()
+		w.together(30*time.Second, n1, n2, n3)
+		_, values := versions(t, there, "s")
+		if got := strings.ReplaceAll(strings.Join(values, ","), base, ""); got != "both many,both few" &&
+			got != "both few,both many" {
+			t.Fatalf("the siblings end in %.99q", got)
+		}
+
+		value := base + "both many"
+		for i := range 20 {
+			if value += "+"; i == 10 {
+				n3.kill()
+				time.Sleep(3 * time.Second)
+			}
+			do(t, there, "APPEND", "s", "+")
+		}
+		n3.up()
+		w.together(30*time.Second, n1, n2, n3)
+		for _, c := range clients(n1, n2, n3) {
+			if got := c.Get(t.Context(), "s").Val(); got != value {
+				t.Errorf("the string ends in %.99q", strings.TrimPrefix(got, base))
+			}
+		}
+	})
+}
