@@ -70,7 +70,7 @@ type Config struct {
 	elements   bool  // keys are collections
 	reuses     bool  // memory is overwritten when a real node would use it again: see lender
 	heavy      int   // ... and as heavy ones from so many elements on; 0: never
-	grown      bool  // owners keep all collections as large ones, and tell each other differences
+	grown      bool  // owners treat all collections and strings as large ones, and send deltas
 	taken      bool  // one row is taken without what it follows, as where much would have to be pulled
 	lease      int64 // how long first owners may answer reads alone, ms, 0: never
 	readers    int   // percent of the operations that are reads at first owners

@@ -51,6 +51,7 @@
 //	longscripts  long-running scripts lose no write beside other writers, and without faults are isolated
 //	ledger     no transaction sees a part of another, on any replica, while the first two owners are partitioned
 //	queue      one broken link or a clean restart repeats no job and no number
+//	patching   every replica rebuilds the string that a patch stands for, and without faults no APPEND is lost
 //
 // Cluster bootstrap has a separate simulation, in which nodes with empty data directories form a cluster while they
 // crash, lose their data and are partitioned (founding.go).

@@ -189,7 +189,9 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 		msg.Flags &^= wire.FlagLearner
 	case bug(LearnerTakenForOwner) && msg.Kind == wire.MsgSyncing:
 		msg.Blob = make([]byte, len(msg.Blob))
-	case bug(DeltaUnchecked) && msg.Row.Delta != nil:
+	case bug(PatchOnWrongBase) && msg.Row.IsPatch():
+		n.rebasePatch(msg)
+	case bug(DeltaUnchecked) && msg.Row.Delta != nil && !msg.Row.IsPatch():
 		d := *msg.Row.Delta
 		d.From, msg.Row.Delta = nil, &d
 	case (bug(BarrierSkipsClocks) || bug(BarrierResultNotHeld)) && msg.Kind == wire.MsgClock && msg.Clock != nil:

@@ -134,6 +134,7 @@ const (
 	GapsIgnored             // a transaction runs on rows that are ahead of every clock that it knows
 	StoredBeforeVote        // the coordinator stores a transaction with WATCH before its vote
 	ExtensionNotAwaited     // a replica collects expired elements without having synced since their deadline
+	PatchOnWrongBase        // an owner applies a patch to another version than the one that it follows
 	bugs
 )
 
@@ -262,6 +263,7 @@ var bugNames = [bugs]string{
 	"a transaction ignores gaps in its rows",
 	"a transaction is stored before its vote",
 	"elements collected despite a missed extension",
+	"patch applied to the wrong base",
 }
 
 func (b Bug) String() string { return bugNames[b] }

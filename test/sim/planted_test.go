@@ -85,6 +85,7 @@ var foundBy = map[Bug]string{
 	LongRunNotValidated:     "longscripts",
 	StoredBeforeVote:        "watch",
 	GapsIgnored:             "ledger",
+	PatchOnWrongBase:        "patching",
 }
 
 // manyFoundings is what planted bugs are to be found by.

@@ -313,14 +313,14 @@ func (d *disk) Row(ref wire.Ref) (causal.Row, error) {
 	return d.lend(row), nil
 }
 
-// Look shows a collection as a large one in worlds where all of them are.
+// Look shows a collection or string as a large one in worlds where all of them are.
 func (d *disk) Look(ref wire.Ref) (causal.Row, error) {
 	if row, ok := d.w.nodes[d.node].unvalidatedRow(ref); ok {
 		return row, nil
 	}
 	row, err := d.Row(ref)
 	if d.w.cfg.grown {
-		row = row.ToLarge(1)
+		row = withText(row.ToLarge(1))
 	}
 	return row, err
 }
@@ -335,6 +335,8 @@ func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	wrote, differs := row.DeltaTo(r.rows[string(ref.Key)].ToLarge(1))
 	if !differs {
 		wrote = causal.Row{}
+	} else if wrote.IsPatch() {
+		d.w.stats.patches++
 	}
 	row = row.Flat()
 	d.do(change{

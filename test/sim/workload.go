@@ -43,6 +43,7 @@ var workloadKinds = []workloadKind{
 	{"longscripts", shapeLongScripts, startLongScripts},
 	{"ledger", shapeLedger, startLedger},
 	{"queue", shapeQueue, startQueue},
+	{"patching", shapePatching, startPatching},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has

@@ -31,6 +31,7 @@ func TestSeedsOfWorkloads(t *testing.T) {
 		"queue":       func(s *Stats) int { return s.moved },
 		"longscripts": func(s *Stats) int { return s.scripts },
 		"ledger":      func(s *Stats) int { return s.scripts },
+		"patching":    func(s *Stats) int { return s.patches },
 	}
 	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
 		t.Fatalf("-workload %s: no such workload", *onlyWorkload)
