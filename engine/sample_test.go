@@ -15,7 +15,9 @@ func sampled(s *Store, expiring bool) map[string]int64 {
 	out := map[string]int64{}
 	for i := range uint64(400) {
 		random := i * 0x9E3779B97F4A7C15
-		s.Sample(0, random, ring.Cursor(random>>12), 5, expiring, func(x Sampled) { out[string(x.Key)] = x.Idle })
+		s.Sampler().Sample(0, ring.Cursor(random>>11), s.opt.Now(), 5, expiring, func(x Sampled) {
+			out[string(x.Key)] = x.Idle
+		})
 	}
 	return out
 }
@@ -66,7 +68,7 @@ func TestSamplesOfRowsOutOfMemory(t *testing.T) {
 		t.Fatal("all rows are in memory")
 	}
 	for key, idle := range sampled(s, false) {
-		if idle != outOfMemory {
+		if idle != NotInMemory {
 			t.Fatalf("%s: %d", key, idle)
 		}
 	}

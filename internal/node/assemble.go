@@ -40,7 +40,7 @@ func (n *Node) assemble() (requester, error) {
 	n.book.transport = n.transport
 	ask := requester{n.transport, n.world.Resolve}
 	post := courier{ask: ask, ring: n.book.current.Load, via: n.exec.via}
-	n.limiter = memoryLimiter{n.exec, &n.exec.evictor}
+	n.limiter = memoryLimiter{n.exec}
 	n.config = newConfiguration(n.env, n.exec, n.book, post, n.settings)
 	n.settings.OutOfMemory, n.settings.NodeParameters = n.limiter.outOfMemory, n.config.tunables.parameters()
 	n.server = resp.NewServer(n.serverOptions(back, commands))

@@ -15,6 +15,8 @@ type batch struct {
 	done    chan struct{}  // holds a token when left is 0
 	task    *loop.Conn     // if set, the event loop resumes this client instead
 	blocked *blockedClient // if set, the batch is this client's turn
+	then    func()         // if set, the batch is the evictor's, and this takes its results
+	weight  int64          // see evict.Gate
 }
 
 var batchPool = sync.Pool{New: func() any { return &batch{done: make(chan struct{}, 1)} }}
@@ -45,6 +47,8 @@ type batches struct {
 	turnsDone []*blockedClient // blocked clients whose turns have finished
 	// These clients resume only after the tick's frames have left, because the frames point into their buffers.
 	woken []*batch
+
+	finishedWeight int64 // of the batches that have ended since the evictor last looked
 
 	combiner coord.Combiner
 }
@@ -93,6 +97,11 @@ func (x *batches) put(token uint64, index int, r *wire.Result) {
 
 // end queues a finished batch's client to be resumed.
 func (x *batches) end(v *batch) {
+	x.finishedWeight += v.weight
+	if v.then != nil {
+		v.then()
+		return
+	}
 	if v.blocked != nil {
 		x.turnsDone = append(x.turnsDone, v.blocked)
 		v.release()
@@ -117,7 +126,7 @@ func (x *batches) wake() {
 // abandon ends every batch.
 func (x *batches) abandon() {
 	for i := range x.list {
-		if v := x.list[i].batch; v != nil {
+		if v := x.list[i].batch; v != nil && v.then == nil {
 			v.abandon()
 			x.end(v)
 		}
@@ -126,7 +135,7 @@ func (x *batches) abandon() {
 }
 
 func (v *batch) release() {
-	v.out, v.task, v.blocked = nil, nil, nil
+	v.out, v.task, v.blocked, v.weight = nil, nil, nil, 0
 	batchPool.Put(v)
 }
 
@@ -172,6 +181,6 @@ func (x *executor) accept(now int64, v *batch, ops []wire.Op) (later bool) {
 		}
 		return false
 	}
-	x.disk.execute(now, x.batches.add(v), ops)
+	x.evictor.admit(now, v, ops)
 	return true
 }

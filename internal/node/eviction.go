@@ -1,12 +1,10 @@
 package node
 
 import (
-	"bytes"
-	"cmp"
 	"slices"
 
 	"shoal/engine"
-	"shoal/internal/causal"
+	"shoal/internal/evict"
 	"shoal/internal/member"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -14,88 +12,208 @@ import (
 	"shoal/ring"
 )
 
-// evictor enforces maxmemory. It never deletes locally, because repair would bring back a key that only this replica
-// lacks. Instead the key's coordinator deletes it, like a DEL, if the key has not changed since it was chosen. So the
-// replicas agree, and no concurrent write is lost.
-//
-// All owners of a key reach their limits at about the same time. So each picks among the keys that it coordinates,
-// whose every use it has seen, and among the others only if it finds none.
-//
-// The executor's lock guards the evictor, except settings and overfull.
+// evictor enforces maxmemory, as package evict decides. The executor's lock guards it, except settings.
 type evictor struct {
 	env
 	member   *member.Member
 	store    *store
+	batches  *batches
 	settings *resp.Settings
-	overfull chan struct{} // holds a token when keys must be evicted
+	execute  func(now int64, token uint64, ops []wire.Op) // starts operations of clients
 
-	short      bool                 // this node is over its limit and can evict nothing
-	shortPeers map[ring.NodeID]bool // peers that report the same
-	barren     int                  // consecutive attempts that evicted nothing
-	pool       []victim             // the best candidates so far, the best one last
-	evicted    uint64               // keys
+	view    *policyView
+	budget  evict.Budget
+	victims *evict.Evictor
+	gate    evict.Gate
+
+	state   evict.State
+	peers   map[ring.NodeID]evict.State // as their frames report; a zero State is omitted
+	granted bool                        // peers hold quotas of this node
+	evicted uint64                      // keys
 }
 
-// victim is a key that may be evicted.
-type victim struct {
-	wire.Ref
-	score int64 // the higher, the better to evict
+func newEvictor(e env, s *store, b *batches, settings *resp.Settings) evictor {
+	view := &policyView{store: s, settings: settings, watch: types.Call{Code: types.Watch, Rules: &types.Rules{}}}
+	return evictor{
+		env: e, store: s, batches: b, settings: settings, peers: map[ring.NodeID]evict.State{},
+		view: view, victims: evict.NewEvictor(view, e.boot),
+	}
 }
 
-const (
-	poolSize   = 16   // as in Redis
-	maxEvicted = 128  // keys per batch, so that clients wait little
-	maxBarren  = 3    // failed attempts before writes are refused
-	minMemory  = 4096 // bytes; as in Redis, nothing fits into a lower maxmemory
-)
+// configure applies maxmemory and its policy.
+func (x *evictor) configure(now int64) {
+	evicts := x.settings.MemoryPolicy.Load().By != resp.Refuse
+	x.budget.Configure(now, x.settings.MaxMemory.Load(), evicts, x.store.Data())
+	x.victims.ForgetCandidates()
+	x.trackUses()
+}
 
-// checkLimit compares the data with maxmemory at the end of each tick. It reports whether short has changed, which the
-// peers must then be told.
-func (x *evictor) checkLimit() (changed bool) {
-	limit := x.settings.MaxMemory.Load()
-	if limit == 0 && !x.short {
+// evict starts the deletions that make room for the tick's writes. It must run after them, and before the tick is
+// stored.
+func (x *evictor) evict(now int64) {
+	x.view.wall = now + x.member.Clock.Ahead()
+	ops, bytes := x.victims.Choose(now)
+	if len(ops) == 0 {
+		return
+	}
+	results, before, promised := make([]wire.Result, len(ops)), x.store.Data(), int64(0)
+	token := x.batches.add(&batch{out: results, left: len(ops), then: func() {
+		x.evicted += uint64(x.victims.Finished(x.clock.now(), results, promised))
+	}})
+	x.member.Coord.Exec(now, token, ops)
+	promised = max(0, bytes-(before-x.store.Data()))
+	x.victims.Started(len(ops), promised)
+}
+
+// checkLimit compares the data with maxmemory at the end of each tick. It reports whether the node's state has changed,
+// which the peers must then be told.
+func (x *evictor) checkLimit(now int64) (changed bool) {
+	if x.budget.Observe(now, x.store.Data()) && x.member.Map() != nil {
+		x.divide(now)
+	}
+	was := x.state
+	if x.state = x.budget.State(now); x.state == was {
 		return false
 	}
-	short := false
-	switch {
-	case x.excess() <= 0:
-		x.barren = 0
-	case x.settings.MemoryPolicy.Load().By == resp.Refuse:
-		short = true
-	default:
-		short = x.barren >= maxBarren
-		wake(x.overfull)
-	}
-	if short == x.short {
-		return false
-	}
-	x.short = short
-	x.settings.MemoryShort.Store(short || len(x.shortPeers) > 0)
-	if short {
+	x.applyStates()
+	if x.state.Short && !was.Short {
 		x.log.Warn("this node holds more data than maxmemory and can evict nothing; refusing writes that may add data",
-			"data", x.store.Data(), "maxmemory", limit)
+			"data", x.store.Data(), "maxmemory", x.settings.MaxMemory.Load())
 	}
 	return true
 }
 
-// setPeerShort records whether a peer is out of memory.
-func (x *evictor) setPeerShort(peer ring.NodeID, short bool) {
-	if x.shortPeers[peer] == short {
+// divide gives this node and each connected peer its quota. This node evicts in place of a coordinator that does not
+// obey quotas, such as one of an earlier release.
+func (x *evictor) divide(now int64) {
+	nodes := []ring.NodeID{x.self.ID}
+	for _, peer := range x.member.Map().Members {
+		if peer.ID != x.self.ID && x.member.Connected(peer.ID) {
+			nodes = append(nodes, peer.ID)
+		}
+	}
+	var replicas []evict.Replica
+	for _, p := range x.store.Partitions() {
+		by, _ := x.member.Coord.Election.Nearest(p)
+		if !x.peers[by].Evicts || !slices.Contains(nodes, by) {
+			by = x.self.ID
+		}
+		replicas = append(replicas, evict.Replica{Partition: p, Evictor: by, Holding: x.view.Holding(p)})
+	}
+	quotas := x.budget.Divide(now, nodes, replicas)
+	x.setQuota(now, x.self.ID, quotas[0])
+	grants := quotas[0].Window > 0
+	for i := 1; i < len(nodes) && (grants || x.granted); i++ {
+		x.member.Send(nodes[i], wire.Message{Kind: wire.MsgQuota, Blob: quotas[i].Encode()})
+	}
+	x.granted = grants
+}
+
+func (x *evictor) setQuota(now int64, owner ring.NodeID, q wire.Quota) {
+	x.victims.SetQuota(now, owner, q)
+	x.applyStates()
+}
+
+// onFrame takes a peer's state and quota from its frame.
+func (x *evictor) onFrame(now int64, peer ring.NodeID, h wire.Header, msgs []wire.Message) {
+	x.setPeerState(peer, evict.State{
+		Evicts:   h.State&wire.StateEvicts != 0,
+		Overfull: h.State&wire.StateOverfull != 0,
+		Short:    h.State&wire.StateOutOfMemory != 0,
+	})
+	for i := range msgs {
+		if msgs[i].Kind != wire.MsgQuota {
+			continue
+		}
+		if q, ok := wire.DecodeQuota(msgs[i].Blob); ok {
+			x.setQuota(now, peer, q)
+		}
+	}
+}
+
+func (x *evictor) peerDown(now int64, peer ring.NodeID) {
+	x.setPeerState(peer, evict.State{})
+	x.setQuota(now, peer, wire.Quota{})
+}
+
+func (x *evictor) setPeerState(peer ring.NodeID, s evict.State) {
+	was := x.peers[peer]
+	if s == was {
 		return
 	}
-	if short {
-		x.shortPeers[peer] = true
-	} else {
-		delete(x.shortPeers, peer)
+	if x.peers[peer] = s; s == (evict.State{}) {
+		delete(x.peers, peer)
 	}
-	x.settings.MemoryShort.Store(x.short || len(x.shortPeers) > 0)
+	if s.Evicts != was.Evicts {
+		x.budget.Invalidate()
+	}
+	x.applyStates()
+}
+
+// applyStates makes writes wait or fail, as the states and quotas of all nodes require.
+func (x *evictor) applyStates() {
+	overfull, short := x.state.Overfull, x.state.Short
+	for _, s := range x.peers {
+		overfull, short = overfull || s.Overfull, short || s.Short
+	}
+	x.gate.Set(x.victims.Window(), overfull)
+	x.settings.MemoryShort.Store(short)
+}
+
+// stateBits returns this node's state for the header of its frames.
+func (x *evictor) stateBits() (bits uint32) {
+	if x.state.Evicts {
+		bits |= wire.StateEvicts
+	}
+	if x.state.Overfull {
+		bits |= wire.StateOverfull
+	}
+	if x.state.Short {
+		bits |= wire.StateOutOfMemory
+	}
+	return bits
+}
+
+// busy reports whether the timers must fire often, because keys remain to be evicted or writes are held back.
+func (x *evictor) busy() bool {
+	return x.state.Evicts && (x.victims.Behind() || x.budget.Over()) || x.gate.Waiting()
+}
+
+// admit starts a client's batch, or holds it back for release.
+func (x *evictor) admit(now int64, v *batch, ops []wire.Op) {
+	token := x.batches.add(v)
+	if weight, ok := x.gate.Enter(now, token, ops); ok {
+		v.weight = weight
+		x.execute(now, token, ops)
+	}
+}
+
+// release starts the writes that need not be held back any longer, and reports whether there were any.
+func (x *evictor) release() (started bool) {
+	x.gate.Finish(x.batches.finishedWeight)
+	x.batches.finishedWeight = 0
+	for x.gate.Waiting() {
+		now := x.clock.now()
+		p, ok := x.gate.Next(now)
+		if !ok {
+			break
+		}
+		results := make([]wire.Result, len(p.Ops))
+		x.execute(now, x.batches.add(&batch{out: results, left: len(p.Ops), weight: p.Weight, then: func() {
+			for i := range results {
+				x.batches.put(p.Token, p.First+i, &results[i])
+			}
+		}}), p.Ops)
+		started = true
+	}
+	return started
 }
 
 // ownerIsShort reports whether an owner of a slot is out of memory.
 func (x *evictor) ownerIsShort(slot ring.Slot) bool {
 	m := x.member.Map()
 	return m != nil && slices.ContainsFunc(m.OwnersOf(m.PartitionOfSlot(slot)), func(id ring.NodeID) bool {
-		return x.shortPeers[id] || id == x.self.ID && x.short
+		return x.peers[id].Short || id == x.self.ID && x.state.Short
 	})
 }
 
@@ -120,216 +238,14 @@ func (x *evictor) trackUses() {
 	}
 }
 
-// uses gives the coordinator access to the store's record of key uses.
-type uses struct {
-	store *engine.Store
-	by    types.UseBy // what the store records
-}
-
-func (x uses) Overlook(on bool) { x.store.Overlook(on) }
-
-func (x uses) Of(ref wire.Ref) types.Use {
-	n, ok := x.store.UseOf(ref)
-	if !ok && x.by == types.Idle {
-		return types.Use{} // the caller falls back to the time of the last write
-	}
-	return types.Use{By: x.by, N: n}
-}
-
-// Set applies the IDLETIME or FREQ of a RESTORE. As in Redis, the one that does not match the policy is ignored.
-func (x uses) Set(ref wire.Ref, u types.Use) {
-	if u.By == x.by {
-		x.store.SetUse(ref, u.N)
-	}
-}
-
-// excess returns by how many bytes the data exceeds the limit.
-func (x *evictor) excess() int64 {
-	switch limit := x.settings.MaxMemory.Load(); {
-	case limit == 0:
-		return 0
-	case limit <= minMemory:
-		return x.store.Data() + 1
-	default:
-		return x.store.Data() - limit
-	}
-}
-
-// chooseVictims returns the operations that evict this node's share of the excess.
-func (x *evictor) chooseVictims() (ops []wire.Op) {
-	over := x.excess()
-	if over <= 0 || x.settings.MemoryPolicy.Load().By == resp.Refuse {
-		return nil
-	}
-	where := x.evictable()
-	if where.rows == 0 {
-		return nil
-	}
-	each := max(1, x.store.Data()/max(1, liveKeys(x.store.Store, x.clock.wall())))
-	owners := int64(min(x.member.Map().N, len(x.member.Map().Members))) // they all evict the same share
-	chosen := map[string]bool{}
-	for want := min(maxEvicted, over/each/owners+1); want > 0; want-- {
-		v, ok := x.chooseVictim(&where)
-		if !ok {
-			break
-		}
-		if chosen[string(v.Key)] {
-			continue
-		}
-		row, err := x.store.Look(v.Ref)
-		if err != nil || x.settings.MemoryPolicy.Load().Expiring && engine.NeverExpires(row) {
-			continue // the key may have changed since it entered the pool
-		}
-		chosen[string(v.Key)] = true
-		ops = append(ops, wire.Op{Code: types.Evict, Key: v.Key, Args: [][]byte{versionOf(row, x.clock.wall())}})
-	}
-	return ops
-}
-
-// versionOf returns the value by which the coordinator checks that a row has not changed.
-func versionOf(row causal.Row, now int64) []byte {
-	c := types.Call{Code: types.Watch, Rules: &types.Rules{}, Snapshot: types.Snapshot{Row: row, Now: now}}
-	c.Run()
-	return c.Reply.Value
-}
-
-// chooseVictim samples some more keys, and takes the best one from the pool.
-func (x *evictor) chooseVictim(where *candidates) (v victim, ok bool) {
-	policy := x.settings.MemoryPolicy.Load()
-	samples := int(min(x.settings.MemorySamples.Load(), 64))
-	if policy.By == resp.AnyKey {
-		samples, x.pool = 1, x.pool[:0]
-	}
-	for tries := 0; tries < 4 && (tries == 0 || len(x.pool) == 0); tries++ {
-		p := where.draw(x.world.Random())
-		first, last := x.member.Map().SlotRange(p)
-		from, to := ring.CursorAt(first), ring.CursorAt(last+1)
-		at := from + ring.Cursor(x.world.Random()%uint64(to-from))
-		x.store.Sample(p, x.world.Random(), at, samples, policy.Expiring, func(s engine.Sampled) {
-			score := s.Idle
-			if policy.By == resp.SoonOver {
-				score = -s.Until
-			}
-			x.offer(victim{wire.Ref{Partition: p, Slot: s.Slot, Key: bytes.Clone(s.Key)}, score})
-		})
-	}
-	if len(x.pool) == 0 {
-		return v, false
-	}
-	v = x.pool[len(x.pool)-1]
-	x.pool = x.pool[:len(x.pool)-1]
-	return v, true
-}
-
-// offer adds a key to the pool if it is among the best.
-func (x *evictor) offer(v victim) {
-	if slices.ContainsFunc(x.pool, func(have victim) bool { return bytes.Equal(have.Key, v.Key) }) {
-		return
-	}
-	at, _ := slices.BinarySearchFunc(x.pool, v, func(a, b victim) int { return cmp.Compare(a.score, b.score) })
-	if x.pool = slices.Insert(x.pool, at, v); len(x.pool) > poolSize {
-		x.pool = slices.Delete(x.pool, 0, 1)
-	}
-}
-
-// candidates are the partitions in which keys can be evicted, with how many each has.
-type candidates struct {
-	partitions []ring.Partition
-	keys       []int64
-	rows       int64
-}
-
-// evictable lists the partitions that this node coordinates, or all of its own when those are empty.
-func (x *evictor) evictable() (own candidates) {
-	var all candidates
-	now := x.clock.wall()
-	for _, p := range x.store.Partitions() {
-		keys := x.store.Count(p, now)
-		if keys == 0 {
-			continue
-		}
-		all.add(p, keys)
-		if x.member.Coord.Election.Leads(p) {
-			own.add(p, keys)
-		}
-	}
-	if own.rows == 0 || x.barren > 0 {
-		return all
-	}
-	return own
-}
-
-func (x *candidates) add(p ring.Partition, keys int64) {
-	x.partitions, x.keys, x.rows = append(x.partitions, p), append(x.keys, keys), x.rows+keys
-}
-
-// draw picks a partition with a probability proportional to its keys.
-func (x *candidates) draw(random uint64) ring.Partition {
-	at, i := int64(random%uint64(x.rows)), 0
-	for ; at >= x.keys[i]; i++ {
-		at -= x.keys[i]
-	}
-	return x.partitions[i]
-}
-
-// memoryLimiter drives the evictor through the executor.
-type memoryLimiter struct {
-	exec    *executor
-	evictor *evictor
-}
+// memoryLimiter is the RESP server's access to the evictor.
+type memoryLimiter struct{ exec *executor }
 
 // outOfMemory reports whether an owner of a slot is out of memory.
 func (l memoryLimiter) outOfMemory(slot ring.Slot) (short bool) {
-	l.exec.locked(func() { short = l.evictor.ownerIsShort(slot) })
+	l.exec.locked(func() { short = l.exec.evictor.ownerIsShort(slot) })
 	return short
 }
 
 // settingsChanged applies a new maxmemory or policy.
-func (l memoryLimiter) settingsChanged() {
-	l.exec.tick(func(int64) {
-		l.evictor.trackUses()
-		l.evictor.pool, l.evictor.barren = nil, 0
-	})
-}
-
-// run evicts keys whenever the node is over its limit, until the node stops.
-func (l memoryLimiter) run() {
-	for {
-		select {
-		case <-l.exec.tasks.ctx.Done():
-			return
-		case <-l.evictor.overfull:
-		}
-		for !l.exec.tasks.stopping() && l.evictBatch() {
-		}
-	}
-}
-
-// evictBatch evicts some keys, and reports whether it succeeded for any.
-func (l memoryLimiter) evictBatch() bool {
-	var ops []wire.Op
-	e := l.evictor
-	l.exec.locked(func() {
-		if e.member.Map() != nil && !l.exec.service.closed {
-			ops = e.chooseVictims()
-		}
-	})
-	out, gone := make([]wire.Result, len(ops)), uint64(0)
-	l.exec.run(ops, out)
-	for i := range out {
-		if out[i].Status == wire.OK && out[i].Int == 1 {
-			gone++
-		}
-	}
-	l.exec.locked(func() {
-		if e.evicted += gone; gone > 0 {
-			e.barren = 0
-		} else if e.excess() > 0 {
-			e.barren++
-		}
-	})
-	if gone == 0 { // the keys have changed or their owners are unreachable; other keys may do later
-		l.exec.tasks.sleep(tickEvery)
-	}
-	return gone > 0
-}
+func (l memoryLimiter) settingsChanged() { l.exec.tick(l.exec.evictor.configure) }

@@ -65,9 +65,7 @@ type service struct {
 func newExecutor(e env, s *store, book *addressBook, progress *progressKeeper, settings *resp.Settings) *executor {
 	x := &executor{env: e, store: s, book: book, progress: progress}
 	x.timers.hurry = make(chan struct{}, 1)
-	x.evictor = evictor{
-		env: e, store: s, settings: settings, overfull: make(chan struct{}, 1), shortPeers: map[ring.NodeID]bool{},
-	}
+	x.evictor = newEvictor(e, s, &x.batches, settings)
 	if !e.opts.NoLoop {
 		x.loop = loop.New(x.endCycle)
 	}
@@ -95,6 +93,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	}
 	m := member.New(cfg, x.store)
 	x.member, x.evictor.member = m, m
+	x.evictor.execute = x.disk.execute
 
 	x.disk = diskWaits{
 		member: m, batches: &x.batches, service: &x.service, maxWait: diskWaitTimeouts * x.opts.Timeout.Milliseconds(),
@@ -122,7 +121,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	}
 	x.store.written, x.store.ringMap = x.blocked.waiters.Changed, m.Map
 	x.store.changes.tracked, x.store.changes.writer = server.Tracks, func() int64 { return m.Coord.Eval.Writer() }
-	x.evictor.trackUses()
+	x.evictor.configure(x.clock.now())
 	x.readUptime(x.clock.now())
 	m.Drift(x.clock.now(), x.clock.wall()-x.clock.now())
 }
@@ -203,6 +202,7 @@ func (x *executor) onRemoved(m *ring.Map) {
 func (x *executor) peerUp(peer tcp.Identity) {
 	x.tick(func(now int64) {
 		x.timers.stirred = true
+		x.evictor.budget.Invalidate()
 		x.relay.topics.Connected(peer.Node, peer.Incarnation)
 		x.member.Up(now, peer.Node, causal.Actor(peer.Incarnation), peer.Level())
 	})
@@ -212,7 +212,7 @@ func (x *executor) peerDown(peer ring.NodeID) {
 	x.tick(func(now int64) {
 		x.timers.stirred = true
 		wake(x.book.recheck)
-		x.evictor.setPeerShort(peer, false)
+		x.evictor.peerDown(now, peer)
 		x.disk.disconnected(peer)
 		x.member.Down(now, peer)
 		x.relay.checkCoverage()
@@ -233,7 +233,7 @@ func (x *executor) onFrame(from ring.NodeID, incarnation uint64, frame []byte, m
 			return
 		}
 		x.member.OnHeader(now, from, h, len(frame) <= tcp.FragmentSize)
-		x.evictor.setPeerShort(from, h.State&wire.StateOutOfMemory != 0)
+		x.evictor.onFrame(now, from, h, msgs)
 		if h.State&wire.StateBusy != 0 {
 			x.demand.peerIsBusy(now)
 		}

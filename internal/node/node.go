@@ -98,7 +98,6 @@ func (n *Node) start() error {
 	}
 	n.tasks.spawn(n.exec.runTimers)
 	n.tasks.spawn(func() { n.store.syncPeriodically(n.tasks.ctx, n.config.tunables.fsync) })
-	n.tasks.spawn(n.limiter.run)
 	n.tasks.spawn(n.catalog.Run)
 	return nil
 }

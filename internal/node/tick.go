@@ -110,7 +110,8 @@ func (x *executor) checkDiskSpace(now int64) {
 // endTick makes the tick's changes as durable as configured, and only then releases frames and results.
 func (x *executor) endTick() {
 	x.commit()
-	for x.blocked.runTurns(x.clock.now()) { // the commands of unblocked clients need a commit of their own
+	// The commands of unblocked clients, and writes that were held back, need a commit of their own.
+	for x.blocked.runTurns(x.clock.now()) || !x.service.closed && x.evictor.release() {
 		x.commit()
 	}
 }
@@ -123,6 +124,8 @@ func (x *executor) commit() {
 	if token, ops := x.batches.combiner.Batch(); len(ops) > 0 {
 		x.member.Coord.Exec(x.beginPart(), token, ops)
 	}
+	now := x.clock.now()
+	x.evictor.evict(now)
 	if err := x.store.EndTick(); err != nil {
 		if !errors.Is(err, engine.ErrFull) {
 			x.store.fatal(err)
@@ -132,7 +135,7 @@ func (x *executor) commit() {
 	x.progress.position.Store(x.store.LogPosition())
 	x.relay.sendInvalidations()
 	x.relay.publishEvents()
-	if x.evictor.checkLimit() {
+	if x.evictor.checkLimit(now) {
 		x.sendHeader()
 	}
 	x.batches.done(x.member.Coord.Effects().Done)
@@ -141,6 +144,7 @@ func (x *executor) commit() {
 	x.member.Transmit(x.header())
 	x.schedulePostponed()
 	x.blocked.wake()
+	x.timers.stirred = x.timers.stirred || x.evictor.busy()
 	x.endIdle()
 	x.scans.deliver()
 	x.relay.releaseConfirmed()
@@ -153,9 +157,7 @@ func (x *executor) commit() {
 // header returns the header of this tick's frames.
 func (x *executor) header() wire.Header {
 	h := x.member.Header(x.clock.now())
-	if x.evictor.short {
-		h.State |= wire.StateOutOfMemory
-	}
+	h.State |= x.evictor.stateBits()
 	if x.demand.busy {
 		h.State |= wire.StateBusy
 	}

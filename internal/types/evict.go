@@ -1,5 +1,7 @@
 package types
 
+import "shoal/internal/causal"
+
 // Evict is the operation with which a node above maxmemory deletes a key. Its argument is the mark that Watch returned
 // for the chosen row, so a key that was written since, or whose TTL was removed, stays. It replies 1 or 0.
 const Evict = 123 | Writes
@@ -17,9 +19,17 @@ func (c *Call) drop() {
 func (c *Call) evict() {
 	same := c.unchanged(c.Args[0])
 	c.int(0)
-	if same && c.shown() != nil {
-		c.remove()
-		c.event(EvictedEvents, "evicted")
-		c.int(1)
+	v := c.shown()
+	if !same || v == nil {
+		return
+	}
+	lastingString := len(c.Row.Versions) == 1 && v.Kind == causal.KindString && v.Expiry == 0
+	c.remove()
+	c.event(EvictedEvents, "evicted")
+	c.int(1)
+	// A value that the coordinator lacks survives the deletion, so a quorum read is not needed, and neither is a
+	// retry over that value. Other keys need the read: a PERSIST or a change to a collection would not survive whole.
+	if lastingString {
+		c.ReadsState, c.Replaces = false, false
 	}
 }

@@ -9,7 +9,7 @@ func TestEvict(t *testing.T) {
 	evict := func(mark []byte) int64 {
 		c := s.try("get", "k")
 		c.Code, c.Args = Evict, [][]byte{mark}
-		if c.Run(); !c.ReadsState || len(c.Dots) != int(c.Reply.Int) || len(c.Events) != int(c.Reply.Int) {
+		if c.Run(); len(c.Dots) != int(c.Reply.Int) || len(c.Events) != int(c.Reply.Int) {
 			t.Errorf("%+v, %d dots, %v", c.Reply, len(c.Dots), c.Events)
 		}
 		s.keep(c)
@@ -26,5 +26,26 @@ func TestEvict(t *testing.T) {
 	}
 	if evict(s.mark()) != 0 {
 		t.Error("evicted twice")
+	}
+}
+
+// Only a string without a TTL is evicted without a quorum read, and that deletion is not retried over unseen values.
+func TestEvictionThatNeedsNoQuorumRead(t *testing.T) {
+	for _, x := range []struct {
+		write []string
+		reads bool
+	}{
+		{[]string{"set", "k", "v"}, false},
+		{[]string{"set", "k", "v", "ex", "10"}, true},
+		{[]string{"hset", "k", "f", "v"}, true},
+	} {
+		s := newStore(t)
+		s.do(x.write[0], x.write[1], x.write[2:]...)
+		mark := s.mark()
+		c := s.try("exists", "k")
+		c.Code, c.Args = Evict, [][]byte{mark}
+		if c.Run(); c.Reply.Int != 1 || c.ReadsState != x.reads || !x.reads && c.Replaces {
+			t.Errorf("after %v: reply %d, ReadsState %v, Replaces %v", x.write, c.Reply.Int, c.ReadsState, c.Replaces)
+		}
 	}
 }

@@ -20,7 +20,8 @@ var floors = [][]string{
 	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua"},
 	{"internal/types", "internal/lua/stdlib"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure"},
-	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format", "resp/plan", "resp/proto"},
+	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format", "resp/plan", "resp/proto",
+		"internal/evict"},
 	{"engine/wal", "engine/sorted", "resp", "internal/console", "ring/gossip"},
 	{"engine/rows", "engine/format1", "internal/transport/tcp", "coord", "antientropy"},
 	{"engine", "handoff"},
@@ -41,7 +42,7 @@ var pure = []string{
 	"internal/discovery", "resp/plan", "internal/lua", "internal/lua/libm", "internal/lua/stdlib",
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
-	"antientropy", "internal/member",
+	"antientropy", "internal/member", "internal/evict",
 }
 
 // impureImports are the standard packages a pure package must not import, each with everything below it.
