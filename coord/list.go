@@ -32,6 +32,9 @@ type ListConfig struct {
 	Hedge    int64 // one more owner is asked after this long
 	MaxRows  int   // rows examined for one page
 	MaxBytes int   // bytes examined for one page, roughly
+	// RandomKey serves Lister.Random. It returns a live key of a database, or nil if it finds none soon. from is a
+	// random cursor. If RandomKey is nil, the answer is an ordinary page.
+	RandomKey func(p ring.Partition, from ring.Cursor, db int, now int64) []byte
 }
 
 // Key is a key of a Page.
@@ -76,6 +79,7 @@ type listing struct {
 	partition ring.Partition
 	from      ring.Cursor
 	limit     int
+	flags     wire.Flags // of its MsgList
 	need      int
 	asked     []ring.NodeID // owners with an unanswered request
 	tried     []ring.NodeID // owners that have been asked, including those in asked
@@ -101,7 +105,7 @@ func (m *Lister) Install(r *ring.Map) {
 	m.ring = r
 	for _, l := range m.open {
 		m.last++
-		l.id, l.need, l.asked, l.tried, l.answers = m.last, quorum(m.cfg.R, r.OwnersOf(l.partition)), nil, nil, nil
+		l.id, l.need, l.asked, l.tried, l.answers = m.last, m.needed(l), nil, nil, nil
 	}
 }
 
@@ -118,18 +122,38 @@ func (m *Lister) Busy(now int64) bool { return len(m.open) > 0 || now < m.readyB
 // List starts a page: the keys of a partition from a cursor on, out of about limit rows. The Page carries the token and
 // the index.
 func (m *Lister) List(now int64, token uint64, index int, p ring.Partition, from ring.Cursor, limit int) {
-	m.last++
-	l := &listing{
-		id: m.last, page: Page{Token: token, Index: index}, partition: p, from: from,
-		limit: min(max(limit, 1), m.cfg.MaxRows), begun: now,
+	m.start(now, &listing{page: Page{Token: token, Index: index}, partition: p, from: from, limit: limit})
+}
+
+// Random starts a page with one random key of a database, which costs the same however many keys there are. from is a
+// random cursor of the partition, in the database's slot if it has one. Only one owner is asked, so the key may have
+// been deleted, and an empty page proves nothing. An owner of an earlier release answers as it would to List.
+func (m *Lister) Random(now int64, token uint64, p ring.Partition, from ring.Cursor, db, limit int) {
+	l := &listing{page: Page{Token: token}, partition: p, from: from, limit: limit, flags: wire.FlagRandom}
+	if db > 0 {
+		l.flags |= wire.FlagOfDatabase
 	}
+	m.start(now, l)
+}
+
+func (m *Lister) start(now int64, l *listing) {
+	m.last++
+	l.id, l.limit, l.begun = m.last, min(max(l.limit, 1), m.cfg.MaxRows), now
 	m.open = append(m.open, l)
 	if m.ring == nil {
 		m.end(l, Page{Status: wire.Loading})
 		return
 	}
-	l.need = quorum(m.cfg.R, m.ring.OwnersOf(p))
+	l.need = m.needed(l)
 	m.progress(now, l)
+}
+
+// needed returns how many owners must answer.
+func (m *Lister) needed(l *listing) int {
+	if l.flags&wire.FlagRandom != 0 {
+		return 1
+	}
+	return quorum(m.cfg.R, m.ring.OwnersOf(l.partition))
 }
 
 // progress asks as many owners as are needed, and ends the page when they have answered.
@@ -166,7 +190,7 @@ func (m *Lister) inTurn(p ring.Partition) []ring.NodeID {
 // ask sends the request to an owner, and reports whether the answer is already there.
 func (m *Lister) ask(now int64, l *listing, o ring.NodeID) bool {
 	if o == m.cfg.Self {
-		t, ok := m.look(now, l.partition, l.from, l.limit)
+		t, ok := m.look(now, l.partition, l.from, l.limit, l.flags)
 		if ok {
 			l.answers = append(l.answers, t)
 		}
@@ -174,19 +198,31 @@ func (m *Lister) ask(now int64, l *listing, o ring.NodeID) bool {
 	}
 	l.asked = append(l.asked, o)
 	m.out = append(m.out, wire.Out{To: o, Msg: wire.Message{
-		Kind: wire.MsgList, ID: l.id, Partition: l.partition, Digest: uint64(l.from),
+		Kind: wire.MsgList, Flags: l.flags, ID: l.id, Partition: l.partition, Digest: uint64(l.from),
 		Compare: &wire.Compare{At: int64(l.limit)},
 	}})
 	return false
 }
 
 // look lists the local keys, if the local replica counts toward the quorum.
-func (m *Lister) look(now int64, p ring.Partition, from ring.Cursor, limit int) (t pageAnswer, ok bool) {
+func (m *Lister) look(
+	now int64, p ring.Partition, from ring.Cursor, limit int, flags wire.Flags,
+) (t pageAnswer, ok bool) {
 	if m.ring == nil || int(p) >= m.ring.Q || m.ring.Position(p, m.cfg.Self) < 0 {
 		return t, false
 	}
 	if rep := m.store.Replica(p); rep == nil || rep.Syncing || !m.inSync(p) {
 		return t, false
+	}
+	if flags&wire.FlagRandom != 0 && m.cfg.RandomKey != nil {
+		db := 0
+		if flags&wire.FlagOfDatabase != 0 {
+			db = ring.DatabaseAt(from.Slot())
+		}
+		if key := m.cfg.RandomKey(p, from, db, now+m.drift); key != nil {
+			t.keys = []Key{{At: ring.CursorOf(ring.SlotOf(key), key), Name: key, Kind: causal.KindTombstone}} // unsure
+		}
+		return pageAnswer{keys: t.keys, done: true}, true
 	}
 	next, done, err := m.store.List(p, from, min(limit, m.cfg.MaxRows), m.cfg.MaxBytes, now+m.drift,
 		func(at ring.Cursor, key []byte, kind causal.Kind) {
@@ -203,7 +239,7 @@ func (m *Lister) onList(now int64, from ring.NodeID, it *wire.Message) {
 	answer := wire.Message{
 		Kind: wire.MsgListed, ID: it.ID, Partition: it.Partition, Flags: wire.FlagRefused, Compare: &wire.Compare{},
 	}
-	if t, ok := m.look(now, it.Partition, ring.Cursor(it.Digest), int(max(it.Compare.At, 1))); ok {
+	if t, ok := m.look(now, it.Partition, ring.Cursor(it.Digest), int(max(it.Compare.At, 1)), it.Flags); ok {
 		answer.Flags, answer.Digest = 0, uint64(t.next)
 		if t.done {
 			answer.Flags = wire.FlagComplete

@@ -149,3 +149,39 @@ func TestUsesAreAskedForAndSet(t *testing.T) {
 	}
 	must(t, s.Close())
 }
+
+// RandomKey reaches the keys of one database, in memory or not, and sorts nothing however many there are.
+func TestRandomKeyNeedsNoOrder(t *testing.T) {
+	for _, keys := range []int{200, 2000} {
+		o := testOptions(vfs.NewMem(), 1, EverySec)
+		s := mustOpen(t, o)
+		must(t, s.Create(0))
+		for i := range keys {
+			set(t, s, 0, string(ring.InDatabase(i%2, fmt.Append(nil, "key", i))), "v", 0)
+		}
+		check := func(where string) {
+			for db := range 2 {
+				seen := map[string]bool{}
+				for i := range uint64(100) {
+					from := ring.Cursor(i * 0x9E3779B97F4A7C15 >> 11)
+					key := s.Sampler().RandomKey(0, from, db, o.Now())
+					if of, _ := ring.DatabaseOf(key); key != nil && of != db {
+						t.Fatalf("%s: %q is not in database %d", where, key, db)
+					}
+					seen[string(key)] = true
+				}
+				if len(seen) < 40 || s.rows.Orders.Len() > 0 {
+					t.Errorf("%d keys %s: %d different ones in database %d, %d orders",
+						keys, where, len(seen), db, s.rows.Orders.Len())
+				}
+			}
+		}
+		check("in memory")
+		must(t, closeSpilled(s))
+		tiny(&o)
+		o.MemoryBytes, o.scanAtMost = 1, -1
+		s = mustOpen(t, o)
+		check("on disk")
+		must(t, s.Close())
+	}
+}

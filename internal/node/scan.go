@@ -19,6 +19,7 @@ const (
 	coldWidth    = 8         // the same, if this node reads ahead for each of them
 	listMaxBytes = 1 << 20   // of key names, after which no further request is sent
 	sampleKeys   = 16        // that Sample returns
+	sampleTries  = 4         // random draws before Sample lists keys
 )
 
 // listing is a set of pages that a client waits for.
@@ -39,20 +40,8 @@ func newScans(e env, s *store, inSync func(ring.Partition) bool) scans {
 	timeout := e.opts.Timeout.Milliseconds()
 	return scans{byToken: map[uint64]*listing{}, lister: coord.NewLister(coord.ListConfig{
 		Self: e.self.ID, R: e.opts.R, Timeout: timeout, Hedge: max(1, timeout/10),
-		MaxRows: listRows, MaxBytes: listBytes,
+		MaxRows: listRows, MaxBytes: listBytes, RandomKey: s.Sampler().RandomKey,
 	}, s, inSync)}
-}
-
-// begin requests one page from each of consecutive partitions, starting at a cursor, and returns the listing's token.
-func (s *scans) begin(now int64, l *listing, m *ring.Map, from ring.Cursor, limit int) uint64 {
-	s.lastToken++
-	s.byToken[s.lastToken] = l
-	first := m.PartitionOfSlot(from.Slot())
-	for i := range l.pages {
-		s.lister.List(now, s.lastToken, i, first+ring.Partition(i), from, limit)
-		from = partitionEnd(m, first+ring.Partition(i))
-	}
-	return s.lastToken
 }
 
 // deliver hands the finished pages to their clients.
@@ -72,12 +61,25 @@ func (s *scans) deliver() {
 
 // listPages returns one page from each of consecutive partitions, starting at a cursor.
 func (b *backend) listPages(from ring.Cursor, m *ring.Map, partitions, limit int) []coord.Page {
-	l := &listing{pages: make([]coord.Page, partitions), left: partitions, done: make(chan struct{})}
 	b.prefetchPages(from, m, partitions, limit)
+	return b.awaitPages(partitions, func(now int64, token uint64) {
+		first := m.PartitionOfSlot(from.Slot())
+		for i := range partitions {
+			b.exec.scans.lister.List(now, token, i, first+ring.Partition(i), from, limit)
+			from = partitionEnd(m, first+ring.Partition(i))
+		}
+	})
+}
+
+// awaitPages returns the n pages that request starts at the lister, or a single page with an error.
+func (b *backend) awaitPages(n int, request func(now int64, token uint64)) []coord.Page {
+	l := &listing{pages: make([]coord.Page, n), left: n, done: make(chan struct{})}
 	var token uint64
 	b.exec.tick(func(now int64) {
-		if b.exec.service.refusal == "" {
-			token = b.exec.scans.begin(now, l, m, from, limit)
+		if s := &b.exec.scans; b.exec.service.refusal == "" {
+			s.lastToken++
+			token, s.byToken[s.lastToken] = s.lastToken, l
+			request(now, token)
 		}
 	})
 	if token != 0 {
@@ -183,7 +185,13 @@ func appendKeys(out *resp.Page, keys []coord.Key, to ring.Cursor) (size int) {
 // Sample implements resp.Backend. It picks a partition with a probability proportional to its keys.
 func (b *backend) Sample(db int) (resp.Page, wire.Result) {
 	if db > 0 {
-		return b.sampleSlot(ring.SlotOfDatabase(db))
+		slot := ring.SlotOfDatabase(db)
+		if page := b.randomKey(db, func() ring.Cursor {
+			return ring.CursorAt(slot) | ring.Cursor(ring.Cursor(b.world.Random()).Hash())
+		}); len(page.Keys) > 0 {
+			return page, wire.Result{}
+		}
+		return b.sampleSlot(slot)
 	}
 	counts, res := b.everyPartition(wire.OpCount)
 	for i, r := range b.countDatabases(otherDatabases...) {
@@ -203,15 +211,21 @@ func (b *backend) Sample(db int) (resp.Page, wire.Result) {
 	if total == 0 || res.Status != wire.OK {
 		return resp.Page{}, res
 	}
-	at := int64(b.world.Random() % uint64(total))
-	p := 0
-	for ; at >= counts[p].Int; p++ {
-		at -= counts[p].Int
-	}
 	m := b.Ring()
-	first, _ := m.SlotRange(ring.Partition(p))
-	from, to := ring.CursorAt(first), partitionEnd(m, ring.Partition(p))
-	cursor := from + ring.Cursor(b.world.Random()%uint64(to-from))
+	draw := func() ring.Cursor {
+		at, p := int64(b.world.Random()%uint64(total)), 0
+		for ; at >= counts[p].Int; p++ {
+			at -= counts[p].Int
+		}
+		return randomCursor(m, ring.Partition(p), b.world.Random())
+	}
+	if page := b.randomKey(0, draw); len(page.Keys) > 0 {
+		return page, wire.Result{}
+	}
+	cursor := draw()
+	p := m.PartitionOfSlot(cursor.Slot())
+	first, _ := m.SlotRange(p)
+	from, to := ring.CursorAt(first), partitionEnd(m, p)
 	page, res := b.List(cursor, to, sampleKeys)
 	if res.Status == wire.OK && len(page.Keys) == 0 {
 		page, res = b.List(from, to, sampleKeys)
@@ -225,6 +239,27 @@ func (b *backend) Sample(db int) (resp.Page, wire.Result) {
 		return inner, res
 	}
 	return page, res
+}
+
+// randomKey asks owners for a random key of a database, at cursors that draw chooses. It finds none if the database's
+// keys are rare among the rows of their partitions. They must then be listed, for which the owners sort a partition.
+func (b *backend) randomKey(db int, draw func() ring.Cursor) (out resp.Page) {
+	m := b.Ring()
+	for try := 0; m != nil && try < sampleTries && len(out.Keys) == 0; try++ {
+		from := draw()
+		page := b.awaitPages(1, func(now int64, token uint64) {
+			b.exec.scans.lister.Random(now, token, m.PartitionOfSlot(from.Slot()), from, db, sampleKeys)
+		})[0]
+		if page.Status != wire.OK {
+			break
+		}
+		for _, k := range page.Keys {
+			if of, _ := ring.DatabaseOf(k.Name); of == db {
+				out.Keys = append(out.Keys, resp.Key{Name: k.Name})
+			}
+		}
+	}
+	return out
 }
 
 func (b *backend) sampleSlot(slot ring.Slot) (resp.Page, wire.Result) {

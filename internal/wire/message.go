@@ -156,6 +156,12 @@ const FlagRevealable = FlagShared
 // FlagRepeated on MsgBallot means that no answer to this version has arrived.
 const FlagRepeated = FlagSame
 
+// Flags of MsgList that ask for one random key instead of a page. Earlier releases answer with the page.
+const (
+	FlagRandom     = FlagShared // the key is of database 0, unless FlagOfDatabase is set
+	FlagOfDatabase = FlagSame   // it is of the database that lives in the cursor's slot
+)
+
 // Flags of MsgLock, MsgLocked and MsgUnlock between two nodes that are connected only through a third.
 const (
 	FlagRelayTo   = FlagHandedOver // the receiver passes the message to the node in ActorID
