@@ -132,11 +132,12 @@ func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) (_ wire.Re
 	if len(changes) == 0 {
 		return res, nil
 	}
-	return res, e.storeAll(op, changes)
+	e.storeAll(op, changes)
+	return res, changedRows(op, changes)
 }
 
-// storeAll atomically stores the changes from issueAll, and returns their rows.
-func (e *Evaluator) storeAll(op *wire.Op, changes []types.Change) []wire.KeyRow {
+// storeAll atomically stores the changes from issueAll.
+func (e *Evaluator) storeAll(op *wire.Op, changes []types.Change) {
 	e.writer = op.ClientID
 	defer func() { e.writer = 0 }()
 	e.store.Together(func() {
@@ -145,7 +146,6 @@ func (e *Evaluator) storeAll(op *wire.Op, changes []types.Change) []wire.KeyRow 
 		}
 	})
 	*e.events = append(*e.events, e.space.Events...)
-	return changedRows(op, changes)
 }
 
 func changedRows(op *wire.Op, changes []types.Change) []wire.KeyRow {

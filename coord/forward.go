@@ -24,7 +24,7 @@ func (f *forwarder) start(p *operation) step {
 	it, op := f.out.sendOp(p, p.forward.target), p.op
 	if p.forward.handOver {
 		it.Flags = wire.FlagHandedOver
-	} else if op.Code.Write() && op.Code.Keyed() && !op.Code.Spans() && f.canServe(p) && !f.view.skewed[f.cfg.Self] {
+	} else if op.Code.Write() && op.Code.Keyed() && f.canServe(p) && !f.view.skewed[f.cfg.Self] {
 		it.Flags = wire.FlagShared // see answerWithRow
 	}
 	return stepWait

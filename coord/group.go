@@ -1,6 +1,8 @@
 package coord
 
 import (
+	"bytes"
+
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -11,7 +13,8 @@ import (
 // atomically. The differences:
 //   - Its keys are known only after it has run, and may depend on what it reads. So it passes the read barrier first
 //     (see barrier.go). Where that cannot work, it reads a quorum of its keys, and again whenever it finds new ones.
-//   - It never uses answerWithRow.
+//   - If it writes only the operation's own key, that row travels like the write of a single key. It does not use
+//     answerWithRow for a vote, because only the coordinator could continue after a refusal.
 //   - A transaction with WATCH is a conditional write whenever a majority is reachable. It is stored after its vote;
 //     see proposal.go.
 type group struct {
@@ -214,7 +217,15 @@ func (d *decider) commitGroup(p *operation, res wire.Result, vote bool) step {
 	if vote && d.proposer.defers(p, changes) {
 		return p.replicate(res, rowList(d.proposer.hold(p, changes)))
 	}
-	return p.replicate(res, rowList(d.eval.storeAll(p.op, changes)))
+	d.eval.storeAll(p.op, changes)
+	if len(changes) > 1 || !bytes.Equal(changes[0].Key, p.op.Key) {
+		return p.replicate(res, rowList(changedRows(p.op, changes)))
+	}
+	row := changes[0].After
+	if !vote && !p.found.diverged && d.answerWithRow(p.op, p.origin, p.owners, &res, row, wire.FlagComplete) {
+		return stepAnswered
+	}
+	return p.replicate(res, oneRow(row))
 }
 
 // concedeGroup ends a group that has lost its vote to a rival. rest is its rows without its own versions. A group that
