@@ -33,6 +33,10 @@ type liveCounts struct {
 	settled  int64
 	ends     int64 // sum of the expiry times, modulo 2^64
 	expired  int64 // rows that expired since the last call of Expired
+
+	// leaving is an expiry time whose number in at is one too high, or 0. A write removes a row and then adds its
+	// successor, usually with the same expiry time, which then costs no access to at or times.
+	leaving int64
 }
 
 func (c *counts) add(s summary, all *counters)    { c.change(s, 1, all) }
@@ -79,12 +83,32 @@ func (c *liveCounts) count(until, by int64) {
 }
 
 func (c *liveCounts) expire(at, by int64) {
+	c.expiring += by
+	c.ends += at * by
+	switch {
+	case by == 1 && at == c.leaving:
+		c.leaving = 0
+	case by == -1:
+		c.applyLeaving()
+		c.leaving = at
+	default:
+		c.countAt(at, by)
+	}
+}
+
+// applyLeaving makes at exact.
+func (c *liveCounts) applyLeaving() {
+	if c.leaving != 0 {
+		c.countAt(c.leaving, -1)
+		c.leaving = 0
+	}
+}
+
+func (c *liveCounts) countAt(at, by int64) {
 	if c.at == nil {
 		c.at = map[int64]int32{}
 	}
 	n, known := c.at[at]
-	c.expiring += by
-	c.ends += at * by
 	if n += int32(by); n == 0 {
 		delete(c.at, at)
 		return
@@ -106,6 +130,7 @@ func (c *liveCounts) expire(at, by int64) {
 
 // live returns the number of rows with a visible value at now. If now goes backwards, the latest time seen applies.
 func (c *liveCounts) live(now int64) int64 {
+	c.applyLeaving()
 	for len(c.times) > 0 && c.times[0] <= now {
 		at := heap.Pop(&c.times).(int64)
 		n := int64(c.at[at])

@@ -193,7 +193,8 @@ func TestMovingExpiriesDoNotPileUp(t *testing.T) {
 	for i := range 5000 {
 		set(t, s, 0, "key", "v", 1_000_000+int64(i))
 	}
-	if c := &s.replicas.of(0).counts; len(c.times) > 200 || len(c.at) != 1 {
+	c := &s.replicas.of(0).counts
+	if c.applyLeaving(); len(c.times) > 200 || len(c.at) != 1 {
 		t.Errorf("%d times for %d keys", len(c.times), len(c.at))
 	}
 }
@@ -301,5 +302,22 @@ func TestAPlainRowIsOneValue(t *testing.T) {
 	}
 	if plain < 5 {
 		t.Errorf("%d", plain)
+	}
+}
+
+// A rate limiter writes its key many times under one TTL.
+func TestAnUnchangedExpiryIsNotQueuedAgain(t *testing.T) {
+	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
+	defer func() { must(t, s.Close()) }()
+	must(t, s.Create(0))
+	for range 10 {
+		set(t, s, 0, "key", "v", 1_000_000)
+	}
+	if times := s.replicas.of(0).counts.times; len(times) != 1 {
+		t.Errorf("%d times for one key", len(times))
+	}
+	set(t, s, 0, "key", "v", 0)
+	if n, expired := s.Count(0, 2_000_000), s.Expired(0, 2_000_000); n != 1 || expired != 0 {
+		t.Errorf("%d keys, and %d expired, after the TTL was removed", n, expired)
 	}
 }

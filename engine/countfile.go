@@ -79,6 +79,7 @@ func (c *counts) append(b []byte) []byte {
 }
 
 func (c *liveCounts) append(b []byte) []byte {
+	c.applyLeaving()
 	b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(c.settled)), uint64(c.lasting))
 	b = binary.AppendUvarint(b, uint64(len(c.at)))
 	for at, n := range c.at {
