@@ -202,7 +202,10 @@ func (e *Elements) repeat(versions []Version, d *Delta) bool {
 		}
 	}
 	replaced := left < len(d.Removed)
-	for _, t := range d.Removed {
+	for i, t := range d.Removed {
+		if e.kind == KindStream { // newest first, because a leaf loses its last entry without being copied
+			t = d.Removed[len(d.Removed)-1-i]
+		}
 		if left == 0 || replaced && !e.has(t.Name, t.Dot) {
 			continue
 		}

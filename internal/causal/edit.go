@@ -56,6 +56,9 @@ func (c Row) Edit() *Elements {
 	} else if was != nil { // was must stay intact, because this edit may be discarded
 		s.from, s.digest, s.before = was.from, was.digest, was
 	}
+	if e.kind == KindStream { // its commands make many adjacent changes, and never iterate meanwhile
+		e.named, e.ranked = e.named.Draft(), e.ranked.Draft()
+	}
 	e.since = &s.since
 	return e
 }
@@ -78,6 +81,7 @@ func (c Row) ToEditable() Row {
 // Edited installs elements that came from Edit, and records their changes for ToDelta. e must not be modified
 // afterwards.
 func (c *Row) Edited(e *Elements) {
+	e.named, e.ranked = e.named.Final(), e.ranked.Final()
 	c.Elements, c.since, e.since = e, e.since, nil
 }
 

@@ -3,6 +3,7 @@ package types
 import (
 	"bytes"
 	"math"
+	"slices"
 	"strconv"
 )
 
@@ -149,7 +150,7 @@ func (s *stream) trim(t *trimOptions) (gone int64) {
 			break
 		}
 	}
-	for _, name := range old {
+	for _, name := range slices.Backward(old) { // a leaf of the tree loses its last entry without being copied
 		s.dropEntry(name)
 	}
 	return gone
