@@ -21,13 +21,14 @@ type evaluation struct {
 // resolveScript finds the script or function of a call of EVAL, FCALL or their variants, and validates the call.
 func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e evaluation, errText string) {
 	var flags script.Flags
-	isNew := false // so the coordinator probably lacks it too
+	text := make([][]byte, 0, len(args)) // with room for the rest of the operation's arguments
+	isNew := false                       // so the coordinator probably lacks it too
 	if cmd.Name == "fcall" || cmd.Name == "fcall_ro" {
 		lib, f, ok := findFunction(s, c, args[1])
 		if !ok {
 			return e, "ERR Function not found"
 		}
-		e.run, e.text, flags = script.Run{Library: lib, Function: f.Name}, [][]byte{lib.Code, args[1]}, f.Flags
+		e.run, e.text, flags = script.Run{Library: lib, Function: f.Name}, append(text, lib.Code, args[1]), f.Flags
 	} else {
 		p, compiled, err := findProgram(s, c, cmd, args[1])
 		switch isNew = compiled; {
@@ -36,7 +37,7 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 		case err != nil:
 			return e, "ERR " + err.Error()
 		}
-		e.run, e.text, flags = script.Run{Program: p}, [][]byte{p.Text}, p.Flags
+		e.run, e.text, flags = script.Run{Program: p}, append(text, p.Text), p.Flags
 	}
 	if e.run.Keys, e.run.Args, errText = script.Counted(args[2:]); errText != "" {
 		if e.run.Library != nil && errText == errNotInteger {

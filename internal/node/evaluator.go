@@ -26,19 +26,21 @@ var scriptLevels = []slog.Level{
 
 // newEvaluator returns the evaluator with which the coordinator runs scripts.
 func newEvaluator(e env, server *resp.Server, scripts *resp.Scripts, full func(ring.Slot) bool) *script.Evaluator {
+	var watch resp.Stopwatch // of the running operation
+	stop := func() error {
+		if watch.Ran(time.Now()) > scriptTime {
+			return script.ErrTooLong
+		}
+		return nil
+	}
 	return &script.Evaluator{
 		Compile: scripts.Compile,
 		Named:   scripts.Named,
 		Limits:  script.Limits{Steps: scriptSteps, Bytes: scriptBytes},
 		Hurried: true,
 		Stop: func(*script.Run) func() error {
-			watch := resp.NewStopwatch(time.Now())
-			return func() error {
-				if watch.Ran(time.Now()) > scriptTime {
-					return script.ErrTooLong
-				}
-				return nil
-			}
+			watch = resp.NewStopwatch(time.Now())
+			return stop
 		},
 		Log:         func(level int, text string) { e.log.Log(e.tasks.ctx, scriptLevels[level], text) },
 		Forbids:     server.ForbidsScript,

@@ -38,6 +38,9 @@ type Evaluator struct {
 	commands     Commands
 	guard        guard
 	stop         func() error // the last result of Stop
+	current      Run
+
+	checkCommands, checkGuard func() error // methods of commands and guard, bound once
 }
 
 // ErrTooLong ends a script that takes longer than a coordinator lets it.
@@ -64,7 +67,7 @@ func (e *Evaluator) Eval(s *types.Space, args [][]byte, readOnly bool) types.Rep
 	if err != nil {
 		return refuseSource(err)
 	}
-	return e.run(s, &Run{Program: p}, args[1:], p.Flags, readOnly, source)
+	return e.run(s, Run{Program: p}, args[1:], p.Flags, readOnly, source)
 }
 
 // Call is types.Scripts, too.
@@ -76,7 +79,7 @@ func (e *Evaluator) Call(s *types.Space, args [][]byte, readOnly bool) types.Rep
 	}
 	for _, f := range lib.Functions {
 		if strings.EqualFold(f.Name, string(args[1])) {
-			return e.run(s, &Run{Library: lib, Function: f.Name}, args[2:], f.Flags, readOnly, source)
+			return e.run(s, Run{Library: lib, Function: f.Name}, args[2:], f.Flags, readOnly, source)
 		}
 	}
 	return refuse("ERR Function not found")
@@ -134,6 +137,7 @@ func (e *Evaluator) Fork() *Evaluator {
 	fork := *e
 	fork.Machine, fork.Ended, fork.libraries = nil, false, maps.Clone(e.libraries)
 	fork.commands, fork.guard, fork.stop = Commands{}, guard{}, nil
+	fork.current, fork.checkCommands, fork.checkGuard = Run{}, nil, nil
 	return &fork
 }
 
@@ -141,12 +145,17 @@ func (e *Evaluator) ready() {
 	if e.Machine == nil {
 		e.Machine = NewMachine()
 	}
+	if e.checkGuard == nil {
+		e.checkCommands, e.checkGuard = e.commands.Check, e.guard.check
+	}
 }
 
 // run runs a script on the keys and arguments that it was called with.
 func (e *Evaluator) run(
-	s *types.Space, r *Run, args [][]byte, flags Flags, readOnly bool, source Source,
+	s *types.Space, run Run, args [][]byte, flags Flags, readOnly bool, source Source,
 ) (reply types.Reply) {
+	e.current = run
+	r := &e.current
 	full := e.Full != nil && e.Full(s.Slot())
 	why := flags.MayRun(full)
 	if why != "" {
@@ -174,7 +183,7 @@ func (e *Evaluator) run(
 		e.stop = e.Stop(r)
 	}
 	e.commands.Server, e.commands.Seed, e.commands.Stop = e.Server, uint64(r.Seed), e.stop
-	e.guard.stop, r.Stop = e.commands.Check, e.guard.check
+	e.guard.stop, r.Stop = e.checkCommands, e.checkGuard
 	if shared {
 		_ = e.guard.check() // a script without commands might never ask; the guard keeps the error
 	}
