@@ -39,8 +39,14 @@ const (
 )
 
 // Waiting reports whether any message is postponed. If so, the driver must call Release soon.
-func (f *Frames) Waiting() bool {
-	return slices.ContainsFunc(f.postponed, func(p postponed) bool { return p.n > 0 })
+func (f *Frames) Waiting() bool { return f.Postponed() > 0 }
+
+// Postponed returns the number of postponed messages.
+func (f *Frames) Postponed() (n int) {
+	for i := range f.postponed {
+		n += f.postponed[i].n
+	}
+	return n
 }
 
 // Release makes this tick send all postponed messages.

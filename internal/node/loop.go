@@ -17,8 +17,8 @@ func (x *executor) endCycle() (rest time.Duration) {
 		x.ticks.open = true
 	}
 	if x.postponed.waiting && !time.Now().Before(x.postponed.until) {
-		x.ticks.open, x.postponed.waiting = true, false
-		x.member.Frames.Release()
+		x.ticks.open = true
+		x.postponed.release(&x.member.Frames, x.opts.Postpone)
 	}
 	if x.ticks.open {
 		x.endTick()
