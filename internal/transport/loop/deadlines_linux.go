@@ -39,18 +39,18 @@ const settleFor = int64(300 * time.Millisecond)
 
 // settle postpones imminent alarms whose deadlines have been extended, so that the loop does not wake just to find that
 // a peer has sent a heartbeat.
-func (d deadlines) settle(now int64) {
-	for len(d) > 0 && d[0].at < now+settleFor {
-		c := d[0].c
-		by := d[0].at
+func (d *deadlines) settle(now int64) {
+	for len(*d) > 0 && d.first() < now+settleFor {
+		first := &(*d)[0]
+		c, by := first.c, first.at
 		if c.alarm == by && (c.waits == forRead || c.waits == forWrite) {
 			by = c.deadline(c.waits).Load()
 		}
-		if by <= d[0].at {
+		if by <= first.at {
 			return
 		}
-		d[0].at, c.alarm = by, by
-		heap.Fix(&d, 0)
+		first.at, c.alarm = by, by
+		heap.Fix(d, 0)
 	}
 }
 
