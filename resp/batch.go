@@ -49,6 +49,7 @@ type batcher struct {
 	pending    []pending     // commands that have no reply yet, in order
 	replyBytes int           // of the values held for the first pending command
 	took       time.Duration // by the last batch
+	sink       byte          // keeps the compiler from eliminating the reads of prefetchValues
 
 	// The open batch: the operations of ops[done:] that take has accepted.
 	keys    keySet
@@ -311,6 +312,7 @@ func (v *batcher) writeReplies() int {
 		return 0
 	}
 	v.client.openWriter()
+	v.prefetchValues()
 	n := 0
 	for n < len(v.pending) && v.pending[n].last <= v.done {
 		v.writeReply(&v.pending[n], nil)
@@ -324,6 +326,16 @@ func (v *batcher) writeReplies() int {
 		v.abandonIfTooLarge(n)
 	}
 	return v.discard(n)
+}
+
+// prefetchValues loads the start of each returned value into the CPU cache, so that the misses overlap. The values
+// point into the store, and have usually left the cache while the batch waited for other nodes.
+func (v *batcher) prefetchValues() {
+	for i := range v.res {
+		if b := v.res[i].Value; len(b) > 0 {
+			v.sink += b[0]
+		}
+	}
 }
 
 // recordDurations records the duration of the last batch for each of the first n pending commands, because the client
