@@ -53,27 +53,29 @@ type Stats struct {
 	Unreadable                           uint64
 }
 
-// peerSync is the state of syncing one partition from one peer.
+// peerSync is the state of syncing one partition from one peer. The first group of fields is read by client operations
+// and by every Tick, so it shares a cache line.
 type peerSync struct {
 	partition ring.Partition
 	peer      ring.NodeID
-	due       int64  // when to send the next request
-	id        uint64 // of the open request; 0: none
-	parked    bool   // the request no longer counts toward MaxInFlight, but its answer is still accepted
-	followUp  uint64 // id of the last request that Syncer.followUp sent
-	tries     uint   // how often the request was sent
-	actor     causal.Actor
-	asked     causal.Clock
-	sentAt    int64 // when the request was first sent
+	current   bool  // synced since the peer connected and since this node became the preferred coordinator
+	retired   bool  // the peer is not an owner, but used to be
+	due       int64 // when to send the next request
 	// complete is sentAt of the latest request that an in-sync replica answered completely: see Complete.
 	complete      int64
 	completeActor causal.Actor // the local replica's actor ID at that time
-	renewed       bool         // a row was lost here, which the clocks do not show
-	synced        bool         // a sync has completed under the replica's current actor ID
-	peerInSync    bool         // and the peer's replica was in sync at the time
-	current       bool         // synced since the peer connected and since this node became the preferred coordinator
-	idle          uint         // syncs since the last one that brought data, at most maxIdleShift
-	retired       bool         // the peer is not an owner, but used to be
+
+	id         uint64 // of the open request; 0: none
+	parked     bool   // the request no longer counts toward MaxInFlight, but its answer is still accepted
+	followUp   uint64 // id of the last request that Syncer.followUp sent
+	tries      uint   // how often the request was sent
+	actor      causal.Actor
+	asked      causal.Clock
+	sentAt     int64 // when the request was first sent
+	renewed    bool  // a row was lost here, which the clocks do not show
+	synced     bool  // a sync has completed under the replica's current actor ID
+	peerInSync bool  // and the peer's replica was in sync at the time
+	idle       uint  // syncs since the last one that brought data, at most maxIdleShift
 	// drained means that everything the peer has is here, whether or not it serves its replica position, or that it
 	// reported having no replica.
 	drained   bool

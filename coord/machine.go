@@ -138,7 +138,7 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	}
 	l, view, out, eval, grants := &m.local, &m.View, &m.out, &m.Eval, &m.Grants
 	m.View, m.out = newView(l), sender{local: l}
-	m.prefetch = prefetcher{store: store, ops: &m.ops}
+	m.prefetch = prefetcher{local: l, ops: &m.ops}
 	m.Election = Election{local: l, view: view, out: out, work: &m.gate}
 	election, mail := &m.Election, &lockMail{view: view, out: out}
 	m.Eval = Evaluator{local: l, events: &out.Events, call: types.Call{Rules: rules}, space: types.Space{Rules: rules}}

@@ -2,20 +2,27 @@ package coord
 
 import "shoal/internal/wire"
 
-// prefetcher lets the store fetch all rows of a batch at once, so that the cache misses overlap.
+// prefetchWindow is how many operations or messages are prefetched together. With more, the first rows would leave the
+// CPU's fastest cache before they are used.
+const prefetchWindow = 32
+
+// prefetcher lets the store fetch several rows of a batch at once, so that the cache misses overlap.
 type prefetcher struct {
-	store Store
-	ops   *opTable
-	refs  []wire.Ref // scratch space
+	*local
+	ops  *opTable
+	refs []wire.Ref // scratch space
 }
 
+// operations skips the writes that will probably be forwarded. Their rows are fetched when the results arrive.
 func (f *prefetcher) operations(ops []wire.Op) {
 	if len(ops) < 2 {
 		return
 	}
 	f.refs = f.refs[:0]
 	for i := range ops {
-		f.refs = append(f.refs, ops[i].Ref())
+		if op := &ops[i]; !op.Code.Write() || !op.Code.Keyed() || f.ring.OwnersOf(op.Partition)[0] == f.cfg.Self {
+			f.refs = append(f.refs, op.Ref())
+		}
 	}
 	f.store.Touch(f.refs)
 }

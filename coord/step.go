@@ -27,8 +27,10 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 			op.Partition = m.ring.PartitionOfSlot(op.Slot)
 		}
 	}
-	m.prefetch.operations(ops)
 	for i := range ops {
+		if i%prefetchWindow == 0 {
+			m.prefetch.operations(ops[i:min(i+prefetchWindow, len(ops))])
+		}
 		m.route(&ops[i], origin{
 			token: token, index: i, partition: ops[i].Partition,
 			deadline: now + m.cfg.Timeout + m.cfg.Travel.Time(m.cfg.Travel.Weight(&ops[i])),
@@ -41,8 +43,10 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 // bytes must stay unchanged; see Retains.
 func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Message) {
 	m.View.at(now)
-	m.prefetch.messages(items)
 	for i := range items {
+		if i%prefetchWindow == 0 {
+			m.prefetch.messages(items[i:min(i+prefetchWindow, len(items))])
+		}
 		if it := &items[i]; !m.Buffer.holdRows(from, it) {
 			m.receive(from, it)
 		}

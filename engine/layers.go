@@ -47,7 +47,10 @@ type journal struct {
 type dotLog struct{ journal }
 
 // reader serves point reads, ordered scans and counts.
-type reader struct{ dotLog }
+type reader struct {
+	dotLog
+	prefetching prefetching
+}
 
 // writer modifies rows and records candidates for garbage collection.
 type writer struct {

@@ -7,10 +7,6 @@ import (
 	"shoal/internal/causal"
 )
 
-// Touch prefetches the rows of a batch, so that their cache misses overlap. It is an optional optimization before
-// calling Row or Put for many keys.
-func (s *reader) Touch(refs []Ref) { s.rows.Touch(refs) }
-
 // Row returns the row of a key, without flushed data and including the current tick. The zero row means that nothing is
 // known about the key. The error wraps ErrUnreadable if the stored bytes fail their checksum. The returned memory is
 // immutable, and is not reused before Recycle.

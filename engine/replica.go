@@ -84,25 +84,27 @@ func decodeReplica(b []byte) (*replica, error) {
 	return r, err
 }
 
-// replica is the store's state for one partition.
+// replica is the store's state for one partition. Its fields are in the order of how often they are used: a read needs
+// only the first cache line, and a write the fields up to counts. See touchReplicas.
 type replica struct {
-	causal.Replica
-	counts  counts
 	rows    *rows.Part
-	dots    dotIndex      // of live segments
-	logged  dotSet        // logged dots above the GC watermark, including those in Pebble or compacted
-	erase   causal.Vector // the next checkpoint erases Pebble's log entries up to these dots
-	changed bool          // since the last snapshot in Pebble
-	touched uint64        // log record that holds the last change
+	gone    bool // the replica was dropped
+	changed bool // since the last snapshot in Pebble
+	causal.Replica
+	touched uint64 // log record that holds the last change
 	durable durableClock
-	dead    deadRows
+	logged  dotSet // logged dots above the GC watermark, including those in Pebble or compacted
+	counts  counts
+
+	dots  dotIndex      // of live segments
+	erase causal.Vector // the next checkpoint erases Pebble's log entries up to these dots
+	dead  deadRows
 
 	compacted compacted
 	coldDead  coldCandidates
 
 	loggedKnown bool   // the snapshot that Open read included the set logged
 	lost        bool   // during Open: its clock is unreadable or claims too much
-	gone        bool   // the replica was dropped
 	drops       bool   // its rows in Pebble must still be erased
 	droppedAt   uint64 // entries in earlier log records are ignored
 }

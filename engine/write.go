@@ -14,6 +14,7 @@ import (
 // in its clock or in dots. The arguments are not retained.
 func (s *writer) Put(ref Ref, row causal.Row, dots []causal.Dot) {
 	r := s.replicas.of(ref.Partition)
+	s.prefetching.wrote = true
 	s.put(r, ref.Partition, s.rows.Name(ref), row, dots)
 	s.noteOwn(r, dots)
 	r.Replica.Mark(dots)

@@ -44,3 +44,24 @@ func touchVersions(e *Elements, versions []Version) {
 	e.Prefetch(names, true)
 	e.ranked.Prefetch(ranks)
 }
+
+// Prefetch loads the last run of the newest actor, which Add usually extends, into the CPU cache. The caller must keep
+// the result, or the compiler drops the read.
+func (c *Clock) Prefetch() uint64 {
+	if len(c.entries) == 0 {
+		return 0
+	}
+	e := &c.entries[len(c.entries)-1]
+	if len(e.Above) == 0 {
+		return e.Base
+	}
+	return e.Above[len(e.Above)-1].To
+}
+
+// Prefetch is Clock.Prefetch for a vector.
+func (v Vector) Prefetch() uint64 {
+	if len(v) == 0 {
+		return 0
+	}
+	return v[len(v)-1].Seq
+}

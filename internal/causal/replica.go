@@ -5,15 +5,16 @@ import "slices"
 // Replica is the causal state of a partition replica, apart from its rows: its actor ID, and the dots that it has
 // processed, flushed and garbage-collected. The store must change rows, log and clock atomically.
 type Replica struct {
-	ActorID   Actor  // new at every start, and whenever the replica is created
-	Seq       uint64 // the last seq that ActorID issued
-	Clock     Clock  // every dot processed
-	Flushed   Clock  // every dot that a flush dropped, including those that have not arrived yet
-	Watermark Vector // GC watermark: up to it, tombstones may be collected and the log trimmed
+	ActorID Actor  // new at every start, and whenever the replica is created
+	Seq     uint64 // the last seq that ActorID issued
 	// Syncing is set during a full sync and for learners. Such a replica serves no reads or writes, coordinates nothing
 	// and counts toward no quorum.
 	Syncing bool
 	Learner Learner // anything but NoLearner implies Syncing
+
+	Flushed   Clock  // every dot that a flush dropped, including those that have not arrived yet
+	Clock     Clock  // every dot processed
+	Watermark Vector // GC watermark: up to it, tombstones may be collected and the log trimmed
 }
 
 // Learner is the state of a replica whose node does not own the partition, or does not serve it yet.
