@@ -62,7 +62,7 @@ func (m *Memory) TakeDirtied() (share float64) {
 // memoryOf returns the memory of the large row that a value refers to, or 0 for any other value.
 func (x *largeRows) memoryOf(value []byte) int64 {
 	if l := x.of(value); l != nil {
-		return int64(l.row.Elements.Memory())
+		return treeMemory(l.row)
 	}
 	return 0
 }
