@@ -22,6 +22,10 @@ const (
 	arenaChunks      = 64      // chunks kept per type, in addition to the current one
 	arenaLarge       = 8       // slices kept for large rows
 	arenaMaxVersions = 1 << 16 // maximum number of versions in such a slice
+
+	// A chunk keeps the payloads of all its versions alive, and with them the buffers of their requests. A write of
+	// more bytes than this stays out of the chunks.
+	arenaPayload = 16 << 10
 )
 
 // chunks holds the memory for one type. now and the slices in full are in use up to their lengths.
@@ -183,6 +187,9 @@ func (a *Arena) Decode(b []byte) (Row, error) {
 
 // Overwrite is row.Discard(row.Context()).Add(v) in the arena's memory: a write that has seen everything in the row.
 func (a *Arena) Overwrite(row Row, v Version) Row {
+	if len(v.Payload) > arenaPayload {
+		a = nil
+	}
 	return Row{
 		Versions: append(a.takeVersions(1), v),
 		Vector:   a.Vector(row.Vector).With(v.Dot),
