@@ -20,8 +20,9 @@ const (
 	leastHeadroom = 16 << 20
 	cyclesPerSec  = 8 // more headroom is used to stay below this rate
 
-	quietEvery = 500 * time.Millisecond
-	quietBytes = 512 << 10 // allocated in that time
+	lookEvery  = time.Second
+	quietBytes = 1 << 20 // allocated between two looks
+	quietLooks = 5       // in a row: after a shorter pause, the next burst would fault the memory in again
 )
 
 // heap describes the heap after a collection, in bytes.
@@ -113,9 +114,13 @@ type gcSentinel struct{ _ *byte }
 func releaseWhenQuiet() {
 	var meter heapMeter
 	var last, released int64 // bytes allocated at the last look and at the last release
-	for range time.Tick(quietEvery) {
+	quiet := 0
+	for range time.Tick(lookEvery) {
 		now := allocatedBytes()
-		if now-last < quietBytes && now-released > leastHeadroom/2 && now-released > meter.read().scanned/4 {
+		if quiet++; now-last >= quietBytes {
+			quiet = 0
+		}
+		if quiet >= quietLooks && now-released > leastHeadroom/2 && now-released > meter.read().scanned/4 {
 			debug.FreeOSMemory()
 			released = now
 		}
