@@ -44,9 +44,9 @@ func (v Vector) Append(b []byte) []byte {
 func (c Row) Append(b []byte) []byte {
 	switch {
 	case c.Elements != nil:
-		return c.appendLarge(b)
+		return appendLarge(b, c)
 	case c.Text != nil:
-		return c.appendText(b)
+		return appendText(b, c)
 	case c.Delta != nil:
 		return c.appendDelta(b)
 	}
@@ -95,7 +95,7 @@ func appendHLC(b []byte, hlc uint64) []byte {
 
 // Size returns an upper bound on the row's encoded length in bytes.
 func (c Row) Size() int {
-	n := c.largeSize() + 1 + binary.MaxVarintLen64 + len(c.Vector)*(8+binary.MaxVarintLen64) + binary.MaxVarintLen64
+	n := largeSize(c) + 1 + binary.MaxVarintLen64 + len(c.Vector)*(8+binary.MaxVarintLen64) + binary.MaxVarintLen64
 	for i := range c.Versions {
 		n += 5*binary.MaxVarintLen64 + 1 + len(c.Versions[i].Payload)
 		if c.Versions[i].Origin != nil {

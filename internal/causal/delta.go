@@ -51,7 +51,7 @@ func (r *Replica) FastForward(row, in Row) (a Admitted, ok bool) {
 // DeltaTo returns the delta that Replay turns row into c with. ok is false if only the full state will do.
 func (c Row) DeltaTo(row Row) (_ Row, ok bool) {
 	if c.Text != nil {
-		return c.patchTo(row)
+		return patchTo(c, row)
 	}
 	e, old := c.Elements, row.Elements
 	if e == nil || old == nil || c.since == nil || e.kind != old.kind || c.since.digest != old.digest ||
@@ -361,7 +361,7 @@ func (d *decoder) delta() Row {
 	}
 	d.format()
 	c := d.flat()
-	if c.Delta = out; out.Kind == KindString && d.err == nil && !c.validString() {
+	if c.Delta = out; out.Kind == KindString && d.err == nil && !validString(c) {
 		d.fail("malformed patch")
 	}
 	return c

@@ -96,7 +96,7 @@ func (c Row) Settled() Row {
 // ToDelta returns the changes since the row was settled. ok is false if only the full state will do.
 func (c Row) ToDelta() (_ Row, ok bool) {
 	if c.Text != nil {
-		return c.toPatch()
+		return toPatch(c)
 	}
 	e, s := c.Elements, c.since
 	if e == nil || s == nil || s.whole {

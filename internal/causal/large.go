@@ -17,11 +17,11 @@ const LargeBytes = 4 << 10
 
 // MayBeLarge is a cheap check that is false for almost all flat rows that ToLarge would leave unchanged.
 func (c *Row) MayBeLarge(least int) bool {
-	return len(c.Versions) >= least || c.elementBytes() >= LargeBytes
+	return len(c.Versions) >= least || elementBytes(c) >= LargeBytes
 }
 
 // elementBytes returns the size of the elements of a flat row.
-func (c *Row) elementBytes() (n int) {
+func elementBytes(c *Row) (n int) {
 	for i := range c.Versions {
 		if v := &c.Versions[i]; v.Kind.Element() {
 			n += len(v.Payload)
@@ -52,7 +52,7 @@ func (c Row) ToLarge(least int) Row {
 			others = append(others, x)
 		}
 	}
-	if len(c.Versions)-len(others) < least && c.elementBytes() < LargeBytes {
+	if len(c.Versions)-len(others) < least && elementBytes(&c) < LargeBytes {
 		return c
 	}
 	e := newElements(kind)
@@ -111,12 +111,12 @@ func (c Row) Flat() Row {
 	if c.Elements == nil && c.Text == nil {
 		return c
 	}
-	return c.flatten()
+	return flatten(&c)
 }
 
-func (c *Row) flatten() Row {
+func flatten(c *Row) Row {
 	if c.Text != nil {
-		return c.flatText()
+		return flatText(c)
 	}
 	e := c.Elements
 	versions := append(make([]Version, 0, e.Versions()+len(c.Versions)), c.Versions...)
@@ -185,7 +185,7 @@ func IsDelta(b []byte) bool { return len(b) > 0 && b[0] == formatDelta }
 
 // appendLarge encodes a row with Elements: format, kind, newest hlc, TTL, actors, the trees, and the rest as a flat
 // row.
-func (c Row) appendLarge(b []byte) []byte {
+func appendLarge(b []byte, c Row) []byte {
 	e := c.Elements
 	b = append(b, formatLarge, byte(e.kind))
 	b = binary.BigEndian.AppendUint64(b, e.hlc)
@@ -199,7 +199,7 @@ func (c Row) appendLarge(b []byte) []byte {
 }
 
 // largeSize returns what Elements, Text or Delta add to Size.
-func (c Row) largeSize() int {
+func largeSize(c Row) int {
 	switch {
 	case c.Elements != nil:
 		return c.Elements.size()

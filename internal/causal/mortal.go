@@ -40,7 +40,7 @@ func (c Row) ReplacedBy(v *Version, gone []Version) {
 // RemovableAt returns when the row can be removed without consulting other owners, in Unix milliseconds, or 0 for
 // never.
 func (r *Replica) RemovableAt(row Row) (at int64) {
-	if row.Large() || !r.Flushed.IsZero() && !row.accounted() {
+	if row.Large() || !r.Flushed.IsZero() && !accounted(row) {
 		return 0
 	}
 	for i := range row.Versions {
@@ -56,7 +56,7 @@ func (r *Replica) RemovableAt(row Row) (at int64) {
 // accounted reports whether each entry of the vector is the dot of a version in the row, so that only those versions
 // superseded what it covers. After a flush that dropped some versions, the vector may cover dots that only the dropped
 // ones had seen.
-func (c Row) accounted() bool {
+func accounted(c Row) bool {
 	return !slices.ContainsFunc(c.Vector, func(d Dot) bool {
 		return !slices.ContainsFunc(c.Versions, func(v Version) bool { return v.Dot == d })
 	})

@@ -76,7 +76,7 @@ func (c Row) IsPatch() bool {
 }
 
 // toPatch is ToDelta for a row with a Text.
-func (c Row) toPatch() (_ Row, ok bool) {
+func toPatch(c Row) (_ Row, ok bool) {
 	t := c.Text
 	if t.base == (Dot{}) {
 		return c, false
@@ -103,15 +103,15 @@ func (c Row) toPatch() (_ Row, ok bool) {
 }
 
 // patchTo is DeltaTo for a row with a Text.
-func (c Row) patchTo(row Row) (_ Row, ok bool) {
-	if row.stringAt(c.Text.base) == nil || row.Vector.Covers(c.Versions[0].Dot) || !c.Vector.CoversAll(row.Vector) {
+func patchTo(c, row Row) (_ Row, ok bool) {
+	if stringAt(row, c.Text.base) == nil || row.Vector.Covers(c.Versions[0].Dot) || !c.Vector.CoversAll(row.Vector) {
 		return c, false
 	}
-	return c.toPatch()
+	return toPatch(c)
 }
 
 // stringAt returns the row's string with the given dot, or nil. It does not flatten a Text.
-func (c Row) stringAt(d Dot) *Version {
+func stringAt(c Row, d Dot) *Version {
 	if v := (Row{Versions: c.Versions}).Find(d); v != nil && v.isString() {
 		return v
 	}
@@ -145,7 +145,7 @@ func readPatch(b []byte, write func(offset int, b []byte)) (prefix []byte, size 
 }
 
 // validString reports whether a decoded delta of KindString is a well-formed patch or summary.
-func (c Row) validString() bool {
+func validString(c Row) bool {
 	d := c.Delta
 	if len(d.Removed) > 0 || len(c.Versions) == 0 {
 		return len(d.Removed) == 0 && c.IsSummary()
@@ -161,12 +161,12 @@ func (c Row) validString() bool {
 }
 
 // patched returns the full row that a patch stands for. ok is false if c does not hold its base.
-func (c Row) patched(patch Row) (_ Row, ok bool) {
-	base := c.stringAt(patch.Delta.From[0])
+func patched(c, patch Row) (_ Row, ok bool) {
+	base := stringAt(c, patch.Delta.From[0])
 	if base == nil {
 		return c, false
 	}
-	v, t := patch.Versions[0], c.Settled().textOf(base)
+	v, t := patch.Versions[0], textOf(c.Settled(), base)
 	prefix, size, _ := readPatch(v.Payload, func(offset int, b []byte) { t = t.Write(offset, b) })
 	if size > t.size {
 		t = t.Write(size, nil)
@@ -175,7 +175,7 @@ func (c Row) patched(patch Row) (_ Row, ok bool) {
 		v.Payload = prefix
 	}
 	full := Row{Versions: []Version{v}, Vector: patch.Vector}
-	full.SetText(t, c)
+	SetText(&full, t, c)
 	return full, true
 }
 
@@ -187,7 +187,7 @@ func (r *Replica) needsValue(row Row, v *Version) bool {
 // Lacks reports whether in is a delta that cannot be merged into the row, because a predecessor is missing.
 func (r *Replica) Lacks(row, in Row) bool {
 	if in.IsPatch() {
-		return row.stringAt(in.Delta.From[0]) == nil && r.needsValue(row, &in.Versions[0])
+		return stringAt(row, in.Delta.From[0]) == nil && r.needsValue(row, &in.Versions[0])
 	}
 	return in.Delta != nil && !row.Vector.CoversAll(in.Delta.From)
 }
@@ -196,7 +196,7 @@ func (r *Replica) Lacks(row, in Row) bool {
 func (r *Replica) admitPatch(row, in Row) Admitted {
 	v := in.Versions[0]
 	if r.needsValue(row, &v) {
-		full, ok := row.patched(in)
+		full, ok := patched(row, in)
 		if !ok {
 			return Admitted{Row: row, Lacks: true}
 		}

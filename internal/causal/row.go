@@ -56,10 +56,10 @@ func join(a, b Row) Row {
 	if a.Empty() {
 		return b
 	}
-	if b.Empty() || a.absorbs(b) {
+	if b.Empty() || absorbs(a, b) {
 		return a
 	}
-	if b.absorbs(a) && b.agrees(a) {
+	if absorbs(b, a) && agrees(b, a) {
 		return b
 	}
 	out := Row{
@@ -90,7 +90,7 @@ func join(a, b Row) Row {
 
 // absorbs reports whether b adds nothing to c, so that Merge would return c. A typical write takes this path in either
 // argument order, without allocating.
-func (c Row) absorbs(b Row) bool {
+func absorbs(c, b Row) bool {
 	if !c.Vector.CoversAll(b.Vector) {
 		return false
 	}
@@ -108,7 +108,7 @@ func (c Row) absorbs(b Row) bool {
 }
 
 // agrees reports whether every dot that is in both rows names the same value.
-func (c Row) agrees(b Row) bool {
+func agrees(c, b Row) bool {
 	theirs := b.Versions
 	for i := range c.Versions {
 		v := &c.Versions[i]
@@ -127,7 +127,7 @@ func (c Row) agrees(b Row) bool {
 func (c Row) Discard(ctx Context) Row {
 	c = c.Flat()
 	if len(ctx.Dots) > 8 { // a collection
-		return c.discardMany(ctx)
+		return discardMany(c, ctx)
 	}
 	left := 0
 	for i := range c.Versions {
@@ -148,7 +148,7 @@ func (c Row) Discard(ctx Context) Row {
 }
 
 // discardMany is Discard for a context with many individual dots, in any order.
-func (c Row) discardMany(ctx Context) Row {
+func discardMany(c Row, ctx Context) Row {
 	dots := slices.SortedFunc(slices.Values(ctx.Dots), Dot.Compare)
 	kept := slices.DeleteFunc(slices.Clone(c.Versions), func(v Version) bool {
 		_, listed := slices.BinarySearchFunc(dots, v.Dot, Dot.Compare)
@@ -163,7 +163,7 @@ func (c Row) discardMany(ctx Context) Row {
 // Add returns the row with one more version, whose dot must be new to the row.
 func (c Row) Add(v Version) Row {
 	if c.Text != nil {
-		c = c.flatText()
+		c = flatText(&c)
 	}
 	i, _ := slices.BinarySearchFunc(c.Versions, v.Dot, func(e Version, d Dot) int { return e.Dot.Compare(d) })
 	versions := append(make([]Version, 0, len(c.Versions)+1), c.Versions[:i]...)

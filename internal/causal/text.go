@@ -129,16 +129,16 @@ func (c Row) HasTrees() bool { return c.Elements != nil || c.Text != nil }
 
 // EditText returns the Text from which a write to the row's string starts. ok is false unless the row has exactly one
 // version, which is a string of at least least bytes. The Text may alias the row's payload: see SetText.
-func (c Row) EditText(least int) (t Text, ok bool) {
+func EditText(c Row, least int) (t Text, ok bool) {
 	if c.Text == nil && (len(c.Versions) != 1 || c.Elements != nil || len(c.Versions[0].Payload) < least ||
 		!c.Versions[0].isString()) {
 		return t, false
 	}
-	return c.textOf(&c.Versions[0]), true
+	return textOf(c, &c.Versions[0]), true
 }
 
 // textOf returns the Text of the row's string v, with changes that follow v unless they are being recorded already.
-func (c Row) textOf(v *Version) (t Text) {
+func textOf(c Row, v *Version) (t Text) {
 	if c.Text != nil {
 		t = *c.Text
 	} else {
@@ -152,7 +152,7 @@ func (c Row) textOf(v *Version) (t Text) {
 
 // SetText gives the only version of a row the Text t, which EditText returned for the row from. The version's payload
 // must hold nothing but its CountsPrefix.
-func (c *Row) SetText(t Text, from Row) {
+func SetText(c *Row, t Text, from Row) {
 	if from.Text == nil && t.whole != nil { // a payload may lie in a frame or in a slab
 		t.whole = AppendBytes(nil, t.whole)
 	}
@@ -173,7 +173,7 @@ func (v *Version) CountsPrefix() []byte {
 }
 
 // flatText is Flat for a row with a Text.
-func (c *Row) flatText() Row {
+func flatText(c *Row) Row {
 	v, t := c.Versions[0], c.Text
 	if len(v.Payload) == 0 {
 		v.Payload = t.Slice(0, t.size)
@@ -184,12 +184,12 @@ func (c *Row) flatText() Row {
 }
 
 // appendText encodes a row with a Text exactly as its Flat form.
-func (c Row) appendText(b []byte) []byte {
-	return c.Text.appendRange(c.appendBeforeText(GrowBytes(b, c.Size())), 0, c.Text.size)
+func appendText(b []byte, c Row) []byte {
+	return c.Text.appendRange(appendBeforeText(GrowBytes(b, c.Size()), c), 0, c.Text.size)
 }
 
 // appendBeforeText encodes all that precedes the Text.
-func (c Row) appendBeforeText(b []byte) []byte {
+func appendBeforeText(b []byte, c Row) []byte {
 	v := [1]Version{c.Versions[0]}
 	prefix := v[0].Payload
 	v[0].Payload = nil
@@ -201,5 +201,5 @@ func (c Row) appendBeforeText(b []byte) []byte {
 // TextRowSize returns the exact encoded length of a row with a Text.
 func (c Row) TextRowSize() int {
 	var r scratch
-	return len(c.appendBeforeText(r[:0])) + c.Text.size
+	return len(appendBeforeText(r[:0], c)) + c.Text.size
 }
