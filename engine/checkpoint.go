@@ -243,6 +243,7 @@ func (s *checkpoints) finish() {
 	r := s.checkpoint
 	s.checkpoint, s.handed = nil, false
 	s.rows.Spilled(r.through)
+	rows.AdoptPages(s.rows, &r.rows)
 	s.hintsSpilled(r.hints, r.through)
 	s.cap.note(r)
 	s.noteCompactions(r)

@@ -226,8 +226,10 @@ func (s *reader) CountSlot(p ring.Partition, slot ring.Slot, now int64) (n int64
 		return 0, err
 	}
 	count := func(value []byte) {
-		if c, err := s.rows.ScratchDecode(value); err == nil && r.View(c).Visible(now) != nil {
-			n++
+		if c, err := s.rows.ScratchDecode(value); err == nil {
+			if v, _ := r.visible(c, now); v != nil {
+				n++
+			}
 		}
 	}
 	plain := r.Flushed.IsZero()

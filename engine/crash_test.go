@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"shoal/internal/causal"
+	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -77,6 +78,9 @@ func powerCuts(t *testing.T, seed uint64, durability Durability) {
 			tiny(&o)
 		}
 		s := mustOpen(t, o)
+		if boot == int(seed%4) {
+			must(t, RaiseFormat(s, ring.Level3))
+		}
 		// After a full sync a replica is not trusted until an incremental sync, which this test never runs.
 		if lost := s.TailMayBeLost(); lost != (boot > 0 && durability != Always || m.filled) {
 			t.Fatalf("boot %d: tail may be lost: %v", boot, lost)
@@ -125,6 +129,9 @@ func TestCrashesAtEveryKindOfMoment(t *testing.T) {
 		m := &model{states: []state{{}}}
 		s := mustOpen(t, testOptions(disk, seed, durability))
 		must(t, s.Create(0))
+		if seed%4 != 0 {
+			must(t, RaiseFormat(s, ring.Level3))
+		}
 		must(t, s.Close())
 		synced := 0
 		for boot := range 4 {

@@ -101,7 +101,9 @@ func (s *collector) showDead(r *replica, name []byte, expired int64, fn showRow)
 	if !ok {
 		return
 	}
-	row = r.View(row)
+	if row, err = r.view(row); err != nil {
+		return
+	}
 	if at := row.GarbageAt(); at > expired {
 		s.noteDead(r, name, at)
 		return

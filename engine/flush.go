@@ -40,8 +40,8 @@ func (s *sweeper) flushed(p ring.Partition, r *replica, dropped *causal.Clock, a
 func (s *sweeper) recount(p ring.Partition, r *replica) {
 	count := func(key []byte, c causal.Row) {
 		size := 0
-		if c.Elements != nil {
-			size = c.Elements.Size()
+		if c.HasTrees() {
+			size = rows.StoredSize(c, nil)
 		} else {
 			size = len(c.Append(nil))
 		}
@@ -153,7 +153,7 @@ func (s *sweeper) strip(r *replica, p ring.Partition, name []byte) {
 	if err != nil {
 		return
 	}
-	view := r.View(row)
+	view := r.roughView(row)
 	switch {
 	case fullyFlushed(r, view):
 		s.remove(r, p, name, s.rows.Size(rec.Value()))

@@ -125,7 +125,8 @@ func (s *lifecycle) forgetReplica(p ring.Partition) {
 // rows.
 func (s *lifecycle) eraseDropped() error {
 	t := s.sorted.NewTables(func(int64) error { return nil }, nil) // small enough to use the disk reserve
-	for _, space := range []byte{format.SpaceLog, format.SpaceData} {
+	s.rows.Pages.Release(func(p ring.Partition) bool { return s.replicas.of(p) != nil && s.replicas.of(p).drops })
+	for _, space := range []byte{format.SpaceLog, format.SpaceData, format.SpacePaged, format.SpacePage} {
 		for p, r := range s.replicas.all() {
 			if prefix := format.AppendSpace(nil, space, p); r.drops && s.sorted.MayHave(prefix, format.After(prefix)) {
 				t.Erase(prefix, format.After(prefix))

@@ -77,7 +77,9 @@ func (s *reader) kindShown(r *replica, value []byte, now int64, err error) (caus
 	if err != nil {
 		return causal.KindTombstone, true
 	}
-	if v := r.View(c).Visible(now); v != nil {
+	if v, err := r.visible(c, now); err != nil {
+		return causal.KindTombstone, true
+	} else if v != nil {
 		return v.Kind, true
 	}
 	return 0, false

@@ -81,7 +81,7 @@ func (s *opening) loadRows() error {
 func (s *opening) loadPartition(p ring.Partition, r *replica) error {
 	sweeping := false
 	count := func(name, value []byte, c causal.Row) {
-		view := r.View(c)
+		view := r.roughView(c)
 		sweeping = sweeping || !same(view, c) || fullyFlushed(r, view)
 		size := rows.StoredSize(c, value)
 		r.counts.rows++

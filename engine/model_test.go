@@ -119,6 +119,7 @@ func (m *model) agrees(t testing.TB, s *Store, want *state) {
 	m.agreesOnRows(t, s, want)
 	want.agreesWhenWalked(t, s)
 	want.agreesInRanges(t, s)
+	auditPages(t, s)
 }
 
 func (m *model) agreesOnLog(t testing.TB, s *Store, want *state) {

@@ -27,6 +27,10 @@ func (s *opening) open() error {
 	if err := s.sorted.Open(s.opt.CacheBytes, s.opt.OpenTables); err != nil {
 		return err
 	}
+	if err := s.rows.Pages.Open(); err != nil {
+		return err
+	}
+	s.run.allowPages(s.rows.Pages)
 	return s.recover()
 }
 

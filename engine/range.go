@@ -84,7 +84,7 @@ func (s *reader) showRow(
 	var row causal.Row
 	if err == nil {
 		if row, err = s.rows.Decode(&s.arena, value); err == nil {
-			row = r.View(row).Flat()
+			row, err = flatten(r.view(row))
 		} else {
 			err = fmt.Errorf("engine: %w: %w", ErrUnreadable, err)
 		}

@@ -12,7 +12,7 @@ import (
 // immutable, and is not reused before Recycle.
 func (s *reader) Row(ref Ref) (c causal.Row, err error) {
 	err = s.row(&c, ref)
-	return c.Flat(), err
+	return flatten(c, err)
 }
 
 // Look is Row for callers that can work on a large collection in its stored form. Such a row has settled Elements,
@@ -35,14 +35,12 @@ func (s *reader) row(c *causal.Row, ref Ref) error {
 	rec, err := s.rows.Find(r.rows, name)
 	if err == nil && rec.Present() {
 		s.rows.Use(rec)
-		if *c, err = s.rows.Decode(&s.arena, rec.Value()); err == nil {
-			if !r.Flushed.IsZero() {
-				*c = r.View(*c)
-			}
-			return nil
+		if *c, err = s.rows.Decode(&s.arena, rec.Value()); err != nil {
+			err = fmt.Errorf("engine: %w: %w", ErrUnreadable, err)
+			s.sorted.Corruption.Note(name)
+		} else if c.HasTrees() || !r.Flushed.IsZero() {
+			*c, err = r.view(*c)
 		}
-		err = fmt.Errorf("engine: %w: %w", ErrUnreadable, err)
-		s.sorted.Corruption.Note(name)
 	}
 	if err != nil {
 		return fmt.Errorf("partition %d slot %d key %.64q: %w", ref.Partition, ref.Slot, ref.Key, err)
@@ -86,6 +84,6 @@ func (s *reader) summaryOf(r *replica, rec rows.Record) summary {
 	}
 	out := r.summarize(rec.Name(), c, rows.StoredSize(c, rec.Value()))
 	// Flushed data that has not been swept counted when the candidate was recorded, but not when it was checked.
-	out.due = max(c.GarbageAt(), r.View(c).GarbageAt())
+	out.due = max(c.GarbageAt(), r.roughView(c).GarbageAt())
 	return out
 }

@@ -44,7 +44,16 @@ func (s *opening) replayRow(r *replica, e *format.Entry) error {
 	if err == nil && rec.Present() {
 		row, err = s.rows.Decode(nil, rec.Value())
 	}
-	after, ok := causal.Replay(row, c)
+	if row.Paged() && !c.Vector.CoversAll(row.Vector) && row.Vector.CoversAll(c.Vector) {
+		return nil // Pebble's copy is newer, and its pages need not be read
+	}
+	after, ok := row, false
+	if err == nil {
+		err = causal.Try(func() { after, ok = causal.Replay(row, c) })
+		if err != nil && !errors.Is(err, ErrUnreadable) {
+			return err
+		}
+	}
 	if err != nil || !ok {
 		s.lacking[string(e.Name)] = cmp.Or(err, errLacking)
 		return nil

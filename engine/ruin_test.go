@@ -216,7 +216,9 @@ func (x *ruin) open() {
 	x.mu.Unlock()
 	s, err := Open(x.options())
 	must(x.t, err)
-	x.s = s
+	if x.s = s; x.seed%4 != 0 {
+		s.rows.Pages.Enable()
+	}
 	back := x.back(owed)
 	now := promise{from: back, to: back, lost: owed.mustSay(back), ended: back}
 	if now.lost && !s.TailMayBeLost() {

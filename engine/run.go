@@ -9,6 +9,7 @@ import (
 	"io/fs"
 
 	"shoal/engine/files"
+	"shoal/engine/pages"
 	"shoal/internal/causal"
 	"shoal/ring"
 
@@ -113,6 +114,13 @@ func writeRun(fsys vfs.FS, dir string, r run) error {
 	return files.Replace(fsys, dir, runFile, r.append(nil))
 }
 
+// allowPages lets checkpoints page rows if the format keeps out the releases that cannot read them.
+func (r run) allowPages(store *pages.Store) {
+	if r.format >= ring.Level3 {
+		store.Enable()
+	}
+}
+
 // RaiseFormat durably marks the data directory as one that may hold the stored forms of a feature level. Releases below
 // that level then refuse to open it. The format is never lowered.
 func RaiseFormat(s *Store, level ring.Level) error {
@@ -125,5 +133,6 @@ func RaiseFormat(s *Store, level ring.Level) error {
 		return err
 	}
 	s.run = raised
+	s.run.allowPages(s.rows.Pages)
 	return nil
 }

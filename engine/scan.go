@@ -15,7 +15,7 @@ import (
 // partition's rows in memory.
 func (s *reader) Scan(p ring.Partition, from ring.Slot, fn func(Row) bool) error {
 	return s.scan(p, from, func(row Row) bool {
-		row.State = row.State.Flat()
+		row.State, row.Err = flatten(row.State, row.Err)
 		return fn(row)
 	})
 }
@@ -37,7 +37,7 @@ func (s *reader) scan(p ring.Partition, from ring.Slot, fn func(Row) bool) error
 			}
 			row := Row{Slot: ref.Slot, Key: ref.Key, Err: err}
 			if err == nil {
-				row.State = r.View(c)
+				row.State, row.Err = r.view(c)
 			}
 			return fn(row)
 		})

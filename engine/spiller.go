@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"shoal/engine/format"
+	"shoal/engine/pages"
 	"shoal/engine/sorted"
 	"shoal/engine/wal"
 )
@@ -16,6 +17,7 @@ import (
 // idempotent, and a failed checkpoint is retried until it succeeds.
 type spiller struct {
 	sorted *sorted.Store
+	pages  *pages.Store
 	wal    *wal.Log
 
 	in      chan *checkpoint
@@ -34,7 +36,7 @@ const retryEvery = time.Second
 
 func (s *journal) newSpiller() *spiller {
 	return &spiller{
-		sorted: s.sorted, wal: s.wal,
+		sorted: s.sorted, pages: s.rows.Pages, wal: s.wal,
 		in: make(chan *checkpoint, 1), done: make(chan struct{}, 1), failing: make(chan struct{}, 1),
 		stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
@@ -120,8 +122,15 @@ func (w *spiller) spill(r *checkpoint) error {
 		return nil
 	}
 	states := append(slices.Clone(r.states), markRow(wal.Mark{Through: r.through, Seq: r.mark, Needs: r.needs}))
-	slices.SortFunc(states, func(a, b pair) int { return bytes.Compare(a.name, b.name) })
 	t := w.sorted.NewTables(w.wal.CheckSpace, w.stop)
+	counter, err := w.spillPages(r, t)
+	if err != nil {
+		return t.Abandon(err)
+	}
+	if counter.name != nil {
+		states = append(states, counter)
+	}
+	slices.SortFunc(states, func(a, b pair) int { return bytes.Compare(a.name, b.name) })
 	for _, st := range states {
 		t.Set(st.name, st.value)
 	}
@@ -140,6 +149,21 @@ func (w *spiller) spill(r *checkpoint) error {
 		t.Set(x.hint.name, x.value)
 	}
 	return t.Ingest()
+}
+
+// spillPages adds the new pages of the checkpoint's rows to the tables, and deletes those that are no longer used. It
+// returns what pages.Update.Write does.
+func (w *spiller) spillPages(r *checkpoint, t pages.Tables) (counter pair, err error) {
+	index, err := w.sorted.NewFinder(format.SpacePaged)
+	if err != nil {
+		return pair{}, err
+	}
+	update := w.pages.NewUpdate(index.Read)
+	err = r.rows.AddPages(w.pages, update)
+	if index.Close(); err == nil {
+		counter.name, counter.value, err = update.Write(t, w.pause)
+	}
+	return counter, err
 }
 
 // spillSalvaged writes the dots that salvage recovered. spillDots then overwrites those that it can read after all.

@@ -1,10 +1,12 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
 
 	"shoal/engine/files"
 	"shoal/engine/format"
+	"shoal/engine/pages"
 	"shoal/engine/rows"
 	"shoal/engine/sorted"
 	"shoal/engine/wal"
@@ -24,7 +26,7 @@ func Open(o Options) (*Store, error) {
 	s.fs = files.New(o.FS, o.FS.PathJoin(o.Dir, "ballast"), s.fatal)
 	s.wal = wal.New(s.fs, o.FS.PathJoin(o.Dir, "log"), o.LogBytes, o.ReserveBytes, s.fatal)
 	s.sorted = sorted.New(s.fs, o.FS.PathJoin(o.Dir, "rows"), o.FS.PathJoin(o.Dir, "spill"), o.Log, s.fatal)
-	s.rows = rows.New(s.sorted, o.Now, o.MemoryBytes, o.largeLeast)
+	s.rows = rows.New(s.sorted, o.Now, o.MemoryBytes, o.largeLeast, cmp.Or(o.pagedLeast, pages.MinPaged))
 	s.Usage = s.rows.Usage()
 	s.tick.reset()
 	s.stats.now = o.Now

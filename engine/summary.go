@@ -60,7 +60,7 @@ func (r *replica) summarize(name []byte, row causal.Row, stored int) summary {
 	if row.Elements == nil && r.Flushed.IsZero() && rows.IsPlain(row) {
 		return plain(name, stored)
 	}
-	view := r.View(row)
+	view := r.roughView(row)
 	s := summarize(view)
 	s.database, _ = ring.DatabaseOf(name[format.KeyAt:])
 	if s.values > 0 {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"shoal/engine/format"
+	"shoal/engine/pages"
 	"shoal/engine/rows"
 	"shoal/internal/causal"
 	"shoal/ring"
@@ -26,14 +27,16 @@ type Walk struct {
 	key   []byte       // scratch
 	arena causal.Arena // scratch
 
-	asKept bool // pass rows in their stored form instead of flattened
+	check  pages.Check // of a deep walk
+	listed bool        // only check is left
+	asKept bool        // pass rows in their stored form instead of flattened
 }
 
 // walkBytes limits the total size of the rows in one step of a walk.
 const walkBytes = 1 << 20
 
 // Walk starts a walk. A deep walk also reads the sorted store's copies of rows that are in memory, and rewrites corrupt
-// copies from memory.
+// copies from memory. It verifies the stored pages of paged rows too: a corrupt one makes its row unreadable.
 func (s *writer) Walk(p ring.Partition, deep bool) *Walk {
 	w := &Walk{s: s, p: p, deep: deep}
 	r := s.replicas.of(p)
@@ -52,6 +55,10 @@ func (w *Walk) Next(limit int, fn func(Row)) (done bool) {
 	if w.done || w.s.writable() != nil || w.s.replicas.of(w.p) == nil {
 		w.done = true
 		return true
+	}
+	if !w.check.Next(walkBytes) || w.listed {
+		w.done = w.listed && w.check.Next(0)
+		return w.done
 	}
 	r, size := w.s.replicas.of(w.p), 0
 	for limit > 0 && size < walkBytes {
@@ -78,7 +85,8 @@ func (w *Walk) Next(limit int, fn func(Row)) (done bool) {
 	if w.done = w.s.rows.Complete() && !w.deep; w.done {
 		return true
 	}
-	w.done = w.sorted(r, limit, fn)
+	w.listed = w.sorted(r, limit, fn)
+	w.done = w.listed && w.check.Next(0)
 	return w.done
 }
 
@@ -102,7 +110,11 @@ func (w *Walk) sorted(r *replica, limit int, fn func(Row)) (done bool) {
 				return false
 			}
 			limit--
-			size += len(name) + len(value)
+			size += len(name) + w.still.Size(value)
+			if w.deep && err == nil && format.IsHead(value) {
+				head, _ := w.still.Decode(nil, value) // show reports a malformed one
+				w.check.Add(head)
+			}
 			if w.still.Has(name) { // shown already
 				if err != nil && w.deep {
 					rewrite = append(rewrite, bytes.Clone(name))
@@ -132,8 +144,8 @@ func (w *Walk) show(r *replica, name, value []byte, err error, fn func(Row)) {
 		var c causal.Row
 		w.arena.Reset()
 		if c, row.Err = w.still.Decode(&w.arena, value); row.Err == nil {
-			if row.State = r.View(c); !w.asKept {
-				row.State = row.State.Flat()
+			if row.State, row.Err = r.view(c); !w.asKept {
+				row.State, row.Err = flatten(row.State, row.Err)
 			}
 		}
 	}

@@ -17,6 +17,8 @@ const (
 	SpaceData    = 0x04 // partition | slot | hash | key | kind ...: rows, in the order of ring.Cursor
 	SpaceHint    = 0x05 // partition | slot | hash | key | kind: hints, as rows
 	spaceRange   = 0x06 // reserved: partition | actor | seq, range tombstones apart from the log
+	SpacePaged   = 0x07 // partition | slot | hash | key | kind: the PageSet of each paged row
+	SpacePage    = 0x08 // partition | set | page: the pages of paged rows
 )
 
 // Row kinds: what follows the key in a row's name. A suffix of the kind (element name) sorts inside its key.

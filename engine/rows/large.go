@@ -5,11 +5,12 @@ import (
 	"slices"
 
 	"shoal/engine/format"
+	"shoal/engine/pages"
 	"shoal/internal/causal"
 )
 
 // largeRows holds the large collections in memory. Each is an object outside the slabs: a row with Elements, which
-// shares all pages with its predecessor except those that a write touched. The slab has a placeholder record whose
+// shares all leaves with its predecessor except those that a write touched. The slab has a placeholder record whose
 // value is the object's index. Tables, orders, spill lists and reclamation therefore treat it like any other row, and
 // no operation costs in proportion to the collection's size.
 //
@@ -25,6 +26,7 @@ type largeRows struct {
 	free   []uint32
 	memory int64 // bytes
 	stand  [format.SealSize]byte
+	pages  *pages.Store // decodes heads
 }
 
 type largeRow struct {
@@ -84,21 +86,33 @@ func (x *largeRows) drop(value []byte) {
 	}
 }
 
+// replace puts a row with the same content behind a placeholder.
+func (x *largeRows) replace(value []byte, row causal.Row) {
+	old := x.of(value)
+	x.drop(value)
+	x.of(x.add(row)).taken = old.taken // add takes the index that drop has just freed
+}
+
 // still returns a snapshot of the rows, for resolving placeholders later.
-func (x *largeRows) still() largeRows { return largeRows{list: slices.Clone(x.list)} }
+func (x *largeRows) still() largeRows { return largeRows{list: slices.Clone(x.list), pages: x.pages} }
 
 // decode returns the row for a value from the slabs or from Pebble. Without an arena, the caller may keep it.
 func (x *largeRows) decode(a *causal.Arena, value []byte) (causal.Row, error) {
 	if l := x.of(value); l != nil {
 		return l.row, nil
 	}
+	if format.IsHead(value) {
+		return x.pages.Decode(value[format.SealSize:])
+	}
 	return a.Decode(value[format.SealSize:])
 }
 
-// size returns the length of a sealed value, or the equivalent for the collection behind a placeholder.
+// size returns the length of a sealed value, or the equivalent for the collection behind a placeholder or a head.
 func (x *largeRows) size(value []byte) int {
-	if l := x.of(value); l != nil {
-		return StoredSize(l.row, value) + format.SealSize
+	if x.of(value) != nil || format.IsHead(value) {
+		if row, err := x.decode(nil, value); err == nil {
+			return StoredSize(row, value) + format.SealSize
+		}
 	}
 	return len(value)
 }
@@ -117,9 +131,10 @@ func StoredSize(row causal.Row, value []byte) int {
 // form decides the stored form of rows: a collection of largeLeast elements or causal.LargeBytes is large.
 type form struct{ largeLeast int }
 
-// StoredForm converts a row to its stored form.
+// StoredForm converts a row to its stored form. A row whose pages cannot be read stays as it is.
 func (m form) StoredForm(row causal.Row) causal.Row {
-	return row.ToLarge(m.largeLeast).ToSmall(m.largeLeast)
+	_ = causal.Try(func() { row = row.ToLarge(m.largeLeast).ToSmall(m.largeLeast) })
+	return row
 }
 
 // MayBeLarge is a cheap check that is false for almost all rows that StoredForm would leave unchanged.
@@ -130,23 +145,28 @@ func (m form) MayBeLarge(row *causal.Row) bool {
 // Follow returns what to log for a StoredForm row that is about to be written (a delta or the full state), and the
 // segment from which the log then has everything that Pebble lacks of the row.
 func (m *Memory) Follow(r *Part, name []byte, row causal.Row) (logged causal.Row, segment uint32) {
-	rec, err := m.Find(r, name)
-	if err != nil || !rec.Present() {
-		return row, m.segment
+	ok := false
+	if rec, err := m.Find(r, name); err == nil && rec.Present() {
+		_ = causal.Try(func() { logged, ok = m.deltaTo(rec, row) }) // after a failure, fullState meets it again
+		segment = m.FirstWrite(rec)
 	}
+	if !ok {
+		return fullState(row), m.segment
+	}
+	return logged, segment
+}
+
+// deltaTo returns the delta from the row of a record to another, if the log may have that instead of the full state.
+func (m *Memory) deltaTo(rec Record, row causal.Row) (_ causal.Row, ok bool) {
 	// A checkpoint may have gathered a dirty record of a flat row, and nothing shows whether it has.
 	if m.slabs.large.of(rec.Value()) == nil && (row.Text == nil || !m.Clean(rec)) {
-		return row, m.segment
+		return row, false
 	}
 	old, err := m.Decode(nil, rec.Value())
 	if err != nil {
-		return row, m.segment
+		return row, false
 	}
-	difference, ok := row.DeltaTo(old)
-	if !ok {
-		return row, m.segment
-	}
-	return difference, m.FirstWrite(rec)
+	return row.DeltaTo(old)
 }
 
 // FirstWrite returns the segment of the row's oldest write that the sorted store lacks, assuming that a delta is

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"shoal/engine/format"
+	"shoal/engine/pages"
 	"shoal/engine/sorted"
 	"shoal/internal/causal"
 	"shoal/internal/wire"
@@ -33,6 +34,9 @@ type Memory struct {
 	dirtied   int64        // bytes; see TakeDirtied
 	activity  activity
 
+	evictedAtTend int64 // evicted, as of the last call of Tend
+
+	Pages   *pages.Store
 	Orders  Orders
 	names   rowNames
 	uses    useCounter
@@ -49,10 +53,11 @@ type Part struct {
 }
 
 // New returns an empty Memory with a budget of most bytes. Collections of at least largeLeast elements are stored as
-// large ones.
-func New(sorted *sorted.Store, now func() int64, most int64, largeLeast int) *Memory {
+// large ones, and rows of at least pagedLeast bytes as pages.
+func New(sorted *sorted.Store, now func() int64, most int64, largeLeast, pagedLeast int) *Memory {
 	m := &Memory{sorted: sorted, now: now, most: most, form: form{largeLeast}}
-	m.Orders.sorting = orderPerTurn
+	m.Pages = pages.New(sorted, pagedLeast, most/leastCacheShare)
+	m.Orders.sorting, m.slabs.large.pages = orderPerTurn, m.Pages
 	return m
 }
 
@@ -236,7 +241,7 @@ func (m *Memory) Peek(r *Part, name []byte) Record {
 // admit puts a row from Pebble into memory. c is the result of Unpack.
 func (m *Memory) admit(r *Part, hash uint32, name, value []byte, c causal.Row) Record {
 	flags := plainFlag(c)
-	if c.Elements != nil {
+	if c.HasTrees() {
 		value = m.slabs.large.add(c)
 	}
 	m.barren = 0

@@ -37,7 +37,8 @@ const (
 
 // Used returns the bytes of the budget in use, including those reported by SetExternalBytes.
 func (m *Memory) Used() int64 {
-	return m.slabs.held + m.slabs.large.memory + m.cellBytes + m.Orders.bytes() + m.unspilled.bytes() + m.external
+	return m.slabs.held + m.slabs.large.memory + m.Pages.CachedBytes() + m.cellBytes + m.Orders.bytes() +
+		m.unspilled.bytes() + m.external
 }
 
 // Tend must be called periodically. It reads the clock, lets orders be built and expire, and compacts the slabs a
@@ -45,6 +46,7 @@ func (m *Memory) Used() int64 {
 func (m *Memory) Tend() (more bool) {
 	m.uses.now = m.now()
 	m.Orders.tend(m.uses.now)
+	pageBudget{m}.tend()
 	return reclaimer{m}.tidy(m.activity.quiet(m.uses.now, m.slabs.added))
 }
 
@@ -78,6 +80,7 @@ func (m *Memory) overBudget() bool { return m.Used() > m.most }
 // reclaim examines about limit records, if memory needs reclaiming.
 func (m *Memory) reclaim(limit int) {
 	x := reclaimer{m}
+	pageBudget{m}.divide()
 	m.slabs.noteSpilled(m.spilled)
 	if behind := max(m.Used()-m.most, m.slabs.garbage-x.tolerated()) - behindSlack; behind > 0 {
 		limit += int(min(behind/behindPerRecord, behindRecords))

@@ -19,7 +19,7 @@ type bench struct {
 
 func newBench(budget int64) *bench {
 	b := &bench{time: 1}
-	b.Memory = New(nil, func() int64 { return b.time }, budget, MinLarge)
+	b.Memory = New(nil, func() int64 { return b.time }, budget, MinLarge, 1)
 	b.SetComplete(true)
 	b.BeginSegment(1)
 	b.part = b.Part(0)

@@ -1,10 +1,10 @@
 package rows
 
 import (
-	"bytes"
 	"slices"
 
 	"shoal/engine/format"
+	"shoal/engine/pages"
 	"shoal/internal/causal"
 	"shoal/ring"
 )
@@ -69,6 +69,7 @@ type Spill struct {
 	list, at int // how far gathering has come
 	rows     []Record
 	large    map[string]causal.Row // large collections behind placeholders, as of when they were gathered
+	pages    *pages.Update         // see AddPages
 }
 
 // Spill starts a Spill of the segments up to through.
@@ -136,21 +137,17 @@ func (m *Memory) gatherRow(x *Spill, segment uint32, id rowID) {
 // Len is how many rows were gathered.
 func (x *Spill) Len() int { return len(x.rows) }
 
-// Each calls fn with the names and sealed values of what was gathered, in order. A value of no bytes is a deletion.
+// Each calls fn with the names and sealed values of what was gathered, in order, after AddPages and the update's Write.
+// A value of no bytes is a deletion.
 func (x *Spill) Each(fn func(name, value []byte)) {
-	slices.SortFunc(x.rows, func(a, b Record) int { return bytes.Compare(a.Name(), b.Name()) })
-	var last []byte
 	for _, rec := range x.rows {
-		name := rec.Name()
-		if bytes.Equal(name, last) { // two rows of one hash are gathered twice
-			continue
-		}
-		value := rec.Value()
+		name, value := rec.Name(), rec.Value()
 		if large, ok := x.large[string(name)]; ok {
-			value = format.Sealed(name, large)
+			if value, ok = x.pages.Head(name); !ok {
+				value = format.Sealed(name, large)
+			}
 		}
 		fn(name, value)
-		last = name
 	}
 }
 

@@ -38,6 +38,7 @@ type Store struct {
 	blocking   atomic.Int64 // see BlockingReads
 	ingests    atomic.Int64 // counts the changes, each before Ingest returns
 	chunks     []*Chunk     // oldest first
+	sharing    sharing
 }
 
 // New returns an unopened sorted store in dir, which builds its tables in spill. fatal is called with any error after
@@ -99,6 +100,7 @@ func (x *Store) Close() error {
 	if x.DB == nil {
 		return nil
 	}
+	defer x.sharing.end()()
 	err := x.DB.Close()
 	x.DB = nil
 	return err

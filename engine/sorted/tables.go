@@ -95,6 +95,12 @@ func (t *tables) End() {
 	t.open, t.size = nil, 0
 }
 
+// Abandon removes the tables and returns the first error, which may be cause.
+func (t *tables) Abandon(cause error) error {
+	t.err = cmp.Or(t.err, cause)
+	return t.Ingest()
+}
+
 // Ingest adds all tables to Pebble, atomically and durably. After an error, none is added.
 func (t *tables) Ingest() error {
 	t.End()

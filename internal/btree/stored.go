@@ -29,6 +29,24 @@ func (t Tree) Root() Ref {
 // Resident is how many bytes of leaves the tree itself keeps in memory: those that are in no page yet.
 func (t Tree) Resident() int { return t.size - t.stored }
 
+// Loaded is the tree with all of its pages loaded, so that it needs no Source.
+func (t Tree) Loaded() Tree {
+	if t.source != nil {
+		t.root, t.source, t.stored = t.root.loaded(t.source), nil, 0
+	}
+	return t
+}
+
+func (n *node) loaded(src Source) *node {
+	if n = n.open(src); n.nodes != nil {
+		n = n.clone()
+		for i, below := range n.nodes {
+			n.nodes[i] = below.loaded(src)
+		}
+	}
+	return n
+}
+
 // AppendRoot encodes a tree that Write or DecodeRoot returned: its Share and length and, unless it is empty, its size
 // and the height and ID of its topmost page.
 func (t Tree) AppendRoot(b []byte) []byte {

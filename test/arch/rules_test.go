@@ -22,7 +22,7 @@ var floors = [][]string{
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure"},
 	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format", "resp/plan", "resp/proto",
 		"internal/evict"},
-	{"engine/wal", "engine/sorted", "resp", "internal/console", "ring/gossip"},
+	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip"},
 	{"engine/rows", "engine/format1", "internal/transport/tcp", "coord", "antientropy"},
 	{"engine", "handoff"},
 	{"internal/member", "internal/stats", "internal/catalog"},
