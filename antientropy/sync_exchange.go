@@ -191,13 +191,16 @@ func (m *Syncer) apply(rep *causal.Replica, msg *wire.Message) (left map[string]
 		before := len(rows)
 		for i := range rows {
 			r := &rows[i]
+			var a causal.Admitted
 			row, err := m.store.Look(r.In(p))
+			if err == nil {
+				err = causal.Try(func() { a = rep.Admit(row, r.Row) })
+			}
 			if err != nil {
 				m.Stats.Unreadable++
 				left[string(r.Key)] = true
 				continue
 			}
-			a := rep.Admit(row, r.Row)
 			if a.Lacks { // deltas arrive in dot order, which may differ from causal order
 				early = append(early, *r)
 				continue

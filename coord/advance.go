@@ -81,6 +81,12 @@ const (
 
 // advance takes steps until the operation waits or ends. It is the only place where a phase changes.
 func (m *Machine) advance(p *operation, s step) {
+	if s != stepWait {
+		guardOperation(m, p, func() { m.takeSteps(p, s) })
+	}
+}
+
+func (m *Machine) takeSteps(p *operation, s step) {
 	for s != stepWait {
 		switch s {
 		case stepForward:

@@ -59,16 +59,24 @@ const errPanicked = "ERR the command met a defect in shoal and wrote nothing: pl
 	"key's coordinator"
 
 // contain runs a command and abandons it if it panics. A command changes only its own snapshot, so the node can go on.
-// If the node crashed instead, a retrying client would crash the next owner too.
+// If the node crashed instead, a retrying client would crash the next owner too. A page that cannot be loaded is no
+// defect, and is left to tryPages.
 func (e *Evaluator) contain(op *wire.Op, run func(), abandon func(errText string)) {
-	if e.cfg.Panicked != nil {
-		defer func() {
-			if cause := recover(); cause != nil {
-				e.cfg.Panicked(op.Code, cause)
-				abandon(errPanicked)
-			}
-		}()
-	}
+	defer func() {
+		cause := recover()
+		if cause == nil {
+			return
+		}
+		if fault, ok := cause.(causal.PageFault); ok {
+			abandon(fault.Error())
+			panic(causal.PageFault{Err: unwritten{fault.Err}})
+		}
+		if e.cfg.Panicked == nil {
+			panic(cause)
+		}
+		e.cfg.Panicked(op.Code, cause)
+		abandon(errPanicked)
+	}()
 	run()
 }
 

@@ -109,13 +109,18 @@ func (f *forwarder) onWritten(p *operation, it *wire.Message) step {
 func (m *Machine) awaitsDelta(id uint64) bool { return m.ops.find(id) != nil }
 
 func (m *Machine) deltaApplied(id uint64, delta *wire.Message, row *causal.Row) {
-	switch p := m.ops.find(id); {
+	p := m.ops.find(id)
+	guardOperation(m, p, func() { m.takeSteps(p, afterDelta(p, delta, row, m.wall())) })
+}
+
+// afterDelta is the next step of a forwarded write whose delta has been applied; see deltaWaiters.
+func afterDelta(p *operation, delta *wire.Message, row *causal.Row, now int64) step {
+	switch {
 	case row == nil:
-		m.advance(p, p.finish(uncertain(1, 2)))
-	case !delta.Has(wire.FlagComplete) && contested(*row, delta.Row, causal.Dot{Actor: delta.ActorID}, m.wall()):
+		return p.finish(uncertain(1, 2))
+	case !delta.Has(wire.FlagComplete) && contested(*row, delta.Row, causal.Dot{Actor: delta.ActorID}, now):
 		p.attempt.dot = newestOf(delta.ActorID, delta.Row)
-		m.advance(p, stepRetry)
-	default:
-		m.advance(p, p.complete())
+		return stepRetry
 	}
+	return p.complete()
 }

@@ -70,7 +70,10 @@ func (r *LongRun) Execute(scripts types.Scripts, host LongRunHost) {
 	if keys := r.space.Keyspace; keys != nil {
 		r.space.Keyspace = sharedKeys{keys, r, host}
 	}
-	r.space.Run(r.Op.Code, r.Op.Key, r.Op.Args)
+	if err := causal.Try(func() { r.space.Run(r.Op.Code, r.Op.Key, r.Op.Args) }); err != nil {
+		host.Exclusive(func() { r.err = err })
+		r.space.Abandon(err.Error())
+	}
 }
 
 // sharedKeys is the types.Keyspace of a LongRun. Keys that repair adds meanwhile may be missed, like those of any

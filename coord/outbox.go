@@ -49,6 +49,8 @@ type sender struct {
 	Effects
 	results []wire.Result // that the messages in Peers point to
 
+	unfinished *wire.Message // the last message of its outbox, while attach fills it
+
 	large, flattened causal.Row // the last row with trees that this tick sent in full, and its Flat form
 }
 
@@ -187,9 +189,21 @@ func (s *sender) sendRows(to ring.NodeID, id uint64, op *wire.Op, rows rowSet) *
 
 // attach puts rows into a message.
 func (s *sender) attach(it *wire.Message, rows rowSet) {
+	s.unfinished = it
 	if it.Row = s.fullState(rows.one); rows.multi {
 		it.Rows = rows.mapLarge(causal.Row.Flat).list
 	}
+	s.unfinished = nil
+}
+
+// dropUnfinished discards the message whose rows attach could not read. Without them it would report absent rows.
+func (s *sender) dropUnfinished() {
+	for i := range s.Peers {
+		if o, last := &s.Peers[i], len(s.Peers[i].Items)-1; last >= 0 && &o.Items[last] == s.unfinished {
+			o.Items = slices.Delete(o.Items, last, last+1)
+		}
+	}
+	s.unfinished = nil
 }
 
 // sendRepairs sends what a read has merged to the owners that hold something else.

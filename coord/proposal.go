@@ -166,7 +166,7 @@ func resolveProposal(m *Machine, p *operation) step {
 	vote := p.attempt.proposal
 	next, stored := m.decider.proposer.resolve(p)
 	for i := range vote.reads {
-		m.responder.onRead(vote.reads[i].from, &vote.reads[i].request)
+		respondGuarded(m, func() { m.responder.onRead(vote.reads[i].from, &vote.reads[i].request) })
 	}
 	for _, id := range vote.waiting {
 		if waiter := m.ops.find(id); waiter != nil && waiter.phase == phaseHeld {

@@ -39,7 +39,10 @@ func (r *responder) applyDelta(b *buffered) bool {
 			return false
 		}
 		var result copyResult
-		row = r.stageCopy(&result, rep, b.it.Ref(), b.it.ActorID, row, b.it.Row)
+		if causal.Try(func() { row = r.stageCopy(&result, rep, b.it.Ref(), b.it.ActorID, row, b.it.Row) }) != nil {
+			r.unstage()
+			return false
+		}
 		if r.settle(b.from, &b.it, result); awaited {
 			r.waiters.deltaApplied(b.waiter, &b.it, &row)
 		}

@@ -90,9 +90,9 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 		})
 	case m.locks.active() && o.claim == nil && m.gate.meet(op, o):
 	case op.Code.Write():
-		m.coordinateWrite(op, o, r.kind != routeNone)
+		startGuarded(m, op, o, func() { m.coordinateWrite(op, o, r.kind != routeNone) })
 	default:
-		m.coordinateRead(op, o)
+		startGuarded(m, op, o, func() { m.coordinateRead(op, o) })
 	}
 }
 

@@ -60,13 +60,13 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 	case wire.MsgOp:
 		m.onOp(from, it)
 	case wire.MsgWrite, wire.MsgWriteAll:
-		m.responder.onWrite(from, it)
+		respondGuarded(m, func() { m.responder.onWrite(from, it) })
 	case wire.MsgLacks:
 		m.responder.onLacks(from, it)
 	case wire.MsgFlush:
 		m.responder.onFlush(from, it)
 	case wire.MsgRead, wire.MsgReadAll:
-		m.responder.onRead(from, it)
+		respondGuarded(m, func() { m.responder.onRead(from, it) })
 	case wire.MsgClockRead:
 		m.responder.onClockRead(from, it)
 	case wire.MsgSyncing:
@@ -102,7 +102,7 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 // onReply passes a reply to an operation, unless that has ended.
 func (m *Machine) onReply(id uint64, from ring.NodeID, it *wire.Message) {
 	if p := m.ops.find(id); p != nil {
-		m.advance(p, m.handlers[p.phase].onReply(p, from, it))
+		guardOperation(m, p, func() { m.takeSteps(p, m.handlers[p.phase].onReply(p, from, it)) })
 	}
 }
 
@@ -175,7 +175,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 		if p.origin.from == peer {
 			p.origin.orphan = true
 		}
-		m.advance(p, m.handlers[p.phase].onDown(p, peer))
+		guardOperation(m, p, func() { m.takeSteps(p, m.handlers[p.phase].onDown(p, peer)) })
 	}
 	m.barrier.requests.disconnected(peer)
 	m.keeper.disconnected(peer)
@@ -193,28 +193,34 @@ func (m *Machine) Tick(now int64) {
 	m.barrier.requests.tick()
 	m.Election.tick()
 	for p := range m.ops.all {
-		h, t := m.handlers[p.phase], &p.timer
-		switch {
-		case now >= p.origin.deadline:
-			m.Stats.Timeouts++
-			m.advance(p, h.expire(p))
-		case p.stuck() && m.View.expectsTakeover(p):
-			*p.refused() = 0 // an owner that refused may have taken over its position by now
-			m.advance(p, h.progress(p))
-		case now >= t.hedgeAt && p.phase == phaseRead && p.read.awaitsHints():
-			p.read.abandonHints()
-			m.advance(p, h.progress(p))
-		case now >= t.hedgeAt && p.hedgeable() && m.hedger.spend():
-			t.hedgeAt, t.hedged = now+m.cfg.Hedge, true
-			m.Stats.Hedges++
-			h.hedge(p)
-		case p.stuck():
-			m.advance(p, h.progress(p))
-		}
+		guardOperation(m, p, func() { m.tickOperation(p) })
 	}
 	m.keeper.tick()
 	m.acquirer.tick()
 	m.gate.serve()
+}
+
+// tickOperation fires the deadline or the hedge of an operation, if it is due.
+func (m *Machine) tickOperation(p *operation) {
+	now := m.now
+	h, t := m.handlers[p.phase], &p.timer
+	switch {
+	case now >= p.origin.deadline:
+		m.Stats.Timeouts++
+		m.advance(p, h.expire(p))
+	case p.stuck() && m.View.expectsTakeover(p):
+		*p.refused() = 0 // an owner that refused may have taken over its position by now
+		m.advance(p, h.progress(p))
+	case now >= t.hedgeAt && p.phase == phaseRead && p.read.awaitsHints():
+		p.read.abandonHints()
+		m.advance(p, h.progress(p))
+	case now >= t.hedgeAt && p.hedgeable() && m.hedger.spend():
+		t.hedgeAt, t.hedged = now+m.cfg.Hedge, true
+		m.Stats.Hedges++
+		h.hedge(p)
+	case p.stuck():
+		m.advance(p, h.progress(p))
+	}
 }
 
 // sendWithheld sends a reply that a lease grant no longer withholds.
@@ -223,7 +229,7 @@ func (m *Machine) sendWithheld(w *withheld) {
 	case wire.MsgInvalid:
 		m.deliver(w.origin, w.result)
 	case wire.MsgRead, wire.MsgReadAll:
-		m.responder.onRead(w.to, &w.item)
+		respondGuarded(m, func() { m.responder.onRead(w.to, &w.item) })
 	default:
 		m.out.send(w.to, w.item.Kind, w.item.ID).Flags = w.item.Flags
 	}
@@ -236,7 +242,7 @@ func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
 	m.Buffer.fetched(m, p, peer)
 	for op := range m.ops.all {
 		if op.phase == phaseBarrier && op.op.Partition == p {
-			m.advance(op, m.barrier.onSynced(op, peer))
+			guardOperation(m, op, func() { m.takeSteps(op, m.barrier.onSynced(op, peer)) })
 		}
 	}
 }

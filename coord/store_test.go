@@ -20,6 +20,7 @@ type memory struct {
 	took func(ring.Partition, []byte, []causal.Dot) // is told of what is put; nil: nobody is
 
 	largeFrom int // elements from which on a collection is kept as a large one
+	failIn    int // if positive, large rows are paged, and that load from now fails; see paged
 }
 
 func newMemory(life causal.Actor) *memory {
@@ -48,14 +49,16 @@ func (s *memory) Look(ref wire.Ref) (causal.Row, error) {
 	if stored := s.replica.View(s.rows[string(ref.Key)]); err == nil && stored.Text != nil {
 		return stored, nil
 	}
-	return row.ToLarge(s.largeFrom), err
+	return s.paged(string(ref.Key), row.ToLarge(s.largeFrom)), err
 }
 
 func (s *memory) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
+	failIn := s.failIn
+	s.failIn = 0 // the engine stores a delta without reading the other pages
 	if row = row.Settled(); row.Text == nil {
 		row = row.Flat()
 	}
-	s.rows[string(ref.Key)] = row
+	s.rows[string(ref.Key)], s.failIn = row, failIn
 	s.replica.Mark(dots)
 	if s.took != nil {
 		s.took(ref.Partition, ref.Key, dots)

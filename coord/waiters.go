@@ -238,11 +238,15 @@ func (m *Waiters) Settle() {
 			delete(m.queues, string(l.Key))
 			continue
 		}
+		var turns []queued
+		called := false
 		row, err := m.row(l.Ref)
+		if err == nil {
+			err = causal.Try(func() { turns, called = l.serve(m.now+m.drift, row.ReadableAt(m.now+m.drift)) })
+		}
 		if err != nil {
 			continue // another owner has the row, and will coordinate
 		}
-		turns, called := l.serve(m.now+m.drift, row.ReadableAt(m.now+m.drift))
 		if called && m.stale == 0 {
 			m.stale = m.now + turnTime
 		}
