@@ -38,6 +38,7 @@ func (s *base) Stats() Stats {
 		LogEntries: c.logEntries.Load(), LogTrimmed: c.logTrimmed.Load(), Collected: c.collected.Load(),
 		Hints: c.hints.Load(), HintBytes: c.hintBytes.Load(),
 	}
+	out.PageReads, _ = s.rows.Pages.Loads()
 	for n := range c.withValues {
 		if keys := c.withValues[n].Load(); keys > 0 {
 			out.SiblingsKeys += keys

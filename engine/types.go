@@ -103,6 +103,7 @@ type Stats struct {
 	Evicted       int64 // rows evicted from memory since Open
 	Stalls        int64 // ticks that waited because the log was at its limit
 	BlockingReads int64 // lookups and uncached scans of the sorted store that the store's caller waited for
+	PageReads     int64 // pages of large rows read from the sorted store since Open
 	LogEntries    int64 // dots that the log has entries of, all partitions
 	LogTrimmed    int64 // log entries trimmed since Open because they took too much of the disk
 	Collected     int64 // rows garbage-collected since Open

@@ -32,7 +32,7 @@ func (x *executor) fillStatus(st *stats.Status) {
 	st.RowBytes, st.LogBytes, st.DiskBytes, st.DataBytes = es.MemoryBytes, es.LogBytes, es.DiskBytes, x.store.Data()
 	st.Rows, st.Tombstones, st.SiblingsKeys, st.SiblingsMax = es.Rows, es.Tombstones, es.SiblingsKeys, es.SiblingsMax
 	st.Hints, st.HintBytes, st.LogEntries, st.LogTrimmed = int(es.Hints), es.HintBytes, es.LogEntries, es.LogTrimmed
-	st.BlockingReads = es.BlockingReads
+	st.BlockingReads, st.PageReads = es.BlockingReads, es.PageReads
 	st.ReadsPending, st.BackgroundReads = x.disk.loader.Reads()
 	st.Unreadable, st.Evicted = es.Unreadable, x.evictor.evicted
 

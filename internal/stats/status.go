@@ -46,6 +46,7 @@ type Status struct {
 	Evicted      uint64 // keys, since the node's start
 	DiskFull     bool   // writes are refused
 	Unreadable   int64  // rows and blocks that the store found unreadable
+	PageReads    int64  // pages of large values read from the disk
 	Pending      int    // operations that wait for other nodes
 	FramesSent   uint64
 	Combined     uint64 // see coord.Combiner

@@ -144,6 +144,8 @@ var table = []metric{
 		func(s *Status) any { return s.Coord.SloppyReads }},
 	{"stats", "sloppy_writes", counter, "Writes that asked a fallback node to store a hint.",
 		func(s *Status) any { return s.Coord.SloppyWrites }},
+	{"stats", "page_reads", counter, "Pages of large collections that were not in memory and were read from the disk.",
+		func(s *Status) any { return s.PageReads }},
 	{"stats", "unreadable_rows", counter, "Corrupt rows and blocks found.",
 		func(s *Status) any { return s.unreadable() }},
 	{"stats", "disk_reads_background", counter, "Reads of rows or ranges on disk during which other requests ran.",
