@@ -79,7 +79,7 @@ func (s *Store) release() error {
 }
 
 // Maintain does a slice of background work in the current tick. It examines up to limit rows of flushed partitions,
-// removes their flushed data, and advances a checkpoint. It reports whether rows remain to be swept or compacted.
+// removes their flushed data, and advances a checkpoint. It reports whether rows remain to be swept, gathered or moved.
 // Checkpoints also advance without it, as long as there are ticks.
 func (s *Store) Maintain(limit int) (more bool, err error) {
 	// Every partition may have a minimum of candidates, which must not displace all rows of a small budget.
@@ -92,6 +92,11 @@ func (s *Store) Maintain(limit int) (more bool, err error) {
 	}
 	if s.tick.Len() == 0 {
 		s.background(max(limit, 0))
+		// A checkpoint pins memory until it ends, so it must not be left half gathered when a load stops.
+		if s.checkpoint != nil && !s.handed {
+			s.advance(4 * gatherPerWork * max(limit, 0))
+			tidying = true
+		}
 	}
 	s.stats.memory.Store(s.rows.Used())
 	if len(s.sweeps) == 0 || limit <= 0 || s.Full() != nil {
