@@ -35,7 +35,8 @@
 //	opening      Open and crash recovery                  open.go, load.go, recover.go, replayrow.go, lost.go
 //
 // A large collection is one row too, but is neither stored nor logged in one piece (engine/rows, replayrow.go). The
-// cost of a write depends on what it changes, and the log holds only the delta.
+// cost of a write depends on what it changes, and the log holds only the delta. In a data directory of format 3, the
+// sorted store has it as a head and pages (engine/pages), which are loaded on demand; see view.go.
 //
 // # Recovery
 //
