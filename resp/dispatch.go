@@ -5,6 +5,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/resp/proto"
 )
@@ -17,7 +18,11 @@ func (s *Server) serve(c *Conn) {
 	defer s.forget(c)
 	defer c.socket.Close()
 	defer func() {
-		if p := recover(); p != nil {
+		p := recover()
+		if fault, ok := p.(causal.PageFault); ok { // a part of the reply may have been sent
+			s.opts.Log.Error("client connection closed: the collection in its reply cannot be read",
+				"client", c.remote, "err", fault.Err)
+		} else if p != nil {
 			what := "the request parser"
 			if inCommand {
 				what = "a command"

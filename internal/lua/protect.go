@@ -45,6 +45,9 @@ func try(s *State, f func()) (err error) {
 			err = r
 		case abort:
 			err = r.reason
+		case error:
+			err = fmt.Errorf("%w: %w", ErrInternal, r)
+			s.aborted = err
 		default:
 			err = fmt.Errorf("%w: %v", ErrInternal, r)
 			s.aborted = err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"shoal/internal/causal"
 	"shoal/internal/lua"
 	"shoal/internal/lua/stdlib"
 	"shoal/internal/types"
@@ -98,6 +99,9 @@ func (m *Machine) call(function *lua.Function, id string) types.Reply {
 }
 
 func abortCause(err error) error {
+	if fault, ok := errors.AsType[causal.PageFault](err); ok {
+		return fmt.Errorf("this node cannot read its copy of a key, and the script wrote nothing: %w", fault.Err)
+	}
 	switch {
 	case errors.Is(err, lua.ErrSteps):
 		return errSteps
