@@ -2,8 +2,8 @@
 // costs what is touched.
 //
 // The head is the row's value in the sorted store. It ends with a format.PageSet, which names the pages. Each paged row
-// also has a copy of that set under its name in format.SpacePaged. A checkpoint looks there to find the pages of the rows
-// that it replaces, so it need not read those rows, and they may be corrupt.
+// also has a copy of that set under its name in format.SpacePaged. A checkpoint looks there to find the pages of the
+// rows that it replaces, so it need not read those rows, and they may be corrupt.
 //
 // A row that was decoded from its head loads pages on demand, on any goroutine, through a cache (Store). A checkpoint
 // writes the pages that are new and deletes those that are no longer used (Update). Old trees stay readable without

@@ -115,8 +115,8 @@ func (src *source) fail(err error) {
 // freeze makes the source read from a snapshot, unless it has one.
 func (src *source) freeze(snapshot *format.ReadFunc) { src.frozen.CompareAndSwap(nil, snapshot) }
 
-// Failure returns why a row is unreadable, if one of its pages was found corrupt. Serving the other pages would hide the
-// loss from the comparison of replicas, and a write would spread a row that this replica cannot send in full.
+// Failure returns why a row is unreadable, if one of its pages was found corrupt. Serving the other pages would hide
+// the loss from the comparison of replicas, and a write would spread a row that this replica cannot send in full.
 func Failure(row causal.Row) error {
 	if src, ok := row.Source().(*source); ok {
 		if err := src.failure.Load(); err != nil {

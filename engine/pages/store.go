@@ -131,8 +131,8 @@ func (s *Store) Release(erased func(ring.Partition) bool) {
 	}
 }
 
-// Check verifies the stored pages of rows, a few at a time, whether or not they are cached. A corrupt page makes its row
-// unreadable. The zero Check has nothing to do.
+// Check verifies the stored pages of rows, a few at a time, whether or not they are cached. A corrupt page makes its
+// row unreadable. The zero Check has nothing to do.
 type Check struct{ pending []pendingPage }
 
 type pendingPage struct {

@@ -19,8 +19,8 @@ type Tables interface {
 }
 
 // Update is what one attempt at a checkpoint does to pages. The checkpoint's goroutine passes all of its rows, in
-// order, to Page or Replace, and calls Write. Once the tables are ingested, the store's caller calls Adopt for the paged
-// rows, and Finish.
+// order, to Page or Replace, and calls Write. Once the tables are ingested, the store's caller calls Adopt for the
+// paged rows, and Finish.
 type Update struct {
 	store    *Store
 	index    format.ReadFunc // of format.SpacePaged, for ascending names

@@ -164,8 +164,8 @@ func (p *Plan) write(sink Sink, n *node) *node {
 }
 
 // Adopt returns a tree with the entries of t, which uses the written pages in the place of the nodes that t shares with
-// the planned tree. It loads no page. It succeeds if t is the planned tree or was made of it; otherwise ok may be false,
-// because t needs a page that the new Source lacks.
+// the planned tree. It loads no page. It succeeds if t is the planned tree or was made of it; otherwise ok may be
+// false, because t needs a page that the new Source lacks.
 func (p *Plan) Adopt(t Tree) (_ Tree, ok bool) {
 	if t.source != nil && t.source != p.tree.source {
 		return t, false

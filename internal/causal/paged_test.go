@@ -47,7 +47,8 @@ func TestAHeadAndItsPagesAreTheRow(t *testing.T) {
 		}
 		a, b := row.Elements, got.Elements
 		if !Same(row, got) || !bytes.Equal(row.Append(nil), got.Append(nil)) || a.Size() != b.Size() ||
-			a.persistent != b.persistent || !slices.Equal(a.expiries, b.expiries) || !slices.Equal(a.writers, b.writers) {
+			a.persistent != b.persistent || !slices.Equal(a.expiries, b.expiries) ||
+			!slices.Equal(a.writers, b.writers) {
 			t.Errorf("kind %d: %+v came back as %+v", kind, a, b)
 		}
 		if _, err := DecodeRow(head); err == nil {

@@ -18,7 +18,7 @@ import (
 const pagedElements = 3000 // about 20 pages
 
 // opaque is a value that compression leaves as it is.
-func opaque(i int) string { return fmt.Sprintf("%s", sha256.Sum256(fmt.Append(nil, i))) }
+func opaque(i int) string { return string(new(sha256.Sum256(fmt.Append(nil, i)))[:]) }
 
 // addElements runs a command with the arguments of all elements.
 func addElements(t *testing.T, m *machine, command, key string, element func(i int) []any) {
@@ -128,13 +128,15 @@ func (m *machine) flipIn(text string) (found bool) {
 	return found
 }
 
-// Each owner has another corrupt hash, and meets it in each way: as coordinator or replica, in a read, a write, a script
-// or a streamed reply.
+// Each owner has another corrupt hash, and meets it in each way: as coordinator or replica, in a read, a write, a
+// script or a streamed reply.
 func TestACorruptPageIsRepairedFromTheOtherOwners(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(leastMemory)
 		const script = "redis.call('HSET', KEYS[1], 'partial', 1); return redis.pcall('HGET', KEYS[1], 'marked')"
-		commands := [][]any{{"HGET", "", "marked"}, {"HSET", "", "marked", "new"}, {"HGETALL", ""}, {"EVAL", script, 1, ""}}
+		commands := [][]any{
+			{"HGET", "", "marked"}, {"HSET", "", "marked", "new"}, {"HGETALL", ""}, {"EVAL", script, 1, ""},
+		}
 		each := func(f func(m *machine, key, mark string, command []any)) {
 			for i, m := range w.all {
 				for j, command := range commands {
