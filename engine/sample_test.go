@@ -157,13 +157,16 @@ func TestRandomKeyNeedsNoOrder(t *testing.T) {
 		s := mustOpen(t, o)
 		must(t, s.Create(0))
 		for i := range keys {
-			set(t, s, 0, string(ring.InDatabase(i%2, fmt.Append(nil, "key", i))), "v", 0)
+			set(t, s, 0, string(ring.InDatabase(i%2, fmt.Appendf(nil, "key%04d", i))), "v", 0)
 		}
 		check := func(where string) {
 			for db := range 2 {
-				seen := map[string]bool{}
+				seen, slot := map[string]bool{}, slotOf(string(ring.InDatabase(db, []byte("key0000"))))
 				for i := range uint64(100) {
 					from := ring.Cursor(i * 0x9E3779B97F4A7C15 >> 11)
+					if db > 0 {
+						from = inSlot(slot, from)
+					}
 					key := s.Sampler().RandomKey(0, from, db, o.Now())
 					if of, _ := ring.DatabaseOf(key); key != nil && of != db {
 						t.Fatalf("%s: %q is not in database %d", where, key, db)
