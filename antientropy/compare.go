@@ -12,7 +12,7 @@ import (
 // Rows is the storage that the Comparer needs. See coord.Store for the contract.
 type Rows interface {
 	Replica(p ring.Partition) *causal.Replica
-	Row(ref wire.Ref) (causal.Row, error)
+	Look(ref wire.Ref) (causal.Row, error)
 	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
 	Full() bool // see Clocks
 	// Renew durably gives the replica a new actor ID.
@@ -28,8 +28,8 @@ type Rows interface {
 }
 
 // Walk visits every row of a partition once, in any order, as Replica.View presents it. A row that fails its checksum
-// is passed with an error. Next visits up to limit rows and reports whether the scan is done. The arguments of fn are
-// valid only during the call.
+// is passed with an error. Next visits up to limit rows and reports whether the scan is done. A collection may be in
+// the large form. The arguments of fn are valid only during the call.
 type Walk interface {
 	Next(limit int, fn func(slot ring.Slot, key []byte, row causal.Row, err error)) (done bool)
 }
@@ -47,6 +47,7 @@ type CompareConfig struct {
 	Batch      int   // rows per fetch request
 	MaxRepairs int   // keys examined per exchange; the rest wait for the next
 	Travel     wire.Travel
+	HeavyFrom  causal.HeavyFrom
 }
 
 // CompareStats holds the Comparer's cumulative counters.
@@ -155,6 +156,8 @@ type Comparer struct {
 
 	// DurableAt, if not nil, is Syncer.DurableAt.
 	DurableAt func(p ring.Partition, peer ring.NodeID) *causal.Clock
+	// Jobs hashes and restores heavy collections. It must be set if the store has any.
+	Jobs *wire.Jobs
 }
 
 // NewComparer returns a Comparer without a ring map. It treats nothing as expired until ClockOff(false) is called.
@@ -362,6 +365,7 @@ func (m *Comparer) walk(h *hashing, limit int) (left int) {
 	}
 	corrupt := len(h.corrupt)
 	left = h.step(rep, limit)
+	m.hashHeavy(h, rep)
 	m.Stats.Rows += uint64(limit - left)
 	m.Stats.Unreadable += uint64(len(h.corrupt) - corrupt)
 	return left
@@ -402,10 +406,11 @@ func (m *Comparer) send(to ring.NodeID, msg wire.Message) {
 }
 
 func (m *Comparer) hashing(
-	p ring.Partition, sum, deep bool, leaves []wire.Leaf, at int64, watermark causal.Vector,
+	peer ring.NodeID, p ring.Partition, sum, deep bool, leaves []wire.Leaf, at int64, watermark causal.Vector,
 ) *hashing {
 	return &hashing{
 		partition: p, walk: m.store.Walk(p, deep), sum: sum, leaves: leaves, at: at, watermark: watermark,
 		salt: uint64(m.cfg.Self), sums: map[ring.Slot]uint64{}, maxKeys: m.cfg.MaxKeys, maxBytes: m.cfg.MaxBytes,
+		peer: peer, heavyFrom: m.cfg.HeavyFrom,
 	}
 }

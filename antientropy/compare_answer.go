@@ -66,7 +66,7 @@ func (m *Comparer) onHashRequest(from ring.NodeID, msg *wire.Message) {
 	m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return j.from == from })
 	leaves := slices.Clone(msg.Compare.Leaves)
 	slices.SortFunc(leaves, compareLeaves)
-	h := m.hashing(msg.Partition, sum, false, leaves, msg.Compare.At, msg.Watermark.Join(rep.Watermark))
+	h := m.hashing(from, msg.Partition, sum, false, leaves, msg.Compare.At, msg.Watermark.Join(rep.Watermark))
 	m.jobs = append(m.jobs, job{from: from, id: msg.ID, hashing: h})
 }
 
@@ -106,7 +106,7 @@ func (m *Comparer) onFetch(now int64, from ring.NodeID, msg *wire.Message) {
 	var suspect []wire.KeyDigest
 	for i, bytes := 0, 0; i < len(msg.Compare.Digests) && (bytes < m.cfg.MaxBytes || i == 0); i++ {
 		d := &msg.Compare.Digests[i]
-		row, err := m.store.Row(d.In(msg.Partition))
+		row, err := m.cfg.HeavyFrom.Read(m.store.Look(d.In(msg.Partition)))
 		if err != nil && i > 0 {
 			break // the peer requests it again, as the first key
 		}
@@ -123,7 +123,10 @@ func (m *Comparer) onFetch(now int64, from ring.NodeID, msg *wire.Message) {
 		}
 		answer.Rows = append(answer.Rows, wire.KeyRow{Slot: d.Slot, Key: key, Row: row})
 		bytes += row.Size() + len(key)
-		mine := Fingerprint(rep, key, row, now+m.drift, rep.Watermark)
+		mine := max(1, ^d.Digest) // a heavy row is not hashed again: it differed a moment ago
+		if !row.Large() {
+			mine = Fingerprint(rep, key, row, now+m.drift, rep.Watermark)
+		}
 		if d.Digest != 0 && mine != d.Digest {
 			suspect = append(suspect, wire.KeyDigest{Slot: d.Slot, Key: key, Digest: mine})
 		}

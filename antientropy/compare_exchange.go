@@ -119,7 +119,7 @@ func (m *Comparer) ask(now int64) {
 	msg.Watermark = x.watermark
 	leaves := slices.Clone(msg.Compare.Leaves)
 	slices.SortFunc(leaves, compareLeaves)
-	x.own = m.hashing(x.partition, msg.Kind == wire.MsgSums, x.of.deep && leaves[0].Depth == 0,
+	x.own = m.hashing(x.peer, x.partition, msg.Kind == wire.MsgSums, x.of.deep && leaves[0].Depth == 0,
 		leaves, x.at, x.watermark)
 	m.send(x.peer, msg)
 }
@@ -219,6 +219,14 @@ func (m *Comparer) onFetched(now int64, from ring.NodeID, msg *wire.Message) {
 	if x == nil || x.peer != from || x.id != msg.ID || x.asking == 0 || x.partition != msg.Partition {
 		return
 	}
+	if !m.restoreHeavy(now, msg) {
+		m.mergeFetched(now, msg, nil)
+	}
+}
+
+// mergeFetched continues the active exchange with its fetched rows. planned holds, by key, what a job has computed.
+func (m *Comparer) mergeFetched(now int64, msg *wire.Message, planned map[string]*restoration) {
+	x := m.active
 	rep := m.replicaOf(x.partition)
 	n := min(len(msg.Rows), x.asking)
 	if rep == nil || n == 0 || m.store.Full() && (x.of == nil || !x.of.retired) {
@@ -237,7 +245,7 @@ func (m *Comparer) onFetched(now int64, from ring.NodeID, msg *wire.Message) {
 	back := false
 	for i := range n {
 		if r := &msg.Rows[i]; r.Slot == x.fetch[i].Slot && string(r.Key) == string(x.fetch[i].Key) {
-			back = m.repair(now, rep, r, msg.Clock, settled(r.Key)) || back
+			back = m.repair(now, rep, r, msg.Clock, settled(r.Key), planned[string(r.Key)]) || back
 		}
 	}
 	// A retired replica is deleted once it matches this one, and no clock shows whether a restored row is durable.
@@ -291,58 +299,56 @@ func (m *Comparer) onUnreadable(now int64, rep *causal.Replica, d wire.KeyDigest
 		}
 		all = all && noted
 	}
-	if _, err := m.store.Row(d.In(x.partition)); err == nil {
+	if _, err := m.cfg.HeavyFrom.Read(m.store.Look(d.In(x.partition))); err == nil {
 		return
 	}
 	if !all {
 		x.incomplete = true
 		return
 	}
-	m.repair(now, rep, &wire.KeyRow{Slot: d.Slot, Key: d.Key}, theirs, settled)
+	m.repair(now, rep, &wire.KeyRow{Slot: d.Slot, Key: d.Key}, theirs, settled, nil)
 }
 
 // repair merges another owner's row; see Replica.Restore for the rule and the meaning of settled. A corrupt row that
 // the other owner does not have becomes an empty row, so that a third owner's row can be merged and the key can be
-// written again. repair reports whether it restored something that was lost.
-func (m *Comparer) repair(now int64, rep *causal.Replica, r *wire.KeyRow, theirs *causal.Clock, settled bool) bool {
+// written again. repair reports whether it restored something that was lost. planned may be nil.
+func (m *Comparer) repair(
+	now int64, rep *causal.Replica, r *wire.KeyRow, theirs *causal.Clock, settled bool, planned *restoration,
+) bool {
 	p := m.active.partition
-	row, err := m.store.Row(r.In(p))
-	if err != nil {
-		row = causal.Row{}
-	}
+	row, err := m.cfg.HeavyFrom.Read(m.store.Look(r.In(p)))
 	// Whatever a sole owner wrote after the other replica retired was only in the corrupt row, and is lost. The retired
 	// replica's row is the best copy there will ever be, and it is about to be deleted.
 	last := errors.Is(err, causal.ErrUnreadable) && m.lastCopyAt(p, m.active.peer)
 	if last {
 		settled, theirs = true, &rep.Clock
 	}
-	nothing := len(r.Row.Flat().Versions) == 0
+	nothing := len(r.Row.Versions) == 0 && !r.Row.Large()
 	if m.active.learner && (!last || nothing && !m.absences.nobodyHas(m.ring, r.In(p), m.active.peer)) {
 		return false
 	}
-	if !settled {
+	if !settled || planned != nil && !last && !planned.holds(rep, row, err, m.clockOff) {
 		m.Stats.Unsettled++
 		m.active.incomplete = true
 		return false
 	}
-	if Fingerprint(rep, r.Key, row, m.active.at, m.active.watermark) != Fingerprint(rep, r.Key, r.Row, m.active.at,
-		m.active.watermark) {
-		m.Stats.Differed++
-		// Otherwise the key was merely written after this replica retired.
-		if of := m.active.of; of == nil || !of.retired || lacks(r.Row, row) {
-			m.active.differed++
+	out := planned
+	if out == nil || last {
+		out = m.restoration(now, rep, r, row, err, theirs)
+		if causal.Try(out.compute) != nil { // the next exchange finds the row unreadable
+			m.active.incomplete = true
+			return false
 		}
 	}
-	// The row's vector deletes omitted versions on every replica, so only a node with a correct clock may omit expired
-	// ones. With a skewed clock, a corrupt row is replaced in full, and a row that may have been garbage-collected
-	// waits.
-	in := r.Row
-	if !m.clockOff {
-		in = unexpired(rep, row, in, now+m.drift-skewMargin)
-	} else if err == nil && len(unexpired(rep, row, in, never).Versions) < len(in.Versions) {
+	if out.differs {
+		m.Stats.Differed++
+	}
+	if out.counts {
+		m.active.differed++
+	}
+	if out.waits {
 		return false
 	}
-	out := rep.Restore(row, in, theirs)
 	if out.TwoValues {
 		m.Stats.TwoValues++
 	}
@@ -412,34 +418,6 @@ func (m *Comparer) lastCopyAt(p ring.Partition, peer ring.NodeID) bool {
 		}
 	}
 	return true
-}
-
-// lacks reports whether an owner's row may have lost a version that a retired replica's row has: one that is neither
-// present nor superseded.
-func lacks(owner, retired causal.Row) bool {
-	owner, retired = owner.Flat(), retired.Flat()
-	return slices.ContainsFunc(retired.Versions, func(v causal.Version) bool {
-		return owner.Find(v.Dot) == nil && (len(owner.Versions) == 0 || !owner.Vector.Covers(v.Dot))
-	})
-}
-
-// unexpired returns the other owner's row without the versions that are missing here and had expired by then. Those
-// were garbage-collected, or could have been.
-func unexpired(rep *causal.Replica, row, in causal.Row, then int64) causal.Row {
-	gone := func(v *causal.Version) bool {
-		return v.Kind != causal.KindTombstone && !in.Live(v, then) && rep.Clock.Contains(v.Dot) &&
-			row.Find(v.Dot) == nil
-	}
-	var kept []causal.Version
-	for i := range in.Versions {
-		if !gone(&in.Versions[i]) {
-			kept = append(kept, in.Versions[i])
-		}
-	}
-	if len(kept) == len(in.Versions) {
-		return in
-	}
-	return causal.Row{Versions: kept, Vector: in.Vector}
 }
 
 // finish ends an exchange that has no more requests to send.

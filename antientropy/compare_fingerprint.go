@@ -18,6 +18,7 @@ const skewMargin = 2 * causal.SkewBound
 // The hash omits tombstones, versions that expired skewMargin before at (Unix ms), and vector entries covered by the GC
 // watermark or a flush, because owners drop these at different times.
 func Fingerprint(rep *causal.Replica, key []byte, row causal.Row, at int64, watermark causal.Vector) uint64 {
+	row = row.Flat()
 	var buf [512]byte
 	b := buf[:0]
 	for i := range row.Versions {

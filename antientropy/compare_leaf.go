@@ -72,31 +72,46 @@ type hashing struct {
 	done     bool
 	maxKeys  int
 	maxBytes int
+
+	peer      ring.NodeID
+	heavyFrom causal.HeavyFrom
+	walked    bool             // the walk has passed all rows
+	heavy     []wire.KeyDigest // rows that it has passed and that a job is to hash: see Comparer.hashHeavy
+	waiting   bool             // for that job
 }
 
 // step scans up to limit rows and returns the unused part of limit.
 func (h *hashing) step(rep *causal.Replica, limit int) (left int) {
 	left = limit
-	h.done = h.walk.Next(limit, func(slot ring.Slot, key []byte, row causal.Row, err error) {
-		left--
-		h.row(rep, slot, key, row, err)
-	}) || h.overflow
+	if len(h.heavy) == 0 && !h.walked {
+		h.walked = h.walk.Next(limit, func(slot ring.Slot, key []byte, row causal.Row, err error) {
+			left--
+			h.row(rep, slot, key, row, err)
+		})
+	}
+	h.done = h.walked && len(h.heavy) == 0 || h.overflow
 	return left
 }
 
 func (h *hashing) row(rep *causal.Replica, slot ring.Slot, key []byte, row causal.Row, err error) {
-	leaf, hash := h.leafOf(slot, key)
-	if leaf == nil {
+	if leaf, _ := h.leafOf(slot, key); leaf == nil {
 		return
 	}
-	var digest uint64
+	if row, err = h.heavyFrom.Read(row, err); row.Large() {
+		h.heavy = append(h.heavy, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
+		return
+	}
+	h.add(slot, key, Fingerprint(rep, key, row, h.at, h.watermark), err)
+}
+
+// add accounts for a row under one of the leaves, given its fingerprint or its error.
+func (h *hashing) add(slot ring.Slot, key []byte, digest uint64, err error) {
+	leaf, hash := h.leafOf(slot, key)
 	if err != nil {
 		digest = max(1, mix(h.salt, xxhash.Sum64(key)))
 		if len(h.corrupt) < h.maxKeys {
 			h.corrupt = append(h.corrupt, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
 		}
-	} else {
-		digest = Fingerprint(rep, key, row, h.at, h.watermark)
 	}
 	switch {
 	case digest == 0 || h.overflow:

@@ -18,7 +18,7 @@ func TestAnOnlyOwnerKeepsARowThatItCannotReadForNow(t *testing.T) {
 		x.write(0, "k")
 		s.corrupt["k"], s.passing = true, passing
 		m.active = &exchange{peer: 2}
-		m.repair(x.now, &s.replica, &older, &causal.Clock{}, false)
+		m.repair(x.now, &s.replica, &older, &causal.Clock{}, false, nil)
 		if taken := causal.Same(s.rows["k"], older.Row); taken != (passing == nil) {
 			t.Errorf("after the error %v the older row is taken: %v", passing, taken)
 		}

@@ -12,7 +12,6 @@ import (
 // Store is the storage that the Syncer needs. See coord.Store for the contract.
 type Store interface {
 	Clocks
-	Row(ref wire.Ref) (causal.Row, error)
 	Look(ref wire.Ref) (causal.Row, error)
 	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
 	// Mark logs dots and marks them in the clock without touching the row.
@@ -42,6 +41,7 @@ type Config struct {
 	LargeRow    int   // a row of this many bytes is not resent in follow-up answers: see taken
 	MaxInFlight int   // concurrent sync requests
 	Travel      wire.Travel
+	HeavyFrom   causal.HeavyFrom
 }
 
 // Stats holds the Syncer's cumulative counters.

@@ -44,7 +44,7 @@ func (m *Syncer) buildAnswer(msg, answer *wire.Message, room int) bool {
 				x = new(sent)
 				seen[string(e.Key)] = x
 			}
-			if row, some := x.more(m.store, msg, &e); some {
+			if row, some := x.more(m.store, m.cfg.HeavyFrom, msg, &e); some {
 				answer.Rows = append(answer.Rows, wire.KeyRow{Slot: e.Slot, Key: e.Key, Row: row})
 				rows += row.Size()
 			}
@@ -68,7 +68,9 @@ func (m *Syncer) buildAnswer(msg, answer *wire.Message, room int) bool {
 func (x *sent) has(d causal.Dot) bool { return x.row || x.covered.Covers(d) || x.taken.Covers(d) }
 
 // more returns the row or delta that the answer needs for another log entry of the key, if any.
-func (x *sent) more(store Store, request *wire.Message, e *wire.LogEntry) (_ causal.Row, some bool) {
+func (x *sent) more(
+	store Store, heavy causal.HeavyFrom, request *wire.Message, e *wire.LogEntry,
+) (_ causal.Row, some bool) {
 	switch {
 	case x.unreadable || x.has(e.Dot):
 		return causal.Row{}, false
@@ -76,7 +78,7 @@ func (x *sent) more(store Store, request *wire.Message, e *wire.LogEntry) (_ cau
 		x.covered = e.Change.Vector
 		return e.Change, true
 	}
-	row, err := store.Row(e.In(request.Partition))
+	row, err := heavy.Read(store.Look(e.In(request.Partition)))
 	x.row, x.unreadable = err == nil, err != nil
 	return row, x.row && !row.Empty()
 }

@@ -1,7 +1,6 @@
 package coord
 
 import (
-	"math"
 	"slices"
 
 	"shoal/internal/wire"
@@ -20,6 +19,8 @@ type CausalBuffer struct {
 	// Fetch starts an incremental sync of a partition from a peer, and reports whether it is worth waiting for. The
 	// caller reports its end with Machine.Fetched. If Fetch is nil, only deltas are buffered.
 	Fetch func(now int64, p ring.Partition, peer ring.NodeID) bool
+	// Prepare, if not nil, prepares the merge of a message's heavy rows outside the tick, and then calls deliver.
+	Prepare func(from ring.NodeID, it *wire.Message, deliver func(now int64))
 
 	*local
 	view *View
@@ -50,7 +51,7 @@ const maxBufferBytes = 16 << 20
 // buffered is a message in a CausalBuffer. Times are in ms.
 type buffered struct {
 	it        wire.Message // points only into memory of its own
-	size      int          // as a frame
+	size      int          // approximate bytes
 	from      ring.NodeID
 	partition ring.Partition
 	on        dependency
@@ -65,6 +66,7 @@ type buffered struct {
 type bufferSink interface {
 	deltaSink
 	receive(from ring.NodeID, it *wire.Message)
+	receiveLate(now int64, from ring.NodeID, it *wire.Message)
 	advance(p *operation, s step)
 }
 
@@ -88,13 +90,7 @@ func (x *CausalBuffer) hasSpace(on dependency, it *wire.Message) bool {
 
 // take copies a message out of its frame and counts its size. The caller must add it to a list.
 func (x *CausalBuffer) take(on dependency, from ring.NodeID, p ring.Partition, it *wire.Message) *buffered {
-	var frame []byte
-	keep := func(f []byte) { frame = slices.Clone(f) } // the last frame; an announcement may precede it
-	wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, []wire.Message{*it}, math.MaxInt, 0, keep)
-	b := &buffered{size: len(frame), from: from, partition: p, on: on, arrived: x.now}
-	if _, items, err := wire.DecodeFrame(frame); err == nil && len(items) == 1 { // always: this node encoded it
-		b.it = items[0]
-	}
+	b := &buffered{it: it.Kept(), size: len(it.Key) + it.RowSize(), from: from, partition: p, on: on, arrived: x.now}
 	switch {
 	case on == onKey:
 		b.ttl = deltaTTL

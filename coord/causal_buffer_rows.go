@@ -182,8 +182,27 @@ func (x *CausalBuffer) release(sink bufferSink, which, waits func(*buffered) boo
 			}
 		}
 		x.bytes[onClock] -= b.size
-		sink.receive(b.from, &b.it)
+		if b.it.HasLargeRow() && x.Prepare != nil {
+			x.Prepare(b.from, &b.it, func(now int64) { sink.receiveLate(now, b.from, &b.it) })
+		} else {
+			sink.receive(b.from, &b.it)
+		}
 	}
+}
+
+// Subject returns the key of the operation that awaits replies with this ID.
+func (x *CausalBuffer) Subject(id uint64) (_ wire.Ref, awaited bool) {
+	if p := x.ops.find(id); p != nil {
+		return p.op.Ref(), true
+	}
+	return wire.Ref{}, false
+}
+
+// receiveLate implements bufferSink.
+func (m *Machine) receiveLate(now int64, from ring.NodeID, it *wire.Message) {
+	m.View.at(now)
+	m.receive(from, it)
+	m.gate.serve()
 }
 
 // releaseDue delivers what is complete or has waited long enough. Unless Strict, a slow sync must not fail a read.

@@ -129,6 +129,7 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 		return row, failed == nil
 	}
 	e.space.Current, e.space.Keyspace = g.current, e.keyspace(now, op.Partition)
+	e.space.Hurried, e.space.HeavyFrom = e.hasLongRuns(), e.cfg.HeavyFrom
 	e.contain(op, func() { e.space.Run(op.Code, op.Key, op.Args) }, e.space.Abandon)
 	return err
 }

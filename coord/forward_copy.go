@@ -31,10 +31,11 @@ func (d *decider) answerWithRow(
 	if vote && d.cfg.Travel.Time(len(res.Value)) > 0 {
 		return false // the write's tombstone could be collected before a large result arrives, and the vote with it
 	}
-	row, _ = wireForm(row, vote)
+	row, _ = wireForm(row, vote, d.cfg.HeavyFrom)
 	it := d.out.answer(o.from, wire.MsgWritten, o.reply, res)
 	it.ActorID, it.Row, it.Flags = d.store.Replica(op.Partition).ActorID, row, f
-	if row.Delta == nil && len(row.Versions) == 1 && len(op.Args) > 0 && aliases(row.Versions[0].Payload, op.Args[0]) {
+	if row.Delta == nil && !row.Large() && len(row.Versions) == 1 && len(op.Args) > 0 &&
+		aliases(row.Versions[0].Payload, op.Args[0]) {
 		it.Flags |= wire.FlagShared // the peer has the value already
 	}
 	for _, owner := range owners {
@@ -50,6 +51,9 @@ func aliases(a, b []byte) bool { return len(a) == len(b) && (len(a) == 0 || &a[0
 
 // newestOf is an actor's newest dot in a row: the one just written, if the row has other elements too.
 func newestOf(actor causal.Actor, row causal.Row) (d causal.Dot) {
+	if row.Large() {
+		return causal.Dot{Actor: actor, Seq: row.Vector.Of(actor)}
+	}
 	for i := range row.Versions {
 		if x := row.Versions[i].Dot; x.Actor == actor { // versions are sorted
 			d = x

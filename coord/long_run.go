@@ -15,9 +15,10 @@ type LongRun struct {
 	Op *wire.Op // stays unchanged until LongRunner.Ran
 
 	// These fields belong to the caller of Execute until LongRunner.Ran.
-	space types.Space
-	rules types.Rules
-	rows  []wire.KeyRow // that the run has loaded, in the order of the Space's keys
+	space  types.Space
+	rules  types.Rules
+	rows   []wire.KeyRow // that the run has loaded, in the order of the Space's keys
+	skipTo causal.Dot    // the dot that its writes follow, if it has settled them
 
 	// These fields are used only while the Machine is not.
 	*local
@@ -36,6 +37,7 @@ func (e *Evaluator) newLongRun(now int64, p *operation) *LongRun {
 	r := &LongRun{Op: p.op, rules: e.space.Rules.Fork(snapshot.Last), local: e.local, id: p.id, last: snapshot.Last}
 	r.space.Rules = &r.rules
 	r.space.Begin(p.op.Slot, snapshot)
+	r.space.HeavyFrom = e.cfg.HeavyFrom
 	r.space.Current, r.space.Keyspace = p.group.current, e.keyspace(now, p.op.Partition)
 	return r
 }
@@ -70,7 +72,11 @@ func (r *LongRun) Execute(scripts types.Scripts, host LongRunHost) {
 	if keys := r.space.Keyspace; keys != nil {
 		r.space.Keyspace = sharedKeys{keys, r, host}
 	}
-	if err := causal.Try(func() { r.space.Run(r.Op.Code, r.Op.Key, r.Op.Args) }); err != nil {
+	err := causal.Try(func() {
+		r.space.Run(r.Op.Code, r.Op.Key, r.Op.Args)
+		r.settle(host)
+	})
+	if err != nil {
 		host.Exclusive(func() { r.err = err })
 		r.space.Abandon(err.Error())
 	}
@@ -156,6 +162,9 @@ func (e *Evaluator) adopt(r *LongRun, g *group) (ok bool, err error) {
 		if err != nil || !stillValid(r.rows[i].Row, row, r.space.Now()) {
 			return false, err
 		}
+	}
+	if r.skipTo.Seq != 0 && !e.skipDots(r.Op, r.skipTo) {
+		return false, nil
 	}
 	rules := e.space.Rules
 	e.space = r.space

@@ -23,6 +23,8 @@ type Store interface {
 	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
 	// Mark adds dots that left no version to the clock and to the log, under the given key.
 	Mark(ref wire.Ref, dots []causal.Dot)
+	// AdoptClock adds dots to the clock without logging them.
+	AdoptClock(p ring.Partition, c *causal.Clock)
 	// Renew durably gives a replica a new actor ID.
 	Renew(p ring.Partition) error
 	// Together makes the Puts in f atomic across a crash. f calls nothing else.
@@ -55,8 +57,8 @@ type Config struct {
 	SiblingMax int   // VSET is refused if it would leave more live values
 	MaxPending int   // new operations are refused while this many are waiting
 	Travel     wire.Travel
-	MaxRow     int                   // bytes that a key's siblings may total; 0: no limit. See Evaluator.tooLarge
-	HeavyFrom  int                   // elements that make a collection heavy; 0: defaultHeavyFrom
+	MaxRow     int // bytes that a key's siblings may total; 0: no limit. See Evaluator.tooLarge
+	HeavyFrom  causal.HeavyFrom
 	PatchFrom  int                   // bytes from which a string is changed in place; 0: causal.LargeString
 	Scripts    types.Scripts         // nil: scripts do not run
 	Keys       ListStore             // nil: scripts cannot list keys

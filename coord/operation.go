@@ -113,13 +113,13 @@ type attempt struct {
 }
 
 // encode converts the rows with wireForm.
-func (a *attempt) encode() {
+func (a *attempt) encode(heavy causal.HeavyFrom) {
 	if a.delta, a.full = false, nil; !a.rows.some(causal.Row.HasTrees) {
 		return
 	}
 	evaluated := a.rows
 	a.rows = evaluated.mapLarge(func(row causal.Row) causal.Row {
-		row, delta := wireForm(row, a.conditional)
+		row, delta := wireForm(row, a.conditional, heavy)
 		a.delta = a.delta || delta
 		return row
 	})
@@ -131,7 +131,7 @@ func (a *attempt) encode() {
 // useFullState stops sending deltas.
 func (a *attempt) useFullState() {
 	if a.delta = false; a.full != nil {
-		a.rows, a.full = a.full.mapLarge(causal.Row.Flat), nil
+		a.rows, a.full = *a.full, nil
 	}
 }
 

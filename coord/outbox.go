@@ -55,9 +55,9 @@ type sender struct {
 }
 
 // fullState is a row's full state as it is sent. After a pause an owner finds many requests for one large collection,
-// and flattens it once for all of them.
+// and flattens it once for all of them. A heavy one is flattened outside the tick.
 func (s *sender) fullState(row causal.Row) causal.Row {
-	if !row.HasTrees() {
+	if !row.HasTrees() || s.cfg.HeavyFrom.Heavy(row) {
 		return row
 	}
 	if row.Elements != s.large.Elements || row.Text != s.large.Text || !causal.Same(row, s.large) {
@@ -191,7 +191,7 @@ func (s *sender) sendRows(to ring.NodeID, id uint64, op *wire.Op, rows rowSet) *
 func (s *sender) attach(it *wire.Message, rows rowSet) {
 	s.unfinished = it
 	if it.Row = s.fullState(rows.one); rows.multi {
-		it.Rows = rows.mapLarge(causal.Row.Flat).list
+		it.Rows = rows.mapLarge(s.cfg.HeavyFrom.FlatIfLight).list
 	}
 	s.unfinished = nil
 }

@@ -73,11 +73,12 @@ func (r *responder) onLacks(from ring.NodeID, it *wire.Message) {
 	if rep == nil {
 		return
 	}
-	row, err := r.store.Row(it.Ref())
+	row, err := r.store.Look(it.Ref())
 	if err != nil {
 		r.Stats.Unreadable++
 		return
 	}
 	full := r.out.send(from, wire.MsgWrite, 0)
-	full.Partition, full.Slot, full.Key, full.ActorID, full.Row = it.Partition, it.Slot, it.Key, rep.ActorID, row
+	full.Partition, full.Slot, full.Key, full.ActorID = it.Partition, it.Slot, it.Key, rep.ActorID
+	full.Row = r.cfg.HeavyFrom.FlatIfLight(row)
 }

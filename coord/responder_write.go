@@ -130,6 +130,12 @@ func (r *responder) concurrent(a *causal.Admitted, actor causal.Actor, in causal
 	if !a.Uncovered {
 		return false
 	}
+	if in.Large() && a.Row.Large() { // conservative, but examines no element
+		return causal.HasSiblings(a.Row.Elements)
+	}
+	if in.Large() {
+		in = in.Flat()
+	}
 	at := r.expiredForAll()
 	if a.Row.AnySibling(in.Versions, actor, in.Vector, at) {
 		return true

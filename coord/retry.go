@@ -116,7 +116,11 @@ func hasSiblings(row causal.Row, at int64) bool {
 // contested reports whether a row has several live values for an element that a write has set. The write's elements
 // are the versions in written that have the actor of from and are not older.
 func contested(row, written causal.Row, from causal.Dot, at int64) bool {
-	written, _ = wireForm(written, false)
+	if row.Large() && !causal.HasSiblings(row.Elements) {
+		return false
+	}
+	written, _ = written.ToDelta()
+	written = written.Flat()
 	var set []causal.Version
 	for _, v := range written.Versions {
 		if v.Kind.Element() && v.Dot.Actor == from.Actor && v.Dot.Seq >= from.Seq {
@@ -131,6 +135,9 @@ func contested(row, written causal.Row, from causal.Dot, at int64) bool {
 func gainedSibling(row causal.Row, first causal.Dot, at int64) bool {
 	if contested(row, row, first, at) {
 		return true
+	}
+	if row.Large() { // it has no values but its elements
+		return false
 	}
 	own := row.Find(first)
 	return own != nil && slices.ContainsFunc(row.Versions, func(v causal.Version) bool {

@@ -122,7 +122,7 @@ func (m *Machine) coordinateRead(op *wire.Op, o origin) {
 	switch preferred, _ := m.View.Preferred(op.Partition); {
 	case preferred != m.cfg.Self && !o.handedOver && m.View.unfitToRead(op):
 		m.reroute(op, o, stepHandOver, preferred)
-	case op.Code.Spans():
+	case m.Eval.runsAsGroup(op):
 		m.startGroup(op, o)
 	default:
 		m.startRead(op, o)
@@ -142,7 +142,7 @@ func (m *Machine) coordinateWrite(op *wire.Op, o origin, elected bool) {
 		m.reroute(op, o, stepHandOver, preferred)
 	case op.Code == wire.OpFlush:
 		m.advance(m.begin(op, o), stepClocks)
-	case op.Code.Spans():
+	case m.Eval.runsAsGroup(op):
 		m.startGroup(op, o)
 	default:
 		m.startWrite(op, o, owners)

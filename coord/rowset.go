@@ -98,8 +98,8 @@ func (s rowSet) mapLarge(convert func(causal.Row) causal.Row) rowSet {
 }
 
 // wireForm is a row as it is sent to other owners: a delta where possible. For a vote the delta must determine the
-// whole resulting row.
-func wireForm(row causal.Row, vote bool) (_ causal.Row, delta bool) {
+// whole resulting row. A heavy collection is flattened later, outside the tick.
+func wireForm(row causal.Row, vote bool, heavy causal.HeavyFrom) (_ causal.Row, delta bool) {
 	if !row.HasTrees() {
 		return row, false
 	}
@@ -110,7 +110,7 @@ func wireForm(row causal.Row, vote bool) (_ causal.Row, delta bool) {
 	if d, ok := toDelta(); ok {
 		return d, true
 	}
-	return row.Flat(), false
+	return heavy.FlatIfLight(row), false
 }
 
 // rowsOf is the current rows of all of an operation's keys. The caller may replace them through at.

@@ -65,6 +65,8 @@ func (s *memory) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	}
 }
 
+func (s *memory) AdoptClock(_ ring.Partition, c *causal.Clock) { s.replica.Clock.Union(c) }
+
 func (s *memory) Mark(_ wire.Ref, dots []causal.Dot) { s.replica.Mark(dots) }
 
 func (s *memory) Renew(ring.Partition) error {

@@ -1,7 +1,6 @@
 package coord
 
 import (
-	"cmp"
 	"slices"
 
 	"shoal/internal/causal"
@@ -71,16 +70,10 @@ func (e *Evaluator) resolves(p *operation, it *wire.Message) bool {
 // syncWait is how many ms to wait for an incremental sync before asking for the full state of a large collection.
 func (c *Config) syncWait() int64 { return c.Timeout / 4 }
 
-// The size, in elements or in bytes, from which sending a collection in full stalls both nodes for milliseconds. If
-// every operation that waits for a slow sync asked for that, they would stall as long as clients come.
-const (
-	defaultHeavyFrom = 4096
-	heavyBytes       = 512 << 10
-)
-
+// isHeavy reports whether sending a collection or string in full is costly. If every operation that waits for a slow
+// sync asked for that, the nodes would do little else as long as clients come.
 func (c *Config) isHeavy(row causal.Row) bool {
-	e, least := row.Elements, cmp.Or(c.HeavyFrom, defaultHeavyFrom)
-	return e != nil && e.Versions() >= least || row.HasTrees() && row.Bytes() >= heavyBytes
+	return c.HeavyFrom.Heavy(row) || row.HasTrees() && row.Bytes() >= causal.HeavyBytes
 }
 
 // heavyFlag is FlagHeavy if the operation sends a summary of a heavy collection.

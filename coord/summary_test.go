@@ -115,7 +115,7 @@ func TestAHeavyCollectionIsNotRequestedDuringASync(t *testing.T) {
 	for name, o := range lengths() {
 		t.Run(name, func(t *testing.T) {
 			x, more := newCluster(t), op("rpush")
-			for range defaultHeavyFrom {
+			for range causal.DefaultHeavyFrom {
 				more.Args = append(more.Args, []byte("item"))
 			}
 			x.expect(x.do(a, more), wire.OK)

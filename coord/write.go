@@ -35,7 +35,7 @@ func (w *writer) start(p *operation) step {
 		}
 		return w.progress(p)
 	}
-	a.encode()
+	a.encode(w.cfg.HeavyFrom)
 	w.broadcast(p)
 	return w.progress(p)
 }

@@ -131,8 +131,7 @@ func (s *collector) walkDead(p ring.Partition, r *replica, expired int64, limit 
 		w.walk = nil
 	}
 	if w.walk == nil {
-		*w = deadWalk{p: p, walk: s.Walk(p, false)}
-		w.walk.asKept = true
+		*w = deadWalk{p: p, walk: s.Walk(p, false).AsStored()}
 		r.dead = deadRows{walkAt: forever, upto: r.dead.upto}
 	}
 	w.skipped = 0

@@ -240,7 +240,7 @@ func (st *state) agreesInRanges(t testing.TB, s *Store) {
 			func(slot ring.Slot, key []byte, row causal.Row, err error) {
 				must(t, err)
 				last = Ref{Slot: slot, Key: slices.Clone(key)}
-				show(t, rows, key, row)
+				show(t, rows, key, row.Flat())
 			})
 		must(t, err)
 	}

@@ -16,8 +16,9 @@ import (
 // If it passes nothing and is not done, the rows are still being sorted: call Maintain and repeat the request.
 //
 // An unreadable row is passed as the zero Row with its error. A returned error wraps ErrUnreadable and means that
-// blocks could not be read, so rows before the last one passed may be missing. Rows include the current tick and are
-// valid until Recycle. fn may keep the key, and must not write. The cost is proportional to the rows passed.
+// blocks could not be read, so rows before the last one passed may be missing. Rows are in their stored form, include
+// the current tick and are valid until Recycle. fn may keep the key, and must not write. The cost is proportional to
+// the rows passed.
 func (s *reader) Range(p ring.Partition, first bool, after Ref, limit, maxBytes int,
 	fn func(slot ring.Slot, key []byte, row causal.Row, err error)) (done bool, err error) {
 	r := s.replicas.of(p)
@@ -84,7 +85,7 @@ func (s *reader) showRow(
 	var row causal.Row
 	if err == nil {
 		if row, err = s.rows.Decode(&s.arena, value); err == nil {
-			row, err = flatten(r.view(row))
+			row, err = r.view(row)
 		} else {
 			err = fmt.Errorf("engine: %w: %w", ErrUnreadable, err)
 		}

@@ -29,7 +29,7 @@ func ranged(t *testing.T, s *Store, limit, maxBytes int, between func()) (rows [
 		done, err = s.Range(0, first, at, limit, maxBytes,
 			func(slot ring.Slot, key []byte, c causal.Row, err error) {
 				row := Row{Slot: slot, Key: key, Err: err}
-				row.State.Versions = append(row.State.Versions, c.Versions...)
+				row.State.Versions = append(row.State.Versions, c.Flat().Versions...)
 				rows = append(rows, row)
 				n++
 				last = len(key)

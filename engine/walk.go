@@ -48,6 +48,12 @@ func (s *writer) Walk(p ring.Partition, deep bool) *Walk {
 	return w
 }
 
+// AsStored makes the walk pass large collections in their stored form, and returns it.
+func (w *Walk) AsStored() *Walk {
+	w.asKept = true
+	return w
+}
+
 // Next calls fn for up to limit rows and reports whether the walk is complete. A row and its key are valid only during
 // the call. An unreadable row has its Err and an empty State. Rows in unreadable blocks of the sorted store are
 // skipped. With a Loader, a call may pass nothing, because it waits for the disk in the background.

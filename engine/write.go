@@ -15,6 +15,9 @@ import (
 func (s *writer) Put(ref Ref, row causal.Row, dots []causal.Dot) {
 	r := s.replicas.of(ref.Partition)
 	s.prefetching.wrote = true
+	if row.Large() && len(dots) >= manyDots {
+		dots = s.tick.condense(r, ref, dots)
+	}
 	s.put(r, ref.Partition, s.rows.Name(ref), row, dots)
 	s.noteOwn(r, dots)
 	r.Replica.Mark(dots)

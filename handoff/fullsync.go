@@ -15,8 +15,8 @@ type FullSyncStore interface {
 	// Range passes rows to fn as Replica.View presents them, ordered by ring.Cursor and then key, starting after the
 	// given position or, if first is set, at the beginning. It stops after limit rows or about maxBytes; a single row
 	// may exceed that. done means that no rows follow. No rows and not done means that the store is still preparing the
-	// scan: call again in a later Tick. An unreadable row is passed with its error. fn must not write, and its
-	// arguments are valid only during the call.
+	// scan: call again in a later Tick. An unreadable row is passed with its error. A collection may be in the large
+	// form. fn must not write, and its arguments are valid only during the call.
 	Range(
 		p ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
 		fn func(slot ring.Slot, key []byte, row causal.Row, err error),
@@ -40,6 +40,8 @@ type FullSyncConfig struct {
 	MaxBytes int   // approximate bytes of rows per answer; a single row may exceed it
 	TickRows int   // rows merged or scanned per Tick: see SetRate
 	Travel   wire.Travel
+
+	HeavyFrom causal.HeavyFrom
 }
 
 // FullSyncStats holds the FullSyncer's cumulative counters.

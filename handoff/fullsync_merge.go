@@ -10,30 +10,6 @@ import (
 	"shoal/ring"
 )
 
-// sourceState is a source's causal state at the time a range was read.
-type sourceState struct {
-	clock     *causal.Clock
-	flushed   *causal.Clock
-	watermark causal.Vector
-}
-
-// dead reports whether the source has processed a dot that its row lacks, and has evidence of its removal: the row's
-// vector, a flush or the GC watermark. Nothing else removes a dot from a row. Without evidence the source has lost the
-// version (see causal.Replica.Lost), and the local copy may be the last one.
-func (k *sourceState) dead(theirs causal.Row, d causal.Dot) bool {
-	return k.clock.Contains(d) && theirs.Find(d) == nil &&
-		(theirs.Vector.Covers(d) || k.flushed.Contains(d) || k.watermark.Covers(d))
-}
-
-// strip removes the dead dots from a row. The vector stays, as evidence of their removal.
-func (k *sourceState) strip(row, theirs causal.Row) causal.Row {
-	left := slices.DeleteFunc(slices.Clone(row.Versions), func(v causal.Version) bool { return k.dead(theirs, v.Dot) })
-	if len(left) == len(row.Versions) {
-		return row
-	}
-	return causal.Row{Versions: left, Vector: row.Vector}
-}
-
 // sweep incrementally scans the local rows of a range for keys that the source does not have.
 type sweep struct {
 	sourceState
@@ -99,7 +75,7 @@ func (m *FullSyncer) onRange(now int64, from ring.NodeID, msg *wire.Message) {
 		return
 	}
 	s := &sweep{
-		sourceState: sourceState{clock: msg.Clock, flushed: msg.Repair.Flushed, watermark: msg.Watermark},
+		sourceState: sourceOf(msg),
 		last:        msg.Has(wire.FlagComplete),
 		after:       wire.Ref{Partition: msg.Partition, Slot: f.after.Slot, Key: f.after.Key}, started: f.number > 0,
 	}
@@ -138,7 +114,11 @@ func (m *FullSyncer) takeRow(rep *causal.Replica, f *fullSync, s *sweep, r *wire
 	f.bytes += int64(r.Row.Size() + len(r.Key))
 	m.Stats.Rows++
 	m.Stats.Bytes += uint64(r.Row.Size() + len(r.Key))
-	row, err := m.store.Row(r.In(p))
+	a, dropped := causal.Admitted{}, 0
+	row, err := m.cfg.HeavyFrom.Read(m.store.Look(r.In(p)))
+	if err == nil {
+		err = causal.Try(func() { a, dropped = s.merge(rep, row, r.Row) })
+	}
 	if err != nil {
 		m.Stats.Unreadable++
 		if !s.clock.Covers(&rep.Clock) {
@@ -146,23 +126,31 @@ func (m *FullSyncer) takeRow(rep *causal.Replica, f *fullSync, s *sweep, r *wire
 			return
 		}
 		var fresh []causal.Dot
-		for i := range r.Row.Versions {
-			if d := r.Row.Versions[i].Dot; !rep.Clock.Contains(d) {
-				fresh = append(fresh, d)
+		for _, v := range r.Row.Flat().Versions {
+			if !rep.Clock.Contains(v.Dot) {
+				fresh = append(fresh, v.Dot)
 			}
 		}
 		m.store.Put(r.In(p), r.Row, fresh)
 		return
 	}
-	left := s.strip(row, r.Row)
-	m.Stats.Dropped += uint64(len(row.Versions) - len(left.Versions))
-	a := rep.Admit(left, r.Row)
+	m.Stats.Dropped += uint64(dropped)
 	if a.TwoValues {
 		m.Stats.TwoValues++
 	}
 	if len(a.Fresh) > 0 || !causal.Same(row, a.Row) {
 		m.store.Put(r.In(p), a.Row, a.Fresh)
 	}
+}
+
+// merge strips a local row and admits the source's. It also returns the number of versions that were stripped.
+func (k *sourceState) merge(rep *causal.Replica, row, theirs causal.Row) (_ causal.Admitted, dropped int) {
+	if p := rep.PreparedFor(row, theirs); p != nil {
+		return p.Admitted(row), p.Stripped
+	}
+	theirs = theirs.Flat()
+	left, dropped := k.strip(row, theirs)
+	return rep.Admit(left, theirs), dropped
 }
 
 // waitsForRow reports whether an unreadable row, whose source is behind this replica, justifies another pass. The
@@ -213,15 +201,19 @@ func (m *FullSyncer) sweepSome(f *fullSync, s *sweep, limit int) (done, ok bool)
 			if _, found := slices.BinarySearchFunc(s.keys, name, rowName.compare); found {
 				return
 			}
+			left, dropped := row, 0
+			if err == nil {
+				err = causal.Try(func() { left, dropped = s.strip(row, causal.Row{}) })
+			}
 			if err != nil {
 				m.Stats.Unreadable++
 				f.incomplete = f.incomplete ||
 					!s.clock.Covers(&m.store.Replica(f.partition).Clock) && m.waitsForRow(f.partition, err)
 				return // the Comparer repairs it
 			}
-			if left := s.strip(row, causal.Row{}); len(left.Versions) < len(row.Versions) {
-				m.Stats.Dropped += uint64(len(row.Versions) - len(left.Versions))
-				list = append(list, changed{name, cloneRow(left)})
+			if dropped > 0 {
+				m.Stats.Dropped += uint64(dropped)
+				list = append(list, changed{name, causal.Keep(left)})
 			}
 		})
 	if err != nil {

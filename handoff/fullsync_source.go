@@ -38,16 +38,25 @@ func (m *FullSyncer) buildAnswer(rep *causal.Replica, msg, answer *wire.Message,
 	clock, flushed := rep.Clock.Clone(), rep.Flushed.Clone()
 	answer.ActorID, answer.Clock, answer.Repair.Flushed, answer.Watermark = rep.ActorID, &clock, &flushed, rep.Watermark
 	var corrupt []wire.KeyDigest
+	var heavy []int // rows that are looked up afterwards, because those of Range cannot be kept without a copy
 	add := func(slot ring.Slot, key []byte, row causal.Row, err error) {
-		if err != nil {
+		if row, err = m.cfg.HeavyFrom.Read(row, err); err != nil {
 			corrupt = append(corrupt, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
 		}
-		answer.Rows = append(answer.Rows, wire.KeyRow{Slot: slot, Key: slices.Clone(key), Row: cloneRow(row)})
+		if row.Large() {
+			heavy, row = append(heavy, len(answer.Rows)), causal.Row{}
+		}
+		answer.Rows = append(answer.Rows, wire.KeyRow{Slot: slot, Key: slices.Clone(key), Row: causal.Keep(row)})
 	}
 	after := wire.Ref{Partition: p, Slot: msg.Slot, Key: msg.Key}
 	done, err := m.store.Range(p, msg.Digest == 0, after, m.cfg.MaxRows, m.cfg.MaxBytes, add)
 	if n := len(answer.Rows); err == nil && !done && 0 < n && n < room {
 		done, err = m.store.Range(p, false, answer.Rows[n-1].In(p), room-n, antientropy.MaxInflowBytes, add)
+	}
+	for _, i := range heavy {
+		if r := &answer.Rows[i]; err == nil {
+			r.Row, err = m.store.Look(r.In(p))
+		}
 	}
 	if len(corrupt) > 0 && m.OnCorruptRows != nil {
 		m.OnCorruptRows(p, corrupt)
@@ -89,12 +98,3 @@ func (m *FullSyncer) flushes(p ring.Partition, answer *wire.Message) error {
 }
 
 var noDots causal.Clock
-
-// cloneRow copies a row out of the store's memory.
-func cloneRow(row causal.Row) causal.Row {
-	out := causal.Row{Versions: slices.Clone(row.Versions), Vector: slices.Clone(row.Vector)}
-	for i := range out.Versions {
-		out.Versions[i].Payload = slices.Clone(out.Versions[i].Payload)
-	}
-	return out
-}

@@ -12,6 +12,7 @@ import (
 // LeaveStore is the storage that the Leaver needs.
 type LeaveStore interface {
 	Replica(p ring.Partition) *causal.Replica
+	Look(ref wire.Ref) (causal.Row, error)
 	Walk(p ring.Partition, deep bool) antientropy.Walk
 	Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error
 	// Drop durably deletes replicas; one that is created later starts empty. done is false if that is not possible now.
@@ -24,6 +25,8 @@ type LeaveConfig struct {
 	Every    int64 // interval between checks of what the owners lack
 	Grace    int64 // time for operations that started before a position was given up to finish
 	TickRows int   // rows scanned per Tick
+
+	HeavyFrom causal.HeavyFrom
 }
 
 // Leaver disposes of retired replicas, those of partitions that this node is no longer assigned. It announces them, so
@@ -231,22 +234,33 @@ func (m *Leaver) scan(o *offer, limit int) int {
 		}
 		return limit
 	}
+	sent := len(m.out)
 	done := o.walk.Next(limit, func(s ring.Slot, key []byte, row causal.Row, err error) {
 		limit--
+		row, err = m.cfg.HeavyFrom.Read(row, err)
 		for _, l := range o.owners {
+			has := false
+			if err == nil {
+				err = causal.Try(func() { has = l.clock.ContainsRow(row) })
+			}
 			if err != nil { // nothing is lost if the owner has processed every write to the key
 				o.all = o.all && !l.keys[string(key)]
 				continue
 			}
-			if slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return !l.clock.Contains(v.Dot) }) {
+			if !has {
 				o.all = false
 				m.out = append(m.out, wire.Out{To: l.owner, Msg: wire.Message{
 					Kind: wire.MsgWrite, Partition: o.partition, Slot: s, Key: slices.Clone(key), ActorID: rep.ActorID,
-					Row: cloneRow(row),
+					Row: causal.Keep(row),
 				}})
 			}
 		}
 	})
+	for i := sent; i < len(m.out); i++ {
+		if msg := &m.out[i].Msg; msg.Row.Large() { // the walk's trees do not outlast it; the next scan sees an error
+			msg.Row, _ = m.store.Look(msg.Ref())
+		}
+	}
 	if done {
 		o.walk = nil
 	}

@@ -15,6 +15,8 @@ type Replica struct {
 	Flushed   Clock  // every dot that a flush dropped, including those that have not arrived yet
 	Clock     Clock  // every dot processed
 	Watermark Vector // GC watermark: up to it, tombstones may be collected and the log trimmed
+
+	Prepared []*Prepared // merges of heavy collections; set only while their message is being processed
 }
 
 // Learner is the state of a replica whose node does not own the partition, or does not serve it yet.
@@ -99,6 +101,10 @@ func (r *Replica) Missing(rows ...Row) (d Dot, some bool) {
 		if c.IsSummary() { // a summary contains no elements
 			continue
 		}
+		if p := r.preparedWith(c); p != nil {
+			with.Union(&p.fresh)
+			continue
+		}
 		for _, v := range c.Flat().Versions {
 			with.Add(v.Dot)
 		}
@@ -123,11 +129,17 @@ func (r *Replica) Admit(row, in Row) Admitted {
 	if fresh := r.replacesWithSingle(&row, &in); fresh != nil {
 		return Admitted{Row: in, Changed: true, Fresh: fresh}
 	}
+	if len(r.Prepared) > 0 {
+		if p := r.PreparedFor(row, in); p != nil {
+			return p.Admitted(row)
+		}
+	}
 	in = r.incoming(in)
 	switch {
 	case in.Delta != nil:
 		return r.admitDelta(row, in)
-	case row.Elements != nil && in.Elements == nil && len(in.Versions) <= maxOthers && in.Vector.CoversAll(row.Vector):
+	case row.Elements != nil && in.Elements == nil && in.Vector.CoversAll(row.Vector) &&
+		len(in.Versions) <= max(maxOthers, row.Elements.Versions()/8):
 		return r.admitOver(row, in)
 	}
 	return r.admit(row.Flat(), in.Flat(), nil)
@@ -202,15 +214,21 @@ func (r *Replica) admit(row, in Row, lost func(Dot) bool) Admitted {
 // version is collected only while no element is live. A tombstone that all owners have is therefore not protected; the
 // vector has the same effect.
 func (r *Replica) Voids(row, in Row) bool {
-	void := func(v Version) bool {
-		return !row.Vector.Covers(v.Dot) && r.Clock.Contains(v.Dot) && !r.Flushed.Contains(v.Dot)
+	if p := r.PreparedFor(row, in); in.Delta != nil || p != nil && !p.hasVoid {
+		return false
 	}
+	in = in.Flat()
 	replaced := func(v Version) bool {
 		return in.Vector.Covers(v.Dot) && in.Find(v.Dot) == nil &&
 			!(v.Kind == KindTombstone && r.Watermark.Covers(v.Dot))
 	}
-	return in.Delta == nil && slices.ContainsFunc(in.Versions, void) &&
-		slices.ContainsFunc(row.Flat().Versions, replaced)
+	return r.hasVoid(row, in) && slices.ContainsFunc(row.Flat().Versions, replaced)
+}
+
+func (r *Replica) hasVoid(row, in Row) bool {
+	return slices.ContainsFunc(in.Versions, func(v Version) bool {
+		return !row.Vector.Covers(v.Dot) && r.Clock.Contains(v.Dot) && !r.Flushed.Contains(v.Dot)
+	})
 }
 
 // sameValue compares what was written. It ignores an element's expiry, which a later TTL version may have changed.

@@ -30,6 +30,9 @@ type Frames struct {
 	postponed []postponed
 	released  bool // this tick sends all postponed messages
 	scratch   []byte
+	jobs      *wire.Jobs
+	encoded   []encodedFrame // see withoutHeavy
+	flattened flatRows       // of the jobs that this tick has added
 }
 
 // Limits on the postponed messages for one peer.
@@ -60,11 +63,12 @@ func (m *Member) Transmit(h wire.Header) {
 		f.emit(h, o.To, wire.Encoded{}, f.filter(o.To, []wire.Message{o.Msg}))
 	}
 	for _, box := range m.boxes() {
-		items, waiting := f.filter(box.To, box.Items), f.of(box.To)
+		items, waiting := f.withoutHeavy(box.To, f.filter(box.To, box.Items)), f.of(box.To)
 		if f.released || !f.cfg.Postpone || !waiting.add(items, min(postponedBytes, f.cfg.Bytes/2)) {
 			f.emit(h, box.To, waiting.take(), items)
 		}
 	}
+	f.emitEncoded(h)
 	if f.released {
 		f.released = false
 		for i := range f.postponed {
@@ -102,6 +106,7 @@ func (f *Frames) of(to ring.NodeID) *postponed {
 // forget drops the postponed messages for a peer that disconnected.
 func (f *Frames) forget(peer ring.NodeID) {
 	f.postponed = slices.DeleteFunc(f.postponed, func(p postponed) bool { return p.to == peer })
+	f.encoded = slices.DeleteFunc(f.encoded, func(e encodedFrame) bool { return e.to == peer })
 }
 
 // postponed holds the messages that wait for the next frame to one peer.

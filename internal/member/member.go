@@ -82,6 +82,9 @@ type Member struct {
 	Roster Roster
 	Moves  Moves
 
+	Jobs     wire.Jobs // the driver runs them
+	Arrivals Arrivals
+
 	Unsupported uint64 // messages from peers that this version does not know
 
 	cfg         Config
@@ -110,10 +113,13 @@ func New(cfg Config, store Store) *Member {
 	}
 	m.store = &notifyingStore{Store: store, disk: &m.disk}
 	store = m.store
+	m.Frames.jobs = &m.Jobs
+	m.Arrivals = Arrivals{heavy: cfg.Coord.HeavyFrom, jobs: &m.Jobs, store: store, watch: &m.store.watch, reply: m.Send}
 	m.maps.make(&cfg)
 	m.Syncer = antientropy.New(cfg.Sync, store)
 	m.store.renewals = m.Syncer
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
+	m.Comparer.Jobs = &m.Jobs
 	m.Comparer.DurableAt = m.Syncer.DurableAt
 	m.Keeper = handoff.NewKeeper(cfg.Handoff, store)
 	m.FullSyncer = handoff.NewFullSyncer(cfg.FullSync, store, m.Syncer)
@@ -150,10 +156,15 @@ func (m *Member) NewCoordinator(cfg coord.Config, inSync func(ring.Partition) bo
 	m.Coord.View.ReadFirstUnless(m.Syncer.Current)
 	m.Coord.Eval.FirstLaneIf(m.Syncer.Succession.SoleFirst)
 	m.Coord.Buffer.Fetch = m.Syncer.Fetch
+	m.Coord.Buffer.Prepare = func(from ring.NodeID, msg *wire.Message, deliver func(now int64)) {
+		m.Arrivals.prepare(from, msg, nil, deliver)
+	}
 }
 
 // SetCoordinator makes c the coordinator, which the store then notifies of writes.
-func (m *Member) SetCoordinator(c *coord.Machine) { m.Coord, m.store.writes = c, c }
+func (m *Member) SetCoordinator(c *coord.Machine) {
+	m.Coord, m.store.writes, m.Arrivals.subject = c, c, c.Buffer.Subject
+}
 
 // distribute copies the shared settings to each state machine's configuration.
 func (c *Config) distribute() {
@@ -162,6 +173,8 @@ func (c *Config) distribute() {
 	c.GC.Self, c.Retire.Self, c.Leave.Self = c.Self, c.Self, c.Self
 	c.Coord.R, c.Coord.W = cmp.Or(c.Coord.R, c.R), cmp.Or(c.Coord.W, c.W)
 	c.Sync.R, c.Sync.W = cmp.Or(c.Sync.R, c.R), cmp.Or(c.Sync.W, c.W)
+	heavy := c.Coord.HeavyFrom
+	c.Sync.HeavyFrom, c.Compare.HeavyFrom, c.FullSync.HeavyFrom, c.Leave.HeavyFrom = heavy, heavy, heavy, heavy
 	for _, t := range []*wire.Travel{
 		&c.Coord.Travel, &c.Sync.Travel, &c.Compare.Travel, &c.Handoff.Travel, &c.FullSync.Travel,
 	} {
@@ -198,6 +211,8 @@ func (m *Member) Down(now int64, peer ring.NodeID) {
 	m.Coord.Levels.Forget(peer)
 	m.out.forget(peer)
 	m.Frames.forget(peer)
+	m.Jobs.Drop(peer)
+	m.Arrivals.forget(peer)
 }
 
 // Connected reports whether a peer is connected.

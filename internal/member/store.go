@@ -15,11 +15,15 @@ type notifyingStore struct {
 	}
 	renewals interface{ Renewed(p ring.Partition) }
 	disk     *diskSpace
+	watch    watchedRows
 }
 
 func (s *notifyingStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	if causal.DroppedCopy(row) {
 		row, dots = s.Replica(ref.Partition).Bury(row, dots)
+	}
+	if len(s.watch.merges) > 0 {
+		s.watch.noteWrite(s.Store, ref, row)
 	}
 	s.Store.Put(ref, row, dots)
 	s.writes.Stored(ref.Partition, ref.Key, dots)

@@ -49,6 +49,7 @@ type executor struct {
 	blocked blockedClients
 	evictor evictor
 	repairs repairLog
+	jobs    jobRunner
 
 	expired int64 // keys that expired while this node coordinated them
 }
@@ -116,6 +117,10 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 		coord:   m.Coord, batches: &x.batches, clock: x.clock, byID: map[uint64]*blockedClient{},
 	}
 	x.repairs = newRepairLog(x.env, m, x.store)
+	x.jobs = jobRunner{env: x.env, member: m, tick: x.tick, running: &x.long.running}
+	x.jobs.malformed = func(from ring.NodeID, err error) {
+		x.log.Error("dropped a malformed frame from a peer", "peer", x.book.nameOf(from), "err", err)
+	}
 	for _, part := range []wire.Part{x.scans.lister, x.relay.topics, x.blocked.waiters} {
 		m.AddPart(part)
 	}
@@ -224,12 +229,12 @@ func (x *executor) peerDown(peer ring.NodeID) {
 func (x *executor) onFrame(from ring.NodeID, incarnation uint64, frame []byte, more bool) {
 	arrived := false
 	handle := func(now int64) {
-		if x.member.Fenced(causal.Actor(incarnation)) {
+		if boot := causal.Actor(incarnation); x.member.Fenced(boot) || x.jobs.deferHeavy(now, from, boot, frame) {
 			return
 		}
 		h, msgs, err := x.inbox.take(frame)
 		if err != nil {
-			x.log.Error("dropped a malformed frame from a peer", "peer", x.book.nameOf(from), "err", err)
+			x.jobs.malformed(from, err)
 			return
 		}
 		x.member.OnHeader(now, from, h, len(frame) <= tcp.FragmentSize)

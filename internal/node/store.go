@@ -104,7 +104,7 @@ func (s *store) Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry
 
 // Walk adapts the engine's walk for anti-entropy.
 func (s *store) Walk(p ring.Partition, deep bool) antientropy.Walk {
-	return walk{s.Store.Walk(p, deep)}
+	return walk{s.Store.Walk(p, deep).AsStored()}
 }
 
 type walk struct{ *engine.Walk }

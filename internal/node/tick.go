@@ -142,6 +142,7 @@ func (x *executor) commit() {
 	x.blocked.settle()
 	x.startLongRuns()
 	x.member.Transmit(x.header())
+	x.jobs.start()
 	x.schedulePostponed()
 	x.blocked.wake()
 	x.timers.stirred = x.timers.stirred || x.evictor.busy()

@@ -97,6 +97,12 @@ func rightArity(arity, n int) bool { return n == arity || arity < 0 && n >= -ari
 
 // Call runs a command for the script.
 func (c *Commands) Call(command [][]byte) types.Reply {
+	reply := c.call(command)
+	c.mustWait = c.mustWait || reply.Err == types.ErrLongScript
+	return reply
+}
+
+func (c *Commands) call(command [][]byte) types.Reply {
 	if command = c.builtin(command); command == nil {
 		return refuse(errUnknown)
 	}
@@ -108,9 +114,7 @@ func (c *Commands) Call(command [][]byte) types.Reply {
 		}
 		return c.run(cmd, command)
 	}
-	reply := c.callKeyless(name, command)
-	c.mustWait = c.mustWait || reply.Err == types.ErrLongScript
-	return reply
+	return c.callKeyless(name, command)
 }
 
 // checkData returns why the script may not make this call of a data command, or "".

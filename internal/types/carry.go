@@ -90,10 +90,7 @@ func (c *Call) leave() {
 		return
 	}
 	c.ReadsState = true
-	c.flat()
-	left := c.Row.Discard(ctx)
-	gone := without(c.Row, left)
-	removes := slices.ContainsFunc(gone, func(v causal.Version) bool { return c.Row.Live(&v, c.Now) })
+	left, gone, removes := discarding(c, ctx)
 	counted := func(v causal.Version) bool { return v.Kind == causal.KindCount && c.Row.Live(&v, c.Now) }
 	// EXPIRE rewrites the counter's base string. Without its increments, that string would be a stale value.
 	based := func(v causal.Version) bool { return isString(&v) && v.Live(c.Now) }
@@ -114,6 +111,18 @@ func (c *Call) leave() {
 		c.event(e.Class, e.Name)
 	}
 	c.Reply = Reply{Form: OK}
+}
+
+// discarding splits the row into what the context does not cover and what it does, and reports whether any of the
+// latter is live. If it covers all of a large collection, gone omits the elements.
+func discarding(c *Call, ctx causal.Context) (left causal.Row, gone []causal.Version, live bool) {
+	if c.Row.Large() && ctx.Vector.CoversAll(c.Row.Vector) {
+		return causal.Row{Vector: c.Row.Vector}, slices.Clip(c.Row.Versions), c.Row.LiveCount(c.Now) > 0
+	}
+	c.flat()
+	left = c.Row.Discard(ctx)
+	gone = without(c.Row, left)
+	return left, gone, slices.ContainsFunc(gone, func(v causal.Version) bool { return c.Row.Live(&v, c.Now) })
 }
 
 // anySlot is the slot of a Space of copies, whose keys may be in any slot.

@@ -38,6 +38,10 @@ func (s *Space) Run(code Code, key []byte, args [][]byte) {
 		s.runGroup(args)
 		return
 	}
+	if code == Fetch || code == Place && len(args) > 0 {
+		s.Reply = s.carry(code, s.Enter(key), args)
+		return
+	}
 	s.Reply = s.Do(code, s.Enter(key), args)
 }
 

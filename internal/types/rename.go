@@ -38,11 +38,14 @@ func rename(s *Space, args [][]byte) Reply {
 	switch {
 	case refusal != nil:
 		return *refusal
-	case string(args[0]) != string(args[1]):
-		values := s.contents(args[0])
-		s.On(args[0], leave)
-		s.On(args[1], func(c *Call) { c.overwriteWith(values, "rename_to") })
+	case string(args[0]) == string(args[1]):
+		return Reply{Form: OK}
+	case s.mustWaitFor(args[0]):
+		return replyTooLong
 	}
+	values := s.contents(args[0])
+	s.On(args[0], leave)
+	s.On(args[1], func(c *Call) { c.overwriteWith(values, "rename_to") })
 	return Reply{Form: OK}
 }
 
@@ -54,6 +57,8 @@ func renameNew(s *Space, args [][]byte) Reply {
 		return *refusal
 	case !s.free(args[1]):
 		return Reply{Form: Int}
+	case s.mustWaitFor(args[0]):
+		return replyTooLong
 	}
 	values := s.contents(args[0])
 	s.On(args[0], leave)
@@ -78,6 +83,8 @@ func copyKey(s *Space, args [][]byte) Reply {
 		return Reply{Form: Int}
 	case refusal != nil:
 		return *refusal
+	case s.mustWaitFor(args[0]):
+		return replyTooLong
 	}
 	values := s.contents(args[0])
 	s.On(args[1], func(c *Call) {

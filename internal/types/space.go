@@ -36,6 +36,13 @@ type Space struct {
 	Current      bool // set by the caller: the replica has every acknowledged write of the partition
 	WantsCurrent bool // the run is void, because it needs Current; see NeedCurrent
 
+	// Hurried is set by a caller that can repeat the run outside its tick. A command that would copy a heavy collection
+	// then replies ErrLongScript.
+	Hurried   bool
+	HeavyFrom causal.HeavyFrom
+
+	settled []Change // see Settle
+
 	scripted bool         // a script is running
 	attempts int          // calls of Attempt so far
 	saved    []savedPlace // for rolling back the running attempt
@@ -320,6 +327,9 @@ func (s *Space) Stamp() uint64 { return s.picture.HLC }
 // visible and needs no dot, so the remaining versions are renumbered without gaps. Each row's vector covers the dots of
 // all the rows, so a replica that receives only one of them knows that there are more; see package coord.
 func (s *Space) Changes() (list []Change) {
+	if s.settled != nil {
+		return s.settled
+	}
 	next, written := s.last, 0
 	for i := range s.places {
 		if s.places[i].written {

@@ -138,6 +138,7 @@ type Decoder struct {
 	args    [][]byte
 	results []Result
 	rows    causal.Arena
+	skipRow func([]byte) // if set, it is given the rows, and they are not decoded: see HeavyFrame
 }
 
 // Decode decodes a frame's header and messages. It accepts arbitrary bytes, and allocates at most a small multiple of

@@ -151,6 +151,10 @@ func (r *reader) dot() causal.Dot {
 }
 
 func (r *reader) row() causal.Row {
+	if r.memory.skipRow != nil {
+		r.memory.skipRow(r.sized())
+		return causal.Row{}
+	}
 	c, err := r.memory.rows.Decode(r.sized())
 	if err != nil {
 		r.fail("%w", err)

@@ -49,6 +49,7 @@
 //	jobs       scripts that compute their keys lose no update, and without faults never fail
 //	transfers  without faults, transactions over several slots are isolated; with faults, no lock is left behind
 //	longscripts  long-running scripts lose no write beside other writers, and without faults are isolated
+//	renames    a heavy hash that is renamed beside its writers has one name and all fields, without faults
 //	ledger     no transaction sees a part of another, on any replica, while the first two owners are partitioned
 //	queue      one broken link or a clean restart repeats no job and no number
 //	patching   every replica rebuilds the string that a patch stands for, and without faults no APPEND is lost

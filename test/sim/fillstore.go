@@ -35,7 +35,7 @@ func (d *disk) Range(
 			continue
 		}
 		bytes += row.Size() + len(key)
-		fn(slot, []byte(key), d.lend(r.View(row)), nil)
+		fn(slot, []byte(key), d.stored(r.View(row)), nil)
 	}
 	return true, nil
 }

@@ -51,6 +51,9 @@ type node struct {
 	emptyBuffer coord.CausalBuffer      // as it is after a boot, for a planted bug
 	backup      state                   // a copy of what was synced at some time, nil: none
 	delivered   map[string]causal.Row   // by key: hints that it had passed on, and that a backup has brought back
+	job         func()                  // that has begun; nil: none
+	beforeJob   map[string]causal.Row   // by key, for a planted bug: see staleRow
+	inJob       bool                    // a job is beginning or finishing, for that bug
 	traced      []string                // by partition: see traceReplicas
 }
 
@@ -98,8 +101,8 @@ func (n *node) boot(lost bool) {
 	n.up, n.worked = true, 0
 	n.session, n.heard, n.known = make([]int, len(w.nodes)), make([]int64, len(w.nodes)), make([]ring.NodeID,
 		len(w.nodes))
-	n.inbox, n.working, n.postpones = nil, false, false
-	n.early = map[ring.Partition]bool{}
+	n.inbox, n.working, n.postpones, n.job = nil, false, false, nil
+	n.early, n.beforeJob = map[ring.Partition]bool{}, map[string]causal.Row{}
 	n.waiting, n.opAt = map[uint64][]*operation{}, map[*byte]*operation{}
 	n.asked, n.standIns = map[question]wire.Ref{}, map[uint64][]int{}
 	n.actor, n.boots = w.newLife(n.index), map[ring.NodeID]causal.Actor{}
@@ -203,8 +206,8 @@ func (n *node) coordinator() coord.Config {
 	cfg := coord.Config{
 		Self: n.id, R: n.w.cfg.r, W: n.w.cfg.w, Strict: n.w.cfg.strict, Timeout: n.w.cfg.timeout, Hedge: n.w.cfg.hedge,
 		SiblingMax: 20, MaxPending: 1000, Travel: n.w.cfg.travel(), Lease: n.w.cfg.lease, LeaseFrom: 1, LeaseKeys: 8,
-		HeavyFrom: n.w.cfg.heavy, Silence: 700, Proposed: n.proposed, NoElection: n.w.cfg.noElection,
-		PatchFrom: n.w.cfg.patchFrom(),
+		Silence: 700, Proposed: n.proposed, NoElection: n.w.cfg.noElection,
+		HeavyFrom: causal.HeavyFrom(n.w.cfg.heavy), PatchFrom: n.w.cfg.patchFrom(),
 	}
 	if n.w.workload != nil {
 		cfg.Scripts, cfg.Keys = n.w.newScripts(n), n.disk
@@ -279,6 +282,7 @@ func (n *node) work(timer bool) {
 	}
 	clear(n.inbox)
 	n.inbox = n.inbox[:0]
+	n.continueJob(now)
 	if timer {
 		n.pace(now)
 		n.tick(now)
@@ -441,6 +445,9 @@ func (n *node) frame(now int64, in *input) {
 		n.refuseFull(msg, in.peer)
 		n.mangleIn(in.peer, msg)
 	}
+	if n.deferHeavy(from, in) {
+		return
+	}
 	n.traceItems(in.peer, msgs)
 	n.Step(now, from, msgs)
 	if bug(NewerEpochAccepted) {
@@ -459,6 +466,7 @@ func (n *node) frame(now int64, in *input) {
 func (n *node) send() {
 	h := n.Header(n.now())
 	n.Transmit(h)
+	n.startJob()
 	for _, o := range n.lateMaps {
 		wire.AppendFrames(nil, h, wire.Encoded{}, []wire.Message{o.Msg}, n.w.cfg.frameBytes(), 0, func(frame []byte) {
 			n.emit(o.To, frame)

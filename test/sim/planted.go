@@ -135,6 +135,8 @@ const (
 	StoredBeforeVote        // the coordinator stores a transaction with WATCH before its vote
 	ExtensionNotAwaited     // a replica collects expired elements without having synced since their deadline
 	PatchOnWrongBase        // an owner applies a patch to another version than the one that it follows
+
+	PreparedMergeMissesWrites // a merge that a job has prepared is stored although the row was written since
 	bugs
 )
 
@@ -264,6 +266,7 @@ var bugNames = [bugs]string{
 	"a transaction is stored before its vote",
 	"elements collected despite a missed extension",
 	"patch applied to the wrong base",
+	"a prepared merge misses later writes",
 }
 
 func (b Bug) String() string { return bugNames[b] }

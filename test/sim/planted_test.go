@@ -63,6 +63,8 @@ var directed = map[Bug]func(testing.TB){
 	FirstLaneAtOnce:       twoFirstOwners,
 	XAddSkipsQuorumRead:   trimmedOverAMissedEntry,
 	BufferedWaitsForSync:  comesByItself,
+
+	PreparedMergeMissesWrites: writesBesideAPreparedMerge,
 }
 
 // foundBy names the workload that finds a bug. The default clients find the others.

@@ -322,7 +322,7 @@ func (d *disk) Look(ref wire.Ref) (causal.Row, error) {
 	if d.w.cfg.grown {
 		row = withText(row.ToLarge(1))
 	}
-	return row, err
+	return d.w.nodes[d.node].staleRow(ref, row), err
 }
 
 func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
@@ -441,7 +441,7 @@ func (w *walk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)) bo
 		if w.r.damaged[w.keys[0]] {
 			fn(ring.SlotOf(key), key, causal.Row{}, errDamaged)
 		} else if ok {
-			fn(ring.SlotOf(key), key, w.d.lend(row), nil)
+			fn(ring.SlotOf(key), key, w.d.stored(row), nil)
 		}
 		w.keys = w.keys[1:]
 	}

@@ -41,6 +41,7 @@ var workloadKinds = []workloadKind{
 	{"jobs", shapeJobs, startJobs},
 	{"transfers", shapeTransfers, startTransfers},
 	{"longscripts", shapeLongScripts, startLongScripts},
+	{"renames", shapeRenames, startRenames},
 	{"ledger", shapeLedger, startLedger},
 	{"queue", shapeQueue, startQueue},
 	{"patching", shapePatching, startPatching},

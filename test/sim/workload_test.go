@@ -30,6 +30,7 @@ func TestSeedsOfWorkloads(t *testing.T) {
 		"transfers":   func(s *Stats) int { return s.commits },
 		"queue":       func(s *Stats) int { return s.moved },
 		"longscripts": func(s *Stats) int { return s.scripts },
+		"renames":     func(s *Stats) int { return s.scripts },
 		"ledger":      func(s *Stats) int { return s.scripts },
 		"patching":    func(s *Stats) int { return s.patches },
 	}
