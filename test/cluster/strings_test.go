@@ -27,7 +27,7 @@ func TestLargeStringCostIsIndependentOfSize(t *testing.T) {
 			do(t, c, "EVAL", script, 1, "s")
 		}
 		time.Sleep(3 * time.Second)
-		for _, c := range all {
+		allocated := func(c *redis.Client) uint64 {
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
 			for _, pipe := range []redis.Pipeliner{c.Pipeline(), c.TxPipeline()} {
@@ -39,8 +39,13 @@ func TestLargeStringCostIsIndependentOfSize(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > size*3/4 {
-				t.Errorf("the commands allocate %d bytes", after.TotalAlloc-before.TotalAlloc)
+			runtime.ReadMemStats(&after)
+			return after.TotalAlloc - before.TotalAlloc
+		}
+		for _, c := range all {
+			// The first lease allocates its cache, and the file system in memory copies a log when it is fsynced.
+			if bytes := min(allocated(c), allocated(c), allocated(c)); bytes > size*3/4 {
+				t.Errorf("the commands allocate %d bytes", bytes)
 			}
 		}
 	})
