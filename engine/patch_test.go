@@ -3,12 +3,14 @@ package engine
 import (
 	"hash/crc32"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"shoal/internal/causal"
+	"shoal/ring"
 )
 
 // flagChecked marks a string of these tests whose HLC is the checksum of its value.
@@ -119,5 +121,46 @@ func TestPatchesSurviveCheckpointsAndCrashes(t *testing.T) {
 	}
 	if spills == 0 {
 		t.Error("no checkpoint was written")
+	}
+}
+
+// A string that was changed in place is paged, so a patch after a restart neither loads nor rewrites all of it.
+func TestAPagedStringCostsWhatIsTouched(t *testing.T) {
+	const onePath = 20 << 10
+	for _, size := range []int{100_000, 1_000_000} {
+		x, want := newPagedStore(t, ring.Level3, 0), []byte(strings.Repeat("v", size))
+		write := func(offset int) {
+			patch(t, x.Store, "k", offset, []byte("new"))
+			copy(want[offset:], "new")
+		}
+		set(t, x.Store, 0, "k", string(want), 0)
+		write(0)
+		x.checkpointAll()
+		x.restart(true)
+		if bytes := x.loaded(func() {
+			row, err := x.Look(refOf(0, "k"))
+			if must(t, err); !row.Paged() || string(row.Text.Slice(0, 4)) != "newv" {
+				t.Fatal("the string is not paged, or has other bytes")
+			}
+		}); bytes > onePath {
+			t.Errorf("%d bytes: a cold read loads %d", size, bytes)
+		}
+		before, written := auditPages(t, x.Store), 0
+		write(size / 2)
+		must(t, x.EndTick())
+		x.restart(true) // replays the patch over the pages
+		x.checkpointAll()
+		for _, name := range auditPages(t, x.Store) {
+			if _, old := slices.BinarySearch(before, name); !old {
+				must(t, x.sorted.Read([]byte(name), func(page []byte) { written += len(page) }))
+			}
+		}
+		if written == 0 || written > onePath || get(t, x.Store, 0, "k", 0) != string(want) {
+			t.Errorf("%d bytes: the checkpoint after a patch stores %d, or the string differs", size, written)
+		}
+		set(t, x.Store, 0, "k", "small", 0)
+		if x.checkpointAll(); len(auditPages(t, x.Store)) > 0 {
+			t.Error("the pages outlive the string")
+		}
 	}
 }

@@ -18,7 +18,8 @@ import (
 // from there on the log has every delta, but perhaps no full state. A checkpoint therefore writes the row's current
 // state, which is newer than its mark. Replaying a delta that the row already includes changes nothing.
 //
-// A large string that was changed in place (causal.Text) is held in the same way. Pebble has it as a flat row.
+// A large string that was changed in place (causal.Text) is held in the same way. Unless it is paged, Pebble has it as
+// a flat row.
 //
 // Indexes are reused but objects never are, so a copy of the list is a snapshot.
 type largeRows struct {
@@ -122,7 +123,7 @@ func StoredSize(row causal.Row, value []byte) int {
 	switch {
 	case row.Elements != nil:
 		return row.Elements.Size()
-	case row.Text != nil: // it is loaded as a flat row, which must count for the same
+	case row.Text != nil: // it may be loaded as a flat row, which must count for the same
 		return row.TextRowSize()
 	}
 	return len(value) - format.SealSize
@@ -139,7 +140,7 @@ func (m form) StoredForm(row causal.Row) causal.Row {
 
 // MayBeLarge is a cheap check that is false for almost all rows that StoredForm would leave unchanged.
 func (m form) MayBeLarge(row *causal.Row) bool {
-	return row.Elements != nil || row.Text != nil || row.MayBeLarge(m.largeLeast)
+	return row.HasTrees() || row.MayBeLarge(m.largeLeast)
 }
 
 // Follow returns what to log for a StoredForm row that is about to be written (a delta or the full state), and the
