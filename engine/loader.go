@@ -21,7 +21,8 @@ type Wait struct {
 // Pending reports whether reads are still to finish.
 func (w *Wait) Pending() bool { return w.left > 0 }
 
-// Failed reports whether a row could not be read. Reading it in the usual way returns the error.
+// Failed reports whether prefetching again would not help, because something is unreadable or too large for the cache.
+// Reading it in the usual way returns the error, if any.
 func (w *Wait) Failed() bool { return w.failed }
 
 // Loader reads the sorted store in the background, so that the store's caller does not wait for the disk. It is only an
@@ -35,11 +36,12 @@ type Loader struct {
 	cacheBytes int64
 	indexDots  func()
 
-	pool    *readPool
-	byName  map[string]*diskRead // the unfinished reads of single rows
-	pending int                  // unfinished reads of all kinds
-	total   int64                // reads that have finished
-	drops   uint64               // counts the times that rows left memory without a checkpoint
+	pool     *readPool
+	byName   map[string]*diskRead // the unfinished reads of single rows
+	pending  int                  // unfinished reads of all kinds
+	total    int64                // reads that have finished
+	rowsRead int64                // those of single rows
+	drops    uint64               // counts the times that rows left memory without a checkpoint
 }
 
 // maxPendingReads bounds the unfinished reads. Further rows are not prefetched.

@@ -13,7 +13,7 @@ import (
 // The Prefetch methods start the background reads that let a later call return without waiting for the disk, and add
 // them to a Wait. They do nothing if no read is needed.
 
-// InMemory reports whether all rows are in memory, so that only PrefetchLog can have anything to do.
+// InMemory reports whether all rows are in memory, though perhaps not all of their pages.
 func (l *Loader) InMemory() bool { return l.rows.Complete() }
 
 // Prefetch prepares Row, Look and Put of a key. The key is not retained.
@@ -45,12 +45,54 @@ func (l *Loader) prefetch(w *Wait, r *replica, name []byte) bool {
 		},
 		finish: func() bool {
 			delete(l.byName, string(own))
+			l.rowsRead++
 			return row.err == nil && (l.drops != drops || rows.Install(l.rows, r.rows, own, row.value, since) == nil)
 		},
 	}
 	l.byName[string(own)] = read
 	l.start(w, read)
 	return true
+}
+
+// PagedRow returns the stored form of a row that is in memory and has pages on disk, with its replica. For any other
+// row, the replica is nil. The row may be read by any goroutine.
+func (l *Loader) PagedRow(ref Ref) (causal.Row, *causal.Replica) {
+	if r := l.replicas.of(ref.Partition); r != nil {
+		if row := rows.Large(l.rows, r.rows, l.rows.Name(ref)); row.Paged() {
+			return row, &r.Replica
+		}
+	}
+	return causal.Row{}, nil
+}
+
+// PrefetchPages calls read in the background. The pages that it reads of a PagedRow are then in memory.
+func (l *Loader) PrefetchPages(w *Wait, read func()) {
+	if !l.accepts() {
+		return
+	}
+	fits := false
+	l.start(w, &diskRead{
+		run: func() int {
+			_, before := l.rows.Pages.Loads()
+			err := causal.Try(read)
+			_, after := l.rows.Pages.Loads()
+			fits = err == nil && after-before < manyPageBytes
+			return 0
+		},
+		finish: func() bool { return fits },
+	})
+}
+
+// manyPageBytes is how much a PrefetchPages may load before its first pages may have left the cache again.
+const manyPageBytes = 4 << 20
+
+// PagingReads grows whenever a page is read from disk, or a row that may have pages.
+func (l *Loader) PagingReads() int64 {
+	if !l.rows.Pages.Any() {
+		return 0
+	}
+	pages, _ := l.rows.Pages.Loads()
+	return pages + l.rowsRead
 }
 
 // PrefetchList prepares List.

@@ -1,5 +1,7 @@
 package rows
 
+import "shoal/internal/causal"
+
 // A row may be read from the sorted store by another goroutine, and installed later. Meanwhile it may be written,
 // checkpointed and evicted, and the value that was read would then be stale.
 //
@@ -35,4 +37,14 @@ func Install(m *Memory, r *Part, name, value []byte, since uint32) error {
 		m.admit(r, hashOf(name), name, value, c)
 	}
 	return err
+}
+
+// Large returns a large row that is in memory, and otherwise the zero Row. That does not count as a use.
+func Large(m *Memory, r *Part, name []byte) causal.Row {
+	if rec := m.Peek(r, name); rec != nil {
+		if l := m.slabs.large.of(rec.Value()); l != nil {
+			return l.row
+		}
+	}
+	return causal.Row{}
 }

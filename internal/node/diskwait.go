@@ -19,19 +19,21 @@ type diskWaits struct {
 	service *service
 	maxWait int64 // ms after which a client's batch fails
 
-	now      int64        // of the current call of resume
+	now      int64        // of the current request
 	spare    *engine.Wait // has no reads; a request that needs none allocates nothing
 	clients  list.List    // of *waitingBatch, oldest first
 	finished int64        // reads, at the last call of active
+
+	pagingReads, pagingUntil int64 // see begin
 
 	peers map[ring.NodeID]*peerBacklog
 	bytes int // of the frames that have waiting messages
 }
 
 const (
-	// maxLoadRounds is how often a request waits for the loader. A row can be missing again after a round, because it
-	// was evicted or a checkpoint made the read void. After the last round, the row is read under the lock.
-	maxLoadRounds = 3
+	// maxLoadRounds is how often a request waits for the loader: for rows, for their pages, and for what was evicted
+	// meanwhile or made void by a checkpoint. What is missing after that is read under the lock.
+	maxLoadRounds = 4
 	// diskWaitTimeouts bounds, in Timeouts, how long a client waits for the loader.
 	diskWaitTimeouts = 10
 )
@@ -73,7 +75,7 @@ type waitingBatch struct {
 
 // execute passes a client's batch to the coordinator, now or when its rows are in memory.
 func (d *diskWaits) execute(now int64, token uint64, ops []wire.Op) {
-	if d.prefetchOps(d.spare, ops); !d.spare.Pending() {
+	if d.prefetchOps(now, d.spare, ops); !d.spare.Pending() {
 		d.coordinate(now, token, ops)
 		return
 	}
@@ -81,7 +83,7 @@ func (d *diskWaits) execute(now int64, token uint64, ops []wire.Op) {
 	at := d.clients.PushBack(b)
 	b.wait.Done = func() {
 		if b.rounds++; b.rounds < maxLoadRounds && !b.wait.Failed() {
-			d.prefetchOps(b.wait, b.ops)
+			d.prefetchOps(d.now, b.wait, b.ops)
 		}
 		if !b.wait.Pending() {
 			d.clients.Remove(at)
@@ -116,8 +118,8 @@ func (d *diskWaits) expire(now int64) {
 
 // prefetchOps requests the rows that this node has of a batch's keys. That includes writes that it will forward,
 // because it stores their outcome too.
-func (d *diskWaits) prefetchOps(w *engine.Wait, ops []wire.Op) {
-	if d.loader.InMemory() {
+func (d *diskWaits) prefetchOps(now int64, w *engine.Wait, ops []wire.Op) {
+	if !d.begin(now) {
 		return
 	}
 	for i := range ops {
@@ -126,11 +128,12 @@ func (d *diskWaits) prefetchOps(w *engine.Wait, ops []wire.Op) {
 }
 
 func (d *diskWaits) prefetchOp(w *engine.Wait, op *wire.Op) {
-	switch m := d.member.Map(); {
-	case m == nil || !op.Code.Keyed():
-	case op.Code.Spans():
-		types.NamedKeys(op.Code, op.Key, op.Args, func(key []byte) { d.loader.Prefetch(w, wire.RefOf(m, key)) })
-	default:
-		d.loader.Prefetch(w, wire.RefOf(m, op.Key))
+	if m := d.member.Map(); m != nil && op.Code.Keyed() {
+		types.NamedKeys(op.Code, op.Key, op.Args, func(key []byte, code types.Code, args [][]byte) {
+			ref := wire.RefOf(m, key)
+			if d.loader.Prefetch(w, ref); code != 0 {
+				d.rehearseCommand(w, ref, code, args)
+			}
+		})
 	}
 }

@@ -59,9 +59,8 @@ const (
 func (f *keptFrame) size() int { return len(f.bytes) + len(f.msgs)*messageBytes }
 
 // setAside keeps the messages that must wait, and returns the others, in the memory of msgs.
-func (d *diskWaits) setAside(f peerFrame, msgs []wire.Message) []wire.Message {
-	inMemory := d.loader.InMemory()
-	if d.bytes >= maxKeptBytes || inMemory && !hasSyncRequest(msgs) {
+func (d *diskWaits) setAside(now int64, f peerFrame, msgs []wire.Message) []wire.Message {
+	if d.bytes >= maxKeptBytes || !d.begin(now) && !hasSyncRequest(msgs) {
 		return msgs
 	}
 	var kept *keptFrame
@@ -117,7 +116,7 @@ func (d *diskWaits) hold(m *waitingMessage, before []*waitingMessage) {
 		earlier.followers = append(earlier.followers, m)
 	}
 	if msg := &m.frame.msgs[m.index]; isWrite(msg.Kind) {
-		d.eachRow(msg, func(ref wire.Ref) {
+		d.eachRow(msg, func(ref wire.Ref, _ *causal.Row) {
 			key := xxhash.Sum64(ref.Key)
 			m.writes, m.frame.backlog.lastWrite[key] = append(m.writes, key), m
 		})
@@ -132,6 +131,7 @@ func (d *diskWaits) proceed(m *waitingMessage) {
 	f := m.frame
 	if msg := f.msgs[m.index : m.index+1]; !f.backlog.closed && !d.member.Fenced(f.boot) {
 		if m.rounds++; m.rounds < maxLoadRounds && !m.wait.Failed() {
+			d.begin(d.now)
 			if d.prefetchRows(m.wait, &msg[0]); m.wait.Pending() {
 				return
 			}
@@ -173,7 +173,7 @@ func (d *diskWaits) writesBefore(b *peerBacklog, msg *wire.Message) (before []*w
 	if b == nil || len(b.lastWrite) == 0 || !isWrite(msg.Kind) && !isRead(msg.Kind) {
 		return nil
 	}
-	d.eachRow(msg, func(ref wire.Ref) {
+	d.eachRow(msg, func(ref wire.Ref, _ *causal.Row) {
 		if earlier := b.lastWrite[xxhash.Sum64(ref.Key)]; earlier != nil {
 			before = append(before, earlier)
 		}
@@ -187,29 +187,36 @@ func (d *diskWaits) prefetchRows(w *engine.Wait, msg *wire.Message) {
 		d.prefetchOp(w, msg.Op)
 		return
 	}
-	d.eachRow(msg, func(ref wire.Ref) { d.loader.Prefetch(w, ref) })
+	d.eachRow(msg, func(ref wire.Ref, in *causal.Row) {
+		if d.loader.Prefetch(w, ref); in != nil {
+			d.rehearseMerge(w, ref, in)
+		}
+	})
 }
 
-// eachRow calls fn with the local rows that a message other than MsgOp reads or writes.
-func (d *diskWaits) eachRow(msg *wire.Message, fn func(wire.Ref)) {
+// eachRow calls fn with the local rows that a message other than MsgOp reads or writes, and with what it brings
+// for each, if anything.
+func (d *diskWaits) eachRow(msg *wire.Message, fn func(ref wire.Ref, in *causal.Row)) {
 	switch msg.Kind {
-	case wire.MsgWrite, wire.MsgRead, wire.MsgLacks:
-		fn(msg.Ref())
+	case wire.MsgWrite:
+		fn(msg.Ref(), &msg.Row)
+	case wire.MsgRead, wire.MsgLacks:
+		fn(msg.Ref(), nil)
 	case wire.MsgWritten:
 		if ref, ok := coord.AwaitedRow(d.member.Coord, msg.ID); ok {
-			fn(ref)
+			fn(ref, &msg.Row)
 		}
 	case wire.MsgReadAll:
 		for i := range msg.Rows {
-			fn(msg.Ref().WithKey(msg.Rows[i].Key))
+			fn(msg.Ref().WithKey(msg.Rows[i].Key), nil)
 		}
 	case wire.MsgWriteAll, wire.MsgSynced, wire.MsgFetched, wire.MsgFullSynced:
 		for i := range msg.Rows {
-			fn(msg.Rows[i].In(msg.Partition))
+			fn(msg.Rows[i].In(msg.Partition), &msg.Rows[i].Row)
 		}
 	case wire.MsgFetch:
 		for i := range msg.Compare.Digests {
-			fn(msg.Compare.Digests[i].In(msg.Partition))
+			fn(msg.Compare.Digests[i].In(msg.Partition), nil)
 		}
 	}
 }

@@ -87,6 +87,7 @@ func newColdNodes(w *world, nodes int) *coldNodes {
 	}
 	w.together(5*time.Second, x.machines...)
 	c := x.machines[0].client()
+	addElements(w.t, x.machines[0], "HSET", "{cold}hash", hashField)
 	for i := range coldKeys {
 		do(w.t, c, "SET", coldKey(i), coldValue(coldKey(i)))
 	}
@@ -185,6 +186,21 @@ func (x *coldNodes) checkCommands(c *redis.Client) {
 	x.checkNothingBlocked("a SET of an absent key")
 }
 
+// checkPages reads and writes fields that are on different pages of a hash.
+func (x *coldNodes) checkPages(c *redis.Client) {
+	x.command(c, opaque(1), "HGET", "{cold}hash", "f1")
+	x.command(c, opaque(2000), "HGET", "{cold}hash", "f2000")
+	x.command(c, 0, "HSET", "{cold}hash", "f500", "new")
+	x.whileHeld("HDEL in a transaction", func() (any, error) {
+		tx := c.TxPipeline()
+		tx.Set(background, "{cold}hot", "deleting", 0)
+		deleted := tx.HDel(background, "{cold}hash", "f900")
+		_, err := tx.Exec(background)
+		return deleted.Val(), err
+	}, 1)
+	want(x.t, c, "new", "HGET", "{cold}hash", "f500")
+}
+
 func (x *coldNodes) checkOverlap(c *redis.Client) {
 	args := []any{"MGET"}
 	for range 64 {
@@ -210,6 +226,7 @@ func TestColdKeysDoNotStopOneNode(t *testing.T) {
 		n1, disk := x.machines[0], x.disks[0]
 		c := n1.client(func(o *redis.Options) { o.ReadTimeout = time.Minute })
 		x.checkCommands(c)
+		x.checkPages(c)
 		x.checkOverlap(c)
 
 		key, release := x.key(), disk.hold(t)
@@ -244,6 +261,7 @@ func TestColdKeysDoNotStopThreeNodes(t *testing.T) {
 		for _, c := range clients(x.machines...) {
 			x.checkCommands(c)
 		}
+		x.checkPages(x.machines[1].client())
 		x.checkOverlap(x.machines[0].client())
 		for i := range x.machines {
 			x.checkSlowReplica(i)
