@@ -176,6 +176,11 @@ func TestAbsentKeysCostFewReadsAndBoundedMemory(t *testing.T) {
 			t.Errorf("1000 absent keys took %d reads", reads)
 		}
 	}
+	sampled := 0
+	x.Sampler().Sample(0, 0, 0, 1, false, func(Sampled) { sampled++ })
+	if r := x.replicas.of(0).rows; r.Len() < 1000 || r.Present() != 0 || sampled != 1 {
+		t.Errorf("%d of %d records count as rows, and %d rows on disk were sampled", r.Present(), r.Len(), sampled)
+	}
 	if used := x.rows.Used(); used > 2<<20 {
 		t.Errorf("%d bytes of memory are in use", used)
 	}

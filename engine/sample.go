@@ -141,7 +141,7 @@ func (d *draw) notInMemory() int64 {
 	if d.s.rows.Complete() {
 		return 0
 	}
-	return d.r.counts.rows - int64(d.r.rows.Len())
+	return d.r.counts.rows - int64(d.r.rows.Present())
 }
 
 // weighDatabases moves a cursor into the slot of a database other than 0, as often as that database's share of the

@@ -50,6 +50,7 @@ type Part struct {
 	table
 	p     ring.Partition
 	order *Order // nil: nobody reads ranges
+	empty int    // records of rows that are deleted or absent
 }
 
 // New returns an empty Memory with a budget of most bytes. Collections of at least largeLeast elements are stored as
@@ -81,6 +82,16 @@ func (m *Memory) Part(p ring.Partition) *Part {
 
 // Len is how many rows of the partition are in memory.
 func (r *Part) Len() int { return r.n }
+
+// Present is Len without the records of rows that are deleted or known to be absent.
+func (r *Part) Present() int { return r.n - r.empty }
+
+// count adds a record to the count of empty ones, or subtracts it.
+func (r *Part) count(rec Record, by int) {
+	if !rec.Present() {
+		r.empty += by
+	}
+}
 
 // Complete reports whether every row is in memory.
 func (m *Memory) Complete() bool { return m.complete }
@@ -255,6 +266,7 @@ func (m *Memory) insert(r *Part, c Cell) {
 	m.last.known = false
 	before := len(r.cells)
 	r.insert(c)
+	r.count(m.slabs.at(c.slab, c.off), 1)
 	r.order.put(c)
 	m.cellBytes += int64(len(r.cells)-before) * cellSize
 }
@@ -263,6 +275,7 @@ func (m *Memory) insert(r *Part, c Cell) {
 func (m *Memory) remove(r *Part, i int) {
 	m.last.known = false
 	r.order.remove(r.cells[i])
+	r.count(m.slabs.at(r.cells[i].slab, r.cells[i].off), -1)
 	if r.remove(i); r.sparse() {
 		before := len(r.cells)
 		r.resize()
@@ -324,6 +337,8 @@ func (m *Memory) write(r *Part, name, value []byte, flags byte, seg uint32) {
 	} else {
 		c := &r.cells[i]
 		old := m.slabs.at(c.slab, c.off).segment()
+		r.count(m.slabs.at(c.slab, c.off), -1)
+		r.count(m.slabs.at(id, off), 1)
 		r.order.put(Cell{hash, id, off})
 		m.slabs.release(c.slab, c.off)
 		*c = Cell{hash, id, off}
@@ -343,7 +358,7 @@ func (m *Memory) Drop(r *Part) {
 		}
 	}
 	m.cellBytes -= int64(len(r.cells)) * cellSize
-	r.table = table{}
+	r.table, r.empty = table{}, 0
 	m.last.known = false
 }
 

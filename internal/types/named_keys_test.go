@@ -36,7 +36,9 @@ func TestNamedKeys(t *testing.T) {
 		{g.Code, "a", g.Args[:len(g.Args)-1], "watched a"},
 	} {
 		var got []string
-		NamedKeys(c.code, []byte(c.key), c.args, func(key []byte, _ Code, _ [][]byte) { got = append(got, string(key)) })
+		NamedKeys(c.code, []byte(c.key), c.args, func(key []byte, _ Code, _ [][]byte) {
+			got = append(got, string(key))
+		})
 		if got := strings.Join(slices.Compact(got), " "); got != c.want {
 			t.Errorf("%q: got %q, want %q", c.args, got, c.want)
 		}

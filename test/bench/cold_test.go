@@ -33,7 +33,7 @@ import (
 
 // The data of BenchmarkColdReads is several times the memory and the block cache together.
 const (
-	coldRows, coldRowBytes = 60_000, 1000
+	coldRows, coldRowBytes = 20_000, 3000
 	coldMemory, coldCache  = 16 << 20, 4 << 20
 	coldClients, hotKeys   = 8, 100
 	coldRound              = 500 * time.Millisecond
@@ -42,13 +42,14 @@ const (
 
 // BenchmarkColdReads measures the latency of one client's GETs and SETs of hot keys, alone and beside clients that read
 // cold keys, on a file system that adds 1 ms to every read. An iteration is a round of each kind; use -benchtime 5x.
-// Eight cold clients could not exceed 1,000 reads a second on one node unless their reads overlapped.
+// The cold clients could not exceed 1,000 reads a second on one node unless their reads overlapped. As a control for
+// the competition for CPUs, a third round has the same clients read hot keys, with a pause of 1 ms after each.
 func BenchmarkColdReads(b *testing.B) {
 	for _, size := range []int{1, 3} {
 		b.Run(fmt.Sprint("nodes=", size), func(b *testing.B) {
 			stdins, clients := startSlowNodes(b, size)
 			fillColdRows(b, clients[0])
-			timeHotKeys(b, clients, 0)
+			timeHotKeys(b, clients, nil)
 			for _, stdin := range stdins {
 				fmt.Fprintln(stdin)
 			}
@@ -62,19 +63,35 @@ func BenchmarkColdReads(b *testing.B) {
 				}
 				return sum
 			}
-			var alone, beside []time.Duration
-			coldReads, before := int64(0), blocking()
-			for b.Loop() {
-				quiet, _ := timeHotKeys(b, clients, 0)
-				busy, reads := timeHotKeys(b, clients, coldClients)
-				alone, beside, coldReads = append(alone, quiet...), append(beside, busy...), coldReads+reads
+			var coldReads atomic.Int64
+			beside := map[string]func(*redis.Client){
+				"alone": nil,
+				"beside-cold": func(c *redis.Client) {
+					key := fmt.Sprint("cold", rand.IntN(coldRows))
+					if value, err := c.Get(b.Context(), key).Result(); len(value) != coldRowBytes {
+						b.Errorf("%s has %d bytes: %v", key, len(value), err)
+					}
+					coldReads.Add(1)
+				},
+				"beside-hot": func(c *redis.Client) {
+					if err := c.Get(b.Context(), "hot0").Err(); err != nil {
+						b.Error(err)
+					}
+					time.Sleep(time.Millisecond)
+				},
 			}
-			for name, times := range map[string][]time.Duration{"alone": alone, "beside-cold": beside} {
+			all, before := map[string][]time.Duration{}, blocking()
+			for b.Loop() {
+				for name, read := range beside {
+					all[name] = append(all[name], timeHotKeys(b, clients, read)...)
+				}
+			}
+			for name, times := range all {
 				slices.Sort(times)
 				b.ReportMetric(float64(times[len(times)/2].Microseconds()), "µs-p50-"+name)
 				b.ReportMetric(float64(times[len(times)*99/100].Microseconds()), "µs-p99-"+name)
 			}
-			b.ReportMetric(float64(coldReads)/(float64(b.N)*coldRound.Seconds()), "cold-reads/s")
+			b.ReportMetric(float64(coldReads.Load())/(float64(b.N)*coldRound.Seconds()), "cold-reads/s")
 			b.ReportMetric(float64(blocking()-before), "blocking-reads")
 			b.ReportMetric(0, "ns/op")
 		})
@@ -178,7 +195,7 @@ func startSlowNodes(b *testing.B, size int) (stdins []io.Writer, clients []*redi
 func fillColdRows(b *testing.B, c *redis.Client) {
 	value, pipeline := strings.Repeat("v", coldRowBytes), c.Pipeline()
 	for i := range coldRows {
-		if pipeline.Set(b.Context(), fmt.Sprint("cold", i), value, 0); i%200 == 199 {
+		if pipeline.Set(b.Context(), fmt.Sprint("cold", i), value, 0); i%100 == 99 {
 			if _, err := pipeline.Exec(b.Context()); err != nil {
 				b.Fatal(err)
 			}
@@ -187,19 +204,14 @@ func fillColdRows(b *testing.B, c *redis.Client) {
 	time.Sleep(3 * time.Second) // checkpoints and compactions end
 }
 
-// timeHotKeys runs one round beside some cold clients. It returns the hot latencies and the number of cold reads.
-func timeHotKeys(b *testing.B, clients []*redis.Client, cold int) (times []time.Duration, coldReads int64) {
-	var reads atomic.Int64
+// timeHotKeys returns the latencies of one round, during which other clients repeat read, unless it is nil.
+func timeHotKeys(b *testing.B, clients []*redis.Client, read func(*redis.Client)) (times []time.Duration) {
 	var readers sync.WaitGroup
 	end := time.Now().Add(coldRound)
-	for i := range cold {
+	for i := 0; i < coldClients && read != nil; i++ {
 		readers.Go(func() {
-			for ; time.Now().Before(end); reads.Add(1) {
-				key := fmt.Sprint("cold", rand.IntN(coldRows))
-				if value, err := clients[i%len(clients)].Get(b.Context(), key).Result(); len(value) != coldRowBytes {
-					b.Errorf("%s has %d bytes: %v", key, len(value), err)
-					return
-				}
+			for time.Now().Before(end) && !b.Failed() {
+				read(clients[i%len(clients)])
 			}
 		})
 	}
@@ -217,5 +229,5 @@ func timeHotKeys(b *testing.B, clients []*redis.Client, cold int) (times []time.
 		time.Sleep(200 * time.Microsecond) // so that the samples are spread over time, and not crowded between stalls
 	}
 	readers.Wait()
-	return times, reads.Load()
+	return times
 }
