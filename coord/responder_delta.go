@@ -78,7 +78,8 @@ func (r *responder) onLacks(from ring.NodeID, it *wire.Message) {
 		r.Stats.Unreadable++
 		return
 	}
+	row = r.cfg.HeavyFrom.FlatIfLight(row) // before the message exists, because a page may fail
 	full := r.out.send(from, wire.MsgWrite, 0)
 	full.Partition, full.Slot, full.Key, full.ActorID = it.Partition, it.Slot, it.Key, rep.ActorID
-	full.Row = r.cfg.HeavyFrom.FlatIfLight(row)
+	full.Row = row
 }

@@ -62,7 +62,7 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 	case wire.MsgWrite, wire.MsgWriteAll:
 		respondGuarded(m, func() { m.responder.onWrite(from, it) })
 	case wire.MsgLacks:
-		m.responder.onLacks(from, it)
+		respondGuarded(m, func() { m.responder.onLacks(from, it) })
 	case wire.MsgFlush:
 		m.responder.onFlush(from, it)
 	case wire.MsgRead, wire.MsgReadAll:

@@ -2,6 +2,7 @@ package node
 
 import (
 	"shoal/engine"
+	"shoal/internal/causal"
 	"shoal/internal/evict"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -56,14 +57,17 @@ func randomCursor(m *ring.Map, p ring.Partition, random uint64) ring.Cursor {
 
 func (v *policyView) Mark(ref wire.Ref) (mark []byte, ok bool) {
 	row, err := v.store.Look(ref)
-	if err != nil || row.Visible(v.wall) == nil ||
-		v.settings.MemoryPolicy.Load().Expiring && engine.NeverExpires(row) {
+	if err != nil || v.settings.MemoryPolicy.Load().Expiring && engine.NeverExpires(row) {
 		return nil, false
 	}
 	v.watch.Snapshot = types.Snapshot{Row: row, Now: v.wall}
-	v.watch.Run()
+	err = causal.Try(func() {
+		if ok = row.Visible(v.wall) != nil; ok {
+			v.watch.Run()
+		}
+	})
 	v.watch.Snapshot = types.Snapshot{}
-	return v.watch.Reply.Value, true
+	return v.watch.Reply.Value, ok && err == nil
 }
 
 // uses gives the coordinator access to the store's record of key uses.
