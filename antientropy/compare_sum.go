@@ -26,7 +26,7 @@ func NewSum(store Rows, p ring.Partition, at int64) *Sum {
 func (s *Sum) Next(limit int) (done bool) {
 	rep := s.store.Replica(s.p)
 	return rep == nil || s.walk.Next(limit, func(_ ring.Slot, key []byte, row causal.Row, err error) {
-		if err != nil || row.Large() && causal.Try(func() { row = row.Flat() }) != nil {
+		if err != nil || row.HasTrees() && causal.Try(func() { row = row.Flat() }) != nil {
 			return
 		}
 		row.Vector = nil

@@ -34,8 +34,8 @@ func (h HeavyFrom) FlatIfLight(row Row) Row {
 
 // Read applies FlatIfLight to what a store has returned. It also returns the error of a page that cannot be loaded.
 func (h HeavyFrom) Read(row Row, err error) (Row, error) {
-	if err == nil && !row.Large() {
-		return row.Flat(), nil
+	if err == nil && !row.HasTrees() {
+		return row, nil
 	}
 	var read Row
 	if err == nil {

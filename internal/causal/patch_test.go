@@ -213,6 +213,23 @@ func TestAStringIsRebuiltFromItsHeadAndPages(t *testing.T) {
 	}
 }
 
+// lostPages is a store that has lost all pages.
+type lostPages struct{}
+
+func (lostPages) Load(btree.Ref) (btree.Page, error) { return btree.Page{}, ErrUnreadable }
+
+func TestAStringForAnotherNodeIsFlatOrAnError(t *testing.T) {
+	var pages textPages
+	row := edited(stringRow(Dot{1, 1}, "abc"), Dot{1, 2}, writing(0, "X"))
+	head := row.WithTrees([]btree.Tree{row.Trees()[0].Replace(btree.Tree{}).Write(&pages, &pages)}).AppendHead(nil)
+	if got, err := HeavyFrom(0).Read(DecodeHead(head, &pages)); err != nil || string(got.Versions[0].Payload) != "Xbc" {
+		t.Errorf("%+v, %v", got, err)
+	}
+	if _, err := HeavyFrom(0).Read(DecodeHead(head, lostPages{})); err == nil {
+		t.Error("a lost page is not reported")
+	}
+}
+
 func TestMalformedPatchesAreRefused(t *testing.T) {
 	payload := func(b ...byte) func(*Row) { return func(c *Row) { c.Versions[0].Payload = b } }
 	for name, spoil := range map[string]func(*Row){
