@@ -31,8 +31,9 @@ type Frames struct {
 	released  bool // this tick sends all postponed messages
 	scratch   []byte
 	jobs      *wire.Jobs
-	encoded   []encodedFrame // see withoutHeavy
-	flattened flatRows       // of the jobs that this tick has added
+	prolong   func(now int64, from ring.NodeID, announcement wire.Message) // tells the coordinator
+	encoded   []encodedFrame                                               // see withoutHeavy
+	flattened flatRows                                                     // of the jobs that this tick has added
 }
 
 // Limits on the postponed messages for one peer.

@@ -96,9 +96,12 @@ func (f *Frames) encodeLater(to ring.NodeID, name string, msg wire.Message) {
 				out.announcement = []wire.Message{announcement}
 			}
 		},
-		Done: func(_ int64, err error) bool {
+		Done: func(now int64, err error) bool {
 			if err == nil { // otherwise the message is lost, and the store reports the row as unreadable from now on
 				f.encoded = append(f.encoded, out)
+				if msg.Kind == wire.MsgWrite || msg.Kind == wire.MsgWriteAll { // its transfer begins only now
+					f.prolong(now, to, wire.AnnounceLarge(wire.MsgAck, msg.ID, len(out.frame)))
+				}
 			}
 			return false
 		},

@@ -114,6 +114,9 @@ func New(cfg Config, store Store) *Member {
 	m.store = &notifyingStore{Store: store, disk: &m.disk}
 	store = m.store
 	m.Frames.jobs = &m.Jobs
+	m.Frames.prolong = func(now int64, from ring.NodeID, announcement wire.Message) {
+		m.Coord.Step(now, from, []wire.Message{announcement})
+	}
 	m.Arrivals = Arrivals{heavy: cfg.Coord.HeavyFrom, jobs: &m.Jobs, store: store, watch: &m.store.watch, reply: m.Send}
 	m.maps.make(&cfg)
 	m.Syncer = antientropy.New(cfg.Sync, store)
