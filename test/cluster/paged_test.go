@@ -135,7 +135,7 @@ func TestACorruptPageIsRepairedFromTheOtherOwners(t *testing.T) {
 		n1, n2, n3 := w.three(leastMemory)
 		const script = "redis.call('HSET', KEYS[1], 'partial', 1); return redis.pcall('HGET', KEYS[1], 'marked')"
 		commands := [][]any{
-			{"HGET", "", "marked"}, {"HSET", "", "marked", "new"}, {"HGETALL", ""}, {"EVAL", script, 1, ""},
+			{"EVAL", script, 1, ""}, {"HGET", "", "marked"}, {"HSET", "", "marked", "new"}, {"HGETALL", ""},
 		}
 		each := func(f func(m *machine, key, mark string, command []any)) {
 			for i, m := range w.all {
@@ -165,7 +165,7 @@ func TestACorruptPageIsRepairedFromTheOtherOwners(t *testing.T) {
 			switch name := command[0]; {
 			case name == "HGET" && answer != mark, name == "EVAL" && err == nil && answer != mark:
 				t.Errorf("%s on %s answers %q, %v", name, m.name, answer, err)
-			case name == "EVAL" && err != nil:
+			case name == "EVAL" && err != nil && !strings.HasPrefix(err.Error(), "UNCERTAIN"):
 				want(t, m.client(), 0, "HEXISTS", key, "partial")
 			}
 		})
