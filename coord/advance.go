@@ -82,11 +82,11 @@ const (
 // advance takes steps until the operation waits or ends. It is the only place where a phase changes.
 func (m *Machine) advance(p *operation, s step) {
 	if s != stepWait {
-		guardOperation(m, p, func() { m.takeSteps(p, s) })
+		guardOperation(m, p, func() { takeSteps(m, p, s) })
 	}
 }
 
-func (m *Machine) takeSteps(p *operation, s step) {
+func takeSteps(m *Machine, p *operation, s step) {
 	for s != stepWait {
 		switch s {
 		case stepForward:

@@ -38,7 +38,7 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 			m.advance(p, p.abort(stepRestart))
 		case p.phase == phaseWrite:
 			p.write.remap(was, owners)
-			guardOperation(m, p, func() { m.takeSteps(p, m.writer.resume(p)) })
+			guardOperation(m, p, func() { takeSteps(m, p, m.writer.resume(p)) })
 		case p.wrote():
 			m.advance(p, stepRetry)
 		default:

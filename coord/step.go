@@ -102,7 +102,7 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 // onReply passes a reply to an operation, unless that has ended.
 func (m *Machine) onReply(id uint64, from ring.NodeID, it *wire.Message) {
 	if p := m.ops.find(id); p != nil {
-		guardOperation(m, p, func() { m.takeSteps(p, m.handlers[p.phase].onReply(p, from, it)) })
+		guardOperation(m, p, func() { takeSteps(m, p, m.handlers[p.phase].onReply(p, from, it)) })
 	}
 }
 
@@ -175,7 +175,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 		if p.origin.from == peer {
 			p.origin.orphan = true
 		}
-		guardOperation(m, p, func() { m.takeSteps(p, m.handlers[p.phase].onDown(p, peer)) })
+		guardOperation(m, p, func() { takeSteps(m, p, m.handlers[p.phase].onDown(p, peer)) })
 	}
 	m.barrier.requests.disconnected(peer)
 	m.keeper.disconnected(peer)
@@ -193,7 +193,7 @@ func (m *Machine) Tick(now int64) {
 	m.barrier.requests.tick()
 	m.Election.tick()
 	for p := range m.ops.all {
-		guardOperation(m, p, func() { m.tickOperation(p) })
+		guardOperation(m, p, func() { tickOperation(m, p) })
 	}
 	m.keeper.tick()
 	m.acquirer.tick()
@@ -201,7 +201,7 @@ func (m *Machine) Tick(now int64) {
 }
 
 // tickOperation fires the deadline or the hedge of an operation, if it is due.
-func (m *Machine) tickOperation(p *operation) {
+func tickOperation(m *Machine, p *operation) {
 	now := m.now
 	h, t := m.handlers[p.phase], &p.timer
 	switch {
@@ -242,7 +242,7 @@ func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
 	m.Buffer.fetched(m, p, peer)
 	for op := range m.ops.all {
 		if op.phase == phaseBarrier && op.op.Partition == p {
-			guardOperation(m, op, func() { m.takeSteps(op, m.barrier.onSynced(op, peer)) })
+			guardOperation(m, op, func() { takeSteps(m, op, m.barrier.onSynced(op, peer)) })
 		}
 	}
 }

@@ -50,8 +50,6 @@ type executor struct {
 	evictor evictor
 	repairs repairLog
 	jobs    jobRunner
-
-	expired int64 // keys that expired while this node coordinated them
 }
 
 // service says whether the node takes operations.

@@ -83,14 +83,14 @@ func (x *executor) fillKeyCounts(st *stats.Status) {
 		if !x.member.Coord.Election.Leads(p) {
 			continue
 		}
-		x.expired += expired
+		x.ticks.expired += expired
 		for db := range st.Databases {
 			keys, expiring, ttl := x.store.CountDatabase(p, db, now)
 			d := &st.Databases[db]
 			d.Keys, d.Expiring, totalTTL[db] = d.Keys+keys, d.Expiring+expiring, totalTTL[db]+ttl
 		}
 	}
-	st.Expired = x.expired
+	st.Expired = x.ticks.expired
 	for db := range st.Databases {
 		d := &st.Databases[db]
 		d.AverageTTL = totalTTL[db] / max(1, d.Expiring)

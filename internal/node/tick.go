@@ -17,6 +17,7 @@ type tickState struct {
 	resumed []*batch // a spare list that only the event loop uses, without the lock
 
 	framesSent uint64 // by all ticks
+	expired    int64  // keys that expired while this node coordinated them
 }
 
 // tick runs f as part of a tick, and ends the tick unless another goroutine will. The frames and results of f leave

@@ -39,7 +39,7 @@ func (s *Space) Run(code Code, key []byte, args [][]byte) {
 		return
 	}
 	if code == Fetch || code == Place && len(args) > 0 {
-		s.Reply = s.carry(code, s.Enter(key), args)
+		s.Reply = carryHeavy(s, code, s.Enter(key), args)
 		return
 	}
 	s.Reply = s.Do(code, s.Enter(key), args)

@@ -40,7 +40,7 @@ func rename(s *Space, args [][]byte) Reply {
 		return *refusal
 	case string(args[0]) == string(args[1]):
 		return Reply{Form: OK}
-	case s.mustWaitFor(args[0]):
+	case mustWaitFor(s, args[0]):
 		return replyTooLong
 	}
 	values := s.contents(args[0])
@@ -57,7 +57,7 @@ func renameNew(s *Space, args [][]byte) Reply {
 		return *refusal
 	case !s.free(args[1]):
 		return Reply{Form: Int}
-	case s.mustWaitFor(args[0]):
+	case mustWaitFor(s, args[0]):
 		return replyTooLong
 	}
 	values := s.contents(args[0])
@@ -83,7 +83,7 @@ func copyKey(s *Space, args [][]byte) Reply {
 		return Reply{Form: Int}
 	case refusal != nil:
 		return *refusal
-	case s.mustWaitFor(args[0]):
+	case mustWaitFor(s, args[0]):
 		return replyTooLong
 	}
 	values := s.contents(args[0])

@@ -6,7 +6,7 @@ import "shoal/internal/causal"
 // coordinator's tick, so they run as a long script does.
 
 // mustWaitFor reports whether the contents of a key are too large to be copied in this run.
-func (s *Space) mustWaitFor(key []byte) bool {
+func mustWaitFor(s *Space, key []byte) bool {
 	x, _ := s.find(key)
 	return s.Hurried && x != nil && s.HeavyFrom.Heavy(x.row)
 }
@@ -19,8 +19,8 @@ func CarriesHeavy(code Code, args [][]byte, heavy causal.HeavyFrom, row func() c
 	return len(args) > 0 && (code == Fetch && heavy.Heavy(row()) || code == Place && heavy.HeavyEncoding(args[0]))
 }
 
-// carry runs an operation for which CarriesHeavy was true.
-func (s *Space) carry(code Code, key []byte, args [][]byte) Reply {
+// carryHeavy runs an operation for which CarriesHeavy was true.
+func carryHeavy(s *Space, code Code, key []byte, args [][]byte) Reply {
 	if s.Hurried {
 		return replyTooLong
 	}
