@@ -275,6 +275,7 @@ func TestColdKeysDoNotStopThreeNodes(t *testing.T) {
 func (x *coldNodes) checkSlowReplica(slow int) {
 	t, m := x.t, x.machines[slow]
 	c, local := x.machines[(slow+1)%3].client(), m.client()
+	//lint:ignore SA1019 CLUSTER SLOTS lists the owners of a slot in order
 	slots, err := c.ClusterSlots(background).Result()
 	if err != nil {
 		t.Fatal(err)

@@ -99,6 +99,11 @@ func manyFoundings(t testing.TB) {
 	}
 }
 
+func hashWithAMissedExtension(t testing.TB) {
+	s := newSplit(t, false)
+	missExtension(s, func(at int) { s.run(at, "hset", "field", "value") })
+}
+
 // witness is a test that is to fail.
 type witness struct {
 	testing.TB

@@ -177,11 +177,6 @@ func TestAnExpiredTTLWaitsForHints(t *testing.T) {
 // take those dots again, and its vector would then delete them on the other owners.
 func TestAnOwnerThatMissedAnExtensionKeepsTheKey(t *testing.T) { forEachTTLWrite(t, missExtension) }
 
-func hashWithAMissedExtension(t testing.TB) {
-	s := newSplit(t, false)
-	missExtension(s, func(at int) { s.run(at, "hset", "field", "value") })
-}
-
 func missExtension(s *split, write func(at int)) {
 	write(s.left)
 	s.run(s.left, "pexpire", "4000")
