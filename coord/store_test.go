@@ -46,7 +46,7 @@ func (s *memory) Row(ref wire.Ref) (causal.Row, error) {
 
 func (s *memory) Look(ref wire.Ref) (causal.Row, error) {
 	row, err := s.Row(ref)
-	if stored := s.replica.View(s.rows[string(ref.Key)]); err == nil && stored.Text != nil {
+	if stored := s.replica.View(s.rows[string(ref.Key)]); err == nil && stored.HasTrees() {
 		return stored, nil
 	}
 	return s.paged(string(ref.Key), row.ToLarge(s.largeFrom)), err

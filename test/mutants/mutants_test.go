@@ -85,8 +85,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestSeeds -with=fulls",
 	},
 	{ // where rows are damaged the oracle lets what has ended go unseen
-		"a damaged row is mended without all that has an end", "antientropy/compare_exchange.go",
-		"in = unexpired(rep, row, in, now+m.drift-skewMargin)", "in = unexpired(rep, row, in, never)",
+		"a damaged row is mended without all that has an end", "antientropy/compare_restore.go",
+		"in = unexpired(r.rep, row, in, r.expired)", "in = unexpired(r.rep, row, in, never)",
 		"./test/sim", "TestSeeds -with=damages -seeds=100000",
 	},
 	{
@@ -121,7 +121,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a collection keeps the segment of its last write", "engine/rows/large.go",
-		"return difference, m.FirstWrite(rec)", "return difference, m.segment",
+		"segment = m.FirstWrite(rec)", "segment = m.segment",
 		"./engine", "TestRuins",
 	},
 	{
@@ -277,8 +277,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone",
 	},
 	{
-		"a row is mended without what may have expired", "antientropy/compare_exchange.go",
-		"in := r.Row", "in := unexpired(rep, row, r.Row, never)",
+		"a row is mended without what may have expired", "antientropy/compare_restore.go",
+		"if !r.clockOff {", "if in = unexpired(r.rep, row, in, never); !r.clockOff {",
 		"./antientropy", "TestAClockThatIsOffLeavesNothingOutOfAMendedRow",
 	},
 	{
