@@ -121,6 +121,9 @@ var cacheValue = strings.Repeat("v", 128)
 func newKey() request { return request{"SET", fmt.Sprintf("%016x", rand.Uint64()), cacheValue} }
 
 func peakData(ctx context.Context, t *target, megabytes int) (float64, error) {
+	if t.system.name == valkeyReplicas {
+		return math.NaN(), nil // its limit counts more than the data
+	}
 	write := func() error {
 		_, err := t.load(ctx, targetClients, 16, newKey)
 		return err

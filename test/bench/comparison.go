@@ -38,7 +38,7 @@ func (c comparison) publish(ctx context.Context, b *bench, stdout io.Writer, out
 		return err
 	}
 	m := b.machine
-	text := fmt.Sprintf("\n%s\nMedians of %d rounds.\nMeasured on %s, commit %s: %d processors (%s), Valkey %s.\n\n",
+	text := fmt.Sprintf("\n%s\nRounds: %d.\nMeasured on %s, commit %s: %d processors (%s), Valkey %s.\n\n",
 		f.table.markdown(), b.rounds, m.Date, m.Commit, m.Processors, m.CPU, serverVersion(ctx, b.launcher.valkey))
 	if _, err := io.WriteString(stdout, text); err != nil {
 		return err
