@@ -90,6 +90,18 @@ var foundBy = map[Bug]string{
 	PatchOnWrongBase:        "patching",
 }
 
+// searchAbove shortens the longest searches by starting them just below a seed that finds the bug. If a change to the
+// simulator moves that seed, the search merely takes longer.
+var searchAbove = map[Bug]uint64{
+	AcceptorForgets:     1100,
+	HintMergedRaw:       850,
+	HintDroppedAtCap:    3330,
+	FullSyncByLastClock: 1330,
+	ConflictIgnored:     4760,
+	LeaseNotHonored:     750,
+	LeaseHolderNotTold:  1230,
+}
+
 // manyFoundings is what planted bugs are to be found by.
 func manyFoundings(t testing.TB) {
 	for seed := range uint64(50_000) {
@@ -146,7 +158,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 			}
 			continue
 		}
-		base := uint64(0)
+		base := searchAbove[b]
 		if name := foundBy[b]; name != "" {
 			base = seedBase(name)
 		}
