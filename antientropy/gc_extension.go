@@ -17,12 +17,10 @@ func (m *Collector) extensionsUnknown(now int64, p ring.Partition, row causal.Ro
 	if deadline == 0 {
 		return 0
 	}
-	for _, peer := range m.ring.OwnersOf(p) {
-		if peer == m.cfg.Self {
-			continue
-		}
-		if synced := m.syncer.Complete(p, peer); synced == 0 || synced+m.drift-skewMargin < deadline {
-			m.syncer.Hurry(now, p, peer)
+	for i := range m.syncer.syncs[p] {
+		e := &m.syncer.syncs[p][i]
+		if m.ring.Position(p, e.peer) >= 0 && (e.pulled == 0 || e.pulled+m.drift-skewMargin < deadline) {
+			m.syncer.Hurry(now, p, e.peer)
 			until = expired + min(max((expired-deadline)/2, m.cfg.Every), maxExtensionDelay*m.cfg.Every)
 		}
 	}

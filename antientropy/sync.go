@@ -61,6 +61,8 @@ type peerSync struct {
 	current   bool  // synced since the peer connected and since this node became the preferred coordinator
 	retired   bool  // the peer is not an owner, but used to be
 	due       int64 // when to send the next request
+	// pulled is like complete, but counts also after the replica has lost a row.
+	pulled int64
 	// complete is sentAt of the latest request that an in-sync replica answered completely: see Complete.
 	complete      int64
 	completeActor causal.Actor // the local replica's actor ID at that time

@@ -139,6 +139,9 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 		} else if msg.Has(wire.FlagInSync) {
 			e.peerInSync = true
 		}
+		if msg.Has(wire.FlagInSync) {
+			e.pulled = e.sentAt
+		}
 		if msg.Has(wire.FlagInSync) && !e.renewed {
 			e.complete, e.completeActor = e.sentAt, rep.ActorID
 		}
