@@ -56,7 +56,7 @@ type waiter struct {
 type subscription struct {
 	wire.Ref
 	at   ring.NodeID // the coordinator that has the client in its queue; 0: none
-	turn bool        // the client has been given a turn on this key
+	turn bool        // the client has a turn on this key that no run has begun to use
 }
 
 // Turn tells a client to run its command on one of its keys.
@@ -117,6 +117,7 @@ func (m *Waiters) Wait(now int64, what types.Wait) (id uint64) {
 }
 
 // Missed reports that a client's command found nothing on its turn, or was refused, and that the client keeps waiting.
+// A turn that arrived while the command ran may be for a later write, so it gets a run of its own.
 func (m *Waiters) Missed(now int64, id uint64, refused bool) {
 	w := m.waiter(id)
 	if w == nil || w.running < 0 {
@@ -124,11 +125,12 @@ func (m *Waiters) Missed(now int64, id uint64, refused bool) {
 	}
 	m.now = now
 	p := &w.subs[w.running]
-	w.running, p.turn = -1, false
+	w.running = -1
 	if w.misses++; refused || w.misses > maxMisses && w.kind != causal.KindStream {
+		p.turn = false
 		m.unsubscribe(w, p) // until the next check
 	} else {
-		m.subscribe(w, p, true)
+		m.subscribe(w, p, !p.turn)
 	}
 	m.begin(w)
 }
@@ -283,7 +285,7 @@ func (m *Waiters) begin(w *waiter) {
 		return
 	}
 	if i := slices.IndexFunc(w.subs, func(p subscription) bool { return p.turn }); i >= 0 {
-		w.running = i
+		w.running, w.subs[i].turn = i, false
 		m.turns = append(m.turns, Turn{w.id, i})
 	}
 }
@@ -353,7 +355,7 @@ func (m *Waiters) Tick(now int64) {
 	for _, w := range m.waiters {
 		w.misses = 0
 		for i := range w.subs {
-			m.subscribe(w, &w.subs[i], again && !w.subs[i].turn)
+			m.subscribe(w, &w.subs[i], again && !w.subs[i].turn && i != w.running)
 		}
 	}
 }

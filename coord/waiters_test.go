@@ -290,3 +290,26 @@ func TestAClientThatLeftMayReuseItsBuffer(t *testing.T) {
 		t.Errorf("it leaves the line of %q", it.Key)
 	}
 }
+
+func TestATurnThatArrivesDuringARunGetsItsOwnRun(t *testing.T) {
+	h := newHall(t, 1)
+	remote := int(h.first) % 3 // the node after the coordinator
+	c, w := h.wait(remote, "jobs"), h.nodes[remote]
+	turn := []wire.Message{{Kind: wire.MsgTurn, ID: c.id, Key: []byte("jobs")}}
+	w.Step(h.now, h.first, turn)
+	if got := w.Turns(); len(got) != 1 {
+		t.Fatalf("the first turn starts %d runs, want 1", len(got))
+	}
+	w.Step(h.now, h.first, turn)
+	if got := w.Turns(); len(got) != 0 {
+		t.Fatalf("the second turn starts %d runs beside the first, want none", len(got))
+	}
+	w.Missed(h.now, c.id, false)
+	if got := w.Turns(); len(got) != 1 || len(w.Outs()) != 0 {
+		t.Fatalf("after the miss: %d runs and %d messages, want 1 run and no report of a miss", len(got), len(w.Outs()))
+	}
+	w.Missed(h.now, c.id, false)
+	if got := w.Turns(); len(got) != 0 || len(w.Outs()) != 1 {
+		t.Fatalf("after the second miss: %d runs and %d messages, want only the report", len(got), len(w.Outs()))
+	}
+}
