@@ -9,7 +9,7 @@ import (
 
 // An owner cannot tell what has expired, as after its boot, and has lost a row. Had it taken the lasting value
 // alone, its row would say that the other was deleted.
-func TestAClockThatIsOffLeavesNothingOutOfAMendedRow(t *testing.T) {
+func TestAWrongClockLeavesNothingOutOfARestoredRow(t *testing.T) {
 	mendedWithAnEnd(t, func(s *kept) { s.corrupt["k"] = true })
 	mendedWithAnEnd(t, func(s *kept) { delete(s.rows, "k") })
 }

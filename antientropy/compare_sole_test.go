@@ -9,7 +9,7 @@ import (
 )
 
 // A sole owner replaces a corrupt row with an older copy, but not a row whose read error is transient.
-func TestAnOnlyOwnerKeepsARowThatItCannotReadForNow(t *testing.T) {
+func TestASoleOwnerKeepsARowAfterATransientReadError(t *testing.T) {
 	for _, passing := range []error{nil, errors.New("too many open files")} {
 		x := newCircle(t, 1, nil)
 		s, m := x.stores[0], x.comparers[0]

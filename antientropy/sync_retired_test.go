@@ -17,7 +17,7 @@ func (s *oneReplica) Replica(ring.Partition) *causal.Replica { return &s.replica
 
 // A node that regains a position must sync from the nodes that gave positions up. If it skipped them because its
 // retired replica is in sync, it would never be promoted, and the move would never finish.
-func TestWhoGetsAPlaceBackAsksThoseWhoLeft(t *testing.T) {
+func TestAReturningOwnerSyncsWithFormerOwners(t *testing.T) {
 	for learner, asks := range map[causal.Learner]bool{causal.LearnerRetired: true, causal.NoLearner: false} {
 		m := &Syncer{store: &oneReplica{replica: causal.Replica{Learner: learner}}, inSync: []bool{true}}
 		if m.shouldAsk(&peerSync{retired: true}) != asks || m.shouldAsk(&peerSync{retired: true, noReplica: true}) {

@@ -320,7 +320,7 @@ func TestWhenAReplicaIsInSync(t *testing.T) {
 
 // Owner 0 acknowledged a write of owner 2, lost it and is back before owner 1 has got its copy. When that has come,
 // owner 2 answers its client: three have acknowledged.
-func TestAReplicaIsNotWholeWhileAWriteThatItLostIsUnderWay(t *testing.T) {
+func TestAReplicaIsNotInSyncWhileAWriteThatItLostIsInFlight(t *testing.T) {
 	x := newOwners(t, 3, 3, true, nil)
 	x.syncers[0].cfg.Deadline, x.syncers[0].inSync[0] = 1000, false
 	dot := x.stores[2].write("k")

@@ -25,7 +25,7 @@ type pair struct {
 // Three owners write, remove and delete elements of one key. Each write reaches the others late, in any order, or
 // never. An owner that merges deltas, and requests the full state when it lacks a predecessor, always has the same row
 // as one that merges full states.
-func TestDifferencesAreAsGoodAsTheWhole(t *testing.T) {
+func TestDeltasMergeLikeWholeRows(t *testing.T) {
 	lacks, taken := 0, 0
 	for seed := range uint64(400) {
 		r := rand.New(rand.NewPCG(seed, 7))

@@ -15,17 +15,17 @@ var plant = flag.Bool("plant", false, "compile each mutant and run the test that
 // A test's name may be followed by flags.
 var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
-		"one guest's nothing goes before another one's row", "antientropy/compare_exchange.go",
+		"a sole owner drops a corrupt row before all former owners have answered", "antientropy/compare_exchange.go",
 		"!m.absences.nobodyHas(m.ring, r.In(p), m.active.peer)", "false",
-		"./test/sim", "TestAnOnlyOwnerAsksAllGuestsBeforeItGivesAKeyUp",
+		"./test/sim", "TestASoleOwnerAsksAllFormerOwnersBeforeDroppingAKey",
 	},
 	{
-		"a large collection travels with each answer to a pull", "antientropy/sync_answer.go",
+		"a sync sends a large collection again for each of its dots", "antientropy/sync_answer.go",
 		" || x.taken.Covers(d)", "",
 		"./antientropy", "TestALargeCollectionIsPulledOnceHoweverManyOfItsDotsAreGone",
 	},
 	{
-		"a row that was pulled stands for what was written since", "antientropy/sync_answer.go",
+		"a synced row is assumed to include later writes", "antientropy/sync_answer.go",
 		"x.taken.Covers(d)", "x.taken != nil",
 		"./test/sim", "TestSeeds",
 	},
@@ -75,17 +75,17 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAReadDoesNotReturnARowKnownToBeStale",
 	},
 	{
-		"an only owner does not ask a guest for a damaged row", "internal/member/member.go",
+		"a sole owner does not ask a former owner for a corrupt row", "internal/member/member.go",
 		"m.FullSyncer.OnCorruptRows = m.fetchCorruptRows", "",
-		"./test/sim", "TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace",
+		"./test/sim", "TestASoleOwnerRestoresACorruptRowFromAFormerOwner",
 	},
-	{ // where disks fill up the oracle takes a context to have seen more than elsewhere
+	{ // with full disks, the oracle is more lenient about what a context has seen
 		"VSET replaces what its context had not seen", "internal/types/siblings.go",
 		"left = c.Row.Discard(ctx)", "left = c.Row.Discard(c.Row.Context())",
 		"./test/sim", "TestSeeds -with=fulls",
 	},
-	{ // where rows are damaged the oracle lets what has ended go unseen
-		"a damaged row is mended without all that has an end", "antientropy/compare_restore.go",
+	{ // with corrupt rows, the oracle allows expired versions to be missing
+		"a corrupt row is restored without its versions that have a TTL", "antientropy/compare_restore.go",
 		"in = unexpired(r.rep, row, in, r.expired)", "in = unexpired(r.rep, row, in, never)",
 		"./test/sim", "TestSeeds -with=damages -seeds=100000",
 	},
@@ -105,7 +105,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows",
 	},
 	{
-		"a reference is taken for what it stands for", "internal/causal/summary.go",
+		"a summary is accepted without comparing its digest", "internal/causal/summary.go",
 		"c.Vector.CoversAll(in.Vector) && (c.Digest()", "true || (c.Digest()",
 		"./test/sim", "TestSeeds",
 	},
@@ -128,21 +128,21 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"a merge changes a score and not the rank", "internal/causal/elements.go",
 		"e.unrank(name, b)\n\t\told := e.read(b)",
 		"defer func(was btree.Tree) { e.ranked = was }(e.ranked)\nold := e.read(b)",
-		"./internal/causal", "TestDifferencesAreAsGoodAsTheWhole",
+		"./internal/causal", "TestDeltasMergeLikeWholeRows",
 	},
 	{
-		"a cursor is a rank", "internal/types/scan.go",
+		"a scan cursor is an index, which deletions shift", "internal/types/scan.go",
 		"e.big.Between(from, to)(yield)", `const each = causal.PositionEnd / 2000
 		for i := int(from / each); i < e.len() && (i < int(to/each) || to == causal.PositionEnd) && yield(e.big.At(i)); i++ {}`,
 		"./internal/types", "TestAScanMissesNothingWhileItsKeyShrinks",
 	},
 	{
-		"a field that was replaced is acknowledged beside another value", "internal/types/renew.go",
+		"a replaced field is acknowledged although it has another value", "internal/types/renew.go",
 		", !stands && len(dots) > 1:", ":",
 		"./coord", "TestAFieldThatWasReplacedIsUncertainWhileAnotherValueStands",
 	},
 	{
-		"a field that was counted on is written again", "internal/types/renew.go",
+		"a field that was incremented is written again", "internal/types/renew.go",
 		"case len(dots) > 1:", "default:",
 		"./coord", "TestASecondAttemptUndoesNothing",
 	},
@@ -172,7 +172,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestAHintOfAMultiKeyWriteHoldsTheFullState",
 	},
 	{
-		"a draft changes what an earlier one has made", "internal/btree/tree.go",
+		"a draft modifies the pages of an earlier draft", "internal/btree/tree.go",
 		"t.generation++", "t.generation = 1",
 		"./internal/btree", "TestADraftChangesNoOtherTree",
 	},
@@ -197,37 +197,37 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAWriteOverOneRowOfATransactionWaitsForTheOthers",
 	},
 	{
-		"a replica is whole while a write that it lost is under way", "antientropy/sync.go",
+		"a replica is in sync while a write that it lost is in flight", "antientropy/sync.go",
 		"return m.cfg.W > 2 &&", "return false &&",
-		"./antientropy", "TestAReplicaIsNotWholeWhileAWriteThatItLostIsUnderWay",
+		"./antientropy", "TestAReplicaIsNotInSyncWhileAWriteThatItLostIsInFlight",
 	},
 	{
-		"an only owner is filled from owners alone", "handoff/fullsync.go",
+		"a sole owner's full sync ignores former owners", "handoff/fullsync.go",
 		"return len(owners) == 1 &&", "return false &&",
-		"./test/sim", "TestTheOnlyOwnerIsFilledFromWhoLeft",
+		"./test/sim", "TestASoleOwnerSyncsFromAFormerOwner",
 	},
 	{
-		"an only owner asks only who has the damaged row", "antientropy/compare_answer.go",
+		"a former owner that lacks a corrupt row does not say so", "antientropy/compare_answer.go",
 		" || len(m.ring.OwnersOf(msg.Partition)) == 1", "",
-		"./test/sim", "TestWhoStaysAloneMendsADamagedRowByNothing",
+		"./test/sim", "TestTheLastNodeDropsACorruptRowThatNoNodeHas",
 	},
 	{
-		"an only owner waits for a better copy than the last", "antientropy/compare_exchange.go",
+		"a sole owner refuses the last copy of a corrupt row", "antientropy/compare_exchange.go",
 		"settled, theirs = true, &rep.Clock", "",
-		"./test/sim", "TestWhoStaysAloneMendsADamagedRowByTheLastCopy",
+		"./test/sim", "TestTheLastNodeRestoresACorruptRowFromTheLastCopy",
 	},
 	{
-		"an only owner takes the row of who left first", "antientropy/compare_exchange.go",
+		"a sole owner restores a row from the earliest former owner", "antientropy/compare_exchange.go",
 		"return id == peer", "return true",
-		"./test/sim", "TestWhoStaysAloneMendsADamagedRowByWhoLeftLast",
+		"./test/sim", "TestTheLastNodeRestoresACorruptRowFromTheLatestFormerOwner",
 	},
 	{
-		"an only owner waits for its source to catch up", "handoff/fullsync_merge.go",
+		"a sole owner waits for its source to catch up", "handoff/fullsync_merge.go",
 		"return !m.sole(p) ||", "return true ||",
-		"./test/sim", "TestADamagedRowDoesNotHoldUpTheFillOfAnOnlyOwner",
+		"./test/sim", "TestACorruptRowDoesNotBlockTheFullSyncOfASoleOwner",
 	},
 	{
-		"refused transactions end with the first", "coord/causal_buffer_refusals.go",
+		"only the first of several refused transactions is remembered", "coord/causal_buffer_refusals.go",
 		"max(x.last, d.Seq)", "x.last",
 		"./coord", "TestARefusedTransactionIsNotForgottenOverAnother",
 	},
@@ -237,17 +237,17 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestARefusedTransactionIsNotForgottenOverAnother",
 	},
 	{
-		"a replica is dropped under a checkpoint", "engine/learner.go",
+		"a replica is dropped during a checkpoint", "engine/learner.go",
 		"true; s.checkpoint != nil", "true; false",
 		"./engine", "TestACheckpointThatBeginsInADropBringsNoRowBack",
 	},
 	{
-		"every error of a store is damage", "antientropy/compare_exchange.go",
+		"every storage error counts as corruption", "antientropy/compare_exchange.go",
 		"errors.Is(err, causal.ErrUnreadable)", "errors.Is(err, err)",
-		"./antientropy", "TestAnOnlyOwnerKeepsARowThatItCannotReadForNow",
+		"./antientropy", "TestASoleOwnerKeepsARowAfterATransientReadError",
 	},
 	{
-		"a node keeps to itself that it has clients", "internal/node/tick.go",
+		"a node does not tell its peers that it has clients", "internal/node/tick.go",
 		"if x.demand.busy {", "if false {",
 		"./test/cluster", "TestRepairIsThrottledWhilePeerHasClients",
 	},
@@ -277,14 +277,14 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone",
 	},
 	{
-		"a row is mended without what may have expired", "antientropy/compare_restore.go",
+		"a node with a wrong clock restores a row without versions that have a TTL", "antientropy/compare_restore.go",
 		"if !r.clockOff {", "if in = unexpired(r.rep, row, in, never); !r.clockOff {",
-		"./antientropy", "TestAClockThatIsOffLeavesNothingOutOfAMendedRow",
+		"./antientropy", "TestAWrongClockLeavesNothingOutOfARestoredRow",
 	},
 	{
-		"a deleted count is forgotten before hints have come", "antientropy/gc.go",
+		"a counter's tombstone is collected before hints are delivered", "antientropy/gc.go",
 		"dot = m.hinted(now, p, t, rep, row)", "",
-		"./test/sim", "TestACountInAHintBringsNothingBackThatWasDeleted",
+		"./test/sim", "TestAHintedIncrementDoesNotReviveADeletedCounter",
 	},
 	{
 		"a flush gives up on an owner that is taking over", "coord/flush.go",
@@ -297,14 +297,14 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAConditionalWriteDoesNotWinBehindALaterHolder",
 	},
 	{
-		"a void value is written back", "coord/responder_write.go",
+		"read repair stores a version whose actor was retired", "coord/responder_write.go",
 		"rep.Voids(own, *in)", "false",
 		"./coord", "TestAWriteBackOfAVoidValueIsRefused",
 	},
 	{
-		"who gets a place back does not ask those who left", "antientropy/sync_learner.go",
+		"a node that becomes an owner again does not sync with former owners", "antientropy/sync_learner.go",
 		"(!m.inSync[p] || m.isRetired(p))", "!m.inSync[p]",
-		"./antientropy", "TestWhoGetsAPlaceBackAsksThoseWhoLeft",
+		"./antientropy", "TestAReturningOwnerSyncsWithFormerOwners",
 	},
 	{
 		"only the first of several fields is checked for siblings", "coord/retry.go",
@@ -318,7 +318,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAReadThatWaitsForLongIsHandedOver",
 	},
 	{
-		"a tombstone that all have is defended against one that was reaped", "internal/causal/replica.go",
+		"a stable tombstone conflicts with one that was collected", "internal/causal/replica.go",
 		"v.Kind == KindTombstone && r.Watermark.Covers(v.Dot)", "false",
 		"./coord", "TestOwnersThatKeptDifferentTombstonesConfirmEachOther",
 	},
@@ -333,9 +333,9 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestACopyThatWaitsForALargeSyncIsWaitedFor",
 	},
 	{
-		"a former replica that is not whole is not compared", "handoff/move.go",
+		"a retired replica that is out of sync is not compared", "handoff/move.go",
 		"kind = causal.LearnerReady", "kind = causal.LearnerPartial",
-		"./test/sim", "TestWhoIsNotWholeHandsOverTheLastGoodCopy",
+		"./test/sim", "TestAnOutOfSyncReplicaHandsOverTheLastGoodCopy",
 	},
 	{
 		"a large frame's deadlines go by an earlier frame's clock", "internal/member/header.go",

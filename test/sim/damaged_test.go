@@ -84,7 +84,7 @@ func TestThreeDamagedRowsDoNotWaitForEachOther(t *testing.T) {
 
 // Who stays alone has written to another key since, and trimmed its log: it cannot tell any more that the other one has
 // all of the key whose row is damaged.
-func TestWhoStaysAloneMendsADamagedRowByTheLastCopy(t *testing.T) {
+func TestTheLastNodeRestoresACorruptRowFromTheLastCopy(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start, c.reapEvery = 2, 2, 100 })
 	b, x := h.owner(0), h.owner(1)
 	h.do(b, opSet)
@@ -110,7 +110,7 @@ func TestWhoStaysAloneMendsADamagedRowByTheLastCopy(t *testing.T) {
 }
 
 // Who stays alone cannot read the row of a key of which the other has nothing any more. The key must be of use again.
-func TestWhoStaysAloneMendsADamagedRowByNothing(t *testing.T) {
+func TestTheLastNodeDropsACorruptRowThatNoNodeHas(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
 	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.MsgHashed) }
@@ -125,7 +125,7 @@ func TestWhoStaysAloneMendsADamagedRowByNothing(t *testing.T) {
 
 // Two owners leave, one after the other, and in between a key is written. Who stays cannot read that row, and is
 // compared first with the one that left first.
-func TestWhoStaysAloneMendsADamagedRowByWhoLeftLast(t *testing.T) {
+func TestTheLastNodeRestoresACorruptRowFromTheLatestFormerOwner(t *testing.T) {
 	for _, code := range []types.Code{opSet, opDel} {
 		h := mover(t, func(c *Config) { compared(c); c.members, c.start, c.reapEvery = 3, 3, 100 })
 		b, last, first := h.owner(0), h.owner(1), h.owner(2)
@@ -156,7 +156,7 @@ func TestWhoStaysAloneMendsADamagedRowByWhoLeftLast(t *testing.T) {
 }
 
 // Who stays alone has written since, so that the one that it is filled from is behind for good.
-func TestADamagedRowDoesNotHoldUpTheFillOfAnOnlyOwner(t *testing.T) {
+func TestACorruptRowDoesNotBlockTheFullSyncOfASoleOwner(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
 	written := h.do(b, opSet)
@@ -175,7 +175,7 @@ func TestADamagedRowDoesNotHoldUpTheFillOfAnOnlyOwner(t *testing.T) {
 
 // Who gave up its place is called back before it was compared, and cannot be filled from the only owner: that one has a
 // damaged row. A newcomer, which has no such row, asks to be filled first.
-func TestAnOnlyOwnerMendsADamagedRowByAGuestThatHadAPlace(t *testing.T) {
+func TestASoleOwnerRestoresACorruptRowFromAFormerOwner(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 3, 2 })
 	b, x := h.owner(0), h.owner(1)
 	written := h.do(b, opSet)
@@ -219,7 +219,7 @@ func TestAClusterOfOneWithADamagedRowGrows(t *testing.T) {
 }
 
 // One guest has been filled, and has not taken its place yet, when the row is damaged. Another one has nothing.
-func TestAnOnlyOwnerAsksAllGuestsBeforeItGivesAKeyUp(t *testing.T) {
+func TestASoleOwnerAsksAllFormerOwnersBeforeDroppingAKey(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 3, 1 })
 	written := h.do(0, opSet)
 	h.nodes[1].Mover.PauseUntil(1 << 60)

@@ -187,7 +187,7 @@ func hintBesidePersist(t testing.TB) {
 
 // A count is left in a hint alone, since its coordinator has lost it. The key is deleted while the hint cannot be
 // handed over. The deletion must be remembered until then: the count holds all that its life has ever added.
-func TestACountInAHintBringsNothingBackThatWasDeleted(t *testing.T) {
+func TestAHintedIncrementDoesNotReviveADeletedCounter(t *testing.T) {
 	h := grave(t, func(c *Config) {
 		c.keys, c.counts, c.hedge = 1, true, 20
 		c.wild, c.strict, c.members, c.hintMax, c.hintLate = false, false, 4, 1<<20, 500

@@ -80,7 +80,7 @@ func TestAWriteRightAfterABoot(t *testing.T) {
 
 // The only owner that is left must be filled, just after the other has given its place up. That one waits for it to
 // act, and has all that there is.
-func TestTheOnlyOwnerIsFilledFromWhoLeft(t *testing.T) {
+func TestASoleOwnerSyncsFromAFormerOwner(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
 	h.do(b, opSet)
@@ -95,7 +95,7 @@ func TestTheOnlyOwnerIsFilledFromWhoLeft(t *testing.T) {
 
 // The owner that stays has a damaged row. The other gives its place up and loses power before it hears that this is
 // decided: it is not whole then, and has the last good copy.
-func TestWhoIsNotWholeHandsOverTheLastGoodCopy(t *testing.T) {
+func TestAnOutOfSyncReplicaHandsOverTheLastGoodCopy(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
 	h.do(b, opSet)
