@@ -229,6 +229,7 @@ func TestReadsPerBatchFollowTheSizeOfValues(t *testing.T) {
 }
 
 func TestCommandWithTooLargeReplyIsRefused(t *testing.T) {
+	skipBulkTest(t)
 	b := newNoteBackend()
 	value, request := strings.Repeat("v", 1<<20), "mget"
 	for i := range 1000 {

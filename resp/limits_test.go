@@ -54,6 +54,7 @@ func TestLongKeys(t *testing.T) {
 }
 
 func TestLoadedScriptsSurviveEvalTraffic(t *testing.T) {
+	skipBulkTest(t)
 	c := cmdConnect(t, scripted())
 	c.askArgs("SCRIPT", "LOAD", "return 'loaded'")
 	c.askArgs("EVAL", "return 'sent'", "0")

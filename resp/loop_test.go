@@ -97,3 +97,11 @@ func TestLongCommandsHoldNobodyUp(t *testing.T) {
 		t.Errorf("the long command, and those around it: %q, %v", got, err)
 	}
 }
+
+// skipBulkTest skips a test with one client and much data under -short. The race detector's run uses that flag: such a
+// test takes twenty times as long there, and has little concurrency to check.
+func skipBulkTest(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too much data for -short")
+	}
+}

@@ -211,6 +211,7 @@ func TestSocketGrowsInGreatSteps(t *testing.T) {
 
 // The property that makes the parser safe to reason about: what it finds depends on the bytes only.
 func TestSocketIsSplitInvariant(t *testing.T) {
+	skipBulkTest(t)
 	if looping {
 		t.Skip("has no socket, and ran in the first run")
 	}
