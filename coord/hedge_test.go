@@ -142,7 +142,7 @@ func TestForwardedWritesSpendNoHedges(t *testing.T) {
 }
 
 // A write asks for its acknowledgement from the owner that gets a frame anyway, so that the other copy can be delayed.
-func TestAWriteAsksWhoIsSentAFrameAnyway(t *testing.T) {
+func TestAWritePrefersAnOwnerThatAlreadyGetsAFrame(t *testing.T) {
 	asked := func(prepare func(x *cluster, m *Machine)) (who []int) {
 		x := newCluster(t)
 		m := x.machines[a]

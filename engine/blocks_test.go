@@ -52,7 +52,7 @@ func TestALargeValueHasABlockOfItsOwn(t *testing.T) {
 }
 
 // A wrong bit in a large block is found at once. Left to Pebble, one look at this block takes minutes.
-func TestADamagedLargeBlockHoldsNothingUp(t *testing.T) {
+func TestACorruptLargeBlockHoldsNothingUp(t *testing.T) {
 	fs := vfs.NewMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
 	must(t, s.Create(0))

@@ -173,7 +173,7 @@ func TestAFailedFsyncIsFatal(t *testing.T) {
 }
 
 // A corrupt run file is treated as the worst case, not as an error: the tail may be lost, but the rows remain.
-func TestADamagedRunFile(t *testing.T) {
+func TestACorruptRunFile(t *testing.T) {
 	fs := filled(t)
 	flip(t, fs, "data/run", rand.New(rand.NewPCG(1, 1)))
 	s := mustOpen(t, testOptions(fs, 2, Always))

@@ -252,7 +252,7 @@ func TestCandidatesFollowTheirRows(t *testing.T) {
 }
 
 // A row has ended, was looked at and waits for something that never comes. Then it is written again and ends later.
-func TestWhoEndsAgainIsShownAgain(t *testing.T) {
+func TestARowThatExpiresAgainIsACandidateAgain(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0))

@@ -276,7 +276,7 @@ func TestLogShowsWhatAClockLacks(t *testing.T) {
 	}
 }
 
-func TestRenewBeginsAnotherLife(t *testing.T) {
+func TestRenewTakesANewActorID(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0))

@@ -42,7 +42,7 @@ func largeWriteNearlyFull(t *testing.T) {
 }
 
 // Otherwise a restart would treat a replica as in sync after a full sync, before its incremental sync.
-func TestAFillThatIsTriedAgainLeavesItsDoubtOnTheDisk(t *testing.T) {
+func TestARetriedFullSyncStaysMarkedOnDisk(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	var full atomic.Bool // and the ballast is used up
 	disk := errorfs.Wrap(fs, errorfs.InjectorFunc(func(op errorfs.Op) error {

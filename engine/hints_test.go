@@ -173,7 +173,7 @@ func TestHintsLeaveMemory(t *testing.T) {
 }
 
 // A corrupt hint is an error when it is requested, and does not affect other hints.
-func TestADamagedHint(t *testing.T) {
+func TestACorruptHint(t *testing.T) {
 	fs := vfs.NewMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
 	must(t, s.Create(0))

@@ -97,7 +97,7 @@ func TestADroppedReplicaIsGone(t *testing.T) {
 }
 
 // A learner's kind survives a restart, and promotion to owner takes a new actor ID.
-func TestGuestsSurviveABoot(t *testing.T) {
+func TestLearnersSurviveARestart(t *testing.T) {
 	fs := vfs.NewMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
 	for g := causal.LearnerPartial; g <= causal.LearnerRetired; g++ {

@@ -117,7 +117,7 @@ func TestAListCostsWhatItLooksAt(t *testing.T) {
 }
 
 // A corrupt row may hold a value; only other replicas can tell.
-func TestAListNamesDamagedRows(t *testing.T) {
+func TestAListNamesCorruptRows(t *testing.T) {
 	o := testOptions(filled(t), 2, EverySec)
 	o.scanAtMost = -1
 	s := mustOpen(t, o)

@@ -49,7 +49,7 @@ func sound(t *testing.T, s *Store, wrote map[causal.Dot]string) {
 
 // With corruption anywhere in the log, even where a checkpoint depends on it, Open succeeds and the clock, rows and log
 // agree. They still agree after an immediate crash, after writes and after the next Open.
-func TestDamageOfALogThatCheckpointsCountOn(t *testing.T) {
+func TestCorruptionOfALogThatCheckpointsRelyOn(t *testing.T) {
 	emptied, kept := 0, 0
 	for seed := range uint64(repeats(30, 4)) {
 		rng := rand.New(rand.NewPCG(seed, 41))
@@ -145,7 +145,7 @@ func asideOf(t *testing.T, fs *vfs.MemFS) (names []string, some bool) {
 }
 
 // A replica whose snapshot is unreadable durably starts empty and needs a full sync. The others are unaffected.
-func TestADamagedClock(t *testing.T) {
+func TestACorruptClock(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
 	must(t, s.Create(0, 1))
@@ -218,7 +218,7 @@ func TestLostClocksAreToldOfOnce(t *testing.T) {
 }
 
 // A snapshot in the log makes up for an unreadable one in the sorted store.
-func TestADamagedClockThatTheLogHas(t *testing.T) {
+func TestACorruptClockThatTheLogHas(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
 	must(t, s.Create(0))
@@ -304,7 +304,7 @@ func TestAnEmptiedStoreStaysAsItIs(t *testing.T) {
 
 // If the Open that finds corruption crashes at any point, the next Open reaches the same result. Here the only proof of
 // the corruption is in segments that are then set aside, and a checkpoint had begun to preserve their dots.
-func TestCrashesWhileOpenLooksAtDamage(t *testing.T) {
+func TestCrashesWhileOpenExaminesCorruption(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 43))
 	fs := vfs.NewCrashableMem()
 	o := testOptions(fs, 1, EverySec)
@@ -359,7 +359,7 @@ func TestCrashesWhileOpenLooksAtDamage(t *testing.T) {
 
 // After a clean stop no record can be torn, so a last record that fails its checksum is corrupt, even without a later
 // record to prove it.
-func TestDamageOfTheLastRecordAfterACleanStop(t *testing.T) {
+func TestCorruptionOfTheLastRecordAfterACleanStop(t *testing.T) {
 	fs := vfs.NewMem()
 	o := testOptions(fs, 1, Always)
 	s := mustOpen(t, o)
@@ -383,7 +383,7 @@ func TestDamageOfTheLastRecordAfterACleanStop(t *testing.T) {
 // After a clean stop, any intact record after a corrupt one proves that more was written. That holds whichever bit
 // flipped, even one of the sequence number, and even if no record says that it was durable because none was fsynced
 // before the stop.
-func TestDamageInTheMiddleAfterACleanStop(t *testing.T) {
+func TestCorruptionInTheMiddleAfterACleanStop(t *testing.T) {
 	fs := vfs.NewMem()
 	o := testOptions(fs, 1, No)
 	s := mustOpen(t, o)
@@ -433,7 +433,7 @@ func TestATornTailIsNotFoundAgain(t *testing.T) {
 
 // If nothing was written after a checkpoint's own fsync, nothing proves the corruption. The log is truncated, and the
 // dots that the checkpoint had already preserved are no longer entries.
-func TestDamageThatOnlyACheckpointKnows(t *testing.T) {
+func TestCorruptionThatOnlyACheckpointKnows(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	o := testOptions(fs, 1, EverySec)
 	tiny(&o)

@@ -138,7 +138,7 @@ func TestRangesAreAScanInSlices(t *testing.T) {
 	}
 }
 
-func TestARangeShowsDamagedRows(t *testing.T) {
+func TestARangeShowsCorruptRows(t *testing.T) {
 	fs := filled(t)
 	o := testOptions(fs, 2, EverySec)
 	o.scanAtMost = -1

@@ -11,7 +11,7 @@ import (
 )
 
 // Wherever an unreadable row is met, its partition is told, once.
-func TestDamagedPartitionsAreTold(t *testing.T) {
+func TestCorruptPartitionsAreReported(t *testing.T) {
 	fs := vfs.NewMem()
 	o := testOptions(fs, 1, EverySec)
 	s := mustOpen(t, o)
@@ -52,7 +52,7 @@ func TestDamagedPartitionsAreTold(t *testing.T) {
 }
 
 // A corrupt block is reported too.
-func TestDamagedBlocksAreTold(t *testing.T) {
+func TestCorruptBlocksAreReported(t *testing.T) {
 	clean := filled(t)
 	rng := rand.New(rand.NewPCG(3, 4))
 	salvaged := 0

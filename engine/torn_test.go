@@ -196,7 +196,7 @@ func TestAFlippedBitInALiveEntry(t *testing.T) {
 
 // A segment that becomes corrupt while the store is open is checkpointed like any other: its rows are in memory, and
 // its log entries are read individually. An unreadable entry is preserved as unreadable; none disappears silently.
-func TestACheckpointOverADamagedSegment(t *testing.T) {
+func TestACheckpointOverACorruptSegment(t *testing.T) {
 	for name, hit := range map[string]bool{"in a value": false, "in a name": true} {
 		t.Run(name, func(t *testing.T) {
 			fs := vfs.NewMem()
@@ -255,7 +255,7 @@ func TestACheckpointOverADamagedSegment(t *testing.T) {
 // Entries that are trimmed while a checkpoint salvages a corrupt segment are not preserved. If the log then loses the
 // trim, the replica must not recover a clock and a GC watermark that require those entries: a peer would adopt the
 // clock without their rows.
-func TestATrimWhileACheckpointMeetsDamage(t *testing.T) {
+func TestATrimWhileACheckpointMeetsCorruption(t *testing.T) {
 	fs := vfs.NewMem()
 	o := testOptions(fs, 1, EverySec)
 	tiny(&o)

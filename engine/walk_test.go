@@ -93,7 +93,7 @@ func TestAWalkOfNothing(t *testing.T) {
 
 // A row that is corrupt only in memory falls back to the sorted store. One that is corrupt only there is rewritten from
 // memory by a deep walk. One that is corrupt in both is unreadable, and can be replaced.
-func TestAWalkMeetsDamage(t *testing.T) {
+func TestAWalkMeetsCorruption(t *testing.T) {
 	fs := filled(t)
 	s := mustOpen(t, testOptions(fs, 2, EverySec))
 	defer func() { must(t, s.Close()) }()

@@ -202,7 +202,7 @@ func TestLoggedWithoutItsSnapshot(t *testing.T) {
 
 // A garbage-collected row leaves the counters, along with the log entries below the GC watermark. A late copy of its
 // dots is caught by the clock, although the row is gone.
-func TestReaping(t *testing.T) {
+func TestGarbageCollection(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0))

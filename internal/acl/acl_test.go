@@ -63,7 +63,7 @@ func TestRulesAreShownAsRedisShowsThem(t *testing.T) {
 	}
 }
 
-func TestWhoMayDoWhat(t *testing.T) {
+func TestPermissions(t *testing.T) {
 	c := aCatalog()
 	u, err := New(c).With(c, strings.Fields("on >right ~both %R~read* +get +select|0 &news* (%W~out +set)"))
 	if err != nil {

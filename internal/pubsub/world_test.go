@@ -164,7 +164,7 @@ func TestNothingIsMissedAfterSubscribing(t *testing.T) {
 	}
 }
 
-func TestWhoIsSentWhat(t *testing.T) {
+func TestMessagesGoOnlyToNodesWithSubscribers(t *testing.T) {
 	w := newWorld(t, 1, 3)
 	w.nodes[0].Listen(Channel, "a", 1)
 	w.nodes[0].Listen(Channel, "a", 1)

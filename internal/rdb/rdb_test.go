@@ -118,7 +118,7 @@ func TestWhatIsCompressed(t *testing.T) {
 }
 
 // Whatever a client sends is answered, and takes no more memory than its size allows.
-func TestDamagedDumps(t *testing.T) {
+func TestCorruptDumps(t *testing.T) {
 	if _, err := Decode(nil); err != ErrChecksum {
 		t.Error(err)
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // A coordinator takes a new actor ID at each start. A large collection stays large however many actors write to it.
-func TestALargeCollectionOfManyLivesIsReadAgain(t *testing.T) {
+func TestALargeCollectionOfManyActorsIsReadAgain(t *testing.T) {
 	s := newStore(t)
 	s.large = true
 	for i := range 1100 {

@@ -7,7 +7,7 @@ import (
 	"shoal/ring"
 )
 
-func TestFillingIsThePeersNewestWord(t *testing.T) {
+func TestSyncingFollowsThePeersNewestReport(t *testing.T) {
 	list := []ring.Partition{0, 9, 300}
 	var f Syncing
 	first, second := SyncingMessage(1, list), SyncingMessage(2, nil)

@@ -186,7 +186,7 @@ func TestHourLongPartitionHeals(t *testing.T) {
 	})
 }
 
-func TestStrangersAreNotHeard(t *testing.T) {
+func TestNonMembersAreIgnored(t *testing.T) {
 	for name, change := range map[string]func(*Config){
 		"other cluster": func(c *Config) { c.Cluster = ring.ClusterID{9} },
 		"other secret":  func(c *Config) { c.Secret = []byte("another") },

@@ -17,7 +17,7 @@ func (h *history) damageAt(at int, key string) {
 
 // With W=3 a value survives two damaged rows: two owners that both cannot read theirs must not tell each other that
 // there is nothing, or what they write next deletes the third one.
-func TestTwoDamagedRowsDoNotSpeakForTheThird(t *testing.T) {
+func TestTwoCorruptRowsDoNotOutvoteTheThird(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.w, c.compares, c.keys = 3, 300, 2 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	key := h.keys[0]
@@ -45,7 +45,7 @@ func TestTwoDamagedRowsDoNotSpeakForTheThird(t *testing.T) {
 // Each of three owners has one damaged row, of another key, and cannot take in what the others write to it. What a
 // comparison asks of the other owner is only what was written to the key itself, or they would wait for each other for
 // ever.
-func TestThreeDamagedRowsDoNotWaitForEachOther(t *testing.T) {
+func TestThreeCorruptRowsDoNotWaitForEachOther(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.compares, c.keys, c.every = 300, 3, 300 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	for _, key := range h.keys {
@@ -203,7 +203,7 @@ func TestASoleOwnerRestoresACorruptRowFromAFormerOwner(t *testing.T) {
 }
 
 // Nobody has a copy of what is damaged on a cluster of one. The other keys must get their copies all the same.
-func TestAClusterOfOneWithADamagedRowGrows(t *testing.T) {
+func TestAClusterOfOneWithACorruptRowGrows(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 1 })
 	sound := h.doKey(0, opSet, h.keys[1])
 	h.damageAt(0, h.keys[0])

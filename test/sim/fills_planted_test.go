@@ -5,7 +5,7 @@ package sim
 import "testing"
 
 // The history proves the check also where random search takes long.
-func TestAReadOfAFillingReplicaIsFound(t *testing.T) {
+func TestAReadOfASyncingReplicaIsFound(t *testing.T) {
 	defer func() { Planted = NoBug }()
 	Planted = SyncingReplicaReads
 	if _, broken := readWhileFilling(t); broken == nil {

@@ -8,7 +8,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// Histories of refill. A read's answer that comes after reaping is TestAReadAnswerMayComeAfterReaping; frames of two
+// Histories of refill. A read's answer that comes after reaping is TestAReadReplyMayArriveAfterGarbageCollection; frames of two
 // answers to one pull cannot be mixed, since an answer is one message.
 
 func everyActor(causal.Actor) bool { return true }
@@ -297,7 +297,7 @@ func readWhileFilling(t *testing.T) (*operation, *Failure) {
 	return read, h.broken
 }
 
-func TestAFillingReplicaAnswersNoRead(t *testing.T) {
+func TestASyncingReplicaAnswersNoRead(t *testing.T) {
 	read, broken := readWhileFilling(t)
 	if broken != nil || !read.done || read.status != wire.ClusterDown {
 		t.Fatalf("%v, status %d", broken, read.status)
@@ -306,7 +306,7 @@ func TestAFillingReplicaAnswersNoRead(t *testing.T) {
 
 // A source that is whole ends a fill, and yet may lack what was acknowledged without it: before the replica counts it
 // must have pulled from enough others.
-func TestAFilledReplicaPullsBeforeItCounts(t *testing.T) {
+func TestAReplicaCatchesUpAfterAFullSyncBeforeItCounts(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges = 400, 1 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.lost(c, wire.MsgWrite, wire.MsgSynced)

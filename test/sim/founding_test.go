@@ -24,7 +24,7 @@ func TestFoundingsMakeOneCluster(t *testing.T) {
 // n0 has made the map of a cluster, alone so far. n2 has followed n1 in its round, and then got that map; n0 loses its
 // folder, comes back with an empty one, and follows n1 in the same round. All others have followed n1, and yet it must
 // not found a cluster.
-func TestWhoFollowedMayBeAMemberByNow(t *testing.T) { foundedMeanwhile(t) }
+func TestAFollowerMayHaveBecomeAMember(t *testing.T) { foundedMeanwhile(t) }
 
 func foundedMeanwhile(t testing.TB) {
 	node := func(i int) *ring.Bootstrap {

@@ -91,7 +91,7 @@ func TestAHintWaitsForTheLastOwner(t *testing.T) {
 }
 
 // A hint that is handed over long after its value was deleted, and the delete reaped everywhere, is a late message.
-func TestAHintMayComeAfterReaping(t *testing.T) {
+func TestAHintMayArriveAfterGarbageCollection(t *testing.T) {
 	h, f := newSloppy(t)
 	a := h.owner(0)
 	late := 0

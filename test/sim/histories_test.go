@@ -195,7 +195,7 @@ func twoLostTails(t testing.TB) {
 
 // An owner acknowledges a copy, loses its last second, and is whole again by what the third owner tells, which has no
 // copy yet. (R=1: its word alone is an answer.) The write must not be answered before it has the copy again.
-func TestWhoIsLostBeforeTheAnswerHasAcknowledgedNothing(t *testing.T) { lostWord(t) }
+func TestAnOwnerLostBeforeTheReplyHasAcknowledgedNothing(t *testing.T) { lostWord(t) }
 
 func lostWord(t testing.TB) {
 	h := newHistory(t, func(c *Config) { c.r, c.w, c.timeout = 1, 3, 600 })
@@ -244,7 +244,7 @@ func TestForwardingWithClocksASecondApart(t *testing.T) {
 }
 
 // The answer to a read is a late message too: a value that was deleted and reaped meanwhile is neither shown nor taken.
-func TestAReadAnswerMayComeAfterReaping(t *testing.T) {
+func TestAReadReplyMayArriveAfterGarbageCollection(t *testing.T) {
 	// later frames overtake the answer
 	h := newHistory(t, func(c *Config) { c.wild, c.timeout, c.hedge = true, 4*ripe, 50 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)

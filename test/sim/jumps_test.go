@@ -8,7 +8,7 @@ import (
 
 // Others coordinated while the first owner's clock was off, and one copy has not reached it. When it is right again its
 // next write must not stay beside theirs: nothing was concurrent.
-func TestWhoIsRightAgainWritesOverWhatItMissed(t *testing.T) {
+func TestANodeWithACorrectedClockOverwritesWhatItMissed(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.wild = true }) // a frame is lost and its connection stays
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
@@ -64,7 +64,7 @@ func TestALaterWriteWinsWhateverItsClock(t *testing.T) {
 // A clock that is an hour behind does not know that a collection has ended, and keeps it with what says when it ends.
 // Nothing is wrong with that; but the row must go when the clock is right again, though the other owners speak of it no
 // more.
-func TestWhoIsRightAgainForgetsWhatHasEnded(t *testing.T) {
+func TestANodeWithACorrectedClockCollectsExpiredRows(t *testing.T) {
 	h := grave(t, func(c *Config) { c.keys, c.expiry, c.jumps = 1, true, 1 })
 	a, c := h.owner(0), h.owner(2)
 	key := h.keys[0]
@@ -95,7 +95,7 @@ func TestWhoIsRightAgainForgetsWhatHasEnded(t *testing.T) {
 
 // A member that is cut off cannot know whether its clock is right, and reaps nothing by it. When it hears the others
 // again, it steps aside.
-func TestWhoIsAloneDoesNotReapByItsClock(t *testing.T) {
+func TestAnIsolatedNodeDoesNotCollectByItsClock(t *testing.T) {
 	h := grave(t, func(c *Config) { c.keys, c.expiry, c.judges = 1, true, true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
@@ -118,7 +118,7 @@ func TestWhoIsAloneDoesNotReapByItsClock(t *testing.T) {
 }
 
 // Before a member has its map it knows of no others, which does not make it a majority.
-func TestWhoBootsWithAWrongClockDoesNotReapByIt(t *testing.T) {
+func TestANodeThatStartsWithAWrongClockDoesNotCollectByIt(t *testing.T) {
 	h := grave(t, func(c *Config) { c.keys, c.expiry, c.judges = 1, true, true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	op := h.newOp(opSet, h.keys[0])

@@ -33,7 +33,7 @@ func forgottenLock(t testing.TB) {
 // Two clients ask for a lock, each through an owner that cannot reach the other's; the third owner votes for the first.
 // The second hears of that after its claim was evaluated and before it is sent: what is sent must not look as if it had
 // known.
-func TestAClaimIsVotedOnAsItWasEvaluated(t *testing.T) { claimBesideAnother(t) }
+func TestAConditionalWriteIsVotedOnAsItWasEvaluated(t *testing.T) { claimBesideAnother(t) }
 
 func claimBesideAnother(t testing.TB) {
 	h := newHistory(t, nil)

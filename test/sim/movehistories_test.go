@@ -85,7 +85,7 @@ func TestAnOperationEndsByTheNewestMap(t *testing.T) { endsByItsOldOwners(t) }
 
 // Of two owners one goes, just when the other has lost its tail. The one that stays is alone and has nobody else to
 // ask, but it is not whole before it has heard the one that gave its place up.
-func TestWhoStaysAloneAsksWhoLeft(t *testing.T) {
+func TestTheLastNodeAsksTheNodesThatLeft(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
 	h.do(b, opSet)
@@ -200,7 +200,7 @@ func hintAtWhoLeaves(t testing.TB) {
 	h.holds()
 }
 
-func TestWhoLeavesKeepsNoHint(t *testing.T) { hintAtWhoLeaves(t) }
+func TestALeavingNodeKeepsNoHint(t *testing.T) { hintAtWhoLeaves(t) }
 
 // Of two members one leaves, and is the only one that knows that this was decided: the other has accepted it, and would
 // have no majority of two for ever. So it ends only when the other has the map.
@@ -236,7 +236,7 @@ func onlyOneWhoKnows(t testing.TB) {
 	h.do(e, opGet)
 }
 
-func TestTheOnlyOneWhoKnowsStays(t *testing.T) { onlyOneWhoKnows(t) }
+func TestTheOnlyNodeWithAWriteStays(t *testing.T) { onlyOneWhoKnows(t) }
 
 // Of three members one is away. If another left now, no majority of those who stay could be reached, and nothing be
 // decided.
@@ -376,7 +376,7 @@ func TestAnAnswerFindsNoReplica(t *testing.T) {
 
 // A list gets longer, and its writes need a copy more before the newcomer can make one. They wait for it, and do not
 // fail.
-func TestWritesWaitForWhoTakesAPlace(t *testing.T) {
+func TestWritesWaitForANewOwner(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 1 })
 	h.do(0, opSet)
 	h.nodes[1].Mover.PauseUntil(1 << 60)
@@ -493,7 +493,7 @@ func TestAPlaceIsGivenUpByAWord(t *testing.T) { givenUpTooEarly(t) }
 
 // A row of a newcomer cannot be read, so that its pulls bring nothing for it, and nobody compares a guest. It is filled
 // again.
-func TestAGuestWithADamagedRow(t *testing.T) {
+func TestALearnerWithACorruptRow(t *testing.T) {
 	h := mover(t, nil)
 	a, x, y := h.owner(0), h.owner(2), 3
 	h.do(a, opSet)
@@ -513,7 +513,7 @@ func TestAGuestWithADamagedRow(t *testing.T) {
 // All owners are lost. One member that is left has just handed its place on, and is to leave; the other one has
 // nothing. The forced map gives the partition to the first, and the other gets it from there: if it had the place at
 // once, it would wait to be filled, and the first for somebody who takes what it has.
-func TestWhoHasSomethingGoesOnByAForcedMap(t *testing.T) {
+func TestAReplicaWithDataContinuesAfterAForcedMap(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.every = 5, 100 })
 	a, b, x, y, z := h.owner(0), h.owner(1), h.owner(2), 3, 4
 	written := h.do(a, opSet)
@@ -535,7 +535,7 @@ func TestWhoHasSomethingGoesOnByAForcedMap(t *testing.T) {
 
 // The only owner that is left was being filled, and is to give its place to the other member that is left. That one
 // waits for the owner, which must not wait for it.
-func TestWhoIsToGiveItsPlaceWaitsForNobody(t *testing.T) {
+func TestAnOutgoingOwnerWaitsForNoNode(t *testing.T) {
 	h := mover(t, func(c *Config) { c.every = 100 })
 	a, b, x, y := h.owner(0), h.owner(1), h.owner(2), 3
 	written := h.do(a, opSet)

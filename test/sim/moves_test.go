@@ -216,11 +216,11 @@ func forcedWithoutHearing(t testing.TB) {
 	h.holds()
 }
 
-func TestWhoGoesOnByAForcedMapAsksAllThatAreLeft(t *testing.T) { forcedWithoutHearing(t) }
+func TestAfterAForcedMapAReplicaAsksAllRemainingNodes(t *testing.T) { forcedWithoutHearing(t) }
 
 // Two of three owners have acknowledged a value, of which the third has not heard, and both leave at once. It is not
 // left alone before it has the value.
-func TestWhoIsLeftAloneHasEverything(t *testing.T) {
+func TestTheLastNodeHasAllData(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.start, c.moves, c.every, c.syncs, c.ranges = 3, 1<<40, 200, 200, 2 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)

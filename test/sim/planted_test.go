@@ -147,7 +147,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 			continue
 		}
 		if b == SyncingReplicaReads && *onlyBug == 0 {
-			continue // chance rarely meets it: see TestAReadOfAFillingReplicaIsFound
+			continue // chance rarely meets it: see TestAReadOfASyncingReplicaIsFound
 		}
 		Planted = b
 		if history := directed[b]; history != nil {

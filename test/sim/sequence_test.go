@@ -119,7 +119,7 @@ func TestASetIsNotWrittenAgainOnceItWasDeleted(t *testing.T) {
 
 // A node that stood still finds its connections gone, and is connected again with nodes that own nothing before it
 // reaches the key's other owners. It does not take these for gone: it waits for them, and answers right.
-func TestANodeThatStoodStillWaitsForTheOthers(t *testing.T) {
+func TestANodeThatWasPausedWaitsForTheOthers(t *testing.T) {
 	h := newHistory(t, func(c *Config) {
 		c.members, c.strict, c.sequence, c.hintMax, c.hintLate = 5, false, true, 1<<20, 500
 	})

@@ -143,7 +143,7 @@ func TestHalfOpenConnectionsKeepNobodyOut(t *testing.T) {
 	}
 }
 
-func TestWhoSpeaksNoTLSIsToldSo(t *testing.T) {
+func TestAPlainClientIsToldToUseTLS(t *testing.T) {
 	conn := connect(t, server(t, issue(t), "yes", 3))
 	if _, err := io.WriteString(conn, "*1\r\n$4\r\nPING\r\n"); err != nil {
 		t.Fatal(err)
