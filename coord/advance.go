@@ -199,13 +199,18 @@ const maxFree = 1024
 
 // begin makes an operation in phaseNew, which the caller must advance. op must stay unchanged until it ends.
 func (m *Machine) begin(op *wire.Op, o origin) *operation {
+	m.retains = m.retains || o.from != 0
+	return newOperation(m, op, o)
+}
+
+// newOperation is begin for a caller that sets retains itself, if the operation does not end at once.
+func newOperation(m *Machine, op *wire.Op, o origin) *operation {
 	var p *operation
 	if n := len(m.free); n > 0 {
 		p, m.free = m.free[n-1], m.free[:n-1]
 	} else {
 		p = new(operation)
 	}
-	m.retains = m.retains || o.from != 0
 	p.op, p.origin = op, o
 	p.timer = timer{begun: m.now, drift: m.drift, hedgeAt: m.now + m.hedger.delay(m.cfg.Hedge)}
 	p.owners = m.ring.OwnersOf(op.Partition)

@@ -3,6 +3,7 @@ package coord
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"shoal/internal/causal"
 	"shoal/internal/types"
@@ -19,6 +20,7 @@ type Evaluator struct {
 	uses   Uses        // nil: usage is not tracked
 	call   types.Call  // see run
 	space  types.Space // see evaluate
+	loader groupLoader // likewise
 	writer int64       // see Writer
 
 	expiryReported func(ring.Partition) int64 // see Notify; nil until then
@@ -107,10 +109,36 @@ func (e *Evaluator) commit(op *wire.Op, c *types.Call) {
 // maxUsualKeys bounds the keys for which a group reserves memory in advance.
 const maxUsualKeys = 32
 
+// groupLoader is the state with which the running group loads rows. It is kept so that a run allocates none of it.
+type groupLoader struct {
+	op    *wire.Op
+	group *group
+	usual int   // one operation tends to touch as many keys as the one before
+	err   error // of the first row that could not be loaded
+	keys  replicaKeys
+	row   func(key []byte) (causal.Row, bool) // Evaluator.loadKey, bound once
+}
+
+// loadKey adds a key to the running group, and returns its row; see types.Space.Row.
+func (e *Evaluator) loadKey(key []byte) (causal.Row, bool) {
+	l, g := &e.loader, e.loader.group
+	if len(g.keys) == 0 {
+		g.keys = slices.Grow(g.keys, l.usual)
+	}
+	g.keys = append(g.keys, wire.KeyRow{Slot: l.op.Slot, Key: key})
+	row, err := e.loadRow(l.op, g, len(g.keys)-1)
+	l.err = cmp.Or(l.err, err)
+	return row, err == nil
+}
+
 // evaluate runs a multi-key operation on the current rows of its keys, and adds any other keys that it touches to the
 // group. The outcome is in e.space.
-func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
-	usual := min(e.space.Keys(), maxUsualKeys)
+func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) error {
+	l := &e.loader
+	*l = groupLoader{op: op, group: g, usual: min(e.space.Keys(), maxUsualKeys), row: l.row}
+	if l.row == nil {
+		l.row = e.loadKey
+	}
 	e.space.Begin(op.Slot, e.snapshot(now, op))
 	for i := range g.keys {
 		row, err := e.loadRow(op, g, i)
@@ -119,19 +147,10 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) (err error) {
 		}
 		e.space.AddRow(g.keys[i].Key, row)
 	}
-	e.space.Row = func(key []byte) (causal.Row, bool) {
-		if g.keys == nil { // one operation tends to touch as many keys as the one before
-			g.keys = make([]wire.KeyRow, 0, usual)
-		}
-		g.keys = append(g.keys, wire.KeyRow{Slot: op.Slot, Key: key})
-		row, failed := e.loadRow(op, g, len(g.keys)-1)
-		err = cmp.Or(err, failed)
-		return row, failed == nil
-	}
-	e.space.Current, e.space.Keyspace = g.current, e.keyspace(now, op.Partition)
+	e.space.Row, e.space.Current, e.space.Keyspace = l.row, g.current, e.keyspace(now, op.Partition, &l.keys)
 	e.space.Hurried, e.space.HeavyFrom = e.hasLongRuns(), e.cfg.HeavyFrom
 	e.contain(op, func() { e.space.Run(op.Code, op.Key, op.Args) }, e.space.Abandon)
-	return err
+	return l.err
 }
 
 // commitAll atomically stores what ran in e.space. It returns res and the written rows, or an error if they are too
@@ -149,12 +168,18 @@ func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) (_ wire.Re
 func (e *Evaluator) storeAll(op *wire.Op, changes []types.Change) {
 	e.writer = op.ClientID
 	defer func() { e.writer = 0 }()
-	e.store.Together(func() {
-		for i := range changes {
-			e.store.Put(op.Ref().WithKey(changes[i].Key), changes[i].After, changes[i].Dots)
-		}
-	})
+	if len(changes) > 1 {
+		e.store.Together(func() { e.putAll(op, changes) }) // this allocates
+	} else {
+		e.putAll(op, changes)
+	}
 	*e.events = append(*e.events, e.space.Events...)
+}
+
+func (e *Evaluator) putAll(op *wire.Op, changes []types.Change) {
+	for i := range changes {
+		e.store.Put(op.Ref().WithKey(changes[i].Key), changes[i].After, changes[i].Dots)
+	}
 }
 
 func changedRows(op *wire.Op, changes []types.Change) []wire.KeyRow {
@@ -177,14 +202,14 @@ func (e *Evaluator) issueAll(op *wire.Op, g *group, res wire.Result) (wire.Resul
 		return wire.Result{Status: wire.Failed, Err: text}, nil
 	}
 	rep := e.store.Replica(op.Partition)
-	g.dots, g.creates = nil, e.space.Creates()
+	g.dots, g.creates = g.dots[:0], e.space.Creates()
 	for i := range changes {
 		for range changes[i].Dots {
 			rep.Next()
 		}
 		g.dots = append(g.dots, changes[i].Dots...)
 	}
-	g.wrote = make([]bool, len(g.keys))
+	g.wrote = append(g.wrote[:0], make([]bool, len(g.keys))...)
 	for i, next := 0, 0; i < len(g.keys) && next < len(changes); i++ { // both lists are in the same order
 		if g.wrote[i] = string(changes[next].Key) == string(g.keys[i].Key); g.wrote[i] {
 			next++

@@ -24,11 +24,13 @@ type replicaKeys struct {
 }
 
 // keyspace returns the keys of a local replica at the wall-clock time now, or nil if the store cannot list them.
-func (e *Evaluator) keyspace(now int64, p ring.Partition) types.Keyspace {
+// The result is stored in mem.
+func (e *Evaluator) keyspace(now int64, p ring.Partition, mem *replicaKeys) types.Keyspace {
 	if e.cfg.Keys == nil {
 		return nil
 	}
-	return replicaKeys{store: e.store, lister: e.cfg.Keys, partition: p, now: now}
+	*mem = replicaKeys{store: e.store, lister: e.cfg.Keys, partition: p, now: now}
+	return mem
 }
 
 func (r replicaKeys) List(from ring.Cursor, limit int) (page types.KeyPage, err error) {

@@ -40,6 +40,21 @@ type group struct {
 	collected causal.Vector
 }
 
+// maxKeptKeys bounds the capacity of the lists that a group keeps for the next operation.
+const maxKeptKeys = 4
+
+// clear resets the group for reuse. It keeps its lists if they are short, unless a read request that is still in the
+// outbox may point to its keys.
+func (g *group) clear() {
+	keys, wrote, dots := g.keys[:0], g.wrote[:0], g.dots[:0]
+	if g.rounds > 0 || max(cap(keys), cap(dots)) > maxKeptKeys {
+		keys, wrote, dots = nil, nil, nil
+	}
+	clear(keys[:cap(keys)])
+	*g = group{}
+	g.keys, g.wrote, g.dots = keys, wrote, dots
+}
+
 // maxKeyRounds bounds the read rounds that an operation needs because it finds new keys. After half of them it waits at
 // the barrier, if that can work.
 const maxKeyRounds = 16

@@ -30,6 +30,7 @@ type operation struct {
 	attempt attempt
 	found   findings
 	group   *group // nil unless the operation has several keys
+	spare   *group // the memory of an earlier operation's group, or nil
 	flush   flushState
 
 	result wire.Result // the reply if the quorum is reached
@@ -207,9 +208,20 @@ func (p *operation) knownToFirst() bool {
 
 // clear resets the operation for reuse, keeping the capacity of its lists.
 func (p *operation) clear() {
-	read, write := p.read.fallbacks[:0], p.write.fallbacks[:0]
+	read, write, spare := p.read.fallbacks[:0], p.write.fallbacks[:0], p.spare
+	if p.group != nil {
+		spare = p.group
+		spare.clear()
+	}
 	*p = operation{}
-	p.read.fallbacks, p.write.fallbacks = read, write
+	p.read.fallbacks, p.write.fallbacks, p.spare = read, write, spare
+}
+
+// beginGroup gives the operation an empty group.
+func (p *operation) beginGroup() {
+	if p.group, p.spare = p.spare, nil; p.group == nil {
+		p.group = new(group)
+	}
 }
 
 // detached copies a row of the Store so that it stays valid after the tick.

@@ -53,11 +53,16 @@ type abort struct{ reason error }
 // Reset starts a run with new limits and an empty stack. It must not be called during a run. A State is reusable after
 // any error, including an abort.
 func (s *State) Reset(limits Limits) {
+	s.SetLimits(limits)
+	s.thread, s.depth, s.concatBuffer = s.main, 0, nil
+	s.main.reset()
+}
+
+// SetLimits is Reset for a State that has not been used since the last Reset. It does not clear the stack again.
+func (s *State) SetLimits(limits Limits) {
 	limits.Bytes = min(limits.Bytes, math.MaxInt64/4)
 	fuel := min(limits.Steps, PollSteps)
 	s.meter = meter{fuel: fuel, granted: fuel, limits: limits, censusAt: limits.Bytes}
-	s.thread, s.depth, s.concatBuffer = s.main, 0, nil
-	s.main.reset()
 }
 
 // Extend adds steps to the budget of the current run.

@@ -38,6 +38,7 @@ func NewMachine() *Machine {
 	m.stdlib = stdlib.Open(m.state)
 	m.sandbox = newSandbox(m.state, m.redisTable(), m.redisTableForLoading())
 	m.handler = lua.NewFunction(m.recordPosition).Value()
+	m.cleanUp()
 	return m
 }
 

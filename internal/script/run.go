@@ -57,7 +57,7 @@ func (m *Machine) Run(r *Run) (reply types.Reply, aborted bool) {
 	}
 
 	s := m.state
-	s.Reset(lua.Limits{Steps: r.Limits.Steps, Bytes: r.Limits.Bytes, Poll: r.Stop})
+	s.SetLimits(lua.Limits{Steps: r.Limits.Steps, Bytes: r.Limits.Bytes, Poll: r.Stop}) // cleanUp has reset it
 	m.stdlib.Reset(r.Seed)
 	m.run, m.protocol = r, 2
 	defer m.cleanUp()

@@ -43,6 +43,10 @@ type Space struct {
 
 	settled []Change // see Settle
 
+	// The memory of the usual result of Changes.
+	oneChange [1]Change
+	fewDots   [2]causal.Dot
+
 	scripted bool         // a script is running
 	attempts int          // calls of Attempt so far
 	saved    []savedPlace // for rolling back the running attempt
@@ -326,7 +330,8 @@ func (s *Space) Stamp() uint64 { return s.picture.HLC }
 // Changes returns what to store, in dot order. A version that was written and replaced within the Space was never
 // visible and needs no dot, so the remaining versions are renumbered without gaps. Each row's vector covers the dots of
 // all the rows, so a replica that receives only one of them knows that there are more; see package coord.
-func (s *Space) Changes() (list []Change) {
+// The list is valid until Begin.
+func (s *Space) Changes() []Change {
 	if s.settled != nil {
 		return s.settled
 	}
@@ -336,11 +341,11 @@ func (s *Space) Changes() (list []Change) {
 			written++
 		}
 	}
-	list = slices.Grow(list, written)
+	list, dots := slices.Grow(s.oneChange[:0], written), s.fewDots[:0]
 	for i := range s.places {
 		if x := &s.places[i]; x.written {
 			c := Change{Key: x.key, After: x.row}
-			c.Dots = c.After.Renumber(s.last, &next, nil)
+			c.Dots, dots = c.After.Renumber(s.last, &next, dots), nil
 			list = append(list, c)
 		}
 	}
