@@ -111,7 +111,7 @@ func (r *Replica) admitDelta(row, in Row) Admitted {
 		}
 		name, x := v.element()
 		if has := e.has(name, v.Dot); r.takes(&out, row, v.Dot, has) && !has {
-			if e.joinOver(name, &x, d) {
+			if d.joinOver(e, name, &x) {
 				left--
 			}
 		}
@@ -218,9 +218,9 @@ func (e *Elements) repeat(versions []Version, d *Delta) bool {
 	return left == 0
 }
 
-// joinOver adds a version as a sibling of those with the same name. If there is only one and the delta lists it as
-// gone, joinOver replaces it and returns true.
-func (e *Elements) joinOver(name []byte, x *element, d *Delta) bool {
+// joinOver adds one of the delta's versions to e, as a sibling of those with the same name. If there is only one and
+// the delta lists it as gone, joinOver replaces it and returns true.
+func (d *Delta) joinOver(e *Elements, name []byte, x *element) bool {
 	var mem scratch
 	key := e.key(&mem, name)
 	if b, ok := e.named.Get(key); ok && e.siblings.Len() == 0 && d.lists(ElementRef{e.read(b).dot, name}) {

@@ -63,6 +63,17 @@ func (c Row) Edit() *Elements {
 	return e
 }
 
+// maxReserved bounds the changes for which Draft reserves memory.
+const maxReserved = 256
+
+// Draft prepares elements that came from Edit for about n changes, which then copy each inner node of the trees only
+// once. The caller must not change the elements while it iterates over them. The row that was edited stays as it is.
+func (e *Elements) Draft(n int) {
+	e.named, e.ranked = e.named.Draft(), e.ranked.Draft()
+	n = min(n, maxReserved)
+	e.since.put, e.since.gone = slices.Grow(e.since.put, n), slices.Grow(e.since.gone, n)
+}
+
 // minEditable is the number of versions from which copying a flat row for each write costs more than converting it.
 const minEditable = 32
 
@@ -158,11 +169,13 @@ func (s *since) net() (put []written, gone []ElementRef) {
 		s.before == nil && (puts+gones == 1 || puts == 1 && gones == 1 && s.gone[0].Dot != s.put[0].dot) {
 		return s.put, s.gone
 	}
-	put, gone = make([]written, puts), make([]ElementRef, gones)
-	for x := s; x != nil; x = x.before {
-		puts, gones = puts-len(x.put), gones-len(x.gone)
-		copy(put[puts:], x.put)
-		copy(gone[gones:], x.gone)
+	if put, gone = s.put, s.gone; s.before != nil {
+		put, gone = make([]written, puts), make([]ElementRef, gones)
+		for x := s; x != nil; x = x.before {
+			puts, gones = puts-len(x.put), gones-len(x.gone)
+			copy(put[puts:], x.put)
+			copy(gone[gones:], x.gone)
+		}
 	}
 	for i := 1; i < len(put); i++ {
 		if put[i-1].dot.Compare(put[i].dot) >= 0 { // they are usually in order already

@@ -1,5 +1,7 @@
 package causal
 
+import "slices"
+
 // Renumber gives the row's new versions, those of last.Actor after last, consecutive sequence numbers after next, and
 // appends their dots to dots. The row must not have been shared yet. A row that came from ToEditable becomes flat,
 // and so does a Text whose base was never stored.
@@ -64,8 +66,12 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 // CloseGaps gives the versions that the edit e has put and not removed consecutive sequence numbers after last,
 // and appends their dots to dots. Unlike Renumber, it does not look at earlier edits.
 func CloseGaps(e *Elements, last Dot, dots []Dot) []Dot {
-	own := since{put: e.since.put, gone: e.since.gone}
-	put, _ := own.net()
+	put := e.since.put
+	isNew := func(x ElementRef) bool { return x.Dot.Actor == last.Actor && x.Dot.Seq > last.Seq }
+	if slices.ContainsFunc(e.since.gone, isNew) || !inSequence(put, last) {
+		own := since{put: slices.Clone(put), gone: slices.Clone(e.since.gone)}
+		put, _ = own.net()
+	}
 	for i := range put {
 		if last.Seq++; put[i].dot != last {
 			put[i].setDot(e, last)
@@ -73,6 +79,16 @@ func CloseGaps(e *Elements, last Dot, dots []Dot) []Dot {
 		dots = append(dots, last)
 	}
 	return dots
+}
+
+// inSequence reports whether versions have the dots that follow last, in order.
+func inSequence(list []written, last Dot) bool {
+	for i := range list {
+		if last.Seq++; list[i].dot != last {
+			return false
+		}
+	}
+	return true
 }
 
 // setDot gives a version in e another dot.

@@ -63,6 +63,18 @@ type chainState struct {
 	replies []byte   // of those that have ended
 }
 
+// calls returns how many calls of a command come next.
+func (s *chainState) calls(code Code) (count int) {
+	for rest := s.rest; len(rest) > 0; count++ {
+		next, n, ok := head(rest[0])
+		if !ok || next != code || n >= len(rest) {
+			break
+		}
+		rest = rest[1+n:]
+	}
+	return count
+}
+
 // nextInChain reports whether a command is followed in its chain by another call of itself. If so, it ends the reply of
 // this call and loads the arguments of that one. A command can thus open and close its key once for many calls, which
 // count as one write.
@@ -97,8 +109,7 @@ func (c *Call) runChain() {
 	for i := 0; len(chain.rest) > 0; i++ {
 		args := chain.rest
 		if e := one.Row.Elements; e != nil && i%causal.MaxPrefetch == 0 {
-			var names [causal.MaxPrefetch][]byte
-			e.Prefetch(appendLikelyNames(names[:0], e.Kind(), args), c.Code.Write())
+			prefetchChain(e, args, c.Code.Write())
 		}
 		code, n, ok := head(args[0])
 		cmd := c.Rules.command(code)
@@ -144,6 +155,12 @@ func (c *Call) runChain() {
 		next := c.Last
 		c.Dots = c.After.Renumber(c.Last, &next, c.Dots[:0])
 	}
+}
+
+// prefetchChain prefetches the elements of the next commands of a chain.
+func prefetchChain(e *causal.Elements, args [][]byte, writes bool) {
+	var names [causal.MaxPrefetch][]byte
+	e.Prefetch(appendLikelyNames(names[:0], e.Kind(), args), writes)
 }
 
 // appendLikelyNames appends the elements that the next MaxPrefetch commands of a chain probably name: the last argument

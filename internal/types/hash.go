@@ -2,37 +2,44 @@ package types
 
 import "shoal/internal/causal"
 
-func hashSet(c *Call) {
-	if added, ok := c.setFields(); ok {
-		c.int(added)
-	}
-}
+func hashSet(c *Call) { c.setFields((*Call).int) }
 
 // hashSetAll implements HMSET.
-func hashSetAll(c *Call) {
-	if _, ok := c.setFields(); ok {
-		c.Reply.Form = OK
-	}
-}
+func hashSetAll(c *Call) { c.setFields(func(c *Call, _ int64) { c.Reply.Form = OK }) }
 
-func (c *Call) setFields() (added int64, ok bool) {
+// setFields writes the fields of a call, and passes the number of new ones to reply. On a large hash it also runs the
+// calls that follow in its chain, so that each node of the tree is copied once for all of them.
+func (c *Call) setFields(reply func(c *Call, added int64)) {
 	if len(c.Args)%2 != 0 {
 		c.failArity()
-		return 0, false
+		return
 	}
 	e, ok := c.open(causal.KindHash)
 	if !ok {
-		return 0, false
+		return
 	}
-	for i := 0; i < len(c.Args); i += 2 {
-		if e.put(c.Args[i], c.Args[i+1]) {
-			added++
+	if e.large {
+		e.big.edit(c).Draft(len(c.Args)/2 + c.chain.calls(c.Code))
+	}
+	for calls := 0; calls == 0 || e.large && nextInChain(c); calls++ {
+		if e.large && calls%causal.MaxPrefetch == causal.MaxPrefetch-1 { // runChain has done the first ones
+			prefetchChain(e.big.Elements, c.chain.rest, true)
 		}
+		if len(c.Args)%2 != 0 {
+			c.failArity()
+			continue
+		}
+		added := int64(0)
+		for i := 0; i < len(c.Args); i += 2 {
+			if e.put(c.Args[i], c.Args[i+1]) {
+				added++
+			}
+		}
+		c.event(HashEvents, "hset")
+		reply(c, added)
 	}
 	e.close()
 	c.Renews = true
-	c.event(HashEvents, "hset")
-	return added, true
 }
 
 func hashSetNew(c *Call) {
