@@ -58,7 +58,8 @@ type batcher struct {
 	reads   int  // operations that return values
 	bytes   int  // of keys and arguments
 	stores  bool // an operation has the effect plan.Stores
-	ordered bool // a later one has plan.Announces, so the batch may need several rounds
+	awaited bool // such an operation is not a script that only stores, so even those wait for it
+	ordered bool // a later operation has plan.Announces, so the batch may need several rounds
 
 	round plan.Merger // of the round that is executing
 }
@@ -70,6 +71,7 @@ type pending struct {
 	first, last int             // its operations are ops[first:last]
 	release     *script.Program // set if the command is a lock release; see lockRelease
 	args        [][]byte        // of a script, as the client sent them
+	onlyStores  bool            // it is a script that announces nothing
 }
 
 var batchers = sync.Pool{New: func() any { return new(batcher) }}
@@ -122,7 +124,7 @@ func (v *batcher) enqueue(p pending, first int) {
 	p.first, p.last = first, len(v.ops)
 	v.pending = append(v.pending, p)
 	for i := first; i < len(v.ops); i++ {
-		if !v.take(i) {
+		if !v.take(i, p.onlyStores) {
 			i -= v.run(i) + 1 // retry the operation, unless its command was abandoned
 		}
 	}
@@ -133,8 +135,9 @@ func (v *batcher) fail(cmd *Command, errText string) {
 	v.pending = append(v.pending, pending{cmd: cmd, err: errText, first: len(v.ops), last: len(v.ops)})
 }
 
-// take adds ops[i] to the open batch. It returns false if that batch must be executed first.
-func (v *batcher) take(i int) bool {
+// take adds ops[i] to the open batch. It returns false if that batch must be executed first. Scripts that only
+// store need no order among each other, like the commands that they call.
+func (v *batcher) take(i int, onlyStores bool) bool {
 	op := &v.ops[i]
 	if script := op.Code.Spans(); script && !v.takeScript(i) || !script && !v.takePlain(i) {
 		return false
@@ -144,7 +147,8 @@ func (v *batcher) take(i int) bool {
 		v.reads++
 	}
 	effect := plan.EffectOf(op.Code)
-	v.ordered = v.ordered || v.stores && effect&plan.Announces != 0
+	v.ordered = v.ordered || effect&plan.Announces != 0 && (v.awaited || v.stores && !onlyStores)
+	v.awaited = v.awaited || effect&plan.Stores != 0 && !onlyStores
 	v.stores = v.stores || effect&plan.Stores != 0
 	return true
 }
@@ -202,7 +206,7 @@ func (v *batcher) run(to int) int {
 func (v *batcher) resetOpenBatch() {
 	v.keys.clear()
 	v.slots.clear()
-	v.reads, v.bytes, v.stores, v.ordered = 0, 0, false, false
+	v.reads, v.bytes, v.stores, v.awaited, v.ordered = 0, 0, false, false, false
 }
 
 // growResults makes res as long as ops.

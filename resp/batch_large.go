@@ -22,7 +22,7 @@ func (v *batcher) runInChunks(session plan.Session, cmd *Command, p *types.Plan)
 	for next, begun := 0, false; next < p.Len() && errText == "" && v.w.Err() == nil; begun = true {
 		for ; next < p.Len(); next++ {
 			v.add(session.Op(p, next), t.join)
-			if i := len(v.ops) - 1; !v.take(i) {
+			if i := len(v.ops) - 1; !v.take(i, false) {
 				v.truncate(i)
 				break
 			}

@@ -23,7 +23,11 @@ func batchableScript(c *Conn, cmd *Command, args [][]byte) bool {
 
 // addScript queues a call of a script or function.
 func (v *batcher) addScript(s *Server, c *Conn, cmd *Command, args [][]byte) {
-	op, errText := scriptOp(s, c, cmd.Data, args)
+	var op wire.Op
+	e, errText := resolveScript(s, c, cmd.Data, args)
+	if errText == "" {
+		op, errText = e.operation(s, c, args)
+	}
 	if errText == errListsCluster { // it runs by itself, between the commands before and after it
 		if v.drain(); c.w.Err() == nil {
 			c.openWriter()
@@ -31,7 +35,7 @@ func (v *batcher) addScript(s *Server, c *Conn, cmd *Command, args [][]byte) {
 		}
 		return
 	}
-	if errText == "" && !c.session().OneSlot(cmd.Data, args) {
+	if errText == "" && len(e.run.Keys) > 1 && !c.session().OneSlot(cmd.Data, args) {
 		errText = errCrossSlot
 	}
 	if errText != "" {
@@ -39,7 +43,7 @@ func (v *batcher) addScript(s *Server, c *Conn, cmd *Command, args [][]byte) {
 		return
 	}
 	v.ops = append(v.ops, op)
-	v.enqueue(pending{cmd: cmd, args: args}, len(v.ops)-1)
+	v.enqueue(pending{cmd: cmd, args: args, onlyStores: e.onlyStores()}, len(v.ops)-1)
 }
 
 // slotUses says which slots the open batch uses. It is filled only for a batch that has a script and something else.

@@ -26,6 +26,10 @@ func TestScriptsJoinTheBatchOfAPipeline(t *testing.T) {
 			[]string{"eval {a}, get b", "get {a}n"}},
 		{"a script waits for payloads, and pushes wait for it", "set job 1\n" + add("{a}") + "rpush q 1\n",
 			"+OK :1 :1", []string{"set job", "eval {a}", "rpush q"}},
+		{"scripts that only store need no order", add("{a}") + add("{b}") + add("{c}"), ":1 :1 :1",
+			[]string{"eval {a}, eval {b}, eval {c}"}},
+		{"a script that pushes waits for them", add("{a}") + `eval "return redis.call('rpush',KEYS[1],1)" 1 q` + "\n",
+			":1 :1", []string{"eval {a}", "eval q"}},
 		{"an error affects one script", add("{a}") + "eval \"return redis.error_reply('NO x')\" 1 {a}\n" +
 			"evalsha x 1 {a}\neval 'return 1' 2 a b\n" + add("{a}"),
 			":1 -NO x -NOSCRIPT No matching script. Please use EVAL. -" + errCrossSlot + " :2",

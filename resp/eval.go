@@ -2,10 +2,12 @@ package resp
 
 import (
 	"cmp"
+	"slices"
 
 	"shoal/internal/script"
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/resp/plan"
 )
 
 // A script runs as one operation on the coordinator of its keys (see types.Scripts), which gets its SHA1 or its
@@ -87,13 +89,17 @@ var evalCodes = map[bool][2]types.Code{
 	true:  {types.Named("fcall"), types.Named("fcall_ro")},
 }
 
-// scriptOp returns the operation for a script or function call. A call that declares no keys is routed by the first key
-// that it uses.
+// scriptOp returns the operation for a script or function call.
 func scriptOp(s *Server, c *Conn, cmd *types.Command, args [][]byte) (op wire.Op, errText string) {
 	e, errText := resolveScript(s, c, cmd, args)
 	if errText != "" {
 		return op, errText
 	}
+	return e.operation(s, c, args)
+}
+
+// operation returns the operation for the call. A call that declares no keys is routed by the first key that it uses.
+func (e *evaluation) operation(s *Server, c *Conn, args [][]byte) (op wire.Op, errText string) {
 	codes := evalCodes[e.run.Library != nil]
 	op = wire.Op{Code: codes[0], Key: c.storedKey(args[0]), Args: append(e.text, args[2:]...)}
 	if e.readOnly {
@@ -103,7 +109,7 @@ func scriptOp(s *Server, c *Conn, cmd *types.Command, args [][]byte) (op wire.Op
 		op.Key = c.storedKey(e.run.Keys[0])
 	}
 	if e.needsDryRun(c.DB()) {
-		key, errText := routeScript(s, c, &e, args)
+		key, errText := routeScript(s, c, new(*e), args) // a copy, so that e stays on the stack
 		if errText != "" {
 			return op, errText
 		}
@@ -112,6 +118,15 @@ func scriptOp(s *Server, c *Conn, cmd *types.Command, args [][]byte) (op wire.Op
 		}
 	}
 	return op, ""
+}
+
+// onlyStores reports whether the call is known to run no command with the effect plan.Announces.
+func (e *evaluation) onlyStores() bool {
+	if e.run.Program == nil {
+		return false
+	}
+	codes, ok := e.run.Program.Calls()
+	return ok && !slices.ContainsFunc(codes, func(c types.Code) bool { return plan.EffectOf(c)&plan.Announces != 0 })
 }
 
 // name returns the function's name or the script's SHA1.

@@ -7,6 +7,7 @@ import (
 
 	"shoal/internal/lua"
 	"shoal/internal/lua/stdlib"
+	"shoal/internal/types"
 )
 
 // MaxText is the length of the longest script or library, in bytes.
@@ -20,8 +21,9 @@ type Program struct {
 	proto *lua.Proto
 	size  int // see Size
 
-	releaseLine int  // see Releases
-	mayList     bool // see MayList
+	releaseLine int          // see Releases
+	mayList     bool         // see MayList
+	calls       []types.Code // see Calls
 }
 
 // MayList reports whether the script's text names a command on a whole database, such as KEYS.
@@ -46,7 +48,7 @@ func Compile(text []byte) (*Program, error) {
 	}
 	return &Program{
 		SHA: SHA(text), Text: text, Flags: flags, proto: proto, size: sizeHeader + cap(text) + proto.Size(),
-		releaseLine: releaseLine(source), mayList: mentionsListing(text),
+		releaseLine: releaseLine(source), mayList: mentionsListing(text), calls: callsOf(source),
 	}, nil
 }
 
