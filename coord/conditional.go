@@ -62,6 +62,8 @@ func (d *decider) voteAgain(p *operation) step {
 	switch written := p.writtenOf(rows); {
 	case unrivaled(written, a.rows, a.dot.Actor):
 		return p.replicate(p.result, written)
+	case p.group != nil && p.group.delegated && vacated(*rest.at(0), rows.at(0).Find(a.dot), d.evalTime(p)):
+		return p.replicate(p.result, written) // the key is absent, as the group found it
 	case p.group != nil:
 		return d.concedeGroup(p, rest.list)
 	}
@@ -139,6 +141,13 @@ func unchanged(row, evaluated causal.Row, actor causal.Actor) bool {
 func overtaken(written *causal.Version, unseen causal.Row) bool {
 	return written.Kind == causal.KindString &&
 		slices.ContainsFunc(unseen.Versions, func(v causal.Version) bool { return v.HLC >= written.HLC })
+}
+
+// vacated reports whether the rest of a row has no value, and nothing as new as a conditionally written version. That
+// is so if the writer had garbage-collected an earlier value sooner than this node.
+func vacated(rest causal.Row, written *causal.Version, at int64) bool {
+	return rest.LiveCount(at) == 0 &&
+		!slices.ContainsFunc(rest.Versions, func(v causal.Version) bool { return v.HLC >= written.HLC })
 }
 
 func isCollection(row causal.Row, at int64) bool {

@@ -46,6 +46,24 @@ func (d *decider) answerWithRow(
 	return true
 }
 
+// delegatesVote reports whether the vote on a group that has written only the given row may go through answerWithRow.
+// After a refusal the forwarding owner continues the group, so the operation and the row must describe all of it: it
+// has touched one key, and created that with one dot. An earlier release would continue it as a single command.
+func (d *decider) delegatesVote(p *operation, row causal.Row) bool {
+	g := p.group
+	return len(g.keys) == 1 && len(g.dots) == 1 && g.creates && !d.eval.space.Compares && !row.HasTrees() &&
+		p.op.Lock == 0 && !p.origin.long.known && d.Levels.Supports(p.origin.from, ring.Level3)
+}
+
+// adoptGroup gives a forwarded operation the state that its coordinator had after writing the row; see delegatesVote.
+func (p *operation) adoptGroup(row causal.Row) {
+	p.beginGroup()
+	g := p.group
+	g.keys = append(g.keys, wire.KeyRow{Slot: p.op.Slot, Key: p.op.Key})
+	g.wrote, g.dots = append(g.wrote, true), append(g.dots, p.attempt.dot)
+	g.creates, g.delegated, p.attempt.rows = true, true, oneRow(detached(row))
+}
+
 // aliases reports whether two slices are the same memory.
 func aliases(a, b []byte) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
@@ -96,6 +114,9 @@ func (f *forwarder) onWritten(p *operation, it *wire.Message) step {
 		}
 		f.retains = true // the result points into the frame
 		p.attempt.conditional, p.attempt.dot = true, newestOf(it.ActorID, in)
+		if op.Code.Spans() {
+			p.adoptGroup(in)
+		}
 		return stepRetry
 	}
 	if a := f.responder.admit(rep, op.Ref(), row, in); f.responder.concurrent(&a, it.ActorID, in) {

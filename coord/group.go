@@ -13,8 +13,8 @@ import (
 // atomically. The differences:
 //   - Its keys are known only after it has run, and may depend on what it reads. So it passes the read barrier first
 //     (see barrier.go). Where that cannot work, it reads a quorum of its keys, and again whenever it finds new ones.
-//   - If it writes only the operation's own key, that row travels like the write of a single key. It does not use
-//     answerWithRow for a vote, because only the coordinator could continue after a refusal.
+//   - If it writes only the operation's own key, that row travels like the write of a single key. For a vote that
+//     needs more; see delegatesVote.
 //   - A transaction with WATCH is a conditional write whenever a majority is reachable. It is stored after its vote;
 //     see proposal.go.
 type group struct {
@@ -28,11 +28,12 @@ type group struct {
 	settled bool             // it wrote nothing, and its result stands once R owners hold its rows
 	events  []types.KeyEvent // of a settled group or a proposal
 
-	wrote   []bool        // by key; attempt.rows has the rows of these keys, in the same order
-	dots    []causal.Dot  // all that it wrote
-	creates bool          // it overwrote nothing, so it can be withdrawn
-	watched []wire.KeyRow // see noteWatched
-	won     bool          // it won its vote, and the watched keys are being read again
+	wrote     []bool        // by key; attempt.rows has the rows of these keys, in the same order
+	dots      []causal.Dot  // all that it wrote
+	creates   bool          // it overwrote nothing, so it can be withdrawn
+	delegated bool          // this node forwarded it, and continues its vote; see delegatesVote
+	watched   []wire.KeyRow // see noteWatched
+	won       bool          // it won its vote, and the watched keys are being read again
 
 	queued bool // it has waited for a proposal that was then stored
 	// collected is the vectors of rows that other owners still hold and this node has garbage-collected. A proposal
@@ -237,7 +238,12 @@ func (d *decider) commitGroup(p *operation, res wire.Result, vote bool) step {
 		return p.replicate(res, rowList(changedRows(p.op, changes)))
 	}
 	row := changes[0].After
-	if !vote && !p.found.diverged && d.answerWithRow(p.op, p.origin, p.owners, &res, row, wire.FlagComplete) {
+	f := wire.FlagComplete
+	if vote {
+		f = wire.FlagConditional
+	}
+	if !p.found.diverged && (!vote || d.delegatesVote(p, row)) &&
+		d.answerWithRow(p.op, p.origin, p.owners, &res, row, f) {
 		return stepAnswered
 	}
 	return p.replicate(res, oneRow(row))

@@ -225,6 +225,8 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 		msg.Flags &^= wire.FlagUncovered
 	case bug(ConflictIgnored) && msg.Kind == wire.MsgWritten:
 		msg.Flags |= wire.FlagComplete
+	case bug(ForwarderSkipsVote) && msg.Kind == wire.MsgWritten && msg.Has(wire.FlagConditional):
+		msg.Flags = msg.Flags&^wire.FlagConditional | wire.FlagComplete
 	case bug(WriteSkipsQuorumRead) && msg.Kind == wire.MsgRow && !msg.Has(wire.FlagRefused):
 		if _, ok := n.asked[question{peer, msg.ID}]; ok {
 			msg.Flags, msg.Row = msg.Flags|wire.FlagSame, causal.Row{}

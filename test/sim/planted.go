@@ -137,6 +137,7 @@ const (
 	PatchOnWrongBase        // an owner applies a patch to another version than the one that it follows
 
 	PreparedMergeMissesWrites // a merge that a job has prepared is stored although the row was written since
+	ForwarderSkipsVote        // the owner that forwarded a conditional write stores it without voting
 	bugs
 )
 
@@ -267,6 +268,7 @@ var bugNames = [bugs]string{
 	"elements collected despite a missed extension",
 	"patch applied to the wrong base",
 	"a prepared merge misses later writes",
+	"a forwarding owner does not vote",
 }
 
 func (b Bug) String() string { return bugNames[b] }

@@ -88,6 +88,7 @@ var foundBy = map[Bug]string{
 	StoredBeforeVote:        "watch",
 	GapsIgnored:             "ledger",
 	PatchOnWrongBase:        "patching",
+	ForwarderSkipsVote:      "scriptlock",
 }
 
 // searchAbove shortens the longest searches by starting them just below a seed that finds the bug. If a change to the

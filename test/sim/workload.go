@@ -45,6 +45,7 @@ var workloadKinds = []workloadKind{
 	{"ledger", shapeLedger, startLedger},
 	{"queue", shapeQueue, startQueue},
 	{"patching", shapePatching, startPatching},
+	{"scriptlock", shapeScripts, startScriptLock},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has
