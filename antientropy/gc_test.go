@@ -218,6 +218,30 @@ func TestAnExpiredVersionGoesWhenAllClocksAgree(t *testing.T) {
 	}
 }
 
+// Expired elements wait for a sync from every other owner. That sync counts after a corrupt row too, although it no
+// longer shows that the replica is complete.
+func TestExpiredElementsAreCollectedAfterACorruptRow(t *testing.T) {
+	x := newReaping(t, 100)
+	x.put("set", causal.Version{Kind: causal.KindSet, Payload: []byte("m"), Expiry: x.now + 10_000})
+	for range 2 {
+		x.sync()
+		x.pass(25)
+	}
+	if len(x.graves[1].rows) != 1 || x.syncers[1].Complete(0, x.ids[0]) == 0 {
+		t.Fatal("the second owner has not synced")
+	}
+	x.syncers[1].Renewed(0)
+	x.pass(100)
+	for i, g := range x.graves {
+		if len(g.rows) != 0 {
+			t.Errorf("owner %d keeps the expired elements", i)
+		}
+	}
+	if at := x.syncers[1].Complete(0, x.ids[0]); at != 0 {
+		t.Errorf("the replica that lost a row counts as complete at %d", at)
+	}
+}
+
 // A tombstone is left alone until a time by the clock that wrote it. If that is set back, the time is far away.
 func TestAClockThatIsSetBackHoldsNothingUp(t *testing.T) {
 	const hour = 3_600_000

@@ -60,12 +60,11 @@ type peerSync struct {
 	peer      ring.NodeID
 	current   bool  // synced since the peer connected and since this node became the preferred coordinator
 	retired   bool  // the peer is not an owner, but used to be
+	renewed   bool  // a row was lost here, which the clocks do not show
 	due       int64 // when to send the next request
-	// pulled is like complete, but counts also after the replica has lost a row.
-	pulled int64
-	// complete is sentAt of the latest request that an in-sync replica answered completely: see Complete.
-	complete      int64
-	completeActor causal.Actor // the local replica's actor ID at that time
+	// pulled is sentAt of the latest request that an in-sync replica answered completely: see Complete.
+	pulled      int64
+	pulledActor causal.Actor // the local replica's actor ID at that time
 
 	id         uint64 // of the open request; 0: none
 	parked     bool   // the request no longer counts toward MaxInFlight, but its answer is still accepted
@@ -74,7 +73,6 @@ type peerSync struct {
 	actor      causal.Actor
 	asked      causal.Clock
 	sentAt     int64 // when the request was first sent
-	renewed    bool  // a row was lost here, which the clocks do not show
 	synced     bool  // a sync has completed under the replica's current actor ID
 	peerInSync bool  // and the peer's replica was in sync at the time
 	idle       uint  // syncs since the last one that brought data, at most maxIdleShift
@@ -277,7 +275,7 @@ func (m *Syncer) Renewed(p ring.Partition) {
 	}
 	for i := range m.syncs[p] {
 		m.close(&m.syncs[p][i])
-		m.syncs[p][i].due, m.syncs[p][i].renewed, m.syncs[p][i].complete = 0, true, 0
+		m.syncs[p][i].due, m.syncs[p][i].renewed = 0, true
 	}
 }
 
@@ -286,8 +284,8 @@ func (m *Syncer) Renewed(p ring.Partition) {
 func (m *Syncer) Complete(p ring.Partition, peer ring.NodeID) int64 {
 	if int(p) < len(m.syncs) {
 		for i := range m.syncs[p] {
-			if e := &m.syncs[p][i]; e.peer == peer && m.store.Replica(p).ActorID == e.completeActor {
-				return e.complete
+			if e := &m.syncs[p][i]; e.peer == peer && !e.renewed && m.store.Replica(p).ActorID == e.pulledActor {
+				return e.pulled
 			}
 		}
 	}

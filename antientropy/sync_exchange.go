@@ -140,10 +140,7 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 			e.peerInSync = true
 		}
 		if msg.Has(wire.FlagInSync) {
-			e.pulled = e.sentAt
-		}
-		if msg.Has(wire.FlagInSync) && !e.renewed {
-			e.complete, e.completeActor = e.sentAt, rep.ActorID
+			e.pulled, e.pulledActor = e.sentAt, rep.ActorID
 		}
 	}
 	m.updateInSync(msg.Partition)
