@@ -39,8 +39,10 @@ var (
 
 var cliffs = []cliff{
 	{"Cache", 2, "MB of `maxmemory`", threeNodes, limitMemory, []probe{
-		cpuPer("SET of new keys, pipelined", 16, func(int) request { return newKey() }),
+		setNewKeys,
 		{"Most data during those SETs", "times `maxmemory`", peakData, false},
+		{"Those SETs without a limit", "CPU µs", costWithoutLimit, false},
+		{"With a limit against without, in alternating runs", "times the CPU", evictionRatio, false},
 	}},
 	{"Keyspace", 100_000, "keys", threeNodes, func(context.Context, *target, int) error { return nil }, []probe{
 		{"Resident memory of one node", "bytes per key", memoryPerKey, true},
@@ -103,11 +105,15 @@ func waitBeside(name string, requests ...request) probe {
 	return probe{name: "Longest wait beside " + name, unit: "ms", measure: measure}
 }
 
+// limitMemory sets maxmemory and fills the cache. 0 removes the limit, and with it the tracking of key uses.
 func limitMemory(ctx context.Context, t *target, megabytes int) error {
-	limit, err := int64(megabytes)<<20, error(nil)
+	limit, policy, err := int64(megabytes)<<20, "allkeys-lru", error(nil)
+	if limit == 0 {
+		policy = "noeviction"
+	}
 	for _, p := range t.procs[:len(t.addrs)] {
 		err = errors.Join(err, p.ask(func(r *redis.Client) error {
-			return r.Do(ctx, "CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", limit).Err()
+			return r.Do(ctx, "CONFIG", "SET", "maxmemory-policy", policy, "maxmemory", limit).Err()
 		}))
 	}
 	if err != nil {
@@ -119,6 +125,26 @@ func limitMemory(ctx context.Context, t *target, megabytes int) error {
 var cacheValue = strings.Repeat("v", 128)
 
 func newKey() request { return request{"SET", fmt.Sprintf("%016x", rand.Uint64()), cacheValue} }
+
+var setNewKeys = cpuPer("SET of new keys, pipelined", 16, func(int) request { return newKey() })
+
+// costWithoutLimit measures setNewKeys without eviction, and then restores the full cache.
+func costWithoutLimit(ctx context.Context, t *target, megabytes int) (float64, error) {
+	if t.system.name == valkeyReplicas {
+		return math.NaN(), nil // its replication buffers would then exceed the limit
+	}
+	if err := limitMemory(ctx, t, 0); err != nil {
+		return 0, err
+	}
+	cpu, err := setNewKeys.measure(ctx, t, megabytes)
+	return cpu, errors.Join(err, t.client.FlushAll(ctx).Err(), limitMemory(ctx, t, megabytes))
+}
+
+func evictionRatio(ctx context.Context, t *target, megabytes int) (float64, error) {
+	with, err1 := setNewKeys.measure(ctx, t, megabytes)
+	without, err2 := costWithoutLimit(ctx, t, megabytes)
+	return with / without, errors.Join(err1, err2)
+}
 
 func peakData(ctx context.Context, t *target, megabytes int) (float64, error) {
 	if t.system.name == valkeyReplicas {
