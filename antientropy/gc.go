@@ -23,7 +23,8 @@ type GCStore interface {
 	// passed when it first qualifies, after each later write, when stable covers the dot that fn returned for it, and
 	// when expired reaches the time that fn returned. If fn returns neither, the caller collects the row. Dead examines
 	// up to limit rows, and more reports whether others remain. fn must not write, and the row is valid only during the
-	// call.
+	// call. The first pass of an ordinary deletion may be put off until stable covers its dot
+	// (causal.Replica.AwaitedDeletion).
 	Dead(p ring.Partition, expired int64, stable causal.Vector, limit int, fn DeadRow) (more bool)
 	// Waiting returns the approximate number of rows that wait for a dot.
 	Waiting(p ring.Partition) int
@@ -98,6 +99,7 @@ type found struct {
 	slot ring.Slot
 	key  []byte
 	over causal.Vector // nil: the GC watermark need not rise
+	gone bool          // nothing of the row remains, so it need not be read again
 }
 
 // NewCollector returns a Collector without a ring map. syncer supplies the other owners' clocks, and is hurried when
@@ -304,7 +306,8 @@ func (m *Collector) collect(
 				m.Stats.Blocked++
 			}
 			if waitsFor == (causal.Dot{}) && until == 0 {
-				m.found = append(m.found, found{slot, slices.Clone(key), slices.Clone(over)})
+				gone := causal.Uncollectable(row, expired).Empty()
+				m.found = append(m.found, found{slot, slices.Clone(key), slices.Clone(over), gone})
 			} else if at := row.ExpiresAt(); m.reportExpired && at > expired && (until == 0 || at < until) {
 				until = at // the row may still be waiting when its last value expires
 			}
@@ -312,14 +315,12 @@ func (m *Collector) collect(
 		})
 	for i := range m.found {
 		f := &m.found[i]
-		row, err := m.store.Look(wire.Ref{Partition: p, Slot: f.slot, Key: f.key})
-		if err != nil {
-			continue // the Comparer repairs it
+		ref, kept, ok := wire.Ref{Partition: p, Slot: f.slot, Key: f.key}, causal.Row{}, true
+		if !f.gone {
+			kept, ok = m.remainder(ref, expired)
 		}
-		kept := causal.Uncollectable(row.Outline(), expired)
-		// A large collection is only removed as a whole.
-		if len(kept.Versions) == 0 || !row.Large() && len(kept.Versions) < len(row.Versions) {
-			m.store.Collect(wire.Ref{Partition: p, Slot: f.slot, Key: f.key}, kept, f.over)
+		if ok {
+			m.store.Collect(ref, kept, f.over)
 			m.Stats.Collected++
 		}
 	}
@@ -328,6 +329,17 @@ func (m *Collector) collect(
 		t.reported = expired
 	}
 	return rows, more
+}
+
+// remainder returns a row without its garbage. ok is false if the row must stay as it is.
+func (m *Collector) remainder(ref wire.Ref, expired int64) (kept causal.Row, ok bool) {
+	row, err := m.store.Look(ref)
+	if err != nil {
+		return kept, false // the Comparer repairs it
+	}
+	kept = causal.Uncollectable(row.Outline(), expired)
+	// A large collection is only removed as a whole.
+	return kept, len(kept.Versions) == 0 || !row.Large() && len(kept.Versions) < len(row.Versions)
 }
 
 // waits returns what a dead row waits for: a dot that not all owners have, and a time. If it waits for neither, it can

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"cmp"
-	"container/heap"
 	"slices"
 	"strings"
 
@@ -13,8 +12,9 @@ import (
 // are recorded when they are put, so finding them needs no scan.
 //
 // A row is due at time 0 if it holds a tombstone or no version, and otherwise when its first version expires. It is
-// examined then, and waits for the dot that the caller of Dead names. Most dead rows are therefore examined twice,
-// regardless of how many there are and how long they wait.
+// examined then, and waits for the dot that the caller of Dead names. An ordinary deletion waits for its own dot from
+// the start. Most dead rows are therefore examined once or twice, regardless of how many there are and how long they
+// wait.
 //
 // Invariant: every row that is ever due has a candidate that is waiting or is due no later than the row. If the
 // candidate was dropped or never recorded, a walk over the partition will find the row instead: walkAt is no later than
@@ -48,7 +48,7 @@ const deadRowSize = 24 // bytes, excluding the name
 const deadLeast = 16 << 10
 
 func (d *deadRows) add(x deadRow) {
-	heap.Push(&d.rows, x)
+	d.rows.push(x)
 	d.bytes += len(x.name) + deadRowSize
 }
 
@@ -72,7 +72,7 @@ func (d *deadRows) wait(name string, dot causal.Dot, most int) {
 	if i < 0 {
 		i, d.waits = len(d.waits), append(d.waits, waitingRows{actor: dot.Actor})
 	}
-	heap.Push(&d.waits[i].rows, deadRow{int64(dot.Seq), name})
+	d.waits[i].rows.push(deadRow{int64(dot.Seq), name})
 	if d.waitBytes += len(name) + deadRowSize; d.waitBytes > most {
 		d.halve()
 	}
@@ -124,10 +124,10 @@ func (d *deadRows) next(expired int64, stable causal.Vector) (name string, ok bo
 	if h == nil {
 		return "", false
 	}
-	x := heap.Pop(h).(deadRow)
+	x := h.pop()
 	*bytes -= len(x.name) + deadRowSize
 	for len(*h) > 0 && (*h)[0] == x {
-		heap.Pop(h)
+		h.pop()
 		*bytes -= len(x.name) + deadRowSize
 	}
 	return x.name, true
@@ -151,17 +151,33 @@ func (h *deadHeap) sort() {
 	*h = slices.Compact(*h)
 }
 
-func (h deadHeap) Len() int { return len(h) }
-func (h deadHeap) Less(i, j int) bool {
-	return h[i].at < h[j].at || h[i].at == h[j].at && h[i].name < h[j].name
+func (x deadRow) before(y deadRow) bool { return x.at < y.at || x.at == y.at && x.name < y.name }
+
+// push and pop do not use container/heap, which would allocate for each element.
+func (h *deadHeap) push(x deadRow) {
+	*h = append(*h, x)
+	rows, i := *h, len(*h)-1
+	for ; i > 0 && x.before(rows[(i-1)/2]); i = (i - 1) / 2 {
+		rows[i] = rows[(i-1)/2]
+	}
+	rows[i] = x
 }
-func (h deadHeap) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
-func (h *deadHeap) Push(x any)   { *h = append(*h, x.(deadRow)) }
-func (h *deadHeap) Pop() any {
-	last := (*h)[len(*h)-1]
-	(*h)[len(*h)-1] = deadRow{}
-	*h = (*h)[:len(*h)-1]
-	return last
+
+func (h *deadHeap) pop() deadRow {
+	rows, n := *h, len(*h)-1
+	first, last, i := rows[0], rows[n], 0
+	for child := 1; child < n; child = 2*i + 1 {
+		if child+1 < n && rows[child+1].before(rows[child]) {
+			child++
+		}
+		if !rows[child].before(last) {
+			break
+		}
+		rows[i], i = rows[child], child
+	}
+	rows[i] = last
+	rows[n], *h = deadRow{}, rows[:n]
+	return first
 }
 
 // noteDead records a candidate for a row that is due at the given time.
@@ -175,6 +191,12 @@ func (s *writer) noteDead(r *replica, name []byte, at int64) {
 	if share := s.deadShare(); d.bytes > 2*share {
 		d.shrink(share)
 	}
+}
+
+// noteDeleted records a candidate for a row that cannot be collected before all owners have a dot.
+func (s *writer) noteDeleted(r *replica, name []byte, dot causal.Dot) {
+	s.dying++
+	r.dead.wait(string(name), dot, s.deadShare())
 }
 
 // deadShare returns the budget for the candidates of one partition, in bytes.

@@ -22,12 +22,35 @@ const walkedPerLook = 4
 // maxSkippedWalks is how many calls an idle walk may block before it is abandoned.
 const maxSkippedWalks = 1024
 
+// deadBatch holds candidates whose rows are prefetched together.
+type deadBatch struct {
+	names [][]byte
+	buf   []byte
+}
+
+const deadBatchRows, deadBatchBytes = 32, 16 << 10
+
+// take removes up to n candidates that are ready, and returns their names, which are valid until the next call.
+func (b *deadBatch) take(d *deadRows, expired int64, stable causal.Vector, n int) [][]byte {
+	b.names, b.buf = b.names[:0], b.buf[:0]
+	for len(b.names) < n && len(b.buf) < deadBatchBytes {
+		name, ok := d.next(expired, stable)
+		if !ok {
+			break
+		}
+		b.buf = append(b.buf, name...)
+		b.names = append(b.names, b.buf[len(b.buf)-len(name):])
+	}
+	return b.names
+}
+
 // showRow receives a dead row and returns what the row must wait for; see Dead.
 type showRow = func(slot ring.Slot, key []byte, row causal.Row) (waitsFor causal.Dot, until int64)
 
 // Dead calls fn with rows that have something to garbage-collect (causal.Row.GarbageAt) at time expired (unix ms). A
 // row is passed when it first becomes due, after it is rewritten, when stable covers the dot that fn returned for it,
-// and when expired reaches the time that fn returned. If fn returns neither, the caller must collect the row.
+// and when expired reaches the time that fn returned. If fn returns neither, the caller must collect the row. The
+// first pass of an ordinary deletion may be put off until stable covers its dot (causal.Replica.AwaitedDeletion).
 //
 // Dead examines up to limit rows and reports whether more remain. fn must not write. The row excludes flushed data and
 // is valid until Recycle; its key is valid during the call. The cost is proportional to the number of dead rows, but
@@ -53,14 +76,21 @@ func (s *collector) Dead(p ring.Partition, expired int64, stable causal.Vector, 
 	if (goesOn || d.needsWalk(expired, stable)) && s.walkDead(p, r, expired, limit, fn) {
 		return true
 	}
-	for ; limit > 0; limit-- {
-		name, ok := d.next(expired, stable)
-		if !ok {
+	for limit > 0 {
+		names := s.deadBatch.take(d, expired, stable, min(limit, deadBatchRows))
+		if len(names) == 0 {
 			break
 		}
-		if name := []byte(name); !s.loader.postpone(r, name) {
-			s.showDead(r, name, expired, fn)
+		for _, name := range names {
+			s.rows.Toucher.Add(r.rows, name)
 		}
+		s.rows.Toucher.Load()
+		for _, name := range names {
+			if !s.loader.postpone(r, name) {
+				s.showDead(r, name, expired, fn)
+			}
+		}
+		limit -= len(names)
 	}
 	h, _ := d.ready(expired, stable)
 	return h != nil || len(cold.names) > 0
@@ -97,10 +127,11 @@ func (s *collector) showDead(r *replica, name []byte, expired int64, fn showRow)
 	if err != nil {
 		return
 	}
-	ref, ok := format.ParseRow(name)
+	ref, ok := format.ParseRowInto(s.scratch.key[:0], name)
 	if !ok {
 		return
 	}
+	s.scratch.key = ref.Key
 	if row, err = r.view(row); err != nil {
 		return
 	}

@@ -25,9 +25,13 @@ func deadRound(t *testing.T, s *Store, expired int64, limit int) (keys map[strin
 	t.Helper()
 	keys = map[string]int{}
 	round := 1 + deadRounds.Add(1) // the first, too, has the dot of waits
+	stable := causal.Vector{roundDot(round - 1)}
+	for _, e := range s.Replica(0).Clock.Entries() { // deletions wait for their own dots
+		stable = stable.With(causal.Dot{Actor: e.Actor, Seq: e.Base + 1})
+	}
 	for more := true; more; calls++ {
 		shown := 0
-		more = s.Dead(0, expired, causal.Vector{roundDot(round - 1)}, limit,
+		more = s.Dead(0, expired, stable, limit,
 			func(slot ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
 				shown++
 				keys[string(key)]++
@@ -313,7 +317,7 @@ func TestDeletedWhileARoundGoesOn(t *testing.T) {
 	del(t, s, "key")
 	for s.Dead(0, 500, nil, 1, waits) {
 	}
-	if keys, _ := deadRound(t, s, 500, 10); keys["key"] != 1 {
+	if keys, _ := deadRound(t, s, 500, 10); keys["key"] == 0 {
 		t.Fatal("a tombstone is not shown")
 	}
 }
@@ -380,9 +384,7 @@ func TestRowsThatWaitAreLeftAlone(t *testing.T) {
 		}
 		return shown
 	}
-	if k := ask(0); k != n {
-		t.Fatalf("%d of %d were shown", k, n)
-	}
+	ask(0)
 	if w := s.Waiting(0); w > n/2 {
 		t.Fatalf("%d are noted: this proves nothing of those that are not", w)
 	}
@@ -396,5 +398,57 @@ func TestRowsThatWaitAreLeftAlone(t *testing.T) {
 	}
 	if k := ask(n); k < n-100 {
 		t.Fatalf("%d were shown when all were ready", k)
+	}
+}
+
+// An ordinary deletion is examined once, when all owners have it. A tombstone that may go earlier, or that lies behind
+// a gap in the clock, is examined at once.
+func TestDeletionsWaitWithoutBeingExamined(t *testing.T) {
+	for _, n := range []int{20, 200} {
+		s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
+		must(t, s.Create(0))
+		for i := range n {
+			del(t, s, fmt.Sprint("key", i))
+		}
+		last := causal.Dot{Actor: s.Replica(0).ActorID, Seq: uint64(n)}
+		for key, v := range map[string]causal.Version{
+			"mortal": {Dot: s.Replica(0).Next(), Kind: causal.KindTombstone, Mortal: true, Expiry: 1000},
+			"gap":    {Dot: causal.Dot{Actor: 9, Seq: 2}, Kind: causal.KindTombstone},
+		} {
+			s.Put(refOf(0, key), causal.Row{}.Add(v), []causal.Dot{v.Dot})
+		}
+		examined := func(stable causal.Vector) (keys []string) {
+			s.Dead(0, 0, stable, 1000, func(_ ring.Slot, key []byte, _ causal.Row) (causal.Dot, int64) {
+				keys = append(keys, string(key))
+				return roundDot(1), 0
+			})
+			slices.Sort(keys)
+			return keys
+		}
+		if keys := examined(nil); !slices.Equal(keys, []string{"gap", "mortal"}) || s.Waiting(0) != n+2 {
+			t.Errorf("before anything is stable, %q are examined and %d rows wait", keys, s.Waiting(0))
+		}
+		if keys := examined(causal.Vector{last}); len(keys) != n || len(slices.Compact(keys)) != n {
+			t.Errorf("%d examinations for %d deletions", len(keys), n)
+		}
+		must(t, s.Close())
+	}
+}
+
+func TestCandidatesLeaveTheHeapInOrder(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	var h, want deadHeap
+	for i := range 2000 {
+		if len(h) == 0 || rng.IntN(2000) > i {
+			x := deadRow{int64(rng.IntN(20)), fmt.Sprint(i)}
+			h.push(x)
+			want = append(want, x)
+			continue
+		}
+		want.sort()
+		if got := h.pop(); got != want[0] {
+			t.Fatalf("got %v, want %v", got, want[0])
+		}
+		want = want[1:]
 	}
 }

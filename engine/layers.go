@@ -62,7 +62,8 @@ type writer struct {
 // collector finds the rows that can be garbage-collected.
 type collector struct {
 	writer
-	deadWalk deadWalk
+	deadWalk  deadWalk
+	deadBatch deadBatch
 }
 
 // sweeper applies flushes: it hides the flushed data at once, then removes it row by row.

@@ -193,6 +193,6 @@ func (l *Loader) postpone(r *replica, name []byte) bool {
 	if !l.prefetch(&c.wait, r, name) {
 		return false
 	}
-	c.names = append(c.names, name)
+	c.names = append(c.names, bytes.Clone(name))
 	return true
 }

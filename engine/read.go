@@ -78,6 +78,9 @@ func (s *reader) summaryOf(r *replica, rec rows.Record) summary {
 	if rec.Plain() && r.Flushed.IsZero() {
 		return plain(rec.Name(), len(rec.EncodedRow()))
 	}
+	if rec.Deleted() && r.Flushed.IsZero() {
+		return summary{tombstones: 1}
+	}
 	c, err := s.rows.ScratchDecode(rec.Value())
 	if err != nil { // it was written or verified by this process
 		s.log.Error("cannot decode a row in memory", "error", err)

@@ -194,7 +194,7 @@ func (d *draw) searchDisk(from ring.Cursor, show func(Sampled)) {
 // searchMemory shows the rows of some consecutive cells.
 func (d *draw) searchMemory(cells int, show func(Sampled)) {
 	d.s.rows.From(d.r.rows, d.next(), cells, func(rec rows.Record) bool {
-		if rec.Present() && !(d.expiring && rec.Plain()) {
+		if rec.Present() && !rec.Deleted() && !(d.expiring && rec.Plain()) {
 			d.offerRecord(rec, show)
 		}
 		return d.wanted > 0

@@ -26,8 +26,10 @@ func (s *writer) Put(ref Ref, row causal.Row, dots []causal.Dot) {
 
 func (s *writer) put(r *replica, p ring.Partition, name []byte, row causal.Row, dots []causal.Dot) {
 	was, wasDue := s.forgetRow(r, p, name)
-	// If the old row was already examined, its candidate may wait for a dot that is now irrelevant or never arrives.
-	if at := row.GarbageAt(); at < wasDue || wasDue <= r.dead.upto {
+	if dot, ok := r.AwaitedDeletion(row); ok {
+		s.noteDeleted(r, name, dot)
+	} else if at := row.GarbageAt(); at < wasDue || wasDue <= r.dead.upto {
+		// If the old row's candidate already waits, its dot may now be irrelevant or never arrive.
 		s.noteDead(r, name, at)
 	}
 	logged, segment := row, s.rows.Segment()

@@ -38,10 +38,10 @@ type Memory struct {
 
 	Pages   *pages.Store
 	Orders  Orders
+	Toucher Toucher
 	names   rowNames
 	uses    useCounter
 	last    lastFound
-	touches []touch
 	arena   causal.Arena // for temporary rows
 }
 
@@ -58,7 +58,7 @@ type Part struct {
 func New(sorted *sorted.Store, now func() int64, most int64, largeLeast, pagedLeast int) *Memory {
 	m := &Memory{sorted: sorted, now: now, most: most, form: form{largeLeast}}
 	m.Pages = pages.New(sorted, pagedLeast, most/leastCacheShare)
-	m.Orders.sorting, m.slabs.large.pages = orderPerTurn, m.Pages
+	m.Orders.sorting, m.slabs.large.pages, m.Toucher.slabs = orderPerTurn, m.Pages, &m.slabs
 	return m
 }
 
@@ -112,58 +112,15 @@ func (m *Memory) Name(ref wire.Ref) []byte {
 
 // Touch prefetches the rows of a batch, so that their cache misses overlap. It is an optional optimization before
 // reading or writing many keys.
-//
-// Cache misses overlap only if there is little computation and no mispredicted branch between them. Hence four passes:
-// locate the cells, load them, locate the rows, load them.
 func (m *Memory) Touch(refs []wire.Ref) {
-	list := m.touches[:0]
 	m.names.reset()
 	for i := range refs {
-		r := m.part(refs[i].Partition)
-		if r == nil || r.n == 0 {
-			continue
-		}
-		hash := hashOf(m.names.add(refs[i]))
-		list = append(list, touch{table: &r.table, at: r.home(hash), hash: hash})
-	}
-	var sink uint32
-	for i := range list {
-		sink += list[i].table.cells[list[i].at].slab
-	}
-	for i := range list {
-		t := &list[i]
-		for range touchCells {
-			c := t.table.cells[t.at]
-			if c.slab == 0 {
-				break
-			}
-			if c.hash == t.hash {
-				t.record = m.slabs.all[c.slab].buf[c.off:]
-				break
-			}
-			t.at = t.table.next(t.at)
+		if r := m.part(refs[i].Partition); r != nil && r.n > 0 {
+			m.Toucher.Add(r, m.names.add(refs[i]))
 		}
 	}
-	for i := range list {
-		if b, last := list[i].record, len(list[i].record)-1; last >= 0 {
-			sink += uint32(b[0] + b[min(64, last)] + b[min(128, last)] + b[min(192, last)]) // one byte per cache line
-		}
-	}
-	clear(list)
-	m.touches = list
-	m.slabs.sink = sink
+	m.Toucher.Load()
 }
-
-// touch is where a row's cell may be.
-type touch struct {
-	table  *table
-	at     int
-	hash   uint32
-	record []byte // and what follows it in its slab; nil: not found
-}
-
-// touchCells is how many cells Touch probes from a row's home position.
-const touchCells = 32
 
 // lastFound caches the last lookup, because a row that was read is usually written next. It is invalidated when any
 // table changes, but not when a record moves, because its cell stays in place.
@@ -251,7 +208,7 @@ func (m *Memory) Peek(r *Part, name []byte) Record {
 
 // admit puts a row from Pebble into memory. c is the result of Unpack.
 func (m *Memory) admit(r *Part, hash uint32, name, value []byte, c causal.Row) Record {
-	flags := plainFlag(c)
+	flags := contentFlags(c)
 	if c.HasTrees() {
 		value = m.slabs.large.add(c)
 	}
@@ -295,7 +252,7 @@ func (m *Memory) Offer(r *Part, name, value []byte, c causal.Row) {
 // Put puts a row of the current tick into memory, replacing any old record. value is its sealed value. From segment on,
 // the log has everything that the sorted store lacks of the row; see Follow.
 func (m *Memory) Put(r *Part, name []byte, row causal.Row, value []byte, segment uint32) {
-	flags := plainFlag(row)
+	flags := contentFlags(row)
 	if row.HasTrees() {
 		value = m.slabs.large.add(detached(row))
 	}

@@ -104,13 +104,21 @@ func (m *Memory) From(r *Part, random uint64, looks int, fn func(rec Record) boo
 	if r.n == 0 {
 		return
 	}
-	first := int(random % uint64(len(r.cells)))
-	for i, looks := first, min(looks, len(r.cells)); looks > 0; i, looks = r.next(i), looks-1 {
-		if c := r.cells[i]; c.slab != 0 && !fn(m.slabs.at(c.slab, c.off)) {
-			return
+	at := int(random % uint64(len(r.cells)))
+	for looks = min(looks, len(r.cells)); looks > 0; {
+		cells := r.cells[at:min(at+min(looks, sampleAhead), len(r.cells))]
+		m.slabs.touch(cells)
+		for _, c := range cells {
+			if c.slab != 0 && !fn(m.slabs.at(c.slab, c.off)) {
+				return
+			}
 		}
+		at, looks = (at+len(cells))%len(r.cells), looks-len(cells)
 	}
 }
+
+// sampleAhead is how many cells From prefetches together. Its caller usually stops after a few rows.
+const sampleAhead = 16
 
 // walkAhead is how many rows are prefetched together.
 const walkAhead = 32

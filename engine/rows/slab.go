@@ -28,6 +28,7 @@ const (
 	flagPlain               // one value that does not expire: counted without decoding
 	flagGarbage             // no table points to it
 	flagNew                 // the sorted store never had the row, unless a checkpoint has begun on its segment
+	flagDeleted             // one deletion and nothing else: counted and skipped without decoding
 )
 
 // Record is a row in memory: see the comment above.
@@ -53,6 +54,9 @@ func (r Record) EncodedRow() []byte { return r.Value()[format.SealSize:] }
 
 // Plain reports whether the row holds one value that does not expire.
 func (r Record) Plain() bool { return r.has(flagPlain) }
+
+// Deleted reports whether the row holds one deletion (causal.Version.IsDeletion) and nothing else.
+func (r Record) Deleted() bool { return r.has(flagDeleted) }
 
 func (r Record) segment() uint32 { return binary.LittleEndian.Uint32(r[8:]) }
 
@@ -265,6 +269,14 @@ func (m *slabs) nextObsolete() uint32 {
 
 // IsPlain reports whether a row is of the common kind; see Record.Plain.
 func IsPlain(row causal.Row) bool { return plainFlag(row) != 0 }
+
+// contentFlags returns the flags that describe a row.
+func contentFlags(row causal.Row) byte {
+	if len(row.Versions) == 1 && row.Versions[0].IsDeletion() && !row.HasTrees() {
+		return flagDeleted
+	}
+	return plainFlag(row)
+}
 
 // plainFlag returns flagPlain for the common kind of row: one value, or only elements, without a TTL.
 func plainFlag(c causal.Row) byte {

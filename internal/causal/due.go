@@ -39,6 +39,20 @@ func (c Row) GarbageAt() int64 {
 	return first
 }
 
+// IsDeletion reports whether the version is a tombstone other than a TTL version.
+func (v *Version) IsDeletion() bool { return v.Kind == KindTombstone && !v.IsTTL() }
+
+// AwaitedDeletion returns the dot of a row that holds one deletion and nothing else. Garbage collection can ignore the
+// row until all owners have that dot. ok is false for a mortal tombstone, which may go earlier, and for a dot behind a
+// gap in the clock, whose actor may have to be retired. The dot must be in the clock, or about to be added.
+func (r *Replica) AwaitedDeletion(row Row) (dot Dot, ok bool) {
+	if len(row.Versions) != 1 || !row.Versions[0].IsDeletion() || row.Versions[0].Mortal || row.HasTrees() {
+		return dot, false
+	}
+	dot = row.Versions[0].Dot
+	return dot, dot.Seq <= r.Clock.Base(dot.Actor)+1
+}
+
 // Uncollectable returns the row without tombstones and versions that had expired by then (Unix ms), or the zero Row if
 // nothing remains. The result keeps the vector, which still records what the removed versions had seen.
 //

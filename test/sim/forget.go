@@ -66,6 +66,10 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 		if x, ok := r.shown[key]; ok && (x.dot.Seq == 0 || !stable.Covers(x.dot)) && (x.at == 0 || x.at > expired) {
 			continue
 		}
+		if dot, ok := r.AwaitedDeletion(row); ok && !stable.Covers(dot) { // as in the engine
+			r.shown[key] = shown{dot: dot}
+			continue
+		}
 		row = r.View(row)
 		if bug(GCByDots) {
 			row.Vector = ownVector(row)
