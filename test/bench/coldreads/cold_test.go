@@ -43,59 +43,77 @@ const (
 // BenchmarkColdReads measures the latency of one client's GETs and SETs of hot keys, alone and beside clients that read
 // cold keys, on a file system that adds 1 ms to every read. An iteration is a round of each kind; use -benchtime 5x.
 // The cold clients could not exceed 1,000 reads a second on one node unless their reads overlapped. As a control for
-// the competition for CPUs, a third round has the same clients read hot keys, with a pause of 1 ms after each.
+// the competition for CPUs, a third round has the same clients read hot values of the same size at the same rate.
 func BenchmarkColdReads(b *testing.B) {
 	for _, size := range []int{1, 3} {
 		b.Run(fmt.Sprint("nodes=", size), func(b *testing.B) {
 			stdins, clients := startSlowNodes(b, size)
 			fillColdRows(b, clients[0])
-			timeHotKeys(b, clients, nil)
+			timeHotKeys(b, clients, readers{})
 			for _, stdin := range stdins {
 				fmt.Fprintln(stdin)
 			}
-			blocking := func() (sum int64) {
-				for _, c := range clients {
-					n, err := strconv.ParseInt(c.InfoMap(b.Context()).Item("Stats", "disk_reads_blocking"), 10, 64)
-					if err != nil {
-						b.Fatal(err)
-					}
-					sum += n
-				}
-				return sum
-			}
-			var coldReads atomic.Int64
-			beside := map[string]func(*redis.Client){
-				"alone": nil,
-				"beside-cold": func(c *redis.Client) {
-					key := fmt.Sprint("cold", rand.IntN(coldRows))
-					if value, err := c.Get(b.Context(), key).Result(); len(value) != coldRowBytes {
-						b.Errorf("%s has %d bytes: %v", key, len(value), err)
-					}
-					coldReads.Add(1)
-				},
-				"beside-hot": func(c *redis.Client) {
-					if err := c.Get(b.Context(), "hot0").Err(); err != nil {
-						b.Error(err)
-					}
-					time.Sleep(time.Millisecond)
-				},
-			}
-			all, before := map[string][]time.Duration{}, blocking()
+			var alone, cold, hot rounds
+			blocking := sumOf(b, clients, "Stats", "disk_reads_blocking")
 			for b.Loop() {
-				for name, read := range beside {
-					all[name] = append(all[name], timeHotKeys(b, clients, read)...)
-				}
+				alone.add(b, clients, readers{})
+				reads := cold.add(b, clients, readers{keys: coldRows})
+				hot.add(b, clients, readers{keys: 1, every: coldRound * coldClients / time.Duration(max(1, reads))})
 			}
-			for name, times := range all {
-				slices.Sort(times)
-				b.ReportMetric(float64(times[len(times)/2].Microseconds()), "µs-p50-"+name)
-				b.ReportMetric(float64(times[len(times)*99/100].Microseconds()), "µs-p99-"+name)
-			}
-			b.ReportMetric(float64(coldReads.Load())/(float64(b.N)*coldRound.Seconds()), "cold-reads/s")
-			b.ReportMetric(float64(blocking()-before), "blocking-reads")
+			alone.report(b, "alone")
+			cold.report(b, "cold")
+			hot.report(b, "control")
+			b.ReportMetric(sumOf(b, clients, "Stats", "disk_reads_blocking")-blocking, "blocking-reads")
 			b.ReportMetric(0, "ns/op")
 		})
 	}
+}
+
+// readers describes the clients beside the one that is timed.
+type readers struct {
+	keys  int           // each reads random ones of the first so many keys; 0: there are no such clients
+	every time.Duration // from one read of a client to its next; 0: no pause
+}
+
+// rounds collects the measurements of one kind of round.
+type rounds struct {
+	times []time.Duration
+	reads int64
+	cpu   float64 // seconds, of all nodes
+}
+
+// add runs a round and returns the number of reads beside the timed client.
+func (r *rounds) add(b *testing.B, clients []*redis.Client, beside readers) int64 {
+	cpu := func() float64 {
+		return sumOf(b, clients, "CPU", "used_cpu_sys") + sumOf(b, clients, "CPU", "used_cpu_user")
+	}
+	before := cpu()
+	times, reads := timeHotKeys(b, clients, beside)
+	r.times, r.reads, r.cpu = append(r.times, times...), r.reads+reads, r.cpu+cpu()-before
+	return reads
+}
+
+func (r *rounds) report(b *testing.B, name string) {
+	slices.Sort(r.times)
+	seconds := float64(b.N) * coldRound.Seconds()
+	b.ReportMetric(float64(r.times[len(r.times)/2].Microseconds()), name+"-p50-µs")
+	b.ReportMetric(float64(r.times[len(r.times)*99/100].Microseconds()), name+"-p99-µs")
+	b.ReportMetric(r.cpu/seconds, name+"-cores")
+	if r.reads > 0 {
+		b.ReportMetric(float64(r.reads)/seconds, name+"-reads/s")
+	}
+}
+
+// sumOf adds up an INFO field of all nodes.
+func sumOf(b *testing.B, clients []*redis.Client, section, field string) (sum float64) {
+	for _, c := range clients {
+		n, err := strconv.ParseFloat(c.InfoMap(b.Context()).Item(section, field), 64)
+		if err != nil {
+			b.Fatal(err)
+		}
+		sum += n
+	}
+	return sum
 }
 
 // slowWorld is this machine, except that every read of a file takes a millisecond longer while slow is set.
@@ -204,14 +222,21 @@ func fillColdRows(b *testing.B, c *redis.Client) {
 	time.Sleep(3 * time.Second) // checkpoints and compactions end
 }
 
-// timeHotKeys returns the latencies of one round, during which other clients repeat read, unless it is nil.
-func timeHotKeys(b *testing.B, clients []*redis.Client, read func(*redis.Client)) (times []time.Duration) {
-	var readers sync.WaitGroup
+// timeHotKeys returns the latencies of one round, and the number of reads beside them.
+func timeHotKeys(b *testing.B, clients []*redis.Client, beside readers) (times []time.Duration, reads int64) {
+	var running sync.WaitGroup
+	var count atomic.Int64
 	end := time.Now().Add(coldRound)
-	for i := 0; i < coldClients && read != nil; i++ {
-		readers.Go(func() {
-			for time.Now().Before(end) && !b.Failed() {
-				read(clients[i%len(clients)])
+	for i := 0; i < coldClients && beside.keys > 0; i++ {
+		running.Go(func() {
+			next := time.Now().Add(beside.every * time.Duration(i) / coldClients)
+			for ; time.Now().Before(end) && !b.Failed(); next = next.Add(beside.every) {
+				time.Sleep(time.Until(next))
+				key := fmt.Sprint("cold", rand.IntN(beside.keys))
+				if value, err := clients[i%len(clients)].Get(b.Context(), key).Result(); len(value) != coldRowBytes {
+					b.Errorf("%s has %d bytes: %v", key, len(value), err)
+				}
+				count.Add(1)
 			}
 		})
 	}
@@ -228,6 +253,6 @@ func timeHotKeys(b *testing.B, clients []*redis.Client, read func(*redis.Client)
 		times = append(times, time.Since(began))
 		time.Sleep(200 * time.Microsecond) // so that the samples are spread over time, and not crowded between stalls
 	}
-	readers.Wait()
-	return times
+	running.Wait()
+	return times, count.Load()
 }
