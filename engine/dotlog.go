@@ -35,23 +35,41 @@ func (s *dotLog) Log(p ring.Partition, lacks *causal.Clock, limit int, fn func(L
 		lacks = &causal.Clock{}
 	}
 	old := oldDots{p: p, lacks: lacks, watermark: r.Watermark}
-	prefix := format.AppendSpace(nil, format.SpaceLog, p)
 	var err error
-	if old.it, err = s.sorted.Iter(prefix, format.After(prefix)); err != nil {
-		return err
+	if !r.liveLogHasAll(lacks, s.rows.SpilledTo()) {
+		prefix := format.AppendSpace(nil, format.SpaceLog, p)
+		if old.it, err = s.sorted.Iter(prefix, format.After(prefix)); err != nil {
+			return err
+		}
 	}
 	err = s.mergeLog(r, &old, limit, fn)
-	if err == nil && old.it.Error() != nil {
-		err = sorted.Unreadable(old.it.Error())
-	}
-	s.sorted.CountBlocking(old.it)
-	if cerr := old.it.Close(); err == nil && cerr != nil {
-		err = sorted.Unreadable(cerr)
+	if old.it != nil {
+		s.sorted.CountBlocking(old.it)
+		if cerr := old.it.Close(); err == nil && cerr != nil {
+			err = sorted.Unreadable(cerr)
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("log of partition %d: %w", p, err)
 	}
 	return nil
+}
+
+// fewDots bounds the work of liveLogHasAll.
+const fewDots = 4096
+
+// liveLogHasAll reports whether a clock lacks only a few dots, all of which are in the segments after spilled. That is
+// usual for an owner that is connected. The dots must be indexed.
+func (r *replica) liveLogHasAll(lacks *causal.Clock, spilled uint32) bool {
+	live, known := dotCursor{x: r.dots, lacks: lacks, watermark: r.Watermark, through: spilled}, lacks.Clone()
+	for range fewDots {
+		d, _, ok := live.next()
+		if !ok {
+			return known.Covers(&r.Clock)
+		}
+		known.Add(d)
+	}
+	return false
 }
 
 // mergeLog merges the dots of recycled segments, which are in Pebble, with those of live segments. A dot may be in
@@ -192,11 +210,17 @@ type oldDots struct {
 	p         ring.Partition
 	lacks     *causal.Clock
 	watermark causal.Vector
-	it        *pebble.Iterator
+	it        *pebble.Iterator // nil: there are none
 }
 
-func (o *oldDots) first() (causal.Dot, bool, error) { return o.settle(o.it.First()) }
-func (o *oldDots) next() (causal.Dot, bool, error)  { return o.settle(o.it.Next()) }
+func (o *oldDots) first() (causal.Dot, bool, error) {
+	if o.it == nil {
+		return causal.Dot{}, false, nil
+	}
+	return o.settle(o.it.First())
+}
+
+func (o *oldDots) next() (causal.Dot, bool, error) { return o.settle(o.it.Next()) }
 
 func (o *oldDots) settle(ok bool) (causal.Dot, bool, error) {
 	for ok {
