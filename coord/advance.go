@@ -16,6 +16,7 @@ import (
 //	read, barrier -> locked (a lock was granted meanwhile); after locked, the request begins again as a new operation
 //	read, barrier -> long (a script exceeded its limits); long -> read, barrier, write; see long.go
 //	read, barrier -> held (a key is being voted on); held continues like the phase before it
+//	new, read, barrier -> disk (a group needs rows or pages); disk continues like the phase before it
 //	clocks  -> write
 //	write   -> read (a conflict, or watched keys to check)
 type phase uint8
@@ -29,6 +30,7 @@ const (
 	phaseBarrier                // the clocks of R owners, and then everything in them; see barrier.go
 	phaseLong                   // the end of a long-running script
 	phaseHeld                   // the end of a vote on one of its keys; see proposal.go
+	phaseDisk                   // rows or pages that the driver loads; see disk_wait.go
 	phaseClocks                 // the clocks of R owners, for a flush
 	phaseWrite                  // W acknowledgements of a write, or a majority of votes
 	phaseWriteBack              // R owners holding what a read is about to return
@@ -63,6 +65,7 @@ const (
 	stepDecide    // the read round or the barrier is over: evaluate the command
 	stepReplicate // see replicate
 	stepHeld      // wait for the proposal that holds one of its keys
+	stepDisk      // wait for the rows or pages that the evaluation lacked
 	stepResolve   // the vote on its proposal is over
 	stepTakeOver  // replicate a stored write to the new owners
 	stepWriteBack // see decider.confirm
@@ -129,6 +132,9 @@ func takeSteps(m *Machine, p *operation, s step) {
 		case stepHeld:
 			p.phase = phaseHeld
 			s = heldWait{&m.local}.start(p)
+		case stepDisk:
+			p.phase = phaseDisk
+			s = m.Disk.start(p)
 		case stepResolve:
 			s = resolveProposal(m, p)
 		case stepTakeOver:
@@ -206,8 +212,8 @@ func (m *Machine) begin(op *wire.Op, o origin) *operation {
 // newOperation is begin for a caller that sets retains itself, if the operation does not end at once.
 func newOperation(m *Machine, op *wire.Op, o origin) *operation {
 	var p *operation
-	if n := len(m.free); n > 0 {
-		p, m.free = m.free[n-1], m.free[:n-1]
+	if n := len(m.ops.free); n > 0 {
+		p, m.ops.free = m.ops.free[n-1], m.ops.free[:n-1]
 	} else {
 		p = new(operation)
 	}
@@ -245,8 +251,8 @@ func (m *Machine) release(p *operation) origin {
 	m.ops.remove(p)
 	m.hedger.ended()
 	p.clear()
-	if len(m.free) < maxFree {
-		m.free = append(m.free, p)
+	if len(m.ops.free) < maxFree {
+		m.ops.free = append(m.ops.free, p)
 	}
 	return o
 }

@@ -14,6 +14,7 @@ type decider struct {
 	leases *Leases
 	grants *Grants
 	long   *LongRunner
+	disk   *DiskWaiter
 
 	proposer proposer
 }

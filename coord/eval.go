@@ -21,6 +21,7 @@ type Evaluator struct {
 	call   types.Call  // see run
 	space  types.Space // see evaluate
 	loader groupLoader // likewise
+	disk   Disk        // set during DiskWaiter.evaluate
 	writer int64       // see Writer
 
 	expiryReported func(ring.Partition) int64 // see Notify; nil until then

@@ -35,7 +35,8 @@ type group struct {
 	watched   []wire.KeyRow // see noteWatched
 	won       bool          // it won its vote, and the watched keys are being read again
 
-	queued bool // it has waited for a proposal that was then stored
+	restarts bool // it needs no other node, and begins again without an operation after phaseDisk
+	queued   bool // it has waited for a proposal that was then stored
 	// collected is the vectors of rows that other owners still hold and this node has garbage-collected. A proposal
 	// must cover them to be accepted.
 	collected causal.Vector
@@ -70,7 +71,11 @@ func (e *Evaluator) rowAt(op *wire.Op, g *group, i int) (causal.Row, error) {
 	if i < len(g.overlay) {
 		return g.overlay[i].Row, nil
 	}
-	return e.store.Look(op.Ref().WithKey(g.keys[i].Key))
+	ref := op.Ref().WithKey(g.keys[i].Key)
+	if e.disk != nil {
+		return e.rowInMemory(ref)
+	}
+	return e.store.Look(ref)
 }
 
 // groupRows is the current rows of all of a group's keys, or only of those that it wrote.
@@ -146,10 +151,12 @@ func (d *decider) evaluateGroup(p *operation) step {
 	case d.long.goesFirst(p.op):
 		return stepLock
 	}
-	if err := d.eval.evaluate(d.evalTime(p), p.op, p.group); err != nil {
+	switch missed, err := d.disk.evaluate(d.evalTime(p), p.op, p.group, &p.origin); {
+	case missed:
+		return stepDisk
+	case err != nil:
 		return d.corruptGroup(p, err)
-	}
-	if isLong(d.eval.space.Reply.Err) {
+	case isLong(d.eval.space.Reply.Err):
 		return d.long.detected(p)
 	}
 	return stepDecide

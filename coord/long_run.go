@@ -13,6 +13,8 @@ import (
 // Effects.LongRuns. The driver calls Execute, normally on another goroutine, and then LongRunner.Ran.
 type LongRun struct {
 	Op *wire.Op // stays unchanged until LongRunner.Ran
+	// Prefetch, if the driver sets it, is called by Execute before it reads a row. It may wait for the disk.
+	Prefetch func(wire.Ref)
 
 	// These fields belong to the caller of Execute until LongRunner.Ran.
 	space  types.Space
@@ -63,6 +65,9 @@ func (r *LongRun) Execute(scripts types.Scripts, host LongRunHost) {
 	}
 	r.rules.Scripts = scripts
 	r.space.Row = func(key []byte) (row causal.Row, ok bool) {
+		if r.Prefetch != nil {
+			r.Prefetch(r.Op.Ref().WithKey(key))
+		}
 		host.Exclusive(func() { row, ok = r.load(key) })
 		if ok {
 			r.rows = append(r.rows, wire.KeyRow{Slot: r.Op.Slot, Key: key, Row: row})

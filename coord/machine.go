@@ -106,6 +106,7 @@ type Machine struct {
 	Grants    Grants
 	Buffer    CausalBuffer
 	Long      LongRunner
+	Disk      DiskWaiter
 	responder responder
 	out       sender
 
@@ -123,7 +124,6 @@ type Machine struct {
 	acquirer lockAcquirer
 
 	ops      opTable
-	free     []*operation // ended operations, cleared for reuse
 	prefetch prefetcher
 	hedger   hedger
 }
@@ -163,6 +163,8 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 		locking: map[ring.Slot]uint64{},
 	}
 	m.decider = decider{local: l, view: view, out: out, eval: eval, leases: &m.Leases, grants: grants, long: &m.Long}
+	m.Disk = DiskWaiter{heldWait: heldWait{l}, host: m, eval: eval, ops: &m.ops, gate: &m.gate, view: view}
+	m.decider.disk = &m.Disk
 	m.decider.proposer = proposer{
 		local: l, view: view, eval: eval, leases: &m.Leases, writer: &m.writer, responder: &m.responder,
 	}
@@ -175,7 +177,7 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.handlers = [phaseCount]handler{
 		phaseForward: &m.forwarder, phaseParked: &m.forwarder, phaseRead: &m.reader, phaseClocks: &m.flusher,
 		phaseBarrier: &m.barrier, phaseWrite: &m.writer, phaseWriteBack: &m.writer, phaseLocked: &m.gate,
-		phaseLong: &m.Long, phaseHeld: heldWait{l},
+		phaseLong: &m.Long, phaseHeld: heldWait{l}, phaseDisk: &m.Disk,
 	}
 	return m
 }

@@ -55,6 +55,7 @@ type origin struct {
 
 	claim     *slotClaim // under which the request waits for locks, or passes them; nil: none
 	long      longState
+	diskWaits uint8 // see maxDiskWaits
 	partition ring.Partition
 	deadline  int64
 	known     bool // the partition's first owner has what the result reveals, so no lease grant withholds it

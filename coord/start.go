@@ -115,8 +115,13 @@ func (m *Machine) startGroup(op *wire.Op, o origin) {
 		return
 	}
 	g := &group{current: true}
-	err := m.Eval.evaluate(m.wall(), op, g)
+	missed, err := m.Disk.evaluate(m.wall(), op, g, &o)
 	switch res := wire.Reply(m.Eval.space.Reply); {
+	case missed:
+		g.restarts = o.claim == nil // a restart would give the claim up
+		p := m.begin(op, o)
+		p.group = g
+		m.advance(p, stepDisk)
 	case err != nil && !writes:
 		m.rerouteCorrupt(op, o, err)
 	case err != nil:

@@ -7,7 +7,8 @@ type opTable struct {
 	oldest, newest *operation
 	last           uint64 // the newest ID
 	n              int
-	ids            []uint64 // scratch space for all
+	free           []*operation // ended operations, cleared for reuse
+	ids            []uint64     // scratch space for all
 }
 
 const minSlots = 64

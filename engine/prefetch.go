@@ -67,9 +67,12 @@ func (l *Loader) PagedRow(ref Ref) (causal.Row, *causal.Replica) {
 
 // PrefetchPages calls read in the background. The pages that it reads of a PagedRow are then in memory.
 func (l *Loader) PrefetchPages(w *Wait, read func()) {
-	if !l.accepts() {
-		return
+	if l.accepts() {
+		l.readPages(w, read)
 	}
+}
+
+func (l *Loader) readPages(w *Wait, read func()) {
 	fits := false
 	l.start(w, &diskRead{
 		run: func() int {
@@ -86,9 +89,12 @@ func (l *Loader) PrefetchPages(w *Wait, read func()) {
 // manyPageBytes is how much a PrefetchPages may load before its first pages may have left the cache again.
 const manyPageBytes = 4 << 20
 
+// HasPages reports whether any row may have pages.
+func (l *Loader) HasPages() bool { return l.rows.Pages.Any() }
+
 // PagingReads grows whenever a page is read from disk, or a row that may have pages.
 func (l *Loader) PagingReads() int64 {
-	if !l.rows.Pages.Any() {
+	if !l.HasPages() {
 		return 0
 	}
 	pages, _ := l.rows.Pages.Loads()
@@ -122,7 +128,7 @@ func (l *Loader) PrefetchLog(w *Wait, p ring.Partition, lacks *causal.Clock, lim
 	if !l.accepts() || r == nil || lacks.Covers(&r.Clock) {
 		return
 	}
-	if l.indexDots(); int(r.logged.n) <= r.dots.size() {
+	if l.indexDots(); r.liveLogHasAll(lacks, l.rows.SpilledTo()) {
 		return
 	}
 	old := oldDots{p: p, lacks: new(lacks.Clone()), watermark: r.Watermark}

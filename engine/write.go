@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"shoal/engine/format"
+	"shoal/engine/pages"
 	"shoal/engine/rows"
 	"shoal/internal/causal"
 	"shoal/ring"
@@ -17,6 +18,9 @@ func (s *writer) Put(ref Ref, row causal.Row, dots []causal.Dot) {
 	s.prefetching.wrote = true
 	if row.Large() && len(dots) >= manyDots {
 		dots = s.tick.condense(r, ref, dots)
+	}
+	if row.Paged() {
+		row = pages.Unguarded(row)
 	}
 	s.put(r, ref.Partition, s.rows.Name(ref), row, dots)
 	s.noteOwn(r, dots)

@@ -3,6 +3,7 @@ package node
 import (
 	"container/list"
 
+	"shoal/coord"
 	"shoal/engine"
 	"shoal/internal/member"
 	"shoal/internal/types"
@@ -24,7 +25,7 @@ type diskWaits struct {
 	clients  list.List    // of *waitingBatch, oldest first
 	finished int64        // reads, at the last call of active
 
-	pagingReads, pagingUntil int64 // see begin
+	paging rehearsalPolicy
 
 	peers map[ring.NodeID]*peerBacklog
 	bytes int // of the frames that have waiting messages
@@ -37,8 +38,6 @@ const (
 	// diskWaitTimeouts bounds, in Timeouts, how long a client waits for the loader.
 	diskWaitTimeouts = 10
 )
-
-const errSlowDisk = "the node's disk is too slow to read the keys; nothing was written"
 
 // newWait hands over the spare Wait.
 func (d *diskWaits) newWait() *engine.Wait {
@@ -112,7 +111,7 @@ func (d *diskWaits) expire(now int64) {
 	for at := d.clients.Front(); at != nil && now-at.Value.(*waitingBatch).since >= d.maxWait; at = d.clients.Front() {
 		b := d.clients.Remove(at).(*waitingBatch)
 		b.wait.Done = nil // the operations belong to the client again
-		d.fail(b.token, len(b.ops), wire.Result{Status: wire.TryAgain, Err: errSlowDisk})
+		d.fail(b.token, len(b.ops), wire.Result{Status: wire.TryAgain, Err: coord.ErrSlowDisk})
 	}
 }
 

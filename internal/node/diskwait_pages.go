@@ -13,24 +13,49 @@ import (
 // Only a command or a merge knows which pages of a large row it needs. Both are pure, so they can be rehearsed: first
 // under the lock, on the pages in memory, and if one is missing, in the loader, which brings them all into the cache.
 
-// pagingFor is how many ms after a read from disk requests are rehearsed. Rehearsing doubles the work on a paged row,
-// which a node whose working set is in memory should not pay.
-const pagingFor = 10_000
+// rehearsalPolicy decides which requests are rehearsed. Rehearsing doubles the work on a paged row, which a busy node
+// whose working set is in memory should not pay.
+type rehearsalPolicy struct {
+	reads    int64 // Loader.PagingReads at the last request
+	allUntil int64 // all requests are rehearsed until then
+	second   int64 // of the last request
+	sampled  int   // keys that were examined in that second
+}
+
+const (
+	pagingFor     = 10_000 // ms after a read from disk in which all requests are rehearsed
+	keysPerSecond = 2000   // examined at other times
+)
+
+// update takes the time of a request, and Loader.PagingReads.
+func (p *rehearsalPolicy) update(now, reads int64) {
+	if reads != p.reads {
+		p.reads, p.allUntil = reads, now+pagingFor
+	}
+	if now/1000 != p.second {
+		p.second, p.sampled = now/1000, 0
+	}
+}
+
+func (p *rehearsalPolicy) applies(now int64) bool {
+	return now < p.allUntil || p.sampled < keysPerSecond
+}
 
 // begin notes the time of a request, and reports whether its rows or pages may be missing from memory.
 func (d *diskWaits) begin(now int64) (mayMiss bool) {
-	if reads := d.loader.PagingReads(); reads != d.pagingReads {
-		d.pagingReads, d.pagingUntil = reads, now+pagingFor
-	}
 	d.now = now
-	return now < d.pagingUntil || !d.loader.InMemory()
+	d.paging.update(now, d.loader.PagingReads())
+	return d.rehearses() || !d.loader.InMemory()
 }
+
+func (d *diskWaits) rehearses() bool { return d.loader.HasPages() && d.paging.applies(d.now) }
 
 // pagedRow returns a row whose pages should be prefetched, with its replica; nil if there is none.
 func (d *diskWaits) pagedRow(ref wire.Ref) (causal.Row, *causal.Replica) {
-	if d.now >= d.pagingUntil {
+	if !d.rehearses() {
 		return causal.Row{}, nil
 	}
+	d.paging.sampled++
 	return d.loader.PagedRow(ref)
 }
 

@@ -105,6 +105,9 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 			x.tick(x.disk.resume)
 		}
 	})
+	m.Coord.Disk.Use(engine.NewMisses(x.disk.loader, func(miss uint64, failed bool) {
+		m.Coord.Disk.Loaded(x.disk.now, miss, failed)
+	}))
 	x.scans = newScans(x.env, x.store, m.Syncer.InSync)
 	x.relay = relay{
 		env: x.env, member: m, store: x.store, server: server,

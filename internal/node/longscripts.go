@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"shoal/coord"
+	"shoal/engine"
 	"shoal/internal/script"
 	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -56,6 +58,10 @@ func (x *executor) runLong(run *coord.LongRun, evaluator *script.Evaluator) {
 	evaluator.Full = func(slot ring.Slot) (full bool) {
 		x.locked(func() { full = x.evictor.refusesScriptWrite(slot) })
 		return full
+	}
+	loads := newLoadWaiter(x)
+	run.Prefetch = func(ref wire.Ref) {
+		loads.await(func(l *engine.Loader, w *engine.Wait) { l.Prefetch(w, ref) })
 	}
 	void := func(now time.Time) (err error) {
 		if now.Sub(checked) >= voidCheckEvery {

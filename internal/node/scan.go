@@ -1,8 +1,6 @@
 package node
 
 import (
-	"time"
-
 	"shoal/coord"
 	"shoal/engine"
 	"shoal/internal/types"
@@ -96,23 +94,13 @@ func (b *backend) awaitPages(n int, request func(now int64, token uint64)) []coo
 // prefetchPages waits, for at most the timeout, until this node can list its own rows of some pages without reading
 // the disk under the lock.
 func (b *backend) prefetchPages(from ring.Cursor, m *ring.Map, partitions, limit int) {
-	done, pending := make(chan struct{}), false
-	w := &engine.Wait{Done: func() { close(done) }}
-	b.exec.locked(func() {
+	newLoadWaiter(b.exec).await(func(l *engine.Loader, w *engine.Wait) {
 		first := m.PartitionOfSlot(from.Slot())
 		for p := first; p < first+ring.Partition(partitions); p++ {
-			b.exec.disk.loader.PrefetchList(w, p, from, limit, listBytes)
+			l.PrefetchList(w, p, from, limit, listBytes)
 			from = partitionEnd(m, p)
 		}
-		pending = w.Pending()
 	})
-	if pending {
-		select {
-		case <-done:
-		case <-b.tasks.ctx.Done():
-		case <-time.After(b.opts.Timeout):
-		}
-	}
 }
 
 func partitionEnd(m *ring.Map, p ring.Partition) ring.Cursor {

@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/redis/go-redis/v9"
+	"golang.org/x/sync/errgroup"
 
 	"shoal/internal/node"
 )
@@ -61,7 +62,10 @@ type coldNodes struct {
 	deleted  int
 }
 
-const coldKeys = 120
+const coldKeys = 200
+
+// chainKeys is the number of further cold keys, of which each but the last holds the name of the next.
+const chainKeys = 35
 
 func coldKey(i int) string { return fmt.Sprint("{cold}", i) }
 
@@ -91,6 +95,12 @@ func newColdNodes(w *world, nodes int) *coldNodes {
 	for i := range coldKeys {
 		do(w.t, c, "SET", coldKey(i), coldValue(coldKey(i)))
 	}
+	addElements(w.t, x.machines[0], "HSET", "{cold}scripted", hashField)
+	addElements(w.t, x.machines[0], "HSET", "{cold}whole", hashField)
+	for i := range chainKeys - 1 {
+		do(w.t, c, "SET", fmt.Sprint("{cold}chain", i), coldValue(fmt.Sprint("{cold}chain", i+1)))
+	}
+	do(w.t, c, "SET", fmt.Sprint("{cold}chain", chainKeys-1), coldValue(""))
 	// Fill the log until a checkpoint has the keys, displace them from memory, and then make room again.
 	filler := strings.Repeat("f", 32<<10)
 	for range 450 {
@@ -201,6 +211,66 @@ func (x *coldNodes) checkPages(c *redis.Client) {
 	want(x.t, c, "new", "HGET", "{cold}hash", "f500")
 }
 
+// checkScripts runs scripts on keys that they do not declare, and on pages.
+func (x *coldNodes) checkScripts(c *redis.Client) {
+	key := x.key()
+	x.command(c, coldValue(key), "EVAL_RO", "return redis.call('GET', ARGV[1])", 1, "{cold}hot", key)
+	key = x.key()
+	x.command(c, len(coldValue(key))+1, "EVAL",
+		"redis.call('INCR', ARGV[1] .. 'runs'); return redis.pcall('APPEND', ARGV[1], '!')", 1, "{cold}hot", key)
+	want(x.t, c, "1", "GET", key+"runs")
+
+	// More keys than a request may wait for one by one.
+	args, size := []any{"EVAL", `local n = 0
+		for _, key in ipairs(ARGV) do n = n + redis.call('STRLEN', key) end
+		return n`, 1, "{cold}hot"}, 0
+	for range 40 {
+		key = x.key()
+		args, size = append(args, key), size+len(coldValue(key))
+	}
+	x.command(c, size, args...)
+
+	x.command(c, opaque(1), "EVAL", "return redis.call('HGET', KEYS[1], 'f1')", 1, "{cold}scripted")
+	x.command(c, 0, "EVAL", "return redis.pcall('HSET', KEYS[1], 'f1500', 'new')", 1, "{cold}scripted")
+	want(x.t, c, "new", "HGET", "{cold}scripted", "f1500")
+	x.command(c, do(x.t, c, "HLEN", "{cold}scripted"), "EVAL", "return #redis.call('HVALS', KEYS[1])", 1, "{cold}whole")
+
+	// A long script reads its rows outside the lock too.
+	key = x.key()
+	want(x.t, c, coldValue(key), "EVAL",
+		"for i = 1, 4e6 do end; return redis.call('GET', ARGV[1])", 1, "{cold}hot", key)
+	x.checkNothingBlocked("a long script")
+
+	// The first miss after a pause.
+	time.Sleep(11 * time.Second)
+	x.command(c, opaque(700), "HGET", "{cold}scripted", "f700")
+}
+
+// checkQueue has more workers take a cold job each than a request may wait for.
+func (x *coldNodes) checkQueue(c *redis.Client) {
+	const workers = 40
+	size := 0
+	for range workers {
+		key := x.key()
+		do(x.t, c, "RPUSH", "{cold}queue", key)
+		size += len(coldValue(key))
+	}
+	x.whileHeld("workers of a queue", func() (any, error) {
+		var taken atomic.Int64
+		var all errgroup.Group
+		for range workers {
+			all.Go(func() error {
+				n, err := c.Eval(background, "return redis.call('STRLEN', redis.call('LPOP', KEYS[1]))",
+					[]string{"{cold}queue"}).Int64()
+				taken.Add(n)
+				return err
+			})
+		}
+		err := all.Wait()
+		return taken.Load(), err
+	}, size)
+}
+
 func (x *coldNodes) checkOverlap(c *redis.Client) {
 	args := []any{"MGET"}
 	for range 64 {
@@ -217,7 +287,7 @@ func (x *coldNodes) checkListing(c *redis.Client) {
 	x.whileHeld("KEYS", func() (any, error) {
 		keys, err := c.Keys(background, "{cold}*[0-9]").Result()
 		return len(keys), err
-	}, coldKeys-x.deleted)
+	}, coldKeys+chainKeys-x.deleted)
 }
 
 func TestColdKeysDoNotStopOneNode(t *testing.T) {
@@ -227,6 +297,8 @@ func TestColdKeysDoNotStopOneNode(t *testing.T) {
 		c := n1.client(func(o *redis.Options) { o.ReadTimeout = time.Minute })
 		x.checkCommands(c)
 		x.checkPages(c)
+		x.checkScripts(c)
+		x.checkQueue(n1.client(manyConnections))
 		x.checkOverlap(c)
 
 		key, release := x.key(), disk.hold(t)
@@ -236,10 +308,11 @@ func TestColdKeysDoNotStopOneNode(t *testing.T) {
 
 		x.checkListing(c)
 
-		// A key that a script computes is read under the lock.
-		key = x.key()
-		want(t, c, coldValue(key), "EVAL", "return redis.call('GET', ARGV[1])", 1, "{cold}hot", key)
-		if got := infoField(t, c, "stats", "disk_reads_blocking"); got != fmt.Sprint(x.blocking[0]+1) {
+		// A script that finds each key in the previous one waits 32 times, and reads the other keys under the lock.
+		want(t, c, chainKeys, "EVAL", `local n, key = 0, '{cold}chain0'
+			while key do n, key = n + 1, string.match(redis.call('GET', key), '^[^.]+') end
+			return n`, 1, "{cold}hot")
+		if got := infoField(t, c, "stats", "disk_reads_blocking"); got != fmt.Sprint(x.blocking[0]+chainKeys-32) {
 			t.Errorf("disk_reads_blocking went from %d to %s", x.blocking[0], got)
 		}
 
@@ -262,6 +335,8 @@ func TestColdKeysDoNotStopThreeNodes(t *testing.T) {
 			x.checkCommands(c)
 		}
 		x.checkPages(x.machines[1].client())
+		x.checkScripts(x.machines[2].client())
+		x.checkQueue(x.machines[0].client(manyConnections))
 		x.checkOverlap(x.machines[0].client())
 		for i := range x.machines {
 			x.checkSlowReplica(i)
