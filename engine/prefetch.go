@@ -106,6 +106,42 @@ func (l *Loader) PrefetchList(w *Wait, p ring.Partition, from ring.Cursor, limit
 	l.prefetchRows(w, p, format.AppendCursor(nil, p, from), limit, maxBytes)
 }
 
+// PrefetchRandom prepares Sampler.RandomKey. It reads up to maxBytes at each place where draw.searchDisk may look.
+func (l *Loader) PrefetchRandom(w *Wait, p ring.Partition, from ring.Cursor, maxBytes int) {
+	if !l.accepts() || l.InMemory() || l.replicas.of(p) == nil {
+		return
+	}
+	var chunks []*sorted.Chunk
+	size := 0
+	// readAround reads from a cursor on and around the end of the partition, and returns the first name, if any.
+	readAround := func(at ring.Cursor, rows int) (first []byte) {
+		for _, at := range []ring.Cursor{at, 0} {
+			c := l.sorted.ReadChunk(format.AppendCursor(nil, p, at), endOf(p), rows, maxBytes)
+			if chunks, size = append(chunks, c), size+c.Size(); first == nil {
+				first = c.First()
+			}
+			if !c.Reaches(endOf(p)) {
+				break
+			}
+		}
+		return first
+	}
+	l.start(w, &diskRead{
+		run: func() int {
+			if first := readAround(from, 0); first != nil {
+				readAround(inSlot(format.SlotOfRow(first), from), randomChoices*sampleLooks)
+			}
+			return size
+		},
+		finish: func() bool {
+			for _, c := range chunks {
+				l.sorted.Offer(c)
+			}
+			return true
+		},
+	})
+}
+
 // PrefetchRange prepares Range.
 func (l *Loader) PrefetchRange(w *Wait, p ring.Partition, first bool, after Ref, limit, maxBytes int) {
 	from := format.AppendSlot(nil, format.SpaceData, p, 0)

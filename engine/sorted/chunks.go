@@ -31,6 +31,17 @@ const (
 // Size returns the chunk's memory in bytes.
 func (c *Chunk) Size() int { return c.size }
 
+// First returns the name of the chunk's first row, or nil if it has none.
+func (c *Chunk) First() []byte {
+	if len(c.rows) == 0 {
+		return nil
+	}
+	return c.rows[0].name
+}
+
+// Reaches reports whether the chunk has all rows up to a name.
+func (c *Chunk) Reaches(to []byte) bool { return bytes.Compare(c.to, to) >= 0 }
+
 // ReadChunk reads the first rows of [from, to): limit of them, or fewer if they reach maxBytes, and one more, which a
 // scan needs to see that it must stop. It ends before anything unreadable. Any goroutine may call it.
 func (x *Store) ReadChunk(from, to []byte, limit, maxBytes int) *Chunk {

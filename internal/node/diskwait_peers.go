@@ -225,6 +225,10 @@ func (d *diskWaits) eachRow(msg *wire.Message, fn func(ref wire.Ref, in *causal.
 func (d *diskWaits) prefetchRanges(w *engine.Wait, msg *wire.Message) {
 	switch msg.Kind {
 	case wire.MsgList:
+		if msg.Has(wire.FlagRandom) {
+			d.loader.PrefetchRandom(w, msg.Partition, ring.Cursor(msg.Digest), listBytes)
+			return
+		}
 		d.loader.PrefetchList(w, msg.Partition, ring.Cursor(msg.Digest), int(min(msg.Compare.At, listRows)), listBytes)
 	case wire.MsgFullSync:
 		d.loader.PrefetchRange(w, msg.Partition, msg.Digest == 0, msg.Ref(), fullSyncRows, fullSyncBytes)

@@ -235,8 +235,10 @@ func (b *backend) randomKey(db int, draw func() ring.Cursor) (out resp.Page) {
 	m := b.Ring()
 	for try := 0; m != nil && try < sampleTries && len(out.Keys) == 0; try++ {
 		from := draw()
+		p := m.PartitionOfSlot(from.Slot())
+		newLoadWaiter(b.exec).await(func(l *engine.Loader, w *engine.Wait) { l.PrefetchRandom(w, p, from, listBytes) })
 		page := b.awaitPages(1, func(now int64, token uint64) {
-			b.exec.scans.lister.Random(now, token, m.PartitionOfSlot(from.Slot()), from, db, sampleKeys)
+			b.exec.scans.lister.Random(now, token, p, from, db, sampleKeys)
 		})[0]
 		if page.Status != wire.OK {
 			break

@@ -57,7 +57,7 @@ type coldNodes struct {
 	t        *testing.T
 	machines []*machine
 	disks    []*slowReads
-	blocking []int64 // each node's count when the keys had become cold
+	blocking []int64 // each node's count at resetCounts
 	used     int
 	deleted  int
 }
@@ -113,11 +113,17 @@ func newColdNodes(w *world, nodes int) *coldNodes {
 	}
 	do(w.t, c, "SET", "{cold}hot", 0)
 	time.Sleep(5 * time.Second)
+	x.resetCounts()
+	return x
+}
+
+// resetCounts makes checkNothingBlocked ignore the reads so far.
+func (x *coldNodes) resetCounts() {
+	x.blocking = nil
 	for i, m := range x.machines {
 		x.disks[i].underLock.Store(0)
 		x.blocking = append(x.blocking, m.status().BlockingReads)
 	}
-	return x
 }
 
 // key returns a key that is still cold.
@@ -284,6 +290,12 @@ func (x *coldNodes) checkOverlap(c *redis.Client) {
 }
 
 func (x *coldNodes) checkListing(c *redis.Client) {
+	for range 10 {
+		if err := c.RandomKey(background).Err(); err != nil {
+			x.t.Fatal(err)
+		}
+	}
+	x.checkNothingBlocked("RANDOMKEY")
 	x.whileHeld("KEYS", func() (any, error) {
 		keys, err := c.Keys(background, "{cold}*[0-9]").Result()
 		return len(keys), err
@@ -306,8 +318,6 @@ func TestColdKeysDoNotStopOneNode(t *testing.T) {
 		release()
 		want(t, c, coldValue(key), "GET", key)
 
-		x.checkListing(c)
-
 		// A script that finds each key in the previous one waits 32 times, and reads the other keys under the lock.
 		want(t, c, chainKeys, "EVAL", `local n, key = 0, '{cold}chain0'
 			while key do n, key = n + 1, string.match(redis.call('GET', key), '^[^.]+') end
@@ -315,6 +325,8 @@ func TestColdKeysDoNotStopOneNode(t *testing.T) {
 		if got := infoField(t, c, "stats", "disk_reads_blocking"); got != fmt.Sprint(x.blocking[0]+chainKeys-32) {
 			t.Errorf("disk_reads_blocking went from %d to %s", x.blocking[0], got)
 		}
+		x.resetCounts()
+		x.checkListing(c)
 
 		// A node that stops finishes the batches that wait for the disk.
 		time.AfterFunc(100*time.Millisecond, disk.hold(t))
