@@ -51,3 +51,23 @@ func growBulk(b []byte, n int) []byte {
 	CopyBytes(grown, b)
 	return grown
 }
+
+// bulkItems is the number of versions or dots that are copied at once.
+const bulkItems = 4096
+
+// CloneVersions is a preemptible slices.Clone.
+func CloneVersions(versions []Version) []Version {
+	clone := make([]Version, 0, len(versions))
+	for part := range slices.Chunk(versions, bulkItems) {
+		clone = append(clone, part...)
+	}
+	return clone
+}
+
+// ReserveDots makes room for n more dots if they are many, so that append does not copy them again and again.
+func ReserveDots(dots []Dot, n int) []Dot {
+	if n < bulkItems || cap(dots)-len(dots) >= n {
+		return dots
+	}
+	return append(make([]Dot, 0, len(dots)+n+n/16), dots...) // a few more usually follow
+}

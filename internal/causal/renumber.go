@@ -12,6 +12,7 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 	if c.since != nil && c.since.whole || c.Text != nil && isNew(c.Text.base) {
 		*c = c.Flat()
 	}
+	dots = ReserveDots(dots, len(c.Versions))
 	var put []written
 	if c.Elements != nil && c.since != nil {
 		put, _ = c.since.net() // sorted by dot, so the new ones are contiguous

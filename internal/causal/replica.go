@@ -168,7 +168,7 @@ func (r *Replica) admit(row, in Row, lost func(Dot) bool) Admitted {
 		has := len(held) > 0 && held[0].Dot == v.Dot
 		seen := has || r.Clock.Contains(v.Dot) // the clock contains every dot of the row
 		if !seen {
-			out.Fresh = append(out.Fresh, v.Dot)
+			out.Fresh = append(ReserveDots(out.Fresh, len(in.Versions)-i), v.Dot)
 		}
 		if has && !sameValue(&held[0], v) {
 			out.TwoValues = true

@@ -100,6 +100,7 @@ func (n *Node) transportConfig(h *peerHandler) tcp.Config {
 		Name:       n.book.nameOf,
 		Loop:       n.exec.loop,
 		MaxFrame:   wire.MaxFrame,
+		FrameSize:  wire.FirstMessageEnd,
 		Progress:   n.progress,
 		OnFrame:    n.exec.onFrame,
 		OnUp:       h.onUp,

@@ -30,7 +30,7 @@ func (c *Call) fetch() {
 		return
 	}
 	context := c.Row.Context().Append(nil)
-	row := causal.Row{Versions: slices.Clone(values)}
+	row := causal.Row{Versions: causal.CloneVersions(values)}
 	for i := range row.Versions {
 		row.Versions[i].Dot = causal.Dot{Actor: 1, Seq: uint64(i + 1)}
 	}

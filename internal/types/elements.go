@@ -372,8 +372,10 @@ func (c *Call) compose(kept, fresh []causal.Version) {
 	for at > 0 && kept[at-1].Dot.Actor > c.Last.Actor {
 		at--
 	}
-	c.After = causal.Row{
-		Versions: slices.Insert(kept, at, fresh...),
-		Vector:   slices.Clone(c.Row.Vector).With(fresh[len(fresh)-1].Dot),
+	if cap(kept) == 0 {
+		kept = causal.CloneVersions(fresh)
+	} else {
+		kept = slices.Insert(kept, at, fresh...)
 	}
+	c.After = causal.Row{Versions: kept, Vector: slices.Clone(c.Row.Vector).With(fresh[len(fresh)-1].Dot)}
 }

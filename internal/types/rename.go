@@ -40,13 +40,8 @@ func rename(s *Space, args [][]byte) Reply {
 		return *refusal
 	case string(args[0]) == string(args[1]):
 		return Reply{Form: OK}
-	case mustWaitFor(s, args[0]):
-		return replyTooLong
 	}
-	values := s.contents(args[0])
-	s.On(args[0], leave)
-	s.On(args[1], func(c *Call) { c.overwriteWith(values, "rename_to") })
-	return Reply{Form: OK}
+	return moveContents(s, args[0], args[1], (*Call).overwriteWith, Reply{Form: OK})
 }
 
 // renameNew is a conditional write, like COPY without REPLACE: only one concurrent client gets the new name.
@@ -57,13 +52,19 @@ func renameNew(s *Space, args [][]byte) Reply {
 		return *refusal
 	case !s.free(args[1]):
 		return Reply{Form: Int}
-	case mustWaitFor(s, args[0]):
+	}
+	return moveContents(s, args[0], args[1], (*Call).claimAs, Reply{Form: Int, Int: 1})
+}
+
+// moveContents removes one key, has write store its contents under another, and returns done.
+func moveContents(s *Space, from, to []byte, write func(*Call, []causal.Version, string), done Reply) Reply {
+	if mustWaitFor(s, from) {
 		return replyTooLong
 	}
-	values := s.contents(args[0])
-	s.On(args[0], leave)
-	s.On(args[1], func(c *Call) { c.claimAs(values, "rename_to") })
-	return Reply{Form: Int, Int: 1}
+	values := s.contents(from)
+	s.On(from, leave)
+	s.On(to, func(c *Call) { write(c, values, "rename_to") })
+	return done
 }
 
 func copyKey(s *Space, args [][]byte) Reply {
@@ -175,7 +176,8 @@ func (c *Call) overwriteWith(values []causal.Version, event string) {
 func (c *Call) overwrite(values []causal.Version) {
 	keep := causal.NewestTTL(c.Row.Versions) == nil &&
 		!slices.ContainsFunc(values, func(v causal.Version) bool { return !v.Kind.Element() })
-	fresh := make([]causal.Version, 0, len(values)+1)
+	fresh := make([]causal.Version, 0, len(values)+2)
+	c.Dots = causal.ReserveDots(c.Dots, len(values))
 	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Counts() }) {
 		t := c.version(causal.KindTombstone)
 		c.over(&t, c.Row.Versions)

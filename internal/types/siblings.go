@@ -105,7 +105,7 @@ func byHLC(versions []causal.Version) []causal.Version {
 	if len(versions) < 2 {
 		return versions
 	}
-	versions = slices.Clone(versions)
+	versions = causal.CloneVersions(versions)
 	slices.SortFunc(versions, func(a, b causal.Version) int { return a.Compare(&b) })
 	return versions
 }

@@ -73,11 +73,21 @@ func (h Header) Stamp(frame []byte, room int) {
 	h.append(frame[:room])
 }
 
+// firstBodyAt is the offset of the first message's body in a frame, after its kind, flags and length.
+const firstBodyAt = headerSize + 6
+
+// FirstMessageEnd returns the offset at which a frame's first message claims to end, or 0 if start is too short.
+func FirstMessageEnd(start []byte) int {
+	if len(start) < firstBodyAt {
+		return 0
+	}
+	return firstBodyAt + int(binary.BigEndian.Uint32(start[firstBodyAt-4:]))
+}
+
 // HeavyFrame reports whether a frame is a single message with a heavy collection, and returns its header if so. It
 // decodes no rows.
 func HeavyFrame(frame []byte, heavy causal.HeavyFrom) (_ Header, is bool) {
-	const bodyAt = headerSize + 6 // after the kind, the flags and the length
-	if len(frame) < bodyAt+heavy.MinEncoded() || int(binary.BigEndian.Uint32(frame[bodyAt-4:])) != len(frame)-bodyAt ||
+	if len(frame) < firstBodyAt+heavy.MinEncoded() || FirstMessageEnd(frame) != len(frame) ||
 		Kind(frame[headerSize]) == MsgOp {
 		return Header{}, false
 	}

@@ -12,11 +12,12 @@ const maxStreams = 4
 // keepBuffer is the largest buffer that a writer keeps for later use.
 const keepBuffer = 4 << 20
 
-// assembly reassembles fragments. It holds at most maxStreams frames of at most max bytes, and allocates only for bytes
-// that have arrived.
+// assembly reassembles fragments. It holds at most maxStreams frames of at most max bytes, and allocates in proportion
+// to the bytes that have arrived.
 type assembly struct {
-	max  int
-	open []stream
+	max    int
+	sizeOf func(start []byte) int // see Config.FrameSize
+	open   []stream
 }
 
 type stream struct {
@@ -40,7 +41,7 @@ func (a *assembly) add(h header, payload []byte) ([]byte, error) {
 	}
 	// Growing by append would copy a large frame five times.
 	if len(s.data) > 0 && cap(s.data)-len(s.data) < len(payload) {
-		s.data = causal.GrowBytes(s.data, max(len(s.data), len(payload)))
+		s.data = causal.GrowBytes(s.data, max(a.expected(s.data), len(payload)))
 	}
 	s.data = append(s.data, payload...)
 	if h.more {
@@ -49,6 +50,20 @@ func (a *assembly) add(h header, payload []byte) ([]byte, error) {
 	frame := s.data
 	a.open = append(a.open[:i], a.open[i+1:]...)
 	return frame, nil
+}
+
+// maxGrowth bounds the room for a frame, as a multiple of what has arrived.
+const maxGrowth = 32
+
+// expected returns how many more bytes to make room for. Growing stalls the event loop while it copies, so a frame gets
+// its announced size early.
+func (a *assembly) expected(start []byte) int {
+	if a.sizeOf != nil {
+		if size := a.sizeOf(start); size > len(start) && size <= min(a.max, maxGrowth*len(start)) {
+			return size - len(start)
+		}
+	}
+	return len(start)
 }
 
 func (a *assembly) find(id uint16) int {

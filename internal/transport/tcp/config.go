@@ -76,6 +76,9 @@ type Config struct {
 	IsLoopback func(net.Addr) bool // nil: the address is a loopback IP
 
 	MaxFrame int // bytes of one frame; 0: DefaultMaxFrame
+	// FrameSize, if set, returns a lower bound on the size of the frame that begins with these bytes. It only saves
+	// copying.
+	FrameSize func(start []byte) int
 	// MaxQueued bounds the bytes queued for one peer. Frames larger than FragmentSize have a separate allowance of the
 	// same size. 0 means DefaultMaxQueued.
 	MaxQueued int

@@ -131,6 +131,7 @@ func (t *Transport) runReader(id ring.NodeID, l *link) error {
 // read delivers frames until the connection ends, and returns the cause.
 func (t *Transport) read(id ring.NodeID, l *link) error {
 	rd := newReader(l.conn, t.cfg.MaxFrame, t.cfg.DownAfter)
+	rd.parts.sizeOf = t.cfg.FrameSize
 	rd.onPing = t.beats.heard
 	if t.tracksProgress(l) {
 		rd.onPosition = func(position uint64) {
