@@ -39,8 +39,14 @@ func (r *LongRun) settle(host LongRunHost) {
 			r.skipTo = causal.Dot{Actor: r.last.Actor, Seq: seq}
 		}
 	})
-	if r.skipTo.Seq != 0 {
-		r.space.Settle(r.skipTo)
+	if r.skipTo.Seq == 0 {
+		return
+	}
+	r.space.Settle(r.skipTo)
+	for _, c := range r.space.Changes() {
+		if r.cfg.Prewrite != nil && c.After.Large() {
+			r.cfg.Prewrite(r.Op.Ref().WithKey(c.Key), c.After)
+		}
 	}
 }
 

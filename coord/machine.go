@@ -71,6 +71,9 @@ type Config struct {
 	// Panicked is called on the panicking stack when a command panics; the command then returns an error. If it is
 	// nil, the panic propagates.
 	Panicked func(code types.Code, cause any)
+	// Prewrite, if set, is told of a heavy collection that will probably be stored, so that Store.Put has less to do.
+	// It is called outside the tick, and changes no outcome.
+	Prewrite func(ref wire.Ref, row causal.Row)
 	// Proposed, if set, is told of each row that is sent to a vote before it is stored, with its new dots.
 	Proposed func(ref wire.Ref, row causal.Row, dots []causal.Dot)
 }

@@ -248,6 +248,7 @@ func (s *checkpoints) finish() {
 	s.cap.note(r)
 	s.noteCompactions(r)
 	s.wal.Recycle(r.through)
+	s.rowFiles.Recycle(r.through)
 	s.indexDots() // including the dots of the recycled segments
 	s.forgetting = s.Partitions()
 	s.stats.spills.Add(1)

@@ -49,6 +49,10 @@ func (c *change) edit(t testing.TB, key string, size int) {
 		c.next.newest[key+"/"+name] = d
 	}
 	row, dots := w.end()
+	if len(dots) > 0 && dots[0].Seq%4 == 0 { // as after a merge, which is logged in full
+		row = row.Flat().ToLarge(c.s.opt.largeLeast)
+		c.s.Prewrite(refOf(0, key), row)
+	}
 	c.s.Put(refOf(0, key), row, dots)
 	for _, d := range dots {
 		c.next.log(d)
@@ -169,7 +173,7 @@ func differences(t testing.TB, b []byte, num uint32) (n int) {
 			var err error
 			body, err = e.Decode(body, true)
 			must(t, err)
-			if e.Kind != format.EntryPut || len(e.Block) == 0 {
+			if e.Kind != format.EntryPut || len(e.Block) == 0 || format.IsFiled(e.Block) {
 				continue
 			}
 			row, err := causal.DecodeRow(e.Block[format.SealSize:])

@@ -36,7 +36,8 @@
 //
 // A large collection is one row too, but is neither stored nor logged in one piece (engine/rows, replayrow.go). The
 // cost of a write depends on what it changes, and the log holds only the delta. In a data directory of format 3, the
-// sorted store has it as a head and pages (engine/pages), which are loaded on demand; see view.go.
+// sorted store has it as a head and pages (engine/pages), which are loaded on demand; see view.go. Its full state
+// can be written ahead of its log entry, by another goroutine (Prewriter, engine/rowfiles).
 //
 // # Recovery
 //
@@ -67,10 +68,11 @@
 //
 // # Concurrency
 //
-// A Store and the replicas that it returns are not safe for concurrent use. The exceptions are Sync, Stats, Meta and
-// SetMeta, which may run concurrently with anything but Close; Sync and Stats may also run during and after Close. The
-// store has two goroutines, one that prepares the next segment and one that writes to Pebble. Close ends both. EndTick
-// waits for the second only when the log is at its size limit. No method sleeps, and no mutex is held across a wait.
+// A Store and the replicas that it returns are not safe for concurrent use. The exceptions are Sync, Stats, Meta,
+// SetMeta and Prewrite, which may run concurrently with anything but Close; Sync and Stats may also run during and
+// after Close. The store has two lasting goroutines, one that prepares the next segment and one that writes to Pebble.
+// Close ends both. EndTick waits for the second only when the log is at its size limit. No method sleeps, and no mutex
+// is held across a wait.
 //
 // A Loader adds a bounded pool of goroutines that read the sorted store ahead of the caller (loader.go, prefetch.go).
 //

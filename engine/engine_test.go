@@ -32,7 +32,7 @@ func testOptions(fs vfs.FS, seed uint64, d Durability) Options {
 		Random:  rng.Uint32,
 		OnFatal: func(err error) { panic(err) },
 
-		largeLeast: 2, pagedLeast: 1,
+		largeLeast: 2, pagedLeast: 1, filedLeast: 1,
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"shoal/engine/files"
 	"shoal/engine/format"
+	"shoal/engine/rowfiles"
 	"shoal/engine/rows"
 	"shoal/engine/sorted"
 	"shoal/engine/wal"
@@ -18,14 +19,15 @@ import (
 
 // base holds what every layer uses: the file system, the tiers, the replicas and the counters.
 type base struct {
-	opt    Options
-	fs     *files.FS
-	log    *slog.Logger
-	wal    *wal.Log
-	sorted *sorted.Store
-	rows   *rows.Memory
-	loader *Loader               // nil: all reads are synchronous
-	failed atomic.Pointer[error] // set once; nothing is written afterwards
+	opt      Options
+	fs       *files.FS
+	log      *slog.Logger
+	wal      *wal.Log
+	rowFiles *rowfiles.Set
+	sorted   *sorted.Store
+	rows     *rows.Memory
+	loader   *Loader               // nil: all reads are synchronous
+	failed   atomic.Pointer[error] // set once; nothing is written afterwards
 
 	replicas replicas
 	stats    counters
@@ -96,7 +98,8 @@ type lifecycle struct {
 type Store struct {
 	lifecycle
 	rows.Usage // access statistics of rows
-	meta       *metaFiles
+	Prewriter
+	meta *metaFiles
 }
 
 // opening is a store during Open, while it recovers the state of the previous run.

@@ -30,7 +30,7 @@ func (s *opening) open() error {
 	if err := s.rows.Pages.Open(); err != nil {
 		return err
 	}
-	s.run.allowPages(s.rows.Pages)
+	s.run.allowForms(s.rows.Pages, s.rowFiles)
 	return s.recover()
 }
 
@@ -93,6 +93,10 @@ func (s *opening) recover() error {
 	if err := s.wal.Settle(r); err != nil {
 		return err
 	}
+	if err := s.rowFiles.RemoveUnused(); err != nil {
+		return err
+	}
+	s.wal.ChargeFile(s.rowFiles.Bytes()) // what earlier runs charged is not stored
 	s.rows.Spilled(r.Through)
 	s.rows.BeginSegment(s.wal.Segment())
 	if r.Unsound() {

@@ -25,6 +25,9 @@ func (s *opening) replayRow(r *replica, e *format.Entry) error {
 	if len(e.Block) < format.SealSize {
 		return fmt.Errorf("%w: row too short", ErrUnreadable)
 	}
+	if format.IsFiled(e.Block) {
+		return s.replayFiled(r, e)
+	}
 	c, err := s.rows.Unpack(e.Block)
 	if err == nil && c.Delta != nil { // Find may call Unpack, which reuses the memory of c
 		c, err = causal.DecodeRow(e.Block[format.SealSize:])
@@ -34,6 +37,9 @@ func (s *opening) replayRow(r *replica, e *format.Entry) error {
 	}
 	if c.Delta == nil {
 		s.replayed(r, e, c, e.Block, s.rows.Segment())
+		return nil
+	}
+	if errors.Is(s.lacking[string(e.Name)], errRowFile) { // the delta might apply to an earlier state of the row
 		return nil
 	}
 	rec, err := s.rows.Find(r.rows, e.Name)
@@ -74,7 +80,28 @@ func (s *opening) replayRow(r *replica, e *format.Entry) error {
 	return nil
 }
 
-var errLacking = errors.New("the write-ahead log has changes to a version of the row that is missing")
+var (
+	errLacking = errors.New("the write-ahead log has changes to a version of the row that is missing")
+	errRowFile = errors.New("the write-ahead log refers to a row file that is lost")
+)
+
+// replayFiled applies a put whose row is in a row file. If that file is lost, so is the row.
+func (s *opening) replayFiled(r *replica, e *format.Entry) error {
+	value, err := s.rowFiles.Read(e.Name, e.Block, s.rows.Segment())
+	if errors.Is(err, ErrUnreadable) {
+		s.lacking[string(e.Name)] = fmt.Errorf("%w: %w", errRowFile, err)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	row, err := causal.DecodeRow(value[format.SealSize:])
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrUnreadable, err)
+	}
+	s.replayed(r, e, row, value, s.rows.Segment())
+	return nil
+}
 
 // replayed puts a replayed row into memory. Rows are counted after the whole log is replayed.
 func (s *opening) replayed(r *replica, e *format.Entry, row causal.Row, value []byte, segment uint32) {

@@ -10,6 +10,7 @@ import (
 
 	"shoal/engine/files"
 	"shoal/engine/pages"
+	"shoal/engine/rowfiles"
 	"shoal/internal/causal"
 	"shoal/ring"
 
@@ -114,10 +115,11 @@ func writeRun(fsys vfs.FS, dir string, r run) error {
 	return files.Replace(fsys, dir, runFile, r.append(nil))
 }
 
-// allowPages lets checkpoints page rows if the format keeps out the releases that cannot read them.
-func (r run) allowPages(store *pages.Store) {
+// allowForms enables pages and row files if the format keeps out the releases that cannot read them.
+func (r run) allowForms(paged *pages.Store, filed *rowfiles.Set) {
 	if r.format >= ring.Level3 {
-		store.Enable()
+		paged.Enable()
+		filed.Enable()
 	}
 }
 
@@ -133,6 +135,6 @@ func RaiseFormat(s *Store, level ring.Level) error {
 		return err
 	}
 	s.run = raised
-	s.run.allowPages(s.rows.Pages)
+	s.run.allowForms(s.rows.Pages, s.rowFiles)
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"shoal/engine/files"
 	"shoal/engine/format"
 	"shoal/engine/pages"
+	"shoal/engine/rowfiles"
 	"shoal/engine/rows"
 	"shoal/engine/sorted"
 	"shoal/engine/wal"
@@ -25,9 +26,14 @@ func Open(o Options) (*Store, error) {
 	s.opt, s.log, s.hints.j = o, o.Log, &s.journal
 	s.fs = files.New(o.FS, o.FS.PathJoin(o.Dir, "ballast"), s.fatal)
 	s.wal = wal.New(s.fs, o.FS.PathJoin(o.Dir, "log"), o.LogBytes, o.ReserveBytes, s.fatal)
+	s.rowFiles = rowfiles.New(rowfiles.Config{
+		FS: s.fs, Dir: o.FS.PathJoin(o.Dir, "log"), MinBytes: cmp.Or(o.filedLeast, rowfiles.MinBytes), Now: o.Now,
+		CheckSpace: s.wal.CheckSpace,
+	})
 	s.sorted = sorted.New(s.fs, o.FS.PathJoin(o.Dir, "rows"), o.FS.PathJoin(o.Dir, "spill"), o.Log, s.fatal)
 	s.rows = rows.New(s.sorted, o.Now, o.MemoryBytes, o.largeLeast, cmp.Or(o.pagedLeast, pages.MinPaged))
 	s.Usage = s.rows.Usage()
+	s.Prewriter = Prewriter{s.rowFiles, o.Log}
 	s.tick.reset()
 	s.stats.now = o.Now
 	if err := (&opening{Store: s}).open(); err != nil {
@@ -74,6 +80,7 @@ func (s *Store) releaseRun(clean bool) error {
 }
 
 func (s *Store) release() error {
+	s.rowFiles.Close()
 	s.wal.Close()
 	return errors.Join(s.sorted.Close(), s.sorted.Unlock())
 }
@@ -87,6 +94,7 @@ func (s *Store) Maintain(limit int) (more bool, err error) {
 	s.countIndexed(0)
 	tidying := s.rows.Tend()
 	s.sorted.Tend()
+	s.rowFiles.Expire()
 	if err := s.writable(); err != nil {
 		return len(s.sweeps) > 0, err
 	}

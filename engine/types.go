@@ -54,6 +54,7 @@ type Options struct {
 	scanAtMost int64 // 0: the constant; below 0: none
 	largeLeast int   // 0: the constant
 	pagedLeast int   // 0: the constant
+	filedLeast int   // 0: the constant
 
 	OnFatal func(error) // a failed fsync or log write: the process must stop; nil: log, then panic
 }

@@ -58,9 +58,17 @@ func (s *writer) keep(
 	s.rows.Put(r.rows, name, row, value, segment)
 }
 
-// logPut appends the put to the tick and returns the sealed value, which aliases the tick's buffer.
+// logPut appends the put to the tick and returns the sealed value, which may alias the tick's buffer.
 func (s *writer) logPut(r *replica, p ring.Partition, name []byte, row causal.Row, dots []causal.Dot) []byte {
 	at := len(s.tick.b)
+	if row.Large() {
+		if value, size := s.rowFiles.Take(name, row, s.wal.Segment()); value != nil {
+			s.wal.ChargeFile(size)
+			s.tick.b = format.AppendBlock(format.AppendNamed(s.tick.b, format.EntryPut, name, dots), value)
+			s.noteDots(r, p, dots, at)
+			return value
+		}
+	}
 	most := row.Size() + format.SealSize
 	width := format.UvarintSize(uint64(most)) // of the length prefix, which is filled in afterwards
 	b := causal.GrowBytes(s.tick.b,

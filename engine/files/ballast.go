@@ -82,11 +82,13 @@ func (x *ballast) retry(f func() error) error {
 const (
 	tableSuffix   = ".sst" // of the sorted store
 	SegmentSuffix = ".log" // of the log
+	RowSuffix     = ".row" // of a collection that the log refers to
 )
 
 // mayDrop reports whether writing a file may consume ballast. Files that hold rows may not, as their size is unbounded.
 func mayDrop(path string) bool {
-	return !strings.HasSuffix(path, tableSuffix) && !strings.HasSuffix(path, SegmentSuffix)
+	return !strings.HasSuffix(path, tableSuffix) && !strings.HasSuffix(path, SegmentSuffix) &&
+		!strings.HasSuffix(path, RowSuffix)
 }
 
 // IsDiskFull reports whether an error means that the disk is full.

@@ -98,6 +98,10 @@ func (l *Log) Charge(share float64) {
 	}
 }
 
+// ChargeFile makes the current segment count for a file of n bytes that is removed with it. One file counts for at most
+// a quarter of the log's limit, so that it does not hold back writers alone.
+func (l *Log) ChargeFile(n int64) { l.Charge(min(float64(n)/float64(l.limit), 0.25)) }
+
 func (l *Log) current() *segment { return l.live[len(l.live)-1] }
 
 // Seq is the sequence of the last record.

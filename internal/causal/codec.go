@@ -5,16 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
-	"slices"
+
+	"shoal/internal/btree"
 )
 
 // Format is the format version, the first byte of this package's encodings. Rows have additional formats.
 const (
 	Format      = 1
-	formatWide  = 2 // a row with Elements as earlier versions wrote it: see decoder.narrow
-	formatDelta = 3 // a delta
-	formatLarge = 4 // a row with Elements
-	formatHead  = 9 // the head of a paged row, which only DecodeHead reads
+	formatWide  = 2  // a row with Elements as earlier versions wrote it: see decoder.narrow
+	formatDelta = 3  // a delta
+	formatLarge = 4  // a row with Elements
+	formatHead  = 9  // the head of a paged row, which only DecodeHead reads
+	FormatFiled = 10 // reserved for a store's reference to a row that is in a file
 )
 
 // ErrMalformed is wrapped by every decoding error.
@@ -44,14 +46,14 @@ func (v Vector) Append(b []byte) []byte {
 func (c Row) Append(b []byte) []byte {
 	switch {
 	case c.Elements != nil:
-		return appendLarge(b, c)
+		return AppendLarge(b, c, btree.Tree.Append)
 	case c.Text != nil:
 		return appendText(b, c)
 	case c.Delta != nil:
 		return c.appendDelta(b)
 	}
 	if len(c.Versions) > 1000 { // growing by append would copy them five times
-		b = slices.Grow(b, c.Size())
+		b = GrowBytes(b, c.Size())
 	}
 	b = append(b, Format)
 	b = c.Vector.Append(b)

@@ -183,9 +183,9 @@ func (c Row) Outline() Row {
 // IsDelta reports whether b encodes a delta.
 func IsDelta(b []byte) bool { return len(b) > 0 && b[0] == formatDelta }
 
-// appendLarge encodes a row with Elements: format, kind, newest hlc, TTL, actors, the trees, and the rest as a flat
-// row.
-func appendLarge(b []byte, c Row) []byte {
+// AppendLarge encodes a row with Elements: format, kind, newest hlc, TTL, actors, the trees, and the rest as a flat
+// row. It leaves each tree to appendTree.
+func AppendLarge(b []byte, c Row, appendTree func(t btree.Tree, b []byte) []byte) []byte {
 	e := c.Elements
 	b = append(b, formatLarge, byte(e.kind))
 	b = binary.BigEndian.AppendUint64(b, e.hlc)
@@ -194,7 +194,7 @@ func appendLarge(b []byte, c Row) []byte {
 	for _, l := range e.writers {
 		b = binary.BigEndian.AppendUint64(b, uint64(l.actor))
 	}
-	b = e.siblings.Append(encodedIndex(e).Append(e.named.Append(b)))
+	b = appendTree(e.siblings, appendTree(encodedIndex(e), appendTree(e.named, b)))
 	return Row{Versions: c.Versions, Vector: c.Vector}.Append(b)
 }
 
@@ -215,7 +215,7 @@ func (e *Elements) size() int {
 	return 52 + 10*len(e.writers) + e.named.AppendSize() + encodedIndex(e).AppendSize() + e.siblings.AppendSize()
 }
 
-// large decodes the output of appendLarge, after the format byte. The trees alias the input.
+// large decodes the output of AppendLarge, after the format byte. The trees alias the input.
 func (d *decoder) large(wide bool) Row {
 	e := newElements(Kind(d.byte()))
 	if !e.kind.large() {

@@ -11,13 +11,14 @@ import (
 
 // Arrivals does the slow part of receiving a heavy collection in a job: it decodes the message, and prepares the merge
 // of each such row into the local one (causal.Prepared). The state machines then get the message in one tick, as if it
-// had arrived late, and apply their usual rules. Nothing is stored before that, so a crash leaves no trace.
+// had arrived late, and apply their usual rules. Nothing is stored before that, so a crash changes no row.
 type Arrivals struct {
-	heavy causal.HeavyFrom
-	jobs  *wire.Jobs
-	store Store
-	watch *watchedRows
-	reply func(to ring.NodeID, msg wire.Message)
+	heavy    causal.HeavyFrom
+	jobs     *wire.Jobs
+	store    Store
+	watch    *watchedRows
+	prewrite func(wire.Ref, causal.Row) // see coord.Config
+	reply    func(to ring.NodeID, msg wire.Message)
 	// subject returns the key of the operation that a reply is for.
 	subject func(id uint64) (wire.Ref, bool)
 }
@@ -87,7 +88,7 @@ func (x *Arrivals) prepare(
 	}
 	a := &arrival{
 		store: x.store, watch: x.watch, from: from, partition: base.Partition, strip: handoff.StripFor(msg),
-		deliver: deliver,
+		prewrite: x.prewrite, deliver: deliver,
 	}
 	add := func(ref wire.Ref, in causal.Row) {
 		if ref.Key = slices.Clone(ref.Key); in.Large() {

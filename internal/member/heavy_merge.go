@@ -21,6 +21,7 @@ type arrival struct {
 	from      ring.NodeID
 	partition ring.Partition
 	strip     func(local, in causal.Row) causal.Row
+	prewrite  func(wire.Ref, causal.Row) // may be nil
 	deliver   func(now int64)
 	merges    []*merge
 
@@ -82,6 +83,9 @@ func (a *arrival) run() {
 			m.flat = m.in.Flat()
 		}
 		m.prepared = a.snapshot.Prepare(m.local, m.in, m.flat, a.strip)
+		if merged := m.prepared.Admitted(m.local); merged.Changed && a.prewrite != nil {
+			a.prewrite(m.ref, merged.Row)
+		}
 	}
 }
 

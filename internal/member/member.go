@@ -117,7 +117,10 @@ func New(cfg Config, store Store) *Member {
 	m.Frames.prolong = func(now int64, from ring.NodeID, announcement wire.Message) {
 		m.Coord.Step(now, from, []wire.Message{announcement})
 	}
-	m.Arrivals = Arrivals{heavy: cfg.Coord.HeavyFrom, jobs: &m.Jobs, store: store, watch: &m.store.watch, reply: m.Send}
+	m.Arrivals = Arrivals{
+		heavy: cfg.Coord.HeavyFrom, jobs: &m.Jobs, store: store, watch: &m.store.watch, reply: m.Send,
+		prewrite: cfg.Coord.Prewrite,
+	}
 	m.maps.make(&cfg)
 	m.Syncer = antientropy.New(cfg.Sync, store)
 	m.store.renewals = m.Syncer

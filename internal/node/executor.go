@@ -84,6 +84,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	evaluator.Server = server.ForHurriedScripts(topics)
 	cfg.Coord.Scripts, cfg.Coord.Keys = evaluator, x.store
 	cfg.Coord.LongRuns, x.long.evaluator = maxLongRuns(), evaluator
+	cfg.Coord.Prewrite = x.store.Prewrite
 	cfg.Coord.Panicked = panicLogger(x.log, server.Stats())
 	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
 	cfg.Frames.Emit = func(to ring.NodeID, frame []byte) {

@@ -23,7 +23,7 @@ var floors = [][]string{
 	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format", "resp/plan", "resp/proto",
 		"internal/evict"},
 	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip"},
-	{"engine/rows", "engine/format1", "internal/transport/tcp", "coord", "antientropy"},
+	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy"},
 	{"engine", "handoff"},
 	{"internal/member", "internal/stats", "internal/catalog"},
 	{"internal/discovery", "internal/admin"},
