@@ -204,11 +204,15 @@ func (e *Evaluator) issueAll(op *wire.Op, g *group, res wire.Result) (wire.Resul
 	}
 	rep := e.store.Replica(op.Partition)
 	g.dots, g.creates = g.dots[:0], e.space.Creates()
-	for i := range changes {
-		for range changes[i].Dots {
-			rep.Next()
+	if e.space.SettledDots != nil { // too many to copy in the tick
+		g.dots = e.space.SettledDots
+	} else {
+		for i := range changes {
+			g.dots = append(g.dots, changes[i].Dots...)
 		}
-		g.dots = append(g.dots, changes[i].Dots...)
+	}
+	for range g.dots {
+		rep.Next()
 	}
 	g.wrote = append(g.wrote[:0], make([]bool, len(g.keys))...)
 	for i, next := 0, 0; i < len(g.keys) && next < len(changes); i++ { // both lists are in the same order

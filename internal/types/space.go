@@ -42,6 +42,8 @@ type Space struct {
 	HeavyFrom causal.HeavyFrom
 
 	settled []Change // see Settle
+	// SettledDots is a copy of the dots of all changes, for the caller to keep. It is nil before Settle.
+	SettledDots []causal.Dot
 
 	// The memory of the usual result of Changes.
 	oneChange [1]Change

@@ -47,6 +47,8 @@ func (s *Space) Settle(last causal.Dot) {
 	s.Rebase(last, 0)
 	s.settled = s.Changes()
 	for i := range s.settled {
+		dots := s.settled[i].Dots
+		s.SettledDots = append(causal.ReserveDots(s.SettledDots, len(dots)), dots...)
 		if c := &s.settled[i]; s.HeavyFrom.MayBeHeavy(c.After) {
 			c.After = c.After.ToLarge(1)
 			s.place(c.Key).row = c.After
