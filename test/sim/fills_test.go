@@ -8,8 +8,8 @@ import (
 	"shoal/internal/wire"
 )
 
-// Histories of refill. A read's answer that comes after reaping is TestAReadReplyMayArriveAfterGarbageCollection; frames of two
-// answers to one pull cannot be mixed, since an answer is one message.
+// Histories of full syncs. TestAReadReplyMayArriveAfterGarbageCollection covers late read replies. The frames of two
+// answers to one sync request cannot be mixed, because an answer is one message.
 
 func everyActor(causal.Actor) bool { return true }
 
