@@ -57,7 +57,7 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 	if s.access.restrictedUser(c) != nil {
 		source.User = cmp.Or(c.userName(), emptyNameInScripts)
 	}
-	reference := source.Reference(&e.run)
+	reference := source.AppendReference(make([]byte, 0, 64), &e.run) // on the stack
 	if e.text[0] = c.scripts.sourceOf(reference); e.text[0] == nil {
 		if e.text[0] = source.Encode(); !isNew {
 			c.scripts.add(s.opts.Scripts, e.text[0], reference)

@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"bytes"
 	"time"
 
 	"shoal/internal/types"
@@ -26,10 +27,10 @@ type scriptReferences struct {
 
 type scriptReference struct{ source, reference []byte }
 
-// add notes the reference that stands for an encoded source.
+// add notes a copy of the reference that stands for an encoded source.
 func (r *scriptReferences) add(scripts *Scripts, source, reference []byte) {
 	if len(source) > len(reference) && len(r.list) < maxReferences {
-		r.scripts, r.list = scripts, append(r.list, scriptReference{source, reference})
+		r.scripts, r.list = scripts, append(r.list, scriptReference{source, bytes.Clone(reference)})
 	}
 }
 

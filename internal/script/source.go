@@ -45,10 +45,9 @@ const (
 	shaDigits     = 40
 )
 
-// Reference returns what stands for the source of a run where the receiver has the code already; see types.BySHA.
-func (s Source) Reference(r *Run) []byte {
-	b := append(make([]byte, 0, 2+shaDigits+len(s.User)), referenceMark)
-	if r.Library != nil {
+// AppendReference appends what stands for the source of a run where the receiver has the code already; see types.BySHA.
+func (s Source) AppendReference(b []byte, r *Run) []byte {
+	if b = append(b, referenceMark); r.Library != nil {
 		b = append(b, r.Library.sha...)
 	} else {
 		b = append(b, r.Program.SHA...)
@@ -62,7 +61,7 @@ func (s Source) Reference(r *Run) []byte {
 	return b
 }
 
-// decodeReference is the inverse of Source.Reference. It ignores the additional settings of a later release.
+// decodeReference is the inverse of Source.AppendReference. It ignores the additional settings of a later release.
 func decodeReference(b []byte) (s Source, ok bool) {
 	if len(b) <= 1+shaDigits || b[0] != referenceMark {
 		return s, false
@@ -85,7 +84,7 @@ func decodeReference(b []byte) (s Source, ok bool) {
 	return s, true
 }
 
-// DecodeSource is the inverse of Source.Encode and Source.Reference. The code or SHA1 points into b.
+// DecodeSource is the inverse of Source.Encode and Source.AppendReference. The code or SHA1 points into b.
 func DecodeSource(b []byte) (s Source) {
 	if reference, ok := decodeReference(b); ok {
 		return reference

@@ -41,7 +41,7 @@ func TestReferenceEncoding(t *testing.T) {
 		"\x01" + sha + "\x03ann":            {User: "ann"},
 		"\x01" + sha + "\x03ann" + settings: {User: "ann", Settings: &changed},
 	} {
-		if got := string(source.Reference(&Run{Program: &Program{SHA: sha}})); got != encoded {
+		if got := string(source.AppendReference(nil, &Run{Program: &Program{SHA: sha}})); got != encoded {
 			t.Errorf("encoded as %q, want %q", got, encoded)
 		}
 		source.SHA = []byte(sha)
