@@ -30,8 +30,8 @@ func NewMisses(l *Loader, loaded func(miss uint64, failed bool)) *Misses {
 	return &Misses{loader: l, loaded: loaded, wait: new(Wait)}
 }
 
-// Lacks reports whether Look would wait for the disk, and if so starts to read the row. If the loader is overloaded, it
-// returns false.
+// Lacks reports whether Look would wait for the disk, and if so starts to read the row. It returns false if the loader
+// is overloaded, and while the disk is so quick that reading the row at once costs less than repeating the run.
 func (m *Misses) Lacks(ref Ref) bool {
 	l := m.loader
 	if l.InMemory() {
@@ -41,6 +41,10 @@ func (m *Misses) Lacks(ref Ref) bool {
 		return true
 	}
 	r := l.replicas.of(ref.Partition)
+	if r != nil && l.sorted.Quick() {
+		l.readNow(r, l.rows.Name(ref))
+		return false
+	}
 	if r == nil || !l.prefetch(m.wait, r, l.rows.Name(ref)) {
 		return false
 	}

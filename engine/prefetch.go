@@ -54,6 +54,18 @@ func (l *Loader) prefetch(w *Wait, r *replica, name []byte) bool {
 	return true
 }
 
+// readNow brings a row into memory on the caller's goroutine. After an error, the next read of the row reports it.
+func (l *Loader) readNow(r *replica, name []byte) {
+	if !rows.Lacks(l.rows, r.rows, name) {
+		return
+	}
+	own := bytes.Clone(name)
+	if value, err := l.sorted.LookupNow(own, sorted.FiltersFit(l.rowCount.Load(), l.cacheBytes)); err == nil {
+		l.rowsRead++
+		_ = rows.Install(l.rows, r.rows, own, value, l.rows.Segment())
+	}
+}
+
 // PagedRow returns the stored form of a row that is in memory and has pages on disk, with its replica. For any other
 // row, the replica is nil. The row may be read by any goroutine.
 func (l *Loader) PagedRow(ref Ref) (causal.Row, *causal.Replica) {

@@ -36,6 +36,7 @@ type Store struct {
 	value      []byte // scratch
 	corruptLog loglimit.Limit
 	blocking   atomic.Int64 // see BlockingReads
+	quick      atomic.Int64 // lookups since the last slow one; see Quick
 	ingests    atomic.Int64 // counts the changes, each before Ingest returns
 	chunks     []*Chunk     // oldest first
 	sharing    sharing
