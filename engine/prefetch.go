@@ -118,8 +118,8 @@ func (l *Loader) PrefetchList(w *Wait, p ring.Partition, from ring.Cursor, limit
 	l.prefetchRows(w, p, format.AppendCursor(nil, p, from), limit, maxBytes)
 }
 
-// PrefetchRandom prepares Sampler.RandomKey. It reads up to maxBytes at each place where draw.searchDisk may look.
-func (l *Loader) PrefetchRandom(w *Wait, p ring.Partition, from ring.Cursor, maxBytes int) {
+// PrefetchRandom prepares Sampler.RandomKey. It reads a chunk at each place where draw.searchDisk may look.
+func (l *Loader) PrefetchRandom(w *Wait, p ring.Partition, from ring.Cursor) {
 	if !l.accepts() || l.InMemory() || l.replicas.of(p) == nil {
 		return
 	}
@@ -128,7 +128,7 @@ func (l *Loader) PrefetchRandom(w *Wait, p ring.Partition, from ring.Cursor, max
 	// readAround reads from a cursor on and around the end of the partition, and returns the first name, if any.
 	readAround := func(at ring.Cursor, rows int) (first []byte) {
 		for _, at := range []ring.Cursor{at, 0} {
-			c := l.sorted.ReadChunk(format.AppendCursor(nil, p, at), endOf(p), rows, maxBytes)
+			c := l.sorted.ReadChunk(format.AppendCursor(nil, p, at), endOf(p), rows, randomReach)
 			if chunks, size = append(chunks, c), size+c.Size(); first == nil {
 				first = c.First()
 			}

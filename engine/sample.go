@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"math"
+
 	"shoal/engine/format"
 	"shoal/engine/rows"
 	"shoal/internal/causal"
@@ -75,8 +77,9 @@ func (x Sampler) Sample(p ring.Partition, from ring.Cursor, now int64, n int, ex
 }
 
 const (
-	randomChoices = 8   // RandomKey chooses among this many neighbors, which evens out the gaps between them
-	randomLooks   = 512 // cells that it examines
+	randomChoices = 8         // RandomKey chooses among this many neighbors, which evens out the gaps between them
+	randomReach   = 256 << 10 // of the sorted store that it examines, roughly
+	randomLooks   = 512       // cells that it examines
 )
 
 // RandomKey returns a live key of a database in a partition. It returns nil if such keys are too rare among the
@@ -87,7 +90,7 @@ func (x Sampler) RandomKey(p ring.Partition, from ring.Cursor, db int, now int64
 	if !ok {
 		return nil
 	}
-	d.database = db
+	d.database, d.diskBytes = db, randomReach
 	seen := uint64(0)
 	choose := func(s Sampled) {
 		if seen++; d.next()%seen == 0 {
@@ -119,13 +122,15 @@ type draw struct {
 	random uint64
 	now    int64
 
-	wanted   int // keys that have yet to be found
-	expiring bool
-	database int
+	wanted    int // keys that have yet to be found
+	expiring  bool
+	database  int
+	diskBytes int // that searchDisk may still examine
 }
 
 func (x Sampler) draw(p ring.Partition, from ring.Cursor, now int64, n int) (d draw, ok bool) {
 	d = draw{s: x.s, r: x.s.replicas.of(p), p: p, random: uint64(from), now: now, wanted: n, database: anyDatabase}
+	d.diskBytes = math.MaxInt
 	return d, d.r != nil && n > 0 && x.s.writable() == nil
 }
 
@@ -176,6 +181,9 @@ func (d *draw) searchDisk(from ring.Cursor, show func(Sampled)) {
 			}
 			if moved, looks = true, looks-1; err == nil && d.s.rows.Peek(d.r.rows, name) == nil {
 				d.offer(name, d.summarize(name, value), NotInMemory, show)
+			}
+			if d.diskBytes -= len(name) + len(value); d.diskBytes <= 0 {
+				looks = 0
 			}
 			return d.wanted > 0 && looks > 0
 		})

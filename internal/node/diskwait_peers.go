@@ -226,7 +226,7 @@ func (d *diskWaits) prefetchRanges(w *engine.Wait, msg *wire.Message) {
 	switch msg.Kind {
 	case wire.MsgList:
 		if msg.Has(wire.FlagRandom) {
-			d.loader.PrefetchRandom(w, msg.Partition, ring.Cursor(msg.Digest), listBytes)
+			d.loader.PrefetchRandom(w, msg.Partition, ring.Cursor(msg.Digest))
 			return
 		}
 		d.loader.PrefetchList(w, msg.Partition, ring.Cursor(msg.Digest), int(min(msg.Compare.At, listRows)), listBytes)

@@ -236,7 +236,7 @@ func (b *backend) randomKey(db int, draw func() ring.Cursor) (out resp.Page) {
 	for try := 0; m != nil && try < sampleTries && len(out.Keys) == 0; try++ {
 		from := draw()
 		p := m.PartitionOfSlot(from.Slot())
-		newLoadWaiter(b.exec).await(func(l *engine.Loader, w *engine.Wait) { l.PrefetchRandom(w, p, from, listBytes) })
+		newLoadWaiter(b.exec).await(func(l *engine.Loader, w *engine.Wait) { l.PrefetchRandom(w, p, from) })
 		page := b.awaitPages(1, func(now int64, token uint64) {
 			b.exec.scans.lister.Random(now, token, p, from, db, sampleKeys)
 		})[0]
