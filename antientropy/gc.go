@@ -72,6 +72,7 @@ type Collector struct {
 	next          int
 	trims         int   // the partition at which trimming resumes
 	clockOff      bool  // this node's clock is skewed, or has not been checked yet
+	keepExpired   bool  // see KeepExpired
 	drift         int64 // see Drift
 	found         []found
 	reportExpired bool       // see ReportExpired
@@ -114,6 +115,9 @@ func (m *Collector) SetRate(share, of int) { m.rows = max(1, m.cfg.Rows*share/of
 // ClockOff sets whether this node's clock is too skewed to decide expiry or the age of a tombstone. While it is, rows
 // that wait for a time are kept.
 func (m *Collector) ClockOff(off bool) { m.clockOff = off }
+
+// KeepExpired sets whether rows that wait for a time are kept although it has passed. Tests of applications use it.
+func (m *Collector) KeepExpired(keep bool) { m.keepExpired = keep }
 
 // Drift sets how many milliseconds the wall clock, which decides expiry, is ahead of the time passed to Tick. If the
 // clock was set back, all dead rows are rechecked, because some wait for a time that is now far away.
@@ -287,7 +291,7 @@ func (m *Collector) collect(
 	now int64, p ring.Partition, t *partitionGC, rep *causal.Replica, stable causal.Vector, rows int,
 ) (left int, more bool) {
 	expired := int64(0)
-	if !m.clockOff {
+	if !m.clockOff && !m.keepExpired {
 		expired = now + m.drift - skewMargin
 	}
 	m.found = m.found[:0]

@@ -20,6 +20,7 @@ func debugCommands() []*Command {
 		{Name: "object", Arity: 3, Flags: FlagAdmin | FlagNoscript, Run: runDebugObject},
 		{Name: "populate", Arity: -3, Flags: FlagAdmin | FlagNoscript, Run: runDebugPopulate},
 		{Name: "clock-offset", Arity: 3, Flags: f, Run: runDebugClockOffset},
+		{Name: "set-active-expire", Arity: 3, Flags: FlagAdmin | FlagNoscript, Run: runDebugSetActiveExpire},
 		{Name: "error", Arity: 3, Flags: f, Run: func(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 			w.Error(string(args[2]))
 		}},
@@ -94,6 +95,21 @@ func runDebugClockOffset(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 	c.settings.ClockOffset.Store(ms)
 	w.OK()
+}
+
+// activeExpireVerb carries DEBUG SET-ACTIVE-EXPIRE to the other nodes' RunConfig. It is no subcommand of CONFIG.
+const activeExpireVerb = "set-active-expire"
+
+// runDebugSetActiveExpire stops or resumes the reclaiming of expired data. It applies to all nodes, because every owner
+// of a key reclaims it. A restart resumes it.
+func runDebugSetActiveExpire(_ *Server, c *Conn, args [][]byte, w *Writer) {
+	on, ok := types.ParseInt(args[2])
+	if !ok {
+		w.Error(errNotInteger)
+		return
+	}
+	c.settings.KeepExpired.Store(on == 0)
+	writeOutcome(w, unconfirmed(withPeers(c, ConfigResult{}, []string{activeExpireVerb, itoa(on)})))
 }
 
 // runDebugProtocol answers something of each type that there is, for those who write clients.

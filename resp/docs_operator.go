@@ -111,6 +111,9 @@ var operatorDocs = map[string]types.Help{
 		Group: groupServer, Complexity: "O(N) where N is the size of the value", Args: []types.Argument{text("key")}},
 	"debug|clock-offset": {Summary: "Shifts this node's wall clock by a number of milliseconds", Since: "1.0.0",
 		Group: groupServer, Complexity: constant, Args: []types.Argument{{Name: "milliseconds", Kind: "integer"}}},
+	"debug|set-active-expire": {Summary: "Stops (0) or resumes (1) the reclaiming of expired data on all nodes",
+		Since: "2.6.12", Group: groupServer, Complexity: "O(N) where N is the number of nodes",
+		Args: []types.Argument{{Name: "enabled", Kind: "integer"}}},
 	"debug|populate": {Summary: "Creates test keys, skipping those that exist", Since: "1.0.0", Group: groupServer,
 		Complexity: "O(N) where N is the number of keys",
 		Args: []types.Argument{

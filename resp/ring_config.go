@@ -21,10 +21,14 @@ type ConfigResult struct {
 }
 
 // RunConfig runs CONFIG GET, SET or REWRITE for RING CONFIG; args begins with the subcommand. It neither shows nor
-// changes the password, which would cross the network between nodes in plain text.
+// changes the password, which would cross the network between nodes in plain text. It also takes activeExpireVerb.
 func RunConfig(s *Server, args []string) ([]InfoField, error) {
 	if len(args) == 0 {
 		return nil, errRingConfig
+	}
+	if len(args) == 2 && args[0] == activeExpireVerb {
+		s.Settings().KeepExpired.Store(args[1] == "0")
+		return nil, nil
 	}
 	if !s.Commands().keepsNames("config") {
 		return nil, errConfigHidden
@@ -74,12 +78,7 @@ func runRingConfig(s *Server, c *Conn, args [][]byte, w *Writer) {
 		writeOutcome(w, err)
 		return
 	}
-	self, _ := c.backend.Ring().Member(c.backend.Self())
-	results := []ConfigResult{{Node: self.Name, Values: values, Err: err}}
-	if peers, ok := c.backend.(ClusterConfig); ok {
-		results = append(results, peers.ConfigOnPeers(words)...)
-	}
-	slices.SortFunc(results, func(a, b ConfigResult) int { return strings.Compare(a.Node, b.Node) })
+	results := withPeers(c, ConfigResult{Values: values, Err: err}, words)
 	if verb != "get" {
 		writeOutcome(w, unconfirmed(results))
 		return
@@ -93,6 +92,18 @@ func runRingConfig(s *Server, c *Conn, args [][]byte, w *Writer) {
 			writeParameters(w, r.Values)
 		}
 	}
+}
+
+// withPeers has the other nodes call RunConfig. It returns their results and this node's, sorted by node name.
+func withPeers(c *Conn, own ConfigResult, args []string) []ConfigResult {
+	self, _ := c.backend.Ring().Member(c.backend.Self())
+	own.Node = self.Name
+	results := []ConfigResult{own}
+	if peers, ok := c.backend.(ClusterConfig); ok {
+		results = append(results, peers.ConfigOnPeers(args)...)
+	}
+	slices.SortFunc(results, func(a, b ConfigResult) int { return strings.Compare(a.Node, b.Node) })
+	return results
 }
 
 // unconfirmed names the nodes that did not confirm a change. It is nil when all did.

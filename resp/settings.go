@@ -31,6 +31,7 @@ type Settings struct {
 
 	Debug       atomic.Int32 // enable-debug-command, a Debug
 	ClockOffset atomic.Int64 // ms: see DEBUG CLOCK-OFFSET
+	KeepExpired atomic.Bool  // expired data is not reclaimed in the background: see DEBUG SET-ACTIVE-EXPIRE
 
 	SlowerThan  atomic.Int64 // slowlog-log-slower-than, µs; negative: no call is logged
 	SlowMost    atomic.Int64 // slowlog-max-len

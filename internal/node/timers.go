@@ -75,6 +75,7 @@ func (x *executor) fireTimers(now int64) (next time.Duration) {
 	default:
 		t.lastBusy = now
 	}
+	m.Collector.KeepExpired(x.server.Settings().KeepExpired.Load())
 	m.Tick(now)
 	x.disk.expire(now)
 	x.relay.applyEventSetting()
