@@ -45,17 +45,28 @@ func execMultiKey(c *Conn, cmd *types.Command, args [][]byte) (r wire.Result) {
 		return wire.Result{Status: wire.Failed, Err: errCrossSlot}
 	}
 	what := cmd.Wait(args[1:], nil)
-	for _, key := range what.Keys {
-		if r = c.execOnKey(cmd.Code, key, what.RetryArgs(key)...); !r.Missed() {
+	return popFirst(c, cmd.Code, what.Keys, what.RetryArgs)
+}
+
+// popFirst runs a command on one key after another, until it pops something or fails.
+func popFirst(c *Conn, code types.Code, keys [][]byte, argsFor func(key []byte) [][]byte) (r wire.Result) {
+	for _, key := range keys {
+		if r = c.execOnKey(code, key, argsFor(key)...); !r.Missed() {
 			break
 		}
 	}
 	return r
 }
 
-// crossSlotCommands are the writes that have their own implementation for keys in different slots. A value is read,
-// written, and then removed as far as it was read. A node failure in between can leave it under both names, but cannot
-// lose it.
+// takeFirst runs LMPOP or ZMPOP on keys in different slots.
+func takeFirst(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
+	keys, argsFor := types.SplitTake(args[1:])
+	return popFirst(c, cmd.Code, keys, argsFor)
+}
+
+// crossSlotCommands are the writes that have their own implementation for keys in different slots. A renamed value
+// is read, written, and then removed as far as it was read. A node failure in between can leave it under both names,
+// but cannot lose it.
 var crossSlotCommands = map[string]func(c *Conn, cmd *types.Command, args [][]byte) wire.Result{
 	"rename": func(c *Conn, _ *types.Command, args [][]byte) wire.Result {
 		r := transferValue(c, transfer{
@@ -89,6 +100,8 @@ var crossSlotCommands = map[string]func(c *Conn, cmd *types.Command, args [][]by
 		return r
 	},
 	"xreadgroup": readGroups,
+	"lmpop":      takeFirst,
+	"zmpop":      takeFirst,
 }
 
 // readGroups runs XREADGROUP on streams in different slots, one stream at a time.

@@ -38,6 +38,13 @@ func parseTake(args [][]byte, first, last string) (t take, errText string) {
 	return t, ""
 }
 
+// SplitTake splits the arguments of LMPOP or ZMPOP into the keys, and a function that returns the arguments of the same
+// call on one of them. The number of keys must be valid.
+func SplitTake(args [][]byte) (keys [][]byte, argsFor func(key []byte) [][]byte) {
+	n, _ := ParseInt(args[0])
+	return args[1 : 1+n], func(key []byte) [][]byte { return append([][]byte{[]byte("1"), key}, args[1+n:]...) }
+}
+
 // firstOf calls run on the keys in order, until one gives a reply other than null.
 func (s *Space) firstOf(keys [][]byte, run func(*Call)) Reply {
 	if !s.Has(keys...) {

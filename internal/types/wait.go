@@ -67,10 +67,9 @@ func waitsForKeys(k causal.Kind) func(args [][]byte, _ []byte) Wait {
 func waitsForCounted(k causal.Kind) func(args [][]byte, _ []byte) Wait {
 	return func(args [][]byte, _ []byte) Wait {
 		ms, _ := parseTimeout(args[0])
-		n, _ := ParseInt(args[1])
-		rest := args[2+n:]
-		return Wait{Kind: k, Keys: args[2 : 2+n], Timeout: ms, again: func(key []byte) [][]byte {
-			return append([][]byte{args[0], []byte("1"), key}, rest...)
+		keys, argsFor := SplitTake(args[1:])
+		return Wait{Kind: k, Keys: keys, Timeout: ms, again: func(key []byte) [][]byte {
+			return append([][]byte{args[0]}, argsFor(key)...)
 		}}
 	}
 }
