@@ -16,6 +16,7 @@ const (
 	listWidth    = 64        // partitions asked at once
 	coldWidth    = 8         // the same, if this node reads ahead for each of them
 	listMaxBytes = 1 << 20   // of key names, after which no further request is sent
+	listMaxSkips = 16 << 10  // rows of deleted and expired keys, after which no further request is sent
 	sampleKeys   = 16        // that Sample returns
 	sampleTries  = 4         // random draws before Sample lists keys
 )
@@ -108,7 +109,8 @@ func partitionEnd(m *ring.Map, p ring.Partition) ring.Cursor {
 	return ring.CursorAt(last + 1)
 }
 
-// List implements resp.Backend. It asks one partition first, and more at a time while they return few keys.
+// List implements resp.Backend. It asks one partition first, and more at a time while they return few keys. Rows of
+// deleted and expired keys do not count towards count. While it meets them, it asks for longer pages.
 func (b *backend) List(from, to ring.Cursor, count int) (resp.Page, wire.Result) {
 	out := resp.Page{Next: from}
 	m := b.Ring()
@@ -117,14 +119,15 @@ func (b *backend) List(from, to ring.Cursor, count int) (resp.Page, wire.Result)
 	}
 	by := b.clock.now() + b.opts.Timeout.Milliseconds()
 	last := int(m.PartitionOfSlot((to - 1).Slot()))
-	looked, size, widest := 0, 0, listWidth
+	size, skipped, minRows, widest := 0, 0, 0, listWidth
 	b.exec.locked(func() {
 		if !b.exec.disk.loader.InMemory() {
 			widest = coldWidth
 		}
 	})
-	for width := 1; looked < count && size < listMaxBytes && out.Next < to; width = max(1, min(2*width, widest)) {
-		first, limit := m.PartitionOfSlot(out.Next.Slot()), min(count-looked, listRows)
+	full := func() bool { return len(out.Keys) >= count || size >= listMaxBytes || skipped >= listMaxSkips }
+	for width := 1; !full() && out.Next < to; width = max(1, min(2*width, widest)) {
+		first, limit := m.PartitionOfSlot(out.Next.Slot()), min(max(count-len(out.Keys), minRows), listRows)
 		for i, page := range b.listPages(out.Next, m, min(width, last-int(first)+1), limit) {
 			if page.Status != wire.OK {
 				if out.Next > from { // return what was found; the next call reports the error
@@ -134,10 +137,11 @@ func (b *backend) List(from, to ring.Cursor, count int) (resp.Page, wire.Result)
 					Status: page.Status, Err: "too few owners of a partition are available to list its keys",
 				}
 			}
+			page = shortenPage(page, count)
 			size += appendKeys(&out, page.Keys, to)
 			if page.Done {
 				out.Next = partitionEnd(m, first+ring.Partition(i))
-				if looked += len(page.Keys); looked < count {
+				if skipped += max(0, minRows-len(page.Keys)); !full() { // the page may have had that many rows
 					continue
 				}
 				break
@@ -145,7 +149,9 @@ func (b *backend) List(from, to ring.Cursor, count int) (resp.Page, wire.Result)
 			width = 0
 			if page.Next > out.Next {
 				out.Next = page.Next
-				looked += limit
+				if dead := limit - len(page.Keys); dead > 0 {
+					skipped, minRows = skipped+dead, min(max(minRows, 4*dead), listRows)
+				}
 				break
 			}
 			if b.clock.now() >= by {
@@ -157,6 +163,17 @@ func (b *backend) List(from, to ring.Cursor, count int) (resp.Page, wire.Result)
 	}
 	out.Next = min(out.Next, to) // keys from to onward were dropped
 	return out, wire.Result{}
+}
+
+// shortenPage cuts a page to count keys. It keeps more if they share a cursor with the last one.
+func shortenPage(page coord.Page, count int) coord.Page {
+	for i := count; i < len(page.Keys); i++ {
+		if at := page.Keys[i].At; at > page.Keys[i-1].At {
+			page.Keys, page.Next, page.Done = page.Keys[:i], at, false
+			break
+		}
+	}
+	return page
 }
 
 // appendKeys adds the keys before a cursor to a page, and returns their size.

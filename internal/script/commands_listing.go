@@ -16,7 +16,8 @@ const (
 )
 
 const (
-	// maxScanPages bounds how many pages of deleted keys one SCAN skips, when it has made progress.
+	// maxScanPages bounds how many pages of deleted keys one SCAN skips, when it has made progress. Each page is twice
+	// as long as the previous one, up to the store's limit.
 	maxScanPages = 10
 	// randomKeyChoices is among how many consecutive keys RANDOMKEY chooses, which evens out the gaps between them.
 	randomKeyChoices = 16
@@ -72,13 +73,17 @@ func (c *Commands) scan(command [][]byte) types.Reply {
 	var found []types.ListedKey
 	from := max(scan.From, ring.CursorAt(c.Keys.Slot()))
 	next := from
-	for pages := 1; next < ring.CursorEnd; pages++ {
-		page, errText := c.Keys.ListKeys(next, max(1, scan.Limit()-len(found)))
+	for pages, rows := 1, scan.Limit(); next < ring.CursorEnd; pages, rows = pages+1, min(2*rows, types.MaxScanCount) {
+		page, errText := c.Keys.ListKeys(next, rows)
 		if errText != "" {
 			return refuse(errText)
 		}
 		found, next = append(found, page.Keys...), page.Next
-		if end := types.RoundCursor(next); next < ring.CursorEnd && end > from &&
+		stop := next
+		if len(found) > scan.Limit() {
+			stop = found[scan.Limit()].At
+		}
+		if end := types.RoundCursor(stop); stop < ring.CursorEnd && end > from &&
 			(len(found) >= scan.Limit() || pages >= maxScanPages) {
 			next = end
 			break
