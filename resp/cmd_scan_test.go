@@ -82,6 +82,7 @@ func TestScanErrors(t *testing.T) {
 		{"SCAN 0 COUNT", "-ERR syntax error"},
 		{"SCAN 0 COUNT 0", "-ERR syntax error"},
 		{"SCAN 0 COUNT x", "-ERR value is not an integer or out of range"},
+		{"SCAN 0 NOVALUES", "-ERR NOVALUES option can only be used in HSCAN"},
 		{"SCAN 0 WHAT x", "-ERR syntax error"},
 		{"KEYS", "-ERR wrong number of arguments for 'keys' command"},
 		{"KEYS *", "[]"},

@@ -18,6 +18,10 @@ var dataParameters = []struct {
 	{"hash-max-listpack-value", types.HashValue},
 	{"hash-max-ziplist-value", types.HashValue},
 	{"set-max-intset-entries", types.IntsetEntries},
+	{"set-max-listpack-entries", types.SetEntries},
+	{"set-max-listpack-value", types.SetValue},
+	{"list-max-listpack-size", types.ListSize},
+	{"list-max-ziplist-size", types.ListSize},
 	{"zset-max-listpack-entries", types.SortedSetEntries},
 	{"zset-max-ziplist-entries", types.SortedSetEntries},
 	{"zset-max-listpack-value", types.SortedSetValue},
@@ -44,8 +48,11 @@ func (d *dataSettings) parameters() (list parameterList) {
 			d.current.Store(&changed)
 		}
 		set := setBytes(0, 1<<40, store)
-		if p.setting == types.StreamNodeEntries {
+		switch p.setting {
+		case types.StreamNodeEntries, types.SetEntries, types.SetValue:
 			set = setNumber(0, math.MaxInt64, store)
+		case types.ListSize:
+			set = setNumber(math.MinInt32, math.MaxInt32, store)
 		}
 		list = append(list, parameter{p.name, itoa(d.load()[p.setting]), set})
 	}

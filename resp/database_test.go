@@ -21,7 +21,7 @@ func TestADatabaseIsLikeOneRedis(t *testing.T) {
 		{"ZADD z 1 m", ":1"}, {"BZPOPMIN none z 0", `["z" "m" "1"]`}, {"ZADD z 1 m", ":1"},
 		{"ZMPOP 2 none z MIN", `["z" [["m" "1"]]]`},
 		{"SADD ids 2 1", ":2"}, {"MSET name_1 x name_2 y", "+OK"},
-		{"SORT ids BY nosort GET # GET name_*", `["2" "y" "1" "x"]`}, {"DEL ids name_1 name_2", ":3"},
+		{"SORT ids BY nosort GET # GET name_*", `["1" "x" "2" "y"]`}, {"DEL ids name_1 name_2", ":3"},
 		{"SCAN 0 COUNT 1000", `["0" ["a" "b"]]`}, {"KEYS a*", `["a"]`}, {"KEYS a", `["a"]`}, {"DBSIZE", ":2"},
 		{"DEL b", ":1"}, {"RANDOMKEY", `"a"`},
 		{"SELECT 0", "+OK"}, {"KEYS *", `["a"]`}, {"DBSIZE", ":1"}, {"RANDOMKEY", `"a"`}, {"GET a", `"zero"`},

@@ -7,12 +7,15 @@ import (
 )
 
 // CONFIG says up to which size a collection counts as small, for the clients of this node. Replies are those of Redis
-// 7.0.15.
+// 7.4.
 func TestEncodingsFollowTheConfiguration(t *testing.T) {
 	cmdConnect(t, newCmdBackend()).dialogue([]cmdCase{
 		{"HSET h a 1 b 2", ":2"}, {"SADD s 1 2", ":2"}, {"SADD t a", ":1"}, {"ZADD z 1 a", ":1"},
-		{"OBJECT ENCODING h", `"listpack"`}, {"OBJECT ENCODING s", `"intset"`}, {"OBJECT ENCODING t", `"hashtable"`},
-		{"OBJECT ENCODING z", `"listpack"`},
+		{"OBJECT ENCODING h", `"listpack"`}, {"OBJECT ENCODING s", `"intset"`}, {"OBJECT ENCODING t", `"listpack"`},
+		{"OBJECT ENCODING z", `"listpack"`}, {"RPUSH l a b", ":2"}, {"OBJECT ENCODING l", `"listpack"`},
+		{"CONFIG SET set-max-listpack-value 0 list-max-ziplist-size 1", "+OK"},
+		{"CONFIG GET list-max-listpack-size", `["list-max-listpack-size" "1"]`},
+		{"OBJECT ENCODING t", `"hashtable"`}, {"OBJECT ENCODING l", `"quicklist"`}, {"OBJECT ENCODING s", `"intset"`},
 		{"CONFIG SET hash-max-ziplist-entries 1 set-max-intset-entries 1 zset-max-listpack-value 0", "+OK"},
 		{"CONFIG GET hash-max-listpack-entries", `["hash-max-listpack-entries" "1"]`},
 		{"OBJECT ENCODING h", `"hashtable"`}, {"OBJECT ENCODING s", `"hashtable"`}, {"OBJECT ENCODING z", `"skiplist"`},
@@ -59,6 +62,7 @@ func TestCommandsReplyAlikeInPipelinesTransactionsAndScripts(t *testing.T) {
 			t.Run(name+"/db"+db, func(t *testing.T) {
 				c := cmdConnect(t, scripted())
 				c.dialogue([]cmdCase{{"SELECT " + db, "+OK"}, {"CONFIG SET stream-node-max-entries 2 " +
+					"set-max-listpack-entries 1 " +
 					"hash-max-listpack-entries 1 set-max-intset-entries 1 zset-max-listpack-value 0", "+OK"}})
 				for _, x := range cases {
 					if got := call(c, x.ask); got != x.want {

@@ -38,8 +38,7 @@ type Settings struct {
 	ACLLogMost  atomic.Int64 // acllog-max-len
 	AllChannels atomic.Bool  // acl-pubsub-default: new users may use all channels
 	LatencyFrom atomic.Int64 // latency-monitor-threshold, ms; 0: not watched
-	// These have no effect. They exist for tools that save and restore them.
-	ListDepth, ListSize atomic.Int64 // list-compress-depth, list-max-listpack-size
+	ListDepth   atomic.Int64 // list-compress-depth; has no effect, and exists for tools that save and restore it
 
 	MaxMemory     atomic.Int64           // maxmemory, bytes of data that the node holds; 0: no bound
 	MemorySamples atomic.Int64           // maxmemory-samples: keys that are compared for each one that is evicted
@@ -87,7 +86,6 @@ func NewSettings() *Settings {
 	s.SlowerThan.Store(10_000)
 	s.SlowMost.Store(128)
 	s.ACLLogMost.Store(128)
-	s.ListSize.Store(-2)
 	s.PubsubBuffer.Store(&bufferLimit{hard: 32 << 20, soft: 8 << 20, time: time.Minute})
 	return s
 }

@@ -81,7 +81,7 @@ rdma-bind rdma-completion-vector rdma-port rdma-rx-size repl-backlog-size repl-b
 repl-diskless-sync repl-diskless-sync-delay repl-diskless-sync-max-replicas repl-diskless-sync-period repl-mptcp repl-ping-replica-period
 repl-ping-slave-period repl-timeout replica-announce-ip replica-announce-port replica-announced replica-full-sync-buffer-limit
 replica-ignore-disk-write-errors replica-ignore-maxmemory replica-lazy-flush replica-priority replica-read-only replica-serve-stale-data
-sanitize-dump-payload save server-cpulist server_cpulist set-max-listpack-entries set-max-listpack-value set-proc-title shutdown-on-sigint
+sanitize-dump-payload save server-cpulist server_cpulist set-proc-title shutdown-on-sigint
 shutdown-on-sigterm shutdown-timeout slave-announce-ip slave-announce-port slave-ignore-maxmemory slave-lazy-flush slave-priority
 slave-read-only slave-serve-stale-data slot-migration-max-failover-repl-bytes slowlog-entry-max-argc slowlog-entry-max-string-len
 socket-mark-id stop-writes-on-bgsave-error stream-idmp-duration stream-idmp-maxsize stream-node-max-bytes stream-node-max-entries supervised

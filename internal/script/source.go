@@ -19,7 +19,8 @@ type Source struct {
 }
 
 // settingsComment begins a last line of the code that lists the settings. It is a Lua comment, so a release that does
-// not know it runs the script with the default settings.
+// not know it runs the script with the default settings. A negative setting is written in two's complement, because
+// earlier releases recognize the line only if it has no signs.
 const settingsComment = "\n--shoal-settings"
 
 // Encode returns the source with its code, in the form that all releases know. It does not copy the code if there is
@@ -32,7 +33,7 @@ func (s Source) Encode() []byte {
 	if !s.Settings.IsDefault() {
 		b = append(b, settingsComment...)
 		for _, n := range s.Settings {
-			b = strconv.AppendInt(append(b, ' '), n, 10)
+			b = strconv.AppendUint(append(b, ' '), uint64(n), 10)
 		}
 	}
 	return b
@@ -108,11 +109,11 @@ func cutSettings(code []byte) ([]byte, *types.Settings) {
 	}
 	settings, numbers := types.DefaultSettings, bytes.Fields(code[len(head):])
 	for i := range min(len(numbers), len(settings)) {
-		n, ok := types.ParseInt(numbers[i])
-		if !ok {
+		n, err := strconv.ParseUint(string(numbers[i]), 10, 64)
+		if err != nil {
 			return code, nil
 		}
-		settings[i] = n
+		settings[i] = int64(n)
 	}
 	return rest, &settings
 }

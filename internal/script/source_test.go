@@ -11,7 +11,7 @@ import (
 func TestSourceEncoding(t *testing.T) {
 	changed := types.DefaultSettings
 	changed[types.StreamNodeEntries] = 2
-	const code, line = "return 1 -- 2", "\n--shoal-settings 2 512 64 512 128 64"
+	const code, line = "return 1 -- 2", "\n--shoal-settings 2 512 64 512 128 64 128 64 18446744073709551614"
 	for encoded, source := range map[string]Source{
 		code:                        {},
 		"\x00ann\x00" + code:        {User: "ann"},
@@ -26,6 +26,9 @@ func TestSourceEncoding(t *testing.T) {
 			t.Errorf("%q decoded as %+v", encoded, got)
 		}
 	}
+	if got := DecodeSource([]byte(code + "\n--shoal-settings 2 512 64 512 128 64")); *got.Settings != changed {
+		t.Errorf("the fewer settings of an earlier release are decoded as %v", *got.Settings)
+	}
 	if _, err := Compile([]byte(code + line)); err != nil {
 		t.Errorf("a release that does not remove the settings cannot compile the script: %v", err)
 	}
@@ -35,7 +38,7 @@ func TestReferenceEncoding(t *testing.T) {
 	changed := types.DefaultSettings
 	changed[types.StreamNodeEntries] = 2
 	sha := SHA("return 1")
-	const settings = "\x04\x80\x08\x80\x01\x80\x08\x80\x02\x80\x01"
+	const settings = "\x04\x80\x08\x80\x01\x80\x08\x80\x02\x80\x01\x80\x02\x80\x01\x03"
 	for encoded, source := range map[string]Source{
 		"\x01" + sha + "\x00":               {},
 		"\x01" + sha + "\x03ann":            {User: "ann"},

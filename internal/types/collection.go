@@ -60,7 +60,7 @@ func (e *elements) closeAfterRemoval(class Events, event string) {
 }
 
 func (e *elements) appendNames(b []byte) []byte {
-	for name := range e.all {
+	for name := range e.listed {
 		b = appendBulk(b, name)
 	}
 	return b

@@ -53,6 +53,8 @@ func ParseKeyScan(args [][]byte) (s KeyScan, errText string) {
 	s.From = ring.Cursor(from)
 	for args = args[1:]; len(args) > 0; args = args[2:] {
 		switch {
+		case Is(args[0], "novalues"):
+			return s, errNoValues
 		case len(args) == 1:
 			return s, errSyntax
 		case Is(args[0], "match"):

@@ -56,7 +56,7 @@ func (e *elements) dump() (out rdb.Value) {
 	out.Kind = map[causal.Kind]rdb.Kind{
 		causal.KindHash: rdb.Hash, causal.KindSet: rdb.Set, causal.KindSortedSet: rdb.SortedSet,
 	}[e.kind]
-	for name, value := range e.all {
+	for name, value := range e.listed {
 		out.Items = append(out.Items, name)
 		switch e.kind {
 		case causal.KindHash:

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"shoal/internal/causal"
+	"shoal/internal/rdb"
 )
 
 // This file computes the encoding that Redis would use for a value. OBJECT ENCODING reports it, and HSCAN, SSCAN and
@@ -14,7 +15,7 @@ const maxEmbstrLen = 44
 
 // withEncodingLimits is Command.WithSettings of OBJECT ENCODING, which has no arguments of its own.
 func withEncodingLimits(s *Settings, _ [][]byte) (args [][]byte) {
-	for i := HashEntries; i <= SortedSetValue; i++ {
+	for i := HashEntries; i <= ListSize; i++ {
 		args = append(args, strconv.AppendInt(nil, s[i], 10))
 	}
 	return args
@@ -23,7 +24,7 @@ func withEncodingLimits(s *Settings, _ [][]byte) (args [][]byte) {
 // encodingLimits reads the arguments that withEncodingLimits made, if there are any.
 func encodingLimits(args [][]byte) *Settings {
 	s := DefaultSettings
-	for i := HashEntries; i <= SortedSetValue && len(args) > 0; i, args = i+1, args[1:] {
+	for i := HashEntries; i <= ListSize && len(args) > 0; i, args = i+1, args[1:] {
 		s[i], _ = ParseInt(args[0])
 	}
 	return &s
@@ -35,7 +36,9 @@ func encoding(c *Call) {
 	case !v.Kind.Known():
 		c.bulk([]byte("unknown"))
 	case v.Kind == causal.KindList:
-		c.bulk([]byte("quicklist"))
+		if e, ok := c.read(v.Kind); ok {
+			c.bulk([]byte(listEncoding(e, encodingLimits(c.Args)[ListSize])))
+		}
 	case v.Kind == causal.KindStream:
 		c.bulk([]byte("stream"))
 	case v.Kind.Element():
@@ -52,10 +55,10 @@ func encoding(c *Call) {
 }
 
 func (e *elements) encoding(limits *Settings) string {
-	switch compact := e.compact(limits); {
-	case compact && e.kind == causal.KindSet:
+	switch {
+	case isIntset(e, limits):
 		return "intset"
-	case compact:
+	case e.compact(limits):
 		return "listpack"
 	case e.kind == causal.KindSortedSet:
 		return "skiplist"
@@ -68,7 +71,10 @@ func (e *elements) compact(limits *Settings) bool {
 	most, longest := limits[HashEntries], limits[HashValue]
 	switch e.kind {
 	case causal.KindSet:
-		most, longest = limits[IntsetEntries], maxIntLen
+		if isIntset(e, limits) {
+			return true
+		}
+		most, longest = limits[SetEntries], limits[SetValue]
 	case causal.KindSortedSet:
 		most, longest = limits[SortedSetEntries], limits[SortedSetValue]
 	}
@@ -76,12 +82,45 @@ func (e *elements) compact(limits *Settings) bool {
 		return false
 	}
 	for name, value := range e.all {
-		switch {
-		case int64(len(name)) > longest,
-			e.kind == causal.KindSet && !isInt(name),
-			e.kind == causal.KindHash && int64(len(value)) > longest:
+		if int64(len(name)) > longest || e.kind == causal.KindHash && int64(len(value)) > longest {
 			return false
 		}
 	}
 	return true
+}
+
+// isIntset reports whether a collection is a set that Redis would encode as an intset.
+func isIntset(e *elements, limits *Settings) bool {
+	if e.kind != causal.KindSet || int64(e.len()) > limits[IntsetEntries] {
+		return false
+	}
+	for name := range e.all {
+		if !isInt(name) {
+			return false
+		}
+	}
+	return true
+}
+
+// listEncoding returns the encoding of a list, given list-max-listpack-size. The values -1 to -5 of that setting limit
+// a listpack to 4 to 64 KiB. Other values limit its items, and its size to 8 KiB.
+func listEncoding(e *elements, limit int64) string {
+	room := 8 << 10
+	if limit < 0 {
+		room = 2 << 10 << -max(limit, -5)
+	} else if int64(e.len()) > max(limit, 1) {
+		return "quicklist"
+	}
+	room -= rdb.EmptyListpack
+	for _, value := range e.all {
+		if n, ok := ParseInt(value); ok {
+			room -= rdb.ListpackInteger(n)
+		} else {
+			room -= rdb.ListpackString(len(value))
+		}
+		if room < 0 {
+			return "quicklist"
+		}
+	}
+	return "listpack"
 }

@@ -64,7 +64,7 @@ var hashCommands = []*Command{
 	{Name: "hscan", Code: 143, Arity: -3, Flags: LargeReply, Keys: oneKey, Run: hashScan, Help: Help{
 		Summary: "Iterates over the fields and values of a hash", Since: "2.8.0", Group: groupHash,
 		Complexity: perElement,
-		ACL:        aclHash, Tips: tipsVaries, KeyFlags: keyRead, Args: argsScan}},
+		ACL:        aclHash, Tips: tipsVaries, KeyFlags: keyRead, Args: argsHashScan}},
 }
 
 const (

@@ -12,7 +12,7 @@ func TestLists(t *testing.T) {
 		lindex l 2 => "a"
 		lindex l 4 => (nil)
 		type l => list
-		object|encoding l l => "quicklist"
+		object|encoding l l => "listpack"
 		lpop l => "d"
 		rpop l => "b"
 		lpushx l x => 3

@@ -49,7 +49,7 @@ func (c *Call) listAll(k causal.Kind, names, values bool) {
 		bytes = c.Row.Bytes()
 	}
 	b := l.appendHead(make([]byte, 0, replySize(e.len(), bytes)), k, asTree)
-	for name, value := range e.all {
+	for name, value := range e.listed {
 		b = l.appendElement(b, name, value)
 	}
 	c.tree(b)
@@ -89,7 +89,8 @@ func (l *Listing) Append(b []byte, proto, piece int, send func([]byte) bool) []b
 			return more()
 		})
 	default:
-		(&bigElements{Elements: l.of}).inTurn(func(name, value []byte) bool {
+		e := elements{kind: kind, large: true, big: bigElements{Elements: l.of}}
+		e.listed(func(name, value []byte) bool {
 			b = l.appendElement(b, name, value)
 			return more()
 		})

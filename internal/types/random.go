@@ -146,6 +146,10 @@ func (c *Call) repeating(e *elements, n int) iter.Seq2[[]byte, []byte] {
 // 3.4.2, S).
 func (c *Call) some(e *elements, n int, yield func(name, value []byte) bool) {
 	left := e.len()
+	if n == left {
+		e.listed(yield)
+		return
+	}
 	if e.large && n < left/16 { // avoid visiting every element for a few
 		for _, i := range c.places(left, n) {
 			if !yield(e.nth(i)) {

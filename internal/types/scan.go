@@ -2,6 +2,7 @@ package types
 
 import (
 	"math/bits"
+	"slices"
 	"strconv"
 
 	"shoal/internal/causal"
@@ -17,8 +18,12 @@ var argsScan = []Argument{argKey, integer("cursor"),
 	{Name: "pattern", Kind: "pattern", Token: "MATCH", Flags: []string{"optional"}},
 	{Name: "count", Kind: "integer", Token: "COUNT", Flags: []string{"optional"}}}
 
-// scan implements key cursor [MATCH pattern] [COUNT count]. show, if not nil, appends the value after a name. As in
-// Redis, a small collection is returned in one call.
+var argsHashScan = append(slices.Clip(argsScan), optional(Token("novalues", "NOVALUES")))
+
+const errNoValues = "ERR NOVALUES option can only be used in HSCAN"
+
+// scan implements key cursor [MATCH pattern] [COUNT count] [NOVALUES]. show, if not nil, appends the value after a
+// name. As in Redis, a small collection is returned in one call.
 func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
 	from, ok := ParseCursor(c.Args[0])
 	if !ok {
@@ -33,24 +38,25 @@ func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
 		c.tree(appendArray(appendBulk(appendArray(nil, 2), "0"), 0))
 		return
 	}
-	pattern, count, ok := c.scanOptions(c.Args[1:])
-	if !ok {
+	o, errText := parseScanOptions(c.Args[1:], k)
+	if errText != "" {
+		c.fail(errText)
 		return
 	}
 	to := causal.PositionEnd
 	if !e.compact(&DefaultSettings) {
-		to = scanEnd(from, count, e.len())
+		to = scanEnd(from, o.count, e.len())
 	} else {
 		from = 0
 	}
 	var found []byte
 	n := 0
 	for name, value := range e.between(from, to) {
-		if pattern != nil && !Match(pattern, name) {
+		if o.pattern != nil && !Match(o.pattern, name) {
 			continue
 		}
 		found = appendBulk(found, name)
-		if n++; show != nil {
+		if n++; show != nil && !o.noValues {
 			found = show(found, value)
 			n++
 		}
@@ -62,7 +68,11 @@ func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
 // between yields the elements whose positions are in [from, to).
 func (e *elements) between(from, to uint64) func(yield func(name, value []byte) bool) {
 	return func(yield func(name, value []byte) bool) {
-		if whole := from == 0 && to == causal.PositionEnd; e.large && !whole {
+		if from == 0 && to == causal.PositionEnd {
+			e.listed(yield)
+			return
+		}
+		if e.large {
 			e.big.Between(from, to)(yield)
 			return
 		}
@@ -84,25 +94,37 @@ func scanEnd(from uint64, count int64, n int) uint64 {
 	return min(causal.PositionEnd, (from+step)/CursorStep*CursorStep+CursorStep)
 }
 
-func (c *Call) scanOptions(args [][]byte) (pattern []byte, count int64, ok bool) {
-	count = defaultScanCount
-	for ; len(args) > 0; args = args[2:] {
+// scanOptions holds the options of HSCAN, SSCAN and ZSCAN.
+type scanOptions struct {
+	pattern  []byte // nil: any name
+	count    int64
+	noValues bool
+}
+
+func parseScanOptions(args [][]byte, k causal.Kind) (o scanOptions, errText string) {
+	o.count = defaultScanCount
+	for len(args) > 0 {
+		taken := 2
 		switch {
+		case Is(args[0], "novalues"):
+			if k != causal.KindHash {
+				return o, errNoValues
+			}
+			o.noValues, taken = true, 1
 		case len(args) > 1 && Is(args[0], "match"):
-			pattern = args[1]
+			o.pattern = args[1]
 		case len(args) > 1 && Is(args[0], "count"):
-			if count, ok = ParseInt(args[1]); !ok {
-				c.fail(errNotInteger)
-				return nil, 0, false
+			var ok bool
+			if o.count, ok = ParseInt(args[1]); !ok {
+				return o, errNotInteger
 			}
-			if count >= 1 {
-				continue
+			if o.count < 1 {
+				return o, errSyntax
 			}
-			fallthrough
 		default:
-			c.fail(errSyntax)
-			return nil, 0, false
+			return o, errSyntax
 		}
+		args = args[taken:]
 	}
-	return pattern, count, true
+	return o, ""
 }

@@ -81,6 +81,15 @@ func TestSmallCollectionsAreScannedInOneGo(t *testing.T) {
 		hscan h 0 count 0 => ERR syntax error
 		hscan h 0 count x => ERR value is not an integer or out of range
 		hscan h 0 match => ERR syntax error
+		hscan h 0 novalues => [0 [a b ab]]
+		hscan h 0 match a* NOVALUES count 5 => [0 [a ab]]
+		hscan h 0 match novalues => [0 []]
+		hscan h 0 novalues x => ERR syntax error
+		sadd m b a => 2
+		sscan m 0 count 1 => [0 [b a]]
+		sscan m 0 novalues => ERR NOVALUES option can only be used in HSCAN
+		zadd z 1 a => 1
+		zscan z 0 novalues => ERR NOVALUES option can only be used in HSCAN
 		set s v => OK
 		hscan s 0 => WRONGTYPE Operation against a key holding the wrong kind of value
 	`)

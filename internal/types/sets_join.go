@@ -52,9 +52,9 @@ func subtract(sets []*elements) *elements {
 }
 
 func unite(sets []*elements) *elements {
-	out := new(elements)
+	out := &elements{kind: causal.KindSet}
 	for _, e := range sets {
-		for member := range e.all {
+		for member := range e.listed {
 			out.put(member, nil)
 		}
 	}
@@ -62,8 +62,8 @@ func unite(sets []*elements) *elements {
 }
 
 func (e *elements) where(fits func(member []byte) bool) *elements {
-	out := new(elements)
-	for member := range e.all {
+	out := &elements{kind: causal.KindSet}
+	for member := range e.listed {
 		if fits(member) {
 			out.put(member, nil)
 		}

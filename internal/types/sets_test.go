@@ -50,7 +50,7 @@ func TestSeveralSets(t *testing.T) {
 		sadd {k}a 1 2 3 4 => 4
 		sadd {k}b 3 4 5 => 3
 		sinter {k}a {k}b => [3 4]
-		sunion {k}b {k}a {k}none => [3 4 5 1 2]
+		sunion {k}b {k}a {k}none => [1 2 3 4 5]
 		sdiff {k}a {k}b {k}none => [1 2]
 		sinter {k}a {k}none => []
 		sintercard 2 {k}a {k}b => 2

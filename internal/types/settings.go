@@ -11,6 +11,9 @@ const (
 	IntsetEntries                    // set-max-intset-entries
 	SortedSetEntries                 // zset-max-listpack-entries
 	SortedSetValue                   // zset-max-listpack-value
+	SetEntries                       // set-max-listpack-entries
+	SetValue                         // set-max-listpack-value
+	ListSize                         // list-max-listpack-size
 
 	settingCount
 )
@@ -22,7 +25,7 @@ type Settings [settingCount]int64
 // DefaultSettings are Redis's defaults.
 var DefaultSettings = Settings{
 	StreamNodeEntries: 100, HashEntries: 512, HashValue: 64, IntsetEntries: 512, SortedSetEntries: 128,
-	SortedSetValue: 64,
+	SortedSetValue: 64, SetEntries: 128, SetValue: 64, ListSize: -2,
 }
 
 // IsDefault reports whether no setting is changed. A nil pointer stands for the defaults.

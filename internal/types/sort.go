@@ -179,7 +179,7 @@ func (o *sortOptions) elements(c *Call) (list []sorted) {
 		}
 	case v.Kind == causal.KindSet:
 		if e, ok := c.read(v.Kind); ok {
-			for member := range e.all {
+			for member := range e.listed {
 				list = append(list, sorted{value: notNil(member)})
 			}
 		}
