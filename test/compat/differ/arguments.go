@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"strings"
+
+	"github.com/zeebo/xxh3"
 )
 
 // words makes random arguments.
@@ -25,8 +27,16 @@ var junk = []string{"", "abc", "1.5", " 1", "1 ", "+1", "-0", "00", "92233720368
 	"9223372036854775808", "1e400", "nan", "inf", "-inf", "0x10",
 	"a b", "nx", "xx", "gt", "ch", "count", "limit", "withscores", "get", "*", "-", "+", "(1", "[a", "$"}
 
+// tokens are the few values that comparisons use, so that they often match.
+var tokens = []string{"", "1", "token", strings.Repeat("long token ", 500)}
+
 var makers = map[string]func(r *rand.Rand) string{
-	"VALUE":  value,
+	"VALUE": value,
+	"TOKEN": func(r *rand.Rand) string { return one(r, tokens...) },
+	"DIGEST": func(r *rand.Rand) string {
+		return fmt.Sprintf(one(r, "%016x", "%016X"), xxh3.HashString(one(r, tokens...)))
+	},
+	"NEARID": func(r *rand.Rand) string { return strconv.Itoa(1 + r.IntN(8)) },
 	"INT":    func(r *rand.Rand) string { return whole(r, 100) },
 	"FLOAT":  decimal,
 	"INDEX":  func(r *rand.Rand) string { return whole(r, 8) },
@@ -72,6 +82,30 @@ var makers = map[string]func(r *rand.Rand) string{
 	"WEIGHT": func(r *rand.Rand) string { return one(r, "1", "2", "-1", "0.5", "0", "inf") },
 }
 
+// phrases make several arguments at once, and never junk.
+var phrases = map[string]func(r *rand.Rand) []string{
+	"MANYFIELDS": func(r *rand.Rand) (pairs []string) { // enough for a tree in shoal, and some for a table in Redis
+		for i := range one(r, 30, 30, 150) {
+			pairs = append(pairs, "f"+strconv.Itoa(i), member(r))
+		}
+		return pairs
+	},
+	"LAST": func(*rand.Rand) []string { return []string{"+"} },
+	// The servers' dumps differ, so each restores its own.
+	"RESTORING": func(*rand.Rand) []string {
+		return []string{"local dump = redis.call('dump', KEYS[1]) " +
+			"return dump and redis.call('restore', KEYS[2], 0, dump, 'replace')", "2"}
+	},
+}
+
+// spoiled returns a count, or once in a while something else.
+func (w *words) spoiled(r *rand.Rand, count string) string {
+	if r.IntN(30) == 0 {
+		return one(r, "0", "-1", "1", "2", "9", "abc", "", "9223372036854775807")
+	}
+	return count
+}
+
 func one[T any](r *rand.Rand, of ...T) T { return of[r.IntN(len(of))] }
 
 // pick makes an argument of a kind. One of 60 is not what it should be.
@@ -86,7 +120,7 @@ func (w *words) pick(r *rand.Rand, kind string) string {
 		return w.key(r, letter)
 	}
 	if r.IntN(60) == 0 {
-		if s := one(r, junk...); kind != "ID" || s != "*" { // which is the moment
+		if s := one(r, junk...); kind != "ID" && kind != "NEARID" || s != "*" { // which is the moment
 			return s
 		}
 	}

@@ -1,6 +1,9 @@
 package main
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // How replies of a command are compared. Sets and maps of RESP3 have no order anyway.
 const (
@@ -8,6 +11,7 @@ const (
 	unsorted = "unsorted" // an array in any order
 	pairs    = "pairs"    // an array of pairs in any order
 	near     = "near"     // numbers that time has gone by for
+	aged     = "aged"     // descriptions of consumers, with times that have gone by
 	size     = "size"     // chosen at random: the type and the number of items
 	cursor   = "cursor"   // [cursor, items in any order], of a scan that takes one call
 	cursors  = "cursors"  // the same of pairs
@@ -15,14 +19,16 @@ const (
 
 // kind is one line of forms.
 type kind struct {
-	name    string
-	compare string
-	across  bool // keys may be of several slots
-	form    form
+	name       string
+	compare    string
+	across     bool // keys may be of several slots
+	form       form
+	group      string     // the paragraph of forms that it is in, by its first command
+	references references // those that have it
 }
 
 // forms are the calls that are made, all equally often. "compare:" in front of one says how its replies are compared,
-// "across:" that its keys may be of several slots.
+// "across:" that its keys may be of several slots, and a word of limitedTo which references have it.
 var forms = kinds(`
 get STR
 get STR
@@ -76,7 +82,17 @@ unsorted: sort LIST by nosort [get #]
 sort SET [get #] [desc] [limit INDEX INDEX]
 sort_ro (LIST | SET | ZSET) alpha [desc]
 
+set STR TOKEN
+newer: set STR TOKEN ifeq TOKEN [ex TTL | px MILLIS | exat LATER | pxat LATERMS | keepttl] [get] [nx | ifeq TOKEN | get | get]
+redis8: set STR TOKEN [get] (ifne TOKEN | ifdeq DIGEST | ifdne DIGEST) [ex TTL | px MILLIS | exat LATER | pxat LATERMS | keepttl | xx | ifeq TOKEN]
+redis8: delex STR (ifeq TOKEN | ifne TOKEN | ifdeq DIGEST | ifdne DIGEST | TOKEN TOKEN)
+redis8: delex KEY
+redis8: digest STR
+newer: across: msetex (STR TOKEN)@ [nx | xx] [ex TTL | px MILLIS | exat LATER | pxat LATERMS | keepttl] [nx | xx]
+near: ttl STR
+
 hset HASH (FIELD VALUE)+
+hset HASH MANYFIELDS
 hset HASH (FIELD VALUE)+
 hmset HASH (FIELD VALUE)+
 hsetnx HASH FIELD VALUE
@@ -93,6 +109,24 @@ hincrby HASH FIELD INT
 hincrbyfloat HASH FIELD FLOAT
 size: hrandfield HASH [SIGNED [withvalues]]
 cursors: hscan HASH 0 count 1000 [match PATTERN]
+cursor: hscan HASH 0 count 1000 [match PATTERN] novalues
+hexpire HASH TTL [nx | xx | gt | lt] fields FIELD@
+hpexpire HASH MILLIS [nx | xx | gt | lt] fields FIELD@
+hexpireat HASH AT [nx | xx | gt | lt] fields FIELD@
+hpexpireat HASH ATMS [nx | xx | gt | lt] fields FIELD@
+near: httl HASH fields FIELD@
+near: hpttl HASH fields FIELD@
+near: hexpiretime HASH fields FIELD@
+near: hpexpiretime HASH fields FIELD@
+hpersist HASH fields FIELD@
+newer: hgetex HASH [ex TTL | px MILLIS | exat AT | pxat ATMS | persist] fields FIELD@
+newer: hsetex HASH [fnx | fxx] [ex TTL | px MILLIS | exat AT | pxat ATMS | keepttl] fields (FIELD VALUE)@
+newer: hsetex HASH (ex TTL | pxat LATERMS) [fnx | fxx] fields (FIELD VALUE)@
+newer: hgetdel HASH fields FIELD@
+rename HASH HASH
+copy HASH HASH [replace]
+eval RESTORING HASH HASH
+exists HASH
 
 sadd SET MEMBER+
 sadd SET MEMBER+
@@ -125,8 +159,8 @@ zcount ZSET BOUND BOUND
 zadd LEXICON (0 MEMBER)+
 zadd LEXICON (0 MEMBER)+
 zlexcount LEXICON LEX LEX
-zrank ZSET MEMBER
-zrevrank ZSET MEMBER
+zrank ZSET MEMBER [withscore]
+zrevrank ZSET MEMBER [withscore]
 zrange ZSET INDEX INDEX [rev] [withscores]
 zrange ZSET BOUND BOUND byscore [rev] [limit INDEX INDEX] [withscores]
 zrange LEXICON LEX LEX bylex [rev] [limit INDEX INDEX]
@@ -205,26 +239,42 @@ xrevrange STREAM FROM FROM [count COUNT]
 xdel STREAM ID+
 xtrim STREAM (maxlen | minid) COUNT
 xsetid STREAM ID
-xread [count COUNT] streams STREAM ID
+xread [count COUNT] streams STREAM (ID | LAST)
 xgroup create STREAM GROUP (ID | $) [mkstream]
 xgroup create STREAM GROUP 0 mkstream
 xgroup setid STREAM GROUP ID
 xgroup destroy STREAM GROUP
 xgroup createconsumer STREAM GROUP CONSUMER
 xgroup delconsumer STREAM GROUP CONSUMER
-xreadgroup group GROUP CONSUMER [count COUNT] [noack] streams STREAM (> | > | ID)
+xreadgroup group GROUP CONSUMER [count COUNT] [noack] streams STREAM (> | > | > | > | ID | ID | LAST)
 xack STREAM GROUP ID+
 xpending STREAM GROUP
 xclaim STREAM GROUP CONSUMER 0 ID+ justid
 xautoclaim STREAM GROUP CONSUMER 0 ID [count COUNT] justid
+aged: xinfo consumers STREAM GROUP
+
+xadd STREAM NEARID FIELD MEMBER
+xadd STREAM 9-* FIELD MEMBER
+xgroup create STREAM GROUP 0 mkstream
+xreadgroup group GROUP CONSUMER [count COUNT] streams STREAM >
+xack STREAM GROUP NEARID+
+xpending STREAM GROUP
+xrange STREAM - LAST
+redis8: xdelex STREAM (keepref | delref | acked | acked) ids NEARID@ [acked | ids NEARID@]
+redis8: xdelex STREAM ids NEARID@
+redis8: xackdel STREAM GROUP [keepref | delref | acked] ids NEARID@ [acked]
+redis8: xtrim STREAM (maxlen | minid) COUNT (keepref | delref | acked) [delref]
+redis8: xadd STREAM (keepref | delref | acked) (maxlen COUNT | minid NEARID) 9-* FIELD MEMBER
 `)
 
 func kinds(text string) (list []kind) {
+	group := ""
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line == "" {
+			group = ""
 			continue
 		}
-		k := kind{}
+		k := kind{references: anyReference}
 		for {
 			word, rest, _ := strings.Cut(line, " ")
 			if !strings.HasSuffix(word, ":") {
@@ -232,13 +282,16 @@ func kinds(text string) (list []kind) {
 			}
 			if word == "across:" {
 				k.across = true
+			} else if r, ok := limitedTo[word]; ok {
+				k.references = r
 			} else {
 				k.compare = strings.TrimSuffix(word, ":")
 			}
 			line = rest
 		}
 		k.name, _, _ = strings.Cut(line, " ")
-		k.form = parse(line)
+		group = cmp.Or(group, k.name)
+		k.form, k.group = parse(line), group
 		list = append(list, k)
 	}
 	return list

@@ -2,6 +2,7 @@ package main
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 
 	"shoal/test/compat/server"
@@ -14,6 +15,9 @@ func lag(n int) int {
 	}
 	return 3
 }
+
+// age matches a consumer's idle or inactive time, unless that is -1.
+var age = regexp.MustCompile(`("idle"|"inactive")\W+?:\d+`)
 
 // same compares what both servers answered to a call.
 func same(compare string, theirs, ours server.Reply) bool {
@@ -32,7 +36,12 @@ func same(compare string, theirs, ours server.Reply) bool {
 				r.Items = []server.Reply{r.Items[0], r.Items[1].Sorted(n)}
 			}
 		}
+	case aged:
+		return age.ReplaceAllString(theirs.String(), "$1") == age.ReplaceAllString(ours.String(), "$1")
 	case near:
+		if len(theirs.Items) > 0 {
+			return slices.EqualFunc(theirs.Items, ours.Items, func(a, b server.Reply) bool { return same(near, a, b) })
+		}
 		a, err := strconv.Atoi(theirs.Text)
 		b, err2 := strconv.Atoi(ours.Text)
 		if err == nil && err2 == nil && a > 0 && b > 0 {
@@ -50,8 +59,11 @@ func same(compare string, theirs, ours server.Reply) bool {
 type difference struct {
 	command, theirs, ours *regexp.Regexp
 	key                   *regexp.Regexp // nil: any
+	call                  *regexp.Regexp // nil: any
 	why                   string
-	last                  bool // nothing can be compared afterwards
+	references            references                // those that differ in this way
+	equal                 func(reply string) string // if set, the replies must be equal after it
+	last                  bool                      // nothing can be compared afterwards
 	seen                  int
 }
 
@@ -60,18 +72,48 @@ func (d *difference) ends() *difference {
 	return d
 }
 
+// with limits a difference to the calls that match, as they are printed.
+func (d *difference) with(call string) *difference {
+	d.call = regexp.MustCompile("^(?s:" + call + ")$")
+	return d
+}
+
+// from limits a difference to some references.
+func (d *difference) from(r references) *difference {
+	d.references = r
+	return d
+}
+
+// only limits a difference to replies that are equal once normalized.
+func (d *difference) only(normalize func(reply string) string) *difference {
+	d.equal = normalize
+	return d
+}
+
+var longDecimal = regexp.MustCompile(`[\d.]{16,}(e[-+]\d+)?`)
+
+// rounded rounds the long numbers in a reply to 15 digits.
+func rounded(reply string) string {
+	return longDecimal.ReplaceAllStringFunc(reply, func(number string) string {
+		x, _ := strconv.ParseFloat(number, 64)
+		return strconv.FormatFloat(x, 'g', 15, 64)
+	})
+}
+
 // of says which keys it is about: what their names begin with.
 func (d *difference) of(key string) *difference {
 	d.key = regexp.MustCompile("^" + key)
 	return d
 }
 
-func (d *difference) explains(name, key, theirs, ours string) bool {
-	return (d.key == nil || d.key.MatchString(key)) && d.command.MatchString(name) && d.theirs.MatchString(theirs) &&
-		d.ours.MatchString(ours)
+func (d *difference) explains(c call, theirs, ours string) bool {
+	return d.command.MatchString(c.name()) && d.theirs.MatchString(theirs) && d.ours.MatchString(ours) &&
+		(d.key == nil || d.key.MatchString(c.key())) && (d.call == nil || d.call.MatchString(c.String())) &&
+		(d.equal == nil || d.equal(theirs) == d.equal(ours))
 }
 
 func meant(command, theirs, ours, why string) *difference {
 	whole := func(s string) *regexp.Regexp { return regexp.MustCompile("^(?s:" + s + ")$") }
-	return &difference{command: whole(command), theirs: whole(theirs), ours: whole(ours), why: why}
+	return &difference{command: whole(command), theirs: whole(theirs), ours: whole(ours), why: why,
+		references: anyReference}
 }

@@ -19,6 +19,10 @@ var differences = []*difference{
 	meant(`get.*|substr|(set|bit).*|lcs|append`,
 		`.*`, `.*`, "PFCOUNT only reads, and keeps no estimate in the value").of(`p\d`).ends(),
 	meant(`.*`, `.*HYLL.*`, `.*HYLL.*`, "the same, where the value is one of several").ends(),
+	meant(`z.*|geo.*`, `.*`, `.*`,
+		"the 16th and later digits of a few scores differ, and after Redis 7.4 those of coordinates").only(rounded),
+	meant(`set`, `.*`, `-ERR syntax error.*`, "SET refuses NX or XX after a comparison too, as Valkey does").
+		with(`.* ifd?(eq|ne) .* [nx]x\b.*`).from(redis8).ends(),
 	meant(`lcs`, `.*`, `-ERR Insufficient memory, transient memory for LCS .*`,
 		"LCS of long strings: the limit goes by proto-max-bulk-len, which is lower"),
 }

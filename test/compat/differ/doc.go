@@ -8,5 +8,6 @@
 // shapes, and differences.go lists the allowed differences with their reasons. On any other difference, differ shrinks
 // the world to the fewest commands that reproduce it, and prints them.
 //
-// It needs redis-server 7.0, and starts both servers itself.
+// It starts both servers itself. --redis names the reference: Redis 7.4, whose replies shoal follows, or Redis 8 or
+// Valkey 9 for the newer commands. It leaves out the commands that the reference lacks.
 package main

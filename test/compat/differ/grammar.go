@@ -3,12 +3,13 @@ package main
 import (
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 	"strings"
 )
 
 // A form says what calls of a command look like. Words in lower case stand for themselves, those in upper case for a
 // random argument (arguments.go); [a | b] is one of them or nothing, (a | b) one of them, and a + after either repeats
-// it.
+// it. An @ repeats it too, after the number of repetitions.
 type form interface {
 	write(w *writer)
 }
@@ -28,12 +29,21 @@ type (
 		of       []row
 		optional bool
 	}
-	repeated struct{ form }
+	repeated struct {
+		form
+		counted bool
+	}
 )
 
 func (l literal) write(w *writer) { w.call = append(w.call, string(l)) }
 
-func (r random) write(w *writer) { w.call = append(w.call, w.words.pick(w.Rand, string(r))) }
+func (r random) write(w *writer) {
+	if phrase := phrases[string(r)]; phrase != nil {
+		w.call = append(w.call, phrase(w.Rand)...)
+		return
+	}
+	w.call = append(w.call, w.words.pick(w.Rand, string(r)))
+}
 
 func (r row) write(w *writer) {
 	for _, f := range r {
@@ -49,14 +59,18 @@ func (c choice) write(w *writer) {
 }
 
 func (r repeated) write(w *writer) {
-	for range 1 + w.IntN(4) {
+	n := 1 + w.IntN(4)
+	if r.counted {
+		w.call = append(w.call, w.words.spoiled(w.Rand, strconv.Itoa(n)))
+	}
+	for range n {
 		r.form.write(w)
 	}
 }
 
 // parse reads a form. It panics when a bracket is missing: forms are written by programmers.
 func parse(text string) form {
-	for _, sign := range []string{"[", "]", "(", ")", "|", "+"} {
+	for _, sign := range []string{"[", "]", "(", ")", "|", "+", "@"} {
 		text = strings.ReplaceAll(text, sign, " "+sign+" ")
 	}
 	p := &parser{words: strings.Fields(text)}
@@ -91,8 +105,8 @@ func (p *parser) alternatives(end string) []row {
 			*last = append(*last, choice{p.alternatives("]"), true})
 		case "(":
 			*last = append(*last, choice{p.alternatives(")"), false})
-		case "+":
-			(*last)[len(*last)-1] = repeated{(*last)[len(*last)-1]}
+		case "+", "@":
+			(*last)[len(*last)-1] = repeated{(*last)[len(*last)-1], word == "@"}
 		case "]", ")":
 			panic(fmt.Sprintf("unexpected %s, want %q", word, end))
 		default:

@@ -17,7 +17,8 @@ type options struct {
 	commands, worlds, port, mismatches int
 	seed, from                         uint64
 	nodes                              int
-	shoal                              string
+	shoal, redis                       string
+	reference                          references // what redis turned out to be
 }
 
 func main() {
@@ -31,6 +32,7 @@ func main() {
 	flag.IntVar(&o.port, "port", 7901,
 		"redis-server listens there, shoal on the ports that follow, and on those 10000 higher")
 	flag.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
+	flag.StringVar(&o.redis, "redis", "redis-server", "the reference: a redis-server or valkey-server program")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx, o)
@@ -52,11 +54,14 @@ func run(ctx context.Context, o options) (err error) {
 			return err
 		}
 	}
-	redis, err := server.Redis(ctx, dir, o.port)
+	redis, err := server.RedisProgram(ctx, dir, o.redis, o.port)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, redis.Stop()) }()
+	if o.reference, err = identify(ctx, o.port); err != nil {
+		return err
+	}
 	sizes := []int{1, 3}
 	if o.nodes > 0 {
 		sizes = []int{o.nodes}
@@ -70,7 +75,9 @@ func run(ctx context.Context, o options) (err error) {
 		found += n
 	}
 	for _, d := range differences {
-		fmt.Printf("%8d  %s\n", d.seen, d.why)
+		if d.references&o.reference != 0 {
+			fmt.Printf("%8d  %s\n", d.seen, d.why)
+		}
 	}
 	if found > 0 {
 		return fmt.Errorf("%d replies differ", found)
@@ -94,7 +101,7 @@ func (o options) against(ctx context.Context, dir string, nodes, commands int) (
 	for ; sent < commands && n < o.from+uint64(o.worlds) && found < o.mismatches && ctx.Err() == nil; n++ {
 		m := matches[n%2]
 		before := m.commands
-		world := newWorld(o.seed, n, nodes)
+		world := newWorld(o.reference, o.seed, n, nodes)
 		if err := m.choose(databaseOf(n)); err != nil {
 			return found, err
 		}
@@ -123,7 +130,7 @@ func (o options) against(ctx context.Context, dir string, nodes, commands int) (
 // connect makes the match in RESP2 and that in RESP3.
 func (o options) connect(ctx context.Context, nodes int) (matches [2]*match, err error) {
 	for i := range matches {
-		m := &match{}
+		m := &match{reference: o.reference}
 		if m.redis, err = server.Dial(ctx, server.Address(o.port), 2+i); err != nil {
 			return matches, err
 		}

@@ -5,15 +5,17 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"shoal/test/compat/server"
 )
 
 // match is redis-server on one side and shoal's nodes on the other, in one protocol.
 type match struct {
-	redis    *server.Client
-	shoal    []*server.Client
-	commands int
+	redis     *server.Client
+	shoal     []*server.Client
+	commands  int
+	reference references
 }
 
 // mismatch is a call whose replies differ without a reason.
@@ -53,6 +55,7 @@ func (m *match) play(world []pipeline) (*mismatch, int, error) {
 var errParted = errors.New("a difference that ends the world")
 
 func (m *match) send(p pipeline) (*mismatch, error) {
+	time.Sleep(p.pause)
 	calls := p.commands()
 	m.commands += len(calls)
 	var commands [][]string
@@ -76,7 +79,7 @@ func (m *match) send(p pipeline) (*mismatch, error) {
 		if same(c.compare, theirs[i], ours[i]) {
 			continue
 		}
-		switch d := explanation(c, theirs[i].String(), ours[i].String()); {
+		switch d := m.explanation(c, theirs[i].String(), ours[i].String()); {
 		case d == nil:
 			return &mismatch{c, theirs[i].String(), ours[i].String()}, nil
 		case d.last:
@@ -86,9 +89,9 @@ func (m *match) send(p pipeline) (*mismatch, error) {
 	return nil, nil
 }
 
-func explanation(c call, theirs, ours string) *difference {
+func (m *match) explanation(c call, theirs, ours string) *difference {
 	for _, d := range differences {
-		if d.explains(c.name(), c.key(), theirs, ours) {
+		if d.references&m.reference != 0 && d.explains(c, theirs, ours) {
 			d.seen++
 			return d
 		}

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 )
 
 // call is one command of a world.
@@ -17,6 +19,7 @@ type call struct {
 type pipeline struct {
 	node  int
 	multi bool
+	pause time.Duration // before it is sent
 	calls []call
 }
 
@@ -29,7 +32,7 @@ func databaseOf(n uint64) int {
 }
 
 // newWorld makes the pipelines of world number n.
-func newWorld(seed, n uint64, nodes int) (list []pipeline) {
+func newWorld(reference references, seed, n uint64, nodes int) (list []pipeline) {
 	r := rand.New(rand.NewPCG(seed, n))
 	w := &words{tags: []string{"{" + strconv.Itoa(r.IntN(1000)) + "}"}}
 	together := databaseOf(n) != 0
@@ -37,10 +40,8 @@ func newWorld(seed, n uint64, nodes int) (list []pipeline) {
 	for (spread || together) && len(w.tags) < 4 {
 		w.tags = append(w.tags, "{"+strconv.Itoa(r.IntN(1000))+"}")
 	}
-	chosen := make([]kind, 12+r.IntN(40)) // the fewer, the more they have to do with each other
-	for i := range chosen {
-		chosen[i] = one(r, forms...)
-	}
+	chosen := choose(r, reference)
+	expiring := slices.ContainsFunc(chosen, func(k kind) bool { return k.name == "hpexpire" })
 	for range 20 + r.IntN(40) {
 		p := pipeline{node: r.IntN(nodes), multi: r.IntN(10) == 0}
 		w.tag = r.IntN(len(w.tags))
@@ -53,9 +54,41 @@ func newWorld(seed, n uint64, nodes int) (list []pipeline) {
 				w.tag = r.IntN(len(w.tags))
 			}
 		}
-		list = append(list, p)
+		if list = append(list, p); expiring && r.IntN(12) == 0 {
+			list = append(list, expireFields(r, w.key(r, "h"), nodes)...)
+		}
 	}
 	return list
+}
+
+// choose returns the forms of a world: the fewer, the more they have to do with each other. Half of the worlds take
+// most of them from one paragraph.
+func choose(r *rand.Rand, reference references) []kind {
+	all := slices.DeleteFunc(slices.Clone(forms), func(k kind) bool { return k.references&reference == 0 })
+	chosen, focus := make([]kind, 12+r.IntN(40)), one(r, all...).group
+	focused := r.IntN(2) == 0
+	for i := range chosen {
+		for chosen[i] = one(r, all...); focused && i%5 != 0 && chosen[i].group != focus; {
+			chosen[i] = one(r, all...)
+		}
+	}
+	return chosen
+}
+
+// expireFields lets some or all of the usual fields of a hash expire, and waits for that. Redis counts an expired field
+// until it finds it, so the second pipeline asks for each.
+func expireFields(r *rand.Rand, key string, nodes int) []pipeline {
+	var fields []string
+	for _, i := range r.Perm(12)[:one(r, 1, 3, 6, 12)] {
+		fields = append(fields, "f"+strconv.Itoa(i))
+	}
+	expire := append([]string{"hpexpire", key, "2", "fields", strconv.Itoa(len(fields))}, fields...)
+	return []pipeline{{node: r.IntN(nodes), calls: []call{{args: expire}}}, {
+		node: r.IntN(nodes), pause: 5 * time.Millisecond, calls: []call{
+			{args: append([]string{"hmget", key}, fields...)},
+			{args: []string{"hlen", key}}, {args: []string{"exists", key}},
+		},
+	}}
 }
 
 // newCall makes one call. Some are sent by a script, and some have an argument too many or too few.
@@ -87,10 +120,10 @@ func newCall(r *rand.Rand, w *words, k kind, spread bool) call {
 	return c
 }
 
-// setApart gives an EXPIRE or PEXPIRE that compares ends a time that no other command near it has. With the same time
-// its reply would tell whether a millisecond has passed in between.
+// setApart gives an EXPIRE, PEXPIRE, HEXPIRE or HPEXPIRE that compares ends a time that no other command near it has.
+// With the same time its reply would tell whether a millisecond has passed in between.
 func (w *words) setApart(args []string) {
-	unit := map[string]int{"expire": 1, "pexpire": 1000}[args[0]]
+	unit := map[string]int{"expire": 1, "pexpire": 1000}[strings.TrimPrefix(args[0], "h")]
 	if unit == 0 || !slices.Contains(args, "gt") && !slices.Contains(args, "lt") || len(args) < 3 {
 		return
 	}
@@ -101,7 +134,9 @@ func (w *words) setApart(args []string) {
 }
 
 // scripted says whether a script may call a command here.
-func scripted(name string) bool { return name != "keys" && name != "scan" && name != "dbsize" }
+func scripted(name string) bool {
+	return !slices.Contains([]string{"keys", "scan", "dbsize", "eval"}, name)
+}
 
 // commands are what goes over the wire for a pipeline.
 func (p pipeline) commands() (list []call) {

@@ -40,6 +40,11 @@ func Redis(ctx context.Context, dir string, port int) (*Server, error) {
 	if err != nil {
 		return nil, errNoRedis
 	}
+	return RedisProgram(ctx, dir, program, port)
+}
+
+// RedisProgram is Redis with a given program, which may also be valkey-server.
+func RedisProgram(ctx context.Context, dir, program string, port int) (*Server, error) {
 	return start(ctx, dir, []int{port}, program, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--save", "",
 		"--dir", dir)
 }
