@@ -16,7 +16,7 @@ import (
 //   - If it writes only the operation's own key, that row travels like the write of a single key. For a vote that
 //     needs more; see delegatesVote.
 //   - A transaction with WATCH is a conditional write whenever a majority is reachable. It is stored after its vote;
-//     see proposal.go.
+//     see proposal.go. So is a compare-and-swap, which fails without a majority.
 type group struct {
 	keys    []wire.KeyRow // the keys it touches, without rows; only grows between rounds
 	overlay []wire.KeyRow // by key: rows to use instead of the stored ones; see findings.overlay
@@ -131,7 +131,7 @@ func (d *decider) decideGroup(p *operation) step {
 	}
 	if p.op.Code.Write() {
 		canVote := d.view.canVote(p.op.Partition, p.owners)
-		if s.Conditional && !canVote && (d.cfg.Strict || !s.Removes()) {
+		if s.Conditional && !canVote && (d.cfg.Strict || s.Swaps || !s.Removes()) {
 			return p.finish(d.view.unavailable(p.op, p.owners))
 		}
 		if s.Writes() {

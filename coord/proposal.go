@@ -36,8 +36,13 @@ type proposer struct {
 //
 // Other groups can queue up in the same way, for example on a counter that all of them increment. They are then stored
 // first too, but only by a preferred coordinator that has no reason to expect a rival.
+//
+// A compare-and-swap is always deferred: its clients expect contention, and rely on a loser leaving nothing.
 func (x *proposer) defers(p *operation, changes []types.Change) bool {
 	s := &x.eval.space
+	if s.Swaps {
+		return true
+	}
 	collection := func(c types.Change) bool { return isCollection(c.After, x.wall()) }
 	if !s.Compares && (s.Creates() || s.Removes() || slices.ContainsFunc(changes, collection)) {
 		return false

@@ -71,7 +71,7 @@ func writeKeySpecs(w *Writer, c *Command) {
 	w.Map(3)
 	writeNumber(w, "keynumidx", 0)
 	writeNumber(w, "firstkey", 1)
-	writeNumber(w, "keystep", 1)
+	writeNumber(w, "keystep", 1+c.Data.Keys.CountedValues)
 }
 
 func writeKeyRange(w *Writer, flags []string, first, last, step int) {

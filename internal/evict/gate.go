@@ -41,7 +41,7 @@ func weigh(op *wire.Op) int64 {
 		return 0
 	}
 	code, _ := types.Repeated(op.Code, op.Args)
-	if cmd := code.Command(); cmd != nil && cmd.Flags&types.Grows == 0 && !code.Spans() || code == types.Drop {
+	if cmd := code.Command(); cmd != nil && cmd.Flags&types.Grows == 0 && cmd.Across == nil || code == types.Drop {
 		return 0
 	}
 	return int64(op.Size()) + rowOverhead

@@ -46,8 +46,9 @@ type Group struct {
 
 // Consumer is one of a group.
 type Consumer struct {
-	Name []byte
-	Seen int64 // unix ms
+	Name   []byte
+	Seen   int64 // unix ms
+	Active int64 // unix ms, or -1 for never; equal to Seen in the forms before Redis 7.2
 }
 
 // Pending is an entry that was given and is not acknowledged.
@@ -194,10 +195,11 @@ func (r *reader) group(form byte) Group {
 		if r.bad {
 			return g
 		}
-		g.Consumers = append(g.Consumers, Consumer{Name: r.text(), Seen: r.number(8)})
-		if form == streamOfRedis72 {
-			r.number(8) // when it was last given something
+		c := Consumer{Name: r.text(), Seen: r.number(8)}
+		if c.Active = c.Seen; form == streamOfRedis72 {
+			c.Active = r.number(8)
 		}
+		g.Consumers = append(g.Consumers, c)
 		for range r.count() {
 			p, ok := at[r.rawID()]
 			if !ok {

@@ -207,6 +207,7 @@ func (c *Commands) run(cmd *types.Command, command [][]byte) types.Reply {
 	if errText != "" {
 		return refuse(errText)
 	}
+	cmd = plan.Command
 	if c.Cluster != nil {
 		if reply, handled := c.admitOnCluster(cmd, command); handled {
 			return reply

@@ -13,6 +13,7 @@ type savedPlace struct {
 // on the keys that run touches, not on those of the whole Space.
 func (s *Space) Attempt(run func() (stays bool)) {
 	events, readState, conditional, compares := len(s.Events), s.ReadsState, s.Conditional, s.Compares
+	swaps := s.Swaps
 	s.scripted, s.ReadsState = true, false
 	s.attempts++
 	if run() {
@@ -27,6 +28,7 @@ func (s *Space) Attempt(run func() (stays bool)) {
 			s.places[x.index] = x.place
 		}
 		s.Events, s.ReadsState, s.Conditional, s.Compares = s.Events[:events], readState, conditional, compares
+		s.Swaps = swaps
 	}
 	clear(s.saved)
 	s.scripted, s.saved = false, s.saved[:0]

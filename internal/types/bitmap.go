@@ -133,36 +133,30 @@ func getBit(c *Call) {
 
 // countBits is BITCOUNT key [start end [BYTE | BIT]].
 func countBits(c *Call) {
-	s, ok := c.openString()
+	start, end, unit := int64(0), int64(-1), int64(8)
+	ok1, ok2, ok3 := true, true, len(c.Args) == 0
+	if len(c.Args) == 2 || len(c.Args) == 3 {
+		start, ok1 = ParseInt(c.Args[0])
+		end, ok2 = ParseInt(c.Args[1])
+		unit, ok3 = indexUnit(c.Args[2:])
+	}
 	switch {
-	case !ok:
+	case !ok1 || !ok2:
+		c.fail(errNotInteger)
 		return
-	case !s.exists:
-		c.int(0)
-		return
-	case len(c.Args) == 1 || len(c.Args) > 3:
+	case !ok3:
 		c.fail(errSyntax)
 		return
 	}
-	from, to := int64(0), s.size()*8
-	if len(c.Args) > 1 {
-		start, ok1 := ParseInt(c.Args[0])
-		end, ok2 := ParseInt(c.Args[1])
-		if !ok1 || !ok2 {
-			c.fail(errNotInteger)
-			return
-		}
-		if start < 0 && end < 0 && start > end {
-			c.int(0)
-			return
-		}
-		unit, ok := indexUnit(c.Args[2:])
-		if !ok {
-			c.fail(errSyntax)
-			return
-		}
-		from, to = bitRange(start, end, to, unit)
+	s, ok := c.openString()
+	if !ok {
+		return
 	}
+	if start < 0 && end < 0 && start > end {
+		c.int(0)
+		return
+	}
+	from, to := bitRange(start, end, s.size()*8, unit)
 	n := int64(0)
 	s.bitPieces(from, to, func(b []byte, _, from, to int64) bool {
 		n += ones(b, from, to)
@@ -237,14 +231,6 @@ func findBit(c *Call) {
 	case bit != 0 && bit != 1:
 		c.fail("ERR The bit argument must be 1 or 0.")
 		return
-	}
-	s, ok := c.openString()
-	switch {
-	case !ok:
-		return
-	case !s.exists:
-		c.int(-bit)
-		return
 	case len(c.Args) > 4:
 		c.fail(errSyntax)
 		return
@@ -264,6 +250,14 @@ func findBit(c *Call) {
 		return
 	case !ok1 || !ok2:
 		c.fail(errNotInteger)
+		return
+	}
+	s, ok := c.openString()
+	switch {
+	case !ok:
+		return
+	case !s.exists:
+		c.int(-bit)
 		return
 	}
 	from, to := bitRange(start, end, s.size()*8, unit)

@@ -40,7 +40,7 @@ func TestBitsAreCountedAndFound(t *testing.T) {
 		bitcount s 5 30 bit => 17
 		bitcount s -2 -5 => 0
 		bitcount s 5 1 => 0
-		bitcount missing x => 0
+		bitcount missing x => ERR syntax error
 		bitcount s 1 => ERR syntax error
 		bitcount s 1 2 x => ERR syntax error
 		bitcount s a 2 => ERR value is not an integer or out of range

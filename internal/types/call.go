@@ -67,6 +67,7 @@ type Call struct {
 	Replaces    bool // the write replaces all versions that the coordinator holds
 	Renews      bool // elements were written regardless of the previous state; see Renew
 	Conditional bool // a conditional write: only one concurrent client may succeed
+	Swaps       bool // a compare-and-swap: a conditional write that needs a majority and is stored after its vote
 	Mixed       bool // a conditional chain that also overwrites a value, which cannot be undone
 	Concurrent  bool // a live value that the write has not seen stays as a sibling
 
@@ -134,7 +135,7 @@ func (c *Call) begin(inPlace bool) {
 	c.Reply, c.After, c.Dots, c.Stamp = Reply{}, causal.Row{}, c.Dots[:0], c.HLC
 	c.ReadsState, c.Replaces, c.Renews, c.Conditional, c.Concurrent = false, false, false, false, false
 	c.Events = c.Events[:0]
-	c.Row, c.Mixed = c.Row.ReadableAt(c.Now), false
+	c.Row, c.Mixed, c.Swaps = c.Row.ReadableAt(c.Now), false, false
 }
 
 // shown returns the value that a plain read sees, or nil if there is none. It sets ReadsState.

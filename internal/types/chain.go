@@ -113,7 +113,7 @@ func (c *Call) runChain() {
 		}
 		code, n, ok := head(args[0])
 		cmd := c.Rules.command(code)
-		if !ok || n >= len(args) || cmd != nil && (cmd.Run == nil || cmd.Flags&Dots != 0) {
+		if !ok || n >= len(args) || cmd != nil && (cmd.Run == nil || cmd.Flags&(Dots|MaySwap) != 0) {
 			refuse("ERR the key's coordinator cannot decode a batch of commands")
 			return
 		}

@@ -44,30 +44,13 @@ func setNew(c *Call) {
 	}
 }
 
-// setAllNew sets a key that is named twice to its last value, as Redis does.
+// setAllNew is MSETNX key value ...
 func setAllNew(s *Space, args [][]byte) Reply {
 	if len(args)%2 != 0 {
 		return Reply{Form: Error, Err: "ERR wrong number of arguments for 'msetnx' command"}
 	}
-	free := true
-	for i := 0; i < len(args); i += 2 {
-		if s.Has(args[i]) {
-			free = s.free(args[i]) && free
-		} else if text := s.lack(); text != errNotGiven {
-			return Reply{Form: Error, Err: text}
-		}
-	}
-	if !free {
-		return Reply{Form: Int}
-	}
-	for i := 0; i < len(args); i += 2 {
-		s.On(args[i], func(c *Call) {
-			c.put(args[i+1], 0)
-			c.Conditional = true
-			c.event(StringEvents, "set")
-		})
-	}
-	return Reply{Form: Int, Int: 1}
+	x := SetAll{Pairs: args, options: options{words: []string{"nx"}}}
+	return x.run(s)
 }
 
 func getDel(c *Call) {
@@ -93,12 +76,14 @@ func fence(c *Call) {
 
 // delIfEqual removes only the version that matches. A client that cleans up a lock it may not have acquired must not
 // remove another client's concurrent sibling.
-func delIfEqual(c *Call) {
+func delIfEqual(c *Call) { removeEqual(c, c.Args[0]) }
+
+func removeEqual(c *Call, value []byte) {
 	c.flat()
 	c.int(0)
 	c.ReadsState = true
 	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Kind == causal.KindCount }) {
-		if v := c.current(); v != nil && string(v.Payload) == string(c.Args[0]) {
+		if v := c.current(); v != nil && string(v.Payload) == string(value) {
 			c.remove()
 			c.event(GenericEvents, "del")
 			c.int(1)
@@ -107,7 +92,7 @@ func delIfEqual(c *Call) {
 	}
 	for i := range c.Row.Versions {
 		v := &c.Row.Versions[i]
-		if v.Live(c.Now) && isString(v) && string(plain(v)) == string(c.Args[0]) {
+		if v.Live(c.Now) && isString(v) && string(plain(v)) == string(value) {
 			t := c.version(causal.KindTombstone)
 			c.over(&t, c.Row.Versions[i:i+1])
 			c.Row.ReplacedBy(&t, c.Row.Versions[i:i+1])

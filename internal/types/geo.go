@@ -131,3 +131,11 @@ func formatDistance(x float64) []byte {
 	text := strconv.AppendInt(nil, parts/10_000, 10)
 	return append(append(text, '.'), strconv.Itoa(10_000 + int(parts%10_000))[1:]...)
 }
+
+// trimZeros removes trailing zeros from the fraction of the number that starts at offset from.
+func trimZeros(b []byte, from int) []byte {
+	if bytes.IndexByte(b[from:], '.') < 0 {
+		return b
+	}
+	return bytes.TrimSuffix(bytes.TrimRight(b, "0"), []byte("."))
+}

@@ -22,13 +22,13 @@ func (g *Group) Add(code Code, key []byte, args [][]byte) {
 // precede all commands.
 func (g *Group) Unless(key, changed []byte) { g.Add(unless, key, [][]byte{changed}) }
 
-// Spans reports whether the operation runs on a Space, because it may touch keys other than its own.
+// Spans reports whether the operation runs on a Space, because it may touch keys other than its own, or swap.
 func (c Code) Spans() bool {
 	if c&^Writes == groupCode {
 		return true
 	}
 	cmd := c.Command()
-	return cmd != nil && cmd.Across != nil
+	return cmd != nil && (cmd.Across != nil || cmd.Flags&MaySwap != 0)
 }
 
 // Run runs an operation whose code Spans and leaves the reply in s.Reply. For a Group, that is the concatenated replies
@@ -95,7 +95,8 @@ func (s *Space) Abandon(errText string) {
 	for i := range s.places {
 		s.places[i].written = false
 	}
-	s.Conditional, s.Compares, s.Events, s.Reply = false, false, nil, Reply{Form: Error, Err: errText}
+	s.Conditional, s.Compares, s.Swaps, s.Events = false, false, false, nil
+	s.Reply = Reply{Form: Error, Err: errText}
 }
 
 func (s *Space) unchanged(key, mark []byte) (is bool) {

@@ -45,6 +45,7 @@ func (s *store) try(name, key string, args ...string) *Call {
 	for _, a := range args {
 		c.Args = append(c.Args, []byte(a))
 	}
+	c.Code = cmd.For(append([][]byte{[]byte(name), c.Key}, c.Args...)).Code
 	c.Snapshot = Snapshot{
 		Row: s.rows[key], Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.ActorID, Seq: s.r.Seq}, Clock: &s.r.Clock,
 	}

@@ -11,8 +11,8 @@ import (
 // type work. All others reply WRONGTYPE and leave the value unchanged.
 func TestAValueOfALaterVersion(t *testing.T) {
 	careless := []string{
-		"del", "exists", "expire", "expireat", "expiretime", "object|encoding", "object|idletime", "object|refcount",
-		"persist",
+		"del", "delex", "exists", "expire", "expireat", "expiretime", "object|encoding", "object|idletime",
+		"object|refcount", "persist",
 		"pexpire", "pexpireat", "pexpiretime", "pttl", "siblings", "touch", "ttl", "type", "unlink",
 	}
 	overwriting := []string{"mset", "psetex", "set", "setex"}

@@ -36,6 +36,14 @@ var merges = map[string]struct {
 		before: "set k a", left: "append k x", right: "set k b",
 		look: "siblings k", want: "2",
 	},
+	"strings: SET IFEQ and a plain SET": {
+		before: "set k a", left: "set k b ifeq a", right: "set k c",
+		look: "get k", want: `"c"`,
+	},
+	"strings: DELEX IFEQ and a plain SET": {
+		before: "set k a", left: "set k b", right: "delex k ifeq a",
+		look: "get k", want: `"b"`,
+	},
 	"strings: INCR and INCR": {
 		before: "set k 1", left: "incr k", right: "incr k",
 		look: "get k", want: `"3"`,
@@ -111,6 +119,30 @@ var merges = map[string]struct {
 	"streams: XACK and XCLAIM, or XREADGROUP, of one entry": {
 		before: "xadd k 1-1 f a; xgroup|create k g 0; " + readNew, left: "xack k g 1-1", right: "xclaim k g y 0 1-1",
 		look: "xpending k g", want: "[1 1-1 1-1 [[y 1]]]",
+	},
+	"streams: XACKDEL and XACKDEL of one entry": {
+		before: "xadd k 1-1 f a; xgroup|create k g 0; " + readNew, left: "xackdel k g ids 1 1-1",
+		right: "xackdel k g ids 1 1-1",
+		look:  "xlen k", want: "0", given: "[1]",
+	},
+	"streams: XACKDEL with ACKED, by two groups": {
+		before: "xadd k 1-1 f a; xgroup|create k g 0; xgroup|create k h 0; " + readNew +
+			"; xreadgroup group h x streams k >",
+		left: "xackdel k g acked ids 1 1-1", right: "xackdel k h acked ids 1 1-1",
+		look: "xtrim k maxlen 0 acked", want: "1", given: "[2]",
+	},
+	"streams: XACKDEL or DELREF, and XCLAIM or XREADGROUP": {
+		before: "xadd k 1-1 f a; xgroup|create k g 0", left: "xdelex k delref ids 1 1-1", right: readNew,
+		look: "xautoclaim k g y 0 0", want: "[0-0 [] [1-1]]",
+	},
+	"streams: ACKED and XADD": {
+		before: "xgroup|create k g $ mkstream", left: "xadd k 9-1 f a; " + readNew + "; xack k g 9-1",
+		right: "xadd k 3-1 f b",
+		look:  "xtrim k maxlen 0 acked; xrange k - +", want: "[[3-1 [f b]]]",
+	},
+	"streams: ACKED and XGROUP CREATE or SETID": {
+		before: "xadd k 1-1 f a", left: "xdelex k acked ids 1 1-1", right: "xgroup|create k g 0",
+		look: "xlen k", want: "0",
 	},
 	"streams: XGROUP DESTROY and XREADGROUP": {
 		before: "xadd k 1-1 f a; xgroup|create k g 0", left: "xgroup|destroy k g", right: readNew,

@@ -15,10 +15,11 @@ const (
 
 // options holds the options of SET and similar commands.
 type options struct {
-	words    []string // the given options that take no argument
-	when     []byte   // the argument of EX, PX, EXAT or PXAT
-	unit     unit     // the unit of when; 0: no time was given
-	absolute bool
+	words      []string // the given options, except the times
+	when       []byte   // the argument of EX, PX, EXAT or PXAT
+	unit       unit     // the unit of when; 0: no time was given
+	absolute   bool
+	comparison comparison // of SET with IFEQ or a similar option
 }
 
 func (o *options) has(word string) bool { return slices.Contains(o.words, word) }
@@ -37,15 +38,24 @@ var times = []timeOption{
 	{"pxat", millis, true},
 }
 
-// options parses the options after the value; words lists those that take no argument. As in Redis, an option may be
-// repeated and the last one wins, and mutually exclusive options are a syntax error.
+// options parses the options after the value; words lists those that the command has, besides the times. As in Redis,
+// an option may be repeated and the last one wins, and mutually exclusive options are a syntax error.
 func (c *Call) options(args [][]byte, words ...string) (o options, ok bool) {
-	kind := "" // of the expiry chosen so far
+	kind, condition := "", "" // the expiry option and the condition chosen so far
 	for i := 0; i < len(args); i++ {
 		if word := wordOf(args[i], words); word != "" {
 			switch {
-			case word == "nx" && o.has("xx"), word == "xx" && o.has("nx"):
-				return c.badSyntax()
+			case word == "nx" || word == "xx" || slices.Contains(comparisons, word):
+				if condition != "" && condition != word {
+					return c.badSyntax()
+				}
+				if condition = word; word == "nx" || word == "xx" {
+					break
+				}
+				if i++; i == len(args) {
+					return c.badSyntax()
+				}
+				o.comparison = comparison{word, args[i]}
 			case word == "keepttl" || word == "persist":
 				if kind != "" && kind != word {
 					return c.badSyntax()

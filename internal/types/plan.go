@@ -13,6 +13,7 @@ type Plan struct {
 // Plan splits a call that has the command's arity into steps: one per key for a command such as MSET, otherwise one in
 // total. settings may be nil for the defaults. errText is Redis's error if the last key lacks arguments.
 func (c *Command) Plan(call [][]byte, settings *Settings) (p Plan, errText string) {
+	c = c.For(call)
 	p = Plan{Command: c, Call: call, steps: 1}
 	switch {
 	case c.Across != nil:

@@ -6,22 +6,28 @@ const Release = 101 | Writes
 
 var releaseCommand = &Command{Name: "release", Code: Release, Arity: 3, Flags: Fast, Keys: oneKey, Run: release}
 
-// release keeps the token's siblings: the token of a conditional write with an unknown outcome may be hiding the real
-// holder's.
 func release(c *Call) {
 	v, ok := c.text()
 	switch {
 	case !ok:
 	case v == nil || string(v.Payload) != string(c.Args[0]):
 		c.int(0)
-	case len(c.Row.Versions) > 1 && !c.Row.Large() && c.Row.LiveCount(c.Now) > 1:
-		delIfEqual(c)
 	default:
-		c.remove()
-		c.event(GenericEvents, "del")
-		c.Conditional = true
-		c.int(1)
+		c.Conditional = removeShown(c, v.Payload)
 	}
+}
+
+// removeShown removes the string that reads return, replies 1, and reports whether the key is gone. It keeps the
+// string's siblings: the token of a conditional write with an unknown outcome may be hiding the real holder's.
+func removeShown(c *Call, value []byte) (gone bool) {
+	if len(c.Row.Versions) > 1 && !c.Row.Large() && c.Row.LiveCount(c.Now) > 1 {
+		removeEqual(c, value)
+		return false
+	}
+	c.remove()
+	c.event(GenericEvents, "del")
+	c.int(1)
+	return true
 }
 
 // WrongType reports whether an error text is WRONGTYPE.

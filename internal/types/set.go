@@ -1,5 +1,7 @@
 package types
 
+import "shoal/internal/causal"
+
 // set is SET key value [NX | XX] [GET] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL], and MSET for each of its keys.
 func set(c *Call) {
 	if len(c.Args) == 1 {
@@ -29,12 +31,7 @@ func set(c *Call) {
 	}
 	if v == nil && !o.has("xx") || v != nil && !o.has("nx") {
 		c.Conditional = o.has("nx")
-		if v != nil && o.has("keepttl") {
-			c.put(c.Args[0], v.Expiry)
-			c.event(StringEvents, "set")
-		} else {
-			c.putUntil(c.Args[0], expiry)
-		}
+		overwrite(c, v, c.Args[0], &o, expiry)
 		c.Reply.Form = OK
 	}
 	if o.has("get") {
@@ -42,6 +39,16 @@ func set(c *Call) {
 			c.bulk(v.Payload)
 		}
 	}
+}
+
+// overwrite writes a string with an expiry time, or with KEEPTTL that of the old value, which may be nil.
+func overwrite(c *Call, old *causal.Version, value []byte, o *options, expiry int64) {
+	if old == nil || !o.has("keepttl") {
+		c.putUntil(value, expiry)
+		return
+	}
+	c.put(value, old.Expiry)
+	c.event(StringEvents, "set")
 }
 
 // putUntil writes a string with an expiry time; 0 means no TTL.

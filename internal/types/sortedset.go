@@ -3,7 +3,6 @@ package types
 import (
 	"math"
 	"math/big"
-	"strconv"
 
 	"shoal/internal/causal"
 	"shoal/internal/tally"
@@ -179,19 +178,33 @@ func sortedSetLen(c *Call) { c.countElements(causal.KindSortedSet) }
 // sortedSetRank is ZRANK and, counted from the greatest, ZREVRANK.
 func sortedSetRank(down bool) func(*Call) {
 	return func(c *Call) {
+		withScore := len(c.Args) > 1
+		switch {
+		case len(c.Args) > 2:
+			c.failArity()
+			return
+		case withScore && !Is(c.Args[1], "withscore"):
+			c.fail(errSyntax)
+			return
+		}
 		e, ok := c.read(causal.KindSortedSet)
 		if !ok {
 			return
 		}
 		value, ok := e.get(c.Args[0])
 		if !ok {
+			if withScore {
+				c.tree(appendNullArray(nil))
+			}
 			return
 		}
 		rank := e.rankOf(ranked{c.Args[0], scoreOf(value)})
 		if down {
 			rank = e.len() - 1 - rank
 		}
-		c.int(int64(rank))
+		if c.int(int64(rank)); withScore {
+			c.tree(appendScore(appendInt(appendArray(nil, 2), int64(rank)), value))
+		}
 	}
 }
 
@@ -203,10 +216,6 @@ func appendScore(b, value []byte) []byte { return appendDouble(b, scoreOf(value)
 
 func sortedSetScan(c *Call) {
 	c.scan(causal.KindSortedSet, func(b, value []byte) []byte {
-		x := scoreOf(value)
-		if x == math.Trunc(x) && math.Abs(x) < 1<<62 { // ZSCAN writes whole numbers in full
-			return appendBulk(b, strconv.AppendInt(nil, int64(x), 10))
-		}
-		return appendBulk(b, appendFloat(nil, x))
+		return appendBulk(b, appendFloat(nil, scoreOf(value)))
 	})
 }

@@ -35,16 +35,18 @@ var sortedSetCommands = []*Command{
 		Summary: "Counts the members of a sorted set whose scores are in a range", Since: "2.0.0",
 		Group: groupSortedSet, Complexity: perElement,
 		ACL: aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, double("min"), double("max")}}},
-	{Name: "zrank", Code: 198, Arity: 3, Flags: Fast, Keys: oneKey, Run: sortedSetRank(false), Help: Help{
-		Summary: "Returns the rank of a sorted set's member, from the lowest score", Since: "2.0.0",
-		Group:      groupSortedSet,
-		Complexity: perElement,
-		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMember}}},
-	{Name: "zrevrank", Code: 199, Arity: 3, Flags: Fast, Keys: oneKey, Run: sortedSetRank(true), Help: Help{
-		Summary: "Returns the rank of a sorted set's member, from the highest score", Since: "2.0.0",
-		Group:      groupSortedSet,
-		Complexity: perElement,
-		ACL:        aclSortedSet, KeyFlags: keyRead, Args: []Argument{argKey, argMember}}},
+	{Name: "zrank", Code: 198, Arity: -3, Flags: Fast, Keys: oneKey, Run: sortedSetRank(false),
+		Variant: withOptions(rankVariants[0]), Help: Help{
+			Summary: "Returns the rank of a sorted set's member, from the lowest score", Since: "2.0.0",
+			Group:      groupSortedSet,
+			Complexity: perElement,
+			ACL:        aclSortedSet, KeyFlags: keyRead, Args: argsRank}},
+	{Name: "zrevrank", Code: 199, Arity: -3, Flags: Fast, Keys: oneKey, Run: sortedSetRank(true),
+		Variant: withOptions(rankVariants[1]), Help: Help{
+			Summary: "Returns the rank of a sorted set's member, from the highest score", Since: "2.0.0",
+			Group:      groupSortedSet,
+			Complexity: perElement,
+			ACL:        aclSortedSet, KeyFlags: keyRead, Args: argsRank}},
 	{Name: "zrange", Code: 200, Arity: -4, Flags: LargeReply, Keys: oneKey, Run: sortedSetRange(anyRange), Help: Help{
 		Summary: "Returns members of a sorted set by rank, score or lexicographic range", Since: "1.2.0",
 		Group:      groupSortedSet,
@@ -229,3 +231,21 @@ var (
 
 func text(name string) Argument   { return Argument{Name: name, Kind: "string"} }
 func double(name string) Argument { return Argument{Name: name, Kind: "double"} }
+
+var argsRank = []Argument{argKey, argMember, optional(Token("withscore", "WITHSCORE"))}
+
+// rankVariants are ZRANK and ZREVRANK with WITHSCORE, which an earlier release would ignore.
+var rankVariants = []*Command{
+	{Name: "zrank", Code: 424, Arity: -3, Flags: Fast, Keys: oneKey, Run: sortedSetRank(false)},
+	{Name: "zrevrank", Code: 425, Arity: -3, Flags: Fast, Keys: oneKey, Run: sortedSetRank(true)},
+}
+
+// withOptions returns a Command.Variant that chooses variant for calls with more than the required arguments.
+func withOptions(variant *Command) func(call [][]byte) *Command {
+	return func(call [][]byte) *Command {
+		if len(call) > -variant.Arity {
+			return variant
+		}
+		return nil
+	}
+}

@@ -171,8 +171,9 @@ func TestScoresAreReadAsRedisDoes(t *testing.T) {
 	for text, want := range map[string]string{
 		"1": "1", "+1": "1", "-0": "-0", ".5": "0.5", "5.": "5", "1e3": "1000", "0x10": "16", "-0X1.8p1": "-3",
 		"inf": "inf", "-Infinity": "-inf",
-		"1e17": "1e+17", "0.1": "0.10000000000000001", "1e-310": "9.9999999999999694e-311",
-		"12345678901234567890": "1.2345678901234567e+19",
+		"1e17": "100000000000000000", "0.1": "0.1", "1e-310": "1e-310", "1e20": "1e+20", "1e-6": "0.000001",
+		"-1e-7": "-1e-7", "0.0012345678": "0.0012345678", "12345.1234567": "1.23451234567e+4",
+		"12345678901234567890": "12345678901234567000",
 		"9007199254740993":     "9007199254740992",
 		"":                     "-", " 1": "-", "1 ": "-", "1e400": "-", "1e-400": "-", "0e9": "0", "nan": "-",
 		"1_0": "-",
@@ -241,4 +242,12 @@ func TestRandomMembersAndScans(t *testing.T) {
 		zscan z 0 match b* count 100 => [0 []]
 		zscan z x => ERR invalid cursor
 	`)
+}
+
+func TestRankWithScore(t *testing.T) {
+	converse(t, `
+		zadd k 1 a 2.5 b; zrank k b withscore => [1 2.5]
+		zrevrank k b WITHSCORE => [0 2.5]
+		zrank k b withscores => ERR syntax error
+		zrank k b withscore x => ERR wrong number of arguments for 'zrank' command`)
 }

@@ -24,6 +24,7 @@ type Space struct {
 	ReadsState  bool  // the effect or reply depends on state that other replicas may have
 	Conditional bool  // a conditional write: only one concurrent client may succeed
 	Compares    bool  // the effect depends on watched keys being unchanged
+	Swaps       bool  // see Call.Swaps
 
 	Events []KeyEvent // keyspace events, in order; see Call.Events
 
@@ -229,7 +230,8 @@ func (s *Space) on(key []byte, inPlace bool, run func(*Call)) Reply {
 		s.Events = append(s.Events, KeyEvent{x.key, e})
 	}
 	s.ReadsState = s.ReadsState || c.ReadsState && !x.replaced
-	s.Conditional = s.Conditional || c.Conditional && !x.replaced
+	s.Conditional = s.Conditional || (c.Conditional || c.Swaps) && !x.replaced
+	s.Swaps = s.Swaps || c.Swaps && !x.replaced
 	if len(c.Dots) > 0 {
 		flagReplacements(c)
 		c.keepTTLVersion()

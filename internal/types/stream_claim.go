@@ -22,7 +22,7 @@ func (t *claimOptions) take(p pending, is bool, found []entry) bool {
 		return false
 	}
 	if !t.known {
-		t.g.consumer(t.to)
+		t.g.touch(t.to, true)
 		t.known = true
 	}
 	p.consumer, p.at = t.to, t.at
@@ -151,6 +151,8 @@ func claimTooLarge(s *stream, ids []streamID) bool {
 func (t *claimOptions) keep() {
 	if t.known {
 		t.g.keep()
+	} else {
+		t.g.polled(t.to)
 	}
 	t.g.s.close()
 }

@@ -64,7 +64,7 @@ func (c *Call) streamOf(in *rdb.Stream) (values []causal.Version) {
 		}
 		g.begin(idOf(from.Last), max(readUnknown, from.Read))
 		for _, x := range from.Consumers {
-			g.heard(x.Name, x.Seen)
+			g.putConsumer(consumer{x.Name, x.Seen, x.Active})
 		}
 		for _, p := range from.Pending {
 			g.assign(pending{idOf(p.ID), from.Consumers[p.Consumer].Name, p.At, int64(min(p.Times, math.MaxInt64))})

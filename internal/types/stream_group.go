@@ -16,7 +16,7 @@ import (
 // Its elements have names that begin with streamGroup and the group's name, and then
 //
 //	groupCursor   actor      progress, as known to the coordinator with that actor ID; see cursor
-//	groupConsumer name       when the consumer was last seen
+//	groupConsumer name       when the consumer last tried to get entries, and last got one; see consumer
 //	groupPending  id         the consumer of an unacknowledged entry; see pending
 //
 // Every update of a group also writes its cursor. XGROUP DESTROY therefore removes everything that it has seen, and a
@@ -167,42 +167,10 @@ func (g *group) fresh(most int64) (list []entry) {
 func (g *group) give(x entry, e *extent) {
 	g.given.raise(mark{actorID: x.actorID, id: x.id})
 	switch late := x.id.compare(g.last) <= 0; {
-	case g.read != readUnknown && (late || !e.broken(x.id)):
+	case g.read != readUnknown && (late || g.last.compare(e.first) >= 0 && !e.broken(g.last)):
 		g.read++
 	case !late && e.added > 0:
 		g.read = e.upTo(x.id)
 	}
 	g.last = g.last.max(x.id)
-}
-
-// consumer updates a consumer's seen time, creating the consumer if necessary.
-func (g *group) consumer(name []byte) (created bool) {
-	if created = g.heard(name, g.s.call.Now); created {
-		g.s.call.event(StreamEvents, "xgroup-createconsumer")
-	}
-	return created
-}
-
-func (g *group) heard(name []byte, at int64) (created bool) {
-	return g.s.put(g.element(groupConsumer, name), binary.AppendVarint(nil, at))
-}
-
-// hasConsumer reports whether there is a consumer of that name.
-func (g *group) hasConsumer(name []byte) bool {
-	return g.s.elements.has(g.element(groupConsumer, name))
-}
-
-// consumer is a member of a consumer group.
-type consumer struct {
-	name []byte
-	seen int64 // unix ms
-}
-
-// consumers returns the group's consumers, sorted by name.
-func (g *group) consumers() (list []consumer) {
-	for name, value := range g.part(groupConsumer, nil, nil) {
-		seen, _ := binary.Varint(value)
-		list = append(list, consumer{name[len(g.prefix)+1:], seen})
-	}
-	return list
 }

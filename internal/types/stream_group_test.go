@@ -79,7 +79,7 @@ func (s *store) say(commands string) (got string) {
 		for _, w := range strings.Fields(command) {
 			args = append(args, []byte(w))
 		}
-		code := Named(string(args[0]))
+		code := Named(string(args[0])).Command().For(args).Code
 		s.together(func(space *Space) {
 			r := Reply{}
 			if code.Command().Across != nil {

@@ -108,8 +108,9 @@ func (g *group) appendFull(b []byte, e *extent, most int64) []byte {
 	consumers, counts := g.consumers(), g.pendingCounts()
 	b = appendArray(appendBulk(b, "consumers"), len(consumers))
 	for _, x := range consumers {
-		b = appendBulk(appendBulk(appendMap(b, 4), "name"), x.name)
+		b = appendBulk(appendBulk(appendMap(b, 5), "name"), x.name)
 		b = appendInt(appendBulk(b, "seen-time"), x.seen)
+		b = appendInt(appendBulk(b, "active-time"), x.active)
 		b = appendInt(appendBulk(b, "pel-count"), counts[string(x.name)])
 		own := firstPending(g.pendingOf(x.name, streamID{}, lastStreamID), most)
 		b = appendArray(appendBulk(b, "pending"), len(own))
@@ -151,9 +152,10 @@ func streamConsumers(c *Call) {
 	consumers, counts := g.consumers(), g.pendingCounts()
 	b := appendArray(nil, len(consumers))
 	for _, x := range consumers {
-		b = appendBulk(appendBulk(appendMap(b, 3), "name"), x.name)
+		b = appendBulk(appendBulk(appendMap(b, 4), "name"), x.name)
 		b = appendInt(appendBulk(b, "pending"), counts[string(x.name)])
 		b = appendInt(appendBulk(b, "idle"), max(0, c.Now-x.seen))
+		b = appendInt(appendBulk(b, "inactive"), x.inactive(c.Now))
 	}
 	c.tree(b)
 }

@@ -128,7 +128,11 @@ func (x *extent) upTo(id streamID) int64 {
 	switch atLast, atFirst := id.compare(x.last), id.compare(x.first); {
 	case x.added == 0:
 		return 0
-	case x.length == 0 && atLast <= 0, atLast == 0:
+	case x.length == 0 && atLast <= 0:
+		return int64(x.added)
+	case id != (streamID{}) && id.compare(x.deleted) < 0:
+		return readUnknown
+	case atLast == 0:
 		return int64(x.added)
 	case atLast > 0, x.deleted != (streamID{}) && x.deleted.compare(x.first) >= 0:
 		return readUnknown
@@ -143,8 +147,11 @@ func (x *extent) upTo(id streamID) int64 {
 // lag returns how many entries were not delivered to a group, if Redis could compute it. It may be negative if a client
 // set one of the counters.
 func (x *extent) lag(read int64, last streamID) (n int64, known bool) {
-	if x.added == 0 {
+	if x.added == 0 || x.length == 0 {
 		return 0, true
+	}
+	if last.compare(x.first) < 0 && x.deleted.compare(x.first) < 0 { // trimming has overtaken the group
+		return int64(x.length), true
 	}
 	if read == readUnknown || x.broken(last) {
 		read = x.upTo(last)

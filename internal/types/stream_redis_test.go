@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-var redisAt = flag.String("redis", "", "compare streams with the redis-server 7.0.15 that listens there, whose keys "+
+var redisAt = flag.String("redis", "", "compare streams with the redis-server 7.4 that listens there, whose keys "+
 	"are deleted; with -update its answers are kept")
 
 const (
@@ -24,7 +24,7 @@ const (
 	streamSteps   = 200
 )
 
-// Random commands on two streams get the replies of redis-server 7.0.15, in both protocols. The replies for a few seeds
+// Random commands on two streams get the replies of redis-server 7.4, in both protocols. The replies for a few seeds
 // are recorded. With -redis, the test checks many more seeds against a real server.
 func TestStreamsAnswerAsRedisDoes(t *testing.T) {
 	if *redisAt == "" {
@@ -193,7 +193,7 @@ func protocolOf(r Reply, protocol int) string {
 var (
 	treeSizes = regexp.MustCompile(`radix-tree-(keys|nodes) :\d+`)
 	unixTimes = regexp.MustCompile(`:\d{12,}`)
-	idleTimes = regexp.MustCompile(`(\$4 idle :|xpending.*?\$\d+ \d+-\d+ \$\d \w+ :)(\d+)`)
+	idleTimes = regexp.MustCompile(`(\$4 idle :|\$8 inactive :|xpending.*?\$\d+ \d+-\d+ \$\d \w+ :)(\d+)`)
 	pendings  = regexp.MustCompile(`(\*4 \$\d+ \d+-\d+ \$\d \w+ :)(\d+)`)
 )
 

@@ -11,6 +11,7 @@ var (
 		Choice("operator", Token("equal", "="), Token("approximately", "~")),
 		{Name: "threshold", Kind: "string"},
 		{Name: "count", Kind: "integer", Token: "LIMIT", Flags: []string{"optional"}},
+		argPolicy,
 	}}
 	argCount = Argument{Name: "count", Kind: "integer", Token: "COUNT", Flags: []string{"optional"}}
 )

@@ -32,6 +32,8 @@ type trimOptions struct {
 	run   int64 // entries that are removed together, with "~"
 	limit int64 // entries removed at most, with "~"; 0: all
 
+	policy referencePolicy
+
 	limited bool // a limit was given
 	create  bool // XADD creates a missing stream; false with NOMKSTREAM
 }
@@ -53,6 +55,8 @@ func (c *Call) parseTrim(args [][]byte, adds bool) (t trimOptions, rest [][]byte
 		switch {
 		case adds && Is(args[0], "nomkstream"):
 			t.create = false
+		case t.policy == "" && policyOf(args[0]) != "":
+			t.policy = policyOf(args[0])
 		case (byLength || byID) && more > 0:
 			if t.does && byLength != (t.older == nil) {
 				return fail(errStreamTrims)
@@ -144,16 +148,33 @@ func (s *stream) trim(t *trimOptions) (gone int64) {
 	if gone = t.excess(s); gone == 0 {
 		return 0
 	}
+	var groups []*group
+	if t.policy == deleteReferences || t.policy == onlyAcknowledged {
+		groups = s.groups()
+	}
+	end := lastStreamID
+	if t.older != nil {
+		end, _ = t.older.previous()
+	}
+	if t.policy == onlyAcknowledged {
+		end = deliveredUpTo(groups, end)
+	}
 	old := make([][]byte, 0, gone)
-	for x := range s.between(streamID{}, lastStreamID, false) {
+	for x := range s.between(streamID{}, end, false) {
+		if t.policy == onlyAcknowledged && needed(groups, x.id, x) {
+			continue
+		}
 		if old = append(old, x.name); len(old) == cap(old) {
 			break
 		}
 	}
 	for _, name := range slices.Backward(old) { // a leaf of the tree loses its last entry without being copied
 		s.dropEntry(name)
+		if t.policy == deleteReferences {
+			releaseInAll(groups, entryOf(name, nil).id)
+		}
 	}
-	return gone
+	return int64(len(old))
 }
 
 // addOptions holds the arguments of XADD.
@@ -177,8 +198,10 @@ func parseAdd(c *Call) (a addOptions, ok bool) {
 		c.fail(errStreamZero)
 		return a, false
 	}
-	// Only "*" is valid whatever the last ID is, and only "~" may leave entries that this replica lacks.
-	c.ReadsState = c.ReadsState || !a.create || !a.want.anyMs || a.does && !a.about
+	// Only "*" is valid whatever the last ID is, and only "~" may leave entries that this replica lacks. The
+	// groups of a stale replica must not decide what is trimmed.
+	exact := !a.about || a.policy == deleteReferences || a.policy == onlyAcknowledged
+	c.ReadsState = c.ReadsState || !a.create || !a.want.anyMs || a.does && exact
 	return a, true
 }
 
@@ -286,42 +309,6 @@ func streamTrim(c *Call) {
 	c.int(gone)
 }
 
-// streamDelete is XDEL key id ...
-func streamDelete(c *Call) {
-	s, ok := c.stream(true)
-	if !ok {
-		return
-	}
-	if c.int(0); !s.exists() {
-		return
-	}
-	ids := make([]streamID, len(c.Args))
-	for i, arg := range c.Args {
-		if ids[i], ok = parseStreamID(arg, 0); !ok {
-			c.fail(errStreamID)
-			return
-		}
-	}
-	gone := int64(0)
-	for _, id := range ids {
-		found := s.find(id)
-		for _, x := range found {
-			s.dropEntry(x.name)
-		}
-		if len(found) > 0 {
-			gone++
-			if id.compare(s.deleted) > 0 {
-				s.deleted = id
-			}
-		}
-	}
-	if gone > 0 {
-		s.keep()
-		c.event(StreamEvents, "xdel")
-	}
-	c.int(gone)
-}
-
 // streamSetID is XSETID key last-id [ENTRIESADDED n MAXDELETEDID id].
 func streamSetID(c *Call) {
 	last, ok := parseStreamID(c.Args[0], 0)
@@ -361,6 +348,9 @@ func streamSetID(c *Call) {
 		return
 	case !s.exists():
 		c.fail(errNoKey)
+		return
+	case last.compare(s.deleted) < 0:
+		c.fail("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id")
 		return
 	}
 	if newest, some := s.edge(true); some {

@@ -168,10 +168,11 @@ func groupAddConsumer(c *Call) {
 	if !ok {
 		return
 	}
-	if c.int(0); g.hasConsumer(c.Args[1]) {
+	if _, exists := g.consumer(c.Args[1]); exists {
+		c.int(0)
 		return
 	}
-	g.consumer(c.Args[1])
+	g.touch(c.Args[1], false)
 	g.keep()
 	s.close()
 	c.int(1)
@@ -183,7 +184,8 @@ func groupDropConsumer(c *Call) {
 	if !ok {
 		return
 	}
-	if c.int(0); !g.hasConsumer(c.Args[1]) {
+	if _, exists := g.consumer(c.Args[1]); !exists {
+		c.int(0)
 		return
 	}
 	own := slices.Collect(g.pendingOf(c.Args[1], streamID{}, lastStreamID))
@@ -206,12 +208,9 @@ func streamAck(c *Call) {
 	if c.int(0); !ok {
 		return
 	}
-	ids := make([]streamID, len(c.Args)-1)
-	for i, arg := range c.Args[1:] {
-		if ids[i], ok = parseStreamID(arg, 0); !ok {
-			c.fail(errStreamID)
-			return
-		}
+	ids, ok := parseStreamIDs(c, c.Args[1:])
+	if !ok {
+		return
 	}
 	done := int64(0)
 	for _, id := range ids {

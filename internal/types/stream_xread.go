@@ -31,7 +31,7 @@ type xreadOptions struct {
 // if it had blocked.
 var resumedMarker = []byte("\x00awoken")
 
-// defaultBlockedCount is the default COUNT for a client that has blocked, as in Redis.
+// defaultBlockedCount is the default COUNT for a client that has blocked.
 const defaultBlockedCount = 1000
 
 func parseXreadOptions(args [][]byte, grouped bool) (r xreadOptions, errText string) {
@@ -48,6 +48,8 @@ func parseXreadOptions(args [][]byte, grouped bool) (r xreadOptions, errText str
 				return r, "ERR timeout is not an integer or out of range"
 			} else if r.block < 0 {
 				return r, errTimeoutNegative
+			} else if r.block > maxTimeout {
+				return r, errTimeoutRange
 			}
 		case Is(args[0], "count") && more > 0:
 			args = args[1:]
@@ -57,8 +59,11 @@ func parseXreadOptions(args [][]byte, grouped bool) (r xreadOptions, errText str
 				r.most = math.MaxInt64
 			}
 		case Is(args[0], "streams") && more > 0:
-			if args = args[1:]; len(args)%2 != 0 {
-				return r, "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified."
+			if args = args[1:]; len(args)%2 != 0 && grouped {
+				return r, "ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be " +
+					"specified."
+			} else if len(args)%2 != 0 {
+				return r, "ERR Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified."
 			}
 			r.keys, r.ids = args[:len(args)/2], args[len(args)/2:]
 			args = args[len(args)-1:]
@@ -175,30 +180,27 @@ func (r *xreadOptions) look(c *Call, i int) {
 	if r.woken && !r.grouped && c.lacksStream() {
 		return // XREAD keeps waiting
 	}
-	if r.woken && r.grouped && c.lacksStream() {
-		c.fail("UNBLOCKED the stream key no longer exists")
-		return
-	}
 	s, ok := c.stream(true)
 	if !ok {
 		return
 	}
 	if r.grouped {
 		if _, ok := s.group(r.group); !ok {
-			if c.failNoKeyOrGroup(r.group); r.woken {
-				c.fail("NOGROUP the consumer group this client was blocked on no longer exists")
-			} else {
-				c.Reply.Err += " in XREADGROUP with GROUP option"
-			}
+			c.failNoKeyOrGroup(r.group)
+			c.Reply.Err += " in XREADGROUP with GROUP option"
 			return
 		}
 	}
 	switch string(id) {
-	case "$":
-		if r.from[i] = s.last; r.grouped {
-			c.fail("ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this " +
-				"consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return " +
-				"an empty result set.")
+	case "$", "+":
+		if r.grouped {
+			c.fail("ERR The " + string(id) + " ID is meaningless in the context of XREADGROUP: you want to read the " +
+				"history of this consumer by specifying a proper ID, or use the > ID to get new messages. The " +
+				string(id) + " ID would just return an empty result set.")
+		} else if id[0] == '$' {
+			r.from[i] = s.last
+		} else if last, ok := s.edge(true); ok {
+			r.from[i], _ = last.id.previous()
 		}
 	case ">":
 		if r.fresh[i] = true; !r.grouped {
@@ -247,7 +249,7 @@ func (r *xreadOptions) give(c *Call, i int, b []byte) []byte {
 	}
 	g, _ := s.group(r.group)
 	if !r.fresh[i] {
-		g.consumer(r.consumer)
+		g.touch(r.consumer, false)
 		b = r.appendHistory(g, r.from[i], b)
 		g.keep()
 		s.close()
@@ -255,9 +257,12 @@ func (r *xreadOptions) give(c *Call, i int, b []byte) []byte {
 	}
 	list := g.fresh(r.most)
 	if len(list) == 0 {
+		if g.polled(r.consumer) {
+			s.close()
+		}
 		return nil
 	}
-	g.consumer(r.consumer)
+	g.touch(r.consumer, !r.noAck)
 	e := s.extent()
 	for _, x := range list {
 		if g.give(x, &e); !r.noAck {
@@ -298,8 +303,11 @@ func (r *xreadOptions) appendHistory(g *group, behind streamID, b []byte) []byte
 func (r *xreadOptions) nothing() []byte {
 	b := appendNullArray(nil)
 	if r.block >= 0 && !r.grouped {
-		for _, id := range r.from {
-			b = appendNote(b, id.text())
+		for i, id := range r.ids {
+			if string(id) == "$" {
+				id = r.from[i].text()
+			}
+			b = appendNote(b, id)
 		}
 	}
 	return b

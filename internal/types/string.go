@@ -7,13 +7,14 @@ var stringCommands = []*Command{
 		Summary: "Returns the value of a key, or the newest of its siblings", Since: "1.0.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey}}},
-	{Name: "set", Code: 18 | Writes, Arity: -3, Flags: Grows | InPlace, Keys: oneKey, Run: set, Help: Help{
-		Summary: "Sets a key to a value, replacing every version the coordinator holds", Since: "1.0.0",
-		Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyExchange,
-		Args: []Argument{argKey, argValue, Choice("condition", Token("nx", "NX"), Token("xx", "XX")),
-			optional(Token("get", "GET")),
-			Choice("expiration", append(timeChoices[:4:4], Token("keepttl", "KEEPTTL"))...)}}},
+	{Name: "set", Code: 18 | Writes, Arity: -3, Flags: Grows | InPlace, Keys: oneKey, Run: set,
+		Variant: setVariant, Help: Help{
+			Summary: "Sets a key to a value, replacing every version the coordinator holds", Since: "1.0.0",
+			Group: groupString, Complexity: constant,
+			ACL: aclString, KeyFlags: keyExchange,
+			Args: []Argument{argKey, argValue,
+				Choice("condition", append([]Argument{Token("nx", "NX"), Token("xx", "XX")}, comparisonChoices...)...),
+				optional(Token("get", "GET")), argExpiration}}},
 	{Name: "setex", Code: 19 | Writes, Arity: 4, Flags: Grows | InPlace, Keys: oneKey, Run: setExpiring(seconds),
 		Help: Help{
 			Summary: "Sets a key to a value that expires after seconds", Since: "2.0.0", Group: groupString,
@@ -57,6 +58,8 @@ var stringCommands = []*Command{
 		Since:   "2.2.0", Group: groupString, Complexity: perByte,
 		ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, integer("offset"), argValue}}},
 }
+
+var argExpiration = Choice("expiration", append(timeChoices[:4:4], Token("keepttl", "KEEPTTL"))...)
 
 func get(c *Call) {
 	if v, ok := c.text(); ok && v != nil {

@@ -29,6 +29,20 @@ type Command struct {
 	// WithSettings is set for a single-key command that depends on Settings. It returns the arguments with the settings
 	// added, in a form that Run reads. It is not called while all settings have their defaults.
 	WithSettings func(s *Settings, args [][]byte) [][]byte
+
+	// Variant is set for a command with options that travel under another number, because they are coordinated
+	// differently or an earlier release would ignore them. It returns the command for a call that has them, or nil.
+	Variant func(call [][]byte) *Command
+}
+
+// For returns the command that executes a call, which begins with the command name: c itself, or its variant.
+func (c *Command) For(call [][]byte) *Command {
+	if c.Variant != nil {
+		if v := c.Variant(call); v != nil {
+			return v
+		}
+	}
+	return c
 }
 
 // Flags describe properties of a command.
@@ -52,12 +66,15 @@ const (
 	// gets a large string as it is stored, so it may read its bytes only through Call.openString or Call.text. Other
 	// commands get a flat copy.
 	InPlace
+	// has one key, but may set Call.Swaps, which only a Space honors. So it runs on one, and never in a chain.
+	MaySwap
 )
 
 // Keys says which arguments are keys. The arguments between one key and the next belong to the first.
 type Keys struct {
 	First, Last, Step int // the name is argument 0, so a First of 0 means: none; a negative Last counts from the end
 	Counted           int // index of the argument that counts the keys after it, as in EVAL; 0: none
+	CountedValues     int // how many arguments follow each of the counted keys
 
 	Streams bool // STREAMS is followed by keys and then by as many IDs
 
@@ -84,8 +101,12 @@ func (k Keys) Of(call [][]byte) (keys [][]byte) {
 		keys = append(keys, call[i])
 	}
 	if k.Counted > 0 && k.Counted < len(call) {
-		if n, ok := ParseInt(call[k.Counted]); ok && n > 0 && n < int64(len(call)-k.Counted) {
-			keys = append(keys, call[k.Counted+1:k.Counted+1+int(n)]...)
+		rest, step := call[k.Counted+1:], 1+k.CountedValues
+		if n, ok := ParseInt(call[k.Counted]); ok && n > 0 && n <= int64(len(rest)/step) {
+			keys = slices.Grow(keys, int(n))
+			for i := range int(n) {
+				keys = append(keys, rest[i*step])
+			}
 		}
 	}
 	if k.Streams && len(call) > 1 {
@@ -131,6 +152,8 @@ var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 	siblingCommands,
 	objectCommands,
 	claimCommands,
+	swapCommands,
+	setAllCommands,
 	carryCommands,
 	lcsCommand,
 	hashCommands,
@@ -141,6 +164,7 @@ var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 	listCommands,
 	streamCommands,
 	streamGroupCommands,
+	streamDeleteCommands,
 	geoCommands,
 	bitmapCommands,
 	hyperLogLogCommands,
@@ -153,7 +177,8 @@ var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 var byNumber []*Command
 
 func init() {
-	for _, cmd := range slices.Concat([]*Command{releaseCommand}, moveCommands, Commands) {
+	internal := slices.Concat([]*Command{releaseCommand, setIfCommand}, rankVariants, moveCommands)
+	for _, cmd := range slices.Concat(internal, Commands) {
 		n := int(cmd.Code &^ Writes)
 		byNumber = append(byNumber, make([]*Command, max(0, n+1-len(byNumber)))...)
 		if was := byNumber[n]; was != nil || !cmd.Code.Keyed() {

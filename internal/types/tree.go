@@ -45,33 +45,31 @@ func appendDouble(b []byte, x float64) []byte {
 	return append(appendFloat(append(b, ','), x), '\r', '\n')
 }
 
-// appendFloat writes a float64 as Redis 7.0 does, as "%.17g" in C, but for "inf" and "-inf".
+// appendFloat writes the fewest digits that identify a float64, and chooses between plain and scientific notation as
+// Redis 7.2 and later do.
 func appendFloat(b []byte, x float64) []byte {
 	switch {
 	case math.IsInf(x, 1):
 		return append(b, "inf"...)
 	case math.IsInf(x, -1):
 		return append(b, "-inf"...)
-	case x == math.Trunc(x) && math.Abs(x) < 1e17:
-		if x == 0 && math.Signbit(x) {
-			return append(b, "-0"...)
-		}
+	case x == 0 && math.Signbit(x):
+		return append(b, "-0"...)
+	case x == math.Trunc(x) && math.Abs(x) <= 1<<62:
 		return strconv.AppendInt(b, int64(x), 10)
 	}
-	at := len(b)
-	b = strconv.AppendFloat(b, x, 'g', 17, 64)
-	if e := bytes.IndexByte(b[at:], 'e'); e >= 0 {
-		return append(trimZeros(b[:at+e:at+e], at), b[at+e:]...)
+	var room [32]byte
+	mantissa, power, _ := bytes.Cut(strconv.AppendFloat(room[:0], math.Abs(x), 'e', -1, 64), []byte("e"))
+	exponent, _ := strconv.Atoi(string(power))
+	decimals := max(1, len(mantissa)-1) - 1 - exponent // negative: zeros before the decimal point
+	if decimals > -8 && decimals < 7 || decimals > 0 && exponent > -4 && exponent < 4 {
+		return strconv.AppendFloat(b, x, 'f', -1, 64)
 	}
-	return trimZeros(b, at)
-}
-
-// trimZeros removes trailing zeros from the fraction of the number that starts at offset from.
-func trimZeros(b []byte, from int) []byte {
-	if bytes.IndexByte(b[from:], '.') < 0 {
-		return b
+	if x < 0 {
+		b = append(b, '-')
 	}
-	return bytes.TrimSuffix(bytes.TrimRight(b, "0"), []byte("."))
+	b = append(append(b, mantissa...), 'e', power[0])
+	return append(b, bytes.TrimPrefix(power[1:], []byte("0"))...)
 }
 
 // AppendTree appends a Tree in RESP version 2 or 3.

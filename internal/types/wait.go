@@ -36,7 +36,11 @@ var TimedOut = Reply{Form: Tree, Value: nothing}
 const (
 	errTimeout         = "ERR timeout is not a float or out of range"
 	errTimeoutNegative = "ERR timeout is negative"
+	errTimeoutRange    = "ERR timeout is out of range"
 )
+
+// maxTimeout is the longest timeout in ms. Redis refuses one that overflows when it adds the current time.
+const maxTimeout = math.MaxInt64 - 1<<41
 
 // parseTimeout reads seconds, which may have a fraction, as ms.
 func parseTimeout(arg []byte) (ms int64, errText string) {
@@ -46,7 +50,9 @@ func parseTimeout(arg []byte) (ms int64, errText string) {
 	}
 	ms, accuracy := f.Mul(f, big.NewFloat(1000)).Int64()
 	switch {
-	case ms < 0, ms == math.MaxInt64: // Redis's value overflows to negative here
+	case ms > maxTimeout:
+		return 0, errTimeoutRange
+	case ms < 0:
 		return 0, errTimeoutNegative
 	case accuracy == big.Below:
 		ms++

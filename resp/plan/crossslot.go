@@ -1,6 +1,9 @@
 package plan
 
 import (
+	"slices"
+	"strconv"
+
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -15,14 +18,23 @@ type CrossSlot interface {
 	Next(results []wire.Result) (ops []wire.Op, reply wire.Result)
 }
 
-// NewCrossSlot returns the steps of a call of MSETNX, or of LMOVE, SMOVE or one of their variants. For other commands
-// it returns nil and no error.
+// NewCrossSlot returns the steps of a call of MSETNX or MSETEX, or of LMOVE, SMOVE or one of their variants. For other
+// commands it returns nil and no error.
 func NewCrossSlot(cmd *types.Command, call [][]byte) (steps CrossSlot, errText string) {
-	if cmd.Code == codeSetAllNew {
+	switch cmd.Code {
+	case codeSetAllNew:
 		if len(call)%2 == 0 {
 			return nil, "ERR wrong number of arguments for 'msetnx' command"
 		}
-		return &setAllNew{pairs: call[1:]}, ""
+		return &setAll{code: cmd.Code, pairs: call[1:], onlyNew: true}, ""
+	case codeSetAll:
+		x, errText := types.ParseSetAll(call[1:], 1) // only the coordinators need the real time
+		if errText != "" {
+			return nil, errText
+		}
+		return &setAll{
+			code: cmd.Code, pairs: x.Pairs, options: x.Options, onlyNew: x.OnlyNew(), onlyExisting: x.OnlyExisting(),
+		}, ""
 	}
 	m, errText := types.ParseMove(cmd, call[1:])
 	if m == nil {
@@ -31,7 +43,10 @@ func NewCrossSlot(cmd *types.Command, call [][]byte) (steps CrossSlot, errText s
 	return &move{Move: *m}, ""
 }
 
-var codeSetAllNew, codeExists, codeSetLen = types.Named("msetnx"), types.Named("exists"), types.Named("scard")
+var (
+	codeSetAll, codeSetAllNew = types.Named("msetex"), types.Named("msetnx")
+	codeExists, codeSetLen    = types.Named("exists"), types.Named("scard")
+)
 
 func oneOp(code types.Code, key []byte, args ...[]byte) ([]wire.Op, wire.Result) {
 	return []wire.Op{{Code: code, Key: key, Args: args}}, wire.Result{}
@@ -122,16 +137,19 @@ func (m *move) onRead(r wire.Result) ([]wire.Op, wire.Result) {
 
 const errPartlySet = "UNCERTAIN some of the keys may have been set, and others not"
 
-// setAllNew is MSETNX. It checks that no key exists, and then runs one MSETNX in each slot, which is a conditional
-// write. So even without locks, no existing key is overwritten, and two clients that share a key cannot both succeed.
-type setAllNew struct {
-	pairs            [][]byte
-	checked, written bool // the step has been started
+// setAll is MSETNX and MSETEX. It checks the condition on all keys, and then runs the command in each slot, where a
+// condition makes it a conditional write. So even without locks, NX overwrites no existing key, XX creates none, and
+// two clients with NX that share a key cannot both succeed.
+type setAll struct {
+	code                  types.Code
+	pairs, options        [][]byte
+	onlyNew, onlyExisting bool
+	checked, written      bool // the step has been started
 }
 
-func (s *setAllNew) Next(results []wire.Result) ([]wire.Op, wire.Result) {
+func (s *setAll) Next(results []wire.Result) ([]wire.Op, wire.Result) {
 	switch {
-	case !s.checked:
+	case !s.checked && (s.onlyNew || s.onlyExisting):
 		s.checked = true
 		return s.checks(), wire.Result{}
 	case s.written:
@@ -141,7 +159,7 @@ func (s *setAllNew) Next(results []wire.Result) ([]wire.Op, wire.Result) {
 	for _, r := range results {
 		if r.Status != wire.OK {
 			failure = r
-		} else if r.Int > 0 {
+		} else if (r.Int > 0) == s.onlyNew {
 			return nil, wire.Result{Form: types.Int}
 		}
 	}
@@ -152,7 +170,7 @@ func (s *setAllNew) Next(results []wire.Result) ([]wire.Op, wire.Result) {
 	return s.writes(), wire.Result{}
 }
 
-func (s *setAllNew) checks() (ops []wire.Op) {
+func (s *setAll) checks() (ops []wire.Op) {
 	seen := make(map[string]bool, len(s.pairs)/2)
 	for i := 0; i < len(s.pairs); i += 2 {
 		if key := s.pairs[i]; !seen[string(key)] {
@@ -163,21 +181,27 @@ func (s *setAllNew) checks() (ops []wire.Op) {
 	return ops
 }
 
-func (s *setAllNew) writes() (ops []wire.Op) {
+func (s *setAll) writes() (ops []wire.Op) {
 	bySlot := map[ring.Slot]int{}
 	for i := 0; i < len(s.pairs); i += 2 {
 		slot := ring.SlotOf(s.pairs[i])
 		at, found := bySlot[slot]
 		if !found {
 			at, bySlot[slot] = len(ops), len(ops)
-			ops = append(ops, wire.Op{Code: codeSetAllNew, Key: s.pairs[i], Unlock: true})
+			ops = append(ops, wire.Op{Code: s.code, Key: s.pairs[i], Unlock: true})
 		}
 		ops[at].Args = append(ops[at].Args, s.pairs[i], s.pairs[i+1])
+	}
+	if s.code == codeSetAll {
+		for i := range ops {
+			count := strconv.AppendInt(nil, int64(len(ops[i].Args)/2), 10)
+			ops[i].Args = slices.Concat([][]byte{count}, ops[i].Args, s.options)
+		}
 	}
 	return ops
 }
 
-// joinWrites returns the reply of MSETNX from the results of its slots.
+// joinWrites returns the reply of MSETNX or MSETEX from the results of its slots.
 func joinWrites(results []wire.Result) wire.Result {
 	set, unknown, reply := 0, false, wire.Result{Form: types.Int}
 	for _, r := range results {

@@ -67,7 +67,7 @@ const unsafeFile = "internal/lua/value.go"
 // pureThirdParty are the packages of others that pure code may import: they are pure themselves, as far as it uses
 // them.
 var pureThirdParty = []string{
-	"github.com/cespare/xxhash/v2", "github.com/dchest/siphash",
+	"github.com/cespare/xxhash/v2", "github.com/dchest/siphash", "github.com/zeebo/xxh3",
 }
 
 // signature is the comment that allows a channel in the signature of a function, on its line. After it stands the

@@ -110,7 +110,7 @@ func (a *arguments) byName(name string) (word string, ok bool) {
 		return a.number(epochMs/1000+1000, epochMs/1000+9000), true
 	case "unix-time-milliseconds":
 		return a.number(epochMs+1_000_000, epochMs+9_000_000), true
-	case "numkeys", "numfields":
+	case "numkeys", "numfields", "numids":
 		return strconv.Itoa(a.count), true
 	case "count", "rank":
 		return a.number(1, 3), true

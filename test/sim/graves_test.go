@@ -16,14 +16,14 @@ func TestWhatAnotherOwnerHoldsIsNotVoid(t *testing.T)            { heldElsewhere
 func TestAnOwnerThatLacksADotDoesNotClose(t *testing.T)          { closedBehind(t) }
 func TestAFrameOfAnEarlierBootAfterAClosing(t *testing.T)        { lateFrame(t) }
 func TestAnEarlierBootIsHeardAfterAClosing(t *testing.T)         { lateGreeting(t) }
-func TestANonMemberIsToldSo(t *testing.T)                       { untoldThatItLeft(t) }
+func TestANonMemberIsToldSo(t *testing.T)                        { untoldThatItLeft(t) }
 func TestWhatAnEarlierBootOfAnotherToldIsWaitedFor(t *testing.T) { toldAndLost(t) }
 func TestADotThatOnlyAVectorNamesIsClosed(t *testing.T)          { onlyNamed(t) }
-func TestAComparisonAnswersAfterGarbageCollection(t *testing.T)            { lateComparison(t) }
+func TestAComparisonAnswersAfterGarbageCollection(t *testing.T)  { lateComparison(t) }
 func TestATombstoneWaitsForAVersionOnItsWay(t *testing.T)        { lateVersion(t) }
 func TestADeletedCountMayComeOnceMore(t *testing.T)              { lateCount(t) }
 func TestWhatRemembersCountsGoesWithThem(t *testing.T)           { endedCounts(t) }
-func TestAWrongClockCollectsNothing(t *testing.T)               { wrongClock(t) }
+func TestAWrongClockCollectsNothing(t *testing.T)                { wrongClock(t) }
 func TestAFlushLeavesWhatItHadNotSeen(t *testing.T)              { holeyFlush(t) }
 
 func TestARobbedVectorIsPutBack(t *testing.T) { robbedVector(t) }

@@ -138,6 +138,7 @@ const (
 
 	PreparedMergeMissesWrites // a merge that a job has prepared is stored although the row was written since
 	ForwarderSkipsVote        // the owner that forwarded a conditional write stores it without voting
+	SwapNotVotedOn            // SET IFEQ is an ordinary read-modify-write
 	bugs
 )
 
@@ -269,6 +270,7 @@ var bugNames = [bugs]string{
 	"patch applied to the wrong base",
 	"a prepared merge misses later writes",
 	"a forwarding owner does not vote",
+	"compare-and-swap not voted on",
 }
 
 func (b Bug) String() string { return bugNames[b] }

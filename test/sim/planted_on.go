@@ -2,7 +2,11 @@
 
 package sim
 
-import "shoal/internal/types"
+import (
+	"bytes"
+
+	"shoal/internal/types"
+)
 
 // Planted is the planted bug that is switched on. Worlds that run at the same time share it.
 var Planted Bug
@@ -18,5 +22,14 @@ func init() {
 				c.Conditional = c.Conditional && !bug(HintsVote)
 			}
 		}
+	}
+}
+
+func init() {
+	cmd := opSet.Command().For(bytes.Fields([]byte("set key new ifeq old")))
+	run := cmd.Run
+	cmd.Run = func(c *types.Call) {
+		run(c)
+		c.Swaps = c.Swaps && !bug(SwapNotVotedOn)
 	}
 }

@@ -89,6 +89,7 @@ var foundBy = map[Bug]string{
 	GapsIgnored:             "ledger",
 	PatchOnWrongBase:        "patching",
 	ForwarderSkipsVote:      "scriptlock",
+	SwapNotVotedOn:          "swaps",
 }
 
 // searchAbove shortens the longest searches by starting them just below a seed that finds the bug. If a change to the

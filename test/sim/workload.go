@@ -46,6 +46,7 @@ var workloadKinds = []workloadKind{
 	{"queue", shapeQueue, startQueue},
 	{"patching", shapePatching, startPatching},
 	{"scriptlock", shapeScripts, startScriptLock},
+	{"swaps", shapeSwaps, startSwaps},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has
@@ -88,10 +89,11 @@ func (k *workloadKind) configure(r *random) Config {
 func (w *World) newCommand(name string, words ...string) *operation {
 	cmd := types.Named(name).Command()
 	op := w.newOp(cmd.Code, "").with(words)
-	op.any = true
+	call := append([][]byte{[]byte(name)}, op.args...)
+	op.code, op.any = cmd.For(call).Code, true
 	if cmd.Across == nil {
 		op.key, op.args = words[0], op.args[1:]
-	} else if keys := cmd.Keys.Of(append([][]byte{[]byte(name)}, op.args...)); len(keys) > 0 {
+	} else if keys := cmd.Keys.Of(call); len(keys) > 0 {
 		op.key = string(keys[0])
 	} else {
 		op.key = w.keys[0] // the arguments are invalid

@@ -33,6 +33,7 @@ func TestSeedsOfWorkloads(t *testing.T) {
 		"renames":     func(s *Stats) int { return s.scripts },
 		"ledger":      func(s *Stats) int { return s.scripts },
 		"patching":    func(s *Stats) int { return s.patches },
+		"swaps":       func(s *Stats) int { return s.commits },
 		"scriptlock":  func(s *Stats) int { return s.locks },
 	}
 	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
