@@ -26,3 +26,6 @@ func (e *Evaluator) setUse(op *wire.Op) {
 		e.uses.Set(op.Ref(), u)
 	}
 }
+
+// isNoUse reports whether a read is left out of the usage: it asks about the usage, or its client has set NO-TOUCH.
+func isNoUse(op *wire.Op) bool { return op.NoTouch || op.Code.ReadsUse() }

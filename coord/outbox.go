@@ -166,6 +166,9 @@ func (s *sender) sendRead(p *operation, to ring.NodeID) {
 	if p.summarizes() && slices.Contains(p.owners, to) {
 		it.Flags |= wire.FlagSummary
 	}
+	if isNoUse(p.op) {
+		it.Flags |= wire.FlagNoTouch
+	}
 }
 
 // mayHandOver reports whether an owner may answer a read request by offering to coordinate the read itself.

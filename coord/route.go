@@ -119,6 +119,10 @@ func (m *Machine) follow(op *wire.Op, o origin, r route) {
 
 // coordinateRead starts a read, or hands it over if this node's clock or full disk would distort the result.
 func (m *Machine) coordinateRead(op *wire.Op, o origin) {
+	if m.Eval.uses != nil && isNoUse(op) {
+		m.Eval.uses.Overlook(true)
+		defer m.Eval.uses.Overlook(false)
+	}
 	switch preferred, _ := m.View.Preferred(op.Partition); {
 	case preferred != m.cfg.Self && !o.handedOver && m.View.unfitToRead(op):
 		m.reroute(op, o, stepHandOver, preferred)

@@ -13,10 +13,6 @@ import (
 
 // startRead starts a read of one key.
 func (m *Machine) startRead(op *wire.Op, o origin) {
-	if m.Eval.uses != nil && op.Code.ReadsUse() { // asking about usage is not a use
-		m.Eval.uses.Overlook(true)
-		defer m.Eval.uses.Overlook(false)
-	}
 	row, err := m.store.Look(op.Ref())
 	if err != nil {
 		m.rerouteCorrupt(op, o, err)

@@ -66,7 +66,7 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 	case wire.MsgFlush:
 		m.responder.onFlush(from, it)
 	case wire.MsgRead, wire.MsgReadAll:
-		respondGuarded(m, func() { m.responder.onRead(from, it) })
+		answerRead(m, from, it)
 	case wire.MsgClockRead:
 		m.responder.onClockRead(from, it)
 	case wire.MsgSyncing:
@@ -223,13 +223,22 @@ func tickOperation(m *Machine, p *operation) {
 	}
 }
 
+// answerRead has the responder answer a request for rows.
+func answerRead(m *Machine, from ring.NodeID, it *wire.Message) {
+	if m.Eval.uses != nil && it.Has(wire.FlagNoTouch) {
+		m.Eval.uses.Overlook(true)
+		defer m.Eval.uses.Overlook(false)
+	}
+	respondGuarded(m, func() { m.responder.onRead(from, it) })
+}
+
 // sendWithheld sends a reply that a lease grant no longer withholds.
 func (m *Machine) sendWithheld(w *withheld) {
 	switch w.item.Kind {
 	case wire.MsgInvalid:
 		m.deliver(w.origin, w.result)
 	case wire.MsgRead, wire.MsgReadAll:
-		respondGuarded(m, func() { m.responder.onRead(w.to, &w.item) })
+		answerRead(m, w.to, &w.item)
 	default:
 		m.out.send(w.to, w.item.Kind, w.item.ID).Flags = w.item.Flags
 	}

@@ -20,13 +20,15 @@ func (v *View) PeersSyncing() (n int) {
 	return n
 }
 
+// PeerIsSyncing reports whether a connected peer has reported a full sync of the partition.
+func (v *View) PeerIsSyncing(n ring.NodeID, p ring.Partition) bool {
+	s := v.syncing[n]
+	return s.Has(p)
+}
+
 // reaches reports whether a peer is connected and has not reported a full sync of the partition.
 func (v *View) reaches(n ring.NodeID, p ring.Partition) bool {
-	if !v.up[n] || len(v.syncing) == 0 {
-		return v.up[n]
-	}
-	s := v.syncing[n]
-	return !s.Has(p)
+	return v.up[n] && (len(v.syncing) == 0 || !v.PeerIsSyncing(n, p))
 }
 
 func (v *View) selfSyncing(p ring.Partition) bool {

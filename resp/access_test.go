@@ -9,15 +9,19 @@ import (
 	"shoal/internal/script"
 )
 
-// testdata/redis-7.0.15-flags has one line for each command and subcommand in the reply of redis-server 7.0.15 to
+// testdata/redis-7.4-flags has one line for each command and subcommand in the reply of redis-server 7.4 to
 // COMMAND: its name, flags and ACL categories.
 func TestFlagsAndCategoriesMatchRedis(t *testing.T) {
-	text, err := os.ReadFile("testdata/redis-7.0.15-flags")
+	text, err := os.ReadFile("testdata/redis-7.4-flags")
 	if err != nil {
 		t.Fatal(err)
 	}
-	// CLIENT REPLY is refused in a transaction, where it would corrupt the reply of EXEC.
-	extraFlags := map[string]string{"client|reply": ",no_multi"}
+	differences := map[string]string{
+		"client|reply": "noscript,loading,stale,no_multi slow,connection", // it would corrupt the reply of EXEC
+		"wait":         "- slow,connection",                               // it never blocks
+		// A node that is loading has no ring map to describe.
+		"cluster|slots": "stale slow", "cluster|shards": "stale slow",
+	}
 	join := func(words []string) string { return cmp.Or(strings.Join(words, ","), "-") }
 	have, unsupported := ours(), map[string][]string{}
 	for _, c := range unsupportedCommands {
@@ -27,7 +31,10 @@ func TestFlagsAndCategoriesMatchRedis(t *testing.T) {
 	}
 	for line := range strings.Lines(string(text)) {
 		words := strings.Fields(line)
-		name, flags, categories := words[0], words[1]+extraFlags[words[0]], unsupported[words[0]]
+		if here, differs := differences[words[0]]; differs {
+			words = append(words[:1], strings.Fields(here)...)
+		}
+		name, flags, categories := words[0], words[1], unsupported[words[0]]
 		if c := have[name]; c != nil {
 			if categories = c.Categories; join(c.flagList()) != flags {
 				t.Errorf("%s has the flags %s, want %s", name, join(c.flagList()), flags)
@@ -71,7 +78,7 @@ func TestKeyPatternsCannotBeBypassed(t *testing.T) {
 	sort := func(prefix, options string) string {
 		return "EVAL " + lua(prefix+"return redis.call('sort', KEYS[1], "+options+")") + " 1 {t}app"
 	}
-	const noKey = "-NOPERM this user has no permissions to access one of the keys"
+	const noKey = "-NOPERM No permissions to access a key"
 	c.wantPrefixes([]cmdCase{
 		{"AUTH app pw", "+OK"},
 		{sort("", "'desc'"), `["1"]`},
@@ -85,7 +92,7 @@ func TestKeyPatternsCannotBeBypassed(t *testing.T) {
 		{"SORT {t}app STORE {t}secret:1 BY store ALPHA", noKey},
 		// The empty name is not the absence of a user.
 		{`AUTH "" pw`, "+OK"},
-		{"EVAL " + lua("return redis.call('get', '{t}secret:1')") + " 1 {t}app", "-ERR The user executing the script"},
+		{"EVAL " + lua("return redis.call('get', '{t}secret:1')") + " 1 {t}app", "-ERR ACL failure in script"},
 	})
 
 	admin.dialogue([]cmdCase{{"ACL SETUSER app allkeys", "+OK"}})
@@ -170,8 +177,8 @@ func TestUnsupportedCommands(t *testing.T) {
 	}
 	c.dialogue([]cmdCase{
 		{"ACL SETUSER copier on nopass +psync +replconf +ping", "+OK"},
-		{"ACL LIST", `["user copier on nopass resetchannels -@all +ping +psync +replconf" ` +
-			`"user default on nopass ~* &* +@all"]`},
+		{"ACL LIST", `["user copier on nopass sanitize-payload resetchannels -@all +psync +replconf +ping" ` +
+			`"user default on nopass sanitize-payload ~* &* +@all"]`},
 		{"ACL SETUSER copier +nosuch",
 			"-ERR Error in ACL SETUSER modifier '+nosuch': Unknown command or category name in ACL"},
 	})
@@ -209,8 +216,8 @@ func TestRenameCommand(t *testing.T) {
 		{"COMMAND LIST FILTERBY PATTERN flush*", `["flushdb"]`},
 		// ACL rules use the built-in names.
 		{"ACL SETUSER app on nopass ~* +@all -incr -flushall", "+OK"}, {"AUTH app x", "+OK"},
-		{"bump n", "-NOPERM this user has no permissions to run the 'incr' command"},
-		{"run " + lua("return redis.call('bump', KEYS[1])") + " 1 n", "-ERR The user executing the script can't run"},
+		{"bump n", "-NOPERM User app has no permissions to run the 'incr' command"},
+		{"run " + lua("return redis.call('bump', KEYS[1])") + " 1 n", "-ERR ACL failure in script"},
 	})
 
 	for want, renames := range map[string][]Rename{
@@ -227,9 +234,9 @@ func TestRenameCommand(t *testing.T) {
 func TestScriptsAreNeitherReadNorWriteCommands(t *testing.T) {
 	cmdConnect(t, scripted()).dialogue([]cmdCase{
 		{"ACL SETUSER app on nopass ~* +@read +@write", "+OK"}, {"ACL SETUSER dev on nopass +@all -@admin", "+OK"},
-		{"ACL DRYRUN app EVAL x 0", `"This user has no permissions to run the 'eval' command"`},
-		{"ACL DRYRUN app FCALL_RO x 0", `"This user has no permissions to run the 'fcall_ro' command"`},
-		{"ACL DRYRUN dev ROLE", `"This user has no permissions to run the 'role' command"`},
-		{"ACL DRYRUN dev DEBUG SLEEP 0", `"This user has no permissions to run the 'debug|sleep' command"`},
+		{"ACL DRYRUN app EVAL x 0", `"User app has no permissions to run the 'eval' command"`},
+		{"ACL DRYRUN app FCALL_RO x 0", `"User app has no permissions to run the 'fcall_ro' command"`},
+		{"ACL DRYRUN dev ROLE", `"User dev has no permissions to run the 'role' command"`},
+		{"ACL DRYRUN dev DEBUG SLEEP 0", `"User dev has no permissions to run the 'debug|sleep' command"`},
 	})
 }

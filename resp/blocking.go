@@ -50,11 +50,15 @@ func (c *Conn) unblock(why unblockReason) bool {
 	if end == nil {
 		return false
 	}
+	interrupt(*end, why)
+	return true
+}
+
+func interrupt(end chan<- unblockReason, why unblockReason) {
 	select {
-	case *end <- why:
+	case end <- why:
 	default: // already interrupted
 	}
-	return true
 }
 
 // runBlocking runs a command that blocks if it finds nothing.
@@ -82,6 +86,7 @@ func waitForKeys(s *Server, c *Conn, waiter Waiter, cmd *types.Command, name []b
 			ops[i] = wire.Op{Code: cmd.Code, Key: stored.Keys[i], Args: args[1:]}
 		}
 	}
+	c.noteWrites(ops)
 	s.flush(c) // send the earlier replies, and hold no buffer while blocked
 	if c.closing {
 		return

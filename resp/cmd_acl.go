@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/rand"
 	"encoding/hex"
-	"errors"
 	"slices"
 	"strings"
 
@@ -105,7 +104,7 @@ func runACLGetUser(s *Server, _ *Conn, args [][]byte, w *Writer) {
 		w.Null()
 		return
 	}
-	flags, selectors := u.Flags(), u.Selectors(s.opts.Users.catalog)
+	flags, selectors := u.Flags(), u.Selectors()
 	w.Map(6)
 	w.BulkString("flags")
 	w.Set(len(flags))
@@ -150,9 +149,10 @@ func runACLDryRun(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	case acl.Allowed:
 		w.OK()
 	case acl.NoCommand:
-		w.BulkString("This user has no permissions to run the '" + cmd.FullName() + "' command")
+		w.BulkString(describeDenial(why, string(args[2]), cmd.FullName()))
 	default:
-		w.BulkString("This user has no permissions to access the '" + string(object) + "' " + reasons[why])
+		w.BulkString("User " + string(args[2]) + " has no permissions to access the '" + string(object) + "' " +
+			reasons[why])
 	}
 }
 
@@ -179,7 +179,7 @@ func runACLLog(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	list, now := s.access.log.last(int(min(count, 1<<30))), s.opts.Now()
 	w.Array(len(list))
 	for _, r := range list {
-		w.Map(7)
+		w.Map(10)
 		w.BulkString("count")
 		w.Int(r.count)
 		writeText(w, "reason", r.reason)
@@ -189,6 +189,9 @@ func runACLLog(s *Server, _ *Conn, args [][]byte, w *Writer) {
 		w.BulkString("age-seconds")
 		w.Double(float64(now.Sub(r.at).Milliseconds()) / 1000)
 		writeText(w, "client-info", r.client)
+		writeNumber(w, "entry-id", r.id)
+		writeNumber(w, "timestamp-created", int(r.created.UnixMilli()))
+		writeNumber(w, "timestamp-last-updated", int(r.at.UnixMilli()))
 	}
 }
 
@@ -197,8 +200,7 @@ const errNoACLFile = "ERR This Redis instance is not configured to use an ACL fi
 	"command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store " +
 	"users in the Redis configuration."
 
-// runACLLoad replaces all users by those of the file, and closes the connections of all but the default user, as in
-// Redis 7.0.
+// runACLLoad replaces all users by those of the file. Only the connections that this affects are closed: see enforce.
 func runACLLoad(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	if s.opts.ACLFile == nil {
 		w.Error(errNoACLFile)
@@ -210,16 +212,11 @@ func runACLLoad(s *Server, c *Conn, _ [][]byte, w *Writer) {
 		plan := func() (change, error) { return users.replaceAll(declared), nil }
 		c.outsideLoop(func() { err = s.changeUsers(c, plan) })
 	}
-	if err == nil {
-		w.OK()
-	} else if w.Error(changeErrorText(err)); !errors.As(err, new(uncertainError)) {
+	if err != nil {
+		w.Error(changeErrorText(err))
 		return
 	}
-	for _, x := range s.clients.open() {
-		if x.account.Load() != nil {
-			expel(c, x)
-		}
-	}
+	w.OK()
 }
 
 func runACLSave(s *Server, _ *Conn, _ [][]byte, w *Writer) {

@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -40,7 +41,7 @@ func runClientSetName(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	w.OK()
 }
 
-// runClientSetInfo is of Redis 7.2; most of today's client libraries send it at connect.
+// runClientSetInfo is CLIENT SETINFO, which most client libraries send when they connect.
 func runClientSetInfo(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	set, attribute := c.SetLibName, "lib-name"
 	switch {
@@ -107,42 +108,31 @@ func parseClientType(arg []byte) (show func(*ConnInfo) bool, errText string) {
 
 // clientLine is one line of CLIENT LIST. Fields that have no meaning here are shown as Redis shows them when unused.
 func clientLine(i ConnInfo, now time.Time) string {
-	flags, command := "N", i.LastCommandName
-	if i.ReadOnly {
-		flags = "r"
-	}
-	if i.Monitors {
-		flags = strings.TrimSuffix("O"+flags, "N")
-	}
-	if i.Blocked {
-		flags = strings.TrimPrefix(flags+"b", "N")
-	}
-	if i.Queued >= 0 {
-		flags = strings.TrimPrefix(flags+"x", "N")
-	}
+	flags, command := "", cmp.Or(i.LastCommandName, "NULL")
 	for _, f := range []struct {
 		letter string
 		set    bool
-	}{{"P", i.isSubscriber()}, {"t", i.Tracks}, {"R", i.Broken}, {"B", i.Broadcast}} {
+	}{
+		{"O", i.Monitors}, {"P", i.isSubscriber()}, {"x", i.Queued >= 0}, {"b", i.Blocked}, {"t", i.Tracks},
+		{"R", i.Broken}, {"B", i.Broadcast}, {"r", i.ReadOnly}, {"e", i.NoEvict}, {"T", i.NoTouch},
+	} {
 		if f.set {
-			flags = strings.TrimPrefix(flags+f.letter, "N")
+			flags += f.letter
 		}
 	}
-	if command == "" {
-		command = "NULL"
-	}
+	flags = cmp.Or(flags, "N")
 	active := i.LastCommand
 	if active.Before(i.Created) {
 		active = i.Created
 	}
 	return fmt.Sprintf("id=%d addr=%s laddr=%s fd=-1 name=%s age=%d idle=%d flags=%s db=%d sub=%d psub=%d "+
-		"ssub=%d multi=%d "+
+		"ssub=%d multi=%d watch=%d "+
 		"qbuf=%d qbuf-free=%d argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=%d tot-mem=%d events=r cmd=%s "+
 		"user=%s redir=%d resp=%d lib-name=%s lib-ver=%s\n",
 		i.ID, i.RemoteAddr, i.LocalAddr, i.Name, seconds(i.Created, now), seconds(active, now), flags, i.DB,
 		i.Subscriptions[pubsub.Channel], i.Subscriptions[pubsub.Pattern], i.Subscriptions[pubsub.Shard], i.Queued,
-		i.QueryLen, max(i.QueryCap-i.QueryLen, 0), i.Outbox, i.QueryCap+int64(i.Outbox), command, i.User, i.Redirect,
-		i.Proto, i.LibName, i.LibVer)
+		i.Watched, i.QueryLen, max(i.QueryCap-i.QueryLen, 0), i.Outbox, i.QueryCap+int64(i.Outbox), command, i.User,
+		i.Redirect, i.Proto, i.LibName, i.LibVer)
 }
 
 // isSubscriber reports whether the client is of type pubsub.

@@ -2,6 +2,7 @@ package resp
 
 import (
 	"strings"
+	"sync/atomic"
 
 	"shoal/internal/types"
 )
@@ -11,8 +12,9 @@ func clientControls() []*Command {
 	const own = FlagNoscript | FlagLoading | FlagStale
 	return []*Command{
 		{Name: "kill", Arity: -3, Flags: own | FlagAdmin, Run: runClientKill},
-		{Name: "no-evict", Arity: 3, Flags: own | FlagAdmin, Run: runClientSwitch},
-		{Name: "no-touch", Arity: 3, Flags: own, Run: runClientSwitch},
+		{Name: "no-evict", Arity: 3, Flags: own | FlagAdmin,
+			Run: clientSwitch(func(c *Conn) *atomic.Bool { return &c.noEvict })},
+		{Name: "no-touch", Arity: 3, Flags: own, Run: clientSwitch(func(c *Conn) *atomic.Bool { return &c.noTouch })},
 		{Name: "pause", Arity: -3, Flags: own | FlagAdmin, Run: runClientPause},
 		// EXEC's reply has one of each command
 		{Name: "reply", Arity: 3, Flags: own | FlagNoMulti, Run: runClientReply, nonBlocking: true},
@@ -35,20 +37,24 @@ func runClientUnblock(s *Server, _ *Conn, args [][]byte, w *Writer) {
 		w.Error(errNotInteger)
 		return
 	}
-	if other := s.clients.find(id); other != nil && other.unblock(why) {
+	if other := s.clients.find(id); other != nil && !other.paused.Load() && other.unblock(why) {
 		w.Int(1)
 		return
 	}
 	w.Int(0)
 }
 
-// runClientSwitch is CLIENT NO-EVICT and NO-TOUCH, which have no effect.
-func runClientSwitch(_ *Server, _ *Conn, args [][]byte, w *Writer) {
-	if !types.Is(args[2], "on") && !types.Is(args[2], "off") {
-		w.Error(errSyntax)
-		return
+// clientSwitch returns the handler of a subcommand that turns a flag of the connection ON or OFF.
+func clientSwitch(flag func(*Conn) *atomic.Bool) Handler {
+	return func(_ *Server, c *Conn, args [][]byte, w *Writer) {
+		on := types.Is(args[2], "on")
+		if !on && !types.Is(args[2], "off") {
+			w.Error(errSyntax)
+			return
+		}
+		flag(c).Store(on)
+		w.OK()
 	}
-	w.OK()
 }
 
 // runClientReply is CLIENT REPLY ON, OFF or SKIP. Only ON has a reply.
@@ -86,7 +92,7 @@ func runClientKill(s *Server, c *Conn, args [][]byte, w *Writer) {
 			skipMe = types.Is(value, "yes")
 			continue
 		}
-		fits, errText := killFilter(s.opts.Users, args[0], args[1])
+		fits, errText := killFilter(s, args[0], args[1])
 		if errText != "" {
 			w.Error(errText)
 			return
@@ -103,7 +109,7 @@ func runClientKill(s *Server, c *Conn, args [][]byte, w *Writer) {
 	})))
 }
 
-func killFilter(users *Users, name, value []byte) (fits func(*ConnInfo) bool, errText string) {
+func killFilter(s *Server, name, value []byte) (fits func(*ConnInfo) bool, errText string) {
 	text := strings.Clone(string(value))
 	switch {
 	case types.Is(name, "id"):
@@ -112,6 +118,15 @@ func killFilter(users *Users, name, value []byte) (fits func(*ConnInfo) bool, er
 			return nil, "ERR client-id should be greater than 0"
 		}
 		return func(i *ConnInfo) bool { return i.ID == id }, ""
+	case types.Is(name, "maxage"):
+		age, ok := types.ParseInt(value)
+		if !ok {
+			return nil, "ERR maxage is not an integer or out of range"
+		} else if age < 1 {
+			return nil, "ERR maxage should be greater than 0"
+		}
+		now := s.Now()
+		return func(i *ConnInfo) bool { return seconds(i.Created, now) >= age }, ""
 	case types.Is(name, "addr"):
 		return func(i *ConnInfo) bool { return i.RemoteAddr == text }, ""
 	case types.Is(name, "laddr"):
@@ -119,7 +134,7 @@ func killFilter(users *Users, name, value []byte) (fits func(*ConnInfo) bool, er
 	case types.Is(name, "type"):
 		return parseClientType(value)
 	case types.Is(name, "user"):
-		if users.named(text) == nil {
+		if s.opts.Users.named(text) == nil {
 			return nil, "ERR No such user '" + string(clip(value, maxErrorArg)) + "'"
 		}
 		return func(i *ConnInfo) bool { return i.User == text }, ""

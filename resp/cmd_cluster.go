@@ -16,9 +16,8 @@ func clusterCommands() []*Command {
 		{Name: "info", Arity: 2, Flags: FlagStale, Run: withTopology(func(c *Conn, t *topology, w *Writer) {
 			w.Verbatim("txt", fieldLines(mergeFields(t.infoFields(), c.backend.Info("clusterinfo"))))
 		})},
-		{Name: "myid", Arity: 2, Flags: FlagStale, Run: func(_ *Server, c *Conn, _ [][]byte, w *Writer) {
-			w.BulkString(c.backend.Self().Hex())
-		}},
+		{Name: "myid", Arity: 2, Flags: FlagStale, Run: runMyID},
+		{Name: "myshardid", Arity: 2, Flags: FlagStale, Run: runMyID}, // each member is a shard: see writeShards
 		{Name: "links", Arity: 2, Flags: FlagStale, Run: runLinks},
 		{Name: "keyslot", Arity: 3, Flags: FlagStale, Run: func(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 			w.Int(int64(ring.SlotOf(args[2])))
@@ -34,6 +33,8 @@ func clusterCommands() []*Command {
 		{Name: "repair", Arity: -2, Flags: FlagAdmin | FlagStale, Run: runRepair},
 	}}}
 }
+
+func runMyID(_ *Server, c *Conn, _ [][]byte, w *Writer) { w.BulkString(c.backend.Self().Hex()) }
 
 // withTopology runs a command on the ring as it is now.
 func withTopology(run func(c *Conn, t *topology, w *Writer)) Handler {

@@ -9,7 +9,8 @@ func commandCommands() []*Command {
 			w.Int(int64(len(s.Commands().All())))
 		}},
 		{Name: "docs", Arity: -2, Flags: open, Run: runCommandDocs},
-		{Name: "getkeys", Arity: -4, Flags: open, Run: runCommandGetKeys},
+		{Name: "getkeys", Arity: -3, Flags: open, Run: runCommandGetKeys},
+		{Name: "getkeysandflags", Arity: -3, Flags: open, Run: runCommandGetKeys},
 		{Name: "info", Arity: -2, Flags: open, Run: runCommandInfo},
 		{Name: "list", Arity: -2, Flags: open, Run: runCommandList},
 	}
@@ -54,7 +55,7 @@ func runCommandDocs(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	writeCommandDocs(w, found)
 }
 
-// runCommandGetKeys answers the keys of a full command, and what is wrong with it in Redis's order.
+// runCommandGetKeys is COMMAND GETKEYS and GETKEYSANDFLAGS. It checks the call in Redis's order.
 func runCommandGetKeys(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	call := args[2:]
 	cmd := s.Commands().Lookup(call[0])
@@ -73,9 +74,19 @@ func runCommandGetKeys(s *Server, _ *Conn, args [][]byte, w *Writer) {
 		return
 	}
 	keys := cmd.keysOf(call)
+	if len(keys) == 0 && !cmd.Has(FlagNoMandatoryKeys) {
+		w.Error("ERR Invalid arguments specified for command")
+		return
+	}
+	withFlags, flags := types.Is(args[1], "getkeysandflags"), keyFlagsOf(cmd, call)
 	w.Array(len(keys))
-	for _, key := range keys {
-		w.Bulk(key)
+	for i, key := range keys {
+		if withFlags {
+			w.Array(2)
+		}
+		if w.Bulk(key); withFlags {
+			writeWords(w, "", flags[min(i, 1)])
+		}
 	}
 }
 

@@ -28,8 +28,8 @@ func TestConnectionCommands(t *testing.T) {
 }
 
 func TestHello(t *testing.T) {
-	const two = `["server" "redis" "version" "7.0.15" "proto" :2 "id" :1 "mode" "cluster" "role" "master" "modules" []]`
-	const three = `{"server"="redis" "version"="7.0.15" "proto"=:3 "id"=:1 "mode"="cluster" "role"="master" ` +
+	const two = `["server" "redis" "version" "7.4.1" "proto" :2 "id" :1 "mode" "cluster" "role" "master" "modules" []]`
+	const three = `{"server"="redis" "version"="7.4.1" "proto"=:3 "id"=:1 "mode"="cluster" "role"="master" ` +
 		`"modules"=[]}`
 	cmdConnect(t, newCmdBackend()).dialogue([]cmdCase{
 		{"HELLO", two},

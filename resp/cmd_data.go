@@ -42,9 +42,7 @@ func dataCommand(t *types.Command) *Command {
 		}
 	}
 	if t.Wait != nil {
-		if c.Run, c.Flags = runBlocking, c.Flags|FlagBlocking; t.Keys.First != 0 {
-			c.Flags |= FlagNoscript
-		}
+		c.Run, c.Flags = runBlocking, c.Flags|FlagBlocking
 	}
 	// The patterns of SORT_RO name keys.
 	if t.Keys.Counted != 0 || t.Keys.AfterOptions != "" || t.Keys.Streams || t.Name == "sort_ro" {
@@ -77,7 +75,6 @@ func writeReply(w *Writer, join types.Join, res []wire.Result) {
 
 func writeResult(w *Writer, r *wire.Result) {
 	if r.Status != wire.OK {
-		w.Uncertain = w.Uncertain || r.Status == wire.Uncertain
 		w.Error(errOfResult(r))
 		return
 	}
@@ -134,7 +131,6 @@ func (t *joinedReply) add(r *wire.Result) {
 func (t *joinedReply) write(w *Writer) {
 	switch {
 	case t.failed.Status != wire.OK:
-		w.Uncertain = w.Uncertain || t.failed.Status == wire.Uncertain
 		w.Error(errOfResult(&t.failed))
 	case t.join == types.List:
 		w.Array(len(t.list))

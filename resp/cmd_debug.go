@@ -79,9 +79,13 @@ func runDebugSleep(s *Server, c *Conn, args [][]byte, w *Writer) {
 		return
 	}
 	length := time.Duration(seconds * float64(time.Second))
-	p := &pause{time.Now().Add(length), false, make(chan struct{})}
-	s.pause.set(p)
-	c.outsideLoop(func() { p.sleep(s.clients.stop) })
+	s.pause.begin(time.Now().Add(length), false)
+	c.outsideLoop(func() {
+		select {
+		case <-time.After(length):
+		case <-s.clients.stop:
+		}
+	})
 	w.OK()
 }
 

@@ -23,7 +23,7 @@ func TestDebug(t *testing.T) {
 		{"DEBUG PROTOCOL bignum", `"1234567999999999999999999999999999999"`},
 		{"DEBUG PROTOCOL push", "-ERR RESP2 is not supported by this command"},
 		{"HELLO 3",
-			`{"server"="redis" "version"="7.0.15" "proto"=:3 "id"=:1 "mode"="cluster" "role"="master" "modules"=[]}`},
+			`{"server"="redis" "version"="7.4.1" "proto"=:3 "id"=:1 "mode"="cluster" "role"="master" "modules"=[]}`},
 		{"DEBUG PROTOCOL map", "{:0=#f :1=#t :2=#f}"},
 	})
 }

@@ -148,7 +148,7 @@ func TestWhatToolsAsk(t *testing.T) {
 		{"MEMORY MALLOC-STATS", `"Stats not supported for the current allocator"`},
 		{"ROLE", `["master" :0 []]`}, {"MODULE LIST", "[]"},
 		{"ACL WHOAMI", `"default"`}, {"ACL USERS", `["default"]`},
-		{"ACL LIST", `["user default on nopass ~* &* +@all"]`},
+		{"ACL LIST", `["user default on nopass sanitize-payload ~* &* +@all"]`},
 		{"ACL GETUSER nobody", "nil"}, {"ACL CAT transaction", `["discard" "exec" "multi" "unwatch" "watch"]`},
 		{"ACL CAT nosuch", "-ERR Unknown category 'nosuch'"},
 		{"LATENCY LATEST", "[]"}, {"LATENCY HISTORY command", "[]"}, {"LATENCY RESET", ":0"},

@@ -22,7 +22,8 @@ func serverCommands() []*Command {
 		}},
 		{Name: "pfselftest", Arity: 1, Flags: FlagAdmin, Run: runSelfTest},
 		{Name: "lolwut", Arity: -1, Flags: FlagReadonly | FlagFast, Run: runLolwut},
-		{Name: "wait", Arity: 3, Flags: FlagNoscript, Run: runWait, nonBlocking: true},
+		{Name: "wait", Arity: 3, Run: runWait, nonBlocking: true},
+		{Name: "waitaof", Arity: 4, Flags: FlagBlocking, Run: runWaitAOF, leavesLoop: true},
 		{Name: "save", Arity: 1, Flags: FlagAdmin | FlagNoscript | FlagNoAsyncLoading | FlagNoMulti, Run: runSave},
 		{Name: "shutdown", Arity: -1,
 			Flags: FlagAdmin | FlagNoscript | FlagLoading | FlagStale | FlagNoMulti | FlagAllowBusy, Run: runShutdown},
@@ -82,7 +83,7 @@ func runFlush(_ *Server, c *Conn, args [][]byte, w *Writer) {
 		return
 	}
 	var res wire.Result
-	if types.Is(args[0], "flushall") {
+	if c.noteFlush(); types.Is(args[0], "flushall") {
 		res = c.backend.Flush(nil)
 	} else {
 		res = flushDatabase(c.backend, c.DB())
@@ -93,38 +94,14 @@ func runFlush(_ *Server, c *Conn, args [][]byte, w *Writer) {
 }
 
 // runLolwut is LOLWUT [VERSION n ...], as Redis answers where a version has no drawing.
-func runLolwut(_ *Server, _ *Conn, args [][]byte, w *Writer) {
+func runLolwut(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	if len(args) > 2 && types.Is(args[1], "version") {
 		if _, ok := types.ParseInt(args[2]); !ok {
 			w.Error(errNotInteger)
 			return
 		}
 	}
-	w.Verbatim("txt", "Redis ver. "+RedisVersion+"\n")
-}
-
-// runWait is WAIT replicas timeout. It never blocks, because a write is acknowledged only after W replicas have it. It
-// replies W-1, as Redis does not count the master, or 0 if a write was answered UNCERTAIN since the last WAIT.
-func runWait(_ *Server, c *Conn, args [][]byte, w *Writer) {
-	_, ok := types.ParseInt(args[1])
-	ms, okTime := types.ParseInt(args[2])
-	switch {
-	case !ok:
-		w.Error(errNotInteger)
-	case !okTime:
-		w.Error("ERR timeout is not an integer or out of range")
-	case ms < 0:
-		w.Error("ERR timeout is negative")
-	default:
-		copies := int(c.settings.Copies.Load())
-		if m := c.backend.Ring(); m != nil {
-			copies = min(copies, m.N, len(m.Members))
-		}
-		if w.Uncertain {
-			w.Uncertain, copies = false, 0
-		}
-		w.Int(int64(max(0, copies-1)))
-	}
+	w.Verbatim("txt", "Redis ver. "+s.RedisVersion().String()+"\n")
 }
 
 // runRole is ROLE. Every node accepts writes, so each reports master.

@@ -176,7 +176,7 @@ func TestInfo(t *testing.T) {
 		{"SET a b NX x", "-ERR syntax error"},
 	})
 	plain := c.ask("INFO")
-	for _, want := range []string{"# Server", "redis_version:7.0.15", "redis_mode:cluster", "shoal_version:",
+	for _, want := range []string{"# Server", "redis_version:7.4.1", "redis_mode:cluster", "shoal_version:",
 		"# Clients",
 		"# Memory", "# Persistence", "loading:0", "# Stats", "# Replication",
 		"role:master", "# CPU", "# Modules", "# Errorstats", "# Cluster", "# Keyspace", "# Ring", "# Siblings"} {

@@ -58,7 +58,7 @@ func TestFunctionsAndOthers(t *testing.T) {
 		{"FUNCTION LIST LIBRARYNAME", "-ERR library name argument was not given"},
 		{"FUNCTION LIST WITHCODE WITHCODE", "-ERR Unknown argument WITHCODE"},
 		{"FUNCTION LOAD x", "-ERR Missing library metadata"},
-		{"LOLWUT", `"Redis ver. 7.0.15\n"`}, {"LOLWUT VERSION x", "-ERR value is not an integer or out of range"},
+		{"LOLWUT", `"Redis ver. 7.4.1\n"`}, {"LOLWUT VERSION x", "-ERR value is not an integer or out of range"},
 		{"WAIT x 10", "-ERR value is not an integer or out of range"},
 		{"WAIT 1 x", "-ERR timeout is not an integer or out of range"}, {"WAIT 1 -1", "-ERR timeout is negative"},
 		{"SHUTDOWN FOO", "-ERR syntax error"}, {"SHUTDOWN ABORT", "-ERR No shutdown in progress."},

@@ -107,6 +107,7 @@ func changeable(srv *Server) parameterList {
 		{"notify-keyspace-events", srv.opts.Relay.Events().String(), setEvents(srv.opts.Relay)},
 		{"proto-max-bulk-len", strconv.FormatInt(s.MaxBulk.Load(), 10), setBytes(1<<20, 512<<20, s.MaxBulk.Store)},
 		{"protected-mode", yesNo(s.ProtectedMode.Load()), setYesNo(s.ProtectedMode.Store)},
+		{"redis-version", versionChoices[s.redisVersion.Load()], setRedisVersion},
 		{"requirepass", s.Password(), setPassword},
 		{"script-time-limit", strconv.FormatInt(s.ScriptTime.Load(), 10),
 			setNumber(1, math.MaxInt32, s.ScriptTime.Store)},

@@ -39,18 +39,23 @@ type Conn struct {
 	calls        callCounter
 	routing      routing
 	scripts      scriptReferences
+	written      unsyncedWrites
+	uncertain    uncertainWrites
 
 	tx            transaction
 	locks         heldLocks
 	subscriptions subscriptions
 	tracker       atomic.Pointer[tracker]            // nil while CLIENT TRACKING is off
 	blocked       atomic.Pointer[chan unblockReason] // interrupts the blocked command; nil if there is none
+	paused        atomic.Bool                        // it is blocked by CLIENT PAUSE
 	monitoring    atomic.Bool                        // the client has sent MONITOR
 	quitting      atomic.Bool                        // CloseAfterReply was called
 
 	db       atomic.Int32
 	version  atomic.Int32 // of RESP
 	readOnly atomic.Bool
+	noEvict  atomic.Bool // only shown, because clients are not evicted
+	noTouch  atomic.Bool
 	authed   atomic.Bool
 	account  atomic.Pointer[account] // nil for the default user
 	login    atomic.Pointer[login]   // nil until AUTH or RESET
@@ -132,6 +137,9 @@ func (c *Conn) CloseAfterReply() {
 	c.quitting.Store(true)
 }
 
+// inScript reports whether this is not a connection, but the client of a script's command.
+func (c *Conn) inScript() bool { return c.socket == nil }
+
 // subscribed reports whether the client has a pub/sub subscription.
 func (c *Conn) subscribed() bool { return c.subscriptions.total() > 0 }
 
@@ -149,6 +157,7 @@ func (c *Conn) storedKey(key []byte) []byte { return ring.InDatabase(c.DB(), key
 
 // exec executes operations on distinct keys and waits for their results, without blocking the event loop.
 func (c *Conn) exec(ops []wire.Op, res []wire.Result) {
+	c.noteWrites(ops)
 	if c.locks.token != 0 {
 		c.locks.mark(ops)
 	}
@@ -159,11 +168,18 @@ func (c *Conn) exec(ops []wire.Op, res []wire.Result) {
 	}
 }
 
+var touchCode = types.Named("touch")
+
 // send passes operations to the backend as they are.
 func (c *Conn) send(ops []wire.Op, res []wire.Result) {
 	if t := c.tracker.Load(); t != nil && t.noLoop {
 		for i := range ops {
 			ops[i].ClientID = c.id
+		}
+	}
+	if c.noTouch.Load() {
+		for i := range ops {
+			ops[i].NoTouch = !ops[i].Code.Write() && ops[i].Code != touchCode
 		}
 	}
 	if task := c.socket.task; !task.Within() {
@@ -239,7 +255,9 @@ type ConnInfo struct {
 	User                  string
 	Proto, DB             int
 	ReadOnly, Monitors    bool
+	NoEvict, NoTouch      bool
 	Blocked               bool
+	Watched               int // keys
 	Created, LastCommand  time.Time
 	LastCommandName       string // such as "client|list"; "" before the first command
 	Commands              int64
@@ -259,6 +277,7 @@ func (c *Conn) Info() ConnInfo {
 	i := ConnInfo{
 		ID: c.id, User: c.userName(), RemoteAddr: c.remote, LocalAddr: c.local,
 		Proto: c.Proto(), DB: c.DB(), ReadOnly: c.ReadOnly(), Monitors: c.monitoring.Load(),
+		NoEvict: c.noEvict.Load(), NoTouch: c.noTouch.Load(), Watched: len(c.tx.watchedKeys()),
 		Created: c.created, LastCommand: time.Unix(0, c.lastActive.Load()), Commands: c.commands.Load(),
 		BytesIn: c.socket.bytesIn.Load(), BytesOut: c.socket.bytesOut.Load(),
 		QueryLen: c.queryLen.Load(), QueryCap: c.queryCap.Load(), Queued: c.tx.queuedCount(),

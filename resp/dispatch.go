@@ -46,9 +46,6 @@ func (s *Server) serve(c *Conn) {
 // servePipeline runs the commands that the socket has read, and sends their replies.
 func (s *Server) servePipeline(c *Conn) {
 	p := c.beginPipeline(s.opts.Now())
-	if s.pause.current.Load() != nil {
-		s.waitWhilePaused(c, p)
-	}
 	v := newBatcher(batchEnv{client: c, w: &c.w, memory: &c.memory, window: &c.reads, timer: &s.timer, stats: &s.stats})
 	errorsBefore, ran := c.w.Errors(), 0
 	for ; ran < p.Len() && !c.closing && c.w.Err() == nil; ran++ {
@@ -93,7 +90,19 @@ func (s *Server) dispatch(c *Conn, v *batcher, args [][]byte) {
 		c.w.Mute(false)
 		return
 	}
-	switch cmd, errText := s.resolve(c, args); {
+	cmd, errText := s.resolve(c, args)
+	for cmd != nil && errText == "" {
+		p := pausing(s, c, cmd, args)
+		if p == nil {
+			break
+		}
+		v.drain()
+		if waitOutPause(s, c, p); c.closing {
+			return
+		}
+		cmd, errText = s.resolve(c, args)
+	}
+	switch {
 	case errText != "":
 		if cmd != nil {
 			cmd.stats.Rejected.Add(1)

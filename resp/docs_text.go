@@ -106,8 +106,8 @@ var docs = map[string]types.Help{
 			block("new-format", multiple, text("option"), argValue)}}}},
 	"client|no-evict": {Summary: "Has no effect, because clients are not evicted", Since: "7.0.0",
 		Group: groupConnection, Complexity: constant, ACL: aclConnection, Args: argOnOff},
-	"client|no-touch": {Summary: "Has no effect; accepted for compatibility", Since: "7.2.0", Group: groupConnection,
-		Complexity: constant, ACL: aclConnection, Args: argOnOff},
+	"client|no-touch": {Summary: "Sets whether this client's reads count as uses of their keys", Since: "7.2.0",
+		Group: groupConnection, Complexity: constant, ACL: aclConnection, Args: argOnOff},
 	"client|pause": {Summary: "Pauses the clients of this node, or only their writes", Since: "3.0.0",
 		Group: groupConnection, Complexity: constant, ACL: aclConnection,
 		Args: []types.Argument{
@@ -265,6 +265,11 @@ var docs = map[string]types.Help{
 	"wait": {Summary: "Returns how many replicas besides the first have this connection's writes", Since: "3.0.0",
 		Group: groupGeneric, Complexity: constant, ACL: aclConnection,
 		Args: []types.Argument{{Name: "numreplicas", Kind: "integer"}, {Name: "timeout", Kind: "integer"}}},
+	"waitaof": {Summary: "Waits until enough replicas have fsynced this connection's writes", Since: "7.2.0",
+		Group: groupGeneric, Complexity: constant, ACL: []string{"blocking", "connection"}, Args: []types.Argument{
+			{Name: "numlocal", Kind: "integer"}, {Name: "numreplicas", Kind: "integer"},
+			{Name: "timeout", Kind: "integer"},
+		}},
 	"lastsave": {Summary: "Returns the current time, because writes are saved continuously", Since: "1.0.0",
 		Group: groupServer, Complexity: constant, ACL: []string{"admin", "dangerous"}},
 	"save": {Summary: "Waits until all of this node's data is on disk", Since: "1.0.0", Group: groupServer,
@@ -285,6 +290,11 @@ var docs = map[string]types.Help{
 		Complexity: "O(N) where N is the number of commands",
 		ACL:        aclConnection, Tips: tipsAnyOrder, Args: []types.Argument{
 			{Name: "command-name", Kind: "string", Flags: []string{"optional", "multiple"}},
+		}},
+	"command|getkeysandflags": {Summary: "Returns the keys of a complete command, and how it accesses them",
+		Since: "7.0.0", Group: groupServer, Complexity: "O(N) where N is the number of arguments", ACL: aclConnection,
+		Args: []types.Argument{
+			text("command"), {Name: "arg", Kind: "string", Flags: []string{"optional", "multiple"}},
 		}},
 	"command|getkeys": {Summary: "Returns the keys of a complete command", Since: "2.8.13", Group: groupServer,
 		Complexity: "O(N) where N is the number of arguments", ACL: aclConnection,
@@ -364,6 +374,8 @@ var docs = map[string]types.Help{
 		Group:      groupCluster,
 		Complexity: "O(N) where N is the number of partitions", Tips: tipsVaries},
 	"cluster|myid": {Summary: "Returns this node's ID", Since: "3.0.0", Group: groupCluster, Complexity: constant},
+	"cluster|myshardid": {Summary: "Returns the ID of this node's shard, which is the node's ID", Since: "7.2.0",
+		Group: groupCluster, Complexity: constant, Tips: tipsVaries},
 	"cluster|links": {Summary: "Returns the connections to the other members", Since: "7.0.0", Group: groupCluster,
 		Complexity: "O(N) where N is the number of members", Tips: tipsVaries},
 	"cluster|keyslot": {Summary: "Returns the slot of a key", Since: "3.0.0", Group: groupCluster,

@@ -30,7 +30,6 @@ func runOnCluster(s *Server, c *Conn, cmd *types.Command, args [][]byte, w *Writ
 		defer func() { <-s.clusterScripts }()
 		reply = evalOnCluster(s, c, &e, args)
 	})
-	w.Uncertain = w.Uncertain || strings.HasPrefix(reply.Err, "UNCERTAIN")
 	writeResult(w, new(wire.Reply(reply)))
 }
 
@@ -38,7 +37,7 @@ func evalOnCluster(s *Server, c *Conn, e *evaluation, args [][]byte) types.Reply
 	known := s.opts.Scripts
 	running := known.begin(e.name(), e.run.Library != nil, args, c.settings)
 	defer known.end(running)
-	m := known.machine()
+	m := known.machine(s)
 	defer known.giveBack(m)
 	commands := localCommands(s, c, e)
 	commands.Server, commands.Cluster = s.ForScripts(), scriptCluster{s, c}

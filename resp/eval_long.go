@@ -30,7 +30,7 @@ func (s *Server) RunLongScript(
 		now := time.Now()
 		return cmp.Or(running.stopAt(now), cancel(now))
 	}
-	e.Machine, e.Server, e.Limits, e.Hurried = known.machine(), s.ForScripts(), longLimits, false
+	e.Machine, e.Server, e.Limits, e.Hurried = known.machine(s), s.ForScripts(), longLimits, false
 	e.Stop = func(r *script.Run) func() error {
 		end()
 		name, command := describeRun(r)

@@ -32,7 +32,7 @@ func (e *evaluation) mayList() bool { return e.run.Program != nil && e.run.Progr
 // errListsCluster if the script must run on the cluster.
 func routeScript(s *Server, c *Conn, e *evaluation, command [][]byte) (key []byte, errText string) {
 	known := s.opts.Scripts
-	m := known.machine()
+	m := known.machine(s)
 	defer known.giveBack(m)
 	d := newDryRun(s, c, e, s.ForHurriedScripts(s.opts.Relay))
 	reply, over := d.run(m, e.run, dryRunLimits)

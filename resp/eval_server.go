@@ -76,7 +76,7 @@ func describeUnsupported(command [][]byte) script.ServerCommand {
 // quickInScripts are the commands, besides PUBSUB and HELP, that are fast and never take the node's lock.
 var quickInScripts = []string{
 	"asking", "readonly", "readwrite", "lastsave", "lolwut", "cluster|keyslot", "cluster|myid", "command|count",
-	"command|getkeys", "time",
+	"command|getkeys", "command|getkeysandflags", "time", "wait", "waitaof", "cluster|myshardid",
 }
 
 // isQuick reports whether a call is fast and never takes the node's lock.

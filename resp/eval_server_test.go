@@ -25,7 +25,7 @@ func serveServerScripts(t *testing.T) *cmdClient {
 
 // A script may call exactly the commands that lack Redis's noscript flag, apart from a few that explain why not.
 func TestScriptsMayCallWhatRedisAllows(t *testing.T) {
-	text, err := os.ReadFile("testdata/redis-7.0.15-flags")
+	text, err := os.ReadFile("testdata/redis-7.4-flags")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestEveryServerCommandRunsInAScript(t *testing.T) {
 			slices.Contains([]string{"ping", "select", "publish", "spublish"}, name) {
 			continue
 		}
-		if r := server.Run(command); r.Err != "" && name != "command|getkeys" {
+		if r := server.Run(command); r.Err != "" && !strings.HasPrefix(name, "command|getkeys") {
 			t.Errorf("%s: %s", name, r.Err)
 		}
 	}
@@ -96,7 +96,7 @@ func TestEveryServerCommandRunsInAScript(t *testing.T) {
 func TestServerCommandsInScripts(t *testing.T) {
 	eval := func(text string) string { return "EVAL " + lua(text) + " 1 k" }
 	serveServerScripts(t).wantPrefixes([]cmdCase{
-		{eval(`return redis.call('info', 'server'):match('redis_version:([%d.]+)')`), `"7.0.15"`},
+		{eval(`return redis.call('info', 'server'):match('redis_version:([%d.]+)')`), `"7.4.1"`},
 		{eval(`redis.setresp(3) return redis.call('info', 'server').verbatim_string.format`), `"txt"`},
 		{eval(`return redis.call('command', 'getkeys', 'mset', 'a', 1, 'b', 2)`), `["a" "b"]`},
 		{eval(`return redis.call('cluster', 'keyslot', 'foo')`), ":12182"},
@@ -110,7 +110,7 @@ func TestServerCommandsInScripts(t *testing.T) {
 		{eval(`return redis.call('blmpop', 0, 1, KEYS[1], 'left')`), "nil"},
 		{eval(`return redis.call('swapdb', 1, 2)`), "-ERR This Redis command is not allowed from script (SWAPDB"},
 		{"ACL SETUSER u on nopass +@all -info ~*", "+OK"}, {"AUTH u x", "+OK"},
-		{eval(`return redis.call('info', 'server')`), "-ERR The user executing the script can't run this command"},
+		{eval(`return redis.call('info', 'server')`), "-ERR ACL failure in script"},
 		{eval(`return redis.acl_check_cmd('pubsub', 'numpat')`), ":1"},
 	})
 }

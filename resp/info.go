@@ -10,9 +10,6 @@ import (
 	"time"
 )
 
-// RedisVersion is the Redis whose replies shoal gives, and which it reports: clients choose by it what they send.
-const RedisVersion = "7.0.15"
-
 // infoSection is a section of INFO. fields may be nil: then only the backend's Info(name) fills it.
 type infoSection struct {
 	name, title string
@@ -114,7 +111,7 @@ func fieldLines(fields []InfoField) string {
 func serverFields(s *Server) []InfoField {
 	up := s.Now().Sub(s.Started())
 	return []InfoField{
-		{"redis_version", RedisVersion},
+		{"redis_version", s.RedisVersion().String()},
 		{"redis_mode", "cluster"},
 		{"shoal_version", ShoalVersion},
 		{"go_version", runtime.Version()},
@@ -161,14 +158,22 @@ func memoryFields(s *Server) []InfoField {
 	}
 }
 
-// withHuman puts beside sizes what people read.
+// withHuman adds the fields that show sizes to people.
 func withHuman(fields []InfoField) (out []InfoField) {
+	used := int64(0)
 	for _, f := range fields {
 		out = append(out, f)
+		n, _ := strconv.ParseInt(f.Value, 10, 64)
 		switch f.Name {
 		case "used_memory", "used_memory_rss", "used_memory_peak", "total_system_memory", "maxmemory":
-			n, _ := strconv.ParseInt(f.Value, 10, 64)
 			out = append(out, InfoField{f.Name + "_human", humanBytes(n)})
+		}
+		switch f.Name {
+		case "used_memory":
+			used = n
+		case "used_memory_peak":
+			percent := 100 * float64(used) / float64(max(1, n))
+			out = append(out, InfoField{"used_memory_peak_perc", fmt.Sprintf("%.2f%%", percent)})
 		}
 	}
 	return out

@@ -28,6 +28,8 @@ type Libraries struct {
 	machine    *script.Machine
 	digest     string // of entries; "" if it must be computed again
 	unsaved    bool   // the disk lacks a change
+
+	host script.Host // of machine; nil until there is a server
 }
 
 // libraryEntry is one library, on disk and between nodes.
@@ -122,6 +124,9 @@ func (l *Libraries) Merge(raw []byte) error {
 func (l *Libraries) compile(code []byte) (*script.Library, error) {
 	if l.machine == nil {
 		l.machine = script.NewMachine()
+	}
+	if l.host != nil {
+		l.machine.Host = l.host
 	}
 	return l.machine.Library(code)
 }

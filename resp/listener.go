@@ -139,6 +139,7 @@ func (s *Server) newConn(nc net.Conn) *Conn {
 	c.w = proto.NewWriter(2, c.socket.send, func(text string) string {
 		text = c.tx.errorReply(text)
 		s.errorCounts.add(text)
+		c.uncertain.note(text)
 		return text
 	})
 	c.SetProto(2)

@@ -1,98 +1,129 @@
 package resp
 
 import (
-	"math"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"shoal/internal/script"
 	"shoal/internal/types"
-	"shoal/resp/proto"
 )
 
-// pause is one CLIENT PAUSE. It affects only the clients of this node.
+// pause is the state of CLIENT PAUSE. It affects only the clients of this node.
 type pause struct {
 	until      time.Time
 	writesOnly bool
-	over       chan struct{} // closed when the pause is replaced or lifted
+	over       chan struct{} // closed when the pause is replaced or ends
+	timer      *time.Timer
 }
 
 // pauseGate holds the current pause.
-type pauseGate struct{ current atomic.Pointer[pause] }
+type pauseGate struct {
+	mu      sync.Mutex // orders changes
+	current atomic.Pointer[pause]
+}
 
 func runClientPause(s *Server, _ *Conn, args [][]byte, w *Writer) {
-	ms, ok := types.ParseInt(args[2])
+	length, errText := parseTimeout(args[2])
 	switch {
 	case len(args) > 4:
 		w.Error(errSyntax)
 	case len(args) == 4 && !types.Is(args[3], "write") && !types.Is(args[3], "all"):
 		w.Error("ERR CLIENT PAUSE mode must be WRITE or ALL")
-	case !ok:
-		w.Error("ERR timeout is not an integer or out of range")
-	case ms < 0:
-		w.Error("ERR timeout is negative")
+	case errText != "":
+		w.Error(errText)
 	default:
-		length := time.Duration(min(ms, math.MaxInt64/4/int64(time.Millisecond))) * time.Millisecond
-		s.pause.set(&pause{
-			time.Now().Add(length), len(args) == 4 && types.Is(args[3], "write"), make(chan struct{}),
-		})
+		s.pause.begin(time.Now().Add(length), len(args) == 4 && types.Is(args[3], "write"))
 		w.OK()
 	}
 }
 
 func runClientUnpause(s *Server, _ *Conn, _ [][]byte, w *Writer) {
-	s.pause.set(nil)
+	s.pause.end(s.pause.current.Load())
 	w.OK()
 }
 
-// set replaces the current pause. nil lifts it.
-func (g *pauseGate) set(p *pause) {
-	if old := g.current.Swap(p); old != nil {
-		close(old.over)
-	}
-}
-
-// wait blocks while there is a pause that applies, or until stop is closed.
-func (g *pauseGate) wait(applies func(*pause) bool, stop <-chan struct{}) {
-	for p := g.current.Load(); p != nil && applies(p); p = g.current.Load() {
-		if !p.sleep(stop) {
-			return
-		}
-		if g.current.CompareAndSwap(p, nil) { // it has expired
-			close(p.over)
+// begin starts a pause. As in Redis, it never shortens or relaxes the current one.
+func (g *pauseGate) begin(until time.Time, writesOnly bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	p := &pause{until: until, writesOnly: writesOnly, over: make(chan struct{})}
+	if old := g.current.Load(); old != nil {
+		defer old.release()
+		if p.writesOnly = writesOnly && old.writesOnly; old.until.After(until) {
+			p.until = old.until
 		}
 	}
+	p.timer = time.AfterFunc(time.Until(p.until), func() { g.end(p) })
+	g.current.Store(p)
 }
 
-// sleep blocks until the pause expires or is replaced. It returns false if stop is closed first.
-func (p *pause) sleep(stop <-chan struct{}) bool {
-	timer := time.NewTimer(time.Until(p.until))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-p.over:
-	case <-stop:
-		return false
-	}
-	return true
-}
-
-// waitWhilePaused delays a pipeline until the pause ends. A pipeline that begins with CLIENT is not delayed, because it
-// may end the pause.
-func (s *Server) waitWhilePaused(c *Conn, b proto.Pipeline) {
-	applies := func(p *pause) bool {
-		return b.Len() > 0 && !types.Is(b.Command(0)[0], "client") && (!p.writesOnly || s.mayWrite(c, &b))
-	}
-	if p := s.pause.current.Load(); p != nil && applies(p) {
-		c.outsideLoop(func() { s.pause.wait(applies, s.clients.stop) })
+// end ends p, if it is the current pause.
+func (g *pauseGate) end(p *pause) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if p != nil && g.current.CompareAndSwap(p, nil) {
+		p.release()
 	}
 }
 
-func (s *Server) mayWrite(c *Conn, b *proto.Pipeline) bool {
-	for i := range b.Len() {
-		cmd := s.opts.Commands.Lookup(b.Command(i)[0])
-		if cmd != nil && (cmd.mayWrite() || cmd.leavesLoop && c.tx.open() && c.tx.writes()) {
-			return true
+func (p *pause) release() {
+	p.timer.Stop()
+	close(p.over)
+}
+
+// pausing returns the current pause if it delays a command, and otherwise nil. Unlike in Redis, no pause delays the
+// subcommands of CLIENT other than PAUSE, so that an operator can always end it.
+func pausing(s *Server, c *Conn, cmd *Command, args [][]byte) *pause {
+	switch p := s.pause.current.Load(); {
+	case p == nil, cmd.parent != nil && cmd.parent.Name == "client" && cmd.Name != "pause":
+		return nil
+	case !p.writesOnly, mayReplicate(s, cmd, args):
+		return p
+	case cmd.FullName() == "exec":
+		for queued, args := range c.tx.commands {
+			if mayReplicate(s, queued, args) {
+				return p
+			}
 		}
 	}
-	return false
+	return nil
+}
+
+// mayReplicate reports whether CLIENT PAUSE WRITE delays a call, as Redis does with all that it may send to replicas.
+func mayReplicate(s *Server, cmd *Command, args [][]byte) bool {
+	var flags script.Flags
+	switch cmd.FullName() {
+	case "eval":
+		if p, err := s.opts.Scripts.Compile(args[1]); err == nil {
+			flags = p.Flags
+		}
+	case "evalsha":
+		if p := s.opts.Scripts.Named(args[1]); p != nil {
+			flags = p.Flags
+		}
+	case "fcall":
+		_, f, _ := s.opts.Libraries.function(args[1])
+		flags = f.Flags
+	case "pfcount", "publish", "spublish":
+		return true
+	}
+	return cmd.mayWrite() && flags&script.NoWrites == 0
+}
+
+// waitOutPause sends the replies so far, and blocks the client until a pause is replaced or ends. CLIENT UNBLOCK does
+// not apply. If the client disconnects or the server stops meanwhile, the connection closes.
+func waitOutPause(s *Server, c *Conn, p *pause) {
+	c.paused.Store(true)
+	defer c.paused.Store(false)
+	whileBlocked(s, c, 0, func(interrupted <-chan unblockReason) unblockReason {
+		select {
+		case <-p.over:
+			return byTimeout
+		case why := <-interrupted:
+			return why
+		case <-s.clients.stop:
+			return clientGone
+		}
+	})
 }

@@ -8,22 +8,18 @@ import (
 	"shoal/internal/types"
 )
 
-// Redis's error texts for each kind of denial.
-var notAllowed = map[acl.Denial]string{
-	acl.NoKey:     "NOPERM this user has no permissions to access one of the keys used as arguments",
-	acl.NoChannel: "NOPERM this user has no permissions to access one of the channels used as arguments",
+// describeDenial returns Redis's text for a denial. It does not reveal the key or channel.
+func describeDenial(why acl.Denial, user, command string) string {
+	if why == acl.NoCommand {
+		return "User " + user + " has no permissions to run the '" + command + "' command"
+	}
+	return "No permissions to access a " + reasons[why]
 }
 
 var notAllowedInExec = map[acl.Denial]string{
 	acl.NoCommand: "no permission to execute the command or subcommand",
 	acl.NoKey:     "no permission to touch the specified keys",
 	acl.NoChannel: "no permission to access one of the channels used as arguments",
-}
-
-var notAllowedInScript = map[acl.Denial]string{
-	acl.NoCommand: "can't run this command or subcommand",
-	acl.NoKey:     "can't access at least one of the keys mentioned in the command arguments",
-	acl.NoChannel: "can't publish to the channel mentioned in the command",
 }
 
 // userName returns the name of the connection's user.
@@ -40,6 +36,7 @@ type accessControl struct {
 	settings *Settings
 	now      func() time.Time
 	log      aclLog
+	denied   *Denials
 }
 
 // restrictedUser returns the connection's user, or nil if that user may do everything.
@@ -61,13 +58,12 @@ func (x *accessControl) check(c *Conn, u *acl.User, cmd *Command, args [][]byte)
 	call := x.users.callOf(cmd, args)
 	context := c.tx.aclContext()
 	why, object := u.Check(&call)
-	switch {
-	case why == acl.NoCommand:
-		x.logDenial(c, c.userName(), "command", context, cmd.FullName())
-		return "NOPERM this user has no permissions to run the '" + cmd.FullName() + "' command"
-	case why != acl.Allowed:
+	if why == acl.NoCommand {
+		object = []byte(cmd.FullName())
+	}
+	if why != acl.Allowed {
 		x.logDenial(c, c.userName(), reasons[why], context, string(object))
-		return notAllowed[why]
+		return "NOPERM " + describeDenial(why, c.userName(), cmd.FullName())
 	}
 	if why := forbidsSort(u, cmd, &call); why != "" {
 		return "ERR " + why
@@ -158,7 +154,7 @@ func (x *accessControl) checkScript(name string, command [][]byte, dryRun bool) 
 	if !dryRun {
 		x.logDenial(nil, name, reasons[why], "lua", string(object))
 	}
-	return "The user executing the script " + notAllowedInScript[why]
+	return "ACL failure in script: " + describeDenial(why, name, string(object))
 }
 
 // called returns the command or subcommand that the arguments name, or nil.
@@ -191,31 +187,38 @@ func (u *Users) callOf(cmd *Command, args [][]byte) acl.Call {
 		}
 	case "sunsubscribe":
 	default:
-		access := accessOf(cmd, args)
+		flags := keyFlagsOf(cmd, args)
 		for i, key := range cmd.keysOf(args) {
-			call.Keys = append(call.Keys, acl.Use{Key: key, Access: access[min(i, 1)]})
+			call.Keys = append(call.Keys, acl.Use{Key: key, Access: accessBy(flags[min(i, 1)])})
 		}
 	}
 	return call
 }
 
-// accessOf returns the access that a call needs to its first key and to the others.
-func accessOf(cmd *Command, args [][]byte) [2]acl.Access {
-	access := accessBy(cmd.Help.KeyFlags)
+// The key flags of commands whose access depends on their arguments.
+var (
+	keyReads      = []string{"RO", "access"}
+	keyOverwrites = []string{"OW", "update"}
+	keyExchanges  = []string{"RW", "access", "update"}
+)
+
+// keyFlagsOf returns the flags that describe what a call does to its first key and to the others.
+func keyFlagsOf(cmd *Command, args [][]byte) [2][]string {
+	flags := cmd.Help.KeyFlags
 	if other := cmd.Help.OtherKeyFlags; other != nil {
-		return [2]acl.Access{access, accessBy(other)}
+		return [2][]string{flags, other}
 	}
 	switch {
 	case cmd.Name == "set" && !slices.ContainsFunc(args[min(3, len(args)):], func(arg []byte) bool {
 		return types.Is(arg, "get")
 	}):
-		access = acl.Write
+		flags = keyOverwrites
 	case cmd.Name == "set":
-		access = acl.Read | acl.Write
+		flags = keyExchanges
 	case cmd.Name == "bitfield" && onlyGets(args[min(2, len(args)):]):
-		access = acl.Read
+		flags = keyReads
 	}
-	return [2]acl.Access{access, access}
+	return [2][]string{flags, flags}
 }
 
 // accessBy is the access that the flags of a key specification ask for.

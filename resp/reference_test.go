@@ -12,7 +12,7 @@ import (
 
 var update = flag.Bool("update", false, "write docs/reference/commands.md")
 
-// redisCommand is a line of testdata/redis-7.0.15, what a Redis server tells of one command.
+// redisCommand is a line of testdata/redis-7.4, what a Redis server tells of one command.
 type redisCommand struct {
 	name                     string
 	arity, first, last, step int
@@ -20,7 +20,7 @@ type redisCommand struct {
 }
 
 func redisCommands(t *testing.T) (list []redisCommand) {
-	text, err := os.ReadFile("testdata/redis-7.0.15")
+	text, err := os.ReadFile("testdata/redis-7.4")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func readNotes(t *testing.T) notes {
 	return out
 }
 
-// referencePage writes the page: every command of Redis 7.0.15, and shoal's own.
+// referencePage writes the page: every command of Redis 7.4, and the others that shoal has.
 func referencePage(t *testing.T) string {
 	have, notes, listed := ours(), readNotes(t), map[string]bool{}
 	groups, works, total := map[string][]string{}, 0, 0
@@ -130,14 +130,14 @@ func referencePage(t *testing.T) string {
 	}
 	slices.Sort(own)
 	b := &strings.Builder{}
-	fmt.Fprintf(b, "# Commands\n\nEvery command of Redis 7.0.15, and what it does here: %d of %d work. What is "+
+	fmt.Fprintf(b, "# Commands\n\nEvery command of Redis 7.4, and what it does here: %d of %d work. What is "+
 		"refused gets an error and changes nothing.\n", works, total)
 	b.WriteString("This page is written by `go test ./resp -update` from the table of commands and `notes.txt`.\n")
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
 		fmt.Fprintf(b, "\n## %s\n\n| Command | | |\n|---|---|---|\n%s\n",
 			strings.ToUpper(group[:1])+group[1:], strings.Join(groups[group], "\n"))
 	}
-	fmt.Fprintf(b, "\n## Shoal's own\n\n| Command | |\n|---|---|\n%s\n", strings.Join(own, "\n"))
+	fmt.Fprintf(b, "\n## Beyond Redis 7.4\n\n| Command | |\n|---|---|\n%s\n", strings.Join(own, "\n"))
 	return b.String()
 }
 

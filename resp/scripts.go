@@ -95,10 +95,10 @@ func (s *Scripts) Named(sha []byte) *script.Program {
 	return s.cache.WithSHA(bytes.ToLower(sha))
 }
 
-func (s *Scripts) count() int {
+func (s *Scripts) count() (cached int, evicted int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.cache.Len()
+	return s.cache.Len(), s.cache.Evicted
 }
 
 // Forget empties the cache.
@@ -109,15 +109,16 @@ func (s *Scripts) Forget() {
 }
 
 // machine lends an interpreter.
-func (s *Scripts) machine() *script.Machine {
+func (s *Scripts) machine(host script.Host) (m *script.Machine) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if n := len(s.machines); n > 0 {
-		m := s.machines[n-1]
-		s.machines = s.machines[:n-1]
-		return m
+		m, s.machines = s.machines[n-1], s.machines[:n-1]
+	} else {
+		m = script.NewMachine()
 	}
-	return script.NewMachine()
+	m.Host = host
+	return m
 }
 
 func (s *Scripts) giveBack(m *script.Machine) {

@@ -110,6 +110,8 @@ type Stats struct {
 	SharedHits   atomic.Int64
 	SharedMisses atomic.Int64
 	CutOff       atomic.Int64 // connections closed for exceeding an output buffer limit
+	QueryTooLong atomic.Int64 // connections closed for exceeding client-query-buffer-limit
+	ACL          Denials
 }
 
 // Server accepts clients and runs their commands on the Backend. It owns the state that connections share.
@@ -155,12 +157,13 @@ func NewServer(opts Options) *Server {
 	s.budgets.clients.limit, s.budgets.noAuth.limit = &opts.Settings.ClientMemory, new(atomic.Int64)
 	s.budgets.noAuth.limit.Store(noAuthBudget)
 	pusher := &pusher{config: &s.sockets, clients: s.clients, log: opts.Log}
-	s.access = accessControl{users: opts.Users, settings: opts.Settings, now: opts.Now}
+	s.access = accessControl{users: opts.Users, settings: opts.Settings, now: opts.Now, denied: &s.stats.ACL}
 	s.broker = broker{relay: opts.Relay, pusher: pusher}
 	s.tracking = trackingTable{
 		relay: opts.Relay, pusher: pusher, registry: s.clients, limit: &opts.Settings.TrackedKeys,
 	}
 	s.monitors = monitors{pusher: pusher, now: opts.Now}
+	opts.Libraries.host = s
 	s.timer = commandTimer{settings: opts.Settings, now: opts.Now}
 	return s
 }
@@ -204,26 +207,38 @@ type Usage struct {
 	Scripts, Libraries, Functions int
 	SlowCalls                     int
 	BlockedWithTimeout            int
+	Watching, WatchedKeys         int // clients with WATCH, and their distinct keys
+	EvictedScripts                int64
 }
 
 // Usage examines every connection.
 func (s *Server) Usage() Usage {
 	h := Usage{Blocked: int(s.blocked.Load()), Bytes: s.budgets.used() + s.sockets.outboxBytes.Load(),
-		Scripts: s.opts.Scripts.count(), SlowCalls: len(s.timer.slowLog.last(-1))}
+		SlowCalls: len(s.timer.slowLog.last(-1))}
+	h.Scripts, h.EvictedScripts = s.opts.Scripts.count()
 	h.BlockedWithTimeout = int(s.blockedWithTimeout.Load())
 	h.TrackedKeys, h.TrackedItems, h.TrackedPrefix, h.Tracking = s.tracking.counts()
 	for _, lib := range s.opts.Libraries.list() {
 		h.Libraries++
 		h.Functions += len(lib.Functions)
 	}
+	watched := map[string]bool{}
 	for _, c := range s.clients.open() {
 		h.Clients++
 		h.LargestQuery = max(h.LargestQuery, c.queryLen.Load())
 		if o := c.socket.outbox.Load(); o != nil {
-			h.Subscribers++
 			h.LargestOutbox = max(h.LargestOutbox, int64(o.size()))
 		}
+		if c.subscribed() {
+			h.Subscribers++
+		}
+		keys := c.tx.watchedKeys()
+		h.Watching += min(len(keys), 1)
+		for _, k := range keys {
+			watched[string(k.Key)] = true
+		}
 	}
+	h.WatchedKeys = len(watched)
 	return h
 }
 

@@ -65,7 +65,8 @@ type Settings struct {
 
 	clientPercent atomic.Int64 // maxmemory-clients as a share of maxmemory; 0: it was given in bytes
 
-	data dataSettings
+	data         dataSettings
+	redisVersion atomic.Int32 // redis-version, a versionChoice
 
 	password atomic.Pointer[string]
 }

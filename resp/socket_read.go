@@ -144,6 +144,7 @@ func (s *socket) makeSpace() (errText string) {
 	}
 	limit := int(min(max(s.config.settings.QueryBuffer.Load(), minQueryBuffer), proto.MaxBuffer))
 	if p.Buffered() >= limit {
+		s.config.stats.QueryTooLong.Add(1)
 		return errQueryBuffer
 	}
 	size := min(p.NextSize(), limit)

@@ -38,6 +38,8 @@ type transaction struct {
 
 	mayHaveWritten bool         // during EXEC: some of the transaction may have been applied
 	shownLength    atomic.Int64 // for CLIENT LIST: len(queue) + 1 since MULTI, otherwise 0
+
+	shownWatched atomic.Pointer[[]plan.WatchedKey] // watched, for other goroutines; nil if it is empty
 }
 
 // queuedCommand is a command whose arguments end at transaction.args[end].
@@ -180,7 +182,21 @@ func (t *transaction) watch(keys []plan.WatchedKey, client memoryReserver) bool 
 	for _, k := range keys {
 		t.watched = append(t.watched, plan.WatchedKey{Key: bytes.Clone(k.Key), Version: bytes.Clone(k.Version)})
 	}
+	t.shownWatched.Store(new(t.watched))
 	return true
 }
 
-func (t *transaction) unwatch() { t.watched, t.memory.watched = nil, 0 }
+func (t *transaction) unwatch() {
+	if t.watched != nil {
+		t.shownWatched.Store(nil)
+	}
+	t.watched, t.memory.watched = nil, 0
+}
+
+// watchedKeys returns the watched keys, which the caller must not change. Any goroutine may call it.
+func (t *transaction) watchedKeys() []plan.WatchedKey {
+	if keys := t.shownWatched.Load(); keys != nil {
+		return *keys
+	}
+	return nil
+}

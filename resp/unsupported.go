@@ -2,7 +2,7 @@ package resp
 
 import "strings"
 
-// unsupportedCommand is a Redis 7.0 command that shoal does not implement. Clients that call it are told why, and ACL
+// unsupportedCommand is a Redis 7.4 command that shoal does not implement. Clients that call it are told why, and ACL
 // rules and rename-command may name it.
 type unsupportedCommand struct {
 	name       string   // "cluster|reset" for a subcommand
@@ -40,7 +40,6 @@ var unsupportedCommands = []unsupportedCommand{
 	{"cluster|saveconfig", aclAdmin, noRingEditing},
 	{"cluster|set-config-epoch", aclAdmin, noRingEditing},
 	{"cluster|slaves", aclAdmin, noReplicaRole},
-	{"command|getkeysandflags", []string{"slow", "connection"}, "It is not implemented: use COMMAND GETKEYS."},
 	{"failover", aclAdmin, "The cluster has no primary, so there is nothing to fail over."},
 	{"migrate", aclKeyspaceWrite, "Use DUMP and RESTORE to copy keys to another server."},
 	{"module|load", aclAdmin, noModules},

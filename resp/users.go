@@ -234,7 +234,7 @@ func (u *Users) entriesOf(ch change, at int64) []userEntry {
 			e.At = max(at, old.At+1)
 		}
 		if ch[name] != nil {
-			e.Rules = encodeRules(u.catalog, ch[name])
+			e.Rules = encodeRules(ch[name])
 		}
 		list = append(list, e)
 	}
@@ -330,7 +330,7 @@ func (u *Users) Keep(raw []byte, keep func(raw []byte) error) error {
 func (u *Users) lines(changed bool) (lines []string) {
 	for _, name := range u.names() {
 		if user := u.named(name); user != nil && (!changed || u.find(name) != nil) {
-			lines = append(lines, name+" "+user.Text(u.catalog))
+			lines = append(lines, name+" "+user.Text())
 		}
 	}
 	return lines

@@ -219,8 +219,8 @@ func TestRightsToScriptsSurviveTheUpgrade(t *testing.T) {
 		n.start(t).wantLogins(t, "changed:2", "!changed:other")
 		cmdDial(t, n.address).wantPrefixes([]cmdCase{
 			{"ACL DRYRUN app EVAL x 0", "+OK"}, {"ACL DRYRUN changed EVAL x 0", "+OK"},
-			{"ACL DRYRUN declared EVAL x 0", `"This user has no`},
-			{"ACL DRYRUN dev DEBUG SLEEP 0", `"This user has no`}, {"ACL SETUSER app +ping", "+OK"},
+			{"ACL DRYRUN declared EVAL x 0", `"User declared has no`},
+			{"ACL DRYRUN dev DEBUG SLEEP 0", `"User dev has no`}, {"ACL SETUSER app +ping", "+OK"},
 		})
 	}
 }
@@ -320,7 +320,7 @@ func TestAFailedSaveIsRepeated(t *testing.T) {
 		saves++
 		return nil
 	}
-	s := NewServer(Options{})
+	s := NewServer(Options{Backend: newCmdBackend()})
 	s.opts.Users.keep, s.opts.Libraries.Save = save, save
 	for _, full = range []bool{true, true, false, false} {
 		usersErr := s.LearnUsers(source.srv.opts.Users.All())

@@ -9,10 +9,10 @@ import (
 	"shoal/internal/acl"
 )
 
-// An entry stores a user's rights as the shortest rules that produce them, so its meaning depends on which commands are
-// in which category. Releases before formatMarker had EVAL and FCALL in @write and their _RO forms in @read, and stored
-// "+@write +eval" as "+@write". Their entries are read with those categories, so that no user gains or loses scripts in
-// an upgrade. DEBUG and ROLE are deliberately read as @admin and @dangerous in all entries.
+// An entry stores a user's rights as rules, so its meaning depends on which commands are in which category. Releases
+// before formatMarker had EVAL and FCALL in @write and their _RO forms in @read, and stored "+@write +eval" as
+// "+@write". Their entries are read with those categories, so that no user gains or loses scripts in an upgrade. DEBUG
+// and ROLE are deliberately read as @admin and @dangerous in all entries.
 
 // formatMarker ends the rules that this release writes. Older releases skip it as an unknown category, and pass it on.
 const formatMarker = " -@format-2"
@@ -30,8 +30,8 @@ var unmarkedCatalog = sync.OnceValue(func() *acl.Catalog {
 })
 
 // encodeRules returns the rules of a user as an entry stores them.
-func encodeRules(catalog *acl.Catalog, user *acl.User) []byte {
-	return []byte(user.Text(catalog) + formatMarker)
+func encodeRules(user *acl.User) []byte {
+	return []byte(user.Text() + formatMarker)
 }
 
 // decodeRules reads the rules of an entry of any release.
@@ -39,13 +39,17 @@ func decodeRules(catalog *acl.Catalog, rules []byte) (*acl.User, error) {
 	if text, marked := bytes.CutSuffix(rules, []byte(formatMarker)); marked {
 		return acl.Parse(catalog, string(text))
 	}
-	return acl.Parse(unmarkedCatalog(), string(rules))
+	user, err := acl.Parse(unmarkedCatalog(), string(rules))
+	if err != nil {
+		return nil, err
+	}
+	return user.Normalized(catalog), nil
 }
 
 // declaresSame reports whether an older release would have stored the declared rules as text. It disregards the
 // commands whose categories that release lacked.
 func declaresSame(rules []string, text string) bool {
-	catalog, disregard := unmarkedCatalog(), []string{"-debug", "-role"}
+	catalog, disregard := unmarkedCatalog(), []string{"-debug", "-role", "-command|getkeysandflags"}
 	for _, c := range unsupportedCommands {
 		disregard = append(disregard, "-"+c.name)
 	}
@@ -57,7 +61,7 @@ func declaresSame(rules []string, text string) bool {
 		if err != nil {
 			return err.Error()
 		}
-		return user.Text(catalog)
+		return user.Normalized(catalog).Text()
 	}
 	return normal(rules) == normal(strings.Fields(text))
 }

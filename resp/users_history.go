@@ -28,7 +28,7 @@ func (u *Users) originFor(name string) *userOrigin {
 	}
 	if a := u.accounts[name]; a != nil {
 		user := a.is.Load()
-		o.remember(fingerprint([]string{user.Text(u.catalog)})) // the line that ACL SAVE wrote
+		o.remember(fingerprint([]string{user.Text()})) // the line that ACL SAVE wrote
 		if name == acl.Default {
 			o.remember(user.Passwords...)
 		}

@@ -24,9 +24,9 @@ func (u *User) Flags() []string {
 type Rules struct{ Commands, Keys, Channels string }
 
 // Selectors returns the rules of every selector, starting with the root selector.
-func (u *User) Selectors(c *Catalog) (list []Rules) {
+func (u *User) Selectors() (list []Rules) {
 	for _, s := range u.selectors {
-		r := Rules{Commands: s.commandRules(c), Keys: "~*", Channels: "&*"}
+		r := Rules{Commands: s.commandRules(), Keys: "~*", Channels: "&*"}
 		if !s.allKeys {
 			r.Keys = s.keyRules()
 		}
@@ -39,12 +39,12 @@ func (u *User) Selectors(c *Catalog) (list []Rules) {
 }
 
 // Text returns all rules on one line, as ACL LIST shows them. Parse reads this format.
-func (u *User) Text(c *Catalog) string {
+func (u *User) Text() string {
 	words := u.Flags()
 	for _, p := range u.Passwords {
 		words = append(words, "#"+p)
 	}
-	for i, r := range u.Selectors(c) {
+	for i, r := range u.Selectors() {
 		var rules []string
 		if r.Keys != "" {
 			rules = append(rules, r.Keys)
@@ -80,16 +80,32 @@ func (s *selector) channelRules() string {
 	return strings.Join(words, " ")
 }
 
-// commandRules returns rules that produce the selector's set of commands. Like Redis, it starts from +@all or -@all,
-// adds the best-fitting category while one has more matches than mismatches, and then lists individual commands. Each
-// rule is applied to a scratch selector as it is chosen.
-func (s *selector) commandRules(c *Catalog) string {
-	built, remaining, sign, inverse := &selector{commands: c.none()}, s.clone(), "+", "-"
-	rules := []string{"-@all"}
+// commandRules returns the command rules as they were given, so that they mean the same when commands are added.
+func (s *selector) commandRules() string {
 	if s.futureCommands {
-		rules[0], sign, inverse = "+@all", "-", "+"
+		return strings.Join(append([]string{"+@all"}, s.given...), " ")
 	}
-	_ = built.set(c, rules[0])
+	return strings.Join(append([]string{"-@all"}, s.given...), " ")
+}
+
+// Normalized returns a copy of the user whose command rules depend only on the commands that it may run. They produce
+// the same commands with the categories of c, whichever categories the original rules were read with.
+func (u *User) Normalized(c *Catalog) *User {
+	x := u.clone()
+	for _, s := range x.selectors {
+		s.given = s.shortestRules(c)
+	}
+	return x
+}
+
+// shortestRules returns rules that produce the selector's set of commands from +@all or -@all. Like Redis 7.0, it adds
+// the best-fitting category while one has more matches than mismatches, and then lists individual commands. Each rule
+// is applied to a scratch selector as it is chosen.
+func (s *selector) shortestRules(c *Catalog) (rules []string) {
+	built, remaining, sign, inverse := &selector{commands: c.none()}, s.clone(), "+", "-"
+	if s.futureCommands {
+		built.commands, sign, inverse = c.all(), "-", "+"
+	}
 	for applied := uint64(0); ; {
 		best := remaining.best(c, applied, s.futureCommands)
 		if best < 0 {
@@ -112,7 +128,7 @@ func (s *selector) commandRules(c *Catalog) string {
 			}
 		}
 	}
-	return strings.Join(rules, " ")
+	return rules
 }
 
 // best returns the category with the fewest mismatched commands and, on a tie, the most matching ones. Only categories

@@ -22,6 +22,7 @@ type selector struct {
 	all            bool             // +@all, with nothing removed since
 	futureCommands bool             // the rules began with +@all, which also allows commands of later versions
 	first          map[int][]string // commands that are allowed only with these first arguments
+	given          []string         // the command rules since +@all or -@all that no later one has overridden
 
 	keys    []keyPattern
 	allKeys bool
@@ -45,6 +46,7 @@ func (s *selector) clone() *selector {
 	x := *s
 	x.commands, x.keys, x.channels, x.first = slices.Clone(s.commands), slices.Clone(s.keys), slices.Clone(s.channels),
 		maps.Clone(s.first)
+	x.given = slices.Clone(s.given)
 	return &x
 }
 
@@ -64,10 +66,10 @@ func (s *selector) set(c *Catalog, rule string) error {
 		s.channels, s.allChannels = nil, false
 		return nil
 	case "allcommands", "+@all":
-		s.commands, s.all, s.futureCommands, s.first = c.all(), true, true, nil
+		s.commands, s.all, s.futureCommands, s.first, s.given = c.all(), true, true, nil, nil
 		return nil
 	case "nocommands", "-@all":
-		s.commands, s.all, s.futureCommands, s.first = c.none(), false, false, nil
+		s.commands, s.all, s.futureCommands, s.first, s.given = c.none(), false, false, nil, nil
 		return nil
 	}
 	switch {
@@ -77,10 +79,24 @@ func (s *selector) set(c *Catalog, rule string) error {
 		return s.addChannels(rule[1:])
 	case rule[0] != '+' && rule[0] != '-':
 		return errSyntax
-	case strings.HasPrefix(rule[1:], "@"):
-		return s.setCategory(c, rule[2:], rule[0] == '+')
 	}
-	return s.setCommand(c, rule[1:], rule[0] == '+')
+	var err error
+	if category, ok := strings.CutPrefix(rule[1:], "@"); ok {
+		err = s.setCategory(c, category, rule[0] == '+')
+	} else {
+		err = s.setCommand(c, rule[1:], rule[0] == '+')
+	}
+	if err == nil {
+		s.remember(strings.ToLower(rule))
+	}
+	return err
+}
+
+// remember appends a command rule, and drops the earlier ones for the same command, its subcommands or the category.
+func (s *selector) remember(rule string) {
+	s.given = append(slices.DeleteFunc(s.given, func(old string) bool {
+		return old[1:] == rule[1:] || strings.HasPrefix(old[1:], rule[1:]+"|")
+	}), rule)
 }
 
 func (s *selector) addKeys(rule string) error {

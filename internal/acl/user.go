@@ -43,13 +43,17 @@ type User struct {
 	free       bool // the user is unrestricted
 }
 
+const sanitizePayload = "sanitize-payload"
+
 // New returns a user as Redis creates one: disabled and without permissions.
-func New(c *Catalog) *User { return &User{selectors: []*selector{c.selector()}} }
+func New(c *Catalog) *User {
+	return &User{payload: sanitizePayload, selectors: []*selector{c.selector()}}
+}
 
 // Everything returns the initial default user, which is unrestricted. An empty password means no password.
 func Everything(c *Catalog, password string) *User {
 	u := &User{
-		free: true, On: true, NoPass: password == "",
+		free: true, On: true, NoPass: password == "", payload: sanitizePayload,
 		selectors: []*selector{{commands: c.all(), all: true, futureCommands: true, allKeys: true, allChannels: true}},
 	}
 	if password != "" {
@@ -117,7 +121,7 @@ func (u *User) With(c *Catalog, rules []string) (*User, error) {
 
 // Parse reads the rules that Text wrote, possibly in another release. It skips commands that are unknown here.
 func Parse(c *Catalog, text string) (*User, error) {
-	u := New(c)
+	u := &User{selectors: []*selector{c.selector()}}
 	rules, _ := Joined(strings.Fields(text))
 	for _, rule := range rules {
 		if err := u.set(c, rule); err != nil && !errors.Is(err, ErrUnknown) {
@@ -164,7 +168,7 @@ func (u *User) set(c *Catalog, rule string) error {
 	case "on", "off":
 		u.On = word == "on"
 		return nil
-	case "sanitize-payload", "skip-sanitize-payload":
+	case sanitizePayload, "skip-sanitize-payload":
 		u.payload = word
 		return nil
 	case "nopass", "resetpass":
@@ -175,7 +179,6 @@ func (u *User) set(c *Catalog, rule string) error {
 		return nil
 	case "reset":
 		*u = *New(c)
-		u.payload = "sanitize-payload"
 		return nil
 	}
 	switch {

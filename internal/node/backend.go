@@ -31,6 +31,7 @@ type backend struct {
 var (
 	_ resp.Backend       = (*backend)(nil)
 	_ resp.Starter       = (*backend)(nil)
+	_ resp.Fsyncer       = (*backend)(nil)
 	_ resp.Waiter        = (*backend)(nil)
 	_ resp.ClusterConfig = (*backend)(nil)
 )

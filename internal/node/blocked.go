@@ -2,6 +2,7 @@ package node
 
 import (
 	"shoal/coord"
+	"shoal/internal/durable"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp"
@@ -27,6 +28,7 @@ type blockedClients struct {
 	clock   *clock
 	byID    map[uint64]*blockedClient
 	served  []*blockedClient // whose last turn has yet to be sent
+	fsyncs  *durable.Part    // for the clients in WAITAOF
 }
 
 func (b *blockedClients) remove(now int64, c *blockedClient) {

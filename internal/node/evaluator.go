@@ -46,5 +46,6 @@ func newEvaluator(e env, server *resp.Server, scripts *resp.Scripts, full func(r
 		Forbids:     server.ForbidsScript,
 		BuiltinName: func(name []byte) []byte { return server.Commands().BuiltinName(name) },
 		Full:        full,
+		Host:        server,
 	}
 }

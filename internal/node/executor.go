@@ -123,7 +123,8 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	x.jobs.malformed = func(from ring.NodeID, err error) {
 		x.log.Error("dropped a malformed frame from a peer", "peer", x.book.nameOf(from), "err", err)
 	}
-	for _, part := range []wire.Part{x.scans.lister, x.relay.topics, x.blocked.waiters} {
+	x.blocked.fsyncs = newDurability(x.env, m, x.store, server.Settings())
+	for _, part := range []wire.Part{x.scans.lister, x.relay.topics, x.blocked.waiters, x.blocked.fsyncs} {
 		m.AddPart(part)
 	}
 	x.store.written, x.store.ringMap = x.blocked.waiters.Changed, m.Map

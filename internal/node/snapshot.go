@@ -2,6 +2,7 @@ package node
 
 import (
 	"encoding/hex"
+	"slices"
 
 	"shoal/internal/admin"
 	"shoal/internal/causal"
@@ -41,7 +42,7 @@ func (x *executor) fillStatus(st *stats.Status) {
 	st.PendingTransfers = syncs.Syncing + m.Coord.View.PeersSyncing()
 	st.PartitionsLost, st.Retired = len(x.repairs.losses.recent(x.clock.wall())), len(m.Leaver.RetiredReplicas())
 	if !x.service.closed && current != nil {
-		x.fillKeyCounts(st)
+		x.fillKeyCounts(st, current)
 		x.fillRingStatus(st, current)
 	}
 }
@@ -73,9 +74,9 @@ func (x *executor) fillRingStatus(st *stats.Status, current *ring.Map) {
 	}
 }
 
-// fillKeyCounts counts the keys of this node's replicas, and those that it coordinates. The lock is held.
-func (x *executor) fillKeyCounts(st *stats.Status) {
-	now, totalTTL := x.clock.wall(), [ring.Databases]int64{}
+// fillKeyCounts counts the keys of this node's replicas, and its share of each database. The lock is held.
+func (x *executor) fillKeyCounts(st *stats.Status, current *ring.Map) {
+	now, first, totalTTL := x.clock.wall(), &st.Databases[0], int64(0)
 	for _, p := range x.store.Partitions() {
 		st.OwnKeys += x.store.Count(p, now)
 		st.GCWaiting += x.store.Waiting(p)
@@ -84,17 +85,32 @@ func (x *executor) fillKeyCounts(st *stats.Status) {
 			continue
 		}
 		x.ticks.expired += expired
-		for db := range st.Databases {
+		keys, expiring, ttl := x.store.CountDatabase(p, 0, now)
+		first.Keys, first.Expiring, totalTTL = first.Keys+keys, first.Expiring+expiring, totalTTL+ttl
+	}
+	st.Expired, first.AverageTTL = x.ticks.expired, totalTTL/max(1, first.Expiring)
+	for _, db := range otherDatabases {
+		p := current.PartitionOfSlot(ring.SlotOfDatabase(db))
+		serving := servingOwners(x, current, p)
+		if rank := slices.Index(serving, x.self.ID); rank >= 0 {
+			share := func(n int64) int64 { return (n + int64(len(serving)-1-rank)) / int64(len(serving)) }
 			keys, expiring, ttl := x.store.CountDatabase(p, db, now)
-			d := &st.Databases[db]
-			d.Keys, d.Expiring, totalTTL[db] = d.Keys+keys, d.Expiring+expiring, totalTTL[db]+ttl
+			st.Databases[db] = stats.DatabaseStatus{
+				Keys: share(keys), Expiring: share(expiring), AverageTTL: ttl / max(1, expiring),
+			}
 		}
 	}
-	st.Expired = x.ticks.expired
-	for db := range st.Databases {
-		d := &st.Databases[db]
-		d.AverageTTL = totalTTL[db] / max(1, d.Expiring)
-	}
+}
+
+// servingOwners returns the reachable owners of a partition that are not in a full sync. The lock is held.
+func servingOwners(x *executor, current *ring.Map, p ring.Partition) []ring.NodeID {
+	return slices.DeleteFunc(slices.Clone(current.OwnersOf(p)), func(id ring.NodeID) bool {
+		if id == x.self.ID {
+			r := x.store.Replica(p)
+			return r == nil || r.Syncing
+		}
+		return x.relay.topics.Via(id) == 0 || x.member.Coord.View.PeerIsSyncing(id, p)
+	})
 }
 
 // fillHoldings adds the state of the replicas to a report. It returns false if the node has no ring map.

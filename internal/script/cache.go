@@ -8,6 +8,8 @@ import "container/list"
 type Cache struct {
 	byText, bySHA map[string]*cached
 	sent, pinned  pool
+
+	Evicted int64 // scripts, since the cache was created
 }
 
 // pool is the scripts that share one memory limit.
@@ -71,6 +73,7 @@ func (c *Cache) insert(p *Program, into *pool) {
 	e := &cached{program: p, pool: into}
 	for into.bytes+e.size() > into.limit && into.order.Len() > 0 {
 		c.remove(into.order.Front().Value.(*cached))
+		c.Evicted++
 	}
 	e.place = into.order.PushBack(e)
 	into.bytes += e.size()
@@ -94,6 +97,6 @@ func (c *Cache) Bytes() int { return c.sent.bytes + c.pinned.bytes }
 func (c *Cache) Clear() {
 	*c = Cache{
 		byText: map[string]*cached{}, bySHA: map[string]*cached{},
-		sent: pool{limit: c.sent.limit}, pinned: pool{limit: c.pinned.limit},
+		sent: pool{limit: c.sent.limit}, pinned: pool{limit: c.pinned.limit}, Evicted: c.Evicted,
 	}
 }

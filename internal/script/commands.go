@@ -82,10 +82,9 @@ const (
 // noScript holds the commands, without subcommands, that Redis does not allow in scripts.
 var noScript = func() map[string]bool {
 	m := map[string]bool{}
-	for _, name := range strings.Fields(`auth bgrewriteaof bgsave blmove blpop brpop brpoplpush bzpopmax bzpopmin debug
-		discard eval eval_ro evalsha evalsha_ro exec failover fcall fcall_ro hello monitor multi psubscribe psync
-		punsubscribe quit replconf replicaof reset role save shutdown slaveof ssubscribe subscribe sunsubscribe sync
-		unsubscribe unwatch wait watch`) {
+	for _, name := range strings.Fields(`auth bgrewriteaof bgsave debug discard eval eval_ro evalsha evalsha_ro exec
+		failover fcall fcall_ro hello monitor multi psubscribe psync punsubscribe quit replconf replicaof reset role
+		save shutdown slaveof ssubscribe subscribe sunsubscribe sync unsubscribe unwatch watch`) {
 		m[name] = true
 	}
 	return m
@@ -200,9 +199,6 @@ func commandNamed(name []byte, command [][]byte) *types.Command {
 
 // run executes the steps of a command and joins their replies.
 func (c *Commands) run(cmd *types.Command, command [][]byte) types.Reply {
-	if cmd.Keys.Streams && len(cmd.Wait(command[1:], nil).Keys) > 0 {
-		return refuse("ERR " + string(command[0]) + " command is not allowed with BLOCK option from scripts")
-	}
 	plan, errText := cmd.Plan(command, c.Settings)
 	if errText != "" {
 		return refuse(errText)

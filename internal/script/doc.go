@@ -1,4 +1,4 @@
-// Package script runs Lua scripts as Redis 7.0 does. A Machine is an interpreter with Redis's sandbox, a Program is a
+// Package script runs Lua scripts as Redis 7.4 does. A Machine is an interpreter with Redis's sandbox, a Program is a
 // compiled script, and a Library is a set of functions. Machine.Run calls one with keys and arguments on a Space, which
 // executes its commands.
 //

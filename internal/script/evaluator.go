@@ -27,6 +27,7 @@ type Evaluator struct {
 
 	BuiltinName func(name []byte) []byte // see Commands
 	Server      Server                   // see Commands
+	Host        Host                     // of the Machine; may be nil
 
 	Machine *Machine // nil: the first run makes one
 	// Ended says that Stop or a limit ended the last run, so that its writes were discarded.
@@ -144,6 +145,9 @@ func (e *Evaluator) Fork() *Evaluator {
 func (e *Evaluator) ready() {
 	if e.Machine == nil {
 		e.Machine = NewMachine()
+	}
+	if e.Host != nil {
+		e.Machine.Host = e.Host
 	}
 	if e.checkGuard == nil {
 		e.checkCommands, e.checkGuard = e.commands.Check, e.guard.check

@@ -42,6 +42,7 @@ func (m *Machine) Library(code []byte) (*Library, error) {
 	if lib.proto, err = compile(body, "user_function"); err != nil {
 		return nil, Refuse("Error compiling function: %v", err)
 	}
+	m.updateVersion()
 	registered, err := m.runLibraryCode(lib)
 	if err != nil {
 		return nil, err

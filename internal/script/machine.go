@@ -10,6 +10,9 @@ import (
 // Machine is an interpreter. It runs one script at a time. Nothing of a run remains for the next, except what functions
 // store in the variables of their library.
 type Machine struct {
+	Host    Host
+	version Version // that the sandbox shows
+
 	state   *lua.State
 	stdlib  *stdlib.Libraries
 	sandbox sandbox
@@ -34,8 +37,9 @@ const (
 
 // NewMachine makes an interpreter, which takes about 0.1 ms and 50 KB.
 func NewMachine() *Machine {
-	m := &Machine{state: lua.NewState(), libraries: map[*Library]callbacks{}}
+	m := &Machine{Host: timeless{}, state: lua.NewState(), libraries: map[*Library]callbacks{}}
 	m.stdlib = stdlib.Open(m.state)
+	m.state.Globals().SetString("os", m.osTable().Value())
 	m.sandbox = newSandbox(m.state, m.redisTable(), m.redisTableForLoading())
 	m.handler = lua.NewFunction(m.recordPosition).Value()
 	m.cleanUp()

@@ -8,11 +8,6 @@ import (
 	"shoal/internal/types"
 )
 
-// Version is the version of Redis that scripts see.
-const Version = "7.0.15"
-
-const versionNumber = 7<<16 | 15
-
 // The levels of redis.log.
 const (
 	LogDebug = iota
@@ -56,8 +51,6 @@ func addConstants(t *lua.Table) *lua.Table {
 	for i, name := range []string{"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"} {
 		t.SetString(name, lua.Int(i))
 	}
-	t.SetString("REDIS_VERSION", lua.String(Version))
-	t.SetString("REDIS_VERSION_NUM", lua.Int(versionNumber))
 	return t
 }
 
@@ -193,7 +186,7 @@ func (m *Machine) redisLog(s *lua.State) int {
 	}
 	severity := stdlib.ToInt64(level)
 	if severity < LogDebug || severity > LogWarning {
-		raise(s, "ERR Invalid debug level.")
+		raise(s, "ERR Invalid log level.")
 	}
 	if m.run == nil || m.run.Log == nil {
 		return 0
@@ -225,7 +218,7 @@ func (m *Machine) redisSetResp(s *lua.State) int {
 // redisSetRepl only checks its argument. The writes of a script are always replicated.
 func redisSetRepl(s *lua.State) int {
 	if s.Top() != 1 {
-		raise(s, "ERR redis.set_repl() requires two arguments.")
+		raise(s, "ERR redis.set_repl() requires one argument.")
 	}
 	if flags, _ := stdlib.ToNumber(s, s.Get(1)); stdlib.ToInt64(flags)&^3 != 0 {
 		raise(s, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.")

@@ -18,12 +18,12 @@ import (
 
 var (
 	redisAt = flag.String("redis", "",
-		"compare with the redis-server 7.0.15 that listens there, whose keys are deleted")
+		"compare with the redis-server 7.4 that listens there, whose keys are deleted")
 	update = flag.Bool("update", false,
 		"with -redis: record its replies, and those of this package that differ")
 )
 
-// repliesFile has scripts, each with the reply of redis-server 7.0.15 as quoted RESP2:
+// repliesFile has scripts, each with the reply of redis-server 7.4 as quoted RESP2:
 //
 //	### what it shows
 //	return 1

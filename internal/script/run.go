@@ -48,6 +48,7 @@ var (
 // Run calls a program or a function, and returns its reply. If the run was aborted by its limits or by Stop, none of
 // its writes may be kept. After any other error, the earlier writes stay, as in Redis.
 func (m *Machine) Run(r *Run) (reply types.Reply, aborted bool) {
+	m.updateVersion()
 	var function *lua.Function
 	id := r.Function
 	if r.Library == nil {

@@ -126,8 +126,8 @@ type PeerStatus struct {
 	LinkBroken    bool   `json:"link_broken,omitempty"` // it is reached only through another member
 }
 
-// DatabaseStatus counts the keys of a database that this node coordinates. The counts of all nodes add up to the
-// cluster's. A database other than 0 has one coordinator.
+// DatabaseStatus is this node's share of a database. The shares of all nodes add up to the whole. Of database 0 it is
+// the keys that the node coordinates. Any other database lies in one partition, whose owners take equal shares.
 type DatabaseStatus struct {
 	Keys, Expiring int64 // live keys, and how many of them will expire
 	AverageTTL     int64 // remaining TTL of those keys, ms

@@ -11,12 +11,16 @@ const (
 	opReadOne = 1 << iota
 	opLocked  // Lock follows the arguments
 	opUnlock
+	opNoTouch // earlier releases ignore it
 )
 
 func (op *Op) append(b []byte) []byte {
 	flags := byte(0)
 	if op.ReadOne {
 		flags = opReadOne
+	}
+	if op.NoTouch {
+		flags |= opNoTouch
 	}
 	if op.Lock != 0 {
 		if flags |= opLocked; op.Unlock {
@@ -41,7 +45,7 @@ func (op *Op) append(b []byte) []byte {
 func (r *reader) op(op *Op) {
 	op.Code = types.Code(r.uint16())
 	flags := r.byte()
-	op.ReadOne = flags&opReadOne != 0
+	op.ReadOne, op.NoTouch = flags&opReadOne != 0, flags&opNoTouch != 0
 	op.Partition, op.Slot = r.partition(), r.slot()
 	op.Key = r.bytes()
 	n := r.count(1)

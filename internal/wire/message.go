@@ -109,6 +109,9 @@ const (
 	// receiver must answer even if it knows this version.
 	MsgBallot
 	MsgQuota // how much the receiver may keep of the sender's partitions: Blob (Quota.Encode)
+	MsgFsync // asks the receiver to fsync and to report its clocks: ID, Blob (FsyncRequest.Encode)
+	// MsgFsynced answers it: ID, Blob (FsyncReport.Encode). With ID 0 it only tells of a power failure.
+	MsgFsynced
 	itemKinds
 )
 
@@ -141,6 +144,9 @@ const FlagMayDepend = FlagComplete
 
 // FlagSummary on MsgRead and MsgReadAll means that a summary (causal.Row.Summary) suffices for a large collection.
 const FlagSummary = FlagShared
+
+// FlagNoTouch on MsgRead and MsgReadAll means that the read is not a use of the keys. Earlier releases ignore it.
+const FlagNoTouch = FlagComplete
 
 // FlagHeavy on MsgRow, MsgRowAll, MsgWrite and MsgWriteAll means that a summarized row is so large that its full
 // state should not be requested while an incremental sync is running.

@@ -23,6 +23,7 @@ type Op struct {
 	ReadOne   bool // an owner may answer a read from its own rows (R=1, READONLY)
 	Streams   bool // the caller can write a Result.Listing; not encoded
 	Unlock    bool // with Lock: the transaction's locks on the slot end when this operation has been evaluated
+	NoTouch   bool // a read does not count as a use of its key, for eviction (CLIENT NO-TOUCH)
 	Partition ring.Partition
 	Slot      ring.Slot
 	Key       []byte

@@ -12,9 +12,6 @@ import (
 // Writer encodes replies in RESP2 or RESP3. It buffers up to FlushSize bytes and then passes them to its sink. The sink
 // may block, which applies backpressure to the commands that write. After the sink has failed, all output is dropped.
 type Writer struct {
-	// Uncertain records that a write was answered UNCERTAIN. The caller sets and clears it.
-	Uncertain bool
-
 	buf     []byte
 	pooled  *[]byte // the pool entry that buf came from, if any
 	sink    func([]byte) error

@@ -21,7 +21,7 @@ var floors = [][]string{
 	{"internal/types", "internal/lua/stdlib"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure"},
 	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format", "resp/plan", "resp/proto",
-		"internal/evict"},
+		"internal/evict", "internal/durable"},
 	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip"},
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy"},
 	{"engine", "handoff"},
@@ -42,7 +42,7 @@ var pure = []string{
 	"internal/discovery", "resp/plan", "internal/lua", "internal/lua/libm", "internal/lua/stdlib",
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
-	"antientropy", "internal/member", "internal/evict",
+	"antientropy", "internal/member", "internal/evict", "internal/durable",
 }
 
 // impureImports are the standard packages a pure package must not import, each with everything below it.

@@ -30,7 +30,7 @@ func TestDatabasesAreIsolated(t *testing.T) {
 		want(t, n1.client(database(2)), "2", "GET", "name")
 		want(t, n3.client(), "0", "GET", "name")
 
-		told := "" // one node has it, so that sums over all nodes are right
+		told := "" // each owner has a share, so that sums over all nodes are right
 		for _, m := range []*machine{n1, n2, n3} {
 			told += do(t, m.client(), "INFO", "keyspace").(string)
 			want(t, m.client(), 3, "DBSIZE")
@@ -50,7 +50,7 @@ func TestDatabasesAreIsolated(t *testing.T) {
 				}
 			}
 		}
-		if strings.Count(told, "db1:keys=3003,expires=0,avg_ttl=0") != 1 || strings.Count(told, "db1:") != 1 {
+		if strings.Count(told, "db1:keys=1001,expires=0,avg_ttl=0") != 3 || strings.Count(told, "db2:keys=1,") != 3 {
 			t.Errorf("INFO of all nodes says of db1: %s", told)
 		}
 		if seen := scanned(t, clients(n1, n2, n3), "*", 10, nil); len(seen) != 3 {

@@ -111,7 +111,7 @@ func TestWhatAScriptThatListsDatabase0MayDo(t *testing.T) {
 		}
 		do(t, c, "ACL", "SETUSER", "site", "on", ">secret", "+@all", "~page:0")
 		site := n1.client(func(o *redis.Options) { o.Username, o.Password = "site", "secret" })
-		wantError(t, site, "ERR The user executing the script can't access", "EVAL",
+		wantError(t, site, "ERR ACL failure in script: No permissions to access a key", "EVAL",
 			list+`redis.call('del', keys[1]) redis.call('del', keys[2])`, 0)
 		want(t, c, 2, "DBSIZE")
 
@@ -143,7 +143,7 @@ func TestScriptsSeeSubscribersAndTheServer(t *testing.T) {
 			want(t, c, "[2 1 [wake 1] [wake]]", "EVAL", `return {redis.call('publish', 'wake', ARGV[1]),
 				redis.call('spublish', 'wake', ARGV[1]), redis.call('pubsub', 'numsub', 'wake'),
 				redis.call('pubsub', 'shardchannels')}`, 0, db)
-			want(t, c, "7.0.15", "EVAL", `return redis.call('info', 'server'):match('redis_version:([%d.]+)')`, 0)
+			want(t, c, "7.4.1", "EVAL", `return redis.call('info', 'server'):match('redis_version:([%d.]+)')`, 0)
 			want(t, c, 1, "EVAL", `assert(redis.call('info'):find('used_memory:'))
 				assert(redis.call('cluster', 'info'):find('cluster_state:ok'))
 				return redis.call('incr', 'once')`, 0)

@@ -21,8 +21,8 @@ func TestUsersAreKnownToAllNodes(t *testing.T) {
 		do(t, n[0], "ACL", "SETUSER", "shop", "on", ">secret", "~cart:*", "+@all", "-@dangerous")
 		shop := as(n2, "shop", "secret")
 		want(t, shop, "OK", "SET", "cart:{1}", "milk")
-		wantError(t, shop, "NOPERM this user has no permissions to access one of the keys", "SET", "other", 1)
-		wantError(t, shop, "NOPERM this user has no permissions to run the 'flushall' command", "FLUSHALL")
+		wantError(t, shop, "NOPERM No permissions to access a key", "SET", "other", 1)
+		wantError(t, shop, "NOPERM User shop has no permissions to run the 'flushall' command", "FLUSHALL")
 		wantError(t, as(n3, "shop", "wrong"), "WRONGPASS ", "PING")
 
 		// A script is bound by the rules of who calls it, on whichever node its keys are.
@@ -30,7 +30,7 @@ func TestUsersAreKnownToAllNodes(t *testing.T) {
 		for _, m := range []*machine{n1, n2, n3} {
 			c := as(m, "shop", "secret")
 			want(t, c, "milk", "EVAL", "return redis.call('get', KEYS[1])", 1, "cart:{1}")
-			wantError(t, c, "ERR The user executing the script can't access at least one of the keys", "EVAL",
+			wantError(t, c, "ERR ACL failure in script: No permissions to access a key", "EVAL",
 				"return redis.call('get', '{1}hidden')", 1, "cart:{1}")
 		}
 

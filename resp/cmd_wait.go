@@ -1,0 +1,160 @@
+package resp
+
+import (
+	"math"
+	"strings"
+	"time"
+
+	"shoal/internal/durable"
+	"shoal/internal/types"
+)
+
+// Fsyncer is a Backend that supports WAITAOF. With any other Backend it confirms nothing.
+type Fsyncer interface {
+	// AwaitFsync has writes fsynced, and reports the progress until stop is called. The first write is at most age old,
+	// from which the backend sets writes.Since.
+	AwaitFsync(writes durable.Writes, age time.Duration) (progress <-chan durable.Progress, stop func())
+}
+
+const (
+	errTimeoutNotInteger = "ERR timeout is not an integer or out of range"
+	errWritesMayBeLost   = "UNCERTAIN several owners have lost power since this connection's earlier writes, so some " +
+		"of those may be lost: check or repeat them"
+)
+
+// parseTimeout reads a timeout in milliseconds.
+func parseTimeout(arg []byte) (timeout time.Duration, errText string) {
+	switch ms, ok := types.ParseInt(arg); {
+	case !ok:
+		return 0, errTimeoutNotInteger
+	case ms < 0:
+		return 0, "ERR timeout is negative"
+	default:
+		return time.Duration(min(ms, math.MaxInt64/4/int64(time.Millisecond))) * time.Millisecond, ""
+	}
+}
+
+// runWait is WAIT replicas timeout. It never blocks, because a write is acknowledged only after W replicas have it. It
+// replies W-1, as Redis does not count the master, or 0 if a write was answered UNCERTAIN since the last WAIT.
+func runWait(_ *Server, c *Conn, args [][]byte, w *Writer) {
+	if _, ok := types.ParseInt(args[1]); !ok {
+		w.Error(errNotInteger)
+		return
+	}
+	if _, errText := parseTimeout(args[2]); errText != "" {
+		w.Error(errText)
+		return
+	}
+	copies := int(c.settings.Copies.Load())
+	if m := c.backend.Ring(); m != nil {
+		copies = min(copies, m.N, len(m.Members))
+	}
+	if c.uncertain.sinceWait || c.inScript() {
+		c.uncertain.sinceWait, copies = false, 0
+	}
+	w.Int(int64(max(0, copies-1)))
+}
+
+// uncertainWrites records that a write was answered UNCERTAIN since the last call of each command.
+type uncertainWrites struct{ sinceWait, sinceWaitAOF bool }
+
+// note is called with every error reply.
+func (u *uncertainWrites) note(errText string) {
+	if strings.HasPrefix(errText, "UNCERTAIN") && errText != errWritesMayBeLost {
+		*u = uncertainWrites{true, true}
+	}
+}
+
+// runWaitAOF is WAITAOF local replicas timeout.
+func runWaitAOF(s *Server, c *Conn, args [][]byte, w *Writer) {
+	local, okLocal := types.ParseInt(args[1])
+	replicas, okReplicas := types.ParseInt(args[2])
+	timeout, errText := parseTimeout(args[3])
+	switch {
+	case !okLocal:
+		errText = errNotInteger
+	case local < 0 || local > 1:
+		errText = "ERR value is out of range, value must between 0 and 1"
+	case !okReplicas || replicas < 0:
+		errText = "ERR value is out of range, must be positive"
+	}
+	if errText != "" {
+		w.Error(errText)
+		return
+	}
+	enough := func(p durable.Progress) bool { return (p.Local || local == 0) && int64(p.Replicas) >= replicas }
+	var got durable.Progress
+	switch backend, ok := c.backend.(Fsyncer); {
+	case !ok || c.inScript():
+	case c.uncertain.sinceWaitAOF:
+		c.uncertain.sinceWaitAOF = false
+	default:
+		if got, errText = awaitFsync(s, c, backend, enough, timeout); c.closing {
+			return
+		}
+	}
+	if errText != "" {
+		w.Error(errText)
+		return
+	}
+	w.Array(2)
+	w.Int(boolInt(got.Local))
+	w.Int(int64(got.Replicas))
+}
+
+func boolInt(b bool) int64 {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// awaitFsync blocks until enough copies have fsynced the client's writes, or it is interrupted. In a transaction it
+// returns what is known already.
+func awaitFsync(
+	s *Server, c *Conn, backend Fsyncer, enough func(durable.Progress) bool, timeout time.Duration,
+) (got durable.Progress, errText string) {
+	written, mayBlock := &c.written, c.tx.state != executing
+	if got = written.fsynced; !written.empty() && (enough(got) || !mayBlock) {
+		return got, ""
+	}
+	began := s.Now()
+	var progress <-chan durable.Progress
+	var stop func()
+	c.outsideLoop(func() {
+		writes := durable.Writes{Partitions: written.partitions(c.backend.Ring()), W: written.quorum}
+		progress, stop = backend.AwaitFsync(writes, began.Sub(written.since))
+	})
+	defer stop()
+	take := func(p durable.Progress) { // an earlier call's confirmations stay true
+		got = durable.Progress{
+			Local: got.Local || p.Local, Replicas: max(got.Replicas, p.Replicas), Complete: p.Complete, Lost: p.Lost,
+		}
+	}
+	if len(progress) > 0 {
+		take(<-progress)
+	}
+	done := func() bool { return enough(got) || got.Lost }
+	if mayBlock && !done() {
+		why := whileBlocked(s, c, timeout, func(interrupted <-chan unblockReason) unblockReason {
+			for !done() {
+				select {
+				case p := <-progress:
+					take(p)
+				case why := <-interrupted:
+					return why
+				case <-s.clients.stop:
+					return clientGone
+				}
+			}
+			return byTimeout
+		})
+		if why == byError {
+			errText = errUnblocked
+		}
+	}
+	if written.confirm(got, began); got.Lost {
+		errText = errWritesMayBeLost
+	}
+	return got, errText
+}
