@@ -28,7 +28,7 @@ func geoAdd(c *Call) {
 			c.fail(errText)
 			return
 		}
-		pairs = append(pairs, appendFloat(nil, p.score()), args[2])
+		pairs = append(pairs, AppendFloat(nil, p.score()), args[2])
 	}
 	c.addScores(how, pairs)
 }

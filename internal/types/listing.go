@@ -129,7 +129,7 @@ func (l *Listing) appendMember(b, member []byte, score float64, proto int) []byt
 		return appendBulk(b, member)
 	case proto == 2:
 		var room [32]byte
-		return appendBulk(appendBulk(b, member), appendFloat(room[:0], score))
+		return appendBulk(appendBulk(b, member), AppendFloat(room[:0], score))
 	case proto == 3:
 		b = appendArray(b, 2)
 	}

@@ -216,6 +216,6 @@ func appendScore(b, value []byte) []byte { return appendDouble(b, scoreOf(value)
 
 func sortedSetScan(c *Call) {
 	c.scan(causal.KindSortedSet, func(b, value []byte) []byte {
-		return appendBulk(b, appendFloat(nil, scoreOf(value)))
+		return appendBulk(b, AppendFloat(nil, scoreOf(value)))
 	})
 }

@@ -181,7 +181,7 @@ func TestScoresAreReadAsRedisDoes(t *testing.T) {
 	} {
 		got := "-"
 		if x, ok := parseDouble([]byte(text)); ok {
-			got = string(appendFloat(nil, x))
+			got = string(AppendFloat(nil, x))
 		}
 		if got != want {
 			t.Errorf("%q: %s instead of %s", text, got, want)

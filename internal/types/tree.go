@@ -42,12 +42,12 @@ func notesOf(tree []byte) (notes [][]byte) {
 }
 
 func appendDouble(b []byte, x float64) []byte {
-	return append(appendFloat(append(b, ','), x), '\r', '\n')
+	return append(AppendFloat(append(b, ','), x), '\r', '\n')
 }
 
-// appendFloat writes the fewest digits that identify a float64, and chooses between plain and scientific notation as
+// AppendFloat writes the fewest digits that identify a float64, and chooses between plain and scientific notation as
 // Redis 7.2 and later do.
-func appendFloat(b []byte, x float64) []byte {
+func AppendFloat(b []byte, x float64) []byte {
 	switch {
 	case math.IsInf(x, 1):
 		return append(b, "inf"...)

@@ -5,7 +5,7 @@ package main
 var differences = []*difference{
 	meant(`object`, `\$"(raw|embstr|int)"`, `\$"(raw|embstr|int)"`,
 		"OBJECT ENCODING of strings goes by the value, not by how it came about"),
-	meant(`object`, `\$"(hashtable|skiplist)"`, `\$"(listpack|intset)"`,
+	meant(`object`, `\$"(hashtable|skiplist|quicklist|listpack|listpackex)"`, `\$"(listpack|intset)"`,
 		"OBJECT ENCODING of collections goes by what they hold, not by what they once held"),
 	meant(`object`, `:\d+`, `:1`, "OBJECT REFCOUNT: small numbers are not shared"),
 	meant(`.*`, `.*`, `-CROSSSLOT .*`,
