@@ -1,6 +1,7 @@
 package antientropy
 
 import (
+	"cmp"
 	"slices"
 
 	"shoal/internal/causal"
@@ -78,7 +79,12 @@ type Collector struct {
 	reportExpired bool       // see ReportExpired
 	expiredKeys   []wire.Ref // see ExpiredKeys
 	behind        bool       // see Busy
+	bursting      bool       // likewise
+	reclaims      []wire.Op  // see Reclaims
 	Stats         GCStats
+
+	// Leads reports whether this node coordinates a partition's writes. If it is nil, no field is reclaimed.
+	Leads func(ring.Partition) bool
 }
 
 // partitionGC holds a partition's schedule, and the dots that block its rows.
@@ -86,6 +92,7 @@ type partitionGC struct {
 	due      int64
 	trim     int64 // when to trim the log next
 	reported int64 // expirations up to this time have been reported
+	burst    int64 // see reclaimBurst
 	idle     uint
 	blocked  causal.Vector // vector entries of uncollectable rows that are above the local clock's bases
 	since    int64         // when blocked became non-empty
@@ -185,7 +192,7 @@ const maxOwed = 4
 // Tick visits the partitions that are due. Regardless of the rate limit, each row that is deleted or given a TTL is
 // owed two visits: one when it dies, and one when all owners know. Otherwise garbage could grow without bound.
 func (m *Collector) Tick(now int64) {
-	m.behind = false
+	m.behind, m.bursting = false, false
 	if m.store.Full() {
 		return
 	}
@@ -202,7 +209,8 @@ func (m *Collector) Tick(now int64) {
 
 // Busy reports whether the last Tick removed something and used its whole budget, so that the next should follow soon.
 // An owner that coordinates nothing receives as many writes as the others, and would fall behind at the idle rate.
-func (m *Collector) Busy() bool { return m.behind }
+// It is also true while expired hash fields are being reclaimed.
+func (m *Collector) Busy() bool { return m.behind || m.bursting }
 
 // visit examines up to rows rows and returns the unused part of that budget.
 func (m *Collector) visit(now int64, rows int) int {
@@ -253,6 +261,9 @@ func (m *Collector) visitPartition(now int64, p ring.Partition, t *partitionGC, 
 	t.due = now + m.cfg.Every<<t.idle
 	if m.reportExpired {
 		t.due = now + m.cfg.Every/2
+	}
+	if now < t.burst {
+		t.due, m.bursting = now, true
 	}
 	return left, false
 }
@@ -314,6 +325,9 @@ func (m *Collector) collect(
 				m.found = append(m.found, found{slot, slices.Clone(key), slices.Clone(over), gone})
 			} else if at := row.ExpiresAt(); m.reportExpired && at > expired && (until == 0 || at < until) {
 				until = at // the row may still be waiting when its last value expires
+			}
+			if at := m.reclaim(now, wire.Ref{Partition: p, Slot: slot, Key: key}, row, expired); at != 0 {
+				until = min(cmp.Or(until, at), at)
 			}
 			return waitsFor, until
 		})

@@ -10,8 +10,7 @@ import (
 // So expired elements stay until this replica has synced from every other owner after their deadline.
 
 // extensionsUnknown returns when to examine a row again (Unix ms) if another owner may have extended the TTL of its
-// expired elements, and otherwise 0. The delay grows with the time since the deadline, because an owner may be down for
-// long.
+// expired elements, and otherwise 0.
 func (m *Collector) extensionsUnknown(now int64, p ring.Partition, row causal.Row, expired int64) (until int64) {
 	deadline := lastExpiredElement(row, expired)
 	if deadline == 0 {
@@ -19,15 +18,29 @@ func (m *Collector) extensionsUnknown(now int64, p ring.Partition, row causal.Ro
 	}
 	for i := range m.syncer.syncs[p] {
 		e := &m.syncer.syncs[p][i]
-		if m.ring.Position(p, e.peer) >= 0 && (e.pulled == 0 || e.pulled+m.drift-skewMargin < deadline) {
+		if m.ring.Position(p, e.peer) >= 0 && m.syncedUntil(e) < deadline {
 			m.syncer.Hurry(now, p, e.peer)
-			until = expired + min(max((expired-deadline)/2, m.cfg.Every), maxExtensionDelay*m.cfg.Every)
+			until = m.retryAt(deadline, expired)
 		}
 	}
 	return until
 }
 
-// maxExtensionDelay bounds the delay of extensionsUnknown, in units of Every.
+// syncedUntil returns the time (Unix ms) before which this replica has all that a peer had, or 0.
+func (m *Collector) syncedUntil(e *peerSync) int64 {
+	if e.pulled == 0 {
+		return 0
+	}
+	return e.pulled + m.drift - skewMargin
+}
+
+// retryAt returns when to examine a row again that waits since a deadline. The delay grows with the time since then,
+// because an owner may be down for long.
+func (m *Collector) retryAt(deadline, expired int64) int64 {
+	return expired + min(max((expired-deadline)/2, m.cfg.Every), maxExtensionDelay*m.cfg.Every)
+}
+
+// maxExtensionDelay bounds the delay of retryAt, in units of Every.
 const maxExtensionDelay = 10
 
 // lastExpiredElement returns the latest deadline among the elements that had expired by then, or 0 if there is none.

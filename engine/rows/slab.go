@@ -281,7 +281,8 @@ func contentFlags(row causal.Row) byte {
 // plainFlag returns flagPlain for the common kind of row: one value, or only elements, without a TTL.
 func plainFlag(c causal.Row) byte {
 	for i := range c.Versions {
-		if v := &c.Versions[i]; v.Kind == causal.KindTombstone || v.Expiry != 0 || i > 0 && !v.Kind.Element() {
+		if v := &c.Versions[i]; v.Kind == causal.KindTombstone || v.Expiry != 0 || v.HasFieldTTL() ||
+			i > 0 && !v.Kind.Element() {
 			return 0
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // write or a removal, the increments have no common base, and only the newest version is shown.
 //
 // The record, called "added" in this package, is the dot of that plain write (zero if the element did not exist)
-// followed by a tally.Rolling.
+// followed by a tally.Rolling. That of a hash field may be wrapped in a TTL record: see field_record.go.
 
 // Increment is what one command adds to an element.
 type Increment struct {
@@ -50,35 +50,22 @@ func baseOf(added []byte) Dot {
 	return Dot{Actor(binary.BigEndian.Uint64(added)), binary.BigEndian.Uint64(added[8:])}
 }
 
-// MergeElement merges the live versions of one element. It returns the visible value, its "added" record, and the dot
-// to pass to Count.
-func MergeElement(versions []Version) (value, added []byte, last Dot) {
-	list := make([]element, len(versions))
-	newest := 0
-	for i := range versions {
-		if _, list[i] = versions[i].element(); list[i].newer(&list[newest]) {
-			newest = i
-		}
-	}
-	list[0], list[newest] = list[newest], list[0]
-	x := together(versions[0].Kind, list[0], list[1:])
-	return x.value, x.added, x.dot
-}
-
 // together returns the newest version x with the increments of the others that have the same base. The sum starts from
-// the version that has folded most, because only its value accounts for those cells, and on a tie from the newest.
+// the version that has folded most, because only its value accounts for those cells, and on a tie from the newest. The
+// result may lack x's TTL record.
 func together(k Kind, x element, others []element) element {
-	if len(x.added) < baseBytes || len(others) == 0 {
+	own := x.sum()
+	if len(own) < baseBytes || len(others) == 0 {
 		return x
 	}
-	start, sum := &x, tally.DecodeRolling(x.added[baseBytes:])
+	start, sum := &x, tally.DecodeRolling(own[baseBytes:])
 	rest := make([]tally.Rolling, 0, len(others))
 	for i := range others {
-		o := &others[i]
-		if len(o.added) < baseBytes || baseOf(o.added) != baseOf(x.added) {
+		o, theirs := &others[i], others[i].sum()
+		if len(theirs) < baseBytes || baseOf(theirs) != baseOf(own) {
 			continue
 		}
-		t := tally.DecodeRolling(o.added[baseBytes:])
+		t := tally.DecodeRolling(theirs[baseBytes:])
 		if t.Horizon() > sum.Horizon() || t.Horizon() == sum.Horizon() && o.newer(start) {
 			start, sum, t = o, t, sum
 		}
@@ -89,7 +76,7 @@ func together(k Kind, x element, others []element) element {
 		gain = gain.Plus(sum.Merge(&rest[i]))
 	}
 	x.value = plus(k, start.value, gain)
-	x.added = append(x.added[:baseBytes:baseBytes], sum.Encode()...)
+	x.added = append(own[:baseBytes:baseBytes], sum.Encode()...)
 	return x
 }
 

@@ -7,8 +7,19 @@ import (
 
 // GarbageAt returns when the row first contains garbage, in Unix milliseconds: 0 for now, and math.MaxInt64 for never.
 // A large collection is collected only as a whole; its other dead versions go with the next write. A version that holds
-// a collection's TTL stays as long as any element does, and while it would cover a new one.
+// a collection's TTL stays as long as any element does, and while it would cover a new one. An expired hash field
+// is garbage too, although only a write removes it.
 func (c Row) GarbageAt() int64 {
+	at := deadVersionsAt(&c)
+	if at != 0 {
+		if first := DeadlinesOf(c).First; first != 0 {
+			return min(at, first)
+		}
+	}
+	return at
+}
+
+func deadVersionsAt(c *Row) int64 {
 	first, hasTTL, elements := int64(math.MaxInt64), false, false
 	if c.Elements != nil {
 		if at := c.Elements.Expiry(); at != 0 {

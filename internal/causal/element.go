@@ -10,21 +10,29 @@ import (
 	"shoal/internal/btree"
 )
 
-// An element's payload is a varint of twice the name's length, the name, and the value. If the varint is odd, the value
-// is an incremented number, and its length-prefixed "added" record lies between the name and the value. See counted.go.
+// An element's payload is a varint of twice the name's length, the name, and the value. If the varint is odd, a
+// length-prefixed "added" record lies between the name and the value. It describes increments (counted.go) or the TTL
+// of a hash field (field_record.go).
 
 // element is a version of an element without its name.
 type element struct {
 	dot    Dot
 	hlc    uint64
 	expiry int64
-	added  []byte // nil for a plain write
+	added  []byte // nil for a plain write without a field TTL
 	value  []byte
 }
 
+// newer orders the versions of an element. Any value comes before a TTL change.
 func (x *element) newer(than *element) bool {
+	if x.isChange() != than.isChange() {
+		return than.isChange()
+	}
 	return x.hlc > than.hlc || x.hlc == than.hlc && x.dot.Compare(than.dot) > 0
 }
+
+// isValueAt reports whether the version is a value whose key has not expired at the given time.
+func (x *element) isValueAt(at int64) bool { return (x.expiry == 0 || at < x.expiry) && !x.isChange() }
 
 // Element returns the name and value of a version that is an element of a collection. Both alias the payload.
 func (v *Version) Element() (name, value []byte) {
@@ -53,10 +61,11 @@ func (v *Version) element() (name []byte, x element) {
 // Sibling reports whether the row holds both v and another value of the same element that is live at the time at (Unix
 // ms) and not covered by seen.
 func (c Row) Sibling(v *Version, seen Vector, at int64) bool {
-	name, _ := v.Element()
-	other := func(x *element) bool {
-		return x.dot != v.Dot && !seen.Covers(x.dot) && (x.expiry == 0 || at < x.expiry)
+	if v.IsFieldTTLChange() {
+		return false
 	}
+	name, _ := v.Element()
+	other := func(x *element) bool { return x.dot != v.Dot && !seen.Covers(x.dot) && x.isValueAt(at) }
 	if e := c.Elements; e != nil && e.kind == v.Kind {
 		if e.siblings.Len() == 0 || !e.has(name, v.Dot) {
 			return false
@@ -127,7 +136,7 @@ func (c Row) LiveDots(of []Version, at int64) [][]Dot {
 		}
 	}
 	for i := range c.Versions {
-		if v := &c.Versions[i]; v.Kind.Element() && v.Live(at) {
+		if v := &c.Versions[i]; v.Kind.Element() && v.Live(at) && !v.IsFieldTTLChange() {
 			name, _ := v.Element()
 			if j, asked := index[elementName{v.Kind, string(name)}]; asked {
 				dots[j] = append(dots[j], v.Dot)
@@ -145,7 +154,7 @@ func (e *Elements) liveDots(name []byte, at int64) (dots []Dot) {
 		return nil
 	}
 	for _, x := range append(e.siblingsOf(name), e.read(newest)) {
-		if x.expiry == 0 || at < x.expiry {
+		if x.isValueAt(at) {
 			dots = append(dots, x.dot)
 		}
 	}
@@ -155,7 +164,7 @@ func (e *Elements) liveDots(name []byte, at int64) (dots []Dot) {
 // ElementPayload returns the payload of an element with a plainly written value.
 func ElementPayload(name, value []byte) []byte { return CountedPayload(name, nil, value) }
 
-// CountedPayload returns the payload of an element. added is the result of Count, or nil for a plain write.
+// CountedPayload returns the payload of an element. added is its "added" record, or nil if it has none.
 func CountedPayload(name, added, value []byte) []byte {
 	return appendElement(make([]byte, 0, 2*binary.MaxVarintLen32+len(name)+len(added)+len(value)), name, added, value)
 }

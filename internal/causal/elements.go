@@ -20,7 +20,8 @@ type Elements struct {
 	kind       Kind
 	named      btree.Tree    // by position or name: the newest version of each name
 	siblings   btree.Tree    // by name and dot: the other, concurrent versions of a name
-	ranked     btree.Tree    // the index of a sorted set or stream: see index.go
+	ranked     btree.Tree    // the index of a sorted set, stream or hash: see index.go
+	deadlines  Deadlines     // of the first and last entry in the index of a hash
 	persistent int           // number of versions without a TTL
 	expiries   []expiryCount // the other versions, by expiry time
 	hlc        uint64        // the newest that any element has had
@@ -124,8 +125,13 @@ func (e *Elements) show(name, b []byte) element {
 
 // Put replaces all versions of a name with one, and reports whether the name is new. It copies name and value.
 func (e *Elements) Put(name []byte, v Version, value []byte) (isNew bool) {
+	return e.PutWith(name, v, nil, value)
+}
+
+// PutWith is Put for a value with an "added" record.
+func (e *Elements) PutWith(name []byte, v Version, added, value []byte) (isNew bool) {
 	var r scratch
-	return e.put(e.key(&r, name), name, &element{v.Dot, v.HLC, v.Expiry, nil, value})
+	return e.put(e.key(&r, name), name, &element{v.Dot, v.HLC, v.Expiry, added, value})
 }
 
 func (e *Elements) put(key, name []byte, x *element) (isNew bool) {
@@ -156,18 +162,10 @@ func (e *Elements) swap(key, name []byte, x *element) (old element, had bool) {
 	}
 	if e.kind.indexed() {
 		rerank(e, name, old.value, x.value, had)
+	} else if e.kind == KindHash && (old.added != nil || x.added != nil) {
+		FieldsOf(e).reindex(name, ttlOf(&old, nil).deadline, ttlOf(x, nil).deadline)
 	}
 	return old, had
-}
-
-// PutSum is Put for the result of an increment.
-func (e *Elements) PutSum(name []byte, v Version, value []byte, inc Increment) {
-	var r scratch
-	key, had := e.key(&r, name), element{}
-	if b, ok := e.named.Get(key); ok {
-		had = e.show(name, b)
-	}
-	e.put(key, name, &element{v.Dot, v.HLC, v.Expiry, Count(had.added, had.dot, inc, v), value})
 }
 
 // Drop removes all versions of a name and reports whether there were any.

@@ -9,9 +9,9 @@ import (
 	"shoal/internal/btree"
 )
 
-// A large collection can have a second order, its index (Elements.ranked): the members of a sorted set by score, and
-// the pending entries of a stream by consumer. Each replica derives the index from the visible elements. It is never
-// merged, so it is right after any merge, whichever release wrote the elements.
+// A large collection can have a second order, its index (Elements.ranked): the members of a sorted set by score, the
+// pending entries of a stream by consumer, and the fields of a hash by deadline (fields.go). Each replica derives the
+// index from the visible elements. It is never merged, so it is right after any merge, whichever release wrote them.
 
 // A pending entry of a stream is an element with this name and value:
 //
@@ -25,7 +25,7 @@ const (
 	StreamIDBytes = 16
 )
 
-// indexed reports whether collections of this kind have an index.
+// indexed reports whether collections of this kind have an index that follows from names and values.
 func (k Kind) indexed() bool { return k == KindSortedSet || k == KindStream }
 
 // indexKey returns the key of an element in the index, or nil if it has none. The key may alias r.
@@ -66,6 +66,8 @@ func (e *Elements) rank(name, b []byte) {
 	if e.kind.indexed() {
 		var r scratch
 		reindex(e, nil, e.kind.indexKey(&r, name, e.value(name, b)))
+	} else if f := FieldsOf(e); e.kind == KindHash {
+		f.reindex(name, 0, f.deadlineOf(name, b))
 	}
 }
 
@@ -73,6 +75,8 @@ func (e *Elements) unrank(name, b []byte) {
 	if e.kind.indexed() {
 		var r scratch
 		reindex(e, e.kind.indexKey(&r, name, e.value(name, b)), nil)
+	} else if f := FieldsOf(e); e.deadlines.First != 0 {
+		f.reindex(name, f.deadlineOf(name, b), 0)
 	}
 }
 
@@ -117,6 +121,24 @@ func buildIndex(e *Elements) {
 			keys.Add(key, 0)
 		}
 	}
+	setIndex(e, keys)
+}
+
+// buildDeadlineIndex is buildIndex for a hash with field TTLs.
+func buildDeadlineIndex(e *Elements) {
+	var r scratch
+	keys, f := btree.Gather(0, 0), FieldsOf(e)
+	for x := range e.named.From(0) {
+		name := e.nameOf(&x)
+		if key := deadlineKey(&r, name, f.deadlineOf(name, x.Value)); key != nil {
+			keys.Add(key, 0)
+		}
+	}
+	setIndex(e, keys)
+	f.findDeadlines()
+}
+
+func setIndex(e *Elements, keys *btree.Keys) {
 	index := btree.Build(e.ranked.Share)
 	for key := range keys.Sorted(cmp.Compare) {
 		index.Add(key, nil)

@@ -103,7 +103,9 @@ func (e *Elements) build(versions []Version) {
 		shown.Add(key, values[at:])
 	}
 	e.named = shown.Tree()
-	buildIndex(e)
+	if buildIndex(e); hasFieldTTLs(versions) {
+		buildDeadlineIndex(e)
+	}
 }
 
 // Flat returns the row with all versions in one list, the form in which full state is merged and sent.
@@ -168,16 +170,18 @@ func (c Row) ToSmall(least int) Row {
 func IsLarge(b []byte) bool { return len(b) > 0 && (b[0] == formatLarge || b[0] == formatWide) }
 
 // Outline returns the row with all elements of a large collection replaced by one placeholder version, which has no dot
-// and is live as long as any element.
+// and is live as long as any element. For a hash, it is a field with the earliest deadline.
 func (c Row) Outline() Row {
 	e := c.Elements
 	if e == nil {
 		return c
 	}
 	versions := append(make([]Version, 0, len(c.Versions)+1), c.Versions...)
-	return Row{
-		Versions: append(versions, Version{Kind: e.kind, HLC: e.hlc, Expiry: e.Expiry()}), Vector: c.Vector,
+	v := Version{Kind: e.kind, HLC: e.hlc, Expiry: e.Expiry()}
+	if at := e.deadlines.First; at != 0 {
+		v.Payload = CountedPayload(nil, ValueRecord(at), nil)
 	}
+	return Row{Versions: append(versions, v), Vector: c.Vector}
 }
 
 // IsDelta reports whether b encodes a delta.
@@ -264,14 +268,17 @@ func (d *decoder) large(wide bool) Row {
 		}
 		d.element(&e, x.KeyLen()-20, x.Value)
 	}
-	if e.ranked.Len() != 0 && e.ranked.Len() != e.named.Len() || (e.kind == KindSortedSet) != (e.ranked.Len() > 0) {
-		d.fail("%d ranks of %d elements", e.ranked.Len(), e.named.Len())
+	if n, all := e.ranked.Len(), e.named.Len(); e.kind == KindSortedSet && (n != all || n == 0) ||
+		e.kind != KindSortedSet && n > 0 && (e.kind != KindHash || n > all) {
+		d.fail("%d ranks of %d elements", n, all)
 	}
 	if d.err != nil {
 		return Row{}
 	}
 	if e.kind == KindStream {
 		buildIndex(&e)
+	} else if e.kind == KindHash {
+		FieldsOf(&e).findDeadlines()
 	}
 	e.hlc, c.Elements = hlc, &e
 	return c
@@ -328,16 +335,21 @@ func (d *decoder) element(e *Elements, name int, b []byte) {
 
 // ReadableAt returns the row in a form that commands may read at now. A large collection in which some elements have
 // expired is flattened. One in which all have expired is unchanged, and its elements must be ignored: see AllExpired.
+// A flat row loses a hash whose fields have all expired. If only some have, the reader must hide them.
 func (c Row) ReadableAt(now int64) Row {
 	if e := c.Elements; e != nil && !e.live(now) && !c.AllExpired(now) {
-		return c.Flat()
+		c = c.Flat()
+	}
+	if hasFieldTTLs(c.Versions) {
+		c.Versions = withoutExpiredHash(c.Versions, now)
 	}
 	return c
 }
 
 // AllExpired reports whether the row is a large collection whose elements have all expired at now.
 func (c Row) AllExpired(now int64) bool {
-	return c.Elements != nil && c.Elements.Expiry() != 0 && now >= c.Elements.Expiry()
+	e := c.Elements
+	return e != nil && (e.Expiry() != 0 && now >= e.Expiry() || FieldsOf(e).Deadlines().AllBy(now))
 }
 
 // Bytes returns the size of the values, including the names of elements.

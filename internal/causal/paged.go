@@ -60,7 +60,8 @@ func (c Row) Source() btree.Source {
 func (c Row) Paged() bool { return c.Source() != nil }
 
 // AppendHead encodes the head of a row whose Trees are stored: format, kind, newest HLC, digest, bytes, TTL, actors,
-// expiries, the roots of the trees, and the rest as a flat row. A string has its length and its root after the kind.
+// expiries, the roots of the trees, the first and last deadline of a hash that has an index, and the rest as a flat
+// row. A string has its length and its root after the kind.
 func (c Row) AppendHead(b []byte) []byte {
 	if t := c.Text; t != nil {
 		b = binary.AppendUvarint(append(b, formatHead, byte(KindString)), uint64(t.size))
@@ -81,6 +82,9 @@ func (c Row) AppendHead(b []byte) []byte {
 	}
 	for _, t := range c.Trees() {
 		b = t.AppendRoot(b)
+	}
+	if d := e.deadlines; d.First != 0 {
+		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(d.First)), uint64(d.Last))
 	}
 	return Row{Versions: c.Versions, Vector: c.Vector}.Append(b)
 }
@@ -132,6 +136,12 @@ func (d *decoder) elementsHead(kind Kind, src btree.Source) *Elements {
 		e.expiries, e.persistent, last = append(e.expiries, x), e.persistent-x.n, x.at
 	}
 	e.named, e.ranked, e.siblings = d.root(src), d.root(src), d.root(src)
+	if kind == KindHash && e.ranked.Len() > 0 {
+		e.deadlines = Deadlines{int64(d.uvarint()), int64(d.uvarint())}
+		if e.deadlines.First <= 0 || e.deadlines.Last < e.deadlines.First {
+			d.fail("malformed deadlines")
+		}
+	}
 	if e.persistent += e.Versions(); e.persistent < 0 || e.bytes < 0 || e.ttl.at < 0 {
 		d.fail("malformed counts")
 	}

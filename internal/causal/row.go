@@ -180,12 +180,20 @@ func (c Row) Context() Context { return Context{Vector: c.Vector} }
 // kind, HLC and expiry.
 func (c Row) Visible(now int64) *Version {
 	if e := c.Elements; e != nil {
-		if e.live(now) {
+		if e.live(now) && !FieldsOf(e).Deadlines().AllBy(now) {
 			return &Version{Kind: e.kind, HLC: e.hlc, Expiry: e.Expiry()}
 		}
 		c = c.ReadableAt(now)
 	}
-	var best *Version
+	best := newestLive(&c, now)
+	if best != nil && best.Kind == KindHash && best.hasRecord() { // a field's TTL is never older than a plain value
+		c = c.ReadableAt(now)
+		return newestLive(&c, now)
+	}
+	return best
+}
+
+func newestLive(c *Row, now int64) (best *Version) {
 	for i := range c.Versions {
 		v := &c.Versions[i]
 		if c.Live(v, now) && (best == nil || v.Compare(best) > 0) {
@@ -195,14 +203,12 @@ func (c Row) Visible(now int64) *Version {
 	return best
 }
 
-// LiveCount returns the number of values that are live at now.
+// LiveCount returns the number of values that are live at now. All versions of a hash count while any field is live.
 func (c Row) LiveCount(now int64) int {
-	if c.Elements != nil {
-		if c.Elements.live(now) {
-			return c.Elements.Versions()
-		}
-		c = c.ReadableAt(now)
+	if c.Elements != nil && c.Elements.live(now) && !c.AllExpired(now) {
+		return c.Elements.Versions()
 	}
+	c = c.ReadableAt(now)
 	n := 0
 	for i := range c.Versions {
 		if c.Live(&c.Versions[i], now) {

@@ -131,6 +131,7 @@ func New(cfg Config, store Store) *Member {
 	m.FullSyncer = handoff.NewFullSyncer(cfg.FullSync, store, m.Syncer)
 	m.FullSyncer.OnCorruptRows = m.fetchCorruptRows
 	m.Collector = antientropy.NewCollector(cfg.GC, store, m.Syncer)
+	m.Collector.Leads = func(p ring.Partition) bool { return m.Coord.Election.Leads(p) }
 	m.Retirer = antientropy.NewRetirer(cfg.Retire, store, m.Syncer.PeerClocks(), m.Collector.Blocking, m.Keeper.Held)
 	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Syncer.PeerClocks(), m.Comparer.Compared)
 	m.Mover = handoff.NewMover(cfg.Self, cfg.Settle, store, m.Syncer, m.Leaver)

@@ -15,7 +15,7 @@ type batch struct {
 	done    chan struct{}  // holds a token when left is 0
 	task    *loop.Conn     // if set, the event loop resumes this client instead
 	blocked *blockedClient // if set, the batch is this client's turn
-	then    func()         // if set, the batch is the evictor's, and this takes its results
+	then    func()         // if set, the batch is the node's own, and this takes its results
 	weight  int64          // see evict.Gate
 }
 

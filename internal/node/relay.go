@@ -37,7 +37,8 @@ func (r *relay) applyEventSetting() {
 		r.events = e
 		r.member.Coord.Eval.Notify(e, r.member.Collector.ExpiryReported)
 	}
-	r.member.Collector.ReportExpired(r.clock.now(), r.events&types.ExpiredEvents != 0 || r.server.Tracks())
+	r.member.Collector.ReportExpired(r.clock.now(), r.events&(types.ExpiredEvents|types.HashEvents) != 0 ||
+		r.server.Tracks())
 }
 
 // publishEvents publishes the keyspace events of this tick, and the messages of its scripts.

@@ -89,6 +89,7 @@ func (x *executor) fillKeyCounts(st *stats.Status, current *ring.Map) {
 		first.Keys, first.Expiring, totalTTL = first.Keys+keys, first.Expiring+expiring, totalTTL+ttl
 	}
 	st.Expired, first.AverageTTL = x.ticks.expired, totalTTL/max(1, first.Expiring)
+	st.ExpiredFields = x.ticks.reclaimer.fields
 	for _, db := range otherDatabases {
 		p := current.PartitionOfSlot(ring.SlotOfDatabase(db))
 		serving := servingOwners(x, current, p)

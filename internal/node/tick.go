@@ -18,6 +18,7 @@ type tickState struct {
 
 	framesSent uint64 // by all ticks
 	expired    int64  // keys that expired while this node coordinated them
+	reclaimer  reclaimer
 }
 
 // tick runs f as part of a tick, and ends the tick unless another goroutine will. The frames and results of f leave

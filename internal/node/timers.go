@@ -77,6 +77,7 @@ func (x *executor) fireTimers(now int64) (next time.Duration) {
 	}
 	m.Collector.KeepExpired(x.server.Settings().KeepExpired.Load())
 	m.Tick(now)
+	x.ticks.reclaimer.start(now, m.Collector.Reclaims(), &x.batches, x.disk.execute)
 	x.disk.expire(now)
 	x.relay.applyEventSetting()
 	x.relay.checkCoverage()

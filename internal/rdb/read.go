@@ -161,6 +161,8 @@ func (r *reader) value(form byte) (v Value) {
 		v = Value{Kind: Hash, Items: r.ziplist(r.text())}
 	case hashOfListpack:
 		v = Value{Kind: Hash, Items: r.listpack(r.text())}
+	case hashOfValkey, hashWithDeadlines, timedOfListpack:
+		return r.timedHash(form)
 	case byte(Streams), streamOfRedis5, streamOfRedis72:
 		return Value{Kind: Streams, Stream: r.stream(form)}
 	case setOfIntset:

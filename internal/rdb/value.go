@@ -25,7 +25,9 @@ type Value struct {
 	Kind   Kind
 	Items  [][]byte  // the string; the items or members; of a hash each field with its value behind it
 	Scores []float64 // of a sorted set's members
-	Stream *Stream   // of Streams, which have no items
+	// Deadlines has the Unix time in ms at which each field of a hash expires, or 0. It is nil if none does.
+	Deadlines []int64
+	Stream    *Stream // of Streams, which have no items
 }
 
 // What can be wrong with a dump.
@@ -46,6 +48,9 @@ const footer = 2 + 8 // version and checksum
 // Append appends a value's dump.
 func (v *Value) Append(b []byte) []byte {
 	at := len(b)
+	if v.Deadlines != nil {
+		return seal(v.appendTimedHash(b), at, deadlinesVersion)
+	}
 	b = append(b, byte(v.Kind))
 	if v.Kind == Streams {
 		return seal(v.Stream.append(b), at, streamVersion)

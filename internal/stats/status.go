@@ -33,6 +33,8 @@ type Status struct {
 
 	Databases [ring.Databases]DatabaseStatus
 	Expired   int64 // keys that have expired while this node coordinated them, since its start
+	// ExpiredFields is the number of expired hash fields that this node has reclaimed, since its start.
+	ExpiredFields int64
 
 	OwnKeys      int64 // live keys of this node's replicas
 	Rows         int64

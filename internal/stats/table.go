@@ -105,6 +105,8 @@ var table = []metric{
 		func(s *Status) any { return s.Clients().EvictedScripts }},
 	{"stats", "expired_keys", counter, "Expired keys, among those that this node coordinates.",
 		func(s *Status) any { return s.Expired }},
+	{"stats", "expired_subkeys", counter, "Expired hash fields that this node has removed in the background.",
+		func(s *Status) any { return s.ExpiredFields }},
 	{"stats", "evicted_keys", counter, "Keys that this node evicted because of maxmemory.",
 		func(s *Status) any { return s.Evicted }},
 	{"stats", "keyspace_hits", counter, "Reads coordinated by this node that found the key.",

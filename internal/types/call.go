@@ -86,16 +86,18 @@ func (c *Call) Run() {
 
 // run is Run for a command that may be followed by others of the same operation.
 func (c *Call) run() {
-	cmd := c.Rules.command(c.Code)
+	cmd, stored := c.Rules.command(c.Code), c.Row
 	c.begin(c.Row.Text != nil && inPlace(c.Code, cmd))
 	switch {
 	case cmd != nil:
 		cmd.Run(c)
-		c.eventsBefore()
+		c.eventsBefore(&stored)
 	case c.Code == Watch:
 		c.watch()
 	case c.Code == Evict && len(c.Args) == 1:
 		c.evict()
+	case c.Code == Reclaim && len(c.Args) == 1:
+		reclaim(c, stored)
 	case c.Code == Drop:
 		c.drop()
 	case c.Code&^Writes == chainCode:

@@ -66,8 +66,17 @@ func (e *elements) appendNames(b []byte) []byte {
 	return b
 }
 
-// nth returns the element at index i. No element may have been dropped since the collection was opened.
+// nth returns the element at index i. No element may have been dropped since the collection was opened. The expired
+// fields of a large hash have an index too.
 func (e *elements) nth(i int) (name, value []byte) {
+	if !e.large && e.count < len(e.list) {
+		for name, value = range e.all {
+			if i--; i < 0 {
+				break
+			}
+		}
+		return name, value
+	}
 	if !e.large {
 		return e.list[i].name, e.list[i].value
 	}

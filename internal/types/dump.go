@@ -3,6 +3,7 @@ package types
 import (
 	"shoal/internal/causal"
 	"shoal/internal/rdb"
+	"shoal/ring"
 )
 
 var dumpCommands = []*Command{
@@ -56,7 +57,14 @@ func (e *elements) dump() (out rdb.Value) {
 	out.Kind = map[causal.Kind]rdb.Kind{
 		causal.KindHash: rdb.Hash, causal.KindSet: rdb.Set, causal.KindSortedSet: rdb.SortedSet,
 	}[e.kind]
+	timed := false
 	for name, value := range e.listed {
+		if at := (timedFields{e}).deadline(name); at != 0 || timed {
+			if !timed {
+				out.Deadlines, timed = make([]int64, len(out.Items)/2, e.len()), true
+			}
+			out.Deadlines = append(out.Deadlines, at)
+		}
 		out.Items = append(out.Items, name)
 		switch e.kind {
 		case causal.KindHash:
@@ -139,7 +147,12 @@ func restore(c *Call) {
 		c.fail("ERR Bad data format")
 		return
 	}
-	if c.Reply.Form = OK; at != 0 && at <= c.Now {
+	if v.Deadlines != nil && c.Rules.Level < ring.Level3 {
+		c.fail(errFieldTTLLevel)
+		return
+	}
+	values = causal.FoldFieldTTLs(values, c.Now)
+	if c.Reply.Form = OK; at != 0 && at <= c.Now || len(values) == 0 {
 		if c.shown() != nil {
 			c.remove()
 			c.event(GenericEvents, "del")
@@ -185,6 +198,10 @@ func (c *Call) restored(v *rdb.Value) (values []causal.Version, ok bool) {
 			ok = add(causal.KindSortedSet, v.Items[i], encodeScore(v.Scores[i]))
 		default:
 			ok = add(causal.KindHash, v.Items[i], v.Items[i+1])
+			if ok && v.Deadlines != nil {
+				record := causal.ValueRecord(min(v.Deadlines[i/2], causal.MaxFieldDeadline))
+				values[i/2].Payload = causal.CountedPayload(v.Items[i], record, v.Items[i+1])
+			}
 			i++
 		}
 		if !ok {

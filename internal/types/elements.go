@@ -22,8 +22,8 @@ import (
 type elements struct {
 	call        *Call
 	kind        causal.Kind
-	list        []element // dropped elements keep their position
-	count       int       // number of elements that were not dropped
+	list        []element // dropped and expired elements keep their position
+	count       int       // number of elements that exist
 	expiry      int64     // the key's expiry in unix ms; 0: none
 	anySiblings bool      // the row has several versions of some name
 	changed     bool
@@ -40,6 +40,7 @@ type elements struct {
 
 type element struct {
 	name, value []byte
+	deadline    int64 // of a hash field, in Unix ms; 0: none
 	version     int32 // index in the row's versions; -1: none
 	state       elementState
 	hasSiblings bool // the element has several versions
@@ -47,10 +48,8 @@ type element struct {
 
 // addition is the increment that a command applies to a numeric element; see causal.Count.
 type addition struct {
-	at   int // position in list, plus one; 0: no increment
-	inc  causal.Increment
-	had  []byte
-	last causal.Dot
+	at  int // position in list, plus one; 0: no increment
+	inc causal.Increment
 }
 
 type elementState uint8
@@ -58,8 +57,12 @@ type elementState uint8
 const (
 	elementKept elementState = iota
 	elementPut
+	elementRetimed // a hash field that keeps its values, and gets another deadline
 	elementGone
+	elementExpired // a hash field that is absent, but keeps its versions
 )
+
+func (x *element) exists() bool { return x.state < elementGone }
 
 // maxLinearSearch is the size up to which a collection is searched linearly.
 const maxLinearSearch = 12
@@ -72,7 +75,8 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 	*e = elements{call: c, kind: k, list: e.list[:0], table: e.table[:0]}
 	if big := c.Row.Elements; big != nil && big.Kind() == k && !c.Row.AllExpired(c.Now) {
 		e.large, e.expiry = true, big.Expiry()
-		e.big = bigElements{Elements: big, stamp: c.Stamp}
+		e.big = openLarge(big, c.Now)
+		e.big.stamp = c.Stamp
 		return e, true
 	}
 	if v := c.Row.Visible(c.Now); v == nil {
@@ -88,6 +92,7 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 		e.makeTable(len(c.Row.Versions))
 	}
 	var siblingVersions [][]causal.Version // by position in list
+	timed := false
 	for i := range c.Row.Versions {
 		v := &c.Row.Versions[i]
 		if v.Kind != k || !v.Live(c.Now) {
@@ -95,6 +100,7 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 		}
 		name, value := v.Element()
 		x := element{name: name, value: value, version: int32(i)}
+		timed = timed || v.HasFieldTTL()
 		if at, hash, free := e.find(name); at < 0 {
 			e.add(x, hash, free)
 		} else {
@@ -111,24 +117,41 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 			}
 		}
 	}
-	for i := range e.list {
-		if x := &e.list[i]; x.hasSiblings {
-			x.value, _, _ = causal.MergeElement(siblingVersions[i])
-		}
+	if timed || e.anySiblings {
+		mergeVersions(e, siblingVersions)
 	}
 	return e, true
 }
 
-// versionsOf returns the live versions of an element.
-func (c *Call) versionsOf(k causal.Kind, name []byte) (list []causal.Version) {
-	for i := range c.Row.Versions {
-		if v := &c.Row.Versions[i]; v.Kind == k && v.Live(c.Now) {
+// mergeVersions derives the values and deadlines of the elements that have several versions or a TTL.
+func mergeVersions(e *elements, siblingVersions [][]causal.Version) {
+	for i := range e.list {
+		x := &e.list[i]
+		versions := e.call.Row.Versions[x.version : x.version+1]
+		if x.hasSiblings {
+			versions = siblingVersions[i]
+		} else if !versions[0].HasFieldTTL() {
+			continue
+		}
+		m := causal.MergeElement(versions)
+		if x.value, x.deadline = m.Value(), m.Deadline(); m.Expired(e.call.Now) {
+			x.state = elementExpired
+			e.count--
+		}
+	}
+}
+
+// storedElement returns an element of a small collection as the command found it.
+func storedElement(e *elements, name []byte) causal.Merged {
+	var list []causal.Version
+	for i := range e.call.Row.Versions {
+		if v := &e.call.Row.Versions[i]; v.Kind == e.kind && v.Live(e.call.Now) {
 			if have, _ := v.Element(); string(have) == string(name) {
 				list = append(list, *v)
 			}
 		}
 	}
-	return list
+	return causal.MergeElement(list)
 }
 
 // read is open for commands whose reply or effect depends on the contents. It sets ReadsState.
@@ -220,7 +243,7 @@ func (e *elements) add(x element, hash uint64, free int) {
 // len returns the number of elements.
 func (e *elements) len() int {
 	if e.large {
-		return e.big.Len()
+		return e.big.Len() - e.big.expired
 	}
 	return e.count
 }
@@ -228,9 +251,12 @@ func (e *elements) len() int {
 // get returns the value of a name.
 func (e *elements) get(name []byte) (value []byte, ok bool) {
 	if e.large {
+		if isHidden(&e.big, name) {
+			return nil, false
+		}
 		return e.big.Get(name)
 	}
-	if at := e.at(name); at >= 0 && e.list[at].state != elementGone {
+	if at := e.at(name); at >= 0 && e.list[at].exists() {
 		return e.list[at].value, true
 	}
 	return nil, false
@@ -243,17 +269,17 @@ func (e *elements) all(yield func(name, value []byte) bool) {
 		return
 	}
 	for i := range e.list {
-		if x := &e.list[i]; x.state != elementGone && !yield(x.name, x.value) {
+		if x := &e.list[i]; x.exists() && !yield(x.name, x.value) {
 			return
 		}
 	}
 }
 
-// put writes an element and reports whether its name is new. Neither slice may be modified afterwards.
+// put writes an element without a TTL, and reports whether its name is new. Neither slice may be modified afterwards.
 func (e *elements) put(name, value []byte) (added bool) {
 	e.changed = true
 	if e.large {
-		return e.big.edit(e.call).Put(name, e.nextVersion(), value)
+		return putLarge(e, name, e.nextVersion(), nil, value)
 	}
 	at, hash, free := e.find(name)
 	if at < 0 {
@@ -261,40 +287,38 @@ func (e *elements) put(name, value []byte) (added bool) {
 		return true
 	}
 	x := &e.list[at]
-	if added = x.state == elementGone; added {
+	if x.state == elementExpired {
+		reportExpiredField(e.call)
+	}
+	if added = !x.exists(); added {
 		e.count++
 	}
-	x.value, x.state = value, elementPut
+	x.value, x.deadline, x.state = value, 0, elementPut
 	return added
 }
 
 // putSum is put for the result of an increment. It records the amount, so that concurrent increments, such as those on
-// the other side of a network partition, all count. A command may call it at most once.
+// the other side of a network partition, all count. A field keeps its TTL. A command may call it at most once.
 func (e *elements) putSum(name, value []byte, by tally.Amount) {
 	inc := causal.Increment{By: by, Folds: e.call.Rules.Level >= ring.Level3}
 	if e.large {
-		e.changed = true
-		e.big.edit(e.call).PutSum(name, e.nextVersion(), value, inc)
+		had, v := causal.MergedIn(e.big.Elements, name), e.nextVersion()
+		putLarge(e, name, v, had.SumRecord(inc, v, e.call.Now), value)
 		return
 	}
-	a := addition{inc: inc}
-	if versions := e.call.versionsOf(e.kind, name); len(versions) > 0 {
-		_, a.had, a.last = causal.MergeElement(versions)
-	}
 	e.put(name, value)
-	a.at = e.at(name) + 1
-	e.addition = a
+	e.addition = addition{e.at(name) + 1, inc}
 }
 
 // drop removes an element and reports whether it existed.
 func (e *elements) drop(name []byte) bool {
 	if e.large {
-		gone := e.big.edit(e.call).Drop(name)
+		gone := !isHidden(&e.big, name) && e.big.edit(e.call).Drop(name)
 		e.changed, e.big.dropped = e.changed || gone, e.big.dropped || gone
 		return gone
 	}
 	at := e.at(name)
-	if at < 0 || e.list[at].state == elementGone {
+	if at < 0 || !e.list[at].exists() {
 		return false
 	}
 	e.list[at].state = elementGone
@@ -328,12 +352,9 @@ func (c *Call) rewrite(e *elements) {
 	rows := c.Row.Versions
 	var fresh []causal.Version
 	for i := range e.list {
-		if x := &e.list[i]; x.state == elementPut {
-			v, added := c.version(e.kind), []byte(nil)
-			if a := &e.addition; a.at == i+1 {
-				added = causal.Count(a.had, a.last, a.inc, v)
-			}
-			v.Payload, v.Expiry = causal.CountedPayload(x.name, added, x.value), e.expiry
+		if x := &e.list[i]; x.state == elementPut || x.state == elementRetimed {
+			v := c.version(e.kind)
+			v.Payload, v.Expiry = newPayload(e, i, v), e.expiry
 			fresh = append(fresh, v)
 		}
 	}
@@ -349,7 +370,8 @@ func (c *Call) rewrite(e *elements) {
 				name, _ := v.Element()
 				at = e.at(name)
 			}
-			if e.list[at].state == elementKept {
+			if state := e.list[at].state; state == elementKept || state == elementExpired ||
+				state == elementRetimed && !v.IsFieldTTLChange() {
 				kept = append(kept, *v)
 			}
 		case c.Row.Live(v, c.Now) || v.IsTTL():
@@ -364,6 +386,20 @@ func (c *Call) rewrite(e *elements) {
 		fresh = append(fresh, t)
 	}
 	c.compose(kept, fresh)
+}
+
+// newPayload returns the payload of v, the new version of the element at a position in list.
+func newPayload(e *elements, at int, v causal.Version) []byte {
+	x := &e.list[at]
+	switch {
+	case x.state == elementRetimed:
+		had := storedElement(e, x.name)
+		return causal.CountedPayload(x.name, had.ChangeRecord(x.deadline), nil)
+	case e.addition.at == at+1:
+		had := storedElement(e, x.name)
+		return causal.CountedPayload(x.name, had.SumRecord(e.addition.inc, v, e.call.Now), x.value)
+	}
+	return causal.CountedPayload(x.name, causal.ValueRecord(x.deadline), x.value)
 }
 
 // compose builds After from the kept versions and the new ones, both in dot order. It may modify kept.

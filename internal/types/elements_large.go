@@ -13,6 +13,12 @@ type bigElements struct {
 	issued  uint64 // number of dots assigned to new versions
 	stamp   uint64 // the newest hybrid logical clock value assigned
 	dropped bool   // an element was removed, perhaps a new one
+	expired int    // number of hash fields that are stored, but had expired at now
+	now     int64
+}
+
+func openLarge(e *causal.Elements, now int64) bigElements {
+	return bigElements{Elements: e, expired: causal.FieldsOf(e).CountExpired(now), now: now}
 }
 
 // maxListpackFields is the number of fields up to which Redis stores a hash as a listpack, and so returns them in write
@@ -20,11 +26,25 @@ type bigElements struct {
 const maxListpackFields = 512
 
 func (b *bigElements) inTurn(yield func(name, value []byte) bool) {
-	if b.Kind() == causal.KindHash && b.Len() <= maxListpackFields {
+	switch written := b.Kind() == causal.KindHash && b.Len() <= maxListpackFields; {
+	case b.expired > 0:
+		all := bigElements{Elements: b.Elements}
+		unexpired(b, all.inTurn)(yield)
+	case written:
 		b.AsWritten(yield)
-		return
+	default:
+		b.All(yield)
 	}
-	b.All(yield)
+}
+
+// putLarge writes an element with an "added" record, which may be nil, and reports whether its name is new.
+func putLarge(e *elements, name []byte, v causal.Version, record, value []byte) (added bool) {
+	if added = isHidden(&e.big, name); added {
+		e.big.expired--
+		reportExpiredField(e.call)
+	}
+	e.changed = true
+	return e.big.edit(e.call).PutWith(name, v, record, value) || added
 }
 
 // edit returns the elements for modification, copying them on first use.

@@ -58,6 +58,8 @@ func (e *elements) encoding(limits *Settings) string {
 	switch {
 	case isIntset(e, limits):
 		return "intset"
+	case e.compact(limits) && (timedFields{e}).hasDeadlines():
+		return "listpackex"
 	case e.compact(limits):
 		return "listpack"
 	case e.kind == causal.KindSortedSet:

@@ -3,6 +3,8 @@ package types
 import (
 	"slices"
 	"strings"
+
+	"shoal/internal/causal"
 )
 
 // Event is a keyspace notification (notify-keyspace-events), such as "set", "del" or "expire".
@@ -84,12 +86,18 @@ func (c *Call) event(class Events, name string) {
 }
 
 // eventsBefore prepends "expired", if the write replaces an expired value that the garbage collector has not reported,
-// and "new", if the write created the key.
-func (c *Call) eventsBefore() {
-	if c.Rules.Events&(NewEvents|ExpiredEvents) == 0 || len(c.Dots) == 0 || c.Row.Visible(c.Now) != nil {
+// and "new", if the write created the key. A hash whose fields have all expired is reported as Reclaim would.
+func (c *Call) eventsBefore(stored *causal.Row) {
+	if c.Rules.Events&(NewEvents|ExpiredEvents|HashEvents) == 0 || len(c.Dots) == 0 || c.Row.Visible(c.Now) != nil {
 		return
 	}
-	var before []Event
+	own := len(c.Events)
+	if causal.DeadlinesOf(*stored).AllBy(c.Now) {
+		c.event(HashEvents, "hexpired")
+		c.event(GenericEvents, "del")
+	}
+	before := slices.Clone(c.Events[own:])
+	c.Events = c.Events[:own]
 	at := c.Row.ExpiresAt()
 	if c.Rules.Events&ExpiredEvents != 0 && at > c.ExpiryReported && c.After.ExpiresAt() != at {
 		before = append(before, Event{ExpiredEvents, "expired"})

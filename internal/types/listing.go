@@ -7,9 +7,10 @@ import "shoal/internal/causal"
 // while other commands run, even on the same key.
 type Listing struct {
 	of            *causal.Elements
-	names, values bool // which parts of an element to return
-	from, to      int  // list indexes or sorted set ranks; other types return everything
-	down          bool // the greatest rank comes first
+	names, values bool  // which parts of an element to return
+	from, to      int   // list indexes or sorted set ranks; other types return everything
+	down          bool  // the greatest rank comes first
+	now           int64 // hash fields that have expired by then are omitted
 }
 
 // asTree is the protocol version to use when the client's is unknown; it produces a Tree.
@@ -39,7 +40,7 @@ func (c *Call) listAll(k causal.Kind, names, values bool) {
 	if !ok {
 		return
 	}
-	l := Listing{of: e.big.Elements, names: names, values: values, to: e.len()}
+	l := Listing{of: e.big.Elements, names: names, values: values, to: e.len(), now: c.Now}
 	if e.large {
 		c.listing(l)
 		return
@@ -89,7 +90,7 @@ func (l *Listing) Append(b []byte, proto, piece int, send func([]byte) bool) []b
 			return more()
 		})
 	default:
-		e := elements{kind: kind, large: true, big: bigElements{Elements: l.of}}
+		e := elements{kind: kind, large: true, big: openLarge(l.of, l.now)}
 		e.listed(func(name, value []byte) bool {
 			b = l.appendElement(b, name, value)
 			return more()

@@ -68,6 +68,23 @@ var merges = map[string]struct {
 		before: "hset k a 1", left: "hset k a 2", right: "hdel k a",
 		look: "hget k a", want: `"2"`,
 	},
+	"hashes: HEXPIRE and HSET of one field": {
+		before: "hset k a 1", left: "hset k a 2", right: "hexpire k 100 fields 1 a",
+		look: "hget k a", want: `"2"`, later: 200_000,
+	},
+	"hashes: HEXPIRE or HPERSIST, and HDEL": {
+		before: "hsetex k ex 100 fields 1 a 1", left: "hdel k a; hset k b 1", right: "hpersist k fields 1 a",
+		look: "hgetall k", want: "[b:1]",
+	},
+	"hashes: HEXPIRE and HEXPIRE or HPERSIST": {
+		before: "hsetex k ex 100 fields 1 a 1", left: "hpersist k fields 1 a",
+		right: "hexpireat k 1700000050 fields 1 a",
+		look:  "hexpiretime k fields 1 a", want: "[1700000050]",
+	},
+	"hashes: HEXPIRE and HINCRBY": {
+		before: "hset k a 1", left: "hexpireat k 1700000050 fields 1 a", right: "hincrby k a 1",
+		look: "hexpiretime k fields 1 a", want: "[1700000050]",
+	},
 	"sets: SADD and SREM of one member": {
 		before: "sadd k b", left: "sadd k a", right: "srem k a",
 		look: "sismember k a", want: "1",

@@ -30,7 +30,7 @@ func (x *randomSource) below(n int, first causal.Dot) int {
 func (c *Call) random(k causal.Kind, word string, show func(b, value []byte) []byte) {
 	if len(c.Args) == 0 {
 		if e, ok := c.read(k); ok && e.len() > 0 {
-			name, _ := e.nth(c.below(e.len()))
+			name, _ := drawer{e}.draw()
 			c.bulk(name)
 		}
 		return
@@ -128,29 +128,66 @@ func tooMany(e *elements, n int64, sizeOf func(name, value []byte) int) bool {
 
 // repeating yields n random elements, each drawn independently.
 func (c *Call) repeating(e *elements, n int) iter.Seq2[[]byte, []byte] {
-	nth := e.nth
-	if e.large && n > e.len() { // one walk of the tree costs less than a search for each draw
+	draw := drawer{e}.draw
+	if e.large && n > e.len() || (drawer{e}).mostlyExpired() { // one walk of the tree costs less than a search for each draw
 		all := make([][2][]byte, 0, e.len())
 		for name, value := range e.all {
 			all = append(all, [2][]byte{name, value})
 		}
-		nth = func(i int) (name, value []byte) { return all[i][0], all[i][1] }
+		draw = func() (name, value []byte) {
+			x := all[c.below(len(all))]
+			return x[0], x[1]
+		}
 	}
 	return func(yield func(name, value []byte) bool) {
-		for i := 0; i < n && yield(nth(c.below(e.len()))); i++ {
+		for i := 0; i < n && yield(draw()); i++ {
 		}
 	}
 }
 
-// some yields n distinct elements in collection order, by Knuth's selection sampling (The Art of Computer Programming,
-// 3.4.2, S).
+// drawer chooses among the elements of an open collection, and skips the expired fields of a large hash.
+type drawer struct{ *elements }
+
+// mostlyExpired reports whether a random index would usually be that of an expired field.
+func (e drawer) mostlyExpired() bool { return e.big.expired > 3*e.len() }
+
+// draw returns a random element of a collection that is not empty.
+func (e drawer) draw() (name, value []byte) {
+	if e.mostlyExpired() {
+		e.call.some(e.elements, 1, func(n, v []byte) bool { name, value = n, v; return false })
+		return name, value
+	}
+	for {
+		if name, value = e.nth(e.call.below(e.len() + e.big.expired)); !isHidden(&e.big, name) {
+			return name, value
+		}
+	}
+}
+
+// drawDistinct yields n distinct elements of a collection that has many more.
+func (e drawer) drawDistinct(n int, yield func(name, value []byte) bool) {
+	for seen := make(map[string]bool, n); len(seen) < n; {
+		if name, value := e.draw(); !seen[string(name)] {
+			if seen[string(name)] = true; !yield(name, value) {
+				return
+			}
+		}
+	}
+}
+
+// some yields n distinct elements. For many it uses Knuth's selection sampling (The Art of Computer Programming, 3.4.2,
+// S).
 func (c *Call) some(e *elements, n int, yield func(name, value []byte) bool) {
 	left := e.len()
 	if n == left {
 		e.listed(yield)
 		return
 	}
-	if e.large && n < left/16 { // avoid visiting every element for a few
+	if e.large && n < left/16 && !(drawer{e}).mostlyExpired() { // avoid visiting every element for a few
+		if e.big.expired > 0 {
+			drawer{e}.drawDistinct(n, yield)
+			return
+		}
 		for _, i := range c.places(left, n) {
 			if !yield(e.nth(i)) {
 				return

@@ -145,7 +145,7 @@ func (s *Space) free(key []byte) (is bool) {
 }
 
 // contents returns the live versions of the row in write order, or nil if the key does not exist. A counter becomes one
-// string.
+// string, and the TTLs of hash fields become part of their values.
 func (c *Call) contents() (values []causal.Version) {
 	shown := c.shown()
 	if shown == nil {
@@ -157,7 +157,7 @@ func (c *Call) contents() (values []causal.Version) {
 		return []causal.Version{*shown}
 	}
 	values = make([]causal.Version, 0, len(c.Row.Versions))
-	for _, v := range byHLC(c.Row.Versions) {
+	for _, v := range byHLC(causal.FoldFieldTTLs(c.Row.Versions, c.Now)) {
 		if c.Row.Live(&v, c.Now) {
 			values = append(values, v)
 		}

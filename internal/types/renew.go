@@ -27,7 +27,8 @@ func (c *Call) Renew(set []causal.Version, newest causal.Dot) (ok bool) {
 		case stands && !shown, !stands && len(dots) > 1:
 			return false
 		case len(dots) > 1:
-			e.put(set[i].Element())
+			name, value := set[i].Element()
+			timedFields{e}.putUntil(name, value, set[i].OwnFieldDeadline())
 		}
 	}
 	if shown && e.changed {

@@ -44,8 +44,8 @@ func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
 		return
 	}
 	to := causal.PositionEnd
-	if !e.compact(&DefaultSettings) {
-		to = scanEnd(from, o.count, e.len())
+	if e.big.expired > maxListpackFields || !e.compact(&DefaultSettings) {
+		to = scanEnd(from, o.count, e.len()+e.big.expired)
 	} else {
 		from = 0
 	}
@@ -73,6 +73,10 @@ func (e *elements) between(from, to uint64) func(yield func(name, value []byte) 
 			return
 		}
 		if e.large {
+			if e.big.expired > 0 {
+				unexpired(&e.big, e.big.Between(from, to))(yield)
+				return
+			}
 			e.big.Between(from, to)(yield)
 			return
 		}

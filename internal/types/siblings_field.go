@@ -41,8 +41,15 @@ func (c *Call) fieldSiblings(name []byte) (list []causal.Version, ok bool) {
 	if c.Row.Large() {
 		versions = c.Row.Elements.VersionsOf(name)
 	}
+	versions = slices.DeleteFunc(slices.Clone(versions), func(v causal.Version) bool {
+		_, is := c.valueOf(&v, name)
+		return !is
+	})
+	if m := causal.MergeElement(versions); m.Expired(c.Now) {
+		return nil, true
+	}
 	for _, v := range byHLC(versions) {
-		if value, is := c.valueOf(&v, name); is {
+		if value, _ := c.valueOf(&v, name); !v.IsFieldTTLChange() {
 			v.Payload = value
 			list = append(list, v)
 		}
@@ -85,7 +92,7 @@ func (c *Call) vsetField(name []byte) {
 	} else if len(left) > 0 {
 		c.Concurrent = true
 	}
-	if c.Row.Large() && !c.Concurrent { // replaces all values of the field, like HSET
+	if !c.Concurrent { // replaces all values of the field, like HSET
 		e, _ := c.open(causal.KindHash)
 		e.put(name, c.Args[1])
 		e.close()
@@ -110,20 +117,13 @@ func (c *Call) vdelField(name []byte) {
 	if c.int(int64(all - len(left))); all == len(left) {
 		return
 	}
-	if c.Row.Large() && len(left) == 0 && c.Row.Elements.Len() > 1 { // removes all values of the field, like HDEL
+	if len(left) == 0 { // removes all values of the field, like HDEL
 		e, _ := c.open(causal.KindHash)
 		e.drop(name)
-		e.close()
-		c.event(HashEvents, "hdel")
+		e.closeAfterRemoval(HashEvents, "hdel")
 		return
 	}
 	kept := c.withoutSeen(ctx, name)
-	if !slices.ContainsFunc(kept, func(v causal.Version) bool { return v.Live(c.Now) }) {
-		c.remove()
-		c.event(HashEvents, "hdel")
-		c.event(GenericEvents, "del")
-		return
-	}
 	c.compose(kept, []causal.Version{c.version(causal.KindTombstone)})
 	c.event(HashEvents, "hdel")
 }

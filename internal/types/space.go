@@ -225,7 +225,7 @@ func (s *Space) on(key []byte, inPlace bool, run func(*Call)) Reply {
 	c.begin(inPlace)
 	run(c)
 	c.draft.detach(&c.Reply)
-	c.eventsBefore()
+	c.eventsBefore(&x.row)
 	for _, e := range c.Events {
 		s.Events = append(s.Events, KeyEvent{x.key, e})
 	}

@@ -157,6 +157,7 @@ var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 	carryCommands,
 	lcsCommand,
 	hashCommands,
+	hashTTLCommands,
 	scriptCommands,
 	setCommands,
 	sortedSetCommands,

@@ -286,6 +286,7 @@ func (n *node) work(timer bool) {
 	if timer {
 		n.pace(now)
 		n.tick(now)
+		n.reclaimFields()
 		n.checkLosses()
 		n.mangleMoves()
 		n.raiseLevel(now)

@@ -139,6 +139,9 @@ const (
 	PreparedMergeMissesWrites // a merge that a job has prepared is stored although the row was written since
 	ForwarderSkipsVote        // the owner that forwarded a conditional write stores it without voting
 	SwapNotVotedOn            // SET IFEQ is an ordinary read-modify-write
+	FieldReclaimedUnsynced    // expired hash fields are reclaimed without regard to missed TTL changes
+	FieldTTLRewritesValue     // HPERSIST writes the field's value again
+	FieldTakenWithoutVote     // HGETDEL is not a conditional write
 	bugs
 )
 
@@ -271,6 +274,9 @@ var bugNames = [bugs]string{
 	"a prepared merge misses later writes",
 	"a forwarding owner does not vote",
 	"compare-and-swap not voted on",
+	"fields reclaimed despite a missed TTL change",
+	"a field's TTL change writes its value again",
+	"HGETDEL is not voted on",
 }
 
 func (b Bug) String() string { return bugNames[b] }

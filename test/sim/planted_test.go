@@ -90,6 +90,10 @@ var foundBy = map[Bug]string{
 	PatchOnWrongBase:        "patching",
 	ForwarderSkipsVote:      "scriptlock",
 	SwapNotVotedOn:          "swaps",
+
+	FieldReclaimedUnsynced: "fields",
+	FieldTTLRewritesValue:  "fields",
+	FieldTakenWithoutVote:  "fields",
 }
 
 // searchAbove shortens the longest searches by starting them just below a seed that finds the bug. If a change to the

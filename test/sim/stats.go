@@ -23,7 +23,7 @@ func (s *Stats) list() []*int {
 		&s.disks, &s.restored, &s.fills, &s.filledRows, &s.replaced, &s.jumps, &s.again, &s.fulls, &s.locks, &s.vetoes,
 		&s.forgotten, &s.changes, &s.taken, &s.dropped, &s.gone, &s.shown, &s.pairs, &s.forced,
 		&s.leased, &s.beside, &s.alone, &s.later, &s.scripts, &s.blocked, &s.scans, &s.combined, &s.commits,
-		&s.moved, &s.buried, &s.patches,
+		&s.moved, &s.buried, &s.patches, &s.reclaimed,
 	}
 }
 
@@ -43,7 +43,7 @@ func (s *Stats) String() string {
 		"by forced maps, %d operations on two keys, "+
 		"%d operations by a lease (%d ticks with one, %d answers that waited for the end of one, %d looks behind it), "+
 		"%d scripts, %d blocked clients, %d complete scans, %d combined operations, %d commits after WATCH, "+
-		"%d elements moved between slots, %d copies buried, %d patches stored",
+		"%d elements moved between slots, %d copies buried, %d patches stored, %d fields reclaimed",
 		s.Seeds, s.ops, s.ok, s.uncertain, s.acked, s.flushed, s.siblings, s.kills, s.losses, s.refused, s.cuts, s.reap,
 		s.forgotten,
 		s.joins, s.repaired, s.sloppy, s.readFirst, s.pulledKeys, s.frames, s.events, s.left, s.exchanges, s.vanished,
@@ -51,7 +51,7 @@ func (s *Stats) String() string {
 		s.sloppyWrites, s.hinted, s.replayed, s.trims, s.closed, s.surveys, s.disks, s.replaced, s.restored, s.fills,
 		s.filledRows, s.jumps, s.again, s.fulls, s.locks, s.vetoes,
 		s.changes, s.taken, s.dropped, s.gone, s.forced, s.pairs, s.alone, s.leased, s.later, s.beside,
-		s.scripts, s.blocked, s.scans, s.combined, s.commits, s.moved, s.buried, s.patches)
+		s.scripts, s.blocked, s.scans, s.combined, s.commits, s.moved, s.buried, s.patches, s.reclaimed)
 }
 
 func (w *World) finalStats() Stats {

@@ -23,3 +23,21 @@ func init() {
 	atLevel2(opExpire, TTLMissesNewerElements)
 	atLevel2(opIncrement, CountMissesTTL)
 }
+
+// The planted bugs of hash field TTLs.
+func init() {
+	persist, take := types.Named("hpersist").Command(), types.Named("hgetdel").Command()
+	rightPersist, rightTake := persist.Run, take.Run
+	persist.Run = func(c *types.Call) {
+		if rightPersist(c); bug(FieldTTLRewritesValue) && len(c.Dots) > 0 {
+			reply, args := c.Reply, c.Args
+			c.Dots, c.Args = c.Dots[:0], [][]byte{args[2], args[2]} // the workload's values are the fields' names
+			types.Named("hset").Command().Run(c)
+			c.Reply, c.Args, c.Renews = reply, args, false
+		}
+	}
+	take.Run = func(c *types.Call) {
+		rightTake(c)
+		c.Conditional = c.Conditional && !bug(FieldTakenWithoutVote)
+	}
+}

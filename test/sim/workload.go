@@ -47,6 +47,7 @@ var workloadKinds = []workloadKind{
 	{"patching", shapePatching, startPatching},
 	{"scriptlock", shapeScripts, startScriptLock},
 	{"swaps", shapeSwaps, startSwaps},
+	{"fields", shapeFields, startFields},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has

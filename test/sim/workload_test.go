@@ -35,6 +35,7 @@ func TestSeedsOfWorkloads(t *testing.T) {
 		"patching":    func(s *Stats) int { return s.patches },
 		"swaps":       func(s *Stats) int { return s.commits },
 		"scriptlock":  func(s *Stats) int { return s.locks },
+		"fields":      func(s *Stats) int { return s.reclaimed },
 	}
 	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
 		t.Fatalf("-workload %s: no such workload", *onlyWorkload)

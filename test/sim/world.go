@@ -69,7 +69,7 @@ type Stats struct {
 	scripts, blocked, scans, combined, commits                 int
 	moved                                                      int // elements, between slots
 	buried                                                     int // copies of removed values
-	patches                                                    int
+	patches, reclaimed                                         int
 	leased, beside, alone, later                               int
 }
 
