@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"shoal/test/compat/server"
 )
@@ -98,6 +99,12 @@ func rounded(reply string) string {
 		x, _ := strconv.ParseFloat(number, 64)
 		return strconv.FormatFloat(x, 'g', 15, 64)
 	})
+}
+
+// errorCode returns the first word of an error.
+func errorCode(reply string) string {
+	code, _, _ := strings.Cut(reply, " ")
+	return code
 }
 
 // of says which keys it is about: what their names begin with.

@@ -23,6 +23,15 @@ var differences = []*difference{
 		"the 16th and later digits of a few scores differ, and after Redis 7.4 those of coordinates").only(rounded),
 	meant(`set`, `.*`, `-ERR syntax error.*`, "SET refuses NX or XX after a comparison too, as Valkey does").
 		with(`.* ifd?(eq|ne) .* [nx]x\b.*`).from(redis8).ends(),
+	meant(`xread`, `-ERR Unbalanced .*`, `-ERR Unbalanced .*`, "XREAD's error about a missing ID is that of Redis 7.4").
+		from(redis8),
+	meant(`.*`, `-.* script: on @user_script.*`, `-.* script: \w+, on @user_script.*`,
+		"the errors of scripts have Redis's wording and the script's SHA1").from(valkey9).only(errorCode),
+	meant(`bitcount|georadiusbymember|msetex|scan|getex|z.*score|zcount|zrange.*`, `-ERR .*`, `.*`,
+		"bad arguments are treated as in Redis").from(valkey9).ends(),
+	meant(`bitcount`, `.*`, `-ERR syntax error.*`, "BITCOUNT needs an end after a start, as in Redis").from(valkey9),
+	meant(`set`, `-ERR syntax error.*`, `.*`, "SET takes a repeated IFEQ, as Redis does").
+		with(`.* ifeq .*ifeq .*`).from(valkey9).ends(),
 	meant(`lcs`, `.*`, `-ERR Insufficient memory, transient memory for LCS .*`,
 		"LCS of long strings: the limit goes by proto-max-bulk-len, which is lower"),
 }
