@@ -60,6 +60,9 @@ func (c *Call) failArity() {
 // maxRepeated is how many bytes of an argument an error message quotes.
 const maxRepeated = 128
 
-func (c *Call) failOption(arg []byte) {
-	c.fail("ERR Unsupported option " + strings.ToValidUTF8(string(arg[:min(len(arg), maxRepeated)]), "?"))
+// quotable returns an argument as an error message quotes it.
+func quotable(arg []byte) string {
+	return strings.ToValidUTF8(string(arg[:min(len(arg), maxRepeated)]), "?")
 }
+
+func (c *Call) failOption(arg []byte) { c.fail("ERR Unsupported option " + quotable(arg)) }

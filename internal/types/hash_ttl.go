@@ -1,8 +1,6 @@
 package types
 
 import (
-	"slices"
-
 	"shoal/internal/causal"
 	"shoal/ring"
 )
@@ -45,9 +43,9 @@ func readHash(c *Call) (_ timedFields, ok bool) {
 	return timedFields{e}, ok
 }
 
-// fieldList parses FIELDS numfields followed by that many groups of width arguments, and returns these. errCount is
+// fieldList parses FIELDS numfields followed by that many fields, and returns these. errCount is
 // the error for a count that is no positive integer.
-func fieldList(c *Call, args [][]byte, width int, errCount string) (_ [][]byte, ok bool) {
+func fieldList(c *Call, args [][]byte, errCount string) (_ [][]byte, ok bool) {
 	if len(args) < 2 || !Is(args[0], "fields") {
 		c.fail(errFieldsWord)
 		return nil, false
@@ -56,7 +54,7 @@ func fieldList(c *Call, args [][]byte, width int, errCount string) (_ [][]byte, 
 	switch args = args[2:]; {
 	case !ok || n < 1:
 		c.fail(errCount)
-	case len(args)%width != 0 || n != int64(len(args)/width):
+	case n != int64(len(args)):
 		c.fail(errFieldsMismatch)
 	default:
 		return args, true
@@ -107,7 +105,7 @@ func hashExpire(u unit, absolute bool) func(*Call) {
 		if only != (condition{}) {
 			rest = rest[1:]
 		}
-		fields, ok := fieldList(c, rest, 1, errFieldsCountZero)
+		fields, ok := fieldList(c, rest, errFieldsCountZero)
 		if !ok {
 			return
 		}
@@ -171,7 +169,7 @@ func hashTTL(u unit, absolute bool) func(*Call) {
 // readFields opens the hash of a command whose only arguments are a list of fields.
 func readFields(c *Call) (e timedFields, fields [][]byte, ok bool) {
 	if e, ok = readHash(c); ok {
-		fields, ok = fieldList(c, c.Args, 1, errFieldsCount)
+		fields, ok = fieldList(c, c.Args, errFieldsCount)
 	}
 	return e, fields, ok
 }
@@ -223,32 +221,6 @@ func hashGetDel(c *Call) {
 	}
 }
 
-// fieldOptions holds the options of HGETEX and HSETEX.
-type fieldOptions struct {
-	options
-	at     int64    // the deadline; 0: no time was given
-	fields [][]byte // for HSETEX, each is followed by its value
-}
-
-// parseFieldOptions parses options that are followed by a list of fields. words are those that take no argument.
-func parseFieldOptions(c *Call, width int, words ...string) (o fieldOptions, ok bool) {
-	end := slices.IndexFunc(c.Args, func(arg []byte) bool { return Is(arg, "fields") })
-	if end < 0 {
-		c.fail(errFieldsWord)
-		return o, false
-	}
-	if o.options, ok = c.options(c.Args[:end], words...); !ok {
-		return o, false
-	}
-	if o.unit != 0 {
-		if o.at, ok = fieldDeadline(c, o.when, o.unit, o.absolute); !ok {
-			return o, false
-		}
-	}
-	o.fields, ok = fieldList(c, c.Args[end:], width, errFieldsCount)
-	return o, ok
-}
-
 // hashGetExpiring is HGETEX key [EX s | PX ms | EXAT s | PXAT ms | PERSIST] FIELDS ...
 func hashGetExpiring(c *Call) {
 	e, ok := readHash(c)
@@ -275,10 +247,6 @@ func hashGetExpiring(c *Call) {
 func hashSetExpiring(c *Call) {
 	o, ok := parseFieldOptions(c, 2, "keepttl", "fnx", "fxx", "nx", "xx")
 	if !ok {
-		return
-	}
-	if o.has("fnx") && o.has("fxx") {
-		c.fail("ERR Only one of FXX or FNX arguments can be specified")
 		return
 	}
 	open, ok := c.open(causal.KindHash)

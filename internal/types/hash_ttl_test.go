@@ -84,7 +84,8 @@ func TestFieldTTLCommands(t *testing.T) {
 			{"hexpire k 1 nx xx fields 1 a", errFieldsWord},
 			{"hexpire k 1 fields 0 a", errFieldsCountZero},
 			{"httl k fields 2 a", errFieldsMismatch},
-			{"hsetex k fields 1 a 1 b", errFieldsMismatch},
+			{"hsetex k fields 1 a 1 b", "ERR unknown argument: b"},
+			{"hgetex k fields 1 a ex", "ERR missing expire time"},
 			{"set k v; httl k fields 1 a", errWrongType},
 		} {
 			if got := s.ask(step[0]); !strings.HasSuffix(got, step[1]) {

@@ -122,6 +122,8 @@ hpersist HASH fields FIELD@
 newer: hgetex HASH [ex TTL | px MILLIS | exat AT | pxat ATMS | persist] fields FIELD@
 newer: hsetex HASH [fnx | fxx] [ex TTL | px MILLIS | exat AT | pxat ATMS | keepttl] fields (FIELD VALUE)@
 newer: hsetex HASH (ex TTL | pxat LATERMS) [fnx | fxx] fields (FIELD VALUE)@
+redis8: hgetex HASH [persist] fields FIELD@ (ex TTL | persist | fields FIELD@ | pxat ATMS)
+redis8: hsetex HASH [fnx | keepttl] fields (FIELD MEMBER)@ (ex TTL | keepttl | fxx)
 newer: hgetdel HASH fields FIELD@
 rename HASH HASH
 copy HASH HASH [replace]

@@ -41,7 +41,8 @@ func newWorld(reference references, seed, n uint64, nodes int) (list []pipeline)
 		w.tags = append(w.tags, "{"+strconv.Itoa(r.IntN(1000))+"}")
 	}
 	chosen := choose(r, reference)
-	expiring := slices.ContainsFunc(chosen, func(k kind) bool { return k.name == "hpexpire" })
+	expiring := reference != valkey9 && // which counts an expired field even after it was asked for
+		slices.ContainsFunc(chosen, func(k kind) bool { return k.name == "hpexpire" })
 	for range 20 + r.IntN(40) {
 		p := pipeline{node: r.IntN(nodes), multi: r.IntN(10) == 0}
 		w.tag = r.IntN(len(w.tags))
