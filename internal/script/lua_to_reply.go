@@ -131,7 +131,7 @@ func (e *replyEncoder) tagged(t *lua.Table, depth int) bool {
 	} else if text, ok := t.GetString("ok").AsString(); ok {
 		e.line('+', oneLine(text))
 	} else if f, ok := t.GetString("double").AsNumber(); ok {
-		e.line(',', string(lua.AppendNumber(nil, f, 17)))
+		e.line(',', string(types.AppendFloat(nil, f)))
 	} else if text, ok := t.GetString("big_number").AsString(); ok {
 		e.line('(', oneLine(text))
 	} else if format, text, ok := verbatimString(t); ok {

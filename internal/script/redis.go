@@ -130,7 +130,7 @@ func commandArguments(s *lua.State) (command [][]byte, refusal string) {
 	for i := range command {
 		v, start := s.Get(i+1), len(short)
 		if f, isNumber := v.AsNumber(); isNumber {
-			short = lua.AppendNumber(short, f, 17)
+			short = types.AppendFloat(short, f+0) // -0 becomes 0, as in Redis
 		} else if text, _ := v.AsString(); len(text) <= maxShort {
 			short = append(short, text...)
 		} else {

@@ -49,6 +49,8 @@ func appendDouble(b []byte, x float64) []byte {
 // Redis 7.2 and later do.
 func AppendFloat(b []byte, x float64) []byte {
 	switch {
+	case math.IsNaN(x):
+		return append(b, "nan"...)
 	case math.IsInf(x, 1):
 		return append(b, "inf"...)
 	case math.IsInf(x, -1):

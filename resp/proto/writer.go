@@ -1,7 +1,6 @@
 package proto
 
 import (
-	"math"
 	"slices"
 	"strconv"
 	"sync"
@@ -206,10 +205,10 @@ func (w *Writer) Bool(b bool) {
 	}
 }
 
-// Double writes ",f", in RESP2 a bulk string, with 17 significant digits as Redis does.
+// Double writes ",f", in RESP2 a bulk string.
 func (w *Writer) Double(f float64) {
 	var tmp [32]byte
-	text := appendDouble(tmp[:0], f)
+	text := types.AppendFloat(tmp[:0], f)
 	if w.version == 3 {
 		w.buf = append(w.buf, ',')
 	} else {
@@ -288,18 +287,6 @@ func (w *Writer) flushIfFull() {
 	if len(w.buf) >= FlushSize {
 		w.Flush()
 	}
-}
-
-func appendDouble(b []byte, f float64) []byte {
-	switch {
-	case math.IsInf(f, 1):
-		return append(b, "inf"...)
-	case math.IsInf(f, -1):
-		return append(b, "-inf"...)
-	case math.IsNaN(f):
-		return append(b, "nan"...)
-	}
-	return strconv.AppendFloat(b, f, 'g', 17, 64)
 }
 
 // replyBuffers holds the buffers of writers between pipelines.

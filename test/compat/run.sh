@@ -19,6 +19,7 @@
 # Settings, from the environment:
 #   PORT=7801       first of six consecutive client ports; peers listen 10000 higher
 #   REQUESTS=20000  requests of each benchmark
+#   REDIS74=        a redis-server 7.4; default: install it from conda-forge with micromamba
 #   SHOAL=          a built shoal to test; default: build ./cmd/shoal
 
 set -euo pipefail
@@ -98,7 +99,7 @@ databases() {
 	is 1 "$c" -n 1 MOVE x 2
 	is 1 "$a" -n 2 GET x
 	is 0 "$a" DBSIZE
-	has "$(for p in "$a" "$b" "$c"; do cli "$p" INFO keyspace; done | grep -c '^db1:keys=3,')" 1 # the one that coordinates it
+	has "$(for p in "$a" "$b" "$c"; do cli "$p" INFO keyspace; done | grep -c '^db1:keys=1,')" 3 # a share on each owner
 	is OK "$a" -n 2 FLUSHDB
 	is 3 "$c" -n 1 DBSIZE
 	is OK "$a" FLUSHALL
@@ -547,11 +548,13 @@ check_conf() {
 }
 
 check_scripts() {
-	need redis-server redis-server
-	redis-server --port "$PORT" --bind 127.0.0.1 --save "" --appendonly no --dir "$dir" >"$dir/redis.log" 2>&1 &
+	local prefix=${TMPDIR:-/tmp}/shoal-ci-tools-redis-7.4.7 # shared with .ci/run; Debian's Redis is too old
+	local server=${REDIS74:-$prefix/bin/redis-server}
+	[[ -x $server ]] || micromamba create -y -q -p "$prefix" -c conda-forge redis-server=7.4.7 >&2 || die "cannot install Redis 7.4: set REDIS74"
+	"$server" --port "$PORT" --bind 127.0.0.1 --save "" --appendonly no --dir "$dir" >"$dir/redis.log" 2>&1 &
 	pids+=($!)
 	await 10 "redis-server answers" answers "$PORT" PING
-	has "$(redis-server --version)" "v=7.0."
+	has "$("$server" --version)" "v=7.4."
 	go test ./internal/script -count=1 -run TestRepliesAreThoseOfRedis -redis "127.0.0.1:$PORT" >"$dir/scripts.log" 2>&1 || die "scripts: $(head -c 4000 "$dir/scripts.log")"
 	checks=$((checks + 1))
 	go test ./internal/types -count=1 -run TestStreamsAnswerAsRedisDoes -redis "127.0.0.1:$PORT" >"$dir/streams.log" 2>&1 || die "streams: $(head -c 4000 "$dir/streams.log")"
