@@ -82,8 +82,9 @@ func runFlush(_ *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error(errSyntax)
 		return
 	}
+	c.noteFlush()
 	var res wire.Result
-	if c.noteFlush(); types.Is(args[0], "flushall") {
+	if types.Is(args[0], "flushall") {
 		res = c.backend.Flush(nil)
 	} else {
 		res = flushDatabase(c.backend, c.DB())

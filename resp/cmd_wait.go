@@ -18,8 +18,8 @@ type Fsyncer interface {
 
 const (
 	errTimeoutNotInteger = "ERR timeout is not an integer or out of range"
-	errWritesMayBeLost   = "UNCERTAIN several owners have lost power since this connection's earlier writes, so some " +
-		"of those may be lost: check or repeat them"
+	errWritesMayBeLost   = "UNCERTAIN an owner has lost power since this connection's earlier writes, and some " +
+		"of them may be lost: check or repeat them"
 )
 
 // parseTimeout reads a timeout in milliseconds.
@@ -118,7 +118,7 @@ func awaitFsync(
 	if got = written.fsynced; !written.empty() && (enough(got) || !mayBlock) {
 		return got, ""
 	}
-	began := s.Now()
+	began := time.Now()
 	var progress <-chan durable.Progress
 	var stop func()
 	c.outsideLoop(func() {
@@ -153,7 +153,8 @@ func awaitFsync(
 			errText = errUnblocked
 		}
 	}
-	if written.confirm(got, began); got.Lost {
+	written.confirm(got, began)
+	if got.Lost {
 		errText = errWritesMayBeLost
 	}
 	return got, errText

@@ -51,7 +51,7 @@ func (c *Conn) noteFlush() {
 func (c *Conn) beginWrite() {
 	u, w := &c.written, int(c.settings.Copies.Load())
 	if u.empty() {
-		u.since, u.quorum = time.Unix(0, c.lastActive.Load()), w
+		u.since, u.quorum = time.Now(), w
 	}
 	u.quorum, u.fsynced = min(u.quorum, w), durable.Progress{}
 }

@@ -33,7 +33,7 @@ func TestWriterBytes(t *testing.T) {
 		{func(w *Writer) { w.Push(2) }, "*2\r\n", ">2\r\n"},
 		{func(w *Writer) { w.Bool(true) }, ":1\r\n", "#t\r\n"},
 		{func(w *Writer) { w.Bool(false) }, ":0\r\n", "#f\r\n"},
-		{func(w *Writer) { w.Double(0.1) }, "$19\r\n0.10000000000000001\r\n", ",0.10000000000000001\r\n"},
+		{func(w *Writer) { w.Double(0.1) }, "$3\r\n0.1\r\n", ",0.1\r\n"},
 		{func(w *Writer) { w.Double(1e20) }, "$5\r\n1e+20\r\n", ",1e+20\r\n"},
 		{func(w *Writer) { w.Double(math.Inf(-1)) }, "$4\r\n-inf\r\n", ",-inf\r\n"},
 		{func(w *Writer) { w.Verbatim("txt", "abc") }, "$3\r\nabc\r\n", "=7\r\ntxt:abc\r\n"},
