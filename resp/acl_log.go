@@ -46,14 +46,19 @@ const (
 	denialMergeAge  = time.Minute
 )
 
-// logDenial adds a denial to ACL LOG. c is nil for a script.
-func (x *accessControl) logDenial(c *Conn, user, reason, context, object string) {
+// logDenial adds a denial to ACL LOG. c is nil for a script. cmd is the command to show for the client, if that is not
+// the last one that it has run.
+func (x *accessControl) logDenial(c *Conn, cmd *Command, user, reason, context, object string) {
 	r := denial{
 		reason: reason, context: context, object: strings.Clone(object), user: user, count: 1, at: x.now(),
 	}
 	x.denied.count(reason)
 	if c != nil {
-		r.client = strings.TrimSuffix(clientLine(c.Info(), r.at), "\n")
+		info := c.Info()
+		if cmd != nil {
+			info.LastCommandName = cmd.FullName()
+		}
+		r.client = strings.TrimSuffix(clientLine(info, r.at), "\n")
 	}
 	l, most := &x.log, int(x.settings.ACLLogMost.Load())
 	l.mu.Lock()

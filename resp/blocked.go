@@ -1,6 +1,43 @@
 package resp
 
-import "time"
+import (
+	"bytes"
+	"cmp"
+	"time"
+
+	"shoal/internal/acl"
+)
+
+// blockedCall is a copy of the command in which a client is blocked, so that changed ACL rules can be applied to it.
+type blockedCall struct {
+	cmd  *Command
+	args [][]byte
+}
+
+func newBlockedCall(cmd *Command, args [][]byte) *blockedCall {
+	b := &blockedCall{cmd, make([][]byte, len(args))}
+	for i, arg := range args {
+		b.args[i] = bytes.Clone(arg)
+	}
+	return b
+}
+
+// forbidden reports whether a user may not make the call. A nil call is not forbidden.
+func (b *blockedCall) forbidden(users *Users, user *acl.User) bool {
+	if b == nil {
+		return false
+	}
+	why, _ := user.Check(new(users.callOf(b.cmd, b.args)))
+	return why != acl.Allowed
+}
+
+// denial returns the error for a call that was found forbidden, and logs it. The rules may have changed again since.
+func (b *blockedCall) denial(s *Server, c *Conn) (errText string) {
+	if u := s.access.restrictedUser(c); u != nil {
+		errText = s.access.check(c, u, b.cmd, b.args)
+	}
+	return cmp.Or(errText, "NOPERM the user lost the permission for this command while it was blocked")
+}
 
 // whileBlocked calls wait outside the event loop, while the client counts as blocked. Its channel tells of the timeout,
 // unless that is 0, of CLIENT UNBLOCK and of a disconnection. If wait returns clientGone, the connection closes.

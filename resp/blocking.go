@@ -39,6 +39,7 @@ type unblockReason uint8
 const (
 	byTimeout unblockReason = iota
 	byError
+	byRules // the user may no longer run the command
 	clientGone
 )
 
@@ -63,11 +64,14 @@ func interrupt(end chan<- unblockReason, why unblockReason) {
 
 // runBlocking runs a command that blocks if it finds nothing.
 func runBlocking(s *Server, c *Conn, args [][]byte, w *Writer) {
-	cmd := s.Commands().Lookup(args[0]).Data
+	command := s.Commands().Lookup(args[0])
+	cmd := command.Data
 	r := execMultiKey(c, cmd, args)
 	if waiter, ok := c.backend.(Waiter); ok && c.tx.state != executing && r.Missed() {
 		if what := cmd.Wait(args[1:], r.Value); len(what.Keys) > 0 {
+			c.blockedCall.Store(newBlockedCall(command, args))
 			waitForKeys(s, c, waiter, cmd, args[0], what, &r)
+			c.blockedCall.Store(nil)
 		}
 	}
 	if !c.closing {
@@ -157,6 +161,8 @@ func awaitTurn(
 	switch why {
 	case byError:
 		*r = wire.Result{Status: wire.Failed, Err: errUnblocked}
+	case byRules:
+		*r = wire.Result{Status: wire.Failed, Err: c.blockedCall.Load().denial(s, c)}
 	case clientGone:
 		c.closing = true
 	default:

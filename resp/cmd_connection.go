@@ -96,7 +96,7 @@ func authenticate(s *Server, c *Conn, user, password []byte) bool {
 	if s.opts.Users.logIn(c, string(user), acl.Hash(string(password))) {
 		return true
 	}
-	s.access.logDenial(c, string(clip(user, maxErrorArg)), "auth", c.tx.aclContext(), "AUTH")
+	s.access.logDenial(c, nil, string(clip(user, maxErrorArg)), "auth", c.tx.aclContext(), "AUTH")
 	return false
 }
 

@@ -47,6 +47,7 @@ type Conn struct {
 	subscriptions subscriptions
 	tracker       atomic.Pointer[tracker]            // nil while CLIENT TRACKING is off
 	blocked       atomic.Pointer[chan unblockReason] // interrupts the blocked command; nil if there is none
+	blockedCall   atomic.Pointer[blockedCall]        // nil unless the blocked command waits for keys
 	paused        atomic.Bool                        // it is blocked by CLIENT PAUSE
 	monitoring    atomic.Bool                        // the client has sent MONITOR
 	quitting      atomic.Bool                        // CloseAfterReply was called

@@ -62,7 +62,7 @@ func (x *accessControl) check(c *Conn, u *acl.User, cmd *Command, args [][]byte)
 		object = []byte(cmd.FullName())
 	}
 	if why != acl.Allowed {
-		x.logDenial(c, c.userName(), reasons[why], context, string(object))
+		x.logDenial(c, cmd, c.userName(), reasons[why], context, string(object))
 		return "NOPERM " + describeDenial(why, c.userName(), cmd.FullName())
 	}
 	if why := forbidsSort(u, cmd, &call); why != "" {
@@ -121,7 +121,7 @@ func (x *accessControl) checkQueued(c *Conn, cmd *Command, args [][]byte) string
 	if why == acl.NoCommand {
 		object = []byte(cmd.FullName())
 	}
-	x.logDenial(c, c.userName(), reasons[why], "multi", string(object))
+	x.logDenial(c, nil, c.userName(), reasons[why], "multi", string(object))
 	return "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. " +
 		"This command is no longer allowed for the following reason: " + notAllowedInExec[why]
 }
@@ -152,7 +152,7 @@ func (x *accessControl) checkScript(name string, command [][]byte, dryRun bool) 
 		}
 	}
 	if !dryRun {
-		x.logDenial(nil, name, reasons[why], "lua", string(object))
+		x.logDenial(nil, nil, name, reasons[why], "lua", string(object))
 	}
 	return "ACL failure in script: " + describeDenial(why, name, string(object))
 }

@@ -87,7 +87,8 @@ func (s *Server) JoinUsers(entries []byte, replaces bool) error {
 }
 
 // enforce applies changed entries to the open connections. As in Redis, it closes those whose user was removed or may
-// no longer use a subscribed channel. It also checks again the logins that are later than validUntil.
+// no longer use a subscribed channel. It also checks again the logins that are later than validUntil, and ends
+// the blocked commands that are no longer allowed.
 func (s *Server) enforce(by *Conn, changed []userEntry, validUntil func(userEntry) int64) {
 	if len(changed) == 0 {
 		return
@@ -108,6 +109,8 @@ func (s *Server) enforce(by *Conn, changed []userEntry, validUntil func(userEntr
 			expel(by, c)
 		case l.at > at && !user.AcceptsHash(l.passwordHash):
 			c.logOut()
+		case c.blockedCall.Load().forbidden(users, user):
+			c.unblock(byRules)
 		}
 	}
 }

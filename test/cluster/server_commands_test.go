@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -71,5 +73,29 @@ func TestNoTouchLeavesTheIdleTimeOnAllOwners(t *testing.T) {
 		want(t, c, "OK", "CLIENT", "NO-TOUCH", "ON")
 		want(t, c, 1, "TOUCH", "k")
 		want(t, c, 0, "OBJECT", "IDLETIME", "k")
+	})
+}
+
+func TestABlockedCommandEndsWhenItsUserLosesTheKey(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, _ := w.three()
+		admin := n2.client()
+		want(t, admin, "OK", "ACL", "SETUSER", "worker", "on", ">pw", "~jobs", "~mail", "+@all")
+		ended := make(chan string)
+		for _, key := range []string{"jobs", "mail"} {
+			go func() { ended <- fmt.Sprint(as(n1, "worker", "pw").Do(background, "BLPOP", key, 0).Result()) }()
+		}
+		time.Sleep(time.Second)
+		want(t, admin, "OK", "ACL", "SETUSER", "worker", "resetkeys", "~mail")
+		if got := <-ended; !strings.Contains(got, "NOPERM No permissions to access a key") {
+			t.Errorf("the forbidden BLPOP answers %s", got)
+		}
+		want(t, admin, 1, "RPUSH", "mail", "m")
+		if got := <-ended; got != "[mail m] <nil>" {
+			t.Errorf("the allowed BLPOP answers %s", got)
+		}
+		if log := fmt.Sprint(do(t, n1.client(), "ACL", "LOG")); !strings.Contains(log, "cmd=blpop") {
+			t.Errorf("ACL LOG has %s", log)
+		}
 	})
 }
