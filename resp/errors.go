@@ -8,7 +8,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// Error texts of Redis 7.0.15, without the leading dash. Clients match some of them literally. What a
+// Error texts of Redis 7.4, without the leading dash. Clients match some of them literally. What a
 // client sent is repeated as it came: Writer.Error turns line ends into spaces.
 const (
 	errSyntax     = "ERR syntax error"
