@@ -16,6 +16,7 @@ type counts struct {
 	tombstones int64 // rows with tombstones and no value
 	data       int64 // bytes of rows with a value
 	values     map[int]int64
+	fieldTTLs  map[int]int64 // by database: hashes with a field that has a TTL; no entry is 0
 
 	liveCounts                     // over all databases
 	databases  map[int]*liveCounts // per database, except database 0
@@ -56,6 +57,9 @@ func (c *counts) change(s summary, by int64, all *counters) {
 		c.values[s.values] += by
 		all.siblings(s.values, by)
 	}
+	if s.fieldTTLs {
+		c.countFieldTTLs(s.database, by)
+	}
 	// A row that is replaced after its expiry counts as expired. A row that arrives already expired does not.
 	if s.until != forever && s.until > c.settled && s.until <= all.now() {
 		c.expired -= by
@@ -69,6 +73,15 @@ func (c *counts) change(s summary, by int64, all *counters) {
 			c.databases[s.database] = &liveCounts{settled: c.settled}
 		}
 		c.databases[s.database].count(s.until, by)
+	}
+}
+
+func (c *counts) countFieldTTLs(db int, by int64) {
+	if c.fieldTTLs == nil {
+		c.fieldTTLs = map[int]int64{}
+	}
+	if c.fieldTTLs[db] += by; c.fieldTTLs[db] == 0 {
+		delete(c.fieldTTLs, db)
 	}
 }
 
@@ -188,6 +201,14 @@ func (s *reader) CountDatabase(p ring.Partition, db int, now int64) (keys, expir
 		keys, expires, left = keys-k, expires-e, left-l
 	}
 	return keys, expires, left
+}
+
+// CountFieldTTLs returns how many hashes of a database in a partition have a field with a TTL, even an expired one.
+func (s *reader) CountFieldTTLs(p ring.Partition, db int) int64 {
+	if r := s.replicas.of(p); r != nil {
+		return r.counts.fieldTTLs[db]
+	}
+	return 0
 }
 
 // keyspace returns the result of live, the number of rows with a TTL, and the sum of those TTLs in ms.

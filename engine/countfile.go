@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 
 	"shoal/engine/files"
 	"shoal/engine/format"
@@ -25,6 +26,7 @@ import (
 //	per partition: number, 1 when a sweep goes on, rows, their bytes, tombstones, data,
 //	  number of counts of values, per count: values, rows
 //	  live counts, number of databases other than 0, per database: number, its live counts
+//	to the end, only in format 3: partition, database, number of hashes with field TTLs
 //	live counts: settled, lasting, number of expiries, per expiry: its distance from settled (ms), rows
 //
 // all of it unsigned varints.
@@ -56,6 +58,11 @@ func (s *Store) saveCounts() error {
 		b = binary.AppendUvarint(b, uint64(p))
 		b = binary.AppendUvarint(b, s.sweepsPartition(p))
 		b = r.counts.append(b)
+	}
+	for p, r := range s.replicas.all() {
+		for db, n := range r.counts.fieldTTLs {
+			b = binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(b, uint64(p)), uint64(db)), uint64(n))
+		}
 	}
 	format.Seal([]byte(countsSeal), b)
 	return files.Replace(s.fs, s.opt.Dir, countsFile, b)
@@ -162,8 +169,13 @@ func decodeCounts(b []byte) (*savedCounts, error) {
 		p.counts.read(r)
 		out.partitions = append(out.partitions, p)
 	}
-	if r.err == nil && r.r.Len() > 0 {
-		r.err = errCounts
+	for r.err == nil && r.r.Len() > 0 {
+		p, db, n := ring.Partition(r.next()), int(r.next()), r.next()
+		if i := slices.IndexFunc(out.partitions, func(x savedPartition) bool { return x.p == p }); i >= 0 {
+			out.partitions[i].counts.countFieldTTLs(db, n)
+		} else {
+			r.err = errCounts
+		}
 	}
 	if r.err != nil {
 		return nil, fmt.Errorf("engine: %w: %w", ErrUnreadable, r.err)

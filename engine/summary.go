@@ -18,6 +18,7 @@ type summary struct {
 	until      int64 // unix ms at which the last value expires; 0: no value, forever: one does not expire
 	bytes      int64 // of the row with its name, if it holds a value: see Data
 	database   int   // of the key
+	fieldTTLs  bool  // it is a hash with a field that has a TTL
 }
 
 const forever = math.MaxInt64
@@ -52,6 +53,7 @@ func summarize(view causal.Row) summary {
 		s.until = max(s.until, at)
 	}
 	s.values = max(s.values, counts) + elements
+	s.fieldTTLs = causal.DeadlinesOf(view).First != 0
 	return s
 }
 

@@ -26,6 +26,7 @@ type metric struct {
 // metricNames overrides the Prometheus names that do not derive from the INFO name.
 var metricNames = map[string]string{
 	"db*.keys": "keys", "db*.expires": "keys_expiring", "db*.avg_ttl": "keys_average_ttl",
+	"db*.subexpiry":             "keys_with_field_ttls",
 	"instantaneous_ops_per_sec": "instantaneous_commands_per_second",
 }
 

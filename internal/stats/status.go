@@ -133,6 +133,7 @@ type PeerStatus struct {
 type DatabaseStatus struct {
 	Keys, Expiring int64 // live keys, and how many of them will expire
 	AverageTTL     int64 // remaining TTL of those keys, ms
+	FieldTTLs      int64 // hashes with a field that has a TTL
 }
 
 // twoValues counts how often one dot was seen with two values, which must never happen.

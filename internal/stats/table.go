@@ -192,6 +192,8 @@ var table = []metric{
 		func(s *Status) any { return eachDatabase(s, func(d *DatabaseStatus) any { return d.Expiring }) }},
 	{"keyspace", "db*.avg_ttl", millis, "Average remaining TTL of those keys.",
 		func(s *Status) any { return eachDatabase(s, func(d *DatabaseStatus) any { return d.AverageTTL }) }},
+	{"keyspace", "db*.subexpiry", gauge, "This node's share of the hashes that have a field with a TTL.",
+		func(s *Status) any { return eachDatabase(s, func(d *DatabaseStatus) any { return d.FieldTTLs }) }},
 
 	{"ring", "ring_epoch", gauge, "Epoch of the ring map.", func(s *Status) any { return s.Epoch }},
 	{"ring", "feature_level", gauge, "Feature level that all members support, and that the cluster uses.",

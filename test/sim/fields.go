@@ -168,8 +168,8 @@ func (t *fieldTTLs) unreclaimed() *node {
 // reclaimFields runs the writes that the garbage collector has asked for, as package node does.
 func (n *node) reclaimFields() {
 	list := n.Collector.Reclaims()
-	if _, ok := n.w.workload.(*fieldTTLs); ok && bug(FieldReclaimedUnsynced) && n.w.rand.percent(2) {
-		list = append(list, wire.Op{Key: []byte(timedHash), Args: types.ReclaimArgs(n.wall() - 2*causal.SkewBound)})
+	if bug(FieldReclaimedUnsynced) && n.w.rand.percent(2) {
+		list = append(list, wire.Op{Key: []byte(n.w.keys[0]), Args: types.ReclaimArgs(n.wall() - 2*causal.SkewBound)})
 	}
 	for _, x := range list {
 		op := n.w.newOp(types.Reclaim, string(x.Key))

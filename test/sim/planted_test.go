@@ -65,6 +65,8 @@ var directed = map[Bug]func(testing.TB){
 	BufferedWaitsForSync:  comesByItself,
 
 	PreparedMergeMissesWrites: writesBesideAPreparedMerge,
+	FieldReclaimedUnsynced:    func(t testing.TB) { missedFieldPersist(t, false) },
+	FieldTTLRewritesValue:     func(t testing.TB) { fieldPersistBesideRemoval(t, false) },
 }
 
 // foundBy names the workload that finds a bug. The default clients find the others.
@@ -91,9 +93,7 @@ var foundBy = map[Bug]string{
 	ForwarderSkipsVote:      "scriptlock",
 	SwapNotVotedOn:          "swaps",
 
-	FieldReclaimedUnsynced: "fields",
-	FieldTTLRewritesValue:  "fields",
-	FieldTakenWithoutVote:  "fields",
+	FieldTakenWithoutVote: "fields",
 }
 
 // searchAbove shortens the longest searches by starting them just below a seed that finds the bug. If a change to the

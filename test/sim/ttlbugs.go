@@ -31,7 +31,7 @@ func init() {
 	persist.Run = func(c *types.Call) {
 		if rightPersist(c); bug(FieldTTLRewritesValue) && len(c.Dots) > 0 {
 			reply, args := c.Reply, c.Args
-			c.Dots, c.Args = c.Dots[:0], [][]byte{args[2], args[2]} // the workload's values are the fields' names
+			c.Dots, c.Args = c.Dots[:0], [][]byte{args[2], args[2]}
 			types.Named("hset").Command().Run(c)
 			c.Reply, c.Args, c.Renews = reply, args, false
 		}
