@@ -1,14 +1,16 @@
 package types
 
 var hashTTLCommands = []*Command{
-	{Name: "hexpire", Code: 400 | Writes, Arity: -6, Flags: Fast | Grows, Keys: oneKey, Run: hashExpire(seconds, false),
+	{Name: "hexpire", Code: 400 | Writes, Arity: -6, Flags: flagsHashExpire, Keys: oneKey,
+		Run:  hashExpire(seconds, false),
 		Help: helpHashExpire("Sets the TTL of hash fields in seconds", argSeconds)},
-	{Name: "hpexpire", Code: 401 | Writes, Arity: -6, Flags: Fast | Grows, Keys: oneKey, Run: hashExpire(millis, false),
+	{Name: "hpexpire", Code: 401 | Writes, Arity: -6, Flags: flagsHashExpire, Keys: oneKey,
+		Run:  hashExpire(millis, false),
 		Help: helpHashExpire("Sets the TTL of hash fields in milliseconds", argMillis)},
-	{Name: "hexpireat", Code: 402 | Writes, Arity: -6, Flags: Fast | Grows, Keys: oneKey,
+	{Name: "hexpireat", Code: 402 | Writes, Arity: -6, Flags: flagsHashExpire, Keys: oneKey,
 		Run:  hashExpire(seconds, true),
 		Help: helpHashExpire("Sets hash fields to expire at a Unix time in seconds", argUnix)},
-	{Name: "hpexpireat", Code: 403 | Writes, Arity: -6, Flags: Fast | Grows, Keys: oneKey,
+	{Name: "hpexpireat", Code: 403 | Writes, Arity: -6, Flags: flagsHashExpire, Keys: oneKey,
 		Run:  hashExpire(millis, true),
 		Help: helpHashExpire("Sets hash fields to expire at a Unix time in milliseconds", argUnixMs)},
 	{Name: "httl", Code: 404, Arity: -5, Flags: Fast, Keys: oneKey, Run: hashTTL(seconds, false),
@@ -46,6 +48,8 @@ var hashTTLCommands = []*Command{
 			Since:   "8.0.0", Group: groupHash, Complexity: perElement,
 			ACL: aclHash, KeyFlags: keyPop, Args: []Argument{argKey, argFieldList}}},
 }
+
+const flagsHashExpire = Fast | Grows | Combines
 
 var (
 	argNumFields = integer("numfields")

@@ -68,6 +68,18 @@ var cliffs = []cliff{
 		waitBeside("COPY", request{"COPY", "{h}0", "{h}1", "REPLACE"}),
 		waitBeside("RENAME", request{"RENAME", "{h}0", "{h}2"}, request{"RENAME", "{h}2", "{h}0"}),
 	}},
+	{"Hash with field TTLs", 100_000, "fields", threeNodes, fillTimedHash, []probe{
+		cpuPer("HEXPIRE", 1, func(size int) request {
+			return request{"HEXPIRE", "h", 3600 + rand.IntN(3600), "FIELDS", 1, fieldName(rand.IntN(size))}
+		}),
+		cpuPer("HTTL", 1, func(size int) request {
+			return request{"HTTL", "h", "FIELDS", 1, fieldName(rand.IntN(size))}
+		}),
+		cpuPer("HSETEX of fields that expire", 1, func(int) request {
+			return request{"HSETEX", "h", "PX", 100, "FIELDS", 1, rand.Uint64(), stockValue}
+		}),
+		cpuPer("HLEN", 1, func(int) request { return request{"HLEN", "h"} }),
+	}},
 	{"Stream", 10_000, "pending entries", threeNodes, fillPending, []probe{
 		cpuPer("XPENDING", 1, func(int) request { return request{"XPENDING", "x", "g"} }),
 		cpuPer("XINFO CONSUMERS", 1, func(int) request { return request{"XINFO", "CONSUMERS", "x", "g"} }),
@@ -197,6 +209,17 @@ func fillHashes(ctx context.Context, t *target, hashes, size int, prefix string)
 		r := request{"HSET", fmt.Sprint(prefix, i*perRequest/size)}
 		for field := range perRequest {
 			r = append(r, fieldName((i*perRequest+field)%size), stockValue)
+		}
+		return r
+	})
+}
+
+func fillTimedHash(ctx context.Context, t *target, size int) error {
+	const perRequest = 500
+	return t.fill(ctx, size/perRequest, 1, func(i int) request {
+		r := request{"HSETEX", "h", "EX", 3600, "FIELDS", perRequest}
+		for field := range perRequest {
+			r = append(r, fieldName(i*perRequest+field), stockValue)
 		}
 		return r
 	})
