@@ -36,6 +36,7 @@ const (
 	errBit          = "ERR bit is not an integer or out of range"
 	errFieldType    = "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is."
 	errNotPositive  = "ERR value is out of range, must be positive"
+	errNotNegatable = "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807"
 )
 
 // Error texts specific to shoal.

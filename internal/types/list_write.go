@@ -138,6 +138,10 @@ func listRemove(c *Call) {
 		c.fail(errNotInteger)
 		return
 	}
+	if n == math.MinInt64 {
+		c.fail(errNotNegatable)
+		return
+	}
 	l, ok := c.list(true)
 	if !ok {
 		return

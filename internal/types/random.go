@@ -44,7 +44,7 @@ func (c *Call) random(k causal.Kind, word string, show func(b, value []byte) []b
 		c.fail(errNotInteger)
 		return
 	case count == math.MinInt64:
-		c.fail("ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807")
+		c.fail(errNotNegatable)
 		return
 	case len(c.Args) > 2 || len(c.Args) == 2 && !Is(c.Args[1], word):
 		c.fail(errSyntax)

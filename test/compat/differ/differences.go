@@ -44,8 +44,6 @@ var differences = []*difference{
 	meant(`h(p?expire.*|p?ttl|persist|getex|setex|getdel)`, `-(ERR|WRONGTYPE) .*`, `-(ERR|WRONGTYPE) .*`,
 		"the errors of hash field expiry are those of Redis").from(valkey9),
 	meant(`h[gs]etex`, `-ERR .*`, `.*`, "options may follow the fields, as in Redis 8").from(valkey9).ends(),
-	meant(`lrem`, `-ERR value is out of range.*`, `.*`, "LREM takes the lowest integer as its count, as in 7.4").
-		from(redis8 | valkey9).ends(),
 	meant(`lcs`, `.*`, `-ERR Insufficient memory, transient memory for LCS .*`,
 		"LCS of long strings: the limit goes by proto-max-bulk-len, which is lower"),
 }
