@@ -27,6 +27,8 @@ type kind struct {
 	references references // those that have it
 }
 
+// Redis 8.8 replies twice to a SET with GET and a malformed digest, so no form has both.
+
 // forms are the calls that are made, all equally often. "compare:" in front of one says how its replies are compared,
 // "across:" that its keys may be of several slots, and a word of limitedTo which references have it.
 var forms = kinds(`
@@ -84,7 +86,7 @@ sort_ro (LIST | SET | ZSET) alpha [desc]
 
 set STR TOKEN
 newer: set STR TOKEN ifeq TOKEN [ex TTL | px MILLIS | exat LATER | pxat LATERMS | keepttl] [get] [nx | ifeq TOKEN | get | get]
-redis8: set STR TOKEN [get] (ifne TOKEN | ifdeq DIGEST | ifdne DIGEST) [ex TTL | px MILLIS | exat LATER | pxat LATERMS | keepttl | xx | ifeq TOKEN]
+redis8: set STR TOKEN ([get] ifne TOKEN | ifdeq DIGEST | ifdne DIGEST) [ex TTL | px MILLIS | exat LATER | pxat LATERMS | keepttl | xx | ifeq TOKEN]
 redis8: delex STR (ifeq TOKEN | ifne TOKEN | ifdeq DIGEST | ifdne DIGEST | TOKEN TOKEN)
 redis8: delex KEY
 redis8: digest STR

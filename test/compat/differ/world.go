@@ -43,6 +43,9 @@ func newWorld(reference references, seed, n uint64, nodes int) (list []pipeline)
 	chosen := choose(r, reference)
 	expiring := reference != valkey9 && // which counts an expired field even after it was asked for
 		slices.ContainsFunc(chosen, func(k kind) bool { return k.name == "hpexpire" })
+	if expiring { // DBSIZE counts a hash whose fields have expired until it is reclaimed
+		chosen = slices.DeleteFunc(chosen, func(k kind) bool { return k.name == "dbsize" })
+	}
 	for range 20 + r.IntN(40) {
 		p := pipeline{node: r.IntN(nodes), multi: r.IntN(10) == 0}
 		w.tag = r.IntN(len(w.tags))
