@@ -57,7 +57,7 @@ func (o *fieldOptions) takeFields(args [][]byte, width int) (errText string) {
 	if o.fields != nil {
 		return "ERR FIELDS keyword specified multiple times"
 	}
-	if len(args) < 2 {
+	if len(args) == 0 {
 		return "ERR FIELDS requires at least numfields and one field argument"
 	}
 	n, ok := ParseInt(args[0])
