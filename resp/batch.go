@@ -2,7 +2,6 @@ package resp
 
 import (
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -10,7 +9,6 @@ import (
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp/plan"
-	"shoal/ring"
 )
 
 // Limits of one call of Backend.Exec, and of one command.
@@ -70,8 +68,9 @@ type pending struct {
 	err         string          // the reply, unless ""
 	first, last int             // its operations are ops[first:last]
 	release     *script.Program // set if the command is a lock release; see lockRelease
-	args        [][]byte        // of a script, as the client sent them
-	onlyStores  bool            // it is a script that announces nothing
+	args        [][]byte        // as the client sent them
+	isScript    bool
+	onlyStores  bool // it is a script that announces nothing
 }
 
 var batchers = sync.Pool{New: func() any { return new(batcher) }}
@@ -107,7 +106,7 @@ func (v *batcher) addCommand(session plan.Session, cmd *Command, args [][]byte) 
 		for i := range p.Len() {
 			v.add(session.Op(&p, i), cmd.Data.Join)
 		}
-		v.enqueue(pending{cmd: cmd}, first)
+		v.enqueue(pending{cmd: cmd, args: args}, first)
 	}
 }
 
@@ -360,28 +359,10 @@ func (v *batcher) recordDurations(n int) {
 		calls++
 		// Log only the first of consecutive calls of one command, unless every call is to be logged.
 		if slow && (calls == 1 || v.timer.logsAll()) {
-			v.timer.logSlow(v.client, p.cmd, v.argsOf(p), v.took)
+			v.timer.logSlow(v.client, p.cmd, p.args, v.took)
 		}
 	}
 	last.took(v.took, calls)
-}
-
-// argsOf reconstructs the arguments of a command for the slow log.
-func (v *batcher) argsOf(p *pending) (args [][]byte) {
-	if p.args != nil {
-		return p.args
-	}
-	for name := range strings.SplitSeq(p.cmd.FullName(), "|") {
-		args = append(args, []byte(name))
-	}
-	if p.release != nil {
-		args = append(args, p.releaseArgs()...)
-	}
-	for i := p.first; i < p.last && len(args) <= slowArgs; i++ {
-		_, key := ring.DatabaseOf(v.ops[i].Key)
-		args = append(append(args, key), v.ops[i].Args...)
-	}
-	return args
 }
 
 // writeReply writes the reply of one command. t is nil unless the command ran in chunks.
@@ -393,7 +374,7 @@ func (v *batcher) writeReply(p *pending, t *joinedReply) {
 		w.Error(p.err)
 	case t != nil:
 		t.write(w)
-	case p.args != nil:
+	case p.isScript:
 		writeResult(w, &v.res[p.first])
 	case p.release != nil && v.res[p.first].Status == wire.Failed:
 		w.Error(p.release.ReleaseError(errOfResult(&v.res[p.first])))

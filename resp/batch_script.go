@@ -43,7 +43,7 @@ func (v *batcher) addScript(s *Server, c *Conn, cmd *Command, args [][]byte) {
 		return
 	}
 	v.ops = append(v.ops, op)
-	v.enqueue(pending{cmd: cmd, args: args, onlyStores: e.onlyStores()}, len(v.ops)-1)
+	v.enqueue(pending{cmd: cmd, args: args, isScript: true, onlyStores: e.onlyStores()}, len(v.ops)-1)
 }
 
 // slotUses says which slots the open batch uses. It is filled only for a batch that has a script and something else.

@@ -119,12 +119,13 @@ func TestTheSlowLogNamesCalls(t *testing.T) {
 		{"SLOWLOG LEN", ":0"},
 		{"CONFIG SET slowlog-log-slower-than 0", "+OK"},
 		{"SET k v", "+OK"}, {"MSET a 1 b " + long, "+OK"}, {"OBJECT ENCODING k", `"embstr"`}, {"ECHO x", `"x"`},
-		{"CONFIG SET slowlog-log-slower-than -1", "+OK"},
 	})
+	c.ask("BLPOP list 0.001")
+	c.ask("CONFIG SET slowlog-log-slower-than -1")
 	got := c.ask("SLOWLOG GET -1")
 	for _, want := range []string{
-		`["set" "k" "v"]`, `["mset" "a" "1" "b" "` + long[:slowLength] + `... (5 more bytes)"]`,
-		`["object" "encoding" "k"]`, `["ECHO" "x"]`,
+		`["SET" "k" "v"]`, `["MSET" "a" "1" "b" "` + long[:slowLength] + `... (5 more bytes)"]`,
+		`["OBJECT" "ENCODING" "k"]`, `["ECHO" "x"]`, `["BLPOP" "list" "0.001"]`,
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%s is not in %s", want, got)

@@ -153,7 +153,7 @@ func TestTheDatabaseIsTheConnections(t *testing.T) {
 		}
 	}
 	c.dialogue([]cmdCase{{"CONFIG SET slowlog-log-slower-than 0", "+OK"}, {"GET a", "nil"}})
-	if got := c.ask("SLOWLOG GET"); !strings.Contains(got, `["get" "a"]`) {
+	if got := c.ask("SLOWLOG GET"); !strings.Contains(got, `["GET" "a"]`) {
 		t.Errorf("SLOWLOG: %s", got)
 	}
 	c.dialogue([]cmdCase{{"SET a 1", "+OK"}, {"RESET", "+RESET"}, {"GET a", "nil"}})

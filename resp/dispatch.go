@@ -176,7 +176,9 @@ func (s *Server) runHandler(c *Conn, cmd *Command, args [][]byte) {
 	} else {
 		c.outsideLoop(func() { cmd.Run(s, c, args, &c.w) })
 	}
-	if !cmd.Has(FlagBlocking) {
+	if cmd.Has(FlagBlocking) {
+		s.timer.logSlow(c, cmd, args, 0) // waiting is not slowness, so only a log of all calls shows it
+	} else {
 		s.timer.record(c, cmd, args, time.Since(began))
 	}
 }

@@ -31,13 +31,5 @@ func lockRelease(s *Server, c *Conn, cmd *Command, args [][]byte) (p *script.Pro
 func (v *batcher) addLockRelease(session plan.Session, cmd *Command, p *script.Program, args [][]byte) {
 	first := len(v.ops)
 	v.add(session.KeyOp(types.Release, args[3], args[4:]), types.Single)
-	v.enqueue(pending{cmd: cmd, release: p}, first)
-}
-
-// releaseArgs returns the arguments of a lock release that precede its key.
-func (p *pending) releaseArgs() [][]byte {
-	if p.cmd.Data.Code == evalCode {
-		return [][]byte{p.release.Text, []byte("1")}
-	}
-	return [][]byte{[]byte(p.release.SHA), []byte("1")}
+	v.enqueue(pending{cmd: cmd, args: args, release: p}, first)
 }
