@@ -1,6 +1,9 @@
 package types
 
-import "bytes"
+import (
+	"bytes"
+	"math"
+)
 
 func listLen(c *Call) {
 	if l, ok := c.list(true); ok {
@@ -103,6 +106,8 @@ func (c *Call) search() (s search, ok bool) {
 			c.fail(errNotInteger)
 		case Is(args[0], "rank") && n == 0:
 			c.fail(errZeroRank)
+		case Is(args[0], "rank") && n == math.MinInt64:
+			c.fail(errNotNegatable)
 		case Is(args[0], "rank"):
 			s.rank = n
 			continue

@@ -27,6 +27,7 @@ func TestLists(t *testing.T) {
 		lindex l 1 => "z"
 		lpos l c => 2
 		lpos l c rank 2 => (nil)
+		lpos l c rank -9223372036854775808 => ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807
 		lpos l c rank 0 => ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list
 		lrem l 0 z => 1
 		ltrim l 1 1 => OK
