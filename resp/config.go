@@ -47,6 +47,7 @@ var fixedParameters = []struct{ name, value string }{
 	{"cluster-announce-human-nodename", ""},
 	{"cluster-enabled", "yes"},
 	{"cluster-require-full-coverage", "no"},
+	{"daemonize", "no"},
 	{"databases", strconv.Itoa(ring.Databases)},
 	{"dir", ""},
 	{"hide-user-data-from-log", "no"},
@@ -56,8 +57,11 @@ var fixedParameters = []struct{ name, value string }{
 	{"min-replicas-to-write", "0"},
 	{"port", "0"},
 	{"replica-read-only", "no"},
+	{"replicaof", ""},
+	{"sanitize-dump-payload", "yes"},
 	{"save", ""},
 	{"slave-read-only", "no"},
+	{"slaveof", ""},
 	{"tcp-keepalive", "0"},
 }
 
