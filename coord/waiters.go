@@ -116,6 +116,21 @@ func (m *Waiters) Wait(now int64, what types.Wait) (id uint64) {
 	return w.id
 }
 
+// Keys counts the distinct keys that this node's clients wait for, and those of them that a consumer group waits for.
+func (m *Waiters) Keys() (all, ofGroups int) {
+	keys, groupKeys := map[string]bool{}, map[string]bool{}
+	for _, w := range m.waiters {
+		for i := range w.subs {
+			key := string(w.subs[i].Key)
+			keys[key] = true
+			if w.rivals != "" {
+				groupKeys[key] = true
+			}
+		}
+	}
+	return len(keys), len(groupKeys)
+}
+
 // Missed reports that a client's command found nothing on its turn, or was refused, and that the client keeps waiting.
 // A turn that arrived while the command ran may be for a later write, so it gets a run of its own.
 func (m *Waiters) Missed(now int64, id uint64, refused bool) {

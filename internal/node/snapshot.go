@@ -24,6 +24,7 @@ func (x *executor) fillStatus(st *stats.Status) {
 	st.Coord, st.Sync, st.Compare = m.Coord.Stats, m.Syncer.Stats, m.Comparer.Stats
 	st.Handoff, st.GC, st.Close = m.Keeper.Stats, m.Collector.Stats, m.Retirer.Stats
 	st.CompareAgeMs, st.CompareDue = m.Comparer.Age(now), m.Comparer.Due(now)
+	st.BlockingKeys, st.BlockingGroupKeys = x.blocked.waiters.Keys()
 
 	topics := x.relay.topics
 	st.Relay, st.Channels = topics.Stats, topics.Count(pubsub.Channel)

@@ -80,6 +80,8 @@ type Status struct {
 	Relay                             pubsub.Stats // messages between nodes
 	Channels, Patterns, ShardChannels int          // with a subscriber on any node
 
+	BlockingKeys, BlockingGroupKeys int // that this node's clients wait for: in any command, and in XREADGROUP
+
 	MaxClients, MaxMemory int64
 	Server                *resp.Stats // live counters of the RESP server
 

@@ -27,6 +27,10 @@ var table = []metric{
 		func(s *Status) any { return s.Clients().Watching }},
 	{"clients", "total_watched_keys", gauge, "Distinct keys that this node's clients WATCH.",
 		func(s *Status) any { return s.Clients().WatchedKeys }},
+	{"clients", "total_blocking_keys", gauge, "Distinct keys that this node's blocked clients wait for.",
+		func(s *Status) any { return s.BlockingKeys }},
+	{"clients", "total_blocking_keys_on_nokey", gauge, "Distinct keys that XREADGROUP waits for.",
+		func(s *Status) any { return s.BlockingGroupKeys }},
 
 	{"memory", "used_memory", size, "Live heap after the last Go garbage collection.",
 		func(s *Status) any { return s.Process().Used }},

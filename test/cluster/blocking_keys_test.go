@@ -1,0 +1,33 @@
+package cluster
+
+import (
+	"sync"
+	"testing"
+	"time"
+)
+
+func TestInfoCountsTheKeysThatClientsWaitFor(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		c := clients(w.three())[0]
+		expect := func(want string) {
+			t.Helper()
+			got := infoField(t, c, "clients", "total_blocking_keys") + " " +
+				infoField(t, c, "clients", "total_blocking_keys_on_nokey")
+			if got != want {
+				t.Errorf("all keys and those of groups: got %s, want %s", got, want)
+			}
+		}
+		do(t, c, "XGROUP", "CREATE", "stream", "group", "$", "MKSTREAM")
+		var blocked sync.WaitGroup
+		for _, args := range [][]any{
+			{"BLPOP", "a", "b", 1}, {"BLPOP", "b", 1}, {"XREAD", "BLOCK", 1000, "STREAMS", "stream", "$"},
+			{"XREADGROUP", "GROUP", "group", "me", "BLOCK", 1000, "STREAMS", "stream", ">"},
+		} {
+			blocked.Go(func() { c.Do(background, args...) }) // each times out
+		}
+		time.Sleep(500 * time.Millisecond)
+		expect("3 1")
+		blocked.Wait()
+		expect("0 0")
+	})
+}
