@@ -112,6 +112,7 @@ func serverFields(s *Server) []InfoField {
 	up := s.Now().Sub(s.Started())
 	return []InfoField{
 		{"redis_version", s.RedisVersion().String()},
+		{"redis_git_sha1", "00000000"}, // as in a Redis that was built from a release archive
 		{"redis_mode", "cluster"},
 		{"shoal_version", ShoalVersion},
 		{"go_version", runtime.Version()},
