@@ -73,8 +73,13 @@ func runCommandGetKeys(s *Server, _ *Conn, args [][]byte, w *Writer) {
 		w.Error(errKeysArity)
 		return
 	}
-	keys := cmd.keysOf(call)
-	if len(keys) == 0 && !cmd.Has(FlagNoMandatoryKeys) {
+	keys, uncounted := cmd.keysOf(call), 0
+	if cmd.Data != nil && cmd.Data.Keys.Counted > 0 { // with an invalid count, only keys such as a destination remain
+		fixed := cmd.Data.Keys
+		fixed.Counted = 0
+		uncounted = len(fixed.Of(call))
+	}
+	if len(keys) == uncounted && !cmd.Has(FlagNoMandatoryKeys) {
 		w.Error("ERR Invalid arguments specified for command")
 		return
 	}

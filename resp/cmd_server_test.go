@@ -43,6 +43,8 @@ func TestCommandSubcommands(t *testing.T) {
 		{"COMMAND GETKEYS MSET a 1 b 2", `["a" "b"]`},
 		{"COMMAND GETKEYS DEL a b c", `["a" "b" "c"]`},
 		{"COMMAND GETKEYS VSET k c v", `["k"]`},
+		{"COMMAND GETKEYS ZINTERSTORE to 1 a", `["to" "a"]`},
+		{"COMMAND GETKEYS ZINTERSTORE to 9 a", "-ERR Invalid arguments specified for command"},
 		{"COMMAND GETKEYS nosuch k", "-ERR Invalid command specified"},
 		{"COMMAND GETKEYS CONFIG what", "-ERR Invalid command specified"},
 		{"COMMAND GETKEYS PING x", "-ERR The command has no key arguments"},
