@@ -8,41 +8,42 @@ import (
 	"strings"
 )
 
-// unit is one heading of the page, and what stands below it.
+// unit is what the page expects of one unit of the suite.
 type unit struct {
-	name   string
 	passed int      // tests that pass
-	of     int      // tests that pass with a redis-server
-	failed []string // tests that do not, by name
+	of     int      // tests that run
+	failed []string // the names of those that fail; a name that several tests share is listed for each
 }
 
 var (
-	heading = regexp.MustCompile(`^## ((?:unit|integration)/\S+): (\d+) of (\d+)$`)
-	failing = regexp.MustCompile("^- `(.+)`: \\S")
+	heading = regexp.MustCompile(`^### ((?:unit|integration)/\S+): (\d+) of (\d+)(?:, \d+ skipped)?$`)
+	failing = regexp.MustCompile("^- `(.+?)`: \\S")
 )
 
-// readPage reads what the page says of each unit. Every test that does not pass has to have its reason.
-func readPage(path string) (units []unit, err error) {
+// readPage reads the expected results by unit name. Every test that fails must be listed with a reason.
+func readPage(path string) (map[string]unit, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
+	units, current := map[string]unit{}, ""
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
 		if m := heading.FindStringSubmatch(line); m != nil {
-			u := unit{name: m[1]}
+			var u unit
 			u.passed, _ = strconv.Atoi(m[2]) // digits
 			u.of, _ = strconv.Atoi(m[3])
-			units = append(units, u)
-		} else if m := failing.FindStringSubmatch(line); m != nil && len(units) > 0 {
-			last := &units[len(units)-1]
-			last.failed = append(last.failed, m[1])
+			current, units[m[1]] = m[1], u
+		} else if m := failing.FindStringSubmatch(line); m != nil && current != "" {
+			u := units[current]
+			u.failed = append(u.failed, m[1])
+			units[current] = u
 		}
 	}
-	for _, u := range units {
+	for name, u := range units {
 		if u.of != u.passed+len(u.failed) {
-			return nil, fmt.Errorf("%s: %s has %d tests of which %d pass, but %d are listed",
-				path, u.name, u.of, u.passed, len(u.failed))
+			return nil, fmt.Errorf("%s: %s has %d tests of which %d pass, but %d failures are listed",
+				path, name, u.of, u.passed, len(u.failed))
 		}
 	}
 	return units, nil

@@ -3,50 +3,81 @@ package main
 import (
 	"os"
 	"path/filepath"
-	"slices"
+	"reflect"
 	"testing"
 )
 
-// What runtest prints, shortened. Failures come twice.
-const printed = "\x1b[0;32;49m[ok]\x1b[0m: SET and GET (3 ms)\n[\x1b[0;32;49mok\x1b[0m]: [ok] is part of a " +
-	"name (1 ms)\n" +
-	"[\x1b[0;36;49mignore\x1b[0m]: MOVE: Not supported on singledb\n[\x1b[0;33;49mskip\x1b[0m]: BUSY\n" +
-	"[\x1b[0;31;49merr\x1b[0m]: INCR in tests/unit/type/incr.tcl\nExpected '1'\n[1/1 \x1b[0;33;49mdone\x1b[0m]: " +
-	"unit/type/incr (1 seconds)\n" +
-	"\n!!! WARNING The following tests failed:\n\n*** [\x1b[0;31;49merr\x1b[0m]: INCR in tests/unit/type/incr.tcl\n"
+// printed has one line of each kind that runtest prints. It repeats failures at its end.
+const printed = "[\x1b[0;32;49mok\x1b[0m]: [ok] is part of a name (1 ms)\n" + `[ok]: GET (0 ms)
+[ignore]: MOVE: Not supported on singledb
+[ignore]: test {Reload} {: Tag: needs:debug denied
+[ignore]: Tag: needs:debug denied
+[skip]: A test that hung before
+[err]: INCR in a loop in tests/unit/type/incr.tcl
+Expected '1'
+[err]: n option
+[TIMEOUT]: clients state report follows.
+sock55aa => (IN PROGRESS) A test that hangs
+[1/1 done]: unit/type/incr (1 seconds)
 
-func TestTheOutputIsRead(t *testing.T) {
-	r := readResult(printed)
-	if r.passed != 2 || !r.done || !slices.Equal(r.failed, []string{"err: INCR in tests/unit/type/incr.tcl"}) {
-		t.Errorf("%+v", r)
+*** [err]: INCR in a loop in tests/unit/type/incr.tcl
+`
+
+func TestReadResult(t *testing.T) {
+	want := result{
+		passed: 2, failed: []string{"A test that hung before", "INCR in a loop"},
+		skipped: map[string]int{"Not supported on singledb": 1, "Tag: needs:debug denied": 1},
+		errors:  []string{"n option"}, hung: "A test that hangs", done: true,
 	}
-	for _, x := range []struct {
-		r     result
-		u     unit
+	got := readResult(printed)
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %#v, want %#v", got, want)
+	}
+	if text := got.String(); text != "2 of 4, 2 skipped" {
+		t.Errorf("the summary is %q", text)
+	}
+}
+
+func TestRegressions(t *testing.T) {
+	page := unit{passed: 3, of: 4, failed: []string{"known"}}
+	for name, c := range map[string]struct {
+		result
 		worse bool
 	}{
-		{result{passed: 3, done: true}, unit{passed: 3}, false},
-		{result{passed: 2, done: true}, unit{passed: 3}, true},
-		{result{passed: 3}, unit{passed: 3}, true},
-		{result{passed: 3, done: true, failed: []string{"x"}}, unit{passed: 3}, true},
+		"as listed":             {result{passed: 3, failed: []string{"known"}, done: true}, false},
+		"better":                {result{passed: 4, done: true}, false},
+		"another failure":       {result{passed: 3, failed: []string{"new"}, done: true}, true},
+		"a test did not run":    {result{passed: 2, done: true}, true},
+		"unfinished":            {result{passed: 4}, true},
+		"error between tests":   {result{passed: 4, errors: []string{"x"}, done: true}, true},
+		"a namesake also fails": {result{passed: 2, failed: []string{"known", "known"}, done: true}, true},
 	} {
-		if x.r.worse(x.u) != x.worse {
-			t.Errorf("%+v beside %+v", x.r, x.u)
+		if found := c.regressions(page); (found != nil) != c.worse {
+			t.Errorf("%s: regressions are %q", name, found)
 		}
 	}
 }
 
-// The page that the command goes by when nobody says another.
-func TestThePageIsWhole(t *testing.T) {
+func TestThePageExplainsEveryFailure(t *testing.T) {
 	units, err := readPage("../../../docs/reference/redis-suite.md")
 	if err != nil || len(units) < 10 {
 		t.Fatalf("%d units: %v", len(units), err)
 	}
 	short := filepath.Join(t.TempDir(), "page.md")
-	if err := os.WriteFile(short, []byte("## unit/scan: 2 of 4\n\n- `SCAN`: why\n"), 0o600); err != nil {
+	if err := os.WriteFile(short, []byte("### unit/scan: 2 of 4, 1 skipped\n\n- `SCAN`: why\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := readPage(short); err == nil {
-		t.Error("a test fails that is not listed, and nobody says so")
+		t.Error("a page that omits a failure is accepted")
+	}
+}
+
+func TestAnEditNeedsItsText(t *testing.T) {
+	e := edit{file: "unit.tcl", old: "a", new: "b", count: 2}
+	if got, err := e.apply("a a a"); got != "b b a" || err != nil {
+		t.Errorf("got %q, %v", got, err)
+	}
+	if _, err := e.apply("a"); err == nil {
+		t.Error("the sources of another version are accepted")
 	}
 }

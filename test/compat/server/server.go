@@ -34,19 +34,19 @@ func Build(ctx context.Context, dir string) (program string, err error) {
 
 var errNoRedis = errors.New("redis-server is missing: install it (Debian: apt-get install redis-server)")
 
-// Redis starts a redis-server that keeps nothing. It has to be installed.
-func Redis(ctx context.Context, dir string, port int) (*Server, error) {
+// Redis starts a redis-server that keeps nothing, with any further arguments. It has to be installed.
+func Redis(ctx context.Context, dir string, port int, args ...string) (*Server, error) {
 	program, err := exec.LookPath("redis-server")
 	if err != nil {
 		return nil, errNoRedis
 	}
-	return RedisProgram(ctx, dir, program, port)
+	return RedisProgram(ctx, dir, program, port, args...)
 }
 
 // RedisProgram is Redis with a given program, which may also be valkey-server.
-func RedisProgram(ctx context.Context, dir, program string, port int) (*Server, error) {
-	return start(ctx, dir, []int{port}, program, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--save", "",
-		"--dir", dir)
+func RedisProgram(ctx context.Context, dir, program string, port int, args ...string) (*Server, error) {
+	fixed := []string{"--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--save", "", "--dir", dir}
+	return start(ctx, dir, []int{port}, program, append(fixed, args...)...)
 }
 
 // patience is the nodes' deadline: replies are compared here, not how soon they come, and the machine may be busy.
