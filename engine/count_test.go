@@ -1,7 +1,9 @@
 package engine
 
 import (
+	"encoding/binary"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"testing"
 
@@ -319,5 +321,17 @@ func TestAnUnchangedExpiryIsNotQueuedAgain(t *testing.T) {
 	set(t, s, 0, "key", "v", 0)
 	if n, expired := s.Count(0, 2_000_000), s.Expired(0, 2_000_000); n != 1 || expired != 0 {
 		t.Errorf("%d keys, and %d expired, after the TTL was removed", n, expired)
+	}
+}
+
+func TestTheCountOfHashesWithFieldTTLsIsSaved(t *testing.T) {
+	b := binary.AppendUvarint(binary.AppendUvarint(nil, 7), 1) // the log's sequence number, and one partition
+	b = new(counts).append(append(b, 5, 0))
+	saved, err := decodeCounts(append(b, 5, 2, 9))
+	if err != nil || !maps.Equal(saved.partitions[0].counts.fieldTTLs, map[int]int64{2: 9}) {
+		t.Fatalf("got %+v, error %v", saved, err)
+	}
+	if _, err := decodeCounts(append(b, 6, 2, 9)); err == nil {
+		t.Error("a count for an unknown partition is accepted")
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"shoal/engine"
 	"shoal/internal/admin"
 	"shoal/internal/causal"
 	"shoal/internal/member"
@@ -88,7 +89,7 @@ func (x *executor) fillKeyCounts(st *stats.Status, current *ring.Map) {
 		x.ticks.expired += expired
 		keys, expiring, ttl := x.store.CountDatabase(p, 0, now)
 		first.Keys, first.Expiring, totalTTL = first.Keys+keys, first.Expiring+expiring, totalTTL+ttl
-		first.FieldTTLs += x.store.CountFieldTTLs(p, 0)
+		first.FieldTTLs += engine.CountFieldTTLs(x.store.Store, p, 0)
 	}
 	st.Expired, first.AverageTTL = x.ticks.expired, totalTTL/max(1, first.Expiring)
 	st.ExpiredFields = x.ticks.reclaimer.fields
@@ -100,7 +101,7 @@ func (x *executor) fillKeyCounts(st *stats.Status, current *ring.Map) {
 			keys, expiring, ttl := x.store.CountDatabase(p, db, now)
 			st.Databases[db] = stats.DatabaseStatus{
 				Keys: share(keys), Expiring: share(expiring), AverageTTL: ttl / max(1, expiring),
-				FieldTTLs: share(x.store.CountFieldTTLs(p, db)),
+				FieldTTLs: share(engine.CountFieldTTLs(x.store.Store, p, db)),
 			}
 		}
 	}

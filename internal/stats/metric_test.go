@@ -79,7 +79,8 @@ func TestInfoMetricsAndStatusAgree(t *testing.T) {
 		{"stats", "evicted_keys:12", "evicted_keys", 12.0, "shoal_evicted_keys_total", 12},
 		{"stats", "instantaneous_input_kbps:2.00", "instantaneous_input_kbps", 2.0,
 			"shoal_instantaneous_input_bytes_per_second", 2048},
-		{"keyspace", "db0:keys=9,expires=4,avg_ttl=1500,subexpiry=0", "db*.avg_ttl", lasts, "shoal_keys_average_ttl_seconds", 1.5},
+		{"keyspace", "db0:keys=9,expires=4,avg_ttl=1500,subexpiry=0", "db*.avg_ttl", lasts,
+			"shoal_keys_average_ttl_seconds", 1.5},
 		{"ring", "ring_peer_b:up=1,clock_offset_ms=-3,link_broken=0", "ring_peer_*.clock_offset_ms",
 			map[string]float64{"b": -3, "c": 0}, "shoal_ring_peer_clock_offset_seconds", -0.003},
 		{"repair", "repair_hints_for_c:waiting=5,replayed=6,refused=0", "repair_hints_for_*.waiting",
@@ -110,7 +111,8 @@ func TestInfoMetricsAndStatusAgree(t *testing.T) {
 // INFO lists the databases that have keys at this node, as Redis does.
 func TestKeyspaceListsDatabasesWithKeys(t *testing.T) {
 	want := []resp.InfoField{
-		{Name: "db0", Value: "keys=9,expires=4,avg_ttl=1500,subexpiry=0"}, {Name: "db7", Value: "keys=2,expires=0,avg_ttl=0,subexpiry=0"},
+		{Name: "db0", Value: "keys=9,expires=4,avg_ttl=1500,subexpiry=0"},
+		{Name: "db7", Value: "keys=2,expires=0,avg_ttl=0,subexpiry=0"},
 	}
 	if got := keyspace(aStatus()); !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)

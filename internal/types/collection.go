@@ -66,26 +66,6 @@ func (e *elements) appendNames(b []byte) []byte {
 	return b
 }
 
-// nth returns the element at index i. No element may have been dropped since the collection was opened. The expired
-// fields of a large hash have an index too.
-func (e *elements) nth(i int) (name, value []byte) {
-	if !e.large && e.count < len(e.list) {
-		for name, value = range e.all {
-			if i--; i < 0 {
-				break
-			}
-		}
-		return name, value
-	}
-	if !e.large {
-		return e.list[i].name, e.list[i].value
-	}
-	for name, value = range e.big.From(i) {
-		break
-	}
-	return name, value
-}
-
 // replaceBy overwrites the key with a collection and replies with its number of elements. An empty collection deletes
 // the key.
 func (c *Call) replaceBy(k causal.Kind, e *elements, class Events, event string) {

@@ -129,7 +129,7 @@ func tooMany(e *elements, n int64, sizeOf func(name, value []byte) int) bool {
 // repeating yields n random elements, each drawn independently.
 func (c *Call) repeating(e *elements, n int) iter.Seq2[[]byte, []byte] {
 	draw := drawer{e}.draw
-	if e.large && n > e.len() || (drawer{e}).mostlyExpired() { // one walk of the tree costs less than a search for each draw
+	if e.large && n > e.len() || (drawer{e}).mostlyExpired() { // one walk costs less than a search for each draw
 		all := make([][2][]byte, 0, e.len())
 		for name, value := range e.all {
 			all = append(all, [2][]byte{name, value})
@@ -150,6 +150,26 @@ type drawer struct{ *elements }
 
 // mostlyExpired reports whether a random index would usually be that of an expired field.
 func (e drawer) mostlyExpired() bool { return e.big.expired > 3*e.len() }
+
+// nth returns the element at index i. No element may have been dropped since the collection was opened. The expired
+// fields of a large hash have an index too.
+func (e drawer) nth(i int) (name, value []byte) {
+	if !e.large && e.count < len(e.list) {
+		for name, value = range e.all {
+			if i--; i < 0 {
+				break
+			}
+		}
+		return name, value
+	}
+	if !e.large {
+		return e.list[i].name, e.list[i].value
+	}
+	for name, value = range e.big.From(i) {
+		break
+	}
+	return name, value
+}
 
 // draw returns a random element of a collection that is not empty.
 func (e drawer) draw() (name, value []byte) {
@@ -189,7 +209,7 @@ func (c *Call) some(e *elements, n int, yield func(name, value []byte) bool) {
 			return
 		}
 		for _, i := range c.places(left, n) {
-			if !yield(e.nth(i)) {
+			if !yield(drawer{e}.nth(i)) {
 				return
 			}
 		}
