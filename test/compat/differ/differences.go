@@ -44,6 +44,8 @@ var differences = []*difference{
 	meant(`h(p?expire.*|p?ttl|persist|getex|setex|getdel)`, `-(ERR|WRONGTYPE) .*`, `-(ERR|WRONGTYPE) .*`,
 		"the errors of hash field expiry are those of Redis").from(valkey9),
 	meant(`h[gs]etex`, `-ERR .*`, `.*`, "options may follow the fields, as in Redis 8").from(valkey9).ends(),
+	meant(`lset`, `\+OK`, `-ERR index out of range.*`, "an index near the smallest integer does not wrap around").
+		with(`.* -922337203685477580\d .*`).ends(),
 	meant(`lcs`, `.*`, `-ERR Insufficient memory, transient memory for LCS .*`,
 		"LCS of long strings: the limit goes by proto-max-bulk-len, which is lower"),
 }
