@@ -10,6 +10,7 @@ import (
 	"shoal/internal/rdb"
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 // In some worlds clients send random single-key commands, alone or in chains, to keys of any type. The arguments only
@@ -85,9 +86,10 @@ type reference struct {
 	call    types.Call
 }
 
-func newReference() *reference {
+func newReference(level ring.Level) *reference {
 	return &reference{
-		rows: map[string]causal.Row{}, replica: causal.Replica{ActorID: 1}, call: types.Call{Rules: &types.Rules{}},
+		rows: map[string]causal.Row{}, replica: causal.Replica{ActorID: 1},
+		call: types.Call{Rules: &types.Rules{Level: level}},
 	}
 }
 

@@ -67,7 +67,7 @@ func startCommands(w *World) workload {
 	if !w.cfg.faults && !w.cfg.fulls && !w.cfg.contexts { // dots and contexts are the coordinators' own
 		s.reference = &singleCopy{
 			rows: map[string]causal.Row{}, replica: causal.Replica{ActorID: 1},
-			space: types.Space{Rules: &types.Rules{Scripts: w.newScripts(nil)}},
+			space: types.Space{Rules: &types.Rules{Scripts: w.newScripts(nil), Level: w.cfg.firstLevel(0)}},
 		}
 	}
 	return s

@@ -18,7 +18,7 @@ type model struct {
 func newModel(w *World) *model {
 	m := &model{w: w, live: map[string][]*fact{}, numbers: map[string]int64{}}
 	if w.cfg.anything || w.cfg.elements {
-		m.reference = newReference()
+		m.reference = newReference(w.cfg.firstLevel(0))
 	}
 	return m
 }
