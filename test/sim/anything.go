@@ -137,12 +137,28 @@ func alike(a, b types.Reply, chain bool) bool {
 // same compares replies. What is left of an expiry may differ by clocks and by the time that an answer takes, and the
 // order of elements by who wrote them.
 func same(a, b types.Reply) bool {
-	near := a.Int == b.Int || min(a.Int, b.Int) > 900 && max(a.Int, b.Int)-min(a.Int, b.Int) < 10_000
 	if a.Form == types.Tree && b.Form == types.Tree {
-		return unordered(a.Value) == unordered(b.Value)
+		x, y := integersIn(a.Value), integersIn(b.Value)
+		return unordered(a.Value) == unordered(b.Value) || len(x) > 0 && slices.EqualFunc(x, y, nearTTL)
 	}
-	return a.Form == b.Form && near && (string(a.Value) == string(b.Value) || sameDump(a.Value, b.Value)) &&
-		a.Err == b.Err
+	return a.Form == b.Form && nearTTL(a.Int, b.Int) &&
+		(string(a.Value) == string(b.Value) || sameDump(a.Value, b.Value)) && a.Err == b.Err
+}
+
+// nearTTL reports whether two integers are equal, or may be the same TTL at slightly different times.
+func nearTTL(a, b int64) bool { return a == b || min(a, b) > 900 && max(a, b)-min(a, b) < 10_000 }
+
+// integersIn returns the elements of an array of integers, such as the reply of HTTL, and nil for any other reply.
+func integersIn(tree []byte) (list []int64) {
+	_, elements, _ := strings.Cut(string(tree), "\r\n")
+	for line := range strings.FieldsSeq(elements) {
+		n, err := strconv.ParseInt(line[1:], 10, 64)
+		if line[0] != ':' || err != nil {
+			return nil
+		}
+		list = append(list, n)
+	}
+	return list
 }
 
 // sameDump reports whether two answers of DUMP have the same hash, set or sorted set.

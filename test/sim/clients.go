@@ -364,6 +364,9 @@ func (w *World) released(c *client) {
 // disconnected: the node of these operations is gone, and the client will not know what became of them.
 func (w *World) disconnected(n *node) {
 	for _, op := range w.ops {
+		if op.node == n.index && op.code == types.Reclaim && !op.done { // it has no client
+			op.done, op.status = true, wire.Uncertain
+		}
 		if op.node == n.index && op.begun > 0 && !op.done && op.client != nil {
 			op.done, op.status = true, wire.Uncertain
 			if w.sequence != nil {
