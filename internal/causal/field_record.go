@@ -86,13 +86,13 @@ func (t fieldTTL) over(u fieldTTL) bool {
 	return ttl{at: t.deadline, hlc: t.setAt}.over(ttl{at: u.deadline, hlc: u.setAt})
 }
 
-// reaches reports whether the TTL of the version y applies to the value x of the same field. A TTL never reaches a
-// plain write that its command had not seen, but it does reach increments of the value that it saw.
-func (y *element) reaches(x *element) bool {
-	if y.isChange() && x.hlc <= binary.BigEndian.Uint64(y.added[valueBytes:]) {
+// reaches reports whether the version's TTL applies to a value of the same field. A TTL never reaches a plain write
+// that its command had not seen, but it does reach increments of the value that it saw.
+func (x *element) reaches(value *element) bool {
+	if x.isChange() && value.hlc <= binary.BigEndian.Uint64(x.added[valueBytes:]) {
 		return true
 	}
-	return y.form() >= formCounted && x.sum() != nil && x.lineage() == y.lineage()
+	return x.form() >= formCounted && value.sum() != nil && value.lineage() == x.lineage()
 }
 
 // orphaned is the deadline, long ago, of a TTL change whose value was concurrently removed.

@@ -90,10 +90,25 @@ type namedField struct {
 
 // withoutExpiredHash returns versions without those of a hash whose fields have all expired at now.
 func withoutExpiredHash(versions []Version, now int64) []Version {
-	if !flatDeadlines(versions, now).AllBy(now) {
+	if beforeAllDeadlines(versions, now) || !flatDeadlines(versions, now).AllBy(now) {
 		return versions
 	}
 	return slices.DeleteFunc(slices.Clone(versions), func(v Version) bool { return v.Kind == KindHash })
+}
+
+// beforeAllDeadlines reports whether a hash has a value, and no version states a deadline up to now. That is the usual
+// case, which needs no merging.
+func beforeAllDeadlines(versions []Version, now int64) (hasValue bool) {
+	for i := range versions {
+		if v := &versions[i]; v.Kind == KindHash {
+			_, x := v.element()
+			if at := x.ownTTL().deadline; at != 0 && at <= now {
+				return false
+			}
+			hasValue = hasValue || x.isValueAt(now)
+		}
+	}
+	return hasValue
 }
 
 // ExpiredFields returns the dots of all versions of a flat row's fields that have expired at now, and how many of these

@@ -167,3 +167,23 @@ func TestABombIsRefused(t *testing.T) {
 		t.Errorf("they took %d MB", (after.TotalAlloc-before.TotalAlloc)>>20)
 	}
 }
+
+func TestHashesWithFieldTTLs(t *testing.T) {
+	want := Value{Kind: Hash, Items: [][]byte{{'a'}, {'1'}, {'b'}, {'2'}}, Deadlines: []int64{0, 300}}
+	for name, dump := range map[string][]byte{
+		"own": want.Append(nil),
+		"listpack": seal([]byte("\x19\x2c\x01\x00\x00\x00\x00\x00\x00\x16\x16\x00\x00\x00\x06\x00"+
+			"\x81a\x02\x01\x01\x00\x01\x81b\x02\x02\x01\xc1\x2c\x02\xff"), 0, deadlinesVersion),
+		"Valkey": seal([]byte("\x16\x02\x01a\x011\xff\xff\xff\xff\xff\xff\xff\xff"+
+			"\x01b\x012\x2c\x01\x00\x00\x00\x00\x00\x00"), 0, 80),
+	} {
+		if got, err := Decode(dump); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %+v, error %v", name, got, err)
+		}
+		for cut := 1; cut < len(dump)-footer; cut++ {
+			if _, err := Decode(seal(dump[:cut:cut], 0, deadlinesVersion)); err == nil {
+				t.Errorf("%s: the first %d bytes are accepted", name, cut)
+			}
+		}
+	}
+}
