@@ -21,7 +21,7 @@ func (v Version) String() string { return fmt.Sprintf("%d.%d.%d", v.Major, v.Min
 // LatestVersion is the version of Redis whose behavior scripts get.
 var LatestVersion = Version{7, 4, 1}
 
-// timeless is the Host of a Machine that has none. Its clock stands still.
+// timeless is the default Host. It reports LatestVersion, and os.clock always returns 0.
 type timeless struct{}
 
 func (timeless) RedisVersion() Version { return LatestVersion }
