@@ -5,18 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 )
-
-const askTimeout = 10 * time.Second
 
 // ringCommand runs RING on any member. It takes the same arguments as RING does in redis-cli.
 func ringCommand() *cobra.Command {
@@ -136,91 +130,3 @@ func pingCommand() *cobra.Command {
 	}
 	return c
 }
-
-// nodeClient sends commands to one node.
-type nodeClient struct {
-	flags *pflag.FlagSet // the flags that the environment may set
-
-	at, user, password, keyfile string
-	secured                     clientTLS
-}
-
-// addClientFlags adds the connection flags to a command. Flags that are added later are not read from the environment,
-// where SHOAL_TIMEOUT and SHOAL_NODES belong to other commands.
-func addClientFlags(c *cobra.Command) *nodeClient {
-	a, f := &nodeClient{flags: pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)}, c.Flags()
-	f.StringVar(&a.at, "at", "127.0.0.1:6379", "client address of any node, `host:port`")
-	f.StringVar(&a.user, "as", "", "`user` to connect as (default: the default user)")
-	f.StringVar(&a.password, "requirepass", "", "client `password`")
-	f.StringVar(&a.keyfile, "requirepass-file", "", "`file` with the client password")
-	a.secured.add(f)
-	a.flags.AddFlagSet(f)
-	return a
-}
-
-// do runs a command on the node and returns its text reply.
-func (a *nodeClient) do(ctx context.Context, words ...any) (string, error) {
-	reply, err := a.call(ctx, words...)
-	if err != nil {
-		return "", err
-	}
-	return reply.Text()
-}
-
-// call runs a command on the node.
-func (a *nodeClient) call(ctx context.Context, words ...any) (*redis.Cmd, error) {
-	if err := fromEnvironment(a.flags); err != nil {
-		return nil, wrong(err)
-	}
-	passwords, err := a.passwords()
-	if err != nil {
-		return nil, err
-	}
-	tls, err := a.secured.client()
-	if err != nil {
-		return nil, wrong(err)
-	}
-	var reply *redis.Cmd
-	for _, password := range passwords {
-		client := redis.NewClient(&redis.Options{
-			Addr: a.at, TLSConfig: tls, Protocol: 2, Username: a.user, Password: password, MaxRetries: -1,
-			ReadTimeout: askTimeout, ContextTimeoutEnabled: true, DisableIdentity: true,
-		})
-		reply = client.Do(ctx, words...)
-		_ = client.Close() // the reply is complete
-		if !redis.HasErrorPrefix(reply.Err(), "WRONGPASS") {
-			break
-		}
-	}
-	switch err := reply.Err(); {
-	case err == nil:
-		return reply, nil
-	case strings.HasPrefix(err.Error(), "NOAUTH"):
-		return nil, nodeError{"the node needs a password: add --requirepass-file FILE", err}
-	default:
-		return nil, nodeError{strings.TrimPrefix(err.Error(), "ERR "), err}
-	}
-}
-
-// passwords returns the passwords to try. Nodes before 0.3.0 take a byte order mark or trailing white space in the file
-// as part of the password.
-func (a *nodeClient) passwords() ([]string, error) {
-	if a.password != "" {
-		return []string{a.password}, nil
-	}
-	password, err := passwordFile(a.keyfile, slog.New(slog.DiscardHandler))
-	if err != nil {
-		return nil, err
-	}
-	raw, err := secretFile(a.keyfile)
-	return slices.Compact([]string{password, string(raw)}), err
-}
-
-// nodeError is a failure to run a command on a node, worded for the operator.
-type nodeError struct {
-	text  string
-	cause error
-}
-
-func (e nodeError) Error() string { return e.text }
-func (e nodeError) Unwrap() error { return e.cause }

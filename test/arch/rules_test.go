@@ -16,12 +16,12 @@ const module = "shoal"
 // The top floor is cmd/* and test/*. Nothing under test is imported, with two exceptions: packages under test import
 // each other, and the binary may carry the simulator (topFloor).
 var floors = [][]string{
-	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm"},
+	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm", "internal/progress"},
 	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua"},
 	{"internal/types", "internal/lua/stdlib"},
-	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure"},
+	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot"},
 	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format", "resp/plan", "resp/proto",
-		"internal/evict", "internal/durable"},
+		"internal/evict", "internal/durable", "internal/remote"},
 	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip"},
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy"},
 	{"engine", "handoff"},
@@ -42,7 +42,7 @@ var pure = []string{
 	"internal/discovery", "resp/plan", "internal/lua", "internal/lua/libm", "internal/lua/stdlib",
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
-	"antientropy", "internal/member", "internal/evict", "internal/durable",
+	"antientropy", "internal/member", "internal/evict", "internal/durable", "internal/snapshot",
 }
 
 // impureImports are the standard packages a pure package must not import, each with everything below it.
