@@ -120,10 +120,10 @@ var backPointers = []string{
 	"types.elements -> types.Call",
 }
 
-// sleepers are the folders whose tests may call time.Sleep: chaos and the benchmark coldreads wait for real processes,
+// sleepers are the folders whose tests may call time.Sleep: chaos, migration and coldreads wait for real processes,
 // and all of cluster runs in testing/synctest bubbles, where time is virtual. Elsewhere a sleeping test is slow and
 // flaky at once, except in a file that imports testing/synctest or test/bubble itself.
-var sleepers = []string{"test/chaos", "test/cluster", "test/bench/coldreads"}
+var sleepers = []string{"test/chaos", "test/cluster", "test/bench/coldreads", "test/migration"}
 
 // bubbles is the one package that may call synctest.Test, which by itself crashes the race detector now and then.
 const bubbles = "test/bubble"
