@@ -19,10 +19,12 @@ var floors = [][]string{
 	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm", "internal/progress"},
 	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua"},
 	{"internal/types", "internal/lua/stdlib"},
-	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot"},
+	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot",
+		"internal/migrate/rewrite"},
 	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format", "resp/plan", "resp/proto",
 		"internal/evict", "internal/durable", "internal/remote"},
-	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip"},
+	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip",
+		"internal/migrate/apply"},
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy"},
 	{"engine", "handoff"},
 	{"internal/member", "internal/stats", "internal/catalog"},
@@ -43,6 +45,7 @@ var pure = []string{
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
 	"antientropy", "internal/member", "internal/evict", "internal/durable", "internal/snapshot",
+	"internal/migrate/rewrite",
 }
 
 // impureImports are the standard packages a pure package must not import, each with everything below it.
