@@ -61,9 +61,6 @@ func runSave(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 	}
 }
 
-// runLastSave replies with the current time, like rdb_last_save_time in INFO: acknowledged writes are in the log.
-func runLastSave(s *Server, _ *Conn, _ [][]byte, w *Writer) { w.Int(s.Now().Unix()) }
-
 func runDBSize(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 	n, res := c.backend.DBSize(c.DB())
 	writeCount(w, n, res)

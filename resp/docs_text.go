@@ -270,7 +270,7 @@ var docs = map[string]types.Help{
 			{Name: "numlocal", Kind: "integer"}, {Name: "numreplicas", Kind: "integer"},
 			{Name: "timeout", Kind: "integer"},
 		}},
-	"lastsave": {Summary: "Returns the current time, because writes are saved continuously", Since: "1.0.0",
+	"lastsave": {Summary: "Returns the Unix time of the cluster's last backup or BGSAVE", Since: "1.0.0",
 		Group: groupServer, Complexity: constant, ACL: []string{"admin", "dangerous"}},
 	"save": {Summary: "Waits until all of this node's data is on disk", Since: "1.0.0", Group: groupServer,
 		Complexity: constant},

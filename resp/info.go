@@ -195,7 +195,7 @@ func humanBytes(n int64) string {
 }
 
 // persistenceFields report that no snapshot or rewrite is running or needed, because acknowledged writes are in the
-// log. The last save is always now, so that monitoring does not alert on its age.
+// log.
 func persistenceFields(s *Server) []InfoField {
 	loading := "0"
 	if s.Backend().Ready() != "" {
@@ -206,7 +206,7 @@ func persistenceFields(s *Server) []InfoField {
 		{"async_loading", "0"},
 		{"rdb_changes_since_last_save", "0"},
 		{"rdb_bgsave_in_progress", "0"},
-		{"rdb_last_save_time", itoa(s.Now().Unix())},
+		{"rdb_last_save_time", itoa(lastSave(s))},
 		{"rdb_last_bgsave_status", "ok"},
 		{"rdb_last_bgsave_time_sec", "-1"},
 		{"rdb_current_bgsave_time_sec", "-1"},

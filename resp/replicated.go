@@ -10,8 +10,8 @@ import (
 	"errors"
 )
 
-// Users and function libraries are last-writer-wins maps, of which every node holds a full copy. Nodes exchange them as
-// JSON arrays of entries. This file has what the two maps share.
+// Users, function libraries and the times of saves are last-writer-wins maps, of which every node holds a full copy.
+// Nodes exchange them as JSON arrays of entries. This file has what the maps share.
 
 // revision is the part of an entry that decides which of two copies wins.
 type revision struct {

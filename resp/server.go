@@ -29,6 +29,7 @@ type Options struct {
 	Libraries   *Libraries  // nil: this server has its own
 	ScriptPeers ScriptPeers // nil: there are none
 	Users       *Users      // nil: this server has its own
+	Saves       *Saves      // nil: this server has its own
 	ACLFile     ACLFile     // nil: there is none
 
 	ScriptControl ScriptControl // nil: there are no other nodes
@@ -68,6 +69,9 @@ func (o *Options) fill() {
 	}
 	if o.Users == nil {
 		o.Users = NewUsers()
+	}
+	if o.Saves == nil {
+		o.Saves = new(Saves)
 	}
 	if o.ScriptPeers == nil {
 		o.ScriptPeers = noPeers{}

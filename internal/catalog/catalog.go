@@ -30,7 +30,10 @@ type Request struct {
 	Users       bool   `json:"Users,omitempty"`    // return all user entries
 	UserEntries []byte `json:"UserNews,omitempty"` // merge these user entries; the reply is empty or a Reply
 
-	Digests  bool        `json:"Digests,omitempty"`  // return a Reply with both digests
+	Saves       bool   `json:"Saves,omitempty"`       // return the times of the last saves
+	SaveEntries []byte `json:"SaveEntries,omitempty"` // merge these times; the reply is empty or a Reply
+
+	Digests  bool        `json:"Digests,omitempty"`  // return a Reply with the digests
 	SyncFrom ring.NodeID `json:"PullFrom,omitempty"` // fetch and merge this member's entries; return a Reply
 }
 
@@ -38,6 +41,7 @@ type Request struct {
 type Reply struct {
 	Users     string `json:"Users,omitempty"`
 	Libraries string `json:"Libraries,omitempty"`
+	Saves     string `json:"Saves,omitempty"`
 	Error     string `json:"Error,omitempty"`
 }
 
@@ -51,6 +55,7 @@ type Store interface {
 const (
 	metaLibraries = "libraries"
 	metaUsers     = "users"
+	metaSaves     = "saves"
 )
 
 // Peers is the catalog's access to the other members.
@@ -82,6 +87,7 @@ type Catalog struct {
 	ScriptCache *resp.Scripts
 	Functions   *resp.Libraries
 	Users       *resp.Users
+	Saves       *resp.Saves
 
 	ctx  context.Context
 	cfg  Config
@@ -90,21 +96,23 @@ type Catalog struct {
 
 var _ resp.ScriptPeers = (*Catalog)(nil)
 
-// Open loads the libraries and users from the store. Replication stops when ctx ends.
+// Open loads the libraries, users and times of saves from the store. Replication stops when ctx ends.
 func Open(ctx context.Context, cfg Config) (*Catalog, error) {
 	c := &Catalog{
-		ScriptCache: resp.NewScripts(), Functions: resp.NewLibraries(), Users: resp.NewUsers(), ctx: ctx, cfg: cfg,
+		ScriptCache: resp.NewScripts(), Functions: resp.NewLibraries(), Users: resp.NewUsers(), Saves: new(resp.Saves),
+		ctx: ctx, cfg: cfg,
 	}
-	if err := errors.Join(c.loadLibraries(), c.loadUsers()); err != nil {
+	if err := errors.Join(c.loadLibraries(), c.loadUsers(), c.loadSaves()); err != nil {
 		return nil, err
 	}
-	users, libraries := newUserSet(c.Users, cfg.LearnUsers), newLibrarySet(c.Functions)
+	users, libraries, saves := newUserSet(c.Users, cfg.LearnUsers), newLibrarySet(c.Functions), newSaveSet(c.Saves)
 	c.sync = replicator{
-		self: cfg.Self, peers: cfg.Peers, sets: []*replicatedSet{users, libraries},
+		self: cfg.Self, peers: cfg.Peers, sets: []*replicatedSet{users, libraries, saves},
 		timeout: max(minConfirmTimeout, 2*cfg.Timeout),
 	}
 	c.Users.Publish = func(entries []byte) error { return c.sync.publish(ctx, users, entries) }
 	c.Functions.Publish = func(entries []byte) error { return c.sync.publish(ctx, libraries, entries) }
+	c.Saves.Publish = func(entries []byte) error { return c.sync.publish(ctx, saves, entries) }
 	return c, nil
 }
 
@@ -132,6 +140,18 @@ func (c *Catalog) loadUsers() error {
 	return nil
 }
 
+func (c *Catalog) loadSaves() error {
+	raw, err := c.cfg.Store.Meta(metaSaves)
+	if err == nil {
+		err = c.Saves.Merge(raw)
+	}
+	if err != nil {
+		return fmt.Errorf("the time of the last backup is corrupt: %w", err)
+	}
+	c.Saves.Keep = func(all []byte) error { return c.cfg.Store.SetMeta(metaSaves, all) }
+	return nil
+}
+
 // Answer handles another member's request.
 func (c *Catalog) Answer(q Request) []byte {
 	switch {
@@ -143,8 +163,12 @@ func (c *Catalog) Answer(q Request) []byte {
 		return c.confirm(c.cfg.LearnUsers(q.UserEntries))
 	case q.LibraryEntries != nil:
 		return c.confirm(c.Functions.Merge(q.LibraryEntries))
+	case q.Saves:
+		return c.Saves.All()
+	case q.SaveEntries != nil:
+		return c.confirm(c.Saves.Merge(q.SaveEntries))
 	case q.Digests:
-		return Reply{Users: c.Users.Digest(), Libraries: c.Functions.Digest()}.encode()
+		return Reply{Users: c.Users.Digest(), Libraries: c.Functions.Digest(), Saves: c.Saves.Digest()}.encode()
 	case q.SyncFrom != 0:
 		return c.confirm(c.sync.pullFrom(c.ctx, q.SyncFrom))
 	case q.KillScripts, q.KillFunctions:
@@ -163,7 +187,7 @@ func (c *Catalog) Answer(q Request) []byte {
 	return nil
 }
 
-// confirm is the reply to a request that changes users or libraries.
+// confirm is the reply to a request that changes a replicated set.
 func (c *Catalog) confirm(err error) []byte {
 	if err != nil {
 		c.cfg.Log.Warn("cannot store users or function libraries from another node", "cause", err)
@@ -215,7 +239,7 @@ func (c *Catalog) Run() {
 	}
 }
 
-// Compare brings the users and libraries of this node and a member to the same state.
+// Compare brings the replicated sets of this node and a member to the same state.
 func (c *Catalog) Compare(peer ring.NodeID) {
 	if err := c.sync.compare(c.ctx, peer); err != nil && c.ctx.Err() == nil {
 		c.cfg.Log.Warn("cannot compare users and function libraries; will retry",

@@ -44,7 +44,7 @@ type entrySet interface {
 	MissingFrom(peer []byte) ([]byte, error)
 }
 
-// replicatedSet is the users or the libraries, with the requests that carry them.
+// replicatedSet is the users, the libraries or the times of saves, with the requests that carry them.
 type replicatedSet struct {
 	entrySet
 	merge    func(entries []byte) error
@@ -71,6 +71,15 @@ func newLibrarySet(libraries *resp.Libraries) *replicatedSet {
 		entrySet: libraries, merge: libraries.Merge, pull: Request{Libraries: true},
 		push:     func(entries []byte) Request { return Request{LibraryEntries: entries} },
 		digestIn: func(r Reply) string { return r.Libraries },
+		sending:  make(chan struct{}, 1),
+	}
+}
+
+func newSaveSet(saves *resp.Saves) *replicatedSet {
+	return &replicatedSet{
+		entrySet: saves, merge: saves.Merge, pull: Request{Saves: true},
+		push:     func(entries []byte) Request { return Request{SaveEntries: entries} },
+		digestIn: func(r Reply) string { return r.Saves },
 		sending:  make(chan struct{}, 1),
 	}
 }

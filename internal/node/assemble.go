@@ -117,6 +117,7 @@ func (n *Node) serverOptions(b *backend, commands *resp.Table) resp.Options {
 		Scripts:     n.catalog.ScriptCache,
 		Libraries:   n.catalog.Functions,
 		Users:       n.catalog.Users,
+		Saves:       n.catalog.Saves,
 		ACLFile:     n.opts.ACLFile,
 		ScriptPeers: n.catalog,
 		Commands:    commands,

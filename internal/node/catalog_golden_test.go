@@ -15,10 +15,11 @@ func TestCatalogRequestsKeepTheirJSON(t *testing.T) {
 		"Libraries": {Libraries: true}, "News": {LibraryEntries: []byte("[]")}, "Users": {Users: true},
 		"UserNews": {UserEntries: []byte("[]")}, "Digests": {Digests: true}, "PullFrom": {SyncFrom: 1<<63 + 1},
 		"KillScripts": {KillScripts: true}, "KillFunctions": {KillFunctions: true},
-		"OldestScript": {OldestScript: true},
+		"OldestScript": {OldestScript: true}, "Saves": {Saves: true}, "SaveEntries": {SaveEntries: []byte("[]")},
 	} {
 		pinJSON(t, corpus, name, request{Catalog: &q})
 	}
 	pinJSON(t, corpus, "reply", catalog.Reply{Users: "a", Libraries: "b", Error: "c"})
+	pinJSON(t, corpus, "reply with saves", catalog.Reply{Saves: "d"})
 	pinJSON(t, corpus, "script", resp.ScriptStatus{Name: "f", Command: [][]byte{[]byte("fcall")}, Millis: 7})
 }

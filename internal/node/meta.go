@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 )
 
-// Keys of the metaStore. They are part of the disk format. Package catalog has two more.
+// Keys of the metaStore. They are part of the disk format. Package catalog has three more.
 const (
 	metaIdentity     = "identity"
 	metaMap          = "map"

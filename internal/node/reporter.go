@@ -122,6 +122,9 @@ func (r *reporter) status() stats.Status {
 		Server: server.Stats(), MaxClients: settings.MaxClients.Load(), MaxMemory: settings.MaxMemory.Load(),
 		Clients: sync.OnceValue(server.Usage), Process: sync.OnceValue(stats.MeasureProcess),
 	}
+	if st.LastBackup, st.BackupAgeMs = server.Saves().Last(resp.SavedBackup), -1; st.LastBackup > 0 {
+		st.BackupAgeMs = max(0, server.Now().UnixMilli()-st.LastBackup)
+	}
 	st.R, st.W = r.config.tunables.quorums()
 	st.Rates, st.PeakMemory = r.exec.meter.read()
 	r.exec.fillStatus(&st)

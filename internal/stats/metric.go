@@ -27,6 +27,7 @@ type metric struct {
 var metricNames = map[string]string{
 	"db*.keys": "keys", "db*.expires": "keys_expiring", "db*.avg_ttl": "keys_average_ttl",
 	"db*.subexpiry":             "keys_with_field_ttls",
+	"last_backup_time":          "last_backup_timestamp_seconds",
 	"instantaneous_ops_per_sec": "instantaneous_commands_per_second",
 }
 

@@ -28,6 +28,9 @@ type Status struct {
 
 	PartitionsLost int // partitions that lost every replica in the last 24 hours
 
+	LastBackup  int64 // when the last good backup of the cluster began, unix ms; 0: there is none
+	BackupAgeMs int64 // how long ago that was; -1: there is none
+
 	Replicas       int // partition replicas of this node
 	ReplicasInSync int // those that are in sync
 

@@ -65,6 +65,10 @@ var table = []metric{
 		func(s *Status) any { return max(0, s.DiskBytes-s.LogBytes) }},
 	{"persistence", "disk_full", boolean, "1 if this node refuses writes because its disk is full.",
 		func(s *Status) any { return s.DiskFull }},
+	{"persistence", "last_backup_time", gauge, "Unix time at which the cluster's last good backup began; 0 if none.",
+		func(s *Status) any { return s.LastBackup / 1000 }},
+	{"persistence", "last_backup_age_ms", millis, "Age of the cluster's last good backup; negative if there is none.",
+		func(s *Status) any { return s.BackupAgeMs }},
 
 	{"stats", "total_connections_received", counter, "Connections accepted.",
 		func(s *Status) any { return s.Server.Connections.Load() }},
