@@ -34,6 +34,8 @@
 //	Store        the public type; Close                   store.go, meta.go, countfile.go
 //	opening      Open and crash recovery                  open.go, load.go, recover.go, replayrow.go, lost.go
 //
+// A Snapshot (snapshot.go) freezes one replica for a backup, and is read on another goroutine.
+//
 // A large collection is one row too, but is neither stored nor logged in one piece (engine/rows, replayrow.go). The
 // cost of a write depends on what it changes, and the log holds only the delta. In a data directory of format 3, the
 // sorted store has it as a head and pages (engine/pages), which are loaded on demand; see view.go. Its full state

@@ -24,7 +24,6 @@ func serverCommands() []*Command {
 		{Name: "lolwut", Arity: -1, Flags: FlagReadonly | FlagFast, Run: runLolwut},
 		{Name: "wait", Arity: 3, Run: runWait, nonBlocking: true},
 		{Name: "waitaof", Arity: 4, Flags: FlagBlocking, Run: runWaitAOF, leavesLoop: true},
-		{Name: "save", Arity: 1, Flags: FlagAdmin | FlagNoscript | FlagNoAsyncLoading | FlagNoMulti, Run: runSave},
 		{Name: "shutdown", Arity: -1,
 			Flags: FlagAdmin | FlagNoscript | FlagLoading | FlagStale | FlagNoMulti | FlagAllowBusy, Run: runShutdown},
 		{Name: "flushall", Arity: -1, Flags: FlagWrite, Run: runFlush},
@@ -48,17 +47,6 @@ func runSelfTest(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 		return
 	}
 	w.OK()
-}
-
-// runSave replies once all of this node's data would survive a power failure.
-func runSave(s *Server, _ *Conn, _ [][]byte, w *Writer) {
-	if s.opts.Sync == nil {
-		w.Error("ERR this server has no disk")
-	} else if err := s.opts.Sync(); err != nil {
-		w.Error("ERR " + err.Error())
-	} else {
-		w.OK()
-	}
 }
 
 func runDBSize(_ *Server, c *Conn, _ [][]byte, w *Writer) {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"shoal/internal/snapshot/online"
 	"shoal/internal/types"
 	"shoal/ring"
 )
@@ -49,6 +50,7 @@ var fixedParameters = []struct{ name, value string }{
 	{"cluster-require-full-coverage", "no"},
 	{"daemonize", "no"},
 	{"databases", strconv.Itoa(ring.Databases)},
+	{"dbfilename", online.FileName},
 	{"dir", ""},
 	{"hide-user-data-from-log", "no"},
 	{"hll-sparse-max-bytes", "3000"},

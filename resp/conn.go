@@ -41,6 +41,7 @@ type Conn struct {
 	scripts      scriptReferences
 	written      unsyncedWrites
 	uncertain    uncertainWrites
+	export       exportState
 
 	tx            transaction
 	locks         heldLocks

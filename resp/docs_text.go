@@ -272,8 +272,8 @@ var docs = map[string]types.Help{
 		}},
 	"lastsave": {Summary: "Returns the Unix time of the cluster's last backup or BGSAVE", Since: "1.0.0",
 		Group: groupServer, Complexity: constant, ACL: []string{"admin", "dangerous"}},
-	"save": {Summary: "Waits until all of this node's data is on disk", Since: "1.0.0", Group: groupServer,
-		Complexity: constant},
+	"save": {Summary: "Fsyncs this node's data, and writes the whole cluster to dump.rdb in its data directory",
+		Since: "1.0.0", Group: groupServer, Complexity: "O(N) where N is the number of keys in the cluster"},
 	"shutdown": {Summary: "Shuts down this node", Since: "1.0.0", Group: groupServer, Complexity: constant,
 		Args: []types.Argument{
 			types.Choice("save_selector", types.Token("nosave", "NOSAVE"), types.Token("save", "SAVE")),

@@ -194,22 +194,15 @@ func humanBytes(n int64) string {
 	return fmt.Sprintf("%.2f%c", size, units[i])
 }
 
-// persistenceFields report that no snapshot or rewrite is running or needed, because acknowledged writes are in the
+// persistenceFields report that no change is unsaved and no rewrite is needed, because acknowledged writes are in the
 // log.
 func persistenceFields(s *Server) []InfoField {
 	loading := "0"
 	if s.Backend().Ready() != "" {
 		loading = "1"
 	}
-	return []InfoField{
-		{"loading", loading},
-		{"async_loading", "0"},
-		{"rdb_changes_since_last_save", "0"},
-		{"rdb_bgsave_in_progress", "0"},
-		{"rdb_last_save_time", itoa(lastSave(s))},
-		{"rdb_last_bgsave_status", "ok"},
-		{"rdb_last_bgsave_time_sec", "-1"},
-		{"rdb_current_bgsave_time_sec", "-1"},
+	fields := []InfoField{{"loading", loading}, {"async_loading", "0"}, {"rdb_changes_since_last_save", "0"}}
+	return append(append(fields, saveFields(s)...), []InfoField{
 		{"aof_enabled", "1"},
 		{"aof_rewrite_in_progress", "0"},
 		{"aof_rewrite_scheduled", "0"},
@@ -217,7 +210,7 @@ func persistenceFields(s *Server) []InfoField {
 		{"aof_current_rewrite_time_sec", "-1"},
 		{"aof_last_bgrewrite_status", "ok"},
 		{"aof_last_write_status", "ok"},
-	}
+	}...)
 }
 
 // statsFields count what cannot happen here. The rest is the backend's.

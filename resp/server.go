@@ -14,6 +14,7 @@ import (
 	"github.com/tidwall/redcon"
 
 	"shoal/internal/pubsub"
+	"shoal/internal/snapshot/online"
 	"shoal/internal/transport/loop"
 )
 
@@ -34,9 +35,10 @@ type Options struct {
 
 	ScriptControl ScriptControl // nil: there are no other nodes
 
-	Relay    Relay        // to the clients of other nodes; nil: there are none
-	Shutdown func()       // asks the program to end this node; nil: it cannot
-	Sync     func() error // writes all acknowledged data to disk; nil: there is no disk
+	Relay    Relay         // to the clients of other nodes; nil: there are none
+	Shutdown func()        // asks the program to end this node; nil: it cannot
+	Sync     func() error  // writes all acknowledged data to disk; nil: there is no disk
+	Saver    *online.Saver // nil: there are no snapshots
 
 	ConfigFile string                          // the file that the node was started with, for INFO; "" none
 	Rewrite    func(changed []InfoField) error // writes parameters into it; nil: there is none
@@ -311,6 +313,9 @@ func (s *Server) beginDrain() {
 func (s *Server) forget(c *Conn) {
 	c.memory.close()
 	s.stopPushes(c)
+	if c.export.snapshot != nil {
+		go c.export.closeSnapshot() // it asks another node
+	}
 	if o := c.socket.outbox.Load(); o != nil {
 		o.close()
 	}

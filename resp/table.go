@@ -22,6 +22,7 @@ func Commands() *Table {
 		dataCommands(),
 		clusterCommands(),
 		ringCommands(),
+		snapshotCommands(),
 	)
 	addTo(commands, "memory", memoryCommands())
 	slices.SortFunc(commands, func(a, b *Command) int {

@@ -25,8 +25,6 @@ var (
 
 var unsupportedCommands = []unsupportedCommand{
 	{"bgrewriteaof", aclAdmin, "The write-ahead log is trimmed automatically."},
-	{"bgsave", aclAdmin, "Data is always on disk: to make a backup, snapshot the volume, or stop the node and copy " +
-		"its data directory."},
 	{"cluster|addslotsrange", aclAdmin, noSlotControl},
 	{"cluster|bumpepoch", aclAdmin, noRingEditing},
 	{"cluster|count-failure-reports", aclAdmin, "Nodes keep no failure reports: RING STATUS shows which are down."},
@@ -46,13 +44,11 @@ var unsupportedCommands = []unsupportedCommand{
 	{"module|loadex", aclAdmin, noModules},
 	{"module|unload", aclAdmin, noModules},
 	{"psync", aclAdmin, noReplication},
-	{"replconf", aclAdmin, noReplication},
 	{"replicaof", aclAdmin, noReplication},
 	{"restore-asking", aclKeyspaceWrite, "Slots move between nodes automatically: use RESTORE to import a key."},
 	{"slaveof", aclAdmin, noReplication},
 	{"swapdb", []string{"keyspace", "write", "fast", "dangerous"},
 		"Databases are stored on different nodes: MOVE the keys, or let clients SELECT the other database."},
-	{"sync", aclAdmin, noReplication},
 }
 
 // unsupportedReason returns why a command, given by its full name in lower case, is not supported, or "".

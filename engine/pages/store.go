@@ -91,6 +91,16 @@ func (s *Store) decode(payload []byte) (causal.Row, *source, error) {
 	return row, src, err
 }
 
+// DecodeAt decodes the payload of a head whose pages are in a snapshot of the sorted store. They are not cached.
+func DecodeAt(read format.ReadFunc, payload []byte) (causal.Row, error) {
+	head, set, err := format.CutPageSet(payload)
+	if err != nil {
+		return causal.Row{}, err
+	}
+	private := &shelf{read: read, cache: cache{pages: map[uint64]*cached{}}, corrupt: map[format.PageSet]error{}}
+	return causal.DecodeHead(head, &source{shelf: private, set: set})
+}
+
 // CachedBytes is the memory that cached pages take.
 func (s *Store) CachedBytes() int64 { return s.shelf.cache.bytes.Load() }
 

@@ -36,6 +36,20 @@ func (x *Snapshot) Next() (rec Record, at Cell) {
 	return nil, Cell{}
 }
 
+// NextUnlocked is Next for a goroutine that runs beside the Memory's owner. It must not read the record's flags.
+func (x *Snapshot) NextUnlocked() Record {
+	for x.at < len(x.table.cells) {
+		c := x.table.cells[x.at]
+		if x.at++; c.slab == 0 {
+			continue
+		}
+		if rec := x.frame.at(c.slab, c.off); rec.Present() {
+			return rec
+		}
+	}
+	return nil
+}
+
 // touch prefetches the next rows, so that their cache misses overlap.
 func (x *Snapshot) touch() {
 	sink := x.m.slabs.sink

@@ -57,10 +57,7 @@ func (x *Store) read(at *frozen, name []byte, use func(payload []byte)) error {
 // Freeze returns a function that is Read for the store as it is now. Pebble keeps that state until the function is
 // unreachable and Thaw is called.
 func (x *Store) Freeze() format.ReadFunc {
-	f := &frozen{snapshot: x.DB.NewSnapshot()}
-	x.sharing.mu.Lock()
-	defer x.sharing.mu.Unlock()
-	x.sharing.frozen = append(x.sharing.frozen, f)
+	f := x.Snapshot().at
 	handle := &struct{ *frozen }{f}
 	runtime.AddCleanup(handle, func(f *frozen) { f.abandoned.Store(true) }, f)
 	return func(name []byte, use func([]byte)) error {

@@ -7,6 +7,7 @@ import (
 	"shoal/internal/admin"
 	"shoal/internal/catalog"
 	"shoal/internal/discovery"
+	"shoal/internal/snapshot/online"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/wire"
 	"shoal/resp"
@@ -43,7 +44,8 @@ func (n *Node) assemble() (requester, error) {
 	n.limiter = memoryLimiter{n.exec}
 	n.config = newConfiguration(n.env, n.exec, n.book, post, n.settings)
 	n.settings.OutOfMemory, n.settings.NodeParameters = n.limiter.outOfMemory, n.config.tunables.parameters()
-	n.server = resp.NewServer(n.serverOptions(back, commands))
+	snapshots, saver := newSnapshots(n.env, n.exec, post)
+	n.server = resp.NewServer(n.serverOptions(back, commands, saver))
 	n.config.peers.server = n.server
 	n.exec.attach(n.server, n.transport, n.catalog.ScriptCache, n.id.acceptor)
 	n.progress.stop = n.exec.refuseAndStop
@@ -61,7 +63,7 @@ func (n *Node) assemble() (requester, error) {
 	*handler = peerHandler{
 		env: n.env, exec: n.exec, book: n.book, members: members, bootstrapper: n.bootstrapper, prober: n.prober,
 		restart: restart, gossiper: n.gossiper, catalog: n.catalog, config: n.config, reporter: n.reporter,
-		courier: post,
+		courier: post, snapshots: snapshots,
 	}
 	*back = backend{
 		env: n.env, exec: n.exec, book: n.book, transport: n.transport, config: n.config, reporter: n.reporter,
@@ -110,7 +112,7 @@ func (n *Node) transportConfig(h *peerHandler) tcp.Config {
 	}
 }
 
-func (n *Node) serverOptions(b *backend, commands *resp.Table) resp.Options {
+func (n *Node) serverOptions(b *backend, commands *resp.Table, saver *online.Saver) resp.Options {
 	return resp.Options{
 		Backend:     b,
 		Relay:       pubsubService{n.exec, &n.exec.relay},
@@ -125,6 +127,7 @@ func (n *Node) serverOptions(b *backend, commands *resp.Table) resp.Options {
 		Log:         n.log,
 		Loop:        n.exec.loop,
 		Shutdown:    func() { n.tasks.fail(resp.ErrShutdown) },
+		Saver:       saver,
 		Sync:        n.store.Sync,
 		ResetStats:  b.resetStats,
 		IsLoopback:  n.world.IsLoopback,

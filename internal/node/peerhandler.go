@@ -6,6 +6,7 @@ import (
 
 	"shoal/internal/catalog"
 	"shoal/internal/member"
+	"shoal/internal/snapshot/online"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -25,6 +26,7 @@ type peerHandler struct {
 	config       *configuration
 	reporter     *reporter
 	courier      courier
+	snapshots    *online.Owner
 }
 
 // identity returns what this node sends in a handshake.
@@ -90,6 +92,8 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 		return reply{Node: h.self.ID, Holdings: h.reporter.holdings()}
 	case q.Forced != nil:
 		return h.restart.answerForced(q.Forced)
+	case q.Snapshot != nil:
+		return reply{Snapshot: new(h.snapshots.Answer(h.tasks.ctx, *q.Snapshot))}
 	case q.Init:
 		return h.bootstrapper.bootstrapNow()
 	}

@@ -13,6 +13,7 @@ import (
 	"shoal/internal/catalog"
 	"shoal/internal/discovery"
 	"shoal/internal/member"
+	"shoal/internal/snapshot/online"
 	"shoal/internal/transport/tcp"
 	"shoal/ring"
 )
@@ -28,6 +29,7 @@ type request struct {
 	Holdings  bool                   `json:"Holdings,omitempty"` // a member collects reports for a RING command
 	Forced    []byte                 `json:"Forced,omitempty"`   // restart with this map of RING FORCE
 	Init      bool                   `json:"Found,omitempty"`    // shoal init: bootstrap with the reachable nodes
+	Snapshot  *online.Request        `json:"Snapshot,omitempty"` // a member reads a snapshot of a partition
 
 	Forward *forwarding `json:"Forward,omitempty"` // the request is meant for another member
 }
@@ -46,7 +48,8 @@ type reply struct {
 	Config    *configReply           `json:"Config,omitempty"`
 	Duplicate *discovery.Address     `json:"Running,omitempty"` // a connected process has the prober's ID
 	Addresses addresses              `json:"Places"`
-	Users     []byte                 `json:"Users,omitempty"`     // for a joining node, before it accepts clients
+	Users     []byte                 `json:"Users,omitempty"` // for a joining node, before it accepts clients
+	Snapshot  *online.Reply          `json:"Snapshot,omitempty"`
 	Forwarded *reply                 `json:"Forwarded,omitempty"` // the reply to a forwarded request
 }
 

@@ -23,34 +23,41 @@ var dumpCommands = []*Command{
 
 // dump serializes the visible value, without its siblings.
 func dump(c *Call) {
-	v := c.shown()
-	switch {
+	switch v := c.shown(); {
 	case v == nil:
-		return
 	case !v.Kind.Known():
 		c.fail(errWrongType)
-		return
-	case v.Kind == causal.KindStream:
-		if s, ok := c.stream(true); ok {
-			out := s.dump()
-			c.bulk(out.Append(nil))
-		}
-		return
+	default:
+		out := dumpedValue(c, v)
+		c.bulk(out.Append(nil))
 	}
-	out := rdb.Value{Kind: rdb.String, Items: [][]byte{v.Payload}}
-	if v.Kind == causal.KindList {
-		if l, ok := c.list(true); ok {
-			out = rdb.Value{Kind: rdb.List}
-			for _, x := range l.items() {
-				out.Items = append(out.Items, x.value)
-			}
+}
+
+// dumpedValue returns the value of a key whose visible version is v, of a known kind.
+func dumpedValue(c *Call, v *causal.Version) rdb.Value {
+	switch kind := v.Kind; {
+	case kind == causal.KindStream:
+		s, _ := c.stream(true)
+		return s.dump()
+	case kind == causal.KindList:
+		l, _ := c.list(true)
+		out := rdb.Value{Kind: rdb.List}
+		for _, x := range l.items() {
+			out.Items = append(out.Items, x.value)
 		}
-	} else if v.Kind.Element() {
-		if e, ok := c.read(v.Kind); ok {
-			out = e.dump()
+		return out
+	case kind.Element():
+		e, _ := c.read(kind)
+		return e.dump()
+	}
+	text := v.Payload
+	if len(c.Row.Versions) > 1 && isHyperLogLog(text) { // each sibling has counted its own elements
+		var all hyperLogLog
+		if _, ok := c.hyperLogLog(&all); ok && len(c.values()) > 1 {
+			text = all.encode()
 		}
 	}
-	c.bulk(out.Append(nil))
+	return rdb.Value{Kind: rdb.String, Items: [][]byte{text}}
 }
 
 func (e *elements) dump() (out rdb.Value) {
@@ -75,6 +82,8 @@ func (e *elements) dump() (out rdb.Value) {
 	}
 	return out
 }
+
+const errBusyKey = "BUSYKEY Target key name already exists."
 
 // restoreOptions holds the options of RESTORE.
 type restoreOptions struct {
@@ -120,7 +129,7 @@ func restore(c *Call) {
 		return
 	}
 	if !o.replace && c.shown() != nil {
-		c.fail("BUSYKEY Target key name already exists.")
+		c.fail(errBusyKey)
 		return
 	}
 	ttl, ok := ParseInt(c.Args[0])
@@ -152,18 +161,26 @@ func restore(c *Call) {
 		return
 	}
 	values = causal.FoldFieldTTLs(values, c.Now)
-	if c.Reply.Form = OK; at != 0 && at <= c.Now || len(values) == 0 {
+	if at != 0 && at <= c.Now {
+		values = nil
+	}
+	for i := range values {
+		values[i].Expiry = at
+	}
+	storeRestored(c, values, o.replace)
+}
+
+// storeRestored overwrites the key with values and replies OK. If none is left to store, it deletes the key.
+func storeRestored(c *Call, values []causal.Version, replace bool) {
+	if c.Reply.Form = OK; len(values) == 0 {
 		if c.shown() != nil {
 			c.remove()
 			c.event(GenericEvents, "del")
 		}
 		return
 	}
-	for i := range values {
-		values[i].Expiry = at
-	}
 	c.overwrite(values)
-	c.Conditional = !o.replace
+	c.Conditional = !replace
 	c.event(GenericEvents, "restore")
 }
 

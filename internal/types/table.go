@@ -171,6 +171,7 @@ var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 	hyperLogLogCommands,
 	hyperLogLogDebugCommands,
 	dumpCommands,
+	savedCommands,
 	sortCommands,
 )), func(a, b *Command) int { return strings.Compare(a.Name, b.Name) })
 
@@ -178,7 +179,7 @@ var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 var byNumber []*Command
 
 func init() {
-	internal := slices.Concat([]*Command{releaseCommand, setIfCommand}, rankVariants, moveCommands)
+	internal := slices.Concat([]*Command{releaseCommand, setIfCommand, heavyRestoreCommand}, rankVariants, moveCommands)
 	for _, cmd := range slices.Concat(internal, Commands) {
 		n := int(cmd.Code &^ Writes)
 		byNumber = append(byNumber, make([]*Command, max(0, n+1-len(byNumber)))...)

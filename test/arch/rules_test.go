@@ -16,13 +16,13 @@ const module = "shoal"
 // The top floor is cmd/* and test/*. Nothing under test is imported, with two exceptions: packages under test import
 // each other, and the binary may carry the simulator (topFloor).
 var floors = [][]string{
-	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm", "internal/progress"},
+	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm", "internal/progress", "engine/files"},
 	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua"},
 	{"internal/types", "internal/lua/stdlib"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot",
 		"internal/migrate/rewrite"},
-	{"internal/transport/loop", "internal/pubsub", "engine/files", "engine/format", "resp/plan", "resp/proto",
-		"internal/evict", "internal/durable", "internal/remote"},
+	{"internal/transport/loop", "internal/pubsub", "engine/format", "resp/plan", "resp/proto",
+		"internal/evict", "internal/durable", "internal/remote", "internal/snapshot/online"},
 	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip",
 		"internal/migrate/apply"},
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy"},

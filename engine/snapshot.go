@@ -1,0 +1,114 @@
+package engine
+
+import (
+	"fmt"
+	"io"
+
+	"shoal/engine/format"
+	"shoal/engine/pages"
+	"shoal/engine/rows"
+	"shoal/engine/sorted"
+	"shoal/internal/causal"
+	"shoal/ring"
+)
+
+// Snapshot is a replica as it was at one moment. It is independent of the store's caller: any one goroutine may read it
+// while the store goes on. Until Close, it pins the memory of the rows that were in memory, and the disk space of the
+// others.
+type Snapshot struct {
+	replica causal.Replica // only Clock and Flushed
+	memory  *rows.Snapshot
+	disk    *sorted.Snapshot // nil: every row was in memory
+
+	from, to []byte        // the names that remain in disk
+	pairs    []sorted.Pair // read ahead
+	key      []byte        // scratch
+	arena    causal.Arena  // scratch
+}
+
+// snapshotReadAhead is how many bytes a Snapshot reads from the sorted store at once.
+const snapshotReadAhead = 256 << 10
+
+// TakeSnapshot takes a snapshot of a replica, which must exist. It copies only the index of the rows in memory.
+func TakeSnapshot(s *Store, p ring.Partition) (*Snapshot, error) {
+	if err := s.writable(); err != nil {
+		return nil, err
+	}
+	r := s.replicas.of(p)
+	x := &Snapshot{
+		replica: causal.Replica{Clock: r.Clock.Clone(), Flushed: r.Flushed.Clone()}, memory: s.rows.Snapshot(r.rows),
+		from: format.AppendSlot(nil, format.SpaceData, p, 0), to: endOf(p),
+	}
+	if !s.rows.Complete() {
+		x.disk = new(s.sorted.Snapshot())
+	}
+	return x, nil
+}
+
+// Clock returns the replica's clock at the moment of the snapshot.
+func (x *Snapshot) Clock() *causal.Clock { return &x.replica.Clock }
+
+// Next returns the next row in its stored form, in no particular order, or io.EOF after the last. The key and the row
+// are valid until the next call. Any corruption is an error. Reading a paged row needs causal.Try.
+func (x *Snapshot) Next() (key []byte, row causal.Row, err error) {
+	x.arena.Reset()
+	name, row, err := x.nextStored()
+	if err != nil {
+		return nil, causal.Row{}, err
+	}
+	ref, ok := format.ParseRowInto(x.key[:0], name)
+	if x.key = ref.Key; !ok {
+		return nil, causal.Row{}, fmt.Errorf("engine: %w: row with a malformed name", ErrUnreadable)
+	}
+	if err = causal.Try(func() { row = x.replica.View(row) }); err == nil {
+		err = pages.Failure(row)
+	}
+	return x.key, row, err
+}
+
+func (x *Snapshot) nextStored() (name []byte, row causal.Row, err error) {
+	if rec := x.memory.NextUnlocked(); rec != nil {
+		if !x.memory.IsLarge(rec.Value()) { // in memory it has no checksum
+			_, err = format.Unseal(rec.Name(), rec.Value())
+		}
+		if err == nil {
+			row, err = x.memory.Decode(&x.arena, rec.Value())
+		}
+		return rec.Name(), row, err
+	}
+	pair, err := x.nextOnDisk()
+	switch {
+	case err != nil:
+	case format.IsHead(pair.Value):
+		row, err = pages.DecodeAt(x.disk.Read, pair.Value[format.SealSize:])
+	default:
+		row, err = x.arena.Decode(pair.Value[format.SealSize:])
+	}
+	return pair.Name, row, err
+}
+
+// nextOnDisk returns the next row of the sorted store that memory had neither a newer state nor a deletion of.
+func (x *Snapshot) nextOnDisk() (pair sorted.Pair, err error) {
+	for x.disk != nil {
+		if len(x.pairs) == 0 {
+			if x.pairs, err = x.disk.Pairs(x.from, x.to, snapshotReadAhead); err != nil {
+				return pair, err
+			}
+			if len(x.pairs) == 0 {
+				break
+			}
+			x.from = append(append(x.from[:0], x.pairs[len(x.pairs)-1].Name...), 0)
+		}
+		if pair, x.pairs = x.pairs[0], x.pairs[1:]; !x.memory.Has(pair.Name) {
+			return pair, nil
+		}
+	}
+	return sorted.Pair{}, io.EOF
+}
+
+// Close releases the snapshot.
+func (x *Snapshot) Close() {
+	if x.disk != nil {
+		x.disk.Release()
+	}
+}

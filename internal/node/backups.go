@@ -1,0 +1,123 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"shoal/antientropy"
+	"shoal/engine"
+	"shoal/internal/causal"
+	"shoal/internal/snapshot/online"
+	"shoal/ring"
+)
+
+// The node's side of the interfaces of package snapshot/online.
+
+// newSnapshots returns the part that serves this node's snapshots, and the one that reads those of all nodes.
+func newSnapshots(e env, exec *executor, post courier) (*online.Owner, *online.Saver) {
+	owner := online.NewOwner(snapshotSource{exec}, e.self.Name, e.boot)
+	return owner, &online.Saver{
+		Cluster: online.NewCluster(e.tasks.ctx, snapshotOwners{e.self.ID, owner, post}),
+		FS:      e.world.FS, Dir: e.opts.Dir, Log: e.log, Go: e.tasks.spawn,
+	}
+}
+
+// snapshotSource implements online.Node.
+type snapshotSource struct{ exec *executor }
+
+func (s snapshotSource) Now() int64 { return s.exec.clock.now() }
+
+func (s snapshotSource) WithReplica(p ring.Partition, f func(online.Replica)) error {
+	x, err := s.exec, errors.New("it is starting or stopping")
+	x.tick(func(now int64) {
+		switch m := x.member.Map(); {
+		case m == nil || x.service.closed:
+		case int(p) >= m.Q || m.Position(p, x.self.ID) < 0:
+			err = errors.New("it no longer owns the partition")
+		case x.store.Replica(p) == nil || x.store.Replica(p).Syncing:
+			err = errors.New("it is still copying the partition")
+		case x.member.Clock.Skewed(): // it would leave out keys that have not expired
+			err = errors.New("its clock is wrong")
+		default:
+			err = nil
+			f(lockedReplica{x, p, now})
+		}
+	})
+	return err
+}
+
+// Rest gives a snapshot the share of time that repair has, but at most half while clients are active.
+func (s snapshotSource) Rest(worked time.Duration) time.Duration {
+	const longest = time.Second
+	percent := 100
+	s.exec.locked(func() {
+		if m := s.exec.member; m.Throttled(s.Now()) {
+			percent = min(max(m.RatePercent(), 10), 50)
+		}
+	})
+	return min(worked*time.Duration(100-percent)/time.Duration(percent), longest)
+}
+
+// lockedReplica implements online.Replica.
+type lockedReplica struct {
+	exec      *executor
+	partition ring.Partition
+	now       int64
+}
+
+func (r lockedReplica) CatchUp(since int64) (quorum, done bool) {
+	c := antientropy.CatchUpSince(r.exec.member.Syncer, r.now, r.partition, since)
+	return c.Quorum, c.Done
+}
+
+func (r lockedReplica) Clock() *causal.Clock { return &r.exec.store.Replica(r.partition).Clock }
+
+func (r lockedReplica) Freeze() (online.Rows, int64, error) {
+	rows, err := engine.TakeSnapshot(r.exec.store.Store, r.partition)
+	return rows, r.exec.clock.wall(), err
+}
+
+// snapshotOwners implements online.Members.
+type snapshotOwners struct {
+	self    ring.NodeID
+	own     *online.Owner
+	courier courier
+}
+
+func (o snapshotOwners) Map() *ring.Map { return o.courier.ring() }
+
+func (o snapshotOwners) Reachable(id ring.NodeID) bool { return id == o.self || o.courier.via(id) != 0 }
+
+func (o snapshotOwners) Ask(ctx context.Context, to ring.Member, q online.Request) (online.Reply, error) {
+	if to.ID == o.self {
+		return o.own.Answer(ctx, q), nil
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go o.cancelIfLost(ctx, to.ID, cancel)
+	err := errUnresolved
+	for _, r := range o.courier.send(ctx, to, request{Snapshot: &q}) {
+		switch {
+		case r.err != nil:
+			err = r.err
+		case r.Snapshot == nil:
+			err = errors.New("it runs a release without snapshots")
+		default:
+			return *r.Snapshot, nil
+		}
+	}
+	return online.Reply{}, err
+}
+
+// cancelIfLost ends a request to a node that hangs. A request has no heartbeats of its own, and may take minutes.
+func (o snapshotOwners) cancelIfLost(ctx context.Context, id ring.NodeID, cancel func()) {
+	defer cancel()
+	for check := time.Tick(time.Second); o.Reachable(id); {
+		select {
+		case <-ctx.Done():
+			return
+		case <-check:
+		}
+	}
+}

@@ -1,0 +1,63 @@
+package types
+
+import (
+	"bytes"
+
+	"shoal/internal/causal"
+	"shoal/internal/rdb"
+)
+
+// Exported is a saved row as Redis can hold it.
+type Exported struct {
+	Value    rdb.Value // what reads show
+	Expiry   int64     // Unix ms; 0: none
+	Siblings int       // conflicting values that Value lacks
+}
+
+// ExportRow converts a saved row. The result may alias it.
+func ExportRow(saved []byte) (Exported, error) {
+	versions, err := loadRow(saved)
+	if err != nil {
+		return Exported{}, err
+	}
+	if v := &versions[0]; len(versions) == 1 && v.Kind == causal.KindString {
+		return Exported{Value: rdb.Value{Kind: rdb.String, Items: [][]byte{v.Payload}}, Expiry: v.Expiry}, nil
+	}
+	last := causal.Dot{Actor: 1}
+	for i := range versions {
+		last.Seq++
+		versions[i].Dot, versions[i].HLC = last, last.Seq
+	}
+	// At time 0 every version is live. The server that loads the file drops what has expired.
+	c := Call{Rules: &Rules{}, Snapshot: Snapshot{Row: causal.Row{Versions: versions, Vector: causal.Vector{last}}}}
+	shown := *c.shown()
+	return Exported{dumpedValue(&c, &shown), shown.Expiry, hiddenVersions(versions, shown.Kind)}, nil
+}
+
+// hiddenVersions counts the values that reads do not show, where the key's type is that of the kind shown. A collection
+// of another type counts once. The versions are ordered from oldest to newest.
+func hiddenVersions(versions []causal.Version, shown causal.Kind) (n int) {
+	newest, otherTypes := map[string][]byte{}, map[causal.Kind]bool{}
+	for i := len(versions) - 1; i >= 0; i-- {
+		v := &versions[i]
+		name, value := []byte(nil), v.Payload
+		if v.Kind.Element() {
+			name, value = v.Element()
+		}
+		switch {
+		case v.Kind != shown && v.Kind.Element():
+			otherTypes[v.Kind] = true
+		case v.Kind != shown:
+			n++
+		case v.Kind == causal.KindSet || v.Kind == causal.KindStream: // their concurrent versions merge
+		case v.Kind == causal.KindString && isHyperLogLog(value) && isHyperLogLog(versions[len(versions)-1].Payload):
+		default:
+			if winner, ok := newest[string(name)]; !ok {
+				newest[string(name)] = value
+			} else if !bytes.Equal(value, winner) {
+				n++
+			}
+		}
+	}
+	return n + len(otherTypes)
+}
