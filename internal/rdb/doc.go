@@ -1,8 +1,8 @@
-// Package rdb encodes and decodes the payload of Redis's DUMP and RESTORE commands: one value in RDB format, followed
-// by a version and a checksum.
+// Package rdb encodes and decodes Redis's RDB format: whole files, and the payloads of DUMP and FUNCTION DUMP, which
+// end with a version and a checksum.
 //
-// It reads what any Redis from 2.8 on writes, except module types and hashes with field TTLs. It writes the plain
-// encodings, which all those versions can read, and streams in the encoding of Redis 7.0.
+// It reads what Redis 2.8 to 8.x and Valkey write. Module values and arrays are recognized in files, but their content
+// is skipped. It writes each value in the oldest encoding that can hold it.
 //
-// The package knows nothing of commands or keys.
+// The package knows nothing of commands.
 package rdb

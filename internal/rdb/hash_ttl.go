@@ -38,45 +38,41 @@ func (v *Value) appendTimedHash(b []byte) []byte {
 }
 
 // timedHash reads a hash of one of the forms above.
-func (r *reader) timedHash(form byte) Value {
-	v, first := Value{Kind: Hash}, int64(0)
+func (r *reader) timedHash(form byte, out *pieces) {
+	first := int64(0)
 	if form != hashOfValkey {
 		first = r.number(8)
 	}
 	if form == timedOfListpack {
-		return r.timedPacked(r.listpack(r.text()))
+		r.timedPacked(r.listpack(r.text()), out)
+		return
 	}
 	for n := r.count(); n > 0 && !r.bad; n-- {
 		at := int64(0)
 		if form == hashWithDeadlines {
-			if distance, special := r.length(); special {
-				r.fail()
-			} else if distance != 0 {
+			if distance := r.unsigned(); distance != 0 {
 				at = max(1, first+int64(distance)-1)
 			}
 		}
-		v.Items = r.item(r.item(v.Items, r.text()), r.text())
+		field, value := r.element(), r.element()
 		if form == hashOfValkey {
 			if at = r.number(8); at == 0 {
 				at = 1
 			}
 		}
-		v.Deadlines = append(v.Deadlines, max(0, at))
+		r.addField(out, field, value, max(0, at))
 	}
-	return v
 }
 
-func (r *reader) timedPacked(items [][]byte) Value {
-	v := Value{Kind: Hash}
+func (r *reader) timedPacked(items [][]byte, out *pieces) {
 	for ; len(items) >= 3; items = items[3:] {
 		at, err := strconv.ParseInt(string(items[2]), 10, 64)
 		if err != nil || at < 0 {
 			break
 		}
-		v.Items, v.Deadlines = append(v.Items, items[:2]...), append(v.Deadlines, at)
+		r.addField(out, items[0], items[1], at)
 	}
 	if len(items) > 0 {
-		r.fail()
+		r.fail("a hash field has no valid TTL")
 	}
-	return v
 }

@@ -7,25 +7,32 @@ import (
 
 // Small collections are dumped as they lie in Redis's memory: in one piece, as an intset, a ziplist or a listpack.
 
-// inner is a reader of such a piece, whose failure is that of the whole.
-func (r *reader) inner(b []byte, read func(in *reader) [][]byte) [][]byte {
+// inner parses such a piece with a reader of its own.
+func (r *reader) inner(what string, b []byte, read func(in *reader) [][]byte) [][]byte {
 	in := reader{b: b, room: r.room}
+	if in.room == nil {
+		own := roomFor(len(b))
+		in.room = &own
+	}
 	list := read(&in)
 	if in.bad || len(in.b) > 0 {
-		r.fail()
+		r.fail(what + " is malformed")
 		return nil
 	}
 	return list
 }
 
+// malformed fails an inner reader, which has no cause of its own.
+func (r *reader) malformed() { r.fail("") }
+
 func integer(n int64) []byte { return strconv.AppendInt(nil, n, 10) }
 
 // intset is the size of a number, how many there are, and the numbers.
 func (r *reader) intset(b []byte) [][]byte {
-	return r.inner(b, func(in *reader) (list [][]byte) {
+	return r.inner("an intset", b, func(in *reader) (list [][]byte) {
 		size, n := in.number(4), in.number(4)
 		if size != 2 && size != 4 && size != 8 || n < 0 || n > int64(len(in.b)) {
-			in.fail()
+			in.malformed()
 			return nil
 		}
 		for range n {
@@ -37,9 +44,31 @@ func (r *reader) intset(b []byte) [][]byte {
 
 const endOfPiece = 0xff
 
+// zipmap is the small hash of Redis before 2.6: a count, then fields and values, each value with unused bytes after it.
+func (r *reader) zipmap(b []byte) [][]byte {
+	return r.inner("a zipmap", b, func(in *reader) (list [][]byte) {
+		in.take(1)
+		for !in.bad {
+			size, unused := uint64(in.byte()), byte(0)
+			switch size {
+			case endOfPiece:
+				return list
+			case 254:
+				size = uint64(uint32(in.number(4)))
+			}
+			if len(list)%2 != 0 {
+				unused = in.byte()
+			}
+			list = in.item(list, in.take(size))
+			in.take(uint64(unused))
+		}
+		return nil
+	})
+}
+
 // ziplist is a head of 10 bytes and entries, each with the length of the one before it.
 func (r *reader) ziplist(b []byte) [][]byte {
-	return r.inner(b, func(in *reader) (list [][]byte) {
+	return r.inner("a ziplist", b, func(in *reader) (list [][]byte) {
 		in.take(10)
 		for !in.bad {
 			switch in.byte() {
@@ -77,14 +106,14 @@ func (r *reader) ziplistEntry() []byte {
 	case x > 0xf0 && x < 0xfe:
 		return integer(int64(x&0x0f) - 1)
 	default:
-		r.fail()
+		r.malformed()
 	}
 	return nil
 }
 
 // listpack is a head of 6 bytes and entries, each with its own length behind it.
 func (r *reader) listpack(b []byte) [][]byte {
-	return r.inner(b, func(in *reader) (list [][]byte) {
+	return r.inner("a listpack", b, func(in *reader) (list [][]byte) {
 		in.take(6)
 		for !in.bad {
 			before := len(in.b)
@@ -125,7 +154,7 @@ func (r *reader) listpackEntry() (entry []byte, end bool) {
 	case x == endOfPiece:
 		return nil, true
 	default:
-		r.fail()
+		r.malformed()
 	}
 	return nil, false
 }

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
-	"strconv"
+	"slices"
 )
 
 // Stream is what a stream holds.
@@ -13,6 +13,8 @@ type Stream struct {
 	Last, Deleted ID      // the last id given, and the largest that XDEL removed
 	Added         uint64  // entries, ever
 	Counts        bool    // Added, Deleted and Group.Read are known, as from Redis 7.0 on
+	Activity      bool    // Consumer.Active is known, as from Redis 7.2 on
+	Deduplicated  int     // idempotent IDs of Redis 8.6's producers; they are counted, but not kept
 	Groups        []Group
 }
 
@@ -54,10 +56,21 @@ type Consumer struct {
 // Pending is an entry that was given and is not acknowledged.
 type Pending struct {
 	ID       ID
-	Consumer int   // number among the group's
+	Consumer int   // index among the group's, or Released
 	At       int64 // when it was given last, unix ms
 	Times    uint64
 }
+
+// Released is the Consumer of a pending entry that XNACK has taken from its consumer.
+const Released = -1
+
+// The forms of streams, each of which extends the one before. The number of Redis 7.0's form is that of Streams.
+const (
+	streamOfRedis5  = 15
+	streamOfRedis72 = 21 // with the active time of consumers
+	streamOfRedis86 = 26 // with idempotent producers
+	streamOfRedis88 = 27 // with released entries
+)
 
 // Entries lie in listpacks of so many, or of so many bytes, as Redis makes them.
 const (
@@ -70,152 +83,6 @@ const (
 	entryDeleted    = 1
 	entrySameFields = 2 // as the listpack's head names them
 )
-
-// maxGrowth is how much larger entries may be than what they were read from: names of fields are written once for many.
-const maxGrowth = 100
-
-func (r *reader) id() ID {
-	ms, _ := r.length()
-	seq, _ := r.length()
-	return ID{ms, seq}
-}
-
-func (r *reader) rawID() (id ID) {
-	if b := r.take(16); b != nil {
-		id = ID{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}
-	}
-	return id
-}
-
-func (r *reader) stream(form byte) *Stream {
-	s := &Stream{Counts: form != streamOfRedis5}
-	growth := maxGrowth * len(r.b)
-	for range r.count() {
-		if b := r.text(); len(b) == 16 {
-			r.entries(s, ID{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}, &growth)
-		} else {
-			r.fail()
-		}
-		if r.bad {
-			return s
-		}
-	}
-	if n, _ := r.length(); n != uint64(len(s.Entries)) {
-		r.fail()
-	}
-	if s.Last, s.Added = r.id(), uint64(len(s.Entries)); s.Counts {
-		r.id() // the first: it follows from the entries
-		s.Deleted = r.id()
-		s.Added, _ = r.length()
-	}
-	for range r.count() {
-		if r.bad {
-			return s
-		}
-		s.Groups = append(s.Groups, r.group(form))
-	}
-	return s
-}
-
-// entries reads a listpack, whose ids count from a first one.
-func (r *reader) entries(s *Stream, from ID, growth *int) {
-	before := *r.room
-	list := r.listpack(r.text())
-	if !r.bad {
-		*r.room = before // the list goes with the node
-	}
-	next := func() (b []byte) {
-		if len(list) == 0 {
-			r.fail()
-			return nil
-		}
-		b, list = list[0], list[1:]
-		*growth -= len(b) + 1
-		return b
-	}
-	number := func() int {
-		n, err := strconv.ParseInt(string(next()), 10, 64)
-		if err != nil {
-			r.fail()
-		}
-		return int(n)
-	}
-	number() // how many there are
-	number() // and how many were deleted
-	fields := number()
-	if fields < 0 || fields > len(list) {
-		r.fail()
-		return
-	}
-	names := list[:fields]
-	list = list[fields:]
-	for number(); len(list) > 0 && !r.bad; {
-		flags := number()
-		e := Entry{ID: ID{from.Ms + uint64(number()), from.Seq + uint64(number())}}
-		if flags&entrySameFields != 0 {
-			for _, name := range names {
-				if *growth -= len(name) + 1; *growth < 0 {
-					r.fail()
-					return
-				}
-				e.Fields = append(e.Fields, name, next())
-			}
-		} else {
-			for range 2 * min(number(), len(list)) {
-				e.Fields = append(e.Fields, next())
-			}
-		}
-		number() // how many items it took
-		if n := len(s.Entries); n > 0 && e.ID.compare(s.Entries[n-1].ID) <= 0 {
-			r.fail()
-		}
-		if flags&entryDeleted == 0 {
-			s.Entries = append(s.Entries, e)
-		}
-	}
-}
-
-func (r *reader) group(form byte) Group {
-	g := Group{Name: r.text(), Last: r.id(), Read: -1}
-	if form != streamOfRedis5 {
-		n, _ := r.length()
-		g.Read = int64(n)
-	}
-	at := map[ID]int{}
-	for range r.count() {
-		if r.bad {
-			return g
-		}
-		p := Pending{ID: r.rawID(), Consumer: -1, At: r.number(8)}
-		p.Times, _ = r.length()
-		at[p.ID] = len(g.Pending)
-		g.Pending = append(g.Pending, p)
-	}
-	for i := range r.count() {
-		if r.bad {
-			return g
-		}
-		c := Consumer{Name: r.text(), Seen: r.number(8)}
-		if c.Active = c.Seen; form == streamOfRedis72 {
-			c.Active = r.number(8)
-		}
-		g.Consumers = append(g.Consumers, c)
-		for range r.count() {
-			p, ok := at[r.rawID()]
-			if !ok {
-				r.fail()
-				return g
-			}
-			g.Pending[p].Consumer = i
-		}
-	}
-	for _, p := range g.Pending {
-		if p.Consumer < 0 {
-			r.fail()
-		}
-	}
-	return g
-}
 
 func appendNumber(b []byte, n uint64) []byte {
 	if n <= math.MaxInt64 {
@@ -232,7 +99,23 @@ func appendRawID(b []byte, id ID) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, id.Ms), id.Seq)
 }
 
-func (s *Stream) append(b []byte) []byte {
+// form returns the oldest form that holds the stream, and the version that introduced it.
+func (s *Stream) form() (form byte, since uint16) {
+	for _, g := range s.Groups {
+		if slices.ContainsFunc(g.Pending, func(p Pending) bool { return p.Consumer == Released }) {
+			return streamOfRedis88, 14
+		}
+	}
+	switch {
+	case s.Activity:
+		return streamOfRedis72, 11
+	case s.Counts:
+		return byte(Streams), 10
+	}
+	return streamOfRedis5, version
+}
+
+func (s *Stream) append(b []byte, form byte) []byte {
 	var nodes []byte
 	n, first := 0, ID{}
 	for list := s.Entries; len(list) > 0; n++ {
@@ -244,22 +127,46 @@ func (s *Stream) append(b []byte) []byte {
 		first = s.Entries[0].ID
 	}
 	b = append(appendLength(b, n), nodes...)
-	b = appendID(appendID(appendID(appendLength(b, len(s.Entries)), s.Last), first), s.Deleted)
-	b = appendLength(appendNumber(b, s.Added), len(s.Groups))
+	b = appendID(appendLength(b, len(s.Entries)), s.Last)
+	if form != streamOfRedis5 {
+		b = appendNumber(appendID(appendID(b, first), s.Deleted), s.Added)
+	}
+	b = appendLength(b, len(s.Groups))
 	for _, g := range s.Groups {
-		b = appendNumber(appendID(appendText(b, g.Name), g.Last), uint64(g.Read))
-		b = appendLength(b, len(g.Pending))
-		own := make([][]byte, len(g.Consumers))
-		for _, p := range g.Pending {
-			b = binary.LittleEndian.AppendUint64(appendRawID(b, p.ID), uint64(p.At))
-			b = appendNumber(b, p.Times)
+		b = g.append(b, form)
+	}
+	if form >= streamOfRedis86 {
+		const duration, size = 100, 100 // Redis's defaults for idempotent producers, of which none follow
+		b = append(appendLength(appendLength(b, duration), size), 0, 0, 0)
+	}
+	return b
+}
+
+func (g *Group) append(b []byte, form byte) []byte {
+	if b = appendID(appendText(b, g.Name), g.Last); form != streamOfRedis5 {
+		b = appendNumber(b, uint64(g.Read))
+	}
+	b = appendLength(b, len(g.Pending))
+	own := make([][]byte, len(g.Consumers))
+	var released []byte
+	for _, p := range g.Pending {
+		b = binary.LittleEndian.AppendUint64(appendRawID(b, p.ID), uint64(p.At))
+		b = appendNumber(b, p.Times)
+		if p.Consumer == Released {
+			released = appendRawID(released, p.ID)
+		} else {
 			own[p.Consumer] = appendRawID(own[p.Consumer], p.ID)
 		}
-		b = appendLength(b, len(g.Consumers))
-		for i, c := range g.Consumers {
-			b = binary.LittleEndian.AppendUint64(appendText(b, c.Name), uint64(c.Seen))
-			b = append(appendLength(b, len(own[i])/16), own[i]...)
+	}
+	b = appendLength(b, len(g.Consumers))
+	for i, c := range g.Consumers {
+		if b = binary.LittleEndian.AppendUint64(appendText(b, c.Name), uint64(c.Seen)); form >= streamOfRedis72 {
+			b = binary.LittleEndian.AppendUint64(b, uint64(c.Active))
 		}
+		b = append(appendLength(b, len(own[i])/rawIDSize), own[i]...)
+	}
+	if form == streamOfRedis88 {
+		b = append(appendLength(b, len(released)/rawIDSize), released...)
 	}
 	return b
 }

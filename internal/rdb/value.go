@@ -18,6 +18,10 @@ const (
 	Hash      Kind = 4
 	SortedSet Kind = 5
 	Streams   Kind = 19 // there is no plain form
+
+	// Only File yields these, without their content.
+	Module Kind = 7 // its one item is the name of the module's type
+	Array  Kind = 28
 )
 
 // Value is a value of any type.
@@ -40,8 +44,8 @@ var (
 // version is that of the files of Redis 5 and 6, which brought the last of what is written.
 const version = 9
 
-// streamVersion is that of Redis 7.0, which counts what groups have read.
-const streamVersion = 10
+// valkeyVersion is the first version of Valkey's own dialect.
+const valkeyVersion = 80
 
 const footer = 2 + 8 // version and checksum
 
@@ -51,10 +55,11 @@ func (v *Value) Append(b []byte) []byte {
 	if v.Deadlines != nil {
 		return seal(v.appendTimedHash(b), at, deadlinesVersion)
 	}
-	b = append(b, byte(v.Kind))
 	if v.Kind == Streams {
-		return seal(v.Stream.append(b), at, streamVersion)
+		form, version := v.Stream.form()
+		return seal(v.Stream.append(append(b, form), form), at, version)
 	}
+	b = append(b, byte(v.Kind))
 	if v.Kind != String {
 		n := len(v.Items)
 		if v.Kind == Hash {
@@ -89,19 +94,33 @@ func appendLength(b []byte, n int) []byte {
 }
 
 // checksum is the CRC-64 of Jones, which begins with 0 and is not turned over at the end.
-func checksum(b []byte) uint64 { return ^crc64.Update(math.MaxUint64, jones, b) }
+func checksum(b []byte) uint64 { return extendChecksum(0, b) }
+
+// extendChecksum continues a checksum over more bytes.
+func extendChecksum(sum uint64, b []byte) uint64 { return ^crc64.Update(^sum, jones, b) }
 
 var jones = crc64.MakeTable(0x95ac9329ac4bc9b5)
 
+// unseal checks a payload's checksum, and returns its content and its version.
+func unseal(b []byte) (content []byte, version uint16, ok bool) {
+	end := len(b) - footer
+	if end < 0 || binary.LittleEndian.Uint64(b[end+2:]) != checksum(b[:end+2]) {
+		return nil, 0, false
+	}
+	return b[:end:end], binary.LittleEndian.Uint16(b[end:]), true
+}
+
 // Decode reads a dump. What it returns may alias b.
 func Decode(b []byte) (Value, error) {
-	end := len(b) - footer
-	if end < 1 || binary.LittleEndian.Uint64(b[end+2:]) != checksum(b[:end+2]) {
+	content, version, ok := unseal(b)
+	if !ok || len(content) == 0 {
 		return Value{}, ErrChecksum
 	}
 	left := roomFor(len(b))
-	r := reader{b: b[1:end:end], room: &left}
-	v := r.value(b[0])
+	r := reader{b: content[1:], room: &left, valkey: version >= valkeyVersion}
+	var whole pieces
+	r.value(content[0], &whole)
+	v := whole.Value
 	if left < 0 {
 		return Value{}, ErrSize
 	}

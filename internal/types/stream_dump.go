@@ -67,7 +67,11 @@ func (c *Call) streamOf(in *rdb.Stream) (values []causal.Version) {
 			g.putConsumer(consumer{x.Name, x.Seen, x.Active})
 		}
 		for _, p := range from.Pending {
-			g.assign(pending{idOf(p.ID), from.Consumers[p.Consumer].Name, p.At, int64(min(p.Times, math.MaxInt64))})
+			var owner []byte // as in Redis, a released entry is listed with an empty name, and anyone can claim it
+			if p.Consumer != rdb.Released {
+				owner = from.Consumers[p.Consumer].Name
+			}
+			g.assign(pending{idOf(p.ID), owner, p.At, int64(min(p.Times, math.MaxInt64))})
 		}
 		g.keep()
 	}
