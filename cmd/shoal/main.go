@@ -123,7 +123,7 @@ func shoal() *cobra.Command {
 		return wrong(err)
 	})
 	root.AddCommand(devCommand(), serveCommand(), initCommand(), ringCommand(), configCommand(), pingCommand(),
-		versionCommand(), referenceCommand())
+		importCommand(), versionCommand(), referenceCommand())
 	return root
 }
 

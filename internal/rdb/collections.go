@@ -87,9 +87,9 @@ func (r *reader) value(form byte, out *pieces) {
 	case hashOfValkey, hashWithDeadlines, timedOfListpack:
 		r.timedHash(form, out)
 	case byte(Module):
-		out.Items = [][]byte{r.module()}
+		out.Items = [][]byte{skipModule(r)}
 	case byte(Array):
-		r.skipArray()
+		skipArray(r)
 	default:
 		r.stream(form, out)
 	}
