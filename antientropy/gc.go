@@ -66,10 +66,11 @@ type Collector struct {
 	store         GCStore
 	syncer        *Syncer
 	ring          *ring.Map
-	rows          int           // rows to examine per Tick
-	dying         uint64        // GCStore.DeadOrExpiring as of the last Tick
-	owed          int           // rows that must be examined regardless of the rate limit: see Tick
-	partitions    []partitionGC // by partition
+	imports       ring.DatabaseSet // of ring
+	rows          int              // rows to examine per Tick
+	dying         uint64           // GCStore.DeadOrExpiring as of the last Tick
+	owed          int              // rows that must be examined regardless of the rate limit: see Tick
+	partitions    []partitionGC    // by partition
 	next          int
 	trims         int   // the partition at which trimming resumes
 	clockOff      bool  // this node's clock is skewed, or has not been checked yet
@@ -130,13 +131,8 @@ func (m *Collector) KeepExpired(keep bool) { m.keepExpired = keep }
 // clock was set back, all dead rows are rechecked, because some wait for a time that is now far away.
 func (m *Collector) Drift(ms int64) {
 	back := ms < m.drift-skewMargin
-	if m.drift = ms; !back {
-		return
-	}
-	for p := range m.partitions {
-		if m.store.Replica(ring.Partition(p)) != nil {
-			m.store.Recheck(ring.Partition(p))
-		}
+	if m.drift = ms; back {
+		m.recheckAll()
 	}
 }
 
@@ -174,6 +170,10 @@ func (m *Collector) Install(now int64, r *ring.Map) {
 			m.partitions[i].overflow, m.partitions[i].retiring = was[i].overflow, was[i].retiring
 		}
 		m.partitions[i].due, m.partitions[i].trim, m.partitions[i].reported = now, now, now+m.drift-skewMargin
+	}
+	ended := m.imports &^ ring.ImportsOf(r)
+	if m.imports = ring.ImportsOf(r); ended != 0 {
+		m.recheckAll()
 	}
 }
 
@@ -309,7 +309,13 @@ func (m *Collector) collect(
 	ended := len(m.expiredKeys)
 	more = m.store.Dead(p, expired, stable, rows,
 		func(slot ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
-			rows--
+			if rows--; m.imports.HasKey(key) {
+				waitsFor, until, over := m.waitsInImport(now, p, t, rep, row, stable)
+				if waitsFor == (causal.Dot{}) && until == 0 {
+					m.found = append(m.found, found{slot, slices.Clone(key), slices.Clone(over), false})
+				}
+				return waitsFor, until
+			}
 			isKey := func(r wire.Ref) bool { return r.Slot == slot && string(r.Key) == string(key) }
 			// The store may present a row more than once.
 			if m.reportExpired && expiredSince(row, t.reported, expired) &&
@@ -354,6 +360,9 @@ func (m *Collector) remainder(ref wire.Ref, expired int64) (kept causal.Row, ok 
 	row, err := m.store.Look(ref)
 	if err != nil {
 		return kept, false // the Comparer repairs it
+	}
+	if m.imports.HasKey(ref.Key) {
+		expired = 0
 	}
 	kept = causal.Uncollectable(row.Outline(), expired)
 	// A large collection is only removed as a whole.

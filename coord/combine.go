@@ -138,7 +138,8 @@ func (x *combined) add(op *wire.Op, code types.Code) {
 func (x *combined) join(at int, op *wire.Op, code types.Code) bool {
 	s, first, newest := &x.shares[at], &x.ops[at], len(x.senders)-1
 	commands := s.commands + max(1, x.senders[newest].chained)
-	if commands > maxChainCommands || s.code != code || !bytes.Equal(first.Key, op.Key) {
+	if commands > maxChainCommands || s.code != code || first.Importer != op.Importer ||
+		!bytes.Equal(first.Key, op.Key) {
 		return false
 	}
 	if s.n == 1 {

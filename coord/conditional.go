@@ -62,7 +62,7 @@ func (d *decider) voteAgain(p *operation) step {
 	switch written := p.writtenOf(rows); {
 	case unrivaled(written, a.rows, a.dot.Actor):
 		return p.replicate(p.result, written)
-	case p.group != nil && p.group.delegated && vacated(*rest.at(0), rows.at(0).Find(a.dot), d.evalTime(p)):
+	case p.group != nil && p.group.delegated && vacated(*rest.at(0), rows.at(0).Find(a.dot), d.liveAt(p)):
 		return p.replicate(p.result, written) // the key is absent, as the group found it
 	case p.group != nil:
 		return d.concedeGroup(p, rest.list)
@@ -118,7 +118,7 @@ func (d *decider) reevaluate(p *operation, row, rest causal.Row) step {
 	case !removal && len(c.Dots) == 0:
 		d.withdraw(p, c)
 		return p.finish(res)
-	case removal && len(c.Dots) > 0 && !isCollection(rest, d.evalTime(p)):
+	case removal && len(c.Dots) > 0 && !isCollection(rest, d.liveAt(p)):
 		// There is another value, which a new tombstone removes. A collection is different: the first attempt has
 		// already removed elements, and the new reply would not return them to anybody.
 		return d.propose(p, c)

@@ -48,6 +48,9 @@ func (d *decider) decide(p *operation) step {
 // evalTime is the wall-clock time at which the operation's command runs.
 func (d *decider) evalTime(p *operation) int64 { return d.now + p.timer.drift }
 
+// liveAt is the time by which the operation's command judges expiry.
+func (d *decider) liveAt(p *operation) int64 { return expiryTime(d.local, d.evalTime(p), p.op) }
+
 // write evaluates a write on the row as it is after the read round.
 func (d *decider) write(p *operation) step {
 	p.early = false

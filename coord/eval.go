@@ -55,6 +55,9 @@ func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Snapshot {
 	if e.expiryReported != nil {
 		s.ExpiryReported = e.expiryReported(op.Partition)
 	}
+	if byImporter(e.local, op) {
+		return s.ForImporter()
+	}
 	return s
 }
 
@@ -148,7 +151,7 @@ func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) error {
 		}
 		e.space.AddRow(g.keys[i].Key, row)
 	}
-	e.space.Row, e.space.Current, e.space.Keyspace = l.row, g.current, e.keyspace(now, op.Partition, &l.keys)
+	e.space.Row, e.space.Current, e.space.Keyspace = l.row, g.current, e.keyspace(now, op, &l.keys)
 	e.space.Hurried, e.space.HeavyFrom = e.hasLongRuns(), e.cfg.HeavyFrom
 	e.contain(op, func() { e.space.Run(op.Code, op.Key, op.Args) }, e.space.Abandon)
 	return l.err

@@ -6,6 +6,7 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -23,13 +24,13 @@ type replicaKeys struct {
 	now       int64
 }
 
-// keyspace returns the keys of a local replica at the wall-clock time now, or nil if the store cannot list them.
-// The result is stored in mem.
-func (e *Evaluator) keyspace(now int64, p ring.Partition, mem *replicaKeys) types.Keyspace {
+// keyspace returns the keys of an operation's replica at the wall-clock time now, or nil if the store cannot list
+// them. The result is stored in mem.
+func (e *Evaluator) keyspace(now int64, op *wire.Op, mem *replicaKeys) types.Keyspace {
 	if e.cfg.Keys == nil {
 		return nil
 	}
-	*mem = replicaKeys{store: e.store, lister: e.cfg.Keys, partition: p, now: now}
+	*mem = replicaKeys{store: e.store, lister: e.cfg.Keys, partition: op.Partition, now: expiryTime(e.local, now, op)}
 	return mem
 }
 

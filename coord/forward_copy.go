@@ -119,7 +119,7 @@ func (f *forwarder) onWritten(p *operation, it *wire.Message) step {
 		}
 		return stepRetry
 	}
-	if a := f.responder.admit(rep, op.Ref(), row, in); f.responder.concurrent(&a, it.ActorID, in) {
+	if a := f.responder.admit(rep, op.Ref(), row, in); f.responder.concurrent(p.op.Key, &a, it.ActorID, in) {
 		f.Stats.Conflicts++
 		if !it.Has(wire.FlagComplete) {
 			p.result.Value = bytes.Clone(it.Result.Value)
@@ -135,7 +135,7 @@ func (m *Machine) awaitsDelta(id uint64) bool { return m.ops.find(id) != nil }
 
 func (m *Machine) deltaApplied(id uint64, delta *wire.Message, row *causal.Row) {
 	p := m.ops.find(id)
-	guardOperation(m, p, func() { takeSteps(m, p, afterDelta(p, delta, row, m.wall())) })
+	guardOperation(m, p, func() { takeSteps(m, p, afterDelta(p, delta, row, expiryTime(&m.local, m.wall(), p.op))) })
 }
 
 // afterDelta is the next step of a forwarded write whose delta has been applied; see deltaWaiters.

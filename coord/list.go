@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -122,7 +123,14 @@ func (m *Lister) Busy(now int64) bool { return len(m.open) > 0 || now < m.readyB
 // List starts a page: the keys of a partition from a cursor on, out of about limit rows. The Page carries the token and
 // the index.
 func (m *Lister) List(now int64, token uint64, index int, p ring.Partition, from ring.Cursor, limit int) {
-	m.start(now, &listing{page: Page{Token: token, Index: index}, partition: p, from: from, limit: limit})
+	m.ListWith(now, token, index, p, from, limit, 0)
+}
+
+// ListWith is List with flags for the owners, which may be wire.FlagExpired.
+func (m *Lister) ListWith(
+	now int64, token uint64, index int, p ring.Partition, from ring.Cursor, limit int, flags wire.Flags,
+) {
+	m.start(now, &listing{page: Page{Token: token, Index: index}, partition: p, from: from, limit: limit, flags: flags})
 }
 
 // Random starts a page with one random key of a database, which costs the same however many keys there are. from is a
@@ -224,7 +232,11 @@ func (m *Lister) look(
 		}
 		return pageAnswer{keys: t.keys, done: true}, true
 	}
-	next, done, err := m.store.List(p, from, min(limit, m.cfg.MaxRows), m.cfg.MaxBytes, now+m.drift,
+	liveAt := now + m.drift
+	if flags&wire.FlagExpired != 0 {
+		liveAt = types.BeforeAllDeadlines
+	}
+	next, done, err := m.store.List(p, from, min(limit, m.cfg.MaxRows), m.cfg.MaxBytes, liveAt,
 		func(at ring.Cursor, key []byte, kind causal.Kind) {
 			t.keys = append(t.keys, Key{At: at, Name: bytes.Clone(key), Kind: kind})
 		})

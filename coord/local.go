@@ -2,6 +2,7 @@ package coord
 
 import (
 	"shoal/internal/causal"
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -17,6 +18,7 @@ type local struct {
 	cfg     Config
 	store   Store
 	ring    *ring.Map
+	imports ring.DatabaseSet          // of ring
 	inSync  func(ring.Partition) bool // see New
 	now     int64                     // of the current step
 	drift   int64                     // see Machine.Drift
@@ -28,8 +30,10 @@ type local struct {
 // wall is the wall-clock time of the current step.
 func (l *local) wall() int64 { return l.now + l.drift }
 
-// expiredForAll is a wall-clock time that has passed on every node, whatever the clock skew.
-func (l *local) expiredForAll() int64 { return l.wall() - 2*causal.SkewBound }
+// expiredForAll is a time by which a key's versions have expired on every node, whatever the clock skew.
+func (l *local) expiredForAll(key []byte) int64 {
+	return types.ExpiryTime(l.imports, key, l.wall()-2*causal.SkewBound)
+}
 
 // owns reports whether the ring map makes this node an owner of a partition.
 func (l *local) owns(p ring.Partition) bool {

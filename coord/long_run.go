@@ -40,7 +40,7 @@ func (e *Evaluator) newLongRun(now int64, p *operation) *LongRun {
 	r.space.Rules = &r.rules
 	r.space.Begin(p.op.Slot, snapshot)
 	r.space.HeavyFrom = e.cfg.HeavyFrom
-	r.space.Current, r.space.Keyspace = p.group.current, e.keyspace(now, p.op.Partition, new(replicaKeys))
+	r.space.Current, r.space.Keyspace = p.group.current, e.keyspace(now, p.op, new(replicaKeys))
 	return r
 }
 

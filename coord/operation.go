@@ -57,6 +57,7 @@ type origin struct {
 	long      longState
 	diskWaits uint8 // see maxDiskWaits
 	partition ring.Partition
+	arrived   int64 // when it reached this node
 	deadline  int64
 	known     bool // the partition's first owner has what the result reveals, so no lease grant withholds it
 }

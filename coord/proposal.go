@@ -43,7 +43,7 @@ func (x *proposer) defers(p *operation, changes []types.Change) bool {
 	if s.Swaps {
 		return true
 	}
-	collection := func(c types.Change) bool { return isCollection(c.After, x.wall()) }
+	collection := func(c types.Change) bool { return isCollection(c.After, s.Now()) }
 	if !s.Compares && (s.Creates() || s.Removes() || slices.ContainsFunc(changes, collection)) {
 		return false
 	}

@@ -57,7 +57,7 @@ func (r *responder) stageCopy(
 	result *copyResult, rep *causal.Replica, ref wire.Ref, actor causal.Actor, own, in causal.Row,
 ) causal.Row {
 	a := r.stageMerge(rep, ref, own, in)
-	if r.concurrent(&a, actor, in) || r.proposals.holds(ref.Key) {
+	if r.concurrent(ref.Key, &a, actor, in) || r.proposals.holds(ref.Key) {
 		result.concurrent, result.fresh = true, result.fresh || len(a.Fresh) > 0
 	}
 	return a.Row
@@ -126,7 +126,7 @@ func (r *responder) admit(rep *causal.Replica, ref wire.Ref, row, in causal.Row)
 //   - a value that arrived first but was written later: it has seen the row, or has the same actor;
 //   - a value that has expired on every node: owners garbage-collect it at different moments;
 //   - other elements of the same collection.
-func (r *responder) concurrent(a *causal.Admitted, actor causal.Actor, in causal.Row) bool {
+func (r *responder) concurrent(key []byte, a *causal.Admitted, actor causal.Actor, in causal.Row) bool {
 	if !a.Uncovered {
 		return false
 	}
@@ -136,7 +136,7 @@ func (r *responder) concurrent(a *causal.Admitted, actor causal.Actor, in causal
 	if in.Large() {
 		in = in.Flat()
 	}
-	at := r.expiredForAll()
+	at := r.expiredForAll(key)
 	if a.Row.AnySibling(in.Versions, actor, in.Vector, at) {
 		return true
 	}

@@ -66,7 +66,7 @@ func (e *Evaluator) repeat(at int64, p *operation, row causal.Row) (_ *types.Cal
 		res := wire.Reply(c.Reply) // a chain's reply may depend on randomness or on the time
 		return c, len(c.Dots) > 0 && sameReply(&res, &p.result)
 	}
-	return nil, !hasSiblings(row, at)
+	return nil, !hasSiblings(row, expiryTime(e.local, at, p.op))
 }
 
 // edited reports whether the first attempt, whose dots end at last, wrote a whole collection (as RESTORE does) that has

@@ -47,7 +47,7 @@ func (m *Machine) route(op *wire.Op, o origin) {
 func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 	o := origin{
 		from: from, reply: it.ID, partition: it.Op.Partition, deadline: it.Deadline - m.View.offsets[from].ms,
-		handedOver: it.Has(wire.FlagHandedOver), takesCopy: it.Has(wire.FlagShared),
+		handedOver: it.Has(wire.FlagHandedOver), takesCopy: it.Has(wire.FlagShared), arrived: m.now,
 	}
 	switch {
 	case m.ring == nil:
@@ -138,6 +138,8 @@ func (m *Machine) coordinateWrite(op *wire.Op, o origin, elected bool) {
 	owners := m.ring.OwnersOf(op.Partition)
 	writable := m.View.canWrite(op, owners)
 	switch preferred, _ := m.View.preferred(op.Partition, owners); {
+	case op.Code == wire.OpFlush && refusesFlush(&m.local, op):
+		m.deliver(o, wire.Result{Status: wire.Failed, Err: types.ErrImporting})
 	case !writable && m.View.reconnecting(owners):
 		m.park(op, o, owners)
 	case !writable:

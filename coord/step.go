@@ -32,7 +32,7 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 			m.prefetch.operations(ops[i:min(i+prefetchWindow, len(ops))])
 		}
 		m.route(&ops[i], origin{
-			token: token, index: i, partition: ops[i].Partition,
+			token: token, index: i, partition: ops[i].Partition, arrived: now,
 			deadline: now + m.cfg.Timeout + m.cfg.Travel.Time(m.cfg.Travel.Weight(&ops[i])),
 		})
 	}

@@ -11,6 +11,7 @@ import (
 func clientControls() []*Command {
 	const own = FlagNoscript | FlagLoading | FlagStale
 	return []*Command{
+		{Name: "import-source", Arity: 3, Flags: own | FlagAdmin | FlagNoMulti, Run: runClientImportSource},
 		{Name: "kill", Arity: -3, Flags: own | FlagAdmin, Run: runClientKill},
 		{Name: "no-evict", Arity: 3, Flags: own | FlagAdmin,
 			Run: clientSwitch(func(c *Conn) *atomic.Bool { return &c.noEvict })},

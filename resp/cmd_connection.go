@@ -63,6 +63,7 @@ func runReset(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	c.SetReadOnly(false)
 	c.noEvict.Store(false)
 	c.noTouch.Store(false)
+	c.importer.on.Store(false)
 	c.db.Store(0)
 	c.tx.reset()
 	w.Mute(false)

@@ -87,7 +87,7 @@ func listKeys(c *Conn, from, to ring.Cursor, count int) (page Page, res wire.Res
 	others := func(k Key) bool { is, _ := ring.DatabaseOf(k.Name); return is != db }
 	page.Next = from
 	for end := to; ; {
-		more, res := c.backend.List(page.Next, end, count)
+		more, res := keyspaceOf(c, ring.OneDatabase(c.DB())).List(page.Next, end, count)
 		if res.Status != wire.OK {
 			if page.Next > from { // return the keys so far; the next call reports the error
 				res = wire.Result{}

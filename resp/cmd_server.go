@@ -5,6 +5,7 @@ import (
 
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 func serverCommands() []*Command {
@@ -67,12 +68,20 @@ func runFlush(_ *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error(errSyntax)
 		return
 	}
+	all, dbs := types.Is(args[0], "flushall"), ring.AllDatabases
+	if !all {
+		dbs = ring.OneDatabase(c.DB())
+	}
+	if isFrozenFor(c, dbs) {
+		w.Error(types.ErrImporting)
+		return
+	}
 	c.noteFlush()
 	var res wire.Result
-	if types.Is(args[0], "flushall") {
-		res = c.backend.Flush(nil)
+	if all {
+		res = keyspaceOf(c, dbs).Flush(nil)
 	} else {
-		res = flushDatabase(c.backend, c.DB())
+		res = flushDatabase(keyspaceOf(c, dbs), c.DB())
 	}
 	if !writeFailure(w, res) {
 		w.OK()

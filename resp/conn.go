@@ -42,6 +42,7 @@ type Conn struct {
 	written      unsyncedWrites
 	uncertain    uncertainWrites
 	export       exportState
+	importer     importerState
 
 	tx            transaction
 	locks         heldLocks
@@ -184,6 +185,11 @@ func (c *Conn) send(ops []wire.Op, res []wire.Result) {
 			ops[i].NoTouch = !ops[i].Code.Write() && ops[i].Code != touchCode
 		}
 	}
+	if c.importer.on.Load() {
+		for i := range ops {
+			ops[i].Importer = true
+		}
+	}
 	if task := c.socket.task; !task.Within() {
 		c.backend.Exec(ops, res)
 	} else if c.backend.(Starter).Start(ops, res, task) {
@@ -218,6 +224,7 @@ func (c *Conn) beginPipeline(now time.Time) proto.Pipeline {
 	storeIfChanged(&c.queryLen, int64(p.Used))
 	storeIfChanged(&c.queryCap, int64(p.Cap))
 	c.backendReady = false
+	c.importer.work()
 	c.socket.accountForParser()
 	return p
 }

@@ -92,7 +92,7 @@ func runAtomically(c *Conn, cmd *Command, args [][]byte, w *Writer) {
 
 // flushDatabase removes all keys of one database. It flushes the partitions that hold no other database, and removes
 // keys one by one from the others.
-func flushDatabase(backend Backend, db int) wire.Result {
+func flushDatabase(backend Keyspace, db int) wire.Result {
 	m := backend.Ring()
 	if m == nil {
 		return wire.Result{Status: wire.Loading}
@@ -124,7 +124,7 @@ func flushDatabase(backend Backend, db int) wire.Result {
 }
 
 // dropKeys removes the keys of a database in a range of cursors.
-func dropKeys(backend Backend, db int, from, to ring.Cursor) wire.Result {
+func dropKeys(backend Keyspace, db int, from, to ring.Cursor) wire.Result {
 	for from < to {
 		page, r := backend.List(from, to, maxScanCount)
 		if r.Status != wire.OK {

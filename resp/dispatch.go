@@ -63,6 +63,9 @@ func (s *Server) servePipeline(c *Conn) {
 		c.w.Error("ERR Protocol error: " + p.Err)
 		c.closing, c.socket.lingers = true, true
 	}
+	if !c.tx.open() {
+		c.importer.rest()
+	}
 	c.calls.flush()
 	c.scripts.clear()
 	s.flush(c)

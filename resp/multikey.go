@@ -137,6 +137,9 @@ type transfer struct {
 
 // transferValue returns 1, or 0 if the destination exists and must not be overwritten.
 func transferValue(c *Conn, x transfer) wire.Result {
+	if db, _ := ring.DatabaseOf(x.from); x.removeEvent != "" && isFrozenFor(c, ring.OneDatabase(db)) {
+		return wire.Result{Status: wire.Failed, Err: types.ErrImporting}
+	}
 	var locks wire.LockSet
 	if locks.Key(x.to, wire.LockExclusive); x.removeEvent == "" {
 		locks.Key(x.from, wire.LockShared)

@@ -47,6 +47,12 @@ func (r *clientRegistry) remove(c *Conn) {
 	}
 }
 
+func (r *clientRegistry) has(c *Conn) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.conns[c.id] == c
+}
+
 // beginDrain rejects further connections. It returns false if it was called before.
 func (r *clientRegistry) beginDrain() bool {
 	r.mu.Lock()

@@ -23,6 +23,7 @@ func Commands() *Table {
 		clusterCommands(),
 		ringCommands(),
 		snapshotCommands(),
+		importCommands(),
 	)
 	addTo(commands, "memory", memoryCommands())
 	slices.SortFunc(commands, func(a, b *Command) int {
@@ -58,8 +59,10 @@ func describe(c *Command) {
 			Complexity: constant, ACL: helpCategories[c.parent.Name],
 		}
 	} else if c.Data == nil {
-		if c.Help = docs[c.FullName()]; c.Help.Summary == "" {
-			c.Help = operatorDocs[c.FullName()]
+		for _, some := range []map[string]types.Help{docs, operatorDocs, importDocs} {
+			if help, ok := some[c.FullName()]; ok {
+				c.Help = help
+			}
 		}
 	}
 	c.Categories = categories(c, c.Help.ACL)

@@ -268,6 +268,9 @@ func validateSections(m *Map) error {
 		if err := validateLevel(s); err != nil {
 			return err
 		}
+		if err := validateImports(m, s); err != nil {
+			return err
+		}
 		size += 6 + len(s.Body)
 	}
 	if size > MaxSections {

@@ -23,6 +23,7 @@ type ringStatus struct {
 	Waiting     []string                  `json:"waiting"` // what holds up the moves
 	Differences []stats.SettingDifference `json:"settings_differ"`
 	BrokenLinks [][2]string               `json:"broken_links,omitempty"` // pairs of node names
+	Imports     []int                     `json:"importing_databases,omitempty"`
 
 	zoned bool // the members are in several zones
 }
@@ -55,7 +56,7 @@ func (s *survey) status(reachable func(ring.NodeID) bool) *ringStatus {
 	now := s.progress()
 	st := &ringStatus{
 		Epoch: s.ring.Epoch, Settled: now.done(), Summary: now.String(), Waiting: []string{}, zoned: zones(s.ring) > 1,
-		Partitions: s.ring.Q, Lost: s.lost(), BrokenLinks: s.brokenLinks(),
+		Partitions: s.ring.Q, Lost: s.lost(), BrokenLinks: s.brokenLinks(), Imports: ring.ImportsOf(s.ring).List(),
 	}
 	settings := map[string]stats.SharedSettings{}
 	for _, x := range byName(s.ring.Members) {
@@ -122,6 +123,9 @@ func (st *ringStatus) text() string {
 	if len(st.Lost) > 0 {
 		fmt.Fprintf(&b, "DATA LOSS: every copy of %d of %d partitions was lost in the last 24 hours; "+
 			"restore their keys from a backup\n", len(st.Lost), st.Partitions)
+	}
+	for _, db := range st.Imports {
+		fmt.Fprintf(&b, "database %d is being imported, and is read-only for other clients\n", db)
 	}
 	for _, line := range st.Waiting {
 		fmt.Fprintln(&b, line)

@@ -60,13 +60,15 @@ func (n *Node) assemble() (requester, error) {
 	}
 	n.reporter = &reporter{env: n.env, exec: n.exec, config: n.config, waitsFor: n.bootstrapper.waitingFor}
 	*peers = cluster{env: n.env, courier: post, book: n.book, own: n.reporter.holdings}
+	settle := &settler{env: n.env, exec: n.exec, peers: peers, server: n.server}
 	*handler = peerHandler{
 		env: n.env, exec: n.exec, book: n.book, members: members, bootstrapper: n.bootstrapper, prober: n.prober,
 		restart: restart, gossiper: n.gossiper, catalog: n.catalog, config: n.config, reporter: n.reporter,
-		courier: post, snapshots: snapshots,
+		courier: post, snapshots: snapshots, settler: settle,
 	}
 	*back = backend{
 		env: n.env, exec: n.exec, book: n.book, transport: n.transport, config: n.config, reporter: n.reporter,
+		settler: settle,
 		operator: &admin.Operator{
 			Self: n.self, Membership: members, Peers: peers, Restarter: restart, Quorums: n.config.tunables.quorums,
 		},

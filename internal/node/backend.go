@@ -11,7 +11,6 @@ import (
 	"shoal/internal/stats"
 	"shoal/internal/transport/loop"
 	"shoal/internal/transport/tcp"
-	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp"
 	"shoal/ring"
@@ -26,6 +25,7 @@ type backend struct {
 	config    *configuration
 	reporter  *reporter
 	operator  *admin.Operator
+	settler   *settler
 }
 
 var (
@@ -58,7 +58,7 @@ func (b *backend) ConfigOnPeers(args []string) []resp.ConfigResult {
 }
 
 // everyPartition runs one operation on each partition, with some exceptions, as one batch.
-func (b *backend) everyPartition(code types.Code, except ...ring.Partition) ([]wire.Result, wire.Result) {
+func (b *backend) everyPartition(op wire.Op, except ...ring.Partition) ([]wire.Result, wire.Result) {
 	m := b.Ring()
 	if m == nil {
 		return nil, wire.Result{Status: wire.Loading}
@@ -66,7 +66,8 @@ func (b *backend) everyPartition(code types.Code, except ...ring.Partition) ([]w
 	ops := make([]wire.Op, 0, m.Q)
 	for p := range ring.Partition(m.Q) {
 		if !slices.Contains(except, p) {
-			ops = append(ops, wire.Op{Code: code, Partition: p})
+			op.Partition = p
+			ops = append(ops, op)
 		}
 	}
 	out := make([]wire.Result, len(ops))
@@ -74,9 +75,13 @@ func (b *backend) everyPartition(code types.Code, except ...ring.Partition) ([]w
 	return out, wire.Result{}
 }
 
-// Flush reports a partial flush with a prefix that clients do not retry.
 func (b *backend) Flush(except []ring.Partition) wire.Result {
-	out, res := b.everyPartition(wire.OpFlush, except...)
+	return b.flush(wire.Op{Code: wire.OpFlush}, except)
+}
+
+// flush reports a partial flush with a prefix that clients do not retry.
+func (b *backend) flush(op wire.Op, except []ring.Partition) wire.Result {
+	out, res := b.everyPartition(op, except...)
 	done, failed := 0, wire.Result{}
 	for i := range out {
 		switch {

@@ -23,7 +23,7 @@ func (b *backend) DBSize(db int) (int64, wire.Result) {
 		keys, _, _ := out[0].DatabaseSize()
 		return keys, out[0]
 	}
-	out, res := b.everyPartition(wire.OpCount)
+	out, res := b.everyPartition(wire.Op{Code: wire.OpCount})
 	out = append(out, b.countDatabases(otherDatabases...)...)
 	keys := int64(0)
 	for i := range out {

@@ -71,6 +71,9 @@ func (d *diskWaits) rehearseCommand(w *engine.Wait, ref wire.Ref, code types.Cod
 			Now: d.now + d.member.Clock.Ahead(), Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock,
 		},
 	}
+	if code.Write() && ring.ImportsOf(d.member.Map()).HasKey(ref.Key) { // nobody else's write will run
+		call.Snapshot = call.Snapshot.ForImporter()
+	}
 	run := func(row causal.Row) {
 		c := call
 		c.Row = row

@@ -51,7 +51,7 @@ func (x *evictor) configure(now int64) {
 // evict starts the deletions that make room for the tick's writes. It must run after them, and before the tick is
 // stored.
 func (x *evictor) evict(now int64) {
-	x.view.wall = now + x.member.Clock.Ahead()
+	x.view.wall, x.view.imports = now+x.member.Clock.Ahead(), ring.ImportsOf(x.member.Map())
 	ops, bytes := x.victims.Choose(now)
 	if len(ops) == 0 {
 		return

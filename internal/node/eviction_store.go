@@ -17,8 +17,9 @@ const maxSamples = 64
 type policyView struct {
 	store    *store
 	settings *resp.Settings
-	wall     int64      // the time that decides expiry, which the evictor sets
-	watch    types.Call // reused by Mark
+	wall     int64            // the time that decides expiry, which the evictor sets
+	imports  ring.DatabaseSet // likewise
+	watch    types.Call       // reused by Mark
 }
 
 func (v *policyView) Bytes(p ring.Partition) int64 { return v.store.Sampler().Bytes(p) }
@@ -26,9 +27,22 @@ func (v *policyView) Bytes(p ring.Partition) int64 { return v.store.Sampler().By
 func (v *policyView) Holding(p ring.Partition) evict.Holding {
 	h := evict.Holding{Bytes: v.Bytes(p)}
 	if policy := v.settings.MemoryPolicy.Load(); policy.By != resp.Refuse {
-		h.Keys = v.store.Sampler().Keys(p, v.wall, policy.Expiring)
+		h.Keys = v.store.Sampler().Keys(p, v.wall, policy.Expiring) - v.importedKeys(p, policy.Expiring)
 	}
 	return h
+}
+
+// importedKeys counts the live keys of a partition that are under import, or those of them that expire. They are not
+// evicted.
+func (v *policyView) importedKeys(p ring.Partition, onlyExpiring bool) (n int64) {
+	for _, db := range v.imports.List() {
+		keys, expiring, _ := v.store.CountDatabase(p, db, v.wall)
+		if onlyExpiring {
+			keys = expiring
+		}
+		n += keys
+	}
+	return n
 }
 
 func (v *policyView) Sample(p ring.Partition, random uint64, offer func(evict.Candidate)) {
@@ -38,6 +52,9 @@ func (v *policyView) Sample(p ring.Partition, random uint64, offer func(evict.Ca
 	}
 	from := randomCursor(v.store.ringMap(), p, random)
 	v.store.Sampler().Sample(p, from, v.wall, n, policy.Expiring, func(s engine.Sampled) {
+		if v.imports.HasKey(s.Key) {
+			return
+		}
 		c := evict.Candidate{Ref: wire.Ref{Partition: p, Slot: s.Slot, Key: s.Key}, Score: s.Idle, Bytes: s.Bytes}
 		if policy.By == resp.SoonOver {
 			c.Score = -s.Until
@@ -57,7 +74,7 @@ func randomCursor(m *ring.Map, p ring.Partition, random uint64) ring.Cursor {
 
 func (v *policyView) Mark(ref wire.Ref) (mark []byte, ok bool) {
 	row, err := v.store.Look(ref)
-	if err != nil || v.settings.MemoryPolicy.Load().Expiring && engine.NeverExpires(row) {
+	if err != nil || v.imports.HasKey(ref.Key) || v.settings.MemoryPolicy.Load().Expiring && engine.NeverExpires(row) {
 		return nil, false
 	}
 	v.watch.Snapshot = types.Snapshot{Row: row, Now: v.wall}

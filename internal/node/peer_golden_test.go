@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	"shoal/internal/admin"
 	"shoal/internal/discovery"
 	"shoal/internal/member"
 	"shoal/internal/wire"
@@ -46,6 +47,10 @@ func TestPeerRequestsAndMetaFilesKeepTheirJSON(t *testing.T) {
 	pinJSON(t, corpus, "answer to a duplicate", reply{Node: 7, Duplicate: &at})
 	pinJSON(t, corpus, "forwarded request", request{Holdings: true, Forward: &forwarding{To: 7, TimeoutMs: 500}})
 	pinJSON(t, corpus, "forwarded reply", reply{Forwarded: &reply{Node: 7}})
+	pinJSON(t, corpus, "settle request", request{Settle: &admin.SettleRequest{
+		Step: admin.SettleSyncs, Epoch: 4, WaitMs: 500, Fence: admin.Fence{Name: "shard", Node: 7, Client: 3},
+	}})
+	pinJSON(t, corpus, "settle reply", reply{Node: 7, Settled: &member.Obstacle{Why: member.NotSynced, Peer: 8}})
 	progress := wire.Progress{Boot: 9, Position: 100}
 	pinJSON(t, corpus, metaAddresses, addresses{7: at})
 	pinJSON(t, corpus, metaPeerProgress, map[ring.NodeID]wire.Progress{7: progress})

@@ -27,6 +27,7 @@ type peerHandler struct {
 	reporter     *reporter
 	courier      courier
 	snapshots    *online.Owner
+	settler      *settler
 }
 
 // identity returns what this node sends in a handshake.
@@ -90,6 +91,8 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 		return reply{Config: h.config.peers.answer(from.Node, *q.Config)}
 	case q.Holdings:
 		return reply{Node: h.self.ID, Holdings: h.reporter.holdings()}
+	case q.Settle != nil:
+		return reply{Node: h.self.ID, Settled: new(h.settler.take(*q.Settle))}
 	case q.Forced != nil:
 		return h.restart.answerForced(q.Forced)
 	case q.Snapshot != nil:

@@ -30,6 +30,7 @@ type request struct {
 	Forced    []byte                 `json:"Forced,omitempty"`   // restart with this map of RING FORCE
 	Init      bool                   `json:"Found,omitempty"`    // shoal init: bootstrap with the reachable nodes
 	Snapshot  *online.Request        `json:"Snapshot,omitempty"` // a member reads a snapshot of a partition
+	Settle    *admin.SettleRequest   `json:"Settle,omitempty"`   // a step of IMPORT SETTLE
 
 	Forward *forwarding `json:"Forward,omitempty"` // the request is meant for another member
 }
@@ -44,6 +45,7 @@ type reply struct {
 	Refused   string                 `json:"Refused,omitempty"`  // a permanent failure
 	Node      ring.NodeID            `json:"Node,omitempty"`     // the node that answers
 	Holdings  *admin.Report          `json:"Holdings,omitempty"`
+	Settled   *member.Obstacle       `json:"Settled,omitempty"`
 	Catalog   []byte                 `json:"Script,omitempty"`
 	Config    *configReply           `json:"Config,omitempty"`
 	Duplicate *discovery.Address     `json:"Running,omitempty"` // a connected process has the prober's ID

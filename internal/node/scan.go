@@ -59,12 +59,12 @@ func (s *scans) deliver() {
 }
 
 // listPages returns one page from each of consecutive partitions, starting at a cursor.
-func (b *backend) listPages(from ring.Cursor, m *ring.Map, partitions, limit int) []coord.Page {
+func (b *backend) listPages(from ring.Cursor, m *ring.Map, partitions, limit int, flags wire.Flags) []coord.Page {
 	b.prefetchPages(from, m, partitions, limit)
 	return b.awaitPages(partitions, func(now int64, token uint64) {
 		first := m.PartitionOfSlot(from.Slot())
 		for i := range partitions {
-			b.exec.scans.lister.List(now, token, i, first+ring.Partition(i), from, limit)
+			b.exec.scans.lister.ListWith(now, token, i, first+ring.Partition(i), from, limit, flags)
 			from = partitionEnd(m, first+ring.Partition(i))
 		}
 	})
@@ -109,9 +109,13 @@ func partitionEnd(m *ring.Map, p ring.Partition) ring.Cursor {
 	return ring.CursorAt(last + 1)
 }
 
-// List implements resp.Backend. It asks one partition first, and more at a time while they return few keys. Rows of
-// deleted and expired keys do not count towards count. While it meets them, it asks for longer pages.
 func (b *backend) List(from, to ring.Cursor, count int) (resp.Page, wire.Result) {
+	return b.list(from, to, count, 0)
+}
+
+// list implements List. It asks one partition first, and more at a time while they return few keys. Rows of
+// deleted and expired keys do not count towards count. While it meets them, it asks for longer pages.
+func (b *backend) list(from, to ring.Cursor, count int, flags wire.Flags) (resp.Page, wire.Result) {
 	out := resp.Page{Next: from}
 	m := b.Ring()
 	if m == nil {
@@ -128,7 +132,7 @@ func (b *backend) List(from, to ring.Cursor, count int) (resp.Page, wire.Result)
 	full := func() bool { return len(out.Keys) >= count || size >= listMaxBytes || skipped >= listMaxSkips }
 	for width := 1; !full() && out.Next < to; width = max(1, min(2*width, widest)) {
 		first, limit := m.PartitionOfSlot(out.Next.Slot()), min(max(count-len(out.Keys), minRows), listRows)
-		for i, page := range b.listPages(out.Next, m, min(width, last-int(first)+1), limit) {
+		for i, page := range b.listPages(out.Next, m, min(width, last-int(first)+1), limit, flags) {
 			if page.Status != wire.OK {
 				if out.Next > from { // return what was found; the next call reports the error
 					return out, wire.Result{}
@@ -198,7 +202,7 @@ func (b *backend) Sample(db int) (resp.Page, wire.Result) {
 		}
 		return b.sampleSlot(slot)
 	}
-	counts, res := b.everyPartition(wire.OpCount)
+	counts, res := b.everyPartition(wire.Op{Code: wire.OpCount})
 	for i, r := range b.countDatabases(otherDatabases...) {
 		if m := b.Ring(); res.Status == wire.OK && r.Status == wire.OK {
 			keys, _, _ := r.DatabaseSize()

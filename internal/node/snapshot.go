@@ -59,6 +59,7 @@ func (x *executor) fillRingStatus(st *stats.Status, current *ring.Map) {
 	}
 	st.Cluster, st.Epoch, st.Moving = hex.EncodeToString(current.Cluster[:]), current.Epoch, current.Moving()
 	st.FeatureLevel, st.NodeFeatureLevel = int(ring.LevelOf(current)), int(member.Level(x.opts.FeatureLevel, current))
+	st.Imports = ring.ImportsOf(current).List()
 	st.N, st.Partitions, st.Members, st.Live = current.N, current.Q, len(current.Members), 1
 	st.ReplicasInSync, st.Replicas = m.Syncer.InSyncCount()
 	for _, peer := range current.Members {

@@ -174,14 +174,14 @@ func (e *Evaluator) run(
 	e.ready()
 	e.runs++
 	e.commands = Commands{
-		Keys: s, Now: s.Now(), ReadOnly: readOnly || flags&NoWrites != 0, Full: full && flags&AllowOOM == 0,
+		Keys: s, Now: types.WallOf(s), ReadOnly: readOnly || flags&NoWrites != 0, Full: full && flags&AllowOOM == 0,
 		Args: r.Args, BuiltinName: e.BuiltinName, Settings: source.Settings,
 	}
 	if user := source.User; user != "" && e.Forbids != nil {
 		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }
 	}
 	e.guard = guard{space: s, maxMemory: s.Memory() + e.Limits.Bytes}
-	r.Space, r.Seed, r.Limits, r.Log = &e.commands, int32(s.Now()*31+e.runs), e.Limits, e.Log
+	r.Space, r.Seed, r.Limits, r.Log = &e.commands, int32(types.WallOf(s)*31+e.runs), e.Limits, e.Log
 	shared := e.Hurried && s.Attempts() > 0
 	if e.Stop != nil && !shared {
 		e.stop = e.Stop(r)

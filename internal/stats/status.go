@@ -18,6 +18,7 @@ type Status struct {
 	Epoch       uint64
 	// FeatureLevel is the level of the ring map, and NodeFeatureLevel the one that this node announces.
 	FeatureLevel, NodeFeatureLevel int
+	Imports                        []int // the databases under import
 
 	N, R, W    int
 	Partitions int

@@ -208,6 +208,8 @@ var table = []metric{
 		func(s *Status) any { return s.FeatureLevel }},
 	{"ring", "node_feature_level", gauge, "Feature level that this node announces.",
 		func(s *Status) any { return s.NodeFeatureLevel }},
+	{"ring", "importing_databases", gauge, "Databases under import, which refuse the writes of other clients.",
+		func(s *Status) any { return len(s.Imports) }},
 	{"ring", "ring_members", gauge, "Members of the ring map.", func(s *Status) any { return s.Members }},
 	{"ring", "ring_live", gauge, "Members to which this node is connected, including itself.",
 		func(s *Status) any { return s.Live }},

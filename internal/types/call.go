@@ -12,7 +12,7 @@ import (
 // while a command runs.
 type Snapshot struct {
 	Row   causal.Row    // as returned by Replica.View
-	Now   int64         // unix ms, by the coordinator's wall clock
+	Now   int64         // unix ms; what expires by then has expired. It is Wall, except for the importer
 	HLC   uint64        // the newest hybrid logical clock value that the coordinator has issued
 	Last  causal.Dot    // the newest dot that it has issued in the partition; new versions continue from it
 	Clock *causal.Clock // the dots that its replica has processed
@@ -20,6 +20,8 @@ type Snapshot struct {
 	Used  Use           // access statistics, for commands that need them; see Code.ReadsUse
 
 	ExpiryReported int64 // unix ms; the garbage collector has reported the partition's keys that expired by then
+
+	behind int64 // ms from Now to Wall; 0 for every client but the importer
 }
 
 // Rules is the configuration shared by all commands of a coordinator.
@@ -29,6 +31,8 @@ type Rules struct {
 	Arena    *causal.Arena // allocates the rows that commands build; may be nil. Do not reset it while one is in use
 	Events   Events        // the event classes to report
 	Level    ring.Level    // of the ring map; commands write no stored form of a higher level
+	// Imports is the databases under import, to which only the importer writes.
+	Imports ring.DatabaseSet
 	// LargeString is the length from which strings are changed in place; 0: causal.LargeString.
 	LargeString int
 	// Lacks reports commands to treat as unknown, to imitate an earlier version. It may be nil.
@@ -89,6 +93,8 @@ func (c *Call) run() {
 	cmd, stored := c.Rules.command(c.Code), c.Row
 	c.begin(c.Row.Text != nil && inPlace(c.Code, cmd))
 	switch {
+	case refusesWrite(c):
+		c.fail(ErrImporting)
 	case cmd != nil:
 		cmd.Run(c)
 		c.eventsBefore(&stored)
@@ -204,7 +210,7 @@ func (c *Call) dot() causal.Dot {
 // version returns a new version of a kind, with the next dot and timestamp.
 func (c *Call) version(k causal.Kind) causal.Version {
 	d := c.dot()
-	c.Stamp = max(uint64(c.Now)<<16, c.Stamp+1)
+	c.Stamp = max(uint64(c.Wall())<<16, c.Stamp+1)
 	if len(c.Dots) == 1 { // the first must be newer than every existing version
 		for i := range c.Row.Versions {
 			c.Stamp = max(c.Stamp, c.Row.Versions[i].HLC+1)

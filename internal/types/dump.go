@@ -232,7 +232,7 @@ func (c *Call) restored(v *rdb.Value) (values []causal.Version, ok bool) {
 func (c *Call) listOf(items [][]byte) []causal.Version {
 	values, at := make([]causal.Version, len(items)), []byte(nil)
 	for i, item := range items {
-		at = between(at, nil, c.Last.Actor, int64(max(uint64(c.Now)<<16, c.HLC+1))+int64(i))
+		at = between(at, nil, c.Last.Actor, int64(max(uint64(c.Wall())<<16, c.HLC+1))+int64(i))
 		values[i] = causal.Version{Kind: causal.KindList, Payload: causal.ElementPayload(at, item)}
 	}
 	return values

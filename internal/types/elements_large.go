@@ -63,7 +63,7 @@ func (e *elements) nextVersion() causal.Version {
 		b.stamp = max(b.stamp, b.Newest())
 	}
 	b.issued++
-	b.stamp = max(uint64(c.Now)<<16, b.stamp+1)
+	b.stamp = max(uint64(c.Wall())<<16, b.stamp+1)
 	return causal.Version{
 		Dot: causal.Dot{Actor: c.Last.Actor, Seq: c.Last.Seq + b.issued}, Kind: e.kind, HLC: b.stamp, Expiry: e.expiry,
 	}

@@ -235,7 +235,7 @@ func expires(u unit, absolute bool) func(*Call) {
 		case absolute:
 			c.int(rounded(v.Expiry, u))
 		default:
-			c.int(rounded(max(0, v.Expiry-c.Now), u))
+			c.int(rounded(max(0, v.Expiry-c.Wall()), u))
 		}
 	}
 }

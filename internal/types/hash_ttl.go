@@ -159,7 +159,7 @@ func hashTTL(u unit, absolute bool) func(*Call) {
 			case at == 0:
 				return fieldLasts
 			case !absolute:
-				at -= c.Now
+				at = max(0, at-c.Wall())
 			}
 			return (at + int64(u) - 1) / int64(u)
 		})

@@ -41,7 +41,7 @@ func (c *Call) list(looks bool) (l list, ok bool) {
 		open = c.read
 	}
 	e, ok := open(causal.KindList)
-	return list{e, int64(max(uint64(c.Now)<<16, c.HLC+1))}, ok // as in version, which advances at least as fast
+	return list{e, int64(max(uint64(c.Wall())<<16, c.HLC+1))}, ok // as in version, which advances at least as fast
 }
 
 // end returns the item at one end. Its name is nil if the list is empty.

@@ -118,8 +118,8 @@ func (c *Call) moment(n int64, u unit, absolute bool) (at int64, ok bool) {
 	if absolute {
 		return at, true
 	}
-	if at > math.MaxInt64-c.Now {
+	if at > math.MaxInt64-c.Wall() {
 		return 0, false
 	}
-	return at + c.Now, true
+	return at + c.Wall(), true
 }

@@ -188,6 +188,8 @@ func (s *Space) Do(code Code, key []byte, args [][]byte) Reply {
 		return s.on(key, true, (*Call).watch)
 	case cmd == nil:
 		return Reply{Form: Error, Err: errNotHere}
+	case refusesWriteIn(s, code):
+		return failure(ErrImporting)
 	case cmd.Flags&Dots != 0:
 		return Reply{Form: Error, Err: errAlone}
 	case cmd.Across != nil:

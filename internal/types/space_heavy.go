@@ -21,6 +21,9 @@ func CarriesHeavy(code Code, args [][]byte, heavy causal.HeavyFrom, row func() c
 
 // carryHeavy runs an operation for which CarriesHeavy was true.
 func carryHeavy(s *Space, code Code, key []byte, args [][]byte) Reply {
+	if refusesWriteIn(s, code) {
+		return failure(ErrImporting)
+	}
 	if s.Hurried {
 		return replyTooLong
 	}

@@ -18,7 +18,7 @@ type claimOptions struct {
 
 // take claims the entries found for one ID and reports whether it did. is says whether the ID was pending.
 func (t *claimOptions) take(p pending, is bool, found []entry) bool {
-	if is && t.idle != 0 && t.g.s.call.Now-p.at < t.idle {
+	if is && t.idle != 0 && t.g.s.call.Wall()-p.at < t.idle {
 		return false
 	}
 	if !t.known {
@@ -87,7 +87,7 @@ func streamClaim(c *Call) {
 			if !number(&t.at, "IDLE") {
 				return
 			}
-			t.at = c.Now - t.at
+			t.at = c.Wall() - t.at
 		case more && Is(args[0], "time"):
 			if !number(&t.at, "TIME") {
 				return
@@ -107,8 +107,8 @@ func streamClaim(c *Call) {
 			return
 		}
 	}
-	if t.at < 0 || t.at > c.Now {
-		t.at = c.Now
+	if t.at < 0 || t.at > c.Wall() {
+		t.at = c.Wall()
 	}
 	if !t.justID && len(ids) > 1 && claimTooLarge(g.s, ids) {
 		c.fail(ErrReplyTooLarge)
@@ -162,7 +162,7 @@ const claimTries = 10
 
 // streamAutoClaim is XAUTOCLAIM key group consumer min-idle start [COUNT n] [JUSTID].
 func streamAutoClaim(c *Call) {
-	t := claimOptions{to: c.Args[1], at: c.Now, times: readUnknown}
+	t := claimOptions{to: c.Args[1], at: c.Wall(), times: readUnknown}
 	var ok bool
 	if t.idle, ok = ParseInt(c.Args[2]); !ok {
 		c.fail("ERR Invalid min-idle-time argument for XAUTOCLAIM")

@@ -65,7 +65,7 @@ func (g *group) putConsumer(x consumer) bool {
 
 // touch records that a consumer was seen now, and perhaps active. It creates the consumer if necessary.
 func (g *group) touch(name []byte, active bool) {
-	x := consumer{name, g.s.call.Now, g.s.call.Now}
+	x := consumer{name, g.s.call.Wall(), g.s.call.Wall()}
 	if !active {
 		old, _ := g.consumer(name)
 		x.active = old.active
@@ -77,7 +77,7 @@ func (g *group) touch(name []byte, active bool) {
 
 // polled records an attempt that got no entries, and reports whether it wrote. The caller must then close the stream.
 func (g *group) polled(name []byte) bool {
-	if x, ok := g.consumer(name); ok && g.s.call.Now-x.seen < pollResolution {
+	if x, ok := g.consumer(name); ok && g.s.call.Wall()-x.seen < pollResolution {
 		return false
 	}
 	g.touch(name, false)

@@ -47,7 +47,7 @@ func idOf(id rdb.ID) streamID  { return streamID{id.Ms, id.Seq} }
 
 // streamOf returns the versions of a new stream, built from Redis's dump format.
 func (c *Call) streamOf(in *rdb.Stream) (values []causal.Version) {
-	fresh := Call{Rules: &Rules{}, Snapshot: Snapshot{Now: c.Now, HLC: c.HLC, Last: c.Last}}
+	fresh := Call{Rules: &Rules{}, Snapshot: Snapshot{Now: c.Wall(), HLC: c.HLC, Last: c.Last}}
 	s, _ := fresh.stream(false)
 	for _, e := range in.Entries {
 		id := idOf(e.ID)

@@ -110,7 +110,7 @@ func (g *group) join(b []byte) {
 
 // begin resets the group to an ID: entries up to it count as delivered.
 func (g *group) begin(id streamID, read int64) {
-	begun := max(uint64(g.s.call.Now)<<16, g.s.call.Stamp+1, g.begun+1)
+	begun := max(uint64(g.s.call.Wall())<<16, g.s.call.Stamp+1, g.begun+1)
 	g.cursor = cursor{begun: begun, last: id, read: read}
 	g.skip(id)
 }

@@ -154,8 +154,8 @@ func streamConsumers(c *Call) {
 	for _, x := range consumers {
 		b = appendBulk(appendBulk(appendMap(b, 4), "name"), x.name)
 		b = appendInt(appendBulk(b, "pending"), counts[string(x.name)])
-		b = appendInt(appendBulk(b, "idle"), max(0, c.Now-x.seen))
-		b = appendInt(appendBulk(b, "inactive"), x.inactive(c.Now))
+		b = appendInt(appendBulk(b, "idle"), max(0, c.Wall()-x.seen))
+		b = appendInt(appendBulk(b, "inactive"), x.inactive(c.Wall()))
 	}
 	c.tree(b)
 }

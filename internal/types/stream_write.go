@@ -231,7 +231,7 @@ func streamAdd(c *Call) {
 // addEntry adds the entry of one XADD, trims the stream and replies.
 func (s *stream) addEntry(a *addOptions) {
 	c := s.call
-	id, errText := a.want.after(s.last, uint64(c.Now))
+	id, errText := a.want.after(s.last, uint64(c.Wall()))
 	if errText != "" {
 		c.ReadsState = true
 		c.fail(errText)

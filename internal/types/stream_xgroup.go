@@ -267,7 +267,7 @@ func streamPending(c *Call) {
 	var list []pending
 	if count > 0 {
 		for p := range candidates {
-			if idle != 0 && c.Now-p.at < idle {
+			if idle != 0 && c.Wall()-p.at < idle {
 				continue
 			}
 			if list = append(list, p); int64(len(list)) == count {
@@ -278,7 +278,7 @@ func streamPending(c *Call) {
 	b := appendArray(nil, len(list))
 	for _, p := range list {
 		b = appendBulk(appendBulk(appendArray(b, 4), p.id.text()), p.consumer)
-		b = appendInt(appendInt(b, max(0, c.Now-p.at)), p.times)
+		b = appendInt(appendInt(b, max(0, c.Wall()-p.at)), p.times)
 	}
 	c.tree(b)
 }

@@ -266,7 +266,7 @@ func (r *xreadOptions) give(c *Call, i int, b []byte) []byte {
 	e := s.extent()
 	for _, x := range list {
 		if g.give(x, &e); !r.noAck {
-			g.assign(pending{id: x.id, consumer: r.consumer, at: c.Now, times: 1})
+			g.assign(pending{id: x.id, consumer: r.consumer, at: c.Wall(), times: 1})
 		}
 	}
 	g.keep()
@@ -288,7 +288,7 @@ func (r *xreadOptions) appendHistory(g *group, behind streamID, b []byte) []byte
 			n++
 			continue
 		}
-		p.at, p.times = g.s.call.Now, p.times+1
+		p.at, p.times = g.s.call.Wall(), p.times+1
 		g.assign(p)
 		for _, x := range found {
 			entries = appendEntry(entries, x)

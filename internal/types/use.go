@@ -44,7 +44,7 @@ func idle(c *Call) {
 	case c.Used.By == Idle:
 		c.int(int64(c.Used.N))
 	default:
-		c.int(max(0, c.Now-int64(v.HLC>>16)) / int64(seconds))
+		c.int(max(0, c.Wall()-int64(v.HLC>>16)) / int64(seconds))
 	}
 }
 

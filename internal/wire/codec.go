@@ -11,7 +11,8 @@ const (
 	opReadOne = 1 << iota
 	opLocked  // Lock follows the arguments
 	opUnlock
-	opNoTouch // earlier releases ignore it
+	opNoTouch  // earlier releases ignore it
+	opImporter // likewise; they are not members during an import
 )
 
 func (op *Op) append(b []byte) []byte {
@@ -21,6 +22,9 @@ func (op *Op) append(b []byte) []byte {
 	}
 	if op.NoTouch {
 		flags |= opNoTouch
+	}
+	if op.Importer {
+		flags |= opImporter
 	}
 	if op.Lock != 0 {
 		if flags |= opLocked; op.Unlock {
@@ -45,7 +49,7 @@ func (op *Op) append(b []byte) []byte {
 func (r *reader) op(op *Op) {
 	op.Code = types.Code(r.uint16())
 	flags := r.byte()
-	op.ReadOne, op.NoTouch = flags&opReadOne != 0, flags&opNoTouch != 0
+	op.ReadOne, op.NoTouch, op.Importer = flags&opReadOne != 0, flags&opNoTouch != 0, flags&opImporter != 0
 	op.Partition, op.Slot = r.partition(), r.slot()
 	op.Key = r.bytes()
 	n := r.count(1)

@@ -145,6 +145,9 @@ const FlagMayDepend = FlagComplete
 // FlagSummary on MsgRead and MsgReadAll means that a summary (causal.Row.Summary) suffices for a large collection.
 const FlagSummary = FlagShared
 
+// FlagExpired on MsgList asks for expired keys too. It is sent only during an import.
+const FlagExpired = FlagUncovered
+
 // FlagNoTouch on MsgRead and MsgReadAll means that the read is not a use of the keys. Earlier releases ignore it.
 const FlagNoTouch = FlagComplete
 

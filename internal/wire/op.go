@@ -24,6 +24,7 @@ type Op struct {
 	Streams   bool // the caller can write a Result.Listing; not encoded
 	Unlock    bool // with Lock: the transaction's locks on the slot end when this operation has been evaluated
 	NoTouch   bool // a read does not count as a use of its key, for eviction (CLIENT NO-TOUCH)
+	Importer  bool // the client has sent CLIENT IMPORT-SOURCE ON
 	Partition ring.Partition
 	Slot      ring.Slot
 	Key       []byte

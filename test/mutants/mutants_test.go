@@ -15,6 +15,16 @@ var plant = flag.Bool("plant", false, "compile each mutant and run the test that
 // A test's name may be followed by flags.
 var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
+		"expired keys are collected during an import", "antientropy/gc_import.go",
+		"return dot, never, nil", "return m.waits(now, p, t, rep, row, stable, now)",
+		"./antientropy", "TestAnImportKeepsExpiredRowsUntilItEnds",
+	},
+	{
+		"keys expire for the importer", "coord/eval.go",
+		"return s.ForImporter()", "s = s.ForImporter()\ns.Now = now - 1\nreturn s",
+		"./test/cluster", "TestALateImporterGetsTheResultsOfTheSource",
+	},
+	{
 		"a sole owner drops a corrupt row before all former owners have answered", "antientropy/compare_exchange.go",
 		"!m.absences.nobodyHas(m.ring, r.In(p), m.active.peer)", "false",
 		"./test/sim", "TestASoleOwnerAsksAllFormerOwnersBeforeDroppingAKey",

@@ -1,0 +1,169 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"shoal/internal/member"
+	"shoal/ring"
+)
+
+// ErrTimeout is wrapped by the errors of IMPORT commands that may succeed when they are repeated. Its text is the
+// prefix that clients see.
+var ErrTimeout = errors.New("TIMEOUT")
+
+// BeginImport puts databases under import, and returns when every member applies that.
+func (o *Operator) BeginImport(ctx context.Context, dbs ring.DatabaseSet) error {
+	if level := ring.LevelOf(o.Membership.Map()); level < ring.Level3 {
+		return fmt.Errorf("an import needs feature level %d, and the cluster is at level %d: upgrade every member, "+
+			"and start none with a lower --feature-level", ring.Level3, level)
+	}
+	if err := o.changeImports(ctx, func(s ring.DatabaseSet) ring.DatabaseSet { return s | dbs }); err != nil {
+		return err
+	}
+	if late := o.awaitMap(ctx, func(x ring.Member) bool { return x.State != ring.Lost }); len(late) > 0 {
+		return fmt.Errorf("%w the import mode is set, but %s did not confirm it: repeat the command when every "+
+			"member is up", ErrTimeout, Names(late))
+	}
+	return nil
+}
+
+// EndImport ends the import of databases. Members that cannot be reached learn of it when they return.
+func (o *Operator) EndImport(ctx context.Context, dbs ring.DatabaseSet) error {
+	if err := o.changeImports(ctx, func(s ring.DatabaseSet) ring.DatabaseSet { return s &^ dbs }); err != nil {
+		return err
+	}
+	o.awaitMap(ctx, func(x ring.Member) bool { return o.Membership.Live(x.ID) })
+	return nil
+}
+
+func (o *Operator) changeImports(ctx context.Context, edit func(ring.DatabaseSet) ring.DatabaseSet) error {
+	done := func(m *ring.Map) bool { return edit(ring.ImportsOf(m)) == ring.ImportsOf(m) }
+	if done(o.Membership.Map()) {
+		return nil
+	}
+	err := o.apply(ctx, change{done: done, plan: func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {
+		return ring.WithImports(m, edit(ring.ImportsOf(m))), nil
+	}})
+	if err != nil {
+		return fmt.Errorf("%w %w", ErrTimeout, err)
+	}
+	return nil
+}
+
+// awaitMap waits until the needed members have this node's ring map, and returns those that do not have it in time.
+func (o *Operator) awaitMap(ctx context.Context, needed func(ring.Member) bool) (late []ring.Member) {
+	epoch := o.Membership.Map().Epoch
+	for end := time.Now().Add(agreeTimeout); ; pause(ctx) {
+		m := o.Membership.Map()
+		reports := o.Peers.Reports(m)
+		late = slices.DeleteFunc(slices.Clone(m.Members), func(x ring.Member) bool {
+			return !needed(x) || reports[x.ID] != nil && reports[x.ID].Epoch >= epoch
+		})
+		if len(late) == 0 || !time.Now().Before(end) || ctx.Err() != nil {
+			return late
+		}
+	}
+}
+
+// SettleStep is what a member is asked to wait for. The values are part of the peer protocol.
+type SettleStep uint8
+
+// The steps.
+const (
+	SettleClients SettleStep = iota + 1 // the importers' connections have finished the commands that they had sent
+	SettleWrites                        // see member.AwaitWrites
+	SettleSyncs                         // see member.AwaitSyncs
+)
+
+// settleSteps are taken in order, each by all members. Writes are awaited twice, because one member may have forwarded
+// a write, and given up on it, after the other was asked.
+var settleSteps = []SettleStep{SettleClients, SettleWrites, SettleWrites, SettleSyncs}
+
+// SettleRequest asks a member to take a step. Its JSON is a wire format.
+type SettleRequest struct {
+	Step   SettleStep `json:"Step"`
+	Epoch  uint64     `json:"Epoch"`  // of the ring map that the member must have
+	WaitMs int64      `json:"WaitMs"` // how long it may take
+	Fence  Fence      `json:"Fence"`  // with SettleClients
+}
+
+// Fence names an importer's connection that replaces the others of its name.
+type Fence struct {
+	Name   string      `json:"Name,omitempty"` // "": no connection is replaced
+	Node   ring.NodeID `json:"Node,omitempty"`
+	Client int64       `json:"Client,omitempty"`
+}
+
+// MaxSettleWait bounds SettleRequest.WaitMs.
+const MaxSettleWait = 3 * time.Second
+
+// Settler waits until no write that was sent earlier can still appear.
+type Settler struct {
+	// Map returns the ring map with the members' current addresses.
+	Map func() *ring.Map
+	// Ask has members take a step at once, and returns the answers that arrive.
+	Ask func([]ring.Member, SettleRequest) map[ring.NodeID]member.Obstacle
+}
+
+// Settle repeats the steps until all members have completed them under one ring map. It gives up after the timeout, or
+// when wanted returns false.
+func (s Settler) Settle(ctx context.Context, timeout time.Duration, fence Fence, wanted func() bool) error {
+	end := time.Now().Add(timeout)
+	for {
+		waitsFor := s.attempt(end, fence)
+		if waitsFor == "" {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(min(5*pollEvery, time.Until(end))):
+		}
+		if !time.Now().Before(end) || ctx.Err() != nil || !wanted() {
+			return fmt.Errorf("%w earlier writes may still appear: %s", ErrTimeout, waitsFor)
+		}
+	}
+}
+
+// attempt takes each step once, and returns what stopped it, or "".
+func (s Settler) attempt(end time.Time, fence Fence) string {
+	m := s.Map()
+	members := slices.DeleteFunc(byName(m.Members), func(x ring.Member) bool { return x.State == ring.Lost })
+	for _, step := range settleSteps {
+		wait := min(time.Until(end), MaxSettleWait).Milliseconds()
+		answers := s.Ask(members, SettleRequest{Step: step, Epoch: m.Epoch, WaitMs: wait, Fence: fence})
+		for _, x := range members {
+			if _, ok := answers[x.ID]; !ok {
+				return x.Name + " cannot be reached"
+			}
+		}
+		for _, x := range members {
+			if obstacle := answers[x.ID]; obstacle.Why != member.NoObstacle {
+				return x.Name + " " + describeObstacle(m, obstacle)
+			}
+		}
+	}
+	return ""
+}
+
+func describeObstacle(m *ring.Map, x member.Obstacle) string {
+	peer, named := m.Member(x.Peer)
+	switch {
+	case x.Why == member.OtherMap:
+		return "has another ring map"
+	case x.Why == member.ClientsBusy:
+		return "has an importer's connection that has not finished its commands"
+	case x.Why == member.Disconnected:
+		return "is not connected to " + peer.Name
+	case x.Why == member.WritesOpen:
+		return "has writes in progress"
+	case x.Why == member.HintsHeld:
+		return "holds hints that it has not delivered"
+	case named:
+		return "has not caught up with " + peer.Name
+	}
+	return "has not caught up"
+}

@@ -1,0 +1,105 @@
+package node
+
+import (
+	"time"
+
+	"shoal/internal/admin"
+	"shoal/internal/member"
+	"shoal/internal/wire"
+	"shoal/resp"
+	"shoal/ring"
+)
+
+var _ resp.Imports = (*backend)(nil)
+
+func (b *backend) BeginImport(dbs ring.DatabaseSet) error {
+	return b.operator.BeginImport(b.tasks.ctx, dbs)
+}
+
+func (b *backend) EndImport(dbs ring.DatabaseSet) error {
+	return b.operator.EndImport(b.tasks.ctx, dbs)
+}
+
+func (b *backend) Settle(timeout time.Duration, name string, client int64, wanted func() bool) error {
+	return admin.Settler{Map: b.Ring, Ask: b.settler.ask}.Settle(
+		b.tasks.ctx, timeout, admin.Fence{Name: name, Node: b.self.ID, Client: client}, wanted)
+}
+
+func (b *backend) ForImporter() resp.Keyspace { return importerKeyspace{b} }
+
+// importerKeyspace is the keyspace as the importer uses it.
+type importerKeyspace struct{ *backend }
+
+func (k importerKeyspace) Exec(ops []wire.Op, out []wire.Result) {
+	for i := range ops {
+		ops[i].Importer = true
+	}
+	k.backend.Exec(ops, out)
+}
+
+func (k importerKeyspace) Flush(except []ring.Partition) wire.Result {
+	return k.flush(wire.Op{Code: wire.OpFlush, Importer: true}, except)
+}
+
+func (k importerKeyspace) List(from, to ring.Cursor, count int) (resp.Page, wire.Result) {
+	return k.list(from, to, count, wire.FlagExpired)
+}
+
+// settler takes the steps of IMPORT SETTLE on this node, and asks the other members to take them.
+type settler struct {
+	env
+	exec   *executor
+	peers  *cluster
+	server *resp.Server
+}
+
+// settlePollEvery is how often a step checks whether it is complete.
+const settlePollEvery = 2 * time.Millisecond
+
+func (s *settler) ask(members []ring.Member, q admin.SettleRequest) map[ring.NodeID]member.Obstacle {
+	own := make(chan member.Obstacle, 1)
+	go func() { own <- s.take(q) }()
+	answers := map[ring.NodeID]member.Obstacle{}
+	timeout := time.Duration(q.WaitMs)*time.Millisecond + s.opts.Timeout
+	for _, r := range s.peers.sendTo(members, timeout, request{Settle: &q}) {
+		if r.Settled != nil {
+			answers[r.Node] = *r.Settled
+		}
+	}
+	answers[s.self.ID] = <-own
+	return answers
+}
+
+// take waits until a step is complete, for as long as the request allows.
+func (s *settler) take(q admin.SettleRequest) (x member.Obstacle) {
+	began := s.clock.now()
+	end := began + min(q.WaitMs, admin.MaxSettleWait.Milliseconds())
+	check := func(now int64) member.Obstacle { return member.AwaitSyncs(s.exec.member, now, began) }
+	switch q.Step {
+	case admin.SettleClients:
+		if q.Fence.Node != s.self.ID {
+			q.Fence.Client = 0
+		}
+		done := resp.DrainImporters(s.server, q.Fence.Name, q.Fence.Client)
+		check = func(int64) (x member.Obstacle) {
+			if !done() {
+				x.Why = member.ClientsBusy
+			}
+			return x
+		}
+	case admin.SettleWrites:
+		check = func(int64) member.Obstacle { return member.AwaitWrites(s.exec.member, began) }
+	}
+	for {
+		s.exec.tick(func(now int64) {
+			x = member.Obstacle{Why: member.OtherMap}
+			if m := s.exec.member.Map(); m != nil && m.Epoch == q.Epoch && !s.exec.service.closed {
+				x = check(now)
+			}
+		})
+		if x.Why == member.NoObstacle || x.Why == member.OtherMap || s.clock.now() >= end || s.tasks.stopping() {
+			return x
+		}
+		s.tasks.sleep(settlePollEvery)
+	}
+}

@@ -1,0 +1,48 @@
+package types
+
+import "shoal/ring"
+
+// An importer replays another server's writes, and runs behind it. A key that the source renewed in time may have
+// expired here when the renewal arrives. So nothing expires for the importer: the source sends its expirations as
+// deletions. Other clients may only read the databases under import.
+
+// ErrImporting refuses a write to a database under import.
+const ErrImporting = "READONLY the database is being imported, and accepts no other writes: wait for the import " +
+	"to finish, or end it with IMPORT END"
+
+// BeforeAllDeadlines is the time, in unix ms, by which the importer's commands judge expiry. Only the values that mark
+// special cases, such as causal.Never, have passed by then.
+const BeforeAllDeadlines = 1
+
+// ForImporter returns the snapshot for a command of the importer.
+func (s Snapshot) ForImporter() Snapshot {
+	s.Now, s.behind = BeforeAllDeadlines, s.Wall()-BeforeAllDeadlines
+	return s
+}
+
+// Wall returns the coordinator's wall clock, in unix ms. Timestamps, idle times and relative TTLs use it.
+func (s *Snapshot) Wall() int64 { return s.Now + s.behind }
+
+// refusesWrite reports whether a call is another client's write to a database under import. The commands of a chain are
+// judged one by one.
+func refusesWrite(c *Call) bool {
+	return c.Rules.Imports.HasKey(c.Key) && c.Code.Write() && c.Code&^Writes != chainCode && c.behind == 0
+}
+
+// refusesWriteIn is refusesWrite for an operation on a Space. A script may run until it calls a write.
+func refusesWriteIn(s *Space, code Code) bool {
+	if !s.Rules.Imports.Has(s.database) || !code.Write() || s.picture.behind != 0 {
+		return false
+	}
+	cmd := code.Command()
+	return cmd == nil || cmd.Help.Group != groupScripting
+}
+
+// ExpiryTime returns the time by which a stored key's expiry is judged when the wall clock shows now, where no client
+// is involved or the client is the importer.
+func ExpiryTime(imports ring.DatabaseSet, key []byte, now int64) int64 {
+	if imports.HasKey(key) {
+		return BeforeAllDeadlines
+	}
+	return now
+}
