@@ -123,7 +123,7 @@ func shoal() *cobra.Command {
 		return wrong(err)
 	})
 	root.AddCommand(devCommand(), serveCommand(), initCommand(), ringCommand(), configCommand(), pingCommand(),
-		importCommand(), versionCommand(), referenceCommand())
+		importCommand(), backupCommand(), restoreCommand(), exportCommand(), versionCommand(), referenceCommand())
 	return root
 }
 

@@ -16,7 +16,8 @@ const module = "shoal"
 // The top floor is cmd/* and test/*. Nothing under test is imported, with two exceptions: packages under test import
 // each other, and the binary may carry the simulator (topFloor).
 var floors = [][]string{
-	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm", "internal/progress", "engine/files"},
+	{"internal/btree", "internal/tally", "internal/loglimit", "internal/backup/store",
+		"internal/lua/libm", "internal/progress", "engine/files"},
 	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua"},
 	{"internal/types", "internal/lua/stdlib"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot",
@@ -24,7 +25,7 @@ var floors = [][]string{
 	{"internal/transport/loop", "internal/pubsub", "engine/format", "resp/plan", "resp/proto",
 		"internal/evict", "internal/durable", "internal/migrate/aof", "internal/remote", "internal/snapshot/online"},
 	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip",
-		"internal/migrate/apply"},
+		"internal/migrate/apply", "internal/backup"},
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy",
 		"internal/migrate/load"},
 	{"engine", "handoff"},

@@ -1,0 +1,178 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"text/tabwriter"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"github.com/spf13/cobra"
+
+	"shoal/internal/backup"
+	"shoal/resp"
+)
+
+// maxParallel is the most partitions that a backup reads at once. A node serves no more snapshots.
+const maxParallel = 8
+
+func backupCommand() *cobra.Command {
+	c := checked(&cobra.Command{
+		Use:   "backup DEST",
+		Short: "Save the running cluster to a directory or to S3",
+		Long: "Save the running cluster as a new backup in DEST, which is a directory or s3://bucket/prefix. The " +
+			"backup has all keys with their siblings and TTLs, and the function libraries. Its name is the time at " +
+			"which it began, so one DEST holds many backups. " + onlyClientFlagsFromEnvironment,
+		Example: "  shoal backup /var/backups/shoal --keep 7 --verify\n  shoal backup s3://acme/shoal --at db1:6379\n" +
+			"  shoal backup list /var/backups/shoal",
+	}, 1, 1, "backup needs one destination: a directory or s3://bucket/prefix")
+	r := backupRun{cluster: addRetryingClient(c), stores: addStoreFlags(c)}
+	f := c.Flags()
+	f.IntVar(&r.keep, "keep", 0, "after a success, keep only this `number` of the cluster's backups (default: all)")
+	f.BoolVar(&r.options.Verify, "verify", false, "read everything back before the backup counts as complete")
+	f.BoolVar(&r.options.Users, "users", false, "include the ACL users, with the hashes of their passwords")
+	f.BoolVar(&r.options.Partial, "partial", false, partialUsage)
+	f.IntVar(&r.options.Parallel, "parallel", 2, "`number` of partitions to read at once; more is faster, but slows "+
+		"clients")
+	c.RunE = r.run
+	c.AddCommand(backupListCommand(), backupVerifyCommand())
+	return c
+}
+
+// backupRun holds the flags of shoal backup.
+type backupRun struct {
+	cluster *retryingClient
+	stores  *storeFlags
+	options backup.TakeOptions
+	keep    int
+}
+
+func (r *backupRun) run(c *cobra.Command, args []string) error {
+	switch {
+	case c.Flags().Changed("keep") && r.keep < 1:
+		return wrong(errors.New("--keep must be at least 1; leave it out to keep all backups"))
+	case r.options.Parallel < 1 || r.options.Parallel > maxParallel:
+		return wrong(fmt.Errorf("--parallel must be from 1 to %d", maxParallel))
+	}
+	ctx, out := c.Context(), c.OutOrStdout()
+	destination, err := r.stores.open(args[0])
+	if err != nil {
+		return err
+	}
+	cluster, err := r.cluster.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer cluster.Close()
+	r.options.Release, r.options.Progress = resp.ShoalVersion, c.ErrOrStderr()
+	b, err := backup.Take(ctx, cluster, destination, r.options)
+	if err != nil {
+		return fmt.Errorf("no backup was made: %w", withPartialHint(interrupted(err)))
+	}
+	fmt.Fprintf(out, "Saved %s in %s: %s.\n", b, b.Ended.Sub(b.Began).Round(10*time.Millisecond), describeBackup(b))
+	if warning := partialWarning(b); warning != "" {
+		fmt.Fprintf(out, "%s It does not count as the last good backup, and no older one was removed.\n", warning)
+		return nil
+	}
+	if err = cluster.RecordBackup(ctx, b); err != nil {
+		err = fmt.Errorf("the backup is complete, but the cluster has not recorded it: %w", err)
+	}
+	return errors.Join(err, r.prune(ctx, out, b))
+}
+
+func (r *backupRun) prune(ctx context.Context, out io.Writer, b *backup.Backup) error {
+	if r.keep == 0 {
+		return nil
+	}
+	removed, err := b.Prune(ctx, r.keep)
+	for _, name := range removed {
+		fmt.Fprintf(out, "Removed %s.\n", name)
+	}
+	if err != nil {
+		return fmt.Errorf("the backup is complete, but older ones cannot be removed: %w", err)
+	}
+	return nil
+}
+
+func describeBackup(b *backup.Backup) string {
+	text := counted(b.Keys(), "key", "keys") + ", " + counted(int64(b.Libraries), "library", "libraries")
+	if b.Users > 0 {
+		text += ", " + counted(int64(b.Users), "user", "users")
+	}
+	return text + ", " + humanize.IBytes(uint64(b.Bytes()))
+}
+
+// partialWarning says what a backup may lack; "" if nothing.
+func partialWarning(b *backup.Backup) string {
+	partial, missing := b.Partial()
+	if partial == 0 {
+		return ""
+	}
+	return fmt.Sprintf("The backup is partial: of %d partitions, %d may lack acknowledged writes and %d are missing.",
+		len(b.Partitions), partial-missing, missing)
+}
+
+func backupListCommand() *cobra.Command {
+	c := checked(&cobra.Command{
+		Use: "list DEST", Short: "List the backups in a destination, newest first",
+	}, 1, 1, "backup list needs one destination: a directory or s3://bucket/prefix")
+	stores := addStoreFlags(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		destination, err := stores.open(args[0])
+		if err != nil {
+			return err
+		}
+		all, err := backup.List(c.Context(), destination)
+		if err != nil {
+			return interrupted(err)
+		}
+		if len(all) == 0 {
+			return fmt.Errorf("there are no backups in %s", args[0])
+		}
+		return printBackups(c.OutOrStdout(), all)
+	}
+	return c
+}
+
+func printBackups(out io.Writer, all []backup.Listed) error {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "NAME\tCLUSTER\tKEYS\tSIZE\tSTATE")
+	for _, l := range all {
+		switch b := l.Backup; {
+		case l.Incomplete():
+			fmt.Fprintf(table, "%s\t-\t-\t-\tincomplete\n", l.Name)
+		case l.Err != nil:
+			fmt.Fprintf(table, "%s\t-\t-\t-\tunreadable: %v\n", l.Name, l.Err)
+		default:
+			state := "complete"
+			if partial, _ := b.Partial(); partial > 0 {
+				state = "partial"
+			}
+			fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\n",
+				l.Name, b.Cluster.ID, b.Keys(), humanize.IBytes(uint64(b.Bytes())), state)
+		}
+	}
+	return table.Flush()
+}
+
+func backupVerifyCommand() *cobra.Command {
+	c := checked(&cobra.Command{
+		Use:   "verify SOURCE",
+		Short: "Read a whole backup and check it, without a cluster",
+		Long:  "Read a whole backup, check its checksums and decode every key. It needs no cluster. " + sourceHelp,
+	}, 1, 1, "backup verify needs one source: a directory or s3://bucket/prefix")
+	stores := addStoreFlags(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		b, err := stores.openBackup(c, args[0], true)
+		if err == nil {
+			err = b.Verify(c.Context(), c.ErrOrStderr())
+		}
+		if err == nil {
+			fmt.Fprintln(c.OutOrStdout(), "The backup is intact.")
+		}
+		return interrupted(err)
+	}
+	return c
+}

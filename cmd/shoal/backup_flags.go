@@ -1,0 +1,115 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"github.com/redis/go-redis/v9/logging"
+	"github.com/spf13/cobra"
+
+	"shoal/internal/backup"
+	"shoal/internal/backup/store"
+)
+
+// This file has what shoal backup, restore and export share.
+
+const (
+	sourceHelp = "SOURCE is a directory or s3://bucket/prefix. It is either one backup, or a destination of shoal " +
+		"backup, in which case the newest complete backup is used."
+	partialUsage = "go on if too few owners of a partition are reachable, although acknowledged writes may then be " +
+		"missing"
+	onlyClientFlagsFromEnvironment = "Only --at and the password and TLS flags can be given as SHOAL_ variables."
+)
+
+// retryingClient says how to reach a cluster, and how long to wait for it.
+type retryingClient struct {
+	node     *nodeClient
+	retryFor time.Duration
+}
+
+func addRetryingClient(c *cobra.Command) *retryingClient {
+	f := &retryingClient{node: addClientFlags(c)}
+	c.Flags().DurationVar(&f.retryFor, "retry-for", 2*time.Minute, "`time` for which a step is retried after a node "+
+		"has failed")
+	return f
+}
+
+func (f *retryingClient) connect(ctx context.Context) (*backup.Cluster, error) {
+	if f.retryFor < 0 {
+		return nil, wrong(errors.New("--retry-for cannot be negative"))
+	}
+	logging.Disable() // errors that last are returned, and the others are retried
+	node, err := f.node.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return backup.Connect(ctx, node, f.retryFor)
+}
+
+// storeFlags says how to reach the place of the backups.
+type storeFlags struct{ s3 store.S3Options }
+
+func addStoreFlags(c *cobra.Command) *storeFlags {
+	s, f := new(storeFlags), c.Flags()
+	f.StringVar(&s.s3.Endpoint, "s3-endpoint", "", "`URL` of an S3-compatible service (default: AWS_ENDPOINT_URL_S3, "+
+		"AWS_ENDPOINT_URL, or Amazon S3)")
+	f.StringVar(&s.s3.Region, "s3-region", "", "`region` of the bucket (default: AWS_REGION, AWS_DEFAULT_REGION, or "+
+		"what the service reports)")
+	f.StringVar(&s.s3.CredentialsFile, "s3-credentials-file", "", "`file` in the format of ~/.aws/credentials "+
+		"(default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the usual files)")
+	f.StringVar(&s.s3.Profile, "s3-profile", "", "`profile` in the credentials file (default: AWS_PROFILE, or default)")
+	f.BoolVar(&s.s3.Role, "s3-role", false, "use the credentials of the machine's, task's or pod's IAM role")
+	return s
+}
+
+func (s *storeFlags) open(location string) (store.Store, error) {
+	opened, err := store.Open(location, s.s3)
+	return opened, wrong(err)
+}
+
+// openBackup finds the backup that a source means, and says which it is.
+func (s *storeFlags) openBackup(c *cobra.Command, source string, acceptPartial bool) (*backup.Backup, error) {
+	opened, err := s.open(source)
+	if err != nil {
+		return nil, err
+	}
+	b, err := backup.Open(c.Context(), opened)
+	if err != nil {
+		return nil, err
+	}
+	fmt.Fprintf(c.OutOrStdout(), "Reading %s, begun %s: %s.\n", b, humanize.Time(b.Began), describeBackup(b))
+	if warning := partialWarning(b); warning != "" {
+		fmt.Fprintln(c.OutOrStdout(), warning)
+		if !acceptPartial {
+			return nil, errors.New("the backup is partial: add --partial, or name another one from shoal backup list")
+		}
+	}
+	return b, nil
+}
+
+// withPartialHint adds the remedy to an error that says that too few owners are reachable.
+func withPartialHint(err error) error {
+	if backup.TooFewOwners(err) {
+		return fmt.Errorf("%w. Start the nodes that are down, or add --partial", err)
+	}
+	return err
+}
+
+// interrupted rewords the error that a signal causes.
+func interrupted(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return errors.New("interrupted")
+	}
+	return err
+}
+
+// counted returns a number with its noun.
+func counted(n int64, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return humanize.Comma(n) + " " + many
+}

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"shoal/internal/backup"
+	"shoal/internal/rdb"
+	"shoal/resp"
+)
+
+// flavors are the values of --field-ttls.
+var flavors = map[string]rdb.Flavor{"redis": rdb.ForRedis, "valkey": rdb.ForValkey, "drop": rdb.WithoutFieldTTLs}
+
+func exportCommand() *cobra.Command {
+	c := checked(&cobra.Command{
+		Use:   "export FILE",
+		Short: "Write the cluster or a backup as an RDB file for Redis or Valkey",
+		Long: "Write all databases and function libraries as an RDB file that Redis 7.0 or later and Valkey load. " +
+			"Where a key has siblings, the file has the value that reads show. FILE is replaced only when the new " +
+			"one is complete. " + onlyClientFlagsFromEnvironment,
+		Example: "  shoal export dump.rdb --at db1:6379\n  shoal export dump.rdb --from s3://acme/shoal",
+	}, 1, 1, "export needs the name of one file to write")
+	r := exportRun{cluster: addRetryingClient(c), stores: addStoreFlags(c)}
+	f := c.Flags()
+	f.StringVar(&r.from, "from", "", "read this `backup`, or the newest one in this destination, instead of a cluster")
+	f.StringVar(&r.fieldTTLs, "field-ttls", "redis", "`form` of the TTLs of hash fields: redis for Redis 7.4 or "+
+		"later, valkey for Valkey 9 or later, or drop for any server")
+	f.BoolVar(&r.options.Partial, "partial", false, partialUsage+"; with --from, accept a partial backup")
+	c.RunE = r.run
+	return c
+}
+
+// exportRun holds the flags of shoal export.
+type exportRun struct {
+	cluster         *retryingClient
+	stores          *storeFlags
+	options         backup.ExportOptions
+	from, fieldTTLs string
+}
+
+func (r *exportRun) run(c *cobra.Command, args []string) error {
+	flavor, known := flavors[r.fieldTTLs]
+	switch {
+	case !known:
+		return wrong(errors.New("--field-ttls must be redis, valkey or drop"))
+	case args[0] == "-" || args[0] == "":
+		return wrong(errors.New("export needs the name of a file; redis-cli --rdb - writes to standard output"))
+	}
+	r.options.Flavor, r.options.Release, r.options.Progress = flavor, resp.ShoalVersion, c.ErrOrStderr()
+	x, err := r.export(c, args[0])
+	if err != nil {
+		return withPartialHint(interrupted(err))
+	}
+	printExported(c.OutOrStdout(), args[0], x, flavor)
+	return nil
+}
+
+func (r *exportRun) export(c *cobra.Command, path string) (backup.Exported, error) {
+	if c.Flags().Changed("from") {
+		b, err := r.stores.openBackup(c, r.from, r.options.Partial)
+		if err != nil {
+			return backup.Exported{}, err
+		}
+		return b.Export(c.Context(), path, r.options)
+	}
+	cluster, err := r.cluster.connect(c.Context())
+	if err != nil {
+		return backup.Exported{}, err
+	}
+	defer cluster.Close()
+	return cluster.Export(c.Context(), path, r.options)
+}
+
+func printExported(out io.Writer, path string, x backup.Exported, flavor rdb.Flavor) {
+	fmt.Fprintf(out, "Wrote %s: %s, %s. Left out %s.\n", path, counted(x.Keys, "key", "keys"),
+		counted(int64(x.Libraries), "library", "libraries"), counted(x.Siblings, "sibling", "siblings"))
+	switch hashes := counted(x.FieldTTLs, "hash", "hashes"); {
+	case x.FieldTTLs > 0 && flavor == rdb.ForRedis:
+		fmt.Fprintf(out, "Only Redis 7.4 or later loads the field TTLs of %s. For other servers, see --field-ttls.\n",
+			hashes)
+	case x.FieldTTLs > 0 && flavor == rdb.WithoutFieldTTLs:
+		fmt.Fprintf(out, "Dropped the field TTLs of %s. Those fields never expire.\n", hashes)
+	}
+	if x.Partial > 0 {
+		fmt.Fprintf(out, "The file is partial: %s may lack acknowledged writes.\n",
+			counted(int64(x.Partial), "partition", "partitions"))
+	}
+}

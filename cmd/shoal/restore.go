@@ -1,0 +1,136 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"shoal/internal/backup"
+	"shoal/ring"
+)
+
+func restoreCommand() *cobra.Command {
+	c := checked(&cobra.Command{
+		Use:   "restore SOURCE",
+		Short: "Write a backup into a running cluster of any size",
+		Long: "Write the keys and function libraries of a backup into a running cluster, which may have any number " +
+			"of nodes and partitions. " + sourceHelp + " Keys that are not in the backup stay. Keys that exist stay " +
+			"too, and make the exit status 1, unless --replace is given. " + onlyClientFlagsFromEnvironment,
+		Example: "  shoal restore /var/backups/shoal\n  shoal restore s3://acme/shoal/2030-01-31T03-00-00.000Z " +
+			"--replace\n  shoal restore /var/backups/shoal --match 'cart:*' --db 0=9",
+	}, 1, 1, "restore needs one source: a directory or s3://bucket/prefix")
+	r := restoreRun{cluster: addRetryingClient(c), stores: addStoreFlags(c)}
+	f := c.Flags()
+	f.BoolVar(&r.options.Replace, "replace", false, "overwrite keys, libraries and users that exist")
+	f.StringArrayVar(&r.options.Patterns, "match", nil, "restore only keys that match this glob `pattern`; may be "+
+		"repeated")
+	f.StringSliceVar(&r.databases, "db", nil, "restore only this `database`; 0=1 restores database 0 into database "+
+		"1; may be repeated")
+	f.BoolVar(&r.options.Functions, "functions", false, "restore the function libraries (default: true, but false "+
+		"with --match or --db)")
+	f.BoolVar(&r.options.Users, "users", false, "restore the ACL users of a backup that was taken with --users")
+	f.BoolVar(&r.options.SkipCorrupt, "partial", false, "accept a partial backup, and leave out corrupt files")
+	f.IntVar(&r.options.Connections, "connections", 8, "`number` of connections that write at once")
+	c.RunE = r.run
+	return c
+}
+
+// restoreRun holds the flags of shoal restore.
+type restoreRun struct {
+	cluster   *retryingClient
+	stores    *storeFlags
+	options   backup.RestoreOptions
+	databases []string
+}
+
+func (r *restoreRun) run(c *cobra.Command, args []string) (err error) {
+	o := &r.options
+	if o.Connections < 1 || o.Connections > backup.MaxConnections {
+		return wrong(fmt.Errorf("--connections must be from 1 to %d", backup.MaxConnections))
+	}
+	if o.Databases, err = parseDatabaseMap(r.databases); err != nil {
+		return wrong(err)
+	}
+	if !c.Flags().Changed("functions") {
+		o.Functions = len(o.Patterns) == 0 && len(o.Databases) == 0
+	}
+	b, err := r.stores.openBackup(c, args[0], o.SkipCorrupt)
+	if err != nil {
+		return err
+	}
+	cluster, err := r.cluster.connect(c.Context())
+	if err != nil {
+		return err
+	}
+	defer cluster.Close()
+	o.Progress = c.ErrOrStderr()
+	began := time.Now()
+	report, err := backup.Restore(c.Context(), cluster, b, *o)
+	printRestored(c.OutOrStdout(), report, time.Since(began))
+	switch {
+	case backup.IsCorrupt(err):
+		return fmt.Errorf("%w. Name another backup, or add --partial to restore the other files", err)
+	case err != nil && report.Keys.Restored > 0:
+		return fmt.Errorf("%w. To finish, remove the cause and restore again with --replace", interrupted(err))
+	case err != nil:
+		return interrupted(err)
+	}
+	return keptError(report)
+}
+
+func parseDatabaseMap(values []string) (map[int]int, error) {
+	targets, used := map[int]int{}, map[int]bool{}
+	for _, value := range values {
+		source, target, mapped := strings.Cut(value, "=")
+		if !mapped {
+			target = source
+		}
+		from, fromErr := strconv.Atoi(source)
+		to, toErr := strconv.Atoi(target)
+		if fromErr != nil || toErr != nil || min(from, to) < 0 || max(from, to) >= ring.Databases {
+			return nil, fmt.Errorf("--db %s: give a database from 0 to %d, or two as in 0=1", value, ring.Databases-1)
+		}
+		if _, twice := targets[from]; twice || used[to] {
+			return nil, fmt.Errorf("--db %s: a database can be the source or the target only once", value)
+		}
+		targets[from], used[to] = to, true
+	}
+	return targets, nil
+}
+
+func printRestored(out io.Writer, r backup.Report, took time.Duration) {
+	text := counted(r.Keys.Restored, "key", "keys") + ", " + counted(r.Libraries.Restored, "library", "libraries")
+	if r.Users.Restored > 0 {
+		text += ", " + counted(r.Users.Restored, "user", "users")
+	}
+	fmt.Fprintf(out, "Restored %s in %s.\n", text, took.Round(10*time.Millisecond))
+	if r.Found > 0 {
+		fmt.Fprintf(out, "A retry found %s in place. If they existed before the restore, they have not changed.\n",
+			counted(r.Found, "key", "keys"))
+	}
+	for _, err := range r.Skipped {
+		fmt.Fprintf(out, "Left out: %v.\n", err)
+	}
+}
+
+// keptError reports what a restore has not overwritten.
+func keptError(r backup.Report) error {
+	var kept []string
+	add := func(c backup.Count, one, many string) {
+		if c.Kept > 0 {
+			kept = append(kept, fmt.Sprintf("%s (such as %.100q)", counted(c.Kept, one, many), c.Example))
+		}
+	}
+	add(r.Keys, "key", "keys")
+	add(r.Libraries, "library", "libraries")
+	add(r.Users, "user", "users")
+	if len(kept) == 0 {
+		return nil
+	}
+	return errors.New(strings.Join(kept, " and ") + " existed already and did not change: add --replace to overwrite")
+}
